@@ -91,8 +91,9 @@ def compile_programs(arch, release="", static=False):
     if not stamp.exists() or stamp.read_text() != str(root):
         shutil.rmtree(tree, ignore_errors=True)
     programs = IMAGE_PROGRAMS[-1:] if static else IMAGE_PROGRAMS
-    # ccache makes source paths relative, so that other clones and the static build reuse the objects. Both forms map
-    # to the same __FILE__. The linker strips, which keeps the paths in the debug information out of the build ID.
+    # ccache makes source paths relative, so that other clones and the static build reuse the objects. These flags map
+    # relative and absolute paths to the same __FILE__. Stripping at link time (-s) keeps the paths in the debug
+    # information from affecting the build ID.
     flags = f"-ffile-prefix-map={ROOT}=. -ffile-prefix-map={os.path.relpath(ROOT, tree)}=. -ffile-prefix-map={root}="
     run("cmake", "-G", "Ninja", "-S", ROOT, "-B", tree, f"-DCMAKE_TOOLCHAIN_FILE={root}/toolchain.cmake",
         "-DCMAKE_BUILD_TYPE=Release", f"-DCMAKE_C_FLAGS={flags}", "-DCMAKE_EXE_LINKER_FLAGS=-s", "-DMETALLB_WERROR=ON",

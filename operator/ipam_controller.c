@@ -23,13 +23,17 @@ struct ipam_controller {
 	struct cache_watch *watch;
 	struct peer_status *peers;
 	struct writer *peer_writer;
-	ev_timer relist_timer; /* relists Nodes, because the table-format watch omits secondary IPs
-				*/
+	/* Lists the Nodes again, because the table-format Node watch omits secondary IPs. */
+	ev_timer relist_timer;
 	struct writer *writers[RECONCILE_TARGET_COUNT];
-	struct kube_call *history_request;      /* in-flight GET of RECONCILE_HISTORY_NAME */
-	struct reconcile_metrics exported;      /* the values last exported as metrics */
-	ev_prepare flush_outbox;                /* emits Events and logs before the loop blocks */
-	bool services_flushed, history_flushed; /* The respective writer has been flushed. */
+	struct kube_call *history_request; /* in-flight GET of RECONCILE_HISTORY_NAME */
+	struct reconcile_metrics exported; /* the values last exported as metrics */
+	ev_prepare flush_outbox;           /* emits Events and logs before the loop blocks */
+	/*
+	 * During a drain: whether the Service status writes and the allocation history write have
+	 * completed.
+	 */
+	bool services_flushed, history_flushed;
 	void (*on_drained)(void *user);
 	void *user;
 };
@@ -184,7 +188,10 @@ static size_t collect_watched_kinds(const struct ipam_controller *a, struct cach
 {
 	size_t n = 0;
 
-	/* BGPPeer status must not delay IP allocation. */
+	/*
+	 * These kinds are optional for the cache sync, so that BGPPeer status does not delay IP
+	 * allocation.
+	 */
 	out[n++] = (struct cache_subscription){API_BGPPEER, a->spec.ns, .optional = true};
 	out[n++] = (struct cache_subscription){API_BGPSESSION, a->spec.ns, .optional = true,
 					       .allow_missing = true};

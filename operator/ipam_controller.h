@@ -25,7 +25,7 @@ struct ipam_controller_spec {
 
 /* Starts the watches. Allocation begins once they have synced. */
 struct ipam_controller *ipam_controller_new(const struct ipam_controller_spec *spec);
-/* Cancels in-flight requests; the API server may still apply them. */
+/* Frees the controller and cancels in-flight requests, which the API server may still apply. */
 struct ipam_controller *
 ipam_controller_free(struct ipam_controller *a); /* Accepts and returns NULL. */
 /*

@@ -26,8 +26,12 @@
 #include "operator/metrics.h"
 #include "operator/settings.h"
 
-#define LEASE_NAME         "metallb-controller"
-#define FLUSH_S            0.25 /* handover waits this long for writes other than Service status */
+#define LEASE_NAME "metallb-controller"
+/*
+ * Seconds that a leader that steps down waits for pending writes. Only Service status writes can
+ * extend the wait.
+ */
+#define FLUSH_S            0.25
 #define WEBHOOK_LEASE_NAME "metallb-webhook" /* with --webhook-mode=onlywebhook */
 
 struct leader {
@@ -44,10 +48,12 @@ struct leader {
 	struct speakers *speakers;
 	struct standby *standby;
 	struct proxy_watch *proxy;
-	struct dataplane_watch *dataplane;         /* only with `speakers` and a MetalLB resource */
+	/* Runs only while this replica manages the speakers and a MetalLB resource exists. */
+	struct dataplane_watch *dataplane;
 	struct password_sync *passwords;           /* also runs on standby */
 	struct condition_writer *condition_writer; /* only while `speakers` is NULL */
-	bool active;                               /* leader, and not on standby for MetalLB */
+	/* This replica is the leader, and MetalLB's controller is not running. */
+	bool active;
 	void (*on_active)(void *user, bool active);
 	void *active_user;
 	const struct settings *settings;
@@ -342,7 +348,10 @@ static void on_restart(struct ev_loop *loop, ev_timer *w, int events)
 	start_ipam_controller(l);
 }
 
-/* Defers the restart to the event loop, because the flushed writer is still on the stack. */
+/*
+ * Schedules the restart of the Service reconciler. Restarting directly would free the API writer
+ * that is calling this function.
+ */
 static void on_flushed_for_restart(void *user)
 {
 	struct leader *l = user;

@@ -24,7 +24,10 @@ struct leader_spec {
 /* Joins the election, or leads immediately if it is disabled. Returns NULL with err on failure. */
 struct leader *leader_new(const struct leader_spec *spec, struct err *err);
 struct leader *leader_free(struct leader *l);
-/* Call this when the MetalLB resource changes. */
+/*
+ * Applies a change of the MetalLB resource. Restarts the Service reconciler if the load balancer
+ * class or BGP backend changed.
+ */
 void leader_settings_changed(struct leader *l);
 /* Steps down: flushes pending writes, releases the Lease and calls done(). */
 void leader_stop(struct leader *l, void (*done)(void *user), void *user);

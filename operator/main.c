@@ -26,7 +26,8 @@
 #include "operator/webhook/webhook.h"
 #include "operator/webhook/webhook_manager.h"
 
-#define STOP_DEADLINE 4. /* graceful shutdown limit in seconds, plus the webhook drain time */
+/* Seconds allowed for a graceful shutdown. A process that serves webhooks adds WEBHOOK_DRAIN_S. */
+#define STOP_DEADLINE 4.
 
 struct program {
 	struct options options;

@@ -1,13 +1,12 @@
-/*
- * Registration and the per-pool gauges.
- */
+/* Registers the operator's Prometheus metrics and updates the per-pool gauges. */
 #include "operator/metrics.h"
 
 #include "metallb/xalloc.h"
 
 struct operator_metrics operator_metrics;
 
-static struct metric *total[FAM_COUNT + 1], *in_use[FAM_COUNT + 1]; /* last index: both families */
+/* Per-pool gauges, indexed by IP family. Index FAM_COUNT holds the sum of both families. */
+static struct metric *total[FAM_COUNT + 1], *in_use[FAM_COUNT + 1];
 
 static struct metric *pool_gauge(const char *name, const char *help)
 {

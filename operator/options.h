@@ -1,5 +1,6 @@
 /*
- * The operator's flags and environment variables: those of MetalLB's controller, plus extensions.
+ * The operator's flags and environment variables: those of MetalLB's controller, plus options that
+ * only metallb-c has.
  */
 #ifndef OPERATOR_OPTIONS_H
 #define OPERATOR_OPTIONS_H
@@ -29,7 +30,7 @@ struct options {
 	enum webhook_mode webhook_mode;
 	const char *webhook_policy_text;
 	bool webhook_fail_open;
-	/* serves the webhooks; "" = the operator's own Deployment */
+	/* The Deployment that serves the webhooks; "" = the operator's own Deployment. */
 	const char *webhook_deployment;
 	enum bgp_backend backend;
 	bool leader_elect;

@@ -1,5 +1,6 @@
 /*
- * A resource that fails to decode is cached with the error, which is then reported in its status.
+ * Watches MetalLB resources. A resource that fails to decode is cached with the error, so that the
+ * error can be reported in the resource's status.
  */
 #include "operator/settings.h"
 

@@ -44,7 +44,7 @@ enum announce_reason {
 	/* Set by the speaker for conflictPolicy: Yield. */
 	ANNOUNCE_PROBING_ADDRESS,
 	ANNOUNCE_ADDRESS_IN_USE,
-	ANNOUNCE_NODE_UNHEALTHY, /* BGP, decided by the speaker */
+	ANNOUNCE_NODE_UNHEALTHY, /* Set by the speaker, for BGP only. */
 	ANNOUNCE_REASON_COUNT
 };
 
@@ -55,8 +55,8 @@ struct announce_options {
 	const char *node;       /* this node */
 	const char *lb_class;   /* "" selects Services without a class */
 	bool ignore_exclude_lb; /* Ignore ANNOUNCE_EXCLUDE_LABEL. */
-	bool multiple_pools; /* Unlike in MetalLB, a Service's VIPs may come from different pools.
-			      */
+	/* Allows a Service's VIPs to come from different pools, which MetalLB does not. */
+	bool multiple_pools;
 };
 
 /*
@@ -73,6 +73,7 @@ struct announce_inputs {
 };
 
 struct announce_view;
+/* Creates a snapshot of the inputs. Free the result with announce_view_free(). */
 struct announce_view *announce_view_new(const struct announce_options *opt,
 					const struct announce_inputs *inputs);
 struct announce_view *announce_view_free(struct announce_view *view); /* returns NULL */
@@ -93,11 +94,14 @@ struct announce_service {
 /* Refines the announce_reason of a layer 2 VIP. */
 enum announce_detail {
 	ANNOUNCE_DETAIL_NONE,
-	/* With ANNOUNCE_NOT_OWNER. LOST also occurs with ANNOUNCE_NO_ADVERTISEMENT. */
+	/*
+	 * Details of the reason ANNOUNCE_NOT_OWNER. ANNOUNCE_DETAIL_LOST can also accompany
+	 * ANNOUNCE_NO_ADVERTISEMENT.
+	 */
 	ANNOUNCE_DETAIL_NO_ENDPOINTS,  /* The Service has no serving endpoint. */
 	ANNOUNCE_DETAIL_NO_CANDIDATES, /* No node is eligible; see `ineligible_reason`. */
 	ANNOUNCE_DETAIL_LOST,          /* Another node, `winner`, was elected. */
-	/* With ANNOUNCE_YES. */
+	/* Details of the reason ANNOUNCE_YES. */
 	ANNOUNCE_DETAIL_NO_INTERFACE /* No selected interface exists (announceFailed). */
 };
 
@@ -112,13 +116,19 @@ struct announce_l2_ip {
 	struct ip ip;
 	/* The interfaces on which to reply to ARP and NDP requests. */
 	bool all_interfaces;
-	struct strs interfaces; /* from the advertisements; sorted, unique; may not exist */
+	/*
+	 * Sorted, unique names from the advertisements. This node may lack some of the interfaces.
+	 */
+	struct strs interfaces;
 	enum announce_reason reason;
 	enum announce_detail detail;
 	enum announce_reason ineligible_reason; /* why this node is ineligible, or ANNOUNCE_YES */
 	const char *winner;                     /* the elected node; NULL without an election */
 	const char *best;                       /* the top-ranked candidate */
-	bool proxied;          /* This node replies for the winner, whose speaker is restarting. */
+	/*
+	 * This node sends ARP and NDP replies on behalf of `winner`, whose speaker is restarting.
+	 */
+	bool proxied;
 	bool lacks_interfaces; /* None of `interfaces` exists on this node. */
 	/*
 	 * The advertisements that apply to the VIP and the ranked candidate nodes. Copies of the
@@ -138,7 +148,10 @@ struct announce_l2_ip {
 	size_t n_shares;
 };
 
-/* Replaces the result of the election, if there was one. `winner` may be NULL. */
+/*
+ * Overrides the VIP's elected node with `winner`, which may be NULL. `self` is this node's name.
+ * Does nothing if no election took place for the VIP.
+ */
 void announce_l2_set_winner(struct announce_l2_ip *ip, const char *winner, const char *self);
 /*
  * Returns true if `node` may announce the VIP on all interfaces. Otherwise, returns false and
@@ -155,7 +168,7 @@ static inline bool announce_l2_responds(const struct announce_l2_ip *ip)
 
 struct announce_l2 {
 	enum announce_reason reason; /* ANNOUNCE_YES if this node owns at least one VIP */
-	/* One entry per VIP. Empty unless the decision's gate is ANNOUNCE_YES. */
+	/* One entry per VIP. Empty unless announce_decision.gate is ANNOUNCE_YES. */
 	const struct announce_l2_ip *ips;
 	size_t n_ips;
 };
@@ -176,28 +189,31 @@ struct announce_route {
 };
 
 struct announce_bgp {
-	enum announce_reason reason;         /* ANNOUNCE_YES if any VIP has routes */
-	const enum announce_reason *reasons; /* per VIP; NULL unless gate is ANNOUNCE_YES */
-	const struct announce_route *routes; /* with ANNOUNCE_YES */
+	enum announce_reason reason; /* ANNOUNCE_YES if any VIP has routes */
+	/* One reason per VIP. NULL unless announce_decision.gate is ANNOUNCE_YES. */
+	const enum announce_reason *reasons;
+	const struct announce_route *routes; /* set only if `reason` is ANNOUNCE_YES */
 	size_t n_routes;
 };
 
 struct announce_decision {
 	/*
-	 * The result of the Service-level checks. Only with ANNOUNCE_YES are the protocols
-	 * evaluated.
+	 * The result of the Service-level checks. Layer 2 and BGP are evaluated only if the result
+	 * is ANNOUNCE_YES.
 	 */
 	enum announce_reason gate;
 	const struct ip *ips; /* the VIPs, in status order */
 	size_t n_ips;
-	const struct config_pool *const *pools; /* per VIP; NULL if no pool contains it */
+	/* The pool of each VIP. An entry is NULL if no pool contains that VIP. */
+	const struct config_pool *const *pools;
 	struct announce_l2 l2;
 	struct announce_bgp bgp;
 };
 
 /*
  * Decides how this node announces a Service. The result points into `a`, the view and its
- * configuration. If gate is not ANNOUNCE_YES, l2.reason and bgp.reason equal gate.
+ * configuration. If a Service-level check fails, out->gate, out->l2.reason and out->bgp.reason all
+ * hold the reason for the failure.
  */
 void announce_decide(const struct announce_view *view, const struct announce_service *in,
 		     struct arena *a, struct announce_decision *out);
@@ -258,9 +274,14 @@ bool announce_endpoint_is_serving(const struct endpoint *ep);
 struct announce_path {
 	struct prefix prefix;
 	uint32_t local_pref;
-	const struct community_value *communities; /* sorted, unique: the union */
+	/* The communities of all merged routes, sorted and without duplicates. */
+	const struct community_value *communities;
 	size_t n_communities;
-	uint32_t pods; /* over all Services with this prefix; 0 if not advertised */
+	/*
+	 * The local ready pods of all Services with this prefix; 0 if no link bandwidth is
+	 * advertised.
+	 */
+	uint32_t pods;
 };
 
 /* Reports whether the route is advertised to the named BGPPeer. */
@@ -274,7 +295,8 @@ const struct announce_path *announce_paths_build(const struct announce_route *co
 						 size_t *n);
 /*
  * Reports whether the peer's nodeSelectors match a node. A peer without selectors matches all
- * nodes. Pass NULL if the Node is not known yet; only such peers match then.
+ * nodes. If the Node is not known yet, pass NULL for `labels`, which matches only peers without
+ * selectors.
  */
 bool announce_peer_selects_node(const struct config_peer *peer, const struct labels *labels);
 /* Formats a community as "65000:1" or "large:1:2:3". Returns buf. */

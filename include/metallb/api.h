@@ -3,7 +3,8 @@
  * lib/api decodes them from JSON with one field table per kind. Each object is immutable and has
  * its own arena. Unless noted otherwise, an absent string is "", never NULL.
  *
- * The fields follow MetalLB's CRDs and the Kubernetes API. "Extension" marks additions to MetalLB.
+ * The fields follow MetalLB's CRDs and the Kubernetes API. Additions that MetalLB does not have are
+ * marked "metallb-c only".
  */
 #ifndef METALLB_API_H
 #define METALLB_API_H
@@ -33,7 +34,7 @@ enum api_kind {
 	API_SERVICEL2STATUS,
 	API_SERVICEBGPSTATUS,
 	API_CONFIGURATIONSTATE,
-	API_BGPSESSION, /* extension */
+	API_BGPSESSION, /* metallb-c only; not in MetalLB */
 	API_METALLB,
 	/* built-in kinds */
 	API_SERVICE,
@@ -94,6 +95,7 @@ struct selectors {
 	size_t n;
 };
 
+/* Reports whether `labels` satisfies every requirement of the selector. */
 bool selector_matches(const struct selector *s, const struct labels *labels);
 /* Reports whether any selector matches. An empty list matches nothing. */
 bool selectors_match_any(const struct selectors *s, const struct labels *labels);
@@ -110,14 +112,15 @@ bool labels_equal(const struct labels *a, const struct labels *b);
 struct ipaddresspool {
 	struct api_object obj;
 	struct strs addresses;
-	struct strs avoid_addresses; /* extension: never allocated, even on request */
-	bool auto_assign;            /* default true */
+	/* IPs that are never allocated, even if a Service requests them (metallb-c only). */
+	struct strs avoid_addresses;
+	bool auto_assign; /* default true */
 	bool avoid_buggy_ips;
 	bool has_allocation; /* serviceAllocation is present */
 	int64_t priority;
 	struct strs namespaces;
 	struct selectors namespace_selectors, service_selectors;
-	/* status, as stored */
+	/* The pool's status, as read from the API server. */
 	bool has_status;
 	int64_t assigned_v4, assigned_v6, available_v4, available_v6;
 };
@@ -134,8 +137,8 @@ struct l2advertisement {
 	struct strs interfaces;
 	const struct preferred_node *preferred;
 	size_t n_preferred;
-	const char *conflict_policy; /* extension: "Warn" (default) or "Yield" */
-	bool spread_connections;     /* extension */
+	const char *conflict_policy; /* metallb-c only: "Warn" (default) or "Yield" */
+	bool spread_connections;     /* metallb-c only; not in MetalLB */
 };
 
 struct bgpadvertisement {
@@ -143,7 +146,7 @@ struct bgpadvertisement {
 	int64_t aggregation_length;    /* default 32 */
 	int64_t aggregation_length_v6; /* default 128 */
 	int64_t local_pref;
-	const char *link_bandwidth; /* extension: "ReadyPods" or "" */
+	const char *link_bandwidth; /* metallb-c only: "ReadyPods" or "" */
 	struct strs communities, pools, peers;
 	struct selectors pool_selectors, node_selectors, service_selectors;
 };
@@ -161,7 +164,8 @@ struct bgppeer {
 	const char *password, *password_secret_name, *password_secret_namespace;
 	const char *bfd_profile, *vrf;
 	bool graceful_restart, ebgp_multihop, disable_mp, dual_stack;
-	const char *sessions; /* from the status: established/total, such as "2/3", or "" */
+	/* The established and total session counts from the status, such as "2/3"; "" if absent. */
+	const char *sessions;
 };
 
 #define BFD_UNSET (-1)
@@ -187,8 +191,8 @@ struct community {
 struct service_status {
 	struct api_object obj;
 	const char *node, *service_name, *service_namespace;
-	struct strs interfaces; /* layer 2 */
-	struct strs peers;      /* BGP */
+	struct strs interfaces; /* ServiceL2Status only */
+	struct strs peers;      /* ServiceBGPStatus only */
 };
 
 /* BGPSession: the session between one node and one BGPPeer. */
@@ -250,7 +254,7 @@ struct metallb {
 /* Validates a pattern for excluding interfaces by name. */
 bool api_pattern_check(const char *pattern, struct err *err);
 
-/* ---- core ---- */
+/* ---- built-in Kubernetes kinds ---- */
 
 /* The Service condition that reports whether IP allocation succeeded. */
 #define SERVICE_CONDITION_ALLOCATED "metallb.io/Allocated"
@@ -280,9 +284,11 @@ struct service {
 	const struct service_port *ports;
 	size_t n_ports;
 	struct strs ingress;           /* ingress[].ip, "" where an entry has only a host name */
-	struct strs ingress_hostnames; /* parallel to ingress */
-	/* Parallel to ingress: the JSON text of an entry with a hostname, ports or a nondefault
-	 * ipMode, otherwise "". api_encode() does not write it. */
+	struct strs ingress_hostnames; /* the hostname of each `ingress` entry */
+	/*
+	 * One string per `ingress` entry: the entry's JSON text if the entry has a hostname, ports
+	 * or a nondefault ipMode, and otherwise "". api_encode() omits ingress_json.
+	 */
 	struct strs ingress_json;
 	const struct api_condition *conditions;
 	size_t n_conditions;
@@ -294,12 +300,17 @@ struct endpoint {
 	const char *node_name;               /* "" when unknown */
 	uint8_t ready, serving, terminating; /* enum tristate */
 	bool has_address;
-	struct ip address; /* the first one, which kube-proxy uses; IP_NONE if it is not an IP */
-	const char *next;  /* cursor for slice_for_each() */
+	/*
+	 * The endpoint's first address, which kube-proxy uses; IP_NONE if that address is not an
+	 * IP.
+	 */
+	struct ip address;
+	const char *next; /* cursor for slice_for_each() */
 };
 
 /* Appends an endpoint in a compact encoding. Call slice_pack_end() after the last endpoint. */
 void slice_pack(struct buf *out, const struct endpoint *ep);
+/* Terminates the list of endpoints that slice_pack() appended to `out`. */
 void slice_pack_end(struct buf *out);
 /* Decodes the endpoint at ep->next into *ep. Returns false at the end. */
 bool slice_read(struct endpoint *ep);
@@ -381,7 +392,7 @@ void api_encode(const struct api_object *obj, struct buf *out);
 
 /*
  * Sets the kubernetes.io/metadata.name label to the Namespace's name, as API servers do since
- * Kubernetes 1.21. For Namespaces that do not come from an API server.
+ * Kubernetes 1.21. Call this function for Namespaces that do not come from an API server.
  */
 void api_label_namespace(struct json_object *json);
 
@@ -393,7 +404,7 @@ struct api_kind_info {
 	bool namespaced;
 };
 const struct api_kind_info *api_kind_info(enum api_kind kind);
-/* Looks up a kind by apiVersion and name. Returns false if it is unknown. */
+/* Looks up a kind by apiVersion and name. Returns false if the kind is unknown. */
 bool api_kind_find(const char *api_version, const char *kind, enum api_kind *out);
 
 #endif

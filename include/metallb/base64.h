@@ -12,6 +12,7 @@
 /* The buffer size needed to decode n characters, including the terminating NUL. */
 #define BASE64_DECODED_SIZE(n) ((n) / 4 * 3 + 4)
 
+/* Appends the base64 encoding of the n bytes at `data` to `out`. */
 void base64_encode(struct buf *out, const void *data, size_t n);
 /*
  * Decodes `text`, ignoring the characters in `skip`, and NUL-terminates the result. `out` must hold

@@ -1,6 +1,7 @@
 /*
- * The cluster cache: decoded objects by kind and key. It is filled by informers (cache_watch.h),
- * from a snapshot file, or directly by the caller. Readers work the same way in each case. No I/O.
+ * The cluster cache: decoded objects by kind and key. The cache is filled by informers
+ * (cache_watch.h), from a snapshot file, or directly by the caller. Readers work the same way in
+ * each case. No I/O.
  */
 #ifndef METALLB_CACHE_H
 #define METALLB_CACHE_H
@@ -12,24 +13,26 @@
 struct cache;
 
 /*
- * A subscription: which objects of a kind to cache, and in how much detail. A kind may appear
- * twice, for one object (`only`) and for the rest (`except`). Strings must outlive the cache.
+ * A subscription: which objects of a kind to cache, and in how much detail. A kind may have two
+ * subscriptions: one for a single named object (`only`) and one for all other objects (`except`).
+ * Strings must outlive the cache.
  */
 struct cache_subscription {
 	enum api_kind kind;
 	const char *ns;             /* NULL: all namespaces */
-	const char *label_selector; /* or NULL */
+	const char *label_selector; /* NULL: do not filter by label */
 	const char *only, *except;  /* an object name to select or exclude, or NULL */
 	/* An optional field selector, dropped if an older server rejects it. */
 	const char *field_selector;
 	/*
-	 * Watch Nodes in Table format, about a tenth of the full size: metadata, readiness and the
-	 * first address of each type. cache_watch_set_table(false) switches to full objects.
+	 * Watch Nodes in the Table format that `kubectl get` uses. A Table row is about a tenth of
+	 * the size of a full Node and contains the metadata, readiness and the first address of
+	 * each type. cache_watch_set_table(false) switches to full objects.
 	 */
 	bool as_table;
 	/*
-	 * Like `as_table`, but without metadata other than the name, about a fortieth of the full
-	 * size. To get all addresses, call cache_watch_set_table(false) and
+	 * Like `as_table`, but rows have no metadata except the name and are about a fortieth of
+	 * the size of a full Node. To get all addresses, call cache_watch_set_table(false) and
 	 * cache_watch_relist().
 	 */
 	bool no_metadata;
@@ -37,8 +40,8 @@ struct cache_subscription {
 	bool full_lists;
 	kube_decode_fn decode; /* NULL selects api_decode() */
 	/*
-	 * Substrings of which a JSON list item must contain at least one to be parsed, or NULL to
-	 * parse all items. See struct kube_source.
+	 * A JSON list item is parsed only if it contains at least one of these substrings. If
+	 * `prefilter` is NULL, all items are parsed. See struct kube_source.
 	 */
 	const char *const *prefilter;
 	bool optional;      /* not required for the cache to be synced */
@@ -67,6 +70,7 @@ struct cache_spec {
 	void (*on_listed)(void *user, enum api_kind kind);
 };
 
+/* Creates an empty cache. Copies the spec and its subscriptions, but not their strings. */
 struct cache *cache_new(const struct cache_spec *spec);
 struct cache *cache_free(struct cache *c); /* Accepts and returns NULL. */
 
@@ -74,6 +78,7 @@ struct cache *cache_free(struct cache *c); /* Accepts and returns NULL. */
 
 /* Adds or replaces an object and takes ownership of it. */
 void cache_put(struct cache *c, struct api_object *obj);
+/* Removes and frees the object with this key. Does nothing if the key is not cached. */
 void cache_remove(struct cache *c, enum api_kind kind, const char *key);
 /* Records that one of the kind's subscriptions has completed its initial list. */
 void cache_set_listed(struct cache *c, enum api_kind kind, usec_t now);
@@ -106,15 +111,17 @@ bool cache_is_mixed(const struct cache *c, usec_t now);
  */
 struct multimap_list cache_find_by_service(const struct cache *c, enum api_kind kind,
 					   const char *service);
-/* Returns the key of the Service that the object belongs to, or NULL. The caller frees it. */
+/* Returns the key of the Service that the object belongs to, or NULL. The caller frees the key. */
 char *cache_service_key(const struct api_object *obj);
 
 /* Collects the input for config_build(). The arrays are in `a`; the objects are borrowed. */
 void cache_config_objects(const struct cache *c, struct arena *a, struct objects *out);
 /* Reports whether a BGPPeer references a Secret that the operator has not copied yet. */
 bool cache_awaits_passwords(const struct cache *c);
+/* Returns the has_password_copies setting of the cache's spec. */
 bool cache_has_password_copies(const struct cache *c);
 
+/* Returns the kind's preferred API resource (group, version and plural name). */
 const struct kube_resource *cache_resource(enum api_kind kind);
 /* Returns a hash of the UID and resourceVersion, or 0 if there is no resourceVersion. */
 uint64_t cache_object_version(const struct meta *meta);
@@ -131,19 +138,24 @@ bool cache_has_labels(const struct cache *c, const char *key);
  * spec. Returns the watch's index, or SIZE_MAX if the limit is reached.
  */
 size_t cache_labels_add(struct cache *c, const char *key, struct kube_informer_spec *out);
-/* Removes label watch `i`. Free its informer first. */
+/* Removes label watch `i`. Free the watch's informer first. */
 void cache_labels_remove(struct cache *c, size_t i);
 /* Returns the label key of watch `i` (borrowed), or NULL if that slot is unused. */
 const char *cache_labels_key(const struct cache *c, size_t i);
-/* Handlers for a label watch's on_change and on_synced. */
+/* Refreshes the cached labels of Node `name` after a label watch reports a change. */
 void cache_labels_changed(struct cache *c, const char *name);
+/* Records that label watch `i` has completed its first list, and refreshes all Nodes' labels. */
 void cache_labels_listed(struct cache *c, size_t i);
 
-/* Fills in the informer spec for subscription i, except callbacks. Returns false past the end. */
+/*
+ * Fills in the informer spec for subscription i, except callbacks. Returns false if there is no
+ * subscription i.
+ */
 bool cache_informer_spec(const struct cache *c, size_t i, enum api_kind *kind,
 			 struct kube_informer_spec *out);
 /* Returns the index of the subscription that covers the object, or SIZE_MAX. */
 size_t cache_find_subscription(const struct cache *c, const struct api_object *obj);
+/* Reports whether subscription `i` has as_table or no_metadata set. */
 bool cache_subscription_is_table(const struct cache *c, size_t i);
 /* Returns the kube_informer_prefer() index for Table rows or full objects. */
 size_t cache_source_index(bool as_table);

@@ -30,7 +30,9 @@ void cache_watch_set_table(struct cache_watch *w, enum api_kind kind, bool as_ta
  * cache_watch_set_table() also applies to objects that are already cached.
  */
 void cache_watch_relist(struct cache_watch *w, enum api_kind kind);
-/* Sets the label keys to watch for no_metadata Nodes. Nodes with none of the keys appear unlabeled.
+/*
+ * Runs one extra Node watch per label key, to supply the labels that a no_metadata subscription
+ * omits. Nodes with none of the keys appear unlabeled.
  */
 void cache_watch_set_label_keys(struct cache_watch *w, const struct strs *keys);
 /*

@@ -15,7 +15,7 @@
 
 /* The MetalLB backend whose limits and defaults apply (METALLB_BGP_TYPE or spec.bgpBackend). */
 enum bgp_backend { BACKEND_NATIVE, BACKEND_FRR, BACKEND_FRR_K8S };
-#define CONFIG_BACKENDS "native, frr, frr-k8s, frr-k8s-external" /* for messages */
+#define CONFIG_BACKENDS "native, frr, frr-k8s, frr-k8s-external" /* listed in error messages */
 /* Parses a backend name; "" selects the default. Returns false if the name is unknown. */
 bool config_parse_backend(const char *text, enum bgp_backend *out)
 	__attribute__((warn_unused_result));
@@ -29,7 +29,7 @@ struct config_l2adv {
 	const char *name;
 	bool all_interfaces;
 	struct strs interfaces;
-	struct strs nodes;                  /* names of the nodes it applies to, sorted */
+	struct strs nodes;                  /* sorted names of the selected nodes */
 	struct selectors service_selectors; /* empty: all services */
 	/*
 	 * The nodes that preferredNodeSelectors give a score above 0. scores[i] is the score of
@@ -48,14 +48,14 @@ struct config_bgpadv {
 	bool link_bandwidth;                       /* linkBandwidth: ReadyPods */
 	const struct community_value *communities; /* sorted, unique */
 	size_t n_communities;
-	struct strs nodes; /* sorted */
+	struct strs nodes; /* sorted names of the selected nodes */
 	struct strs peers; /* BGPPeer names; empty: all */
 	struct selectors service_selectors;
 };
 
 /* One entry of spec.addresses. */
 struct config_range {
-	const char *text; /* as written */
+	const char *text; /* the original spec.addresses entry */
 	struct ip_range range;
 };
 
@@ -71,7 +71,11 @@ struct config_pool {
 	bool has_allocation;
 	int64_t priority;
 	bool restricts_namespaces; /* namespaces are named or selected, even if none exists */
-	struct strs namespaces;    /* named and selected ones, sorted, unique */
+	/*
+	 * The namespaces that are listed by name or match a selector, sorted and without
+	 * duplicates.
+	 */
+	struct strs namespaces;
 	/*
 	 * Has a match-all selector if serviceAllocation restricts neither namespaces nor Services.
 	 */
@@ -97,8 +101,11 @@ struct config_peer {
 	const char *interface;
 	struct ip source_address, router_id; /* IP_NONE when unset */
 	uint16_t port;
-	int64_t hold_ns, keepalive_ns,
-		connect_ns;              /* DURATION_UNSET when unset; derived as MetalLB does */
+	/*
+	 * BGP timers in nanoseconds, derived from the BGPPeer by MetalLB's rules; DURATION_UNSET if
+	 * unset.
+	 */
+	int64_t hold_ns, keepalive_ns, connect_ns;
 	struct selectors node_selectors; /* empty: all nodes */
 	const char *password;            /* from the peer or its secret */
 	const char *secret_name, *secret_namespace;
@@ -113,7 +120,7 @@ struct config_peer {
 struct config_peer_error {
 	const char *field; /* the BGPPeer field, such as "spec.holdTime" */
 	char message[256];
-	bool metallb; /* as in struct config_finding */
+	bool metallb; /* true if MetalLB's validation also reports this error */
 };
 
 /* Validates a peer's session parameters. Returns false with the first error in *fault. */
@@ -142,7 +149,7 @@ struct config {
 	const struct config_span {
 		struct ip_range range;
 		const struct config_pool *pool;
-		const char *text; /* as written */
+		const char *text; /* the original spec.addresses entry */
 	} * spans;
 	size_t n_spans;
 };
@@ -157,7 +164,7 @@ struct config_finding {
 	enum finding_severity severity;
 	/*
 	 * True if MetalLB's validation also reports this finding, false for our stricter checks.
-	 * Matters for conformance tests and mixed clusters.
+	 * The distinction matters for conformance tests and mixed clusters.
 	 */
 	bool metallb;
 };
@@ -194,7 +201,8 @@ struct objects {
 struct config_options {
 	enum bgp_backend backend;
 	/*
-	 * For admission: skip references to profiles, aliases and Secrets, which may not exist yet.
+	 * Do not check references to BFDProfiles, community aliases and Secrets. Used at admission,
+	 * when the referenced objects may not exist yet.
 	 */
 	bool ignore_references;
 	/* Omit peers and BGP advertisements that do not select this node. "" keeps all. */
@@ -220,9 +228,11 @@ struct config_report *config_report_free(struct config_report *report); /* retur
 /* Reports whether two configurations have the same content. */
 bool config_equal(const struct config *a, const struct config *b);
 
-/* Lookups by name. Each returns a pointer into cfg, or NULL. */
+/* Returns the pool with this name, borrowed from `cfg`, or NULL. */
 const struct config_pool *config_find_pool(const struct config *cfg, const char *name);
+/* Returns the BGP peer with this name, borrowed from `cfg`, or NULL. */
 const struct config_peer *config_find_peer(const struct config *cfg, const char *name);
+/* Returns the BFD profile with this name, borrowed from `cfg`, or NULL. */
 const struct config_bfd *config_find_bfd(const struct config *cfg, const char *name);
 /* Returns the pool that contains `ip`, or NULL. Ignores avoidBuggyIPs and avoidAddresses. */
 const struct config_pool *config_pool_of(const struct config *cfg, const struct ip *ip);

@@ -1,7 +1,7 @@
 /*
  * Maintains a component's ConfigurationState (metallb.io/v1beta1), which reports configuration
- * errors. The pod owns the object, so it is garbage-collected with the pod. No I/O; an API writer
- * (writer.h) sends the requests.
+ * errors. The component's pod owns the ConfigurationState, which is therefore garbage-collected
+ * with the pod. No I/O; an API writer (writer.h) sends the requests.
  */
 #ifndef METALLB_CONFIG_STATE_H
 #define METALLB_CONFIG_STATE_H
@@ -12,16 +12,22 @@
 
 struct config_state;
 
-#define CONFIG_STATE_NODE "metallb.io/node-name" /* label */
+#define CONFIG_STATE_NODE "metallb.io/node-name" /* key of the label that names the node */
 
 /*
  * The prefix of the line in a speaker's ConfigurationState that explains why the speaker installs
  * no data plane rules.
  */
 #define CONFIG_STATE_NO_DATA_PLANE "the data plane is unavailable: "
-/* Starts the line that explains why keepConnections is enabled but not in effect. */
+/*
+ * The prefix of the ConfigurationState line that explains why keepConnections is enabled but not in
+ * effect.
+ */
 #define CONFIG_STATE_NO_KEEP_CONNECTIONS "connections are not preserved when a VIP moves: "
-/* Starts the line that explains why spreadConnections is enabled but not in effect. */
+/*
+ * The prefix of the ConfigurationState line that explains why spreadConnections is enabled but not
+ * in effect.
+ */
 #define CONFIG_STATE_NO_SPREAD_CONNECTIONS "connections are not spread over nodes: "
 
 /* The strings are borrowed and must outlive the config_state. */
@@ -39,11 +45,12 @@ struct config_state *config_state_new(const struct config_state_spec *spec);
 struct config_state *config_state_free(struct config_state *s); /* Accepts and returns NULL. */
 /*
  * Sets the error text, or "" if the configuration is valid. At most 8 KiB are written. `wall` is
- * the wall-clock time. Returns true on a change; then enqueue the object's name with the writer.
+ * the wall-clock time. Returns true if the text changed, in which case the caller must pass the
+ * ConfigurationState's name to writer_enqueue().
  */
 bool config_state_set(struct config_state *s, const char *errors, usec_t wall);
 /*
- * Stores a copy of `json`, a merge patch for status.health. To write it, pass the
+ * Stores a copy of `json`, a merge patch for status.health. To send the patch, pass the
  * ConfigurationState's name to writer_enqueue() afterward.
  */
 void config_state_set_health(struct config_state *s, const char *json);

@@ -19,7 +19,7 @@ struct deadlines {
 };
 
 void deadlines_fini(struct deadlines *h);
-/* Schedules or reschedules `d` for `due`. USEC_NEVER removes it from the heap. */
+/* Schedules or reschedules `d` for `due`. If `due` is USEC_NEVER, removes `d` from the heap. */
 void deadlines_set(struct deadlines *h, struct deadline *d, usec_t due);
 /* Returns the earliest deadline, or NULL. */
 struct deadline *deadlines_first(const struct deadlines *h);

@@ -22,7 +22,7 @@ struct flag {
 	const char *name, *env,
 		*default_value; /* `env` is the name of an environment variable, or NULL */
 	enum flag_type type;
-	size_t offset; /* of the value in the caller's struct */
+	size_t offset; /* byte offset of the value in the caller's struct */
 	const char *help;
 	int tag; /* an opaque tag for the `set` callback */
 };
@@ -40,7 +40,7 @@ struct flags {
 	bool (*unknown)(void *out, const char *arg, const char *name, size_t len, struct err *err);
 };
 
-typedef const char *flags_env_fn(const char *name); /* getenv */
+typedef const char *flags_env_fn(const char *name); /* has the semantics of getenv() */
 
 bool flag_is_bool(const struct flag *f);
 /* Fills `out` from argv, the environment and the defaults, in that order of precedence. */

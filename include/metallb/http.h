@@ -19,9 +19,10 @@ struct ev_loop;
 struct http;
 struct http_call;
 
-#define HTTP_BODY_MAX         ((size_t)64 << 20) /* limit for a buffered response */
-#define HTTP_IN_FLIGHT_MAX    32 /* concurrent non-streaming requests; the rest queue */
-#define HTTP_LOW_PRIORITY_MAX 8  /* Low-priority requests wait at this concurrency. */
+#define HTTP_BODY_MAX      ((size_t)64 << 20) /* limit for a buffered response */
+#define HTTP_IN_FLIGHT_MAX 32 /* concurrent non-streaming requests; the rest queue */
+/* Low-priority requests stay queued while at least this many requests are in flight. */
+#define HTTP_LOW_PRIORITY_MAX 8
 #define HTTP_CONNECT_TIMEOUT  (10 * USEC_PER_SEC)
 
 /* Strings are copied, and NULL means unset. Files are reloaded when they change. */
@@ -48,7 +49,7 @@ struct http_result {
 	int status;          /* 0 if there was no response */
 	const char *error;   /* NULL if the response is complete */
 	usec_t retry_after;  /* 0 when absent */
-	const char *warning; /* or NULL */
+	const char *warning; /* text of the first Warning header, or NULL */
 	int64_t date;        /* Date header in Unix seconds; 0 when absent */
 	const char *body;    /* NUL-terminated, borrowed; NULL when streamed */
 	size_t body_len;
@@ -57,7 +58,7 @@ struct http_result {
 struct http_request {
 	const char *method; /* "GET", "POST", ... */
 	const char *url;
-	const char *content_type; /* of body; NULL: application/json */
+	const char *content_type; /* media type of `body`; NULL: application/json */
 	const char *accept;       /* NULL: application/json */
 	const char *body;         /* copied; NULL = none */
 	size_t body_len;
@@ -91,7 +92,10 @@ struct http_request {
  * initialize or a credential file is unreadable.
  */
 struct http *http_new(struct ev_loop *loop, const struct http_options *options, struct err *err);
-/* Cancels all calls without running their callbacks. Do not call it from a callback. */
+/*
+ * Frees the client and cancels all calls without running their callbacks. Must not be called from a
+ * callback.
+ */
 struct http *http_free(struct http *h);
 /* Starts or queues a request. Never returns NULL; errors are reported to on_done. */
 struct http_call *http_start(struct http *h, const struct http_request *request);

@@ -13,7 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define IP_STR_MAX     46 /* with the NUL */
+#define IP_STR_MAX     46 /* bytes, including the terminating NUL */
 #define PREFIX_STR_MAX 50
 #define IP_BITS(fam)   ((fam) == IP_V4 ? 32u : 128u)
 
@@ -35,7 +35,9 @@ struct ip_range {
 	struct ip first, last;
 };
 
+/* Parses an IPv4 or IPv6 address. Returns false if the text is invalid. */
 bool ip_parse(const char *s, struct ip *ip);
+/* Like ip_parse(), for the `len` bytes at `s`. */
 bool ip_parse_n(const char *s, size_t len, struct ip *ip);
 char *ip_format(const struct ip *ip, char buf[IP_STR_MAX]); /* returns buf; "" for IP_NONE */
 struct ip ip_from_v4(const void *four_bytes);
@@ -58,12 +60,17 @@ uint64_t ip_distance(const struct ip *a, const struct ip *b);
 
 /* Parses CIDR notation and clears the host bits. Returns false if invalid. */
 bool prefix_parse(const char *s, struct prefix *p);
+/* Like prefix_parse(), for the `len` bytes at `s`. */
 bool prefix_parse_n(const char *s, size_t len, struct prefix *p);
+/* Formats the prefix in CIDR notation. Returns buf. */
 char *prefix_format(const struct prefix *p, char buf[PREFIX_STR_MAX]);
-struct prefix prefix_of(const struct ip *ip, unsigned len); /* mask ip to len */
+/* Returns the prefix of `len` bits that contains `ip`. */
+struct prefix prefix_of(const struct ip *ip, unsigned len);
 bool prefix_contains(const struct prefix *p, const struct ip *ip);
 bool prefix_overlaps(const struct prefix *a, const struct prefix *b);
-int prefix_cmp(const struct prefix *a, const struct prefix *b); /* address, then length */
+/* Compares two prefixes by address, then by prefix length. */
+int prefix_cmp(const struct prefix *a, const struct prefix *b);
+/* Returns the highest address in the prefix. */
 struct ip prefix_last(const struct prefix *p);
 /* Returns the number of addresses, saturating at UINT64_MAX. */
 uint64_t prefix_size(const struct prefix *p);

@@ -22,17 +22,21 @@ struct kube_call;
 struct kube_result {
 	bool ok;    /* a 2xx response with a valid body */
 	int status; /* HTTP status; 0 if there was no response */
-	/* When not ok: */
+	/* The next three fields describe the failure if `ok` is false. */
 	const char *reason;  /* Status.reason: "NotFound", "Conflict", ...; "" when there is none */
-	const char *message; /* never empty: for logs; names verb and resource */
+	const char *message; /* error text for logs, with the verb and resource */
 	usec_t retry_after;  /* Retry-After header; 0 when absent */
 	/* The object, the list or the Status; NULL when there is no readable body. */
 	struct json_object *body;
 	const char *text; /* the raw body, NUL-terminated; may be NULL */
 	size_t text_len;
-	const char *warning;        /* the server's Warning header, or NULL */
-	int64_t date;               /* Date header in Unix seconds; 0 when absent */
-	const char *continue_token; /* of a list with on_item: "" on the last page; else NULL */
+	const char *warning; /* the server's Warning header, or NULL */
+	int64_t date;        /* Date header in Unix seconds; 0 when absent */
+	/*
+	 * The token for the next page, or "" on the last page. NULL unless the request is a list
+	 * with on_item.
+	 */
+	const char *continue_token;
 };
 
 typedef void (*kube_done_fn)(void *user, const struct kube_result *result);
@@ -44,8 +48,8 @@ typedef void (*kube_done_fn)(void *user, const struct kube_result *result);
 struct kube_client *kube_client_new(struct ev_loop *loop, const struct kube_config *config,
 				    const char *program, struct err *err);
 /*
- * Cancels all calls without running callbacks. Free informers, recorders and leases first. Must not
- * be called from a callback.
+ * Frees the client and cancels all calls without running their callbacks. Free informers, recorders
+ * and leases first. Must not be called from a callback.
  */
 struct kube_client *kube_client_free(struct kube_client *c);
 struct ev_loop *kube_client_loop(const struct kube_client *c);
@@ -53,8 +57,8 @@ struct http *kube_client_http(const struct kube_client *c);
 const char *kube_client_server(const struct kube_client *c); /* base URL */
 
 /*
- * Sets the number of replicas that share the API server. Informer backoff scales with this number
- * to avoid a thundering herd after an outage.
+ * Sets the number of replicas of this program that connect to the API server. Informer backoff
+ * scales with this number to avoid a thundering herd after an outage.
  */
 void kube_client_set_replicas(struct kube_client *c, size_t n);
 
@@ -75,15 +79,18 @@ struct kube_list_options {
 	bool allow_stale;
 	/*
 	 * If set, receives each item (borrowed) on arrival, and the response may have any size. A
-	 * successful result has a continue_token instead of a body. Must not start or cancel calls.
+	 * successful result has a continue_token instead of a body. on_item must not start or
+	 * cancel calls.
 	 */
 	void (*on_item)(void *user, struct json_object *item);
 	/* Prefer protobuf, which limits the items to the fields in api.h. Requires on_item. */
 	bool protobuf;
 };
+/* Lists one page of the collection that `ref` names. `options` may be NULL. */
 struct kube_call *kube_client_list(struct kube_client *c, const struct kube_ref *ref,
 				   const struct kube_list_options *options, kube_done_fn done,
 				   void *user);
+/* Creates an object from the JSON `body` with a POST request. */
 struct kube_call *kube_client_create(struct kube_client *c, const struct kube_ref *ref,
 				     const char *body, kube_done_fn done, void *user);
 /* Like kube_client_create(), with dryRun=All: runs admission but persists nothing. */
@@ -130,8 +137,8 @@ struct kube_exec {
 	size_t max;              /* output limit in bytes */
 };
 /*
- * Runs a command in a container and calls done when it exits. result->text is its stdout, and
- * result->ok means exit status 0. The call cannot be canceled, so the client must outlive it.
+ * Runs a command in a container and calls done when it exits. result->text is the command's stdout,
+ * and result->ok means exit status 0. The call cannot be canceled, so the client must outlive it.
  */
 void kube_client_exec(struct kube_client *c, const struct kube_exec *exec, kube_done_fn done,
 		      void *user);

@@ -9,7 +9,10 @@
 
 #include "metallb/err.h"
 
-/* Strings may be NULL. At most one of x_file and x_data is set; x_data is PEM text. */
+/*
+ * Strings may be NULL. In each pair such as ca_file and ca_data, at most one field is set. The
+ * *_data fields hold PEM text.
+ */
 struct kube_config {
 	char *server; /* "https://host:port/prefix" without a trailing slash; never NULL */
 	char *tls_server_name;
@@ -21,8 +24,12 @@ struct kube_config {
 	char *username, *password;
 	char *plugin, *plugin_spec; /* exec credential plugin: command, and its config as JSON */
 	char *headers;              /* impersonation headers, each terminated by a newline */
-	char *ns;     /* the context's or the pod's namespace; "default" when none is named */
-	char *source; /* for messages: "in-cluster" or the files' names */
+	char *ns; /* the context's or the pod's namespace; "default" when none is named */
+	/*
+	 * The origin of the configuration, for error messages: "in-cluster" or the kubeconfig
+	 * paths.
+	 */
+	char *source;
 	bool insecure;
 	bool in_cluster;
 };
@@ -34,7 +41,8 @@ struct kube_config_options {
 
 /*
  * Loads the first available of options->kubeconfig, the files in $KUBECONFIG, the pod's service
- * account and ~/.kube/config. Returns NULL and sets err if there is none or it is invalid.
+ * account and ~/.kube/config. Returns NULL and sets err if no configuration is found or the
+ * configuration is invalid.
  */
 struct kube_config *kube_config_load(const struct kube_config_options *options, struct err *err);
 struct kube_config *kube_config_free(struct kube_config *c); /* wipes secrets; returns NULL */

@@ -1,7 +1,7 @@
 /*
- * Records Kubernetes Events. Like client-go, it counts duplicates, aggregates similar Events and
- * rate-limits per object. Delivery is best effort: a write is retried a few times, then logged and
- * dropped.
+ * Records Kubernetes Events. Like client-go, the recorder counts duplicates, aggregates similar
+ * Events and rate-limits per object. Delivery is best effort: a write is retried a few times, then
+ * logged and dropped.
  */
 #ifndef METALLB_KUBE_EVENT_H
 #define METALLB_KUBE_EVENT_H

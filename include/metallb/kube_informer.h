@@ -16,14 +16,17 @@ struct kube_client;
 struct kube_informer;
 
 /*
- * Decodes a borrowed JSON object into the caller's struct. NULL with an error means malformed: the
- * error is logged and the cached value is kept. NULL with an empty err->msg filters the object out,
- * as if it were absent.
+ * Decodes a borrowed JSON object into the caller's struct. For a malformed object, return NULL and
+ * set err: the informer logs the error and keeps the cached value. To filter an object out, return
+ * NULL and leave err->msg empty.
  */
 typedef void *(*kube_decode_fn)(struct json_object *object, struct err *err);
 
-/* A decoder that returns a new reference to the JSON object. Pair it with kube_free_json(). */
+/*
+ * A decoder that returns a new reference to the JSON object. Free the result with kube_free_json().
+ */
 void *kube_decode_json(struct json_object *object, struct err *err);
+/* Releases a value that kube_decode_json() returned. */
 void kube_free_json(void *value);
 
 /* An API resource and the format in which to request it. */
@@ -35,16 +38,23 @@ struct kube_source {
 	 * limited to the fields that the kind's struct contains.
 	 */
 	bool protobuf;
-	/* Added to the spec's field selector. If the server rejects it, the next source is used. */
+	/*
+	 * A field selector that is combined with kube_informer_spec.field_selector. If the server
+	 * rejects the selector, the next source is used.
+	 */
 	const char *field_selector;
 	/*
 	 * as_table requests Table format, as kubectl get does. Rows include the object's metadata
 	 * unless `no_metadata` is set. to_object() converts a row to an object and returns a new
-	 * reference. It must also accept full objects, which servers without Table support send.
+	 * reference. to_object() must also accept full objects, which servers without Table support
+	 * send.
 	 */
 	bool as_table, no_metadata;
 	struct json_object *(*to_object)(struct json_object *item);
-	/* Copies fields that this source omits from the previous value. May be NULL. */
+	/*
+	 * Fills in the fields that this source omits, by copying them from the cached value
+	 * `before` to `after`. May be NULL.
+	 */
 	void (*merge_cached)(void *after, const void *before);
 	/*
 	 * A prefilter: JSON list items that contain none of these substrings are skipped unparsed.
@@ -61,8 +71,8 @@ struct kube_source {
 struct kube_informer_spec {
 	/*
 	 * The resources to try, in order of preference, such as EndpointSlice v1, v1beta1,
-	 * Endpoints. If the API server serves none of them, the informer reports an error and
-	 * retries with a backoff of up to about 30 s.
+	 * Endpoints. If the API server serves none of the resources, the informer reports an error
+	 * and retries with a backoff of up to about 30 s.
 	 */
 	struct kube_source sources[KUBE_SOURCES_MAX];
 	size_t n_sources;
@@ -82,22 +92,26 @@ struct kube_informer_spec {
 	/* Called once, after the on_change calls of the first complete list. May be NULL. */
 	void (*on_synced)(void *user);
 	/*
-	 * Called when the error changes, with NULL on recovery. The error is already logged. May be
-	 * NULL.
+	 * Called when the informer's list or watch error changes. `error` is NULL after recovery.
+	 * The error is already logged. May be NULL.
 	 */
 	void (*on_state)(void *user, const char *error);
-	/* Called after each of the events above, for callers that resync fully. May be NULL. */
+	/*
+	 * Called after every on_change, on_synced and on_state event, for callers that recompute
+	 * all their state on any change. May be NULL.
+	 */
 	void (*on_any)(void *user);
 	void *user;
 };
 
-/* Creates and starts an informer. The spec's strings and resources must outlive it. */
+/* Creates and starts an informer. The spec's strings and resources must outlive the informer. */
 struct kube_informer *kube_informer_new(struct kube_client *c,
 					const struct kube_informer_spec *spec);
 struct kube_informer *kube_informer_free(struct kube_informer *i); /* frees without callbacks */
 /*
  * Seeds the store from a snapshot and takes ownership of `value`. The first list keeps the value if
- * its version matches, and otherwise replaces or deletes it. Ignored once synced.
+ * its version matches, and otherwise replaces or deletes it. If the informer has already synced,
+ * only frees `value`.
  */
 void kube_informer_restore(struct kube_informer *i, const char *key, void *value, const char *uid,
 			   const char *resource_version);
@@ -110,7 +124,7 @@ void kube_informer_prefer(struct kube_informer *i, size_t source);
 void kube_informer_relist(struct kube_informer *i);
 /* Ends the backoff if the informer is waiting to retry. */
 void kube_informer_retry(struct kube_informer *i);
-/* Resumes the watch on a new connection. Do not call it from an informer callback. */
+/* Resumes the watch on a new connection. Must not be called from an informer callback. */
 void kube_informer_reconnect(struct kube_informer *i);
 /* Returns the resourceVersion up to which the informer has received changes, or 0 if unknown. */
 uint64_t kube_informer_position(const struct kube_informer *i);

@@ -2,7 +2,8 @@
  * Leader election with a coordination.k8s.io/v1 Lease, compatible with client-go.
  *
  * Leadership expires by the local monotonic clock: kube_lease_is_held() returns false as soon as
- * the renew deadline passes without a renewal. Check it immediately before each leader-only write.
+ * the renew deadline passes without a renewal. Call kube_lease_is_held() immediately before each
+ * leader-only write.
  */
 #ifndef METALLB_KUBE_LEASE_H
 #define METALLB_KUBE_LEASE_H
@@ -48,7 +49,9 @@ struct kube_lease *kube_lease_new(struct kube_client *c, const struct kube_lease
  * succeeds or fails, or immediately if the Lease is not held. Call kube_lease_free() afterward.
  */
 void kube_lease_release(struct kube_lease *l, void (*done)(void *user), void *user);
+/* Stops the election and frees `l` without releasing the Lease. Returns NULL. */
 struct kube_lease *kube_lease_free(struct kube_lease *l);
+/* Reports whether this process is the leader at the monotonic time `now`. */
 bool kube_lease_is_held(const struct kube_lease *l, usec_t now);
 
 #endif

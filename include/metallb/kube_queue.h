@@ -23,8 +23,8 @@ struct kube_queue;
 #define KUBE_QUEUE_MAX  (60 * USEC_PER_SEC)
 
 /*
- * Creates a queue. 0 selects the default for base or max. `random` must outlive the queue; NULL
- * disables jitter.
+ * Creates a queue. `base` and `max` are the initial and maximum retry backoff; 0 selects the
+ * default. `random` must outlive the queue; NULL disables jitter.
  */
 struct kube_queue *kube_queue_new(usec_t base, usec_t max, const struct random_source *random);
 struct kube_queue *kube_queue_free(struct kube_queue *q);
@@ -38,8 +38,11 @@ void kube_queue_expedite(struct kube_queue *q);
 usec_t kube_queue_retry(struct kube_queue *q, const char *key, usec_t now);
 /* Resets the key's backoff. */
 void kube_queue_forget(struct kube_queue *q, const char *key);
-/* Pops the next due key, or returns false. *key is valid until its kube_queue_done(). */
+/*
+ * Pops the next due key, or returns false. *key is valid until it is passed to kube_queue_done().
+ */
 bool kube_queue_pop(struct kube_queue *q, usec_t now, const char **key);
+/* Ends the processing of a popped key, and requeues the key if it was added again meanwhile. */
 void kube_queue_done(struct kube_queue *q, const char *key);
 /* Returns when the next key is due: 0 for now, USEC_NEVER if the queue is empty. */
 usec_t kube_queue_deadline(const struct kube_queue *q);
@@ -47,6 +50,7 @@ usec_t kube_queue_deadline(const struct kube_queue *q);
 size_t kube_queue_count(const struct kube_queue *q);
 /* Returns the number of keys that are being processed. */
 size_t kube_queue_active(const struct kube_queue *q);
+/* Returns the number of kube_queue_retry() calls for the key since its backoff was last reset. */
 unsigned kube_queue_failures(const struct kube_queue *q, const char *key);
 
 #endif

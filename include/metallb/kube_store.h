@@ -11,10 +11,12 @@ struct kube_store;
 
 size_t kube_store_count(const struct kube_store *s);
 void *kube_store_find(const struct kube_store *s, const char *key); /* NULL when absent */
+/* Returns the object with this namespace and name, borrowed from the store, or NULL. */
 void *kube_store_find_ns(const struct kube_store *s, const char *ns, const char *name);
 /*
  * Iterates in insertion order, starting with *pos = 0. Returns NULL at the end. `key` may be NULL.
- * No objects may be added meanwhile, so finish before returning to the event loop.
+ * No objects may be added during the iteration, so finish iterating before returning to the event
+ * loop.
  */
 void *kube_store_next(const struct kube_store *s, size_t *pos, const char **key);
 

@@ -12,8 +12,14 @@
 #define LABEL_NAME_MAX 63u
 #define SUBDOMAIN_MAX  253u
 
-bool label_check_key(const char *key, struct err *err); /* [prefix/]name */
+/*
+ * Validates a label key of the form [prefix/]name. Returns false and sets err if the key is
+ * invalid.
+ */
+bool label_check_key(const char *key, struct err *err);
+/* Validates a label value. Returns false and sets err if the value is invalid. */
 bool label_check_value(const char *value, struct err *err);
-bool label_check_subdomain(const char *s, size_t n); /* RFC 1123, lower case */
+/* Reports whether the n bytes at `s` are a lowercase DNS subdomain name (RFC 1123). */
+bool label_check_subdomain(const char *s, size_t n);
 
 #endif

@@ -8,7 +8,10 @@
 
 #include "metallb/clock.h"
 
-/* Arms a one-shot timer for the monotonic time `due`, even if past. USEC_NEVER stops it. */
+/*
+ * Arms a one-shot timer for the monotonic time `due`, which may be in the past. If `due` is
+ * USEC_NEVER, stops the timer.
+ */
 static inline void loop_timer_at(struct ev_loop *loop, ev_timer *t, usec_t due)
 {
 	usec_t now;

@@ -22,9 +22,14 @@ struct metric; /* a family: name, help, label names, series */
  */
 struct metric *metric_new(enum metric_type type, const char *name, const char *help,
 			  const char *const *labels, const double *buckets, size_t n_buckets);
-/* `values` selects a series: its label values in registration order, or NULL without labels. */
+/*
+ * Adds `v` to one series. `values` holds the series' label values in the order given to
+ * metric_new(), or is NULL if the metric has no labels.
+ */
 void metric_add(struct metric *m, const char *const *values, double v);
+/* Sets the series with the label values `values` to `v`. */
 void metric_set(struct metric *m, const char *const *values, double v);
+/* Records the sample `v` in the histogram series with the label values `values`. */
 void metric_observe(struct metric *m, const char *const *values, double v);
 void metric_clear(struct metric *m); /* delete all series */
 /* Appends all non-empty families in registration order, followed by the process metrics. */

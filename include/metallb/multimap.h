@@ -18,7 +18,8 @@ struct multimap_list {
 void multimap_init(struct multimap *m);
 void multimap_fini(struct multimap *m);
 void multimap_add(struct multimap *m, const char *key, const void *value);
-void multimap_del(struct multimap *m, const char *key, const void *value); /* must be present */
+/* Removes `value` from the key's values. The value must have been added under that key. */
+void multimap_del(struct multimap *m, const char *key, const void *value);
 /* Returns the key's values, possibly none. The list is valid until the map changes. */
 struct multimap_list multimap_find(const struct multimap *m, const char *key);
 

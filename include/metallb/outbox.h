@@ -1,6 +1,6 @@
 /*
- * An ordered outbox of log lines, Events and metric updates. Planning code appends to it without
- * I/O, and the caller emits the items with outbox_flush().
+ * An ordered outbox of log lines, Events and metric updates. Code that must not perform I/O appends
+ * items to the outbox, and the caller emits the items with outbox_flush().
  */
 #ifndef METALLB_OUTBOX_H
 #define METALLB_OUTBOX_H
@@ -25,7 +25,7 @@ struct outbox_item {
 	const char *file;
 	int line;
 	const char *const *pairs; /* key, value, ..., NULL */
-	bool rate_limited;        /* rate-limited, because packets can trigger it */
+	bool rate_limited;        /* set for log lines that packets can trigger */
 	/* OUTBOX_EVENT */
 	enum api_kind kind;
 	const char *object; /* "namespace/name" */
@@ -44,6 +44,9 @@ struct outbox {
 	size_t n, cap;
 };
 
+/*
+ * Queues a log line. Use the outbox_log() or outbox_log_limited() macro instead of a direct call.
+ */
 void outbox_add_log(struct outbox *n, enum log_level level, bool rate_limited, const char *file,
 		    int line, const char *msg, ...) __attribute__((sentinel));
 /* Queues a log line, as for log_write(). The message is borrowed; up to 8 pairs are copied. */
@@ -60,8 +63,12 @@ void outbox_event(struct outbox *n, enum api_kind kind, const char *object, bool
 		  const char *reason, const char *text);
 /* Queues a metric update. The label is copied. */
 void outbox_metric(struct outbox *n, enum outbox_metric metric, const char *label, double value);
-/* Moves all items into the result. Release it with outbox_fini() or outbox_flush(). */
+/*
+ * Moves all items from `n` to a new outbox. Release the returned outbox with outbox_fini() or
+ * outbox_flush().
+ */
 struct outbox outbox_take(struct outbox *n);
+/* Frees all items without emitting them. */
 void outbox_fini(struct outbox *n);
 
 /* ---- output ---- */
@@ -72,7 +79,10 @@ struct kube_recorder;
 struct outbox_sink {
 	const struct cache *cache;
 	struct kube_recorder *recorder;
-	/* This process's pod, or "" if unknown. If set, Pod Events need no cached Pod. */
+	/*
+	 * The name of this process's Pod, or "" if unknown. If the name is set, Events about a Pod
+	 * are emitted even when that Pod is not in the cache.
+	 */
 	const char *pod_name;
 	void (*on_metric)(enum outbox_metric metric, const char *label, double value); /* or NULL */
 };

@@ -15,8 +15,8 @@
 #define PASSWORDS_KEY  "password"
 
 /*
- * Builds the merge patch that syncs `copy` with objs->peers and objs->secrets, or the object to
- * create if `copy` is NULL. Returns false if no change is needed.
+ * Builds the merge patch that syncs `copy`, the speakers' password Secret, with objs->peers and
+ * objs->secrets, or the object to create if `copy` is NULL. Returns false if no change is needed.
  */
 bool passwords_patch(const struct objects *objs, const struct secret *copy, struct buf *out);
 
@@ -26,7 +26,10 @@ bool passwords_patch(const struct objects *objs, const struct secret *copy, stru
  */
 bool passwords_are_copied(const struct objects *objs, const struct secret *copy);
 
-/* Reconstructs the original Secrets in objs->secrets. They point into `a` and `copy`. */
+/*
+ * Rebuilds the BGPPeers' Secrets from `copy`, the speakers' password Secret, and stores them in
+ * objs->secrets. The rebuilt Secrets point into `a` and `copy`.
+ */
 void passwords_unpack(const struct secret *copy, struct arena *a, struct objects *objs);
 
 #endif

@@ -5,7 +5,7 @@
 #ifndef METALLB_SANDBOX_H
 #define METALLB_SANDBOX_H
 
-/* Applies all restrictions and logs any that fail. Call it before creating threads. */
+/* Applies all restrictions and logs any that fail. Must be called before creating threads. */
 void sandbox_enter(void);
 
 /*

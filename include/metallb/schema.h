@@ -1,7 +1,7 @@
 /*
  * Validates a metallb.io object offline as the API server would: metadata, structural schema and
- * cross-field rules. MetalLB's CRDs express those rules in CEL; ours rely on this code. Collects
- * all errors with their field paths. No I/O.
+ * cross-field rules. MetalLB's CRDs express those rules in CEL; metallb-c's CRDs rely on this code.
+ * Collects all errors with their field paths. No I/O.
  */
 #ifndef METALLB_SCHEMA_H
 #define METALLB_SCHEMA_H
@@ -44,6 +44,7 @@ struct schema_report {
 void api_schema_check(enum api_kind kind, struct json_object *json, struct json_object *old,
 		      struct schema_report *report);
 void schema_report_fini(struct schema_report *report);
-const char *schema_issue_type_name(enum schema_issue_type type); /* "FieldValueRequired", ... */
+/* Returns the Kubernetes name of the error type, such as "FieldValueRequired". */
+const char *schema_issue_type_name(enum schema_issue_type type);
 
 #endif

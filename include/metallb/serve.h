@@ -1,6 +1,6 @@
 /*
- * HTTP server on libwebsockets: HTTPS for webhooks and metrics, plain HTTP for health probes
- * and the dashboard.
+ * HTTP server on libwebsockets: HTTPS for webhooks and metrics, plain HTTP for health probes and
+ * the dashboard.
  *
  * A `struct serve` listens on one port and dispatches from a route table. A handler receives the
  * complete request and owns it, even after the client disconnects, until it calls serve_reply().
@@ -8,7 +8,8 @@
  *
  * Connections, header and body sizes, and the duration of each request stage are limited. TLS
  * handshakes and requests are scheduled fairly: the source IP that has used the least processing
- * time goes first. At the connection limit, the source IP with the most connections loses one.
+ * time goes first. At the connection limit, the server closes one connection of the source IP that
+ * has the most connections.
  */
 #ifndef METALLB_SERVE_H
 #define METALLB_SERVE_H
@@ -26,7 +27,8 @@ struct ev_loop;
 struct serve;
 struct serve_request;
 
-#define SERVE_BODY_MAX ((size_t)7 << 20) /* an object and its old version, 3 MiB each */
+/* The request body limit in bytes. An admission request holds two objects of up to 3 MiB each. */
+#define SERVE_BODY_MAX ((size_t)7 << 20)
 /*
  * Bodies above this size are limited to one per source IP and SERVE_LARGE_MAX in total. Further
  * large bodies are not read until a slot is free.
@@ -41,7 +43,8 @@ struct serve_request;
 
 #define SERVE_HEADER_TIMEOUT (10 * USEC_PER_SEC) /* from accept to complete headers, with TLS */
 #define SERVE_BODY_TIMEOUT   (20 * USEC_PER_SEC) /* from the headers to the end of the body */
-#define SERVE_REPLY_TIMEOUT  (40 * USEC_PER_SEC) /* for the handler, and again for sending */
+/* The time limit for the handler to reply, and separately for sending the response. */
+#define SERVE_REPLY_TIMEOUT (40 * USEC_PER_SEC)
 
 enum serve_method { SERVE_GET, SERVE_POST };
 
@@ -101,9 +104,10 @@ struct serve_options {
 int serve_new(struct ev_loop *loop, const struct serve_options *options, struct serve **out);
 /*
  * Closes all connections and returns NULL. Requests that handlers own stay valid until
- * serve_reply(). Do not call it from a handler.
+ * serve_reply(). Must not be called from a handler.
  */
 struct serve *serve_free(struct serve *s);
+/* Returns the TCP port on which the server listens. */
 uint16_t serve_port(const struct serve *s);
 /*
  * Sets the PEM certificate chain and key for new connections. TLS handshakes fail until a
@@ -144,6 +148,7 @@ void serve_wake(struct serve *s);
  * content_type is not copied.
  */
 void serve_reply(struct serve_request *r, int status, const char *content_type, struct buf *body);
+/* Like serve_reply(), with `text` as a plain-text body. */
 void serve_reply_text(struct serve_request *r, int status, const char *text);
 /* Like serve_reply(), but opens a stream of server-sent events. `data` is the first event. */
 void serve_reply_stream(struct serve_request *r, const char *data);

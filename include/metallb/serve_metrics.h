@@ -17,15 +17,16 @@ struct serve_metrics_options {
 	const char *addresses; /* comma-separated listen IPs; NULL or "": all */
 	uint16_t port;
 	const struct serve_tls *tls;
-	const char *cert_dir; /* with tls.crt and tls.key; "" or NULL: self-signed */
-	usec_t renew;         /* renewal interval if self-signed; 0: 30 days */
+	/* The directory with tls.crt and tls.key. "" or NULL selects a self-signed certificate. */
+	const char *cert_dir;
+	usec_t renew; /* renewal interval if self-signed; 0: 30 days */
 	struct kube_client *kube;
 	/* Called before each scrape to update gauges. May be NULL. */
 	void (*refresh)(void *user);
 	void *user;
 };
 
-/* Starts the server. Returns false and sets err if it cannot listen or set up TLS. */
+/* Starts the server. Returns false and sets err if the server cannot listen or set up TLS. */
 bool serve_metrics_new(struct ev_loop *loop, const struct serve_metrics_options *options,
 		       struct serve_metrics **out, struct err *err);
 struct serve_metrics *serve_metrics_free(struct serve_metrics *m);

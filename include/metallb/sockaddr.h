@@ -8,7 +8,10 @@
 
 #include "metallb/ip.h"
 
-/* Fills `out` and returns its length. `port` is in host byte order. */
+/*
+ * Stores the IP and port in `out` and returns the size of the socket address in bytes. `port` is in
+ * host byte order.
+ */
 socklen_t sockaddr_from_ip(const struct ip *ip, uint16_t port, struct sockaddr_storage *out);
 /* Sets the scope ID of a link-local IPv6 address. Leaves other addresses unchanged. */
 void sockaddr_set_scope(struct sockaddr_storage *ss, unsigned ifindex);

@@ -1,7 +1,7 @@
 /*
  * The speaker settings in the MetalLB resource. This table defines the speaker's flags and help,
  * the resource fields, admission validation, and the values that the operator passes to speakers.
- * Tests check the CRD and the configuration docs against it.
+ * Tests check the CRD and the configuration docs against the table.
  */
 #ifndef METALLB_SPEAKER_SETTINGS_H
 #define METALLB_SPEAKER_SETTINGS_H
@@ -64,7 +64,10 @@ struct speaker_setting {
 };
 extern const struct speaker_setting speaker_settings[SPEAKER_SETTINGS_N];
 
-/* Parses a value into 0 or 1, a port, or microseconds. The error does not name the setting. */
+/*
+ * Parses `text` into *value: 0 or 1 for a boolean, the number for a port, or microseconds for a
+ * duration. The error does not name the setting.
+ */
 bool speaker_setting_parse(const struct speaker_setting *s, const char *text, int64_t *value,
 			   struct err *err);
 /* Converts a JSON value from the resource to flag syntax. The caller frees the result. */

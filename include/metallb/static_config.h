@@ -9,10 +9,12 @@
 #include "metallb/config.h"
 
 #define STATIC_PORT_DEFAULT 7950
-#define STATIC_FILE_MAX     ((size_t)64 << 10) /* bytes of either file */
-#define STATIC_LIST_MAX     16                 /* VIPs, members or BGP peers */
-#define STATIC_KEYS_MAX     4
-#define STATIC_KEY_LEN      32 /* bytes */
+/* The maximum size in bytes of the configuration file and of the key file. */
+#define STATIC_FILE_MAX ((size_t)64 << 10)
+/* The maximum length of each list: VIPs, members and BGP peers. */
+#define STATIC_LIST_MAX 16
+#define STATIC_KEYS_MAX 4
+#define STATIC_KEY_LEN  32 /* bytes */
 
 struct static_member {
 	const char *name;
@@ -31,7 +33,8 @@ struct static_config {
 	uint16_t port;         /* UDP for heartbeats, TCP for status and metrics */
 	uint16_t api_port;
 	usec_t restart_grace; /* a whole number of seconds */
-	usec_t drain;         /* for requests in flight when an API server shuts down */
+	/* The time allowed for in-flight requests to finish when an API server shuts down. */
+	usec_t drain;
 };
 
 /*

@@ -21,7 +21,10 @@ struct table {
 	size_t n_entries, cap_entries, n_live, n_index;
 };
 
-/* Sets the process-wide hash key. Call it once, before using any table. Tests leave it zero. */
+/*
+ * Sets the process-wide hash key. Must be called once, before any table is used. Tests leave the
+ * key at zero.
+ */
 void table_seed(uint64_t k0, uint64_t k1);
 /* Returns the keyed SipHash-1-3 of the bytes, which is also usable as a fingerprint. */
 uint64_t table_hash(const void *key, size_t len);
@@ -30,6 +33,7 @@ void table_init(struct table *t);
 void table_fini(struct table *t); /* does not free the values */
 /* Sets a non-NULL value. Returns the previous value, or NULL. */
 void *table_set(struct table *t, const char *key, void *value);
+/* Like table_set(), for a binary key of `len` bytes. */
 void *table_set_n(struct table *t, const void *key, size_t len, void *value);
 /*
  * Returns the key's table-owned record, creating a zeroed one of `size` bytes if needed. The record
@@ -37,11 +41,13 @@ void *table_set_n(struct table *t, const void *key, size_t len, void *value);
  */
 void *table_record(struct table *t, const char *key, size_t size);
 void *table_find(const struct table *t, const char *key); /* NULL when absent */
+/* Like table_find(), for a binary key of `len` bytes. */
 void *table_find_n(const struct table *t, const void *key, size_t len);
 /* Returns the key's entry, or NULL. The entry is valid until a key is added. */
 const struct table_entry *table_find_entry(const struct table *t, const char *key);
 /* Removes a key and returns its value, or NULL. Safe for the current entry in table_for_each. */
 void *table_del(struct table *t, const char *key);
+/* Like table_del(), for a binary key of `len` bytes. */
 void *table_del_n(struct table *t, const void *key, size_t len);
 static inline size_t table_count(const struct table *t)
 {

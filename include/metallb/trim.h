@@ -20,12 +20,13 @@ static inline void trim_on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 	malloc_trim(0);
 }
 
+/* Starts the timer `w`, which calls malloc_trim() every TRIM_INTERVAL seconds. */
 static inline void trim_start(struct ev_loop *loop, ev_timer *w)
 {
 	/*
 	 * Disable glibc's fastbins (lists of small freed chunks), so that free() merges adjacent
-	 * chunks immediately. Otherwise, every large allocation must merge them first, and OpenSSL
-	 * makes a large allocation for each TLS record.
+	 * chunks immediately. Otherwise, every large allocation must merge the chunks first, and
+	 * OpenSSL makes a large allocation for each TLS record.
 	 */
 	mallopt(M_MXFAST, 0);
 	ev_timer_init(w, trim_on_timer, TRIM_INTERVAL, TRIM_INTERVAL);

@@ -55,7 +55,10 @@ struct write_request {
 };
 
 struct writer_spec {
-	/* The log message for failures, deduplicated per key. NULL if done() reports failures. */
+	/*
+	 * The message to log when a request fails. A repeated error is logged only once per key.
+	 * NULL if done() reports failures.
+	 */
 	const char *failure_message;
 	void (*next)(void *user, const char *key, usec_t now, struct write_request *request);
 	/*
@@ -71,7 +74,8 @@ struct writer_spec {
 	 */
 	const char *(*version)(void *user, const char *key);
 	void *user;
-	bool (*may_write)(void *may_write_user); /* gates each request; may be NULL */
+	/* Called before each request; returning false postpones the request. May be NULL. */
+	bool (*may_write)(void *may_write_user);
 	void *may_write_user;
 	usec_t debounce;      /* debounce delay between enqueue and reconcile */
 	usec_t retry_max;     /* maximum backoff; 0: KUBE_QUEUE_MAX */
@@ -87,9 +91,12 @@ struct writer_spec {
 
 struct writer;
 
-/* Creates a writer. The client and the data that spec points to must outlive it. */
+/* Creates a writer. The client and the data that spec points to must outlive the writer. */
 struct writer *writer_new(struct kube_client *client, const struct writer_spec *spec);
-/* Cancels in-flight requests, which the server may still execute. Returns NULL. */
+/*
+ * Frees the writer and cancels in-flight requests, which the server may still execute. Returns
+ * NULL.
+ */
 struct writer *writer_free(struct writer *w);
 /* Enqueues a key for reconciliation. The key is copied. */
 void writer_enqueue(struct writer *w, const char *key);
@@ -107,13 +114,15 @@ struct writer_fsm;
 struct writer_fsm *writer_fsm_new(const struct writer_spec *spec,
 				  const struct random_source *random);
 struct writer_fsm *writer_fsm_free(struct writer_fsm *w);
+/* Enqueues a copy of the key for reconciliation after the debounce delay. */
 void writer_fsm_enqueue(struct writer_fsm *w, const char *key, usec_t now);
 /*
- * Gets the next request, or returns false if none is due. *key is valid until its
+ * Gets the next request, or returns false if none is due. *key is valid until it is passed to
  * writer_fsm_done(). Release the request with write_request_fini().
  */
 bool writer_fsm_next(struct writer_fsm *w, usec_t now, const char **key,
 		     struct write_request *request);
+/* Wipes and frees the request's body, and frees the request's arena. */
 void write_request_fini(struct write_request *request);
 /*
  * Returns and clears the resource of the latest write that did not reach the cache within
@@ -127,7 +136,10 @@ bool writer_fsm_done(struct writer_fsm *w, const char *key, const struct kube_re
 usec_t writer_fsm_deadline(const struct writer_fsm *w);
 /* Makes all queued keys due immediately. */
 void writer_fsm_flush(struct writer_fsm *w);
-/* Returns true from writer_fsm_flush() until no key is due or in flight. */
+/*
+ * Reports whether a flush is in progress. A flush starts with writer_fsm_flush() and ends when no
+ * key is due or in flight.
+ */
 bool writer_fsm_is_flushing(struct writer_fsm *w, usec_t now);
 
 #endif

@@ -12,12 +12,16 @@
 #define X509_BACKDATE_S 3600 /* notBefore is backdated to tolerate clock skew */
 
 EVP_PKEY *x509_generate_key(void);
+/* Creates a self-signed CA certificate for `key` that expires after `days` days. */
 X509 *x509_generate_ca(EVP_PKEY *key, const char *common_name, int64_t now_s, int64_t days);
-/* Issues a certificate for one or more DNS names. It is self-signed if `ca` is NULL. */
+/*
+ * Issues a certificate for one or more DNS names. The certificate is self-signed if `ca` is NULL.
+ */
 X509 *x509_generate_serving(EVP_PKEY *key, const char *const *names, size_t n_names, X509 *ca,
 			    EVP_PKEY *ca_key, int64_t now_s, int64_t days);
-/* Both return PEM text, which the caller frees. */
+/* Returns the n certificates as PEM text, which the caller frees. */
 char *x509_write(X509 *const *items, size_t n);
+/* Returns the private key as PEM text, which the caller frees. */
 char *x509_write_key(EVP_PKEY *key);
 
 #endif

@@ -36,8 +36,8 @@ static inline void freep(void *p)
 }
 
 /*
- * Grow an array so that one more element fits: ARRAY_GROW(v->items, v->n, v->cap). Doubles; `arr`
- * may start as NULL with cap 0.
+ * Grow an array so that one more element fits: ARRAY_GROW(v->items, v->n, v->cap). Doubles the
+ * capacity if the array is full. `arr` may start as NULL with cap 0.
  */
 #define ARRAY_GROW(arr, n, cap)                                                                    \
 	do {                                                                                       \

@@ -38,7 +38,7 @@ const char *announce_reason_text(enum announce_reason reason)
 	return text[reason];
 }
 
-/* ---- the view ---- */
+/* ---- the view: cluster state shared by all Services' decisions ---- */
 
 static int node_cmp(const void *pa, const void *pb)
 {
@@ -172,7 +172,7 @@ const char **announce_ready_nodes(const struct announce_service *in, const struc
 	return nodes;
 }
 
-/* ---- the decision ---- */
+/* ---- deciding whether to announce a Service ---- */
 
 static bool class_matches(const struct service *svc, const char *wanted)
 {

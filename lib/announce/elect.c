@@ -1,6 +1,6 @@
 /*
- * The hash election that picks the layer 2 owner of a VIP. It is stateless, gives the same result
- * on every node, and matches MetalLB's byte for byte.
+ * The hash election that picks the layer 2 owner of a VIP. The election is stateless, gives the
+ * same result on every node, and matches MetalLB's byte for byte.
  */
 #include "metallb/announce.h"
 

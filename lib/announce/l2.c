@@ -9,7 +9,7 @@
 #include "lib/announce/view.h"
 #include "metallb/xalloc.h"
 
-/* The advertisements that apply to a service. */
+/* The L2Advertisements that apply to a Service. */
 struct matched_advs {
 	const struct config_l2adv **advs;
 	size_t n;
@@ -280,7 +280,10 @@ static enum announce_reason local_ineligible_reason(const struct announce_view *
 								      : ANNOUNCE_YES;
 }
 
-/* Returns this node's result for the VIPs of one pool. The caller sets .ip. */
+/*
+ * Returns whether and on which interfaces this node announces the VIPs of one pool. The caller sets
+ * .ip.
+ */
 static struct announce_l2_ip pool_group_evaluate(const struct announce_view *view,
 						 const struct announce_service *in,
 						 const struct pool_group *p, struct arena *a)

@@ -27,7 +27,7 @@ char *announce_community_format(const struct community_value *c, char buf[48])
 	return buf;
 }
 
-/* ---- one service ---- */
+/* ---- computing the routes of one Service ---- */
 
 static bool lists_disjoint(const struct strs *a, const struct strs *b)
 {
@@ -52,7 +52,10 @@ static struct families pool_families(const struct config_pool *pool)
 	return f;
 }
 
-/* Reports whether a and b could send a peer the same prefix with different localPref values. */
+/*
+ * Reports whether the BGPAdvertisements `a` and `b` could send a peer the same prefix with
+ * different localPref values.
+ */
 static bool advs_conflict(const struct config_bgpadv *a, const struct config_bgpadv *b,
 			  struct families f)
 {
@@ -128,7 +131,10 @@ static struct pool_result pool_evaluate(const struct announce_view *view,
 	return v;
 }
 
-/* Counts the ready pods on this node. Returns at least 1, as the node advertises the Service. */
+/*
+ * Counts the Service's ready pods on this node. Returns at least 1, so that an advertised route
+ * never has a link bandwidth of 0.
+ */
 static uint32_t pods_count(const struct announce_view *view, const struct announce_service *in,
 			   const struct ip *ip, struct arena *a)
 {
@@ -217,7 +223,7 @@ void bgp_decide(const struct announce_view *view, const struct announce_service 
 	d->bgp.reason = d->bgp.n_routes > 0 ? ANNOUNCE_YES : reasons[0];
 }
 
-/* ---- one peer ---- */
+/* ---- merging the routes for one BGP peer ---- */
 
 bool announce_peer_selects_node(const struct config_peer *peer, const struct labels *labels)
 {
@@ -241,7 +247,10 @@ static int route_cmp(const void *pa, const void *pb)
 	return strcmp((*a)->service, (*b)->service);
 }
 
-/* Sums the pods of sorted routes, counting each Service once even if it has several routes. */
+/*
+ * Sums the pod counts of routes that are sorted by Service, counting each Service once even if it
+ * has several routes.
+ */
 static uint32_t pods_sum(const struct announce_route *const *routes, size_t n)
 {
 	uint32_t sum = 0;

@@ -12,7 +12,7 @@ struct announce_view {
 	struct announce_options opt;
 	const struct config *cfg;
 	struct strs eligible;   /* eligible nodes with a live speaker, sorted */
-	struct strs interfaces; /* sorted */
+	struct strs interfaces; /* this node's interface names, sorted */
 	bool withdraw;
 	enum announce_reason node_reason; /* why this node is ineligible, or ANNOUNCE_YES */
 };
@@ -24,10 +24,15 @@ struct announce_view {
 const char **announce_ready_nodes(const struct announce_service *in, const struct ip *ip,
 				  struct arena *a, size_t *n);
 
-/* Fills in d->l2 from d->ips and d->pools, allocating in `a`. */
+/*
+ * Decides the Service's layer 2 announcements: fills in d->l2 from d->ips and d->pools, allocating
+ * in `a`.
+ */
 void l2_decide(const struct announce_view *view, const struct announce_service *in, struct arena *a,
 	       struct announce_decision *d);
-/* Fills in d->bgp from d->ips and d->pools, allocating in `a`. */
+/*
+ * Computes the Service's BGP routes: fills in d->bgp from d->ips and d->pools, allocating in `a`.
+ */
 void bgp_decide(const struct announce_view *view, const struct announce_service *in,
 		struct arena *a, struct announce_decision *d);
 

@@ -8,7 +8,7 @@
 #include "metallb/schema.h"
 
 struct check {
-	struct decoder path; /* only its path is used */
+	struct decoder path; /* used only to track the path of the field being validated */
 	struct schema_report *report;
 	struct schema_issue *issues;
 	const char **unknown, **suggestions;

@@ -86,7 +86,10 @@ static void check_annotations(struct check *c, json_object *annotations)
 			continue;
 		}
 		size += n + (value ? (size_t)json_object_get_string_len(value) : 0);
-		/* Unlike in label keys, the prefix may contain uppercase letters. */
+		/*
+		 * The prefix of an annotation key may contain uppercase letters, unlike that of a
+		 * label key.
+		 */
 		if (n < sizeof(lower)) {
 			for (size_t i = 0; i < n; i++)
 				lower[i] = (char)tolower((unsigned char)key[i]);

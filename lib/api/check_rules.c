@@ -1,6 +1,6 @@
 /*
- * Validation rules that a field's schema cannot express. MetalLB's CRDs use CEL for them. Our CRDs
- * avoid CEL to support older API servers, so the admission webhook enforces such rules.
+ * Validation rules that a field's schema cannot express. MetalLB's CRDs use CEL for these rules.
+ * Our CRDs avoid CEL to support older API servers, so the admission webhook enforces such rules.
  */
 #include <stdio.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /*
- * Schema tables of the core kinds: Service, Node, Namespace, Pod, Secret and ConfigMap. They list
- * only the fields in use and are lenient, because the API server has validated the objects.
+ * Schema tables of the core kinds: Service, Node, Namespace, Pod, Secret and ConfigMap. The tables
+ * list only the fields in use and are lenient, because the API server has validated the objects.
  */
 #include <string.h>
 
@@ -95,7 +95,7 @@ static const struct field port_fields[] = {
 static const struct shape port_shape = SHAPE(port_fields, struct service_port);
 
 /*
- * Decodes an EndpointSlice's port number. The API server does not check its range, so an
+ * Decodes an EndpointSlice's port number. The API server does not check the port's range, so an
  * out-of-range port decodes to 0 instead of failing.
  */
 static bool slice_port_number(struct decoder *d, json_object *value, void *base)
@@ -238,7 +238,10 @@ static void node_conditions_encode(struct buf *out, const void *base)
 	buf_add_char(out, ']');
 }
 
-/* Decoding does not distinguish InternalIP from ExternalIP, so all are encoded as InternalIP. */
+/*
+ * Decoding does not distinguish InternalIP from ExternalIP, so all node IPs are encoded as
+ * InternalIP.
+ */
 static void node_addresses_encode(struct buf *out, const void *base)
 {
 	encode_objects(out, "addresses", "\"type\":\"InternalIP\"", "address",

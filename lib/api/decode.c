@@ -125,7 +125,7 @@ static const char *replace_nul(const struct decoder *d, const char *s, size_t *l
 		if (s[i])
 			buf_add_char(&text, s[i]);
 		else
-			buf_add_str(&text, "\xef\xbf\xbd"); /* U+FFFD */
+			buf_add_str(&text, "\xef\xbf\xbd"); /* U+FFFD, the replacement character */
 	}
 	*len = text.len;
 	return arena_strdup(d->arena, buf_str(&text));
@@ -194,7 +194,7 @@ static int kv_cmp(const void *a, const void *b)
 	return strcmp(((const struct kv *)a)->key, ((const struct kv *)b)->key);
 }
 
-/* This annotation is dropped because it is unused and can be large. */
+/* kubectl's last-applied annotation is dropped because it is unused and can be large. */
 #define LAST_APPLIED "kubectl.kubernetes.io/last-applied-configuration"
 
 bool decode_map(struct decoder *d, json_object *value, struct labels *out)
@@ -234,7 +234,11 @@ bool decode_time(struct decoder *d, json_object *value, usec_t *out)
 		return decode_fail_type(d, value, "a string");
 	if (clock_parse_rfc3339(json_object_get_string(value), out))
 		return true;
-	*out = 0; /* The API server also emits years outside 0000-9999. */
+	/*
+	 * Lenient decoding uses 0 for an unparsable time, because the API server can emit years
+	 * outside 0000-9999.
+	 */
+	*out = 0;
 	if (!d->lenient)
 		return decode_fail(d, "invalid RFC 3339 timestamp: \"%.40s\"",
 				   json_object_get_string(value));
@@ -411,12 +415,15 @@ static bool decode_field(struct decoder *d, const struct field *f, json_object *
 		return f->decode(d, value, base);
 	case FT_INT_OR_STRING:
 	case FT_INT_OR_STRING_MAP:
-		break; /* always FF_SKIP or FF_RAW */
+		break; /* Unreachable: fields of these types have FF_SKIP or FF_RAW. */
 	}
 	return true;
 }
 
-/* Applies the defaults of an absent field. Fails if it is required and its parent is present. */
+/*
+ * Applies the defaults of an absent field. Fails if the field is required and its parent is
+ * present.
+ */
 static bool decode_absent(struct decoder *d, const struct field *f, bool parent, void *base)
 {
 	void *at = (char *)base + f->offset;

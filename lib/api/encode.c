@@ -79,7 +79,10 @@ static void encode_list(struct buf *out, const struct field *f, const void *at)
 	buf_add_char(out, ']');
 }
 
-/* Omits an empty object unless it is required or its presence is significant. */
+/*
+ * Encodes a nested object. An empty object is omitted unless the field is required or was recorded
+ * as present during decoding.
+ */
 static void encode_object(struct buf *out, const struct field *f, const void *base)
 {
 	size_t before = out->len, start;

@@ -15,8 +15,8 @@
 /* ---- packed in-memory format ---- */
 
 /*
- * Each endpoint is a byte with the conditions (never 0), the node name and its NUL, a byte with the
- * IP family, and the IP's 0, 4 or 16 bytes.
+ * Each endpoint is packed as: one byte of condition flags (never 0), the NUL-terminated node name,
+ * one byte for the IP family, and 0, 4 or 16 bytes of IP address.
  */
 #define IS_ENDPOINT 0x80u
 #define HAS_ADDRESS 0x40u
@@ -62,7 +62,7 @@ bool slice_read(struct endpoint *ep)
 	return true;
 }
 
-/* ---- from JSON ---- */
+/* ---- JSON decoding and encoding ---- */
 
 static const char *node_name_of(struct decoder *d, json_object *value)
 {
@@ -175,7 +175,7 @@ static void slice_endpoints_encode(struct buf *out, const void *base)
 	buf_add_char(out, ']');
 }
 
-/* Packs a subset's addresses or notReadyAddresses. */
+/* Appends the addresses or notReadyAddresses of a core/v1 Endpoints subset to `packed`. */
 static bool subset_addresses(struct decoder *d, json_object *list, uint8_t ready,
 			     struct buf *packed)
 {
@@ -241,7 +241,7 @@ bool slice_is_endpoints(const struct api_object *obj)
 	       !labels_get(&obj->meta.labels, SERVICE_LABEL);
 }
 
-/* To save memory, a slice keeps only the label that names its Service. */
+/* To save memory, a decoded EndpointSlice keeps only the label that names its Service. */
 static bool slice_labels(struct decoder *d, json_object *value, void *base)
 {
 	json_object *name = decode_member(value, SERVICE_LABEL);

@@ -38,7 +38,7 @@ static const struct api_kind_info kinds[API_KIND_COUNT] = {
 	[API_DAEMONSET] = {"DaemonSet", "daemonsets", "apps", "v1", true},
 };
 
-/* Versions and kinds accepted in addition to the defaults. */
+/* Versions and kinds accepted in addition to those in kinds[]. */
 static const struct {
 	const char *api_version, *kind;
 	enum api_kind is;
@@ -59,7 +59,8 @@ static bool meta_deleting(struct decoder *d, json_object *value, void *base)
 static void meta_deleting_encode(struct buf *out, const void *base)
 {
 	if (((const struct meta *)base)->deleting)
-		encode_string(out, "deletionTimestamp", "1970-01-01T00:00:00Z"); /* placeholder */
+		/* The actual deletion time is not stored, so encode a placeholder. */
+		encode_string(out, "deletionTimestamp", "1970-01-01T00:00:00Z");
 }
 
 static const struct field meta_fields[] = {

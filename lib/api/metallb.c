@@ -1,5 +1,6 @@
 /*
- * Schema tables of the metallb.io configuration kinds. A test checks that they match crds/.
+ * Schema tables of the metallb.io configuration kinds. A test checks that the tables match the CRDs
+ * in crds/.
  */
 #include <string.h>
 
@@ -117,7 +118,7 @@ static const struct field l2_spec_fields[] = {
 };
 static const struct shape l2_spec = SHAPE(l2_spec_fields, struct l2advertisement);
 
-/* For kinds whose status has no fields. */
+/* The schema of a status that has no fields. */
 static const struct shape empty_shape = {.n_fields = 0};
 
 static const struct field l2_fields[] = {

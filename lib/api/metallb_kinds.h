@@ -13,7 +13,7 @@ extern const struct shape schema_condition; /* metav1.Condition */
 
 extern const struct shape schema_affinity, schema_toleration, schema_resources; /* podspec.c */
 
-/* Parses a label selector operator. Returns SEL_INVALID if it is unknown. */
+/* Parses a label selector operator. Returns SEL_INVALID for an unknown operator. */
 enum selector_op selector_op_parse(const char *text);
 
 #endif

@@ -1,6 +1,6 @@
 /*
  * Structural schemas of the pod template fields that the MetalLB resource passes through: affinity,
- * tolerations and resources. They are validated but never decoded.
+ * tolerations and resources. These fields are validated but never decoded.
  */
 #include "lib/api/metallb_kinds.h"
 

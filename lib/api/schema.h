@@ -1,7 +1,7 @@
 /*
  * Schema tables ("shapes") that describe the JSON of each kind. Each row gives a field's type,
  * bounds, default, and offset in the decoded struct. The tables drive decoding (decode.c), encoding
- * (encode.c) and validation (check.c). A test compares them with the CRDs.
+ * (encode.c) and validation (check.c). A test compares the tables with the CRDs.
  */
 #ifndef METALLB_API_SCHEMA_H
 #define METALLB_API_SCHEMA_H
@@ -61,7 +61,7 @@ struct field {
 	const char *def_text; /* like def, for a string */
 	const char *pattern;  /* regular expression for a string */
 	const char *list_key;
-	const char *const *enums;  /* NULL-terminated */
+	const char *const *enums;  /* the allowed string values, NULL-terminated */
 	const struct shape *shape; /* for FT_OBJECT and FT_LIST */
 	bool (*decode)(struct decoder *d, json_object *value, void *base);
 	size_t present; /* offset of a bool that is set if the field is present, or 0 */
@@ -72,7 +72,7 @@ struct field {
 struct shape {
 	const struct field *fields;
 	size_t n_fields;
-	size_t size;                  /* of one list element or of the whole object */
+	size_t size;                  /* size in bytes of the decoded struct */
 	const struct shape *metadata; /* the metadata fields to decode; NULL: schema_metadata */
 	/* Optional. Runs after all fields are decoded; returns false to reject the object. */
 	bool (*finish)(struct decoder *d, void *base);
@@ -88,31 +88,47 @@ struct decoder {
 	struct arena *arena;
 	struct buf path;
 	struct err *err;
-	bool lenient; /* no size limits, NUL is replaced: see API_STRING_MAX */
+	bool lenient; /* Skip the size limits, and replace NUL characters instead of failing. */
 };
 
 /* Sets d->err to "path: reason" and returns false. */
 bool decode_fail(struct decoder *d, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* Like decode_fail(), for a value that is not of the `expected` type. */
 bool decode_fail_type(struct decoder *d, json_object *value, const char *expected);
-/* Extend the error path by a member or an index. Pass the result to decode_leave() to undo. */
+/*
+ * Appends a member name to the field path used in error messages. Returns a mark for
+ * decode_leave().
+ */
 size_t decode_enter(struct decoder *d, const char *name);
+
+/* Like decode_enter(), but appends the array index `i`. */
 size_t decode_enter_index(struct decoder *d, size_t i);
+
+/* Restores the field path to the `mark` that decode_enter() or decode_enter_index() returned. */
 void decode_leave(struct decoder *d, size_t mark);
 
 /*
  * Decodes `json` into the struct at `base`, or fills in the defaults if `json` is NULL. Like the
- * decoders below, it allocates in d->arena and sets d->err on failure.
+ * decoders below, this function allocates in d->arena and sets d->err on failure.
  */
 bool decode_shape(struct decoder *d, const struct shape *shape, json_object *json, void *base);
-/* Returns a string that is valid as long as the arena, or NULL on error. */
+/* Decodes a JSON string. The result is valid as long as d->arena. Returns NULL on error. */
 const char *decode_string(struct decoder *d, json_object *value);
 /* Like decode_string(), but the result may be borrowed from `value`. `length` may be NULL. */
 const char *decode_borrow(struct decoder *d, json_object *value, size_t *length);
-/* Decode a value of the named type. Maps are sorted by key; times are RFC 3339. */
+/* Decodes a 64-bit integer. Returns false and sets d->err for any other value. */
 bool decode_int(struct decoder *d, json_object *value, int64_t *out);
+
+/* Decodes a boolean. Returns false and sets d->err for any other value. */
 bool decode_bool(struct decoder *d, json_object *value, bool *out);
+
+/* Decodes a map of strings and sorts it by key. Returns false and sets d->err on failure. */
 bool decode_map(struct decoder *d, json_object *value, struct labels *out);
+
+/*
+ * Decodes an RFC 3339 timestamp. An unparsable string is an error, or yields 0 if d->lenient is
+ * set.
+ */
 bool decode_time(struct decoder *d, json_object *value, usec_t *out);
 /* Gets an array's length. Fails if the value is not an array or exceeds the size limit. */
 bool decode_list_size(struct decoder *d, json_object *value, size_t *n);
@@ -130,9 +146,13 @@ void encode_string(struct buf *out, const char *name, const char *value);
 void encode_objects(struct buf *out, const char *name, const char *head, const char *member,
 		    const struct strs *values);
 
-/* Return the static schema table of a kind. An empty `api_version` selects the default version. */
+/* Returns the static schema table of a kind. An empty `api_version` selects the default version. */
 const struct shape *schema_shape(enum api_kind kind, const char *api_version);
+
+/* Like schema_shape(), for built-in Kubernetes kinds only. */
 const struct shape *schema_core_shape(enum api_kind kind);
+
+/* Like schema_shape(), for metallb.io kinds only. */
 const struct shape *schema_metallb_shape(enum api_kind kind, const char *api_version);
 extern const struct shape schema_metadata;
 extern const struct shape schema_selector;

@@ -95,7 +95,7 @@ bool selectors_match_any(const struct selectors *s, const struct labels *labels)
 	return false;
 }
 
-/* ---- syntax ---- */
+/* ---- validating labels and selectors ---- */
 
 static bool is_alnum(char c)
 {

@@ -47,7 +47,7 @@ static bool reject(struct reader *r, const char *reason)
 	return err_set(r->err, "line %zu: %s", r->event.start_mark.line + 1, reason);
 }
 
-/* Move to the next event. */
+/* Advances to the next libyaml parser event. Returns false and sets r->err on a syntax error. */
 static bool next(struct reader *r)
 {
 	if (r->has_event)

@@ -96,7 +96,11 @@ void buf_add_json_str(struct buf *b, const char *str, size_t len)
 			buf_add_str(b, "\\ufffd");
 			n = 1;
 		} else if (n == 3 && memcmp(s + i, "\xef\xbf\xbd", n) == 0) {
-			buf_add_str(b, "\\ufffd"); /* so that a round trip encodes identically */
+			/*
+			 * Escape a literal U+FFFD too, so that decoding and encoding the output
+			 * again yields the same text.
+			 */
+			buf_add_str(b, "\\ufffd");
 		} else if (s[i] == '"' || s[i] == '\\') {
 			buf_add_char(b, '\\');
 			buf_add_char(b, (char)s[i]);

@@ -11,7 +11,10 @@
 #define YEAR_0     ((usec_t)-62167219200) /* seconds since 1970 */
 #define YEAR_10000 ((usec_t)253402300800)
 
-/* Formats whole seconds. Returns the remaining microseconds, nonnegative even before 1970. */
+/*
+ * Formats `wall` as a UTC date and time, to whole seconds. Returns the remaining microseconds,
+ * nonnegative even before 1970.
+ */
 static int format_date(usec_t wall, char *buf, size_t capacity)
 {
 	int micro = (int)(((wall % USEC_PER_SEC) + USEC_PER_SEC) % USEC_PER_SEC);

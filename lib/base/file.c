@@ -21,7 +21,7 @@ int file_read(const char *path, size_t max, struct buf *out)
 	}
 	if (n < 0)
 		result = -errno;
-	explicit_bzero(chunk, sizeof(chunk)); /* may contain private keys */
+	explicit_bzero(chunk, sizeof(chunk)); /* the file may contain private keys */
 	close(fd);
 	return result;
 }

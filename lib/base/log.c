@@ -21,7 +21,7 @@
 #include "metallb/buf.h"
 #include "metallb/xalloc.h"
 
-#define VALUE_MAX      4096 /* longer values are truncated */
+#define VALUE_MAX      4096 /* bytes; longer field values are truncated */
 #define LIMIT_INTERVAL (10 * USEC_PER_SEC)
 #define LIMIT_BURST    20
 #define FLUSH_MAX_MS   250 /* flush timeout at exit, in case stdout is blocked */
@@ -73,7 +73,7 @@ static void add_pair(struct buf *b, const char *key, const char *value)
 	add_value(b, value);
 }
 
-/* Returns false on a write error, which loses the rest of the line. */
+/* Writes one line to stdout. Returns false on a write error, which loses the rest of the line. */
 static bool write_line(const char *p, size_t n)
 {
 	while (n > 0) {
@@ -144,7 +144,7 @@ static void put_line(const char *line, size_t n)
 	pthread_mutex_unlock(&writer.lock);
 }
 
-/* Logs the number of dropped lines after output resumes. Requires the lock. */
+/* Logs the number of dropped lines after output resumes. The caller must hold writer.lock. */
 static void report_dropped(void)
 {
 	size_t before = writer.queue.len;
@@ -162,7 +162,10 @@ static void report_dropped(void)
 	atomic_fetch_add(&unwritten, writer.queue.len - before);
 }
 
-/* Returns the number of lines that failed. *ok reports whether the last line was written. */
+/*
+ * Writes `lines` to stdout and returns the number of lines that could not be written. *ok reports
+ * whether the last line was written.
+ */
 static unsigned write_lines(const struct buf *lines, bool *ok)
 {
 	const char *end = lines->data + lines->len;
@@ -266,7 +269,7 @@ uint64_t log_dropped(void)
 	return n;
 }
 
-/* ---- lines ---- */
+/* ---- formatting and rate-limiting log lines ---- */
 
 static bool is_enabled(enum log_level level)
 {

@@ -17,9 +17,9 @@
 #include "metallb/xalloc.h"
 
 struct series {
-	double value; /* the sum, for a histogram */
+	double value; /* the current value; for a histogram, the sum of all observations */
 	uint64_t count;
-	uint64_t *bucket; /* per bound, not cumulative */
+	uint64_t *bucket; /* observations per histogram bucket, not cumulative */
 };
 
 struct metric {

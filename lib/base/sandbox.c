@@ -1,7 +1,7 @@
 /*
- * A seccomp filter on top of the container runtime's profile. It denies exec, process inspection,
- * namespaces, mounts, kernel modules, keyrings and bpf(). It is a denylist because future library
- * versions may need new system calls.
+ * A seccomp filter on top of the container runtime's profile. The filter denies exec, process
+ * inspection, namespaces, mounts, kernel modules, keyrings and bpf(). A denylist is used because
+ * future library versions may need new system calls.
  */
 #include "metallb/sandbox.h"
 
@@ -34,7 +34,7 @@
 
 #ifdef ARCH
 
-#define X32_BIT 0x40000000u /* marks x32 ABI system calls, which would bypass the list */
+#define X32_BIT 0x40000000u /* marks x32 ABI system calls, which would bypass the denylist */
 
 #ifdef __s390x__
 #define CLONE_FLAGS 1 /* index of clone()'s flags argument */

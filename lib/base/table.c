@@ -1,7 +1,7 @@
 /*
- * Entries are stored in insertion order, with an open-addressing index. Deleted entries leave
- * tombstones until the next rebuild. The hash is keyed, so tenants cannot choose colliding names.
- * No I/O.
+ * A hash table. Entries are stored in insertion order, with an open-addressing index. Deleted
+ * entries leave tombstones until the next rebuild. The hash is keyed, so tenants cannot choose
+ * colliding names. No I/O.
  */
 #include "metallb/table.h"
 
@@ -40,7 +40,7 @@ static inline void sip_word(uint64_t v[4], uint64_t m)
 	v[0] ^= m;
 }
 
-/* SipHash-1-3 (Aumasson, Bernstein); words in the machine's byte order. */
+/* Computes SipHash-1-3 (Aumasson and Bernstein), reading 64-bit words in host byte order. */
 uint64_t table_hash(const void *key, size_t len)
 {
 	const uint8_t *p = key;

@@ -12,22 +12,29 @@
 
 #define AUTHCACHE_MAX  64
 #define AUTHCACHE_HASH 32
-/* TTLs. A revoked token or permission keeps working for up to AUTHCACHE_ALLOW_TTL. */
+/*
+ * How long results stay cached. A revoked token or permission keeps working for up to
+ * AUTHCACHE_ALLOW_TTL.
+ */
 #define AUTHCACHE_ALLOW_TTL (60 * USEC_PER_SEC)
 #define AUTHCACHE_DENY_TTL  (10 * USEC_PER_SEC)
 
 struct authcache {
 	struct authcache_entry {
 		uint8_t hash[AUTHCACHE_HASH];
-		int status; /* HTTP: 200, 401, 403; 0: unused */
+		int status; /* HTTP status 200, 401 or 403; 0 marks an unused entry */
 		usec_t expires;
 	} entries[AUTHCACHE_MAX];
 };
 
+/* Computes the cache key of a bearer token: its SHA-256 hash. */
 void authcache_hash(const char *token, uint8_t hash[AUTHCACHE_HASH]);
 /* Returns the cached HTTP status, or 0 on a miss. */
 int authcache_find(const struct authcache *c, const uint8_t hash[AUTHCACHE_HASH], usec_t now);
-/* Caches a status. If the cache is full, evicts the entry that expires first. */
+/*
+ * Caches the HTTP status for a token's hash. If the cache is full, evicts the entry that expires
+ * first.
+ */
 void authcache_add(struct authcache *c, const uint8_t hash[AUTHCACHE_HASH], int status, usec_t now);
 
 #endif

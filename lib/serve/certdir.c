@@ -22,7 +22,7 @@ struct serve_certdir {
 	char *dir;
 	void (*on_ca)(void *user, const char *pem);
 	void *user;
-	struct buf cert, key, ca; /* content at the last poll */
+	struct buf cert, key, ca; /* file contents at the last poll */
 	bool polled;
 };
 

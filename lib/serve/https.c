@@ -41,13 +41,13 @@
 #define FDS_SPARE      16    /* descriptors reserved for libwebsockets */
 #define READ_MAX       16384 /* bytes per read: one TLS record */
 /*
- * libwebsockets' own timeout in seconds. It is only a fallback, because this file enforces shorter
- * deadlines.
+ * libwebsockets' own timeout in seconds. This timeout is only a fallback, because this file
+ * enforces shorter deadlines.
  */
 #define LWS_TIMEOUT_S 300
 /* The time allowed for the response if the client sent data beyond its request. */
 #define PIPELINED_TIMEOUT (1 * USEC_PER_SEC)
-/* The estimated CPU time of a TLS handshake, charged to the source in advance. */
+/* The estimated CPU time of a TLS handshake, charged to the client's source IP in advance. */
 #define HANDSHAKE_TIME ((usec_t)500)
 
 static struct log_limit lws_limit;
@@ -225,7 +225,7 @@ static void conn_new(struct serve *s, int fd, struct task_source *source)
 	struct conn *c = xcalloc(1, sizeof(*c));
 	int on = 1;
 
-	/* Send small responses immediately. The deadlines detect dead clients. */
+	/* Disable Nagle's algorithm so that small responses are sent immediately. */
 	if (setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on)) < 0)
 		log_debug("serve: failed to set TCP_NODELAY", "error", strerror(errno), NULL);
 	c->serve = s;
@@ -322,7 +322,7 @@ static void on_accept(struct ev_loop *loop, struct ev_io *io, int events)
 	serve_schedule(s);
 }
 
-/* Returns a connection whose own or request deadline has passed, or NULL. */
+/* Returns a connection that has timed out or whose request has timed out, or NULL. */
 static struct conn *conn_find_expired(struct serve *s, usec_t now)
 {
 	struct list *pos;
@@ -507,7 +507,10 @@ static void serve_copy_tls(struct serve *s, const struct serve_tls *tls)
 	s->tls.groups = tls->groups ? xstrdup(tls->groups) : NULL;
 }
 
-/* Returns a quarter of the shortest timeout in seconds, at most SWEEP_MAX_S. */
+/*
+ * Returns the interval between deadline checks in seconds: a quarter of the shortest timeout, but
+ * at most SWEEP_MAX_S.
+ */
 static double sweep_interval(const struct serve *s)
 {
 	usec_t t = s->header_timeout;
@@ -554,7 +557,7 @@ int serve_new(struct ev_loop *loop, const struct serve_options *o, struct serve 
 	if (r < 0)
 		return r;
 	*out = s;
-	s = NULL; /* ownership moved */
+	s = NULL; /* The caller now owns the server, so skip the cleanup. */
 	return 0;
 }
 

@@ -14,13 +14,13 @@
 
 struct serve {
 	struct ev_loop *loop;
-	struct lws_context *lws; /* with one virtual host */
+	struct lws_context *lws; /* libwebsockets context with one virtual host */
 	struct lws_vhost *vhost;
 	char *name;
 	const struct serve_route *routes;
 	size_t n_routes;
 	const struct serve_header *headers;
-	ev_prepare prepare; /* active with no_plugin */
+	ev_prepare prepare; /* runs serve_poll_prepare() if serve_options.no_plugin is set */
 	struct serve_tls tls;
 	bool is_tls, closing;
 	struct tls_identity *identity;
@@ -47,12 +47,12 @@ struct conn {
 	struct serve *serve;
 	struct task_source *source;
 	struct task task; /* the task that passes the socket to libwebsockets */
-	int fd;           /* -1 after adoption */
-	struct lws *wsi;  /* NULL before adoption */
-	usec_t deadline;  /* applies while there is no request */
-	ev_io io;         /* see poll.c */
+	int fd;           /* the socket; -1 once libwebsockets has taken it over */
+	struct lws *wsi;  /* libwebsockets' handle; NULL until the library takes over the socket */
+	usec_t deadline;  /* when to close the connection if no request is in progress */
+	ev_io io;         /* watches the socket if serve_options.no_plugin is set */
 	struct serve_request *request;
-	bool used;   /* has received its only request */
+	bool used;   /* The connection has received a request, and accepts no second one. */
 	bool killed; /* closing; libwebsockets is still flushing */
 };
 
@@ -66,7 +66,7 @@ enum stage {
 struct serve_request {
 	struct serve *serve; /* NULL once the connection is closed */
 	struct conn *conn;   /* NULL once the connection is closed */
-	struct lws *wsi;     /* likewise */
+	struct lws *wsi;     /* NULL once the connection is closed */
 	struct task task;
 	const struct serve_route *route;
 	enum stage stage;
@@ -77,9 +77,13 @@ struct serve_request {
 	struct ip source;
 	struct buf body;
 	size_t body_left; /* Bytes of the Content-Length that have not arrived. */
-	bool is_large;    /* has held a large-body slot since `started_at` */
+	/*
+	 * Since `started_at`, the request has held one of the SERVE_LARGE_MAX slots for bodies
+	 * larger than SERVE_BODY_SMALL.
+	 */
+	bool is_large;
 	usec_t started_at;
-	bool awaits_slot; /* waiting for a large-body slot */
+	bool awaits_slot; /* Reading is paused until a slot for a large body is free. */
 	void *state;      /* see serve_request_set_state() */
 	void (*free_state)(void *state);
 
@@ -90,7 +94,9 @@ struct serve_request {
 	bool is_stream; /* Server-sent events: the response never ends. */
 };
 
-/* The request lifecycle, in request.c. None of these functions closes a connection. */
+/* ---- the request lifecycle (request.c); these functions never close a connection ---- */
+
+/* Creates the connection's request, copying `len` bytes of the URL path. */
 struct serve_request *request_new(struct conn *conn, const char *path, size_t len);
 /* Validates the headers. Call request_body_end() when the body is complete. */
 void request_start(struct serve_request *r);
@@ -99,6 +105,11 @@ void request_start(struct serve_request *r);
  * the Content-Length, which libwebsockets 4.3 delivers as part of the body.
  */
 bool request_body(struct serve_request *r, const void *data, size_t len);
+
+/*
+ * Queues a fully received request for its handler, or sends the error response if the request's
+ * headers were rejected.
+ */
 void request_body_end(struct serve_request *r);
 /* Rejects a request in STAGE_BODY with an HTTP error status. */
 void request_reject(struct serve_request *r, int status);
@@ -107,7 +118,7 @@ int request_write(struct serve_request *r);
 /* Detaches the request from its connection and frees it, unless a handler owns it. */
 void request_detach(struct serve_request *r);
 
-/* Rearms the scheduler's timer. Call it after changing `scheduler`. */
+/* Rearms the scheduler's timer. Call after changing `scheduler`. */
 void serve_schedule(struct serve *s);
 /* Closes the connection. With unsent data, libwebsockets may need another loop iteration. */
 void conn_kill(struct conn *c);

@@ -17,7 +17,7 @@
 #include "metallb/xalloc.h"
 
 #define CONNECTIONS_MAX  32
-#define REVIEWS_MAX      16 /* concurrent reviews */
+#define REVIEWS_MAX      16 /* maximum number of tokens being verified at once */
 #define SELF_SIGNED_DAYS 365
 #define RENEW            (30 * 24 * 3600 * USEC_PER_SEC)
 #define CONTENT_TYPE     "text/plain; version=0.0.4; charset=utf-8"
@@ -29,7 +29,7 @@ static const struct kube_resource accessreviews = {
 
 struct serve_metrics {
 	struct ev_loop *loop;
-	ev_timer renew; /* of the self-signed certificate */
+	ev_timer renew; /* renews the self-signed certificate */
 	struct serve *serve;
 	struct serve_certdir *certdir;
 	struct kube_client *kube;
@@ -110,7 +110,7 @@ static void on_access(void *user, const struct kube_result *result)
 	review_end(a, json_true(kube_json_get(result->body, "status"), "allowed") ? 200 : 403);
 }
 
-/* Returns a SubjectAccessReview for the TokenReview's user as JSON. The caller frees it. */
+/* Returns a SubjectAccessReview for the TokenReview's user as JSON. The caller frees the string. */
 static char *access_review(struct json_object *user)
 {
 	static const char *const fields[][2] = {

@@ -61,7 +61,7 @@ static void request_continue(struct serve_request *r)
 	    strcasecmp(expect, "100-continue") != 0)
 		return;
 	memcpy(line + LWS_PRE, text, sizeof(text) - 1);
-	/* Later I/O detects a broken connection. */
+	/* Ignore write errors, because later I/O detects a broken connection. */
 	(void)lws_write(r->wsi, line + LWS_PRE, sizeof(text) - 1,
 			LWS_WRITE_HTTP_HEADERS_CONTINUATION);
 }
@@ -81,7 +81,10 @@ static void large_begin(struct serve_request *r)
 	r->serve->n_large++;
 }
 
-/* Gives a free slot to the paused request whose source has the highest priority. */
+/*
+ * Resumes one request that is waiting to upload a large body, if the concurrency limits allow.
+ * Picks the request whose source IP has the highest scheduling priority.
+ */
 static void large_resume(struct serve *s)
 {
 	struct serve_request *next = NULL;
@@ -221,7 +224,10 @@ static bool header_is_type(struct lws *wsi, const char *want)
 	return strncasecmp(text, want, n) == 0 && strchr("; \t", text[n]) != NULL;
 }
 
-/* Sets r->route. Returns 0 or an HTTP error status. */
+/*
+ * Sets r->route to the route that matches the request's path and method. Returns 0 or an HTTP error
+ * status.
+ */
 static int request_find_route(struct serve_request *r)
 {
 	const struct serve *s = r->serve;
@@ -232,7 +238,7 @@ static int request_find_route(struct serve_request *r)
 
 		if (route->path && strcmp(route->path, r->path) != 0)
 			continue;
-		r->route = route; /* for the Allow header too */
+		r->route = route; /* also needed for the Allow header of a 405 response */
 		if (has_header(r->wsi,
 			       route->method == SERVE_GET ? WSI_TOKEN_GET_URI : WSI_TOKEN_POST_URI))
 			return 0;
@@ -471,7 +477,7 @@ static int write_head(struct serve_request *r)
 	for (const struct serve_header *h = r->serve->headers; h && h->name; h++)
 		if (!add_header(r->wsi, h->name, h->value, &p, end))
 			return -1;
-	/* Without a Content-Length, libwebsockets adds this header itself. */
+	/* Without a Content-Length, libwebsockets adds "Connection: close" itself. */
 	if (!r->is_stream && !add_header(r->wsi, "connection:", "close", &p, end))
 		return -1;
 	return lws_finalize_write_http_header(r->wsi, start, &p, end) ? -1 : 0;

@@ -17,7 +17,10 @@
  * factor.
  */
 #define SCHEDULER_PENALTY_FACTOR 10
-/* The pause time that may accumulate before tasks are throttled. */
+/*
+ * Each task adds its run time to a pause that the scheduler owes the rest of the program. Tasks are
+ * delayed once the owed pause exceeds this limit.
+ */
 #define SCHEDULER_SLICE (5 * USEC_PER_MSEC)
 
 struct task_source {
@@ -25,7 +28,8 @@ struct task_source {
 	struct ip ip;
 	unsigned refcount;
 	usec_t penalty_until; /* The source with the lowest value goes first. */
-	bool has_large_slot;  /* The source holds a large-body slot; set by the server. */
+	/* The server is receiving or handling a large request body from this IP. */
+	bool has_large_slot;
 };
 
 /* A queued task. */
@@ -43,22 +47,33 @@ struct scheduler {
 };
 
 void scheduler_init(struct scheduler *t);
-void scheduler_fini(struct scheduler *t); /* requires an empty queue */
+/* Frees all sources. No task may be queued, and no source may still be referenced. */
+void scheduler_fini(struct scheduler *t);
 
-/* Returns a reference to the source for `ip`. Release it with scheduler_source_put(). */
+/* Returns a reference to the source for `ip`. Release the reference with scheduler_source_put(). */
 struct task_source *scheduler_source_get(struct scheduler *t, const struct ip *ip, usec_t now);
+
+/* Releases a reference that scheduler_source_get() returned. */
 void scheduler_source_put(struct task_source *source);
-/* Returns the source with the most references. `requester` wins a tie. */
+/* Returns the source IP with the most references (open connections). `requester` wins a tie. */
 struct task_source *scheduler_busiest_source(struct scheduler *t, struct task_source *requester);
 
+/* Queues `task` (borrowed) to run on behalf of `source`, no earlier than `not_before`. */
 void scheduler_add(struct scheduler *t, struct task *task, struct task_source *source,
 		   usec_t not_before);
-void scheduler_del(struct task *task); /* safe if the task is not queued */
+/* Removes the task from the queue. Does nothing if the task is not queued. */
+void scheduler_del(struct task *task);
 /* Dequeues the next task. Returns NULL if none may run now. */
 struct task *scheduler_next(struct scheduler *t, usec_t now);
-/* Charges the source for a task that ran for `elapsed` and ended at `now`. */
+/*
+ * Accounts for a task that ran for `elapsed` microseconds and ended at `now`: lowers the priority
+ * of the task's source IP and extends the scheduler's pause.
+ */
 void scheduler_charge(struct scheduler *t, struct task_source *source, usec_t now, usec_t elapsed);
-/* Charges the source for holding a shared resource from `since` for `duration`. */
+/*
+ * Lowers the priority of a source IP that held a shared resource for `duration` microseconds,
+ * starting at `since`.
+ */
 void scheduler_penalize(struct task_source *source, usec_t since, usec_t duration);
 /* Returns when the next task may run, or USEC_NEVER if the queue is empty. */
 usec_t scheduler_deadline(const struct scheduler *t);

@@ -17,7 +17,8 @@
 #define FLAG_MAX 4096
 
 /*
- * The curves that Go accepts. A NULL name marks a curve that is ignored because OpenSSL lacks it.
+ * The curves that MetalLB accepts through Go's TLS library. A NULL name marks a curve that is
+ * ignored because OpenSSL lacks it.
  */
 static const struct {
 	long id;
@@ -233,7 +234,7 @@ struct tls_identity *tls_identity_new(const char *cert_pem, size_t cert_len, con
 		return NULL;
 	}
 	done = id;
-	id = NULL; /* ownership moved */
+	id = NULL; /* The caller now owns the identity, so skip the cleanup. */
 	return done;
 }
 

@@ -22,7 +22,7 @@ struct tls_identity *tls_identity_free(struct tls_identity *id); /* Accepts and 
 
 /*
  * Applies the TLS settings to ctx. Each handshake reads *identity, so replacing it rotates the
- * certificate. Handshakes fail while it is NULL. Returns false if OpenSSL rejects a setting.
+ * certificate. Handshakes fail while *identity is NULL. Returns false if OpenSSL rejects a setting.
  */
 bool tls_setup(SSL_CTX *ctx, const struct serve_tls *tls, struct tls_identity **identity);
 

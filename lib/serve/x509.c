@@ -15,7 +15,7 @@
 
 #define DAY_S           ((int64_t)86400)
 #define SERIAL_BYTES    16
-#define COMMON_NAME_MAX 64 /* bytes of a common name */
+#define COMMON_NAME_MAX 64 /* maximum bytes in a common name */
 #define ORGANIZATION    "metallb"
 
 static void bio_freep(BIO **b)

@@ -13,7 +13,8 @@ enum output { OUTPUT_TEXT, OUTPUT_JSON, OUTPUT_YAML };
 struct cli_options {
 	const char *ns;             /* MetalLB's namespace */
 	const char *namespace_flag; /* value of -n, or NULL */
-	const char *system_ns;      /* `ns` from the command line; NULL to detect it */
+	/* MetalLB's namespace as given on the command line; NULL to detect the namespace. */
+	const char *system_ns;
 	enum bgp_backend backend;
 	enum output output;
 	const char *before; /* plan: directory of manifests to compare with, or NULL */
@@ -33,24 +34,49 @@ struct cli_options {
 	size_t n_paths;
 };
 
+/* Validates manifests offline with the CRD schemas and the admission webhook's rules. */
 int cli_validate(const struct cli_options *opt);
+
+/* Writes a support bundle (.tar.gz) for a bug report. */
 int cli_bundle(const struct cli_options *opt);
+
+/* Prints a shell completion script or the man page. */
 int cli_completion(const struct cli_options *opt);
+
+/* Converts the ConfigMap of MetalLB v0.9 to v0.12 to custom resources. */
 int cli_convert(const struct cli_options *opt);
+
+/* Serves a live status page on the loopback interface until interrupted. */
 int cli_dashboard(const struct cli_options *opt);
+
+/* Runs the diagnostic checks, or applies the fix that --fix names. */
 int cli_doctor(const struct cli_options *opt);
+
+/* Moves layer 2 VIPs off the nodes that own more than an equal share. */
 int cli_rebalance(const struct cli_options *opt);
+
+/* Predicts each Service's IPs and the nodes that would announce them. */
 int cli_plan(const struct cli_options *opt);
+
+/* Removes the speakers and webhooks in preparation for uninstalling. */
 int cli_remove(const struct cli_options *opt);
+
+/* Prints problems, pool usage and the nodes that announce each Service. */
 int cli_status(const struct cli_options *opt);
-int cli_vip(const struct cli_options *opt); /* vip/vip.c */
+
+/* Prints the key, static Pod or systemd unit for a control plane VIP. */
+int cli_vip(const struct cli_options *opt);
+
+/* Waits until all speakers are up to date and ready. */
 int cli_wait(const struct cli_options *opt);
+
+/* Explains which nodes announce a Service and why the other nodes do not. */
 int cli_why(const struct cli_options *opt);
 
 /*
- * Returns the namespace of the installation in the cluster; the caller frees it. Falls back to
- * opt->ns if there is none or the cluster is unreachable, which the command then reports.
- * Returns NULL and sets `err` if several namespaces qualify.
+ * Returns the namespace of the installation; the caller frees the string. Returns a copy of opt->ns
+ * if no installation is found or the cluster is unreachable. Returns NULL and sets `err` if several
+ * namespaces contain an installation.
  */
 char *cli_find_namespace(const struct cli_options *opt, struct err *err);
 

@@ -50,7 +50,10 @@ static bool parse_port(const char *s, uint16_t *out)
 	return *s && !*end && port > 0 && port <= UINT16_MAX;
 }
 
-/* Returns -1 to continue parsing, or an exit status. */
+/*
+ * Applies the getopt option `c` to `opt`. Returns -1 if parsing should continue, or else the status
+ * with which the program should exit.
+ */
 static int parse_option(struct cli_options *opt, int c)
 {
 	switch (c) {

@@ -23,7 +23,8 @@ struct dataplane_watch {
 
 struct problem {
 	char *node;
-	char *reason[DATAPLANE_FEATURE_COUNT]; /* the reason per feature, or NULL */
+	/* why each feature is unavailable on the node; NULL if the feature works */
+	char *reason[DATAPLANE_FEATURE_COUNT];
 };
 
 static void problem_free(void *value)

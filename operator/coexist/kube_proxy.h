@@ -25,9 +25,9 @@ enum kube_proxy_arp {
 /* Checks the ConfigMap and appends the proxy mode to `mode`, unless the result is unknown. */
 enum kube_proxy_arp kube_proxy_check(struct json_object *configmap, struct buf *mode);
 /*
- * Sets `text` to the configuration with strictARP enabled, preserving formatting and comments, and
- * *key to its key in `data` (borrowed). Returns false with err if the configuration is missing or
- * cannot be edited safely.
+ * Sets `text` to kube-proxy's configuration with strictARP enabled, preserving formatting and
+ * comments. Sets *key (borrowed) to the ConfigMap key that holds the configuration. Returns false
+ * with err if the configuration is missing or cannot be edited safely.
  */
 bool kube_proxy_set_strict_arp(struct json_object *configmap, const char **key, struct buf *text,
 			       struct err *err);

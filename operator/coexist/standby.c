@@ -54,7 +54,10 @@ static void report_takeover(const struct standby *s)
 		   "MetalLB's controller has stopped: taking over IP allocation");
 }
 
-/* Returns whether the message changed. */
+/*
+ * Sets the standby message for MetalLB's controller Deployment `name`, or clears the message if
+ * `name` is NULL. Returns whether the message changed.
+ */
 static bool set_message(struct standby *s, const char *name)
 {
 	char *message = name ? xasprintf("MetalLB's controller %s/%s is running: until it stops, "

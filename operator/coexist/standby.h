@@ -16,15 +16,22 @@ struct standby;
 struct standby_spec {
 	struct kube_client *client;
 	struct kube_recorder *recorder;
-	const char *ns, *pod_name;     /* the pod to emit Events on; "" = no Events */
-	void (*on_change)(void *user); /* called with the first result and on every change */
+	const char *ns, *pod_name; /* the pod to emit Events on; "" = no Events */
+	/* called after the first poll and whenever the standby state changes */
+	void (*on_change)(void *user);
 	void *user;
 };
 
-/* Polls immediately and then every few seconds. Everything that spec points to is borrowed. */
+/*
+ * Starts polling for MetalLB's controller, immediately and then every few seconds. Everything that
+ * spec points to is borrowed.
+ */
 struct standby *standby_new(const struct standby_spec *spec);
 struct standby *standby_free(struct standby *s);
-/* Returns false before the first result and while MetalLB's controller is active. */
+/*
+ * Returns whether the operator may reconcile: false until the first poll has completed, and while
+ * MetalLB's controller is active.
+ */
 bool standby_may_reconcile(const struct standby *s);
 /* Returns the standby message (borrowed), which names the active controller, or "". */
 const char *standby_message(const struct standby *s);

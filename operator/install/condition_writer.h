@@ -1,7 +1,7 @@
 /*
- * Writes the additional conditions (see rollout.h) to the MetalLB resource's status while
- * speakers.c, which normally writes the entire status, is not running: on standby or with
- * --manage-speakers=false.
+ * Writes the extra conditions, such as Standby (see rollout.h), to the MetalLB resource's status.
+ * Used only on standby or with --manage-speakers=false; otherwise speakers.c writes the entire
+ * status.
  */
 #ifndef OPERATOR_INSTALL_CONDITION_WRITER_H
 #define OPERATOR_INSTALL_CONDITION_WRITER_H

@@ -1,6 +1,6 @@
 /*
- * An upgrade replaces spec.names and spec.versions. It preserves conversion settings, stored
- * versions and metadata added by others. No I/O.
+ * Plans the upgrade of a CRD. The upgrade replaces spec.names and spec.versions, and preserves
+ * conversion settings, stored versions and metadata added by other tools. No I/O.
  */
 #include "operator/install/crd_plan.h"
 

@@ -8,12 +8,13 @@
 
 struct json_object;
 
-#define CRD_SCHEMA_VERSION "metallb.io/schema-version" /* annotation: a number */
+/* Annotation on each CRD: the version of its schema, as an integer. */
+#define CRD_SCHEMA_VERSION "metallb.io/schema-version"
 
 enum crd_action {
 	CRD_CURRENT, /* same schema version: no change */
 	CRD_NEWER,   /* installed by a newer operator: no change */
-	CRD_WRITE,   /* older: PUT *update */
+	CRD_WRITE,   /* the live CRD is older and must be updated */
 };
 
 /*

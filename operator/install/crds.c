@@ -42,7 +42,10 @@ static size_t index_of(const char *file)
 	return i;
 }
 
-/* Calls on_change() once every CRD has been attempted, and again when the errors change. */
+/*
+ * Calls on_change() once every CRD is either up to date or has failed to install, and again
+ * whenever the errors change.
+ */
 static void notify_if_changed(struct crds *c)
 {
 	struct buf error = {0};

@@ -12,7 +12,10 @@ struct crds_spec {
 	struct kube_client *client;
 	bool (*may_write)(void *may_write_user); /* checked before each request */
 	void *may_write_user;
-	/* Called once every CRD has been attempted, and whenever crds_error() changes later. */
+	/*
+	 * Called once every CRD is either up to date or has failed to install, and whenever
+	 * crds_error() changes later.
+	 */
 	void (*on_change)(void *user);
 	void *user;
 };
@@ -20,7 +23,7 @@ struct crds_spec {
 /* Starts the installation. Everything that spec points to is borrowed. */
 struct crds *crds_new(const struct crds_spec *spec);
 struct crds *crds_free(struct crds *c);
-/* Reports whether every CRD has been attempted, successfully or not. */
+/* Reports whether every CRD is either up to date or has failed to install. */
 bool crds_were_attempted(const struct crds *c);
 /* Returns the errors (borrowed) of CRDs that could not be read or written, or "". */
 const char *crds_error(const struct crds *c);

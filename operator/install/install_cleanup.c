@@ -111,7 +111,7 @@ bool install_handle_missing_resource(struct install_plan *p, usec_t now, struct 
 	       install_reconcile_deployments(p, step);
 }
 
-/* ---- obsolete monitors: checked sequentially, once per leader ---- */
+/* ---- deleting unused Prometheus monitoring objects, once after becoming leader ---- */
 
 /* Prometheus monitoring objects that the operator may have created under earlier settings. */
 static const struct monitor_object {

@@ -1,6 +1,7 @@
 /*
- * Steps run one at a time in dependency order, each planned from the result of the previous one.
- * Updates of rendered objects use the cached resourceVersion as a precondition.
+ * Plans the API requests ("steps") that install and update the speakers. Steps run one at a time in
+ * dependency order, each planned from the result of the previous step. Updates of rendered objects
+ * use the cached resourceVersion as a precondition.
  */
 #include "operator/install/install_plan.h"
 
@@ -22,7 +23,7 @@ void install_plan_fini(struct install_plan *p)
 	free(p->drift_message);
 }
 
-/* ---- objects ---- */
+/* ---- watched objects ---- */
 
 struct install_object *install_plan_add(struct install_plan *p,
 					const struct kube_resource *resource, const char *name)
@@ -73,7 +74,7 @@ const char *install_image_of(struct json_object *workload, const char *container
 	return image_in(kube_json_get(template, "spec"), container);
 }
 
-/* ---- steps ---- */
+/* ---- building API requests ---- */
 
 bool install_step(struct install_plan *p, struct write_request *step, enum write_verb verb,
 		  const struct kube_resource *resource, const char *name, const char *log_message)
@@ -147,7 +148,7 @@ static bool fetch_own_pod(struct install_plan *p, struct write_request *step)
 	return true;
 }
 
-/* ---- applying ---- */
+/* ---- applying rendered objects ---- */
 
 static void on_applied(struct install_plan *p, const struct kube_result *result, usec_t now)
 {
@@ -496,8 +497,10 @@ static bool cancel_removal(struct install_plan *p, struct write_request *step)
 				NULL);
 }
 
-/* Sets INSTALL_INITIALIZED unless it is present. With Helm, it holds a checksum that must be
- * preserved. */
+/*
+ * Sets the INSTALL_INITIALIZED annotation on the operator's Deployment if the annotation is absent.
+ * An existing value is kept, because with Helm the value is a checksum of the chart's settings.
+ */
 static bool mark_initialized(struct install_plan *p, struct write_request *step)
 {
 	const char *name = p->options->deployment;

@@ -15,8 +15,9 @@
 #define INSTALL_EXCLUDE     "metallb-excludel2"
 #define INSTALL_FRR         "metallb-system:speaker-frr-k8s" /* ClusterRoleBinding */
 /*
- * Annotation on the operator's Deployment: a MetalLB resource has existed. Once this is set, a
- * missing resource triggers removal of the speakers instead of creation of the default resource.
+ * Annotation on the operator's Deployment that records that a MetalLB resource has existed. If the
+ * resource is missing and the annotation is set, the operator removes the speakers instead of
+ * creating the default resource.
  */
 #define INSTALL_INITIALIZED "metallb.io/default-resource"
 /*
@@ -50,8 +51,11 @@ struct install_plan {
 	const struct speaker_pod *const *pods;
 	size_t n_pods;
 	struct rollout rollout;
-	bool stalled;        /* The rollout has exceeded its progress deadline. */
-	bool crds_attempted; /* Rendered objects are not applied until this is set. */
+	bool stalled; /* The rollout has exceeded its progress deadline. */
+	/*
+	 * The CRD installation has finished or failed. Rendered objects are applied only afterward.
+	 */
+	bool crds_attempted;
 
 	/* Outputs for the resource's status. */
 	char *invalid; /* the validation error, or NULL */
@@ -65,7 +69,7 @@ struct install_plan {
 
 	/* State carried between steps. */
 	char *pull_secrets;
-	char *own_image; /* of the operator's pod; NULL if unknown */
+	char *own_image; /* image of the operator's pod; NULL if unknown */
 	void (*on_response)(struct install_plan *p, const struct kube_result *result, usec_t now);
 	const struct kube_resource *resource; /* with `name`, the target of the last step */
 	const char *name;
@@ -82,8 +86,8 @@ void install_plan_fini(struct install_plan *p);
 struct install_object *install_plan_add(struct install_plan *p,
 					const struct kube_resource *resource, const char *name);
 /*
- * Fills in the next step. Returns false if there is nothing to do, or true without a request if the
- * plan is waiting or blocked.
+ * Stores the next API request in `step` and returns true. Also returns true, but stores no request,
+ * if the installation is waiting or blocked. Returns false if there is nothing to do.
  */
 bool install_plan_next(struct install_plan *p, usec_t now, struct write_request *step);
 /* Handles the response to the last step. */
@@ -99,9 +103,15 @@ struct json_object *install_live(struct install_plan *p, const struct kube_resou
 /* Returns the image (borrowed) of a container in a workload's pod template, or "". */
 const char *install_image_of(struct json_object *workload, const char *container);
 
-/* ---- internal to install_*.c; true means that a step was planned or the plan must wait ---- */
+/*
+ * Internal to install_*.c. The functions that take `step` return true if they stored an API request
+ * in `step` or if the installation must wait.
+ */
 
-/* Sets the verb and target of a step and returns true. `log_message` is a log message or NULL. */
+/*
+ * Sets the verb and target object of the API request `step` and returns true. `log_message`
+ * describes the request in the log and may be NULL.
+ */
 bool install_step(struct install_plan *p, struct write_request *step, enum write_verb verb,
 		  const struct kube_resource *resource, const char *name, const char *log_message);
 /* Sets an annotation, or removes it if value is NULL. Skips a missing or up-to-date object. */

@@ -1,7 +1,7 @@
 /*
- * Starts from the defaults in manifests/ and applies the MetalLB resource and the operator's
- * options. As in the MetalLB Operator, node selectors are merged, tolerations are appended, and
- * affinity and resources are replaced. No I/O.
+ * Renders the speaker DaemonSet and related objects: starts from the defaults in manifests/ and
+ * applies the MetalLB resource and the operator's options. As in the MetalLB Operator, node
+ * selectors are merged, tolerations are appended, and affinity and resources are replaced. No I/O.
  */
 #include "operator/install/render.h"
 

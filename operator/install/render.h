@@ -11,12 +11,13 @@
 
 #define RENDER_OBJECTS_MAX 8
 #define RENDER_NAME        "metallb"          /* the required name of the MetalLB resource */
-#define RENDER_SPEAKER     "speaker"          /* the DaemonSet and its container */
+#define RENDER_SPEAKER     "speaker"          /* name of the speaker DaemonSet and its container */
 #define RENDER_CONTAINER   "controller"       /* the operator's container */
 #define RENDER_WEBHOOKS    "webhook-server"   /* the container of dedicated webhook pods */
 #define RENDER_MANAGER     "metallb-operator" /* field manager of server-side apply */
 
-#define RENDER_SELECTOR "app=metallb,component=speaker" /* the DaemonSet and its pods */
+/* Label selector for the speaker DaemonSet and its pods. */
+#define RENDER_SELECTOR "app=metallb,component=speaker"
 
 /*
  * Annotation on applied objects: a checksum of the desired state, so that the removal of a field is
@@ -25,7 +26,10 @@
 #define RENDER_CHECKSUM "metallb.io/applied-checksum"
 /* Annotation set by users: "true" stops the operator from modifying the object. */
 #define RENDER_UNMANAGED "metallb.io/unmanaged"
-/* Annotation on speaker pods: a checksum of the excluded interfaces, to restart on changes. */
+/*
+ * Annotation on speaker pods: a checksum of the list of excluded interfaces, so that changing the
+ * list restarts the pods.
+ */
 #define RENDER_EXCLUDE "metallb.io/exclude-interfaces"
 /* Annotation on the speaker DaemonSet: "true" if spec.dataPlane.enabled is set. */
 #define RENDER_DATA_PLANE "metallb.io/data-plane"
@@ -67,9 +71,11 @@ struct rendered {
 	size_t n;
 };
 
-/* These return the resource's value if it is set, otherwise `fallback`. m may be NULL. */
+/* Returns spec.logLevel, or `fallback` if the field is unset or m is NULL. */
 const char *render_log_level(const struct metallb *m, const char *fallback);
+/* Returns spec.loadBalancerClass, or `fallback` if the field is unset or m is NULL. */
 const char *render_lb_class(const struct metallb *m, const char *fallback);
+/* Returns spec.bgpBackend, or `fallback` if the field is unset or m is NULL. */
 const char *render_backend(const struct metallb *m, const char *fallback);
 
 /* Renders all objects, with the DaemonSet last. Free *out with rendered_fini(). */
@@ -103,16 +109,26 @@ void render_image_patch(struct json_object *live, const char *container, const c
 /* The ConfigMap in which the Helm chart passes the spec of the MetalLB resource, as JSON. */
 #define RENDER_CHART     "metallb-settings"
 #define RENDER_CHART_KEY "metallb.json"
-/* Optional key: a DaemonSet that replaces the built-in manifest as the base for rendering. */
+/*
+ * Optional key of the chart's ConfigMap: a speaker DaemonSet that replaces the built-in manifest as
+ * the base for rendering.
+ */
 #define RENDER_CHART_SPEAKER "speaker.json"
-/* Annotation on the ConfigMap and on that DaemonSet: a checksum of both keys. */
+/*
+ * Annotation on the chart's ConfigMap and on the speaker DaemonSet: a checksum of metallb.json and
+ * speaker.json.
+ */
 #define RENDER_CHART_CHECKSUM "metallb.io/chart-checksum"
 /*
- * Returns the MetalLB resource, owned by the caller, and sets its checksum. Returns NULL with err
- * if either key is malformed.
+ * Builds the MetalLB resource from the Helm chart's ConfigMap `map` and stores the resource's
+ * checksum in `checksum`. The caller owns the result. Returns NULL with err if metallb.json or
+ * speaker.json is malformed.
  */
 struct json_object *render_chart(struct json_object *map, char checksum[24], struct err *err);
-/* Appends a merge patch that makes the ConfigMap own `live`. Returns false if it already does. */
+/*
+ * Appends a merge patch that makes the chart's ConfigMap `map` the owner of `live`. Returns false
+ * if the ConfigMap is already the owner.
+ */
 bool render_chart_owner(struct json_object *map, struct json_object *live, struct buf *patch);
 
 /* Appends the default MetalLB resource, which has an empty spec. */

@@ -41,11 +41,11 @@ struct install_observed {
 	const char *wrong_name; /* the resource's name if it is not "metallb", else NULL */
 	const char *invalid;    /* the resource's validation error, or "" */
 	const char *failure;    /* the error of the last failed API request, or "" */
-	bool forbidden;         /* The request lacked RBAC permissions. */
+	bool forbidden;         /* The failed request lacked RBAC permissions. */
 	struct rollout rollout;
 	const struct speaker_pod *const *pods;
 	size_t n_pods;
-	bool stalled; /* no progress for longer than the deadline */
+	bool stalled; /* The rollout made no progress within --rollout-deadline. */
 	/* An earlier revision is selected: automatically after a stall, or on request. */
 	bool rolled_back, rollback_requested;
 	const char *failed_image, *image; /* the desired and the deployed speaker image */
@@ -104,7 +104,10 @@ bool install_extra_conditions_patch(const struct metallb *m,
 #define HISTORY_FAILED "metallb.io/rolled-back-from"
 
 struct history_entry {
-	/* checksum and JSON, borrowed from the ConfigMap; "" if absent */
+	/*
+	 * A DaemonSet revision's checksum and JSON, borrowed from the history ConfigMap; "" if
+	 * absent.
+	 */
 	const char *checksum, *daemonset;
 };
 

@@ -41,7 +41,7 @@ struct speakers {
 	char *last_event_reason; /* the reason of the last event */
 };
 
-/* Only the object's existence matters. */
+/* Decodes any object to a placeholder, for a watch that only checks whether the object exists. */
 static void *decode_existence(struct json_object *o, struct err *err)
 {
 	(void)o;
@@ -140,7 +140,7 @@ static void fail(struct speakers *s, const char *text)
 	set_failure(s, text);
 }
 
-/* Reports whether the informer has synced. If not, records its error. */
+/* Reports whether the informer has synced. Records the error of an unsynced informer, if any. */
 static bool check_synced(struct speakers *s, const struct kube_informer *informer)
 {
 	const char *error = kube_informer_error(informer);

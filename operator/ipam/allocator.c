@@ -50,7 +50,7 @@ struct allocation *allocator_lookup(const struct allocator *a, const char *key)
 
 /* ---- addresses by sharing key ---- */
 
-/* Position of the first item >= ip. */
+/* Returns the index of the group's first IP that is >= ip, or s->n if there is none. */
 static size_t sharing_group_position(const struct sharing_group *s, const struct ip *ip)
 {
 	size_t lo = 0, hi = s->n;
@@ -126,7 +126,10 @@ static void ip_ref_add(struct allocator *a, struct allocation *b, struct ip_ref 
 	list_add_tail(&addr->refs, &u->link);
 }
 
-/* While a new configuration is being applied, addr->pool is NULL and usage is not updated. */
+/*
+ * Removes an allocation's reference to an IP, and frees the IP if no other Service shares it. While
+ * a new configuration is being applied, addr->pool is NULL and pool usage is not updated.
+ */
 static void ip_ref_del(struct allocator *a, struct ip_ref *u)
 {
 	struct address *addr = u->address;

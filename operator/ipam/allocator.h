@@ -27,13 +27,14 @@ struct allocator_options {
 struct alloc_service {
 	const char *key, *ns; /* key: "namespace/name" */
 	const struct labels *labels;
-	const char *sharing_key; /* "" = does not share */
-	const char *backend_key; /* "" unless externalTrafficPolicy is Local */
+	const char *sharing_key; /* the allow-shared-ip annotation; "" = no sharing */
+	/* The pod selector as text if externalTrafficPolicy is Local; otherwise "". */
+	const char *backend_key;
 	const struct service_port *ports;
 	size_t n_ports;
 	bool local;   /* externalTrafficPolicy is Local */
 	usec_t since; /* when the Service got its current IPs (wall clock); 0 = unknown */
-	const struct ip_history *history; /* may be NULL */
+	const struct ip_history *history; /* the Service's previous IPs; may be NULL */
 };
 
 enum alloc_policy { ALLOC_SINGLE, ALLOC_PREFER_DUAL, ALLOC_REQUIRE_DUAL };
@@ -56,7 +57,7 @@ struct alloc_ips {
 bool alloc_ips_contain(const struct alloc_ips *ips, const struct ip *ip);
 /* Returns whether a and b contain the same IPs, in any order. */
 bool alloc_ips_equal(const struct alloc_ips *a, const struct alloc_ips *b);
-/* Appends "a, b" to out. */
+/* Appends the IPs to out, separated by ", ". */
 void alloc_ips_format(const struct alloc_ips *ips, struct buf *out);
 
 /* A read-only view of a Service's allocation. */
@@ -68,9 +69,9 @@ struct alloc_info {
 
 /* Where the IPs of an assignment come from; this decides which checks apply. */
 enum alloc_source {
-	ALLOC_ADOPTED,   /* from the Service's status, while a configuration is loaded */
-	ALLOC_CURRENT,   /* from the Service's status, at any later time */
-	ALLOC_RESTORED,  /* the allocation history */
+	ALLOC_ADOPTED,   /* from the Service's status, at startup or a configuration change */
+	ALLOC_CURRENT,   /* from the Service's status, during a normal reconcile */
+	ALLOC_RESTORED,  /* from the Service's allocation history */
 	ALLOC_REQUESTED, /* new to the Service */
 };
 
@@ -113,10 +114,13 @@ bool allocator_assign(struct allocator *a, const struct alloc_service *svc,
 bool allocator_allocate(struct allocator *a, const struct alloc_service *svc,
 			const struct alloc_constraints *constraints, struct alloc_ips *out,
 			struct err *err);
-/* Adds the other family, from the same pool, to a single-IP allocation. *out receives both IPs. */
+/*
+ * Gives a Service that has one IP a second IP, of the other IP family and from the same pool. *out
+ * receives both IPs.
+ */
 bool allocator_add_family(struct allocator *a, const struct alloc_service *svc,
 			  struct alloc_ips *out, struct err *err);
-/* Releases the Service's allocation, if any. Its claims remain. */
+/* Releases the Service's allocation, if any, but keeps the Service's claims. */
 void allocator_release(struct allocator *a, const char *key);
 /*
  * Replaces the Service's claims of one kind with a copy of ips; with n 0 only svc->key is read.
@@ -134,9 +138,12 @@ bool allocator_allows(const struct allocator *a, const struct alloc_service *svc
 		      const struct ip *ip);
 /* Returns the latest known time at which a Service other than `key` acquired ip, or 0. */
 usec_t allocator_last_acquired(const struct allocator *a, const char *key, const struct ip *ip);
-/* Updates alloc_service.since of an existing allocation. */
+/* Records when the Service `key` got its IPs (wall clock). The Service must have an allocation. */
 void allocator_set_since(struct allocator *a, const char *key, usec_t since);
-/* Returns the smallest key among the Services that ip is allocated to (borrowed), or NULL. */
+/*
+ * Returns the "namespace/name" (borrowed) of the Service that ip is allocated to, or NULL. If
+ * several Services share ip, returns the first in alphabetical order.
+ */
 const char *allocator_owner_of(const struct allocator *a, const struct ip *ip);
 /*
  * Looks up an allocation; false if there is none. Strings are valid until the allocation or the

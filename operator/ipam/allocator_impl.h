@@ -75,7 +75,9 @@ const struct range_entry *allocator_find_range(const struct allocator *a, const 
 struct allocation *allocator_lookup(const struct allocator *a, const char *key);
 /* Reports whether the pool's serviceAllocation allows svc. */
 bool allocator_pool_selects(const struct pool *p, const struct alloc_service *svc);
-/* Returns a copy of svc without IPs, to be freed with allocation_free(), which accepts NULL. */
+/*
+ * Creates an allocation record for svc that has no IPs yet. Free the record with allocation_free().
+ */
 struct allocation *allocation_new(const struct alloc_service *svc);
 void allocation_free(struct allocation *b);
 /* Returns false, with the reason in err, if svc cannot share ip with the Service `o`. */
@@ -95,9 +97,15 @@ void allocator_free_pools(struct allocator *a);
 
 enum ip_usage { USAGE_FREE, USAGE_LAST_RESORT, USAGE_IN_USE };
 
-/* Returns the availability of ip. USAGE_LAST_RESORT means that it has only CLAIM_FORMER claims. */
+/*
+ * Returns the availability of ip. USAGE_LAST_RESORT means that ip is free but is in a Service's
+ * allocation history, so other IPs are allocated first.
+ */
 enum ip_usage allocator_usage(const struct allocator *a, const struct ip *ip);
-/* Updates the pool of ip, which must exist, after an allocation or a claim changed. */
+/*
+ * Updates the usage of the pool that contains ip after an allocation or claim changed. `before` is
+ * allocator_usage() from before the change. ip must be in a pool.
+ */
 void allocator_usage_changed(struct allocator *a, const struct ip *ip, enum ip_usage before);
 /* Enters all allocations and claims into freshly initialized pools. */
 void allocator_rebuild_usage(struct allocator *a);
@@ -107,7 +115,7 @@ bool allocator_check_claims(const struct allocator *a, const struct alloc_servic
 /* Appends the Service whose spec.externalIPs block the most IPs of a pool and family, if any. */
 void allocator_explain_claims(const struct allocator *a, const struct pool *p,
 			      const struct alloc_service *svc, unsigned fam, struct buf *out);
-/* Frees all claims. There must be no pools. */
+/* Frees all claims. Call allocator_free_pools() first. */
 void allocator_free_claims(struct allocator *a);
 
 #endif

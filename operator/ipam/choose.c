@@ -9,9 +9,12 @@
 #include "operator/ipam/allocator_impl.h"
 #include "operator/ipam/choose.h"
 
-/* ---- candidates ---- */
+/* ---- candidate pools ---- */
 
-/* 1 is the highest priority. Pools without a priority come last. */
+/*
+ * Returns whether pool a is tried before pool b. Priority 1 comes first, and pools without a
+ * priority come last.
+ */
 static bool is_before(const struct pool *a, const struct pool *b)
 {
 	int64_t pa = a->cfg->priority > 0 ? a->cfg->priority : INT64_MAX;
@@ -33,7 +36,7 @@ void pool_list_sort(struct pool_list *l)
 		qsort(l->items, l->n, sizeof(struct pool *), pool_cmp);
 }
 
-/* An iterator that merges two sorted lists. */
+/* An iterator over two sorted lists of pools, merged in allocation order. */
 struct candidates {
 	const struct pool_list *lists[2];
 	size_t at[2];
@@ -224,7 +227,10 @@ static bool pick_partial(const struct search_result *f, const struct alloc_const
 	return false;
 }
 
-/* Picks one IP per family, possibly from different pools, preferring pinned pools. */
+/*
+ * Picks one IP per family, possibly from different pools. Prefers pools whose serviceAllocation
+ * selects the Service (`pinned`) over unrestricted pools (`generic`).
+ */
 static bool pick_two(const struct search_result *pinned, const struct search_result *generic,
 		     struct alloc_ips *out)
 {

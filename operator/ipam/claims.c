@@ -6,7 +6,8 @@
 #include "operator/ipam/allocator_impl.h"
 
 struct claim {
-	struct ip ip;     /* first member: claim_cmp() also takes a plain IP */
+	/* Must be the first member, so that claim_cmp() can compare a claim with a plain IP. */
+	struct ip ip;
 	struct list link; /* in claimed_ip.claims while indexed */
 	const struct claim_set *set;
 	struct ip_tenure tenure;
@@ -14,7 +15,11 @@ struct claim {
 
 struct claim_set {
 	char *key, *sharing_key;
-	struct allocation *claimant; /* CLAIM_RESERVED: the claimant, for the sharing rules */
+	/*
+	 * A copy of the claiming Service for checking the IP sharing rules; set only for
+	 * CLAIM_RESERVED.
+	 */
+	struct allocation *claimant;
 	enum alloc_claim kind;
 	size_t n;
 	struct claim items[]; /* ascending, unique */

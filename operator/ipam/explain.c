@@ -7,7 +7,7 @@
 #include "operator/ipam/allocator_impl.h"
 #include "operator/ipam/choose.h"
 
-#define SUFFIX_MAX 40 /* bytes of "; and N more pools" */
+#define SUFFIX_MAX 40 /* bytes reserved for the suffix "; and N more pools" */
 
 static void explain_selection(const struct pool *p, const struct alloc_service *svc,
 			      struct buf *out)

@@ -35,7 +35,10 @@ size_t ip_history_find(const struct ip_history *h, const struct alloc_ips *ips);
  * history drops its middle entry.
  */
 void ip_history_set(struct ip_history *h, const struct alloc_ips *ips, struct ip_tenure tenure);
-/* Returns the most recent tenure among the entries that contain ip. h may be NULL. */
+/*
+ * Returns the most recent period in which the Service had ip, or all zeros if unknown. h may be
+ * NULL.
+ */
 struct ip_tenure ip_history_tenure(const struct ip_history *h, const struct ip *ip);
 /* Removes entry i; does nothing if i is h->n. */
 void ip_history_remove(struct ip_history *h, size_t i);

@@ -1,7 +1,8 @@
 /*
- * Finds free IPs in a pool. IPs in use are stored as runs, and each run is extended over any
- * excluded IPs that follow it (x.y.z.0, x.y.z.255, avoidAddresses, node IPs). The search thus skips
- * an exhausted block in one step, and an unused pool needs no runs.
+ * Finds free IPs in a pool. IPs in use are stored as runs of consecutive addresses (runs.h), and
+ * each run is extended over any excluded IPs that follow it (x.y.z.0, x.y.z.255, avoidAddresses,
+ * node IPs). The search thus skips an exhausted block in one step, and an unused pool needs no
+ * runs.
  */
 #include "operator/ipam/pool.h"
 
@@ -237,7 +238,7 @@ void pool_release(struct pool *p, const struct ip *ip, size_t range)
 	if (!runs_find(&p->used, ip, &run))
 		return;
 	runs_del(&p->used, ip);
-	/* Prune the remainder on either side if it contains only excluded IPs. */
+	/* Removing ip split the run. Drop each remaining part that contains only excluded IPs. */
 	side = (struct ip_range){.first = run.first};
 	if (!ip_eq(&run.first, ip) && ip_sub(ip, 1, &side.last) && all_excluded(p, &side))
 		runs_del_run(&p->used, &side.first);

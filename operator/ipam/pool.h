@@ -37,7 +37,7 @@ struct pool {
 	size_t n_avoid;
 	size_t first_free_range[FAM_COUNT]; /* index of the first range that may have a free IP */
 	int64_t capacity[FAM_COUNT];        /* INT64_MAX means 2^62 or more */
-	int64_t in_use[FAM_COUNT];          /* distinct addresses */
+	int64_t in_use[FAM_COUNT];          /* IPs in use; a shared IP counts once */
 	bool has_family[FAM_COUNT];         /* The pool has a range of this family. */
 };
 

@@ -1,5 +1,6 @@
 /*
- * Entries are indexed by key in a hash table and ordered by age in a list.
+ * Stores the IPs of deleted Services. Entries are indexed by "namespace/name" in a hash table and
+ * ordered by age in a list.
  */
 #include "operator/ipam/released_ips.h"
 

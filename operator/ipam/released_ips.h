@@ -27,12 +27,16 @@ void released_ips_add(struct released_ips *m, const char *key, const struct allo
 /* Looks up a Service's previous IPs. Returns false if the entry is absent or has expired. */
 bool released_ips_find(const struct released_ips *m, const char *key, usec_t wall,
 		       struct alloc_ips *out);
+/* Removes the entry of the Service `key`, if any. */
 void released_ips_del(struct released_ips *m, const char *key);
+/* Returns the number of entries, including expired entries that have not been dropped yet. */
 size_t released_ips_count(const struct released_ips *m);
 /* Drops expired entries and appends the rest, oldest first, as lines of "SECONDS KEY IP[ IP]". */
 void released_ips_format(struct released_ips *m, usec_t wall, struct buf *out);
-/* Merges text from released_ips_format(); the newer entry wins. Returns the number of invalid
- * lines. */
+/*
+ * Adds the entries in `text`, as written by released_ips_format(). If a Service already has an
+ * entry, the newer entry is kept. Returns the number of invalid lines.
+ */
 size_t released_ips_parse(struct released_ips *m, const char *text, usec_t wall);
 
 #endif

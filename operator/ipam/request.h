@@ -22,8 +22,9 @@ const char *request_annotation(const struct service *svc, const char *stable_key
 /* Reports whether any annotation has the deprecated prefix. */
 bool request_has_deprecated(const struct service *svc);
 /*
- * Parses the IPs requested by annotation or spec.loadBalancerIP; out->n is 0 if there are none.
- * Returns false with err if the value is invalid or both are set.
+ * Parses the IPs requested by the loadBalancerIPs annotation or spec.loadBalancerIP; out->n is 0 if
+ * there are none. Returns false with err if the value is invalid, or if both the annotation and the
+ * field are set.
  */
 bool request_ips(const struct service *svc, struct alloc_ips *out, struct err *err);
 /* Sets fam to the families of ips. Fails if ips is empty or has two IPs of one family. */

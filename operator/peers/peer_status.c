@@ -1,5 +1,6 @@
 /*
- * Queue keys are "peer NAME" for a BGPPeer and "session NAME" for a BGPSession.
+ * Computes status updates for BGPPeers and BGPSessions. The work queue keys are "peer NAME" for a
+ * BGPPeer and "session NAME" for a BGPSession.
  */
 #include "operator/peers/peer_status.h"
 

@@ -18,17 +18,21 @@ struct peer_status_spec {
 	void *user;
 };
 
+/* Creates the status aggregator. Call peer_status_set_cache() before passing any updates. */
 struct peer_status *peer_status_new(const struct peer_status_spec *spec);
 struct peer_status *peer_status_free(struct peer_status *p); /* Accepts and returns NULL. */
 /* Sets the cache (borrowed), which must contain BGPPeers, BGPSessions and Nodes. */
 void peer_status_set_cache(struct peer_status *p, const struct cache *cache);
-/* Returns the spec of the API writer. */
+/* Returns the callbacks and settings for the API writer that sends the status updates. */
 struct writer_spec peer_status_writer_spec(struct peer_status *p);
 
 /* Handles a cache update. `before` is NULL for a creation and `after` for a deletion. */
 void peer_status_changed(struct peer_status *p, enum api_kind kind, const char *key,
 			 const void *before, const void *after);
-/* Call this when a kind has been listed. Enqueues everything once all three kinds have synced. */
+/*
+ * Enqueues all BGPPeers and BGPSessions if BGPPeers, BGPSessions and Nodes have all been listed.
+ * Call this whenever the cache finishes listing a kind.
+ */
 void peer_status_listed(struct peer_status *p);
 
 #endif

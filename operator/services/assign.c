@@ -1,6 +1,6 @@
 /*
- * The second half of a reconcile pass: allocates IPs and reports the result in Events and in the
- * Allocated condition.
+ * The second half of reconciling a Service: allocates IPs and reports the result in Events and in
+ * the Allocated condition.
  */
 #include <assert.h>
 #include <stdarg.h>
@@ -56,7 +56,7 @@ void pass_event(struct pass *p, bool warning, enum balancers_reason reason, cons
 	};
 }
 
-/* Never returns 0, which marks an empty slot. */
+/* The hash is never 0, because 0 marks an unused slot in struct pending. */
 uint64_t pass_event_hash(const struct balancers_event *e)
 {
 	uint64_t h = hash_text(hash_text(HASH_START, balancers_reason_text(e->reason)), e->message);
@@ -197,7 +197,7 @@ bool pass_assign_ips(struct pass *p, struct err *err)
 
 /* ---- Event and condition messages ---- */
 
-/* Appends ": " and the reason for each pool that was tried, in at most `max` bytes. */
+/* Appends ": " and why allocation failed in each pool, in at most `max` bytes. */
 static void explain_pools(struct pass *p, size_t max, struct buf *out)
 {
 	_cleanup_(buf_fini) struct buf pools = {0};

@@ -1,7 +1,7 @@
 /*
- * Reconciles one Service at a time: validates its current IPs, then allocates any missing ones.
- * Each step can end the pass. The steps run in MetalLB's order, because Events and results depend
- * on it.
+ * Reconciles one Service at a time. Each reconciliation (a "pass") validates the Service's current
+ * IPs, then allocates any missing IPs. Any step can end the pass early. The steps run in the same
+ * order as in MetalLB, because the order affects Events and results.
  */
 #include "operator/services/balancers.h"
 
@@ -123,7 +123,7 @@ void balancers_result_fini(struct balancers_result *r)
 	r->arena = arena_free(r->arena);
 }
 
-/* ---- steps of a pass ---- */
+/* ---- steps of reconciling one Service ---- */
 
 static void pass_clear(struct pass *p)
 {
@@ -213,7 +213,10 @@ bool pass_fits_families(const struct pass *p, const struct alloc_ips *ips)
 	return want[FAM_V4] && want[FAM_V6] && request_policy(p->svc) == ALLOC_PREFER_DUAL;
 }
 
-/* Starts from the IPs in the status if their families fit. Returns false to end the pass. */
+/*
+ * Sets p->current to the IPs in the Service's status if they match the Service's IP families.
+ * Returns false to stop reconciling the Service.
+ */
 static bool pass_families(struct pass *p)
 {
 	bool has_status = !p->status_ok || p->status.n > 0;
@@ -339,9 +342,12 @@ static void pass_run(struct pass *p)
 	pass_allocate(p);
 }
 
-/* ---- after the pass ---- */
+/* ---- tracking pending Services ---- */
 
-/* Reports whether the pass freed an IP or changed a sharing or backend key. */
+/*
+ * Reports whether a pending Service may now get an IP, because the reconciled Service released an
+ * IP or changed its sharing key or backend key (see struct alloc_service).
+ */
 static bool may_unblock_pending(const struct pass *p, const struct pass_before *before)
 {
 	struct alloc_info after = {.sharing_key = "", .backend_key = ""};
@@ -383,7 +389,10 @@ static void update_pending(struct pass *p, bool awaits_restore)
 		memcpy(w->emitted, w->next, sizeof(w->emitted));
 }
 
-/* Reads the Service. The strings of p->requester are allocated in `a`. */
+/*
+ * Parses the Service's request, status and allocation history into p. The strings of p->requester
+ * are allocated in `a`.
+ */
 static void pass_init(struct pass *p, struct arena *a)
 {
 	const struct service *svc = p->svc;

@@ -30,7 +30,8 @@ struct balancers_options {
 };
 
 #define BALANCERS_EVENTS_MAX 8
-#define BALANCERS_HISTORY    "metallb.io/AllocationHistory" /* condition; see ip_history.h */
+/* Type of the Service condition that stores the allocation history; see ip_history.h. */
+#define BALANCERS_HISTORY "metallb.io/AllocationHistory"
 
 /* Event and condition reasons. Users search for these strings, and most match MetalLB's. */
 enum balancers_reason {
@@ -54,9 +55,10 @@ enum balancers_reason {
 	BALANCERS_IP_CONFLICT,
 	BALANCERS_REASON_COUNT
 };
-const char *balancers_reason_text(enum balancers_reason reason); /* NULL for NO_REASON */
+/* Returns the reason string for Events and conditions, or NULL for BALANCERS_NO_REASON. */
+const char *balancers_reason_text(enum balancers_reason reason);
 
-/* An Event with the same reason on another Service. */
+/* An additional Event to emit on another Service, such as the other Service in an IP conflict. */
 struct balancers_related {
 	const char *key, *message;
 	const struct balancers_related *next;
@@ -64,7 +66,7 @@ struct balancers_related {
 
 struct balancers_event {
 	bool warning;
-	bool duplicate; /* a duplicate of an Event from an earlier pass */
+	bool duplicate; /* already emitted by an earlier reconcile */
 	enum balancers_reason reason;
 	const char *message;
 	const struct balancers_related *related;
@@ -84,7 +86,7 @@ struct balancers_result {
 	bool managed;        /* false: do not modify the Service */
 	bool keep_ips;       /* leave the IPs and the pool annotation unchanged */
 	struct alloc_ips ips;
-	const char *pool;         /* for the annotation; NULL = none */
+	const char *pool;         /* value of the pool annotation; NULL = none */
 	const char *history;      /* message of BALANCERS_HISTORY; "" = none, NULL = unchanged */
 	bool keep_ingress_fields; /* preserve hostname, ports and ipMode of unchanged IPs */
 	bool keep_condition;
@@ -94,10 +96,12 @@ struct balancers_result {
 	bool failed; /* The Service's request was not satisfied. */
 };
 
+/* Creates the allocation state, initially without pools. Copies *opt. */
 struct balancers *balancers_new(const struct balancers_options *opt);
 struct balancers *balancers_free(struct balancers *s);
-/* These return the allocator and the record of deleted Services' IPs, both owned by s. */
+/* Returns the IP allocator, which s owns. */
 struct allocator *balancers_allocator(struct balancers *s);
+/* Returns the record of deleted Services' IPs, which s owns. */
 struct released_ips *balancers_released_ips(struct balancers *s);
 /*
  * Applies a configuration, which is borrowed until the next call. `invalid_pools` names the pools
@@ -134,7 +138,10 @@ void balancers_reconcile(struct balancers *s, const struct service *svc, usec_t 
 void balancers_result_fini(struct balancers_result *r);
 /* Releases the IPs and claims of a deleted Service. */
 void balancers_release(struct balancers *s, const char *key, usec_t wall);
-/* Returns and clears the flag that pending Services should be retried. */
+/*
+ * Returns whether an IP may have become available since the last call, in which case the caller
+ * retries the pending Services.
+ */
 bool balancers_take_recheck(struct balancers *s);
 /*
  * Iterates over the keys of Services whose request is not fully satisfied, longest pending first.

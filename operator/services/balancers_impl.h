@@ -73,7 +73,7 @@ bool balancers_manages(const struct balancers *s, const struct service *svc);
 /* Returns the first status condition of this type, or NULL. */
 const struct api_condition *balancers_find_condition(const struct service *svc, const char *type);
 
-/* ---- ownership.c; `allocated` is the Service's allocation before the pass ---- */
+/* ---- IP ownership (ownership.c) ---- */
 
 /* Returns when we assigned the IPs in the status (wall clock), or 0 if that is not recorded. */
 usec_t balancers_assigned_at(const struct service *svc);
@@ -81,16 +81,25 @@ usec_t balancers_assigned_at(const struct service *svc);
 void pass_claim(struct pass *p, enum alloc_claim kind, const struct ip *ips, size_t n);
 /* Claims the IPs in the status and in spec.externalIPs. */
 void pass_claim_fields(struct pass *p);
-/* Changes a result that would erase another controller's status into one that keeps it. */
+/*
+ * Keeps the Service's status IPs if another controller wrote them and the result would erase them.
+ * `allocated` holds the IPs allocated to the Service before this reconcile.
+ */
 void pass_keep_foreign_status(struct pass *p, const struct alloc_ips *allocated);
-/* Emits an Event on both Services if this one lists an IP that is allocated to another. */
+/*
+ * If p->svc lists an IP that is allocated to another Service, emits an IPConflict Event on both
+ * Services. `allocated` holds the IPs allocated to p->svc before this reconcile.
+ */
 void pass_report_conflicts(struct pass *p, const struct alloc_ips *allocated);
 
 /* ---- restore.c ---- */
 
 /* Returns whether the pools, and the pool annotation, allow the Service all of these IPs. */
 bool pass_allows(const struct pass *p, const struct alloc_ips *ips);
-/* Reads the history and adds IPs that are about to be lost. */
+/*
+ * Loads the Service's allocation history into p->history. Adds the IPs in the status if the pools
+ * or the Service's spec no longer allow them.
+ */
 void pass_load_history(struct pass *p);
 /*
  * Claims the IPs in the Service's allocation history. Returns true if the history has allowed IPs
@@ -102,7 +111,10 @@ bool pass_claim_history(struct pass *p, const struct alloc_ips *current);
  * Returns false if there are none.
  */
 bool pass_restore(struct pass *p);
-/* Sets p->out->condition.since. Call this before pass_store_history(). */
+/*
+ * Records in p->out->condition.since when the Service acquired its IPs. Call this before
+ * pass_store_history().
+ */
 void pass_store_since(struct pass *p);
 /* Adds the resulting IPs to the history and sets p->out->history. */
 void pass_store_history(struct pass *p);

@@ -220,7 +220,8 @@ bool config_loader_build(struct config_loader *g, const struct cache *cache, str
 	struct objects in;
 
 	cache_config_objects(cache, a, &in);
-	in.n_nodes = in.n_peers = 0; /* cached for other modules */
+	/* IP allocation does not need Nodes or BGPPeers in the configuration. */
+	in.n_nodes = in.n_peers = 0;
 
 	struct config *config = build(g, &in, a);
 	bool same = g->config && config_equal(g->config, config);

@@ -12,7 +12,7 @@
 
 struct config_loader;
 
-/* Validation errors are logged through `outbox`, which is borrowed. */
+/* Creates a configuration loader that logs validation errors through `outbox` (borrowed). */
 struct config_loader *config_loader_new(enum bgp_backend backend, struct outbox *outbox);
 struct config_loader *config_loader_free(struct config_loader *g); /* Accepts and returns NULL. */
 /* Handles a cache update. Returns true if the configuration must be rebuilt. */

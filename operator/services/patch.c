@@ -49,7 +49,10 @@ static bool message_differs(const char *stored, const char *wanted)
 	return strcmp(buf_str(&a), buf_str(&b)) != 0;
 }
 
-/* Returns whether the history condition must be written. Its time is that of the last IP change. */
+/*
+ * Returns whether the AllocationHistory condition must be written. The condition is also rewritten
+ * when the IPs change, because its lastTransitionTime records the last IP change.
+ */
 static bool history_differs(const struct service *svc, const struct balancers_result *r)
 {
 	const struct api_condition *current = balancers_find_condition(svc, BALANCERS_HISTORY);

@@ -3,9 +3,11 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define DEBOUNCE_DELAY (50 * USEC_PER_MSEC) /* before the check and before the write */
-#define CHECK_INTERVAL (2 * USEC_PER_SEC)   /* rate limit: every speaker watches the pools */
-#define ALL_POOLS      ""                   /* the queue key for checking all pools */
+/* Delay that batches changes before pool status is checked, and again before it is written. */
+#define DEBOUNCE_DELAY (50 * USEC_PER_MSEC)
+/* Minimum time between pool status updates, because every update is sent to every speaker. */
+#define CHECK_INTERVAL (2 * USEC_PER_SEC)
+#define ALL_POOLS      "" /* the queue key for checking all pools */
 
 void pool_status_enqueue(const struct reconcile_context *p)
 {

@@ -19,7 +19,7 @@
 #include "operator/services/writes.h"
 
 #define WRITES_MAX 64u /* concurrent Service status writes */
-/* The queue key for retrying pending Services. It is processed after all earlier changes. */
+/* The queue key that triggers a retry of pending Services, after the keys queued before it. */
 #define PENDING_KEY ""
 
 struct reconcile {
@@ -56,7 +56,10 @@ static bool is_relevant(struct json_object *json)
 	       writes_find_condition(json);
 }
 
-/* Most Services have no external IP and never were load balancers; those are not cached. */
+/*
+ * Decodes a Service for the cache. Returns NULL, so that the Service is not cached, if it is not a
+ * LoadBalancer and has no external IPs or leftover load balancer state.
+ */
 static void *decode_service(struct json_object *json, struct err *err)
 {
 	const char *type = kube_json_str(kube_json_get(json, "spec"), "type");
@@ -312,7 +315,8 @@ static void reconcile_service(struct reconcile *r, const char *key, usec_t wall,
 	r->metrics.errors += result.failed;
 	writes_start(r->writes, key, svc, &result, wall, step);
 	if (svc->external_ips.n > 0 || !result.managed || result.keep_ips)
-		pool_status_enqueue(&r->ctx); /* claims change the counters without a write */
+		/* The Service's IPs can change pool usage even if its status is not written. */
+		pool_status_enqueue(&r->ctx);
 	balancers_result_fini(&result);
 	enqueue(r, PENDING_KEY);
 }
@@ -440,7 +444,8 @@ struct reconcile *reconcile_free(struct reconcile *r)
 	config_state_free(r->state);
 	released_store_free(r->released_store);
 	writes_free(r->writes);
-	balancers_free(r->ctx.balancers); /* borrows the configuration */
+	/* Free `balancers` first, because it borrows the loader's configuration. */
+	balancers_free(r->ctx.balancers);
 	config_loader_free(r->config_loader);
 	outbox_fini(&r->outbox);
 	free(r);

@@ -38,6 +38,7 @@ struct reconcile_spec {
 	void *user;
 };
 
+/* Creates the reconciler and copies *spec. Call reconcile_set_cache() next. */
 struct reconcile *reconcile_new(const struct reconcile_spec *spec);
 struct reconcile *reconcile_free(struct reconcile *r); /* Accepts and returns NULL. */
 
@@ -77,6 +78,7 @@ struct reconcile_metrics {
 	bool loaded;              /* A configuration has been loaded. */
 	bool has_errors;          /* Part of the configuration was rejected. */
 };
+/* Returns the update counts since the reconciler was created, and the configuration's state. */
 struct reconcile_metrics reconcile_metrics(const struct reconcile *r);
 /* Returns the allocator (borrowed), for reading pool counters. */
 const struct allocator *reconcile_allocator(const struct reconcile *r);

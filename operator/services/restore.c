@@ -35,8 +35,9 @@ static bool matches_spec(const struct pass *p, const struct alloc_ips *ips)
 }
 
 /*
- * Returns whether the Service requests a pool other than its current one. A tenant can edit both
- * annotations, so the result must affect only the order of this Service's own allocation history.
+ * Returns whether the address-pool annotation names a different pool than the
+ * ip-allocated-from-pool annotation. A tenant can edit both annotations, so the result must affect
+ * only the order of this Service's own allocation history.
  */
 static bool requests_other_pool(const struct pass *p)
 {
@@ -45,7 +46,7 @@ static bool requests_other_pool(const struct pass *p)
 	return p->constraints.pool[0] && current[0] && strcmp(current, p->constraints.pool) != 0;
 }
 
-/* Times are stored in whole seconds. */
+/* Returns the wall-clock time rounded down to a whole second, the precision of stored times. */
 static usec_t current_second(const struct pass *p)
 {
 	return p->wall - p->wall % USEC_PER_SEC;
@@ -73,7 +74,8 @@ void pass_load_history(struct pass *p)
 	    ip_history_find(h, &p->status) < h->n)
 		record_status(p);
 	else if (p->status.n > 0)
-		h->n = 0; /* Another controller has assigned the current IPs since. */
+		/* The history is obsolete: another controller assigned the current IPs. */
+		h->n = 0;
 }
 
 bool pass_claim_history(struct pass *p, const struct alloc_ips *current)
@@ -175,7 +177,10 @@ void pass_store_history(struct pass *p)
 	ip_history_set(h, ips, (struct ip_tenure){0});
 	if (requests_other_pool(p))
 		ip_history_promote(h, ip_history_find(h, ips), 0);
-	/* Prefer the dual-stack pair, but record the single IP in case the change is reverted. */
+	/*
+	 * The Service gained a second IP family. Rank the new pair of IPs ahead of the single IP,
+	 * but keep the single IP in the history in case the change is reverted.
+	 */
 	if (p->status.n == 1 && ips->n == 2 && matches_spec(p, &p->status) &&
 	    alloc_ips_contain(ips, &p->status.ip[0])) {
 		record_status(p);

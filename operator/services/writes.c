@@ -1,5 +1,6 @@
 /*
- * Each write is a merge patch with the Service's resourceVersion as a precondition.
+ * Builds Service status writes. Each write is a merge patch with the Service's resourceVersion as a
+ * precondition.
  */
 #include "operator/services/writes.h"
 
@@ -12,7 +13,7 @@
 struct write {
 	char *uid;
 	char *allocated; /* message of the event to send on success, or NULL */
-	bool condition;  /* the patch sets our condition */
+	bool condition;  /* the patch sets the Allocated condition */
 };
 
 struct writes {

@@ -9,6 +9,7 @@
 
 struct writes;
 
+/* Creates the tracker of in-flight Service status writes. p is borrowed. */
 struct writes *writes_new(const struct reconcile_context *p);
 struct writes *writes_free(struct writes *w); /* Accepts and returns NULL. */
 /* Queues the Events of `result` and puts the status patch into `step`, unless svc is up to date. */

@@ -22,9 +22,13 @@
 #define V2             "metallb.io/v1beta2"
 #define ABSENT         "absent"
 #define ANNOTATION_MAX 65536 /* bytes; a longer annotation is ignored */
-/* Per unit of review_cost(), conversion takes a quarter of the time of admission. */
+/*
+ * The highest review_cost() of one object. The limit is four times that of admission, because
+ * conversion is four times faster.
+ */
 #define OBJECT_COST_MAX (4 * REVIEW_COST_MAX)
-#define STEP_COST       (REVIEW_COST_MAX / 2) /* about 5 ms */
+/* Total review_cost() of the objects converted in one batch, which takes about 5 ms. */
+#define STEP_COST (REVIEW_COST_MAX / 2)
 
 /* Fields of v1beta2 that v1beta1 lacks. */
 static const struct {
@@ -120,7 +124,7 @@ static struct json_object *member_object(struct json_object *o, const char *name
 	return v;
 }
 
-/* v1beta2 to v1beta1, in place. */
+/* Converts a BGPPeer from v1beta2 to v1beta1 in place. */
 static void convert_down(struct json_object *object)
 {
 	_cleanup_(json_putp) struct json_object *saved = json_object_new_object();
@@ -177,7 +181,10 @@ static void restore_absent_fields(struct json_object *spec, struct json_object *
 	}
 }
 
-/* Parses and removes the annotation. Returns NULL and leaves it in place if it is malformed. */
+/*
+ * Removes CONVERT_ANNOTATION from the object and returns the v1beta2 fields saved in the
+ * annotation. Returns NULL and changes nothing if the annotation is absent, too long or malformed.
+ */
 static struct json_object *take_saved_fields(struct json_object *object)
 {
 	struct json_object *metadata = review_get(object, "metadata", json_type_object);
@@ -199,8 +206,8 @@ static struct json_object *take_saved_fields(struct json_object *object)
 }
 
 /*
- * v1beta1 to v1beta2, in place. Users can edit the annotation, so only known fields of the right
- * type are restored.
+ * Converts a BGPPeer from v1beta1 to v1beta2 in place. Users can edit CONVERT_ANNOTATION, so only
+ * known fields of the right type are restored from that annotation.
  */
 static void convert_up(struct json_object *object)
 {

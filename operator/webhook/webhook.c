@@ -45,7 +45,7 @@ struct webhook {
 	void *done_user;
 };
 
-/* Registered once per process. */
+/* Webhook request metrics, registered once per process. */
 static struct metric *requests, *durations;
 
 static void metrics_init(void)

@@ -22,7 +22,8 @@ struct webhook_options {
 	const char *ns;           /* this pod's namespace, which objects must be in */
 	const char *secret_name;  /* the Secret with the certificates */
 	const char *service_name; /* the webhook Service, on port 443 */
-	const char *deployment;   /* this pod's Deployment; "" never unregisters on shutdown */
+	/* This pod's Deployment. If "", the webhooks are never unregistered on shutdown. */
+	const char *deployment;
 	/*
 	 * The dedicated webhook Deployment, or "". If `serve_only` is set, this process belongs to
 	 * that Deployment, and the operator manages the certificates and the registration.
@@ -53,7 +54,10 @@ struct webhook *webhook_free(struct webhook *w);
 bool webhook_is_ready(const struct webhook *w);
 /* Sets the BGP backend whose restrictions admission enforces. */
 void webhook_set_backend(struct webhook *w, enum bgp_backend backend);
-/* Call when this replica gains or loses leadership. */
+/*
+ * Sets whether this replica is the leader, which writes the certificates and registers the
+ * webhooks.
+ */
 void webhook_set_leader(struct webhook *w, bool is_leader);
 /*
  * Seconds for an endpoint removal to reach kube-proxy and the API servers in a busy cluster. Must

@@ -30,7 +30,7 @@ struct webhook_certs {
 	struct kube_informer *informer; /* stores struct cached_secret */
 	struct serve_certdir *certdir;  /* replaces the informer with --disable-cert-rotation */
 	struct certs current;           /* the certificates being served */
-	char *ca_key; /* PEM, of the last CA that this process created; may be NULL */
+	char *ca_key; /* PEM private key of the last CA that this process created, or NULL */
 	char *admin_ca;
 	struct writer *writer;
 	bool is_leader;
@@ -140,7 +140,10 @@ static void load_certs(struct webhook_certs *c, const struct certs *actual,
 		c->spec.on_bundle(c->spec.user);
 }
 
-/* Leader only. Writes the next rotation step, or restores the certificates being served. */
+/*
+ * Updates the certificate Secret if needed: writes the next rotation step, or restores the
+ * certificates being served if the Secret was deleted or corrupted. Runs only in the leader.
+ */
 static void repair(struct webhook_certs *c, const struct certs *actual,
 		   const struct certs_spec *spec, struct write_request *step)
 {

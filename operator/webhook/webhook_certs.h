@@ -20,11 +20,14 @@ struct webhook_certs_spec {
 	void *user;
 };
 
-/* Starts watching the Secret or, with disable_cert_rotation, cert_dir. Copies `spec`. */
+/*
+ * Starts watching the certificate Secret, or the directory cert_dir if disable_cert_rotation is
+ * set. Copies `spec`.
+ */
 struct webhook_certs *webhook_certs_new(struct ev_loop *loop,
 					const struct webhook_certs_spec *spec);
 struct webhook_certs *webhook_certs_free(struct webhook_certs *c);
-/* Call when this replica gains or loses leadership. */
+/* Sets whether this replica is the leader. Only the leader writes the certificate Secret. */
 void webhook_certs_set_leader(struct webhook_certs *c, bool is_leader);
 /* Enqueues a reconcile, for example after the trusted CA bundle has changed. */
 void webhook_certs_enqueue(struct webhook_certs *c);

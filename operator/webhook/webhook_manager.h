@@ -13,9 +13,13 @@ struct webhook_manager;
 
 struct webhook_manager_spec {
 	const struct webhook_options *options; /* borrowed */
-	struct serve *serve; /* gets the certificate; NULL if another pod serves webhooks */
 	/*
-	 * Reports whether `serve` is ready, which registration waits for. Unused without `serve`.
+	 * The HTTPS server to load the certificate into; NULL if another pod serves the webhooks.
+	 */
+	struct serve *serve;
+	/*
+	 * Reports whether the HTTPS server is ready, so that the webhooks can be registered. Unused
+	 * if `serve` is NULL.
 	 */
 	bool (*is_ready)(void *user);
 	void *user;
@@ -25,11 +29,16 @@ struct webhook_manager_spec {
 struct webhook_manager *webhook_manager_new(struct ev_loop *loop,
 					    const struct webhook_manager_spec *spec);
 struct webhook_manager *webhook_manager_free(struct webhook_manager *k);
-/* Call when this replica gains or loses leadership. */
+/*
+ * Sets whether this replica is the leader, which writes the certificates and registers the
+ * webhooks.
+ */
 void webhook_manager_set_leader(struct webhook_manager *k, bool is_leader);
 /* Returns whether the Deployment options->server has had a ready pod since startup. */
 bool webhook_manager_server_was_ready(const struct webhook_manager *k);
-/* See webhook_register_stop(). */
+/*
+ * Stops managing the webhook registration, if any, then calls `done`. See webhook_register_stop().
+ */
 void webhook_manager_stop(struct webhook_manager *k, void (*done)(void *user), void *user);
 
 #endif

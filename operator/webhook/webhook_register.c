@@ -39,8 +39,8 @@ struct webhook_register {
 	bool is_leader;
 	char *ns_uid;
 	/*
-	 * Desired state of the ValidatingWebhookConfiguration and the BGPPeer CRD. If neither flag
-	 * is set, the CRD is left unchanged.
+	 * `unregistering` removes the webhooks and disables conversion in the BGPPeer CRD;
+	 * `fail_closed` enables conversion. If neither flag is set, the CRD is left unchanged.
 	 */
 	bool unregistering,
 		fail_closed; /* fail_closed: served long enough for failurePolicy Fail */
@@ -50,7 +50,11 @@ struct webhook_register {
 				   */
 	usec_t restore_at;        /* earliest time to create a missing registration */
 	usec_t fail_closed_at;    /* when to switch from Ignore to Fail; 0 if not scheduled */
-	char *candidate; /* the CA bundle in both objects; trusted after CA_PROPAGATION_TIME */
+	/*
+	 * The CA bundle registered for both admission and conversion, which becomes `trusted` after
+	 * CA_PROPAGATION_TIME.
+	 */
+	char *candidate;
 	usec_t candidate_since;
 	char *trusted;
 	const struct kube_resource *last_fetched; /* the resource of the last GET */
@@ -220,7 +224,9 @@ static void fetch(struct webhook_register *r, struct write_request *step,
 	step->ref = (struct kube_ref){resource, ns, name, NULL};
 }
 
-/* Deletes the configuration so that an unreachable webhook does not block writes. */
+/*
+ * Deletes the ValidatingWebhookConfiguration so that an unreachable webhook does not block writes.
+ */
 static void unregister(struct webhook_register *r, struct write_request *step)
 {
 	r->has_endpoint = false;

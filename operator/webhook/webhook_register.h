@@ -21,7 +21,7 @@ struct webhook_register_spec {
 /* Starts the watches and enqueues the first reconcile. Copies `spec`. */
 struct webhook_register *webhook_register_new(const struct webhook_register_spec *spec);
 struct webhook_register *webhook_register_free(struct webhook_register *r);
-/* Call when this replica gains or loses leadership. */
+/* Sets whether this replica is the leader. Only the leader registers the webhooks. */
 void webhook_register_set_leader(struct webhook_register *r, bool is_leader);
 /* Enqueues a reconcile, for example after the CA bundle has changed. */
 void webhook_register_enqueue(struct webhook_register *r);
@@ -30,7 +30,7 @@ void webhook_register_enqueue(struct webhook_register *r);
  * to take effect, or NULL. The PEM string is borrowed.
  */
 const char *webhook_register_trusted(const struct webhook_register *r);
-/* See webhook_manager_server_was_ready(). */
+/* Returns whether the dedicated webhook Deployment has had a ready pod since startup. */
 bool webhook_register_server_was_ready(const struct webhook_register *r);
 /*
  * Stops reconciling, and unregisters the webhooks if this pod's Deployment is deleted or scaled to

@@ -23,7 +23,7 @@ struct webhook_rule {
 	const char *path;
 	enum api_kind kind;
 	const char *version, *plural;
-	const char *operations; /* the elements of a JSON array */
+	const char *operations; /* comma-separated JSON strings, such as "CREATE","UPDATE" */
 	bool is_delete;         /* fails open: failurePolicy Ignore and a short timeout */
 };
 
@@ -45,8 +45,15 @@ extern const char webhook_conversion_none[];
 
 /* Returns the borrowed failurePolicy of the CREATE and UPDATE webhooks, or "" if unregistered. */
 const char *webhook_json_policy(struct json_object *configuration);
-/* Return the registered caBundle as PEM, or NULL if absent or invalid. The caller frees it. */
+/*
+ * Returns the ValidatingWebhookConfiguration's caBundle as PEM, or NULL if absent or invalid. The
+ * caller frees the result.
+ */
 char *webhook_json_bundle(struct json_object *configuration);
+/*
+ * Returns the caBundle of the CRD's conversion webhook as PEM, or NULL if absent or invalid. The
+ * caller frees the result.
+ */
 char *webhook_json_conversion_bundle(struct json_object *crd);
 
 #endif

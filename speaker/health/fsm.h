@@ -10,11 +10,12 @@ enum node_state {
 	NODE_UNKNOWN,  /* Discovered, but not contacted yet. */
 	NODE_STARTING, /* The speaker replies but is not ready. The node owns no VIP. */
 	NODE_UP,
-	NODE_DEGRADED,    /* The speaker is ready, but the node has a fault. */
-	NODE_SUSPECT,     /* Heartbeats are overdue. The node still takes part in elections. */
-	NODE_RESTARTING,  /* No ready speaker, but the kernel replies. The node keeps its VIPs. */
-	NODE_STOPPED,     /* No speaker, but the kernel replies. The node owns no VIP. */
-	NODE_DOWN,        /* Neither the speaker nor the kernel replies. */
+	NODE_DEGRADED, /* The speaker is ready, but the node has a fault. */
+	NODE_SUSPECT,  /* Heartbeats are overdue. The node still takes part in elections. */
+	/* No speaker is ready, but the node replies to pings and keeps its VIPs. */
+	NODE_RESTARTING,
+	NODE_STOPPED,     /* No speaker runs. The node replies to pings but owns no VIP. */
+	NODE_DOWN,        /* The node replies to neither heartbeats nor pings. */
 	NODE_GOSSIP_ONLY, /* A live speaker without heartbeats, such as MetalLB's. */
 	NODE_STATE_COUNT
 };
@@ -33,7 +34,10 @@ enum node_event {
 	NODE_EVENT_COUNT
 };
 
-/* Returns the state after the event, which is `state` if that state ignores the event. */
+/*
+ * Returns the state that a node in `state` enters on `event`. Returns `state` if the event causes
+ * no transition.
+ */
 enum node_state node_next_state(enum node_state state, enum node_event event);
 
 /* Returns the name of the state as a static string, such as "Up". */
@@ -41,7 +45,10 @@ const char *node_state_name(enum node_state state);
 /* Describes the event with a static string, such as "heartbeats are overdue". */
 const char *node_event_text(enum node_event event);
 
-/* Reports whether the node has a ready speaker whose records are current. */
+/*
+ * Reports whether a node in `state` is active: its speaker is ready and sends heartbeats, so the
+ * data that the speaker has published is current.
+ */
 static inline bool node_is_active(enum node_state state)
 {
 	return state == NODE_UP || state == NODE_DEGRADED || state == NODE_SUSPECT;

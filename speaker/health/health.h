@@ -1,6 +1,7 @@
 /*
- * Tracks the state of every node and replicates each speaker's records (status, links, VIP claims,
- * probe results) to its peers. See docs/design/failover.md.
+ * The health engine tracks the state of every node and replicates each speaker's records (status,
+ * links, VIP claims, probe results) to its peers. Nodes form a ring, ordered by the hash of their
+ * names, and each node monitors its neighbors in the ring. See docs/design/failover.md.
  *
  * The engine does no I/O. After any input, drain health_next_output(), and call health_tick() at
  * health_deadline(). Times are monotonic.
@@ -14,8 +15,9 @@
 #include "speaker/health/wire.h"
 #include "speaker/layer2/frame.h"
 
-#define HEALTH_NEIGHBORS 2     /* active peers that a node watches on each side of the ring */
-#define HEALTH_PEERS_MAX 20000 /* the same limit as gossip */
+/* number of live peers that a node monitors on each side of its position in the ring */
+#define HEALTH_NEIGHBORS 2
+#define HEALTH_PEERS_MAX 20000 /* equal to the limit on gossip members */
 
 enum node_phase { PHASE_NOT_READY, PHASE_READY, PHASE_SHUTDOWN };
 
@@ -26,19 +28,27 @@ enum node_fault {
 	FAULT_STALE_CACHE = 8,
 	FAULT_PROXY_NOT_READY = 16,
 	FAULT_PROXY_DOWN = 32,
-	FAULT_DATA_PATH = 64, /* Found by peers. A node reports all other faults itself. */
-	/* With these faults, the node's forwarding rules no longer follow the API server. */
+	/* Other nodes detect this fault with probes. A node reports all other faults itself. */
+	FAULT_DATA_PATH = 64,
+	/*
+	 * With these faults, the node's forwarding rules are no longer updated when Services or
+	 * endpoints change.
+	 */
 	FAULTS_FROZEN = FAULT_STALE_CACHE | FAULT_PROXY_DOWN,
 };
 
 enum node_flag {
-	FLAG_HASH_ELECTION = 1, /* The node has a GossipOnly peer. */
-	FLAG_NO_NETWORK = 2,    /* The Node has the NetworkUnavailable condition. */
-	FLAG_KUBE_PROXY = 4,    /* kube-proxy reports that it is healthy. */
+	/*
+	 * The node has a peer that sends no heartbeats, so all nodes must use MetalLB's hash
+	 * election.
+	 */
+	FLAG_HASH_ELECTION = 1,
+	FLAG_NO_NETWORK = 2, /* The Node has the NetworkUnavailable condition. */
+	FLAG_KUBE_PROXY = 4, /* kube-proxy reports that it is healthy. */
 	FLAG_FLOW_FORWARDING = 8,
 };
 
-/* The value of RECORD_STATUS. */
+/* The status that a speaker publishes about its own node, in a RECORD_STATUS record. */
 struct node_status {
 	enum node_phase phase;
 	unsigned faults, flags;
@@ -46,34 +56,43 @@ struct node_status {
 
 enum gossip_state { GOSSIP_NONE, GOSSIP_ALIVE, GOSSIP_SUSPECT, GOSSIP_DEAD, GOSSIP_LEFT };
 
-/* A peer or this node. Read-only for callers, and valid until the next health_set_members(). */
+/*
+ * The health of a peer or of this node. Read-only for callers, and valid until the next
+ * health_set_members().
+ */
 struct health_node {
 	char *name;
 	struct ip addr;
 	enum node_state state;
 	enum node_event reason; /* the event that caused the last transition */
-	usec_t since;           /* the time of that transition */
+	usec_t since;           /* the time of the last transition */
 	usec_t last_reply;
 	struct node_status status;
 	usec_t frozen_since; /* when one of FAULTS_FROZEN was first reported */
 	enum gossip_state gossip;
-	bool watched;     /* a ring neighbor of this node */
+	bool watched;     /* The local speaker monitors the node directly, as a ring neighbor. */
 	bool udp_blocked; /* The node's heartbeats do not arrive over UDP. */
 	bool gossip_blocked;
 	bool ip_unreachable; /* The node replies only over raw Ethernet, not over IP. */
 };
 
-/* Callbacks may query the engine but must not pass input to it. The last three are optional. */
+/*
+ * Callbacks from the health engine, which may query the engine but must not pass input to it.
+ * on_connectivity, get_cache and on_peer_cache may be NULL.
+ */
 struct health_observer {
 	void (*on_transition)(void *user, const struct health_node *node, enum node_state from,
 			      usec_t now);
 	/*
-	 * A record of this node or an active peer changed. An empty value means that the record was
-	 * deleted or that the peer is no longer active.
+	 * Called when a record of this node or of an active peer changes. An empty value means that
+	 * the record was deleted or that the peer is no longer active.
 	 */
 	void (*on_record)(void *user, const struct health_node *node, enum record_type type,
 			  const char *key, struct rd value);
-	/* The watched peers, their blocked ports, or health_is_isolated() changed. */
+	/*
+	 * Called when the set of monitored peers, their blocked ports, or the result of
+	 * health_is_isolated() may have changed.
+	 */
 	void (*on_connectivity)(void *user);
 	void (*get_cache)(void *user, struct cache_version out[CACHE_KINDS]);
 	void (*on_peer_cache)(void *user, const struct cache_version peer[CACHE_KINDS], usec_t now);
@@ -82,22 +101,24 @@ struct health_observer {
 
 struct health_config {
 	const char *name;     /* copied; at most NODE_NAME_MAX bytes */
-	usec_t timeout;       /* the silence after which a peer has failed */
-	usec_t restart_grace; /* the longest time in NODE_RESTARTING */
+	usec_t timeout;       /* how long a peer may be silent before it counts as failed */
+	usec_t restart_grace; /* how long a peer may stay in NODE_RESTARTING */
 	const struct random_source *random;
 	struct health_observer observer;
 };
 
 struct health;
 
+/* Creates a health engine without peers. Copies `cfg`, but borrows cfg->random. */
 struct health *health_new(const struct health_config *cfg);
 struct health *health_free(struct health *h); /* Accepts and returns NULL. */
 
 /* ---- inputs ---- */
 
 /*
- * Starts polling peers from this address, with heartbeats if the key ring is not empty. Call it
- * again when the keys change. Before the first call, health_set_members() alone determines states.
+ * Starts monitoring peers from `addr`, this node's IP. Heartbeats are sent only if `keys` is not
+ * empty. Call again when the keys change. Before the first call, node states depend only on
+ * health_set_members().
  */
 void health_start(struct health *h, const struct ip *addr, const struct gsp_keyring *keys,
 		  usec_t now);
@@ -115,8 +136,8 @@ void health_set_members(struct health *h, const struct health_member *members, s
 			usec_t now);
 
 /*
- * Handles a message. `link` is the source of an Ethernet frame, or NULL for UDP. Returns false if
- * the message could not be authenticated.
+ * Handles a received heartbeat message. `link` is the source of an Ethernet frame, or NULL for UDP.
+ * Returns false if the message could not be authenticated.
  */
 bool health_recv(struct health *h, const void *data, size_t len, const struct link_peer *link,
 		 usec_t now);
@@ -124,14 +145,18 @@ bool health_recv(struct health *h, const void *data, size_t len, const struct li
 void health_echo_reply(struct health *h, const struct ip *from, usec_t now);
 /* Handles a peer's reply to a gossip ping. */
 void health_gossip_ack(struct health *h, const char *name, usec_t now);
-/* Polls a peer now, because unauthenticated traffic suggests that its state is outdated. */
+/*
+ * Polls the peer `name` at the next tick, unless the peer has just replied. Use when
+ * unauthenticated traffic, such as ARP, suggests that the peer's state has changed.
+ */
 void health_poll(struct health *h, const char *name, usec_t now);
 
+/* Publishes this node's phase, faults and flags, and updates this node's state accordingly. */
 void health_set_status(struct health *h, struct node_status status, usec_t now);
 /* Publishes a record, or deletes it if `len` is 0. Key and value total at most RECORD_MAX bytes. */
 void health_publish(struct health *h, enum record_type type, const char *key, const void *value,
 		    size_t len);
-/* Publishes or deletes a record that consists only of its key. */
+/* Publishes a record that consists only of its key, or deletes the record if `present` is false. */
 void health_publish_key(struct health *h, enum record_type type, const char *key, bool present);
 /*
  * Starts replacing all of this node's records of one type. Publish the records to keep, then call
@@ -143,7 +168,10 @@ void health_replace_begin(struct health *h, enum record_type type);
  */
 void health_replace_end(struct health *h, enum record_type type);
 
+/* Queues the heartbeats and polls that are due, and handles peer timeouts. */
 void health_tick(struct health *h, usec_t now);
+
+/* Returns when to call health_tick(): 0 if work is pending, or USEC_NEVER if no timer is set. */
 usec_t health_deadline(const struct health *h);
 
 /* ---- outputs ---- */
@@ -160,21 +188,28 @@ struct health_output {
 	enum health_output_type type;
 	struct ip addr;
 	struct link_peer link;
-	struct buf data; /* The caller frees it. */
-	bool indirect;   /* Also ping through other members and over TCP. */
+	struct buf data; /* The caller frees the buffer. */
+	/* For HEALTH_OUT_PING: also ping through other gossip members and over TCP. */
+	bool indirect;
 	const char *reason;
 };
 
+/* Moves the oldest queued output to `out`. Returns false if the queue is empty. */
 bool health_next_output(struct health *h, struct health_output *out);
 
 /* ---- queries ---- */
 
+/* Returns the health of this node (borrowed). */
 const struct health_node *health_self(const struct health *h);
-/* Returns this node or a peer, or NULL if the name is unknown. */
+/* Returns the node called `name`, which may be this node, or NULL if the name is unknown. */
 const struct health_node *health_find(const struct health *h, const char *name);
 /* Iterates over the peers in ring order, starting after this node. Set *pos to 0 first. */
 const struct health_node *health_next_peer(const struct health *h, size_t *pos);
+
+/* Returns the number of known peers in any state, excluding this node. */
 size_t health_peer_count(const struct health *h);
+
+/* Returns the number of peers in `state`, excluding this node. */
 size_t health_state_count(const struct health *h, enum node_state state);
 /* Returns the node's enum node_fault bits, including FAULT_DATA_PATH. */
 unsigned health_faults(const struct health *h, const struct health_node *node);
@@ -184,15 +219,23 @@ struct rd health_record(const struct health_node *node, enum record_type type, c
 /* Iterates over a node's records of one type. Returns the key, or NULL at the end. */
 const char *health_next_record(const struct health_node *node, enum record_type type, size_t *pos,
 			       struct rd *value);
-/* Returns how many active nodes publish a record. Only for RECORD_BGP and later types. */
+/*
+ * Returns how many active nodes publish a record with this type and key. `type` must be RECORD_BGP
+ * or a later member of enum record_type.
+ */
 size_t health_count(const struct health *h, enum record_type type, const char *key);
 
 enum quorum { QUORUM_MINORITY, QUORUM_HALF, QUORUM_MAJORITY };
 
-/* Returns the share of all nodes that this node currently reaches, counting itself. */
+/*
+ * Returns whether this node currently reaches a minority, exactly half or a majority of all nodes,
+ * counting itself.
+ */
 enum quorum health_quorum(const struct health *h);
 /* Reports whether this node reaches no peer over IP although its peers reach each other. */
 bool health_is_isolated(const struct health *h);
+
+/* Reports whether heartbeats are enabled, which requires a key from health_start(). */
 bool health_sends_heartbeats(const struct health *h);
 /* Reports whether every responsive peer has acknowledged all of this node's records. */
 bool health_is_flushed(const struct health *h);

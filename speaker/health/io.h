@@ -11,14 +11,17 @@
 struct ev_loop;
 struct health_io;
 
-/* All pointers are borrowed for the life of the result. */
+/* The arguments of health_io_new(). All pointers are borrowed until health_io_free(). */
 struct health_io_config {
 	struct health *health;
 	struct prober *prober; /* may be NULL */
 	const struct links *links;
 	struct ip addr;     /* this node's IP */
-	uint16_t ethertype; /* 0: HEARTBEAT_ETHERTYPE */
-	/* Receives HEALTH_OUT_PING and HEALTH_OUT_DROP. */
+	uint16_t ethertype; /* 0 selects HEARTBEAT_ETHERTYPE */
+	/*
+	 * Called for the outputs that the caller must handle: gossip pings (HEALTH_OUT_PING) and
+	 * dropped messages (HEALTH_OUT_DROP).
+	 */
 	void (*on_output)(void *user, const struct health_output *o);
 	/*
 	 * Called after the health engine or the prober has received input. The callback must call
@@ -30,6 +33,10 @@ struct health_io_config {
 	void *user;
 };
 
+/*
+ * Attaches the health engine and the prober to the event loop, and opens the ICMP socket. A failure
+ * to open the socket is only logged.
+ */
 struct health_io *health_io_new(struct ev_loop *loop, const struct health_io_config *cfg);
 struct health_io *health_io_free(struct health_io *io); /* Accepts and returns NULL. */
 /* Opens the heartbeat sockets unless they are open. Returns false and sets `err` on failure. */

@@ -10,7 +10,10 @@
 struct ev_loop;
 struct kube_proxy_check;
 
-/* Calls `on_result` after each check. Returns NULL and sets `err` if libcurl fails to start. */
+/*
+ * Starts periodic health checks of kube-proxy and calls `on_result` after each check. Returns NULL
+ * and sets `err` if libcurl fails to start.
+ */
 struct kube_proxy_check *kube_proxy_check_new(struct ev_loop *loop,
 					      void (*on_result)(void *user, enum kube_proxy_state),
 					      void *user, struct err *err);

@@ -1,5 +1,6 @@
 /*
- * Publishes this node's links, and evaluates the links that any node has published. No I/O.
+ * Publishes the state of this node's links (network interfaces) to its peers, and evaluates the
+ * links that any node has published. No I/O.
  */
 #ifndef SPEAKER_HEALTH_LINK_STATE_H
 #define SPEAKER_HEALTH_LINK_STATE_H
@@ -15,15 +16,16 @@ enum link_flag {
 	LINK_GATEWAY_SUSPECT = 16,
 };
 
-/* The value of RECORD_LINK. */
+/* The state of one network interface, as published in a RECORD_LINK record. */
 struct link_state {
 	struct mac mac;
 	unsigned flags;
 };
 
 /*
- * Replaces this node's published links. If `settled` is set, LINK_RECOVERING is cleared. Returns
- * whether any link still has that flag.
+ * Publishes the current state of this node's interfaces. An interface that comes back up has the
+ * flag LINK_RECOVERING until a call with `settled` set. Returns whether any interface has that
+ * flag.
  */
 bool link_state_publish(struct health *h, const struct links *links, bool settled);
 /* Iterates over a node's links. Returns the borrowed name, or NULL at the end. */
@@ -36,7 +38,7 @@ bool link_state_find(const struct health_node *node, const char *name, struct li
 /* Reports whether the node has published a subnet for its interface `name`. */
 bool link_state_has_subnet(const struct health_node *node, const char *name);
 
-/* Ordered from best to worst. */
+/* The state of a node's link to a VIP's network, ordered from best to worst. */
 enum vip_link {
 	VIP_LINK_UP,
 	VIP_LINK_UNCERTAIN,
@@ -47,13 +49,17 @@ enum vip_link {
 
 /*
  * Returns the state of the node's link to a VIP's network. `allowed` lists the interfaces on which
- * the node may announce the VIP, or is NULL for all. If the link is known, *name is set to it.
+ * the node may announce the VIP, or is NULL for all. If the link is known, *name is set to the
+ * interface name.
  */
 enum vip_link link_state_for_vip(const struct health *h, const struct health_node *node,
 				 const struct ip *vip, const struct strs *allowed,
 				 const char **name);
 
-/* Finds the peer's MAC address on the network of a local link, by subnet or else by name. */
+/*
+ * Finds the MAC address of the peer's interface that shares a subnet with the local interface
+ * `local_link`, or else has the same name. Returns false if no such interface is up.
+ */
 bool link_state_peer_mac(const struct health *h, const struct health_node *peer,
 			 const char *local_link, struct mac *out);
 /* Returns the peer that published a MAC address, or NULL. */

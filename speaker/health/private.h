@@ -12,16 +12,17 @@
 #include "speaker/health/timers.h"
 
 struct stored_record {
-	struct list in_log; /* this node's records only, ordered by seq */
+	/* entry in health.log, which lists this node's own records by sequence number */
+	struct list in_log;
 	uint64_t seq;
 	const char *id; /* the type byte followed by the key; owned by the table */
-	bool obsolete;  /* to be deleted unless it is written again */
-	uint16_t len;   /* 0 for a tombstone */
+	bool obsolete;  /* records_sweep() will delete the record unless it is stored again. */
+	uint16_t len;   /* bytes in `value`; 0 marks a deleted record */
 	uint8_t value[];
 };
 
 struct session {
-	uint64_t id, counter; /* of the last accepted message */
+	uint64_t id, counter; /* session ID and counter of the peer's last accepted message */
 	/*
 	 * Replay protection: a new session of the peer must echo `challenge`. This node echoes the
 	 * peer's challenge as `response`.
@@ -38,10 +39,10 @@ struct session {
 
 /* A series of requests that ends with a reply or a timeout. */
 struct poll {
-	unsigned sent; /* 0 if no poll is running */
+	unsigned sent; /* number of requests sent; 0 if no poll is running */
 	/*
-	 * Time without a reply. It grows with each request, so a stall of this process does not
-	 * count.
+	 * How long the peer has not replied. The value advances with each request sent, not with
+	 * the clock, so that a stall of this process does not count against the peer.
 	 */
 	usec_t silence;
 	bool kernel_replied, ping_pending;
@@ -55,7 +56,7 @@ struct peer {
 	struct deadline timer;
 	uint64_t ring_position;
 	usec_t watched_since, gossip_since;
-	unsigned gossip_acks; /* since the last heartbeat */
+	unsigned gossip_acks; /* gossip ping replies since the peer's last heartbeat */
 	bool listed, no_heartbeats, gossip_tcp_only;
 };
 
@@ -71,12 +72,16 @@ struct health {
 
 	uint64_t session, counter;
 	struct list log;
-	uint64_t head, announced; /* the last sequence number, and the last that was scheduled */
+	/*
+	 * Sequence numbers of this node's newest record and of the newest record scheduled for
+	 * sending.
+	 */
+	uint64_t head, announced;
 	size_t n_tombstones;
 	struct table counts; /* record id -> number of publishers */
 
 	usec_t heartbeat_at;
-	unsigned broadcasts; /* in this heartbeat interval */
+	unsigned broadcasts; /* Ethernet broadcasts attempted in this heartbeat interval */
 	unsigned intervals_without_ip;
 	bool peer_has_ip, isolated;
 
@@ -85,32 +90,66 @@ struct health {
 };
 
 /* health.c */
+
+/*
+ * Queues an output and returns it for the caller to fill in. The pointer is valid until the next
+ * call.
+ */
 struct health_output *output_add(struct health *h, enum health_output_type type);
-uint64_t random_id(const struct health *h); /* never 0 */
-/* Finds or adds a peer. Returns NULL for this node's own name and at HEALTH_PEERS_MAX. */
+/* Returns a random, nonzero 64-bit ID. */
+uint64_t random_id(const struct health *h);
+/*
+ * Finds or adds a peer. Returns NULL for this node's own name or an overlong name, or if adding the
+ * peer would exceed HEALTH_PEERS_MAX.
+ */
 struct peer *peer_get(struct health *h, const char *name, const struct ip *addr, usec_t now);
 
 /* detect.c */
+
+/* Passes `event` to the peer's state machine, and notifies the observer if the state changes. */
 void peer_event(struct health *h, struct peer *p, enum node_event event, usec_t now);
-/* Raises the event that corresponds to the node's published status. */
+/*
+ * Decodes the node's published status and passes the corresponding event to the node's state
+ * machine.
+ */
 void peer_apply_status(struct health *h, struct peer *p, usec_t now);
+
+/* Records a reply from the peer, ends the running poll and schedules the next poll. */
 void peer_replied(struct health *h, struct peer *p, usec_t now);
-/* Sets the timer of a peer that is not being polled. */
+/* Schedules the next poll of a peer for which no poll is running. */
 void peer_schedule(struct health *h, struct peer *p, usec_t now);
 /*
  * Polls the peer at the next tick. If `confirmed` is set, other nodes have reported the peer as
  * silent, and the poll times out sooner.
  */
 void peer_verify(struct health *h, struct peer *p, bool confirmed);
+
+/*
+ * Advances the poll of a peer: raises any timeout event that is due, and sends the next request if
+ * the poll continues.
+ */
 void peer_timer(struct health *h, struct peer *p, usec_t now);
+
+/* Updates the peer's state after a change in its gossip membership, and schedules a poll. */
 void peer_gossip_changed(struct health *h, struct peer *p, usec_t now);
+
+/* Records that an IP packet arrived from the peer, which shows that this node is not isolated. */
 void peer_reached_by_ip(struct health *h, struct peer *p);
+
+/* Reports whether heartbeats are enabled on this node and the peer is presumed to send them too. */
 bool peer_expects_heartbeats(const struct health *h, const struct peer *p);
 
 /* session.c */
+
+/*
+ * Queues a heartbeat with the records that the peer has not acknowledged. `flags` are enum
+ * heartbeat_flag bits. `broadcast` requests an additional, rate-limited Ethernet broadcast.
+ */
 void session_send(struct health *h, struct peer *p, unsigned flags, bool broadcast);
 
 /* records.c */
+
+/* Stores a copy of a node's record, or deletes the record if `value` is empty. */
 void records_store(struct health *h, struct peer *p, enum record_type type, const char *key,
 		   struct rd value);
 /* Marks the node's records of `type` (0: all types) as obsolete until they are stored again. */
@@ -127,7 +166,14 @@ void records_set_visible(struct health *h, struct peer *p, bool visible);
  * the highest sequence number covered.
  */
 uint64_t records_write(const struct health *h, uint64_t base, struct wr *w);
+
+/*
+ * Frees the markers of this node's deleted records if too many have accumulated. Peers then fetch
+ * all records again.
+ */
 void records_compact(struct health *h);
+
+/* Frees all of a node's records without notifying the observer. */
 void records_free(struct peer *p);
 
 #endif

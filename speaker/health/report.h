@@ -6,11 +6,14 @@
 
 #include "speaker/health/prober.h"
 
-#define STATUS_KEY_LINK "link" /* the RECORD_STATUS that names the link of FAULT_LINK */
+/*
+ * The key of the RECORD_STATUS record that names the failed interface when a node has FAULT_LINK.
+ */
+#define STATUS_KEY_LINK "link"
 
 struct json_object;
 
-/* Appends why the node is in its current state. */
+/* Appends text to `out` that explains why the node is in its current state. */
 void health_explain(const struct health *h, const struct health_node *node, struct buf *out);
 /*
  * Returns a new JSON object with the members "state", "faults", "peers" and "probes". Unless

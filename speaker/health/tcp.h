@@ -1,5 +1,6 @@
 /*
- * Ethernet frames with an empty TCP segment, for data path probes (RFC 9293, section 3.1).
+ * Encodes and decodes Ethernet frames with an empty TCP segment, for data path probes (RFC 9293,
+ * section 3.1).
  */
 #ifndef SPEAKER_HEALTH_TCP_H
 #define SPEAKER_HEALTH_TCP_H
@@ -26,7 +27,10 @@ void tcp_encode(const struct tcp_segment *s, struct l2_frame *out);
  * verified because they may be offloaded.
  */
 bool tcp_decode(const void *frame, size_t len, struct tcp_segment *out);
-/* Returns the Internet checksum (RFC 1071) of an even number of bytes plus `sum`. */
+/*
+ * Returns the Internet checksum (RFC 1071) of `data`, starting from the partial sum `sum`. `len`
+ * must be even.
+ */
 uint16_t inet_checksum(const uint8_t *data, size_t len, uint32_t sum);
 
 #endif

@@ -31,7 +31,7 @@ enum record_type {
 	RECORD_PATH_OK,
 	RECORD_CONTROL_REQUEST,
 	RECORD_CONTROL_OK,
-	/* static mode only */
+	/* The remaining record types are used only in static mode (without Kubernetes). */
 	RECORD_MEMBER,
 	RECORD_CANDIDATE,
 	RECORD_CONNECTION,
@@ -53,7 +53,7 @@ struct heartbeat {
 	char from[NODE_NAME_MAX + 1], to[NODE_NAME_MAX + 1];
 	struct ip from_ip, to_ip;
 	struct cache_version cache[CACHE_KINDS];
-	struct rd records; /* borrowed TLVs */
+	struct rd records; /* the records in type-length-value encoding; borrowed */
 };
 
 /* A record in a message. An empty value deletes the record. */
@@ -63,9 +63,11 @@ struct wire_record {
 	struct rd value; /* borrowed */
 };
 
-/* Returns how many bytes of records fit into a message with these node names. */
+/*
+ * Returns how many bytes of records fit into a message with the sender and recipient names in `m`.
+ */
 size_t heartbeat_capacity(const struct heartbeat *m);
-/* Appends a record TLV. Returns false and writes nothing if it does not fit. */
+/* Appends a record TLV. Returns false and writes nothing if the record does not fit. */
 bool heartbeat_put_record(struct wr *w, uint8_t type, const char *key, struct rd value);
 /* Reads the next record of a decoded message. Returns false at the end. */
 bool heartbeat_next_record(struct rd *records, struct wire_record *out);
@@ -79,14 +81,17 @@ bool heartbeat_encode(const struct heartbeat *m, const struct gsp_key *key,
  */
 const char *heartbeat_decrypt(const void *data, size_t len, const struct gsp_keyring *ring,
 			      struct buf *plain, size_t *key);
-/* Parses the plaintext, into which m->records then points. Returns false if it is malformed. */
+/*
+ * Parses a decrypted heartbeat into `m`; m->records points into `plain`. Returns false if the
+ * message is malformed.
+ */
 bool heartbeat_decode(const void *plain, size_t len, struct heartbeat *m);
 
 /* Writes an IP address as 4 or 16 bytes. */
 void wire_put_ip(struct wr *w, const struct ip *ip);
 /* Reads the rest of `r` as an IP address. The family is IP_NONE unless 4 or 16 bytes remain. */
 struct ip wire_take_ip(struct rd r);
-/* Copies the rest of `r` as a string. Returns false if it is too long or contains NUL. */
+/* Copies the rest of `r` as a string. Returns false if the string is too long or contains NUL. */
 bool wire_take_string(struct rd r, char *out, size_t size);
 
 #endif

@@ -4,7 +4,7 @@
 
 #include "metallb/xalloc.h"
 
-/* A peer and the path to it. */
+/* A BGPPeer's name and the network path that BFD monitors for that peer. */
 struct monitored {
 	char *peer;
 	struct bfd_path path;
@@ -72,7 +72,10 @@ void bfd_peers_event(struct bfd_peers *b, const struct bfd_event *ev, usec_t now
 	}
 }
 
-/* Builds a peer's BFD session. Returns false if its profile, address or interface is missing. */
+/*
+ * Builds a peer's BFD session. Returns false if the peer's BFDProfile, address or interface is
+ * missing.
+ */
 static bool session_build(const struct bfd_peers *b, const struct config *cfg,
 			  const struct config_peer *peer, bfd_route_fn *route, void *user,
 			  struct bfd_session_config *out)

@@ -28,11 +28,15 @@ struct plan_context {
 	struct kube_queue *services; /* work queue of Service keys */
 	struct table records;        /* Service key -> struct record: the applied decisions */
 	struct outbox *outbox;
-	usec_t ready_since; /* when elections began; 0 before */
+	usec_t ready_since; /* when this speaker began to elect VIP owners; 0 until then */
 	bool first_pass_done;
-	bool hash_election;  /* node_health_use_hash_election(), as of the current view */
+	/*
+	 * VIP owners are chosen with MetalLB's hash election; see node_health_use_hash_election().
+	 */
+	bool hash_election;
 	bool labels_missing; /* The configuration was built without the labels of other Nodes. */
-	bool shares_changed; /* announce_l2_ip.shares has changed for some Service. */
+	/* The set of nodes that serve a Service with spreadConnections may have changed. */
+	bool shares_changed;
 	bool records_changed;
 };
 

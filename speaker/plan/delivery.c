@@ -63,7 +63,7 @@ void delivery_resolve_mac(const struct service_vip *v, const struct health_node 
 	kube_queue_add_after(p->services, key, now + PROBE_ROUND);
 }
 
-/* ---- BGP ---- */
+/* ---- withdrawing BGP routes from an unhealthy node ---- */
 
 static bool can_advertise(const struct service_vip *v, const struct health_node *node)
 {
@@ -109,7 +109,7 @@ bool delivery_should_withdraw(const struct service_vip *v)
 	return false;
 }
 
-/* ---- probes ---- */
+/* ---- configuring data path probes ---- */
 
 void delivery_select_targets(const struct plan_context *p)
 {
@@ -145,7 +145,11 @@ void delivery_add_ports(struct service_vip *v, const struct announce_service *in
 			v->ports[v->n_ports++] = svc->ports[i].port;
 }
 
-/* Fills in the addresses for probing through the local link that has `neighbor` in its subnet. */
+/*
+ * Sets the interface, source IP and MAC addresses in `spec` for probing `target`. Uses the local
+ * interface whose subnet contains `neighbor`. Returns false if that interface is missing or down,
+ * or an address is unknown.
+ */
 static bool route_find(const struct plan_context *p, const struct health_node *target,
 		       const struct ip *neighbor, struct path_spec *spec)
 {

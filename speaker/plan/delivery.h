@@ -1,6 +1,6 @@
 /*
- * Evaluates whether a node can deliver a VIP's traffic, for layer 2 and BGP, and selects the paths
- * that this node probes to find that out. No I/O.
+ * Evaluates whether a node can deliver a VIP's traffic, for layer 2 and BGP, and configures the TCP
+ * probes with which this node tests forwarding on other nodes. No I/O.
  */
 #ifndef SPEAKER_PLAN_DELIVERY_H
 #define SPEAKER_PLAN_DELIVERY_H
@@ -8,7 +8,7 @@
 #include "speaker/owner/elect.h"
 #include "speaker/plan/context.h"
 
-/* One VIP of a Service while it is being planned. All pointers are borrowed. */
+/* The inputs for deciding how to announce one VIP of a Service. All pointers are borrowed. */
 struct service_vip {
 	const struct plan_context *p;
 	const struct announce_service *in;
@@ -40,7 +40,10 @@ bool delivery_node_mac(const struct plan_context *p, const struct health_node *n
  */
 void delivery_resolve_mac(const struct service_vip *v, const struct health_node *node, usec_t now);
 
-/* Selects the nodes to probe. Plan all Services afterwards. */
+/*
+ * Selects the neighboring nodes whose forwarding this node probes. Reconcile all Services
+ * afterwards, so that their VIPs are probed through the selected nodes.
+ */
 void delivery_select_targets(const struct plan_context *p);
 /*
  * Adds the TCP ports of the Service `in` to the ports to probe. Adds none if spreadConnections or

@@ -22,7 +22,8 @@ static void add(struct key_set *f, const char *key)
 	while (at < f->n && strcmp(f->items[at], key) < 0)
 		at++;
 	if (f->n > LABEL_KEYS_MAX || (at < f->n && strcmp(f->items[at], key) == 0) ||
-	    !label_check_key(key, &err)) /* Configuration validation also rejects this key. */
+	    /* Skip invalid keys, which configuration validation rejects. */
+	    !label_check_key(key, &err))
 		return;
 	memmove(&f->items[at + 1], &f->items[at], (f->n - at) * sizeof(*f->items));
 	f->items[at] = key;

@@ -13,7 +13,7 @@ struct speaker_pod {
 struct members {
 	struct health *health;
 	struct outbox *outbox;
-	struct swim *swim; /* NULL without gossip, or while its key is missing */
+	struct swim *swim; /* NULL without gossip, or while the gossip key is missing */
 	struct gsp_keyring keys;
 	struct ip own_ip;
 	uint16_t port;
@@ -82,7 +82,10 @@ static void join_finished(struct members *m, const char *reason)
 		   reason, NULL);
 }
 
-/* Finds the pods that are not gossip members and, if `join` is set, contacts them. */
+/*
+ * Marks the initial discovery as complete if all speaker pods are gossip members. If `join` is set,
+ * also contacts each pod that is not a member.
+ */
 static void join_check(struct members *m, bool join, usec_t now)
 {
 	bool missing = false;
@@ -115,7 +118,7 @@ void members_set_pods(struct members *m, const struct cache *w, usec_t now)
 			continue;
 		struct speaker_pod *known = table_record(&m->pods, pod->node_name, sizeof(*known));
 
-		/* During a replacement a node has two pods. The ready one represents it. */
+		/* A node can have two speaker pods during an update. Prefer the ready pod. */
 		if (!known->ip.family || (ready != known->ready ? ready : pod->heartbeats))
 			*known = (struct speaker_pod){ip, ready, pod->heartbeats};
 	}

@@ -24,7 +24,10 @@ void members_start(struct members *m, struct swim *swim, const struct ip *own_ip
 		   usec_t now);
 /* Starts heartbeats with the current keys. Call members_start() first. */
 void members_enable_heartbeats(struct members *m, usec_t now);
-/* Adds the keys of the mounted Secret to those in use. Returns whether the key ring changed. */
+/*
+ * Adds the encryption keys from the mounted Secret to the key ring for gossip and heartbeats.
+ * Returns whether the key ring changed.
+ */
 bool members_set_keys(struct members *m, const struct gsp_keyring *keys, usec_t now);
 /* Reads the speaker pods from the cache and joins those that are not gossip members yet. */
 void members_set_pods(struct members *m, const struct cache *w, usec_t now);
@@ -35,10 +38,19 @@ void members_set_pods(struct members *m, const struct cache *w, usec_t now);
 void members_gossip_output(struct members *m, const struct swim_output *o, usec_t now);
 /* Sends the gossip ping that the health engine requested in `o`. */
 void members_ping(struct members *m, const struct health_output *o, usec_t now);
-/* Passes a node's new state on to gossip, on which MetalLB speakers depend. */
+/*
+ * Updates gossip when a directly monitored node fails or recovers, because MetalLB speakers learn
+ * node states only from gossip.
+ */
 void members_node_changed(struct members *m, const struct health_node *node, usec_t now);
 
+/*
+ * Passes membership changes to the health engine, and periodically contacts the speaker pods that
+ * are not gossip members.
+ */
 void members_tick(struct members *m, usec_t now);
+
+/* Returns when to call members_tick(); 0 if a membership change is pending. */
 usec_t members_deadline(const struct members *m);
 /* Announces in gossip that this speaker is leaving. */
 void members_leave(struct members *m, usec_t now);
@@ -47,7 +59,10 @@ bool members_has_left(const struct members *m);
 
 /* Reports whether the peers and their states are known. VIP elections must wait until then. */
 bool members_are_synced(const struct members *m);
-uint16_t members_port(const struct members *m); /* 0 without gossip */
+/* Returns the gossip port, or 0 if gossip has not started. */
+uint16_t members_port(const struct members *m);
+
+/* Returns the encryption keys for gossip and heartbeats (borrowed). */
 const struct gsp_keyring *members_keyring(const struct members *m);
 
 #endif

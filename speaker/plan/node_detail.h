@@ -1,11 +1,12 @@
 /*
- * Decides whether to watch other Nodes as full objects or in table format. A node with the
- * NetworkUnavailable condition must not announce. Speakers publish this condition in their
- * heartbeats, so full objects are needed if any speaker, such as MetalLB's, sends none. No I/O.
+ * Decides whether to watch other Nodes as full objects or in the API server's smaller Table format,
+ * which omits conditions. A node with the NetworkUnavailable condition must not announce. Speakers
+ * publish this condition in their heartbeats, so full objects are needed if any speaker, such as
+ * MetalLB's, sends no heartbeats. No I/O.
  *
- * One such speaker makes all others switch at once, and simultaneous Node lists would overload the
- * API server of a large cluster. The lists are therefore jittered, or skipped if the kubelets'
- * status updates deliver every Node sooner.
+ * One speaker without heartbeats makes all other speakers switch to full objects at once, and
+ * simultaneous Node lists would overload the API server of a large cluster. The lists are therefore
+ * jittered, or skipped if the kubelets' status updates deliver every Node sooner.
  */
 #ifndef SPEAKER_PLAN_NODE_DETAIL_H
 #define SPEAKER_PLAN_NODE_DETAIL_H
@@ -43,10 +44,11 @@ struct node_detail {
 };
 
 enum node_detail_change {
-	NODE_DETAIL_CHANGED = 1, /* `full` changed. */
+	NODE_DETAIL_CHANGED = 1, /* The watch format (node_detail.full) changed. */
 	NODE_DETAIL_LIST = 2     /* List all Nodes now. */
 };
 
+/* Sets the initial watch format: full Node objects if `full` is set, and otherwise table format. */
 void node_detail_init(struct node_detail *d, bool full);
 /*
  * Schedules or cancels a switch between full Node objects and table format. `all_publish` means
@@ -59,6 +61,8 @@ void node_detail_update(struct node_detail *d, bool all_publish, usec_t now);
  */
 unsigned node_detail_tick(struct node_detail *d, size_t n_nodes, const struct random_source *random,
 			  usec_t now);
+
+/* Returns when to call node_detail_tick(), or USEC_NEVER if nothing is scheduled. */
 usec_t node_detail_deadline(const struct node_detail *d);
 
 #endif

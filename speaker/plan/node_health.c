@@ -35,8 +35,8 @@ static void on_transition(void *user, const struct health_node *node, enum node_
 }
 
 /*
- * Reports whether a link can affect elections: an L2Advertisement names it, or it has a subnet.
- * This excludes pod interfaces, which change frequently.
+ * Reports whether a link can affect elections: an L2Advertisement names it, or it has a subnet. The
+ * test excludes pod interfaces, which change frequently.
  */
 static bool link_matters(const struct node_health *n, const struct health_node *node,
 			 const char *name)
@@ -101,7 +101,11 @@ static void get_cache(void *user, struct cache_version out[CACHE_KINDS])
 	for (size_t i = 0; i < CACHE_KINDS; i++) {
 		uint64_t position = n->cache_position ? n->cache_position(n->user, kinds[i]) : 0;
 
-		/* After a start from the snapshot, only the objects themselves have versions. */
+		/*
+		 * If the cache was loaded from the on-disk snapshot, the watch has no
+		 * resourceVersion yet. Use the highest resourceVersion of the cached objects
+		 * instead.
+		 */
 		out[i] = n->cache[i];
 		out[i].position = position ? position : out[i].position;
 	}
@@ -217,7 +221,10 @@ void node_health_links_changed(struct node_health *n, usec_t now)
 {
 	uint64_t digest = address_digest(n->p->links);
 
-	/* Probes from a removed address get no reply, and the probed node would be blamed. */
+	/*
+	 * Reconfigure the probes when a local IP changes. Probes from a removed source IP get no
+	 * reply, so the probed node would appear broken.
+	 */
 	n->replan |= digest != n->address_digest;
 	n->address_digest = digest;
 	if (link_state_publish(n->p->health, n->p->links, false) &&

@@ -1,6 +1,7 @@
 /*
- * Connects the health engine to the plan: publishes this node's status, logs transitions, and
- * determines what has to be planned again when a node changes. No I/O.
+ * Connects the health engine to the speaker's decision logic (plan.h): publishes this node's
+ * status, logs transitions, and determines what has to be planned again when a node changes. No
+ * I/O.
  */
 #ifndef SPEAKER_PLAN_NODE_HEALTH_H
 #define SPEAKER_PLAN_NODE_HEALTH_H
@@ -15,23 +16,26 @@ struct node_health {
 	uint64_t (*cache_position)(void *user, enum api_kind kind);
 	void *user;
 
-	/* Inputs. Call node_health_publish() after changing them. */
+	/* Input fields. Call node_health_publish() after changing any of these fields. */
 	enum node_phase phase;
 	bool flow_forwarding;
 	struct local_health local;
 
-	/* Outputs. The caller clears them. */
+	/* Output fields, which the caller clears after handling them. */
 	bool replan;         /* The result of any election may have changed. */
 	bool report_changed; /* health_report() may have changed. */
-	bool reconnect;      /* Peers have newer API data, so the API server is available. */
-	usec_t failed_at;    /* when a peer last failed */
+	/*
+	 * Watches should reconnect now: peers have newer API data, so the API server is available.
+	 */
+	bool reconnect;
+	usec_t failed_at; /* when a peer last failed */
 
 	struct cache_version cache[CACHE_KINDS];
-	uint64_t address_digest; /* of this node's IP addresses */
+	uint64_t address_digest; /* hash of this node's IP addresses */
 	usec_t round_at, links_settle_at;
 	bool status_dirty, lagging;
-	unsigned faults;     /* as last logged */
-	char *blocked_ports; /* as last logged */
+	unsigned faults;     /* the enum node_fault bits that were last logged */
+	char *blocked_ports; /* the "node:port" list that was last logged */
 };
 
 /* Creates p->health and p->prober, which node_health_fini() frees. */
@@ -49,15 +53,20 @@ void node_health_links_changed(struct node_health *n, usec_t now);
  */
 void node_health_cache_changed(struct node_health *n, enum api_kind kind,
 			       const struct api_object *before, const struct api_object *after);
-/* Runs probe rounds and refreshes this node's status. Call it at node_health_deadline(). */
+/* Runs probe rounds and refreshes this node's status. Call at node_health_deadline(). */
 void node_health_tick(struct node_health *n, usec_t now);
+
+/* Returns when to call node_health_tick(); 0 if work is pending. */
 usec_t node_health_deadline(const struct node_health *n);
 
 /* Reports whether any speaker lacks heartbeats, so that all must use MetalLB's hash election. */
 bool node_health_use_hash_election(const struct health *h);
 /* Returns the nodes that can own VIPs, allocated in `a`. */
 struct strs node_health_eligible(const struct node_health *n, struct arena *a);
-/* Returns a live node that does not publish its NetworkUnavailable condition, or NULL. */
+/*
+ * Returns the name of a live node that sends no heartbeats and therefore does not publish its
+ * NetworkUnavailable condition. Returns NULL if there is no such node.
+ */
 const char *node_health_without_status(const struct health *h);
 
 #endif

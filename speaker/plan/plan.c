@@ -1,7 +1,8 @@
 /*
- * Inputs set dirty flags. Each iteration rebuilds the configuration and the view (struct
- * announce_view: the configuration combined with the eligible nodes) if needed. The iteration then
- * plans a bounded number of queued Services, so that ARP and NDP replies are not delayed.
+ * Implements the speaker's decision loop. Input functions mark state as dirty. Each iteration of
+ * plan_tick() rebuilds the configuration and the view (struct announce_view: the configuration
+ * combined with the eligible nodes) if needed. The iteration then plans a bounded number of queued
+ * Services, so that ARP and NDP replies are not delayed.
  */
 #include "speaker/plan/plan.h"
 
@@ -23,16 +24,19 @@
 #define SERVICES_PER_TICK             100
 #define REANNOUNCE_JITTER_MAX         (1 * USEC_PER_SEC) /* maximum jitter of reannouncements */
 #define REANNOUNCE_JITTER_PER_SERVICE (1 * USEC_PER_MSEC)
-#define BGP_CONVERGE_TIMEOUT                                                                       \
-	(10 * USEC_PER_SEC) /* An unreachable router must not block a rollout. */
-#define FAILOVER_MAX   (5 * USEC_PER_SEC)
-#define RETRY_INTERVAL (20 * USEC_PER_MSEC)
-#define POD_DELETION_TIMEOUT                                                                       \
-	(500 * USEC_PER_MSEC) /* SIGTERM can precede the pod's watch event.                        \
-			       */
-#define PASSWORDS_TIMEOUT (1 * USEC_PER_SEC)
-#define STATUSES_TIMEOUT  (3 * USEC_PER_SEC) /* wait at startup for the list of previous owners */
-#define LABELS_TIMEOUT    (10 * USEC_PER_SEC)
+/*
+ * How long readiness waits for all BGP sessions. The limit keeps an unreachable router from
+ * blocking a rollout.
+ */
+#define BGP_CONVERGE_TIMEOUT (10 * USEC_PER_SEC)
+#define FAILOVER_MAX         (5 * USEC_PER_SEC)
+#define RETRY_INTERVAL       (20 * USEC_PER_MSEC)
+/* How long to wait after SIGTERM for the watch event that shows this pod's deletion. */
+#define POD_DELETION_TIMEOUT (500 * USEC_PER_MSEC)
+#define PASSWORDS_TIMEOUT    (1 * USEC_PER_SEC)
+/* How long to wait at startup for the ServiceL2Status list, which names the previous VIP owners. */
+#define STATUSES_TIMEOUT (3 * USEC_PER_SEC)
+#define LABELS_TIMEOUT   (10 * USEC_PER_SEC)
 
 #define WITHDRAW_ANNOTATION "metallb.io/withdraw"
 
@@ -51,17 +55,20 @@ struct plan {
 	struct node_detail detail;
 	const struct random_source *random;
 
-	struct config *cfg; /* NULL before the first build */
+	struct config *cfg; /* NULL until a configuration has been built */
 	struct announce_view *view;
 	bool pods_dirty, config_dirty, view_dirty, all_dirty;
 	bool withdraw; /* The speaker DaemonSet has WITHDRAW_ANNOTATION. */
 	bool ready;    /* latched result of plan_is_ready() */
 	bool config_stale;
-	usec_t now;               /* the time of the current input */
-	usec_t due;               /* when to run the next iteration */
-	usec_t converge_deadline; /* when to stop waiting for BGP sessions that were down before */
+	usec_t now; /* the time of the current input */
+	usec_t due; /* when to run the next iteration */
+	/*
+	 * when to stop waiting for BGP sessions that were already down before this speaker started
+	 */
+	usec_t converge_deadline;
 	usec_t statuses_deadline,
-		labels_deadline;    /* when to stop waiting for these lists; 0 if not waiting */
+		labels_deadline;    /* when to stop waiting for Node labels; 0 if not waiting */
 	usec_t passwords_deadline;  /* when to stop waiting for BGP passwords; 0 if not waiting */
 	usec_t failure_detected_at; /* See plan_take_failover(). */
 	usec_t deletion_deadline;   /* when to stop waiting for the pod's deletion */
@@ -119,7 +126,8 @@ static void config_rebuild(struct plan *p)
 		return;
 	}
 	p->nodes.cfg = p->cfg = cfg;
-	p->changes |= PLAN_ERRORS; /* This node may not support the new configuration. */
+	/* Refresh the reported errors, because this node may not support the new configuration. */
+	p->changes |= PLAN_ERRORS;
 	sessions_set_config(p->sessions, cfg, p->now);
 	p->view = announce_view_free(p->view); /* The view points into the old configuration. */
 	p->view_dirty = p->all_dirty = true;
@@ -127,8 +135,9 @@ static void config_rebuild(struct plan *p)
 }
 
 /*
- * Delays the rebuild while the operator copies the password from a newly referenced Secret.
- * Otherwise the BGPPeer would be briefly invalid and lose its session.
+ * Reports whether the configuration rebuild must wait, for at most PASSWORDS_TIMEOUT, while the
+ * operator copies the password from a newly referenced Secret. Otherwise the BGPPeer would be
+ * briefly invalid and lose its session.
  */
 static bool awaits_passwords(struct plan *p)
 {
@@ -141,7 +150,7 @@ static bool awaits_passwords(struct plan *p)
 	return p->now < p->passwords_deadline;
 }
 
-/* ---- view ---- */
+/* ---- the view: the configuration combined with the eligible nodes ---- */
 
 static void view_invalidate(struct plan *p)
 {
@@ -162,8 +171,8 @@ static void reannounce_all(struct plan *p)
 }
 
 /*
- * Passes the node IPs to the responder, because a reply from a cluster node is not an address
- * conflict.
+ * Passes the node IPs to the ARP and NDP responder, because a reply from a cluster node is not an
+ * address conflict.
  */
 static void node_ips_set(struct plan *p, const struct objects *objects)
 {
@@ -220,7 +229,7 @@ static void view_rebuild(struct plan *p)
 			  p->now);
 }
 
-/* ---- iterations ---- */
+/* ---- the reconcile loop ---- */
 
 static void process_service_queue(struct plan *p)
 {
@@ -259,15 +268,19 @@ static bool can_elect(struct plan *p)
 }
 
 /*
- * Reports whether the cache mixes snapshot and live objects. New pools combined with old
- * advertisements could withdraw VIPs that both versions announce, so the rebuild has to wait.
+ * Reports whether the cache mixes objects from the on-disk snapshot with objects from the API
+ * server. New pools combined with old advertisements could withdraw VIPs that both versions
+ * announce, so the configuration rebuild has to wait.
  */
 static bool config_is_mixed(const struct plan *p)
 {
 	return p->config_dirty && p->view && cache_is_mixed(p->ctx.cache, p->now);
 }
 
-/* Waits up to LABELS_TIMEOUT for other Nodes' labels, without which selectors match incorrectly. */
+/*
+ * Reports whether the configuration rebuild must wait for the labels of other Nodes, without which
+ * node selectors match incorrectly. The wait ends after LABELS_TIMEOUT.
+ */
 static bool awaits_labels(struct plan *p)
 {
 	if (p->config_dirty && label_keys_update(&p->label_keys, p->ctx.cache))
@@ -336,8 +349,8 @@ static bool can_restart_gracefully(const struct plan *p)
 }
 
 /*
- * Notifies peers of the termination. If a graceful restart is possible, first waits to learn
- * whether the pod is being replaced or the node is shutting down.
+ * Notifies peers that this speaker is terminating. If a graceful restart is possible, first waits
+ * to learn whether the pod is being replaced or the node is shutting down.
  */
 static void shutdown_step(struct plan *p)
 {
@@ -441,7 +454,10 @@ static bool pod_changed(const struct pod *before, const struct pod *after)
 	       strcmp(before->node_name, after->node_name) != 0;
 }
 
-/* Enqueues the object's previous and current Service. Returns false if neither is cached. */
+/*
+ * Enqueues the Services to which an EndpointSlice belonged before and after a change. Returns false
+ * if neither Service is cached.
+ */
 static bool enqueue_services_of(struct plan *p, const struct api_object *before,
 				const struct api_object *after)
 {
@@ -459,7 +475,10 @@ static bool enqueue_services_of(struct plan *p, const struct api_object *before,
 	return any;
 }
 
-/* Applies WITHDRAW_ANNOTATION. If the DaemonSet is deleted, the last value stays in effect. */
+/*
+ * Withdraws all announcements while the speaker DaemonSet has WITHDRAW_ANNOTATION. If the DaemonSet
+ * is deleted, the annotation's last value stays in effect.
+ */
 static bool daemonset_changed(struct plan *p, const struct api_object *after)
 {
 	const char *annotation =
@@ -478,7 +497,10 @@ static bool daemonset_changed(struct plan *p, const struct api_object *after)
 	return true;
 }
 
-/* Handles a changed ServiceL2Status or ServiceBGPStatus. Only the former affects the plan. */
+/*
+ * Handles a changed ServiceL2Status or ServiceBGPStatus. Returns true for a ServiceL2Status, which
+ * can affect VIP elections.
+ */
 static bool status_changed(struct plan *p, const struct api_object *before,
 			   const struct api_object *after)
 {
@@ -575,7 +597,8 @@ void plan_synced(struct plan *p)
 void plan_links_changed(struct plan *p, usec_t now)
 {
 	p->now = now;
-	uplink_update(p->uplink); /* A link that came back has no gateway state yet. */
+	/* Fill in the gateway state of any interface that has just come back up. */
+	uplink_update(p->uplink);
 	node_health_links_changed(&p->nodes, now);
 	view_invalidate(p);
 }

@@ -33,6 +33,7 @@ struct plan_spec {
 	void *user;
 };
 
+/* Creates the speaker's decision state. Call plan_set_cache() next. */
 struct plan *plan_new(const struct plan_spec *spec);
 struct plan *plan_free(struct plan *p); /* Accepts and returns NULL. */
 
@@ -42,11 +43,18 @@ struct plan *plan_free(struct plan *p); /* Accepts and returns NULL. */
 const struct cache *plan_cache(const struct plan *p);
 /* Sets the cache of Kubernetes objects (borrowed). Call before any other input function. */
 void plan_set_cache(struct plan *p, const struct cache *cache);
-/* Handles a cache change; `before` or `after` may be NULL. Returns whether it affects the plan. */
+/*
+ * Handles a cache change; `before` or `after` may be NULL. Returns whether the change affects the
+ * plan.
+ */
 bool plan_changed(struct plan *p, enum api_kind kind, const char *key, const void *before,
 		  const void *after, usec_t now);
 /* Starts planning once the cache has synced. */
 void plan_synced(struct plan *p);
+
+/*
+ * Publishes a change in this node's interfaces or IP addresses to peers, and schedules replanning.
+ */
 void plan_links_changed(struct plan *p, usec_t now);
 /* Handles another host's ARP or NDP announcement of a VIP. */
 void plan_handle_claim(struct plan *p, const struct responder_claim *claim, usec_t now);
@@ -72,7 +80,10 @@ struct prober *plan_prober(const struct plan *p);
  * is pending.
  */
 void plan_set_kube_proxy(struct plan *p, enum kube_proxy_state state, usec_t now);
-/* Publishes whether this node has the flow forwarding rules. */
+/*
+ * Sets whether this node has installed the rules for flow forwarding, which passes misdirected
+ * packets on to other nodes. The value is published to peers.
+ */
 void plan_set_flow_forwarding(struct plan *p, bool enabled);
 /* Records which FRRConfigurations have been deleted. See sessions_set_frrk8s(). */
 void plan_set_frrk8s(struct plan *p, bool deleted, bool clean);
@@ -86,8 +97,13 @@ bool plan_needs_handover_note(const struct plan *p);
 /* Stores a copy of the previous speaker's list of established BGP sessions. */
 void plan_set_handover_note(struct plan *p, const struct handover_note *previous);
 
-/* Does a bounded amount of pending work. Call it at plan_deadline(). */
+/*
+ * Runs expired timers, applies configuration changes and reconciles a limited number of queued
+ * Services. Call at plan_deadline().
+ */
 void plan_tick(struct plan *p, usec_t now);
+
+/* Returns when to call plan_tick(); 0 if work is pending. */
 usec_t plan_deadline(const struct plan *p);
 
 /* Starts a graceful shutdown. The node keeps announcing during the handover. */
@@ -102,15 +118,15 @@ bool plan_awaits_pod_deletion(const struct plan *p);
 /* Returns the pending logs, Events and metric updates. The caller takes ownership. */
 struct outbox plan_take_outbox(struct plan *p);
 enum plan_change {
-	PLAN_PEERS = 1,       /* the BGP peers or plan_bfd_sessions() */
-	PLAN_ROUTES = 2,      /* the peers or routes for frr-k8s */
-	PLAN_ERRORS = 4,      /* plan_errors() */
+	PLAN_PEERS = 1,       /* The BGP peers or plan_bfd_sessions() may have changed. */
+	PLAN_ROUTES = 2,      /* The peers or routes for frr-k8s may have changed. */
+	PLAN_ERRORS = 4,      /* plan_errors() may have changed. */
 	PLAN_NODES = 8,       /* Other Nodes must be listed again. */
-	PLAN_LABELS = 16,     /* plan_label_keys() */
-	PLAN_SHARES = 32,     /* the nodes that serve a Service with spreadConnections */
-	PLAN_HEALTH = 64,     /* plan_health_report(), or the state of any node */
+	PLAN_LABELS = 16,     /* plan_label_keys() changed. */
+	PLAN_SHARES = 32,     /* The nodes used by spreadConnections may have changed. */
+	PLAN_HEALTH = 64,     /* plan_health_report() or a node's state may have changed. */
 	PLAN_RECONNECT = 128, /* Watches that are backing off should retry now. */
-	PLAN_RECORDS = 256,   /* plan_records() */
+	PLAN_RECORDS = 256,   /* plan_records() changed. */
 };
 /* Returns and clears the enum plan_change bits. */
 unsigned plan_take_changes(struct plan *p);
@@ -129,16 +145,22 @@ usec_t plan_take_failover(struct plan *p);
 
 /* ---- queries ---- */
 
-const struct config *plan_config(const struct plan *p); /* NULL before the first build */
+/* Returns the current configuration (borrowed), or NULL if none has been built yet. */
+const struct config *plan_config(const struct plan *p);
 /* Reports whether any L2Advertisement sets spreadConnections. */
 bool plan_spreads(const struct plan *p);
-/* Returns health_report() with the additional member "election". The caller owns it. */
+/*
+ * Returns health_report() with the additional member "election". The caller owns the JSON object.
+ */
 struct json_object *plan_health_report(const struct plan *p, bool all_peers);
+
+/* Returns the state of this node's BGP peers and routes (borrowed). */
 const struct sessions *plan_sessions(const struct plan *p);
-const struct table *plan_records(const struct plan *p); /* Service -> struct record */
+/* Returns the applied decisions (borrowed), as a table from Service key to struct record. */
+const struct table *plan_records(const struct plan *p);
 /*
  * Reports whether all Services have been planned and the BGP sessions have converged (see
- * sessions_are_converged()). Once true, it stays true.
+ * sessions_are_converged()). Once true, the result stays true.
  */
 bool plan_is_ready(struct plan *p, usec_t now);
 /* Reports whether other Nodes must be watched as full objects instead of in table format. */
@@ -147,14 +169,18 @@ bool plan_wants_full_nodes(const struct plan *p);
 const struct strs *plan_label_keys(const struct plan *p);
 /* Reports whether a graceful withdrawal of BGP routes is in progress. */
 bool plan_is_draining(const struct plan *p);
+
+/* Returns the number of Nodes that were cached when the eligible nodes were last computed. */
 size_t plan_node_count(const struct plan *p);
 
 struct plan_stats {
 	uint64_t updates;     /* configuration builds plus Service reconciliations */
 	bool first_pass_done; /* All Services have been planned once. */
 	bool loaded;          /* A configuration has been built. */
-	bool config_stale;    /* The configuration has errors or comes from the snapshot. */
+	bool config_stale;    /* The configuration has errors or comes from the on-disk snapshot. */
 };
+
+/* Returns the update counter and the status of the configuration. */
 struct plan_stats plan_stats(const struct plan *p);
 /* Calls `callback` for each VIP that is not announced because another host uses it. */
 void plan_for_each_conflict(const struct plan *p, void (*callback)(void *user, const struct ip *ip),

@@ -1,11 +1,12 @@
 /*
- * The handover note has the format "2026-01-02T03:04:05Z peer,peer".
+ * A terminating speaker leaves a handover note for its replacement. The note holds the shutdown
+ * time and the BGP peers with established sessions: "2026-01-02T03:04:05Z peer,peer".
  */
 #include "speaker/plan/readiness.h"
 
 #include <string.h>
 
-#define SEPARATOR ',' /* not valid in object names */
+#define SEPARATOR ',' /* separates BGPPeer names, which cannot contain a comma */
 #define TEXT_MAX  65536u
 /* The longest time between a shutdown and the next pod's creation: grace period plus clock skew. */
 #define GAP_MAX (300 * USEC_PER_SEC)

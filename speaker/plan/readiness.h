@@ -11,7 +11,7 @@
 
 struct readiness_session {
 	const char *peer;
-	bool up;         /* established */
+	bool up;         /* The BGP session is established. */
 	bool advertised; /* All routes have been advertised. */
 };
 
@@ -23,7 +23,7 @@ struct handover_note {
 
 /*
  * Returns the first peer that blocks readiness, or NULL. After the startup timeout (`timed_out`),
- * only sessions that are down and listed in `previous` block it.
+ * only sessions that are down and listed in `previous` block readiness.
  */
 const char *readiness_blocking_peer(const struct readiness_session *s, size_t n,
 				    const struct handover_note *previous, bool timed_out);
@@ -36,8 +36,8 @@ const char *readiness_blocking_peer(const struct readiness_session *s, size_t n,
 void readiness_format(const struct readiness_session *s, size_t n,
 		      const struct handover_note *previous, usec_t wall, struct buf *out);
 /*
- * Parses a note, allocating in `a`. The result is empty if the note is malformed or was not written
- * within five minutes of `created`, the creation time of this pod.
+ * Parses a handover note, allocating in `a`. The result is empty if the note is malformed or was
+ * not written within five minutes of `created`, the creation time of this pod.
  */
 struct handover_note readiness_parse(const char *text, usec_t created, struct arena *a);
 

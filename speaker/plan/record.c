@@ -56,7 +56,10 @@ static void bgp_copy(struct announce_bgp *to, const struct announce_bgp *from, s
 	to->routes = routes;
 }
 
-/* The arena size hint. Nearly all records have the same size. */
+/*
+ * The size of the previous record in bytes, used to size the next record's arena. Nearly all
+ * records have the same size.
+ */
 static size_t expected_size;
 
 struct record *record_new(const struct announce_decision *d)

@@ -10,14 +10,17 @@
 struct record {
 	struct arena *arena;
 	struct announce_decision d; /* without pools or other pointers into the configuration */
-	/* A conflicting owner, according to its ServiceL2Status, or NULL. */
+	/*
+	 * Another node whose ServiceL2Status claims the Service while this node announces it, or
+	 * NULL.
+	 */
 	char *conflicting_owner;
 	/* message suffix of the nodeAssigned Event that is due at `event_at`, or NULL */
 	char *pending_event;
 	usec_t event_at;
 };
 
-/* Returns a deep copy of the decision. Free it with record_free(). */
+/* Returns a deep copy of the decision. Free the copy with record_free(). */
 struct record *record_new(const struct announce_decision *d);
 struct record *record_free(struct record *r);
 
@@ -27,6 +30,7 @@ static inline bool record_announces_l2(const struct record *r)
 	return r && r->d.l2.reason == ANNOUNCE_YES;
 }
 
+/* Reports whether this node advertises the Service over BGP. `r` may be NULL. */
 static inline bool record_announces_bgp(const struct record *r)
 {
 	return r && r->d.bgp.reason == ANNOUNCE_YES;
@@ -39,9 +43,12 @@ static inline bool record_is_announceable(const struct announce_decision *d)
 	       (d->gate == ANNOUNCE_YES && d->l2.ips[0].detail != ANNOUNCE_DETAIL_NO_ENDPOINTS);
 }
 
-/* Sets *i to the index of the VIP in `d`, which may be NULL. Returns false if it is not found. */
+/*
+ * Sets *i to the index of the VIP in `d`, which may be NULL. Returns false if the VIP is not found.
+ */
 bool record_find_ip(const struct announce_decision *d, const struct ip *ip, size_t *i);
 
+/* Reports whether two decisions have the same VIPs in the same order. */
 bool record_same_ips(const struct announce_decision *a, const struct announce_decision *b);
 /* Reports whether any VIP spreads connections across nodes. `d` may be NULL. */
 bool record_has_shares(const struct announce_decision *d);

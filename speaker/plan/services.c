@@ -9,13 +9,18 @@
 #define REELECT_ANNOTATION "metallb.io/re-elect"
 
 /*
- * Delays nodeAssigned so that, if a VIP moves again at once, the last Event names the final owner.
+ * Delays the nodeAssigned Event so that, if a VIP moves again at once, the last Event names the
+ * final owner.
  */
 #define ASSIGNED_EVENT_DELAY (500 * USEC_PER_MSEC)
 
 struct service_state {
 	usec_t changed_at;
-	bool split; /* reported as having no node in common with the primary Service of its VIP */
+	/*
+	 * No node can serve both this Service and the older Services that share its VIP. Stored so
+	 * that the warning is emitted only once.
+	 */
+	bool split;
 };
 
 struct services {
@@ -36,7 +41,10 @@ static void warn(const struct services *s, const char *key, const char *reason, 
 
 static const char *const protocol_names[] = {"layer2", "bgp"};
 
-/* Appends the VIPs that this node announces with the protocol, as "a, b". Returns their number. */
+/*
+ * Appends the VIPs that this node announces with the protocol, as "a, b". Returns the number of
+ * VIPs.
+ */
 static size_t announced_list(const struct announce_decision *d, enum announce_protocol protocol,
 			     struct buf *out)
 {
@@ -350,7 +358,7 @@ static void apply_deletion(struct services *s, const char *key)
 	record_free(old);
 }
 
-/* ---- deciding ---- */
+/* ---- deciding which VIPs this node announces ---- */
 
 /* Evaluates a Service with MetalLB's rules. Returns false if the Service does not exist. */
 static bool decide(const struct services *s, const char *key, struct arena *a,
@@ -389,7 +397,7 @@ static void vips_sync(struct services *s, const char *key, const struct service 
 
 /*
  * Adds a Service to the election of a shared VIP. Only Services in the same namespace as the VIP's
- * primary Service (see vips.h) can make the VIP move.
+ * primary Service (the first that was assigned the VIP) can make the VIP move.
  */
 static void sharer_add(struct services *s, const char *key, struct service_vip *v)
 {
@@ -403,7 +411,10 @@ static void sharer_add(struct services *s, const char *key, struct service_vip *
 	const struct announce_l2_ip *other = &d.l2.ips[i];
 	struct service_state *state = state_of(s, key);
 
-	/* MetalLB speakers elect each Service separately and rely on the winner to reply. */
+	/*
+	 * MetalLB speakers elect an owner for each Service separately. If this node wins for any
+	 * Service that shares the VIP, they expect this node to reply to ARP and NDP.
+	 */
 	if (s->p->hash_election && other->reason == ANNOUNCE_YES && v->l2->reason != ANNOUNCE_YES)
 		v->l2->n_candidates = 0;
 	if (v->l2->n_candidates == 0 && other->n_candidates > 0) {
@@ -460,7 +471,10 @@ static void routes_withdraw(struct announce_decision *d, size_t ip, struct arena
 	d->bgp = (struct announce_bgp){n > 0 ? ANNOUNCE_YES : reasons[ip], reasons, routes, n};
 }
 
-/* Replaces the result of MetalLB's rules with one that accounts for owners and node health. */
+/*
+ * Adjusts the decision `d`, which follows MetalLB's stateless rules, for the current VIP owners and
+ * for node health.
+ */
 static void failover_apply(struct services *s, const char *key, const struct announce_service *in,
 			   struct announce_decision *d, struct arena *a, usec_t now)
 {

@@ -5,7 +5,8 @@
 #include "metallb/xalloc.h"
 #include "speaker/plan/weights.h"
 
-#define SHUTDOWN_WAIT (500 * USEC_PER_MSEC) /* A node shutdown leaves little time to drain. */
+/* The longest BGP drain during a node shutdown, when the speaker has little time left. */
+#define SHUTDOWN_WAIT (500 * USEC_PER_MSEC)
 
 struct sessions {
 	const struct plan_context *p;
@@ -17,10 +18,10 @@ struct sessions {
 	enum sessions_mode mode;
 	unsigned changes;
 	bool routes_dirty;
-	bool has_extras; /* The bgpextras error has been logged. */
+	bool has_extras; /* The unsupported bgpextras ConfigMap has been logged. */
 	bool missing_reported;
 	bool frrk8s_deleted, frrk8s_clean;
-	struct table established; /* peer names */
+	struct table established; /* names of the peers with an established session */
 	struct weights *weights;
 	struct arena *previous_arena;
 	struct handover_note previous;
@@ -55,7 +56,7 @@ static bool has_session(const struct sessions *s, const struct config_bgpadv *ad
 {
 	const struct announce_route route = {.peers = adv->peers};
 
-	/* With frr-k8s, the state of the sessions is unknown. */
+	/* With frr-k8s, session states are unknown, so every session counts as established. */
 	for (size_t i = 0; i < s->n_peers; i++)
 		if (announce_route_is_for(&route, s->peers[i]->name) &&
 		    (!s->router || table_find(&s->established, s->peers[i]->name)))
@@ -127,7 +128,10 @@ void sessions_event(struct sessions *s, const struct bgp_event *ev)
 
 /* ---- peers ---- */
 
-/* Reports that raw FRR configuration is unsupported. The sessions run without it. */
+/*
+ * Logs an error and emits Events if the bgpextras ConfigMap contains raw FRR configuration, which
+ * is unsupported and ignored.
+ */
 static void extras_reject(struct sessions *s)
 {
 	static const char text[] =
@@ -142,7 +146,10 @@ static void extras_reject(struct sessions *s)
 	s->has_extras = has;
 }
 
-/* Drops the peers that the BGP engine rejected, so that they get no routes and are in no status. */
+/*
+ * Drops the peers that the BGP engine rejected, so that they get no routes and are not listed in
+ * any ServiceBGPStatus.
+ */
 static void drop_rejected(struct sessions *s)
 {
 	size_t n = 0;
@@ -220,7 +227,7 @@ const struct config_peer *const *sessions_peers(const struct sessions *s, size_t
 	return s->peers;
 }
 
-/* ---- drain ---- */
+/* ---- graceful withdrawal of routes (drain) ---- */
 
 void sessions_set_mode(struct sessions *s, enum sessions_mode mode, usec_t now)
 {

@@ -24,7 +24,8 @@ struct sessions *sessions_free(struct sessions *s); /* Accepts and returns NULL.
  * Applies a change to the configuration or this node's labels. Borrows `cfg` until the next call.
  */
 void sessions_set_config(struct sessions *s, const struct config *cfg, usec_t now);
-void sessions_invalidate_routes(struct sessions *s); /* Marks the routes for the next flush. */
+/* Makes the next sessions_flush() recompute the routes. */
+void sessions_invalidate_routes(struct sessions *s);
 enum sessions_mode {
 	SESSIONS_ANNOUNCE,
 	SESSIONS_WITHDRAW, /* Drain the routes, but keep the sessions established. */
@@ -32,7 +33,10 @@ enum sessions_mode {
 	SESSIONS_SHUTDOWN, /* Like SESSIONS_CLOSE, but with a short drain and no graceful restart.
 			    */
 };
-/* Starts or cancels a drain immediately, ahead of the related route changes. */
+/*
+ * Sets the mode of all BGP sessions. A drain (graceful withdrawal of all routes) starts or is
+ * canceled immediately, without waiting for sessions_flush().
+ */
 void sessions_set_mode(struct sessions *s, enum sessions_mode mode, usec_t now);
 /* Passes changed routes to the BGP sessions. */
 void sessions_flush(struct sessions *s, usec_t now);
@@ -41,12 +45,18 @@ void sessions_flush(struct sessions *s, usec_t now);
  * USEC_NEVER.
  */
 usec_t sessions_deadline(const struct sessions *s);
-/* Reports a session event and publishes which advertisements this node can serve. */
+/*
+ * Reports a BGP session event in the log and on the BGPPeer, and publishes to other speakers the
+ * BGPAdvertisements for which this node has an established session.
+ */
 void sessions_event(struct sessions *s, const struct bgp_event *ev);
 
-/* Reports whether a drain is in progress. */
+/* Reports whether a graceful withdrawal of BGP routes is in progress. */
 bool sessions_is_draining(const struct sessions *s);
-/* Returns the sorted names of the peers that get any of the record's routes, allocated in `a`. */
+/*
+ * Returns the sorted names of the peers that receive any route of the Service described by `r`,
+ * allocated in `a`.
+ */
 struct strs sessions_peers_of(const struct sessions *s, const struct record *r, struct arena *a);
 
 /* ---- readiness ---- */
@@ -60,8 +70,8 @@ bool sessions_need_handover_note(const struct sessions *s);
 void sessions_set_handover_note(struct sessions *s, const struct handover_note *previous);
 /*
  * Reports whether all sessions are established and have advertised their routes. After the startup
- * timeout (`timed_out`), only the sessions in the handover note must be established. Discards the
- * note when it returns true.
+ * timeout (`timed_out`), only the sessions in the handover note must be established. A true result
+ * also discards the note.
  */
 bool sessions_are_converged(struct sessions *s, bool timed_out);
 /* Formats the handover note for the next speaker into `out`. The note may be empty. */
@@ -90,6 +100,8 @@ const struct config_peer *const *sessions_peers(const struct sessions *s, size_t
  * Returns the routes of all Services. The array is allocated in `a`, and the routes are borrowed.
  */
 const struct announce_route **sessions_routes(const struct sessions *s, struct arena *a, size_t *n);
+
+/* Returns the mode last set with sessions_set_mode(); initially SESSIONS_ANNOUNCE. */
 enum sessions_mode sessions_get_mode(const struct sessions *s);
 
 #endif

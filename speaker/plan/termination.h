@@ -12,7 +12,11 @@ enum termination {
 	TERMINATION_SHUTDOWN /* The pod is not being deleted, so the node is shutting down. */
 };
 
-/* Classifies the termination. Set `timed_out` once a pod deletion would have reached the cache. */
+/*
+ * Returns TERMINATION_RESTART if this speaker's pod is being deleted. Otherwise returns
+ * TERMINATION_SHUTDOWN if the wait for the deletion's watch event has `timed_out`, or else
+ * TERMINATION_UNKNOWN.
+ */
 enum termination termination_classify(const struct plan_context *p, bool timed_out);
 
 #endif

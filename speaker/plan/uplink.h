@@ -1,7 +1,8 @@
 /*
- * Applies the results of the uplink check (layer2/uplink.h): logs gateway state changes and stores
- * them in the link table, from which they are published to peers. A dead gateway moves the link's
- * VIPs if an unimpaired node can take them. No I/O.
+ * Applies the results of the gateway reachability check (layer2/uplink.h): logs state changes and
+ * stores them in the link table, from which they are published to peers. If an interface's gateway
+ * becomes unreachable, the speakers move that interface's VIPs to a healthy node, if one exists. No
+ * I/O.
  */
 #ifndef SPEAKER_PLAN_UPLINK_H
 #define SPEAKER_PLAN_UPLINK_H
@@ -12,6 +13,7 @@
 
 struct uplink;
 
+/* Creates the gateway tracking state, initially without gateways. Borrows `p`. */
 struct uplink *uplink_new(const struct plan_context *p);
 struct uplink *uplink_free(struct uplink *u); /* Accepts and returns NULL. */
 /* Sets the default gateways to poll. Copies at most UPLINK_GATEWAYS_MAX. */
@@ -19,7 +21,10 @@ void uplink_set_gateways(struct uplink *u, const struct responder_gateway *gatew
 			 usec_t now);
 /* Copies the responder's gateway states to the link table. Returns whether any changed. */
 bool uplink_update(struct uplink *u);
-/* Returns the message for UplinkDown Events (borrowed), or NULL if no uplink is dead. */
+/*
+ * Returns the message for UplinkDown Events (borrowed), or NULL if no interface has lost its
+ * gateway.
+ */
 const char *uplink_down_message(const struct uplink *u);
 
 #endif

@@ -8,7 +8,8 @@
 
 struct entry {
 	struct vip vip;
-	const char **services; /* owned keys, in order of IP assignment */
+	/* Service keys (owned), in the order in which the Services got the VIP */
+	const char **services;
 	usec_t *assigned;
 	size_t n_services;
 	char *last_move;
@@ -19,7 +20,7 @@ struct entry {
 struct vips {
 	struct plan_context *p;
 	struct table entries;    /* struct ip -> struct entry */
-	struct table down_links; /* name -> number of VIPs */
+	struct table down_links; /* name of a failed interface -> number of VIPs */
 	struct conflicts *conflicts;
 };
 
@@ -69,7 +70,7 @@ static void down_link_set(struct vips *t, struct entry *e, const char *name)
 	memcpy(e->down_link, name, strlen(name) + 1);
 }
 
-/* ---- assessing nodes ---- */
+/* ---- assessing whether a node can own a VIP ---- */
 
 static enum vip_link link_of(const struct service_vip *v, const struct health_node *node,
 			     const char **name)
@@ -132,8 +133,9 @@ static struct fitness assess(void *user, const char *name)
 }
 
 /*
- * Reports whether this node should proxy ARP and NDP for a restarting owner. The proxy needs no
- * local endpoint, so it is the healthiest of all nodes that may announce the VIP.
+ * Reports whether this node should proxy ARP and NDP for a restarting owner. The healthiest node
+ * that the VIP's L2Advertisements select acts as the proxy, even if that node has no local
+ * endpoint.
  */
 static bool is_proxy(struct context *c)
 {
@@ -156,7 +158,7 @@ static bool is_proxy(struct context *c)
 	return strcmp(best, c->v->p->opt->node_name) == 0;
 }
 
-/* ---- effects ---- */
+/* ---- applying election results: logs, ARP and NDP replies, and published claims ---- */
 
 static const char *ineligible_text(const struct service_vip *v, const struct health_node *node)
 {
@@ -177,7 +179,10 @@ static const char *ineligible_text(const struct service_vip *v, const struct hea
 	return NULL;
 }
 
-/* Explains the last transition, in which `from` (which may be NULL) lost the VIP. */
+/*
+ * Appends the reason for the VIP's last state change to `out`. `from` is the node that lost the
+ * VIP, or NULL.
+ */
 static void reason_explain(const struct context *c, const char *from, struct buf *out)
 {
 	const struct health *h = c->v->p->health;
@@ -267,8 +272,9 @@ static void responder_update(const struct context *c, bool probe)
 }
 
 /*
- * Publishes this node's claim to the VIP, or deletes the claim unless `effective` is set. A proxy
- * that does not know the owner's MAC address yet must not displace one that does.
+ * Publishes this node's claim to the VIP, or deletes the claim unless `effective` is set. A node
+ * that does proxy ARP withholds its claim until it knows the owner's MAC address, so that it does
+ * not displace a working proxy.
  */
 static void claim_publish(const struct vips *t, const struct vip *vip, bool effective)
 {
@@ -331,7 +337,10 @@ void vips_elect(struct vips *t, const struct service_vip *v, const struct vip_re
 		      e->vip.state != VIP_PROXY ||
 			      can_proxy(v, health_find(t->p->health, e->vip.elected)));
 	e->reelect = e->reannounce = false;
-	/* The cause of a handover can reach this node after the handover itself. */
+	/*
+	 * Report state changes. Shortly after a handover, also refresh the recorded reason, because
+	 * the previous owner's fault can become known after the VIP has moved.
+	 */
 	if (e->vip.state != from ||
 	    (e->vip.reason == MOVE_HANDOVER && now - e->vip.since < HOLD_DOWN))
 		transition_report(t, &c, from);
@@ -373,7 +382,7 @@ void vips_filter_shares(const struct vips *t, const struct service_vip *v, usec_
 	v->l2->n_shares = n;
 }
 
-/* ---- Services ---- */
+/* ---- tracking the Services that use each VIP ---- */
 
 void vips_enqueue(struct vips *t, const struct ip *ip)
 {
@@ -502,7 +511,10 @@ void vips_announcement(struct vips *t, const struct responder_claim *claim, usec
 
 	if (!e)
 		return;
-	/* ARP is not authenticated, so it only prompts a heartbeat exchange. */
+	/*
+	 * ARP and NDP are not authenticated, so an announcement from a peer's MAC address only
+	 * triggers a heartbeat exchange with that peer.
+	 */
 	if (node)
 		health_poll(t->p->health, node->name, now);
 	else

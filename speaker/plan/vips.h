@@ -1,7 +1,7 @@
 /*
- * The table of VIPs. Maps Services to VIP state machines, and applies each state to the responder
- * and to the published claims. Of the Services that share a VIP, the first to get it (the primary)
- * drives the state machine. No I/O.
+ * The table of VIPs. Maps Services to VIP state machines, and applies each state to the ARP and NDP
+ * responder and to the ownership claims that this node publishes to its peers. Of the Services that
+ * share a VIP, the first to get it (the primary) drives the state machine. No I/O.
  */
 #ifndef SPEAKER_PLAN_VIPS_H
 #define SPEAKER_PLAN_VIPS_H
@@ -9,6 +9,7 @@
 #include "speaker/owner/owner.h"
 #include "speaker/plan/delivery.h"
 
+/* Creates an empty table of VIPs. Borrows `p`. */
 struct vips *vips_new(struct plan_context *p);
 struct vips *vips_free(struct vips *t); /* Accepts and returns NULL. */
 
@@ -28,7 +29,10 @@ struct vip_request {
 	struct strs reported; /* the nodes that have a ServiceL2Status for the Service */
 };
 
-/* Runs the state machine with the primary Service's candidates and applies the result. */
+/*
+ * Elects the VIP's owner among the candidate nodes in `v`, then updates the ARP and NDP responder
+ * and this node's published claim.
+ */
 void vips_elect(struct vips *t, const struct service_vip *v, const struct vip_request *request,
 		usec_t now);
 /*
@@ -36,23 +40,32 @@ void vips_elect(struct vips *t, const struct service_vip *v, const struct vip_re
  * result of the VIP's state machine.
  */
 void vips_describe(const struct vips *t, struct announce_l2_ip *l2);
-/* Stops spreading connections to nodes that cannot deliver them, unless no node can. */
+/*
+ * For spreadConnections, removes the nodes that cannot deliver traffic from v->l2->shares. Leaves
+ * the list unchanged if no node would remain.
+ */
 void vips_filter_shares(const struct vips *t, const struct service_vip *v, usec_t now);
-/* Returns '; moved from node "a": REASON' for the last takeover, or "". Borrowed. */
+/*
+ * Returns the Event message suffix for this node's last takeover of the VIP (borrowed), such as ';
+ * moved from node "a": REASON'. Returns "" if the VIP had no previous owner.
+ */
 const char *vips_last_move(const struct vips *t, const struct ip *ip);
 
 /* Enqueues the VIP's primary Service, if there is one. */
 void vips_enqueue(struct vips *t, const struct ip *ip);
 /* Makes the next election disregard the current owner. */
 void vips_reelect(struct vips *t, const struct ip *ip);
-/* Stores a peer's claim, or removes it if `value` is empty, and enqueues the VIP. */
+/*
+ * Stores a peer's claim to the VIP, or removes the claim if `value` is empty, and schedules an
+ * election.
+ */
 void vips_set_claim(struct vips *t, const struct ip *ip, const char *node, struct rd value);
 /* Handles another host's ARP or NDP announcement of a VIP. */
 void vips_announcement(struct vips *t, const struct responder_claim *claim, usec_t now);
 /* Handles the result of a probe that checked whether another host uses a VIP. */
 void vips_probed(struct vips *t, const struct responder_probe *result, usec_t now);
 
-/* Iterates over the state machines. Set *pos to 0 first. */
+/* Iterates over the state machines of all VIPs. Returns NULL at the end. Set *pos to 0 first. */
 const struct vip *vips_next(const struct vips *t, size_t *pos);
 /* Returns the name of a local link that is down and carries VIPs, or "". */
 const char *vips_down_link(const struct vips *t);

@@ -4,9 +4,12 @@
 #include "metallb/xalloc.h"
 
 #define MIN_CHANGE_INTERVAL (5 * USEC_PER_SEC)
-#define BANDWIDTH_PER_POD                                                                          \
-	125000u /* 1 Mbit/s, so that routers with coarse units do not round to 0 */
-#define PODS_MAX (UINT32_MAX / BANDWIDTH_PER_POD)
+/*
+ * The bandwidth advertised per pod, in bytes per second (1 Mbit/s). Large enough that routers with
+ * coarse units do not round the value to 0.
+ */
+#define BANDWIDTH_PER_POD 125000u
+#define PODS_MAX          (UINT32_MAX / BANDWIDTH_PER_POD)
 
 struct weight {
 	uint32_t pods;

@@ -14,14 +14,23 @@ struct weights;
 struct weights *weights_new(void);
 struct weights *weights_free(struct weights *w); /* Accepts and returns NULL. */
 
-/* Starts a pass, in which weights_get() must be called for every path of every peer. */
+/*
+ * Starts recomputing the bandwidths. Call weights_get() for every path of every peer, then
+ * weights_end().
+ */
 void weights_begin(struct weights *w);
-/* Returns the bandwidth in bytes per second, or 0 to advertise none. */
+/*
+ * Returns the link bandwidth to advertise to `peer` for `path`, in bytes per second, or 0 to
+ * advertise none.
+ */
 uint32_t weights_get(struct weights *w, const char *peer, const struct announce_path *path,
 		     usec_t now);
-/* Ends the pass and removes the paths that it did not use. */
+/* Discards the state of the paths that were not passed to weights_get() since weights_begin(). */
 void weights_end(struct weights *w);
-/* Returns when a delayed change requires another pass, or USEC_NEVER. */
+/*
+ * Returns when to recompute the bandwidths to apply a rate-limited change, or USEC_NEVER if no
+ * change is pending.
+ */
 usec_t weights_deadline(const struct weights *w);
 
 #endif

@@ -33,7 +33,7 @@ class _LinkAddresses:
 
 
 class BfdLab:
-    """Two namespaces on the link `w`, and a transit namespace for multihop sessions."""
+    """A test bed: bfd_probe and the router in two namespaces on the link `w`, and a transit namespace for multihop."""
 
     def __init__(self):
         self.local_ns, self.transit_ns, self.remote_ns = (Netns.create(f"bfd-{n}") for n in ("probe", "middle", "router"))
@@ -44,7 +44,7 @@ class BfdLab:
         self.router = None
 
     def add_multihop(self):
-        """Adds an address on each side, two hops apart."""
+        """Gives bfd_probe and the router IP addresses that are two hops apart, routed through the transit namespace."""
         self.transit_ns.sysctls({"net.ipv4.ip_forward": 1, "net.ipv6.conf.all.forwarding": 1})
         for ns, name, ip4, ip6 in (
             (self.local_ns, "left", MULTIHOP_LOCAL["4"], MULTIHOP_LOCAL["6"]),
@@ -57,9 +57,9 @@ class BfdLab:
             ns.ip(f"route add default via {gateway4}", f"-6 route add default via {gateway6}")
 
     def add_spoofer(self):
-        """Attaches a host with the router's addresses to another interface, like a malicious pod.
+        """Simulates a malicious pod: attaches a host with the router's IP addresses to a second interface of bfd_probe.
 
-        Returns a function that sends a spoofed BFD Down packet from it.
+        Returns a function that sends a spoofed BFD Down packet from that host.
         """
         ns, name = self.transit_ns, "pod"
         self.local_ns.ip(f"link add {name} type veth peer name {name} netns {ns.path}", f"link set {name} up")
@@ -96,7 +96,7 @@ class BfdLab:
         wait_for(f"{address} {status}", lambda: self.router.bfd_session(address).get("status") == status)
 
     def drop(self, ns, rule):
-        """Drops matching inbound packets. Returns a function that removes the rule."""
+        """Drops the packets arriving in `ns` that match the nftables `rule`. Returns a function that removes the rule."""
         table = "table inet lossy { chain in { type filter hook prerouting priority 0; %s drop; }; }"
         ns.run(["nft", "-f", "-"], input=table % rule)
         return lambda: ns.run(["nft", "delete", "table", "inet", "lossy"])

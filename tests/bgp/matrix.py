@@ -44,7 +44,7 @@ class Cell:
         self.communities = [f"65000:{number}", f"large:65000:1:{number}"]
 
     def peer(self):
-        """Returns the probe's side of the session configuration."""
+        """Returns the peer configuration with which bgp_probe, the BGP engine under test, opens this session."""
         config = {
             "name": self.name,
             "my_asn": self.my_asn,
@@ -82,7 +82,7 @@ class Cell:
 
 
 def add_link(local_ns, remote_ns, name, cell=None):
-    """Creates a veth pair with the same name at both ends and the cell's addresses."""
+    """Links two namespaces with a veth pair called `name` at both ends. Assigns the IP addresses of `cell`, if given."""
     local_ns.ip(f"link add {name} type veth peer name {name} netns {remote_ns.path}")
     for ns, ends in ((local_ns, ("local4", "local6")), (remote_ns, ("remote4", "remote6"))):
         if cell and cell.family != "unnumbered":
@@ -131,7 +131,7 @@ class Matrix:
                 self.transit_ns.ip(f"route add {ip4}/32 via 10.{78 + host}.0.1", f"-6 route add {ip6}/128 via fd78:{host}::1")
         for ns, host in ((self.local_ns, 1), (self.remote_ns, 2)):
             ns.ip(f"route add 11.66.0.0/16 via 10.{78 + host}.0.254", f"-6 route add fd77::/16 via fd78:{host}::fe")
-        # These routes resolve the BGP next hops.
+        # The router needs these routes to resolve the BGP next hops of the multihop sessions.
         self.remote_ns.ip("route add 10.79.0.0/24 via 10.80.0.254", "-6 route add fd78:1::/64 via fd78:2::fe")
 
     def start(self):

@@ -98,7 +98,7 @@ class Probe:
         self.process.wait()
 
     def close(self):
-        """Shuts down cleanly. Fails on sanitizer errors and leaks."""
+        """Stops the process by closing its stdin. Fails if the exit code indicates an error, such as a sanitizer report."""
         if self.process.poll() is None:
             self.process.stdin.close()
             self.process.wait(timeout=20)

@@ -105,7 +105,9 @@ def read_messages(sock, seconds):
 
 
 def session(asn, seconds):
-    """Returns the router's messages, including its response to the invalid message type 9."""
+    """Peers with the router as AS `asn` for `seconds`, then sends a message of the invalid type 9. Returns all messages
+    that the router sent.
+    """
     with connect() as sock:
         sock.sendall(open_message(asn) + message(4))
         found = read_messages(sock, seconds)
@@ -113,12 +115,15 @@ def session(asn, seconds):
             sock.sendall(message(9))
             found += read_messages(sock, 2)
         except OSError:
-            pass  # already closed
+            pass  # the router has already closed the connection
     return found
 
 
 def with_router(kind, local_ns, remote_ns, neighbor, function):
-    """Calls `function` against a new router, because some reject connections for a while after an error."""
+    """Starts a new router, calls `function` in `local_ns` and returns its result.
+
+    Routers are not reused, because some reject connections for a while after an error.
+    """
     router = SOURCES[kind](remote_ns, [neighbor])
     try:
         router.start()

@@ -44,7 +44,7 @@ def update(prefixes, asn=ASN, hop="10.66.0.2"):
 
 
 def table(count, first="20.0.0.0", per_message=800):
-    """UPDATEs that announce `count` host routes."""
+    """Returns concatenated UPDATE messages that announce `count` consecutive host routes."""
     start = int(ipaddress.IPv4Address(first))
     numbers = range(start, start + count)
     return b"".join(
@@ -80,7 +80,7 @@ class Rogue(Worker):
         self.connections = 0
         self.learned = {}  # prefix -> arrival time
         self.received = []  # (type, body) of every message
-        self.rest = b""  # incomplete message
+        self.rest = b""  # received bytes that do not form a complete message yet
 
     def body(self):
         if self.connect:
@@ -121,7 +121,7 @@ class Rogue(Worker):
                 pass  # the peer may close the connection
 
     def receive(self, sock, seconds=0.05):
-        """Records the messages of one read, waiting up to `seconds`. Returns False at EOF."""
+        """Waits up to `seconds` for data, reads once and records the complete BGP messages. Returns False at EOF."""
         if not select.select([sock], [], [], seconds)[0]:
             return True
         data = sock.recv(65536)

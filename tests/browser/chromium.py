@@ -121,7 +121,7 @@ class Chromium:
         self.process.wait()
         os.close(self.write_end)
         os.close(self.read_end)
-        for _ in range(100):  # child processes keep writing briefly after the exit
+        for _ in range(100):  # Chromium's child processes keep writing to the profile briefly after it exits
             shutil.rmtree(self.profile, ignore_errors=True)
             if not os.path.exists(self.profile):
                 return

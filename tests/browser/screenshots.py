@@ -23,7 +23,7 @@ b {{ color: #ff7468; }} i {{ color: #2fc4b2; font-style: normal; }}</style><body
 
 
 class NamedLab(Lab):
-    """A Lab with a fixed, readable namespace name."""
+    """A Lab (the end-to-end tests' helper for one namespace) whose namespace has a fixed, readable name."""
 
     def __init__(self, cluster, name):
         self.cluster, self.api, self.namespace = cluster, cluster.api, name

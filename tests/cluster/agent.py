@@ -30,7 +30,7 @@ NODE_STATUS_PERIOD_S = 10
 
 
 class Agent:
-    """config: see Node.agent_config() in node.py, which writes it."""
+    """Runs one node's pods and reports the node's status. Node.agent_config() in node.py defines `config`."""
 
     def __init__(self, config):
         self.config = config
@@ -48,7 +48,7 @@ class Agent:
         self._informers = []
         self._renewed = time.monotonic()
 
-    # Interface for pods.
+    # Methods that Pod and Container objects call.
 
     def image(self, reference):
         """Looks up an image by the last component of its name, ignoring the tag and digest."""
@@ -69,7 +69,7 @@ class Agent:
         if self.pods.get(pod.uid) is pod:
             del self.pods[pod.uid]
 
-    # Pods.
+    # Starting, updating and stopping pods.
 
     def _on_pod(self, event, obj):
         uid = obj["metadata"]["uid"]
@@ -183,7 +183,7 @@ class Agent:
             LOG.info("marking the Node Ready")
         status = self._node_status()
         own = {c["type"] for c in status["conditions"]}
-        status["conditions"] += [c for kind, c in before.items() if kind not in own]  # e.g. NetworkUnavailable
+        status["conditions"] += [c for kind, c in before.items() if kind not in own]  # keep others, e.g. NetworkUnavailable
         await self.client.merge(path + "/status", {"status": status})
 
     def _lease(self):
@@ -206,8 +206,8 @@ class Agent:
             await self.client.request("POST", path, self._lease())
 
     async def _heartbeat(self):
-        """Renews the Lease every second. Updates the Node status periodically, and immediately if it is marked
-        NotReady.
+        """Renews the Lease every second. Updates the Node status periodically, and immediately if the control plane has
+        marked the Node NotReady.
         """
         pushed = 0
         while True:
@@ -230,10 +230,10 @@ class Agent:
         conditions = ((node or {}).get("status") or {}).get("conditions") or []
         return not any(c["type"] == "Ready" and c["status"] == "True" for c in conditions)
 
-    # Logs and control.
+    # HTTP endpoints for kubectl logs, kubectl exec and the test harness.
 
     async def _serve_logs(self, request):
-        """GET /containerLogs/NAMESPACE/POD/CONTAINER?follow&tailLines: kubectl logs, through the API server."""
+        """Serves GET /containerLogs/NAMESPACE/POD/CONTAINER, which the API server calls for `kubectl logs`."""
         info = request.match_info
         path = self.state / "logs" / f"{info['namespace']}_{info['pod']}" / f"{info['container']}.log"
         if not path.exists():
@@ -254,7 +254,9 @@ class Agent:
         return response
 
     async def _serve_exec(self, request):
-        """GET /exec/NAMESPACE/POD/CONTAINER?command&command, as a WebSocket of v4.channel.k8s.io, without input."""
+        """Serves GET /exec/NAMESPACE/POD/CONTAINER for `kubectl exec`, over a WebSocket with the subprotocol
+        v4.channel.k8s.io. Standard input is not supported.
+        """
         info = request.match_info
         found = [
             container
@@ -280,7 +282,7 @@ class Agent:
         return response
 
     async def _serve_containers(self, _request):
-        """GET /containers: every container with its process id and log."""
+        """Serves GET /containers, which lists every container of the node with its PID and log file."""
         found = [
             {
                 "namespace": pod.pod["metadata"]["namespace"],

@@ -59,7 +59,7 @@ def path_of(kind, name=None, namespace=None):
 
 
 class Api:
-    """One keep-alive connection per thread, with the administrator's certificate."""
+    """An API client that authenticates as the administrator and keeps one connection open per thread."""
 
     def __init__(self, host, port, pki):
         self._host, self._port = host, port
@@ -112,7 +112,7 @@ class Api:
         return self.request("POST", path_of(obj["kind"], None, meta.get("namespace")), obj)
 
     def patch(self, kind, name, patch, namespace=None, subresource=None):
-        """A JSON merge patch."""
+        """Applies a JSON merge patch to an object and returns the updated object."""
         path = path_of(kind, name, namespace) + (f"/{subresource}" if subresource else "")
         return self.request("PATCH", path, patch, content_type="application/merge-patch+json")
 

@@ -6,7 +6,7 @@ from . import netns
 
 
 class Client:
-    """A namespace with one interface on the LAN. run() executes a command in it."""
+    """A network namespace with one interface on the LAN. run() executes a command in that namespace."""
 
     def __init__(self, cluster, name):
         self.name = name
@@ -30,7 +30,7 @@ class Client:
         return self.ns.run(argv, **kwargs)
 
     def curl(self, address, port=80, path="/", timeout=3.0):
-        """The body of a GET, None if there was no 200 within `timeout` seconds."""
+        """Sends an HTTP GET and returns the response body, or None if the request fails or exceeds `timeout` seconds."""
         host = f"[{address}]" if ":" in address else address
         url = f"http://{host}:{port}{path}"
         result = self.run(["curl", "-gsf", "-m", str(timeout), url], check=False)
@@ -48,13 +48,13 @@ class Client:
         return [match.lower() for match in re.findall(r"([0-9A-Fa-f]{2}(?::[0-9A-Fa-f]{2}){5})", result.stdout)]
 
     def flush_neighbors(self):
-        """Flushes the neighbor cache. Open connections may repopulate it before this returns."""
+        """Flushes the neighbor cache. Open connections may add new entries before this method returns."""
         for family in ("-4", "-6"):
             result = self.run(["ip", family, "neigh", "flush", "dev", "eth0"], check=False)
             assert result.returncode == 0 or "Flush not complete" in result.stdout + result.stderr, result
 
     def neighbor(self, address):
-        """Returns the MAC address in the neighbor cache, or None."""
+        """Returns the MAC address that the client's neighbor cache holds for the IP `address`, or None."""
         text = self.run(["ip", "neigh", "show", "to", address, "dev", "eth0"]).stdout
         match = re.search(r"lladdr ([0-9a-f:]{17})", text)
         return match.group(1) if match else None

@@ -29,7 +29,7 @@ def remove_stale_states():
             shutil.rmtree(path, ignore_errors=True)
 
 
-# Skips the OpenAPI schema, which takes two thirds of kubectl apply's run time.
+# Arguments for `kubectl apply`. The flags skip loading the OpenAPI schema, which takes two thirds of the run time.
 APPLY = ("apply", "--validate=false", "--openapi-patch=false", "-f", "-")
 
 
@@ -47,16 +47,16 @@ class Faults:
         self.set()
 
     def cut(self):
-        """Cuts every connection between Pods and the API server, once."""
+        """Aborts all open connections between Pods and the API server. New connections are not affected."""
         node.unix_request(self._socket, "POST", "/cut", {})
 
     def state(self):
-        """Returns {"requests", "applied" (count per rule), "connections"}."""
+        """Returns the fault proxy's counters: "requests" inspected, times "applied" per rule, and open "connections"."""
         return node.unix_request(self._socket, "GET", "/state")
 
 
 class Cluster:
-    """See the package docstring for the parameters and an overview."""
+    """A lightweight Kubernetes cluster in network namespaces. tests/cluster/__init__.py describes the parameters."""
 
     def __init__(self, nodes=3, images=None, faults=True, node_labels=None, fake_api=False, proxy_mode="iptables"):
         self.proxy_mode = proxy_mode
@@ -177,7 +177,7 @@ class Cluster:
     def close(self):
         """Tears everything down in reverse order, continuing after errors."""
         failures = []
-        # A signal during teardown would leak resources.
+        # Ignore SIGINT and SIGTERM, because an interrupted teardown would leak resources.
         before = {number: signal.signal(number, signal.SIG_IGN) for number in (signal.SIGINT, signal.SIGTERM)}
         while self._undo:
             try:
@@ -217,7 +217,9 @@ class Cluster:
         return next((machine for machine in self.nodes if machine.mac == mac), None)
 
     def _default_account_ready(self):
-        """Pods are rejected until the default ServiceAccount exists and, up to 1.23, has a token."""
+        """Returns whether the default ServiceAccount exists and, up to Kubernetes 1.23, has a token. Until then, the
+        API server rejects Pods.
+        """
         account = self.get("ServiceAccount", "default", "default")
         return account and (account.get("secrets") or self.control_plane.version >= (1, 24))
 
@@ -228,7 +230,9 @@ class Cluster:
 
     @property
     def kubectl_path(self):
-        """$KUBECTL, else the kubectl that matches the control plane. The demo's control plane has none and uses PATH."""
+        """The path of kubectl: $KUBECTL if set, else the kubectl among the control plane's binaries. With the fake API
+        server, the fallback is the kubectl in PATH.
+        """
         return os.environ.get("KUBECTL") or (shutil.which("kubectl") if self.fake_api else str(self.control_plane.assets / "kubectl"))
 
     def kubectl_env(self):
@@ -246,7 +250,7 @@ class Cluster:
         return result.stdout
 
     def apply(self, *objects):
-        """kubectl apply of YAML text or of objects."""
+        """Runs `kubectl apply` on the arguments, each a YAML text or a dictionary, and returns the output."""
         texts = [obj if isinstance(obj, str) else json.dumps(obj) for obj in objects]
         # The leading --- makes kubectl parse the stream as YAML, even if a document is JSON.
         return self.kubectl(*APPLY, stdin="".join(f"---\n{text}\n" for text in texts))

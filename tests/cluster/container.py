@@ -28,7 +28,7 @@ def timestamp():
 
 
 def capabilities(context):
-    """The container's capability set after add and drop."""
+    """Returns the capabilities of a container: the defaults, adjusted by its securityContext `context`."""
     from .launch import CAPABILITIES
 
     requested = context.get("capabilities") or {}
@@ -41,7 +41,7 @@ def capabilities(context):
 
 
 class Container:
-    """Runs until stop(). Calls the owner's on_change() after every state change."""
+    """Runs and restarts one container. Calls on_change() of the Pod `owner` after every state change."""
 
     def __init__(self, owner, spec, is_init):
         self.owner = owner
@@ -180,7 +180,7 @@ class Container:
         self._set_state("running", startedAt=timestamp())
 
     async def _start_log(self):
-        """Returns a pipe for the container's output. As in a container runtime, a separate process reads it."""
+        """Starts a process that copies a pipe to the container's log file, and returns the pipe's write end."""
         read_fd, write_fd = os.pipe()
         try:
             with open(self.log_path(), "ab") as log:

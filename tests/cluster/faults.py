@@ -49,7 +49,7 @@ def status_object(code, reason=None):
 
 
 class Rule:
-    """A rule and its remaining count."""
+    """A fault injection rule, with counters of how often it has been applied and may still be applied."""
 
     def __init__(self, spec):
         self.spec = spec
@@ -81,7 +81,9 @@ class Rule:
 
 
 class FaultProxy:
-    """config: listen [host, port], upstream [host, port], cert, key, ca, socket, inner (a socket's path)."""
+    """The proxy server. `config` has the keys listen and upstream ([host, port]), cert, key and ca (TLS files), socket
+    (Unix socket of the control API) and inner (Unix socket of the HTTPS server that applies the rules).
+    """
 
     def __init__(self, config):
         self.config = config
@@ -167,7 +169,7 @@ class FaultProxy:
         return response
 
     async def _pump(self, request, upstream, response, action):
-        """Forwards the response body until the action interrupts it."""
+        """Forwards the response body until it ends or the rule's cut_after, gone_after or stall_after time elapses."""
         limits = [action[key] for key in ("cut_after", "gone_after", "stall_after") if key in action]
         deadline = time.monotonic() + limits[0] if limits else None
         chunks = upstream.content.iter_any().__aiter__()
@@ -207,7 +209,7 @@ class FaultProxy:
         elif request.transport is not None:
             request.transport.abort()
 
-    # Control.
+    # The control API, through which tests set rules and read counters.
 
     async def _set_rules(self, request):
         """PUT /rules: replaces the rules. An empty list restores transparent forwarding."""

@@ -6,11 +6,13 @@ DEFAULT_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 
 class FieldError(Exception):
-    """A reference cannot be resolved. The message goes into the container status."""
+    """A container's environment or configuration cannot be resolved. The message goes into the container status."""
 
 
 def field_value(pod, path, status):
-    """The value of a fieldRef. `status` holds what is known before the Pod's own status has been written."""
+    """Returns the value of the downward API field `path`. `status` supplies the pod and host IPs, which may not be in
+    the Pod object yet.
+    """
     match = re.fullmatch(r"metadata\.(labels|annotations)\['(.+)'\]", path)
     if match:
         return (pod["metadata"].get(match.group(1)) or {}).get(match.group(2), "")

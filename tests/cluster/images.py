@@ -15,7 +15,7 @@ PROGRAMS = ("operator", "speaker", "kubectl-metallb")
 
 
 def build_directory():
-    """Where the programs were built: $METALLB_BUILD, or the newest of the presets' directories."""
+    """Returns $METALLB_BUILD if set, else the directory under build/ with the most recently built speaker."""
     configured = os.environ.get("METALLB_BUILD")
     if configured:
         return pathlib.Path(configured).resolve()
@@ -47,9 +47,9 @@ def product_image(directory=None):
 
 
 def built_image():
-    """Returns the image of hack/image, which uses no host files.
+    """Builds and returns the release image with hack/image. The image uses no host files.
 
-    $METALLB_IMAGE_BUILT skips the build, because other tests may be running the image.
+    If $METALLB_IMAGE_BUILT is set, the build is skipped, because other tests may be running the image.
     """
     if not os.environ.get("METALLB_IMAGE_BUILT"):
         subprocess.run([PROJECT / "hack/image"], check=True, stdout=subprocess.DEVNULL)
@@ -59,7 +59,7 @@ def built_image():
 
 
 def helper_images():
-    """Images for tests: `backend`, a small HTTP server, and `machine`, just this machine's programs."""
+    """Returns two test images: `backend`, a small HTTP server, and `machine`, which has only the host's programs."""
     backend = pathlib.Path(__file__).with_name("images") / "backend.py"
     return {
         "backend": {"files": {"/backend": str(backend)}, "entrypoint": ["/usr/bin/python3", "-I", "/backend"]},

@@ -27,7 +27,7 @@ def object_key(obj):
 
 
 class Client:
-    """Requests with a client certificate; used as an async context manager."""
+    """An API client that authenticates with a client certificate. Use it as an async context manager."""
 
     def __init__(self, server, ca, cert, key):
         self.server = server

@@ -173,7 +173,7 @@ def set_capabilities(numbers):
 
 
 def last_capability():
-    with open("/proc/sys/kernel/cap_last_cap", "rb") as file:  # codecs cannot be loaded after pivot_root
+    with open("/proc/sys/kernel/cap_last_cap", "rb") as file:  # binary mode: Python cannot load codecs after pivot_root
         return int(file.read())
 
 
@@ -184,7 +184,7 @@ def may_set_groups():
 
 
 def mapped(path, number):
-    """Returns whether the ID is mapped in this user namespace."""
+    """Returns whether the user or group ID `number` appears in `path`, a uid_map or gid_map file."""
     with open(path, "rb") as file:
         for line in file:
             first, _, count = (int(word) for word in line.split())
@@ -231,7 +231,8 @@ def main():
     enter_root(root, spec["readOnlyRoot"])
     os.chdir(spec["cwd"])
     drop_privileges(spec)
-    # Exit with the node agent. This comes last because changing the UID clears the setting.
+    # Have the kernel kill the container when the node agent exits. Changing the UID clears this setting, so set it
+    # last.
     check(libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL, 0, 0, 0), "pdeathsig")
     if os.getppid() != parent:
         sys.exit("launch: the node agent is gone")

@@ -43,7 +43,7 @@ def unix_request(path, method, target, body=None):
 
 
 class Node:
-    """Created by Cluster. `plan` is a NodePlan."""
+    """A simulated node: a network namespace that runs the node agent. `plan` is a NodePlan with its name and IPs."""
 
     def __init__(self, cluster, plan, labels=None):
         self.cluster = cluster
@@ -64,7 +64,7 @@ class Node:
             log=self.state / "agent.log",
             cwd=PROJECT,
         )
-        # None if the agent proxies Services itself.
+        # The kube-proxy process, or None if the node agent proxies Services itself.
         self.proxy = cluster.control_plane.node_proxy(self)
         self._processes = [process for process in (self.agent, self.proxy) if process]
 
@@ -161,10 +161,10 @@ class Node:
         source4, source6 = self.cluster.plan.clients4, self.cluster.plan.clients6
         filters = ["--dst-nat"], ["-s", source4, "--mask-src", "255.255.254.0"], ["-f", "ipv6", "-s", source6, "--mask-src", f"{'ffff:' * 7}0"]
         for options in filters:
-            self.ns.run(["conntrack", "-D", *options], check=False)  # fails when there are none
+            self.ns.run(["conntrack", "-D", *options], check=False)  # fails if no entry matches
 
     def _flush_pod_links(self):
-        # This races with the kernel, which removes the links asynchronously with the pods' namespaces.
+        # A deletion may fail, because the kernel also removes the links, asynchronously, with the pods' namespaces.
         for name in self._pod_links():
             self.ns.run(["ip", "link", "delete", name], check=False)
         procs.wait_until(lambda: not self._pod_links(), 10, f"removal of the pod links on {self.name}")
@@ -181,7 +181,7 @@ class Node:
         self.cluster.lan.port_set(self.port, True)
 
     def isolate(self):
-        """Like partition(), but without carrier loss."""
+        """Blocks all traffic to and from the node at the switch. Unlike with partition(), the node sees no carrier loss."""
         self.cluster.lan.port_block(self.port, True)
 
     def rejoin(self):
@@ -242,7 +242,9 @@ class Node:
                 pass  # already exited
 
     def containers(self):
-        """All containers of the node: namespace, pod, container, pid, restarts, log, netns."""
+        """Returns a dictionary per container on the node, with its namespace, pod, name, PID, restart count and log
+        file.
+        """
         return unix_request(self._socket, "GET", "/containers")
 
     def delay_secrets(self, seconds):

@@ -82,7 +82,7 @@ class Pki:
         _write(self.path(f"{name}.key"), _pem_key(key))
 
     def _service_accounts(self):
-        """The key pair that signs service account tokens."""
+        """Generates the key pair that signs service account tokens: sa.key and sa.pub."""
         key = ec.generate_private_key(ec.SECP256R1())
         public = key.public_key().public_bytes(
             serialization.Encoding.PEM, serialization.PublicFormat.SubjectPublicKeyInfo
@@ -110,7 +110,7 @@ class Pki:
         self._store(name, builder.sign(self._key, hashes.SHA256()), key)
 
     def kubeconfig(self, path, server, client):
-        """Writes a kubeconfig for the client certificate `client`; JSON, which is YAML too."""
+        """Writes a kubeconfig, in JSON format, that authenticates with the client certificate named `client`."""
 
         def inline(name):
             return base64.b64encode(self.path(name).read_bytes()).decode()

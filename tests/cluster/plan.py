@@ -25,7 +25,7 @@ class NodePlan:
 
 
 class Plan:
-    """`tag` is a random 16-bit value that makes the cluster's addresses unique."""
+    """The IP addresses and ports of one cluster. The LAN's prefixes derive from `tag`, a random 16-bit value."""
 
     api_port = 6443
     proxy_port = 6444
@@ -83,7 +83,9 @@ class Plan:
 
 
 def _claim(second_byte):
-    """Locks a network by binding an abstract socket. Returns the socket, or None if another process holds the lock."""
+    """Reserves the network 10.<second_byte>.0.0/16 by binding an abstract Unix socket. Returns the socket, or None if
+    another cluster has reserved that network.
+    """
     claim = socket.socket(socket.AF_UNIX)
     try:
         claim.bind(f"\0metallb-c test cluster 10.{second_byte}")
@@ -94,9 +96,9 @@ def _claim(second_byte):
 
 
 def _free_tag():
-    """Returns a tag whose IPv4 network overlaps no host route, and its lock.
+    """Picks a random Plan.tag whose IPv4 network overlaps no route on the host. Returns (tag, lock socket).
 
-    The lock covers clusters that start concurrently and have no routes yet.
+    The lock prevents collisions with clusters that start concurrently and have no routes yet.
     """
     routes = subprocess.run(["ip", "-json", "-4", "route"], capture_output=True, text=True, check=True).stdout
     taken = []

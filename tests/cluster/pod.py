@@ -51,7 +51,7 @@ class Pod:
         self._tasks = []
         self._terminating = False
 
-    # Interface for containers.
+    # Methods that Container objects call.
 
     def on_change(self):
         self._dirty.set()
@@ -122,7 +122,7 @@ class Pod:
                 await asyncio.sleep(VOLUME_RETRY_S)
 
     async def refresh_volumes(self):
-        """Called when a Secret or ConfigMap changes or a token needs renewal."""
+        """Rewrites the pod's volumes after a Secret or ConfigMap has changed, or when a token needs renewal."""
         try:
             await self.volumes.update()
         except (volumes.VolumeError, ApiError, aiohttp.ClientError, asyncio.TimeoutError) as error:

@@ -24,7 +24,9 @@ class PodNetwork:
         self._node_ns = netns.Netns.current("node")
 
     def attach(self, name):
-        """Creates a pod's namespace (blocking). Returns (namespace, number, [addresses])."""
+        """Creates a pod's network namespace and link; blocks until done. Returns (namespace, host number within the pod
+        CIDR, [pod IPs]).
+        """
         number = next(number for number in itertools.islice(self._candidates, 252) if number not in self._used)
         self._used.add(number)
         address4, address6 = str(self._net4[number]), str(self._net6[number])

@@ -4,12 +4,12 @@ import asyncio
 
 import aiohttp
 
-# The first probes are fast, so that a new container need not wait a full period to become ready.
+# The first readiness probes use a short period, so that a new container need not wait periodSeconds to become ready.
 FAST_PERIOD_S, FAST_PROBES = 0.1, 30
 
 
 def resolve_port(container, port):
-    """A port number, or the container port of that name."""
+    """Returns the port number for `port`, which is a number or the name of one of the container's ports."""
     if isinstance(port, int):
         return port
     for item in container.get("ports") or []:
@@ -28,7 +28,7 @@ class Prober:
         self._run = run
 
     async def check(self, probe):
-        """Returns None on success, or the reason for the failure."""
+        """Runs the probe once. Returns None on success, or the reason for the failure."""
         timeout = probe.get("timeoutSeconds") or 1
         try:
             return await asyncio.wait_for(self._check(probe), timeout)

@@ -98,7 +98,7 @@ class Process:
 
 
 def wait_until(condition, timeout, what, interval=0.05):
-    """Polls condition() until it is true; its value is returned. Raises TimeoutError naming `what`."""
+    """Polls condition() and returns its first true value. After `timeout` seconds, raises TimeoutError naming `what`."""
     deadline = time.monotonic() + timeout
     while True:
         start = time.monotonic()

@@ -60,7 +60,7 @@ class ServiceProxy:
         self._dirty = asyncio.Event()
         self._services = kube.Informer(client, "/api/v1/services", self._on_change)
         self._slices = kube.Informer(client, "/apis/discovery.k8s.io/v1/endpointslices", self._on_change)
-        self.informers = [self._services, self._slices]  # the caller runs them
+        self.informers = [self._services, self._slices]  # the node agent runs these informers
 
     def _on_change(self, _event, _obj):
         self._dirty.set()
@@ -92,7 +92,7 @@ class ServiceProxy:
                         yield rule(address, port, targets)
 
     def _targets(self, key, service_port, address_type):
-        """(address, port) of the ready endpoints of a Service's port."""
+        """Returns (pod IP, port) for each ready endpoint of a Service's port."""
         return [
             (address, port["port"])
             for (namespace, _), item in self._slices.objects.items()

@@ -18,7 +18,7 @@ CONTROLLER_TUNING = ["--kube-api-qps=500", "--kube-api-burst=1000"]
 # client-go's informers share one HTTP/2 connection. On 1.20, some of its watches stall permanently after a burst of a
 # few thousand events. Without HTTP/2, each watch has its own connection.
 CLIENT_ENV = {"DISABLE_HTTP2": "true"}
-# Feature gates that are off by default in 1.20.
+# Feature gates that the tests need and that are off by default in Kubernetes 1.20.
 OLD_GATES = "--feature-gates=IPv6DualStack=true,MixedProtocolLBService=true"
 OLD_GATES_UNTIL = (1, 22)
 
@@ -32,7 +32,7 @@ def assets_directory():
 
 
 def server_version(assets):
-    """(major, minor) of the kube-apiserver in `assets`."""
+    """Returns the (major, minor) version of the kube-apiserver in the directory `assets`."""
     text = subprocess.run(
         [pathlib.Path(assets, "kube-apiserver"), "--version"], capture_output=True, text=True, check=True
     ).stdout
@@ -51,7 +51,7 @@ class RealControlPlane:
         self.state = pathlib.Path(state)
         self.pki = pki
         self.version = server_version(self.assets)
-        # tmpfs makes etcd's fsync calls free.
+        # Keep etcd's data on tmpfs, where fsync takes no time.
         shm = "/dev/shm" if pathlib.Path("/dev/shm").is_dir() else None
         self._data = tempfile.mkdtemp(prefix="metallb-c-etcd-", dir=shm)
         self._processes = {}
@@ -80,7 +80,7 @@ class RealControlPlane:
         return {**os.environ, **(CLIENT_ENV if self.version < OLD_GATES_UNTIL else {})}
 
     def node_proxy(self, node):
-        """The kube-proxy of a node, not yet started."""
+        """Returns a Process for the node's kube-proxy, without starting it."""
         argv = self.proxy_command(node.plan, node.cluster.proxy_mode)
         return procs.Process(f"kube-proxy of {node.name}", argv, ns=node.ns, log=node.state / "kube-proxy.log", env=self._env())
 
@@ -91,7 +91,7 @@ class RealControlPlane:
             f"--hostname-override={node_plan.name}",
             f"--bind-address={node_plan.ip4}",
             f"--proxy-mode={mode}",
-            # The default of 1 s would slow down every test.
+            # The default minimum sync period of 1 s would slow down every test.
             "--iptables-min-sync-period=250ms",
             f"--cluster-cidr={self.plan.pod_cidr4},{self.plan.pod_cidr6}",
             # Leave the host's conntrack sysctls alone.
@@ -130,7 +130,7 @@ class RealControlPlane:
             f"--secure-port={self.plan.api_port}",
             f"--advertise-address={self.plan.control4}",
             f"--service-cluster-ip-range={self.plan.service_cidr4},{self.plan.service_cidr6}",
-            "--service-node-port-range=18000-32767",  # for more than 2,768 Services
+            "--service-node-port-range=18000-32767",  # the default range has NodePorts for only 2,768 Services
             f"--tls-cert-file={pki('apiserver.crt')}",
             f"--tls-private-key-file={pki('apiserver.key')}",
             f"--client-ca-file={pki('ca.crt')}",
@@ -180,7 +180,7 @@ class RealControlPlane:
         procs.wait_until(ready, timeout, "kube-apiserver ready", interval=0.1)
 
     def restart_api(self, down_s=0.0, crash=False):
-        """Stops the API server (crash: with SIGKILL), leaves it down for a while, starts it again."""
+        """Stops the API server, with SIGKILL if `crash` is set, and starts it again after `down_s` seconds."""
         server = self._processes["kube-apiserver"]
         if crash:
             server.kill()

@@ -64,7 +64,7 @@ def test_local_policy_uses_local_backends_and_preserves_source_ip(cluster, web):
 
 
 def test_load_measures_an_outage(cluster, web):
-    """Load counts the failures, and its longest gap matches the outage."""
+    """During a link outage, traffic.Load records failed requests, and its longest_gap() matches the outage's length."""
     address = addresses(cluster)[0]
     node = cluster.node(1)
     with traffic.Load(cluster.client(), [(address, 80)], rate=40, timeout=0.5) as load:

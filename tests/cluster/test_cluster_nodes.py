@@ -19,7 +19,7 @@ def deploy_backends(cluster, name, node):
 
 
 def outage(cluster, name, node, down, up):
-    """A node that is down stays NotReady. After up(), the node and its Pods become Ready again."""
+    """Asserts that the node stays NotReady after down(), and that the node and its Pods become Ready after up()."""
     on_node = deploy_backends(cluster, name, node)
     down()
     node.set_not_ready()

@@ -153,7 +153,7 @@ def test_crashed_container_is_restarted_with_back_off(cluster):
 
 
 def test_empty_dir_survives_container_restart(cluster):
-    """Also checks that containers see the node's boot ID."""
+    """An emptyDir keeps its files across a container restart, and the container sees the node's boot ID both times."""
     mounts = [{"name": "kept", "mountPath": "/kept"}]
     script = "echo x >>/kept/x; wc -l </kept/x; cat /proc/sys/kernel/random/boot_id; exit 1"
     spec = {"volumes": [{"name": "kept", "emptyDir": {"medium": "Memory"}}], "restartPolicy": "OnFailure"}

@@ -108,7 +108,7 @@ class Load(Worker):
         self._rate = rate
         self._timeout = timeout
         self._retry_reset = retry_reset
-        self.resets = 0  # resets that were retried
+        self.resets = 0  # number of requests that were retried after a TCP reset
         self.requests = []
 
     def body(self):
@@ -164,7 +164,7 @@ class Load(Worker):
         return [request for request in self.requests if not request.ok]
 
     def longest_gap(self):
-        """The longest time between two successes, in seconds."""
+        """Returns the longest time between two successful responses, in seconds."""
         times = sorted(request.at + request.seconds for request in self.requests if request.ok)
         return max((later - earlier for earlier, later in zip(times, times[1:])), default=float("inf"))
 
@@ -177,8 +177,9 @@ class Streams(Worker):
     conclusive only after verify(), which runs when the `with` block ends.
     """
 
-    # Flow forwarding resets a connection that no node tracks only after a retransmission, so one round trip does not
-    # prove that a connection has survived.
+    # How long verify() keeps testing the connections, in seconds. After a VIP move, the speaker's flow forwarding
+    # resets a connection that no node has in conntrack, but only after a retransmission. One round trip therefore does
+    # not prove that a connection has survived.
     VERIFY_S = 2.0
 
     def __init__(self, client, targets, count=60, timeout=10.0, interval=0.1, size=0):
@@ -255,7 +256,7 @@ class Streams(Worker):
 
 
 def arp_frame(source_mac, source_ip, target_ip):
-    """A broadcast ARP request."""
+    """Returns an Ethernet frame with a broadcast ARP request for `target_ip`."""
     ethernet = BROADCAST + source_mac + struct.pack("!H", ETH_P_ARP)
     addresses = source_mac + socket.inet_aton(source_ip) + bytes(6) + socket.inet_aton(target_ip)
     return ethernet + struct.pack("!HHBBH", 1, 0x0800, 6, 4, 1) + addresses
@@ -280,7 +281,7 @@ class ArpFrame:
 
 
 def parse_arp(frame, at):
-    """The frame's content; None when it is not an ARP frame of IPv4 over Ethernet."""
+    """Parses a frame captured at time `at` into an ArpFrame. Returns None unless it is ARP for IPv4 over Ethernet."""
     if len(frame) < 42 or frame[12:14] != b"\x08\x06" or frame[14:20] != b"\x00\x01\x08\x00\x06\x04":
         return None
     return ArpFrame(
@@ -315,7 +316,7 @@ class Sniffer(Worker):
                     self.frames.append((time.monotonic(), frame))
 
     def arp(self, address=None):
-        """The ARP frames, or those with this sender address."""
+        """Returns the captured ARP frames. If `address` is given, returns only the frames with that sender IP."""
         parsed = (parse_arp(frame, at) for at, frame in list(self.frames))
         return [item for item in parsed if item and (address is None or item.sender_ip == address)]
 
@@ -421,7 +422,7 @@ def _ndp_frame(source_mac, source_ip, group, head, body):
 
 
 def solicitation(source_mac, source_ip, target_ip):
-    """A neighbor solicitation to the target's solicited-node group."""
+    """Returns an Ethernet frame with a neighbor solicitation to the solicited-node multicast group of `target_ip`."""
     target = socket.inet_pton(socket.AF_INET6, target_ip)
     group = bytes.fromhex("ff0200000000000000000001ff") + target[13:]
     head = struct.pack("!BBHI", SOLICIT, 0, 0, 0)

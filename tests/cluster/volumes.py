@@ -46,7 +46,7 @@ class Sources:
         return content
 
     async def token(self, namespace, account, pod, source):
-        """A fresh token of a service account, bound to the Pod."""
+        """Requests a service account token bound to the Pod. Returns (token, monotonic time at which to renew it)."""
         seconds = source.get("expirationSeconds") or TOKEN_SECONDS
         spec = {
             "audiences": [source["audience"]] if source.get("audience") else [],
@@ -93,7 +93,7 @@ def write_atomically(directory, files):
     os.rename(directory / "..data_tmp", directory / "..data")
     desired = {pathlib.PurePath(path).parts[0] for path in files}
     for entry in os.listdir(directory):
-        # Real directories are mount points of nested volumes.
+        # Remove only stale symbolic links: real directories are the mount points of nested volumes.
         if (directory / entry).is_symlink() and not entry.startswith("..") and entry not in desired:
             (directory / entry).unlink()
     for name in desired:
@@ -104,7 +104,7 @@ def write_atomically(directory, files):
 
 
 class Volumes:
-    """The volumes of one Pod under `root`; update() is called again when something may have changed."""
+    """The volumes of one Pod, stored under `root`. update() writes their current contents and can be called repeatedly."""
 
     def __init__(self, pod, root, sources):
         self.pod = pod
@@ -114,7 +114,9 @@ class Volumes:
         self._tokens = {}
 
     def definitions(self):
-        """The Pod's volumes, with the service account's token added if admission did not."""
+        """Returns the Pod's volumes, plus a service account token volume if the Pod needs one and does not mount one
+        yet.
+        """
         volumes = list(self.pod["spec"].get("volumes") or [])
         if self._wants_token():
             projected = [
@@ -231,7 +233,7 @@ class Volumes:
         return token
 
     def mounts(self, container):
-        """The volumes of one container, for launch.py."""
+        """Returns a container's volume mounts in the format that launch.py expects."""
         by_name = {volume["name"]: volume for volume in self.definitions()}
         desired = list(container.get("volumeMounts") or [])
         if TOKEN_VOLUME in by_name and not any(mount["name"] == TOKEN_VOLUME for mount in desired):

@@ -47,7 +47,7 @@ def pod(name, script, node=None, **spec):
 
 
 def wait_ready(cluster, name, count, timeout=20):
-    """The Pods with label app=name, once exactly `count` of them are Ready."""
+    """Waits until exactly `count` Pods with the label app=`name` are Ready, and returns those Pods."""
 
     def found():
         pods = [item for item in cluster.pods("default", app=name) if ready(item)]

@@ -1,7 +1,7 @@
 /*
- * The "allocate" part. Runs a case's operations through the operator's allocation logic with our
- * extensions disabled. After each converges, compares IPs, pool annotations, counters and Event
- * reasons.
+ * Replays the "allocate" conformance cases. Runs a case's operations through the operator's
+ * allocation logic, with the features that MetalLB lacks disabled. After each operation has
+ * converged, compares IPs, pool annotations, counters and Event reasons with MetalLB's.
  */
 #include <stdio.h>
 #include <string.h>
@@ -12,7 +12,7 @@
 #include "operator/services/balancers.h"
 #include "tests/conformance/conformance.h"
 
-#define ROUNDS_MAX 1000u /* reconciliations per step */
+#define ROUNDS_MAX 1000u /* maximum number of reconciliations per step */
 
 struct run {
 	json_object *test;
@@ -21,13 +21,13 @@ struct run {
 	struct balancers *services;
 	struct config *config; /* the applied configuration, or NULL */
 	struct table dirty;    /* work queue of Service keys */
-	struct table events;   /* "service type reason" */
+	struct table events;   /* set of this step's Events, as "SERVICE TYPE REASON" */
 	const char *step;
 	json_object *before;  /* the previous step's expectation, or NULL */
-	const char *diverged; /* the known reason why results differ from here on, or NULL */
+	const char *diverged; /* name of the deliberate difference that ended the case, or NULL */
 };
 
-/* ---- one Service ---- */
+/* ---- reconciling one Service ---- */
 
 static json_object *find_service(const struct run *r, const char *key)
 {
@@ -90,7 +90,7 @@ static void reconcile_key(struct run *r, const char *key)
 	api_object_free(&svc->obj);
 }
 
-/* ---- convergence ---- */
+/* ---- reconciling until nothing changes ---- */
 
 struct work_item {
 	struct service *svc;
@@ -155,8 +155,9 @@ static void settle(struct run *r)
 /* ---- configuration ---- */
 
 /*
- * Returns "accept" or "reject". If either we or MetalLB reject the configuration, the previous one
- * stays in effect, so that later steps remain comparable.
+ * Builds the configuration from the store and returns our result, "accept" or "reject". If we
+ * reject the configuration or MetalLB did (`rejected`), the previous configuration stays in effect,
+ * so that later steps remain comparable.
  */
 static const char *load_config(struct run *r, bool rejected)
 {
@@ -208,7 +209,7 @@ static void restart(struct run *r)
 	r->services = balancers_new(&opt);
 }
 
-/* ---- comparing ---- */
+/* ---- comparing with MetalLB's results ---- */
 
 static void add_ingress_text(json_object *entry, struct buf *out)
 {
@@ -260,7 +261,10 @@ static bool is_unselected(const struct run *r, const char *address)
 	       pool->service_selectors.n == 0;
 }
 
-/* Returns the name of a deliberate difference (see exceptions.json), or NULL. */
+/*
+ * Returns the name of the deliberate difference from MetalLB (see exceptions.json) that explains
+ * why a Service has the IPs `actual` instead of `expected`, or NULL.
+ */
 static const char *known_divergence(const struct run *r, json_object *want, const char *expected,
 				    const char *actual)
 {
@@ -407,7 +411,7 @@ static void compare(struct run *r, json_object *want, const char *verdict)
 	r->before = want;
 }
 
-/* ---- the case ---- */
+/* ---- running a case ---- */
 
 static void forget_service(struct run *r, json_object *op)
 {

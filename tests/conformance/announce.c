@@ -19,7 +19,7 @@
 struct speaker {
 	const char *node;
 	struct config *cfg;     /* the applied configuration, or NULL */
-	struct table announced; /* service -> its addresses as text, while it is announced */
+	struct table announced; /* announced Service's key -> its VIPs, separated by spaces */
 };
 
 struct run {
@@ -37,7 +37,11 @@ struct run {
 	struct conf_objects objects;
 };
 
-/* MetalLB does not reconcile a Service when one of its EndpointSlices is deleted. */
+/*
+ * Returns the mismatch category to report for `aspect`. Once an EndpointSlice has been deleted,
+ * mismatches get separate categories, because MetalLB does not reconcile the Service on such a
+ * deletion.
+ */
 static const char *aspect_of(const struct run *run, const char *aspect)
 {
 	if (!run->slice_deleted)
@@ -173,7 +177,7 @@ static json_object *bgp_json(const struct announce_bgp *bgp, const struct config
 	return out;
 }
 
-/* Copies the expectation without the reason, which is only informational. */
+/* Returns a copy of the expected result without its "reason" member, which is not compared. */
 static json_object *without_reason(json_object *want)
 {
 	json_object *copy = NULL;
@@ -195,7 +199,7 @@ static void compare_service(struct run *run, const char *protocol, const struct 
 	json_object_put(got);
 }
 
-/* ---- sessions ---- */
+/* ---- comparing BGP session parameters ---- */
 
 enum { SESSION_NAMES_MAX = 3 };
 
@@ -227,7 +231,7 @@ static json_object *ip_or_null(const struct ip *ip)
 	return text_or_null(ip_format(ip, text));
 }
 
-/* Go omits a nil duration, but not a zero one. */
+/* Formats a duration as in the recorded cases. Returns NULL if it is unset, but not if it is 0. */
 static json_object *duration_or_null(int64_t ns)
 {
 	char text[40];
@@ -391,7 +395,10 @@ static void compare_sessions(struct run *run, const struct speaker *sp, const st
 
 /* ---- FRRConfiguration ---- */
 
-/* Removes the two BGPPeer fields that MetalLB does not pass to frr-k8s. */
+/*
+ * Removes sourceaddress and localASN, which MetalLB does not pass to frr-k8s, from every neighbor
+ * in an FRRConfiguration spec. Returns whether either field was present.
+ */
 static bool drop_extra_fields(json_object *spec)
 {
 	json_object *routers = conf_get(spec, "bgp.routers");
@@ -446,7 +453,7 @@ static void compare_frr_configuration(struct run *run, const struct speaker *sp,
 	json_object_put(got);
 }
 
-/* ---- one node, one step ---- */
+/* ---- checking one node after one operation ---- */
 
 static void record_announced(struct speaker *sp, const char *key, const struct announce_decision *d)
 {
@@ -577,7 +584,7 @@ static void node_step(struct run *run, struct speaker *sp, json_object *want)
 	announce_view_free(view);
 }
 
-/* ---- the run ---- */
+/* ---- running a case ---- */
 
 static void objects_free(struct api_object **list, size_t n)
 {

@@ -19,8 +19,8 @@ struct run {
 	struct conf_result *r;
 	struct conf_store *applied; /* admitted objects */
 	struct conf_store *all;     /* the latest version of every object */
-	const char *ns, *reason;    /* from the recorded case */
-	struct buf why;             /* our first rejection */
+	const char *ns, *reason;    /* the case's namespace and expected rejection reason */
+	struct buf why;             /* the message of our first rejection */
 	bool diverged;              /* We rejected an object that MetalLB accepted. */
 };
 
@@ -75,7 +75,10 @@ static bool admitted(struct run *run, enum api_kind kind, json_object *obj)
 	conf_objects_load(run->applied, &objs);
 	s.objs = objs.list;
 	admit_snapshot_build(&s);
-	/* The old object only matters for warnings about Services, and there are none. */
+	/*
+	 * An update passes the new object as the old one too. The old object only affects warnings
+	 * about Services, and this snapshot has no Services.
+	 */
 	admit_object(&s, update ? ADMIT_UPDATE : ADMIT_CREATE, decoded, update ? decoded : NULL,
 		     &v);
 	bool ok = v.allowed;
@@ -174,7 +177,7 @@ static bool apply_all(struct run *run)
 		}
 		conf_store_put(run->all, obj);
 		if (!api_kind_find(conf_text(obj, "apiVersion"), conf_text(obj, "kind"), &kind))
-			continue; /* irrelevant to a load balancer */
+			continue; /* this kind is irrelevant to a load balancer */
 		if (kind >= API_SERVICE) {
 			conf_store_put(run->applied, obj);
 			continue;
@@ -227,7 +230,7 @@ static void compare_verdict(struct run *run, const char *aspect, const char *wha
 			    json_object *want, bool rejected)
 {
 	const char *verdict = conf_text(want, "verdict");
-	json_object *parse = conf_get(want, "parse"); /* the result for the whole set */
+	json_object *parse = conf_get(want, "parse"); /* MetalLB's result for all objects */
 	_cleanup_free_ char *reason =
 		xasprintf("%s: %s", run->reason, conf_message(parse ? parse : want, "error"));
 
@@ -237,7 +240,7 @@ static void compare_verdict(struct run *run, const char *aspect, const char *wha
 			      rejected ? buf_str(&run->why) : "");
 }
 
-/* Compares the results of the controller and each speaker. */
+/* Checks that the controller and each speaker accept or reject the configuration as in MetalLB. */
 static void compare_programs(struct run *run)
 {
 	json_object *speakers = conf_get(run->test, "expected.speakers");

@@ -8,6 +8,7 @@
 
 #include "metallb/config.h"
 
+/* Returns `cfg` as JSON. The caller releases the result with json_object_put(). */
 json_object *config_to_json(const struct config *cfg);
 
 #endif

@@ -37,7 +37,10 @@ static const struct part {
 #endif
 };
 
-/* Matches the text against the class's named pattern. A missing pattern matches anything. */
+/*
+ * Returns whether `text` matches the regular expression in the member `name` of an exception class
+ * (an entry of exceptions.json). A missing member matches anything.
+ */
 static bool class_matches(json_object *class, const char *name, const char *text)
 {
 	const char *pattern = conf_text(class, name);
@@ -72,7 +75,9 @@ static json_object *class_find(json_object *classes, const char *part, json_obje
 	return NULL;
 }
 
-/* A case is counted under the class of its first mismatch. */
+/*
+ * Counts one more case for an exception class. Callers pass the class of the case's first mismatch.
+ */
 static void class_count(json_object *class)
 {
 	json_object *n = conf_get(class, "count");

@@ -51,7 +51,10 @@ bool conf_served(json_object *obj)
 	for (unsigned k = 0; k < API_KIND_COUNT; k++) {
 		const struct api_kind_info *info = api_kind_info((enum api_kind)k);
 
-		/* We know all kinds in MetalLB's group, but only some in other groups. */
+		/*
+		 * An unknown version of a known kind is not served, and neither is an unknown kind
+		 * in MetalLB's API group. Unknown kinds in other groups are assumed to be served.
+		 */
 		if (strlen(info->group) == group && strncmp(info->group, version, group) == 0 &&
 		    (strcmp(info->kind, name) == 0 || k <= API_METALLB))
 			return false;
@@ -68,7 +71,7 @@ bool conf_store_put(struct conf_store *s, json_object *obj)
 		return false;
 	_cleanup_free_ char *key = store_key(kind, conf_text(obj, "metadata.namespace"), name);
 
-	/* The API server would reject the update. */
+	/* Ignore an update in an API version that is not served: the API server would reject it. */
 	if (!conf_served(obj) && table_find(&s->objects, key)) {
 		json_object_put(copy);
 		return true;
@@ -227,7 +230,7 @@ static bool list_add(struct objects *l, struct api_object *obj)
 	return false;
 }
 
-/* MetalLB reads this ConfigMap of its namespace into the configuration. */
+/* Loads the extra FRR configuration from the ConfigMap "bgpextras", as MetalLB does. */
 static void load_extras(const struct conf_store *s, struct conf_objects *out)
 {
 	json_object *extras = conf_store_find(s, "ConfigMap", s->namespace, "bgpextras");

@@ -75,7 +75,7 @@ def create_metallb_objects(cluster, assigned):
 
 
 def preassigned_ips(cluster, count):
-    """Returns IPs from the middle of the LAN's range, which an allocator would not pick by coincidence."""
+    """Returns `count` IPs from the middle of the LAN's range, which an allocator would not pick by coincidence."""
     base, _, last = cluster.plan.pool4(10, count).partition("-")[0].rpartition(".")
     return [f"{base}.{int(last) + i}" for i in range(count)]
 

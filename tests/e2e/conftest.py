@@ -12,7 +12,7 @@ from tests.cluster import Cluster
 from tests.cluster.images import helper_images, product_image, stuck_image
 from tests.e2e.lab import Lab, install, clean_up
 
-# The default run covers the main path of each feature. The other files in this directory are marked "full".
+# The default run covers the main path of each feature. The other files in this directory get the pytest marker "full".
 DEFAULT_RUN = {
     "test_alerts.py", "test_bgp_speaker.py", "test_cli_output.py", "test_keep_connections.py", "test_docs_pages.py",
     "test_failover.py", "test_ipam_cli.py", "test_ipam_plan.py", "test_ipam_tenants.py", "test_layer2_connections.py",

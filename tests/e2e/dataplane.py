@@ -27,7 +27,7 @@ def tables(node):
 
 
 def counters(node):
-    """Returns the packet counts of flow forwarding by name, summed over both families."""
+    """Returns the packet counters of the node's flow forwarding rules by name, summed over IPv4 and IPv6."""
     found = collections.Counter()
     for item in json.loads(node.ns.run(["nft", "-j", "list", "counters"]).stdout)["nftables"]:
         if item.get("counter", {}).get("table") == "metallb-flows":
@@ -41,7 +41,7 @@ def wait_rules(cluster):
 
 
 def set_data_plane(cluster, enabled, keep_connections=False):
-    """Waits until all speakers run with these settings."""
+    """Sets spec.dataPlane of the MetalLB resource and waits until all speakers run with the new settings."""
     spec = {"enabled": True, "keepConnections": keep_connections} if enabled else None
     cluster.api.patch("MetalLB", "metallb", {"spec": {"dataPlane": spec}}, SYSTEM)
 
@@ -62,7 +62,7 @@ def bypasses(node):
 
 
 def pings(machine, address):
-    """Returns whether an echo request gets a reply from that address."""
+    """Returns whether `address` replies to an ICMP echo request from `machine`."""
     v6 = ":" in address
     family, protocol = (socket.AF_INET6, socket.IPPROTO_ICMPV6) if v6 else (socket.AF_INET, socket.IPPROTO_ICMP)
     identifier = random.randrange(0xF000)
@@ -114,7 +114,9 @@ def wait_owner(lab, address, other_than=None):
 
 
 def move(lab, address):
-    """Moves a VIP by setting the exclude label on its owner. Returns that node; the caller removes the label."""
+    """Moves a VIP by setting the exclude-from-external-load-balancers label on its owner. Returns the previous owner;
+    the caller removes the label.
+    """
     node = wait_owner(lab, address)
     set_label(lab, node, "")
     wait_owner(lab, address, other_than=node)

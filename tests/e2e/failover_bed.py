@@ -1,7 +1,7 @@
 """The test bed for failover tests and benchmarks, with default timers. failover_cases.py lists the faults.
 
     node1   owns all layer 2 VIPs when a case starts
-    node2   a bystander
+    node2   the bystander: runs a speaker, but owns no layer 2 VIP
     node3   runs the backend and the operator
 
 Every node has the sysctls of kube-proxy's strictARP mode, the cluster network on eth0, and a second network on eth1.
@@ -23,7 +23,7 @@ from tests.e2e.lab import SYSTEM, Lab, install, wait_installed
 from tests.e2e.test_bgp_speaker import MY_ASN, peer
 
 BGP_VIP = "198.51.100.1"
-RATE = 10  # requests per second on each path
+RATE = 10  # requests per second from each client to each of its VIPs
 STABLE_S = 2.5  # 25 requests: if one of three next hops is broken, the chance that all avoid it is 0.004%
 RECOVERY_TIMEOUT_S = 25  # half of the time until Kubernetes marks a node NotReady
 
@@ -47,7 +47,7 @@ def _second_ips(host):
 
 @contextlib.contextmanager
 def create():
-    """Yields a Bed."""
+    """Starts a three-node cluster with clients and routers, and yields it as a Bed."""
     with Cluster(nodes=3, faults=False) as cluster, contextlib.ExitStack() as stack:
         yield Bed(cluster, stack)
 
@@ -119,7 +119,7 @@ class Bed:
         self.cluster.api.patch("L2Advertisement", name, {"spec": spec}, SYSTEM)
 
     def replace_backend(self):
-        """Returns when the backend has a new pod IP and the old Pod is deleted."""
+        """Replaces the backend Pod so that its IP changes, and waits until the old Pod is deleted."""
         namespace = self.lab.namespace
         (old,) = self.cluster.pods(namespace)
         template = {"metadata": {"labels": {"replaces": old["metadata"]["uid"]}}, "spec": {"nodeSelector": _only(self.worker)}}

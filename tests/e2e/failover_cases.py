@@ -29,7 +29,7 @@ def firewall(ns, hook, rule, family="inet"):
 @contextlib.contextmanager
 def power_loss(bed, node):
     try:
-        bed.cluster.signal_container(bed.lab.speaker(node.name), signal.SIGSTOP)  # so that it cannot report the carrier loss
+        bed.cluster.signal_container(bed.lab.speaker(node.name), signal.SIGSTOP)  # so that the speaker cannot report the carrier loss
         with carrier_loss(bed, node):
             node.kill()
             yield
@@ -145,7 +145,7 @@ def bystander_off(bed):
 
 @contextlib.contextmanager
 def subinterfaces(bed):
-    """Announces on the last of 100 subinterfaces of eth1.
+    """Announces the second network's VIPs on the last of 100 subinterfaces of eth1.
 
     Not every kernel has VLANs, so these are macvlan devices. In source mode they receive nothing, like an idle VLAN.
     """
@@ -172,7 +172,7 @@ class Fault:
     inject: Callable
     cause: str | None  # regular expression for the line in `status` that names the node; None without an API server
     setup: Callable = contextlib.nullcontext
-    on_bystander: bool = False  # the layer 2 VIPs and their connections must be unaffected
+    on_bystander: bool = False  # inject on node2, not on the VIP owner; layer 2 VIPs and connections must be unaffected
 
 
 FAULTS = [

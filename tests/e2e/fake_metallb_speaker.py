@@ -1,7 +1,7 @@
 """A fake MetalLB speaker for migration tests: Go memberlist (mlpeer) and an ARP responder.
 
-It gossips with MetalLB's key and replies for each VIP in $ADDRESSES for which its node wins MetalLB's election. On
-SIGTERM it leaves the memberlist cluster and exits, like the real speaker.
+The fake gossips with MetalLB's key and replies for each VIP in $ADDRESSES for which its node wins MetalLB's election.
+On SIGTERM it leaves the memberlist cluster and exits, like the real speaker.
 """
 
 import hashlib

@@ -1,7 +1,7 @@
 """A substitute for frr-k8s on one node: FRR, configured from the spec of an FRRConfiguration.
 
-It implements the documented meaning of the fields that select prefixes, neighbors and path attributes. All inbound
-routes are denied.
+This module implements the documented meaning of the fields that select prefixes, neighbors and path attributes. All
+inbound routes are denied.
 """
 
 from tests.bgp.routers import Frr

@@ -1,9 +1,9 @@
-"""Floods the webhook with the most expensive reviews that it accepts. Runs in a pod.
+"""Floods the webhook with the most expensive admission and conversion requests that it accepts. Runs in a pod.
 
     hostile_client.py SECONDS CONNECTIONS ADDRESS...
 
-Opens CONNECTIONS connections to port 9443 of each address and reconnects after every third review. Prints the number of
-responses by HTTP status.
+Opens CONNECTIONS connections to port 9443 of each address and reconnects after every third request. Prints the number
+of responses by HTTP status.
 """
 
 import collections

@@ -88,8 +88,8 @@ def clean_up(cluster, lab):
 
 
 def _delete(cluster, kind, name):
-    """Deletes an object. Returns False if the webhook denies that: its cache may still hold a deleted object that
-    refers to this one.
+    """Deletes an object. Returns False if the webhook denies the deletion, which can happen while the webhook's cache
+    still holds another, already deleted object that refers to `name`.
     """
     try:
         cluster.api.delete(kind, name, SYSTEM)
@@ -256,8 +256,8 @@ class Lab:
     def hand_over(self):
         """Sends SIGTERM to the leader and yields its identity.
 
-        The pod is replaced on exit. Otherwise its shutdown delay and restart backoff would leave the next leader
-        without a standby.
+        The leader's pod is replaced on exit. Otherwise its shutdown delay and restart backoff would leave the next
+        leader without a standby.
         """
         leader, old = self.wait(self.leader, 20, "a leader"), self.holder()
         self.cluster.signal_container(leader, signal.SIGTERM)

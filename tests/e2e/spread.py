@@ -25,7 +25,7 @@ def serve_spread(lab, spread=True):
 
 
 def remote_buckets(node):
-    """Returns the number of hash buckets that point to other nodes."""
+    """Returns the number of hash buckets in the node's spreadConnections rules that send traffic to other nodes."""
     text = node.ns.run(["nft", "list", "table", "netdev", "metallb-spread"], check=False).stdout
     return text.count(": goto node-")
 

@@ -154,9 +154,10 @@ class StaticLab:
             member.configure(self.config)
 
     def start(self, only_first_ready=False, **fields):
-        """Starts cp1, which takes the VIPs alone, and then the others. Returns the members.
+        """Starts cp1, waits until it owns all VIPs, and then starts cp2 and cp3. Returns the three members.
 
-        With `only_first_ready`, a health check that times out on a busy machine cannot move the VIPs.
+        With `only_first_ready`, the API servers of cp2 and cp3 report NotReady, so a health check that times out on a
+        busy machine cannot move the VIPs.
         """
         self.configure(**fields)
         self.members[0].speaker.start()

@@ -26,7 +26,7 @@ def allocate(lab, name, timeout):
 
 
 def test_watch_cut_every_second(lab):
-    """Services are created and deleted throughout, and each gets a unique IP."""
+    """Each Service gets a unique IP although Services are created and deleted while watches are cut every second."""
     # Cut only the watches that allocation needs, because every reconnection adds load on the fault proxy.
     needed = r"/(services|namespaces|ipaddresspools)\?"
     lab.cluster.faults.set({"match": {"watch": True, "path": needed}, "cut_after": 1})
@@ -149,7 +149,9 @@ def is_healthy(lab, item):
 
 
 def test_blocked_log_pipe(lab):
-    """The container runtime stops reading logs. Both programs keep working and deliver the buffered lines later."""
+    """The container runtime stops reading logs. The operator and the speakers keep working and deliver the buffered
+    lines later.
+    """
     lab.backend("web")
     address, _ = allocate(lab, "web", 10)
     lab.wait_answering(address)
@@ -191,7 +193,9 @@ def test_missing_permission_is_logged(lab):
 
 @pytest.fixture
 def status_via_proxy(lab, tmp_path):
-    """Returns a function that runs `status` with a fault rule for its Service lists, and returns the parsed output."""
+    """Returns a function that runs `kubectl metallb status` while the fault proxy disrupts its requests to list
+    Services. That function returns the parsed JSON output.
+    """
     cluster, path = lab.cluster, tmp_path / "kubeconfig"
     cluster.kubectl("create", "serviceaccount", "cli", "-n", lab.namespace)
     cluster.kubectl("create", "clusterrolebinding", lab.namespace, "--clusterrole=cluster-admin", f"--serviceaccount={lab.namespace}:cli")

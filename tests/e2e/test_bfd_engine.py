@@ -271,7 +271,7 @@ FORWARD = {"4": "net.ipv4.ip_forward", "6": "net.ipv6.conf.all.forwarding"}
 
 @pytest.mark.parametrize("family", "46")
 def test_local_echo_function(lab, family):
-    """The router's kernel loops our echo packets back. The session goes down when it stops doing so."""
+    """The router's kernel loops our echo packets back. The session goes down when the router drops the echo packets."""
     lab.remote_ns.sysctls({FORWARD[family]: 1})
     establish(lab, family=family, mult=4)
     remote = REMOTE[family]
@@ -300,7 +300,9 @@ def test_echo_never_looped_back(lab, family):
 
 
 def test_peer_echo_function(lab):
-    """Our kernel loops FRR's echo packets back. When it stops, FRR signals Down with the echo diagnostic."""
+    """Our kernel loops FRR's echo packets back. When we drop the echo packets, FRR signals Down with the echo
+    diagnostic.
+    """
     lab.local_ns.sysctls({"net.ipv4.ip_forward": 1})
     lab.frr(frr_peer(LOCAL["4"], "echo-mode", "echo transmit-interval 50"))
     lab.probe.sessions(single_hop(echo_rx_ms=50))

@@ -101,7 +101,7 @@ def test_path_failure_removes_routes_immediately(lab, router):
     before, others = established(frr, node), established(frr, other)
     restore = drop_packets(node.ns, f"ip saddr {frr.machine.ip4} udp dport 3784")
     try:
-        # Far below the hold time of 90 s. The session may be reestablished between two polls.
+        # The timeout is far below the BGP hold time of 90 s. The session may be reestablished between two polls.
         lab.wait(lambda: len(paths(frr, host_prefix(address))) == 2 or established(frr, node) > before, 10, "removal of the path")
         line = lab.wait(lambda: log_entries(lab, "bfdDown"), 5, "the reason in the log")[-1]
         assert line["reason"] == "detection time expired"

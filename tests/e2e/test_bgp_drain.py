@@ -1,4 +1,6 @@
-"""Draining: the exclude label on a node, and the withdraw annotation on the speaker DaemonSet."""
+"""Draining BGP routes with the exclude-from-external-load-balancers label on a node, or with the metallb.io/withdraw
+annotation on the speaker DaemonSet.
+"""
 
 import json
 import signal
@@ -9,7 +11,7 @@ import pytest
 
 from tests.cluster.traffic import Load
 from tests.e2e.lab import SYSTEM
-from tests.e2e.test_bgp_speaker import (  # noqa: F401: a fixture among them
+from tests.e2e.test_bgp_speaker import (  # noqa: F401: `router` is used as a pytest fixture
     ESTABLISHED,
     POOL4,
     host_prefix,
@@ -162,15 +164,15 @@ def first_frame(pcap, source, match):
 
 def check_order(lab, pcap):
     for node in lab.cluster.nodes:
-        gshut = first_frame(pcap, node.plan.ip4, "tcp.payload contains ff:ff:00:00")  # 65535:0
+        gshut = first_frame(pcap, node.plan.ip4, "tcp.payload contains ff:ff:00:00")  # GRACEFUL_SHUTDOWN (65535:0)
         withdraw = first_frame(pcap, node.plan.ip4, "bgp.update.withdrawn_routes.length > 0")
         cease = first_frame(pcap, node.plan.ip4, "bgp.notify.major_error == 6")
         assert gshut + 4 < withdraw <= cease < withdraw + 5
 
 
 def test_withdraw_annotation_drains_all_nodes(withdraw_cleanup, router, tmp_path):  # noqa: F811
-    """Speakers send GRACEFUL_SHUTDOWN, withdraw and Cease, stop layer 2, and delete their status objects. Removing the
-    annotation restores everything.
+    """With the withdraw annotation, speakers send GRACEFUL_SHUTDOWN, withdraw their routes, send Cease, stop layer 2
+    announcements, and delete their status objects. Removing the annotation restores everything.
     """
     lab = withdraw_cleanup
     frr, _, prefix = advertise_service(lab, router, enableGracefulRestart=True)

@@ -26,7 +26,7 @@ def peer(name, address, **fields):
 
 
 class Lab:
-    """The engine in one namespace, a good and a bad router in two others."""
+    """Three network namespaces: one each for our BGP engine, a well-behaved router and a misbehaving router."""
 
     def __init__(self):
         self.local_ns, self.good_ns, self.bad_ns = (Netns.create(name) for name in ("probe", "good", "bad"))
@@ -82,7 +82,9 @@ def during(seconds):
 
 
 def test_a_million_routes(lab, good):
-    """Received routes are counted and discarded without memory growth: 100,000, or 1,000,000 with METALLB_SOAK."""
+    """Received routes are counted and discarded without memory growth. The router sends 100,000 routes, or 1,000,000
+    with METALLB_SOAK.
+    """
     routes = wire.table(ROUTES)
 
     def handler(sock, rogue):

@@ -1,7 +1,8 @@
 """Interoperability of the BGP engine with FRR, BIRD, GoBGP and ExaBGP, for all session types at once.
 
-Each router runs in its own network namespace, with one neighbor per cell of the matrix. It must show each route with
-exactly the advertised attributes, and remove the route when it is withdrawn.
+Each router runs in its own network namespace, with one neighbor per cell (a combination of session type, address family
+and authentication). The router must show each route with exactly the advertised attributes, and remove the route when
+it is withdrawn.
 """
 
 import threading

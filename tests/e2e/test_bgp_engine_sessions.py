@@ -15,7 +15,9 @@ EBGP = [("ebgp", "v4", "plain")]
 
 @pytest.fixture
 def lab(request):
-    """Yields a function that creates a one-cell matrix and starts its router."""
+    """Yields a function that starts a router for a single BGP session. The function returns the test network (a Matrix)
+    and that session's parameters (its only cell).
+    """
     matrices = []
 
     def create(kind="frr", cells=EBGP, start=True, **kwargs):
@@ -133,7 +135,7 @@ def test_drain_in_order(lab, tmp_path):
     order = sorted(
         (at, name)
         for name, match in (
-            ("gshut", "tcp.payload contains ff:ff:00:00"),  # 65535:0
+            ("gshut", "tcp.payload contains ff:ff:00:00"),  # GRACEFUL_SHUTDOWN (65535:0)
             ("withdraw", "bgp.update.withdrawn_routes.length > 0"),
             ("cease", "bgp.notify.major_error == 6"),
         )

@@ -28,7 +28,7 @@ from tests.e2e.test_bgp_speaker import (
 CRD = "frrconfigurations.frrk8s.metallb.io"
 KIND = "FRRConfiguration"
 OTHER = "frr-k8s-system"
-__all__ = ["router"]  # a fixture
+__all__ = ["router"]  # marks the imported pytest fixture as used
 
 
 def crd_apply(cluster):
@@ -206,7 +206,9 @@ def test_peer_with_node_selector(crd_installed, lab):
 
 
 def test_withdraw_annotation_deletes_the_objects(crd_installed, lab):
-    """The FRRConfigurations are deleted before the status objects. Removing the annotation restores them."""
+    """The FRRConfigurations are deleted before the status objects. Removing the withdraw annotation restores the
+    FRRConfigurations.
+    """
     peer(lab, "192.0.2.1")
     serve(lab, [POOL4], "SingleStack")
     lab.wait(lambda: len(statuses(lab)) == 3, 10, "a ServiceBGPStatus for each node")

@@ -12,7 +12,7 @@ from tests.bgp.routers import ignore_transient_unreachable
 from tests.cluster.traffic import Load, unserved
 from tests.e2e.lab import SYSTEM
 from tests.e2e.test_bgp_drain import advertise_service, client_behind
-from tests.e2e.test_bgp_speaker import (  # noqa: F401: a fixture among them
+from tests.e2e.test_bgp_speaker import (  # noqa: F401: `router` is used as a pytest fixture
     ESTABLISHED,
     paths,
     peer,

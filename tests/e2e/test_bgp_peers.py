@@ -95,7 +95,7 @@ def test_invalid_peer_affects_only_its_own_session(lab, router, tor_secret):  # 
     wait_sessions(lab, with_md5)
     lab.wait(lambda: len(statuses(lab)) == 3, 10, "a ServiceBGPStatus for each node")
 
-    # An invalid password closes only this session.
+    # An invalid password closes only the sessions of the BGPPeer "guarded".
     secret(lab, "x" * 81)
     wait_reported(lab, "guarded", "spec.passwordSecret", "80 bytes")
     for node in lab.cluster.nodes:

@@ -118,7 +118,9 @@ def paths(frr, prefix):
 
 
 def global_hops(found):
-    """Returns the next hops, without the additional link-local ones that FRR shows for IPv6."""
+    """Returns the next hops of the BGP paths in `found`, without the additional link-local ones that FRR shows for
+    IPv6.
+    """
     return {hop["ip"] for path in found for hop in path["nexthops"] if hop.get("scope") != "link-local"}
 
 

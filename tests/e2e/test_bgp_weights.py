@@ -6,7 +6,7 @@ import json
 import re
 
 from tests.e2e.lab import pod_ready
-from tests.e2e.test_bgp_speaker import (  # noqa: F401: a fixture among them
+from tests.e2e.test_bgp_speaker import (  # noqa: F401: `router` is used as a pytest fixture
     POOL4,
     host_prefix,
     paths,

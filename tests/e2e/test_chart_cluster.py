@@ -80,7 +80,9 @@ def policies(cluster):
 
 
 def conversion_namespace(cluster):
-    """The namespace of the conversion webhook, or None. Registering it is the operator's last step."""
+    """Returns the namespace of the conversion webhook, or None if unregistered. Registering this webhook is the
+    operator's last step.
+    """
     webhook = cluster.get("CustomResourceDefinition", "bgppeers.metallb.io")["spec"]["conversion"].get("webhook")
     return webhook and webhook["clientConfig"]["service"]["namespace"]
 

@@ -1,4 +1,4 @@
-"""kubectl-metallb convert."""
+"""`kubectl metallb convert`, which turns MetalLB's legacy ConfigMap into custom resources."""
 
 import json
 import pathlib

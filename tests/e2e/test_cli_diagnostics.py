@@ -18,8 +18,8 @@ TIMEOUT = 90
 
 
 def longest(suffix):
-    """Returns a name of 253 characters. It has a dot at the position where long names are truncated to fit into a label
-    value.
+    """Returns a name of 253 characters. The name has a dot at the position where long names are truncated to fit into a
+    label value.
     """
     return ".".join(["a" * 45, "b" * 63, "c" * 63, "d" * 63, suffix.rjust(15, "e")])
 
@@ -130,7 +130,7 @@ def test_only_routes_that_the_router_receives_are_reported(lab, router):  # noqa
     assert f"{ip4}/32 to" not in wait_output(lab, why, 1, f"{ip4}/32 is not sent", "password contains a newline")
     lab.wait(lambda: any(e["involvedObject"]["name"] == peer for e in lab.api.list("Event", NAMESPACE)), TIMEOUT, "an Event on the peer")
 
-    lab.api.patch("MetalLB", "metallb", {"spec": {"bgpBackend": "frr"}}, NAMESPACE)  # accepts the password's newline
+    lab.api.patch("MetalLB", "metallb", {"spec": {"bgpBackend": "frr"}}, NAMESPACE)  # this backend accepts a password that ends in a newline
     frr.wait_route(f"{ip4}/32", TIMEOUT)
     wait_output(lab, ["status"], 1, "2 of 2 sessions up", f"({ip6}) is not announced", "Fix: set spec.dualStackAddressFamily")
     assert f"{ip6}/128 to" not in wait_output(lab, why, 1, f"{ip4}/32 to", "dualStackAddressFamily")

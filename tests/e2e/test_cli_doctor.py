@@ -22,7 +22,7 @@ ipvs:
 
 
 def run_doctor(cluster, *args):
-    """Returns the exit status and stdout."""
+    """Runs `kubectl metallb doctor`. Returns the exit status and stdout."""
     result = subprocess.run(
         [PROGRAM, "doctor", "--kubeconfig", cluster.kubeconfig, *args],
         capture_output=True,
@@ -35,7 +35,7 @@ def run_doctor(cluster, *args):
 
 
 def doctor_findings(cluster):
-    """Returns the exit status and {check: [(result, message)]}."""
+    """Runs `kubectl metallb doctor`. Returns the exit status and {check: [(result, message)]}."""
     status, out = run_doctor(cluster, "-o", "json")
     found = {}
     for item in json.loads(out):

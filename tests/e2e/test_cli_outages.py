@@ -20,7 +20,7 @@ EXCLUDE = "node.kubernetes.io/exclude-from-external-load-balancers"
 
 
 def status_head(config):
-    """Returns the exit status and the first five lines, joined."""
+    """Runs `kubectl metallb status`. Returns the exit status and the first five output lines as one string."""
     argv = [PROGRAM, "status", "--kubeconfig", config]
     result = subprocess.run(argv, capture_output=True, text=True, timeout=60, env={**os.environ, "NO_COLOR": "1"}, check=False)
     return result.returncode, re.sub(r"\s+", " ", " ".join((result.stdout + result.stderr).splitlines()[:5]))
@@ -300,7 +300,7 @@ def test_api_server_unreachable(cluster, tmp_path):
 
 
 def test_without_a_crd(lab):
-    """Must be last: deleting a CRD also deletes its objects."""
+    """`status` reports a missing CRD. This test must run last, because deleting a CRD also deletes its objects."""
     cluster = lab.cluster
     cluster.kubectl("delete", "crd", "l2advertisements.metallb.io")
     try:

@@ -15,7 +15,7 @@ EXCLUDE = "node.kubernetes.io/exclude-from-external-load-balancers"
 
 
 def status(config, *args):
-    """Returns the exit status and stdout, with whitespace collapsed unless it is JSON."""
+    """Runs kubectl-metallb. Returns the exit status and stdout, with whitespace collapsed unless the output is JSON."""
     argv = [PROGRAM, *args, "--kubeconfig", config]
     result = subprocess.run(argv, capture_output=True, text=True, timeout=60, env={**os.environ, "NO_COLOR": "1"})
     assert result.stderr == ""

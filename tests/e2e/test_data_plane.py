@@ -1,4 +1,5 @@
-"""Ping, unused ports and the bypass of dead endpoints, with kube-proxy in iptables mode.
+"""The data plane answers pings to VIPs, rejects unused ports and steers traffic away from pods on dead nodes (the
+bypass). Tested with kube-proxy in iptables mode.
 
 node1 owns all VIPs and node3 fails. The controller manager is stopped, so endpoints stay ready until a test changes them.
 """
@@ -15,7 +16,7 @@ from tests.e2e.lab import Lab, install
 from tests.e2e.spread import UdpFlows, pod_nodes
 
 TIMEOUT = 60
-RESTRICTED = 81  # a second Service on the same VIPs, with source ranges
+RESTRICTED = 81  # the port of a second Service on the same VIPs, which has loadBalancerSourceRanges
 
 
 @pytest.fixture(name="lab", scope="module")

@@ -18,14 +18,14 @@ NODE = "192.0.2.11"
 
 
 class Addresses:
-    """The page's IP addresses, in the form that wire() expects."""
+    """The IP addresses for the example in bgp.md, in the form that add_link() expects."""
 
     family = "both"
     local4, local6, remote4, remote6 = NODE, "fd88::1", "192.0.2.1", "fd88::2"
 
 
 class DocumentedFrr(Frr):
-    """FRR that starts unconfigured and then loads the page's configuration."""
+    """FRR that starts unconfigured and then loads the router configuration from the documentation text in `page`."""
 
     page = PAGE
 
@@ -39,7 +39,7 @@ class DocumentedFrr(Frr):
 
 
 def objects():
-    """Returns the objects of the page's first example, by kind."""
+    """Returns the objects of the first YAML example in bgp.md, by kind."""
     return {obj["kind"]: obj for obj in yaml.safe_load_all(re.search(r"```yaml\n(.*?)```", PAGE, re.DOTALL)[1])}
 
 

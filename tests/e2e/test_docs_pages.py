@@ -59,7 +59,7 @@ def flags(program, *command):
 
 @functools.cache
 def definitions():
-    """Returns {kind: [schema of each version]}."""
+    """Returns the CRD schemas as {kind: [schema of each version]}."""
     found = {}
     for path in (ROOT / "crds").glob("metallb.io_*.yaml"):
         spec = yaml.safe_load(path.read_text())["spec"]
@@ -79,7 +79,9 @@ def has_field(schema, path):
 
 
 class Page:
-    """A Markdown page. prose: lines outside code blocks; blocks: (language, lines, section prose); spans: inline code."""
+    """A parsed Markdown page. `prose` holds the lines outside code blocks, and `spans` the inline code. `blocks` holds
+    (language, lines, prose of the enclosing section) for each code block.
+    """
 
     def __init__(self, path, text):
         self.path, self.text = path, text
@@ -105,7 +107,7 @@ class Page:
         self.spans = re.findall(r"`([^`]+)`", "\n".join(self.prose))
 
     def commands(self):
-        """Yields (shell command, section prose)."""
+        """Yields each line of the shell code blocks, paired with the prose lines of the enclosing section."""
         for language, lines, section in self.blocks:
             if language in ("", "sh"):
                 yield from ((line.strip().removeprefix("$ "), section) for line in lines)

@@ -200,7 +200,7 @@ def test_restart_adopts_assigned_ips_before_allocating(lab):
 
 
 def test_invalid_pool_does_not_affect_a_valid_one(lab):
-    """The webhook rejects the pool. Without a webhook, the operator logs the error and ignores the pool."""
+    """The webhook rejects an invalid pool. Without a webhook, the operator logs the error and ignores the pool."""
     lab.pool("good")
     try:
         lab.pool("bad", ["10.0.0.9-10.0.0.1"])

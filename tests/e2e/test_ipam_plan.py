@@ -107,7 +107,7 @@ def offline(objects, *args):
 
 
 def owners(ready):
-    """Returns {Service: (owner, electedTogether)}."""
+    """Runs `plan` on manifests(ready). Returns {Service name: (owner node, the output's electedTogether field)}."""
     result = offline(manifests(ready), "-o", "json")
     assert result.returncode == 0, result.stderr
     return {s["name"]: (s["layer2"][0]["node"], s.get("electedTogether")) for s in json.loads(result.stdout)["services"]}

@@ -52,7 +52,9 @@ def addresses(cluster, name):
 
 
 def test_server_that_drops_conditions(control, operator):
-    """API servers before 1.20 drop Service conditions. Events still give the reasons, and the write is not repeated."""
+    """API servers before 1.20 drop Service conditions. Events still explain failed allocations, and the operator does
+    not keep rewriting the conditions.
+    """
     control.faults.set({"match": STATUS_WRITTEN, "without": "conditions"})
     check_without_conditions(control, operator)
 

@@ -34,7 +34,9 @@ def set_ingress(lab, name, **entry):
 
 
 def create(lab, name, annotations=None, **spec):
-    """Creates a Service and returns its IP. By then the operator has seen all earlier changes to Services."""
+    """Creates a Service and returns its IP. Once the IP is assigned, the operator has seen all earlier changes to
+    Services.
+    """
     lab.service(name, annotations, **spec)
     return lab.wait_addresses(name, timeout=90)[0]
 

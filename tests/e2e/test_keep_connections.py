@@ -1,6 +1,6 @@
 """spec.dataPlane.keepConnections: open connections survive when their VIP moves to another node.
 
-Also covers spreadConnections of the L2Advertisement, which depends on it.
+Also covers spreadConnections of the L2Advertisement, which requires keepConnections.
 """
 
 import collections
@@ -19,7 +19,7 @@ from tests.e2e.dataplane import CONNECTIONS, counters, move, peers, set_keep_con
 from tests.e2e.lab import SYSTEM, wait_installed
 from tests.e2e.spread import Downloads, UdpFlows, pod_nodes, serve_spread, udp_backends, wait_spread
 from tests.e2e.test_bgp_drain import advertise_service, client_behind, hops, set_label
-from tests.e2e.test_bgp_speaker import replace_speaker, router  # noqa: F401 (a fixture)
+from tests.e2e.test_bgp_speaker import replace_speaker, router  # noqa: F401 (`router` is a pytest fixture)
 from tests.e2e.test_layer2_flood import FLOOD, mac_bytes
 from tests.e2e.test_lifecycle_resource import conditions
 
@@ -118,12 +118,12 @@ def test_route_withdrawal_drops_connections_by_default(lab, router):  # noqa: F8
 
 
 def bulk_streams(client, addresses):
-    """Connections that carry full-size packets in both directions."""
+    """Returns connections that carry full-size packets in both directions."""
     return traffic.Streams(client, [(address, 80) for address in addresses], 12, interval=0.5, size=40000)
 
 
 def test_connections_survive_moves(lab, addresses):
-    """The VIP is moved by setting and removing the exclude label."""
+    """Open connections survive when their VIP is moved repeatedly by excluding its owner from load balancing."""
     before = sum(counters(node)["forwarded"] for node in lab.cluster.nodes)
     client = lab.cluster.client()
     with bulk_streams(client, addresses) as bulk, streams(client, addresses) as connections:
@@ -355,7 +355,9 @@ def queried_clients(lab):
 
 
 def test_forged_marks_cause_no_loops(lab, addresses):
-    """Marked packets from a pod, a client or a spoofed node MAC address are duplicated at most once."""
+    """Flow forwarding marks packets in the TCP urgent pointer. Packets with a forged mark, sent from a pod, a client or
+    a spoofed node MAC address, are copied to other nodes at most once.
+    """
     address = next(found for found in addresses if ":" not in found)
     client, node = lab.cluster.client(), wait_owner(lab, address)
     others = [other for other in lab.cluster.nodes if other is not node]
@@ -382,7 +384,7 @@ def test_forged_marks_cause_no_loops(lab, addresses):
     seen = {name: total - before[name] for name, total in totals(lab).items()}
     queried = queried_clients(lab)
     print(f"{sent} or more marked packets from a spoofed node MAC: {seen}, nodes asked about {queried}")
-    # The set may also contain flows of an earlier test whose clients are still sending.
+    # `queried` may also contain flows of an earlier test whose clients are still sending.
     assert not queried & {f"10.99.0.{port}" for port in range(60, 120)}, "spoofed packets caused queries"
     del seen["flooded"]
     assert seen.pop("unknown") > 0 and not any(seen.values()), "spoofed packets must only be dropped"

@@ -1,4 +1,4 @@
-"""ARP behavior: exactly one node replies for a VIP, and another takes over when it fails."""
+"""ARP behavior: exactly one node replies for a VIP, and another node takes over when the owner fails."""
 
 import socket
 import struct

@@ -58,7 +58,9 @@ def probes(sniffer, address):
 
 
 def test_refuse_policy_does_not_announce_an_ip_in_use(lab):
-    """Each family is announced as soon as the other host releases its address."""
+    """With conflictPolicy Yield, a VIP that another host uses is announced only after that host releases the address.
+    IPv4 and IPv6 are handled independently.
+    """
     other_host, client = lab.cluster.client("stranger"), lab.cluster.client()
     mac = interface_mac(other_host)
     v4, v6 = first_addresses(lab)
@@ -116,8 +118,8 @@ class ProxyArpRouter(traffic.Worker):
 
 
 def test_proxy_arp_is_no_conflict(lab):
-    """The router uses Linux proxy_arp and also replies to probes. It is a new host, because speakers cache the result
-    per MAC address for a minute.
+    """The router uses Linux proxy_arp and also replies to probes. The router is a new host, because speakers cache the
+    result of proxy ARP detection per MAC address for a minute.
     """
     other_host = lab.cluster.client("router")
     other_host.ns.sysctl(net__ipv4__conf__eth0__proxy_arp=1, net__ipv4__conf__all__forwarding=1)
@@ -130,7 +132,7 @@ def test_proxy_arp_is_no_conflict(lab):
         lab.wait_answering(address)
     finally:
         other_host.ns.sysctl(net__ipv4__conf__eth0__proxy_arp=0)
-        for node in lab.cluster.nodes:  # their ARP caches point to the router
+        for node in lab.cluster.nodes:  # the nodes' ARP caches point to the router
             node.ns.ip("neigh flush dev eth0")
         other_host.ns.sysctl(net__ipv4__conf__all__forwarding=0)
 
@@ -177,7 +179,7 @@ def claim(host, address):
 
 
 def test_claimed_addresses_are_defended(lab):
-    """The owner corrects neighbor caches immediately after a foreign claim, at most once in 10 s."""
+    """The owner corrects neighbor caches immediately after another host announces the VIP, at most once in 10 s."""
     client, other_host = lab.cluster.client(), lab.cluster.client("stranger")
     foreign = interface_mac(other_host)
     addresses = create_service(lab, None, ipFamilyPolicy="RequireDualStack")

@@ -18,7 +18,8 @@ from tests.e2e.lab import set_network, wait_installed
 EXCLUDE = "node.kubernetes.io/exclude-from-external-load-balancers"
 RUNS = 20 if os.environ.get("METALLB_SOAK") else 1
 BUSY_S = 600 if os.environ.get("METALLB_SOAK") else 5
-# Failover takes about 0.7 s on an idle machine. The limit allows for load; gossip alone would also meet it.
+# Failover takes about 0.7 s on an idle machine. The limit allows for CPU load, and is long enough even for gossip to
+# detect the failure without heartbeats.
 CRASH_S = 12
 # How long duplicate owners may persist after recovery, on a loaded machine.
 MAX_OVERLAP_S = 3
@@ -148,7 +149,7 @@ def settle(lab, addresses):
 
 
 def no_repair(_owner):
-    """For faults that need no repair."""
+    """Does nothing. Passed to measure() as `restore` for faults that need no repair."""
 
 
 def test_power_loss_and_recovery(lab, addresses):

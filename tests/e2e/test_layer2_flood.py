@@ -1,5 +1,5 @@
 """Under a flood of ARP requests and neighbor solicitations, the speaker keeps replying, counts the packets and does not
-grow.
+use more memory.
 """
 
 import ipaddress
@@ -10,7 +10,7 @@ import time
 import pytest
 
 from tests.cluster import traffic
-from tests.e2e.test_metrics import accounts, bearer, scrape  # noqa: F401 (a fixture)
+from tests.e2e.test_metrics import accounts, bearer, scrape  # noqa: F401 (`accounts` is a pytest fixture)
 
 SECONDS = 3
 # Uses sendmmsg, because Python cannot make 100,000 send calls per second.
@@ -55,7 +55,9 @@ def mac_bytes(client, device="eth0"):
 
 
 def frames_for(client, node, v4s, v6s):
-    """Returns unicast requests to the node. Broadcasts would overload the bridge instead of the speaker."""
+    """Returns ARP requests and neighbor solicitations addressed to the node's MAC address. Broadcasts would overload
+    the bridge instead of the speaker.
+    """
     mac = mac_bytes(client)
     frames = [traffic.arp_frame(mac, client.ip4, address) for address in v4s] + [
         traffic.solicitation(mac, "fe80::f10d", address) for address in v6s

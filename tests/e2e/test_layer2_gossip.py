@@ -196,7 +196,9 @@ def test_restart_with_the_same_address(net):
 
 
 def replies(engine, name, to, expected):
-    """Sends one ping. Collects its results until all expected ones have arrived, and briefly afterward."""
+    """Sends a gossip ping to member `name` at the IP `to`, and returns the set of results. Waits up to 10 s for the
+    `expected` results, and another 0.5 s for unexpected ones.
+    """
     before = len(engine.events)
     deadline = time.monotonic() + 10
     engine.send(f"ping {name} {to}:7946")

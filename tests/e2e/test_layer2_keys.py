@@ -41,7 +41,7 @@ def new_key(lab, key=None):
 
 
 def declared_dead(lab, since):
-    """Returns the nodes that any speaker has declared dead since this time, by gossip or heartbeats."""
+    """Returns the nodes that any speaker has declared dead since the timestamp `since`, by gossip or heartbeats."""
     lines = [line for _, line in lab.log_lines("speaker-") if isinstance(line, dict)]
     lines = [line for line in lines if line["msg"] == "gossip: node left or died"]
     lines += lab.node_transitions("Down", "Restarting", "Stopped", "GossipOnly")
@@ -49,7 +49,9 @@ def declared_dead(lab, since):
 
 
 def assert_stable_owners(lab, addresses, change, restarting=None):
-    """Runs change() and checks ownership while it propagates. `restarting` is the node whose speaker stops or starts."""
+    """Runs change() and checks that each VIP keeps its owner while the new key reaches the nodes. `restarting` is the
+    node whose speaker stops or starts.
+    """
     owners = {address: lab.wait_answering(address) for address in addresses}
     since = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + 1))
     with traffic.ArpProbe(lab.cluster.client(), addresses, interval=0.05) as probe:
@@ -68,7 +70,7 @@ def assert_stable_owners(lab, addresses, change, restarting=None):
 
 
 def connected(lab, node):
-    """Reports whether the node's speaker exchanges both gossip and heartbeats with the other two."""
+    """Reports whether the node's speaker exchanges both gossip and heartbeats with the other two speakers."""
     lines = [line for _, line in lab.log_lines(lab.speaker(node.name)["pod"]) if isinstance(line, dict)]
     joined = {line["node"] for line in lines if line["msg"] == "gossip: node joined"}
     return [peer["state"] for name, peer in lab.peer_health(node).items() if name in joined] == ["Up"] * 2

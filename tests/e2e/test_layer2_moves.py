@@ -1,4 +1,6 @@
-"""Planned moves of layer 2 VIPs have no gap, and placement follows the traffic policy and the advertisement."""
+"""Planned moves of layer 2 VIPs leave no gap in ARP replies, and placement follows the traffic policy and the
+advertisement.
+"""
 
 import json
 import socket
@@ -54,7 +56,7 @@ def test_drain_by_label_has_no_gap(lab):
 
 
 def test_no_preemption(lab):
-    """The new owner keeps the VIP when the first node is eligible again, until it is excluded itself."""
+    """The new owner keeps the VIP when the first node is eligible again, until the new owner is excluded in turn."""
     address = announce_service(lab)
     first = lab.owner(address)
     label_node(lab, first.name, "")

@@ -10,7 +10,7 @@ from tests.e2e.test_ipam_cli import PROGRAM
 from tests.e2e.test_layer2_firewall import event_messages
 from tests.e2e.test_layer2_moves import label_node
 from tests.e2e.test_cli_status import wait_status_output
-from tests.e2e.test_metrics import accounts, bearer, scrape  # noqa: F401 (a fixture)
+from tests.e2e.test_metrics import accounts, bearer, scrape  # noqa: F401 (`accounts` is a pytest fixture)
 
 SERVICES = 12
 

@@ -66,7 +66,7 @@ class Traffic:
         return [probe.longest_overlap(address, since) for probe, address in self._addresses]
 
     def moved_from(self, old):
-        """Waits until only other nodes reply."""
+        """Waits until every VIP gets ARP or NDP replies, and none come from the node `old`."""
         for probe, address in self._addresses:
             self._lab.wait(lambda: (macs := probe.owner(address)) and old.mac not in macs, 10, "another node replying")
 
@@ -118,7 +118,7 @@ def fail_back(lab, owner, monitor):
 
 
 def restart_speakers(lab):
-    """Does the same as `kubectl rollout restart`."""
+    """Restarts all speakers as `kubectl rollout restart` does, and waits until the new pods are Ready."""
     before = {pod["metadata"]["name"] for pod in lab.cluster.pods(SYSTEM, component="speaker")}
     annotations = {"kubectl.kubernetes.io/restartedAt": str(time.time())}
     lab.api.patch(

@@ -1,4 +1,4 @@
-"""Layer 2 with --l2-uplink-timeout."""
+"""The uplink check (--l2-uplink-timeout): layer 2 VIPs move away from a node whose gateway stops replying."""
 
 import time
 
@@ -8,7 +8,7 @@ from tests.cluster import traffic
 from tests.cluster.api import path_of
 from tests.e2e.lab import SYSTEM, wait_installed
 from tests.e2e.test_lifecycle_resource import speakers_rolled_out
-from tests.e2e.test_metrics import accounts, bearer, scrape  # noqa: F401 (a fixture)
+from tests.e2e.test_metrics import accounts, bearer, scrape  # noqa: F401 (`accounts` is a pytest fixture)
 
 ENV = {"METALLB_L2_UPLINK_TIMEOUT": "600ms"}
 UNMANAGED = "metallb.io/unmanaged"
@@ -31,7 +31,7 @@ def set_speaker_env(cluster, unmanaged, values, wait=True):
 
 @pytest.fixture(scope="module", name="gateway")
 def _gateway(cluster):
-    """Enables the uplink check and gives all nodes a default gateway on the LAN, which it yields."""
+    """Enables the uplink check and gives all nodes a default gateway on the LAN. Yields the gateway host."""
     gateway = cluster.client("gateway")
     for node in cluster.nodes:
         node.ns.ip(f"route replace default via {gateway.ip4} dev eth0", f"-6 route replace default via {gateway.ip6} dev eth0")
@@ -57,7 +57,7 @@ def is_stable(lab, node):
 
 
 def block_gateway(gateway, *nodes):
-    """Makes the gateway ignore ARP and NDP from these nodes. Returns a function that undoes this."""
+    """Makes the gateway ignore ARP and NDP from these nodes. Returns a function that removes the block."""
     text = "table arp deaf { chain in { type filter hook input priority 0; %s }; }\n" % " ".join(
         f"arp saddr ether {node.mac} drop;" for node in nodes
     )

@@ -1,8 +1,8 @@
 """The node-by-node migration from MetalLB in docs/how-to/migration.md: each VIP has one owner at every step.
 
-MetalLB's speakers are replaced by fake_metallb_speaker.py, in a DaemonSet with MetalLB's name and labels. Its controller
-is an idle Deployment, and the test writes the Service status. METALLB_SOAK also runs the second half of the procedure,
-from the side-by-side names to those of a default installation.
+MetalLB's speakers are simulated by fake_metallb_speaker.py, in a DaemonSet with MetalLB's name and labels. MetalLB's
+controller is an idle Deployment, and the test writes the Service status. METALLB_SOAK also runs the second half of the
+procedure, which switches from the temporary metallb-c-* object names to those of a default installation.
 """
 
 import os

@@ -31,7 +31,8 @@ def conditions(cluster, name="metallb"):
 
 
 def true_condition(cluster, kind, reason=None):
-    """Returns the condition if it is True and has the given reason, otherwise None."""
+    """Returns the MetalLB resource's condition of type `kind` if it is True and has the given reason, otherwise None.
+    """
     found = conditions(cluster).get(kind)
     return found if found and found["status"] == "True" and reason in (None, found["reason"]) else None
 
@@ -53,7 +54,9 @@ def patch(cluster, spec=None, annotations=None):
 
 @pytest.fixture
 def installed(cluster):
-    """The shared cluster. Afterward, resets the resource's spec and annotations and waits until it is Available."""
+    """The shared cluster. Afterward, resets the MetalLB resource's spec and annotations and waits until it is
+    Available.
+    """
     try:
         yield cluster
     finally:
@@ -66,7 +69,7 @@ def installed(cluster):
 
 
 def test_default_manifests_install_everything(installed):
-    """The operator creates the resource, the speakers and their dependencies, with owner references."""
+    """The operator creates the MetalLB resource, the speakers and their dependencies, with owner references."""
     wait_available(installed)
     found = installed.get("MetalLB", "metallb", SYSTEM)
     assert [item["type"] for item in found["status"]["conditions"]] == CONDITIONS
@@ -206,7 +209,7 @@ def operator_rolled_out(cluster):
 
 
 def test_frrk8s_namespace_from_the_environment(installed):
-    """frr-k8s-external needs a namespace, from the resource or from the operator's environment."""
+    """frr-k8s-external needs a namespace, from the MetalLB resource or from the operator's environment."""
     spec = json.dumps({"spec": {"bgpBackend": "frr-k8s-external"}})
     args = ["patch", "metallb", "metallb", "-n", SYSTEM, "--type=merge", "-p", spec, "--dry-run=server"]
     variable = "FRRK8S_EXTERNAL_NAMESPACE"
@@ -236,7 +239,7 @@ def without_admission(cluster, write):
 
 
 def test_invalid_resources_that_bypass_admission(installed):
-    """A resource with the wrong name or an invalid spec has no effect and is reported as Degraded."""
+    """A MetalLB resource with the wrong name or an invalid spec has no effect and is reported as Degraded."""
     other = {
         "apiVersion": "metallb.io/v1beta1",
         "kind": "MetalLB",
@@ -262,7 +265,7 @@ def test_invalid_resources_that_bypass_admission(installed):
 
 
 def may_patch_daemonsets(cluster):
-    """Returns whether the operator is authorized. The authorizer sees Role changes with a delay."""
+    """Returns whether the operator may patch the speaker DaemonSet. The authorizer sees Role changes with a delay."""
     user = f"system:serviceaccount:{SYSTEM}:controller"
     output = cluster.kubectl("auth", "can-i", "patch", "daemonsets.apps/speaker", "-n", SYSTEM, "--as", user, check=False)
     return "yes" in output
@@ -330,7 +333,7 @@ def test_crds_are_upgraded_and_never_downgraded(lab, installed):
 
 
 def test_missing_crd_is_recreated(lab, installed):
-    """The next leader recreates the CRD, and it is usable again."""
+    """The next leader recreates a deleted CRD, so that objects of that kind can be created again."""
     name = "communities.metallb.io"
     before = installed.get("CustomResourceDefinition", name)
     installed.api.delete("CustomResourceDefinition", name)
@@ -352,7 +355,9 @@ def test_missing_crd_is_recreated(lab, installed):
 
 
 def test_delete_and_recreate(lab, installed):
-    """Deleting the resource withdraws the VIPs and then deletes the managed objects. Recreating it restores them."""
+    """Deleting the MetalLB resource withdraws the VIPs and then deletes the managed objects. Recreating the resource
+    restores the objects and the VIPs.
+    """
     address = announce_service(lab)
     client = lab.cluster.client()
     assert client.curl(address)
@@ -369,7 +374,7 @@ def test_delete_and_recreate(lab, installed):
     installed.wait_for(
         lambda: not installed.pods(SYSTEM, app="metallb", component="speaker"), 40, "deletion of the speaker pods"
     )
-    # The user's objects remain, and not even a new leader recreates the resource.
+    # The user's objects remain, and not even a new leader recreates the MetalLB resource.
     assert lab.addresses("web") == [address]
     assert installed.api.list("IPAddressPool", SYSTEM)
     installed.kubectl("delete", "pods", "-l", "component=controller", "-n", SYSTEM)

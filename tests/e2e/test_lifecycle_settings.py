@@ -22,7 +22,9 @@ def revert_events(cluster, *words):
 
 
 def test_ignore_exclude_label(lab, installed):  # noqa: F811
-    """kubeadm sets the exclude label on control plane nodes. With ignoreExcludeLB they still announce."""
+    """kubeadm sets the exclude-from-external-load-balancers label on control plane nodes. With ignoreExcludeLB, such
+    nodes still announce VIPs.
+    """
     for node in lab.cluster.nodes:
         label_node(lab, node.name, "")
     try:
@@ -72,7 +74,7 @@ def test_exclude_interfaces(lab, installed):  # noqa: F811
         try:
             found = [lab.speaker_status(node)["interfaces"] for node in lab.cluster.nodes]
         except NetnsError:
-            return False  # that speaker is being replaced
+            return False  # a speaker is being replaced
         return not any(item["name"] == "eth0" for names in found for item in names)
 
     installed.wait_for(lambda: speakers_rolled_out(installed), 120, "speakers with the list")

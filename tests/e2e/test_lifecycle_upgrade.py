@@ -1,4 +1,5 @@
-"""A stalled speaker rollout under traffic, and the monitors that the operator manages.
+"""A stalled speaker rollout under traffic, and the Prometheus PodMonitors and ServiceMonitors that the operator
+manages.
 
 tests/kubeadm covers successful upgrades and rollbacks. METALLB_SOAK=1 sends 200 requests per second to 20 Services.
 """
@@ -83,7 +84,7 @@ def monitor_crd(kind):
 
 @pytest.fixture(scope="module")
 def monitors(cluster):
-    """Installs the monitor CRDs. Yields a function that lists the object names of a resource."""
+    """Installs the PodMonitor and ServiceMonitor CRDs. Yields a function that lists the object names of a resource."""
     for kind in ("PodMonitor", "ServiceMonitor"):
         cluster.api.create(monitor_crd(kind))
 
@@ -152,7 +153,9 @@ def upgradable(cluster):
 
 
 def test_stalled_rollout_and_automatic_rollback(lab, monitors, upgradable, loads):
-    """The rollout stops after one node and reports the node and the cause. auto-rollback restores the old speaker."""
+    """The rollout stops after one node and reports the node and the cause. The metallb.io/auto-rollback annotation
+    restores the old speaker.
+    """
     cluster = upgradable
     set_operator(cluster, ORIGINAL)
     wait_upgraded(cluster, ORIGINAL)

@@ -37,7 +37,7 @@ def accounts(lab):
 
 
 def scrape(cluster, address, *curl_args):
-    """Returns the HTTP status and the body."""
+    """Fetches /metrics from `address`. Returns the HTTP status and the body."""
     url = f"https://{address}:9120/metrics"
     result = cluster.nodes[0].ns.run(["curl", "-sk", "-m", "10", "-w", "\n%{http_code}", *curl_args, url])
     body, _, status = result.stdout.rpartition("\n")
@@ -76,7 +76,9 @@ def test_only_with_permission(accounts, component):
 
 
 def test_speakers_listen_only_on_pod_ips_and_loopback(lab):
-    """Covers both IP families. Other addresses of the node refuse connections."""
+    """The speaker serves metrics on its IPv4 and IPv6 pod IPs and on loopback. Other addresses of the node refuse
+    connections.
+    """
     cluster, node = lab.cluster, lab.cluster.nodes[0]
     (pod,) = [p for p in cluster.pods(SYSTEM, component="speaker") if p["spec"]["nodeName"] == node.name]
     addresses = [item["ip"] for item in pod["status"]["podIPs"]]

@@ -1,4 +1,4 @@
-"""doctor on a cluster that still has MetalLB, and the documented migration from v0.9.
+"""`kubectl metallb doctor` on a cluster that still has MetalLB, and the documented migration from v0.9.
 
 MetalLB's workloads and the Service status that it wrote exist in the API server, but its pods do not run.
 """

@@ -126,7 +126,7 @@ def escalation_objects():
 
 
 def test_privilege_escalation(tokens):
-    """Only the operator can escalate, through the workloads that it manages, and it serves no webhook requests."""
+    """Only the operator can escalate its privileges, by patching the workloads that it manages."""
     for program, token in tokens.items():
         assert not [obj["kind"] for obj in escalation_objects() if token.may_create(obj)], program
         account = "/api/v1/namespaces/%s/serviceaccounts/controller/token" % SYSTEM

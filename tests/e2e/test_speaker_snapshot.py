@@ -1,4 +1,6 @@
-"""A speaker that restarts during an API server outage resumes from its snapshot, unless the node has rebooted."""
+"""A speaker that restarts during an API server outage resumes from its snapshot (an on-disk copy of its API objects),
+unless the node has rebooted.
+"""
 
 import base64
 import contextlib
@@ -60,7 +62,7 @@ def serve_l2(lab, *names):
         lab.backend(name)
         lab.service(name)
         lab.wait_answering(lab.wait_addresses(name)[0])
-    time.sleep(3)  # a snapshot is at most two seconds behind
+    time.sleep(3)  # a snapshot is at most two seconds behind the speaker's cache
     return [lab.addresses(name)[0] for name in names]
 
 
@@ -113,8 +115,8 @@ def test_all_speakers_at_once(lab):
 
 
 def test_live_configuration_replaces_the_snapshot_atomically(lab):
-    """A pool's labels and the matching selector both change, and one list is delayed. The snapshot applies until both
-    have arrived.
+    """A pool's labels and the matching selector both change, and the API server is slow to list L2Advertisements. The
+    speaker keeps using its snapshot until both changes have arrived.
     """
     labels = {"metadata": {"labels": {"team": "old"}}}
     lab.pool()
@@ -193,6 +195,6 @@ def test_snapshot_is_ignored_after_a_reboot(lab):
         assert status(lab, node)["services"] == []
         lab.wait(lambda: lab.owner(address) not in (None, node), 10, "another node replying")
     wait_stale(lab, [node], False)
-    # Either node may win, because the status objects date from before the outage.
+    # The rebooted node or its successor may own the VIP now, because the status objects date from before the outage.
     lab.wait_answering(address)
     lab.wait(lambda: lab.cluster.client().curl(address), 10, "an HTTP response")

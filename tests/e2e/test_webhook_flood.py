@@ -31,7 +31,9 @@ def apply_times(cluster, first):
 
 
 def webhook_addresses(cluster):
-    """Returns the pod IPs behind the webhook Service. Pods without the port are in EndpointSlices without ports."""
+    """Returns the pod IPs behind the webhook Service. Skips EndpointSlices without ports, which list the pods that do
+    not expose the webhook port.
+    """
     selector = "kubernetes.io/service-name=metallb-webhook-service"
     slices = json.loads(cluster.kubectl("get", "endpointslices", "-n", SYSTEM, "-l", selector, "-o", "json"))["items"]
     serving = [endpoint for s in slices if s["ports"] for endpoint in s["endpoints"]]

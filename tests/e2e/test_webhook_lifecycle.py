@@ -108,7 +108,7 @@ spec: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1, holdTime: 90s, keep
 
 @pytest.mark.parametrize("damage", ["deleted", "emptied", "garbage"])
 def test_secret_is_restored(registered, damage):
-    """A deleted or corrupted Secret is restored within seconds, and no apply fails."""
+    """A deleted or corrupted certificate Secret is restored within seconds, and no `kubectl apply` fails."""
     before = secret_data(registered)
     with ApplyLoop(registered) as loop:
         loop.run_for(3)
@@ -204,7 +204,7 @@ def test_configuration_is_restored(registered):
 
 @pytest.mark.parametrize("name", ["controller", "webhook-server"])
 def test_rolling_update(registered, name):
-    """No apply fails during a rolling update of either Deployment."""
+    """No `kubectl apply` fails during a rolling update of the operator or the webhook server."""
     with ApplyLoop(registered) as loop:
         loop.run_for(3)
         for number in range(2):
@@ -244,7 +244,9 @@ def test_slow_endpoint_removal(registered):
 
 @pytest.mark.parametrize("name", ["controller", "webhook-server"])
 def test_unregistered_when_scaled_to_zero(registered, name):
-    """Scaling either Deployment to zero unregisters the webhooks, and scaling it up registers them again."""
+    """Scaling the operator or the webhook server to zero unregisters the webhooks, and scaling it up registers them
+    again.
+    """
     registered.kubectl("scale", "deployment", name, "-n", SYSTEM, "--replicas=0")
     registered.wait_for(lambda: not policies(registered), 20, "deletion of the webhook configuration")
     try:
@@ -293,8 +295,8 @@ def test_repeated_fresh_install(scratch_cluster):
 
 
 def check_orphaned_conversion(cluster):
-    """The leftover CRD still refers to the conversion webhook. The storage version is readable, and one patch fixes the
-    other version.
+    """Checks a leftover BGPPeer CRD that still refers to the deleted conversion webhook. The storage version, v1beta2,
+    stays readable, and v1beta1 is readable after a patch disables conversion.
     """
     peer = {"apiVersion": "metallb.io/v1beta2", "kind": "BGPPeer", "metadata": {"name": "left", "namespace": SYSTEM}}
     peer["spec"] = {"myASN": 64512, "peerASN": 64513, "peerAddress": "192.0.2.1"}

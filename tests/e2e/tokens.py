@@ -23,7 +23,7 @@ class Token:
         self.context = ssl.create_default_context(cafile=cluster.pki.path("ca.crt"))
 
     def request(self, method, path, body=None, content_type="application/json", **params):
-        """Returns the HTTP status and the decoded body."""
+        """Sends an API request with the token. Returns the HTTP status and the decoded body."""
         plan = self.cluster.plan
         connection = http.client.HTTPSConnection(plan.control4, plan.api_port, timeout=20, context=self.context)
         if method not in ("GET",):
@@ -48,7 +48,9 @@ class Token:
         return self.request("GET", path_of(kind, None, namespace))[0] == 200
 
     def may_create(self, obj):
-        """Tries both POST and server-side apply, which are authorized with different verbs."""
+        """Returns whether the token may create `obj`. Tries both POST and server-side apply, which are authorized with
+        different verbs.
+        """
         meta = obj["metadata"]
         created, _ = self.request("POST", path_of(obj["kind"], None, meta.get("namespace")), obj)
         path = path_of(obj["kind"], meta["name"], meta.get("namespace"))

@@ -69,7 +69,7 @@ class ApplyLoop:
                 self.failures.append(f"apply {self.count}: {output.strip()}")
 
     def run_for(self, count, timeout=60):
-        """Waits for at least `count` more applies."""
+        """Waits until the loop has run `kubectl apply` at least `count` more times."""
         until, limit = self.count + count, time.monotonic() + timeout
         while self.count < until:
             assert time.monotonic() < limit, f"only {self.count} applies in {timeout} s"

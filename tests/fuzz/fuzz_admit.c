@@ -65,7 +65,7 @@ static const struct admit_snapshot *snapshot(void)
 	return &s;
 }
 
-/* The first byte chooses the kind, the rest is the body. */
+/* The first input byte selects the object kind; the remaining bytes are the request body. */
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
 	_cleanup_(buf_fini) struct buf out = {0};

@@ -42,7 +42,7 @@ static void check_encoded(const struct api_object *obj)
 	if (!again)
 		__builtin_trap();
 	api_encode(again, &second);
-	/* Keys with invalid UTF-8 may collide after replacement. */
+	/* Two JSON keys may become equal once their invalid UTF-8 is replaced with U+FFFD. */
 	if (strcmp(buf_str(&first), buf_str(&second)) != 0 && !strstr(buf_str(&first), "ufffd"))
 		__builtin_trap();
 	api_object_free(again);

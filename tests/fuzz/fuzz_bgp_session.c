@@ -41,7 +41,7 @@ static void feed(struct bgp_peer *p, struct rd *r, size_t conn, usec_t now)
 	uint8_t msg[BGP_HEADER_LEN + 255];
 	uint8_t type = rd_u8(r), n = rd_u8(r);
 
-	/* well framed, so that the fuzzer gets past the marker */
+	/* Use a valid BGP header, so that the fuzzer's input gets past the marker check. */
 	memset(msg, 0xFF, BGP_MARKER_LEN);
 	msg[16] = (uint8_t)((BGP_HEADER_LEN + n) >> 8);
 	msg[17] = (uint8_t)(BGP_HEADER_LEN + n);

@@ -25,7 +25,10 @@ static void check_files(const char *data, size_t len)
 			__builtin_trap();
 }
 
-/* Archives {"bundle": {...}, "nodes": {...}, ...}. Mutated archives rarely have valid checksums. */
+/*
+ * Packs the JSON object {"bundle": {...}, "nodes": {...}, ...} into a tar archive. The fuzzer
+ * mutates JSON because a mutated archive rarely has valid checksums.
+ */
 static void pack(const char *text, size_t len, struct buf *out)
 {
 	struct buf copy = {0};

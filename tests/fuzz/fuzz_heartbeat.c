@@ -1,6 +1,7 @@
 /*
- * The input is the plaintext of a heartbeat. If it decodes, it is sent within an established
- * session, and every consumer of records reads the result. The engines must neither spin nor flood.
+ * Fuzzes heartbeat handling. The input is the plaintext of a heartbeat. A heartbeat that decodes is
+ * sent within an established session, and every consumer of heartbeat records reads the result. The
+ * health engines must neither busy-loop nor flood the network.
  */
 #include <stdlib.h>
 

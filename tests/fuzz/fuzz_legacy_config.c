@@ -1,6 +1,6 @@
 /*
- * Fuzzes the converter for the configuration of MetalLB v0.9 to v0.12. It must return an error, or
- * resources with a kind, a valid unique name and the requested namespace.
+ * Fuzzes the converter for the configuration of MetalLB v0.9 to v0.12. The converter must return an
+ * error, or resources with a kind, a valid unique name and the requested namespace.
  */
 #include <json-c/json.h>
 #include <stdint.h>

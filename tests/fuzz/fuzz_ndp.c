@@ -40,7 +40,7 @@ static void try(struct responder *r, const uint8_t *data, size_t len)
 		abort();
 }
 
-/* The one's complement sum over pseudo header and message. */
+/* Writes the correct ICMPv6 checksum into the Ethernet frame `f`. */
 static void checksum_fix(uint8_t *f, size_t len)
 {
 	size_t payload = (size_t)(f[18] << 8 | f[19]);

@@ -1,5 +1,6 @@
 /*
- * Fuzzes the readiness state saved by a previous speaker. Its peers must survive a round trip.
+ * Fuzzes the readiness state saved by a previous speaker. The list of BGP peers must survive a
+ * round trip.
  */
 #include <stdlib.h>
 #include <string.h>

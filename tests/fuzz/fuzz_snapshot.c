@@ -1,6 +1,7 @@
 /*
- * Fuzzes the snapshot reader. It must return an error or named, serializable objects. After a
- * leading 'F' the input is a whole file; otherwise it is the plaintext of a correctly sealed block.
+ * Fuzzes the snapshot reader. The reader must return an error or named, serializable objects. After
+ * a leading 'F' the input is a whole file; otherwise it is the plaintext of a correctly sealed
+ * block.
  */
 #include <stdint.h>
 #include <string.h>

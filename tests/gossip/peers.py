@@ -42,7 +42,7 @@ def native_node():
 
 
 class Net:
-    """A network namespace of its own, with loopback up."""
+    """A private network namespace in which gossip peers communicate over loopback."""
 
     def __init__(self):
         self.name = f"gsp-{secrets.token_hex(4)}"

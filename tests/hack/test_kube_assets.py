@@ -20,7 +20,7 @@ ARCH = {"x86_64": "amd64", "aarch64": "arm64"}[platform.machine()]
 OLDEST = ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kube-proxy", "kubectl"]
 DEFAULT = [*OLDEST, "kubeadm", "kubelet", "helm"]
 FULL = [*DEFAULT, "helm3", "actionlint"]
-# The script's entire PATH, which hides this machine's micromamba.
+# The only programs in the PATH of hack/kube-assets during the tests, so that it cannot find the host's micromamba.
 UTILITIES = "awk bash chmod curl cut dirname flock gzip ln mkdir nproc realpath rm sed sha256sum sort tail tar touch uname"
 
 
@@ -64,7 +64,7 @@ def publish(site):
 
 @pytest.fixture
 def assets(tmp_path):
-    """Returns a function that runs a copy of the script. The server serves tmp_path/site."""
+    """Yields a function that runs a copy of hack/kube-assets against a local mirror, which serves tmp_path/site."""
     publish(tmp_path / "site")
     for name in ("kube-assets", "lib.sh"):
         write(tmp_path / "hack" / name, (HACK / name).read_bytes())
@@ -88,7 +88,7 @@ def assets(tmp_path):
 
 
 def sources(result):
-    """Runs each program of the printed directory and returns {program: source}."""
+    """Runs each stub program in the directory that hack/kube-assets printed. Returns {program: where it came from}."""
     assert result.returncode == 0, result.stderr
     found = {}
     for path in pathlib.Path(result.stdout.strip()).iterdir():

@@ -1,6 +1,6 @@
-"""A chart that installs MetalLB as its own chart does: the same names, labels, selectors and owners.
+"""Generates a stand-in for MetalLB's Helm chart, with the same object names, labels, selectors and owners.
 
-Its speakers are tests/e2e/fake_metallb_speaker.py; its controller does nothing.
+The stand-in's speakers run tests/e2e/fake_metallb_speaker.py, and its controller does nothing.
 """
 
 import json
@@ -92,7 +92,7 @@ def crds(ns):
 
 
 def frr_k8s():
-    """Returns the frr-k8s subchart's CRD, of which users may have their own resources."""
+    """Returns the FRRConfiguration CRD of MetalLB's frr-k8s subchart. Users may have created objects of this kind."""
     names = {"kind": "FRRConfiguration", "plural": "frrconfigurations", "singular": "frrconfiguration"}
     schema = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
     version = {"name": "v1beta1", "served": True, "storage": True, "schema": schema}

@@ -24,7 +24,7 @@ NAMES = {
     ("ClusterRole", "metallb-system:webhook-server"): "metallb:webhook-server",
 }
 
-# Intended differences: (object, path, reason).
+# Intended differences between the chart and config/default: (object pattern, field path pattern, reason).
 DIFFERENCES = [
     ("*", "metadata.labels.app.kubernetes.io/*", "Helm's labels"),
     ("*", "metadata.labels.helm.sh/chart", "Helm's labels"),
@@ -51,7 +51,7 @@ ADDED = {
 
 
 def differences(a, b, path=""):
-    """Paths at which two values differ."""
+    """Yields the dotted paths of the fields in which `a` and `b` differ."""
     if isinstance(a, dict) and isinstance(b, dict):
         for key in sorted({*a, *b}):
             yield from differences(a.get(key), b.get(key), f"{path}.{key}" if path else key)
@@ -63,7 +63,7 @@ def differences(a, b, path=""):
 
 
 def renamed(obj):
-    """An object of config/default with the names of the release "metallb"."""
+    """Renames an object of config/default, and its references, as in the Helm release "metallb". Returns the object."""
     kind, meta = obj["kind"], obj["metadata"]
     meta["name"] = NAMES.get((kind.replace("Binding", ""), meta["name"]), meta["name"])
     for ref in [obj["roleRef"], *obj.get("subjects", [])] if "roleRef" in obj else []:
@@ -132,7 +132,7 @@ def test_released_digest_applies_only_to_the_released_image(tmp_path, image, exp
         (None, None, "frr"),
         (True, None, "frr"),
         (False, True, "frr"),  # all defaults of MetalLB 0.16, written out
-        (True, False, "frr"),  # defaults of 0.15
+        (True, False, "frr"),  # the defaults of MetalLB 0.15
         (False, None, "native"),
         (None, False, "native"),
         (False, False, "native"),

@@ -1,4 +1,6 @@
-"""Values files written for MetalLB's chart render, and every value takes effect or is named in the release notes."""
+"""The chart accepts values files written for MetalLB's chart. Every value either takes effect or causes a warning in
+the notes that Helm prints after an installation.
+"""
 
 import collections
 import json
@@ -48,7 +50,8 @@ METALLB = {
 MARK = 4321
 SAMPLES = {int: MARK, str: f"x{MARK}", dict: {"key": f"x{MARK}"}, list: [{"name": f"x{MARK}", "percent": MARK}]}
 ENUMS = {"logLevel": "debug", "webhookMode": "disabled", "validationFailurePolicy": "Ignore"}
-# Enables the features that other values depend on. The CRDs are slow to render and depend on no value.
+# Base values for the tests. They enable the features that other values depend on, and disable the CRDs, which are slow
+# to render and depend on no other value.
 BASE = {
     "crds.enabled": False, "prometheus.serviceAccount": "scraper", "prometheus.namespace": "watch",
     **{f"prometheus.{feature}.enabled": True for feature in ("podMonitor", "serviceMonitor", "prometheusRule")},
@@ -85,7 +88,7 @@ DEFAULTS = dict(flatten(yaml.safe_load((CHART / "values.yaml").read_text())))
 
 
 def changes():
-    """Yields (path, a value other than the default) for every value of both charts."""
+    """Yields (path, a non-default value) for every value of this project's chart and of MetalLB's chart."""
     types = {path: type(value) for path, value in DEFAULTS.items()}
     types |= {f"speaker.settings.{field}": int for field in yaml.safe_load((CHART / "files/flags.yaml").read_text())}
     types |= {path: kind for kind, text in METALLB.items() for pattern in text.split() for path in expand(pattern)}
@@ -97,7 +100,9 @@ def changes():
 
 
 def render_many(directory, cases, helm):
-    """Returns (manifest, paths in the warnings) for each set of values. One Helm process renders all, as subcharts."""
+    """Renders the chart once per set of values in `cases`, as subcharts in a single Helm run. Returns (manifest, paths
+    of the values that caused warnings) for each set.
+    """
     names = [f"case{i:03}" for i in range(len(cases))]
     shutil.copytree(CHART, directory / "charts/metallb-c")
     dependencies = [{"name": "metallb-c", "version": "*", "alias": name} for name in names]

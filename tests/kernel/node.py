@@ -36,7 +36,9 @@ class GuestNode:
         return self.cluster.wait_for(condition, 120, what, interval=0.5)
 
     def join(self):
-        """Registers the Node and starts its speaker. Stops the controller manager, because nothing renews the Lease."""
+        """Registers the guest as a Node and starts its speaker. Stops kube-controller-manager, which would mark the
+        Node NotReady because no kubelet renews the Node's Lease.
+        """
         self._configure_network()
         addresses = self.plan.ip4, self.plan.ip6
         labels = {"kubernetes.io/hostname": self.name, "kubernetes.io/os": "linux"}
@@ -86,7 +88,7 @@ class GuestNode:
         self.run(f"cp -r {self.state}/volumes/* /")
 
     def _start_speaker(self, pod):
-        """Uses the arguments, environment and capabilities of the Pod."""
+        """Starts the speaker in the guest with the arguments, environment and capabilities from the spec of `pod`."""
         container, plan = pod["spec"]["containers"][0], self.cluster.plan
         fields = {
             "metadata.name": pod["metadata"]["name"],

@@ -1,4 +1,6 @@
-"""One node on Debian's kernel and one on the host's, tested with client traffic. All tests share one boot."""
+"""Sends client traffic through a cluster of two nodes: a virtual machine with Debian's kernel (the guest), and a node
+on the host's kernel. The guest boots once for all tests.
+"""
 
 import contextlib
 import subprocess
@@ -26,10 +28,10 @@ PORTS = [{"name": name.lower(), "protocol": name, "port": 80, "targetPort": 8080
 
 @pytest.fixture(name="lab", scope="module")
 def _lab():
-    """Creates all Services up front: the EndpointSlice controller stops when the guest joins."""
+    """Starts the cluster and creates all Services up front, because GuestNode.join() stops the EndpointSlice controller."""
     with Cluster(nodes=1, faults=False) as cluster:
         install(cluster)
-        # An emulated node can stall for longer than the default timeout.
+        # An emulated node can stall for longer than the default heartbeatTimeout.
         cluster.api.patch("MetalLB", "metallb", {"spec": {"speakerConfig": {"heartbeatTimeout": "10s"}}}, SYSTEM)
         set_keep_connections(cluster, True)
         lab = Lab(cluster)
@@ -105,7 +107,9 @@ def test_keep_connections(lab, guest):
 
 
 def test_keep_connections_during_stall(lab, guest):
-    """Forwarded connections survive if the node that tracks them stalls for less than heartbeatTimeout."""
+    """After a VIP move, connections survive if the previous owner, which holds their conntrack entries, stalls for less
+    than heartbeatTimeout.
+    """
     wait_flow_rules(lab, guest)
     announce_from(lab, guest, guest)
     with streams(lab) as connections:
@@ -194,7 +198,8 @@ def test_vrf(lab, guest):
     with default_vrf, bfd_router(lab, guest, router, local, vrf="red") as frr:
         lab.custom("BGPAdvertisement", "bgp", {"ipAddressPools": ["bgp"]})
         assert guest.wait(lambda: frr.route(f"{BGP_VIP}/32"), "the route")["next_hops"] == {local}
-        # The pods are in the default VRF. Leak routes only now, so that the session cannot have used them.
+        # The pods are in the default VRF. Leak routes between the VRFs only now, to prove that the BGP session came up
+        # without leaked routes.
         pods = lab.cluster.nodes[0].plan
         guest.run(f"ip route add {pods.pod_cidr4} via {pods.ip4} dev bond0 vrf red", f"ip route add {router.ip4} dev eth4")
         guest.wait(lambda: router.curl(BGP_VIP), f"an HTTP reply from {BGP_VIP}")
@@ -203,20 +208,20 @@ def test_vrf(lab, guest):
 
 
 def test_ipvs_strict_arp(lab, guest):
-    """IPVS assigns every VIP to the guest, but only the announcing node replies."""
+    """In IPVS mode, kube-proxy assigns every VIP to the guest, but only the announcing node replies to ARP and NDP."""
     guest.use_proxy("ipvs")
     native, client, address = lab.cluster.nodes[0], lab.cluster.client(), lab.addresses("lan")[0]
     announce_from(lab, guest, guest)
     assert f"{address}:80" in guest.run("ipvsadm -Lnc"), "the request did not go through IPVS"
     announce_from(lab, guest, native)
-    # Control: without the sysctl that strictARP sets, the same probe finds both nodes.
+    # Verify the test itself: without the sysctl that strictARP sets, both nodes reply to ARP requests.
     guest.run("sysctl net.ipv4.conf.all.arp_ignore=0")
     guest.wait(lambda: responders(client, address) == {native.mac, guest.mac}, "two responders without strictARP")
     guest.run("sysctl net.ipv4.conf.all.arp_ignore=1")
 
 
 def test_ipvs_data_path_probe(lab, guest):
-    """A peer's probes pass through IPVS, although the VIPs are local addresses there."""
+    """The other speaker's health probes to the VIPs pass through IPVS on the guest, where the VIPs are local addresses."""
     guest.use_proxy("ipvs")
     announce_from(lab, guest, guest)
     native, vips = lab.cluster.nodes[0], set(lab.addresses("lan"))
@@ -236,8 +241,8 @@ def test_ipvs_keep_connections(lab, guest):
 
 @pytest.fixture(name="guest_pod", scope="module")
 def _guest_pod(lab, guest):
-    """Adds an endpoint on the guest to the Service "lan", and returns its name. The server runs on the host and routes
-    its replies through the guest.
+    """Adds an endpoint on the guest to the Service "lan", and yields the hostname that the endpoint replies with. The
+    endpoint's HTTP server runs on the host and routes its replies through the guest.
     """
     pod, client = lab.cluster.client("pod"), lab.cluster.client()
     for kind, ip, peer_ip, gateway in ("IPv4", pod.ip4, client.ip4, guest.plan.ip4), ("IPv6", pod.ip6, client.ip6, guest.plan.ip6):
@@ -265,7 +270,7 @@ def wait_backends(lab, guest, count):
 
 
 def test_ipvs_spread_connections(lab, guest, guest_pod):
-    """Connections that IPVS tracks survive when they are hashed to the other node, and when the VIP moves."""
+    """Connections that IPVS tracks survive when spreadConnections hashes them to the other node, and when the VIP moves."""
     guest.use_proxy("ipvs")
     native = lab.cluster.nodes[0]
     announce_from(lab, guest, guest)
@@ -282,7 +287,10 @@ def test_ipvs_spread_connections(lab, guest, guest_pod):
 
 
 def test_ipvs_ping_and_bypass(lab, guest, guest_pod):
-    """This test must run last, because it leaves the node that runs the operator powered off."""
+    """In IPVS mode, the VIPs reply to ping, and traffic bypasses the pod on a dead node.
+
+    This test must run last, because it leaves the node that runs the operator powered off.
+    """
     guest.use_proxy("ipvs")
     client, addresses = lab.cluster.client(), lab.addresses("lan")
     lab.api.patch("Service", "lan", {"spec": {"externalTrafficPolicy": "Cluster"}}, lab.namespace)

@@ -23,7 +23,7 @@ KERNEL_OPTIONS = (
     "console=ttyS0 loglevel=4 panic=-1 "
     "mitigations=off tsc=reliable no_timer_check cryptomgr.notests init_on_alloc=0"
 )
-TIMEOUT_S = 600  # for anything in the guest: emulated programs run about 35 times slower
+TIMEOUT_S = 600  # timeout for any operation in the guest, where emulated programs run about 35 times slower
 
 
 def unavailable():
@@ -59,7 +59,7 @@ def _unpack_kernel():
             files = pathlib.Path(work, "files")
             _output("apt-get", "download", package, cwd=work)
             _output("dpkg-deb", "-x", *pathlib.Path(work).glob("*.deb"), files)
-            if not (files / "lib").exists():  # Debian 13
+            if not (files / "lib").exists():  # Debian 13's package has only usr/lib
                 (files / "lib").symlink_to("usr/lib")
             _output("depmod", "-b", files, version)
             files.rename(root)

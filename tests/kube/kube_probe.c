@@ -181,7 +181,7 @@ static int crowd(char *key, const char *identity)
 	struct kube_ref ref = {.resource = &kube_services, .ns = "ns", .name = "s"};
 	struct kube_ref event = {.resource = &kube_events, .ns = "ns", .name = "e"};
 
-	kube_client_create(client, &event, "{}", NULL, NULL); /* starts immediately */
+	kube_client_create(client, &event, "{}", NULL, NULL); /* sent at once: the queue is empty */
 	for (int i = 0; i < 100; i++)
 		kube_client_create(client, &ref, "{}", NULL, NULL);
 	kube_client_create(client, &event, "{}", NULL, NULL);

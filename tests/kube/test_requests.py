@@ -128,7 +128,7 @@ def test_repeated_events_are_aggregated(api, probe):
 	event = bodies[0][1]
 	assert event["involvedObject"] == {"kind": "Service", "apiVersion": "v1", "namespace": "ns", "name": "web", "uid": "0-1"}
 	assert event["source"] == {"component": "kube-probe"} and event["metadata"]["name"].startswith("web.")
-	assert bodies[1][1]["count"] == 25  # the per-object burst limit
+	assert bodies[1][1]["count"] == 25  # the client's rate limit allows a burst of 25 Events per object
 
 
 def test_expired_event_is_recreated(api, probe):
@@ -237,7 +237,7 @@ def test_lease_does_not_queue_behind_other_requests(api, probe):
 	api.script.extend(Step(hang, matching=is_write) for _ in range(102))
 	p = probe(api.url, "crowd", "ns/lead", "one")
 	p.wait("started")
-	time.sleep(4)  # past the renew deadline
+	time.sleep(4)  # longer than the Lease's renew deadline of 3 s
 	paths = [path for _, _, path, _ in api.requests]
 	assert sum("/services" in path for path in paths) == 31
 	# The first Event was sent while the queue was empty. The second waits behind all other writes.

@@ -173,7 +173,7 @@ def test_event_reads_are_batched(api, probe):
 		for i in range(1000):
 			meta = {"namespace": "ns", "name": f"m{i:04}", "resourceVersion": str(200 + i)}
 			request.event("ADDED", {"metadata": meta})
-			time.sleep(max(0, start + i * 0.003 - time.monotonic()))  # late wakeups must not lower the rate
+			time.sleep(max(0, start + i * 0.003 - time.monotonic()))  # a fixed schedule, so that delays do not add up
 		request.cut()
 	api.script.append(Step(act, watch=True))
 	api.put("a")

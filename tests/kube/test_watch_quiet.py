@@ -1,7 +1,7 @@
 """An idle watch on a server without bookmarks. Runs last, because the watch idles during the other tests."""
 import time
 
-QUIET_S = 75  # idle time after which the client checks a watch
+QUIET_S = 75  # seconds without events after which the client probes the server with a second, short watch
 
 
 def test_idle_watch_stays_open(quiet):

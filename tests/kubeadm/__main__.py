@@ -25,7 +25,7 @@ def parse():
 
 
 def write_wrappers(cluster):
-    """Returns a directory with one script per machine."""
+    """Writes the scripts `router`, `node1`, ..., each of which runs a command on that machine. Returns their directory."""
     directory = cluster.state / "bin"
     directory.mkdir()
     for name, prefix in {"router": cluster.router.prefix, **{node.name: node.prefix() for node in cluster.nodes}}.items():

@@ -43,19 +43,19 @@ class Admin:
         return self.cluster.shell(line, env, cwd=self.directory)
 
     def follow(self, page, heading, options=""):
-        """Runs the commands of a section, each with `options` appended, and returns their output."""
+        """Runs the commands under `heading` in docs/PAGE.md, each with `options` appended, and returns their output."""
         return "".join(self.run(f"{line} {options}") for line in docs.commands(page, heading))
 
     def wait(self, condition, what):
         return self.cluster.wait_for(condition, TIMEOUT, what)
 
     def publish_web(self):
-        """Follows getting-started from the address pool to the HTTP reply."""
+        """Follows docs/getting-started.md to create an address pool and the Service "web", and checks the HTTP reply."""
         (self.directory / "pool.yaml").write_text(docs.yaml_example("getting-started", "Create an address pool"))
         self.follow("getting-started", "Create an address pool")
         self.follow("getting-started", "Create a Service")
         self.wait_for_http(L2_VIP)
-        # The next commands report this status, which the speaker writes after it has started announcing.
+        # The guide's next commands show the ServiceL2Status, which the speaker writes only after it starts announcing.
         self.wait(lambda: any(item.get("status", {}).get("serviceName") == "web"
                               for item in self.cluster.api.list("ServiceL2Status", SYSTEM)), "the ServiceL2Status")
         assert self.follow("getting-started", "Send a request").startswith("web-")
@@ -89,7 +89,7 @@ class Admin:
         return [name for name in self.cluster.kubectl("get", kinds, "-o", "name").split() if "metallb" in name]
 
     def reset(self):
-        """Removes what an earlier test left, whether it passed or failed."""
+        """Removes the metallb-c installation and the workloads that an earlier test left behind."""
         if not self.cluster.get("Namespace", SYSTEM) and not self.cluster.pods("default"):
             return
         # A running operator would recreate the DaemonSet.

@@ -41,7 +41,9 @@ def _delegates(group):
 
 
 def parents():
-    """Returns {controllers: directory} to create a cluster in: close to our own cgroups, so that their limits apply."""
+    """Returns {controllers: directory} of the parents for a cluster's cgroups. Each parent is this process's cgroup or
+    its nearest usable ancestor, so that existing resource limits also apply to the cluster.
+    """
     own = find_hierarchies(*(pathlib.Path("/proc/self", name).read_text() for name in ("cgroup", "mountinfo")))
     if UNIFIED not in own:
         return own

@@ -70,9 +70,10 @@ class NamespacedApi(api.Api):
 
 
 class KubeadmCluster:
-    """`nodes` includes the control plane node. `proxy_mode` is kube-proxy's: "iptables" or "nftables".
+    """A kubeadm cluster of `nodes` nodes, including the control plane node.
 
-    api, get, pods, node, client, kubectl, apply and wait_for work as in tests.cluster.Cluster.
+    `proxy_mode` is kube-proxy's mode: "iptables" or "nftables". api, get, pods, node, client, kubectl, apply and
+    wait_for work as in tests.cluster.Cluster.
     """
 
     local_etcd = True  # node1 runs etcd
@@ -113,7 +114,7 @@ class KubeadmCluster:
             if cleanup.returncode != 0:
                 raise procs.ProcessError(f"failed to remove {self.state} or its cgroups")
 
-        # tmpfs makes fsync free, and can hold overlay mounts even where /tmp is an overlay itself.
+        # On tmpfs, fsync takes no time, and containerd's overlay mounts work even if /tmp is an overlay itself.
         subprocess.run(["mount", "-t", "tmpfs", "-o", "mode=0700", "tmpfs", self.state], check=True)
         cgroups.create(self.cgroups)
 

@@ -21,7 +21,7 @@ GUIDE = "how-to/control-plane-vip"
 VIP = "192.168.1.100"
 STATUS_PORT = 7950
 TIMEOUT = 300  # seconds
-SKIP_PREFLIGHT = "--skip-phases preflight"  # The checks expect systemd and a registry.
+SKIP_PREFLIGHT = "--skip-phases preflight"  # kubeadm's preflight checks expect systemd and a registry.
 STATIC_SPEAKER = "/speaker --static-config"
 
 
@@ -31,7 +31,10 @@ def pids(node, command):
 
 
 class HaCluster(KubeadmCluster):
-    """`admin` is an Admin, and `etcd` is a Process. `api` and kubectl connect through the VIP."""
+    """A cluster with three control plane nodes. `api` and kubectl connect through the control plane VIP.
+
+    `admin` is the Admin that runs the documented commands, and `etcd` is the etcd Process.
+    """
 
     local_etcd = False
 
@@ -79,7 +82,7 @@ class HaCluster(KubeadmCluster):
             oom_score_adj=int(pathlib.Path("/proc/self/oom_score_adj").read_text()))
         config, *others = yaml.safe_load_all(text)
         config.update(yaml.safe_load(docs.yaml_example(GUIDE, "Initialize the first node")))
-        config["encryptionAlgorithm"] = "ECDSA-P256"  # With RSA, the pollers' handshakes saturate a small machine.
+        config["encryptionAlgorithm"] = "ECDSA-P256"  # With RSA, ApiPoller's TLS handshakes saturate a small machine.
         config["etcd"]["external"]["endpoints"] = [etcd_url]
         for component in config["controllerManager"], config["scheduler"]:
             component["extraArgs"] = [arg for arg in component["extraArgs"] if arg["name"] != "leader-elect"]
@@ -107,11 +110,11 @@ class HaCluster(KubeadmCluster):
         return self.node_of_mac(self.client().neighbor(vip)) if self.api_ready(vip) else None
 
     def member_status(self, node):
-        """Returns the status document of the node's static speaker, or None."""
+        """Returns the decoded /status response of the speaker that runs as a static pod on the node, or None."""
         return json.loads(self.client().curl(node.ip4, STATUS_PORT, "/status") or "null")
 
     def wait_healthy(self):
-        """Waits until all members see all API servers as ready, and returns the VIP's owner."""
+        """Waits until the speaker on every control plane node sees all API servers as ready. Returns the VIP's owner."""
 
         def sees_all_ready(node):
             status = self.member_status(node)
@@ -121,7 +124,7 @@ class HaCluster(KubeadmCluster):
         return self.wait_for(self.owner, TIMEOUT, "a reply through the VIP")
 
     def upgrade_speaker(self, node):
-        """Upgrades a node's static speaker to the administrator's current release."""
+        """Upgrades the speaker's static pod on a node to the release selected with admin.use_release()."""
         generate, install = docs.commands(GUIDE, "Upgrade")
         node.shell("cp /etc/metallb-vip/config.yaml .", cwd=self.admin.directory)
         self.admin.run(generate)

@@ -18,7 +18,7 @@ class CommandError(RuntimeError):
 
 
 def run_shell(prefix, line, env, cwd=None, stdin="", timeout=600):
-    """Runs a Bash command line behind `prefix` and returns its standard output. Raises CommandError."""
+    """Runs a Bash command line through the command `prefix`, such as nsenter. Returns stdout or raises CommandError."""
     done = subprocess.run([*prefix, "bash", "-eo", "pipefail", "-c", line], env=procs.environment(env), cwd=cwd,
                           input=stdin, capture_output=True, text=True, timeout=timeout, check=False)
     if done.returncode != 0:
@@ -27,7 +27,10 @@ def run_shell(prefix, line, env, cwd=None, stdin="", timeout=600):
 
 
 class Node:
-    """`index` counts from 1. `ns` (network namespace) and `port` (on cluster.lan) are None while the node is off."""
+    """A machine that runs containerd and the kubelet.
+
+    `index` counts from 1. `ns` (network namespace) and `port` (on cluster.lan) are None while the node is off.
+    """
 
     def __init__(self, cluster, index):
         self.cluster = cluster
@@ -68,7 +71,9 @@ class Node:
                    *(f"route add 10.244.{node.index}.0/24 via {node.ip4}" for node in peers))
 
     def power_off(self):
-        """Cuts the power: the link goes first, so that peers see no FIN or RST. Does nothing if the node is off."""
+        """Simulates a power loss. Removes the link first, so that peers see no FIN or RST. Does nothing if the node is
+        off.
+        """
         if self.port:
             self.cluster.lan.unplug(self.port)
         if self._init:

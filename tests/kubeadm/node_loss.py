@@ -23,8 +23,8 @@ from .cluster import KubeadmCluster, unavailable
 BGP_VIP = "203.0.113.1"
 ROLES = "VIP owner", "other worker", "control plane"
 
-# Covers the requests that started after the loss. last_failure is the time in seconds from the loss to the start of the
-# last failed request.
+# Counts the requests that started after a node was powered off. last_failure is the time in seconds from the power-off
+# to the start of the last failed request.
 Result = collections.namedtuple("Result", "requests failed last_failure")
 
 WEB = """
@@ -46,7 +46,9 @@ spec:
 
 
 class Router(DocumentedFrr):
-    """As in docs/how-to/bgp.md, but BFD removes the routes of a dead node: no graceful restart."""
+    """FRR configured as in docs/how-to/bgp.md, except that a BFD failure removes a node's routes instead of starting a
+    graceful restart.
+    """
 
     page = DocumentedFrr.page.replace(" neighbor KUBERNETES bfd check-control-plane-failure\n", "")
 
@@ -62,7 +64,7 @@ def paths(cluster):
 
 @contextlib.contextmanager
 def prepared(admin, data_plane):
-    """Starts the router, installs the release and publishes a VIP on each path. Yields the router."""
+    """Starts the router, installs the release and publishes one layer 2 VIP and one BGP VIP. Yields the router."""
     ns = admin.cluster.router.ns
     ns.sysctls({"net.ipv4.fib_multipath_hash_fields": 0x37, "net.ipv4.fib_multipath_hash_policy": 3})  # ECMP by 5-tuple
     with contextlib.closing(Router(ns, [{}], bfd=" ")) as router:
@@ -104,9 +106,11 @@ def wait_healthy(admin):
 
 
 def power_off(admin, router, role, until_caught_up=False, seconds=5):
-    """Powers off the node with this role under HTTP load, and returns a Result per path. The load continues for
-    `seconds` after the power-off or, with `until_caught_up`, after Kubernetes has marked the dead pod unready and the
-    speakers have stopped bypassing it. A worker node is then powered on again.
+    """Powers off the node with `role` (one of ROLES) under HTTP load. Returns {"layer 2": Result, "BGP": Result}.
+
+    The load continues for `seconds` after the power-off. With `until_caught_up`, that time starts only when Kubernetes
+    has marked the node's pod unready and the speakers have stopped bypassing the pod. If the node is a worker, it is
+    then powered on again.
     """
     cluster = admin.cluster
     control_plane, *workers = cluster.nodes

@@ -1,4 +1,4 @@
-"""Finding our cgroups in the layouts of common hosts."""
+"""find_hierarchies() locates a process's cgroups on cgroup v2, on hybrid hosts and in Docker."""
 
 import pytest
 

@@ -79,7 +79,7 @@ def assert_confined(cluster):
 
 
 def assert_withdrawn(admin, bgp_vip):
-    # Shorter than the 120 s after which the router would drop the routes by itself.
+    # The timeout is shorter than the 120 s after which the router would drop the routes without a withdrawal.
     admin.cluster.wait_for(lambda: not next_hops(admin, bgp_vip), 60, "withdrawal of the routes")
     admin.wait(lambda: not admin.cluster.pods(SYSTEM, component="speaker"), "deletion of the speakers")
     assert not admin.http(L2_VIP)
@@ -258,8 +258,10 @@ def test_control_plane_node_alone_and_power_cycle(admin, request):
 
 @pytest.mark.full
 def test_node_loss(admin):
-    """This test must run last, because it leaves the control plane node powered off. Only the first power-off lasts
-    until Kubernetes marks the node NotReady.
+    """With the data plane enabled, requests succeed again within 1 s after any node is powered off.
+
+    This test must run last, because it leaves the control plane node powered off. Only the first power-off lasts until
+    Kubernetes marks the node NotReady.
     """
     with node_loss.prepared(admin, data_plane=True) as router:
         for role in node_loss.ROLES:

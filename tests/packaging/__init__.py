@@ -1,1 +1,3 @@
-"""Tests of the release files and the Dockerfile. They compile, so hack/test runs them at idle CPU priority."""
+"""Tests of the release files and the Dockerfile. These tests build the project, so hack/test runs them at idle CPU
+priority.
+"""

@@ -1,6 +1,7 @@
-"""The files of hack/release are consistent and reproducible. tests/kubeadm installs them.
+"""The release files that hack/release builds are consistent and reproducible. tests/kubeadm tests their installation.
 
-METALLB_SOAK=1 also builds both architectures, and runs the foreign one under QEMU, which has no seccomp.
+With METALLB_SOAK=1, the tests build for both amd64 and arm64, and run the non-native image under QEMU, which does not
+support seccomp.
 """
 
 import json
@@ -33,7 +34,9 @@ def release_from_clone(clone, *options, **env):
 
 
 def assert_references(release, image, imported_as):
-    """The manifests and the chart refer to one digest, and every archive registers it with containerd."""
+    """Asserts that the manifests and the chart refer to the release's image digest, and that every image archive gives
+    containerd both the tag and the digest as image names.
+    """
     chart = release.directory / f"metallb-c-{release.version}.tgz"
     texts = [(release.directory / name).read_text() for name in ("metallb-c.yaml", "metallb-c-migration.yaml")]
     texts.append(subprocess.check_output([real.assets_directory() / "helm", "template", chart], text=True))
@@ -79,7 +82,7 @@ def test_reproducible(tmp_path):
 
 
 def unpack(release, arch, root):
-    """The root file system of an image, from the archive for all architectures."""
+    """Extracts the root file system of the `arch` image from the multi-architecture archive into `root`. Returns `root`."""
     with tarfile.open(release / f"metallb-c-image-{VERSION}.tar") as archive:
         def read(descriptor):
             return archive.extractfile(descriptor["digest"].replace("sha256:", "blobs/sha256/"))

@@ -1,6 +1,6 @@
 /*
- * Helpers for the standalone engine programs, which read one JSON command per line from stdin and
- * write one reply line to stdout.
+ * Helpers for the test programs bgp_probe and bfd_probe, which read one JSON command per line from
+ * stdin and write one reply line to stdout.
  */
 #ifndef TESTS_PROBE_H
 #define TESTS_PROBE_H
@@ -18,6 +18,7 @@
 
 #define LINE_MAX_LEN (64u << 20)
 
+/* Returns the member `key` of `o` as a string that `o` owns, or "" if the member is missing. */
 static inline const char *str(struct json_object *o, const char *key)
 {
 	struct json_object *v = json_object_object_get(o, key);
@@ -25,6 +26,7 @@ static inline const char *str(struct json_object *o, const char *key)
 	return v ? json_object_get_string(v) : "";
 }
 
+/* Returns the member `key` of `o` as an integer, or `absent` if the member is missing. */
 static inline int64_t num(struct json_object *o, const char *key, int64_t absent)
 {
 	struct json_object *v;
@@ -32,11 +34,13 @@ static inline int64_t num(struct json_object *o, const char *key, int64_t absent
 	return json_object_object_get_ex(o, key, &v) ? json_object_get_int64(v) : absent;
 }
 
+/* Returns the member `key` of `o` as a boolean, or false if the member is missing. */
 static inline bool flag(struct json_object *o, const char *key)
 {
 	return json_object_get_boolean(json_object_object_get(o, key));
 }
 
+/* Prints `o` as one line on stdout and releases `o`. */
 static inline void print_json(struct json_object *o)
 {
 	puts(json_object_to_json_string_ext(o, JSON_C_TO_STRING_PLAIN));
@@ -44,6 +48,7 @@ static inline void print_json(struct json_object *o)
 	json_object_put(o);
 }
 
+/* Prints the reply to the command `cmd`. `error` is "" on success. */
 static inline void reply(const char *cmd, bool ok, const char *error)
 {
 	struct json_object *o = json_object_new_object();
@@ -54,6 +59,10 @@ static inline void reply(const char *cmd, bool ok, const char *error)
 	print_json(o);
 }
 
+/*
+ * Parses the member `key` into *ip, which is zeroed if the member is missing or empty. Returns
+ * false for an invalid IP address.
+ */
 static inline bool get_ip(struct json_object *o, const char *key, struct ip *ip)
 {
 	const char *s = str(o, key);
@@ -67,7 +76,7 @@ static inline void put_num(struct json_object *o, const char *key, uint64_t v)
 	json_object_object_add(o, key, json_object_new_int64((int64_t)v));
 }
 
-/* Adds the process's peak RSS and CPU time. */
+/* Adds the process's peak RSS (KiB) and CPU time (microseconds) to `o`. */
 static inline void put_usage(struct json_object *o)
 {
 	struct rusage ru;
@@ -79,7 +88,10 @@ static inline void put_usage(struct json_object *o)
 			(uint64_t)(ru.ru_utime.tv_usec + ru.ru_stime.tv_usec));
 }
 
-/* Returns false at the end of stdin. */
+/*
+ * Reads once from stdin and appends to `in`. Returns false at EOF, on an error, or if `in` exceeds
+ * LINE_MAX_LEN bytes.
+ */
 static inline bool lines_read(struct buf *in)
 {
 	char chunk[65536];
@@ -92,7 +104,8 @@ static inline bool lines_read(struct buf *in)
 }
 
 /*
- * Parses the next complete line, if any. For invalid JSON, replies with an error and sets *o NULL.
+ * Removes the next line from `in` and parses it into *o, which the caller releases. Returns false
+ * if there is no complete line. For invalid JSON, replies with an error and sets *o to NULL.
  */
 static inline bool lines_next(struct buf *in, struct json_object **o)
 {

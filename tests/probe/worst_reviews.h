@@ -1,6 +1,7 @@
 /*
- * Worst-case admission reviews, whose lists grow up to the review weight limit, and a cluster to
- * validate them against. Shared by the operation-count test and the benchmark.
+ * Generates worst-case AdmissionReviews, and cluster objects to validate them against, for the
+ * webhook's operation-count test and benchmark. Each review has a list that grows until the
+ * review's weight, as computed by review_cost(), nears the limit REVIEW_COST_MAX.
  */
 #ifndef TESTS_WORST_REVIEWS_H
 #define TESTS_WORST_REVIEWS_H
@@ -15,7 +16,7 @@
 #include "operator/webhook/admission/admit.h"
 #include "operator/webhook/admission/review.h"
 
-/* ---- the cluster ---- */
+/* ---- existing cluster objects ---- */
 
 struct test_cluster {
 	/*
@@ -30,6 +31,7 @@ struct test_cluster {
 	struct ip *addresses;
 };
 
+/* Decodes the JSON `text` and returns the object, which `w` owns. Aborts if decoding fails. */
 static inline const void *test_cluster_add(struct test_cluster *w, enum api_kind kind,
 					   const char *text)
 {
@@ -50,7 +52,10 @@ static inline const void *test_cluster_add(struct test_cluster *w, enum api_kind
 	"\"metadata\":{\"name\":\"%s%zu\",\"namespace\":\"n\",\"labels\":{\"zone\":\"z%zu\","      \
 	"\"name\":\"%s%zu\",\"all\":\"a\"}}"
 
-/* Creates n objects. In spec, '#' expands to the index and '@' to two octets derived from it. */
+/*
+ * Creates n objects and returns an array of them; the caller frees the array. In `spec`, '#'
+ * expands to the object's index and '@' to two IPv4 octets derived from the index.
+ */
 static inline void *test_cluster_make(struct test_cluster *w, enum api_kind kind, const char *name,
 				      size_t n, const char *spec)
 {
@@ -75,7 +80,7 @@ static inline void *test_cluster_make(struct test_cluster *w, enum api_kind kind
 	return list;
 }
 
-/* All Services have IPs from the first pool. */
+/* Adds n Services to the cluster, all with IPs from the first pool. */
 static inline void test_cluster_make_services(struct test_cluster *w, size_t n)
 {
 	const struct admit_service **list = xcalloc(n, sizeof(*list));
@@ -92,6 +97,7 @@ static inline void test_cluster_make_services(struct test_cluster *w, size_t n)
 	w->snapshot.n_services = n;
 }
 
+/* Creates a cluster with n pools and proportional numbers of other objects. */
 static inline void test_cluster_init(struct test_cluster *w, size_t n)
 {
 	struct objects *o = &w->snapshot.objs;
@@ -136,17 +142,18 @@ static inline void test_cluster_fini(struct test_cluster *w)
 	admit_snapshot_fini(&w->snapshot);
 }
 
-/* ---- the reviews ---- */
+/* ---- worst-case AdmissionReviews ---- */
 
 struct worst_case {
 	const char *name;
 	enum api_kind kind;
 	/*
-	 * Parts of the spec. In item, '#' expands to the index, '@' to three IPv4 octets and '$' to
-	 * two IPv6 groups derived from it.
+	 * The spec's JSON text is `head`, repetitions of `item`, then `tail`. In `item`, '#'
+	 * expands to the item's index, '@' to the index as three IPv4 octets, and '$' to the index
+	 * as two IPv6 groups.
 	 */
 	const char *head, *item, *tail;
-	size_t max; /* maximum number of items; 0: as many as the weight limit allows */
+	size_t max; /* maximum number of items; 0: as many as REVIEW_COST_MAX allows */
 };
 
 #define SELECT_LABEL "{\"matchLabels\":{\"name\":\"x#\"}}"
@@ -238,6 +245,7 @@ static const struct worst_case worst_reviews[] = {
 	{"MetalLB nodeSelector", API_METALLB, "{\"nodeSelector\":{", "\"k#\":\"v\"", "}}", 0},
 };
 
+/* Appends `item` to `b`, with the placeholders of struct worst_case expanded for index i. */
 static inline void worst_add_item(struct buf *b, const char *item, size_t i)
 {
 	for (const char *c = item; *c; c++) {
@@ -252,6 +260,7 @@ static inline void worst_add_item(struct buf *b, const char *item, size_t i)
 	}
 }
 
+/* Appends the JSON object of the case `w`, with n list items, to `b`. */
 static inline void worst_add_object(struct buf *b, const struct worst_case *w, size_t n)
 {
 	buf_printf(b,
@@ -313,6 +322,7 @@ static inline void worst_format_conversion(size_t size, struct buf *out)
 	buf_add_str(out, "]}}");
 }
 
+/* Returns the review_cost() of the review that worst_format() generates for these arguments. */
 static inline size_t worst_weight(const struct worst_case *w, size_t n, bool update)
 {
 	struct buf b = {0};
@@ -324,7 +334,7 @@ static inline size_t worst_weight(const struct worst_case *w, size_t n, bool upd
 	return weight;
 }
 
-/* Estimates the maximum number of items within the weight limit. */
+/* Estimates how many list items a review can have without exceeding REVIEW_COST_MAX or w->max. */
 static inline size_t worst_count(const struct worst_case *w, bool update)
 {
 	size_t n = 990 * REVIEW_COST_MAX / worst_weight(w, 1000, update);

@@ -26,7 +26,7 @@
 #define SETTLE_MAX     2000u
 #define SEEDS_PER_RUN  8u
 #define STEPS_PER_SEED 400u
-#define SOAK_SEEDS     4u /* One of these seeds runs without our extensions. */
+#define SOAK_SEEDS     4u /* One of these seeds runs with the metallb-c-only features disabled. */
 #define SOAK_STEPS     250000u
 
 /* A Service as stored in the API server. */
@@ -34,9 +34,10 @@ struct slot {
 	bool exists, local, v6_first, load_balancer;
 	unsigned ns, sharing, port, label, families; /* families: 1 = IPv4, 2 = IPv6, 3 = both */
 	enum alloc_policy policy;
-	char request[2 * IP_STR_MAX], pool[8]; /* "" = none */
+	/* The requested IPs and pool; "" if not requested. */
+	char request[2 * IP_STR_MAX], pool[8];
 	struct alloc_ips ips;
-	char from[24]; /* pool annotation */
+	char from[24]; /* The annotation that names the pool from which the IPs were allocated. */
 	int condition; /* The Allocated condition: -1 = absent, 0 = False, 1 = True. */
 };
 
@@ -79,7 +80,7 @@ static _Noreturn void fail(const struct sim *w, const char *fmt, ...)
 	abort();
 }
 
-/* ---- a slot as a decoded Service ---- */
+/* ---- converting a struct slot to a Service ---- */
 
 static const char *slot_name(unsigned i, char buf[8])
 {
@@ -240,7 +241,7 @@ static void settle_all(struct sim *w)
 	settle(w, dirty);
 }
 
-/* ---- operations ---- */
+/* ---- random changes to the cluster ---- */
 
 static void random_address(struct sim *w, bool v6, char out[IP_STR_MAX])
 {
@@ -442,7 +443,10 @@ static void adopt(struct sim *w, unsigned i)
 	arena_free(a);
 }
 
-/* Rebuilds the state from Service statuses. No allocation may change. */
+/*
+ * Simulates an operator restart, which rebuilds the allocator's state from Service statuses. No
+ * allocation may change.
+ */
 static void op_restart(struct sim *w)
 {
 	struct strs none = {0};
@@ -463,7 +467,10 @@ static void op_restart(struct sim *w)
 
 static bool may_share(const struct slot *a, const struct slot *b)
 {
-	/* Policy Local requires identical selectors. The label doubles as the selector. */
+	/*
+	 * To share an IP, Services with externalTrafficPolicy Local need identical selectors.
+	 * `label` also serves as the selector.
+	 */
 	bool backends = a->local == b->local && (!a->local || a->label == b->label);
 
 	return sharing_keys[a->sharing][0] &&
@@ -579,7 +586,7 @@ static void check_all(const struct sim *w, const struct slot before[N_SLOTS])
 				fail(w, "a restart changed the IPs of s%u", i);
 }
 
-/* ---- runs ---- */
+/* ---- running the simulation ---- */
 
 static void take_step(struct sim *w)
 {
@@ -618,7 +625,8 @@ static void take_step(struct sim *w)
 static void run_seed(uint64_t seed, uint64_t steps)
 {
 	struct sim w = {.seed = seed, .random = seed, .op = "start"};
-	bool extras = seed % 4 != 0; /* Every fourth run disables our extensions. */
+	/* Every fourth run disables the features that MetalLB does not have. */
+	bool extras = seed % 4 != 0;
 
 	w.wall = (usec_t)1700000000 * USEC_PER_SEC;
 	w.opt = (struct balancers_options){

@@ -248,7 +248,7 @@ static void apply(struct sim *sim, int s)
 		if (me->wanted[p])
 			cfgs[n++] = me->cfg[p];
 		else
-			me->up[p] = false; /* Removal emits no event. */
+			me->up[p] = false; /* Removing a session emits no Down event. */
 	}
 	bfd_engine_set(&me->engine, cfgs, n, sim->now);
 }
@@ -264,8 +264,8 @@ static void crash(struct sim *sim, int s)
 }
 
 /*
- * Injects a random packet with the peer's source address. Its intervals stay below 2 s, because a
- * session that accepted longer ones would stall for that long.
+ * Injects a random packet with the peer's source address. The packet's intervals stay below 2 s,
+ * because a session that accepted longer ones would stall for that long.
  */
 static void forge(struct sim *sim, int s)
 {
@@ -325,7 +325,7 @@ static void fault(struct sim *sim)
 	apply(sim, s);
 }
 
-/* ---- time ---- */
+/* ---- advancing the simulated clock ---- */
 
 static void earliest(usec_t *next, usec_t t)
 {
@@ -381,7 +381,7 @@ static void run_until(struct sim *sim, usec_t end)
 		step(sim, end);
 }
 
-/* ---- one seed ---- */
+/* ---- running one seed ---- */
 
 static void setup(struct sim *sim, unsigned seed)
 {

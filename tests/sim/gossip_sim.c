@@ -2,9 +2,9 @@
  * Deterministic simulation of SWIM membership with partitions, packet loss, crashes, leaves and
  * rejoins. Every view must converge within the protocol's bounds.
  *
- * A second scenario rotates the gossip key. Nodes receive it up to two minutes apart, some restart
- * or join meanwhile, and some are MetalLB speakers, which read the key only at startup. No running
- * member may be declared dead, and the new key must end up in use.
+ * A second scenario rotates the gossip key. Nodes receive the new key up to two minutes apart, some
+ * restart or join meanwhile, and some are MetalLB speakers, which read the key only at startup. No
+ * running member may be declared dead, and the new key must end up in use.
  *
  * Usage: gossip_sim [--nodes N] [--seeds N] [--first SEED] [--loss PERCENT]
  */
@@ -66,10 +66,13 @@ struct sim {
 	struct message *heap;
 	size_t n_heap, cap_heap;
 	uint64_t order, packets, events;
-	usec_t now, slowest; /* slowest: time to detect a partition */
+	usec_t now, slowest; /* `slowest` is the time that the nodes took to detect a partition. */
 	bool encrypted, key_changed;
 	uint64_t n_old_key, n_false_deaths;
-	/* Tournament tree of deadlines: winner[1] is due first; leaves start at `leaves`. */
+	/*
+	 * Tournament tree for finding the earliest deadline. winner[1] is the node that is due
+	 * first; the tree's leaves start at index `leaves`.
+	 */
 	unsigned *winner, leaves;
 	usec_t *due;
 };
@@ -161,7 +164,7 @@ static void make_tournament(struct sim *s)
 	}
 }
 
-/* Returns a node's mounted keys. Our speakers also get the previous key. */
+/* Returns a node's mounted keys. After a rotation, metallb-c speakers also get the previous key. */
 static struct gsp_keyring keys_of(const struct sim *s, unsigned i, bool changed)
 {
 	struct gsp_keyring ring = {0};
@@ -355,8 +358,9 @@ static usec_t partition_bound(const struct sim *s)
 }
 
 /*
- * Each node gossips an update to about 4 log10(n) random members, so a member may miss it. The next
- * push/pull exchange repairs that.
+ * Returns the time allowed for the next push/pull (full state) exchange. Each node gossips an
+ * update to only about 4 log10(n) random members, so some members learn of the update only in that
+ * exchange.
  */
 static usec_t push_pull_bound(const struct sim *s)
 {

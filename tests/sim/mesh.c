@@ -247,7 +247,10 @@ struct mesh *mesh_new(size_t n, size_t n_active, int name_len)
 		snprintf(node->name, sizeof(node->name), "%0*zu", name_len, i);
 		m->members[i] = (struct health_member){node->name, node->addr, GOSSIP_ALIVE};
 	}
-	/* Start node 0 early to learn the ring order, then rename the other nodes in that order. */
+	/*
+	 * Start node 0 early to learn the order of the nodes in the heartbeat ring, then rename the
+	 * other nodes in that order.
+	 */
 	mesh_restart(m, 0);
 	for (size_t pos = 0, i = 1; (peer = health_next_peer(m->nodes[0].health, &pos)); i++)
 		snprintf(m->nodes[i].name, sizeof(m->nodes[i].name), "%s", peer->name);

@@ -1,6 +1,7 @@
 /*
- * Health engines on a simulated network with a latency of 1 ms. Nodes are numbered in ring order.
- * Inject a fault by setting a field. Gossip reports every node as alive throughout.
+ * Health engines on a simulated network with a latency of 1 ms. Nodes are numbered by their
+ * position in the heartbeat ring. Inject a fault by setting a field. Gossip reports every node as
+ * alive throughout.
  */
 #ifndef TESTS_SIM_MESH_H
 #define TESTS_SIM_MESH_H
@@ -23,7 +24,8 @@ struct mesh_node {
 	bool stalled; /* The speaker does not run, but the kernel does. */
 	bool udp_closed, gossip_closed, no_ip, no_ethernet;
 	unsigned partition;
-	const struct mesh_node *cut_from; /* All direct traffic with this node is lost. */
+	/* All direct traffic to and from the node `cut_from` is lost. */
+	const struct mesh_node *cut_from;
 
 	size_t sent, broadcasts, dropped;
 	bool timed;
@@ -41,7 +43,11 @@ struct mesh {
 	size_t n, n_active;
 	usec_t now;
 	unsigned loss_percent, reorder_percent;
-	bool record, replay; /* An attacker records heartbeats, or resends one every 10 ms. */
+	/*
+	 * With `record`, an attacker captures heartbeats. With `replay`, the attacker resends one
+	 * captured heartbeat every 10 ms.
+	 */
+	bool record, replay;
 	/* How often a peer entered each state, summed over all observing nodes. */
 	size_t entered[NODE_STATE_COUNT];
 	struct random_source random;
@@ -58,10 +64,17 @@ struct mesh *mesh_new(size_t n, size_t n_active, int name_len);
 void mesh_free(struct mesh *m);
 /* Replaces a node's speaker with a new, ready process. */
 void mesh_restart(struct mesh *m, size_t node);
-/* Advances the clock. Aborts if an engine spins or sends an oversized message. */
+/*
+ * Advances the clock by `duration` microseconds. Aborts if a health engine busy-loops or sends an
+ * oversized message.
+ */
 void mesh_run(struct mesh *m, usec_t duration);
+/* Resets the state transition counts and each node's packet and CPU counters. */
 void mesh_reset_counters(struct mesh *m);
-/* Returns `node` as `observer` sees it, or NULL. */
+/*
+ * Returns the health state that `observer` has for `node`, or NULL if `node` is unknown to
+ * `observer`.
+ */
 const struct health_node *mesh_view(const struct mesh *m, size_t observer, size_t node);
 
 #endif

@@ -1,7 +1,7 @@
 /*
  * Runs three static-mode speakers with their real engines on the simulated mesh, with models of the
- * API servers, etcd, the kernel's lease and a client's ARP cache. The seed sets the phases of all
- * timers.
+ * API servers, etcd, the VIP's address lifetime in the kernel (the lease) and a client's ARP cache.
+ * The seed sets the phases of all timers.
  *
  * Usage: static_sim [SEEDS]
  */
@@ -25,7 +25,7 @@ static const struct ip vip = {IP_V4, {10, 0, 0, 100}};
 
 struct host {
 	struct mesh_node *net;
-	struct static_plan *plan; /* NULL without a speaker */
+	struct static_plan *plan; /* NULL while no speaker runs on this node */
 	struct links *links;
 	struct responder *responder;
 	struct bgp_router router;
@@ -47,7 +47,7 @@ struct sim {
 	struct host nodes[NODES];
 	const char *scenario;
 	unsigned seed;
-	int arp_cache; /* the node to which the client sends */
+	int arp_cache; /* index of the node to which the client sends traffic for the VIP */
 	unsigned moves;
 	/*
 	 * `outage` is the time for which the VIP was not served. `overlap` is the time for which

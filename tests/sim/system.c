@@ -1,6 +1,4 @@
-/*
- * The event loop, random numbers and logging.
- */
+/* The event loop, random numbers and logging of the system simulation. */
 #include "tests/sim/system.h"
 
 #include <inttypes.h>

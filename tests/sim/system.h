@@ -42,7 +42,8 @@ struct event {
 	uint32_t id;
 	bool delayed;
 	struct buf data;
-	unsigned ifindex, ethertype; /* of a frame in `data` */
+	/* The interface and EtherType, if `data` holds an Ethernet frame. */
+	unsigned ifindex, ethertype;
 	/* Fields for events from the API server: */
 	unsigned term; /* host.term of the target operator */
 	enum api_kind kind;
@@ -68,10 +69,14 @@ struct speaker_sim {
 	usec_t kube_proxy_at; /* time of the next kube-proxy health check */
 	struct plan *plan;
 	struct writer_fsm *status_writer;
-	usec_t keys_at;       /* the next poll of the mounted keys */
-	usec_t exit_deadline; /* 0: not terminating */
+	usec_t keys_at; /* when the speaker next reads the mounted gossip keys */
+	/* When the speaker must exit after SIGTERM; 0 if the speaker is not terminating. */
+	usec_t exit_deadline;
 	usec_t due;
-	bool full_nodes; /* watches full Nodes instead of table rows */
+	/*
+	 * The speaker watches full Node objects instead of rows in the API server's Table format.
+	 */
+	bool full_nodes;
 	struct {
 		struct kube_store *store;
 		bool listed;
@@ -89,8 +94,8 @@ struct host {
 	char name[16];
 	struct options opt;
 	char *args[2];
-	struct speaker_sim *speaker; /* NULL: not running */
-	struct operator_sim *op;     /* on operator hosts only */
+	struct speaker_sim *speaker; /* NULL while no speaker is running */
+	struct operator_sim *op;     /* The operator process; set only on operator hosts. */
 	unsigned incarnation;        /* incremented for each new process */
 	unsigned term;               /* incremented when an operator gains or loses leadership */
 	unsigned watch;              /* incremented when the watches restart */
@@ -101,16 +106,21 @@ struct host {
 	usec_t started;
 	usec_t stalled_until;
 	bool terminating, deleted;
-	bool switch_version; /* The next speaker toggles heartbeat support. */
+	/* At the next speaker start, turn heartbeats on if they were off, and vice versa. */
+	bool switch_version;
 	struct buf snapshot; /* the speaker's snapshot file */
-	usec_t start_at;     /* the next restart; USEC_NEVER: running */
+	usec_t start_at;     /* When the process restarts; USEC_NEVER while it is running. */
 	/* kubelet state */
 	struct gsp_keyring mounted;
 	usec_t mount_at;
 	bool ready;
-	usec_t ready_at; /* when the kubelet detects a readiness change; 0: none pending */
+	/* When the kubelet will detect a readiness change; 0 if no change is pending. */
+	usec_t ready_at;
 	usec_t last_event_at[API_KIND_COUNT]; /* arrival of the last watch event */
-	/* The resourceVersion of the last watch event or complete list; 0: none yet. */
+	/*
+	 * For each kind, the resourceVersion of the last delivered watch event or complete list; 0
+	 * before the first delivery.
+	 */
 	unsigned delivered[API_KIND_COUNT];
 	bool kubelet_dead;
 	bool not_ready; /* The Node's Ready condition is not True. */
@@ -139,20 +149,25 @@ struct sim {
 	/* Blocked ports, indexed by port, source node and destination node. */
 	bool closed[PORTS][NODES_MAX][NODES_MAX];
 	struct gsp_keyring secret; /* the current gossip Secret */
-	struct table objects;      /* "kind key" -> struct json_object */
+	/* The API server's objects: maps "<kind> <key>" to a struct json_object. */
+	struct table objects;
 	struct json_object *lease;
 	unsigned version;
 	unsigned n_networks;
 	bool strict_arp;
-	bool api_down;            /* The API server is down, so no Kubernetes controller runs. */
-	bool labels_throttled;    /* Node lists with a label selector get status 429. */
-	struct proxy_rules rules; /* Derived from `objects` on demand. */
+	bool api_down;         /* The API server is down, so no Kubernetes controller runs. */
+	bool labels_throttled; /* Node lists with a label selector get status 429. */
+	/* The up-to-date kube-proxy rules, derived from `objects` on demand. */
+	struct proxy_rules rules;
 	bool rules_valid;
 	struct application apps[256]; /* Indexed by the last octet of the VIP. */
 	struct client_entry client[VIPS_MAX];
 	size_t n_client;
 	char arguments[64]; /* Extra command line arguments that replay this run. */
-	/* Updates the endpoints after `not_ready` has changed. NULL: Nodes are always Ready. */
+	/*
+	 * Called to update the endpoints after host.not_ready has changed. If the callback is NULL,
+	 * Nodes are always Ready.
+	 */
 	void (*on_node_readiness)(struct sim *s, unsigned node);
 	char *lines[LINES_MAX];
 	size_t n_lines;
@@ -164,25 +179,39 @@ struct sim {
 				 struct json_object *now);
 };
 
+/* Initializes a simulation of `n` nodes on one network. `seed` determines all random choices. */
 void sim_init(struct sim *s, unsigned seed, unsigned n);
 void sim_fini(struct sim *s);
+/* Returns a random number from 0 to n - 1. */
 unsigned rand_below(struct sim *s, unsigned n);
+/* Returns a random time from `min` to `max`, inclusive. */
 usec_t rand_between(struct sim *s, usec_t min, usec_t max);
+/* Runs the simulation for `time` microseconds, calling s->check after every event. */
 void sim_run(struct sim *s, usec_t time);
 /* Returns a random member of a nonempty bit set. */
 unsigned rand_member(struct sim *s, unsigned set);
 /*
- * Runs until no speaker has planned a Service, sent an API request or exceeded its packet and
- * wakeup budgets for 5 s. Fails if that takes more than 20 s.
+ * Runs until the cluster has been idle for 5 s: no speaker has reconciled a Service, sent an API
+ * request or exceeded its packet and wakeup budgets. Fails if the cluster is not idle within 20 s.
  */
 void expect_idle(struct sim *s);
 /* Appends a line to the log that is printed on failure. */
 void sim_log(struct sim *s, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/*
+ * Prints the recent log, the message and the command that replays the run, then exits with status
+ * 1.
+ */
 void fail(struct sim *s, const char *fmt, ...) __attribute__((format(printf, 2, 3), noreturn));
 
-/* Schedules an event for the caller to fill in. The simulation owns it. */
+/*
+ * Schedules an event at time `at` and returns it for the caller to fill in. The simulation owns the
+ * event.
+ */
 struct event *event_add(struct sim *s, usec_t at, void (*handler)(struct sim *, struct event *));
-/* Adds an event for the current speaker of node `to`. Returns NULL if there is none. */
+/*
+ * Schedules an event for the current speaker of node `to`, `after` microseconds from now. Returns
+ * NULL if that node has no speaker.
+ */
 struct event *packet_add(struct sim *s, unsigned from, unsigned to, usec_t after,
 			 void (*handler)(struct sim *, struct event *));
 
@@ -190,16 +219,20 @@ struct event *packet_add(struct sim *s, unsigned from, unsigned to, usec_t after
 
 /* Creates or replaces an object. Takes ownership of json. */
 void api_put(struct sim *s, enum api_kind kind, struct json_object *json);
+/* Creates or replaces an object, given as a printf format for JSON with single quotes. */
 void api_putf(struct sim *s, enum api_kind kind, const char *fmt, ...)
-	__attribute__((format(printf, 3, 4))); /* formats the object like buf_json() */
+	__attribute__((format(printf, 3, 4)));
+/* Deletes an object, if it exists, and notifies the watches. */
 void api_del(struct sim *s, enum api_kind kind, const char *key);
+/* Returns a borrowed reference to a stored object, or NULL if the object does not exist. */
 struct json_object *api_get(const struct sim *s, enum api_kind kind, const char *key);
 /* Sends the initial list of every kind to a new process. */
 void api_list(struct sim *s, unsigned node);
 /* Lists all objects again after a process has reconnected. */
 void api_relist(struct sim *s, unsigned node);
+/* Sends the list of Nodes to a node's speaker again, unless the API server is unreachable. */
 void api_relist_nodes(struct sim *s, unsigned node);
-/* Disconnects a node from the API server, or reconnects it. */
+/* Disconnects a node from the API server if `cut` is true; otherwise reconnects the node. */
 void api_set_unreachable(struct sim *s, unsigned node, bool cut);
 /* Returns a random latency for a watch event. */
 usec_t watch_delay(struct sim *s);
@@ -214,8 +247,13 @@ struct backup {
 	struct table objects;
 	struct json_object *lease;
 };
+/* Saves all objects and the Lease in `b`. Release `b` with backup_fini() or api_restore(). */
 void api_backup(struct sim *s, struct backup *b);
-void api_restore(struct sim *s, struct backup *b); /* empties b */
+/*
+ * Replaces all objects and the Lease with the backup, empties `b`, and makes connected processes
+ * relist.
+ */
+void api_restore(struct sim *s, struct backup *b);
 void backup_fini(struct backup *b);
 /* Sends a request from one of a process's writers and schedules the response. */
 void api_call(struct sim *s, unsigned host_index, unsigned writer, const char *key,
@@ -224,7 +262,10 @@ void call_free(struct call *c);
 
 /* ---- Node watches by label key (system_labels.c) ---- */
 
-/* Starts and stops watches so that the speaker of node i has one for each key. */
+/*
+ * Starts and stops Node watches so that the speaker of node i has one watch for each label key in
+ * `keys`.
+ */
 void label_watches_set(struct sim *s, unsigned i, const struct strs *keys);
 /* Schedules the delivery of the current Node labels to the speaker of node i. */
 void label_watches_notify(struct sim *s, unsigned i);
@@ -233,42 +274,64 @@ void label_watches_notify(struct sim *s, unsigned i);
 
 /* Writes the Node object of node i. `labels` is "" or extra labels as ",'name':'value'". */
 void node_put(struct sim *s, unsigned i, const char *labels, bool has_network);
+/* Powers node i on or off. Powering off kills the speaker and deletes the kube-proxy rules. */
 void node_power(struct sim *s, unsigned i, bool on);
 void nodes_tick(struct sim *s); /* Runs the work that is due on each node. */
+/* Returns the time at which nodes_tick() must next run. */
 usec_t nodes_deadline(const struct sim *s);
 /* Makes each kubelet mount the changed gossip Secret at a random time within `spread`. */
 void secret_change(struct sim *s, usec_t spread);
+/* Writes the Pod object of the speaker on node i. */
 void speaker_pod_put(struct sim *s, unsigned i);
 /*
  * Writes the EndpointSlice of Service "s<k>", with one pod on each node in the bitmask `nodes`.
  * `generation` is the third octet of the pod IPs, so changing it simulates replaced pods.
  */
 void slice_put(struct sim *s, const char *ns, unsigned k, unsigned nodes, unsigned generation);
-/* Stops or starts the kubelet of node i. A dead kubelet reports no status and starts no speaker. */
+/*
+ * Stops the kubelet of node i if `dead` is true; otherwise starts the kubelet. A dead kubelet
+ * reports no status and starts no speaker.
+ */
 void kubelet_set_dead(struct sim *s, unsigned i, bool dead);
-/* Restores power, links, the API connection, the kubelet, kube-proxy and the pod network. */
+/*
+ * Restores power, links, the API connection, the kubelet, kube-proxy and the pod network on node i.
+ */
 void node_repair(struct sim *s, unsigned i);
 
 /* ---- nodes (system_node.c) ---- */
 
+/*
+ * Sets the speaker's options and creates the Node and Pod objects of node i. Does not start the
+ * speaker.
+ */
 void node_init(struct sim *s, unsigned i, bool heartbeats);
 void node_start(struct sim *s, unsigned i); /* Starts the speaker of node i. */
+/* Kills the speaker of node i, if one exists, and schedules a restart in 0.3 to 5 s. */
 void node_crash(struct sim *s, unsigned i);
+/* Pauses the speaker or operator on host i for a random time between 50 ms and `at_most`. */
 void process_stall(struct sim *s, unsigned i, usec_t at_most);
 /* Sends SIGTERM to the speaker of node i. If `deleted` is set, also deletes its Pod. */
 void node_terminate(struct sim *s, unsigned i, bool deleted);
+/* Returns whether node i is powered on and has a speaker that is not stalled. */
 bool node_is_running(const struct sim *s, unsigned i);
 void node_wake(struct sim *s, unsigned i); /* Runs the speaker's event loop until idle. */
+/* Returns the node IP of node i: 10.0.0.(i+1). */
 struct ip node_ip(unsigned i);
-/* Event handlers that pass a received frame or a netlink link change to a speaker. */
+/* Event handler that passes a received Ethernet frame to the speaker of node e->to. */
 void node_frame_arrives(struct sim *s, struct event *e);
+/* Event handler that reports changed interfaces to the speaker of node e->to. */
 void node_links_changed(struct sim *s, struct event *e);
-/* Passes an ARP frame to a running speaker. Returns true if it has filled in a reply. */
+/* Passes an ARP frame to a running speaker. Returns true if the speaker has filled in `reply`. */
 bool node_recv_arp(const struct sim *s, unsigned i, unsigned ifindex, const void *frame, size_t len,
 		   struct l2_frame *reply);
-/* Returns whether a running speaker's plan has a BGP route for the VIP. */
+/*
+ * Returns whether the speaker of node i is running and has decided to advertise the VIP over BGP.
+ */
 bool node_has_route(const struct sim *s, unsigned i, const struct ip *vip);
-/* Returns whether the speaker runs, is not terminating, and has planned every Service once. */
+/*
+ * Returns whether the speaker of node i is running, is not terminating, and has reconciled every
+ * Service once.
+ */
 bool node_has_planned(const struct sim *s, unsigned i);
 
 /*
@@ -279,23 +342,32 @@ unsigned vip_owners(const struct sim *s, unsigned side, unsigned k);
 
 /* ---- operators (system_operator.c); i is the host index ---- */
 
+/* Starts a new operator process on host i. */
 void operator_start(struct sim *s, unsigned i);
-/* Kills the operator. The kubelet restarts it. */
+/* Kills the operator on host i. The kubelet later restarts the operator. */
 void operator_crash(struct sim *s, unsigned i);
 void operator_terminate(struct sim *s, unsigned i); /* Sends SIGTERM to the operator. */
+/* Returns whether the operator on host i holds the Lease and has started reconciling. */
 bool operator_is_leader(const struct sim *s, unsigned i);
+/* Runs one event loop iteration of the operator on host i, unless it is stopped or stalled. */
 void operator_wake(struct sim *s, unsigned i);
+/* Wakes each operator that has work due, and restarts exited operators whose restart is due. */
 void operators_tick(struct sim *s);
+/* Returns the time at which operators_tick() must next run, or USEC_NEVER. */
 usec_t operators_deadline(const struct sim *s);
-/* Both return NULL unless the operator is the leader. */
+/* Returns the operator's object cache, or NULL unless the operator is the leader. */
 struct cache *operator_cache(struct operator_sim *op);
+/* Returns the API writer with index `writer`, or NULL unless the operator is the leader. */
 struct writer_fsm *operator_writer(struct operator_sim *op, unsigned writer);
 
 /* Simulates IP allocation across leader changes (system_addresses.c). */
 void addresses_run(unsigned seed, bool trace);
 /* Runs hostile Services and random pool edits against the operators (system_tenants.c). */
 void tenants_run(unsigned seed, bool trace);
-/* Runs a failover scenario or "all"; "list" prints the names. Returns false for an unknown name. */
+/*
+ * Runs the failover scenario `name` with `seeds` seeds, starting at seed `first`. The name "all"
+ * runs every scenario, and "list" prints the scenario names. Returns false for an unknown name.
+ */
 bool failover_run(const char *name, unsigned first, unsigned seeds, bool trace);
 
 #endif

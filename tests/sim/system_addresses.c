@@ -24,11 +24,12 @@
 
 struct testbed {
 	struct sim s;
-	unsigned pool_size; /* The pool starts at 192.0.2.1. */
+	unsigned pool_size; /* Number of IPs in the pool, which starts at 192.0.2.1. */
 	bool pool_invalid;
-	usec_t in_pool[POOL_MAX + 1]; /* when each IP was added; 0: absent */
+	/* When each IP was added to the pool; 0 if the IP is not in the pool. */
+	usec_t in_pool[POOL_MAX + 1];
 	struct backup backup;
-	unsigned backup_pool_size; /* 0: no backup */
+	unsigned backup_pool_size; /* The pool size in `backup`; 0 if there is no backup. */
 	usec_t restored;
 	unsigned displaced[SERVICES]; /* bit set of the IPs that each Service lost to pool edits */
 };
@@ -38,7 +39,7 @@ static void service_key(unsigned k, char out[16])
 	snprintf(out, 16, "default/s%u", k);
 }
 
-/* Returns the last octet of the assigned IP, or 0. */
+/* Returns the last octet of the Service's assigned IP, or 0 if it has none. */
 static unsigned address_of(struct json_object *service)
 {
 	struct json_object *status =
@@ -49,7 +50,7 @@ static unsigned address_of(struct json_object *service)
 	return *ip ? (unsigned)atoi(strrchr(ip, '.') + 1) : 0;
 }
 
-/* Returns the last octet of the requested IP, or 0. */
+/* Returns the last octet of the IP that the Service requests, or 0 if it requests none. */
 static unsigned requested_ip(struct json_object *service)
 {
 	struct json_object *annotations =
@@ -169,7 +170,10 @@ static bool find_violation(const struct testbed *t, struct buf *why)
 
 /* ---- user actions ---- */
 
-/* An invalid pool adds no IPs, because its last valid version stays in effect. */
+/*
+ * Records a pool edit in the test's expected state. An invalid pool adds no IPs, because its last
+ * valid version stays in effect.
+ */
 static void pool_record(struct testbed *t, unsigned size, bool pool_invalid)
 {
 	sim_log(&t->s, "the pool has %u addresses%s", size,
@@ -216,7 +220,7 @@ static void service_delete(struct sim *s, unsigned k)
 	api_del(s, API_SERVICE, key);
 }
 
-/* Takes a backup, or restores the existing one. */
+/* Restores the etcd backup if one exists; otherwise takes a backup. */
 static void etcd_fault(struct testbed *t)
 {
 	struct sim *s = &t->s;
@@ -277,7 +281,7 @@ static void operator_fault(struct sim *s)
 	unsigned i = NODES_MAX + rand_below(s, OPERATORS);
 	struct host *n = &s->nodes[i];
 
-	/* Prefer the leader. */
+	/* Inject most faults into the leader. */
 	if (!operator_is_leader(s, i) && rand_below(s, 3))
 		i = i == NODES_MAX ? NODES_MAX + 1 : NODES_MAX;
 	n = &s->nodes[i];
@@ -311,7 +315,7 @@ static void fault(struct testbed *t)
 		pool_put(t, 1 + rand_below(s, POOL_MAX), rand_below(s, 3) == 0);
 }
 
-/* ---- a run ---- */
+/* ---- running one seed ---- */
 
 static void testbed_start(struct testbed *t)
 {
@@ -361,7 +365,7 @@ static unsigned find_auto_assigned(const struct testbed *t, unsigned except)
 	return SERVICES;
 }
 
-/* Waits for a leader that is not stalled. */
+/* Waits until an operator is the leader and is not stalled. Returns that operator's host index. */
 static unsigned leader_find(struct sim *s)
 {
 	for (usec_t end = s->now + CONVERGENCE_MAX; s->now < end; sim_run(s, 100 * MS))
@@ -376,7 +380,10 @@ static void check_ip_reuse(struct testbed *t)
 {
 	struct sim *s = &t->s;
 
-	s->reliable_api = true; /* The flush at shutdown has a short timeout. */
+	/*
+	 * A terminating operator waits only briefly for its last writes, so do not delay requests.
+	 */
+	s->reliable_api = true;
 	leader_find(s);
 	sim_run(s, 5 * S); /* Let the cache sync and delayed requests finish. */
 	unsigned leader = leader_find(s);

@@ -37,13 +37,19 @@ struct json_object *api_get(const struct sim *s, enum api_kind kind, const char 
 
 /* ---- watches ---- */
 
-/* Returns NULL if the host runs neither a speaker nor the leading operator. */
+/*
+ * Returns the object cache of the host's process, or NULL if the host runs neither a speaker nor
+ * the leading operator.
+ */
 static struct cache *cache_of(const struct host *n)
 {
 	return n->speaker ? n->speaker->cache : n->op ? operator_cache(n->op) : NULL;
 }
 
-/* Speakers read other Nodes as table rows: no metadata, and only the Ready condition. */
+/*
+ * Strips a Node down to the data that a speaker gets for other Nodes in the API server's Table
+ * format: no metadata, and only the Ready condition.
+ */
 static void reduce_to_row(const struct host *n, const struct event *e, struct api_object *obj)
 {
 	if (e->kind != API_NODE || !n->speaker || n->speaker->full_nodes ||
@@ -254,7 +260,10 @@ void api_del(struct sim *s, enum api_kind kind, const char *key)
 	notify_watchers(s, kind, key, NULL);
 }
 
-/* JSON merge patch (RFC 7386). Borrows both arguments. */
+/*
+ * Applies `patch` to `to` as a JSON merge patch (RFC 7386). The caller keeps ownership of both
+ * arguments.
+ */
 static void merge(struct json_object *to, struct json_object *patch)
 {
 	json_object_object_foreach(patch, name, value)

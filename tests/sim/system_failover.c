@@ -122,7 +122,7 @@ void trial_unpin(struct trial *t)
 		t->services[k].pinned = 0;
 }
 
-/* Returns why the VIP is not served, or NULL. */
+/* Returns why the VIP is not served, or NULL if the VIP is served. */
 static const char *outage_of(struct sim *s, const struct trial_service *svc)
 {
 	unsigned owners = vip_resolve(s, 0, &svc->vip), hops = vip_next_hops(s, &svc->vip);
@@ -159,7 +159,10 @@ static void stability_check(struct trial *t, unsigned k)
 		service_fail(t, k, "has had no ARP reply for 1 s");
 	if ((owners | hops) & t->forbidden)
 		service_fail(t, k, "is advertised by a node that cannot deliver yet");
-	/* Graceful restart keeps the routes until the next speaker has made its first plan. */
+	/*
+	 * Graceful restart keeps the routes until the next speaker has reconciled every Service
+	 * once.
+	 */
 	for (unsigned i = 0; i < s->n; i++)
 		if (withdrawn >> i & 1 && node_has_planned(s, i))
 			service_fail(t, k, "lost the BGP route of a healthy node");
@@ -200,7 +203,7 @@ void expect_recovery(struct trial *t, usec_t goal, usec_t time)
 	expect_served(t, time);
 }
 
-/* ---- a run ---- */
+/* ---- running one scenario ---- */
 
 void trial_displace(struct trial *t)
 {

@@ -3,15 +3,19 @@
  * and checks expectations; system_scenarios.c injects the faults. Sets of nodes are bit sets.
  *
  * A VIP is served if a new ARP request and the client's ARP cache lead to the same working node,
- * and all BGP next hops work. Every VIP is pinned to its owner until a scenario unpins it. Every
- * node must keep its BGP routes, except for a victim whose VIPs have been unpinned.
+ * and all BGP next hops work. Every VIP is pinned (must stay on its owner) until a scenario unpins
+ * it. Every node must keep its BGP routes, except for a victim (the node with the fault) whose VIPs
+ * have been unpinned.
  */
 #ifndef SIM_SYSTEM_FAILOVER_H
 #define SIM_SYSTEM_FAILOVER_H
 
 #include "tests/sim/system.h"
 
-/* SVC_OTHER and SVC_TENANT are on network 0, the rest on the last network. */
+/*
+ * The test Services. The VIPs of SVC_OTHER and SVC_TENANT are on network 0; the other VIPs are on
+ * the last network.
+ */
 enum { SVC_MAIN, SVC_OTHER, SVC_LOCAL, SVC_SHARED_A, SVC_SHARED_B, SVC_TENANT, SVC_COUNT };
 
 struct trial_service {
@@ -32,7 +36,7 @@ struct trial {
 	struct trial_service services[SVC_COUNT];
 	unsigned victim;       /* The node that gets the fault; initially the owner of SVC_MAIN. */
 	unsigned may_withdraw; /* Nodes that may withdraw BGP routes. */
-	unsigned forbidden;    /* Nodes that must attract no traffic at all. */
+	unsigned forbidden;    /* Nodes to which neither ARP nor BGP may direct traffic. */
 };
 
 struct failover_scenario {
@@ -40,32 +44,31 @@ struct failover_scenario {
 	void (*run)(struct trial *t);
 	unsigned networks;  /* Number of networks; 0 picks one or two at random. */
 	unsigned min_nodes; /* Minimum cluster size; 0 means two nodes. */
-	/* Divides the number of seeds for a slow scenario; 0 runs all seeds. */
+	/* A slow scenario runs only 1 in `every` seeds; 0 runs all seeds. */
 	unsigned every;
 	bool strict_arp;     /* Forces strictARP on; otherwise it is set at random. */
 	bool no_health_port; /* kube-proxy serves no health port. */
 	bool off_subnet;     /* No node has an address in the subnet of the VIPs. */
 	/*
-	 * Always start with the hash winners as owners. Otherwise, runs with an odd seed first move
-	 * VIPs with trial_displace().
+	 * If true, each VIP starts on the node that wins the hash election. Otherwise, runs with an
+	 * odd seed first move VIPs with trial_displace().
 	 */
 	bool hash_owners;
 };
 
-/* Terminated by an entry without a name. */
+/* All failover scenarios. An entry without a name ends the array. */
 extern const struct failover_scenario failover_scenarios[];
 
 /* Writes Service k. annotations and spec are "" or extra JSON members, each with a leading comma.
  */
 void trial_put_service(struct trial *t, unsigned k, const char *annotations, const char *spec);
+/* Writes the EndpointSlice of Service k from t->services[k]. */
 void trial_put_endpoints(struct trial *t, unsigned k);
-/* Returns the owner of the VIP of Service k. Fails unless there is exactly one. */
+/* Returns the owner of the VIP of Service k. Fails unless there is exactly one owner. */
 unsigned trial_owner(struct trial *t, unsigned k);
-/*
- * trial_pin() makes the test fail if any VIP leaves its current owner. trial_unpin() allows all
- * VIPs to move again.
- */
+/* Pins every VIP: from now on, the test fails if a VIP leaves its current owner. */
 void trial_pin(struct trial *t);
+/* Allows all VIPs to move to other nodes again. */
 void trial_unpin(struct trial *t);
 /* Moves the VIPs off the owner of SVC_MAIN with a temporary exclude label. Unpins all VIPs. */
 void trial_displace(struct trial *t);

@@ -22,7 +22,7 @@ void speaker_pod_put(struct sim *s, unsigned i)
 
 /*
  * Updates the readiness of the speaker's Pod. The Pod becomes ready at the first readiness probe
- * after the speaker is ready. It becomes unready about 1 s after an exit, three probes after a
+ * after the speaker is ready. The Pod becomes unready about 1 s after an exit, three probes after a
  * stall, and 50 s after a power loss.
  */
 static void readiness_tick(struct sim *s, unsigned i)
@@ -137,7 +137,10 @@ usec_t nodes_deadline(const struct sim *s)
 	return first > s->now ? first : s->now;
 }
 
-/* The kubelet starts a few seconds after the kernel. Until then the Pod keeps its status. */
+/*
+ * After power-on, the kubelet starts a few seconds after the kernel. Until then, the speaker's Pod
+ * keeps its old status.
+ */
 void node_power(struct sim *s, unsigned i, bool on)
 {
 	struct host *n = &s->nodes[i];

@@ -130,9 +130,12 @@ bool nodes_connected(const struct sim *s, unsigned a, unsigned b)
 	return frames_pass(s, a, b, 0) && !s->nodes[a].ip_lost && !s->nodes[b].ip_lost;
 }
 
-/* ---- kernels ---- */
+/* ---- replies from the nodes' kernels ---- */
 
-/* Linux replies for an address of any interface, unless arp_ignore is 1 (strictARP). */
+/*
+ * Linux replies to ARP requests for an address of any interface, unless arp_ignore is 1
+ * (strictARP).
+ */
 static void kernel_recv_arp(struct sim *s, unsigned i, unsigned network,
 			    const struct arp_packet *request)
 {

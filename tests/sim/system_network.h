@@ -28,7 +28,7 @@ enum nic_state {
 	NIC_BLACK_HOLE, /* The carrier is up, but the switch drops all frames. */
 };
 
-/* An entry of the client's ARP cache. It follows gratuitous ARP and never expires. */
+/* An entry of the client's ARP cache. The entry is updated by gratuitous ARP and never expires. */
 struct client_entry {
 	struct ip vip;
 	unsigned node;
@@ -42,13 +42,14 @@ unsigned network_of(const struct sim *s, const struct ip *ip);
 /* Fills in the netlink messages that describe an interface of node i. */
 void nic_describe(const struct sim *s, unsigned i, unsigned network, struct nl_event *link,
 		  struct nl_event *address);
-/*
- * cluster_nic_set() sets the state of eth0 on node i; the API server is reachable only while eth0
- * is up. second_nic_set() sets the state of eth1 and all its VLANs.
- */
+/* Sets the state of eth0 on node i. The API server is reachable only while eth0 is up. */
 void cluster_nic_set(struct sim *s, unsigned i, enum nic_state state);
+/* Sets the state of eth1 and all its VLANs on node i. */
 void second_nic_set(struct sim *s, unsigned i, enum nic_state state);
-/* Replaces or restores the IP of eth0. The Node and the speaker's sockets keep the original IP. */
+/*
+ * Replaces the IP of eth0 on node i if `lost` is true; otherwise restores the IP. The Node and the
+ * speaker's sockets keep the original IP.
+ */
 void node_set_ip_lost(struct sim *s, unsigned i, bool lost);
 /* Returns whether IP packets pass between the node IPs of a and b. */
 bool nodes_connected(const struct sim *s, unsigned a, unsigned b);
@@ -67,7 +68,10 @@ unsigned vip_resolve(const struct sim *s, unsigned side, const struct ip *vip);
  * partition 0.
  */
 struct client_entry *client_entry(struct sim *s, const struct ip *vip);
-/* Returns the nodes that reach the router and whose plans have a BGP route for the VIP. */
+/*
+ * Returns a bitmask of the nodes that can reach the router and have decided to advertise the VIP
+ * over BGP.
+ */
 unsigned vip_next_hops(const struct sim *s, const struct ip *vip);
 
 /* ---- kube-proxy and pods (system_proxy.c) ---- */
@@ -92,8 +96,8 @@ struct proxy_rules {
 
 struct sim_proxy {
 	bool stopped, no_health_port;
-	bool synced;    /* This process has written its rules at least once. */
-	usec_t sync_at; /* USEC_NEVER: the rules are up to date. */
+	bool synced;    /* The current kube-proxy process has written its rules at least once. */
+	usec_t sync_at; /* Time of the next sync; USEC_NEVER if the rules are up to date. */
 	struct proxy_rules rules;
 };
 
@@ -114,14 +118,12 @@ void proxies_notify(struct sim *s);
  * server.
  */
 void proxy_tick(struct sim *s, unsigned i);
-/*
- * Starts kube-proxy, which writes its rules after `delay`. The rules stay in place when kube-proxy
- * stops.
- */
+/* Starts kube-proxy on node i. kube-proxy writes its rules after `delay` microseconds. */
 void proxy_start(struct sim *s, unsigned i, usec_t delay);
+/* Stops kube-proxy on node i, leaving its rules in place. */
 void proxy_stop(struct sim *s, unsigned i);
 /*
- * Deletes the kube-proxy rules of node i. A running kube-proxy stays healthy and restores them
+ * Deletes the kube-proxy rules of node i. A running kube-proxy stays healthy and restores the rules
  * after 30 s.
  */
 void proxy_flush(struct sim *s, unsigned i);

@@ -88,7 +88,10 @@ static void datagram_send(struct sim *s, enum port port, unsigned from, const st
 	*data = (struct buf){0};
 }
 
-/* Completes a connection. The data is empty after a failure or timeout. */
+/*
+ * Delivers the response of a gossip TCP connection. The response is empty after a failure or
+ * timeout.
+ */
 static void stream_ends(struct sim *s, struct event *e)
 {
 	struct swim *swim = s->nodes[e->to].speaker->swim;
@@ -112,7 +115,10 @@ static void request_arrives(struct sim *s, struct event *e)
 	response->data = reply;
 }
 
-/* The remote kernel accepts the connection, or refuses it if no speaker is running. */
+/*
+ * Opens a gossip TCP connection. The remote kernel refuses the connection if no speaker is running
+ * on its node.
+ */
 static void dial(struct sim *s, unsigned from, struct swim_output *o)
 {
 	unsigned to = node_of(&o->addr);
@@ -375,7 +381,7 @@ void node_wake(struct sim *s, unsigned i)
 		node_crash(s, i);
 }
 
-/* ---- a process ---- */
+/* ---- the speaker process ---- */
 
 static void on_change(void *user, enum api_kind kind, const char *key, void *before, void *after)
 {
@@ -556,7 +562,7 @@ void node_start(struct sim *s, unsigned i)
 	if (n->switch_version)
 		version_swap(n);
 	if (n->deleted) {
-		n->deleted = false; /* a replacement Pod */
+		n->deleted = false; /* A new Pod replaces the deleted Pod. */
 		speaker_pod_put(s, i);
 	}
 	n->start_at = USEC_NEVER;
@@ -667,7 +673,7 @@ void node_init(struct sim *s, unsigned i, bool heartbeats)
 	snprintf(n->name, sizeof(n->name), "node%u", i);
 	if (!speaker_options_parse(&n->opt, ARRAY_SIZE(args), args, no_environment, &err))
 		fail(s, "%s", err.msg);
-	n->args[0] = args[1]; /* borrowed by the options */
+	n->args[0] = args[1]; /* Keep these strings, because n->opt points into them. */
 	n->args[1] = args[2];
 	n->mount_at = USEC_NEVER;
 	n->mounted = s->secret;

@@ -9,18 +9,20 @@
 #include "operator/services/reconcile.h"
 #include "tests/sim/system.h"
 
-#define DAY       (24 * 3600 * S) /* initial wall clock time */
-#define FLUSH_MAX (250 * MS)      /* as in operator/leader.c */
-#define STOP_MAX  (4 * S)         /* as in operator/main.c */
+#define DAY (24 * 3600 * S) /* initial wall clock time */
+/* Time allowed for saving the allocation history at shutdown; FLUSH_S in operator/leader.c. */
+#define FLUSH_MAX (250 * MS)
+/* Time limit for a graceful shutdown; STOP_DEADLINE in operator/main.c. */
+#define STOP_MAX (4 * S)
 
 struct operator_sim {
 	struct sim *sim;
 	unsigned i;
 	struct kube_elect *elect;
 	uint32_t request_id; /* ID of the last Lease request */
-	usec_t sigterm_at;   /* 0: not terminating */
+	usec_t sigterm_at;   /* When SIGTERM arrived; 0 if the operator is not terminating. */
 	usec_t due;
-	/* leader only */
+	/* The following fields are set only while the operator is the leader. */
 	struct reconcile *reconcile;
 	struct cache *cache;
 	struct writer_fsm *writers[RECONCILE_TARGET_COUNT];
@@ -92,7 +94,7 @@ static unsigned lease_write(struct sim *s, struct json_object *wanted)
 	return 200;
 }
 
-/* The request takes effect even if its sender has exited. */
+/* Executes a Lease request on the API server, even if the sender has exited. */
 static void lease_arrives(struct sim *s, struct event *e)
 {
 	const struct host *n = &s->nodes[e->to];
@@ -222,7 +224,7 @@ static void outbox_drain(struct sim *s, struct operator_sim *op)
 	outbox_fini(&outbox);
 }
 
-/* ---- a process ---- */
+/* ---- the operator process ---- */
 
 static void requests_send(struct sim *s, struct operator_sim *op)
 {

@@ -1,6 +1,7 @@
 /*
- * kube-proxy and the pod network. Each node forwards by its own snapshot of the Services and
- * EndpointSlices. A pod exists while the API server lists it in the slice "<Service>-x".
+ * kube-proxy and the pod network. Each node forwards traffic according to its own snapshot of the
+ * Services and EndpointSlices. A pod exists while the API server lists it in the slice
+ * "<Service>-x".
  */
 #include <assert.h>
 #include <stdlib.h>
@@ -8,7 +9,10 @@
 #include "metallb/xalloc.h"
 #include "tests/sim/system.h"
 
-/* Maximum delay before a sync is due. The sync runs at the next tick, up to 100 ms later. */
+/*
+ * Maximum delay before a kube-proxy sync is due. The sync runs at the next tick, up to 100 ms
+ * later.
+ */
 #define LAG_MAX     (900 * MS)
 #define SYNC_PERIOD (30 * S)
 

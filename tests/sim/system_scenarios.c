@@ -1,6 +1,6 @@
 /*
- * The failover scenarios and their goals. After each scenario the cluster must become idle, both
- * with the fault and after its repair.
+ * The failover scenarios and their target failover times. After each scenario the cluster must
+ * become idle, both with the fault and after its repair.
  */
 #include "metallb/xalloc.h"
 #include "speaker/dataplane/members.h"
@@ -33,7 +33,7 @@ static void advertisement_set(struct trial *t, const char *spec)
 	api_mergef(&t->s, API_L2ADVERTISEMENT, NS "/all", "{'spec':{%s}}", spec);
 }
 
-/* ---- the owner fails ---- */
+/* ---- failures of the VIP's owner ---- */
 
 static void power_loss(struct trial *t)
 {
@@ -168,7 +168,7 @@ static void boot_proxy_not_ready(struct trial *t)
 	expect_served(t, 30 * S);
 }
 
-/* ---- links ---- */
+/* ---- link failures ---- */
 
 static void carrier_loss(struct trial *t)
 {
@@ -224,8 +224,8 @@ static void peer_ip_change(struct trial *t)
 }
 
 /*
- * An isolated node is reconnected. No carrier change signals this, so the node is allowed 4 s to
- * release its VIPs.
+ * An isolated node is reconnected. No carrier change signals the reconnection, so the node is
+ * allowed 4 s to release its VIPs.
  */
 static void isolation_heals(struct trial *t)
 {
@@ -254,7 +254,7 @@ static void heartbeats_blocked(struct trial *t)
 	expect_served(t, BRIEFLY);
 }
 
-/* ---- no VIP moves ---- */
+/* ---- faults that must not move a VIP ---- */
 
 static void ports_closed(struct trial *t)
 {
@@ -366,7 +366,7 @@ static void no_health_port(struct trial *t)
 	restart_speakers(t);
 }
 
-/* ---- tenants ---- */
+/* ---- faults caused by a tenant's Services ---- */
 
 static void service_ignore(struct trial_service *svc)
 {
@@ -489,8 +489,9 @@ static void annotation_without_proxy(struct trial *t)
 }
 
 /*
- * The victim's pod network fails, and then its container runtime. In a two-node cluster, its
- * speaker dies before it can run the control probes.
+ * The pod network of the VIP's owner fails, and then that node's container runtime. In a two-node
+ * cluster, the node's speaker dies before it can run the control probes, which test the same
+ * Service through the other node for comparison.
  */
 static void pod_network_then_runtime(struct trial *t)
 {

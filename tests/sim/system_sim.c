@@ -22,8 +22,8 @@
 #include "tests/sim/system.h"
 
 #define SERVICES        5
-#define ADDRESSES       (SERVICES + 1) /* s0 has a second IP from another pool. */
-#define SECOND_IP       256            /* index of 192.0.3.1 */
+#define ADDRESSES       (SERVICES + 1) /* Service s0 has a second IP from another pool. */
+#define SECOND_IP       256            /* address(SECOND_IP) is 192.0.3.1. */
 #define FAULTS          7
 #define START           (10 * S) /* time for all speakers to start */
 #define SAMPLE_INTERVAL (20 * MS)
@@ -33,16 +33,17 @@
 /* Bounds for a single fault, including network latency. */
 #define FAILOVER_MAX (650 * MS)
 #define HANDOVER_MAX (120 * MS)
-#define START_MAX    (8 * S) /* Time allowed for a new speaker to plan every Service. */
+#define START_MAX    (8 * S) /* Time allowed for a new speaker to reconcile every Service. */
 
 /* The desired state and the active faults. */
 struct testbed {
 	struct sim s;
-	bool mixed;                 /* Some speakers send no heartbeats, like MetalLB's. */
-	usec_t restart_grace;       /* The speakers' restart grace period; 0 selects the default. */
-	bool restarts_only;         /* Speakers only restart or stall, so no VIP may move. */
-	unsigned owners[ADDRESSES]; /* with restarts_only: all owners seen, as a bit set */
-	bool partial;               /* The run includes partial node failures. */
+	bool mixed;           /* Some speakers send no heartbeats, like MetalLB's. */
+	usec_t restart_grace; /* The speakers' restart grace period; 0 selects the default. */
+	bool restarts_only;   /* Speakers only restart or stall, so no VIP may move. */
+	/* If restarts_only is set: a bitmask of all nodes that have owned each VIP. */
+	unsigned owners[ADDRESSES];
+	bool partial; /* The run includes partial node failures. */
 	bool excluded[NODES_MAX];
 	bool exists[SERVICES];
 	/*
@@ -50,7 +51,11 @@ struct testbed {
 	 * was none. An Event counts as confirmed once that node has written its status object.
 	 */
 	unsigned confirmed_event_node[SERVICES], last_event_node[SERVICES];
-	unsigned local; /* the Service with policy Local; see `pods` */
+	/*
+	 * Index of the Service with externalTrafficPolicy Local. `pods` marks the nodes that run
+	 * this Service's pods.
+	 */
+	unsigned local;
 	bool pods[NODES_MAX];
 	unsigned n_cut, n_peers, n_invalid_peers;
 	bool filtered, partitioned, was_cut;
@@ -144,7 +149,10 @@ static void log_owners(struct sim *s, unsigned a)
 	}
 }
 
-/* Each side of a partition is checked separately. */
+/*
+ * Returns whether VIP `a` has exactly one owner on each side of a partition that has an eligible
+ * node.
+ */
 static bool has_single_owner(const struct testbed *t, unsigned a)
 {
 	unsigned n_eligible[2] = {0};
@@ -193,8 +201,8 @@ static void starts_check(struct sim *s)
 static usec_t violation_max(const struct testbed *t)
 {
 	/*
-	 * On a second network, a new speaker cannot do proxy ARP for a dead speaker. It waits for
-	 * that speaker to return, so allow more time.
+	 * On a second network, a new speaker cannot do proxy ARP for a dead speaker. The new
+	 * speaker waits for the dead speaker to return, so allow more time.
 	 */
 	for (unsigned i = 0; t->s.n_networks > 1 && i < t->s.n; i++)
 		if (t->s.nodes[i].kubelet_dead && !t->s.nodes[i].speaker && !t->s.nodes[i].off)
@@ -272,7 +280,7 @@ static void status_check(struct sim *s, unsigned k)
 	buf_fini(&actual);
 }
 
-/* Every node's plan must name the actual owner. */
+/* Checks that every speaker's decision for Service k names the VIP's actual owner. */
 static void reason_check(struct sim *s, unsigned k)
 {
 	char key[24];
@@ -297,7 +305,7 @@ static void reason_check(struct sim *s, unsigned k)
 
 /*
  * Tracks the last nodeAssigned Event. Nodes learn about interim owners from status objects, so an
- * owner that released the VIP before writing one is ignored.
+ * owner that released the VIP before writing its status object is ignored.
  */
 static void on_event(struct sim *s, unsigned i, const struct outbox_item *item)
 {
@@ -480,7 +488,7 @@ static void filter_fault(struct testbed *t)
 
 	/*
 	 * With blocked ports, speakers rely on Pod readiness. Skip this fault if a node may be
-	 * unable to see Pod readiness, or if BGP sessions could delay it.
+	 * unable to see Pod readiness, or if BGP sessions could delay readiness.
 	 */
 	if (t->partitioned || t->n_cut > 0 || t->n_peers + t->n_invalid_peers > 0)
 		return;
@@ -598,8 +606,12 @@ static void object_fault(struct testbed *t)
 	struct sim *s = &t->s;
 	unsigned k = rand_below(s, ARRAY_SIZE(peers) + ARRAY_SIZE(pools) + 1);
 
+	/*
+	 * Some invalid peers never establish a session, which delays Pod readiness; see
+	 * filter_fault().
+	 */
 	if (k < ARRAY_SIZE(peers) && t->filtered)
-		return; /* Some of these sessions never come up; see filter_fault(). */
+		return;
 	t->n_invalid_peers += k < ARRAY_SIZE(peers);
 
 	sim_log(s, "creating invalid object %u", k);
@@ -757,7 +769,7 @@ static void repair_all(struct testbed *t)
 	t->last_fault = s->now;
 }
 
-/* ---- a run ---- */
+/* ---- running one seed ---- */
 
 static struct testbed *testbed_new(unsigned seed, bool trace)
 {
@@ -776,7 +788,7 @@ static void testbed_free(struct testbed *t)
 	free(t);
 }
 
-/* Starts the cluster and waits for the initial plans. */
+/* Starts the cluster and waits until the speakers have reconciled every Service once. */
 static void testbed_start(struct testbed *t)
 {
 	struct sim *s = &t->s;
@@ -877,8 +889,8 @@ static void block_all_ports(struct testbed *t, unsigned i)
 static const struct single_fault {
 	const char *name;
 	void (*inject)(struct testbed *t, unsigned i);
-	usec_t max_outage;    /* time without exactly one owner */
-	usec_t restart_grace; /* 0: the default */
+	usec_t max_outage;    /* longest allowed time without exactly one owner */
+	usec_t restart_grace; /* The restart grace period; 0 selects the default. */
 } single_faults[] = {
 	{"speaker killed", kill_speaker, FAILOVER_MAX, 0},
 	{"speaker replaced", replace_speaker, HANDOVER_MAX, 0},

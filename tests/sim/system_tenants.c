@@ -25,7 +25,7 @@
 
 struct pool_config {
 	bool exists, renamed, ipv6;
-	bool hostile_only;    /* serviceAllocation selects only the hostile namespace */
+	bool hostile_only;    /* The pool's serviceAllocation selects only the hostile namespace */
 	unsigned first, last; /* last octets of the range's first and last IP */
 };
 
@@ -159,7 +159,7 @@ static void disturb_leader(struct sim *s)
 	}
 }
 
-/* Creates the Services in an order that a fresh allocation would not reproduce. */
+/* Creates the Services so that allocating from scratch would give them different IPs. */
 static void populate(struct scenario *t)
 {
 	struct sim *s = &t->s;

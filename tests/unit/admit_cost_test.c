@@ -13,7 +13,7 @@
 
 #define SMALL 100 /* pools in the cluster */
 #define LARGE 400
-/* Divides the maximum object size, because sanitizer builds are slow. */
+/* The maximum object size is divided by this number, because sanitizer builds are slow. */
 #define SIZE_DIVISOR 4
 /*
  * Maximum basic blocks per review at the reduced object size. At this limit, a full-size review

@@ -50,7 +50,7 @@ static int setup(void **state)
 	(void)state;
 	pools[0] = decode(API_IPADDRESSPOOL, POOL("a", "\"10.0.0.0/24\""));
 	pools[1] = decode(API_IPADDRESSPOOL, POOL("b", "\"10.1.0.0/24\""));
-	/* A preexisting error: z overlaps b. */
+	/* A preexisting error: pool z overlaps pool b. */
 	pools[2] = decode(API_IPADDRESSPOOL, POOL("z", "\"10.1.0.0/25\""));
 	peers[0] = decode(API_BGPPEER, PEER("p", ",\"bfdProfile\":\"f\""));
 	for (size_t i = 0; i < ARRAY_SIZE(services); i++) {
@@ -318,7 +318,10 @@ static void test_sizes(void **state)
 	assert_in_range(out.len, 1, ADMIT_REASON_MAX + 500);
 }
 
-/* A denial records whether other objects caused it, as they may just have been deleted. */
+/*
+ * A denial records whether a conflict with other objects caused it, because those objects may just
+ * have been deleted.
+ */
 static void test_denial_caused_by_other_objects(void **state)
 {
 	static const struct {
@@ -345,13 +348,19 @@ static void test_denial_caused_by_other_objects(void **state)
 	assert_true(outcome.conflict_only);
 }
 
-/* Subsequent reviews wait only for writes that change an object. */
+/*
+ * A review reports whether its request changes the object. Later reviews wait for the cache to
+ * catch up only after such a change.
+ */
 static void test_changes(void **state)
 {
 #define LABELED "{\"kind\":\"IPAddressPool\",\"apiVersion\":\"metallb.io/v1beta1\","
 	static const char a[] = POOL("c", "\"10.2.0.0/24\"");
 	static const char *const old[] = {
-		/* Identical, different addresses, different labels, no old object. */
+		/*
+		 * The old object is, in order: identical, different in addresses, different in
+		 * labels, and absent.
+		 */
 		a, POOL("c", "\"10.3.0.0/24\""),
 		LABELED
 		"\"metadata\":{\"name\":\"c\",\"namespace\":\"n\",\"labels\":{\"x\":\"y\"}},"

@@ -187,7 +187,7 @@ static void test_priority_and_names(void **state)
 	add_pool(&f, "c", "10.0.2.0/32", NULL);
 	f.pools[1].has_allocation = f.pools[2].has_allocation = true;
 	f.pools[1].namespaces = f.pools[2].namespaces = (struct strs){ns, 1};
-	f.pools[2].priority = 5; /* b has no priority and ranks after c. */
+	f.pools[2].priority = 5; /* Pool b has no priority and ranks after pool c. */
 	start(&f, false);
 	assert_string_equal(allocate(&f, make_service("d/a", "", 80), v4), "10.0.2.0");
 	assert_string_equal(allocate(&f, make_service("d/b", "", 80), v4), "10.0.1.0");

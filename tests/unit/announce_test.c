@@ -57,7 +57,7 @@ static void test_election_order(void **state)
 	announce_elect_rank(c, 3, &ip);
 	assert_string_equal(c[0].node, "node3");
 	assert_string_equal(c[1].node, "node1");
-	c[2].score = 1; /* node2: a preference beats every hash */
+	c[2].score = 1; /* node2 is preferred, so it wins regardless of the hashes. */
 	announce_elect_rank(c, 3, &ip);
 	assert_string_equal(c[0].node, "node2");
 	assert_string_equal(c[1].node, "node3");
@@ -221,14 +221,14 @@ static void test_reasons(void **state)
 		 ANNOUNCE_INVALID_IP, ANNOUNCE_INVALID_IP},
 		{POOL L2 BGP SERVICE("s", "", ", loadBalancerClass: other", "192.168.1.240"),
 		 ANNOUNCE_OTHER_CLASS, ANNOUNCE_OTHER_CLASS, ANNOUNCE_OTHER_CLASS},
-		/* policy Local: only nodes with an endpoint */
+		/* With externalTrafficPolicy Local, only nodes with an endpoint announce. */
 		{POOL L2 BGP SERVICE("s", "", ", externalTrafficPolicy: Local", "192.168.1.240")
 			 SLICE("s", READY("node1")),
 		 ANNOUNCE_YES, ANNOUNCE_NOT_OWNER, ANNOUNCE_NO_LOCAL_ENDPOINTS},
 		{POOL L2 BGP SERVICE("s", "", ", externalTrafficPolicy: Local", "192.168.1.240")
 			 SLICE("s", READY("node3")),
 		 ANNOUNCE_YES, ANNOUNCE_YES, ANNOUNCE_YES},
-		/* not ready, but serving while it terminates */
+		/* A terminating endpoint counts if it is serving, although it is not ready. */
 		{POOL L2 BGP SERVICE("s", "", "", "192.168.1.240")
 			 SLICE("s", "{addresses: [10.0.0.1], conditions: {ready: false, "
 				    "serving: true, terminating: true}}"),
@@ -249,7 +249,7 @@ static void test_reasons(void **state)
 			 SERVICE("s", ", labels: {app: a}", "", "192.168.1.240")
 				 SLICE("s", READY("node1")),
 		 ANNOUNCE_YES, ANNOUNCE_NO_ADVERTISEMENT, ANNOUNCE_NO_ADVERTISEMENT},
-		/* preferences beat the hash */
+		/* preferredNodeSelectors take precedence over the hash election. */
 		{POOL CUSTOM("L2Advertisement", "l2",
 			     "{preferredNodeSelectors: [{weight: 10, preference: {matchLabels: "
 			     "{zone: node1}}}]}") SERVICE("s", "", "", "192.168.1.240")
@@ -361,7 +361,10 @@ static void test_shared_ip(void **state)
 	assert_true(announce_precedes(1, "a/a", 1, "a/b"));
 	assert_false(announce_precedes(2, "a/a", 1, "z/z"));
 
-	/* An old Service that joins a shared IP must not take precedence. */
+	/*
+	 * An old Service that joins a shared IP must not take precedence over the Services that
+	 * already use the IP.
+	 */
 	struct api_condition allocated = {.type = SERVICE_CONDITION_ALLOCATED,
 					  .last_transition = 9};
 	struct service svc = {.obj.meta.created = 1, .conditions = &allocated};
@@ -461,7 +464,8 @@ static void test_spread_weights(void **state)
 		for (size_t k = 0; k < ip->n_shares; k++)
 			buf_printf(&text, "%s=%u ", ip->shares[k].node, ip->shares[k].pods);
 		assert_string_equal(buf_str(&text), cases[i].shares);
-		assert_int_equal(w->d[1].l2.ips[0].n_shares, 0); /* the policy is Cluster */
+		/* This Service has externalTrafficPolicy Cluster. */
+		assert_int_equal(w->d[1].l2.ips[0].n_shares, 0);
 	}
 	cluster_free(w);
 }
@@ -554,8 +558,8 @@ static void test_two_pools(void **state)
 }
 
 /*
- * In MetalLB mode, IPs from two pools are not announced. Otherwise, an IP without a pool does not
- * affect the Service's other IP.
+ * Without the multiple_pools option, IPs from two pools are not announced, as in MetalLB. With the
+ * option, an IP without a pool does not affect the Service's other IP.
  */
 static void test_two_pools_gate(void **state)
 {

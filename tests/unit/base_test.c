@@ -360,7 +360,7 @@ static void test_table(void **state)
 	}
 	assert_int_equal(n, 500);
 	assert_int_equal(table_count(&t), 500);
-	/* churn must not grow the entries without bound */
+	/* Repeated inserts and deletes must not grow the table without bound. */
 	for (int i = 0; i < 100000; i++) {
 		table_set(&t, "x", &values[0]);
 		table_del(&t, "x");

@@ -192,7 +192,7 @@ static void test_removal(void **ctx)
 		assert_true(now < 2 * BFD_LINGER);
 	}
 	assert_in_range(sent, 2, 4);
-	assert_int_equal(e.n_events, 1); /* Removal emits no Down event. */
+	assert_int_equal(e.n_events, 1); /* Removing a session emits no Down event. */
 	bfd_engine_fini(&e);
 }
 
@@ -255,7 +255,8 @@ static void test_staggered_start(void **ctx)
 	}
 	bfd_engine_init(&e, &counting);
 	bfd_engine_set(&e, cfgs, ARRAY_SIZE(cfgs), 0);
-	bfd_engine_set(&e, cfgs, ARRAY_SIZE(cfgs), 0); /* idempotent */
+	/* Setting the same sessions again changes nothing. */
+	bfd_engine_set(&e, cfgs, ARRAY_SIZE(cfgs), 0);
 	for (usec_t now = 0; now <= USEC_PER_SEC; now += BFD_START_GAP) {
 		bfd_engine_tick(&e, now);
 		size_t n = drain(&e, now, &out);
@@ -295,7 +296,10 @@ static void test_config(void **ctx)
 		{1, 0, 1, "", true, false, 0, false},
 		{1, 0, 1, "", false, false, 0, true},
 		{1, 0, 1, "", false, false, 3, false},
-		/* eBGP by localASN, but ebgpMultiHop is invalid */
+		/*
+		 * localASN makes this session eBGP, but ebgpMultiHop cannot be set because myASN
+		 * equals peerASN.
+		 */
 		{1, 2, 1, "", false, false, 0, true},
 		{1, 2, 2, "", false, false, 0, true},
 		{1, 0, 0, "internal", false, false, 0, true},
@@ -348,7 +352,7 @@ static void test_config(void **ctx)
 	assert_int_equal(got.params.echo, 0);
 }
 
-/* Returns the length of the echo packet that is due, or 0. */
+/* Returns the length of the echo packet that is due, or 0 if none is due. */
 static size_t next_echo(struct bfd_engine *e, usec_t now, uint8_t out[BFD_ECHO_MAX])
 {
 	struct bfd_send send;

@@ -139,7 +139,10 @@ static void test_detection(void **ctx)
 	(void)ctx;
 	start(&s, false, 50);
 	bring_up(&s);
-	/* Remote Detect Mult times the larger of the remote TX and local RX intervals. */
+	/*
+	 * The detection time is the remote Detect Mult times the larger of the remote TX and local
+	 * RX intervals.
+	 */
 	assert_int_equal(bfd_session_detection_time(&s), 300 * MS);
 	bfd_session_tick(&s, 300 * MS - 1, &max_random);
 	assert_int_equal(s.state, BFD_UP);

@@ -41,7 +41,7 @@ static const struct bgp_fsm_params params = {
 struct transition {
 	enum bgp_state next;
 	unsigned acts;
-	uint8_t code, subcode; /* of the NOTIFICATION */
+	uint8_t code, subcode; /* error code and subcode of the expected NOTIFICATION */
 };
 
 #define STAY(st)                                                                                   \

@@ -22,7 +22,7 @@ struct fixture {
 	struct bgp_peer *peer;
 	usec_t now;
 	size_t connects;  /* connection attempts */
-	struct buf trace; /* "open keepalive update gshut withdraw eor cease/2 ..." */
+	struct buf trace; /* The sent messages as text, such as "open keepalive update eor". */
 	struct buf wire;  /* sent bytes that are not yet parsed */
 };
 
@@ -89,7 +89,7 @@ static void sync_io(struct fixture *w)
 		c->is_open = true;
 		w->connects++;
 		bgp_peer_connected(w->peer, i, &local, w->now);
-		i--; /* Repeat to send the OPEN. */
+		i--; /* Process this connection again to send the OPEN. */
 	}
 	w->router.shared.events.n = 0;
 }
@@ -222,7 +222,7 @@ static void test_persistent_failure_is_reported_again(void **state)
 	fixture_free(w);
 }
 
-/* ---- drains ---- */
+/* ---- draining routes ---- */
 
 static void test_drain_keeps_the_session(void **state)
 {
@@ -313,7 +313,7 @@ static void test_drain_without_routes_is_immediate(void **state)
 	fixture_free(w);
 }
 
-/* A peer that is replaced while its routes are withdrawn does not bring them back. */
+/* Reconfiguring a peer during a drain does not advertise the withdrawn routes again. */
 static void test_reconfiguration_during_drain(void **state)
 {
 	struct fixture *w = fixture_new(false);
@@ -333,7 +333,10 @@ static void test_reconfiguration_during_drain(void **state)
 	fixture_free(w);
 }
 
-/* RFC 4271, section 4.2. The router proposes 90 s and then stays silent. */
+/*
+ * The smaller hold time applies (RFC 4271, section 4.2). The router proposes 90 s and then stays
+ * silent.
+ */
 static void test_the_smaller_hold_time_applies(void **state)
 {
 	static const struct {

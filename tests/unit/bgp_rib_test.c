@@ -201,7 +201,10 @@ static void test_attributes_are_paced(void **state)
 		bgp_rib_set(&rib, &r, 1);
 		messages += drain(&rib, T0 + t).messages;
 	}
-	/* 2000 changes: the first announcement, the burst, then one a second */
+	/*
+	 * Despite 2000 changes, the only UPDATEs are the first advertisement, a burst of
+	 * BGP_PACE_BURST, and then one per second.
+	 */
 	assert_in_range(messages, 10, BGP_PACE_BURST + 11);
 	assert_false(bgp_rib_is_synced(&rib));
 	drain(&rib, bgp_rib_deadline(&rib));

@@ -124,7 +124,10 @@ static void test_redaction(void **state)
 	facts_fini(&f);
 }
 
-/* Parses a bundle of these two files. */
+/*
+ * Builds and parses a support bundle with `metadata` as bundle.json and `nodes` as
+ * resources/nodes.json.
+ */
 static bool parse(const char *metadata, const char *nodes, struct facts *f, struct err *err)
 {
 	_cleanup_(buf_fini) struct buf out = {0};

@@ -1,6 +1,6 @@
 /*
- * The bypass of endpoints on dead nodes: which ports, endpoints and conntrack entries it selects,
- * and for how long.
+ * Tests the rules that steer traffic away from endpoints on dead nodes: which ports, endpoints and
+ * conntrack entries are selected, and for how long.
  */
 #include "speaker/dataplane/bypass.h"
 
@@ -41,7 +41,7 @@ static struct api_object *decode(enum api_kind kind, char *text)
 	return obj;
 }
 
-/* Sets up one Service with one slice, while node b is dead. */
+/* Sets up one Service with one EndpointSlice, while node b is dead. */
 static void lab_set(struct lab *lab, const char *spec, const char *ports, const char *endpoints)
 {
 	static const char *const dead[] = {"b"};

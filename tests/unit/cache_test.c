@@ -1,6 +1,6 @@
 /*
- * The cache's watch requests and responses at each level of detail. The Table rows are shortened
- * captures from kube-apiserver 1.20.
+ * The cache's watch requests and responses for full objects and for the Table format. The Table
+ * rows are shortened captures from kube-apiserver 1.20.
  */
 #include "metallb/cache.h"
 
@@ -175,7 +175,8 @@ static void test_other_nodes_use_table_format(void **state)
 	assert_string_equal(labels_get(&node(&lab, "a")->obj.meta.labels, "zone"), "y");
 	assert_false(node(&lab, "a")->ready);
 	assert_null(node(&lab, "b"));
-	assert_non_null(node(&lab, "own")); /* unaffected by the other watch */
+	/* The watch for other Nodes does not affect the local Node. */
+	assert_non_null(node(&lab, "own"));
 	lab_fini(&lab);
 }
 

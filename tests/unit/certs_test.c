@@ -238,7 +238,9 @@ static void test_repair(void **state)
 	certs_fini(&other);
 }
 
-/* However often the CA is replaced, the bundle stays bounded, newest first. */
+/*
+ * However often the CA is replaced, the CA bundle has a bounded size and lists the newest CA first.
+ */
 static void test_bounded(void **state)
 {
 	struct certs c = {0};

@@ -536,7 +536,8 @@ static void nodes_and_scores(void **state)
 
 	const struct config_pool *p = config_find_pool(f.cfg, "p");
 
-	assert_int_equal(p->n_l2advs, 2); /* b and c are deduplicated */
+	/* Advertisements b and c are identical and count as one. */
+	assert_int_equal(p->n_l2advs, 2);
 	assert_int_equal(p->l2advs[0]->nodes.n, 2);
 	assert_string_equal(p->l2advs[0]->nodes.items[0], "n1");
 	assert_string_equal(p->l2advs[0]->scored_nodes.items[1], "n2");

@@ -110,7 +110,7 @@ static void test_round_trip(void **state)
 static const struct {
 	const char *object, *version, *want;
 } one_way_cases[] = {
-	/* Default values are not stored in the annotation. */
+	/* Default values are not stored in the annotation that preserves v1beta2 fields. */
 	{V2(NAME, PLAIN ",\"disableMP\":false,\"dualStackAddressFamily\":false"),
 	 "metallb.io/v1beta1", V1(NAME, PLAIN)},
 	/* 0 is the default port */
@@ -118,15 +118,18 @@ static const struct {
 	/* An omitted timer becomes 0s. */
 	{V1(NAME, BASE ",\"holdTime\":\"9s\""), "metallb.io/v1beta2",
 	 V2(NAME, BASE ",\"holdTime\":\"9s\",\"keepaliveTime\":\"0s\"")},
-	/* A field recorded as absent has since been set. */
+	/* A field that the conversion annotation records as absent has since been set. */
 	{V1(NAME SAVED("{\\\"absent\\\":[\\\"peerASN\\\",\\\"peerAddress\\\"]}"), PLAIN),
 	 "metallb.io/v1beta2", V2(NAME, PLAIN)},
-	/* An edited annotation is preserved if unparsable. Otherwise only valid fields apply. */
+	/*
+	 * If a user has made the conversion annotation unparsable, the annotation is preserved. If
+	 * the annotation parses, only its valid fields apply.
+	 */
 	{V1(NAME SAVED("garbage"), PLAIN), "metallb.io/v1beta2", V2(NAME SAVED("garbage"), PLAIN)},
 	{V1(NAME SAVED("{\\\"vrf\\\":5,\\\"localASN\\\":7,\\\"myASN\\\":9,\\\"absent\\\":3}"),
 	    PLAIN),
 	 "metallb.io/v1beta2", V2(NAME, PLAIN ",\"localASN\":7")},
-	/* the same version */
+	/* Converting to the same version changes nothing. */
 	{V2(NAME, PLAIN ",\"vrf\":\"red\""), "metallb.io/v1beta2",
 	 V2(NAME, PLAIN ",\"vrf\":\"red\"")},
 	/* Unknown fields are preserved. */

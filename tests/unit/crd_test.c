@@ -259,7 +259,10 @@ static void crds_name_their_kinds(void **state)
 				assert_string_equal(text_of(v, "name"), info->version);
 				stored++;
 			}
-			/* BGPSession has no status subresource, so one request writes it. */
+			/*
+			 * BGPSession has no status subresource, so one request writes the whole
+			 * object.
+			 */
 			assert_int_equal(!get(get(v, "subresources"), "status"),
 					 k == API_BGPSESSION);
 		}

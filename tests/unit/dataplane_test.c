@@ -1,6 +1,6 @@
 /*
- * The netlink messages for each rule change. tests/e2e/test_data_plane.py and
- * test_keep_connections.py cover what the rules do in the kernel.
+ * Tests the netlink messages generated for each change to the data plane's rules.
+ * tests/e2e/test_data_plane.py and test_keep_connections.py cover what the rules do in the kernel.
  */
 #include <linux/rtnetlink.h>
 

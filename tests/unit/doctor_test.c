@@ -194,9 +194,9 @@ static void test_status(void **state)
 	json_object_put(doc);
 }
 
-/* ---- moves ---- */
+/* ---- history of VIP moves ---- */
 
-/* Sets the node that announces a/web, or none if `node` is empty. */
+/* Sets the node that announces Service a/web, or none if `node` is empty. */
 static void set_owner(struct facts *f, const char *node)
 {
 	_cleanup_free_ char *item = xasprintf(
@@ -209,7 +209,7 @@ static void set_owner(struct facts *f, const char *node)
 	k->value = json_tokener_parse(*node ? item : "{\"items\":[]}");
 }
 
-/* Sets a current nodeAssigned Event for a/web from the speaker on `node`. */
+/* Sets a current nodeAssigned Event for Service a/web from the speaker on `node`. */
 static void set_event(struct facts *f, const char *node, const char *why)
 {
 	_cleanup_free_ char *item =
@@ -354,8 +354,8 @@ static void test_status_of_large_cluster(void **state)
 }
 
 /*
- * With all VIPs on one node, rebalancing moves VIPs to their hash winners until they are evenly
- * distributed.
+ * With all VIPs on one node, rebalancing moves VIPs to the nodes that win their hash elections
+ * until the VIPs are evenly distributed.
  */
 static void test_rebalance(void **state)
 {
@@ -558,11 +558,12 @@ static void test_active_controller_detection(void **state)
 		const char *deployments; /* spec and status of one Deployment, or "" */
 		bool active;
 	} steps[] = {
-		{1, "spec: {replicas: 1}, status: {}", true}, /* may be starting */
+		/* The controller may still be starting. */
+		{1, "spec: {replicas: 1}, status: {}", true},
 		{50, "spec: {replicas: 1}, status: {readyReplicas: 1}", true},
 		{100, "spec: {replicas: 1}, status: {readyReplicas: 0}", true},
 		{109, "spec: {x: 1}, status: {readyReplicas: 0}", true},
-		/* down for 1 min */
+		/* The controller has had no ready replica for one minute. */
 		{111, "spec: {replicas: 1}, status: {readyReplicas: 0}", false},
 		{120, "spec: {replicas: 1}, status: {readyReplicas: 1}", true},  /* recovered */
 		{121, "spec: {replicas: 0}, status: {readyReplicas: 1}", false}, /* scaled down */

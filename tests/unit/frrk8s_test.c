@@ -17,7 +17,7 @@
 #include "speaker/frrk8s/configuration.h"
 #include "speaker/frrk8s/sync.h"
 
-/* ---- the spec ---- */
+/* ---- rendering the FRRConfiguration spec ---- */
 
 struct objs {
 	struct bgppeer *peers[8];
@@ -133,8 +133,9 @@ static json_object *spec_of(const char *yaml, const struct route *routes, bool p
 		.pass_secrets = pass_secrets,
 	};
 
+	/* Reverse the peers, because their order must not matter. */
 	for (size_t i = 0; i < cfg->n_peers; i++)
-		peers[i] = &cfg->peers[cfg->n_peers - 1 - i]; /* their order must not matter */
+		peers[i] = &cfg->peers[cfg->n_peers - 1 - i];
 	while (in.n_routes < ROUTES_MAX && routes[in.n_routes].prefix) {
 		built[in.n_routes] = route_make(&routes[in.n_routes], a);
 		in.n_routes++;
@@ -387,7 +388,7 @@ static void test_lifecycle(void **state)
 	assert_true(want(&s, WANTED));
 	assert_false(want(&s, WANTED));
 	assert_int_equal(frr_sync_next(&s), FRR_UPDATE);
-	/* the server added a default */
+	/* The API server adds a default value, which must not trigger another update. */
 	complete(&s, WANTED, OBJECT("3", DEFAULTED));
 	observe(&s, OBJECT("3", DEFAULTED));
 	assert_int_equal(frr_sync_next(&s), FRR_NOTHING);

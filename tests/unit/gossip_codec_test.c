@@ -57,7 +57,7 @@ static void roundtrip(const char *name, const uint8_t *msg, size_t len)
 	struct gsp_msg m;
 
 	if (msg[0] == GSP_USER)
-		return; /* raw bytes follow */
+		return; /* User messages hold raw bytes, so there is nothing to decode. */
 	const char *why = gsp_decode((enum gsp_type)msg[0], &r, &m);
 	if (why)
 		fail_msg("%s: %s", name, why);
@@ -123,7 +123,7 @@ static void check_push_pull(const char *name, const uint8_t *msg, size_t len)
 
 	assert_null(gsp_decode(GSP_PUSH_PULL, &r, &head));
 	gsp_encode(GSP_PUSH_PULL, &head, &again);
-	/* release 0.2.2 wrote a length above 127 in an unsigned format */
+	/* memberlist 0.2.2 encoded lengths above 127 as unsigned MessagePack integers. */
 	if (strncmp(name, "022", 3) == 0 && (uint8_t)again.data[again.len - 3] == 0xd1)
 		again.data[again.len - 3] = (char)0xcd;
 	for (int64_t i = 0; i < head.nodes; i++) {
@@ -314,7 +314,10 @@ static void test_encrypt(void **state)
 	}
 }
 
-/* Builds a vector's plaintext: literal, zeros, or generated as "lcg mod M, N bytes". */
+/*
+ * Builds a test vector's plaintext, which is literal bytes, zeros, or the output of a linear
+ * congruential generator ("lcg mod M, N bytes").
+ */
 static void make_plain(struct json_object *v, struct buf *out)
 {
 	struct json_object *plain;

@@ -204,7 +204,7 @@ static void decompression_bombs(void **state)
 	bomb((size_t)GSP_PLAIN_MAX + 1, &one);
 	assert_non_null(gsp_unpack((const uint8_t *)one.data, one.len, count_bytes, &got));
 	assert_int_equal(got, 0);
-	/* Twenty parts that exceed the limit only in total. */
+	/* A compound message whose 20 parts exceed the decompressed size limit only in total. */
 	bomb(GSP_PLAIN_MAX / 10, &part);
 	for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
 		parts[i] = (struct gsp_bytes){(const uint8_t *)part.data, part.len};
@@ -221,7 +221,7 @@ static void forged_members(void **state)
 	struct swim_config cfg = config();
 
 	(void)state;
-	cfg.keyring.n = 0; /* equivalent to an attacker who has the key */
+	cfg.keyring.n = 0; /* Disabling encryption simulates an attacker who has the key. */
 	struct swim *s = engine(&cfg);
 	struct swim_member m;
 	size_t n = 0;
@@ -247,7 +247,7 @@ static void forged_members(void **state)
 	assert_int_equal(n, SWIM_MEMBERS_MAX);
 	struct seen seen = drain(s);
 
-	assert_int_equal(seen.drops, 101); /* self is one of the members */
+	assert_int_equal(seen.drops, 101); /* The local node also counts toward the member limit. */
 	assert_string_equal(seen.why, "too many members");
 	swim_free(s);
 }

@@ -51,7 +51,8 @@ static void test_peer(void **state)
 
 	(void)state;
 	assert_int_equal(gsp_peer_next_keys(&p, &none, keys), 0);
-	assert_int_equal(gsp_peer_next_keys(&p, &ring, keys), 2); /* unknown peer: all keys */
+	/* All keys are tried for an unknown peer. */
+	assert_int_equal(gsp_peer_next_keys(&p, &ring, keys), 2);
 	assert_int_equal(gsp_peer_key(&p, &ring), 0);
 
 	gsp_peer_used(&p, 1);
@@ -72,7 +73,7 @@ static void test_peer(void **state)
 	assert_in_range(offers, 10, 25);
 
 	gsp_peer_used(&p, 0);
-	gsp_peer_used(&p, 1); /* a reordered packet */
+	gsp_peer_used(&p, 1); /* A delayed packet arrives with the old key. */
 	assert_int_equal(gsp_peer_next_keys(&p, &ring, keys), 1);
 	assert_ptr_equal(keys[0], &ring.keys[0]);
 }
@@ -91,7 +92,7 @@ static void test_renew(void **state)
 	assert_int_equal(ring.n, 2);
 	assert_memory_equal(ring.keys[0].bytes, NEW, 16);
 	assert_memory_equal(ring.keys[1].bytes, OLD, 16);
-	files = ring_of(OLD, NEW); /* rollback */
+	files = ring_of(OLD, NEW); /* Roll back to the old key. */
 	assert_true(gsp_keyring_rotate(&ring, &files));
 	assert_memory_equal(ring.keys[0].bytes, OLD, 16);
 	assert_int_equal(ring.n, 2);

@@ -143,10 +143,14 @@ static int state_of(const struct swim *s, const char *name, uint32_t *inc)
 #define STEPS_MAX 6
 
 struct step {
-	enum gsp_type type; /* GSP_PING: end of the steps */
+	enum gsp_type type; /* GSP_PING marks the end of the steps. */
 	const char *node;
 	uint32_t inc;
-	const char *from; /* the accuser, or the last octet of the IP in an alive message */
+	/*
+	 * The node that sent a suspect or dead message, or the last octet of the IP in an alive
+	 * message.
+	 */
+	const char *from;
 };
 
 struct row {
@@ -458,7 +462,7 @@ static void test_suspicion_timeout(void **state)
 	assert_int_equal(state_of(s, "b", &inc), GSP_ST_DEAD);
 	assert_false(swim_member_is_usable(s, "b"));
 	run_until(s, START + 120 * USEC_PER_SEC, &sum);
-	assert_int_equal(state_of(s, "b", &inc), NO_STATE); /* reaped */
+	assert_int_equal(state_of(s, "b", &inc), NO_STATE); /* The dead member has been removed. */
 	swim_free(s);
 }
 
@@ -593,7 +597,7 @@ static void test_merge(void **state)
 	assert_int_equal(state_of(s, "new", &inc), GSP_ST_ALIVE);
 	assert_int_equal(inc, 4);
 	assert_int_equal(state_of(s, "gone", &inc), NO_STATE);
-	/* A remote dead state merges as suspect. */
+	/* A member that the peer reports as dead becomes only suspect locally. */
 	assert_int_equal(state_of(s, "known", &inc), GSP_ST_SUSPECT);
 	swim_free(s);
 	s = merged(&left, 1);
@@ -654,7 +658,10 @@ static void test_push_pull_with_invalid_count(void **state)
 	}
 }
 
-/* A stream completes exactly at its last byte, and bytewise parsing stays cheap at 1 MB. */
+/*
+ * A stream delivered one byte at a time completes exactly at its last byte, and parsing stays fast
+ * even for a 1 MB stream.
+ */
 static void test_stream_in_single_bytes(void **state)
 {
 	static const size_t counts[] = {0, 1, 15000};
@@ -764,7 +771,10 @@ static void test_formulas(void **state)
 	}
 }
 
-/* Delivers the output of `from`, dropping UDP unless `udp`. Returns the number of acked pings. */
+/*
+ * Delivers the output of `from` to `to`. UDP packets are dropped unless `udp` is true. Returns the
+ * number of acknowledged pings.
+ */
 static unsigned exchange(struct swim *from, struct swim *to, usec_t now, bool udp)
 {
 	unsigned replies = 0;

@@ -54,7 +54,8 @@ static void test_stale_cache(void **state)
 		usec_t now = i * SEC;
 
 		compare(&stale, old, changed, now);
-		compare(&stale, old, old, now); /* Another peer is just as stale. */
+		/* A second peer has the same stale cache version. */
+		compare(&stale, old, old, now);
 		compare(&idle, old, bookmarked, now);
 		compare(&ahead, changed, old, now);
 		compare(&busy, (struct cache_version){i, i}, (struct cache_version){i + 1, i + 1},
@@ -65,13 +66,14 @@ static void test_stale_cache(void **state)
 		assert_int_equal(local_cache_lag(&ahead, now), 0);
 		assert_int_equal(local_cache_lag(&busy, now), 0);
 	}
-	assert_int_equal(local_cache_lag(&stale, 20 * SEC), 0); /* No peer confirms the lag. */
+	/* The lag expires when no peer has recently reported a newer cache version. */
+	assert_int_equal(local_cache_lag(&stale, 20 * SEC), 0);
 	compare(&stale, changed, changed, 9 * SEC);
 	assert_int_equal(local_cache_lag(&stale, 9 * SEC), 0);
 	mesh_free(m);
 }
 
-/* Link N is named ethN. */
+/* Adds or updates the link with ifindex `n`, named eth<n>. */
 static void link_set(struct links *links, uint8_t n, bool carrier)
 {
 	struct nl_event e = {.type = NL_LINK_NEW,

@@ -10,13 +10,15 @@
 static void test_every_state_and_event(void **state)
 {
 	/*
-	 * One letter per node state, capitalized here: Unknown, startIng, Up, deGraded, Suspect,
-	 * Restarting, sTopped, Down, gossip Only.
+	 * Each character stands for a node state: ? = Unknown, I = Starting, U = Up, G = Degraded,
+	 * S = Suspect, R = Restarting, T = Stopped, D = Down, O = GossipOnly. In `next`, the row is
+	 * the event, the column is the current state, and the cell is the next state. A '.' means
+	 * that the event is ignored.
 	 */
 	static const char states[] = "?IUGSRTDO";
 	/* clang-format off */
 	static const char *const next[NODE_EVENT_COUNT] = {
-		/* '.': ignored              ?IUGSRTDO */
+		/* current state:            ?IUGSRTDO */
 		[NODE_EV_HEALTHY]         = "UU.UUUUUU",
 		[NODE_EV_FAULTY]          = "GGG.GGGGG",
 		[NODE_EV_NOT_READY]       = "R.RRR.III",
@@ -196,7 +198,8 @@ static void test_only_two_votes_shorten_the_poll(void **state)
 	health_publish_key(m->nodes[2].health, RECORD_VOTE, m->nodes[6].name, true);
 	mesh_run(m, MESH_TIMEOUT / 3);
 	assert_int_equal(mesh_view(m, 0, 6)->state, NODE_DOWN);
-	assert_int_equal(failures(m), 1); /* Nodes that reach the peer disregard the votes. */
+	/* Nodes that still reach node 6 ignore the votes that it is down. */
+	assert_int_equal(failures(m), 1);
 	mesh_free(m);
 }
 
@@ -407,7 +410,7 @@ static void test_key_rotation(void **state)
 	mesh_free(m);
 }
 
-/* ---- records ---- */
+/* ---- record replication ---- */
 
 static void publish_range(struct health *h, unsigned first, unsigned end, unsigned value)
 {
@@ -451,7 +454,10 @@ static void test_replication_with_loss_and_compaction(void **state)
 	expect_range(mesh_view(m, 2, 0), 100, 5100, 2);
 	assert_int_equal(failures(m), 0);
 
-	/* Node 2 misses deletions whose tombstones are dropped before it returns. */
+	/*
+	 * Node 2 stalls and misses record deletions. The deletion markers (tombstones) are
+	 * discarded before node 2 resumes.
+	 */
 	m->nodes[2].stalled = true;
 	publish_range(m->nodes[0].health, 5000, 5100, 2);
 	for (int i = 0; i < 1000; i++) {

@@ -12,10 +12,10 @@
 static const uint8_t message[] = {
 	1, U64(1), U64(2), U64(3), U64(4), U64(5), U64(6), U64(7), U64(8), U64(9),
 	1, 0, 1, 'a',                        /* offset 73: sender */
-	2, 0, 1, 'b',                        /* 77: recipient */
-	99, 0, 2, 0xff, 0xff,                /* 81: unknown TLV */
-	6, 0, 5, 4, 0, 1, 'k', 'v',          /* 86: claim record */
-	5, 0, 32, U64(10), U64(11), U64(12), U64(13), /* 94: cache versions */
+	2, 0, 1, 'b',                        /* offset 77: recipient */
+	99, 0, 2, 0xff, 0xff,                /* offset 81: unknown TLV */
+	6, 0, 5, 4, 0, 1, 'k', 'v',          /* offset 86: claim record */
+	5, 0, 32, U64(10), U64(11), U64(12), U64(13), /* offset 94: cache versions */
 	3, 0, 4, 10, 0, 0, 1,
 	4, 0, 4, 10, 0, 0, 2,
 };
@@ -43,12 +43,12 @@ static void test_heartbeat_layout(void **state)
 static void test_malformed_heartbeats(void **state)
 {
 	static const uint8_t patches[][2] = {
-		{8, 0},   /* session 0 */
-		{56, 9},  /* base after last */
-		{72, 7},  /* last after head */
+		{8, 0},   /* session ID 0 */
+		{56, 9},  /* sequence number `base` exceeds `last` */
+		{72, 7},  /* sequence number `last` exceeds `head` */
 		{73, 99}, /* no sender */
 		{80, 0},  /* NUL in a name */
-		{81, 5},  /* short cache versions */
+		{81, 5},  /* cache versions TLV is too short */
 		{89, 0},  /* record type 0 */
 		{91, 3},  /* key longer than its record */
 	};
@@ -91,7 +91,10 @@ static void test_largest_heartbeat_is_fully_authenticated(void **state)
 	}
 }
 
-/* The cipher's version byte is not authenticated, and version 0 would strip trailing "padding". */
+/*
+ * A heartbeat with a modified encryption version byte must be rejected. The byte is not
+ * authenticated, and version 0 would strip the last bytes of the plaintext as padding.
+ */
 static void test_cipher_version_cannot_be_changed(void **state)
 {
 	const struct gsp_keyring ring = {{{"0123456789abcdef", 16}}, 1};
@@ -129,7 +132,7 @@ static void test_tcp_checksums(void **state)
 	tcp_encode(&s, &f);
 	assert_int_equal(f.len, 74);
 	assert_int_equal(inet_checksum(f.data + 22, 32 + 20, 6 + 20), 0);
-	f.data[20] = 17; /* UDP */
+	f.data[20] = 17; /* Change the IP protocol to UDP. */
 	assert_false(tcp_decode(f.data, f.len, &s));
 }
 

@@ -14,6 +14,7 @@
 
 #include "metallb/ip.h"
 
+/* Parses an IP address. Fails the test if `text` is invalid. */
 static inline struct ip ip_of(const char *text)
 {
 	struct ip ip = {0};
@@ -22,7 +23,10 @@ static inline struct ip ip_of(const char *text)
 	return ip;
 }
 
-/* `user` points to the generator's uint32_t state. */
+/*
+ * Fills `buf` with `n` deterministic pseudorandom bytes. `user` points to the generator's uint32_t
+ * state.
+ */
 static inline void random_fill(void *user, void *buf, size_t n)
 {
 	uint32_t *x = user;

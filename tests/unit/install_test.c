@@ -31,7 +31,7 @@ struct server {
 	int version;
 	usec_t now;
 	bool announced; /* Service status objects exist. */
-	char last[200]; /* "why Kind name" of the last step */
+	char last[200]; /* The last corrective step, as "<reason> <kind> <name>". */
 };
 
 static struct json_object *parse(const char *text)
@@ -174,8 +174,8 @@ static bool advance(struct server *s)
 }
 
 /*
- * Runs until the planner takes a corrective step. Returns that step as "why Kind name", or "" if
- * there is no drift.
+ * Runs until the planner takes a corrective step. Returns that step as "<reason> <kind> <name>", or
+ * "" if there is no drift.
  */
 static const char *next_action(struct server *s)
 {
@@ -279,7 +279,7 @@ static void test_install_and_uninstall(void **state)
 	assert_non_null(*slot(&s, &kube_configmaps, HISTORY_NAME));
 	assert_int_equal(settle(&s), 0);
 
-	set_metallb(&s, NULL); /* Deleting the resource now uninstalls. */
+	set_metallb(&s, NULL); /* Deleting the MetalLB resource now uninstalls the speakers. */
 	settle(&s);
 	assert_null(*slot(&s, &kube_daemonsets, RENDER_SPEAKER));
 	assert_null(*slot(&s, &kube_configmaps, HISTORY_NAME));
@@ -311,7 +311,8 @@ static void test_withdraws_first(void **state)
 	s.announced = true;
 	set_metallb(&s, NULL);
 	assert_true(advance(&s) && advance(&s));
-	metallb_spec(&s, "", "{}"); /* recreated during withdrawal */
+	/* Recreate the MetalLB resource while the speakers are withdrawing. */
+	metallb_spec(&s, "", "{}");
 	settle(&s);
 	assert_string_equal(
 		render_annotation(*slot(&s, &kube_daemonsets, RENDER_SPEAKER), INSTALL_WITHDRAW),

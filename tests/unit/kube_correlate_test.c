@@ -98,8 +98,10 @@ static void test_memory_is_bounded(void **state)
 		snprintf(name, sizeof(name), "s%d", i);
 		assert_int_equal(emit(k, 0, name, "R", "m")->count, 1);
 	}
-	assert_ptr_equal(emit(k, 0, "busy", "R", "m"), busy);   /* in flight, so not evicted */
-	assert_int_equal(emit(k, 0, "s0", "R", "m")->count, 1); /* evicted */
+	/* An Event whose request is in flight is not evicted. */
+	assert_ptr_equal(emit(k, 0, "busy", "R", "m"), busy);
+	/* The Event for s0 was evicted, so its count restarts at 1. */
+	assert_int_equal(emit(k, 0, "s0", "R", "m")->count, 1);
 	assert_int_equal(emit(k, 0, name, "R", "m")->count, 2);
 	kube_correlate_free(k);
 }

@@ -28,7 +28,7 @@ static void fill(void *user, void *buf, size_t n)
 
 static const struct random_source no_jitter = {fill, NULL};
 
-/* The server: one Lease with optimistic concurrency. */
+/* A fake API server: one Lease with optimistic concurrency. */
 struct server {
 	struct json_object *lease;
 	int version;
@@ -94,7 +94,7 @@ static struct kube_elect *candidate(const char *identity)
 	return candidate_after(identity, NULL);
 }
 
-/* Serves the candidate's requests until it is idle. Returns their number. */
+/* Serves the candidate's requests until it is idle. Returns the number of requests. */
 static int settle(struct kube_elect *e, struct server *s, usec_t now)
 {
 	enum kube_elect_action action;
@@ -197,7 +197,7 @@ static void test_release_hands_over(void **state)
 
 /*
  * When a watch reports that the Lease is free (a hint), the candidate skips the retry period. The
- * API server still decides whether it gets the Lease.
+ * API server still decides whether the candidate gets the Lease.
  */
 static void test_hint(void **state)
 {
@@ -207,25 +207,28 @@ static void test_hint(void **state)
 	(void)state;
 	settle(one, &s, 0);
 	settle(two, &s, SEC);
-	kube_elect_notify_released(two, SEC + SEC / 10, NULL); /* still held */
+	/* The Lease is in fact still held. */
+	kube_elect_notify_released(two, SEC + SEC / 10, NULL);
 	assert_int_equal(settle(two, &s, SEC + SEC / 10), 1);
 	assert_false(kube_elect_is_held(two, SEC + SEC / 10));
 	assert_int_equal(settle(two, &s, SEC + SEC / 5), 0);
 	kube_elect_release(one, 2 * SEC);
 	settle(one, &s, 2 * SEC);
-	kube_elect_notify_released(one, 2 * SEC, s.lease); /* ignored after release */
+	/* A candidate that has released the Lease ignores the notification. */
+	kube_elect_notify_released(one, 2 * SEC, s.lease);
 	assert_int_equal(settle(one, &s, 2 * SEC), 0);
 	kube_elect_notify_released(two, 2 * SEC + 1, s.lease);
 	assert_int_equal(settle(two, &s, 2 * SEC + 1), 1); /* an update without a GET */
 	assert_true(kube_elect_is_held(two, 2 * SEC + 1));
-	kube_elect_notify_released(two, 2 * SEC + 2, s.lease); /* stale hint */
+	/* The notification is out of date. */
+	kube_elect_notify_released(two, 2 * SEC + 2, s.lease);
 	assert_int_equal(settle(two, &s, 2 * SEC + 2), 0);
 	kube_elect_free(one);
 	kube_elect_free(two);
 	json_object_put(s.lease);
 }
 
-/* The hint arrives while a GET with an older response is in flight. */
+/* A watch reports the Lease as free while a GET with an older response is in flight. */
 static void test_hint_during_get(void **state)
 {
 	struct server s = {0};
@@ -250,7 +253,7 @@ static void test_hint_during_get(void **state)
 	json_object_put(s.lease);
 }
 
-/* A stale hint causes an update conflict, followed by a GET. */
+/* An outdated report that the Lease is free causes an update conflict, followed by a GET. */
 static void test_stale_hint(void **state)
 {
 	struct server s = {0};
@@ -270,7 +273,7 @@ static void test_stale_hint(void **state)
 	assert_int_equal(settle(two, &s, SEC + 1), 2);
 	assert_false(kube_elect_is_leader(two));
 	assert_string_equal(kube_elect_holder(two), "three");
-	assert_int_equal(settle(two, &s, SEC + 2), 0); /* back to polling */
+	assert_int_equal(settle(two, &s, SEC + 2), 0); /* The candidate returns to polling. */
 	kube_elect_free(one);
 	kube_elect_free(two);
 	kube_elect_free(three);
@@ -318,7 +321,7 @@ static void test_renew_deadline(void **state)
 		}
 		assert_true(kube_elect_is_held(e, now));
 	}
-	assert_int_equal(stops, 1); /* each request is given half the renew deadline */
+	assert_int_equal(stops, 1); /* A request is canceled after half the renew deadline. */
 	assert_true(kube_elect_deadline(e) <= 10 * SEC);
 	kube_elect_tick(e, now);
 	assert_false(kube_elect_is_leader(e));
@@ -377,7 +380,7 @@ static void test_last_write_of_a_former_process(void **state)
 	assert_int_equal(json_object_deep_copy(s.lease, &seen, NULL), 0);
 	assert_int_equal(server_handle(&s, KUBE_ELECT_UPDATE, late, &response), 200);
 	kube_elect_recv(e, 2 * SEC, 200, seen);
-	/* Conflict, GET, update. */
+	/* Expect three requests: a conflicting update, a GET and a successful update. */
 	assert_int_equal(settle(e, &s, 2 * SEC), 3);
 	assert_true(kube_elect_is_held(e, 2 * SEC));
 	/* A renewal that arrives after the takeover conflicts. */
@@ -401,7 +404,7 @@ static void test_lost_response_to_successful_update(void **state)
 	assert_int_equal(kube_elect_output(e, 2 * SEC, 0, &body), KUBE_ELECT_UPDATE);
 	assert_int_equal(server_handle(&s, KUBE_ELECT_UPDATE, body, &ignored), 200);
 	kube_elect_recv(e, 3 * SEC, 0, NULL);
-	assert_int_equal(settle(e, &s, 5 * SEC), 2); /* get, update */
+	assert_int_equal(settle(e, &s, 5 * SEC), 2); /* one GET and one update */
 	assert_true(kube_elect_is_held(e, 14 * SEC));
 	assert_string_equal(record(&s, "leaseTransitions"), "0");
 	kube_elect_free(e);

@@ -123,7 +123,7 @@ static void test_retry_while_active_comes_due(void **state)
 	kube_queue_add(q, "a");
 	assert_pop(q, 0, "a");
 	kube_queue_retry(q, "a", 0);
-	assert_pop(q, 10 * MS, NULL); /* due, but still being worked on */
+	assert_pop(q, 10 * MS, NULL); /* The key is due, but is still being processed. */
 	kube_queue_done(q, "a");
 	assert_pop(q, 10 * MS, "a");
 	kube_queue_done(q, "a");

@@ -276,7 +276,8 @@ static void test_exec(void **state)
 	assert_string_equal(buf_str(&o.out), "one, two");
 	assert_string_equal(buf_str(&o.err), "oops");
 	assert_string_equal(buf_str(&o.status), "{}");
-	assert_false(exec_parse(BYTES("\x82\x81\x01\x01\x01\x01\x01"), &o)); /* masked */
+	/* A masked WebSocket frame is rejected. */
+	assert_false(exec_parse(BYTES("\x82\x81\x01\x01\x01\x01\x01"), &o));
 	assert_false(exec_parse(BYTES("HTTP"), &o));
 	assert_true(exec_parse(BYTES("\x82\x7f\xff\xff\xff\xff\xff\xff\xff\xff"), &o));
 	exec_fini(&o);

@@ -167,7 +167,8 @@ static void test_long_message_is_truncated(void **state)
 
 	(void)state;
 	memset(text, 'a', sizeof(text));
-	memcpy(text + KUBE_STATUS_TEXT_MAX - 1, "\xc3\xa9", 2); /* straddles the limit */
+	/* A two-byte UTF-8 character straddles the length limit. */
+	memcpy(text + KUBE_STATUS_TEXT_MAX - 1, "\xc3\xa9", 2);
 	f.text_len = sizeof(text);
 	kube_failure_format(&f, &out);
 	assert_int_equal(out.len,

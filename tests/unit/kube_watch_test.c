@@ -20,7 +20,11 @@
 /* The state machine and a text trace of its callbacks. */
 struct fixture {
 	struct kube_watch *w;
-	struct buf log; /* "+key " "~key " "-key " "synced " "[state] " "!problem " */
+	/*
+	 * Callback trace: "+key" (added), "~key" (updated), "-key" (deleted), "synced", "[state]"
+	 * and "!problem".
+	 */
+	struct buf log;
 	usec_t now;
 	const char *path;
 	unsigned n_problems; /* log messages at any level */
@@ -151,7 +155,7 @@ static const struct kube_source services[] = {{&kube_services, decode}};
 #define LIST(rv, items)     "{\"metadata\":{\"resourceVersion\":\"" rv "\"},\"items\":[" items "]}"
 #define EVENT(type, object) "{\"type\":\"" type "\",\"object\":" object "}\n"
 
-/* Lists a and b at resourceVersion 10 and starts the watch. */
+/* Lists Services a and b at resourceVersion 10 and starts the watch. */
 static void fixture_start(struct fixture *b)
 {
 	fixture_init(b, services, 1);
@@ -508,7 +512,10 @@ static void test_idle_watch_expires(void **state)
 	}
 }
 
-/* The writer requests a probe when the watch fails to deliver one of its writes. */
+/*
+ * The API writer requests a probe (a second, short watch request) when the watch fails to deliver
+ * one of the writer's own changes.
+ */
 static void test_probe_on_demand(void **state)
 {
 	struct fixture b;
@@ -522,7 +529,7 @@ static void test_probe_on_demand(void **state)
 	}
 	respond_to_probe(&b, 200, EVENT("DELETED", OBJ("a", "12", "x")), NULL);
 	assert_int_equal(kube_watch_output(b.w, b.now, &b.path), KUBE_WATCH_STOP);
-	kube_watch_probe(b.w, b.now); /* ignored while reconnecting */
+	kube_watch_probe(b.w, b.now); /* Probe requests are ignored while the watch reconnects. */
 	advance(&b);
 	assert_request(&b, "resourceVersion=10");
 	fixture_fini(&b);

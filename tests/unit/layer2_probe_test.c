@@ -28,7 +28,7 @@ static const struct random_source source = {random_fill, &random_state};
 struct host {
 	struct mac mac;
 	const char *ips[3];
-	bool all;           /* proxies every IP */
+	bool all;           /* replies with proxy ARP or NDP for every IP */
 	bool all_in_subnet; /* proxies 192.0.2.0/24 and 2001:db8:1::/64 */
 	unsigned n_ignored; /* number of initial requests to ignore */
 };
@@ -187,7 +187,7 @@ static void probe_results(void **state)
 	static const struct {
 		const char *name;
 		struct host hosts[2];
-		int taken_by; /* host index, or -1 if the IP is free */
+		int taken_by; /* Index of the host that uses the IP, or -1 if the IP is free. */
 		usec_t at_most;
 	} cases[] = {
 		{"no host", {{.mac = {{0}}}}, -1, 700 * MS},
@@ -255,7 +255,7 @@ static void proxy_router_is_classified_once(void **state)
 
 		snprintf(ip, sizeof(ip), "192.0.2.%u", 100 + i);
 		probe(&w, ip, START);
-		probe(&w, ip, START); /* already in progress */
+		probe(&w, ip, START); /* A second probe for the same IP is ignored. */
 	}
 	for (usec_t now = START; now < START + 2000 * MS; now += MS) {
 		while (responder_output(w.r, now, &f))
@@ -266,7 +266,10 @@ static void proxy_router_is_classified_once(void **state)
 		}
 	}
 	assert_int_equal(results, 10);
-	/* Three probes per VIP, plus two rounds for four control IPs and two node IPs. */
+	/*
+	 * Three probes per VIP, plus two rounds of requests that test whether the router does proxy
+	 * ARP: for four control IPs and two node IPs.
+	 */
 	assert_int_equal(w.requests, 10 * 3 + 2 * (4 + 2));
 	responder_free(w.r);
 }

@@ -248,7 +248,7 @@ static void test_arp_replies(void **state)
 	assert_true(mac_eq(&a.eth_dst, &peer_mac) && mac_eq(&a.eth_src, &our_mac));
 	assert_true(mac_eq(&a.sender_mac, &our_mac) && ip_eq(&a.sender_ip, &vip));
 	assert_true(mac_eq(&a.target_mac, &peer_mac) && ip_eq(&a.target_ip, &requester));
-	/* a probe (RFC 5227) is answered, too */
+	/* An ARP probe (RFC 5227) also gets a reply. */
 	assert_int_equal(recv_arp(r, 2, 1, "0.0.0.0", &peer_mac, "192.0.2.9", &reply),
 			 RESPONDER_REPLY);
 	assert_int_equal(recv_arp(r, 3, 1, "192.0.2.2", &peer_mac, "192.0.2.9", &reply),
@@ -381,7 +381,7 @@ static void test_burst(void **state)
 	assert_true(responder_output(r, 0, &f));
 	assert_null(arp_decode(&a, f.data, f.len));
 	assert_int_equal(a.op, ARP_OP_REPLY);
-	assert_int_equal(drain(r, 0), 2); /* the same on eth1 */
+	assert_int_equal(drain(r, 0), 2); /* eth1 also sends a request and a reply. */
 	for (int round = 1; round < RESPONDER_ROUNDS; round++) {
 		now += RESPONDER_INTERVAL;
 		assert_int_equal(responder_deadline(r), now);
@@ -434,7 +434,7 @@ static void test_released_vip_replies_without_announcing(void **state)
 
 /*
  * A proxy ARP reply has the owner's MAC address in its payload only. The Ethernet source is the
- * proxy's MAC address, or switches would learn the owner's on the wrong port.
+ * proxy's MAC address, or switches would learn the owner's MAC address on the wrong port.
  */
 static void test_proxy_replies_with_the_owners_mac(void **state)
 {
@@ -488,7 +488,7 @@ static void test_address_defense(void **state)
 
 	(void)state;
 	responder_set_nodes(r, &node, 1);
-	responder_defend(r, &c); /* not announced yet */
+	responder_defend(r, &c); /* The VIP is not announced yet, so it is not defended. */
 	announce(r, "192.0.2.9", NULL, now - 50 * USEC_PER_SEC);
 	announce(r, "2001:db8::9", NULL, now - 50 * USEC_PER_SEC);
 	for (usec_t t = now - 50 * USEC_PER_SEC; t < now; t += USEC_PER_SEC)
@@ -630,7 +630,8 @@ static void test_groups(void **state)
 
 	(void)state;
 	announce(r, "fd00::5", NULL, 0);
-	announce(r, "fd01::5", NULL, 0); /* the same group */
+	/* Both VIPs map to the same solicited-node multicast group. */
+	announce(r, "fd01::5", NULL, 0);
 	assert_true(responder_group_next(r, &g));
 	assert_true(g.join && g.ifindex == 2 && ip_eq(&g.group, &want));
 	assert_false(responder_group_next(r, &g));
@@ -654,7 +655,8 @@ static void test_conflicts(void **state)
 	struct responder_claim claim = {ip_of("192.0.2.9"), peer_mac, 2, 0};
 
 	(void)state;
-	assert_false(conflicts_add(c, &claim)); /* A single claim may be a failover. */
+	/* A single ARP claim for the VIP may come from a failover. */
+	assert_false(conflicts_add(c, &claim));
 	claim.when = CONFLICT_CONFIRM - 1;
 	assert_false(conflicts_add(c, &claim));
 	claim.when = CONFLICT_CONFIRM;

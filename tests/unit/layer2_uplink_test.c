@@ -171,7 +171,7 @@ static void test_failure_and_recovery(void **state)
 	assert_true(lab.broadcasts >= 1);
 	lab.replies = true;
 	run(&lab, TIMEOUT / UPLINK_FALL);
-	/* One reply is not enough. */
+	/* One reply is not enough to mark the gateway as alive. */
 	assert_int_equal(responder_uplink(lab.r, 1), RESPONDER_UPLINK_DEAD);
 	run(&lab, 2 * TIMEOUT);
 	assert_int_equal(responder_uplink(lab.r, 1), RESPONDER_UPLINK_ALIVE);
@@ -191,7 +191,7 @@ static void test_gateway_mac_changes(void **state)
 	lab.mac.b[5] = 2;
 	run(&lab, 5 * TIMEOUT);
 	assert_int_equal(responder_uplink(lab.r, 1), RESPONDER_UPLINK_ALIVE);
-	assert_int_equal(lab.changes, 3); /* alive, suspect, alive */
+	assert_int_equal(lab.changes, 3); /* The gateway became alive, suspect, and alive again. */
 	responder_free(lab.r);
 }
 

@@ -61,8 +61,8 @@ static void open_nonblocking(int fds[2])
 }
 
 /*
- * Forks `program` with ends[1] as stdout. Its argument is a pipe that the parent reads at
- * `result_fd`.
+ * Runs `program` in a child process with fds[1] as stdout, and returns the child's PID. The parent
+ * can read from `*result_fd` whatever `program` writes to `report_fd`.
  */
 static pid_t run(void (*program)(int report_fd), const int fds[2], int *result_fd)
 {
@@ -289,7 +289,7 @@ static void log_limited_lines(int report_fd)
 	(void)report_fd;
 	for (int i = 0; i < 100; i++)
 		log_write_limited(&l, LOG_WARN, "f", 1, "flood", "number", log_int(i), NULL);
-	l.next = 0; /* the interval is over */
+	l.next = 0; /* End the rate limit interval. */
 	log_write_limited(&l, LOG_WARN, "f", 1, "flood", "number", "100", NULL);
 	for (int i = 0; i < 100; i++)
 		log_limited(LOG_WARN, "here", NULL);
@@ -327,7 +327,10 @@ static void test_full_disk(void **state)
 	pid_t pid = run(log_some, fds, &result_fd);
 
 	assert_int_equal(read(result_fd, &dropped, sizeof(dropped)), sizeof(dropped));
-	assert_int_equal(dropped, 10); /* Failed drop notices are not counted. */
+	/*
+	 * A failure to write the notice about dropped lines does not count as another dropped line.
+	 */
+	assert_int_equal(dropped, 10);
 	assert_int_equal(status_of(pid), 0);
 	close(fds[0]);
 	close(result_fd);

@@ -29,7 +29,7 @@ static struct recording recording_open(const char *name)
 	struct recording r = {.f = fopen(path, "r")};
 
 	assert_non_null(r.f);
-	assert_true(getline(&r.line, &r.cap, r.f) > 0); /* the first title */
+	assert_true(getline(&r.line, &r.cap, r.f) > 0); /* Read the title of the first section. */
 	return r;
 }
 
@@ -96,7 +96,7 @@ static void test_events(void **state)
 
 	(void)state;
 	assert_true(section_apply(&r, "veth pair made", links));
-	assert_int_equal(usable(links, "eth0").ifindex, 0); /* not up */
+	assert_int_equal(usable(links, "eth0").ifindex, 0); /* eth0 is not up yet. */
 	assert_true(section_apply(&r, "both up", links));
 	assert_true(usable(links, "eth0").arp && usable(links, "eth0").ndp);
 	assert_true(ip_parse("fe80::ff:fe00:1", &ip));
@@ -215,7 +215,8 @@ static struct nl_event event_next(struct recording *r)
 	assert_true(netlink_parse(&p, &len, &e, &reason));
 	assert_null(reason);
 	assert_int_equal(len, 0);
-	assert_true(getline(&r->line, &r->cap, r->f) > 0 || feof(r->f)); /* the next title */
+	/* Read the title of the next section. */
+	assert_true(getline(&r->line, &r->cap, r->f) > 0 || feof(r->f));
 	return e;
 }
 
@@ -312,10 +313,11 @@ static void test_truncated(void **state)
 
 struct device {
 	unsigned ifindex;
-	const char *name, *kind, *slave_kind; /* kinds may be NULL */
-	unsigned flags, lower, master;        /* 0: none */
-	uint16_t hardware;                    /* 0: Ethernet */
-	uint32_t event, lower_netns;          /* 0: none */
+	const char *name, *kind, *slave_kind; /* `kind` and `slave_kind` may be NULL. */
+	/* `lower` and `master` are ifindexes, or 0 for none. */
+	unsigned flags, lower, master;
+	uint16_t hardware;           /* The ARPHRD_* link type; 0 selects Ethernet. */
+	uint32_t event, lower_netns; /* 0 omits the netlink attribute. */
 };
 
 static size_t attribute(uint8_t *at, uint16_t type, const void *value, size_t n)
@@ -407,7 +409,7 @@ static void test_vlan(void **state)
 	assert_int_equal(usable(links, "eth0.100").ifindex, 0);
 	assert_true(usable(links, "eth0").arp);
 	vlan.flags |= CARRIER;
-	vlan.name = "storage"; /* renamed, with the carrier back */
+	vlan.name = "storage"; /* Rename the VLAN, whose carrier is back. */
 	assert_true(device_update(links, &vlan));
 	assert_int_equal(usable(links, "eth0.100").ifindex, 0);
 	assert_int_equal(usable(links, "storage").ifindex, 5);
@@ -425,7 +427,8 @@ static void test_bond(void **state)
 	struct device two = {3, "eth1", NULL, "bond", UP | IFF_SLAVE | CARRIER, .master = 7};
 
 	(void)state;
-	assert_true(device_update(links, &one)); /* A member may precede its bond. */
+	/* The kernel may report a member before its bond. */
+	assert_true(device_update(links, &one));
 	assert_true(device_update(links, &bond));
 	assert_true(device_update(links, &two));
 	assert_true(usable(links, "bond0").arp);

@@ -29,6 +29,7 @@ struct nft_summary {
 	} sets[64];
 };
 
+/* Returns the counters for the nftables set `name`, creating them if needed. */
 static inline struct set_changes *set_changes(struct nft_summary *s, const char *name)
 {
 	static struct set_changes none;
@@ -45,6 +46,10 @@ static inline struct set_changes *set_changes(struct nft_summary *s, const char 
 	return &none;
 }
 
+/*
+ * Returns the netlink attribute header at `p`. Fails the test if the attribute exceeds `left`
+ * bytes.
+ */
 static inline struct nlattr attr_at(const uint8_t *p, size_t left)
 {
 	struct nlattr a;
@@ -72,7 +77,7 @@ static inline size_t attrs_walk(const uint8_t *p, size_t len)
 	return n;
 }
 
-/* Returns the number of elements in a message, and the name of their set. */
+/* Returns the number of nftables set elements in a message, and stores the set's name in `*set`. */
 static inline size_t elements_count(const uint8_t *p, size_t len, const char **set)
 {
 	size_t n = 0;
@@ -89,6 +94,7 @@ static inline size_t elements_count(const uint8_t *p, size_t len, const char **s
 	return n;
 }
 
+/* Validates the nf_tables message at `p` and adds it to the counts in `s`. */
 static inline void summarize_message(const struct nlmsghdr *head, const uint8_t *p,
 				     struct nft_summary *s)
 {
@@ -109,6 +115,7 @@ static inline void summarize_message(const struct nlmsghdr *head, const uint8_t 
 				     : &set_changes(s, set)->removed) += n;
 }
 
+/* Counts the messages in a batch by type, and the elements added to and removed from each set. */
 static inline struct nft_summary summarize_batch(const struct buf *b)
 {
 	const uint8_t *p = (const uint8_t *)b->data;
@@ -137,6 +144,9 @@ static inline struct nft_summary apply_ruleset(struct ruleset **current, struct 
 	return summarize_batch(&b);
 }
 
+/*
+ * Parses an IP address, or returns a zeroed address for NULL. Fails the test if `text` is invalid.
+ */
 static inline struct ip ip_of(const char *text)
 {
 	struct ip ip = {0};

@@ -8,14 +8,15 @@
 #include "tests/unit/helpers.h"
 
 #define SEC  USEC_PER_SEC
-#define STEP (10 * USEC_PER_MSEC) /* the latency of a claim */
+#define STEP (10 * USEC_PER_MSEC) /* time for an ownership claim to reach the other nodes */
 #define SOON (5 * STEP)
 
 enum { A, B, C, NODES };
 
 static const char *const names[] = {"a", "b", "c"};
 /*
- * One letter per VIP state: Backup, Probing (V for verifying), Conflict, Owner, Releasing, Proxy.
+ * Each character stands for a VIP state: '-' = Backup, V = Probing, C = Conflict, O = Owner, R =
+ * Releasing, P = Proxy.
  */
 static const char letters[] = "-VCORP";
 
@@ -74,8 +75,9 @@ static struct fitness assess(void *user, const char *name)
 }
 
 /*
- * `ranking` lists the candidates, with preferred ones in uppercase. `health` has one character per
- * node: its enum impairment as a digit, 'r' if it is restarting, or 'x' if it is down.
+ * Sets one node's view of the election. `ranking` lists the candidates, with preferred ones in
+ * uppercase. `health` has one character per node: its enum impairment as a digit, 'r' if it is
+ * restarting, or 'x' if it is down.
  */
 static void view_set(struct node *n, const char *ranking, const char *health)
 {
@@ -126,7 +128,7 @@ static void test_elect(void **state)
 	}
 }
 
-/* ---- three nodes ---- */
+/* ---- a simulated three-node cluster ---- */
 
 static void views_set(struct lab *lab, const char *ranking, const char *health)
 {
@@ -149,7 +151,10 @@ static void claims_receive(struct lab *lab, struct node *n)
 	}
 }
 
-/* Updates each node only after a change or at its deadline. Returns one letter per node. */
+/*
+ * Runs the nodes for `duration`, updating each node only after a change or at its deadline. Returns
+ * each node's VIP state as a character from `letters`.
+ */
 static const char *run(struct lab *lab, usec_t duration)
 {
 	for (usec_t end = lab->now + duration; lab->now < end; lab->now += STEP) {
@@ -385,7 +390,7 @@ static void test_proxy_bridges_a_restart(void **state)
 	lab->nodes[A].stalled = false;
 	assert_string_equal(run(lab, SOON), "O--");
 	assert_int_equal(lab->outage, 0);
-	assert_int_equal(lab->nodes[A].probes, 1); /* from the first election only */
+	assert_int_equal(lab->nodes[A].probes, 1); /* Only the first election triggered a probe. */
 	lab_free(lab);
 }
 

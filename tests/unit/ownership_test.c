@@ -42,8 +42,9 @@
 /* The pool is 192.0.2.1-192.0.2.3 and one IPv6 address. */
 static const struct test_case {
 	const char *name, *other, *web;
-	const char *patch; /* part of the patch; NULL: the ingress list is not written */
-	bool conflict;     /* reported on both Services */
+	/* A substring of the expected patch, or NULL if the ingress list must not be written. */
+	const char *patch;
+	bool conflict; /* whether both Services must report a conflict */
 } cases[] = {
 	{"NUL in an annotation", OTHER("'a':'\\u0000'", "", HAS(1)), WEB("", "", ""), HAS(2)},
 	{"external IP", OTHER("", EXTERNAL(1), ""), WEB("", "", ""), HAS(2)},

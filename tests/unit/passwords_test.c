@@ -24,7 +24,8 @@
 #define LOGIN "kubernetes.io/basic-auth"
 
 static const char *const secrets[] = {
-	SECRET("tor-a", LOGIN, "\"username\":\"eA==\",\"password\":\"czNjcmV0\""), /* s3cret */
+	/* the password is "s3cret" */
+	SECRET("tor-a", LOGIN, "\"username\":\"eA==\",\"password\":\"czNjcmV0\""),
 	SECRET("tor-b", LOGIN, "\"password\":\"\""),
 	SECRET("no-key", LOGIN, "\"username\":\"eA==\""),
 	SECRET("controller-token", "kubernetes.io/service-account-token", "\"token\":\"dG9rZW4=\""),

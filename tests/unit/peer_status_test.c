@@ -23,7 +23,7 @@ struct lab {
 	struct peer_status *status;
 	struct writer_fsm *writer;
 	usec_t now;
-	struct buf sent; /* "name/subresource body\n" */
+	struct buf sent; /* The requests sent, one "name/subresource body" line each. */
 };
 
 static usec_t wall(void)
@@ -112,7 +112,7 @@ static void lab_free(struct lab *lab)
 	free(lab);
 }
 
-/* Checks the requests sent within ten seconds. They succeed but do not update the cache. */
+/* Checks the requests sent within ten seconds. The requests succeed but do not update the cache. */
 static void expect(struct lab *lab, const char *want)
 {
 	buf_clear(&lab->sent);
@@ -129,8 +129,9 @@ static void expect(struct lab *lab, const char *want)
 				   buf_str(&step.body));
 			write_request_fini(&step);
 			writer_fsm_done(lab->writer, copy, &result, lab->now);
+			/* Stop here, so that the caller can update the cache. */
 			if (end > lab->now)
-				end = lab->now; /* The caller updates the cache. */
+				end = lab->now;
 		}
 	}
 	assert_string_equal(buf_str(&lab->sent), want);

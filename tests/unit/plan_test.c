@@ -34,7 +34,7 @@ struct lab {
 	struct plan *plan;
 	struct cache *cache;
 	struct writer_fsm *statuses;
-	struct buf events; /* "reason object\n" */
+	struct buf events; /* The emitted Events, one "reason object" line each. */
 	usec_t now;
 };
 
@@ -130,7 +130,10 @@ static void link_add(struct lab *lab, unsigned flags)
 	plan_links_changed(lab->plan, lab->now);
 }
 
-/* One node, a pool, advertisements for both protocols, and a Service with one endpoint. */
+/*
+ * Creates a test cluster with one node, a pool, advertisements for both protocols, and a Service
+ * with one endpoint.
+ */
 static struct lab *lab_new(void)
 {
 	static const char *argv[] = {"speaker", "--node-name=node1", "--pod-name=speaker-1",
@@ -226,7 +229,7 @@ static void expect_event(struct lab *lab, const char *event)
 	buf_clear(&lab->events);
 }
 
-/* ---- reasons ---- */
+/* ---- reasons for announcing or not announcing a Service ---- */
 
 #define SERVICE(spec, ingress)                                                                     \
 	{                                                                                          \
@@ -321,8 +324,8 @@ static bool is_announceable(enum announce_reason bgp)
 /* Reasons that the table does not cover. */
 static const enum announce_reason covered_elsewhere[] = {
 	ANNOUNCE_NO_CONFIG,                               /* never reached in a speaker */
-	ANNOUNCE_PROBING_ADDRESS,                         /* test_address_in_use() */
-	ANNOUNCE_ADDRESS_IN_USE, ANNOUNCE_NODE_UNHEALTHY, /* test_bgp_waits_for_kube_proxy() */
+	ANNOUNCE_PROBING_ADDRESS,                         /* see test_address_in_use() */
+	ANNOUNCE_ADDRESS_IN_USE, ANNOUNCE_NODE_UNHEALTHY, /* see test_bgp_waits_for_kube_proxy() */
 };
 
 static void test_reasons_are_complete(void **ctx)
@@ -411,7 +414,7 @@ static void test_termination(void **ctx)
 {
 	static const struct {
 		const char *pod; /* NULL if the Pod is already deleted */
-		usec_t delay;    /* delay after the signal */
+		usec_t delay;    /* time from SIGTERM until the speaker sees the Pod change */
 		enum sessions_mode mode;
 	} cases[] = {
 		{POD_DELETED, 0, SESSIONS_ANNOUNCE},
@@ -490,7 +493,8 @@ static void test_conflict(void **ctx)
 	buf_clear(&lab->events);
 	claim_send(lab, "192.0.2.1");
 	run(lab, 4 * S);
-	assert_string_equal(buf_str(&lab->events), ""); /* One claim is not a conflict. */
+	/* A single ARP claim for the VIP is not a conflict. */
+	assert_string_equal(buf_str(&lab->events), "");
 	claim_send(lab, "192.0.2.1");
 	run(lab, 10 * MS);
 	expect_event(lab, "AddressConflict d/web");
@@ -699,7 +703,8 @@ static void test_duplicate_owner(void **ctx)
 	assert_string_equal(buf_str(&lab->events), "");
 	cache_remove(lab->cache, API_SERVICEL2STATUS, NS "/l2-2");
 	run(lab, 400 * MS);
-	assert_string_equal(buf_str(&lab->events), ""); /* delayed in case the VIP moves again */
+	/* The Event is delayed in case the VIP moves again. */
+	assert_string_equal(buf_str(&lab->events), "");
 	run(lab, 200 * MS);
 	expect_event(lab, "nodeAssigned d/web");
 
@@ -736,7 +741,8 @@ static void test_label_keys(void **ctx)
 	    "'matchLabels':{'a':'1','b':'1','c':'1','d':'1'}}]}}");
 	run(lab, S);
 	assert_int_equal(keys->n, 1);
-	assert_string_equal(keys->items[0], ""); /* too many keys: watch all Nodes */
+	/* With too many label keys, all Nodes are watched. */
+	assert_string_equal(keys->items[0], "");
 	lab_free(lab);
 }
 

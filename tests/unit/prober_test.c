@@ -18,7 +18,7 @@ struct lab {
 	bool rerouted;    /* Node 1 routes probes to node 2, which replies. */
 	bool closed_port; /* The Service lists port 79 first, which never replies. */
 	uint32_t ack_offset;
-	size_t peak; /* SYNs per round */
+	size_t peak; /* highest number of SYNs sent in one probe round */
 };
 
 static struct lab lab_new(size_t n)
@@ -111,7 +111,10 @@ static void round_run(struct lab *lab, struct prober *p)
 static void run(struct lab *lab, usec_t duration)
 {
 	for (; duration > 0; duration -= PROBE_ROUND) {
-		/* The plan refreshes a path whenever a control record changes. */
+		/*
+		 * With two nodes, set the probed paths again in every round. The real speaker does
+		 * so whenever a record for control (comparison) probes changes.
+		 */
 		for (uint8_t via = 0; lab->mesh->n == 2 && via < 2; via++)
 			path_set(lab, via, "a", 0);
 		round_run(lab, lab->probers[0]);

@@ -20,7 +20,7 @@
 #define MS          USEC_PER_MSEC
 #define S           USEC_PER_SEC
 #define DAY         (24 * 3600 * S)
-#define OBJECTS_MAX 3 /* per test case */
+#define OBJECTS_MAX 3 /* maximum number of objects in a test case */
 
 struct lab {
 	struct reconcile *reconcile;
@@ -128,7 +128,7 @@ static void mark_synced(struct lab *lab)
 		cache_set_listed(lab->cache, subscriptions[i].kind, lab->now);
 }
 
-/* ---- output ---- */
+/* ---- recording the reconciler's output ---- */
 
 /* Records a status patch as "name: IPs reasons; ". A "-" means that the IPs are unchanged. */
 static void record_patch(struct lab *lab, const char *key, struct json_object *patch)
@@ -206,7 +206,7 @@ static void expect(struct buf *out, const char *text)
 	buf_clear(out);
 }
 
-/* ---- reasons ---- */
+/* ---- reasons in conditions and Events ---- */
 
 #define POOL(addresses)                                                                            \
 	{                                                                                          \
@@ -322,7 +322,7 @@ static void test_reasons_are_complete(void **ctx)
 	}
 }
 
-/* ---- changes ---- */
+/* ---- reacting to object changes ---- */
 
 static void put_service(struct lab *lab, const char *name, const char *ingress)
 {
@@ -403,11 +403,13 @@ static void test_counters(void **ctx)
 		written += strstr(buf_str(&lab->other_requests), "pool ") != NULL;
 		assert_true(i != 2 || written == 1); /* The first write is prompt. */
 	}
-	assert_in_range(written, 2, 4); /* in five seconds */
+	assert_in_range(written, 2, 4); /* number of writes in five seconds */
 	lab_free(lab);
 }
 
-/* An invalid pool keeps its last valid spec. If it never had one, Services keep their IPs. */
+/*
+ * An invalid pool keeps its last valid spec. If the pool was never valid, Services keep their IPs.
+ */
 static void test_invalid_pool(void **ctx)
 {
 	struct lab *lab = lab_new(false);
@@ -435,7 +437,10 @@ static void test_invalid_pool(void **ctx)
 		strstr(buf_str(&lab->patches), "a: 198.51.100.1 ConfigurationChanged Allocated; "));
 	lab_free(lab);
 
-	/* "a" requests the IP of "b", which can be adopted only once the pool is valid. */
+	/*
+	 * Service "a" requests the IP of Service "b". The operator can record that "b" owns the IP
+	 * only once the pool is valid.
+	 */
 	lab = lab_new(false);
 	put_pool(lab, 1, "nonsense", 0);
 	put(lab, API_SERVICE,
@@ -455,7 +460,10 @@ static void test_invalid_pool(void **ctx)
 	lab_free(lab);
 }
 
-/* Existing IPs are adopted oldest first, regardless of the order of the work queue. */
+/*
+ * The operator records the existing IPs of Services starting with the oldest Service, regardless of
+ * the order of the work queue.
+ */
 static void test_adoption_precedes_queued_work(void **ctx)
 {
 	struct lab *lab = lab_new(false);
@@ -511,7 +519,9 @@ static void test_allocation_history(void **ctx)
 	lab_free(lab);
 }
 
-/* After a failed GET, the stored records are fetched again and merged before any write. */
+/*
+ * After a failed GET, the stored allocation history is fetched again and merged before any write.
+ */
 static void test_failed_read_preserves_records(void **ctx)
 {
 	struct json_object *map =

@@ -130,7 +130,7 @@ static void test_ports(void **state)
 	}
 }
 
-/* The resource overrides the chart's DaemonSet, and a malformed DaemonSet is rejected. */
+/* The MetalLB resource overrides the chart's DaemonSet, and a malformed DaemonSet is rejected. */
 static void test_chart_speaker(void **state)
 {
 	struct metallb *m = resource("{\"logLevel\":\"debug\"}");
@@ -200,7 +200,7 @@ static void test_speaker(void **state)
 		/* Resource requests make the speaker one of the last pods to be evicted. */
 		{"{}", SPEAKER ".resources.requests", "{\"cpu\":\"20m\",\"memory\":\"32Mi\"}"},
 		{"{}", "spec.template.spec.priorityClassName", "system-node-critical"},
-		/* The resource cannot override the image. */
+		/* The MetalLB resource cannot override the image. */
 		{"{\"image\":\"other\"}", SPEAKER ".image", "reg/metallb-c:1"},
 		{"{\"nodeSelector\":{\"zone\":\"a\"}}", "spec.template.spec.nodeSelector",
 		 "{\"kubernetes.io/os\":\"linux\",\"zone\":\"a\"}"},
@@ -467,7 +467,7 @@ static void test_drift(void **state)
 			fail_msg("%s: %d", cases[i].path, (int)render_compare(ds, live));
 		json_object_put(live);
 	}
-	/* The checksum is deterministic and depends on the resource. */
+	/* The checksum is deterministic and depends on the MetalLB resource. */
 	struct rendered again;
 	struct metallb *other = resource("{\"logLevel\":\"debug\"}");
 
@@ -509,7 +509,7 @@ static void test_controller(void **state)
 	static const struct {
 		const char *spec;
 		const char *live;        /* checksum of the live object */
-		const char *path, *want; /* path NULL: nothing is to be applied */
+		const char *path, *want; /* `path` is NULL if nothing must be applied. */
 	} cases[] = {
 		{"{}", "", NULL, NULL},
 		{"{\"speakerConfig\":{\"priorityClassName\":\"x\"}}", "", NULL, NULL},
@@ -563,7 +563,8 @@ static void test_controller(void **state)
 static void test_original_values_are_restored(void **state)
 {
 	static const struct {
-		const char *spec, *live, *saved, *patch; /* patch: "" = nothing to do */
+		/* `patch` is "" if no patch is expected. */
+		const char *spec, *live, *saved, *patch;
 	} cases[] = {
 		{RESOURCES, PODS("", ""), "{\"resources\":{\"requests\":{}}}", ""},
 		{"{\"controllerConfig\":{\"priorityClassName\":\"x\"}}", PODS("", ""),
@@ -634,7 +635,7 @@ static void test_gossip_keys(void **state)
 	static const struct {
 		const char *gossip, *saved;
 		bool prune;
-		const char *want; /* "": nothing to write */
+		const char *want; /* The expected Secret data, or "" if no write is expected. */
 	} cases[] = {
 		{"{}", "{}", false, ""},
 		{"{}", "{'key1':'QQ=='}", true, ""}, /* The Secret is not recreated yet. */
@@ -653,7 +654,10 @@ static void test_gossip_keys(void **state)
 		 false,
 		 "{'key1':'eA==','key2':'1','key3':'2','key4':'3','key5':'4','key6':'5','key7':'6'"
 		 "}"},
-		/* Keys are truncated to 33 bytes, because only 32 are used. */
+		/*
+		 * Only 32 bytes of a key are used, so a long key is truncated to 33 bytes: the next
+		 * multiple of base64's 3-byte groups.
+		 */
 		{"{'secretkey':'MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIzNDU2Nzg5MDEyMzQ1Njc4OQ=='}", "{}",
 		 false, "{'key1':'MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIzNDU2Nzg5MDEy'}"},
 	};

@@ -63,7 +63,7 @@ static void test_denial_is_reevaluated(void **state)
 	assert_int_equal(review_wait_next(&r, &w, &server, 1100 * MS, &delay), REVIEW_WAIT);
 	assert_int_equal(delay, 150 * MS);
 	assert_int_equal(review_wait_next(&r, &w, &server, 1250 * MS, &delay), REVIEW_DENY);
-	/* After changes, it is reevaluated at most every 50 ms. */
+	/* After cache changes, the review is reevaluated at most every 50 ms. */
 	review_cache_changed(&w);
 	assert_int_equal(review_wait_next(&r, &w, &server, 1010 * MS, &delay), REVIEW_WAIT);
 	assert_int_equal(delay, 40 * MS);

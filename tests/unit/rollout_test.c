@@ -416,7 +416,7 @@ static void test_crds(void **state)
 	static const struct {
 		const char *live;
 		enum crd_action action;
-		const char *versions; /* after the update */
+		const char *versions; /* the expected spec.versions after the update */
 	} cases[] = {
 		{CRD(AT("2"), "{\"name\":\"v1\"}", "}"), CRD_CURRENT, NULL},
 		{CRD(AT("3"), "{\"name\":\"v1\"}", "}"), CRD_NEWER, NULL},

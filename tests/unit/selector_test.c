@@ -15,7 +15,10 @@
 #include "metallb/labels.h"
 #include "metallb/xalloc.h"
 
-/* An advertisement with this selector and these labels. */
+/*
+ * Returns an L2Advertisement with the node selector `selector` and the labels `labels`, both given
+ * as JSON.
+ */
 static struct l2advertisement *load(const char *selector, const char *labels)
 {
 	_cleanup_free_ char *text = xasprintf(

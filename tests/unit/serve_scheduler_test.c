@@ -126,7 +126,7 @@ static void test_deferred_jobs(void **state)
 	scheduler_fini(&t);
 }
 
-/* An unused source is tracked only until its CPU debt expires. */
+/* A source IP that is no longer in use is tracked only until the CPU time charged to it expires. */
 static void test_sources(void **state)
 {
 	struct task_source *a, *b;
@@ -148,7 +148,7 @@ static void test_sources(void **state)
 	const struct ip c = {IP_V4, {10, 0, 0, 3}};
 
 	scheduler_source_put(scheduler_source_get(&t, &c, 900 * MS));
-	/* Source b had no CPU debt, so it is no longer tracked. */
+	/* No CPU time was charged to source b, so b is no longer tracked. */
 	assert_ptr_equal(t.sources.next, &a->link);
 	scheduler_source_put(scheduler_source_get(&t, &c, 1100 * MS));
 	assert_ptr_equal(t.sources.next, t.sources.prev);

@@ -278,7 +278,8 @@ struct client {
 	struct serve *s;
 	bool tls;
 	void (*run)(struct client *c);
-	const char *failed; /* cmocka assertions work only in the main thread. */
+	/* The failed check, saved because cmocka assertions work only in the main thread. */
+	const char *failed;
 	int got, want;
 	char text[256];
 };
@@ -480,7 +481,9 @@ static bool conn_is_closed(struct client_conn *l)
 	return false;
 }
 
-/* Slowloris attacks on the headers, the TLS ClientHello and the body, which gets a 408. */
+/*
+ * Slowloris attacks on the headers, the TLS ClientHello and the body. A slow body gets status 408.
+ */
 static void client_slow(struct client *c)
 {
 	static const char head[] =
@@ -513,7 +516,7 @@ static void client_slow(struct client *c)
 	conn_close(&l);
 }
 
-/* Never reads the response. */
+/* A client that sends a request but never reads the response. */
 static void client_no_read(struct client *c)
 {
 	static const char get[] = "GET /big HTTP/1.1\r\nHost: a\r\n\r\n";
@@ -530,7 +533,10 @@ static void client_no_read(struct client *c)
 	conn_close(&l);
 }
 
-/* Never reads the response and keeps sending after the request, which keeps the loop awake. */
+/*
+ * A client that never reads the response and keeps sending after the request, which keeps the
+ * server's event loop awake.
+ */
 static void client_keeps_sending(struct client *c)
 {
 	_cleanup_free_ char *body = xcalloc(1, SERVE_BODY_MAX + 1);
@@ -638,13 +644,17 @@ static void client_busy(struct client *c)
 		conn_close(&held[i]);
 	}
 	c->got = (int)answered;
-	CHECK(c, answered == 7); /* One of the 8 was evicted. */
+	/* One of the 8 accepted connections was closed to make room for the other IP. */
+	CHECK(c, answered == 7);
 	conn_close(&l);
 }
 
 #define HALF (SERVE_BODY_SMALL)
 
-/* Large bodies are serialized per source IP. Small bodies and other IPs are unaffected. */
+/*
+ * Each source IP may upload only one large body at a time. Small bodies and other IPs are
+ * unaffected.
+ */
 static void client_large(struct client *c)
 {
 	_cleanup_free_ char *half = xmalloc(HALF);
@@ -681,7 +691,7 @@ static void client_large(struct client *c)
 	conn_close(&other);
 	while (serve_connections(c->s) > 0)
 		usleep(1000);
-	/* An aborted upload also releases its slot. */
+	/* After an aborted upload, the same IP can upload another large body. */
 	conn_open(&first, serve_port(c->s), c->tls);
 	CHECK(c, conn_connect(&first) && conn_send(&first, head, strlen(head)));
 	while (serve_active_requests(c->s) == 0)
@@ -695,7 +705,7 @@ static void client_large(struct client *c)
 	conn_close(&second);
 }
 
-/* Disconnects while the response is pending. */
+/* A client that disconnects while the response is pending. */
 static void client_disconnects(struct client *c)
 {
 	static const char post[] = "POST /later HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\n\r\nx";

@@ -17,7 +17,7 @@
 
 #define NS   "metallb-system"
 #define S    USEC_PER_SEC
-#define WALL (1767323045 * S) /* 2026-01-02T03:04:05Z, at time 0 */
+#define WALL (1767323045 * S) /* The wall clock at simulated time 0: 2026-01-02T03:04:05Z. */
 
 struct lab {
 	struct options opt;
@@ -26,7 +26,7 @@ struct lab {
 	struct session_status *status;
 	struct writer_fsm *writer;
 	usec_t now;
-	struct buf sent; /* "VERB name body\n" */
+	struct buf sent; /* The requests sent, one "VERB name body" line each. */
 	unsigned writes, version;
 	bool accepts; /* Writes are applied to the cache. */
 };
@@ -264,7 +264,9 @@ static void test_deleted_peer(void **ctx)
 
 	(void)ctx;
 	cache_set_listed(lab->cache, API_BGPSESSION, lab->now);
-	/* Leftovers from a previous speaker and from a create whose response was lost. */
+	/*
+	 * BGPSessions left over from a previous speaker and from a create whose response was lost.
+	 */
 	put(lab, API_BGPSESSION,
 	    "{'metadata':{'namespace':'" NS "','name':'old','uid':'o'},'status':{'peer':'old'}}");
 	put(lab, API_BGPSESSION,

@@ -161,7 +161,7 @@ static void test_exclude(void **state)
 	assert_true(exclude_matches(x, "docker0"));
 	assert_true(exclude_matches(x, "lo"));
 	assert_false(exclude_matches(x, "lo0"));
-	assert_true(exclude_matches(x, "xcali1")); /* unanchored */
+	assert_true(exclude_matches(x, "xcali1")); /* Patterns are not anchored. */
 	assert_false(exclude_matches(x, "eth0"));
 	assert_false(exclude_matches(x, "aaaaaaaaaaaaaab")); /* Backtracking is bounded. */
 	exclude_free(x);
@@ -231,10 +231,13 @@ static void test_readiness(void **state)
 	} cases[] = {
 		{{{0}}, NULL, NULL},
 		{{{"a", true, true}, {"b", true, true}, {"c", true, true}}, NULL, NULL},
-		/* A session that was already down blocks only until the timeout. */
+		/* A session that was already down blocks readiness only until the timeout. */
 		{{{"a", true, true}, {"b", true, true}, {"c", false, false}}, "c", NULL},
 		{{{"a", true, true}, {"b", false, false}, {"c", false, false}}, "b", "b"},
-		/* A router that is slow to read the routes also blocks only until the timeout. */
+		/*
+		 * A router that is slow to read the routes also blocks readiness only until the
+		 * timeout.
+		 */
 		{{{"a", true, false}, {"b", true, true}, {"c", true, true}}, "a", NULL},
 		/* A peer that is no longer configured on this node is ignored. */
 		{{{"a", true, true}, {"c", true, true}}, NULL, NULL},
@@ -269,7 +272,7 @@ static void test_readiness_handover(void **state)
 	} cases[] = {
 		{"2026-01-02T03:04:05Z a,b", 2, 2},
 		{"2026-01-02T03:04:05Z a,,b,", -2, 2},
-		{"2026-01-02T03:04:05Z a,b", 301, 0},  /* expired */
+		{"2026-01-02T03:04:05Z a,b", 301, 0},  /* The saved peer list has expired. */
 		{"2026-01-02T03:04:05Z a,b", -301, 0}, /* container restart in the same pod */
 		{"2026-01-02T03:04:05Z", 2, 0},
 		{"2026-01-02T03:04:05Z ", 2, 0},
@@ -290,7 +293,10 @@ static void test_readiness_handover(void **state)
 	assert_string_equal(buf_str(&out), "");
 	readiness_format(sessions, 3, &previous, STOPPED, &out);
 	assert_string_equal(buf_str(&out), "2026-01-02T03:04:05Z a");
-	/* A speaker that stops before it is Ready passes on the peers that it was waiting for. */
+	/*
+	 * A speaker that stops before it is Ready tells its successor which BGP peers it was still
+	 * waiting for.
+	 */
 	previous = readiness_parse("2026-01-02T03:04:05Z b", STOPPED, a);
 	buf_clear(&out);
 	readiness_format(sessions, 3, &previous, STOPPED + 900 * USEC_PER_SEC, &out);

@@ -67,7 +67,7 @@ static void test_least_movement(void **state)
 			if (before[i] != removed)
 				assert_string_equal(left[after[i]].node, all[before[i]].node);
 	}
-	all[2].pods = 2; /* Buckets may move only to this node. */
+	all[2].pods = 2; /* Buckets may move only to node3, which gains a pod. */
 	spread_buckets_build(all, n, after);
 	size_t gained = 0;
 

@@ -25,14 +25,14 @@
 #define POOL                 "'addresses':['192.0.2.1-192.0.2.4']," SELECTS
 #define MOVED_POOL           "'addresses':['192.0.2.11-192.0.2.14']"
 
-/* The tenant's Service wins every tie of age or name. */
+/* The test Services. TENANT would win any conflict that is decided by age or name. */
 enum { TENANT, OWNER, THIRD, SERVICES };
 
 static struct {
 	json_object *services[SERVICES];
-	const char *pool; /* spec of the pool "main"; NULL: deleted */
+	const char *pool; /* The spec of the pool "main", or NULL if the pool is deleted. */
 	struct writer_fsm *writer;
-	struct buf events; /* "key: message" of the last step */
+	struct buf events; /* The Events of the last step, each as "key: message". */
 	usec_t wall;
 } cluster;
 
@@ -181,7 +181,7 @@ static void set_pool(const char *spec)
 	settle(10 * USEC_PER_SEC);
 }
 
-/* Returns the last octet of the Service's IP, or 0. */
+/* Returns the last octet of the Service's IP, or 0 if the Service has no IP. */
 static int ip_of(int k)
 {
 	json_object *ip;

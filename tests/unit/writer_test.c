@@ -113,7 +113,10 @@ static void respond_with_version(struct writer_fsm *k, const char *key, const ch
 	json_object_put(body);
 }
 
-/* Each request is sent once. After it succeeds, the key is reconciled again without a write. */
+/*
+ * Each request is sent once. After the request succeeds, the key is reconciled again without a
+ * write.
+ */
 static void test_each_verb(void **state)
 {
 	(void)state;
@@ -170,8 +173,9 @@ static void test_failures(void **state)
 		writer_fsm_enqueue(k, "a", SEC);
 		assert_int_equal(next_verb(k, SEC, NULL), verb);
 		assert_true(writer_fsm_done(k, "a", &result, SEC) == cases[i].reported);
+		/* Enqueuing the key again must not override Retry-After. */
 		if (cases[i].retry_after > 0)
-			writer_fsm_enqueue(k, "a", SEC); /* must not override Retry-After */
+			writer_fsm_enqueue(k, "a", SEC);
 		assert_int_equal(next_verb(k, SEC + cases[i].requeue - 1, NULL), WRITER_NONE);
 		assert_int_equal(next_verb(k, SEC + cases[i].requeue, NULL), verb);
 		writer_fsm_free(k);
@@ -201,7 +205,8 @@ static void test_each_failure_is_reported_once(void **state)
 	writer_fsm_enqueue(k, "a", now);
 	assert_int_equal(fail_requests(k, 20, 500, &now), 1);
 	assert_true(writer_fsm_deadline(k) == now + 10 * SEC); /* maximum backoff */
-	assert_int_equal(fail_requests(k, 2, 0, &now), 1);     /* a different error */
+	/* A different error is reported again. */
+	assert_int_equal(fail_requests(k, 2, 0, &now), 1);
 	now = writer_fsm_deadline(k);
 	assert_int_equal(next_verb(k, now, NULL), WRITER_MERGE_PATCH);
 	assert_false(respond(k, "a", 200, now));
@@ -276,7 +281,8 @@ static void test_change_during_request(void **state)
 	assert_true(writer_fsm_deadline(k) == 100 * MS);
 	assert_int_equal(next_verb(k, 100 * MS, NULL), WRITER_APPLY);
 	writer_fsm_enqueue(k, "a", 110 * MS);
-	assert_int_equal(next_verb(k, SEC, NULL), WRITER_NONE); /* one request per key */
+	/* Only one request per key may be in flight. */
+	assert_int_equal(next_verb(k, SEC, NULL), WRITER_NONE);
 	assert_false(respond(k, "a", 201, SEC));
 	w.verb = WRITER_DELETE;
 	assert_int_equal(next_verb(k, SEC, NULL), WRITER_DELETE);
@@ -296,7 +302,8 @@ static void test_in_flight_limit(void **state)
 	assert_int_equal(next_verb(k, 0, NULL), WRITER_MERGE_PATCH);
 	assert_int_equal(next_verb(k, 0, NULL), WRITER_NONE);
 	assert_true(writer_fsm_deadline(k) == USEC_NEVER);
-	assert_true(respond(k, "b", 500, 0)); /* A failure frees its slot. */
+	/* A failed request no longer counts toward the concurrency limit. */
+	assert_true(respond(k, "b", 500, 0));
 	assert_int_equal(next_verb(k, 0, NULL), WRITER_MERGE_PATCH);
 	writer_fsm_free(k);
 }
@@ -371,7 +378,7 @@ static void test_conflict_waits_for_the_watch(void **state)
 	}
 }
 
-/* Writes without effect back off, as when the server prunes a field. */
+/* A write that changes nothing, as when the API server prunes a field, is retried with backoff. */
 static void test_write_that_changes_nothing(void **state)
 {
 	struct fixture w = {.version = "9"};
@@ -420,7 +427,7 @@ static void test_flush(void **state)
 	assert_false(writer_fsm_is_flushing(k, 0));
 	writer_fsm_enqueue(k, "a", 0);
 	assert_int_equal(next_verb(k, 3 * SEC, NULL), WRITER_MERGE_PATCH);
-	writer_fsm_enqueue(k, "a", 3 * SEC); /* changed while a write is in flight */
+	writer_fsm_enqueue(k, "a", 3 * SEC); /* "a" changes while its write is in flight. */
 	writer_fsm_enqueue(k, "b", 3 * SEC);
 	writer_fsm_flush(k);
 	assert_int_equal(next_verb(k, 3 * SEC, NULL), WRITER_MERGE_PATCH);

@@ -186,7 +186,8 @@ static void test_text_and_lines(void **state)
 	assert_null(v);
 	for (size_t i = 0; i < ARRAY_SIZE(lines); i++)
 		assert_int_equal(yaml_line_of(text, strlen(text), lines[i].path), lines[i].line);
-	assert_int_equal(yaml_line_of("a: 1\nb: [", 9, "b"), 2); /* works up to a syntax error */
+	/* Line lookup works for the text before a syntax error. */
+	assert_int_equal(yaml_line_of("a: 1\nb: [", 9, "b"), 2);
 }
 
 int main(void)

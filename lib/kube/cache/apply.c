@@ -39,7 +39,10 @@ static void notify(struct kube_watch *w, const char *key, void *before, void *af
 	kube_store_free_value(w->store, before);
 }
 
-/* Returns the object's key, which the caller frees. Logs and returns NULL if it is invalid. */
+/*
+ * Returns the object's key, which the caller frees. Logs a warning and returns NULL if the object
+ * has no valid name or namespace.
+ */
 static char *object_key(struct kube_watch *w, struct json_object *object)
 {
 	const struct kube_resource *r = w->spec.sources[w->source].resource;
@@ -166,7 +169,10 @@ void kube_watch_apply_list_end(struct kube_watch *w)
 		w->spec.on_any(w->spec.user);
 }
 
-/* Advances the resume point. Call it only after the event has been applied. */
+/*
+ * Saves the object's resourceVersion as the point from which the watch resumes. Must be called only
+ * after the watch event has been applied.
+ */
 static void set_resume_point(struct kube_watch *w, struct json_object *object)
 {
 	const char *version = kube_meta_str(object, "resourceVersion");
@@ -246,7 +252,7 @@ const struct pb_message *kube_watch_message(const struct kube_watch *w)
 	return source->protobuf ? pb_message_of(source->resource) : NULL;
 }
 
-/* Each event has a 4-byte big-endian length prefix. */
+/* Applies one protobuf watch event. Each event has a 4-byte big-endian length prefix. */
 size_t kube_watch_consume_event(void *user, const uint8_t *data, size_t len, struct err *err)
 {
 	struct kube_watch *w = user;

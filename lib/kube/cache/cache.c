@@ -35,7 +35,8 @@ struct cache {
 	struct kind kinds[API_KIND_COUNT];
 	bool needs_label_watches;
 	struct node_labels labels; /* labels for no_metadata Nodes */
-	bool restored, complete;   /* all required kinds were restored; were listed */
+	/* `restored`: a snapshot was loaded. `complete`: all required kinds have been listed. */
+	bool restored, complete;
 	usec_t first_listed;
 };
 
@@ -67,7 +68,7 @@ DECODER(state, API_CONFIGURATIONSTATE)
 DECODER(session, API_BGPSESSION)
 DECODER(metallb, API_METALLB)
 
-/* In order of preference, with fallbacks for older API servers. */
+/* The API resources for each kind, in order of preference, with fallbacks for older API servers. */
 static const struct kube_source sources[API_KIND_COUNT][3] = {
 	[API_SERVICE] = {{&kube_services, decode_service, .protobuf = true}},
 	[API_ENDPOINTSLICE] = {{&kube_endpointslices, decode_slice, .protobuf = true},
@@ -129,7 +130,7 @@ static void address_add(struct json_object *addresses, const char *type, const c
 {
 	struct ip ip;
 
-	if (ip_parse(cell, &ip)) /* otherwise "<none>" */
+	if (ip_parse(cell, &ip)) /* The cell is "<none>" if there is no address. */
 		entry_add(addresses, type, "address", cell);
 }
 
@@ -294,7 +295,7 @@ void cache_set_restored(struct cache *c)
 		c->spec.on_synced(c->spec.user);
 }
 
-/* ---- labels of no_metadata Nodes ---- */
+/* ---- labels of Nodes that are watched without metadata ---- */
 
 size_t cache_labels_add(struct cache *c, const char *key, struct kube_informer_spec *out)
 {

@@ -23,7 +23,7 @@ void kube_frame_fini(struct kube_frame *f);
 void kube_frame_clear(struct kube_frame *f);
 /*
  * Consumes a chunk and calls on_line for each non-blank line, without the newline. Returns false if
- * on_line does, or with an error if a line exceeds the maximum.
+ * on_line returns false. Returns false and sets err if a line exceeds f->max bytes.
  */
 typedef bool (*kube_line_fn)(void *user, const char *line, size_t len, struct err *err);
 bool kube_frame_recv(struct kube_frame *f, const void *data, size_t len, kube_line_fn on_line,

@@ -19,7 +19,10 @@
 /* The maximum backoff scales by this amount per replica that shares the server. */
 #define BACKOFF_PER_REPLICA (100 * USEC_PER_MSEC)
 #define BACKOFF_LIMIT       (60 * USEC_PER_SEC)
-/* After an outage, reconnects are spread over this interval per replica. */
+/*
+ * After an outage, reconnects are delayed randomly by up to this interval times the number of
+ * replicas.
+ */
 #define JITTER_PER_REPLICA (10 * USEC_PER_MSEC)
 #define JITTER_LIMIT       (5 * USEC_PER_SEC)
 
@@ -27,7 +30,7 @@ struct kube_informer {
 	struct list in_client;
 	struct kube_client *client;
 	struct kube_watch *watch;
-	const char *plural; /* of the first source, for the log */
+	const char *plural; /* resource name for logs, such as "services" */
 	struct http_call *call;
 	struct http_call *probe; /* the in-flight probe for missed events */
 	ev_timer timer;

@@ -29,8 +29,8 @@ enum state {
 	ST_ITEM_COMMA, /* ',' or ']' */
 	ST_END,        /* nothing more */
 	ST_PB_HEAD,    /* protobuf: before the list */
-	ST_PB_LIST,    /* its metadata and items */
-	ST_PB_TAIL,    /* after the list */
+	ST_PB_LIST,    /* protobuf: the list's metadata and items */
+	ST_PB_TAIL,    /* protobuf: after the list */
 };
 
 void kube_page_init(struct kube_page *p)
@@ -249,7 +249,9 @@ struct consume_context {
 	void *user;
 };
 
-/* Handles a complete list field: 1 is the metadata and 2 is an item. */
+/*
+ * Handles one complete field of a protobuf list. Field 1 is the metadata, and field 2 is an item.
+ */
 static bool consume_field(const struct consume_context *t, const struct pb_field *f)
 {
 	struct kube_page *p = t->page;

@@ -40,13 +40,16 @@ struct kube_page {
 
 void kube_page_init(struct kube_page *p);
 void kube_page_fini(struct kube_page *p);
-void kube_page_reset(struct kube_page *p); /* for the next page */
+void kube_page_reset(struct kube_page *p); /* prepares the parser for the next page */
 /* Consumes a chunk and calls on_item for each complete item. Returns false on invalid input. */
 bool kube_page_recv(struct kube_page *p, const void *data, size_t len, kube_item_fn on_item,
 		    void *user, struct err *err);
 /* Keeps a reference to a Table's columnDefinitions. Ignores anything but a non-empty array. */
 void kube_page_set_columns(struct kube_page *p, struct json_object *columns);
-/* Call at the end of the body. Returns false and sets err unless it was a complete list. */
+/*
+ * Checks, after the last chunk, that the response body was a complete list. Otherwise, returns
+ * false and sets err.
+ */
 bool kube_page_end(const struct kube_page *p, struct err *err);
 
 #endif

@@ -19,7 +19,7 @@ enum kind {
 	PB_INT,
 	PB_BOOL,
 	PB_TIME,
-	PB_MAP, /* of strings */
+	PB_MAP, /* a map from strings to strings */
 	PB_MESSAGE,
 };
 
@@ -192,7 +192,10 @@ const struct pb_message *pb_message_of(const struct kube_resource *resource)
 
 /* ---- fields ---- */
 
-/* Decodes a varint. Returns its length, 0 if incomplete, or PB_BAD if it exceeds 10 bytes. */
+/*
+ * Decodes a varint. Returns the number of bytes read, 0 if the input is incomplete, or PB_BAD if
+ * the varint exceeds 10 bytes.
+ */
 static size_t varint(const uint8_t *data, size_t len, uint64_t *out)
 {
 	*out = 0;
@@ -230,7 +233,10 @@ size_t pb_field_head(const uint8_t *data, size_t len, struct pb_field *f)
 	return n + m;
 }
 
-/* Reads the next field of a complete message. Returns false at the end or on error (*bad). */
+/*
+ * Reads the next field of a complete message. Returns false at the end or on malformed input, which
+ * also sets *bad.
+ */
 static bool field_next(const uint8_t **at, const uint8_t *end, struct pb_field *f, bool *bad)
 {
 	size_t n;
@@ -293,7 +299,9 @@ static bool map_add(struct json_object *map, const struct pb_field *entry)
 	return true;
 }
 
-/* Returns the field as JSON, or NULL if it is unset or malformed (*bad). */
+/*
+ * Returns the field as JSON, or NULL if it is unset or malformed. Sets *bad for a malformed field.
+ */
 static struct json_object *value_of(const struct member *m, const struct pb_field *f, bool *bad)
 {
 	struct json_object *value = NULL;

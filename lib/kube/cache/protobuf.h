@@ -1,7 +1,7 @@
 /*
  * Decodes Services, EndpointSlices and Nodes from protobuf, which is one to two thirds the size of
- * JSON and cheaper for both sides. The needed fields are converted to the equivalent JSON object,
- * so the object decoders handle only JSON. No I/O. Private to lib/kube.
+ * JSON and cheaper to encode and decode. The needed fields are converted to the equivalent JSON
+ * object, so the object decoders handle only JSON. No I/O. Private to lib/kube.
  */
 #ifndef LIB_KUBE_CACHE_PROTOBUF_H
 #define LIB_KUBE_CACHE_PROTOBUF_H
@@ -24,15 +24,21 @@ struct pb_message; /* a schema: the fields to decode and their JSON names */
 const struct pb_message *pb_message_of(const struct kube_resource *resource);
 extern const struct pb_message pb_list_meta;
 
-/* Detect protobuf from the first bytes of a response. */
+/* The length in bytes of the prefix that starts a protobuf object or list. */
 #define PB_MAGIC_LEN 4
-bool pb_is_object(const void *data, size_t len); /* an object or a list */
-bool pb_is_event(const void *data, size_t len);  /* a watch event */
+/* Reports whether `data` starts like a protobuf object or list, as opposed to JSON. */
+bool pb_is_object(const void *data, size_t len);
+/* Reports whether `data` starts like a protobuf watch event, as opposed to JSON. */
+bool pb_is_event(const void *data, size_t len);
 
-/* Each returns a new reference, or NULL for malformed input. */
+/*
+ * Converts a message with schema `m` to JSON. Returns a new reference, or NULL for malformed input.
+ */
 struct json_object *pb_message_parse(const struct pb_message *m, const void *data, size_t len);
+/* Like pb_message_parse(), for a watch event whose object has schema `m`. */
 struct json_object *pb_event_parse(const struct pb_message *m, const void *data, size_t len);
-struct json_object *pb_status_parse(const void *data, size_t len); /* an error Status */
+/* Like pb_message_parse(), for the Status object in an error response. */
+struct json_object *pb_status_parse(const void *data, size_t len);
 
 /*
  * Reassembles chunked input in `rest`. `consume` receives all unconsumed bytes and returns the
@@ -51,7 +57,10 @@ struct pb_field {
 	const uint8_t *body; /* follows the header */
 	uint64_t size;       /* header plus body, saturating at UINT64_MAX */
 };
-/* Parses a field header. Returns its length, 0 if incomplete, or PB_BAD. */
+/*
+ * Parses a field header. Returns the header's length in bytes, 0 if the header is incomplete, or
+ * PB_BAD if the header is malformed.
+ */
 size_t pb_field_head(const uint8_t *data, size_t len, struct pb_field *f);
 
 #endif

@@ -19,8 +19,10 @@ struct kube_store *kube_store_free(struct kube_store *s);
 uint64_t kube_store_version(const char *uid, const char *resource_version);
 /* If the key is stored with this version, marks it as seen and returns true. */
 bool kube_store_mark_if_unchanged(struct kube_store *s, const char *key, uint64_t version);
-/* Like kube_store_mark_if_unchanged(), for any version. Retains an object whose update failed to
- * decode. */
+/*
+ * Marks the key as seen in the current list, whatever its version. Used to keep a cached object
+ * whose update failed to decode. Returns false if the key is not stored.
+ */
 bool kube_store_mark(struct kube_store *s, const char *key);
 /* Stores a non-NULL value. Returns the previous value, which the caller frees, or NULL. */
 void *kube_store_put(struct kube_store *s, unsigned partition, const char *key, void *value,
@@ -30,7 +32,7 @@ void kube_store_restore(struct kube_store *s, unsigned partition, const char *ke
 			uint64_t version);
 /* Replaces an existing key's value and keeps its version. The caller frees the old value. */
 void *kube_store_replace(struct kube_store *s, const char *key, void *value);
-/* Removes a key. Returns its value, which the caller frees, or NULL. */
+/* Removes a key. Returns the key's value, which the caller frees, or NULL. */
 void *kube_store_take(struct kube_store *s, const char *key);
 /* Marks the partition's objects as unseen at the start of a list. */
 void kube_store_begin_sweep(struct kube_store *s, unsigned partition);
@@ -41,6 +43,7 @@ void kube_store_invalidate(struct kube_store *s, unsigned partition);
  * frees the object and *key.
  */
 void *kube_store_take_unseen(struct kube_store *s, unsigned partition, size_t *pos, char **key);
+/* Frees a value with the store's free_value callback. Accepts NULL. */
 void kube_store_free_value(const struct kube_store *s, void *value);
 
 #endif

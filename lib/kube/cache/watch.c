@@ -196,7 +196,10 @@ static void fail(struct kube_watch *w, usec_t now, const char *error)
 	wait_until(w, now + delay);
 }
 
-/* Starts listing the next source. Returns false if there is none. */
+/*
+ * Starts a list request for the next fallback in spec.sources. Returns false if no fallback is
+ * left.
+ */
 static bool next_source(struct kube_watch *w, usec_t now)
 {
 	w->must_list = true;
@@ -207,7 +210,10 @@ static bool next_source(struct kube_watch *w, usec_t now)
 	return true;
 }
 
-/* 404: the server does not have this kind; try the next source. */
+/*
+ * Handles a 404 response to a list: tries the next entry of spec.sources, or backs off if no entry
+ * is left.
+ */
 static void not_served(struct kube_watch *w, usec_t now)
 {
 	struct buf text = {0};

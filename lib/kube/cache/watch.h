@@ -10,18 +10,23 @@
 #include "metallb/clock.h"
 #include "metallb/kube_informer.h"
 
-#define KUBE_LIST_LIMIT            500
-#define KUBE_BACKOFF_BASE          (100 * USEC_PER_MSEC)
-#define KUBE_BACKOFF_MAX           (15 * USEC_PER_SEC) /* default maximum backoff */
-#define KUBE_RECONNECT_BACKOFF_MAX (1 * USEC_PER_SEC)  /* after a watch that got status 200 */
+#define KUBE_LIST_LIMIT   500
+#define KUBE_BACKOFF_BASE (100 * USEC_PER_MSEC)
+#define KUBE_BACKOFF_MAX  (15 * USEC_PER_SEC) /* default maximum backoff */
+/* The maximum backoff after an established watch (status 200) disconnects. */
+#define KUBE_RECONNECT_BACKOFF_MAX (1 * USEC_PER_SEC)
 #define KUBE_RETRY_AFTER_MAX       (300 * USEC_PER_SEC)
 #define KUBE_NOT_SERVED_BASE       (1 * USEC_PER_SEC) /* initial backoff for a missing CRD */
 #define KUBE_NOT_SERVED_MAX        (30 * USEC_PER_SEC)
 #define KUBE_LIST_IDLE_TIMEOUT     (30 * USEC_PER_SEC) /* idle timeout for lists and headers */
-/* Idle time before a probe; longer than the bookmark interval. */
-#define KUBE_WATCH_IDLE_TIME   (75 * USEC_PER_SEC)
-#define KUBE_PROBE_TIMEOUT     (15 * USEC_PER_SEC) /* probe timeout */
-#define KUBE_WATCH_SECONDS     240                 /* timeoutSeconds is 1 to 2 times this */
+/*
+ * How long a watch may be silent before a probe (a second, short watch) checks for missed events.
+ * Longer than the interval between the API server's bookmark events.
+ */
+#define KUBE_WATCH_IDLE_TIME (75 * USEC_PER_SEC)
+#define KUBE_PROBE_TIMEOUT   (15 * USEC_PER_SEC) /* probe timeout */
+/* Each watch requests a random timeoutSeconds between this value and twice this value. */
+#define KUBE_WATCH_SECONDS     240
 #define KUBE_WATCH_STABLE_TIME (10 * USEC_PER_SEC) /* watch uptime that resets the backoff */
 #define KUBE_ERROR_BODY_MAX    ((size_t)64 << 10)
 
@@ -43,7 +48,7 @@ enum kube_watch_level { KUBE_WATCH_DEBUG, KUBE_WATCH_INFO, KUBE_WATCH_WARN };
 
 struct kube_watch_hooks {
 	const struct random_source *random;
-	/* Logs a message. `key` is "" unless it concerns a single object. May be NULL. */
+	/* Logs a message. `key` is "" unless the message concerns a single object. May be NULL. */
 	void (*on_log)(void *user, enum kube_watch_level level, const char *key,
 		       const char *message);
 	void *user;
@@ -51,13 +56,20 @@ struct kube_watch_hooks {
 
 struct kube_watch;
 
-/* Copies spec and hooks. The data that they point to must outlive the watch. */
+/*
+ * Creates the state machine. Copies `spec` and `hooks`, but the data that they point to must
+ * outlive the watch.
+ */
 struct kube_watch *kube_watch_new(const struct kube_informer_spec *spec,
 				  const struct kube_watch_hooks *hooks);
 struct kube_watch *kube_watch_free(struct kube_watch *w);
 
+/* Records the response's HTTP status and Retry-After delay (0 if absent). */
 void kube_watch_recv_head(struct kube_watch *w, usec_t now, int status, usec_t retry_after);
-/* Consumes a body chunk. On false, abort the request and call kube_watch_recv_end(). */
+/*
+ * Consumes a body chunk. If the result is false, the caller must abort the request and call
+ * kube_watch_recv_end().
+ */
 bool kube_watch_recv_body(struct kube_watch *w, usec_t now, const void *data, size_t len);
 /* Ends the request. `error` is the transport error, or NULL if the body was complete. */
 void kube_watch_recv_end(struct kube_watch *w, usec_t now, const char *error);
@@ -68,9 +80,13 @@ struct kube_probe_response {
 	const char *body;
 	size_t len;
 };
+/*
+ * Handles a probe's response. Restarts the watch if the probe failed or found missed events, and
+ * relists if the resourceVersion has expired.
+ */
 void kube_watch_recv_probe(struct kube_watch *w, usec_t now,
 			   const struct kube_probe_response *response);
-/* Probes for missed events now. */
+/* Requests a probe: a second, short watch that shows whether the main watch has missed events. */
 void kube_watch_probe(struct kube_watch *w, usec_t now);
 /* Sets the maximum backoff, before jitter. */
 void kube_watch_set_backoff_max(struct kube_watch *w, usec_t max);
@@ -83,15 +99,20 @@ void kube_watch_expedite(struct kube_watch *w, usec_t due);
 void kube_watch_reconnect(struct kube_watch *w, usec_t now);
 /* See kube_informer_restore(). */
 void kube_watch_restore(struct kube_watch *w, const char *key, void *value, uint64_t version);
-/* See kube_informer_prefer() and kube_informer_relist(). Both make a tick due now. */
+/*
+ * Selects the first entry of spec.sources to try. Takes effect in kube_watch_tick(), which becomes
+ * due immediately.
+ */
 void kube_watch_prefer(struct kube_watch *w, size_t source);
+/* Requests a relist. Takes effect in kube_watch_tick(), which becomes due immediately. */
 void kube_watch_relist(struct kube_watch *w);
-/* Handles timeouts and retries. Call it at the time that kube_watch_deadline() returns. */
+/* Handles timeouts and retries. Must be called at the time that kube_watch_deadline() returns. */
 void kube_watch_tick(struct kube_watch *w, usec_t now);
+/* Returns the monotonic time at which to call kube_watch_tick(). */
 usec_t kube_watch_deadline(const struct kube_watch *w);
 /*
- * Returns the next action. After any input, call it until it returns KUBE_WATCH_NONE. Sets
- * *path, which is borrowed, for START and PROBE.
+ * Returns the next action. After any input, call this function until it returns KUBE_WATCH_NONE.
+ * Sets *path, which is borrowed, for START and PROBE.
  */
 enum kube_watch_action kube_watch_output(struct kube_watch *w, usec_t now, const char **path);
 
@@ -104,9 +125,13 @@ bool kube_watch_is_connected(const struct kube_watch *w);
 /* See kube_informer_position(). */
 uint64_t kube_watch_position(const struct kube_watch *w);
 const struct kube_store *kube_watch_store(const struct kube_watch *w);
+/* Reports whether the first list has completed. */
 bool kube_watch_is_synced(const struct kube_watch *w);
+/* Returns the current list or watch error, or NULL. */
 const char *kube_watch_error(const struct kube_watch *w);
+/* Reports whether the API server serves none of the resources in spec.sources. */
 bool kube_watch_is_not_served(const struct kube_watch *w);
+/* Returns the index of the spec.sources entry that is in use. */
 size_t kube_watch_source(const struct kube_watch *w);
 
 #endif

@@ -14,9 +14,13 @@ struct kube_watch {
 	struct kube_informer_spec spec;
 	struct kube_watch_hooks hooks;
 	struct kube_store *store;
-	size_t source;           /* index in spec.sources */
-	size_t first, preferred; /* the first source to try: now, and after the next tick */
-	bool relist;             /* relist at the next tick */
+	size_t source; /* index in spec.sources */
+	/*
+	 * `first` is the index of the first source to try. kube_watch_tick() sets `first` to
+	 * `preferred`.
+	 */
+	size_t first, preferred;
+	bool relist; /* relist at the next tick */
 	enum kube_watch_state state;
 	usec_t due;           /* when KUBE_WATCH_WAIT ends */
 	usec_t last_byte;     /* when the request was sent or data last arrived */
@@ -39,22 +43,27 @@ struct kube_watch {
 	struct kube_page page;
 	struct kube_frame frame;
 	struct json_tokener *tokener; /* for watch events */
-	char *resource_version;       /* to watch from */
+	char *resource_version;       /* the version from which the watch resumes */
 	char *continue_token;         /* NULL for the first page */
 
-	unsigned failures; /* consecutive */
+	unsigned failures; /* number of consecutive failed requests */
 	usec_t backoff_max;
 	usec_t not_served; /* the backoff while the kind is not served, otherwise 0 */
 	char *error;       /* NULL when healthy */
 };
 
-/* apply.c */
+/* Decodes a list item or Table row, updates the store and runs the change callbacks. */
 void kube_watch_apply_item(struct kube_watch *w, struct json_object *item);
+/* Applies one JSON watch event. Returns false and sets err for invalid JSON or an ERROR event. */
 bool kube_watch_apply_line(struct kube_watch *w, const char *line, size_t len, struct err *err);
 /* Returns the current source's protobuf schema, or NULL if it uses JSON. */
 const struct pb_message *kube_watch_message(const struct kube_watch *w);
 /* A pb_consume_fn that applies one protobuf watch event. */
 size_t kube_watch_consume_event(void *user, const uint8_t *data, size_t len, struct err *err);
+/*
+ * Deletes the stored objects that the completed list did not contain, and marks the watch as
+ * synced.
+ */
 void kube_watch_apply_list_end(struct kube_watch *w);
 /* Reports whether the Status of an ERROR event means that the resourceVersion has expired. */
 bool kube_watch_is_expired(struct json_object *status);

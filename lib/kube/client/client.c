@@ -43,9 +43,9 @@ struct kube_call {
 	struct list in_client;
 	struct kube_client *client;
 	struct http_call *http;
-	const char *verb, *method; /* constants */
+	const char *verb, *method; /* string literals; not freed */
 	const struct kube_resource *resource;
-	char *ns, *name; /* for messages; or NULL */
+	char *ns, *name; /* identifies the object in error messages; may be NULL */
 	kube_done_fn done;
 	void *user;
 	struct list_stream *stream; /* NULL if the response is buffered */
@@ -271,12 +271,12 @@ static void on_stream_done(void *user, const struct http_result *end)
 
 struct request {
 	const char *verb, *method;
-	const struct kube_ref *ref; /* for messages; or NULL */
+	const struct kube_ref *ref; /* identifies the object in error messages; may be NULL */
 	const char *path;
 	const char *body, *content_type;
 	kube_done_fn done;
 	void *user;
-	struct list_stream *stream; /* or NULL; the call takes ownership */
+	struct list_stream *stream; /* may be NULL; the call takes ownership */
 	const char *accept;         /* NULL for JSON */
 	bool any_body;
 };

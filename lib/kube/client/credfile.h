@@ -23,7 +23,8 @@ struct credfile {
 	bool known; /* mtime, size and inode are valid */
 };
 
-void credfile_init(struct credfile *f, const char *path); /* copies; path may be NULL */
+/* Initializes `f` with a copy of `path`, which may be NULL. */
+void credfile_init(struct credfile *f, const char *path);
 void credfile_fini(struct credfile *f);
 /*
  * Reports whether the file has changed or is seen for the first time. Checks a known file at most

@@ -12,11 +12,12 @@
 #include "metallb/kube_client.h"
 #include "metallb/xalloc.h"
 
-#define FRAMES_MAX ((size_t)64 << 10) /* allowance for framing and error text */
+/* Bytes allowed beyond the output limit, for WebSocket framing and error text. */
+#define FRAMES_MAX ((size_t)64 << 10)
 
 struct exec_call {
 	struct kube_client *client;
-	struct kube_exec exec; /* without its argv */
+	struct kube_exec exec; /* a shallow copy; only `max` is used */
 	char *ns, *pod;
 	struct buf data; /* the raw response body */
 	int status;

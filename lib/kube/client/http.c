@@ -43,7 +43,7 @@
 #define CONNECTIONS_CACHED                                                                         \
 	(2 * HTTP_IN_FLIGHT_MAX) /* enough for HTTP/1.1 requests plus streams                      \
 				  */
-#define SPARE_HANDLES 4          /* 37 kB each */
+#define SPARE_HANDLES 4          /* idle libcurl handles kept for reuse; 37 kB each */
 /*
  * libcurl 7.88 copies a whole HTTP/2 frame, up to 16 KB, into the receive buffer without checking
  * its size. Streams use HTTP/1.1 and never share handles, so their buffer can be smaller.
@@ -65,7 +65,7 @@ struct pool {
 struct sock {
 	ev_io io;
 	struct pool *pool;
-	struct list in_http; /* in http.batched, or none */
+	struct list in_http; /* linked into http.batched while reads are batched */
 	bool batch_reads;
 };
 
@@ -74,9 +74,9 @@ enum call_state { CALL_QUEUED, CALL_STARTED, CALL_DONE };
 struct http_call {
 	struct list in_http; /* in http.queued, .low_priority, .started or .done */
 	struct http *http;
-	struct pool *pool;       /* while STARTED */
-	struct http_request req; /* its strings are copies */
-	CURL *easy;              /* while STARTED */
+	struct pool *pool;       /* set only in state CALL_STARTED */
+	struct http_request req; /* the request, with strings that the call owns */
+	CURL *easy;              /* set only in state CALL_STARTED */
 	struct curl_slist *headers, *connect_to;
 	struct buf body;
 	char *warning;
@@ -93,7 +93,7 @@ struct http {
 	struct ev_loop *loop;
 	struct list pools, queued, low_priority, started, done;
 	struct pool *current[POOL_KINDS]; /* the pools for new requests */
-	size_t n_in_flight;               /* started, not streaming */
+	size_t n_in_flight;               /* number of running non-streaming requests */
 	int callback_depth;
 	ev_timer work;                /* runs run_deferred() from the event loop */
 	struct read_batch read_batch; /* read batching for `batch_reads` streams */
@@ -419,7 +419,7 @@ static void set_transport(struct http_call *c)
 
 	curl_easy_setopt(easy, CURLOPT_HTTP_VERSION,
 			 (long)(multiplexed ? CURL_HTTP_VERSION_2TLS : CURL_HTTP_VERSION_1_1));
-	/* Wait for ALPN to show whether multiplexing is possible. Without TLS, it never is. */
+	/* Wait for ALPN to show whether multiplexing is possible. Multiplexing needs TLS. */
 	curl_easy_setopt(easy, CURLOPT_PIPEWAIT,
 			 multiplexed && strncmp(c->req.url, "https:", 6) == 0 ? 1L : 0L);
 	curl_easy_setopt(easy, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
@@ -507,8 +507,8 @@ static void set_headers(struct http_call *c)
 }
 
 /*
- * libcurl takes the name for SNI and verification from the URL. To override it, put the TLS server
- * name in the URL, and the real host in CURLOPT_CONNECT_TO and the Host header.
+ * libcurl takes the name for SNI and verification from the URL. To override that name, put the TLS
+ * server name in the URL, and the real host in CURLOPT_CONNECT_TO and the Host header.
  */
 static bool set_url(struct http_call *c, const char *url)
 {
@@ -704,7 +704,10 @@ static bool bypasses_queue(const struct http_call *c)
 	return c->req.on_data || c->req.urgent;
 }
 
-/* Starts queued calls. Streams and urgent calls are at the head and bypass the limit. */
+/*
+ * Starts queued calls. Streams and urgent calls are at the head of the queue and are exempt from
+ * HTTP_IN_FLIGHT_MAX.
+ */
 static void launch_queued(struct http *h)
 {
 	struct list *pos, *tmp;

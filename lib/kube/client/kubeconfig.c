@@ -18,13 +18,13 @@
 #include "metallb/kube.h"
 #include "metallb/xalloc.h"
 
-#define DATA_MAX ((size_t)1 << 20) /* of one decoded certificate or key */
+#define DATA_MAX ((size_t)1 << 20) /* maximum bytes of a decoded certificate or key */
 
-/* A named entry and where it was found. */
+/* A cluster, user or context entry, and the kubeconfig file that defines it. */
 struct entry {
 	struct json_object *value; /* NULL: none */
 	const char *path;          /* path of the kubeconfig file */
-	const char *list;          /* "clusters" */
+	const char *list;          /* "clusters", "users" or "contexts" */
 	const char *name;
 };
 
@@ -109,7 +109,10 @@ static bool get_path(const struct entry *e, const char *field, char **out, struc
 	return true;
 }
 
-/* Returns NULL if the text is not base64, or the result is too large or contains a NUL. */
+/*
+ * Decodes base64-encoded PEM data. Returns NULL if the text is not base64, or the result is too
+ * large or contains a NUL.
+ */
 static char *decode_pem(const char *text)
 {
 	_cleanup_free_ char *out = xmalloc(BASE64_DECODED_SIZE(strlen(text)));
@@ -185,7 +188,10 @@ static bool check_user(const struct kube_config *c, const struct entry *e, struc
 	return true;
 }
 
-/* A command with a slash is resolved against the kubeconfig's directory; others use PATH. */
+/*
+ * Reads the user's exec credential plugin. A command with a slash is resolved against the
+ * kubeconfig's directory; others use PATH.
+ */
 static bool read_plugin(struct kube_config *c, const struct entry *e, struct err *err)
 {
 	struct entry exec = *e;

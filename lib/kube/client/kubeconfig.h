@@ -11,7 +11,11 @@ struct json_object;
 #define KUBECONFIG_FILES_MAX 64
 
 struct kubeconfig_file {
-	const char *path;           /* Relative paths are resolved against its directory. */
+	/*
+	 * The kubeconfig's path. Relative paths in the file are resolved against the file's
+	 * directory.
+	 */
+	const char *path;
 	struct json_object *object; /* borrowed */
 };
 

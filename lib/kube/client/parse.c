@@ -5,8 +5,8 @@
 #include <string.h>
 
 /*
- * The text that starts a managedFields array. It cannot occur inside a JSON string, where the
- * quotes would be escaped.
+ * The text that starts a managedFields array. This text cannot occur inside a JSON string, where
+ * the quotes would be escaped.
  */
 #define MANAGED_FIELDS "\"managedFields\":["
 

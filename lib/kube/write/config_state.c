@@ -17,7 +17,7 @@ struct config_state {
 	char *errors;  /* NULL until first set */
 	usec_t since;  /* wall-clock time of the last change to `errors` */
 	char *pod_uid; /* for the owner reference; "" without a pod, NULL if not known yet */
-	char *health;  /* JSON, or NULL */
+	char *health;  /* JSON merge patch for status.health, or NULL */
 	bool created, dirty;
 	bool was_deleted;
 };
@@ -100,13 +100,14 @@ static void done(void *user, const char *key, enum write_verb verb,
 			(result->ok && *kube_meta_str(result->body, "deletionTimestamp"));
 
 		if (s->was_deleted && terminating)
-			s->dirty = false; /* do not fight the garbage collector */
+			/* The pod is terminating, so do not recreate the ConfigurationState. */
+			s->dirty = false;
 		else if (result->ok || result->status == 404)
 			s->pod_uid = xstrdup(result->ok ? kube_meta_str(result->body, "uid") : "");
 	} else if (verb == WRITER_APPLY) {
 		s->created = result->ok;
 	} else {
-		s->created = result->status != 404; /* deleted meanwhile */
+		s->created = result->status != 404; /* 404: the object was deleted */
 		s->dirty |= !result->ok;
 	}
 }

@@ -41,7 +41,7 @@ struct bucket { /* rate limiting */
 struct group { /* aggregation */
 	struct node node;
 	usec_t last;
-	uint64_t messages[KUBE_EVENT_SIMILAR_MAX]; /* hashes */
+	uint64_t messages[KUBE_EVENT_SIMILAR_MAX]; /* hashes of the distinct messages */
 	size_t n_messages;
 };
 
@@ -87,7 +87,10 @@ static void lru_add(struct lru *c, struct node *n, uint64_t key)
 	list_add_tail(&c->lru_link, &n->lru_link);
 }
 
-/* Evicts entries down to `max`. Only for entries that own no other memory. */
+/*
+ * Evicts the least recently used entries until at most `max` remain. Only for entries that own no
+ * other memory.
+ */
 static void lru_trim(struct lru *c, size_t max)
 {
 	while (table_count(&c->by_key) > max)

@@ -25,8 +25,8 @@ struct kube_event {
 	const char *type;                         /* "Normal" or "Warning" */
 	char *reason, *message;
 
-	char *event_name;   /* of the Event object */
-	usec_t first, last; /* wall clock */
+	char *event_name;   /* metadata.name of the Event object */
+	usec_t first, last; /* wall-clock times of the first and latest occurrence */
 	unsigned count;
 	unsigned written; /* count at the last write; 0 = never written */
 	bool busy;        /* A write is pending, which prevents eviction. */

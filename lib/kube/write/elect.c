@@ -34,9 +34,9 @@ struct kube_elect {
 	bool releasing, released;
 	usec_t release_deadline;
 
-	struct json_object *lease; /* as last seen, or NULL */
-	char *observed;            /* its spec as text */
-	usec_t observed_at;        /* when that text was first seen */
+	struct json_object *lease; /* the Lease as last read, or NULL */
+	char *observed;            /* the Lease's spec as JSON text */
+	usec_t observed_at;        /* when `observed` last changed */
 	char *holder;
 	char *body; /* the current request's body */
 };
@@ -95,9 +95,9 @@ static bool is_ours(const struct kube_elect *e)
 }
 
 /*
- * Reports whether the holder is an exited predecessor of this process. Its last write may still be
- * in flight, which is safe: every update carries a resourceVersion, so either that write conflicts,
- * or ours does and is retried.
+ * Reports whether the Lease holder is an earlier, exited instance of this process. That instance's
+ * last write may still be in flight, which is safe: every update carries a resourceVersion, so
+ * either that write conflicts, or ours does and is retried.
  */
 static bool is_predecessor(const struct kube_elect *e)
 {
@@ -106,7 +106,7 @@ static bool is_predecessor(const struct kube_elect *e)
 	return n > 0 && strncmp(e->holder, e->spec.predecessor_prefix, n) == 0;
 }
 
-/* Caches the Lease. Returns false if it has no resourceVersion. */
+/* Caches the Lease. Returns false if the Lease has no resourceVersion. */
 static bool observe(struct kube_elect *e, usec_t now, struct json_object *lease)
 {
 	struct json_object *spec = kube_json_get(lease, "spec");

@@ -24,8 +24,8 @@ struct kube_elect_spec {
 enum kube_elect_action {
 	KUBE_ELECT_NONE,
 	KUBE_ELECT_GET,
-	KUBE_ELECT_CREATE, /* with *body */
-	KUBE_ELECT_UPDATE, /* with *body */
+	KUBE_ELECT_CREATE, /* send *body as the Lease */
+	KUBE_ELECT_UPDATE, /* send *body as the Lease */
 	KUBE_ELECT_STOP,   /* cancel the in-flight request */
 };
 
@@ -35,22 +35,29 @@ struct kube_elect *kube_elect_new(const struct kube_elect_spec *spec,
 struct kube_elect *kube_elect_free(struct kube_elect *e);
 /* Handles the in-flight request's result. Status 0 means no response. `lease` may be NULL. */
 void kube_elect_recv(struct kube_elect *e, usec_t now, int status, struct json_object *lease);
+/* Handles leadership expiry, request timeouts and retries that are due at `now`. */
 void kube_elect_tick(struct kube_elect *e, usec_t now);
-/* Tries to acquire a Lease immediately after a watch shows it released, or deleted (NULL). */
+/*
+ * Tries to acquire a Lease immediately after a watch shows that the Lease was released or deleted.
+ * `lease` is NULL after a deletion.
+ */
 void kube_elect_notify_released(struct kube_elect *e, usec_t now, struct json_object *lease);
+/* Returns the monotonic time at which to call kube_elect_tick(). */
 usec_t kube_elect_deadline(const struct kube_elect *e);
 /*
- * Returns the next action. After any input, call it until it returns KUBE_ELECT_NONE. `wall`
- * provides the Lease timestamps. *body is borrowed.
+ * Returns the next action. After any input, call this function until it returns KUBE_ELECT_NONE.
+ * `wall` provides the Lease timestamps. *body is borrowed.
  */
 enum kube_elect_action kube_elect_output(struct kube_elect *e, usec_t now, usec_t wall,
 					 const char **body);
 /* Starts releasing the Lease. kube_elect_is_released() turns true on success or timeout. */
 void kube_elect_release(struct kube_elect *e, usec_t now);
 bool kube_elect_is_released(const struct kube_elect *e);
+/* Reports whether this process is the leader and the renew deadline has not passed at `now`. */
 bool kube_elect_is_held(const struct kube_elect *e, usec_t now);
 /* Reports leadership as of the last input. Unlike kube_elect_is_held(), ignores the clock. */
 bool kube_elect_is_leader(const struct kube_elect *e);
+/* Returns the last observed holderIdentity (borrowed), or "" if no holder is known. */
 const char *kube_elect_holder(const struct kube_elect *e);
 
 #endif

@@ -22,7 +22,7 @@
 
 /* A pending Event. The job ends when the latest count is written or the write is abandoned. */
 struct job {
-	struct list in_recorder; /* in waiting or writing */
+	struct list in_recorder; /* in the recorder's `waiting` or `writing` list */
 	struct kube_recorder *recorder;
 	struct kube_event *event; /* marked busy while the job exists */
 	struct kube_call *call;

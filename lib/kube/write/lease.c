@@ -27,7 +27,7 @@ struct kube_lease {
 	ev_timer timer;
 	bool notified_leader; /* on_started was called, on_stopped not yet */
 	char *notified_holder;
-	char *last_error; /* to log a failure once */
+	char *last_error; /* the last logged error, kept to suppress repeats */
 	void (*released)(void *user);
 	void *released_user;
 };
@@ -81,7 +81,10 @@ static void notify_holder(struct kube_lease *l)
 		l->spec.on_leader(l->spec.user, l->notified_holder);
 }
 
-/* Runs the callbacks. Call it last, so that they see consistent state. */
+/*
+ * Runs the leadership callbacks. Must be called after all state updates, so that the callbacks see
+ * consistent state.
+ */
 static void notify(struct kube_lease *l)
 {
 	bool leader = kube_elect_is_leader(l->elect);
@@ -129,7 +132,7 @@ static void on_timer(struct ev_loop *loop, ev_timer *t, int revents)
 	flush(l);
 }
 
-/* ---- the watch ---- */
+/* ---- watching the Lease for a release ---- */
 
 static void on_change(void *user, const char *key, void *before, void *after)
 {

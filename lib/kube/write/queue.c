@@ -1,6 +1,7 @@
 /*
  * A key is ready (in a FIFO list), delayed (in a heap by due time) or active (being processed). An
- * active key can also be delayed or dirty. An idle key without failures is removed. No I/O.
+ * active key can also be delayed or dirty (added again during processing). An idle key without
+ * failures is removed. No I/O.
  */
 #include "metallb/kube_queue.h"
 

@@ -10,16 +10,23 @@
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
 
-/* Conflicts normally end when the cache catches up. This many in a row are logged as a failure. */
+/*
+ * Conflicts normally end when the cache catches up. CONFLICTS_MAX consecutive conflicts are logged
+ * as a failure.
+ */
 #define CONFLICTS_MAX 8u
 
 /* The state of a key's in-flight or last request. */
 struct item {
-	char *base_version;      /* the resourceVersion that the write was based on, or NULL */
-	usec_t observe_deadline; /* deadline for the cache to move past `base_version`; 0 if none */
-	usec_t not_before;       /* Retry-After */
-	char *logged_error;      /* the last logged error, or NULL */
-	const struct kube_resource *resource; /* of the last request */
+	char *base_version; /* the resourceVersion that the write was based on, or NULL */
+	/*
+	 * When to stop waiting for the cache to show a version newer than `base_version`; 0 if not
+	 * waiting.
+	 */
+	usec_t observe_deadline;
+	usec_t not_before;                    /* earliest retry time, from the Retry-After header */
+	char *logged_error;                   /* the last logged error, or NULL */
+	const struct kube_resource *resource; /* the resource of the last request */
 	enum write_verb verb;
 };
 
@@ -196,7 +203,9 @@ static void on_success(struct writer_fsm *w, const char *key, struct item *item,
 	item->logged_error = NULL;
 	if (item->base_version && result->body &&
 	    strcmp(kube_meta_str(result->body, "resourceVersion"), item->base_version) == 0) {
-		/* The write was a no-op. Back off in case next() keeps requesting it. */
+		/*
+		 * The write was a no-op. Back off in case next() keeps requesting the same write.
+		 */
 		kube_queue_retry(w->queue, key, now);
 		return;
 	}

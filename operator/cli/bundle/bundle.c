@@ -24,7 +24,7 @@
 #include "operator/cli/status/status.h"
 
 #define LOG_LINES_MAX        5000
-#define LOG_LINES_ALL        500000             /* total for all pods, about 100 MB */
+#define LOG_LINES_ALL        500000             /* log lines for all pods together, about 100 MB */
 #define SPEAKER_MAX          ((size_t)4 << 20)  /* bytes of status per speaker */
 #define SPEAKERS_MAX         ((size_t)64 << 20) /* bytes of status for all speakers */
 #define MAX_CONCURRENT_EXECS 16
@@ -125,7 +125,7 @@ static void on_speaker(void *user, const struct kube_result *r)
 		ev_break(kube_client_loop(b->client), EVBREAK_ALL);
 }
 
-/* Returns the pod's --health-probe-port argument, or NULL if it uses the default port. */
+/* Returns the pod's --health-probe-port argument, or NULL if the pod has none. */
 static const char *port_argument(json_object *pod)
 {
 	static const char flag[] = "--health-probe-port=";

@@ -56,8 +56,8 @@ static bool is_relevant(const struct facts *f, const struct table *services, enu
 /* ---- redaction ---- */
 
 /*
- * Keeps only MetalLB's annotations. Others may contain tokens or, in kubectl's
- * last-applied-configuration, passwords.
+ * Returns a copy of `all` with only MetalLB's annotations. Other annotations may contain tokens or,
+ * in the case of kubectl's last-applied-configuration, passwords.
  */
 static json_object *own_annotations(json_object *all)
 {
@@ -71,7 +71,10 @@ static json_object *own_annotations(json_object *all)
 	return own;
 }
 
-/* Environment variables may contain credentials, so only METALLB_* values are kept. */
+/*
+ * Redacts the values of all environment variables except METALLB_*, because the values may contain
+ * credentials.
+ */
 static void redact_env(json_object *env)
 {
 	json_for_each (env, variable) {
@@ -107,8 +110,9 @@ static void redact(json_object *v)
 }
 
 /*
- * Replaces each sharing key with an alias, because anyone who knows the key can share the Service's
- * IP. Equal keys get equal aliases, so `kubectl metallb plan` still works on the bundle.
+ * Replaces each sharing key (the value of the allow-shared-ip annotation) with an alias, because
+ * anyone who knows the key can share the Service's IP. Equal keys get equal aliases, so `kubectl
+ * metallb plan` still works on the bundle.
  */
 static void alias_sharing_keys(json_object *items)
 {
@@ -126,7 +130,8 @@ static void alias_sharing_keys(json_object *items)
 
 			if (json_object_get_string_len(key) == 0)
 				continue;
-			const char *quoted = json_object_to_json_string(key); /* may contain NUL */
+			/* Compare the JSON-quoted form, because the key may contain NUL bytes. */
+			const char *quoted = json_object_to_json_string(key);
 
 			if (!table_find(&aliases, quoted))
 				table_set(&aliases, quoted,

@@ -16,7 +16,10 @@ void mask_fini(struct mask *m)
 	table_fini(&m->known);
 }
 
-/* Returns the sequence number of the address, starting at 1. */
+/*
+ * Returns the number from which the address's replacement is built. Addresses are numbered from 1
+ * in order of first appearance.
+ */
 static unsigned number_of(struct mask *m, const char *address)
 {
 	void *known = table_find(&m->known, address);
@@ -93,7 +96,7 @@ static size_t mask_colons(struct mask *m, const char *text, size_t len, struct b
 		colons += text[n] == ':';
 	while (n > 0 &&
 	       (text[n - 1] == '.' || (text[n - 1] == ':' && (n < 2 || text[n - 2] != ':'))))
-		n--; /* trailing punctuation */
+		n--; /* exclude punctuation that follows the address */
 	if (colons < 2 || (n < len && isalnum((unsigned char)text[n])))
 		return 0;
 	if (is_mac(text, n)) {

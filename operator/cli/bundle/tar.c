@@ -7,7 +7,7 @@
 
 #define BLOCK 512
 
-/* Numeric fields are octal ASCII. */
+/* The ustar header that precedes each file. Numeric fields are octal ASCII. */
 struct header {
 	char name[100], mode[8], uid[8], gid[8], size[12], mtime[12], checksum[8];
 	char type; /* '0' or '\0' for a regular file */

@@ -5,11 +5,11 @@
 #include "metallb/xalloc.h"
 #include "operator/cli/checks/checks_impl.h"
 
-/* Ordered by impact, so that root causes appear before their symptoms. */
+/* All checks, ordered so that root causes are reported before their symptoms. */
 static const struct {
 	const char *name;
 	void (*run)(struct checker *d);
-	unsigned sets; /* enum check_set, in addition to CHECKS_DOCTOR */
+	unsigned sets; /* enum check_set bits; CHECKS_DOCTOR always includes the check */
 } checks[] = {
 	{"control-plane-vip", check_control_plane, CHECKS_STATUS | CHECKS_PREFLIGHT},
 	{"crds", check_crds, CHECKS_STATUS},

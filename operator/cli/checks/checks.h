@@ -1,6 +1,6 @@
 /*
- * Runs checks on the cluster model. All commands select from the one list in checks/checks.c. No
- * I/O.
+ * Runs diagnostic checks on the cluster model (model/cluster.h). Each command runs a subset of the
+ * checks that are listed in checks/checks.c. No I/O.
  */
 #ifndef CLI_CHECKS_CHECKS_H
 #define CLI_CHECKS_CHECKS_H
@@ -9,7 +9,7 @@
 
 enum check_set {
 	CHECKS_DOCTOR = 1 << 0,
-	CHECKS_STATUS = 1 << 1, /* also for the dashboard and the bundle */
+	CHECKS_STATUS = 1 << 1, /* the status, dashboard and bundle commands */
 	CHECKS_WHY = 1 << 2,
 	CHECKS_PREFLIGHT = 1 << 3, /* replaces CHECKS_DOCTOR while only MetalLB is installed */
 };
@@ -20,7 +20,7 @@ enum check_set {
  * "unknown" (could not be checked).
  */
 json_object *checks_run(struct cluster *cluster, enum check_set set);
-/* Returns whether no finding is "bad". */
+/* Returns true if none of the findings has the result "bad". */
 bool checks_passed(json_object *findings);
 
 #endif

@@ -10,7 +10,7 @@
 #include "metallb/buf.h"
 #include "operator/cli/checks/checks.h"
 
-/* Suggested fixes. They must work for users who have no source checkout. */
+/* Suggested fixes, which must work for users who have no source checkout. */
 #define FIX_INSTALL "apply metallb-c.yaml from the release, or run helm upgrade --install"
 #define FIX_CRDS    "apply metallb-c-crds.yaml from the release"
 #define FIX_POOL    "create an IPAddressPool; see kubectl explain ipaddresspool.spec"
@@ -31,41 +31,84 @@ struct checker {
 void check_report(struct checker *d, enum result result, const char *fix, const char *fmt, ...)
 	__attribute__((format(printf, 4, 5)));
 /*
- * Returns the API object or list that `fact` identifies. If it is unavailable, adds an "unknown"
- * finding and returns NULL.
+ * Returns the API object or list that `fact` identifies. If that data is unavailable, adds an
+ * "unknown" finding and returns NULL.
  */
 json_object *check_require(struct checker *d, enum fact fact);
 
-/* checks/installation.c */
+/* ---- checks/installation.c ---- */
+
+/* Checks that the operator, webhook server and speaker pods are Ready. */
 void check_workloads(struct checker *d);
+
+/* Reports the rollout and data plane conditions of the MetalLB resource. */
 void check_rollout(struct checker *d);
+
+/* Checks that an operator pod holds an unexpired leader election Lease. */
 void check_leader(struct checker *d);
+
+/* Checks that the admission webhook is registered and rejects an invalid pool. */
 void check_webhook(struct checker *d);
+
+/* Reports RBAC permissions that the service accounts or the current user lack. */
 void check_rbac(struct checker *d);
 
-/* checks/control_plane.c */
+/* ---- checks/control_plane.c ---- */
+
+/* Checks that each control plane VIP has one owner and that the control plane nodes are healthy. */
 void check_control_plane(struct checker *d);
 
-/* checks/crds.c */
+/* ---- checks/crds.c ---- */
+
+/* Checks that the CRDs are installed and have every field that this release defines. */
 void check_crds(struct checker *d);
 
-/* checks/nodes.c */
+/* ---- checks/nodes.c ---- */
+
+/* Reports the nodes that the speakers consider failed. */
 void check_node_health(struct checker *d);
+
+/* Reports pairs of nodes between which the heartbeat or gossip port is blocked. */
 void check_ports(struct checker *d);
+
+/* Reports interfaces whose rp_filter sysctl drops traffic to VIPs. */
 void check_rp_filter(struct checker *d);
 
-/* checks/services.c */
+/* ---- checks/services.c ---- */
+
+/* Reports the configuration errors listed in ConfigurationState objects. */
 void check_config(struct checker *d);
+
+/* Reports BGP sessions that are down, and BGPPeers without graceful restart. */
 void check_sessions(struct checker *d);
+
+/* Reports VIPs that are unannounced, have duplicate owners or conflict with another host. */
 void check_announced(struct checker *d);
+
+/*
+ * Reports Services whose load balancer IP is missing, unmanaged or also listed in another Service's
+ * spec.externalIPs.
+ */
 void check_services(struct checker *d);
 
-/* checks/environment.c */
+/* ---- checks/environment.c ---- */
+
+/* Checks that kube-proxy has strictARP enabled if it runs in IPVS mode. */
 void check_kube_proxy(struct checker *d);
+
+/* Reports any controller or speaker of upstream MetalLB that is still installed. */
 void check_metallb(struct checker *d);
+
+/* Reports other load balancer controllers that manage the same Services as metallb-c. */
 void check_other_controllers(struct checker *d);
+
+/* Reports nodes that own more than twice their share of the layer 2 VIPs. */
 void check_layer2_balance(struct checker *d);
+
+/* Reports pools that overlap a node IP or a pod CIDR. */
 void check_node_addresses(struct checker *d);
+
+/* Reports clock skew between the API server and the nodes or the operator. */
 void check_clocks(struct checker *d);
 
 #endif

@@ -1,6 +1,4 @@
-/*
- * Checks the control plane VIP. A cluster without one produces no findings.
- */
+/* Checks the control plane VIP. Reports nothing if the cluster has no control plane VIP. */
 #include <string.h>
 
 #include "metallb/strs.h"

@@ -1,5 +1,5 @@
 /*
- * Checks that the cluster serves the CRDs with all fields of this version. No I/O.
+ * Checks that the installed CRDs have every field that this release of metallb-c defines. No I/O.
  */
 #include <string.h>
 

@@ -13,8 +13,10 @@
 #include "operator/coexist/kube_proxy.h"
 #include "operator/coexist/workload.h"
 
-#define AHEAD_MAX  (5 * USEC_PER_SEC)  /* tolerated clock skew */
-#define BEHIND_MAX (60 * USEC_PER_SEC) /* leases are renewed every 10 s */
+/* How far a clock may be ahead of the API server's clock. */
+#define AHEAD_MAX (5 * USEC_PER_SEC)
+/* Maximum age of a Ready node's Lease, which the kubelet renews every 10 s. */
+#define BEHIND_MAX (60 * USEC_PER_SEC)
 #define EVENT_AGE  (180 * USEC_PER_SEC)
 
 /* ---- kube-proxy ---- */
@@ -24,7 +26,10 @@ void check_kube_proxy(struct checker *d)
 	const struct fact_result *map = &d->f->results[FACT_KUBE_PROXY];
 	_cleanup_(buf_fini) struct buf mode = {0};
 
-	/* Many CNI plugins replace kube-proxy, so only the doctor mentions its absence. */
+	/*
+	 * Many CNI plugins replace kube-proxy, so only `kubectl metallb doctor` reports a missing
+	 * kube-proxy ConfigMap.
+	 */
 	if ((d->set == CHECKS_STATUS && !map->value && !map->error) ||
 	    !check_require(d, FACT_KUBE_PROXY))
 		return;
@@ -88,7 +93,10 @@ void check_metallb(struct checker *d)
 		check_report(d, OK, NULL, "MetalLB is not running");
 }
 
-/* Identifies, by image name, other load balancers that claim Services without a class. */
+/*
+ * Returns the product name if the workload's image is that of another load balancer that manages
+ * Services without a loadBalancerClass. Otherwise, returns NULL.
+ */
 static const char *load_balancer_name(json_object *workload)
 {
 	static const struct {
@@ -146,7 +154,10 @@ static const char *overlapping_pool(const struct config *config, const char *tex
 	return NULL;
 }
 
-/* Reports Services of our class whose IP is in none of our pools. Returns their number. */
+/*
+ * Reports each Service that this installation manages but whose IP is in no IPAddressPool. Returns
+ * the number of such Services.
+ */
 static size_t report_foreign_ips(struct checker *d)
 {
 	size_t n = 0;
@@ -187,8 +198,8 @@ void check_other_controllers(struct checker *d)
 /* ---- conditions that speakers report with recurring Events ---- */
 
 /*
- * Returns whether a later Event with reason `end` resolves `event`. Both must involve the same
- * object, and their messages must match up to `word`.
+ * Returns whether a later Event with reason `end` resolves `event`. Both Events must involve the
+ * same object, and their messages must be identical up to the first occurrence of `word`.
  */
 static bool is_resolved(json_object *events, json_object *event, const char *end, const char *word)
 {
@@ -284,7 +295,7 @@ void check_node_addresses(struct checker *d)
 
 /*
  * Detects clock skew from the Lease's renewTime, which the Lease holder sets from its own clock.
- * Returns true if it added a finding.
+ * Returns true if skew was reported.
  */
 static bool report_clock_skew(struct checker *d, json_object *lease, const char *subject,
 			      bool alive)

@@ -38,7 +38,7 @@ static const char *waiting_reason(json_object *pod, const char **message)
 	return kube_json_str(kube_json_get(pod, "status"), "phase");
 }
 
-/* Returns the next troubleshooting step for the pod. The caller frees it. */
+/* Returns the next troubleshooting step for the pod. The caller frees the string. */
 static char *pod_fix(const struct checker *d, json_object *pod, const char *reason)
 {
 	const char *name = kube_meta_str(pod, "name");
@@ -59,7 +59,7 @@ static const struct node_health *health_of(const struct checker *d, json_object 
 	return cluster_health_node(&d->cluster->health, json_str_at(pod, "spec", "nodeName"));
 }
 
-/* Returns whether neither the pod nor its node is Ready. The phase may still be Running. */
+/* Returns true if the pod and its node are both not Ready, even if the pod's phase is Running. */
 static bool is_on_unready_node(const struct checker *d, json_object *pod)
 {
 	json_object *node = health_of(d, pod)->node;
@@ -81,7 +81,7 @@ static bool is_explained(const struct checker *d, json_object *pod)
 	       (pod == n->pod && (n->replacing || node_health_has_finding(n)));
 }
 
-/* Reports each NotReady node once, instead of each of our pods on it. */
+/* Adds one finding per NotReady node, listing the affected metallb-c pods. */
 static void report_nodes(struct checker *d)
 {
 	json_object *nodes = d->f->results[FACT_NODES].value,

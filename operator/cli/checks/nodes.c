@@ -7,9 +7,9 @@
 #include "metallb/xalloc.h"
 #include "operator/cli/checks/checks_impl.h"
 
-#define MAX_NAMES 4 /* items that a finding lists by name */
+#define MAX_NAMES 4 /* maximum number of items that a finding lists by name */
 
-/* Appends the first keys of the table and the number of the remaining ones. */
+/* Appends up to MAX_NAMES keys of the table, followed by "and N more" if keys remain. */
 static void add_names(const struct table *names, struct buf *out)
 {
 	size_t n = 0;

@@ -8,7 +8,7 @@
 #include "operator/cli/checks/checks_impl.h"
 #include "operator/ipam/request.h"
 
-#define MAX_NAMES 3 /* items that a finding lists by name */
+#define MAX_NAMES 3 /* maximum number of items that a finding lists by name */
 
 #define FIX_EXTERNAL_IPS                                                                           \
 	"remove the IPs from spec.externalIPs; the DenyServiceExternalIPs admission plugin "       \
@@ -38,8 +38,8 @@ static void groups_add(struct table *g, const char *why, const char *fix, const 
 }
 
 /*
- * Adds one finding per group, such as "a, b, c and 4 more have no address: why", and frees the
- * groups. Returns the total number of members.
+ * Adds one finding per group, such as "a, b, c and 4 more have no external IP: CAUSE", and frees
+ * the groups. Returns the total number of objects in all groups.
  */
 static size_t groups_report(struct table *g, struct checker *d, enum result result,
 			    const char *singular, const char *plural)
@@ -145,8 +145,9 @@ static bool has_pool_ip(const struct config *config, json_object *ingress)
 }
 
 /*
- * Adds the Services of other load balancer classes that are pending, or orphaned: they still have
- * a VIP from our pools, as happens when the installation's class changes.
+ * Collects Services whose loadBalancerClass this installation does not manage. Services without an
+ * IP go into `pending`. Services that still have a VIP from our pools, as happens when the
+ * installation's class changes, go into `orphaned`.
  */
 static void add_other_classes(const struct checker *d, struct table *pending,
 			      struct table *orphaned)
@@ -183,7 +184,7 @@ static void add_other_classes(const struct checker *d, struct table *pending,
 
 /*
  * Reports Services whose load balancer IP is also in another Service's spec.externalIPs, and
- * returns their number. This is only a warning, because any tenant can set that field.
+ * returns their number. The finding is only a warning, because any tenant can set spec.externalIPs.
  */
 static size_t report_claimants(struct checker *d)
 {
@@ -334,7 +335,10 @@ static const char *session_fix(const char *error)
 	return "compare the BGPPeer with the router's configuration and log";
 }
 
-/* Lists BGPPeers without graceful restart, because every upgrade restarts the speakers. */
+/*
+ * Reports BGPPeers without graceful restart. Connections routed through such a peer may be dropped
+ * whenever an upgrade restarts the speakers.
+ */
 static void report_graceful_restart(struct checker *d)
 {
 	_cleanup_(buf_fini) struct buf names = {0};

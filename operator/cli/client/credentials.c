@@ -19,7 +19,7 @@
 
 #define OUTPUT_MAX ((size_t)1 << 20)
 
-/* Returns the value of KUBERNETES_EXEC_INFO for the plugin. The caller frees it. */
+/* Returns the value of KUBERNETES_EXEC_INFO for the plugin. The caller frees the string. */
 static char *request_text(const struct kube_config *c, json_object *exec)
 {
 	struct buf out = {0};
@@ -86,7 +86,10 @@ static int spawn_plugin(const char *command, json_object *args, int *output)
 	return -e;
 }
 
-/* Reads the plugin's output. Returns its exit status, or 255 if it did not exit normally. */
+/*
+ * Reads the plugin's output into `response`. Returns the plugin's exit status, or 255 if the plugin
+ * did not exit normally.
+ */
 static int read_output(pid_t pid, int output, struct buf *response)
 {
 	char part[4096];

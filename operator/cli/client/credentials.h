@@ -9,11 +9,14 @@
 #include "operator/cli/cli.h"
 
 /*
- * Creates a client on the default event loop, blocking while the plugin runs. Free it with
- * kube_client_free(). Returns NULL and sets `err` on failure.
+ * Creates an API client on the default event loop. Blocks while the kubeconfig's credential plugin,
+ * if any, runs. Free the client with kube_client_free(). Returns NULL and sets `err` on failure.
  */
 struct kube_client *cli_connect(const struct cli_options *opt, struct err *err);
-/* Returns the context's namespace, which the caller frees, or NULL with `err` set. */
+/*
+ * Returns the namespace of the selected kubeconfig context; the caller frees the string. Returns
+ * NULL and sets `err` on failure.
+ */
 char *cli_context_namespace(const struct cli_options *opt, struct err *err);
 
 #endif

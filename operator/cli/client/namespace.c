@@ -11,7 +11,10 @@
 #include "operator/coexist/workload.h"
 #include "operator/webhook/webhook_rules.h"
 
-/* Appends the namespaces within `scope` (NULL: all) that have a controller. Returns their number.
+/*
+ * Appends to `names` each namespace that contains our operator or MetalLB's controller, and returns
+ * the number of such namespaces. Searches only the namespace `scope`, or all namespaces if `scope`
+ * is NULL.
  */
 static size_t find_controllers(struct api_session *c, const char *scope, struct buf *names)
 {

@@ -10,13 +10,15 @@
 
 struct api_session {
 	struct kube_client *client;
-	struct json_object *body; /* of the last response; NULL after an error or a 404 */
+	struct json_object *body; /* body of the last response; NULL after an error or a 404 */
 	bool ok, forbidden;
 	struct err err;
 };
 
 /* Creates a client from the kubeconfig. Call api_session_fini() even on failure. */
 bool api_session_init(struct api_session *c, const struct cli_options *opt);
+
+/* Frees the client and the last response. */
 void api_session_fini(struct api_session *c);
 
 /*
@@ -31,6 +33,8 @@ bool api_session_get(struct api_session *c, const struct kube_resource *resource
 /* Applies a JSON merge patch (RFC 7386). */
 bool api_session_patch(struct api_session *c, const struct kube_resource *resource, const char *ns,
 		       const char *name, const char *body);
+
+/* Deletes an object. Also succeeds if the object does not exist. */
 bool api_session_delete(struct api_session *c, const struct kube_resource *resource, const char *ns,
 			const char *name);
 

@@ -1,5 +1,6 @@
 /*
- * Shell completion scripts. They call `kubectl-metallb __complete`, so they never become outdated.
+ * Shell completion scripts. The scripts get their suggestions from `kubectl-metallb __complete`, so
+ * an installed script stays correct when commands or flags change.
  */
 #include <stdio.h>
 #include <string.h>

@@ -64,7 +64,10 @@ static char *sanitize_name(const char *old)
 	return s;
 }
 
-/* Reserves a name that is unique for the kind, adding a suffix if needed. The caller frees it. */
+/*
+ * Reserves and returns a name that is unique for `kind`: `wanted`, with a numeric suffix if needed.
+ * The caller frees the name.
+ */
 static char *new_name(struct conv *c, const char *kind, const char *wanted)
 {
 	for (unsigned i = 1;; i++) {
@@ -470,7 +473,7 @@ bad:
 	return false;
 }
 
-/* ---- top level ---- */
+/* ---- top-level keys of the configuration ---- */
 
 static bool convert_root(struct conv *c, json_object *root)
 {

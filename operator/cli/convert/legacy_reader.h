@@ -1,7 +1,7 @@
 /*
  * A table-driven reader for the legacy configuration, private to convert/legacy_config.c. Tracks
- * the current path so that errors name the line and key. The walk cannot continue after an error.
- * No I/O.
+ * the current YAML path so that errors name the line and key. A reader cannot be used after an
+ * error. No I/O.
  */
 #ifndef CLI_CONVERT_LEGACY_READER_H
 #define CLI_CONVERT_LEGACY_READER_H
@@ -18,7 +18,7 @@ struct json_object;
 struct legacy_reader {
 	const char *text;
 	size_t len;
-	struct buf path; /* of the current value, such as "peers[0].my-asn" */
+	struct buf path; /* YAML path of the current value, such as "peers[0].my-asn" */
 	struct err *err;
 };
 
@@ -44,9 +44,13 @@ struct legacy_field {
 /* Sets the error, prefixed with the current line and path. Always returns false. */
 bool legacy_fail(struct legacy_reader *c, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
-/* Extend the path by a key or an index. Pass the result to legacy_leave() to restore the path. */
+/* Appends `key` to the current YAML path. Returns the previous path length, for legacy_leave(). */
 size_t legacy_enter_key(struct legacy_reader *c, const char *key);
+
+/* Appends "[i]" to the current YAML path. Returns the previous path length, for legacy_leave(). */
 size_t legacy_enter_item(struct legacy_reader *c, size_t i);
+
+/* Restores the YAML path to the length `before`, which a legacy_enter_*() call returned. */
 void legacy_leave(struct legacy_reader *c, size_t before);
 
 /* Fails unless `v` is a string without NUL bytes. */
@@ -59,12 +63,16 @@ bool legacy_read_fields(struct legacy_reader *c, const struct legacy_field *fiel
 			struct json_object *in, struct json_object *out);
 typedef bool (*legacy_item_fn)(struct legacy_reader *c, struct json_object *item, void *user);
 /*
- * Calls `fn` for each item of the list under `key` until it fails. A missing list counts as empty.
+ * Calls `fn` for each item of the list under `key`, and stops if `fn` returns false. A missing list
+ * counts as empty.
  */
 bool legacy_each(struct legacy_reader *c, struct json_object *in, const char *key,
 		 legacy_item_fn fn, void *user);
 
-/* Removes repeated items from a JSON array: the ConfigMap allowed them, the resources do not. */
+/*
+ * Removes duplicates from a JSON array. The legacy ConfigMap allowed duplicates, but the custom
+ * resources do not.
+ */
 void legacy_drop_duplicates(struct json_object *list);
 
 #endif

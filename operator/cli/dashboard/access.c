@@ -7,7 +7,10 @@
 
 #include "metallb/xalloc.h"
 
-/* The policy allows only same-origin scripts and styles, and forbids framing. */
+/*
+ * Response headers. The Content-Security-Policy allows only same-origin scripts and styles, and
+ * forbids embedding the page in a frame.
+ */
 static const struct serve_header security_headers[] = {
 	{"cache-control:", "no-store"},
 	{"content-security-policy:",
@@ -37,7 +40,8 @@ struct serve *dashboard_listen(struct ev_loop *loop, uint16_t port, const struct
 		.headers = security_headers,
 		.no_plugin = true,
 		.max_connections = 32,
-		.max_header = 16 << 10, /* allows for other local apps' cookies */
+		/* In bytes. Browsers also send the cookies of other apps on localhost. */
+		.max_header = 16 << 10,
 	};
 	struct serve *s = NULL;
 	int r = serve_new(loop, &options, &s);

@@ -18,7 +18,10 @@ void dashboard_generate_token(char token[DASHBOARD_TOKEN_LEN + 1]);
  */
 struct serve *dashboard_listen(struct ev_loop *loop, uint16_t port, const struct serve_route *route,
 			       struct err *err);
-/* Returns the path after "/TOKEN/", borrowed from `r`, or responds with 403 and returns NULL. */
+/*
+ * Checks the request's token and origin. If both are valid, returns the path after "/TOKEN/",
+ * borrowed from `r`. Otherwise, responds with 403 and returns NULL.
+ */
 const char *dashboard_authorize(struct serve_request *r, const char *token);
 
 #endif

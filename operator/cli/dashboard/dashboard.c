@@ -25,10 +25,10 @@ struct dashboard {
 	struct serve *server;
 	char token[DASHBOARD_TOKEN_LEN + 1];
 	struct move_history *moves;
-	json_object *last_sent; /* the last status sent; NULL before the first */
+	json_object *last_sent; /* the status last sent to browsers; initially NULL */
 };
 
-/* ---- deltas ---- */
+/* ---- computing status changes ---- */
 
 static char *service_key(json_object *service)
 {
@@ -64,7 +64,7 @@ static void compare_services(json_object *before, json_object *after, json_objec
 	json_object_object_add(out, "deleted", deleted);
 }
 
-/* Returns the delta, or NULL if nothing changed. */
+/* Returns the parts of the status `after` that differ from `before`, or NULL if none differ. */
 static json_object *compute_delta(json_object *before, json_object *after)
 {
 	json_object *out = json_object_new_object();
@@ -86,7 +86,7 @@ static json_object *compute_delta(json_object *before, json_object *after)
 	return NULL;
 }
 
-/* ---- the page ---- */
+/* ---- serving the page ---- */
 
 static const char *to_json(json_object *o)
 {

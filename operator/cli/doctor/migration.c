@@ -136,9 +136,9 @@ static bool same_ips(const struct strs *current, json_object *planned)
 }
 
 /*
- * Reports a Service with externalTrafficPolicy Local that could not share its IP again if it were
- * recreated. Our sharing rule is stricter than MetalLB's, but Services that already share an IP
- * keep it.
+ * Reports a Service with externalTrafficPolicy Local that would be denied its shared IP if the
+ * Service were recreated. Our IP sharing rule is stricter than MetalLB's, but does not revoke IPs
+ * that are already shared.
  */
 static void check_local_sharing(struct checker *d, const struct service *svc, const char *key)
 {
@@ -240,7 +240,8 @@ static bool has_facts(struct checker *d)
 	for (size_t i = 0; i < ARRAY_SIZE(needed); i++)
 		if (d->f->results[needed[i]].error && !check_require(d, needed[i]))
 			return false;
-	(void)check_require(d, FACT_PASSWORDS); /* the other checks need no BGP passwords */
+	/* Report unreadable BGP password Secrets, but continue without them. */
+	(void)check_require(d, FACT_PASSWORDS);
 	return true;
 }
 

@@ -66,7 +66,10 @@ static void add_list(struct docs *d, json_object *list, const char *file, size_t
 	json_object_put(list);
 }
 
-/* Defaults the namespace to MetalLB's for its own resources, and to "default" for others. */
+/*
+ * Fills in a missing namespace: MetalLB's namespace for metallb.io resources, and "default" for
+ * other kinds.
+ */
 static void default_namespace(const struct docs *d, struct doc *doc)
 {
 	json_object *meta = kube_json_get(doc->json, "metadata");
@@ -192,7 +195,7 @@ static bool load_dir(struct docs *d, const char *path, struct err *err)
 	for (int i = 0; i < n; i++) {
 		_cleanup_free_ char *file = xasprintf("%s/%s", path, list[i]->d_name);
 
-		/* a kustomization only lists files */
+		/* Skip kustomization files, which are not Kubernetes objects. */
 		if (ok && strncmp(list[i]->d_name, "kustomization.", 14) != 0)
 			ok = load_file(d, file, err);
 		free(list[i]);

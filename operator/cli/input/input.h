@@ -23,7 +23,8 @@ struct doc {
 	bool ns_is_assumed;                              /* the namespace was defaulted */
 	enum api_kind kind;
 	struct api_object *obj; /* NULL if not decoded yet, or rejected */
-	char *duplicate_keys;   /* with their lines, for a warning; NULL if there are none */
+	/* Repeated YAML keys and their line numbers, for a warning; NULL if there are none. */
+	char *duplicate_keys;
 };
 
 struct docs {
@@ -32,10 +33,17 @@ struct docs {
 	const char *ns;     /* MetalLB's namespace, the default for its resources */
 	bool has_pod_list;  /* the documents include all speaker pods */
 	bool lacks_secrets; /* Secrets were not loaded; skip references to them */
-	bool stored;        /* new documents already have the API server's defaults */
+	/*
+	 * Set while adding objects read from a cluster, which already have the API server's
+	 * defaults.
+	 */
+	bool stored;
 };
 
+/* Initializes an empty document list. `ns` is MetalLB's namespace and must outlive `d`. */
 void docs_init(struct docs *d, const char *ns);
+
+/* Frees the documents and their decoded objects. */
 void docs_fini(struct docs *d);
 /*
  * Loads a file, a directory (its .yaml, .yml and .json files, sorted by name), or "-" for standard
@@ -66,7 +74,7 @@ bool doc_explain_unknown(const struct doc *doc, struct buf *why);
 /* Returns the loadBalancerClass of the MetalLB resource (borrowed), or "". */
 const char *docs_class(const struct docs *d);
 
-/* Decoded objects grouped by kind, for config_build(). They are borrowed from the documents. */
+/* Decoded objects, borrowed from the documents and grouped by kind for config_build(). */
 struct doc_lists {
 	struct objects objs;
 	const void **items[API_KIND_COUNT];

@@ -23,10 +23,11 @@ enum service_state {
 /* One speaker's announcement of one Service. */
 struct announcement {
 	const struct service_status *status; /* a ServiceL2Status or ServiceBGPStatus */
-	bool down; /* none of its BGP sessions carries an IP of the Service */
+	bool down; /* none of the speaker's BGP sessions carries an IP of the Service */
 };
 
-#define MOVE_SLACK (5 * USEC_PER_SEC) /* tolerated lag of Events and status after a move */
+/* How long Events and status objects may lag behind a change of a VIP's owner. */
+#define MOVE_SLACK (5 * USEC_PER_SEC)
 
 struct cluster_service {
 	const struct service *svc;
@@ -37,7 +38,8 @@ struct cluster_service {
 	size_t n_announcements, cap_announcements;
 	const struct endpointslice **slices;
 	size_t n_slices, cap_slices;
-	const char *claimants; /* other Services that list its IPs in spec.externalIPs, or NULL */
+	/* Names of other Services that list this Service's IPs in spec.externalIPs, or NULL. */
+	const char *claimants;
 };
 
 /* A BGP session that is not up. */
@@ -48,7 +50,7 @@ struct down_session {
 /* A change of a VIP's layer 2 owner. */
 struct owner_change {
 	char from[254];
-	const char *why; /* borrowed from the Event */
+	const char *why; /* reason for the change, borrowed from the Event's message */
 };
 
 struct cluster {
@@ -70,17 +72,20 @@ struct cluster {
 	struct table by_key;           /* "namespace/name" -> struct cluster_service */
 	struct down_session *sessions; /* sorted by peer, error and node */
 	size_t n_sessions, cap_sessions;
-	size_t n_up;                  /* number of Established BGPSessions */
-	struct table established;     /* "PEER NODE" -> struct bgp_session_status */
-	struct table down;            /* "PEER NODE" -> struct down_session */
-	struct announce_view **views; /* one per entry of `speakers`; built on demand */
+	size_t n_up;              /* number of Established BGPSessions */
+	struct table established; /* "PEER NODE" -> struct bgp_session_status */
+	struct table down;        /* "PEER NODE" -> struct down_session */
+	/* The cluster as seen by each speaker in `speakers`; built on demand. */
+	struct announce_view **views;
 };
 
-/* Builds the model from the facts, which must outlive it. */
+/* Builds the cluster model from the API responses in `f`. `f` must outlive the model. */
 struct cluster *cluster_new(const struct facts *f);
-struct cluster *cluster_free(struct cluster *s); /* Accepts and returns NULL. */
 
-/* Returns one of our LoadBalancer Services, or NULL. */
+/* Frees the model, which may be NULL. Returns NULL. */
+struct cluster *cluster_free(struct cluster *s);
+
+/* Returns the named Service, or NULL unless it is a LoadBalancer Service that we manage. */
 struct cluster_service *cluster_find_service(const struct cluster *s, const char *ns,
 					     const char *name);
 
@@ -91,20 +96,25 @@ struct cluster_service *cluster_find_service(const struct cluster *s, const char
  * the operator reports.
  */
 const void *cluster_decode(struct cluster *s, enum fact fact, enum api_kind kind, size_t *n);
-/* Sets `sessions`, `down`, `established` and `n_up`. */
+/* Loads the BGP session states into s->sessions, s->down, s->established and s->n_up. */
 void cluster_load_sessions(struct cluster *s);
-/* Sets cluster_service.claimants. `all` holds the n Services of every type and class. */
+/*
+ * Finds the Services that list another Service's load balancer IP in spec.externalIPs, and records
+ * their names in cluster_service.claimants. `all` holds the cluster's `n` Services of every type
+ * and class.
+ */
 void cluster_find_claimants(struct cluster *s, const struct service *const *all, size_t n);
 
-/* Returns whether the list was read completely. */
+/* Returns whether the object list that `fact` identifies was read without truncation. */
 bool cluster_has_full_list(const struct cluster *s, enum fact fact);
 /* Returns whether the node has a Ready speaker, or true if the pods could not be read. */
 bool cluster_has_speaker(const struct cluster *s, const char *node);
 /* Returns whether the BGPPeer is valid and selects the node, and the node has a Ready speaker. */
 bool cluster_peer_runs(const struct cluster *s, const char *name, const char *node);
 /*
- * Returns whether the node's reported BGP session states are current. A failed node cannot update
- * them, and its pod stays Ready for Kubernetes' node grace period.
+ * Returns whether the node's reported BGP session states are current. Pod readiness alone is not
+ * enough, because a failed node's speaker pod stays Ready until Kubernetes' node grace period
+ * expires.
  */
 bool cluster_reports_sessions(const struct cluster *s, const char *node);
 /* Returns the BGP session if it is reported as down, or NULL. */
@@ -115,14 +125,21 @@ const struct down_session *cluster_find_down_session(const struct cluster *s, co
 
 /* Returns false for a status object that a dead node or a stopped speaker has left behind. */
 bool cluster_status_is_live(const struct cluster *s, const struct service_status *status);
-/* Removes former owners that were unable to delete their ServiceL2Status. */
+/*
+ * Removes from service->announcements the former VIP owners that were unable to delete their
+ * ServiceL2Status.
+ */
 void cluster_drop_superseded(const struct cluster *s, struct cluster_service *service);
-/* Returns whether the Service has more layer 2 owners than VIPs, and if so names them in `why`. */
+/*
+ * Returns whether the Service has more layer 2 owners than VIPs. If so, appends the owners' names
+ * to `why`.
+ */
 bool cluster_has_duplicate_owner(const struct cluster *s, const struct cluster_service *service,
 				 struct buf *why);
 /*
- * Returns the probe result through `node`, or through the announcing nodes if `node` is NULL.
- * A Service is reachable only if all of its VIPs are.
+ * Returns the result of the speakers' reachability probes to the Service's VIPs through `node`, or
+ * through the announcing nodes if `node` is NULL. A Service is reachable only if all of its VIPs
+ * are.
  */
 enum probe_result cluster_probe(const struct cluster *s, const struct cluster_service *service,
 				const char *node);
@@ -139,8 +156,9 @@ void cluster_confirm_owners(const struct cluster *s, const struct cluster_servic
 bool cluster_peer_carries(const struct cluster *s, const struct service *svc, const char *peer,
 			  const char *node);
 /*
- * Returns an IP of the Service (borrowed) that depends on BGP but whose address family no session
- * carries, and appends the reason and the advice. Returns NULL if there is none.
+ * Returns an IP of the Service (borrowed) that is announced only by BGP but whose address family no
+ * BGP session carries. Appends the reason to `why` and the remedy to `fix`. Returns NULL if the
+ * Service has no such IP.
  */
 const char *cluster_unsent_ip(const struct cluster *s, const struct cluster_service *service,
 			      struct buf *why, struct buf *fix);
@@ -152,19 +170,23 @@ void cluster_confirm_routes(const struct cluster *s, const struct cluster_servic
 			    json_object *planned);
 
 /*
- * Appends why no node reports the Service, and what to do about it. Returns false if that is
- * expected, because status objects are deleted together with a speaker pod that is being replaced.
+ * Explains why no node reports announcing the Service: appends the reason to `why` and the remedy
+ * to `fix`. Returns true for a real failure. Returns false if a speaker pod is merely being
+ * replaced, which deletes that pod's status objects.
  */
 bool cluster_explain_unannounced(struct cluster *s, const struct cluster_service *service,
 				 struct buf *why, struct buf *fix);
 
 /* Returns whether the Event reports a new layer 2 owner. */
 bool event_is_l2_assignment(json_object *event);
-/* Extracts the previous owner and the reason from a nodeAssigned Event; false if it has none. */
+/*
+ * Extracts a VIP's previous owner and the reason for the move from a nodeAssigned Event. Returns
+ * false if the Event does not describe a move.
+ */
 bool event_parse_move(json_object *event, struct owner_change *out);
 /*
- * Parses the Event for the Service's latest move to node `to`. Returns false if there is none after
- * `since` (wall-clock time) minus MOVE_SLACK, or if `service` is NULL.
+ * Parses the Event for the latest move of the Service's VIP to node `to`. Returns false if
+ * `service` is NULL, or if no such Event is newer than `since` (wall-clock time) minus MOVE_SLACK.
  */
 bool cluster_last_move(const struct cluster_service *service, const char *to, usec_t since,
 		       struct owner_change *out);
@@ -176,7 +198,10 @@ bool cluster_last_move(const struct cluster_service *service, const char *to, us
 void cluster_explain_move(const struct cluster *s, const char *from, struct buf *why);
 
 enum cluster_conflict { CONFLICT_NONE, CONFLICT_PAST, CONFLICT_ACTIVE };
-/* Evaluates the Service's recent AddressConflict Events, and appends the conflicting host. */
+/*
+ * Returns whether another host uses, or recently used, one of the Service's VIPs, according to
+ * AddressConflict Events. Appends a description of the conflicting host to `why`.
+ */
 enum cluster_conflict cluster_conflict(const struct cluster *s,
 				       const struct cluster_service *service, struct buf *why);
 

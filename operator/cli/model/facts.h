@@ -9,8 +9,8 @@
 
 /* Each fact is one object or a list, {"items": [...]}. */
 enum fact {
-	FACT_VERSION,     /* of the API server */
-	FACT_CRDS,        /* cluster-wide */
+	FACT_VERSION,     /* the API server's version */
+	FACT_CRDS,        /* all CustomResourceDefinitions */
 	FACT_DEPLOYMENTS, /* in all namespaces */
 	FACT_DAEMONSETS,  /* in all namespaces */
 	FACT_PODS,        /* in our namespace */
@@ -37,7 +37,7 @@ enum fact {
 	FACT_NAMESPACES,
 	FACT_BFDS,
 	FACT_COMMUNITIES,
-	/* never part of a bundle: */
+	/* The following facts are never written to a support bundle. */
 	FACT_CONFIGMAPS,
 	FACT_PASSWORDS, /* Secrets of type basic-auth */
 	FACT_SECRETS,
@@ -56,18 +56,18 @@ enum fact_set {
 	FACTS_ALLOW_STALE = 1 << 6, /* list from the API server's watch cache instead of etcd */
 };
 
-/* Where a fact comes from. */
+/* Describes the API request that fetches a fact. */
 struct fact_source {
 	const char *label; /* names the fact in bundles and messages */
-	unsigned sets;     /* enum fact_set */
+	unsigned sets;     /* the sets that include this fact (enum fact_set bits) */
 	const struct kube_resource *resource;
 	const char *ns;       /* NULL for all namespaces, "" for MetalLB's */
-	const char *name;     /* of a single object; NULL for a list */
+	const char *name;     /* name of the object to get; NULL to list objects */
 	const char *selector; /* field selector, or NULL */
 };
 
 extern const struct fact_source fact_sources[FACT_COUNT];
-/* Returns the source's namespace, substituting `ours` for "". */
+/* Returns the namespace to query: `ours` if source->ns is "", and otherwise source->ns. */
 const char *fact_source_ns(const struct fact_source *source, const char *ours);
 
 struct fact_result {
@@ -81,8 +81,8 @@ struct facts {
 	int64_t now;      /* API server time in microseconds since the epoch; 0 if unknown */
 	struct fact_result results[FACT_COUNT];
 	/*
-	 * Access reviews: [{account, permission, allowed, problem}]. No account means the current
-	 * user.
+	 * Results of the RBAC access reviews: [{account, permission, allowed, problem}]. An entry
+	 * without "account" applies to the current user.
 	 */
 	struct json_object *permissions;
 	struct json_object *crds; /* array of the CRDs embedded in this binary */

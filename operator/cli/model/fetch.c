@@ -1,6 +1,7 @@
 /*
- * Gathers facts with concurrent requests: paginated lists, single objects, access reviews, and a
- * dry run of an invalid pool that the webhook must reject.
+ * Reads the cluster's state (model/facts.h) with concurrent API requests: paginated lists, single
+ * objects, RBAC access reviews, and a dry-run creation of an invalid pool that the webhook must
+ * reject.
  */
 #include "operator/cli/model/fetch.h"
 
@@ -19,8 +20,8 @@
 
 #define PAGE_LIMIT 500
 /*
- * There is one ServiceBGPStatus per Service and node, so the list is capped. Because the names are
- * random, the sample still covers nearly all Services.
+ * Maximum number of ServiceBGPStatus objects to fetch; a cluster has one per Service and node. The
+ * objects have random names, so a truncated list still covers nearly all Services.
  */
 #define BGP_STATUSES_MAX 10000
 
@@ -77,7 +78,7 @@ static struct request *request_new(struct fetch *g, enum fact fact)
 
 static void record_server_time(struct fetch *g, const struct kube_result *r)
 {
-	/* The Date header has a resolution of one second; assume the midpoint. */
+	/* The Date header has whole seconds, so assume the middle of that second. */
 	if (r->date > 0)
 		g->facts->now = r->date * USEC_PER_SEC + USEC_PER_SEC / 2;
 }
@@ -135,7 +136,10 @@ static void on_page(void *user, const struct kube_result *r)
 		fetch_page(q, NULL);
 		return;
 	}
-	/* The watch cache does not paginate, so a large list can time out on a slow link. */
+	/*
+	 * The API server's watch cache does not paginate, so a large list can time out on a slow
+	 * link. Retry with a paginated list.
+	 */
 	if (!r->ok && q->allow_stale && json_count(q->list) > 0) {
 		json_object_put(q->list);
 		q->list = json_object_new_array();
@@ -328,7 +332,10 @@ static void fetch_sets(struct fetch *g, unsigned sets)
 			kube_client_get(g->client, &q->ref, on_object, q);
 		} else {
 			q->list = json_object_new_array();
-			/* BGP_STATUSES_MAX requires pagination. */
+			/*
+			 * The watch cache does not paginate, so bypass it for the list that must
+			 * stop at BGP_STATUSES_MAX items.
+			 */
 			q->allow_stale =
 				(g->options & FACTS_ALLOW_STALE) && fact != FACT_BGPSTATUSES;
 			fetch_page(q, NULL);

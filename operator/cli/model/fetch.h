@@ -1,5 +1,6 @@
 /*
- * Fetches facts (model/facts.h). The functions block. Call facts_fini() even on failure.
+ * Fetches facts, the raw API responses defined in model/facts.h. The functions block. Call
+ * facts_fini() even on failure.
  */
 #ifndef CLI_MODEL_FETCH_H
 #define CLI_MODEL_FETCH_H

@@ -45,7 +45,7 @@ static usec_t parse_time(const char *text)
 	return clock_parse_rfc3339(text, &at) ? at : 0;
 }
 
-/* ---- collecting ---- */
+/* ---- collecting nodes and health reports ---- */
 
 static struct node_health *get_node(struct cluster_health *h, const char *name)
 {
@@ -76,7 +76,10 @@ static void add_nodes(struct cluster_health *h, const struct facts *f)
 	}
 }
 
-/* Returns the author of the ConfigurationState's report, or NULL if there is no usable report. */
+/*
+ * Attaches the ConfigurationState's health report to the node that wrote the report, and returns
+ * that node. Returns NULL if the report is missing or the node has no Ready speaker.
+ */
 static struct node_health *add_report(struct cluster_health *h, json_object *state)
 {
 	json_object *report = json_at(state, "status", "health");
@@ -92,7 +95,7 @@ static struct node_health *add_report(struct cluster_health *h, json_object *sta
 	return n;
 }
 
-/* ---- merging ---- */
+/* ---- merging health reports ---- */
 
 /*
  * Orders nodes by the reliability of their health reports. The node that the fewest peers have lost
@@ -152,12 +155,12 @@ static void merge_report(struct cluster_health *h, struct node_health *author)
 		json_object_get_int64(kube_json_get(author->report, "probesOmitted")) > 0;
 }
 
-/* ---- evaluating ---- */
+/* ---- evaluating node states ---- */
 
 /*
- * Returns whether a node that its peers cannot reach is partitioned rather than dead. The evidence
- * is that the node reported losing a healthy peer when it became unreachable or later, which a dead
- * node could not do.
+ * Returns whether a node that its peers cannot reach is partitioned rather than dead. A partitioned
+ * node keeps writing to the API server, so this function looks for a report in which the node lost
+ * a healthy peer at or after the start of the outage.
  */
 static bool is_partitioned(const struct cluster_health *h, const struct node_health *n)
 {
@@ -200,7 +203,7 @@ static bool is_replacing(const struct node_health *n, usec_t now)
 	if (!n->pod)
 		return !node_health_is(n, "GossipOnly") &&
 		       (!node_health_is(n, "Stopped") || now - n->since < REPORT_LAG);
-	if (deleted) /* the end of the termination grace period */
+	if (deleted) /* deletionTimestamp is the end of the termination grace period */
 		return now - deleted < REPORT_LAG;
 	if (now - created > REPLACEMENT_MAX || !starts_normally(n->pod))
 		return false;

@@ -11,22 +11,22 @@
 #include "metallb/table.h"
 #include "operator/cli/model/facts.h"
 
-/* Strings and JSON values are borrowed from the facts. */
+/* The merged health of one node. Strings and JSON values are borrowed from struct facts. */
 struct node_health {
 	const char *name;
 	json_object *node, *pod; /* the Node and its speaker pod; either may be NULL */
-	json_object *report;     /* written by this node's Ready speaker, or NULL */
+	json_object *report;     /* health report of this node's Ready speaker, or NULL */
 	json_object *observed;   /* the newest valid {state, reason, faults, since}, or NULL */
-	usec_t since;            /* of `observed`, in wall-clock time */
+	usec_t since;            /* wall-clock time when the `observed` state began */
 	uint64_t version;        /* resourceVersion of `report` */
-	size_t n_lost_reports;   /* reports according to which this node is out of contact */
+	size_t n_lost_reports;   /* number of peers that report this node as out of contact */
 	bool outdated;           /* the node's report and status objects are unreliable */
 	bool partitioned;        /* Down for its peers, but still writing to the API server */
 	bool replacing;          /* its speaker pod is being replaced normally */
 	bool failed;
 };
 
-/* In ascending order of precedence. */
+/* The result of probing a VIP. If speakers report different results, the highest value wins. */
 enum probe_result { PROBE_NONE, PROBE_INCONCLUSIVE, PROBE_REACHABLE, PROBE_UNREACHABLE };
 
 struct cluster_health {
@@ -36,10 +36,10 @@ struct cluster_health {
 	bool probes_truncated;
 };
 
-/* Merges the reports in the facts, which must outlive `h`. */
+/* Initializes `h` by merging the speakers' health reports in `f`. `f` must outlive `h`. */
 void cluster_health_init(struct cluster_health *h, const struct facts *f);
 void cluster_health_fini(struct cluster_health *h);
-/* Never returns NULL: an unknown node has an all-zero entry. */
+/* Returns the health of the named node. For an unknown node, returns an all-zero entry. */
 const struct node_health *cluster_health_node(const struct cluster_health *h, const char *name);
 /* Returns the result of probing `vip` through `node`, or PROBE_NONE if none is reported. */
 enum probe_result cluster_health_probe(const struct cluster_health *h, const char *node,
@@ -49,11 +49,11 @@ const char *probe_result_name(enum probe_result result);
 
 /* Returns whether the node is in the named state, such as "Down". */
 bool node_health_is(const struct node_health *n, const char *state);
-/* Appends why the node is in its state. */
+/* Appends the cause of the node's current health state to `out`. */
 void node_health_cause(const struct node_health *n, struct buf *out);
 /*
- * Returns whether the "node-health" check reports this node as failed. Other checks use this to
- * avoid duplicate findings.
+ * Returns whether the "node-health" check reports the node as failed. Other checks call this
+ * function to avoid reporting the same failure again.
  */
 bool node_health_has_finding(const struct node_health *n);
 

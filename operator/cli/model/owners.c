@@ -17,7 +17,8 @@ bool cluster_status_is_live(const struct cluster *s, const struct service_status
 
 	if (!n->observed || n->partitioned)
 		return cluster_has_speaker(s, status->node);
-	if (node_health_is(n, "Restarting")) /* a peer does proxy ARP */
+	/* While the speaker restarts, a peer does proxy ARP for the speaker's VIPs. */
+	if (node_health_is(n, "Restarting"))
 		return is_layer2(status) || n->replacing;
 	return !node_health_is(n, "Down") && !node_health_is(n, "Stopped");
 }
@@ -66,7 +67,8 @@ bool cluster_has_duplicate_owner(const struct cluster *s, const struct cluster_s
 	}
 	if (table_count(&owners) <= service->svc->ingress.n)
 		return false;
-	table_for_each (&s->health.nodes, e) { /* the same order for all Services */
+	/* Iterate over all nodes, so that owners are listed in the same order for every Service. */
+	table_for_each (&s->health.nodes, e) {
 		if (!table_find(&owners, e->key))
 			continue;
 		buf_printf(why, "%s%s", separator, e->key);

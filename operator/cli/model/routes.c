@@ -8,8 +8,8 @@
 #include "operator/cli/model/cluster.h"
 
 struct blocker {
-	const char *why; /* NULL: the route is sent */
-	const char *fix; /* NULL: the session check reports it */
+	const char *why; /* why the route is not sent; NULL if it is sent */
+	const char *fix; /* the remedy; NULL for a down session, which check_sessions() reports */
 };
 
 static struct blocker find_blocker(const struct cluster *s, const char *peer, const char *node,
@@ -94,7 +94,10 @@ static bool is_reported(const struct cluster_service *service, const char *peer,
 	return false;
 }
 
-/* Moves the nodes that do not send the route to `reasons`. Returns whether any node is left. */
+/*
+ * Removes from the predicted `route` each node that does not actually advertise the route, and
+ * records why in `reasons`. Returns whether any node is left.
+ */
 static bool confirm_route(const struct cluster *s, const struct cluster_service *service,
 			  json_object *route, json_object *reasons)
 {

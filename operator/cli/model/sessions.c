@@ -1,5 +1,5 @@
 /*
- * Reads BGP session states from BGPSession objects. For a session without one, falls back to the
+ * Reads BGP session states from BGPSession objects. If a session has no BGPSession object, uses the
  * latest BGPSessionUp or BGPSessionDown Event for that node and peer.
  */
 #include <stdlib.h>
@@ -9,7 +9,10 @@
 #include "metallb/xalloc.h"
 #include "operator/cli/model/cluster.h"
 
-/* Event timestamps have a resolution of one second, so resourceVersion breaks ties. */
+/*
+ * Returns whether Event `a` is later than Event `b`. Event timestamps have a resolution of one
+ * second, so resourceVersion breaks ties.
+ */
 static bool is_later(json_object *a, usec_t at_a, json_object *b, usec_t at_b)
 {
 	const char *x = kube_meta_str(a, "resourceVersion");

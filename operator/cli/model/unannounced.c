@@ -9,10 +9,13 @@
 
 #define DECISIONS_MAX 20000 /* speaker decisions to replay in total; takes about a second */
 #define NODES_MIN     3
-#define CONFLICT_AGE  (330 * USEC_PER_SEC) /* the Event is repeated every 300 s */
+#define CONFLICT_AGE  (330 * USEC_PER_SEC) /* speakers repeat AddressConflict every 300 s */
 #define HISTORY_AGE   (900 * USEC_PER_SEC)
 
-/* Ordered by how close a node came to announcing. The first reason that applies is reported. */
+/*
+ * Reasons why a node does not announce a VIP, ordered by how close the node came to announcing. The
+ * first reason that applies to any node is reported.
+ */
 static const struct reason {
 	enum announce_reason reason;
 	const char *why, *fix;
@@ -35,7 +38,9 @@ static const struct reason {
 	 "add the address to an IPAddressPool, or recreate the Service", NULL},
 };
 
-/* Returns the cluster as one speaker sees it. Each view takes time proportional to the node count.
+/*
+ * Returns the cluster as one speaker sees it. Views are cached, because building a view takes time
+ * proportional to the node count.
  */
 static const struct announce_view *speaker_view(struct cluster *s, size_t speaker)
 {
@@ -66,7 +71,7 @@ static size_t speakers_to_evaluate(const struct cluster *s)
 }
 
 struct evaluation {
-	size_t rank; /* index into `reasons`, or its size if none applies */
+	size_t rank; /* index into `reasons`; ARRAY_SIZE(reasons) if no reason applies */
 	const char *node, *pool;
 	bool l2, bgp;    /* some node should announce with this protocol */
 	bool has_peer;   /* some node has a BGPPeer for one of the routes */

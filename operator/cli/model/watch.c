@@ -15,7 +15,7 @@
 #define TICK            1.
 #define SYNC_TIMEOUT    (5 * USEC_PER_SEC)  /* timeout for the initial lists */
 #define RECONNECT_AFTER (30 * USEC_PER_SEC) /* reload credentials after failing for this long */
-/* After an update, pause for this multiple of its duration to limit CPU usage. */
+/* To limit CPU usage, the pause after each update is this many times as long as the update. */
 #define PAUSE_FACTOR 4
 
 struct fact_watch_source {
@@ -74,7 +74,7 @@ static void on_object(void *user, const char *key, void *before, void *after)
 	(void)before;
 	(void)after;
 	s->changed = true;
-	if (s->fact != FACT_LEASE) /* renewed every few seconds */
+	if (s->fact != FACT_LEASE) /* Lease renewals are too frequent to trigger updates */
 		schedule(s->w);
 }
 
@@ -162,7 +162,8 @@ static void on_version(void *user, const struct kube_result *r)
 {
 	struct fact_watch *w = user;
 
-	if (r->date > 0) /* The Date header has whole seconds; assume the midpoint. */
+	/* The Date header has whole seconds, so assume the middle of that second. */
+	if (r->date > 0)
 		w->clock_offset = r->date * USEC_PER_SEC + USEC_PER_SEC / 2 - clock_wall();
 }
 
@@ -205,8 +206,9 @@ static bool fact_watch_is_complete(const struct fact_watch *w)
 }
 
 /*
- * Returns an error if a synced informer fails or if none could sync. A single kind that was never
- * readable does not make the facts stale.
+ * Returns an error message if a previously synced informer is failing or if no informer could sync;
+ * otherwise NULL. A resource kind that was never readable is not an error as long as other kinds
+ * have synced.
  */
 static const char *find_problem(const struct fact_watch *w)
 {

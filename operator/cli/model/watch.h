@@ -1,6 +1,6 @@
 /*
- * Keeps the facts of a cluster (model/facts.h) up to date with watches. While the API server is
- * unreachable, the last known facts remain available.
+ * Keeps a copy of the cluster's API objects (the facts of model/facts.h) up to date with watches.
+ * While the API server is unreachable, the last known objects remain available.
  */
 #ifndef CLI_MODEL_WATCH_H
 #define CLI_MODEL_WATCH_H
@@ -17,10 +17,12 @@ struct fact_watch;
  */
 struct fact_watch *fact_watch_new(const struct cli_options *opt, void (*on_change)(void *user),
 				  void *user, struct err *err);
-struct fact_watch *fact_watch_free(struct fact_watch *w); /* Accepts and returns NULL. */
-/* Returns the current facts, borrowed until control returns to the event loop. */
+
+/* Stops the watches and frees `w`, which may be NULL. Returns NULL. */
+struct fact_watch *fact_watch_free(struct fact_watch *w);
+/* Returns the cached API objects, which stay valid until control returns to the event loop. */
 const struct facts *fact_watch_facts(struct fact_watch *w);
-/* Returns why the facts are stale (borrowed), or NULL if they are current. */
+/* Returns why the cached API objects are stale (borrowed), or NULL if they are current. */
 const char *fact_watch_error(const struct fact_watch *w);
 /* Returns the URL of the API server (borrowed). */
 const char *fact_watch_server(const struct fact_watch *w);

@@ -15,8 +15,13 @@ json_object *workload_find_ours(const struct facts *f, enum fact fact);
 bool workload_is_webhook_server(const struct facts *f, json_object *o);
 /* Returns the component label of a pod or of a workload's pod template, or "". */
 const char *workload_component(json_object *o);
+
+/* Returns whether the pod has the label component=speaker. */
 bool pod_is_speaker(json_object *pod);
-/* Returns the name of the pod that holds the operator's Lease, or "". The caller frees it. */
+/*
+ * Returns the name of the pod that holds the operator's Lease, or "" if no pod does. The caller
+ * frees the string.
+ */
 char *facts_leader(const struct facts *f);
 /*
  * Returns a flag of our operator (FACT_DEPLOYMENTS) or speaker (FACT_DAEMONSETS): VALUE for
@@ -28,6 +33,8 @@ const char *workload_arg(json_object *o, const char *name);
 /* Returns MetalLB's controller (FACT_DEPLOYMENTS) or speaker (FACT_DAEMONSETS) in our namespace, or
  * NULL. */
 json_object *workload_find_metallb(const struct facts *f, enum fact fact);
+
+/* Returns whether upstream MetalLB's controller or speaker is installed in our namespace. */
 bool facts_have_metallb(const struct facts *f);
 /* Returns the loadBalancerClass that we serve; "" means Services without a class. */
 const char *facts_lb_class(const struct facts *f);

@@ -8,8 +8,9 @@
 #include <stdbool.h>
 #include <stdio.h>
 
-/* Like fprintf(), but escapes every control character (output/escape.h) except a newline that ends
- * `fmt`.
+/*
+ * Like fprintf(), but escapes every control character (output/escape.h) except a newline at the end
+ * of `fmt`.
  */
 void terminal_printf(FILE *to, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 

@@ -214,7 +214,7 @@ void plan_index_shared_ips(struct planner *m)
 			multimap_add(&m->sharers, sorted[i]->in.svc->ingress.items[j], sorted[i]);
 }
 
-/* Returns the keys of the other Services that have one of the item's IPs. */
+/* Returns the "namespace/name" of each other Service that shares an IP with `item`. */
 static struct strs sharers_of(struct planner *m, const struct item *item)
 {
 	const struct strs *ingress = &item->in.svc->ingress;
@@ -236,7 +236,10 @@ static struct strs sharers_of(struct planner *m, const struct item *item)
 	return (struct strs){names, n};
 }
 
-/* Elects one owner for a shared IP. Returns false if no node can serve all of its Services. */
+/*
+ * Elects one owner for a shared IP. Returns false if no node can serve all the Services that share
+ * the IP.
+ */
 static bool shared_elect(struct planner *m, size_t node, struct multimap_list sharers,
 			 struct announce_l2_ip *ip)
 {
@@ -287,7 +290,7 @@ static bool decide(struct planner *m, size_t node, const struct item *item,
 	return has_common_node;
 }
 
-/* ---- one Service on all nodes ---- */
+/* ---- predicting one Service's announcements on all nodes ---- */
 
 struct reasons {
 	json_object *l2, *bgp;

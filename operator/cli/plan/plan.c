@@ -63,7 +63,7 @@ static void print_plan(json_object *plan)
 		print_service(service);
 }
 
-/* ---- changes ---- */
+/* ---- comparing two predictions (--before) ---- */
 
 struct side {
 	char *addresses, *layer2, *bgp;
@@ -208,7 +208,10 @@ static int show_changes(const struct cli_options *opt, json_object *plan)
 
 int cli_plan(const struct cli_options *opt)
 {
-	/* Files override the cluster's objects, which previews the effect of applying them. */
+	/*
+	 * Objects in files override the cluster's objects, to preview the effect of applying the
+	 * files.
+	 */
 	json_object *plan = load(opt, opt->paths, opt->n_paths, true);
 	int rc = 0;
 

@@ -27,8 +27,8 @@ static void add_finding(struct planner *m, const char *severity, const char *kin
 }
 
 /*
- * Allocation depends on the families of a Service's cluster IPs, which an unapplied manifest lacks.
- * Adds placeholders for the families that a dual-stack cluster would assign.
+ * Adds placeholder cluster IPs to a Service manifest that has none, assuming a dual-stack cluster.
+ * The allocator derives a Service's address families from its cluster IPs.
  */
 static void assume_cluster_ips(json_object *service)
 {
@@ -97,7 +97,10 @@ static void add_note(void *user, const struct doc *doc, const char *field, const
 
 /* ---- assumptions for incomplete input ---- */
 
-/* Input from a cluster is complete, whereas files may omit Nodes and EndpointSlices. */
+/*
+ * Returns whether any document came from a cluster. Input from a cluster is complete, whereas files
+ * may omit Nodes and EndpointSlices.
+ */
 static bool is_from_cluster(const struct planner *m)
 {
 	for (size_t i = 0; i < m->docs->n; i++)
@@ -349,7 +352,10 @@ static int by_name(const void *x, const void *y)
 	return c ? c : strcmp(kube_json_str(a, "name"), kube_json_str(b, "name"));
 }
 
-/* Allocates all IPs first, because announcements depend on which Services share an IP. */
+/*
+ * Returns the predictions for the Services, sorted by namespace and name. Allocates all IPs first,
+ * because announcements depend on which Services share an IP.
+ */
 static json_object *plan_services(struct planner *m)
 {
 	const struct service **order = services_in_order(m);

@@ -15,7 +15,10 @@
 
 #include "operator/cli/cli.h"
 
-/* Decodes `docs` in place and returns the plan, owned by the caller. Errors become findings. */
+/*
+ * Decodes `docs` in place and returns the prediction described above, owned by the caller. Invalid
+ * objects are reported in the "findings" member.
+ */
 json_object *plan_build(const struct cli_options *opt, struct docs *docs);
 
 #endif

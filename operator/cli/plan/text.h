@@ -8,9 +8,16 @@
 #include <json-c/json.h>
 #include <stdbool.h>
 
-/* The caller frees the returned strings. */
-char *plan_join(json_object *list);       /* ["a", "b"] -> "a, b" */
-char *plan_layer2_text(json_object *svc); /* "10.0.0.1 by node1 on eth0; ..." */
+/* Joins a JSON array of strings with ", ". The caller frees the result. */
+char *plan_join(json_object *list);
+
+/*
+ * Formats the Service's layer 2 announcements, such as "10.0.0.1 by node1 on eth0". The caller
+ * frees the result.
+ */
+char *plan_layer2_text(json_object *svc);
+
+/* Formats a BGP route, such as "10.0.0.1/32 to tor from node1". The caller frees the result. */
 char *plan_route_text(json_object *route);
 
 /* Prints one line per reason, labeled `what`, with the nodes that the reason applies to. */
@@ -19,7 +26,7 @@ void plan_print_reasons(const char *what, json_object *reasons);
 void plan_print_findings(json_object *list, bool notes);
 /* Returns whether some, but not all, of the Service's IPs are announced. */
 bool plan_is_partial(json_object *svc);
-/* Prints the unannounced IPs if plan_is_partial(). */
+/* Prints the Service's unannounced IPs, but only if another of its IPs is announced. */
 void plan_print_partial(json_object *svc);
 /* Prints the Services that share an IP with `svc`, and how that affects the layer 2 election. */
 void plan_print_group(json_object *svc);

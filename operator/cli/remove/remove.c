@@ -13,7 +13,7 @@
 #include "operator/install/render.h"
 #include "operator/webhook/webhook_rules.h"
 
-#define REMOVE_TIMEOUT   (40 * USEC_PER_SEC) /* speakers have 20 s to withdraw */
+#define REMOVE_TIMEOUT   (40 * USEC_PER_SEC) /* speakers have 20 s to withdraw their VIPs */
 #define POLL_INTERVAL_US 500000
 
 /* Scales the standalone webhook server Deployments to zero. */
@@ -33,8 +33,9 @@ static bool stop_webhooks(struct api_session *c, const char *ns)
 }
 
 /*
- * Checks whether our DaemonSet and webhook configuration still exist. MetalLB uses the same names,
- * so ours are recognized by the operator's annotation and by an owner reference, respectively.
+ * Checks whether our DaemonSet and webhook configuration still exist. MetalLB uses the same object
+ * names, so our DaemonSet is recognized by the operator's checksum annotation, and our webhook
+ * configuration by its owner reference.
  */
 static bool find_remaining(struct api_session *c, const char *ns, struct buf *speakers,
 			   bool *webhooks)

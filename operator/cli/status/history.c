@@ -5,14 +5,15 @@
 #include "metallb/clock.h"
 #include "metallb/xalloc.h"
 
-#define GAP_MAX     (1 * USEC_PER_SEC) /* a VIP without an owner for longer is recorded */
+/* A VIP that has no owner for this long gets a history entry. */
+#define GAP_MAX     (1 * USEC_PER_SEC)
 #define REASON_WAIT (30 * USEC_PER_SEC)
 
 /* The layer 2 ownership of one Service. */
 struct ownership {
 	char *nodes;        /* the last known owners, such as "n1" or "n1, n2" */
 	usec_t since;       /* when the Service lost its owner; 0 while it has one */
-	bool loss_recorded; /* the loss has been recorded */
+	bool loss_recorded; /* the history already has an entry for the loss of the owner */
 	bool seen;
 };
 

@@ -8,13 +8,15 @@
 
 #include "operator/cli/model/cluster.h"
 
-#define MOVES_MAX 300 /* the oldest entries are dropped */
+#define MOVES_MAX 300 /* maximum number of history entries; the oldest are dropped */
 
 struct move_history;
 
 struct move_history *move_history_new(void);
-struct move_history *move_history_free(struct move_history *m); /* Accepts and returns NULL. */
-/* Records the changes since the previous call. */
+
+/* Frees the history, which may be NULL. Returns NULL. */
+struct move_history *move_history_free(struct move_history *m);
+/* Records the VIP owner and BGP session changes in `s` since the previous call. */
 void move_history_update(struct move_history *m, struct cluster *s);
 /*
  * Returns the history (borrowed), oldest first. Entries are {at, namespace, name, from, to, why}

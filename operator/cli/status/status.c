@@ -122,7 +122,8 @@ int cli_status(const struct cli_options *opt)
 	if (opt->watch && !opt->bundle) /* nothing changes in a bundle */
 		return watch(opt);
 	/*
-	 * The facts are never freed: that is slow for a large cluster, and the process exits next.
+	 * `facts` is deliberately not freed: freeing a large cluster's objects is slow, and the
+	 * process is about to exit.
 	 */
 	static struct facts facts;
 	struct err err;

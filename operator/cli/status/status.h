@@ -27,8 +27,8 @@
 struct move_history;
 
 /*
- * Returns the summary, owned by the caller. Unless `moves` is NULL, also updates that history and
- * includes it as "moves".
+ * Returns the status summary, owned by the caller. If `moves` (the history of VIP owner and BGP
+ * session changes) is not NULL, updates the history and includes it in the summary as "moves".
  */
 struct json_object *status_build(const struct facts *f, struct move_history *moves);
 /*

@@ -49,7 +49,7 @@ static bool is_complete(const struct facts *f)
 	return true;
 }
 
-/* Returns the names of the facts that the user lacks RBAC permissions to read. */
+/* Returns the names of the resources that the user lacks RBAC permissions to read. */
 static json_object *forbidden_json(const struct facts *f)
 {
 	json_object *list = json_object_new_array();
@@ -76,7 +76,7 @@ static json_object *speakers_json(const struct cluster *s)
 	return o;
 }
 
-/* The operator records its version in an annotation on the DaemonSet. */
+/* Returns the operator's version, from an annotation on the speaker DaemonSet. */
 static const char *version_of(const struct cluster *s)
 {
 	json_object *daemonset = workload_find_ours(s->f, FACT_DAEMONSETS);

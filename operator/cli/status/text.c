@@ -10,7 +10,7 @@
 #include "operator/cli/status/status.h"
 
 #define WIDTH        80
-#define SERVICES_MAX 20 /* above this, only totals are shown */
+#define SERVICES_MAX 20 /* with more Services, only totals are shown unless --all is set */
 #define POOLS_MAX    5
 #define MAX_NAMES    5
 #define PROBLEMS_MAX 20
@@ -326,7 +326,7 @@ static void describe_move(json_object *service, usec_t now, struct buf *out)
 
 struct row {
 	struct buf cells[4];
-	struct buf move; /* printed on a separate line unless empty */
+	struct buf move; /* the VIP's previous owner and why it moved; printed below the row */
 };
 
 struct widths {
@@ -359,7 +359,10 @@ static void row_fini(struct row *r)
 	buf_fini(&r->move);
 }
 
-/* If a cell overflows, the row continues on a new line to keep the columns aligned. */
+/*
+ * Appends a table row. If a cell overflows its column, the row continues on a new line to keep the
+ * columns aligned.
+ */
 static void add_row(const struct row *r, const struct widths *w, struct buf *out)
 {
 	size_t column = 0;
@@ -383,7 +386,8 @@ static void add_row(const struct row *r, const struct widths *w, struct buf *out
 
 static struct widths measure(const struct row *rows, size_t n)
 {
-	static const size_t max[] = {26, 15, 28}; /* 80 columns, including the age */
+	/* Maximum widths of the first three columns, so that a row fits in 80 characters. */
+	static const size_t max[] = {26, 15, 28};
 	struct widths w = {{0}};
 
 	for (size_t c = 0; c < ARRAY_SIZE(max); c++) {
@@ -416,7 +420,10 @@ static bool has_state(json_object *service, const char *state)
 	return json_is(service, "state", state);
 }
 
-/* Lists unannounced Services first. Services without a ready pod are listed separately. */
+/*
+ * Appends the table of Services, with unannounced Services first. Omits Services without a ready
+ * pod, which add_without_pod() lists.
+ */
 static void add_table(json_object *services, usec_t now, struct buf *out)
 {
 	size_t n = 1, max = json_count(services) + 1;

@@ -18,7 +18,7 @@
 struct validate {
 	const struct cli_options *opt;
 	struct docs docs;
-	json_object *findings; /* array */
+	json_object *findings; /* JSON array of errors, warnings and notes */
 	size_t n_errors;
 	bool batch; /* validate all objects in one config_build() */
 };
@@ -202,8 +202,9 @@ static void check_doc(struct validate *v, struct doc *doc)
 }
 
 /*
- * Admission rebuilds the configuration for every object, which is too slow for large inputs. A
- * single build gives the same result unless an object appears twice.
+ * Returns whether to validate all objects in a single config_build() call. The admission check
+ * rebuilds the configuration for every object, which is too slow for large inputs. A single build
+ * gives the same result unless an object appears twice.
  */
 static bool can_batch(const struct validate *v)
 {

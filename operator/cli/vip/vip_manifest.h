@@ -1,5 +1,6 @@
 /*
- * Generates the static Pod and the systemd unit that run the speaker in static mode. No I/O.
+ * Generates the static Pod and the systemd unit that run the speaker for a control plane VIP,
+ * configured from a file (--static-config). No I/O.
  */
 #ifndef CLI_VIP_MANIFEST_H
 #define CLI_VIP_MANIFEST_H
@@ -11,11 +12,16 @@
 #define VIP_DIRECTORY "/etc/metallb-vip"
 
 /*
- * These append the file's text to `out`. They return false and set `err` if the key file is outside
+ * Appends the static Pod manifest to `out`. Returns false and sets `err` if the key file is outside
  * VIP_DIRECTORY, or if `image` is NULL or malformed.
  */
 bool vip_manifest_pod(const struct static_config *cfg, const char *image, struct buf *out,
 		      struct err *err);
+
+/*
+ * Appends the systemd unit to `out`. Returns false and sets `err` if the key file is outside
+ * VIP_DIRECTORY.
+ */
 bool vip_manifest_systemd(const struct static_config *cfg, struct buf *out, struct err *err);
 
 #endif

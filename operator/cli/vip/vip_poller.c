@@ -7,19 +7,19 @@
 #include "metallb/xalloc.h"
 #include "operator/ipam/control_plane.h"
 
-#define POLL_INTERVAL 2. /* seconds between rounds */
-#define REPLY_TIMEOUT 3. /* seconds; the proxy waits much longer for a dead node */
+#define POLL_INTERVAL 2. /* seconds between rounds of polling all Pods */
+#define REPLY_TIMEOUT 3. /* seconds; the API server's proxy waits much longer for a dead node */
 
 struct request {
 	struct vip_poller *poller;
 	struct kube_call *call; /* NULL unless in flight */
-	json_object *report;    /* borrowed from the round */
+	json_object *report;    /* this Pod's entry in poller->round (borrowed) */
 };
 
 struct vip_poller {
 	struct kube_client *client;
 	json_object **result;
-	json_object *round; /* the incomplete result; NULL between rounds */
+	json_object *round; /* results of the current polling round; NULL between rounds */
 	struct kube_call *list;
 	struct request requests[STATIC_LIST_MAX];
 	size_t n_pending;

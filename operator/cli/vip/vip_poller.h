@@ -15,12 +15,15 @@
 struct vip_poller;
 
 /*
- * Polls in the background and replaces *result, which the caller owns, after each round. Stops if
- * the first successful list has no Pods. Free the poller before the client.
+ * Polls the control plane VIP Pods in the background. Replaces *result, which the caller owns,
+ * after each polling round. Stops polling if the first successful list request finds no such Pods.
+ * Free the poller before the client.
  */
 struct vip_poller *vip_poller_new(struct kube_client *client, struct json_object **result);
-struct vip_poller *vip_poller_free(struct vip_poller *p); /* Accepts and returns NULL. */
-/* Runs the event loop for one round and returns the result, owned by the caller. */
+
+/* Cancels pending requests and frees the poller, which may be NULL. Returns NULL. */
+struct vip_poller *vip_poller_free(struct vip_poller *p);
+/* Polls each control plane VIP Pod once, blocking until done. The caller owns the result. */
 struct json_object *vip_poll_once(struct kube_client *client);
 
 #endif

@@ -52,7 +52,11 @@ static bool add_conditions(struct api_session *c, const char *ns, struct buf *ou
 	return true;
 }
 
-/* Reads the rollout of the chart's current settings, and describes it unless it is complete. */
+/*
+ * Reads into `r` the progress of rolling out the Helm chart's current settings to the speakers. If
+ * the rollout is incomplete, appends what it is waiting for to `state`. Returns false if an API
+ * request fails.
+ */
 static bool poll_rollout(struct api_session *c, const char *ns, struct rollout *r,
 			 struct buf *state)
 {
@@ -81,7 +85,10 @@ static bool poll_rollout(struct api_session *c, const char *ns, struct rollout *
 	       (!r->exists || add_create_failure(c, ns, uid, state));
 }
 
-/* Reports a failed request and keeps waiting, because the API server may be restarting. */
+/*
+ * Waits for the speaker rollout to complete. Returns false after PROGRESS_DEADLINE without
+ * progress. Failed API requests are printed and retried, because the API server may be restarting.
+ */
 static bool wait_ready(struct api_session *c, const char *ns)
 {
 	usec_t deadline = clock_now() + PROGRESS_DEADLINE;

@@ -72,7 +72,7 @@ static void mark_pending(json_object *planned)
 						ips);
 
 	if (!*ips)
-		return; /* the plan has its own reason */
+		return; /* the prediction already explains why there is no IP */
 	json_set_str(planned, "reason", reason);
 	json_object_object_del(planned, "pool");
 	for (size_t i = 0; i < ARRAY_SIZE(predicted); i++)

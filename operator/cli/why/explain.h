@@ -1,7 +1,7 @@
 /*
- * Explains one Service as JSON: its plan (plan/predict.h), the state that the speakers report
- * ("reported", see status/status.h), its latest Events ("events"), its status objects
- * ("layer2Status", "bgpStatus") and configuration errors ("findings").
+ * Explains one Service as JSON: its predicted IPs and announcements (plan/predict.h), the state
+ * that the speakers report ("reported", see status/status.h), its latest Events ("events"), its
+ * status objects ("layer2Status", "bgpStatus") and configuration errors ("findings").
  */
 #ifndef CLI_WHY_EXPLAIN_H
 #define CLI_WHY_EXPLAIN_H

@@ -33,7 +33,7 @@ static bool is_announced(json_object *svc, json_object *state)
 {
 	const char *s = state ? kube_json_str(state, "state") : "unknown";
 
-	if (strcmp(s, "unknown") == 0) /* fall back to the plan */
+	if (strcmp(s, "unknown") == 0) /* no reported state, so use the prediction */
 		return json_count(kube_json_get(svc, "addresses")) > 0 &&
 		       json_count(kube_json_get(svc, "unannounced")) == 0;
 	return strcmp(s, "announced") == 0 && !*kube_json_str(state, "why") &&

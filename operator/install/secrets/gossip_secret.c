@@ -20,7 +20,8 @@
 #define KEY_TEXT       22                    /* length of the key in unpadded base64 */
 #define RECREATE_DELAY (10 * USEC_PER_SEC)   /* grace period for replacing a deleted Secret */
 #define KEY_RETENTION  (3600 * USEC_PER_SEC) /* minimum retention of previous keys */
-#define PRUNE_INTERVAL (300 * USEC_PER_SEC)  /* between checks for unused previous keys */
+/* Interval between checks for previous keys that no speaker uses anymore. */
+#define PRUNE_INTERVAL (300 * USEC_PER_SEC)
 
 /* A cached Secret. */
 struct cached_secret {
@@ -78,7 +79,7 @@ static void next_gossip(struct gossip_secret *m, usec_t now, struct write_reques
 	} else if (now < m->create_at) {
 		step->requeue_at = m->create_at;
 	} else if (!m->spec.may_create(m->spec.user)) {
-		return; /* gossip_secret_enqueue() is called when this changes. */
+		return; /* The leader retries when may_create() becomes true. */
 	} else if (*m->spec.deployment && !m->owner) {
 		step->verb = WRITER_GET;
 		step->ref.resource = &kube_deployments;

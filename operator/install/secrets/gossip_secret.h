@@ -19,7 +19,7 @@ struct gossip_secret_spec {
 	void *user;
 };
 
-/* Starts watching and reconciling both Secrets. */
+/* Starts watching and reconciling the gossip Secret and the key ring Secret. */
 struct gossip_secret *gossip_secret_new(const struct gossip_secret_spec *spec);
 /* Schedules a reconciliation. Call this when the result of may_create() changes. */
 void gossip_secret_enqueue(struct gossip_secret *m);

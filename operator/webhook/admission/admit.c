@@ -230,7 +230,10 @@ static bool same_member(struct json_object *a, struct json_object *b, const char
 				 review_get(b, name, json_type_object));
 }
 
-/* Returns false for a dry run, and for an update that changes neither spec nor labels. */
+/*
+ * Returns whether the request would change the configuration: false for a dry run, and for an
+ * update that changes neither spec nor labels.
+ */
 static bool changes(struct json_object *request)
 {
 	struct json_object *object = review_get(request, "object", json_type_object);

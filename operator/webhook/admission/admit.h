@@ -12,10 +12,10 @@
 #include "metallb/config.h"
 
 #define ADMIT_WARNINGS_MAX 16
-#define ADMIT_NAMES_MAX    10    /* objects named in one message */
-#define ADMIT_FINDINGS_MAX 10    /* reasons per denial */
-#define ADMIT_REASON_MAX   4096  /* bytes per reason or warning */
-#define ADMIT_RANGES_MAX   4096u /* ranges per IPAddressPool */
+#define ADMIT_NAMES_MAX    10    /* maximum objects named in one message */
+#define ADMIT_FINDINGS_MAX 10    /* maximum reasons per denial */
+#define ADMIT_REASON_MAX   4096  /* maximum bytes per reason or warning */
+#define ADMIT_RANGES_MAX   4096u /* maximum ranges per IPAddressPool */
 
 /* The fields of a LoadBalancer Service that admission needs. */
 struct admit_service {
@@ -46,7 +46,7 @@ enum admit_operation { ADMIT_CREATE, ADMIT_UPDATE, ADMIT_DELETE };
 
 struct admit_result {
 	bool allowed;
-	bool conflict_only; /* denied only because of other objects */
+	bool conflict_only; /* denied only because of a conflict with other objects */
 	int code;           /* HTTP status of a denial: 400 or 403 */
 	struct buf message; /* the reasons for a denial */
 	size_t n_reasons;   /* number of reasons in `message` */
@@ -66,8 +66,8 @@ void admit_object(const struct admit_snapshot *s, enum admit_operation op,
 
 struct admit_outcome {
 	bool allowed;
-	bool conflict_only; /* denied only because of other objects */
-	bool changes;       /* allowed, and neither a dry run nor a no-op for spec and labels */
+	bool conflict_only; /* denied only because of a conflict with other objects */
+	bool changes;       /* allowed, not a dry run, and changes the configuration */
 };
 
 /*

@@ -11,15 +11,15 @@
 #include "metallb/buf.h"
 #include "metallb/err.h"
 
-#define REVIEW_DEPTH_MAX 64  /* nesting; the API server's own objects stay below 32 */
-#define REVIEW_UID_MAX   256 /* bytes */
+#define REVIEW_DEPTH_MAX 64  /* maximum JSON nesting; Kubernetes objects stay below 32 */
+#define REVIEW_UID_MAX   256 /* maximum length of request.uid in bytes */
 
-/*
- * review_cost() estimates a review's processing cost before parsing: its length in bytes, plus a
- * penalty for each object, array, element and string. tests/bench/admit_bench.c measures the worst
- * cases.
- */
+/* The highest review_cost() accepted. tests/bench/admit_bench.c measures the worst cases. */
 #define REVIEW_COST_MAX ((size_t)8 << 20)
+/*
+ * Estimates the cost of processing a request body without parsing it: the length in bytes, plus a
+ * penalty for each JSON object, array, element and string.
+ */
 size_t review_cost(const char *body, size_t len);
 
 /*

@@ -15,7 +15,10 @@
 #include "metallb/clock.h"
 #include "metallb/ip.h"
 
-/* Maximum wait for an allowed write to reach the cache. The write may have failed elsewhere. */
+/*
+ * Maximum wait for an allowed write to reach the cache. The wait is bounded because the API server
+ * can still reject a write that this webhook allowed.
+ */
 #define REVIEW_CACHE_LAG_MAX (500 * USEC_PER_MSEC)
 /* Maximum wait for a change that could reverse a denial, and minimum time between evaluations. */
 #define REVIEW_DENIAL_DELAY   (250 * USEC_PER_MSEC)
@@ -52,7 +55,10 @@ enum review_next {
 /* Returns whether to evaluate, delay or deny the request. Sets *delay only for REVIEW_WAIT. */
 enum review_next review_wait_next(const struct review_wait *r, const struct review_cache_state *w,
 				  const struct ip *source, usec_t now, usec_t *delay);
-/* Records a denial caused by other objects. Returns true if the denial is still provisional. */
+/*
+ * Records that the request conflicts with other objects. Returns true if the denial should be
+ * delayed, because a cache update could still resolve the conflict.
+ */
 bool review_wait_denied(struct review_wait *r, const struct review_cache_state *w, usec_t now);
 
 #endif

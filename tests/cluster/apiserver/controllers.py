@@ -69,7 +69,7 @@ class Controllers:
         return self.store.create(self.store.builtin(plural), namespace, obj)
 
     def _ensure(self, plural, namespace, name, content):
-        """Creates or updates an object so that it has these fields."""
+        """Creates or updates an object so that it has the top-level fields in `content`."""
         resource = self.store.builtin(plural)
         if self.store.find(resource, namespace, name) is None:
             self._create(plural, namespace, {"metadata": {"name": name}})
@@ -122,7 +122,7 @@ class Controllers:
                 self.store.delete(resource, obj["metadata"].get("namespace", ""), obj["metadata"]["name"])
 
     def _nodes(self):
-        """A node that does not renew its Lease is not Ready, and neither are its Pods."""
+        """Marks a Node and its Pods not ready if the Node's Lease has not been renewed for NODE_GRACE_S seconds."""
         for lease in self._all("leases", "kube-node-lease"):
             renewed = datetime.datetime.fromisoformat(lease["spec"]["renewTime"].replace("Z", "+00:00"))
             node = self.store.find(self.store.builtin("nodes"), "", lease["metadata"]["name"])

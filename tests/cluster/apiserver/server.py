@@ -24,7 +24,7 @@ OPENAPI_2 = b"\x0a\x032.0\x12\x0e\x0a\x04Kube\x12\x06v1.32."
 
 
 class Selector:
-    """The label and field selectors of a request: equality, presence and "in"."""
+    """Tests objects against a request's label and field selectors. Supports =, !=, "in" and existence checks."""
 
     def __init__(self, query):
         terms = [("labels", term) for term in re.split(r",(?![^(]*\))", query.get("labelSelector", "")) if term]
@@ -50,7 +50,7 @@ class Selector:
 
 
 class Server:
-    """handle() serves every request and converts StatusError to an error response."""
+    """The fake API server's HTTP front end. handle() serves every request and converts StatusError to a response."""
 
     def __init__(self, store):
         self.store = store

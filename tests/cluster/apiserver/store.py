@@ -10,7 +10,7 @@ import uuid
 
 HISTORY = 10000
 
-# group plural kind scope short-name; all are version v1.
+# The built-in resources, all of version v1. Columns: API group, plural, kind, scope, optional short name.
 BUILTIN = """
 core namespaces Namespace cluster ns
 core nodes Node cluster no
@@ -48,7 +48,7 @@ class StatusError(Exception):
 
 @dataclasses.dataclass(frozen=True)
 class Resource:
-    """One resource in one version; all versions of a resource have the same objects."""
+    """An API resource type in one API version. All versions of a resource type share the same stored objects."""
 
     group: str
     version: str
@@ -104,11 +104,11 @@ Event = collections.namedtuple("Event", "version type obj old")
 
 
 class Store:
-    """Stored objects are immutable: updates replace them, so references stay valid."""
+    """Holds all API objects. An update replaces an object instead of modifying it, so callers may keep references."""
 
     def __init__(self):
         self.version = 1
-        self.changed = asyncio.Event()  # cleared by the controllers
+        self.changed = asyncio.Event()  # set on every write; the controllers clear it before they reconcile
         self.resources = {(r.group, r.version, r.plural): r for r in builtin_resources()}
         self._objects = collections.defaultdict(dict)
         self._history = collections.defaultdict(lambda: collections.deque(maxlen=HISTORY))
@@ -136,12 +136,12 @@ class Store:
         return [obj for (ns, _), obj in found if namespace in (None, ns)]
 
     def everything(self):
-        """Returns (resource, object) for every object, once regardless of versions."""
+        """Returns (resource, object) for every object. An object that is served in several API versions appears once."""
         kinds = {resource.key: resource for resource in self.resources.values()}
         return [(kinds[key], obj) for key in kinds for obj in list(self._objects[key].values())]
 
     def watch(self, resource, since):
-        """Returns a queue of all events after the version `since`. Release it with unwatch()."""
+        """Returns a queue of the watch events after the resourceVersion `since`. Release the queue with unwatch()."""
         history = self._history[resource.key]
         if len(history) == HISTORY and since < history[0].version:
             raise StatusError(410, "Expired", f"too old resource version: {since}")
@@ -234,7 +234,9 @@ class Store:
         return last
 
     def delete(self, resource, namespace, name, options=None):
-        """Deletes an object. Only sets deletionTimestamp on namespaces, scheduled pods and objects with finalizers."""
+        """Deletes an object. Namespaces, objects with finalizers, and scheduled pods (unless the grace period is 0) are
+        not removed yet; they only get a deletionTimestamp.
+        """
         options = options or {}
         obj = self.get(resource, namespace, name)
         meta = obj["metadata"]

@@ -110,7 +110,7 @@ def _custom(resource):
 
 
 def table(resource, objects, version):
-    """A meta.k8s.io/v1 Table."""
+    """Returns the objects as a meta.k8s.io/v1 Table. `version` becomes the Table's resourceVersion."""
     cells = CELLS.get(resource.plural) or _custom(resource)
     rows = [{"Name": obj["metadata"]["name"], **cells(obj)} for obj in objects]
     names = list(rows[0]) if rows else ["Name"]
