@@ -201,8 +201,8 @@ struct objects {
 struct config_options {
 	enum bgp_backend backend;
 	/*
-	 * Do not check references to BFDProfiles, community aliases and Secrets. Used at admission,
-	 * when the referenced objects may not exist yet.
+	 * Do not check references to BFDProfiles, community aliases, Secrets, pools and peers. Used
+	 * at admission, when the referenced objects may not exist yet.
 	 */
 	bool ignore_references;
 	/* Omit peers and BGP advertisements that do not select this node. "" keeps all. */

@@ -110,8 +110,8 @@ struct kube_informer *kube_informer_new(struct kube_client *c,
 struct kube_informer *kube_informer_free(struct kube_informer *i); /* frees without callbacks */
 /*
  * Seeds the store from a snapshot and takes ownership of `value`. The first list keeps the value if
- * its version matches, and otherwise replaces or deletes it. If the informer has already synced,
- * only frees `value`.
+ * its version matches, and otherwise replaces or deletes it. If the informer has already synced or
+ * the key is already stored, only frees `value`.
  */
 void kube_informer_restore(struct kube_informer *i, const char *key, void *value, const char *uid,
 			   const char *resource_version);

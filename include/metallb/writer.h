@@ -114,7 +114,7 @@ struct writer_fsm;
 struct writer_fsm *writer_fsm_new(const struct writer_spec *spec,
 				  const struct random_source *random);
 struct writer_fsm *writer_fsm_free(struct writer_fsm *w);
-/* Enqueues a copy of the key for reconciliation after the debounce delay. */
+/* Enqueues a copy of the key for reconciliation after the debounce delay (none in a flush). */
 void writer_fsm_enqueue(struct writer_fsm *w, const char *key, usec_t now);
 /*
  * Gets the next request, or returns false if none is due. *key is valid until it is passed to

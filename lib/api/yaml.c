@@ -262,7 +262,8 @@ static bool read_pair(struct reader *r, unsigned depth, struct json_object *map,
 	if (merge || (duplicate && !r->on_duplicate)) {
 		json_object_put(value);
 		return err_set(r->err, "line %zu: key \"%.100s\" is %s", line, key,
-			       merge ? "duplicated or null" : "already set in this map");
+			       merge ? "a merge key that is repeated or has a null value"
+				     : "already set in this map");
 	}
 	if (duplicate)
 		r->on_duplicate(r->user, key, line);

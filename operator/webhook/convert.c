@@ -234,8 +234,7 @@ static bool convert_object(struct json_object *object, const char *desired, stru
 	struct json_object *metadata = review_get(object, "metadata", json_type_object);
 
 	if (strcmp(kind, "BGPPeer") != 0)
-		return err_set(err, "cannot convert a %s, only BGPPeer",
-			       *kind ? kind : "value without a kind");
+		return err_set(err, "cannot convert kind \"%s\"; only BGPPeer is supported", kind);
 	if (strcmp(actual, desired) == 0)
 		return true;
 	if (strcmp(actual, V2) == 0 && strcmp(desired, V1) == 0)
@@ -245,7 +244,8 @@ static bool convert_object(struct json_object *object, const char *desired, stru
 	else
 		return err_set(err, "BGPPeer %s/%s: cannot convert from %s to %s",
 			       review_str(metadata, "namespace"), review_str(metadata, "name"),
-			       *actual ? actual : "no version", *desired ? desired : "no version");
+			       *actual ? actual : "an empty apiVersion",
+			       *desired ? desired : "an empty apiVersion");
 	json_object_object_add(object, "apiVersion", json_object_new_string(desired));
 	return true;
 }

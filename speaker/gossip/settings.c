@@ -67,8 +67,8 @@ static bool parse_count(const struct setting *s, struct json_object *v, struct s
 	size_t size = (size_t)n;
 
 	if (!json_object_is_type(v, json_type_int) || n < s->min || n > COUNT_MAX)
-		return err_set(err, "%s: not a number from %lld to %d", s->name, (long long)s->min,
-			       COUNT_MAX);
+		return err_set(err, "%s: must be an integer from %lld to %d", s->name,
+			       (long long)s->min, COUNT_MAX);
 	if (s->kind == SIZE && n > 65507)
 		return err_set(err, "%s: larger than a UDP datagram; must be at most 65507 bytes",
 			       s->name);

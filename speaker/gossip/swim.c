@@ -135,7 +135,7 @@ bool swim_next_output(struct swim *s, struct swim_output *out)
 	return true;
 }
 
-/* ---- packets out ---- */
+/* ---- outgoing packets ---- */
 
 void swim_send(struct swim *s, const struct ip *addr, uint16_t port, const struct member *to,
 	       const struct buf *msg)
@@ -182,7 +182,7 @@ void swim_send_with_gossip(struct swim *s, const struct ip *addr, uint16_t port,
 	buf_fini(&all);
 }
 
-/* ---- packets in ---- */
+/* ---- incoming packets ---- */
 
 struct incoming {
 	struct swim *s;

@@ -24,8 +24,8 @@ static void on_done(void *user, const struct http_result *end)
 	struct readyz *r = user;
 
 	if (end->status == 401 && r->last_status != 401 && r->with_etcd)
-		log_warn("the API server rejects anonymous requests for /readyz, so only a closed "
-			 "port moves the VIP",
+		log_warn("the API server rejects anonymous requests for /readyz, so the VIP fails "
+			 "over only if the API server is down; allow anonymous access to /readyz",
 			 NULL);
 	r->last_status = end->status;
 	r->call = NULL;

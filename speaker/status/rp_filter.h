@@ -18,8 +18,9 @@ struct rp_filter_kernel {
 };
 
 /*
- * Returns [{interface, pool, value, suggestedValue, drops}] with at most one entry per interface;
- * the caller owns the array. `config` may be NULL.
+ * Returns a JSON array with one entry per interface on which rp_filter would drop VIP traffic:
+ * {interface, pool, value, suggestedValue, drops}. `drops` is "RoutedClients" or "AllClients". The
+ * caller owns the array. `config` may be NULL.
  */
 json_object *rp_filter_check(const struct config *config, const char *node,
 			     const struct links *links, const struct rp_filter_kernel *kernel);

@@ -44,7 +44,7 @@ struct failover_scenario {
 	void (*run)(struct trial *t);
 	unsigned networks;  /* Number of networks; 0 picks one or two at random. */
 	unsigned min_nodes; /* Minimum cluster size; 0 means two nodes. */
-	/* A slow scenario runs only 1 in `every` seeds; 0 runs all seeds. */
+	/* A slow scenario runs only every Nth seed; 0 runs all seeds. */
 	unsigned every;
 	bool strict_arp;     /* Forces strictARP on; otherwise it is set at random. */
 	bool no_health_port; /* kube-proxy serves no health port. */

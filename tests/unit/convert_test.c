@@ -167,8 +167,9 @@ static void test_failures(void **state)
 		 "metallb.io/v1beta2",
 		 "BGPPeer n/a: cannot convert from metallb.io/v9 to metallb.io/v1beta2"},
 		{"{\"apiVersion\":\"metallb.io/v1beta1\",\"kind\":\"Community\"}",
-		 "metallb.io/v1beta2", "cannot convert a Community, only BGPPeer"},
-		{"5", "metallb.io/v1beta2", "cannot convert a value without a kind, only BGPPeer"},
+		 "metallb.io/v1beta2",
+		 "cannot convert kind \"Community\"; only BGPPeer is supported"},
+		{"5", "metallb.io/v1beta2", "cannot convert kind \"\"; only BGPPeer is supported"},
 	};
 
 	(void)state;
