@@ -155,7 +155,7 @@ int bgp_new(struct bgp **out, struct ev_loop *loop, const struct bgp_options *op
 	    bgp_event_fn *on_event, void *user) __attribute__((warn_unused_result));
 /*
  * Closes all sockets and frees the engine. Sends no NOTIFICATION; call bgp_router_shutdown() first
- * for that. Accepts and returns NULL.
+ * for that. Blocks for up to 0.5 s while peers read the last messages. Accepts and returns NULL.
  */
 struct bgp *bgp_free(struct bgp *b);
 

@@ -2,11 +2,14 @@
  * Runs the BGP engine on the event loop: implements bgp.h, with one timer for all deadlines.
  */
 #include <errno.h>
+#include <poll.h>
 #include <stdlib.h>
 
 #include "metallb/loop.h"
 #include "metallb/xalloc.h"
 #include "speaker/bgp/io.h"
+
+#define EXIT_LINGER (500 * USEC_PER_MSEC)
 
 static void sync_peer(struct bgp *b, struct bgp_peer *p)
 {
@@ -92,16 +95,30 @@ static void close_peers(struct bgp_peer **peers, size_t n)
 				bgp_sock_destroy(peers[i]->conn[k].io);
 }
 
-struct bgp *bgp_free(struct bgp *b)
+/* Closes the lingering sockets once their peers have closed, or after EXIT_LINGER in total. */
+static void close_lingering(struct bgp *b)
 {
+	usec_t deadline = clock_now() + EXIT_LINGER;
 	struct list *pos, *tmp;
 
+	list_for_each_safe (pos, tmp, &b->lingering) {
+		struct bgp_sock *s = container_of(pos, struct bgp_sock, link);
+		struct pollfd fin = {.fd = s->fd, .events = POLLRDHUP};
+		usec_t now = clock_now();
+
+		if (now < deadline) /* A failure only shortens the wait. */
+			(void)poll(&fin, 1, (int)((deadline - now) / USEC_PER_MSEC));
+		bgp_sock_destroy(s);
+	}
+}
+
+struct bgp *bgp_free(struct bgp *b)
+{
 	if (!b)
 		return NULL;
 	close_peers(b->router.peers, b->router.n_peers);
 	close_peers(b->router.closing, b->router.n_closing);
-	list_for_each_safe (pos, tmp, &b->lingering)
-		bgp_sock_destroy(container_of(pos, struct bgp_sock, link));
+	close_lingering(b);
 	bgp_listeners_free(b);
 	bgp_discoveries_free(b);
 	ev_timer_stop(b->loop, &b->timer);

@@ -19,13 +19,13 @@
 #define BGP_WRITE_BUDGET 262144
 #define BGP_ACCEPTS      16 /* connections accepted per listener and loop iteration */
 #define BGP_ACCEPT_PAUSE .1 /* seconds to back off after accept() fails */
-#define BGP_LINGER_MAX   64 /* half-closed sockets waiting for the peer's FIN */
+#define BGP_LINGER_MAX   64 /* sockets waiting for the peer's FIN */
 #define BGP_LINGER_TIME  2.0
 #define BGP_BACKLOG      128
 
 /*
- * A TCP connection to a peer. `peer` is NULL while the socket is lingering, that is, half-closed
- * and waiting for the peer's FIN.
+ * A TCP connection to a peer. `peer` is NULL while the socket is lingering, that is,
+ * waiting for the peer's FIN.
  */
 struct bgp_sock {
 	struct list link; /* in bgp.lingering once closing */

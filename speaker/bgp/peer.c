@@ -166,6 +166,7 @@ static void send_notification(struct bgp_peer *p, struct bgp_conn *c)
 	bgp_error_format(&c->fsm.notify, description);
 	snprintf(p->last_notification, sizeof(p->last_notification), "sent %.240s", description);
 	bgp_notification_encode(&w, &c->fsm.notify);
+	c->notified = true;
 	bgp_conn_add(p, c, &w);
 	p->counters.notifications_sent++;
 }
@@ -420,7 +421,7 @@ void bgp_peer_closed(struct bgp_peer *p, size_t conn)
 {
 	struct bgp_conn *c = &p->conn[conn];
 
-	c->is_open = c->want_close = false;
+	c->is_open = c->want_close = c->notified = false;
 	buf_fini(&c->rx);
 	buf_fini(&c->tx);
 }

@@ -27,6 +27,7 @@ struct bgp_conn {
 	struct bgp_fsm fsm;
 	bool is_open; /* A socket exists; it may still be connecting. */
 	bool want_connect, want_close;
+	bool notified;  /* We have sent a NOTIFICATION, so the peer will close the connection. */
 	uint32_t my_id; /* as sent in our OPEN */
 	struct bgp_open peer_open;
 	struct bgp_local local;

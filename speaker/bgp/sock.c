@@ -97,9 +97,9 @@ static void on_linger(struct ev_loop *loop, ev_io *w, int revents)
 }
 
 /*
- * Closes a connection gracefully. Closing a socket with unread input sends an RST, which can make
- * the peer miss the NOTIFICATION. Half-close the socket instead and wait briefly for the peer's
- * FIN.
+ * Closes a connection gracefully, by waiting briefly for the peer's FIN. Closing a socket with
+ * unread input would send an RST, which can make the peer miss our last messages. After a
+ * NOTIFICATION, the peer must even close first: on a FIN, FRR discards its unprocessed messages.
  */
 void bgp_sock_close(struct bgp_sock *s)
 {
@@ -109,7 +109,7 @@ void bgp_sock_close(struct bgp_sock *s)
 	if (!s->connecting)
 		bgp_sock_flush(s);
 	if (s->connecting || c->tx.len > 0 || b->n_lingering >= BGP_LINGER_MAX ||
-	    shutdown(s->fd, SHUT_WR) < 0) {
+	    (!c->notified && shutdown(s->fd, SHUT_WR) < 0)) {
 		bgp_sock_destroy(s);
 		return;
 	}

@@ -167,6 +167,11 @@ class Frr(Router):
         docs = _documents(self.vtysh(f"show bgp neighbors {address} json"))
         return docs[0].get(address, {}) if docs else {}
 
+    def received(self, address, notification):
+        """Returns whether a neighbor has ever sent a NOTIFICATION, such as "Cease/Administrative Shutdown"."""
+        lines = (self.dir / "bgpd.log").read_text(errors="replace").splitlines()
+        return any(f"received from neighbor {address} " in line and notification in line for line in lines)
+
     def bfd_session(self, address):
         """Returns the state and counters of the BFD session with a peer, or {}."""
         found = {}

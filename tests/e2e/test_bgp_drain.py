@@ -101,7 +101,7 @@ def withdraw_cleanup(lab):
 
 
 def closed_by_cease(frr, node):
-    return "Administrative Shutdown" in json.dumps(frr.neighbor(node.plan.ip4))
+    return frr.received(node.plan.ip4, "Cease/Administrative Shutdown")
 
 
 def test_node_shuts_down(lab, router):  # noqa: F811
@@ -112,7 +112,6 @@ def test_node_shuts_down(lab, router):  # noqa: F811
     with Load(remote, [(address, 80)], retry_reset=True) as load:
         lab.cluster.signal_container(lab.speaker(node.name), signal.SIGTERM)
         lab.wait(lambda: node.plan.ip4 not in hops(frr, prefix), 3, "withdrawn")
-        # Check immediately: the router reports only the last reset reason, and the speaker restarts soon.
         lab.wait(lambda: closed_by_cease(frr, node), 3, "Cease")
         time.sleep(0.5)
     assert load.failed() == []

@@ -1,6 +1,7 @@
 """Session lifecycle in the BGP engine: restarts, drains, misconfiguration and dead peers."""
 
 import json
+import signal
 import subprocess
 import time
 
@@ -85,6 +86,20 @@ def test_shutdown_without_graceful_restart_sends_cease(lab):
     assert "Administrative Reset" in matrix.probe.status(cell.name)["last_notification"]
     neighbor = matrix.router.neighbor(cell.local)
     assert "Administrative Reset" in json.dumps(neighbor), neighbor
+
+
+def test_busy_router_receives_cease(lab):
+    """FRR discards the messages that it has not processed yet if the connection closes right behind them."""
+    matrix, cell = lab()
+    establish(matrix, cell)
+    matrix.router.wait_route(cell.prefixes[0])
+    bgpd = matrix.router.process("bgpd")
+    bgpd.send_signal(signal.SIGSTOP)
+    # Distinct communities require one UPDATE per route.
+    matrix.probe.routes(cell.name, *({"prefix": f"198.51.100.{n}/32", "communities": [f"1:{n}"]} for n in range(200)))
+    matrix.probe.request("shutdown", reason="upgrade of the speaker")
+    bgpd.send_signal(signal.SIGCONT)
+    wait_for("Cease", lambda: matrix.router.received(cell.local, "Cease/Administrative Reset"))
 
 
 def capture(ns, interface, path):
