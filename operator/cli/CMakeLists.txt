@@ -6,16 +6,16 @@ target_link_libraries(cli_json_core PUBLIC kube_core base PkgConfig::JSONC)
 add_library(legacy_config_core STATIC convert/legacy_config.c convert/legacy_reader.c)
 target_link_libraries(legacy_config_core PUBLIC cli_json_core config yaml base PkgConfig::JSONC)
 
-# The cluster model, the checks and the status.
+# The cluster model, the checks, the status, and the prediction of allocations and announcements.
 add_library(cli_model_core STATIC
   checks/checks.c checks/control_plane.c checks/crds.c checks/environment.c checks/installation.c
-  checks/nodes.c checks/services.c model/cluster.c model/control_plane.c
-  model/external_ips.c model/facts.c model/last_move.c
+  checks/migration.c checks/nodes.c checks/services.c input/docs.c model/cluster.c
+  model/control_plane.c model/external_ips.c model/facts.c model/last_move.c
   model/node_health.c model/owners.c model/permissions.c model/routes.c model/sessions.c
-  model/unannounced.c model/workloads.c output/escape.c rebalance/balance.c status/history.c
-  status/summary.c status/text.c)
-target_link_libraries(cli_model_core PUBLIC cli_json_core operator_core coexist_core announce config api yaml kube_core base version
-  PkgConfig::JSONC)
+  model/unannounced.c model/workloads.c output/escape.c plan/announce.c plan/owners.c plan/predict.c
+  rebalance/balance.c status/history.c status/summary.c status/text.c validate/notes.c)
+target_link_libraries(cli_model_core PUBLIC cli_json_core legacy_config_core operator_core coexist_core
+  announce config api yaml kube_core base version PkgConfig::JSONC)
 
 # The RBAC permissions that the doctor verifies; the CRDs come with render_core.
 file(GLOB rbac CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/config/rbac/*.yaml)
@@ -37,10 +37,9 @@ target_link_libraries(cli_options_core PUBLIC version base)
 
 add_executable(kubectl-metallb
   bundle/bundle.c bundle/gzip.c client/credentials.c client/namespace.c client/request.c
-  completion/completion.c convert/convert.c dashboard/dashboard.c doctor/doctor.c doctor/migration.c
-  input/cluster.c input/input.c main.c model/fetch.c model/watch.c output/print.c output/terminal.c
-  plan/announce.c plan/owners.c plan/plan.c plan/predict.c plan/text.c rebalance/rebalance.c
-  remove/remove.c status/status.c validate/notes.c validate/validate.c wait/wait.c why/explain.c
+  completion/completion.c convert/convert.c dashboard/dashboard.c doctor/doctor.c input/load.c main.c
+  model/fetch.c model/watch.c output/print.c output/terminal.c plan/plan.c plan/text.c
+  rebalance/rebalance.c remove/remove.c status/status.c validate/validate.c wait/wait.c why/explain.c
   why/why.c ${CMAKE_CURRENT_BINARY_DIR}/embedded_page.c ${CMAKE_CURRENT_BINARY_DIR}/embedded_rbac.c)
 target_link_libraries(kubectl-metallb PRIVATE cli_vip_core bundle_core dashboard_access cli_options_core cli_model_core legacy_config_core render_core webhook_rules admit_core operator_core
   announce config api yaml kube PkgConfig::JSONC PkgConfig::ZLIB ev)

@@ -6,7 +6,7 @@
 #define CLI_CLI_H
 
 #include "metallb/config.h"
-#include "operator/cli/input/input.h"
+#include "operator/cli/input/docs.h"
 
 enum output { OUTPUT_TEXT, OUTPUT_JSON, OUTPUT_YAML };
 

@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "metallb/buf.h"
+
 size_t json_count(json_object *list)
 {
 	if (json_object_is_type(list, json_type_object))
@@ -92,4 +94,13 @@ json_object *json_from_strs(const struct strs *s)
 		if (*s->items[i])
 			json_append_str(array, s->items[i]);
 	return array;
+}
+
+char *json_join(json_object *list)
+{
+	struct buf b = {0};
+
+	for (size_t i = 0; i < json_count(list); i++)
+		buf_printf(&b, "%s%s", i ? ", " : "", json_object_get_string(json_item(list, i)));
+	return buf_steal(&b);
 }

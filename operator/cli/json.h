@@ -61,4 +61,7 @@ void json_append_str(json_object *array, const char *value);
 /* Returns an array of the nonempty strings, owned by the caller. */
 json_object *json_from_strs(const struct strs *s);
 
+/* Joins a JSON array of strings with ", ". The caller frees the result. */
+char *json_join(json_object *list);
+
 #endif

@@ -46,8 +46,15 @@ base:
     items:
       - {apiVersion: metallb.io/v1beta1, kind: IPAddressPool, metadata: {name: p, namespace: ns},
          spec: {addresses: [198.51.100.0/28]}}
+  passwords: {items: []}
   configurationstates: {items: []}
-  metallbs: {items: [{metadata: {name: metallb}, spec: {dataPlane: {enabled: true}}, status: {conditions: [{type: Available, status: "True"}]}}]}
+  metallbs:
+    items:
+      - metadata: {name: metallb}
+        spec: {dataPlane: {enabled: true}}
+        status:
+          conditions:
+            - {type: Available, status: "True", reason: Available, message: "", lastTransitionTime: "2026-01-01T00:00:00Z"}
   kube-proxy:
     data: {config.conf: "kind: KubeProxyConfiguration\nmode: iptables\n"}
   webhook: {metadata: {name: metallb-webhook-configuration}}
@@ -223,6 +230,20 @@ cases:
     findings:
       - "warning metallb: MetalLB's controller is also running: other/metallb-controller with image quay.io/metallb/controller:v0.14.9"
       - "bad metallb: MetalLB's speaker is also running: metallb-system/metallb-speaker"
+  - id: migration-would-change-an-ip
+    facts:
+      deployments:
+        items:
+          - metadata: {name: controller, namespace: ns}
+            spec: {template: {spec: {containers: [{image: "quay.io/metallb/controller:v0.14.9"}]}}}
+      daemonsets: {items: []}
+      services:
+        items:
+          - metadata: {name: web, namespace: shop}
+            spec: {type: LoadBalancer, clusterIP: 10.96.0.9, clusterIPs: [10.96.0.9], ports: [{port: 80}]}
+            status: {loadBalancer: {ingress: [{ip: 203.0.113.7}]}}
+    findings:
+      - "bad migration: Service shop/web would change from 203.0.113.7 to 198.51.100."
   - id: metallb-under-another-name
     facts:
       deployments:

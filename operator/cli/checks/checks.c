@@ -31,6 +31,7 @@ static const struct {
 	{"configuration", check_config, CHECKS_STATUS},
 	{"rollout", check_rollout, CHECKS_STATUS},
 	{"layer2-balance", check_layer2_balance, CHECKS_STATUS},
+	{"migration", check_migration, CHECKS_PREFLIGHT},
 };
 
 void check_report(struct checker *d, enum result result, const char *fix, const char *fmt, ...)

@@ -111,4 +111,12 @@ void check_node_addresses(struct checker *d);
 /* Reports clock skew between the API server and the nodes or the operator. */
 void check_clocks(struct checker *d);
 
+/* ---- checks/migration.c ---- */
+
+/*
+ * If upstream MetalLB is installed, reports each Service and BGPPeer that would behave differently
+ * after a migration.
+ */
+void check_migration(struct checker *d);
+
 #endif

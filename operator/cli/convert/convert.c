@@ -8,6 +8,7 @@
 
 #include "operator/cli/cli.h"
 #include "operator/cli/convert/legacy_config.h"
+#include "operator/cli/input/load.h"
 #include "operator/cli/output/terminal.h"
 
 struct convert {

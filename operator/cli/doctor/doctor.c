@@ -6,9 +6,9 @@
 
 #include "metallb/kube_client.h"
 #include "metallb/xalloc.h"
+#include "operator/cli/checks/checks.h"
 #include "operator/cli/cli.h"
 #include "operator/cli/client/request.h"
-#include "operator/cli/doctor/migration.h"
 #include "operator/cli/model/fetch.h"
 #include "operator/cli/output/terminal.h"
 #include "operator/coexist/kube_proxy.h"
@@ -46,8 +46,6 @@ static int run_checks(const struct cli_options *opt, struct kube_client *client)
 		return terminal_fail(err.msg);
 	struct cluster *cluster = cluster_new(&facts);
 	json_object *findings = checks_run(cluster, CHECKS_DOCTOR);
-
-	migration_check(cluster, findings);
 	bool passed = checks_passed(findings);
 
 	if (opt->output != OUTPUT_TEXT)

@@ -8,6 +8,7 @@
 #include "metallb/buf.h"
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
+#include "operator/cli/input/load.h"
 #include "operator/cli/model/workloads.h"
 #include "operator/cli/output/terminal.h"
 #include "operator/cli/plan/predict.h"
@@ -28,7 +29,7 @@ static char *bgp_text(json_object *svc)
 
 static void print_service(json_object *svc)
 {
-	_cleanup_free_ char *addresses = plan_join(kube_json_get(svc, "addresses"));
+	_cleanup_free_ char *addresses = json_join(kube_json_get(svc, "addresses"));
 	json_object *routes = kube_json_get(svc, "bgp"), *l2 = kube_json_get(svc, "layer2");
 	_cleanup_free_ char *layer2 = plan_layer2_text(svc);
 	_cleanup_free_ char *name =
@@ -73,7 +74,7 @@ static struct side side_of(json_object *svc)
 {
 	if (!svc)
 		return (struct side){xstrdup(""), xstrdup(""), xstrdup("")};
-	return (struct side){plan_join(kube_json_get(svc, "addresses")), plan_layer2_text(svc),
+	return (struct side){json_join(kube_json_get(svc, "addresses")), plan_layer2_text(svc),
 			     bgp_text(svc)};
 }
 
@@ -177,7 +178,7 @@ static json_object *load(const struct cli_options *options, char *const *paths, 
 	if (ok && !*opt->lb_class)
 		opt->lb_class = docs_class(&docs);
 	if (ok)
-		plan = plan_build(opt, &docs);
+		plan = plan_build(opt, &docs, clock_wall());
 	else
 		terminal_fail(err.msg);
 	docs_fini(&docs);

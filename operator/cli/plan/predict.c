@@ -265,7 +265,6 @@ static void init_allocator(struct planner *m)
 	size_t n = m->lists.n[API_SERVICE];
 	struct ranked *ranked = arena_calloc(m->arena, n + 1, sizeof(*ranked));
 
-	m->wall = clock_wall();
 	m->services = balancers_new(&opt);
 	set_node_addresses(m);
 	balancers_set_config(m->services, m->cfg, &invalid);
@@ -398,9 +397,9 @@ static void planner_fini(struct planner *m)
 	arena_free(m->arena);
 }
 
-json_object *plan_build(const struct cli_options *opt, struct docs *docs)
+json_object *plan_build(const struct cli_options *opt, struct docs *docs, usec_t wall)
 {
-	struct planner m = {.opt = opt, .docs = docs, .arena = arena_new()};
+	struct planner m = {.opt = opt, .docs = docs, .wall = wall, .arena = arena_new()};
 
 	m.out = json_object_new_object();
 	m.findings = json_object_new_array();
@@ -423,4 +422,11 @@ json_object *plan_build(const struct cli_options *opt, struct docs *docs)
 	json_object_object_add(m.out, "findings", m.findings);
 	planner_fini(&m);
 	return m.out;
+}
+
+bool plan_is_partial(json_object *svc)
+{
+	size_t n = json_count(kube_json_get(svc, "unannounced"));
+
+	return n > 0 && n < json_count(kube_json_get(svc, "addresses"));
 }

@@ -10,15 +10,7 @@
 #include "metallb/xalloc.h"
 #include "operator/cli/json.h"
 #include "operator/cli/output/terminal.h"
-
-char *plan_join(json_object *list)
-{
-	struct buf b = {0};
-
-	for (size_t i = 0; i < json_count(list); i++)
-		buf_printf(&b, "%s%s", i ? ", " : "", json_object_get_string(json_item(list, i)));
-	return buf_steal(&b);
-}
+#include "operator/cli/plan/predict.h"
 
 char *plan_layer2_text(json_object *svc)
 {
@@ -29,7 +21,7 @@ char *plan_layer2_text(json_object *svc)
 		json_object *o = json_item(list, i);
 		json_object *on = kube_json_get(o, "interfaces");
 		_cleanup_free_ char *names = json_object_is_type(on, json_type_array)
-						     ? plan_join(on)
+						     ? json_join(on)
 						     : xstrdup("all interfaces");
 
 		buf_printf(&b, "%s%s by %s on %s", i ? "; " : "", kube_json_str(o, "address"),
@@ -40,8 +32,8 @@ char *plan_layer2_text(json_object *svc)
 
 char *plan_route_text(json_object *o)
 {
-	_cleanup_free_ char *nodes = plan_join(kube_json_get(o, "nodes"));
-	_cleanup_free_ char *communities = plan_join(kube_json_get(o, "communities"));
+	_cleanup_free_ char *nodes = json_join(kube_json_get(o, "nodes"));
+	_cleanup_free_ char *communities = json_join(kube_json_get(o, "communities"));
 	int64_t pref = json_object_get_int64(kube_json_get(o, "localPref"));
 	struct buf b = {0};
 
@@ -72,16 +64,9 @@ void plan_print_reasons(const char *what, json_object *reasons)
 	}
 }
 
-bool plan_is_partial(json_object *svc)
-{
-	size_t n = json_count(kube_json_get(svc, "unannounced"));
-
-	return n > 0 && n < json_count(kube_json_get(svc, "addresses"));
-}
-
 void plan_print_partial(json_object *svc)
 {
-	_cleanup_free_ char *missing = plan_join(kube_json_get(svc, "unannounced"));
+	_cleanup_free_ char *missing = json_join(kube_json_get(svc, "unannounced"));
 
 	if (plan_is_partial(svc))
 		terminal_printf(stdout, "    not announced by any node: %s\n", missing);
@@ -112,7 +97,7 @@ void plan_print_group(json_object *svc)
 
 	if (!others)
 		return;
-	_cleanup_free_ char *names = plan_join(others);
+	_cleanup_free_ char *names = json_join(others);
 
 	if (json_flag(svc, "electedTogether"))
 		terminal_printf(stdout, "    layer 2: elected together with %s\n", names);

@@ -8,9 +8,6 @@
 #include <json-c/json.h>
 #include <stdbool.h>
 
-/* Joins a JSON array of strings with ", ". The caller frees the result. */
-char *plan_join(json_object *list);
-
 /*
  * Formats the Service's layer 2 announcements, such as "10.0.0.1 by node1 on eth0". The caller
  * frees the result.
@@ -24,8 +21,6 @@ char *plan_route_text(json_object *route);
 void plan_print_reasons(const char *what, json_object *reasons);
 /* Prints errors and warnings, and also notes if `notes` is set. */
 void plan_print_findings(json_object *list, bool notes);
-/* Returns whether some, but not all, of the Service's IPs are announced. */
-bool plan_is_partial(json_object *svc);
 /* Prints the Service's unannounced IPs, but only if another of its IPs is announced. */
 void plan_print_partial(json_object *svc);
 /* Prints the Services that share an IP with `svc`, and how that affects the layer 2 election. */

@@ -5,7 +5,7 @@
 #ifndef CLI_VALIDATE_NOTES_H
 #define CLI_VALIDATE_NOTES_H
 
-#include "operator/cli/input/input.h"
+#include "operator/cli/input/docs.h"
 
 typedef void note_fn(void *user, const struct doc *doc, const char *field, const char *text);
 

@@ -11,6 +11,7 @@
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/cli.h"
+#include "operator/cli/input/load.h"
 #include "operator/cli/output/terminal.h"
 #include "operator/cli/validate/notes.h"
 #include "operator/webhook/admission/admit.h"

@@ -66,7 +66,7 @@ static json_object *statuses(const struct docs *docs, json_object *planned, enum
 static void mark_pending(json_object *planned)
 {
 	static const char *const predicted[] = {"addresses", "layer2", "bgp", "unannounced"};
-	_cleanup_free_ char *ips = plan_join(kube_json_get(planned, "addresses"));
+	_cleanup_free_ char *ips = json_join(kube_json_get(planned, "addresses"));
 	_cleanup_free_ char *reason = xasprintf("the operator has not allocated an IP, although %s "
 						"is available; run kubectl metallb status",
 						ips);
@@ -105,7 +105,7 @@ json_object *explain_service(const struct cli_options *opt, const struct facts *
 	if (!*own.lb_class)
 		own.lb_class = facts_lb_class(f);
 	docs_add_facts(&docs, f);
-	json_object *plan = plan_build(&own, &docs);
+	json_object *plan = plan_build(&own, &docs, clock_wall());
 	json_object *out = json_object_get(json_item(kube_json_get(plan, "services"), 0));
 
 	if (out) {

@@ -7,6 +7,7 @@
 
 #include "metallb/xalloc.h"
 #include "operator/cli/client/credentials.h"
+#include "operator/cli/input/load.h"
 #include "operator/cli/model/workloads.h"
 #include "operator/cli/output/terminal.h"
 #include "operator/cli/plan/text.h"
@@ -20,7 +21,7 @@ static void print_statuses(const char *protocol, json_object *list, const char *
 		if (!kube_json_get(o, field) ||
 		    (strcmp(field, "peers") == 0 && json_count(kube_json_get(o, field)) == 0))
 			continue;
-		_cleanup_free_ char *names = plan_join(kube_json_get(o, field));
+		_cleanup_free_ char *names = json_join(kube_json_get(o, field));
 
 		terminal_printf(stdout, "    %s: node %s reports announcing%s%s\n", protocol,
 				kube_json_str(o, "node"),
@@ -65,7 +66,7 @@ static void print_health(json_object *state)
 
 static void print_explanation(json_object *svc, json_object *state, const char *key)
 {
-	_cleanup_free_ char *addresses = plan_join(kube_json_get(svc, "addresses"));
+	_cleanup_free_ char *addresses = json_join(kube_json_get(svc, "addresses"));
 	_cleanup_free_ char *layer2 = plan_layer2_text(svc);
 	json_object *routes = kube_json_get(svc, "bgp");
 	const char *pool = kube_json_str(svc, "pool");
@@ -74,7 +75,7 @@ static void print_explanation(json_object *svc, json_object *state, const char *
 	terminal_printf(stdout, "    address: %s%s%s\n", *addresses ? addresses : "none",
 			*pool ? " from pool " : "", pool);
 	if (kube_json_get(svc, "externalIPs")) {
-		_cleanup_free_ char *external = plan_join(kube_json_get(svc, "externalIPs"));
+		_cleanup_free_ char *external = json_join(kube_json_get(svc, "externalIPs"));
 
 		terminal_printf(
 			stdout,

@@ -1,19 +1,11 @@
-/*
- * Reads manifests of up to YAML_TEXT_MAX bytes per file. A syntax error aborts loading, because the
- * rest of the stream cannot be parsed reliably.
- */
-#include "operator/cli/input/input.h"
+#include "operator/cli/input/docs.h"
 
-#include <dirent.h>
-#include <errno.h>
-#include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "metallb/buf.h"
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
-#include "metallb/yaml.h"
+#include "operator/cli/model/workloads.h"
 
 void docs_init(struct docs *d, const char *ns)
 {
@@ -110,109 +102,30 @@ void docs_add(struct docs *d, json_object *json, const char *file, size_t line)
 	d->items[d->n++] = doc;
 }
 
-struct source {
-	struct docs *docs;
-	const char *file;
-	struct buf *duplicates; /* keys repeated in the current document */
-};
-
-static void on_duplicate(void *user, const char *key, size_t line)
+void docs_add_facts(struct docs *d, const struct facts *f)
 {
-	struct source *s = user;
+	d->ns = f->ns;
+	d->lacks_secrets = !f->results[FACT_PASSWORDS].value && !f->results[FACT_SECRETS].value;
+	d->has_pod_list = f->results[FACT_PODS].value != NULL;
+	d->stored = true;
+	for (enum fact fact = 0; fact < FACT_COUNT; fact++) {
+		const struct kube_resource *resource = fact_sources[fact].resource;
+		_cleanup_(buf_fini) struct buf version = {0};
 
-	buf_printf(s->duplicates, "%s\"%.100s\" on line %zu", s->duplicates->len ? ", " : "", key,
-		   line);
-}
-
-static bool on_document(void *user, json_object *value, size_t line, struct err *err)
-{
-	struct source *s = user;
-	size_t first = s->docs->n;
-
-	(void)err;
-	docs_add(s->docs, json_object_get(value), s->file, line);
-	if (s->duplicates->len > 0 && first < s->docs->n)
-		s->docs->items[first].duplicate_keys = buf_steal(s->duplicates);
-	buf_clear(s->duplicates);
-	return true;
-}
-
-static bool read_all(FILE *f, struct buf *out, const char *file, struct err *err)
-{
-	char chunk[16384];
-
-	for (size_t n; (n = fread(chunk, 1, sizeof(chunk), f)) > 0;) {
-		buf_add(out, chunk, n);
-		if (out->len > YAML_TEXT_MAX)
-			return err_set(err, "%s: more than %zu bytes", file, YAML_TEXT_MAX);
+		if (!(fact_sources[fact].sets & FACTS_PLAN) && resource != &kube_secrets)
+			continue;
+		kube_api_version(resource, &version);
+		json_for_each (f->results[fact].value, item) {
+			if (json_object_is_type(item, json_type_object) &&
+			    json_is(item, "kind", "")) {
+				json_set_str(item, "kind", resource->kind);
+				json_set_str(item, "apiVersion", buf_str(&version));
+			}
+			if (fact != FACT_PODS || pod_is_speaker(item))
+				docs_add(d, json_object_get(item), "cluster", 0);
+		}
 	}
-	if (ferror(f))
-		return err_set(err, "%s: %s", file, strerror(errno));
-	return true;
-}
-
-static bool load_stream(struct docs *d, FILE *f, const char *file, struct err *err)
-{
-	_cleanup_(buf_fini) struct buf content = {0}, duplicates = {0};
-	struct source s = {d, file, &duplicates};
-
-	if (!read_all(f, &content, file, err))
-		return false;
-	if (!yaml_parse_manifests(buf_str(&content), content.len, on_document, on_duplicate, &s,
-				  err))
-		return err_wrap(err, "%s", file);
-	return true;
-}
-
-static bool load_file(struct docs *d, const char *path, struct err *err)
-{
-	FILE *f = fopen(path, "r");
-
-	if (!f)
-		return err_set(err, "%s: %s", path, strerror(errno));
-	bool ok = load_stream(d, f, path, err);
-
-	fclose(f);
-	return ok;
-}
-
-static int is_manifest(const struct dirent *e)
-{
-	const char *dot = strrchr(e->d_name, '.');
-
-	return dot &&
-	       (strcmp(dot, ".yaml") == 0 || strcmp(dot, ".yml") == 0 || strcmp(dot, ".json") == 0);
-}
-
-static bool load_dir(struct docs *d, const char *path, struct err *err)
-{
-	struct dirent **list = NULL;
-	int n = scandir(path, &list, is_manifest, alphasort);
-	bool ok = true;
-
-	if (n < 0)
-		return err_set(err, "%s: %s", path, strerror(errno));
-	for (int i = 0; i < n; i++) {
-		_cleanup_free_ char *file = xasprintf("%s/%s", path, list[i]->d_name);
-
-		/* Skip kustomization files, which are not Kubernetes objects. */
-		if (ok && strncmp(list[i]->d_name, "kustomization.", 14) != 0)
-			ok = load_file(d, file, err);
-		free(list[i]);
-	}
-	free(list);
-	return ok;
-}
-
-bool docs_load(struct docs *d, const char *path, struct err *err)
-{
-	struct stat st;
-
-	if (strcmp(path, "-") == 0)
-		return load_stream(d, stdin, "-", err);
-	if (stat(path, &st) < 0)
-		return err_set(err, "%s: %s", path, strerror(errno));
-	return S_ISDIR(st.st_mode) ? load_dir(d, path, err) : load_file(d, path, err);
+	d->stored = false;
 }
 
 static bool is_in_group(const char *api_version, const char *group)

@@ -1,9 +1,9 @@
 /*
- * Loads manifests from files, directories, standard input or a cluster, and records the source
- * location of each document.
+ * A list of Kubernetes objects from manifests or from a cluster, each with its source location.
+ * No I/O; input/load.h reads the files.
  */
-#ifndef CLI_INPUT_INPUT_H
-#define CLI_INPUT_INPUT_H
+#ifndef CLI_INPUT_DOCS_H
+#define CLI_INPUT_DOCS_H
 
 #include <json-c/json.h>
 #include <stdbool.h>
@@ -11,8 +11,6 @@
 
 #include "metallb/config.h"
 #include "operator/cli/model/facts.h"
-
-struct cli_options;
 
 struct doc {
 	json_object *json;
@@ -45,11 +43,6 @@ void docs_init(struct docs *d, const char *ns);
 
 /* Frees the documents and their decoded objects. */
 void docs_fini(struct docs *d);
-/*
- * Loads a file, a directory (its .yaml, .yml and .json files, sorted by name), or "-" for standard
- * input. Returns false and sets `err` on a read or syntax error.
- */
-bool docs_load(struct docs *d, const char *path, struct err *err);
 /* Adds one object, or each item of a List. Takes ownership of `json`. */
 void docs_add(struct docs *d, json_object *json, const char *file, size_t line);
 /*
@@ -57,13 +50,6 @@ void docs_add(struct docs *d, json_object *json, const char *file, size_t line);
  * f->ns.
  */
 void docs_add_facts(struct docs *d, const struct facts *f);
-/*
- * Like facts_load(), but also loads the objects that plan_build() needs, and fails if they cannot
- * be read. In MetalLB's namespace, kinds that are forbidden or not served are skipped with a
- * message on stderr.
- */
-bool facts_load_for_plan(const struct cli_options *opt, unsigned sets, struct facts *f,
-			 struct err *err);
 
 /*
  * Appends an explanation and returns true if the document's kind or apiVersion is missing or wrong.

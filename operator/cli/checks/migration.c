@@ -3,15 +3,12 @@
  * compares them with the cluster's current state. Also checks for the differences in
  * docs/compatibility.md that this prediction does not cover.
  */
-#include "operator/cli/doctor/migration.h"
-
 #include <string.h>
 
 #include "metallb/xalloc.h"
 #include "operator/cli/checks/checks_impl.h"
 #include "operator/cli/convert/legacy_config.h"
 #include "operator/cli/plan/predict.h"
-#include "operator/cli/plan/text.h"
 
 struct migration {
 	struct checker *d;
@@ -166,8 +163,8 @@ static void check_service(const struct migration *m, json_object *planned)
 {
 	_cleanup_free_ char *key =
 		kube_key(kube_json_str(planned, "namespace"), kube_json_str(planned, "name"));
-	_cleanup_free_ char *ips = plan_join(kube_json_get(planned, "addresses"));
-	_cleanup_free_ char *unannounced = plan_join(kube_json_get(planned, "unannounced"));
+	_cleanup_free_ char *ips = json_join(kube_json_get(planned, "addresses"));
+	_cleanup_free_ char *unannounced = json_join(kube_json_get(planned, "unannounced"));
 	_cleanup_free_ char *why = xasprintf("kubectl metallb why %s%s%s", key,
 					     *m->lb_class ? " --lb-class " : "", m->lb_class);
 	const struct cluster_service *now = table_find(&m->d->cluster->by_key, key);
@@ -208,7 +205,8 @@ static void compare(struct migration *m)
 {
 	const struct cli_options opt = {
 		.ns = m->docs.ns, .backend = m->new_backend, .lb_class = m->lb_class};
-	json_object *plan = plan_build(&opt, &m->docs), *services = kube_json_get(plan, "services");
+	json_object *plan = plan_build(&opt, &m->docs, m->d->f->now);
+	json_object *services = kube_json_get(plan, "services");
 
 	check_objects(m->d, kube_json_get(plan, "findings"));
 	for (size_t i = 0; i < m->docs.n; i++)
@@ -245,19 +243,18 @@ static bool has_facts(struct checker *d)
 	return true;
 }
 
-void migration_check(struct cluster *cluster, json_object *findings)
+void check_migration(struct checker *d)
 {
-	const struct facts *f = cluster->f;
-	struct checker d = {.f = f, .cluster = cluster, .findings = findings, .check = "migration"};
-	size_t before = json_count(findings);
+	const struct facts *f = d->f;
+	size_t before = json_count(d->findings);
 	struct migration m = {
-		.d = &d,
+		.d = d,
 		.old_speaker = workload_find_metallb(f, FACT_DAEMONSETS),
 		.new_speaker = workload_find_ours(f, FACT_DAEMONSETS),
 		.lb_class = workload_arg(workload_find_metallb(f, FACT_DEPLOYMENTS), "lb-class"),
 	};
 
-	if (!facts_have_metallb(f) || !has_facts(&d))
+	if (!facts_have_metallb(f) || !has_facts(d))
 		return;
 	m.old_backend = backend_of(m.old_speaker);
 	m.new_backend = backend_of(m.new_speaker);
@@ -266,7 +263,7 @@ void migration_check(struct cluster *cluster, json_object *findings)
 	m.docs.has_pod_list = false; /* our speakers will run on every node */
 	load_legacy_config(&m);
 	compare(&m);
-	if (json_count(findings) == before)
-		check_report(&d, OK, NULL, "no Service or BGPPeer would behave differently");
+	if (json_count(d->findings) == before)
+		check_report(d, OK, NULL, "no Service or BGPPeer would behave differently");
 	docs_fini(&m.docs);
 }

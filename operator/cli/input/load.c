@@ -1,0 +1,144 @@
+/*
+ * Reads manifests of up to YAML_TEXT_MAX bytes per file. A syntax error aborts loading, because the
+ * rest of the stream cannot be parsed reliably.
+ */
+#include "operator/cli/input/load.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "metallb/buf.h"
+#include "metallb/xalloc.h"
+#include "metallb/yaml.h"
+#include "operator/cli/model/fetch.h"
+#include "operator/cli/output/terminal.h"
+
+struct source {
+	struct docs *docs;
+	const char *file;
+	struct buf *duplicates; /* keys repeated in the current document */
+};
+
+static void on_duplicate(void *user, const char *key, size_t line)
+{
+	struct source *s = user;
+
+	buf_printf(s->duplicates, "%s\"%.100s\" on line %zu", s->duplicates->len ? ", " : "", key,
+		   line);
+}
+
+static bool on_document(void *user, json_object *value, size_t line, struct err *err)
+{
+	struct source *s = user;
+	size_t first = s->docs->n;
+
+	(void)err;
+	docs_add(s->docs, json_object_get(value), s->file, line);
+	if (s->duplicates->len > 0 && first < s->docs->n)
+		s->docs->items[first].duplicate_keys = buf_steal(s->duplicates);
+	buf_clear(s->duplicates);
+	return true;
+}
+
+static bool read_all(FILE *f, struct buf *out, const char *file, struct err *err)
+{
+	char chunk[16384];
+
+	for (size_t n; (n = fread(chunk, 1, sizeof(chunk), f)) > 0;) {
+		buf_add(out, chunk, n);
+		if (out->len > YAML_TEXT_MAX)
+			return err_set(err, "%s: more than %zu bytes", file, YAML_TEXT_MAX);
+	}
+	if (ferror(f))
+		return err_set(err, "%s: %s", file, strerror(errno));
+	return true;
+}
+
+static bool load_stream(struct docs *d, FILE *f, const char *file, struct err *err)
+{
+	_cleanup_(buf_fini) struct buf content = {0}, duplicates = {0};
+	struct source s = {d, file, &duplicates};
+
+	if (!read_all(f, &content, file, err))
+		return false;
+	if (!yaml_parse_manifests(buf_str(&content), content.len, on_document, on_duplicate, &s,
+				  err))
+		return err_wrap(err, "%s", file);
+	return true;
+}
+
+static bool load_file(struct docs *d, const char *path, struct err *err)
+{
+	FILE *f = fopen(path, "r");
+
+	if (!f)
+		return err_set(err, "%s: %s", path, strerror(errno));
+	bool ok = load_stream(d, f, path, err);
+
+	fclose(f);
+	return ok;
+}
+
+static int is_manifest(const struct dirent *e)
+{
+	const char *dot = strrchr(e->d_name, '.');
+
+	return dot &&
+	       (strcmp(dot, ".yaml") == 0 || strcmp(dot, ".yml") == 0 || strcmp(dot, ".json") == 0);
+}
+
+static bool load_dir(struct docs *d, const char *path, struct err *err)
+{
+	struct dirent **list = NULL;
+	int n = scandir(path, &list, is_manifest, alphasort);
+	bool ok = true;
+
+	if (n < 0)
+		return err_set(err, "%s: %s", path, strerror(errno));
+	for (int i = 0; i < n; i++) {
+		_cleanup_free_ char *file = xasprintf("%s/%s", path, list[i]->d_name);
+
+		/* Skip kustomization files, which are not Kubernetes objects. */
+		if (ok && strncmp(list[i]->d_name, "kustomization.", 14) != 0)
+			ok = load_file(d, file, err);
+		free(list[i]);
+	}
+	free(list);
+	return ok;
+}
+
+bool docs_load(struct docs *d, const char *path, struct err *err)
+{
+	struct stat st;
+
+	if (strcmp(path, "-") == 0)
+		return load_stream(d, stdin, "-", err);
+	if (stat(path, &st) < 0)
+		return err_set(err, "%s: %s", path, strerror(errno));
+	return S_ISDIR(st.st_mode) ? load_dir(d, path, err) : load_file(d, path, err);
+}
+
+bool facts_load_for_plan(const struct cli_options *opt, unsigned sets, struct facts *f,
+			 struct err *err)
+{
+	const unsigned needed = FACTS_PLAN | FACTS_SECRETS;
+
+	if (!facts_load(opt, sets | needed, f, err))
+		return false;
+	for (size_t i = 0; i < FACT_COUNT && !opt->bundle; i++) {
+		const struct fact_source *source = &fact_sources[i];
+		const char *error = f->results[i].error;
+
+		if (!(source->sets & needed) || f->results[i].value)
+			continue;
+		if (error && (!source->ns || !strstr(error, "orbidden")))
+			return err_set(err, "%s", error);
+		terminal_printf(stderr, "kubectl-metallb: skipping %s: %s\n",
+				source->resource->plural,
+				error ? error : "the CRD is not installed");
+	}
+	return true;
+}
