@@ -74,7 +74,7 @@ spec:
                         type:
                           description: >-
                             NodeIPLost, Isolated, LinkDown, StaleCache, KubeProxyNotReady,
-                            KubeProxyDown or DataPath.
+                            KubeProxyDown or DataPathFailed.
                           type: string
                         message:
                           description: The cause in readable form.
@@ -114,7 +114,7 @@ spec:
                               type:
                                 description: >-
                                   NodeIPLost, Isolated, LinkDown, StaleCache, KubeProxyNotReady,
-                                  KubeProxyDown or DataPath.
+                                  KubeProxyDown or DataPathFailed.
                                 type: string
                               message:
                                 description: The cause in readable form.

@@ -24,7 +24,7 @@ const char *balancers_reason_text(enum balancers_reason reason)
 		[BALANCERS_ALLOCATION_FAILED] = "AllocationFailed",
 		[BALANCERS_ADDITIONAL_FAILED] = "AdditionalAssignFailed",
 		[BALANCERS_CLEARED] = "ClearAssignment",
-		[BALANCERS_NODE_ADDRESS] = "NodeAddress",
+		[BALANCERS_NODE_IP_ALLOCATED] = "NodeIPAllocated",
 		[BALANCERS_NO_POOLS] = "NoPools",
 		[BALANCERS_NO_CLUSTER_IP] = "NoClusterIP",
 		[BALANCERS_FEW_CLUSTER_IPS] = "NotEnoughClusterIPs",
@@ -34,7 +34,7 @@ const char *balancers_reason_text(enum balancers_reason reason)
 		[BALANCERS_STATUS_FAMILY] = "nolbIPsIPFamily",
 		[BALANCERS_SERVICE_FAMILY] = "noclusterIPsIPFamily",
 		[BALANCERS_DEPRECATED] = "deprecatedAnnotation",
-		[BALANCERS_IP_CONFLICT] = "IPConflict",
+		[BALANCERS_DUPLICATE_ALLOCATION] = "DuplicateAllocation",
 	};
 
 	return text[reason];
@@ -156,7 +156,7 @@ static void warn_about_node_ips(struct pass *p)
 		const char *node = allocator_node_of(p->s->alloc, &p->request.ip[i]);
 
 		if (node)
-			pass_event(p, true, BALANCERS_NODE_ADDRESS,
+			pass_event(p, true, BALANCERS_NODE_IP_ALLOCATED,
 				   "%s was allocated as requested, but is also an IP of node %s",
 				   ip_format(&p->request.ip[i], text), node);
 	}

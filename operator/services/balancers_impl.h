@@ -87,8 +87,8 @@ void pass_claim_fields(struct pass *p);
  */
 void pass_keep_foreign_status(struct pass *p, const struct alloc_ips *allocated);
 /*
- * If p->svc lists an IP that is allocated to another Service, emits an IPConflict Event on both
- * Services. `allocated` holds the IPs allocated to p->svc before this reconcile.
+ * If p->svc lists an IP that is allocated to another Service, emits a DuplicateAllocation Event on
+ * both Services. `allocated` holds the IPs allocated to p->svc before this reconcile.
  */
 void pass_report_conflicts(struct pass *p, const struct alloc_ips *allocated);
 

@@ -126,7 +126,7 @@ static void report_field(struct pass *p, const char *name, const struct strs *fi
 	table_fini(&seen);
 	if (!first)
 		return;
-	pass_event(p, true, BALANCERS_IP_CONFLICT, "%s%s", first->message,
+	pass_event(p, true, BALANCERS_DUPLICATE_ALLOCATION, "%s%s", first->message,
 		   n > 1 ? arena_printf(arena, " (and %zu more in this field)", n - 1) : "");
 	p->out->events[p->out->n_events - 1].related = first;
 }

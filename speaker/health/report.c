@@ -17,7 +17,7 @@ static const struct fault_info {
 	{FAULT_PROXY_NOT_READY, "KubeProxyNotReady",
 	 "kube-proxy has not become healthy (port 10256)"},
 	{FAULT_PROXY_DOWN, "KubeProxyDown", "kube-proxy fails its health check (port 10256)"},
-	{FAULT_DATA_PATH, "DataPath",
+	{FAULT_DATA_PATH, "DataPathFailed",
 	 "data path probes do not reach the pods, but succeed through another node"},
 };
 

@@ -501,7 +501,7 @@ static void conflict_report(const struct vips *t, const struct entry *e, const s
 		   "interface", link, "reason", text, NULL);
 	for (size_t i = 0; i < e->n_services; i++)
 		outbox_event(t->p->outbox, API_SERVICE, e->services[i], true,
-			     suppressed ? "AddressInUse" : "AddressConflict", text);
+			     suppressed ? "AnnouncementSuppressed" : "AddressConflict", text);
 }
 
 void vips_announcement(struct vips *t, const struct responder_claim *claim, usec_t now)

@@ -82,7 +82,7 @@ tests:
     input_series:
       - {series: 'metallb_speaker_node_state{pod="a",target_node="n1",state="Down"}', values: '1x10'}
       - {series: 'metallb_speaker_node_state{pod="b",target_node="n1",state="Down"}', values: '1x10'}
-      - {series: 'metallb_speaker_node_fault{pod="a",target_node="n2",type="DataPath"}', values: '1x10'}
+      - {series: 'metallb_speaker_node_fault{pod="a",target_node="n2",type="DataPathFailed"}', values: '1x10'}
       - {series: 'metallb_speaker_node_state{pod="a",target_node="n3",state="Restarting"}', values: '_x5 1x4'}
       - {series: 'metallb_speaker_node_state{pod="a",target_node="n4",state="Up"}', values: '1x10'}
     alert_rule_test:

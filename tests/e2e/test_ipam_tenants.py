@@ -171,7 +171,7 @@ def test_foreign_ips_and_duplicates(lab):
 
     set_ingress(lab, "gateway", ip=ip_at(lab, 4))
     for name in ("gateway", "shop"):
-        lab.wait_event(name, "IPConflict", 60)
+        lab.wait_event(name, "DuplicateAllocation", 60)
     lab.wait(lambda: lab.addresses("gateway") == [ip_at(lab, 2)], 60, "the duplicate resolved")
     assert lab.addresses("shop") == [ip_at(lab, 4)]
     assert lab.addresses("unserved") == ["203.0.113.9"]

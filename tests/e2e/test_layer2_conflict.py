@@ -9,7 +9,7 @@ import time
 from tests.cluster import traffic
 from tests.e2e.test_layer2_moves import label_node, statuses
 
-IN_USE = "AddressInUse"
+SUPPRESSED = "AnnouncementSuppressed"
 
 
 @contextlib.contextmanager
@@ -69,11 +69,11 @@ def test_refuse_policy_does_not_announce_an_ip_in_use(lab):
             assert set(create_service(lab, "Yield", ipFamilyPolicy="RequireDualStack")) == {v4, v6}
             for address in (v4, v6):
                 lab.wait(
-                    lambda a=address: [e for e in lab.events("web", IN_USE) if f"address {a}," in e["message"]],
+                    lambda a=address: [e for e in lab.events("web", SUPPRESSED) if f"address {a}," in e["message"]],
                     10,
                     f"event about {address}",
                 )
-            assert all(mac in e["message"] and "interface eth0" in e["message"] for e in lab.events("web", IN_USE))
+            assert all(mac in e["message"] and "interface eth0" in e["message"] for e in lab.events("web", SUPPRESSED))
             time.sleep(1)
             assert set(client.arping(v4)) == {mac}
             assert set(client.ndisc(v6)) == {mac}
@@ -92,7 +92,7 @@ def test_warn_policy_announces_and_emits_an_event(lab):
         event = lab.wait_event("web", "AddressConflict")
         assert mac in event["message"] and v4 in event["message"] and "interface eth0" in event["message"]
         lab.wait(lambda: set(client.arping(v4)) - {mac}, 5, "an additional ARP reply from a node")
-    assert lab.events("web", IN_USE) == []
+    assert lab.events("web", SUPPRESSED) == []
 
 
 class ProxyArpRouter(traffic.Worker):
@@ -128,7 +128,7 @@ def test_proxy_arp_is_no_conflict(lab):
             (address,) = create_service(lab, "Yield")
             lab.wait(lambda: lab.events("web", "nodeAssigned"), 10, "the Service announced")
             assert router.answered > 0
-        assert lab.events("web", IN_USE) == []
+        assert lab.events("web", SUPPRESSED) == []
         lab.wait_answering(address)
     finally:
         other_host.ns.sysctl(net__ipv4__conf__eth0__proxy_arp=0)

@@ -477,7 +477,7 @@ static void test_address_in_use(void **ctx)
 	claim_send(lab, "192.0.2.1");
 	run(lab, 2 * S);
 	assert_int_equal(decision(lab)->l2.reason, ANNOUNCE_ADDRESS_IN_USE);
-	expect_event(lab, "AddressInUse d/web");
+	expect_event(lab, "AnnouncementSuppressed d/web");
 	run(lab, 8 * S); /* The conflicting host no longer replies. */
 	assert_int_equal(decision(lab)->l2.reason, ANNOUNCE_YES);
 	expect_event(lab, "nodeAssigned d/web");

@@ -260,7 +260,7 @@ static const struct reason_case {
 	 {POOL("'192.0.2.1/32','fd00:1::1/128'"),
 	  SERVICE("web", "", DUAL("RequireDualStack"), IP("192.0.2.1"))}},
 	{"old: - Allocated; web: none AllocationFailed; ",
-	 "ClearAssignment; AllocationFailed; IPConflict; IPConflict; ",
+	 "ClearAssignment; AllocationFailed; DuplicateAllocation; DuplicateAllocation; ",
 	 {V4, SERVICE("web", "", LB, IP("192.0.2.1")), SERVICE("old", "", LB, IP("192.0.2.1"))}},
 	{"web: 192.0.2.1 ConfigurationChanged Allocated; ",
 	 "ClearAssignment; IPAllocated; ",
@@ -272,7 +272,7 @@ static const struct reason_case {
 	 "noclusterIPsIPFamily; ",
 	 {V4, SERVICE("web", "", "'type':'LoadBalancer','clusterIP':'x'", IP("192.0.2.1"))}},
 	{"web: 192.0.2.1 Allocated; ",
-	 "NodeAddress; IPAllocated; ",
+	 "NodeIPAllocated; IPAllocated; ",
 	 {V4,
 	  SERVICE("web", ANNOTATED("metallb.io/loadBalancerIPs", "192.0.2.1"), LB, ""),
 	  {API_NODE, "{'metadata':{'name':'n'},'status':{'addresses':[{'type':'InternalIP',"

@@ -265,7 +265,7 @@ cases:
       servicel2statuses: {items: []}
       service-events:
         items:
-          - {reason: AddressInUse, involvedObject: {kind: Service, namespace: a, name: web, uid: u1},
+          - {reason: AnnouncementSuppressed, involvedObject: {kind: Service, namespace: a, name: web, uid: u1},
              lastTimestamp: "2025-12-31T23:58:00Z", message: "02:00:00:00:00:01 on interface eth0 uses the address 198.51.100.1"}
     names: ["address in use: 02:00:00:00:00:01 on interface eth0", "Fix: remove the IP from the conflicting host"]
   - id: address-conflict
@@ -450,7 +450,7 @@ cases:
           - *n1-healthy
           - metadata: {resourceVersion: "10"}
             status: {health: {node: n2, state: Up, since: "2025-12-31T23:00:00Z",
-              peers: [{node: n1, state: Up, since: "2025-12-31T23:59:40Z", faults: [{type: DataPath, message: probes fail}]}],
+              peers: [{node: n1, state: Up, since: "2025-12-31T23:59:40Z", faults: [{type: DataPathFailed, message: probes fail}]}],
               probes: [{node: n1, unreachable: [198.51.100.1]}]}}
     names: ["node n1", "probes fail"]
     contains: "n1 (unreachable)"

@@ -921,7 +921,7 @@ spec:
                           type: string
                         type:
                           description: NodeIPLost, Isolated, LinkDown, StaleCache,
-                            KubeProxyNotReady, KubeProxyDown or DataPath.
+                            KubeProxyNotReady, KubeProxyDown or DataPathFailed.
                           type: string
                       type: object
                     type: array
@@ -947,7 +947,7 @@ spec:
                                 type: string
                               type:
                                 description: NodeIPLost, Isolated, LinkDown, StaleCache,
-                                  KubeProxyNotReady, KubeProxyDown or DataPath.
+                                  KubeProxyNotReady, KubeProxyDown or DataPathFailed.
                                 type: string
                             type: object
                           type: array

@@ -34,7 +34,7 @@ static const char *node_fix(const struct node_health *n)
 		{"StaleCache", "check the node's connection to the API server"},
 		{"KubeProxyNotReady", "check kube-proxy on the node"},
 		{"KubeProxyDown", "check kube-proxy on the node"},
-		{"DataPath",
+		{"DataPathFailed",
 		 "check IP forwarding, the firewall, kube-proxy and the CNI on the node"},
 	};
 	json_object *faults = kube_json_get(n->observed, "faults");

@@ -172,7 +172,7 @@ enum cluster_conflict cluster_conflict(const struct cluster *s,
 static bool explain_unreported(const struct cluster *s, const struct cluster_service *service,
 			       const struct evaluation *v, struct buf *why, struct buf *fix)
 {
-	const char *in_use = latest_event_message(service, "AddressInUse", 0);
+	const char *in_use = latest_event_message(service, "AnnouncementSuppressed", 0);
 	const char *failed = latest_event_message(service, "announceFailed", 0);
 
 	if (in_use) {
