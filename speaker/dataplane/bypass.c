@@ -38,7 +38,7 @@ const struct table_spec bypass_table = {
 	.lease = 10 * USEC_PER_SEC, /* short, because endpoints and source ranges get out of date */
 	.counters = counters,
 	.n_counters = ARRAY_SIZE(counters),
-	.metric = "metallb_bypass_connections_total",
+	.metric = "metallb_data_plane_bypass_connections_total",
 	.help = "New connections that bypassed the endpoints on dead nodes",
 };
 

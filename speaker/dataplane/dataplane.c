@@ -432,9 +432,9 @@ struct dataplane *dataplane_new(struct ev_loop *loop, const struct dataplane_opt
 		reconciler_init(&d->features[id].table, tables[id].spec, &d->netlink);
 	d->active =
 		gauge_new("metallb_data_plane_active", "1 while the data plane works on this node");
-	d->flow_forwarding_active = gauge_new("metallb_flow_forwarding_active",
+	d->flow_forwarding_active = gauge_new("metallb_data_plane_flow_forwarding_active",
 					      "1 while this node has the flow forwarding rules");
-	d->bypassed_ports = gauge_new("metallb_bypass_ports",
+	d->bypassed_ports = gauge_new("metallb_data_plane_bypass_ports",
 				      "Service ports whose endpoints on dead nodes are bypassed");
 	d->selftest = selftest_new(&d->netlink, options->opt->keep_connections, clock_now());
 	d->sweep = sweep_new(loop, &d->netlink, &d->bypass.stale);

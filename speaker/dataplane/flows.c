@@ -558,7 +558,7 @@ const struct table_spec flows_table = {
 	.lease = RESTART_LEASE,
 	.counters = flow_counter_names,
 	.n_counters = FLOW_COUNTERS,
-	.metric = "metallb_flow_forwarding_packets_total",
+	.metric = "metallb_data_plane_flow_forwarding_packets_total",
 	.help = "Packets of connections that entered through another node, by result",
 };
 

@@ -403,7 +403,7 @@ const struct table_spec spread_table = {
 	.lease = RESTART_LEASE,
 	.counters = spread_counter_names,
 	.n_counters = SPREAD_COUNTERS,
-	.metric = "metallb_spread_packets_total",
+	.metric = "metallb_data_plane_spread_packets_total",
 	.help = "Packets to Services whose connections are spread over nodes, by destination",
 };
 

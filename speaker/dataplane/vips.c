@@ -25,7 +25,7 @@ const struct table_spec vips_table = {
 	.lease = RESTART_LEASE,
 	.counters = counters,
 	.n_counters = COUNTERS,
-	.metric = "metallb_vip_packets_total",
+	.metric = "metallb_data_plane_vip_packets_total",
 	.help = "Packets to VIPs that kube-proxy did not handle, by result",
 };
 

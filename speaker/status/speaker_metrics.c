@@ -67,10 +67,10 @@ void speaker_metrics_init(void)
 	owned = metric_new(METRIC_GAUGE, "metallb_layer2_addresses",
 			   "Layer 2 VIPs that this node owns", NULL, NULL, 0);
 	fair_share =
-		metric_new(METRIC_GAUGE, "metallb_layer2_fair_share",
+		metric_new(METRIC_GAUGE, "metallb_layer2_fair_share_addresses",
 			   "Layer 2 VIPs that this node would own if they were evenly distributed",
 			   NULL, NULL, 0);
-	failover = metric_new(METRIC_HISTOGRAM, "metallb_layer2_failover_seconds",
+	failover = metric_new(METRIC_HISTOGRAM, "metallb_layer2_failover_duration_seconds",
 			      "Failover duration, by stage", stage_labels, failover_buckets,
 			      ARRAY_SIZE(failover_buckets));
 	peers_down = metric_new(METRIC_COUNTER, "metallb_heartbeat_peer_down_total",

@@ -19,7 +19,7 @@ def vip_metrics(lab, node, auth):
     """Returns the number of VIPs that the node owns, and its fair share."""
     status, text = scrape(lab.cluster, node.plan.ip4, *auth)
     assert status == 200, text
-    return [float(re.search(rf"^metallb_layer2_{name} (\S+)$", text, re.M)[1]) for name in ("addresses", "fair_share")]
+    return [float(re.search(rf"^metallb_layer2_{name} (\S+)$", text, re.M)[1]) for name in ("addresses", "fair_share_addresses")]
 
 
 def test_rebalance(lab, accounts):  # noqa: F811

@@ -286,7 +286,7 @@ data:
           "targets": [
             {
               "refId": "A",
-              "expr": "sum by (le) (increase(metallb_layer2_failover_seconds_bucket{stage=\"detect\"}[$__range]))",
+              "expr": "sum by (le) (increase(metallb_layer2_failover_duration_seconds_bucket{stage=\"detect\"}[$__range]))",
               "legendFormat": "{{le}} s",
               "format": "heatmap",
               "instant": true
