@@ -73,7 +73,7 @@ static const struct flag table[] = {
 	 "speaker image; default: this pod's image"},
 	{"speaker-service-account", "METALLB_SPEAKER_SERVICE_ACCOUNT", "node-speaker", FLAG_STRING,
 	 AT(speaker_service_account), "ServiceAccount that the speakers run under"},
-	{"speaker-port", "METRICS_PORT", "9120", FLAG_NUMBER, AT(speaker_metrics_port),
+	{"speaker-metrics-port", "METRICS_PORT", "9120", FLAG_NUMBER, AT(speaker_metrics_port),
 	 "HTTPS port of the speakers' metrics"},
 	{"speaker-health-probe-port", "OPERAND_LIVENESS_PORT", "17472", FLAG_NUMBER,
 	 AT(speaker_health_port), "HTTP port of the speakers' /healthz and /readyz"},
@@ -81,7 +81,8 @@ static const struct flag table[] = {
 	 "gossip (memberlist) port of the speakers"},
 	{"frrk8s-namespace", "FRRK8S_EXTERNAL_NAMESPACE", "", FLAG_STRING, AT(frrk8s_namespace),
 	 "namespace of an external frr-k8s, unless set in the MetalLB resource"},
-	{"rollout-deadline", "METALLB_ROLLOUT_DEADLINE", "300", FLAG_NUMBER, AT(rollout_deadline_s),
+	{"progress-deadline-seconds", "METALLB_PROGRESS_DEADLINE_SECONDS", "300", FLAG_NUMBER,
+	 AT(progress_deadline_s),
 	 "seconds without progress before a speaker rollout is considered stalled"},
 	{"deploy-podmonitors", "DEPLOY_PODMONITORS", "false", FLAG_BOOL, AT(deploy_podmonitors),
 	 "create PodMonitors"},
@@ -122,8 +123,8 @@ static bool validate_options(struct options *o, struct err *err)
 		return err_set(
 			err,
 			"--deploy-podmonitors and --deploy-servicemonitors are mutually exclusive");
-	if (o->rollout_deadline_s == 0)
-		return err_set(err, "--rollout-deadline: must be greater than 0");
+	if (o->progress_deadline_s == 0)
+		return err_set(err, "--progress-deadline-seconds: must be greater than 0");
 	return true;
 }
 

@@ -38,7 +38,7 @@ struct options {
 	bool manage_speakers, deploy_podmonitors, deploy_servicemonitors, disable_network_policies;
 	const char *speaker_image, *speaker_service_account, *daemonset, *frrk8s_namespace;
 	int speaker_metrics_port, speaker_health_port, ml_bind_port;
-	int rollout_deadline_s;
+	int progress_deadline_s;
 	bool avoid_node_addresses;
 };
 

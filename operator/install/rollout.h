@@ -45,7 +45,7 @@ struct install_observed {
 	struct rollout rollout;
 	const struct speaker_pod *const *pods;
 	size_t n_pods;
-	bool stalled; /* The rollout made no progress within --rollout-deadline. */
+	bool stalled; /* The rollout made no progress within --progress-deadline-seconds. */
 	/* An earlier revision is selected: automatically after a stall, or on request. */
 	bool rolled_back, rollback_requested;
 	const char *failed_image, *image; /* the desired and the deployed speaker image */

@@ -194,7 +194,7 @@ static bool is_synced(struct speakers *s)
 
 static usec_t stall_time(const struct speakers *s)
 {
-	return s->progress_at + s->spec.options->rollout_deadline_s * USEC_PER_SEC;
+	return s->progress_at + s->spec.options->progress_deadline_s * USEC_PER_SEC;
 }
 
 static void refresh_rollout(struct speakers *s, usec_t now)

@@ -47,7 +47,7 @@ def speakers(cluster):
     }
 
 
-VARIABLES = ("METALLB_ROLLOUT_DEADLINE", "DEPLOY_PODMONITORS", "DEPLOY_SERVICEMONITORS")
+VARIABLES = ("METALLB_PROGRESS_DEADLINE_SECONDS", "DEPLOY_PODMONITORS", "DEPLOY_SERVICEMONITORS")
 
 
 def set_operator(cluster, image, **variables):
@@ -161,7 +161,7 @@ def test_stalled_rollout_and_automatic_rollback(lab, monitors, upgradable, loads
     wait_upgraded(cluster, ORIGINAL)
     before = speakers(cluster)
     with loads():
-        set_operator(cluster, STUCK, METALLB_ROLLOUT_DEADLINE=4, DEPLOY_SERVICEMONITORS="true")
+        set_operator(cluster, STUCK, METALLB_PROGRESS_DEADLINE_SECONDS=4, DEPLOY_SERVICEMONITORS="true")
         degraded = cluster.wait_for(lambda: true_condition(cluster, "Degraded", "RolloutStalled"), 90, "RolloutStalled")
         after = speakers(cluster)
         (node,) = [name for name, speaker in after.items() if speaker[0] == STUCK]
