@@ -56,7 +56,7 @@ spec:
                   Unknown means that the node is unreachable and cannot report.
                 type: string
                 enum: [Established, Connecting, Down, Unknown]
-              since:
+              lastTransitionTime:
                 description: When the session entered this state.
                 type: string
                 format: date-time
@@ -85,7 +85,7 @@ spec:
       jsonPath: .status.state
     - name: Since
       type: date
-      jsonPath: .status.since
+      jsonPath: .status.lastTransitionTime
     - name: Last Error
       type: string
       jsonPath: .status.lastError

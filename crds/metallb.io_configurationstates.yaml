@@ -60,7 +60,7 @@ spec:
                   state:
                     description: Starting, Up or Degraded.
                     type: string
-                  since:
+                  lastTransitionTime:
                     description: When the state or the set of faults last changed.
                     type: string
                     format: date-time
@@ -100,7 +100,7 @@ spec:
                         reason:
                           description: Why the node entered the state.
                           type: string
-                        since:
+                        lastTransitionTime:
                           description: When the state or the set of faults last changed.
                           type: string
                           format: date-time

@@ -126,7 +126,7 @@ static void session_next(struct peer_status *p, const char *name, struct write_r
 	step->verb = WRITER_MERGE_PATCH;
 	step->ref = (struct kube_ref){&kube_bgpsessions, p->spec.ns,
 				      arena_strdup(step->arena, name), NULL};
-	buf_json(&step->body, "{'status':{'state':%s,'since':%s,'lastError':%s}}",
+	buf_json(&step->body, "{'status':{'state':%s,'lastTransitionTime':%s,'lastError':%s}}",
 		 BGP_SESSION_UNKNOWN, clock_format_rfc3339(p->spec.wall(), since),
 		 "the node is not Ready: its speaker cannot report the session");
 }

@@ -35,16 +35,17 @@ static bool same_condition(json_object *a, json_object *b)
 }
 
 /*
- * Sets entry.since to the time of the node's last transition. `old` is the published entry for the
- * same node, or NULL.
+ * Sets entry.lastTransitionTime to the time of the node's last transition. `old` is the published
+ * entry for the same node, or NULL.
  */
 static void set_transition(json_object *entry, json_object *old, usec_t wall)
 {
 	char text[32];
 	bool same = old && same_condition(entry, old);
-	const char *since = same ? kube_json_str(old, "since") : clock_format_rfc3339(wall, text);
+	const char *since =
+		same ? kube_json_str(old, "lastTransitionTime") : clock_format_rfc3339(wall, text);
 
-	json_object_object_add(entry, "since", json_object_new_string(since));
+	json_object_object_add(entry, "lastTransitionTime", json_object_new_string(since));
 }
 
 static json_object *find_peer(json_object *report, json_object *desired)

@@ -224,8 +224,9 @@ static void status_format(const struct session_status *s, const char *peer,
 {
 	char since[32];
 
-	buf_json(out, "'status':{'node':%s,'peer':%s,'state':%s,'since':%s", s->spec.opt->node_name,
-		 peer, want->state, clock_format_rfc3339(want->since, since));
+	buf_json(out, "'status':{'node':%s,'peer':%s,'state':%s,'lastTransitionTime':%s",
+		 s->spec.opt->node_name, peer, want->state,
+		 clock_format_rfc3339(want->since, since));
 	text_add(out, "address", want->address, patch);
 	text_add(out, "vrf", want->vrf, patch);
 	text_add(out, "ipv4Error", want->ipv4_error, patch);

@@ -42,9 +42,11 @@ static void test_only_transitions_are_written(void **state)
 	assert_true(s.retry_at == USEC_NEVER);
 	assert_true(update(&s, 40, "Restarting", 1, 3));
 	assert_true(update(&s, 41, "Down", 1, 3));
-	assert_string_equal(kube_json_str(s.published, "since"), "1970-01-01T00:00:01Z");
-	assert_string_equal(kube_json_str(health_status_item(s.published, "peers", 0), "since"),
-			    "1970-01-01T00:00:41Z");
+	assert_string_equal(kube_json_str(s.published, "lastTransitionTime"),
+			    "1970-01-01T00:00:01Z");
+	assert_string_equal(
+		kube_json_str(health_status_item(s.published, "peers", 0), "lastTransitionTime"),
+		"1970-01-01T00:00:41Z");
 	health_status_fini(&s);
 }
 

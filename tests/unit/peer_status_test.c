@@ -167,7 +167,9 @@ static void test_sessions_are_counted(void **ctx)
 static void test_node_not_ready(void **ctx)
 {
 	static const char unknown[] =
-		"node1-tor/ {\"status\":{\"state\":\"Unknown\",\"since\":\"2026-01-02T03:04:05Z\","
+		"node1-tor/ "
+		"{\"status\":{\"state\":\"Unknown\",\"lastTransitionTime\":\"2026-01-02T03:04:"
+		"05Z\","
 		"\"lastError\":\"the node is not Ready: its speaker cannot report the "
 		"session\"}}\n";
 	struct lab *lab = lab_new();

@@ -223,7 +223,7 @@ static void test_state_since_and_error(void **ctx)
 	assert_int_equal(lab->writes, 1);
 	expect(lab, "\"generateName\":\"node1-tor-a-\"");
 	expect(lab, "\"uid\":\"u1\"");
-	expect(lab, "\"state\":\"Connecting\",\"since\":\"2026-01-02T03:04:06Z\","
+	expect(lab, "\"state\":\"Connecting\",\"lastTransitionTime\":\"2026-01-02T03:04:06Z\","
 		    "\"address\":\"192.0.2.1\"}");
 	set_session_state(lab, "tor-a", true, "");
 	run(lab, 10 * S);

@@ -190,11 +190,11 @@ cases:
       bgpsessions:
         items:
           - metadata: {name: n1-tor-x, namespace: ns}
-            status: {node: n1, peer: tor, state: Down, since: "2025-12-31T23:59:00Z", lastError: "no route to 192.0.2.1: No route to host"}
+            status: {node: n1, peer: tor, state: Down, lastTransitionTime: "2025-12-31T23:59:00Z", lastError: "no route to 192.0.2.1: No route to host"}
           - metadata: {name: n2-tor-x, namespace: ns}
-            status: {node: n2, peer: tor, state: Established, since: "2025-12-31T23:59:30Z", lastError: closed}
+            status: {node: n2, peer: tor, state: Established, lastTransitionTime: "2025-12-31T23:59:30Z", lastError: closed}
           - metadata: {name: n3-tor-x, namespace: ns}
-            status: {node: n3, peer: tor, state: Established, since: "2025-12-31T23:59:30Z"}
+            status: {node: n3, peer: tor, state: Established, lastTransitionTime: "2025-12-31T23:59:30Z"}
     text: |
       BAD  BGPPeer tor: session down on n1: no route to 192.0.2.1: No route to host
            Fix: correct spec.peerAddress, or the nodes' route to it
@@ -298,11 +298,11 @@ cases:
         items:
           - &n1-healthy
             metadata: {resourceVersion: "9"}
-            status: {health: {node: n1, state: Up, since: "2025-12-31T23:00:00Z",
-              peers: [{node: n2, state: Up, since: "2025-12-31T23:00:00Z"}]}}
+            status: {health: {node: n1, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
+              peers: [{node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z"}]}}
           - metadata: {resourceVersion: "10"}
-            status: {health: {node: n2, state: Up, since: "2025-12-31T23:00:00Z",
-              peers: [{node: n1, state: Up, since: "2025-12-31T23:00:00Z"}],
+            status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
+              peers: [{node: n1, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z"}],
               probes: [{node: n1, reachable: [198.51.100.1]}]}}
     names: ["nodes 2 Up", "Services 1 reachable"]
     contains: "n1 (reachable)"
@@ -314,8 +314,8 @@ cases:
         items:
           - *n1-healthy
           - metadata: {resourceVersion: "10"}
-            status: {health: {node: n2, state: Up, since: "2025-12-31T23:00:00Z",
-              peers: [{node: n1, state: Up, since: "2025-12-31T23:00:00Z"}],
+            status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
+              peers: [{node: n1, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z"}],
               probes: [{node: n1, inconclusive: [198.51.100.1]}]}}
     names: ["1 inconclusive"]
   - id: probe-of-another-node
@@ -325,7 +325,7 @@ cases:
       configurationstates:
         items:
           - metadata: {resourceVersion: "9"}
-            status: {health: {node: n1, state: Up, since: "2025-12-31T23:00:00Z",
+            status: {health: {node: n1, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
               peers: [],
               probesOmitted: 3, probes: [{node: n2, reachable: [198.51.100.1]}]}}
     names: ["1 not probed", "results are omitted"]
@@ -342,8 +342,8 @@ cases:
         items:
           - *n1-healthy
           - metadata: {resourceVersion: "10"}
-            status: {health: {node: n2, state: Up, since: "2025-12-31T23:00:00Z",
-              peers: [{node: n1, state: Down, since: "2025-12-31T23:59:40Z", reason: no reply}]}}
+            status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
+              peers: [{node: n1, state: Down, lastTransitionTime: "2025-12-31T23:59:40Z", reason: no reply}]}}
     names: ["node n1 is Down: no reply; its pods remain endpoints", "(detected 20s ago)"]
     contains: "1  n2 (not probed)"
   # The dead node's pod is still Ready, and its BGPSession still says Established.
@@ -376,8 +376,8 @@ cases:
         items:
           - *n1-healthy
           - metadata: {resourceVersion: "10"}
-            status: {health: {node: n2, state: Up, since: "2025-12-31T23:00:00Z",
-              peers: [{node: n1, state: Down, since: "2025-12-31T23:59:40Z", reason: no reply}]}}
+            status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
+              peers: [{node: n1, state: Down, lastTransitionTime: "2025-12-31T23:59:40Z", reason: no reply}]}}
     names: ["node n1 is Down: no reply; node n1 is not Ready"]
   - id: dead-node-with-an-outdated-report
     exit: 1
@@ -387,11 +387,11 @@ cases:
       configurationstates:
         items:
           - metadata: {resourceVersion: "9"}
-            status: {health: {node: n1, state: Up, since: "2025-12-31T23:00:00Z",
-              peers: [{node: n2, state: Down, since: "2025-12-31T23:00:00Z"}]}}
+            status: {health: {node: n1, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
+              peers: [{node: n2, state: Down, lastTransitionTime: "2025-12-31T23:00:00Z"}]}}
           - metadata: {resourceVersion: "10"}
-            status: {health: {node: n2, state: Up, since: "2025-12-31T23:00:00Z",
-              peers: [{node: n1, state: Down, since: "2025-12-31T23:59:40Z", reason: no reply}]}}
+            status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
+              peers: [{node: n1, state: Down, lastTransitionTime: "2025-12-31T23:59:40Z", reason: no reply}]}}
     names: ["node n1 is Down: no reply"]
   - id: dead-node-with-a-fast-clock
     exit: 1
@@ -401,11 +401,11 @@ cases:
       configurationstates:
         items:
           - metadata: {resourceVersion: "9"}
-            status: {health: {node: n1, state: Up, since: "2026-01-01T05:00:00Z",
+            status: {health: {node: n1, state: Up, lastTransitionTime: "2026-01-01T05:00:00Z",
               peers: []}}
           - metadata: {resourceVersion: "10"}
-            status: {health: {node: n2, state: Up, since: "2025-12-31T23:00:00Z",
-              peers: [{node: n1, state: Down, since: "2025-12-31T23:59:40Z", reason: no reply}]}}
+            status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
+              peers: [{node: n1, state: Down, lastTransitionTime: "2025-12-31T23:59:40Z", reason: no reply}]}}
     names: ["node n1 is Down"]
   - id: partition
     exit: 1
@@ -415,11 +415,11 @@ cases:
       configurationstates:
         items:
           - metadata: {resourceVersion: "9"}
-            status: {health: {node: n1, state: Up, since: "2025-12-31T23:00:00Z",
-              peers: [{node: n2, state: Down, since: "2025-12-31T23:59:40Z"}]}}
+            status: {health: {node: n1, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
+              peers: [{node: n2, state: Down, lastTransitionTime: "2025-12-31T23:59:40Z"}]}}
           - metadata: {resourceVersion: "10"}
-            status: {health: {node: n2, state: Up, since: "2025-12-31T23:00:00Z",
-              peers: [{node: n1, state: Down, since: "2025-12-31T23:59:40Z", reason: no reply}]}}
+            status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
+              peers: [{node: n1, state: Down, lastTransitionTime: "2025-12-31T23:59:40Z", reason: no reply}]}}
     names: ["node n1", "split brain"]
     contains: "n1, n2"
   - id: duplicate-owners
@@ -437,8 +437,8 @@ cases:
         items:
           - *n1-healthy
           - metadata: {resourceVersion: "10"}
-            status: {health: {node: n2, state: Up, since: "2025-12-31T23:00:00Z",
-              peers: [{node: n1, state: Degraded, since: "2025-12-31T23:59:40Z", faults: [{type: StaleCache, message: stale cache}]}]}}
+            status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
+              peers: [{node: n1, state: Degraded, lastTransitionTime: "2025-12-31T23:59:40Z", faults: [{type: StaleCache, message: stale cache}]}]}}
     names: ["node n1 is Degraded: stale cache", "connection to the API server"]
     contains: "1  n2 ("
   - id: cannot-forward
@@ -449,8 +449,8 @@ cases:
         items:
           - *n1-healthy
           - metadata: {resourceVersion: "10"}
-            status: {health: {node: n2, state: Up, since: "2025-12-31T23:00:00Z",
-              peers: [{node: n1, state: Up, since: "2025-12-31T23:59:40Z", faults: [{type: DataPathFailed, message: probes fail}]}],
+            status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
+              peers: [{node: n1, state: Up, lastTransitionTime: "2025-12-31T23:59:40Z", faults: [{type: DataPathFailed, message: probes fail}]}],
               probes: [{node: n1, unreachable: [198.51.100.1]}]}}
     names: ["node n1", "probes fail"]
     contains: "n1 (unreachable)"
@@ -462,8 +462,8 @@ cases:
         items:
           - *n1-healthy
           - metadata: {resourceVersion: "10"}
-            status: {health: {node: n2, state: Up, since: "2025-12-31T23:00:00Z",
-              peers: [{node: n1, state: Degraded, since: "2025-12-31T23:59:40Z", heartbeatPortBlocked: true, faults: [{type: NodeIPLost, message: no node IP}]}]}}
+            status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
+              peers: [{node: n1, state: Degraded, lastTransitionTime: "2025-12-31T23:59:40Z", heartbeatPortBlocked: true, faults: [{type: NodeIPLost, message: no node IP}]}]}}
     names: ["node n1 is Degraded: no node IP"]
   - id: isolated-observer
     exit: 1
@@ -473,8 +473,8 @@ cases:
         items:
           - *n1-healthy
           - metadata: {resourceVersion: "10"}
-            status: {health: {node: n2, state: Degraded, since: "2025-12-31T23:59:40Z",
-              peers: [{node: n1, state: Down, since: "2025-12-31T23:59:40Z", reason: no reply}],
+            status: {health: {node: n2, state: Degraded, lastTransitionTime: "2025-12-31T23:59:40Z",
+              peers: [{node: n1, state: Down, lastTransitionTime: "2025-12-31T23:59:40Z", reason: no reply}],
               faults: [{type: Isolated, message: no peer replies}]}}
     names: ["node n2 is Degraded: no peer replies"]
   - id: boot-before-kube-proxy
@@ -491,8 +491,8 @@ cases:
       configurationstates:
         items:
           - metadata: {resourceVersion: "10"}
-            status: {health: {node: n2, state: Up, since: "2025-12-31T23:00:00Z",
-              peers: [{node: n1, state: Starting, since: "2025-12-31T23:59:40Z", faults: [{type: KubeProxyNotReady, message: no kube-proxy}]}]}}
+            status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
+              peers: [{node: n1, state: Starting, lastTransitionTime: "2025-12-31T23:59:40Z", faults: [{type: KubeProxyNotReady, message: no kube-proxy}]}]}}
     names: ["node n1 is Starting: no kube-proxy"]
   - id: suspect
     exit: 0
@@ -502,8 +502,8 @@ cases:
         items:
           - *n1-healthy
           - metadata: {resourceVersion: "10"}
-            status: {health: {node: n2, state: Up, since: "2025-12-31T23:00:00Z",
-              peers: [{node: n1, state: Suspect, since: "2025-12-31T23:59:40Z"}]}}
+            status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
+              peers: [{node: n1, state: Suspect, lastTransitionTime: "2025-12-31T23:59:40Z"}]}}
     names: ["1 Suspect"]
   - id: speaker-and-kubelet-dead
     exit: 1
@@ -519,8 +519,8 @@ cases:
           - *n1-healthy
           - &n1-restarting
             metadata: {resourceVersion: "10"}
-            status: {health: {node: n2, state: Up, since: "2025-12-31T23:00:00Z",
-              peers: [{node: n1, state: Restarting, since: "2025-12-31T23:59:40Z", reason: only the kernel replies}]}}
+            status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
+              peers: [{node: n1, state: Restarting, lastTransitionTime: "2025-12-31T23:59:40Z", reason: only the kernel replies}]}}
     names: ["node n1 is Restarting: only the kernel replies; its speaker pod is not being replaced"]
     contains: "1  n1 ("
   - id: rollout-pod-terminating
@@ -614,8 +614,8 @@ cases:
         items:
           - *n1-healthy
           - metadata: {resourceVersion: "10"}
-            status: {health: {node: n2, state: Up, since: "2025-12-31T23:00:00Z",
-              peers: [{node: n3, state: Down, since: "2025-12-31T23:59:40Z"}]}}
+            status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
+              peers: [{node: n3, state: Down, lastTransitionTime: "2025-12-31T23:59:40Z"}]}}
     names: ["nodes 2 Up"]
   - id: blocked-port
     exit: 1
@@ -624,11 +624,11 @@ cases:
       configurationstates:
         items:
           - metadata: {resourceVersion: "9"}
-            status: {health: {node: n1, state: Up, since: "2025-12-31T23:00:00Z",
-              peers: [{node: n2, state: Up, since: "2025-12-31T23:59:40Z", heartbeatPortBlocked: true}]}}
+            status: {health: {node: n1, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
+              peers: [{node: n2, state: Up, lastTransitionTime: "2025-12-31T23:59:40Z", heartbeatPortBlocked: true}]}}
           - metadata: {resourceVersion: "10"}
-            status: {health: {node: n2, state: Up, since: "2025-12-31T23:00:00Z",
-              peers: [{node: n1, state: Up, since: "2025-12-31T23:59:40Z", heartbeatPortBlocked: true}]}}
+            status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
+              peers: [{node: n1, state: Up, lastTransitionTime: "2025-12-31T23:59:40Z", heartbeatPortBlocked: true}]}}
     names: ["the heartbeat port is blocked between n1 and n2 Fix"]
   - id: rp-filter-strict
     exit: 0
@@ -637,11 +637,11 @@ cases:
       configurationstates:
         items:
           - metadata: {resourceVersion: "9"}
-            status: {health: {node: n1, state: Up, since: "2025-12-31T23:00:00Z",
+            status: {health: {node: n1, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
               peers: [],
               rpFilter: [{interface: eth1.7, pool: p, value: 1, suggestedValue: 2, drops: RoutedClients}]}}
           - metadata: {resourceVersion: "10"}
-            status: {health: {node: n2, state: Up, since: "2025-12-31T23:00:00Z",
+            status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
               peers: [],
               rpFilter: [{interface: eth1.7, pool: p, value: 1, suggestedValue: 2, drops: RoutedClients}]}}
     names: ["WARN rp_filter=1 on interface eth1.7 of n1, n2", "net/ipv4/conf/eth1.7/rp_filter=2"]
@@ -652,7 +652,7 @@ cases:
       configurationstates:
         items:
           - metadata: {resourceVersion: "9"}
-            status: {health: {node: n1, state: Up, since: "2025-12-31T23:00:00Z",
+            status: {health: {node: n1, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
               peers: [],
               rpFilter: [{interface: eth1.7, pool: p, value: 2, suggestedValue: 0, drops: AllClients}]}}
     names: ["has no IPv4 address", "all/rp_filter=0"]

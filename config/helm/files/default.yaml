@@ -686,7 +686,7 @@ spec:
     - jsonPath: .status.state
       name: State
       type: string
-    - jsonPath: .status.since
+    - jsonPath: .status.lastTransitionTime
       name: Since
       type: date
     - jsonPath: .status.lastError
@@ -725,15 +725,15 @@ spec:
                 description: Why the session is down or, if it is established, why
                   it last went down.
                 type: string
+              lastTransitionTime:
+                description: When the session entered this state.
+                format: date-time
+                type: string
               node:
                 description: Name of the node.
                 type: string
               peer:
                 description: Name of the BGPPeer.
-                type: string
-              since:
-                description: When the session entered this state.
-                format: date-time
                 type: string
               state:
                 description: The session state. Connecting lasts until the first attempt
@@ -925,6 +925,10 @@ spec:
                           type: string
                       type: object
                     type: array
+                  lastTransitionTime:
+                    description: When the state or the set of faults last changed.
+                    format: date-time
+                    type: string
                   node:
                     description: The node of the reporting speaker.
                     type: string
@@ -957,15 +961,15 @@ spec:
                         heartbeatPortBlocked:
                           description: UDP heartbeats from the node do not arrive.
                           type: boolean
+                        lastTransitionTime:
+                          description: When the state or the set of faults last changed.
+                          format: date-time
+                          type: string
                         node:
                           description: The name of the node.
                           type: string
                         reason:
                           description: Why the node entered the state.
-                          type: string
-                        since:
-                          description: When the state or the set of faults last changed.
-                          format: date-time
                           type: string
                         state:
                           description: Unknown, Starting, Up, Degraded, Suspect, Restarting,
@@ -1025,10 +1029,6 @@ spec:
                           type: integer
                       type: object
                     type: array
-                  since:
-                    description: When the state or the set of faults last changed.
-                    format: date-time
-                    type: string
                   state:
                     description: Starting, Up or Degraded.
                     type: string

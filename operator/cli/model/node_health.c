@@ -115,7 +115,7 @@ static int credibility_cmp(const void *pa, const void *pb)
 
 static void observe(struct node_health *n, json_object *entry)
 {
-	usec_t since = parse_time(kube_json_str(entry, "since"));
+	usec_t since = parse_time(kube_json_str(entry, "lastTransitionTime"));
 
 	if (has_state(entry, "Unknown") || (n->observed && since <= n->since))
 		return;
@@ -170,7 +170,7 @@ static bool is_partitioned(const struct cluster_health *h, const struct node_hea
 		json_object *peer = json_item(peers, i);
 		const struct node_health *other =
 			cluster_health_node(h, kube_json_str(peer, "node"));
-		usec_t lost = parse_time(kube_json_str(peer, "since"));
+		usec_t lost = parse_time(kube_json_str(peer, "lastTransitionTime"));
 
 		if (is_silent(peer) && other->report && !other->outdated &&
 		    lost > n->since - REPORT_LAG && lost > other->since)

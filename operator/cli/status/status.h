@@ -8,7 +8,7 @@
  *    pools: [{name, freeIPv4, freeIPv6, usedIPv4, usedIPv6}],
  *    nodes: [{name, ready, speaker, health: {state, since, cause, failed}}], probesTruncated,
  *    peers: [{name, address, asn, sessions: [{node, up, error}]}],
- *    sessions: [{peer, node, address, vrf, state, since, lastError}],
+ *    sessions: [{peer, node, address, vrf, state, lastTransitionTime, lastError}],
  *    services: [{namespace, name, addresses, state, probe,
  *                announcedBy: [{node, protocol, since, probe, interfaces, from, why |
  *                               peers, peersDown}]}]}

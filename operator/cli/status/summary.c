@@ -112,8 +112,8 @@ static json_object *pools_json(const struct cluster *s)
 /* Lists the BGPSessions. The state is Unknown if the node has no Ready speaker to update it. */
 static json_object *sessions_json(const struct cluster *s)
 {
-	static const char *const members[] = {"peer",  "node",  "address",  "vrf",
-					      "state", "since", "lastError"};
+	static const char *const members[] = {
+		"peer", "node", "address", "vrf", "state", "lastTransitionTime", "lastError"};
 	json_object *from = s->f->results[FACT_SESSIONS].value, *list = json_object_new_array();
 
 	json_for_each (from, item) {
@@ -140,7 +140,7 @@ static json_object *health_json(const struct node_health *n)
 	if (n->failed || !node_health_is(n, "Up"))
 		node_health_cause(n, &cause);
 	json_set_str(o, "state", kube_json_str(n->observed, "state"));
-	json_set_str(o, "since", kube_json_str(n->observed, "since"));
+	json_set_str(o, "since", kube_json_str(n->observed, "lastTransitionTime"));
 	json_set_str(o, "cause", buf_str(&cause));
 	json_set_bool(o, "failed", n->failed);
 	return o;

@@ -500,7 +500,7 @@ static void add_session_table(json_object *list, usec_t now, struct buf *out)
 
 		for (size_t k = 0; k < ARRAY_SIZE(members); k++)
 			buf_add_str(&rows[i + 1].cells[k], kube_json_str(session, members[k]));
-		add_age(kube_json_str(session, "since"), now, &rows[i + 1].cells[3]);
+		add_age(kube_json_str(session, "lastTransitionTime"), now, &rows[i + 1].cells[3]);
 	}
 	add_rows(rows, n + 1, out);
 }
