@@ -16,6 +16,7 @@
 #include <string.h>
 
 #include "metallb/base64.h"
+#include "metallb/strs.h"
 #include "metallb/xalloc.h"
 
 #define TAG_PREFIX   "tag:yaml.org,2002:"
@@ -32,32 +33,25 @@ struct number {
 	bool b;
 };
 
-static bool is_one_of(const char *s, const char *const *interned)
-{
-	for (; *interned; interned++)
-		if (strcmp(s, *interned) == 0)
-			return true;
-	return false;
-}
-
 static bool resolve_word(const char *s, struct number *n)
 {
-	static const char *const nulls[] = {"", "~", "null", "Null", "NULL", NULL};
+	static const char *const nulls[] = {"", "~", "null", "Null", "NULL"};
 	static const char *const trues[] = {"y",    "Y",    "yes", "Yes", "YES", "true",
-					    "True", "TRUE", "on",  "On",  "ON",  NULL};
-	static const char *const falses[] = {"n",     "N",     "no",  "No",  "NO",  "false",
-					     "False", "FALSE", "off", "Off", "OFF", NULL};
+					    "True", "TRUE", "on",  "On",  "ON"};
+	static const char *const falses[] = {"n",     "N",     "no",  "No",  "NO", "false",
+					     "False", "FALSE", "off", "Off", "OFF"};
 	static const char *const infs[] = {".inf",  ".Inf",  ".INF",  "+.inf", "+.Inf",
-					   "+.INF", "-.inf", "-.Inf", "-.INF", NULL};
-	static const char *const nans[] = {".nan", ".NaN", ".NAN", NULL};
+					   "+.INF", "-.inf", "-.Inf", "-.INF"};
+	static const char *const nans[] = {".nan", ".NaN", ".NAN"};
 
-	if (is_one_of(s, nulls))
+	if (strs_contains(&(struct strs){nulls, ARRAY_SIZE(nulls)}, s))
 		n->kind = KIND_NULL;
-	else if ((n->b = is_one_of(s, trues)) || is_one_of(s, falses))
+	else if ((n->b = strs_contains(&(struct strs){trues, ARRAY_SIZE(trues)}, s)) ||
+		 strs_contains(&(struct strs){falses, ARRAY_SIZE(falses)}, s))
 		n->kind = KIND_BOOL;
-	else if (is_one_of(s, infs))
+	else if (strs_contains(&(struct strs){infs, ARRAY_SIZE(infs)}, s))
 		*n = (struct number){.kind = KIND_FLOAT, .d = s[0] == '-' ? -INFINITY : INFINITY};
-	else if (is_one_of(s, nans))
+	else if (strs_contains(&(struct strs){nans, ARRAY_SIZE(nans)}, s))
 		*n = (struct number){.kind = KIND_FLOAT, .d = (double)NAN};
 	else
 		return false;
