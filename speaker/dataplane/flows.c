@@ -3,7 +3,7 @@
  *
  *	prerouting	after conntrack, before kube-proxy; dispatches to the others
  *	marked		copies from a peer, marked MARK_QUERY or MARK_FORWARD
- *	mine, peer-N	copies marked MARK_REPLY: the sender owns the connection
+ *	reply, peer-N	copies marked MARK_REPLY: the sender owns the connection
  *	misdirected	segments of a connection that this node does not track
  *	flood		sends a copy to every peer
  *	tunnel		admits only copies from the VXLAN interface
@@ -256,19 +256,19 @@ static void add_tunnel(struct nft *n, const struct flow_peer *peers, size_t n_pe
  * Adds the rules that handle a peer's reply that it owns a connection. Uses a chain per peer,
  * because nft(8) cannot list a rule that stores a map's result in a map.
  */
-static void add_mine(struct nft *n)
+static void add_reply(struct nft *n)
 {
-	nft_rule_begin(n, "mine");
+	nft_rule_begin(n, "reply");
 	load_connection(n);
 	nft_lookup(n, "flooded", false, NFT_REG32_00, 0);
 	rule_end(n, NF_DROP);
 
-	nft_rule_begin(n, "mine");
+	nft_rule_begin(n, "reply");
 	load_sender(n);
 	nft_lookup_goto(n, SET_CHAINS, REST);
 	nft_rule_end(n);
 
-	nft_rule_begin(n, "mine");
+	nft_rule_begin(n, "reply");
 	rule_end(n, NF_DROP);
 }
 
@@ -294,7 +294,7 @@ static void add_marked(struct nft *n)
 
 	nft_rule_begin(n, "marked");
 	mark_match(n, true, MARK_REPLY);
-	nft_verdict(n, NFT_GOTO, "mine");
+	nft_verdict(n, NFT_GOTO, "reply");
 	nft_rule_end(n);
 
 	nft_rule_begin(n, "marked");
@@ -522,7 +522,7 @@ static void add_port_inversion(struct nft *n, const char *chain, int32_t priorit
 
 static void add_rules(struct nft *n, const struct dataplane_view *v)
 {
-	static const char *const chains[] = {"marked", "mine", "misdirected", "flood"};
+	static const char *const chains[] = {"marked", "reply", "misdirected", "flood"};
 
 	add_sets(n);
 	nft_add_base_chain(n, "prerouting", "filter", NF_INET_PRE_ROUTING, PRIORITY);
@@ -535,7 +535,7 @@ static void add_rules(struct nft *n, const struct dataplane_view *v)
 		add_port_inversion(n, "after-ipvs", OUTPUT_AFTER_IPVS);
 	}
 	add_prerouting(n);
-	add_mine(n);
+	add_reply(n);
 	add_marked(n);
 	add_misdirected(n, v);
 	add_flood(n, v);

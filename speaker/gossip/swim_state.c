@@ -180,9 +180,9 @@ void swim_reap(struct swim *s, usec_t now)
 
 	for (size_t i = 0; i < s->n_members; i++) {
 		struct member *m = s->members[i];
-		bool gone = m->state == GSP_ST_DEAD || m->state == GSP_ST_LEFT;
+		bool dead_or_left = m->state == GSP_ST_DEAD || m->state == GSP_ST_LEFT;
 
-		if (gone && m != s->self && now - m->changed > s->cfg.gossip_to_the_dead)
+		if (dead_or_left && m != s->self && now - m->changed > s->cfg.gossip_to_the_dead)
 			swim_member_free(s, m);
 		else
 			s->members[n++] = m;

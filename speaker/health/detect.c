@@ -136,14 +136,14 @@ static void poll_send(struct health *h, struct peer *p)
 	bool late = poll->silence > POLL_AFTER(h->cfg.timeout);
 	/* All nodes poll a peer that was reported down, so only its ring neighbors use broadcasts
 	 * and indirect pings. */
-	bool thorough = late && (!expired || poll->sent % BROADCAST_EVERY == 0) &&
+	bool escalate = late && (!expired || poll->sent % BROADCAST_EVERY == 0) &&
 			(p->node.watched || health_count(h, RECORD_VOTE, p->node.name) == 0);
 
 	if (late)
 		p->session.keys = (struct gsp_peer_keys){0};
 	if (health_sends_heartbeats(h) && (p->session.id || !p->no_heartbeats))
 		session_send(h, p, HEARTBEAT_REPLY | (late || poll->sent ? HEARTBEAT_USE_LINK : 0),
-			     thorough);
+			     escalate);
 	if (!late && !lacks_speaker(p) && p->node.state != NODE_GOSSIP_ONLY)
 		return;
 	if (p->node.state != NODE_DOWN)
@@ -151,7 +151,7 @@ static void poll_send(struct health *h, struct peer *p)
 	struct health_output *o = output_add(h, HEALTH_OUT_PING);
 
 	o->addr = p->node.addr;
-	o->indirect = thorough || p->gossip_tcp_only ||
+	o->indirect = escalate || p->gossip_tcp_only ||
 		      (p->gossip_acks > 0 && (late || p->node.state != NODE_GOSSIP_ONLY));
 	buf_add_str(&o->data, p->node.name);
 	p->poll.ping_pending = true;

@@ -111,9 +111,9 @@ static void member_update(struct health *h, struct peer *p, const struct health_
  */
 static bool member_remove(struct health *h, struct peer *p, usec_t now)
 {
-	struct health_member gone = {.addr = p->node.addr, .no_heartbeats = p->no_heartbeats};
+	struct health_member removed = {.addr = p->node.addr, .no_heartbeats = p->no_heartbeats};
 
-	member_update(h, p, &gone, now);
+	member_update(h, p, &removed, now);
 	if (!h->self.node.addr.family)
 		peer_event(h, p, NODE_EV_SHUTDOWN, now);
 	if (p->node.state != NODE_DOWN && p->node.state != NODE_STOPPED)

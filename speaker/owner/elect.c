@@ -49,7 +49,7 @@ static struct choice defend(const struct election *e, const char *node, struct b
 		if (strcmp(e->candidates[i].node, node) == 0)
 			c = &e->candidates[i];
 	if (f.presence == PRESENCE_NONE)
-		lost.reason = MOVE_OWNER_GONE;
+		lost.reason = MOVE_OWNER_DOWN;
 	else if (!c)
 		lost.reason = MOVE_OWNER_INELIGIBLE;
 	else if (best.candidate && impairment_justifies_move(f.impairment, best.impairment))
@@ -83,7 +83,7 @@ const char *move_reason_text(enum move_reason reason)
 	static const char *const texts[MOVE_REASON_COUNT] = {
 		[MOVE_NONE] = "the owner keeps the VIP",
 		[MOVE_UNOWNED] = "the VIP had no owner",
-		[MOVE_OWNER_GONE] = "the owner is down or has no speaker",
+		[MOVE_OWNER_DOWN] = "the owner is down or has no speaker",
 		[MOVE_OWNER_INELIGIBLE] = "the owner is no longer eligible",
 		[MOVE_OWNER_IMPAIRED] = "the owner cannot deliver the traffic",
 		[MOVE_PREFERRED] = "another node has a higher preference",

@@ -145,7 +145,7 @@ static void hold_start(struct vip *v, usec_t now)
 
 static bool may_move(struct vip *v, enum move_reason reason, usec_t now)
 {
-	return reason == MOVE_OWNER_GONE || (reason == MOVE_OWNER_IMPAIRED && v->contests < 2) ||
+	return reason == MOVE_OWNER_DOWN || (reason == MOVE_OWNER_IMPAIRED && v->contests < 2) ||
 	       has_passed(v, v->hold_until, now);
 }
 

@@ -193,7 +193,7 @@ static void reason_explain(const struct context *c, const char *from, struct buf
 
 	if (impaired && link_has_failed(link_of(c->v, node, &link)))
 		buf_printf(out, "interface %s has no carrier or no gateway", link);
-	else if ((impaired && health_faults(h, node)) || (node && reason == MOVE_OWNER_GONE))
+	else if ((impaired && health_faults(h, node)) || (node && reason == MOVE_OWNER_DOWN))
 		health_explain(h, node, out);
 	else
 		buf_add_str(out, ineligible ? ineligible : move_reason_text(reason));

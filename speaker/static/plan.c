@@ -193,9 +193,9 @@ void static_plan_links_changed(struct static_plan *p, usec_t now)
 
 void static_plan_owner_checked(struct static_plan *p, enum readyz_result result)
 {
-	bool gone = result == READYZ_REFUSED || result == READYZ_SHUTDOWN;
+	bool stopped = result == READYZ_REFUSED || result == READYZ_SHUTDOWN;
 
-	p->watched_failures = gone ? p->watched_failures + 1 : 0;
+	p->watched_failures = stopped ? p->watched_failures + 1 : 0;
 }
 
 void static_plan_bad_key(struct static_plan *p, const struct ip *from, usec_t now)
