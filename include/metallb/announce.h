@@ -301,6 +301,7 @@ const struct announce_path *announce_paths_build(const struct announce_route *co
 bool announce_peer_selects_node(const struct config_peer *peer, const struct labels *labels);
 /* Formats a community as "65000:1" or "large:1:2:3". Returns buf. */
 char *announce_community_format(const struct community_value *c, char buf[48]);
+/* Compares like strcmp(): standard communities before large ones, then by value. */
 int announce_community_cmp(const struct community_value *a, const struct community_value *b);
 
 #endif

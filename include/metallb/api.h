@@ -403,6 +403,7 @@ struct api_kind_info {
 	const char *version; /* the default for reads and writes */
 	bool namespaced;
 };
+/* Returns the static description of `kind`, which must be below API_KIND_COUNT. */
 const struct api_kind_info *api_kind_info(enum api_kind kind);
 /* Looks up a kind by apiVersion and name. Returns false if the kind is unknown. */
 bool api_kind_find(const char *api_version, const char *kind, enum api_kind *out);

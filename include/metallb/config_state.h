@@ -41,6 +41,7 @@ struct config_state_spec {
 	const char *valid_text;    /* the condition message when valid; not empty */
 };
 
+/* Creates the module from a shallow copy of `spec`. Free the result with config_state_free(). */
 struct config_state *config_state_new(const struct config_state_spec *spec);
 struct config_state *config_state_free(struct config_state *s); /* Accepts and returns NULL. */
 /*

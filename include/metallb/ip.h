@@ -40,6 +40,7 @@ bool ip_parse(const char *s, struct ip *ip);
 /* Like ip_parse(), for the `len` bytes at `s`. */
 bool ip_parse_n(const char *s, size_t len, struct ip *ip);
 char *ip_format(const struct ip *ip, char buf[IP_STR_MAX]); /* returns buf; "" for IP_NONE */
+/* Builds an IPv4 address from four bytes in network byte order. */
 struct ip ip_from_v4(const void *four_bytes);
 struct ip ip_from_v6(const void *sixteen_bytes); /* a mapped address becomes IPv4 */
 /* Orders by family (IPv4 first), then numerically. Returns -1, 0 or 1. */

@@ -53,6 +53,7 @@ struct kube_client *kube_client_new(struct ev_loop *loop, const struct kube_conf
  */
 struct kube_client *kube_client_free(struct kube_client *c);
 struct ev_loop *kube_client_loop(const struct kube_client *c);
+/* Returns the underlying HTTP client, which `c` owns. */
 struct http *kube_client_http(const struct kube_client *c);
 const char *kube_client_server(const struct kube_client *c); /* base URL */
 

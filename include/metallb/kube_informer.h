@@ -130,6 +130,7 @@ void kube_informer_reconnect(struct kube_informer *i);
 uint64_t kube_informer_position(const struct kube_informer *i);
 /* Reports whether the current list or watch request has received status 200. */
 bool kube_informer_is_connected(const struct kube_informer *i);
+/* Returns the cached objects. The informer owns the store. */
 const struct kube_store *kube_informer_store(const struct kube_informer *i);
 /* Reports whether the first list has completed. */
 bool kube_informer_is_synced(const struct kube_informer *i);

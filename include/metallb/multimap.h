@@ -17,6 +17,7 @@ struct multimap_list {
 
 void multimap_init(struct multimap *m);
 void multimap_fini(struct multimap *m);
+/* Adds `value` to the key's values, without checking for duplicates. */
 void multimap_add(struct multimap *m, const char *key, const void *value);
 /* Removes `value` from the key's values. The value must have been added under that key. */
 void multimap_del(struct multimap *m, const char *key, const void *value);

@@ -30,6 +30,7 @@ struct serve_metrics_options {
 bool serve_metrics_new(struct ev_loop *loop, const struct serve_metrics_options *options,
 		       struct serve_metrics **out, struct err *err);
 struct serve_metrics *serve_metrics_free(struct serve_metrics *m);
+/* Returns the TCP port on which the server listens. */
 uint16_t serve_metrics_port(const struct serve_metrics *m);
 
 /*

@@ -14,6 +14,7 @@ struct strs {
 	size_t n;
 };
 
+/* Reports whether the list contains a string equal to `s`. */
 bool strs_contains(const struct strs *list, const char *s);
 /* Like strs_contains(), in O(log n). The list must be sorted. */
 bool strs_bsearch(const struct strs *sorted, const char *s);

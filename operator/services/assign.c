@@ -12,7 +12,7 @@
 #include "operator/ipam/request.h"
 #include "operator/services/balancers_impl.h"
 
-#define EVENT_TEXT_MAX     900u /* The API server limits an Event message to 1024 bytes. */
+#define EVENT_TEXT_MAX     900u /* below KUBE_EVENT_MESSAGE_MAX */
 #define CONDITION_TEXT_MAX 16384u
 
 const char *balancers_reason_text(enum balancers_reason reason)

@@ -217,7 +217,10 @@ static void add_prerouting(struct nft *n)
 	nft_rule_end(n);
 }
 
-/* The input chain runs after DNAT and IPVS have diverted Service traffic on the tunnel's port. */
+/*
+ * The input chain runs after DNAT and IPVS, so that it does not drop the traffic of a Service that
+ * uses the tunnel's UDP port.
+ */
 #define PRIORITY_AFTER_IPVS 200
 
 /* Accepts only marked copies from the VXLAN interface, and VXLAN packets only from peers. */

@@ -134,8 +134,11 @@ static void poll_send(struct health *h, struct peer *p)
 	const struct poll *poll = &p->poll;
 	bool expired = poll->silence >= h->cfg.timeout;
 	bool late = poll->silence > POLL_AFTER(h->cfg.timeout);
-	/* All nodes poll a peer that was reported down, so only its ring neighbors use broadcasts
-	 * and indirect pings. */
+	/*
+	 * Escalate to broadcasts and indirect pings when the reply is late. Once the peer is
+	 * reported down, every node polls it, so only its ring neighbors escalate, to limit the
+	 * traffic.
+	 */
 	bool escalate = late && (!expired || poll->sent % BROADCAST_EVERY == 0) &&
 			(p->node.watched || health_count(h, RECORD_VOTE, p->node.name) == 0);
 

@@ -13,7 +13,7 @@
 #define KUBE_EVENT_BURST          25                   /* token bucket size per object */
 #define KUBE_EVENT_REFILL         (300 * USEC_PER_SEC) /* time per token */
 #define KUBE_EVENT_CACHE_MAX      4096                 /* entries per LRU cache */
-#define KUBE_EVENT_MESSAGE_MAX    1024                 /* in bytes; the API server's limit */
+#define KUBE_EVENT_MESSAGE_MAX    1024                 /* in bytes; the limit of events.k8s.io */
 
 struct kube_correlate;
 
