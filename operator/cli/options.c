@@ -76,9 +76,8 @@ const struct cli_flag cli_flags[] = {
 	 "namespace",
 	 {"NAME", ""},
 	 "",
-	 "the installation's namespace (default: detected, or metallb-system); for why, the "
-	 "Service's "
-	 "namespace"},
+	 "the installation's namespace (default: detected, or metallb-system); with the why "
+	 "command, the Service's namespace"},
 	{OPT_SYSTEM_NAMESPACE,
 	 "system-namespace",
 	 {"NAME", ""},
@@ -115,12 +114,12 @@ const struct cli_flag cli_flags[] = {
 	{OPT_KUBECONFIG,
 	 "kubeconfig",
 	 {"FILE"},
-	 "status dashboard plan why doctor bundle rebalance remove",
+	 "status dashboard plan why doctor bundle rebalance wait remove",
 	 "path to the kubeconfig file"},
 	{OPT_CONTEXT,
 	 "context",
 	 {"NAME", ""},
-	 "status dashboard plan why doctor bundle rebalance remove",
+	 "status dashboard plan why doctor bundle rebalance wait remove",
 	 "kubeconfig context to use"},
 	{OPT_VERSION, "version", {0}, "", "print version and commit"},
 	{'h', "help", {0}, "", "show help, in general or for one command"},

@@ -172,7 +172,7 @@ cases:
     text: |
       BAD  BGPPeer tor: session down on n1: wrong AS: the peer is in AS 64999,
            expected AS 64513
-           Fix: set spec.peerASN to the router's AS number
+           Fix: set spec.peerASN to the router's AS, or correct spec.dynamicASN
 
       speakers  2 of 2 Ready
       leader    controller-1

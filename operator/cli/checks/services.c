@@ -308,7 +308,7 @@ static const char *session_fix(const char *error)
 		const char *substring, *fix;
 	} known[] = {
 		{"does not expect AS", "set spec.myASN to the AS that the router expects"},
-		{"wrong AS", "set spec.peerASN to the router's AS number"},
+		{"wrong AS", "set spec.peerASN to the router's AS, or correct spec.dynamicASN"},
 		{"Bad Peer AS", "set spec.myASN to the AS that the router expects"},
 		{"refused",
 		 "start BGP on the router, allow TCP port 179 from the nodes, or correct "
