@@ -40,7 +40,7 @@ def delivered(cluster):
 
 def rates(lab, address, seconds, runs):
     """Returns packets per second for each run."""
-    client, node = lab.cluster.client(), lab.wait_answering(address)
+    client, node = lab.cluster.client(), lab.wait_single_owner(address)
     data = [datagram(client.ip4, address, port) for port in range(256)]
     frames = "\n".join(frame(node, mac_bytes(client), item).hex() for item in data)
     found = []

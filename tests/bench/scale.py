@@ -415,7 +415,7 @@ def bench_singles(cluster, programs, watcher):
     path, client = slices_path(cluster.api), cluster.client()
     durations = [one_service(cluster, watcher, client, number, path) for number in range(20)]
     report("allocation latency", "ms", [1000 * allocated for allocated, _ in durations])
-    report("one Service created to the first ARP reply", "ms", [1000 * answered for _, answered in durations])
+    report("one Service created to the first ARP reply", "ms", [1000 * replied for _, replied in durations])
     waits = []
     for number in range(20, 25):
         time.sleep(3)  # let the previous start's API requests finish

@@ -33,8 +33,8 @@ struct probe {
 
 static void on_event(void *user, const struct bgp_event *ev)
 {
-	static const char *const names[] = {"up",       "down",    "failed", "notice",
-					    "neighbor", "drained", "refused"};
+	static const char *const names[] = {"up",       "down",    "failed",  "notice",
+					    "neighbor", "drained", "rejected"};
 	struct json_object *o = json_object_new_object();
 
 	(void)user;
@@ -203,7 +203,7 @@ static void put_counters(struct json_object *o, const struct bgp_counters *c)
 	put_num(o, "prefixes_received", c->prefixes_received);
 	put_num(o, "updates_malformed", c->updates_malformed);
 	put_num(o, "established", c->established);
-	put_num(o, "refused", c->rejected);
+	put_num(o, "rejected", c->rejected);
 }
 
 static struct json_object *peer_json(const struct bgp_peer_status *s)

@@ -55,7 +55,7 @@ def capture_dashboard(cluster, lab, path):
     with dashboard(cluster.kubeconfig) as url, Chromium(width=1280, height=800) as browser:
         browser.open(url)
         browser.wait(f"{cards} === 7")
-        owner = lab.wait_answering(lab.wait_addresses("cart")[0])
+        owner = lab.wait_single_owner(lab.wait_addresses("cart")[0])
         owner.kill()
         browser.wait("document.getElementById('moves').innerText.includes('no reply to heartbeats')")
         browser.wait(f"{cards} === 7")

@@ -161,7 +161,7 @@ class Demo:
         macs = set(client.arping(self.address))
         owner = self.cluster.node_of_mac(macs.pop()) if len(macs) == 1 else None
         if owner is None:
-            raise StepFailed(f"expected exactly one node to answer ARP for {self.address}")
+            raise StepFailed(f"expected exactly one node to reply to ARP for {self.address}")
         for _ in range(3):
             text = client.curl(self.address)
             if not text:
@@ -182,8 +182,8 @@ class Demo:
                 lambda: probe.first_reply_after(self.address, died, other_than=mac), 30, "an ARP reply from another node"
             )
             time.sleep(3)
-        successor = self.cluster.node_of_mac(probe.answers[self.address][-1][1])
-        print(f"   another node answers ARP {failed_over - died:.2f} s after the power-off", flush=True)
+        successor = self.cluster.node_of_mac(probe.replies[self.address][-1][1])
+        print(f"   another node replies to ARP {failed_over - died:.2f} s after the power-off", flush=True)
         self.report(load, died, owner)
         self.console.done(f"{successor.name} now announces {self.address}")
 

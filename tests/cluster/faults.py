@@ -8,7 +8,7 @@ connections. Clients must authenticate with a token: client certificates are not
 
 A rule: {"match": {"method", "path", "user_agent": regular expressions, "watch": bool}, "count": how often it
 applies (absent: always), "skip": let that many pass first} and one action:
-  "answer": {"status", "retry_after", "reason"}  returns this error instead of forwarding
+  "respond": {"status", "retry_after", "reason"}  returns this error instead of forwarding
   "hang_up": true                                closes the connection without a response
   "delay": seconds                               delays the request
   "without": field                               removes this field from the request's status, as old servers do
@@ -131,8 +131,8 @@ class FaultProxy:
         if action.get("hang_up"):
             request.transport.abort()
             return web.Response()
-        if "answer" in action:
-            return self._error_response(action["answer"])
+        if "respond" in action:
+            return self._error_response(action["respond"])
         if "garbage" in action:
             return web.Response(text=action["garbage"], content_type="application/json")
         await asyncio.sleep(action.get("delay", 0))

@@ -50,7 +50,7 @@ def test_transparent_without_rules(cluster, curl):
 
 @pytest.mark.parametrize("status", [410, 429, 500])
 def test_error_responses(cluster, curl, status):
-    cluster.faults.set({"match": {"path": "configmaps"}, "answer": {"status": status, "retry_after": 7}})
+    cluster.faults.set({"match": {"path": "configmaps"}, "respond": {"status": status, "retry_after": 7}})
     result = curl("-i").stdout
     head, _, body = result.replace("\r\n", "\n").partition("\n\n")
     assert f" {status} " in head.splitlines()[0]
@@ -60,7 +60,7 @@ def test_error_responses(cluster, curl, status):
 
 def test_match_skip_and_count(cluster, curl):
     cluster.faults.set(
-        {"match": {"path": "configmaps", "method": "GET"}, "skip": 1, "count": 1, "answer": {"status": 500}}
+        {"match": {"path": "configmaps", "method": "GET"}, "skip": 1, "count": 1, "respond": {"status": 500}}
     )
     codes = [curl("-o /dev/null -w '%{http_code}'").stdout for _ in range(3)]
     assert codes == ["200", "500", "200"]

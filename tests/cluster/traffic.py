@@ -322,7 +322,7 @@ class Sniffer(Worker):
 
 
 class NeighborProbe(Worker):
-    """Resolves addresses every `interval` seconds and records the replies: answers[address] = [(time, mac)].
+    """Resolves addresses every `interval` seconds and records the replies: replies[address] = [(time, mac)].
 
     Subclasses define protocol, build_request() and parse_reply().
     """
@@ -334,7 +334,7 @@ class NeighborProbe(Worker):
         self.client = client
         self._interval = interval
         self._ifname = ifname
-        self.answers = {address: [] for address in addresses}
+        self.replies = {address: [] for address in addresses}
 
     def build_request(self, own_mac, address):
         raise NotImplementedError
@@ -347,7 +347,7 @@ class NeighborProbe(Worker):
         with socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(self.protocol)) as sock:
             sock.bind((self._ifname, self.protocol))
             own = sock.getsockname()[4]
-            frames = [self.build_request(own, address) for address in self.answers]
+            frames = [self.build_request(own, address) for address in self.replies]
             self.ready()
             due = time.monotonic()
             while not self.stopping.is_set():
@@ -362,27 +362,27 @@ class NeighborProbe(Worker):
                 return
             at = time.monotonic()
             seen = self.parse_reply(sock.recv(2048), at)
-            if seen and seen[0] in self.answers:
-                self.answers[seen[0]].append((at, seen[1]))
+            if seen and seen[0] in self.replies:
+                self.replies[seen[0]].append((at, seen[1]))
 
     def owner(self, address, within=0.2):
         """Returns the set of MAC addresses that replied in the last `within` seconds."""
         since = time.monotonic() - within
-        return {mac for at, mac in list(self.answers[address]) if at >= since}
+        return {mac for at, mac in list(self.replies[address]) if at >= since}
 
     def first_reply_after(self, address, since, other_than=None):
         """Returns the time of the first reply after `since`, ignoring the MAC address `other_than`, or None."""
-        times = [at for at, mac in list(self.answers[address]) if at > since and mac != other_than]
+        times = [at for at, mac in list(self.replies[address]) if at > since and mac != other_than]
         return min(times, default=None)
 
     def longest_gap(self, address):
-        times = [at for at, _ in self.answers[address]]
+        times = [at for at, _ in self.replies[address]]
         return max((later - earlier for earlier, later in zip(times, times[1:])), default=float("inf"))
 
     def longest_overlap(self, address, since=0.0):
         """Returns the longest period after `since` with interleaved replies from different nodes, in seconds."""
         longest, start, last, before = 0.0, None, None, None
-        for at, mac in self.answers[address]:
+        for at, mac in self.replies[address]:
             if at <= since:
                 continue
             if before not in (None, mac):

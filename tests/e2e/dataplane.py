@@ -102,12 +102,12 @@ def streams(client, addresses):
 
 
 def wait_owner(lab, address, other_than=None):
-    """Returns the only node that replies for a VIP. Faster than Lab.wait_answering(), which listens for a second."""
+    """Returns the only node that replies for a VIP. Faster than Lab.wait_single_owner(), which listens for a second."""
 
     def owner():
         with (traffic.NdpProbe if ":" in address else traffic.ArpProbe)(lab.cluster.client(), [address], interval=0.05) as probe:
             time.sleep(0.2)
-        nodes = {lab.cluster.node_of_mac(mac) for _, mac in probe.answers[address]}
+        nodes = {lab.cluster.node_of_mac(mac) for _, mac in probe.replies[address]}
         return nodes.pop() if len(nodes) == 1 and other_than not in nodes else None
 
     return lab.wait(owner, 45, f"one node replying for {address}")

@@ -152,13 +152,13 @@ class Bed:
             for node in self.cluster.nodes
             for link in json.loads(node.ns.run(["ip", "-json", "link"]).stdout)
         }
-        owners, answers = {}, {}
+        owners, observed = {}, {}
         with contextlib.ExitStack() as stack:
             for path in self.layer2:
                 probe = (traffic.NdpProbe if ":" in path.vip else traffic.ArpProbe)(path.client, [path.vip], interval=0.1)
-                answers.update(stack.enter_context(probe).answers)
+                observed.update(stack.enter_context(probe).replies)
             yield owners
-        owners.update({vip: {names[mac] for _, mac in replies} for vip, replies in answers.items()})
+        owners.update({vip: {names[mac] for _, mac in replies} for vip, replies in observed.items()})
 
     def owners(self):
         with self._watch_owners() as owners:

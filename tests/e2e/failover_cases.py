@@ -53,7 +53,7 @@ def runtime_dead(bed, node, flush=False):
         node.start()
 
 
-def runtime_and_rules_gone(bed, node):
+def kill_runtime_and_flush_rules(bed, node):
     return runtime_dead(bed, node, flush=True)
 
 
@@ -179,9 +179,9 @@ FAULTS = [
     Fault("power loss", power_loss, "down"),
     Fault("pods unreachable", pods_unreachable, "data path"),
     Fault("runtime dead", runtime_dead, "speaker"),
-    Fault("runtime dead, no rules", runtime_and_rules_gone, "speaker"),
+    Fault("runtime dead, no rules", kill_runtime_and_flush_rules, "speaker"),
     Fault("runtime dead, no API server", runtime_dead, None, no_api_server),
-    Fault("runtime dead, no rules, no API server", runtime_and_rules_gone, None, no_api_server),
+    Fault("runtime dead, no rules, no API server", kill_runtime_and_flush_rules, None, no_api_server),
     Fault("kube-proxy dead, pod replaced", proxy_dead, "kube-proxy"),
     Fault("API server cut off, pod replaced", api_cut, "API"),
     Fault("carrier loss", carrier_loss, "eth1"),

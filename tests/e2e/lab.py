@@ -306,7 +306,7 @@ class Lab:
         macs = set(client.ndisc(address) if ":" in address else client.arping(address))
         return self.cluster.node_of_mac(macs.pop()) if len(macs) == 1 else None
 
-    def wait_answering(self, address, timeout=45):
+    def wait_single_owner(self, address, timeout=45):
         return self.wait(lambda: self.owner(address), timeout, f"one node replying for {address}")
 
     def wait_served(self, address, timeout=30):

@@ -87,7 +87,7 @@ def test_alerts_only_on_faults(lab, router, query):  # noqa: F811
     lab.custom("BGPAdvertisement", "all", {})
     lab.backend("web")
     lab.service("web")
-    lab.wait_answering(lab.wait_addresses("web")[0])
+    lab.wait_single_owner(lab.wait_addresses("web")[0])
     wait_sessions(lab, frr)
     for metric in ("metallb_bgp_session_up", "metallb_speaker_announced"):
         settled = f"count by (pod) (sum_over_time({metric}[1m]) >= 4)"

@@ -42,12 +42,12 @@ def test_watch_cut_every_second(lab):
     assert lab.cluster.faults.state()["applied"][0] > 100
 
 
-@pytest.mark.parametrize("delivery", ["answer", "event"])
+@pytest.mark.parametrize("delivery", ["response", "event"])
 def test_watch_too_old(lab, delivery):
     """410 Gone, as an HTTP status or as a watch event, triggers a relist that preserves existing allocations."""
     existing, _ = allocate(lab, "kept", 10)
-    if delivery == "answer":
-        lab.cluster.faults.set({"match": {"watch": True}, "count": 40, "answer": {"status": 410}})
+    if delivery == "response":
+        lab.cluster.faults.set({"match": {"watch": True}, "count": 40, "respond": {"status": 410}})
     else:
         lab.cluster.faults.set({"match": {"watch": True}, "count": 40, "gone_after": 0.2})
     for number in range(5):
@@ -60,7 +60,7 @@ def test_too_many_requests_with_retry_after(lab):
     """Clients honor Retry-After in a 429 response."""
     before = lab.cluster.faults.state()["requests"]
     # Changing the rules closes all watches, so each process gets a 429 for its next Service request.
-    throttle = {"match": {"path": r"/api/v1/services\?"}, "count": 10, "answer": {"status": 429, "retry_after": 2}}
+    throttle = {"match": {"path": r"/api/v1/services\?"}, "count": 10, "respond": {"status": 429, "retry_after": 2}}
     lab.cluster.faults.set(throttle)
     start = time.monotonic()
     allocate(lab, "patient", 40)
@@ -72,7 +72,7 @@ def test_too_many_requests_with_retry_after(lab):
 
 def test_throttled_writes_are_retried(lab):
     lab.cluster.faults.set(
-        {"match": {"method": "PATCH|PUT", "path": "services/"}, "count": 5, "answer": {"status": 429, "retry_after": 1}}
+        {"match": {"method": "PATCH|PUT", "path": "services/"}, "count": 5, "respond": {"status": 429, "retry_after": 1}}
     )
     allocate(lab, "refused", 30)
     assert lab.cluster.faults.state()["applied"] == [5]
@@ -80,7 +80,7 @@ def test_throttled_writes_are_retried(lab):
 
 def test_server_errors(lab):
     pids = {item["pid"] for item in lab.cluster.containers(SYSTEM)}
-    lab.cluster.faults.set({"count": 60, "answer": {"status": 500}})
+    lab.cluster.faults.set({"count": 60, "respond": {"status": 500}})
     allocate(lab, "error", 60)
     lab.cluster.faults.set({"count": 30, "hang_up": True})
     allocate(lab, "hangup", 60)
@@ -128,7 +128,7 @@ def test_api_server_restart(lab):
     """VIPs stay announced during the outage, and allocation resumes afterward."""
     lab.backend("web", replicas=2)
     address, _ = allocate(lab, "web", 10)
-    lab.wait_answering(address)
+    lab.wait_single_owner(address)
     lab.wait(lambda: lab.cluster.client().curl(address), 10, "an HTTP response")
     pids = {item["pid"] for item in lab.cluster.containers(SYSTEM)}
     with traffic.ArpProbe(lab.cluster.client(), [address]) as probe:
@@ -154,12 +154,12 @@ def test_blocked_log_pipe(lab):
     """
     lab.backend("web")
     address, _ = allocate(lab, "web", 10)
-    lab.wait_answering(address)
+    lab.wait_single_owner(address)
     containers = lab.cluster.containers(SYSTEM)
     with lab.cluster.blocked_logs(containers):
         new, _ = allocate(lab, "unread", 10)
         lab.backend("unread")
-        lab.wait_answering(new, 10)
+        lab.wait_single_owner(new, 10)
         assert lab.owner(address)
         assert [item["pod"] for item in containers if not is_healthy(lab, item)] == []
 
@@ -226,7 +226,7 @@ def test_status_with_broken_lists(lab, status_via_proxy):
     for action, error in (
         ({"garbage": truncated}, "the list is truncated after 1 items"),
         ({"garbage": "{}"}, "the response is not a list"),
-        ({"answer": {"status": 500}}, "injected by the fault proxy"),
+        ({"respond": {"status": 500}}, "injected by the fault proxy"),
     ):
         status = status_via_proxy("", **action)
         assert not status["complete"] and not status["services"] and error in json.dumps(status["notChecked"])

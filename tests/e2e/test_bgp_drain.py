@@ -179,7 +179,7 @@ def test_withdraw_annotation_drains_all_nodes(withdraw_cleanup, router, tmp_path
     lab.l2("lan", ipAddressPools=["lan"])
     lab.service("near", {"metallb.io/address-pool": "lan"}, selector={"app": "web"})
     (layer2_vip,) = lab.wait_addresses("near")
-    lab.wait_answering(layer2_vip)
+    lab.wait_single_owner(layer2_vip)
     kinds = "ServiceL2Status", "ServiceBGPStatus"
     lab.wait(lambda: [len(lab.api.list(kind, SYSTEM)) for kind in kinds] == [1, 3], 10, "statuses")
     pcap = str(tmp_path / "mark.pcapng")
@@ -201,4 +201,4 @@ def test_withdraw_annotation_drains_all_nodes(withdraw_cleanup, router, tmp_path
     set_withdraw(lab, None)
     wait_sessions(lab, frr)
     lab.wait(lambda: len(hops(frr, prefix)) == 3, 10, "announced again")
-    lab.wait_answering(layer2_vip)
+    lab.wait_single_owner(layer2_vip)

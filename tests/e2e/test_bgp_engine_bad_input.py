@@ -135,7 +135,7 @@ def test_notification_flood_on_inbound_connections(lab, good):
     with wire.Rogue(lab.bad_ns, BAD, handler, connect=(LOCAL[BAD], 179)) as bad:
         for _ in during(FLOOD_S):
             lab.check_good(good)
-        wait_for("refusals", lambda: lab.probe.status("bad")["refused"] > 10)
+        wait_for("rejected connections", lambda: lab.probe.status("bad")["rejected"] > 10)
     status = lab.probe.status("bad")
     assert status["notifications_received"] < 10 + 2 * (FLOOD_S + ROUTE_TIMEOUT_S) < bad.connections
 
@@ -166,7 +166,7 @@ def test_half_open_sessions(lab, good):
 
     socks = lab.bad_ns.call(connect_many)
     try:
-        wait_for("refusals", lambda: lab.probe.status("bad")["refused"] >= 38)
+        wait_for("rejected connections", lambda: lab.probe.status("bad")["rejected"] >= 38)
         lab.check_good(good)
         assert sum(not is_closed(sock) for sock in socks) <= 2
     finally:

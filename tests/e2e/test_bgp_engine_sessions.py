@@ -259,11 +259,11 @@ def test_session_in_a_vrf(lab, vrf):
     if vrf:
         matrix.local_ns.ip(f"link add {vrf} type vrf table 10", f"link set {vrf} up", f"link set {cell.interface} master {vrf}")
     matrix.local_ns.ip(
-        "link add astray type veth peer name away",
-        "link set astray up",
-        "link set away up",
-        "address add 10.99.99.1/24 dev astray",
-        f"route add {cell.remote4}/32 dev astray",
+        "link add detour0 type veth peer name detour1",
+        "link set detour0 up",
+        "link set detour1 up",
+        "address add 10.99.99.1/24 dev detour0",
+        f"route add {cell.remote4}/32 dev detour0",
     )
     matrix.probe.peers(cell.peer())
     matrix.probe.wait_event("failed", cell.name, timeout=20)

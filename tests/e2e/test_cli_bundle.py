@@ -30,7 +30,7 @@ def test_bundle(lab, tmp_path):
     lab.backend("web", replicas=3)
     lab.service("web")
     (address,) = lab.wait_addresses("web")
-    owner = lab.wait_answering(address)
+    owner = lab.wait_single_owner(address)
 
     path = tmp_path / "bundle.tar.gz"
     code, out, err = run("bundle", path, *config)

@@ -80,7 +80,7 @@ def test_a_shared_ip_with_service_selectors_is_served_and_reported(lab, tmp_path
     lab.backend("web", replicas=1)
     ip = layer2_service(lab, SERVICE)
     assert layer2_service(lab, "other", 81) == ip
-    owner = lab.wait_answering(ip)
+    owner = lab.wait_single_owner(ip)
     for port in (80, 81):
         curl = ["curl", "-sfm2", f"http://{ip}:{port}/"]
         lab.wait(lambda: lab.cluster.client().run(curl, check=False).returncode == 0, TIMEOUT, f"a response on port {port}")  # noqa: B023

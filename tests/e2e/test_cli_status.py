@@ -45,7 +45,7 @@ def test_outages_and_their_fixes(lab):
     lab.backend("web")
     lab.service("web")
     (address,) = lab.wait_addresses("web")
-    owner = lab.wait_answering(address)
+    owner = lab.wait_single_owner(address)
     wait_status_output(lab, 0, "speakers 3 of 3 Ready", "leader controller-", "version 0.", "pool pool: 63 IPv4",
                f"{lab.namespace}/web {address} {owner.name} ")
     code, out = status(cluster.kubeconfig, "status", "-o", "json")
@@ -84,7 +84,7 @@ def test_node_that_cannot_forward(lab):
     lab.backend("web", replicas=3, anti_affinity=True)
     lab.service("web", externalTrafficPolicy="Local")
     (vip,) = lab.wait_addresses("web")
-    first = lab.wait_answering(vip)
+    first = lab.wait_single_owner(vip)
     wait_status_output(lab, 0, "nodes 3 Up", f"{vip} {first.name} (reachable)")
     first.ns.sysctls({"net.ipv4.ip_forward": 0})
     try:
@@ -93,7 +93,7 @@ def test_node_that_cannot_forward(lab):
     finally:
         first.ns.sysctls({"net.ipv4.ip_forward": 1})
     wait_status_output(lab, 0, "nodes 3 Up", "(reachable)")
-    owner = lab.wait_answering(vip)
+    owner = lab.wait_single_owner(vip)
     assert owner is not first
     for command in (["why", service], ["plan", "--cluster"]):
         code, out = status(config, *command)
@@ -107,7 +107,7 @@ def test_rolling_restart_is_no_failure(lab):
     lab.l2()
     lab.backend("web")
     lab.service("web")
-    owner = lab.wait_answering(lab.wait_addresses("web")[0])
+    owner = lab.wait_single_owner(lab.wait_addresses("web")[0])
     wait_status_output(lab, 0, "nodes 3 Up")
 
     def pods():

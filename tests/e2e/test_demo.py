@@ -12,5 +12,5 @@ def test_demo():
     argv = [sys.executable, "-m", "tests.cluster.demo", "--check"]
     result = subprocess.run(argv, cwd=PROJECT, env=env, capture_output=True, text=True, timeout=180, check=False)
     assert result.returncode == 0, result.stdout + result.stderr
-    assert "another node answers ARP" in result.stdout
+    assert "another node replies to ARP" in result.stdout
     assert "Kubernetes still lists 1 web pod" in result.stdout

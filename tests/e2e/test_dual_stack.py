@@ -40,8 +40,8 @@ def test_one_advertisement_for_all(lab):
         lab.backend(name)
         lab.service(name, ipFamilyPolicy=policy)
         v4, v6 = wait_both(lab, name)
-        owner = lab.wait_answering(v4)
-        assert lab.wait_answering(v6) == owner
+        owner = lab.wait_single_owner(v4)
+        assert lab.wait_single_owner(v6) == owner
         lab.wait(lambda n=name: status_nodes(lab, n) == [owner.name], 5, "one status object")
 
 
@@ -54,8 +54,8 @@ def test_different_nodes(lab):
     lab.backend("web", replicas=3)
     lab.service("web", ipFamilyPolicy="RequireDualStack")
     v4, v6 = wait_both(lab)
-    assert lab.wait_answering(v4) == one
-    other = lab.wait_answering(v6)
+    assert lab.wait_single_owner(v4) == one
+    other = lab.wait_single_owner(v6)
     assert other in (two, three)
     lab.wait(lambda: len(statuses(lab)) == 2, 5, "two status objects")
     uids = {item["metadata"]["uid"] for item in statuses(lab)}
@@ -83,8 +83,8 @@ def test_shared_addresses(lab):
         lab.backend(name, replicas=1)
         lab.service(name, annotations=annotations, port=port, ipFamilyPolicy="RequireDualStack")
         assert wait_both(lab, name, port) == addresses
-    owner = lab.wait_answering(addresses[0])
-    assert lab.wait_answering(addresses[1]) == owner
+    owner = lab.wait_single_owner(addresses[0])
+    assert lab.wait_single_owner(addresses[1]) == owner
     lab.backend("six", replicas=1)
     annotations["metallb.io/loadBalancerIPs"] = addresses[1]
     lab.service("six", annotations=annotations, port=8080, ipFamilies=["IPv6"], ipFamilyPolicy="SingleStack")

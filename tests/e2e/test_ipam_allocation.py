@@ -78,7 +78,7 @@ def test_each_ip_family_serves_traffic(lab, families, policy):
     versions = {f"IPv{ipaddress.ip_address(address).version}" for address in addresses}
     assert versions == set(families)
     for address in addresses:
-        lab.wait_answering(address)
+        lab.wait_single_owner(address)
         lab.wait(lambda a=address: lab.cluster.client().curl(a), 10, f"HTTP from {address}")
 
 
@@ -88,12 +88,12 @@ def test_delete_and_recreate(lab):
     lab.backend("web", replicas=1)
     lab.service("web")
     first = lab.wait_addresses("web")
-    lab.wait_answering(first[0])
+    lab.wait_single_owner(first[0])
     lab.api.delete("Service", "web", lab.namespace)
     lab.wait(lambda: not lab.cluster.client().arping(first[0], timeout=0.3), 10, "no ARP replies after the deletion")
     lab.service("web")
     assert lab.wait_addresses("web") == first
-    lab.wait_answering(first[0])
+    lab.wait_single_owner(first[0])
 
 
 def test_type_change_releases(lab):

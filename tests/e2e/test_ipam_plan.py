@@ -26,7 +26,7 @@ def test_plan_agrees_with_the_cluster(lab):
     lab.backend("web")
     lab.service("web")
     (address,) = lab.wait_addresses("web")
-    owner = lab.wait_answering(address)
+    owner = lab.wait_single_owner(address)
     planned = plan(lab)["web"]
     assert planned["addresses"] == [address]
     assert planned["pool"] == "pool"
@@ -149,7 +149,7 @@ def test_why_for_an_announced_service(lab):
     lab.backend("web")
     lab.service("web")
     (address,) = lab.wait_addresses("web")
-    owner = lab.wait_answering(address).name
+    owner = lab.wait_single_owner(address).name
     others = sorted(node.name for node in lab.cluster.nodes if node.name != owner)
     lab.wait(lambda: lab.api.list("ServiceL2Status", SYSTEM), 10, "the status")
     result = why(lab, "web", "-n", lab.namespace)

@@ -130,7 +130,7 @@ def test_unusual_content_survives_restarts(lab):
         assert len(ips) == len(set(ips))
         lab.wait(lambda: lab.api.get("IPAddressPool", "pool", SYSTEM)["status"]["assignedIPv4"] == len(ips), 60, "all IPs counted")
         for ip in [*served, new]:
-            lab.wait_answering(ip)
+            lab.wait_single_owner(ip)
             lab.wait(lambda ip=ip: cluster.client().curl(ip), 60, f"a response from {ip}")
         assert not any(item["restarts"] for prefix in ("controller-", "speaker-") for item in cluster.containers(SYSTEM, prefix))
     finally:

@@ -17,7 +17,7 @@ def _web(lab):
     lab.backend("web", replicas=3)
     lab.service("web")
     (address,) = lab.wait_addresses("web")
-    lab.wait_answering(address)
+    lab.wait_single_owner(address)
     lab.wait(lambda: lab.cluster.client().curl(address), 10, "an HTTP response")
     return address
 
@@ -25,10 +25,10 @@ def _web(lab):
 def test_exactly_one_node_replies(lab, web):
     with traffic.ArpProbe(lab.cluster.client(), [web]) as probe:
         time.sleep(1)
-    macs = {mac for _, mac in probe.answers[web]}
+    macs = {mac for _, mac in probe.replies[web]}
     assert len(macs) == 1
     assert lab.cluster.node_of_mac(macs.pop())
-    assert len(probe.answers[web]) > 80
+    assert len(probe.replies[web]) > 80
 
 
 def test_requests_flow(lab, web):
@@ -46,7 +46,7 @@ def test_no_reply_without_an_advertisement(lab):
     (address,) = lab.wait_addresses("web")
     assert lab.cluster.client().arping(address, timeout=0.5) == []
     lab.l2()
-    lab.wait_answering(address, 5)
+    lab.wait_single_owner(address, 5)
     lab.api.delete("L2Advertisement", "l2", "metallb-system")
     lab.wait(lambda: not lab.cluster.client().arping(address, timeout=0.3), 5, "ARP replies to stop")
 
@@ -58,7 +58,7 @@ def test_no_reply_without_a_ready_backend(lab):
     (address,) = lab.wait_addresses("web")
     assert lab.cluster.client().arping(address, timeout=0.5) == []
     lab.backend("web", replicas=1)
-    lab.wait_answering(address, 5)
+    lab.wait_single_owner(address, 5)
 
 
 def test_speaker_killed(lab, web):

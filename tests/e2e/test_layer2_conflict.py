@@ -57,7 +57,7 @@ def probes(sniffer, address):
     return seen
 
 
-def test_refuse_policy_does_not_announce_an_ip_in_use(lab):
+def test_yield_policy_does_not_announce_an_ip_in_use(lab):
     """With conflictPolicy Yield, a VIP that another host uses is announced only after that host releases the address.
     IPv4 and IPv6 are handled independently.
     """
@@ -78,9 +78,9 @@ def test_refuse_policy_does_not_announce_an_ip_in_use(lab):
             assert set(client.arping(v4)) == {mac}
             assert set(client.ndisc(v6)) == {mac}
             assert statuses(lab) == [] and lab.events("web", "nodeAssigned") == []
-        lab.wait_answering(v4, 20)
+        lab.wait_single_owner(v4, 20)
         assert set(client.ndisc(v6)) == {mac}
-    lab.wait_answering(v6, 20)
+    lab.wait_single_owner(v6, 20)
 
 
 def test_warn_policy_announces_and_emits_an_event(lab):
@@ -102,7 +102,7 @@ class ProxyArpRouter(traffic.Worker):
         with socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(traffic.ETH_P_ARP)) as sock:
             sock.bind(("eth0", traffic.ETH_P_ARP))
             mac = sock.getsockname()[4]
-            self.answered = 0
+            self.replies_sent = 0
             self.ready()
             while not self.stopping.is_set():
                 if not select.select([sock], [], [], 0.05)[0]:
@@ -114,7 +114,7 @@ class ProxyArpRouter(traffic.Worker):
                 frame[0:6] = frame[32:38] = bytes.fromhex(request.source.replace(":", ""))
                 frame[21] = 2
                 sock.send(frame)
-                self.answered += 1
+                self.replies_sent += 1
 
 
 def test_proxy_arp_is_no_conflict(lab):
@@ -127,9 +127,9 @@ def test_proxy_arp_is_no_conflict(lab):
         with ProxyArpRouter(other_host.ns) as router:
             (address,) = create_service(lab, "Yield")
             lab.wait(lambda: lab.events("web", "nodeAssigned"), 10, "the Service announced")
-            assert router.answered > 0
+            assert router.replies_sent > 0
         assert lab.events("web", SUPPRESSED) == []
-        lab.wait_answering(address)
+        lab.wait_single_owner(address)
     finally:
         other_host.ns.sysctl(net__ipv4__conf__eth0__proxy_arp=0)
         for node in lab.cluster.nodes:  # the nodes' ARP caches point to the router
@@ -142,7 +142,7 @@ def test_probed_once_and_never_when_taking_over(lab):
     client = lab.cluster.client()
     with traffic.Sniffer(client.ns, protocol=traffic.ETH_P_ARP) as sniffer:
         (address,) = create_service(lab, "Yield")
-        lab.wait_answering(address)
+        lab.wait_single_owner(address)
         seen = probes(sniffer, address)
         announced = min(item.at for item in sniffer.arp(address) if item.gratuitous)
         # A second node may briefly have considered itself the owner.
@@ -183,7 +183,7 @@ def test_claimed_addresses_are_defended(lab):
     client, other_host = lab.cluster.client(), lab.cluster.client("stranger")
     foreign = interface_mac(other_host)
     addresses = create_service(lab, None, ipFamilyPolicy="RequireDualStack")
-    owners = {address: lab.wait_answering(address).mac for address in addresses}
+    owners = {address: lab.wait_single_owner(address).mac for address in addresses}
     time.sleep(6)  # let the initial announcements finish
     for address in addresses:
         assert lab.wait(lambda vip=address: client.curl(vip), 10, "HTTP")

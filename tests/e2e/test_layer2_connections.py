@@ -26,7 +26,7 @@ def _addresses(lab):
         lab.service(f"web{i}", selector={"app": "web"}, ipFamilyPolicy="RequireDualStack")
     vips = [address for i in range(4) for address in lab.wait_addresses(f"web{i}", 2)]
     for address in vips:
-        lab.wait_answering(address)
+        lab.wait_single_owner(address)
     return vips
 
 
@@ -54,10 +54,10 @@ class Monitor:
         """Asserts that no VIP moved and no connection was dropped."""
         gaps = []
         for probe in self.probes:
-            for address, replies in probe.answers.items():
+            for address, replies in probe.replies.items():
                 assert len({mac for _, mac in replies}) == 1, (what, address, {mac for _, mac in replies})
                 gaps.append(probe.longest_gap(address))
-        print(f"{what}: {len(self.streams.broken)} of {CONNECTIONS} connections broken, no answer for {max(gaps):.2f} s at most")
+        print(f"{what}: {len(self.streams.broken)} of {CONNECTIONS} connections broken, no reply for {max(gaps):.2f} s at most")
         assert not self.streams.broken, self.streams.broken
         assert max(gaps) < MAX_GAP_S
 

@@ -50,8 +50,8 @@ class Monitor:
     def longest_gap(self, address):
         return self.probes[address].longest_gap(address)
 
-    def answers(self, address):
-        return self.probes[address].answers[address]
+    def replies(self, address):
+        return self.probes[address].replies[address]
 
     def _claims(self):
         for at, frame in list(self.sniffer.frames):
@@ -83,8 +83,8 @@ def _addresses(lab):
     lab.backend("web", replicas=2, anti_affinity=True)
     lab.service("web", ipFamilyPolicy="RequireDualStack")
     v4, v6 = sorted(lab.wait_addresses("web", 2), key=lambda text: ":" in text)
-    lab.wait_answering(v4)
-    lab.wait_answering(v6)
+    lab.wait_single_owner(v4)
+    lab.wait_single_owner(v6)
     return v4, v6
 
 
@@ -108,7 +108,7 @@ def measure(lab, addresses, what, fault, restore, bound):
     durations = {address: [] for address in addresses}
     gaps, overlaps = ({address: [] for address in addresses} for _ in range(2))
     for _ in range(RUNS):
-        owner = lab.wait_answering(addresses[0], 20)
+        owner = lab.wait_single_owner(addresses[0], 20)
         before = failures(lab)
         with Monitor(lab, *addresses) as monitor:
             time.sleep(0.2)
@@ -173,7 +173,7 @@ def failures(lab):
 
 def test_cpu_load_causes_no_failover(lab, addresses):
     """With all cores busy (for 10 minutes with METALLB_SOAK), no node is declared dead and the owner does not change."""
-    owner = lab.wait_answering(addresses[0], 20)
+    owner = lab.wait_single_owner(addresses[0], 20)
     before = failures(lab)
     cpu_hogs = [subprocess.Popen([sys.executable, "-c", "while True: pass"]) for _ in range(2 * os.cpu_count())]
     try:
@@ -185,7 +185,7 @@ def test_cpu_load_causes_no_failover(lab, addresses):
             hog.wait()
     assert [line for line in failures(lab) if line not in before] == []
     for address in addresses:
-        assert {mac for _, mac in monitor.answers(address)} == {owner.mac}
+        assert {mac for _, mac in monitor.replies(address)} == {owner.mac}
 
 
 def test_exclude_label_set_and_removed(lab, addresses):
@@ -225,7 +225,7 @@ def test_speaker_killed(lab, addresses):
     """After SIGKILL, the restarted speaker resumes, or another node takes over if the restart is too slow."""
     gaps = []
     for _ in range(RUNS):
-        owner = lab.wait_answering(addresses[0], 20)
+        owner = lab.wait_single_owner(addresses[0], 20)
         with Monitor(lab, *addresses) as monitor:
             time.sleep(0.2)
             lab.cluster.signal_container(lab.speaker(owner.name))

@@ -30,7 +30,7 @@ def _addresses(lab):
         lab.service(f"web-{number}", selector={"app": "web"})
     found = [lab.wait_addresses(f"web-{number}")[0] for number in range(SERVICES)]
     for address in found:
-        lab.wait_answering(address)
+        lab.wait_single_owner(address)
     return found
 
 
@@ -66,7 +66,7 @@ def assert_single_owner(probe, seconds, what):
     since = time.monotonic()
     time.sleep(seconds)
     until = time.monotonic() - SLICE_S
-    violations = {address: longest_violation(replies, since, until) for address, replies in probe.answers.items()}
+    violations = {address: longest_violation(replies, since, until) for address, replies in probe.replies.items()}
     print(f"{what}: no single owner for {max(violations.values()):.1f} s at most")
     assert max(violations.values()) <= MAX_VIOLATION_S, violations
 
@@ -80,7 +80,7 @@ def reported_blocked(lab, port):
 
 
 def assert_no_move(probe):
-    owners = {address: {mac for _, mac in replies} for address, replies in probe.answers.items()}
+    owners = {address: {mac for _, mac in replies} for address, replies in probe.replies.items()}
     assert all(len(macs) == 1 for macs in owners.values()), owners
 
 
@@ -115,7 +115,7 @@ def test_single_owner_with_blocked_ports(lab, addresses, case):
 
 def test_start_behind_a_firewall(lab, addresses):
     """A speaker that starts with all ports blocked reaches its peers with Ethernet frames."""
-    node = lab.wait_answering(addresses[0])
+    node = lab.wait_single_owner(addresses[0])
     peer = next(other for other in lab.cluster.nodes if other is not node)
     old = next(pod for pod in lab.cluster.pods(SYSTEM, component="speaker") if pod["spec"]["nodeName"] == node.name)
     with traffic.ArpProbe(lab.cluster.client(), addresses, interval=0.05) as probe:
@@ -135,5 +135,5 @@ def test_heartbeats_disabled_and_enabled(lab, addresses):
             set_speaker_env(lab.cluster, unmanaged, {"METALLB_HEARTBEAT_PORT": port})
             assert_single_owner(probe, 5, f"heartbeats on port {port}")
             until = time.monotonic() - 1
-            violations = {a: longest_violation(replies, since, until) for a, replies in probe.answers.items()}
+            violations = {a: longest_violation(replies, since, until) for a, replies in probe.replies.items()}
             assert max(violations.values()) <= MAX_VIOLATION_S, violations

@@ -86,7 +86,7 @@ def test_flood(accounts, target):
     lab.backend("web", replicas=1)
     lab.service("web", ipFamilyPolicy="RequireDualStack")
     v4, v6 = sorted(lab.wait_addresses("web", 2), key=lambda text: ":" in text)
-    lab.wait_answering(v4)
+    lab.wait_single_owner(v4)
     owner, flooder = lab.owner(v4), lab.cluster.client("flooder")
     pid = lab.speaker(owner.name)["pid"]
     others = [ipaddress.ip_address(text) for text in (v4, v6)]
@@ -101,10 +101,10 @@ def test_flood(accounts, target):
         flooded = time.monotonic()
         lab.wait(lambda: probe.first_reply_after(v4, flooded + 0.1), 10, "an ARP reply after the flood")
     sent = sum(map(int, result.stdout.split()))
-    print(f"{target}: {sent / SECONDS:.0f} frames/s, {len(probe.answers[v4])} answers to another client")
+    print(f"{target}: {sent / SECONDS:.0f} frames/s, {len(probe.replies[v4])} replies to another client")
     assert lab.speaker(owner.name)["pid"] == pid
-    assert {mac for _, mac in probe.answers[v4]} == {owner.mac}
-    assert [at for at, _ in probe.answers[v4] if at < flooded], "no ARP reply during the flood"
+    assert {mac for _, mac in probe.replies[v4]} == {owner.mac}
+    assert [at for at, _ in probe.replies[v4] if at < flooded], "no ARP reply during the flood"
     assert anonymous_kb(pid) < size + 1024
     after = counters(lab, owner)
     deltas = {name: value - before.get(name, 0) for name, value in after.items()}

@@ -27,7 +27,7 @@ def _addresses(lab):
         lab.service(f"web{i}", selector={"app": "web"})
     found = [lab.wait_addresses(f"web{i}")[0] for i in range(8)]
     for address in found:
-        lab.wait_answering(address)
+        lab.wait_single_owner(address)
     for node, delay in zip(lab.cluster.nodes, DELAYS_S):
         node.delay_secrets(delay)
     yield found
@@ -52,16 +52,16 @@ def assert_stable_owners(lab, addresses, change, restarting=None):
     """Runs change() and checks that each VIP keeps its owner while the new key reaches the nodes. `restarting` is the
     node whose speaker stops or starts.
     """
-    owners = {address: lab.wait_answering(address) for address in addresses}
+    owners = {address: lab.wait_single_owner(address) for address in addresses}
     since = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + 1))
     with traffic.ArpProbe(lab.cluster.client(), addresses, interval=0.05) as probe:
         time.sleep(1.5)
         change()
         time.sleep(PROPAGATION_S)
     assert declared_dead(lab, since) <= {restarting and restarting.name}
-    assert {address: lab.wait_answering(address) for address in addresses} == owners, "a VIP moved"
+    assert {address: lab.wait_single_owner(address) for address in addresses} == owners, "a VIP moved"
     for address, owner in owners.items():
-        macs = {mac for _, mac in probe.answers[address]}
+        macs = {mac for _, mac in probe.replies[address]}
         if restarting == owner:
             assert probe.longest_overlap(address) < MAX_OVERLAP_S, (address, macs)
         else:

@@ -23,7 +23,7 @@ def announce_service(lab, **service):
     lab.backend("web", replicas=3)
     lab.service("web", **service)
     address = lab.wait_addresses("web", 2 if service.get("ipFamilyPolicy") else 1)[0]
-    lab.wait_answering(address)
+    lab.wait_single_owner(address)
     return address
 
 
@@ -66,7 +66,7 @@ def test_no_preemption(lab):
         label_node(lab, first.name, None)
     with traffic.ArpProbe(lab.cluster.client(), [address]) as probe:
         time.sleep(3)
-    assert {mac for _, mac in probe.answers[address]} == {second.mac}
+    assert {mac for _, mac in probe.replies[address]} == {second.mac}
     label_node(lab, second.name, "")
     try:
         lab.wait(lambda: (node := lab.owner(address)) and node is not second, 10, "another node again")
@@ -84,7 +84,7 @@ def test_speaker_deleted_moves_nothing(lab):
         lab.api.delete("Pod", pods[0]["metadata"]["name"], SYSTEM)
         time.sleep(4)
     assert probe.longest_gap(address) < HANDOVER_S
-    assert {mac for _, mac in probe.answers[address]} == {owner.mac}
+    assert {mac for _, mac in probe.replies[address]} == {owner.mac}
 
 
 def test_status_object_follows_the_owner(lab):
@@ -116,7 +116,7 @@ def test_interfaces_of_the_advertisement(lab):
     assert address in event["message"] and event["type"] == "Warning"
     assert lab.cluster.client().arping(address, timeout=0.5) == []
     lab.api.patch("L2Advertisement", "l2", {"spec": {"interfaces": ["none0", "eth0"]}}, SYSTEM)
-    lab.wait_answering(address, 5)
+    lab.wait_single_owner(address, 5)
     lab.wait(lambda: statuses(lab), 5, "a status")
     assert {"name": "eth0"} in statuses(lab)[0]["status"]["interfaces"]
 
@@ -168,13 +168,13 @@ def test_policy_local_follows_the_backend(lab):
     lab.backend("web", replicas=1)
     lab.service("web", externalTrafficPolicy="Local")
     (address,) = lab.wait_addresses("web")
-    lab.wait_answering(address)
+    lab.wait_single_owner(address)
     (pod,) = lab.cluster.pods(lab.namespace, app="web")
     assert lab.owner(address).name == pod["spec"]["nodeName"]
 
 
 def test_both_families_from_one_node(lab):
-    """The IPv4 owner also answers neighbor solicitations, including those for duplicate address detection."""
+    """The IPv4 owner also replies to neighbor solicitations, including those for duplicate address detection."""
     announce_service(lab, ipFamilyPolicy="RequireDualStack")
     v4, v6 = sorted(lab.addresses("web"), key=lambda text: ":" in text)
     client = lab.cluster.client()
@@ -219,4 +219,4 @@ def test_persistent_conflict_emits_an_event(lab):
         event = lab.wait_event("web", "AddressConflict")
     for part in (address, claimer.mac, "eth0", owner.name):
         assert part in event["message"]
-    assert {mac for _, mac in probe.answers[address]} == {owner.mac}
+    assert {mac for _, mac in probe.replies[address]} == {owner.mac}

@@ -27,7 +27,7 @@ def _addresses(lab):
     lab.service("web", ipFamilyPolicy="RequireDualStack")
     v4, v6 = sorted(lab.wait_addresses("web", 2), key=lambda text: ":" in text)
     for address in (v4, v6):
-        lab.wait_answering(address)
+        lab.wait_single_owner(address)
         lab.wait_served(address)
     return v4, v6
 
@@ -91,7 +91,7 @@ def measure(lab, addresses, what, moves, before=None):
     """Calls each function in `moves` with (owner, monitor) while traffic is running."""
     requests, gaps, overlaps = 0, [], []
     for _ in range(RUNS):
-        owner = lab.wait_answering(addresses[0], 20)
+        owner = lab.wait_single_owner(addresses[0], 20)
         if before:
             before(owner)
         with Traffic(lab, addresses) as monitor:

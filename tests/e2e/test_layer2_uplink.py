@@ -91,7 +91,7 @@ def _address(lab, gateway, uplink):
     lab.backend("web", replicas=2, anti_affinity=True)
     lab.service("web")
     (address,) = lab.wait_addresses("web")
-    lab.wait_answering(address)
+    lab.wait_single_owner(address)
     lab.wait(lambda: all(uplink(node) == 1 for node in lab.cluster.nodes), 10, "the uplink up on all nodes")
     return address
 
@@ -100,21 +100,21 @@ def test_uplink_failure_moves_the_vip(lab, gateway, address, uplink):
     """The node and its speaker are healthy, but the gateway is unreachable. Another node takes over and an Event gives
     the reason.
     """
-    owner = lab.wait_answering(address)
+    owner = lab.wait_single_owner(address)
     with traffic.ArpProbe(lab.cluster.client(), [address]) as probe:
         cut = time.monotonic()
         restore = block_gateway(gateway, owner)
         try:
             at = lab.wait(lambda: probe.first_reply_after(address, cut, owner.mac), 10, "another node")
             lab.wait(lambda: probe.owner(address) and owner.mac not in probe.owner(address), 5, "the old owner to stop replying")
-            other = lab.wait_answering(address)
+            other = lab.wait_single_owner(address)
             status = lab.speaker_status(owner)
         finally:
             restore()
         event = lab.wait_event("web", "UplinkDown")
         lab.wait(lambda: uplink(owner) == 1, 10, "the gateway replying again")
         lab.wait(lambda: lab.peer_health(other)[owner.name]["state"] == "Up", 10, "the first owner healthy again")
-        assert lab.wait_answering(address) is other
+        assert lab.wait_single_owner(address) is other
         lab.wait(lambda: is_stable(lab, owner), 10, "the gateway stable")
         lab.reelect("web")
         lab.wait(lambda: probe.owner(address) == {owner.mac}, 10, "the first owner re-elected")
@@ -129,13 +129,13 @@ def test_uplink_failure_moves_the_vip(lab, gateway, address, uplink):
 
 
 def test_gateway_failure_on_all_nodes_moves_nothing(lab, gateway, address, uplink):
-    owner = lab.wait_answering(address)
+    owner = lab.wait_single_owner(address)
     with traffic.ArpProbe(lab.cluster.client(), [address]) as probe:
         restore = block_gateway(gateway, *lab.cluster.nodes)
         try:
             lab.wait(lambda: all(uplink(node) == 0 for node in lab.cluster.nodes), 10, "the uplink down on all nodes")
-            assert lab.wait_answering(address) is owner
+            assert lab.wait_single_owner(address) is owner
         finally:
             restore()
         lab.wait(lambda: all(is_stable(lab, node) for node in lab.cluster.nodes), 10, "the uplink up on all nodes")
-    assert {mac for _, mac in probe.answers[address]} == {owner.mac}
+    assert {mac for _, mac in probe.replies[address]} == {owner.mac}

@@ -116,7 +116,7 @@ class OwnerMonitor:
                 found = set(self.probe.owner(address))
                 last[address] = time.monotonic() if found else last[address]
                 assert found in (self.expected[address], set()), (step, address, found, self.expected[address])
-                assert time.monotonic() - last[address] < 1, (step, address, "no answer")
+                assert time.monotonic() - last[address] < 1, (step, address, "no reply")
             time.sleep(0.05)
 
 

@@ -384,6 +384,6 @@ def test_delete_and_recreate(lab, installed):
     assert not installed.get("MetalLB", "metallb", SYSTEM) and not speaker_daemonset(installed)
     lab.custom("MetalLB", "metallb", {})
     wait_installed(installed)
-    lab.wait_answering(address)
+    lab.wait_single_owner(address)
     assert client.curl(address)
     assert all(map(pod_ready, installed.pods(SYSTEM, app="metallb", component="speaker")))

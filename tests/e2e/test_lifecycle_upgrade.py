@@ -119,7 +119,7 @@ def loads(lab, router):  # noqa: F811
     for address in addresses["routed"]:
         lab.wait(lambda a=address: len(kernel_hops(frr, f"{a}/32")) == 3, 20, f"three next hops for {address}")
     for address in addresses["near"]:
-        lab.wait_answering(address)
+        lab.wait_single_owner(address)
 
     @contextlib.contextmanager
     def run():

@@ -243,7 +243,7 @@ def test_referenced_metrics_are_exported(accounts, tmp_path):  # noqa: F811
     accounts.l2()
     accounts.backend("web", replicas=1)
     accounts.service("web")
-    accounts.wait_answering(accounts.wait_addresses("web")[0])
+    accounts.wait_single_owner(accounts.wait_addresses("web")[0])
     accounts.custom("BGPPeer", "nobody", {"myASN": 1, "peerASN": 2, "peerAddress": "192.0.2.1"}, "v1beta2")
 
     def served():

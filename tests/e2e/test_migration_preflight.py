@@ -68,7 +68,7 @@ def test_migration_from_a_configmap_keeps_every_ip(old):
     service(old, "new")
     assert old.wait_for(lambda: addresses(old, "new"), 60, "an IP for a new Service")[0] not in assigned.values()
     assert {name: addresses(old, name)[0] for name in assigned} == assigned
-    Lab(old).wait_answering(assigned["web"])
+    Lab(old).wait_single_owner(assigned["web"])
 
 
 def test_doctor_lists_what_would_change(old):

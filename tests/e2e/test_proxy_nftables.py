@@ -30,7 +30,7 @@ def _lab():
             lab.service(name, selector={"app": "web"}, externalTrafficPolicy=policy, ipFamilyPolicy="RequireDualStack")
             for address in lab.wait_addresses(name, 2):
                 lab.wait_served(address)
-                lab.wait_answering(address)
+                lab.wait_single_owner(address)
         yield lab
 
 
@@ -61,7 +61,7 @@ def test_failover(lab):
     """This test must run last, because it leaves a node powered off."""
     client, addresses = lab.cluster.client(), lab.addresses("local")
     lab.cluster.control_plane.stop_controllers()  # The dead pod stays ready.
-    lab.wait_answering(addresses[0]).kill()
+    lab.wait_single_owner(addresses[0]).kill()
     lab.wait(lambda: any(map(bypasses, lab.cluster.nodes)), 30, "the bypass")
     for address in lab.addresses("cluster"):
         assert len(backends(client, address)) == 1

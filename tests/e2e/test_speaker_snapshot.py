@@ -61,7 +61,7 @@ def serve_l2(lab, *names):
     for name in names:
         lab.backend(name)
         lab.service(name)
-        lab.wait_answering(lab.wait_addresses(name)[0])
+        lab.wait_single_owner(lab.wait_addresses(name)[0])
     time.sleep(3)  # a snapshot is at most two seconds behind the speaker's cache
     return [lab.addresses(name)[0] for name in names]
 
@@ -69,7 +69,7 @@ def serve_l2(lab, *names):
 def test_one_speaker(lab):
     """The speaker reclaims its VIP, and applies missed changes as soon as the API server is reachable."""
     remaining, deleted = serve_l2(lab, "kept", "gone")
-    node = lab.wait_answering(remaining)
+    node = lab.wait_single_owner(remaining)
     with api_outage(lab):
         crash(lab, node)
         wait_stale(lab, [node])
@@ -90,7 +90,7 @@ def test_one_resource_cannot_be_listed(lab):
     """
     (address,) = serve_l2(lab, "web")
     node = lab.cluster.nodes[0]
-    lab.cluster.faults.set({"match": {"path": "/bfdprofiles"}, "answer": {"status": 500}})
+    lab.cluster.faults.set({"match": {"path": "/bfdprofiles"}, "respond": {"status": 500}})
     crash(lab, node)
     wait_stale(lab, [node])
     check_metric(lab, "metallb_k8s_client_cache_stale 1")
@@ -125,13 +125,13 @@ def test_live_configuration_replaces_the_snapshot_atomically(lab):
     lab.backend("web")
     lab.service("web")
     (address,) = lab.wait_addresses("web")
-    lab.wait_answering(address)
+    lab.wait_single_owner(address)
     time.sleep(3)
     with api_outage(lab):
         for node in lab.cluster.nodes:
             crash(lab, node)
         wait_stale(lab, lab.cluster.nodes)
-        lab.wait_answering(address)
+        lab.wait_single_owner(address)
         lab.api.patch("IPAddressPool", "pool", {"metadata": {"labels": {"team": "new"}}}, SYSTEM)
         selectors = [{"matchLabels": {"team": "new"}}]
         lab.api.patch("L2Advertisement", "l2", {"spec": {"ipAddressPoolSelectors": selectors}}, SYSTEM)
@@ -181,7 +181,7 @@ def test_bgp(lab, router):
 def test_snapshot_is_ignored_after_a_reboot(lab):
     """kube-proxy has no rules after a reboot, so the node must not announce from its snapshot."""
     (address,) = serve_l2(lab, "web")
-    node = lab.wait_answering(address)
+    node = lab.wait_single_owner(address)
 
     def rejections():
         return sum("written before the last boot" in str(line) for _, line in lab.log_lines("speaker-"))
@@ -196,5 +196,5 @@ def test_snapshot_is_ignored_after_a_reboot(lab):
         lab.wait(lambda: lab.owner(address) not in (None, node), 10, "another node replying")
     wait_stale(lab, [node], False)
     # The rebooted node or its successor may own the VIP now, because the status objects date from before the outage.
-    lab.wait_answering(address)
+    lab.wait_single_owner(address)
     lab.wait(lambda: lab.cluster.client().curl(address), 10, "an HTTP response")

@@ -160,7 +160,7 @@ def test_defaults(helm):
     ("defaults", set()),
     ("as-dependency", {"enabled"}),
     ("bitnami", {"speaker.metrics"}),
-    ("stray-keys", {"lanRange", "controller.replicaCount"}),
+    ("unknown-keys", {"lanRange", "controller.replicaCount"}),
 ])
 def test_unknown_keys_are_warnings(name, paths):
     found = warnings(file(name))

@@ -64,7 +64,7 @@ def responders(client, address):
     """Returns the MAC addresses in all replies to two seconds of ARP requests or neighbor solicitations."""
     with (traffic.NdpProbe if ":" in address else traffic.ArpProbe)(client, [address], interval=0.2) as probe:
         time.sleep(2)
-    return {mac for _, mac in probe.answers[address]}
+    return {mac for _, mac in probe.replies[address]}
 
 
 def wait_served(guest, client, address, node):
@@ -145,7 +145,7 @@ def test_no_duplicate_replies(lab, guest, kind):
     with traffic.ArpProbe(client, [address], interval=3) as probe:
         time.sleep(1)  # long enough for exactly one ARP request
     guest.run(f"ip link delete {kind}0")
-    assert [mac for _, mac in probe.answers[address]] == [guest.mac]
+    assert [mac for _, mac in probe.replies[address]] == [guest.mac]
 
 
 def test_vlan(lab, guest):

@@ -164,7 +164,7 @@ static int lease(char *key, const char *identity)
 	kube_key_split(key, &spec.ns, &spec.name);
 	l = kube_lease_new(client, &spec, &err);
 	if (!l) {
-		printf("refused %s\n", err.msg);
+		printf("rejected %s\n", err.msg);
 		return 2;
 	}
 	ev_run(loop, 0);
@@ -251,7 +251,7 @@ int main(int argc, char **argv)
 	client = config ? kube_client_new(loop, config, "kube-probe", &err) : NULL;
 	kube_config_free(config);
 	if (!client) {
-		printf("refused %s\n", err.msg);
+		printf("rejected %s\n", err.msg);
 		return 2;
 	}
 	ev_signal_init(&term, on_signal, SIGTERM);

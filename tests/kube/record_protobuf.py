@@ -78,7 +78,7 @@ def main():
                 ("endpointslices", slices, {}),
                 ("nodes", "/api/v1/nodes", {}),
                 ("watch", services, watch),
-                ("refusal", services, {"fieldSelector": "spec.ports=1"}),
+                ("bad-request", services, {"fieldSelector": "spec.ports=1"}),
             ):
                 fetch(cluster, path, encoding, params, out / f"{version}-{name}.{encoding}")
 

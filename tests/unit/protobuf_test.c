@@ -175,7 +175,7 @@ static void test_error_response(void **state)
 {
 	(void)state;
 	for (size_t v = 0; v < ARRAY_SIZE(versions); v++) {
-		struct buf body = load(versions[v], "refusal", "pb");
+		struct buf body = load(versions[v], "bad-request", "pb");
 		struct fixture b;
 
 		fixture_init(&b, &services);
