@@ -59,7 +59,8 @@ static const struct cli_command commands[] = {
 	 1000000},
 	{"vip",
 	 {"ARG", "key pod systemd"},
-	 "generate the files for a control plane VIP, offline: vip key, vip pod FILE or vip "
+	 "generate the files for a control plane VIP, offline: vip key, vip pod FILE --image "
+	 "IMAGE, or vip "
 	 "systemd FILE",
 	 1,
 	 2},
@@ -86,7 +87,7 @@ const struct cli_flag cli_flags[] = {
 	{OPT_BACKEND,
 	 "backend",
 	 {"NAME", "native frr frr-k8s"},
-	 "validate plan why convert",
+	 "validate plan why",
 	 "BGP backend to validate against (default: $METALLB_BGP_TYPE, or native)"},
 	{'o', "output", {"FORMAT", "json yaml"}, "", "print json or yaml instead of text"},
 	{OPT_BEFORE, "before", {"DIR"}, "plan", "show the differences from the manifests in DIR"},
@@ -129,7 +130,8 @@ _Static_assert(ARRAY_SIZE(cli_flags) <= CLI_FLAGS_MAX, "raise CLI_FLAGS_MAX");
 
 static const char exit_status[] =
 	"0: success. 1: validate found errors, plan --before found changes, why found the Service "
-	"unannounced, convert found invalid input, or status or doctor found a problem. 2: the "
+	"unannounced, convert found invalid input, status or doctor found a problem, or wait timed "
+	"out. 2: the "
 	"command failed, or status could not read the required resources.";
 
 const struct cli_command *cli_command_find(const char *name)

@@ -5,11 +5,12 @@
  *   {complete, problems: [{check, message, fix, since}], notChecked: [{check, message}],
  *    warnings: [{check, message, fix}], history: [{check, message}], forbidden: [FACT],
  *    speakers: {ready, total}, leader, version,
+ *    controlPlane: {vips: [{ip, owners}], members: [{name, address, state, apiServer}]},
  *    pools: [{name, freeIPv4, freeIPv6, usedIPv4, usedIPv6}],
  *    nodes: [{name, ready, speaker, health: {state, since, cause, failed}}], probesTruncated,
  *    peers: [{name, address, asn, sessions: [{node, up, error}]}],
  *    sessions: [{peer, node, address, vrf, state, lastTransitionTime, lastError}],
- *    services: [{namespace, name, addresses, state, probe,
+ *    services: [{namespace, name, addresses, state, probe, externalIPConflict,
  *                announcedBy: [{node, protocol, since, probe, interfaces, from, why |
  *                               peers, peersDown}]}]}
  *
