@@ -207,3 +207,14 @@ def test_why_for_a_service_without_an_ip(lab):
     result = why(lab, "first", "-n", lab.namespace, "--lb-class", "other")
     assert (result.returncode, 'has the loadBalancerClass ""' in result.stdout) == (1, True)
     assert why(lab).returncode == 2
+
+
+def test_pool_change_serves_allocated_services_first():
+    """As in the operator, a Service that loses its IP to a pool change gets a new one before an older pending Service."""
+    objects = manifests({"pending": ["node1"], "allocated": ["node1"]})
+    for day, service in enumerate((item for item in objects if item["kind"] == "Service"), 1):
+        service["metadata"].update(annotations={}, creationTimestamp=f"2026-01-0{day}T00:00:00Z")
+    service["metadata"]["annotations"]["metallb.io/ip-allocated-from-pool"] = "p"
+    service["status"] = {"loadBalancer": {"ingress": [{"ip": "192.168.2.1"}]}}
+    planned = json.loads(offline(objects, "-o", "json").stdout)["services"]
+    assert {s["name"]: s["addresses"] for s in planned} == {"allocated": ["192.168.1.240"], "pending": []}

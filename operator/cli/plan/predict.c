@@ -218,26 +218,10 @@ static void set_node_addresses(struct planner *m)
 	free(names);
 }
 
-/* Sorts Services by creation time, then by document order, as the operator would receive them. */
-static const struct service **services_in_order(struct planner *m)
-{
-	size_t n = m->lists.n[API_SERVICE];
-	const struct service **order = arena_calloc(m->arena, n, sizeof(*order));
-
-	for (size_t i = 0; i < n; i++) {
-		const struct service *svc = m->lists.items[API_SERVICE][i];
-		size_t at = i;
-
-		for (; at > 0 && order[at - 1]->obj.meta.created > svc->obj.meta.created; at--)
-			order[at] = order[at - 1];
-		order[at] = svc;
-	}
-	return order;
-}
-
 struct ranked {
+	const struct service *svc;
 	int64_t precedence;
-	size_t index;
+	size_t index; /* position in the input */
 };
 
 static int ranked_cmp(const void *a, const void *b)
@@ -246,7 +230,24 @@ static int ranked_cmp(const void *a, const void *b)
 
 	if (x->precedence != y->precedence)
 		return x->precedence < y->precedence ? -1 : 1;
+	if (x->svc->obj.meta.created != y->svc->obj.meta.created)
+		return x->svc->obj.meta.created < y->svc->obj.meta.created ? -1 : 1;
 	return (x->index > y->index) - (x->index < y->index);
+}
+
+/* Returns the Services in the order in which the operator reconciles them. */
+static const struct ranked *services_in_order(struct planner *m)
+{
+	size_t n = m->lists.n[API_SERVICE];
+	struct ranked *order = arena_calloc(m->arena, n + 1, sizeof(*order));
+
+	for (size_t i = 0; i < n; i++) {
+		const struct service *svc = m->lists.items[API_SERVICE][i];
+
+		order[i] = (struct ranked){svc, balancers_precedence(svc), i};
+	}
+	qsort(order, n, sizeof(*order), ranked_cmp);
+	return order;
 }
 
 static void init_allocator(struct planner *m)
@@ -261,20 +262,16 @@ static void init_allocator(struct planner *m)
 		.lb_class = m->opt->lb_class,
 	};
 	struct strs invalid = invalid_pools(m);
-	const struct service **order = services_in_order(m);
+	const struct ranked *order = services_in_order(m);
 	size_t n = m->lists.n[API_SERVICE];
-	struct ranked *ranked = arena_calloc(m->arena, n + 1, sizeof(*ranked));
 
 	m->services = balancers_new(&opt);
 	set_node_addresses(m);
 	balancers_set_config(m->services, m->cfg, &invalid);
 	for (size_t i = 0; i < n; i++)
-		balancers_observe(m->services, order[i], m->wall);
+		balancers_observe(m->services, order[i].svc, m->wall);
 	for (size_t i = 0; i < n; i++)
-		ranked[i] = (struct ranked){balancers_precedence(order[i]), i};
-	qsort(ranked, n, sizeof(*ranked), ranked_cmp);
-	for (size_t i = 0; i < n; i++)
-		balancers_adopt(m->services, order[ranked[i].index]);
+		balancers_adopt(m->services, order[i].svc);
 }
 
 /* Returns why allocation failed: the condition's message, else the last warning Event, else "". */
@@ -357,12 +354,12 @@ static int by_name(const void *x, const void *y)
  */
 static json_object *plan_services(struct planner *m)
 {
-	const struct service **order = services_in_order(m);
+	const struct ranked *order = services_in_order(m);
 	json_object *list = json_object_new_array();
 
 	m->items = arena_calloc(m->arena, m->lists.n[API_SERVICE], sizeof(*m->items));
 	for (size_t i = 0; i < m->lists.n[API_SERVICE]; i++)
-		plan_service(m, order[i]);
+		plan_service(m, order[i].svc);
 	plan_index_shared_ips(m);
 	plan_find_owners(m);
 	for (size_t i = 0; i < m->n_items; i++) {
