@@ -218,3 +218,8 @@ def test_pool_change_serves_allocated_services_first():
     service["status"] = {"loadBalancer": {"ingress": [{"ip": "192.168.2.1"}]}}
     planned = json.loads(offline(objects, "-o", "json").stdout)["services"]
     assert {s["name"]: s["addresses"] for s in planned} == {"allocated": ["192.168.1.240"], "pending": []}
+
+
+def test_error_names_the_object_once():
+    output = offline([system("IPAddressPool", "empty")]).stdout
+    assert f"error: IPAddressPool {SYSTEM}/empty: spec: addresses is required\n" in output

@@ -161,6 +161,15 @@ bool doc_explain_unknown(const struct doc *doc, struct buf *why)
 	return why->len > before;
 }
 
+const char *doc_strip_name(const struct doc *doc, const char *message)
+{
+	_cleanup_free_ char *prefix =
+		xasprintf("%s %s%s%s: ", doc->kind_name, doc->ns, *doc->ns ? "/" : "", doc->name);
+	size_t n = strlen(prefix);
+
+	return strncmp(message, prefix, n) == 0 ? message + n : message;
+}
+
 const char *docs_class(const struct docs *d)
 {
 	for (size_t i = 0; i < d->n; i++) {

@@ -57,6 +57,9 @@ void docs_add_facts(struct docs *d, const struct facts *f);
  */
 bool doc_explain_unknown(const struct doc *doc, struct buf *why);
 
+/* Returns the part of `message` that follows the prefix "Kind namespace/name: ", if it has one. */
+const char *doc_strip_name(const struct doc *doc, const char *message);
+
 /* Returns the loadBalancerClass of the MetalLB resource (borrowed), or "". */
 const char *docs_class(const struct docs *d);
 

@@ -70,7 +70,8 @@ static void decode_all(struct planner *m)
 			assume_cluster_ips(doc->json);
 		doc->obj = api_decode(doc->kind, doc->json, &err);
 		if (!doc->obj)
-			add_finding(m, "error", doc->kind_name, doc->ns, doc->name, "", err.msg);
+			add_finding(m, "error", doc->kind_name, doc->ns, doc->name, "",
+				    doc_strip_name(doc, err.msg));
 	}
 	doc_lists_init(&m->lists, m->docs, m->docs->n, NULL);
 }

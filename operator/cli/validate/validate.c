@@ -60,13 +60,9 @@ static void add(struct validate *v, const struct doc *doc, enum severity severit
 static void add_reason(struct validate *v, const struct doc *doc, enum severity severity,
 		       const char *reason)
 {
-	_cleanup_free_ char *head =
-		xasprintf("%s %s%s%s: ", doc->kind_name, doc->ns, *doc->ns ? "/" : "", doc->name);
-	size_t n = strlen(head);
+	reason = doc_strip_name(doc, reason);
+	size_t n = strcspn(reason, ": ");
 
-	if (strncmp(reason, head, n) == 0)
-		reason += n;
-	n = strcspn(reason, ": ");
 	if (reason[n] != ':' || reason[n + 1] != ' ') {
 		add(v, doc, severity, "", "%s", reason);
 		return;
@@ -261,13 +257,14 @@ static void print_text(const struct validate *v)
 	json_for_each (v->findings, f) {
 		const char *ns = kube_json_str(f, "namespace");
 		const char *field = kube_json_str(f, "field");
+		const char *kind = kube_json_str(f, "kind"), *name = kube_json_str(f, "name");
 
-		terminal_printf(stdout, "%s:%lld: %s: %s %s%s%s: %s%s%s\n",
+		terminal_printf(stdout, "%s:%lld: %s: %s%s%s%s%s: %s%s%s\n",
 				kube_json_str(f, "file"),
 				(long long)json_object_get_int64(json_object_object_get(f, "line")),
-				kube_json_str(f, "severity"), kube_json_str(f, "kind"), ns,
-				*ns ? "/" : "", kube_json_str(f, "name"), field, *field ? ": " : "",
-				kube_json_str(f, "reason"));
+				kube_json_str(f, "severity"), *kind ? kind : "document",
+				*ns || *name ? " " : "", ns, *ns ? "/" : "", name, field,
+				*field ? ": " : "", kube_json_str(f, "reason"));
 	}
 }
 
