@@ -223,3 +223,12 @@ def test_pool_change_serves_allocated_services_first():
 def test_error_names_the_object_once():
     output = offline([system("IPAddressPool", "empty")]).stdout
     assert f"error: IPAddressPool {SYSTEM}/empty: spec: addresses is required\n" in output
+
+
+def test_why_reports_a_misspelled_annotation(lab):
+    lab.pool()
+    for name in ("web", "other"):
+        lab.service(name, {"metallb.io/loadBalancerIP": "192.0.2.1"})
+    lab.wait_addresses("web")
+    output = why(lab, f"{lab.namespace}/web").stdout
+    assert output.count("did you mean metallb.io/loadBalancerIPs?") == 1, output

@@ -91,9 +91,16 @@ static void build_config(struct planner *m)
 	}
 }
 
+/* If only one Service is planned, reports only the notes about that Service, as warnings. */
 static void add_note(void *user, const struct doc *doc, const char *field, const char *reason)
 {
-	add_finding(user, "note", doc->kind_name, doc->ns, doc->name, field, reason);
+	struct planner *m = user;
+	const char *only = m->opt->only_service;
+	_cleanup_free_ char *key = kube_key(doc->ns, doc->name);
+
+	if (!only || (doc->kind == API_SERVICE && strcmp(only, key) == 0))
+		add_finding(m, only ? "warning" : "note", doc->kind_name, doc->ns, doc->name, field,
+			    reason);
 }
 
 /* ---- assumptions for incomplete input ---- */
@@ -410,8 +417,7 @@ json_object *plan_build(const struct cli_options *opt, struct docs *docs, usec_t
 	if (m.n_nodes > 1)
 		qsort(m.lists.items[API_NODE], m.n_nodes, sizeof(void *), object_cmp);
 	index_slices(&m);
-	if (!opt->only_service)
-		notes_find(docs, m.cfg, add_note, &m);
+	notes_find(docs, m.cfg, add_note, &m);
 	assume_missing_input(&m);
 	init_allocator(&m);
 	plan_find_speakers(&m);
