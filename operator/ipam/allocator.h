@@ -160,12 +160,11 @@ void allocator_counters(const struct allocator *a, size_t pool, struct alloc_cou
 /*
  * Appends why allocation failed for each pool, sorted by name: "pool a: namespace not selected;
  * pool b: 16 of 16 IPv4 in use". Pools that do not fit into `max` bytes are only counted. `fam`
- * selects the missing families; `requested` may be NULL.
+ * selects the missing families.
  */
 void allocator_explain(struct allocator *a, const struct alloc_service *svc,
-		       const struct alloc_constraints *constraints,
-		       const struct alloc_ips *requested, const bool fam[FAM_COUNT], size_t max,
-		       struct buf *out);
+		       const struct alloc_constraints *constraints, const bool fam[FAM_COUNT],
+		       size_t max, struct buf *out);
 
 /* Asserts that the indexes and counters are consistent. For tests. */
 void allocator_check(const struct allocator *a);

@@ -38,33 +38,6 @@ static void explain_family(struct allocator *a, struct pool *p, const struct all
 	}
 }
 
-static void explain_requested(const struct allocator *a, const struct pool *p,
-			      const struct alloc_service *svc, const struct alloc_ips *ips,
-			      struct buf *out)
-{
-	char text[IP_STR_MAX];
-
-	for (size_t i = 0; i < ips->n; i++) {
-		const struct ip *ip = &ips->ip[i];
-		const struct range_entry *range_entry = allocator_find_range(a, ip);
-		struct err err = {0};
-
-		buf_add_str(out, i ? ", " : "");
-		if (!range_entry || range_entry->pool != p)
-			buf_printf(out, "does not contain %s", ip_format(ip, text));
-		else if (pool_is_buggy(p, ip))
-			buf_printf(out, "%s is excluded by avoidBuggyIPs", ip_format(ip, text));
-		else if (pool_is_avoided(p, ip))
-			buf_printf(out, "%s is in avoidAddresses", ip_format(ip, text));
-		else if (!allocator_pool_selects(p, svc))
-			explain_selection(p, svc, out);
-		else if (!allocator_check_sharing(a, svc, ip, ALLOC_REQUESTED, &err))
-			buf_add_str(out, err.msg);
-		else
-			buf_printf(out, "%s is available", ip_format(ip, text));
-	}
-}
-
 static void explain_pool(struct allocator *a, struct pool *p, const struct alloc_service *svc,
 			 const struct alloc_constraints *constraints, const bool fam[FAM_COUNT],
 			 struct buf *out)
@@ -89,13 +62,12 @@ static void explain_pool(struct allocator *a, struct pool *p, const struct alloc
 }
 
 void allocator_explain(struct allocator *a, const struct alloc_service *svc,
-		       const struct alloc_constraints *constraints,
-		       const struct alloc_ips *requested, const bool fam[FAM_COUNT], size_t max,
-		       struct buf *out)
+		       const struct alloc_constraints *constraints, const bool fam[FAM_COUNT],
+		       size_t max, struct buf *out)
 {
 	_cleanup_(buf_fini) struct buf part = {0};
 	size_t start = out->len;
-	bool by_ip = requested && requested->n > 0, by_name = !by_ip && constraints->pool[0];
+	bool by_name = constraints->pool[0];
 
 	if (a->n_pools == 0)
 		buf_add_str(out, "there is no pool");
@@ -106,10 +78,7 @@ void allocator_explain(struct allocator *a, const struct alloc_service *svc,
 			continue;
 		buf_clear(&part);
 		buf_printf(&part, "%spool %s: ", out->len > start ? "; " : "", p->cfg->name);
-		if (by_ip)
-			explain_requested(a, p, svc, requested, &part);
-		else
-			explain_pool(a, p, svc, constraints, fam, &part);
+		explain_pool(a, p, svc, constraints, fam, &part);
 		if (out->len - start + part.len + SUFFIX_MAX > max) {
 			if (!by_name)
 				buf_printf(out, "%s%zu more pools", i ? "; and " : "none of ",

@@ -141,7 +141,6 @@ static bool assign_requested(struct pass *p, struct err *err)
 				       "pool %s",
 				       pool, ANNOTATION_POOL, p->constraints.pool);
 	}
-	p->pools_searched = true;
 	if (!allocator_assign(p->s->alloc, &p->requester, &p->request, ALLOC_REQUESTED, err))
 		return false;
 	p->current = p->request;
@@ -202,8 +201,8 @@ static void explain_pools(struct pass *p, size_t max, struct buf *out)
 {
 	_cleanup_(buf_fini) struct buf pools = {0};
 
-	allocator_explain(p->s->alloc, &p->requester, &p->constraints, &p->request,
-			  p->constraints.fam, max > 2 ? max - 2 : 0, &pools);
+	allocator_explain(p->s->alloc, &p->requester, &p->constraints, p->constraints.fam,
+			  max > 2 ? max - 2 : 0, &pools);
 	if (pools.len > 0)
 		buf_printf(out, ": %s", buf_str(&pools));
 }
@@ -241,7 +240,7 @@ void pass_explain_allocated(struct pass *p, const struct alloc_info *b)
 		bool fam[FAM_COUNT] = {missing == FAM_V4, missing == FAM_V6};
 
 		buf_printf(&text, "; no %s address: ", fam_name(missing));
-		allocator_explain(p->s->alloc, &p->requester, &p->constraints, NULL, fam,
+		allocator_explain(p->s->alloc, &p->requester, &p->constraints, fam,
 				  CONDITION_TEXT_MAX, &text);
 	}
 	p->out->condition = (struct balancers_condition){

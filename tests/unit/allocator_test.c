@@ -260,11 +260,11 @@ static void test_explain(void **state)
 	start(&f, true);
 	assert_string_equal(allocate(&f, make_service("d/a", "", 80), v4), "10.0.0.0");
 	want.pool = "";
-	allocator_explain(f.a, &svc, &want, NULL, want.fam, 900, &text);
+	allocator_explain(f.a, &svc, &want, want.fam, 900, &text);
 	assert_string_equal(buf_str(&text), "pool a: 1 of 1 IPv4 in use; pool b: namespace not "
 					    "selected; pool c: no IPv4 addresses");
 	buf_clear(&text);
-	allocator_explain(f.a, &svc, &want, NULL, want.fam, 75, &text);
+	allocator_explain(f.a, &svc, &want, want.fam, 75, &text);
 	assert_string_equal(buf_str(&text), "pool a: 1 of 1 IPv4 in use; and 2 more pools");
 	allocator_free(f.a);
 }

@@ -10,6 +10,7 @@
 
 #define MAX_NAMES 3 /* maximum number of items that a finding lists by name */
 
+#define FIX_SELECTION "correct the pool's spec.serviceAllocation, or the Service's labels"
 #define FIX_EXTERNAL_IPS                                                                           \
 	"remove the IPs from spec.externalIPs; the DenyServiceExternalIPs admission plugin "       \
 	"prevents new entries"
@@ -102,10 +103,10 @@ static const char *pending_fix(const char *reason)
 		{" in use",
 		 "add addresses to the pool (spec.addresses), or delete unused Services"},
 		{"autoAssign is false", "annotate the Service with metallb.io/address-pool: POOL"},
-		{"not selected",
-		 "correct the pool's spec.serviceAllocation, or the Service's labels"},
+		{"not selected", FIX_SELECTION},
+		{"serviceAllocation does not select", FIX_SELECTION},
 		{" does not exist", "correct metallb.io/address-pool, or create that pool"},
-		{"does not contain", "request an IP that is in an IPAddressPool"},
+		{"is not in any pool", "request an IP that is in an IPAddressPool"},
 		{"is not an IP address",
 		 "correct metallb.io/loadBalancerIPs or spec.loadBalancerIP"},
 		{"no IPv", "add addresses of this family to a pool"},
