@@ -7,6 +7,7 @@
 #include "operator/webhook/webhook.h"
 
 #include <ev.h>
+#include <json-c/json.h>
 #include <string.h>
 
 #include "metallb/kube_client.h"
@@ -80,12 +81,19 @@ static void respond(struct serve_request *r, int status, struct buf *out)
 
 static void log_denial(struct webhook *w, const struct serve_request *r, const struct buf *out)
 {
-	_cleanup_free_ char *text = xstrndup(buf_str(out), LOGGED_MAX);
 	unsigned suppressed;
 
-	if (log_limit_ok(&w->limit, clock_now(), USEC_PER_SEC, 20, &suppressed))
-		log_info("webhook: request denied", "path", serve_request_path(r), "response", text,
-			 "suppressed", log_int(suppressed), NULL);
+	if (!log_limit_ok(&w->limit, clock_now(), USEC_PER_SEC, 20, &suppressed))
+		return;
+	/* The response to a malformed request is plain text instead of an AdmissionReview. */
+	struct json_object *review = json_tokener_parse(buf_str(out));
+	struct json_object *status = kube_json_get(kube_json_get(review, "response"), "status");
+	_cleanup_free_ char *reason =
+		xstrndup(status ? kube_json_str(status, "message") : buf_str(out), LOGGED_MAX);
+
+	log_info("webhook: request denied", "path", serve_request_path(r), "reason", reason,
+		 "suppressed", log_int(suppressed), NULL);
+	json_object_put(review);
 }
 
 /* ---- admission ---- */
