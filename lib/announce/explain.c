@@ -20,8 +20,9 @@ static const char *reason_message(enum announce_reason reason)
 		[ANNOUNCE_INVALID_IP] = "an entry of status.loadBalancer.ingress has no valid ip",
 		[ANNOUNCE_IP_NOT_ALLOWED] = "no IPAddressPool contains the load balancer IP",
 		[ANNOUNCE_WITHDRAWN] = "the speakers are being removed",
-		[ANNOUNCE_NOT_OWNER] = "no advertisement for the pool selects this node",
-		[ANNOUNCE_NO_ADVERTISEMENT] = "no advertisement selects this service on this node",
+		[ANNOUNCE_NOT_OWNER] =
+			"no advertisement for the pool exists, or none selects this node",
+		[ANNOUNCE_NO_ADVERTISEMENT] = "no advertisement selects this Service on this node",
 		[ANNOUNCE_CONFLICTING] =
 			"BGPAdvertisements set different localPref values for the same prefix",
 		[ANNOUNCE_NETWORK_UNAVAILABLE] = "the node's network is unavailable",

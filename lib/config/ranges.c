@@ -33,7 +33,8 @@ static bool parse_range(const char *text, struct ip_range *r, struct err *err)
 	if (!parse_bound(text, (size_t)(dash - text), &r->first))
 		return err_set(err, "\"%.*s\" has an invalid start IP", QUOTE_MAX, text);
 	if (!parse_bound(dash + 1, strlen(dash + 1), &r->last))
-		return err_set(err, "\"%.*s\" has an invalid end IP", QUOTE_MAX, text);
+		return err_set(err, "\"%.*s\" has an invalid end IP; write both IPs in full",
+			       QUOTE_MAX, text);
 	if (r->first.family != r->last.family)
 		return err_set(err, "\"%.*s\" mixes IPv4 and IPv6", QUOTE_MAX, text);
 	if (ip_cmp(&r->first, &r->last) > 0)

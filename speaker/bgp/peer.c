@@ -375,7 +375,8 @@ static void format_connect_error(const struct bgp_peer *p, const struct bgp_conn
 			 a, p->cfg.port);
 		return;
 	case EHOSTUNREACH: /* also the result of ICMP Time Exceeded */
-		snprintf(out, BGP_TEXT_MAX, "no route to %s: %s%s", a, strerror(error),
+		snprintf(out, BGP_TEXT_MAX,
+			 "%s is unreachable (no ARP or NDP reply, or an ICMP error)%s", a,
 			 ttl_hint(p));
 		return;
 	case ENETUNREACH:

@@ -79,19 +79,19 @@ static bool check_asn(const struct bgp_peer *p, const struct bgp_open *o, struct
 		if (o->asn == cfg->local_asn)
 			return true;
 		return bgp_error_set(e, BGP_ERR_OPEN, BGP_OPEN_PEER_AS, NULL, 0,
-				     "wrong AS: the peer is in AS %u, expected the local AS %u",
+				     "AS mismatch: the peer is in AS %u, expected the local AS %u",
 				     o->asn, cfg->local_asn);
 	case BGP_DYNAMIC_EXTERNAL:
 		if (o->asn != cfg->local_asn)
 			return true;
 		return bgp_error_set(e, BGP_ERR_OPEN, BGP_OPEN_PEER_AS, NULL, 0,
-				     "wrong AS: the peer is in AS %u, expected an external AS",
+				     "AS mismatch: the peer is in AS %u, expected an external AS",
 				     o->asn);
 	default:
 		if (o->asn == cfg->peer_asn)
 			return true;
 		return bgp_error_set(e, BGP_ERR_OPEN, BGP_OPEN_PEER_AS, NULL, 0,
-				     "wrong AS: the peer is in AS %u, expected AS %u", o->asn,
+				     "AS mismatch: the peer is in AS %u, expected AS %u", o->asn,
 				     cfg->peer_asn);
 	}
 }
@@ -243,7 +243,7 @@ static void handle_notification(struct bgp_peer *p, struct bgp_conn *c, const ui
 		 description);
 	if (e.code == BGP_ERR_OPEN && e.subcode == BGP_OPEN_PEER_AS)
 		snprintf(detail, sizeof(detail),
-			 "wrong AS: the peer does not expect AS %u from us (%s)", p->cfg.local_asn,
+			 "AS mismatch: the peer rejected the local AS %u (%s)", p->cfg.local_asn,
 			 description);
 	else
 		snprintf(detail, sizeof(detail), "the peer sent NOTIFICATION %s", description);

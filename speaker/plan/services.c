@@ -198,6 +198,7 @@ static void report_missing_interfaces(const struct services *s, const char *key,
 
 		if (!lacks_interface(d, &d->ips[i]) || lacks_interface(old, &d->ips[i]))
 			continue;
+		/* The wording matches MetalLB's Event, because users search for it. */
 		_cleanup_free_ char *text = xasprintf(
 			"the interfaces specified by LB IP \"%s\" doesn't exist in assigned node "
 			"\"%s\" with protocol \"layer2\"",

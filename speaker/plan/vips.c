@@ -168,14 +168,14 @@ static const char *ineligible_text(const struct service_vip *v, const struct hea
 		return "the Node was deleted";
 	if (!v->p->opt->ignore_exclude_lb &&
 	    labels_get(&object->obj.meta.labels, ANNOUNCE_EXCLUDE_LABEL))
-		return "it has the label " ANNOUNCE_EXCLUDE_LABEL;
+		return "the node has the label " ANNOUNCE_EXCLUDE_LABEL;
 	if (object->network_unavailable || node->status.flags & FLAG_NO_NETWORK)
-		return "its network is unavailable";
+		return "the node's network is unavailable";
 	if (node->state == NODE_RESTARTING && !object->ready)
-		return "it has no speaker and is NotReady";
+		return "the node has no speaker and is NotReady";
 	if (strcmp(v->in->svc->external_traffic_policy, "Local") == 0 &&
 	    !announce_node_has_endpoint(v->in, node->name))
-		return "it has no serving endpoint";
+		return "the node has no serving endpoint";
 	return NULL;
 }
 

@@ -45,6 +45,7 @@ static void finding_report(const struct findings *f, const struct config_finding
 {
 	enum log_level level = finding->severity == FINDING_ERROR ? LOG_ERROR : LOG_WARN;
 
+	/* MetalLB logs the same message, and scripts search for it. */
 	outbox_log(f->p->outbox, level, "failed to parse the configuration", "kind",
 		   kind_of(finding), "name", name_of(finding), "field", finding->field, "error",
 		   finding->message, NULL);

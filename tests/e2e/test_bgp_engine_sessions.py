@@ -163,14 +163,14 @@ def test_drain_in_order(lab, tmp_path):
 def test_peer_as_mismatch_reports_both_numbers(lab):
     matrix, cell = lab()
     matrix.probe.peers({**cell.peer(), "peer_asn": 64999})
-    event = matrix.probe.wait_event("failed", cell.name, "wrong AS")
+    event = matrix.probe.wait_event("failed", cell.name, "AS mismatch")
     assert "65000" in event["text"] and "64999" in event["text"]
 
 
 def test_local_as_mismatch(lab):
     matrix, cell = lab()
     matrix.probe.peers({**cell.peer(), "my_asn": 64998})
-    assert "64998" in matrix.probe.wait_event("failed", cell.name, "wrong AS")["text"]
+    assert "64998" in matrix.probe.wait_event("failed", cell.name, "AS mismatch")["text"]
 
 
 def test_wrong_password_is_diagnosed(lab):

@@ -64,7 +64,7 @@ def test_healthy_cluster_passes(cluster):
     for check in ("crds", "workloads", "rollout", "leader", "rbac", "metallb", "other-controllers", "speaker-ports",
                   "node-addresses", "clocks", "configuration", "services"):
         assert found[check][0][0] == "ok", (check, found[check])
-    assert found["kube-proxy"] == [("unknown", "not checked: resource not found")]
+    assert found["kube-proxy"] == [("unknown", "not checked: kube-proxy not found")]
     status, text = run_doctor(cluster)
     assert status == 0 and "ok    leader             controller-" in text and "BAD" not in text
     assert "the data plane is disabled" in text and "speaker.dataPlane.enabled" in text
@@ -108,7 +108,7 @@ def test_problems_are_reported_and_strict_arp_is_fixed(lab, cluster, proxy_confi
         assert f"address {address} of node node1 is in pool pool" in messages["node-addresses"]
         assert f"{lab.namespace}/waits has no external IP: " in messages["services"]
         status, text = run_doctor(cluster)
-        assert status == 1 and "-> kubectl metallb doctor --fix strict-arp\n" in text
+        assert status == 1 and "Fix: kubectl metallb doctor --fix strict-arp\n" in text
     finally:
         cluster.api.delete("DaemonSet", "svclb-web", lab.namespace)
 

@@ -199,7 +199,7 @@ OUTAGES = {
     all_nodes_excluded: (WEB + "its nodes have the label " + EXCLUDE, "Fix: kubectl label node node1 " + EXCLUDE + "-"),
     no_advertisement: (WEB + "no L2Advertisement or BGPAdvertisement selects pool pool",
                        "Fix: create an L2Advertisement with spec.ipAddressPools: [pool]"),
-    no_such_node: (WEB + "no advertisement selects it on a node with a Ready speaker", "Fix: check nodeSelectors"),
+    no_such_node: (WEB + "no advertisement selects both the Service and a node with a Ready speaker", "Fix: check nodeSelectors"),
     no_such_interface: (WEB + "the interfaces specified by", "Fix: correct spec.interfaces of the L2Advertisement"),
     local_policy: (WEB + "externalTrafficPolicy is Local", "Fix: run a pod on such a node"),
     pool_exhausted: ("{ns}/late has no external IP: ", "small", "1 of 1", "Fix: add addresses to the pool"),
@@ -262,7 +262,7 @@ def test_why_does_not_present_a_predicted_ip_as_allocated(lab):
 def test_as_mismatch(lab, router):  # noqa: F811
     frr = router(families="4", asn=64999)
     peer(lab, frr.machine.ip4, connectTime="1s")
-    check(lab, ("BGPPeer tor: session down on node1, node2, node3: wrong AS: the peer is in AS 64999", "Fix: set spec.peerASN"))
+    check(lab, ("BGPPeer tor: session down on node1, node2, node3: AS mismatch: the peer is in AS 64999", "Fix: set spec.peerASN"))
 
 
 def test_speaker_crash_loop(lab):

@@ -72,7 +72,7 @@ def test_ips_from_two_pools():
     assert len({item["node"] for item in planned["layer2"]}) == 1 and len(planned["layer2"]) == 2
     result = offline([*objects, system("L2Advertisement", "one", ipAddressPools=["four"])])
     assert "    not announced by any node: 2001:db8::\n" in result.stdout
-    assert "2001:db8::: no advertisement selects this service on this node" in result.stdout
+    assert "2001:db8::: no advertisement selects this Service on this node" in result.stdout
 
 
 def test_excluded_nodes_are_named():
@@ -203,9 +203,9 @@ def test_why_for_a_service_without_an_ip(lab):
     result = why(lab, "inside", "-n", lab.namespace)
     assert (result.returncode, "is of type ClusterIP" in result.stdout) == (1, True)
     result = why(lab, "nothing", "-n", lab.namespace)
-    assert (result.returncode, result.stderr) == (2, f"kubectl-metallb: there is no Service {lab.namespace}/nothing\n")
+    assert (result.returncode, result.stderr) == (2, f"kubectl-metallb: Service {lab.namespace}/nothing not found\n")
     result = why(lab, "first", "-n", lab.namespace, "--lb-class", "other")
-    assert (result.returncode, 'has the loadBalancerClass ""' in result.stdout) == (1, True)
+    assert (result.returncode, "this installation manages only Services with loadBalancerClass" in result.stdout) == (1, True)
     assert why(lab).returncode == 2
 
 

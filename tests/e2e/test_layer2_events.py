@@ -40,7 +40,7 @@ def test_move_by_exclude_label_and_reelection(lab):
     before = len(moves(lab))
     label_node(lab, owner.name, "")
     try:
-        found = wait_last(lab, 10, f'moved from node "{owner.name}"', "it has the label")
+        found = wait_last(lab, 10, f'moved from node "{owner.name}"', "the node has the label")
         other = lab.wait_single_owner(address)
         assert other != owner and f'announcing from node "{other.name}"' in found[-1]
         assert len(found) == before + 1

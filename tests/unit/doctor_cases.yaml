@@ -73,7 +73,7 @@ cases:
     findings:
       - "bad workloads: the operator is not installed in namespace ns"
       - "bad workloads: the speaker is not installed in namespace ns"
-      - "unknown leader: not checked: resource not found"
+      - "unknown leader: not checked: lease not found"
   - id: pod-pending
     facts:
       daemonsets:

@@ -155,7 +155,7 @@ cases:
     names:
       - "BAD BGPPeer tor: session down on n1, n2: connection refused by 192.0.2.1 port 179"
       - "Fix: start BGP on the router"
-      - "BAD a/web (198.51.100.1) is not announced: it is announced by BGP only, and all"
+      - "BAD a/web (198.51.100.1) is not announced: only BGPAdvertisements select it,"
   - id: one-session-wrong-as
     exit: 1
     facts:
@@ -164,13 +164,13 @@ cases:
         items:
           - {reason: BGPSessionDown, source: {host: n1}, lastTimestamp: "2025-12-31T23:59:00Z",
              involvedObject: {kind: BGPPeer, name: tor},
-             message: '(combined from similar events): node "n1": wrong AS: the peer is in AS 64999, expected AS 64513'}
+             message: '(combined from similar events): node "n1": AS mismatch: the peer is in AS 64999, expected AS 64513'}
           - {reason: BGPSessionUp, source: {host: n2}, lastTimestamp: "2025-12-31T23:59:01Z", metadata: {resourceVersion: "10"},
              involvedObject: {kind: BGPPeer, name: tor}, message: 'node "n2": BGP session established'}
           - {reason: BGPSessionDown, source: {host: n2}, lastTimestamp: "2025-12-31T23:59:01Z", metadata: {resourceVersion: "9"},
              involvedObject: {kind: BGPPeer, name: tor}, message: 'node "n2": closed'}
     text: |
-      BAD  BGPPeer tor: session down on n1: wrong AS: the peer is in AS 64999,
+      BAD  BGPPeer tor: session down on n1: AS mismatch: the peer is in AS 64999,
            expected AS 64513
            Fix: set spec.peerASN to the router's AS, or correct spec.dynamicASN
 
@@ -241,7 +241,7 @@ cases:
       servicel2statuses: {items: []}
       l2advertisements:
         items: [{metadata: {name: l2, namespace: ns}, spec: {nodeSelectors: [{matchLabels: {rack: "9"}}]}}]
-    names: [no advertisement selects it on a node with a Ready speaker, "Fix: check nodeSelectors"]
+    names: [no advertisement selects both the Service and a node with a Ready speaker, "Fix: check nodeSelectors"]
   - id: traffic-policy-local
     exit: 1
     facts:

@@ -61,8 +61,9 @@ json_object *check_require(struct checker *d, enum fact fact)
 	const struct fact_result *k = &d->f->results[fact];
 
 	if (!k->value)
-		check_report(d, UNKNOWN, NULL, "not checked: %s",
-			     k->error ? k->error : "resource not found");
+		check_report(d, UNKNOWN, NULL, "not checked: %s%s",
+			     k->error ? k->error : fact_sources[fact].label,
+			     k->error ? "" : " not found");
 	return k->value;
 }
 

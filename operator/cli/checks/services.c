@@ -308,8 +308,8 @@ static const char *session_fix(const char *error)
 	static const struct {
 		const char *substring, *fix;
 	} known[] = {
-		{"does not expect AS", "set spec.myASN to the AS that the router expects"},
-		{"wrong AS", "set spec.peerASN to the router's AS, or correct spec.dynamicASN"},
+		{"rejected the local AS", "set spec.myASN to the AS that the router expects"},
+		{"AS mismatch", "set spec.peerASN to the router's AS, or correct spec.dynamicASN"},
 		{"Bad Peer AS", "set spec.myASN to the AS that the router expects"},
 		{"refused",
 		 "start BGP on the router, allow TCP port 179 from the nodes, or correct "
@@ -322,6 +322,8 @@ static const char *session_fix(const char *error)
 		{"no reply from",
 		 "check the link, firewalls, and that both sides use the same password"},
 		{"no route", "correct spec.peerAddress, or the nodes' route to it"},
+		{"is unreachable",
+		 "check spec.peerAddress, and that the router is up and reachable"},
 		{"closed the connection",
 		 "configure the nodes as neighbors on the router, with the AS "
 		 "of spec.myASN"},

@@ -34,7 +34,7 @@ static void print_finding(json_object *f, bool colored)
 				kube_json_str(f, "message"));
 	}
 	if (*kube_json_str(f, "fix"))
-		terminal_printf(stdout, "%25s-> %s\n", "", kube_json_str(f, "fix"));
+		terminal_printf(stdout, "%25sFix: %s\n", "", kube_json_str(f, "fix"));
 }
 
 static int run_checks(const struct cli_options *opt, struct kube_client *client)

@@ -30,9 +30,11 @@ static const struct reason {
 	 "run a pod on such a node, or set externalTrafficPolicy: Cluster", NULL},
 	{ANNOUNCE_CONFLICTING, "its BGPAdvertisements give one prefix different localPref values",
 	 "give them the same spec.localPref", NULL},
-	{ANNOUNCE_NO_ADVERTISEMENT, "no advertisement selects it on a node with a Ready speaker",
+	{ANNOUNCE_NO_ADVERTISEMENT,
+	 "no advertisement selects both the Service and a node with a Ready speaker",
 	 "check nodeSelectors and serviceSelectors of the advertisements of its pool", NULL},
-	{ANNOUNCE_NOT_OWNER, "no advertisement selects it on a node with a Ready speaker",
+	{ANNOUNCE_NOT_OWNER,
+	 "no advertisement selects both the Service and a node with a Ready speaker",
 	 "check nodeSelectors and serviceSelectors of the advertisements of its pool", NULL},
 	{ANNOUNCE_IP_NOT_ALLOWED, "no IPAddressPool contains its address",
 	 "add the address to an IPAddressPool, or recreate the Service", NULL},
@@ -184,7 +186,7 @@ static bool explain_unreported(const struct cluster *s, const struct cluster_ser
 	} else if (service->n_announcements > 0) {
 		if (cluster_unsent_ip(s, service, why, fix))
 			return true;
-		buf_add_str(why, "it is announced by BGP only, and all sessions are down");
+		buf_add_str(why, "only BGPAdvertisements select it, and all sessions are down");
 		buf_add_str(fix, "bring up the BGP sessions");
 	} else if (!v->l2 && s->config->n_peers == 0) {
 		buf_add_str(why, "only BGPAdvertisements select it, and there is no valid BGPPeer");
@@ -227,7 +229,10 @@ bool cluster_explain_unannounced(struct cluster *s, const struct cluster_service
 		evaluate_speaker(s, i, &in, &v);
 	if (v.unselected) {
 		buf_printf(why, "no L2Advertisement or BGPAdvertisement selects pool %s", v.pool);
-		buf_printf(fix, "create an L2Advertisement with spec.ipAddressPools: [%s]", v.pool);
+		buf_printf(fix,
+			   "create an L2Advertisement with spec.ipAddressPools: [%s], or correct "
+			   "that field in an existing advertisement",
+			   v.pool);
 	} else if (v.l2 || v.bgp || v.rank == ARRAY_SIZE(reasons)) {
 		return explain_unreported(s, service, &v, why, fix);
 	} else {

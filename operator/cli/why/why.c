@@ -89,7 +89,7 @@ static void print_explanation(json_object *svc, json_object *state, const char *
 		return;
 	if (*kube_json_str(state, "why")) {
 		terminal_printf(stdout, "    NOT announced: %s\n", kube_json_str(state, "why"));
-		terminal_printf(stdout, "        %s\n", kube_json_str(state, "fix"));
+		terminal_printf(stdout, "        Fix: %s\n", kube_json_str(state, "fix"));
 	}
 	if (*kube_json_str(state, "externalIPConflict"))
 		terminal_printf(stdout, "    IP conflict: also in spec.externalIPs of %s\n",
@@ -115,6 +115,8 @@ static void print_explanation(json_object *svc, json_object *state, const char *
 /* Prints why this installation does not manage the Service, and returns the exit status. */
 static int explain_unmanaged(const struct cli_options *opt, const struct facts *f, const char *key)
 {
+	const char *class = *opt->lb_class ? opt->lb_class : facts_lb_class(f);
+
 	json_for_each (f->results[FACT_SERVICES].value, svc) {
 		_cleanup_free_ char *other =
 			kube_key(kube_meta_str(svc, "namespace"), kube_meta_str(svc, "name"));
@@ -128,14 +130,15 @@ static int explain_unmanaged(const struct cli_options *opt, const struct facts *
 					"an external IP\n",
 					key, type);
 		else
-			terminal_printf(stdout,
-					"%s has the loadBalancerClass \"%s\", but this "
-					"installation manages \"%s\" (--lb-class)\n",
-					key, json_str_at(svc, "spec", "loadBalancerClass"),
-					*opt->lb_class ? opt->lb_class : facts_lb_class(f));
+			terminal_printf(
+				stdout,
+				"%s is ignored: this installation manages only Services %s%s\n",
+				key,
+				*class ? "with loadBalancerClass " : "without a loadBalancerClass",
+				class);
 		return 1;
 	}
-	terminal_printf(stderr, "kubectl-metallb: there is no Service %s\n", key);
+	terminal_printf(stderr, "kubectl-metallb: Service %s not found\n", key);
 	return 2;
 }
 
