@@ -67,12 +67,8 @@ static bool should_save(const struct cache *w, const struct api_object *obj)
 	if (obj->kind == API_SECRET)
 		return cache_has_password_copies(w) ||
 		       strcmp(((const struct secret *)obj)->type, "kubernetes.io/basic-auth") == 0;
-	if (obj->kind != API_ENDPOINTSLICE)
-		return obj->kind != API_SERVICEBGPSTATUS && obj->kind != API_BGPSESSION &&
-		       obj->kind != API_CONFIGURATIONSTATE;
-	_cleanup_free_ char *service = cache_service_key(obj);
-
-	return kube_store_find(cache_store(w, API_SERVICE), service) != NULL;
+	return obj->kind != API_SERVICEBGPSTATUS && obj->kind != API_BGPSESSION &&
+	       obj->kind != API_CONFIGURATIONSTATE && !cache_is_unused_slice(w, obj);
 }
 
 static void kind_collect(struct snapshot_file *f, enum api_kind kind)

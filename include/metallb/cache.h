@@ -111,6 +111,12 @@ bool cache_is_mixed(const struct cache *c, usec_t now);
  */
 struct multimap_list cache_find_by_service(const struct cache *c, enum api_kind kind,
 					   const char *service);
+
+/*
+ * Reports whether `obj` is an EndpointSlice whose Service is not in the cache, typically because
+ * the Service is not of type LoadBalancer.
+ */
+bool cache_is_unused_slice(const struct cache *c, const struct api_object *obj);
 /* Returns the key of the Service that the object belongs to, or NULL. The caller frees the key. */
 char *cache_service_key(const struct api_object *obj);
 

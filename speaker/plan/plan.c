@@ -542,14 +542,14 @@ static bool handle_change(struct plan *p, enum api_kind kind, const char *key, c
 {
 	switch (kind) {
 	case API_SERVICE:
-		node_health_cache_changed(&p->nodes, kind, before, after);
+		node_health_cache_changed(&p->nodes, kind, key, before, after);
 		if (before && after)
 			services_updated(p->services, key, before, after, p->now);
 		else
 			services_changed(p->services, key, p->now);
 		return true;
 	case API_ENDPOINTSLICE:
-		node_health_cache_changed(&p->nodes, kind, before, after);
+		node_health_cache_changed(&p->nodes, kind, key, before, after);
 		return enqueue_services_of(p, before, after);
 	case API_NODE:
 		if (!node_changed(before, after))

@@ -8,6 +8,7 @@ import pathlib
 import time
 
 from tests.cluster import traffic
+from tests.e2e.failover_cases import firewall
 from tests.e2e.lab import SYSTEM
 from tests.e2e.test_bgp_speaker import (  # noqa: F401
     POOL4,
@@ -54,6 +55,15 @@ def wait_stale(lab, nodes, expected=True, timeout=30):
     )
 
 
+def wait_snapshots(lab):
+    """Waits until every speaker has written a snapshot that has all changes made so far."""
+    start = time.time()
+    files = lambda: [path for node in lab.cluster.nodes for path in node.state.glob("pods/*/volumes/state/snapshot")]  # noqa: E731
+    # A new object makes each speaker write a snapshot, even if its last one was already complete.
+    lab.custom("Community", "snapshot-marker", {"communities": []})
+    lab.wait(lambda: sum(path.stat().st_mtime > start for path in files()) >= len(lab.cluster.nodes), 30, "new snapshots")
+
+
 def serve_l2(lab, *names):
     """Creates layer 2 Services. Returns their VIPs once they are in every node's snapshot."""
     lab.pool()
@@ -62,7 +72,7 @@ def serve_l2(lab, *names):
         lab.backend(name)
         lab.service(name)
         lab.wait_single_owner(lab.wait_addresses(name)[0])
-    time.sleep(3)  # a snapshot is at most two seconds behind the speaker's cache
+    wait_snapshots(lab)
     return [lab.addresses(name)[0] for name in names]
 
 
@@ -82,6 +92,47 @@ def test_one_speaker(lab):
     lab.wait(lambda: not lab.cluster.client().arping(deleted), 10, "release of the deleted Service's VIP")
     assert time.monotonic() - start < 8
     assert lab.owner(remaining) == node
+
+
+def test_restored_speaker_stays_healthy(lab, router):  # noqa: F811
+    """The snapshot omits the EndpointSlices of other Service types. That must not make the speaker's cache look older
+    than the caches of its peers, or the speaker would withdraw its routes.
+    """
+    frr = router(families="4")
+    peer(lab, frr.machine.ip4, connectTime="1s")
+    (address,) = serve(lab, [POOL4], "SingleStack")
+    prefix, node = host_prefix(address), lab.cluster.nodes[0]
+    lab.wait(lambda: len(paths(frr, prefix)) == 3, 30, f"three paths for {prefix}")
+    # A Service that changes its type brings an existing EndpointSlice into the snapshot, or takes it out.
+    for name, old, new in ("promoted", "ClusterIP", "LoadBalancer"), ("demoted", "LoadBalancer", "NodePort"):
+        lab.service(name, type=old)
+        query = "-n", lab.namespace, "get", "endpointslices", "-o", "name", "-l", f"kubernetes.io/service-name={name}"
+        lab.wait(lambda: lab.cluster.kubectl(*query), 10, f"an EndpointSlice for {name}")  # noqa: B023
+        lab.api.patch("Service", name, {"spec": {"type": new}}, lab.namespace)
+    lab.wait_addresses("promoted")
+    lab.service("internal", type="ClusterIP")  # its EndpointSlice is newer than any in the snapshot
+    wait_snapshots(lab)
+    with api_outage(lab):
+        crash(lab, node)
+        wait_stale(lab, [node])
+        lab.wait(lambda: len(paths(frr, prefix)) == 3, 10, f"three paths for {prefix} again")
+        time.sleep(8)  # a stale cache becomes a fault after 5 s
+        assert len(paths(frr, prefix)) == 3
+
+
+def test_restored_speaker_notices_a_missed_endpoint_change(lab):
+    serve_l2(lab, "web")
+    node = lab.cluster.nodes[0]
+    start = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
+
+    def stale_nodes():
+        return {line["node"] for line in lab.node_transitions("Degraded") if line["ts"] >= start and "stale" in line["reason"]}
+
+    with firewall(node.ns, "output", f"tcp dport {lab.cluster.pod_api_port} reject with tcp reset"):
+        crash(lab, node)
+        wait_stale(lab, [node])
+        lab.api.patch("Deployment", "web", {"spec": {"replicas": 3}}, lab.namespace)
+        assert lab.wait(stale_nodes, 30, "a report of the stale cache") == {node.name}
 
 
 def test_one_resource_cannot_be_listed(lab):
@@ -126,7 +177,7 @@ def test_live_configuration_replaces_the_snapshot_atomically(lab):
     lab.service("web")
     (address,) = lab.wait_addresses("web")
     lab.wait_single_owner(address)
-    time.sleep(3)
+    wait_snapshots(lab)
     with api_outage(lab):
         for node in lab.cluster.nodes:
             crash(lab, node)
@@ -160,7 +211,7 @@ def test_bgp(lab, router):
         wait_sessions(lab, frr)
         prefix = host_prefix(address)
         lab.wait(lambda: len(paths(frr, prefix)) == 3, 10, f"three paths for {prefix}")
-        time.sleep(3)
+        wait_snapshots(lab)
         files = [path for node in lab.cluster.nodes for path in node.state.glob("pods/*/volumes/state/snapshot")]
         assert len(files) == 3
         for path in files:

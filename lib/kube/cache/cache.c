@@ -228,6 +228,15 @@ struct multimap_list cache_find_by_service(const struct cache *c, enum api_kind 
 	return multimap_find(&c->kinds[kind].by_service, service);
 }
 
+bool cache_is_unused_slice(const struct cache *c, const struct api_object *obj)
+{
+	if (obj->kind != API_ENDPOINTSLICE)
+		return false;
+	_cleanup_free_ char *service = cache_service_key(obj);
+
+	return !kube_store_find(cache_store(c, API_SERVICE), service);
+}
+
 /* ---- updates ---- */
 
 void cache_changed(struct cache *c, enum api_kind kind, const char *key, void *before, void *after)
