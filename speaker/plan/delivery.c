@@ -15,6 +15,11 @@ enum impairment delivery_impairment(const struct service_vip *v, const struct he
 {
 	const struct health *h = v->p->health;
 	unsigned faults = node->status.faults;
+	/*
+	 * These faults mean that the node may have missed the change at v->changed_at. This node's
+	 * own cache cannot have missed that change, although its kube-proxy can.
+	 */
+	unsigned frozen = faults & (node == health_self(h) ? FAULT_PROXY_DOWN : FAULTS_FROZEN);
 
 	if (faults & (FAULT_NODE_IP | FAULT_ISOLATED) ||
 	    path_has_failed(h, node->name, v->in->svc->obj.meta.namespace, &v->l2->ip))
@@ -25,7 +30,7 @@ enum impairment delivery_impairment(const struct service_vip *v, const struct he
 	 */
 	if (node->ip_unreachable && !is_ready(v->p, node) && is_ready(v->p, health_self(h)))
 		return IMPAIRED_FORWARDING;
-	if (faults & FAULTS_FROZEN && v->changed_at &&
+	if (frozen && v->changed_at &&
 	    v->changed_at > node->frozen_since - FAULT_DELAY - FAULT_MARGIN)
 		return IMPAIRED_OUTDATED;
 	return faults & (FAULTS_FROZEN | FAULT_PROXY_NOT_READY) ? IMPAIRED_AT_RISK : IMPAIRED_NOT;

@@ -16,6 +16,7 @@
 #include "metallb/kube_client.h"
 #include "metallb/xalloc.h"
 #include "speaker/layer2/arp.h"
+#include "speaker/plan/delivery.h"
 #include "speaker/plan/plan.h"
 #include "speaker/plan/record.h"
 #include "speaker/plan/sessions.h"
@@ -515,6 +516,26 @@ static void test_no_interface(void **ctx)
 	lab_free(lab);
 }
 
+/* A change that this node has received is no evidence that its own cache is outdated. */
+static void test_catching_up_does_not_impair_the_owner(void **ctx)
+{
+	struct lab *lab = lab_new();
+
+	run(lab, S);
+	struct health *h = plan_health(lab->plan);
+	const struct plan_context p = {.health = h, .cache = lab->cache};
+	const struct announce_service in = {.svc = cache_find(lab->cache, API_SERVICE, "d", "web")};
+	struct announce_l2_ip l2 = decision(lab)->l2.ips[0];
+	const struct service_vip v = {.p = &p, .in = &in, .l2 = &l2, .changed_at = lab->now};
+
+	(void)ctx;
+	health_set_status(h, (struct node_status){PHASE_READY, FAULT_STALE_CACHE}, lab->now);
+	assert_int_equal(delivery_impairment(&v, health_self(h)), IMPAIRED_AT_RISK);
+	health_set_status(h, (struct node_status){PHASE_READY, FAULT_PROXY_DOWN}, lab->now);
+	assert_int_equal(delivery_impairment(&v, health_self(h)), IMPAIRED_OUTDATED);
+	lab_free(lab);
+}
+
 /* ---- BGP ---- */
 
 static enum announce_reason bgp_reason_after_exchange(struct lab *lab, struct mesh *m)
@@ -797,6 +818,7 @@ int main(void)
 		cmocka_unit_test(test_address_in_use),
 		cmocka_unit_test(test_conflict),
 		cmocka_unit_test(test_no_interface),
+		cmocka_unit_test(test_catching_up_does_not_impair_the_owner),
 		cmocka_unit_test(test_bgp_waits_for_kube_proxy),
 		cmocka_unit_test(test_peers),
 		cmocka_unit_test(test_session_not_restored),
