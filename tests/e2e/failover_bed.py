@@ -175,6 +175,10 @@ class Bed:
             self.lab.wait_served(ip)
         self.wait(lambda: len(self.next_hops(self.bfd) & self.next_hops(self.graceful)) == 3, "routes from all nodes")
         self.wait_status(lambda _, output: re.search(r"^nodes +3 Up$", output, re.M), 60)
+        # For two minutes, conntrack would send a new connection from the port of a failed request to the same deleted pod.
+        for node in self.cluster.nodes:
+            for family in "ipv4", "ipv6":
+                node.ns.run(["conntrack", "-D", "-f", family, "-p", "tcp", "--state", "SYN_SENT"], check=False)  # fails if none matches
         if not owned():
             for selectors in [{"matchLabels": _only(self.owner)}], None:
                 self.advertise("lan", nodeSelectors=selectors)
