@@ -232,3 +232,16 @@ def test_why_reports_a_misspelled_annotation(lab):
     lab.wait_addresses("web")
     output = why(lab, f"{lab.namespace}/web").stdout
     assert output.count("did you mean metallb.io/loadBalancerIPs?") == 1, output
+
+
+def test_manifests_do_not_displace_existing_services(lab):
+    """A reapplied Service keeps its IP, and a new Service ranks behind one that is already pending."""
+    lab.pool(addresses=[lab.cluster.plan.pool4(0, 1)])
+    lab.service("held")
+    (address,) = lab.wait_addresses("held")
+    lab.service("waiting")
+    lab.wait_event("waiting", "AllocationFailed")
+    files = [system("IPAddressPool", "pool", addresses=[lab.cluster.plan.pool4(0, 2)]), *map(lab.service_object, ("new", "held"))]
+    planned = plan(lab, "-", stdin=json.dumps({"apiVersion": "v1", "kind": "List", "items": files}))
+    assert planned["held"]["addresses"] == [address]
+    assert len(planned["waiting"]["addresses"]) == 1 and planned["new"]["addresses"] == []

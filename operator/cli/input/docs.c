@@ -76,6 +76,27 @@ static void default_namespace(const struct docs *d, struct doc *doc)
 	doc->ns_is_assumed = true;
 }
 
+/*
+ * If the cluster already has the Service in `doc`, copies the status and creation time, which
+ * kubectl apply would preserve.
+ */
+static void inherit_status(const struct docs *d, const struct doc *doc)
+{
+	for (size_t i = 0; i < d->n; i++) {
+		const struct doc *old = &d->items[i];
+
+		if (!old->known || old->kind != API_SERVICE || strcmp(old->name, doc->name) != 0 ||
+		    strcmp(old->ns, doc->ns) != 0 || strcmp(old->file, "cluster") != 0)
+			continue;
+		json_object_object_add(doc->json, "status",
+				       json_object_get(kube_json_get(old->json, "status")));
+		json_object_object_add(
+			kube_json_get(doc->json, "metadata"), "creationTimestamp",
+			json_object_get(json_at(old->json, "metadata", "creationTimestamp")));
+		return;
+	}
+}
+
 void docs_add(struct docs *d, json_object *json, const char *file, size_t line)
 {
 	json_object *meta = kube_json_get(json, "metadata");
@@ -98,6 +119,8 @@ void docs_add(struct docs *d, json_object *json, const char *file, size_t line)
 	default_namespace(d, &doc);
 	if (doc.known && doc.kind == API_NAMESPACE && !d->stored)
 		api_label_namespace(json);
+	if (doc.known && doc.kind == API_SERVICE && *doc.name && !d->stored)
+		inherit_status(d, &doc);
 	ARRAY_GROW(d->items, d->n, d->cap);
 	d->items[d->n++] = doc;
 }

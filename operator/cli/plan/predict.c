@@ -229,7 +229,8 @@ static void set_node_addresses(struct planner *m)
 struct ranked {
 	const struct service *svc;
 	int64_t precedence;
-	size_t index; /* position in the input */
+	usec_t created; /* USEC_NEVER if the Service does not exist yet */
+	size_t index;   /* position in the input; the API server lists objects by key */
 };
 
 static int ranked_cmp(const void *a, const void *b)
@@ -238,8 +239,8 @@ static int ranked_cmp(const void *a, const void *b)
 
 	if (x->precedence != y->precedence)
 		return x->precedence < y->precedence ? -1 : 1;
-	if (x->svc->obj.meta.created != y->svc->obj.meta.created)
-		return x->svc->obj.meta.created < y->svc->obj.meta.created ? -1 : 1;
+	if (x->created != y->created)
+		return x->created < y->created ? -1 : 1;
 	return (x->index > y->index) - (x->index < y->index);
 }
 
@@ -252,7 +253,8 @@ static const struct ranked *services_in_order(struct planner *m)
 	for (size_t i = 0; i < n; i++) {
 		const struct service *svc = m->lists.items[API_SERVICE][i];
 
-		order[i] = (struct ranked){svc, balancers_precedence(svc), i};
+		order[i] = (struct ranked){svc, balancers_precedence(svc),
+					   svc->obj.meta.created ?: USEC_NEVER, i};
 	}
 	qsort(order, n, sizeof(*order), ranked_cmp);
 	return order;
