@@ -106,6 +106,9 @@ static const char *pending_fix(const char *reason)
 		{"not selected", FIX_SELECTION},
 		{"serviceAllocation does not select", FIX_SELECTION},
 		{" does not exist", "correct metallb.io/address-pool, or create that pool"},
+		{"avoidAddresses",
+		 "request another IP, or remove the IP from the pool's spec.avoidAddresses"},
+		{"avoidBuggyIPs", "request an IP that does not end in .0 or .255"},
 		{"is not in any pool", "request an IP that is in an IPAddressPool"},
 		{"is not an IP address",
 		 "correct metallb.io/loadBalancerIPs or spec.loadBalancerIP"},
@@ -394,7 +397,8 @@ void check_sessions(struct checker *d)
 	if (s->n_sessions == 0 && s->n_up > 0)
 		check_report(d, OK, NULL, "all %zu sessions are up", s->n_up);
 	else if (s->n_sessions == 0)
-		check_report(d, OK, NULL, "%zu BGPPeers, no speaker reports a session that is down",
+		check_report(d, OK, NULL,
+			     "no speaker reports a session that is down (BGPPeers: %zu)",
 			     json_count(d->f->results[FACT_PEERS].value));
 }
 
