@@ -318,6 +318,15 @@ class Lab:
             served = lambda: node.ns.run(["curl", "-gsfm1", url], check=False).returncode == 0  # noqa: B023, E731
             self.wait(served, timeout, f"{address} served on {node.name}")
 
+    def wait_forwarded(self, address, timeout=30):
+        """Like wait_served(), for a BGP VIP to which the nodes have no route. A speaker can advertise a new VIP before
+        kube-proxy has its rules.
+        """
+        client = self.cluster.client("forwarding-check")
+        for node in self.cluster.nodes:
+            client.ns.ip(f"route replace {address} via {node.plan.ip6 if ':' in address else node.plan.ip4}")
+            self.wait(lambda: client.curl(address, timeout=1), timeout, f"{address} served through {node.name}")
+
 
 def in_range(address, text):
     """Returns whether an IP is in a "first-last" range or a CIDR."""

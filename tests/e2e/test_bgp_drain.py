@@ -47,6 +47,7 @@ def advertise_service(lab, router, **spec):  # noqa: F811
     wait_sessions(lab, frr)
     prefix = host_prefix(address)
     lab.wait(lambda: len(hops(frr, prefix)) == len(kernel_hops(frr, address)) == 3, 10, f"three paths for {prefix}")
+    lab.wait_forwarded(address)
     return frr, address, prefix
 
 

@@ -183,6 +183,7 @@ def test_three_speakers_one_router(frr_backend, lab, router):
             assert path["origin"] == "IGP"
         assert global_hops(paths(frr, prefix)) == hops
         lab.wait(lambda: len(kernel_hops(frr, address)) == 3, 10, f"ECMP for {prefix} in the kernel")
+        lab.wait_forwarded(address)
         assert frr.machine.curl(address) is not None
     check_forwarding(lab, frr.machine, addresses)
     lab.wait(lambda: set(statuses(lab)) == nodes, 10, "a ServiceBGPStatus for each node")

@@ -118,6 +118,7 @@ def loads(lab, router):  # noqa: F811
     wait_sessions(lab, frr)
     for address in addresses["routed"]:
         lab.wait(lambda a=address: len(kernel_hops(frr, f"{a}/32")) == 3, 20, f"three next hops for {address}")
+        lab.wait_forwarded(address)
     for address in addresses["near"]:
         lab.wait_single_owner(address)
 
