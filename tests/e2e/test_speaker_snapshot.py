@@ -7,6 +7,8 @@ import contextlib
 import pathlib
 import time
 
+import pytest
+
 from tests.cluster import traffic
 from tests.e2e.failover_cases import firewall
 from tests.e2e.lab import SYSTEM
@@ -16,12 +18,22 @@ from tests.e2e.test_bgp_speaker import (  # noqa: F401
     host_prefix,
     paths,
     peer,
+    replace_speaker,
     router,
     serve,
+    speakers_on,
     wait_sessions,
 )
 
 PASSWORD = "open-sesame"
+
+
+@pytest.fixture(autouse=True)
+def _reset_crash_backoff(lab):
+    """Replaces speakers that earlier tests have killed, because each crash doubles a container's restart delay."""
+    for node in lab.cluster.nodes:
+        if speakers_on(lab.cluster, node)[0]["status"]["containerStatuses"][0]["restartCount"] > 1:
+            replace_speaker(lab.cluster, node)
 
 
 @contextlib.contextmanager
