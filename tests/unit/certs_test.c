@@ -12,6 +12,7 @@
 
 #include "metallb/xalloc.h"
 #include "operator/webhook/certs.h"
+#include "tests/unit/fields.h"
 
 #define DAY ((int64_t)86400)
 #define T0  ((int64_t)1700000000)
@@ -273,8 +274,23 @@ static void test_encode(void **state)
 	certs_encode_data(&c, &out);
 	assert_string_equal(buf_str(&out), "\"ca.crt\":\"YQ==\","
 					   "\"tls.crt\":\"Y2Nj\",\"tls.key\":\"\"");
-	assert_true(certs_equal(&c, &c));
-	assert_false(certs_equal(&c, &(struct certs){0}));
+}
+
+static void test_equal_compares_each_field(void **state)
+{
+	struct certs a = {.ca_crt = "a", .ca_key = "b", .tls_crt = "c", .tls_key = "d"}, b = a;
+	const struct field fields[] = {
+		FIELD_TO(struct certs, ca_crt, "aa"),
+		FIELD_TO(struct certs, ca_crt, NULL),
+		FIELD_IGNORED(struct certs, ca_key, "never stored in the Secret"),
+		FIELD_TO(struct certs, tls_crt, "cc"),
+		FIELD_TO(struct certs, tls_key, "dd"),
+		FIELD(struct certs, ca_key_exposed),
+	};
+
+	(void)state;
+	FIELDS_CHECK(&b, fields, certs_equal(&a, &b));
+	assert_true(certs_equal(&(struct certs){.tls_key = ""}, &(struct certs){0}));
 }
 
 int main(void)
@@ -286,6 +302,7 @@ int main(void)
 		cmocka_unit_test(test_repair),
 		cmocka_unit_test(test_bounded),
 		cmocka_unit_test(test_encode),
+		cmocka_unit_test(test_equal_compares_each_field),
 		cmocka_unit_test(test_renew_without_ca_key),
 	};
 
