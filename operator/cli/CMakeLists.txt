@@ -41,7 +41,7 @@ add_executable(kubectl-metallb
   model/fetch.c model/watch.c output/print.c output/terminal.c plan/plan.c plan/text.c
   rebalance/rebalance.c remove/remove.c status/status.c validate/validate.c wait/wait.c why/explain.c
   why/why.c ${CMAKE_CURRENT_BINARY_DIR}/embedded_page.c ${CMAKE_CURRENT_BINARY_DIR}/embedded_rbac.c)
-target_link_libraries(kubectl-metallb PRIVATE cli_vip_core bundle_core dashboard_access cli_options_core cli_model_core legacy_config_core render_core webhook_rules admit_core operator_core
+target_link_libraries(kubectl-metallb PRIVATE cli_vip_core bundle_core dashboard_access cli_options_core cli_model_core legacy_config_core render_core registration_core admit_core operator_core
   announce config api yaml kube PkgConfig::JSONC PkgConfig::ZLIB ev)
 if(METALLB_STATIC)
   target_sources(kubectl-metallb PRIVATE static_resolver.c)

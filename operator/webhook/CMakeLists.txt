@@ -6,9 +6,10 @@ add_library(admit_core STATIC json_superset.c convert.c admission/admit.c admiss
   admission/admit_metallb.c admission/admit_use.c admission/review.c admission/review_wait.c)
 target_link_libraries(admit_core PUBLIC config api base PkgConfig::JSONC)
 
-add_library(webhook_rules STATIC webhook_rules.c)
-target_link_libraries(webhook_rules PUBLIC admit_core operator_certs)
+# The webhook table and the stages of its registration.
+add_library(registration_core STATIC registration.c webhook_rules.c)
+target_link_libraries(registration_core PUBLIC admit_core kube_core)
 
 add_library(operator_webhook STATIC webhook.c webhook_certs.c webhook_manager.c
   webhook_register.c webhook_store.c)
-target_link_libraries(operator_webhook PUBLIC webhook_rules serve_metrics serve cache kube PRIVATE ev)
+target_link_libraries(operator_webhook PUBLIC registration_core operator_certs serve_metrics serve cache kube PRIVATE ev)

@@ -1,0 +1,294 @@
+#include "operator/webhook/registration.h"
+
+#include <json-c/json.h>
+#include <string.h>
+
+#include "metallb/xalloc.h"
+#include "operator/webhook/json_superset.h"
+#include "operator/webhook/webhook_rules.h"
+
+#define RESYNC_INTERVAL (1 * USEC_PER_SEC)
+#define FAIL_OPEN_TIME  (5 * USEC_PER_SEC) /* time with failurePolicy Ignore before Fail */
+/* How long the API server may keep using a replaced CA bundle. */
+#define CA_PROPAGATION_TIME (10 * USEC_PER_SEC)
+/* Delay before unregistering after the webhook Deployment is deleted or scaled to 0. */
+#define UNREGISTER_DELAY (5 * USEC_PER_SEC)
+/*
+ * Delay before re-creating a deleted ValidatingWebhookConfiguration. Uninstalling deletes that
+ * object shortly before it deletes the operator, so re-creating it at once would leave it behind.
+ */
+#define RESTORE_DELAY (10 * USEC_PER_SEC)
+#define FIELD_MANAGER "metallb-operator"
+
+static int64_t number(struct json_object *o, const char *name)
+{
+	return json_object_get_int64(kube_json_get(o, name));
+}
+
+/* ---- trusted CA bundle ---- */
+
+static void replace(char **text, const char *with)
+{
+	free(*text);
+	*text = with ? xstrdup(with) : NULL;
+}
+
+/*
+ * Marks a CA bundle as trusted once admission and conversion have both used it for
+ * CA_PROPAGATION_TIME. The first bundle observed is trusted immediately. Returns true if the
+ * trusted bundle changed.
+ */
+static bool update_trusted_bundle(struct registration *r, const struct registration_input *in)
+{
+	_cleanup_free_ char *a = webhook_json_bundle(in->configuration);
+	_cleanup_free_ char *b = webhook_json_conversion_bundle(in->crd);
+
+	if (!a || (b && strcmp(a, b) != 0)) {
+		replace(&r->candidate, NULL);
+		return false;
+	}
+	if (!r->candidate || strcmp(r->candidate, a) != 0) {
+		bool first = !r->trusted;
+
+		replace(&r->candidate, a);
+		r->candidate_since = first ? in->now - CA_PROPAGATION_TIME : in->now;
+	}
+	if (in->now - r->candidate_since < CA_PROPAGATION_TIME ||
+	    (r->trusted && strcmp(r->trusted, r->candidate) == 0))
+		return false;
+	replace(&r->trusted, r->candidate);
+	return true;
+}
+
+bool registration_observe(struct registration *r, const struct registration_input *in)
+{
+	r->server_was_ready |= number(kube_json_get(in->server, "status"), "readyReplicas") > 0;
+	return update_trusted_bundle(r, in);
+}
+
+/* ---- desired state ---- */
+
+static bool has_ready_address(struct json_object *endpoints)
+{
+	struct json_object *subsets = kube_json_get(endpoints, "subsets");
+
+	if (!json_object_is_type(subsets, json_type_array))
+		return false;
+	for (size_t i = 0; i < json_object_array_length(subsets); i++) {
+		struct json_object *list =
+			kube_json_get(json_object_array_get_idx(subsets, i), "addresses");
+
+		if (json_object_is_type(list, json_type_array) &&
+		    json_object_array_length(list) > 0)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Returns whether the ValidatingWebhookConfiguration is ours or absent. MetalLB's has the same
+ * name, but no owner reference.
+ */
+static bool is_ours(struct json_object *configuration)
+{
+	struct json_object *owners =
+		kube_json_get(kube_json_get(configuration, "metadata"), "ownerReferences");
+
+	return !configuration || (json_object_is_type(owners, json_type_array) &&
+				  json_object_array_length(owners) > 0);
+}
+
+/* Reports whether registration has reached the failurePolicy Fail stage. */
+static bool is_established(struct registration *r, const struct registration_input *in)
+{
+	if (strcmp(webhook_json_policy(in->configuration), "Fail") == 0)
+		return true;
+	if (!r->has_endpoint || !in->configuration) {
+		r->established_at = 0;
+		return false;
+	}
+	if (!r->established_at)
+		r->established_at = in->now + FAIL_OPEN_TIME;
+	return in->now >= r->established_at;
+}
+
+/* Reports whether the webhook Deployment has been absent or scaled to 0 for UNREGISTER_DELAY. */
+static bool is_scaled_down(struct registration *r, const struct registration_input *in)
+{
+	if (!*in->options->server || number(kube_json_get(in->server, "spec"), "replicas") > 0)
+		r->scaled_down_since = 0;
+	else if (r->scaled_down_since == 0)
+		r->scaled_down_since = in->now;
+	return r->scaled_down_since > 0 && in->now - r->scaled_down_since >= UNREGISTER_DELAY;
+}
+
+static bool may_write(const struct registration *r, const struct registration_input *in)
+{
+	return r->stopping || in->is_leader;
+}
+
+/* ---- ValidatingWebhookConfiguration ---- */
+
+static struct webhook_target target(const struct registration *r,
+				    const struct registration_input *in)
+{
+	return (struct webhook_target){
+		.ns = in->options->ns,
+		.ns_uid = r->ns_uid,
+		.service = in->options->service_name,
+		.ca_bundle = in->ca_bundle,
+		.fail_closed = r->established && !in->options->fail_open,
+	};
+}
+
+static bool is_up_to_date(struct json_object *actual, const struct buf *desired)
+{
+	struct json_object *w = json_tokener_parse(buf_str(desired));
+	bool ok;
+
+	json_object_object_del(w, "apiVersion"); /* List items lack apiVersion and kind. */
+	json_object_object_del(w, "kind");
+	ok = json_is_superset(actual, w);
+	json_object_put(w);
+	return ok;
+}
+
+static void fetch(struct registration *r, struct write_request *request,
+		  const struct kube_resource *resource, const char *ns, const char *name)
+{
+	r->last_fetched = resource;
+	request->verb = WRITER_GET;
+	request->ref = (struct kube_ref){resource, ns, name, NULL};
+}
+
+/*
+ * Deletes the ValidatingWebhookConfiguration so that an unreachable webhook does not block writes.
+ */
+static void unregister(struct registration *r, const struct registration_input *in,
+		       struct write_request *request)
+{
+	r->has_endpoint = false;
+	r->restore_at = 0;
+	if (!in->configuration)
+		return;
+	request->log_message = r->stopping ? "webhook: unregistering because this pod's Deployment "
+					     "was deleted or scaled to 0"
+					   : "webhook: unregistering because the webhook "
+					     "Deployment was deleted or scaled to 0";
+	request->verb = WRITER_DELETE;
+}
+
+static void write_configuration(const struct registration *r, const struct registration_input *in,
+				struct write_request *request)
+{
+	struct webhook_target t = target(r, in);
+
+	if (!in->configuration && !r->has_endpoint)
+		return;
+	webhook_rules_format(&t, &request->body);
+	if (is_up_to_date(in->configuration, &request->body))
+		return;
+	request->log_message = t.fail_closed ? "webhook: registering with failurePolicy Fail"
+					     : "webhook: registering with failurePolicy Ignore";
+	request->verb = WRITER_APPLY;
+	request->manager = FIELD_MANAGER;
+	request->force = true;
+}
+
+void registration_next(struct registration *r, const struct registration_input *in,
+		       struct write_request *request)
+{
+	const struct webhook_options *o = in->options;
+	bool no_server;
+
+	request->requeue_at = in->now + RESYNC_INTERVAL;
+	request->ref =
+		(struct kube_ref){&kube_validating_webhooks, NULL, WEBHOOK_CONFIGURATION, NULL};
+	r->unregistering = r->established = false;
+	if (!may_write(r, in))
+		return;
+	if (r->stopping && *o->deployment && !r->deployment_fetched) {
+		fetch(r, request, &kube_deployments, o->ns, o->deployment);
+		return;
+	}
+	no_server = r->stopping ? r->uninstalling : is_scaled_down(r, in);
+	r->unregistering = no_server && is_ours(in->configuration);
+	if (r->unregistering)
+		unregister(r, in, request);
+	if (no_server || r->stopping || !in->ca_bundle)
+		return;
+	if (in->configuration)
+		r->restore_at = in->now + RESTORE_DELAY;
+	else if (in->now < r->restore_at)
+		return;
+	if (!r->ns_uid) {
+		fetch(r, request, &kube_namespaces, NULL, o->ns);
+		return;
+	}
+	r->established = is_established(r, in);
+	if (!r->established && in->now >= r->poll_at) {
+		r->poll_at = in->now + RESYNC_INTERVAL;
+		fetch(r, request, &kube_endpoints, o->ns, o->service_name);
+	} else {
+		write_configuration(r, in, request);
+	}
+}
+
+/* ---- CRD conversion ---- */
+
+void registration_next_crd(const struct registration *r, const struct registration_input *in,
+			   struct write_request *request)
+{
+	struct json_object *crd = in->crd;
+	struct json_object *conversion = kube_json_get(kube_json_get(crd, "spec"), "conversion");
+
+	request->ref = (struct kube_ref){&kube_crds, NULL, WEBHOOK_CRD, NULL};
+	if (!crd || !may_write(r, in))
+		return;
+	if (r->unregistering && strcmp(kube_json_str(conversion, "strategy"), "Webhook") == 0) {
+		request->verb = WRITER_MERGE_PATCH;
+		buf_add_str(&request->body, webhook_conversion_none);
+	} else if (r->established && in->ca_bundle) {
+		struct webhook_target t = target(r, in);
+
+		webhook_conversion_format(&t, &request->body);
+		if (!is_up_to_date(crd, &request->body)) {
+			request->log_message = "webhook: registering BGPPeer conversion";
+			request->verb = WRITER_MERGE_PATCH;
+		}
+	}
+}
+
+/* ---- results ---- */
+
+/* Reports whether the Deployment is absent, terminating or scaled to 0, so no pod takes over. */
+static bool is_uninstalling(const struct kube_result *result)
+{
+	struct json_object *replicas =
+		kube_json_get(kube_json_get(result->body, "spec"), "replicas");
+
+	if (!result->ok)
+		return result->status == 404;
+	return *kube_meta_str(result->body, "deletionTimestamp") ||
+	       (json_object_is_type(replicas, json_type_int) && json_object_get_int(replicas) == 0);
+}
+
+void registration_fetched(struct registration *r, const struct kube_result *result)
+{
+	if (r->last_fetched == &kube_endpoints) {
+		r->has_endpoint = result->ok && has_ready_address(result->body);
+	} else if (r->last_fetched == &kube_deployments) {
+		r->deployment_fetched = true;
+		r->uninstalling = is_uninstalling(result);
+	} else if (result->ok) {
+		replace(&r->ns_uid, kube_meta_str(result->body, "uid"));
+	}
+}
+
+void registration_fini(struct registration *r)
+{
+	free(r->ns_uid);
+	free(r->candidate);
+	free(r->trusted);
+	*r = (struct registration){0};
+}

@@ -1,0 +1,72 @@
+/*
+ * Decides how to register the webhooks with the API server. No I/O.
+ *
+ * Registration has stages so that it never breaks an installation: it waits until the Service has
+ * a ready endpoint, uses failurePolicy Ignore while the endpoint propagates to the nodes, and then
+ * switches to Fail. A registration that already uses Fail skips the stages. The Namespace owns the
+ * ValidatingWebhookConfiguration, which is garbage collected with it.
+ */
+#ifndef OPERATOR_WEBHOOK_REGISTRATION_H
+#define OPERATOR_WEBHOOK_REGISTRATION_H
+
+#include "metallb/writer.h"
+#include "operator/webhook/webhook.h"
+
+/* The cached objects and the state of this replica. Everything is borrowed. */
+struct registration_input {
+	const struct webhook_options *options;
+	/* Each object is NULL if it does not exist. */
+	struct json_object *configuration; /* WEBHOOK_CONFIGURATION */
+	struct json_object *crd;           /* WEBHOOK_CRD */
+	struct json_object *server;        /* the Deployment options->server */
+	const char *ca_bundle; /* PEM, "" if it is injected externally, or NULL if not ready */
+	bool is_leader;
+	usec_t now;
+};
+
+/* The progress of the registration. A zeroed struct is the initial state. */
+struct registration {
+	char *ns_uid; /* NULL until the Namespace has been fetched */
+	/*
+	 * `unregistering` removes the webhooks and disables conversion in the BGPPeer CRD.
+	 * `established` means that the webhook has been served long enough for failurePolicy Fail,
+	 * and enables conversion. If neither flag is set, the CRD is left unchanged.
+	 */
+	bool unregistering, established;
+	bool has_endpoint;
+	bool server_was_ready;    /* the webhook Deployment has had a ready pod since startup */
+	usec_t poll_at;           /* time of the next Endpoints poll */
+	usec_t scaled_down_since; /* when the webhook Deployment lost its replicas, or 0 */
+	usec_t restore_at;        /* earliest time to create a missing registration */
+	usec_t established_at;    /* when to switch from Ignore to Fail; 0 if not scheduled */
+	/* The CA bundle that is registered for both admission and conversion, and since when. */
+	char *candidate;
+	usec_t candidate_since;
+	char *trusted; /* the last candidate that has had time to take effect, or NULL */
+	const struct kube_resource *last_fetched; /* the resource of the last GET */
+	/*
+	 * Shutdown progress: the caller has set `stopping`; this pod's Deployment has been fetched;
+	 * that Deployment is deleted or scaled to 0.
+	 */
+	bool stopping, deployment_fetched, uninstalling;
+};
+
+void registration_fini(struct registration *r);
+/*
+ * Updates `trusted` and `server_was_ready`, on the leader and on standby replicas alike. Returns
+ * true if `trusted` changed.
+ */
+bool registration_observe(struct registration *r, const struct registration_input *in);
+/*
+ * Fills in the next request for the ValidatingWebhookConfiguration, if any, and the time to call
+ * again. Pass the result of a GET to registration_fetched().
+ */
+void registration_next(struct registration *r, const struct registration_input *in,
+		       struct write_request *request);
+/* Fills in the next request for the BGPPeer CRD, if any. Call it after registration_next(). */
+void registration_next_crd(const struct registration *r, const struct registration_input *in,
+			   struct write_request *request);
+/* Records the result of the GET that registration_next() requested last. */
+void registration_fetched(struct registration *r, const struct kube_result *result);
+
+#endif

@@ -1,0 +1,428 @@
+/*
+ * The stages of the webhook registration, run against a minimal model of the API server.
+ */
+#include "operator/webhook/registration.h"
+
+#include <json-c/json.h>
+#include <string.h>
+
+#include "metallb/xalloc.h"
+#include "operator/webhook/webhook_rules.h"
+#include "tests/unit/helpers.h"
+
+#define SECOND USEC_PER_SEC
+
+static const char ready_endpoints[] = "{'subsets':[{},{'addresses':[{'ip':'10.1.0.7'}]}]}";
+
+struct fixture {
+	struct webhook_options options;
+	struct registration_input in; /* owns its JSON objects */
+	struct registration state;
+	/* The replies to GET requests. NULL fails with `error_status`. */
+	const char *namespace, *endpoints, *deployment;
+	int error_status;
+	unsigned writes, endpoint_polls, trusted_changes;
+};
+
+static void set_object(struct json_object **object, const char *text)
+{
+	json_object_put(*object);
+	*object = text ? json_tokener_parse(text) : NULL;
+	assert_true(*object || !text);
+}
+
+static void reply_to_get(struct fixture *f, const struct kube_ref *ref)
+{
+	struct kube_result result = {0};
+
+	if (ref->resource == &kube_namespaces) {
+		assert_string_equal(ref->name, "lb");
+		set_object(&result.body, f->namespace);
+	} else if (ref->resource == &kube_endpoints) {
+		assert_string_equal(ref->name, "webhook-service");
+		set_object(&result.body, f->endpoints);
+		f->endpoint_polls++;
+	} else {
+		assert_ptr_equal(ref->resource, &kube_deployments);
+		assert_string_equal(ref->name, "controller");
+		set_object(&result.body, f->deployment);
+	}
+	result.ok = result.body != NULL;
+	result.status = result.ok ? 200 : f->error_status;
+	registration_fetched(&f->state, &result);
+	json_object_put(result.body);
+}
+
+/* Executes and releases a request. Returns false if there was nothing to do. */
+static bool execute(struct fixture *f, struct write_request *request)
+{
+	enum write_verb verb = request->verb;
+
+	if (verb == WRITER_GET) {
+		reply_to_get(f, &request->ref);
+	} else if (verb == WRITER_MERGE_PATCH) {
+		assert_ptr_equal(request->ref.resource, &kube_crds);
+		assert_string_equal(request->ref.name, WEBHOOK_CRD);
+		set_object(&f->in.crd, buf_str(&request->body));
+		f->writes++;
+	} else if (verb != WRITER_NONE) {
+		assert_ptr_equal(request->ref.resource, &kube_validating_webhooks);
+		assert_string_equal(request->ref.name, WEBHOOK_CONFIGURATION);
+		assert_true(verb == WRITER_DELETE || (verb == WRITER_APPLY && request->force));
+		set_object(&f->in.configuration,
+			   verb == WRITER_APPLY ? buf_str(&request->body) : NULL);
+		/* Like the items of a list, cached objects have no kind. */
+		if (f->in.configuration)
+			json_object_object_del(f->in.configuration, "kind");
+		f->writes++;
+	}
+	buf_fini(&request->body);
+	return verb != WRITER_NONE;
+}
+
+/* Advances the clock and reconciles until nothing is left to do. A failed GET may repeat. */
+static void run_after(struct fixture *f, usec_t delay)
+{
+	bool busy = true;
+
+	f->in.now += delay;
+	for (int i = 0; busy && i < 8; i++) {
+		struct write_request request = {0}, crd_request = {0};
+
+		f->trusted_changes += registration_observe(&f->state, &f->in);
+		registration_next(&f->state, &f->in, &request);
+		assert_int_equal(request.requeue_at, f->in.now + SECOND);
+		busy = execute(f, &request);
+		registration_next_crd(&f->state, &f->in, &crd_request);
+		busy |= execute(f, &crd_request);
+	}
+}
+
+static void assert_state(const struct fixture *f, const char *policy, const char *conversion)
+{
+	struct json_object *spec = kube_json_get(f->in.crd, "spec");
+
+	assert_string_equal(webhook_json_policy(f->in.configuration), policy);
+	assert_string_equal(kube_json_str(kube_json_get(spec, "conversion"), "strategy"),
+			    conversion);
+}
+
+static void establish(struct fixture *f)
+{
+	run_after(f, 0);
+	run_after(f, 5 * SECOND);
+	assert_state(f, "Fail", "Webhook");
+	f->writes = 0;
+}
+
+static int setup(void **state)
+{
+	struct fixture *f = xcalloc(1, sizeof(*f));
+
+	f->options = (struct webhook_options){.ns = "lb",
+					      .service_name = "webhook-service",
+					      .deployment = "controller",
+					      .server = "webhook-server"};
+	f->in = (struct registration_input){
+		.options = &f->options, .ca_bundle = "old", .is_leader = true, .now = 100 * SECOND};
+	set_object(&f->in.crd, webhook_conversion_none);
+	set_object(&f->in.server, "{'spec':{'replicas':1}}");
+	f->namespace = "{'metadata':{'uid':'ns-uid'}}";
+	f->endpoints = ready_endpoints;
+	f->error_status = 404;
+	*state = f;
+	return 0;
+}
+
+static int teardown(void **state)
+{
+	struct fixture *f = *state;
+
+	json_object_put(f->in.configuration);
+	json_object_put(f->in.crd);
+	json_object_put(f->in.server);
+	registration_fini(&f->state);
+	free(f);
+	return 0;
+}
+
+static void test_stages(void **state)
+{
+	struct fixture *f = *state;
+
+	run_after(f, 0);
+	assert_state(f, "Ignore", "None");
+	run_after(f, 5 * SECOND - 1);
+	assert_state(f, "Ignore", "None");
+	run_after(f, 1);
+	assert_state(f, "Fail", "Webhook");
+	assert_non_null(strstr(json_object_to_json_string(f->in.configuration), "ns-uid"));
+	f->endpoint_polls = 0;
+	run_after(f, 60 * SECOND);
+	assert_int_equal(f->writes, 3);
+	assert_int_equal(f->endpoint_polls, 0);
+}
+
+static void test_only_deletion_webhooks_fail_open(void **state)
+{
+	struct fixture *f = *state;
+	struct json_object *webhooks;
+
+	establish(f);
+	webhooks = kube_json_get(f->in.configuration, "webhooks");
+	assert_int_equal(json_object_array_length(webhooks), 9);
+	for (size_t i = 0; i < 9; i++) {
+		struct json_object *w = json_object_array_get_idx(webhooks, i);
+		bool deletes = strstr(json_object_to_json_string(w), "DELETE");
+
+		assert_string_equal(kube_json_str(w, "failurePolicy"), deletes ? "Ignore" : "Fail");
+	}
+}
+
+static void test_fail_open_option(void **state)
+{
+	struct fixture *f = *state;
+
+	f->options.fail_open = true;
+	run_after(f, 0);
+	run_after(f, 60 * SECOND);
+	assert_state(f, "Ignore", "Webhook");
+}
+
+static void test_waits_for_a_ready_endpoint(void **state)
+{
+	static const char *const unready[] = {NULL,
+					      "{}",
+					      "{'subsets':[]}",
+					      "{'subsets':7}",
+					      "{'subsets':[{'addresses':[]}]}",
+					      "{'subsets':[{'notReadyAddresses':[{}]}]}"};
+	struct fixture *f = *state;
+
+	for (size_t i = 0; i < ARRAY_SIZE(unready); i++) {
+		f->endpoints = unready[i];
+		run_after(f, SECOND);
+		assert_int_equal(f->endpoint_polls, i + 1);
+		assert_int_equal(f->writes, 0);
+	}
+	f->endpoints = "{'subsets':[{'addresses':[{}]}]}";
+	run_after(f, SECOND - 1);
+	assert_state(f, "", "None");
+	run_after(f, 1);
+	assert_state(f, "Ignore", "None");
+}
+
+static void test_lost_endpoint_restarts_the_wait(void **state)
+{
+	struct fixture *f = *state;
+
+	run_after(f, 0);
+	f->endpoints = "{}";
+	run_after(f, 4 * SECOND);
+	f->endpoints = ready_endpoints;
+	run_after(f, 4 * SECOND);
+	run_after(f, 5 * SECOND - 1);
+	assert_state(f, "Ignore", "None");
+	run_after(f, 1);
+	assert_state(f, "Fail", "Webhook");
+}
+
+static void test_new_leader_skips_the_stages(void **state)
+{
+	struct fixture *f = *state;
+
+	establish(f);
+	registration_fini(&f->state);
+	f->endpoints = "{}";
+	run_after(f, SECOND);
+	assert_int_equal(f->writes, 0);
+}
+
+static void test_preconditions(void **state)
+{
+	struct fixture *f = *state;
+
+	f->in.is_leader = false;
+	run_after(f, SECOND);
+	f->in.is_leader = true;
+	f->in.ca_bundle = NULL;
+	run_after(f, SECOND);
+	f->in.ca_bundle = "";
+	f->namespace = NULL;
+	run_after(f, SECOND);
+	assert_int_equal(f->writes, 0);
+	f->namespace = "{'metadata':{'uid':'ns-uid'}}";
+	establish(f);
+	assert_null(webhook_json_bundle(f->in.configuration));
+}
+
+static void test_former_leader_leaves_the_crd_alone(void **state)
+{
+	struct fixture *f = *state;
+	struct write_request request = {0};
+
+	establish(f);
+	set_object(&f->in.crd, webhook_conversion_none);
+	f->in.is_leader = false;
+	registration_next_crd(&f->state, &f->in, &request);
+	assert_false(execute(f, &request));
+}
+
+static void test_deleted_configuration_is_restored_after_a_delay(void **state)
+{
+	struct fixture *f = *state;
+
+	establish(f);
+	set_object(&f->in.configuration, NULL);
+	run_after(f, 10 * SECOND - 1);
+	assert_int_equal(f->writes, 0);
+	run_after(f, 1);
+	assert_state(f, "Ignore", "Webhook");
+}
+
+static void test_server_scaled_down(void **state)
+{
+	struct fixture *f = *state;
+
+	establish(f);
+	set_object(&f->in.server, NULL);
+	run_after(f, SECOND);
+	set_object(&f->in.server, "{'spec':{'replicas':1}}");
+	run_after(f, 4 * SECOND);
+	set_object(&f->in.server, "{'spec':{'replicas':0}}");
+	run_after(f, SECOND);
+	run_after(f, 5 * SECOND - 1);
+	assert_state(f, "Fail", "Webhook");
+	run_after(f, 1);
+	assert_state(f, "", "None");
+	assert_int_equal(f->writes, 2);
+
+	set_object(&f->in.server, "{'spec':{'replicas':2}}");
+	f->endpoints = "{}";
+	run_after(f, SECOND);
+	assert_state(f, "", "None");
+	f->endpoints = ready_endpoints;
+	run_after(f, SECOND);
+	assert_state(f, "Ignore", "None");
+}
+
+static void test_without_a_dedicated_server(void **state)
+{
+	struct fixture *f = *state;
+
+	f->options.server = "";
+	set_object(&f->in.server, NULL);
+	establish(f);
+	run_after(f, 60 * SECOND);
+	assert_state(f, "Fail", "Webhook");
+}
+
+static void test_foreign_configuration_is_not_deleted(void **state)
+{
+	struct fixture *f = *state;
+
+	f->state.stopping = true;
+	set_object(&f->in.configuration, "{'metadata':{}}");
+	run_after(f, 0);
+	set_object(&f->in.configuration, "{'metadata':{'ownerReferences':[]}}");
+	run_after(f, 0);
+	assert_int_equal(f->writes, 0);
+}
+
+static void test_shutdown(void **state)
+{
+	static const struct {
+		const char *name, *deployment;
+		int error_status;
+		bool unregisters;
+	} cases[] = {
+		{"controller", "{'spec':{'replicas':1}}", 0, false},
+		{"controller", "{'spec':{}}", 0, false},
+		{"controller", NULL, 500, false},
+		{"", NULL, 404, false},
+		{"controller", NULL, 404, true},
+		{"controller", "{'spec':{'replicas':0}}", 0, true},
+		{"controller", "{'metadata':{'deletionTimestamp':'x'},'spec':{'replicas':1}}", 0,
+		 true},
+	};
+	struct fixture *f = *state;
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		registration_fini(&f->state);
+		f->in.is_leader = true;
+		f->in.ca_bundle = "old";
+		establish(f);
+		f->options.deployment = cases[i].name;
+		f->deployment = cases[i].deployment;
+		f->error_status = cases[i].error_status;
+		f->in.is_leader = false;
+		f->in.ca_bundle = "new"; /* A stopping replica never registers. */
+		f->state.stopping = true;
+		run_after(f, 0);
+		if (cases[i].unregisters)
+			assert_state(f, "", "None");
+		else
+			assert_int_equal(f->writes, 0);
+	}
+}
+
+static void test_trusted_bundle(void **state)
+{
+	struct fixture *f = *state;
+	struct json_object *old_crd;
+
+	establish(f);
+	assert_string_equal(f->state.trusted, "old");
+	old_crd = json_object_get(f->in.crd);
+	f->in.ca_bundle = "new";
+	run_after(f, SECOND);
+	/* The wait starts over while conversion uses another bundle. */
+	json_object_put(f->in.crd);
+	f->in.crd = old_crd;
+	run_after(f, 20 * SECOND);
+	run_after(f, 10 * SECOND - 1);
+	assert_string_equal(f->state.trusted, "old");
+	f->in.is_leader = false;
+	run_after(f, 1);
+	assert_string_equal(f->state.trusted, "new");
+	run_after(f, SECOND);
+	assert_int_equal(f->trusted_changes, 2);
+}
+
+static void test_server_was_ready(void **state)
+{
+	struct fixture *f = *state;
+
+	run_after(f, 0);
+	assert_false(f->state.server_was_ready);
+	set_object(&f->in.server, "{'status':{'readyReplicas':1}}");
+	run_after(f, 0);
+	set_object(&f->in.server, NULL);
+	run_after(f, 0);
+	assert_true(f->state.server_was_ready);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(test_stages),
+		TEST(test_only_deletion_webhooks_fail_open),
+		TEST(test_fail_open_option),
+		TEST(test_waits_for_a_ready_endpoint),
+		TEST(test_lost_endpoint_restarts_the_wait),
+		TEST(test_new_leader_skips_the_stages),
+		TEST(test_preconditions),
+		TEST(test_former_leader_leaves_the_crd_alone),
+		TEST(test_deleted_configuration_is_restored_after_a_delay),
+		TEST(test_server_scaled_down),
+		TEST(test_without_a_dedicated_server),
+		TEST(test_foreign_configuration_is_not_deleted),
+		TEST(test_shutdown),
+		TEST(test_trusted_bundle),
+		TEST(test_server_was_ready),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
