@@ -81,9 +81,8 @@ static bool remove_daemonset(struct install_plan *p, usec_t now, struct write_re
 
 static bool is_managed(const struct install_object *o)
 {
-	if (!o->live || render_is_unmanaged(o->live) || o->resource == &kube_deployments)
-		return false;
-	return *render_annotation(o->live, RENDER_CHECKSUM) || strcmp(o->name, HISTORY_NAME) == 0;
+	return o->resource != &kube_deployments && *render_annotation(o->live, RENDER_CHECKSUM) &&
+	       !render_is_unmanaged(o->live);
 }
 
 bool install_handle_missing_resource(struct install_plan *p, usec_t now, struct write_request *step)

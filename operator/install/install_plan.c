@@ -20,7 +20,6 @@ void install_plan_fini(struct install_plan *p)
 	free(p->pull_secrets);
 	free(p->own_image);
 	free(p->uid);
-	free(p->drift_message);
 }
 
 /* ---- watched objects ---- */
@@ -197,24 +196,6 @@ static bool is_as_applied(const struct install_object *o, const char *checksum)
 	       (o->generation > 0 && json_object_get_int64(generation) == o->generation);
 }
 
-/*
- * Records a manual change if the object matched the same desired state earlier and the operator has
- * not written it since.
- */
-static void record_drift(struct install_plan *p, struct install_object *o,
-			 const struct render_object *desired)
-{
-	struct buf text = {0};
-
-	if (o->live && strcmp(o->in_sync_checksum, desired->checksum) == 0) {
-		install_drift_format(o->resource, o->live, desired->json, &text);
-		free(p->drift_message);
-		p->drift_message = buf_steal(&text);
-		p->drifted_object = o;
-	}
-	o->in_sync_checksum[0] = '\0';
-}
-
 static bool reconcile_object(struct install_plan *p, struct write_request *step,
 			     const struct render_object *desired)
 {
@@ -224,74 +205,13 @@ static bool reconcile_object(struct install_plan *p, struct write_request *step,
 	if (!o || !o->synced || render_is_unmanaged(o->live))
 		return false;
 	drift = render_compare(desired, o->live);
-	if (drift == DRIFT_NONE || (drift == DRIFT_FIELDS && is_as_applied(o, desired->checksum))) {
-		snprintf(o->in_sync_checksum, sizeof(o->in_sync_checksum), "%s", desired->checksum);
+	if (drift == DRIFT_NONE || (drift == DRIFT_FIELDS && is_as_applied(o, desired->checksum)))
 		return false;
-	}
-	record_drift(p, o, desired);
 	if (drift == DRIFT_FIELDS)
 		return apply(p, step, o, desired->json);
 	render_replace(desired, o->live, &step->body);
 	return install_step(p, step, WRITER_JSON_PATCH, o->resource, o->name,
 			    "reverting manual additions");
-}
-
-/* ---- DaemonSet rollout and rollback ---- */
-
-static struct rollback_inputs get_rollback_inputs(struct install_plan *p, const char *wanted)
-{
-	struct json_object *live = install_live(p, &kube_daemonsets, p->options->daemonset);
-	const struct labels *a = &p->metallb->obj.meta.annotations;
-	const char *requested = labels_get(a, HISTORY_ROLLBACK);
-	const char *automatic = labels_get(a, HISTORY_AUTO_ROLLBACK);
-
-	return (struct rollback_inputs){
-		.wanted = wanted,
-		.failed = render_annotation(live, HISTORY_FAILED),
-		.requested = requested && strcmp(requested, "true") == 0,
-		.automatic = automatic && strcmp(automatic, "true") == 0,
-		.stalled =
-			p->stalled && strcmp(render_annotation(live, RENDER_CHECKSUM), wanted) == 0,
-	};
-}
-
-static bool record_revision(struct install_plan *p, struct write_request *step,
-			    const struct render_object *ds, const struct history *h)
-{
-	struct json_object *live = install_live(p, &kube_daemonsets, p->options->daemonset);
-
-	if (!rollout_is_done(&p->rollout) ||
-	    strcmp(render_annotation(live, RENDER_CHECKSUM), ds->checksum) != 0 ||
-	    !history_format(h, p->ns, ds->checksum, ds->json, &step->body))
-		return false;
-	return install_step(p, step, WRITER_APPLY, &kube_configmaps, HISTORY_NAME, NULL);
-}
-
-static bool reconcile_daemonset(struct install_plan *p, struct write_request *step,
-				const struct render_object *ds)
-{
-	struct history h;
-	struct rollback_inputs q = get_rollback_inputs(p, ds->checksum);
-
-	history_read(install_live(p, &kube_configmaps, HISTORY_NAME), &h);
-	const struct history_entry *e = history_rollback_target(&h, &q);
-	struct json_object *json = e ? json_tokener_parse(e->daemonset) : NULL;
-
-	p->rollback_requested = e && q.requested;
-	p->rolled_back = e && !q.requested;
-	if (!json)
-		return reconcile_object(p, step, ds) || record_revision(p, step, ds, &h);
-	struct render_object old = {.resource = ds->resource, .name = ds->name, .json = json};
-
-	snprintf(old.checksum, sizeof(old.checksum), "%s", e->checksum);
-	if (p->rolled_back)
-		json_object_object_add(
-			kube_json_get(kube_json_get(json, "metadata"), "annotations"),
-			HISTORY_FAILED, json_object_new_string(ds->checksum));
-	bool planned = reconcile_object(p, step, &old);
-
-	json_object_put(json);
-	return planned;
 }
 
 /* ---- the operator's Deployments ---- */
@@ -457,7 +377,7 @@ static bool reconcile_all(struct install_plan *p, struct write_request *step)
 	for (size_t i = 0; i + 1 < r.n && !planned; i++)
 		planned = reconcile_object(p, step, &r.items[i]);
 	planned = planned || install_reconcile_frr(p, step, r.items[r.n - 1].json) ||
-		  reconcile_daemonset(p, step, &r.items[r.n - 1]) ||
+		  reconcile_object(p, step, &r.items[r.n - 1]) ||
 		  install_reconcile_owner(p, step) || prune_network_policy(p, step) ||
 		  install_reconcile_deployments(p, step) || install_prune_monitors(p, step);
 	rendered_fini(&r);

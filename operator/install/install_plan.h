@@ -37,7 +37,6 @@ struct install_object {
 	/* The result of the last apply, used to distinguish server normalization from drift. */
 	int64_t generation;
 	char checksum[24], version[32];
-	char in_sync_checksum[24]; /* the desired checksum when the object last matched */
 };
 
 struct install_plan {
@@ -61,11 +60,6 @@ struct install_plan {
 	char *invalid; /* the validation error, or NULL */
 	char *blocked; /* the error that prevents further steps, or NULL */
 	char *image;   /* the desired speaker image; NULL until the operator's pod is fetched */
-	bool rolled_back, rollback_requested;
-
-	/* Describes the manual change that this step reverts, for an Event; otherwise NULL. */
-	char *drift_message;
-	const struct install_object *drifted_object;
 
 	/* State carried between steps. */
 	char *pull_secrets;
@@ -126,10 +120,6 @@ bool install_reconcile_deployments(struct install_plan *p, struct write_request 
  */
 bool install_reconcile_frr(struct install_plan *p, struct write_request *step,
 			   struct json_object *wanted);
-
-/* Appends a description of a manual change and the MetalLB resource field to set instead. */
-void install_drift_format(const struct kube_resource *resource, struct json_object *live,
-			  struct json_object *desired, struct buf *out);
 
 /* Applies the MetalLB resource from the Helm chart's ConfigMap when the chart's spec changes. */
 bool install_reconcile_chart(struct install_plan *p, struct write_request *step);

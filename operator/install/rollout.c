@@ -243,15 +243,6 @@ static void evaluate_rollout(const struct install_observed *f, struct install_st
 {
 	bool done = rollout_is_done(&f->rollout);
 
-	if (f->rolled_back) {
-		degrade(v, "RolledBack");
-		buf_printf(&v->message,
-			   "speaker %s did not become ready; the previous revision is %s%s. To "
-			   "retry, change the image or edit this resource",
-			   f->failed_image,
-			   done ? "running again" : "being restored: ", done ? "" : f->image);
-		return;
-	}
 	if (done && f->frr_missing) {
 		degrade(v, "FRRConfigurationMissing");
 		buf_add_str(&v->message,
@@ -262,13 +253,9 @@ static void evaluate_rollout(const struct install_observed *f, struct install_st
 	}
 	if (done) {
 		v->state = INSTALL_AVAILABLE;
-		v->reason = f->rollback_requested ? "RolledBackOnRequest" : "Available";
-		v->upgradeable = !f->rollback_requested;
+		v->reason = "Available";
 		buf_printf(&v->message, "speaker %s is ready on %" PRId64 " nodes", f->image,
 			   f->rollout.desired);
-		if (f->rollback_requested)
-			buf_add_str(&v->message, "; the annotation " HISTORY_ROLLBACK
-						 " pins the previous revision");
 		return;
 	}
 	v->state = f->stalled ? INSTALL_DEGRADED : INSTALL_PROGRESSING;
@@ -390,11 +377,8 @@ bool install_patch(const struct metallb *m, const struct install_status *v,
 	} list[] = {
 		{"Available", v->state == INSTALL_AVAILABLE, v->state == INSTALL_AVAILABLE,
 		 "see the Progressing and Degraded conditions"},
-		{"Upgradeable", v->upgradeable, v->state == INSTALL_DEGRADED,
-		 v->upgradeable ? "ready to upgrade"
-		 : v->state == INSTALL_PROGRESSING
-			 ? "a rollout is in progress"
-			 : "the speakers are pinned to the previous revision"},
+		{"Upgradeable", v->state == INSTALL_AVAILABLE, v->state == INSTALL_DEGRADED,
+		 v->state == INSTALL_AVAILABLE ? "ready to upgrade" : "a rollout is in progress"},
 		{"Progressing", v->state == INSTALL_PROGRESSING, v->state == INSTALL_PROGRESSING,
 		 "no rollout is progressing"},
 		{"Degraded", v->state == INSTALL_DEGRADED, v->state == INSTALL_DEGRADED,

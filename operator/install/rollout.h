@@ -1,7 +1,6 @@
 /*
  * Evaluates the speaker DaemonSet and its pods to determine whether a rollout is complete,
- * progressing or stalled, and why. Builds the conditions of the MetalLB resource and selects the
- * revision for a rollback. No I/O.
+ * progressing or stalled, and why. Builds the conditions of the MetalLB resource. No I/O.
  */
 #ifndef OPERATOR_ROLLOUT_H
 #define OPERATOR_ROLLOUT_H
@@ -45,19 +44,16 @@ struct install_observed {
 	struct rollout rollout;
 	const struct speaker_pod *const *pods;
 	size_t n_pods;
-	bool stalled; /* The rollout made no progress within --progress-deadline-seconds. */
-	/* An earlier revision is selected: automatically after a stall, or on request. */
-	bool rolled_back, rollback_requested;
-	const char *failed_image, *image; /* the desired and the deployed speaker image */
-	bool frr_missing;                 /* The backend is frr-k8s, which is not installed. */
-	const char *note; /* appended to the message without affecting the state, or "" */
+	bool stalled;      /* The rollout made no progress within --progress-deadline-seconds. */
+	const char *image; /* the deployed speaker image */
+	bool frr_missing;  /* The backend is frr-k8s, which is not installed. */
+	const char *note;  /* appended to the message without affecting the state, or "" */
 };
 
 struct install_status {
 	enum install_state state;
 	const char *reason; /* for the condition that is True */
 	struct buf message;
-	bool upgradeable;
 };
 
 /* Evaluates the state of the installation. The caller frees out->message with buf_fini(). */
@@ -91,46 +87,5 @@ bool install_patch(const struct metallb *m, const struct install_status *v,
 bool install_extra_conditions_patch(const struct metallb *m,
 				    const struct install_extra_conditions *extra_conditions,
 				    usec_t wall, struct buf *out);
-
-/* ---- rollback ---- */
-
-/* The ConfigMap with the last two DaemonSet revisions that rolled out completely. */
-#define HISTORY_NAME "metallb-speaker-history"
-/* Annotation on the MetalLB resource: "true" requests a rollback to the previous revision. */
-#define HISTORY_ROLLBACK "metallb.io/rollback"
-/* Annotation on the MetalLB resource: "true" rolls back a stalled rollout automatically. */
-#define HISTORY_AUTO_ROLLBACK "metallb.io/auto-rollback"
-/* Annotation on the DaemonSet: the checksum of the revision that failed to roll out. */
-#define HISTORY_FAILED "metallb.io/rolled-back-from"
-
-struct history_entry {
-	/*
-	 * A DaemonSet revision's checksum and JSON, borrowed from the history ConfigMap; "" if
-	 * absent.
-	 */
-	const char *checksum, *daemonset;
-};
-
-struct history {
-	struct history_entry current, previous;
-};
-
-/* Reads the history from the ConfigMap, which may be NULL. */
-void history_read(struct json_object *configmap, struct history *out);
-/* The inputs of the rollback decision. */
-struct rollback_inputs {
-	const char *wanted; /* checksum of the desired DaemonSet */
-	const char *failed; /* HISTORY_FAILED of the live DaemonSet */
-	bool requested, automatic, stalled;
-};
-/* Returns the revision to roll back to, or NULL to apply the desired DaemonSet. */
-const struct history_entry *history_rollback_target(const struct history *h,
-						    const struct rollback_inputs *q);
-/*
- * Appends the ConfigMap, for server-side apply, that records the completed rollout of revision
- * `checksum`. Returns false if that is already the current revision.
- */
-bool history_format(const struct history *h, const char *ns, const char *checksum,
-		    struct json_object *daemonset, struct buf *out);
 
 #endif

@@ -103,7 +103,6 @@ static void watch_all(struct speakers *s)
 	watch(s, &kube_deployments, o->deployment);
 	watch(s, &kube_daemonsets, s->spec.options->daemonset);
 	watch(s, &kube_configmaps, INSTALL_EXCLUDE);
-	watch(s, &kube_configmaps, HISTORY_NAME);
 	watch(s, &kube_configmaps, RENDER_CHART);
 	watch(s, &kube_networkpolicies, "controller");
 	if (*o->webhook_deployment)
@@ -289,9 +288,6 @@ static void evaluate_status(struct speakers *s, const struct setting *set, struc
 			.pods = p->pods,
 			.n_pods = p->n_pods,
 			.stalled = p->stalled,
-			.rolled_back = p->rolled_back,
-			.rollback_requested = p->rollback_requested,
-			.failed_image = p->image ? p->image : "",
 			.image = install_image_of(
 				install_live(p, &kube_daemonsets, s->spec.options->daemonset),
 				RENDER_SPEAKER),
@@ -337,28 +333,6 @@ static void next_status(struct speakers *s, const char *name, usec_t now,
 
 /* ---- reconciliation ---- */
 
-static void report_drift(struct speakers *s)
-{
-	const struct install_object *o = s->plan.drifted_object;
-
-	if (!s->plan.drift_message)
-		return;
-	struct kube_event_object object = {
-		.resource = o->resource,
-		.ns = s->spec.ns,
-		.name = o->name,
-		.uid = kube_meta_str(o->live, "uid"),
-		.resource_version = kube_meta_str(o->live, "resourceVersion"),
-	};
-
-	log_warn("manual change reverted", "kind", o->resource->kind, "name", o->name, "change",
-		 s->plan.drift_message, NULL);
-	kube_recorder_event(s->spec.recorder, &object, "Warning", "ChangeReverted",
-			    s->plan.drift_message);
-	free(s->plan.drift_message);
-	s->plan.drift_message = NULL;
-}
-
 static void next_step(struct speakers *s, usec_t now, struct write_request *step)
 {
 	const struct kube_store *store = settings_store(s->spec.settings);
@@ -369,7 +343,6 @@ static void next_step(struct speakers *s, usec_t now, struct write_request *step
 		free(s->failure);
 		s->failure = NULL;
 	}
-	report_drift(s);
 	if (s->plan.blocked)
 		fail(s, s->plan.blocked);
 	if (!rollout_is_done(&s->plan.rollout) && !s->plan.stalled &&

@@ -1,6 +1,6 @@
 /*
  * The controller for the MetalLB resource. It applies the speaker DaemonSet and related objects,
- * reverts drift, handles rollouts, rollbacks and removal, and writes the resource's status. Runs
+ * reverts drift, handles rollouts and removal, and writes the resource's status. Runs
  * only in the leader.
  */
 #ifndef OPERATOR_SPEAKERS_H

@@ -47,23 +47,19 @@ def wait_available(cluster, timeout=60):
     cluster.wait_for(available, timeout, "the MetalLB resource Available")
 
 
-def patch(cluster, spec=None, annotations=None):
-    body = {"spec": spec or {}, "metadata": {"annotations": annotations or {}}}
-    cluster.api.patch("MetalLB", "metallb", body, SYSTEM)
+def patch(cluster, spec):
+    cluster.api.patch("MetalLB", "metallb", {"spec": spec}, SYSTEM)
 
 
 @pytest.fixture
 def installed(cluster):
-    """The shared cluster. Afterward, resets the MetalLB resource's spec and annotations and waits until it is
-    Available.
-    """
+    """The shared cluster. Afterward, resets the MetalLB resource's spec and waits until it is Available."""
     try:
         yield cluster
     finally:
         found = cluster.get("MetalLB", "metallb", SYSTEM)
-        keys = (found["metadata"].get("annotations") or {}) if found else {}
-        if found and (found.get("spec") or keys):
-            patch(cluster, dict.fromkeys(found.get("spec") or {}), dict.fromkeys(keys))
+        if found and found.get("spec"):
+            patch(cluster, dict.fromkeys(found["spec"]))
         wait_installed(cluster)
         wait_available(cluster)
 
@@ -365,11 +361,7 @@ def test_delete_and_recreate(lab, installed):
     installed.wait_for(lambda: not speaker_daemonset(installed), 25, "deletion of the DaemonSet")
     assert not installed.api.list("ServiceL2Status", SYSTEM), "the DaemonSet was deleted before all speakers had withdrawn"
     assert not client.arping(address)
-    for kind, name in (
-        ("ConfigMap", "metallb-excludel2"),
-        ("ConfigMap", "metallb-speaker-history"),
-        ("NetworkPolicy", "controller"),
-    ):
+    for kind, name in (("ConfigMap", "metallb-excludel2"), ("NetworkPolicy", "controller")):
         installed.wait_for(lambda: not installed.get(kind, name, SYSTEM), 10, f"deletion of {kind} {name}")
     installed.wait_for(
         lambda: not installed.pods(SYSTEM, app="metallb", component="speaker"), 40, "deletion of the speaker pods"

@@ -1,6 +1,4 @@
-"""Speaker settings in the MetalLB resource, and manual edits that conflict with them."""
-
-import pytest
+"""Speaker settings in the MetalLB resource."""
 
 from tests.cluster.netns import NetnsError
 from tests.e2e.lab import SYSTEM, wait_installed
@@ -13,12 +11,6 @@ from tests.e2e.test_lifecycle_resource import (  # noqa: F401
     speaker_spec,
 )
 from tests.e2e.webhook import kubectl_try
-
-
-def revert_events(cluster, *words):
-    """Returns the messages of Events about reverted edits that contain all of these words."""
-    events = [e for e in cluster.api.list("Event", SYSTEM) if e["reason"] == "ChangeReverted"]
-    return [e["message"] for e in events if all(word in e["message"] for word in words)]
 
 
 def test_ignore_exclude_label(lab, installed):  # noqa: F811
@@ -49,20 +41,6 @@ def test_invalid_value_is_rejected(installed):  # noqa: F811
     )  # fmt: skip
     assert 'spec.speakerConfig.heartbeatTimeout: "30ms" is invalid; allowed values: 60ms to' in str(result)
     assert speaker_daemonset(installed)["metadata"]["generation"] == before
-
-
-@pytest.mark.parametrize(
-    "args, field",
-    [
-        (("env", "daemonset/speaker", "METALLB_L2_GRACEFUL_RESTART_TIME=60s"), "spec.speakerConfig.l2GracefulRestartTime"),
-        (("resources", "daemonset/speaker", "--limits=memory=300Mi"), "spec.speakerConfig.resources"),
-    ],
-)
-def test_reverted_edit_names_the_field_to_use(installed, args, field):  # noqa: F811
-    spec = speaker_spec(installed)
-    installed.kubectl("-n", SYSTEM, "set", *args)
-    installed.wait_for(lambda: speaker_spec(installed) == spec, 20, "the edit to be reverted")
-    installed.wait_for(lambda: revert_events(installed, field), 5, f"an event that names {field}")
 
 
 def test_exclude_interfaces(lab, installed):  # noqa: F811

@@ -19,7 +19,6 @@ from tests.e2e.test_lifecycle_resource import (
     speakers_rolled_out,
     true_condition,
     operator_rolled_out,
-    patch,
     speaker_daemonset,
     wait_available,
 )
@@ -143,20 +142,17 @@ def loads(lab, router):  # noqa: F811
 
 @pytest.fixture(scope="module")
 def upgradable(cluster):
-    """The shared cluster. Afterward, restores the original image and removes the rollback annotations."""
+    """The shared cluster. Afterward, restores the original image."""
     try:
         yield cluster
     finally:
-        patch(cluster, annotations={"metallb.io/auto-rollback": None, "metallb.io/rollback": None})
         set_operator(cluster, ORIGINAL)
         wait_upgraded(cluster, ORIGINAL)
         wait_installed(cluster)
 
 
-def test_stalled_rollout_and_automatic_rollback(lab, monitors, upgradable, loads):
-    """The rollout stops after one node and reports the node and the cause. The metallb.io/auto-rollback annotation
-    restores the old speaker.
-    """
+def test_stalled_rollout(lab, monitors, upgradable, loads):
+    """The rollout stops after one node and reports the node and the cause. Restoring the image restores the speaker."""
     cluster = upgradable
     set_operator(cluster, ORIGINAL)
     wait_upgraded(cluster, ORIGINAL)
@@ -172,16 +168,8 @@ def test_stalled_rollout_and_automatic_rollback(lab, monitors, upgradable, loads
         assert f"speaker not ready on {node}: pod is running but not ready" in degraded["message"]
         assert conditions(cluster)["Upgradeable"]["status"] == "False"
         assert monitors("servicemonitors") == ["controller-monitor", "speaker-monitor"]
-        patch(cluster, annotations={"metallb.io/auto-rollback": "true"})
-        cluster.wait_for(lambda: image_of(cluster) == ORIGINAL and speakers_rolled_out(cluster), 60, "the old speaker")
-
-        def rolled_back():
-            found = true_condition(cluster, "Degraded", "RolledBack")
-            return found and "running again" in found["message"] and found
-
-        assert STUCK in cluster.wait_for(rolled_back, 10, "RolledBack")["message"]
-        time.sleep(2)
-        assert image_of(cluster) == ORIGINAL, "the failed rollout was retried"
+        set_operator(cluster, ORIGINAL)
+        wait_upgraded(cluster, ORIGINAL)
 
 
 def test_disabled_monitors_are_deleted(monitors, upgradable):

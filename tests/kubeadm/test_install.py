@@ -189,15 +189,8 @@ def test_manifest_lifecycle(admin, frr):
         kill_leader(admin)
         wait_for_rollout(admin, admin.release)
 
-        admin.follow("how-to/upgrade", "Roll back only the speakers")
-        wait_for_rollout(admin, first)
-        admin.wait(lambda: condition(admin, "Available")["reason"] == "RolledBackOnRequest", "the rollback in the status")
-        assert (condition(admin, "Available")["status"], condition(admin, "Upgradeable")["status"]) == ("True", "False")
-
         admin.use_release(release.FIRST)
         admin.follow("how-to/upgrade", "Upgrade with the manifest")
-        admin.run(f"kubectl -n {SYSTEM} annotate metallb metallb metallb.io/rollback-")
-        admin.wait(lambda: condition(admin, "Upgradeable")["status"] == "True", "the end of the rollback")
         wait_for_rollout(admin, first)
 
     *withdraw, delete = docs.commands("how-to/upgrade", "Uninstall with the manifest")

@@ -221,7 +221,6 @@ static void start(struct server *s)
 	install_plan_add(&s->p, &kube_deployments, "controller");
 	install_plan_add(&s->p, &kube_daemonsets, RENDER_SPEAKER);
 	install_plan_add(&s->p, &kube_configmaps, INSTALL_EXCLUDE);
-	install_plan_add(&s->p, &kube_configmaps, HISTORY_NAME);
 	install_plan_add(&s->p, &kube_configmaps, RENDER_CHART);
 	install_plan_add(&s->p, &kube_networkpolicies, "controller");
 	install_plan_add(&s->p, &kube_serviceaccounts, "node-speaker");
@@ -273,16 +272,13 @@ static void test_install_and_uninstall(void **state)
 	assert_in_range(settle(&s), 3, 6);
 	assert_string_equal(s.p.image, "reg/metallb-c:1");
 	assert_non_null(*slot(&s, &kube_daemonsets, RENDER_SPEAKER));
-	assert_null(*slot(&s, &kube_configmaps, HISTORY_NAME));
 	roll_out(&s);
-	settle(&s); /* records the completed rollout in the history */
-	assert_non_null(*slot(&s, &kube_configmaps, HISTORY_NAME));
+	settle(&s);
 	assert_int_equal(settle(&s), 0);
 
 	set_metallb(&s, NULL); /* Deleting the MetalLB resource now uninstalls the speakers. */
 	settle(&s);
 	assert_null(*slot(&s, &kube_daemonsets, RENDER_SPEAKER));
-	assert_null(*slot(&s, &kube_configmaps, HISTORY_NAME));
 	assert_null(*slot(&s, &kube_networkpolicies, "controller"));
 	assert_non_null(*slot(&s, &kube_deployments, "controller"));
 	assert_non_null(*slot(&s, &kube_serviceaccounts, "node-speaker"));
@@ -398,15 +394,6 @@ static void break_chart(struct server *s)
 	set_chart(s, "[");
 }
 
-/* Starts a rollout that never becomes ready. */
-static void stall(struct server *s)
-{
-	metallb_spec(s, ",\"annotations\":{\"" HISTORY_AUTO_ROLLBACK "\":\"true\"}",
-		     "{\"logLevel\":\"debug\"}");
-	settle(s);
-	s->p.stalled = true;
-}
-
 static void test_drift_correction(void **state)
 {
 	static const struct {
@@ -425,7 +412,6 @@ static void test_drift_correction(void **state)
 		{disable_policies, "deleting NetworkPolicy controller"},
 		{install_chart, "updating the resource from the Helm chart MetalLB metallb"},
 		{break_chart, ""},
-		{stall, "updating DaemonSet speaker"},
 	};
 
 	(void)state;
@@ -438,7 +424,6 @@ static void test_drift_correction(void **state)
 		assert_string_equal(next_action(&s), cases[i].step);
 		settle(&s);
 		assert_true(!s.p.blocked == (cases[i].change != break_chart));
-		assert_true(s.p.rolled_back == (cases[i].change == stall));
 		assert_true(!s.p.invalid == (cases[i].change != invalidate_resource));
 		finish(&s);
 	}

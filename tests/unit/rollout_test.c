@@ -1,5 +1,5 @@
 /*
- * Installation status conditions, rollback history and CRD upgrades.
+ * Installation status conditions and CRD upgrades.
  */
 #include <json-c/json.h>
 #include <setjmp.h>
@@ -101,82 +101,59 @@ static void test_status(void **state)
 	const struct {
 		struct install_observed facts;
 		enum install_state state;
-		bool upgradeable;
 		const char *reason, *part; /* part is a substring of the message */
 	} cases[] = {
-		{{.rollout = done}, INSTALL_AVAILABLE, true, "Available", "ready on 3 nodes"},
+		{{.rollout = done}, INSTALL_AVAILABLE, "Available", "ready on 3 nodes"},
 		{{.rollout = {.observed = true}},
 		 INSTALL_PROGRESSING,
-		 false,
 		 "Progressing",
 		 "creating the speaker DaemonSet"},
 		{{.rollout = {true, false, 3, 3, 3, 3}},
 		 INSTALL_PROGRESSING,
-		 false,
 		 "Progressing",
 		 "3 of 3"},
 		{{.rollout = half, .pods = pods, .n_pods = 2},
 		 INSTALL_PROGRESSING,
-		 false,
 		 "Progressing",
 		 "1 of 3 nodes have speaker new, 2 of 3 speakers are ready; speaker not ready on "
 		 "node-3: image x cannot be pulled"},
 		{{.rollout = half, .pods = many, .n_pods = 5},
 		 INSTALL_PROGRESSING,
-		 false,
 		 "Progressing",
 		 "and on 2 more nodes"},
 		{{.rollout = half, .pods = pods, .n_pods = 2, .stalled = true},
 		 INSTALL_DEGRADED,
-		 false,
 		 "RolloutStalled",
 		 "speaker not ready on node-3: image x cannot be pulled; the rollout to the "
 		 "remaining nodes"},
-		{{.rollout = done, .rolled_back = true},
-		 INSTALL_DEGRADED,
-		 false,
-		 "RolledBack",
-		 "speaker broken did not become ready; the previous revision is running again"},
-		{{.rollout = done, .rollback_requested = true},
-		 INSTALL_AVAILABLE,
-		 false,
-		 "RolledBackOnRequest",
-		 HISTORY_ROLLBACK},
 		{{.rollout = done,
 		  .failure = "patch daemonsets.apps: 403 Forbidden",
 		  .forbidden = true},
 		 INSTALL_DEGRADED,
-		 false,
 		 "Forbidden",
 		 "patch daemonsets.apps: 403 Forbidden; the operator's ServiceAccount needs"},
 		{{.rollout = done, .failure = "no answer"},
 		 INSTALL_DEGRADED,
-		 false,
 		 "FailedToSyncMetalLBResources",
 		 "no answer"},
 		{{.rollout = done, .invalid = "spec.x: no", .failure = "no answer"},
 		 INSTALL_DEGRADED,
-		 false,
 		 "InvalidSpec",
 		 "spec.x: no; the running speakers are unchanged"},
 		{{.rollout = done, .frr_missing = true},
 		 INSTALL_DEGRADED,
-		 false,
 		 "FRRConfigurationMissing",
 		 "install frr-k8s, or set spec.bgpBackend"},
 		{{.rollout = half, .frr_missing = true, .pods = pods, .n_pods = 2},
 		 INSTALL_PROGRESSING,
-		 false,
 		 "Progressing",
 		 "speaker not ready on node-3"},
 		{{.wrong_name = "other"},
 		 INSTALL_DEGRADED,
-		 false,
 		 "IncorrectMetalLBResourceName",
 		 "Incorrect MetalLB resource name: other"},
 		{{.rollout = done, .note = "by the way"},
 		 INSTALL_AVAILABLE,
-		 true,
 		 "Available",
 		 "nodes; by the way"},
 	};
@@ -190,10 +167,8 @@ static void test_status(void **state)
 		f.failure = f.failure ? f.failure : "";
 		f.note = f.note ? f.note : "";
 		f.image = "new";
-		f.failed_image = "broken";
 		install_evaluate(&f, &v);
 		assert_int_equal(v.state, cases[i].state);
-		assert_int_equal(v.upgradeable, cases[i].upgradeable);
 		assert_string_equal(v.reason, cases[i].reason);
 		if (!strstr(buf_str(&v.message), cases[i].part))
 			fail_msg("%zu: %s", i, buf_str(&v.message));
@@ -339,70 +314,6 @@ static void test_patch_preserves_other_conditions(void **state)
 	arena_free(m->obj.arena);
 }
 
-/* ---- rollback ---- */
-
-static void test_history(void **state)
-{
-	static const struct history both = {{"s2", "{2}"}, {"s1", "{1}"}},
-				    one = {{"s2", "{2}"}, {"", ""}};
-	static const struct {
-		const struct history *h;
-		struct rollback_inputs q;
-		const char *checksum; /* NULL for no rollback */
-	} cases[] = {
-		{&both, {"s3", "", false, false, false}, NULL},
-		{&both, {"s3", "", false, false, true}, NULL},
-		{&both, {"s3", "", false, true, false}, NULL},
-		{&both, {"s3", "", false, true, true}, "s2"},
-		/* A rollback persists until the desired revision changes. */
-		{&both, {"s3", "s3", false, true, false}, "s2"},
-		{&both, {"s4", "s3", false, true, false}, NULL},
-		{&both, {"s3", "s3", false, false, false}, NULL},
-		/* Manual rollback, from a revision that did or did not become ready. */
-		{&both, {"s3", "", true, false, false}, "s2"},
-		{&both, {"s2", "", true, false, false}, "s1"},
-		{&one, {"s2", "", true, false, false}, NULL},
-		{&one, {"s2", "", false, true, true}, NULL},
-		{&one, {"s3", "", false, true, true}, "s2"},
-	};
-
-	(void)state;
-	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		const struct history_entry *e = history_rollback_target(cases[i].h, &cases[i].q);
-
-		if (cases[i].checksum && (!e || strcmp(e->checksum, cases[i].checksum) != 0))
-			fail_msg("%zu", i);
-		if (!cases[i].checksum && e)
-			fail_msg("%zu: %s", i, e->checksum);
-	}
-}
-
-static void test_history_round_trip(void **state)
-{
-	struct history h;
-	json_object *ds = json_tokener_parse("{\"a\":1}"), *cm = NULL;
-	static const char *const checksums[] = {"s1", "s2", "s2", "s3"};
-
-	(void)state;
-	for (size_t i = 0; i < ARRAY_SIZE(checksums); i++) {
-		struct buf text = {0};
-
-		history_read(cm, &h);
-		assert_int_equal(history_format(&h, "n", checksums[i], ds, &text), i != 2);
-		if (i != 2) {
-			json_object_put(cm);
-			cm = json_tokener_parse(buf_str(&text));
-		}
-		buf_fini(&text);
-	}
-	history_read(cm, &h);
-	assert_string_equal(h.current.checksum, "s3");
-	assert_string_equal(h.previous.checksum, "s2");
-	assert_string_equal(h.previous.daemonset, "{\"a\":1}");
-	json_object_put(cm);
-	json_object_put(ds);
-}
-
 /* ---- CRDs ---- */
 
 #define CRD(version, versions, more)                                                               \
@@ -490,8 +401,6 @@ int main(void)
 		cmocka_unit_test(test_conditions),
 		cmocka_unit_test(test_extra_conditions),
 		cmocka_unit_test(test_patch_preserves_other_conditions),
-		cmocka_unit_test(test_history),
-		cmocka_unit_test(test_history_round_trip),
 		cmocka_unit_test(test_crds),
 		cmocka_unit_test(test_embedded_crds),
 	};

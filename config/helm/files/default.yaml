@@ -3302,7 +3302,6 @@ rules:
   - metallb-allocation-history
   - metallb-excludel2
   - metallb-settings
-  - metallb-speaker-history
   resources:
   - configmaps
   verbs:
