@@ -772,11 +772,6 @@ spec:
                       Maximum time that a node retains its layer 2 VIPs, by proxy ARP from a
                       peer, while its speaker restarts; 0 fails over immediately. Default: 120s.
                     type: string
-                  l2UplinkTimeout:
-                    description: >-
-                      Time without a reply from the default gateway before layer 2 VIPs fail
-                      over; 0 disables the uplink check. Default: 0.
-                    type: string
                   heartbeatPort:
                     description: >-
                       UDP port for heartbeats, which must be the same on all nodes; 0 leaves

@@ -103,7 +103,6 @@ static bool setting_set(void *out, const struct flag *f, const char *value, stru
 
 	if (!speaker_setting_parse(s, value, &v, err))
 		return err_wrap(err, "--%s", f->name);
-	o->settings[f->tag] = v;
 	if (s->type == SETTING_BOOL)
 		*(bool *)field = v != 0;
 	else if (s->type == SETTING_PORT)
@@ -161,14 +160,6 @@ static bool garp_check(struct options *o, struct err *err)
 	return true;
 }
 
-static bool settings_check(const struct options *o, struct err *err)
-{
-	enum speaker_setting_id bad;
-
-	return speaker_settings_check(o->settings, &bad, err) ||
-	       err_wrap(err, "--%s", speaker_settings[bad].flag);
-}
-
 static bool host_check(const struct options *o, struct err *err)
 {
 	struct ip ip;
@@ -194,8 +185,7 @@ static bool values_check(struct options *o, struct err *err)
 		return err_set(err, "--node-name or METALLB_NODE_NAME must be set");
 	if (strlen(o->node_name) > SUBDOMAIN_MAX)
 		return err_set(err, "--node-name is longer than %d bytes", SUBDOMAIN_MAX);
-	return host_check(o, err) && garp_check(o, err) && settings_check(o, err) &&
-	       backend_check(o, err);
+	return host_check(o, err) && garp_check(o, err) && backend_check(o, err);
 }
 
 bool speaker_options_parse(struct options *o, int argc, char **argv, flags_env_fn *env,

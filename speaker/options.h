@@ -37,15 +37,13 @@ struct options {
 	const char *static_config; /* If not "", run in static mode with this file. */
 	const char *garp_text;
 	usec_t refresh_interval;       /* interval of periodic layer 2 announcements; 0 = off */
-	usec_t uplink_timeout;         /* gateway check timeout; 0 = off */
 	usec_t graceful_shutdown_time; /* delay between GRACEFUL_SHUTDOWN and route withdrawal */
 	int heartbeat_port;            /* 0 = off */
 	usec_t heartbeat_timeout;
 	bool data_plane, keep_connections;
 	usec_t graceful_restart_time; /* restart grace period, during which a node keeps its VIPs; 0
 					 = off */
-	int64_t settings[SPEAKER_SETTINGS_N];
-	const char *unknown[8]; /* unknown flags that were ignored */
+	const char *unknown[8];       /* unknown flags that were ignored */
 	size_t n_unknown;
 };
 

@@ -27,14 +27,11 @@
 #include "speaker/net/netlink.h"
 #include "speaker/plan/plan.h"
 #include "speaker/plan/sessions.h"
-#include "speaker/plan/uplink.h"
 #include "speaker/snapshot_file.h"
 #include "speaker/status/publisher.h"
 #include "speaker/status/report.h"
 #include "speaker/status/session_status.h"
 #include "speaker/status/speaker_metrics.h"
-
-#define GATEWAY_POLL_INTERVAL_S 5. /* seconds between default gateway lookups */
 
 struct speaker {
 	struct ev_loop *loop;
@@ -64,7 +61,7 @@ struct speaker {
 	struct dataplane *dataplane;
 
 	struct plan *plan;
-	ev_timer plan_timer, gateways, trim;
+	ev_timer plan_timer, trim;
 	bool flushing, flush_again;
 };
 
@@ -258,41 +255,11 @@ static void on_synced(void *user)
 	schedule(s);
 }
 
-static void gateways_find(struct speaker *s)
-{
-	struct responder_gateway list[UPLINK_GATEWAYS_MAX];
-	struct responder_link link;
-	size_t n = 0;
-
-	if (s->opt->uplink_timeout == 0)
-		return;
-	for (size_t pos = 0; links_usable_next(s->links, &pos, &link);) {
-		for (int v6 = 0; v6 < 2 && n < ARRAY_SIZE(list); v6++) {
-			struct responder_gateway *g = &list[n];
-
-			g->ifindex = link.ifindex;
-			n += netlink_gateway(link.ifindex, v6 ? IP_V6 : IP_V4, &g->ip, &g->from);
-		}
-	}
-	plan_set_gateways(s->plan, list, n, clock_now());
-}
-
-static void on_gateways(struct ev_loop *loop, ev_timer *w, int revents)
-{
-	struct speaker *s = w->data;
-
-	(void)loop;
-	(void)revents;
-	gateways_find(s);
-	flush(s);
-}
-
 static void on_links(void *user)
 {
 	struct speaker *s = user;
 
 	l2_io_set_links(s->l2, s->links);
-	gateways_find(s);
 	plan_links_changed(s->plan, clock_now());
 	if (s->bfd)
 		bfd_links_changed(s->bfd);
@@ -313,14 +280,6 @@ static void on_probe(void *user, const struct responder_probe *result)
 	struct speaker *s = user;
 
 	plan_handle_probe(s->plan, result, clock_now());
-	flush(s);
-}
-
-static void on_uplink(void *user)
-{
-	struct speaker *s = user;
-
-	plan_uplink_changed(s->plan, clock_now());
 	flush(s);
 }
 
@@ -458,7 +417,6 @@ void speaker_report(const struct speaker *s, struct buf *out)
 		.opt = s->opt,
 		.plan = s->plan,
 		.links = s->links,
-		.responder = s->responder,
 		.router = s->bgp ? bgp_router(s->bgp) : NULL,
 		.bfd = s->bfd,
 		.stale = cache_is_stale(s->cache),
@@ -470,7 +428,7 @@ void speaker_report(const struct speaker *s, struct buf *out)
 void speaker_sync_metrics(const struct speaker *s)
 {
 	speaker_metrics_sync(s->plan, s->opt->node_name, cache_is_stale(s->cache));
-	layer2_metrics_sync(s->responder, l2_io_overruns(s->l2), s->links);
+	layer2_metrics_sync(s->responder, l2_io_overruns(s->l2));
 	members_io_sync_metrics(s->members);
 	publisher_sync_metrics(s->publisher);
 	dataplane_sync_metrics(s->dataplane);
@@ -582,9 +540,8 @@ static void setup_bgp(struct speaker *s)
 
 static void setup_engines(struct speaker *s, const struct exclude *exclude)
 {
-	struct responder_options responder = {s->opt->refresh_interval, s->opt->uplink_timeout,
-					      &random_system};
-	struct l2_callbacks l2 = {on_claim, on_probe, on_uplink, s};
+	struct responder_options responder = {s->opt->refresh_interval, &random_system};
+	struct l2_callbacks l2 = {on_claim, on_probe, s};
 
 	s->responder = responder_new(&responder);
 	s->l2 = l2_io_new(s->loop, s->responder, &l2);
@@ -647,8 +604,7 @@ bool speaker_new(struct ev_loop *loop, struct kube_client *client, const struct 
 	s->own_selector = xasprintf(CACHE_LABEL_NODE "=%s", node_label);
 	s->state_name = name_format(SUBDOMAIN_MAX, "speaker-%s", opt->node_name);
 	ev_timer_init(&s->plan_timer, on_plan_timer, 0., 0.);
-	ev_timer_init(&s->gateways, on_gateways, GATEWAY_POLL_INTERVAL_S, GATEWAY_POLL_INTERVAL_S);
-	s->plan_timer.data = s->gateways.data = s;
+	s->plan_timer.data = s;
 	speaker_metrics_init();
 	s->recorder = kube_recorder_new(client, "metallb-speaker", opt->node_name);
 	setup_config_state(s);
@@ -668,9 +624,6 @@ bool speaker_new(struct ev_loop *loop, struct kube_client *client, const struct 
 	cache_watch_set_label_keys(s->watch, plan_label_keys(s->plan));
 	s->snapshot = snapshot_file_new(loop, opt, s->cache, s->watch, plan_members(s->plan));
 	trim_start(loop, &s->trim);
-	if (opt->uplink_timeout > 0)
-		ev_timer_start(loop, &s->gateways);
-	gateways_find(s);
 	s->flushing = false;
 	flush(s);
 	*out = s;
@@ -683,7 +636,6 @@ struct speaker *speaker_free(struct speaker *s)
 		return NULL;
 	s->flushing = true; /* Suppress flush(): engines invoke callbacks as they shut down. */
 	ev_timer_stop(s->loop, &s->plan_timer);
-	ev_timer_stop(s->loop, &s->gateways);
 	ev_timer_stop(s->loop, &s->trim);
 	publisher_free(s->publisher);
 	snapshot_file_free(s->snapshot);

@@ -116,7 +116,7 @@ speaker:
     keepConnections: false
   # In seconds; 0 selects the speaker's default.
   gratuitousARPInterval: 0
-  # Speaker settings, named as in speakerConfig (docs/reference/settings.md). Example: {l2UplinkTimeout: 1s}
+  # Speaker settings, named as in speakerConfig (docs/reference/settings.md). Example: {heartbeatTimeout: 2s}
   settings: {}
   frr: {enabled: null}
 

@@ -37,8 +37,6 @@ enum setting_type {
 	  ignore_exclude_lb, "announce even from nodes with the label node.kubernetes.io/exclude-from-external-load-balancers") \
 	X(GRACEFUL_RESTART, "l2GracefulRestartTime", "l2-graceful-restart-time", "METALLB_L2_GRACEFUL_RESTART_TIME", "120s", TIME, 1000, 600000,                    \
 	  graceful_restart_time, "maximum time that a node retains its layer 2 VIPs, by proxy ARP from a peer, while its speaker restarts; 0 fails over immediately") \
-	X(UPLINK, "l2UplinkTimeout", "l2-uplink-timeout", "METALLB_L2_UPLINK_TIMEOUT", "0", TIME, 200, 60000, \
-	  uplink_timeout, "time without a reply from the default gateway before layer 2 VIPs fail over; 0 disables the uplink check") \
 	X(HEARTBEAT_PORT, "heartbeatPort", "heartbeat-port", "METALLB_HEARTBEAT_PORT", "7947", PORT, 0, 0,     \
 	  heartbeat_port, "UDP port for heartbeats, which must be the same on all nodes; 0 leaves failure detection to gossip") \
 	X(HEARTBEAT_TIMEOUT, "heartbeatTimeout", "heartbeat-timeout", "METALLB_HEARTBEAT_TIMEOUT", "600ms", NONZERO_TIME, 60, 100000, \
@@ -72,9 +70,6 @@ bool speaker_setting_parse(const struct speaker_setting *s, const char *text, in
 			   struct err *err);
 /* Converts a JSON value from the resource to flag syntax. The caller frees the result. */
 char *speaker_setting_text(const char *json);
-/* Validates constraints between settings. On failure, *bad is the offending setting. */
-bool speaker_settings_check(const int64_t values[SPEAKER_SETTINGS_N], enum speaker_setting_id *bad,
-			    struct err *err);
 /* Appends the allowed values, such as "0, 200ms to 1m0s". */
 void speaker_setting_range(const struct speaker_setting *s, struct buf *out);
 

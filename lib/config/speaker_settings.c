@@ -102,13 +102,3 @@ char *speaker_setting_text(const char *json)
 	/* No unescaping is needed, because no valid value contains an escaped character. */
 	return json[0] == '"' && n > 1 ? xstrndup(json + 1, n - 2) : xstrdup(json);
 }
-
-bool speaker_settings_check(const int64_t values[SPEAKER_SETTINGS_N], enum speaker_setting_id *bad,
-			    struct err *err)
-{
-	*bad = SETTING_UPLINK;
-	if (values[SETTING_UPLINK] > 0 && values[SETTING_HEARTBEAT_PORT] == 0)
-		return err_set(err, "requires heartbeats, which report an unreachable gateway to "
-				    "the other speakers");
-	return true;
-}

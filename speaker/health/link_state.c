@@ -89,10 +89,7 @@ static unsigned flags_of(const struct health *h, const struct link_info *link, b
 
 	if (!link->up)
 		return 0;
-	return LINK_UP | (recovering ? LINK_RECOVERING : 0) |
-	       (link->uplink == RESPONDER_UPLINK_ALIVE ? LINK_GATEWAY_ALIVE : 0) |
-	       (link->uplink == RESPONDER_UPLINK_SUSPECT ? LINK_GATEWAY_SUSPECT : 0) |
-	       (link->uplink == RESPONDER_UPLINK_DEAD ? LINK_GATEWAY_DEAD : 0);
+	return LINK_UP | (recovering ? LINK_RECOVERING : 0);
 }
 
 static bool is_present(const struct links *links, const char *name)
@@ -156,30 +153,21 @@ static enum vip_link state_of(unsigned flags)
 {
 	if (!(flags & LINK_UP))
 		return VIP_LINK_DOWN;
-	if (flags & LINK_GATEWAY_DEAD)
-		return VIP_LINK_NO_GATEWAY;
-	return flags & (LINK_RECOVERING | LINK_GATEWAY_SUSPECT) ? VIP_LINK_UNCERTAIN : VIP_LINK_UP;
+	return flags & LINK_RECOVERING ? VIP_LINK_UNCERTAIN : VIP_LINK_UP;
 }
 
 /* Returns the best state among the node's links that are named in `names` (NULL: all links). */
 static enum vip_link best_of(const struct health_node *node, const struct strs *names,
 			     const char **best_name)
 {
-	const unsigned has_gateway = LINK_GATEWAY_ALIVE | LINK_GATEWAY_SUSPECT | LINK_GATEWAY_DEAD;
 	enum vip_link best = VIP_LINK_MISSING;
-	bool best_is_uplink = false;
 	struct link_state link;
 	const char *name;
 
 	for (size_t pos = 0; (name = link_state_next(node, &pos, &link));) {
-		/* If nothing identifies the VIP's link, links with a gateway take precedence. */
-		bool uplink = !names && link.flags & has_gateway;
-		bool better = uplink == best_is_uplink ? state_of(link.flags) < best : uplink;
-
-		if (!better || !is_allowed(names, name))
+		if (state_of(link.flags) >= best || !is_allowed(names, name))
 			continue;
 		best = state_of(link.flags);
-		best_is_uplink = uplink;
 		*best_name = name;
 	}
 	return best;

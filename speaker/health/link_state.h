@@ -9,11 +9,8 @@
 #include "speaker/net/links.h"
 
 enum link_flag {
-	LINK_UP = 1, /* administratively up, with carrier */
-	LINK_GATEWAY_ALIVE = 2,
-	LINK_GATEWAY_DEAD = 4,
-	LINK_RECOVERING = 8, /* The link came back less than HOLD_DOWN ago. */
-	LINK_GATEWAY_SUSPECT = 16,
+	LINK_UP = 1,         /* administratively up, with carrier */
+	LINK_RECOVERING = 2, /* The link came back less than HOLD_DOWN ago. */
 };
 
 /* The state of one network interface, as published in a RECORD_LINK record. */
@@ -39,13 +36,7 @@ bool link_state_find(const struct health_node *node, const char *name, struct li
 bool link_state_has_subnet(const struct health_node *node, const char *name);
 
 /* The state of a node's link to a VIP's network, ordered from best to worst. */
-enum vip_link {
-	VIP_LINK_UP,
-	VIP_LINK_UNCERTAIN,
-	VIP_LINK_NO_GATEWAY,
-	VIP_LINK_DOWN,
-	VIP_LINK_MISSING
-};
+enum vip_link { VIP_LINK_UP, VIP_LINK_UNCERTAIN, VIP_LINK_DOWN, VIP_LINK_MISSING };
 
 /*
  * Returns the state of the node's link to a VIP's network. `allowed` lists the interfaces on which

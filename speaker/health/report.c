@@ -32,8 +32,6 @@ static void fault_explain(const struct health_node *node, const struct fault_inf
 			      sizeof(name)) ||
 	    !link_state_find(node, name, &link))
 		buf_add_str(out, info->message);
-	else if (link.flags & LINK_GATEWAY_DEAD)
-		buf_printf(out, "the gateway on interface %s does not reply", name);
 	else
 		buf_printf(out, "interface %s is down or has no carrier", name);
 }

@@ -61,11 +61,10 @@ void responder_defend(struct responder *r, const struct responder_claim *claim)
 usec_t responder_deadline(const struct responder *r)
 {
 	const struct deadline *d = deadlines_first(&r->deadlines);
-	usec_t due = probes_deadline(r->probes), uplinks = uplinks_deadline(r->uplinks);
+	usec_t due = probes_deadline(r->probes);
 
 	if (r->sending || r->n_requests > 0)
 		return 0;
-	due = uplinks < due ? uplinks : due;
 	return d && d->due < due ? d->due : due;
 }
 
@@ -172,7 +171,7 @@ static bool request_next(struct responder *r, struct l2_frame *out)
 
 		if (!link)
 			continue;
-		l2_request_build(link, &q->from, &q->to, NULL, out);
+		l2_request_build(link, &q->from, &q->to, out);
 		return true;
 	}
 	return false;
@@ -180,8 +179,7 @@ static bool request_next(struct responder *r, struct l2_frame *out)
 
 bool responder_output(struct responder *r, usec_t now, struct l2_frame *out)
 {
-	if (request_next(r, out) || uplinks_output(r->uplinks, r->links, r->n_links, now, out) ||
-	    probes_output(r->probes, r->links, r->n_links, now, out))
+	if (request_next(r, out) || probes_output(r->probes, r->links, r->n_links, now, out))
 		return true;
 	for (;;) {
 		if (!r->sending) {

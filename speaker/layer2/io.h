@@ -14,7 +14,6 @@ struct l2_callbacks {
 	/* Another host claimed one of this node's VIPs in ARP or NDP. */
 	void (*on_claim)(void *user, const struct responder_claim *claim);
 	void (*on_probe)(void *user, const struct responder_probe *result);
-	void (*on_uplink)(void *user); /* responder_uplink() may have changed. */
 	void *user;
 };
 

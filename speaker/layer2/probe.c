@@ -329,7 +329,7 @@ static void request_build(const struct responder_link *link, const struct ip *ip
 	struct ip unspecified = {.family = ip->family};
 	bool from_own = !is_probe && ip->family == IP_V6;
 
-	l2_request_build(link, from_own ? &link->link_local : &unspecified, ip, NULL, out);
+	l2_request_build(link, from_own ? &link->link_local : &unspecified, ip, out);
 }
 
 /* ---- scheduling ---- */

@@ -60,14 +60,6 @@ bool responder_claim_next(struct responder *r, struct responder_claim *out)
 	return true;
 }
 
-/* Passes an observed IP-to-MAC binding to the conflict probes and the uplink check. */
-static void neighbor_observe(struct responder *r, const struct ip *ip, const struct mac *mac,
-			     unsigned ifindex, usec_t now)
-{
-	probes_observe(r->probes, ip, mac, ifindex, now);
-	uplinks_observe(r->uplinks, ip, mac, ifindex);
-}
-
 /* Returns the MAC address to reply with on the link, or NULL. */
 static const struct mac *address_mac(const struct address *addr, const struct responder_link *link)
 {
@@ -112,7 +104,7 @@ static enum responder_result arp_handle(struct responder *r, const struct respon
 
 	if (mac_is_ours(r, &q->sender_mac))
 		return RESPONDER_OWN;
-	neighbor_observe(r, &q->sender_ip, &q->sender_mac, link->ifindex, now);
+	probes_observe(r->probes, &q->sender_ip, &q->sender_mac, link->ifindex, now);
 	addr = responder_find_address(r, &q->sender_ip);
 	if (addr && address_allows(addr, link))
 		return claim_add(r, addr, &q->sender_mac, link->ifindex, now);
@@ -191,8 +183,8 @@ static enum responder_result ndp_handle(struct responder *r, const struct respon
 
 	if (mac_is_ours(r, q->has_lla ? &q->lla : &q->eth_src))
 		return RESPONDER_OWN;
-	neighbor_observe(r, q->type == NDP_SOLICIT ? &q->src : &q->target,
-			 q->has_lla ? &q->lla : &q->eth_src, link->ifindex, now);
+	probes_observe(r->probes, q->type == NDP_SOLICIT ? &q->src : &q->target,
+		       q->has_lla ? &q->lla : &q->eth_src, link->ifindex, now);
 	if (q->type != NDP_SOLICIT) {
 		if (on_this_link && q->has_lla)
 			return claim_add(r, addr, &q->lla, link->ifindex, now);

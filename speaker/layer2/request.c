@@ -14,11 +14,11 @@ const struct responder_link *l2_request_link(const struct responder_link *links,
 }
 
 static void arp_fill(const struct responder_link *link, const struct ip *from, const struct ip *to,
-		     const struct mac *dst_mac, struct l2_frame *out)
+		     struct l2_frame *out)
 {
 	static const struct mac broadcast = {{0xff, 0xff, 0xff, 0xff, 0xff, 0xff}};
 	struct arp_packet q = {
-		.eth_dst = dst_mac ? *dst_mac : broadcast,
+		.eth_dst = broadcast,
 		.eth_src = link->mac,
 		.op = ARP_OP_REQUEST,
 		.sender_mac = link->mac,
@@ -32,14 +32,14 @@ static void arp_fill(const struct responder_link *link, const struct ip *from, c
 }
 
 static void ndp_fill(const struct responder_link *link, const struct ip *from, const struct ip *to,
-		     const struct mac *dst_mac, struct l2_frame *out)
+		     struct l2_frame *out)
 {
 	struct ip group = ndp_solicited_node(to);
 	struct ndp_packet q = {
-		.eth_dst = dst_mac ? *dst_mac : ndp_group_mac(&group),
+		.eth_dst = ndp_group_mac(&group),
 		.eth_src = link->mac,
 		.src = *from,
-		.dst = dst_mac ? *to : group,
+		.dst = group,
 		.type = NDP_SOLICIT,
 		.target = *to,
 		.has_lla = !ip_is_unspecified(from),
@@ -53,11 +53,11 @@ static void ndp_fill(const struct responder_link *link, const struct ip *from, c
 }
 
 void l2_request_build(const struct responder_link *link, const struct ip *from, const struct ip *to,
-		      const struct mac *dst_mac, struct l2_frame *out)
+		      struct l2_frame *out)
 {
 	out->ifindex = link->ifindex;
 	if (to->family == IP_V4)
-		arp_fill(link, from, to, dst_mac, out);
+		arp_fill(link, from, to, out);
 	else
-		ndp_fill(link, from, to, dst_mac, out);
+		ndp_fill(link, from, to, out);
 }

@@ -12,9 +12,9 @@ const struct responder_link *l2_request_link(const struct responder_link *links,
 					     unsigned ifindex, const struct ip *to);
 /*
  * Builds a request for the MAC address of `to`. `from` is the source IP, which is 0.0.0.0 or :: in
- * a probe. The frame is unicast to `dst_mac`, or broadcast (multicast for IPv6) if that is NULL.
+ * a probe. The frame is broadcast, or multicast for IPv6.
  */
 void l2_request_build(const struct responder_link *link, const struct ip *from, const struct ip *to,
-		      const struct mac *dst_mac, struct l2_frame *out);
+		      struct l2_frame *out);
 
 #endif

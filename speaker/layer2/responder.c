@@ -15,7 +15,6 @@ struct responder *responder_new(const struct responder_options *opt)
 
 	r->opt = *opt;
 	r->probes = probes_new(opt->random);
-	r->uplinks = uplinks_new(opt->uplink_timeout, opt->random);
 	table_init(&r->addresses);
 	table_init(&r->counts);
 	table_init(&r->groups);
@@ -38,7 +37,6 @@ struct responder *responder_free(struct responder *r)
 		free(c->value);
 	groups_fini(r);
 	probes_free(r->probes);
-	uplinks_free(r->uplinks);
 	table_fini(&r->addresses);
 	table_fini(&r->counts);
 	deadlines_fini(&r->deadlines);
@@ -238,22 +236,4 @@ bool responder_probe_next(struct responder *r, struct responder_probe *out)
 bool responder_node_mac(const struct responder *r, const struct ip *node_ip, struct mac *out)
 {
 	return probes_node_mac(r->probes, node_ip, out);
-}
-
-/* ---- uplinks ---- */
-
-void responder_set_gateways(struct responder *r, const struct responder_gateway *gateways, size_t n,
-			    usec_t now)
-{
-	uplinks_set(r->uplinks, gateways, r->opt.uplink_timeout > 0 ? n : 0, now);
-}
-
-enum responder_uplink responder_uplink(const struct responder *r, unsigned ifindex)
-{
-	return uplinks_state(r->uplinks, ifindex);
-}
-
-bool responder_take_uplink_change(struct responder *r)
-{
-	return uplinks_take_change(r->uplinks);
 }

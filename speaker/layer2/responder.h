@@ -41,7 +41,6 @@ struct responder_link {
 
 struct responder_options {
 	usec_t refresh_interval; /* interval of periodic announcements; 0 disables them */
-	usec_t uplink_timeout;   /* approximate gateway timeout; 0 disables the uplink check */
 	const struct random_source *random;
 };
 
@@ -167,29 +166,6 @@ struct responder_request {
  * RESPONDER_REQUESTS_MAX are dropped.
  */
 void responder_send_request(struct responder *r, const struct responder_request *q);
-
-/* A default gateway. */
-struct responder_gateway {
-	unsigned ifindex;
-	struct ip from, ip; /* this node's source IP and the gateway's IP */
-};
-/* Sets the gateways to poll (copied). They are ignored if the uplink check is disabled. */
-void responder_set_gateways(struct responder *r, const struct responder_gateway *gateways, size_t n,
-			    usec_t now);
-enum responder_uplink {
-	RESPONDER_UPLINK_UNKNOWN, /* no gateway, or none that has ever replied */
-	RESPONDER_UPLINK_ALIVE,
-	/*
-	 * The gateway missed replies or has just recovered. Other nodes may consider the gateway
-	 * dead.
-	 */
-	RESPONDER_UPLINK_SUSPECT,
-	RESPONDER_UPLINK_DEAD
-};
-/* Returns the best state among the interface's default gateways. */
-enum responder_uplink responder_uplink(const struct responder *r, unsigned ifindex);
-/* Reports whether responder_uplink() may have changed for any link since the last call. */
-bool responder_take_uplink_change(struct responder *r);
 
 /* The counters of a VIP, which persist after the VIP is removed. */
 struct responder_counts {

@@ -9,7 +9,6 @@
 #include "metallb/table.h"
 #include "speaker/layer2/probe.h"
 #include "speaker/layer2/responder.h"
-#include "speaker/layer2/uplink.h"
 
 struct address {
 	struct deadline deadline; /* the next announcement; must be the first member */
@@ -48,7 +47,6 @@ struct responder {
 	size_t n_group_ops, cap_group_ops, next_group_op;
 
 	struct probes *probes;
-	struct uplinks *uplinks;
 
 	struct responder_request requests[RESPONDER_REQUESTS_MAX];
 	size_t n_requests;

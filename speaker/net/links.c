@@ -32,7 +32,6 @@ struct link_ {
 	bool known; /* A link message was received, not only address messages. */
 	bool excluded, seen;
 	unsigned failover; /* see struct responder_link */
-	enum responder_uplink uplink;
 	struct link_address *addrs;
 	size_t n_addrs, cap_addrs;
 };
@@ -377,16 +376,6 @@ static bool link_is_redundant(const struct links *l, const struct link_ *link)
 	return false;
 }
 
-bool links_set_uplink(struct links *l, unsigned ifindex, enum responder_uplink state)
-{
-	struct link_ *link = link_find(l, ifindex);
-
-	if (!link || link->uplink == state)
-		return false;
-	link->uplink = state;
-	return true;
-}
-
 bool links_info_next(const struct links *l, size_t *pos, struct link_info *out)
 {
 	while (*pos < l->n) {
@@ -396,8 +385,7 @@ bool links_info_next(const struct links *l, size_t *pos, struct link_info *out)
 			continue;
 		*out = (struct link_info){.ifindex = link->info.ifindex,
 					  .name = link->info.name,
-					  .up = link_is_usable(link),
-					  .uplink = link->uplink};
+					  .up = link_is_usable(link)};
 		memcpy(out->mac.b, link->info.mac, sizeof(out->mac.b));
 		return true;
 	}

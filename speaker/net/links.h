@@ -35,8 +35,6 @@ bool links_dump_end(struct links *l);
 struct strs links_names(const struct links *l, struct arena *a);
 /* Iterates over the interfaces that can currently use ARP or NDP. Set *pos to 0 first. */
 bool links_usable_next(const struct links *l, size_t *pos, struct responder_link *out);
-/* Sets the state of an interface's gateways. Returns whether the state changed. */
-bool links_set_uplink(struct links *l, unsigned ifindex, enum responder_uplink state);
 
 /* A link that layer 2 uses while it is up. */
 struct link_info {
@@ -44,7 +42,6 @@ struct link_info {
 	const char *name; /* borrowed until the next change */
 	struct mac mac;
 	bool up; /* administratively up, with carrier */
-	enum responder_uplink uplink;
 };
 
 /* Iterates over the links, up or down, that are eligible for layer 2. Set *pos to 0 first. */

@@ -14,7 +14,6 @@
 
 #include "metallb/log.h"
 #include "metallb/xalloc.h"
-#include "speaker/net/netlink_request.h"
 
 #define NETLINK_BUFFER   ((size_t)64 << 10)
 #define NETLINK_RCVBUF   (4 << 20)
@@ -233,24 +232,4 @@ struct netlink *netlink_free(struct netlink *nl)
 	free(nl->buf);
 	free(nl);
 	return NULL;
-}
-
-/* ---- gateway lookup ---- */
-
-bool netlink_gateway(unsigned ifindex, enum ip_family family, struct ip *gateway, struct ip *from)
-{
-	/* Documentation addresses (RFC 5737, RFC 3849) should match only the default route. */
-	static const struct ip off_link[] = {
-		{.family = IP_V4, .b = {192, 0, 2, 1}},
-		{.family = IP_V6, .b = {0x20, 0x01, 0x0d, 0xb8, [15] = 1}},
-	};
-	static const struct ip any = {0};
-	struct nl_event route;
-
-	if (!netlink_get_route(&off_link[family == IP_V6], &any, ifindex, &route) ||
-	    route.ifindex != ifindex)
-		return false;
-	*gateway = route.gateway;
-	*from = route.ip;
-	return gateway->family == family && from->family == family;
 }

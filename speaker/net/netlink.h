@@ -15,11 +15,6 @@ struct netlink;
  */
 int netlink_new(struct ev_loop *loop, struct links *links, void (*on_change)(void *user),
 		void *user, struct netlink **out);
-/*
- * Synchronously looks up an interface's default gateway and this node's source IP for that route.
- * Returns false if there is no gateway or the lookup fails.
- */
-bool netlink_gateway(unsigned ifindex, enum ip_family family, struct ip *gateway, struct ip *from);
 struct netlink *netlink_free(struct netlink *nl);
 
 #endif

@@ -17,7 +17,7 @@ enum impairment {
 	 * preferred as new owners.
 	 */
 	IMPAIRED_AT_RISK,
-	IMPAIRED_OUTDATED, /* The node has missed a backend change or lost its gateway. */
+	IMPAIRED_OUTDATED, /* The node has missed a backend change. */
 	IMPAIRED_FORWARDING,
 	IMPAIRED_LINK,
 };

@@ -45,7 +45,7 @@ void node_health_fini(struct node_health *n);
 
 /* Publishes this node's phase, faults and flags to its peers. */
 void node_health_publish(struct node_health *n, usec_t now);
-/* Publishes this node's links after a change to an interface, address or gateway. */
+/* Publishes this node's links after a change to an interface or address. */
 void node_health_links_changed(struct node_health *n, usec_t now);
 /*
  * Updates the cache version that heartbeats carry after a Service or EndpointSlice changes.

@@ -49,7 +49,6 @@ struct plan {
 	struct statuses *statuses;
 	struct node_health nodes;
 	struct balance_monitor balance;
-	struct uplink *uplink;
 	struct services *services;
 	struct findings *findings;
 	struct node_detail detail;
@@ -597,26 +596,8 @@ void plan_synced(struct plan *p)
 void plan_links_changed(struct plan *p, usec_t now)
 {
 	p->now = now;
-	/* Fill in the gateway state of any interface that has just come back up. */
-	uplink_update(p->uplink);
 	node_health_links_changed(&p->nodes, now);
 	view_invalidate(p);
-}
-
-void plan_uplink_changed(struct plan *p, usec_t now)
-{
-	if (!uplink_update(p->uplink))
-		return;
-	p->now = now;
-	node_health_links_changed(&p->nodes, now);
-	view_invalidate(p);
-}
-
-void plan_set_gateways(struct plan *p, const struct responder_gateway *gateways, size_t n,
-		       usec_t now)
-{
-	uplink_set_gateways(p->uplink, gateways, n, now);
-	plan_uplink_changed(p, now);
 }
 
 void plan_handle_claim(struct plan *p, const struct responder_claim *claim, usec_t now)
@@ -880,10 +861,8 @@ struct plan *plan_new(const struct plan_spec *spec)
 	p->bfd = bfd_peers_new(&p->ctx, spec->router);
 	p->statuses = statuses_new(&p->ctx, p->sessions);
 	statuses_set_enqueue(p->statuses, spec->enqueue_status, spec->user);
-	p->uplink = uplink_new(&p->ctx);
 	p->findings = findings_new(&p->ctx);
-	p->services =
-		services_new(&p->ctx, &(struct services_deps){p->sessions, p->statuses, p->uplink});
+	p->services = services_new(&p->ctx, &(struct services_deps){p->sessions, p->statuses});
 	return p;
 }
 
@@ -893,7 +872,6 @@ struct plan *plan_free(struct plan *p)
 		return NULL;
 	services_free(p->services);
 	findings_free(p->findings);
-	uplink_free(p->uplink);
 	statuses_free(p->statuses);
 	bfd_peers_free(p->bfd);
 	sessions_free(p->sessions);

@@ -60,11 +60,6 @@ void plan_links_changed(struct plan *p, usec_t now);
 void plan_handle_claim(struct plan *p, const struct responder_claim *claim, usec_t now);
 /* Handles the result of a probe that checked whether another host uses a VIP. */
 void plan_handle_probe(struct plan *p, const struct responder_probe *result, usec_t now);
-/* Sets the default gateways (copied) that the uplink check polls. */
-void plan_set_gateways(struct plan *p, const struct responder_gateway *gateways, size_t n,
-		       usec_t now);
-/* Publishes changes in gateway reachability to peers and schedules replanning. */
-void plan_uplink_changed(struct plan *p, usec_t now);
 /* Handles an event from a BGP session. */
 void plan_bgp_event(struct plan *p, const struct bgp_event *ev);
 /* Passes a BFD state change to the affected BGP sessions. */

@@ -208,20 +208,6 @@ static void report_missing_interfaces(const struct services *s, const char *key,
 	}
 }
 
-/* Emits a warning Event if a VIP moved to another node while this node's gateway is dead. */
-static void report_uplink_down(const struct services *s, const char *key,
-			       const struct announce_decision *d)
-{
-	const char *reason = uplink_down_message(s->deps.uplink);
-
-	for (size_t i = 0; reason && i < d->l2.n_ips; i++) {
-		if (d->l2.ips[i].detail != ANNOUNCE_DETAIL_LOST)
-			continue;
-		warn(s, key, "UplinkDown", reason);
-		return;
-	}
-}
-
 /* ---- applying decisions ---- */
 
 /*
@@ -235,8 +221,7 @@ static bool l2_apply(struct services *s, const char *key, const struct announce_
 
 	s->n_acquired += gained;
 	report_missing_interfaces(s, key, old, d);
-	if (report_withdrawn(s, key, old, d, ANNOUNCE_LAYER2))
-		report_uplink_down(s, key, d);
+	report_withdrawn(s, key, old, d, ANNOUNCE_LAYER2);
 	return gained;
 }
 

@@ -6,7 +6,6 @@
 #define SPEAKER_PLAN_SERVICES_H
 
 #include "speaker/plan/sessions.h"
-#include "speaker/plan/uplink.h"
 #include "speaker/status/statuses.h"
 
 struct services;
@@ -15,7 +14,6 @@ struct services;
 struct services_deps {
 	struct sessions *sessions;
 	struct statuses *statuses;
-	const struct uplink *uplink;
 };
 
 /* Creates the reconciler, which maintains p->records. */

@@ -82,11 +82,6 @@ static enum vip_link link_of(const struct service_vip *v, const struct health_no
 	return link_state_for_vip(v->p->health, node, &v->l2->ip, all ? NULL : &allowed, name);
 }
 
-static bool link_has_failed(enum vip_link link)
-{
-	return link == VIP_LINK_NO_GATEWAY || link == VIP_LINK_DOWN;
-}
-
 static bool can_proxy(const struct service_vip *v, const struct health_node *owner)
 {
 	const char *link;
@@ -125,8 +120,6 @@ static struct fitness assess(void *user, const char *name)
 
 	if (link >= VIP_LINK_DOWN)
 		f.impairment = IMPAIRED_LINK;
-	else if (link == VIP_LINK_NO_GATEWAY && f.impairment < IMPAIRED_OUTDATED)
-		f.impairment = IMPAIRED_OUTDATED;
 	else if (link == VIP_LINK_UNCERTAIN && !f.impairment)
 		f.impairment = IMPAIRED_AT_RISK;
 	return f;
@@ -191,8 +184,8 @@ static void reason_explain(const struct context *c, const char *from, struct buf
 	const char *ineligible = node ? ineligible_text(c->v, node) : NULL, *link;
 	bool impaired = node && reason == MOVE_OWNER_IMPAIRED;
 
-	if (impaired && link_has_failed(link_of(c->v, node, &link)))
-		buf_printf(out, "interface %s has no carrier or no gateway", link);
+	if (impaired && link_of(c->v, node, &link) == VIP_LINK_DOWN)
+		buf_printf(out, "interface %s is down or has no carrier", link);
 	else if ((impaired && health_faults(h, node)) || (node && reason == MOVE_OWNER_DOWN))
 		health_explain(h, node, out);
 	else
@@ -349,7 +342,7 @@ void vips_elect(struct vips *t, const struct service_vip *v, const struct vip_re
 			kube_queue_add(t->p->services, e->services[i]);
 	if (e->vip.deadline != USEC_NEVER)
 		kube_queue_add_after(t->p->services, e->services[0], e->vip.deadline);
-	bool down = link_has_failed(link_of(v, health_self(t->p->health), &link));
+	bool down = link_of(v, health_self(t->p->health), &link) == VIP_LINK_DOWN;
 
 	down_link_set(t, e, down && v->l2->is_candidate ? link : "");
 }

@@ -345,9 +345,9 @@ static bool engines_start(struct daemon *d, const char *name, struct err *err)
 	if (r < 0)
 		return err_set(err, "failed to start BGP: %s", strerror(-r));
 	d->responder =
-		responder_new(&(struct responder_options){RESPONDER_REFRESH, 0, &random_system});
+		responder_new(&(struct responder_options){RESPONDER_REFRESH, &random_system});
 	d->l2 = l2_io_new(d->loop, d->responder,
-			  &(struct l2_callbacks){on_announcement, on_probe, on_input, d});
+			  &(struct l2_callbacks){on_announcement, on_probe, d});
 	d->links = links_new(NULL, NULL);
 	r = netlink_new(d->loop, d->links, on_links, d, &d->netlink);
 	if (r < 0)

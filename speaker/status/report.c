@@ -98,14 +98,6 @@ static void sessions_add(const struct report *r, struct json_object *to, usec_t 
 
 /* ---- layer 2 and services ---- */
 
-static const char *uplink_text(enum responder_uplink state)
-{
-	return state == RESPONDER_UPLINK_DEAD      ? "dead"
-	       : state == RESPONDER_UPLINK_ALIVE   ? "alive"
-	       : state == RESPONDER_UPLINK_SUSPECT ? "suspect"
-						   : "unknown";
-}
-
 static void interfaces_add(const struct report *r, struct json_object *to)
 {
 	struct json_object *all = json_object_new_array();
@@ -117,7 +109,6 @@ static void interfaces_add(const struct report *r, struct json_object *to)
 		text_add(o, "name", link.name);
 		json_object_object_add(o, "arp", json_object_new_boolean(link.arp));
 		json_object_object_add(o, "ndp", json_object_new_boolean(link.ndp));
-		text_add(o, "uplink", uplink_text(responder_uplink(r->responder, link.ifindex)));
 		json_object_array_add(all, o);
 	}
 	json_object_object_add(to, "interfaces", all);

@@ -12,7 +12,6 @@ struct report {
 	const struct options *opt;
 	struct plan *plan;
 	const struct links *links;
-	const struct responder *responder;
 	const struct bgp_router *router; /* or NULL */
 	const struct bfd *bfd;           /* or NULL */
 	bool stale; /* The cache contains objects restored from the snapshot. */

@@ -10,7 +10,7 @@ static struct metric *announced, *announceable, *updates, *update_errors, *loade
 static struct metric *failover, *peers_down;
 static struct metric *requests, *responses, *gratuitous, *dropped, *overruns, *conflicts,
 	*suppressed;
-static struct metric *uplink, *owned, *fair_share;
+static struct metric *owned, *fair_share;
 
 void speaker_metrics_init(void)
 {
@@ -61,9 +61,6 @@ void speaker_metrics_init(void)
 	suppressed = metric_new(METRIC_GAUGE, "metallb_layer2_conflict_suppressed",
 				"1 if the VIP is not announced because another host uses it",
 				ip_labels, NULL, 0);
-	uplink = metric_new(METRIC_GAUGE, "metallb_layer2_uplink_up",
-			    "1 if a default gateway on the interface replies to ARP or NDP",
-			    (const char *const[]){"interface", NULL}, NULL, 0);
 	owned = metric_new(METRIC_GAUGE, "metallb_layer2_addresses",
 			   "Layer 2 VIPs that this node owns", NULL, NULL, 0);
 	fair_share =
@@ -151,21 +148,7 @@ void speaker_metrics_sync(const struct plan *plan, const char *node, bool is_sta
 
 /* ---- from the responder ---- */
 
-static void uplinks_sync(const struct responder *r, const struct links *links)
-{
-	struct responder_link link;
-
-	metric_clear(uplink);
-	for (size_t pos = 0; links_usable_next(links, &pos, &link);) {
-		enum responder_uplink state = responder_uplink(r, link.ifindex);
-
-		if (state != RESPONDER_UPLINK_UNKNOWN)
-			metric_set(uplink, METRIC_VALUES(link.name),
-				   state != RESPONDER_UPLINK_DEAD);
-	}
-}
-
-void layer2_metrics_sync(const struct responder *r, uint64_t lost, const struct links *links)
+void layer2_metrics_sync(const struct responder *r, uint64_t lost)
 {
 	const struct responder_counts *c;
 	size_t pos = 0;
@@ -183,5 +166,4 @@ void layer2_metrics_sync(const struct responder *r, uint64_t lost, const struct 
 			metric_set(dropped, METRIC_VALUES(responder_result_text(v)),
 				   (double)responder_result_count(r, v));
 	metric_set(overruns, NULL, (double)lost);
-	uplinks_sync(r, links);
 }

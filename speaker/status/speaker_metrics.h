@@ -19,10 +19,10 @@ void speaker_metrics_add(enum outbox_metric metric, const char *label, double va
  */
 void speaker_metrics_sync(const struct plan *plan, const char *node, bool stale);
 /*
- * Updates the ARP, NDP and uplink metrics. `overruns` counts the frames dropped because a socket
+ * Updates the ARP and NDP metrics. `overruns` counts the frames dropped because a socket
  * buffer was full.
  */
-void layer2_metrics_sync(const struct responder *r, uint64_t overruns, const struct links *links);
+void layer2_metrics_sync(const struct responder *r, uint64_t overruns);
 /* Updates the BGP session metrics. */
 void bgp_metrics_sync(const struct bgp_router *router); /* `router` may be NULL. */
 /* Updates the BFD session metrics. */

@@ -13,7 +13,7 @@ from tests.e2e.test_bgp_speaker import peer, router  # noqa: F401
 from tests.e2e.test_ipam_cli import PROGRAM
 from tests.e2e.test_layer2_conflict import configured_on, interface_mac
 from tests.e2e.test_layer2_firewall import HEARTBEATS, GOSSIP, GOSSIP_TCP, blocked_ports
-from tests.e2e.test_layer2_uplink import set_speaker_env
+from tests.e2e.test_lifecycle_resource import set_speaker_env
 from tests.e2e.test_cli_doctor import PROXY, workload
 
 EXCLUDE = "node.kubernetes.io/exclude-from-external-load-balancers"

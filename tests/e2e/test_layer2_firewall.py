@@ -10,7 +10,7 @@ import pytest
 
 from tests.cluster import traffic
 from tests.e2e.lab import SYSTEM
-from tests.e2e.test_layer2_uplink import set_speaker_env
+from tests.e2e.test_lifecycle_resource import set_speaker_env
 from tests.e2e.test_cli_doctor import doctor_findings
 
 SERVICES = 6  # enough for each node to own some VIPs

@@ -125,6 +125,21 @@ def speakers_rolled_out(cluster):
     )
 
 
+def set_speaker_env(cluster, unmanaged, values, wait=True):
+    """Sets environment variables and the unmanaged annotation on the speaker DaemonSet, which triggers a rollout."""
+    env = [{"name": name, "value": value} for name, value in values.items()]
+    template = {"spec": {"containers": [{"name": "speaker", "env": env}]}}
+    cluster.api.request(
+        "PATCH",
+        path_of("DaemonSet", "speaker", SYSTEM),
+        {"metadata": {"annotations": {"metallb.io/unmanaged": unmanaged}}, "spec": {"template": template}},
+        content_type="application/strategic-merge-patch+json",
+    )
+    if wait:
+        cluster.wait_for(lambda: speakers_rolled_out(cluster), 90, "the speaker rollout")
+        wait_installed(cluster)
+
+
 def test_unmanaged_objects_are_not_reconciled(installed):
     """The operator skips objects that have the metallb.io/unmanaged annotation."""
     body = {"metadata": {"annotations": {"metallb.io/unmanaged": "true"}}, "data": {"excludel2.yaml": "mine"}}

@@ -20,7 +20,7 @@ def test_ignore_exclude_label(lab, installed):  # noqa: F811
     for node in lab.cluster.nodes:
         label_node(lab, node.name, "")
     try:
-        patch(installed, {"speakerConfig": {"ignoreExcludeLB": True, "l2UplinkTimeout": "0"}})
+        patch(installed, {"speakerConfig": {"ignoreExcludeLB": True, "l2GracefulRestartTime": "120s"}})
         installed.wait_for(
             lambda: "--ignore-exclude-lb=true" in speaker_spec(installed)["containers"][0]["args"], 10, "the flag"
         )

@@ -1141,14 +1141,6 @@
   badMeta: {name: metallb}
   goodMeta: {name: metallb}
   dryRun: true
-- id: metallb-uplink
-  kind: MetalLB
-  bad: {speakerConfig: {l2UplinkTimeout: 1s, heartbeatPort: 0}}
-  good: {speakerConfig: {l2UplinkTimeout: 1s}}
-  message: 'spec.speakerConfig.l2UplinkTimeout: requires heartbeats'
-  badMeta: {name: metallb}
-  goodMeta: {name: metallb}
-  dryRun: true
 - id: metallb-heartbeats
   kind: MetalLB
   bad: {speakerConfig: {heartbeatTimeout: 30ms}}

@@ -260,8 +260,6 @@ static void drain_responder(struct sim *s, unsigned i, struct speaker_sim *p)
 		frame_send(s, i, frame.ifindex, frame.data, frame.len);
 	while (responder_probe_next(p->responder, &result))
 		plan_handle_probe(p->plan, &result, s->now);
-	if (responder_take_uplink_change(p->responder))
-		plan_uplink_changed(p->plan, s->now);
 }
 
 static void outbox_drain(struct sim *s, unsigned i, struct speaker_sim *p)
@@ -553,7 +551,7 @@ static void version_swap(struct host *n)
 
 void node_start(struct sim *s, unsigned i)
 {
-	struct responder_options responder = {RESPONDER_REFRESH, 0, &s->random};
+	struct responder_options responder = {RESPONDER_REFRESH, &s->random};
 	struct speaker_sim *p = xcalloc(1, sizeof(*p));
 	struct host *n = &s->nodes[i];
 	struct event *e;

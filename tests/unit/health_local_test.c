@@ -148,22 +148,6 @@ static void test_one_of_100_links_loses_carrier(void **state)
 	mesh_free(m);
 }
 
-static void test_dead_gateway(void **state)
-{
-	struct mesh *m = mesh_new(2, 2, 4);
-	struct links *links = links_with_subnets(2);
-
-	(void)state;
-	links_set_uplink(links, 1, RESPONDER_UPLINK_DEAD);
-	assert_int_equal(evaluate(m, links, "10.0.1.9", NULL), VIP_LINK_NO_GATEWAY);
-	assert_int_equal(evaluate(m, links, "10.0.2.9", NULL), VIP_LINK_UP);
-	assert_int_equal(evaluate(m, links, "192.0.2.1", NULL), VIP_LINK_NO_GATEWAY);
-	links_set_uplink(links, 2, RESPONDER_UPLINK_ALIVE);
-	assert_int_equal(evaluate(m, links, "192.0.2.1", NULL), VIP_LINK_UP);
-	links_free(links);
-	mesh_free(m);
-}
-
 static void test_peer_mac_by_subnet_before_name(void **state)
 {
 	struct mesh *m = mesh_new(2, 2, 4);
@@ -197,7 +181,6 @@ int main(void)
 		cmocka_unit_test(test_kube_proxy_faults_are_relative_to_peers),
 		cmocka_unit_test(test_stale_cache),
 		cmocka_unit_test(test_one_of_100_links_loses_carrier),
-		cmocka_unit_test(test_dead_gateway),
 		cmocka_unit_test(test_peer_mac_by_subnet_before_name),
 	};
 

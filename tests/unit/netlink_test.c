@@ -254,7 +254,7 @@ static struct link_info info_at(const struct links *links, size_t pos)
 	return info;
 }
 
-static void test_uplinks(void **state)
+static void test_link_without_carrier_is_down(void **state)
 {
 	struct links *links = links_new(NULL, NULL);
 	struct nl_event e = {.type = NL_LINK_NEW,
@@ -269,18 +269,11 @@ static void test_uplinks(void **state)
 		links_apply(links, &e);
 	}
 	assert_true(info_at(links, 0).up);
-	assert_true(links_set_uplink(links, 1, RESPONDER_UPLINK_ALIVE));
-	assert_false(links_set_uplink(links, 1, RESPONDER_UPLINK_ALIVE));
-	assert_true(links_set_uplink(links, 2, RESPONDER_UPLINK_DEAD));
-	assert_int_equal(info_at(links, 0).uplink, RESPONDER_UPLINK_ALIVE);
-	assert_int_equal(info_at(links, 1).uplink, RESPONDER_UPLINK_DEAD);
-	assert_int_equal(info_at(links, 2).uplink, RESPONDER_UPLINK_UNKNOWN);
 	e.ifindex = 1;
 	snprintf(e.name, sizeof(e.name), "eth1");
 	e.flags &= ~(unsigned)IFF_LOWER_UP;
 	links_apply(links, &e);
 	assert_false(info_at(links, 0).up);
-	assert_false(links_set_uplink(links, 9, RESPONDER_UPLINK_DEAD));
 	links_free(links);
 }
 
@@ -585,7 +578,7 @@ int main(void)
 		cmocka_unit_test(test_dump),
 		cmocka_unit_test(test_malformed),
 		cmocka_unit_test(test_routes),
-		cmocka_unit_test(test_uplinks),
+		cmocka_unit_test(test_link_without_carrier_is_down),
 		cmocka_unit_test(test_truncated),
 		cmocka_unit_test(test_vlan),
 		cmocka_unit_test(test_bond),

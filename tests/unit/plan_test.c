@@ -140,7 +140,7 @@ static struct lab *lab_new(void)
 	static const char *argv[] = {"speaker", "--node-name=node1", "--pod-name=speaker-1",
 				     ("--namespace=" NS)};
 	static const struct cache_subscription subscriptions[] = {{API_SERVICE}};
-	struct responder_options responder = {RESPONDER_REFRESH, 0, &zero_random};
+	struct responder_options responder = {RESPONDER_REFRESH, &zero_random};
 	struct lab *lab = xcalloc(1, sizeof(*lab));
 	struct err err;
 

@@ -63,12 +63,6 @@ static void test_options(void **state)
 			  "--l2-refresh-interval=0"));
 	assert_true(o.ignore_exclude_lb);
 	assert_int_equal(o.refresh_interval, 0);
-	assert_int_equal(o.uplink_timeout, 0);
-	assert_true(parse(&o, no_env, &err, "--node-name=a", "--l2-uplink-timeout=1s", NULL));
-	assert_int_equal(o.uplink_timeout, USEC_PER_SEC);
-	assert_false(parse(&o, no_env, &err, "--node-name=a", "--l2-uplink-timeout=1s",
-			   "--heartbeat-port=0"));
-	assert_non_null(strstr(err.msg, "--l2-uplink-timeout"));
 	assert_true(parse(&o, pod_env, &err, "--ignore-exclude-lb=false", NULL, NULL));
 	assert_false(o.ignore_exclude_lb);
 	assert_true(parse(&o, pod_env, &err, "--host=192.0.2.1,2001:db8::1", NULL, NULL));
@@ -121,10 +115,6 @@ static void test_invalid_options(void **state)
 		{"--bgp-graceful-shutdown-time=-1s", "--bgp-graceful-shutdown-time"},
 		{"--bgp-graceful-shutdown-time=x", "--bgp-graceful-shutdown-time"},
 		{"--l2-refresh-interval=-1m", "--l2-refresh-interval"},
-		{"--l2-uplink-timeout=199ms", "--l2-uplink-timeout"},
-		{"--l2-uplink-timeout=2m", "--l2-uplink-timeout"},
-		{"--l2-uplink-timeout=-1s", "--l2-uplink-timeout"},
-		{"--l2-uplink-timeout=on", "--l2-uplink-timeout"},
 		{"--heartbeat-port=x", "--heartbeat-port"},
 		{"--heartbeat-timeout=59ms", "--heartbeat-timeout"},
 		{"--log-format=xml", "--log-format"},

@@ -113,34 +113,20 @@ static void check_always_block(const struct metallb *m, struct admit_result *v)
 	}
 }
 
-static void reject_setting(const struct metallb *m, enum speaker_setting_id id,
-			   const struct err *reason, struct admit_result *v)
-{
-	_cleanup_free_ char *field_path = xasprintf("spec.%s", speaker_settings[id].field);
-
-	reject(v, m, field_path, reason->msg);
-}
-
 /* Runs the speaker's own validation, because a speaker with an invalid setting fails to start. */
 static void check_settings(const struct metallb *m, struct admit_result *v)
 {
-	int64_t values[SPEAKER_SETTINGS_N];
-	enum speaker_setting_id bad;
 	struct err err = {0};
-	bool ok = true;
 
 	for (unsigned i = 0; i < SPEAKER_SETTINGS_N; i++) {
 		const struct speaker_setting *s = &speaker_settings[i];
+		_cleanup_free_ char *field = xasprintf("spec.%s", s->field);
 		_cleanup_free_ char *text =
 			speaker_setting_text(*m->settings[i] ? m->settings[i] : s->default_value);
 
-		if (speaker_setting_parse(s, text, &values[i], &err))
-			continue;
-		reject_setting(m, (enum speaker_setting_id)i, &err, v);
-		ok = false;
+		if (!speaker_setting_parse(s, text, &(int64_t){0}, &err))
+			reject(v, m, field, err.msg);
 	}
-	if (ok && !speaker_settings_check(values, &bad, &err))
-		reject_setting(m, bad, &err, v);
 	for (size_t i = 0; i < m->exclude_interfaces.n; i++)
 		if (!api_pattern_check(m->exclude_interfaces.items[i], &err))
 			reject(v, m, "spec.speakerConfig.excludeInterfaces", err.msg);
