@@ -107,8 +107,7 @@ static bool keys_load(const struct members_io *io, struct err *err)
 		return true;
 	if (!keys_read(io->o.opt, &keys, &found, err))
 		return false;
-	if (members_set_keys(plan_members(io->o.plan), &keys, clock_now()))
-		io->o.on_keys(io->o.user);
+	members_set_keys(plan_members(io->o.plan), &keys, clock_now());
 	return true;
 }
 

@@ -19,7 +19,6 @@ struct members_io_options {
 	struct plan *plan;
 	const struct links *links;
 	void (*on_output)(void *user); /* The plan received input and may have output to flush. */
-	void (*on_keys)(void *user);   /* The key ring changed. */
 	void *user;
 };
 /*

@@ -75,9 +75,6 @@ static const struct flag table[] = {
 	 "ignored; accepted for compatibility with MetalLB"},
 	{"print-status", NULL, "false", FLAG_BOOL, AT(print_status),
 	 "print /status of the speaker that runs on this node, and exit"},
-	{"state-dir", "METALLB_STATE_DIR", "/run/metallb", FLAG_STRING, AT(state_dir),
-	 "directory for the cache snapshot, which must survive container restarts; ignored if "
-	 "missing"},
 	{"static-config", NULL, "", FLAG_STRING, AT(static_config),
 	 "serve a VIP for the API server from this file, instead of announcing Services"},
 	{"tls-cipher-suites", NULL, "", FLAG_STRING, AT(tls_cipher_suites),

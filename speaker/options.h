@@ -33,7 +33,6 @@ struct options {
 	bool frrk8s_passthrough;
 	enum bgp_backend backend;
 	const char *exclude_file;
-	const char *state_dir;
 	const char *static_config; /* If not "", run in static mode with this file. */
 	const char *garp_text;
 	usec_t refresh_interval;       /* interval of periodic layer 2 announcements; 0 = off */

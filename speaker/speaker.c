@@ -27,7 +27,6 @@
 #include "speaker/net/netlink.h"
 #include "speaker/plan/plan.h"
 #include "speaker/plan/sessions.h"
-#include "speaker/snapshot_file.h"
 #include "speaker/status/publisher.h"
 #include "speaker/status/report.h"
 #include "speaker/status/session_status.h"
@@ -41,7 +40,6 @@ struct speaker {
 
 	struct cache *cache;
 	struct cache_watch *watch;
-	struct snapshot_file *snapshot; /* NULL if snapshots are disabled */
 	struct kube_recorder *recorder;
 	struct config_state *state;
 	struct session_status *session_status; /* NULL without `bgp` or --pod-name */
@@ -240,10 +238,8 @@ static void on_change(void *user, enum api_kind kind, const char *key, void *bef
 		session_status_changed(s->session_status, before, after);
 		return;
 	}
-	if (plan_changed(s->plan, kind, key, before, after, clock_now())) {
-		snapshot_file_mark_dirty(s->snapshot);
+	if (plan_changed(s->plan, kind, key, before, after, clock_now()))
 		dataplane_object_changed(s->dataplane, kind);
-	}
 	schedule(s);
 }
 
@@ -301,13 +297,6 @@ static uint64_t cache_position(void *user, enum api_kind kind)
 	const struct speaker *s = user;
 
 	return cache_watch_position(s->watch, kind);
-}
-
-static void on_keys(void *user)
-{
-	const struct speaker *s = user;
-
-	snapshot_file_mark_dirty(s->snapshot); /* The snapshot is encrypted with the primary key. */
 }
 
 static void on_bgp(void *user, const struct bgp_event *ev)
@@ -419,7 +408,6 @@ void speaker_report(const struct speaker *s, struct buf *out)
 		.links = s->links,
 		.router = s->bgp ? bgp_router(s->bgp) : NULL,
 		.bfd = s->bfd,
-		.stale = cache_is_stale(s->cache),
 	};
 
 	report_format(&r, clock_now(), out);
@@ -427,7 +415,7 @@ void speaker_report(const struct speaker *s, struct buf *out)
 
 void speaker_sync_metrics(const struct speaker *s)
 {
-	speaker_metrics_sync(s->plan, s->opt->node_name, cache_is_stale(s->cache));
+	speaker_metrics_sync(s->plan, s->opt->node_name);
 	layer2_metrics_sync(s->responder, l2_io_overruns(s->l2));
 	members_io_sync_metrics(s->members);
 	publisher_sync_metrics(s->publisher);
@@ -579,7 +567,7 @@ static void setup_plan(struct speaker *s)
 /* Reads the interfaces before gossip makes this speaker visible to its peers. */
 static bool setup_network(struct speaker *s, struct err *err)
 {
-	struct members_io_options members = {s->opt, s->plan, s->links, on_members, on_keys, s};
+	struct members_io_options members = {s->opt, s->plan, s->links, on_members, s};
 	int r = netlink_new(s->loop, s->links, on_links, s, &s->netlink);
 
 	if (r < 0)
@@ -622,7 +610,6 @@ bool speaker_new(struct ev_loop *loop, struct kube_client *client, const struct 
 	s->watch = cache_watch_new(client, s->cache);
 	nodes_detail_set(s);
 	cache_watch_set_label_keys(s->watch, plan_label_keys(s->plan));
-	s->snapshot = snapshot_file_new(loop, opt, s->cache, s->watch, plan_members(s->plan));
 	trim_start(loop, &s->trim);
 	s->flushing = false;
 	flush(s);
@@ -638,7 +625,6 @@ struct speaker *speaker_free(struct speaker *s)
 	ev_timer_stop(s->loop, &s->plan_timer);
 	ev_timer_stop(s->loop, &s->trim);
 	publisher_free(s->publisher);
-	snapshot_file_free(s->snapshot);
 	dataplane_free(s->dataplane);
 	cache_watch_free(s->watch);
 	kube_proxy_check_free(s->kube_proxy);

@@ -125,8 +125,6 @@ spec:
             - name: metallb-excludel2
               mountPath: /etc/metallb
               readOnly: true
-            - name: state
-              mountPath: /run/metallb
       volumes:
         # The current gossip key, and previous keys that peers may still use.
         - name: memberlist
@@ -144,8 +142,3 @@ spec:
             name: metallb-excludel2
             defaultMode: 256
             optional: true
-        # The cache snapshot, which lets the container restart while the API server is unreachable.
-        - name: state
-          emptyDir:
-            medium: Memory
-            sizeLimit: 256Mi

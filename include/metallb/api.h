@@ -287,7 +287,7 @@ struct service {
 	struct strs ingress_hostnames; /* the hostname of each `ingress` entry */
 	/*
 	 * One string per `ingress` entry: the entry's JSON text if the entry has a hostname, ports
-	 * or a nondefault ipMode, and otherwise "". api_encode() omits ingress_json.
+	 * or a nondefault ipMode, and otherwise "".
 	 */
 	struct strs ingress_json;
 	const struct api_condition *conditions;
@@ -386,9 +386,6 @@ struct configmap {
  */
 struct api_object *api_decode(enum api_kind kind, struct json_object *json, struct err *err);
 struct api_object *api_object_free(struct api_object *obj); /* Accepts and returns NULL. */
-
-/* Appends the decoded fields as JSON. Decoding the output yields an equal object. */
-void api_encode(const struct api_object *obj, struct buf *out);
 
 /*
  * Sets the kubernetes.io/metadata.name label to the Namespace's name, as API servers do since

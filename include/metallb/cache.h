@@ -1,7 +1,7 @@
 /*
  * The cluster cache: decoded objects by kind and key. The cache is filled by informers
- * (cache_watch.h), from a snapshot file, or directly by the caller. Readers work the same way in
- * each case. No I/O.
+ * (cache_watch.h) or directly by the caller. Readers work the same way in
+ * both cases. No I/O.
  */
 #ifndef METALLB_CACHE_H
 #define METALLB_CACHE_H
@@ -63,7 +63,7 @@ struct cache_spec {
 	/* Called after each cache update, as in kube_informer_spec. `before` is freed afterward. */
 	void (*on_change)(void *user, enum api_kind kind, const char *key, void *before,
 			  void *after);
-	/* Called after a snapshot is restored, and when all required kinds have been listed. */
+	/* Called when all required kinds have been listed. */
 	void (*on_synced)(void *user);
 	void *user;
 	/* Called when a kind has been listed. May be NULL. */
@@ -81,9 +81,7 @@ void cache_put(struct cache *c, struct api_object *obj);
 /* Removes and frees the object with this key. Does nothing if the key is not cached. */
 void cache_remove(struct cache *c, enum api_kind kind, const char *key);
 /* Records that one of the kind's subscriptions has completed its initial list. */
-void cache_set_listed(struct cache *c, enum api_kind kind, usec_t now);
-/* Marks the current content as a complete snapshot from a previous run. */
-void cache_set_restored(struct cache *c);
+void cache_set_listed(struct cache *c, enum api_kind kind);
 
 /* ---- queries ---- */
 
@@ -91,19 +89,10 @@ void cache_set_restored(struct cache *c);
 const struct kube_store *cache_store(const struct cache *c, enum api_kind kind);
 /* Returns an object, borrowed until it changes, or NULL. */
 void *cache_find(const struct cache *c, enum api_kind kind, const char *ns, const char *name);
-/* Reports whether all required kinds have been listed or restored. */
+/* Reports whether all required kinds have been listed. */
 bool cache_is_synced(const struct cache *c);
-/* Reports whether a kind has been listed or restored from the snapshot. */
+/* Reports whether a kind has been listed. */
 bool cache_is_listed(const struct cache *c, enum api_kind kind);
-/* Reports whether a kind has been listed from the API server. */
-bool cache_has_live_list(const struct cache *c, enum api_kind kind);
-/* Reports whether any required kind still comes from the snapshot. */
-bool cache_is_stale(const struct cache *c);
-/*
- * Reports whether some kinds have been listed from the API server while others still come from the
- * snapshot. Returns false once 5 s have passed since the first list.
- */
-bool cache_is_mixed(const struct cache *c, usec_t now);
 
 /*
  * Returns the EndpointSlices, ServiceL2Statuses or ServiceBGPStatuses of the Service
@@ -112,11 +101,6 @@ bool cache_is_mixed(const struct cache *c, usec_t now);
 struct multimap_list cache_find_by_service(const struct cache *c, enum api_kind kind,
 					   const char *service);
 
-/*
- * Reports whether `obj` is an EndpointSlice whose Service is not in the cache, typically because
- * the Service is not of type LoadBalancer.
- */
-bool cache_is_unused_slice(const struct cache *c, const struct api_object *obj);
 /* Returns the key of the Service that the object belongs to, or NULL. The caller frees the key. */
 char *cache_service_key(const struct api_object *obj);
 
@@ -159,8 +143,6 @@ void cache_labels_listed(struct cache *c, size_t i);
  */
 bool cache_informer_spec(const struct cache *c, size_t i, enum api_kind *kind,
 			 struct kube_informer_spec *out);
-/* Returns the index of the subscription that covers the object, or SIZE_MAX. */
-size_t cache_find_subscription(const struct cache *c, const struct api_object *obj);
 /* Reports whether subscription `i` has as_table or no_metadata set. */
 bool cache_subscription_is_table(const struct cache *c, size_t i);
 /* Returns the kube_informer_prefer() index for Table rows or full objects. */

@@ -12,8 +12,6 @@ struct cache_watch;
 /* Starts the informers. The client and the cache must outlive the result. */
 struct cache_watch *cache_watch_new(struct kube_client *client, struct cache *cache);
 struct cache_watch *cache_watch_free(struct cache_watch *w); /* Accepts and returns NULL. */
-/* Reports whether any informer has synced or is receiving its list. */
-bool cache_watch_has_connected(const struct cache_watch *w);
 /* Returns the resourceVersion up to which a kind has been received, or 0 if unknown. */
 uint64_t cache_watch_position(const struct cache_watch *w, enum api_kind kind);
 /* Ends the backoff of all watches that are waiting to retry. */
@@ -35,10 +33,5 @@ void cache_watch_relist(struct cache_watch *w, enum api_kind kind);
  * omits. Nodes with none of the keys appear unlabeled.
  */
 void cache_watch_set_label_keys(struct cache_watch *w, const struct strs *keys);
-/*
- * Adds an object from a snapshot to the cache and takes ownership of it. The first list from the
- * API server updates or deletes the object.
- */
-void cache_watch_restore(struct cache_watch *w, struct api_object *obj);
 
 #endif

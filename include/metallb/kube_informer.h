@@ -109,13 +109,6 @@ struct kube_informer *kube_informer_new(struct kube_client *c,
 					const struct kube_informer_spec *spec);
 struct kube_informer *kube_informer_free(struct kube_informer *i); /* frees without callbacks */
 /*
- * Seeds the store from a snapshot and takes ownership of `value`. The first list keeps the value if
- * its version matches, and otherwise replaces or deletes it. If the informer has already synced or
- * the key is already stored, only frees `value`.
- */
-void kube_informer_restore(struct kube_informer *i, const char *key, void *value, const char *uid,
-			   const char *resource_version);
-/*
  * Sets the index of the first source to try, initially 0. The watch resumes from its current
  * resourceVersion in the new format, so both sources must be the same resource.
  */
@@ -128,8 +121,6 @@ void kube_informer_retry(struct kube_informer *i);
 void kube_informer_reconnect(struct kube_informer *i);
 /* Returns the resourceVersion up to which the informer has received changes, or 0 if unknown. */
 uint64_t kube_informer_position(const struct kube_informer *i);
-/* Reports whether the current list or watch request has received status 200. */
-bool kube_informer_is_connected(const struct kube_informer *i);
 /* Returns the cached objects. The informer owns the store. */
 const struct kube_store *kube_informer_store(const struct kube_informer *i);
 /* Reports whether the first list has completed. */

@@ -37,12 +37,6 @@ static bool condition_is_true(json_object *list, const char *type)
 	return false;
 }
 
-static void condition_true_encode(struct buf *out, const char *type)
-{
-	encode_name(out, NULL);
-	buf_printf(out, "{\"type\":\"%s\",\"status\":\"True\"}", type);
-}
-
 /* ---- Service ---- */
 
 static bool service_port_number(struct decoder *d, json_object *value, void *base)
@@ -57,20 +51,8 @@ static bool service_port_number(struct decoder *d, json_object *value, void *bas
 	return true;
 }
 
-static void service_port_number_encode(struct buf *out, const void *base)
-{
-	encode_name(out, "port");
-	buf_printf(out, "%u", ((const struct service_port *)base)->port);
-}
-
 static const char *const protocol_names[] = {
 	[SVC_TCP] = "TCP", [SVC_UDP] = "UDP", [SVC_SCTP] = "SCTP"};
-
-static void service_port_protocol_encode(struct buf *out, const void *base)
-{
-	encode_string(out, "protocol",
-		      protocol_names[((const struct service_port *)base)->protocol]);
-}
 
 static bool service_port_protocol(struct decoder *d, json_object *value, void *base)
 {
@@ -88,9 +70,8 @@ static bool service_port_protocol(struct decoder *d, json_object *value, void *b
 
 static const struct field port_fields[] = {
 	{"name", FT_STRING, 0, offsetof(struct service_port, name)},
-	{"protocol", FT_CUSTOM, .decode = service_port_protocol,
-	 .encode = service_port_protocol_encode},
-	{"port", FT_CUSTOM, .decode = service_port_number, .encode = service_port_number_encode},
+	{"protocol", FT_CUSTOM, .decode = service_port_protocol},
+	{"port", FT_CUSTOM, .decode = service_port_number},
 };
 static const struct shape port_shape = SHAPE(port_fields, struct service_port);
 
@@ -110,9 +91,8 @@ static bool slice_port_number(struct decoder *d, json_object *value, void *base)
 
 static const struct field slice_port_fields[] = {
 	{"name", FT_STRING, 0, offsetof(struct service_port, name)},
-	{"protocol", FT_CUSTOM, .decode = service_port_protocol,
-	 .encode = service_port_protocol_encode},
-	{"port", FT_CUSTOM, .decode = slice_port_number, .encode = service_port_number_encode},
+	{"protocol", FT_CUSTOM, .decode = service_port_protocol},
+	{"port", FT_CUSTOM, .decode = slice_port_number},
 };
 const struct shape slice_port_shape = SHAPE(slice_port_fields, struct service_port);
 
@@ -157,26 +137,6 @@ static bool service_ingress(struct decoder *d, json_object *value, void *base)
 	return true;
 }
 
-static void service_ingress_encode(struct buf *out, const void *base)
-{
-	const struct service *svc = base;
-
-	if (svc->ingress.n == 0)
-		return;
-	encode_name(out, "ingress");
-	buf_add_char(out, '[');
-	for (size_t i = 0; i < svc->ingress.n; i++) {
-		encode_name(out, NULL);
-		buf_add_char(out, '{');
-		if (svc->ingress.items[i][0])
-			encode_string(out, "ip", svc->ingress.items[i]);
-		if (svc->ingress_hostnames.items[i][0])
-			encode_string(out, "hostname", svc->ingress_hostnames.items[i]);
-		buf_add_char(out, '}');
-	}
-	buf_add_char(out, ']');
-}
-
 #define SVC(member) offsetof(struct service, member)
 
 static const struct field service_spec_fields[] = {
@@ -197,7 +157,7 @@ static const struct field service_spec_fields[] = {
 static const struct shape service_spec = SHAPE(service_spec_fields, struct service);
 
 static const struct field service_lb_fields[] = {
-	{"ingress", FT_CUSTOM, .decode = service_ingress, .encode = service_ingress_encode},
+	{"ingress", FT_CUSTOM, .decode = service_ingress},
 };
 static const struct shape service_lb = SHAPE(service_lb_fields, struct service);
 
@@ -223,29 +183,6 @@ static bool node_conditions(struct decoder *d, json_object *value, void *base)
 	node->network_unavailable = condition_is_true(value, "NetworkUnavailable");
 	node->ready = condition_is_true(value, "Ready");
 	return true;
-}
-
-static void node_conditions_encode(struct buf *out, const void *base)
-{
-	const struct node *node = base;
-
-	encode_name(out, "conditions");
-	buf_add_char(out, '[');
-	if (node->network_unavailable)
-		condition_true_encode(out, "NetworkUnavailable");
-	if (node->ready)
-		condition_true_encode(out, "Ready");
-	buf_add_char(out, ']');
-}
-
-/*
- * Decoding does not distinguish InternalIP from ExternalIP, so all node IPs are encoded as
- * InternalIP.
- */
-static void node_addresses_encode(struct buf *out, const void *base)
-{
-	encode_objects(out, "addresses", "\"type\":\"InternalIP\"", "address",
-		       &((const struct node *)base)->addresses);
 }
 
 static bool node_addresses(struct decoder *d, json_object *value, void *base)
@@ -279,8 +216,8 @@ static const struct field node_spec_fields[] = {
 };
 static const struct shape node_spec = SHAPE(node_spec_fields, struct node);
 static const struct field node_status_fields[] = {
-	{"conditions", FT_CUSTOM, .decode = node_conditions, .encode = node_conditions_encode},
-	{"addresses", FT_CUSTOM, .decode = node_addresses, .encode = node_addresses_encode},
+	{"conditions", FT_CUSTOM, .decode = node_conditions},
+	{"addresses", FT_CUSTOM, .decode = node_addresses},
 };
 static const struct shape node_status = SHAPE(node_status_fields, struct node);
 static const struct field node_fields[] = {
@@ -320,20 +257,6 @@ static bool pod_ips(struct decoder *d, json_object *value, void *base)
 	return true;
 }
 
-static void pod_conditions_encode(struct buf *out, const void *base)
-{
-	encode_name(out, "conditions");
-	buf_add_char(out, '[');
-	if (((const struct pod *)base)->ready)
-		condition_true_encode(out, "Ready");
-	buf_add_char(out, ']');
-}
-
-static void pod_ips_encode(struct buf *out, const void *base)
-{
-	encode_objects(out, "podIPs", "", "ip", &((const struct pod *)base)->pod_ips);
-}
-
 /* Returns member `value` of the list entry named `name`, or NULL. */
 static const char *named_value(json_object *list, const char *name, const char *value)
 {
@@ -369,24 +292,16 @@ static bool pod_containers(struct decoder *d, json_object *value, void *base)
 	return true;
 }
 
-static void pod_containers_encode(struct buf *out, const void *base)
-{
-	if (!((const struct pod *)base)->heartbeats)
-		return;
-	encode_name(out, "containers");
-	buf_add_str(out, "[{\"ports\":[{\"name\":\"heartbeat\",\"containerPort\":7947}]}]");
-}
-
 static const struct field pod_spec_fields[] = {
 	{"nodeName", FT_STRING, 0, offsetof(struct pod, node_name)},
-	{"containers", FT_CUSTOM, .decode = pod_containers, .encode = pod_containers_encode},
+	{"containers", FT_CUSTOM, .decode = pod_containers},
 };
 static const struct shape pod_spec = SHAPE(pod_spec_fields, struct pod);
 static const struct field pod_status_fields[] = {
 	{"podIP", FT_STRING, 0, offsetof(struct pod, pod_ip)},
 	{"phase", FT_STRING, 0, offsetof(struct pod, phase)},
-	{"podIPs", FT_CUSTOM, .decode = pod_ips, .encode = pod_ips_encode},
-	{"conditions", FT_CUSTOM, .decode = pod_conditions, .encode = pod_conditions_encode},
+	{"podIPs", FT_CUSTOM, .decode = pod_ips},
+	{"conditions", FT_CUSTOM, .decode = pod_conditions},
 };
 static const struct shape pod_status = SHAPE(pod_status_fields, struct pod);
 static const struct field pod_fields[] = {
@@ -457,26 +372,9 @@ static bool secret_string_data(struct decoder *d, json_object *value, void *base
 	return secret_entries(d, value, true, base);
 }
 
-static void secret_data_encode(struct buf *out, const void *base)
-{
-	const struct secret *secret = base;
-
-	encode_name(out, "data");
-	buf_add_char(out, '{');
-	for (size_t i = 0; i < secret->n_items; i++) {
-		const struct secret_item *item = &secret->items[i];
-		struct buf text = {0};
-
-		base64_encode(&text, item->value, item->len);
-		encode_string(out, item->key, buf_str(&text));
-		buf_fini(&text);
-	}
-	buf_add_char(out, '}');
-}
-
 static const struct field secret_fields[] = {
 	{"type", FT_STRING, 0, offsetof(struct secret, type), .def_text = "Opaque"},
-	{"data", FT_CUSTOM, .decode = secret_data, .encode = secret_data_encode},
+	{"data", FT_CUSTOM, .decode = secret_data},
 	{"stringData", FT_CUSTOM, .decode = secret_string_data},
 };
 static const struct shape secret_shape = SHAPE(secret_fields, struct secret);

@@ -144,37 +144,6 @@ static bool slice_endpoints(struct decoder *d, json_object *value, void *base)
 	return store_packed(d, base, &packed, n);
 }
 
-static void condition_encode(struct buf *out, const char *name, uint8_t value)
-{
-	if (value == TRI_UNSET)
-		return;
-	encode_name(out, name);
-	buf_add_str(out, value == TRI_TRUE ? "true" : "false");
-}
-
-static void slice_endpoints_encode(struct buf *out, const void *base)
-{
-	const struct endpointslice *slice = base;
-	char text[IP_STR_MAX];
-
-	encode_name(out, "endpoints");
-	buf_add_char(out, '[');
-	slice_for_each (slice, ep) {
-		encode_name(out, NULL);
-		buf_add_str(out, "{\"conditions\":{");
-		condition_encode(out, "ready", ep.ready);
-		condition_encode(out, "serving", ep.serving);
-		condition_encode(out, "terminating", ep.terminating);
-		buf_add_char(out, '}');
-		if (ep.node_name[0])
-			encode_string(out, "nodeName", ep.node_name);
-		if (ep.has_address)
-			buf_printf(out, ",\"addresses\":[\"%s\"]", ip_format(&ep.address, text));
-		buf_add_char(out, '}');
-	}
-	buf_add_char(out, ']');
-}
-
 /* Appends the addresses or notReadyAddresses of a core/v1 Endpoints subset to `packed`. */
 static bool subset_addresses(struct decoder *d, json_object *list, uint8_t ready,
 			     struct buf *packed)
@@ -288,7 +257,7 @@ static bool slice_finish(struct decoder *d, void *base)
 
 static const struct field slice_fields[] = {
 	{"addressType", FT_STRING, 0, offsetof(struct endpointslice, address_type)},
-	{"endpoints", FT_CUSTOM, .decode = slice_endpoints, .encode = slice_endpoints_encode},
+	{"endpoints", FT_CUSTOM, .decode = slice_endpoints},
 	{"ports", FT_LIST, 0, offsetof(struct endpointslice, ports), .shape = &slice_port_shape},
 	{"subsets", FT_CUSTOM, .decode = endpoints_subsets},
 	{"kind", FT_CUSTOM, .decode = is_endpoints},

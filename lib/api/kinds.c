@@ -56,13 +56,6 @@ static bool meta_deleting(struct decoder *d, json_object *value, void *base)
 	return true;
 }
 
-static void meta_deleting_encode(struct buf *out, const void *base)
-{
-	if (((const struct meta *)base)->deleting)
-		/* The actual deletion time is not stored, so encode a placeholder. */
-		encode_string(out, "deletionTimestamp", "1970-01-01T00:00:00Z");
-}
-
 static const struct field meta_fields[] = {
 	{"name", FT_STRING, 0, offsetof(struct meta, name)},
 	{"namespace", FT_STRING, 0, offsetof(struct meta, namespace)},
@@ -72,8 +65,7 @@ static const struct field meta_fields[] = {
 	{"labels", FT_MAP, 0, offsetof(struct meta, labels)},
 	{"annotations", FT_MAP, 0, offsetof(struct meta, annotations)},
 	{"creationTimestamp", FT_TIME, 0, offsetof(struct meta, created)},
-	{"deletionTimestamp", FT_CUSTOM, 0, .decode = meta_deleting,
-	 .encode = meta_deleting_encode},
+	{"deletionTimestamp", FT_CUSTOM, 0, .decode = meta_deleting},
 };
 
 const struct shape schema_metadata = SHAPE(meta_fields, struct meta);

@@ -1,7 +1,7 @@
 /*
  * Schema tables ("shapes") that describe the JSON of each kind. Each row gives a field's type,
- * bounds, default, and offset in the decoded struct. The tables drive decoding (decode.c), encoding
- * (encode.c) and validation (check.c). A test compares the tables with the CRDs.
+ * bounds, default, and offset in the decoded struct. The tables drive decoding (decode.c)
+ * and validation (check.c). A test compares the tables with the CRDs.
  */
 #ifndef METALLB_API_SCHEMA_H
 #define METALLB_API_SCHEMA_H
@@ -65,8 +65,6 @@ struct field {
 	const struct shape *shape; /* for FT_OBJECT and FT_LIST */
 	bool (*decode)(struct decoder *d, json_object *value, void *base);
 	size_t present; /* offset of a bool that is set if the field is present, or 0 */
-	/* Inverse of decode(): appends name and value. NULL if another field encodes the data. */
-	void (*encode)(struct buf *out, const void *base);
 };
 
 struct shape {
@@ -137,14 +135,6 @@ json_object *decode_member(json_object *obj, const char *name);
 
 /* Reads an integer in any JSON notation (1, 1.0, 1e3). Fails on a fraction or overflow. */
 bool json_integer(json_object *value, int64_t *out);
-
-/* Appends a comma if needed, then the member name. Pass NULL for an array element. */
-void encode_name(struct buf *out, const char *name);
-/* Calls encode_name(), then appends `value` as a JSON string. */
-void encode_string(struct buf *out, const char *name, const char *value);
-/* Appends an array with one object per value: the JSON text `head`, then `member`: value. */
-void encode_objects(struct buf *out, const char *name, const char *head, const char *member,
-		    const struct strs *values);
 
 /* Returns the static schema table of a kind. An empty `api_version` selects the default version. */
 const struct shape *schema_shape(enum api_kind kind, const char *api_version);

@@ -48,12 +48,6 @@ static bool interface_names(struct decoder *d, json_object *value, void *base)
 	return true;
 }
 
-static void interface_names_encode(struct buf *out, const void *base)
-{
-	encode_objects(out, "interfaces", "", "name",
-		       &((const struct service_status *)base)->interfaces);
-}
-
 struct interface_entry {
 	const char *name;
 };
@@ -64,8 +58,7 @@ static const struct field interface_fields[] = {
 static const struct shape interface_shape = SHAPE(interface_fields, struct interface_entry);
 
 static const struct field l2_status_fields[] = {
-	{"interfaces", FT_LIST, FF_CUSTOM, .shape = &interface_shape, .decode = interface_names,
-	 .encode = interface_names_encode},
+	{"interfaces", FT_LIST, FF_CUSTOM, .shape = &interface_shape, .decode = interface_names},
 	{"node", FT_STRING, FF_IMMUTABLE, STATUS(node)},
 	{"serviceName", FT_STRING, FF_IMMUTABLE, STATUS(service_name)},
 	{"serviceNamespace", FT_STRING, FF_IMMUTABLE, STATUS(service_namespace)},

@@ -6,7 +6,7 @@
 #include "metallb/xalloc.h"
 
 enum { TLV_FROM = 1, TLV_TO, TLV_FROM_IP, TLV_TO_IP, TLV_CACHE, TLV_RECORD };
-enum { TLV_HEADER = 3, FIXED_LEN = 1 + 9 * 8, CACHE_LEN = 24 * CACHE_KINDS };
+enum { TLV_HEADER = 3, FIXED_LEN = 1 + 9 * 8, CACHE_LEN = 16 * CACHE_KINDS };
 
 #define SEAL_VERSION 1 /* without padding */
 
@@ -91,7 +91,6 @@ bool heartbeat_encode(const struct heartbeat *m, const struct gsp_key *key,
 	for (size_t i = 0; i < CACHE_KINDS; i++) {
 		wr_u64(&w, m->cache[i].position);
 		wr_u64(&w, m->cache[i].digest);
-		wr_u64(&w, m->cache[i].snapshot_digest);
 	}
 	if (m->records.p)
 		wr_bytes(&w, m->records.p, rd_left(&m->records));
@@ -166,7 +165,6 @@ static bool take_tlv(struct heartbeat *m, uint8_t type, struct rd value)
 		for (size_t i = 0; i < CACHE_KINDS; i++) {
 			m->cache[i].position = rd_u64(&value);
 			m->cache[i].digest = rd_u64(&value);
-			m->cache[i].snapshot_digest = rd_u64(&value);
 		}
 		return !value.bad;
 	case TLV_RECORD:

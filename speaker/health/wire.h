@@ -43,8 +43,6 @@ enum { CACHE_SERVICES, CACHE_ENDPOINTS, CACHE_KINDS };
 struct cache_version {
 	uint64_t position; /* the latest resourceVersion received; 0 if unknown */
 	uint64_t digest;   /* equal for caches with the same objects */
-	/* Like `digest`, but covers only the objects that an on-disk snapshot contains. */
-	uint64_t snapshot_digest;
 };
 
 struct heartbeat {

@@ -200,17 +200,16 @@ void members_enable_heartbeats(struct members *m, usec_t now)
 	m->heartbeats = true;
 }
 
-bool members_set_keys(struct members *m, const struct gsp_keyring *keys, usec_t now)
+void members_set_keys(struct members *m, const struct gsp_keyring *keys, usec_t now)
 {
 	if (!gsp_keyring_rotate(&m->keys, keys))
-		return false;
+		return;
 	if (m->swim) {
 		outbox_log(m->outbox, LOG_INFO, "gossip: key ring updated", NULL);
 		swim_set_keyring(m->swim, &m->keys);
 	}
 	if (m->heartbeats)
 		health_start(m->health, &m->own_ip, &m->keys, now);
-	return true;
 }
 
 void members_tick(struct members *m, usec_t now)

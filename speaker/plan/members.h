@@ -24,11 +24,8 @@ void members_start(struct members *m, struct swim *swim, const struct ip *own_ip
 		   usec_t now);
 /* Starts heartbeats with the current keys. Call members_start() first. */
 void members_enable_heartbeats(struct members *m, usec_t now);
-/*
- * Adds the encryption keys from the mounted Secret to the key ring for gossip and heartbeats.
- * Returns whether the key ring changed.
- */
-bool members_set_keys(struct members *m, const struct gsp_keyring *keys, usec_t now);
+/* Adds the encryption keys from the mounted Secret to the key ring for gossip and heartbeats. */
+void members_set_keys(struct members *m, const struct gsp_keyring *keys, usec_t now);
 /* Reads the speaker pods from the cache and joins those that are not gossip members yet. */
 void members_set_pods(struct members *m, const struct cache *w, usec_t now);
 /*

@@ -99,31 +99,19 @@ static void get_cache(void *user, struct cache_version out[CACHE_KINDS])
 	const struct node_health *n = user;
 
 	for (size_t i = 0; i < CACHE_KINDS; i++) {
-		uint64_t position = n->cache_position ? n->cache_position(n->user, kinds[i]) : 0;
-
-		/*
-		 * If the cache was loaded from the on-disk snapshot, the watch has no
-		 * resourceVersion yet. Use the highest resourceVersion of the cached objects
-		 * instead.
-		 */
 		out[i] = n->cache[i];
-		out[i].position = position ? position : out[i].position;
+		out[i].position = n->cache_position ? n->cache_position(n->user, kinds[i]) : 0;
 	}
 }
 
-static void on_peer_cache(void *user, const struct cache_version reported[CACHE_KINDS], usec_t now)
+static void on_peer_cache(void *user, const struct cache_version peer[CACHE_KINDS], usec_t now)
 {
 	struct node_health *n = user;
-	struct cache_version own[CACHE_KINDS], peer[CACHE_KINDS];
+	struct cache_version own[CACHE_KINDS];
 
 	if (!cache_is_synced(n->p->cache))
 		return;
 	get_cache(n, own);
-	memcpy(peer, reported, sizeof(peer));
-	for (size_t i = 0; i < CACHE_KINDS && cache_is_stale(n->p->cache); i++) {
-		own[i].digest = own[i].snapshot_digest;
-		peer[i].digest = peer[i].snapshot_digest;
-	}
 	local_compare_cache(&n->local, own, peer, now);
 }
 
@@ -133,29 +121,12 @@ static uint64_t version_of(const struct api_object *obj)
 	return obj ? strtoull(obj->meta.resource_version, NULL, 10) : 0;
 }
 
-/* Like version_of(), but returns 0 for an object that a snapshot omits. */
-static uint64_t snapshot_version_of(const struct node_health *n, const struct api_object *obj)
-{
-	return obj && !cache_is_unused_slice(n->p->cache, obj) ? version_of(obj) : 0;
-}
-
-void node_health_cache_changed(struct node_health *n, enum api_kind kind, const char *key,
+void node_health_cache_changed(struct node_health *n, enum api_kind kind,
 			       const struct api_object *before, const struct api_object *after)
 {
 	struct cache_version *v = &n->cache[kind == API_SERVICE ? CACHE_SERVICES : CACHE_ENDPOINTS];
-	uint64_t position = version_of(after);
 
-	v->digest += position - version_of(before);
-	v->snapshot_digest += snapshot_version_of(n, after) - snapshot_version_of(n, before);
-	v->position = position > v->position ? position : v->position;
-	if (kind != API_SERVICE || (before && after))
-		return;
-	/* The Service's EndpointSlices enter or leave the snapshot with the Service. */
-	struct multimap_list slices = cache_find_by_service(n->p->cache, API_ENDPOINTSLICE, key);
-
-	for (size_t i = 0; i < slices.n; i++)
-		n->cache[CACHE_ENDPOINTS].snapshot_digest +=
-			after ? version_of(slices.items[i]) : -version_of(slices.items[i]);
+	v->digest += version_of(after) - version_of(before);
 }
 
 /* ---- this node's status ---- */

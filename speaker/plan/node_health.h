@@ -51,7 +51,7 @@ void node_health_links_changed(struct node_health *n, usec_t now);
  * Updates the cache version that heartbeats carry after a Service or EndpointSlice changes.
  * `before` or `after` may be NULL.
  */
-void node_health_cache_changed(struct node_health *n, enum api_kind kind, const char *key,
+void node_health_cache_changed(struct node_health *n, enum api_kind kind,
 			       const struct api_object *before, const struct api_object *after);
 /* Runs probe rounds and refreshes this node's status. Call at node_health_deadline(). */
 void node_health_tick(struct node_health *n, usec_t now);

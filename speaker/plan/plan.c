@@ -116,8 +116,7 @@ static void config_rebuild(struct plan *p)
 	config_build(&objects, &options, &cfg, &report);
 	if (findings_update(p->findings, report))
 		p->changes |= PLAN_ERRORS;
-	p->config_stale =
-		report->n_errors + report->n_transient > 0 || cache_is_stale(p->ctx.cache);
+	p->config_stale = report->n_errors + report->n_transient > 0;
 	config_report_free(report);
 	if (old && config_equal(old, cfg)) {
 		config_free(cfg);
@@ -267,16 +266,6 @@ static bool can_elect(struct plan *p)
 }
 
 /*
- * Reports whether the cache mixes objects from the on-disk snapshot with objects from the API
- * server. New pools combined with old advertisements could withdraw VIPs that both versions
- * announce, so the configuration rebuild has to wait.
- */
-static bool config_is_mixed(const struct plan *p)
-{
-	return p->config_dirty && p->view && cache_is_mixed(p->ctx.cache, p->now);
-}
-
-/*
  * Reports whether the configuration rebuild must wait for the labels of other Nodes, without which
  * node selectors match incorrectly. The wait ends after LABELS_TIMEOUT.
  */
@@ -309,7 +298,7 @@ static void reconcile(struct plan *p)
 		p->pods_dirty = false;
 		members_set_pods(p->ctx.members, p->ctx.cache, p->now);
 	}
-	bool mixed = config_is_mixed(p), labels_pending = awaits_labels(p);
+	bool labels_pending = awaits_labels(p);
 
 	if (!p->cfg && (!can_elect(p) || labels_pending)) {
 		p->due = p->now + RETRY_INTERVAL;
@@ -318,9 +307,9 @@ static void reconcile(struct plan *p)
 	if (!p->cfg)
 		p->ctx.ready_since = p->now;
 	node_health_publish(&p->nodes, p->now);
-	if (p->config_dirty && !mixed && !labels_pending && !awaits_passwords(p))
+	if (p->config_dirty && !labels_pending && !awaits_passwords(p))
 		config_rebuild(p);
-	if (p->view_dirty && !mixed)
+	if (p->view_dirty)
 		view_rebuild(p);
 	if (p->all_dirty) {
 		p->all_dirty = false;
@@ -541,14 +530,14 @@ static bool handle_change(struct plan *p, enum api_kind kind, const char *key, c
 {
 	switch (kind) {
 	case API_SERVICE:
-		node_health_cache_changed(&p->nodes, kind, key, before, after);
+		node_health_cache_changed(&p->nodes, kind, before, after);
 		if (before && after)
 			services_updated(p->services, key, before, after, p->now);
 		else
 			services_changed(p->services, key, p->now);
 		return true;
 	case API_ENDPOINTSLICE:
-		node_health_cache_changed(&p->nodes, kind, key, before, after);
+		node_health_cache_changed(&p->nodes, kind, before, after);
 		return enqueue_services_of(p, before, after);
 	case API_NODE:
 		if (!node_changed(before, after))

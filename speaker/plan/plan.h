@@ -172,7 +172,7 @@ struct plan_stats {
 	uint64_t updates;     /* configuration builds plus Service reconciliations */
 	bool first_pass_done; /* All Services have been planned once. */
 	bool loaded;          /* A configuration has been built. */
-	bool config_stale;    /* The configuration has errors or comes from the on-disk snapshot. */
+	bool config_stale;    /* The configuration has errors. */
 };
 
 /* Returns the update counter and the status of the configuration. */

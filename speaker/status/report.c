@@ -151,7 +151,6 @@ void report_format(const struct report *r, usec_t now, struct buf *out)
 	text_add(o, "node", r->opt->node_name);
 	text_add(o, "version", metallb_version);
 	json_object_object_add(o, "ready", json_object_new_boolean(plan_is_ready(r->plan, now)));
-	json_object_object_add(o, "stale", json_object_new_boolean(r->stale));
 	json_object_object_add(o, "health", plan_health_report(r->plan, true));
 	interfaces_add(r, o);
 	sessions_add(r, o, now);

@@ -14,7 +14,6 @@ struct report {
 	const struct links *links;
 	const struct bgp_router *router; /* or NULL */
 	const struct bfd *bfd;           /* or NULL */
-	bool stale; /* The cache contains objects restored from the snapshot. */
 };
 
 /* Appends the report to `out` as indented JSON. */

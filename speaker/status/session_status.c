@@ -290,7 +290,7 @@ static void next_request(void *user, const char *key, usec_t now, struct write_r
 
 	if (!s->started)
 		return; /* session_status_set_peers() enqueues the peers. */
-	if (!cache_has_live_list(s->spec.cache, API_BGPSESSION)) {
+	if (!cache_is_listed(s->spec.cache, API_BGPSESSION)) {
 		step->requeue_at = now + RETRY_INTERVAL;
 		return;
 	}

@@ -5,8 +5,7 @@
 #include "speaker/plan/record.h"
 #include "speaker/status/balance.h"
 
-static struct metric *announced, *announceable, *updates, *update_errors, *loaded, *config_stale,
-	*stale;
+static struct metric *announced, *announceable, *updates, *update_errors, *loaded, *config_stale;
 static struct metric *failover, *peers_down;
 static struct metric *requests, *responses, *gratuitous, *dropped, *overruns, *conflicts,
 	*suppressed;
@@ -33,13 +32,8 @@ void speaker_metrics_init(void)
 				   "Kubernetes object updates that failed", NULL, NULL, 0);
 	loaded = metric_new(METRIC_GAUGE, "metallb_k8s_client_config_loaded_bool",
 			    "1 once a configuration was loaded", NULL, NULL, 0);
-	config_stale =
-		metric_new(METRIC_GAUGE, "metallb_k8s_client_config_stale_bool",
-			   "1 if any configuration object is invalid or stale", NULL, NULL, 0);
-	stale = metric_new(
-		METRIC_GAUGE, "metallb_k8s_client_cache_stale",
-		"1 while the cache holds snapshot data because the API server is unreachable", NULL,
-		NULL, 0);
+	config_stale = metric_new(METRIC_GAUGE, "metallb_k8s_client_config_stale_bool",
+				  "1 if any configuration object is invalid", NULL, NULL, 0);
 	requests = metric_new(METRIC_COUNTER, "metallb_layer2_requests_received",
 			      "ARP requests and neighbor solicitations received for announced VIPs",
 			      ip_labels, NULL, 0);
@@ -78,7 +72,6 @@ void speaker_metrics_init(void)
 		metric_add(failover, METRIC_VALUES(stages[i]), 0);
 	metric_set(loaded, NULL, 0);
 	metric_set(config_stale, NULL, 0);
-	metric_set(stale, NULL, 0);
 	metric_add(updates, NULL, 0);
 	metric_add(update_errors, NULL, 0);
 }
@@ -122,7 +115,7 @@ static void record_export(const char *service, const struct record *r, const cha
 					   1);
 }
 
-void speaker_metrics_sync(const struct plan *plan, const char *node, bool is_stale)
+void speaker_metrics_sync(const struct plan *plan, const char *node)
 {
 	struct plan_stats f = plan_stats(plan);
 	struct balance b = balance_of(plan_records(plan), node);
@@ -143,7 +136,6 @@ void speaker_metrics_sync(const struct plan *plan, const char *node, bool is_sta
 	metric_set(updates, NULL, (double)f.updates);
 	metric_set(loaded, NULL, f.loaded);
 	metric_set(config_stale, NULL, f.config_stale);
-	metric_set(stale, NULL, is_stale);
 }
 
 /* ---- from the responder ---- */

@@ -13,11 +13,8 @@
 void speaker_metrics_init(void);
 /* Increments a counter or, for OUTBOX_FAILOVER, observes a duration in seconds. */
 void speaker_metrics_add(enum outbox_metric metric, const char *label, double value);
-/*
- * Updates the Service, VIP and configuration metrics. `stale` means that the cache contains objects
- * restored from the snapshot.
- */
-void speaker_metrics_sync(const struct plan *plan, const char *node, bool stale);
+/* Updates the Service, VIP and configuration metrics. */
+void speaker_metrics_sync(const struct plan *plan, const char *node);
 /*
  * Updates the ARP and NDP metrics. `overruns` counts the frames dropped because a socket
  * buffer was full.

@@ -287,7 +287,7 @@ def make_speaker(cluster, number, keys):
     make_node(cluster.api, f"real{number}", number, machine.ip4)
     make_speaker_pod(cluster.api, name, f"real{number}", machine.ip4)
     argv = [program_path("speaker"), f"--kubeconfig={cluster.kubeconfig}", f"--namespace={SYSTEM}"]
-    argv += [f"--node-name=real{number}", f"--pod-name={name}", "--port=0", "--state-dir=/nonexistent"]
+    argv += [f"--node-name=real{number}", f"--pod-name={name}", "--port=0"]
     argv += ["--ml-labels=app=metallb,component=speaker", f"--ml-bindaddr={machine.ip4}", f"--ml-secret-key-path={keys}"]
     return Program(machine, argv, 17472)
 

@@ -148,6 +148,23 @@ def is_healthy(lab, item):
     return lab.cluster.host.run([*nsenter, *argv], check=False).returncode == 0
 
 
+def test_speaker_restarts_during_an_outage(lab):
+    """The new speaker announces nothing without the API server, so a peer replies to ARP until it can resume."""
+    lab.backend("web")
+    lab.service("web")
+    (address,) = lab.wait_addresses("web")
+    owner = lab.wait_single_owner(address)
+    lab.cluster.faults.set({"hang_up": True})
+    try:
+        lab.cluster.signal_container(lab.speaker(owner.name))
+        time.sleep(5)
+        assert lab.owner(address) == owner
+    finally:
+        lab.cluster.faults.clear()
+    wait_installed(lab.cluster)
+    assert lab.wait_single_owner(address) == owner
+
+
 def test_blocked_log_pipe(lab):
     """The container runtime stops reading logs. The operator and the speakers keep working and deliver the buffered
     lines later.

@@ -7,6 +7,7 @@ import time
 
 import pytest
 
+from tests.cluster.api import path_of
 from tests.cluster.kube import ApiError
 from tests.e2e.lab import SYSTEM, pod_ready, component_ready, wait_installed
 from tests.e2e.test_layer2_moves import announce_service

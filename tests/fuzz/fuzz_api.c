@@ -30,27 +30,6 @@ static void check_decoded(const struct api_object *obj)
 	}
 }
 
-static void check_encoded(const struct api_object *obj)
-{
-	struct err err = {.msg = ""};
-	struct buf first = {0}, second = {0};
-
-	api_encode(obj, &first);
-	json_object *json = json_tokener_parse(buf_str(&first));
-	struct api_object *again = api_decode(obj->kind, json, &err);
-
-	if (!again)
-		__builtin_trap();
-	api_encode(again, &second);
-	/* Two JSON keys may become equal once their invalid UTF-8 is replaced with U+FFFD. */
-	if (strcmp(buf_str(&first), buf_str(&second)) != 0 && !strstr(buf_str(&first), "ufffd"))
-		__builtin_trap();
-	api_object_free(again);
-	json_object_put(json);
-	buf_fini(&first);
-	buf_fini(&second);
-}
-
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
 	struct err err = {.msg = ""};
@@ -69,9 +48,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 		check_decoded(obj);
 	else if (strncmp(err.msg, api_kind_info(kind)->kind, strlen(api_kind_info(kind)->kind)))
 		__builtin_trap();
-	/* stringData overrides data, and the API server never returns both. */
-	if (obj && !(kind == API_SECRET && json_object_object_get(json, "stringData")))
-		check_encoded(obj);
 	api_object_free(obj);
 	if (kind <= API_METALLB) {
 		api_schema_check(kind, json, json, &report);

@@ -251,7 +251,6 @@ void sim_fini(struct sim *s)
 		node_crash(s, i);
 		free(s->nodes[i].args[0]);
 		free(s->nodes[i].args[1]);
-		buf_fini(&s->nodes[i].snapshot);
 	}
 	while (s->n_heap > 0)
 		event_free(heap_pop(s));

@@ -103,13 +103,13 @@ struct host {
 	usec_t off_since;
 	unsigned partition; /* Nodes in other partitions are unreachable. */
 	bool api_unreachable;
+	usec_t api_restored_at; /* when the API server last became reachable */
 	usec_t started;
 	usec_t stalled_until;
 	bool terminating, deleted;
 	/* At the next speaker start, turn heartbeats on if they were off, and vice versa. */
 	bool switch_version;
-	struct buf snapshot; /* the speaker's snapshot file */
-	usec_t start_at;     /* When the process restarts; USEC_NEVER while it is running. */
+	usec_t start_at; /* When the process restarts; USEC_NEVER while it is running. */
 	/* kubelet state */
 	struct gsp_keyring mounted;
 	usec_t mount_at;

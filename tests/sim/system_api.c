@@ -70,7 +70,7 @@ static void change_arrives(struct sim *s, struct event *e)
 	if (e->version)
 		s->nodes[e->to].delivered[e->kind] = e->version;
 	if (!e->key) {
-		cache_set_listed(w, e->kind, s->now);
+		cache_set_listed(w, e->kind);
 	} else if (!e->json) {
 		cache_remove(w, e->kind, e->key);
 	} else {
@@ -175,8 +175,10 @@ void api_set_unreachable(struct sim *s, unsigned i, bool cut)
 		return;
 	s->nodes[i].api_unreachable = cut;
 	sim_log(s, "node%u: the API server is %s", i, cut ? "unreachable" : "reachable");
-	if (!cut)
-		api_relist(s, i);
+	if (cut)
+		return;
+	s->nodes[i].api_restored_at = s->now;
+	api_relist(s, i);
 }
 
 /* ---- objects ---- */

@@ -9,7 +9,6 @@
 #include "speaker/health/tcp.h"
 #include "speaker/health/timers.h"
 #include "speaker/plan/sessions.h"
-#include "speaker/snapshot.h"
 #include "tests/sim/system.h"
 
 #define KEY_POLL_INTERVAL  (15 * S)
@@ -492,55 +491,6 @@ static void setup_gossip(struct sim *s, unsigned i, struct speaker_sim *p)
 		members_enable_heartbeats(m, s->now);
 }
 
-/* ---- snapshots: like speaker/snapshot_file.c, but synchronous ---- */
-
-/* A new speaker restores its snapshot if the API server has sent no list after this time. */
-#define RESTORE_AFTER S
-
-static void save_snapshot(struct sim *s, struct host *n)
-{
-	const struct cache *cache = n->speaker->cache;
-	struct snapshot_writer w;
-	const void *obj;
-
-	if (n->off || n->deleted)
-		buf_clear(&n->snapshot);
-	if (n->off || n->deleted || !cache_is_synced(cache))
-		return;
-	buf_clear(&n->snapshot);
-	snapshot_begin(&w, &(struct snapshot_id){"boot", n->name},
-		       members_keyring(plan_members(n->speaker->plan)), &s->random, &n->snapshot);
-	for (int k = 0; k < API_KIND_COUNT; k++)
-		for (size_t pos = 0;
-		     k != API_SERVICEBGPSTATUS &&
-		     (obj = kube_store_next(cache_store(cache, (enum api_kind)k), &pos, NULL));)
-			snapshot_add(&w, obj, &n->snapshot);
-	snapshot_end(&w, &n->snapshot);
-	snapshot_writer_fini(&w);
-}
-
-static void restore_snapshot(struct sim *s, struct event *e)
-{
-	const struct host *n = &s->nodes[e->to];
-	const struct snapshot_id id = {"boot", n->name};
-	struct cache *cache = n->speaker->cache;
-	struct snapshot file = {0};
-	struct err err;
-
-	if (!n->api_unreachable || cache_is_synced(cache))
-		return;
-	if (!snapshot_read(n->snapshot.data, n->snapshot.len, &id,
-			   members_keyring(plan_members(n->speaker->plan)), &file, &err))
-		fail(s, "node%u failed to read its snapshot: %s", e->to, err.msg);
-	sim_log(s, "node%u: restoring from the snapshot", e->to);
-	for (size_t i = 0; i < file.n; i++) {
-		cache_put(cache, file.objects[i]);
-		file.objects[i] = NULL;
-	}
-	cache_set_restored(cache);
-	snapshot_fini(&file);
-}
-
 /* ---- lifecycle ---- */
 
 static void version_swap(struct host *n)
@@ -554,7 +504,6 @@ void node_start(struct sim *s, unsigned i)
 	struct responder_options responder = {RESPONDER_REFRESH, &s->random};
 	struct speaker_sim *p = xcalloc(1, sizeof(*p));
 	struct host *n = &s->nodes[i];
-	struct event *e;
 
 	sim_log(s, "node%u: the speaker starts", i);
 	if (n->switch_version)
@@ -582,9 +531,6 @@ void node_start(struct sim *s, unsigned i)
 	setup_gossip(s, i, p);
 	if (!n->api_unreachable)
 		api_list(s, i);
-	e = event_add(s, s->now + RESTORE_AFTER, restore_snapshot);
-	e->to = i;
-	e->incarnation = n->incarnation;
 	node_wake(s, i);
 }
 
@@ -607,7 +553,6 @@ void node_crash(struct sim *s, unsigned i)
 	if (!p)
 		return;
 	sim_log(s, "node%u: the speaker exits", i);
-	save_snapshot(s, &s->nodes[i]);
 	s->nodes[i].speaker = NULL;
 	s->nodes[i].start_at = s->now + rand_between(s, 300 * MS, 5 * S);
 	writer_fsm_free(p->status_writer);

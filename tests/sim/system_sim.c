@@ -5,7 +5,7 @@
  * 1. Every servable VIP has exactly one owner, except for a bounded time after a fault.
  * 2. An invalid object does not affect other objects.
  * 3. After convergence, status objects, Events and plans agree with the ARP replies.
- * 4. A speaker starts announcing promptly, even during an API server outage.
+ * 4. A new speaker starts announcing promptly once it reaches the API server.
  *
  * Isolated faults have tighter bounds; see `single_faults`.
  *
@@ -191,8 +191,9 @@ static void starts_check(struct sim *s)
 		const struct host *n = &s->nodes[i];
 		usec_t since = n->stalled_until > n->started ? n->stalled_until : n->started;
 
-		if (node_is_running(s, i) && !n->terminating && s->now - since > START_MAX &&
-		    !plan_stats(n->speaker->plan).first_pass_done)
+		since = n->api_restored_at > since ? n->api_restored_at : since;
+		if (node_is_running(s, i) && !n->terminating && !n->api_unreachable &&
+		    s->now - since > START_MAX && !plan_stats(n->speaker->plan).first_pass_done)
 			fail(s, "node%u has no initial plan after %.1f s", i,
 			     (double)(s->now - since) / 1e6);
 	}
@@ -515,9 +516,7 @@ static void api_fault(struct testbed *t, unsigned i)
 {
 	const struct host *n = &t->s.nodes[i];
 
-	/* Without a snapshot, the speaker could not start during the outage. */
-	if (n->off || !n->speaker || n->terminating || n->deleted ||
-	    !plan_stats(n->speaker->plan).first_pass_done || t->filtered)
+	if (n->off || n->terminating || n->deleted || t->filtered)
 		return;
 	t->was_cut = true;
 	set_api_unreachable(t, i, !n->api_unreachable);

@@ -395,10 +395,10 @@ static void test_sync_waits_for_both_lists(void **state)
 
 	(void)state;
 	lab_init(&lab);
-	cache_set_listed(lab.cache, API_SERVICE, 1);
-	cache_set_listed(lab.cache, API_NODE, 1);
+	cache_set_listed(lab.cache, API_SERVICE);
+	cache_set_listed(lab.cache, API_NODE);
 	assert_false(cache_is_synced(lab.cache));
-	cache_set_listed(lab.cache, API_NODE, 1);
+	cache_set_listed(lab.cache, API_NODE);
 	assert_true(cache_is_synced(lab.cache));
 	assert_int_equal(lab.n_synced, 1);
 	lab_fini(&lab);

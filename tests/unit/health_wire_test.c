@@ -15,7 +15,7 @@ static const uint8_t message[] = {
 	2, 0, 1, 'b',                        /* offset 77: recipient */
 	99, 0, 2, 0xff, 0xff,                /* offset 81: unknown TLV */
 	6, 0, 5, 4, 0, 1, 'k', 'v',          /* offset 86: claim record */
-	5, 0, 48, U64(10), U64(11), U64(14), U64(12), U64(13), U64(15), /* offset 94: cache versions */
+	5, 0, 32, U64(10), U64(11), U64(12), U64(13), /* offset 94: cache versions */
 	3, 0, 4, 10, 0, 0, 1,
 	4, 0, 4, 10, 0, 0, 2,
 };
@@ -33,7 +33,6 @@ static void test_heartbeat_layout(void **state)
 	assert_true(m.base == 7 && m.last == 8 && m.head == 9);
 	assert_true(m.cache[CACHE_SERVICES].position == 10 &&
 		    m.cache[CACHE_ENDPOINTS].digest == 13);
-	assert_int_equal(m.cache[CACHE_ENDPOINTS].snapshot_digest, 15);
 	assert_true(m.from[0] == 'a' && m.to[0] == 'b' && m.to_ip.b[3] == 2);
 	assert_true(heartbeat_next_record(&m.records, &r));
 	assert_true(r.type == RECORD_CLAIM && rd_u8(&r.value) == 'v');

@@ -229,40 +229,6 @@ static void test_pages_and_expired_token(void **state)
 	fixture_fini(&b);
 }
 
-static void restore(struct fixture *b, const char *key, const char *version)
-{
-	kube_watch_restore(b->w, key, xstrdup("old"), kube_store_version("", version));
-}
-
-/* Listed objects replace those restored from a snapshot before or during the first list. */
-static void test_list_replaces_restored_objects(void **state)
-{
-	struct fixture b;
-
-	(void)state;
-	fixture_init(&b, services, 1);
-	restore(&b, "d/same", "1");
-	restore(&b, "d/changed", "2");
-	assert_log(&b, "+d/same +d/changed ");
-	assert_false(kube_watch_is_synced(b.w));
-	advance(&b);
-	assert_request(&b, "limit=500");
-	respond(&b, 200,
-		"{\"metadata\":{\"resourceVersion\":\"9\",\"continue\":\"t\"},\"items\":[" OBJ(
-			"same", "1", "x") "," OBJ("first", "3", "new") "]}");
-	assert_log(&b, "+d/first ");
-	restore(&b, "d/first", "2");
-	restore(&b, "d/gone", "2");
-	assert_log(&b, "+d/gone ");
-	assert_string_equal(kube_store_find(kube_watch_store(b.w), "d/first"), "new");
-	assert_request(&b, "continue=t");
-	respond(&b, 200, LIST("9", OBJ("changed", "8", "new")));
-	assert_log(&b, "~d/changed -d/gone synced ");
-	restore(&b, "d/gone", "2");
-	assert_log(&b, "");
-	fixture_fini(&b);
-}
-
 static void test_relist_preserves_cache(void **state)
 {
 	struct fixture b;
@@ -707,7 +673,6 @@ int main(void)
 		cmocka_unit_test(test_backoff),
 		cmocka_unit_test(test_disconnect_backoff_is_capped),
 		cmocka_unit_test(test_retry_after),
-		cmocka_unit_test(test_list_replaces_restored_objects),
 		cmocka_unit_test(test_idle_watch_stays_open),
 		cmocka_unit_test(test_stalled_watch_reconnects),
 		cmocka_unit_test(test_idle_watch_expires),

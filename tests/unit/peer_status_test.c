@@ -139,9 +139,9 @@ static void expect(struct lab *lab, const char *want)
 
 static void mark_synced(struct lab *lab)
 {
-	cache_set_listed(lab->cache, API_BGPPEER, lab->now);
-	cache_set_listed(lab->cache, API_BGPSESSION, lab->now);
-	cache_set_listed(lab->cache, API_NODE, lab->now);
+	cache_set_listed(lab->cache, API_BGPPEER);
+	cache_set_listed(lab->cache, API_BGPSESSION);
+	cache_set_listed(lab->cache, API_NODE);
 }
 
 static void test_sessions_are_counted(void **ctx)

@@ -181,9 +181,9 @@ static struct lab *lab_new(void)
 	put(lab, API_SERVICE,
 	    "{'metadata':{'namespace':'d','name':'web'},'spec':{'type':'LoadBalancer'},'status':{"
 	    "'loadBalancer':{'ingress':[{'ip':'192.0.2.1'}]}}}");
-	cache_set_listed(lab->cache, API_SERVICE, lab->now);
-	cache_set_listed(lab->cache, API_SERVICEL2STATUS, lab->now);
-	cache_set_listed(lab->cache, API_SERVICEBGPSTATUS, lab->now);
+	cache_set_listed(lab->cache, API_SERVICE);
+	cache_set_listed(lab->cache, API_SERVICEL2STATUS);
+	cache_set_listed(lab->cache, API_SERVICEBGPSTATUS);
 	return lab;
 }
 

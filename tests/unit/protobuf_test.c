@@ -18,6 +18,7 @@
 #include "metallb/api.h"
 #include "metallb/file.h"
 #include "metallb/xalloc.h"
+#include "tests/unit/object_print.h"
 
 static const char *const versions[] = {"1.20", "1.34"};
 
@@ -31,7 +32,7 @@ static struct buf load(const char *version, const char *name, const char *format
 	return data;
 }
 
-/* A watch and a text trace of its callbacks, including the encoded objects. */
+/* A watch and a text trace of its callbacks, including the decoded objects. */
 struct fixture {
 	struct kube_watch *w;
 	struct buf trace;
@@ -63,7 +64,7 @@ static void on_change(void *user, const char *key, void *before, void *after)
 
 	buf_printf(&b->trace, "%s %s ", key, before ? "before" : "new");
 	if (after)
-		api_encode(after, &b->trace);
+		object_print(&b->trace, after);
 	buf_add_char(&b->trace, '\n');
 }
 
@@ -148,9 +149,9 @@ static void test_same_as_json(void **state)
 		const struct kube_source *source;
 		const char *list, *watch, *part;
 	} cases[] = {
-		{&services, "services", "watch", "\"hostname\":\"lb.example.org\""},
-		{&slices, "endpointslices", NULL, "\"nodeName\":\"node2\""},
-		{&nodes, "nodes", NULL, "\"podCIDRs\":[\"10.1.0.0/24\""},
+		{&services, "services", "watch", "hostname=lb.example.org"},
+		{&slices, "endpointslices", NULL, "]=node2,"},
+		{&nodes, "nodes", NULL, "podCIDR=10.1.0.0/24"},
 	};
 
 	(void)state;

@@ -125,7 +125,7 @@ static void mark_synced(struct lab *lab)
 	struct cache_subscription subscriptions[RECONCILE_KINDS_MAX];
 
 	for (size_t i = reconcile_watched_kinds(lab->reconcile, subscriptions); i-- > 0;)
-		cache_set_listed(lab->cache, subscriptions[i].kind, lab->now);
+		cache_set_listed(lab->cache, subscriptions[i].kind);
 }
 
 /* ---- recording the reconciler's output ---- */

@@ -218,7 +218,7 @@ static void test_state_since_and_error(void **ctx)
 	peers_set(lab, 1);
 	run(lab, 10 * S);
 	assert_int_equal(lab->writes, 0); /* The CRD is not installed yet. */
-	cache_set_listed(lab->cache, API_BGPSESSION, lab->now);
+	cache_set_listed(lab->cache, API_BGPSESSION);
 	run(lab, 10 * S);
 	assert_int_equal(lab->writes, 1);
 	expect(lab, "\"generateName\":\"node1-tor-a-\"");
@@ -246,7 +246,7 @@ static void test_flapping_is_rate_limited(void **ctx)
 	struct lab *lab = lab_new();
 
 	(void)ctx;
-	cache_set_listed(lab->cache, API_BGPSESSION, lab->now);
+	cache_set_listed(lab->cache, API_BGPSESSION);
 	peers_set(lab, 1);
 	for (int i = 0; i < 600; i++) {
 		set_session_state(lab, "tor-a", i % 2, "connection refused");
@@ -263,7 +263,7 @@ static void test_deleted_peer(void **ctx)
 	struct lab *lab = lab_new();
 
 	(void)ctx;
-	cache_set_listed(lab->cache, API_BGPSESSION, lab->now);
+	cache_set_listed(lab->cache, API_BGPSESSION);
 	/*
 	 * BGPSessions left over from a previous speaker and from a create whose response was lost.
 	 */
@@ -291,7 +291,7 @@ static void test_external_change_is_reverted(void **ctx)
 	struct lab *lab = lab_new();
 
 	(void)ctx;
-	cache_set_listed(lab->cache, API_BGPSESSION, lab->now);
+	cache_set_listed(lab->cache, API_BGPSESSION);
 	peers_set(lab, 1);
 	set_session_state(lab, "tor-a", true, "");
 	run(lab, 10 * S);

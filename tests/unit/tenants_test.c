@@ -139,7 +139,7 @@ static unsigned run_operator(void)
 		if (cluster.services[k])
 			put(cache, API_SERVICE, cluster.services[k]);
 	for (size_t i = 0; i < n; i++)
-		cache_set_listed(cache, subscriptions[i].kind, 1);
+		cache_set_listed(cache, subscriptions[i].kind);
 	for (; writer_fsm_next(cluster.writer, 1, &key, &write); writes++) {
 		edit(key[0] - '0', buf_str(&write.body));
 		write_request_fini(&write);

@@ -130,16 +130,6 @@ void kube_watch_apply_item(struct kube_watch *w, struct json_object *item)
 	json_object_put(object);
 }
 
-void kube_watch_restore(struct kube_watch *w, const char *key, void *value, uint64_t version)
-{
-	if (w->synced || kube_store_find(w->store, key)) {
-		kube_store_free_value(w->store, value);
-		return;
-	}
-	kube_store_restore(w->store, w->spec.partition, key, value, version);
-	notify(w, key, NULL, value);
-}
-
 static void del(struct kube_watch *w, struct json_object *item)
 {
 	struct json_object *object = to_object(w, item);

@@ -15,12 +15,6 @@
 #include "metallb/passwords.h"
 #include "metallb/xalloc.h"
 
-/*
- * How long to wait for the remaining kinds after the first kind has been listed. A list that takes
- * longer is presumed to be failing; see cache_is_mixed().
- */
-#define MIXED_MAX (5 * USEC_PER_SEC)
-
 struct kind {
 	struct kube_store *store;
 	struct multimap by_service; /* objects indexed by Service key */
@@ -35,9 +29,7 @@ struct cache {
 	struct kind kinds[API_KIND_COUNT];
 	bool needs_label_watches;
 	struct node_labels labels; /* labels for no_metadata Nodes */
-	/* `restored`: a snapshot was loaded. `complete`: all required kinds have been listed. */
-	bool restored, complete;
-	usec_t first_listed;
+	bool complete;             /* All required kinds have been listed. */
 };
 
 /* ---- the table of kinds ---- */
@@ -228,15 +220,6 @@ struct multimap_list cache_find_by_service(const struct cache *c, enum api_kind 
 	return multimap_find(&c->kinds[kind].by_service, service);
 }
 
-bool cache_is_unused_slice(const struct cache *c, const struct api_object *obj)
-{
-	if (obj->kind != API_ENDPOINTSLICE)
-		return false;
-	_cleanup_free_ char *service = cache_service_key(obj);
-
-	return !kube_store_find(cache_store(c, API_SERVICE), service);
-}
-
 /* ---- updates ---- */
 
 void cache_changed(struct cache *c, enum api_kind kind, const char *key, void *before, void *after)
@@ -278,7 +261,7 @@ void cache_remove(struct cache *c, enum api_kind kind, const char *key)
 	kube_store_free_value(k->store, before);
 }
 
-void cache_set_listed(struct cache *c, enum api_kind kind, usec_t now)
+void cache_set_listed(struct cache *c, enum api_kind kind)
 {
 	struct kind *k = &c->kinds[kind];
 
@@ -287,19 +270,10 @@ void cache_set_listed(struct cache *c, enum api_kind kind, usec_t now)
 		c->spec.on_listed(c->spec.user, kind);
 	if (c->complete)
 		return;
-	if (c->first_listed == 0)
-		c->first_listed = now;
 	for (size_t i = 0; i < API_KIND_COUNT; i++)
 		if (c->kinds[i].required && !c->kinds[i].listed)
 			return;
 	c->complete = true;
-	if (c->spec.on_synced)
-		c->spec.on_synced(c->spec.user);
-}
-
-void cache_set_restored(struct cache *c)
-{
-	c->restored = true;
 	if (c->spec.on_synced)
 		c->spec.on_synced(c->spec.user);
 }
@@ -378,8 +352,8 @@ bool cache_has_labels(const struct cache *c, const char *key)
 {
 	size_t i = node_labels_find(&c->labels, key), all = node_labels_find(&c->labels, "");
 
-	return !c->needs_label_watches || cache_is_stale(c) ||
-	       (i != SIZE_MAX && c->labels.listed[i]) || (all != SIZE_MAX && c->labels.listed[all]);
+	return !c->needs_label_watches || (i != SIZE_MAX && c->labels.listed[i]) ||
+	       (all != SIZE_MAX && c->labels.listed[all]);
 }
 
 /* ---- subscriptions ---- */
@@ -448,19 +422,6 @@ size_t cache_source_index(bool as_table)
 	return as_table ? 0 : 1;
 }
 
-size_t cache_find_subscription(const struct cache *c, const struct api_object *obj)
-{
-	for (size_t i = 0; i < c->spec.n_subscriptions; i++) {
-		const struct cache_subscription *sub = &c->subscriptions[i];
-
-		if (sub->kind == obj->kind &&
-		    (!sub->only || strcmp(sub->only, obj->meta.name) == 0) &&
-		    (!sub->except || strcmp(sub->except, obj->meta.name) != 0))
-			return i;
-	}
-	return SIZE_MAX;
-}
-
 /* ---- queries ---- */
 
 const struct kube_store *cache_store(const struct cache *c, enum api_kind kind)
@@ -476,27 +437,12 @@ void *cache_find(const struct cache *c, enum api_kind kind, const char *ns, cons
 
 bool cache_is_synced(const struct cache *c)
 {
-	return c->complete || c->restored;
+	return c->complete;
 }
 
 bool cache_is_listed(const struct cache *c, enum api_kind kind)
 {
-	return c->kinds[kind].listed || c->restored;
-}
-
-bool cache_has_live_list(const struct cache *c, enum api_kind kind)
-{
 	return c->kinds[kind].listed;
-}
-
-bool cache_is_stale(const struct cache *c)
-{
-	return c->restored && !c->complete;
-}
-
-bool cache_is_mixed(const struct cache *c, usec_t now)
-{
-	return cache_is_stale(c) && c->first_listed > 0 && now - c->first_listed < MIXED_MAX;
 }
 
 static const void *list_of(const struct cache *c, enum api_kind kind, struct arena *a, size_t *n)

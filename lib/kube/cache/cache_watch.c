@@ -38,7 +38,7 @@ static void on_synced(void *user)
 {
 	const struct watch *k = user;
 
-	cache_set_listed(k->cache, k->kind, clock_now());
+	cache_set_listed(k->cache, k->kind);
 }
 
 struct cache_watch *cache_watch_new(struct kube_client *client, struct cache *cache)
@@ -130,15 +130,6 @@ void cache_watch_set_label_keys(struct cache_watch *w, const struct strs *keys)
 			start_label_watch(w, keys->items[i]);
 }
 
-bool cache_watch_has_connected(const struct cache_watch *w)
-{
-	for (size_t i = 0; i < w->n; i++)
-		if (kube_informer_is_synced(w->watches[i].informer) ||
-		    kube_informer_is_connected(w->watches[i].informer))
-			return true;
-	return false;
-}
-
 void cache_watch_set_table(struct cache_watch *w, enum api_kind kind, bool as_table)
 {
 	for (size_t i = 0; i < w->n; i++)
@@ -172,19 +163,4 @@ void cache_watch_reconnect(struct cache_watch *w, enum api_kind kind)
 	for (size_t i = 0; i < w->n; i++)
 		if (w->watches[i].kind == kind)
 			kube_informer_reconnect(w->watches[i].informer);
-}
-
-void cache_watch_restore(struct cache_watch *w, struct api_object *obj)
-{
-	_cleanup_free_ char *key = kube_key(obj->meta.namespace, obj->meta.name);
-	size_t i = cache_find_subscription(w->cache, obj);
-
-	if (i == SIZE_MAX) {
-		api_object_free(obj);
-		return;
-	}
-	/* A snapshot object may come from a Table row. Omit its version to force decoding. */
-	kube_informer_restore(
-		w->watches[i].informer, key, obj, obj->meta.uid,
-		cache_subscription_is_table(w->cache, i) ? "" : obj->meta.resource_version);
 }

@@ -231,12 +231,6 @@ void kube_client_probe_watch(struct kube_client *c, const struct kube_resource *
 	}
 }
 
-void kube_informer_restore(struct kube_informer *i, const char *key, void *value, const char *uid,
-			   const char *resource_version)
-{
-	kube_watch_restore(i->watch, key, value, kube_store_version(uid, resource_version));
-}
-
 void kube_informer_prefer(struct kube_informer *i, size_t source)
 {
 	kube_watch_prefer(i->watch, source);
@@ -264,11 +258,6 @@ void kube_informer_reconnect(struct kube_informer *i)
 uint64_t kube_informer_position(const struct kube_informer *i)
 {
 	return kube_watch_position(i->watch);
-}
-
-bool kube_informer_is_connected(const struct kube_informer *i)
-{
-	return kube_watch_is_connected(i->watch);
 }
 
 const struct kube_store *kube_informer_store(const struct kube_informer *i)

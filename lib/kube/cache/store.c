@@ -86,14 +86,6 @@ void *kube_store_put(struct kube_store *s, unsigned partition, const char *key, 
 	return before;
 }
 
-void kube_store_restore(struct kube_store *s, unsigned partition, const char *key, void *value,
-			uint64_t version)
-{
-	struct entry *e = table_record(&s->entries, key, sizeof(*e));
-
-	*e = (struct entry){value, version, s->sweeps[partition] - 1, partition};
-}
-
 void *kube_store_replace(struct kube_store *s, const char *key, void *value)
 {
 	struct entry *e = table_find(&s->entries, key);

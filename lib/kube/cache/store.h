@@ -27,9 +27,6 @@ bool kube_store_mark(struct kube_store *s, const char *key);
 /* Stores a non-NULL value. Returns the previous value, which the caller frees, or NULL. */
 void *kube_store_put(struct kube_store *s, unsigned partition, const char *key, void *value,
 		     uint64_t version);
-/* Adds a key that is not yet stored, without marking it as seen. */
-void kube_store_restore(struct kube_store *s, unsigned partition, const char *key, void *value,
-			uint64_t version);
 /* Replaces an existing key's value and keeps its version. The caller frees the old value. */
 void *kube_store_replace(struct kube_store *s, const char *key, void *value);
 /* Removes a key. Returns the key's value, which the caller frees, or NULL. */

@@ -97,8 +97,6 @@ void kube_watch_set_backoff_max(struct kube_watch *w, usec_t max);
 void kube_watch_expedite(struct kube_watch *w, usec_t due);
 /* See kube_informer_reconnect(). */
 void kube_watch_reconnect(struct kube_watch *w, usec_t now);
-/* See kube_informer_restore(). */
-void kube_watch_restore(struct kube_watch *w, const char *key, void *value, uint64_t version);
 /*
  * Selects the first entry of spec.sources to try. Takes effect in kube_watch_tick(), which becomes
  * due immediately.
