@@ -2946,11 +2946,6 @@ spec:
                       by proxy ARP from a peer, while its speaker restarts; 0 fails
                       over immediately. Default: 120s.'
                     type: string
-                  l2UplinkTimeout:
-                    description: 'Time without a reply from the default gateway before
-                      layer 2 VIPs fail over; 0 disables the uplink check. Default:
-                      0.'
-                    type: string
                   memberlistWAN:
                     description: 'Use gossip timers suited to high-latency networks.
                       Default: false.'

@@ -128,8 +128,6 @@ spec:
             - name: memberlist-config
               mountPath: /etc/metallb/memberlist
               readOnly: true
-            - name: state
-              mountPath: /run/metallb
       volumes:
         # The current gossip key, and previous keys that other speakers may still use.
         - name: memberlist
@@ -150,8 +148,3 @@ spec:
           configMap:
             name: metallb-memberlist-config
             optional: true
-        # A cache snapshot, so that the container can restart while the API server is unreachable.
-        - name: state
-          emptyDir:
-            medium: Memory
-            sizeLimit: 256Mi
