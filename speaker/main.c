@@ -137,7 +137,7 @@ int main(int argc, char **argv)
 		print_help();
 		return 0;
 	}
-	if (p.opt.print_status) { /* overrides --version; see operator/cli/bundle/bundle.c */
+	if (p.opt.print_status) {
 		if (print_status(p.opt.health_port, &err))
 			return 0;
 		fprintf(stderr, "speaker: %s\n", err.msg);

@@ -27,9 +27,11 @@ body:
       description: The output of `kubectl metallb why SERVICE -n NAMESPACE` and `kubectl metallb doctor`.
       render: text
   - type: textarea
-    id: bundle
+    id: attachments
     attributes:
-      label: Bundle
+      label: Status and logs
       description: >-
-        Attach the file that `kubectl metallb bundle --mask` writes. It contains configuration, status, Events and logs, but no Secrets.
-        IPs are masked but names are not, so review it first. Only an unmasked bundle lets us replay decisions.
+        Attach the output of `kubectl metallb status --all -o json`, `kubectl metallb doctor -o json`,
+        `kubectl -n metallb-system logs -l component=controller --prefix --tail=5000` and
+        `kubectl -n metallb-system logs -l component=speaker --prefix --tail=5000`.
+        The output contains your cluster's names and IP addresses, so review it first.

@@ -72,11 +72,6 @@ struct http_request {
 	 */
 	bool batch_reads;
 	/*
-	 * The subprotocol for a WebSocket upgrade, or NULL. On success, the status is 101 and
-	 * on_data, which is required, receives the raw frames.
-	 */
-	const char *websocket;
-	/*
 	 * If set, receives the body in chunks instead of buffering it. Returning false fails the
 	 * call.
 	 */

@@ -132,17 +132,6 @@ struct kube_call *kube_client_delete(struct kube_client *c, const struct kube_re
 /* GETs any path, such as "/readyz". A non-JSON response is accepted, with result->body NULL. */
 struct kube_call *kube_client_get_path(struct kube_client *c, const char *path, kube_done_fn done,
 				       void *user);
-struct kube_exec {
-	const char *ns, *pod, *container;
-	const char *const *argv; /* NULL-terminated */
-	size_t max;              /* output limit in bytes */
-};
-/*
- * Runs a command in a container and calls done when it exits. result->text is the command's stdout,
- * and result->ok means exit status 0. The call cannot be canceled, so the client must outlive it.
- */
-void kube_client_exec(struct kube_client *c, const struct kube_exec *exec, kube_done_fn done,
-		      void *user);
 /* Cancels a call without its callback; the server may still execute it. Returns NULL. */
 struct kube_call *kube_client_cancel(struct kube_call *call);
 

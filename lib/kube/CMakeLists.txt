@@ -1,10 +1,10 @@
 # API client state machines and parsers. No I/O.
 add_library(kube_core STATIC
-  cache/apply.c write/config_state.c write/correlate.c write/elect.c client/exec.c cache/frame.c write/writer_fsm.c client/kube.c client/kubeconfig.c client/read_batch.c cache/page.c client/parse.c cache/protobuf.c write/queue.c client/status.c cache/store.c cache/watch.c)
+  cache/apply.c write/config_state.c write/correlate.c write/elect.c cache/frame.c write/writer_fsm.c client/kube.c client/kubeconfig.c client/read_batch.c cache/page.c client/parse.c cache/protobuf.c write/queue.c client/status.c cache/store.c cache/watch.c)
 target_link_libraries(kube_core PUBLIC base PkgConfig::JSONC)
 
 # API client I/O: sockets, clock and files.
-add_library(kube STATIC client/http.c client/client.c client/config.c client/credfile.c write/event.c client/exec_call.c cache/informer.c write/writer.c write/lease.c)
+add_library(kube STATIC client/http.c client/client.c client/config.c client/credfile.c write/event.c cache/informer.c write/writer.c write/lease.c)
 target_link_libraries(kube PUBLIC kube_core base_shell ev PRIVATE version yaml PkgConfig::CURL)
 
 # The cluster cache (no I/O) and the informers that fill it.

@@ -27,22 +27,18 @@ embed(embedded_page ${page})
 add_library(dashboard_access STATIC dashboard/access.c)
 target_link_libraries(dashboard_access PUBLIC serve PRIVATE PkgConfig::CRYPTO)
 
-# The format and redaction of support bundles.
-add_library(bundle_core STATIC bundle/contents.c bundle/parse.c bundle/mask.c bundle/tar.c)
-target_link_libraries(bundle_core PUBLIC cli_model_core base)
-
 # The tables of commands and flags.
 add_library(cli_options_core STATIC options.c)
 target_link_libraries(cli_options_core PUBLIC version base)
 
 add_executable(kubectl-metallb
-  bundle/bundle.c bundle/gzip.c client/credentials.c client/namespace.c client/request.c
+  client/credentials.c client/namespace.c client/request.c
   completion/completion.c convert/convert.c dashboard/dashboard.c doctor/doctor.c input/load.c main.c
   model/fetch.c model/watch.c output/print.c output/terminal.c plan/plan.c plan/text.c
   rebalance/rebalance.c remove/remove.c status/status.c validate/validate.c wait/wait.c why/explain.c
   why/why.c ${CMAKE_CURRENT_BINARY_DIR}/embedded_page.c ${CMAKE_CURRENT_BINARY_DIR}/embedded_rbac.c)
-target_link_libraries(kubectl-metallb PRIVATE cli_vip_core bundle_core dashboard_access cli_options_core cli_model_core legacy_config_core render_core registration_core admit_core operator_core
-  announce config api yaml kube PkgConfig::JSONC PkgConfig::ZLIB ev)
+target_link_libraries(kubectl-metallb PRIVATE cli_vip_core dashboard_access cli_options_core cli_model_core legacy_config_core render_core registration_core admit_core operator_core
+  announce config api yaml kube PkgConfig::JSONC ev)
 if(METALLB_STATIC)
   target_sources(kubectl-metallb PRIVATE static_resolver.c)
   target_link_options(kubectl-metallb PRIVATE -static-pie -Wl,-Map=${PROJECT_BINARY_DIR}/kubectl-metallb.map)

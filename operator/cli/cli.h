@@ -19,8 +19,6 @@ struct cli_options {
 	enum output output;
 	const char *before; /* plan: directory of manifests to compare with, or NULL */
 	bool cluster;       /* plan: read from the API server */
-	const char *bundle; /* status, plan: bundle to read instead of the cluster */
-	bool mask;          /* bundle: anonymize IP and MAC addresses */
 	const char *kubeconfig, *context;
 	const char *lb_class;
 	const char *only_service; /* plan only this Service ("namespace/name"); NULL for all */
@@ -36,9 +34,6 @@ struct cli_options {
 
 /* Validates manifests offline with the CRD schemas and the admission webhook's rules. */
 int cli_validate(const struct cli_options *opt);
-
-/* Writes a support bundle (.tar.gz) for a bug report. */
-int cli_bundle(const struct cli_options *opt);
 
 /* Prints a shell completion script or the man page. */
 int cli_completion(const struct cli_options *opt);

@@ -1,6 +1,6 @@
 /*
  * Shorthands for reading and building JSON. The read functions accept NULL and values of any type,
- * because API objects and support bundles are untrusted. Values that are read remain owned by their
+ * because API objects are untrusted. Values that are read remain owned by their
  * container.
  */
 #ifndef CLI_JSON_H

@@ -95,12 +95,6 @@ static int parse_option(struct cli_options *opt, int c)
 	case 'w':
 		opt->watch = true;
 		return -1;
-	case OPT_BUNDLE:
-		opt->bundle = optarg;
-		return -1;
-	case OPT_MASK:
-		opt->mask = true;
-		return -1;
 	case OPT_IMAGE:
 		opt->image = optarg;
 		return -1;
@@ -123,7 +117,7 @@ static int run_in_cluster(const struct cli_options *opt, int (*command)(const st
 	struct cli_options located = *opt;
 	struct err err;
 
-	if (opt->system_ns || opt->bundle)
+	if (opt->system_ns)
 		return command(opt);
 	_cleanup_free_ char *ns = cli_find_namespace(opt, &err);
 
@@ -140,17 +134,21 @@ static int run(const struct cli_options *opt, const struct cli_command *command)
 		int (*run)(const struct cli_options *opt);
 		bool needs_cluster;
 	} runs[] = {
-		{"bundle", cli_bundle, true},    {"completion", cli_completion, false},
-		{"convert", cli_convert, false}, {"dashboard", cli_dashboard, true},
-		{"doctor", cli_doctor, true},    {"rebalance", cli_rebalance, true},
-		{"plan", cli_plan, false},       {"remove", cli_remove, true},
-		{"status", cli_status, true},    {"validate", cli_validate, false},
-		{"wait", cli_wait, true},        {"why", cli_why, true},
+		{"completion", cli_completion, false},
+		{"convert", cli_convert, false},
+		{"dashboard", cli_dashboard, true},
+		{"doctor", cli_doctor, true},
+		{"rebalance", cli_rebalance, true},
+		{"plan", cli_plan, false},
+		{"remove", cli_remove, true},
+		{"status", cli_status, true},
+		{"validate", cli_validate, false},
+		{"wait", cli_wait, true},
+		{"why", cli_why, true},
 		{"vip", cli_vip, false},
 	};
 
-	if (opt->n_paths < command->min &&
-	    !(strcmp(command->name, "plan") == 0 && (opt->cluster || opt->bundle)))
+	if (opt->n_paths < command->min && !(strcmp(command->name, "plan") == 0 && opt->cluster))
 		return usage_error("missing operand", command->operand.name);
 	if (opt->n_paths > command->max)
 		return usage_error("unexpected operand", opt->paths[command->max]);

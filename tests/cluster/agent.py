@@ -253,34 +253,6 @@ class Agent:
                     await asyncio.sleep(0.2)
         return response
 
-    async def _serve_exec(self, request):
-        """Serves GET /exec/NAMESPACE/POD/CONTAINER for `kubectl exec`, over a WebSocket with the subprotocol
-        v4.channel.k8s.io. Standard input is not supported.
-        """
-        info = request.match_info
-        found = [
-            container
-            for pod in self.pods.values()
-            for container in pod.containers
-            if (pod.pod["metadata"]["namespace"], pod.pod["metadata"]["name"]) == (info["namespace"], info["pod"])
-            and container.name == info["container"]
-            and container.pid
-        ]
-        if not found:
-            raise web.HTTPNotFound(text=f"container {info['container']} is not running")
-        response = web.WebSocketResponse(protocols=["v4.channel.k8s.io"], timeout=0.1)
-        await response.prepare(request)
-        code, out, err = await found[0].execute(request.query.getall("command"))
-        for channel, data in ((b"\x01", out), (b"\x02", err)):
-            for at in range(0, len(data), 4096):
-                await response.send_bytes(channel + data[at : at + 4096])
-        status = {"metadata": {}, "status": "Success"}
-        if code:
-            status = {"metadata": {}, "status": "Failure", "message": f"command terminated with non-zero exit code: {code}"}
-        await response.send_bytes(b"\x03" + json.dumps(status).encode())
-        await response.close()
-        return response
-
     async def _serve_containers(self, _request):
         """Serves GET /containers, which lists every container of the node with its PID and log file."""
         found = [
@@ -307,7 +279,6 @@ class Agent:
     async def _start_servers(self):
         app = web.Application()
         app.router.add_get("/containerLogs/{namespace}/{pod}/{container}", self._serve_logs)
-        app.router.add_get("/exec/{namespace}/{pod}/{container}", self._serve_exec)
         app.router.add_get("/containers", self._serve_containers)
         app.router.add_post("/secret-delay", self._delay_secrets)
         runner = web.AppRunner(app, access_log=None)

@@ -278,20 +278,6 @@ class Container:
             if process.returncode is None:
                 process.kill()
 
-    async def execute(self, argv):
-        """Implements kubectl exec: runs a command with the container's namespaces and environment. Returns (exit code,
-        stdout, stderr).
-        """
-        process = await asyncio.create_subprocess_exec(
-            *["nsenter", "-t", str(self.pid), "-m", "-n", "--root", "--wd", "--", *argv],
-            stdin=asyncio.subprocess.DEVNULL,
-            stdout=asyncio.subprocess.PIPE,
-            stderr=asyncio.subprocess.PIPE,
-            env=self._launch_spec()["env"],
-        )
-        out, err = await process.communicate()
-        return process.returncode, out, err
-
     def _signal_group(self, number):
         if self.pid is not None:
             try:

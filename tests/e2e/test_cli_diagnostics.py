@@ -1,9 +1,7 @@
 """Diagnostics on an installation whose namespace, nodes and other objects have names of the maximum length."""
 
 import dataclasses
-import json
 import re
-import tarfile
 
 import pytest
 
@@ -76,7 +74,7 @@ def layer2_service(lab, name, port=80):
     return lab.wait_addresses(name)[0]
 
 
-def test_a_shared_ip_with_service_selectors_is_served_and_reported(lab, tmp_path):
+def test_a_shared_ip_with_service_selectors_is_served_and_reported(lab):
     lab.backend("web", replicas=1)
     ip = layer2_service(lab, SERVICE)
     assert layer2_service(lab, "other", 81) == ip
@@ -87,13 +85,6 @@ def test_a_shared_ip_with_service_selectors_is_served_and_reported(lab, tmp_path
     wait_output(lab, ["status"], 0, f"{SERVICE} {ip} {owner.name}", f"other {ip} {owner.name}")
     wait_output(lab, ["why", SERVICE, "-n", lab.namespace], 0, f"node {owner.name} reports announcing")
     wait_output(lab, ["status", "-n", "default"], 1, f"Fix: kubectl metallb status -n {NAMESPACE}")
-
-    bundle = tmp_path / "bundle.tar.gz"
-    assert cli(lab.cluster, "bundle", bundle)[0] == 0
-    with tarfile.open(bundle) as archive:
-        assert not [item.name for item in archive if b"s3cret" in archive.extractfile(item).read()]
-    planned = json.loads(run("plan", "--bundle", bundle, "-o", "json")[1])
-    assert [service["addresses"] for service in planned["services"]] == [[ip], [ip]]
 
 
 def test_deleted_configuration_states_are_recreated(lab):

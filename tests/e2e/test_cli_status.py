@@ -7,6 +7,7 @@ import subprocess
 
 import pytest
 
+from tests.cluster.images import build_directory
 from tests.e2e.lab import SYSTEM, pod_ready
 from tests.e2e.test_bgp_speaker import peer, router, wait_sessions  # noqa: F401
 from tests.e2e.test_ipam_cli import PROGRAM
@@ -161,3 +162,9 @@ def test_bgp_connection_refused(lab, router):  # noqa: F811
     assert status(cluster.kubeconfig, "why", f"{lab.namespace}/web")[0] == 0
     cluster.api.delete("BGPPeer", "deaf", SYSTEM)
     wait_status_output(lab, 0, f"{lab.namespace}/web {address} 3 nodes to tor")
+
+
+def test_speaker_prints_its_status(lab):
+    node = lab.cluster.nodes[0]
+    printed = node.ns.run([build_directory() / "speaker/speaker", "--print-status"]).stdout
+    assert json.loads(printed)["node"] == node.name

@@ -24,9 +24,8 @@ TESTED_ELSEWHERE = (
     "kubectl metallb dashboard",  # does not exit; see test_cli_dashboard.py
     "kubectl metallb rebalance",  # test_layer2_rebalance.py
     "kubectl metallb remove", "kubectl metallb wait",  # test_chart_cluster.py
-    "kubectl metallb plan --bundle", "kubectl metallb status --bundle",  # test_cli_bundle.py
     "kubectl get frrconfigurations",  # needs the CRD; see test_bgp_frrk8s.py
-    "kubectl -n metallb-system exec",  # the node agent lacks SPDY; see test_cli_bundle.py
+    "kubectl -n metallb-system exec",  # the node agent has no exec; see test_cli_status.py
     "kubectl -n metallb-system rollout restart",  # has no dry run; see test_lifecycle_resource.py
 )
 

@@ -1,5 +1,5 @@
 /*
- * Streaming parsers for watch events, list pages and exec output, fed in chunks of every size.
+ * Streaming parsers for watch events and list pages, fed in chunks of every size.
  */
 #include <json-c/json.h>
 #include <setjmp.h>
@@ -12,7 +12,6 @@
 
 #include "lib/kube/cache/frame.h"
 #include "lib/kube/cache/page.h"
-#include "lib/kube/client/exec.h"
 #include "lib/kube/client/read_batch.h"
 #include "metallb/xalloc.h"
 
@@ -248,41 +247,6 @@ static void test_page_bounds(void **state)
 	kube_page_fini(&p);
 }
 
-#define BYTES(text) text, sizeof(text) - 1
-
-static void test_exec(void **state)
-{
-	static const char text[] = "\x82\x04\x01one"        /* stdout */
-				   "\x89\x01p"              /* a ping */
-				   "\x02\x03\x01, "         /* first fragment */
-				   "\x80\x7e\x00\x03two"    /* continuation, 16-bit length */
-				   "\x82\x01\x02"           /* empty payload */
-				   "\x82\x05\x02oops"       /* stderr */
-				   "\x82\x03\x09no"         /* unknown channel */
-				   "\x82\x03\x03{}"         /* exit status */
-				   "\x88\x02\x03\xe8"       /* close frame */
-				   "and what is left over"; /* ignored */
-	struct exec_output o;
-
-	(void)state;
-	for (size_t len = 0; len < sizeof(text); len++) {
-		o = (struct exec_output){0};
-		assert_true(exec_parse(text, len, &o));
-		assert_true(len == sizeof(text) - 1 || o.out.len <= 8);
-		exec_fini(&o);
-	}
-	o = (struct exec_output){0};
-	assert_true(exec_parse(text, sizeof(text) - 1, &o));
-	assert_string_equal(buf_str(&o.out), "one, two");
-	assert_string_equal(buf_str(&o.err), "oops");
-	assert_string_equal(buf_str(&o.status), "{}");
-	/* A masked WebSocket frame is rejected. */
-	assert_false(exec_parse(BYTES("\x82\x81\x01\x01\x01\x01\x01"), &o));
-	assert_false(exec_parse(BYTES("HTTP"), &o));
-	assert_true(exec_parse(BYTES("\x82\x7f\xff\xff\xff\xff\xff\xff\xff\xff"), &o));
-	exec_fini(&o);
-}
-
 /* Simulates one second of chunks at interval `every`. Returns the number of batches. */
 static int simulate_second(struct read_batch *p, usec_t *now, usec_t every)
 {
@@ -321,11 +285,10 @@ static void test_batching(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_batching),        cmocka_unit_test(test_exec),
-		cmocka_unit_test(test_lines),           cmocka_unit_test(test_line_too_long),
-		cmocka_unit_test(test_callback_aborts), cmocka_unit_test(test_pages),
-		cmocka_unit_test(test_page_prefilter),  cmocka_unit_test(test_malformed_pages),
-		cmocka_unit_test(test_page_bounds),
+		cmocka_unit_test(test_batching),        cmocka_unit_test(test_lines),
+		cmocka_unit_test(test_line_too_long),   cmocka_unit_test(test_callback_aborts),
+		cmocka_unit_test(test_pages),           cmocka_unit_test(test_page_prefilter),
+		cmocka_unit_test(test_malformed_pages), cmocka_unit_test(test_page_bounds),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

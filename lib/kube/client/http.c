@@ -26,7 +26,6 @@
 
 #include "lib/kube/client/credfile.h"
 #include "lib/kube/client/read_batch.h"
-#include "metallb/base64.h"
 #include "metallb/buf.h"
 #include "metallb/file.h"
 #include "metallb/list.h"
@@ -325,7 +324,7 @@ static size_t on_header(char *line, size_t size, size_t n, void *user)
 		return len;
 	curl_easy_getinfo(c->easy, CURLINFO_RESPONSE_CODE, &status);
 	curl_easy_getinfo(c->easy, CURLINFO_RETRY_AFTER, &retry_after);
-	if ((status < 200 && !(c->req.websocket && status == 101)) || c->status != 0)
+	if (status < 200 || c->status != 0)
 		return len;
 	c->status = (int)status;
 	if (retry_after > 0 && retry_after < INT32_MAX)
@@ -456,24 +455,6 @@ static void add_header(struct http_call *c, const char *name, const char *value)
 	free(line);
 }
 
-/*
- * Adds the headers that request a WebSocket upgrade. libcurl is unaware of the upgrade, so after
- * the 101 response it passes the raw frames through.
- */
-static void add_websocket_headers(struct http_call *c)
-{
-	_cleanup_(buf_fini) struct buf key = {0};
-	char nonce[16];
-
-	random_system.fill(random_system.user, nonce, sizeof(nonce));
-	base64_encode(&key, nonce, sizeof(nonce));
-	add_header(c, "Connection", "Upgrade");
-	add_header(c, "Upgrade", "websocket");
-	add_header(c, "Sec-WebSocket-Version", "13");
-	add_header(c, "Sec-WebSocket-Key", buf_str(&key));
-	add_header(c, "Sec-WebSocket-Protocol", c->req.websocket);
-}
-
 static void add_extra_headers(struct http_call *c)
 {
 	for (const char *s = c->http->headers; s && *s; s += strcspn(s, "\n") + 1) {
@@ -491,8 +472,6 @@ static void set_headers(struct http_call *c)
 	const struct http_request *r = &c->req;
 
 	add_extra_headers(c);
-	if (r->websocket)
-		add_websocket_headers(c);
 	add_header(c, "Accept", r->accept ? r->accept : "application/json");
 	if (r->body)
 		add_header(c, "Content-Type",
@@ -571,7 +550,6 @@ static void copy_request(struct http_call *c, const struct http_request *r)
 	c->req.url = xstrdup(r->url);
 	c->req.content_type = r->content_type ? xstrdup(r->content_type) : NULL;
 	c->req.accept = r->accept ? xstrdup(r->accept) : NULL;
-	c->req.websocket = r->websocket ? xstrdup(r->websocket) : NULL;
 	c->req.body = r->body ? xmemdup(r->body, r->body_len) : NULL;
 }
 
@@ -616,7 +594,6 @@ static void call_free(struct http_call *c)
 	free_text(c->req.url);
 	free_text(c->req.content_type);
 	free_text(c->req.accept);
-	free_text(c->req.websocket);
 	free_text(c->req.body);
 	buf_fini(&c->body);
 	free(c->warning);

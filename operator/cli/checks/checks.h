@@ -9,7 +9,7 @@
 
 enum check_set {
 	CHECKS_DOCTOR = 1 << 0,
-	CHECKS_STATUS = 1 << 1, /* the status, dashboard and bundle commands */
+	CHECKS_STATUS = 1 << 1, /* the status and dashboard commands */
 	CHECKS_WHY = 1 << 2,
 	CHECKS_PREFLIGHT = 1 << 3, /* replaces CHECKS_DOCTOR while only MetalLB is installed */
 };

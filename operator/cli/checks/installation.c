@@ -13,7 +13,7 @@
 
 #define MAX_NAMES 5 /* maximum number of items listed by name */
 
-/* Clamps an int32 API field to 0..INT32_MAX, because a bundle is untrusted input. */
+/* Clamps an int32 API field to 0..INT32_MAX, because API responses are untrusted. */
 static int64_t clamped_int(json_object *o, const char *outer, const char *inner)
 {
 	int64_t v = json_int_at(o, outer, inner);

@@ -128,7 +128,7 @@ bool facts_load_for_plan(const struct cli_options *opt, unsigned sets, struct fa
 
 	if (!facts_load(opt, sets | needed, f, err))
 		return false;
-	for (size_t i = 0; i < FACT_COUNT && !opt->bundle; i++) {
+	for (size_t i = 0; i < FACT_COUNT; i++) {
 		const struct fact_source *source = &fact_sources[i];
 		const char *error = f->results[i].error;
 

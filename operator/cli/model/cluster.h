@@ -1,5 +1,5 @@
 /*
- * The cluster model that the status, why, doctor, dashboard and bundle commands share. It decodes
+ * The cluster model that the status, why, doctor and dashboard commands share. It decodes
  * and indexes the raw API responses (model/facts.h), determines from the speakers' reports which
  * nodes announce each Service, and explains why other Services are not announced. No I/O.
  */

@@ -1,6 +1,6 @@
 /*
  * Facts are the raw API responses from which the cluster model (model/cluster.h) is built. They
- * come from one fetch (model/fetch.h), from watches (model/watch.h) or from a support bundle.
+ * come from one fetch (model/fetch.h) or from watches (model/watch.h).
  */
 #ifndef CLI_MODEL_FACTS_H
 #define CLI_MODEL_FACTS_H
@@ -37,7 +37,6 @@ enum fact {
 	FACT_NAMESPACES,
 	FACT_BFDS,
 	FACT_COMMUNITIES,
-	/* The following facts are never written to a support bundle. */
 	FACT_CONFIGMAPS,
 	FACT_PASSWORDS, /* Secrets of type basic-auth */
 	FACT_SECRETS,
@@ -52,13 +51,12 @@ enum fact_set {
 	FACTS_DOCTOR =
 		1 << 3, /* includes FACT_WEBHOOK_PROBE, the access reviews and the embedded CRDs */
 	FACTS_MIGRATION = 1 << 4,   /* implied by FACTS_DOCTOR if MetalLB is installed */
-	FACTS_ALL_FIELDS = 1 << 5,  /* also fetch the fields that no check reads, which is slower */
-	FACTS_ALLOW_STALE = 1 << 6, /* list from the API server's watch cache instead of etcd */
+	FACTS_ALLOW_STALE = 1 << 5, /* list from the API server's watch cache instead of etcd */
 };
 
 /* Describes the API request that fetches a fact. */
 struct fact_source {
-	const char *label; /* names the fact in bundles and messages */
+	const char *label; /* names the fact in messages */
 	unsigned sets;     /* the sets that include this fact (enum fact_set bits) */
 	const struct kube_resource *resource;
 	const char *ns;       /* NULL for all namespaces, "" for MetalLB's */
@@ -77,8 +75,7 @@ struct fact_result {
 
 struct facts {
 	const char *ns;
-	char *ns_storage; /* storage for `ns`; NULL if `ns` is borrowed */
-	int64_t now;      /* API server time in microseconds since the epoch; 0 if unknown */
+	int64_t now; /* API server time in microseconds since the epoch; 0 if unknown */
 	struct fact_result results[FACT_COUNT];
 	/*
 	 * Results of the RBAC access reviews: [{account, permission, allowed, problem}]. An entry

@@ -10,7 +10,6 @@
 
 #include "metallb/xalloc.h"
 #include "metallb/yaml.h"
-#include "operator/cli/bundle/bundle.h"
 #include "operator/cli/client/credentials.h"
 #include "operator/cli/model/facts.h"
 #include "operator/cli/model/permissions.h"
@@ -121,7 +120,7 @@ static void fetch_page(struct request *q, const char *token)
 					.field_selector = fact_sources[q->fact].selector,
 					.allow_stale = q->allow_stale,
 					.on_item = on_item,
-					.protobuf = !(q->g->options & FACTS_ALL_FIELDS)};
+					.protobuf = true};
 
 	kube_client_list(q->g->client, &q->ref, &opt, on_page, q);
 }
@@ -390,8 +389,6 @@ bool facts_fetch(struct kube_client *client, const char *ns, unsigned sets, stru
 
 bool facts_load(const struct cli_options *opt, unsigned sets, struct facts *facts, struct err *err)
 {
-	if (opt->bundle)
-		return bundle_read(opt->bundle, facts, err);
 	struct kube_client *client = cli_connect(opt, err);
 	bool ok = client && facts_fetch(client, opt->ns, sets, facts, err);
 

@@ -15,7 +15,7 @@
  */
 bool facts_fetch(struct kube_client *client, const char *ns, unsigned sets, struct facts *facts,
 		 struct err *err);
-/* Like facts_fetch(), for the cluster or bundle that the options select. */
+/* Like facts_fetch(), for the cluster that the options select. */
 bool facts_load(const struct cli_options *opt, unsigned sets, struct facts *facts, struct err *err);
 
 #endif

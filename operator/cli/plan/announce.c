@@ -28,7 +28,7 @@ static struct strs named_interfaces(struct planner *m)
 
 /*
  * Finds the nodes that have a Ready speaker. Leaves m->speakers unset unless the speaker pods were
- * loaded from a cluster or a bundle.
+ * loaded from a cluster.
  */
 void plan_find_speakers(struct planner *m)
 {

@@ -9,7 +9,6 @@
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/input/load.h"
-#include "operator/cli/model/workloads.h"
 #include "operator/cli/output/terminal.h"
 #include "operator/cli/plan/predict.h"
 #include "operator/cli/plan/text.h"
@@ -167,11 +166,9 @@ static json_object *load(const struct cli_options *options, char *const *paths, 
 	bool ok = true;
 
 	docs_init(&docs, opt->ns);
-	if (current && (opt->bundle || opt->cluster)) {
+	if (current && opt->cluster) {
 		ok = facts_load_for_plan(opt, 0, &facts, &err);
 		docs_add_facts(&docs, &facts);
-		if (opt->bundle && ok)
-			opt->lb_class = facts_lb_class(&facts);
 	}
 	for (size_t i = 0; i < n && ok; i++)
 		ok = docs_load(&docs, paths[i], &err);

@@ -119,7 +119,7 @@ static int watch(const struct cli_options *opt)
 
 int cli_status(const struct cli_options *opt)
 {
-	if (opt->watch && !opt->bundle) /* nothing changes in a bundle */
+	if (opt->watch)
 		return watch(opt);
 	/*
 	 * `facts` is deliberately not freed: freeing a large cluster's objects is slow, and the
@@ -133,9 +133,7 @@ int cli_status(const struct cli_options *opt)
 		rc = show(opt, &facts);
 	} else {
 		terminal_fail(err.msg);
-		if (!opt->bundle)
-			terminal_printf(stderr,
-					"Fix: check that the API server is running, or select "
+		terminal_printf(stderr, "Fix: check that the API server is running, or select "
 					"another cluster with --kubeconfig or --context\n");
 	}
 	return rc;
