@@ -183,7 +183,7 @@ static int print(struct buf *text)
 	return 0;
 }
 
-int main(int argc, char **argv)
+static int parse_and_run(int argc, char **argv)
 {
 	struct cli_options opt = {.ns = "metallb-system", .lb_class = ""};
 	const char *backend = getenv("METALLB_BGP_TYPE");
@@ -220,4 +220,14 @@ int main(int argc, char **argv)
 	if (opt.system_ns)
 		opt.ns = opt.system_ns;
 	return run(&opt, command);
+}
+
+int main(int argc, char **argv)
+{
+	int rc = parse_and_run(argc, argv);
+
+	/* Scripts redirect manifests and keys to files, and must notice a truncated file. */
+	if (fflush(stdout) != 0 || ferror(stdout))
+		return terminal_fail("failed to write to stdout");
+	return rc;
 }

@@ -118,10 +118,10 @@ const size_t cli_n_flags = ARRAY_SIZE(cli_flags);
 _Static_assert(ARRAY_SIZE(cli_flags) <= CLI_FLAGS_MAX, "raise CLI_FLAGS_MAX");
 
 static const char exit_status[] =
-	"0: success. 1: validate found errors, plan --before found changes, why found the Service "
-	"unannounced, convert found invalid input, status or doctor found a problem, or wait timed "
-	"out. 2: the "
-	"command failed, or status could not read the required resources.";
+	"0: success. 1: validate, plan or why found errors, plan --before found changes, why found "
+	"the Service unannounced, convert found invalid input, status or doctor found a problem, "
+	"or wait timed out. 2: the command failed, or status could not read the required "
+	"resources.";
 
 const struct cli_command *cli_command_find(const char *name)
 {

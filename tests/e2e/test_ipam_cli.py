@@ -60,8 +60,8 @@ def findings(*objects, args=()):
 
 def plan(*objects, args=()):
     status, out, err = run("plan", "-o", "json", *args, "-", stdin=stream(*objects))
-    assert (status, err) == (0, "")
     report = json.loads(out)
+    assert (status, err) == (int(any(f["severity"] == "error" for f in report["findings"])), "")
     return {s["name"]: s for s in report["services"]}, [f for f in report["findings"] if f["severity"] != "note"]
 
 
@@ -247,6 +247,22 @@ def test_plan_before_shows_what_moves(tmp_path):
     ]
     status, out, _ = run("plan", after, "--before", after)
     assert (status, out) == (0, "no change\n")
+
+
+@pytest.mark.parametrize("output", [[], ["-o", "json"]])
+@pytest.mark.parametrize("bad", [pool("p", "10.0.0.9-10.0.0.1"), obj("IPAddressPool", "p", {})])
+def test_plan_fails_after_an_error(tmp_path, bad, output):
+    (tmp_path / "bad.yaml").write_text(stream(bad))
+    for args in ([], ["--before", tmp_path]):
+        status, out, err = run("plan", tmp_path, *args, *output)
+        assert status == 1 and "error" in out + err
+
+
+@pytest.mark.parametrize("args", [["--version"], ["vip", "key"], ["completion", "man"]])
+def test_a_failed_write_is_an_error(args):
+    with open("/dev/full", "wb") as full:
+        result = subprocess.run([PROGRAM, *args], stdout=full, stderr=subprocess.PIPE, text=True, timeout=60, check=False)
+    assert result.returncode == 2 and "failed to write" in result.stderr
 
 
 def test_yaml_and_json_output_match():

@@ -57,7 +57,7 @@ static void print_service(json_object *svc)
 
 static void print_plan(json_object *plan)
 {
-	plan_print_findings(kube_json_get(plan, "findings"), true);
+	plan_print_findings(stdout, kube_json_get(plan, "findings"), true);
 	terminal_printf(stdout, "%-40s %-40s %s\n", "SERVICE", "ADDRESSES", "POOL");
 	json_for_each (kube_json_get(plan, "services"), service)
 		print_service(service);
@@ -194,9 +194,10 @@ static int show_changes(const struct cli_options *opt, json_object *plan)
 	bool any = json_count(changes) > 0;
 
 	if (opt->output == OUTPUT_TEXT) {
-		plan_print_findings(kube_json_get(plan, "findings"), false);
+		plan_print_findings(stdout, kube_json_get(plan, "findings"), false);
 		print_changes(changes);
 	} else {
+		plan_print_findings(stderr, kube_json_get(plan, "findings"), false);
 		cli_print(changes, opt->output);
 	}
 	json_object_put(changes);
@@ -221,6 +222,8 @@ int cli_plan(const struct cli_options *opt)
 		print_plan(plan);
 	else
 		cli_print(plan, opt->output);
+	if (rc == 0 && plan_has_errors(kube_json_get(plan, "findings")))
+		rc = 1;
 	json_object_put(plan);
 	return rc;
 }

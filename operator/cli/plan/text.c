@@ -72,19 +72,27 @@ void plan_print_partial(json_object *svc)
 		terminal_printf(stdout, "    not announced by any node: %s\n", missing);
 }
 
-void plan_print_findings(json_object *list, bool notes)
+bool plan_has_errors(json_object *findings)
+{
+	json_for_each (findings, f)
+		if (json_is(f, "severity", "error"))
+			return true;
+	return false;
+}
+
+void plan_print_findings(FILE *to, json_object *list, bool notes)
 {
 	json_for_each (list, f) {
 		if (!notes && json_is(f, "severity", "note"))
 			continue;
 		if (!*kube_json_str(f, "kind")) {
-			terminal_printf(stdout, "%s: %s\n", kube_json_str(f, "severity"),
+			terminal_printf(to, "%s: %s\n", kube_json_str(f, "severity"),
 					kube_json_str(f, "reason"));
 			continue;
 		}
 		const char *ns = kube_json_str(f, "namespace"), *field = kube_json_str(f, "field");
 
-		terminal_printf(stdout, "%s: %s %s%s%s: %s%s%s\n", kube_json_str(f, "severity"),
+		terminal_printf(to, "%s: %s %s%s%s: %s%s%s\n", kube_json_str(f, "severity"),
 				kube_json_str(f, "kind"), ns, *ns ? "/" : "",
 				kube_json_str(f, "name"), field, *field ? ": " : "",
 				kube_json_str(f, "reason"));

@@ -7,6 +7,7 @@
 
 #include <json-c/json.h>
 #include <stdbool.h>
+#include <stdio.h>
 
 /*
  * Formats the Service's layer 2 announcements, such as "10.0.0.1 by node1 on eth0". The caller
@@ -20,7 +21,9 @@ char *plan_route_text(json_object *route);
 /* Prints one line per reason, labeled `what`, with the nodes that the reason applies to. */
 void plan_print_reasons(const char *what, json_object *reasons);
 /* Prints errors and warnings, and also notes if `notes` is set. */
-void plan_print_findings(json_object *list, bool notes);
+void plan_print_findings(FILE *to, json_object *list, bool notes);
+/* Reports whether any finding has the severity "error". */
+bool plan_has_errors(json_object *findings);
 /* Prints the Service's unannounced IPs, but only if another of its IPs is announced. */
 void plan_print_partial(json_object *svc);
 /* Prints the Services that share an IP with `svc`, and how that affects the layer 2 election. */

@@ -163,7 +163,7 @@ static bool reelect(struct rebalance *e, struct owned_service *h)
 		now = current_owner(e, h);
 	}
 	if (!*now || strcmp(now, h->node) == 0)
-		return true;
+		return e->api_session.ok;
 	terminal_printf(stdout, "%s/%s: %s -> %s\n", h->ns, h->name, h->node, now);
 	h->node = now;
 	e->n_moved++;

@@ -166,14 +166,14 @@ int cli_why(const struct cli_options *opt)
 
 	if (!svc)
 		return explain_unmanaged(opt, &facts, key);
-	bool announced = is_announced(svc, state);
+	bool ok = is_announced(svc, state) && !plan_has_errors(kube_json_get(svc, "findings"));
 
 	if (opt->output == OUTPUT_TEXT) {
-		plan_print_findings(kube_json_get(svc, "findings"), false);
+		plan_print_findings(stdout, kube_json_get(svc, "findings"), false);
 		print_explanation(svc, state, key);
 	} else {
 		cli_print(svc, opt->output);
 	}
 	json_object_put(svc);
-	return !announced;
+	return !ok;
 }
