@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "metallb/buf.h"
+#include "metallb/keys.h"
 #include "metallb/kube_client.h"
 #include "metallb/log.h"
 #include "metallb/sandbox.h"
@@ -223,7 +224,7 @@ static bool connect_kube(struct program *p, struct err *err)
 	if (!config)
 		return false;
 	p->ns = xstrdup(p->options.namespace[0] ? p->options.namespace : config->ns);
-	p->client = kube_client_new(p->loop, config, "metallb-operator", err);
+	p->client = kube_client_new(p->loop, config, OPERATOR_MANAGER, err);
 	log_info("starting", "version", metallb_version, "commit", metallb_commit, "server",
 		 config->server, "config", config->source, "namespace", p->ns, NULL);
 	kube_config_free(config);

@@ -7,10 +7,10 @@
 #include <string.h>
 
 #include "lib/api/core.h"
+#include "metallb/keys.h"
 #include "metallb/xalloc.h"
 
-#define SERVICE_LABEL  "kubernetes.io/service-name"
-#define HOSTNAME_LABEL "kubernetes.io/hostname"
+#define SERVICE_LABEL "kubernetes.io/service-name"
 
 /* ---- packed in-memory format ---- */
 
@@ -113,7 +113,7 @@ static bool slice_endpoint(struct decoder *d, json_object *json, struct buf *pac
 	if (!json_object_is_type(json, json_type_object))
 		return decode_fail_type(d, json, "an object");
 	if (!node)
-		node = decode_member(decode_member(json, "topology"), HOSTNAME_LABEL);
+		node = decode_member(decode_member(json, "topology"), LABEL_HOSTNAME);
 	ep.node_name = node_name_of(d, node);
 	if (!ep.node_name)
 		return false;

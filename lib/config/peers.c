@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/config/build.h"
+#include "metallb/passwords.h"
 
 static bool parse_address(struct build *b, const struct bgppeer *p, const char *field,
 			  const char *text, struct ip *out)
@@ -82,7 +83,7 @@ static bool check_secret(struct build *b, const struct bgppeer *p, struct config
 
 	if (!secret)
 		return build_reject_transient(b, &p->obj, field, "Secret %s not found", name);
-	if (strcmp(secret->type, "kubernetes.io/basic-auth") != 0)
+	if (strcmp(secret->type, PASSWORDS_TYPE) != 0)
 		return build_reject(b, &p->obj, field,
 				    "Secret %s is of type %s, not kubernetes.io/basic-auth", name,
 				    secret->type);

@@ -95,7 +95,7 @@ static void next_request(void *user, const char *key, usec_t now, struct write_r
 		 * force: kubectl may be creating the CRD concurrently.
 		 */
 		step->verb = WRITER_APPLY;
-		step->manager = RENDER_MANAGER;
+		step->manager = OPERATOR_MANAGER;
 		buf_add_str(&step->body, render_text(desired_json));
 	} else if (!crd->live) {
 		step->verb = WRITER_GET;

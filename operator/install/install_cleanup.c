@@ -9,6 +9,7 @@
 #include <json-c/json.h>
 #include <string.h>
 
+#include "metallb/keys.h"
 #include "metallb/xalloc.h"
 #include "operator/install/install_plan.h"
 
@@ -69,8 +70,8 @@ static bool remove_daemonset(struct install_plan *p, usec_t now, struct write_re
 		p->withdraw_at = now;
 		p->n_kinds_withdrawn = 0;
 	}
-	return install_annotate(p, step, &kube_daemonsets, p->options->daemonset, INSTALL_WITHDRAW,
-				INSTALL_REMOVAL) ||
+	return install_annotate(p, step, &kube_daemonsets, p->options->daemonset,
+				ANNOTATION_WITHDRAW, INSTALL_REMOVAL) ||
 	       wait_for_withdrawal(p, now, step) ||
 	       remove_object(
 		       p, step, &kube_daemonsets, p->options->daemonset,

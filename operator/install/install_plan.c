@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "metallb/keys.h"
 #include "metallb/xalloc.h"
 #include "operator/webhook/admission/admit_impl.h"
 
@@ -80,7 +81,7 @@ bool install_step(struct install_plan *p, struct write_request *step, enum write
 {
 	step->verb = verb;
 	step->ref = (struct kube_ref){resource, resource->namespaced ? p->ns : NULL, name, NULL};
-	step->manager = RENDER_MANAGER;
+	step->manager = OPERATOR_MANAGER;
 	step->force = true;
 	step->log_message = log_message;
 	p->resource = resource;
@@ -412,9 +413,9 @@ static bool cancel_removal(struct install_plan *p, struct write_request *step)
 {
 	struct json_object *live = install_live(p, &kube_daemonsets, p->options->daemonset);
 
-	return strcmp(render_annotation(live, INSTALL_WITHDRAW), INSTALL_REMOVAL) == 0 &&
-	       install_annotate(p, step, &kube_daemonsets, p->options->daemonset, INSTALL_WITHDRAW,
-				NULL);
+	return strcmp(render_annotation(live, ANNOTATION_WITHDRAW), INSTALL_REMOVAL) == 0 &&
+	       install_annotate(p, step, &kube_daemonsets, p->options->daemonset,
+				ANNOTATION_WITHDRAW, NULL);
 }
 
 /*

@@ -6,6 +6,7 @@
 #ifndef OPERATOR_INSTALL_PLAN_H
 #define OPERATOR_INSTALL_PLAN_H
 
+#include "metallb/keys.h"
 #include "metallb/writer.h"
 #include "operator/install/render.h"
 #include "operator/install/rollout.h"
@@ -20,11 +21,7 @@
  * creating the default resource.
  */
 #define INSTALL_INITIALIZED "metallb.io/default-resource"
-/*
- * Annotation on the DaemonSet that makes speakers withdraw all announcements. The operator sets it
- * to INSTALL_REMOVAL; any other value comes from a user.
- */
-#define INSTALL_WITHDRAW      "metallb.io/withdraw"
+/* The operator's value for ANNOTATION_WITHDRAW. Any other value comes from a user. */
 #define INSTALL_REMOVAL       "operator"
 #define INSTALL_WITHDRAW_TIME (20 * USEC_PER_SEC)
 

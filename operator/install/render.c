@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "metallb/hash.h"
+#include "metallb/keys.h"
 #include "metallb/xalloc.h"
 #include "metallb/yaml.h"
 #include "operator/install/manifests/embed.h"
@@ -318,15 +319,15 @@ static void restart_for_interfaces(const struct metallb *m, struct json_object *
 }
 
 /*
- * Grants the speaker NET_ADMIN and sets the RENDER_DATA_PLANE annotation. The annotation tells a
- * terminating speaker that the next speaker pod will take over its data plane rules.
+ * Grants the speaker NET_ADMIN and sets the ANNOTATION_DATA_PLANE annotation. The annotation tells
+ * a terminating speaker that the next speaker pod will take over its data plane rules.
  */
 static void enable_data_plane(struct json_object *o, struct json_object *container_spec)
 {
 	struct json_object *caps = render_at(container_spec, "securityContext.capabilities");
 
 	json_object_array_add(kube_json_get(caps, "add"), json_object_new_string("NET_ADMIN"));
-	render_set(render_at(o, "metadata.annotations"), RENDER_DATA_PLANE, "true");
+	render_set(render_at(o, "metadata.annotations"), ANNOTATION_DATA_PLANE, "true");
 }
 
 /* The DaemonSet before the fields of the MetalLB resource are applied. */

@@ -7,14 +7,14 @@
 
 #include "metallb/api.h"
 #include "metallb/buf.h"
+#include "metallb/keys.h"
 #include "metallb/kube.h"
 
 #define RENDER_OBJECTS_MAX 8
-#define RENDER_NAME        "metallb"          /* the required name of the MetalLB resource */
-#define RENDER_SPEAKER     "speaker"          /* name of the speaker DaemonSet and its container */
-#define RENDER_CONTAINER   "controller"       /* the operator's container */
-#define RENDER_WEBHOOKS    "webhook-server"   /* the container of dedicated webhook pods */
-#define RENDER_MANAGER     "metallb-operator" /* field manager of server-side apply */
+#define RENDER_NAME        "metallb"        /* the required name of the MetalLB resource */
+#define RENDER_SPEAKER     "speaker"        /* name of the speaker DaemonSet and its container */
+#define RENDER_CONTAINER   "controller"     /* the operator's container */
+#define RENDER_WEBHOOKS    "webhook-server" /* the container of dedicated webhook pods */
 
 /* Label selector for the speaker DaemonSet and its pods. */
 #define RENDER_SELECTOR "app=metallb,component=speaker"
@@ -31,9 +31,7 @@
  * list restarts the pods.
  */
 #define RENDER_EXCLUDE "metallb.io/exclude-interfaces"
-/* Annotation on the speaker DaemonSet: "true" if spec.dataPlane.enabled is set. */
-#define RENDER_DATA_PLANE "metallb.io/data-plane"
-#define RENDER_VERSION    "metallb.io/version"
+#define RENDER_VERSION "metallb.io/version"
 /* Annotation on the operator's Deployments: the original values of overridden fields, as JSON. */
 #define RENDER_ORIGINAL_VALUES "metallb.io/original-values"
 

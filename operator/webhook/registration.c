@@ -3,6 +3,7 @@
 #include <json-c/json.h>
 #include <string.h>
 
+#include "metallb/keys.h"
 #include "metallb/xalloc.h"
 #include "operator/webhook/json_superset.h"
 #include "operator/webhook/webhook_rules.h"
@@ -18,7 +19,6 @@
  * object shortly before it deletes the operator, so re-creating it at once would leave it behind.
  */
 #define RESTORE_DELAY (10 * USEC_PER_SEC)
-#define FIELD_MANAGER "metallb-operator"
 
 static int64_t number(struct json_object *o, const char *name)
 {
@@ -191,7 +191,7 @@ static void write_configuration(const struct registration *r, const struct regis
 	request->log_message = t.fail_closed ? "webhook: registering with failurePolicy Fail"
 					     : "webhook: registering with failurePolicy Ignore";
 	request->verb = WRITER_APPLY;
-	request->manager = FIELD_MANAGER;
+	request->manager = OPERATOR_MANAGER;
 	request->force = true;
 }
 

@@ -4,6 +4,7 @@
 #include <net/if.h>
 
 #include "metallb/config_state.h"
+#include "metallb/keys.h"
 #include "metallb/log.h"
 #include "metallb/loop.h"
 #include "metallb/metrics.h"
@@ -22,10 +23,6 @@
 #define DEBOUNCE       (USEC_PER_SEC / 50)
 #define PAUSE_FACTOR   20 /* limits updates to about 5% of the time while objects keep changing */
 #define PEERS_TIMEOUT  (10 * USEC_PER_SEC)
-
-/* The operator sets these annotations on the speaker DaemonSet. */
-#define ENABLED_ANNOTATION  "metallb.io/data-plane"
-#define WITHDRAW_ANNOTATION "metallb.io/withdraw"
 
 /* The nftables tables in the order in which they are updated, most urgent first. */
 enum table_id { BYPASS, VIPS, FLOWS, SPREAD, TABLES };
@@ -454,8 +451,8 @@ static bool has_successor(const struct dataplane *d)
 		cache_find(plan_cache(d->o.plan), API_DAEMONSET, opt->ns, opt->daemonset);
 
 	return set && !set->meta.deleting &&
-	       labels_get(&set->meta.annotations, ENABLED_ANNOTATION) &&
-	       !labels_get(&set->meta.annotations, WITHDRAW_ANNOTATION);
+	       labels_get(&set->meta.annotations, ANNOTATION_DATA_PLANE) &&
+	       !labels_get(&set->meta.annotations, ANNOTATION_WITHDRAW);
 }
 
 struct dataplane *dataplane_free(struct dataplane *d)

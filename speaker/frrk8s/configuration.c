@@ -11,10 +11,9 @@
 #include <string.h>
 
 #include "metallb/duration.h"
+#include "metallb/keys.h"
 #include "metallb/name.h"
 #include "metallb/xalloc.h"
-
-#define HOSTNAME_LABEL "kubernetes.io/hostname"
 
 struct neighbor {
 	const struct config_peer *peer;
@@ -358,7 +357,7 @@ static json_object *bfd_json(const struct config_bfd *b)
  */
 static const char *hostname_of(const struct frr_input *in)
 {
-	const char *label = in->node_labels ? labels_get(in->node_labels, HOSTNAME_LABEL) : NULL;
+	const char *label = in->node_labels ? labels_get(in->node_labels, LABEL_HOSTNAME) : NULL;
 
 	return label && strlen(in->node) > LABEL_NAME_MAX ? label : in->node;
 }
@@ -381,7 +380,7 @@ json_object *frr_configuration_spec(const struct frr_input *in)
 	add_unless_empty(bgp, "bfdProfiles", bfds);
 	json_object_object_add(spec, "bgp", bgp);
 	json_object_object_add(spec, "raw", json_object_new_object());
-	add_text(labels, HOSTNAME_LABEL, hostname_of(in));
+	add_text(labels, LABEL_HOSTNAME, hostname_of(in));
 	json_object_object_add(selector, "matchLabels", labels);
 	json_object_object_add(spec, "nodeSelector", selector);
 	return spec;

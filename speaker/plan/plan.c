@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "metallb/keys.h"
 #include "metallb/xalloc.h"
 #include "speaker/health/report.h"
 #include "speaker/plan/label_keys.h"
@@ -38,8 +39,6 @@
 #define STATUSES_TIMEOUT (3 * USEC_PER_SEC)
 #define LABELS_TIMEOUT   (10 * USEC_PER_SEC)
 
-#define WITHDRAW_ANNOTATION "metallb.io/withdraw"
-
 struct plan {
 	struct plan_context ctx;
 	struct outbox outbox;
@@ -57,7 +56,7 @@ struct plan {
 	struct config *cfg; /* NULL until a configuration has been built */
 	struct announce_view *view;
 	bool pods_dirty, config_dirty, view_dirty, all_dirty;
-	bool withdraw; /* The speaker DaemonSet has WITHDRAW_ANNOTATION. */
+	bool withdraw; /* The speaker DaemonSet has ANNOTATION_WITHDRAW. */
 	bool ready;    /* latched result of plan_is_ready() */
 	bool config_stale;
 	usec_t now; /* the time of the current input */
@@ -464,13 +463,13 @@ static bool enqueue_services_of(struct plan *p, const struct api_object *before,
 }
 
 /*
- * Withdraws all announcements while the speaker DaemonSet has WITHDRAW_ANNOTATION. If the DaemonSet
+ * Withdraws all announcements while the speaker DaemonSet has ANNOTATION_WITHDRAW. If the DaemonSet
  * is deleted, the annotation's last value stays in effect.
  */
 static bool daemonset_changed(struct plan *p, const struct api_object *after)
 {
 	const char *annotation =
-		after ? labels_get(&after->meta.annotations, WITHDRAW_ANNOTATION) : NULL;
+		after ? labels_get(&after->meta.annotations, ANNOTATION_WITHDRAW) : NULL;
 	bool withdraw = annotation && annotation[0];
 
 	if (!after || withdraw == p->withdraw)

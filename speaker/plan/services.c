@@ -2,11 +2,10 @@
 
 #include <string.h>
 
+#include "metallb/keys.h"
 #include "metallb/xalloc.h"
 #include "speaker/plan/record.h"
 #include "speaker/plan/vips.h"
-
-#define REELECT_ANNOTATION "metallb.io/re-elect"
 
 /*
  * Delays the nodeAssigned Event so that, if a VIP moves again at once, the last Event names the
@@ -525,8 +524,8 @@ static bool same_forwarding(const struct service *a, const struct service *b)
 void services_updated(struct services *s, const char *key, const struct service *before,
 		      const struct service *after, usec_t now)
 {
-	const char *old = labels_get(&before->obj.meta.annotations, REELECT_ANNOTATION);
-	const char *new = labels_get(&after->obj.meta.annotations, REELECT_ANNOTATION);
+	const char *old = labels_get(&before->obj.meta.annotations, ANNOTATION_REELECT);
+	const char *new = labels_get(&after->obj.meta.annotations, ANNOTATION_REELECT);
 	const struct record *r = table_find(&s->p->records, key);
 
 	if (same_forwarding(before, after))

@@ -13,6 +13,7 @@
 #include <cmocka.h>
 
 #include "metallb/arena.h"
+#include "metallb/keys.h"
 #include "metallb/xalloc.h"
 
 #define SEC USEC_PER_SEC
@@ -311,7 +312,7 @@ static void test_withdraws_first(void **state)
 	metallb_spec(&s, "", "{}");
 	settle(&s);
 	assert_string_equal(
-		render_annotation(*slot(&s, &kube_daemonsets, RENDER_SPEAKER), INSTALL_WITHDRAW),
+		render_annotation(*slot(&s, &kube_daemonsets, RENDER_SPEAKER), ANNOTATION_WITHDRAW),
 		"");
 	finish(&s);
 }

@@ -11,6 +11,7 @@
 
 #include "metallb/config.h"
 #include "metallb/name.h"
+#include "metallb/passwords.h"
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
 #include "metallb/yaml.h"
@@ -394,7 +395,7 @@ static void add_password(struct conv *c, const char *peer, json_object *spec)
 	json_object *o = add_object(c, "v1", "Secret", name), *data = json_object_new_object();
 	json_object *ref = json_object_new_object();
 
-	json_set_str(o, "type", "kubernetes.io/basic-auth");
+	json_set_str(o, "type", PASSWORDS_TYPE);
 	json_set_str(data, "username", "");
 	json_object_object_add(data, "password", json_object_get(kube_json_get(spec, "password")));
 	json_object_object_add(o, "stringData", data);

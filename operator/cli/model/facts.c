@@ -1,5 +1,6 @@
 #include "operator/cli/model/facts.h"
 
+#include "metallb/passwords.h"
 #include "metallb/xalloc.h"
 #include "operator/coexist/kube_proxy.h"
 #include "operator/webhook/webhook_rules.h"
@@ -42,7 +43,7 @@ const struct fact_source fact_sources[FACT_COUNT] = {
 	[FACT_COMMUNITIES] = {"communities", FACTS_PLAN, &kube_communities, OURS},
 	[FACT_CONFIGMAPS] = {"configmaps", FACTS_MIGRATION, &kube_configmaps, OURS},
 	[FACT_PASSWORDS] = {"passwords", FACTS_MIGRATION, &kube_secrets, OURS, NULL,
-			    "type=kubernetes.io/basic-auth"},
+			    "type=" PASSWORDS_TYPE},
 	[FACT_SECRETS] = {"secrets", FACTS_SECRETS, &kube_secrets, OURS},
 };
 

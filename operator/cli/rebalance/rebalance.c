@@ -9,6 +9,7 @@
 
 #include "metallb/announce.h"
 #include "metallb/cache.h"
+#include "metallb/keys.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/client/request.h"
 #include "operator/cli/output/terminal.h"
@@ -152,7 +153,7 @@ static bool reelect(struct rebalance *e, struct owned_service *h)
 	const char *now = h->node;
 	char time[32];
 	_cleanup_free_ char *body =
-		xasprintf("{\"metadata\":{\"annotations\":{\"metallb.io/re-elect\":\"%s\"}}}",
+		xasprintf("{\"metadata\":{\"annotations\":{\"" ANNOTATION_REELECT "\":\"%s\"}}}",
 			  clock_format_rfc3339(clock_wall(), time));
 
 	h->tried = true;

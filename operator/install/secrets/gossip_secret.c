@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "metallb/base64.h"
+#include "metallb/keys.h"
 #include "metallb/kube_informer.h"
 #include "metallb/log.h"
 #include "metallb/writer.h"
@@ -104,7 +105,7 @@ static void next_keys(struct gossip_secret *m, usec_t now, struct write_request 
 	if (gossip_keys_patch(ring ? &ring->keys : &none, &current->keys, prune, &data)) {
 		step->log_message = "updating gossip key ring";
 		step->verb = ring ? WRITER_MERGE_PATCH : WRITER_APPLY;
-		step->manager = "metallb-operator";
+		step->manager = OPERATOR_MANAGER;
 		step->force = true;
 		buf_json(&step->body,
 			 "{'apiVersion':'v1','kind':'Secret','metadata':{'name':%s},'data':",

@@ -1,0 +1,20 @@
+/*
+ * The labels, annotations and other names that more than one module uses. A key that belongs to one
+ * module is defined in that module.
+ */
+#ifndef METALLB_KEYS_H
+#define METALLB_KEYS_H
+
+/* On the speaker DaemonSet: any nonempty value makes the speakers withdraw all announcements. */
+#define ANNOTATION_WITHDRAW "metallb.io/withdraw"
+/* On the speaker DaemonSet: "true" if the data plane is enabled. */
+#define ANNOTATION_DATA_PLANE "metallb.io/data-plane"
+/* On a Service: a new value triggers a re-election of the layer 2 owner. */
+#define ANNOTATION_REELECT "metallb.io/re-elect"
+
+#define LABEL_HOSTNAME "kubernetes.io/hostname"
+
+/* The operator's field manager for server-side apply, and its user agent. */
+#define OPERATOR_MANAGER "metallb-operator"
+
+#endif
