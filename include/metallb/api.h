@@ -290,6 +290,7 @@ struct service {
 	 * or a nondefault ipMode, and otherwise "".
 	 */
 	struct strs ingress_json;
+	bool ingress_proxied; /* an entry has ipMode: Proxy */
 	const struct api_condition *conditions;
 	size_t n_conditions;
 };

@@ -122,11 +122,13 @@ static bool service_ingress(struct decoder *d, json_object *value, void *base)
 		json_object *entry = json_object_array_get_idx(value, i);
 		json_object *ip = decode_member(entry, "ip");
 		json_object *name = decode_member(entry, "hostname");
+		json_object *mode = decode_member(entry, "ipMode");
 		size_t mark = decode_enter_index(d, i);
 
 		ips[i] = ip ? decode_string(d, ip) : "";
 		names[i] = name ? decode_string(d, name) : "";
 		texts[i] = ingress_json(d, entry);
+		svc->ingress_proxied |= mode && strcmp(json_object_get_string(mode), "Proxy") == 0;
 		if (!ips[i] || !names[i])
 			return false;
 		decode_leave(d, mark);

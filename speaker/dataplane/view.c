@@ -150,10 +150,7 @@ uint64_t view_hash_nodes(const struct dataplane_view *v)
  */
 static bool uses_kube_proxy(const struct service *s)
 {
-	for (size_t i = 0; i < s->ingress_json.n; i++)
-		if (strstr(s->ingress_json.items[i], "\"ipMode\":\"Proxy\""))
-			return false;
-	return !labels_get(&s->obj.meta.labels, PROXY_NAME_LABEL);
+	return !s->ingress_proxied && !labels_get(&s->obj.meta.labels, PROXY_NAME_LABEL);
 }
 
 static void collect_node_ips(const struct cache *cache, struct table *out)

@@ -201,6 +201,22 @@ static void service_is_decoded(void **state)
 	assert_string_equal(s->ingress.items[1], "");
 	assert_string_equal(s->ingress_hostnames.items[1], "h");
 	assert_string_equal(s->conditions[0].status, "True");
+	assert_false(s->ingress_proxied);
+	api_object_free(&s->obj);
+
+	struct err err;
+
+	s = (void *)decode(API_SERVICE,
+			   "{" META ",'status':{'loadBalancer':{'ingress':"
+			   "[{'ipMode':'Proxy'},{'ipMode':'VIP'}]}}}",
+			   &err);
+	assert_true(s->ingress_proxied);
+	api_object_free(&s->obj);
+	s = (void *)decode(API_SERVICE,
+			   "{" META ",'status':{'loadBalancer':{'ingress':"
+			   "[{'ipMode':'VIP','ports':[{'ipMode':'Proxy'}]}]}}}",
+			   &err);
+	assert_false(s->ingress_proxied);
 	api_object_free(&s->obj);
 }
 

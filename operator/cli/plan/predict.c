@@ -312,6 +312,7 @@ static struct service *as_allocated(struct planner *m, const struct service *svc
 		next->ingress = (struct strs){ips, r->ips.n};
 		next->ingress_hostnames = (struct strs){hosts, r->ips.n};
 		next->ingress_json = (struct strs){0};
+		next->ingress_proxied = false;
 	}
 	json_object_object_add(out, "addresses", json_from_strs(&next->ingress));
 	if (svc->external_ips.n > 0)
