@@ -14,6 +14,7 @@
 
 #include <string.h>
 
+#include "metallb/json.h"
 #include "metallb/xalloc.h"
 
 #define GROUP          "apiextensions.k8s.io"
@@ -58,11 +59,6 @@ static const struct {
 	{"holdTime", "0s", true},
 	{"keepaliveTime", "0s", true},
 };
-
-static void json_putp(struct json_object **o)
-{
-	json_object_put(*o);
-}
 
 static struct json_object *empty_value(size_t i)
 {

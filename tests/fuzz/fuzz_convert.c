@@ -3,16 +3,12 @@
  */
 #include <stdint.h>
 
+#include "metallb/json.h"
 #include "metallb/xalloc.h"
 #include "operator/webhook/admission/review.h"
 #include "operator/webhook/convert.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
-
-static void json_putp(struct json_object **o)
-{
-	json_object_put(*o);
-}
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {

@@ -1,5 +1,6 @@
 # One line per test: unit_test(NAME LIB...)
 unit_test(base_test base_shell)
+unit_test(json_test base)
 unit_test(log_test base_shell PkgConfig::JSONC)
 unit_test(sandbox_test base_shell)
 unit_test(yaml_test yaml PkgConfig::JSONC)

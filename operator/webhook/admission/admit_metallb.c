@@ -5,17 +5,13 @@
 #include <json-c/json.h>
 #include <string.h>
 
+#include "metallb/json.h"
 #include "metallb/xalloc.h"
 #include "operator/webhook/admission/admit_impl.h"
 #include "operator/webhook/admission/review.h"
 
 #define NAME      "metallb"
 #define PREFERRED "preferredDuringSchedulingIgnoredDuringExecution"
-
-static void json_putp(struct json_object **o)
-{
-	json_object_put(*o);
-}
 
 static bool reject(struct admit_result *v, const struct metallb *m, const char *field,
 		   const char *message)
