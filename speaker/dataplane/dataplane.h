@@ -5,6 +5,7 @@
 #ifndef SPEAKER_DATAPLANE_DATAPLANE_H
 #define SPEAKER_DATAPLANE_DATAPLANE_H
 
+#include "speaker/dataplane/features.h"
 #include "speaker/plan/plan.h"
 
 struct dataplane;
@@ -26,13 +27,6 @@ struct dataplane *dataplane_new(struct ev_loop *loop, const struct dataplane_opt
  */
 struct dataplane *dataplane_free(struct dataplane *d);
 
-enum dataplane_input {
-	DATAPLANE_NODES = 1,     /* node states; applied without delay */
-	DATAPLANE_OBJECTS = 2,   /* Services and Nodes */
-	DATAPLANE_ENDPOINTS = 4, /* EndpointSlices */
-	DATAPLANE_RECORDS = 8,   /* PLAN_RECORDS */
-	DATAPLANE_SHARES = 16,   /* PLAN_SHARES */
-};
 /* Schedules an update of the nftables rules that depend on `input`. */
 void dataplane_changed(struct dataplane *d, enum dataplane_input input);
 /* Schedules an update of the nftables rules that depend on objects of `kind`. */

@@ -1,8 +1,9 @@
 #include "speaker/dataplane/members.h"
 
+#include <stdlib.h>
+
 #include "speaker/dataplane/view.h"
 #include "speaker/health/link_state.h"
-#include "speaker/plan/plan.h"
 
 /*
  * How long a node still counts as forwarding flows after its speaker has stopped. The node's
@@ -30,35 +31,43 @@ static void add_macs(struct member_info *m, const struct health_node *peer, stru
 	m->macs = macs;
 }
 
-struct member_list member_list_read(const struct plan *plan, struct arena *a, usec_t now)
+/* Reports whether this node's own failure may be the reason why other nodes appear to be down. */
+static bool is_isolated(const struct health *h)
 {
-	const struct health *h = plan_health(plan);
+	return health_is_isolated(h) || health_quorum(h) == QUORUM_MINORITY ||
+	       health_self(h)->status.faults & FAULT_STALE_CACHE;
+}
+
+/* Decides whether new connections avoid the endpoints on a peer. */
+static bool is_bypassed(const struct health_node *peer, bool isolated)
+{
+	return peer->state == NODE_DOWN && !isolated;
+}
+
+static int member_cmp(const void *a, const void *b)
+{
+	return strcmp(((const struct member_info *)a)->name, ((const struct member_info *)b)->name);
+}
+
+struct member_list member_list_read(const struct health *h, struct arena *a, usec_t now)
+{
 	const struct health_node *peer;
 	struct member_list list = {
 		.items = arena_calloc(a, health_peer_count(h), sizeof(*list.items)),
-		.isolated = health_is_isolated(h) || health_quorum(h) == QUORUM_MINORITY ||
-			    health_self(h)->status.faults & FAULT_STALE_CACHE,
+		.isolated = is_isolated(h),
+		.complete = health_state_count(h, NODE_UNKNOWN) == 0,
 	};
 
 	for (size_t pos = 0; (peer = health_next_peer(h, &pos));) {
-		struct member_info m = {peer->name, peer->state == NODE_DOWN,
+		struct member_info m = {peer->name, is_bypassed(peer, list.isolated),
 					forwards_flows(peer, now)};
 
 		if (m.forwards_flows)
 			add_macs(&m, peer, a);
-		if (m.down || m.forwards_flows)
+		if (m.bypassed || m.forwards_flows)
 			list.items[list.n++] = m;
 	}
+	if (list.n > 1)
+		qsort(list.items, list.n, sizeof(*list.items), member_cmp);
 	return list;
-}
-
-bool member_list_is_complete(struct plan *plan)
-{
-	return members_are_synced(plan_members(plan)) &&
-	       health_state_count(plan_health(plan), NODE_UNKNOWN) == 0;
-}
-
-void member_publish_flows(struct plan *plan, bool installed)
-{
-	plan_set_flow_forwarding(plan, installed);
 }

@@ -8,30 +8,27 @@
 #include "metallb/clock.h"
 #include "speaker/layer2/frame.h"
 
-struct plan;
+struct health;
 
 struct member_info {
 	const char *name;
-	bool down;           /* neither the node's speaker nor its kernel replies */
-	bool forwards_flows; /* the node has the flow forwarding rules installed */
+	bool bypassed;       /* New connections avoid the node's endpoints. */
+	bool forwards_flows; /* The node has the flow forwarding rules installed. */
 	const struct mac *macs;
 	size_t n_macs;
 };
 
 struct member_list {
-	struct member_info *items; /* the other nodes that are down or forward flows */
+	struct member_info *items; /* sorted by name */
 	size_t n;
-	bool isolated; /* this node reaches only a minority, or its API cache is stale */
+	bool isolated; /* This node reaches only a minority, or its API cache is stale. */
+	bool complete; /* Every peer of the health engine has a known state. */
 };
 
 /*
- * Lists the other nodes that are down or forward flows. The result lives in `a` and borrows from
- * the plan until its next input.
+ * Lists the other nodes that are bypassed or forward flows. The result lives in `a` and borrows
+ * from the health engine until its next input.
  */
-struct member_list member_list_read(const struct plan *plan, struct arena *a, usec_t now);
-/* Reports whether this speaker has learned the state of every other node. */
-bool member_list_is_complete(struct plan *plan);
-/* Advertises to the other speakers whether this node has the flow forwarding rules. */
-void member_publish_flows(struct plan *plan, bool installed);
+struct member_list member_list_read(const struct health *h, struct arena *a, usec_t now);
 
 #endif

@@ -1,9 +1,10 @@
 #include "speaker/dataplane/view.h"
 
+#include "metallb/cache.h"
 #include "metallb/xalloc.h"
 #include "speaker/dataplane/members.h"
 #include "speaker/dataplane/tunnel.h"
-#include "speaker/plan/plan.h"
+#include "speaker/net/links.h"
 #include "speaker/plan/record.h"
 
 #define PROXY_NAME_LABEL "service.kubernetes.io/service-proxy-name"
@@ -80,7 +81,7 @@ static void add_peers(struct dataplane_view *v, const struct member_list *member
 	v->peers = peers;
 }
 
-static struct strs usable_interfaces(const struct links *links, struct arena *a)
+void view_add_interfaces(struct dataplane_view *v, const struct links *links, struct arena *a)
 {
 	struct responder_link link;
 	const char **names;
@@ -92,32 +93,22 @@ static struct strs usable_interfaces(const struct links *links, struct arena *a)
 	n = 0;
 	for (size_t pos = 0; links_usable_next(links, &pos, &link);)
 		names[n++] = arena_strdup(a, link.name);
-	return (struct strs){names, n};
+	v->interfaces = (struct strs){names, n};
 }
 
-static int member_cmp(const void *a, const void *b)
+void view_add_nodes(struct dataplane_view *v, const struct member_list *members,
+		    const struct cache *cache, const struct links *links, struct arena *a)
 {
-	return strcmp(((const struct member_info *)a)->name, ((const struct member_info *)b)->name);
-}
+	const struct node *self = cache_find(cache, API_NODE, NULL, v->self);
+	const char **dead = arena_calloc(a, members->n, sizeof(*dead));
 
-void view_add_nodes(struct dataplane_view *v, const struct plan *plan, const struct links *links,
-		    struct arena *a, usec_t now)
-{
-	const struct node *self = cache_find(plan_cache(plan), API_NODE, NULL, v->self);
-	struct member_list members = member_list_read(plan, a, now);
-	const char **dead = arena_calloc(a, members.n, sizeof(*dead));
-
-	if (members.n > 1)
-		qsort(members.items, members.n, sizeof(*members.items), member_cmp);
-	for (size_t i = 0; i < members.n; i++)
-		if (members.items[i].down && !members.isolated)
-			dead[v->dead.n++] = members.items[i].name;
+	for (size_t i = 0; i < members->n; i++)
+		if (members->items[i].bypassed)
+			dead[v->dead.n++] = members->items[i].name;
 	v->dead.items = dead;
 	v->self4 = own_ip(self, IP_V4, links);
 	v->self6 = own_ip(self, IP_V6, links);
-	if (plan_spreads(plan))
-		v->interfaces = usable_interfaces(links, a);
-	add_peers(v, &members, plan_cache(plan), links, a);
+	add_peers(v, members, cache, links, a);
 }
 
 uint64_t view_hash_nodes(const struct dataplane_view *v)
@@ -164,19 +155,19 @@ static void collect_node_ips(const struct cache *cache, struct table *out)
 				table_set_n(out, &ip, sizeof(ip), out);
 }
 
-void view_add_vips(struct dataplane_view *v, const struct plan *plan, struct arena *a)
+void view_add_vips(struct dataplane_view *v, const struct cache *cache, const struct table *records,
+		   struct arena *a)
 {
-	const struct cache *cache = plan_cache(plan);
 	_cleanup_(table_fini) struct table node_ips;
 	struct vip *vips;
 	size_t max = 0;
 
 	table_init(&node_ips);
 	collect_node_ips(cache, &node_ips);
-	table_for_each (plan_records(plan), e)
+	table_for_each (records, e)
 		max += ((const struct record *)e->value)->d.n_ips;
 	v->vips = vips = arena_calloc(a, max, sizeof(*vips));
-	table_for_each (plan_records(plan), e) {
+	table_for_each (records, e) {
 		const struct announce_decision *d = &((const struct record *)e->value)->d;
 		const struct service *s = kube_store_find(cache_store(cache, API_SERVICE), e->key);
 

@@ -12,8 +12,9 @@
 #define FLOW_PEERS_MAX 250
 #define FLOW_MACS_MAX  16
 
+struct cache;
 struct links;
-struct plan;
+struct member_list;
 
 /* One load balancer IP of one Service. A shared IP appears once per Service. */
 struct vip {
@@ -32,9 +33,9 @@ struct flow_peer {
 	struct ip v4, v6;            /* next hops, on-link or in the tunnel; IP_NONE: unreachable */
 	unsigned ifindex4, ifindex6; /* 0 unless that next hop is on-link */
 	struct ip local, remote;     /* tunnel endpoints; IP_NONE if no tunnel is needed */
+	size_t n_macs;
 	/* If `remote` is set, macs[0] is the peer's MAC address in the tunnel. */
 	struct mac macs[FLOW_MACS_MAX];
-	size_t n_macs;
 };
 
 struct dataplane_view {
@@ -59,13 +60,16 @@ static inline bool has_affinity(const struct service *service)
 }
 
 /*
- * Fills in this node's IPs and interfaces, the dead nodes and the peers. The caller sets `self`,
- * `ipvs` and `heartbeat_timeout`.
+ * Fills in this node's IPs, the dead nodes and the peers. The caller sets `self`, `ipvs` and
+ * `heartbeat_timeout`.
  */
-void view_add_nodes(struct dataplane_view *v, const struct plan *plan, const struct links *links,
-		    struct arena *a, usec_t now);
-/* Fills in the VIPs. Omits those that kube-proxy does not handle. */
-void view_add_vips(struct dataplane_view *v, const struct plan *plan, struct arena *a);
+void view_add_nodes(struct dataplane_view *v, const struct member_list *members,
+		    const struct cache *cache, const struct links *links, struct arena *a);
+/* Fills in the interfaces, which only spreadConnections needs. */
+void view_add_interfaces(struct dataplane_view *v, const struct links *links, struct arena *a);
+/* Fills in the VIPs from plan_records(). Omits those that kube-proxy does not handle. */
+void view_add_vips(struct dataplane_view *v, const struct cache *cache, const struct table *records,
+		   struct arena *a);
 /* Returns a hash of everything but the VIPs, to detect changes. */
 uint64_t view_hash_nodes(const struct dataplane_view *v);
 

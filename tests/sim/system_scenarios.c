@@ -140,8 +140,8 @@ static void api_cut(struct trial *t)
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 
 	for (unsigned i = 0; i < t->s.n; i++)
-		if (member_list_read(t->s.nodes[i].speaker->plan, a, t->s.now).isolated !=
-		    (i == t->victim))
+		if (member_list_read(plan_health(t->s.nodes[i].speaker->plan), a, t->s.now)
+			    .isolated != (i == t->victim))
 			fail(&t->s, "node%u: only a stale cache must disable the bypass", i);
 }
 

@@ -1,0 +1,237 @@
+#include "speaker/dataplane/features.h"
+
+#include <errno.h>
+
+#include "metallb/config_state.h"
+#include "metallb/keys.h"
+#include "metallb/xalloc.h"
+
+#define POLL_INTERVAL  USEC_PER_SEC
+#define RETRY_INTERVAL (5 * USEC_PER_SEC)
+#define DEBOUNCE       (20 * USEC_PER_MSEC)
+#define PAUSE_FACTOR   20 /* limits updates to about 5% of the time while objects keep changing */
+#define PEERS_TIMEOUT  (10 * USEC_PER_SEC)
+
+void features_init(struct features *f, bool enabled, bool keep_connections)
+{
+	*f = (struct features){enabled, keep_connections, .peers_deadline = USEC_NEVER};
+	if (enabled)
+		return;
+	f->due = USEC_NEVER;
+	f->unavailable = "spec.dataPlane.enabled of the MetalLB resource is not set";
+}
+
+void features_fini(struct features *f)
+{
+	for (enum feature_id id = 0; id < FEATURE_COUNT; id++)
+		free(f->items[id].error);
+}
+
+/* ---- problems ---- */
+
+const char *features_error_text(int error)
+{
+	switch (error) {
+	case -EPERM:
+		return "the speaker lacks the capability NET_ADMIN";
+	case -EPROTONOSUPPORT:
+	case -EAFNOSUPPORT:
+	case -EOPNOTSUPP:
+	case -EINVAL:
+		return "the kernel lacks nftables or conntrack netlink, or is older than Linux 5.9";
+	case -ENOENT:
+		return "the kernel lacks an nftables module; see docs/design/dataplane.md";
+	case -ENOMSG:
+		return "the flow forwarding self-test failed: the kernel did not deliver a marked "
+		       "copy of a TCP segment over the loopback interface";
+	default:
+		return strerror(-error);
+	}
+}
+
+/* Returns the reason why a table cannot be installed, or NULL. */
+static const char *unavailable_reason(const struct features *f, enum feature_id id)
+{
+	if (id == FEATURE_BYPASS || id == FEATURE_VIPS)
+		return f->unavailable;
+	if (!f->keep_connections)
+		return "spec.dataPlane.keepConnections of the MetalLB resource is not set";
+	if (f->unavailable)
+		return f->unavailable;
+	if (f->saw_untracked)
+		return "packets to Services bypass connection tracking (NOTRACK); restart the "
+		       "speaker after you change that";
+	if (f->flows_unavailable)
+		return f->flows_unavailable;
+	return id == FEATURE_SPREAD ? f->items[FEATURE_FLOWS].error : NULL;
+}
+
+static const char *problem(const struct features *f, enum feature_id id)
+{
+	const char *reason = unavailable_reason(f, id);
+
+	return reason ? reason : f->items[id].error;
+}
+
+static const char *base_problem(const struct features *f)
+{
+	return problem(f, problem(f, FEATURE_BYPASS) ? FEATURE_BYPASS : FEATURE_VIPS);
+}
+
+bool features_are_active(const struct features *f, bool vips_synced)
+{
+	return vips_synced && !base_problem(f);
+}
+
+static void append_line(struct buf *out, const char *prefix, const char *reason)
+{
+	if (reason)
+		buf_printf(out, "%s%s%s", out->len > 0 ? "\n" : "", prefix, reason);
+}
+
+void features_append_problems(const struct features *f, bool spreads, struct buf *out)
+{
+	const char *spread = problem(f, FEATURE_SPREAD);
+
+	if (!spread && f->spread_skipped > 0)
+		spread = "too many Services with pods on different nodes; some are served by one "
+			 "node";
+	if (f->enabled)
+		append_line(out, CONFIG_STATE_NO_DATA_PLANE, base_problem(f));
+	if (f->keep_connections)
+		append_line(out, CONFIG_STATE_NO_KEEP_CONNECTIONS, problem(f, FEATURE_FLOWS));
+	if (spreads)
+		append_line(out, CONFIG_STATE_NO_SPREAD_CONNECTIONS, spread);
+}
+
+/* ---- inputs ---- */
+
+static bool depends_on(enum feature_id id, enum dataplane_input input)
+{
+	switch (input) {
+	case DATAPLANE_ENDPOINTS:
+		return id == FEATURE_BYPASS;
+	case DATAPLANE_RECORDS:
+		return id != FEATURE_SPREAD;
+	case DATAPLANE_SHARES:
+		return id == FEATURE_SPREAD;
+	case DATAPLANE_NODES:
+	case DATAPLANE_OBJECTS:
+		break;
+	}
+	return true;
+}
+
+static void mark_dirty(struct features *f, enum dataplane_input input)
+{
+	for (enum feature_id id = 0; id < FEATURE_COUNT; id++)
+		f->items[id].dirty |= depends_on(id, input);
+}
+
+void features_invalidate(struct features *f, enum feature_id id)
+{
+	f->items[id].dirty = true;
+}
+
+void features_changed(struct features *f, enum dataplane_input input, usec_t now)
+{
+	usec_t at = now + DEBOUNCE;
+
+	if (!f->enabled || (input == DATAPLANE_ENDPOINTS && !f->any_dead))
+		return;
+	if (input == DATAPLANE_NODES) {
+		f->due = 0; /* features_set_nodes() finds out whether the change matters. */
+		return;
+	}
+	mark_dirty(f, input);
+	/* A failover changes the nodes' traffic shares, so those do not wait for the pause. */
+	if (input != DATAPLANE_SHARES && at < f->pause_until)
+		at = f->pause_until;
+	if (at < f->due)
+		f->due = at;
+}
+
+void features_object_changed(struct features *f, enum api_kind kind, usec_t now)
+{
+	if (kind == API_SERVICE || kind == API_NODE)
+		features_changed(f, DATAPLANE_OBJECTS, now);
+	else if (kind == API_ENDPOINTSLICE)
+		features_changed(f, DATAPLANE_ENDPOINTS, now);
+}
+
+void features_set_kernel(struct features *f, const struct kernel_status *status, usec_t now)
+{
+	f->unavailable = status->base ? features_error_text(status->base) : status->proxy_problem;
+	f->flows_tested = status->flows != -EINPROGRESS;
+	f->flows_unavailable =
+		f->flows_tested && status->flows ? features_error_text(status->flows) : NULL;
+	f->saw_untracked |= status->untracked;
+	f->poll_at = now + POLL_INTERVAL;
+}
+
+void features_set_nodes(struct features *f, const struct dataplane_view *v, bool complete,
+			usec_t now)
+{
+	uint64_t hash = view_hash_nodes(v);
+
+	if (f->peers_deadline == USEC_NEVER)
+		f->peers_deadline = now + PEERS_TIMEOUT;
+	f->peers_known |= complete || now >= f->peers_deadline;
+	if (hash != f->nodes_hash)
+		mark_dirty(f, DATAPLANE_NODES);
+	f->nodes_hash = hash;
+	f->any_dead = v->dead.n > 0;
+}
+
+/* ---- decisions ---- */
+
+/*
+ * Reports whether this speaker knows enough to build the table. Until then, the previous speaker's
+ * rules stay in effect.
+ */
+static bool has_inputs(const struct features *f, enum feature_id id, bool synced)
+{
+	if (id == FEATURE_VIPS || (id == FEATURE_BYPASS && f->any_dead))
+		return true;
+	return (id == FEATURE_BYPASS || f->flows_tested) && (f->peers_known || synced);
+}
+
+enum feature_action features_next(struct features *f, enum feature_id id, bool synced, usec_t now)
+{
+	struct feature *item = &f->items[id];
+
+	if (unavailable_reason(f, id)) {
+		item->dirty = true;
+		return FEATURE_REMOVE;
+	}
+	if ((synced && !item->dirty) || now < item->retry_at || !has_inputs(f, id, synced))
+		return FEATURE_KEEP;
+	return FEATURE_UPDATE;
+}
+
+enum feature_action features_updated(struct features *f, enum feature_id id, char *error,
+				     usec_t now)
+{
+	struct feature *item = &f->items[id];
+
+	free(item->error);
+	item->error = error;
+	item->dirty = error != NULL;
+	if (!error)
+		return FEATURE_KEEP;
+	item->retry_at = now + RETRY_INTERVAL;
+	return FEATURE_REMOVE;
+}
+
+void features_end_pass(struct features *f, usec_t start, usec_t end)
+{
+	f->pause_until = start + PAUSE_FACTOR * (end - start);
+	f->due = f->poll_at;
+}
+
+bool features_have_successor(const struct api_object *daemonset)
+{
+	return daemonset && !daemonset->meta.deleting &&
+	       labels_get(&daemonset->meta.annotations, ANNOTATION_DATA_PLANE) &&
+	       !labels_get(&daemonset->meta.annotations, ANNOTATION_WITHDRAW);
+}

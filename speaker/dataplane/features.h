@@ -1,0 +1,111 @@
+/*
+ * Decides when each nftables table is built, kept or removed, and which problems are reported. The
+ * shell (dataplane.c) executes these decisions. No I/O. Times are monotonic.
+ *
+ * At `due`, the shell runs one pass:
+ *
+ *	features_set_kernel(), if `poll_at` has been reached
+ *	features_set_nodes()
+ *	for each feature: features_next(), and after an update features_updated()
+ *	features_end_pass()
+ */
+#ifndef SPEAKER_DATAPLANE_FEATURES_H
+#define SPEAKER_DATAPLANE_FEATURES_H
+
+#include "metallb/buf.h"
+#include "speaker/dataplane/view.h"
+
+/* One per nftables table, in the order of updates: the most urgent comes first. */
+enum feature_id { FEATURE_BYPASS, FEATURE_VIPS, FEATURE_FLOWS, FEATURE_SPREAD, FEATURE_COUNT };
+
+enum dataplane_input {
+	DATAPLANE_NODES,     /* node states; applied without delay */
+	DATAPLANE_OBJECTS,   /* Services and Nodes */
+	DATAPLANE_ENDPOINTS, /* EndpointSlices */
+	DATAPLANE_RECORDS,   /* PLAN_RECORDS */
+	DATAPLANE_SHARES,    /* PLAN_SHARES */
+};
+
+struct feature {
+	bool dirty;  /* An input has changed since the last update. */
+	char *error; /* of the last update; NULL: none */
+	usec_t retry_at;
+};
+
+/* Callers set `spread_skipped`, and only read the other fields. */
+struct features {
+	bool enabled, keep_connections;
+	struct feature items[FEATURE_COUNT];
+	size_t spread_skipped; /* see spread_build() */
+
+	usec_t due; /* of the next pass; USEC_NEVER if the data plane is disabled */
+	usec_t poll_at, pause_until;
+	usec_t peers_deadline; /* USEC_NEVER until the first features_set_nodes() */
+	uint64_t nodes_hash;
+	bool any_dead, peers_known;
+
+	const char *unavailable, *flows_unavailable; /* static reasons; NULL: none */
+	bool flows_tested, saw_untracked;
+};
+
+/* The arguments are the settings --data-plane and --keep-connections. */
+void features_init(struct features *f, bool enabled, bool keep_connections);
+void features_fini(struct features *f);
+
+/* ---- inputs ---- */
+
+/* Marks the tables that depend on `input` as out of date, and may move `due` forward. */
+void features_changed(struct features *f, enum dataplane_input input, usec_t now);
+/* Like features_changed(), for a change to an object of `kind`. */
+void features_object_changed(struct features *f, enum api_kind kind, usec_t now);
+/* Marks one table as out of date, during a pass. */
+void features_invalidate(struct features *f, enum feature_id id);
+
+struct kernel_status {
+	int base, flows;           /* as in struct selftest_result */
+	const char *proxy_problem; /* the result of proxy_check() */
+	bool untracked;            /* The flow forwarding rules have counted untracked packets. */
+};
+/* Records the result of polling the kernel, and sets `poll_at`. */
+void features_set_kernel(struct features *f, const struct kernel_status *status, usec_t now);
+/*
+ * Records the nodes of a view. `complete` says that the state of every other node is known. Call
+ * only after all Services have been planned.
+ */
+void features_set_nodes(struct features *f, const struct dataplane_view *v, bool complete,
+			usec_t now);
+
+/* ---- decisions ---- */
+
+enum feature_action { FEATURE_KEEP, FEATURE_UPDATE, FEATURE_REMOVE };
+
+/* Returns what to do with a table. `synced`: the kernel holds what this speaker last applied. */
+enum feature_action features_next(struct features *f, enum feature_id id, bool synced, usec_t now);
+/*
+ * Records the result of an update, and takes ownership of `error`, which is NULL on success.
+ * Returns FEATURE_KEEP, or FEATURE_REMOVE after an error.
+ */
+enum feature_action features_updated(struct features *f, enum feature_id id, char *error,
+				     usec_t now);
+/* Sets `due` after a pass that ran from `start` to `end`. */
+void features_end_pass(struct features *f, usec_t start, usec_t end);
+
+/*
+ * Reports whether the next speaker pod will adopt the tables, so that this speaker leaves them in
+ * place when it exits. `daemonset` is the speaker's DaemonSet, or NULL.
+ */
+bool features_have_successor(const struct api_object *daemonset);
+
+/* ---- problems ---- */
+
+/* Explains a -errno from nftables or the self-test. Returns a static string. */
+const char *features_error_text(int error);
+/* Reports whether the VIP and bypass rules work. `vips_synced` is as in features_next(). */
+bool features_are_active(const struct features *f, bool vips_synced);
+/*
+ * Appends a line for each enabled feature that does not work: CONFIG_STATE_* and the reason.
+ * `spreads` says that an L2Advertisement sets spreadConnections.
+ */
+void features_append_problems(const struct features *f, bool spreads, struct buf *out);
+
+#endif
