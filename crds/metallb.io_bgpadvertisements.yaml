@@ -54,6 +54,15 @@ spec:
                 description: LOCAL_PREF attribute of the routes. Sent only to iBGP peers.
                 type: integer
                 format: int32
+              asPathPrepend:
+                description: >-
+                  Number of additional copies of the local AS number in the AS_PATH that eBGP peers
+                  receive. If several advertisements produce a route, the highest value applies.
+                  The frr-k8s backends do not support it. This field is a metallb-c extension.
+                type: integer
+                format: int32
+                minimum: 0
+                maximum: 10
               linkBandwidth:
                 description: >-
                   Attaches the link bandwidth extended community to the routes of Services with

@@ -282,6 +282,15 @@ spec:
               ebgpMultiHop:
                 description: Allows an eBGP peer that is more than one hop away.
                 type: boolean
+              ttlSecurityHops:
+                description: >-
+                  Enables TTL security (RFC 5082) for a peer at most this many hops away, where 1
+                  means directly connected. The peer must enable it too. The frr-k8s backends do not
+                  support it. This field is a metallb-c extension.
+                type: integer
+                format: int32
+                minimum: 1
+                maximum: 254
               vrf:
                 description: Linux VRF to run the session in.
                 type: string

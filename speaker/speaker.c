@@ -515,15 +515,11 @@ static void setup_bgp(struct speaker *s)
 		.listen_port = (uint16_t)s->opt->bgp_listen_port,
 		.restarted = true,
 	};
-	int r;
 
 	if (s->opt->backend == BACKEND_FRR_K8S)
 		return;
-	r = bgp_new(&s->bgp, s->loop, &opt, on_bgp, s);
-	if (r < 0)
-		log_error("failed to start BGP", "error", strerror(-r), NULL);
-	else
-		s->bfd = bfd_new(s->loop, on_bfd, s);
+	s->bgp = bgp_new(s->loop, &opt, on_bgp, s);
+	s->bfd = bfd_new(s->loop, on_bfd, s);
 }
 
 static void setup_engines(struct speaker *s, const struct exclude *exclude)

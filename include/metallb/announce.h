@@ -178,9 +178,7 @@ enum announce_reason announce_l2_combined_reason(const struct announce_l2 *l2);
 /* The route that one BGPAdvertisement produces for one VIP. */
 struct announce_route {
 	struct prefix prefix;
-	uint32_t local_pref;                       /* 0 = not set */
-	const struct community_value *communities; /* sorted, unique */
-	size_t n_communities;
+	struct route_attrs attrs;
 	struct strs peers; /* BGPPeer names; empty: all */
 	const char *advertisement;
 	/* The number of local ready pods. Set with linkBandwidth and traffic policy Local. */
@@ -273,10 +271,7 @@ bool announce_endpoint_is_serving(const struct endpoint *ep);
 /* The merged routes of all Services for one prefix and peer. */
 struct announce_path {
 	struct prefix prefix;
-	uint32_t local_pref;
-	/* The communities of all merged routes, sorted and without duplicates. */
-	const struct community_value *communities;
-	size_t n_communities;
+	struct route_attrs attrs;
 	/*
 	 * The local ready pods of all Services with this prefix; 0 if no link bandwidth is
 	 * advertised.
@@ -287,8 +282,8 @@ struct announce_path {
 /* Reports whether the route is advertised to the named BGPPeer. */
 bool announce_route_is_for(const struct announce_route *route, const char *peer);
 /*
- * Merges the routes for `peer`, given in any order, into one path per prefix. The highest local
- * preference wins. Returns *n paths, allocated in `a` and sorted by prefix.
+ * Merges the routes for `peer`, given in any order, into one path per prefix with
+ * route_attrs_merge(). Returns *n paths, allocated in `a` and sorted by prefix.
  */
 const struct announce_path *announce_paths_build(const struct announce_route *const *routes,
 						 size_t n_routes, const char *peer, struct arena *a,
@@ -299,9 +294,5 @@ const struct announce_path *announce_paths_build(const struct announce_route *co
  * selectors.
  */
 bool announce_peer_selects_node(const struct config_peer *peer, const struct labels *labels);
-/* Formats a community as "65000:1" or "large:1:2:3". Returns buf. */
-char *announce_community_format(const struct community_value *c, char buf[48]);
-/* Compares like strcmp(): standard communities before large ones, then by value. */
-int announce_community_cmp(const struct community_value *a, const struct community_value *b);
 
 #endif

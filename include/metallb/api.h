@@ -146,6 +146,7 @@ struct bgpadvertisement {
 	int64_t aggregation_length;    /* default 32 */
 	int64_t aggregation_length_v6; /* default 128 */
 	int64_t local_pref;
+	int64_t as_path_prepend;    /* metallb-c only */
 	const char *link_bandwidth; /* metallb-c only: "ReadyPods" or "" */
 	struct strs communities, pools, peers;
 	struct selectors pool_selectors, node_selectors, service_selectors;
@@ -163,6 +164,7 @@ struct bgppeer {
 	struct selectors node_selectors;
 	const char *password, *password_secret_name, *password_secret_namespace;
 	const char *bfd_profile, *vrf;
+	int64_t ttl_security_hops; /* metallb-c only; 0 when absent */
 	bool graceful_restart, ebgp_multihop, disable_mp, dual_stack;
 	/* The established and total session counts from the status, such as "2/3"; "" if absent. */
 	const char *sessions;

@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "metallb/api.h"
+#include "metallb/route_attrs.h"
 
 /* The MetalLB backend whose limits and defaults apply (METALLB_BGP_TYPE or spec.bgpBackend). */
 enum bgp_backend { BACKEND_NATIVE, BACKEND_FRR, BACKEND_FRR_K8S };
@@ -19,11 +20,6 @@ enum bgp_backend { BACKEND_NATIVE, BACKEND_FRR, BACKEND_FRR_K8S };
 /* Parses a backend name; "" selects the default. Returns false if the name is unknown. */
 bool config_parse_backend(const char *text, enum bgp_backend *out)
 	__attribute__((warn_unused_result));
-
-struct community_value {
-	bool large;
-	uint32_t v[3]; /* A standard community uses only v[0]:v[1], 16 bits each. */
-};
 
 struct config_l2adv {
 	const char *name;
@@ -44,12 +40,10 @@ struct config_l2adv {
 struct config_bgpadv {
 	const char *name;
 	unsigned aggregation_length, aggregation_length_v6;
-	uint32_t local_pref;
-	bool link_bandwidth;                       /* linkBandwidth: ReadyPods */
-	const struct community_value *communities; /* sorted, unique */
-	size_t n_communities;
-	struct strs nodes; /* sorted names of the selected nodes */
-	struct strs peers; /* BGPPeer names; empty: all */
+	struct route_attrs attrs;
+	bool link_bandwidth; /* linkBandwidth: ReadyPods */
+	struct strs nodes;   /* sorted names of the selected nodes */
+	struct strs peers;   /* BGPPeer names; empty: all */
 	struct selectors service_selectors;
 };
 
@@ -101,6 +95,7 @@ struct config_peer {
 	const char *interface;
 	struct ip source_address, router_id; /* IP_NONE when unset */
 	uint16_t port;
+	uint8_t ttl_security_hops; /* the maximum distance to the peer (RFC 5082); 0: any */
 	/*
 	 * BGP timers in nanoseconds, derived from the BGPPeer by MetalLB's rules; DURATION_UNSET if
 	 * unset.
@@ -127,6 +122,8 @@ struct config_peer_error {
 bool config_peer_check(const struct config_peer *p, struct config_peer_error *fault)
 	__attribute__((warn_unused_result));
 
+/* Returns whether the peer has the ASN that this node presents to it (iBGP). */
+bool config_peer_is_internal(const struct config_peer *p);
 /* Returns whether the peer is configured to receive routes of the address family of `ip`. */
 bool config_peer_has_family(const struct config_peer *p, const struct ip *ip);
 

@@ -2,30 +2,10 @@
  * Decides which BGP routes this node advertises for a Service, and merges the routes of all
  * Services into the paths for each peer.
  */
-#include <stdio.h>
 #include <string.h>
 
 #include "lib/announce/view.h"
 #include "metallb/xalloc.h"
-
-int announce_community_cmp(const struct community_value *a, const struct community_value *b)
-{
-	if (a->large != b->large)
-		return a->large ? 1 : -1;
-	for (size_t i = 0; i < ARRAY_SIZE(a->v); i++)
-		if (a->v[i] != b->v[i])
-			return a->v[i] < b->v[i] ? -1 : 1;
-	return 0;
-}
-
-char *announce_community_format(const struct community_value *c, char buf[48])
-{
-	if (c->large)
-		snprintf(buf, 48, "large:%u:%u:%u", c->v[0], c->v[1], c->v[2]);
-	else
-		snprintf(buf, 48, "%u:%u", c->v[0], c->v[1]);
-	return buf;
-}
 
 /* ---- computing the routes of one Service ---- */
 
@@ -62,7 +42,7 @@ static bool advs_conflict(const struct config_bgpadv *a, const struct config_bgp
 	bool v4_differ = a->aggregation_length != b->aggregation_length;
 	bool v6_differ = a->aggregation_length_v6 != b->aggregation_length_v6;
 
-	if (a->local_pref == b->local_pref)
+	if (a->attrs.local_pref == b->attrs.local_pref)
 		return false;
 	if ((v4_differ || !f.v4) && (v6_differ || !f.v6))
 		return false;
@@ -185,9 +165,7 @@ static size_t routes_add(const struct pool_result *v, const struct ip *ip,
 
 		out[i] = (struct announce_route){
 			.prefix = prefix_of(ip, len),
-			.local_pref = adv->local_pref,
-			.communities = adv->communities,
-			.n_communities = adv->n_communities,
+			.attrs = adv->attrs,
 			.peers = adv->peers,
 			.advertisement = adv->name,
 		};
@@ -262,44 +240,19 @@ static uint32_t pods_sum(const struct announce_route *const *routes, size_t n)
 	return sum;
 }
 
-static int community_qsort_cmp(const void *a, const void *b)
-{
-	return announce_community_cmp(a, b);
-}
-
 /* Merges the routes for one prefix into a single path. */
 static struct announce_path path_merge(const struct announce_route *const *routes, size_t n,
 				       struct arena *a)
 {
-	struct announce_path path = {
+	const struct route_attrs **attrs = arena_calloc(a, n, sizeof(*attrs));
+
+	for (size_t i = 0; i < n; i++)
+		attrs[i] = &routes[i]->attrs;
+	return (struct announce_path){
 		.prefix = routes[0]->prefix,
-		.local_pref = routes[0]->local_pref,
-		.communities = routes[0]->communities,
-		.n_communities = routes[0]->n_communities,
+		.attrs = route_attrs_merge(attrs, n, a),
 		.pods = pods_sum(routes, n),
 	};
-	size_t max = 0, n_out = 0;
-
-	for (size_t i = 0; i < n; i++) {
-		max += routes[i]->n_communities;
-		if (routes[i]->local_pref > path.local_pref)
-			path.local_pref = routes[i]->local_pref;
-	}
-	if (n == 1 || max == 0)
-		return path;
-	struct community_value *all = arena_calloc(a, max, sizeof(*all));
-
-	max = 0;
-	for (size_t i = 0; i < n; i++)
-		for (size_t j = 0; j < routes[i]->n_communities; j++)
-			all[max++] = routes[i]->communities[j];
-	qsort(all, max, sizeof(*all), community_qsort_cmp);
-	for (size_t i = 0; i < max; i++)
-		if (n_out == 0 || announce_community_cmp(&all[n_out - 1], &all[i]) != 0)
-			all[n_out++] = all[i];
-	path.communities = all;
-	path.n_communities = n_out;
-	return path;
 }
 
 const struct announce_path *announce_paths_build(const struct announce_route *const *routes,

@@ -55,9 +55,9 @@ static size_t class_of(struct table *classes, const struct adv_work *w)
 {
 	struct buf key = {0};
 
-	buf_printf(&key, "%u %u %u %zu %d %d\n", w->out->local_pref, w->out->aggregation_length,
-		   w->out->aggregation_length_v6, w->nodes->id, w->in->node_selectors.n > 0,
-		   w->in->service_selectors.n > 0);
+	buf_printf(&key, "%u %u %u %zu %d %d\n", w->out->attrs.local_pref,
+		   w->out->aggregation_length, w->out->aggregation_length_v6, w->nodes->id,
+		   w->in->node_selectors.n > 0, w->in->service_selectors.n > 0);
 	return class_find(classes, &key, &w->peers);
 }
 
@@ -99,6 +99,38 @@ static void warn_peers(struct build *b, const struct bgpadvertisement *in)
 	}
 }
 
+/* Reports whether the advertisement has peers and all of them are iBGP peers. */
+static bool is_ibgp_only(const struct build *b, const struct bgpadvertisement *in)
+{
+	size_t n = in->peers.n ? in->peers.n : b->n_peers;
+
+	for (size_t i = 0; i < n; i++) {
+		const struct config_peer *peer =
+			in->peers.n ? table_find(&b->peer_names, in->peers.items[i])
+				    : b->peers[i].out;
+
+		if (!peer || !config_peer_is_internal(peer))
+			return false;
+	}
+	return n > 0;
+}
+
+/* Warns about attributes that no peer will receive. The routes are advertised without them. */
+static void warn_attributes(struct build *b, const struct bgpadvertisement *in)
+{
+	static const char unsupported[] = "is ignored: the frr-k8s backends do not support it";
+	bool frr_k8s = b->opt->backend == BACKEND_FRR_K8S;
+
+	if (frr_k8s && *in->link_bandwidth)
+		build_warn(b, &in->obj, "spec.linkBandwidth", "%s", unsupported);
+	if (frr_k8s && in->as_path_prepend)
+		build_warn(b, &in->obj, "spec.asPathPrepend", "%s", unsupported);
+	else if (in->as_path_prepend && is_ibgp_only(b, in))
+		build_warn(b, &in->obj, "spec.asPathPrepend",
+			   "has no effect on iBGP peers, which are the only peers of this "
+			   "advertisement; use spec.localPref instead");
+}
+
 static bool build_adv(struct build *b, struct adv_work *w)
 {
 	const struct bgpadvertisement *in = w->in;
@@ -112,7 +144,8 @@ static bool build_adv(struct build *b, struct adv_work *w)
 		.name = copy_str(b->arena, in->obj.meta.name),
 		.aggregation_length = (unsigned)in->aggregation_length,
 		.aggregation_length_v6 = (unsigned)in->aggregation_length_v6,
-		.local_pref = (uint32_t)in->local_pref,
+		.attrs = {.local_pref = (uint32_t)in->local_pref,
+			  .as_path_prepend = (uint8_t)in->as_path_prepend},
 		.link_bandwidth = in->link_bandwidth[0] != '\0',
 		.nodes = w->nodes->names,
 		.peers = strs_copy(b->arena, &w->peers),
@@ -130,9 +163,11 @@ static bool build_adv(struct build *b, struct adv_work *w)
 		p->bgpadvs[p->n_bgpadvs++] = w;
 	}
 	free(s.pools);
-	if (ok)
-		warn_peers(b, in);
-	return ok;
+	if (!ok)
+		return false;
+	warn_peers(b, in);
+	warn_attributes(b, in);
+	return true;
 }
 
 static bool selects_local_node(struct build *b, const struct bgpadvertisement *in)

@@ -105,18 +105,6 @@ void build_communities(struct build *b)
 	}
 }
 
-static int value_cmp(const void *x, const void *y)
-{
-	const struct community_value *a = x, *b = y;
-
-	if (a->large != b->large)
-		return a->large - b->large;
-	for (int i = 0; i < 3; i++)
-		if (a->v[i] != b->v[i])
-			return a->v[i] < b->v[i] ? -1 : 1;
-	return 0;
-}
-
 /*
  * Rejects an advertisement because spec.communities[i] cannot be resolved. Returns false. If the
  * entry could be an alias that is not defined yet, the error is marked as transient.
@@ -140,7 +128,7 @@ bool build_communities_of(struct build *b, const struct bgpadvertisement *in,
 			  struct config_bgpadv *out)
 {
 	struct community_value *values = arena_calloc(b->arena, in->communities.n, sizeof(*values));
-	size_t n = 0, m = 0;
+	size_t n = 0;
 
 	for (size_t i = 0; i < in->communities.n; i++) {
 		const char *text = in->communities.items[i];
@@ -155,12 +143,7 @@ bool build_communities_of(struct build *b, const struct bgpadvertisement *in,
 		else
 			return reject_community(b, in, i);
 	}
-	if (n > 1)
-		qsort(values, n, sizeof(*values), value_cmp);
-	for (size_t i = 0; i < n; i++)
-		if (m == 0 || value_cmp(&values[m - 1], &values[i]) != 0)
-			values[m++] = values[i];
-	out->communities = values;
-	out->n_communities = m;
+	out->attrs.communities = values;
+	out->attrs.n_communities = communities_sort_unique(values, n);
 	return true;
 }

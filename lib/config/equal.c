@@ -40,23 +40,13 @@ static bool l2adv_eq(const struct config_l2adv *a, const struct config_l2adv *b)
 	       selectors_eq(&a->service_selectors, &b->service_selectors);
 }
 
-static bool community_eq(const struct community_value *a, const struct community_value *b)
-{
-	return a->large == b->large && a->v[0] == b->v[0] && a->v[1] == b->v[1] &&
-	       a->v[2] == b->v[2];
-}
-
 static bool bgpadv_eq(const struct config_bgpadv *a, const struct config_bgpadv *b)
 {
-	if (!str_eq(a->name, b->name) || a->aggregation_length != b->aggregation_length ||
-	    a->aggregation_length_v6 != b->aggregation_length_v6 ||
-	    a->local_pref != b->local_pref || a->link_bandwidth != b->link_bandwidth ||
-	    a->n_communities != b->n_communities)
-		return false;
-	for (size_t i = 0; i < a->n_communities; i++)
-		if (!community_eq(&a->communities[i], &b->communities[i]))
-			return false;
-	return strs_equal(&a->nodes, &b->nodes) && strs_equal(&a->peers, &b->peers) &&
+	return str_eq(a->name, b->name) && a->aggregation_length == b->aggregation_length &&
+	       a->aggregation_length_v6 == b->aggregation_length_v6 &&
+	       route_attrs_cmp(&a->attrs, &b->attrs) == 0 &&
+	       a->link_bandwidth == b->link_bandwidth && strs_equal(&a->nodes, &b->nodes) &&
+	       strs_equal(&a->peers, &b->peers) &&
 	       selectors_eq(&a->service_selectors, &b->service_selectors);
 }
 
@@ -100,8 +90,8 @@ static bool peer_eq(const struct config_peer *a, const struct config_peer *b)
 	       ip_eq(&a->address, &b->address) && str_eq(a->interface, b->interface) &&
 	       ip_eq(&a->source_address, &b->source_address) &&
 	       ip_eq(&a->router_id, &b->router_id) && a->port == b->port &&
-	       a->hold_ns == b->hold_ns && a->keepalive_ns == b->keepalive_ns &&
-	       a->connect_ns == b->connect_ns &&
+	       a->ttl_security_hops == b->ttl_security_hops && a->hold_ns == b->hold_ns &&
+	       a->keepalive_ns == b->keepalive_ns && a->connect_ns == b->connect_ns &&
 	       selectors_eq(&a->node_selectors, &b->node_selectors) &&
 	       str_eq(a->password, b->password) && str_eq(a->secret_name, b->secret_name) &&
 	       str_eq(a->secret_namespace, b->secret_namespace) &&

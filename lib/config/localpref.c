@@ -59,9 +59,9 @@ static bool same_route(const struct adv_work *x, const struct adv_work *y, enum 
 static bool conflict(const struct build *b, const struct adv_work *x, const struct adv_work *y,
 		     enum families f)
 {
-	return x->out->local_pref != y->out->local_pref && x->in->service_selectors.n == 0 &&
-	       y->in->service_selectors.n == 0 && same_route(x, y, f) && peers_intersect(x, y) &&
-	       nodes_intersect(b, x, y);
+	return x->out->attrs.local_pref != y->out->attrs.local_pref &&
+	       x->in->service_selectors.n == 0 && y->in->service_selectors.n == 0 &&
+	       same_route(x, y, f) && peers_intersect(x, y) && nodes_intersect(b, x, y);
 }
 
 static bool conflict_cached(const struct build *b, struct conflict_cache *m,
@@ -129,8 +129,8 @@ static void check_pool(struct build *b, struct conflict_cache *m, struct pool_wo
 		build_reject(b, &adv->in->obj, "spec.localPref",
 			     "%u conflicts with %u in BGPAdvertisement %s for the same routes of "
 			     "IPAddressPool %s",
-			     adv->out->local_pref, other->out->local_pref, other->out->name,
-			     p->out->name);
+			     adv->out->attrs.local_pref, other->out->attrs.local_pref,
+			     other->out->name, p->out->name);
 		/* Pick again: the rejected advertisement may be in `representatives`. */
 		n = pick_representatives(p, seen, b->n_classes, representatives);
 	}

@@ -132,6 +132,13 @@ bool config_ip_is_buggy(const struct ip *ip)
 	return ip->family == IP_V4 && (ip->b[3] == 0 || ip->b[3] == 255);
 }
 
+bool config_peer_is_internal(const struct config_peer *p)
+{
+	if (p->dynamic_asn && *p->dynamic_asn)
+		return strcmp(p->dynamic_asn, "internal") == 0;
+	return p->peer_asn == (p->local_asn ? p->local_asn : p->my_asn);
+}
+
 bool config_peer_has_family(const struct config_peer *p, const struct ip *ip)
 {
 	return p->dual_stack || p->address.family == IP_NONE || p->address.family == ip->family;

@@ -130,6 +130,7 @@ static bool build_peer(struct build *b, const struct bgppeer *p, struct config_p
 		.dynamic_asn = copy_str(b->arena, p->dynamic_asn),
 		.interface = copy_str(b->arena, p->interface),
 		.port = (uint16_t)p->peer_port,
+		.ttl_security_hops = (uint8_t)p->ttl_security_hops,
 		.bfd_profile = copy_str(b->arena, p->bfd_profile),
 		.vrf = copy_str(b->arena, p->vrf),
 		.password = copy_password(b, p, "spec.password", p->password),
@@ -141,6 +142,11 @@ static bool build_peer(struct build *b, const struct bgppeer *p, struct config_p
 	if (table_find(&b->peer_names, p->obj.meta.name))
 		return build_reject(b, &p->obj, "metadata.name", "duplicate BGPPeer %s",
 				    p->obj.meta.name);
+	/* A session without the requested protection is worse than no session. */
+	if (p->ttl_security_hops && b->opt->backend == BACKEND_FRR_K8S)
+		return build_reject_strict(b, &p->obj, "spec.ttlSecurityHops",
+					   "the frr-k8s backends do not support TTL security; "
+					   "remove the field, or use the native or frr backend");
 	derive_timers(p, out);
 	if (!parse_addresses(b, p, out) || !check_values(b, p, out) ||
 	    !check_selectors(b, &p->obj, "spec.nodeSelectors", &p->node_selectors) ||

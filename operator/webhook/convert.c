@@ -43,6 +43,7 @@ static const struct {
 	{"connectTime", json_type_string, false},
 	{"passwordSecret", json_type_object, false},
 	{"enableGracefulRestart", json_type_boolean, false},
+	{"ttlSecurityHops", json_type_int, false},
 	{"vrf", json_type_string, false},
 	{"disableMP", json_type_boolean, true},
 	{"dualStackAddressFamily", json_type_boolean, true},

@@ -28,13 +28,13 @@ static uint32_t interval_us(int64_t ms, int64_t fallback)
 	return (uint32_t)(or_default(ms, fallback) * USEC_PER_MSEC);
 }
 
-static bool is_internal(const struct config_peer *peer)
+static bool is_multihop(const struct config_peer *peer, const struct bfd_route *route)
 {
-	uint32_t local = peer->local_asn ? peer->local_asn : peer->my_asn;
+	/* These sessions cross routers without ebgpMultiHop, so the route decides. */
+	bool may_be_distant = config_peer_is_internal(peer) || peer->peer_asn == peer->my_asn ||
+			      peer->ttl_security_hops > 1;
 
-	if (peer->dynamic_asn && *peer->dynamic_asn)
-		return strcmp(peer->dynamic_asn, "internal") == 0;
-	return peer->peer_asn == local || peer->peer_asn == peer->my_asn;
+	return peer->ebgp_multihop || (may_be_distant && !route->connected && route->ifindex == 0);
 }
 
 void bfd_session_config_build(const struct config_peer *peer, const struct config_bfd *profile,
@@ -46,9 +46,7 @@ void bfd_session_config_build(const struct config_peer *peer, const struct confi
 		.path = {.remote = route->remote,
 			 .local = peer->source_address,
 			 .ifindex = route->ifindex,
-			 .multihop =
-				 peer->ebgp_multihop ||
-				 (is_internal(peer) && !route->connected && route->ifindex == 0)},
+			 .multihop = is_multihop(peer, route)},
 		.params = {.min_tx = interval_us(profile->transmit_interval, INTERVAL_DEFAULT_MS),
 			   .min_rx = interval_us(profile->receive_interval, INTERVAL_DEFAULT_MS),
 			   .mult = (uint8_t)or_default(profile->detect_multiplier, MULT_DEFAULT),

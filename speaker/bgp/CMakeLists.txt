@@ -1,4 +1,4 @@
-add_library(bgp_core STATIC config.c fsm.c message.c open.c peer.c ra.c rib.c router.c session.c
+add_library(bgp_core STATIC config.c explain.c fsm.c message.c open.c peer.c ra.c rib.c router.c session.c
   update.c update_check.c)
 target_link_libraries(bgp_core PUBLIC base config)
 

@@ -7,8 +7,8 @@
  * thread. No call blocks. Events are delivered from the loop, never from inside a call. Times are
  * monotonic.
  *
- * Implements the advertising side of RFC 4271, 1997, 2385, 2545, 2918, 4724, 4760, 5492, 6286,
- * 6608, 6793, 7606, 8092, 8326, 8538, 8654, 8950, 9003, 9072, 9384 and 9494. Not implemented: route
+ * Implements the advertising side of RFC 4271, 1997, 2385, 2545, 2918, 4724, 4760, 5082, 5492,
+ * 6286, 6608, 6793, 7606, 8092, 8326, 8538, 8654, 8950, 9003, 9072 and 9384. Not implemented: route
  * import and selection, confederations, TCP-AO and ADD-PATH.
  */
 #ifndef BGP_BGP_H
@@ -26,6 +26,7 @@
 #define BGP_PEERS_MAX       1024
 #define BGP_ROUTES_MAX      1000000 /* per peer */
 #define BGP_COMMUNITIES_MAX 256     /* per route, standard plus large; fits in one UPDATE */
+#define BGP_TTL_MAX         255
 #define BGP_TEXT_MAX        256
 #define BGP_SHUTDOWN_MAX    255 /* bytes of shutdown communication (RFC 9003) */
 
@@ -62,9 +63,9 @@ struct bgp_peer_config {
 	uint16_t hold_s, keepalive_s; /* seconds; if both are 0, no keepalives are sent */
 	uint16_t connect_s;           /* maximum backoff between connection attempts */
 	uint8_t ttl;                  /* outgoing TTL; 0: the kernel's default */
+	uint8_t min_ttl;              /* lowest accepted TTL (RFC 5082); 0: any */
 	bool graceful_restart;
 	uint16_t restart_s;          /* RFC 4724 restart time, at most 4095 */
-	uint32_t llgr_s;             /* RFC 9494 stale time; 0: off */
 	uint32_t default_local_pref; /* LOCAL_PREF for iBGP routes that do not set their own */
 	/* Omit the N bit (RFC 8538), so that the peer drops the routes when its hold timer expires.
 	 */
@@ -79,14 +80,10 @@ struct bgp_peer_config {
 void bgp_peer_config_build(const struct config_peer *peer, enum bgp_backend backend,
 			   struct bgp_peer_config *out);
 
-/* A route to announce. */
+/* A route to announce. The next hop is always this node. */
 struct bgp_route {
 	struct prefix prefix;
-	struct ip next_hop;                        /* IP_NONE: next-hop self */
-	uint32_t local_pref;                       /* 0: the session's default */
-	const struct community_value *communities; /* sorted, unique */
-	size_t n_communities;
-	uint32_t bandwidth; /* link bandwidth for weighted ECMP, in bytes per second; 0: omitted */
+	struct route_attrs attrs;
 };
 
 struct bgp_counters {
@@ -108,7 +105,7 @@ struct bgp_peer_status {
 	usec_t last_transition;        /* when the session last came up or went down */
 	const char *last_error;        /* why the session is down, or "" */
 	const char *last_notification; /* the last NOTIFICATION sent or received, or "" */
-	uint32_t peer_asn, peer_id;    /* from the peer's OPEN; 0 unless established */
+	uint32_t peer_asn;             /* from the peer's OPEN; 0 unless established */
 	uint16_t hold_s, keepalive_s;  /* negotiated, while up */
 	unsigned families;             /* negotiated, while up */
 	bool graceful_restart;         /* negotiated, while up */
@@ -141,18 +138,17 @@ struct bgp_event {
 typedef void bgp_event_fn(void *user, const struct bgp_event *ev);
 
 struct bgp_options {
-	const char *node_name;   /* hashed for the fallback router ID */
-	uint16_t listen_port;    /* 0: active opens only */
-	const char *listen_addr; /* "" or NULL: all addresses of both families */
-	bool restarted;          /* A previous process may have had sessions (RFC 4724 R bit). */
+	const char *node_name; /* hashed for the fallback router ID */
+	uint16_t listen_port;  /* 0: active opens only */
+	bool restarted;        /* A previous process may have had sessions (RFC 4724 R bit). */
 };
 
 struct bgp;
 struct ev_loop;
 
-/* Creates an engine without peers. Returns 0, or -EINVAL if the listen address is invalid. */
-int bgp_new(struct bgp **out, struct ev_loop *loop, const struct bgp_options *opt,
-	    bgp_event_fn *on_event, void *user) __attribute__((warn_unused_result));
+/* Creates an engine without peers. Free it with bgp_free(). */
+struct bgp *bgp_new(struct ev_loop *loop, const struct bgp_options *opt, bgp_event_fn *on_event,
+		    void *user);
 /*
  * Closes all sockets and frees the engine. Sends no NOTIFICATION; call bgp_router_shutdown() first
  * for that. Blocks for up to 0.5 s while peers read the last messages. Accepts and returns NULL.

@@ -1,5 +1,5 @@
 /*
- * Converts a BGPPeer to a session configuration and validates the result. No I/O.
+ * Converts a BGPPeer to a session configuration and validates and compares the results. No I/O.
  */
 #include "metallb/xalloc.h"
 #include "speaker/bgp/router.h"
@@ -37,12 +37,6 @@ static void set_timers(const struct config_peer *peer, const struct defaults *d,
 		out->keepalive_s = out->hold_s / 3;
 	out->connect_s =
 		peer->connect_ns == DURATION_UNSET ? CONNECT_DEFAULT_S : seconds(peer->connect_ns);
-}
-
-static bool is_internal(const struct bgp_peer_config *c)
-{
-	return c->dynamic == BGP_DYNAMIC_INTERNAL ||
-	       (c->dynamic == BGP_DYNAMIC_NONE && c->peer_asn == c->local_asn);
 }
 
 static unsigned families_of(const struct config_peer *peer)
@@ -86,9 +80,14 @@ void bgp_peer_config_build(const struct config_peer *peer, enum bgp_backend back
 	 * Use the iBGP TTL whenever peerASN equals myASN, even if localASN makes the session eBGP:
 	 * validation forbids ebgpMultiHop on such a peer, so the user could not raise the TTL.
 	 */
-	bool same_as = is_internal(out) || peer->peer_asn == peer->my_asn;
+	bool same_as = config_peer_is_internal(peer) || peer->peer_asn == peer->my_asn;
 
 	out->ttl = same_as ? d->ttl_ibgp : peer->ebgp_multihop ? d->ttl_multihop : d->ttl_ebgp;
+	/* Both sides send the maximum TTL, and each router in between subtracts 1 (RFC 5082). */
+	if (peer->ttl_security_hops) {
+		out->ttl = BGP_TTL_MAX;
+		out->min_ttl = (uint8_t)(BGP_TTL_MAX - (peer->ttl_security_hops - 1));
+	}
 }
 
 #define SEC_NS INT64_C(1000000000)
@@ -125,4 +124,22 @@ bool bgp_peer_config_check(const struct bgp_peer_config *c, struct err *err)
 	if (c->restart_s > BGP_RESTART_MAX)
 		return err_set(err, "graceful restart time exceeds %d s", BGP_RESTART_MAX);
 	return true;
+}
+
+static bool str_eq(const char *a, const char *b)
+{
+	return strcmp(a ? a : "", b ? b : "") == 0;
+}
+
+bool bgp_peer_config_same_session(const struct bgp_peer_config *a, const struct bgp_peer_config *b)
+{
+	return ip_eq(&a->address, &b->address) && ip_eq(&a->source, &b->source) &&
+	       a->port == b->port && str_eq(a->interface, b->interface) && str_eq(a->vrf, b->vrf) &&
+	       str_eq(a->password, b->password) && a->local_asn == b->local_asn &&
+	       a->peer_asn == b->peer_asn && a->dynamic == b->dynamic &&
+	       a->router_id == b->router_id && a->families == b->families &&
+	       a->hold_s == b->hold_s && a->keepalive_s == b->keepalive_s && a->ttl == b->ttl &&
+	       a->min_ttl == b->min_ttl && a->graceful_restart == b->graceful_restart &&
+	       a->restart_s == b->restart_s &&
+	       a->no_graceful_notification == b->no_graceful_notification;
 }

@@ -1,7 +1,6 @@
 /*
  * Runs the BGP engine on the event loop: implements bgp.h, with one timer for all deadlines.
  */
-#include <errno.h>
 #include <poll.h>
 #include <stdlib.h>
 
@@ -48,7 +47,7 @@ static void deliver(struct bgp *b)
 	struct bgp_events q = b->router.shared.events;
 
 	b->router.shared.events = (struct bgp_events){0};
-	for (size_t i = 0; i < q.n && b->on_event; i++)
+	for (size_t i = 0; i < q.n; i++)
 		b->on_event(b->user, &q.items[i]);
 	free(q.items);
 }
@@ -64,27 +63,21 @@ static void on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 	bgp_io_sync(b);
 }
 
-int bgp_new(struct bgp **out, struct ev_loop *loop, const struct bgp_options *opt,
-	    bgp_event_fn *on_event, void *user)
+struct bgp *bgp_new(struct ev_loop *loop, const struct bgp_options *opt, bgp_event_fn *on_event,
+		    void *user)
 {
-	struct ip addr;
-	struct bgp *b;
+	struct bgp *b = xcalloc(1, sizeof(*b));
 
-	if (opt->listen_addr && *opt->listen_addr && !ip_parse(opt->listen_addr, &addr))
-		return -EINVAL;
-	b = xcalloc(1, sizeof(*b));
 	b->loop = loop;
 	b->on_event = on_event;
 	b->user = user;
 	b->listen_port = opt->listen_port;
-	b->listen_addr = opt->listen_addr && *opt->listen_addr ? xstrdup(opt->listen_addr) : NULL;
 	list_init(&b->listeners);
 	list_init(&b->discoveries);
 	list_init(&b->lingering);
 	bgp_router_init(&b->router, &random_system, opt->node_name, opt->restarted);
 	ev_timer_init(&b->timer, on_timer, 0., 0.);
-	*out = b;
-	return 0;
+	return b;
 }
 
 static void close_peers(struct bgp_peer **peers, size_t n)
@@ -123,7 +116,6 @@ struct bgp *bgp_free(struct bgp *b)
 	bgp_discoveries_free(b);
 	ev_timer_stop(b->loop, &b->timer);
 	bgp_router_fini(&b->router);
-	free(b->listen_addr);
 	free(b);
 	return NULL;
 }

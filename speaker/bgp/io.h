@@ -70,7 +70,6 @@ struct bgp {
 	void *user;
 	ev_timer timer;
 	uint16_t listen_port;
-	char *listen_addr;
 	struct list listeners, discoveries, lingering;
 	size_t n_lingering;
 	struct log_limit rejected_log, accept_log;
@@ -98,8 +97,12 @@ void bgp_discoveries_update(struct bgp *b);
 void bgp_discoveries_free(struct bgp *b);
 
 /* ---- sockopt.c: all functions return 0 or -errno ---- */
-/* Sets TCP_NODELAY, the DSCP and the TTL. `family` is AF_INET or AF_INET6. */
+/* Sets TCP_NODELAY, the DSCP and both TTL limits. `family` is AF_INET or AF_INET6. */
 int bgp_sockopt_set(int fd, const struct bgp_peer_config *cfg, int family);
+/* Prepares a listener for TTL security: handshakes use TTL 255, and each SYN is saved. */
+int bgp_sockopt_set_listener(int fd, int family);
+/* Checks the TTL of the SYN that opened an accepted connection. Fails with -EPERM if too low. */
+int bgp_sockopt_check_syn(int fd, int family, uint8_t min_ttl);
 /* Sets the TCP MD5 key for a peer (RFC 2385). An empty password deletes the key. */
 int bgp_sockopt_set_md5(int fd, const struct ip *peer, const char *password);
 /* Binds the socket to an interface or VRF device. */

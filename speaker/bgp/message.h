@@ -116,9 +116,6 @@ struct bgp_caps {
 	bool gr, gr_restarting, gr_notification; /* RFC 4724, N bit of RFC 8538 */
 	uint16_t gr_time_s;
 	unsigned gr_families, gr_forwarding;
-	bool llgr; /* RFC 9494 */
-	uint32_t llgr_time_s;
-	unsigned llgr_families;
 };
 
 struct bgp_open {
@@ -148,15 +145,6 @@ unsigned bgp_refresh_decode(const uint8_t *body, size_t len);
 
 /* ---- UPDATE ---- */
 
-/* Per-route path attributes. Per-session attributes are in struct bgp_encoding. */
-struct bgp_attrs {
-	struct ip next_hop;  /* IP_NONE: the session's next hop */
-	uint32_t local_pref; /* 0: the session's default */
-	const struct community_value *communities;
-	size_t n_communities;
-	uint32_t bandwidth; /* bytes per second; 0: omitted */
-};
-
 /* Session parameters that determine how UPDATEs are encoded. */
 struct bgp_encoding {
 	bool ibgp, as4, gshut;
@@ -178,7 +166,7 @@ struct bgp_update {
 };
 /* Starts an announcement in `out`. Returns false if the family has no usable next hop. */
 bool bgp_update_begin(struct bgp_update *u, uint8_t out[BGP_MSG_MAX],
-		      const struct bgp_encoding *enc, const struct bgp_attrs *attrs,
+		      const struct bgp_encoding *enc, const struct route_attrs *attrs,
 		      enum ip_family family) __attribute__((warn_unused_result));
 /* Starts a withdrawal in `out`. */
 void bgp_update_begin_withdraw(struct bgp_update *u, uint8_t out[BGP_MSG_MAX],

@@ -1,7 +1,7 @@
 /*
  * The OPEN codec: capabilities (RFC 5492), extended optional parameters (9072), multiprotocol
- * (4760), extended next hop (8950), four-octet AS (6793), graceful restart (4724, 8538), long-lived
- * graceful restart (9494), route refresh (2918) and extended messages (8654). No I/O.
+ * (4760), extended next hop (8950), four-octet AS (6793), graceful restart (4724, 8538),
+ * route refresh (2918) and extended messages (8654). No I/O.
  *
  * Unknown capabilities are ignored, as RFC 5492 requires. An OPEN is rejected if a known capability
  * has an invalid length.
@@ -17,7 +17,6 @@ enum {
 	CAP_EXTENDED_MESSAGE = 6,
 	CAP_GRACEFUL_RESTART = 64,
 	CAP_AS4 = 65,
-	CAP_LLGR = 71,
 	GR_RESTARTING = 0x8000,
 	GR_NOTIFICATION = 0x4000,
 	GR_FORWARDING = 0x80,
@@ -59,25 +58,6 @@ static void put_gr(struct wr *w, const struct bgp_caps *c)
 		*len = (uint8_t)(w->p - start);
 }
 
-static void put_llgr(struct wr *w, const struct bgp_caps *c)
-{
-	wr_u8(w, CAP_LLGR);
-	uint8_t *len = wr_reserve(w, 1);
-	uint8_t *start = w->p;
-
-	for (size_t i = 0; i < 2; i++) {
-		if (!(c->llgr_families & families[i]))
-			continue;
-		put_family(w, families[i]);
-		wr_u8(w, SAFI_UNICAST);
-		wr_u8(w, GR_FORWARDING);
-		wr_u8(w, (uint8_t)(c->llgr_time_s >> 16));
-		wr_u16(w, (uint16_t)c->llgr_time_s);
-	}
-	if (len && !w->bad)
-		*len = (uint8_t)(w->p - start);
-}
-
 static void put_caps(struct wr *w, const struct bgp_caps *c)
 {
 	for (size_t i = 0; i < 2; i++) {
@@ -110,8 +90,6 @@ static void put_caps(struct wr *w, const struct bgp_caps *c)
 		wr_u8(w, 4);
 		wr_u32(w, c->asn4);
 	}
-	if (c->llgr)
-		put_llgr(w, c);
 }
 
 void bgp_open_encode(struct wr *w, const struct bgp_open *o)
@@ -164,23 +142,6 @@ static void get_gr(struct rd *v, struct bgp_caps *c)
 	}
 }
 
-static void get_llgr(struct rd *v, struct bgp_caps *c)
-{
-	c->llgr = true;
-	while (rd_left(v) >= 7) {
-		uint16_t afi = rd_u16(v);
-		unsigned family = family_of(afi, rd_u8(v));
-
-		rd_u8(v);
-		uint32_t time_s = (uint32_t)rd_u8(v) << 16;
-
-		time_s |= rd_u16(v);
-		c->llgr_families |= family;
-		if (family && time_s > c->llgr_time_s)
-			c->llgr_time_s = time_s;
-	}
-}
-
 static void get_next_hop_caps(struct rd *v, struct bgp_caps *c)
 {
 	while (rd_left(v) >= 6) {
@@ -218,9 +179,6 @@ static bool get_cap(uint8_t code, struct rd v, struct bgp_caps *c)
 	case CAP_AS4:
 		c->as4 = true;
 		c->asn4 = rd_u32(&v);
-		break;
-	case CAP_LLGR:
-		get_llgr(&v, c);
 		break;
 	default:
 		return true;

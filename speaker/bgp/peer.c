@@ -5,7 +5,6 @@
 #include "speaker/bgp/peer.h"
 
 #include <assert.h>
-#include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -48,23 +47,6 @@ static void free_config(struct bgp_peer *p)
 	free_const(p->cfg.interface);
 	free_const(p->cfg.vrf);
 	free_const(p->cfg.password);
-}
-
-static bool str_eq(const char *a, const char *b)
-{
-	return strcmp(a ? a : "", b ? b : "") == 0;
-}
-
-bool bgp_peer_config_same_session(const struct bgp_peer_config *a, const struct bgp_peer_config *b)
-{
-	return ip_eq(&a->address, &b->address) && ip_eq(&a->source, &b->source) &&
-	       a->port == b->port && str_eq(a->interface, b->interface) && str_eq(a->vrf, b->vrf) &&
-	       str_eq(a->password, b->password) && a->local_asn == b->local_asn &&
-	       a->peer_asn == b->peer_asn && a->dynamic == b->dynamic &&
-	       a->router_id == b->router_id && a->families == b->families &&
-	       a->hold_s == b->hold_s && a->keepalive_s == b->keepalive_s && a->ttl == b->ttl &&
-	       a->graceful_restart == b->graceful_restart && a->restart_s == b->restart_s &&
-	       a->no_graceful_notification == b->no_graceful_notification && a->llgr_s == b->llgr_s;
 }
 
 void bgp_peer_update_config(struct bgp_peer *p, const struct bgp_peer_config *cfg, usec_t now)
@@ -216,7 +198,7 @@ static void session_up(struct bgp_peer *p, struct bgp_conn *c, usec_t now)
 	p->counters.established++;
 	p->last_error[0] = '\0';
 	bgp_peer_negotiate(p, c);
-	bgp_rib_start(&p->rib, p->families, true);
+	bgp_rib_start(&p->rib, p->families);
 	bgp_peer_event(p, BGP_EVENT_UP, "established with AS %u, %s to %s", c->peer_open.asn,
 		       ip_format(&c->local.addr, a), ip_format(&p->remote, b));
 }
@@ -343,69 +325,6 @@ void bgp_peer_connected(struct bgp_peer *p, size_t conn, const struct bgp_local 
 	bgp_peer_flush(p, now);
 }
 
-static const char *ttl_hint(const struct bgp_peer *p)
-{
-	return p->cfg.ttl == 1 && !*p->cfg.interface ? "; the TTL is 1, so a peer behind a router "
-						       "needs spec.ebgpMultiHop"
-						     : "";
-}
-
-static const char *password_hint(const char *password)
-{
-	if (!*password)
-		return ", or the peer requires an MD5 password";
-	if (strpbrk(password, "\r\n"))
-		return ", or an MD5 mismatch: the configured password contains a newline";
-	return ", or an MD5 password mismatch";
-}
-
-/* Formats a connection error with troubleshooting hints. */
-static void format_connect_error(const struct bgp_peer *p, const struct bgp_conn *c, int error,
-				 char out[BGP_TEXT_MAX])
-{
-	char a[IP_STR_MAX], s[IP_STR_MAX];
-	enum bgp_state st = c->fsm.state;
-
-	ip_format(&p->remote, a);
-	switch (error) {
-	case ECONNREFUSED:
-		snprintf(out, BGP_TEXT_MAX,
-			 "connection refused by %s port %u: BGP is not listening, or a firewall "
-			 "rejects it",
-			 a, p->cfg.port);
-		return;
-	case EHOSTUNREACH: /* also the result of ICMP Time Exceeded */
-		snprintf(out, BGP_TEXT_MAX,
-			 "%s is unreachable (no ARP or NDP reply, or an ICMP error)%s", a,
-			 ttl_hint(p));
-		return;
-	case ENETUNREACH:
-		snprintf(out, BGP_TEXT_MAX, "no route to %s: %s", a, strerror(error));
-		return;
-	case EADDRNOTAVAIL:
-		snprintf(out, BGP_TEXT_MAX, "source address %s is not on this node",
-			 ip_format(&p->cfg.source, s));
-		return;
-	case ENODEV:
-		snprintf(out, BGP_TEXT_MAX, "interface %s is not on this node",
-			 *p->cfg.interface ? p->cfg.interface : p->cfg.vrf);
-		return;
-	case ETIMEDOUT:
-		snprintf(out, BGP_TEXT_MAX, "no reply from %s port %u: down, filtered%s%s", a,
-			 p->cfg.port, password_hint(p->cfg.password), ttl_hint(p));
-		return;
-	case 0:
-	case ECONNRESET:
-		snprintf(out, BGP_TEXT_MAX, "%s closed the connection in state %s%s", a,
-			 bgp_state_format(st),
-			 st == BGP_ST_OPENSENT ? ": this node may not be configured as its neighbor"
-					       : "");
-		return;
-	default:
-		snprintf(out, BGP_TEXT_MAX, "connection to %s failed: %s", a, strerror(error));
-	}
-}
-
 void bgp_peer_disconnected(struct bgp_peer *p, size_t conn, int error, usec_t now)
 {
 	struct bgp_conn *c = &p->conn[conn];
@@ -413,7 +332,7 @@ void bgp_peer_disconnected(struct bgp_peer *p, size_t conn, int error, usec_t no
 
 	if (c->want_close)
 		return; /* already closing */
-	format_connect_error(p, c, error, detail);
+	bgp_explain_error(p, c, error, detail);
 	bgp_peer_step(p, c, BGP_EV_TCP_FAILS, NULL, detail, now);
 	bgp_peer_flush(p, now);
 }
@@ -530,22 +449,6 @@ void bgp_peer_sent(struct bgp_peer *p, size_t conn, size_t n, usec_t now)
 		buf_fini(&c->tx);
 }
 
-static const char *timer_reason(const struct bgp_peer *p, const struct bgp_conn *c,
-				enum bgp_fsm_event ev, char out[BGP_TEXT_MAX])
-{
-	if (ev == BGP_EV_HOLD_EXPIRES && c->fsm.state == BGP_ST_OPENSENT)
-		snprintf(out, BGP_TEXT_MAX, "the peer sent no OPEN within %d s",
-			 (int)(BGP_OPEN_TIMEOUT / USEC_PER_SEC));
-	else if (ev == BGP_EV_HOLD_EXPIRES)
-		snprintf(out, BGP_TEXT_MAX, "hold timer expired: no message from the peer for %u s",
-			 c->fsm.hold_s);
-	else if (ev == BGP_EV_CONNECT_RETRY_EXPIRES)
-		format_connect_error(p, c, ETIMEDOUT, out);
-	else
-		return NULL;
-	return out;
-}
-
 void bgp_peer_tick(struct bgp_peer *p, usec_t now)
 {
 	enum bgp_fsm_event ev;
@@ -555,7 +458,7 @@ void bgp_peer_tick(struct bgp_peer *p, usec_t now)
 		struct bgp_conn *c = &p->conn[i];
 
 		if (bgp_fsm_due(&c->fsm, now, &ev))
-			bgp_peer_step(p, c, ev, NULL, timer_reason(p, c, ev, detail), now);
+			bgp_peer_step(p, c, ev, NULL, bgp_explain_timer(p, c, ev, detail), now);
 	}
 	if (p->up && p->refresh && now >= p->refresh_next) {
 		bgp_rib_resend(&p->rib, p->refresh);
@@ -716,7 +619,6 @@ void bgp_peer_get_status(const struct bgp_peer *p, struct bgp_peer_status *out)
 	if (!p->up)
 		return;
 	out->peer_asn = p->up->peer_open.asn;
-	out->peer_id = p->up->peer_open.id;
 	out->hold_s = p->up->fsm.hold_s;
 	out->keepalive_s = p->up->fsm.keepalive_s;
 	out->families = p->families;

@@ -139,7 +139,13 @@ bool bgp_peer_config_same_session(const struct bgp_peer_config *a, const struct 
 /* Applies a configuration for which bgp_peer_config_same_session() is true. */
 void bgp_peer_update_config(struct bgp_peer *p, const struct bgp_peer_config *cfg, usec_t now);
 
-/* ---- internal to peer.c and session.c ---- */
+/* ---- internal to peer.c, session.c and explain.c ---- */
+/* Describes a connection error for the user. `error` is a positive errno, or 0 for EOF. */
+void bgp_explain_error(const struct bgp_peer *p, const struct bgp_conn *c, int error,
+		       char out[BGP_TEXT_MAX]);
+/* Describes an expired timer and returns `out`, or returns NULL if the expiry is not a failure. */
+const char *bgp_explain_timer(const struct bgp_peer *p, const struct bgp_conn *c,
+			      enum bgp_fsm_event ev, char out[BGP_TEXT_MAX]);
 /* Runs an FSM event and performs its actions. `detail` is the failure reason to report, or NULL. */
 void bgp_peer_step(struct bgp_peer *p, struct bgp_conn *c, enum bgp_fsm_event ev,
 		   const struct bgp_fsm_input *in, const char *detail, usec_t now);

@@ -21,66 +21,61 @@ static unsigned family_bit(const struct prefix *p)
 void bgp_rib_init(struct bgp_rib *rib)
 {
 	*rib = (struct bgp_rib){.next_due = USEC_NEVER};
-	table_init(&rib->attr_sets);
 }
 
 /* ---- shared attributes ---- */
 
-/* Serializes a route's attributes as a hash key. The caller frees the key. */
-static uint8_t *attrs_key(const struct bgp_route *r, size_t *len)
+/* Reports whether the RIB has these attributes. Sets *at to their index or insertion point. */
+static bool attr_set_find(const struct bgp_rib *rib, const struct route_attrs *attrs, size_t *at)
 {
-	size_t cap = sizeof(struct ip) + 8 + r->n_communities * 13;
-	uint8_t *key = xmalloc(cap);
-	struct wr w = wr_init(key, cap);
+	size_t lo = 0, hi = rib->n_sets;
 
-	wr_u8(&w, r->next_hop.family);
-	wr_bytes(&w, r->next_hop.b, sizeof(r->next_hop.b));
-	wr_u32(&w, r->local_pref);
-	wr_u32(&w, r->bandwidth);
-	for (size_t i = 0; i < r->n_communities; i++) {
-		wr_u8(&w, r->communities[i].large);
-		for (size_t k = 0; k < 3; k++)
-			wr_u32(&w, k < 2 || r->communities[i].large ? r->communities[i].v[k] : 0);
+	while (lo < hi) {
+		*at = lo + (hi - lo) / 2;
+		int c = route_attrs_cmp(&rib->sets[*at]->attrs, attrs);
+
+		if (c == 0)
+			return true;
+		if (c < 0)
+			lo = *at + 1;
+		else
+			hi = *at;
 	}
-	assert(!w.bad);
-	*len = wr_len(&w);
-	return key;
+	*at = lo;
+	return false;
 }
 
-static struct bgp_attr_set *attr_set_get(struct bgp_rib *rib, const struct bgp_route *r)
+static struct bgp_attr_set *attr_set_get(struct bgp_rib *rib, const struct route_attrs *attrs)
 {
-	size_t len;
-	uint8_t *key = attrs_key(r, &len);
-	struct bgp_attr_set *s = table_find_n(&rib->attr_sets, key, len);
+	size_t at;
 
-	if (s) {
-		free(key);
-		s->refs++;
-		return s;
+	if (!attr_set_find(rib, attrs, &at)) {
+		struct arena *arena =
+			arena_new_sized(sizeof(struct bgp_attr_set) +
+					attrs->n_communities * sizeof(*attrs->communities));
+		struct bgp_attr_set *s = arena_alloc(arena, sizeof(*s));
+
+		*s = (struct bgp_attr_set){.arena = arena, .attrs = route_attrs_copy(attrs, arena)};
+		ARRAY_GROW(rib->sets, rib->n_sets, rib->cap_sets);
+		memmove(&rib->sets[at + 1], &rib->sets[at],
+			(rib->n_sets++ - at) * sizeof(*rib->sets));
+		rib->sets[at] = s;
 	}
-	s = xcalloc(1, sizeof(*s));
-	s->attrs = (struct bgp_attrs){.next_hop = r->next_hop,
-				      .local_pref = r->local_pref,
-				      .n_communities = r->n_communities,
-				      .bandwidth = r->bandwidth};
-	if (r->n_communities)
-		s->attrs.communities =
-			xmemdup(r->communities, r->n_communities * sizeof(*r->communities));
-	s->refs = 1;
-	s->key = key;
-	s->key_len = len;
-	table_set_n(&rib->attr_sets, key, len, s);
-	return s;
+	rib->sets[at]->refs++;
+	return rib->sets[at];
 }
 
 static void attr_set_put(struct bgp_rib *rib, struct bgp_attr_set *s)
 {
+	size_t at;
+
 	if (!s || --s->refs > 0)
 		return;
-	table_del_n(&rib->attr_sets, s->key, s->key_len);
-	free((void *)(uintptr_t)s->attrs.communities);
-	free(s->key);
-	free(s);
+	bool found = attr_set_find(rib, &s->attrs, &at);
+
+	assert(found);
+	memmove(&rib->sets[at], &rib->sets[at + 1], (--rib->n_sets - at) * sizeof(*rib->sets));
+	arena_free(s->arena);
 }
 
 /* ---- entries ---- */
@@ -190,10 +185,8 @@ const char *bgp_route_check(const struct bgp_route *r)
 		return "no address family";
 	if (r->prefix.len > IP_BITS(r->prefix.ip.family))
 		return "prefix length too large";
-	if (r->n_communities > BGP_COMMUNITIES_MAX)
+	if (r->attrs.n_communities > BGP_COMMUNITIES_MAX)
 		return "more than 256 communities";
-	if (r->prefix.ip.family == IP_V6 && r->next_hop.family == IP_V4)
-		return "an IPv6 prefix with an IPv4 next hop";
 	return NULL;
 }
 
@@ -230,7 +223,6 @@ static void merge_entries(struct bgp_rib *rib, const struct bgp_route *const *so
 	}
 	free(rib->entries);
 	rib->entries = out;
-	rib->cap = rib->n + n ? rib->n + n : 1;
 	rib->n = m;
 	rib->scan_from = 0;
 }
@@ -258,7 +250,7 @@ void bgp_rib_set(struct bgp_rib *rib, const struct bgp_route *routes, size_t n)
 
 		for (; k < n && prefix_cmp(&sorted[k]->prefix, &e->prefix) == 0; k++)
 			r = sorted[k];
-		entry_set_want(rib, e, r ? attr_set_get(rib, r) : NULL);
+		entry_set_want(rib, e, r ? attr_set_get(rib, &r->attrs) : NULL);
 	}
 	assert(k == n);
 	rib->complete = true;
@@ -269,11 +261,11 @@ void bgp_rib_set(struct bgp_rib *rib, const struct bgp_route *routes, size_t n)
 
 /* ---- the session ---- */
 
-void bgp_rib_start(struct bgp_rib *rib, unsigned families, bool eor)
+void bgp_rib_start(struct bgp_rib *rib, unsigned families)
 {
 	bgp_rib_stop(rib);
 	rib->families = families;
-	rib->eor = eor ? families : 0;
+	rib->eor = families;
 	rib->next_due = 0;
 	rib->scan_from = 0;
 }
@@ -460,8 +452,8 @@ void bgp_rib_fini(struct bgp_rib *rib)
 {
 	bgp_rib_clear(rib);
 	bgp_rib_stop(rib);
-	assert(table_count(&rib->attr_sets) == 0);
-	table_fini(&rib->attr_sets);
+	assert(rib->n_sets == 0);
+	free(rib->sets);
 	free(rib->entries);
 	*rib = (struct bgp_rib){0};
 }

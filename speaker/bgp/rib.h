@@ -9,7 +9,6 @@
 #define BGP_RIB_H
 
 #include "metallb/clock.h"
-#include "metallb/table.h"
 #include "speaker/bgp/message.h"
 
 #define BGP_PACE_BURST    4
@@ -17,11 +16,10 @@
 
 /* An interned, reference-counted attribute set: equal attributes are the same object. */
 struct bgp_attr_set {
-	struct bgp_attrs attrs;
+	struct arena *arena; /* owns the set */
+	struct route_attrs attrs;
 	size_t refs;
 	size_t n_dirty[2]; /* pending announcements: IPv4, IPv6 */
-	size_t key_len;
-	uint8_t *key;
 };
 
 struct bgp_entry {
@@ -35,10 +33,11 @@ struct bgp_entry {
 
 struct bgp_rib {
 	struct bgp_entry *entries; /* ascending by prefix */
-	size_t n, cap;
-	struct table attr_sets; /* canonical bytes -> struct bgp_attr_set */
-	unsigned families;      /* negotiated families; 0 while the session is down */
-	size_t n_dirty[2];      /* pending changes per family, sendable or not */
+	size_t n;
+	struct bgp_attr_set **sets; /* ascending by route_attrs_cmp() */
+	size_t n_sets, cap_sets;
+	unsigned families; /* negotiated families; 0 while the session is down */
+	size_t n_dirty[2]; /* pending changes per family, sendable or not */
 	size_t n_sent, n_want;
 	size_t scan_from; /* index at which the next scan for dirty entries starts */
 	usec_t next_due;  /* earliest time at which there may be output */
@@ -62,8 +61,8 @@ const char *bgp_route_check(const struct bgp_route *r);
 void bgp_rib_set(struct bgp_rib *rib, const struct bgp_route *routes, size_t n);
 void bgp_rib_clear(struct bgp_rib *rib); /* Withdraws all routes. */
 
-/* Queues all routes of these families for a new session, followed by End-of-RIB if `eor`. */
-void bgp_rib_start(struct bgp_rib *rib, unsigned families, bool eor);
+/* Queues all routes of these families for a new session, followed by End-of-RIB. */
+void bgp_rib_start(struct bgp_rib *rib, unsigned families);
 /* Marks all routes as not advertised after the session went down. */
 void bgp_rib_stop(struct bgp_rib *rib);
 /* Readvertises all routes of these families, for a route refresh or new session attributes. */

@@ -60,9 +60,6 @@ void bgp_peer_send_open(struct bgp_peer *p, struct bgp_conn *c)
 		o.caps.gr_time_s = cfg->restart_s;
 		/* The kernel keeps forwarding while this process restarts. */
 		o.caps.gr_families = o.caps.gr_forwarding = cfg->families;
-		o.caps.llgr = cfg->llgr_s > 0;
-		o.caps.llgr_time_s = cfg->llgr_s;
-		o.caps.llgr_families = cfg->families;
 	}
 	c->my_id = o.id;
 	bgp_open_encode(&w, &o);

@@ -243,7 +243,8 @@ void bgp_sock_connect(struct bgp *b, struct bgp_peer *p, size_t conn)
 
 /* ---- listening ---- */
 
-static bool accept_peer(struct bgp_listener *l, int fd, const struct sockaddr_storage *from)
+/* Passes an accepted connection to its peer. Returns NULL, or why the connection is rejected. */
+static const char *accept_peer(struct bgp_listener *l, int fd, const struct sockaddr_storage *from)
 {
 	struct bgp *b = l->bgp;
 	struct ip addr = sockaddr_to_ip(from, NULL);
@@ -254,19 +255,26 @@ static bool accept_peer(struct bgp_listener *l, int fd, const struct sockaddr_st
 		unsigned scope = ((const struct sockaddr_in6 *)(const void *)from)->sin6_scope_id;
 
 		if (scope && !if_indextoname(scope, ifname))
-			return false;
+			return strerror(errno);
 	}
 	struct bgp_peer *p = bgp_router_match(&b->router, &addr, ifname, l->vrf);
 
-	if (!p || bgp_sockopt_set(fd, &p->cfg, from->ss_family) < 0 ||
-	    bgp_sock_local(fd, p->cfg.interface, &local) < 0)
-		return false;
+	if (!p)
+		return "no BGPPeer has this address";
+	if (bgp_sockopt_check_syn(fd, l->family, p->cfg.min_ttl) < 0)
+		return "the TTL is too low for spec.ttlSecurityHops";
+	int r = bgp_sockopt_set(fd, &p->cfg, l->family);
+
+	if (r == 0)
+		r = bgp_sock_local(fd, p->cfg.interface, &local);
+	if (r < 0)
+		return strerror(-r);
 	int conn = bgp_peer_accept(p, &local, clock_now());
 
 	if (conn < 0)
-		return false;
+		return "the peer is shut down or opens too many connections";
 	sock_new(b, p, (size_t)conn, fd, false);
-	return true;
+	return NULL;
 }
 
 /*
@@ -313,13 +321,15 @@ static void on_listener(struct ev_loop *loop, ev_io *w, int revents)
 			accept_failed(l, errno);
 			break;
 		}
-		if (accept_peer(l, fd, &from))
+		const char *reason = accept_peer(l, fd, &from);
+
+		if (!reason)
 			continue;
 		struct ip ip = sockaddr_to_ip(&from, NULL);
 
 		if (log_limit_ok(&b->rejected_log, clock_now(), 10 * USEC_PER_SEC, 3, &suppressed))
 			log_info("bgp: rejected incoming connection", "from", ip_format(&ip, buf),
-				 "suppressed", log_int(suppressed), NULL);
+				 "reason", reason, "suppressed", log_int(suppressed), NULL);
 		close(fd);
 	}
 	bgp_io_sync(b);
@@ -329,13 +339,12 @@ static int listener_open(const struct bgp *b, int family, const char *vrf)
 {
 	struct ip any = {.family = family == AF_INET6 ? IP_V6 : IP_V4};
 	struct sockaddr_storage ss;
-	int on = 1, r = 0;
+	int on = 1;
 	int fd = socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 
 	if (fd < 0)
 		return -errno;
-	if (b->listen_addr && *b->listen_addr && !ip_parse(b->listen_addr, &any))
-		r = -EINVAL;
+	int r = bgp_sockopt_set_listener(fd, family);
 	socklen_t len = sockaddr_from_ip(&any, b->listen_port, &ss);
 
 	if (r == 0 && setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) < 0)
@@ -375,11 +384,7 @@ void bgp_listeners_free(struct bgp *b)
 static void listener_add(struct bgp *b, int family, const char *vrf)
 {
 	struct list *pos;
-	struct ip only;
 
-	if (b->listen_addr && ip_parse(b->listen_addr, &only) &&
-	    (only.family == IP_V6) != (family == AF_INET6))
-		return;
 	list_for_each (pos, &b->listeners) {
 		struct bgp_listener *l = container_of(pos, struct bgp_listener, link);
 

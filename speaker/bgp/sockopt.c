@@ -1,6 +1,6 @@
 /*
- * Socket options for BGP: TCP MD5 (RFC 2385), TTL, and binding to an interface or VRF. Also looks
- * up local addresses.
+ * Socket options for BGP: TCP MD5 (RFC 2385), TTL security (RFC 5082), and binding to an interface
+ * or VRF. Also looks up local addresses.
  */
 #include <errno.h>
 #include <ifaddrs.h>
@@ -9,21 +9,24 @@
 
 #include "speaker/bgp/io.h"
 
-#define TOS_NETWORK 0xC0 /* DSCP CS6 (network control) */
+#define TOS_NETWORK       0xC0 /* DSCP CS6 (network control) */
+#define TTL_DEFAULT       (-1) /* selects the default of the route or the system */
+#define SYN_HEADERS_MAX   512  /* bytes of IP and TCP headers, including options */
+#define IPV4_TTL_AT       8    /* offsets in the IP header */
+#define IPV6_HOP_LIMIT_AT 7
 
 int bgp_sockopt_set_md5(int fd, const struct ip *peer, const char *password)
 {
 	struct tcp_md5sig sig = {0};
 	struct sockaddr_storage ss;
-	size_t n = password ? strlen(password) : 0;
+	size_t n = strlen(password);
 
 	if (n > TCP_MD5SIG_MAXKEYLEN)
 		return -EINVAL;
 	sockaddr_from_ip(peer, 0, &ss);
 	memcpy(&sig.tcpm_addr, &ss, sizeof(ss));
 	sig.tcpm_keylen = (uint16_t)n;
-	if (n)
-		memcpy(sig.tcpm_key, password, n);
+	memcpy(sig.tcpm_key, password, n);
 	return setsockopt(fd, IPPROTO_TCP, TCP_MD5SIG, &sig, sizeof(sig)) < 0 ? -errno : 0;
 }
 
@@ -39,6 +42,12 @@ static int set_int(int fd, int level, int option, int value)
 	return setsockopt(fd, level, option, &value, sizeof(value)) < 0 ? -errno : 0;
 }
 
+static int set_ttl(int fd, int family, int ttl)
+{
+	return family == AF_INET6 ? set_int(fd, IPPROTO_IPV6, IPV6_UNICAST_HOPS, ttl)
+				  : set_int(fd, IPPROTO_IP, IP_TTL, ttl);
+}
+
 int bgp_sockopt_set(int fd, const struct bgp_peer_config *cfg, int family)
 {
 	int r = set_int(fd, IPPROTO_TCP, TCP_NODELAY, 1);
@@ -46,10 +55,38 @@ int bgp_sockopt_set(int fd, const struct bgp_peer_config *cfg, int family)
 	if (r == 0)
 		r = family == AF_INET6 ? set_int(fd, IPPROTO_IPV6, IPV6_TCLASS, TOS_NETWORK)
 				       : set_int(fd, IPPROTO_IP, IP_TOS, TOS_NETWORK);
-	if (r == 0 && cfg->ttl)
-		r = family == AF_INET6 ? set_int(fd, IPPROTO_IPV6, IPV6_UNICAST_HOPS, cfg->ttl)
-				       : set_int(fd, IPPROTO_IP, IP_TTL, cfg->ttl);
+	/* An accepted socket has inherited the listener's TTL, so set the default explicitly. */
+	if (r == 0)
+		r = set_ttl(fd, family, cfg->ttl ? cfg->ttl : TTL_DEFAULT);
+	if (r == 0 && cfg->min_ttl)
+		r = family == AF_INET6 ? set_int(fd, IPPROTO_IPV6, IPV6_MINHOPCOUNT, cfg->min_ttl)
+				       : set_int(fd, IPPROTO_IP, IP_MINTTL, cfg->min_ttl);
 	return r;
+}
+
+int bgp_sockopt_set_listener(int fd, int family)
+{
+	int r = set_ttl(fd, family, BGP_TTL_MAX);
+
+	return r < 0 ? r : set_int(fd, IPPROTO_TCP, TCP_SAVE_SYN, 1);
+}
+
+/*
+ * All peers share the listener, so it cannot have a minimum TTL. A distant host can therefore
+ * complete the handshake and queue an OPEN before the accepted socket gets its limit.
+ */
+int bgp_sockopt_check_syn(int fd, int family, uint8_t min_ttl)
+{
+	size_t ttl_at = family == AF_INET6 ? IPV6_HOP_LIMIT_AT : IPV4_TTL_AT;
+	uint8_t headers[SYN_HEADERS_MAX] = {0};
+	socklen_t len = sizeof(headers);
+
+	if (min_ttl == 0)
+		return 0;
+	/* With SYN cookies, the kernel saves nothing. The TTL then reads as 0 and is rejected. */
+	if (getsockopt(fd, IPPROTO_TCP, TCP_SAVED_SYN, headers, &len) < 0)
+		return -errno;
+	return headers[ttl_at] < min_ttl ? -EPERM : 0;
 }
 
 /* Stores the interface's first usable address of each IP family in `out`. */

@@ -44,31 +44,41 @@ static uint16_t as_short(uint32_t asn)
 	return (uint16_t)(asn > 0xFFFF ? BGP_AS_TRANS : asn);
 }
 
-static void put_as_path(struct wr *w, const struct bgp_encoding *enc)
+/* Writes an AS path attribute: the local ASN, plus any prepended copies. */
+static void put_path(struct wr *w, unsigned flags, uint8_t type, uint32_t asn, bool as4,
+		     const struct route_attrs *a)
 {
-	put_attr(w, FLAG_TRANSITIVE, ATTR_AS_PATH, enc->ibgp ? 0 : enc->as4 ? 6 : 4);
-	if (enc->ibgp)
-		return;
+	size_t n = 1u + a->as_path_prepend;
+
+	put_attr(w, flags, type, 2 + n * (as4 ? 4 : 2));
 	wr_u8(w, AS_SEQUENCE);
-	wr_u8(w, 1);
-	if (enc->as4)
-		wr_u32(w, enc->local_asn);
+	wr_u8(w, (uint8_t)n);
+	for (size_t i = 0; i < n; i++) {
+		if (as4)
+			wr_u32(w, asn);
+		else
+			wr_u16(w, as_short(asn));
+	}
+}
+
+/* An iBGP peer gets an empty path, because it would reject its own ASN as a loop. */
+static void put_as_path(struct wr *w, const struct bgp_encoding *enc, const struct route_attrs *a)
+{
+	if (enc->ibgp)
+		put_attr(w, FLAG_TRANSITIVE, ATTR_AS_PATH, 0);
 	else
-		wr_u16(w, as_short(enc->local_asn));
+		put_path(w, FLAG_TRANSITIVE, ATTR_AS_PATH, enc->local_asn, enc->as4, a);
 }
 
 /*
  * Writes AS4_PATH if the local ASN needs four octets and the eBGP peer supports only two-octet ASNs
  * (RFC 6793 section 4.2.2).
  */
-static void put_as4_path(struct wr *w, const struct bgp_encoding *enc)
+static void put_as4_path(struct wr *w, const struct bgp_encoding *enc, const struct route_attrs *a)
 {
-	if (enc->ibgp || enc->as4 || enc->local_asn <= 0xFFFF)
-		return;
-	put_attr(w, FLAG_OPTIONAL | FLAG_TRANSITIVE, ATTR_AS4_PATH, 6);
-	wr_u8(w, AS_SEQUENCE);
-	wr_u8(w, 1);
-	wr_u32(w, enc->local_asn);
+	if (!enc->ibgp && !enc->as4 && enc->local_asn > 0xFFFF)
+		put_path(w, FLAG_OPTIONAL | FLAG_TRANSITIVE, ATTR_AS4_PATH, enc->local_asn, true,
+			 a);
 }
 
 static uint32_t community_u32(const struct community_value *c)
@@ -76,7 +86,7 @@ static uint32_t community_u32(const struct community_value *c)
 	return (c->v[0] & 0xFFFF) << 16 | (c->v[1] & 0xFFFF);
 }
 
-static void put_communities(struct wr *w, const struct bgp_attrs *a, bool gshut)
+static void put_communities(struct wr *w, const struct route_attrs *a, bool gshut)
 {
 	size_t n = 0;
 
@@ -124,7 +134,7 @@ static void put_link_bandwidth(struct wr *w, const struct bgp_encoding *enc, uin
 	wr_u32(w, bits);
 }
 
-static void put_large_communities(struct wr *w, const struct bgp_attrs *a)
+static void put_large_communities(struct wr *w, const struct route_attrs *a)
 {
 	size_t n = 0;
 
@@ -142,14 +152,14 @@ static void put_large_communities(struct wr *w, const struct bgp_attrs *a)
  * Writes all path attributes except MP_REACH_NLRI. `next_hop` is IP_NONE if MP_REACH_NLRI carries
  * the next hop.
  */
-static void put_attrs(struct wr *w, const struct bgp_encoding *enc, const struct bgp_attrs *a,
+static void put_attrs(struct wr *w, const struct bgp_encoding *enc, const struct route_attrs *a,
 		      const struct ip *next_hop)
 {
 	uint32_t local_pref = a->local_pref ? a->local_pref : enc->default_local_pref;
 
 	put_attr(w, FLAG_TRANSITIVE, ATTR_ORIGIN, 1);
 	wr_u8(w, 0); /* IGP */
-	put_as_path(w, enc);
+	put_as_path(w, enc, a);
 	if (next_hop->family == IP_V4) {
 		put_attr(w, FLAG_TRANSITIVE, ATTR_NEXT_HOP, 4);
 		wr_bytes(w, next_hop->b, 4);
@@ -160,7 +170,7 @@ static void put_attrs(struct wr *w, const struct bgp_encoding *enc, const struct
 	}
 	put_communities(w, a, enc->gshut);
 	put_link_bandwidth(w, enc, a->bandwidth);
-	put_as4_path(w, enc);
+	put_as4_path(w, enc, a);
 	put_large_communities(w, a);
 }
 
@@ -187,14 +197,14 @@ static void begin(struct bgp_update *u, uint8_t *out)
 }
 
 bool bgp_update_begin(struct bgp_update *u, uint8_t out[BGP_MSG_MAX],
-		      const struct bgp_encoding *enc, const struct bgp_attrs *attrs,
+		      const struct bgp_encoding *enc, const struct route_attrs *attrs,
 		      enum ip_family family)
 {
 	const struct ip none = {0};
-	struct ip nh = attrs->next_hop.family ? attrs->next_hop : enc->next_hop[family == IP_V6];
+	struct ip nh = enc->next_hop[family == IP_V6];
 	struct wr a = wr_init(u->attrs, sizeof(u->attrs));
 
-	if (nh.family == IP_NONE || (family == IP_V6 && nh.family == IP_V4))
+	if (nh.family == IP_NONE)
 		return false;
 	begin(u, out);
 	u->multiprotocol = nh.family == IP_V6;

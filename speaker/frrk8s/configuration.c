@@ -97,10 +97,10 @@ static json_object *texts_json(const struct texts *t)
 
 static bool has_community(const struct announce_path *p, const char *community)
 {
-	char text[48];
+	char text[COMMUNITY_STR_MAX];
 
-	for (size_t i = 0; i < p->n_communities; i++)
-		if (strcmp(announce_community_format(&p->communities[i], text), community) == 0)
+	for (size_t i = 0; i < p->attrs.n_communities; i++)
+		if (strcmp(community_format(&p->attrs.communities[i], text), community) == 0)
 			return true;
 	return false;
 }
@@ -112,7 +112,7 @@ static json_object *prefixes_with(const struct path *paths, size_t n, uint32_t p
 
 	for (size_t i = 0; i < n; i++)
 		if (community ? has_community(paths[i].path, community)
-			      : paths[i].path->local_pref == pref)
+			      : paths[i].path->attrs.local_pref == pref)
 			json_object_array_add(out, json_object_new_string(paths[i].text));
 	return out;
 }
@@ -121,13 +121,14 @@ static json_object *with_communities(const struct path *paths, size_t n, struct 
 {
 	json_object *out = json_object_new_array();
 	struct texts all = {0};
-	char text[48];
+	char text[COMMUNITY_STR_MAX];
 
 	for (size_t i = 0; i < n; i++)
-		for (size_t j = 0; j < paths[i].path->n_communities; j++)
+		for (size_t j = 0; j < paths[i].path->attrs.n_communities; j++)
 			texts_add(&all,
-				  arena_strdup(a, announce_community_format(
-							  &paths[i].path->communities[j], text)));
+				  arena_strdup(
+					  a, community_format(&paths[i].path->attrs.communities[j],
+							      text)));
 	texts_sort_unique(&all);
 	for (size_t i = 0; i < all.n; i++) {
 		json_object *entry = json_object_new_object();
@@ -150,7 +151,7 @@ static json_object *with_local_prefs(const struct path *paths, size_t n)
 		uint32_t next = 0;
 
 		for (size_t i = 0; i < n; i++) {
-			uint32_t pref = paths[i].path->local_pref;
+			uint32_t pref = paths[i].path->attrs.local_pref;
 
 			if (pref > last && (next == 0 || pref < next))
 				next = pref;
@@ -174,16 +175,6 @@ static void add_unless_empty(json_object *o, const char *name, json_object *list
 		json_object_put(list);
 }
 
-/*
- * Reports whether the session carries the prefix's IP family. Dual-stack and unnumbered sessions
- * carry both families; other sessions carry only the family of the peer address.
- */
-static bool peer_has_family(const struct config_peer *p, const struct prefix *prefix)
-{
-	return p->dual_stack || p->address.family == IP_NONE ||
-	       p->address.family == prefix->ip.family;
-}
-
 /* Builds a neighbor's toAdvertise field and adds its prefixes to `all`. */
 static json_object *advertise_json(const struct frr_input *in, const struct config_peer *peer,
 				   struct arena *a, struct texts *all)
@@ -197,7 +188,7 @@ static json_object *advertise_json(const struct frr_input *in, const struct conf
 	char text[PREFIX_STR_MAX];
 
 	for (size_t i = 0; i < n_found; i++) {
-		if (!peer_has_family(peer, &found[i].prefix))
+		if (!config_peer_has_family(peer, &found[i].prefix.ip))
 			continue;
 		paths[n].text = arena_strdup(a, prefix_format(&found[i].prefix, text));
 		paths[n].path = &found[i];

@@ -47,8 +47,7 @@ static void bgp_copy(struct announce_bgp *to, const struct announce_bgp *from, s
 		const struct announce_route *r = &from->routes[i];
 
 		routes[i] = *r;
-		routes[i].communities =
-			arena_memdup(a, r->communities, r->n_communities * sizeof(*r->communities));
+		routes[i].attrs = route_attrs_copy(&r->attrs, a);
 		routes[i].peers = strs_copy(a, &r->peers);
 		routes[i].advertisement = arena_strdup(a, r->advertisement);
 		routes[i].service = arena_strdup(a, r->service);
@@ -152,14 +151,9 @@ bool record_same_l2(const struct announce_decision *a, const struct announce_dec
 
 static bool route_same(const struct announce_route *a, const struct announce_route *b)
 {
-	if (prefix_cmp(&a->prefix, &b->prefix) != 0 || a->local_pref != b->local_pref ||
-	    a->pods != b->pods || a->n_communities != b->n_communities ||
-	    !strs_equal(&a->peers, &b->peers))
-		return false;
-	for (size_t i = 0; i < a->n_communities; i++)
-		if (announce_community_cmp(&a->communities[i], &b->communities[i]) != 0)
-			return false;
-	return true;
+	return prefix_cmp(&a->prefix, &b->prefix) == 0 &&
+	       route_attrs_cmp(&a->attrs, &b->attrs) == 0 && a->pods == b->pods &&
+	       strs_equal(&a->peers, &b->peers);
 }
 
 bool record_same_bgp(const struct announce_decision *a, const struct announce_decision *b)

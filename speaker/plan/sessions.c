@@ -296,14 +296,10 @@ static void peer_routes_set(struct sessions *s, const char *peer,
 	struct bgp_route *out = arena_calloc(a, n, sizeof(*out));
 	struct err err;
 
-	for (size_t i = 0; i < n; i++)
-		out[i] = (struct bgp_route){
-			.prefix = paths[i].prefix,
-			.local_pref = paths[i].local_pref,
-			.communities = paths[i].communities,
-			.n_communities = paths[i].n_communities,
-			.bandwidth = weights_get(s->weights, peer, &paths[i], now),
-		};
+	for (size_t i = 0; i < n; i++) {
+		out[i] = (struct bgp_route){paths[i].prefix, paths[i].attrs};
+		out[i].attrs.bandwidth = weights_get(s->weights, peer, &paths[i], now);
+	}
 	if (!bgp_router_set_routes(s->router, peer, out, n, now, &err))
 		outbox_log(s->p->outbox, LOG_ERROR, "failed to advertise route", "peer", peer,
 			   "error", err.msg, NULL);

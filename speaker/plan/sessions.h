@@ -14,8 +14,7 @@
 struct sessions;
 
 /*
- * Creates the BGP planning state, borrowing the pointers. `router` is NULL with frr-k8s, or if BGP
- * failed to start.
+ * Creates the BGP planning state, borrowing the pointers. `router` is NULL with frr-k8s.
  */
 struct sessions *sessions_new(const struct plan_context *p, struct bgp_router *router);
 struct sessions *sessions_free(struct sessions *s); /* Accepts and returns NULL. */

@@ -339,17 +339,14 @@ static const char *self_find(const struct static_config *cfg, const char *name, 
 
 static bool engines_start(struct daemon *d, const char *name, struct err *err)
 {
-	int r = bgp_new(&d->bgp, d->loop,
-			&(struct bgp_options){.node_name = name, .restarted = true}, on_bgp, d);
-
-	if (r < 0)
-		return err_set(err, "failed to start BGP: %s", strerror(-r));
+	d->bgp = bgp_new(d->loop, &(struct bgp_options){.node_name = name, .restarted = true},
+			 on_bgp, d);
 	d->responder =
 		responder_new(&(struct responder_options){RESPONDER_REFRESH, &random_system});
 	d->l2 = l2_io_new(d->loop, d->responder,
 			  &(struct l2_callbacks){on_announcement, on_probe, d});
 	d->links = links_new(NULL, NULL);
-	r = netlink_new(d->loop, d->links, on_links, d, &d->netlink);
+	int r = netlink_new(d->loop, d->links, on_links, d, &d->netlink);
 	if (r < 0)
 		return err_set(err, "failed to watch network interfaces: %s", strerror(-r));
 	l2_io_set_links(d->l2, d->links);

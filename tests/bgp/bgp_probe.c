@@ -64,6 +64,7 @@ static bool get_peer(struct json_object *o, enum bgp_backend backend, struct bgp
 		.dynamic_asn = str(o, "dynamic_asn"),
 		.interface = str(o, "interface"),
 		.port = (uint16_t)num(o, "port", 179),
+		.ttl_security_hops = (uint8_t)num(o, "ttl_security_hops", 0),
 		.password = str(o, "password"),
 		.vrf = str(o, "vrf"),
 		.bfd_profile = "",
@@ -78,7 +79,6 @@ static bool get_peer(struct json_object *o, enum bgp_backend backend, struct bgp
 	    !get_duration(o, "connect", &p.connect_ns))
 		return false;
 	bgp_peer_config_build(&p, backend, out);
-	out->llgr_s = (uint32_t)num(o, "llgr", 0);
 	out->restart_s = (uint16_t)num(o, "restart", out->restart_s);
 	return true;
 }
@@ -135,17 +135,18 @@ static bool get_route(struct json_object *o, struct bgp_route *r, struct communi
 	struct json_object *list = json_object_object_get(o, "communities");
 	size_t n = list ? json_object_array_length(list) : 0;
 
-	*r = (struct bgp_route){.local_pref = (uint32_t)num(o, "local_pref", 0)};
-	if (!prefix_parse(str(o, "prefix"), &r->prefix) || !get_ip(o, "next_hop", &r->next_hop) ||
-	    n > COMMUNITIES_MAX)
+	*r = (struct bgp_route){
+		.attrs = {.local_pref = (uint32_t)num(o, "local_pref", 0),
+			  .as_path_prepend = (uint8_t)num(o, "as_path_prepend", 0)}};
+	if (!prefix_parse(str(o, "prefix"), &r->prefix) || n > COMMUNITIES_MAX)
 		return false;
 	*out = xcalloc(n + 1, sizeof(**out));
 	for (size_t i = 0; i < n; i++)
 		if (!get_community(json_object_get_string(json_object_array_get_idx(list, i)),
 				   &(*out)[i]))
 			return false;
-	r->communities = *out;
-	r->n_communities = n;
+	r->attrs.communities = *out;
+	r->attrs.n_communities = n;
 	return true;
 }
 
@@ -324,8 +325,7 @@ int main(int argc, char **argv)
 		else
 			return 2;
 	}
-	if (bgp_new(&p.bgp, p.loop, &opt, on_event, &p) < 0)
-		return 1;
+	p.bgp = bgp_new(p.loop, &opt, on_event, &p);
 	p.input.data = &p;
 	ev_io_init(&p.input, on_input, STDIN_FILENO, EV_READ);
 	ev_io_start(p.loop, &p.input);

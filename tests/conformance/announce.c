@@ -332,14 +332,14 @@ static json_object *got_paths(const struct announce_path *paths, size_t n)
 		json_object *path = json_object_new_object(), *all = json_object_new_object();
 		char prefix[PREFIX_STR_MAX];
 
-		for (size_t j = 0; j < paths[i].n_communities; j++) {
-			char text[48];
+		for (size_t j = 0; j < paths[i].attrs.n_communities; j++) {
+			char text[COMMUNITY_STR_MAX];
 
-			announce_community_format(&paths[i].communities[j], text);
+			community_format(&paths[i].attrs.communities[j], text);
 			json_object_object_add(all, text, json_object_new_boolean(true));
 		}
 		json_object_object_add(path, "localPref",
-				       json_object_new_int64(paths[i].local_pref));
+				       json_object_new_int64(paths[i].attrs.local_pref));
 		json_object_object_add(path, "communities", all);
 		json_object_object_add(out, prefix_format(&paths[i].prefix, prefix), path);
 	}

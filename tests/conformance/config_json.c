@@ -130,8 +130,8 @@ static json_object *bgpadv_json(const struct config_bgpadv *a)
 {
 	json_object *o = json_object_new_object(), *list = json_object_new_array();
 
-	for (size_t i = 0; i < a->n_communities; i++) {
-		const struct community_value *c = &a->communities[i];
+	for (size_t i = 0; i < a->attrs.n_communities; i++) {
+		const struct community_value *c = &a->attrs.communities[i];
 		char buf[48];
 
 		if (c->large)
@@ -143,7 +143,7 @@ static json_object *bgpadv_json(const struct config_bgpadv *a)
 	add_int(o, "aggregationLength", a->aggregation_length);
 	add_int(o, "aggregationLengthV6", a->aggregation_length_v6);
 	add(o, "communities", list);
-	add_int(o, "localPref", a->local_pref);
+	add_int(o, "localPref", a->attrs.local_pref);
 	add(o, "name", text(a->name));
 	add(o, "nodes", texts(&a->nodes));
 	add(o, "peers", texts(&a->peers));

@@ -57,7 +57,7 @@ static void act(struct bgp_router *r, struct rd *in, usec_t *now)
 	size_t conn = (size_t)(op >> 4) % BGP_CONNS;
 	struct bgp_route route = {
 		.prefix = {{.family = IP_V4, .b = {10, 0, 0, rd_u8(in)}}, 32},
-		.local_pref = op,
+		.attrs = {.local_pref = op, .as_path_prepend = op % 11},
 	};
 
 	switch (op & 15) {

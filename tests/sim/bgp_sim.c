@@ -267,7 +267,7 @@ static void set_routes(struct sim *sim, struct side *s)
 		if (s->routes[i])
 			r[n++] = (struct bgp_route){
 				.prefix = {{.family = IP_V4, .b = {10, 0, 0, (uint8_t)i}}, 32},
-				.local_pref = (uint32_t)(i % 3)};
+				.attrs.local_pref = (uint32_t)(i % 3)};
 	CHECK(bgp_router_set_routes(&s->router, "p", r, n, sim->now, &err), "%s", err.msg);
 }
 

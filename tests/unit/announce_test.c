@@ -381,13 +381,13 @@ static void test_routes(void **state)
 	static const char *const only_a[] = {"a"};
 	struct ip ip1 = ip_of("192.168.1.1"), ip2 = ip_of("192.168.1.2");
 	const struct announce_route routes[] = {
-		{prefix_of(&ip2, 32), 0, NULL, 0, {NULL, 0}, "x"},
-		{prefix_of(&ip1, 24), 100, c1, 2, {NULL, 0}, "x"},
-		{prefix_of(&ip2, 24), 0, c2, 2, {only_a, 1}, "y"},
+		{prefix_of(&ip2, 32), {0}, {NULL, 0}, "x"},
+		{prefix_of(&ip1, 24), {c1, 2, .local_pref = 100}, {NULL, 0}, "x"},
+		{prefix_of(&ip2, 24), {c2, 2}, {only_a, 1}, "y"},
 	};
 	const struct announce_route *list[] = {&routes[0], &routes[1], &routes[2]};
 	struct arena *a = arena_new();
-	char text[48];
+	char text[COMMUNITY_STR_MAX];
 	size_t n;
 
 	(void)state;
@@ -395,20 +395,16 @@ static void test_routes(void **state)
 
 	assert_int_equal(n, 2);
 	assert_int_equal(p[0].prefix.len, 24);
-	assert_int_equal(p[0].local_pref, 100);
-	assert_int_equal(p[0].n_communities, 3);
-	assert_string_equal(announce_community_format(&p[0].communities[2], text), "large:1:2:3");
+	assert_int_equal(p[0].attrs.local_pref, 100);
+	assert_int_equal(p[0].attrs.n_communities, 3);
+	assert_string_equal(community_format(&p[0].attrs.communities[2], text), "large:1:2:3");
 	const struct announce_path *q = announce_paths_build(list, 3, "b", a, &n);
 
 	assert_int_equal(n, 2);
-	assert_int_equal(q[0].n_communities, 2);
+	assert_int_equal(q[0].attrs.n_communities, 2);
 	assert_int_equal(prefix_cmp(&p[1].prefix, &q[1].prefix), 0);
-	assert_int_equal(p[1].local_pref, q[1].local_pref);
 	assert_int_equal(p[1].pods, q[1].pods);
-	assert_int_equal(p[1].n_communities, q[1].n_communities);
-	for (size_t i = 0; i < p[1].n_communities; i++)
-		assert_int_equal(announce_community_cmp(&p[1].communities[i], &q[1].communities[i]),
-				 0);
+	assert_int_equal(route_attrs_cmp(&p[1].attrs, &q[1].attrs), 0);
 	announce_paths_build(list, 0, "a", a, &n);
 	assert_int_equal(n, 0);
 	arena_free(a);
@@ -608,10 +604,10 @@ static void test_two_pools_routes(void **state)
 	(void)state;
 	cluster_decide(w, "node1", NULL);
 	assert_int_equal(bgp->n_routes, 2);
-	assert_int_equal(bgp->routes[0].local_pref, 7);
-	assert_int_equal(bgp->routes[0].n_communities, 0);
+	assert_int_equal(bgp->routes[0].attrs.local_pref, 7);
+	assert_int_equal(bgp->routes[0].attrs.n_communities, 0);
 	assert_int_equal(bgp->routes[1].prefix.len, 128);
-	assert_int_equal(bgp->routes[1].n_communities, 1);
+	assert_int_equal(bgp->routes[1].attrs.n_communities, 1);
 	cluster_decide(w, "node2", NULL);
 	assert_int_equal(bgp->reason, ANNOUNCE_YES);
 	assert_int_equal(bgp->reasons[1], ANNOUNCE_NOT_OWNER);

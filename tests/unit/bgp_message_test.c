@@ -166,7 +166,6 @@ static const struct open_case open_cases[] = {
 	{"restart length 1", HEAD "05 0203 4001 00", false, BGP_OPEN_UNSPECIFIC, ""},
 	{"restart length 5", HEAD "09 0207 4005 0078000100", false, BGP_OPEN_UNSPECIFIC, ""},
 	{"next hop length 5", HEAD "09 0207 0505 0001000100", false, BGP_OPEN_UNSPECIFIC, ""},
-	{"long-lived length 6", HEAD "0a 0208 4706 000101800000", false, BGP_OPEN_UNSPECIFIC, ""},
 	{"extended parameters", HEAD "ff ff 0009 02 0006 4104 0000fc00", true, 0, ""},
 	{"extended, other first octet", HEAD "0c ff 0009 02 0006 4104 0000fc00", true, 0, ""},
 	{"extended, truncated", HEAD "ff ff 0009 02 0006 4104 0000", false, BGP_OPEN_UNSPECIFIC,

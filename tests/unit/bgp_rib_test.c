@@ -24,7 +24,7 @@ static const struct bgp_encoding enc = {
 
 static struct bgp_route route(const char *prefix, uint32_t local_pref)
 {
-	struct bgp_route r = {.local_pref = local_pref};
+	struct bgp_route r = {.attrs.local_pref = local_pref};
 
 	assert_true(prefix_parse(prefix, &r.prefix));
 	return r;
@@ -60,6 +60,13 @@ static struct totals drain(struct bgp_rib *rib, usec_t now)
 	return t;
 }
 
+/* Starts an IPv4 session whose End-of-RIB has been sent. */
+static void start_synced(struct bgp_rib *rib)
+{
+	bgp_rib_start(rib, BGP_FAMILY_V4);
+	rib->eor = 0;
+}
+
 /*
  * Link bandwidth is encoded as an IEEE float, and its community is transitive only toward another
  * AS (draft-ietf-idr-link-bandwidth).
@@ -71,7 +78,7 @@ static void test_link_bandwidth(void **state)
 	struct bgp_route r = route("10.0.0.1/32", 0);
 
 	(void)state;
-	r.bandwidth = 375000;
+	r.attrs.bandwidth = 375000;
 	for (int is_ibgp = 0; is_ibgp < 2; is_ibgp++) {
 		struct bgp_encoding encoding = enc;
 		uint8_t out[BGP_MSG_MAX];
@@ -80,17 +87,17 @@ static void test_link_bandwidth(void **state)
 
 		encoding.ibgp = is_ibgp;
 		bgp_rib_init(&rib);
-		bgp_rib_start(&rib, BGP_FAMILY_V4, false);
+		start_synced(&rib);
 		bgp_rib_set(&rib, &r, 1);
 		size_t n = bgp_rib_output(&rib, &encoding, T0, out);
 
 		assert_non_null(memmem(out, n, is_ibgp ? ibgp : ebgp, sizeof(ebgp)));
 		bgp_update_check(out + BGP_HEADER_LEN, n - BGP_HEADER_LEN, true, is_ibgp, &info);
 		assert_int_equal(info.action, BGP_UPDATE_OK);
-		r.bandwidth++; /* counts as an attribute change */
+		r.attrs.bandwidth++; /* counts as an attribute change */
 		bgp_rib_set(&rib, &r, 1);
 		assert_int_equal(bgp_rib_pending(&rib), 1);
-		r.bandwidth--;
+		r.attrs.bandwidth--;
 		bgp_rib_fini(&rib);
 	}
 }
@@ -103,7 +110,7 @@ static void test_incremental_updates(void **state)
 
 	(void)state;
 	bgp_rib_init(&rib);
-	bgp_rib_start(&rib, BGP_FAMILY_V4 | BGP_FAMILY_V6, true);
+	bgp_rib_start(&rib, BGP_FAMILY_V4 | BGP_FAMILY_V6);
 	/* No End-of-RIB is sent before the routes have been set. */
 	assert_int_equal(drain(&rib, T0).messages, 0);
 	bgp_rib_set(&rib, r, 3);
@@ -114,7 +121,7 @@ static void test_incremental_updates(void **state)
 	assert_int_equal(t.eor, 2);
 	bgp_rib_set(&rib, r, 3);
 	assert_int_equal(drain(&rib, T0).messages, 0);
-	r[0].local_pref = 7;
+	r[0].attrs.local_pref = 7;
 	bgp_rib_set(&rib, r, 2);
 	t = drain(&rib, T0);
 	assert_int_equal(t.messages, 2);
@@ -145,11 +152,11 @@ static void test_packing(void **state)
 
 		assert_true(ip_add(&first, i, &ip));
 		r[i].prefix = prefix_of(&ip, 32);
-		r[i].local_pref = i % 2; /* two sets of attributes, interleaved */
+		r[i].attrs.local_pref = i % 2; /* two sets of attributes, interleaved */
 	}
 	bgp_rib_init(&rib);
 	bgp_rib_set(&rib, r, N);
-	bgp_rib_start(&rib, BGP_FAMILY_V4, true);
+	bgp_rib_start(&rib, BGP_FAMILY_V4);
 	struct totals t = drain(&rib, T0);
 
 	assert_int_equal(t.reach, N);
@@ -171,7 +178,7 @@ static void test_routes_never_wait(void **state)
 
 	(void)state;
 	bgp_rib_init(&rib);
-	bgp_rib_start(&rib, BGP_FAMILY_V4, false);
+	start_synced(&rib);
 	for (usec_t now = T0; now < T0 + 100; now++) {
 		bgp_rib_set(&rib, &r, 1);
 		struct totals t = drain(&rib, now);
@@ -195,9 +202,9 @@ static void test_attributes_are_paced(void **state)
 
 	(void)state;
 	bgp_rib_init(&rib);
-	bgp_rib_start(&rib, BGP_FAMILY_V4, false);
+	start_synced(&rib);
 	for (usec_t t = 0; t < 10 * USEC_PER_SEC; t += 5 * USEC_PER_MSEC) {
-		r.local_pref++;
+		r.attrs.local_pref++;
 		bgp_rib_set(&rib, &r, 1);
 		messages += drain(&rib, T0 + t).messages;
 	}
@@ -220,9 +227,9 @@ static void test_pacing_ends_with_the_route(void **state)
 
 	(void)state;
 	bgp_rib_init(&rib);
-	bgp_rib_start(&rib, BGP_FAMILY_V4, false);
+	start_synced(&rib);
 	for (size_t i = 0; i < 2 * BGP_PACE_BURST; i++) {
-		r.local_pref++;
+		r.attrs.local_pref++;
 		bgp_rib_set(&rib, &r, 1);
 		drain(&rib, T0);
 	}
@@ -247,7 +254,7 @@ static void test_peer_rib_converges(void **state)
 	(void)state;
 	srand(7);
 	bgp_rib_init(&rib);
-	bgp_rib_start(&rib, BGP_FAMILY_V4, false);
+	start_synced(&rib);
 	for (int step = 0; step < STEPS; step++) {
 		int k = rand() % PREFIXES;
 		char text[32];
@@ -265,7 +272,7 @@ static void test_peer_rib_converges(void **state)
 				desired[n++] = routes[i];
 		bgp_rib_set(&rib, desired, n);
 		if (rand() % 50 == 0) {
-			bgp_rib_start(&rib, BGP_FAMILY_V4, false);
+			start_synced(&rib);
 			memset(have, 0, sizeof(have));
 		}
 		now += rand() % (2 * (int)USEC_PER_SEC);
@@ -308,7 +315,7 @@ static void test_withdrawn_entries_are_freed(void **state)
 
 	(void)state;
 	bgp_rib_init(&rib);
-	bgp_rib_start(&rib, BGP_FAMILY_V4, false);
+	start_synced(&rib);
 	for (int i = 0; i < 5000; i++) {
 		char text[32];
 

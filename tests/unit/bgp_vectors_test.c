@@ -40,9 +40,7 @@ static const struct router_case cases[] = {
 				  .gr = true,
 				  .gr_restarting = true,
 				  .gr_notification = true,
-				  .gr_time_s = 120,
-				  .llgr = true,
-				  .llgr_families = BOTH}},
+				  .gr_time_s = 120}},
 		.n_reach = 2,
 		.eor = BOTH,
 		.n_messages = 8,
@@ -61,8 +59,7 @@ static const struct router_case cases[] = {
 				  .asn4 = 65000,
 				  .gr = true,
 				  .gr_time_s = 120,
-				  .gr_families = BOTH,
-				  .llgr = true}},
+				  .gr_families = BOTH}},
 		.n_reach = 4,
 		.eor = BOTH,
 		.n_messages = 8,
@@ -148,9 +145,6 @@ static void check_open(const struct router_case *c, const uint8_t *body, size_t 
 	assert_int_equal(got.caps.gr_time_s, want->caps.gr_time_s);
 	assert_int_equal(got.caps.gr_families, want->caps.gr_families);
 	assert_int_equal(got.caps.gr_forwarding, want->caps.gr_forwarding);
-	assert_int_equal(got.caps.llgr, want->caps.llgr);
-	assert_int_equal(got.caps.llgr_time_s, want->caps.llgr_time_s);
-	assert_int_equal(got.caps.llgr_families, want->caps.llgr_families);
 }
 
 static void check_update(const struct router_case *c, struct totals *f, const uint8_t *body,

@@ -105,12 +105,12 @@ static const struct announce_route *route_make(const struct route *in, struct ar
 	struct strs texts;
 
 	assert_true(prefix_parse(in->prefix, &r->prefix));
-	r->local_pref = in->local_pref;
+	r->attrs.local_pref = in->local_pref;
 	strs_count(&texts, in->communities);
 	for (size_t i = 0; i < texts.n; i++)
 		assert_true(config_parse_community(texts.items[i], &c[i]));
-	r->communities = c;
-	r->n_communities = texts.n;
+	r->attrs.communities = c;
+	r->attrs.n_communities = texts.n;
 	strs_count(&r->peers, in->peers);
 	return r;
 }

@@ -163,6 +163,15 @@ spec:
                   128 if serviceSelectors is set.
                 format: int32
                 type: integer
+              asPathPrepend:
+                description: Number of additional copies of the local AS number in
+                  the AS_PATH that eBGP peers receive. If several advertisements produce
+                  a route, the highest value applies. The frr-k8s backends do not
+                  support it. This field is a metallb-c extension.
+                format: int32
+                maximum: 10
+                minimum: 0
+                type: integer
               communities:
                 description: 'BGP communities of the routes: a:b, large:a:b:c, or
                   a name defined by a Community.'
@@ -638,6 +647,15 @@ spec:
               sourceAddress:
                 description: Source IP address of the session.
                 type: string
+              ttlSecurityHops:
+                description: Enables TTL security (RFC 5082) for a peer at most this
+                  many hops away, where 1 means directly connected. The peer must
+                  enable it too. The frr-k8s backends do not support it. This field
+                  is a metallb-c extension.
+                format: int32
+                maximum: 254
+                minimum: 1
+                type: integer
               vrf:
                 description: Linux VRF to run the session in.
                 type: string

@@ -322,8 +322,10 @@ static const char *session_fix(const char *error)
 		{"the TTL is 1",
 		 "set spec.ebgpMultiHop if the peer is not directly connected; otherwise check "
 		 "spec.peerAddress, the link, firewalls and the password"},
-		{"no reply from",
-		 "check the link, firewalls, and that both sides use the same password"},
+		{"no reply from", "check the link, firewalls, and that both sides agree on the "
+				  "password and on TTL security"},
+		{"spec.ttlSecurityHops",
+		 "enable TTL security on both sides or on neither, and check the link"},
 		{"no route", "correct spec.peerAddress, or the nodes' route to it"},
 		{"is unreachable",
 		 "check spec.peerAddress, and that the router is up and reachable"},

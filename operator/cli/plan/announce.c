@@ -106,16 +106,12 @@ static void add_l2(const struct announce_decision *d, const char *node, json_obj
 
 static json_object *path_json(const struct announce_path *p, const char *peer)
 {
-	json_object *o = json_object_new_object(), *communities = json_object_new_array();
-	char buf[PREFIX_STR_MAX], community[48];
+	json_object *o = json_object_new_object();
+	char buf[PREFIX_STR_MAX];
 
-	for (size_t i = 0; i < p->n_communities; i++)
-		json_append_str(communities,
-				announce_community_format(&p->communities[i], community));
 	json_set_str(o, "prefix", prefix_format(&p->prefix, buf));
 	json_set_str(o, "peer", peer);
-	json_set_int(o, "localPref", p->local_pref);
-	json_object_object_add(o, "communities", communities);
+	route_attrs_add_json(&p->attrs, o);
 	return o;
 }
 

@@ -3,7 +3,7 @@
  *
  *   services: [{namespace, name, addresses, pool, reason,
  *               layer2: [{address, node, interfaces}], layer2Reasons: {text: [nodes]},
- *               bgp: [{prefix, peer, localPref, communities, nodes}], bgpReasons: ...,
+ *               bgp: [{prefix, peer, ROUTE ATTRIBUTES, nodes}], bgpReasons: ...,
  *               unannounced, externalIPs, sharesWith: ["namespace/name"], electedTogether}]
  *   findings: [{severity, kind, namespace, name, field, reason}]
  *

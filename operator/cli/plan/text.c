@@ -33,16 +33,24 @@ char *plan_layer2_text(json_object *svc)
 char *plan_route_text(json_object *o)
 {
 	_cleanup_free_ char *nodes = json_join(kube_json_get(o, "nodes"));
-	_cleanup_free_ char *communities = json_join(kube_json_get(o, "communities"));
-	int64_t pref = json_object_get_int64(kube_json_get(o, "localPref"));
 	struct buf b = {0};
 
 	buf_printf(&b, "%s to %s from %s", kube_json_str(o, "prefix"), kube_json_str(o, "peer"),
 		   nodes);
-	if (pref)
-		buf_printf(&b, ", local preference %lld", (long long)pref);
-	if (*communities)
-		buf_printf(&b, ", communities %s", communities);
+	json_object_object_foreach(o, name, value)
+	{
+		_cleanup_free_ char *text = NULL;
+
+		if (strcmp(name, "prefix") == 0 || strcmp(name, "peer") == 0 ||
+		    strcmp(name, "nodes") == 0)
+			continue;
+		/* The other members are route attributes. Omit those that are unset. */
+		text = json_object_is_type(value, json_type_array)
+			       ? json_join(value)
+			       : xstrdup(json_object_get_string(value));
+		if (*text && strcmp(text, "0") != 0)
+			buf_printf(&b, ", %s %s", name, text);
+	}
 	return buf_steal(&b);
 }
 

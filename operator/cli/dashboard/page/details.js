@@ -38,6 +38,12 @@ function reportedLine(by) {
   return line(`${by.node}: ${where}${down} (${probeText(by.probe)})`, note(`since ${new Date(by.since).toLocaleString("en-GB")}`));
 }
 
+// Lists the attributes of a BGP route that are set, and the nodes that advertise the route.
+function routeText({ prefix, peer, nodes, communities, ...attributes }) {
+  const set = Object.entries(attributes).filter(([, value]) => value).map(([name, value]) => `${name} ${value}`);
+  return [...set, ...communities, `from ${nodesText(nodes)}`].join(", ");
+}
+
 function body(key, why) {
   if (!why) return [element("p", {}, "This Service was deleted or is not managed by metallb-c.")];
   const { addresses, pool, reason, reported, bgp = [], events = [] } = why;
@@ -51,7 +57,7 @@ function body(key, why) {
       announced.length > 8 ? [line(`and ${announced.length - 8} more nodes`)] : []),
     section("Failed nodes", (reported?.nodeProblems ?? []).map((problem) => line(problem.message))),
     section("Routes", bgp.map((route) => line(`${route.prefix} to ${route.peer}`,
-      note([route.localPref ? `localPref ${route.localPref}` : "", ...route.communities, `from ${nodesText(route.nodes)}`].filter(Boolean).join(", "))))),
+      note(routeText(route))))),
     reasons("Layer 2: why not on other nodes", why.layer2Reasons),
     reasons("BGP: why not on other nodes", why.bgpReasons),
     section("Recent events", events.map((event) => line(element("span", { class: event.type === "Warning" ? "note bad" : "note" },
