@@ -55,8 +55,6 @@ struct announce_options {
 	const char *node;       /* this node */
 	const char *lb_class;   /* "" selects Services without a class */
 	bool ignore_exclude_lb; /* Ignore ANNOUNCE_EXCLUDE_LABEL. */
-	/* Allows a Service's VIPs to come from different pools, which MetalLB does not. */
-	bool multiple_pools;
 };
 
 /*

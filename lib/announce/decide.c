@@ -181,23 +181,19 @@ static bool class_matches(const struct service *svc, const char *wanted)
 	return strcmp(svc->load_balancer_class, wanted) == 0;
 }
 
-/*
- * Finds the pool of each IP. Returns false if no IP is in a pool or, without multiple_pools, if the
- * IPs are not all in the same pool.
- */
+/* Finds the pool of each IP. Returns false if no IP is in a pool. */
 static bool pools_find(const struct announce_view *view, struct arena *a,
 		       struct announce_decision *d)
 {
 	const struct config_pool **pools = arena_calloc(a, d->n_ips, sizeof(*pools));
-	bool any = false, same_pool = true;
+	bool any = false;
 
 	for (size_t i = 0; i < d->n_ips; i++) {
 		pools[i] = config_pool_of(view->cfg, &d->ips[i]);
 		any |= pools[i] != NULL;
-		same_pool &= pools[i] == pools[0];
 	}
 	d->pools = pools;
-	return any && (same_pool || view->opt.multiple_pools);
+	return any;
 }
 
 static enum announce_reason check_service(const struct announce_view *view,

@@ -826,8 +826,7 @@ struct plan *plan_new(const struct plan_spec *spec)
 
 	p->policy = (struct announce_options){.node = spec->opt->node_name,
 					      .lb_class = spec->opt->lb_class,
-					      .ignore_exclude_lb = spec->opt->ignore_exclude_lb,
-					      .multiple_pools = true};
+					      .ignore_exclude_lb = spec->opt->ignore_exclude_lb};
 	p->due = USEC_NEVER;
 	p->ctx = (struct plan_context){
 		.opt = spec->opt,

@@ -32,6 +32,7 @@ struct run {
 	json_object *step;  /* the step's expected result */
 	size_t number;
 	bool slice_deleted; /* an operation has deleted an EndpointSlice */
+	bool two_pools;     /* in this step, a Service has VIPs that are not all in one pool */
 	struct api_object **services, **slices;
 	size_t n_services, n_slices;
 	struct conf_objects objects;
@@ -40,10 +41,12 @@ struct run {
 /*
  * Returns the mismatch category to report for `aspect`. Once an EndpointSlice has been deleted,
  * mismatches get separate categories, because MetalLB does not reconcile the Service on such a
- * deletion.
+ * deletion. So do Services with VIPs from two pools, which MetalLB does not announce.
  */
 static const char *aspect_of(const struct run *run, const char *aspect)
 {
+	if (run->two_pools)
+		return "vips-from-two-pools";
 	if (!run->slice_deleted)
 		return aspect;
 	if (strcmp(aspect, "l2") == 0)
@@ -566,6 +569,7 @@ static void node_step(struct run *run, struct speaker *sp, json_object *want)
 		struct announce_decision d;
 
 		announce_decide(view, &in, a, &d);
+		run->two_pools |= d.gate == ANNOUNCE_YES && d.pools[0] != d.pools[d.n_ips - 1];
 		record_announced(sp, key, &d);
 		json_object_object_get_ex(conf_get(want, "l2"), key, &l2);
 		json_object_object_get_ex(conf_get(want, "bgp"), key, &bgp);
@@ -611,6 +615,7 @@ static void step_check(struct run *run)
 	conf_objects_load(run->store, &run->objects);
 	run->services = conf_store_decode(run->store, API_SERVICE, &run->n_services);
 	run->slices = conf_store_decode(run->store, API_ENDPOINTSLICE, &run->n_slices);
+	run->two_pools = false;
 	json_object_object_foreach(conf_get(run->step, "nodes"), node, want)
 		node_step(run, speaker_get(run, node), want);
 	objects_free(run->services, run->n_services);

@@ -144,7 +144,7 @@ static void services_make(struct cluster *w)
 static void cluster_decide(struct cluster *w, const char *node, const char *const *alive)
 {
 	static const char *const interfaces[] = {"eth0", "eth1"};
-	struct announce_options opt = {.node = node, .lb_class = "", .multiple_pools = true};
+	struct announce_options opt = {.node = node, .lb_class = ""};
 	struct strs speakers = {alive, 0};
 	struct announce_inputs cluster = {.cfg = w->cfg,
 					  .nodes = w->nodes,
@@ -553,25 +553,13 @@ static void test_two_pools(void **state)
 	}
 }
 
-/*
- * Without the multiple_pools option, IPs from two pools are not announced, as in MetalLB. With the
- * option, an IP without a pool does not affect the Service's other IP.
- */
+/* An IP without a pool does not affect the Service's other IP. */
 static void test_two_pools_gate(void **state)
 {
-	struct announce_options opt = {.node = "node3", .lb_class = ""};
-	struct cluster *w = cluster_new(NODES POOLS L2 BGP DUAL("s", ""));
-	struct announce_inputs cluster = {.cfg = w->cfg, .nodes = w->nodes, .n_nodes = w->n_nodes};
-	struct announce_view *view = announce_view_new(&opt, &cluster);
+	struct cluster *w = cluster_new(NODES POOL L2 BGP DUAL("s", ""));
 	struct buf text = {0};
 
 	(void)state;
-	announce_decide(view, &w->services[0], w->a, &w->d[0]);
-	assert_int_equal(w->d[0].gate, ANNOUNCE_IP_NOT_ALLOWED);
-	announce_view_free(view);
-	cluster_free(w);
-
-	w = cluster_new(NODES POOL L2 BGP DUAL("s", ""));
 	cluster_decide(w, "node3", NULL);
 	assert_int_equal(w->d[0].gate, ANNOUNCE_YES);
 	assert_true(announce_l2_responds(&w->d[0].l2.ips[0]));

@@ -182,7 +182,8 @@ static void test_record(void **state)
 	struct announce_l2_ip l2_ip = {
 		.ip = ip, .interfaces = {eth0, 1}, .winner = "node1", .n_candidates = 3};
 	struct community_value c = {false, {1, 2}};
-	struct announce_route route = {prefix_of(&ip, 32), 5, &c, 1, {eth0, 1}, "adv"};
+	struct announce_route route = {
+		prefix_of(&ip, 32), {&c, 1, .local_pref = 5}, {eth0, 1}, "adv"};
 	struct announce_decision d = {.ips = &ip,
 				      .n_ips = 1,
 				      .l2 = {.ips = &l2_ip, .n_ips = 1},

@@ -57,8 +57,7 @@ static const struct announce_view *speaker_view(struct cluster *s, size_t speake
 	const char *ignore = facts_workload_arg(s->f, FACT_DAEMONSETS, "ignore-exclude-lb");
 	struct announce_options opt = {.node = s->speakers.items[speaker],
 				       .ignore_exclude_lb = strcmp(ignore, "true") == 0,
-				       .lb_class = facts_lb_class(s->f),
-				       .multiple_pools = true};
+				       .lb_class = facts_lb_class(s->f)};
 
 	return s->views[speaker] = announce_view_new(&opt, &cache);
 }

@@ -63,8 +63,7 @@ void plan_build_views(struct planner *m)
 	m->views = xcalloc(m->n_nodes + 1, sizeof(struct announce_view *));
 	for (size_t i = 0; i < m->n_nodes; i++) {
 		struct announce_options opt = {.node = m->nodes[i]->obj.meta.name,
-					       .lb_class = m->opt->lb_class,
-					       .multiple_pools = true};
+					       .lb_class = m->opt->lb_class};
 
 		m->views[i] = announce_view_new(&opt, &cache);
 	}
