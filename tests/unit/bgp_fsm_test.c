@@ -10,14 +10,8 @@
 
 #include "metallb/xalloc.h"
 #include "speaker/bgp/fsm.h"
+#include "tests/unit/bgp_helpers.h"
 
-static void fill_zero(void *user, void *buf, size_t n)
-{
-	(void)user;
-	memset(buf, 0, n);
-}
-
-static const struct random_source no_random = {fill_zero, NULL};
 static const struct bgp_fsm_params params = {
 	.connect_max = 30 * USEC_PER_SEC, .hold_s = 90, .keepalive_s = 30, .random = &no_random};
 

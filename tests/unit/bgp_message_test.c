@@ -15,22 +15,7 @@
 #include "metallb/xalloc.h"
 #include "speaker/bgp/message.h"
 #include "speaker/bgp/ra.h"
-
-#define HEX_MAX 512
-
-/* Decodes hex digit pairs, ignoring spaces. Returns the number of bytes. */
-static size_t hex_decode(const char *hex, uint8_t out[HEX_MAX])
-{
-	size_t n = 0;
-	int used;
-	unsigned v;
-
-	for (; sscanf(hex, " %2x%n", &v, &used) == 1; hex += used) {
-		assert_true(n < HEX_MAX);
-		out[n++] = (uint8_t)v;
-	}
-	return n;
-}
+#include "tests/unit/bgp_helpers.h"
 
 /* ---- header ---- */
 

@@ -13,6 +13,7 @@
 
 #include "metallb/xalloc.h"
 #include "speaker/bgp/router.h"
+#include "tests/unit/bgp_helpers.h"
 
 #define T0   (1000 * USEC_PER_SEC)
 #define WAIT (5 * USEC_PER_SEC)
@@ -26,13 +27,6 @@ struct fixture {
 	struct buf wire;  /* sent bytes that are not yet parsed */
 };
 
-static void fill_zero(void *user, void *buf, size_t n)
-{
-	(void)user;
-	memset(buf, 0, n);
-}
-
-static const struct random_source no_random = {fill_zero, NULL};
 static const struct bgp_local local = {.addr = {.family = IP_V4, .b = {192, 0, 2, 1}}};
 
 static const char *update_kind(const uint8_t *body, size_t len)
