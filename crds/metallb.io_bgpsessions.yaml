@@ -2,9 +2,6 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: bgpsessions.metallb.io
-  annotations:
-    # Increment on every schema change. The operator upgrades CRDs but never downgrades them.
-    metallb.io/schema-version: "1"
 spec:
   group: metallb.io
   scope: Namespaced

@@ -1,6 +1,6 @@
 /*
  * Plans the upgrade of a CRD. The upgrade replaces spec.names and spec.versions, and preserves
- * conversion settings, stored versions and metadata added by other tools. No I/O.
+ * unknown fields, conversion settings, stored versions and metadata added by other tools. No I/O.
  */
 #include "operator/install/crd_plan.h"
 
@@ -8,8 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "metallb/json.h"
 #include "metallb/kube.h"
-#include "operator/install/render.h"
+#include "metallb/xalloc.h"
 
 static size_t length(struct json_object *list)
 {
@@ -36,63 +37,105 @@ static struct json_object *copy_of(struct json_object *o)
 	return copy;
 }
 
+static struct json_object *versions_of(struct json_object *crd)
+{
+	return kube_json_get(kube_json_get(crd, "spec"), "versions");
+}
+
+static struct json_object *schema_of(struct json_object *version)
+{
+	return kube_json_get(kube_json_get(version, "schema"), "openAPIV3Schema");
+}
+
+/* Adds the fields of schema `from` that schema `to` lacks. Returns whether there were any. */
+static bool add_fields(struct json_object *to, struct json_object *from)
+{
+	static const char *const elements[] = {"items", "additionalProperties"};
+	struct json_object *fields = kube_json_get(from, "properties");
+	bool added = false;
+
+	if (!json_object_is_type(to, json_type_object) ||
+	    strcmp(kube_json_str(to, "type"), kube_json_str(from, "type")) != 0)
+		return false;
+	for (size_t i = 0; i < ARRAY_SIZE(elements); i++)
+		added |= add_fields(kube_json_get(to, elements[i]),
+				    kube_json_get(from, elements[i]));
+	if (!json_object_is_type(fields, json_type_object))
+		return added;
+	json_object_object_foreach(fields, name, field)
+	{
+		struct json_object *known = kube_json_get(kube_json_get(to, "properties"), name);
+
+		if (!known)
+			json_set(json_child(to, "properties", "{}"), "{%s:%p}", name,
+				 copy_of(field));
+		added |= !known || add_fields(known, field);
+	}
+	return added;
+}
+
+/* Reports whether `crd` has a version or a field that `other` lacks. */
+static bool has_more(struct json_object *crd, struct json_object *other)
+{
+	_cleanup_(json_putp) struct json_object *scratch = copy_of(versions_of(other));
+
+	for (size_t i = 0; i < length(versions_of(crd)); i++) {
+		struct json_object *v = json_object_array_get_idx(versions_of(crd), i);
+		struct json_object *same = find_version(scratch, kube_json_str(v, "name"));
+
+		if (!same || add_fields(schema_of(same), schema_of(v)))
+			return true;
+	}
+	return false;
+}
+
+static bool is_stored(struct json_object *live, const char *version)
+{
+	struct json_object *stored = kube_json_get(kube_json_get(live, "status"), "storedVersions");
+
+	for (size_t i = 0; i < length(stored); i++)
+		if (strcmp(json_object_get_string(json_object_array_get_idx(stored, i)), version) ==
+		    0)
+			return true;
+	return false;
+}
+
+/* Returns the desired versions, plus the fields and stored versions that only `live` has. */
 static struct json_object *merge_versions(struct json_object *live,
 					  struct json_object *desired_json)
 {
-	struct json_object *have = kube_json_get(kube_json_get(live, "spec"), "versions");
-	struct json_object *stored = kube_json_get(kube_json_get(live, "status"), "storedVersions");
-	struct json_object *out =
-		copy_of(kube_json_get(kube_json_get(desired_json, "spec"), "versions"));
+	struct json_object *out = copy_of(versions_of(desired_json));
 
-	for (size_t i = 0; i < length(stored); i++) {
-		const char *name = json_object_get_string(json_object_array_get_idx(stored, i));
-		struct json_object *old = find_version(have, name);
+	for (size_t i = 0; i < length(versions_of(live)); i++) {
+		struct json_object *old = json_object_array_get_idx(versions_of(live), i);
+		const char *name = kube_json_str(old, "name");
+		struct json_object *same = find_version(out, name);
 
-		if (!old || find_version(out, name))
-			continue;
-		old = copy_of(old);
-		json_object_object_add(old, "storage", json_object_new_boolean(false));
-		json_object_array_add(out, old);
+		if (same)
+			add_fields(schema_of(same), schema_of(old));
+		else if (is_stored(live, name))
+			json_set(json_append(out, "%p", copy_of(old)), "{'storage':false}");
 	}
 	return out;
-}
-
-static void copy_member(struct json_object *to, struct json_object *from, const char *name)
-{
-	struct json_object *value = kube_json_get(from, name);
-
-	if (value)
-		json_object_object_add(to, name, json_object_get(value));
-}
-
-static long version_of(struct json_object *crd)
-{
-	return strtol(render_annotation(crd, CRD_SCHEMA_VERSION), NULL, 10);
 }
 
 enum crd_action crd_plan(struct json_object *live, struct json_object *desired_json,
 			 struct json_object **update)
 {
-	long have = version_of(live), desired = version_of(desired_json);
-	struct json_object *o, *spec, *meta, *annotations;
+	_cleanup_(json_putp) struct json_object *o = NULL;
+	struct json_object *names = kube_json_get(kube_json_get(desired_json, "spec"), "names");
+	struct json_object *spec;
 
-	if (have >= desired)
-		return have > desired ? CRD_NEWER : CRD_CURRENT;
+	if (has_more(live, desired_json) && !has_more(desired_json, live))
+		return CRD_NEWER;
 	o = copy_of(live);
 	spec = kube_json_get(o, "spec");
-	meta = kube_json_get(o, "metadata");
-	copy_member(spec, kube_json_get(desired_json, "spec"), "names");
-	json_object_object_add(spec, "versions", merge_versions(live, desired_json));
-	json_object_object_add(spec, "preserveUnknownFields", json_object_new_boolean(false));
-	json_object_object_del(meta, "managedFields");
-	annotations = kube_json_get(meta, "annotations");
-	if (!annotations) {
-		annotations = json_object_new_object();
-		json_object_object_add(meta, "annotations", annotations);
-	}
-	json_object_object_add(
-		annotations, CRD_SCHEMA_VERSION,
-		json_object_new_string(render_annotation(desired_json, CRD_SCHEMA_VERSION)));
-	*update = o;
+	json_set(spec, "{'names':%p, 'versions':%p}", copy_of(names),
+		 merge_versions(live, desired_json));
+	json_object_object_del(spec, "preserveUnknownFields"); /* absent means false */
+	if (json_object_equal(o, live))
+		return CRD_CURRENT;
+	json_object_object_del(kube_json_get(o, "metadata"), "managedFields");
+	*update = json_object_get(o);
 	return CRD_WRITE;
 }

@@ -8,19 +8,18 @@
 
 struct json_object;
 
-/* Annotation on each CRD: the version of its schema, as an integer. */
-#define CRD_SCHEMA_VERSION "metallb.io/schema-version"
-
 enum crd_action {
-	CRD_CURRENT, /* same schema version: no change */
-	CRD_NEWER,   /* installed by a newer operator: no change */
-	CRD_WRITE,   /* the live CRD is older and must be updated */
+	CRD_CURRENT, /* no change is needed */
+	CRD_NEWER,   /* has every desired version and field, and more: no change */
+	CRD_WRITE,   /* the live CRD must be updated */
 };
 
 /*
- * Compares schema versions. For CRD_WRITE, *update receives the upgraded CRD, owned by the caller,
- * which retains the live resourceVersion, conversion settings and other non-schema fields. A
- * version in status.storedVersions that `desired_json` lacks is retained with its live schema.
+ * Compares the schemas. For CRD_WRITE, *update receives the upgraded CRD, owned by the caller,
+ * which retains the live resourceVersion, conversion settings and other non-schema fields.
+ *
+ * An update never removes a field, because the API server would then prune it from every object.
+ * A version that `desired_json` lacks is retained if it is in status.storedVersions.
  */
 enum crd_action crd_plan(struct json_object *live, struct json_object *desired_json,
 			 struct json_object **update);

@@ -307,41 +307,38 @@ def test_missing_permission_is_reported(installed):
     installed.wait_for(lambda: template_of(installed, "test"), 40, "the override to be applied")
 
 
-SCHEMA = "metallb.io/schema-version"
-
-
-def set_crd_version(cluster, found, version):
-    """Changes the CRD's schema and sets its schema version."""
-    versions = json.loads(json.dumps(found["spec"]["versions"]))
-    versions[0]["schema"]["openAPIV3Schema"]["description"] = f"of {version}"
-    body = {"metadata": {"annotations": {SCHEMA: version}}, "spec": {"versions": versions}}
-    cluster.api.patch("CustomResourceDefinition", found["metadata"]["name"], body)
-
-
 def test_crds_are_upgraded_and_never_downgraded(lab, installed):
-    """A new leader upgrades an older CRD and does not modify a newer one."""
-    name = "communities.metallb.io"
-    found = installed.get("CustomResourceDefinition", name)
-    current = found["metadata"]["annotations"][SCHEMA]
+    """A new leader adds missing fields to a CRD, and removes no field that it does not know."""
+    name = "l2advertisements.metallb.io"
 
-    def state():
-        crd = installed.get("CustomResourceDefinition", name)
-        return crd["metadata"]["annotations"][SCHEMA], crd["spec"]["versions"]
+    def versions():
+        return installed.get("CustomResourceDefinition", name)["spec"]["versions"]
 
+    def store(new):
+        installed.api.patch("CustomResourceDefinition", name, {"spec": {"versions": new}})
+
+    def edited(without=None, **more):
+        copy = json.loads(json.dumps(current))
+        fields = copy[0]["schema"]["openAPIV3Schema"]["properties"]["spec"]["properties"]
+        fields.pop(without, None)
+        fields.update(more)
+        return copy
+
+    current = versions()
+    newer = edited(future={"type": "string"})
     try:
-        set_crd_version(installed, found, "0")
+        store(edited(without="conflictPolicy", future={"type": "string"}))
         with lab.hand_over():
-            installed.wait_for(lambda: state() == (current, found["spec"]["versions"]), 20, "the CRD upgraded")
-        set_crd_version(installed, found, "99")
-        newer = state()
+            installed.wait_for(lambda: versions() == newer, 20, "the CRD upgraded")
+        newer[0]["schema"]["openAPIV3Schema"]["description"] = "of a later release"
+        store(newer)
         with lab.hand_over() as old:
             lab.wait_other_holder(old, 20)
         wait_available(installed)
         time.sleep(1)
-        assert state() == newer
+        assert versions() == newer
     finally:
-        body = {"metadata": {"annotations": {SCHEMA: current}}, "spec": {"versions": found["spec"]["versions"]}}
-        installed.api.patch("CustomResourceDefinition", name, body)
+        store(current)
 
 
 def test_missing_crd_is_recreated(lab, installed):
@@ -353,7 +350,6 @@ def test_missing_crd_is_recreated(lab, installed):
     with lab.hand_over():
         crd = installed.wait_for(lambda: installed.get("CustomResourceDefinition", name), 20, "the CRD to be recreated")
     assert crd["spec"]["versions"] == before["spec"]["versions"]
-    assert crd["metadata"]["annotations"][SCHEMA] == before["metadata"]["annotations"][SCHEMA]
 
     def created():
         try:

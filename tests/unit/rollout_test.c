@@ -316,65 +316,71 @@ static void test_patch_preserves_other_conditions(void **state)
 
 /* ---- CRDs ---- */
 
-#define CRD(version, versions, more)                                                               \
-	"{\"metadata\":{\"name\":\"x\",\"resourceVersion\":\"9\",\"annotations\":{\"other\":"      \
-	"\"o\"" version "}},\"spec\":{\"names\":{\"plural\":\"xs\"},\"versions\":[" versions       \
-	"]" more "}"
-#define AT(v) ",\"metallb.io/schema-version\":\"" v "\""
+/* These CRDs are YAML, to avoid escaping. */
+#define CRD(versions, more)                                                                        \
+	"{metadata: {name: x, resourceVersion: '9', annotations: {other: o}}, "                    \
+	"spec: {names: {plural: xs}, versions: [" versions "]}" more "}"
+#define VERSION(name, fields)                                                                      \
+	"{name: " name ", storage: true, schema: {openAPIV3Schema: {properties: {" fields "}}}}"
+#define LIST(fields) "list: {type: array, items: {type: object, properties: {" fields "}}}"
+#define OURS         VERSION("v1", "a: {maximum: 2}, " LIST("b: {}"))
+#define STORED       ", status: {storedVersions: [v0, v1]}"
+
+static json_object *crd_parse(const char *text)
+{
+	struct err err = {0};
+	json_object *crd = yaml_parse_one(text, strlen(text), &err);
+
+	if (!crd)
+		fail_msg("%s: %s", text, err.msg);
+	return crd;
+}
 
 static void test_crds(void **state)
 {
 	static const struct {
 		const char *live;
 		enum crd_action action;
-		const char *versions; /* the expected spec.versions after the update */
+		const char *update;
 	} cases[] = {
-		{CRD(AT("2"), "{\"name\":\"v1\"}", "}"), CRD_CURRENT, NULL},
-		{CRD(AT("3"), "{\"name\":\"v1\"}", "}"), CRD_NEWER, NULL},
-		{CRD("", "{\"name\":\"v1\"}", "}"), CRD_WRITE,
-		 "[{\"name\":\"v1\",\"storage\":true,\"schema\":1}]"},
-		{CRD(AT("1"), "{\"name\":\"v1\",\"deprecated\":true}", "}"), CRD_WRITE,
-		 "[{\"name\":\"v1\",\"storage\":true,\"schema\":1}]"},
-		/* An unknown version is preserved if it is in storedVersions. */
-		{CRD(AT("1"), "{\"name\":\"v0\",\"storage\":true},{\"name\":\"v1\"}",
-		     "},\"status\":{\"storedVersions\":[\"v0\",\"v1\"]}"),
-		 CRD_WRITE,
-		 "[{\"name\":\"v1\",\"storage\":true,\"schema\":1},{\"name\":\"v0\",\"storage\":"
-		 "false}]"},
-		/* An unknown version that is not in storedVersions is removed. */
-		{CRD(AT("1"), "{\"name\":\"v0\",\"storage\":true},{\"name\":\"v1\"}",
-		     "},\"status\":{\"storedVersions\":[\"v1\"]}"),
-		 CRD_WRITE, "[{\"name\":\"v1\",\"storage\":true,\"schema\":1}]"},
+		{CRD(OURS, ""), CRD_CURRENT},
+		/* Any change upgrades the CRD: a field at any depth, or a limit. */
+		{CRD(VERSION("v1", LIST("b: {}")), ""), CRD_WRITE, CRD(OURS, "")},
+		{CRD(VERSION("v1", "a: {maximum: 2}, " LIST("")), ""), CRD_WRITE, CRD(OURS, "")},
+		{CRD(VERSION("v1", "a: {maximum: 1}, " LIST("b: {}")), ""), CRD_WRITE,
+		 CRD(OURS, "")},
+		/* A CRD with an additional field or version is left alone. */
+		{CRD(VERSION("v1", "a: {}, z: {}, " LIST("b: {}")), ""), CRD_NEWER},
+		{CRD(VERSION("v1", "a: {}, " LIST("b: {}, z: {}")), ""), CRD_NEWER},
+		{CRD(OURS "," VERSION("v2", ""), ""), CRD_NEWER},
+		/* If each side has a field of its own, both are kept, unless the type changed. */
+		{CRD(VERSION("v1", "z: {}, " LIST("z: {}")), ""), CRD_WRITE,
+		 CRD(VERSION("v1", "a: {maximum: 2}, z: {}, " LIST("b: {}, z: {}")), "")},
+		{CRD(VERSION("v1", "list: {type: object, properties: {z: {}}}"), ""), CRD_WRITE,
+		 CRD(OURS, "")},
+		/* An upgrade keeps an unknown version only if it is in storedVersions. */
+		{CRD("{name: v0, storage: true}, {name: v2}", STORED), CRD_WRITE,
+		 CRD(OURS ", {name: v0, storage: false}", STORED)},
 	};
-	json_object *ours = json_tokener_parse(
-		CRD(AT("2"), "{\"name\":\"v1\",\"storage\":true,\"schema\":1}", "}"));
+	json_object *ours = crd_parse(CRD(OURS, ""));
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		_cleanup_free_ char *text = xasprintf("%s}", cases[i].live);
-		json_object *live = json_tokener_parse(text), *update = NULL;
+		json_object *live = crd_parse(cases[i].live), *update = NULL, *again = NULL;
+		json_object *want = cases[i].update ? crd_parse(cases[i].update) : NULL;
 
-		assert_non_null(live);
-		assert_int_equal(crd_plan(live, ours, &update), cases[i].action);
-		if (cases[i].versions) {
-			assert_string_equal(
-				json_object_to_json_string_ext(
-					kube_json_get(kube_json_get(update, "spec"), "versions"),
-					JSON_C_TO_STRING_PLAIN),
-				cases[i].versions);
-			assert_string_equal(kube_meta_str(update, "resourceVersion"), "9");
-			assert_string_equal(render_annotation(update, "other"), "o");
-			assert_string_equal(render_annotation(update, CRD_SCHEMA_VERSION), "2");
-		} else {
-			assert_null(update);
-		}
+		if (crd_plan(live, ours, &update) != cases[i].action ||
+		    !json_object_equal(update, want))
+			fail_msg("case %zu: %s", i, json_object_to_json_string(update));
+		if (update)
+			assert_int_not_equal(crd_plan(update, ours, &again), CRD_WRITE);
+		json_object_put(want);
 		json_object_put(update);
 		json_object_put(live);
 	}
 	json_object_put(ours);
 }
 
-/* Every embedded CRD has a schema version. */
 static void test_embedded_crds(void **state)
 {
 	(void)state;
@@ -382,12 +388,12 @@ static void test_embedded_crds(void **state)
 	for (size_t i = 0; i < embedded_crds_n; i++) {
 		const struct embedded *e = &embedded_crds[i];
 		struct err err = {0};
-		json_object *o = yaml_parse_one(e->text, e->len, &err);
+		json_object *o = yaml_parse_one(e->text, e->len, &err), *update = NULL;
 
 		if (!o)
 			fail_msg("%s: %s", e->name, err.msg);
 		assert_string_equal(kube_json_str(o, "kind"), "CustomResourceDefinition");
-		assert_true(atoi(render_annotation(o, CRD_SCHEMA_VERSION)) >= 1);
+		assert_int_equal(crd_plan(o, o, &update), CRD_CURRENT);
 		json_object_put(o);
 	}
 }
