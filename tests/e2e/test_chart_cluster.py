@@ -134,12 +134,12 @@ def test_install_uninstall_and_install_under_another_name(cluster, tmp_path):
     assert addresses(cluster, "web") == found
 
     # The CRDs still belong to the first release, so the operator has to upgrade them.
-    crd, version = "ipaddresspools.metallb.io", "metallb.io/schema-version"
-    cluster.kubectl("annotate", "crd", crd, f"{version}-")
+    crd, field = "ipaddresspools.metallb.io", "/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/avoidAddresses"
+    cluster.kubectl("patch", "crd", crd, "--type=json", "-p", json.dumps([{"op": "remove", "path": field}]))
     (tmp_path / "values.yaml").write_text(json.dumps(OTHER_VALUES))
     shell(cluster, f"helm install lb config/helm -n net --create-namespace --wait -f {tmp_path / 'values.yaml'}")
     cluster.wait_for(lambda: conversion_namespace(cluster) == "net", 60, "the webhooks to be registered")
-    cluster.wait_for(lambda: version in cluster.get("CustomResourceDefinition", crd)["metadata"]["annotations"], 60, "the CRD upgrade")
+    cluster.wait_for(lambda: '"avoidAddresses":' in json.dumps(cluster.get("CustomResourceDefinition", crd)["spec"]), 60, "the CRD upgrade")
     shell(cluster, "helm uninstall lb -n net --no-hooks")
     cluster.wait_for(lambda: not cluster.pods("net"), 60, "all pods to be deleted")
     assert not cluster.api.list("ValidatingWebhookConfiguration")

@@ -10,8 +10,6 @@ metadata:
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
-  annotations:
-    metallb.io/schema-version: "1"
   name: bfdprofiles.metallb.io
 spec:
   group: metallb.io
@@ -107,8 +105,6 @@ spec:
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
-  annotations:
-    metallb.io/schema-version: "1"
   name: bgpadvertisements.metallb.io
 spec:
   group: metallb.io
@@ -335,8 +331,6 @@ spec:
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
-  annotations:
-    metallb.io/schema-version: "2"
   name: bgppeers.metallb.io
 spec:
   group: metallb.io
@@ -679,8 +673,6 @@ spec:
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
-  annotations:
-    metallb.io/schema-version: "1"
   name: bgpsessions.metallb.io
 spec:
   group: metallb.io
@@ -774,8 +766,6 @@ spec:
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
-  annotations:
-    metallb.io/schema-version: "1"
   name: communities.metallb.io
 spec:
   group: metallb.io
@@ -830,8 +820,6 @@ spec:
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
-  annotations:
-    metallb.io/schema-version: "2"
   name: configurationstates.metallb.io
 spec:
   group: metallb.io
@@ -1068,8 +1056,6 @@ spec:
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
-  annotations:
-    metallb.io/schema-version: "1"
   name: ipaddresspools.metallb.io
 spec:
   group: metallb.io
@@ -1276,8 +1262,6 @@ spec:
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
-  annotations:
-    metallb.io/schema-version: "1"
   name: l2advertisements.metallb.io
 spec:
   group: metallb.io
@@ -1532,8 +1516,6 @@ spec:
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
-  annotations:
-    metallb.io/schema-version: "2"
   name: metallbs.metallb.io
 spec:
   group: metallb.io
@@ -3104,8 +3086,6 @@ spec:
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
-  annotations:
-    metallb.io/schema-version: "1"
   name: servicebgpstatuses.metallb.io
 spec:
   group: metallb.io
@@ -3171,8 +3151,6 @@ spec:
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
-  annotations:
-    metallb.io/schema-version: "1"
   name: servicel2statuses.metallb.io
 spec:
   group: metallb.io

@@ -11,7 +11,7 @@ Helm would reject a CRD that another release left behind. Such a CRD is skipped,
 {{- if and $.Values.crds.enabled (or (not $live) (include "metallb.isOwned" $scope)) }}
 {{- $o := fromYaml . }}
 {{- include "metallb.adopt" (dict "root" $ "o" $o) }}
-{{- $_ := set $o.metadata.annotations "helm.sh/resource-policy" "keep" }}
+{{- $_ := set $o.metadata "annotations" (set ($o.metadata.annotations | default dict) "helm.sh/resource-policy" "keep") }}
 {{- /* The operator owns the conversion. Dropping the fields that MetalLB's chart set would leave an invalid CRD. */}}
 {{- with dig "spec" "conversion" dict $live }}
 {{- if .webhook }}
