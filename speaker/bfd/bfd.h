@@ -32,6 +32,9 @@ struct bfd_path {
 /* Reports whether two paths are equal in every field. */
 bool bfd_path_eq(const struct bfd_path *a, const struct bfd_path *b);
 
+/* Reports whether two sets of parameters are equal in every field. */
+bool bfd_params_eq(const struct bfd_params *a, const struct bfd_params *b);
+
 struct bfd_session_config {
 	struct bfd_path path;
 	struct bfd_params params;

@@ -18,6 +18,12 @@ bool bfd_path_eq(const struct bfd_path *a, const struct bfd_path *b)
 	       strcmp(a->vrf, b->vrf) == 0;
 }
 
+bool bfd_params_eq(const struct bfd_params *a, const struct bfd_params *b)
+{
+	return a->min_tx == b->min_tx && a->min_rx == b->min_rx && a->mult == b->mult &&
+	       a->passive == b->passive && a->echo == b->echo && a->echo_rx == b->echo_rx;
+}
+
 static int64_t or_default(int64_t value, int64_t fallback)
 {
 	return value == BFD_UNSET ? fallback : value;

@@ -176,16 +176,10 @@ static void lingering_remove(struct bfd_engine *e, const struct bfd_entry *s)
 	e->lingering[i] = e->lingering[--e->n_lingering];
 }
 
-static bool params_eq(const struct bfd_params *a, const struct bfd_params *b)
-{
-	return a->min_tx == b->min_tx && a->min_rx == b->min_rx && a->mult == b->mult &&
-	       a->passive == b->passive && a->echo == b->echo && a->echo_rx == b->echo_rx;
-}
-
 static void entry_update(struct bfd_engine *e, struct bfd_entry *s,
 			 const struct bfd_session_config *cfg, usec_t now)
 {
-	bool changed = !params_eq(&s->cfg.params, &cfg->params);
+	bool changed = !bfd_params_eq(&s->cfg.params, &cfg->params);
 
 	s->cfg = *cfg;
 	if (s->linger_until != USEC_NEVER) {

@@ -261,8 +261,10 @@ static const char *accept_peer(struct bgp_listener *l, int fd, const struct sock
 
 	if (!p)
 		return "no BGPPeer has this address";
-	if (bgp_sockopt_check_syn(fd, l->family, p->cfg.min_ttl) < 0)
+	if (bgp_sockopt_check_syn(fd, l->family, p->cfg.min_ttl) < 0) {
+		p->counters.rejected++;
 		return "the TTL is too low for spec.ttlSecurityHops";
+	}
 	int r = bgp_sockopt_set(fd, &p->cfg, l->family);
 
 	if (r == 0)

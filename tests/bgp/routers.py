@@ -3,7 +3,8 @@
 A neighbor is a dict: name, address (the speaker's; "" if unnumbered), interface, asn (the speaker's), local (the
 router's address), families ("4", "6", "46"), password, multihop, enh (extended next hop), old (two-octet ASNs), gr
 (graceful restart), bfd (enables BFD; for FRR a profile name or ""), bfd_restarts (tolerate BFD Down during a graceful
-restart). A route is a dict: next_hops, as_path, local_pref, communities, large.
+restart), active (the router connects too), ttl_security (hops).
+A route is a dict: next_hops, as_path, local_pref, communities, large.
 """
 
 import ipaddress
@@ -98,7 +99,9 @@ class Frr(Router):
                 lines.append(f" neighbor {address} passive")
             if n.get("password"):
                 lines.append(f" neighbor {address} password {n['password']}")
-            if n.get("multihop") and n["asn"] != self.asn:
+            if n.get("ttl_security"):
+                lines.append(f" neighbor {address} ttl-security hops {n['ttl_security']}")
+            elif n.get("multihop") and n["asn"] != self.asn:
                 lines.append(f" neighbor {address} ebgp-multihop 5")
             if n.get("multihop"):
                 lines.append(f" neighbor {address} update-source {n['local']}")
@@ -187,15 +190,20 @@ class Bird(Router):
     def protocol(self, i, n):
         lines = [f"protocol bgp p{i} {{", f"  local {n['local'] if n['address'] else ''} as {self.asn};"]
         if n["address"]:
-            lines += [f"  neighbor {n['address']} as {n['asn']};", "  passive;"]
+            lines += [f"  neighbor {n['address']} as {n['asn']};"]
+            lines.append("  connect delay time 1; connect retry time 2;" if n.get("active") else "  passive;")
             if n.get("multihop"):
-                lines.append("  multihop 5;")
+                lines.append(f"  multihop {n.get('ttl_security', 5)};")
             else:
                 lines.append("  direct;")
         else:
             lines += ["  neighbor range fe80::/10 external;", f"  interface \"{n['interface']}\";", f"  dynamic name \"u{i}x\";"]
         if n.get("password"):
             lines.append(f"  password \"{n['password']}\";")
+        if n.get("ttl_security"):
+            lines.append("  ttl security on;")
+        if n.get("old"):
+            lines.append("  enable as4 off;")
         if "bfd" in n:
             lines.append("  bfd on;")
         lines += ["  error wait time 1, 2;", f"  hold time {n.get('hold', 9)};", "  graceful restart on;"]

@@ -326,6 +326,12 @@ static void test_config(void **ctx)
 		assert_int_equal(got.path.multihop, cases[i].multihop);
 		assert_string_equal(got.path.vrf, "red");
 	}
+	for (uint8_t hops = 1; hops <= 2; hops++) {
+		const struct config_peer peer = {.my_asn = 1, .ttl_security_hops = hops};
+
+		bfd_session_config_build(&peer, &empty, &(struct bfd_route){remote}, &got);
+		assert_int_equal(got.path.multihop, hops > 1);
+	}
 	assert_int_equal(got.params.min_tx, 300 * MS);
 	assert_int_equal(got.params.min_rx, 300 * MS);
 	assert_int_equal(got.params.mult, 3);

@@ -129,6 +129,7 @@ static void test_incoming_ttl_security(void **state)
 		router_open(fd);
 		assert_int_equal(router_read(fd), 0);
 		assert_int_equal(peer->counters.total_received, 0);
+		assert_int_equal(peer->counters.rejected, 1);
 	}
 }
 

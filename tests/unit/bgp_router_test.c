@@ -348,6 +348,20 @@ static void test_repeated_and_canceled_drains(void **state)
 	bgp_router_drain(&s->router, SEC, true, "ignored", s->now);
 	bgp_router_drain(&s->router, SEC, false, "ignored", s->now);
 	expect_events(s, "drained: second\ndown: third\ndrained: third\n");
+	/* Drains and shutdowns reach every peer. */
+	struct bgp_peer_config two[] = {s->cfg, s->cfg};
+	struct bgp_router r;
+
+	two[1].name = "z";
+	bgp_router_init(&r, &no_random, "node", false);
+	bgp_router_set_peers(&r, two, 2, s->now);
+	bgp_router_drain(&r, 0, false, "", s->now);
+	assert_true(bgp_router_is_drained(&r));
+	bgp_router_undrain(&r, s->now);
+	assert_int_equal(r.peers[1]->drain, BGP_DRAIN_NONE);
+	bgp_router_shutdown(&r, "", s->now);
+	assert_int_equal(bgp_router_deadline(&r), USEC_NEVER);
+	bgp_router_fini(&r);
 	/* A peer that is added now joins the drain, and never connects. */
 	s->cfg.name = "q";
 	configure(s);

@@ -299,6 +299,8 @@ static const struct rule_case {
 	 {POOL("p", "{\"addresses\":[\"2001:db8::/64\"]}"),
 	  ADV("a", "{\"aggregationLengthV6\":0}")},
 	 "error BGPAdvertisement/a spec.aggregationLengthV6"},
+	{"different prepending is no conflict",
+	 {P4, ADV("a", "{\"asPathPrepend\":1}"), ADV("b", "{\"asPathPrepend\":2}")}},
 	/* local preference */
 	{"preferences differ",
 	 {NODE("n", "{}"), P4, ADV("a", "{\"localPref\":1}"), ADV("b", "{\"localPref\":2}")},
@@ -692,6 +694,28 @@ static void local_pref_conflict_rejects_only_the_newest(void **state)
 	clear(&f);
 }
 
+/* asPathPrepend gets a warning only if no peer of the advertisement can receive it. */
+static void prepending_for_ibgp_peers_warns(void **state)
+{
+	static const char *const specs[] = {"{\"asPathPrepend\":1,\"peers\":[\"i\"]}",
+					    "{\"asPathPrepend\":1,\"peers\":[\"i\",\"e\"]}",
+					    "{\"asPathPrepend\":1}"};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(specs); i++) {
+		struct fixture f = {0};
+
+		add(&f, V2, "BGPPeer", "e", "{" BASE_PEER "}");
+		add(&f, V2, "BGPPeer", "i",
+		    "{\"myASN\":1,\"peerASN\":1,\"peerAddress\":\"10.9.9.8\"}");
+		add(&f, V1, "BGPAdvertisement", "a", specs[i]);
+		build(&f);
+		assert_int_equal(f.report->n_findings, i == 0);
+		assert_int_equal(f.cfg->n_bgpadvs, 1);
+		clear(&f);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -703,6 +727,7 @@ int main(void)
 		cmocka_unit_test(invalid_peer_is_isolated),
 		cmocka_unit_test(objects_for_other_nodes_are_ignored),
 		cmocka_unit_test(lookups),
+		cmocka_unit_test(prepending_for_ibgp_peers_warns),
 		cmocka_unit_test(local_pref_conflict_rejects_only_the_newest),
 	};
 

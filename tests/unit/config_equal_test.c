@@ -1,0 +1,185 @@
+/*
+ * Changes each field that the comparisons of configurations, route attributes, announcement views
+ * and BFD sessions must see.
+ */
+#include "lib/announce/view.h"
+#include "lib/config/build.h"
+#include "metallb/xalloc.h"
+#include "speaker/bfd/bfd.h"
+#include "tests/unit/fields.h"
+#include "tests/unit/helpers.h"
+
+#define F(m)       FIELD(T, m)
+#define STR(m)     FIELD_TO(T, m, "b")
+#define IP(m)      FIELD_TO(T, m, ip_of("192.0.2.1"))
+#define NAMES(m)   FIELD_TO(T, m, {&names[1], 1})
+#define SELECT(m)  FIELD_TO(T, m, {&match_all, 1})
+#define SKIP(m, r) FIELD_SKIPPED(T, m, r)
+
+static const char *const names[] = {"a", "b"};
+static const struct selector match_all;
+static const struct kv label[] = {{"k", "a"}, {"k", "b"}};
+
+/* One of each object. The pointers lead to the members of the same struct. */
+static struct sample {
+	struct config cfg;
+	struct config_pool pool;
+	struct config_peer peer;
+	struct config_bfd bfd;
+	struct config_l2adv l2;
+	struct config_bgpadv bgp;
+	struct community_value community;
+	struct selector selector;
+	struct selector_expr expr;
+	struct config_range range;
+	struct ip_range avoid;
+	int64_t score;
+	const struct config_l2adv *l2s[1];
+	const struct config_bgpadv *bgps[1];
+} a, b;
+
+static void sample_init(struct sample *s)
+{
+	*s = (struct sample){
+		.cfg = {.pools = &s->pool, 1, &s->peer, 1, &s->bfd, 1, s->l2s, 1, s->bgps, 1, ""},
+		.pool = {"", .ranges = &s->range, 1, &s->avoid, 1, .l2advs = s->l2s, 1, s->bgps, 1},
+		.peer = {"", .dynamic_asn = "", .interface = "",
+			 .node_selectors = {&s->selector, 1}, "", "", "", .bfd_profile = "", ""},
+		.bfd = {""},
+		.l2 = {"", .scored_nodes = {names, 1}, &s->score},
+		.bgp = {"", .attrs = {&s->community, 1}},
+		.selector = {{label, 1}, &s->expr, 1},
+		.expr = {"", ""},
+		.range = {""},
+		.l2s = {&s->l2},
+		.bgps = {&s->bgp},
+	};
+}
+
+#define CHECK(object, unchanged, ...)                                                              \
+	do {                                                                                       \
+		const struct field fields[] = {__VA_ARGS__};                                       \
+		FIELDS_CHECK(object, fields, unchanged);                                           \
+	} while (0)
+#define EQUAL config_equal(&a.cfg, &b.cfg)
+
+static void test_config(void **state)
+{
+	const struct config_l2adv *l2 = &(struct config_l2adv){"b"};
+	const struct config_bgpadv *bgp = &(struct config_bgpadv){"b"};
+
+	(void)state;
+#define T struct config
+	CHECK(&b.cfg, EQUAL, SKIP(arena, "storage"), F(backend), SKIP(pools, "below"), F(n_pools),
+	      SKIP(peers, "below"), F(n_peers), SKIP(bfds, "below"), F(n_bfds),
+	      FIELD_TO(T, l2advs, &l2), F(n_l2advs), FIELD_TO(T, bgpadvs, &bgp), F(n_bgpadvs),
+	      STR(bgp_extras), SKIP(spans, "derived"), SKIP(n_spans, "derived"));
+#undef T
+#define T struct config_pool
+	CHECK(&b.pool, EQUAL, STR(name), FIELD_TO(T, labels, {label, 1}),
+	      FIELD_TO(T, ranges, &(struct config_range){"b"}), F(n_ranges),
+	      FIELD_TO(T, avoid, &(struct ip_range){.last = ip_of("::1")}), F(n_avoid),
+	      F(auto_assign), F(avoid_buggy_ips), F(has_allocation), F(priority),
+	      F(restricts_namespaces), NAMES(namespaces), SELECT(service_selectors),
+	      FIELD_TO(T, l2advs, &l2), F(n_l2advs), FIELD_TO(T, bgpadvs, &bgp), F(n_bgpadvs));
+#undef T
+#define T struct config_peer
+	CHECK(&b.peer, EQUAL, STR(name), F(my_asn), F(peer_asn), F(local_asn), STR(dynamic_asn),
+	      IP(address), STR(interface), IP(source_address), IP(router_id), F(port),
+	      F(ttl_security_hops), F(hold_ns), F(keepalive_ns), F(connect_ns),
+	      SELECT(node_selectors), STR(password), STR(secret_name), STR(secret_namespace),
+	      F(password_from_secret), STR(bfd_profile), STR(vrf), F(graceful_restart),
+	      F(ebgp_multihop), F(disable_mp), F(dual_stack));
+#undef T
+#define T struct config_bfd
+	CHECK(&b.bfd, EQUAL, STR(name), F(receive_interval), F(transmit_interval),
+	      F(detect_multiplier), F(echo_interval), F(minimum_ttl), F(echo_mode),
+	      F(passive_mode));
+#undef T
+#define T struct config_l2adv
+	CHECK(&b.l2, EQUAL, STR(name), F(all_interfaces), NAMES(interfaces), NAMES(nodes),
+	      SELECT(service_selectors), NAMES(scored_nodes), FIELD_TO(T, scores, &(int64_t){1}),
+	      F(yield_on_conflict), F(spread_connections));
+#undef T
+#define T struct config_bgpadv
+	CHECK(&b.bgp, EQUAL, STR(name), F(aggregation_length), F(aggregation_length_v6),
+	      FIELD_TO(T, attrs, {0}), F(link_bandwidth), NAMES(nodes), NAMES(peers),
+	      SELECT(service_selectors));
+#undef T
+}
+
+/* Compares copies of the selectors and merged copies of the attributes, so both must be complete.
+ */
+static bool copies_equal(void)
+{
+	_cleanup_(arena_freep) struct arena *arena = arena_new();
+	struct config_peer peer = b.peer;
+	struct config_bgpadv adv = b.bgp;
+	const struct config_bgpadv *advs[] = {&adv};
+	const struct route_attrs *both[] = {&(struct route_attrs){0}, &b.bgp.attrs};
+	const struct route_attrs merged = route_attrs_merge(both, 2, arena);
+	struct config copy = b.cfg;
+
+	peer.node_selectors = copy_selectors(arena, &b.peer.node_selectors);
+	adv.attrs = route_attrs_copy(&merged, arena);
+	assert_ptr_not_equal(adv.attrs.communities, merged.communities);
+	copy.peers = &peer;
+	copy.bgpadvs = advs;
+	assert_true(config_equal(&copy, &b.cfg));
+	return config_equal(&a.cfg, &copy);
+}
+
+static void test_copies(void **state)
+{
+	(void)state;
+#define T struct selector
+	CHECK(&b.selector, copies_equal(), FIELD_TO(T, match_labels, {&label[1], 1}),
+	      SKIP(exprs, "below"), F(n_exprs));
+#undef T
+#define T struct selector_expr
+	CHECK(&b.expr, copies_equal(), STR(key), SKIP(op_text, "parsed into op"), F(op),
+	      NAMES(values));
+#undef T
+#define T struct route_attrs
+	CHECK(&b.bgp.attrs, copies_equal(), SKIP(communities, "below"), F(n_communities),
+	      F(local_pref), F(bandwidth), F(as_path_prepend));
+#undef T
+#define T struct community_value
+	CHECK(&b.community, copies_equal(), F(large), F(v[0]), F(v[1]), F(v[2]));
+#undef T
+}
+
+static void test_view_and_bfd(void **state)
+{
+	struct announce_view view = {0};
+	struct bfd_path path = {0};
+	struct bfd_params params = {0};
+
+	(void)state;
+#define T struct announce_view
+	CHECK(&view, announce_view_equal(&view, &(T){0}), SKIP(arena, "storage"),
+	      SKIP(opt, "constant"), FIELD_TO(T, cfg, &a.cfg), NAMES(eligible), NAMES(interfaces),
+	      F(withdraw), F(node_reason));
+#undef T
+#define T struct bfd_path
+	CHECK(&path, bfd_path_eq(&path, &(T){0}), IP(remote), IP(local), F(ifindex), F(vrf),
+	      F(multihop));
+#undef T
+#define T struct bfd_params
+	CHECK(&params, bfd_params_eq(&params, &(T){0}), F(min_tx), F(min_rx), F(mult), F(passive),
+	      F(echo), F(echo_rx));
+#undef T
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_config),
+		cmocka_unit_test(test_copies),
+		cmocka_unit_test(test_view_and_bfd),
+	};
+
+	sample_init(&a);
+	sample_init(&b);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
