@@ -3,10 +3,10 @@
  */
 #include "metallb/route_attrs.h"
 
-#include <json-c/json.h>
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "metallb/json.h"
 #include "metallb/xalloc.h"
 
 static int number_cmp(uint64_t a, uint64_t b)
@@ -102,16 +102,12 @@ struct route_attrs route_attrs_merge(const struct route_attrs *const *list, size
 
 void route_attrs_add_json(const struct route_attrs *attrs, struct json_object *object)
 {
-	json_object *communities = json_object_new_array();
+	json_object *communities = json_new("[]");
 	char text[COMMUNITY_STR_MAX];
 
-	for (size_t i = 0; i < attrs->n_communities; i++) {
-		community_format(&attrs->communities[i], text);
-		json_object_array_add(communities, json_object_new_string(text));
-	}
-	json_object_object_add(object, "localPref", json_object_new_int64(attrs->local_pref));
+	for (size_t i = 0; i < attrs->n_communities; i++)
+		json_append(communities, "%s", community_format(&attrs->communities[i], text));
+	json_set(object, "{'localPref':%u, 'communities':%p}", attrs->local_pref, communities);
 	if (attrs->as_path_prepend)
-		json_object_object_add(object, "asPathPrepend",
-				       json_object_new_int(attrs->as_path_prepend));
-	json_object_object_add(object, "communities", communities);
+		json_set(object, "{'asPathPrepend':%d}", attrs->as_path_prepend);
 }

@@ -1,11 +1,45 @@
 /*
- * Explains why a connection failed, with troubleshooting hints. No I/O.
+ * Queues session events, and explains why a connection failed, with troubleshooting hints. No I/O.
  */
 #include <errno.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "metallb/xalloc.h"
 #include "speaker/bgp/peer.h"
+
+static void event_add(struct bgp_events *q, enum bgp_event_type type, const char *peer,
+		      const char *fmt, va_list ap)
+{
+	if (q->n == BGP_EVENTS_MAX)
+		return;
+	ARRAY_GROW(q->items, q->n, q->cap);
+	struct bgp_event *ev = &q->items[q->n++];
+
+	ev->type = type;
+	snprintf(ev->peer, sizeof(ev->peer), "%s", peer);
+	vsnprintf(ev->text, sizeof(ev->text), fmt, ap);
+}
+
+void bgp_event_add(struct bgp_events *q, enum bgp_event_type type, const char *peer,
+		   const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	event_add(q, type, peer, fmt, ap);
+	va_end(ap);
+}
+
+void bgp_peer_event(struct bgp_peer *p, enum bgp_event_type type, const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	event_add(&p->shared->events, type, p->cfg.name, fmt, ap);
+	va_end(ap);
+}
 
 static const char *ttl_hint(const struct bgp_peer *p)
 {

@@ -5,7 +5,6 @@
 #include "speaker/bgp/peer.h"
 
 #include <assert.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -96,38 +95,6 @@ struct bgp_peer *bgp_peer_free(struct bgp_peer *p)
 	free(p->drain_reason);
 	free(p);
 	return NULL;
-}
-
-static void event_add(struct bgp_events *q, enum bgp_event_type type, const char *peer,
-		      const char *fmt, va_list ap)
-{
-	if (q->n == BGP_EVENTS_MAX)
-		return;
-	ARRAY_GROW(q->items, q->n, q->cap);
-	struct bgp_event *ev = &q->items[q->n++];
-
-	ev->type = type;
-	snprintf(ev->peer, sizeof(ev->peer), "%s", peer);
-	vsnprintf(ev->text, sizeof(ev->text), fmt, ap);
-}
-
-void bgp_event_add(struct bgp_events *q, enum bgp_event_type type, const char *peer,
-		   const char *fmt, ...)
-{
-	va_list ap;
-
-	va_start(ap, fmt);
-	event_add(q, type, peer, fmt, ap);
-	va_end(ap);
-}
-
-void bgp_peer_event(struct bgp_peer *p, enum bgp_event_type type, const char *fmt, ...)
-{
-	va_list ap;
-
-	va_start(ap, fmt);
-	event_add(&p->shared->events, type, p->cfg.name, fmt, ap);
-	va_end(ap);
 }
 
 void bgp_conn_add(struct bgp_peer *p, struct bgp_conn *c, const struct wr *w)

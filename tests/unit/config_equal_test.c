@@ -4,6 +4,7 @@
  */
 #include "lib/announce/view.h"
 #include "lib/config/build.h"
+#include "metallb/json.h"
 #include "metallb/xalloc.h"
 #include "speaker/bfd/bfd.h"
 #include "tests/unit/fields.h"
@@ -129,6 +130,15 @@ static bool copies_equal(void)
 	return config_equal(&a.cfg, &copy);
 }
 
+static bool same_json(void)
+{
+	_cleanup_(json_putp) json_object *x = json_new("{}"), *y = json_new("{}");
+
+	route_attrs_add_json(&a.bgp.attrs, x);
+	route_attrs_add_json(&b.bgp.attrs, y);
+	return json_object_equal(x, y);
+}
+
 static void test_copies(void **state)
 {
 	(void)state;
@@ -143,6 +153,8 @@ static void test_copies(void **state)
 #define T struct route_attrs
 	CHECK(&b.bgp.attrs, copies_equal(), SKIP(communities, "below"), F(n_communities),
 	      F(local_pref), F(bandwidth), F(as_path_prepend));
+	CHECK(&b.bgp.attrs, same_json(), SKIP(communities, "below"), F(n_communities),
+	      F(local_pref), SKIP(bandwidth, "not configured"), F(as_path_prepend));
 #undef T
 #define T struct community_value
 	CHECK(&b.community, copies_equal(), F(large), F(v[0]), F(v[1]), F(v[2]));
