@@ -368,30 +368,42 @@ static bool is_spread(const struct vip *vip)
 }
 
 /*
+ * Maps the VIP's ports to the group's chain, except for those in the set `added`. The kernel would
+ * reject the whole table if two Services on a shared IP mapped one port to different chains.
+ */
+static void add_ports(struct nft *n, const struct vip *vip, const struct group *g,
+		      struct table *added)
+{
+	for (size_t i = 0; i < vip->service->n_ports; i++) {
+		const struct service_port *port = &vip->service->ports[i];
+		struct set_key key = key_of_port(&vip->ip, port);
+
+		if (port->protocol != SVC_SCTP && !table_set_n(added, key.b, key.len, added))
+			nft_add_element(n, g->f->services,
+					(struct nft_element){key.b, key.len, .chain = g->chain});
+	}
+}
+
+/*
  * Maps the ports of each VIP with spreadConnections to the chain of the VIP's group. Returns the
  * number of VIPs that were skipped because SPREAD_GROUPS_MAX groups already exist.
  */
 static size_t add_vips(struct nft *n, const struct dataplane_view *v)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
-	_cleanup_(table_fini) struct table groups;
+	_cleanup_(table_fini) struct table groups, ports;
 	size_t skipped = 0;
 
 	table_init(&groups);
+	table_init(&ports);
 	for (const struct vip *vip = v->vips; vip < v->vips + v->n_vips; vip++) {
 		if (!is_spread(vip))
 			continue;
 		const struct group *g = group_get(n, v, vip, &groups, a);
 
 		skipped += !g;
-		for (size_t i = 0; g && i < vip->service->n_ports; i++) {
-			struct set_key key = key_of_port(&vip->ip, &vip->service->ports[i]);
-
-			if (vip->service->ports[i].protocol != SVC_SCTP)
-				nft_add_element(
-					n, g->f->services,
-					(struct nft_element){key.b, key.len, .chain = g->chain});
-		}
+		if (g)
+			add_ports(n, vip, g, &ports);
 	}
 	return skipped;
 }
