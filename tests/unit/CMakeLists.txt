@@ -111,3 +111,13 @@ unit_test(operator_options_test operator_options)
 unit_test(programs_test render_core)
 target_link_libraries(programs_test PRIVATE "$<LINK_LIBRARY:WHOLE_ARCHIVE,speaker_program,operator_program>")
 unit_test(cli_vip_test cli_vip_core cli_model_core yaml)
+
+# Tests against the real kernel, in private network namespaces.
+add_library(netns STATIC netns.c wire.c)
+target_link_libraries(netns PUBLIC base_shell PRIVATE warnings PkgConfig::CMOCKA)
+unit_test(dataplane_packets_test netns dataplane_kernel ev PkgConfig::JSONC)
+unit_test(dataplane_kernel_test netns dataplane_kernel PkgConfig::JSONC PkgConfig::MNL)
+unit_test(dataplane_shell_test netns dataplane speaker_options ev PkgConfig::JSONC)
+target_link_options(dataplane_shell_test PRIVATE -Wl,--wrap=clock_now,--wrap=member_list_read)
+set_tests_properties(dataplane_packets_test dataplane_kernel_test dataplane_shell_test
+  PROPERTIES SKIP_RETURN_CODE 77)

@@ -102,6 +102,24 @@ static void test_bypass(void **state)
 	expect_listing("bypass", bypass_build(&b, &f.view, 1));
 }
 
+/* The dead endpoint and the survivors may be in any slice, each with its own target port. */
+static void test_bypass_with_two_slices(void **state)
+{
+	static const char *const dead[] = {"dead"};
+	_cleanup_(fixture_fini) struct fixture f = {.view.dead = {dead, 1}};
+	_cleanup_(bypass_fini) struct bypass b = {0};
+
+	(void)state;
+	fixture_add(&f, "192.0.2.1", WEB, WEB ",'endpoints':[" POD("10.1.0.2", "a") "]");
+	fixture_add(&f, "192.0.2.1", WEB,
+		    "'ports':[{'name':'web','port':81}],'endpoints':[" POD("10.1.0.3", "a") "," POD(
+			    "10.1.0.9", "dead") "]");
+	f.view.n_vips = 1;
+	f.vips[0].slices.n = 2;
+	expect_text(bypass_build(&b, &f.view, 1), true,
+		    "0 : 10.1.0.2 . 80\n\t192.0.2.1 . 6 . 80 . 0x1 : 10.1.0.3 . 81\n");
+}
+
 /* The self-test's sample has the rules of a real bypass. */
 static void test_bypass_sample(void **state)
 {
@@ -213,7 +231,7 @@ int main(void)
 		cmocka_unit_test(test_vips),          cmocka_unit_test(test_bypass),
 		cmocka_unit_test(test_bypass_sample), cmocka_unit_test(test_flows),
 		cmocka_unit_test(test_flood_rate),    cmocka_unit_test(test_reply_timeout),
-		cmocka_unit_test(test_spread),
+		cmocka_unit_test(test_spread),        cmocka_unit_test(test_bypass_with_two_slices),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
