@@ -94,7 +94,8 @@ static bool flag_each(const char *flag, const char *text, struct buf *list,
 
 	for (char *item; (item = strsep(&rest, ","));) {
 		item += strspn(item, " ");
-		item[strcspn(item, " ")] = '\0';
+		for (size_t n = strlen(item); n > 0 && item[n - 1] == ' '; n--)
+			item[n - 1] = '\0';
 		if (!add(list, item, err))
 			return false;
 	}

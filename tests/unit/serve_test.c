@@ -991,6 +991,20 @@ static void test_tls_parse(void **state)
 		{"VersionTLS12", "ECDHE-ECDSA-AES128-GCM-SHA256", "", NULL, NULL,
 		 "--tls-cipher-suites: unknown cipher suite \"ECDHE-ECDSA-AES128-GCM-SHA256\""},
 		{"", "", "23,23", NULL, NULL, "--tls-curve-preferences: 23 is listed twice"},
+		{"", "", " 23 , 24 ", NULL, "P-256:P-384", NULL},
+		{"", "", "23 24", NULL, NULL,
+		 "--tls-curve-preferences: \"23 24\" is not a number; use an IANA group ID, such "
+		 "as "
+		 "29 for X25519"},
+		{"VersionTLS1", "", "", NULL, NULL,
+		 "--tls-min-version: \"VersionTLS1\" must be VersionTLS12 or VersionTLS13"},
+		/* One OpenSSL name is a prefix of the other, and a repeated suite is dropped. */
+		{"VersionTLS12",
+		 "TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256,TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA,"
+		 "TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA",
+		 "", "ECDHE-RSA-AES128-SHA256:ECDHE-RSA-AES128-SHA", NULL, NULL},
+		{"VersionTLS12", "TLS_NONE", "", NULL, NULL,
+		 "--tls-cipher-suites: unknown cipher suite \"TLS_NONE\""},
 		{"", "", "7", NULL, NULL, "--tls-curve-preferences: unknown curve 7"},
 		{"", "", "X25519", NULL, NULL,
 		 "--tls-curve-preferences: \"X25519\" is not a number; use an IANA group ID, such "
