@@ -17,6 +17,7 @@
 #include "lib/kube/client/credfile.h"
 #include "metallb/file.h"
 #include "metallb/xalloc.h"
+#include "tests/unit/fields.h"
 
 static char dir[] = "/tmp/kube_config_test.XXXXXX";
 
@@ -167,12 +168,35 @@ static int remove_dir(void **state)
 	return rmdir(dir);
 }
 
+/* A rotated token can keep its size or its modification time, so each attribute counts. */
+static void test_credential_file_attributes(void **state)
+{
+	const struct field fields[] = {
+		FIELD_SKIPPED(struct credfile, path, "identifies the file"),
+		FIELD(struct credfile, known),
+		FIELD_IGNORED(struct credfile, checked, "only limits the rate"),
+		FIELD(struct credfile, size),
+		FIELD(struct credfile, inode),
+		FIELD(struct credfile, mtime.tv_sec),
+		FIELD(struct credfile, mtime.tv_nsec),
+	};
+	struct credfile f;
+
+	(void)state;
+	credfile_init(&f, write_file("token", "one"));
+	assert_true(credfile_changed(&f, 0, true));
+	FIELDS_CHECK(&f, fields, !credfile_changed(&f, 0, true));
+	assert_int_equal(unlink(f.path), 0);
+	credfile_fini(&f);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(test_precedence, set_up),
 		cmocka_unit_test_setup(test_files_that_cannot_be_read, set_up),
 		cmocka_unit_test_setup(test_credential_file, set_up),
+		cmocka_unit_test(test_credential_file_attributes),
 	};
 
 	return cmocka_run_group_tests(tests, make_dir, remove_dir);

@@ -503,6 +503,102 @@ static void test_durations_are_checked(void **state)
 	}
 }
 
+/* Other candidates count from the write, so the leader must not count from the response. */
+static void test_slow_renewal(void **state)
+{
+	struct server s = {0};
+	struct kube_elect *e = candidate("one");
+	struct json_object *response;
+	const char *body;
+
+	(void)state;
+	settle(e, &s, 0);
+	kube_elect_tick(e, 2 * SEC);
+	assert_int_equal(kube_elect_output(e, 2 * SEC, 0, &body), KUBE_ELECT_UPDATE);
+	assert_int_equal(server_handle(&s, KUBE_ELECT_UPDATE, body, &response), 200);
+	kube_elect_recv(e, 6 * SEC, 200, response);
+	assert_true(kube_elect_is_held(e, 12 * SEC - 1));
+	assert_false(kube_elect_is_held(e, 12 * SEC));
+	kube_elect_free(e);
+	json_object_put(s.lease);
+}
+
+/* Returns whether "one" takes a Lease that it has seen unchanged for `age`. */
+static bool takes_over(const char *holder, int duration_s, usec_t age)
+{
+	_cleanup_(buf_fini) struct buf text = {0};
+
+	buf_json(&text,
+		 "{'metadata':{'resourceVersion':'1'},"
+		 "'spec':{'holderIdentity':%s,'leaseDurationSeconds':%d}}",
+		 holder, duration_s);
+	struct server s = {kube_json_parse(text.data, text.len), 1};
+	struct kube_elect *e = candidate("one");
+
+	settle(e, &s, SEC);
+	kube_elect_notify_released(e, SEC + age, NULL);
+	settle(e, &s, SEC + age);
+	bool leader = kube_elect_is_leader(e);
+
+	kube_elect_free(e);
+	json_object_put(s.lease);
+	return leader;
+}
+
+/* The holder's duration applies if it is plausible. Otherwise, our own 15 seconds apply. */
+static void test_expiry_boundaries(void **state)
+{
+	static const int cases[][2] = {{0, 15}, {1, 1}, {40, 40}, {3600, 3600}, {3601, 15}};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		assert_false(takes_over("two", cases[i][0], cases[i][1] * SEC - 1));
+		assert_true(takes_over("two", cases[i][0], cases[i][1] * SEC));
+	}
+}
+
+static void test_names_that_share_a_prefix(void **state)
+{
+	(void)state;
+	assert_true(takes_over("one", 15, 0));
+	assert_false(takes_over("on", 15, 0));
+	assert_false(takes_over("one-2", 15, 0));
+}
+
+static void test_limits_of_the_spec(void **state)
+{
+	static const struct {
+		usec_t duration, renew, retry;
+		size_t identity_len;
+		bool valid;
+	} cases[] = {
+		{15 * SEC, 15 * SEC - 1, SEC, 1, true},
+		{15 * SEC, 6 * SEC + 1, 5 * SEC, 1, true},
+		{15 * SEC, 6 * SEC, 5 * SEC, 1, false},
+		{15 * SEC + 1, 10 * SEC, SEC, 1, false},
+		{3600 * SEC, 10 * SEC, 1, KUBE_ELECT_IDENTITY_MAX, true},
+		{3601 * SEC, 10 * SEC, SEC, 1, false},
+		{15 * SEC, 10 * SEC, SEC, 0, false},
+		{15 * SEC, 10 * SEC, SEC, KUBE_ELECT_IDENTITY_MAX + 1, false},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		char identity[KUBE_ELECT_IDENTITY_MAX + 2] = "";
+		struct kube_elect_spec spec = {.ns = "n",
+					       .name = "l",
+					       .identity =
+						       memset(identity, 'i', cases[i].identity_len),
+					       .duration = cases[i].duration,
+					       .renew = cases[i].renew,
+					       .retry = cases[i].retry};
+		struct kube_elect *e = kube_elect_new(&spec, &no_jitter, NULL);
+
+		assert_int_equal(e != NULL, cases[i].valid);
+		kube_elect_free(e);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -521,6 +617,10 @@ int main(void)
 		cmocka_unit_test(test_malformed_leases),
 		cmocka_unit_test(test_unknown_fields_are_preserved),
 		cmocka_unit_test(test_durations_are_checked),
+		cmocka_unit_test(test_slow_renewal),
+		cmocka_unit_test(test_expiry_boundaries),
+		cmocka_unit_test(test_names_that_share_a_prefix),
+		cmocka_unit_test(test_limits_of_the_spec),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -61,6 +61,19 @@ static void selectors_match(void **state)
 		{EXPR("c", "Exists", "[]"), false, "c"},
 		{EXPR("a", "DoesNotExist", "[]"), false, "!a"},
 		{EXPR("c", "DoesNotExist", "[]"), true, "!c"},
+		/* Keys and values match in full, not by prefix. */
+		{"{\"matchLabels\":{\"a\":\"\"}}", false, "a="},
+		{"{\"matchLabels\":{\"a\":\"11\"}}", false, "a=11"},
+		{"{\"matchLabels\":{\"aa\":\"1\"}}", false, "aa=1"},
+		{EXPR("a", "In", "[\"\",\"11\"]"), false, "a in (,11)"},
+		{EXPR("a", "NotIn", "[\"\",\"11\"]"), true, "a notin (,11)"},
+		{EXPR("aa", "Exists", "[]"), false, "aa"},
+		/* One failed requirement is enough, wherever it is. */
+		{"{\"matchLabels\":{\"a\":\"1\",\"b\":\"1\"}}", false, "a=1,b=1"},
+		{"{\"matchLabels\":{\"a\":\"2\",\"b\":\"2\"}}", false, "a=2,b=2"},
+		{"{\"matchExpressions\":[{\"key\":\"a\",\"operator\":\"Exists\"},"
+		 "{\"key\":\"c\",\"operator\":\"Exists\"}]}",
+		 false, "a,c"},
 		{"{\"matchLabels\":{\"b\":\"2\"},\"matchExpressions\":[{\"key\":\"a\","
 		 "\"operator\":\"Exists\"},{\"key\":\"b\",\"operator\":\"Exists\"}]}",
 		 true, "a,b=2,b"},
@@ -138,12 +151,41 @@ static void lengths_of_keys_and_values(void **state)
 		     label_check_subdomain(".a", 2) || label_check_subdomain("a.", 2));
 }
 
+#define HIT  EXPR("a", "Exists", "[]")
+#define MISS EXPR("c", "Exists", "[]")
+
+static void selector_lists_match_any(void **state)
+{
+	static const struct {
+		const char *selectors;
+		bool match;
+	} cases[] = {
+		{"", false},
+		{HIT, true},
+		{MISS, false},
+		{HIT "," MISS, true},
+		{MISS "," HIT, true},
+		{MISS "," MISS, false},
+		{EXPR("a", "Unknown", "[]"), false},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct l2advertisement *adv = load(cases[i].selectors, LABELS);
+
+		assert_int_equal(selectors_match_any(&adv->node_selectors, &adv->obj.meta.labels),
+				 cases[i].match);
+		api_object_free(&adv->obj);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(selectors_match),
 		cmocka_unit_test(invalid_selectors_are_rejected),
 		cmocka_unit_test(lengths_of_keys_and_values),
+		cmocka_unit_test(selector_lists_match_any),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
