@@ -10,8 +10,9 @@ target_link_libraries(serve PUBLIC serve_scheduler base_shell PRIVATE PkgConfig:
 add_library(x509 STATIC x509.c)
 target_link_libraries(x509 PUBLIC base PkgConfig::CRYPTO)
 
-add_library(authcache STATIC authcache.c)
-target_link_libraries(authcache PUBLIC base PkgConfig::CRYPTO)
+# Access control for /metrics. No I/O.
+add_library(metrics_auth_core STATIC authcache.c metrics_auth.c)
+target_link_libraries(metrics_auth_core PUBLIC kube_core PkgConfig::CRYPTO)
 
 add_library(serve_metrics STATIC metrics.c certdir.c)
-target_link_libraries(serve_metrics PUBLIC serve authcache x509 kube PRIVATE PkgConfig::JSONC ev)
+target_link_libraries(serve_metrics PUBLIC serve metrics_auth_core x509 kube PRIVATE PkgConfig::JSONC ev)

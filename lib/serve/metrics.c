@@ -1,13 +1,10 @@
 /*
- * The metrics endpoint. Delegates access control to the API server with TokenReview and
- * SubjectAccessReview, and fails closed with 503 if a review cannot be completed.
+ * The metrics endpoint. Sends the reviews that metrics_auth.h asks for to the API server.
  */
 #include <ev.h>
-#include <json-c/json.h>
 #include <string.h>
-#include <strings.h>
 
-#include "authcache.h"
+#include "lib/serve/metrics_auth.h"
 #include "metallb/kube_client.h"
 #include "metallb/list.h"
 #include "metallb/log.h"
@@ -17,7 +14,6 @@
 #include "metallb/xalloc.h"
 
 #define CONNECTIONS_MAX  32
-#define REVIEWS_MAX      16 /* maximum number of tokens being verified at once */
 #define SELF_SIGNED_DAYS 365
 #define RENEW            (30 * 24 * 3600 * USEC_PER_SEC)
 #define CONTENT_TYPE     "text/plain; version=0.0.4; charset=utf-8"
@@ -35,9 +31,8 @@ struct serve_metrics {
 	struct kube_client *kube;
 	void (*refresh)(void *user);
 	void *user;
-	struct authcache cache;
+	struct metrics_auth auth;
 	struct list reviews; /* struct review */
-	size_t n_reviews;
 	struct serve_route route;
 };
 
@@ -47,7 +42,7 @@ struct review {
 	struct serve_metrics *metrics;
 	struct serve_request *request;
 	struct kube_call *call;
-	uint8_t hash[AUTHCACHE_HASH];
+	struct metrics_review token;
 };
 
 static void respond(struct serve_metrics *m, struct serve_request *r, int status)
@@ -76,129 +71,67 @@ static void respond(struct serve_metrics *m, struct serve_request *r, int status
 static void review_free(struct review *a)
 {
 	list_del(&a->link);
-	a->metrics->n_reviews--;
 	free(a);
 }
 
-/* Caches the HTTP status and replies. Status 0 means that the review failed and is not cached. */
 static void review_end(struct review *a, int status)
 {
-	if (status)
-		authcache_add(&a->metrics->cache, a->hash, status, clock_now());
 	respond(a->metrics, a->request, status);
 	review_free(a);
 }
 
-static bool json_true(struct json_object *o, const char *name)
+/* Returns the API server's reply, or logs `failure` and returns NULL. */
+static struct json_object *reply_of(const struct kube_result *result, const char *failure)
 {
-	struct json_object *v = kube_json_get(o, name);
-
-	return json_object_is_type(v, json_type_boolean) && json_object_get_boolean(v);
+	if (result->ok)
+		return result->body;
+	log_limited(LOG_WARN, failure, "error", result->message, NULL);
+	return NULL;
 }
 
 static void on_access(void *user, const struct kube_result *result)
 {
 	struct review *a = user;
+	struct json_object *reply = reply_of(result, "metrics: SubjectAccessReview failed");
 
-	a->call = NULL;
-	if (!result->ok) {
-		log_limited(LOG_WARN, "metrics: SubjectAccessReview failed", "error",
-			    result->message, NULL);
-		review_end(a, 0);
-		return;
-	}
-	review_end(a, json_true(kube_json_get(result->body, "status"), "allowed") ? 200 : 403);
-}
-
-/* Returns a SubjectAccessReview for the TokenReview's user as JSON. The caller frees the string. */
-static char *access_review(struct json_object *user)
-{
-	static const char *const fields[][2] = {
-		{"username", "user"}, {"groups", "groups"}, {"uid", "uid"}, {"extra", "extra"}};
-	struct json_object *spec = json_object_new_object();
-	struct json_object *attributes = json_object_new_object();
-	struct json_object *root = json_object_new_object();
-
-	for (size_t i = 0; i < ARRAY_SIZE(fields); i++) {
-		struct json_object *v = kube_json_get(user, fields[i][0]);
-
-		if (v)
-			json_object_object_add(spec, fields[i][1], json_object_get(v));
-	}
-	json_object_object_add(attributes, "path", json_object_new_string("/metrics"));
-	json_object_object_add(attributes, "verb", json_object_new_string("get"));
-	json_object_object_add(spec, "nonResourceAttributes", attributes);
-	json_object_object_add(root, "apiVersion",
-			       json_object_new_string("authorization.k8s.io/v1"));
-	json_object_object_add(root, "kind", json_object_new_string("SubjectAccessReview"));
-	json_object_object_add(root, "spec", spec);
-	char *text = xstrdup(json_object_to_json_string_ext(root, JSON_C_TO_STRING_PLAIN));
-
-	json_object_put(root);
-	return text;
+	review_end(a,
+		   metrics_auth_access_reviewed(&a->metrics->auth, &a->token, reply, clock_now()));
 }
 
 static void on_token(void *user, const struct kube_result *result)
 {
-	struct review *a = user;
-	struct json_object *status = kube_json_get(result->body, "status");
-
-	a->call = NULL;
-	if (!result->ok) {
-		log_limited(LOG_WARN, "metrics: TokenReview failed", "error", result->message,
-			    NULL);
-		review_end(a, 0);
-		return;
-	}
-	if (!json_true(status, "authenticated")) {
-		review_end(a, 401);
-		return;
-	}
-	_cleanup_free_ char *body = access_review(kube_json_get(status, "user"));
-	struct kube_ref ref = {.resource = &accessreviews};
-
-	a->call = kube_client_create(a->metrics->kube, &ref, body, on_access, a);
-}
-
-static void review_start(struct serve_metrics *m, struct serve_request *r, const char *token,
-			 const uint8_t hash[AUTHCACHE_HASH])
-{
 	_cleanup_(buf_fini) struct buf body = {0};
-	struct review *a = xcalloc(1, sizeof(*a));
-	struct kube_ref ref = {.resource = &tokenreviews};
+	struct review *a = user;
+	struct kube_ref ref = {.resource = &accessreviews};
+	struct json_object *reply = reply_of(result, "metrics: TokenReview failed");
+	int status = metrics_auth_token_reviewed(&a->metrics->auth, &a->token, reply, clock_now(),
+						 &body);
 
-	a->metrics = m;
-	a->request = r;
-	memcpy(a->hash, hash, AUTHCACHE_HASH);
-	list_add_tail(&m->reviews, &a->link);
-	m->n_reviews++;
-	buf_add_str(&body, "{\"apiVersion\":\"authentication.k8s.io/v1\",\"kind\":\"TokenReview\","
-			   "\"spec\":{\"token\":");
-	buf_add_json_str(&body, token, strlen(token));
-	buf_add_str(&body, "}}");
-	a->call = kube_client_create(m->kube, &ref, buf_str(&body), on_token, a);
-	explicit_bzero(body.data, body.len);
+	if (status == METRICS_AUTH_PENDING)
+		a->call = kube_client_create(a->metrics->kube, &ref, buf_str(&body), on_access, a);
+	else
+		review_end(a, status);
 }
 
 static void on_metrics(struct serve_request *r, void *user)
 {
-	static const char scheme[] = "Bearer ";
+	_cleanup_(buf_fini) struct buf body = {0};
 	struct serve_metrics *m = user;
-	const char *auth = serve_request_authorization(r);
-	uint8_t hash[AUTHCACHE_HASH];
-	int status;
+	struct kube_ref ref = {.resource = &tokenreviews};
+	struct metrics_review token;
+	int status = metrics_auth_begin(&m->auth, serve_request_authorization(r), clock_now(),
+					&token, &body);
 
-	if (strncasecmp(auth, scheme, sizeof(scheme) - 1) != 0 || !auth[sizeof(scheme) - 1]) {
-		respond(m, r, 401);
+	if (status != METRICS_AUTH_PENDING) {
+		respond(m, r, status);
 		return;
 	}
-	auth += sizeof(scheme) - 1;
-	authcache_hash(auth, hash);
-	status = authcache_find(&m->cache, hash, clock_now());
-	if (status || m->n_reviews >= REVIEWS_MAX)
-		respond(m, r, status);
-	else
-		review_start(m, r, auth, hash);
+	struct review *a = xcalloc(1, sizeof(*a));
+
+	*a = (struct review){.metrics = m, .request = r, .token = token};
+	list_add_tail(&m->reviews, &a->link);
+	a->call = kube_client_create(m->kube, &ref, buf_str(&body), on_token, a);
+	explicit_bzero(body.data, body.len);
 }
 
 static bool use_self_signed(struct serve *s, struct err *err)
