@@ -95,7 +95,8 @@ static bool info_differs(const struct nl_event *a, const struct nl_event *b)
 {
 	return strcmp(a->name, b->name) != 0 || a->flags != b->flags || a->master != b->master ||
 	       a->has_mac != b->has_mac || memcmp(a->mac, b->mac, sizeof(a->mac)) != 0 ||
-	       a->link_type != b->link_type || a->parent != b->parent || a->in_vrf != b->in_vrf;
+	       a->link_type != b->link_type || a->parent != b->parent || a->in_vrf != b->in_vrf ||
+	       a->shares_segment != b->shares_segment;
 }
 
 /* Records a failover on a link and on all links above it, such as a bridge on a VLAN on a bond. */

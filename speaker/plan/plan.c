@@ -13,6 +13,7 @@
 #include "metallb/keys.h"
 #include "metallb/xalloc.h"
 #include "speaker/health/report.h"
+#include "speaker/plan/changes.h"
 #include "speaker/plan/label_keys.h"
 #include "speaker/plan/node_detail.h"
 #include "speaker/plan/node_health.h"
@@ -424,23 +425,6 @@ usec_t plan_deadline(const struct plan *p)
 
 /* ---- inputs ---- */
 
-/* Reports whether a Node update affects the plan. Kubelet heartbeats, for example, do not. */
-static bool node_changed(const struct node *before, const struct node *after)
-{
-	return !before || !after || before->ready != after->ready ||
-	       before->network_unavailable != after->network_unavailable ||
-	       !strs_equal(&before->addresses, &after->addresses) ||
-	       !labels_equal(&before->obj.meta.labels, &after->obj.meta.labels);
-}
-
-static bool pod_changed(const struct pod *before, const struct pod *after)
-{
-	return !before || !after || before->ready != after->ready ||
-	       strcmp(before->pod_ip, after->pod_ip) != 0 ||
-	       before->obj.meta.deleting != after->obj.meta.deleting ||
-	       strcmp(before->node_name, after->node_name) != 0;
-}
-
 /*
  * Enqueues the Services to which an EndpointSlice belonged before and after a change. Returns false
  * if neither Service is cached.
@@ -515,15 +499,6 @@ static bool status_changed(struct plan *p, const struct api_object *before,
 	return l2;
 }
 
-/* Reports whether an object's spec or labels may have changed. Ignores status-only updates. */
-static bool spec_changed(const struct api_object *before, const struct api_object *after)
-{
-	return !before || !after || after->meta.generation == 0 ||
-	       before->meta.generation != after->meta.generation ||
-	       strcmp(before->meta.uid, after->meta.uid) != 0 ||
-	       !labels_equal(&before->meta.labels, &after->meta.labels);
-}
-
 static bool handle_change(struct plan *p, enum api_kind kind, const char *key, const void *before,
 			  const void *after)
 {
@@ -539,13 +514,13 @@ static bool handle_change(struct plan *p, enum api_kind kind, const char *key, c
 		node_health_cache_changed(&p->nodes, kind, before, after);
 		return enqueue_services_of(p, before, after);
 	case API_NODE:
-		if (!node_changed(before, after))
+		if (!changes_affect_node(before, after))
 			return false;
 		p->config_dirty = p->view_dirty = true;
 		p->all_dirty |= after && !((const struct node *)after)->ready;
 		return true;
 	case API_POD:
-		if (!pod_changed(before, after))
+		if (!changes_affect_pod(before, after))
 			return false;
 		p->pods_dirty = p->view_dirty = true;
 		return true;
@@ -555,7 +530,7 @@ static bool handle_change(struct plan *p, enum api_kind kind, const char *key, c
 	case API_SERVICEBGPSTATUS:
 		return status_changed(p, before, after);
 	default:
-		if (!spec_changed(before, after))
+		if (!changes_affect_spec(before, after))
 			return false;
 		p->config_dirty = true;
 		return true;

@@ -136,7 +136,8 @@ static bool l2_ip_same(const struct announce_l2_ip *a, const struct announce_l2_
 	       a->all_interfaces == b->all_interfaces &&
 	       strs_equal(&a->interfaces, &b->interfaces) && node_same(a->winner, b->winner) &&
 	       node_same(a->best, b->best) && a->proxied == b->proxied &&
-	       a->n_candidates == b->n_candidates && shares_same(a, b);
+	       a->n_candidates == b->n_candidates && a->is_candidate == b->is_candidate &&
+	       shares_same(a, b);
 }
 
 bool record_same_l2(const struct announce_decision *a, const struct announce_decision *b)

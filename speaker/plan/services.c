@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-#include "metallb/keys.h"
 #include "metallb/xalloc.h"
+#include "speaker/plan/changes.h"
 #include "speaker/plan/record.h"
 #include "speaker/plan/vips.h"
 
@@ -509,35 +509,19 @@ void services_changed(struct services *s, const char *key, usec_t now)
 	kube_queue_add(s->p->services, key);
 }
 
-static bool same_forwarding(const struct service *a, const struct service *b)
-{
-	if (a->n_ports != b->n_ports || strcmp(a->obj.meta.uid, b->obj.meta.uid) != 0)
-		return false;
-	for (size_t i = 0; i < a->n_ports; i++)
-		if (a->ports[i].port != b->ports[i].port ||
-		    a->ports[i].protocol != b->ports[i].protocol)
-			return false;
-	return strs_equal(&a->ingress, &b->ingress) &&
-	       strcmp(a->external_traffic_policy, b->external_traffic_policy) == 0;
-}
-
 void services_updated(struct services *s, const char *key, const struct service *before,
 		      const struct service *after, usec_t now)
 {
-	const char *old = labels_get(&before->obj.meta.annotations, ANNOTATION_REELECT);
-	const char *new = labels_get(&after->obj.meta.annotations, ANNOTATION_REELECT);
 	const struct record *r = table_find(&s->p->records, key);
 
-	if (same_forwarding(before, after))
-		kube_queue_add(s->p->services, key);
-	else
+	if (changes_affect_forwarding(before, after))
 		services_changed(s, key, now);
-	if (!r || !new || (old && strcmp(old, new) == 0))
-		return;
-	for (size_t i = 0; i < r->d.l2.n_ips; i++) {
+	else
+		kube_queue_add(s->p->services, key);
+	for (size_t i = 0; r && i < r->d.l2.n_ips; i++) {
 		const char *primary = vips_services(s->p->vips, &r->d.ips[i]).items[0];
 
-		if (strncmp(primary, key, strcspn(key, "/") + 1) == 0)
+		if (changes_request_reelection(before, after, primary))
 			vips_reelect(s->p->vips, &r->d.ips[i]);
 	}
 }

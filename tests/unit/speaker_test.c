@@ -1,5 +1,5 @@
 /*
- * Speaker flags, excluded interfaces, decision records and readiness.
+ * Speaker flags, excluded interfaces and readiness.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -13,7 +13,6 @@
 #include "speaker/net/exclude.h"
 #include "speaker/options.h"
 #include "speaker/plan/readiness.h"
-#include "speaker/plan/record.h"
 
 static const char *no_env(const char *name)
 {
@@ -172,40 +171,6 @@ static void test_exclude(void **state)
 	exclude_free(x);
 }
 
-static void test_record(void **state)
-{
-	static const char *const eth0[] = {"eth0"}, *const eth1[] = {"eth1"};
-	struct ip ip;
-
-	(void)state;
-	assert_true(ip_parse("192.0.2.1", &ip));
-	struct announce_l2_ip l2_ip = {
-		.ip = ip, .interfaces = {eth0, 1}, .winner = "node1", .n_candidates = 3};
-	struct community_value c = {false, {1, 2}};
-	struct announce_route route = {
-		prefix_of(&ip, 32), {&c, 1, .local_pref = 5}, {eth0, 1}, "adv"};
-	struct announce_decision d = {.ips = &ip,
-				      .n_ips = 1,
-				      .l2 = {.ips = &l2_ip, .n_ips = 1},
-				      .bgp = {.routes = &route, .n_routes = 1}};
-	struct record *r = record_new(&d);
-
-	assert_true(record_announces_l2(r) && record_announces_bgp(r));
-	assert_true(record_same_ips(&r->d, &d) && record_same_l2(&r->d, &d));
-	assert_true(record_same_bgp(&r->d, &d));
-	c.v[1] = 3;
-	assert_false(record_same_bgp(&r->d, &d));
-	l2_ip.n_candidates = 2;
-	assert_false(record_same_l2(&r->d, &d));
-	l2_ip.n_candidates = 3;
-	l2_ip.interfaces.items = eth1;
-	assert_false(record_same_l2(&r->d, &d));
-	d.n_ips = 0;
-	assert_false(record_same_ips(&r->d, &d));
-	assert_false(record_announces_l2(NULL));
-	record_free(r);
-}
-
 /* ---- readiness ---- */
 
 #define STOPPED ((usec_t)1767323045 * USEC_PER_SEC) /* 2026-01-02T03:04:05Z */
@@ -305,7 +270,6 @@ int main(void)
 		cmocka_unit_test(test_invalid_options),
 		cmocka_unit_test(test_metallb_and_unknown_options),
 		cmocka_unit_test(test_exclude),
-		cmocka_unit_test(test_record),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

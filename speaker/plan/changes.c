@@ -1,0 +1,55 @@
+#include "speaker/plan/changes.h"
+
+#include <string.h>
+
+#include "metallb/keys.h"
+
+bool changes_affect_node(const struct node *before, const struct node *after)
+{
+	return !before || !after || before->ready != after->ready ||
+	       before->network_unavailable != after->network_unavailable ||
+	       !strs_equal(&before->addresses, &after->addresses) ||
+	       !labels_equal(&before->obj.meta.labels, &after->obj.meta.labels);
+}
+
+bool changes_affect_pod(const struct pod *before, const struct pod *after)
+{
+	return !before || !after || before->ready != after->ready ||
+	       before->heartbeats != after->heartbeats ||
+	       strcmp(before->pod_ip, after->pod_ip) != 0 ||
+	       before->obj.meta.deleting != after->obj.meta.deleting ||
+	       strcmp(before->node_name, after->node_name) != 0;
+}
+
+bool changes_affect_spec(const struct api_object *before, const struct api_object *after)
+{
+	return !before || !after || after->meta.generation == 0 ||
+	       before->meta.generation != after->meta.generation ||
+	       strcmp(before->meta.uid, after->meta.uid) != 0 ||
+	       !labels_equal(&before->meta.labels, &after->meta.labels);
+}
+
+bool changes_affect_forwarding(const struct service *before, const struct service *after)
+{
+	if (before->n_ports != after->n_ports ||
+	    strcmp(before->obj.meta.uid, after->obj.meta.uid) != 0)
+		return true;
+	for (size_t i = 0; i < before->n_ports; i++)
+		if (before->ports[i].port != after->ports[i].port ||
+		    before->ports[i].protocol != after->ports[i].protocol)
+			return true;
+	return !strs_equal(&before->ingress, &after->ingress) ||
+	       strcmp(before->external_traffic_policy, after->external_traffic_policy) != 0;
+}
+
+bool changes_request_reelection(const struct service *before, const struct service *after,
+				const char *primary)
+{
+	const char *old = labels_get(&before->obj.meta.annotations, ANNOTATION_REELECT);
+	const char *new = labels_get(&after->obj.meta.annotations, ANNOTATION_REELECT);
+	size_t len = strlen(after->obj.meta.namespace);
+
+	if (!new || (old && strcmp(old, new) == 0))
+		return false;
+	return strncmp(primary, after->obj.meta.namespace, len) == 0 && primary[len] == '/';
+}
