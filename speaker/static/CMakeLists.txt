@@ -1,6 +1,7 @@
 # The static mode: a VIP for the API server. static_core does no I/O.
-add_library(static_core STATIC api_health.c plan.c status.c vip.c)
-target_link_libraries(static_core PUBLIC bgp_core layer2_core owner_core static_config cache_core)
+add_library(static_core STATIC api_health.c kernel_rules.c plan.c readyz_check.c status.c supervisor.c vip.c)
+target_link_libraries(static_core PUBLIC bgp_core layer2_core owner_core static_config cache_core
+  PkgConfig::MNL)
 
 add_library(static_io STATIC forward.c kernel.c readyz.c server.c static.c)
 target_link_libraries(static_io PUBLIC static_core PRIVATE speaker_program)

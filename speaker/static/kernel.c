@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include <linux/inet_diag.h>
-#include <linux/rtnetlink.h>
 #include <linux/sock_diag.h>
 
 #include "metallb/sockaddr.h"
@@ -16,20 +15,7 @@
 #include "speaker/dataplane/nfnetlink.h"
 #include "speaker/health/tcp.h"
 #include "speaker/net/netlink_request.h"
-
-#define LOOPBACK_IFINDEX 1
-#define REQUEST_MAX      256
-
-static const struct ip loopback = {IP_V4, {127, 0, 0, 1}};
-
-static struct nlmsghdr *request_begin(void *buf, uint16_t type, uint16_t flags)
-{
-	struct nlmsghdr *head = mnl_nlmsg_put_header(buf);
-
-	head->nlmsg_type = type;
-	head->nlmsg_flags = NLM_F_REQUEST | flags;
-	return head;
-}
+#include "speaker/static/kernel_rules.h"
 
 /* ---- the lease ---- */
 
@@ -41,77 +27,23 @@ bool kernel_is_local(const struct ip *ip)
 	       route.ifindex == LOOPBACK_IFINDEX;
 }
 
-/*
- * IPv4 routes cannot expire, but addresses can. "127.0.0.1 peer VIP" on the loopback interface
- * creates a local route for the VIP without making the VIP an address of this node.
- */
-static void address_put(struct nlmsghdr *head, const struct ip *vip, uint32_t seconds)
-{
-	struct ifaddrmsg *msg = mnl_nlmsg_put_extra_header(head, sizeof(*msg));
-	struct ifa_cacheinfo lifetime = {.ifa_prefered = seconds, .ifa_valid = seconds};
-
-	*msg = (struct ifaddrmsg){.ifa_family = AF_INET,
-				  .ifa_prefixlen = 32,
-				  .ifa_scope = RT_SCOPE_HOST,
-				  .ifa_index = LOOPBACK_IFINDEX};
-	mnl_attr_put(head, IFA_LOCAL, 4, loopback.b);
-	mnl_attr_put(head, IFA_ADDRESS, 4, vip->b);
-	if (seconds)
-		mnl_attr_put(head, IFA_CACHEINFO, sizeof(lifetime), &lifetime);
-}
-
-static void route_put(struct nlmsghdr *head, const struct ip *vip, uint8_t table, uint32_t seconds)
-{
-	struct rtmsg *msg = mnl_nlmsg_put_extra_header(head, sizeof(*msg));
-
-	*msg = (struct rtmsg){.rtm_family = AF_INET6,
-			      .rtm_dst_len = 128,
-			      .rtm_table = table,
-			      .rtm_protocol = RTPROT_STATIC,
-			      .rtm_type = RTN_LOCAL};
-	mnl_attr_put(head, RTA_DST, sizeof(vip->b), vip->b);
-	mnl_attr_put_u32(head, RTA_OIF, LOOPBACK_IFINDEX);
-	if (seconds)
-		mnl_attr_put_u32(head, RTA_EXPIRES, seconds);
-}
-
-/*
- * Adds or renews the VIP's lease: a local route that expires after `seconds`. If `seconds` is 0,
- * deletes the route. The routing table `table` applies only to IPv6.
- */
-static int lease_send(const struct ip *vip, uint8_t table, uint32_t seconds)
-{
-	_Alignas(struct nlmsghdr) uint8_t buf[REQUEST_MAX] = {0};
-	uint16_t flags = seconds ? NLM_F_CREATE | NLM_F_REPLACE : 0;
-
-	if (vip->family == IP_V4)
-		address_put(request_begin(buf, seconds ? RTM_NEWADDR : RTM_DELADDR, flags), vip,
-			    seconds);
-	else
-		route_put(request_begin(buf, seconds ? RTM_NEWROUTE : RTM_DELROUTE, flags), vip,
-			  table, seconds);
-	return netlink_exchange(NETLINK_ROUTE, (const void *)buf, NULL, NULL);
-}
-
 int kernel_lease(const struct ip *vip, usec_t lifetime)
 {
-	uint32_t seconds = (uint32_t)(lifetime / USEC_PER_SEC);
-	bool invalidate = vip->family == IP_V6 && !kernel_is_local(vip);
-	int r = lease_send(vip, RT_TABLE_LOCAL, seconds);
+	struct kernel_request requests[LEASE_REQUESTS_MAX];
+	size_t n = kernel_lease_requests(vip, lifetime, kernel_is_local(vip), requests);
+	int r = 0;
 
-	if (r < 0 || !invalidate)
-		return r;
-	/*
-	 * IPv6 sockets keep their cached route to the previous owner until the routing table with
-	 * that route changes. Add and delete a route in the main table to force a new lookup.
-	 */
-	r = lease_send(vip, RT_TABLE_MAIN, seconds);
-	return r < 0 ? r : lease_send(vip, RT_TABLE_MAIN, 0);
+	for (size_t i = 0; i < n && r >= 0; i++)
+		r = netlink_exchange(NETLINK_ROUTE, (const void *)requests[i].data, NULL, NULL);
+	return r;
 }
 
 int kernel_release(const struct ip *vip)
 {
-	int r = lease_send(vip, RT_TABLE_LOCAL, 0);
+	struct kernel_request request;
+
+	kernel_release_request(vip, &request);
+	int r = netlink_exchange(NETLINK_ROUTE, (const void *)request.data, NULL, NULL);
 
 	return r == -EADDRNOTAVAIL || r == -ESRCH ? 0 : r;
 }
@@ -131,10 +63,12 @@ struct scan {
 static int diag_send(uint16_t type, uint8_t family, const struct inet_diag_sockid *id,
 		     nfnetlink_fn *each, void *user)
 {
-	_Alignas(struct nlmsghdr) uint8_t buf[REQUEST_MAX] = {0};
-	struct nlmsghdr *head = request_begin(buf, type, each ? NLM_F_DUMP : 0);
+	struct kernel_request buf = {0};
+	struct nlmsghdr *head = mnl_nlmsg_put_header(buf.data);
 	struct inet_diag_req_v2 *request = mnl_nlmsg_put_extra_header(head, sizeof(*request));
 
+	head->nlmsg_type = type;
+	head->nlmsg_flags = NLM_F_REQUEST | (each ? NLM_F_DUMP : 0);
 	*request = (struct inet_diag_req_v2){.sdiag_family = family,
 					     .sdiag_protocol = IPPROTO_TCP,
 					     .idiag_states =
@@ -157,10 +91,8 @@ static int on_socket(const struct nlmsghdr *head, void *user)
 		return MNL_CB_OK;
 	struct ip local = socket_ip(socket, socket->id.idiag_src),
 		  remote = socket_ip(socket, socket->id.idiag_dst);
-	bool accepted = ip_eq(&local, scan->vip);
 
-	if (scan->local_clients ? accepted || ip_eq(&remote, scan->vip)
-				: accepted && !ip_eq(&remote, &loopback))
+	if (kernel_socket_matches(scan->vip, &local, &remote, scan->local_clients))
 		scan->visit(scan, socket);
 	return MNL_CB_OK;
 }

@@ -5,12 +5,11 @@
 #include "metallb/xalloc.h"
 #include "speaker/status/speaker_metrics.h"
 
-enum { OWNER, TAKEOVERS, MEMBER_STATE, API_SERVER_STATE, PROBLEMS, FAMILIES };
-
+/* In the order of enum static_metric. */
 static const struct {
 	enum metric_type type;
 	const char *name, *help, *labels[3];
-} families[FAMILIES] = {
+} families[STATIC_METRIC_COUNT] = {
 	{METRIC_GAUGE, "metallb_static_vip_owner", "The member that owns the VIP", {"ip", "node"}},
 	{METRIC_COUNTER,
 	 "metallb_static_vip_takeovers_total",
@@ -32,7 +31,7 @@ struct static_server {
 	const struct table *problems;
 	struct serve *serve;
 	struct serve_route routes[4];
-	struct metric *metrics[FAMILIES];
+	struct metric *metrics[STATIC_METRIC_COUNT];
 };
 
 static void on_healthz(struct serve_request *r, void *user)
@@ -57,30 +56,23 @@ static void on_status(struct serve_request *r, void *user)
 	serve_reply(r, 200, "application/json", &body);
 }
 
+static void on_sample(void *user, enum static_metric metric, const char *first, const char *second,
+		      unsigned value)
+{
+	const struct static_server *s = user;
+
+	metric_add(s->metrics[metric], METRIC_VALUES(first, second), value);
+}
+
 static void on_metrics(struct serve_request *r, void *user)
 {
 	const struct static_server *s = user;
-	const struct static_plan *p = s->plan;
-	const struct health_node *node = health_self(p->health);
 	struct buf body = {0};
 
-	for (size_t i = 0; i < FAMILIES; i++)
+	for (size_t i = 0; i < STATIC_METRIC_COUNT; i++)
 		metric_clear(s->metrics[i]);
-	for (const struct static_vip *v = p->vips; v < p->vips + p->cfg->n_vips; v++) {
-		if (*static_owner(v))
-			metric_set(s->metrics[OWNER], METRIC_VALUES(v->text, static_owner(v)), 1);
-		metric_add(s->metrics[TAKEOVERS], METRIC_VALUES(v->text), v->takeovers);
-	}
-	for (size_t pos = 0; node; node = health_next_peer(p->health, &pos)) {
-		const char *api = api_state_name(static_report_of(node).api);
-
-		metric_set(s->metrics[MEMBER_STATE],
-			   METRIC_VALUES(node->name, node_state_name(node->state)), 1);
-		metric_set(s->metrics[API_SERVER_STATE], METRIC_VALUES(node->name, api), 1);
-	}
-	table_for_each (s->problems, e)
-		metric_add(s->metrics[PROBLEMS], METRIC_VALUES(e->value), 1);
-	bgp_metrics_sync(p->engines.router);
+	static_samples(s->plan, s->problems, on_sample, user);
+	bgp_metrics_sync(s->plan->engines.router);
 	metrics_format(&body);
 	serve_reply(r, 200, "text/plain; version=0.0.4; charset=utf-8", &body);
 }
@@ -102,7 +94,7 @@ struct static_server *static_server_new(struct ev_loop *loop, const struct stati
 	s->routes[1] = (struct serve_route){SERVE_GET, "/readyz", NULL, on_readyz, s};
 	s->routes[2] = (struct serve_route){SERVE_GET, "/status", NULL, on_status, s};
 	s->routes[3] = (struct serve_route){SERVE_GET, "/metrics", NULL, on_metrics, s};
-	for (size_t i = 0; i < FAMILIES; i++)
+	for (size_t i = 0; i < STATIC_METRIC_COUNT; i++)
 		s->metrics[i] = metric_new(families[i].type, families[i].name, families[i].help,
 					   families[i].labels, NULL, 0);
 	int r = serve_new(loop, &options, &s->serve);

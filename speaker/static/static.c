@@ -1,5 +1,5 @@
 /*
- * Owns the sockets, timers and files of the static mode. All decisions are made in the plan.
+ * Owns the sockets, timers and files of the static mode. static_core makes all decisions.
  */
 #include "speaker/static/static.h"
 
@@ -15,25 +15,15 @@
 #include "speaker/static/kernel.h"
 #include "speaker/static/readyz.h"
 #include "speaker/static/server.h"
+#include "speaker/static/supervisor.h"
 
 /* IEEE 802 local experimental EtherType 2. The regular speaker uses experimental EtherType 1. */
 #define STATIC_ETHERTYPE 0x88b6
-#define RELOAD_INTERVAL  (1 * USEC_PER_SEC)
-#define STOP_TIMEOUT     (500 * USEC_PER_MSEC)
-
-struct files {
-	struct buf text; /* the content of the configuration file */
-	struct static_keys keys;
-};
 
 struct daemon {
 	struct ev_loop *loop;
-	const char *path;
-	struct files applied, pending;
-	struct err config_error;
-	struct table problems;
+	struct static_supervisor supervisor;
 
-	struct static_plan *plan;
 	struct links *links;
 	struct netlink *netlink;
 	struct responder *responder;
@@ -49,7 +39,6 @@ struct daemon {
 	ev_timer timer;
 	ev_signal signals[3];
 	bool dirty; /* The plan has unprocessed input. */
-	usec_t reload_at, forward_until, stop_at;
 };
 
 /* ---- the kernel ---- */
@@ -91,7 +80,7 @@ static void host_forward(void *user, const struct ip *vip, const struct ip *to, 
 
 	warn_on_error(forward_start(&d->nftables, vip, to, duration),
 		      "failed to forward connections to the previous owner");
-	d->forward_until = clock_now() + duration;
+	static_supervisor_forwarding(&d->supervisor, clock_now() + duration);
 }
 
 static size_t host_list_clients(void *user, const struct ip *vip, struct static_client *out)
@@ -99,7 +88,7 @@ static size_t host_list_clients(void *user, const struct ip *vip, struct static_
 	const struct daemon *d = user;
 	size_t n;
 
-	warn_on_error(kernel_list_clients(vip, d->plan->cfg->api_port, out, &n),
+	warn_on_error(kernel_list_clients(vip, d->supervisor.plan->cfg->api_port, out, &n),
 		      "failed to list connections");
 	return n;
 }
@@ -108,7 +97,7 @@ static void host_tickle(void *user, const struct ip *vip, const struct static_cl
 {
 	const struct daemon *d = user;
 
-	warn_on_error(kernel_tickle(vip, d->plan->cfg->api_port, client),
+	warn_on_error(kernel_tickle(vip, d->supervisor.plan->cfg->api_port, client),
 		      "failed to send tickle ACK");
 }
 
@@ -126,79 +115,14 @@ static bool text_read(const char *path, struct buf *out, struct err *err)
 	return r == 0 || err_set(err, "%s", strerror(-r));
 }
 
-static struct static_config *files_read(const char *path, struct files *out, struct err *err)
-{
-	_cleanup_(buf_fini) struct buf keys = {0};
-	struct static_config *cfg = NULL;
-
-	if (text_read(path, &out->text, err))
-		cfg = static_config_parse(buf_str(&out->text), out->text.len, err);
-	if (!cfg)
-		err_wrap(err, "%s", path);
-	else if (!text_read(cfg->key_file, &keys, err) ||
-		 !static_keys_parse(buf_str(&keys), keys.len, &out->keys, err))
-		err_wrap(err, "keyFile %s", cfg->key_file);
-	else
-		return cfg;
-	return static_config_free(cfg);
-}
-
-static bool files_equal(const struct files *a, const struct files *b)
-{
-	return strcmp(buf_str(&a->text), buf_str(&b->text)) == 0 &&
-	       memcmp(a->keys.keys, b->keys.keys, sizeof(a->keys.keys)) == 0;
-}
-
-/*
- * Reloads the configuration. Applies a change only after two identical reads, because a partly
- * written file can be valid.
- */
-static void reload(struct daemon *d, usec_t now)
-{
-	struct files files = {0}, *slot = &d->pending;
-
-	d->config_error = (struct err){0};
-	struct static_config *cfg = files_read(d->path, &files, &d->config_error);
-
-	if (!cfg || files_equal(&files, &d->applied) || !files_equal(&files, &d->pending)) {
-		static_config_free(cfg);
-	} else if (static_plan_reload(d->plan, cfg, &files.keys, now, &d->config_error)) {
-		log_info("configuration reloaded", "file", d->path, NULL);
-		slot = &d->applied;
-	} else {
-		err_wrap(&d->config_error, "%s", d->path);
-	}
-	buf_fini(&slot->text);
-	*slot = files;
-}
-
 /* ---- the event loop ---- */
-
-static void problems_update(struct daemon *d, usec_t now)
-{
-	struct table old = d->problems;
-
-	table_init(&d->problems);
-	static_problems(d->plan, d->config_error.msg, now, &d->problems);
-	table_for_each (&d->problems, e)
-		if (!table_del(&old, e->key))
-			log_error("static mode check failed", "type", e->value, "error", e->key,
-				  NULL);
-	table_for_each (&old, e)
-		log_info("static mode check recovered", "type", e->value, "error", e->key, NULL);
-	table_fini(&old);
-}
 
 static void run(struct daemon *d, usec_t now)
 {
 	static const struct ip localhost = {IP_V4, {127, 0, 0, 1}};
-	struct static_plan *p = d->plan;
-
-	if (now >= d->reload_at && !p->stopping) {
-		d->reload_at = now + RELOAD_INTERVAL;
-		reload(d, now);
-	}
-	usec_t deadline = static_plan_run(p, now);
+	struct static_supervisor *s = &d->supervisor;
+	struct static_plan *p = s->plan;
+	usec_t deadline = static_supervisor_run(s, now);
 
 	l2_io_flush(d->l2);
 	health_io_flush(d->health);
@@ -206,15 +130,11 @@ static void run(struct daemon *d, usec_t now)
 	readyz_set_target(&d->api, &localhost, p->cfg->api_port);
 	readyz_set_target(&d->etcd, &localhost, p->cfg->api_port);
 	readyz_set_target(&d->owner, &p->watched, p->cfg->api_port);
-	if (now >= d->forward_until) {
-		d->forward_until = USEC_NEVER;
+	if (static_supervisor_forwarding_ended(s, now))
 		warn_on_error(forward_clear(&d->nftables), "failed to delete forwarding rules");
-	}
 	outbox_flush(&p->log, &(struct outbox_sink){0});
-	loop_timer_at(d->loop, &d->timer, p->stopping ? d->stop_at : deadline);
-	if (!p->stopping)
-		problems_update(d, now);
-	else if (health_is_flushed(p->health) || now >= d->stop_at)
+	loop_timer_at(d->loop, &d->timer, deadline);
+	if (static_supervisor_is_done(s, now))
 		ev_break(d->loop, EVBREAK_ALL);
 }
 
@@ -239,7 +159,7 @@ static void on_input(void *user)
 static struct static_plan *plan_for_input(void *user)
 {
 	on_input(user);
-	return ((struct daemon *)user)->plan;
+	return ((struct daemon *)user)->supervisor.plan;
 }
 
 static void on_timer(struct ev_loop *loop, ev_timer *w, int revents)
@@ -256,13 +176,10 @@ static void on_signal(struct ev_loop *loop, ev_signal *w, int revents)
 	(void)loop;
 	(void)revents;
 	on_input(d);
-	if (w->signum == SIGHUP) {
-		d->reload_at = 0;
-	} else if (!d->plan->stopping) {
+	if (w->signum == SIGHUP)
+		d->supervisor.reload_at = 0;
+	else if (static_supervisor_stop(&d->supervisor, clock_now()))
 		log_info("stopping", "signal", strsignal(w->signum), NULL);
-		d->stop_at = clock_now() + STOP_TIMEOUT;
-		static_plan_stop(d->plan, clock_now());
-	}
 }
 
 static void on_links(void *user)
@@ -325,18 +242,6 @@ static void on_bgp(void *user, const struct bgp_event *ev)
 
 /* ---- lifecycle ---- */
 
-static const char *self_find(const struct static_config *cfg, const char *name, struct err *err)
-{
-	for (const struct static_member *m = cfg->members; m < cfg->members + cfg->n_members; m++)
-		if (*name ? strcmp(name, m->name) == 0 : kernel_is_local(&m->address))
-			return m->name;
-	if (*name)
-		err_set(err, "members: no member is named \"%s\" (--node-name)", name);
-	else
-		err_set(err, "members: none of the addresses belongs to this host");
-	return NULL;
-}
-
 static bool engines_start(struct daemon *d, const char *name, struct err *err)
 {
 	d->bgp = bgp_new(d->loop, &(struct bgp_options){.node_name = name, .restarted = true},
@@ -355,16 +260,20 @@ static bool engines_start(struct daemon *d, const char *name, struct err *err)
 		.user_agent = "metallb-speaker", .proxy_url = "", .insecure = true};
 
 	d->http = http_new(d->loop, &http, err);
-	d->api = (struct readyz){d->loop, d->http, false, on_api_result, d};
-	d->etcd = (struct readyz){d->loop, d->http, true, on_etcd_result, d};
-	d->owner = (struct readyz){d->loop, d->http, false, on_owner_result, d};
+	d->api = (struct readyz){d->loop, d->http, on_api_result, d};
+	d->etcd = (struct readyz){d->loop, d->http, on_etcd_result, d, {.with_etcd = true}};
+	d->owner = (struct readyz){d->loop, d->http, on_owner_result, d};
 	return d->http != NULL;
 }
 
 static bool daemon_start(struct daemon *d, const char *node_name, struct err *err)
 {
-	struct static_config *cfg = files_read(d->path, &d->applied, err);
-	const char *name = cfg ? self_find(cfg, node_name, err) : NULL;
+	struct static_host host = {
+		host_is_local, host_lease, host_release, host_forward, host_list_clients,
+		host_tickle,   d};
+	struct static_supervisor *s = &d->supervisor;
+	struct static_config *cfg = static_supervisor_load(s, err);
+	const char *name = cfg ? static_self_find(cfg, node_name, &host, err) : NULL;
 
 	if (!name || !engines_start(d, name, err)) {
 		static_config_free(cfg);
@@ -375,15 +284,14 @@ static bool daemon_start(struct daemon *d, const char *node_name, struct err *er
 		.responder = d->responder,
 		.router = bgp_router(d->bgp),
 		.random = &random_system,
-		.host = {host_is_local, host_lease, host_release, host_forward, host_list_clients,
-			 host_tickle, d},
+		.host = host,
 	};
 
-	d->plan = static_plan_new(&engines, name, cfg, &d->applied.keys, clock_now());
+	static_supervisor_start(s, &engines, name, cfg, clock_now());
 	struct health_io_config health = {
-		.health = d->plan->health,
+		.health = s->plan->health,
 		.links = d->links,
-		.addr = health_self(d->plan->health)->addr,
+		.addr = health_self(s->plan->health)->addr,
 		.ethertype = STATIC_ETHERTYPE,
 		.on_output = on_health_output,
 		.on_input = on_input,
@@ -393,7 +301,7 @@ static bool daemon_start(struct daemon *d, const char *node_name, struct err *er
 
 	d->health = health_io_new(d->loop, &health);
 	if (health_io_listen(d->health, cfg->port, err))
-		d->server = static_server_new(d->loop, d->plan, &d->problems, err);
+		d->server = static_server_new(d->loop, s->plan, &s->problems, err);
 	return d->server != NULL;
 }
 
@@ -405,13 +313,10 @@ static void daemon_fini(struct daemon *d)
 	netlink_free(d->netlink);
 	l2_io_free(d->l2);
 	bgp_free(d->bgp);
-	static_plan_free(d->plan);
+	static_supervisor_fini(&d->supervisor);
 	responder_free(d->responder);
 	links_free(d->links);
 	nfnetlink_close(&d->nftables);
-	table_fini(&d->problems);
-	buf_fini(&d->applied.text);
-	buf_fini(&d->pending.text);
 	for (size_t i = 0; i < ARRAY_SIZE(d->signals); i++)
 		ev_signal_stop(d->loop, &d->signals[i]);
 	ev_loop_destroy(d->loop);
@@ -421,12 +326,10 @@ int static_main(const char *config_path, const char *node_name)
 {
 	static const int signals[] = {SIGTERM, SIGINT, SIGHUP};
 	struct daemon d = {.loop = ev_default_loop(EVFLAG_AUTO),
-			   .path = config_path,
-			   .dirty = true,
-			   .forward_until = USEC_NEVER};
+			   .supervisor = {.path = config_path, .read = text_read},
+			   .dirty = true};
 	struct err err = {0};
 
-	table_init(&d.problems);
 	for (size_t i = 0; i < ARRAY_SIZE(signals); i++) {
 		ev_signal_init(&d.signals[i], on_signal, signals[i]);
 		d.signals[i].data = &d;

@@ -125,3 +125,22 @@ void static_status_format(const struct static_plan *p, const struct table *probl
 	}
 	buf_add_str(out, "]}\n");
 }
+
+void static_samples(const struct static_plan *p, const struct table *problems,
+		    static_sample_fn *add, void *user)
+{
+	const struct health_node *node = health_self(p->health);
+
+	for (const struct static_vip *v = p->vips; v < p->vips + p->cfg->n_vips; v++) {
+		if (*static_owner(v))
+			add(user, STATIC_METRIC_OWNER, v->text, static_owner(v), 1);
+		add(user, STATIC_METRIC_TAKEOVERS, v->text, NULL, v->takeovers);
+	}
+	for (size_t pos = 0; node; node = health_next_peer(p->health, &pos)) {
+		add(user, STATIC_METRIC_MEMBER_STATE, node->name, node_state_name(node->state), 1);
+		add(user, STATIC_METRIC_API_SERVER_STATE, node->name,
+		    api_state_name(static_report_of(node).api), 1);
+	}
+	table_for_each (problems, e)
+		add(user, STATIC_METRIC_PROBLEMS, e->value, NULL, 1);
+}

@@ -18,4 +18,20 @@ const char *static_owner(const struct static_vip *v);
 void static_status_format(const struct static_plan *p, const struct table *problems,
 			  struct buf *out);
 
+enum static_metric {
+	STATIC_METRIC_OWNER,            /* labels: ip, node */
+	STATIC_METRIC_TAKEOVERS,        /* ip */
+	STATIC_METRIC_MEMBER_STATE,     /* node, state */
+	STATIC_METRIC_API_SERVER_STATE, /* node, state */
+	STATIC_METRIC_PROBLEMS,         /* type */
+	STATIC_METRIC_COUNT
+};
+
+/* Receives a value to add to a series. `second` is NULL if the metric has one label. */
+typedef void static_sample_fn(void *user, enum static_metric metric, const char *first,
+			      const char *second, unsigned value);
+/* Reports the current samples of all metrics. */
+void static_samples(const struct static_plan *p, const struct table *problems,
+		    static_sample_fn *add, void *user);
+
 #endif
