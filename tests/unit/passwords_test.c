@@ -176,12 +176,65 @@ static void test_only_changes_are_written(void **state)
 	api_object_free(&copy->obj);
 }
 
+/* Returns whether the entry `entry` of the copy is up to date for a Secret with this password. */
+static bool is_current(const struct fixture *f, const char *entry, const char *password)
+{
+	struct secret_item item = {"password", (const uint8_t *)password, strlen(password)};
+	struct secret_item stored = {"tor-a", (const uint8_t *)entry, strlen(entry)};
+	struct secret source = {
+		.obj.meta.name = "tor-a", .type = LOGIN, .items = &item, .n_items = 1};
+	const struct secret *list = &source;
+	struct objects objs = {.peers = f->peers, .n_peers = 1, .secrets = &list, .n_secrets = 1};
+	_cleanup_(buf_fini) struct buf patch = {0};
+
+	return !passwords_patch(&objs, &(struct secret){.items = &stored, .n_items = 1}, &patch);
+}
+
+static void test_edited_passwords_are_copied(void **state)
+{
+	static const char *const edits[] = {"", "a", "abc", "xb", "ax"};
+
+	assert_true(is_current(*state, LOGIN "\nab", "ab"));
+	for (size_t i = 0; i < ARRAY_SIZE(edits); i++)
+		assert_false(is_current(*state, LOGIN "\nab", edits[i]));
+	assert_false(is_current(*state, "", "ab"));
+}
+
+static void test_each_peer_waits_for_its_secret(void **state)
+{
+	struct fixture *f = *state;
+	struct secret_item items[] = {{"tor"}, {"tor-a2"}, {"tor-a"}, {"tor-b"}};
+
+	for (size_t n = 0; n <= ARRAY_SIZE(items); n++) {
+		struct secret copy = {.items = items, .n_items = n};
+
+		f->objs.n_peers = 1;
+		assert_int_equal(passwords_are_copied(&f->objs, &copy), n >= 3);
+		f->objs.n_peers = 3;
+		assert_int_equal(passwords_are_copied(&f->objs, &copy), n == 4);
+	}
+}
+
+static void test_long_passwords_are_truncated(void **state)
+{
+	for (int len = 127; len <= 129; len++) {
+		_cleanup_free_ char *password = xasprintf("%0*d", len, 0);
+		_cleanup_free_ char *entry = xasprintf(LOGIN "\n%.128s", password);
+
+		assert_true(is_current(*state, entry, password));
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(test_a_speaker_sees_no_difference, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_nothing_else_is_copied, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_only_changes_are_written, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_edited_passwords_are_copied, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_each_peer_waits_for_its_secret, setup,
+						teardown),
+		cmocka_unit_test_setup_teardown(test_long_passwords_are_truncated, setup, teardown),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -74,6 +74,19 @@ static void test_values(void **state)
 		{SETTING_WAN, "\"yes\"", -1},
 		{SETTING_HEARTBEAT_PORT, "0", 0},
 		{SETTING_HEARTBEAT_PORT, "65536", -1},
+		{SETTING_WAN, "false", 0},
+		{SETTING_WAN, "\"0\"", 0},
+		{SETTING_WAN, "\"1\"", 1},
+		{SETTING_WAN, "\"tru\"", -1},
+		{SETTING_HEARTBEAT_PORT, "65535", 65535},
+		{SETTING_HEARTBEAT_PORT, "-2", -1},
+		{SETTING_HEARTBEAT_PORT, "1a", -1},
+		{SETTING_HEARTBEAT_PORT, "\"\"", -1},
+		{SETTING_REFRESH, "\"1ns\"", -1},
+		{SETTING_REFRESH, "\"999999999ns\"", -1},
+		{SETTING_REFRESH, "\"1s\"", USEC_PER_SEC},
+		{SETTING_REFRESH, "\"24h\"", 86400 * USEC_PER_SEC},
+		{SETTING_REFRESH, "\"24h1ns\"", -1},
 		{SETTING_REFRESH, "\"1m\"", 60 * USEC_PER_SEC},
 		{SETTING_REFRESH, "\"0\"", 0},
 		{SETTING_REFRESH, "\"0s\"", 0},
@@ -88,10 +101,9 @@ static void test_values(void **state)
 		_cleanup_free_ char *text = speaker_setting_text(cases[i].json);
 		struct err err;
 		int64_t v = -1;
+		bool ok = speaker_setting_parse(&speaker_settings[cases[i].id], text, &v, &err);
 
-		if (!speaker_setting_parse(&speaker_settings[cases[i].id], text, &v, &err))
-			v = -1;
-		if (v != cases[i].want)
+		if (ok != (cases[i].want >= 0) || v != cases[i].want)
 			fail_msg("%s: %lld", cases[i].json, (long long)v);
 	}
 }
