@@ -1,6 +1,6 @@
 """Measures how long HTTP requests fail after each fault of tests/e2e/failover_cases.py, with a resolution of 0.1 s.
 
-The layer 2 value is the longest outage of four VIPs: IPv4 and IPv6 on two networks. The BGP router uses BFD.
+The layer 2 value is the longest outage of five VIPs: IPv4 and IPv6 on two networks, and one with policy Local. The BGP router uses BFD.
 The first rows are power-offs on the kubeadm cluster, with and without the data plane: the failed requests within 70 s,
 and the start of the last failed request.
 """

@@ -41,7 +41,7 @@ class Agent:
         self.boot_id_file.write_text(config["boot_id"] + "\n", encoding="utf-8")
         self.client = None
         self.session = None
-        self.network = podnet.PodNetwork(self.node["pod_cidr4"], self.node["pod_cidr6"])
+        self.network = podnet.PodNetwork(self.node["pod_cidr4"], self.node["pod_cidr6"], config["pod_mtu"])
         self.sources = None
         self.pods = {}
         self._secret_delay_s = 0

@@ -10,7 +10,7 @@ import subprocess
 import sys
 import tempfile
 
-from . import api, builtin, client, netns, node, pki, procs, real
+from . import api, builtin, client, cni, netns, node, pki, procs, real
 from .images import PROJECT, product_image, helper_images
 from .plan import Plan
 
@@ -58,7 +58,11 @@ class Faults:
 class Cluster:
     """A lightweight Kubernetes cluster in network namespaces. tests/cluster/__init__.py describes the parameters."""
 
-    def __init__(self, nodes=3, images=None, faults=True, node_labels=None, fake_api=False, proxy_mode="iptables"):
+    def __init__(
+        self, nodes=3, images=None, faults=True, node_labels=None, fake_api=False, proxy_mode="iptables", overlay=False, fast_proxy=True
+    ):
+        self.overlay = overlay
+        self.fast_proxy = fast_proxy
         self.proxy_mode = proxy_mode
         self.fake_api = fake_api
         self.node_count = nodes
@@ -167,7 +171,10 @@ class Cluster:
             self._undo.append(machine.stop)
             self.nodes.append(machine)
         for machine in self.nodes:
-            self.route_pods(machine.ns, machine.plan)
+            if self.overlay:
+                cni.create_tunnel(machine)
+            else:
+                self.route_pods(machine.ns, machine.plan)
             # ClusterIPs need some route. The next hop is irrelevant because kube-proxy applies DNAT.
             machine.ns.ip(*(f"route add {cidr} dev eth0" for cidr in (self.plan.service_cidr4, self.plan.service_cidr6)))
             machine.start()

@@ -10,7 +10,7 @@ import socket
 import sys
 import uuid
 
-from . import netns, procs
+from . import cni, netns, procs
 from .images import PROJECT
 
 
@@ -112,6 +112,7 @@ class Node:
             "api_host": cluster.plan.control4,
             "api_port": cluster.pod_api_port,
             "images": cluster.images,
+            "pod_mtu": cni.TUNNEL_MTU if cluster.overlay else 1500,
             "proxy": self.proxy is None,
             "version": "v%d.%d.0" % cluster.control_plane.version,
             "boot_id": str(uuid.uuid4()),
@@ -121,6 +122,8 @@ class Node:
         """Powers the node on, optionally without kube-proxy."""
         (self.state / "agent.json").write_text(json.dumps(self.agent_config()), encoding="utf-8")
         self._socket.unlink(missing_ok=True)
+        if self.cluster.overlay:
+            cni.install_pod_rules(self)
         self.cluster.lan.port_set(self.port, True)
         for process in self._processes if proxy else [self.agent]:
             process.start()
@@ -198,13 +201,15 @@ class Node:
             f"-6 route replace {plan.lan6} dev eth0",
             f"-6 route replace {plan.nodes6} via {gateway.ip6}",
         )
-        self.cluster.route_pods(self.ns, self.plan, gateway)
+        if not self.cluster.overlay:
+            self.cluster.route_pods(self.ns, self.plan, gateway)
 
     def return_to_subnet(self):
         plan, lan = self.cluster.plan, self.cluster.lan
         self._set_addresses(16, 64)
         self.ns.ip(f"route delete {plan.nodes4}", f"-6 route delete {plan.nodes6}")
-        self.cluster.route_pods(self.ns, self.plan)
+        if not self.cluster.overlay:
+            self.cluster.route_pods(self.ns, self.plan)
         lan.port_isolate(self.port, False)
 
     def _set_addresses(self, length4, length6):

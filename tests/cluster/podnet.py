@@ -15,7 +15,8 @@ GATEWAY6 = "fe80::1"
 class PodNetwork:
     """Allocates one node's pod IPs and links."""
 
-    def __init__(self, pod_cidr4, pod_cidr6):
+    def __init__(self, pod_cidr4, pod_cidr6, mtu):
+        self._mtu = mtu
         self._net4 = ipaddress.ip_network(pod_cidr4)
         self._net6 = ipaddress.ip_network(pod_cidr6)
         self._used = set()
@@ -33,7 +34,7 @@ class PodNetwork:
         ns = netns.Netns.create(name)
         link = f"pod{number}"
         self._node_ns.ip(
-            f"link add {link} type veth peer name eth0 netns {ns.path}",
+            f"link add {link} mtu {self._mtu} type veth peer name eth0 mtu {self._mtu} netns {ns.path}",
             f"address add {GATEWAY4}/32 dev {link}",
             f"address add {GATEWAY6}/64 dev {link} nodad",
             f"link set {link} up",

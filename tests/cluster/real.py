@@ -82,6 +82,8 @@ class RealControlPlane:
     def node_proxy(self, node):
         """Returns a Process for the node's kube-proxy, without starting it."""
         argv = self.proxy_command(node.plan, node.cluster.proxy_mode)
+        if node.cluster.fast_proxy:
+            argv.append("--iptables-min-sync-period=250ms")
         return procs.Process(f"kube-proxy of {node.name}", argv, ns=node.ns, log=node.state / "kube-proxy.log", env=self._env())
 
     def proxy_command(self, node_plan, mode):
@@ -91,8 +93,6 @@ class RealControlPlane:
             f"--hostname-override={node_plan.name}",
             f"--bind-address={node_plan.ip4}",
             f"--proxy-mode={mode}",
-            # The default minimum sync period of 1 s would slow down every test.
-            "--iptables-min-sync-period=250ms",
             f"--cluster-cidr={self.plan.pod_cidr4},{self.plan.pod_cidr6}",
             # Leave the host's conntrack sysctls alone.
             "--conntrack-max-per-core=0",

@@ -25,6 +25,13 @@ def deployment(name, replicas=3, **container):
     }
 
 
+def daemon_set(name, **container):
+    """Returns a DaemonSet with a backend on every node."""
+    obj = deployment(name, **{"readinessProbe": {"tcpSocket": {"port": 8080}, "periodSeconds": 5}, **container})
+    del obj["spec"]["replicas"]
+    return {**obj, "kind": "DaemonSet"}
+
+
 def service(name, **spec):
     desired = {"type": "LoadBalancer", "selector": {"app": name}, "ports": [{"port": 80, "targetPort": 8080}]}
     meta = {"name": name, "namespace": "default"}

@@ -2,9 +2,10 @@
 
     node1   owns all layer 2 VIPs when a case starts
     node2   the bystander: runs a speaker, but owns no layer 2 VIP
-    node3   runs the backend and the operator
+    node3   runs the backend "web" and the operator
 
-Every node has the sysctls of kube-proxy's strictARP mode, the cluster network on eth0, and a second network on eth1.
+Every node has a pod of the backend "everywhere", the sysctls of kube-proxy's strictARP mode, the cluster network on eth0,
+and a second network on eth1. The pod network is a VXLAN overlay.
 """
 
 import concurrent.futures
@@ -16,7 +17,7 @@ import subprocess
 import time
 
 from tests.bgp.routers import Frr
-from tests.cluster import Cluster, netns, traffic
+from tests.cluster import Cluster, netns, traffic, workloads
 from tests.cluster.client import Client
 from tests.cluster.images import build_directory
 from tests.e2e.lab import SYSTEM, Lab, install, wait_installed
@@ -48,7 +49,7 @@ def _second_ips(host):
 @contextlib.contextmanager
 def create():
     """Starts a three-node cluster with clients and routers, and yields it as a Bed."""
-    with Cluster(nodes=3, faults=False) as cluster, contextlib.ExitStack() as stack:
+    with Cluster(nodes=3, faults=False, overlay=True, fast_proxy=False) as cluster, contextlib.ExitStack() as stack:
         yield Bed(cluster, stack)
 
 
@@ -65,6 +66,7 @@ class Bed:
         self.lab = Lab(cluster)
         self.lab.backend("web", replicas=1)
         self._cordon(False)
+        cluster.api.create({**workloads.daemon_set("everywhere"), "metadata": {"name": "everywhere", "namespace": self.lab.namespace}})
         self.layer2 = self._layer2_paths()
         self._service("bgp", [f"{BGP_VIP}/32"])
         self.lab.custom("BGPAdvertisement", "bgp", {"ipAddressPools": ["bgp"]})
@@ -98,7 +100,8 @@ class Bed:
             vips = self._service(name, ranges)
             self.lab.l2(name, ipAddressPools=[name])
             paths += [Path(f"{name} IPv{6 if ':' in vip else 4}", self.cluster.client(name), vip) for vip in vips]
-        return paths
+        self.lab.service("local", {"metallb.io/address-pool": "lan"}, selector={"app": "everywhere"}, externalTrafficPolicy="Local")
+        return [*paths, Path("policy Local", self.cluster.client("lan"), *self.lab.wait_addresses("local"))]
 
     def _bgp_path(self, stack, name, options, **spec):
         router, client = self.cluster.client(f"router-{name}"), self.cluster.client(name)
@@ -121,7 +124,7 @@ class Bed:
     def replace_backend(self):
         """Replaces the backend Pod so that its IP changes, and waits until the old Pod is deleted."""
         namespace = self.lab.namespace
-        (old,) = self.cluster.pods(namespace)
+        (old,) = self.cluster.pods(namespace, app="web")
         template = {"metadata": {"labels": {"replaces": old["metadata"]["uid"]}}, "spec": {"nodeSelector": _only(self.worker)}}
         self.cluster.api.patch("Deployment", "web", {"spec": {"template": template}}, namespace)
         self.wait(lambda: not self.cluster.get("Pod", old["metadata"]["name"], namespace), "a new backend")
@@ -173,6 +176,8 @@ class Bed:
         wait_installed(self.cluster, 120)
         for ip in self.lab.get("lan")["spec"]["clusterIPs"]:
             self.lab.wait_served(ip)
+        port = self.lab.get("local")["spec"]["ports"][0]["nodePort"]
+        self.wait(lambda: all(self.bfd.client.curl(node.plan.ip4, port, timeout=1) for node in self.cluster.nodes), "a pod on every node")
         self.wait(lambda: len(self.next_hops(self.bfd) & self.next_hops(self.graceful)) == 3, "routes from all nodes")
         self.wait_status(lambda _, output: re.search(r"^nodes +3 Up$", output, re.M), 60)
         # For two minutes, conntrack would send a new connection from the port of a failed request to the same deleted pod.

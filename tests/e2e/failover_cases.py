@@ -7,20 +7,12 @@ import signal
 import time
 from collections.abc import Callable
 
+from tests.cluster.cni import rules as firewall
 from tests.e2e.lab import SYSTEM, wait_installed
 from tests.e2e.test_bgp_speaker import speakers_on
 
 OBSERVE_S = 10  # covers the slowest failover, so that a spurious one is detected
 LOSS_S = 600 if os.environ.get("METALLB_SOAK") else 15
-
-
-@contextlib.contextmanager
-def firewall(ns, hook, rule, family="inet"):
-    ns.run(["nft", f"table {family} fault {{ chain fault {{ type filter hook {hook} priority -1; {rule}; }}; }}"])
-    try:
-        yield
-    finally:
-        ns.run(["nft", f"delete table {family} fault"])
 
 
 # Faults: context managers that break a node on entry and repair it on exit.
