@@ -313,7 +313,7 @@ class Agent:
             await self._register()
             self._make_informers()
             if config["proxy"]:
-                service_proxy = proxy.ServiceProxy(self.client)
+                service_proxy = proxy.ServiceProxy(self.client, self.node)
                 self._all_informers += service_proxy.informers
                 asyncio.create_task(service_proxy.run())
             await self._start_servers()

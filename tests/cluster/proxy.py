@@ -1,7 +1,7 @@
 """A minimal substitute for kube-proxy, used by hack/demo.
 
-It DNATs each connection to a random ready endpoint and masquerades it. Traffic policies, session affinity and NodePorts
-are not supported.
+It DNATs each connection to a random ready endpoint and masquerades it. Session affinity is not supported, and
+externalTrafficPolicy only limits a NodePort to the node's own endpoints.
 """
 
 import asyncio
@@ -45,18 +45,19 @@ def addresses_of(service):
     return [ip for ip in cluster if ip != "None"] + [item["ip"] for item in ingress if item.get("ip")]
 
 
-def rule(address, port, targets):
+def rule(address, number, port, targets):
     family = "ip6" if ":" in address else "ip"
     protocol = (port.get("protocol") or "TCP").lower()
-    choices = ", ".join(f"{number} : {ip} . {at}" for number, (ip, at) in enumerate(targets))
-    match = f"{family} daddr {address} {protocol} dport {port['port']}"
+    choices = ", ".join(f"{index} : {ip} . {at}" for index, (ip, at) in enumerate(targets))
+    match = f"{family} daddr {address} {protocol} dport {number}"
     return f"\t\t{match} dnat {family} to numgen random mod {len(targets)} map {{ {choices} }}"
 
 
 class ServiceProxy:
-    """Syncs the node's rules with Services and EndpointSlices."""
+    """Syncs the node's rules with Services and EndpointSlices. `node` has the fields of a NodePlan."""
 
-    def __init__(self, client):
+    def __init__(self, client, node):
+        self._node = node
         self._dirty = asyncio.Event()
         self._services = kube.Informer(client, "/api/v1/services", self._on_change)
         self._slices = kube.Informer(client, "/apis/discovery.k8s.io/v1/endpointslices", self._on_change)
@@ -83,16 +84,18 @@ class ServiceProxy:
             LOG.error("nft: %s", output.decode()[:2000])
 
     def _rules(self, family):
+        address_type, node_ip = ("IPv6", self._node["ip6"]) if family == "ip6" else ("IPv4", self._node["ip4"])
         for key, service in self._services.objects.items():
-            for address in addresses_of(service):
-                if (":" in address) != (family == "ip6"):
-                    continue
-                for port in service["spec"].get("ports") or []:
-                    if targets := self._targets(key, port, "IPv6" if ":" in address else "IPv4"):
-                        yield rule(address, port, targets)
+            addresses = [address for address in addresses_of(service) if (":" in address) == (family == "ip6")]
+            local = service["spec"].get("externalTrafficPolicy") == "Local"
+            for port in service["spec"].get("ports") or []:
+                if targets := self._targets(key, port, address_type):
+                    yield from (rule(address, port["port"], port, targets) for address in addresses)
+                if port.get("nodePort") and (targets := self._targets(key, port, address_type, local)):
+                    yield rule(node_ip, port["nodePort"], port, targets)
 
-    def _targets(self, key, service_port, address_type):
-        """Returns (pod IP, port) for each ready endpoint of a Service's port."""
+    def _targets(self, key, service_port, address_type, local=False):
+        """Returns (pod IP, port) for each ready endpoint of a Service's port; with `local`, only for those on this node."""
         return [
             (address, port["port"])
             for (namespace, _), item in self._slices.objects.items()
@@ -102,5 +105,6 @@ class ServiceProxy:
             if (port.get("name") or "") == (service_port.get("name") or "")
             for endpoint in item.get("endpoints") or []
             if (endpoint.get("conditions") or {}).get("ready") is not False
+            if not local or endpoint.get("nodeName") == self._node["name"]
             for address in endpoint["addresses"]
         ]

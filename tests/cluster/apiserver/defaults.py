@@ -18,7 +18,9 @@ def _service(spec):
     defaulted = {"type": "ClusterIP", "sessionAffinity": "None", "ipFamilyPolicy": policy, **spec}
     ports = [{"protocol": "TCP", "targetPort": port["port"], **port} for port in spec.get("ports") or []]
     if defaulted["type"] == "LoadBalancer":
-        defaulted = {"externalTrafficPolicy": "Cluster", "allocateLoadBalancerNodePorts": True, **defaulted}
+        defaulted = {"allocateLoadBalancerNodePorts": True, **defaulted}
+    if defaulted["type"] in ("LoadBalancer", "NodePort"):
+        defaulted = {"externalTrafficPolicy": "Cluster", **defaulted}
         ports = [{"nodePort": 30000 + 16 * number + index, **port} for index, port in enumerate(ports)]
     return {**defaulted, "ipFamilies": families, "clusterIP": cluster[0], "clusterIPs": cluster, "ports": ports}
 
