@@ -40,7 +40,7 @@
 	"nft --check -f - <<END\n"                                                                 \
 	"table ip probe { counter c {}; chain c { type nat hook prerouting priority 0;\n"          \
 	"  ct state new fib daddr type local counter name c dup to 10.0.0.2 reject\n"              \
-	"  limit rate 1/second numgen random mod 2 0 redirect; }; }\n"                             \
+	"  tcp urgptr set 0 limit rate 1/second numgen random mod 2 0 redirect; }; }\n"            \
 	"table ip6 probe { chain c { type nat hook postrouting priority 0;\n"                      \
 	"  jhash ip6 saddr mod 2 0 dup to fd00::2 masquerade; }; }\n"                              \
 	"table netdev probe { chain c { type filter hook ingress device eth0 priority 0;\n"        \
@@ -97,28 +97,13 @@ void set_net_admin(bool enabled)
 	assert_int_equal(syscall(SYS_capset, &header, sets), 0);
 }
 
-static bool write_file(const char *path, const char *text)
-{
-	FILE *file = fopen(path, "we");
-
-	if (file)
-		fputs(text, file);
-	return file && fclose(file) == 0;
-}
-
-static bool become_root(void)
-{
-	_cleanup_free_ char *map = xasprintf("0 %u 1", geteuid());
-
-	return unshare(CLONE_NEWUSER) == 0 && write_file("/proc/self/uid_map", map);
-}
-
 void netns_require(void)
 {
 	_cleanup_(buf_fini) struct buf reason = {0};
 
-	if (unshare(CLONE_NEWNET) < 0 && (!become_root() || unshare(CLONE_NEWNET) < 0))
-		buf_printf(&reason, "cannot create a network namespace: %s", strerror(errno));
+	if (unshare(CLONE_NEWNET) < 0)
+		buf_printf(&reason, "creating a network namespace requires root: %s",
+			   strerror(errno));
 	else if (run(CREATE_NODE CHECK_KERNEL, &reason))
 		return;
 	printf("not run: %s: %s\n", program_invocation_short_name, buf_str(&reason));

@@ -1,6 +1,6 @@
 /*
- * Private network namespaces for tests against the real kernel. Requires ip(8), nft(8), and either
- * root or unprivileged user namespaces.
+ * Private network namespaces for tests against the real kernel. Requires ip(8), nft(8), and root:
+ * in a user namespace, the kernel may reject the rules that modify packets.
  *
  * The namespace is a node that forwards packets. Its interface eth0 has the addresses 10.0.0.1/24
  * and fd00::1/64, and the other end of that veth pair is "wire". Hosts 2, 3 and 254 (the default
