@@ -26,16 +26,8 @@ struct ipam_controller {
 	/* Lists the Nodes again, because the table-format Node watch omits secondary IPs. */
 	ev_timer relist_timer;
 	struct writer *writers[RECONCILE_TARGET_COUNT];
-	struct kube_call *history_request; /* in-flight GET of RECONCILE_HISTORY_NAME */
 	struct reconcile_metrics exported; /* the values last exported as metrics */
 	ev_prepare flush_outbox;           /* emits Events and logs before the loop blocks */
-	/*
-	 * During a drain: whether the Service status writes and the allocation history write have
-	 * completed.
-	 */
-	bool services_flushed, history_flushed;
-	void (*on_drained)(void *user);
-	void *user;
 };
 
 static void on_flush_outbox(struct ev_loop *loop, ev_prepare *w, int revents)
@@ -63,7 +55,7 @@ static void on_relist_timer(struct ev_loop *loop, ev_timer *w, int revents)
 
 static void schedule_node_relist(struct ipam_controller *a, double seconds)
 {
-	if (!a->spec.services.alloc.avoid_nodes || ev_is_active(&a->relist_timer))
+	if (!a->spec.avoid_nodes || ev_is_active(&a->relist_timer))
 		return;
 	ev_timer_set(&a->relist_timer, seconds, 0.);
 	ev_timer_start(kube_client_loop(a->spec.client), &a->relist_timer);
@@ -106,14 +98,6 @@ static void on_listed(void *user, enum api_kind kind)
 	peer_status_listed(a->peers);
 }
 
-static void on_history_loaded(void *user, const struct kube_result *response)
-{
-	struct ipam_controller *a = user;
-
-	a->history_request = NULL;
-	reconcile_history_loaded(a->reconcile, response, clock_now(), clock_wall());
-}
-
 static void on_enqueue(void *user, enum reconcile_target target, const char *key)
 {
 	struct ipam_controller *a = user;
@@ -123,41 +107,10 @@ static void on_enqueue(void *user, enum reconcile_target target, const char *key
 
 /* ---- shutdown ---- */
 
-static void check_drained(struct ipam_controller *a)
-{
-	if (a->services_flushed && a->history_flushed)
-		a->on_drained(a->user);
-}
-
-static void on_services_flushed(void *user)
-{
-	struct ipam_controller *a = user;
-
-	a->services_flushed = true;
-	check_drained(a);
-}
-
-static void on_history_flushed(void *user)
-{
-	struct ipam_controller *a = user;
-
-	a->history_flushed = true;
-	check_drained(a);
-}
-
 void ipam_controller_drain(struct ipam_controller *a, void (*done)(void *user), void *user)
 {
-	a->on_drained = done;
-	a->user = user;
-	a->services_flushed = a->history_flushed = false;
 	reconcile_drain(a->reconcile);
-	writer_flush(a->writers[RECONCILE_SERVICES], on_services_flushed, a);
-	writer_flush(a->writers[RECONCILE_HISTORY], on_history_flushed, a);
-}
-
-bool ipam_controller_is_drained(const struct ipam_controller *a)
-{
-	return a->services_flushed;
+	writer_flush(a->writers[RECONCILE_SERVICES], done, user);
 }
 
 /* ---- metrics ---- */
@@ -195,7 +148,7 @@ static size_t collect_watched_kinds(const struct ipam_controller *a, struct cach
 	out[n++] = (struct cache_subscription){API_BGPPEER, a->spec.ns, .optional = true};
 	out[n++] = (struct cache_subscription){API_BGPSESSION, a->spec.ns, .optional = true,
 					       .allow_missing = true};
-	if (!a->spec.services.alloc.avoid_nodes)
+	if (!a->spec.avoid_nodes)
 		out[n++] = (struct cache_subscription){API_NODE, .no_metadata = true,
 						       .optional = true};
 	return n + reconcile_watched_kinds(a->reconcile, &out[n]);
@@ -217,14 +170,6 @@ static void start_cache(struct ipam_controller *a)
 	reconcile_set_cache(a->reconcile, a->cache);
 	peer_status_set_cache(a->peers, a->cache);
 	a->watch = cache_watch_new(a->spec.client, a->cache);
-}
-
-static void load_history(struct ipam_controller *a)
-{
-	struct kube_ref ref = {&kube_configmaps, a->spec.ns, RECONCILE_HISTORY_NAME, NULL};
-
-	if (a->spec.services.reuse_released_ips)
-		a->history_request = kube_client_get(a->spec.client, &ref, on_history_loaded, a);
 }
 
 static void enqueue_peer(void *user, const char *key)
@@ -252,7 +197,8 @@ struct ipam_controller *ipam_controller_new(const struct ipam_controller_spec *s
 		.ns = spec->ns,
 		.backend = spec->backend,
 		.pod_name = spec->pod_name,
-		.services = spec->services,
+		.lb_class = spec->lb_class,
+		.avoid_nodes = spec->avoid_nodes,
 		.enqueue = on_enqueue,
 		.user = a,
 	};
@@ -271,7 +217,6 @@ struct ipam_controller *ipam_controller_new(const struct ipam_controller_spec *s
 	ev_timer_init(&a->relist_timer, on_relist_timer, 0., 0.);
 	a->relist_timer.data = a;
 	start_cache(a);
-	load_history(a);
 	ev_prepare_init(&a->flush_outbox, on_flush_outbox);
 	a->flush_outbox.data = a;
 	ev_prepare_start(kube_client_loop(spec->client), &a->flush_outbox);
@@ -292,7 +237,6 @@ struct ipam_controller *ipam_controller_free(struct ipam_controller *a)
 	operator_metrics_clear_pools();
 	metric_clear(operator_metrics.config_loaded);
 	metric_clear(operator_metrics.config_stale);
-	kube_client_cancel(a->history_request);
 	cache_watch_free(a->watch);
 	for (unsigned i = 0; i < RECONCILE_TARGET_COUNT; i++)
 		writer_free(a->writers[i]);

@@ -17,8 +17,9 @@ struct ipam_controller_spec {
 	struct kube_recorder *recorder;
 	const char *ns;
 	enum bgp_backend backend;
-	const char *pod_name; /* owner of the ConfigurationState, or "" */
-	struct balancers_options services;
+	const char *pod_name;          /* owner of the ConfigurationState, or "" */
+	const char *lb_class;          /* "" = Services without a class */
+	bool avoid_nodes;              /* never allocate a node IP automatically */
 	bool (*may_write)(void *user); /* checked before each write */
 	void *user;
 };
@@ -29,15 +30,11 @@ struct ipam_controller *ipam_controller_new(const struct ipam_controller_spec *s
 struct ipam_controller *
 ipam_controller_free(struct ipam_controller *a); /* Accepts and returns NULL. */
 /*
- * Stops allocating and flushes Service status and the IPs of deleted Services. Calls done() once,
- * possibly synchronously, when those writes have completed.
+ * Stops allocating and flushes Service status. Calls done() once, possibly synchronously, when
+ * those writes have completed. Hold the Lease until then, or the next leader could allocate an IP
+ * that an in-flight write assigns.
  */
 void ipam_controller_drain(struct ipam_controller *a, void (*done)(void *user), void *user);
-/*
- * After ipam_controller_drain(), reports whether all Service writes have completed. Hold the Lease
- * until then, or the next leader could allocate an IP that an in-flight write assigns.
- */
-bool ipam_controller_is_drained(const struct ipam_controller *a);
 /* Updates the reconciler and pool metrics. */
 void ipam_controller_sync_metrics(struct ipam_controller *a);
 

@@ -26,12 +26,7 @@
 #include "operator/metrics.h"
 #include "operator/settings.h"
 
-#define LEASE_NAME "metallb-controller"
-/*
- * Seconds that a leader that steps down waits for pending writes. Only Service status writes can
- * extend the wait.
- */
-#define FLUSH_S            0.25
+#define LEASE_NAME         "metallb-controller"
 #define WEBHOOK_LEASE_NAME "metallb-webhook" /* with --webhook-mode=onlywebhook */
 
 struct leader {
@@ -57,7 +52,6 @@ struct leader {
 	void (*on_active)(void *user, bool active);
 	void *active_user;
 	const struct settings *settings;
-	ev_timer flush;
 	bool releasing;
 	void (*done)(void *user);
 	void *user;
@@ -187,15 +181,8 @@ static void start_ipam_controller(struct leader *l)
 		.ns = l->ns,
 		.backend = l->backend,
 		.pod_name = o->pod_name,
-		.services =
-			{
-				.alloc = {.two_pools = true,
-					  .avoid_addresses = true,
-					  .avoid_nodes = o->avoid_node_addresses},
-				.reuse_released_ips = true,
-				.explain = true,
-				.lb_class = l->lb_class,
-			},
+		.lb_class = l->lb_class,
+		.avoid_nodes = o->avoid_node_addresses,
 		.may_write = may_write,
 		.user = l,
 	};
@@ -324,6 +311,11 @@ static void on_stopped_leading(void *user)
 	deactivate(l);
 	l->passwords = password_sync_free(l->passwords);
 	l->secret = gossip_secret_free(l->secret);
+	/* The Lease expired during shutdown, so there is nothing left to flush or release. */
+	if (l->done && !l->releasing) {
+		l->releasing = true;
+		l->done(l->user);
+	}
 }
 
 /* ---- settings changes ---- */
@@ -378,21 +370,10 @@ static void on_flushed(void *user)
 	if (l->releasing)
 		return;
 	l->releasing = true;
-	ev_timer_stop(kube_client_loop(l->client), &l->flush);
 	if (l->lease)
 		kube_lease_release(l->lease, l->done, l->user);
 	else
 		l->done(l->user);
-}
-
-static void on_flush_timer(struct ev_loop *loop, ev_timer *w, int events)
-{
-	const struct leader *l = w->data;
-
-	(void)loop;
-	(void)events;
-	if (!l->ipam_controller || ipam_controller_is_drained(l->ipam_controller))
-		on_flushed(w->data);
 }
 
 /* ---- leader election ---- */
@@ -452,8 +433,7 @@ struct leader *leader_new(const struct leader_spec *leader, struct err *err)
 	l->active_user = leader->user;
 	l->settings = leader->settings;
 	ev_init(&l->restart, on_restart);
-	ev_timer_init(&l->flush, on_flush_timer, FLUSH_S, FLUSH_S);
-	l->restart.data = l->flush.data = l;
+	l->restart.data = l;
 	l->recorder = kube_recorder_new(l->client, "metallb-controller", NULL);
 	if (!options->leader_elect) {
 		on_started_leading(l);
@@ -468,7 +448,6 @@ struct leader *leader_free(struct leader *l)
 	if (!l)
 		return NULL;
 	ev_timer_stop(kube_client_loop(l->client), &l->restart);
-	ev_timer_stop(kube_client_loop(l->client), &l->flush);
 	standby_free(l->standby);
 	ipam_controller_free(l->ipam_controller);
 	gossip_secret_free(l->secret);
@@ -488,7 +467,6 @@ void leader_stop(struct leader *l, void (*done)(void *user), void *user)
 {
 	l->done = done;
 	l->user = user;
-	ev_timer_start(kube_client_loop(l->client), &l->flush);
 	if (l->ipam_controller)
 		ipam_controller_drain(l->ipam_controller, on_flushed, l);
 	else

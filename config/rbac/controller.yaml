@@ -114,10 +114,10 @@ rules:
     resources: [secrets]
     resourceNames: [memberlist, memberlist-keys, metallb-speaker-passwords, metallb-webhook-cert]
     verbs: [create, get, patch]
-  # Allocation history, excluded interfaces and Helm chart settings.
+  # Excluded interfaces and Helm chart settings.
   - apiGroups: [""]
     resources: [configmaps]
-    resourceNames: [metallb-allocation-history, metallb-excludel2, metallb-settings]
+    resourceNames: [metallb-excludel2, metallb-settings]
     verbs: [create, delete, get, list, patch, watch]
   # Watch the speaker pods, and read the operator's pod for its image and for owner references.
   - apiGroups: [""]

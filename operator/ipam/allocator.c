@@ -7,8 +7,10 @@
 #include "operator/ipam/allocator.h"
 
 #include <assert.h>
+#include <inttypes.h>
 
 #include "metallb/buf.h"
+#include "metallb/hash.h"
 #include "metallb/xalloc.h"
 #include "operator/ipam/allocator_impl.h"
 
@@ -188,6 +190,18 @@ static int port_cmp(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
+static uint64_t sharing_hash(const struct allocation *b)
+{
+	_cleanup_(buf_fini) struct buf text = {0};
+
+	if (!b->sharing_key[0] && !b->backend_key[0])
+		return 0;
+	buf_printf(&text, "%s\n%s\n%d", b->sharing_key, b->backend_key, b->local);
+	for (size_t i = 0; i < b->n_ports; i++)
+		buf_printf(&text, " %" PRIu32, b->ports[i]);
+	return hash_text(HASH_START, buf_str(&text));
+}
+
 struct allocation *allocation_new(const struct alloc_service *svc)
 {
 	struct allocation *b = xcalloc(1, sizeof(*b));
@@ -202,6 +216,7 @@ struct allocation *allocation_new(const struct alloc_service *svc)
 	qsort(b->ports, b->n_ports, sizeof(*b->ports), port_cmp);
 	b->local = svc->local;
 	b->since = svc->since;
+	b->sharing_hash = sharing_hash(b);
 	return b;
 }
 
@@ -244,7 +259,7 @@ bool allocator_find(const struct allocator *a, const char *key, struct alloc_inf
 
 	if (!b)
 		return false;
-	*out = (struct alloc_info){.sharing_key = b->sharing_key, .backend_key = b->backend_key};
+	*out = (struct alloc_info){.since = b->since, .sharing_hash = b->sharing_hash};
 	out->ips.n = b->n;
 	for (size_t i = 0; i < b->n; i++) {
 		out->ips.ip[i] = b->refs[i].address->ip;
@@ -316,8 +331,9 @@ static bool is_joining(const struct allocator *a, const struct alloc_service *sv
 	if (source == ALLOC_RESTORED)
 		return svc->local != other->local ||
 		       other->since >= ip_history_tenure(svc->history, ip).until;
-	return source == ALLOC_REQUESTED ||
-	       (source == ALLOC_CURRENT && (!own || (svc->local && !own->local)));
+	if (source == ALLOC_CURRENT)
+		return !own || (svc->local && !own->local);
+	return source != ALLOC_ADOPTED;
 }
 
 bool allocator_check_pair(const struct allocator *a, const struct alloc_service *svc,
@@ -336,8 +352,7 @@ bool allocator_check_pair(const struct allocator *a, const struct alloc_service 
 			       "%s is in use by %s, which has the same sharing key but a different "
 			       "externalTrafficPolicy or, with policy Local, a different selector",
 			       ip_format(ip, text), o->key);
-	if (a->opt.strict_sharing && may_divert_traffic(svc, o) &&
-	    is_joining(a, svc, o, ip, source))
+	if (may_divert_traffic(svc, o) && is_joining(a, svc, o, ip, source))
 		return err_set(err,
 			       "%s is in use by %s; with externalTrafficPolicy Local, "
 			       "sharing requires the same namespace and the same "
@@ -364,54 +379,39 @@ bool allocator_check_sharing(const struct allocator *a, const struct alloc_servi
 	return allocator_check_claims(a, svc, ip, source, err);
 }
 
-/* Returns the pool range that contains ip, or NULL with err if svc may not use the IP. */
-static const struct range_entry *check_address(const struct allocator *a,
-					       const struct alloc_service *svc, const struct ip *ip,
-					       enum alloc_source source, struct err *err)
+/* Returns false, with the reason in err, if svc may not use ip. */
+static bool check_address(const struct allocator *a, const struct alloc_service *svc,
+			  const struct ip *ip, enum alloc_source source, struct err *err)
 {
 	const struct range_entry *range_entry = allocator_find_range(a, ip);
 	char text[IP_STR_MAX];
 
 	ip_format(ip, text);
-	if (!range_entry) {
-		err_set(err, "%s is not in any pool", text);
-		return NULL;
-	}
+	if (!range_entry)
+		return err_set(err, "%s is not in any pool", text);
 	const char *pool = range_entry->pool->cfg->name;
 
 	if (pool_is_buggy(range_entry->pool, ip))
-		err_set(err, "%s is excluded by avoidBuggyIPs of pool %s", text, pool);
-	else if ((source == ALLOC_REQUESTED || source == ALLOC_RESTORED) &&
-		 pool_is_avoided(range_entry->pool, ip))
-		err_set(err, "%s is in avoidAddresses of pool %s", text, pool);
-	else if (!allocator_pool_selects(range_entry->pool, svc))
-		err_set(err,
+		return err_set(err, "%s is excluded by avoidBuggyIPs of pool %s", text, pool);
+	if (!alloc_is_from_status(source) && pool_is_avoided(range_entry->pool, ip))
+		return err_set(err, "%s is in avoidAddresses of pool %s", text, pool);
+	if (!allocator_pool_selects(range_entry->pool, svc))
+		return err_set(
+			err,
 			"%s is in pool %s, whose serviceAllocation does not select the Service",
 			text, pool);
-	else if (allocator_check_sharing(a, svc, ip, source, err))
-		return range_entry;
-	return NULL;
+	return allocator_check_sharing(a, svc, ip, source, err);
 }
 
 bool allocator_assign(struct allocator *a, const struct alloc_service *svc,
 		      const struct alloc_ips *ips, enum alloc_source source, struct err *err)
 {
-	const struct pool *first = NULL;
-
 	assert(ips->n > 0 && ips->n <= ALLOC_IPS_MAX);
 	if (ips->n == 2 && ips->ip[0].family == ips->ip[1].family)
 		return err_set(err, "both IPs have the same IP family");
-	for (size_t i = 0; i < ips->n; i++) {
-		const struct range_entry *range_entry =
-			check_address(a, svc, &ips->ip[i], source, err);
-
-		if (!range_entry)
+	for (size_t i = 0; i < ips->n; i++)
+		if (!check_address(a, svc, &ips->ip[i], source, err))
 			return false;
-		if (first && first != range_entry->pool && !a->opt.two_pools)
-			return err_set(err, "the IPs are in different pools, %s and %s",
-				       first->cfg->name, range_entry->pool->cfg->name);
-		first = range_entry->pool;
-	}
 	allocator_commit(a, svc, ips);
 	return true;
 }
@@ -425,7 +425,7 @@ const char *allocator_pool_of(const struct allocator *a, const struct ip *ip)
 
 const char *allocator_node_of(const struct allocator *a, const struct ip *ip)
 {
-	return a->opt.avoid_nodes ? node_ips_find(&a->nodes, ip) : NULL;
+	return node_ips_find(&a->nodes, ip);
 }
 
 /* ---- counters ---- */
@@ -449,11 +449,10 @@ void allocator_counters(const struct allocator *a, size_t pool, struct alloc_cou
 
 /* ---- lifecycle ---- */
 
-struct allocator *allocator_new(const struct allocator_options *opt)
+struct allocator *allocator_new(void)
 {
 	struct allocator *a = xcalloc(1, sizeof(*a));
 
-	a->opt = *opt;
 	table_init(&a->by_ns);
 	table_init(&a->allocations);
 	table_init(&a->addresses);
@@ -480,35 +479,4 @@ struct allocator *allocator_free(struct allocator *a)
 	table_fini(&a->sharing_groups);
 	free(a);
 	return NULL;
-}
-
-void allocator_check(const struct allocator *a)
-{
-	int64_t in_use[FAM_COUNT] = {0}, counted[FAM_COUNT] = {0};
-
-	table_for_each (&a->addresses, e) {
-		const struct address *addr = e->value;
-		const struct range_entry *range_entry = allocator_find_range(a, &addr->ip);
-		struct list *l;
-
-		assert(range_entry && range_entry->pool == addr->pool);
-		assert(!list_is_empty(&addr->refs));
-		counted[fam_of(&addr->ip)]++;
-		list_for_each (l, &addr->refs) {
-			const struct ip_ref *u = container_of(l, struct ip_ref, link);
-
-			assert(u->address == addr);
-			assert(allocator_lookup(a, u->allocation->key) == u->allocation);
-		}
-	}
-	table_for_each (&a->claimed, e) {
-		const struct ip *ip = (const void *)e->key;
-
-		counted[fam_of(ip)] +=
-			!find_address(a, ip) && allocator_usage(a, ip) == USAGE_IN_USE;
-	}
-	for (size_t i = 0; i < a->n_pools; i++)
-		for (unsigned f = 0; f < FAM_COUNT; f++)
-			in_use[f] += a->pools[i].in_use[f];
-	assert(memcmp(in_use, counted, sizeof(in_use)) == 0);
 }

@@ -1,6 +1,6 @@
 /*
  * Allocates load balancer IPs from pools to Services. The rules are MetalLB's; "Allocation" in
- * docs/compatibility.md lists the differences and how to disable them.
+ * docs/compatibility.md lists the differences.
  *
  * No I/O. Functions that take `err` return false on failure and leave allocations unchanged.
  */
@@ -15,13 +15,6 @@
 
 struct allocator;
 struct ip_history;
-
-struct allocator_options {
-	bool two_pools;       /* dual stack from two pools when no single one has both families */
-	bool avoid_addresses; /* honor spec.avoidAddresses */
-	bool avoid_nodes;     /* never allocate a node IP automatically */
-	bool strict_sharing;  /* under policy Local, only Services with the same pods share an IP */
-};
 
 /* The requesting Service. All pointers are borrowed for the duration of the call. */
 struct alloc_service {
@@ -43,10 +36,8 @@ enum alloc_policy { ALLOC_SINGLE, ALLOC_PREFER_DUAL, ALLOC_REQUIRE_DUAL };
 struct alloc_constraints {
 	bool fam[FAM_COUNT];
 	enum alloc_policy policy;
-	bool v6_first;           /* prefer IPv6 when falling back to one family */
-	const char *pool;        /* the required pool; "" = any */
-	const struct ip *prefer; /* IPs to use if free and allowed; may be NULL */
-	size_t n_prefer;
+	bool v6_first;    /* prefer IPv6 when falling back to one family */
+	const char *pool; /* the required pool; "" = any */
 };
 
 struct alloc_ips {
@@ -64,7 +55,9 @@ void alloc_ips_format(const struct alloc_ips *ips, struct buf *out);
 struct alloc_info {
 	struct alloc_ips ips;
 	const char *pool[ALLOC_IPS_MAX]; /* the pool name of each IP */
-	const char *sharing_key, *backend_key;
+	usec_t since;                    /* see allocator_set_since(); 0 = unknown */
+	/* A hash of the attributes that decide who can share the IPs; 0 if both keys are empty. */
+	uint64_t sharing_hash;
 };
 
 /* Where the IPs of an assignment come from; this decides which checks apply. */
@@ -72,6 +65,7 @@ enum alloc_source {
 	ALLOC_ADOPTED,   /* from the Service's status, at startup or a configuration change */
 	ALLOC_CURRENT,   /* from the Service's status, during a normal reconcile */
 	ALLOC_RESTORED,  /* from the Service's allocation history */
+	ALLOC_BACKUP,    /* from an unverified entry of that history; see ip_history.h */
 	ALLOC_REQUESTED, /* new to the Service */
 };
 
@@ -93,7 +87,7 @@ struct alloc_counters {
 };
 
 /* Creates an allocator without pools. Free it with allocator_free(). */
-struct allocator *allocator_new(const struct allocator_options *opt);
+struct allocator *allocator_new(void);
 struct allocator *allocator_free(struct allocator *a);
 
 /*
@@ -104,7 +98,7 @@ void allocator_set_config(struct allocator *a, const struct config *cfg);
 /* Replaces the node IPs. ips and names are parallel arrays in any order, and are copied. */
 void allocator_set_nodes(struct allocator *a, const struct ip *ips, const char *const *names,
 			 size_t n);
-/* Returns the name of the node with this IP, or NULL if there is none or avoid_nodes is off. */
+/* Returns the name of the node with this IP, or NULL. */
 const char *allocator_node_of(const struct allocator *a, const struct ip *ip);
 
 /* Allocates exactly these IPs to svc, replacing its previous allocation. */
@@ -133,6 +127,20 @@ bool allocator_claim(struct allocator *a, const struct alloc_service *svc, enum 
  * must be paired; claims, configuration and nodes must not change in between.
  */
 void allocator_suspend_claims(struct allocator *a, const char *key, bool suspend);
+/*
+ * Records that the Service `key` has been reconciled and keeps the IPs in its status. This holds
+ * until its CLAIM_STATUS is replaced. Returns true if another Service was waiting for that
+ * decision.
+ */
+bool allocator_settle(struct allocator *a, const char *key);
+/*
+ * Returns whether a Service other than `key` may be about to give up ip: ip is in an unconfirmed
+ * status write, or in the status of a Service that has not settled.
+ */
+bool allocator_is_unsettled(const struct allocator *a, const char *key, const struct ip *ip);
+/* Returns whether ip is a candidate for automatic allocation to svc, if the IP is available. */
+bool allocator_may_choose(const struct allocator *a, const struct alloc_service *svc,
+			  const struct alloc_constraints *constraints, const struct ip *ip);
 /* Returns whether the configuration lets svc keep ip, regardless of other Services. */
 bool allocator_allows(const struct allocator *a, const struct alloc_service *svc,
 		      const struct ip *ip);
@@ -165,8 +173,5 @@ void allocator_counters(const struct allocator *a, size_t pool, struct alloc_cou
 void allocator_explain(struct allocator *a, const struct alloc_service *svc,
 		       const struct alloc_constraints *constraints, const bool fam[FAM_COUNT],
 		       size_t max, struct buf *out);
-
-/* Asserts that the indexes and counters are consistent. For tests. */
-void allocator_check(const struct allocator *a);
 
 #endif

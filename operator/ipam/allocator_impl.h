@@ -29,6 +29,7 @@ struct allocation {
 	size_t n_ports;
 	bool local;
 	usec_t since;
+	uint64_t sharing_hash; /* see struct alloc_info */
 	struct ip_ref refs[ALLOC_IPS_MAX];
 	size_t n;
 };
@@ -52,7 +53,6 @@ struct pool_list {
 };
 
 struct allocator {
-	struct allocator_options opt;
 	struct pool *pools;     /* sorted by name */
 	struct pool *unclaimed; /* like `pools`, but Services' previous IPs also count as used */
 	size_t n_pools;
@@ -68,6 +68,12 @@ struct allocator {
 	struct table claims[CLAIM_KIND_COUNT]; /* key -> claim_set */
 	struct table claimed;                  /* bytes of struct ip -> claimed_ip */
 };
+
+/* Returns whether the Service already has the IPs of an assignment from this source. */
+static inline bool alloc_is_from_status(enum alloc_source source)
+{
+	return source == ALLOC_ADOPTED || source == ALLOC_CURRENT;
+}
 
 /* Returns the pool range that contains ip, or NULL. */
 const struct range_entry *allocator_find_range(const struct allocator *a, const struct ip *ip);

@@ -71,12 +71,8 @@ static struct pool *candidates_next(struct candidates *c, const struct alloc_ser
 	}
 }
 
-bool allocator_is_candidate(const struct pool *p, const struct alloc_service *svc)
-{
-	return p->cfg->auto_assign && (!p->cfg->has_allocation || allocator_pool_selects(p, svc));
-}
-
-struct pool *allocator_find_pool(const struct allocator *a, const char *name)
+/* Returns the pool with this name, or NULL. */
+static struct pool *find_pool(const struct allocator *a, const char *name)
 {
 	size_t lo = 0, hi = a->n_pools;
 
@@ -248,7 +244,7 @@ static bool pick_two(const struct search_result *pinned, const struct search_res
 static bool choose_any(struct allocator *a, const struct alloc_service *svc,
 		       const struct alloc_constraints *constraints, struct alloc_ips *out)
 {
-	struct search_result pinned, generic = {0};
+	struct search_result pinned, generic;
 	bool allow_partial = is_dual(constraints) && constraints->policy == ALLOC_PREFER_DUAL;
 
 	search(a, candidates_pinned(a, svc), svc, constraints, &pinned);
@@ -258,13 +254,12 @@ static bool choose_any(struct allocator *a, const struct alloc_service *svc,
 	}
 	bool any_pinned = pinned.has[FAM_V4] || pinned.has[FAM_V6];
 
-	if (!(allow_partial && any_pinned) || a->opt.two_pools)
-		search(a, candidates_generic(a), svc, constraints, &generic);
+	search(a, candidates_generic(a), svc, constraints, &generic);
 	if (generic.complete && !(allow_partial && any_pinned)) {
 		*out = generic.ips;
 		return true;
 	}
-	if (is_dual(constraints) && a->opt.two_pools && pick_two(&pinned, &generic, out))
+	if (is_dual(constraints) && pick_two(&pinned, &generic, out))
 		return true;
 	return allow_partial && (pick_partial(&pinned, constraints, out) ||
 				 pick_partial(&generic, constraints, out));
@@ -274,7 +269,7 @@ static bool choose_named(struct allocator *a, const struct alloc_service *svc,
 			 const struct alloc_constraints *constraints, struct alloc_ips *out,
 			 struct err *err)
 {
-	struct pool *p = allocator_find_pool(a, constraints->pool);
+	struct pool *p = find_pool(a, constraints->pool);
 	struct search_result f = {0};
 
 	if (!p)
@@ -292,52 +287,17 @@ static bool choose_named(struct allocator *a, const struct alloc_service *svc,
 	return err_set(err, "no available IPs in pool %s", constraints->pool);
 }
 
-/* ---- previous IPs of a re-created Service ---- */
-
-static bool may_prefer(const struct allocator *a, const struct alloc_service *svc,
-		       const struct alloc_constraints *constraints, const struct ip *ip)
+bool allocator_may_choose(const struct allocator *a, const struct alloc_service *svc,
+			  const struct alloc_constraints *constraints, const struct ip *ip)
 {
-	const struct range_entry *range_entry = allocator_find_range(a, ip);
-
-	if (!range_entry || allocator_usage(a, ip) == USAGE_IN_USE)
+	if (!allocator_allows(a, svc, ip) || allocator_node_of(a, ip))
 		return false;
-	if (pool_is_buggy(range_entry->pool, ip) || pool_is_avoided(range_entry->pool, ip) ||
-	    allocator_node_of(a, ip))
-		return false;
-	if (constraints->pool[0])
-		return strcmp(range_entry->pool->cfg->name, constraints->pool) == 0 &&
-		       allocator_pool_selects(range_entry->pool, svc);
-	return allocator_is_candidate(range_entry->pool, svc);
-}
+	const struct pool *p = allocator_find_range(a, ip)->pool;
 
-/* Picks the previous IPs if they match the requested families and are all free and allowed. */
-static bool choose_preferred(const struct allocator *a, const struct alloc_service *svc,
-			     const struct alloc_constraints *constraints, struct alloc_ips *out)
-{
-	bool fam[FAM_COUNT] = {false};
-	const struct range_entry *range_entry = NULL;
-
-	if (constraints->n_prefer == 0 || constraints->n_prefer > ALLOC_IPS_MAX)
+	if (pool_is_avoided(p, ip))
 		return false;
-	for (size_t i = 0; i < constraints->n_prefer; i++) {
-		const struct ip *ip = &constraints->prefer[i];
-		const struct range_entry *at = allocator_find_range(a, ip);
-
-		if (fam[fam_of(ip)] || !may_prefer(a, svc, constraints, ip))
-			return false;
-		if (range_entry && at->pool != range_entry->pool && !a->opt.two_pools)
-			return false;
-		range_entry = at;
-		fam[fam_of(ip)] = true;
-	}
-	if (fam[FAM_V4] != constraints->fam[FAM_V4] || fam[FAM_V6] != constraints->fam[FAM_V6])
-		return false;
-	out->n = 0;
-	for (unsigned f = 0; f < FAM_COUNT; f++)
-		for (size_t i = 0; i < constraints->n_prefer; i++)
-			if (fam_of(&constraints->prefer[i]) == f)
-				out->ip[out->n++] = constraints->prefer[i];
-	return true;
+	return constraints->pool[0] ? strcmp(p->cfg->name, constraints->pool) == 0
+				    : p->cfg->auto_assign;
 }
 
 bool allocator_allocate(struct allocator *a, const struct alloc_service *svc,
@@ -350,9 +310,7 @@ bool allocator_allocate(struct allocator *a, const struct alloc_service *svc,
 	if (is_dual(constraints) && constraints->policy == ALLOC_SINGLE)
 		return err_set(err, "the Service has cluster IPs of both families, but its "
 				    "ipFamilyPolicy is SingleStack");
-	if (choose_preferred(a, svc, constraints, &ips)) {
-		/* Reuse the previous IPs. */
-	} else if (constraints->pool[0]) {
+	if (constraints->pool[0]) {
 		if (!choose_named(a, svc, constraints, &ips, err))
 			return false;
 	} else if (!choose_any(a, svc, constraints, &ips)) {

@@ -1,5 +1,5 @@
 /*
- * Pool selection helpers, used within the allocator and by tests.
+ * Pool selection helpers of the allocator.
  */
 #ifndef OPERATOR_CHOOSE_H
 #define OPERATOR_CHOOSE_H
@@ -8,10 +8,6 @@
 
 /* Sorts pools in allocation order: by priority, then by name. */
 void pool_list_sort(struct pool_list *l);
-/* Reports whether the pool is eligible for automatic allocation to svc. */
-bool allocator_is_candidate(const struct pool *p, const struct alloc_service *svc);
-/* Returns the pool with this name, or NULL. */
-struct pool *allocator_find_pool(const struct allocator *a, const char *name);
 /* Finds the IP of a family that svc would get from the pool. Returns false if there is none. */
 bool allocator_next_available(const struct allocator *a, struct pool *p,
 			      const struct alloc_service *svc, unsigned fam, struct ip *out);

@@ -21,6 +21,7 @@ struct claim_set {
 	 */
 	struct allocation *claimant;
 	enum alloc_claim kind;
+	bool settled; /* see allocator_settle(); set only for CLAIM_STATUS */
 	size_t n;
 	struct claim items[]; /* ascending, unique */
 };
@@ -175,6 +176,43 @@ void allocator_suspend_claims(struct allocator *a, const char *key, bool suspend
 		set_index(a, table_find(&a->claims[kind], key), !suspend);
 }
 
+/* Returns whether a Service other than `key` has a claim of this kind on ip that is not settled. */
+static bool has_open_claim(const struct allocator *a, const char *key, const struct ip *ip,
+			   enum alloc_claim kind)
+{
+	const struct claimed_ip *c = claimed_find(a, ip);
+	struct list *l;
+
+	if (!c)
+		return false;
+	list_for_each (l, &c->claims) {
+		const struct claim_set *set = container_of(l, struct claim, link)->set;
+
+		if (set->kind == kind && !set->settled && strcmp(set->key, key) != 0)
+			return true;
+	}
+	return false;
+}
+
+bool allocator_settle(struct allocator *a, const char *key)
+{
+	struct claim_set *set = table_find(&a->claims[CLAIM_STATUS], key);
+
+	if (!set || set->settled)
+		return false;
+	set->settled = true;
+	for (size_t i = 0; i < set->n; i++)
+		if (has_open_claim(a, key, &set->items[i].ip, CLAIM_RESERVED))
+			return true;
+	return false;
+}
+
+bool allocator_is_unsettled(const struct allocator *a, const char *key, const struct ip *ip)
+{
+	return has_open_claim(a, key, ip, CLAIM_STATUS) ||
+	       has_open_claim(a, key, ip, CLAIM_UNCONFIRMED);
+}
+
 usec_t allocator_last_acquired(const struct allocator *a, const char *key, const struct ip *ip)
 {
 	const struct address *addr = table_find_n(&a->addresses, ip, sizeof(*ip));
@@ -238,11 +276,14 @@ static bool blocks(const struct allocator *a, const struct claim *claim,
 	if (set->kind == CLAIM_STATUS || set->kind == CLAIM_UNCONFIRMED ||
 	    set->kind == CLAIM_CONTROL_PLANE)
 		return true;
+	/* An annotation does not outweigh the record that another Service had the IP. */
+	if (set->kind == CLAIM_FORMER)
+		return source == ALLOC_BACKUP && ip_tenure_is_known(claim->tenure);
 	/*
 	 * Any tenant can set spec.externalIPs, so that field must not keep a Service from getting
 	 * its previous IP back.
 	 */
-	if (set->kind == CLAIM_FORMER || source == ALLOC_RESTORED)
+	if (source == ALLOC_RESTORED)
 		return false;
 	return !set->sharing_key || strcmp(set->sharing_key, svc->sharing_key) != 0;
 }
@@ -261,7 +302,7 @@ bool allocator_check_claims(const struct allocator *a, const struct alloc_servic
 	char text[IP_STR_MAX];
 	struct list *l;
 
-	if (!c || source == ALLOC_CURRENT || source == ALLOC_ADOPTED)
+	if (!c || alloc_is_from_status(source))
 		return true;
 	list_for_each (l, &c->claims) {
 		const struct claim *claim = container_of(l, struct claim, link);

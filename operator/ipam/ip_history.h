@@ -3,7 +3,10 @@
  * request: every set of IPs that the Service has had, in order of preference. Because the Service
  * uses the first set that is allowed, undoing a change restores the allocation.
  *
- * In the text form, each set but the current one is followed by its tenure:
+ * An entry without a tenure is unverified: it comes from an annotation, which survives a backup but
+ * which a tenant can forge. Such an entry reserves nothing and takes precedence over no Service.
+ *
+ * In the text form, each verified set but the current one is followed by its tenure:
  * "192.0.2.1, 2001:db8::1 (2026-01-01T00:00:00Z/2026-02-01T00:00:00Z); 192.0.2.9". No I/O.
  */
 #ifndef OPERATOR_IP_HISTORY_H
@@ -17,6 +20,11 @@
 struct ip_tenure {
 	usec_t since, until;
 };
+
+static inline bool ip_tenure_is_known(struct ip_tenure t)
+{
+	return t.until != 0;
+}
 
 struct ip_history {
 	struct alloc_ips entries[IP_HISTORY_MAX];

@@ -120,13 +120,11 @@ static bool is_huge(const struct ip_range *r)
 	return IP_BITS(r->first.family) - range_min_prefix_len(r) >= CAPACITY_BITS_MAX;
 }
 
-void pool_init(struct pool *p, const struct config_pool *cfg, const struct node_ips *nodes,
-	       bool avoid)
+void pool_init(struct pool *p, const struct config_pool *cfg, const struct node_ips *nodes)
 {
 	*p = (struct pool){.cfg = cfg, .nodes = nodes};
 	runs_init(&p->used);
-	if (avoid)
-		load_avoid(p);
+	load_avoid(p);
 	for (size_t i = 0; i < cfg->n_ranges; i++) {
 		const struct config_range *r = &cfg->ranges[i];
 		unsigned fam = fam_of(&r->range.first);

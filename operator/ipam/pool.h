@@ -41,9 +41,8 @@ struct pool {
 	bool has_family[FAM_COUNT];         /* The pool has a range of this family. */
 };
 
-/* Initializes an unused pool. `avoid` enables spec.avoidAddresses. cfg and nodes are borrowed. */
-void pool_init(struct pool *p, const struct config_pool *cfg, const struct node_ips *nodes,
-	       bool avoid);
+/* Initializes an unused pool. cfg and nodes are borrowed. */
+void pool_init(struct pool *p, const struct config_pool *cfg, const struct node_ips *nodes);
 void pool_fini(struct pool *p);
 /* Marks a free IP as in use. */
 void pool_mark_used(struct pool *p, const struct ip *ip);

@@ -98,8 +98,8 @@ static void build_pools(struct allocator *a, const struct config *cfg)
 	for (size_t i = 0; i < a->n_pools; i++) {
 		struct pool *p = &a->pools[i];
 
-		pool_init(p, &cfg->pools[i], &a->nodes, a->opt.avoid_addresses);
-		pool_init(&a->unclaimed[i], p->cfg, &a->nodes, a->opt.avoid_addresses);
+		pool_init(p, &cfg->pools[i], &a->nodes);
+		pool_init(&a->unclaimed[i], p->cfg, &a->nodes);
 		for (size_t j = 0; j < p->cfg->n_ranges; j++)
 			a->range_index[a->n_ranges++] =
 				(struct range_entry){p->cfg->ranges[j].range, p, j};
@@ -112,23 +112,15 @@ static void build_pools(struct allocator *a, const struct config *cfg)
 	}
 }
 
-/*
- * Reports whether every IP of the allocation is still in a pool. Unless two_pools is set, both IPs
- * must be in the same pool.
- */
+/* Reports whether every IP of the allocation is still in a pool. */
 static bool is_covered(const struct allocator *a, const struct allocation *b)
 {
-	const struct pool *first = NULL;
-
 	for (size_t i = 0; i < b->n; i++) {
 		const struct ip *ip = &b->refs[i].address->ip;
 		const struct range_entry *range_entry = allocator_find_range(a, ip);
 
 		if (!range_entry || pool_is_buggy(range_entry->pool, ip))
 			return false;
-		if (first && first != range_entry->pool && !a->opt.two_pools)
-			return false;
-		first = range_entry->pool;
 	}
 	return true;
 }
@@ -187,7 +179,7 @@ void allocator_set_nodes(struct allocator *a, const struct ip *ips, const char *
 	for (size_t i = 0; i < n; i++)
 		sorted[i] = (struct named_ip){ips[i], names[i]};
 	qsort(sorted, n, sizeof(*sorted), named_ip_cmp);
-	if (n > 0 && a->opt.avoid_nodes) {
+	if (n > 0) {
 		a->nodes.items = xcalloc(n, sizeof(*a->nodes.items));
 		a->nodes.names = xcalloc(n, sizeof(*a->nodes.names));
 		for (size_t i = 0; i < n; i++) {
@@ -203,9 +195,9 @@ void allocator_set_nodes(struct allocator *a, const struct ip *ips, const char *
 		const struct config_pool *cfg = a->pools[i].cfg;
 
 		pool_fini(&a->pools[i]);
-		pool_init(&a->pools[i], cfg, &a->nodes, a->opt.avoid_addresses);
+		pool_init(&a->pools[i], cfg, &a->nodes);
 		pool_fini(&a->unclaimed[i]);
-		pool_init(&a->unclaimed[i], cfg, &a->nodes, a->opt.avoid_addresses);
+		pool_init(&a->unclaimed[i], cfg, &a->nodes);
 	}
 	allocator_rebuild_usage(a);
 }

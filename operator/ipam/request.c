@@ -99,6 +99,14 @@ bool request_ips(const struct service *svc, struct alloc_ips *out, struct err *e
 	return true;
 }
 
+struct alloc_ips request_last_ips(const struct service *svc)
+{
+	const char *list = labels_get(&svc->obj.meta.annotations, ANNOTATION_LAST_IPS);
+	struct alloc_ips ips;
+
+	return list && parse_list(list, &ips, NULL) ? ips : (struct alloc_ips){0};
+}
+
 bool request_families(const struct service *svc, bool fam[FAM_COUNT], struct err *err)
 {
 	const char *const *texts = svc->cluster_ips.items;

@@ -11,6 +11,7 @@
 #define ANNOTATION_IPS       "metallb.io/loadBalancerIPs"
 #define ANNOTATION_SHARING   "metallb.io/allow-shared-ip"
 #define ANNOTATION_FROM_POOL "metallb.io/ip-allocated-from-pool"
+#define ANNOTATION_LAST_IPS  "metallb.io/last-allocated-ips"
 #define DEPRECATED_PREFIX    "metallb.universe.tf"
 #define REQUEST_IPS_TEXT_MAX 1024u /* maximum length of ANNOTATION_IPS in bytes */
 
@@ -27,6 +28,8 @@ bool request_has_deprecated(const struct service *svc);
  * field are set.
  */
 bool request_ips(const struct service *svc, struct alloc_ips *out, struct err *err);
+/* Returns the IPs in ANNOTATION_LAST_IPS; none if the annotation is absent or malformed. */
+struct alloc_ips request_last_ips(const struct service *svc);
 /* Sets fam to the families of ips. Fails if ips is empty or has two IPs of one family. */
 bool request_families_of(const struct alloc_ips *ips, bool fam[FAM_COUNT], struct err *err);
 /* Sets fam to the families of the cluster IPs. Fails if those are missing or invalid. */

@@ -8,7 +8,6 @@
 #include "metallb/buf.h"
 #include "metallb/hash.h"
 #include "metallb/xalloc.h"
-#include "operator/ipam/released_ips.h"
 #include "operator/ipam/request.h"
 #include "operator/services/balancers_impl.h"
 
@@ -74,11 +73,6 @@ void pass_event_allocated(struct pass *p)
 	for (size_t i = 0; i < p->current.n; i++)
 		buf_printf(&text, "%s\"%s\"", i ? " " : "", ip_format(&p->current.ip[i], ip));
 	pass_event(p, false, BALANCERS_IP_ALLOCATED, "Assigned IP [%s]", buf_str(&text));
-}
-
-const char *pass_identity(const struct pass *p, const struct alloc_info *b)
-{
-	return arena_printf(p->out->arena, "%s%s", b->backend_key, b->sharing_key);
 }
 
 /*
@@ -163,8 +157,6 @@ static void warn_about_node_ips(struct pass *p)
 
 bool pass_assign_ips(struct pass *p, struct err *err)
 {
-	struct alloc_ips old;
-
 	if (!p->request_ok)
 		return err_set(err, "%s", p->request_error.msg);
 	if (!p->families_known)
@@ -176,22 +168,12 @@ bool pass_assign_ips(struct pass *p, struct err *err)
 		warn_about_node_ips(p);
 		return true;
 	}
-	if (p->s->opt.reuse_released_ips &&
-	    released_ips_find(p->s->released_ips, p->requester.key, p->wall, &old)) {
-		p->constraints.prefer = old.ip;
-		p->constraints.n_prefer = old.n;
-	}
 	p->pools_searched = !(p->constraints.fam[FAM_V4] && p->constraints.fam[FAM_V6] &&
 			      p->constraints.policy == ALLOC_SINGLE);
-	bool ok = allocator_allocate(p->s->alloc, &p->requester, &p->constraints, &p->current, err);
-
-	p->constraints.prefer = NULL;
-	p->constraints.n_prefer = 0;
-	if (ok) {
-		released_ips_del(p->s->released_ips, p->requester.key);
-		pass_event_allocated(p);
-	}
-	return ok;
+	if (!allocator_allocate(p->s->alloc, &p->requester, &p->constraints, &p->current, err))
+		return false;
+	pass_event_allocated(p);
+	return true;
 }
 
 /* ---- Event and condition messages ---- */
@@ -214,14 +196,14 @@ void pass_explain_failure(struct pass *p, const struct err *err)
 	buf_printf(&condition, "%.*s", (int)EVENT_TEXT_MAX / 2, err->msg);
 	buf_printf(&event, "Failed to allocate IP for \"%s\": %s", p->requester.key,
 		   buf_str(&condition));
-	if (p->s->opt.explain && p->pools_searched) {
+	if (p->pools_searched) {
 		explain_pools(p, event.len < EVENT_TEXT_MAX ? EVENT_TEXT_MAX - event.len : 0,
 			      &event);
 		explain_pools(p, CONDITION_TEXT_MAX, &condition);
 	}
 	pass_event(p, true, BALANCERS_ALLOCATION_FAILED, "%s", buf_str(&event));
 	p->out->condition = (struct balancers_condition){
-		.wanted = p->s->opt.explain,
+		.wanted = true,
 		.reason = BALANCERS_ALLOCATION_FAILED,
 		.message = arena_strdup(p->out->arena, buf_str(&condition)),
 	};

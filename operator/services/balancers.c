@@ -10,17 +10,15 @@
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
 #include "operator/ipam/control_plane.h"
-#include "operator/ipam/released_ips.h"
 #include "operator/ipam/request.h"
 #include "operator/services/balancers_impl.h"
 
-struct balancers *balancers_new(const struct balancers_options *opt)
+struct balancers *balancers_new(const char *lb_class)
 {
 	struct balancers *s = xcalloc(1, sizeof(*s));
 
-	s->opt = *opt;
-	s->alloc = allocator_new(&opt->alloc);
-	s->released_ips = released_ips_new();
+	s->lb_class = lb_class;
+	s->alloc = allocator_new();
 	table_init(&s->pending);
 	table_init(&s->invalid_pools);
 	return s;
@@ -31,7 +29,6 @@ struct balancers *balancers_free(struct balancers *s)
 	if (!s)
 		return NULL;
 	allocator_free(s->alloc);
-	released_ips_free(s->released_ips);
 	table_for_each (&s->pending, e) {
 		free(e->value);
 	}
@@ -44,11 +41,6 @@ struct balancers *balancers_free(struct balancers *s)
 struct allocator *balancers_allocator(struct balancers *s)
 {
 	return s->alloc;
-}
-
-struct released_ips *balancers_released_ips(struct balancers *s)
-{
-	return s->released_ips;
 }
 
 void balancers_set_config(struct balancers *s, const struct config *cfg,
@@ -90,19 +82,19 @@ const char *balancers_next_pending(const struct balancers *s, size_t *pos)
 	return e ? e->key : NULL;
 }
 
-bool balancers_has_class(const struct balancers *s, const struct service *svc)
+static bool has_class(const struct balancers *s, const struct service *svc)
 {
 	if (!svc->load_balancer_class)
-		return !s->opt.lb_class[0];
-	return s->opt.lb_class[0] && strcmp(svc->load_balancer_class, s->opt.lb_class) == 0;
+		return !s->lb_class[0];
+	return s->lb_class[0] && strcmp(svc->load_balancer_class, s->lb_class) == 0;
 }
 
 bool balancers_manages(const struct balancers *s, const struct service *svc)
 {
-	return strcmp(svc->type, "LoadBalancer") == 0 && balancers_has_class(s, svc);
+	return strcmp(svc->type, "LoadBalancer") == 0 && has_class(s, svc);
 }
 
-void balancers_release(struct balancers *s, const char *key, usec_t wall)
+void balancers_release(struct balancers *s, const char *key)
 {
 	struct alloc_info b;
 
@@ -112,8 +104,6 @@ void balancers_release(struct balancers *s, const char *key, usec_t wall)
 	free(table_del(&s->pending, key));
 	if (!allocator_find(s->alloc, key, &b))
 		return;
-	if (s->opt.reuse_released_ips)
-		released_ips_add(s->released_ips, key, &b.ips, wall);
 	allocator_release(s->alloc, key);
 	s->recheck = true;
 }
@@ -137,7 +127,7 @@ static void pass_end_empty(struct pass *p, enum balancers_reason reason, const c
 	pass_clear(p);
 	p->out->ips.n = 0;
 	p->out->condition = (struct balancers_condition){
-		.wanted = p->s->opt.explain && reason != BALANCERS_NO_REASON,
+		.wanted = reason != BALANCERS_NO_REASON,
 		.reason = reason,
 		.message = message,
 	};
@@ -159,7 +149,7 @@ static bool pass_check_preconditions(struct pass *p)
 	if (allocator_n_pools(p->s->alloc) == 0) {
 		pass_end_empty(p, BALANCERS_NO_POOLS, "there is no valid IPAddressPool");
 		/* During an installation or migration the pools may not have been created yet. */
-		if (p->s->opt.protect && !p->s->seen_pool && svc->ingress.n > 0)
+		if (!p->s->seen_pool && svc->ingress.n > 0)
 			p->out->keep_ips = p->out->keep_condition = true;
 		return false;
 	}
@@ -276,7 +266,7 @@ static bool pass_validate_current(struct pass *p)
 			   "invalid load balancer IP request: %s", p->request_error.msg);
 		p->out->failed = p->out->keep_ips = true;
 		p->out->condition = (struct balancers_condition){
-			p->s->opt.explain, true, BALANCERS_INVALID_REQUEST,
+			true, true, BALANCERS_INVALID_REQUEST,
 			arena_printf(p->out->arena,
 				     "keeping the current IPs; the new request is invalid: %s",
 				     p->request_error.msg)};
@@ -317,8 +307,7 @@ static void pass_end_allocated(struct pass *p)
 			       ? arena_strdup(p->out->arena, b.pool[0])
 			       : arena_printf(p->out->arena, "%s,%s", b.pool[0], b.pool[1]);
 	p->partial = dual && p->current.n == 1;
-	if (p->s->opt.explain)
-		pass_explain_allocated(p, &b);
+	pass_explain_allocated(p, &b);
 }
 
 static void pass_allocate(struct pass *p)
@@ -346,14 +335,14 @@ static void pass_run(struct pass *p)
 
 /*
  * Reports whether a pending Service may now get an IP, because the reconciled Service released an
- * IP or changed its sharing key or backend key (see struct alloc_service).
+ * IP or changed the terms on which it shares one.
  */
-static bool may_unblock_pending(const struct pass *p, const struct pass_before *before)
+static bool may_unblock_pending(const struct pass *p, const struct alloc_info *before)
 {
-	struct alloc_info after = {.sharing_key = "", .backend_key = ""};
+	struct alloc_info after = {0};
 
 	(void)allocator_find(p->s->alloc, p->requester.key, &after);
-	if (strcmp(before->identity, pass_identity(p, &after)) != 0)
+	if (before->sharing_hash != after.sharing_hash)
 		return true;
 	for (size_t i = 0; i < before->ips.n; i++)
 		if (!alloc_ips_contain(&after.ips, &before->ips.ip[i]) &&
@@ -419,11 +408,11 @@ static void pass_init(struct pass *p, struct arena *a)
 	p->status_ok = read_status(svc, &p->status, &p->status_error);
 	if (!p->status_ok)
 		p->status.n = 0;
-	if (p->s->opt.protect)
-		pass_load_history(p);
+	pass_load_history(p);
 }
 
-void balancers_adopt(struct balancers *s, const struct service *svc)
+/* Allocates the IPs in the status to svc if they are allowed and svc has no allocation yet. */
+static void adopt(struct balancers *s, const struct service *svc)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 	struct pass p = {.s = s, .svc = svc};
@@ -447,19 +436,30 @@ void balancers_observe(struct balancers *s, const struct service *svc, usec_t wa
 	(void)pass_claim_history(&p, &p.status);
 }
 
+void balancers_resync(struct balancers *s, const struct service **services, size_t n, usec_t wall)
+{
+	balancers_sort(services, n);
+	for (size_t i = 0; i < n; i++) {
+		adopt(s, services[i]);
+		balancers_observe(s, services[i], wall);
+	}
+}
+
 /*
- * Applies the opt.protect extensions to the result, such as keeping another controller's status and
- * reporting IP conflicts. Returns true if the Service is waiting to get a previous IP back.
+ * Keeps another controller's status, reports IP conflicts, and updates the Service's claims and
+ * history. Returns true if the Service is waiting to get a previous IP back.
  */
-static bool pass_protect(struct pass *p, const struct alloc_ips *allocated)
+static bool pass_protect(struct pass *p, const struct alloc_info *before)
 {
 	struct balancers_result *out = p->out;
 
-	out->keep_ingress_fields = true;
-	pass_keep_foreign_status(p, allocated);
-	pass_report_conflicts(p, allocated);
-	pass_claim(p, CLAIM_UNCONFIRMED, out->ips.ip,
-		   alloc_ips_equal(&out->ips, &p->status) ? 0 : out->ips.n);
+	pass_keep_foreign_status(p, before);
+	pass_report_conflicts(p, &before->ips);
+	bool unchanged = !out->managed || out->keep_ips || alloc_ips_equal(&out->ips, &p->status);
+
+	pass_claim(p, CLAIM_UNCONFIRMED, out->ips.ip, unchanged ? 0 : out->ips.n);
+	if (unchanged)
+		p->s->recheck |= allocator_settle(p->s->alloc, p->requester.key);
 	if (out->keep_ips)
 		return false;
 	pass_store_since(p);
@@ -471,16 +471,15 @@ void balancers_reconcile(struct balancers *s, const struct service *svc, usec_t 
 			 struct balancers_result *out)
 {
 	struct pass p = {.s = s, .svc = svc, .out = out, .wall = wall};
-	struct alloc_info b = {.sharing_key = "", .backend_key = ""};
+	struct alloc_info before = {0};
 
 	*out = (struct balancers_result){.arena = arena_new()};
 	pass_init(&p, out->arena);
-	bool had_allocation = allocator_find(s->alloc, p.requester.key, &b);
-	struct pass_before before = {.ips = b.ips, .identity = pass_identity(&p, &b)};
+	bool had_allocation = allocator_find(s->alloc, p.requester.key, &before);
 
 	/* Kubernetes clears loadBalancerClass when the type is no longer LoadBalancer. */
-	out->managed = balancers_has_class(s, svc) ||
-		       (had_allocation && strcmp(svc->type, "LoadBalancer") != 0);
+	out->managed =
+		has_class(s, svc) || (had_allocation && strcmp(svc->type, "LoadBalancer") != 0);
 	if (out->managed) {
 		allocator_suspend_claims(s->alloc, p.requester.key, true);
 		pass_run(&p);
@@ -488,12 +487,14 @@ void balancers_reconcile(struct balancers *s, const struct service *svc, usec_t 
 	} else {
 		pass_clear(&p);
 	}
-	bool awaits_restore = s->opt.protect && pass_protect(&p, &before.ips);
+	bool awaits_restore = pass_protect(&p, &before);
 
 	if (request_has_deprecated(svc) && balancers_patch(svc, out, false, wall, NULL))
 		pass_event(&p, true, BALANCERS_DEPRECATED,
 			   "annotations that start with " DEPRECATED_PREFIX
 			   " are deprecated, use metallb.io/");
+	if (awaits_restore && p.final_at > wall)
+		out->expires = p.final_at;
 	update_pending(&p, awaits_restore);
 	s->recheck |= may_unblock_pending(&p, &before);
 }

@@ -3,8 +3,8 @@
  * pool annotation, conditions and Events. Level-triggered: reconciling the same object again yields
  * the same desired state.
  *
- * The rules are MetalLB's, plus the extensions in balancers_options. No I/O. `wall` parameters are
- * wall-clock time.
+ * The rules are MetalLB's; "Allocation" in docs/compatibility.md lists the differences. No I/O.
+ * `wall` parameters are wall-clock time.
  */
 #ifndef OPERATOR_BALANCERS_H
 #define OPERATOR_BALANCERS_H
@@ -14,20 +14,6 @@
 #include "operator/ipam/allocator.h"
 
 struct balancers;
-
-struct balancers_options {
-	struct allocator_options alloc;
-	/* A Service re-created within a day gets its previous IPs if they are free. */
-	bool reuse_released_ips;
-	bool explain; /* Write the Allocated condition and add per-pool reasons to Events. */
-	/*
-	 * Avoid IPs that other Services claim (enum alloc_claim), give Services their previous IPs
-	 * back, and preserve status written by other controllers. False gives MetalLB's behavior,
-	 * for comparison with its recorded results.
-	 */
-	bool protect;
-	const char *lb_class; /* "" = Services without a class; borrowed */
-};
 
 #define BALANCERS_EVENTS_MAX 8
 /* Type of the Service condition that stores the allocation history; see ip_history.h. */
@@ -84,47 +70,47 @@ struct balancers_condition {
 struct balancers_result {
 	struct arena *arena; /* owns the strings */
 	bool managed;        /* false: do not modify the Service */
-	bool keep_ips;       /* leave the IPs and the pool annotation unchanged */
+	bool keep_ips;       /* leave the IPs and the annotations unchanged */
 	struct alloc_ips ips;
-	const char *pool;         /* value of the pool annotation; NULL = none */
-	const char *history;      /* message of BALANCERS_HISTORY; "" = none, NULL = unchanged */
-	bool keep_ingress_fields; /* preserve hostname, ports and ipMode of unchanged IPs */
+	const char *pool;     /* value of the pool annotation; NULL = none */
+	const char *last_ips; /* value of ANNOTATION_LAST_IPS; NULL = none */
+	const char *history;  /* message of BALANCERS_HISTORY; "" = none, NULL = unchanged */
 	bool keep_condition;
 	struct balancers_condition condition;
 	struct balancers_event events[BALANCERS_EVENTS_MAX];
 	size_t n_events;
-	bool failed; /* The Service's request was not satisfied. */
+	usec_t expires; /* when to reconcile again although nothing changed (wall clock); 0 = never
+			 */
+	bool failed;    /* The Service's request was not satisfied. */
 };
 
-/* Creates the allocation state, initially without pools. Copies *opt. */
-struct balancers *balancers_new(const struct balancers_options *opt);
+/*
+ * Creates the allocation state, initially without pools. `lb_class` is the borrowed
+ * loadBalancerClass to serve; "" selects Services without a class.
+ */
+struct balancers *balancers_new(const char *lb_class);
 struct balancers *balancers_free(struct balancers *s);
 /* Returns the IP allocator, which s owns. */
 struct allocator *balancers_allocator(struct balancers *s);
-/* Returns the record of deleted Services' IPs, which s owns. */
-struct released_ips *balancers_released_ips(struct balancers *s);
 /*
  * Applies a configuration, which is borrowed until the next call. `invalid_pools` names the pools
  * that were left out as invalid; Services with an IP from such a pool are not modified. The caller
- * must then reconcile every Service.
+ * must then call balancers_resync().
  */
 void balancers_set_config(struct balancers *s, const struct config *cfg,
 			  const struct strs *invalid_pools);
 /*
- * Adopts the IPs in the status of svc if they are allowed and svc has no allocation yet. At startup
- * and after each configuration change, call this for all Services before any balancers_reconcile(),
- * or a pending Service could be allocated an IP that is in use.
+ * Sorts all Services in place, adopts the IPs in their status and observes them. The caller must
+ * then reconcile every Service, in this order.
+ *
+ * If two Services conflict, the first keeps the IP. The order is: IPs that we assigned, earliest
+ * first; IPs from MetalLB; IPs from another controller; no IPs. Ties are broken by creation time,
+ * then by namespace and name.
  */
-void balancers_adopt(struct balancers *s, const struct service *svc);
-/*
- * Returns the rank of svc for balancers_adopt(); lower goes first and keeps the IP if two Services
- * conflict. The order is: IPs that we assigned, earliest first; IPs from MetalLB; IPs from another
- * controller; no IPs. Within a rank, the older Service goes first.
- */
-int64_t balancers_precedence(const struct service *svc);
+void balancers_resync(struct balancers *s, const struct service **services, size_t n, usec_t wall);
 /*
  * Claims the IPs that svc uses or is due to get back, regardless of its type and class. Call this
- * as soon as a Service changes, and for all Services after a configuration change.
+ * as soon as a Service changes, and reconcile the Service afterward.
  */
 void balancers_observe(struct balancers *s, const struct service *svc, usec_t wall);
 /* Sets the node IPs; see allocator_set_nodes(). */
@@ -137,7 +123,7 @@ void balancers_reconcile(struct balancers *s, const struct service *svc, usec_t 
 			 struct balancers_result *out);
 void balancers_result_fini(struct balancers_result *r);
 /* Releases the IPs and claims of a deleted Service. */
-void balancers_release(struct balancers *s, const char *key, usec_t wall);
+void balancers_release(struct balancers *s, const char *key);
 /*
  * Returns whether an IP may have become available since the last call, in which case the caller
  * retries the pending Services.
@@ -148,8 +134,6 @@ bool balancers_take_recheck(struct balancers *s);
  * Set *pos to 0 first. Returns NULL at the end.
  */
 const char *balancers_next_pending(const struct balancers *s, size_t *pos);
-/* Reports whether the Service's loadBalancerClass matches the configured class. */
-bool balancers_has_class(const struct balancers *s, const struct service *svc);
 /*
  * Appends the services/status merge patch that applies r to svc; `out` may be NULL. Returns false
  * if svc is up to date. Set `conditions` to false if the API server drops Service conditions.

@@ -9,9 +9,8 @@
 #include "operator/services/balancers.h"
 
 struct balancers {
-	struct balancers_options opt;
+	const char *lb_class;
 	struct allocator *alloc;
-	struct released_ips *released_ips;
 	struct table pending;       /* key -> struct pending */
 	struct table invalid_pools; /* names of invalid pools */
 	bool recheck;
@@ -34,17 +33,12 @@ struct pass {
 	struct alloc_ips request;
 	struct alloc_ips status; /* empty unless status_ok */
 	struct ip_history history;
+	usec_t final_at; /* when the current IPs become the preferred history entry; 0 = never */
 	bool status_ok;
 	bool duplicate; /* an IP in the status is valid, but another Service owns it */
 	bool request_ok, families_known, partial;
 	bool pools_searched; /* The pools were consulted, so a failure is explained per pool. */
 	struct err request_error, families_error, status_error;
-};
-
-/* The Service's allocation before the pass. */
-struct pass_before {
-	struct alloc_ips ips;
-	const char *identity;
 };
 
 /* Adds an Event to the result, which holds at most BALANCERS_EVENTS_MAX. */
@@ -56,8 +50,6 @@ uint64_t pass_event_hash(const struct balancers_event *e);
 void pass_event_allocated(struct pass *p);
 /* Reports whether the IPs in the status came from a pool that exists but is now invalid. */
 bool pass_has_invalid_pool(const struct pass *p);
-/* Returns an allocation's backend key and sharing key as one string in the result's arena. */
-const char *pass_identity(const struct pass *p, const struct alloc_info *b);
 /* Sorts a pair of IPs as strings, the order in which the status lists requested IPs. */
 void pass_sort_as_text(struct alloc_ips *ips);
 /* Allocates the requested IPs, or any if none are requested. Sets p->current, or err on failure. */
@@ -77,15 +69,17 @@ const struct api_condition *balancers_find_condition(const struct service *svc, 
 
 /* Returns when we assigned the IPs in the status (wall clock), or 0 if that is not recorded. */
 usec_t balancers_assigned_at(const struct service *svc);
+/* Sorts Services in the order that balancers_resync() describes. */
+void balancers_sort(const struct service **services, size_t n);
 /* Calls allocator_claim() and wakes waiting Services if that released an IP. */
 void pass_claim(struct pass *p, enum alloc_claim kind, const struct ip *ips, size_t n);
 /* Claims the IPs in the status and in spec.externalIPs. */
 void pass_claim_fields(struct pass *p);
 /*
  * Keeps the Service's status IPs if another controller wrote them and the result would erase them.
- * `allocated` holds the IPs allocated to the Service before this reconcile.
+ * `before` is the Service's allocation before this reconcile.
  */
-void pass_keep_foreign_status(struct pass *p, const struct alloc_ips *allocated);
+void pass_keep_foreign_status(struct pass *p, const struct alloc_info *before);
 /*
  * If p->svc lists an IP that is allocated to another Service, emits a DuplicateAllocation Event on
  * both Services. `allocated` holds the IPs allocated to p->svc before this reconcile.
@@ -98,7 +92,7 @@ void pass_report_conflicts(struct pass *p, const struct alloc_ips *allocated);
 bool pass_allows(const struct pass *p, const struct alloc_ips *ips);
 /*
  * Loads the Service's allocation history into p->history. Adds the IPs in the status if the pools
- * or the Service's spec no longer allow them.
+ * or the Service's spec no longer allow them. Without IPs or a history, uses ANNOTATION_LAST_IPS.
  */
 void pass_load_history(struct pass *p);
 /*
@@ -116,7 +110,7 @@ bool pass_restore(struct pass *p);
  * pass_store_history().
  */
 void pass_store_since(struct pass *p);
-/* Adds the resulting IPs to the history and sets p->out->history. */
+/* Adds the resulting IPs to the history and sets p->out->history and p->out->last_ips. */
 void pass_store_history(struct pass *p);
 
 #endif

@@ -59,7 +59,7 @@ usec_t balancers_assigned_at(const struct service *svc)
 	return c && svc->ingress.n > 0 && status_is_ours(svc) ? c->last_transition : 0;
 }
 
-int64_t balancers_precedence(const struct service *svc)
+static int64_t precedence(const struct service *svc)
 {
 	usec_t since = balancers_assigned_at(svc);
 
@@ -70,14 +70,45 @@ int64_t balancers_precedence(const struct service *svc)
 	return status_is_ours(svc) ? INT64_MAX - 2 : INT64_MAX - 1;
 }
 
-void pass_keep_foreign_status(struct pass *p, const struct alloc_ips *allocated)
+struct ranked_service {
+	const struct service *svc;
+	int64_t precedence;
+};
+
+static int ranked_service_cmp(const void *a, const void *b)
+{
+	const struct ranked_service *x = a, *y = b;
+	const struct meta *mx = &x->svc->obj.meta, *my = &y->svc->obj.meta;
+
+	if (x->precedence != y->precedence)
+		return x->precedence < y->precedence ? -1 : 1;
+	if (mx->created != my->created)
+		return mx->created < my->created ? -1 : 1;
+	int c = strcmp(mx->namespace, my->namespace);
+
+	return c ? c : strcmp(mx->name, my->name);
+}
+
+void balancers_sort(const struct service **services, size_t n)
+{
+	_cleanup_free_ struct ranked_service *ranked = xcalloc(n + 1, sizeof(*ranked));
+
+	for (size_t i = 0; i < n; i++)
+		ranked[i] = (struct ranked_service){services[i], precedence(services[i])};
+	qsort(ranked, n, sizeof(*ranked), ranked_service_cmp);
+	for (size_t i = 0; i < n; i++)
+		services[i] = ranked[i].svc;
+}
+
+void pass_keep_foreign_status(struct pass *p, const struct alloc_info *before)
 {
 	struct balancers_result *out = p->out;
+	/* An allocation without a time was only adopted, which does not make the status ours. */
+	bool was_served = before->since && alloc_ips_equal(&before->ips, &p->status);
 	size_t n = 0;
 
 	if (out->keep_ips || out->ips.n > 0 || p->svc->ingress.n == 0 || p->duplicate ||
-	    !balancers_manages(p->s, p->svc) || status_is_ours(p->svc) ||
-	    (allocated->n > 0 && alloc_ips_equal(allocated, &p->status)))
+	    !balancers_manages(p->s, p->svc) || status_is_ours(p->svc) || was_served)
 		return;
 	out->keep_ips = true;
 	for (size_t i = 0; i < out->n_events; i++)

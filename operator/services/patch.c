@@ -15,17 +15,17 @@ static bool ingress_differs(const struct service *svc, const struct balancers_re
 	if (svc->ingress.n != r->ips.n)
 		return true;
 	for (size_t i = 0; i < r->ips.n; i++)
-		if ((svc->ingress_hostnames.items[i][0] && !r->keep_ingress_fields) ||
-		    !ip_parse(svc->ingress.items[i], &ip) || !ip_eq(&ip, &r->ips.ip[i]))
+		if (!ip_parse(svc->ingress.items[i], &ip) || !ip_eq(&ip, &r->ips.ip[i]))
 			return true;
 	return false;
 }
 
-static bool pool_differs(const struct service *svc, const struct balancers_result *r)
+/* `wanted` is NULL if the annotation must be absent. */
+static bool annotation_differs(const struct service *svc, const char *key, const char *wanted)
 {
-	const char *current = labels_get(&svc->obj.meta.annotations, ANNOTATION_FROM_POOL);
+	const char *current = labels_get(&svc->obj.meta.annotations, key);
 
-	return current && r->pool ? strcmp(current, r->pool) != 0 : current || r->pool;
+	return current && wanted ? strcmp(current, wanted) != 0 : current || wanted;
 }
 
 const struct api_condition *balancers_find_condition(const struct service *svc, const char *type)
@@ -129,13 +129,13 @@ static void add_conditions(struct buf *out, const struct service *svc,
 	buf_add_char(out, ']');
 }
 
-static void add_ingress_entry(struct buf *out, const struct service *svc, const struct ip *ip,
-			      bool keep_fields)
+/* Appends the entry for ip, preserving the hostname, ports and ipMode of an existing entry. */
+static void add_ingress_entry(struct buf *out, const struct service *svc, const struct ip *ip)
 {
 	char text[IP_STR_MAX];
 	struct ip old;
 
-	for (size_t i = 0; keep_fields && i < svc->ingress_json.n; i++) {
+	for (size_t i = 0; i < svc->ingress_json.n; i++) {
 		if (svc->ingress_json.items[i][0] && ip_parse(svc->ingress.items[i], &old) &&
 		    ip_eq(&old, ip)) {
 			buf_add_str(out, svc->ingress_json.items[i]);
@@ -155,7 +155,7 @@ static void add_ingress(struct buf *out, const struct service *svc,
 		buf_add_str(out, "null");
 	for (size_t i = 0; i < ips->n; i++) {
 		buf_add_char(out, i ? ',' : '[');
-		add_ingress_entry(out, svc, &ips->ip[i], r->keep_ingress_fields);
+		add_ingress_entry(out, svc, &ips->ip[i]);
 	}
 	buf_add_str(out, ips->n ? "]}" : "}");
 }
@@ -164,17 +164,22 @@ bool balancers_patch(const struct service *svc, const struct balancers_result *r
 		     usec_t wall, struct buf *out)
 {
 	bool ingress = r->managed && !r->keep_ips && ingress_differs(svc, r);
-	bool pool = r->managed && !r->keep_ips && pool_differs(svc, r);
+	bool annotations = r->managed && !r->keep_ips &&
+			   (annotation_differs(svc, ANNOTATION_FROM_POOL, r->pool) ||
+			    annotation_differs(svc, ANNOTATION_LAST_IPS, r->last_ips));
 	bool condition =
 		r->managed && conditions && (condition_differs(svc, r) || history_differs(svc, r));
 
-	if (!ingress && !pool && !condition)
+	if (!ingress && !annotations && !condition)
 		return false;
 	if (!out)
 		return true;
 	buf_json(out, "{'metadata':{'resourceVersion':%s", svc->obj.meta.resource_version);
-	if (pool)
-		buf_json(out, ",'annotations':{'" ANNOTATION_FROM_POOL "':%s}", r->pool);
+	if (annotations)
+		buf_json(out,
+			 ",'annotations':{'" ANNOTATION_FROM_POOL "':%s,'" ANNOTATION_LAST_IPS
+			 "':%s}",
+			 r->pool, r->last_ips);
 	buf_add_str(out, "},\"status\":{");
 	if (ingress)
 		add_ingress(out, svc, r);

@@ -15,7 +15,6 @@
 #include "operator/ipam/request.h"
 #include "operator/services/config_loader.h"
 #include "operator/services/pool_status.h"
-#include "operator/services/released_store.h"
 #include "operator/services/writes.h"
 
 #define WRITES_MAX 64u /* concurrent Service status writes */
@@ -28,7 +27,6 @@ struct reconcile {
 	struct outbox outbox;
 	struct config_loader *config_loader;
 	struct writes *writes;
-	struct released_store *released_store;
 	struct config_state *state;
 	bool adopted, draining, config_dirty, nodes_dirty;
 	struct reconcile_metrics metrics;
@@ -92,7 +90,7 @@ size_t reconcile_watched_kinds(const struct reconcile *r,
 		{API_SERVICE, .decode = decode_service, .prefilter = service_prefilter,
 		 .page_size = 5000},
 	};
-	size_t first = r->spec.services.alloc.avoid_nodes ? 0 : 1;
+	size_t first = r->spec.avoid_nodes ? 0 : 1;
 
 	memcpy(out, &kinds[first], sizeof(kinds) - first * sizeof(*kinds));
 	return RECONCILE_KINDS_MAX - first;
@@ -109,8 +107,7 @@ static void service_changed(struct reconcile *r, const char *key, const struct s
 	if (!r->adopted)
 		return;
 	if (before && (!after || strcmp(before->obj.meta.uid, after->obj.meta.uid) != 0)) {
-		balancers_release(r->ctx.balancers, key, wall);
-		released_store_enqueue(r->released_store);
+		balancers_release(r->ctx.balancers, key);
 		pool_status_enqueue(&r->ctx);
 		enqueue(r, PENDING_KEY);
 	}
@@ -171,14 +168,6 @@ void reconcile_synced(struct reconcile *r, usec_t now, usec_t wall)
 	enqueue(r, PENDING_KEY);
 }
 
-void reconcile_history_loaded(struct reconcile *r, const struct kube_result *response, usec_t now,
-			      usec_t wall)
-{
-	r->ctx.wall_offset = wall - now;
-	released_store_load(r->released_store, response, wall);
-	enqueue(r, PENDING_KEY);
-}
-
 void reconcile_drain(struct reconcile *r)
 {
 	r->draining = true;
@@ -186,43 +175,25 @@ void reconcile_drain(struct reconcile *r)
 
 /* ---- configuration ---- */
 
-/* A Service and its sort key for a full resync. */
-struct resync_entry {
-	const char *key;
-	const struct service *svc;
-	int64_t precedence;
-};
-
-static int resync_entry_cmp(const void *a, const void *b)
-{
-	const struct resync_entry *x = a, *y = b;
-
-	if (x->precedence != y->precedence)
-		return x->precedence < y->precedence ? -1 : 1;
-	if (x->svc->obj.meta.created != y->svc->obj.meta.created)
-		return x->svc->obj.meta.created < y->svc->obj.meta.created ? -1 : 1;
-	return strcmp(x->key, y->key);
-}
-
 /*
- * Adopts and enqueues all Services in balancers_precedence() order. Existing IPs, including those
- * from a pool that has just become valid, are adopted before any new IP is allocated.
+ * Adopts and enqueues all Services. Existing IPs, including those from a pool that has just become
+ * valid, are adopted before any new IP is allocated.
  */
 static void resync_all(struct reconcile *r, usec_t wall)
 {
 	const struct kube_store *store = cache_store(r->ctx.cache, API_SERVICE);
+	_cleanup_free_ const struct service **services =
+		xcalloc(kube_store_count(store) + 1, sizeof(*services));
 	size_t n = 0, pos = 0;
-	_cleanup_free_ struct resync_entry *entries =
-		xcalloc(kube_store_count(store) + 1, sizeof(*entries));
 
-	for (struct resync_entry *t = entries;
-	     (t->svc = kube_store_next(store, &pos, &t->key)) != NULL; t++)
-		entries[n++].precedence = balancers_precedence(t->svc);
-	qsort(entries, n, sizeof(*entries), resync_entry_cmp);
+	while ((services[n] = kube_store_next(store, &pos, NULL)))
+		n++;
+	balancers_resync(r->ctx.balancers, services, n, wall);
 	for (size_t i = 0; i < n; i++) {
-		balancers_adopt(r->ctx.balancers, entries[i].svc);
-		balancers_observe(r->ctx.balancers, entries[i].svc, wall);
-		enqueue(r, entries[i].key);
+		const struct meta *meta = &services[i]->obj.meta;
+		_cleanup_free_ char *key = kube_key(meta->namespace, meta->name);
+
+		enqueue(r, key);
 	}
 }
 
@@ -286,14 +257,14 @@ static void apply_config(struct reconcile *r, usec_t wall)
 /* Applies pending node and configuration changes. Returns false until all inputs are loaded. */
 static bool prepare(struct reconcile *r, usec_t wall)
 {
-	if (!cache_is_synced(r->ctx.cache) || !released_store_is_loaded(r->released_store))
+	if (!cache_is_synced(r->ctx.cache))
 		return false;
 	if (!r->adopted) {
 		r->adopted = r->config_dirty = r->nodes_dirty = true;
 		log_count(r, "Service cache synced", "count",
 			  kube_store_count(cache_store(r->ctx.cache, API_SERVICE)));
 	}
-	if (r->nodes_dirty)
+	if (r->nodes_dirty && r->spec.avoid_nodes)
 		apply_nodes(r);
 	if (r->config_dirty)
 		apply_config(r, wall);
@@ -314,6 +285,8 @@ static void reconcile_service(struct reconcile *r, const char *key, usec_t wall,
 	r->metrics.updates++;
 	r->metrics.errors += result.failed;
 	writes_start(r->writes, key, svc, &result, wall, step);
+	if (result.expires)
+		step->requeue_at = result.expires - r->ctx.wall_offset;
 	if (svc->external_ips.n > 0 || !result.managed || result.keep_ips)
 		/* The Service's IPs can change pool usage even if its status is not written. */
 		pool_status_enqueue(&r->ctx);
@@ -371,8 +344,6 @@ struct writer_spec reconcile_writer_spec(struct reconcile *r, enum reconcile_tar
 	switch (target) {
 	case RECONCILE_POOLS:
 		return pool_status_writer_spec(&r->ctx);
-	case RECONCILE_HISTORY:
-		return released_store_writer_spec(r->released_store);
 	case RECONCILE_STATE:
 		return config_state_writer_spec(r->state);
 	case RECONCILE_SERVICES:
@@ -424,15 +395,13 @@ struct reconcile *reconcile_new(const struct reconcile_spec *spec)
 	};
 
 	r->spec = *spec;
-	r->spec.services.protect = r->spec.services.alloc.strict_sharing = true;
 	r->ctx = (struct reconcile_context){
 		.spec = &r->spec,
-		.balancers = balancers_new(&r->spec.services),
+		.balancers = balancers_new(spec->lb_class),
 		.outbox = &r->outbox,
 	};
 	r->config_loader = config_loader_new(spec->backend, &r->outbox);
 	r->writes = writes_new(&r->ctx);
-	r->released_store = released_store_new(&r->ctx);
 	r->state = config_state_new(&state);
 	return r;
 }
@@ -442,7 +411,6 @@ struct reconcile *reconcile_free(struct reconcile *r)
 	if (!r)
 		return NULL;
 	config_state_free(r->state);
-	released_store_free(r->released_store);
 	writes_free(r->writes);
 	/* Free `balancers` first, because it borrows the loader's configuration. */
 	balancers_free(r->ctx.balancers);

@@ -15,14 +15,12 @@
 
 struct reconcile;
 
-#define RECONCILE_HISTORY_NAME "metallb-allocation-history"
-#define RECONCILE_KINDS_MAX    7
+#define RECONCILE_KINDS_MAX 7
 
 /* The objects that the reconciler writes. Each kind has its own API writer (writer.h). */
 enum reconcile_target {
 	RECONCILE_SERVICES, /* Service status */
 	RECONCILE_POOLS,    /* IPAddressPool status */
-	RECONCILE_HISTORY,  /* the ConfigMap with the IPs of deleted Services */
 	RECONCILE_STATE,    /* the ConfigurationState */
 	RECONCILE_TARGET_COUNT
 };
@@ -32,7 +30,8 @@ struct reconcile_spec {
 	const char *ns;
 	enum bgp_backend backend;
 	const char *pod_name; /* owner of the ConfigurationState, or "" */
-	struct balancers_options services;
+	const char *lb_class; /* "" = Services without a class */
+	bool avoid_nodes;     /* never allocate a node IP automatically */
 	/* Enqueues `key` in the API writer for `target`. */
 	void (*enqueue)(void *user, enum reconcile_target target, const char *key);
 	void *user;
@@ -54,16 +53,7 @@ void reconcile_changed(struct reconcile *r, enum api_kind kind, const char *key,
 		       const void *after, usec_t now, usec_t wall);
 /* Signals that the cache has synced. */
 void reconcile_synced(struct reconcile *r, usec_t now, usec_t wall);
-/*
- * Handles the response to the GET of the ConfigMap RECONCILE_HISTORY_NAME. Required only if
- * services.reuse_released_ips is set.
- */
-void reconcile_history_loaded(struct reconcile *r, const struct kube_result *response, usec_t now,
-			      usec_t wall);
-/*
- * Stops allocating before a leader handover. In-flight writes can still complete, and the IPs of
- * deleted Services are still persisted.
- */
+/* Stops allocating before a leader handover. In-flight writes can still complete. */
 void reconcile_drain(struct reconcile *r);
 
 /* ---- outputs ---- */

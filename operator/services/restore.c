@@ -2,6 +2,14 @@
  * Gives a Service back the IPs that it lost when a pool or the Service was edited. The allocation
  * history is stored in a status condition. One write both removes an IP and records it, so a crash
  * cannot lose the record. Unlike an annotation, the condition cannot be forged by a tenant.
+ *
+ * A Service that has an IP changes it only because the Service or a pool was edited. To guarantee
+ * this, the history forgets each preferred entry that is allowed but taken. The remaining entries
+ * can become available only through another edit.
+ *
+ * Backups omit the status, so an annotation repeats the Service's IPs. The annotation starts the
+ * history of a restored Service with an unverified entry, which can yield only IPs that automatic
+ * allocation could have chosen.
  */
 #include "metallb/xalloc.h"
 #include "operator/ipam/request.h"
@@ -67,8 +75,9 @@ void pass_load_history(struct pass *p)
 
 	if (!balancers_manages(p->s, p->svc) || !p->families_known)
 		return;
-	if (c && ip_history_parse(c->message, h) &&
-	    p->wall - c->last_transition >= REPLACEMENT_FINAL_AFTER)
+	if (c && ip_history_parse(c->message, h) && p->status.n > 0)
+		p->final_at = c->last_transition + REPLACEMENT_FINAL_AFTER;
+	if (p->final_at && p->wall >= p->final_at)
 		ip_history_promote(h, ip_history_find(h, &p->status), 0);
 	if (!pass_allows(p, &p->status) || !matches_spec(p, &p->status) ||
 	    ip_history_find(h, &p->status) < h->n)
@@ -76,6 +85,16 @@ void pass_load_history(struct pass *p)
 	else if (p->status.n > 0)
 		/* The history is obsolete: another controller assigned the current IPs. */
 		h->n = 0;
+	if (h->n == 0 && p->svc->ingress.n == 0) {
+		struct alloc_ips backup = request_last_ips(p->svc);
+
+		ip_history_set(h, &backup, (struct ip_tenure){0});
+	}
+}
+
+static bool is_verified(const struct pass *p, size_t entry)
+{
+	return ip_tenure_is_known(p->history.tenures[entry]);
 }
 
 bool pass_claim_history(struct pass *p, const struct alloc_ips *current)
@@ -89,7 +108,8 @@ bool pass_claim_history(struct pass *p, const struct alloc_ips *current)
 		for (size_t j = 0; j < h->entries[i].n; j++) {
 			const struct ip *ip = &h->entries[i].ip[j];
 
-			if (i < n_preferred && matches_spec(p, &h->entries[i]) && is_allowed(p, ip))
+			if (i < n_preferred && is_verified(p, i) &&
+			    matches_spec(p, &h->entries[i]) && is_allowed(p, ip))
 				reserved[n_reserved++] = *ip;
 			else
 				former[n_former++] = *ip;
@@ -100,10 +120,17 @@ bool pass_claim_history(struct pass *p, const struct alloc_ips *current)
 	return n_reserved > 0;
 }
 
-static bool try_restore(struct pass *p, const struct alloc_ips *ips)
+/* Allocates `ips`, which are all or part of a history entry. */
+static bool try_restore(struct pass *p, const struct alloc_ips *ips, bool verified)
 {
+	struct allocator *a = p->s->alloc;
+
+	for (size_t i = 0; !verified && i < ips->n; i++)
+		if (!allocator_may_choose(a, &p->requester, &p->constraints, &ips->ip[i]))
+			return false;
 	if (!matches_spec(p, ips) || !pass_allows(p, ips) ||
-	    !allocator_assign(p->s->alloc, &p->requester, ips, ALLOC_RESTORED, NULL))
+	    !allocator_assign(a, &p->requester, ips, verified ? ALLOC_RESTORED : ALLOC_BACKUP,
+			      NULL))
 		return false;
 	p->current = *ips;
 	pass_event_allocated(p);
@@ -116,12 +143,13 @@ bool pass_restore(struct pass *p)
 	size_t n_preferred = ip_history_find(h, &p->current);
 
 	for (size_t i = 0; i < n_preferred; i++)
-		if (try_restore(p, &h->entries[i]))
+		if (try_restore(p, &h->entries[i], is_verified(p, i)))
 			return true;
 	/* A PreferDualStack Service that loses one family keeps the IP of the other. */
 	for (size_t i = 0; p->current.n == 0 && i < h->n; i++)
 		for (size_t j = 0; j < h->entries[i].n; j++)
-			if (try_restore(p, &(struct alloc_ips){{h->entries[i].ip[j]}, 1}))
+			if (try_restore(p, &(struct alloc_ips){{h->entries[i].ip[j]}, 1},
+					is_verified(p, i)))
 				return true;
 	return false;
 }
@@ -161,6 +189,51 @@ void pass_store_since(struct pass *p)
 		allocator_set_since(p->s->alloc, p->requester.key, out->condition.since);
 }
 
+/* Returns whether one of these IPs is allocated to another Service and not shared with this one. */
+static bool is_taken(const struct pass *p, const struct alloc_ips *ips)
+{
+	for (size_t i = 0; i < ips->n; i++)
+		if (allocator_owner_of(p->s->alloc, &ips->ip[i]) &&
+		    !alloc_ips_contain(&p->out->ips, &ips->ip[i]))
+			return true;
+	return false;
+}
+
+/* Returns whether the edit that allows these IPs again may also be moving their current owner. */
+static bool may_be_vacated(const struct pass *p, const struct alloc_ips *ips)
+{
+	for (size_t i = 0; i < ips->n; i++)
+		if (allocator_is_unsettled(p->s->alloc, p->requester.key, &ips->ip[i]))
+			return true;
+	return false;
+}
+
+/* Returns whether the Service has lost a preferred history entry for good. */
+static bool is_forfeited(const struct pass *p, size_t entry)
+{
+	const struct alloc_ips *ips = &p->history.entries[entry];
+	bool was_tried = p->out->ips.n > 0 && pass_allows(p, ips);
+
+	if (is_verified(p, entry))
+		return was_tried && !may_be_vacated(p, ips);
+	return was_tried || is_taken(p, ips);
+}
+
+/*
+ * Returns the IPs to restore from a backup, or NULL: the Service's IPs or, if it has none, its
+ * first history entry that no other Service has.
+ */
+static const char *backup_text(const struct pass *p)
+{
+	_cleanup_(buf_fini) struct buf text = {0};
+
+	alloc_ips_format(&p->out->ips, &text);
+	for (size_t i = 0; text.len == 0 && i < p->history.n; i++)
+		if (!is_taken(p, &p->history.entries[i]))
+			alloc_ips_format(&p->history.entries[i], &text);
+	return text.len > 0 ? arena_strdup(p->out->arena, buf_str(&text)) : NULL;
+}
+
 void pass_store_history(struct pass *p)
 {
 	_cleanup_(buf_fini) struct buf text = {0};
@@ -186,8 +259,12 @@ void pass_store_history(struct pass *p)
 		record_status(p);
 		ip_history_promote(h, ip_history_find(h, ips), ip_history_find(h, &p->status));
 	}
+	for (size_t i = ip_history_find(h, ips); i-- > 0;)
+		if (is_forfeited(p, i))
+			ip_history_remove(h, i);
 	if (h->n == 1 && ips->n > 0)
 		h->n = 0;
 	ip_history_format(h, &text);
 	p->out->history = arena_strdup(p->out->arena, buf_str(&text));
+	p->out->last_ips = backup_text(p);
 }

@@ -49,8 +49,6 @@ struct fixture {
 
 static void fixture_init(struct fixture *f, const char *prefix)
 {
-	struct allocator_options opt = {0};
-
 	*f = (struct fixture){0};
 	if (!prefix_parse(prefix, &f->prefix))
 		abort();
@@ -58,7 +56,7 @@ static void fixture_init(struct fixture *f, const char *prefix)
 	f->pool = (struct config_pool){
 		.name = "p", .ranges = &f->range, .n_ranges = 1, .auto_assign = true};
 	f->config = (struct config){.pools = &f->pool, .n_pools = 1};
-	f->a = allocator_new(&opt);
+	f->a = allocator_new();
 	allocator_set_config(f->a, &f->config);
 }
 

@@ -1,6 +1,6 @@
 /*
  * Replays the "allocate" conformance cases. Runs a case's operations through the operator's
- * allocation logic, with the features that MetalLB lacks disabled. After each operation has
+ * allocation logic, as shipped. After each operation has
  * converged, compares IPs, pool annotations, counters and Event reasons with MetalLB's.
  */
 #include <stdio.h>
@@ -12,7 +12,8 @@
 #include "operator/services/balancers.h"
 #include "tests/conformance/conformance.h"
 
-#define ROUNDS_MAX 1000u /* maximum number of reconciliations per step */
+#define WALL       (1700000000 * USEC_PER_SEC) /* the time of the first step */
+#define ROUNDS_MAX 1000u                       /* maximum number of reconciliations per step */
 
 struct run {
 	json_object *test;
@@ -22,7 +23,10 @@ struct run {
 	struct config *config; /* the applied configuration, or NULL */
 	struct table dirty;    /* work queue of Service keys */
 	struct table events;   /* set of this step's Events, as "SERVICE TYPE REASON" */
+	struct table
+		emitted; /* those of `events` that the operator does not suppress as duplicates */
 	const char *step;
+	usec_t wall;
 	json_object *before;  /* the previous step's expectation, or NULL */
 	const char *diverged; /* name of the deliberate difference that ended the case, or NULL */
 };
@@ -47,6 +51,8 @@ static void record_events(struct run *r, const char *key, const struct balancers
 				  balancers_reason_text(e->reason));
 
 		table_set(&r->events, text, r);
+		if (!e->duplicate)
+			table_set(&r->emitted, text, r);
 		if (r->result->verbose)
 			printf("    %s: %s\n", text, e->message);
 	}
@@ -65,6 +71,19 @@ static void apply_patch(struct run *r, const struct service *svc, const char *pa
 	json_object_put(json);
 }
 
+/* Reports a new or changed Service to the allocator and enqueues it, as the watch would. */
+static void service_changed(struct run *r, const char *key)
+{
+	json_object *json = find_service(r, key);
+	struct err err = {0};
+	struct api_object *obj = json ? api_decode(API_SERVICE, json, &err) : NULL;
+
+	if (obj)
+		balancers_observe(r->services, (const struct service *)obj, r->wall);
+	api_object_free(obj);
+	table_set(&r->dirty, key, r);
+}
+
 static void reconcile_key(struct run *r, const char *key)
 {
 	json_object *json = find_service(r, key);
@@ -80,11 +99,11 @@ static void reconcile_key(struct run *r, const char *key)
 		conf_mismatch(r->result, "decode", NULL, "%s: %s", r->step, err.msg);
 		return;
 	}
-	balancers_reconcile(r->services, svc, 0, &result);
+	balancers_reconcile(r->services, svc, r->wall, &result);
 	record_events(r, key, &result);
-	if (balancers_patch(svc, &result, true, 0, &patch)) {
+	if (balancers_patch(svc, &result, true, r->wall, &patch)) {
 		apply_patch(r, svc, buf_str(&patch));
-		table_set(&r->dirty, key, r);
+		service_changed(r, key);
 	}
 	balancers_result_fini(&result);
 	api_object_free(&svc->obj);
@@ -92,40 +111,23 @@ static void reconcile_key(struct run *r, const char *key)
 
 /* ---- reconciling until nothing changes ---- */
 
-struct work_item {
-	struct service *svc;
-	char *key;
-};
-
-static int work_item_cmp(const void *a, const void *b)
-{
-	const struct work_item *x = a, *y = b;
-
-	if (x->svc->ingress.n != y->svc->ingress.n)
-		return x->svc->ingress.n > y->svc->ingress.n ? -1 : 1;
-	return strcmp(x->key, y->key);
-}
-
-/* Enqueues all Services, those with IPs first. If adopt is set, reserves their existing IPs. */
-static void dirty_all(struct run *r, bool adopt)
+static void resync(struct run *r)
 {
 	size_t n;
-	struct api_object **list = conf_store_decode(r->store, API_SERVICE, &n);
-	_cleanup_free_ struct work_item *items = xcalloc(n + 1, sizeof(*items));
+	_cleanup_free_ struct api_object **list = conf_store_decode(r->store, API_SERVICE, &n);
+	_cleanup_free_ const struct service **services = xcalloc(n + 1, sizeof(*services));
 
 	for (size_t i = 0; i < n; i++)
-		items[i] = (struct work_item){
-			(struct service *)list[i],
-			xasprintf("%s/%s", list[i]->meta.namespace, list[i]->meta.name)};
-	qsort(items, n, sizeof(*items), work_item_cmp);
+		services[i] = (const struct service *)list[i];
+	balancers_resync(r->services, services, n, r->wall);
 	for (size_t i = 0; i < n; i++) {
-		table_set(&r->dirty, items[i].key, r);
-		if (adopt)
-			balancers_adopt(r->services, items[i].svc);
-		free(items[i].key);
-		api_object_free(&items[i].svc->obj);
+		const struct meta *meta = &services[i]->obj.meta;
+		_cleanup_free_ char *key = xasprintf("%s/%s", meta->namespace, meta->name);
+
+		table_set(&r->dirty, key, r);
 	}
-	free(list);
+	for (size_t i = 0; i < n; i++)
+		api_object_free(list[i]);
 }
 
 static void settle(struct run *r)
@@ -185,11 +187,9 @@ static const char *load_config(struct run *r, bool rejected)
 		r->result->cause = why;
 	if (ok && !rejected && (!r->config || !config_equal(r->config, config))) {
 		balancers_set_config(r->services, config, &none);
-		bool first = !r->config;
-
 		config_free(r->config);
 		r->config = config;
-		dirty_all(r, first);
+		resync(r);
 	} else if (ok) {
 		config_free(config);
 	} else if (r->result->verbose) {
@@ -201,12 +201,10 @@ static const char *load_config(struct run *r, bool rejected)
 
 static void restart(struct run *r)
 {
-	struct balancers_options opt = {.lb_class = conf_text(r->test, "input.loadBalancerClass")};
-
 	balancers_free(r->services);
 	config_free(r->config);
 	r->config = NULL;
-	r->services = balancers_new(&opt);
+	r->services = balancers_new(conf_text(r->test, "input.loadBalancerClass"));
 }
 
 /* ---- comparing with MetalLB's results ---- */
@@ -270,6 +268,12 @@ static const char *known_divergence(const struct run *r, json_object *want, cons
 {
 	bool want_none = strcmp(expected, " ()") == 0, got_none = strcmp(actual, " ()") == 0;
 
+	/* The pool annotation names two pools, and MetalLB provides at most one family. */
+	if (strchr(actual, ',') && strchr(expected, ' ') == strrchr(expected, ' '))
+		return "two-pools";
+	/* We write the pool annotation with every IP, so another controller wrote this one. */
+	if (want_none && !got_none && strstr(actual, " ()"))
+		return "foreign-status";
 	if (want_none && !got_none) {
 		_cleanup_free_ char *address = xstrndup(actual, strcspn(actual, " "));
 
@@ -382,7 +386,7 @@ static void compare_events(struct run *r, json_object *want)
 				      "%s: missing event %s: %s", r->step, text,
 				      conf_text(e, "message"));
 	}
-	table_for_each (&r->events, e) {
+	table_for_each (&r->emitted, e) {
 		if (!table_find(&wanted, e->key))
 			conf_mismatch(r->result, "events", strrchr(e->key, ' ') + 1,
 				      "%s: surplus event %s", r->step, e->key);
@@ -418,7 +422,7 @@ static void forget_service(struct run *r, json_object *op)
 	_cleanup_free_ char *key =
 		xasprintf("%s/%s", conf_text(op, "namespace"), conf_text(op, "name"));
 
-	balancers_release(r->services, key, 0);
+	balancers_release(r->services, key);
 }
 
 /* Applies an operation (NULL: startup) and enqueues the affected Service. */
@@ -445,16 +449,19 @@ static void apply_operation(struct run *r, json_object *op)
 	const char *name = conf_text(of, object ? "metadata.name" : "name");
 	_cleanup_free_ char *key = xasprintf("%s/%s", ns, name);
 
-	table_set(&r->dirty, key, r);
+	service_changed(r, key);
 }
 
 static void take_step(struct run *r, json_object *op, json_object *want)
 {
 	r->step = conf_text(want, "op");
+	r->wall += USEC_PER_SEC;
 	if (r->result->verbose)
 		printf("  %s\n", r->step);
 	table_fini(&r->events);
 	table_init(&r->events);
+	table_fini(&r->emitted);
+	table_init(&r->emitted);
 	apply_operation(r, op);
 	const char *verdict =
 		load_config(r, strcmp(conf_text(want, "config.verdict"), "reject") == 0);
@@ -469,7 +476,7 @@ int conformance_allocate(json_object *test, struct conf_result *result)
 {
 	json_object *objects = conf_get(test, "input.objects"), *ops = conf_get(test, "input.ops");
 	json_object *steps = conf_get(test, "expected.steps");
-	struct run r = {.test = test, .result = result};
+	struct run r = {.test = test, .result = result, .wall = WALL};
 
 	if (!objects || !steps || !json_object_is_type(steps, json_type_array))
 		return -1;
@@ -480,6 +487,7 @@ int conformance_allocate(json_object *test, struct conf_result *result)
 	r.store = conf_store_new(conf_text(test, "input.namespace"));
 	table_init(&r.dirty);
 	table_init(&r.events);
+	table_init(&r.emitted);
 	for (size_t i = 0; i < json_object_array_length(objects); i++)
 		if (!conf_store_put(r.store, json_object_array_get_idx(objects, i)))
 			conf_mismatch(result, "case", NULL, "object %zu cannot be stored", i);
@@ -491,5 +499,6 @@ int conformance_allocate(json_object *test, struct conf_result *result)
 	conf_store_free(r.store);
 	table_fini(&r.dirty);
 	table_fini(&r.events);
+	table_fini(&r.emitted);
 	return 0;
 }

@@ -121,14 +121,37 @@ def test_allocated_condition(lab):
     lab.wait(lambda: condition("first") == "True" and condition("second") == "False", 5, "the conditions")
 
 
-def test_recreated_service_gets_its_previous_ip(lab):
+def test_services_restored_without_status_get_their_ips_back(lab):
+    """Restores Services as Velero does: without status, in name order, and before the pools."""
     lab.pool("many", ["10.208.0.0/29"])
-    for name in ("a", "b"):
+    for name in ("web", "mail", "dns", "db"):
         lab.service(name)
         lab.wait_addresses(name)
-    previous = lab.addresses("b")
-    lab.api.delete("Service", "b", lab.namespace)
-    lab.api.delete("Service", "a", lab.namespace)
-    lab.wait(lambda: not allocation(lab), 5, "deletion of both Services")
-    lab.service("b")
-    assert lab.wait_addresses("b") == previous
+    before = allocation(lab)
+    backup = {name: lab.get(name)["metadata"]["annotations"] for name in before}
+    for name in before:
+        lab.api.delete("Service", name, lab.namespace)
+    lab.api.delete("IPAddressPool", "many", SYSTEM)
+    for name in sorted(backup):
+        lab.service(name, backup[name])
+    lab.pool("many", ["10.208.0.0/29"])
+    lab.wait(lambda: allocation(lab) == before, 30, "the IPs in the backup")
+
+
+def test_deleting_a_service_does_not_move_the_previous_owner_of_its_ip(lab):
+    def request(ip):
+        lab.api.patch("Service", "shop", {"metadata": {"annotations": {"metallb.io/loadBalancerIPs": ip}}}, lab.namespace)
+
+    lab.pool("many", ["10.209.0.0/29"])
+    lab.service("shop")
+    first = lab.wait_addresses("shop")
+    request("203.0.113.9")
+    lab.wait(lambda: not lab.addresses("shop"), 30, "the loss of the IP")
+    lab.service("temporary", loadBalancerIP=first[0])
+    lab.wait_addresses("temporary")
+    request(None)
+    second = lab.wait_addresses("shop")
+    lab.api.delete("Service", "temporary", lab.namespace)
+    lab.service("next")
+    assert lab.wait_addresses("next") == first
+    assert lab.addresses("shop") == second

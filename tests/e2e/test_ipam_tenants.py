@@ -13,7 +13,7 @@ SHARING = "metallb.io/allow-shared-ip"
 # The two long strings approach the size limit for annotations. They are offset by one byte, so that truncation at any
 # length splits a UTF-8 character in one of them.
 UNUSUAL = ["a\0b", "\x1b[2J\r\n\x7f\"\\%s%n", "é\u202e\ufffd\U0001f600", "é" * 130_000, "x" + "é" * 130_000, "x" * 63]
-ANNOTATIONS = ["note", "metallb.io/ip-allocated-from-pool", "metallb.io/re-elect"] + [
+ANNOTATIONS = ["note", "metallb.io/ip-allocated-from-pool", "metallb.io/last-allocated-ips", "metallb.io/re-elect"] + [
     f"{prefix}/{name}"
     for prefix in ("metallb.io", "metallb.universe.tf")
     for name in ("address-pool", "loadBalancerIPs", "allow-shared-ip")

@@ -1,12 +1,13 @@
 /*
  * Property test of IP allocation. Random operations create, update and delete Services, edit their
- * status, change pools and node IPs, and restart the operator. After each operation the system must
- * converge and satisfy check_all().
+ * status, restore them from a backup, change pools and node IPs, and restart the operator. After
+ * each operation the system must converge and satisfy check_all(). In particular, a Service that
+ * has an IP changes it only because that Service or a pool was edited.
  *
  * Usage: allocator_sim [--steps N] [--seed N]
  *
- * The default is 8 seeds of 400 steps, or 4 seeds of 250,000 steps if METALLB_SOAK is set. Runs are
- * deterministic; a failure prints the seed and the step.
+ * The default is 8 seeds of 1,000 steps, or 4 seeds of 250,000 steps if METALLB_SOAK is set. Runs
+ * are deterministic; a failure prints the seed and the step.
  */
 #include <inttypes.h>
 #include <json-c/json.h>
@@ -20,14 +21,25 @@
 #include "metallb/xalloc.h"
 #include "operator/ipam/request.h"
 #include "operator/services/balancers.h"
+#include "tests/unit/allocator_check.h"
 
 #define N_SLOTS        24u
 #define N_POOLS        5u
 #define SETTLE_MAX     2000u
 #define SEEDS_PER_RUN  8u
-#define STEPS_PER_SEED 400u
-#define SOAK_SEEDS     4u /* One of these seeds runs with the metallb-c-only features disabled. */
+#define STEPS_PER_SEED 1000u
+#define SOAK_SEEDS     4u
 #define SOAK_STEPS     250000u
+
+#define TEXT_MAX 1024u /* bytes of a condition message */
+
+/* A status condition; absent if `message` is empty. */
+struct condition {
+	bool status;
+	const char *reason;
+	char message[TEXT_MAX];
+	usec_t changed;
+};
 
 /* A Service as stored in the API server. */
 struct slot {
@@ -38,13 +50,17 @@ struct slot {
 	char request[2 * IP_STR_MAX], pool[8];
 	struct alloc_ips ips;
 	char from[24]; /* The annotation that names the pool from which the IPs were allocated. */
-	int condition; /* The Allocated condition: -1 = absent, 0 = False, 1 = True. */
+	char last_ips[2 * IP_STR_MAX]; /* ANNOTATION_LAST_IPS */
+	struct condition allocated, history;
+	usec_t expires; /* when the operator reconciles the Service again; 0 = never */
+	bool foreign;   /* The operator kept IPs that another controller wrote, but serves none. */
+	/* The IPs that the Service has had, and those that it has claimed to have had. */
+	uint16_t owned[FAM_COUNT][N_POOLS], claimed[FAM_COUNT][N_POOLS];
 };
 
 struct sim {
 	struct slot slots[N_SLOTS];
 	struct balancers *services;
-	struct balancers_options opt;
 	struct config *config;
 	struct ip node_ips[3];
 	size_t n_node_ips;
@@ -80,6 +96,28 @@ static _Noreturn void fail(const struct sim *w, const char *fmt, ...)
 	abort();
 }
 
+/* Sets of IPs are bitmaps, indexed by family and pool. */
+static uint16_t *set_word(uint16_t set[FAM_COUNT][N_POOLS], const struct ip *ip)
+{
+	return &set[fam_of(ip)][ip->b[ip->family == IP_V4 ? 2 : 7]];
+}
+
+static uint16_t set_bit(const struct ip *ip)
+{
+	return (uint16_t)(1u << ip->b[ip->family == IP_V4 ? 3 : 15] % 16);
+}
+
+static void set_add(uint16_t set[FAM_COUNT][N_POOLS], const struct alloc_ips *ips)
+{
+	for (size_t i = 0; i < ips->n; i++)
+		*set_word(set, &ips->ip[i]) |= set_bit(&ips->ip[i]);
+}
+
+static bool set_has(uint16_t set[FAM_COUNT][N_POOLS], const struct ip *ip)
+{
+	return *set_word(set, ip) & set_bit(ip);
+}
+
 /* ---- converting a struct slot to a Service ---- */
 
 static const char *slot_name(unsigned i, char buf[8])
@@ -100,11 +138,17 @@ static struct strs one_or_two(struct arena *a, const char *first, const char *se
 	return (struct strs){items, n};
 }
 
+static struct api_condition build_condition(const char *type, const struct condition *c)
+{
+	return (struct api_condition){
+		type, c->status ? "True" : "False", c->reason, c->message, 0, c->changed};
+}
+
 static void build_status(const struct slot *s, struct service *svc, struct arena *a)
 {
 	const char **ips = arena_calloc(a, ALLOC_IPS_MAX, sizeof(*ips));
 	const char **hosts = arena_calloc(a, ALLOC_IPS_MAX, sizeof(*hosts));
-	struct api_condition *c = arena_calloc(a, 1, sizeof(*c));
+	struct api_condition *c = arena_calloc(a, 2, sizeof(*c));
 
 	for (size_t i = 0; i < s->ips.n; i++) {
 		ips[i] = ip_format(&s->ips.ip[i], arena_alloc(a, IP_STR_MAX));
@@ -112,10 +156,12 @@ static void build_status(const struct slot *s, struct service *svc, struct arena
 	}
 	svc->ingress = (struct strs){ips, s->ips.n};
 	svc->ingress_hostnames = (struct strs){hosts, s->ips.n};
-	*c = (struct api_condition){
-		SERVICE_CONDITION_ALLOCATED, s->condition ? "True" : "False", "", "", 0, 0};
+	if (s->allocated.message[0])
+		c[svc->n_conditions++] =
+			build_condition(SERVICE_CONDITION_ALLOCATED, &s->allocated);
+	if (s->history.message[0])
+		c[svc->n_conditions++] = build_condition(BALANCERS_HISTORY, &s->history);
 	svc->conditions = c;
-	svc->n_conditions = s->condition < 0 ? 0 : 1;
 }
 
 static struct service *build_service(const struct sim *w, unsigned i, struct arena *a)
@@ -126,7 +172,7 @@ static struct service *build_service(const struct sim *w, unsigned i, struct are
 					       "RequireDualStack"};
 	const struct slot *s = &w->slots[i];
 	struct service *svc = arena_calloc(a, 1, sizeof(*svc));
-	struct kv *annotations = arena_calloc(a, 4, sizeof(*annotations));
+	struct kv *annotations = arena_calloc(a, 5, sizeof(*annotations));
 	struct kv *labels = arena_calloc(a, 1, sizeof(*labels));
 	size_t n = 0;
 
@@ -136,6 +182,8 @@ static struct service *build_service(const struct sim *w, unsigned i, struct are
 		annotations[n++] = (struct kv){ANNOTATION_SHARING, sharing_keys[s->sharing]};
 	if (s->from[0])
 		annotations[n++] = (struct kv){ANNOTATION_FROM_POOL, s->from};
+	if (s->last_ips[0])
+		annotations[n++] = (struct kv){ANNOTATION_LAST_IPS, s->last_ips};
 	if (s->request[0])
 		annotations[n++] = (struct kv){ANNOTATION_IPS, s->request};
 	labels[0] = (struct kv){"l", label_values[s->label]};
@@ -169,34 +217,57 @@ static bool ips_equal(const struct alloc_ips *a, const struct alloc_ips *b)
 	return a->n == b->n && memcmp(a->ip, b->ip, a->n * sizeof(a->ip[0])) == 0;
 }
 
-/* Applies an allocation result to the stored Service. Returns true if the Service changed. */
-static bool apply(struct slot *s, const struct balancers_result *r)
+static void apply_condition(struct condition *c, const struct balancers_condition *r, usec_t wall)
 {
-	struct slot old = *s;
+	if (r->since || c->status != r->status)
+		c->changed = r->since ? r->since : wall;
+	c->status = r->status;
+	c->reason = balancers_reason_text(r->reason);
+	snprintf(c->message, sizeof(c->message), "%s", r->wanted ? r->message : "");
+}
 
-	if (!r->managed)
-		return false;
+/* Applies an allocation result to the stored Service. */
+static void apply(struct slot *s, const struct balancers_result *r, usec_t wall)
+{
+	if (r->history &&
+	    (strcmp(s->history.message, r->history) != 0 || !ips_equal(&s->ips, &r->ips))) {
+		s->history = (struct condition){true, "", "", wall};
+		snprintf(s->history.message, sizeof(s->history.message), "%s", r->history);
+	}
 	if (!r->keep_ips) {
 		s->ips = r->ips;
 		snprintf(s->from, sizeof(s->from), "%s", r->pool ? r->pool : "");
+		snprintf(s->last_ips, sizeof(s->last_ips), "%s", r->last_ips ? r->last_ips : "");
 	}
 	if (!r->keep_condition)
-		s->condition = r->condition.wanted ? r->condition.status : -1;
-	return !ips_equal(&old.ips, &s->ips) || strcmp(old.from, s->from) != 0 ||
-	       old.condition != s->condition;
+		apply_condition(&s->allocated, &r->condition, wall);
 }
 
+static void observe(struct sim *w, unsigned i)
+{
+	_cleanup_(arena_freep) struct arena *a = arena_new();
+
+	balancers_observe(w->services, build_service(w, i, a), w->wall);
+}
+
+/* Reconciles a Service and stores the result. Returns true if the Service changed. */
 static bool reconcile_slot(struct sim *w, unsigned i)
 {
-	struct arena *a = arena_new();
+	_cleanup_(arena_freep) struct arena *a = arena_new();
 	struct service *svc = build_service(w, i, a);
+	struct slot *s = &w->slots[i];
 	struct balancers_result r;
 
 	balancers_reconcile(w->services, svc, w->wall, &r);
-	bool changed = apply(&w->slots[i], &r);
+	bool changed = balancers_patch(svc, &r, true, w->wall, NULL);
 
+	s->expires = r.expires;
+	s->foreign = r.keep_ips && r.condition.reason != BALANCERS_INVALID_REQUEST;
+	if (changed) {
+		apply(s, &r, w->wall);
+		observe(w, i);
+	}
 	balancers_result_fini(&r);
-	arena_free(a);
 	return changed;
 }
 
@@ -230,13 +301,21 @@ static void settle_one(struct sim *w, unsigned i)
 
 	dirty[i] = true;
 	w->modified[i] = true;
+	observe(w, i);
 	settle(w, dirty);
 }
 
 static void settle_all(struct sim *w)
 {
+	_cleanup_(arena_freep) struct arena *a = arena_new();
+	const struct service *services[N_SLOTS];
 	bool dirty[N_SLOTS];
+	size_t n = 0;
 
+	for (unsigned i = 0; i < N_SLOTS; i++)
+		if (w->slots[i].exists)
+			services[n++] = build_service(w, i, a);
+	balancers_resync(w->services, services, n, w->wall);
 	memset(dirty, true, sizeof(dirty));
 	settle(w, dirty);
 }
@@ -300,27 +379,52 @@ static void op_create_or_change(struct sim *w)
 	struct slot *s = &w->slots[i];
 
 	w->op = s->exists ? "change" : "create";
-	if (!s->exists) {
-		*s = (struct slot){.exists = true, .condition = -1, .ns = i % 3};
+	if (s->exists && rand_below(w, 2)) {
+		random_request(w, s);
+	} else {
+		s->exists = true;
+		s->ns = i % 3;
+		random_spec(w, s);
 	}
-	random_spec(w, s);
 	settle_one(w, i);
+}
+
+static void release(struct sim *w, unsigned i)
+{
+	char key[16], name[8];
+
+	snprintf(key, sizeof(key), "%s/%s", namespaces[w->slots[i].ns], slot_name(i, name));
+	w->modified[i] = true;
+	balancers_release(w->services, key);
 }
 
 static void op_delete(struct sim *w)
 {
 	unsigned i = rand_below(w, N_SLOTS);
-	char key[16], name[8];
 	bool dirty[N_SLOTS] = {false};
 
 	w->op = "delete";
 	if (!w->slots[i].exists)
 		return;
-	snprintf(key, sizeof(key), "%s/%s", namespaces[w->slots[i].ns], slot_name(i, name));
-	w->slots[i] = (struct slot){.condition = -1};
-	w->modified[i] = true;
-	balancers_release(w->services, key, w->wall);
+	release(w, i);
+	w->slots[i] = (struct slot){0};
 	settle(w, dirty);
+}
+
+static struct alloc_ips random_ips(struct sim *w)
+{
+	struct alloc_ips ips = {0};
+
+	for (unsigned f = 0; f < FAM_COUNT; f++) {
+		char text[IP_STR_MAX];
+
+		if (rand_below(w, 2) == 0)
+			continue;
+		random_address(w, f == FAM_V6, text);
+		if (!ip_parse(text, &ips.ip[ips.n++]))
+			fail(w, "bad address %s", text);
+	}
+	return ips;
 }
 
 static void op_edit_status(struct sim *w)
@@ -331,16 +435,30 @@ static void op_edit_status(struct sim *w)
 	w->op = "edit status";
 	if (!s->exists)
 		return;
-	s->ips.n = 0;
-	for (unsigned f = 0; f < FAM_COUNT; f++) {
-		char text[IP_STR_MAX];
+	s->ips = random_ips(w);
+	set_add(s->owned, &s->ips);
+	settle_one(w, i);
+}
 
-		if (rand_below(w, 2) == 0)
-			continue;
-		random_address(w, f == FAM_V6, text);
-		if (!ip_parse(text, &s->ips.ip[s->ips.n++]))
-			fail(w, "bad address %s", text);
-	}
+/* Creates a Service again without its status. Half of the time, the annotation is forged. */
+static void op_restore(struct sim *w)
+{
+	unsigned i = rand_below(w, N_SLOTS);
+	struct slot *s = &w->slots[i];
+	_cleanup_(buf_fini) struct buf text = {0};
+
+	w->op = "restore";
+	if (!s->exists)
+		return;
+	struct alloc_ips last = rand_below(w, 2) ? s->ips : random_ips(w);
+
+	release(w, i);
+	alloc_ips_format(&last, &text);
+	snprintf(s->last_ips, sizeof(s->last_ips), "%s", buf_str(&text));
+	s->ips.n = 0;
+	s->allocated = s->history = (struct condition){0};
+	memset(s->owned, 0, sizeof(s->owned));
+	set_add(s->claimed, &last);
 	settle_one(w, i);
 }
 
@@ -435,14 +553,6 @@ static void op_nodes(struct sim *w)
 	settle(w, dirty);
 }
 
-static void adopt(struct sim *w, unsigned i)
-{
-	struct arena *a = arena_new();
-
-	balancers_adopt(w->services, build_service(w, i, a));
-	arena_free(a);
-}
-
 /*
  * Simulates an operator restart, which rebuilds the allocator's state from Service statuses. No
  * allocation may change.
@@ -453,13 +563,9 @@ static void op_restart(struct sim *w)
 
 	w->op = "restart";
 	balancers_free(w->services);
-	w->services = balancers_new(&w->opt);
+	w->services = balancers_new("");
 	set_nodes(w);
 	balancers_set_config(w->services, w->config, &none);
-	for (size_t held = ALLOC_IPS_MAX; held > 0; held--)
-		for (unsigned i = 0; i < N_SLOTS; i++)
-			if (w->slots[i].exists && w->slots[i].ips.n == held)
-				adopt(w, i);
 	settle_all(w);
 }
 
@@ -491,7 +597,7 @@ static void check_unique(const struct sim *w, unsigned i)
 	for (unsigned j = 0; j < N_SLOTS; j++)
 		for (size_t k = 0; k < w->slots[i].ips.n && j != i; k++)
 			if (has_address(&w->slots[j], &w->slots[i].ips.ip[k]) &&
-			    !may_share(&w->slots[i], &w->slots[j]))
+			    !w->slots[j].foreign && !may_share(&w->slots[i], &w->slots[j]))
 				fail(w, "s%u and s%u have the same address", i, j);
 }
 
@@ -521,81 +627,139 @@ static bool may_keep(const struct sim *w, const struct slot *s)
 	for (size_t i = 0; i < s->ips.n; i++)
 		if (!ip_is_allowed(w, s, &s->ips.ip[i]))
 			return false;
-	return s->ips.n < 2 || w->opt.alloc.two_pools ||
-	       config_pool_of(w->config, &s->ips.ip[0]) == config_pool_of(w->config, &s->ips.ip[1]);
+	return true;
 }
 
+/* The IPs in use are those in statuses, and at most the IPs in histories besides. */
 static void check_counters(const struct sim *w)
 {
 	const struct allocator *a = balancers_allocator(w->services);
-	size_t allocated = 0, counted = 0;
+	uint16_t counted[FAM_COUNT][N_POOLS] = {0};
+	size_t in_use = 0, in_statuses = 0, in_histories = 0;
 
-	allocator_check(a);
+	if (!allocator_is_consistent(a))
+		fail(w, "the allocator's indexes are inconsistent");
 	for (size_t i = 0; i < allocator_n_pools(a); i++) {
 		struct alloc_counters c;
 
 		allocator_counters(a, i, &c);
-		allocated += (size_t)(c.in_use[FAM_V4] + c.in_use[FAM_V6]);
+		in_use += (size_t)(c.in_use[FAM_V4] + c.in_use[FAM_V6]);
 	}
-	for (unsigned i = 0; i < N_SLOTS; i++)
-		for (size_t k = 0; k < w->slots[i].ips.n; k++) {
-			bool first = true;
+	for (const struct slot *s = w->slots; s < w->slots + N_SLOTS; s++) {
+		struct ip_history h;
 
-			for (unsigned j = 0; j < i; j++)
-				first &= !has_address(&w->slots[j], &w->slots[i].ips.ip[k]);
-			counted += first;
-		}
-	if (allocated != counted)
-		fail(w, "%zu addresses allocated, %zu in statuses", allocated, counted);
+		for (size_t k = 0; k < s->ips.n; k++)
+			in_statuses += allocator_pool_of(a, &s->ips.ip[k]) &&
+				       !set_has(counted, &s->ips.ip[k]);
+		set_add(counted, &s->ips);
+		(void)ip_history_parse(s->history.message, &h);
+		for (size_t k = 0; k < h.n; k++)
+			in_histories += ip_tenure_is_known(h.tenures[k]) ? h.entries[k].n : 0;
+	}
+	if (in_use < in_statuses || in_use > in_statuses + in_histories)
+		fail(w, "%zu IPs in use, %zu in statuses, %zu in histories", in_use, in_statuses,
+		     in_histories);
 }
 
-static void check_retained(const struct sim *w, unsigned i, const struct slot *before)
+/*
+ * A Service keeps its IPs unless it or a pool was edited. A pool edit that still allows the IPs can
+ * only return the Service to earlier IPs.
+ */
+static void check_retained(struct sim *w, unsigned i, const struct slot *before)
 {
-	const struct slot *now = &w->slots[i];
+	struct slot *now = &w->slots[i];
+	bool kept = true, returned = false;
 
-	if (w->modified[i] || before->ips.n == 0)
-		return;
-	if (w->pools_changed && !may_keep(w, before))
+	if (w->modified[i] || before->foreign || (w->pools_changed && !may_keep(w, before)))
 		return;
 	for (size_t k = 0; k < before->ips.n; k++)
-		if (!has_address(now, &before->ips.ip[k]))
-			fail(w, "s%u lost an address without a reason", i);
+		kept &= has_address(now, &before->ips.ip[k]);
+	/* One IP suffices, because a PreferDualStack Service then adds the other family. */
+	for (size_t k = 0; k < now->ips.n; k++)
+		returned |= set_has(now->owned, &now->ips.ip[k]) ||
+			    set_has(now->claimed, &now->ips.ip[k]);
+	if (!kept && !(w->pools_changed && returned))
+		fail(w, "s%u changed without a reason from \"%s\" (history: %s) to \"%s\"", i,
+		     before->allocated.message, before->history.message, now->allocated.message);
 }
 
-static void check_all(const struct sim *w, const struct slot before[N_SLOTS])
+/* An IP that the Service has never had and does not request is one for automatic allocation. */
+static void check_gained(struct sim *w, unsigned i)
+{
+	struct slot *s = &w->slots[i];
+
+	for (size_t k = 0; k < s->ips.n && !s->request[0]; k++) {
+		const struct ip *ip = &s->ips.ip[k];
+		const struct config_pool *p = config_pool_of(w->config, ip);
+		/* A second IP family is added from the pool of the first, as in MetalLB. */
+		bool added = s->ips.n == 2 && s->policy == ALLOC_PREFER_DUAL &&
+			     p == config_pool_of(w->config, &s->ips.ip[1 - k]);
+
+		if (set_has(s->owned, ip))
+			continue;
+		if (!p->auto_assign && !s->pool[0] && !added)
+			fail(w, "s%u got an IP from a pool without autoAssign", i);
+		for (size_t j = 0; j < w->n_node_ips; j++)
+			if (ip_eq(&w->node_ips[j], ip))
+				fail(w, "s%u got a node IP", i);
+	}
+	set_add(s->owned, &s->ips);
+}
+
+/* Returns whether an IP is in two statuses that another controller wrote. A restart removes one. */
+static bool has_foreign_duplicate(const struct slot slots[N_SLOTS])
+{
+	for (unsigned i = 0; i < N_SLOTS; i++)
+		for (unsigned j = 0; j < N_SLOTS; j++)
+			for (size_t k = 0; i != j && slots[i].foreign && k < slots[i].ips.n; k++)
+				if (slots[j].foreign && has_address(&slots[j], &slots[i].ips.ip[k]))
+					return true;
+	return false;
+}
+
+static void check_all(struct sim *w, const struct slot before[N_SLOTS])
 {
 	for (unsigned i = 0; i < N_SLOTS; i++) {
 		const struct slot *s = &w->slots[i];
 
 		if (!s->exists)
 			continue;
+		check_retained(w, i, &before[i]);
+		if (s->foreign)
+			continue;
 		check_unique(w, i);
 		if (s->ips.n > 0 && (!s->load_balancer || !may_keep(w, s)))
 			fail(w, "s%u has an IP that is not allowed", i);
-		if (w->opt.explain && s->load_balancer && s->condition != (s->ips.n > 0))
-			fail(w, "s%u has the condition %d and %zu addresses", i, s->condition,
-			     s->ips.n);
-		if (!s->load_balancer && s->condition != -1)
-			fail(w, "s%u has a condition but is not a LoadBalancer", i);
-		check_retained(w, i, &before[i]);
+		if (s->load_balancer != (s->allocated.message[0] != '\0') ||
+		    s->allocated.status != (s->ips.n > 0))
+			fail(w, "s%u has %zu IPs and the condition \"%s\"", i, s->ips.n,
+			     s->allocated.message);
+		check_gained(w, i);
 	}
 	check_counters(w);
-	if (strcmp(w->op, "restart") == 0)
+	if (strcmp(w->op, "restart") == 0 && !has_foreign_duplicate(before))
 		for (unsigned i = 0; i < N_SLOTS; i++)
 			if (!ips_equal(&w->slots[i].ips, &before[i].ips))
-				fail(w, "a restart changed the IPs of s%u", i);
+				fail(w, "a restart changed s%u from \"%s\" (history: %s) to \"%s\"",
+				     i, before[i].allocated.message, before[i].history.message,
+				     w->slots[i].allocated.message);
 }
 
 /* ---- running the simulation ---- */
 
-static void take_step(struct sim *w)
+static void op_wait(struct sim *w)
 {
-	struct slot before[N_SLOTS];
+	bool dirty[N_SLOTS];
 
-	memcpy(before, w->slots, sizeof(before));
-	memset(w->modified, 0, sizeof(w->modified));
-	w->pools_changed = false;
+	w->op = "wait";
 	w->wall += (usec_t)rand_below(w, 7200) * USEC_PER_SEC;
+	for (unsigned i = 0; i < N_SLOTS; i++)
+		dirty[i] = w->slots[i].expires && w->slots[i].expires <= w->wall;
+	settle(w, dirty);
+}
+
+static void op_random(struct sim *w)
+{
 	switch (rand_below(w, 20)) {
 	case 0:
 		op_pools(w);
@@ -612,35 +776,41 @@ static void take_step(struct sim *w)
 		break;
 	case 5:
 	case 6:
+		op_restore(w);
+		break;
 	case 7:
 	case 8:
+	case 9:
+	case 10:
 		op_delete(w);
 		break;
 	default:
 		op_create_or_change(w);
 	}
+}
+
+static void take_step(struct sim *w, void (*op)(struct sim *w))
+{
+	struct slot before[N_SLOTS];
+
+	memcpy(before, w->slots, sizeof(before));
+	memset(w->modified, 0, sizeof(w->modified));
+	w->pools_changed = false;
+	op(w);
 	check_all(w, before);
 }
 
 static void run_seed(uint64_t seed, uint64_t steps)
 {
 	struct sim w = {.seed = seed, .random = seed, .op = "start"};
-	/* Every fourth run disables the features that MetalLB does not have. */
-	bool extras = seed % 4 != 0;
 
 	w.wall = (usec_t)1700000000 * USEC_PER_SEC;
-	w.opt = (struct balancers_options){
-		.alloc = {extras, extras, extras},
-		.reuse_released_ips = extras,
-		.explain = extras,
-		.lb_class = "",
-	};
-	for (unsigned i = 0; i < N_SLOTS; i++)
-		w.slots[i].condition = -1;
-	w.services = balancers_new(&w.opt);
+	w.services = balancers_new("");
 	op_pools(&w);
-	for (w.step = 1; w.step <= steps; w.step++)
-		take_step(&w);
+	for (w.step = 1; w.step <= steps; w.step++) {
+		take_step(&w, op_wait);
+		take_step(&w, op_random);
+	}
 	balancers_free(w.services);
 	config_free(w.config);
 }

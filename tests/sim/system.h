@@ -349,6 +349,11 @@ void operator_crash(struct sim *s, unsigned i);
 void operator_terminate(struct sim *s, unsigned i); /* Sends SIGTERM to the operator. */
 /* Returns whether the operator on host i holds the Lease and has started reconciling. */
 bool operator_is_leader(const struct sim *s, unsigned i);
+/*
+ * Returns whether a leader has seen the current version of every Service and pool, and has no
+ * Service left to reconcile or write.
+ */
+bool operators_are_idle(const struct sim *s);
 /* Runs one event loop iteration of the operator on host i, unless it is stopped or stalled. */
 void operator_wake(struct sim *s, unsigned i);
 /* Wakes each operator that has work due, and restarts exited operators whose restart is due. */

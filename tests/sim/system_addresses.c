@@ -3,10 +3,11 @@
  * are delayed or lost. Meanwhile users edit Services and pools and restore etcd. Invariants:
  * 1. No IP is assigned twice.
  * 2. An IP changes only if the Service requests another, the IP leaves the pool, or the Service
- * returns to an IP that it lost to a pool edit.
+ * returns to an IP that it lost. Once the operator has processed all edits of a Service and of the
+ * pool, nothing else changes the Service's IP.
  * 3. Soon after the last fault, every Service that can get an IP has one, the pool status is
  * correct, and the speakers announce the assigned IPs.
- * 4. A recreated Service gets its previous IP, even from the next leader.
+ * 4. Services that are restored from a backup without status get their IPs back.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,7 +18,7 @@
 
 #define SERVICES             8
 #define POOL_MAX             9
-#define FAULTS               12
+#define FAULTS               24
 #define CONVERGENCE_MAX      (25 * S) /* the Lease duration plus a margin */
 #define POOL_PROPAGATION_MAX (5 * S)  /* watch latency plus a delayed write */
 #define RELIST_MAX           (10 * S) /* Time allowed for relisting after an etcd restore. */
@@ -31,7 +32,8 @@ struct testbed {
 	struct backup backup;
 	unsigned backup_pool_size; /* The pool size in `backup`; 0 if there is no backup. */
 	usec_t restored;
-	unsigned displaced[SERVICES]; /* bit set of the IPs that each Service lost to pool edits */
+	unsigned displaced[SERVICES]; /* bit set of the IPs that each Service lost to edits */
+	unsigned edited; /* bit set of the Services that an unprocessed edit may still move */
 };
 
 static void service_key(unsigned k, char out[16])
@@ -87,12 +89,16 @@ static void check_write(struct sim *s, enum api_kind kind, struct json_object *o
 	if (kind != API_SERVICE || !now || before == after)
 		return;
 	sim_log(s, "%s has 192.0.2.%u", kube_meta_str(now, "name"), after);
-	unsigned *displaced = &t->displaced[atoi(kube_meta_str(now, "name") + 1)];
+	unsigned index = (unsigned)atoi(kube_meta_str(now, "name") + 1);
+	unsigned *displaced = &t->displaced[index];
 
-	if (before && may_lose(t, NULL, before))
+	if (before && may_lose(t, now, before))
 		*displaced |= 1u << before;
 	if (t->restored && s->now - t->restored < RELIST_MAX)
 		return; /* The operator may not have seen the restore yet. */
+	if (before && !(t->edited >> index & 1))
+		fail(s, "s%u lost 192.0.2.%u, but neither s%u nor the pool was edited", index,
+		     before, index);
 	if (before && !may_lose(t, now, before) && !(*displaced >> after & 1))
 		fail(s, "%s had 192.0.2.%u and lost it", kube_meta_str(now, "name"), before);
 	for (unsigned k = 0; k < SERVICES && after; k++) {
@@ -178,6 +184,7 @@ static void pool_record(struct testbed *t, unsigned size, bool pool_invalid)
 {
 	sim_log(&t->s, "the pool has %u addresses%s", size,
 		pool_invalid ? " and an invalid entry" : "");
+	t->edited = ~0u;
 	t->pool_size = size;
 	t->pool_invalid = pool_invalid;
 	for (unsigned a = 1; a <= POOL_MAX; a++) {
@@ -202,13 +209,14 @@ static void pool_put(struct testbed *t, unsigned size, bool pool_invalid)
 			 size);
 }
 
-static void service_create(struct sim *s, unsigned k)
+/* `annotations` is a JSON object. */
+static void service_create(struct sim *s, unsigned k, const char *annotations)
 {
 	sim_log(s, "s%u is created", k);
 	api_putf(s, API_SERVICE,
-		 "{'metadata':{'namespace':'default','name':'s%u'},'spec':{'type':'LoadBalancer',"
-		 "'clusterIP':'10.9.0.%u','ports':[{'port':80}]}}",
-		 k, k + 1);
+		 "{'metadata':{'namespace':'default','name':'s%u','annotations':%s},'spec':{"
+		 "'type':'LoadBalancer','clusterIP':'10.9.0.%u','ports':[{'port':80}]}}",
+		 k, annotations, k + 1);
 }
 
 static void service_delete(struct sim *s, unsigned k)
@@ -245,17 +253,19 @@ static void service_fault(struct testbed *t, unsigned k)
 
 	service_key(k, key);
 	if (!api_get(s, API_SERVICE, key)) {
-		service_create(s, k);
+		service_create(s, k, "{}");
 	} else if (rand_below(s, 2)) {
 		service_delete(s, k);
 	} else if (rand_below(s, 2)) {
 		unsigned requested = 1 + rand_below(s, POOL_MAX);
 
+		t->edited |= 1u << k;
 		sim_log(s, "s%u requests 192.0.2.%u", k, requested);
 		api_mergef(s, API_SERVICE, key,
 			   "{'metadata':{'annotations':{'" ANNOTATION_IPS "':'192.0.2.%u'}}}",
 			   requested);
 	} else {
+		t->edited |= 1u << k;
 		sim_log(s, "s%u requests no specific IP", k);
 		api_mergef(s, API_SERVICE, key,
 			   "{'metadata':{'annotations':{'" ANNOTATION_IPS "':null}}}");
@@ -305,6 +315,8 @@ static void fault(struct testbed *t)
 	struct sim *s = &t->s;
 	unsigned what = rand_below(s, 11);
 
+	if (operators_are_idle(s))
+		t->edited = 0;
 	if (what < 3)
 		operator_fault(s);
 	else if (what == 10)
@@ -340,72 +352,67 @@ static void testbed_start(struct testbed *t)
 		operator_start(s, i);
 }
 
-/* Runs until the cluster has converged. */
+/*
+ * Runs until the cluster has converged. A state that looks correct does not count while the
+ * operator has work left, for example because it is stalled.
+ */
 static void settle(struct testbed *t, usec_t since)
 {
 	struct buf why = {0};
 
-	while (find_violation(t, &why)) {
+	while (find_violation(t, &why) || !operators_are_idle(&t->s)) {
 		if (t->s.now - since > CONVERGENCE_MAX)
-			fail(&t->s, "%s", buf_str(&why));
+			fail(&t->s, "%s", why.len ? buf_str(&why) : "the operator is not idle");
 		sim_run(&t->s, 100 * MS);
 	}
+	t->edited = 0;
 	buf_fini(&why);
 }
 
+/* Deletes the Services one by one, which must not move the others. */
+static void delete_services(struct testbed *t)
+{
+	for (unsigned k = 0; k < SERVICES; k++) {
+		if (!service_find(&t->s, k))
+			continue;
+		service_delete(&t->s, k);
+		sim_run(&t->s, rand_between(&t->s, 0, S));
+	}
+}
+
 /*
- * Returns the index of a Service with an automatically assigned IP, or SERVICES if there is none.
+ * Deletes all Services, and creates those that had an IP again in name order, with their
+ * annotations but without status. Meanwhile, the leader may change and the pool may be missing.
  */
-static unsigned find_auto_assigned(const struct testbed *t, unsigned except)
-{
-	for (unsigned k = 0; k < SERVICES; k++)
-		if (k != except && address_of(service_find(&t->s, k)) &&
-		    !requested_ip(service_find(&t->s, k)))
-			return k;
-	return SERVICES;
-}
-
-/* Waits until an operator is the leader and is not stalled. Returns that operator's host index. */
-static unsigned leader_find(struct sim *s)
-{
-	for (usec_t end = s->now + CONVERGENCE_MAX; s->now < end; sim_run(s, 100 * MS))
-		for (unsigned i = NODES_MAX; i < HOSTS; i++)
-			if (operator_is_leader(s, i) && s->nodes[i].stalled_until <= s->now)
-				return i;
-	fail(s, "no operator became leader");
-}
-
-/* Deletes two Services and terminates the leader before it has persisted their previous IPs. */
-static void check_ip_reuse(struct testbed *t)
+static void check_restore_without_status(struct testbed *t)
 {
 	struct sim *s = &t->s;
+	struct json_object *saved[SERVICES];
+	unsigned pool_size = t->pool_size;
 
-	/*
-	 * A terminating operator waits only briefly for its last writes, so do not delay requests.
-	 */
-	s->reliable_api = true;
-	leader_find(s);
-	sim_run(s, 5 * S); /* Let the cache sync and delayed requests finish. */
-	unsigned leader = leader_find(s);
-	unsigned first = find_auto_assigned(t, SERVICES), k = find_auto_assigned(t, first);
-	unsigned previous_ip = address_of(service_find(s, k));
-
-	for (unsigned i = 0; i < SERVICES; i++)
-		if (service_find(s, i) && !address_of(service_find(s, i)))
-			return; /* A pending Service would take the released IP. */
-	if (k == SERVICES)
-		return;
-
-	service_delete(s, first);
-	sim_run(s, rand_between(s, 0, 2 * S));
-	service_delete(s, k);
-	sim_run(s, rand_between(s, 400 * MS, S));
-	operator_terminate(s, leader);
-	sim_run(s, CONVERGENCE_MAX);
-	service_create(s, k);
+	for (unsigned k = 0; k < SERVICES; k++)
+		saved[k] = json_object_get(service_find(s, k));
+	delete_services(t);
+	if (rand_below(s, 2)) {
+		pool_record(t, 0, false);
+		api_del(s, API_IPADDRESSPOOL, NS "/pool");
+	}
+	operator_terminate(s, NODES_MAX + rand_below(s, OPERATORS));
+	for (unsigned k = 0; k < SERVICES; k++) {
+		if (!address_of(saved[k]))
+			continue;
+		sim_run(s, rand_between(s, 0, S));
+		service_create(s, k,
+			       json_object_to_json_string(kube_json_get(
+				       kube_json_get(saved[k], "metadata"), "annotations")));
+	}
+	pool_put(t, pool_size, false);
 	settle(t, s->now);
-	if (address_of(service_find(s, k)) != previous_ip)
-		fail(s, "s%u had 192.0.2.%u before it was recreated", k, previous_ip);
+	for (unsigned k = 0; k < SERVICES; k++) {
+		if (address_of(service_find(s, k)) != address_of(saved[k]))
+			fail(s, "s%u had 192.0.2.%u in the backup", k, address_of(saved[k]));
+		json_object_put(saved[k]);
+	}
 }
 
 static void end(struct testbed *t)
@@ -426,7 +433,7 @@ static void end(struct testbed *t)
 	if (find_violation(t, &why))
 		fail(s, "after convergence: %s", buf_str(&why));
 	buf_fini(&why);
-	check_ip_reuse(t);
+	check_restore_without_status(t);
 }
 
 void addresses_run(unsigned seed, bool trace)

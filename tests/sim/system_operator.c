@@ -10,8 +10,6 @@
 #include "tests/sim/system.h"
 
 #define DAY (24 * 3600 * S) /* initial wall clock time */
-/* Time allowed for saving the allocation history at shutdown; FLUSH_S in operator/leader.c. */
-#define FLUSH_MAX (250 * MS)
 /* Time limit for a graceful shutdown; STOP_DEADLINE in operator/main.c. */
 #define STOP_MAX (4 * S)
 
@@ -43,6 +41,42 @@ bool operator_is_leader(const struct sim *s, unsigned i)
 	const struct operator_sim *op = s->nodes[i].op;
 
 	return op && op->cache && kube_elect_is_held(op->elect, s->now);
+}
+
+static bool is_cache_current(const struct sim *s, const struct cache *cache, enum api_kind kind)
+{
+	const struct kube_store *store = cache_store(cache, kind);
+	_cleanup_free_ char *prefix = xasprintf("%s ", api_kind_info(kind)->kind);
+	size_t n = 0;
+
+	table_for_each (&s->objects, e) {
+		if (strncmp(e->key, prefix, strlen(prefix)) != 0)
+			continue;
+		const struct api_object *cached = kube_store_find(store, e->key + strlen(prefix));
+
+		if (!cached || strcmp(cached->meta.resource_version,
+				      kube_meta_str(e->value, "resourceVersion")) != 0)
+			return false;
+		n++;
+	}
+	return n == kube_store_count(store);
+}
+
+bool operators_are_idle(const struct sim *s)
+{
+	for (size_t i = 0; i < s->n_heap; i++)
+		if (s->heap[i]->to >= NODES_MAX && (s->heap[i]->call || s->heap[i]->key))
+			return false; /* A request or a watch event is in flight. */
+	for (unsigned i = NODES_MAX; i < HOSTS; i++) {
+		const struct operator_sim *op = s->nodes[i].op;
+
+		if (operator_is_leader(s, i) && !op->sigterm_at && cache_is_synced(op->cache) &&
+		    is_cache_current(s, op->cache, API_SERVICE) &&
+		    is_cache_current(s, op->cache, API_IPADDRESSPOOL) &&
+		    writer_fsm_deadline(op->writers[RECONCILE_SERVICES]) > s->now + DAY / 2)
+			return true;
+	}
+	return false;
 }
 
 /* ---- the Lease ---- */
@@ -156,22 +190,13 @@ static bool may_write(void *user)
 	return kube_elect_is_held(op->elect, op->sim->now);
 }
 
-/* Loads the ConfigMap with the IPs of deleted Services. */
-static void load_history(struct sim *s, struct operator_sim *op)
-{
-	struct json_object *map = api_get(s, API_CONFIGMAP, NS "/" RECONCILE_HISTORY_NAME);
-	struct kube_result result = {
-		.ok = map != NULL, .status = map ? 200 : 404, .message = "", .body = map};
-
-	reconcile_history_loaded(op->reconcile, &result, s->now, DAY + s->now);
-}
-
 static void term_begin(struct sim *s, struct operator_sim *op)
 {
 	struct reconcile_spec spec = {
 		.ns = NS,
 		.pod_name = s->nodes[op->i].name,
-		.services = {.reuse_released_ips = true, .explain = true, .lb_class = ""},
+		.lb_class = "",
+		.avoid_nodes = true,
 		.enqueue = on_enqueue,
 		.user = op,
 	};
@@ -192,7 +217,6 @@ static void term_begin(struct sim *s, struct operator_sim *op)
 		cache_new(&(struct cache_spec){wants, reconcile_watched_kinds(op->reconcile, wants),
 					       false, on_change, on_synced, op});
 	reconcile_set_cache(op->reconcile, op->cache);
-	load_history(s, op);
 	memset(s->nodes[op->i].last_event_at, 0, sizeof(s->nodes[op->i].last_event_at));
 	if (!s->nodes[op->i].api_unreachable)
 		api_list(s, op->i);
@@ -256,17 +280,13 @@ static void drain_election(struct sim *s, struct operator_sim *op)
 		term_end(s, op);
 }
 
-/*
- * Advances the shutdown. The Lease is released only after all allocations are written; saving the
- * allocation history is best effort.
- */
+/* Advances the shutdown. The Lease is released only after all allocations are written. */
 static void shutdown_step(struct sim *s, struct operator_sim *op)
 {
 	usec_t since = s->now - op->sigterm_at;
 
 	if (op->cache && since < STOP_MAX &&
-	    (writer_fsm_is_flushing(op->writers[RECONCILE_SERVICES], s->now) ||
-	     (since < FLUSH_MAX && writer_fsm_is_flushing(op->writers[RECONCILE_HISTORY], s->now))))
+	    writer_fsm_is_flushing(op->writers[RECONCILE_SERVICES], s->now))
 		return;
 	if (since < STOP_MAX)
 		kube_elect_release(op->elect, s->now);
@@ -391,7 +411,6 @@ void operator_terminate(struct sim *s, unsigned i)
 	if (op->cache) {
 		reconcile_drain(op->reconcile);
 		writer_fsm_flush(op->writers[RECONCILE_SERVICES]);
-		writer_fsm_flush(op->writers[RECONCILE_HISTORY]);
 	}
 	operator_wake(s, i);
 }

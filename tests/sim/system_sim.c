@@ -10,7 +10,7 @@
  * Isolated faults have tighter bounds; see `single_faults`.
  *
  * Usage: system_sim [--seeds N] [--first SEED] [--seed SEED] [--trace] [MODE]
- * --speakers-only skips the simulations of the operator.
+ * --speakers-only skips the simulations of the operator, and --operators-only skips the others.
  * --scenario NAME runs a scenario of system_scenarios.c instead; NAME can be "all" or "list".
  */
 #include <stdio.h>
@@ -931,7 +931,7 @@ int main(int argc, char **argv)
 {
 	unsigned seeds = 200, first = 1;
 	usec_t longest = 0;
-	bool trace = false, speakers_only = false;
+	bool trace = false, speakers_only = false, operators_only = false;
 	const char *scenario = NULL;
 
 	for (int i = 1; i < argc; i++) {
@@ -939,6 +939,8 @@ int main(int argc, char **argv)
 			trace = true;
 		else if (strcmp(argv[i], "--speakers-only") == 0)
 			speakers_only = true;
+		else if (strcmp(argv[i], "--operators-only") == 0)
+			operators_only = true;
 		else if (i + 1 == argc)
 			return 2;
 		else if (strcmp(argv[i], "--scenario") == 0)
@@ -954,15 +956,17 @@ int main(int argc, char **argv)
 	}
 	if (scenario)
 		return failover_run(scenario, first, seeds, trace) ? 0 : 2;
+	for (unsigned i = 0; i < seeds && !speakers_only; i++) {
+		addresses_run(first + i, trace);
+		tenants_run(first + i, trace);
+	}
+	if (operators_only)
+		return 0;
 	for (unsigned i = 0; i < seeds; i++) {
 		usec_t t = random_faults_run(first + i, trace);
 
 		longest = t > longest ? t : longest;
 		single_run(first + i, trace);
-		if (speakers_only)
-			continue;
-		addresses_run(first + i, trace);
-		tenants_run(first + i, trace);
 	}
 	printf("%u seeds, %u faults each: never more than %.2f s without exactly one owner\n",
 	       seeds, FAULTS, (double)longest / 1e6);

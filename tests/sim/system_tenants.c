@@ -99,13 +99,16 @@ static void attack(struct sim *s, bool may_request)
 	unsigned k = REGULAR + rand_below(s, SERVICES - REGULAR),
 		 target = 1 + rand_below(s, POOL_IPS);
 	_cleanup_free_ char *key = xasprintf("hostile/s%u", k);
-	_cleanup_free_ char *request = xasprintf("'" ANNOTATION_IPS "':'192.0.2.%u'", target);
+	/* A forged record of the Service's last IP is harmless even where a request is not. */
+	_cleanup_free_ char *request = xasprintf(
+		"'%s':'192.0.2.%u'",
+		may_request && rand_below(s, 2) ? ANNOTATION_IPS : ANNOTATION_LAST_IPS, target);
 
 	if (!service_get(s, k)) {
 		if (k == REGULAR)
 			service_put(s, k, SHARES, LOCAL);
 		else
-			service_put(s, k, may_request && rand_below(s, 2) ? request : "", "");
+			service_put(s, k, rand_below(s, 3) ? request : "", "");
 	} else if (rand_below(s, 2)) {
 		sim_log(s, "s%u gets unusual annotations", k);
 		api_mergef(s, API_SERVICE, key,

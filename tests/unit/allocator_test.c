@@ -1,5 +1,5 @@
 /*
- * IP allocation: range sets, pool selection, sharing, allocation history and requested IPs.
+ * IP allocation: range sets, pool selection, sharing and requested IPs.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -12,9 +12,9 @@
 #include "metallb/buf.h"
 #include "metallb/xalloc.h"
 #include "operator/ipam/allocator.h"
-#include "operator/ipam/released_ips.h"
 #include "operator/ipam/request.h"
 #include "operator/ipam/runs.h"
+#include "tests/unit/allocator_check.h"
 #include "tests/unit/helpers.h"
 
 static struct ip_range range_of(const char *first, const char *last)
@@ -76,11 +76,9 @@ static void add_pool(struct fixture *f, const char *name, const char *p1, const 
 	f->config.pools = f->pools;
 }
 
-static void start(struct fixture *f, bool extensions)
+static void start(struct fixture *f)
 {
-	struct allocator_options opt = {extensions, extensions, extensions};
-
-	f->a = allocator_new(&opt);
+	f->a = allocator_new();
 	allocator_set_config(f->a, &f->config);
 }
 
@@ -128,13 +126,13 @@ static void test_lowest_first(void **state)
 	(void)state;
 	add_pool(&f, "a", "10.0.0.254/31", "10.0.1.0/31");
 	f.pools[0].avoid_buggy_ips = true;
-	start(&f, false);
+	start(&f);
 	assert_string_equal(allocate(&f, make_service("d/a", "", 80), v4), "10.0.0.254");
 	assert_string_equal(allocate(&f, make_service("d/b", "", 80), v4), "10.0.1.1");
 	assert_string_equal(allocate(&f, make_service("d/c", "", 80), v4), "no available IPs");
 	allocator_release(f.a, "d/a");
 	assert_string_equal(allocate(&f, make_service("d/c", "", 80), v4), "10.0.0.254");
-	allocator_check(f.a);
+	assert_true(allocator_is_consistent(f.a));
 	allocator_free(f.a);
 }
 
@@ -145,11 +143,7 @@ static void test_two_pools(void **state)
 	(void)state;
 	add_pool(&f, "a", "10.0.0.0/30", NULL);
 	add_pool(&f, "b", "fd00::/126", NULL);
-	start(&f, false);
-	assert_string_equal(allocate(&f, make_service("d/a", "", 80), dual_stack),
-			    "no available IPs");
-	allocator_free(f.a);
-	start(&f, true);
+	start(&f);
 	assert_string_equal(allocate(&f, make_service("d/a", "", 80), dual_stack),
 			    "10.0.0.0 fd00::");
 	allocator_free(f.a);
@@ -165,7 +159,7 @@ static void test_sharing(void **state)
 
 	(void)state;
 	add_pool(&f, "a", "10.0.0.0/30", NULL);
-	start(&f, false);
+	start(&f);
 	assert_string_equal(allocate(&f, make_service("d/a", "k", 80), v4), "10.0.0.0");
 	assert_string_equal(allocate(&f, make_service("d/b", "k", 81), v4), "10.0.0.0");
 	local.backend_key = "app=x";
@@ -188,7 +182,7 @@ static void test_priority_and_names(void **state)
 	f.pools[1].has_allocation = f.pools[2].has_allocation = true;
 	f.pools[1].namespaces = f.pools[2].namespaces = (struct strs){ns, 1};
 	f.pools[2].priority = 5; /* Pool b has no priority and ranks after pool c. */
-	start(&f, false);
+	start(&f);
 	assert_string_equal(allocate(&f, make_service("d/a", "", 80), v4), "10.0.2.0");
 	assert_string_equal(allocate(&f, make_service("d/b", "", 80), v4), "10.0.1.0");
 	assert_string_equal(allocate(&f, make_service("d/c", "", 80), v4), "10.0.0.0");
@@ -210,7 +204,7 @@ static void test_avoided_and_nodes(void **state)
 	add_pool(&f, "a", "10.0.0.0/29", NULL);
 	f.pools[0].avoid = &avoid;
 	f.pools[0].n_avoid = 1;
-	start(&f, true);
+	start(&f);
 	allocator_set_nodes(f.a, &node, &name, 1);
 	assert_string_equal(allocate(&f, make_service("d/a", "", 80), v4), "10.0.0.3");
 	assert_true(allocator_assign(f.a, &svc, &requested, ALLOC_REQUESTED, NULL));
@@ -220,7 +214,7 @@ static void test_avoided_and_nodes(void **state)
 	allocator_counters(f.a, 0, &c);
 	assert_int_equal(c.capacity[FAM_V4], 6);
 	assert_int_equal(c.in_use[FAM_V4], 2);
-	allocator_check(f.a);
+	assert_true(allocator_is_consistent(f.a));
 	allocator_free(f.a);
 }
 
@@ -234,7 +228,7 @@ static void test_counters(void **state)
 	f.pools[0].avoid_buggy_ips = true;
 	add_pool(&f, "b", "192.168.0.0/32", NULL);
 	f.pools[1].avoid_buggy_ips = true;
-	start(&f, false);
+	start(&f);
 	allocator_counters(f.a, 0, &c);
 	assert_int_equal(c.capacity[FAM_V6], INT64_MAX);
 	assert_int_equal(c.capacity[FAM_V4], (1 << 24) - 2 * 65536);
@@ -257,7 +251,7 @@ static void test_explain(void **state)
 	add_pool(&f, "c", "fd00::/126", NULL);
 	f.pools[1].has_allocation = true;
 	f.pools[1].namespaces = (struct strs){ns, 1};
-	start(&f, true);
+	start(&f);
 	assert_string_equal(allocate(&f, make_service("d/a", "", 80), v4), "10.0.0.0");
 	want.pool = "";
 	allocator_explain(f.a, &svc, &want, want.fam, 900, &text);
@@ -267,31 +261,6 @@ static void test_explain(void **state)
 	allocator_explain(f.a, &svc, &want, want.fam, 75, &text);
 	assert_string_equal(buf_str(&text), "pool a: 1 of 1 IPv4 in use; and 2 more pools");
 	allocator_free(f.a);
-}
-
-static void test_allocation_history(void **state)
-{
-	struct alloc_ips ips = {.ip = {ip_of("10.0.0.1"), ip_of("fd00::1")}, .n = 2}, found;
-	const usec_t day = RELEASED_IPS_AGE_MAX, now = 100 * day;
-	struct released_ips *m = released_ips_new(), *copy = released_ips_new();
-	_cleanup_(buf_fini) struct buf text = {0};
-	char key[32];
-
-	(void)state;
-	for (unsigned i = 0; i < RELEASED_IPS_ENTRIES_MAX + 2; i++) {
-		snprintf(key, sizeof(key), "d/s%u", i);
-		released_ips_add(m, key, &ips, now + (usec_t)i * USEC_PER_SEC);
-	}
-	assert_int_equal(released_ips_count(m), RELEASED_IPS_ENTRIES_MAX);
-	assert_false(released_ips_find(m, "d/s1", now, &found));
-	assert_true(released_ips_find(m, "d/s2", now, &found));
-	assert_false(released_ips_find(m, "d/s2", now + day + 3 * USEC_PER_SEC, &found));
-	released_ips_format(m, now + 20000 * USEC_PER_SEC, &text);
-	assert_int_equal(released_ips_parse(copy, buf_str(&text), now + 20000 * USEC_PER_SEC), 0);
-	assert_int_equal(released_ips_count(copy), RELEASED_IPS_ENTRIES_MAX);
-	assert_int_equal(released_ips_parse(copy, "x\n1 k\n1 k 1.2.3\n-1 k 1.2.3.4\n", now), 4);
-	released_ips_free(m);
-	released_ips_free(copy);
 }
 
 static void test_requests(void **state)
@@ -337,7 +306,6 @@ int main(void)
 		cmocka_unit_test(test_avoided_and_nodes),
 		cmocka_unit_test(test_counters),
 		cmocka_unit_test(test_explain),
-		cmocka_unit_test(test_allocation_history),
 		cmocka_unit_test(test_requests),
 	};
 

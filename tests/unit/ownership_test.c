@@ -12,6 +12,7 @@
 #include "metallb/xalloc.h"
 #include "operator/ipam/request.h"
 #include "operator/services/balancers.h"
+#include "tests/unit/allocator_check.h"
 
 #define NOW      (48 * 3600 * USEC_PER_SEC)
 #define RECENTLY "1970-01-02T23:00:00Z"
@@ -37,7 +38,9 @@
 #define HISTORY(text, time)                                                                        \
 	"'conditions':[{'type':'" BALANCERS_HISTORY "','message':'" text                           \
 	"','lastTransitionTime':'" time "'}]"
-#define EXTRAS "'ip':'192.0.2.1','hostname':'h','ipMode':'Proxy','ports':[{'port':80}]"
+#define HELD        " (1970-01-01T01:00:00Z/1970-01-01T02:00:00Z)"
+#define BACKUP(ips) "'" ANNOTATION_LAST_IPS "':'" ips "'"
+#define EXTRAS      "'ip':'192.0.2.1','hostname':'h','ipMode':'Proxy','ports':[{'port':80}]"
 
 /* The pool is 192.0.2.1-192.0.2.3 and one IPv6 address. */
 static const struct test_case {
@@ -72,21 +75,57 @@ static const struct test_case {
 	{"existing sharing", OTHER(SHARES, PODS, HAS(1)), WEB(SHARES, PODS, HAS(1)), NULL},
 	{"loss is recorded", NULL, WEB(OURS, "", HAS(9)),
 	 "'192.0.2.9 (1970-01-03T00:00:00Z/1970-01-03T00:00:00Z); 192.0.2.1'"},
-	{"pending", NULL, WEB("", "", HISTORY("192.0.2.3", LONG_AGO)), HAS(3)},
+	{"pending", NULL, WEB("", "", HISTORY("192.0.2.3" HELD, LONG_AGO)), HAS(3)},
 	{"recent replacement", NULL,
-	 WEB("", "", HAS(1) "," HISTORY("192.0.2.3; 192.0.2.1", RECENTLY)), HAS(3)},
+	 WEB("", "", HAS(1) "," HISTORY("192.0.2.3" HELD "; 192.0.2.1", RECENTLY)), HAS(3)},
 	{"final replacement", NULL,
-	 WEB("", "", HAS(1) "," HISTORY("192.0.2.3; 192.0.2.1", LONG_AGO)), NULL},
+	 WEB("", "", HAS(1) "," HISTORY("192.0.2.3" HELD "; 192.0.2.1", LONG_AGO)), NULL},
 	{"pinned replacement", NULL,
-	 WEB("", REQUESTS(1), HAS(1) "," HISTORY("192.0.2.3; 192.0.2.1", RECENTLY)), NULL},
-	{"stale history", NULL, WEB("", "", HAS(1) "," HISTORY("192.0.2.3", RECENTLY)), NULL},
-	{"reservation", OTHER("", "", HISTORY("192.0.2.1", RECENTLY)), WEB("", REQUESTS(1), ""),
-	 "reserved for its previous owner e/other"},
-	{"former IP goes last", OTHER(NO_SUCH_POOL, "", HISTORY("192.0.2.1", RECENTLY)),
+	 WEB("", REQUESTS(1), HAS(1) "," HISTORY("192.0.2.3" HELD "; 192.0.2.1", RECENTLY)), NULL},
+	{"stale history", NULL, WEB("", "", HAS(1) "," HISTORY("192.0.2.3" HELD, RECENTLY)), NULL},
+	{"reservation", OTHER("", "", HISTORY("192.0.2.1" HELD, RECENTLY)),
+	 WEB("", REQUESTS(1), ""), "reserved for its previous owner e/other"},
+	{"former IP goes last", OTHER(NO_SUCH_POOL, "", HISTORY("192.0.2.1" HELD, RECENTLY)),
 	 WEB("", "", ""), HAS(2)},
 	{"former IP is available",
-	 OTHER(NO_SUCH_POOL, "", HISTORY("192.0.2.1; 192.0.2.2; 192.0.2.3", RECENTLY)),
+	 OTHER(NO_SUCH_POOL, "",
+	       HISTORY("192.0.2.1" HELD "; 192.0.2.2" HELD "; 192.0.2.3" HELD, RECENTLY)),
 	 WEB("", "", ""), HAS(1)},
+	{"IPs are recorded for a backup", NULL, WEB("", DUAL, ""),
+	 BACKUP("192.0.2.1, 2001:db8::1")},
+	{"forged record is overwritten", NULL, WEB(BACKUP("192.0.2.3"), "", HAS(1)),
+	 BACKUP("192.0.2.1")},
+	{"backup", NULL, WEB(BACKUP("192.0.2.3"), "", ""), HAS(3)},
+	{"backup, one family left", NULL, WEB(BACKUP("192.0.2.3, 2001:db8::9"), DUAL, ""), HAS(3)},
+	{"backup, wrong family", NULL, WEB(BACKUP("2001:db8::1"), "", ""), HAS(1)},
+	{"backup, malformed", NULL, WEB(BACKUP("192.0.2.3" HELD), "", ""), HAS(1)},
+	{"backup, Service has an IP", NULL, WEB(BACKUP("192.0.2.3"), "", HAS(1)), NULL},
+	{"backup, request wins", NULL, WEB(BACKUP("192.0.2.3"), REQUESTS(2), ""), HAS(2)},
+	{"backup, history wins", NULL,
+	 WEB(BACKUP("192.0.2.2"), "", HISTORY("192.0.2.3" HELD, RECENTLY)), HAS(3)},
+	{"backup, allocated", OTHER("", "", HAS(3)), WEB(BACKUP("192.0.2.3"), "", ""), HAS(1)},
+	{"backup, external IP", OTHER("", EXTERNAL(3), ""), WEB(BACKUP("192.0.2.3"), "", ""),
+	 HAS(1)},
+	{"backup, reserved", OTHER("", "", HISTORY("192.0.2.3" HELD, RECENTLY)),
+	 WEB(BACKUP("192.0.2.3"), "", ""), HAS(1)},
+	{"backup, in another history", OTHER(NO_SUCH_POOL, "", HISTORY("192.0.2.3" HELD, RECENTLY)),
+	 WEB(BACKUP("192.0.2.3"), "", ""), HAS(1)},
+	{"backup, in another backup", OTHER(BACKUP("192.0.2.3"), "", ""),
+	 WEB(BACKUP("192.0.2.3"), "", ""), HAS(3)},
+	{"backup, shared", OTHER(SHARES, "", HAS(3)), WEB(SHARES "," BACKUP("192.0.2.3"), "", ""),
+	 HAS(3)},
+	{"backup, shared with other pods", OTHER(SHARES, PODS, HAS(3)),
+	 WEB(SHARES "," BACKUP("192.0.2.3"), PODS, ""), HAS(1)},
+	{"backup reserves nothing", OTHER(BACKUP("192.0.2.3"), "", ""), WEB("", REQUESTS(3), ""),
+	 HAS(3)},
+	{"backup does not delay an undo", OTHER(BACKUP("192.0.2.3"), "", ""),
+	 WEB("", "", HISTORY("192.0.2.3" HELD, RECENTLY)), HAS(3)},
+	{"IP in a backup goes last", OTHER(BACKUP("192.0.2.1"), "", ""), WEB("", "", ""), HAS(2)},
+	{"taken IP leaves the backup", OTHER("", "", HAS(3)),
+	 WEB(NO_SUCH_POOL "," BACKUP("192.0.2.3"), "", ""), "'" ANNOTATION_LAST_IPS "':null"},
+	{"taken IP in the history stays out of the backup", OTHER("", "", HAS(3)),
+	 WEB(NO_SUCH_POOL, "", HISTORY("192.0.2.3" HELD "; 192.0.2.2" HELD, RECENTLY)),
+	 BACKUP("192.0.2.2")},
 };
 
 static char *double_quoted(const char *text)
@@ -115,18 +154,15 @@ static struct service *adopt(struct balancers *s, const char *text)
 {
 	struct service *svc = decode(API_SERVICE, text);
 
-	balancers_adopt(s, svc);
-	balancers_observe(s, svc, NOW);
+	balancers_resync(s, (const struct service *[]){svc}, 1, NOW);
 	return svc;
 }
 
 static void check(const struct config *cfg, const struct test_case *c)
 {
-	const struct balancers_options opt = {
-		.alloc.strict_sharing = true, .explain = true, .protect = true, .lb_class = ""};
 	_cleanup_free_ char *part = double_quoted(c->patch ? c->patch : "'ingress'");
 	_cleanup_(buf_fini) struct buf patch = {0};
-	struct balancers *s = balancers_new(&opt);
+	struct balancers *s = balancers_new("");
 	struct balancers_result result;
 	bool conflict = false;
 
@@ -141,7 +177,7 @@ static void check(const struct config *cfg, const struct test_case *c)
 		conflict |= result.events[i].related != NULL;
 	if (!strstr(buf_str(&patch), part) != !c->patch || conflict != c->conflict)
 		fail_msg("%s: conflict %d, patch %s", c->name, conflict, buf_str(&patch));
-	allocator_check(balancers_allocator(s));
+	assert_true(allocator_is_consistent(balancers_allocator(s)));
 	balancers_result_fini(&result);
 	api_object_free(&web->obj);
 	balancers_free(s);

@@ -78,17 +78,15 @@ static void put(struct lab *lab, enum api_kind kind, const char *text)
 	cache_put(lab->cache, obj);
 }
 
-static struct lab *lab_new(bool use_history)
+static struct lab *lab_new(void)
 {
 	struct lab *lab = xcalloc(1, sizeof(*lab));
 	struct cache_subscription subscriptions[RECONCILE_KINDS_MAX];
 	struct reconcile_spec spec = {
 		.ns = NS,
 		.pod_name = "",
-		.services = {.alloc = {.avoid_nodes = true},
-			     .reuse_released_ips = use_history,
-			     .explain = true,
-			     .lb_class = ""},
+		.lb_class = "",
+		.avoid_nodes = true,
 		.enqueue = on_enqueue,
 		.user = lab,
 	};
@@ -289,7 +287,7 @@ static void test_reasons(void **ctx)
 	(void)ctx;
 	for (size_t i = 0; i < ARRAY_SIZE(reason_cases); i++) {
 		const struct reason_case *c = &reason_cases[i];
-		struct lab *lab = lab_new(false);
+		struct lab *lab = lab_new();
 
 		for (size_t k = 0; k < OBJECTS_MAX && c->objects[k].json; k++)
 			put(lab, c->objects[k].kind, c->objects[k].json);
@@ -349,7 +347,7 @@ static void put_pool(struct lab *lab, int generation, const char *addresses, int
 /* Only the changed Service is reconciled, and irrelevant changes enqueue nothing. */
 static void test_cost(void **ctx)
 {
-	struct lab *lab = lab_new(false);
+	struct lab *lab = lab_new();
 
 	(void)ctx;
 	put_pool(lab, 1, "192.0.2.0/24", 0);
@@ -381,7 +379,7 @@ static void test_cost(void **ctx)
 /* Pool status writes are rate limited because every speaker watches the pools. */
 static void test_counters(void **ctx)
 {
-	struct lab *lab = lab_new(false);
+	struct lab *lab = lab_new();
 	unsigned written = 0;
 
 	(void)ctx;
@@ -412,7 +410,7 @@ static void test_counters(void **ctx)
  */
 static void test_invalid_pool(void **ctx)
 {
-	struct lab *lab = lab_new(false);
+	struct lab *lab = lab_new();
 
 	(void)ctx;
 	put_pool(lab, 1, "192.0.2.1-192.0.2.2", 0);
@@ -441,7 +439,7 @@ static void test_invalid_pool(void **ctx)
 	 * Service "a" requests the IP of Service "b". The operator can record that "b" owns the IP
 	 * only once the pool is valid.
 	 */
-	lab = lab_new(false);
+	lab = lab_new();
 	put_pool(lab, 1, "nonsense", 0);
 	put(lab, API_SERVICE,
 	    "{'metadata':{'namespace':'d','name':'a','annotations':{'" ANNOTATION_FROM_POOL
@@ -466,7 +464,7 @@ static void test_invalid_pool(void **ctx)
  */
 static void test_adoption_precedes_queued_work(void **ctx)
 {
-	struct lab *lab = lab_new(false);
+	struct lab *lab = lab_new();
 
 	(void)ctx;
 	put_pool(lab, 1, "nonsense", 0);
@@ -489,79 +487,24 @@ static void test_adoption_precedes_queued_work(void **ctx)
 	lab_free(lab);
 }
 
-/*
- * A new leader loads the allocation history before allocating. A leader that steps down saves the
- * history and stops allocating.
- */
-static void test_allocation_history(void **ctx)
+static void test_a_draining_leader_stops_allocating(void **ctx)
 {
-	struct json_object *map = parse("{'data':{'addresses':'86400 d/web 192.0.2.7\\n'}}");
-	struct kube_result response = {.ok = true, .status = 200, .message = "", .body = map};
-	struct lab *lab = lab_new(true);
+	struct lab *lab = lab_new();
 
 	(void)ctx;
 	put_pool(lab, 1, "192.0.2.0/24", 0);
-	put_service(lab, "web", "");
 	mark_synced(lab);
 	run(lab, 100 * MS);
-	expect(&lab->patches, "");
-	reconcile_history_loaded(lab->reconcile, &response, lab->now, DAY + lab->now);
-	run(lab, 100 * MS);
-	expect(&lab->patches, "web: 192.0.2.7 Allocated; ");
-	buf_clear(&lab->other_requests);
-	cache_remove(lab->cache, API_SERVICE, "d/web");
 	reconcile_drain(lab->reconcile);
 	put_service(lab, "late", "");
 	run(lab, 4 * S);
 	expect(&lab->patches, "");
-	assert_non_null(strstr(buf_str(&lab->other_requests), RECONCILE_HISTORY_NAME));
-	json_object_put(map);
-	lab_free(lab);
-}
-
-/*
- * After a failed GET, the stored allocation history is fetched again and merged before any write.
- */
-static void test_failed_read_preserves_records(void **ctx)
-{
-	struct json_object *map =
-		parse("{'data':{'addresses':'86400 d/old 192.0.2.7\\n86400 d/web 192.0.2.8\\n'}}");
-	const struct kube_result results[] = {
-		{.status = 500, .message = "internal error"},
-		{.ok = true, .status = 200, .message = "", .body = map},
-	};
-	struct lab *lab = lab_new(true);
-	struct writer_fsm *records = lab->writers[RECONCILE_HISTORY];
-	struct write_request step;
-	const char *key;
-
-	(void)ctx;
-	put_pool(lab, 1, "192.0.2.0/24", 0);
-	put_service(lab, "web", "");
-	mark_synced(lab);
-	reconcile_history_loaded(lab->reconcile, &results[0], lab->now, DAY + lab->now);
-	run(lab, 100 * MS);
-	expect(&lab->patches, "web: 192.0.2.0 Allocated; ");
-	cache_remove(lab->cache, API_SERVICE, "d/web");
-	for (size_t i = 0; i < ARRAY_SIZE(results); i++) {
-		lab->now += 60 * S;
-		assert_true(writer_fsm_next(records, lab->now, &key, &step));
-		assert_int_equal(step.verb, WRITER_GET);
-		write_request_fini(&step);
-		writer_fsm_done(records, RECONCILE_HISTORY_NAME, &results[i], lab->now);
-	}
-	assert_true(writer_fsm_next(records, lab->now + 60 * S, &key, &step));
-	assert_int_equal(step.verb, WRITER_MERGE_PATCH);
-	assert_non_null(strstr(buf_str(&step.body), "d/old 192.0.2.7"));
-	assert_non_null(strstr(buf_str(&step.body), "d/web 192.0.2.0"));
-	write_request_fini(&step);
-	json_object_put(map);
 	lab_free(lab);
 }
 
 static void test_external_ips_change_moves_claim(void **ctx)
 {
-	struct lab *lab = lab_new(false);
+	struct lab *lab = lab_new();
 
 	(void)ctx;
 	put_pool(lab, 1, "192.0.2.1-192.0.2.3", 0);
@@ -585,7 +528,7 @@ static void test_external_ips_change_moves_claim(void **ctx)
 /* If the API server drops Service conditions, the operator stops writing them. */
 static void test_dropped_conditions(void **ctx)
 {
-	struct lab *lab = lab_new(false);
+	struct lab *lab = lab_new();
 
 	(void)ctx;
 	lab->drops_conditions = true;
@@ -612,7 +555,7 @@ static void put_vip_pod(struct lab *lab, const char *ns, const char *vips)
 
 static void test_control_plane_vip_is_reserved(void **ctx)
 {
-	struct lab *lab = lab_new(false);
+	struct lab *lab = lab_new();
 
 	(void)ctx;
 	put_pool(lab, 1, "192.0.2.1-192.0.2.2", 0);
@@ -648,8 +591,7 @@ int main(void)
 		cmocka_unit_test(test_counters),
 		cmocka_unit_test(test_invalid_pool),
 		cmocka_unit_test(test_adoption_precedes_queued_work),
-		cmocka_unit_test(test_allocation_history),
-		cmocka_unit_test(test_failed_read_preserves_records),
+		cmocka_unit_test(test_a_draining_leader_stops_allocating),
 		cmocka_unit_test(test_external_ips_change_moves_claim),
 		cmocka_unit_test(test_dropped_conditions),
 		cmocka_unit_test(test_control_plane_vip_is_reserved),

@@ -30,7 +30,8 @@ enum { TENANT, OWNER, THIRD, SERVICES };
 
 static struct {
 	json_object *services[SERVICES];
-	const char *pool; /* The spec of the pool "main", or NULL if the pool is deleted. */
+	const char *pool;        /* The spec of the pool "main", or NULL if the pool is deleted. */
+	const char *second_pool; /* likewise, for the pool "second" */
 	struct writer_fsm *writer;
 	struct buf events; /* The Events of the last step, each as "key: message". */
 	usec_t wall;
@@ -116,11 +117,8 @@ static void on_synced(void *user)
 /* Starts an operator and applies its first write to each Service. Returns the number of writes. */
 static unsigned run_operator(void)
 {
-	struct reconcile *r = reconcile_new(
-		&(struct reconcile_spec){.ns = "n",
-					 .pod_name = "",
-					 .services = {.explain = true, .lb_class = ""},
-					 .enqueue = on_enqueue});
+	struct reconcile *r = reconcile_new(&(struct reconcile_spec){
+		.ns = "n", .pod_name = "", .lb_class = "", .enqueue = on_enqueue});
 	struct writer_spec spec = reconcile_writer_spec(r, RECONCILE_SERVICES);
 	struct cache_subscription subscriptions[RECONCILE_KINDS_MAX];
 	size_t n = reconcile_watched_kinds(r, subscriptions);
@@ -135,6 +133,8 @@ static unsigned run_operator(void)
 	put_pool(cache, "spare", "'addresses':['192.0.2.99/32'],'autoAssign':false");
 	if (cluster.pool)
 		put_pool(cache, "main", cluster.pool);
+	if (cluster.second_pool)
+		put_pool(cache, "second", cluster.second_pool);
 	for (int k = 0; k < SERVICES; k++)
 		if (cluster.services[k])
 			put(cache, API_SERVICE, cluster.services[k]);
@@ -264,6 +264,111 @@ static void test_an_undo_reverses_a_reallocation(void **state)
 	assert_int_equal(ip_of(OWNER), 3);
 }
 
+static void delete_service(int k)
+{
+	json_object_put(cluster.services[k]);
+	cluster.services[k] = NULL;
+	settle(10 * USEC_PER_SEC);
+}
+
+/* Whatever frees a Service's previous IP, the Service keeps the IP that it is serving on. */
+static void test_a_freed_ip_does_not_move_its_previous_owner(void **state)
+{
+	static const char *const releases[] = {NULL, REQUEST(4), LABEL("no"),
+					       "{'spec':{'type':'ClusterIP'}}"};
+
+	for (size_t i = 0; i < ARRAY_SIZE(mistakes) * ARRAY_SIZE(releases); i++, reset(state)) {
+		const char *release = releases[i / ARRAY_SIZE(mistakes)];
+
+		assign_third_ip(OWNER);
+		step(OWNER, mistakes[i % ARRAY_SIZE(mistakes)][0]);
+		assign_third_ip(TENANT);
+		step(OWNER, mistakes[i % ARRAY_SIZE(mistakes)][1]);
+		assert_int_equal(ip_of(OWNER), 1);
+		if (release)
+			step(TENANT, release);
+		else
+			delete_service(TENANT);
+		assert_int_equal(ip_of(OWNER), 1);
+	}
+}
+
+/* One undo moves both Services. The Service that must wait is reconciled first. */
+static void test_an_undo_waits_for_an_ip_that_it_vacates(void **state)
+{
+	(void)state;
+	assign_third_ip(OWNER);
+	cluster.second_pool = MOVED_POOL;
+	set_pool("'addresses':['192.0.2.3/32'],'serviceAllocation':{'namespaces':['0']}");
+	edit(TENANT, LABEL("no"));
+	step(TENANT, "{}");
+	assert_int_equal(ip_of(OWNER), 11);
+	assert_int_equal(ip_of(TENANT), 3);
+	set_pool(POOL);
+	assert_int_equal(ip_of(OWNER), 3);
+	assert_int_equal(ip_of(TENANT), 12);
+}
+
+/* Pools may be restored after the Services, and one at a time. */
+static void test_a_backup_is_restored_in_any_order(void **state)
+{
+	static const char *const first_pools[] = {POOL, NULL, MOVED_POOL};
+
+	for (size_t i = 0; i < ARRAY_SIZE(first_pools); i++, reset(state)) {
+		json_object *backup[SERVICES];
+
+		for (int k = SERVICES; k-- > 0;)
+			step(k, "{}");
+		for (int k = 0; k < SERVICES; k++) {
+			backup[k] = cluster.services[k];
+			cluster.services[k] = NULL;
+		}
+		cluster.pool = first_pools[i];
+		for (int k = 0; k < SERVICES; k++) {
+			cluster.services[k] = backup[k];
+			step(k, "{'status':null}");
+		}
+		set_pool(POOL);
+		for (int k = 0; k < SERVICES; k++)
+			assert_int_equal(ip_of(k), SERVICES - k);
+	}
+}
+
+#define FORGED(n) ANNOTATE(ANNOTATION_LAST_IPS, "'192.0.2." #n "'")
+
+static void test_a_forged_backup_takes_no_ip(void **state)
+{
+	/* The pool does not have autoAssign. */
+	step(TENANT, FORGED(99));
+	assert_int_equal(ip_of(TENANT), 1);
+	reset(state);
+
+	/* The owner has lost the IP to a mistake in the pool. */
+	assign_third_ip(OWNER);
+	set_pool(NULL);
+	step(TENANT, FORGED(3));
+	set_pool(POOL);
+	assert_int_equal(ip_of(OWNER), 3);
+	reset(state);
+
+	/* The owner has lost the IP to a mistake in its manifest. */
+	for (size_t i = 0; i < ARRAY_SIZE(mistakes); i++, reset(state)) {
+		assign_third_ip(OWNER);
+		step(OWNER, mistakes[i][0]);
+		step(TENANT, FORGED(3));
+		step(OWNER, mistakes[i][1]);
+		assert_int_equal(ip_of(OWNER), 3);
+	}
+
+	/* The tenant waits, without an IP, for the owner to be deleted and restored. */
+	assign_third_ip(OWNER);
+	edit(TENANT, LABEL("no"));
+	step(TENANT, FORGED(3));
+	delete_service(OWNER);
+	step(TENANT, LABEL("yes"));
+	assert_int_equal(ip_of(TENANT), 1);
+}
+
 static void test_history_does_not_bypass_the_sharing_rules(void **state)
 {
 	(void)state;
@@ -358,6 +463,10 @@ int main(void)
 					  reset),
 		cmocka_unit_test_teardown(test_the_most_recent_owner_is_restored, reset),
 		cmocka_unit_test_teardown(test_an_undo_reverses_a_reallocation, reset),
+		cmocka_unit_test_teardown(test_a_freed_ip_does_not_move_its_previous_owner, reset),
+		cmocka_unit_test_teardown(test_an_undo_waits_for_an_ip_that_it_vacates, reset),
+		cmocka_unit_test_teardown(test_a_backup_is_restored_in_any_order, reset),
+		cmocka_unit_test_teardown(test_a_forged_backup_takes_no_ip, reset),
 		cmocka_unit_test_teardown(test_history_does_not_bypass_the_sharing_rules, reset),
 		cmocka_unit_test_teardown(test_a_joiner_cannot_evict_the_owner, reset),
 		cmocka_unit_test_teardown(test_every_conflict_is_reported, reset),

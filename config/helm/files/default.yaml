@@ -3290,7 +3290,6 @@ rules:
 - apiGroups:
   - ""
   resourceNames:
-  - metallb-allocation-history
   - metallb-excludel2
   - metallb-settings
   resources:

@@ -226,62 +226,29 @@ static void set_node_addresses(struct planner *m)
 	free(names);
 }
 
-struct ranked {
-	const struct service *svc;
-	int64_t precedence;
-	usec_t created; /* USEC_NEVER if the Service does not exist yet */
-	size_t index;   /* position in the input; the API server lists objects by key */
-};
-
-static int ranked_cmp(const void *a, const void *b)
-{
-	const struct ranked *x = a, *y = b;
-
-	if (x->precedence != y->precedence)
-		return x->precedence < y->precedence ? -1 : 1;
-	if (x->created != y->created)
-		return x->created < y->created ? -1 : 1;
-	return (x->index > y->index) - (x->index < y->index);
-}
-
-/* Returns the Services in the order in which the operator reconciles them. */
-static const struct ranked *services_in_order(struct planner *m)
+/*
+ * Returns the Services in the order in which the operator reconciles them. Services that do not
+ * exist yet are assumed to be created after all others, in input order.
+ */
+static const struct service **init_allocator(struct planner *m)
 {
 	size_t n = m->lists.n[API_SERVICE];
-	struct ranked *order = arena_calloc(m->arena, n + 1, sizeof(*order));
+	const struct service **order = arena_calloc(m->arena, n + 1, sizeof(*order));
+	struct strs invalid = invalid_pools(m);
 
 	for (size_t i = 0; i < n; i++) {
-		const struct service *svc = m->lists.items[API_SERVICE][i];
+		struct service *svc =
+			arena_memdup(m->arena, m->lists.items[API_SERVICE][i], sizeof(*svc));
 
-		order[i] = (struct ranked){svc, balancers_precedence(svc),
-					   svc->obj.meta.created ?: USEC_NEVER, i};
+		if (!svc->obj.meta.created)
+			svc->obj.meta.created = USEC_NEVER - (usec_t)(n - i);
+		order[i] = svc;
 	}
-	qsort(order, n, sizeof(*order), ranked_cmp);
-	return order;
-}
-
-static void init_allocator(struct planner *m)
-{
-	struct balancers_options opt = {
-		.alloc = {.two_pools = true,
-			  .avoid_addresses = true,
-			  .avoid_nodes = true,
-			  .strict_sharing = true},
-		.protect = true,
-		.explain = true,
-		.lb_class = m->opt->lb_class,
-	};
-	struct strs invalid = invalid_pools(m);
-	const struct ranked *order = services_in_order(m);
-	size_t n = m->lists.n[API_SERVICE];
-
-	m->services = balancers_new(&opt);
+	m->services = balancers_new(m->opt->lb_class);
 	set_node_addresses(m);
 	balancers_set_config(m->services, m->cfg, &invalid);
-	for (size_t i = 0; i < n; i++)
-		balancers_observe(m->services, order[i].svc, m->wall);
-	for (size_t i = 0; i < n; i++)
-		balancers_adopt(m->services, order[i].svc);
+	balancers_resync(m->services, order, n, m->wall);
+	return order;
 }
 
 /* Returns why allocation failed: the condition's message, else the last warning Event, else "". */
@@ -363,14 +330,13 @@ static int by_name(const void *x, const void *y)
  * Returns the predictions for the Services, sorted by namespace and name. Allocates all IPs first,
  * because announcements depend on which Services share an IP.
  */
-static json_object *plan_services(struct planner *m)
+static json_object *plan_services(struct planner *m, const struct service *const *order)
 {
-	const struct ranked *order = services_in_order(m);
 	json_object *list = json_object_new_array();
 
 	m->items = arena_calloc(m->arena, m->lists.n[API_SERVICE], sizeof(*m->items));
 	for (size_t i = 0; i < m->lists.n[API_SERVICE]; i++)
-		plan_service(m, order[i].svc);
+		plan_service(m, order[i]);
 	plan_index_shared_ips(m);
 	plan_find_owners(m);
 	for (size_t i = 0; i < m->n_items; i++) {
@@ -422,10 +388,11 @@ json_object *plan_build(const struct cli_options *opt, struct docs *docs, usec_t
 	index_slices(&m);
 	notes_find(docs, m.cfg, add_note, &m);
 	assume_missing_input(&m);
-	init_allocator(&m);
+	const struct service **order = init_allocator(&m);
+
 	plan_find_speakers(&m);
 	plan_build_views(&m);
-	json_object_object_add(m.out, "services", plan_services(&m));
+	json_object_object_add(m.out, "services", plan_services(&m, order));
 	json_object_object_add(m.out, "findings", m.findings);
 	planner_fini(&m);
 	return m.out;

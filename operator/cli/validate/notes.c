@@ -82,8 +82,9 @@ static void note_node(const struct notes *n, const struct doc *doc)
 
 static void note_annotation(const struct notes *n, const struct doc *doc, const char *key)
 {
-	static const char *const known[] = {"address-pool", "loadBalancerIPs", "allow-shared-ip",
-					    "ip-allocated-from-pool", "re-elect"};
+	static const char *const known[] = {"address-pool",       "loadBalancerIPs",
+					    "allow-shared-ip",    "ip-allocated-from-pool",
+					    "last-allocated-ips", "re-elect"};
 	static const char *const groups[] = {"metallb.io/", "metallb.universe.tf/"};
 	_cleanup_(buf_fini) struct buf text = {0};
 	const char *name = NULL, *suggestion = NULL;
