@@ -15,6 +15,7 @@
 #include "operator/ipam/request.h"
 #include "operator/ipam/runs.h"
 #include "tests/unit/allocator_check.h"
+#include "tests/unit/fields.h"
 #include "tests/unit/helpers.h"
 
 static struct ip_range range_of(const char *first, const char *last)
@@ -263,6 +264,191 @@ static void test_explain(void **state)
 	allocator_free(f.a);
 }
 
+/* With policy Local, only Services with the same pods share an IP, whichever Service is first. */
+static void test_sharing_boundaries(void **state)
+{
+	static const struct sharer {
+		const char *key, *ns, *sharing_key, *backend_key;
+		bool local;
+	} shop = {"shop/a", "shop", "k", "app=x", true},
+	  cluster = {"shop/a", "shop", "k", "", false};
+	static const struct {
+		const struct sharer *a, b;
+		bool allowed;
+	} cases[] = {
+		{&shop, {"shop/b", "shop", "k", "app=x", true}, true},
+		{&shop, {"shop-prod/b", "shop-prod", "k", "app=x", true}, false},
+		{&shop, {"shoe/b", "shoe", "k", "app=x", true}, false},
+		{&shop, {"shop/b", "shop", "k", "app=xy", true}, false},
+		{&shop, {"shop/b", "shop", "k", "", false}, false},
+		{&cluster, {"shop-prod/b", "shop-prod", "k", "", false}, true},
+		{&cluster, {"shop/b", "shop", "k", "", true}, false},
+		{&cluster, {"shop/b", "shop", "kk", "", false}, false},
+		{&cluster, {"shop/ab", "shop", "", "", false}, false},
+	};
+	const struct alloc_ips ips = {{ip_of("10.0.0.0")}, 1};
+
+	(void)state;
+	for (size_t i = 0; i < 4 * ARRAY_SIZE(cases); i++) {
+		const struct sharer *pair[] = {cases[i / 4].a, &cases[i / 4].b};
+		struct fixture f = {0};
+
+		add_pool(&f, "a", "10.0.0.0/30", NULL);
+		start(&f);
+		for (size_t k = 0; k < 2; k++) {
+			const struct sharer *s = pair[(i + k) % 2];
+			struct alloc_service svc =
+				make_service(s->key, s->sharing_key, (uint16_t)(80 + k));
+
+			svc.ns = s->ns;
+			svc.backend_key = s->backend_key;
+			svc.local = s->local;
+			if (allocator_assign(f.a, &svc, &ips,
+					     i & 2 ? ALLOC_BACKUP : ALLOC_REQUESTED,
+					     NULL) != (k == 0 || cases[i / 4].allowed))
+				fail_msg("case %zu, variant %zu", i / 4, i % 4);
+		}
+		allocator_free(f.a);
+	}
+}
+
+static void test_ips_equal(void **state)
+{
+	const struct alloc_ips a = {{ip_of("10.0.0.1"), ip_of("fd00::1")}, 2};
+	const struct field fields[] = {
+		FIELD(struct alloc_ips, ip[0].family), FIELD(struct alloc_ips, ip[0].b),
+		FIELD(struct alloc_ips, ip[1].family), FIELD(struct alloc_ips, ip[1].b),
+		FIELD_TO(struct alloc_ips, n, 1),      FIELD_TO(struct alloc_ips, n, 0),
+	};
+	struct alloc_ips b = a;
+
+	(void)state;
+	FIELDS_CHECK(&b, fields, alloc_ips_equal(&a, &b));
+	FIELDS_CHECK(&b, fields, alloc_ips_equal(&b, &a));
+	assert_true(alloc_ips_equal(&a, &(struct alloc_ips){{a.ip[1], a.ip[0]}, 2}));
+}
+
+static bool is_same_allocation(const struct alloc_service *x, const struct alloc_service *y)
+{
+	struct allocation *a = allocation_new(x), *b = allocation_new(y);
+	bool same = strcmp(a->key, b->key) == 0 && a->since == b->since &&
+		    a->sharing_hash == b->sharing_hash;
+
+	allocation_free(a);
+	allocation_free(b);
+	return same;
+}
+
+/* The hash covers the copies of all fields that decide who can share an IP. */
+static void test_allocation_copies_the_service(void **state)
+{
+	static const struct service_port udp = {"", SVC_UDP, 80}, other = {"", SVC_TCP, 81};
+	const struct field fields[] = {
+		FIELD_TO(struct alloc_service, key, "d/b"),
+		FIELD_IGNORED(struct alloc_service, ns, "part of the key"),
+		FIELD_IGNORED(struct alloc_service, labels, "selects pools only"),
+		FIELD_TO(struct alloc_service, sharing_key, "kk"),
+		FIELD_TO(struct alloc_service, backend_key, "app=x"),
+		FIELD_TO(struct alloc_service, ports, &udp),
+		FIELD_TO(struct alloc_service, ports, &other),
+		FIELD(struct alloc_service, n_ports),
+		FIELD(struct alloc_service, local),
+		FIELD(struct alloc_service, since),
+		FIELD_IGNORED(struct alloc_service, history, "copied into claims"),
+	};
+	struct alloc_service a = make_service("d/a", "k", 80), b = a;
+
+	(void)state;
+	FIELDS_CHECK(&b, fields, is_same_allocation(&a, &b));
+}
+
+/* Returns the lowest IP of 10.0.0.240/27 that the model has free, as an offset, or 32. */
+static unsigned lowest_free(uint32_t unavailable)
+{
+	return ~unavailable ? (unsigned)__builtin_ctz(~unavailable) : 32;
+}
+
+/* Compares a pool with random exclusions against a bitmap. The pool spans x.255 and x+1.0. */
+static void check_pool_against_model(uint32_t seed)
+{
+	struct ip ips[32] = {ip_of("10.0.0.240")}, found;
+	struct ip_range avoid[3];
+	uint32_t excluded = seed & 1 ? 3u << 15 : 0, used = 0;
+	uint8_t r[64];
+	struct pool p;
+
+	random_fill(&seed, r, sizeof(r));
+	for (unsigned i = 1; i < 32; i++)
+		assert_true(ip_add(&ips[0], i, &ips[i]));
+	struct config_range range = {"", {ips[0], ips[31]}};
+	struct config_pool cfg = {.ranges = &range,
+				  .n_ranges = 1,
+				  .avoid = avoid,
+				  .n_avoid = r[0] % 4,
+				  .avoid_buggy_ips = excluded};
+	const char *name = "n";
+	struct node_ips nodes = {&ips[r[1] % 32], &name, 1};
+
+	for (size_t i = 0; i < cfg.n_avoid; i++) {
+		unsigned first = r[2 + i] % 27, n = 1 + r[5 + i] % 6;
+
+		avoid[i] = (struct ip_range){ips[first], ips[first + n - 1]};
+		excluded |= ((1u << n) - 1) << first;
+	}
+	pool_init(&p, &cfg, &nodes);
+	assert_int_equal(p.capacity[FAM_V4], 32 - __builtin_popcount(excluded));
+	excluded |= 1u << r[1] % 32;
+	for (size_t i = 8; i < sizeof(r); i++) {
+		unsigned lowest = lowest_free(excluded | used);
+		unsigned k = r[i] & 0xc0 && lowest < 32 ? lowest : r[i] % 32;
+
+		assert_int_equal(pool_lowest(&p, FAM_V4, &found), lowest < 32);
+		assert_true(lowest == 32 || ip_eq(&found, &ips[lowest]));
+		if (used >> k & 1)
+			pool_release(&p, &ips[k], 0);
+		else
+			pool_mark_used(&p, &ips[k]);
+		used ^= 1u << k;
+		assert_int_equal(p.in_use[FAM_V4], __builtin_popcount(used));
+	}
+	pool_fini(&p);
+}
+
+static void test_pool_against_model(void **state)
+{
+	(void)state;
+	for (uint32_t seed = 0; seed < 300; seed++)
+		check_pool_against_model(seed);
+}
+
+static void test_history_text(void **state)
+{
+	static const char *const cases[][2] = {
+		{"::1", "::1"},
+		{"10.0.0.1,::1;::2", "10.0.0.1, ::1; ::2"},
+		{"::1 (1970-01-01T00:00:00Z/1970-01-01T00:00:01Z); ::2",
+		 "::1 (1970-01-01T00:00:00Z/1970-01-01T00:00:01Z); ::2"},
+		{"::1;::2;::3;::4;::5;::6;::7;::8;::9", "::1; ::2; ::3; ::4; ::6; ::7; ::8; ::9"},
+		{"", ""},
+		{"::1;", ""},
+		{"::1,::2", ""},
+		{"10.0.0.1,::1,::2", ""},
+		{"::1 x", ""},
+		{"::1 (1970-01-01T00:00:00Z)", ""},
+		{"::1 (1970-01-01T00:00:00Z/1970-01-01T01:00:01+01:00)", ""},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		_cleanup_(buf_fini) struct buf text = {0};
+		struct ip_history h;
+
+		assert_int_equal(ip_history_parse(cases[i][0], &h), cases[i][1][0] != '\0');
+		ip_history_format(&h, &text);
+		assert_string_equal(buf_str(&text), cases[i][1]);
+	}
+}
+
 static void test_requests(void **state)
 {
 	static const struct {
@@ -306,6 +492,11 @@ int main(void)
 		cmocka_unit_test(test_avoided_and_nodes),
 		cmocka_unit_test(test_counters),
 		cmocka_unit_test(test_explain),
+		cmocka_unit_test(test_sharing_boundaries),
+		cmocka_unit_test(test_ips_equal),
+		cmocka_unit_test(test_allocation_copies_the_service),
+		cmocka_unit_test(test_pool_against_model),
+		cmocka_unit_test(test_history_text),
 		cmocka_unit_test(test_requests),
 	};
 
