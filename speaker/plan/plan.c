@@ -57,8 +57,9 @@ struct plan {
 	struct config *cfg; /* NULL until a configuration has been built */
 	struct announce_view *view;
 	bool pods_dirty, config_dirty, view_dirty, all_dirty;
-	bool withdraw; /* The speaker DaemonSet has ANNOTATION_WITHDRAW. */
-	bool ready;    /* latched result of plan_is_ready() */
+	bool withdraw;          /* The speaker DaemonSet has ANNOTATION_WITHDRAW. */
+	bool daemonset_deleted; /* The speaker DaemonSet existed, and is deleted or terminating. */
+	bool ready;             /* latched result of plan_is_ready() */
 	bool config_stale;
 	usec_t now; /* the time of the current input */
 	usec_t due; /* when to run the next iteration */
@@ -330,6 +331,18 @@ static void reconcile(struct plan *p)
 		p->due = p->now + RETRY_INTERVAL;
 }
 
+/* Withdraws all announcements, or resumes them if `reason` is NULL. */
+static void set_withdraw(struct plan *p, const char *reason)
+{
+	p->withdraw = reason != NULL;
+	p->view_dirty = true;
+	if (reason)
+		outbox_log(&p->outbox, LOG_INFO, "withdrawing all announcements", "reason", reason,
+			   NULL);
+	else
+		outbox_log(&p->outbox, LOG_INFO, "resuming announcements", NULL);
+}
+
 /* Reports whether a graceful restart is possible, in which this node keeps its VIPs. */
 static bool can_restart_gracefully(const struct plan *p)
 {
@@ -344,6 +357,11 @@ static void shutdown_step(struct plan *p)
 {
 	if (!p->stopping || p->termination != TERMINATION_UNKNOWN)
 		return;
+	/* No speaker will replace this one, so routers must not retain its routes. */
+	if (p->daemonset_deleted && !p->withdraw) {
+		set_withdraw(p, "the DaemonSet was deleted");
+		sessions_set_mode(p->sessions, SESSIONS_CLOSE, p->now);
+	}
 	bool can_restart = can_restart_gracefully(p);
 
 	p->termination = termination_classify(&p->ctx, p->now >= p->deletion_deadline);
@@ -448,7 +466,7 @@ static bool enqueue_services_of(struct plan *p, const struct api_object *before,
 
 /*
  * Withdraws all announcements while the speaker DaemonSet has ANNOTATION_WITHDRAW. If the DaemonSet
- * is deleted, the annotation's last value stays in effect.
+ * is deleted, the annotation's last value stays in effect: the pods may have been orphaned.
  */
 static bool daemonset_changed(struct plan *p, const struct api_object *after)
 {
@@ -456,15 +474,9 @@ static bool daemonset_changed(struct plan *p, const struct api_object *after)
 		after ? labels_get(&after->meta.annotations, ANNOTATION_WITHDRAW) : NULL;
 	bool withdraw = annotation && annotation[0];
 
-	if (!after || withdraw == p->withdraw)
-		return true;
-	p->withdraw = withdraw;
-	p->view_dirty = true;
-	if (withdraw)
-		outbox_log(&p->outbox, LOG_INFO, "withdrawing all announcements", "reason",
-			   annotation, NULL);
-	else
-		outbox_log(&p->outbox, LOG_INFO, "resuming announcements", NULL);
+	p->daemonset_deleted = !after || after->meta.deleting;
+	if (!p->daemonset_deleted && withdraw != p->withdraw)
+		set_withdraw(p, withdraw ? annotation : NULL);
 	return true;
 }
 
@@ -747,7 +759,9 @@ const struct table *plan_records(const struct plan *p)
 
 bool plan_is_ready(struct plan *p, usec_t now)
 {
-	if (p->ctx.first_pass_done && !p->ready)
+	/* A rollout must not continue while BGPPeers lack the passwords that the operator copies.
+	 */
+	if (p->ctx.first_pass_done && !p->ready && !cache_awaits_passwords(p->ctx.cache))
 		p->ready = sessions_are_converged(p->sessions, now >= p->converge_deadline);
 	return p->ready;
 }

@@ -135,7 +135,7 @@ static void link_add(struct lab *lab, unsigned flags)
  * Creates a test cluster with one node, a pool, advertisements for both protocols, and a Service
  * with one endpoint.
  */
-static struct lab *lab_new(void)
+static struct lab *lab_create(bool password_copies)
 {
 	static const char *argv[] = {"speaker", "--node-name=node1", "--pod-name=speaker-1",
 				     ("--namespace=" NS)};
@@ -158,8 +158,8 @@ static struct lab *lab_new(void)
 		.enqueue_status = on_status,
 		.user = lab,
 	});
-	lab->cache =
-		cache_new(&(struct cache_spec){subscriptions, 1, false, on_change, on_synced, lab});
+	lab->cache = cache_new(
+		&(struct cache_spec){subscriptions, 1, password_copies, on_change, on_synced, lab});
 	plan_set_cache(lab->plan, lab->cache);
 	struct writer_spec statuses = plan_status_spec(lab->plan);
 
@@ -185,6 +185,11 @@ static struct lab *lab_new(void)
 	cache_set_listed(lab->cache, API_SERVICEL2STATUS);
 	cache_set_listed(lab->cache, API_SERVICEBGPSTATUS);
 	return lab;
+}
+
+static struct lab *lab_new(void)
+{
+	return lab_create(false);
 }
 
 static void lab_free(struct lab *lab)
@@ -402,6 +407,26 @@ static void test_weights(void **ctx)
 	weights_free(w);
 }
 
+/* A new speaker is not ready until the operator has copied the passwords of all BGPPeers. */
+static void test_readiness_awaits_passwords(void **ctx)
+{
+	struct lab *lab = lab_create(true);
+
+	(void)ctx;
+	put(lab, API_BGPPEER,
+	    "{'metadata':{'namespace':'" NS "','name':'locked'},'spec':{'myASN':1,'peerASN':2,"
+	    "'peerAddress':'192.0.2.99','passwordSecret':{'name':'key'}}}");
+	run(lab, 60 * S);
+	assert_false(plan_is_ready(lab->plan, lab->now));
+	/* An empty entry marks a missing Secret, which must not block a rollout. */
+	put(lab, API_SECRET,
+	    "{'metadata':{'namespace':'" NS "','name':'metallb-speaker-passwords'},"
+	    "'data':{'key':''}}");
+	run(lab, 60 * S);
+	assert_true(plan_is_ready(lab->plan, lab->now));
+	lab_free(lab);
+}
+
 /* ---- shutdown ---- */
 
 #define POD_DELETED                                                                                \
@@ -439,6 +464,40 @@ static void test_termination(void **ctx)
 			cache_remove(lab->cache, API_POD, NS "/speaker-1");
 		run(lab, S);
 		assert_int_equal(sessions_get_mode(plan_sessions(lab->plan)), cases[i].mode);
+		assert_true(plan_can_exit(lab->plan));
+		lab_free(lab);
+	}
+}
+
+#define DAEMONSET(more) "{'metadata':{'namespace':'" NS "','name':'speaker'" more "}}"
+
+/* A terminating speaker closes its sessions only if it has seen the deletion of its DaemonSet. */
+static void test_termination_without_successor(void **ctx)
+{
+	enum { NEVER_SEEN, EXISTS, TERMINATING, DELETED, RECREATED };
+
+	(void)ctx;
+	for (int state = NEVER_SEEN; state <= RECREATED; state++) {
+		struct lab *lab = lab_new();
+		bool last = state == TERMINATING || state == DELETED;
+
+		if (state >= EXISTS)
+			put(lab, API_DAEMONSET, DAEMONSET(""));
+		if (state == TERMINATING)
+			put(lab, API_DAEMONSET,
+			    DAEMONSET(",'deletionTimestamp':'2026-01-01T00:00:00Z'"));
+		if (state >= DELETED)
+			cache_remove(lab->cache, API_DAEMONSET, NS "/speaker");
+		if (state == RECREATED)
+			put(lab, API_DAEMONSET, DAEMONSET(""));
+		run(lab, S);
+		/* An orphaned pod keeps announcing. */
+		assert_int_equal(sessions_get_mode(plan_sessions(lab->plan)), SESSIONS_ANNOUNCE);
+		put(lab, API_POD, POD_DELETED);
+		plan_shutdown(lab->plan, lab->now);
+		run(lab, 10 * S);
+		assert_int_equal(sessions_get_mode(plan_sessions(lab->plan)),
+				 last ? SESSIONS_CLOSE : SESSIONS_ANNOUNCE);
 		assert_true(plan_can_exit(lab->plan));
 		lab_free(lab);
 	}
@@ -812,7 +871,9 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_sharers_without_a_common_node_do_not_spin),
 		cmocka_unit_test(test_reasons_are_complete),
+		cmocka_unit_test(test_readiness_awaits_passwords),
 		cmocka_unit_test(test_termination),
+		cmocka_unit_test(test_termination_without_successor),
 		cmocka_unit_test(test_weights),
 		cmocka_unit_test(test_reasons),
 		cmocka_unit_test(test_address_in_use),
