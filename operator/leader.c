@@ -18,6 +18,7 @@
 #include "operator/coexist/proxy_watch.h"
 #include "operator/coexist/standby.h"
 #include "operator/install/condition_writer.h"
+#include "operator/install/crds.h"
 #include "operator/install/render.h"
 #include "operator/install/secrets/gossip_secret.h"
 #include "operator/install/secrets/passwords.h"
@@ -40,6 +41,7 @@ struct leader {
 	enum bgp_backend backend;
 	ev_timer restart;             /* restarts the reconciler with new settings */
 	struct gossip_secret *secret; /* also runs on standby */
+	struct crds *crds;
 	struct speakers *speakers;
 	struct standby *standby;
 	struct proxy_watch *proxy;
@@ -190,6 +192,19 @@ static void start_ipam_controller(struct leader *l)
 	l->ipam_controller = ipam_controller_new(&spec);
 }
 
+static void start_crds(struct leader *l)
+{
+	struct crds_spec spec = {
+		.client = l->client,
+		.may_write = may_write,
+		.may_write_user = l,
+		.on_change = on_condition_change,
+		.user = l,
+	};
+
+	l->crds = crds_new(&spec);
+}
+
 static void start_speakers(struct leader *l)
 {
 	struct speakers_spec spec = {
@@ -199,6 +214,7 @@ static void start_speakers(struct leader *l)
 		.ns = l->ns,
 		.settings = l->settings,
 		.passwords = l->passwords,
+		.crds = l->crds,
 		.may_write = may_write,
 		.extra_conditions = collect_conditions,
 		.user = l,
@@ -246,7 +262,10 @@ static void activate(struct leader *l)
 	start_proxy(l);
 	if (l->secret)
 		gossip_secret_enqueue(l->secret);
-	if (o->manage_speakers && *o->deployment && (*o->pod_name || *o->speaker_image))
+	if (!*o->deployment)
+		return;
+	start_crds(l);
+	if (o->manage_speakers && (*o->pod_name || *o->speaker_image))
 		start_speakers(l);
 }
 
@@ -257,6 +276,7 @@ static void deactivate(struct leader *l)
 	ev_timer_stop(kube_client_loop(l->client), &l->restart);
 	l->ipam_controller = ipam_controller_free(l->ipam_controller);
 	l->speakers = speakers_free(l->speakers);
+	l->crds = crds_free(l->crds);
 	update_dataplane_watch(l);
 	l->proxy = proxy_watch_free(l->proxy);
 }
@@ -452,6 +472,7 @@ struct leader *leader_free(struct leader *l)
 	ipam_controller_free(l->ipam_controller);
 	gossip_secret_free(l->secret);
 	speakers_free(l->speakers);
+	crds_free(l->crds);
 	password_sync_free(l->passwords);
 	proxy_watch_free(l->proxy);
 	dataplane_watch_free(l->dataplane);

@@ -194,6 +194,8 @@ static bool start_webhook(struct program *p, struct err *err)
 		.server = o->webhook_mode == WEBHOOK_ONLY ? "" : o->webhook_deployment,
 		.serve_only = is_follower(o),
 		.fail_open = o->webhook_fail_open,
+		.conversion = o->conversion_webhook,
+		.owner = o->webhook_owner,
 		.port = (uint16_t)o->webhook_port,
 		.tls = &p->tls,
 		.backend = o->backend,

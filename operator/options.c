@@ -51,6 +51,11 @@ static const struct flag table[] = {
 	 AT(webhook_deployment),
 	 "Deployment that serves the webhooks with --webhook-mode=onlywebhook, while the operator "
 	 "manages their certificate and registration; default: this process does both"},
+	{"webhook-owner", NULL, "", FLAG_STRING, AT(webhook_owner),
+	 "ClusterRole with which the ValidatingWebhookConfiguration is garbage collected; default: "
+	 "the Namespace"},
+	{"conversion-webhook", NULL, "true", FLAG_BOOL, AT(conversion_webhook),
+	 "register the webhook that converts between the versions of BGPPeer"},
 	{"cert-service-name", NULL, "metallb-webhook-service", FLAG_STRING, AT(cert_service_name),
 	 "name of the webhook Service"},
 	{"cert-dir", NULL, "/tmp/k8s-webhook-server/serving-certs", FLAG_STRING, AT(cert_dir),
@@ -132,10 +137,8 @@ bool operator_options_parse(struct options *o, int argc, char **argv, flags_env_
 			    struct err *err)
 {
 	const char *type = env("METALLB_BGP_TYPE");
-	const char *daemonset = env("METALLB_DAEMONSET"); /* set by the Helm chart */
 
-	*o = (struct options){.bgp_type = type ? type : "",
-			      .daemonset = daemonset && *daemonset ? daemonset : "speaker"};
+	*o = (struct options){.bgp_type = type ? type : ""};
 	return flags_parse(&flags, o, argc, argv, env, err) && validate_options(o, err);
 }
 

@@ -29,14 +29,15 @@ struct options {
 	const char *pprof; /* accepted for compatibility; there is no Go profiler */
 	enum webhook_mode webhook_mode;
 	const char *webhook_policy_text;
-	bool webhook_fail_open;
+	bool webhook_fail_open, conversion_webhook;
+	const char *webhook_owner;
 	/* The Deployment that serves the webhooks; "" = the operator's own Deployment. */
 	const char *webhook_deployment;
 	enum bgp_backend backend;
 	bool leader_elect;
 	/* speaker management; see render.h */
 	bool manage_speakers, deploy_podmonitors, deploy_servicemonitors, disable_network_policies;
-	const char *speaker_image, *speaker_service_account, *daemonset, *frrk8s_namespace;
+	const char *speaker_image, *speaker_service_account, *frrk8s_namespace;
 	int speaker_metrics_port, speaker_health_port, ml_bind_port;
 	int progress_deadline_s;
 	bool avoid_node_addresses;

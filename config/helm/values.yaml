@@ -42,6 +42,7 @@ frrk8s:
   enabled: null
   # Leave BGP to an existing frr-k8s installation in this namespace.
   external: false
+  # Keep this set while you turn external off, so that the speakers may delete their FRRConfigurations.
   namespace: ""
   secretPassthrough: false
 

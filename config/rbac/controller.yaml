@@ -1,6 +1,5 @@
-# RBAC for the operator. It creates objects with server-side apply, so "create" can be restricted by resourceNames. It
-# manages workloads in a privileged namespace, which makes its token equivalent to root on the nodes. The webhooks
-# therefore use a separate ServiceAccount.
+# RBAC for the operator's allocator, webhook registration and Secrets; see also speaker_management.yaml. The operator
+# creates objects with server-side apply, so "create" can be restricted by resourceNames.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -57,15 +56,6 @@ rules:
       - servicebgpstatuses.metallb.io
       - servicel2statuses.metallb.io
     verbs: [create, get, patch, update]
-  # Speakers may write FRRConfigurations while the backend is frr-k8s: see speaker.yaml.
-  - apiGroups: [rbac.authorization.k8s.io]
-    resources: [clusterrolebindings]
-    resourceNames: [metallb-system:speaker-frr-k8s]
-    verbs: [list, patch, watch]
-  - apiGroups: [rbac.authorization.k8s.io]
-    resources: [clusterroles]
-    resourceNames: [metallb-system:speaker-frr-k8s]
-    verbs: [bind]
   # Authenticate and authorize requests for /metrics.
   - apiGroups: [authentication.k8s.io]
     resources: [tokenreviews]
@@ -114,11 +104,6 @@ rules:
     resources: [secrets]
     resourceNames: [memberlist, memberlist-keys, metallb-speaker-passwords, metallb-webhook-cert]
     verbs: [create, get, patch]
-  # Excluded interfaces and Helm chart settings.
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: [metallb-excludel2, metallb-settings]
-    verbs: [create, delete, get, list, patch, watch]
   # Watch the speaker pods, and read the operator's pod for its image and for owner references.
   - apiGroups: [""]
     resources: [pods]
@@ -132,32 +117,14 @@ rules:
   - apiGroups: [apps]
     resources: [deployments]
     verbs: [list]
-  # Apply the controller settings of the MetalLB resource. The operator's Deployment also owns the gossip Secret.
+  # The operator's Deployment owns the gossip Secret. The webhooks are unregistered when their Deployment is deleted.
   - apiGroups: [apps]
     resources: [deployments]
     resourceNames: [controller, webhook-server]
-    verbs: [get, patch, watch]
-  # The speakers.
-  - apiGroups: [apps]
-    resources: [daemonsets]
-    resourceNames: [speaker]
-    verbs: [create, delete, list, patch, watch]
-  - apiGroups: [""]
-    resources: [serviceaccounts]
-    resourceNames: [node-speaker]
+    verbs: [get, watch]
+  - apiGroups: [metallb.io]
+    resources: [metallbs]
     verbs: [list, watch]
-  - apiGroups: [networking.k8s.io]
-    resources: [networkpolicies]
-    resourceNames: [controller]
-    verbs: [create, delete, list, patch, watch]
-  # Create the default MetalLB resource. With Helm, also update it, and delete it on uninstall.
-  - apiGroups: [metallb.io]
-    resources: [metallbs]
-    verbs: [create, list, watch]
-  - apiGroups: [metallb.io]
-    resources: [metallbs]
-    resourceNames: [metallb]
-    verbs: [delete, patch]
   - apiGroups: [metallb.io]
     resources: [metallbs/status, bgppeers/status, ipaddresspools/status]
     verbs: [patch]
@@ -178,23 +145,6 @@ rules:
     resources: [configurationstates, configurationstates/status]
     resourceNames: [controller]
     verbs: [create, patch]
-  # Collect the data plane errors that the speakers report.
-  - apiGroups: [metallb.io]
-    resources: [configurationstates]
-    verbs: [list, watch]
-  # Confirm that all announcements are withdrawn before deleting the speakers.
-  - apiGroups: [metallb.io]
-    resources: [servicebgpstatuses, servicel2statuses]
-    verbs: [list]
-  # Only with DEPLOY_PODMONITORS or DEPLOY_SERVICEMONITORS.
-  - apiGroups: [monitoring.coreos.com]
-    resources: [podmonitors, servicemonitors]
-    resourceNames: [controller, speaker, controller-monitor, speaker-monitor]
-    verbs: [create, delete, list, patch, watch]
-  - apiGroups: [""]
-    resources: [services]
-    resourceNames: [controller-monitor-service, speaker-monitor-service, webhook-monitor-service]
-    verbs: [create, delete, patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

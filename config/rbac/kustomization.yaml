@@ -4,4 +4,5 @@ resources:
   - service_account.yaml
   - controller.yaml
   - speaker.yaml
+  - speaker_management.yaml
   - webhook_server.yaml

@@ -70,11 +70,11 @@ static bool remove_daemonset(struct install_plan *p, usec_t now, struct write_re
 		p->withdraw_at = now;
 		p->n_kinds_withdrawn = 0;
 	}
-	return install_annotate(p, step, &kube_daemonsets, p->options->daemonset,
-				ANNOTATION_WITHDRAW, INSTALL_REMOVAL) ||
+	return install_annotate(p, step, &kube_daemonsets, RENDER_SPEAKER, ANNOTATION_WITHDRAW,
+				INSTALL_REMOVAL) ||
 	       wait_for_withdrawal(p, now, step) ||
 	       remove_object(
-		       p, step, &kube_daemonsets, p->options->daemonset,
+		       p, step, &kube_daemonsets, RENDER_SPEAKER,
 		       p->n_kinds_withdrawn == ARRAY_SIZE(statuses)
 			       ? "deleting"
 			       : "timed out waiting for announcements to be withdrawn, deleting");
@@ -88,7 +88,7 @@ static bool is_managed(const struct install_object *o)
 
 bool install_handle_missing_resource(struct install_plan *p, usec_t now, struct write_request *step)
 {
-	struct json_object *ds = install_live(p, &kube_daemonsets, p->options->daemonset);
+	struct json_object *ds = install_live(p, &kube_daemonsets, RENDER_SPEAKER);
 	struct json_object *operator_deployment =
 		install_live(p, &kube_deployments, p->options->deployment);
 

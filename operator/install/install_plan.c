@@ -16,7 +16,6 @@
 void install_plan_fini(struct install_plan *p)
 {
 	free(p->invalid);
-	free(p->blocked);
 	free(p->image);
 	free(p->pull_secrets);
 	free(p->own_image);
@@ -292,18 +291,16 @@ bool install_reconcile_deployments(struct install_plan *p, struct write_request 
 const char *install_missing_rbac(struct install_plan *p)
 {
 	if (!install_live(p, &kube_serviceaccounts, p->options->speaker_service_account))
-		return "the speakers' ServiceAccount is missing: reapply metallb-c.yaml or run "
-		       "helm upgrade";
+		return "the speakers' ServiceAccount is missing: reapply metallb-c.yaml";
 	if (!install_live(p, &kube_clusterrolebindings, INSTALL_FRR))
-		return "the ClusterRoleBinding " INSTALL_FRR
-		       " is missing: reapply metallb-c.yaml or run helm upgrade";
+		return "the ClusterRoleBinding " INSTALL_FRR " is missing: reapply metallb-c.yaml";
 	return NULL;
 }
 
 bool install_reconcile_frr(struct install_plan *p, struct write_request *step,
 			   struct json_object *wanted)
 {
-	struct json_object *live = install_live(p, &kube_daemonsets, p->options->daemonset);
+	struct json_object *live = install_live(p, &kube_daemonsets, RENDER_SPEAKER);
 	struct json_object *binding = install_live(p, &kube_clusterrolebindings, INSTALL_FRR);
 	struct json_object *subjects = kube_json_get(binding, "subjects");
 	bool granted = json_object_is_type(subjects, json_type_array) &&
@@ -373,13 +370,11 @@ static bool reconcile_all(struct install_plan *p, struct write_request *step)
 	struct rendered r;
 	bool planned = false;
 
-	env.chart = install_live(p, &kube_configmaps, RENDER_CHART);
 	render_installation(p->metallb, &env, &r);
 	for (size_t i = 0; i + 1 < r.n && !planned; i++)
 		planned = reconcile_object(p, step, &r.items[i]);
 	planned = planned || install_reconcile_frr(p, step, r.items[r.n - 1].json) ||
-		  reconcile_object(p, step, &r.items[r.n - 1]) ||
-		  install_reconcile_owner(p, step) || prune_network_policy(p, step) ||
+		  reconcile_object(p, step, &r.items[r.n - 1]) || prune_network_policy(p, step) ||
 		  install_reconcile_deployments(p, step) || install_prune_monitors(p, step);
 	rendered_fini(&r);
 	return planned;
@@ -411,36 +406,22 @@ static void validate_resource(struct install_plan *p)
 /* Cancels the withdrawal if the resource is re-created before the speakers are deleted. */
 static bool cancel_removal(struct install_plan *p, struct write_request *step)
 {
-	struct json_object *live = install_live(p, &kube_daemonsets, p->options->daemonset);
+	struct json_object *live = install_live(p, &kube_daemonsets, RENDER_SPEAKER);
 
 	return strcmp(render_annotation(live, ANNOTATION_WITHDRAW), INSTALL_REMOVAL) == 0 &&
-	       install_annotate(p, step, &kube_daemonsets, p->options->daemonset,
-				ANNOTATION_WITHDRAW, NULL);
-}
-
-/*
- * Sets the INSTALL_INITIALIZED annotation on the operator's Deployment if the annotation is absent.
- * An existing value is kept, because with Helm the value is a checksum of the chart's settings.
- */
-static bool mark_initialized(struct install_plan *p, struct write_request *step)
-{
-	const char *name = p->options->deployment;
-
-	return !*render_annotation(install_live(p, &kube_deployments, name), INSTALL_INITIALIZED) &&
-	       install_annotate(p, step, &kube_deployments, name, INSTALL_INITIALIZED, "created");
+	       install_annotate(p, step, &kube_daemonsets, RENDER_SPEAKER, ANNOTATION_WITHDRAW,
+				NULL);
 }
 
 bool install_plan_next(struct install_plan *p, usec_t now, struct write_request *step)
 {
-	free(p->blocked);
-	p->blocked = NULL;
 	validate_resource(p);
-	if (install_reconcile_chart(p, step))
-		return true;
 	if (!p->metallb)
 		return install_handle_missing_resource(p, now, step);
 	p->withdraw_at = 0;
-	if (mark_initialized(p, step) || cancel_removal(p, step) || fetch_own_pod(p, step))
+	if (install_annotate(p, step, &kube_deployments, p->options->deployment,
+			     INSTALL_INITIALIZED, "created") ||
+	    cancel_removal(p, step) || fetch_own_pod(p, step))
 		return true;
 	return !p->invalid && p->crds_attempted && reconcile_all(p, step);
 }

@@ -55,7 +55,6 @@ struct install_plan {
 
 	/* Outputs for the resource's status. */
 	char *invalid; /* the validation error, or NULL */
-	char *blocked; /* the error that prevents further steps, or NULL */
 	char *image;   /* the desired speaker image; NULL until the operator's pod is fetched */
 
 	/* State carried between steps. */
@@ -78,7 +77,7 @@ struct install_object *install_plan_add(struct install_plan *p,
 					const struct kube_resource *resource, const char *name);
 /*
  * Stores the next API request in `step` and returns true. Also returns true, but stores no request,
- * if the installation is waiting or blocked. Returns false if there is nothing to do.
+ * if the installation is waiting. Returns false if there is nothing to do.
  */
 bool install_plan_next(struct install_plan *p, usec_t now, struct write_request *step);
 /* Handles the response to the last step. */
@@ -117,11 +116,6 @@ bool install_reconcile_deployments(struct install_plan *p, struct write_request 
  */
 bool install_reconcile_frr(struct install_plan *p, struct write_request *step,
 			   struct json_object *wanted);
-
-/* Applies the MetalLB resource from the Helm chart's ConfigMap when the chart's spec changes. */
-bool install_reconcile_chart(struct install_plan *p, struct write_request *step);
-/* Makes the Helm chart's ConfigMap, if any, the owner of the speaker DaemonSet. */
-bool install_reconcile_owner(struct install_plan *p, struct write_request *step);
 
 /*
  * Handles a missing MetalLB resource: creates the default on first install, else removes speakers.

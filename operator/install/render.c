@@ -333,11 +333,7 @@ static void enable_data_plane(struct json_object *o, struct json_object *contain
 /* The DaemonSet before the fields of the MetalLB resource are applied. */
 static struct json_object *speaker_base(const struct render_env *env)
 {
-	struct json_object *o = render_chart_speaker(env->chart);
-
-	if (o)
-		return o;
-	o = manifest("speaker.yaml");
+	struct json_object *o = manifest("speaker.yaml");
 	struct json_object *template = render_at(o, "spec.template");
 	struct json_object *spec = render_at(template, "spec"), *args = json_object_new_array();
 	struct json_object *container_spec =
@@ -391,15 +387,14 @@ void render_set_checksum(struct json_object *o, char out[24])
 	render_set(render_at(o, "metadata.annotations"), RENDER_CHECKSUM, out);
 }
 
-void render_set_owner(struct json_object *o, const char *version, const char *kind,
-		      const char *name, const char *uid)
+static void set_owner(struct json_object *o, const struct meta *metallb)
 {
 	struct json_object *refs = json_object_new_array(), *ref = json_object_new_object();
 
-	render_set(ref, "apiVersion", version);
-	render_set(ref, "kind", kind);
-	render_set(ref, "name", name);
-	render_set(ref, "uid", uid);
+	render_set(ref, "apiVersion", "metallb.io/v1beta1");
+	render_set(ref, "kind", "MetalLB");
+	render_set(ref, "name", metallb->name);
+	render_set(ref, "uid", metallb->uid);
 	json_object_object_add(ref, "controller", json_object_new_boolean(true));
 	json_object_array_add(refs, ref);
 	json_object_object_add(render_at(o, "metadata"), "ownerReferences", refs);
@@ -416,7 +411,7 @@ static void add(struct rendered *out, const struct kube_resource *resource, cons
 
 	render_set(render_at(json, "metadata"), "namespace", ns);
 	if (owner && *owner->uid)
-		render_set_owner(json, "metallb.io/v1beta1", "MetalLB", owner->name, owner->uid);
+		set_owner(json, owner);
 	item->resource = resource;
 	item->json = json;
 	render_set_checksum(json, item->checksum);

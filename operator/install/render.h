@@ -53,8 +53,6 @@ struct render_env {
 	bool network_policy;
 	bool webhook_pods; /* Webhooks run in a separate Deployment. */
 	enum render_monitors monitors;
-	/* The Helm chart's ConfigMap, if render_chart() accepted it; otherwise NULL. */
-	struct json_object *chart;
 };
 
 struct render_object {
@@ -103,31 +101,6 @@ bool render_restore_patch(const struct metallb *m, const struct render_deploymen
 /* Appends a JSON patch that sets the image of a container. `live` must have that container. */
 void render_image_patch(struct json_object *live, const char *container, const char *image,
 			struct buf *out);
-
-/* The ConfigMap in which the Helm chart passes the spec of the MetalLB resource, as JSON. */
-#define RENDER_CHART     "metallb-settings"
-#define RENDER_CHART_KEY "metallb.json"
-/*
- * Optional key of the chart's ConfigMap: a speaker DaemonSet that replaces the built-in manifest as
- * the base for rendering.
- */
-#define RENDER_CHART_SPEAKER "speaker.json"
-/*
- * Annotation on the chart's ConfigMap and on the speaker DaemonSet: a checksum of metallb.json and
- * speaker.json.
- */
-#define RENDER_CHART_CHECKSUM "metallb.io/chart-checksum"
-/*
- * Builds the MetalLB resource from the Helm chart's ConfigMap `map` and stores the resource's
- * checksum in `checksum`. The caller owns the result. Returns NULL with err if metallb.json or
- * speaker.json is malformed.
- */
-struct json_object *render_chart(struct json_object *map, char checksum[24], struct err *err);
-/*
- * Appends a merge patch that makes the chart's ConfigMap `map` the owner of `live`. Returns false
- * if the ConfigMap is already the owner.
- */
-bool render_chart_owner(struct json_object *map, struct json_object *live, struct buf *patch);
 
 /* Appends the default MetalLB resource, which has an empty spec. */
 void render_default(const char *ns, struct buf *out);

@@ -16,11 +16,6 @@ struct json_object *render_named(struct json_object *list, const char *name);
 void render_pods(struct json_object *template, const char *container,
 		 const struct metallb_pods *pods, const struct labels *node_selector,
 		 const char *tolerations);
-/* Replaces ownerReferences with a single controller reference. */
-void render_set_owner(struct json_object *o, const char *version, const char *kind,
-		      const char *name, const char *uid);
-/* Returns the DaemonSet in the chart's ConfigMap (caller-owned); NULL if absent or malformed. */
-struct json_object *render_chart_speaker(struct json_object *map);
 /* Computes the object's checksum and stores it in `out` and in the RENDER_CHECKSUM annotation. */
 void render_set_checksum(struct json_object *o, char out[24]);
 

@@ -282,7 +282,7 @@ void install_evaluate(const struct install_observed *f, struct install_status *v
 		if (f->forbidden)
 			buf_add_str(&v->message,
 				    "; the operator's ServiceAccount needs this RBAC permission: "
-				    "reapply metallb-c.yaml or run helm upgrade");
+				    "reapply metallb-c.yaml");
 	} else {
 		evaluate_rollout(f, v);
 	}

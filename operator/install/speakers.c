@@ -32,11 +32,10 @@ struct speakers {
 	char *selectors[INSTALL_OBJECTS_MAX];
 	struct kube_informer *pods;    /* stores struct speaker_pod */
 	struct kube_informer *frr_crd; /* detects whether the frr-k8s CRD exists */
-	struct crds *crds;
-	struct writer *writer; /* keys: INSTALL_KEY and the names of MetalLB resources */
-	usec_t progress_at;    /* when the rollout last made progress */
-	usec_t status_at;      /* earliest time of the next status write */
-	char *failure;         /* the error of the last step, or NULL */
+	struct writer *writer;         /* keys: INSTALL_KEY and the names of MetalLB resources */
+	usec_t progress_at;            /* when the rollout last made progress */
+	usec_t status_at;              /* earliest time of the next status write */
+	char *failure;                 /* the error of the last step, or NULL */
 	bool forbidden;
 	char *last_event_reason; /* the reason of the last event */
 };
@@ -101,9 +100,8 @@ static void watch_all(struct speakers *s)
 	};
 
 	watch(s, &kube_deployments, o->deployment);
-	watch(s, &kube_daemonsets, s->spec.options->daemonset);
+	watch(s, &kube_daemonsets, RENDER_SPEAKER);
 	watch(s, &kube_configmaps, INSTALL_EXCLUDE);
-	watch(s, &kube_configmaps, RENDER_CHART);
 	watch(s, &kube_networkpolicies, "controller");
 	if (*o->webhook_deployment)
 		watch(s, &kube_deployments, o->webhook_deployment);
@@ -200,7 +198,7 @@ static void refresh_rollout(struct speakers *s, usec_t now)
 {
 	struct rollout r;
 
-	rollout_read(install_live(&s->plan, &kube_daemonsets, s->spec.options->daemonset), &r);
+	rollout_read(install_live(&s->plan, &kube_daemonsets, RENDER_SPEAKER), &r);
 	if (!s->progress_at || rollout_is_done(&r) || !rollout_equal(&r, &s->plan.rollout))
 		s->progress_at = now;
 	s->plan.rollout = r;
@@ -228,7 +226,7 @@ static void refresh_inputs(struct speakers *s, const struct speaker_pod ***pods,
 	const struct kube_store *store = kube_informer_store(s->pods);
 	size_t pos = 0;
 
-	s->plan.crds_attempted = crds_were_attempted(s->crds);
+	s->plan.crds_attempted = crds_were_attempted(s->spec.crds);
 	refresh_objects(s);
 	refresh_rollout(s, now);
 	s->plan.n_pods = kube_store_count(store);
@@ -261,8 +259,8 @@ static void emit_status_event(struct speakers *s, const struct metallb *m,
 
 static const char *note(const struct speakers *s, const struct setting *set)
 {
-	if (*crds_error(s->crds))
-		return crds_error(s->crds);
+	if (*crds_error(s->spec.crds))
+		return crds_error(s->spec.crds);
 	return set->has_image ? "spec.image is ignored: speakers use the operator's image" : "";
 }
 
@@ -288,9 +286,8 @@ static void evaluate_status(struct speakers *s, const struct setting *set, struc
 			.pods = p->pods,
 			.n_pods = p->n_pods,
 			.stalled = p->stalled,
-			.image = install_image_of(
-				install_live(p, &kube_daemonsets, s->spec.options->daemonset),
-				RENDER_SPEAKER),
+			.image = install_image_of(install_live(p, &kube_daemonsets, RENDER_SPEAKER),
+						  RENDER_SPEAKER),
 			.frr_missing = lacks_frr(s, set->metallb),
 			.note = note(s, set),
 		},
@@ -343,8 +340,6 @@ static void next_step(struct speakers *s, usec_t now, struct write_request *step
 		free(s->failure);
 		s->failure = NULL;
 	}
-	if (s->plan.blocked)
-		fail(s, s->plan.blocked);
 	if (!rollout_is_done(&s->plan.rollout) && !s->plan.stalled &&
 	    stall_time(s) < step->requeue_at)
 		step->requeue_at = stall_time(s);
@@ -395,13 +390,6 @@ static const char *version(void *user, const char *key)
 struct speakers *speakers_new(const struct speakers_spec *spec)
 {
 	struct speakers *s = xcalloc(1, sizeof(*s));
-	struct crds_spec crds = {
-		.client = spec->client,
-		.may_write = spec->may_write,
-		.may_write_user = spec->user,
-		.on_change = on_cache_event,
-		.user = s,
-	};
 	struct writer_spec writer_spec = {
 		.failure_message = "request failed, retrying",
 		.next = next_request,
@@ -419,7 +407,6 @@ struct speakers *speakers_new(const struct speakers_spec *spec)
 	s->plan.version = metallb_version;
 	s->plan.options = spec->options;
 	s->writer = writer_new(spec->client, &writer_spec);
-	s->crds = crds_new(&crds);
 	watch_all(s);
 	return s;
 }
@@ -435,7 +422,6 @@ struct speakers *speakers_free(struct speakers *s)
 	}
 	kube_informer_free(s->pods);
 	kube_informer_free(s->frr_crd);
-	crds_free(s->crds);
 	install_plan_fini(&s->plan);
 	free(s->failure);
 	free(s->last_event_reason);

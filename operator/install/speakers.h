@@ -11,6 +11,7 @@
 #include "operator/install/rollout.h"
 #include "operator/options.h"
 
+struct crds;
 struct password_sync;
 struct settings;
 struct speakers;
@@ -22,6 +23,7 @@ struct speakers_spec {
 	const char *ns;
 	const struct settings *settings;
 	const struct password_sync *passwords; /* must sync before speakers are deployed */
+	const struct crds *crds;               /* must be installed before speakers are deployed */
 	bool (*may_write)(void *user);         /* checked before each write */
 	/* Collects additional conditions for the status. */
 	void (*extra_conditions)(void *user, struct install_extra_conditions *out);
@@ -32,7 +34,7 @@ struct speakers_spec {
 struct speakers *speakers_new(const struct speakers_spec *spec);
 /* Cancels in-flight requests, which the API server may still apply. Accepts and returns NULL. */
 struct speakers *speakers_free(struct speakers *s);
-/* Schedules a reconciliation. Call this when the settings or the extra conditions change. */
+/* Schedules a reconciliation. Call this when the settings, CRDs or extra conditions change. */
 void speakers_enqueue(struct speakers *s);
 
 #endif

@@ -16,7 +16,8 @@
 #define UNREGISTER_DELAY (5 * USEC_PER_SEC)
 /*
  * Delay before re-creating a deleted ValidatingWebhookConfiguration. Uninstalling deletes that
- * object shortly before it deletes the operator, so re-creating it at once would leave it behind.
+ * object shortly before it deletes the webhook server, so re-creating it at once would block
+ * writes.
  */
 #define RESTORE_DELAY (10 * USEC_PER_SEC)
 
@@ -129,12 +130,24 @@ static bool may_write(const struct registration *r, const struct registration_in
 
 /* ---- ValidatingWebhookConfiguration ---- */
 
+static struct kube_ref owner_of(const struct webhook_options *o)
+{
+	if (*o->owner)
+		return (struct kube_ref){&kube_clusterroles, NULL, o->owner, NULL};
+	return (struct kube_ref){&kube_namespaces, NULL, o->ns, NULL};
+}
+
 static struct webhook_target target(const struct registration *r,
 				    const struct registration_input *in)
 {
+	struct kube_ref owner = owner_of(in->options);
+
 	return (struct webhook_target){
 		.ns = in->options->ns,
-		.ns_uid = r->ns_uid,
+		.owner_version = *in->options->owner ? "rbac.authorization.k8s.io/v1" : "v1",
+		.owner_kind = owner.resource->kind,
+		.owner_name = owner.name,
+		.owner_uid = r->owner_uid,
 		.service = in->options->service_name,
 		.ca_bundle = in->ca_bundle,
 		.fail_closed = r->established && !in->options->fail_open,
@@ -161,6 +174,17 @@ static void fetch(struct registration *r, struct write_request *request,
 	request->ref = (struct kube_ref){resource, ns, name, NULL};
 }
 
+static void fetch_owner(struct registration *r, const struct registration_input *in,
+			struct write_request *request)
+{
+	struct kube_ref owner = owner_of(in->options);
+
+	if (in->now < r->owner_poll_at)
+		return;
+	r->owner_poll_at = in->now + RESYNC_INTERVAL;
+	fetch(r, request, owner.resource, NULL, owner.name);
+}
+
 /*
  * Deletes the ValidatingWebhookConfiguration so that an unreachable webhook does not block writes.
  */
@@ -178,6 +202,15 @@ static void unregister(struct registration *r, const struct registration_input *
 	request->verb = WRITER_DELETE;
 }
 
+static void add_conditions(const struct registration *r, const struct registration_input *in,
+			   struct write_request *request)
+{
+	buf_clear(&request->body);
+	if (!r->conditions_unsupported &&
+	    webhook_conditions_patch(in->configuration, &request->body))
+		request->verb = WRITER_JSON_PATCH;
+}
+
 static void write_configuration(const struct registration *r, const struct registration_input *in,
 				struct write_request *request)
 {
@@ -186,8 +219,10 @@ static void write_configuration(const struct registration *r, const struct regis
 	if (!in->configuration && !r->has_endpoint)
 		return;
 	webhook_rules_format(&t, &request->body);
-	if (is_up_to_date(in->configuration, &request->body))
+	if (is_up_to_date(in->configuration, &request->body)) {
+		add_conditions(r, in, request);
 		return;
+	}
 	request->log_message = t.fail_closed ? "webhook: registering with failurePolicy Fail"
 					     : "webhook: registering with failurePolicy Ignore";
 	request->verb = WRITER_APPLY;
@@ -217,12 +252,17 @@ void registration_next(struct registration *r, const struct registration_input *
 		unregister(r, in, request);
 	if (no_server || r->stopping || !in->ca_bundle)
 		return;
-	if (in->configuration)
+	if (in->configuration) {
 		r->restore_at = in->now + RESTORE_DELAY;
-	else if (in->now < r->restore_at)
-		return;
-	if (!r->ns_uid) {
-		fetch(r, request, &kube_namespaces, NULL, o->ns);
+	} else if (r->restore_at) {
+		/* The owner may have been deleted or replaced, too. */
+		replace(&r->owner_uid, NULL);
+		if (in->now < r->restore_at)
+			return;
+		r->restore_at = 0;
+	}
+	if (!r->owner_uid) {
+		fetch_owner(r, in, request);
 		return;
 	}
 	r->established = is_established(r, in);
@@ -245,10 +285,11 @@ void registration_next_crd(const struct registration *r, const struct registrati
 	request->ref = (struct kube_ref){&kube_crds, NULL, WEBHOOK_CRD, NULL};
 	if (!crd || !may_write(r, in))
 		return;
-	if (r->unregistering && strcmp(kube_json_str(conversion, "strategy"), "Webhook") == 0) {
+	if ((r->unregistering || !in->options->conversion) &&
+	    strcmp(kube_json_str(conversion, "strategy"), "Webhook") == 0) {
 		request->verb = WRITER_MERGE_PATCH;
 		buf_add_str(&request->body, webhook_conversion_none);
-	} else if (r->established && in->ca_bundle) {
+	} else if (in->options->conversion && r->established && in->ca_bundle) {
 		struct webhook_target t = target(r, in);
 
 		webhook_conversion_format(&t, &request->body);
@@ -280,14 +321,21 @@ void registration_fetched(struct registration *r, const struct kube_result *resu
 	} else if (r->last_fetched == &kube_deployments) {
 		r->deployment_fetched = true;
 		r->uninstalling = is_uninstalling(result);
-	} else if (result->ok) {
-		replace(&r->ns_uid, kube_meta_str(result->body, "uid"));
+	} else if (result->ok && !*kube_meta_str(result->body, "deletionTimestamp")) {
+		replace(&r->owner_uid, kube_meta_str(result->body, "uid"));
 	}
+}
+
+void registration_patched(struct registration *r, const struct kube_result *result)
+{
+	_cleanup_(buf_fini) struct buf patch = {0};
+
+	r->conditions_unsupported = result->ok && webhook_conditions_patch(result->body, &patch);
 }
 
 void registration_fini(struct registration *r)
 {
-	free(r->ns_uid);
+	free(r->owner_uid);
 	free(r->candidate);
 	free(r->trusted);
 	*r = (struct registration){0};

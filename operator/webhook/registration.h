@@ -3,8 +3,12 @@
  *
  * Registration has stages so that it never breaks an installation: it waits until the Service has
  * a ready endpoint, uses failurePolicy Ignore while the endpoint propagates to the nodes, and then
- * switches to Fail. A registration that already uses Fail skips the stages. The Namespace owns the
- * ValidatingWebhookConfiguration, which is garbage collected with it.
+ * switches to Fail. A registration that already uses Fail skips the stages.
+ *
+ * An uninstallation can revoke the operator's RBAC permissions before the operator unregisters. The
+ * ValidatingWebhookConfiguration is therefore owned by a cluster-scoped object that every
+ * uninstallation deletes, and is garbage collected with it: the Namespace in the manifests, and the
+ * operator's ClusterRole in the Helm chart, which contains no Namespace.
  */
 #ifndef OPERATOR_WEBHOOK_REGISTRATION_H
 #define OPERATOR_WEBHOOK_REGISTRATION_H
@@ -26,7 +30,8 @@ struct registration_input {
 
 /* The progress of the registration. A zeroed struct is the initial state. */
 struct registration {
-	char *ns_uid; /* NULL until the Namespace has been fetched */
+	char *owner_uid;             /* NULL until the owner has been fetched */
+	bool conditions_unsupported; /* The API server drops matchConditions. */
 	/*
 	 * `unregistering` removes the webhooks and disables conversion in the BGPPeer CRD.
 	 * `established` means that the webhook has been served long enough for failurePolicy Fail,
@@ -36,6 +41,7 @@ struct registration {
 	bool has_endpoint;
 	bool server_was_ready;    /* the webhook Deployment has had a ready pod since startup */
 	usec_t poll_at;           /* time of the next Endpoints poll */
+	usec_t owner_poll_at;     /* earliest time to fetch the owner again */
 	usec_t scaled_down_since; /* when the webhook Deployment lost its replicas, or 0 */
 	usec_t restore_at;        /* earliest time to create a missing registration */
 	usec_t established_at;    /* when to switch from Ignore to Fail; 0 if not scheduled */
@@ -59,7 +65,8 @@ void registration_fini(struct registration *r);
 bool registration_observe(struct registration *r, const struct registration_input *in);
 /*
  * Fills in the next request for the ValidatingWebhookConfiguration, if any, and the time to call
- * again. Pass the result of a GET to registration_fetched().
+ * again. Pass the result of a GET to registration_fetched(), and that of a JSON patch to
+ * registration_patched().
  */
 void registration_next(struct registration *r, const struct registration_input *in,
 		       struct write_request *request);
@@ -68,5 +75,7 @@ void registration_next_crd(const struct registration *r, const struct registrati
 			   struct write_request *request);
 /* Records the result of the GET that registration_next() requested last. */
 void registration_fetched(struct registration *r, const struct kube_result *result);
+/* Records the result of the JSON patch that adds matchConditions. */
+void registration_patched(struct registration *r, const struct kube_result *result);
 
 #endif

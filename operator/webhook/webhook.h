@@ -31,6 +31,10 @@ struct webhook_options {
 	const char *server;
 	bool serve_only;
 	bool fail_open; /* Register every webhook with failurePolicy Ignore. */
+	/* Register the BGPPeer conversion webhook; if false, remove an existing registration. */
+	bool conversion;
+	/* The ClusterRole that owns the ValidatingWebhookConfiguration, or "" for the Namespace. */
+	const char *owner;
 	uint16_t port;
 	const struct serve_tls *tls;
 	enum bgp_backend backend;

@@ -81,6 +81,8 @@ static void done(void *user, const char *key, enum write_verb verb,
 	(void)key;
 	if (verb == WRITER_GET)
 		registration_fetched(&r->state, result);
+	else if (verb == WRITER_JSON_PATCH)
+		registration_patched(&r->state, result);
 }
 
 static const char *version(void *user, const char *key)

@@ -76,11 +76,8 @@ void webhook_rules_format(const struct webhook_target *t, struct buf *out)
 	buf_json(out, "{'apiVersion':'admissionregistration.k8s.io/v1',"
 		      "'kind':'ValidatingWebhookConfiguration',"
 		      "'metadata':{'name':'" WEBHOOK_CONFIGURATION "','labels':{'app':'metallb'}");
-	if (*t->ns_uid)
-		buf_json(out,
-			 ",'ownerReferences':"
-			 "[{'apiVersion':'v1','kind':'Namespace','name':%s,'uid':%s}]",
-			 t->ns, t->ns_uid);
+	buf_json(out, ",'ownerReferences':[{'apiVersion':%s,'kind':%s,'name':%s,'uid':%s}]",
+		 t->owner_version, t->owner_kind, t->owner_name, t->owner_uid);
 	buf_add_str(out, "},\"webhooks\":[");
 	for (size_t i = 0; i < webhook_n_rules; i++) {
 		if (i)
@@ -88,6 +85,43 @@ void webhook_rules_format(const struct webhook_target *t, struct buf *out)
 		add_rule(t, &webhook_rules[i], out);
 	}
 	buf_add_str(out, "]}");
+}
+
+/* In CEL. admit.c applies the same rule, for API servers without matchConditions. */
+static const char changes_configuration[] =
+	"request.operation != 'UPDATE' || "
+	"(has(object.spec) ? object.spec : {}) != (has(oldObject.spec) ? oldObject.spec : {}) || "
+	"(has(object.metadata.labels) ? object.metadata.labels : {}) != "
+	"(has(oldObject.metadata.labels) ? oldObject.metadata.labels : {})";
+
+static bool has_condition(struct json_object *webhook)
+{
+	struct json_object *list = review_get(webhook, "matchConditions", json_type_array);
+
+	return list && json_object_array_length(list) == 1 &&
+	       strcmp(review_str(json_object_array_get_idx(list, 0), "expression"),
+		      changes_configuration) == 0;
+}
+
+bool webhook_conditions_patch(struct json_object *live, struct buf *out)
+{
+	struct json_object *list = review_get(live, "webhooks", json_type_array);
+	struct json_object *meta = review_get(live, "metadata", json_type_object);
+	bool missing = false;
+
+	buf_json(out, "[{'op':'test','path':'/metadata/resourceVersion','value':%s}",
+		 review_str(meta, "resourceVersion"));
+	for (size_t i = 0; list && i < json_object_array_length(list); i++) {
+		_cleanup_free_ char *path = xasprintf("/webhooks/%zu/matchConditions", i);
+
+		missing |= !has_condition(json_object_array_get_idx(list, i));
+		buf_json(out,
+			 ",{'op':'add','path':%s,"
+			 "'value':[{'name':'changes-configuration','expression':%s}]}",
+			 path, changes_configuration);
+	}
+	buf_add_char(out, ']');
+	return missing;
 }
 
 void webhook_conversion_format(const struct webhook_target *t, struct buf *out)

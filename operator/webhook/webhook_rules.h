@@ -31,14 +31,24 @@ extern const struct webhook_rule webhook_rules[];
 extern const size_t webhook_n_rules;
 
 struct webhook_target {
-	const char *ns, *ns_uid; /* an empty ns_uid omits the owner reference */
-	const char *service;
+	const char *ns, *service;
+	/* The cluster-scoped owner of the ValidatingWebhookConfiguration. */
+	const char *owner_version, *owner_kind, *owner_name, *owner_uid;
 	const char *ca_bundle; /* PEM, or "" if it is injected externally */
 	bool fail_closed;      /* failurePolicy Fail, else Ignore */
 };
 
 /* Appends the ValidatingWebhookConfiguration, for server-side apply. */
 void webhook_rules_format(const struct webhook_target *t, struct buf *out);
+/*
+ * Appends a JSON patch for the ValidatingWebhookConfiguration `live` that adds matchConditions, so
+ * that the API server calls no webhook for an update that changes neither spec nor labels, such as
+ * the removal of a finalizer. Returns false if every webhook has the condition.
+ *
+ * This is a separate patch because Kubernetes before 1.28 lacks the field: it drops the field from
+ * a patch, but rejects it in a server-side apply.
+ */
+bool webhook_conditions_patch(struct json_object *live, struct buf *out);
 /* Appends a CRD merge patch that enables conversion. webhook_conversion_none disables it. */
 void webhook_conversion_format(const struct webhook_target *t, struct buf *out);
 extern const char webhook_conversion_none[];

@@ -1,5 +1,5 @@
-"""Installation on the lightweight cluster: the commands of docs/how-to/helm.md, migration from MetalLB's chart under load, and
-repeated `kubectl apply`. tests/kubeadm covers upgrades and rollbacks under a real kubelet.
+"""Installation on the lightweight cluster: the commands of docs/how-to/helm.md, migration from MetalLB's chart under load, repeated
+`kubectl apply`, and deletion without Helm. tests/kubeadm covers upgrades and rollbacks under a real kubelet.
 """
 
 import json
@@ -64,7 +64,7 @@ def shell(cluster, line):
 
 def speakers(cluster):
     """Returns {node: image} for all Ready speakers, including MetalLB's."""
-    pods = cluster.pods(SYSTEM, **{"component": "speaker"}) or cluster.pods(SYSTEM, **{"app.kubernetes.io/component": "speaker"})
+    pods = cluster.pods(SYSTEM, **{"app.kubernetes.io/component": "speaker"}) or cluster.pods(SYSTEM, component="speaker")
     return {pod["spec"]["nodeName"]: pod["spec"]["containers"][0]["image"] for pod in pods if pod_ready(pod)}
 
 
@@ -80,11 +80,15 @@ def policies(cluster):
 
 
 def conversion_namespace(cluster):
-    """Returns the namespace of the conversion webhook, or None if unregistered. Registering this webhook is the
-    operator's last step.
-    """
+    """Returns the namespace of the conversion webhook, or None if unregistered."""
     webhook = cluster.get("CustomResourceDefinition", "bgppeers.metallb.io")["spec"]["conversion"].get("webhook")
     return webhook and webhook["clientConfig"]["service"]["namespace"]
+
+
+def is_registered(cluster):
+    """Returns whether the operator has finished registering the admission webhooks."""
+    found = cluster.get("ValidatingWebhookConfiguration", "metallb-webhook-configuration") or {}
+    return "Fail" in policies(cluster) and all("matchConditions" in hook for hook in found["webhooks"])
 
 
 def serve(cluster):
@@ -99,15 +103,14 @@ def serve(cluster):
 
 
 def assert_upgrade_fails_with_the_cause(cluster):
-    """A single unready speaker fails the upgrade. Fields set on the MetalLB resource survive the rollback."""
-    cluster.api.patch("MetalLB", "metallb", {"spec": {"logLevel": "debug"}}, SYSTEM)
+    """A single unready speaker fails the upgrade. The rollout stops at that speaker."""
     broken = "--set speaker.priorityClassName=missing"
-    shell(cluster, f"! helm upgrade metallb config/helm -n {SYSTEM} --reuse-values {broken} --timeout 10s")
+    shell(cluster, f"! helm upgrade metallb config/helm -n {SYSTEM} --reuse-values {broken} --wait --timeout 10s")
     cause = "no PriorityClass with name missing"
     cluster.wait_for(lambda: cause in shell(cluster, "! timeout 5 kubectl-metallb wait 2>&1"), 120, cause)
-    shell(cluster, f"helm rollback metallb -n {SYSTEM}")
+    assert len(speakers(cluster)) == len(cluster.nodes) - 1
+    shell(cluster, f"helm rollback metallb -n {SYSTEM} --wait")
     assert all_speakers_metallb_c(cluster)
-    assert all("--log-level=debug" in pod["spec"]["containers"][0]["args"] for pod in cluster.pods(SYSTEM, component="speaker"))
 
 
 def test_install_uninstall_and_install_under_another_name(cluster, tmp_path):
@@ -120,7 +123,7 @@ def test_install_uninstall_and_install_under_another_name(cluster, tmp_path):
     shell(cluster, wait)
     shell(cluster, f"kubectl -n {SYSTEM} wait pod --for=condition=Ready -l app.kubernetes.io/component=speaker")
     found = serve(cluster)
-    cluster.wait_for(lambda: conversion_namespace(cluster), 60, "the webhooks to be registered")
+    cluster.wait_for(lambda: policies(cluster), 60, "the webhooks to be registered")
     assert policies(cluster) == {"Ignore"}
     shell(cluster, documented("Upgrade")[0] + " --set crds.validationFailurePolicy=Fail")
     cluster.wait_for(lambda: "Fail" in policies(cluster), 60, "the new failure policy")
@@ -128,8 +131,8 @@ def test_install_uninstall_and_install_under_another_name(cluster, tmp_path):
     assert_upgrade_fails_with_the_cause(cluster)
 
     shell(cluster, documented("Uninstall")[0])
-    assert not cluster.api.list("ServiceL2Status", SYSTEM) and not cluster.api.list("DaemonSet", SYSTEM)
     cluster.wait_for(lambda: not cluster.pods(SYSTEM), 60, "all pods to be deleted")
+    cluster.wait_for(lambda: not cluster.api.list("ServiceL2Status", SYSTEM), 60, "the status objects to be deleted")
     assert not policies(cluster) and not conversion_namespace(cluster)
     assert addresses(cluster, "web") == found
 
@@ -138,9 +141,9 @@ def test_install_uninstall_and_install_under_another_name(cluster, tmp_path):
     cluster.kubectl("patch", "crd", crd, "--type=json", "-p", json.dumps([{"op": "remove", "path": field}]))
     (tmp_path / "values.yaml").write_text(json.dumps(OTHER_VALUES))
     shell(cluster, f"helm install lb config/helm -n net --create-namespace --wait -f {tmp_path / 'values.yaml'}")
-    cluster.wait_for(lambda: conversion_namespace(cluster) == "net", 60, "the webhooks to be registered")
+    cluster.wait_for(lambda: is_registered(cluster), 60, "the webhooks to be registered")
     cluster.wait_for(lambda: '"avoidAddresses":' in json.dumps(cluster.get("CustomResourceDefinition", crd)["spec"]), 60, "the CRD upgrade")
-    shell(cluster, "helm uninstall lb -n net --no-hooks")
+    shell(cluster, "helm uninstall lb -n net")
     cluster.wait_for(lambda: not cluster.pods("net"), 60, "all pods to be deleted")
     assert not cluster.api.list("ValidatingWebhookConfiguration")
     cluster.kubectl("-n", SYSTEM, "annotate", "ipaddresspool", "pool", "writable=true")
@@ -166,8 +169,53 @@ def test_apply_twice(cluster, tmp_path, source, server_side):
         cluster.kubectl("create", "namespace", SYSTEM)
     shell(cluster, f"kubectl apply {arguments} && kubectl metallb wait")
     assert all_speakers_metallb_c(cluster)
-    cluster.wait_for(lambda: conversion_namespace(cluster), 60, "the webhooks to be registered")
+    cluster.wait_for(lambda: is_registered(cluster), 60, "the webhooks to be registered")
+    if source == "manifests":
+        cluster.wait_for(lambda: conversion_namespace(cluster), 60, "the conversion webhook")
     assert_reapplying_changes_nothing(cluster, arguments)
+
+
+def apply_configuration(cluster):
+    """Creates a pool, a BFDProfile and a v1beta1 BGPPeer that uses the profile, each with a finalizer."""
+    peer = {"myASN": 1, "peerASN": 2, "peerAddress": "192.0.2.1", "bfdProfile": "fast", "nodeSelectors": [{"matchLabels": {"no": "node"}}]}
+    for kind, name, spec in (("IPAddressPool", "pool", {"addresses": ["192.0.2.8/30"]}), ("BFDProfile", "fast", {}), ("BGPPeer", "tor", peer)):
+        meta = {"name": name, "namespace": SYSTEM, "finalizers": ["example.org/test"]}
+        obj = json.dumps({"apiVersion": "metallb.io/v1beta1", "kind": kind, "metadata": meta, "spec": spec})
+        shell(cluster, f"echo '{obj}' | kubectl apply -f -")
+    assert cluster.get("BGPPeer", "tor", SYSTEM)["spec"].items() >= peer.items()
+
+
+def remove_finalizers(cluster):
+    for name in ("bgppeer/tor", "bfdprofile/fast", "ipaddresspool/pool"):
+        cluster.kubectl("-n", SYSTEM, "patch", name, "--type=merge", "-p", '{"metadata":{"finalizers":null}}')
+
+
+@pytest.mark.parametrize("order", ["parallel", "webhook first"])
+def test_deletion_without_helm_leaves_nothing(cluster, tmp_path, order):
+    """Argo CD deletes the rendered objects in the foreground, and skips the CRDs and objects that have an owner."""
+    (tmp_path / "all.yaml").write_text(chart.run())
+    shell(cluster, f"kubectl create namespace {SYSTEM} && kubectl apply --server-side -f {tmp_path / 'all.yaml'}")
+    cluster.wait_for(lambda: is_registered(cluster), 120, "the webhooks to be registered")
+    apply_configuration(cluster)
+    if order == "webhook first":
+        cluster.api.delete("ValidatingWebhookConfiguration", "metallb-webhook-configuration")
+        cluster.wait_for(lambda: is_registered(cluster), 60, "the operator to restore the webhooks")
+    shell(cluster, f"kubectl -n {SYSTEM} delete bgppeer/tor bfdprofile/fast ipaddresspool/pool --cascade=foreground --wait=false")
+
+    # The webhook is now registered with failurePolicy Fail, but unreachable.
+    cluster.api.delete("Service", "metallb-webhook-service", SYSTEM)
+    cluster.wait_for(lambda: "failed calling webhook" in shell(
+        cluster, f"kubectl -n {SYSTEM} label ipaddresspool pool a=b --dry-run=server 2>&1 || true"), 30, "the webhook to fail")
+    remove_finalizers(cluster)
+
+    kinds = {obj["kind"] for obj in chart.objects(chart.run())} - {"CustomResourceDefinition"}
+    release = f"-n {SYSTEM} -l app.kubernetes.io/instance=metallb"
+    shell(cluster, " & ".join(f"kubectl delete {kind} {release} --cascade=foreground --wait=false"
+                              for kind in sorted(kinds - {"ValidatingWebhookConfiguration"})) + " & wait")
+    cluster.wait_for(lambda: not shell(cluster, f"kubectl get pods,{','.join(kinds)} {release} -o name"), 90, "all objects to be deleted")
+    assert not cluster.api.list("ValidatingWebhookConfiguration") and not conversion_namespace(cluster)
+    apply_configuration(cluster)
+    remove_finalizers(cluster)
 
 
 def test_upgrade_by_server_side_apply_and_by_set_image(cluster):
@@ -220,10 +268,9 @@ def all_speakers_upstream(cluster):
 
 
 def assert_unsafe_upgrades_fail(cluster, before):
-    """Commands that would lose speakers, resources or IPs fail before changing anything, and the error gives the fix."""
+    """Commands that would lose resources or IPs fail before changing anything, and the error gives the fix."""
     *_, upgrade = documented("Migrate from MetalLB's chart")
     for line, message in (
-        (upgrade, "delete daemonset metallb-speaker --cascade=orphan"),
         (f"{upgrade} --set crds.enabled=false", "crds.enabled is false, and Helm would delete the CRD"),
         ("helm install second config/helm", f"Deployment {SYSTEM}/metallb-controller runs MetalLB's controller"),
     ):

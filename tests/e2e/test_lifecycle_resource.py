@@ -287,14 +287,14 @@ def test_missing_permission_is_reported(installed):
     """A status condition names the denied RBAC verb and resource, and the operator recovers when the permission is
     restored.
     """
-    role = installed.get("Role", "controller", SYSTEM)
+    role = installed.get("Role", "speaker-management", SYSTEM)
     rules = [
         {**rule, "verbs": [verb for verb in rule["verbs"] if verb != "patch"]}
         if rule["resources"] == ["daemonsets"]
         else rule
         for rule in role["rules"]
     ]
-    installed.api.patch("Role", "controller", {"rules": rules}, SYSTEM)
+    installed.api.patch("Role", "speaker-management", {"rules": rules}, SYSTEM)
     try:
         installed.wait_for(lambda: not may_patch_daemonsets(installed), 20, "the permission to be revoked")
         patch(installed, {"speakerConfig": {"annotations": {"test": "right"}}})
@@ -303,7 +303,7 @@ def test_missing_permission_is_reported(installed):
         events = installed.api.list("Event", SYSTEM)
         assert any(item["reason"] == "Forbidden" and item["type"] == "Warning" for item in events)
     finally:
-        installed.api.patch("Role", "controller", {"rules": role["rules"]}, SYSTEM)
+        installed.api.patch("Role", "speaker-management", {"rules": role["rules"]}, SYSTEM)
     installed.wait_for(lambda: template_of(installed, "test"), 40, "the override to be applied")
 
 

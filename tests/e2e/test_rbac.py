@@ -1,6 +1,7 @@
 """Least privilege: each component's ServiceAccount token can read and write only what the component needs."""
 
 import base64
+import json
 import time
 
 import pytest
@@ -142,6 +143,25 @@ def test_privilege_escalation(tokens):
         assert not token.may_patch("ClusterRoleBinding", "metallb-system:controller", None)
         assert not token.may_patch("ClusterRole", "metallb-system:speaker-frr-k8s", None)
         assert not token.may_patch("ConfigMap", "kube-root-ca.crt")
+
+
+def test_config_maps_cannot_define_workloads(lab):
+    """Creating a ConfigMap needs weaker permissions than creating a workload, so a DaemonSet in one has no effect."""
+    names = ("metallb-settings", "speaker")
+    live = lab.cluster.get("DaemonSet", "speaker", SYSTEM)
+    hostile = json.loads(json.dumps(live))
+    hostile["spec"]["template"]["spec"].update(hostPID=True, serviceAccountName="controller")
+    data = {"metallb.json": "{}", "speaker.json": json.dumps(hostile)}
+    try:
+        for name in names:
+            lab.api.create({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name, "namespace": SYSTEM}, "data": data})
+            assert not Token(lab.cluster, "controller-").reads("ConfigMap", name)
+        # The reverted edit shows that the operator has reconciled since.
+        lab.api.patch("DaemonSet", "speaker", {"spec": {"minReadySeconds": 2}}, SYSTEM)
+        lab.wait(lambda: lab.cluster.get("DaemonSet", "speaker", SYSTEM)["spec"] == live["spec"], 20, "the original DaemonSet")
+    finally:
+        for name in names:
+            lab.api.delete("ConfigMap", name, SYSTEM)
 
 
 def test_webhooks_are_not_served_by_the_operator(lab):

@@ -71,13 +71,8 @@ def kustomized(part):
     return objects(done.stdout)
 
 
-def settings(chart, key="metallb.json"):
-    return json.loads(chart["ConfigMap", "metallb-settings"]["data"][key])
-
-
 def pod_template(chart, component):
-    workload = settings(chart, "speaker.json") if component == "speaker" else chart["Deployment", f"metallb-{component}"]
-    return workload["spec"]["template"]
+    return chart["DaemonSet" if component == "speaker" else "Deployment", f"metallb-{component}"]["spec"]["template"]
 
 
 def pod(chart, component="controller"):

@@ -1,92 +1,12 @@
-"""Renders the chart without a cluster: parity with config/default, and the effects of values."""
+"""Renders the chart without a cluster: the effects of values."""
 
-import fnmatch
 import shutil
 
 import pytest
 
-from tests.helm.chart import CHART, ChartError, container, kustomized, pod, render, requires_helm, settings
+from tests.helm.chart import CHART, ChartError, container, pod, pod_template, render, requires_helm
 
 pytestmark = requires_helm()
-
-# Names in config/default -> names in the release "metallb".
-NAMES = {
-    ("Deployment", "controller"): "metallb-controller",
-    ("Deployment", "webhook-server"): "metallb-webhook-server",
-    ("ServiceAccount", "controller"): "metallb-controller",
-    ("ServiceAccount", "node-speaker"): "metallb-speaker",
-    ("ServiceAccount", "webhook-server"): "metallb-webhook-server",
-    ("Role", "controller"): "metallb-controller",
-    ("Role", "node-speaker"): "metallb-pod-lister",
-    ("Role", "webhook-server"): "metallb-webhook-server",
-    ("ClusterRole", "metallb-system:controller"): "metallb:controller",
-    ("ClusterRole", "metallb-system:node-speaker"): "metallb:speaker",
-    ("ClusterRole", "metallb-system:webhook-server"): "metallb:webhook-server",
-}
-
-# Intended differences between the chart and config/default: (object pattern, field path pattern, reason).
-DIFFERENCES = [
-    ("*", "metadata.labels.app.kubernetes.io/*", "Helm's labels"),
-    ("*", "metadata.labels.helm.sh/chart", "Helm's labels"),
-    ("CustomResourceDefinition *", "metadata.labels", "Helm's labels"),
-    ("CustomResourceDefinition *", "metadata.annotations.helm.sh/resource-policy", "pools outlive the chart"),
-    ("Deployment *", "spec.selector.matchLabels.*", "MetalLB's chart has this selector, which can't change"),
-    ("Deployment *", "spec.template.metadata.labels.app.kubernetes.io/*", "the same"),
-    ("Deployment *", "spec.template.spec.containers.0.image", "the version and not latest"),
-    ("Deployment *", "spec.template.metadata.annotations", "prometheus.scrapeAnnotations is false"),
-    ("Deployment *", "spec.template.spec.containers.0.args", "values are passed as flags"),
-    ("Deployment *", "spec.template.spec.containers.0.env*", "names of this release"),
-    ("Deployment *", "spec.template.spec.containers.0.*Probe.successThreshold", "an explicit default"),
-    ("Deployment webhook-server", "metadata.annotations", "its image is set by Helm, not by the operator"),
-    ("Role controller", "rules*", "names of this release, and permissions for the hooks"),
-    ("Role node-speaker", "rules.*.resourceNames.*", "names of this release"),
-]
-# Objects that the chart has and config/default lacks. `helm template` must not render the hook Jobs, because `kubectl
-# apply` would run them.
-ADDED = {
-    ("ConfigMap", "metallb-settings"),
-    ("NetworkPolicy", "controller"),
-    ("ValidatingWebhookConfiguration", "metallb-webhook-configuration"),
-}
-
-
-def differences(a, b, path=""):
-    """Yields the dotted paths of the fields in which `a` and `b` differ."""
-    if isinstance(a, dict) and isinstance(b, dict):
-        for key in sorted({*a, *b}):
-            yield from differences(a.get(key), b.get(key), f"{path}.{key}" if path else key)
-    elif isinstance(a, list) and isinstance(b, list) and len(a) == len(b):
-        for i, (x, y) in enumerate(zip(a, b)):
-            yield from differences(x, y, f"{path}.{i}")
-    elif a != b:
-        yield path
-
-
-def renamed(obj):
-    """Renames an object of config/default, and its references, as in the Helm release "metallb". Returns the object."""
-    kind, meta = obj["kind"], obj["metadata"]
-    meta["name"] = NAMES.get((kind.replace("Binding", ""), meta["name"]), meta["name"])
-    for ref in [obj["roleRef"], *obj.get("subjects", [])] if "roleRef" in obj else []:
-        ref["name"] = NAMES.get((ref["kind"], ref["name"]), ref["name"])
-    if kind == "Deployment":
-        spec = obj["spec"]["template"]["spec"]
-        spec["serviceAccountName"] = NAMES["ServiceAccount", spec["serviceAccountName"]]
-    return obj
-
-
-def test_default_values_render_config_default():
-    chart, used = render(), set()
-    for obj in kustomized("default"):
-        if obj["kind"] == "Namespace":
-            continue  # a chart cannot create its release namespace
-        title = f"{obj['kind']} {obj['metadata']['name']}"
-        rendered = chart.pop((obj["kind"], renamed(obj)["metadata"]["name"]))
-        for path in differences(obj, rendered):
-            intended = [d for d in DIFFERENCES if fnmatch.fnmatch(title, d[0]) and fnmatch.fnmatch(path, d[1])]
-            assert intended, f"{title}: {path} differs in the chart"
-            used.update(intended)
-    assert set(chart) == ADDED
-    assert used == set(DIFFERENCES), "DIFFERENCES has obsolete entries"
 
 
 def environment(chart, component="controller"):
@@ -94,8 +14,7 @@ def environment(chart, component="controller"):
 
 
 def backends(chart):
-    return {environment(chart, component)["METALLB_BGP_TYPE"] for component in ("controller", "webhook-server")} | {
-        settings(chart)["bgpBackend"]}
+    return {environment(chart, component)["METALLB_BGP_TYPE"] for component in ("controller", "webhook-server", "speaker")}
 
 
 def test_speaker_values():
@@ -110,7 +29,9 @@ def test_speaker_values():
     assert spec["nodeSelector"] == {"kubernetes.io/os": "linux", "edge": "true"}
     assert spec["tolerations"][2:] == speaker["tolerations"]
     assert {"--lb-class=lan", "--ml-wan-config=false", "--heartbeat-port=0"} <= set(main["args"])
-    assert settings(chart) == {"bgpBackend": "frr", "dataPlane": {"enabled": True, "keepConnections": True}, "loadBalancerClass": "lan"}
+    assert {"--data-plane=true", "--keep-connections=true"} <= set(main["args"])
+    assert main["securityContext"]["capabilities"]["add"] == ["NET_RAW", "NET_ADMIN"]
+    assert chart["DaemonSet", "metallb-speaker"]["metadata"]["annotations"]["metallb.io/data-plane"] == "true"
     assert "heartbeat" not in [port["name"] for port in main["ports"]]
 
 
@@ -147,7 +68,13 @@ def test_external_frr_k8s():
     values = {"frrk8s": {"enabled": False, "external": True, "namespace": "frr", "secretPassthrough": True}}
     chart = render(values)
     assert backends(chart) == {"frr-k8s-external"}
-    assert settings(chart)["frrk8sConfig"] == {"namespace": "frr", "secretPassthrough": True}
+    assert {"--frrk8s-namespace=frr", "--frrk8s-secret-passthrough=true"} <= set(container(chart, "speaker")["args"])
+
+
+def test_excluded_interfaces_replace_the_pods():
+    charts = [render({"speaker": values}) for values in ({}, {"settings": {"excludeInterfaces": ["^eth1$"]}})]
+    assert charts[1]["ConfigMap", "metallb-excludel2"]["data"] == {"excludel2.yaml": 'announcedInterfacesToExclude: ["^eth1$"]\n'}
+    assert pod_template(charts[0], "speaker") != pod_template(charts[1], "speaker")
 
 
 def test_controller_values():

@@ -104,11 +104,18 @@ def test_getting_started_with_helm(admin):
 def assert_install_fails_under_pod_security(admin):
     admin.run(f"kubectl create namespace {SYSTEM}")
     admin.run(f"kubectl label namespace {SYSTEM} pod-security.kubernetes.io/enforce=baseline")
-    with pytest.raises(CommandError, match="post-install"):
+    with pytest.raises(CommandError, match="deadline exceeded|timed out"):
         admin.follow("getting-started", "Install with Helm", "--timeout 30s")
     assert "violates PodSecurity" in admin.run(f"kubectl events -n {SYSTEM}")
     admin.follow("how-to/upgrade", "Uninstall with Helm")
     admin.follow("how-to/installation", "Configure Pod Security")
+
+
+def wait_for_helm(admin, target):
+    """Asserts that Helm has rolled out a Release. Helm 3 does not wait for the last speaker."""
+    if admin.run("helm version --short").startswith("v3."):
+        admin.run(f"kubectl -n {SYSTEM} rollout status daemonset/metallb-speaker --timeout=2m")
+    assert admin.speakers_run(target)
 
 
 @pytest.mark.full
@@ -120,23 +127,24 @@ def test_helm_lifecycle(admin, frr, helm):
     assert admin.run("helm version --short").startswith(f"v{helm}.")
     assert_install_fails_under_pod_security(admin)
     admin.follow("getting-started", "Install with Helm")
+    wait_for_helm(admin, first)
     admin.publish_web()
     bgp_vip = publish_over_bgp(admin)
 
     admin.use_release(release.SECOND)
     with uninterrupted_traffic(admin, bgp_vip):
         admin.follow("how-to/upgrade", "Upgrade with Helm")
-        assert admin.speakers_run(admin.release)
+        wait_for_helm(admin, admin.release)
         admin.follow("how-to/upgrade", "Roll back with Helm")
-        assert admin.speakers_run(first)
+        wait_for_helm(admin, first)
 
     # runc cannot start a speaker with a memory limit of 1Mi. The upgrade changes nothing else, because the rollback
     # must also finish within --timeout.
     admin.use_release(release.FIRST)
     broken = "--set speaker.resources.limits.memory=1Mi,speaker.resources.requests.memory=1Mi"
-    with pytest.raises(CommandError, match="has been rolled back.*post-upgrade"):
+    with pytest.raises(CommandError, match="has been rolled back"):
         admin.follow("how-to/upgrade", "Upgrade with Helm", f"{broken} --timeout 60s")
-    assert admin.speakers_run(first)
+    wait_for_helm(admin, first)
     admin.wait_for_http(L2_VIP)
     wait_for_bgp(admin, bgp_vip)
 
@@ -145,7 +153,7 @@ def test_helm_lifecycle(admin, frr, helm):
     assert {re.split("[./]", name)[0] for name in admin.cluster_scoped_objects()} == {"customresourcedefinition", "namespace"}
 
     admin.follow("getting-started", "Install with Helm")
-    assert admin.speakers_run(admin.release)
+    wait_for_helm(admin, admin.release)
     admin.wait_for_http(L2_VIP)
     wait_for_bgp(admin, bgp_vip)
 

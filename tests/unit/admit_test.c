@@ -30,7 +30,7 @@ static const struct ip addresses[] = {
 	{IP_V4, {10, 0, 0, 1}}, {IP_V4, {10, 0, 0, 200}}, {IP_V4, {10, 9, 0, 1}}};
 static struct admit_service services[14];
 static const struct admit_service *service_list[14];
-static struct api_object *pools[3], *peers[1];
+static struct api_object *pools[3], *peers[2];
 static struct admit_snapshot snapshot;
 
 static struct api_object *decode(enum api_kind kind, const char *text)
@@ -53,6 +53,9 @@ static int setup(void **state)
 	/* A preexisting error: pool z overlaps pool b. */
 	pools[2] = decode(API_IPADDRESSPOOL, POOL("z", "\"10.1.0.0/25\""));
 	peers[0] = decode(API_BGPPEER, PEER("p", ",\"bfdProfile\":\"f\""));
+	/* A terminating BGPPeer does not keep its BFDProfile in use. */
+	peers[1] = decode(API_BGPPEER, PEER("q", ",\"vrf\":\"red\",\"bfdProfile\":\"g\""));
+	peers[1]->meta.deleting = true;
 	for (size_t i = 0; i < ARRAY_SIZE(services); i++) {
 		services[i] = (struct admit_service){"ns", xasprintf("s%zu", i),
 						     &addresses[i == 13 ? 2 : i % 2], 1};
@@ -63,7 +66,7 @@ static int setup(void **state)
 		.objs = {.pools = (const void *)pools,
 			 .n_pools = ARRAY_SIZE(pools),
 			 .peers = (const void *)peers,
-			 .n_peers = 1,
+			 .n_peers = ARRAY_SIZE(peers),
 			 .bgp_extras = ""},
 		.services = service_list,
 		.n_services = ARRAY_SIZE(service_list),
@@ -78,7 +81,8 @@ static int teardown(void **state)
 	admit_snapshot_fini(&snapshot);
 	for (size_t i = 0; i < ARRAY_SIZE(pools); i++)
 		api_object_free(pools[i]);
-	api_object_free(peers[0]);
+	for (size_t i = 0; i < ARRAY_SIZE(peers); i++)
+		api_object_free(peers[i]);
 	for (size_t i = 0; i < ARRAY_SIZE(services); i++)
 		free((void *)(uintptr_t)services[i].name);
 	return 0;
@@ -167,6 +171,11 @@ static const struct {
 		       POOL("c", "\"10.2.0.0/24\""))),
 	 RESPONSE("v1", "\"allowed\":true")},
 	{API_IPADDRESSPOOL, REVIEW("v1", UPDATE(POOL("c", "\"10.2.0.0/24\""), POOL("c", "5"))),
+	 RESPONSE("v1", "\"allowed\":true")},
+	/* An update of finalizers, even if the object is invalid or cannot be decoded. */
+	{API_IPADDRESSPOOL, REVIEW("v1", UPDATE(POOL("c", "\"x\""), POOL("c", "\"x\""))),
+	 RESPONSE("v1", "\"allowed\":true")},
+	{API_IPADDRESSPOOL, REVIEW("v1", UPDATE(POOL("c", "5"), POOL("c", "5"))),
 	 RESPONSE("v1", "\"allowed\":true")},
 	/* Malformed or unsupported requests. */
 	{API_IPADDRESSPOOL, REVIEW("v1", "\"operation\":\"CREATE\""),

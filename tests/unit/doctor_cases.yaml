@@ -126,6 +126,35 @@ cases:
   - id: no-metallb-resource
     facts: {metallbs: {items: []}}
     findings: ["note rollout: there is no MetalLB resource"]
+  - id: helm
+    facts:
+      deployments: &helm-operator
+        items:
+          - metadata: {name: controller, namespace: ns}
+            spec:
+              replicas: 2
+              template:
+                spec:
+                  containers:
+                    - {image: metallb-c:latest, command: [/operator], args: [--manage-speakers=false], env: [{name: METALLB_POD_NAME}]}
+            status: {readyReplicas: 2}
+      daemonsets:
+        items:
+          - metadata: {name: speaker, namespace: ns}
+            spec:
+              template:
+                spec:
+                  containers:
+                    - {image: metallb-c:latest, command: [/speaker], args: [--data-plane=true], env: [{name: METALLB_NODE_NAME}]}
+            status: {desiredNumberScheduled: 1, updatedNumberScheduled: 1, numberReady: 1}
+      metallbs: {items: []}
+    findings: []
+  - id: helm-rollout-and-stray-resource
+    facts: {deployments: *helm-operator}
+    findings:
+      - "note rollout: the MetalLB resource does not configure the speakers"
+      - "note rollout: DaemonSet speaker has updated 0 of 1 nodes"
+      - "note rollout: the data plane is disabled"
 
   # leader election and clock skew
   - id: lease-expired

@@ -442,7 +442,8 @@ static void test_helm_release_names(void **state)
 		"roleRef: {kind: Role, name: r}\nsubjects: [{name: controller}, {name: other}]\n";
 	static const char *const want[] = {"lb key-keys", "lb lb-controller", "other key-keys",
 					   "other lb-controller"};
-	json_object *live = json_tokener_parse(deployment), *names = permissions_name_map(live);
+	json_object *live = json_tokener_parse(deployment),
+		    *names = permissions_name_map(live, NULL);
 	struct err err = {0};
 	json_object *permissions = permissions_from_rbac(yaml, "ns", names, &err);
 
@@ -455,7 +456,7 @@ static void test_helm_release_names(void **state)
 
 		assert_string_equal(got, want[i]);
 	}
-	assert_null(permissions_name_map(NULL));
+	assert_null(permissions_name_map(NULL, NULL));
 	json_object_put(permissions);
 	json_object_put(names);
 	json_object_put(live);

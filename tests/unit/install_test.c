@@ -222,7 +222,6 @@ static void start(struct server *s)
 	install_plan_add(&s->p, &kube_deployments, "controller");
 	install_plan_add(&s->p, &kube_daemonsets, RENDER_SPEAKER);
 	install_plan_add(&s->p, &kube_configmaps, INSTALL_EXCLUDE);
-	install_plan_add(&s->p, &kube_configmaps, RENDER_CHART);
 	install_plan_add(&s->p, &kube_networkpolicies, "controller");
 	install_plan_add(&s->p, &kube_serviceaccounts, "node-speaker");
 	install_plan_add(&s->p, &kube_clusterrolebindings, INSTALL_FRR);
@@ -375,26 +374,6 @@ static void disable_policies(struct server *s)
 	s->options.disable_network_policies = true;
 }
 
-static void set_chart(struct server *s, const char *spec)
-{
-	_cleanup_(buf_fini) struct buf map = {0};
-
-	buf_json(&map, "{'metadata':{'name':%s,'uid':'c1'},'data':{%s:%s}}", RENDER_CHART,
-		 RENDER_CHART_KEY, spec);
-	put(s, &kube_configmaps, RENDER_CHART, buf_str(&map));
-}
-
-static void install_chart(struct server *s)
-{
-	set_chart(s, "{\"logLevel\":\"debug\"}");
-}
-
-static void break_chart(struct server *s)
-{
-	change_level(s);
-	set_chart(s, "[");
-}
-
 static void test_drift_correction(void **state)
 {
 	static const struct {
@@ -411,8 +390,6 @@ static void test_drift_correction(void **state)
 		{change_level_before_crds, ""},
 		{invalidate_resource, ""},
 		{disable_policies, "deleting NetworkPolicy controller"},
-		{install_chart, "updating the resource from the Helm chart MetalLB metallb"},
-		{break_chart, ""},
 	};
 
 	(void)state;
@@ -424,31 +401,7 @@ static void test_drift_correction(void **state)
 		cases[i].change(&s);
 		assert_string_equal(next_action(&s), cases[i].step);
 		settle(&s);
-		assert_true(!s.p.blocked == (cases[i].change != break_chart));
 		assert_true(!s.p.invalid == (cases[i].change != invalidate_resource));
-		finish(&s);
-	}
-}
-
-/*
- * An unmanaged DaemonSet gets no owner reference, because uninstalling the chart would then delete
- * it.
- */
-static void test_chart_does_not_own_unmanaged_daemonset(void **state)
-{
-	(void)state;
-	for (int unmanaged = 0; unmanaged <= 1; unmanaged++) {
-		struct server s;
-
-		install(&s);
-		if (unmanaged)
-			edit_unmanaged(&s);
-		install_chart(&s);
-		settle(&s);
-		struct json_object *meta =
-			kube_json_get(*slot(&s, &kube_daemonsets, RENDER_SPEAKER), "metadata");
-
-		assert_int_equal(!kube_json_get(meta, "ownerReferences"), unmanaged);
 		finish(&s);
 	}
 }
@@ -459,7 +412,6 @@ int main(void)
 		cmocka_unit_test(test_install_and_uninstall),
 		cmocka_unit_test(test_withdraws_first),
 		cmocka_unit_test(test_drift_correction),
-		cmocka_unit_test(test_chart_does_not_own_unmanaged_daemonset),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -19,9 +19,10 @@ struct fixture {
 	struct registration_input in; /* owns its JSON objects */
 	struct registration state;
 	/* The replies to GET requests. NULL fails with `error_status`. */
-	const char *namespace, *endpoints, *deployment;
+	const char *namespace, *cluster_role, *endpoints, *deployment;
 	int error_status;
-	unsigned writes, endpoint_polls, trusted_changes;
+	bool drops_conditions; /* like Kubernetes before 1.28 */
+	unsigned condition_patches, writes, endpoint_polls, trusted_changes;
 };
 
 static void set_object(struct json_object **object, const char *text)
@@ -38,6 +39,9 @@ static void reply_to_get(struct fixture *f, const struct kube_ref *ref)
 	if (ref->resource == &kube_namespaces) {
 		assert_string_equal(ref->name, "lb");
 		set_object(&result.body, f->namespace);
+	} else if (ref->resource == &kube_clusterroles) {
+		assert_string_equal(ref->name, "lb:controller");
+		set_object(&result.body, f->cluster_role);
 	} else if (ref->resource == &kube_endpoints) {
 		assert_string_equal(ref->name, "webhook-service");
 		set_object(&result.body, f->endpoints);
@@ -53,6 +57,24 @@ static void reply_to_get(struct fixture *f, const struct kube_ref *ref)
 	json_object_put(result.body);
 }
 
+static void patch_conditions(struct fixture *f, const char *text)
+{
+	struct json_object *operations = json_tokener_parse(text);
+
+	for (size_t i = 1; !f->drops_conditions && i < json_object_array_length(operations); i++) {
+		struct json_object *add = json_object_array_get_idx(operations, i);
+		struct json_object *value = json_object_get(kube_json_get(add, "value"));
+
+		assert_int_equal(
+			json_pointer_set(&f->in.configuration, kube_json_str(add, "path"), value),
+			0);
+	}
+	json_object_put(operations);
+	f->condition_patches++;
+	registration_patched(&f->state,
+			     &(struct kube_result){.ok = true, .body = f->in.configuration});
+}
+
 /* Executes and releases a request. Returns false if there was nothing to do. */
 static bool execute(struct fixture *f, struct write_request *request)
 {
@@ -60,6 +82,8 @@ static bool execute(struct fixture *f, struct write_request *request)
 
 	if (verb == WRITER_GET) {
 		reply_to_get(f, &request->ref);
+	} else if (verb == WRITER_JSON_PATCH) {
+		patch_conditions(f, buf_str(&request->body));
 	} else if (verb == WRITER_MERGE_PATCH) {
 		assert_ptr_equal(request->ref.resource, &kube_crds);
 		assert_string_equal(request->ref.name, WEBHOOK_CRD);
@@ -122,6 +146,8 @@ static int setup(void **state)
 	f->options = (struct webhook_options){.ns = "lb",
 					      .service_name = "webhook-service",
 					      .deployment = "controller",
+					      .owner = "",
+					      .conversion = true,
 					      .server = "webhook-server"};
 	f->in = (struct registration_input){
 		.options = &f->options, .ca_bundle = "old", .is_leader = true, .now = 100 * SECOND};
@@ -252,6 +278,7 @@ static void test_preconditions(void **state)
 	run_after(f, SECOND);
 	assert_int_equal(f->writes, 0);
 	f->namespace = "{'metadata':{'uid':'ns-uid'}}";
+	run_after(f, SECOND);
 	establish(f);
 	assert_null(webhook_json_bundle(f->in.configuration));
 }
@@ -278,6 +305,75 @@ static void test_deleted_configuration_is_restored_after_a_delay(void **state)
 	assert_int_equal(f->writes, 0);
 	run_after(f, 1);
 	assert_state(f, "Ignore", "Webhook");
+}
+
+static void assert_owner(const struct fixture *f, const char *kind, const char *uid)
+{
+	struct json_object *owner;
+
+	assert_int_equal(
+		json_pointer_get(f->in.configuration, "/metadata/ownerReferences/0", &owner), 0);
+	assert_string_equal(kube_json_str(owner, "kind"), kind);
+	assert_string_equal(kube_json_str(owner, "uid"), uid);
+}
+
+/* The garbage collector deletes the configuration together with its owner. */
+static void test_restored_only_while_the_owner_exists(void **state)
+{
+	struct fixture *f = *state;
+
+	f->options.owner = "lb:controller";
+	f->cluster_role = "{'metadata':{'uid':'first'}}";
+	establish(f);
+	assert_owner(f, "ClusterRole", "first");
+	set_object(&f->in.configuration, NULL);
+	f->cluster_role = "{'metadata':{'uid':'first','deletionTimestamp':'x'}}";
+	run_after(f, 60 * SECOND);
+	f->cluster_role = NULL;
+	run_after(f, 60 * SECOND);
+	assert_int_equal(f->writes, 0);
+	f->cluster_role = "{'metadata':{'uid':'second'}}";
+	run_after(f, SECOND);
+	assert_owner(f, "ClusterRole", "second");
+}
+
+static void test_match_conditions(void **state)
+{
+	struct fixture *f = *state;
+	struct json_object *last;
+
+	establish(f);
+	f->condition_patches = 0;
+	run_after(f, SECOND);
+	assert_int_equal(f->condition_patches, 0);
+	assert_int_equal(
+		json_pointer_get(f->in.configuration, "/webhooks/8/matchConditions/0", &last), 0);
+	json_object_object_add(last, "expression", json_object_new_string("false"));
+	/* A failed patch is no evidence that the API server lacks the field. */
+	registration_patched(&f->state, &(struct kube_result){.body = f->in.configuration});
+	run_after(f, SECOND);
+	assert_int_equal(f->condition_patches, 1);
+}
+
+static void test_api_server_without_match_conditions(void **state)
+{
+	struct fixture *f = *state;
+
+	f->drops_conditions = true;
+	establish(f);
+	run_after(f, 60 * SECOND);
+	assert_int_equal(f->condition_patches, 1);
+}
+
+static void test_conversion_disabled(void **state)
+{
+	struct fixture *f = *state;
+
+	establish(f);
+	f->options.conversion = false;
+	run_after(f, 60 * SECOND);
+	assert_state(f, "Fail", "None");
+	assert_int_equal(f->writes, 1);
 }
 
 static void test_server_scaled_down(void **state)
@@ -416,6 +512,10 @@ int main(void)
 		TEST(test_preconditions),
 		TEST(test_former_leader_leaves_the_crd_alone),
 		TEST(test_deleted_configuration_is_restored_after_a_delay),
+		TEST(test_restored_only_while_the_owner_exists),
+		TEST(test_match_conditions),
+		TEST(test_api_server_without_match_conditions),
+		TEST(test_conversion_disabled),
 		TEST(test_server_scaled_down),
 		TEST(test_without_a_dedicated_server),
 		TEST(test_foreign_configuration_is_not_deleted),

@@ -130,40 +130,6 @@ static void test_ports(void **state)
 	}
 }
 
-/* The MetalLB resource overrides the chart's DaemonSet, and a malformed DaemonSet is rejected. */
-static void test_chart_speaker(void **state)
-{
-	struct metallb *m = resource("{\"logLevel\":\"debug\"}");
-	struct render_env env = default_env;
-	struct rendered r;
-	struct err err;
-	char checksum[24];
-	json_object *base = json_tokener_parse(
-		"{'metadata':{'name':'lb-speaker','annotations':{}},'spec':{'template':{"
-		"'metadata':{},'spec':{'containers':[{'name':'speaker','env':[],"
-		"'args':['--log-level=warn','--port=0'],"
-		"'securityContext':{'capabilities':{'add':[]}}}]}}}}");
-
-	(void)state;
-	env.chart = json_tokener_parse("{'data':{'metallb.json':'{}'}}");
-	json_pointer_set(&env.chart, "/data/speaker.json",
-			 json_object_new_string(render_text(base)));
-	render_installation(m, &env, &r);
-	assert_string_equal(r.items[r.n - 1].name, "lb-speaker");
-	assert_string_equal(lookup(r.items[r.n - 1].json, SPEAKER ".args"),
-			    "[\"--log-level=debug\",\"--port=0\"]");
-
-	json_pointer_set(&base, "/spec/template/spec/tolerations", json_object_new_int(1));
-	json_pointer_set(&env.chart, "/data/speaker.json",
-			 json_object_new_string(render_text(base)));
-	assert_null(render_chart(env.chart, checksum, &err));
-	assert_non_null(strstr(err.msg, "speaker.json"));
-	rendered_fini(&r);
-	json_object_put(base);
-	json_object_put(env.chart);
-	resource_free(m);
-}
-
 static void test_speaker(void **state)
 {
 	static const struct {
@@ -689,57 +655,10 @@ static void test_gossip_keys(void **state)
 	}
 }
 
-/* The Helm chart's settings become the MetalLB resource, owned by the chart's ConfigMap. */
-static void test_chart(void **state)
-{
-	static const struct {
-		const char *data, *want; /* the expected spec, or "" for an error */
-	} cases[] = {
-		{"{'metallb.json':'{\"bgpBackend\":\"frr\"}'}", "{'bgpBackend':'frr'}"},
-		{"{'metallb.json':'{}'}", "{}"},
-		{"{'metallb.json':'[]'}", ""},
-		{"{'metallb.json':'{'}", ""},
-		{"{}", ""},
-	};
-
-	(void)state;
-	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		_cleanup_free_ char *text = xasprintf(
-			"{'metadata':{'name':'metallb-settings','namespace':'ns','uid':'u7'},"
-			"'data':%s}",
-			cases[i].data);
-		json_object *map = json_tokener_parse(text);
-		struct buf patch = {0};
-		struct err err = {0};
-		char checksum[24];
-		json_object *got = render_chart(map, checksum, &err);
-
-		assert_int_equal(got != NULL, *cases[i].want != '\0');
-		if (got) {
-			json_object *want = json_tokener_parse(cases[i].want);
-
-			assert_true(json_object_equal(kube_json_get(got, "spec"), want));
-			assert_string_equal(lookup(got, "metadata.namespace"), "ns");
-			assert_string_equal(lookup(got, "metadata.ownerReferences[0].uid"), "u7");
-			assert_string_equal(render_annotation(got, RENDER_CHECKSUM), checksum);
-			assert_false(render_chart_owner(map, got, &patch));
-			json_object_put(want);
-		} else {
-			assert_non_null(strstr(err.msg, "ConfigMap metallb-settings"));
-			assert_true(render_chart_owner(map, map, &patch));
-			assert_non_null(strstr(buf_str(&patch), "\"uid\":\"u7\""));
-		}
-		buf_fini(&patch);
-		json_object_put(got);
-		json_object_put(map);
-	}
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_ports),
-		cmocka_unit_test(test_chart_speaker),
 		cmocka_unit_test(test_speaker),
 		cmocka_unit_test(test_interfaces),
 		cmocka_unit_test(test_environment),
@@ -750,7 +669,6 @@ int main(void)
 		cmocka_unit_test(test_original_values_are_restored),
 		cmocka_unit_test(test_webhooks_follow_the_operator),
 		cmocka_unit_test(test_gossip_keys),
-		cmocka_unit_test(test_chart),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

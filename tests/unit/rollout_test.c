@@ -14,6 +14,7 @@
 #include "operator/install/manifests/embed.h"
 #include "operator/install/render.h"
 #include "operator/install/rollout.h"
+#include "tests/unit/fields.h"
 
 /* ---- pods ---- */
 
@@ -398,11 +399,44 @@ static void test_embedded_crds(void **state)
 	}
 }
 
+/* Any difference counts as progress and restarts the progress deadline. */
+static void test_rollout_equal(void **state)
+{
+	struct rollout a = {true, true, 3, 3, 3, 3}, b = a;
+	const struct field fields[] = {
+		FIELD(struct rollout, exists),  FIELD(struct rollout, observed),
+		FIELD(struct rollout, desired), FIELD(struct rollout, updated),
+		FIELD(struct rollout, ready),   FIELD(struct rollout, available),
+	};
+
+	(void)state;
+	FIELDS_CHECK(&b, fields, rollout_equal(&a, &b));
+}
+
+static void test_rollout_is_done(void **state)
+{
+	static const struct {
+		struct rollout rollout;
+		bool done;
+	} cases[] = {
+		{{true, true, 0, 0, 0, 0}, true},   {{true, true, 1, 1, 1, 1}, true},
+		{{true, true, 2, 2, 2, 2}, true},   {{false, true, 0, 0, 0, 0}, false},
+		{{true, false, 2, 2, 2, 2}, false}, {{true, true, 2, 1, 2, 2}, false},
+		{{true, true, 2, 2, 1, 2}, false},  {{true, true, 2, 2, 2, 1}, false},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
+		assert_int_equal(rollout_is_done(&cases[i].rollout), cases[i].done);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_pods),
 		cmocka_unit_test(test_pod_node),
+		cmocka_unit_test(test_rollout_equal),
+		cmocka_unit_test(test_rollout_is_done),
 		cmocka_unit_test(test_status),
 		cmocka_unit_test(test_conditions),
 		cmocka_unit_test(test_extra_conditions),

@@ -9,19 +9,18 @@
 {{- if ne (dig "metadata" "annotations" "helm.sh/resource-policy" "" .live) "keep" }}{{ include "metallb.isOwned" . }}{{ end }}
 {{- end }}
 
+{{- /* "true" if the live Deployment of this release runs MetalLB's controller. */ -}}
+{{- define "metallb.replacesMetalLB" -}}
+{{- $live := lookup "apps/v1" "Deployment" .Release.Namespace (print (include "metallb.fullname" .) "-controller") }}
+{{- range dig "spec" "template" "spec" "containers" list $live }}
+{{- if and (eq .name "controller") (not (has "/operator" (.command | default list))) }}true{{ end }}
+{{- end }}
+{{- end }}
+
 {{- /* Rejects an installation or upgrade that would lose configuration or run two allocators. */ -}}
 {{- define "metallb.guard" -}}
 {{- if .Values.configInline }}
 {{- fail "configInline is not supported; convert it to custom resources with `kubectl metallb convert`" }}
-{{- end }}
-{{- $ns := .Release.Namespace }}
-{{- $speaker := print (include "metallb.fullname" .) "-speaker" }}
-{{- if include "metallb.isOwned" (dict "root" . "live" (lookup "apps/v1" "DaemonSet" $ns $speaker)) }}
-{{- fail (printf "Helm would delete all of MetalLB's speakers at once. To replace them one at a time, first run:\n  kubectl -n %s delete daemonset %s --cascade=orphan\n  kubectl -n %s label pods -l app.kubernetes.io/component=speaker app=metallb component=speaker pod-template-generation-" $ns $speaker $ns) }}
-{{- end }}
-{{- $current := lookup "v1" "ConfigMap" $ns "metallb-settings" | dig "data" "speaker.json" "{}" | fromJson | dig "metadata" "name" $speaker }}
-{{- if ne $current $speaker }}
-{{- fail (printf "DaemonSet %s cannot be renamed to %s; uninstall its release first" $current $speaker) }}
 {{- end }}
 {{- if .Release.IsInstall }}
 {{- $own := printf "%s/%s-controller" .Release.Namespace (include "metallb.fullname" .) }}

@@ -38,41 +38,44 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end }}
 {{- end }}
 
+{{- /* The serviceAccount values of .component. The webhook server has none. */ -}}
+{{- define "metallb.accountValues" -}}
+{{- if eq .component "webhook-server" }}create: true
+{{- else }}{{ toYaml (index .root.Values .component).serviceAccount }}
+{{- end }}
+{{- end }}
+
+{{- /* The name of the ServiceAccount of .component. */ -}}
 {{- define "metallb.account" -}}
-{{- $own := dig "serviceAccount" dict (index .root.Values .program | default dict) }}
-{{- $create := ne (toString $own.create) "false" }}
-{{- $own.name | default (ternary (printf "%s-%s" (include "metallb.fullname" .root) .program) "default" $create) }}
+{{- $account := include "metallb.accountValues" . | fromYaml }}
+{{- if $account.name }}{{ quote $account.name }}
+{{- else if $account.create }}{{ include "metallb.fullname" .root }}-{{ .component }}
+{{- else }}default
+{{- end }}
+{{- end }}
+
+{{- /* Binds the Role or ClusterRole (.kind) .name to the ServiceAccount of .component. */ -}}
+{{- define "metallb.binding" -}}
+apiVersion: rbac.authorization.k8s.io/v1
+kind: {{ .kind }}Binding
+metadata:
+  name: {{ .name }}
+  {{- if eq .kind "Role" }}
+  namespace: {{ .root.Release.Namespace }}
+  {{- end }}
+  labels: {{- include "metallb.labels" .root | nindent 4 }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: {{ .kind }}
+  name: {{ .name }}
+subjects:
+  - kind: ServiceAccount
+    name: {{ include "metallb.account" . }}
+    namespace: {{ .root.Release.Namespace }}
 {{- end }}
 
 {{- define "metallb.gossipSecret" -}}
 {{- .Values.speaker.secretName | default (printf "%s-memberlist" (include "metallb.fullname" .)) }}
-{{- end }}
-
-{{- /* The release-specific name of an object in files/default.yaml. */ -}}
-{{- define "metallb.rename" -}}
-{{- $full := include "metallb.fullname" .root }}
-{{- if eq .name "metallb-system:speaker-frr-k8s" }}
-{{- /* The operator refers to this binding by name. */}}
-{{- .name }}
-{{- else if eq .kind "ServiceAccount" }}
-{{- if eq .name "webhook-server" }}{{ $full }}-webhook-server
-{{- else }}{{ include "metallb.account" (dict "root" .root "program" (.name | trimPrefix "node-")) }}{{ end }}
-{{- else if eq .name "node-speaker" }}
-{{- $full }}-pod-lister
-{{- else if hasPrefix "metallb-system:" .name }}
-{{- .name | replace ":node-" ":" | replace "metallb-system:" (printf "%s:" $full) }}
-{{- else }}
-{{- printf "%s-%s" $full (.name | trimPrefix "metallb-") }}
-{{- end }}
-{{- end }}
-
-{{- /* Sets the release's namespace and labels on an object from files/. Prints nothing. */ -}}
-{{- define "metallb.adopt" -}}
-{{- $meta := .o.metadata }}
-{{- if eq ($meta.namespace | default "") "metallb-system" }}
-{{- $_ := set $meta "namespace" .root.Release.Namespace }}
-{{- end }}
-{{- $_ := set $meta "labels" (merge (include "metallb.labels" .root | fromYaml) ($meta.labels | default dict)) }}
 {{- end }}
 
 {{- /* The BGP backend; see frrk8s in values.yaml. */ -}}

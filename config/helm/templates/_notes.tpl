@@ -30,20 +30,21 @@
 {{- define "metallb.warnings" -}}
 {{- $v := .Values }}
 {{- $known := .Files.Get "files/defaults.yaml" | fromYaml }}
-{{- $_ := set $known.speaker "settings" (set (.Files.Get "files/flags.yaml" | fromYaml) "excludeInterfaces" list) }}
+{{- $_ := set $known.speaker "settings" (set (include "metallb.settingFlags" . | fromYaml) "excludeInterfaces" list) }}
 {{- include "metallb.unknownKeys" (dict "values" $v "known" $known "prefix" "") }}
 {{- range $path, $enabled := dict "frrk8s.enabled" $v.frrk8s.enabled "speaker.frr.enabled" $v.speaker.frr.enabled }}
 {{- if $enabled }}
   {{ $path }}: FRR is not installed; the built-in BGP implementation uses FRR's defaults
 {{- end }}
 {{- end }}
-{{- range $key, $value := pick $v.frrk8s "namespace" "secretPassthrough" }}
-{{- if and $value (not $v.frrk8s.external) }}
-  frrk8s.{{ $key }}: unused without frrk8s.external
+{{- if and $v.frrk8s.namespace (not $v.frrk8s.external) }}
+  frrk8s.namespace: without frrk8s.external, only allows the speakers to delete their FRRConfigurations
 {{- end }}
+{{- if and $v.frrk8s.secretPassthrough (not $v.frrk8s.external) }}
+  frrk8s.secretPassthrough: unused without frrk8s.external
 {{- end }}
-{{- if and $v.speaker.enabled (or (not $v.controller.enabled) (eq $v.controller.webhookMode "onlywebhook")) }}
-  speaker.enabled: no speakers are created, because the operator is disabled or only serves webhooks
+{{- if and $v.speaker.enabled $v.speaker.memberlist.enabled (or (not $v.controller.enabled) (eq $v.controller.webhookMode "onlywebhook")) }}
+  speaker.memberlist.enabled: no operator creates the gossip key, so the speakers wait for Secret {{ include "metallb.gossipSecret" . }}
 {{- end }}
 {{- range $section := list "controller" "speaker" }}
 {{- range $key, $_ := pick (index $v $section).labels "app" "component" }}

@@ -1,48 +1,98 @@
-{{- /* config/operator and config/webhook. The values under `controller` apply to both Deployments. */ -}}
 {{- include "metallb.defaults" . }}
 {{- include "metallb.guard" . }}
 {{- $c := .Values.controller }}
+{{- if $c.enabled }}
 {{- $full := include "metallb.fullname" . }}
-{{- $hasServer := eq $c.webhookMode "enabled" }}
-{{- range splitList "\n---\n" (.Files.Get "files/default.yaml") }}
-{{- if and (contains "\nkind: Service\n" .) (ne $c.webhookMode "disabled") }}
-{{- $o := fromYaml . }}
-{{- include "metallb.adopt" (dict "root" $ "o" $o) }}
----
-{{ toYaml $o }}
-{{- else if and (contains "\nkind: Deployment\n" .) $c.enabled }}
-{{- $o := fromYaml . }}
-{{- $isOperator := eq $o.metadata.name "controller" }}
-{{- $_ := set $o.spec "replicas" (int $c.replicas) }}
-{{- with $c.strategy }}{{ $_ := set $o.spec "strategy" . }}{{ end }}
-{{- $flags := dict "webhook-mode" "onlywebhook" }}
-{{- $env := dict "METALLB_WEBHOOK_DEPLOYMENT" (ternary (print $full "-webhook-server") "" $hasServer) }}
-{{- $_ := set $env "METALLB_BGP_TYPE" (include "metallb.backend" $) }}
-{{- if $isOperator }}
-{{- $flags = dict "manage-speakers" (toString $.Values.speaker.enabled) "disable-network-policies" true
-  "webhook-mode" $c.webhookMode "webhook-failure-policy" $.Values.crds.validationFailurePolicy }}
-{{- $_ := set $env "METALLB_DEPLOYMENT" (print $full "-controller") }}
-{{- $_ := set $env "METALLB_DAEMONSET" (print $full "-speaker") }}
-{{- $_ := set $env "METALLB_ML_SECRET_NAME" (include "metallb.gossipSecret" $) }}
-{{- $_ := set $env "METALLB_SPEAKER_SERVICE_ACCOUNT" (include "metallb.account" (dict "root" $ "program" "speaker")) }}
-{{- if eq $c.webhookMode "onlywebhook" }}
-{{- $container := first $o.spec.template.spec.containers }}
-{{- $_ := set $container "ports" (append $container.ports (dict "name" "webhook-server" "containerPort" 9443)) }}
-{{- end }}
-{{- $live := lookup "apps/v1" "Deployment" $.Release.Namespace $env.METALLB_DEPLOYMENT }}
-{{- range dig "spec" "template" "spec" "containers" list $live }}
-{{- if and (eq .name "controller") (not (has "/operator" (.command | default list))) }}
-{{- /* Stop MetalLB's controller before the operator starts; otherwise both would allocate IPs. */}}
-{{- $_ := set $o.spec "strategy" (dict "type" "RollingUpdate" "rollingUpdate" (dict "maxSurge" 0 "maxUnavailable" "100%")) }}
-{{- end }}
-{{- end }}
-{{- else }}
-{{- /* Otherwise the operator would share ownership of the image field, and the next upgrade would conflict. */}}
-{{- $_ := set $o.metadata "annotations" (dict "metallb.io/unmanaged" "true") }}
-{{- end }}
-{{- if or $isOperator $hasServer }}
----
-{{ include "metallb.workload" (dict "root" $ "o" $o "section" "controller" "flags" $flags "env" $env "ports" dict) }}
-{{- end }}
-{{- end }}
+{{- $pod := dict "root" . "component" "controller" "values" $c }}
+{{- $metricsPort := int .Values.prometheus.metricsPort }}
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: {{ $full }}-controller
+  namespace: {{ .Release.Namespace }}
+  labels: {{- include "metallb.workloadLabels" $pod | nindent 4 }}
+spec:
+  replicas: {{ int $c.replicas }}
+  revisionHistoryLimit: 3
+  {{- if include "metallb.replacesMetalLB" . }}
+  # Stop MetalLB's controller before the operator starts; otherwise both would allocate IPs.
+  strategy:
+    type: RollingUpdate
+    rollingUpdate:
+      maxSurge: 0
+      maxUnavailable: 100%
+  {{- else if $c.strategy }}
+  strategy: {{- toYaml $c.strategy | nindent 4 }}
+  {{- end }}
+  selector:
+    matchLabels: {{- include "metallb.podSelector" $pod | nindent 6 }}
+  template:
+    metadata: {{- include "metallb.podMetadata" $pod | nindent 6 }}
+    spec:
+      serviceAccountName: {{ include "metallb.account" $pod }}
+      {{- include "metallb.deploymentPod" $pod | nindent 6 }}
+      containers:
+        - name: controller
+          command: [/operator]
+          args:
+            {{- include "metallb.args" $pod | nindent 12 }}
+            - --manage-speakers=false
+            - --webhook-mode={{ $c.webhookMode }}
+            - --webhook-failure-policy={{ .Values.crds.validationFailurePolicy }}
+            {{- if .Values.rbac.create }}
+            - --webhook-owner={{ $full }}:controller
+            {{- end }}
+            {{- /* A conversion webhook is part of the CRD, and would therefore outlive the release. */}}
+            - --conversion-webhook=false
+          env:
+            - name: METALLB_NAMESPACE
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.namespace
+            - name: METALLB_POD_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+            - name: METALLB_POD_UID
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.uid
+            - name: METALLB_DEPLOYMENT
+              value: {{ $full }}-controller
+            - name: METALLB_ML_SECRET_NAME
+              value: {{ include "metallb.gossipSecret" . | quote }}
+            - name: METALLB_SPEAKER_SERVICE_ACCOUNT
+              value: {{ include "metallb.account" (dict "root" . "component" "speaker") }}
+            {{- if eq $c.webhookMode "enabled" }}
+            - name: METALLB_WEBHOOK_DEPLOYMENT
+              value: {{ $full }}-webhook-server
+            {{- end }}
+            - name: METALLB_BGP_TYPE
+              value: {{ include "metallb.backend" . }}
+          {{- if or $metricsPort (eq $c.webhookMode "onlywebhook") }}
+          ports:
+            {{- with $metricsPort }}
+            - name: metricshttps
+              containerPort: {{ . }}
+            {{- end }}
+            {{- if eq $c.webhookMode "onlywebhook" }}
+            - name: webhook-server
+              containerPort: 9443
+            {{- end }}
+          {{- end }}
+          {{- include "metallb.container" $pod | nindent 10 }}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+          {{- if include "metallb.metricsSecret" $pod }}
+          volumeMounts:
+            - name: metrics-certs
+              mountPath: /etc/metrics
+              readOnly: true
+          {{- end }}
+        {{- with $c.extraContainers }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
 {{- end }}

@@ -3,19 +3,61 @@
 {{- $p := .Values.prometheus }}
 {{- $full := include "metallb.fullname" . }}
 {{- $monitored := or $p.podMonitor.enabled $p.serviceMonitor.enabled }}
-{{- range splitList "\n---\n" (.Files.Get "files/monitoring.yaml") }}
-{{- $o := fromYaml . }}
-{{- include "metallb.adopt" (dict "root" $ "o" $o) }}
-{{- if and (eq $o.kind "PrometheusRule") $p.prometheusRule.enabled }}
-{{- $_ := set $o "metadata" (include "metallb.monitorMetadata" (dict "root" $ "name" $full "own" $p.prometheusRule) | fromYaml) }}
-{{- $group := first $o.spec.groups }}
-{{- $_ := set $group "rules" (include "metallb.alerts" (dict "rule" $p.prometheusRule "alerts" $group.rules) | fromYamlArray) }}
+{{- if $p.prometheusRule.enabled }}
+{{- $group := first (.Files.Get "files/prometheus_rule.yaml" | fromYaml).spec.groups }}
 ---
-{{ toYaml $o }}
-{{- else if and $monitored (or (has $o.kind (list "ServiceAccount" "Secret")) (and $.Values.rbac.create (contains "Role" $o.kind))) }}
-{{- range $o.subjects }}{{ $_ := set . "namespace" $.Release.Namespace }}{{ end }}
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata: {{- include "metallb.monitorMetadata" (dict "root" . "name" $full "own" $p.prometheusRule) | nindent 2 }}
+spec:
+  groups:
+    - name: {{ $group.name }}
+      rules: {{- include "metallb.alerts" (dict "rule" $p.prometheusRule "alerts" $group.rules) | nindent 8 }}
+{{- end }}
+
+{{- if $monitored }}
 ---
-{{ toYaml $o }}
+# Prometheus scrapes the metrics with the token of this ServiceAccount.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: metrics-reader
+  namespace: {{ .Release.Namespace }}
+  labels: {{- include "metallb.labels" . | nindent 4 }}
+---
+apiVersion: v1
+kind: Secret
+metadata:
+  name: metrics-token
+  namespace: {{ .Release.Namespace }}
+  labels: {{- include "metallb.labels" . | nindent 4 }}
+  annotations:
+    kubernetes.io/service-account.name: metrics-reader
+type: kubernetes.io/service-account-token
+{{- if .Values.rbac.create }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: metallb-system:metrics-reader
+  labels: {{- include "metallb.labels" . | nindent 4 }}
+rules:
+  - nonResourceURLs: [/metrics]
+    verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: metallb-system:metrics-reader
+  labels: {{- include "metallb.labels" . | nindent 4 }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: metallb-system:metrics-reader
+subjects:
+  - kind: ServiceAccount
+    name: metrics-reader
+    namespace: {{ .Release.Namespace }}
 {{- end }}
 {{- end }}
 

@@ -1,75 +1,215 @@
-{{- /*
-The operator creates the MetalLB resource from metallb.json, and the DaemonSet from speaker.json plus the fields of that
-resource. The resource cannot be a template, because Helm resolves all kinds before it creates the CRDs.
-*/ -}}
 {{- include "metallb.defaults" . }}
 {{- $s := .Values.speaker }}
 {{- if $s.enabled }}
-{{- $o := .Files.Get "files/speaker.yaml" | fromYaml }}
-{{- $pod := $o.spec.template.spec }}
-{{- $container := first $pod.containers }}
-{{- with $s.updateStrategy }}
-{{- $_ := set $o.spec "updateStrategy" (ternary . (merge (deepCopy .) $o.spec.updateStrategy) (eq (toString .type) "OnDelete")) }}
-{{- end }}
-{{- if not $s.tolerateMaster }}{{ $_ := unset $pod "tolerations" }}{{ end }}
-
-{{- $gossip := int $s.memberlist.mlBindPort }}
-{{- $flags := dict
-  "ignore-exclude-lb" $s.ignoreExcludeLB
-  "heartbeat-port" (ternary 7949 7947 (eq $gossip 7947))
-  "ml-wan-config" $s.wanConfig }}
-{{- range $field, $flag := .Files.Get "files/flags.yaml" | fromYaml }}
-{{- $value := index $s.settings $field }}
-{{- if not (kindIs "invalid" $value) }}{{ $_ := set $flags $flag (toString $value) }}{{ end }}
-{{- end }}
-{{- $ports := dict "memberlist-tcp" $gossip "memberlist-udp" $gossip "heartbeat" (int (index $flags "heartbeat-port")) }}
-{{- if eq $ports.heartbeat $gossip }}
-{{- fail (printf "speaker.settings.heartbeatPort and speaker.memberlist.mlBindPort are both %d; use different ports" $gossip) }}
-{{- end }}
-
-{{- /* These labels also select MetalLB's speakers during a migration. */}}
-{{- $env := dict
-  "METALLB_DAEMONSET" (print (include "metallb.fullname" .) "-speaker")
-  "METALLB_ML_LABELS" (printf "app.kubernetes.io/name=%s,app.kubernetes.io/component=speaker" (include "metallb.name" .))
-  "METALLB_ML_BIND_PORT" $gossip
-  "METALLB_ML_SECRET_KEY_PATH" $s.memberlist.mlSecretKeyPath }}
-{{- with $s.memberlist.mlBindAddrOverride }}{{ $_ := set $env "METALLB_ML_BIND_ADDR" . }}{{ end }}
-{{- if not $s.memberlist.enabled }}
-{{- $_ := set $env "METALLB_ML_BIND_ADDR" "" }}
-{{- range keys $ports }}{{ $_ := set $ports . 0 }}{{ end }}
-{{- end }}
-{{- range $container.volumeMounts }}
-{{- if eq .name "memberlist" }}{{ $_ := set . "mountPath" $s.memberlist.mlSecretKeyPath }}{{ end }}
-{{- end }}
-{{- range $pod.volumes }}
-{{- if eq .name "memberlist" }}
-{{- /* The kubelet delays the speaker until the operator has created the gossip key. */}}
-{{- $secret := include "metallb.gossipSecret" $ }}
-{{- $_ := set (first .projected.sources) "secret" (dict "name" $secret "optional" (not $s.memberlist.enabled)) }}
-{{- $_ := set (last .projected.sources).secret "name" (print $secret "-keys") }}
-{{- end }}
-{{- end }}
-
-{{- $spec := dict "bgpBackend" (include "metallb.backend" .) }}
-{{- with .Values.loadBalancerClass }}{{ $_ := set $spec "loadBalancerClass" . }}{{ end }}
-{{- if or $s.dataPlane.enabled $s.dataPlane.keepConnections }}{{ $_ := set $spec "dataPlane" (pick $s.dataPlane "enabled" "keepConnections") }}{{ end }}
-{{- with int $s.gratuitousARPInterval }}{{ $_ := set $spec "speakerGratuitousARPInterval" (printf "%ds" (min . 86400)) }}{{ end }}
-{{- if .Values.frrk8s.external }}{{ $_ := set $spec "frrk8sConfig" (pick .Values.frrk8s "namespace" "secretPassthrough") }}{{ end }}
-{{- if or $s.settings.excludeInterfaces (not $s.excludeInterfaces.enabled) }}
-{{- /* An empty list would select the default list; ^$ matches no interface. */}}
-{{- $_ := set $spec "speakerConfig" (dict "excludeInterfaces" ($s.settings.excludeInterfaces | default (list "^$"))) }}
-{{- end }}
-
-{{- $text := include "metallb.workload" (dict "root" . "o" $o "section" "speaker" "flags" $flags "env" $env "ports" $ports) }}
-{{- $_ := set $o.metadata "annotations" (dict "metallb.io/chart-checksum" (print $text (toJson $spec) | sha256sum)) }}
+{{- $name := print (include "metallb.fullname" .) "-speaker" }}
+{{- $excluded := include "metallb.excludedInterfaces" . }}
+{{- /* Speakers read the excluded interfaces only at startup, so a change must replace the pods. */}}
+{{- $pod := dict "root" . "component" "speaker" "values" $s "annotations" (dict "metallb.io/exclude-interfaces" (sha256sum $excluded)) }}
+{{- $settings := include "metallb.settings" . | fromYaml }}
+{{- $metricsPort := int .Values.prometheus.metricsPort }}
+{{- $gossipPort := int $s.memberlist.mlBindPort }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: metallb-settings
+  name: metallb-excludel2
   namespace: {{ .Release.Namespace }}
   labels: {{- include "metallb.labels" . | nindent 4 }}
-  annotations: {{- toYaml $o.metadata.annotations | nindent 4 }}
 data:
-  metallb.json: {{ toJson $spec | quote }}
-  speaker.json: | {{- toPrettyJson $o | nindent 4 }}
+  excludel2.yaml: |
+    announcedInterfacesToExclude: {{ $excluded }}
+---
+apiVersion: apps/v1
+kind: DaemonSet
+metadata:
+  name: {{ $name }}
+  namespace: {{ .Release.Namespace }}
+  labels: {{- include "metallb.workloadLabels" $pod | nindent 4 }}
+  annotations:
+    metallb.io/version: {{ quote .Chart.AppVersion }}
+    {{- if $s.dataPlane.enabled }}
+    # A terminating speaker leaves its nftables rules to the next pod.
+    metallb.io/data-plane: "true"
+    {{- end }}
+spec:
+  revisionHistoryLimit: 3
+  # Update one node at a time, and continue only after the new speaker is Ready.
+  minReadySeconds: 1
+  {{- $strategy := deepCopy $s.updateStrategy }}
+  {{- if ne (toString $strategy.type) "OnDelete" }}
+  {{- $strategy = merge $strategy (dict "type" "RollingUpdate" "rollingUpdate" (dict "maxUnavailable" 1)) }}
+  {{- end }}
+  updateStrategy: {{- toYaml $strategy | nindent 4 }}
+  selector:
+    matchLabels: {{- include "metallb.podSelector" $pod | nindent 6 }}
+  template:
+    metadata: {{- include "metallb.podMetadata" $pod | nindent 6 }}
+    spec:
+      serviceAccountName: {{ include "metallb.account" $pod }}
+      priorityClassName: {{ $s.priorityClassName | default "system-node-critical" | quote }}
+      {{- with $s.runtimeClassName }}
+      runtimeClassName: {{ quote . }}
+      {{- end }}
+      {{- with .Values.imagePullSecrets }}
+      imagePullSecrets: {{- toYaml . | nindent 8 }}
+      {{- end }}
+      hostNetwork: true
+      terminationGracePeriodSeconds: 30
+      {{- $security := dict "seccompProfile" (dict "type" "RuntimeDefault") }}
+      {{- include "metallb.override" (dict "in" $security "by" $s.securityContext) }}
+      securityContext: {{- toYaml $security | nindent 8 }}
+      nodeSelector: {{- include "metallb.nodeSelector" $pod | nindent 8 }}
+      {{- with $s.affinity }}
+      affinity: {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- if or $s.tolerateMaster $s.tolerations }}
+      tolerations:
+        {{- if $s.tolerateMaster }}
+        - key: node-role.kubernetes.io/master
+          operator: Exists
+          effect: NoSchedule
+        - key: node-role.kubernetes.io/control-plane
+          operator: Exists
+          effect: NoSchedule
+        {{- end }}
+        {{- with $s.tolerations }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+      {{- end }}
+      containers:
+        - name: speaker
+          command: [/speaker]
+          args:
+            {{- include "metallb.args" $pod | nindent 12 }}
+            {{- range $flag, $value := $settings }}
+            - {{ print "--" $flag "=" $value | quote }}
+            {{- end }}
+            {{- with int $s.gratuitousARPInterval }}
+            - --l2-refresh-interval={{ min . 86400 }}s
+            {{- end }}
+            {{- if $s.dataPlane.enabled }}
+            - --data-plane=true
+            {{- end }}
+            {{- if $s.dataPlane.keepConnections }}
+            - --keep-connections=true
+            {{- end }}
+            {{- if and .Values.frrk8s.external .Values.frrk8s.secretPassthrough }}
+            - --frrk8s-secret-passthrough=true
+            {{- end }}
+          env:
+            - name: METALLB_NAMESPACE
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.namespace
+            - name: METALLB_NODE_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: spec.nodeName
+            - name: METALLB_POD_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+            - name: METALLB_HOST
+              valueFrom:
+                fieldRef:
+                  fieldPath: status.podIPs
+            {{- if $s.memberlist.enabled }}
+            - name: METALLB_ML_BIND_ADDR
+              {{- with $s.memberlist.mlBindAddrOverride }}
+              value: {{ quote . }}
+              {{- else }}
+              valueFrom:
+                fieldRef:
+                  fieldPath: status.podIP
+              {{- end }}
+            {{- end }}
+            # Also selects MetalLB's speakers during a migration.
+            - name: METALLB_ML_LABELS
+              value: app.kubernetes.io/name={{ include "metallb.name" . }},app.kubernetes.io/component=speaker
+            - name: METALLB_ML_SECRET_KEY_PATH
+              value: {{ quote $s.memberlist.mlSecretKeyPath }}
+            - name: METALLB_PASSWORDS_SECRET
+              value: metallb-speaker-passwords
+            - name: METALLB_ML_BIND_PORT
+              value: {{ quote $gossipPort }}
+            - name: METALLB_DAEMONSET
+              value: {{ $name }}
+            - name: METALLB_BGP_TYPE
+              value: {{ include "metallb.backend" . }}
+          {{- if or $metricsPort $s.memberlist.enabled }}
+          ports:
+            {{- with $metricsPort }}
+            - name: metricshttps
+              containerPort: {{ . }}
+              protocol: TCP
+            {{- end }}
+            {{- if $s.memberlist.enabled }}
+            - name: memberlist-tcp
+              containerPort: {{ $gossipPort }}
+              protocol: TCP
+            - name: memberlist-udp
+              containerPort: {{ $gossipPort }}
+              protocol: UDP
+            {{- with int (index $settings "heartbeat-port") }}
+            - name: heartbeat
+              containerPort: {{ . }}
+              protocol: UDP
+            {{- end }}
+            {{- end }}
+          {{- end }}
+          {{- include "metallb.container" $pod | nindent 10 }}
+          securityContext:
+            # Added capabilities are not effective for a non-root user.
+            runAsUser: 0
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+              add:
+                - NET_RAW
+                {{- if $s.dataPlane.enabled }}
+                - NET_ADMIN
+                {{- end }}
+          volumeMounts:
+            - name: memberlist
+              mountPath: {{ quote $s.memberlist.mlSecretKeyPath }}
+              readOnly: true
+            - name: metallb-excludel2
+              mountPath: /etc/metallb
+              readOnly: true
+            - name: memberlist-config
+              mountPath: /etc/metallb/memberlist
+              readOnly: true
+            {{- if include "metallb.metricsSecret" $pod }}
+            - name: metrics-certs
+              mountPath: /etc/metrics
+              readOnly: true
+            {{- end }}
+        {{- with $s.extraContainers }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+      volumes:
+        # The kubelet delays the speaker until the operator has created the gossip key.
+        - name: memberlist
+          projected:
+            defaultMode: 420
+            sources:
+              - secret:
+                  name: {{ include "metallb.gossipSecret" . | quote }}
+                  optional: {{ not $s.memberlist.enabled }}
+              - secret:
+                  name: {{ include "metallb.gossipSecret" . }}-keys
+                  optional: true
+        - name: metallb-excludel2
+          configMap:
+            name: metallb-excludel2
+            defaultMode: 256
+        - name: memberlist-config
+          configMap:
+            name: metallb-memberlist-config
+            optional: true
+        {{- with include "metallb.metricsSecret" $pod }}
+        - name: metrics-certs
+          secret:
+            secretName: {{ quote . }}
+        {{- end }}
 {{- end }}

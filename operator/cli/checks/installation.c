@@ -149,7 +149,9 @@ static void check_workload(struct checker *d, json_object *o, enum workload_kind
 		check_report(d, BAD, buf_str(&fix), "%s pods cannot be created: %s", component,
 			     failure);
 	else if (want == 0 && is_daemonset)
-		check_report(d, BAD, "correct spec.nodeSelector of the MetalLB resource",
+		check_report(d, BAD,
+			     "correct spec.nodeSelector of the MetalLB resource (Helm value: "
+			     "speaker.nodeSelector)",
 			     "the %s is not scheduled on any node", component);
 	else if (want == 0)
 		check_report(d, BAD, scale, "the %s has spec.replicas: 0", component);
@@ -170,6 +172,9 @@ static char *missing_component_fix(const struct checker *d)
 {
 	const char *image;
 
+	if (!facts_operator_manages_speakers(d->f))
+		return xstrdup(
+			"run helm upgrade with speaker.enabled=true, or deploy the speakers");
 	if (workload_find_ours(d->f, FACT_DEPLOYMENTS))
 		return xasprintf("kubectl -n %s describe metallb", d->f->ns);
 	json_for_each (d->f->results[FACT_DEPLOYMENTS].value, item)
@@ -213,6 +218,13 @@ void check_workloads(struct checker *d)
 	check_component(d, FACT_DAEMONSETS, WORKLOAD_OUR_SPEAKER, "speaker");
 }
 
+static void report_data_plane_disabled(struct checker *d, const char *fix)
+{
+	check_report(d, NOTE, fix,
+		     "the data plane is disabled: requests go to the pods of a dead node for "
+		     "about 50 s, and VIPs do not reply to ping");
+}
+
 static void check_data_plane(struct checker *d, json_object *metallb)
 {
 	json_object *settings = json_at(metallb, "spec", "dataPlane");
@@ -225,17 +237,42 @@ static void check_data_plane(struct checker *d, json_object *metallb)
 	if (unavailable)
 		check_report(d, WARN, NULL, "%s", kube_json_str(unavailable, "message"));
 	else if (!json_flag(settings, "enabled"))
-		check_report(
-			d, NOTE, fix,
-			"the data plane is disabled: requests go to the pods of a dead node for "
-			"about 50 s, and VIPs do not reply to ping");
+		report_data_plane_disabled(d, fix);
+}
+
+/* Checks speakers that Helm or the administrator deploys, using only their DaemonSet. */
+static void check_unmanaged_rollout(struct checker *d)
+{
+	json_object *daemonset = workload_find_ours(d->f, FACT_DAEMONSETS);
+	int64_t desired = clamped_int(daemonset, "status", "desiredNumberScheduled");
+	int64_t updated = clamped_int(daemonset, "status", "updatedNumberScheduled");
+	const char *name = kube_meta_str(daemonset, "name");
+
+	if (json_count(d->f->results[FACT_METALLBS].value) > 0)
+		check_report(d, NOTE, "set Helm values or speaker flags instead",
+			     "the MetalLB resource does not configure the speakers, because the "
+			     "operator does not manage them");
+	if (!daemonset)
+		return; /* check_workloads() reports this. */
+	if (updated < desired)
+		check_report(d, NOTE, NULL, "DaemonSet %s has updated %lld of %lld nodes", name,
+			     (long long)updated, (long long)desired);
+	else
+		check_report(d, OK, NULL, "DaemonSet %s is up to date", name);
+	if (strcmp(workload_arg(daemonset, "data-plane"), "true") != 0)
+		report_data_plane_disabled(d, "set the Helm value speaker.dataPlane.enabled=true");
 }
 
 /* Checks the speaker rollout, using the conditions of the MetalLB resource. */
 void check_rollout(struct checker *d)
 {
-	json_object *list = check_require(d, FACT_METALLBS), *c;
+	json_object *list, *c;
 
+	if (!facts_operator_manages_speakers(d->f)) {
+		check_unmanaged_rollout(d);
+		return;
+	}
+	list = check_require(d, FACT_METALLBS);
 	if (!list)
 		return;
 	if (json_count(list) == 0)

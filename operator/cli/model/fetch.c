@@ -265,11 +265,14 @@ static void review_user_permissions(struct fetch *g)
 static bool review_permissions(struct fetch *g, struct err *err)
 {
 	struct json_object *names =
-		permissions_name_map(workload_find_ours(g->facts, FACT_DEPLOYMENTS));
+		permissions_name_map(workload_find_ours(g->facts, FACT_DEPLOYMENTS),
+				     workload_find_ours(g->facts, FACT_DAEMONSETS));
 	_cleanup_(buf_fini) struct buf yaml = {0};
 
 	for (size_t i = 0; i < embedded_rbac_n; i++)
-		buf_printf(&yaml, "%s\n---\n", embedded_rbac[i].text);
+		if (facts_operator_manages_speakers(g->facts) ||
+		    strcmp(embedded_rbac[i].name, "speaker_management.yaml") != 0)
+			buf_printf(&yaml, "%s\n---\n", embedded_rbac[i].text);
 	struct json_object *permissions =
 		permissions_from_rbac(buf_str(&yaml), g->facts->ns, names, err);
 

@@ -106,7 +106,7 @@ static const char *env_value(json_object *container, const char *name)
 	return "";
 }
 
-json_object *permissions_name_map(json_object *deployment)
+json_object *permissions_name_map(json_object *deployment, json_object *daemonset)
 {
 	json_object *template = json_at(deployment, "spec", "template");
 	json_object *pod = kube_json_get(template, "spec"),
@@ -125,7 +125,7 @@ json_object *permissions_name_map(json_object *deployment)
 	json_set_str(names, "serviceaccounts/webhook-server", webhooks);
 	json_set_str(names, "deployments/controller", kube_meta_str(deployment, "name"));
 	json_set_str(names, "deployments/webhook-server", webhooks);
-	json_set_str(names, "daemonsets/speaker", env_value(container, "METALLB_DAEMONSET"));
+	json_set_str(names, "daemonsets/speaker", kube_meta_str(daemonset, "name"));
 	json_set_str(names, "secrets/memberlist", secret);
 	json_set_str(names, "secrets/memberlist-keys", keys);
 	return names;

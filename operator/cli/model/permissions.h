@@ -9,10 +9,11 @@
 
 /*
  * Maps object names in config/rbac to the installed names, which Helm may change:
- * {"secrets/memberlist": "metallb-memberlist", ...}. Takes the operator's Deployment, and returns
- * NULL if that is NULL. The caller owns the result.
+ * {"secrets/memberlist": "metallb-memberlist", ...}. Takes the operator's Deployment and the
+ * speaker DaemonSet, and returns NULL if the Deployment is NULL. The caller owns the result.
  */
-struct json_object *permissions_name_map(struct json_object *deployment);
+struct json_object *permissions_name_map(struct json_object *deployment,
+					 struct json_object *daemonset);
 /*
  * Expands RBAC manifests into [{account, verb, group, resource, subresource, name, namespace}],
  * owned by the caller. An empty namespace means cluster-wide. `names` comes from

@@ -61,6 +61,11 @@ const char *workload_arg(json_object *o, const char *name)
 	return "";
 }
 
+bool facts_operator_manages_speakers(const struct facts *f)
+{
+	return strcmp(facts_workload_arg(f, FACT_DEPLOYMENTS, "manage-speakers"), "false") != 0;
+}
+
 const char *facts_lb_class(const struct facts *f)
 {
 	json_for_each (f->results[FACT_METALLBS].value, item) {

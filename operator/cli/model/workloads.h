@@ -47,5 +47,7 @@ const char *workload_create_failure(const struct facts *f, json_object *workload
 
 /* Returns the containers of a Deployment or DaemonSet, or NULL. */
 json_object *workload_containers(json_object *workload);
+/* Returns false if the operator runs with --manage-speakers=false, as it does with Helm. */
+bool facts_operator_manages_speakers(const struct facts *f);
 
 #endif

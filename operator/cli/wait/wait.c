@@ -1,6 +1,6 @@
 /*
  * `kubectl metallb wait`: waits until every speaker is up to date and ready, and prints what the
- * rollout is waiting for. The Helm chart runs it after each install, upgrade and rollback.
+ * rollout is waiting for.
  */
 #include <stdio.h>
 #include <string.h>
@@ -31,7 +31,7 @@ static bool add_create_failure(struct api_session *c, const char *ns, const char
 	return true;
 }
 
-/* Appends the messages of the true conditions of the MetalLB resource. */
+/* Appends the messages of the true conditions of the MetalLB resource, if there is one. */
 static bool add_conditions(struct api_session *c, const char *ns, struct buf *out)
 {
 	static const struct kube_list_options named = {.field_selector =
@@ -41,10 +41,6 @@ static bool add_conditions(struct api_session *c, const char *ns, struct buf *ou
 	if (!api_session_list(c, &kube_metallbs, ns, &named))
 		return false;
 	list = json_at(json_item(c->body, 0), "status", "conditions");
-	if (!json_object_is_type(list, json_type_array)) {
-		buf_add_str(out, "; MetalLB " RENDER_NAME " is missing or has no status");
-		return true;
-	}
 	json_for_each (list, condition) {
 		if (json_is(condition, "status", "True"))
 			buf_printf(out, "; %s", kube_json_str(condition, "message"));
@@ -53,34 +49,25 @@ static bool add_conditions(struct api_session *c, const char *ns, struct buf *ou
 }
 
 /*
- * Reads into `r` the progress of rolling out the Helm chart's current settings to the speakers. If
+ * Reads into `r` the progress of the speaker rollout. If
  * the rollout is incomplete, appends what it is waiting for to `state`. Returns false if an API
  * request fails.
  */
 static bool poll_rollout(struct api_session *c, const char *ns, struct rollout *r,
 			 struct buf *state)
 {
-	static const struct kube_list_options chart = {.field_selector =
-							       "metadata.name=" RENDER_CHART};
 	static const struct kube_list_options speakers = {.label_selector = RENDER_SELECTOR};
-
-	if (!api_session_list(c, &kube_configmaps, ns, &chart))
-		return false;
-	_cleanup_free_ char *wanted =
-		xstrdup(render_annotation(json_item(c->body, 0), RENDER_CHART_CHECKSUM));
 
 	if (!api_session_list(c, &kube_daemonsets, ns, &speakers))
 		return false;
 	struct json_object *live = json_item(c->body, 0);
 	_cleanup_free_ char *uid = xstrdup(kube_meta_str(live, "uid"));
 
-	rollout_read(strcmp(render_annotation(live, RENDER_CHART_CHECKSUM), wanted) == 0 ? live
-											 : NULL,
-		     r);
+	rollout_read(live, r);
 	if (rollout_is_done(r))
 		return true;
 	buf_add_str(state, r->exists ? "waiting for the speakers"
-				     : "waiting for the operator to apply the DaemonSet");
+				     : "waiting for the DaemonSet to be created");
 	return add_conditions(c, ns, state) &&
 	       (!r->exists || add_create_failure(c, ns, uid, state));
 }

@@ -174,6 +174,28 @@ static void check_immutable(struct json_object *request, enum api_kind kind, str
 			   review_str(meta, "namespace"), review_str(meta, "name"), name);
 }
 
+static bool same_member(struct json_object *a, struct json_object *b, const char *name)
+{
+	return json_object_equal(review_get(a, name, json_type_object),
+				 review_get(b, name, json_type_object));
+}
+
+/* Reports whether the request is an update that changes neither spec nor labels. */
+static bool keeps_configuration(struct json_object *request)
+{
+	struct json_object *object = review_get(request, "object", json_type_object);
+	struct json_object *old = review_get(request, "oldObject", json_type_object);
+
+	return object && old && same_member(object, old, "spec") &&
+	       same_member(review_get(object, "metadata", json_type_object),
+			   review_get(old, "metadata", json_type_object), "labels");
+}
+
+static bool is_dry_run(struct json_object *request)
+{
+	return json_object_get_boolean(review_get(request, "dryRun", json_type_boolean));
+}
+
 static void evaluate(const struct admit_snapshot *s, enum api_kind kind,
 		     struct json_object *request, struct admit_result *v)
 {
@@ -189,6 +211,8 @@ static void evaluate(const struct admit_snapshot *s, enum api_kind kind,
 		admit_deny(v, 400, "request.operation: \"%.20s\" is not supported", operation);
 		return;
 	}
+	if (op == ADMIT_UPDATE && keeps_configuration(request))
+		return; /* Finalizers must be removable even from an invalid object. */
 	if (op != ADMIT_DELETE && !(object = decode(request, "object", kind, v)))
 		return;
 	if (op == ADMIT_UPDATE || op == ADMIT_DELETE) {
@@ -222,28 +246,6 @@ static void format_result(const struct admit_result *v, struct buf *out)
 		buf_add_json_str(out, v->warnings[i], strlen(v->warnings[i]));
 	}
 	buf_add_str(out, v->n_warnings ? "]}}" : "}}");
-}
-
-static bool same_member(struct json_object *a, struct json_object *b, const char *name)
-{
-	return json_object_equal(review_get(a, name, json_type_object),
-				 review_get(b, name, json_type_object));
-}
-
-/*
- * Returns whether the request would change the configuration: false for a dry run, and for an
- * update that changes neither spec nor labels.
- */
-static bool changes(struct json_object *request)
-{
-	struct json_object *object = review_get(request, "object", json_type_object);
-	struct json_object *old = review_get(request, "oldObject", json_type_object);
-
-	if (json_object_get_boolean(review_get(request, "dryRun", json_type_boolean)))
-		return false;
-	return !object || !old || !same_member(object, old, "spec") ||
-	       !same_member(review_get(object, "metadata", json_type_object),
-			    review_get(old, "metadata", json_type_object), "labels");
 }
 
 /* Denies an oversized request, parsing only the envelope and not the objects. */
@@ -301,7 +303,7 @@ int admit_review(const struct admit_snapshot *s, enum api_kind kind, const char 
 	*outcome = (struct admit_outcome){
 		.allowed = v.allowed,
 		.conflict_only = !v.allowed && v.conflict_only,
-		.changes = v.allowed && changes(r.request),
+		.changes = v.allowed && !is_dry_run(r.request) && !keeps_configuration(r.request),
 	};
 	admit_result_fini(&v);
 	review_fini(&r);

@@ -120,7 +120,7 @@ void admit_check_bfd_use(const struct admit_snapshot *s, const struct bfdprofile
 	for (size_t i = 0; i < s->objs.n_peers; i++) {
 		const struct bgppeer *p = s->objs.peers[i];
 
-		if (strcmp(p->bfd_profile, old->obj.meta.name) != 0)
+		if (p->obj.meta.deleting || strcmp(p->bfd_profile, old->obj.meta.name) != 0)
 			continue;
 		if (n++ < ADMIT_NAMES_MAX)
 			buf_printf(&names, "%s%s", n > 1 ? ", " : "", p->obj.meta.name);

@@ -1,0 +1,38 @@
+{{- /* The speaker's flag for each key of speaker.settings. */ -}}
+{{- define "metallb.settingFlags" -}}
+bgpGracefulShutdownTime: bgp-graceful-shutdown-time
+bgpListenPort: bgp-listen-port
+ignoreExcludeLB: ignore-exclude-lb
+l2GracefulRestartTime: l2-graceful-restart-time
+heartbeatPort: heartbeat-port
+heartbeatTimeout: heartbeat-timeout
+memberlistWAN: ml-wan-config
+{{- end }}
+
+{{- /* The values of those flags, as a YAML map. speaker.settings overrides the equivalent values of MetalLB's chart. */ -}}
+{{- define "metallb.settings" -}}
+{{- $s := .Values.speaker }}
+{{- $gossip := int $s.memberlist.mlBindPort }}
+{{- $flags := dict "heartbeat-port" (eq $gossip 7947 | ternary "7949" "7947") }}
+{{- if $s.ignoreExcludeLB }}{{ $_ := set $flags "ignore-exclude-lb" "true" }}{{ end }}
+{{- if $s.wanConfig }}{{ $_ := set $flags "ml-wan-config" "true" }}{{ end }}
+{{- range $key, $flag := include "metallb.settingFlags" . | fromYaml }}
+{{- $value := index $s.settings $key }}
+{{- if not (kindIs "invalid" $value) }}{{ $_ := set $flags $flag (toString $value) }}{{ end }}
+{{- end }}
+{{- if eq (int (index $flags "heartbeat-port")) $gossip }}
+{{- fail (printf "speaker.settings.heartbeatPort and speaker.memberlist.mlBindPort are both %d; use different ports" $gossip) }}
+{{- end }}
+{{- toYaml $flags }}
+{{- end }}
+
+{{- /* The patterns of the interfaces to exclude from layer 2, as a YAML list. */ -}}
+{{- define "metallb.excludedInterfaces" -}}
+{{- if .Values.speaker.settings.excludeInterfaces }}
+{{- toJson .Values.speaker.settings.excludeInterfaces }}
+{{- else if .Values.speaker.excludeInterfaces.enabled -}}
+["^docker.*", "^cbr.*", "^dummy.*", "^virbr.*", "^lxcbr.*", "^veth.*", "^lo$", "^cali.*", "^tunl.*", "^flannel.*", "^kube-ipvs.*", "^cni.*", "^nodelocaldns.*", "^lxc.*"]
+{{- else -}}
+["^$"]
+{{- end }}
+{{- end }}

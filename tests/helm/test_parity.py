@@ -1,0 +1,137 @@
+"""The chart with default values installs the same workloads and RBAC permissions as the manifests."""
+
+import fnmatch
+import itertools
+import re
+
+import pytest
+import yaml
+
+from tests.helm.chart import CHART, ROOT, by_name, container, kustomized, objects, render, requires_helm
+
+pytestmark = requires_helm()
+
+# Names in the manifests -> names in the release "metallb".
+NAMES = {"controller": "metallb-controller", "webhook-server": "metallb-webhook-server", "speaker": "metallb-speaker",
+         "node-speaker": "metallb-speaker", "memberlist": "metallb-memberlist", "memberlist-keys": "metallb-memberlist-keys"}
+MAIN = "spec.template.spec.containers.*"
+# Intended differences, besides those names: (object pattern, field path pattern, reason).
+DIFFERENCES = [
+    ("*", "metadata.labels.app.kubernetes.io/*", "Helm's labels"),
+    ("*", "metadata.labels.helm.sh/chart", "Helm's labels"),
+    ("CustomResourceDefinition *", "metadata.labels.app", "Helm's labels"),
+    ("CustomResourceDefinition *", "metadata.annotations.helm.sh/resource-policy", "pools outlive the chart"),
+    ("D*", "spec.selector.matchLabels.*", "MetalLB's chart has this selector, which cannot change"),
+    ("D*", "spec.template.metadata.labels.app.kubernetes.io/*", "the selector's labels"),
+    ("D*", "spec.template.metadata.annotations.prometheus.io/*", "prometheus.scrapeAnnotations is false"),
+    ("D*", f"{MAIN}.image", "the chart's version"),
+    ("D*", f"{MAIN}.args.--health-probe-port", "an explicit default"),
+    ("D*", f"{MAIN}.*Probe.successThreshold", "an explicit default"),
+    ("D*", f"{MAIN}.env.METALLB_BGP_TYPE.*", "MetalLB's chart defaults to FRR"),
+    ("Deployment controller", f"{MAIN}.args.--manage-speakers", "Helm owns the DaemonSet"),
+    ("Deployment controller", f"{MAIN}.args.--webhook-*", "explicit defaults, and an owner that is part of the release"),
+    ("Deployment controller", f"{MAIN}.args.--conversion-webhook", "it would outlive the release"),
+    ("DaemonSet speaker", "metadata.annotations.metallb.io/version", "set by the operator"),
+    ("DaemonSet speaker", "spec.template.metadata.annotations.metallb.io/exclude-interfaces", "set by the operator"),
+    ("DaemonSet speaker", "spec.template.spec.serviceAccountName", "set by the operator"),
+    ("DaemonSet speaker", f"{MAIN}.args.*", "set by the operator"),
+    ("DaemonSet speaker", f"{MAIN}.env.METALLB_ML_BIND_PORT.*", "set by the operator"),
+    ("DaemonSet speaker", f"{MAIN}.env.METALLB_DAEMONSET.*", "not the default name"),
+    ("DaemonSet speaker", f"{MAIN}.env.METALLB_ML_LABELS.value", "the labels of MetalLB's chart"),
+    ("DaemonSet speaker", "spec.template.spec.volumes.memberlist.*.0.secret.optional", "may start before the operator"),
+]
+
+
+@pytest.fixture(scope="module")
+def chart():
+    return render()
+
+
+def leaves(value, path=""):
+    """Yields (dotted path, value). Named list entries and flags are keyed by name, other entries by index."""
+    if isinstance(value, dict):
+        items = value.items()
+    elif isinstance(value, list) and path.endswith(".args."):
+        items = (arg.split("=", 1) for arg in value)
+    elif isinstance(value, list):
+        items = ((item["name"] if isinstance(item, dict) and "name" in item else i, item) for i, item in enumerate(value))
+    else:
+        yield path.rstrip("."), value
+        return
+    for key, item in items:
+        yield from leaves(item, f"{path}{key}.")
+
+
+def installed_by_the_manifests():
+    """Yields the objects of config/default, and those that its operator creates."""
+    yield from kustomized("default")
+    for name in ("speaker", "exclude_l2", "network_policy"):
+        obj = yaml.safe_load((ROOT / f"operator/install/manifests/{name}.yaml").read_text())
+        obj["metadata"]["namespace"] = "metallb-system"
+        yield obj
+
+
+def test_objects(chart):
+    remaining, used = {key: obj for key, obj in chart.items() if "Role" not in key[0]}, set()
+    for obj in installed_by_the_manifests():
+        kind, name = obj["kind"], obj["metadata"]["name"]
+        if kind == "Namespace" or "Role" in kind:
+            continue
+        ours, theirs = dict(leaves(obj)), dict(leaves(remaining.pop((kind, name), None) or remaining.pop((kind, NAMES[name]))))
+        for path in {*ours, *theirs}:
+            if path in ours and path in theirs and theirs[path] in (ours[path], NAMES.get(ours[path], ours[path])):
+                continue
+            intended = [d for d in DIFFERENCES if fnmatch.fnmatch(f"{kind} {name}", d[0]) and fnmatch.fnmatch(path, d[1])]
+            assert intended, f"{kind} {name}: {path} is {ours.get(path)} in the manifests, {theirs.get(path)} in the chart"
+            used.update(intended)
+    assert set(remaining) == {("ValidatingWebhookConfiguration", "metallb-webhook-configuration")}
+    assert used == set(DIFFERENCES), "DIFFERENCES has obsolete entries"
+
+
+def permissions(found):
+    """Returns {(ServiceAccount, namespace, group, resource, name, verb)}, with the names of the release."""
+    granted = set()
+    for (kind, _), binding in found.items():
+        for subject in binding.get("subjects", []) if kind.endswith("RoleBinding") else []:
+            for rule in found[binding["roleRef"]["kind"], binding["roleRef"]["name"]]["rules"]:
+                names = [NAMES.get(name, name) for name in rule.get("resourceNames", ["*"])]
+                granted |= set(itertools.product(
+                    [NAMES.get(subject["name"], subject["name"])], [binding["metadata"].get("namespace")],
+                    rule.get("apiGroups", [""]), rule.get("resources") or rule["nonResourceURLs"], names, rule["verbs"]))
+    return granted
+
+
+def test_permissions(chart):
+    files = [path for path in (ROOT / "config/rbac").glob("*.yaml") if path.stem not in ("kustomization", "speaker_management")]
+    manifests = by_name([obj for path in files for obj in objects(path.read_text())])
+    webhook_owner = ("metallb-controller", None, "rbac.authorization.k8s.io", "clusterroles", "metallb:controller", "get")
+    assert permissions(chart) == permissions(manifests) | {webhook_owner}
+    external = render({"frrk8s": {"external": True, "namespace": "frr"}, "crds": {"enabled": False}})
+    assert external["ClusterRole", "metallb:speaker-frr-k8s"]["rules"] == manifests["ClusterRole", "metallb-system:speaker-frr-k8s"]["rules"]
+    assert {(entry[0], entry[3]) for entry in permissions(external) - permissions(chart)} == {("metallb-speaker", "frrconfigurations")}
+
+
+def test_no_service_account_can_write_workloads_or_rbac(chart):
+    writes = {(group, resource) for _, _, group, resource, _, verb in permissions(chart) if verb not in ("get", "list", "watch")}
+    assert ("", "services/status") in writes
+    assert not [(group, resource) for group, resource in writes if group in ("*", "apps", "batch", "rbac.authorization.k8s.io")
+                or resource.partition("/")[0] in ("*", "pods", "serviceaccounts", "replicationcontrollers")]
+
+
+def test_metrics_reader():
+    monitored = render({"prometheus": {"podMonitor": {"enabled": True}}, "crds": {"enabled": False}})
+    for key, obj in by_name(objects((ROOT / "config/monitoring/reader.yaml").read_text())).items():
+        assert dict(leaves(obj)).items() <= dict(leaves(monitored[key])).items()
+
+
+def test_every_speaker_setting_is_a_value():
+    header = (ROOT / "include/metallb/speaker_settings.h").read_text().partition("#define SPEAKER_SETTINGS_OF_CONFIG")[2]
+    flags = dict(re.findall(r'X\(\w+, "(\w+)", "([\w-]+)"', header))
+    args = container(render({"speaker": {"settings": dict.fromkeys(flags, 4321)}, "crds": {"enabled": False}}), "speaker")["args"]
+    assert {arg for arg in args if "4321" in arg} == {f"--{flag}=4321" for flag in flags.values()} != set()
+
+
+def test_version():
+    version = re.search(r"^project\(.* VERSION ([0-9.]+)", (ROOT / "CMakeLists.txt").read_text(), re.MULTILINE)[1]
+    metadata = yaml.safe_load((CHART / "Chart.yaml").read_text())
+    assert (metadata["version"], metadata["appVersion"]) == (version, version)
