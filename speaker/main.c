@@ -21,9 +21,6 @@
 #include "speaker/status/print_status.h"
 #include "speaker/status/servers.h"
 
-#define SHUTDOWN_TIMEOUT_S 1.5 /* MetalLB's manifests set a termination grace period of 2 s. */
-#define DRAIN_TIMEOUT_S    25. /* Our manifests set a termination grace period of 30 s. */
-
 struct process {
 	struct ev_loop *loop;
 	struct options opt;
@@ -34,7 +31,6 @@ struct process {
 	struct servers *servers;
 	ev_signal term, interrupt;
 	ev_timer shutdown_poll;
-	ev_tstamp shutdown_started;
 };
 
 static bool client_start(struct process *p, struct err *err)
@@ -67,15 +63,13 @@ static void components_stop(struct process *p)
 	exclude_free(p->exclude);
 }
 
-/* Exits when the handover to peers completes or times out. A BGP drain has a longer timeout. */
+/* Exits when the handover to peers completes or times out. */
 static void on_shutdown_poll(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	struct process *p = w->data;
 
-	double max = speaker_is_draining(p->speaker) ? DRAIN_TIMEOUT_S : SHUTDOWN_TIMEOUT_S;
-
 	(void)revents;
-	if (speaker_can_exit(p->speaker) || ev_now(loop) - p->shutdown_started > max)
+	if (speaker_can_exit(p->speaker))
 		ev_break(loop, EVBREAK_ALL);
 }
 
@@ -90,7 +84,6 @@ static void on_signal(struct ev_loop *loop, ev_signal *w, int revents)
 		return;
 	}
 	speaker_shutdown(p->speaker);
-	p->shutdown_started = ev_now(loop);
 	ev_timer_start(loop, &p->shutdown_poll);
 }
 

@@ -122,6 +122,26 @@ static void state_write(struct speaker *s)
 		writer_enqueue(s->state_writer, s->state_name);
 }
 
+static void flush(struct speaker *s);
+
+static void on_own_pod(void *user, const struct kube_result *result)
+{
+	struct speaker *s = user;
+
+	if (!result->ok && result->status != 404)
+		log_warn("failed to read the speaker's pod", "error", result->message, NULL);
+	plan_recv_pod(s->plan, result, clock_now());
+	flush(s);
+}
+
+/* Called only during termination. The client cancels pending requests when the process exits. */
+static void own_pod_read(struct speaker *s)
+{
+	struct kube_ref pod = {&kube_pods, s->opt->ns, s->opt->pod_name, NULL};
+
+	kube_client_get(s->client, &pod, on_own_pod, s);
+}
+
 static void changes_apply(struct speaker *s)
 {
 	unsigned changes = plan_take_changes(s->plan);
@@ -146,6 +166,8 @@ static void changes_apply(struct speaker *s)
 		cache_watch_relist(s->watch, API_NODE);
 	if (changes & PLAN_RECONNECT)
 		cache_watch_retry(s->watch);
+	if (changes & PLAN_READ_POD)
+		own_pod_read(s);
 	if (changes & PLAN_LABELS)
 		cache_watch_set_label_keys(s->watch, plan_label_keys(s->plan));
 	if (plan_needs_handover_note(s->plan))
@@ -373,22 +395,11 @@ bool speaker_is_ready(struct speaker *s)
 	return ready;
 }
 
-bool speaker_is_draining(const struct speaker *s)
-{
-	return plan_is_draining(s->plan);
-}
-
 void speaker_shutdown(struct speaker *s)
 {
 	struct buf note = {0};
 
 	plan_shutdown(s->plan, clock_now());
-	/*
-	 * Reconnect the pod watch. A stalled watch would hide the deletion of this pod and make an
-	 * upgrade look like a node shutdown.
-	 */
-	if (plan_awaits_pod_deletion(s->plan))
-		cache_watch_reconnect(s->watch, API_POD);
 	sessions_format_handover_note(plan_sessions(s->plan), clock_wall(), &note);
 	handover_write(s->handover, buf_str(&note));
 	buf_fini(&note);
@@ -397,7 +408,8 @@ void speaker_shutdown(struct speaker *s)
 
 bool speaker_can_exit(const struct speaker *s)
 {
-	return plan_can_exit(s->plan) && !handover_is_writing(s->handover);
+	return clock_now() >= plan_exit_deadline(s->plan) ||
+	       (plan_can_exit(s->plan) && !handover_is_writing(s->handover));
 }
 
 void speaker_report(const struct speaker *s, struct buf *out)

@@ -20,10 +20,8 @@ bool speaker_new(struct ev_loop *loop, struct kube_client *client, const struct 
 struct speaker *speaker_free(struct speaker *s);
 /* Starts a graceful shutdown. The node keeps announcing during the handover. */
 void speaker_shutdown(struct speaker *s);
-/* Reports whether the handover is complete, so that the process can exit. */
+/* Reports whether the handover is complete or has timed out, so that the process can exit. */
 bool speaker_can_exit(const struct speaker *s);
-/* Reports whether a graceful withdrawal of BGP routes is in progress. */
-bool speaker_is_draining(const struct speaker *s);
 /* Reports whether the initial announcements have been applied. Once true, it stays true. */
 bool speaker_is_ready(struct speaker *s);
 /* Appends the JSON response for /status to `out`. */

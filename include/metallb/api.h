@@ -350,8 +350,9 @@ struct pod {
 	struct api_object obj;
 	const char *node_name, *pod_ip, *phase;
 	struct strs pod_ips;
-	bool heartbeats; /* The pod is a speaker that sends heartbeats. */
-	bool ready;      /* condition Ready is True */
+	int64_t termination_grace_s; /* spec.terminationGracePeriodSeconds */
+	bool heartbeats;             /* The pod is a speaker that sends heartbeats. */
+	bool ready;                  /* condition Ready is True */
 };
 
 struct secret {

@@ -296,6 +296,8 @@ static bool pod_containers(struct decoder *d, json_object *value, void *base)
 
 static const struct field pod_spec_fields[] = {
 	{"nodeName", FT_STRING, 0, offsetof(struct pod, node_name)},
+	{"terminationGracePeriodSeconds", FT_INT, FF_INT64,
+	 offsetof(struct pod, termination_grace_s)},
 	{"containers", FT_CUSTOM, .decode = pod_containers},
 };
 static const struct shape pod_spec = SHAPE(pod_spec_fields, struct pod);

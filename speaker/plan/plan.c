@@ -33,8 +33,6 @@
 #define BGP_CONVERGE_TIMEOUT (10 * USEC_PER_SEC)
 #define FAILOVER_MAX         (5 * USEC_PER_SEC)
 #define RETRY_INTERVAL       (20 * USEC_PER_MSEC)
-/* How long to wait after SIGTERM for the watch event that shows this pod's deletion. */
-#define POD_DELETION_TIMEOUT (500 * USEC_PER_MSEC)
 #define PASSWORDS_TIMEOUT    (1 * USEC_PER_SEC)
 /* How long to wait at startup for the ServiceL2Status list, which names the previous VIP owners. */
 #define STATUSES_TIMEOUT (3 * USEC_PER_SEC)
@@ -71,9 +69,8 @@ struct plan {
 		labels_deadline;    /* when to stop waiting for Node labels; 0 if not waiting */
 	usec_t passwords_deadline;  /* when to stop waiting for BGP passwords; 0 if not waiting */
 	usec_t failure_detected_at; /* See plan_take_failover(). */
-	usec_t deletion_deadline;   /* when to stop waiting for the pod's deletion */
-	bool stopping, peers_notified; /* Shutdown was requested; peers were notified. */
-	enum termination termination;
+	struct termination termination;
+	bool peers_notified; /* of the termination */
 	unsigned changes;
 	struct label_keys label_keys;
 	uint64_t updates;
@@ -221,10 +218,10 @@ static void view_rebuild(struct plan *p)
 	announce_view_free(old);
 	node_ips_set(p, &objects);
 	sessions_set_mode(p->sessions,
-			  p->termination == TERMINATION_SHUTDOWN ? SESSIONS_SHUTDOWN
-			  : p->withdraw                          ? SESSIONS_CLOSE
-			  : announce_view_is_excluded(view)      ? SESSIONS_WITHDRAW
-								 : SESSIONS_ANNOUNCE,
+			  p->termination.cause == TERMINATION_SHUTDOWN ? SESSIONS_SHUTDOWN
+			  : p->withdraw                                ? SESSIONS_CLOSE
+			  : announce_view_is_excluded(view)            ? SESSIONS_WITHDRAW
+								       : SESSIONS_ANNOUNCE,
 			  p->now);
 }
 
@@ -355,18 +352,20 @@ static bool can_restart_gracefully(const struct plan *p)
  */
 static void shutdown_step(struct plan *p)
 {
-	if (!p->stopping || p->termination != TERMINATION_UNKNOWN)
+	if (!p->termination.begun)
 		return;
 	/* No speaker will replace this one, so routers must not retain its routes. */
-	if (p->daemonset_deleted && !p->withdraw) {
+	if (p->daemonset_deleted && !p->withdraw && p->termination.cause != TERMINATION_SHUTDOWN) {
 		set_withdraw(p, "the DaemonSet was deleted");
 		sessions_set_mode(p->sessions, SESSIONS_CLOSE, p->now);
 	}
+	if (termination_tick(&p->termination, &p->ctx, p->now))
+		p->changes |= PLAN_READ_POD;
+	enum termination_cause cause = p->termination.cause;
 	bool can_restart = can_restart_gracefully(p);
 
-	p->termination = termination_classify(&p->ctx, p->now >= p->deletion_deadline);
-	if (!p->peers_notified && (p->termination != TERMINATION_UNKNOWN || !can_restart)) {
-		bool restarting = can_restart && p->termination == TERMINATION_RESTART;
+	if (!p->peers_notified && (cause != TERMINATION_UNKNOWN || !can_restart)) {
+		bool restarting = can_restart && cause == TERMINATION_RESTART;
 
 		p->peers_notified = true;
 		if (restarting)
@@ -375,7 +374,7 @@ static void shutdown_step(struct plan *p)
 		node_health_publish(&p->nodes, p->now);
 		members_leave(p->ctx.members, p->now);
 	}
-	if (p->termination == TERMINATION_SHUTDOWN)
+	if (cause == TERMINATION_SHUTDOWN)
 		sessions_set_mode(p->sessions, SESSIONS_SHUTDOWN, p->now);
 }
 
@@ -430,7 +429,7 @@ usec_t plan_deadline(const struct plan *p)
 		node_detail_deadline(&p->detail),
 		p->balance.due,
 		sessions_deadline(p->sessions),
-		plan_awaits_pod_deletion(p) ? p->deletion_deadline : USEC_NEVER,
+		termination_deadline(&p->termination),
 		p->view ? kube_queue_deadline(p->ctx.services) : USEC_NEVER,
 	};
 	usec_t first = USEC_NEVER;
@@ -627,14 +626,20 @@ struct members *plan_members(struct plan *p)
 void plan_shutdown(struct plan *p, usec_t now)
 {
 	p->now = now;
-	p->stopping = true;
-	p->deletion_deadline = now + POD_DELETION_TIMEOUT;
+	termination_begin(&p->termination, &p->ctx, now);
 	shutdown_step(p);
 }
 
-bool plan_awaits_pod_deletion(const struct plan *p)
+void plan_recv_pod(struct plan *p, const struct kube_result *result, usec_t now)
 {
-	return p->stopping && p->termination == TERMINATION_UNKNOWN;
+	p->now = now;
+	termination_recv_pod(&p->termination, &p->ctx, result, now);
+	shutdown_step(p);
+}
+
+usec_t plan_exit_deadline(const struct plan *p)
+{
+	return termination_exit_deadline(&p->termination, sessions_is_draining(p->sessions));
 }
 
 bool plan_can_exit(const struct plan *p)
@@ -645,7 +650,7 @@ bool plan_can_exit(const struct plan *p)
 	     p->nodes.phase == PHASE_SHUTDOWN && (vip = vips_next(p->ctx.vips, &pos));)
 		if (vip->state == VIP_OWNER || vip->state == VIP_RELEASING)
 			return false;
-	return p->termination != TERMINATION_UNKNOWN && members_has_left(p->ctx.members) &&
+	return p->termination.cause != TERMINATION_UNKNOWN && members_has_left(p->ctx.members) &&
 	       !sessions_is_draining(p->sessions);
 }
 
@@ -764,11 +769,6 @@ bool plan_is_ready(struct plan *p, usec_t now)
 	if (p->ctx.first_pass_done && !p->ready && !cache_awaits_passwords(p->ctx.cache))
 		p->ready = sessions_are_converged(p->sessions, now >= p->converge_deadline);
 	return p->ready;
-}
-
-bool plan_is_draining(const struct plan *p)
-{
-	return sessions_is_draining(p->sessions);
 }
 
 bool plan_wants_full_nodes(const struct plan *p)

@@ -105,8 +105,10 @@ usec_t plan_deadline(const struct plan *p);
 void plan_shutdown(struct plan *p, usec_t now);
 /* Reports whether peers have been notified and any VIP release or BGP drain is complete. */
 bool plan_can_exit(const struct plan *p);
-/* Reports whether the speaker is terminating but has not seen the deletion of its Pod yet. */
-bool plan_awaits_pod_deletion(const struct plan *p);
+/* Passes the result of a request that PLAN_READ_POD asked for. */
+void plan_recv_pod(struct plan *p, const struct kube_result *result, usec_t now);
+/* Returns when to exit even if plan_can_exit() is still false, or USEC_NEVER. */
+usec_t plan_exit_deadline(const struct plan *p);
 
 /* ---- outputs ---- */
 
@@ -122,6 +124,7 @@ enum plan_change {
 	PLAN_HEALTH = 64,     /* plan_health_report() or a node's state may have changed. */
 	PLAN_RECONNECT = 128, /* Watches that are backing off should retry now. */
 	PLAN_RECORDS = 256,   /* plan_records() changed. */
+	PLAN_READ_POD = 512,  /* GET this speaker's Pod and call plan_recv_pod(). */
 };
 /* Returns and clears the enum plan_change bits. */
 unsigned plan_take_changes(struct plan *p);
@@ -162,8 +165,6 @@ bool plan_is_ready(struct plan *p, usec_t now);
 bool plan_wants_full_nodes(const struct plan *p);
 /* Returns the keys of the labels that are needed from other Nodes (borrowed). */
 const struct strs *plan_label_keys(const struct plan *p);
-/* Reports whether a graceful withdrawal of BGP routes is in progress. */
-bool plan_is_draining(const struct plan *p);
 
 /* Returns the number of Nodes that were cached when the eligible nodes were last computed. */
 size_t plan_node_count(const struct plan *p);

@@ -1,21 +1,107 @@
 #include "speaker/plan/termination.h"
 
-/*
- * Reports whether this speaker's pod is being deleted. A force-deleted pod disappears immediately,
- * so a missing pod counts as deleted if its Node is still Ready.
- */
-static bool pod_is_deleted(const struct plan_context *p)
-{
-	const struct options *opt = p->opt;
-	const struct pod *pod = cache_find(p->cache, API_POD, opt->ns, opt->pod_name);
-	const struct node *node = cache_find(p->cache, API_NODE, NULL, opt->node_name);
+#include <string.h>
 
-	return pod ? pod->obj.meta.deleting : node && node->ready;
+/*
+ * The wait for the API server takes a third of the pod's termination grace period, within these
+ * limits. The period is 30 s in our manifests and 2 s in MetalLB's.
+ */
+#define WAIT_MIN (500 * USEC_PER_MSEC)
+#define WAIT_MAX (10 * USEC_PER_SEC)
+/* Repeating the request gets past an error or a stalled connection. */
+#define READ_INTERVAL    (500 * USEC_PER_MSEC)
+#define HANDOVER_TIMEOUT (1 * USEC_PER_SEC)     /* from the decision */
+#define EXIT_TIMEOUT     (1500 * USEC_PER_MSEC) /* from the signal, if that ends later */
+#define DRAIN_TIMEOUT    (25 * USEC_PER_SEC)    /* from the signal */
+
+static const struct pod *own_pod(const struct plan_context *p)
+{
+	return cache_find(p->cache, API_POD, p->opt->ns, p->opt->pod_name);
 }
 
-enum termination termination_classify(const struct plan_context *p, bool timed_out)
+static usec_t wait_time(const struct pod *pod)
 {
-	if (pod_is_deleted(p))
-		return TERMINATION_RESTART;
-	return timed_out ? TERMINATION_SHUTDOWN : TERMINATION_UNKNOWN;
+	if (!pod || pod->termination_grace_s <= 3 * WAIT_MIN / USEC_PER_SEC)
+		return WAIT_MIN;
+	if (pod->termination_grace_s >= 3 * WAIT_MAX / USEC_PER_SEC)
+		return WAIT_MAX;
+	return pod->termination_grace_s * USEC_PER_SEC / 3;
+}
+
+void termination_begin(struct termination *t, const struct plan_context *p, usec_t now)
+{
+	*t = (struct termination){.begun = true,
+				  .begun_at = now,
+				  .give_up_at = now + wait_time(own_pod(p)),
+				  .read_at = now};
+}
+
+static bool is_pending(const struct termination *t)
+{
+	return t->begun && t->cause == TERMINATION_UNKNOWN;
+}
+
+static void decide(struct termination *t, const struct plan_context *p,
+		   enum termination_cause cause, const char *reason, usec_t now)
+{
+	t->cause = cause;
+	t->decided_at = now;
+	outbox_log(p->outbox, LOG_INFO,
+		   cause == TERMINATION_SHUTDOWN ? "stopping for a node shutdown"
+						 : "stopping for a restart",
+		   "reason", reason, NULL);
+}
+
+bool termination_tick(struct termination *t, const struct plan_context *p, usec_t now)
+{
+	if (!is_pending(t))
+		return false;
+	const struct pod *pod = own_pod(p);
+	const struct node *node = cache_find(p->cache, API_NODE, NULL, p->opt->node_name);
+
+	/* A force-deleted pod disappears immediately. */
+	if (pod ? pod->obj.meta.deleting : node && node->ready)
+		decide(t, p, TERMINATION_RESTART, "the pod is being deleted", now);
+	/* The kubelet reports NotReady before it stops the pods for a graceful node shutdown. */
+	else if (now >= t->give_up_at && node && !node->ready)
+		decide(t, p, TERMINATION_SHUTDOWN, "the Node is not Ready", now);
+	else if (now >= t->give_up_at)
+		decide(t, p, TERMINATION_RESTART, "failed to read the pod", now);
+	if (!is_pending(t) || now < t->read_at)
+		return false;
+	t->read_at = now + READ_INTERVAL;
+	return *p->opt->pod_name;
+}
+
+void termination_recv_pod(struct termination *t, const struct plan_context *p,
+			  const struct kube_result *result, usec_t now)
+{
+	const char *uid = result->ok ? kube_meta_str(result->body, "uid") : "";
+
+	if (!is_pending(t) || (!*uid && result->status != 404))
+		return;
+	const struct pod *pod = own_pod(p);
+
+	if (!*uid || *kube_meta_str(result->body, "deletionTimestamp") ||
+	    (pod && strcmp(uid, pod->obj.meta.uid) != 0))
+		decide(t, p, TERMINATION_RESTART, "the pod is being deleted", now);
+	else
+		decide(t, p, TERMINATION_SHUTDOWN, "the pod is not being deleted", now);
+}
+
+usec_t termination_deadline(const struct termination *t)
+{
+	if (!is_pending(t))
+		return USEC_NEVER;
+	return t->read_at < t->give_up_at ? t->read_at : t->give_up_at;
+}
+
+usec_t termination_exit_deadline(const struct termination *t, bool draining)
+{
+	usec_t after_signal = t->begun_at + (draining ? DRAIN_TIMEOUT : EXIT_TIMEOUT);
+	usec_t after_decision = t->decided_at + HANDOVER_TIMEOUT;
+
+	if (t->cause == TERMINATION_UNKNOWN)
+		return USEC_NEVER;
+	return after_signal > after_decision ? after_signal : after_decision;
 }

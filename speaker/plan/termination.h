@@ -1,22 +1,46 @@
 /*
  * Determines whether a termination signal means a pod replacement or a node shutdown. No I/O.
+ *
+ * A shutdown moves VIPs and withdraws routes, which resets connections, so it needs positive
+ * evidence. Without any, the result is a restart; if the node does go down, its peers detect that.
  */
 #ifndef SPEAKER_PLAN_TERMINATION_H
 #define SPEAKER_PLAN_TERMINATION_H
 
+#include "metallb/kube_client.h"
 #include "speaker/plan/context.h"
 
-enum termination {
+enum termination_cause {
 	TERMINATION_UNKNOWN,
-	TERMINATION_RESTART, /* The pod is being deleted and will be replaced. */
+	TERMINATION_RESTART, /* The pod is being deleted, or nothing indicates a shutdown. */
 	TERMINATION_SHUTDOWN /* The pod is not being deleted, so the node is shutting down. */
 };
 
+/* Zero until termination_begin(). Times are monotonic. */
+struct termination {
+	bool begun;
+	enum termination_cause cause; /* Once known, the cause does not change. */
+	usec_t begun_at, decided_at;
+	usec_t give_up_at; /* when to stop waiting for the API server */
+	usec_t read_at;    /* when to read the pod again */
+};
+
+/* Starts the classification when the signal arrives. Call termination_tick() next. */
+void termination_begin(struct termination *t, const struct plan_context *p, usec_t now);
 /*
- * Returns TERMINATION_RESTART if this speaker's pod is being deleted. Otherwise returns
- * TERMINATION_SHUTDOWN if the wait for the deletion's watch event has `timed_out`, or else
- * TERMINATION_UNKNOWN.
+ * Evaluates the cache and the timers. Returns true if the caller must send a GET request for this
+ * speaker's pod. Earlier requests stay in flight, because the API server may only be slow.
  */
-enum termination termination_classify(const struct plan_context *p, bool timed_out);
+bool termination_tick(struct termination *t, const struct plan_context *p, usec_t now);
+/* Evaluates the result of such a request. Failures other than 404 Not Found are no evidence. */
+void termination_recv_pod(struct termination *t, const struct plan_context *p,
+			  const struct kube_result *result, usec_t now);
+/* Returns when to call termination_tick(), or USEC_NEVER. */
+usec_t termination_deadline(const struct termination *t);
+/*
+ * Returns when the process must exit even if the handover is incomplete, or USEC_NEVER while the
+ * cause is unknown. `draining` allows more time for a graceful withdrawal of BGP routes.
+ */
+usec_t termination_exit_deadline(const struct termination *t, bool draining);
 
 #endif

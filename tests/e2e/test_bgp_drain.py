@@ -10,7 +10,7 @@ import time
 import pytest
 
 from tests.cluster.traffic import Load
-from tests.e2e.lab import SYSTEM
+from tests.e2e.lab import SYSTEM, wait_installed
 from tests.e2e.test_bgp_speaker import (  # noqa: F401: `router` is used as a pytest fixture
     ESTABLISHED,
     POOL4,
@@ -133,6 +133,37 @@ def test_pod_is_replaced(lab, router, grace_s):  # noqa: F811
 
     lab.wait(reconnected, 30, "a new session")
     assert not closed_by_cease(frr, node)
+    wait_sessions(lab, frr)
+
+
+def test_termination_with_slow_api_server(lab, router):  # noqa: F811
+    """With a delay of 3 s, a pod replacement moves no VIP and withdraws no route, and a node shutdown still does both."""
+    frr, _, prefix = advertise_service(lab, router, enableGracefulRestart=True)
+    lab.pool("lan")
+    lab.l2(ipAddressPools=["lan"])
+    lab.backend("local")
+    lab.service("local", {"metallb.io/address-pool": "lan"})
+    (vip,) = lab.wait_addresses("local")
+    node = lab.wait_single_owner(vip)
+    before = frr.neighbor(node.plan.ip4)["connectionsEstablished"]
+    speakers = {"user_agent": "speaker"}
+    lab.cluster.faults.set({"match": {**speakers, "path": "/pods", "watch": True}, "delay": 3, "stall_after": 0},
+                           {"match": speakers, "delay": 3})  # fmt: skip
+    lab.api.delete("Pod", lab.speaker(node.name)["pod"], SYSTEM)
+
+    def reconnected():
+        assert len(hops(frr, prefix)) == 3
+        return frr.neighbor(node.plan.ip4).get("connectionsEstablished", 0) > before
+
+    lab.wait(reconnected, 60, "a new session")
+    assert not closed_by_cease(frr, node)
+    wait_installed(lab.cluster)
+    assert lab.wait_single_owner(vip) == node  # without preemption, a VIP that had moved would not return
+
+    lab.cluster.signal_container(lab.speaker(node.name), signal.SIGTERM)
+    lab.wait(lambda: closed_by_cease(frr, node), 9, "Cease")
+    lab.wait(lambda: lab.owner(vip) not in (None, node), 5, "a new owner")
+    lab.cluster.faults.clear()
     wait_sessions(lab, frr)
 
 

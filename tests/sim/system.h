@@ -70,8 +70,6 @@ struct speaker_sim {
 	struct plan *plan;
 	struct writer_fsm *status_writer;
 	usec_t keys_at; /* when the speaker next reads the mounted gossip keys */
-	/* When the speaker must exit after SIGTERM; 0 if the speaker is not terminating. */
-	usec_t exit_deadline;
 	usec_t due;
 	/*
 	 * The speaker watches full Node objects instead of rows in the API server's Table format.

@@ -16,7 +16,6 @@
 #define PORT               7946
 #define SIM_HEARTBEAT_PORT 7947
 /* Time limit for exiting after SIGTERM, as in speaker/main.c. */
-#define LEAVE_MAX (1500 * MS)
 /* Maximum event loop iterations without the clock advancing. */
 #define ITERATIONS_MAX 1000
 
@@ -306,6 +305,27 @@ static void requests_send(struct sim *s, unsigned i, struct speaker_sim *p)
 	}
 }
 
+static void own_pod_arrives(struct sim *s, struct event *e)
+{
+	struct host *n = &s->nodes[e->to];
+	_cleanup_free_ char *key = kube_key(n->opt.ns, n->opt.pod_name);
+	struct json_object *pod = api_get(s, API_POD, key);
+	struct kube_result result = {.ok = pod, .status = pod ? 200 : 404, .body = pod};
+
+	plan_recv_pod(n->speaker->plan, &result, s->now);
+}
+
+static void own_pod_read(struct sim *s, unsigned i)
+{
+	struct event *e;
+
+	if (s->nodes[i].api_unreachable)
+		return;
+	e = event_add(s, s->now + rand_between(s, MS, 20 * MS), own_pod_arrives);
+	e->to = i;
+	e->incarnation = s->nodes[i].incarnation;
+}
+
 static usec_t deadline(const struct speaker_sim *p)
 {
 	const usec_t times[] = {
@@ -317,7 +337,7 @@ static usec_t deadline(const struct speaker_sim *p)
 		bgp_router_deadline(&p->router),
 		writer_fsm_deadline(p->status_writer),
 		p->keys_at,
-		p->exit_deadline ? p->exit_deadline : USEC_NEVER,
+		plan_exit_deadline(p->plan),
 	};
 	usec_t first = USEC_NEVER;
 
@@ -373,8 +393,11 @@ void node_wake(struct sim *s, unsigned i)
 		label_watches_set(s, i, plan_label_keys(p->plan));
 	if (changes & PLAN_NODES)
 		api_relist_nodes(s, i);
+	if (changes & PLAN_READ_POD)
+		own_pod_read(s, i);
 	p->due = deadline(p);
-	if (s->nodes[i].terminating && (plan_can_exit(p->plan) || p->exit_deadline <= s->now))
+	if (s->nodes[i].terminating &&
+	    (plan_can_exit(p->plan) || plan_exit_deadline(p->plan) <= s->now))
 		node_crash(s, i);
 }
 
@@ -575,7 +598,6 @@ static void sigterm_arrives(struct sim *s, struct event *e)
 		return;
 	sim_log(s, "node%u: SIGTERM", i);
 	n->terminating = true;
-	n->speaker->exit_deadline = s->now + LEAVE_MAX;
 	plan_shutdown(n->speaker->plan, s->now);
 }
 

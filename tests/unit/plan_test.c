@@ -429,43 +429,128 @@ static void test_readiness_awaits_passwords(void **ctx)
 
 /* ---- shutdown ---- */
 
-#define POD_DELETED                                                                                \
-	"{'metadata':{'namespace':'" NS "','name':'speaker-1','uid':'u1',"                         \
-	"'deletionTimestamp':'2026-01-01T00:00:00Z'},'spec':{'nodeName':'node1'}}"
-#define NODE_READY                                                                                 \
-	"{'metadata':{'name':'node1'},'status':{'conditions':[{'type':'Ready','status':'True'}]}}"
+#define OWN_POD(uid, meta, grace)                                                                  \
+	"{'metadata':{'namespace':'" NS "','name':'speaker-1','uid':'" uid "'" meta "},"           \
+	"'spec':{'nodeName':'node1','terminationGracePeriodSeconds':" #grace "}}"
+#define POD_RUNNING OWN_POD("u1", "", 30)
+#define POD_DELETED OWN_POD("u1", ",'deletionTimestamp':'2026-01-01T00:00:00Z'", 30)
+#define OWN_NODE(ready)                                                                            \
+	"{'metadata':{'name':'node1'},'status':{'conditions':[{'type':'Ready','status':'" ready    \
+	"'}]}}"
 
-/* The Pod deletion may be observed with or after SIGTERM. */
-static void test_termination(void **ctx)
+/* Sends SIGTERM to a speaker whose cache holds `pod` and `node`. */
+static struct lab *lab_terminated(const char *pod, const char *node)
+{
+	struct lab *lab = lab_new();
+
+	put(lab, API_POD, pod);
+	put(lab, API_NODE, node);
+	run(lab, 100 * MS);
+	plan_shutdown(lab->plan, lab->now);
+	return lab;
+}
+
+static void pod_respond(struct lab *lab, int status, const char *body)
+{
+	struct kube_result result = {
+		.ok = status == 200, .status = status, .body = json_tokener_parse(body)};
+
+	plan_recv_pod(lab->plan, &result, lab->now);
+	json_object_put(result.body);
+}
+
+static void assert_undecided(struct lab *lab)
+{
+	assert_int_equal(sessions_get_mode(plan_sessions(lab->plan)), SESSIONS_ANNOUNCE);
+	assert_false(plan_can_exit(lab->plan));
+	assert_true(plan_exit_deadline(lab->plan) == USEC_NEVER);
+}
+
+static void assert_exits(struct lab *lab, enum sessions_mode mode)
+{
+	assert_true(plan_exit_deadline(lab->plan) != USEC_NEVER);
+	run(lab, S);
+	assert_int_equal(sessions_get_mode(plan_sessions(lab->plan)), mode);
+	assert_true(plan_can_exit(lab->plan));
+	lab_free(lab);
+}
+
+/* Errors and silence do not indicate a shutdown, unless the Node is not Ready. */
+static void test_termination_without_response(void **ctx)
 {
 	static const struct {
-		const char *pod; /* NULL if the Pod is already deleted */
-		usec_t delay;    /* time from SIGTERM until the speaker sees the Pod change */
+		const char *pod, *node;
+		usec_t wait;
 		enum sessions_mode mode;
 	} cases[] = {
-		{POD_DELETED, 0, SESSIONS_ANNOUNCE},
-		{POD_DELETED, 400 * MS, SESSIONS_ANNOUNCE},
-		{POD_DELETED, 600 * MS, SESSIONS_SHUTDOWN},
-		{NULL, 0, SESSIONS_ANNOUNCE},
-		{NULL, 400 * MS, SESSIONS_ANNOUNCE},
+		{POD_RUNNING, OWN_NODE("True"), 10 * S, SESSIONS_ANNOUNCE},
+		{OWN_POD("u1", "", 9223372036854775807), OWN_NODE("True"), 10 * S,
+		 SESSIONS_ANNOUNCE},
+		{OWN_POD("u1", "", 2), OWN_NODE("True"), 666 * MS, SESSIONS_ANNOUNCE},
+		{OWN_POD("u1", "", 0), OWN_NODE("True"), 500 * MS, SESSIONS_ANNOUNCE},
+		{OWN_POD("u1", "", 2), OWN_NODE("False"), 666 * MS, SESSIONS_SHUTDOWN},
 	};
 
 	(void)ctx;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		struct lab *lab = lab_new();
+		struct lab *lab = lab_terminated(cases[i].pod, cases[i].node);
+		usec_t exit_by = lab->now + cases[i].wait + S + 10 * MS;
 
-		put(lab, API_NODE, NODE_READY);
-		run(lab, 100 * MS);
-		plan_shutdown(lab->plan, lab->now);
-		run(lab, cases[i].delay);
-		if (cases[i].pod)
-			put(lab, API_POD, cases[i].pod);
-		else
+		pod_respond(lab, 0, "null");
+		pod_respond(lab, 403, "{}");
+		pod_respond(lab, 500, POD_RUNNING);
+		pod_respond(lab, 200, "{}");
+		run(lab, cases[i].wait - 10 * MS);
+		assert_undecided(lab);
+		run(lab, 20 * MS);
+		pod_respond(lab, 200, POD_RUNNING); /* too late to change the decision */
+		assert_in_range(plan_exit_deadline(lab->plan), exit_by - 10 * MS, exit_by);
+		assert_exits(lab, cases[i].mode);
+	}
+}
+
+/* The watch delivers nothing, and the API server takes 3 s to reply. */
+static void test_termination_with_slow_response(void **ctx)
+{
+	static const struct {
+		int status;
+		const char *body, *node;
+		enum sessions_mode mode;
+	} cases[] = {
+		{200, POD_DELETED, OWN_NODE("True"), SESSIONS_ANNOUNCE},
+		{200, POD_DELETED, OWN_NODE("False"), SESSIONS_ANNOUNCE},
+		{404, "{}", OWN_NODE("True"), SESSIONS_ANNOUNCE},
+		{200, OWN_POD("u2", "", 30), OWN_NODE("True"), SESSIONS_ANNOUNCE},
+		{200, POD_RUNNING, OWN_NODE("True"), SESSIONS_SHUTDOWN},
+	};
+
+	(void)ctx;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct lab *lab = lab_terminated(POD_RUNNING, cases[i].node);
+
+		assert_true(plan_take_changes(lab->plan) & PLAN_READ_POD);
+		run(lab, 3 * S);
+		assert_undecided(lab);
+		pod_respond(lab, cases[i].status, cases[i].body);
+		assert_exits(lab, cases[i].mode);
+	}
+}
+
+/* The watch shows the deletion before any response arrives. */
+static void test_termination_with_watch_event(void **ctx)
+{
+	(void)ctx;
+	assert_exits(lab_terminated(POD_DELETED, OWN_NODE("True")), SESSIONS_ANNOUNCE);
+	for (int force = 0; force < 2; force++) {
+		struct lab *lab = lab_terminated(POD_RUNNING, OWN_NODE("True"));
+
+		run(lab, 3 * S);
+		if (force)
 			cache_remove(lab->cache, API_POD, NS "/speaker-1");
-		run(lab, S);
-		assert_int_equal(sessions_get_mode(plan_sessions(lab->plan)), cases[i].mode);
-		assert_true(plan_can_exit(lab->plan));
-		lab_free(lab);
+		else
+			put(lab, API_POD, POD_DELETED);
+		run(lab, 100 * MS);
+		assert_exits(lab, SESSIONS_ANNOUNCE);
 	}
 }
 
@@ -872,8 +957,10 @@ int main(void)
 		cmocka_unit_test(test_sharers_without_a_common_node_do_not_spin),
 		cmocka_unit_test(test_reasons_are_complete),
 		cmocka_unit_test(test_readiness_awaits_passwords),
-		cmocka_unit_test(test_termination),
 		cmocka_unit_test(test_termination_without_successor),
+		cmocka_unit_test(test_termination_without_response),
+		cmocka_unit_test(test_termination_with_slow_response),
+		cmocka_unit_test(test_termination_with_watch_event),
 		cmocka_unit_test(test_weights),
 		cmocka_unit_test(test_reasons),
 		cmocka_unit_test(test_address_in_use),
