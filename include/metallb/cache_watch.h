@@ -16,8 +16,6 @@ struct cache_watch *cache_watch_free(struct cache_watch *w); /* Accepts and retu
 uint64_t cache_watch_position(const struct cache_watch *w, enum api_kind kind);
 /* Ends the backoff of all watches that are waiting to retry. */
 void cache_watch_retry(struct cache_watch *w);
-/* Calls kube_informer_reconnect() for the watches of one kind. */
-void cache_watch_reconnect(struct cache_watch *w, enum api_kind kind);
 /*
  * Switches the kind's as_table and no_metadata subscriptions between Table format, the default, and
  * full objects. Affects only future updates.

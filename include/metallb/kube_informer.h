@@ -81,12 +81,18 @@ struct kube_informer_spec {
 	bool allow_missing;                          /* do not warn about 403 or 404 */
 	uint32_t page_size;                          /* list page size; 0 means 500 */
 	void (*free_value)(void *value);
+	/*
+	 * Called with `before` ahead of on_change if etcd may have been restored, because an equal
+	 * metadata.generation then does not imply an equal spec. May be NULL.
+	 */
+	void (*forget_generation)(void *before);
 	struct kube_store *store; /* a borrowed store to fill; NULL creates one */
 	unsigned partition;       /* partition, 0 or 1, if two informers share the store */
 	/*
 	 * Called after each store update. `before` is NULL for an add and `after` is NULL for a
 	 * delete. `before` is freed afterward. An object that was recreated between two lists
-	 * appears as an update, and unchanged objects cause no call. May be NULL.
+	 * appears as an update, and unchanged objects cause no call, except in the first list after
+	 * a broken watch. May be NULL.
 	 */
 	void (*on_change)(void *user, const char *key, void *before, void *after);
 	/* Called once, after the on_change calls of the first complete list. May be NULL. */
@@ -117,8 +123,6 @@ void kube_informer_prefer(struct kube_informer *i, size_t source);
 void kube_informer_relist(struct kube_informer *i);
 /* Ends the backoff if the informer is waiting to retry. */
 void kube_informer_retry(struct kube_informer *i);
-/* Resumes the watch on a new connection. Must not be called from an informer callback. */
-void kube_informer_reconnect(struct kube_informer *i);
 /* Returns the resourceVersion up to which the informer has received changes, or 0 if unknown. */
 uint64_t kube_informer_position(const struct kube_informer *i);
 /* Returns the cached objects. The informer owns the store. */

@@ -186,7 +186,8 @@ class FakeApi:
 		request.cut()
 
 	def count(self, watch):
-		return sum(("watch" in query) == watch for _, _, _, query in self.requests)
+		"""Counts the watches or the lists. A version check, which asks for one item, is not a list."""
+		return sum(("watch" in query) == watch and query.get("limit") != "1" for _, _, _, query in self.requests)
 
 
 class Step:

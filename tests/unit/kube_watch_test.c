@@ -13,6 +13,7 @@
 
 #include <cmocka.h>
 
+#include "lib/kube/cache/continuity.h"
 #include "metallb/xalloc.h"
 
 #define SEC USEC_PER_SEC
@@ -22,7 +23,7 @@ struct fixture {
 	struct kube_watch *w;
 	/*
 	 * Callback trace: "+key" (added), "~key" (updated), "-key" (deleted), "synced", "[state]"
-	 * and "!problem".
+	 * and "!problem". "?" follows the key if the generation was forgotten.
 	 */
 	struct buf log;
 	usec_t now;
@@ -59,7 +60,11 @@ static void on_change(void *user, const char *key, void *before, void *after)
 	struct fixture *b = user;
 
 	assert_ptr_equal(kube_store_find(kube_watch_store(b->w), key), after);
-	buf_printf(&b->log, "%s%s ", !before ? "+" : after ? "~" : "-", key);
+	buf_printf(&b->log, "%s%s%s ",
+		   !before ? "+"
+		   : after ? "~"
+			   : "-",
+		   key, before && *(char *)before == '?' ? "?" : "");
 }
 
 static void on_synced(void *user)
@@ -81,6 +86,11 @@ static void on_problem(void *user, enum kube_watch_level level, const char *key,
 	assert_true(level <= KUBE_WATCH_WARN);
 }
 
+static void forget_generation(void *before)
+{
+	*(char *)before = '?';
+}
+
 static void fixture_init(struct fixture *b, const struct kube_source *sources, size_t n)
 {
 	struct kube_informer_spec spec = {
@@ -89,6 +99,7 @@ static void fixture_init(struct fixture *b, const struct kube_source *sources, s
 		.on_change = on_change,
 		.on_synced = on_synced,
 		.on_state = on_state,
+		.forget_generation = forget_generation,
 		.user = b,
 	};
 	struct kube_watch_hooks hooks = {.random = &middle, .on_log = on_problem, .user = b};
@@ -241,11 +252,11 @@ static void test_relist_preserves_cache(void **state)
 	advance(&b);
 	assert_request(&b, "limit=500");
 	assert_int_equal(kube_store_count(kube_watch_store(b.w)), 2);
-	respond(&b, 500, "");
+	respond(&b, 429, "");
 	assert_int_equal(kube_store_count(kube_watch_store(b.w)), 2);
 	advance(&b);
 	assert_request(&b, "limit=500");
-	assert_log(&b, "[list services: 500 Internal Error] ");
+	assert_log(&b, "[list services: 429 Too Many Requests] ");
 	respond(&b, 200,
 		LIST("30", OBJ("a", "3", "x") "," OBJ("b", "29", "bad") "," OBJ("n", "28", "x")));
 	assert_log(&b, "!d/b: spec.v: bad +d/n [ok] ");
@@ -660,6 +671,232 @@ static void test_selectors_and_namespace(void **state)
 	kube_watch_free(w);
 }
 
+/* ---- etcd restores ---- */
+
+/* Answers the watch request that resumes from resourceVersion 10. */
+static void resume(struct fixture *b)
+{
+	if (kube_watch_state(b->w) == KUBE_WATCH_WAIT)
+		advance(b);
+	assert_request(b, "resourceVersion=10&");
+	kube_watch_recv_head(b->w, b->now, 200, 0);
+	buf_clear(&b->log);
+}
+
+static void interrupt(struct fixture *b)
+{
+	kube_watch_recv_end(b->w, b->now, "reset");
+	resume(b);
+}
+
+static void assert_version_check(struct fixture *b)
+{
+	advance(b);
+	assert_int_equal(kube_watch_output(b->w, b->now, &b->path), KUBE_WATCH_PROBE);
+	assert_string_equal(b->path, "/api/v1/services?limit=1");
+}
+
+/* Sends a bookmark every second until the watch is canceled, for at most `max`. */
+static usec_t time_until_relist(struct fixture *b, usec_t max)
+{
+	for (usec_t start = b->now; b->now - start < max; b->now += SEC) {
+		feed_body(b, EVENT("BOOKMARK", "{" META("", "10") "}"));
+		kube_watch_tick(b->w, b->now);
+		enum kube_watch_action action = kube_watch_output(b->w, b->now, &b->path);
+
+		if (action == KUBE_WATCH_STOP) {
+			assert_request(b, "limit=500");
+			return b->now - start;
+		}
+		assert_int_equal(action, KUBE_WATCH_NONE);
+	}
+	return USEC_NEVER;
+}
+
+static void test_routine_timeouts_never_relist(void **state)
+{
+	struct fixture b;
+
+	(void)state;
+	fixture_start(&b);
+	for (int i = 0; i < 5; i++) {
+		assert_true(time_until_relist(&b, 360 * SEC) == USEC_NEVER);
+		kube_watch_recv_end(b.w, b.now, NULL);
+		resume(&b);
+		assert_true(kube_watch_deadline(b.w) == b.now + KUBE_WATCH_IDLE_TIME);
+	}
+	fixture_fini(&b);
+}
+
+/* The restored server accepts the watch, and has already passed its resourceVersion. */
+static void test_relist_after_gap(void **state)
+{
+	static const struct {
+		int seconds;       /* until the watch ends; its timeout is 360 */
+		const char *error; /* how the watch ends */
+		int status;        /* of the first attempt to resume; 0 is no response */
+		size_t replicas;
+		int relist_seconds;
+	} cases[] = {
+		{20, "reset", 0, 0, 0},         {360, NULL, 0, 0, 0},
+		{20, NULL, 503, 0, 0},          {20, "reset", 0, 5000, 250},
+		{20, "reset", 429, 0, 300},     {20, "reset", 200, 0, 300},
+		{360, "reset", 200, 0, 300},    {354, NULL, 200, 0, 300},
+		{366, NULL, 200, 0, 300}, /* This process was paused. */
+		{20, "reset", 200, 5000, 7800},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct fixture b;
+
+		fixture_start(&b);
+		kube_watch_set_replicas(b.w, cases[i].replicas);
+		b.now += cases[i].seconds * SEC;
+		kube_watch_recv_end(b.w, b.now, cases[i].error);
+		if (cases[i].status != 200) {
+			if (cases[i].error)
+				advance(&b);
+			assert_request(&b, "watch=true");
+			if (cases[i].status)
+				respond(&b, cases[i].status, "");
+			else
+				kube_watch_recv_end(b.w, b.now, "refused");
+		}
+		resume(&b);
+		assert_int_equal(time_until_relist(&b, 9000 * SEC) / SEC, cases[i].relist_seconds);
+		respond(&b, 200, LIST("10", OBJ("a", "3", "other") "," OBJ("c", "4", "x")));
+		assert_log(&b, "~d/a? +d/c -d/b ");
+		assert_string_equal(kube_store_find(kube_watch_store(b.w), "d/a"), "other");
+		resume(&b);
+		feed_body(&b, EVENT("MODIFIED", OBJ("a", "11", "y")));
+		assert_log(&b, "~d/a ");
+		assert_true(time_until_relist(&b, 9000 * SEC) == USEC_NEVER);
+		fixture_fini(&b);
+	}
+}
+
+static void test_repeated_interruptions_share_one_relist(void **state)
+{
+	struct fixture b;
+	usec_t first;
+
+	(void)state;
+	fixture_start(&b);
+	interrupt(&b);
+	first = b.now;
+	for (int i = 0; i < 4; i++) {
+		assert_true(time_until_relist(&b, 60 * SEC) == USEC_NEVER);
+		interrupt(&b);
+	}
+	assert_true(time_until_relist(&b, 61 * SEC) != USEC_NEVER);
+	assert_int_equal((b.now - first) / SEC, 300);
+	fixture_fini(&b);
+}
+
+static void test_version_check(void **state)
+{
+	static const struct {
+		int status;
+		const char *body, *error;
+		enum { TRUST, RETRY, RELIST } want;
+	} cases[] = {
+		{200, LIST("10", ""), NULL, TRUST},  {200, LIST("11", ""), NULL, TRUST},
+		{200, LIST("100", ""), NULL, TRUST}, {200, LIST("0", ""), NULL, TRUST},
+		{200, LIST("a", ""), NULL, TRUST},   {200, "<html>", NULL, RETRY},
+		{429, LIST("9", ""), NULL, RETRY},   {0, "", "refused", RETRY},
+		{200, LIST("9", ""), NULL, RELIST},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct fixture b;
+
+		fixture_start(&b);
+		interrupt(&b);
+		assert_version_check(&b);
+		respond_to_probe(&b, cases[i].status, cases[i].body, cases[i].error);
+		assert_int_equal(kube_watch_output(b.w, b.now, &b.path),
+				 cases[i].want == RELIST ? KUBE_WATCH_STOP : KUBE_WATCH_NONE);
+		if (cases[i].want == TRUST)
+			assert_probe(&b);
+		else if (cases[i].want == RETRY)
+			assert_version_check(&b);
+		else
+			assert_request(&b, "limit=500");
+		fixture_fini(&b);
+	}
+	assert_true(kube_version_is_rewound("18", "19"));
+}
+
+/* The check's response may be older than an event that overtakes it. */
+static void test_event_cancels_version_check(void **state)
+{
+	struct fixture b;
+
+	(void)state;
+	fixture_start(&b);
+	interrupt(&b);
+	assert_version_check(&b);
+	feed_body(&b, EVENT("ADDED", OBJ("c", "12", "x")));
+	respond_to_probe(&b, 200, LIST("11", ""), NULL);
+	assert_int_equal(kube_watch_output(b.w, b.now, &b.path), KUBE_WATCH_NONE);
+	fixture_fini(&b);
+}
+
+#define TOO_LARGE                                                                                  \
+	"{\"code\":504,\"message\":\"Timeout: Too large resource version: 10, current: 5\"}"
+
+static void test_server_rejects_future_version(void **state)
+{
+	(void)state;
+	for (int as_event = 0; as_event < 2; as_event++) {
+		struct fixture b;
+
+		fixture_start(&b);
+		kube_watch_recv_end(b.w, b.now, "reset");
+		advance(&b);
+		assert_request(&b, "resourceVersion=10");
+		respond(&b, as_event ? 200 : 504, as_event ? EVENT("ERROR", TOO_LARGE) : TOO_LARGE);
+		advance(&b);
+		assert_request(&b, "limit=500");
+		respond(&b, 200, LIST("5", OBJ("a", "3", "other")));
+		assert_string_equal(kube_store_find(kube_watch_store(b.w), "d/a"), "other");
+		fixture_fini(&b);
+	}
+}
+
+static void test_restore_between_pages(void **state)
+{
+	(void)state;
+	for (int rejected = 0; rejected < 2; rejected++) {
+		struct fixture b;
+
+		fixture_init(&b, services, 1);
+		advance(&b);
+		assert_request(&b, "limit=500");
+		respond(&b, 200,
+			"{\"metadata\":{\"resourceVersion\":\"10\",\"continue\":\"t\"},\"items\":[]"
+			"}");
+		assert_request(&b, "continue=t");
+		kube_watch_recv_end(b.w, b.now, "refused");
+		advance(&b);
+		assert_request(&b, "continue=t");
+		if (rejected) {
+			respond(&b, 500,
+				"{\"message\":\"required revision is a future revision\"}");
+			advance(&b);
+			assert_request(&b, "limit=500");
+		} else {
+			respond(&b, 200, LIST("10", ""));
+			resume(&b);
+			assert_true(time_until_relist(&b, SEC) == 0);
+		}
+		assert_null(strstr(b.path, "continue"));
+		fixture_fini(&b);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -683,6 +920,13 @@ int main(void)
 		cmocka_unit_test(test_api_version_fallback),
 		cmocka_unit_test(test_kind_installed_later),
 		cmocka_unit_test(test_selectors_and_namespace),
+		cmocka_unit_test(test_routine_timeouts_never_relist),
+		cmocka_unit_test(test_relist_after_gap),
+		cmocka_unit_test(test_repeated_interruptions_share_one_relist),
+		cmocka_unit_test(test_version_check),
+		cmocka_unit_test(test_event_cancels_version_check),
+		cmocka_unit_test(test_server_rejects_future_version),
+		cmocka_unit_test(test_restore_between_pages),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -88,8 +88,11 @@ static void put_object(struct kube_watch *w, struct json_object *object)
 	if (value && source->merge_cached && kube_store_find(w->store, key))
 		source->merge_cached(value, kube_store_find(w->store, key));
 	if (value) {
-		notify(w, key, kube_store_put(w->store, w->spec.partition, key, value, version),
-		       value);
+		void *before = kube_store_put(w->store, w->spec.partition, key, value, version);
+
+		if (before && w->distrusts_versions && w->spec.forget_generation)
+			w->spec.forget_generation(before);
+		notify(w, key, before, value);
 	} else if (err.msg[0]) {
 		kube_watch_log(w, KUBE_WATCH_WARN, key, err.msg);
 		kube_store_mark(w->store, key);
@@ -184,7 +187,8 @@ bool kube_watch_is_expired(struct json_object *status)
 	const char *reason = kube_json_str(status, "reason");
 
 	return json_object_get_int(kube_json_get(status, "code")) == 410 ||
-	       strcmp(reason, "Expired") == 0 || strcmp(reason, "Gone") == 0;
+	       strcmp(reason, "Expired") == 0 || strcmp(reason, "Gone") == 0 ||
+	       strstr(kube_json_str(status, "message"), "Too large resource version");
 }
 
 static bool apply_error(struct kube_watch *w, struct json_object *status, struct err *err)

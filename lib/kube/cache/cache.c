@@ -369,6 +369,11 @@ static void source_add(struct kube_informer_spec *spec, const struct kube_source
 	spec->sources[spec->n_sources++] = *source;
 }
 
+static void forget_generation(void *before)
+{
+	((struct api_object *)before)->meta.generation = 0;
+}
+
 bool cache_informer_spec(const struct cache *c, size_t i, enum api_kind *kind,
 			 struct kube_informer_spec *out)
 {
@@ -383,6 +388,7 @@ bool cache_informer_spec(const struct cache *c, size_t i, enum api_kind *kind,
 		.field_selector = c->selectors[i],
 		.allow_missing = sub->allow_missing,
 		.page_size = sub->page_size,
+		.forget_generation = forget_generation,
 		.store = c->kinds[sub->kind].store,
 		.partition = sub->except != NULL,
 	};

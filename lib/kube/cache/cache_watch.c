@@ -157,10 +157,3 @@ void cache_watch_retry(struct cache_watch *w)
 	for (size_t i = 0; i < w->n; i++)
 		kube_informer_retry(w->watches[i].informer);
 }
-
-void cache_watch_reconnect(struct cache_watch *w, enum api_kind kind)
-{
-	for (size_t i = 0; i < w->n; i++)
-		if (w->watches[i].kind == kind)
-			kube_informer_reconnect(w->watches[i].informer);
-}

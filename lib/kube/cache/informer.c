@@ -76,7 +76,9 @@ static void on_head(void *user, const struct http_head *head)
 	kube_client_count_request(i->client, "GET", head->status);
 	if (head->status == 200)
 		wake_other_informers(i);
+	kube_watch_set_replicas(i->watch, kube_client_replicas(i->client));
 	kube_watch_recv_head(i->watch, clock_now(), head->status, head->retry_after);
+	timer_set(i);
 }
 
 static bool on_data(void *user, const void *data, size_t len)
@@ -247,12 +249,6 @@ void kube_informer_retry(struct kube_informer *i)
 {
 	kube_watch_expedite(i->watch, clock_now());
 	timer_set(i);
-}
-
-void kube_informer_reconnect(struct kube_informer *i)
-{
-	kube_watch_reconnect(i->watch, clock_now());
-	flush(i);
 }
 
 uint64_t kube_informer_position(const struct kube_informer *i)

@@ -16,12 +16,13 @@
  * events, nothing was missed. A probe is also sent when one of our writes does not appear in the
  * watch: under load, kube-apiserver 1.20.2 stops sending Service events to a slow client but leaves
  * the connection open.
+ *
+ * continuity.h explains how an etcd restore is detected.
  */
 #include "lib/kube/cache/watch.h"
 
 #include <assert.h>
 #include <json-c/json.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "lib/kube/cache/protobuf.h"
@@ -40,6 +41,7 @@ struct kube_watch *kube_watch_new(const struct kube_informer_spec *spec,
 	w->hooks = *hooks;
 	w->store = spec->store ? spec->store : kube_store_new(spec->free_value);
 	w->must_list = true;
+	w->continuity = KUBE_CONTINUITY_INIT;
 	w->backoff_max = KUBE_BACKOFF_MAX;
 	w->tokener = json_tokener_new_ex(KUBE_JSON_DEPTH_MAX);
 	if (!w->tokener)
@@ -103,7 +105,7 @@ static void set_error(struct kube_watch *w, const char *error)
 static void clear_probe(struct kube_watch *w)
 {
 	w->probe_started = 0;
-	w->must_probe = false;
+	w->must_probe = w->checks_version = false;
 }
 
 static void enter(struct kube_watch *w, enum kube_watch_state state, usec_t now)
@@ -192,6 +194,8 @@ static void fail(struct kube_watch *w, usec_t now, const char *error)
 	if (w->retry_after > 0)
 		delay += w->retry_after < KUBE_RETRY_AFTER_MAX ? w->retry_after
 							       : KUBE_RETRY_AFTER_MAX;
+	if (w->status == 0 || w->status >= 500)
+		kube_continuity_break(&w->continuity, KUBE_GAP_OUTAGE);
 	w->failures++;
 	wait_until(w, now + delay);
 }
@@ -257,6 +261,7 @@ static void list_page_done(struct kube_watch *w, usec_t now)
 	w->not_served = 0;
 	set_error(w, NULL);
 	kube_watch_apply_list_end(w);
+	w->distrusts_versions = false;
 	if (w->spec.sources[w->source].list_only)
 		w->source = 0;
 	enter(w, KUBE_WATCH_STREAM, now);
@@ -281,8 +286,8 @@ static void list_ended(struct kube_watch *w, usec_t now, const char *error)
 		not_served(w, now);
 	} else if (!is_selector_rejected(w) || !next_source(w, now)) {
 		fail(w, now, NULL);
-		/* The continue token may have expired or been rejected. */
-		if (w->status >= 400 && w->status < 429)
+		/* The continue token may have expired, or be from before an etcd restore. */
+		if (w->status >= 400 && w->status != 429)
 			restart_list(w);
 	}
 }
@@ -292,16 +297,33 @@ static bool needs_list(const struct kube_watch *w)
 {
 	if (w->abort_reason.msg[0])
 		return !w->resumable;
-	return w->status >= 400 && w->status < 500 && w->status != 401 && w->status != 403 &&
-	       w->status != 408 && w->status != 429;
+	if (w->status >= 500) {
+		struct json_object *status = error_parse(&w->error_body);
+		bool expired = kube_watch_is_expired(status);
+
+		json_object_put(status);
+		return expired;
+	}
+	return w->status >= 400 && w->status != 401 && w->status != 403 && w->status != 408 &&
+	       w->status != 429;
+}
+
+/* Reports whether an established watch ended for a reason other than its timeoutSeconds. */
+static bool was_interrupted(const struct kube_watch *w, usec_t now, const char *error)
+{
+	usec_t late = now - w->started_at - w->duration;
+
+	return w->status == 200 &&
+	       (error || late < -KUBE_WATCH_END_TOLERANCE || late > KUBE_WATCH_END_TOLERANCE);
 }
 
 static void stream_ended(struct kube_watch *w, usec_t now, const char *error)
 {
 	bool stable = w->status == 200 && now - w->started_at >= KUBE_WATCH_STABLE_TIME;
-
 	bool list = needs_list(w);
 
+	if (!list && was_interrupted(w, now, error))
+		kube_continuity_break(&w->continuity, KUBE_GAP_INTERRUPTION);
 	if (stable)
 		w->failures = 0;
 	if (stable && !error && !w->abort_reason.msg[0])
@@ -339,8 +361,10 @@ void kube_watch_recv_head(struct kube_watch *w, usec_t now, int status, usec_t r
 	w->status = status;
 	w->retry_after = retry_after;
 	w->last_byte = w->started_at = now;
-	if (w->state == KUBE_WATCH_STREAM && status == 200)
-		set_error(w, NULL);
+	if (w->state != KUBE_WATCH_STREAM || status != 200)
+		return;
+	kube_continuity_resume(&w->continuity, now, w->replicas, w->hooks.random);
+	set_error(w, NULL);
 }
 
 bool kube_watch_recv_body(struct kube_watch *w, usec_t now, const void *data, size_t len)
@@ -356,6 +380,7 @@ bool kube_watch_recv_body(struct kube_watch *w, usec_t now, const void *data, si
 		buf_add(&w->error_body, data, len < capacity ? len : capacity);
 		return true;
 	}
+	w->continuity.check_at = USEC_NEVER; /* A server that is behind the watch sends nothing. */
 	if (w->state == KUBE_WATCH_LIST)
 		ok = kube_page_recv(&w->page, data, len, on_item, w, &w->abort_reason);
 	else if (is_protobuf_event(w, data, len))
@@ -383,6 +408,7 @@ static bool is_streaming(const struct kube_watch *w)
 /* Aborts the request with the error already stored in `w`. A watch resumes without a relist. */
 static void abort_request(struct kube_watch *w, usec_t now)
 {
+	kube_continuity_break(&w->continuity, KUBE_GAP_INTERRUPTION);
 	w->resumable = true;
 	w->must_stop = true;
 	fail(w, now, NULL);
@@ -414,11 +440,41 @@ void kube_watch_probe(struct kube_watch *w, usec_t now)
 	w->must_probe = true;
 }
 
+/* Replaces the established watch with a list. */
+static void list_now(struct kube_watch *w, usec_t now)
+{
+	w->must_stop = true;
+	restart_list(w);
+	enter(w, KUBE_WATCH_LIST, now);
+}
+
+static void recv_version_check(struct kube_watch *w, usec_t now,
+			       const struct kube_probe_response *a)
+{
+	struct json_object *list =
+		a->status == 200 && !a->error && a->len ? kube_json_parse(a->body, a->len) : NULL;
+	const char *current = kube_meta_str(list, "resourceVersion");
+
+	clear_probe(w);
+	w->continuity.check_at = current[0] ? USEC_NEVER : now + KUBE_VERSION_CHECK_RETRY;
+	if (kube_version_is_rewound(current, w->resource_version)) {
+		kube_watch_log(
+			w, KUBE_WATCH_INFO, "",
+			"the resourceVersion went back, as after an etcd restore; relisting");
+		list_now(w, now);
+	}
+	json_object_put(list);
+}
+
 void kube_watch_recv_probe(struct kube_watch *w, usec_t now,
 			   const struct kube_probe_response *response)
 {
 	if (!w->probe_started)
 		return; /* The watch received data or ended during the probe. */
+	if (w->checks_version) {
+		recv_version_check(w, now, response);
+		return;
+	}
 	clear_probe(w);
 	w->last_byte = now;
 	if (response->error) {
@@ -435,9 +491,7 @@ void kube_watch_recv_probe(struct kube_watch *w, usec_t now,
 		abort_request(w, now);
 		break;
 	case MISSED_UNKNOWN:
-		w->must_stop = true;
-		restart_list(w);
-		enter(w, KUBE_WATCH_LIST, now);
+		list_now(w, now);
 		break;
 	}
 }
@@ -488,20 +542,34 @@ void kube_watch_tick(struct kube_watch *w, usec_t now)
 		abort_request(w, now);
 	} else if (w->probe_started) {
 		kube_watch_recv_probe(w, now, &(struct kube_probe_response){.error = "timed out"});
+	} else if (now >= w->continuity.relist_at) {
+		list_now(w, now);
 	} else {
 		kube_watch_probe(w, now);
+		w->checks_version = now >= w->continuity.check_at;
 	}
 }
 
 usec_t kube_watch_deadline(const struct kube_watch *w)
 {
+	usec_t due = w->last_byte + KUBE_WATCH_IDLE_TIME;
+
 	if (has_pending_change(w))
 		return 0;
 	if (w->state == KUBE_WATCH_WAIT)
 		return w->due;
 	if (w->probe_started)
 		return w->probe_started + KUBE_PROBE_TIMEOUT;
-	return w->last_byte + (is_streaming(w) ? KUBE_WATCH_IDLE_TIME : KUBE_LIST_IDLE_TIMEOUT);
+	if (!is_streaming(w))
+		return w->last_byte + KUBE_LIST_IDLE_TIMEOUT;
+	if (w->continuity.check_at < due)
+		due = w->continuity.check_at;
+	return w->continuity.relist_at < due ? w->continuity.relist_at : due;
+}
+
+void kube_watch_set_replicas(struct kube_watch *w, size_t n)
+{
+	w->replicas = n;
 }
 
 void kube_watch_set_backoff_max(struct kube_watch *w, usec_t max)
@@ -518,68 +586,14 @@ void kube_watch_expedite(struct kube_watch *w, usec_t due)
 		w->due = due;
 }
 
-void kube_watch_reconnect(struct kube_watch *w, usec_t now)
+/* Starts a new mark-and-sweep cycle for the first page of a list. */
+static void begin_list(struct kube_watch *w)
 {
-	kube_watch_expedite(w, now);
-	if (w->state != KUBE_WATCH_STREAM)
+	kube_store_begin_sweep(w->store, w->spec.partition);
+	if (!kube_continuity_reset(&w->continuity))
 		return;
-	w->must_stop = w->sent;
-	enter(w, KUBE_WATCH_STREAM, now);
-}
-
-static void add_number_query(struct buf *out, const char *name, uint32_t value)
-{
-	char text[12];
-
-	snprintf(text, sizeof(text), "%u", value);
-	kube_path_query(out, name, text);
-}
-
-static void add_field_selectors(struct kube_watch *w)
-{
-	const char *all = w->spec.field_selector, *own = w->spec.sources[w->source].field_selector;
-	_cleanup_free_ char *both = all && own ? xasprintf("%s,%s", all, own) : NULL;
-
-	if (all || own)
-		kube_path_query(&w->path, "fieldSelector", both ? both : all ? all : own);
-}
-
-const char *kube_watch_accept(const struct kube_watch *w)
-{
-	if (w->spec.sources[w->source].as_table)
-		return "application/json;as=Table;g=meta.k8s.io;v=v1,application/json";
-	/* Probe responses are short and are parsed as JSON. */
-	return kube_watch_message(w) && !w->probe_started ? PB_ACCEPT : NULL;
-}
-
-static void build_path(struct kube_watch *w)
-{
-	struct kube_ref ref = {.resource = w->spec.sources[w->source].resource, .ns = w->spec.ns};
-	uint32_t seconds = 1; /* timeoutSeconds for a probe */
-
-	buf_clear(&w->path);
-	kube_path(&ref, &w->path);
-	if (w->spec.label_selector)
-		kube_path_query(&w->path, "labelSelector", w->spec.label_selector);
-	add_field_selectors(w);
-	if (w->spec.sources[w->source].no_metadata)
-		kube_path_query(&w->path, "includeObject", "None");
-	if (w->state == KUBE_WATCH_LIST) {
-		add_number_query(&w->path, "limit",
-				 w->spec.page_size > 0 ? w->spec.page_size : KUBE_LIST_LIMIT);
-		if (w->continue_token)
-			kube_path_query(&w->path, "continue", w->continue_token);
-		else if (w->spec.sources[w->source].allow_stale)
-			kube_path_query(&w->path, "resourceVersion", "0");
-		return;
-	}
-	kube_path_query(&w->path, "watch", "true");
-	if (!w->probe_started) {
-		seconds = KUBE_WATCH_SECONDS + random_below(w->hooks.random, KUBE_WATCH_SECONDS);
-		kube_path_query(&w->path, "allowWatchBookmarks", "true");
-	}
-	kube_path_query(&w->path, "resourceVersion", w->resource_version);
-	add_number_query(&w->path, "timeoutSeconds", seconds);
+	kube_store_invalidate(w->store, w->spec.partition);
+	w->distrusts_versions = true;
 }
 
 enum kube_watch_action kube_watch_output(struct kube_watch *w, usec_t now, const char **path)
@@ -590,16 +604,15 @@ enum kube_watch_action kube_watch_output(struct kube_watch *w, usec_t now, const
 	}
 	if (w->must_probe) {
 		w->must_probe = false;
-		build_path(w);
+		kube_watch_build_path(w);
 		*path = buf_str(&w->path);
 		return KUBE_WATCH_PROBE;
 	}
 	if (w->state == KUBE_WATCH_WAIT || w->sent)
 		return KUBE_WATCH_NONE;
-	/* The first page starts a new mark-and-sweep cycle. */
 	if (w->state == KUBE_WATCH_LIST && !w->continue_token)
-		kube_store_begin_sweep(w->store, w->spec.partition);
-	build_path(w);
+		begin_list(w);
+	kube_watch_build_path(w);
 	w->sent = true;
 	w->last_byte = now;
 	*path = buf_str(&w->path);

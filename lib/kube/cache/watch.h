@@ -28,7 +28,9 @@
 /* Each watch requests a random timeoutSeconds between this value and twice this value. */
 #define KUBE_WATCH_SECONDS     240
 #define KUBE_WATCH_STABLE_TIME (10 * USEC_PER_SEC) /* watch uptime that resets the backoff */
-#define KUBE_ERROR_BODY_MAX    ((size_t)64 << 10)
+/* A watch that ends this close to its timeoutSeconds was not interrupted. */
+#define KUBE_WATCH_END_TOLERANCE (5 * USEC_PER_SEC)
+#define KUBE_ERROR_BODY_MAX      ((size_t)64 << 10)
 
 enum kube_watch_state {
 	KUBE_WATCH_WAIT,   /* backing off */
@@ -82,7 +84,7 @@ struct kube_probe_response {
 };
 /*
  * Handles a probe's response. Restarts the watch if the probe failed or found missed events, and
- * relists if the resourceVersion has expired.
+ * relists if the resourceVersion has expired or is ahead of the server's.
  */
 void kube_watch_recv_probe(struct kube_watch *w, usec_t now,
 			   const struct kube_probe_response *response);
@@ -90,13 +92,13 @@ void kube_watch_recv_probe(struct kube_watch *w, usec_t now,
 void kube_watch_probe(struct kube_watch *w, usec_t now);
 /* Sets the maximum backoff, before jitter. */
 void kube_watch_set_backoff_max(struct kube_watch *w, usec_t max);
+/* Sets the number of replicas over which relists are spread (continuity.h). */
+void kube_watch_set_replicas(struct kube_watch *w, size_t n);
 /*
  * Resets the backoff and schedules the retry no later than `due`. Does not apply if the API server
  * sent Retry-After or does not serve the kind.
  */
 void kube_watch_expedite(struct kube_watch *w, usec_t due);
-/* See kube_informer_reconnect(). */
-void kube_watch_reconnect(struct kube_watch *w, usec_t now);
 /*
  * Selects the first entry of spec.sources to try. Takes effect in kube_watch_tick(), which becomes
  * due immediately.

@@ -1,9 +1,10 @@
 /*
- * Internals of the list and watch state machine, shared by watch.c and apply.c.
+ * Internals of the list and watch state machine, shared by watch.c, watch_request.c and apply.c.
  */
 #ifndef LIB_KUBE_CACHE_WATCH_IMPL_H
 #define LIB_KUBE_CACHE_WATCH_IMPL_H
 
+#include "lib/kube/cache/continuity.h"
 #include "lib/kube/cache/watch.h"
 
 struct json_object;
@@ -29,12 +30,17 @@ struct kube_watch {
 	bool must_stop;       /* the issued request must be canceled */
 	usec_t probe_started; /* when the pending probe started; 0 if none */
 	bool must_probe;
+	bool checks_version; /* the pending probe is a version check (continuity.h) */
 	bool synced;
+	struct kube_continuity continuity;
+	bool distrusts_versions; /* the current list may come from a restored etcd */
+	size_t replicas;
 
 	/* The in-flight request. */
 	int status;              /* 0 until the headers arrive */
 	usec_t retry_after;      /* 0 when absent */
 	usec_t started_at;       /* when the headers arrived */
+	usec_t duration;         /* the watch's timeoutSeconds */
 	struct err abort_reason; /* why the client aborted the request, or "" */
 	bool resumable;          /* the aborted watch can resume without a relist */
 	struct buf error_body;
@@ -52,6 +58,8 @@ struct kube_watch {
 	char *error;       /* NULL when healthy */
 };
 
+/* Sets w->path for the next list, watch or probe request. */
+void kube_watch_build_path(struct kube_watch *w);
 /* Decodes a list item or Table row, updates the store and runs the change callbacks. */
 void kube_watch_apply_item(struct kube_watch *w, struct json_object *item);
 /* Applies one JSON watch event. Returns false and sets err for invalid JSON or an ERROR event. */
@@ -65,7 +73,7 @@ size_t kube_watch_consume_event(void *user, const uint8_t *data, size_t len, str
  * synced.
  */
 void kube_watch_apply_list_end(struct kube_watch *w);
-/* Reports whether the Status of an ERROR event means that the resourceVersion has expired. */
+/* Reports whether a Status rejects the resourceVersion as too old or too large. */
 bool kube_watch_is_expired(struct json_object *status);
 void kube_watch_log(struct kube_watch *w, enum kube_watch_level level, const char *key,
 		    const char *message);
