@@ -4,9 +4,9 @@
  */
 #include "operator/settings.h"
 
-#include <json-c/json.h>
 #include <string.h>
 
+#include "metallb/json.h"
 #include "metallb/kube_informer.h"
 #include "metallb/xalloc.h"
 #include "operator/install/render.h"
@@ -20,11 +20,11 @@ struct settings {
 static struct api_object *decode_without_spec(struct json_object *o, struct err *err)
 {
 	static const char *const members[] = {"apiVersion", "kind", "metadata", "status"};
-	struct json_object *rest = json_object_new_object();
+	struct json_object *rest = json_new("{}");
 
 	for (size_t i = 0; i < ARRAY_SIZE(members); i++)
-		json_object_object_add(rest, members[i],
-				       json_object_get(kube_json_get(o, members[i])));
+		json_set(rest, "{%s:%p}", members[i],
+			 json_object_get(kube_json_get(o, members[i])));
 	struct api_object *decoded = api_decode(API_METALLB, rest, err);
 
 	json_object_put(rest);

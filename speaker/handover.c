@@ -5,9 +5,9 @@
  */
 #include "speaker/handover.h"
 
-#include <json-c/json.h>
 #include <string.h>
 
+#include "metallb/json.h"
 #include "metallb/writer.h"
 #include "metallb/xalloc.h"
 
@@ -24,12 +24,6 @@ struct handover {
 	enum step sent; /* the request in flight */
 	char *note;     /* the annotation value to write */
 };
-
-static void owner_format(struct buf *out, const char *kind, const struct meta *owner)
-{
-	buf_json(out, "'ownerReferences':[{'apiVersion':'v1','kind':%s,'name':%s,'uid':%s}],", kind,
-		 owner->name, owner->uid);
-}
 
 static const struct pod *own_pod(const struct handover *h)
 {
@@ -53,16 +47,16 @@ static void next_request(void *user, const char *key, usec_t now, struct write_r
 	h->sent = h->step;
 	step->verb = WRITER_MERGE_PATCH;
 	step->ref = (struct kube_ref){&kube_configurationstates, h->o.opt->ns, key, NULL};
-	buf_json(&step->body, "{'metadata':{");
+	json_object *meta = json_new("{'annotations':{}}");
+
 	if (h->step == STEP_CLEAR && pod)
-		owner_format(&step->body, "Pod", &pod->obj.meta);
+		kube_set_owner(meta, "Pod", pod->obj.meta.name, pod->obj.meta.uid);
 	if (h->step == STEP_WRITE && node)
-		owner_format(&step->body, "Node", &node->obj.meta);
-	if (h->step == STEP_READ)
-		buf_json(&step->body, "'annotations':{}}}");
-	else
-		buf_json(&step->body, "'annotations':{'" NOTE_ANNOTATION "':%s}}}",
+		kube_set_owner(meta, "Node", node->obj.meta.name, node->obj.meta.uid);
+	if (h->step != STEP_READ)
+		json_set(meta, "{'annotations':{%s:%s}}", NOTE_ANNOTATION,
 			 h->step == STEP_WRITE ? h->note : NULL);
+	json_write(&step->body, "{'metadata':%p}", meta);
 }
 
 static void note_read(struct handover *h, struct json_object *state)

@@ -218,6 +218,8 @@ struct api_condition {
 	usec_t last_transition; /* wall clock, 0 when absent */
 };
 
+/* Returns the condition as a new JSON object. */
+struct json_object *api_condition_json(const struct api_condition *c);
 /* Appends the condition as a JSON object. */
 void api_condition_format(const struct api_condition *c, struct buf *out);
 

@@ -1,6 +1,5 @@
 /*
- * Builds JSON from templates. This is the only way in which the programs create JSON values;
- * `hack/lint json` checks that, and the syntax of every template. No I/O.
+ * Builds JSON from templates. No I/O.
  *
  *	json_object *peer = json_new("{'name':%s, 'asn':%u, 'vrf'?:%s}", name, asn, vrf);
  *
@@ -56,6 +55,11 @@ json_object *json_strings(const struct strs *list);
 json_object *json_secret(const char *text);
 /* Like json_secret(), for the base64 encoding of `len` bytes. */
 json_object *json_base64(const void *data, size_t len);
+/*
+ * Returns a value that is written as `text`, which must be valid JSON. It saves parsing a value
+ * that is only passed on, and cannot be inspected.
+ */
+json_object *json_verbatim(const char *text);
 
 /* Releases *value. For use with _cleanup_(). */
 void json_putp(json_object **value);

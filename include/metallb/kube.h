@@ -66,5 +66,8 @@ struct json_object *kube_json_get(struct json_object *o, const char *name);
 const char *kube_json_str(struct json_object *o, const char *name);
 /* Like kube_json_str(), for a member of the object's metadata. */
 const char *kube_meta_str(struct json_object *o, const char *name);
+/* Sets the ownerReferences in `metadata` to one object of the core API group. */
+void kube_set_owner(struct json_object *metadata, const char *kind, const char *name,
+		    const char *uid);
 
 #endif

@@ -120,15 +120,9 @@ struct kube_call *kube_client_patch(struct kube_client *c, const struct kube_ref
  */
 struct kube_call *kube_client_create_named(struct kube_client *c, const struct kube_ref *ref,
 					   const char *body, kube_done_fn done, void *user);
-struct kube_delete_options {
-	const char *uid, *resource_version; /* preconditions, or NULL */
-	const char *propagation;            /* "Background", "Foreground", "Orphan" or NULL */
-	int grace_s;                        /* -1 = the kind's default */
-};
-/* Deletes an object. NULL options select the defaults, without preconditions. */
+/* Deletes an object. `uid` is a precondition, or NULL. */
 struct kube_call *kube_client_delete(struct kube_client *c, const struct kube_ref *ref,
-				     const struct kube_delete_options *options, kube_done_fn done,
-				     void *user);
+				     const char *uid, kube_done_fn done, void *user);
 /* GETs any path, such as "/readyz". A non-JSON response is accepted, with result->body NULL. */
 struct kube_call *kube_client_get_path(struct kube_client *c, const char *path, kube_done_fn done,
 				       void *user);

@@ -3,16 +3,22 @@
  */
 #include "metallb/api.h"
 
-#include <inttypes.h>
+#include "metallb/json.h"
+
+json_object *api_condition_json(const struct api_condition *c)
+{
+	char time[32];
+	json_object *o = json_new(
+		"{'type':%s, 'status':%s, 'reason':%s, 'message':%s, 'lastTransitionTime':%s}",
+		c->type, c->status, c->reason, c->message,
+		clock_format_rfc3339(c->last_transition, time));
+
+	if (c->observed_generation)
+		json_set(o, "{'observedGeneration':%jd}", c->observed_generation);
+	return o;
+}
 
 void api_condition_format(const struct api_condition *c, struct buf *out)
 {
-	char time[32];
-
-	buf_json(out, "{'type':%s,'status':%s,'reason':%s,'message':%s,'lastTransitionTime':%s",
-		 c->type, c->status, c->reason, c->message,
-		 clock_format_rfc3339(c->last_transition, time));
-	if (c->observed_generation)
-		buf_json(out, ",'observedGeneration':%" PRId64, c->observed_generation);
-	buf_add_char(out, '}');
+	json_write(out, "%p", api_condition_json(c));
 }

@@ -7,6 +7,7 @@
 #include "lib/api/core.h"
 #include "lib/api/schema.h"
 #include "metallb/base64.h"
+#include "metallb/json.h"
 #include "metallb/xalloc.h"
 
 /* ---- conditions, shared by several kinds ---- */
@@ -396,14 +397,11 @@ void api_label_namespace(json_object *json)
 
 	if (!json_object_is_type(name, json_type_string) || !json_object_get_string_len(name))
 		return;
-	if (!labels) {
-		labels = json_object_new_object();
-		json_object_object_add(meta, "labels", labels);
-	}
+	if (!labels)
+		labels = json_child(meta, "labels", "{}");
 	/* If labels is not an object, decoding reports the error later. */
 	if (json_object_is_type(labels, json_type_object))
-		json_object_object_add(labels, "kubernetes.io/metadata.name",
-				       json_object_get(name));
+		json_set(labels, "{'kubernetes.io/metadata.name':%p}", json_object_get(name));
 }
 
 const struct shape *schema_core_shape(enum api_kind kind)

@@ -227,6 +227,9 @@ static void format_value(struct buf *out, json_object *value)
 			separator = ",";
 		}
 		buf_add_char(out, '}');
+	} else if (json_object_is_type(value, json_type_double) &&
+		   json_object_get_userdata(value)) {
+		buf_add_str(out, json_object_get_userdata(value)); /* the original text */
 	} else {
 		buf_add_str(out, json_object_to_json_string(value));
 	}
@@ -286,6 +289,11 @@ json_object *json_base64(const void *data, size_t len)
 	if (text.data)
 		explicit_bzero(text.data, text.len);
 	return string;
+}
+
+json_object *json_verbatim(const char *text)
+{
+	return json_object_new_double_s(0, text); /* json-c keeps the text of such a number. */
 }
 
 void json_putp(json_object **value)

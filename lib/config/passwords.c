@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "metallb/arena.h"
-#include "metallb/base64.h"
+#include "metallb/json.h"
 
 /*
  * Copied values are truncated to this many bytes. The limit is above TCP MD5's maximum of 80 bytes,
@@ -55,26 +55,11 @@ static void pack(const struct secret *s, struct buf *value)
 	buf_add(value, password->value, password->len < LEN_MAX ? password->len : LEN_MAX);
 }
 
-static void add_entry(struct buf *out, const char *name, const struct buf *value)
-{
-	buf_add_str(out, out->data[out->len - 1] == '{' ? "" : ",");
-	buf_add_json_str(out, name, strlen(name));
-	if (!value) {
-		buf_add_str(out, ":null");
-		return;
-	}
-	buf_add_str(out, ":\"");
-	base64_encode(out, value->data, value->len);
-	buf_add_char(out, '"');
-}
-
 bool passwords_patch(const struct objects *objs, const struct secret *copy, struct buf *out)
 {
 	struct buf value = {0};
-	size_t n = 0;
+	json_object *data = json_new("{}");
 
-	buf_add_str(out, "{\"apiVersion\":\"v1\",\"kind\":\"Secret\",\"metadata\":{\"name\":"
-			 "\"" PASSWORDS_SECRET "\",\"labels\":{\"app\":\"metallb\"}},\"data\":{");
 	for (size_t i = 0; i < objs->n_peers; i++) {
 		const char *name = objs->peers[i]->password_secret_name;
 		const struct secret_item *existing = find_item(copy, name);
@@ -85,20 +70,21 @@ bool passwords_patch(const struct objects *objs, const struct secret *copy, stru
 		if (existing && existing->len == value.len &&
 		    (value.len == 0 || memcmp(existing->value, value.data, value.len) == 0))
 			continue;
-		add_entry(out, name, &value);
-		n++;
+		json_set(data, "{%s:%p}", name, json_base64(value.data, value.len));
 	}
-	for (size_t i = 0; copy && i < copy->n_items; i++) {
-		if (is_referenced(objs, objs->n_peers, copy->items[i].key))
-			continue;
-		add_entry(out, copy->items[i].key, NULL);
-		n++;
-	}
-	buf_add_str(out, "}}");
+	for (size_t i = 0; copy && i < copy->n_items; i++)
+		if (!is_referenced(objs, objs->n_peers, copy->items[i].key))
+			json_set(data, "{%s:null}", copy->items[i].key);
+	bool changed = json_object_object_length(data) > 0;
+
+	json_write(out,
+		   "{'apiVersion':'v1', 'kind':'Secret', "
+		   "'metadata':{'name':%s, 'labels':{'app':'metallb'}}, 'data':%p}",
+		   PASSWORDS_SECRET, data);
 	if (value.data)
 		explicit_bzero(value.data, value.cap);
 	buf_fini(&value);
-	return n > 0;
+	return changed;
 }
 
 bool passwords_are_copied(const struct objects *objs, const struct secret *copy)

@@ -1,9 +1,9 @@
 #include "lib/serve/metrics_auth.h"
 
-#include <json-c/json.h>
 #include <string.h>
 #include <strings.h>
 
+#include "metallb/json.h"
 #include "metallb/kube.h"
 #include "metallb/xalloc.h"
 
@@ -25,10 +25,10 @@ int metrics_auth_begin(struct metrics_auth *a, const char *header, usec_t now,
 	if (a->n_reviews >= METRICS_AUTH_REVIEWS_MAX)
 		return UNAVAILABLE;
 	a->n_reviews++;
-	buf_json(body,
-		 "{'apiVersion':'authentication.k8s.io/v1','kind':'TokenReview',"
-		 "'spec':{'token':%s}}",
-		 token);
+	json_write(body,
+		   "{'apiVersion':'authentication.k8s.io/v1', 'kind':'TokenReview', "
+		   "'spec':{'token':%p}}",
+		   json_secret(token));
 	return METRICS_AUTH_PENDING;
 }
 
@@ -54,17 +54,16 @@ static void access_review_format(struct json_object *user, struct buf *body)
 {
 	static const char *const fields[][2] = {
 		{"username", "user"}, {"groups", "groups"}, {"uid", "uid"}, {"extra", "extra"}};
+	json_object *spec = json_new("{}");
 
-	buf_json(body, "{'apiVersion':'authorization.k8s.io/v1','kind':'SubjectAccessReview',"
-		       "'spec':{");
-	for (size_t i = 0; i < ARRAY_SIZE(fields); i++) {
-		struct json_object *v = kube_json_get(user, fields[i][0]);
-
-		if (v)
-			buf_printf(body, "\"%s\":%s,", fields[i][1],
-				   json_object_to_json_string_ext(v, JSON_C_TO_STRING_PLAIN));
-	}
-	buf_json(body, "'nonResourceAttributes':{'path':'/metrics','verb':'get'}}}");
+	for (size_t i = 0; i < ARRAY_SIZE(fields); i++)
+		json_set(spec, "{%s?:%p}", fields[i][1],
+			 json_object_get(kube_json_get(user, fields[i][0])));
+	json_set(spec, "{'nonResourceAttributes':{'path':'/metrics', 'verb':'get'}}");
+	json_write(
+		body,
+		"{'apiVersion':'authorization.k8s.io/v1', 'kind':'SubjectAccessReview', 'spec':%p}",
+		spec);
 }
 
 int metrics_auth_token_reviewed(struct metrics_auth *a, const struct metrics_review *review,

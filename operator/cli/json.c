@@ -66,36 +66,6 @@ json_object *json_true_condition(json_object *o, const char *type)
 	return NULL;
 }
 
-void json_set_str(json_object *o, const char *key, const char *value)
-{
-	json_object_object_add(o, key, json_object_new_string(value));
-}
-
-void json_set_int(json_object *o, const char *key, int64_t value)
-{
-	json_object_object_add(o, key, json_object_new_int64(value));
-}
-
-void json_set_bool(json_object *o, const char *key, bool value)
-{
-	json_object_object_add(o, key, json_object_new_boolean(value));
-}
-
-void json_append_str(json_object *array, const char *value)
-{
-	json_object_array_add(array, json_object_new_string(value));
-}
-
-json_object *json_from_strs(const struct strs *s)
-{
-	json_object *array = json_object_new_array();
-
-	for (size_t i = 0; i < s->n; i++)
-		if (*s->items[i])
-			json_append_str(array, s->items[i]);
-	return array;
-}
-
 char *json_join(json_object *list)
 {
 	struct buf b = {0};

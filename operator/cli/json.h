@@ -1,14 +1,13 @@
 /*
- * Shorthands for reading and building JSON. The read functions accept NULL and values of any type,
+ * Shorthands for reading JSON. The functions accept NULL and values of any type,
  * because API objects are untrusted. Values that are read remain owned by their
  * container.
  */
 #ifndef CLI_JSON_H
 #define CLI_JSON_H
 
-#include <json-c/json.h>
-
 #include "metallb/api.h"
+#include "metallb/json.h"
 #include "metallb/kube.h"
 
 /* Returns the number of items in `list`, which is a JSON array or an object with "items". */
@@ -46,20 +45,6 @@ bool json_flag(json_object *o, const char *key);
  * absent or not True.
  */
 json_object *json_true_condition(json_object *o, const char *type);
-
-/* Sets o[key] to a copy of the string `value`. */
-void json_set_str(json_object *o, const char *key, const char *value);
-
-/* Sets o[key] to an integer. */
-void json_set_int(json_object *o, const char *key, int64_t value);
-
-/* Sets o[key] to a boolean. */
-void json_set_bool(json_object *o, const char *key, bool value);
-
-/* Appends a copy of the string `value` to the array. */
-void json_append_str(json_object *array, const char *value);
-/* Returns an array of the nonempty strings, owned by the caller. */
-json_object *json_from_strs(const struct strs *s);
 
 /* Joins a JSON array of strings with ", ". The caller frees the result. */
 char *json_join(json_object *list);

@@ -4,9 +4,9 @@
  */
 #include "operator/coexist/kube_proxy.h"
 
-#include <json-c/json.h>
 #include <string.h>
 
+#include "metallb/json.h"
 #include "metallb/kube.h"
 #include "metallb/xalloc.h"
 #include "metallb/yaml.h"
@@ -137,13 +137,7 @@ static void edit(const char *text, json_object *conf, struct buf *out)
 /* Sets strictARP in the parsed configuration, giving the expected result of the text edit. */
 static void set_strict(json_object *conf)
 {
-	json_object *ipvs = kube_json_get(conf, "ipvs");
-
-	if (!json_object_is_type(ipvs, json_type_object)) {
-		ipvs = json_object_new_object();
-		json_object_object_add(conf, "ipvs", ipvs);
-	}
-	json_object_object_add(ipvs, "strictARP", json_object_new_boolean(true));
+	json_set(json_child(conf, "ipvs", "{}"), "{'strictARP':true}");
 }
 
 bool kube_proxy_set_strict_arp(struct json_object *configmap, const char **key, struct buf *text,

@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "metallb/json.h"
 #include "metallb/xalloc.h"
 
 #define DEBOUNCE_DELAY                                                                             \
@@ -108,7 +109,7 @@ static void peer_next(const struct peer_status *p, const char *name, struct writ
 	step->verb = WRITER_MERGE_PATCH;
 	step->ref = (struct kube_ref){&kube_bgppeers, p->spec.ns, arena_strdup(step->arena, name),
 				      "status"};
-	buf_json(&step->body, "{'status':{'sessions':%s}}", n > 0 ? text : NULL);
+	json_write(&step->body, "{'status':{'sessions':%s}}", n > 0 ? text : NULL);
 }
 
 static void session_next(struct peer_status *p, const char *name, struct write_request *step)
@@ -126,9 +127,9 @@ static void session_next(struct peer_status *p, const char *name, struct write_r
 	step->verb = WRITER_MERGE_PATCH;
 	step->ref = (struct kube_ref){&kube_bgpsessions, p->spec.ns,
 				      arena_strdup(step->arena, name), NULL};
-	buf_json(&step->body, "{'status':{'state':%s,'lastTransitionTime':%s,'lastError':%s}}",
-		 BGP_SESSION_UNKNOWN, clock_format_rfc3339(p->spec.wall(), since),
-		 "the node is not Ready: its speaker cannot report the session");
+	json_write(&step->body, "{'status':{'state':%s, 'lastTransitionTime':%s, 'lastError':%s}}",
+		   BGP_SESSION_UNKNOWN, clock_format_rfc3339(p->spec.wall(), since),
+		   "the node is not Ready: its speaker cannot report the session");
 }
 
 static void next_request(void *user, const char *key, usec_t now, struct write_request *step)

@@ -10,7 +10,7 @@
 #include <openssl/x509v3.h>
 #include <string.h>
 
-#include "metallb/base64.h"
+#include "metallb/json.h"
 #include "metallb/x509.h"
 #include "metallb/xalloc.h"
 
@@ -360,21 +360,13 @@ bool certs_check_serving(const struct certs *c, const struct certs_spec *spec, s
 	return read_serving(&s, c, spec, err);
 }
 
-void certs_encode_data(const struct certs *c, struct buf *out)
+static json_object *encode_pem(const char *pem)
 {
-	const struct {
-		const char *key, *text;
-	} items[] = {
-		{"ca.crt", c->ca_crt},
-		{"tls.crt", c->tls_crt},
-		{"tls.key", c->tls_key},
-	};
+	return json_base64(pem, pem ? strlen(pem) : 0);
+}
 
-	for (size_t i = 0; i < ARRAY_SIZE(items); i++) {
-		const char *text = items[i].text ? items[i].text : "";
-
-		buf_printf(out, "%s\"%s\":\"", i ? "," : "", items[i].key);
-		base64_encode(out, text, strlen(text));
-		buf_add_char(out, '"');
-	}
+json_object *certs_secret_data(const struct certs *c)
+{
+	return json_new("{'ca.crt':%p, 'tls.crt':%p, 'tls.key':%p}", encode_pem(c->ca_crt),
+			encode_pem(c->tls_crt), encode_pem(c->tls_key));
 }

@@ -64,7 +64,7 @@ bool certs_next(const struct certs *actual, const char *trusted, const struct ce
  */
 bool certs_check_serving(const struct certs *c, const struct certs_spec *spec, struct err *err);
 
-/* Appends `c`, except ca_key, as the members of a Secret's "data" object (without braces). */
-void certs_encode_data(const struct certs *c, struct buf *out);
+/* Returns `c`, except ca_key, as the "data" object of a Secret. */
+struct json_object *certs_secret_data(const struct certs *c);
 
 #endif

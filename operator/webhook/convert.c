@@ -63,8 +63,7 @@ static const struct {
 
 static struct json_object *empty_value(size_t i)
 {
-	return always_v1[i].text ? json_object_new_string(always_v1[i].text)
-				 : json_object_new_int(0);
+	return always_v1[i].text ? json_new("%s", always_v1[i].text) : json_new("0");
 }
 
 static bool is_empty(struct json_object *spec, size_t i)
@@ -93,38 +92,20 @@ static struct json_object *take(struct json_object *o, const char *name)
 
 static void fill_absent_fields(struct json_object *spec, struct json_object *saved)
 {
-	struct json_object *absent = NULL;
-
 	for (size_t i = 0; i < ARRAY_SIZE(always_v1); i++) {
 		const char *name = always_v1[i].name;
 
 		if (json_object_object_get_ex(spec, name, NULL))
 			continue;
-		if (!absent)
-			absent = json_object_new_array();
-		json_object_array_add(absent, json_object_new_string(name));
-		json_object_object_add(spec, name, empty_value(i));
+		json_append(json_child(saved, ABSENT, "[]"), "%s", name);
+		json_set(spec, "{%s:%p}", name, empty_value(i));
 	}
-	if (absent)
-		json_object_object_add(saved, ABSENT, absent);
-}
-
-/* Returns an object member of `o`, creating it if needed. */
-static struct json_object *member_object(struct json_object *o, const char *name)
-{
-	struct json_object *v = review_get(o, name, json_type_object);
-
-	if (!v) {
-		v = json_object_new_object();
-		json_object_object_add(o, name, v);
-	}
-	return v;
 }
 
 /* Converts a BGPPeer from v1beta2 to v1beta1 in place. */
 static void convert_down(struct json_object *object)
 {
-	_cleanup_(json_putp) struct json_object *saved = json_object_new_object();
+	_cleanup_(json_putp) struct json_object *saved = json_new("{}");
 	struct json_object *spec = review_get(object, "spec", json_type_object);
 
 	if (!spec)
@@ -139,15 +120,15 @@ static void convert_down(struct json_object *object)
 		    !json_object_get_boolean(v))
 			json_object_put(v);
 		else
-			json_object_object_add(saved, only_v2[i].name, v);
+			json_set(saved, "{%s:%p}", only_v2[i].name, v);
 	}
 	fill_absent_fields(spec, saved);
 	if (json_object_object_length(saved) == 0)
 		return;
-	json_object_object_add(
-		member_object(member_object(object, "metadata"), "annotations"), CONVERT_ANNOTATION,
-		json_object_new_string(json_object_to_json_string_ext(
-			saved, JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE)));
+	json_set(json_child(json_child(object, "metadata", "{}"), "annotations", "{}"), "{%s:%s}",
+		 CONVERT_ANNOTATION,
+		 json_object_to_json_string_ext(saved, JSON_C_TO_STRING_PLAIN |
+							       JSON_C_TO_STRING_NOSLASHESCAPE));
 }
 
 static bool was_absent(struct json_object *saved, const char *name)
@@ -173,7 +154,7 @@ static void restore_absent_fields(struct json_object *spec, struct json_object *
 			if (is_empty(spec, i))
 				json_object_object_del(spec, name);
 		} else if (always_v1[i].implied && !json_object_object_get_ex(spec, name, NULL)) {
-			json_object_object_add(spec, name, empty_value(i));
+			json_set(spec, "{%s:%p}", name, empty_value(i));
 		}
 	}
 }
@@ -220,7 +201,7 @@ static void convert_up(struct json_object *object)
 		struct json_object *v = review_get(saved, only_v2[i].name, only_v2[i].type);
 
 		if (v && !json_object_object_get_ex(spec, only_v2[i].name, NULL))
-			json_object_object_add(spec, only_v2[i].name, json_object_get(v));
+			json_set(spec, "{%s:%p}", only_v2[i].name, json_object_get(v));
 	}
 	restore_absent_fields(spec, saved);
 }
@@ -243,7 +224,7 @@ static bool convert_object(struct json_object *object, const char *desired, stru
 			       review_str(metadata, "namespace"), review_str(metadata, "name"),
 			       *actual ? actual : "an empty apiVersion",
 			       *desired ? desired : "an empty apiVersion");
-	json_object_object_add(object, "apiVersion", json_object_new_string(desired));
+	json_set(object, "{'apiVersion':%s}", desired);
 	return true;
 }
 
@@ -276,7 +257,7 @@ int conversion_init(struct conversion *c, const char *body, size_t len, struct b
 	_cleanup_(buf_fini) struct buf envelope = {0};
 	struct err err = {0};
 
-	*c = (struct conversion){.body = body};
+	*c = (struct conversion){.body = body, .converted = json_new("[]")};
 	find_objects(c, len);
 	buf_add(&envelope, body, c->at);
 	buf_add(&envelope, body + c->end, len - c->end);
@@ -290,7 +271,7 @@ int conversion_init(struct conversion *c, const char *body, size_t len, struct b
 void conversion_fini(struct conversion *c)
 {
 	review_fini(&c->review);
-	buf_fini(&c->converted);
+	json_object_put(c->converted);
 }
 
 static bool check_request(const struct conversion *c, struct err *err)
@@ -326,27 +307,25 @@ static int convert_next(struct conversion *c, size_t end, struct err *err)
 		return 400;
 	if (!convert_object(object, review_str(c->review.request, "desiredAPIVersion"), err))
 		return 200;
-	if (c->converted.len > 0)
-		buf_add_char(&c->converted, ',');
-	buf_add_str(&c->converted,
-		    json_object_to_json_string_ext(object, JSON_C_TO_STRING_PLAIN |
-								   JSON_C_TO_STRING_NOSLASHESCAPE));
+	/* As text, the converted objects take a fraction of the memory. */
+	json_append(c->converted, "%p",
+		    json_verbatim(json_object_to_json_string_ext(
+			    object, JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE)));
 	return 0;
 }
 
 static int respond(const struct conversion *c, const struct err *err, struct buf *out)
 {
-	review_begin(&c->review, KIND, out);
-	if (!*err->msg) {
-		buf_add_str(out, ",\"convertedObjects\":[");
-		buf_add(out, buf_str(&c->converted), c->converted.len);
-		buf_add_str(out, "],\"result\":{\"status\":\"Success\"}}}");
-	} else {
-		buf_add_str(out, ",\"convertedObjects\":[],\"result\":{\"status\":\"Failure\","
-				 "\"message\":");
-		buf_add_json_str(out, err->msg, strlen(err->msg));
-		buf_add_str(out, "}}}");
-	}
+	json_object *response = json_new("{'uid':%s}", c->review.uid);
+
+	if (*err->msg)
+		json_set(response,
+			 "{'convertedObjects':[], 'result':{'status':'Failure', 'message':%s}}",
+			 err->msg);
+	else
+		json_set(response, "{'convertedObjects':%p, 'result':{'status':'Success'}}",
+			 json_object_get(c->converted));
+	review_format(&c->review, KIND, response, out);
 	return 200;
 }
 

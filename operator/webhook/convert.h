@@ -17,10 +17,10 @@
  * parsed and converted in batches of a few milliseconds each.
  */
 struct conversion {
-	struct review review; /* without the objects */
-	const char *body;     /* borrowed */
-	size_t at, end;       /* byte range of the remaining objects in `body` */
-	struct buf converted;
+	struct review review;          /* without the objects */
+	const char *body;              /* borrowed */
+	size_t at, end;                /* byte range of the remaining objects in `body` */
+	struct json_object *converted; /* an array of json_verbatim() values */
 };
 
 /*

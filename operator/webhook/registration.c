@@ -288,7 +288,7 @@ void registration_next_crd(const struct registration *r, const struct registrati
 	if ((r->unregistering || !in->options->conversion) &&
 	    strcmp(kube_json_str(conversion, "strategy"), "Webhook") == 0) {
 		request->verb = WRITER_MERGE_PATCH;
-		buf_add_str(&request->body, webhook_conversion_none);
+		webhook_conversion_format_none(&request->body);
 	} else if (in->options->conversion && r->established && in->ca_bundle) {
 		struct webhook_target t = target(r, in);
 

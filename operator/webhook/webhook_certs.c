@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "metallb/json.h"
 #include "metallb/kube_informer.h"
 #include "metallb/log.h"
 #include "metallb/serve_metrics.h"
@@ -101,18 +102,19 @@ static void write_secret(const struct webhook_certs *c, const struct certs *cert
 			 struct write_request *step)
 {
 	const struct webhook_options *o = c->spec.options;
+	json_object *data = certs_secret_data(certs);
 
 	step->verb = find(c) ? WRITER_MERGE_PATCH : WRITER_CREATE_NAMED;
 	step->ref = (struct kube_ref){&kube_secrets, o->ns, o->secret_name, NULL};
-	if (step->verb == WRITER_MERGE_PATCH)
-		buf_json(&step->body, "{'data':{'ca.key':null,");
-	else
-		buf_json(&step->body,
-			 "{'apiVersion':'v1','kind':'Secret','type':'Opaque','metadata':{"
-			 "'name':%s,'namespace':%s,'labels':{'app':'metallb'}},'data':{",
-			 o->secret_name, o->ns);
-	certs_encode_data(certs, &step->body);
-	buf_add_str(&step->body, "}}");
+	if (step->verb == WRITER_MERGE_PATCH) {
+		json_set(data, "{'ca.key':null}");
+		json_write(&step->body, "{'data':%p}", data);
+		return;
+	}
+	json_write(&step->body,
+		   "{'apiVersion':'v1', 'kind':'Secret', 'type':'Opaque', "
+		   "'metadata':{'name':%s, 'namespace':%s, 'labels':{'app':'metallb'}}, 'data':%p}",
+		   o->secret_name, o->ns, data);
 }
 
 /* Loads the certificates if they have changed and are valid. */

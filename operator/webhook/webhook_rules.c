@@ -7,11 +7,11 @@
  */
 #include "operator/webhook/webhook_rules.h"
 
-#include <json-c/json.h>
 #include <openssl/evp.h>
 #include <string.h>
 
 #include "metallb/base64.h"
+#include "metallb/json.h"
 #include "metallb/xalloc.h"
 #include "operator/webhook/admission/review.h"
 #include "operator/webhook/certs.h"
@@ -24,67 +24,66 @@
 
 const struct webhook_rule webhook_rules[] = {
 	{"bgppeersvalidationwebhook", "/validate-metallb-io-v1beta2-bgppeer", API_BGPPEER,
-	 "v1beta2", "bgppeers", "\"CREATE\",\"UPDATE\"", false},
+	 "v1beta2", "bgppeers", false},
 	{"ipaddresspoolvalidationwebhook", POOL, API_IPADDRESSPOOL, "v1beta1", "ipaddresspools",
-	 "\"CREATE\",\"UPDATE\"", false},
+	 false},
 	{"bgpadvertisementvalidationwebhook", "/validate-metallb-io-v1beta1-bgpadvertisement",
-	 API_BGPADVERTISEMENT, "v1beta1", "bgpadvertisements", "\"CREATE\",\"UPDATE\"", false},
+	 API_BGPADVERTISEMENT, "v1beta1", "bgpadvertisements", false},
 	{"l2advertisementvalidationwebhook", "/validate-metallb-io-v1beta1-l2advertisement",
-	 API_L2ADVERTISEMENT, "v1beta1", "l2advertisements", "\"CREATE\",\"UPDATE\"", false},
+	 API_L2ADVERTISEMENT, "v1beta1", "l2advertisements", false},
 	{"communityvalidationwebhook", "/validate-metallb-io-v1beta1-community", API_COMMUNITY,
-	 "v1beta1", "communities", "\"CREATE\",\"UPDATE\"", false},
-	{"bfdprofilevalidationwebhook", BFD, API_BFDPROFILE, "v1beta1", "bfdprofiles",
-	 "\"CREATE\",\"UPDATE\"", false},
+	 "v1beta1", "communities", false},
+	{"bfdprofilevalidationwebhook", BFD, API_BFDPROFILE, "v1beta1", "bfdprofiles", false},
 	{"metallbvalidationwebhook", "/validate-metallb-io-v1beta1-metallb", API_METALLB, "v1beta1",
-	 "metallbs", "\"CREATE\",\"UPDATE\"", false},
-	{"bfdprofiledeletionwebhook", BFD, API_BFDPROFILE, "v1beta1", "bfdprofiles", "\"DELETE\"",
-	 true},
+	 "metallbs", false},
+	{"bfdprofiledeletionwebhook", BFD, API_BFDPROFILE, "v1beta1", "bfdprofiles", true},
 	{"ipaddresspooldeletionwebhook", POOL, API_IPADDRESSPOOL, "v1beta1", "ipaddresspools",
-	 "\"DELETE\"", true},
+	 true},
 };
 const size_t webhook_n_rules = ARRAY_SIZE(webhook_rules);
 
-static void add_client(const struct webhook_target *t, const char *path, struct buf *out)
+static json_object *client_config(const struct webhook_target *t, const char *path)
 {
-	buf_json(out, "'clientConfig':{'service':{'namespace':%s,'name':%s,'path':%s,'port':%d}",
-		 t->ns, t->service, path, WEBHOOK_SERVICE_PORT);
-	if (*t->ca_bundle) {
-		buf_add_str(out, ",\"caBundle\":\"");
-		base64_encode(out, t->ca_bundle, strlen(t->ca_bundle));
-		buf_add_char(out, '"');
-	}
-	buf_add_char(out, '}');
+	return json_new(
+		"{'service':{'namespace':%s, 'name':%s, 'path':%s, 'port':%d}, 'caBundle'?:%p}",
+		t->ns, t->service, path, WEBHOOK_SERVICE_PORT,
+		json_base64(t->ca_bundle, strlen(t->ca_bundle)));
 }
 
-static void add_rule(const struct webhook_target *t, const struct webhook_rule *r, struct buf *out)
+static json_object *webhook_json(const struct webhook_target *t, const struct webhook_rule *r)
 {
-	buf_printf(out, "{\"name\":\"%s.metallb.io\",", r->name);
-	add_client(t, r->path, out);
-	buf_printf(out,
-		   ",\"rules\":[{\"apiGroups\":[\"metallb.io\"],\"apiVersions\":[\"%s\"],"
-		   "\"operations\":[%s],\"resources\":[\"%s\"],\"scope\":\"Namespaced\"}],"
-		   "\"failurePolicy\":\"%s\",\"matchPolicy\":\"Equivalent\","
-		   "\"sideEffects\":\"None\",\"timeoutSeconds\":%d,"
-		   "\"admissionReviewVersions\":[\"v1\",\"v1beta1\"]}",
-		   r->version, r->operations, r->plural,
-		   t->fail_closed && !r->is_delete ? "Fail" : "Ignore",
-		   r->is_delete ? DELETE_TIMEOUT_S : WRITE_TIMEOUT_S);
+	_cleanup_free_ char *name = xasprintf("%s.metallb.io", r->name);
+	json_object *o =
+		json_new("{'name':%s, 'clientConfig':%p}", name, client_config(t, r->path));
+
+	json_set(o,
+		 "{'rules':[{'apiGroups':['metallb.io'], 'apiVersions':[%s], 'operations':%p, "
+		 "'resources':[%s], 'scope':'Namespaced'}]}",
+		 r->version,
+		 r->is_delete ? json_new("['DELETE']") : json_new("['CREATE', 'UPDATE']"),
+		 r->plural);
+	json_set(o,
+		 "{'failurePolicy':%s, 'matchPolicy':'Equivalent', 'sideEffects':'None', "
+		 "'timeoutSeconds':%d, 'admissionReviewVersions':['v1', 'v1beta1']}",
+		 t->fail_closed && !r->is_delete ? "Fail" : "Ignore",
+		 r->is_delete ? DELETE_TIMEOUT_S : WRITE_TIMEOUT_S);
+	return o;
 }
 
 void webhook_rules_format(const struct webhook_target *t, struct buf *out)
 {
-	buf_json(out, "{'apiVersion':'admissionregistration.k8s.io/v1',"
-		      "'kind':'ValidatingWebhookConfiguration',"
-		      "'metadata':{'name':'" WEBHOOK_CONFIGURATION "','labels':{'app':'metallb'}");
-	buf_json(out, ",'ownerReferences':[{'apiVersion':%s,'kind':%s,'name':%s,'uid':%s}]",
+	json_object *meta =
+		json_new("{'name':%s, 'labels':{'app':'metallb'}}", WEBHOOK_CONFIGURATION);
+	json_object *webhooks = json_new("[]");
+
+	json_set(meta, "{'ownerReferences':[{'apiVersion':%s, 'kind':%s, 'name':%s, 'uid':%s}]}",
 		 t->owner_version, t->owner_kind, t->owner_name, t->owner_uid);
-	buf_add_str(out, "},\"webhooks\":[");
-	for (size_t i = 0; i < webhook_n_rules; i++) {
-		if (i)
-			buf_add_char(out, ',');
-		add_rule(t, &webhook_rules[i], out);
-	}
-	buf_add_str(out, "]}");
+	for (size_t i = 0; i < webhook_n_rules; i++)
+		json_append(webhooks, "%p", webhook_json(t, &webhook_rules[i]));
+	json_write(out,
+		   "{'apiVersion':'admissionregistration.k8s.io/v1', "
+		   "'kind':'ValidatingWebhookConfiguration', 'metadata':%p, 'webhooks':%p}",
+		   meta, webhooks);
 }
 
 /* In CEL. admit.c applies the same rule, for API servers without matchConditions. */
@@ -108,31 +107,35 @@ bool webhook_conditions_patch(struct json_object *live, struct buf *out)
 	struct json_object *list = review_get(live, "webhooks", json_type_array);
 	struct json_object *meta = review_get(live, "metadata", json_type_object);
 	bool missing = false;
+	json_object *patch =
+		json_new("[{'op':'test', 'path':'/metadata/resourceVersion', 'value':%s}]",
+			 review_str(meta, "resourceVersion"));
 
-	buf_json(out, "[{'op':'test','path':'/metadata/resourceVersion','value':%s}",
-		 review_str(meta, "resourceVersion"));
 	for (size_t i = 0; list && i < json_object_array_length(list); i++) {
 		_cleanup_free_ char *path = xasprintf("/webhooks/%zu/matchConditions", i);
 
 		missing |= !has_condition(json_object_array_get_idx(list, i));
-		buf_json(out,
-			 ",{'op':'add','path':%s,"
-			 "'value':[{'name':'changes-configuration','expression':%s}]}",
-			 path, changes_configuration);
+		json_append(patch,
+			    "{'op':'add', 'path':%s, "
+			    "'value':[{'name':'changes-configuration', 'expression':%s}]}",
+			    path, changes_configuration);
 	}
-	buf_add_char(out, ']');
+	json_write(out, "%p", patch);
 	return missing;
 }
 
 void webhook_conversion_format(const struct webhook_target *t, struct buf *out)
 {
-	buf_json(out, "{'spec':{'conversion':{'strategy':'Webhook','webhook':{");
-	add_client(t, WEBHOOK_CONVERT_PATH, out);
-	buf_json(out, ",'conversionReviewVersions':['v1','v1beta1']}}}}");
+	json_write(out,
+		   "{'spec':{'conversion':{'strategy':'Webhook', "
+		   "'webhook':{'clientConfig':%p, 'conversionReviewVersions':['v1', 'v1beta1']}}}}",
+		   client_config(t, WEBHOOK_CONVERT_PATH));
 }
 
-const char webhook_conversion_none[] =
-	"{\"spec\":{\"conversion\":{\"strategy\":\"None\",\"webhook\":null}}}";
+void webhook_conversion_format_none(struct buf *out)
+{
+	json_write(out, "{'spec':{'conversion':{'strategy':'None', 'webhook':null}}}");
+}
 
 /* Returns the entry for webhook_rules[0], a CREATE and UPDATE webhook, or NULL. */
 static struct json_object *first_webhook(struct json_object *configuration)

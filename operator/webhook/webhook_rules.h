@@ -23,8 +23,9 @@ struct webhook_rule {
 	const char *path;
 	enum api_kind kind;
 	const char *version, *plural;
-	const char *operations; /* comma-separated JSON strings, such as "CREATE","UPDATE" */
-	bool is_delete;         /* fails open: failurePolicy Ignore and a short timeout */
+	/* DELETE instead of CREATE and UPDATE. Such a webhook fails open and has a short timeout.
+	 */
+	bool is_delete;
 };
 
 extern const struct webhook_rule webhook_rules[];
@@ -49,9 +50,10 @@ void webhook_rules_format(const struct webhook_target *t, struct buf *out);
  * a patch, but rejects it in a server-side apply.
  */
 bool webhook_conditions_patch(struct json_object *live, struct buf *out);
-/* Appends a CRD merge patch that enables conversion. webhook_conversion_none disables it. */
+/* Appends a CRD merge patch that enables conversion. */
 void webhook_conversion_format(const struct webhook_target *t, struct buf *out);
-extern const char webhook_conversion_none[];
+/* Appends a CRD merge patch that disables conversion. */
+void webhook_conversion_format_none(struct buf *out);
 
 /* Returns the borrowed failurePolicy of the CREATE and UPDATE webhooks, or "" if unregistered. */
 const char *webhook_json_policy(struct json_object *configuration);

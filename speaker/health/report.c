@@ -1,7 +1,6 @@
 #include "speaker/health/report.h"
 
-#include <json-c/json.h>
-
+#include "metallb/json.h"
 #include "metallb/xalloc.h"
 #include "speaker/health/link_state.h"
 
@@ -60,41 +59,19 @@ void health_explain(const struct health *h, const struct health_node *node, stru
 	}
 }
 
-static void add_text(struct json_object *o, const char *key, const char *text)
-{
-	json_object_object_add(o, key, json_object_new_string(text));
-}
-
-static struct json_object *add_array(struct json_object *o, const char *key)
-{
-	struct json_object *array = json_object_new_array();
-
-	json_object_object_add(o, key, array);
-	return array;
-}
-
-static struct json_object *append_object(struct json_object *array)
-{
-	struct json_object *o = json_object_new_object();
-
-	json_object_array_add(array, o);
-	return o;
-}
-
 static void add_state(struct json_object *o, const struct health *h, const struct health_node *node)
 {
-	add_text(o, "state", node_state_name(node->state));
-	struct json_object *faults = add_array(o, "faults");
+	json_set(o, "{'state':%s}", node_state_name(node->state));
+	struct json_object *faults = json_child(o, "faults", "[]");
 
 	for (size_t i = 0; i < ARRAY_SIZE(fault_infos); i++) {
 		if (!(current_faults(h, node) & fault_infos[i].fault))
 			continue;
 		_cleanup_(buf_fini) struct buf message = {0};
-		struct json_object *fault = append_object(faults);
 
 		fault_explain(node, &fault_infos[i], &message);
-		add_text(fault, "type", fault_infos[i].type);
-		add_text(fault, "message", buf_str(&message));
+		json_append(faults, "{'type':%s, 'message':%s}", fault_infos[i].type,
+			    buf_str(&message));
 	}
 }
 
@@ -102,18 +79,16 @@ static void append_peer(struct json_object *peers, const struct health *h,
 			const struct health_node *peer)
 {
 	_cleanup_(buf_fini) struct buf reason = {0};
-	struct json_object *o = append_object(peers);
 	char text[IP_STR_MAX];
 
 	health_explain(h, peer, &reason);
-	add_text(o, "node", peer->name);
-	add_text(o, "address", ip_format(&peer->addr, text));
+	struct json_object *o = json_append(peers, "{'node':%s, 'address':%s}", peer->name,
+					    ip_format(&peer->addr, text));
+
 	add_state(o, h, peer);
-	add_text(o, "reason", buf_str(&reason));
-	json_object_object_add(o, "heartbeatPortBlocked",
-			       json_object_new_boolean(peer->udp_blocked));
-	json_object_object_add(o, "gossipPortBlocked",
-			       json_object_new_boolean(peer->gossip_blocked));
+	json_set(o, "{'reason':%s, 'heartbeatPortBlocked':%p, 'gossipPortBlocked':%p}",
+		 buf_str(&reason), json_boolean(peer->udp_blocked),
+		 json_boolean(peer->gossip_blocked));
 }
 
 static void append_probes(struct json_object *probes, const struct prober *prober, const char *node)
@@ -125,26 +100,25 @@ static void append_probes(struct json_object *probes, const struct prober *probe
 
 	for (size_t pos = 0; (vip = prober_next_result(prober, node, &pos, &result));) {
 		if (!o) {
-			o = append_object(probes);
-			add_text(o, "node", node);
-			lists[PATH_REACHABLE] = add_array(o, "reachable");
-			lists[PATH_FAILED] = add_array(o, "unreachable");
-			lists[PATH_INCONCLUSIVE] = add_array(o, "inconclusive");
+			o = json_append(probes, "{'node':%s}", node);
+			lists[PATH_REACHABLE] = json_child(o, "reachable", "[]");
+			lists[PATH_FAILED] = json_child(o, "unreachable", "[]");
+			lists[PATH_INCONCLUSIVE] = json_child(o, "inconclusive", "[]");
 		}
 		if (lists[result])
-			json_object_array_add(lists[result],
-					      json_object_new_string(ip_format(vip, text)));
+			json_append(lists[result], "%s", ip_format(vip, text));
 	}
 }
 
 struct json_object *health_report(const struct health *h, const struct prober *prober,
 				  bool all_peers)
 {
-	struct json_object *o = json_object_new_object();
+	struct json_object *o = json_new("{}");
 	const struct health_node *peer;
 
 	add_state(o, h, health_self(h));
-	struct json_object *peers = add_array(o, "peers"), *probes = add_array(o, "probes");
+	struct json_object *peers = json_child(o, "peers", "[]"),
+			   *probes = json_child(o, "probes", "[]");
 	struct strs targets = prober_targets(prober);
 
 	for (size_t pos = 0; (peer = health_next_peer(h, &pos));)

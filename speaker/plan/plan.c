@@ -6,10 +6,10 @@
  */
 #include "speaker/plan/plan.h"
 
-#include <json-c/json.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "metallb/json.h"
 #include "metallb/keys.h"
 #include "metallb/xalloc.h"
 #include "speaker/health/report.h"
@@ -683,7 +683,7 @@ struct json_object *plan_health_report(const struct plan *p, bool all_peers)
 	struct json_object *o = health_report(p->ctx.health, p->ctx.prober, all_peers);
 	bool hash = node_health_use_hash_election(p->ctx.health);
 
-	json_object_object_add(o, "election", json_object_new_string(hash ? "Hash" : "Sticky"));
+	json_set(o, "{'election':%s}", hash ? "Hash" : "Sticky");
 	return o;
 }
 

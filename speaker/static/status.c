@@ -1,5 +1,6 @@
 #include "speaker/static/status.h"
 
+#include "metallb/json.h"
 #include "metallb/xalloc.h"
 
 static void __attribute__((format(printf, 3, 4)))
@@ -86,44 +87,33 @@ const char *static_owner(const struct static_vip *v)
 	return served && v->vip.owner ? v->vip.owner : "";
 }
 
-static void item_begin(struct buf *out)
-{
-	if (out->data[out->len - 1] != '[')
-		buf_add_char(out, ',');
-}
-
 void static_status_format(const struct static_plan *p, const struct table *problems,
 			  struct buf *out)
 {
-	const struct health_node *node = health_self(p->health);
+	json_object *vips = json_new("[]"), *members = json_new("[]"), *peers = json_new("[]"),
+		    *problem_list = json_new("[]");
+	const struct health_node *self = health_self(p->health), *node = self;
 	struct bgp_peer_status bgp;
 	char text[IP_STR_MAX];
 
-	buf_json(out, "{'node':%s,'vips':[", node->name);
-	for (const struct static_vip *v = p->vips; v < p->vips + p->cfg->n_vips; v++) {
-		item_begin(out);
-		buf_json(out, "{'ip':%s,'state':%s,'owner':%s}", v->text,
-			 vip_state_name(v->vip.state), static_owner(v));
-	}
-	buf_json(out, "],'members':[");
-	for (size_t pos = 0; node; node = health_next_peer(p->health, &pos)) {
-		item_begin(out);
-		buf_json(out, "{'name':%s,'address':%s,'state':%s,'apiServer':%s}", node->name,
-			 ip_format(&node->addr, text), node_state_name(node->state),
-			 api_state_name(static_report_of(node).api));
-	}
-	buf_json(out, "],'bgpPeers':[");
+	for (const struct static_vip *v = p->vips; v < p->vips + p->cfg->n_vips; v++)
+		json_append(vips, "{'ip':%s, 'state':%s, 'owner':%s}", v->text,
+			    vip_state_name(v->vip.state), static_owner(v));
+	for (size_t pos = 0; node; node = health_next_peer(p->health, &pos))
+		json_append(members, "{'name':%s, 'address':%s, 'state':%s, 'apiServer':%s}",
+			    node->name, ip_format(&node->addr, text), node_state_name(node->state),
+			    api_state_name(static_report_of(node).api));
 	for (size_t i = 0; i < p->engines.router->n_peers; i++) {
 		bgp_peer_get_status(p->engines.router->peers[i], &bgp);
-		item_begin(out);
-		buf_json(out, "{'address':%s,'state':%s}", bgp.name, bgp_state_format(bgp.state));
+		json_append(peers, "{'address':%s, 'state':%s}", bgp.name,
+			    bgp_state_format(bgp.state));
 	}
-	buf_json(out, "],'problems':[");
-	table_for_each (problems, e) {
-		item_begin(out);
-		buf_json(out, "{'type':%s,'message':%s}", (const char *)e->value, e->key);
-	}
-	buf_add_str(out, "]}\n");
+	table_for_each (problems, e)
+		json_append(problem_list, "{'type':%s, 'message':%s}", (const char *)e->value,
+			    e->key);
+	json_write(out, "{'node':%s, 'vips':%p, 'members':%p, 'bgpPeers':%p, 'problems':%p}",
+		   self->name, vips, members, peers, problem_list);
+	buf_add_char(out, '\n');
 }
 
 void static_samples(const struct static_plan *p, const struct table *problems,

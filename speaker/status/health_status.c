@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "metallb/json.h"
 #include "metallb/kube.h"
 #include "metallb/xalloc.h"
 
@@ -45,7 +46,7 @@ static void set_transition(json_object *entry, json_object *old, usec_t wall)
 	const char *since =
 		same ? kube_json_str(old, "lastTransitionTime") : clock_format_rfc3339(wall, text);
 
-	json_object_object_add(entry, "lastTransitionTime", json_object_new_string(since));
+	json_set(entry, "{'lastTransitionTime':%s}", since);
 }
 
 static json_object *find_peer(json_object *report, json_object *desired)
@@ -101,7 +102,7 @@ static void truncate_probes(json_object *report)
 			slots_left -= kept;
 		}
 	}
-	json_object_object_add(report, "probesOmitted", json_object_new_int64((int64_t)omitted));
+	json_set(report, "{'probesOmitted':%zu}", omitted);
 }
 
 static bool only_probes_differ(json_object *report, json_object *published)

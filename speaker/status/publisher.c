@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "metallb/file.h"
+#include "metallb/json.h"
 #include "metallb/log.h"
 #include "metallb/loop.h"
 #include "metallb/metrics.h"
@@ -47,8 +48,7 @@ static void on_update(struct ev_loop *loop, ev_timer *w, int revents)
 
 	(void)loop;
 	(void)revents;
-	json_object_object_add(report, "node", json_object_new_string(p->o.node));
-	json_object_object_add(report, "rpFilter", json_object_get(p->rp_findings));
+	json_set(report, "{'node':%s, 'rpFilter':%p}", p->o.node, json_object_get(p->rp_findings));
 	if (health_status_update(&p->status, report, plan_node_count(p->o.plan), clock_now(),
 				 clock_wall())) {
 		config_state_set_health(p->o.state,
@@ -127,7 +127,7 @@ struct publisher *publisher_new(struct ev_loop *loop, const struct publisher_opt
 
 	p->loop = loop;
 	p->o = *options;
-	p->rp_findings = json_object_new_array();
+	p->rp_findings = json_new("[]");
 	p->states = metric_new(METRIC_GAUGE, "metallb_speaker_node_state",
 			       "1 for the state of this node and of each peer that it watches",
 			       state_labels, NULL, 0);

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "metallb/json.h"
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
 
@@ -36,16 +37,9 @@ static json_object *check_link(const struct check *c, const struct responder_lin
 
 	if (reverse_path == link->ifindex || (on_link && !reverse_path))
 		return NULL;
-	json_object *o = json_object_new_object();
-
-	json_object_object_add(o, "interface", json_object_new_string(link->name));
-	json_object_object_add(o, "pool", json_object_new_string(pool));
-	json_object_object_add(o, "value", json_object_new_int(value));
-	json_object_object_add(o, "suggestedValue",
-			       json_object_new_int(numbered ? RP_LOOSE : RP_OFF));
-	json_object_object_add(o, "drops",
-			       json_object_new_string(on_link ? "RoutedClients" : "AllClients"));
-	return o;
+	return json_new("{'interface':%s, 'pool':%s, 'value':%d, 'suggestedValue':%d, 'drops':%s}",
+			link->name, pool, value, numbered ? RP_LOOSE : RP_OFF,
+			on_link ? "RoutedClients" : "AllClients");
 }
 
 /*
@@ -70,7 +64,7 @@ static void check_vip(struct check *c, const struct config_l2adv *adv, const cha
 		json_object *finding = check_link(c, link, pool, vip);
 
 		if (finding)
-			json_object_array_add(c->findings, finding);
+			json_append(c->findings, "%p", finding);
 	}
 }
 
@@ -89,7 +83,7 @@ static void check_pool(struct check *c, const struct config_pool *pool)
 json_object *rp_filter_check(const struct config *config, const char *node,
 			     const struct links *links, const struct rp_filter_kernel *kernel)
 {
-	struct check c = {node, links, kernel, .findings = json_object_new_array()};
+	struct check c = {node, links, kernel, .findings = json_new("[]")};
 	struct responder_link link;
 
 	for (size_t pos = 0; links_usable_next(links, &pos, &link);) {

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "metallb/json.h"
 #include "metallb/name.h"
 #include "metallb/xalloc.h"
 
@@ -210,29 +211,30 @@ static bool is_due(const struct session_status *s, struct peer_state *n, usec_t 
 }
 
 /*
- * Appends a JSON string field. API servers before 1.21 reject empty strings, so an empty field is
- * omitted or, in a merge patch, set to null to remove the field.
+ * Returns the status. API servers before 1.21 reject empty strings, so an empty field is omitted
+ * or, in a merge patch, set to null to remove the field.
  */
-static void text_add(struct buf *out, const char *name, const char *text, bool patch)
+static json_object *status_json(const struct session_status *s, const char *peer,
+				const struct desired *want, bool patch)
 {
-	if (text[0] || patch)
-		buf_json(out, ",%s:%s", name, text[0] ? text : NULL);
-}
-
-static void status_format(const struct session_status *s, const char *peer,
-			  const struct desired *want, bool patch, struct buf *out)
-{
+	const struct {
+		const char *name, *text;
+	} optional[] = {{"address", want->address},
+			{"vrf", want->vrf},
+			{"ipv4Error", want->ipv4_error},
+			{"ipv6Error", want->ipv6_error},
+			{"lastError", want->last_error}};
 	char since[32];
+	json_object *o = json_new("{'node':%s, 'peer':%s, 'state':%s, 'lastTransitionTime':%s}",
+				  s->spec.opt->node_name, peer, want->state,
+				  clock_format_rfc3339(want->since, since));
 
-	buf_json(out, "'status':{'node':%s,'peer':%s,'state':%s,'lastTransitionTime':%s",
-		 s->spec.opt->node_name, peer, want->state,
-		 clock_format_rfc3339(want->since, since));
-	text_add(out, "address", want->address, patch);
-	text_add(out, "vrf", want->vrf, patch);
-	text_add(out, "ipv4Error", want->ipv4_error, patch);
-	text_add(out, "ipv6Error", want->ipv6_error, patch);
-	text_add(out, "lastError", want->last_error, patch);
-	buf_add_char(out, '}');
+	for (size_t i = 0; i < ARRAY_SIZE(optional); i++)
+		if (*optional[i].text)
+			json_set(o, "{%s:%s}", optional[i].name, optional[i].text);
+		else if (patch)
+			json_set(o, "{%s:null}", optional[i].name);
+	return o;
 }
 
 static void create(const struct session_status *s, const char *peer, const struct pod *pod,
@@ -241,15 +243,15 @@ static void create(const struct session_status *s, const char *peer, const struc
 	const char *node = s->spec.opt->node_name;
 	_cleanup_free_ char *label = name_format(LABEL_NAME_MAX, "%s", node);
 	_cleanup_free_ char *name = name_format(SUBDOMAIN_MAX, "%s-%s-", node, peer);
+	json_object *meta =
+		json_new("{'generateName':%s, 'labels':{%s:%s}}", name, CACHE_LABEL_NODE, label);
 
+	kube_set_owner(meta, "Pod", pod->obj.meta.name, pod->obj.meta.uid);
 	step->verb = WRITER_CREATE;
-	buf_json(&step->body,
-		 "{'apiVersion':'metallb.io/v1beta1','kind':'BGPSession','metadata':{"
-		 "'generateName':%s,'labels':{'" CACHE_LABEL_NODE "':%s},'ownerReferences':[{"
-		 "'apiVersion':'v1','kind':'Pod','name':%s,'uid':%s}]},",
-		 name, label, pod->obj.meta.name, pod->obj.meta.uid);
-	status_format(s, peer, want, false, &step->body);
-	buf_add_char(&step->body, '}');
+	json_write(&step->body,
+		   "{'apiVersion':'metallb.io/v1beta1', 'kind':'BGPSession', 'metadata':%p, "
+		   "'status':%p}",
+		   meta, status_json(s, peer, want, false));
 }
 
 static void write_status(const struct session_status *s, const char *key,
@@ -277,9 +279,7 @@ static void write_status(const struct session_status *s, const char *key,
 	}
 	step->verb = WRITER_MERGE_PATCH;
 	step->ref.name = arena_strdup(step->arena, found->obj.meta.name);
-	buf_add_char(&step->body, '{');
-	status_format(s, key, &want, true, &step->body);
-	buf_add_char(&step->body, '}');
+	json_write(&step->body, "{'status':%p}", status_json(s, key, &want, true));
 }
 
 static void next_request(void *user, const char *key, usec_t now, struct write_request *step)

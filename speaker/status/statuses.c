@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "metallb/json.h"
 #include "metallb/name.h"
 #include "metallb/xalloc.h"
 #include "speaker/plan/record.h"
@@ -191,18 +192,19 @@ static bool status_matches(const struct service_status *s, const struct desired 
 
 /* ---- requests ---- */
 
-static void status_format(const struct desired *want, const struct target *target, struct buf *out)
+static json_object *status_json(const struct desired *want, const struct target *target)
 {
+	json_object *o = json_new("{'node':%s, 'serviceName':%s, 'serviceNamespace':%s}",
+				  want->node, target->name, target->ns);
 	bool l2 = target->proto->is_layer2;
+	json_object *list = json_child(o, l2 ? "interfaces" : "peers", "[]");
 
-	buf_json(out, "'status':{'node':%s,'serviceName':%s,'serviceNamespace':%s", want->node,
-		 target->name, target->ns);
-	buf_json(out, l2 ? ",'interfaces':[" : ",'peers':[");
-	for (size_t i = 0; i < want->list.n; i++) {
-		buf_add_str(out, i ? "," : "");
-		buf_json(out, l2 ? "{'name':%s}" : "%s", want->list.items[i]);
-	}
-	buf_add_str(out, "]}");
+	for (size_t i = 0; i < want->list.n; i++)
+		if (l2)
+			json_append(list, "{'name':%s}", want->list.items[i]);
+		else
+			json_append(list, "%s", want->list.items[i]);
+	return o;
 }
 
 /*
@@ -265,20 +267,18 @@ static void create(const struct statuses *st, const struct desired *want,
 		step->requeue_at = now + RETRY_INTERVAL;
 		return;
 	}
-	step->verb = WRITER_CREATE;
-	buf_json(&step->body,
-		 "{'apiVersion':'metallb.io/v1beta1','kind':%s,'metadata':{'generateName':",
-		 step->ref.resource->kind);
-	buf_printf(&step->body, "\"%s-\"", target->proto->prefix);
+	json_object *meta = json_new("{'generateName':%s, 'labels':{%s:%s, %s:%s, %s:%s}}",
+				     arena_printf(step->arena, "%s-", target->proto->prefix),
+				     CACHE_LABEL_NODE, label, CACHE_LABEL_SERVICE, target->name,
+				     CACHE_LABEL_NAMESPACE, target->ns);
+
 	if (strcmp(label, want->node) != 0)
-		buf_json(&step->body, ",'annotations':{'" CACHE_LABEL_NODE "':%s}", want->node);
-	buf_json(&step->body,
-		 ",'labels':{'" CACHE_LABEL_NODE "':%s,'" CACHE_LABEL_SERVICE
-		 "':%s,'" CACHE_LABEL_NAMESPACE "':%s},'ownerReferences':[{'apiVersion':'v1',"
-		 "'kind':'Pod','name':%s,'uid':%s}]},",
-		 label, target->name, target->ns, pod->obj.meta.name, pod->obj.meta.uid);
-	status_format(want, target, &step->body);
-	buf_add_char(&step->body, '}');
+		json_set(meta, "{'annotations':{%s:%s}}", CACHE_LABEL_NODE, want->node);
+	kube_set_owner(meta, "Pod", pod->obj.meta.name, pod->obj.meta.uid);
+	step->verb = WRITER_CREATE;
+	json_write(&step->body,
+		   "{'apiVersion':'metallb.io/v1beta1', 'kind':%s, 'metadata':%p, 'status':%p}",
+		   step->ref.resource->kind, meta, status_json(want, target));
 }
 
 static void next_request(void *user, const char *key, usec_t now, struct write_request *step)
@@ -310,9 +310,7 @@ static void next_request(void *user, const char *key, usec_t now, struct write_r
 		step->verb = WRITER_MERGE_PATCH;
 		step->ref.name = arena_strdup(step->arena, found->obj.meta.name);
 		step->ref.subresource = "status";
-		buf_add_char(&step->body, '{');
-		status_format(&want, &target, &step->body);
-		buf_add_char(&step->body, '}');
+		json_write(&step->body, "{'status':%p}", status_json(&want, &target));
 	}
 }
 

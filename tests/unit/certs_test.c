@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "metallb/json.h"
 #include "metallb/xalloc.h"
 #include "operator/webhook/certs.h"
 #include "tests/unit/fields.h"
@@ -271,9 +272,9 @@ static void test_encode(void **state)
 	_cleanup_(buf_fini) struct buf out = {0};
 
 	(void)state;
-	certs_encode_data(&c, &out);
-	assert_string_equal(buf_str(&out), "\"ca.crt\":\"YQ==\","
-					   "\"tls.crt\":\"Y2Nj\",\"tls.key\":\"\"");
+	json_write(&out, "%p", certs_secret_data(&c));
+	assert_string_equal(buf_str(&out),
+			    "{\"ca.crt\":\"YQ==\",\"tls.crt\":\"Y2Nj\",\"tls.key\":\"\"}");
 }
 
 static void test_equal_compares_each_field(void **state)

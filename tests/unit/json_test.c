@@ -41,6 +41,8 @@ static void test_placeholders(void **state)
 		    json_strings(&(struct strs){(const char *[]){"a", "", "b"}, 3}));
 	assert_json("[\"token\",\"AGE=\",\"\"]", "[%p, %p, %p]", json_secret("token"),
 		    json_base64("\0a", 2), json_base64(NULL, 0));
+	assert_json("[{\"a\": 1},1.50]", "[%p, %p]", json_verbatim("{\"a\": 1}"),
+		    json_tokener_parse("1.50"));
 }
 
 static void test_optional_members(void **state)

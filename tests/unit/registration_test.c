@@ -12,6 +12,7 @@
 
 #define SECOND USEC_PER_SEC
 
+static const char no_conversion[] = "{'spec':{'conversion':{'strategy':'None'}}}";
 static const char ready_endpoints[] = "{'subsets':[{},{'addresses':[{'ip':'10.1.0.7'}]}]}";
 
 struct fixture {
@@ -151,7 +152,7 @@ static int setup(void **state)
 					      .server = "webhook-server"};
 	f->in = (struct registration_input){
 		.options = &f->options, .ca_bundle = "old", .is_leader = true, .now = 100 * SECOND};
-	set_object(&f->in.crd, webhook_conversion_none);
+	set_object(&f->in.crd, no_conversion);
 	set_object(&f->in.server, "{'spec':{'replicas':1}}");
 	f->namespace = "{'metadata':{'uid':'ns-uid'}}";
 	f->endpoints = ready_endpoints;
@@ -289,7 +290,7 @@ static void test_former_leader_leaves_the_crd_alone(void **state)
 	struct write_request request = {0};
 
 	establish(f);
-	set_object(&f->in.crd, webhook_conversion_none);
+	set_object(&f->in.crd, no_conversion);
 	f->in.is_leader = false;
 	registration_next_crd(&f->state, &f->in, &request);
 	assert_false(execute(f, &request));

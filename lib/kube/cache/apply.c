@@ -2,12 +2,12 @@
  * Applies list items and watch events to the store and runs the callbacks. An object that fails to
  * decode is logged and keeps its cached value. No I/O.
  */
-#include <json-c/json.h>
 #include <string.h>
 
 #include "lib/kube/cache/protobuf.h"
 #include "lib/kube/cache/watch_impl.h"
 #include "lib/kube/client/status.h"
+#include "metallb/json.h"
 #include "metallb/xalloc.h"
 
 #define NAME_MAX_LEN 253 /* the longest DNS subdomain name (RFC 1123) */
@@ -108,12 +108,12 @@ static void name_cells(struct json_object *row, struct json_object *columns)
 
 	if (!columns || !json_object_is_type(cells, json_type_array))
 		return;
-	named = json_object_new_object();
+	named = json_new("{}");
 	for (size_t i = 0; i < json_object_array_length(cells); i++)
-		json_object_object_add(named,
-				       kube_json_str(json_object_array_get_idx(columns, i), "name"),
-				       json_object_get(json_object_array_get_idx(cells, i)));
-	json_object_object_add(row, "cells", named);
+		json_set(named, "{%s:%p}",
+			 kube_json_str(json_object_array_get_idx(columns, i), "name"),
+			 json_object_get(json_object_array_get_idx(cells, i)));
+	json_set(row, "{'cells':%p}", named);
 }
 
 /* Returns a new reference to the object that an item or Table row represents. */

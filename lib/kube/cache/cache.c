@@ -5,13 +5,13 @@
 
 #include <assert.h>
 #include <inttypes.h>
-#include <json-c/json.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "lib/kube/cache/node_labels.h"
 #include "lib/kube/cache/store.h"
 #include "metallb/hash.h"
+#include "metallb/json.h"
 #include "metallb/passwords.h"
 #include "metallb/xalloc.h"
 
@@ -102,20 +102,7 @@ static struct json_object *metadata_of_row(struct json_object *row, struct json_
 	hash = hash_text(HASH_START,
 			 json_object_to_json_string_ext(status, JSON_C_TO_STRING_PLAIN));
 	snprintf(version, sizeof(version), "%" PRIx64, hash);
-	metadata = json_object_new_object();
-	json_object_object_add(metadata, "name", json_object_get(name));
-	json_object_object_add(metadata, "resourceVersion", json_object_new_string(version));
-	return metadata;
-}
-
-static void entry_add(struct json_object *list, const char *type, const char *key,
-		      const char *value)
-{
-	struct json_object *entry = json_object_new_object();
-
-	json_object_object_add(entry, "type", json_object_new_string(type));
-	json_object_object_add(entry, key, json_object_new_string(value));
-	json_object_array_add(list, entry);
+	return json_new("{'name':%p, 'resourceVersion':%s}", json_object_get(name), version);
 }
 
 static void address_add(struct json_object *addresses, const char *type, const char *cell)
@@ -123,25 +110,21 @@ static void address_add(struct json_object *addresses, const char *type, const c
 	struct ip ip;
 
 	if (ip_parse(cell, &ip)) /* The cell is "<none>" if there is no address. */
-		entry_add(addresses, type, "address", cell);
+		json_append(addresses, "{'type':%s, 'address':%s}", type, cell);
 }
 
 /* Converts a Table row to a Node with metadata, the Ready condition and addresses. */
 static struct json_object *node_of_row(struct json_object *row, struct json_object *cells)
 {
-	struct json_object *node = json_object_new_object(), *status = json_object_new_object();
-	struct json_object *addresses = json_object_new_array(), *ready = json_object_new_array();
+	struct json_object *status = json_new("{'conditions':[], 'addresses':[]}");
+	struct json_object *addresses = kube_json_get(status, "addresses");
 	const char *state = kube_json_str(cells, "Status"); /* such as "Ready,SchedulingDisabled" */
 
 	if (strcmp(state, "Ready") == 0 || strncmp(state, "Ready,", strlen("Ready,")) == 0)
-		entry_add(ready, "Ready", "status", "True");
+		json_set(status, "{'conditions':[{'type':'Ready', 'status':'True'}]}");
 	address_add(addresses, "InternalIP", kube_json_str(cells, "Internal-IP"));
 	address_add(addresses, "ExternalIP", kube_json_str(cells, "External-IP"));
-	json_object_object_add(status, "conditions", ready);
-	json_object_object_add(status, "addresses", addresses);
-	json_object_object_add(node, "status", status);
-	json_object_object_add(node, "metadata", metadata_of_row(row, status));
-	return node;
+	return json_new("{'status':%p, 'metadata':%p}", status, metadata_of_row(row, status));
 }
 
 static struct json_object *node_of_item(struct json_object *item)

@@ -4,7 +4,6 @@
  */
 #include "metallb/kube_client.h"
 
-#include <json-c/json.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -14,6 +13,7 @@
 #include "lib/kube/client/parse.h"
 #include "lib/kube/client/status.h"
 #include "metallb/http.h"
+#include "metallb/json.h"
 #include "metallb/list.h"
 #include "metallb/log.h"
 #include "metallb/metrics.h"
@@ -461,52 +461,19 @@ struct kube_call *kube_client_create_named(struct kube_client *c, const struct k
 	return kube_client_patch(c, ref, KUBE_PATCH_APPLY, body, &options, done, user);
 }
 
-static void add_member(struct json_object *o, const char *name, const char *value)
-{
-	if (value)
-		json_object_object_add(o, name, json_object_new_string(value));
-}
-
-static struct json_object *delete_body(const struct kube_delete_options *options)
-{
-	struct json_object *body = json_object_new_object();
-
-	add_member(body, "kind", "DeleteOptions");
-	add_member(body, "apiVersion", "v1");
-	if (!options)
-		return body;
-	add_member(body, "propagationPolicy", options->propagation);
-	if (options->grace_s >= 0)
-		json_object_object_add(body, "gracePeriodSeconds",
-				       json_object_new_int(options->grace_s));
-	if (options->uid || options->resource_version) {
-		struct json_object *preconditions = json_object_new_object();
-
-		add_member(preconditions, "uid", options->uid);
-		add_member(preconditions, "resourceVersion", options->resource_version);
-		json_object_object_add(body, "preconditions", preconditions);
-	}
-	return body;
-}
-
 struct kube_call *kube_client_delete(struct kube_client *c, const struct kube_ref *ref,
-				     const struct kube_delete_options *options, kube_done_fn done,
-				     void *user)
+				     const char *uid, kube_done_fn done, void *user)
 {
-	struct json_object *body = delete_body(options);
-	struct kube_call *call;
+	_cleanup_(buf_fini) struct buf body = {0};
 	struct buf path = {0};
-	struct request r = {.verb = "delete",
-			    .method = "DELETE",
-			    .ref = ref,
-			    .body = json_object_to_json_string(body),
-			    .done = done,
-			    .user = user};
+	struct request r = {
+		.verb = "delete", .method = "DELETE", .ref = ref, .done = done, .user = user};
 
+	json_write(&body, "{'kind':'DeleteOptions', 'apiVersion':'v1', 'preconditions'?:%p}",
+		   uid ? json_new("{'uid':%s}", uid) : NULL);
+	r.body = buf_str(&body);
 	kube_path(ref, &path);
-	call = start_ref(c, &r, &path);
-	json_object_put(body);
-	return call;
+	return start_ref(c, &r, &path);
 }
 
 struct kube_call *kube_client_get_path(struct kube_client *c, const char *path, kube_done_fn done,

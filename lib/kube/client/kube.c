@@ -4,9 +4,9 @@
  */
 #include "metallb/kube.h"
 
-#include <json-c/json.h>
 #include <string.h>
 
+#include "metallb/json.h"
 #include "metallb/xalloc.h"
 
 #define RESOURCE(var, g, v, p, k, ns)                                                              \
@@ -149,4 +149,11 @@ const char *kube_json_str(struct json_object *o, const char *name)
 const char *kube_meta_str(struct json_object *o, const char *name)
 {
 	return kube_json_str(kube_json_get(o, "metadata"), name);
+}
+
+void kube_set_owner(json_object *metadata, const char *kind, const char *name, const char *uid)
+{
+	json_set(metadata,
+		 "{'ownerReferences':[{'apiVersion':'v1', 'kind':%s, 'name':%s, 'uid':%s}]}", kind,
+		 name, uid);
 }

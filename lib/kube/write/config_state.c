@@ -6,7 +6,9 @@
 
 #include <string.h>
 
+#include "metallb/api.h"
 #include "metallb/clock.h"
+#include "metallb/json.h"
 #include "metallb/name.h"
 #include "metallb/xalloc.h"
 
@@ -25,25 +27,21 @@ struct config_state {
 /* Server-side apply creates the object or takes it over from the previous pod. */
 static void create(const struct config_state *s, struct write_request *request)
 {
+	_cleanup_free_ char *node =
+		s->spec.node ? name_format(LABEL_NAME_MAX, "%s", s->spec.node) : NULL;
+	json_object *meta =
+		json_new("{'name':%s, 'labels':{'metallb.io/component-type':%s, %s?:%s}}",
+			 s->spec.name, s->spec.component, CONFIG_STATE_NODE, node);
+
+	if (s->pod_uid[0])
+		kube_set_owner(meta, "Pod", s->spec.pod_name, s->pod_uid);
 	request->verb = WRITER_APPLY;
 	request->manager = s->spec.field_manager;
 	request->force = true;
-	buf_json(&request->body,
-		 "{'apiVersion':'metallb.io/v1beta1','kind':'ConfigurationState',"
-		 "'metadata':{'name':%s,'labels':{'metallb.io/component-type':%s",
-		 s->spec.name, s->spec.component);
-	if (s->spec.node) {
-		_cleanup_free_ char *label = name_format(LABEL_NAME_MAX, "%s", s->spec.node);
-
-		buf_json(&request->body, ",'" CONFIG_STATE_NODE "':%s", label);
-	}
-	buf_json(&request->body, "}");
-	if (s->pod_uid[0])
-		buf_json(&request->body,
-			 ",'ownerReferences':"
-			 "[{'apiVersion':'v1','kind':'Pod','name':%s,'uid':%s}]",
-			 s->spec.pod_name, s->pod_uid);
-	buf_json(&request->body, "}}");
+	json_write(
+		&request->body,
+		"{'apiVersion':'metallb.io/v1beta1', 'kind':'ConfigurationState', 'metadata':%p}",
+		meta);
 }
 
 static void write_status(struct config_state *s, struct write_request *request)
@@ -51,20 +49,21 @@ static void write_status(struct config_state *s, struct write_request *request)
 	bool valid = !s->errors[0];
 	_cleanup_free_ char *summary =
 		xasprintf("configuration error: %.*s", (int)STATE_ERRORS_MAX, s->errors);
-	char since[32];
+	struct api_condition condition = {
+		.type = s->spec.condition,
+		.status = valid ? "True" : "False",
+		.reason = valid ? "Reconciled" : "ConfigurationError",
+		.message = valid ? s->spec.valid_text : summary,
+		.last_transition = s->since,
+	};
 
 	/* Avoid empty strings: before 1.21, API servers treat them as null in custom resources. */
 	request->verb = WRITER_MERGE_PATCH;
 	request->ref.subresource = "status";
-	buf_json(&request->body,
-		 "{'status':{'result':%s,'errorSummary':%s,'conditions':[{'type':%s,'status':%s,"
-		 "'reason':%s,'lastTransitionTime':%s,'message':%s}]",
-		 valid ? "Valid" : "Invalid", valid ? NULL : summary, s->spec.condition,
-		 valid ? "True" : "False", valid ? "Reconciled" : "ConfigurationError",
-		 clock_format_rfc3339(s->since, since), valid ? s->spec.valid_text : summary);
-	if (s->health)
-		buf_printf(&request->body, ",\"health\":%s", s->health);
-	buf_json(&request->body, "}}");
+	json_write(&request->body,
+		   "{'status':{'result':%s, 'errorSummary':%s, 'conditions':[%p], 'health'?:%p}}",
+		   valid ? "Valid" : "Invalid", valid ? NULL : summary,
+		   api_condition_json(&condition), s->health ? json_verbatim(s->health) : NULL);
 	s->dirty = false;
 }
 

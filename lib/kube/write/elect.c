@@ -8,11 +8,11 @@
 #include "lib/kube/write/elect.h"
 
 #include <assert.h>
-#include <json-c/json.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "metallb/json.h"
 #include "metallb/kube.h"
 #include "metallb/xalloc.h"
 
@@ -285,16 +285,6 @@ usec_t kube_elect_deadline(const struct kube_elect *e)
 	return due;
 }
 
-static void set_str(struct json_object *o, const char *name, const char *value)
-{
-	json_object_object_add(o, name, json_object_new_string(value));
-}
-
-static void set_int(struct json_object *o, const char *name, int64_t value)
-{
-	json_object_object_add(o, name, json_object_new_int64(value));
-}
-
 /* Sets the election fields in the Lease spec and preserves all other fields. */
 static void fill_record(const struct kube_elect *e, struct json_object *spec, usec_t wall)
 {
@@ -302,48 +292,34 @@ static void fill_record(const struct kube_elect *e, struct json_object *spec, us
 	int64_t transitions = json_object_get_int64(kube_json_get(spec, "leaseTransitions"));
 
 	clock_format_rfc3339_micro(wall, text);
-	set_str(spec, "renewTime", text);
+	json_set(spec, "{'renewTime':%s}", text);
 	if (e->releasing) {
-		set_str(spec, "holderIdentity", "");
-		set_str(spec, "acquireTime", text);
-		set_int(spec, "leaseDurationSeconds", 1);
+		json_set(spec, "{'holderIdentity':'', 'acquireTime':%s, 'leaseDurationSeconds':1}",
+			 text);
 		return;
 	}
-	if (strcmp(kube_json_str(spec, "holderIdentity"), e->spec.identity) != 0) {
-		set_str(spec, "acquireTime", text);
-		set_int(spec, "leaseTransitions",
-			e->action == KUBE_ELECT_CREATE ? 0 : transitions + 1);
-	}
-	set_str(spec, "holderIdentity", e->spec.identity);
-	set_int(spec, "leaseDurationSeconds", e->spec.duration / USEC_PER_SEC);
+	if (strcmp(kube_json_str(spec, "holderIdentity"), e->spec.identity) != 0)
+		json_set(spec, "{'acquireTime':%s, 'leaseTransitions':%jd}", text,
+			 e->action == KUBE_ELECT_CREATE ? 0 : transitions + 1);
+	json_set(spec, "{'holderIdentity':%s, 'leaseDurationSeconds':%jd}", e->spec.identity,
+		 e->spec.duration / USEC_PER_SEC);
 }
 
 static struct json_object *new_lease(const struct kube_elect *e)
 {
-	struct json_object *lease = json_object_new_object();
-	struct json_object *meta = json_object_new_object();
-
-	set_str(lease, "apiVersion", "coordination.k8s.io/v1");
-	set_str(lease, "kind", "Lease");
-	set_str(meta, "namespace", e->spec.ns);
-	set_str(meta, "name", e->spec.name);
-	json_object_object_add(lease, "metadata", meta);
-	return lease;
+	return json_new("{'apiVersion':'coordination.k8s.io/v1', 'kind':'Lease', "
+			"'metadata':{'namespace':%s, 'name':%s}}",
+			e->spec.ns, e->spec.name);
 }
 
 static void build_body(struct kube_elect *e, usec_t wall)
 {
-	struct json_object *lease = NULL, *spec = NULL;
+	struct json_object *lease = NULL;
 
 	if (e->action == KUBE_ELECT_CREATE || !e->lease ||
 	    json_object_deep_copy(e->lease, &lease, NULL) != 0)
 		lease = new_lease(e);
-	spec = kube_json_get(lease, "spec");
-	if (!json_object_is_type(spec, json_type_object)) {
-		spec = json_object_new_object();
-		json_object_object_add(lease, "spec", spec);
-	}
-	fill_record(e, spec, wall);
+	fill_record(e, json_child(lease, "spec", "{}"), wall);
 	free(e->body);
 	e->body = xstrdup(json_object_to_json_string_ext(lease, JSON_C_TO_STRING_PLAIN));
 	json_object_put(lease);

@@ -5,11 +5,11 @@
 #include "metallb/kube_event.h"
 
 #include <ev.h>
-#include <json-c/json.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "lib/kube/write/correlate.h"
+#include "metallb/json.h"
 #include "metallb/list.h"
 #include "metallb/log.h"
 #include "metallb/loop.h"
@@ -43,19 +43,6 @@ struct kube_recorder {
 
 static void pump(struct kube_recorder *r);
 
-static void add_str(struct json_object *o, const char *name, const char *value)
-{
-	if (value && value[0])
-		json_object_object_add(o, name, json_object_new_string(value));
-}
-
-static void add_time(struct json_object *o, const char *name, usec_t wall)
-{
-	char text[32];
-
-	add_str(o, name, clock_format_rfc3339(wall, text));
-}
-
 /* Events about cluster-scoped objects live in "default". */
 static const char *event_ns(const struct kube_event *e)
 {
@@ -64,53 +51,31 @@ static const char *event_ns(const struct kube_event *e)
 
 static struct json_object *involved_object(const struct kube_event *e)
 {
-	struct json_object *o = json_object_new_object();
-	struct buf version = {0};
+	_cleanup_(buf_fini) struct buf version = {0};
 
 	kube_api_version(e->resource, &version);
-	add_str(o, "kind", e->resource->kind);
-	add_str(o, "apiVersion", buf_str(&version));
-	add_str(o, "namespace", e->ns);
-	add_str(o, "name", e->name);
-	add_str(o, "uid", e->uid);
-	add_str(o, "resourceVersion", e->resource_version);
-	buf_fini(&version);
-	return o;
+	return json_new("{'kind':%s, 'apiVersion':%s, 'namespace'?:%s, 'name'?:%s, 'uid'?:%s, "
+			"'resourceVersion'?:%s}",
+			e->resource->kind, buf_str(&version), e->ns, e->name, e->uid,
+			e->resource_version);
 }
 
-/* Builds a core/v1 Event with the fields that `kubectl describe` and `kubectl get events` show. */
+/* Returns the Event to create or, if it has been written before, the patch that updates it. */
 static struct json_object *event_json(const struct kube_recorder *r, const struct kube_event *e)
 {
-	struct json_object *o = json_object_new_object(), *meta = json_object_new_object();
-	struct json_object *source = json_object_new_object();
+	char first[32], last[32];
+	struct json_object *o =
+		json_new("{'count':%jd, 'message'?:%s, 'lastTimestamp':%s}", (int64_t)e->count,
+			 e->message, clock_format_rfc3339(e->last, last));
 
-	add_str(o, "kind", "Event");
-	add_str(o, "apiVersion", "v1");
-	add_str(meta, "namespace", event_ns(e));
-	add_str(meta, "name", e->event_name);
-	json_object_object_add(o, "metadata", meta);
-	json_object_object_add(o, "involvedObject", involved_object(e));
-	add_str(o, "type", e->type);
-	add_str(o, "reason", e->reason);
-	add_str(o, "message", e->message);
-	add_str(source, "component", r->component);
-	add_str(source, "host", r->host);
-	json_object_object_add(o, "source", source);
-	add_str(o, "reportingComponent", r->component);
-	add_str(o, "reportingInstance", r->host);
-	add_time(o, "firstTimestamp", e->first);
-	add_time(o, "lastTimestamp", e->last);
-	json_object_object_add(o, "count", json_object_new_int64(e->count));
-	return o;
-}
-
-static struct json_object *count_patch(const struct kube_event *e)
-{
-	struct json_object *o = json_object_new_object();
-
-	json_object_object_add(o, "count", json_object_new_int64(e->count));
-	add_str(o, "message", e->message);
-	add_time(o, "lastTimestamp", e->last);
+	if (e->written)
+		return o;
+	json_set(o, "{'kind':'Event', 'apiVersion':'v1', 'metadata':{'namespace':%s, 'name':%s}}",
+		 event_ns(e), e->event_name);
+	json_set(o, "{'involvedObject':%p, 'type'?:%s, 'reason'?:%s, 'firstTimestamp':%s}",
+		 involved_object(e), e->type, e->reason, clock_format_rfc3339(e->first, first));
+	json_set(o, "{'source':{'component'?:%s, 'host'?:%s}}", r->component, r->host);
+	json_set(o, "{'reportingComponent'?:%s, 'reportingInstance'?:%s}", r->component, r->host);
 	return o;
 }
 
@@ -196,7 +161,7 @@ static void job_write(struct job *j)
 	struct kube_recorder *r = j->recorder;
 	struct kube_event *e = j->event;
 	struct kube_ref ref = {.resource = &kube_events, .ns = event_ns(e), .name = e->event_name};
-	struct json_object *body = e->written ? count_patch(e) : event_json(r, e);
+	struct json_object *body = event_json(r, e);
 	const char *text = json_object_to_json_string_ext(body, JSON_C_TO_STRING_PLAIN);
 
 	list_del(&j->in_recorder);

@@ -63,7 +63,6 @@ static struct kube_call *send(struct kube_client *c, const struct write_request 
 		[WRITER_APPLY] = KUBE_PATCH_APPLY,
 	};
 	struct kube_patch_options patch = {request->manager, request->force};
-	struct kube_delete_options del = {.uid = request->uid, .grace_s = -1};
 	const char *body = buf_str(&request->body);
 
 	switch (request->verb) {
@@ -83,7 +82,7 @@ static struct kube_call *send(struct kube_client *c, const struct write_request 
 		return kube_client_patch(c, &request->ref, patches[request->verb], body, &patch,
 					 on_response, s);
 	case WRITER_DELETE:
-		return kube_client_delete(c, &request->ref, &del, on_response, s);
+		return kube_client_delete(c, &request->ref, request->uid, on_response, s);
 	case WRITER_NONE:
 		break;
 	}

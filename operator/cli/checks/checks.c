@@ -41,7 +41,6 @@ void check_report(struct checker *d, enum result result, const char *fix, const 
 					    [WARN] = "warning",
 					    [NOTE] = "note",
 					    [UNKNOWN] = "unknown"};
-	json_object *o = json_object_new_object();
 	va_list ap;
 
 	va_start(ap, fmt);
@@ -49,11 +48,8 @@ void check_report(struct checker *d, enum result result, const char *fix, const 
 
 	va_end(ap);
 	d->n_bad += result == BAD;
-	json_set_str(o, "check", d->check);
-	json_set_str(o, "result", names[result]);
-	json_set_str(o, "message", message);
-	json_set_str(o, "fix", fix ? fix : "");
-	json_object_array_add(d->findings, o);
+	json_append(d->findings, "{'check':%s, 'result':%s, 'message':%s, 'fix':%s}", d->check,
+		    names[result], message, fix ? fix : "");
 }
 
 json_object *check_require(struct checker *d, enum fact fact)
@@ -70,8 +66,7 @@ json_object *check_require(struct checker *d, enum fact fact)
 json_object *checks_run(struct cluster *cluster, enum check_set set)
 {
 	const struct facts *f = cluster->f;
-	struct checker d = {
-		.f = f, .cluster = cluster, .set = set, .findings = json_object_new_array()};
+	struct checker d = {.f = f, .cluster = cluster, .set = set, .findings = json_new("[]")};
 
 	if (set == CHECKS_DOCTOR && facts_have_metallb(f) &&
 	    !workload_find_ours(f, FACT_DEPLOYMENTS) && !workload_find_ours(f, FACT_DAEMONSETS))

@@ -51,7 +51,7 @@ static void load_legacy_config(struct migration *m)
 
 	if (!*text || json_count(m->d->f->results[FACT_POOLS].value) > 0)
 		return;
-	json_object *items = json_object_new_array(), *notes = json_object_new_array();
+	json_object *items = json_new("[]"), *notes = json_new("[]");
 
 	if (legacy_config_convert(text, strlen(text), m->docs.ns, items, notes, &err))
 		check_report(m->d, BAD,

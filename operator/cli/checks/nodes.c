@@ -65,8 +65,8 @@ static void report_node(struct checker *d, const struct node_health *n)
 		buf_add_str(&cause, "; its speaker pod is not being replaced");
 	check_report(d, BAD, node_fix(n), "node %s is %s: %s", n->name,
 		     kube_json_str(n->observed, "state"), buf_str(&cause));
-	json_set_str(json_item(d->findings, json_count(d->findings) - 1), "since",
-		     kube_json_str(n->observed, "lastTransitionTime"));
+	json_set(json_item(d->findings, json_count(d->findings) - 1), "{'since':%s}",
+		 kube_json_str(n->observed, "lastTransitionTime"));
 }
 
 void check_node_health(struct checker *d)

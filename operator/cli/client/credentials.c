@@ -12,8 +12,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "metallb/base64.h"
 #include "metallb/buf.h"
+#include "metallb/json.h"
 #include "metallb/kube_config.h"
 #include "metallb/xalloc.h"
 
@@ -22,26 +22,20 @@
 /* Returns the value of KUBERNETES_EXEC_INFO for the plugin. The caller frees the string. */
 static char *request_text(const struct kube_config *c, json_object *exec)
 {
+	json_object *cluster = NULL;
 	struct buf out = {0};
 
-	buf_json(&out, "{'apiVersion':%s,'kind':'ExecCredential','spec':{'interactive':",
-		 kube_json_str(exec, "apiVersion"));
-	buf_add_str(&out, isatty(STDIN_FILENO) ? "true" : "false");
-	if (json_flag(exec, "provideClusterInfo")) {
-		buf_json(&out, ",'cluster':{'server':%s", c->server);
-		if (c->tls_server_name)
-			buf_json(&out, ",'tls-server-name':%s", c->tls_server_name);
-		if (c->proxy_url)
-			buf_json(&out, ",'proxy-url':%s", c->proxy_url);
-		if (c->ca_data) {
-			buf_add_str(&out, ",\"certificate-authority-data\":\"");
-			base64_encode(&out, c->ca_data, strlen(c->ca_data));
-			buf_add_char(&out, '"');
-		}
-		buf_printf(&out, ",\"insecure-skip-tls-verify\":%s}",
-			   c->insecure ? "true" : "false");
-	}
-	buf_add_str(&out, "}}");
+	if (json_flag(exec, "provideClusterInfo"))
+		cluster =
+			json_new("{'server':%s, 'tls-server-name'?:%s, 'proxy-url'?:%s, "
+				 "'certificate-authority-data'?:%p, 'insecure-skip-tls-verify':%p}",
+				 c->server, c->tls_server_name, c->proxy_url,
+				 c->ca_data ? json_base64(c->ca_data, strlen(c->ca_data)) : NULL,
+				 json_boolean(c->insecure));
+	json_write(&out,
+		   "{'apiVersion':%s, 'kind':'ExecCredential', 'spec':{'interactive':%p, "
+		   "'cluster'?:%p}}",
+		   kube_json_str(exec, "apiVersion"), json_boolean(isatty(STDIN_FILENO)), cluster);
 	return buf_steal(&out);
 }
 

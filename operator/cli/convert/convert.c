@@ -60,11 +60,9 @@ static void print(const struct convert *c)
 	json_for_each (c->notes, item)
 		terminal_printf(stderr, "note: %s\n", json_object_get_string(item));
 	if (c->opt->output == OUTPUT_JSON) {
-		json_object *list = json_object_new_object();
+		json_object *list = json_new("{'apiVersion':'v1', 'kind':'List', 'items':%p}",
+					     json_object_get(c->items));
 
-		json_set_str(list, "apiVersion", "v1");
-		json_set_str(list, "kind", "List");
-		json_object_object_add(list, "items", json_object_get(c->items));
 		cli_print(list, OUTPUT_JSON);
 		json_object_put(list);
 		return;
@@ -78,8 +76,7 @@ static void print(const struct convert *c)
 
 int cli_convert(const struct cli_options *opt)
 {
-	struct convert c = {
-		.opt = opt, .items = json_object_new_array(), .notes = json_object_new_array()};
+	struct convert c = {.opt = opt, .items = json_new("[]"), .notes = json_new("[]")};
 	struct docs docs;
 	struct err err;
 	bool read = true, ok = true;

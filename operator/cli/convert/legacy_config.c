@@ -40,7 +40,7 @@ static void note(struct conv *c, const char *fmt, ...)
 	_cleanup_free_ char *s = xvasprintf(fmt, ap);
 
 	va_end(ap);
-	json_append_str(c->notes, s);
+	json_append(c->notes, "%s", s);
 }
 
 /* ---- names and objects ---- */
@@ -120,23 +120,14 @@ static const char *assign_name(struct conv *c, const char *kind, struct table *n
 /* Appends a new object without a spec to c->items and returns it. */
 static json_object *add_object(struct conv *c, const char *api, const char *kind, const char *name)
 {
-	json_object *o = json_object_new_object(), *meta = json_object_new_object();
-
-	json_set_str(o, "apiVersion", api);
-	json_set_str(o, "kind", kind);
-	json_set_str(meta, "name", name);
-	json_set_str(meta, "namespace", c->ns);
-	json_object_object_add(o, "metadata", meta);
-	json_object_array_add(c->items, o);
-	return o;
+	return json_append(c->items,
+			   "{'apiVersion':%s, 'kind':%s, 'metadata':{'name':%s, 'namespace':%s}}",
+			   api, kind, name, c->ns);
 }
 
 static json_object *add_spec(struct conv *c, const char *api, const char *kind, const char *name)
 {
-	json_object *o = add_object(c, api, kind, name), *spec = json_object_new_object();
-
-	json_object_object_add(o, "spec", spec);
-	return spec;
+	return json_child(add_object(c, api, kind, name), "spec", "{}");
 }
 
 #define V1 "metallb.io/v1beta1"
@@ -177,24 +168,20 @@ static bool convert_communities(struct conv *c, json_object *root)
 	if (c->alias && !json_object_is_type(c->alias, json_type_object))
 		return legacy_fail(&c->reader, "must be a map");
 	if (c->alias && json_object_object_length(c->alias) > 0) {
-		json_object *list = json_object_new_array();
+		json_object *list = json_child(add_spec(c, V1, "Community", "communities"),
+					       "communities", "[]");
 
-		json_object_object_add(add_spec(c, V1, "Community", "communities"), "communities",
-				       list);
 		json_object_object_foreach(c->alias, name, value)
 		{
-			json_object *one = json_object_new_object();
 			size_t before = legacy_enter_key(&c->reader, name);
 
-			json_object_array_add(list, one);
 			if (!legacy_require_string(&c->reader, value))
 				return false;
 			if (!config_parse_community(json_object_get_string(value), &v))
 				return legacy_fail(&c->reader,
 						   "\"%.100s\" is not a community (a:b)",
 						   json_object_get_string(value));
-			json_set_str(one, "name", name);
-			json_object_object_add(one, "value", json_object_get(value));
+			json_append(list, "{'name':%s, 'value':%p}", name, json_object_get(value));
 			legacy_leave(&c->reader, before);
 		}
 	}
@@ -229,10 +216,8 @@ static json_object *add_bgpadv(struct conv *c, const char *pool)
 {
 	_cleanup_free_ char *name = new_name(c, "BGPAdvertisement", pool);
 	json_object *spec = add_spec(c, V1, "BGPAdvertisement", name);
-	json_object *pools = json_object_new_array();
 
-	json_append_str(pools, pool);
-	json_object_object_add(spec, "ipAddressPools", pools);
+	json_set(spec, "{'ipAddressPools':[%s]}", pool);
 	return spec;
 }
 
@@ -276,7 +261,7 @@ static bool convert_protocol(struct conv *c, json_object *in, char *pool)
 		legacy_enter_key(&c->reader, "bgp-advertisements");
 		return legacy_fail(&c->reader, "not allowed in a layer2 pool");
 	}
-	json_append_str(c->layer2, pool);
+	json_append(c->layer2, "%s", pool);
 	return true;
 }
 
@@ -328,9 +313,8 @@ static bool convert_requirement(struct legacy_reader *w, json_object *in, void *
 		{"values", LEGACY_STRINGS, "values", 0},
 		{0},
 	};
-	json_object *list = user, *one = json_object_new_object();
+	json_object *one = json_append(user, "{}");
 
-	json_object_array_add(list, one);
 	if (!legacy_read_fields(&c->reader, fields, in, one))
 		return false;
 	if (!kube_json_get(one, "key") || !kube_json_get(one, "operator"))
@@ -346,17 +330,15 @@ static bool convert_labels(struct conv *c, json_object *in, json_object *out)
 	if (labels && !json_object_is_type(labels, json_type_object))
 		return legacy_fail(&c->reader, "must be a map");
 	if (labels) {
-		json_object *copy = json_object_new_object();
+		json_object *copy = json_child(out, "matchLabels", "{}");
 
-		json_object_object_add(out, "matchLabels", copy);
 		json_object_object_foreach(labels, key, v)
 		{
 			size_t before = legacy_enter_key(&c->reader, key);
 
 			if (v && !legacy_require_string(&c->reader, v))
 				return false;
-			json_object_object_add(copy, key,
-					       v ? json_object_get(v) : json_object_new_string(""));
+			json_set(copy, "{%s:%p}", key, v ? json_object_get(v) : json_new("''"));
 			legacy_leave(&c->reader, before);
 		}
 	}
@@ -372,16 +354,14 @@ static bool convert_selector(struct legacy_reader *w, json_object *in, void *use
 		{"match-expressions", LEGACY_CUSTOM, NULL, 0},
 		{0},
 	};
-	json_object *list = user, *one = json_object_new_object();
+	json_object *one = json_append(user, "{}");
 
-	json_object_array_add(list, one);
 	if (!legacy_read_fields(&c->reader, fields, in, one) || !convert_labels(c, in, one))
 		return false;
 	if (!kube_json_get(in, "match-expressions"))
 		return true;
-	json_object *reqs = json_object_new_array();
+	json_object *reqs = json_child(one, "matchExpressions", "[]");
 
-	json_object_object_add(one, "matchExpressions", reqs);
 	if (!legacy_each(&c->reader, in, "match-expressions", convert_requirement, reqs))
 		return false;
 	legacy_drop_duplicates(reqs);
@@ -392,15 +372,11 @@ static void add_password(struct conv *c, const char *peer, json_object *spec)
 {
 	_cleanup_free_ char *wanted = xasprintf("%s-password", peer);
 	_cleanup_free_ char *name = new_name(c, "Secret", wanted);
-	json_object *o = add_object(c, "v1", "Secret", name), *data = json_object_new_object();
-	json_object *ref = json_object_new_object();
 
-	json_set_str(o, "type", PASSWORDS_TYPE);
-	json_set_str(data, "username", "");
-	json_object_object_add(data, "password", json_object_get(kube_json_get(spec, "password")));
-	json_object_object_add(o, "stringData", data);
-	json_set_str(ref, "name", name);
-	json_object_object_add(spec, "passwordSecret", ref);
+	json_set(add_object(c, "v1", "Secret", name),
+		 "{'type':%s, 'stringData':{'username':'', 'password':%p}}", PASSWORDS_TYPE,
+		 json_object_get(kube_json_get(spec, "password")));
+	json_set(spec, "{'passwordSecret':{'name':%s}}", name);
 	json_object_object_del(spec, "password");
 }
 
@@ -424,7 +400,7 @@ static bool check_peer(struct conv *c, json_object *spec)
 		legacy_enter_key(&c->reader, "bfd-profile");
 		return legacy_fail(&c->reader, "\"%.100s\" is not in bfd-profiles", bfd);
 	}
-	json_set_str(spec, "bfdProfile", name);
+	json_set(spec, "{'bfdProfile':%s}", name);
 	return true;
 }
 
@@ -447,16 +423,15 @@ static const struct legacy_field peer_fields[] = {
 static bool convert_peer(struct legacy_reader *w, json_object *in, void *user)
 {
 	struct conv *c = (struct conv *)w;
-	json_object *spec = json_object_new_object();
+	json_object *spec = json_new("{}");
 	_cleanup_free_ char *name = xasprintf("peer-%zu", ++c->n_peers);
 
 	(void)user;
 	if (!legacy_read_fields(&c->reader, peer_fields, in, spec) || !check_peer(c, spec))
 		goto bad;
 	if (kube_json_get(in, "node-selectors")) {
-		json_object *selectors = json_object_new_array();
+		json_object *selectors = json_child(spec, "nodeSelectors", "[]");
 
-		json_object_object_add(spec, "nodeSelectors", selectors);
 		if (!legacy_each(&c->reader, in, "node-selectors", convert_selector, selectors))
 			goto bad;
 		legacy_drop_duplicates(selectors);
@@ -467,7 +442,7 @@ static bool convert_peer(struct legacy_reader *w, json_object *in, void *user)
 		add_password(c, name, spec);
 	else
 		json_object_object_del(spec, "password");
-	json_object_object_add(add_object(c, V2, "BGPPeer", name), "spec", spec);
+	json_set(add_object(c, V2, "BGPPeer", name), "{'spec':%p}", spec);
 	return true;
 bad:
 	json_object_put(spec);
@@ -496,8 +471,8 @@ static bool convert_root(struct conv *c, json_object *root)
 	    !legacy_each(&c->reader, root, "address-pools", convert_advertisements, NULL))
 		return false;
 	if (json_count(c->layer2) > 0)
-		json_object_object_add(add_spec(c, V1, "L2Advertisement", "layer2"),
-				       "ipAddressPools", json_object_get(c->layer2));
+		json_set(add_spec(c, V1, "L2Advertisement", "layer2"), "{'ipAddressPools':%p}",
+			 json_object_get(c->layer2));
 	return true;
 }
 
@@ -524,7 +499,7 @@ bool legacy_config_convert(const char *text, size_t len, const char *ns, json_ob
 	table_init(&c.pools);
 	table_init(&c.bfds);
 	table_init(&c.used_names);
-	c.layer2 = json_object_new_array();
+	c.layer2 = json_new("[]");
 	bool ok = convert_root(&c, root);
 
 	json_object_put(c.layer2);

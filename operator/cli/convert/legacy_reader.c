@@ -70,7 +70,7 @@ static bool read_number(struct legacy_reader *c, const char *s, uint64_t max, js
 		return legacy_fail(c, "must be a non-negative number");
 	if (v > (double)max)
 		return legacy_fail(c, "is larger than %llu", (unsigned long long)max);
-	*out = json_object_new_int64((int64_t)v);
+	*out = json_new("%jd", (int64_t)v);
 	return true;
 }
 
@@ -83,7 +83,7 @@ static bool read_bool(struct legacy_reader *c, const char *s, json_object **out)
 	for (unsigned v = 0; v < 2; v++)
 		for (size_t i = 0; i < ARRAY_SIZE(words[v]); i++)
 			if (strcasecmp(words[v][i], s) == 0) {
-				*out = json_object_new_boolean(v == 1);
+				*out = json_boolean(v == 1);
 				return true;
 			}
 	return legacy_fail(c, "\"%.100s\" is neither true nor false", s);
@@ -96,7 +96,7 @@ static bool read_duration(struct legacy_reader *c, const char *s, json_object **
 
 	if (!duration_parse(s, &ns))
 		return legacy_fail(c, "\"%.100s\" is not a duration such as 90s", s);
-	*out = json_object_new_string(duration_format(ns, text));
+	*out = json_new("%s", duration_format(ns, text));
 	return true;
 }
 
@@ -127,7 +127,7 @@ static json_object *normalize_ip(const char *s)
 		in_number = isdigit((unsigned char)*s);
 		buf_add_char(&out, *s);
 	}
-	return json_object_new_string(buf_str(&out));
+	return json_new("%s", buf_str(&out));
 }
 
 void legacy_drop_duplicates(json_object *list)
@@ -148,7 +148,7 @@ static bool read_strings(struct legacy_reader *c, json_object *v, bool ips, json
 
 	if (!json_object_is_type(v, json_type_array))
 		return legacy_fail(c, "must be a list");
-	json_object *list = json_object_new_array();
+	json_object *list = json_new("[]");
 
 	for (size_t i = 0; i < json_count(v) && ok; i++) {
 		json_object *item = json_item(v, i);
@@ -157,8 +157,9 @@ static bool read_strings(struct legacy_reader *c, json_object *v, bool ips, json
 		ok = legacy_require_string(c, item);
 		if (!ok)
 			break;
-		json_object_array_add(list, ips ? normalize_ip(json_object_get_string(item))
-						: json_object_get(item));
+		json_append(list, "%p",
+			    ips ? normalize_ip(json_object_get_string(item))
+				: json_object_get(item));
 		legacy_leave(c, before);
 	}
 	legacy_drop_duplicates(list);
@@ -226,7 +227,7 @@ bool legacy_read_fields(struct legacy_reader *c, const struct legacy_field *fiel
 			if (!read_value(c, f, v, &converted))
 				return false;
 			if (converted)
-				json_object_object_add(out, f->to, converted);
+				json_set(out, "{%s:%p}", f->to, converted);
 		}
 		legacy_leave(c, before);
 	}

@@ -47,7 +47,7 @@ static void index_services(json_object *list, struct table *out)
 
 static void compare_services(json_object *before, json_object *after, json_object *out)
 {
-	json_object *changed = json_object_new_array(), *deleted = json_object_new_array();
+	json_object *changed = json_new("[]"), *deleted = json_new("[]");
 	struct table old;
 
 	index_services(before, &old);
@@ -55,19 +55,18 @@ static void compare_services(json_object *before, json_object *after, json_objec
 		_cleanup_free_ char *key = service_key(service);
 
 		if (!json_object_equal(table_del(&old, key), service))
-			json_object_array_add(changed, json_object_get(service));
+			json_append(changed, "%p", json_object_get(service));
 	}
 	table_for_each (&old, e)
-		json_append_str(deleted, e->key);
+		json_append(deleted, "%s", e->key);
 	table_fini(&old);
-	json_object_object_add(out, "services", changed);
-	json_object_object_add(out, "deleted", deleted);
+	json_set(out, "{'services':%p, 'deleted':%p}", changed, deleted);
 }
 
 /* Returns the parts of the status `after` that differ from `before`, or NULL if none differ. */
 static json_object *compute_delta(json_object *before, json_object *after)
 {
-	json_object *out = json_object_new_object();
+	json_object *out = json_new("{}");
 
 	json_object_object_foreach(after, key, value)
 	{
@@ -78,7 +77,7 @@ static json_object *compute_delta(json_object *before, json_object *after)
 		if (strcmp(key, "services") == 0)
 			compare_services(old, value, out);
 		else
-			json_object_object_add(out, key, json_object_get(value));
+			json_set(out, "{%s:%p}", key, json_object_get(value));
 	}
 	if (json_object_object_length(out) > 0)
 		return out;
@@ -98,8 +97,7 @@ static json_object *build_status(struct dashboard *d)
 	const char *problem = fact_watch_error(d->fact_watch);
 	json_object *out = status_build(fact_watch_facts(d->fact_watch), d->moves);
 
-	json_set_str(out, "server", fact_watch_server(d->fact_watch));
-	json_object_object_add(out, "problem", problem ? json_object_new_string(problem) : NULL);
+	json_set(out, "{'server':%s, 'problem':%s}", fact_watch_server(d->fact_watch), problem);
 	return out;
 }
 

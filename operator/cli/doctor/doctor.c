@@ -76,8 +76,8 @@ static int fix_strict_arp(struct api_session *c)
 	if (!kube_proxy_set_strict_arp(c->body, &key, &text, &c->err))
 		return terminal_fail(c->err.msg);
 	/* The resourceVersion prevents overwriting a concurrent update. */
-	buf_json(&patch, "{'data':{%s:%s},'metadata':{'resourceVersion':%s}}", key, buf_str(&text),
-		 kube_meta_str(c->body, "resourceVersion"));
+	json_write(&patch, "{'data':{%s:%s}, 'metadata':{'resourceVersion':%s}}", key,
+		   buf_str(&text), kube_meta_str(c->body, "resourceVersion"));
 	if (!api_session_patch(c, &kube_configmaps, KUBE_PROXY_NS, KUBE_PROXY_CONFIG,
 			       buf_str(&patch)) ||
 	    !c->body)

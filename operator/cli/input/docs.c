@@ -44,9 +44,10 @@ static void inherit_kind(json_object *list, json_object *item)
 	if (!json_object_is_type(item, json_type_object) || strlen(kind) == 4 ||
 	    *kube_json_str(item, "kind"))
 		return;
-	json_object_object_add(item, "kind",
-			       json_object_new_string_len(kind, (int)strlen(kind) - 4));
-	json_set_str(item, "apiVersion", kube_json_str(list, "apiVersion"));
+	_cleanup_free_ char *item_kind = xstrndup(kind, strlen(kind) - 4);
+
+	json_set(item, "{'kind':%s, 'apiVersion':%s}", item_kind,
+		 kube_json_str(list, "apiVersion"));
 }
 
 static void add_list(struct docs *d, json_object *list, const char *file, size_t line)
@@ -71,7 +72,7 @@ static void default_namespace(const struct docs *d, struct doc *doc)
 		return;
 	bool ours = doc->kind < API_SERVICE;
 
-	json_set_str(meta, "namespace", ours ? d->ns : "default");
+	json_set(meta, "{'namespace':%s}", ours ? d->ns : "default");
 	doc->ns = kube_json_str(meta, "namespace");
 	doc->ns_is_assumed = true;
 }
@@ -88,11 +89,10 @@ static void inherit_status(const struct docs *d, const struct doc *doc)
 		if (!old->known || old->kind != API_SERVICE || strcmp(old->name, doc->name) != 0 ||
 		    strcmp(old->ns, doc->ns) != 0 || strcmp(old->file, "cluster") != 0)
 			continue;
-		json_object_object_add(doc->json, "status",
-				       json_object_get(kube_json_get(old->json, "status")));
-		json_object_object_add(
-			kube_json_get(doc->json, "metadata"), "creationTimestamp",
-			json_object_get(json_at(old->json, "metadata", "creationTimestamp")));
+		json_set(doc->json, "{'status':%p}",
+			 json_object_get(kube_json_get(old->json, "status")));
+		json_set(kube_json_get(doc->json, "metadata"), "{'creationTimestamp':%p}",
+			 json_object_get(json_at(old->json, "metadata", "creationTimestamp")));
 		return;
 	}
 }
@@ -141,8 +141,8 @@ void docs_add_facts(struct docs *d, const struct facts *f)
 		json_for_each (f->results[fact].value, item) {
 			if (json_object_is_type(item, json_type_object) &&
 			    json_is(item, "kind", "")) {
-				json_set_str(item, "kind", resource->kind);
-				json_set_str(item, "apiVersion", buf_str(&version));
+				json_set(item, "{'kind':%s, 'apiVersion':%s}", resource->kind,
+					 buf_str(&version));
 			}
 			if (fact != FACT_PODS || pod_is_speaker(item))
 				docs_add(d, json_object_get(item), "cluster", 0);

@@ -164,8 +164,8 @@ static void add_events(struct cluster *s)
 		if (!service)
 			continue;
 		if (!service->events)
-			service->events = json_object_new_array();
-		json_object_array_add(service->events, json_object_get(event));
+			service->events = json_new("[]");
+		json_append(service->events, "%p", json_object_get(event));
 	}
 }
 

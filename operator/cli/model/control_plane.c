@@ -10,22 +10,18 @@ static json_object *find_or_add(json_object *list, const char *key, json_object 
 	json_for_each (list, item)
 		if (json_is(item, key, kube_json_str(like, key)))
 			return item;
-	json_object *added = json_object_new_object();
-
-	json_set_str(added, key, kube_json_str(like, key));
-	json_object_array_add(list, added);
-	return added;
+	return json_append(list, "{%s:%s}", key, kube_json_str(like, key));
 }
 
 static void add_owner(json_object *vip, const char *name)
 {
-	if (!kube_json_get(vip, "owners"))
-		json_object_object_add(vip, "owners", json_object_new_array());
-	json_for_each (kube_json_get(vip, "owners"), owner)
+	json_object *owners = json_child(vip, "owners", "[]");
+
+	json_for_each (owners, owner)
 		if (strcmp(json_object_get_string(owner), name) == 0)
 			return;
 	if (*name)
-		json_append_str(kube_json_get(vip, "owners"), name);
+		json_append(owners, "%s", name);
 }
 
 /*
@@ -43,17 +39,15 @@ static void merge_members(json_object *members, json_object *view)
 		    !json_is(view, "node", kube_json_str(from, "name")))
 			continue;
 		for (size_t i = 0; i < ARRAY_SIZE(fields); i++)
-			json_set_str(member, fields[i], kube_json_str(from, fields[i]));
+			json_set(member, "{%s:%s}", fields[i], kube_json_str(from, fields[i]));
 	}
 }
 
 json_object *control_plane_summary(const struct facts *f)
 {
-	json_object *summary = json_object_new_object();
-	json_object *vips = json_object_new_array(), *members = json_object_new_array();
+	json_object *vips = json_new("[]"), *members = json_new("[]");
+	json_object *summary = json_new("{'vips':%p, 'members':%p}", vips, members);
 
-	json_object_object_add(summary, "vips", vips);
-	json_object_object_add(summary, "members", members);
 	json_for_each (kube_json_get(f->results[FACT_VIP].value, "reports"), report) {
 		json_for_each (json_at(report, "status", "vips"), vip)
 			add_owner(find_or_add(vips, "ip", vip), kube_json_str(vip, "owner"));

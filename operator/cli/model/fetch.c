@@ -110,7 +110,7 @@ static void on_item(void *user, struct json_object *item)
 {
 	struct request *q = user;
 
-	json_object_array_add(q->list, json_object_get(item));
+	json_append(q->list, "%p", json_object_get(item));
 }
 
 static void fetch_page(struct request *q, const char *token)
@@ -141,7 +141,7 @@ static void on_page(void *user, const struct kube_result *r)
 	 */
 	if (!r->ok && q->allow_stale && json_count(q->list) > 0) {
 		json_object_put(q->list);
-		q->list = json_object_new_array();
+		q->list = json_new("[]");
 		q->allow_stale = false;
 		fetch_page(q, NULL);
 		return;
@@ -158,12 +158,9 @@ static void on_page(void *user, const struct kube_result *r)
 		fetch_page(q, token);
 		return;
 	}
-	struct json_object *list = json_object_new_object();
-
-	json_set_bool(list, "truncated", *token != '\0');
-
-	json_object_object_add(list, "items", json_object_get(q->list));
-	q->g->facts->results[q->fact].value = list;
+	q->g->facts->results[q->fact].value =
+		json_new("{'truncated':%p, 'items':%p}", json_boolean(*token != '\0'),
+			 json_object_get(q->list));
 	request_finish(q);
 }
 
@@ -175,16 +172,10 @@ static void on_review(void *user, const struct kube_result *r)
 	struct json_object *status = kube_json_get(r->body, "status");
 	bool allowed = r->ok && json_flag(status, "allowed");
 
-	json_set_bool(q->permission, "allowed", allowed);
+	json_set(q->permission, "{'allowed':%p}", json_boolean(allowed));
 	if (!r->ok)
-		json_set_str(q->permission, "problem", r->message);
+		json_set(q->permission, "{'problem':%s}", r->message);
 	request_finish(q);
-}
-
-static void set_if_nonempty(struct json_object *to, const char *key, const char *value)
-{
-	if (*value)
-		json_set_str(to, key, value);
 }
 
 /* Formats a permission, such as "patch services/status in kube-system". */
@@ -196,17 +187,17 @@ static struct json_object *format_permission(struct json_object *r)
 					   kube_json_str(r, "resource"), *sub ? "/" : "", sub,
 					   *name ? " " : "", name, *ns ? " in " : "", ns);
 
-	return json_object_new_string(s);
+	return json_new("%s", s);
 }
 
 static struct json_object *attributes_of(struct json_object *r)
 {
 	static const char *const keys[] = {"verb",        "group", "resource",
 					   "subresource", "name",  "namespace"};
-	struct json_object *attributes = json_object_new_object();
+	struct json_object *attributes = json_new("{}");
 
 	for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
-		set_if_nonempty(attributes, keys[i], kube_json_str(r, keys[i]));
+		json_set(attributes, "{%s?:%s}", keys[i], kube_json_str(r, keys[i]));
 	return attributes;
 }
 
@@ -214,32 +205,26 @@ static void review_permission(struct fetch *g, struct json_object *r)
 {
 	const char *account = kube_json_str(r, "account");
 	struct request *q = request_new(g, FACT_COUNT);
-	struct json_object *review = json_object_new_object(), *spec = json_object_new_object();
+	struct json_object *spec = json_new("{'resourceAttributes':%p}", attributes_of(r));
+	_cleanup_(buf_fini) struct buf body = {0};
 
 	q->ref = (struct kube_ref){.resource = *account ? &access_reviews : &self_reviews};
-	q->permission = json_object_new_object();
-	set_if_nonempty(q->permission, "account", account);
-	json_object_object_add(q->permission, "permission", format_permission(r));
-	json_object_array_add(g->facts->permissions, q->permission);
+	q->permission = json_append(g->facts->permissions, "{'account'?:%s, 'permission':%p}",
+				    account, format_permission(r));
 	if (*account) {
 		_cleanup_free_ char *user =
 			xasprintf("system:serviceaccount:%s:%s", g->facts->ns, account);
 		_cleanup_free_ char *ns_group =
 			xasprintf("system:serviceaccounts:%s", g->facts->ns);
-		struct json_object *groups = json_object_new_array();
 
-		json_append_str(groups, "system:serviceaccounts");
-		json_append_str(groups, ns_group);
-		json_append_str(groups, "system:authenticated");
-		set_if_nonempty(spec, "user", user);
-		json_object_object_add(spec, "groups", groups);
+		json_set(spec,
+			 "{'user':%s, 'groups':['system:serviceaccounts', %s, "
+			 "'system:authenticated']}",
+			 user, ns_group);
 	}
-	json_object_object_add(spec, "resourceAttributes", attributes_of(r));
-	set_if_nonempty(review, "apiVersion", "authorization.k8s.io/v1");
-	set_if_nonempty(review, "kind", q->ref.resource->kind);
-	json_object_object_add(review, "spec", spec);
-	kube_client_create(g->client, &q->ref, json_object_to_json_string(review), on_review, q);
-	json_object_put(review);
+	json_write(&body, "{'apiVersion':'authorization.k8s.io/v1', 'kind':%s, 'spec':%p}",
+		   q->ref.resource->kind, spec);
+	kube_client_create(g->client, &q->ref, buf_str(&body), on_review, q);
 }
 
 /* Checks whether the current user has permission to configure MetalLB. */
@@ -251,12 +236,10 @@ static void review_user_permissions(struct fetch *g)
 
 	for (size_t k = 0; k < ARRAY_SIZE(kinds); k++)
 		for (size_t v = 0; v < ARRAY_SIZE(verbs); v++) {
-			struct json_object *r = json_object_new_object();
+			struct json_object *r = json_new("{'group':'metallb.io', 'resource'?:%s, "
+							 "'verb'?:%s, 'namespace'?:%s}",
+							 kinds[k], verbs[v], g->facts->ns);
 
-			set_if_nonempty(r, "group", "metallb.io");
-			set_if_nonempty(r, "resource", kinds[k]);
-			set_if_nonempty(r, "verb", verbs[v]);
-			set_if_nonempty(r, "namespace", g->facts->ns);
 			review_permission(g, r);
 			json_object_put(r);
 		}
@@ -296,9 +279,7 @@ static void on_probe(void *user, const struct kube_result *r)
 	if (r->status == 0) {
 		k->error = xstrdup(r->message);
 	} else {
-		k->value = json_object_new_object();
-		json_set_int(k->value, "status", r->status);
-		json_set_str(k->value, "message", r->message);
+		k->value = json_new("{'status':%d, 'message':%s}", r->status, r->message);
 	}
 	request_finish(q);
 }
@@ -309,10 +290,11 @@ static void probe_webhook(struct fetch *g)
 	_cleanup_(buf_fini) struct buf body = {0};
 
 	q->ref = (struct kube_ref){.resource = &kube_ipaddresspools, .ns = g->facts->ns};
-	buf_add_str(&body, "{\"apiVersion\":\"metallb.io/v1beta1\",\"kind\":\"IPAddressPool\","
-			   "\"metadata\":{\"name\":\"doctor-probe\",\"namespace\":");
-	buf_add_json_str(&body, g->facts->ns, strlen(g->facts->ns));
-	buf_add_str(&body, "},\"spec\":{\"addresses\":[\"invalid\"]}}");
+	json_write(&body,
+		   "{'apiVersion':'metallb.io/v1beta1', 'kind':'IPAddressPool', "
+		   "'metadata':{'name':'doctor-probe', 'namespace':%s}, "
+		   "'spec':{'addresses':['invalid']}}",
+		   g->facts->ns);
 	kube_client_create_dry_run(g->client, &q->ref, buf_str(&body), on_probe, q);
 }
 
@@ -333,7 +315,7 @@ static void fetch_sets(struct fetch *g, unsigned sets)
 		if (source->name) {
 			kube_client_get(g->client, &q->ref, on_object, q);
 		} else {
-			q->list = json_object_new_array();
+			q->list = json_new("[]");
 			/*
 			 * The watch cache does not paginate, so bypass it for the list that must
 			 * stop at BGP_STATUSES_MAX items.
@@ -355,7 +337,7 @@ static bool parse_crds(struct json_object *list, struct err *err)
 
 		if (!crd)
 			return err_wrap(err, "%s", embedded_crds[i].name);
-		json_object_array_add(list, crd);
+		json_append(list, "%p", crd);
 	}
 	return true;
 }
@@ -381,8 +363,8 @@ bool facts_fetch(struct kube_client *client, const char *ns, unsigned sets, stru
 		facts->results[FACT_VIP].value = vip_poll_once(client);
 	if (!(sets & FACTS_DOCTOR))
 		return true;
-	facts->permissions = json_object_new_array();
-	facts->crds = json_object_new_array();
+	facts->permissions = json_new("[]");
+	facts->crds = json_new("[]");
 	if (!parse_crds(facts->crds, err) || !review_permissions(&g, err))
 		return false;
 	probe_webhook(&g);

@@ -124,6 +124,6 @@ void cluster_confirm_owners(const struct cluster *s, const struct cluster_servic
 		 * Clear the reasons why other nodes do not announce, because they assume the
 		 * predicted owner.
 		 */
-		json_object_object_add(planned, "layer2Reasons", json_object_new_object());
+		json_set(planned, "{'layer2Reasons':{}}");
 	}
 }

@@ -24,7 +24,7 @@ static bool collect_document(void *user, struct json_object *value, size_t line,
 {
 	(void)line;
 	(void)err;
-	json_object_array_add(user, json_object_get(value));
+	json_append(user, "%p", json_object_get(value));
 	return true;
 }
 
@@ -56,16 +56,12 @@ static void add_permission(struct expansion *r, const char *account, const char 
 {
 	const char *slash = strchr(resource, '/');
 	_cleanup_free_ char *plain = xstrndup(resource, strcspn(resource, "/"));
-	json_object *o = json_object_new_object();
 
-	json_set_str(o, "account", installed_name(r, "serviceaccounts", account));
-	json_set_str(o, "verb", verb);
-	json_set_str(o, "group", group);
-	json_set_str(o, "resource", plain);
-	json_set_str(o, "subresource", slash ? slash + 1 : "");
-	json_set_str(o, "name", installed_name(r, plain, name));
-	json_set_str(o, "namespace", ns);
-	json_object_array_add(r->out, o);
+	json_append(r->out,
+		    "{'account':%s, 'verb':%s, 'group':%s, 'resource':%s, 'subresource':%s, "
+		    "'name':%s, 'namespace':%s}",
+		    installed_name(r, "serviceaccounts", account), verb, group, plain,
+		    slash ? slash + 1 : "", installed_name(r, plain, name), ns);
 }
 
 static void add_rule(struct expansion *r, const char *account, const char *ns, json_object *rule)
@@ -118,23 +114,21 @@ json_object *permissions_name_map(json_object *deployment, json_object *daemonse
 
 	if (!container)
 		return NULL;
-	names = json_object_new_object();
-	json_set_str(names, "serviceaccounts/controller", kube_json_str(pod, "serviceAccountName"));
-	json_set_str(names, "serviceaccounts/node-speaker",
-		     env_value(container, "METALLB_SPEAKER_SERVICE_ACCOUNT"));
-	json_set_str(names, "serviceaccounts/webhook-server", webhooks);
-	json_set_str(names, "deployments/controller", kube_meta_str(deployment, "name"));
-	json_set_str(names, "deployments/webhook-server", webhooks);
-	json_set_str(names, "daemonsets/speaker", kube_meta_str(daemonset, "name"));
-	json_set_str(names, "secrets/memberlist", secret);
-	json_set_str(names, "secrets/memberlist-keys", keys);
+	names = json_new("{'serviceaccounts/controller':%s, 'serviceaccounts/node-speaker':%s}",
+			 kube_json_str(pod, "serviceAccountName"),
+			 env_value(container, "METALLB_SPEAKER_SERVICE_ACCOUNT"));
+	json_set(names, "{'serviceaccounts/webhook-server':%s, 'deployments/controller':%s}",
+		 webhooks, kube_meta_str(deployment, "name"));
+	json_set(names, "{'deployments/webhook-server':%s, 'daemonsets/speaker':%s}", webhooks,
+		 kube_meta_str(daemonset, "name"));
+	json_set(names, "{'secrets/memberlist':%s, 'secrets/memberlist-keys':%s}", secret, keys);
 	return names;
 }
 
 struct json_object *permissions_from_rbac(const char *yaml, const char *ns,
 					  struct json_object *names, struct err *err)
 {
-	struct expansion r = {json_object_new_array(), json_object_new_array(), names, ns};
+	struct expansion r = {json_new("[]"), json_new("[]"), names, ns};
 
 	if (!yaml_parse_stream(yaml, strlen(yaml), collect_document, r.docs, err)) {
 		json_object_put(r.docs);

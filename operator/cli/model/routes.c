@@ -121,9 +121,7 @@ static bool confirm_route(const struct cluster *s, const struct cluster_service 
 		_cleanup_free_ char *reason =
 			xasprintf("%s is not sent to %s: %s", text, peer, why);
 
-		if (!kube_json_get(reasons, reason))
-			json_object_object_add(reasons, reason, json_object_new_array());
-		json_append_str(kube_json_get(reasons, reason), node);
+		json_append(json_child(reasons, reason, "[]"), "%s", node);
 		json_object_array_del_idx(nodes, i, 1);
 	}
 	return json_count(nodes) > 0;

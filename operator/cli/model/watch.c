@@ -121,13 +121,12 @@ static void source_start(struct fact_watch_source *s)
 
 static struct json_object *list_of(const struct kube_store *store)
 {
-	struct json_object *list = json_object_new_object(), *items = json_object_new_array();
+	struct json_object *items = json_new("[]");
 	struct json_object *o;
 
 	for (size_t pos = 0; (o = kube_store_next(store, &pos, NULL));)
-		json_object_array_add(items, json_object_get(o));
-	json_object_object_add(list, "items", items);
-	return list;
+		json_append(items, "%p", json_object_get(o));
+	return json_new("{'items':%p}", items);
 }
 
 static void source_read(struct fact_watch_source *s)

@@ -1,8 +1,8 @@
 #include "operator/cli/output/escape.h"
 
-#include <json-c/json.h>
 #include <stdbool.h>
 
+#include "metallb/json.h"
 #include "metallb/utf8.h"
 #include "metallb/xalloc.h"
 
@@ -41,7 +41,7 @@ static int copy_escaped(json_object *from, json_object *parent, const char *key,
 	if (!json_object_is_type(from, json_type_string))
 		return json_c_shallow_copy_default(from, parent, key, index, to);
 	escape_text(json_object_get_string(from), (size_t)json_object_get_string_len(from), &text);
-	*to = json_object_new_string(buf_str(&text));
+	*to = json_new("%s", buf_str(&text));
 	return 1;
 }
 

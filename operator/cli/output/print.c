@@ -36,7 +36,7 @@ static void print_scalar(json_object *v)
 		terminal_printf(stdout, "%s", v ? s : "null");
 		return;
 	}
-	buf_add_json_str(&b, s, (size_t)json_object_get_string_len(v));
+	json_write(&b, "%p", json_object_get(v));
 	terminal_printf(stdout, "%s", buf_str(&b));
 	buf_fini(&b);
 }
@@ -79,7 +79,7 @@ static void print_value(json_object *v, int indent)
 	}
 	json_object_object_foreach(v, key, item)
 	{
-		json_object *name = json_object_new_string(key);
+		json_object *name = json_new("%s", key);
 
 		terminal_printf(stdout, "%*s", first ? 0 : indent, "");
 		first = false;

@@ -72,13 +72,7 @@ void plan_build_views(struct planner *m)
 /* Records why `node` does not announce. `reasons` maps each message to a list of nodes. */
 static void add_reason(json_object *reasons, const char *why, const char *node)
 {
-	json_object *list = NULL;
-
-	if (!json_object_object_get_ex(reasons, why, &list)) {
-		list = json_object_new_array();
-		json_object_object_add(reasons, why, list);
-	}
-	json_append_str(list, node);
+	json_append(json_child(reasons, why, "[]"), "%s", node);
 }
 
 static void add_l2(const struct announce_decision *d, const char *node, json_object *list,
@@ -92,24 +86,17 @@ static void add_l2(const struct announce_decision *d, const char *node, json_obj
 		if (!announce_l2_responds(ip))
 			continue;
 		announced[i] = true;
-		json_object *o = json_object_new_object();
-
-		json_set_str(o, "address", ip_format(&ip->ip, buf));
-		json_set_str(o, "node", node);
-		json_object_object_add(o, "interfaces",
-				       ip->all_interfaces ? json_object_new_string("all")
-							  : json_from_strs(&ip->interfaces));
-		json_object_array_add(list, o);
+		json_append(list, "{'address':%s, 'node':%s, 'interfaces':%p}",
+			    ip_format(&ip->ip, buf), node,
+			    ip->all_interfaces ? json_new("'all'") : json_strings(&ip->interfaces));
 	}
 }
 
 static json_object *path_json(const struct announce_path *p, const char *peer)
 {
-	json_object *o = json_object_new_object();
 	char buf[PREFIX_STR_MAX];
+	json_object *o = json_new("{'prefix':%s, 'peer':%s}", prefix_format(&p->prefix, buf), peer);
 
-	json_set_str(o, "prefix", prefix_format(&p->prefix, buf));
-	json_set_str(o, "peer", peer);
 	route_attrs_add_json(&p->attrs, o);
 	return o;
 }
@@ -124,17 +111,15 @@ static void add_route(json_object *list, json_object *route, const char *node)
 
 	json_for_each (list, known) {
 		json_object_object_get_ex(known, "nodes", &nodes);
-		json_object_object_add(route, "nodes", json_object_get(nodes));
+		json_set(route, "{'nodes':%p}", json_object_get(nodes));
 		if (json_object_equal(known, route)) {
-			json_append_str(nodes, node);
+			json_append(nodes, "%s", node);
 			json_object_put(route);
 			return;
 		}
 	}
-	nodes = json_object_new_array();
-	json_append_str(nodes, node);
-	json_object_object_add(route, "nodes", nodes);
-	json_object_array_add(list, route);
+	json_set(route, "{'nodes':[%s]}", node);
+	json_append(list, "%p", route);
 }
 
 static void add_family_reason(json_object *reasons, const struct prefix *prefix, const char *peer,
@@ -308,11 +293,11 @@ static void add_reasons(const struct announce_decision *d, const char *node, str
 /* Returns the IPs that no node announces. */
 static json_object *unannounced_json(const struct strs *ingress, const bool *announced)
 {
-	json_object *list = json_object_new_array();
+	json_object *list = json_new("[]");
 
 	for (size_t i = 0; i < ingress->n; i++)
 		if (!announced[i] && *ingress->items[i])
-			json_append_str(list, ingress->items[i]);
+			json_append(list, "%s", ingress->items[i]);
 	return list;
 }
 
@@ -320,8 +305,8 @@ void plan_announce(struct planner *m, const struct item *item)
 {
 	static const char no_speaker[] = "the node has no Ready speaker";
 	struct strs others = sharers_of(m, item);
-	json_object *l2 = json_object_new_array(), *bgp = json_object_new_array();
-	struct reasons reasons = {json_object_new_object(), json_object_new_object()};
+	json_object *l2 = json_new("[]"), *bgp = json_new("[]");
+	struct reasons reasons = {json_new("{}"), json_new("{}")};
 	const struct strs *ingress = &item->in.svc->ingress;
 	bool has_common_node = true,
 	     *announced = arena_calloc(m->arena, ingress->n, sizeof(*announced));
@@ -341,13 +326,11 @@ void plan_announce(struct planner *m, const struct item *item)
 		add_bgp(m, &d, m->nodes[i], bgp, reasons.bgp, announced);
 		add_reasons(&d, node, &reasons);
 	}
-	json_object_object_add(item->out, "layer2", l2);
-	json_object_object_add(item->out, "layer2Reasons", reasons.l2);
-	json_object_object_add(item->out, "bgp", bgp);
-	json_object_object_add(item->out, "bgpReasons", reasons.bgp);
-	json_object_object_add(item->out, "unannounced", unannounced_json(ingress, announced));
+	json_set(item->out, "{'layer2':%p, 'layer2Reasons':%p, 'bgp':%p, 'bgpReasons':%p}", l2,
+		 reasons.l2, bgp, reasons.bgp);
+	json_set(item->out, "{'unannounced':%p}", unannounced_json(ingress, announced));
 	if (others.n == 0)
 		return;
-	json_object_object_add(item->out, "sharesWith", json_from_strs(&others));
-	json_set_bool(item->out, "electedTogether", has_common_node);
+	json_set(item->out, "{'sharesWith':%p, 'electedTogether':%p}", json_strings(&others),
+		 json_boolean(has_common_node));
 }

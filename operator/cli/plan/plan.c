@@ -87,17 +87,11 @@ static void side_fini(struct side *s)
 static void add_change(json_object *list, json_object *svc, const char *what, const char *before,
 		       const char *after)
 {
-	json_object *c;
-
 	if (strcmp(before, after) == 0)
 		return;
-	c = json_object_new_object();
-	json_set_str(c, "namespace", kube_json_str(svc, "namespace"));
-	json_set_str(c, "name", kube_json_str(svc, "name"));
-	json_set_str(c, "what", what);
-	json_set_str(c, "before", before);
-	json_set_str(c, "after", after);
-	json_object_array_add(list, c);
+	json_append(list, "{'namespace':%s, 'name':%s, 'what':%s, 'before':%s, 'after':%s}",
+		    kube_json_str(svc, "namespace"), kube_json_str(svc, "name"), what, before,
+		    after);
 }
 
 static void compare(json_object *list, json_object *before, json_object *after)
@@ -125,7 +119,7 @@ static void index_services(json_object *plan, struct table *out)
 
 static json_object *changes_of(json_object *before, json_object *after)
 {
-	json_object *list = json_object_new_array();
+	json_object *list = json_new("[]");
 	struct table old, now;
 
 	index_services(before, &old);

@@ -15,15 +15,10 @@
 static void add_finding(struct planner *m, const char *severity, const char *kind, const char *ns,
 			const char *name, const char *field, const char *reason)
 {
-	json_object *f = json_object_new_object();
-
-	json_set_str(f, "severity", severity);
-	json_set_str(f, "kind", kind);
-	json_set_str(f, "namespace", ns);
-	json_set_str(f, "name", name);
-	json_set_str(f, "field", field);
-	json_set_str(f, "reason", reason);
-	json_object_array_add(m->findings, f);
+	json_append(
+		m->findings,
+		"{'severity':%s, 'kind':%s, 'namespace':%s, 'name':%s, 'field':%s, 'reason':%s}",
+		severity, kind, ns, name, field, reason);
 }
 
 /*
@@ -47,11 +42,11 @@ static void assume_cluster_ips(json_object *service)
 		first = json_object_get_string(json_item(v, 0));
 	bool v6 = first && strcmp(first, "IPv6") == 0, dual = strstr(policy, "DualStack") != NULL;
 
-	ips = json_object_new_array();
-	json_append_str(ips, v6 ? "::" : "0.0.0.0");
+	ips = json_new("[]");
+	json_append(ips, "%s", v6 ? "::" : "0.0.0.0");
 	if (dual)
-		json_append_str(ips, v6 ? "0.0.0.0" : "::");
-	json_object_object_add(spec, "clusterIPs", ips);
+		json_append(ips, "%s", v6 ? "0.0.0.0" : "::");
+	json_set(spec, "{'clusterIPs':%p}", ips);
 }
 
 static void decode_all(struct planner *m)
@@ -281,12 +276,10 @@ static struct service *as_allocated(struct planner *m, const struct service *svc
 		next->ingress_json = (struct strs){0};
 		next->ingress_proxied = false;
 	}
-	json_object_object_add(out, "addresses", json_from_strs(&next->ingress));
+	json_set(out, "{'addresses':%p}", json_strings(&next->ingress));
 	if (svc->external_ips.n > 0)
-		json_object_object_add(out, "externalIPs", json_from_strs(&svc->external_ips));
-	json_object_object_add(out, "pool", r->pool ? json_object_new_string(r->pool) : NULL);
-	if (*failure(r))
-		json_set_str(out, "reason", failure(r));
+		json_set(out, "{'externalIPs':%p}", json_strings(&svc->external_ips));
+	json_set(out, "{'pool':%s, 'reason'?:%s}", r->pool, failure(r));
 	return next;
 }
 
@@ -299,11 +292,10 @@ static void plan_service(struct planner *m, const struct service *svc)
 		struct item *item = &m->items[m->n_items++];
 		const struct slice_list *slices;
 
-		item->out = json_object_new_object();
 		item->key = arena_printf(m->arena, "%s/%s", svc->obj.meta.namespace,
 					 svc->obj.meta.name);
-		json_set_str(item->out, "namespace", svc->obj.meta.namespace);
-		json_set_str(item->out, "name", svc->obj.meta.name);
+		item->out = json_new("{'namespace':%s, 'name':%s}", svc->obj.meta.namespace,
+				     svc->obj.meta.name);
 		slices = table_find(&m->slices, item->key);
 		item->in = (struct announce_service){
 			as_allocated(m, svc, &r, item->out),
@@ -332,7 +324,7 @@ static int by_name(const void *x, const void *y)
  */
 static json_object *plan_services(struct planner *m, const struct service *const *order)
 {
-	json_object *list = json_object_new_array();
+	json_object *list = json_new("[]");
 
 	m->items = arena_calloc(m->arena, m->lists.n[API_SERVICE], sizeof(*m->items));
 	for (size_t i = 0; i < m->lists.n[API_SERVICE]; i++)
@@ -345,7 +337,7 @@ static json_object *plan_services(struct planner *m, const struct service *const
 			continue;
 		}
 		plan_announce(m, &m->items[i]);
-		json_object_array_add(list, m->items[i].out);
+		json_append(list, "%p", m->items[i].out);
 	}
 	json_object_array_sort(list, by_name);
 	return list;
@@ -375,8 +367,8 @@ json_object *plan_build(const struct cli_options *opt, struct docs *docs, usec_t
 {
 	struct planner m = {.opt = opt, .docs = docs, .wall = wall, .arena = arena_new()};
 
-	m.out = json_object_new_object();
-	m.findings = json_object_new_array();
+	m.out = json_new("{}");
+	m.findings = json_new("[]");
 	table_init(&m.slices);
 	table_init(&m.by_key);
 	decode_all(&m);
@@ -392,8 +384,7 @@ json_object *plan_build(const struct cli_options *opt, struct docs *docs, usec_t
 
 	plan_find_speakers(&m);
 	plan_build_views(&m);
-	json_object_object_add(m.out, "services", plan_services(&m, order));
-	json_object_object_add(m.out, "findings", m.findings);
+	json_set(m.out, "{'services':%p, 'findings':%p}", plan_services(&m, order), m.findings);
 	planner_fini(&m);
 	return m.out;
 }

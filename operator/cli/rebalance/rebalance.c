@@ -152,12 +152,12 @@ static bool reelect(struct rebalance *e, struct owned_service *h)
 	usec_t end = clock_now() + MOVE_TIMEOUT;
 	const char *now = h->node;
 	char time[32];
-	_cleanup_free_ char *body =
-		xasprintf("{\"metadata\":{\"annotations\":{\"" ANNOTATION_REELECT "\":\"%s\"}}}",
-			  clock_format_rfc3339(clock_wall(), time));
+	_cleanup_(buf_fini) struct buf body = {0};
 
+	json_write(&body, "{'metadata':{'annotations':{%s:%s}}}", ANNOTATION_REELECT,
+		   clock_format_rfc3339(clock_wall(), time));
 	h->tried = true;
-	if (!api_session_patch(&e->api_session, &kube_services, h->ns, h->name, body))
+	if (!api_session_patch(&e->api_session, &kube_services, h->ns, h->name, buf_str(&body)))
 		return false;
 	while ((!*now || strcmp(now, h->node) == 0) && clock_now() < end) {
 		usleep(POLL_INTERVAL_US);

@@ -21,13 +21,15 @@ static bool stop_webhooks(struct api_session *c, const char *ns)
 {
 	static const struct kube_list_options servers = {
 		.label_selector = "app=metallb,component=" RENDER_WEBHOOKS};
+	_cleanup_(buf_fini) struct buf patch = {0};
 	struct json_object *found, *item;
 	bool ok = api_session_list(c, &kube_deployments, ns, &servers);
 
+	json_write(&patch, "{'spec':{'replicas':0}}");
 	found = json_object_get(c->body);
 	for (size_t i = 0; ok && (item = json_item(found, i)); i++)
 		ok = api_session_patch(c, &kube_deployments, ns, kube_meta_str(item, "name"),
-				       "{\"spec\":{\"replicas\":0}}");
+				       buf_str(&patch));
 	json_object_put(found);
 	return ok;
 }
@@ -58,6 +60,9 @@ static bool find_remaining(struct api_session *c, const char *ns, struct buf *sp
 static bool delete_remaining(struct api_session *c, const char *ns, const char *speakers,
 			     bool webhooks)
 {
+	_cleanup_(buf_fini) struct buf patch = {0};
+
+	webhook_conversion_format_none(&patch);
 	terminal_printf(stderr,
 			"kubectl-metallb: timed out waiting for the operator to clean up; "
 			"deleting:%s%s%s\n",
@@ -65,7 +70,7 @@ static bool delete_remaining(struct api_session *c, const char *ns, const char *
 			webhooks ? " ValidatingWebhookConfiguration " WEBHOOK_CONFIGURATION : "");
 	return (!*speakers || api_session_delete(c, &kube_daemonsets, ns, speakers)) &&
 	       (!webhooks ||
-		(api_session_patch(c, &kube_crds, ns, WEBHOOK_CRD, webhook_conversion_none) &&
+		(api_session_patch(c, &kube_crds, ns, WEBHOOK_CRD, buf_str(&patch)) &&
 		 api_session_delete(c, &kube_validating_webhooks, ns, WEBHOOK_CONFIGURATION)));
 }
 

@@ -28,7 +28,7 @@ struct move_history *move_history_new(void)
 {
 	struct move_history *m = xcalloc(1, sizeof(*m));
 
-	m->list = json_object_new_array();
+	m->list = json_new("[]");
 	return m;
 }
 
@@ -60,15 +60,12 @@ json_object *move_history_list(const struct move_history *m)
 
 static json_object *add_entry(struct move_history *m, usec_t at, const char *why)
 {
-	json_object *o = json_object_new_object();
 	char text[40];
 
-	json_set_str(o, "at", clock_format_rfc3339_micro(at, text));
-	json_set_str(o, "why", why);
 	if (json_count(m->list) >= MOVES_MAX)
 		json_object_array_del_idx(m->list, 0, 1);
-	json_object_array_add(m->list, o);
-	return o;
+	return json_append(m->list, "{'at':%s, 'why':%s}", clock_format_rfc3339_micro(at, text),
+			   why);
 }
 
 static void record_move(struct move_history *m, usec_t at, const struct meta *meta,
@@ -76,10 +73,8 @@ static void record_move(struct move_history *m, usec_t at, const struct meta *me
 {
 	json_object *o = add_entry(m, at, why);
 
-	json_set_str(o, "namespace", meta->namespace);
-	json_set_str(o, "name", meta->name);
-	json_set_str(o, "from", from);
-	json_set_str(o, "to", to);
+	json_set(o, "{'namespace':%s, 'name':%s, 'from':%s, 'to':%s}", meta->namespace, meta->name,
+		 from, to);
 }
 
 /* Fills in the reasons for recent moves from the speakers' Events, which arrive slightly later. */
@@ -98,7 +93,7 @@ static void fill_reasons(struct move_history *m, const struct cluster *s)
 		if (*kube_json_str(o, "from") &&
 		    cluster_last_move(service, kube_json_str(o, "to"), at, &move) &&
 		    strcmp(move.from, kube_json_str(o, "from")) == 0)
-			json_set_str(o, "why", move.why);
+			json_set(o, "{'why':%s}", move.why);
 	}
 }
 
@@ -113,12 +108,11 @@ static int by_time(const void *a, const void *b)
 
 static json_object *assignments(const struct cluster *s)
 {
-	json_object *events = s->f->results[FACT_SERVICE_EVENTS].value,
-		    *list = json_object_new_array();
+	json_object *events = s->f->results[FACT_SERVICE_EVENTS].value, *list = json_new("[]");
 
 	json_for_each (events, e) {
 		if (event_is_l2_assignment(e))
-			json_object_array_add(list, json_object_get(e));
+			json_append(list, "%p", json_object_get(e));
 	}
 	json_object_array_sort(list, by_time);
 	return list;
@@ -248,9 +242,7 @@ static void record_session(struct move_history *m, usec_t at, const char *key, b
 	const char *space = strchr(key, ' ');
 	_cleanup_free_ char *peer = xstrndup(key, (size_t)(space - key));
 
-	json_set_str(o, "peer", peer);
-	json_set_str(o, "node", space + 1);
-	json_set_bool(o, "up", up);
+	json_set(o, "{'peer':%s, 'node':%s, 'up':%p}", peer, space + 1, json_boolean(up));
 }
 
 static void update_sessions(struct move_history *m, const struct cluster *s)

@@ -18,22 +18,15 @@
 static json_object *filter_findings(json_object *findings, const char *wanted_result,
 				    const char *check)
 {
-	json_object *list = json_object_new_array();
+	json_object *list = json_new("[]");
 
 	json_for_each (findings, from) {
-		json_object *to;
-
 		if (!json_is(from, "result", wanted_result) ||
 		    (check && !json_is(from, "check", check)))
 			continue;
-		to = json_object_new_object();
-		json_set_str(to, "check", kube_json_str(from, "check"));
-		json_set_str(to, "message", kube_json_str(from, "message"));
-		if (*kube_json_str(from, "fix"))
-			json_set_str(to, "fix", kube_json_str(from, "fix"));
-		if (*kube_json_str(from, "since"))
-			json_set_str(to, "since", kube_json_str(from, "since"));
-		json_object_array_add(list, to);
+		json_append(list, "{'check':%s, 'message':%s, 'fix'?:%s, 'since'?:%s}",
+			    kube_json_str(from, "check"), kube_json_str(from, "message"),
+			    kube_json_str(from, "fix"), kube_json_str(from, "since"));
 	}
 	return list;
 }
@@ -52,11 +45,11 @@ static bool is_complete(const struct facts *f)
 /* Returns the names of the resources that the user lacks RBAC permissions to read. */
 static json_object *forbidden_json(const struct facts *f)
 {
-	json_object *list = json_object_new_array();
+	json_object *list = json_new("[]");
 
 	for (size_t i = 0; i < FACT_COUNT; i++)
 		if (f->results[i].error && strstr(f->results[i].error, "orbidden"))
-			json_append_str(list, fact_sources[i].label);
+			json_append(list, "%s", fact_sources[i].label);
 	return list;
 }
 
@@ -66,14 +59,12 @@ static json_object *forbidden_json(const struct facts *f)
 static json_object *speakers_json(const struct cluster *s)
 {
 	json_object *daemonset = workload_find_ours(s->f, FACT_DAEMONSETS);
-	json_object *o;
 
 	if (!daemonset)
 		return NULL;
-	o = json_object_new_object();
-	json_set_int(o, "ready", json_int_at(daemonset, "status", "numberReady"));
-	json_set_int(o, "total", json_int_at(daemonset, "status", "desiredNumberScheduled"));
-	return o;
+	return json_new("{'ready':%jd, 'total':%jd}",
+			json_int_at(daemonset, "status", "numberReady"),
+			json_int_at(daemonset, "status", "desiredNumberScheduled"));
 }
 
 /* Returns the operator's version, from an annotation on the speaker DaemonSet. */
@@ -92,19 +83,18 @@ static json_object *pools_json(const struct cluster *s)
 		      {"freeIPv6", "availableIPv6"},
 		      {"usedIPv4", "assignedIPv4"},
 		      {"usedIPv6", "assignedIPv6"}};
-	json_object *from = s->f->results[FACT_POOLS].value, *list = json_object_new_array();
+	json_object *from = s->f->results[FACT_POOLS].value, *list = json_new("[]");
 
 	json_for_each (from, pool) {
 		json_object *o;
 
 		if (!kube_json_get(pool, "status"))
 			continue; /* the operator has not written the status yet */
-		o = json_object_new_object();
-		json_set_str(o, "name", kube_meta_str(pool, "name"));
+		o = json_new("{'name':%s}", kube_meta_str(pool, "name"));
 		for (size_t k = 0; k < ARRAY_SIZE(counts); k++)
-			json_set_int(o, counts[k].key,
-				     json_int_at(pool, "status", counts[k].field));
-		json_object_array_add(list, o);
+			json_set(o, "{%s:%jd}", counts[k].key,
+				 json_int_at(pool, "status", counts[k].field));
+		json_append(list, "%p", o);
 	}
 	return list;
 }
@@ -114,18 +104,17 @@ static json_object *sessions_json(const struct cluster *s)
 {
 	static const char *const members[] = {
 		"peer", "node", "address", "vrf", "state", "lastTransitionTime", "lastError"};
-	json_object *from = s->f->results[FACT_SESSIONS].value, *list = json_object_new_array();
+	json_object *from = s->f->results[FACT_SESSIONS].value, *list = json_new("[]");
 
 	json_for_each (from, item) {
 		json_object *status = kube_json_get(item, "status");
-		json_object *o = json_object_new_object();
+		json_object *o = json_new("{}");
 
 		for (size_t k = 0; k < ARRAY_SIZE(members); k++)
-			if (*kube_json_str(status, members[k]))
-				json_set_str(o, members[k], kube_json_str(status, members[k]));
+			json_set(o, "{%s?:%s}", members[k], kube_json_str(status, members[k]));
 		if (!cluster_reports_sessions(s, kube_json_str(status, "node")))
-			json_set_str(o, "state", "Unknown");
-		json_object_array_add(list, o);
+			json_set(o, "{'state':'Unknown'}");
+		json_append(list, "%p", o);
 	}
 	return list;
 }
@@ -134,33 +123,28 @@ static json_object *sessions_json(const struct cluster *s)
 
 static json_object *health_json(const struct node_health *n)
 {
-	json_object *o = json_object_new_object();
 	_cleanup_(buf_fini) struct buf cause = {0};
 
 	if (n->failed || !node_health_is(n, "Up"))
 		node_health_cause(n, &cause);
-	json_set_str(o, "state", kube_json_str(n->observed, "state"));
-	json_set_str(o, "since", kube_json_str(n->observed, "lastTransitionTime"));
-	json_set_str(o, "cause", buf_str(&cause));
-	json_set_bool(o, "failed", n->failed);
-	return o;
+	return json_new("{'state':%s, 'since':%s, 'cause':%s, 'failed':%p}",
+			kube_json_str(n->observed, "state"),
+			kube_json_str(n->observed, "lastTransitionTime"), buf_str(&cause),
+			json_boolean(n->failed));
 }
 
 static json_object *nodes_json(const struct cluster *s)
 {
-	json_object *from = s->f->results[FACT_NODES].value, *list = json_object_new_array();
+	json_object *from = s->f->results[FACT_NODES].value, *list = json_new("[]");
 
 	json_for_each (from, node) {
-		json_object *o = json_object_new_object();
 		const char *name = kube_meta_str(node, "name");
 		const struct node_health *health = cluster_health_node(&s->health, name);
 
-		json_set_str(o, "name", name);
-		json_set_bool(o, "ready", json_true_condition(node, "Ready"));
-		json_set_bool(o, "speaker", cluster_has_speaker(s, name));
-		if (health->observed)
-			json_object_object_add(o, "health", health_json(health));
-		json_object_array_add(list, o);
+		json_append(list, "{'name':%s, 'ready':%p, 'speaker':%p, 'health'?:%p}", name,
+			    json_boolean(json_true_condition(node, "Ready")),
+			    json_boolean(cluster_has_speaker(s, name)),
+			    health->observed ? health_json(health) : NULL);
 	}
 	return list;
 }
@@ -168,7 +152,7 @@ static json_object *nodes_json(const struct cluster *s)
 /* Returns [{node, up, error}] for the nodes that should have a session with the peer. */
 static json_object *peer_sessions_json(const struct cluster *s, const struct config_peer *peer)
 {
-	json_object *list = json_object_new_array();
+	json_object *list = json_new("[]");
 
 	for (size_t i = 0; i < s->n_nodes; i++) {
 		const struct meta *node = &s->nodes[i]->obj.meta;
@@ -177,35 +161,26 @@ static json_object *peer_sessions_json(const struct cluster *s, const struct con
 		if (!cluster_reports_sessions(s, node->name) ||
 		    !announce_peer_selects_node(peer, &node->labels))
 			continue;
-		json_object *o = json_object_new_object();
-
 		down = cluster_find_down_session(s, peer->name, node->name);
-		json_set_str(o, "node", node->name);
-		json_set_bool(o, "up", !down);
-		if (down)
-			json_set_str(o, "error", down->error);
-		json_object_array_add(list, o);
+		json_append(list, "{'node':%s, 'up':%p, 'error'?:%s}", node->name,
+			    json_boolean(!down), down ? down->error : NULL);
 	}
 	return list;
 }
 
 static json_object *bgp_peers_json(const struct cluster *s)
 {
-	json_object *from = s->f->results[FACT_PEERS].value, *list = json_object_new_array();
+	json_object *from = s->f->results[FACT_PEERS].value, *list = json_new("[]");
 
 	json_for_each (from, peer) {
-		json_object *o;
 		const char *name = kube_meta_str(peer, "name");
 		const struct config_peer *valid = config_find_peer(s->config, name);
 
 		if (!valid)
 			continue; /* the configuration check reports invalid peers */
-		o = json_object_new_object();
-		json_set_str(o, "name", name);
-		json_set_str(o, "address", json_str_at(peer, "spec", "peerAddress"));
-		json_set_int(o, "asn", json_int_at(peer, "spec", "peerASN"));
-		json_object_object_add(o, "sessions", peer_sessions_json(s, valid));
-		json_object_array_add(list, o);
+		json_append(list, "{'name':%s, 'address':%s, 'asn':%jd, 'sessions':%p}", name,
+			    json_str_at(peer, "spec", "peerAddress"),
+			    json_int_at(peer, "spec", "peerASN"), peer_sessions_json(s, valid));
 	}
 	return list;
 }
@@ -219,13 +194,13 @@ static json_object *bgp_peers_json(const struct cluster *s)
 static json_object *peers_json(const struct cluster *s, const struct service *svc,
 			       const struct service_status *status, bool down)
 {
-	json_object *list = json_object_new_array();
+	json_object *list = json_new("[]");
 
 	for (size_t i = 0; i < status->peers.n; i++)
 		if (down ? cluster_find_down_session(s, status->peers.items[i], status->node) !=
 				    NULL
 			 : cluster_peer_carries(s, svc, status->peers.items[i], status->node))
-			json_append_str(list, status->peers.items[i]);
+			json_append(list, "%s", status->peers.items[i]);
 	return list;
 }
 
@@ -237,23 +212,20 @@ static json_object *announcement_json(const struct cluster *s,
 	bool bgp = status->obj.kind == API_SERVICEBGPSTATUS;
 	usec_t created = status->obj.meta.created;
 	struct owner_change move;
-	json_object *o = json_object_new_object();
+	json_object *o = json_new("{}");
 	char since[32];
 
-	json_set_str(o, "node", status->node);
-	json_set_str(o, "protocol", bgp ? "bgp" : "layer2");
-	json_set_str(o, "probe", probe_result_name(cluster_probe(s, service, status->node)));
+	json_set(o, "{'node':%s, 'protocol':%s, 'probe':%s}", status->node, bgp ? "bgp" : "layer2",
+		 probe_result_name(cluster_probe(s, service, status->node)));
 	if (created)
-		json_set_str(o, "since", clock_format_rfc3339(created, since));
+		json_set(o, "{'since':%s}", clock_format_rfc3339(created, since));
 	if (bgp) {
-		json_object_object_add(o, "peers", peers_json(s, svc, status, false));
-		json_object_object_add(o, "peersDown", peers_json(s, svc, status, true));
+		json_set(o, "{'peers':%p, 'peersDown':%p}", peers_json(s, svc, status, false),
+			 peers_json(s, svc, status, true));
 	} else {
-		json_object_object_add(o, "interfaces", json_from_strs(&status->interfaces));
-		if (cluster_last_move(service, status->node, created, &move)) {
-			json_set_str(o, "from", move.from);
-			json_set_str(o, "why", move.why);
-		}
+		json_set(o, "{'interfaces':%p}", json_strings(&status->interfaces));
+		if (cluster_last_move(service, status->node, created, &move))
+			json_set(o, "{'from':%s, 'why':%s}", move.from, move.why);
 	}
 	return o;
 }
@@ -267,20 +239,19 @@ static json_object *service_json(const struct cluster *s, const struct cluster_s
 		[SERVICE_STATE_NO_ENDPOINT] = "noReadyPod",
 		[SERVICE_STATE_UNKNOWN] = "unknown",
 	};
-	json_object *o = json_object_new_object(), *by = json_object_new_array();
+	json_object *o = json_new("{}"), *by = json_new("[]");
 
-	json_set_str(o, "namespace", service->svc->obj.meta.namespace);
-	json_set_str(o, "name", service->svc->obj.meta.name);
-	json_object_object_add(o, "addresses", json_from_strs(&service->svc->ingress));
-	json_set_str(o, "state", states[service->state]);
+	json_set(o, "{'namespace':%s, 'name':%s, 'addresses':%p, 'state':%s}",
+		 service->svc->obj.meta.namespace, service->svc->obj.meta.name,
+		 json_strings(&service->svc->ingress), states[service->state]);
 	if (service->claimants)
-		json_set_str(o, "externalIPConflict", service->claimants);
+		json_set(o, "{'externalIPConflict':%s}", service->claimants);
 	for (size_t i = 0; i < service->n_announcements; i++)
-		json_object_array_add(
-			by, announcement_json(s, service, service->announcements[i].status));
-	json_object_object_add(o, "announcedBy", by);
+		json_append(by, "%p",
+			    announcement_json(s, service, service->announcements[i].status));
+	json_set(o, "{'announcedBy':%p}", by);
 	if (service->state == SERVICE_STATE_ANNOUNCED && s->health.n_reports > 0)
-		json_set_str(o, "probe", probe_result_name(cluster_probe(s, service, NULL)));
+		json_set(o, "{'probe':%s}", probe_result_name(cluster_probe(s, service, NULL)));
 	return o;
 }
 
@@ -288,38 +259,32 @@ static json_object *service_json(const struct cluster *s, const struct cluster_s
 
 json_object *status_build(const struct facts *f, struct move_history *moves)
 {
-	json_object *out = json_object_new_object(), *services = json_object_new_array();
+	json_object *out = json_new("{}"), *services = json_new("[]");
 	struct cluster *s = cluster_new(f);
 	json_object *findings = checks_run(s, CHECKS_STATUS), *copy = NULL;
 	json_object *control_plane = control_plane_summary(f);
 	_cleanup_free_ char *leader = facts_leader(f);
 
-	json_set_bool(out, "complete", is_complete(f));
-	json_object_object_add(out, "problems", filter_findings(findings, "bad", NULL));
-	json_object_object_add(out, "warnings", filter_findings(findings, "warning", NULL));
-	json_object_object_add(out, "history", filter_findings(findings, "note", "announced"));
-	json_object_object_add(out, "notChecked", filter_findings(findings, "unknown", NULL));
-	json_object_object_add(out, "forbidden", forbidden_json(f));
-	json_object_object_add(out, "speakers", speakers_json(s));
-	json_object_object_add(out, "leader",
-			       f->results[FACT_LEASE].error ? NULL
-							    : json_object_new_string(leader));
-	json_set_str(out, "version", version_of(s));
-	json_object_object_add(out, "pools", pools_json(s));
-	json_object_object_add(out, "sessions", sessions_json(s));
+	json_set(out, "{'complete':%p, 'problems':%p, 'warnings':%p, 'history':%p}",
+		 json_boolean(is_complete(f)), filter_findings(findings, "bad", NULL),
+		 filter_findings(findings, "warning", NULL),
+		 filter_findings(findings, "note", "announced"));
+	json_set(out, "{'notChecked':%p, 'forbidden':%p, 'speakers':%p, 'leader':%p}",
+		 filter_findings(findings, "unknown", NULL), forbidden_json(f), speakers_json(s),
+		 f->results[FACT_LEASE].error ? NULL : json_new("%s", leader));
+	json_set(out, "{'version':%s, 'pools':%p, 'sessions':%p}", version_of(s), pools_json(s),
+		 sessions_json(s));
 	for (size_t i = 0; i < s->n_services; i++)
-		json_object_array_add(services, service_json(s, &s->services[i]));
-	json_object_object_add(out, "services", services);
-	json_object_object_add(out, "nodes", nodes_json(s));
-	json_set_bool(out, "probesTruncated", s->health.probes_truncated);
-	json_object_object_add(out, "peers", bgp_peers_json(s));
+		json_append(services, "%p", service_json(s, &s->services[i]));
+	json_set(out, "{'services':%p, 'nodes':%p, 'probesTruncated':%p, 'peers':%p}", services,
+		 nodes_json(s), json_boolean(s->health.probes_truncated), bgp_peers_json(s));
 	if (control_plane)
-		json_object_object_add(out, "controlPlane", control_plane);
+		json_set(out, "{'controlPlane':%p}", control_plane);
 	if (moves) {
 		move_history_update(moves, s);
 		/* Copy the history, because later updates modify it. */
 		json_object_deep_copy(move_history_list(moves), &copy, NULL);
-		json_object_object_add(out, "moves", copy);
+		json_set(out, "{'moves':%p}", copy);
 	}
 	cluster_free(s);
 	json_object_put(findings);
@@ -331,18 +296,16 @@ json_object *status_service(struct cluster *s, const struct cluster_service *ser
 	_cleanup_(buf_fini) struct buf why = {0}, fix = {0}, owners = {0};
 	json_object *out = service_json(s, service), *findings = checks_run(s, CHECKS_WHY);
 
-	json_object_object_add(out, "nodeProblems", filter_findings(findings, "bad", NULL));
+	json_set(out, "{'nodeProblems':%p}", filter_findings(findings, "bad", NULL));
 	json_object_put(findings);
 	if (cluster_has_duplicate_owner(s, service, &owners))
-		json_set_str(out, "duplicateOwners", buf_str(&owners));
+		json_set(out, "{'duplicateOwners':%s}", buf_str(&owners));
 	if (service->state == SERVICE_STATE_UNANNOUNCED)
 		cluster_explain_unannounced(s, service, &why, &fix);
 	else
 		cluster_unsent_ip(s, service, &why, &fix);
-	if (why.len > 0) {
-		json_set_str(out, "why", buf_str(&why));
-		json_set_str(out, "fix", buf_str(&fix));
-	}
+	if (why.len > 0)
+		json_set(out, "{'why':%s, 'fix':%s}", buf_str(&why), buf_str(&fix));
 	return out;
 }
 

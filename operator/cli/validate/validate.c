@@ -35,7 +35,6 @@ static void add(struct validate *v, const struct doc *doc, enum severity severit
 static void add(struct validate *v, const struct doc *doc, enum severity severity,
 		const char *field, const char *fmt, ...)
 {
-	json_object *f = json_object_new_object();
 	va_list ap;
 
 	va_start(ap, fmt);
@@ -43,15 +42,11 @@ static void add(struct validate *v, const struct doc *doc, enum severity severit
 
 	va_end(ap);
 	v->n_errors += severity == ERROR;
-	json_set_str(f, "file", doc->file);
-	json_set_int(f, "line", (int64_t)doc->line);
-	json_set_str(f, "severity", severities[severity]);
-	json_set_str(f, "kind", doc->kind_name);
-	json_set_str(f, "namespace", doc->ns);
-	json_set_str(f, "name", doc->name);
-	json_set_str(f, "field", field);
-	json_set_str(f, "reason", reason);
-	json_object_array_add(v->findings, f);
+	json_append(v->findings,
+		    "{'file':%s, 'line':%zu, 'severity':%s, 'kind':%s, 'namespace':%s, 'name':%s, "
+		    "'field':%s, 'reason':%s}",
+		    doc->file, doc->line, severities[severity], doc->kind_name, doc->ns, doc->name,
+		    field, reason);
 }
 
 /*
@@ -270,7 +265,7 @@ static void print_text(const struct validate *v)
 
 int cli_validate(const struct cli_options *opt)
 {
-	struct validate v = {.opt = opt, .findings = json_object_new_array()};
+	struct validate v = {.opt = opt, .findings = json_new("[]")};
 	struct err err;
 	bool ok = true;
 

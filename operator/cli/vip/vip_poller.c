@@ -1,8 +1,8 @@
 #include "operator/cli/vip/vip_poller.h"
 
 #include <ev.h>
-#include <json-c/json.h>
 
+#include "metallb/json.h"
 #include "metallb/static_config.h"
 #include "metallb/xalloc.h"
 #include "operator/ipam/control_plane.h"
@@ -27,11 +27,6 @@ struct vip_poller {
 	ev_timer timer; /* ends the current round or starts the next */
 };
 
-static void set_string(json_object *o, const char *key, const char *value)
-{
-	json_object_object_add(o, key, json_object_new_string(value));
-}
-
 static void set_timer(struct vip_poller *p, double seconds)
 {
 	p->timer.repeat = seconds; /* 0 stops the timer */
@@ -42,7 +37,7 @@ static void cancel_requests(struct vip_poller *p)
 {
 	for (struct request *r = p->requests; r < p->requests + STATIC_LIST_MAX; r++) {
 		if (r->call)
-			set_string(r->report, "error", "the request timed out");
+			json_set(r->report, "{'error':'the request timed out'}");
 		r->call = kube_client_cancel(r->call);
 	}
 	p->n_pending = 0;
@@ -63,9 +58,10 @@ static void on_status(void *user, const struct kube_result *result)
 
 	r->call = NULL;
 	if (result->ok && kube_json_get(result->body, "members"))
-		json_object_object_add(r->report, "status", json_object_get(result->body));
+		json_set(r->report, "{'status':%p}", json_object_get(result->body));
 	else
-		set_string(r->report, "error", result->ok ? "malformed response" : result->message);
+		json_set(r->report, "{'error':%s}",
+			 result->ok ? "malformed response" : result->message);
 	if (--r->poller->n_pending == 0)
 		finish_round(r->poller);
 }
@@ -89,10 +85,9 @@ static void request_status(struct vip_poller *p, json_object *pod)
 	_cleanup_(buf_fini) struct buf path = {0};
 
 	r->poller = p;
-	r->report = json_object_new_object();
-	set_string(r->report, "node", kube_json_str(spec, "nodeName"));
-	set_string(r->report, "reserved", kube_json_str(annotations, CONTROL_PLANE_ANNOTATION));
-	json_object_array_add(kube_json_get(p->round, "reports"), r->report);
+	r->report = json_new("{'node':%s, 'reserved':%s}", kube_json_str(spec, "nodeName"),
+			     kube_json_str(annotations, CONTROL_PLANE_ANNOTATION));
+	json_append(kube_json_get(p->round, "reports"), "%p", r->report);
 	kube_path(&ref, &path);
 	buf_printf(&path, ":%d/proxy/status",
 		   json_object_get_int(kube_json_get(port, "containerPort")));
@@ -105,10 +100,9 @@ static void on_pods(void *user, const struct kube_result *result)
 	json_object *pod;
 
 	p->list = NULL;
-	p->round = json_object_new_object();
-	json_object_object_add(p->round, "reports", json_object_new_array());
+	p->round = json_new("{'reports':[]}");
 	if (!result->ok && result->status != 403)
-		set_string(p->round, "error", result->message);
+		json_set(p->round, "{'error':%s}", result->message);
 	for (size_t i = 0; i < STATIC_LIST_MAX && (pod = item(result->body, "items", i)); i++)
 		request_status(p, pod);
 	p->found_pods |= p->n_pending > 0;

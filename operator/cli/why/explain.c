@@ -19,17 +19,12 @@ static int latest_first(const void *a, const void *b)
 
 static json_object *events_of(const struct cluster_service *service)
 {
-	json_object *list = json_object_new_array();
+	json_object *list = json_new("[]");
 
-	json_for_each (service->events, e) {
-		json_object *o = json_object_new_object();
-
-		json_set_str(o, "at", kube_json_str(e, "lastTimestamp"));
-		json_set_str(o, "type", kube_json_str(e, "type"));
-		json_set_str(o, "reason", kube_json_str(e, "reason"));
-		json_set_str(o, "message", kube_json_str(e, "message"));
-		json_object_array_add(list, o);
-	}
+	json_for_each (service->events, e)
+		json_append(list, "{'at':%s, 'type':%s, 'reason':%s, 'message':%s}",
+			    kube_json_str(e, "lastTimestamp"), kube_json_str(e, "type"),
+			    kube_json_str(e, "reason"), kube_json_str(e, "message"));
 	json_object_array_sort(list, latest_first);
 	if (json_count(list) > EVENTS_MAX)
 		json_object_array_del_idx(list, EVENTS_MAX, json_count(list) - EVENTS_MAX);
@@ -39,7 +34,7 @@ static json_object *events_of(const struct cluster_service *service)
 /* Returns [{node, interfaces or peers}] from the Service's status objects of this kind. */
 static json_object *statuses(const struct docs *docs, json_object *planned, enum api_kind kind)
 {
-	json_object *list = json_object_new_array();
+	json_object *list = json_new("[]");
 
 	for (size_t i = 0; i < docs->n; i++) {
 		const struct service_status *s = (const void *)docs->items[i].obj;
@@ -49,12 +44,8 @@ static json_object *statuses(const struct docs *docs, json_object *planned, enum
 		    !json_is(planned, "namespace", s->service_namespace) ||
 		    !json_is(planned, "name", s->service_name))
 			continue;
-		json_object *o = json_object_new_object();
-
-		json_set_str(o, "node", s->node);
-		json_object_object_add(o, l2 ? "interfaces" : "peers",
-				       json_from_strs(l2 ? &s->interfaces : &s->peers));
-		json_object_array_add(list, o);
+		json_append(list, "{'node':%s, %s:%p}", s->node, l2 ? "interfaces" : "peers",
+			    json_strings(l2 ? &s->interfaces : &s->peers));
 	}
 	return list;
 }
@@ -73,10 +64,10 @@ static void mark_pending(json_object *planned)
 
 	if (!*ips)
 		return; /* the prediction already explains why there is no IP */
-	json_set_str(planned, "reason", reason);
+	json_set(planned, "{'reason':%s}", reason);
 	json_object_object_del(planned, "pool");
 	for (size_t i = 0; i < ARRAY_SIZE(predicted); i++)
-		json_object_object_add(planned, predicted[i], json_object_new_array());
+		json_set(planned, "{%s:[]}", predicted[i]);
 }
 
 static void add_reported(const struct facts *f, const char *key, json_object *planned)
@@ -89,8 +80,8 @@ static void add_reported(const struct facts *f, const char *key, json_object *pl
 			mark_pending(planned);
 		cluster_confirm_owners(cluster, service, planned);
 		cluster_confirm_routes(cluster, service, planned);
-		json_object_object_add(planned, "reported", status_service(cluster, service));
-		json_object_object_add(planned, "events", events_of(service));
+		json_set(planned, "{'reported':%p, 'events':%p}", status_service(cluster, service),
+			 events_of(service));
 	}
 	cluster_free(cluster);
 }
@@ -109,12 +100,10 @@ json_object *explain_service(const struct cli_options *opt, const struct facts *
 	json_object *out = json_object_get(json_item(kube_json_get(plan, "services"), 0));
 
 	if (out) {
-		json_object_object_add(out, "layer2Status",
-				       statuses(&docs, out, API_SERVICEL2STATUS));
-		json_object_object_add(out, "bgpStatus",
-				       statuses(&docs, out, API_SERVICEBGPSTATUS));
-		json_object_object_add(out, "findings",
-				       json_object_get(kube_json_get(plan, "findings")));
+		json_set(out, "{'layer2Status':%p}", statuses(&docs, out, API_SERVICEL2STATUS));
+		json_set(out, "{'bgpStatus':%p, 'findings':%p}",
+			 statuses(&docs, out, API_SERVICEBGPSTATUS),
+			 json_object_get(kube_json_get(plan, "findings")));
 		add_reported(f, service, out);
 	}
 	json_object_put(plan);

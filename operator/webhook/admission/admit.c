@@ -7,6 +7,7 @@
 #include <stdarg.h>
 #include <string.h>
 
+#include "metallb/json.h"
 #include "metallb/xalloc.h"
 #include "operator/webhook/admission/admit_impl.h"
 #include "operator/webhook/admission/review.h"
@@ -232,20 +233,17 @@ static void evaluate(const struct admit_snapshot *s, enum api_kind kind,
 		check_immutable(request, kind, v);
 }
 
-static void format_result(const struct admit_result *v, struct buf *out)
+static void format_result(const struct review *r, const struct admit_result *v, struct buf *out)
 {
-	buf_printf(out, ",\"allowed\":%s", v->allowed ? "true" : "false");
-	if (!v->allowed) {
-		buf_printf(out, ",\"status\":{\"code\":%d,\"reason\":\"%s\",\"message\":", v->code,
-			   v->code == 403 ? "Forbidden" : "BadRequest");
-		buf_add_json_str(out, buf_str(&v->message), v->message.len);
-		buf_add_char(out, '}');
-	}
-	for (size_t i = 0; i < v->n_warnings; i++) {
-		buf_add_str(out, i ? "," : ",\"warnings\":[");
-		buf_add_json_str(out, v->warnings[i], strlen(v->warnings[i]));
-	}
-	buf_add_str(out, v->n_warnings ? "]}}" : "}}");
+	json_object *response =
+		json_new("{'uid':%s, 'allowed':%p}", r->uid, json_boolean(v->allowed));
+
+	if (!v->allowed)
+		json_set(response, "{'status':{'code':%d, 'reason':%s, 'message':%s}}", v->code,
+			 v->code == 403 ? "Forbidden" : "BadRequest", buf_str(&v->message));
+	for (size_t i = 0; i < v->n_warnings; i++)
+		json_append(json_child(response, "warnings", "[]"), "%s", v->warnings[i]);
+	review_format(r, KIND, response, out);
 }
 
 /* Denies an oversized request, parsing only the envelope and not the objects. */
@@ -276,8 +274,7 @@ static int reject_oversized(enum api_kind kind, const char *body, size_t len, st
 	}
 	admit_deny(&v, 403, "%s %s/%s: %s", api_kind_info(kind)->kind,
 		   review_str(r.request, "namespace"), review_str(r.request, "name"), reason);
-	review_begin(&r, KIND, out);
-	format_result(&v, out);
+	format_result(&r, &v, out);
 	*outcome = (struct admit_outcome){0};
 	admit_result_fini(&v);
 	review_fini(&r);
@@ -298,8 +295,7 @@ int admit_review(const struct admit_snapshot *s, enum api_kind kind, const char 
 		return 400;
 	}
 	evaluate(s, kind, r.request, &v);
-	review_begin(&r, KIND, out);
-	format_result(&v, out);
+	format_result(&r, &v, out);
 	*outcome = (struct admit_outcome){
 		.allowed = v.allowed,
 		.conflict_only = !v.allowed && v.conflict_only,

@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "metallb/json.h"
 #include "metallb/xalloc.h"
 
 size_t review_cost(const char *body, size_t len)
@@ -178,10 +179,8 @@ void review_fini(struct review *r)
 	*r = (struct review){0};
 }
 
-void review_begin(const struct review *r, const char *kind, struct buf *out)
+void review_format(const struct review *r, const char *kind, json_object *response, struct buf *out)
 {
-	buf_add_str(out, "{\"apiVersion\":");
-	buf_add_json_str(out, r->api_version, strlen(r->api_version));
-	buf_printf(out, ",\"kind\":\"%s\",\"response\":{\"uid\":", kind);
-	buf_add_json_str(out, r->uid, strlen(r->uid));
+	json_write(out, "{'apiVersion':%s, 'kind':%s, 'response':%p}", r->api_version, kind,
+		   response);
 }

@@ -47,8 +47,9 @@ bool review_decode(struct review *r, const char *body, size_t len, const char *g
 void review_fini(struct review *r);
 /* Parses exactly one JSON value. The caller owns the reference. Returns NULL on error. */
 struct json_object *review_parse(const char *text, size_t len, struct err *err);
-/* Appends the response envelope through response.uid. The caller adds more members and "}}". */
-void review_begin(const struct review *r, const char *kind, struct buf *out);
+/* Appends the reply to the review. Takes over the reference to `response`. */
+void review_format(const struct review *r, const char *kind, struct json_object *response,
+		   struct buf *out);
 
 /* Returns a borrowed string member, or "" if it is absent or not a string. */
 const char *review_str(struct json_object *o, const char *name);
