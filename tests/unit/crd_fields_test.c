@@ -76,7 +76,7 @@ static void allocate(struct outcome *o)
 					  .labels = &(struct labels){0},
 					  .sharing_key = "",
 					  .backend_key = ""};
-	struct allocator *a = allocator_new(&(struct allocator_options){.avoid_addresses = true});
+	struct allocator *a = allocator_new();
 	struct err err;
 
 	allocator_set_config(a, o->cfg);
