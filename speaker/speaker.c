@@ -5,7 +5,6 @@
  */
 #include "speaker/speaker.h"
 
-#include <net/if.h>
 #include <string.h>
 
 #include "metallb/cache_watch.h"
@@ -75,12 +74,15 @@ static void flush_outbox(struct speaker *s)
 
 /* ---- applying the plan ---- */
 
-/* Looks up the path to a BFD peer in the kernel. See bfd_route_fn. */
+/* Looks up the path to a BFD peer. See bfd_route_fn. */
 static bool bfd_route_find(void *user, const struct config_peer *peer, struct bfd_route *route)
 {
-	(void)user;
-	route->ifindex = *peer->interface ? if_nametoindex(peer->interface) : 0;
-	route->connected = bfd_is_connected(&route->remote);
+	struct speaker *s = user;
+
+	links_follow(s->links, peer->interface);
+	links_follow(s->links, peer->vrf);
+	route->ifindex = links_find_by_name(s->links, peer->interface);
+	route->connected = links_is_connected(s->links, &route->remote);
 	route->forwarding = bfd_is_forwarding(route->remote.family);
 	return !*peer->interface || route->ifindex != 0;
 }
@@ -434,7 +436,7 @@ void speaker_sync_metrics(const struct speaker *s)
 	dataplane_sync_metrics(s->dataplane);
 	bgp_metrics_sync(s->bgp ? bgp_router(s->bgp) : NULL);
 	if (s->bfd)
-		bfd_metrics_sync(s->bfd);
+		bfd_metrics_sync(s->bfd, s->links);
 }
 
 /* ---- lifecycle ---- */
@@ -526,12 +528,13 @@ static void setup_bgp(struct speaker *s)
 		.node_name = s->opt->node_name,
 		.listen_port = (uint16_t)s->opt->bgp_listen_port,
 		.restarted = true,
+		.links = s->links,
 	};
 
 	if (s->opt->backend == BACKEND_FRR_K8S)
 		return;
 	s->bgp = bgp_new(s->loop, &opt, on_bgp, s);
-	s->bfd = bfd_new(s->loop, on_bfd, s);
+	s->bfd = bfd_new(s->loop, s->links, on_bfd, s);
 }
 
 static void setup_engines(struct speaker *s, const struct exclude *exclude)

@@ -87,9 +87,12 @@ typedef void bfd_event_fn(void *user, const struct bfd_event *ev);
 
 struct bfd;
 struct ev_loop;
+struct links;
 
-/* Creates an engine without sessions. `on_event` is called when a session enters or leaves Up. */
-struct bfd *bfd_new(struct ev_loop *loop, bfd_event_fn *on_event, void *user);
+/* Creates an engine without sessions. `on_event` is called when a session enters or leaves Up.
+ * `links` must outlive the engine. */
+struct bfd *bfd_new(struct ev_loop *loop, const struct links *links, bfd_event_fn *on_event,
+		    void *user);
 /* Sends AdminDown to the peers and frees the engine. Accepts and returns NULL. */
 struct bfd *bfd_free(struct bfd *b);
 
@@ -101,8 +104,6 @@ struct bfd *bfd_free(struct bfd *b);
 void bfd_set_sessions(struct bfd *b, const struct bfd_session_config *cfgs, size_t n);
 /* Reopens missing or stale sockets. Call it when an interface or address changes. */
 void bfd_links_changed(struct bfd *b);
-/* Reports whether `ip` is in a directly connected subnet. */
-bool bfd_is_connected(const struct ip *ip);
 /* Reports whether the IP forwarding sysctl is enabled for the family. */
 bool bfd_is_forwarding(enum ip_family family);
 

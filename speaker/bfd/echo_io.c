@@ -131,9 +131,10 @@ void bfd_echo_close(struct bfd *b, enum ip_family family)
 	ev_io_stop(b->loop, &s->io);
 	close(s->fd);
 	s->fd = -1;
+	bfd_neighbors_close(b);
 }
 
-int bfd_echo_send(const struct bfd *b, const struct bfd_send *out)
+int bfd_echo_send(struct bfd *b, const struct bfd_send *out)
 {
 	bool v6 = out->path->remote.family == IP_V6;
 	struct sockaddr_ll to = {.sll_family = AF_PACKET,
@@ -142,7 +143,7 @@ int bfd_echo_send(const struct bfd *b, const struct bfd_send *out)
 				 .sll_halen = ETHER_ADDR_LEN};
 	int fd = b->echo[v6].fd;
 	/* Control packets keep the peer's MAC address in the neighbor table. */
-	int r = fd < 0 ? -ENOTCONN : bfd_neighbor(&out->path->remote, out->ifindex, to.sll_addr);
+	int r = fd < 0 ? -ENOTCONN : bfd_neighbor(b, &out->path->remote, out->ifindex, to.sll_addr);
 
 	if (r < 0)
 		return r;

@@ -2,13 +2,11 @@
  * Runs the BFD engine on the event loop: implements bfd.h, with one timer for all sessions.
  */
 #include <errno.h>
-#include <ifaddrs.h>
 #include <netinet/in.h>
 #include <stdio.h>
 #include <sys/socket.h>
 
 #include "metallb/loop.h"
-#include "metallb/sockaddr.h"
 #include "metallb/xalloc.h"
 #include "speaker/bfd/io.h"
 #include "speaker/net/netlink_request.h"
@@ -138,32 +136,6 @@ void bfd_links_changed(struct bfd *b)
 	nets_update(b);
 }
 
-static bool is_in_subnet(const struct ifaddrs *i, const struct ip *ip)
-{
-	struct ip ours = sockaddr_to_ip(i->ifa_addr, NULL);
-	struct ip mask = sockaddr_to_ip(i->ifa_netmask, NULL);
-
-	if (ours.family != ip->family || mask.family != ip->family)
-		return false;
-	for (size_t k = 0; k < sizeof(ip->b); k++)
-		if ((ours.b[k] ^ ip->b[k]) & mask.b[k])
-			return false;
-	return true;
-}
-
-bool bfd_is_connected(const struct ip *ip)
-{
-	struct ifaddrs *list;
-	bool found = false;
-
-	if (getifaddrs(&list) < 0)
-		return false;
-	for (const struct ifaddrs *i = list; i && !found; i = i->ifa_next)
-		found = is_in_subnet(i, ip);
-	freeifaddrs(list);
-	return found;
-}
-
 unsigned bfd_rpf_ifindex(const struct bfd_path *path)
 {
 	struct nl_event route;
@@ -227,11 +199,13 @@ bool bfd_is_forwarding(enum ip_family family)
 
 /* ---- public interface ---- */
 
-struct bfd *bfd_new(struct ev_loop *loop, bfd_event_fn *on_event, void *user)
+struct bfd *bfd_new(struct ev_loop *loop, const struct links *links, bfd_event_fn *on_event,
+		    void *user)
 {
 	struct bfd *b = xcalloc(1, sizeof(*b));
 
 	b->loop = loop;
+	b->links = links;
 	b->on_event = on_event;
 	b->user = user;
 	b->echo[0].fd = b->echo[1].fd = -1;

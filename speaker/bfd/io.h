@@ -8,7 +8,9 @@
 #include <ev.h>
 
 #include "metallb/log.h"
+#include "metallb/table.h"
 #include "speaker/bfd/engine.h"
+#include "speaker/net/links.h"
 
 #define BFD_PORT          3784
 #define BFD_PORT_MULTIHOP 4784
@@ -34,8 +36,19 @@ struct bfd_net {
 	struct bfd_rx rx[BFD_RX_COUNT];
 };
 
+struct mnl_socket;
+
+/* The MAC addresses of the peers that echo packets are sent to. */
+struct bfd_neighbors {
+	struct mnl_socket *events; /* NULL until the first lookup */
+	ev_io io;
+	struct table entries;
+};
+
 struct bfd {
 	struct ev_loop *loop;
+	const struct links *links;
+	struct bfd_neighbors neighbors;
 	struct bfd_engine engine;
 	bfd_event_fn *on_event;
 	void *user;
@@ -58,8 +71,12 @@ void bfd_io_flush(struct bfd *b);
  */
 unsigned bfd_rpf_ifindex(const struct bfd_path *path);
 
-/* Looks up a MAC address in the kernel's neighbor table. */
-int bfd_neighbor(const struct ip *ip, unsigned ifindex, uint8_t mac[6]);
+/* ---- neighbor.c ---- */
+/* Looks up a MAC address in the kernel's neighbor table. Only the first lookup of a peer can block.
+ */
+int bfd_neighbor(struct bfd *b, const struct ip *ip, unsigned ifindex, uint8_t mac[6]);
+/* Forgets all MAC addresses and stops watching the neighbor table. */
+void bfd_neighbors_close(struct bfd *b);
 
 /* ---- echo_io.c ---- */
 /* Opens the packet socket for a family, unless it is already open. */
@@ -69,7 +86,7 @@ void bfd_echo_close(struct bfd *b, enum ip_family family);
 /* Passes queued echo packets to the engine, up to BFD_READ_BUDGET per socket. */
 void bfd_echo_read(struct bfd *b, usec_t now);
 /* Sends an echo packet to the peer's MAC address. */
-int bfd_echo_send(const struct bfd *b, const struct bfd_send *out);
+int bfd_echo_send(struct bfd *b, const struct bfd_send *out);
 
 /* ---- sock.c ---- */
 /* Adds a VRF to b->nets without opening its sockets. */

@@ -1,5 +1,7 @@
 /*
- * Synchronous lookup in the kernel's neighbor table (RTM_GETNEIGH; requires Linux 5.0).
+ * Caches entries of the kernel's neighbor table. A lookup (RTM_GETNEIGH; requires Linux 5.0) waits
+ * for the RTNL lock, so each peer is looked up once and then updated from the kernel's
+ * notifications.
  */
 #include <errno.h>
 #include <libmnl/libmnl.h>
@@ -8,58 +10,147 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "metallb/xalloc.h"
 #include "speaker/bfd/io.h"
 #include "speaker/net/netlink_request.h"
 
 #define MAC_LEN   6
 #define NUD_KNOWN (NUD_REACHABLE | NUD_STALE | NUD_DELAY | NUD_PROBE | NUD_PERMANENT | NUD_NOARP)
 
-struct reply {
-	uint8_t *mac;
-	bool found;
+#define READS_PER_WAKE 64
+
+struct key {
+	uint8_t ip[16];
+	uint32_t ifindex, ip_len;
+};
+
+struct neighbor {
+	struct key key;
+	uint8_t mac[MAC_LEN];
+	bool resolved;
 };
 
 static int on_attribute(const struct nlattr *attr, void *user)
 {
-	struct reply *a = user;
+	struct neighbor *n = user;
+	uint16_t len = mnl_attr_get_payload_len(attr);
 
-	if (mnl_attr_get_type(attr) == NDA_LLADDR && mnl_attr_get_payload_len(attr) == MAC_LEN) {
-		memcpy(a->mac, mnl_attr_get_payload(attr), MAC_LEN);
-		a->found = true;
+	if (mnl_attr_get_type(attr) == NDA_LLADDR && len == MAC_LEN) {
+		memcpy(n->mac, mnl_attr_get_payload(attr), len);
+		n->resolved = true;
+	} else if (mnl_attr_get_type(attr) == NDA_DST && len <= sizeof(n->key.ip)) {
+		memcpy(n->key.ip, mnl_attr_get_payload(attr), len);
+		n->key.ip_len = len;
 	}
 	return MNL_CB_OK;
 }
 
-static int reply_parse(const struct nlmsghdr *head, uint8_t mac[MAC_LEN])
+/* Applies a reply or a notification to the cached entry that it concerns, if any. */
+static void message_apply(struct bfd_neighbors *cache, const uint8_t *data, ssize_t len)
 {
-	struct reply a = {.mac = mac};
+	const struct nlmsghdr *head = (const void *)data;
+	struct neighbor update = {0}, *entry;
 	struct ndmsg nd;
 
-	if (head->nlmsg_type != RTM_NEWNEIGH || mnl_nlmsg_get_payload_len(head) < sizeof(nd))
-		return -EHOSTUNREACH;
+	if (!mnl_nlmsg_ok(head, (int)len) || mnl_nlmsg_get_payload_len(head) < sizeof(nd) ||
+	    (head->nlmsg_type != RTM_NEWNEIGH && head->nlmsg_type != RTM_DELNEIGH) ||
+	    mnl_attr_parse(head, sizeof(nd), on_attribute, &update) < 0)
+		return;
 	memcpy(&nd, mnl_nlmsg_get_payload(head), sizeof(nd));
-	if (!(nd.ndm_state & NUD_KNOWN) || mnl_attr_parse(head, sizeof(nd), on_attribute, &a) < 0 ||
-	    !a.found)
-		return -EHOSTUNREACH;
+	update.key.ifindex = (uint32_t)nd.ndm_ifindex;
+	update.resolved &= head->nlmsg_type == RTM_NEWNEIGH && (nd.ndm_state & NUD_KNOWN);
+	entry = table_find_n(&cache->entries, &update.key, sizeof(update.key));
+	if (entry && nd.ndm_family != AF_BRIDGE)
+		*entry = update;
+}
+
+static void on_events(struct ev_loop *loop, ev_io *w, int revents)
+{
+	struct bfd *b = container_of(w, struct bfd, neighbors.io);
+	_Alignas(struct nlmsghdr) uint8_t buf[NETLINK_REQUEST_MAX];
+
+	(void)loop;
+	(void)revents;
+	for (int i = 0; i < READS_PER_WAKE; i++) {
+		ssize_t n = mnl_socket_recvfrom(b->neighbors.events, buf, sizeof(buf));
+
+		if (n < 0 && errno != EAGAIN)
+			bfd_neighbors_close(b); /* Notifications were lost, so start over. */
+		if (n < 0)
+			return;
+		message_apply(&b->neighbors, buf, n);
+	}
+}
+
+static int events_open(struct bfd *b)
+{
+	struct bfd_neighbors *cache = &b->neighbors;
+	struct mnl_socket *sock = mnl_socket_open2(NETLINK_ROUTE, SOCK_CLOEXEC | SOCK_NONBLOCK);
+
+	if (!sock)
+		return -errno;
+	if (mnl_socket_bind(sock, RTMGRP_NEIGH, MNL_SOCKET_AUTOPID) < 0) {
+		int r = -errno;
+
+		mnl_socket_close(sock);
+		return r;
+	}
+	cache->events = sock;
+	table_init(&cache->entries);
+	ev_io_init(&cache->io, on_events, mnl_socket_get_fd(sock), EV_READ);
+	ev_io_start(b->loop, &cache->io);
 	return 0;
 }
 
-int bfd_neighbor(const struct ip *ip, unsigned ifindex, uint8_t mac[MAC_LEN])
+void bfd_neighbors_close(struct bfd *b)
+{
+	struct bfd_neighbors *cache = &b->neighbors;
+
+	if (!cache->events)
+		return;
+	ev_io_stop(b->loop, &cache->io);
+	mnl_socket_close(cache->events);
+	cache->events = NULL;
+	table_for_each (&cache->entries, e)
+		free(e->value);
+	table_fini(&cache->entries);
+}
+
+/* Adds an entry with the kernel's current state. Returns 0 or -errno. */
+static int entry_add(struct bfd_neighbors *cache, const struct key *key)
 {
 	_Alignas(struct nlmsghdr) uint8_t buf[NETLINK_REQUEST_MAX] = {0};
 	struct nlmsghdr *head = mnl_nlmsg_put_header(buf);
-	bool v6 = ip->family == IP_V6;
 	struct ndmsg *nd;
 	ssize_t n;
 
 	head->nlmsg_type = RTM_GETNEIGH;
 	head->nlmsg_flags = NLM_F_REQUEST;
 	nd = mnl_nlmsg_put_extra_header(head, sizeof(*nd));
-	nd->ndm_family = v6 ? AF_INET6 : AF_INET;
-	nd->ndm_ifindex = (int)ifindex;
-	mnl_attr_put(head, NDA_DST, v6 ? 16 : 4, ip->b);
+	nd->ndm_family = key->ip_len == sizeof(key->ip) ? AF_INET6 : AF_INET;
+	nd->ndm_ifindex = (int)key->ifindex;
+	mnl_attr_put(head, NDA_DST, key->ip_len, key->ip);
 	n = netlink_request(buf);
 	if (n < 0)
 		return (int)n;
-	return mnl_nlmsg_ok(head, (int)n) ? reply_parse(head, mac) : -EBADMSG;
+	table_set_n(&cache->entries, key, sizeof(*key), xcalloc(1, sizeof(struct neighbor)));
+	message_apply(cache, buf, n);
+	return 0;
+}
+
+int bfd_neighbor(struct bfd *b, const struct ip *ip, unsigned ifindex, uint8_t mac[MAC_LEN])
+{
+	struct bfd_neighbors *cache = &b->neighbors;
+	struct key key = {.ifindex = ifindex, .ip_len = IP_BITS(ip->family) / 8};
+	int r = cache->events ? 0 : events_open(b);
+
+	memcpy(key.ip, ip->b, key.ip_len);
+	if (r == 0 && !table_find_n(&cache->entries, &key, sizeof(key)))
+		r = entry_add(cache, &key);
+	if (r < 0)
+		return r;
+	const struct neighbor *entry = table_find_n(&cache->entries, &key, sizeof(key));
+
+	memcpy(mac, entry->mac, MAC_LEN);
+	return entry->resolved ? 0 : -EHOSTUNREACH;
 }

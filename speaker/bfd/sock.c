@@ -3,7 +3,6 @@
  * family. A packet's local address, interface and received TTL are passed as ancillary data.
  */
 #include <errno.h>
-#include <net/if.h>
 #include <netinet/in.h>
 #include <stdio.h>
 #include <sys/socket.h>
@@ -268,7 +267,7 @@ bool bfd_net_open(struct bfd_net *n)
 	static const int family[BFD_RX_COUNT] = {AF_INET, AF_INET6, AF_INET, AF_INET6};
 	bool complete = true;
 
-	n->vrf_index = *n->vrf ? if_nametoindex(n->vrf) : 0;
+	n->vrf_index = *n->vrf ? links_find_by_name(n->bfd->links, n->vrf) : 0;
 	for (size_t i = 0; i < BFD_RX_COUNT; i++)
 		complete &= rx_open(&n->rx[i], family[i]);
 	complete &= tx_open(n, AF_INET);
@@ -278,7 +277,7 @@ bool bfd_net_open(struct bfd_net *n)
 
 bool bfd_net_is_stale(const struct bfd_net *n)
 {
-	return *n->vrf && if_nametoindex(n->vrf) != n->vrf_index;
+	return *n->vrf && links_find_by_name(n->bfd->links, n->vrf) != n->vrf_index;
 }
 
 struct bfd_net *bfd_net_new(struct bfd *b, const char *vrf)

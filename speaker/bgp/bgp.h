@@ -137,10 +137,13 @@ struct bgp_event {
 
 typedef void bgp_event_fn(void *user, const struct bgp_event *ev);
 
+struct links;
+
 struct bgp_options {
-	const char *node_name; /* hashed for the fallback router ID */
-	uint16_t listen_port;  /* 0: active opens only */
-	bool restarted;        /* A previous process may have had sessions (RFC 4724 R bit). */
+	const char *node_name;     /* hashed for the fallback router ID */
+	uint16_t listen_port;      /* 0: active opens only */
+	bool restarted;            /* A previous process may have had sessions (RFC 4724 R bit). */
+	const struct links *links; /* this node's interfaces; must outlive the engine */
 };
 
 struct bgp;

@@ -2,7 +2,6 @@
  * ICMPv6 sockets for discovering unnumbered peers, one per interface. See ra.h.
  */
 #include <errno.h>
-#include <net/if.h>
 #include <netinet/icmp6.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -107,7 +106,7 @@ static int set_options(int fd, unsigned ifindex)
 
 static int discovery_open(struct bgp_discovery *d)
 {
-	unsigned ifindex = if_nametoindex(d->interface);
+	unsigned ifindex = links_find_by_name(d->bgp->links, d->interface);
 	int fd, r;
 
 	if (!ifindex)
@@ -147,7 +146,7 @@ static void on_discovery_timer(struct ev_loop *loop, ev_timer *w, int revents)
 
 	(void)revents;
 	/* A recreated interface has a new index, so the old socket receives nothing. */
-	if (d->fd >= 0 && if_nametoindex(d->interface) != d->ifindex)
+	if (d->fd >= 0 && links_find_by_name(d->bgp->links, d->interface) != d->ifindex)
 		discovery_close(d);
 	if (d->fd < 0) {
 		int r = discovery_open(d);

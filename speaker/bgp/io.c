@@ -69,6 +69,7 @@ struct bgp *bgp_new(struct ev_loop *loop, const struct bgp_options *opt, bgp_eve
 	struct bgp *b = xcalloc(1, sizeof(*b));
 
 	b->loop = loop;
+	b->links = opt->links;
 	b->on_event = on_event;
 	b->user = user;
 	b->listen_port = opt->listen_port;

@@ -14,6 +14,7 @@
 #include "metallb/table.h"
 #include "speaker/bgp/ra.h"
 #include "speaker/bgp/router.h"
+#include "speaker/net/links.h"
 
 #define BGP_READ_BUDGET  16384 /* bytes per connection and loop iteration */
 #define BGP_WRITE_BUDGET 262144
@@ -64,6 +65,7 @@ struct bgp_discovery {
 
 struct bgp {
 	struct ev_loop *loop;
+	const struct links *links;
 	struct bgp_router router;
 	unsigned generation; /* router.generation at the last bgp_flush() */
 	bgp_event_fn *on_event;
@@ -108,6 +110,6 @@ int bgp_sockopt_set_md5(int fd, const struct ip *peer, const char *password);
 /* Binds the socket to an interface or VRF device. */
 int bgp_sockopt_bind_device(int fd, const char *name);
 /* Gets the local address of a connected socket and the addresses of its interface. */
-int bgp_sock_local(int fd, const char *interface, struct bgp_local *out);
+int bgp_sock_local(const struct links *links, int fd, const char *interface, struct bgp_local *out);
 
 #endif

@@ -3,7 +3,6 @@
  * NOTIFICATION arrive. Contains no protocol logic.
  */
 #include <errno.h>
-#include <net/if.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -147,7 +146,7 @@ static void sock_connected(struct bgp_sock *s)
 	if (getsockopt(s->fd, SOL_SOCKET, SO_ERROR, &error, &len) < 0)
 		error = errno;
 	if (error == 0)
-		error = -bgp_sock_local(s->fd, s->peer->cfg.interface, &local);
+		error = -bgp_sock_local(s->bgp->links, s->fd, s->peer->cfg.interface, &local);
 	if (error) {
 		sock_lost(s, error);
 		return;
@@ -217,7 +216,7 @@ static int start_connect(struct bgp *b, struct bgp_peer *p, size_t conn)
 	if (fd < 0)
 		return -errno;
 	if (!scope && *p->cfg.interface)
-		scope = if_nametoindex(p->cfg.interface);
+		scope = links_find_by_name(b->links, p->cfg.interface);
 	int r = prepare(fd, p, family);
 	socklen_t len = sockaddr_from_ip(&p->remote, p->cfg.port, &ss);
 
@@ -248,14 +247,15 @@ static const char *accept_peer(struct bgp_listener *l, int fd, const struct sock
 {
 	struct bgp *b = l->bgp;
 	struct ip addr = sockaddr_to_ip(from, NULL);
-	char ifname[IF_NAMESIZE] = "";
+	const char *ifname = "";
 	struct bgp_local local;
 
 	if (from->ss_family == AF_INET6) {
 		unsigned scope = ((const struct sockaddr_in6 *)(const void *)from)->sin6_scope_id;
 
-		if (scope && !if_indextoname(scope, ifname))
-			return strerror(errno);
+		ifname = links_name(b->links, scope);
+		if (scope && !*ifname)
+			return strerror(ENODEV);
 	}
 	struct bgp_peer *p = bgp_router_match(&b->router, &addr, ifname, l->vrf);
 
@@ -268,7 +268,7 @@ static const char *accept_peer(struct bgp_listener *l, int fd, const struct sock
 	int r = bgp_sockopt_set(fd, &p->cfg, l->family);
 
 	if (r == 0)
-		r = bgp_sock_local(fd, p->cfg.interface, &local);
+		r = bgp_sock_local(b->links, fd, p->cfg.interface, &local);
 	if (r < 0)
 		return strerror(-r);
 	int conn = bgp_peer_accept(p, &local, clock_now());

@@ -3,9 +3,7 @@
  * or VRF. Also looks up local addresses.
  */
 #include <errno.h>
-#include <ifaddrs.h>
 #include <linux/tcp.h>
-#include <net/if.h>
 
 #include "speaker/bgp/io.h"
 
@@ -89,48 +87,25 @@ int bgp_sockopt_check_syn(int fd, int family, uint8_t min_ttl)
 	return headers[ttl_at] < min_ttl ? -EPERM : 0;
 }
 
-/* Stores the interface's first usable address of each IP family in `out`. */
-static void add_interface(const struct ifaddrs *list, const char *name, struct bgp_local *out)
-{
-	for (const struct ifaddrs *i = list; i; i = i->ifa_next) {
-		struct ip ip = sockaddr_to_ip(i->ifa_addr, NULL);
-
-		if (strcmp(i->ifa_name, name) != 0)
-			continue;
-		if (ip.family == IP_V4 && out->v4.family == IP_NONE)
-			out->v4 = ip;
-		if (ip.family == IP_V6 && out->v6.family == IP_NONE && !ip_is_link_local(&ip))
-			out->v6 = ip;
-	}
-}
-
-static const char *find_interface(const struct ifaddrs *list, const struct ip *addr)
-{
-	for (const struct ifaddrs *i = list; i; i = i->ifa_next) {
-		struct ip ip = sockaddr_to_ip(i->ifa_addr, NULL);
-
-		if (ip.family != IP_NONE && ip_eq(&ip, addr))
-			return i->ifa_name;
-	}
-	return NULL;
-}
-
-int bgp_sock_local(int fd, const char *interface, struct bgp_local *out)
+int bgp_sock_local(const struct links *links, int fd, const char *interface, struct bgp_local *out)
 {
 	struct sockaddr_storage ss;
 	socklen_t len = sizeof(ss);
-	struct ifaddrs *list;
+	struct prefix subnet;
+	struct ip ip;
 
 	*out = (struct bgp_local){0};
 	if (getsockname(fd, (struct sockaddr *)&ss, &len) < 0)
 		return -errno;
 	out->addr = sockaddr_to_ip(&ss, NULL);
-	if (getifaddrs(&list) < 0)
-		return -errno;
-	const char *name = *interface ? interface : find_interface(list, &out->addr);
+	unsigned ifindex = *interface ? links_find_by_name(links, interface)
+				      : links_find_by_address(links, &out->addr);
 
-	if (name)
-		add_interface(list, name, out);
-	freeifaddrs(list);
+	for (size_t pos = 0; links_address_next(links, ifindex, &pos, &ip, &subnet);) {
+		struct ip *first = ip.family == IP_V4 ? &out->v4 : &out->v6;
+
+		if (first->family == IP_NONE)
+			*first = ip;
+	}
 	return 0;
 }

@@ -6,7 +6,7 @@ target_link_libraries(dataplane_core PUBLIC base api PRIVATE PkgConfig::NFTNL Pk
 add_library(dataplane_view_core STATIC features.c members.c view.c)
 target_link_libraries(dataplane_view_core PUBLIC dataplane_core plan_core PRIVATE warnings)
 
-add_library(dataplane_kernel STATIC nfnetlink.c proxy.c reconciler.c selftest.c sweep.c vxlan.c)
+add_library(dataplane_kernel STATIC ifindex.c nfnetlink.c proxy.c reconciler.c selftest.c sweep.c vxlan.c)
 target_link_libraries(dataplane_kernel PUBLIC dataplane_core base_shell PRIVATE PkgConfig::NFTNL PkgConfig::MNL ev warnings)
 
 add_library(dataplane STATIC dataplane.c)

@@ -1,9 +1,9 @@
 #include "speaker/dataplane/proxy.h"
 
-#include <net/if.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "speaker/dataplane/ifindex.h"
 #include "speaker/dataplane/nft.h"
 
 static bool file_has_line(const char *path, const char *line)
@@ -27,7 +27,7 @@ static bool file_has_line(const char *path, const char *line)
  */
 static bool has_kube_proxy(struct nfnetlink *netlink)
 {
-	bool cilium = if_nametoindex("cilium_host") != 0;
+	bool cilium = ifindex_find("cilium_host") != 0;
 
 	return nfnetlink_exists(netlink, NFPROTO_IPV4, "nat", "KUBE-SERVICES") ||
 	       nfnetlink_exists(netlink, NFPROTO_IPV6, "nat", "KUBE-SERVICES") ||
@@ -39,7 +39,7 @@ static bool has_kube_proxy(struct nfnetlink *netlink)
 
 const char *proxy_check(struct nfnetlink *netlink)
 {
-	if (if_nametoindex("bpfin.cali") != 0)
+	if (ifindex_find("bpfin.cali") != 0)
 		return "Calico's eBPF data plane handles Services before nftables";
 	if (!has_kube_proxy(netlink))
 		return "found no kube-proxy rules; eBPF replacements such as Cilium's are not "
@@ -49,5 +49,5 @@ const char *proxy_check(struct nfnetlink *netlink)
 
 bool proxy_is_ipvs(void)
 {
-	return if_nametoindex("kube-ipvs0") != 0;
+	return ifindex_find("kube-ipvs0") != 0;
 }

@@ -1,8 +1,7 @@
 #include "speaker/dataplane/vxlan.h"
 
-#include <net/if.h>
-
 #include "metallb/xalloc.h"
+#include "speaker/dataplane/ifindex.h"
 #include "speaker/dataplane/nfnetlink.h"
 #include "speaker/dataplane/tunnel.h"
 
@@ -13,7 +12,7 @@ void vxlan_fini(struct vxlan *x)
 
 bool vxlan_is_missing(const struct vxlan *x)
 {
-	return x->applied.len && !if_nametoindex(TUNNEL_NAME);
+	return x->applied.len && !ifindex_find(TUNNEL_NAME);
 }
 
 int vxlan_delete(struct vxlan *x)
@@ -21,7 +20,7 @@ int vxlan_delete(struct vxlan *x)
 	_cleanup_(buf_fini) struct buf request = {0};
 
 	buf_clear(&x->applied);
-	if (!if_nametoindex(TUNNEL_NAME))
+	if (!ifindex_find(TUNNEL_NAME))
 		return 0;
 	tunnel_remove(&request);
 	return rtnetlink_send(&request);
@@ -31,7 +30,7 @@ int vxlan_delete(struct vxlan *x)
 static void describe(struct buf *out, const struct dataplane_view *v)
 {
 	tunnel_add(out, v->self, v->peers, v->n_peers);
-	tunnel_configure(out, if_nametoindex(TUNNEL_NAME), v->peers, v->n_peers);
+	tunnel_configure(out, ifindex_find(TUNNEL_NAME), v->peers, v->n_peers);
 }
 
 static int create(const struct dataplane_view *v)
@@ -44,7 +43,7 @@ static int create(const struct dataplane_view *v)
 	if (r < 0)
 		return r;
 	buf_clear(&requests);
-	tunnel_configure(&requests, if_nametoindex(TUNNEL_NAME), v->peers, v->n_peers);
+	tunnel_configure(&requests, ifindex_find(TUNNEL_NAME), v->peers, v->n_peers);
 	return rtnetlink_send(&requests);
 }
 

@@ -2,6 +2,9 @@
 add_library(links_core STATIC links.c netlink_parse.c)
 target_link_libraries(links_core PUBLIC base api)
 
+add_library(netlink STATIC netlink.c)
+target_link_libraries(netlink PUBLIC links_core base_shell ev PRIVATE PkgConfig::MNL)
+
 add_library(netlink_request STATIC netlink_request.c)
 target_link_libraries(netlink_request PUBLIC links_core PRIVATE PkgConfig::MNL)
 

@@ -15,6 +15,7 @@
 #include <linux/if_arp.h>
 #include <string.h>
 
+#include "metallb/table.h"
 #include "metallb/xalloc.h"
 
 #define LINKS_MAX          4096u /* per node */
@@ -42,6 +43,7 @@ struct links {
 	struct link_ *items;
 	size_t n, cap;
 	unsigned failovers;
+	struct table followed; /* set of names; see links_follow() */
 };
 
 struct links *links_new(links_excluded_fn excluded, void *user)
@@ -50,6 +52,7 @@ struct links *links_new(links_excluded_fn excluded, void *user)
 
 	l->excluded = excluded;
 	l->user = user;
+	table_init(&l->followed);
 	return l;
 }
 
@@ -60,6 +63,7 @@ struct links *links_free(struct links *l)
 	for (size_t i = 0; i < l->n; i++)
 		free(l->items[i].addrs);
 	free(l->items);
+	table_fini(&l->followed);
 	free(l);
 	return NULL;
 }
@@ -175,6 +179,13 @@ static bool address_apply(struct links *l, const struct nl_event *e)
 	return changed;
 }
 
+/* Preserves the order, because BGP uses an interface's first address as the next hop. */
+static void address_delete(struct link_ *link, struct link_address *addr)
+{
+	link->n_addrs--;
+	memmove(addr, addr + 1, (size_t)(link->addrs + link->n_addrs - addr) * sizeof(*addr));
+}
+
 static bool address_remove(struct links *l, const struct nl_event *e)
 {
 	struct link_ *link = link_find(l, e->ifindex);
@@ -182,11 +193,11 @@ static bool address_remove(struct links *l, const struct nl_event *e)
 
 	if (!addr)
 		return false;
-	*addr = link->addrs[--link->n_addrs];
+	address_delete(link, addr);
 	return true;
 }
 
-bool links_apply(struct links *l, const struct nl_event *event)
+static bool event_apply(struct links *l, const struct nl_event *event)
 {
 	struct link_ *link;
 
@@ -210,6 +221,33 @@ bool links_apply(struct links *l, const struct nl_event *event)
 	}
 	assert(0 && "every netlink event is handled");
 	return false;
+}
+
+static bool is_relevant(const struct links *l, unsigned ifindex)
+{
+	const struct link_ *link = link_find(l, ifindex);
+
+	if (!link)
+		return false;
+	for (size_t i = 0; i < link->n_addrs; i++)
+		if (!ip_is_link_local(&link->addrs[i].ip))
+			return true;
+	return !link->excluded || table_find(&l->followed, link->info.name);
+}
+
+bool links_apply(struct links *l, const struct nl_event *event)
+{
+	bool was_relevant = is_relevant(l, event->ifindex);
+
+	/* A failover also affects the links above an excluded bond. */
+	return event_apply(l, event) &&
+	       (was_relevant || event->failover || is_relevant(l, event->ifindex));
+}
+
+void links_follow(struct links *l, const char *name)
+{
+	if (*name)
+		table_set(&l->followed, name, l);
 }
 
 void links_dump_begin(struct links *l)
@@ -238,7 +276,7 @@ bool links_dump_end(struct links *l)
 				j++;
 				continue;
 			}
-			link->addrs[j] = link->addrs[--link->n_addrs];
+			address_delete(link, &link->addrs[j]);
 			changed = true;
 		}
 		i++;
@@ -274,6 +312,23 @@ bool links_has_address(const struct links *l, unsigned ifindex, const struct ip 
 	return false;
 }
 
+unsigned links_find_by_name(const struct links *l, const char *name)
+{
+	for (size_t i = 0; i < l->n; i++)
+		if (l->items[i].known && strcmp(l->items[i].info.name, name) == 0)
+			return l->items[i].info.ifindex;
+	return 0;
+}
+
+unsigned links_find_by_address(const struct links *l, const struct ip *ip)
+{
+	for (size_t i = 0; i < l->n; i++)
+		for (size_t k = 0; k < l->items[i].n_addrs; k++)
+			if (ip_eq(&l->items[i].addrs[k].ip, ip))
+				return l->items[i].info.ifindex;
+	return 0;
+}
+
 bool links_has_ipv4(const struct links *l, unsigned ifindex)
 {
 	const struct link_ *link = link_find(l, ifindex);
@@ -299,6 +354,15 @@ static bool is_in_subnet(const struct link_address *addr, const struct ip *ip)
 		return false;
 	subnet = prefix_of(&addr->ip, addr->prefix);
 	return prefix_contains(&subnet, ip);
+}
+
+bool links_is_connected(const struct links *l, const struct ip *ip)
+{
+	for (size_t i = 0; i < l->n; i++)
+		for (size_t k = 0; k < l->items[i].n_addrs; k++)
+			if (is_in_subnet(&l->items[i].addrs[k], ip))
+				return true;
+	return false;
 }
 
 unsigned links_find_by_subnet(const struct links *l, const struct ip *ip)

@@ -22,8 +22,14 @@ typedef bool (*links_excluded_fn)(void *user, const char *name);
 struct links *links_new(links_excluded_fn excluded, void *user);
 struct links *links_free(struct links *l);
 
-/* Applies a netlink event. Returns whether any tracked state changed. */
+/*
+ * Applies a netlink event. Returns whether a relevant interface changed. An excluded interface is
+ * relevant only if it has an IP other than a link-local one, or was passed to links_follow(). So
+ * pod interfaces are stored, but cause no work.
+ */
 bool links_apply(struct links *l, const struct nl_event *event);
+/* Makes the interface with this name relevant even if it is excluded. Ignores "". */
+void links_follow(struct links *l, const char *name);
 /* Marks all links and addresses as unseen. Call before a full netlink dump. */
 void links_dump_begin(struct links *l);
 /*
@@ -46,7 +52,7 @@ struct link_info {
 
 /* Iterates over the links, up or down, that are eligible for layer 2. Set *pos to 0 first. */
 bool links_info_next(const struct links *l, size_t *pos, struct link_info *out);
-/* Iterates over a link's addresses, except link-local ones. Set *pos to 0 first. */
+/* Iterates over a link's addresses, except link-local ones, oldest first. Set *pos to 0 first. */
 bool links_address_next(const struct links *l, unsigned ifindex, size_t *pos, struct ip *ip,
 			struct prefix *subnet);
 /* Reports whether the address is configured on any link that has carrier. */
@@ -54,7 +60,12 @@ bool links_address_is_up(const struct links *l, const struct ip *ip);
 bool links_has_address(const struct links *l, unsigned ifindex, const struct ip *ip);
 /* Returns the ifindex of a non-excluded interface with `ip` in one of its subnets, or 0. */
 unsigned links_find_by_subnet(const struct links *l, const struct ip *ip);
-const char *links_name(const struct links *l, unsigned ifindex); /* "" when unknown */
+const char *links_name(const struct links *l, unsigned ifindex);      /* "" when unknown */
+unsigned links_find_by_name(const struct links *l, const char *name); /* 0 when unknown */
+/* Returns the ifindex of an interface, excluded or not, that has the address, or 0. */
+unsigned links_find_by_address(const struct links *l, const struct ip *ip);
+/* Reports whether `ip` is in a subnet of any interface, excluded or not. */
+bool links_is_connected(const struct links *l, const struct ip *ip);
 bool links_has_ipv4(const struct links *l, unsigned ifindex);
 /* Returns the ifindex of the VRF that the interface belongs to, or 0. */
 unsigned links_vrf(const struct links *l, unsigned ifindex);

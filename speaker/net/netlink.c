@@ -216,6 +216,7 @@ int netlink_new(struct ev_loop *loop, struct links *links, void (*on_change)(voi
 	}
 	ev_io_init(&nl->io, on_readable, mnl_socket_get_fd(nl->sock), EV_READ);
 	nl->io.data = nl;
+	ev_set_priority(&nl->io, EV_MAXPRI); /* Other watchers expect a current link table. */
 	ev_io_start(loop, &nl->io);
 	*out = nl;
 	return 0;

@@ -244,13 +244,15 @@ static void on_bgp(void *user, const struct bgp_event *ev)
 
 static bool engines_start(struct daemon *d, const char *name, struct err *err)
 {
-	d->bgp = bgp_new(d->loop, &(struct bgp_options){.node_name = name, .restarted = true},
-			 on_bgp, d);
+	d->links = links_new(NULL, NULL);
+	d->bgp = bgp_new(
+		d->loop,
+		&(struct bgp_options){.node_name = name, .restarted = true, .links = d->links},
+		on_bgp, d);
 	d->responder =
 		responder_new(&(struct responder_options){RESPONDER_REFRESH, &random_system});
 	d->l2 = l2_io_new(d->loop, d->responder,
 			  &(struct l2_callbacks){on_announcement, on_probe, d});
-	d->links = links_new(NULL, NULL);
 	int r = netlink_new(d->loop, d->links, on_links, d, &d->netlink);
 	if (r < 0)
 		return err_set(err, "failed to watch network interfaces: %s", strerror(-r));

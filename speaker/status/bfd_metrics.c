@@ -2,7 +2,6 @@
  * BFD session metrics, collected on each scrape. The names match MetalLB's FRR mode, except for
  * three additions: the last diagnostic, the detection time and dropped packets.
  */
-#include <net/if.h>
 
 #include "metallb/metrics.h"
 #include "metallb/xalloc.h"
@@ -60,7 +59,7 @@ static void families_init(void)
 			     "BFD packets dropped, by reason", reason, NULL, 0);
 }
 
-static void session_export(const struct bfd_session_status *st)
+static void session_export(const struct bfd_session_status *st, const struct links *links)
 {
 	const struct bfd_counters *c = &st->counters;
 	const double values[N_FAMILIES] = {
@@ -70,9 +69,9 @@ static void session_export(const struct bfd_session_status *st)
 		[DOWN_EVENTS] = (double)c->down,   [NOTIFICATIONS] = (double)(c->up + c->down),
 		[DIAGNOSTIC] = st->last_diag,      [DETECTION] = (double)st->detection_time / 1e6,
 	};
-	char address[IP_STR_MAX], name[IF_NAMESIZE];
-	bool zone = ip_is_link_local(&st->path->remote) && st->path->ifindex &&
-		    if_indextoname(st->path->ifindex, name);
+	char address[IP_STR_MAX];
+	const char *name = links_name(links, st->path->ifindex);
+	bool zone = ip_is_link_local(&st->path->remote) && *name;
 	_cleanup_free_ char *peer = xasprintf("%s%s%s", ip_format(&st->path->remote, address),
 					      zone ? "%" : "", zone ? name : "");
 	const char *vrf = *st->path->vrf ? st->path->vrf : "default";
@@ -81,7 +80,7 @@ static void session_export(const struct bfd_session_status *st)
 		metric_set(families[i], METRIC_VALUES(peer, vrf), values[i]);
 }
 
-void bfd_metrics_sync(const struct bfd *bfd)
+void bfd_metrics_sync(const struct bfd *bfd, const struct links *links)
 {
 	const char *reason;
 	uint64_t n;
@@ -93,7 +92,7 @@ void bfd_metrics_sync(const struct bfd *bfd)
 		struct bfd_session_status st;
 
 		bfd_session_status_at(bfd, i, &st);
-		session_export(&st);
+		session_export(&st, links);
 	}
 	for (size_t i = 0; (reason = bfd_drops_at(bfd, i, &n)); i++)
 		metric_set(dropped, METRIC_VALUES(reason), (double)n);

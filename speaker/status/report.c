@@ -1,6 +1,5 @@
 #include "speaker/status/report.h"
 
-#include <net/if.h>
 #include <string.h>
 
 #include "metallb/json.h"
@@ -35,11 +34,11 @@ static struct json_object *bgp_peer_report(const struct bgp_peer_status *st, use
 	return o;
 }
 
-static struct json_object *bfd_session_report(const struct bfd_session_status *st, usec_t now)
+static struct json_object *bfd_session_report(const struct bfd_session_status *st,
+					      const struct links *links, usec_t now)
 {
-	char ip[IP_STR_MAX], name[IF_NAMESIZE];
-	const char *interface =
-		st->path->ifindex && if_indextoname(st->path->ifindex, name) ? name : "";
+	char ip[IP_STR_MAX];
+	const char *interface = links_name(links, st->path->ifindex);
 	struct json_object *o = json_new("{'address':%s, 'interface':%s, 'vrf':%s, 'multihop':%p}",
 					 ip_format(&st->path->remote, ip), interface, st->path->vrf,
 					 json_boolean(st->path->multihop));
@@ -67,7 +66,7 @@ static void sessions_add(const struct report *r, struct json_object *to, usec_t 
 		struct bfd_session_status st;
 
 		bfd_session_status_at(r->bfd, i, &st);
-		json_append(paths, "%p", bfd_session_report(&st, now));
+		json_append(paths, "%p", bfd_session_report(&st, r->links, now));
 	}
 	json_set(to, "{'bgp':%p, 'bfd':%p}", peers, paths);
 }

@@ -23,6 +23,6 @@ void layer2_metrics_sync(const struct responder *r, uint64_t overruns);
 /* Updates the BGP session metrics. */
 void bgp_metrics_sync(const struct bgp_router *router); /* `router` may be NULL. */
 /* Updates the BFD session metrics. */
-void bfd_metrics_sync(const struct bfd *bfd);
+void bfd_metrics_sync(const struct bfd *bfd, const struct links *links);
 
 #endif

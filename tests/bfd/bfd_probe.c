@@ -13,6 +13,7 @@
 #include "metallb/log.h"
 #include "metallb/xalloc.h"
 #include "speaker/bfd/bfd.h"
+#include "speaker/net/netlink.h"
 #include "tests/probe/probe.h"
 
 struct probe {
@@ -137,17 +138,28 @@ static void on_input(struct ev_loop *loop, ev_io *w, int revents)
 	}
 }
 
+static void on_links(void *user)
+{
+	(void)user;
+}
+
 int main(void)
 {
 	struct probe p = {.loop = ev_default_loop(0)};
+	struct links *links = links_new(NULL, NULL);
+	struct netlink *netlink;
 
 	log_set_level(LOG_DEBUG);
-	p.bfd = bfd_new(p.loop, on_event, &p);
+	if (netlink_new(p.loop, links, on_links, NULL, &netlink) < 0)
+		return 1;
+	p.bfd = bfd_new(p.loop, links, on_event, &p);
 	p.input.data = &p;
 	ev_io_init(&p.input, on_input, STDIN_FILENO, EV_READ);
 	ev_io_start(p.loop, &p.input);
 	ev_run(p.loop, 0);
 	p.bfd = bfd_free(p.bfd);
+	netlink_free(netlink);
+	links_free(links);
 	buf_fini(&p.in);
 	return 0;
 }

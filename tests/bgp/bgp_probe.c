@@ -19,6 +19,7 @@
 #include "metallb/xalloc.h"
 #include "speaker/bgp/bgp.h"
 #include "speaker/bgp/router.h"
+#include "speaker/net/netlink.h"
 #include "tests/probe/probe.h"
 
 #define PEERS_MAX       64
@@ -310,10 +311,17 @@ static void on_input(struct ev_loop *loop, ev_io *w, int revents)
 	bgp_flush(p->bgp);
 }
 
+static void on_links(void *user)
+{
+	(void)user;
+}
+
 int main(int argc, char **argv)
 {
 	struct probe p = {.loop = ev_default_loop(0)};
-	struct bgp_options opt = {.node_name = "node1"};
+	struct links *links = links_new(NULL, NULL);
+	struct netlink *netlink;
+	struct bgp_options opt = {.node_name = "node1", .links = links};
 
 	for (int i = 1; i < argc; i++) {
 		if (strcmp(argv[i], "--restarted") == 0)
@@ -325,12 +333,16 @@ int main(int argc, char **argv)
 		else
 			return 2;
 	}
+	if (netlink_new(p.loop, links, on_links, NULL, &netlink) < 0)
+		return 1;
 	p.bgp = bgp_new(p.loop, &opt, on_event, &p);
 	p.input.data = &p;
 	ev_io_init(&p.input, on_input, STDIN_FILENO, EV_READ);
 	ev_io_start(p.loop, &p.input);
 	ev_run(p.loop, 0);
 	p.bgp = bgp_free(p.bgp);
+	netlink_free(netlink);
+	links_free(links);
 	buf_fini(&p.in);
 	return 0;
 }

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "speaker/bgp/io.h"
+#include "speaker/net/netlink.h"
 #include "tests/unit/bgp_helpers.h"
 
 #define ROUTER_PORT  1179
@@ -44,6 +45,8 @@ static const char veth[] = "PATH=$PATH:/usr/sbin:/sbin ip -batch - <<END\n"
 
 static bool has_namespace;
 static struct ev_loop *loop;
+static struct links *links;
+static struct netlink *netlink;
 static struct bgp *bgp;
 static struct bgp_peer_config cfg;
 static struct bgp_peer *peer;
@@ -122,7 +125,8 @@ static inline void start(uint16_t listen_port, int v6)
 	buf_clear(&events);
 	if (!has_namespace)
 		skip();
-	bgp = bgp_new(loop, &(struct bgp_options){"node", listen_port}, on_event, &events);
+	bgp = bgp_new(loop, &(struct bgp_options){"node", listen_port, .links = links}, on_event,
+		      &events);
 	cfg = (struct bgp_peer_config){.name = "p",
 				       .address = ip_of(router_ips[v6]),
 				       .port = ROUTER_PORT,

@@ -83,7 +83,7 @@ static void test_connection_errors(void **state)
 	assert_int_equal(bgp_sockopt_set_listener(fd, AF_INET6), -ENOPROTOOPT);
 	assert_int_equal(bgp_sockopt_check_syn(-1, AF_INET, 1), -EBADF);
 	assert_int_equal(bgp_sockopt_check_syn(fd, AF_INET, 1), -EPERM); /* no saved SYN */
-	assert_int_equal(bgp_sock_local(-1, "", &(struct bgp_local){0}), -EBADF);
+	assert_int_equal(bgp_sock_local(links, -1, "", &(struct bgp_local){0}), -EBADF);
 }
 
 static void test_incoming_session(void **state)
@@ -404,6 +404,11 @@ static bool enter_namespace(void)
 					      write_file("/proc/self/uid_map", map));
 }
 
+static void on_links(void *user)
+{
+	(void)user;
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -422,9 +427,15 @@ int main(void)
 
 	has_namespace = enter_namespace() && system(network) == 0;
 	loop = ev_loop_new(EVFLAG_NOTIMERFD);
+	links = links_new(NULL, NULL);
+	assert_int_equal(netlink_new(loop, links, on_links, NULL, &netlink), 0);
+	ev_unref(loop); /* teardown() must not count the netlink watcher. */
 	fds_before = count_open_fds();
 	int failed = cmocka_run_group_tests(tests, NULL, NULL);
 
+	ev_ref(loop);
+	netlink_free(netlink);
+	links_free(links);
 	ev_loop_destroy(loop);
 	return failed;
 }

@@ -381,8 +381,78 @@ static void device_delete(struct links *links, const char *name)
 	assert_true(links_apply(links, &e));
 }
 
+static bool ip_update(struct links *links, enum nl_type type, unsigned ifindex, const char *text)
+{
+	struct nl_event e = {.type = type, .ifindex = ifindex, .prefix = 24};
+
+	assert_true(ip_parse(text, &e.ip));
+	return links_apply(links, &e);
+}
+
 #define UP      (IFF_UP | IFF_BROADCAST | IFF_MULTICAST | IFF_RUNNING)
 #define CARRIER IFF_LOWER_UP
+
+static void test_pod_interfaces_cause_no_work(void **state)
+{
+	struct links *links = links_new(excluded, (void *)"cali1");
+	struct device pod = {.ifindex = 7, .name = "cali1"};
+	const struct nl_event deleted = {.type = NL_LINK_DEL, .ifindex = 7};
+
+	(void)state;
+	assert_false(device_update(links, &pod));
+	pod.flags = UP | CARRIER;
+	assert_false(device_update(links, &pod));
+	assert_false(ip_update(links, NL_ADDR_NEW, 7, "fe80::1"));
+	assert_int_equal(links_find_by_name(links, "cali1"), 7);
+	assert_false(links_apply(links, &deleted));
+	assert_int_equal(links_find_by_name(links, "cali1"), 0);
+	links_free(links);
+}
+
+/* An excluded interface can still carry the node IP or a BFD session. */
+static void test_relevant_excluded_interfaces(void **state)
+{
+	struct links *links = links_new(excluded, (void *)"eth1");
+	struct device d = {.ifindex = 7, .name = "eth0"};
+
+	(void)state;
+	assert_true(device_update(links, &d));
+	d.name = "eth1";
+	assert_true(device_update(links, &d));
+	assert_true(ip_update(links, NL_ADDR_NEW, 7, "192.0.2.1"));
+	assert_true(links_is_connected(links, &(struct ip){IP_V4, {192, 0, 2, 9}}));
+	assert_false(links_is_connected(links, &(struct ip){IP_V4, {192, 0, 3, 9}}));
+	d.flags = UP;
+	assert_true(device_update(links, &d));
+	assert_true(ip_update(links, NL_ADDR_DEL, 7, "192.0.2.1"));
+	d.event = IFLA_EVENT_BONDING_FAILOVER;
+	assert_true(device_update(links, &d));
+	d = (struct device){.ifindex = 7, .name = "eth1"};
+	assert_false(device_update(links, &d));
+	links_follow(links, "eth1");
+	assert_true(links_apply(links, &(struct nl_event){.type = NL_LINK_DEL, .ifindex = 7}));
+	assert_true(device_update(links, &d));
+	links_free(links);
+}
+
+static void test_addresses_keep_their_order(void **state)
+{
+	struct links *links = links_new(NULL, NULL);
+	struct prefix subnet;
+	struct ip ip;
+	size_t pos = 0;
+
+	(void)state;
+	ip_update(links, NL_ADDR_NEW, 7, "192.0.2.1");
+	ip_update(links, NL_ADDR_NEW, 7, "192.0.2.2");
+	ip_update(links, NL_ADDR_NEW, 7, "192.0.2.3");
+	ip_update(links, NL_ADDR_DEL, 7, "192.0.2.1");
+	assert_true(links_address_next(links, 7, &pos, &ip, &subnet));
+	assert_int_equal(ip.b[3], 2);
+	assert_int_equal(links_find_by_address(links, &ip), 7);
+	assert_int_equal(links_find_by_address(links, &(struct ip){IP_V4, {192, 0, 2, 1}}), 0);
+	links_free(links);
+}
 
 /* A VLAN interface is usable and has its own carrier state. */
 static void test_vlan(void **state)
@@ -580,6 +650,9 @@ int main(void)
 		cmocka_unit_test(test_routes),
 		cmocka_unit_test(test_link_without_carrier_is_down),
 		cmocka_unit_test(test_truncated),
+		cmocka_unit_test(test_pod_interfaces_cause_no_work),
+		cmocka_unit_test(test_relevant_excluded_interfaces),
+		cmocka_unit_test(test_addresses_keep_their_order),
 		cmocka_unit_test(test_vlan),
 		cmocka_unit_test(test_bond),
 		cmocka_unit_test(test_bond_failover),
