@@ -328,8 +328,8 @@ static void test_long_shutdown_communication(void **state)
 		bgp_error_set_cease(&e, BGP_CEASE_SHUTDOWN, text);
 		assert_int_equal(e.data_len, cases[i].len);
 		bgp_error_format(&e, formatted);
-		assert_int_equal(strlen(formatted), 255);
-		assert_string_equal(formatted + 253, " \"");
+		/* The data without its length octet, between two quotation marks. */
+		assert_int_equal(strlen(strchr(formatted, '"')), cases[i].len - 1 + 2);
 		bgp_error_wrap_hard(&e);
 		assert_int_equal(e.data_len, cases[i].hard_len);
 	}

@@ -105,6 +105,7 @@ static void test_pod_update(void **state)
 		FIELD_TO(struct pod, pod_ip, "192.0.2.10"),
 		FIELD_IGNORED(struct pod, phase, "not used by the plan"),
 		FIELD_IGNORED(struct pod, pod_ips, "not used by the plan"),
+		FIELD_IGNORED(struct pod, termination_grace_s, "read when the speaker terminates"),
 		FIELD(struct pod, heartbeats),
 		FIELD(struct pod, ready),
 	};
