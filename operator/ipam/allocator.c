@@ -220,6 +220,15 @@ struct allocation *allocation_new(const struct alloc_service *svc)
 	return b;
 }
 
+uint64_t alloc_service_sharing_hash(const struct alloc_service *svc)
+{
+	struct allocation *b = allocation_new(svc);
+	uint64_t hash = b->sharing_hash;
+
+	allocation_free(b);
+	return hash;
+}
+
 void allocator_commit(struct allocator *a, const struct alloc_service *svc,
 		      const struct alloc_ips *ips)
 {

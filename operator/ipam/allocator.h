@@ -60,6 +60,10 @@ struct alloc_info {
 	uint64_t sharing_hash;
 };
 
+/* Returns the sharing_hash that an allocation of svc would have. It is the same in every process.
+ */
+uint64_t alloc_service_sharing_hash(const struct alloc_service *svc);
+
 /* Where the IPs of an assignment come from; this decides which checks apply. */
 enum alloc_source {
 	ALLOC_ADOPTED,   /* from the Service's status, at startup or a configuration change */

@@ -378,16 +378,11 @@ static void update_pending(struct pass *p, bool awaits_restore)
 		memcpy(w->emitted, w->next, sizeof(w->emitted));
 }
 
-/*
- * Parses the Service's request, status and allocation history into p. The strings of p->requester
- * are allocated in `a`.
- */
-static void pass_init(struct pass *p, struct arena *a)
+struct alloc_service balancers_requester(const struct service *svc, struct arena *a)
 {
-	const struct service *svc = p->svc;
 	_cleanup_free_ char *backend_key = request_backend_key(svc);
 
-	p->requester = (struct alloc_service){
+	return (struct alloc_service){
 		.key = arena_printf(a, "%s/%s", svc->obj.meta.namespace, svc->obj.meta.name),
 		.ns = svc->obj.meta.namespace,
 		.labels = &svc->obj.meta.labels,
@@ -397,8 +392,19 @@ static void pass_init(struct pass *p, struct arena *a)
 		.n_ports = svc->n_ports,
 		.local = strcmp(svc->external_traffic_policy, "Local") == 0,
 		.since = balancers_assigned_at(svc),
-		.history = &p->history,
 	};
+}
+
+/*
+ * Parses the Service's request, status and allocation history into p. The strings of p->requester
+ * are allocated in `a`.
+ */
+static void pass_init(struct pass *p, struct arena *a)
+{
+	const struct service *svc = p->svc;
+
+	p->requester = balancers_requester(svc, a);
+	p->requester.history = &p->history;
 	p->constraints.policy = request_policy(svc);
 	p->constraints.v6_first =
 		svc->ip_families.n > 0 && strcmp(svc->ip_families.items[0], "IPv6") == 0;
@@ -455,6 +461,7 @@ static bool pass_protect(struct pass *p, const struct alloc_info *before)
 
 	pass_keep_foreign_status(p, before);
 	pass_report_conflicts(p, &before->ips);
+	pass_record_sharing(p);
 	bool unchanged = !out->managed || out->keep_ips || alloc_ips_equal(&out->ips, &p->status);
 
 	pass_claim(p, CLAIM_UNCONFIRMED, out->ips.ip, unchanged ? 0 : out->ips.n);

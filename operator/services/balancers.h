@@ -103,9 +103,10 @@ void balancers_set_config(struct balancers *s, const struct config *cfg,
  * Sorts all Services in place, adopts the IPs in their status and observes them. The caller must
  * then reconcile every Service, in this order.
  *
- * If two Services conflict, the first keeps the IP. The order is: IPs that we assigned, earliest
- * first; IPs from MetalLB; IPs from another controller; no IPs. Ties are broken by creation time,
- * then by namespace and name.
+ * If two Services conflict, the first keeps the IP. The order is: IPs that we assigned; the same,
+ * but the Service's sharing key, ports or traffic policy changed since its last reconcile; IPs from
+ * MetalLB; IPs from another controller; no IPs. Ties are broken by allocation time, then by
+ * creation time, then by namespace and name.
  */
 void balancers_resync(struct balancers *s, const struct service **services, size_t n, usec_t wall);
 /*

@@ -62,6 +62,8 @@ void pass_explain_allocated(struct pass *p, const struct alloc_info *b);
 bool pass_fits_families(const struct pass *p, const struct alloc_ips *ips);
 /* Returns whether svc is a LoadBalancer of our class. */
 bool balancers_manages(const struct balancers *s, const struct service *svc);
+/* Describes svc to the allocator, without its history. Strings are borrowed or allocated in `a`. */
+struct alloc_service balancers_requester(const struct service *svc, struct arena *a);
 /* Returns the first status condition of this type, or NULL. */
 const struct api_condition *balancers_find_condition(const struct service *svc, const char *type);
 
@@ -69,6 +71,11 @@ const struct api_condition *balancers_find_condition(const struct service *svc, 
 
 /* Returns when we assigned the IPs in the status (wall clock), or 0 if that is not recorded. */
 usec_t balancers_assigned_at(const struct service *svc);
+/*
+ * If the Service keeps IPs that it may share, appends a hash of its sharing key, ports and traffic
+ * policy to the Allocated condition. The next operator can then tell which Service was edited.
+ */
+void pass_record_sharing(struct pass *p);
 /* Sorts Services in the order that balancers_resync() describes. */
 void balancers_sort(const struct service **services, size_t n);
 /* Calls allocator_claim() and wakes waiting Services if that released an IP. */

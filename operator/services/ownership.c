@@ -2,6 +2,8 @@
  * Handles the IPs listed in a Service, regardless of who wrote them: claims them, reports
  * conflicts, and decides whether this operator may remove them.
  */
+#include <inttypes.h>
+
 #include "metallb/xalloc.h"
 #include "operator/ipam/request.h"
 #include "operator/services/balancers_impl.h"
@@ -59,20 +61,53 @@ usec_t balancers_assigned_at(const struct service *svc)
 	return c && svc->ingress.n > 0 && status_is_ours(svc) ? c->last_transition : 0;
 }
 
-static int64_t precedence(const struct service *svc)
-{
-	usec_t since = balancers_assigned_at(svc);
+#define SHARING_PREFIX "; sharing hash "
 
-	if (since)
-		return since;
+static const char *sharing_suffix(const struct alloc_service *requester, struct arena *a)
+{
+	return arena_printf(a, SHARING_PREFIX "%016" PRIx64, alloc_service_sharing_hash(requester));
+}
+
+void pass_record_sharing(struct pass *p)
+{
+	struct balancers_condition *c = &p->out->condition;
+
+	if (c->status && p->requester.sharing_key[0])
+		c->message = arena_printf(p->out->arena, "%s%s", c->message,
+					  sharing_suffix(&p->requester, p->out->arena));
+}
+
+/* Returns whether svc no longer matches the hash that pass_record_sharing() left in `c`. */
+static bool sharing_changed(const struct service *svc, const struct api_condition *c)
+{
+	const char *recorded = strrchr(c->message, SHARING_PREFIX[0]);
+
+	if (!recorded || strncmp(recorded, SHARING_PREFIX, strlen(SHARING_PREFIX)) != 0)
+		return false;
+	_cleanup_(arena_freep) struct arena *a = arena_new();
+	struct alloc_service requester = balancers_requester(svc, a);
+
+	return strcmp(recorded, sharing_suffix(&requester, a)) != 0;
+}
+
+/* In a conflict, the Service with the lower rank keeps the IP. */
+enum rank { RANK_ASSIGNED, RANK_EDITED, RANK_METALLB, RANK_FOREIGN, RANK_NO_IPS };
+
+static enum rank rank_of(const struct service *svc)
+{
+	const struct api_condition *c = balancers_find_condition(svc, SERVICE_CONDITION_ALLOCATED);
+
+	if (balancers_assigned_at(svc))
+		return sharing_changed(svc, c) ? RANK_EDITED : RANK_ASSIGNED;
 	if (svc->ingress.n == 0)
-		return INT64_MAX;
-	return status_is_ours(svc) ? INT64_MAX - 2 : INT64_MAX - 1;
+		return RANK_NO_IPS;
+	return status_is_ours(svc) ? RANK_METALLB : RANK_FOREIGN;
 }
 
 struct ranked_service {
 	const struct service *svc;
-	int64_t precedence;
+	enum rank rank;
+	usec_t since;
 };
 
 static int ranked_service_cmp(const void *a, const void *b)
@@ -80,8 +115,10 @@ static int ranked_service_cmp(const void *a, const void *b)
 	const struct ranked_service *x = a, *y = b;
 	const struct meta *mx = &x->svc->obj.meta, *my = &y->svc->obj.meta;
 
-	if (x->precedence != y->precedence)
-		return x->precedence < y->precedence ? -1 : 1;
+	if (x->rank != y->rank)
+		return x->rank < y->rank ? -1 : 1;
+	if (x->since != y->since)
+		return x->since < y->since ? -1 : 1;
 	if (mx->created != my->created)
 		return mx->created < my->created ? -1 : 1;
 	int c = strcmp(mx->namespace, my->namespace);
@@ -94,7 +131,8 @@ void balancers_sort(const struct service **services, size_t n)
 	_cleanup_free_ struct ranked_service *ranked = xcalloc(n + 1, sizeof(*ranked));
 
 	for (size_t i = 0; i < n; i++)
-		ranked[i] = (struct ranked_service){services[i], precedence(services[i])};
+		ranked[i] = (struct ranked_service){services[i], rank_of(services[i]),
+						    balancers_assigned_at(services[i])};
 	qsort(ranked, n, sizeof(*ranked), ranked_service_cmp);
 	for (size_t i = 0; i < n; i++)
 		services[i] = ranked[i].svc;

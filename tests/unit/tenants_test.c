@@ -409,6 +409,41 @@ static void test_a_joiner_cannot_evict_the_owner(void **state)
 	}
 }
 
+/* No operator runs during the edit, and the edited Service got the IP first. */
+static void test_an_edit_does_not_evict_an_unedited_sharer(void **state)
+{
+	static const char *const edits[] = {UNSHARE, ANNOTATE(ANNOTATION_SHARING, "'other'"), LOCAL,
+					    "{'spec':{'ports':[{'port':81}]}}"};
+	enum { PLAIN, EARLIER_EDITS, INVALID_REQUESTS, VARIANTS };
+
+	for (size_t i = 0; i < VARIANTS * ARRAY_SIZE(edits); i++, reset(state)) {
+		for (int k = TENANT; k <= OWNER; k++) {
+			edit(k, SHARE);
+			assign_third_ip(k);
+		}
+		if (i % VARIANTS == EARLIER_EDITS)
+			step(OWNER, "{'spec':{'ports':[{'port':81},{'port':443}]}}");
+		for (int k = TENANT; i % VARIANTS == INVALID_REQUESTS && k <= OWNER; k++)
+			step(k, ANNOTATE(ANNOTATION_IPS, "'typo'"));
+		step(TENANT, edits[i / VARIANTS]);
+		assert_int_equal(ip_of(OWNER), 3);
+		assert_int_not_equal(ip_of(TENANT), 3);
+	}
+}
+
+static void test_the_first_owner_wins_if_both_sharers_were_edited(void **state)
+{
+	(void)state;
+	for (int k = OWNER; k >= TENANT; k--) {
+		edit(k, SHARE);
+		assign_third_ip(k);
+	}
+	edit(OWNER, UNSHARE);
+	step(TENANT, UNSHARE);
+	assert_int_equal(ip_of(OWNER), 3);
+	assert_int_equal(ip_of(TENANT), 1);
+}
+
 static void assert_event(const char *part)
 {
 	if (!strstr(buf_str(&cluster.events), part))
@@ -469,6 +504,9 @@ int main(void)
 		cmocka_unit_test_teardown(test_a_forged_backup_takes_no_ip, reset),
 		cmocka_unit_test_teardown(test_history_does_not_bypass_the_sharing_rules, reset),
 		cmocka_unit_test_teardown(test_a_joiner_cannot_evict_the_owner, reset),
+		cmocka_unit_test_teardown(test_an_edit_does_not_evict_an_unedited_sharer, reset),
+		cmocka_unit_test_teardown(test_the_first_owner_wins_if_both_sharers_were_edited,
+					  reset),
 		cmocka_unit_test_teardown(test_every_conflict_is_reported, reset),
 		cmocka_unit_test_teardown(test_an_exhausted_pool_names_the_claimant, reset),
 		cmocka_unit_test_teardown(test_ips_from_two_pools_survive_an_invalid_pool, reset),
