@@ -29,7 +29,7 @@ static void test_literals(void **state)
 
 static void test_placeholders(void **state)
 {
-	const char *none = NULL;
+	const char *volatile none = NULL;
 
 	(void)state;
 	assert_json("[-2147483648,4294967295,-9223372036854775808,18446744073709551615,7,0.5]",
@@ -47,7 +47,7 @@ static void test_placeholders(void **state)
 
 static void test_optional_members(void **state)
 {
-	const char *none = NULL;
+	const char *volatile none = NULL;
 
 	(void)state;
 	assert_json("{\"d\":\"x\"}", "{'a'?:%s, 'b'?:%s, %s?:%p, 'd'?:%s}", "", none, "c", NULL,
