@@ -396,6 +396,53 @@ static void test_changes(void **state)
 		}
 }
 
+/* Returns whether the operation is allowed if the object is in namespace `ns` and we run in "lb".
+ */
+static bool allowed_in(const char *ns, enum admit_operation op, struct api_object *o)
+{
+	struct admit_snapshot s = snapshot;
+	struct admit_result v;
+
+	s.ns = "lb";
+	o->meta.namespace = ns;
+	admit_object(&s, op, op == ADMIT_DELETE ? NULL : o, op == ADMIT_CREATE ? NULL : o, &v);
+	bool allowed = v.allowed;
+
+	admit_result_fini(&v);
+	return allowed;
+}
+
+/* Objects in other namespaces cannot be created, but existing ones can be edited and deleted. */
+static void test_namespaces(void **state)
+{
+	static const char *const namespaces[] = {"lb", "", "l", "lb2", "xlb", "LB"};
+	struct api_object *valid = decode(API_IPADDRESSPOOL, POOL("c", "\"10.2.0.0/24\""));
+	struct api_object *invalid = decode(API_IPADDRESSPOOL, POOL("c", "\"x\""));
+	struct api_object *in_use = decode(API_BFDPROFILE, BFD("f"));
+	struct api_object *metallb = decode(API_METALLB, "{" META("metallb") "}");
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(namespaces); i++) {
+		const char *ns = namespaces[i];
+		bool ours = i == 0;
+
+		assert_int_equal(allowed_in(ns, ADMIT_CREATE, valid), ours);
+		assert_int_equal(allowed_in(ns, ADMIT_CREATE, metallb), ours);
+		assert_true(allowed_in(ns, ADMIT_UPDATE, valid));
+		assert_int_equal(allowed_in(ns, ADMIT_UPDATE, invalid), !ours);
+		assert_int_equal(allowed_in(ns, ADMIT_DELETE, in_use), !ours);
+	}
+	/* A deletionTimestamp exempts only updates. */
+	valid->meta.deleting = invalid->meta.deleting = true;
+	assert_false(allowed_in("lb2", ADMIT_CREATE, valid));
+	assert_false(allowed_in("lb", ADMIT_CREATE, invalid));
+	assert_true(allowed_in("lb", ADMIT_UPDATE, invalid));
+	api_object_free(valid);
+	api_object_free(invalid);
+	api_object_free(in_use);
+	api_object_free(metallb);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -405,6 +452,7 @@ int main(void)
 		cmocka_unit_test(test_sizes),
 		cmocka_unit_test(test_denial_caused_by_other_objects),
 		cmocka_unit_test(test_changes),
+		cmocka_unit_test(test_namespaces),
 	};
 
 	return cmocka_run_group_tests(tests, setup, teardown);

@@ -261,12 +261,103 @@ static void test_conntrack(void **state)
 	}
 }
 
+/* Only an empty list admits every client. Each valid range of the VIP's family is one element. */
+static void test_source_range_counts(void **state)
+{
+	static const struct {
+		const char *ranges;
+		size_t any, slash_2, slash_24, slash_32; /* elements by prefix length */
+	} cases[] = {
+		{"", 1, 0, 0, 0},
+		{"'0.0.0.0/0'", 1, 0, 0, 0},
+		{"'10.0.0.0/24'", 0, 0, 1, 0},
+		{"'10.0.0.1/32'", 0, 0, 0, 1},
+		{"'10.0.0.0/24','10.0.1.0/24'", 0, 0, 2, 0},
+		{"'10.0.0.0/24','10.0.0.0/32'", 0, 0, 1, 1},
+		{"'0.0.0.0/24','0.0.0.0/2'", 0, 1, 1, 0},
+		{"''", 0, 0, 0, 0},
+		{"' '", 0, 0, 0, 0},
+		{"'10.0.0.0/33'", 0, 0, 0, 0},
+		{"'::/0'", 0, 0, 0, 0},
+		{"'2001:db8::/32'", 0, 0, 0, 0},
+		{"'x','10.0.0.0/24'", 0, 0, 1, 0},
+		{"'10.0.0.0/24','x'", 0, 0, 1, 0},
+		{"'::/0','10.0.0.0/24'", 0, 0, 1, 0},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		_cleanup_(lab_fini) struct lab lab = {0};
+		_cleanup_free_ char *spec =
+			xasprintf(WEB ",'loadBalancerSourceRanges':[%s]", cases[i].ranges);
+
+		lab_set(&lab, spec, WEB, ALIVE "," DEAD);
+		struct nft_summary s = build(&lab, 1);
+
+		if (set_changes(&s, "sources-0")->added != cases[i].any ||
+		    set_changes(&s, "sources-2")->added != cases[i].slash_2 ||
+		    set_changes(&s, "sources-24")->added != cases[i].slash_24 ||
+		    set_changes(&s, "sources-32")->added != cases[i].slash_32)
+			fail_msg("[%s]", cases[i].ranges);
+	}
+}
+
+/*
+ * Builds the bypass for VIPs with the given costs, which end with 0. Returns a bit mask of the
+ * bypassed VIPs. A VIP has one port and two endpoints; source ranges make up the rest of its cost.
+ */
+static unsigned bypassed_at_costs(const size_t *costs)
+{
+	static const char *ranges[BYPASS_VIP_COST_MAX];
+	_cleanup_(lab_fini) struct lab lab = {0};
+	struct service services[8];
+	struct vip vips[8];
+	unsigned mask = 0;
+	size_t n = 0;
+
+	for (size_t i = 0; i < ARRAY_SIZE(ranges); i++)
+		ranges[i] = "10.0.0.0/8";
+	lab_set(&lab, WEB, WEB, ALIVE "," DEAD);
+	for (; costs[n]; n++) {
+		services[n] = *lab.vips[0].service;
+		services[n].source_ranges = (struct strs){ranges, costs[n] - 2};
+		vips[n] = lab.vips[0];
+		vips[n].service = &services[n];
+		vips[n].ip.b[3] = (uint8_t)n;
+	}
+	lab.view.vips = vips;
+	lab.view.n_vips = n;
+	build(&lab, 1);
+	for (size_t i = 0; i < n; i++) {
+		struct set_key key = key_of_port(&vips[i].ip, services[i].ports);
+
+		mask |= table_find_n(&lab.bypass.ports, key.b, key.len) ? 1u << i : 0;
+	}
+	assert_int_equal(lab.bypass.n_bypassed + lab.bypass.n_skipped, n);
+	return mask;
+}
+
+static void test_cost_limits(void **state)
+{
+	const size_t max = BYPASS_VIP_COST_MAX;
+
+	(void)state;
+	assert_int_equal(BYPASS_TOTAL_COST_MAX, 5 * max);
+	assert_int_equal(bypassed_at_costs((size_t[]){max, 0}), 0x1);
+	assert_int_equal(bypassed_at_costs((size_t[]){max + 1, 0}), 0);
+	assert_int_equal(bypassed_at_costs((size_t[]){max + 1, 2, 0}), 0x2);
+	assert_int_equal(bypassed_at_costs((size_t[]){max, max, max, max, max - 2, 2, 0}), 0x3f);
+	/* Above the total, the most expensive VIP with the highest IP is skipped. */
+	assert_int_equal(bypassed_at_costs((size_t[]){max, max, max, max, max - 1, 2, 0}), 0x37);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_selection),         cmocka_unit_test(test_contested_port),
-		cmocka_unit_test(test_source_ranges),     cmocka_unit_test(test_removal),
-		cmocka_unit_test(test_oversized_service), cmocka_unit_test(test_oversized_slices),
+		cmocka_unit_test(test_selection),           cmocka_unit_test(test_contested_port),
+		cmocka_unit_test(test_source_ranges),       cmocka_unit_test(test_removal),
+		cmocka_unit_test(test_oversized_service),   cmocka_unit_test(test_oversized_slices),
+		cmocka_unit_test(test_source_range_counts), cmocka_unit_test(test_cost_limits),
 		cmocka_unit_test(test_conntrack),
 	};
 

@@ -114,13 +114,33 @@ static void rejects_other_requests(void **state)
 		{"GET /" TOKEN " HTTP/1.1\r\n" HOST "\r\n", 403},
 		{"GET /" TOKEN "0/ HTTP/1.1\r\n" HOST "\r\n", 403},
 		{"GET /0123456789abcde/ HTTP/1.1\r\n" HOST "\r\n", 403},
+		{"GET // HTTP/1.1\r\n" HOST "\r\n", 403},
+		{"GET /1123456789abcdef/ HTTP/1.1\r\n" HOST "\r\n", 403},
+		{"GET /0123456789ABCDEF/ HTTP/1.1\r\n" HOST "\r\n", 403},
 		{"GET /0123456789abcdeg/ HTTP/1.1\r\n" HOST "\r\n", 403},
 		{"GET http://127.0.0.1/" TOKEN "/ HTTP/1.1\r\n" HOST "\r\n", 403},
 		{GET "\r\n", 403},
 		{GET "Host: example.org\r\n\r\n", 403},
 		{GET "Host: localhost.example.org\r\n\r\n", 403},
 		{GET "Host: 127.0.0.1.example.org:80\r\n\r\n", 403},
+		{GET "Host: localhos\r\n\r\n", 403},
+		{GET "Host: xlocalhost\r\n\r\n", 403},
+		{GET "Host: 127.0.0.10\r\n\r\n", 403},
+		{GET "Host: [::11]\r\n\r\n", 403},
+		{GET "Host: localhost:x\r\n\r\n", 403},
+		{GET "Host: localhost:80@example.org\r\n\r\n", 403},
 		{GET HOST HOST "\r\n", 403},
+		{GET HOST "Origin: http://127.0.0.1:80800\r\n\r\n", 403},
+		{GET HOST "Origin: http://localhost:8080\r\n\r\n", 403},
+		{GET HOST "Origin: http://127.0.0.1:8080\r\nOrigin: http://example.org\r\n\r\n",
+		 403},
+		{GET HOST "Origin: http://127.0.0.1:8080\r\nSec-Fetch-Site: cross-site\r\n\r\n",
+		 403},
+		{GET HOST "Origin: http://example.org\r\nSec-Fetch-Site: same-origin\r\n\r\n", 403},
+		{GET "Host: example.org\r\nOrigin: http://example.org\r\n\r\n", 403},
+		{GET HOST "Sec-Fetch-Site: same\r\n\r\n", 403},
+		{GET HOST "Sec-Fetch-Site: same-origin2\r\n\r\n", 403},
+		{GET HOST "Sec-Fetch-Site: none2\r\n\r\n", 403},
 		{GET HOST "Origin: http://example.org\r\n\r\n", 403},
 		{GET HOST "Origin: null\r\n\r\n", 403},
 		{GET HOST "Origin: https://127.0.0.1:8080\r\n\r\n", 403},
@@ -159,6 +179,24 @@ static void streams_events_until_disconnect(void **state)
 		ev_run(EV_DEFAULT, EVRUN_ONCE);
 }
 
+/* Every digit of the token is random. */
+static void generates_random_tokens(void **state)
+{
+	char first[DASHBOARD_TOKEN_LEN + 1], token[DASHBOARD_TOKEN_LEN + 1];
+	bool varies[DASHBOARD_TOKEN_LEN] = {0};
+
+	(void)state;
+	dashboard_generate_token(first);
+	for (int round = 0; round < 32; round++) {
+		dashboard_generate_token(token);
+		assert_int_equal(strspn(token, "0123456789abcdef"), DASHBOARD_TOKEN_LEN);
+		for (size_t i = 0; i < DASHBOARD_TOKEN_LEN; i++)
+			varies[i] |= token[i] != first[i];
+	}
+	for (size_t i = 0; i < DASHBOARD_TOKEN_LEN; i++)
+		assert_true(varies[i]);
+}
+
 int main(void)
 {
 	static const struct serve_route route = {.method = SERVE_GET, .handle = on_request};
@@ -166,6 +204,7 @@ int main(void)
 		cmocka_unit_test(accepts_same_origin_requests),
 		cmocka_unit_test(rejects_other_requests),
 		cmocka_unit_test(streams_events_until_disconnect),
+		cmocka_unit_test(generates_random_tokens),
 	};
 
 	alarm(60);

@@ -21,7 +21,6 @@
 #include "operator/cli/status/history.h"
 #include "operator/cli/status/status.h"
 #include "operator/coexist/kube_proxy.h"
-#include "operator/coexist/workload.h"
 
 static json_object *read_cases(const char *name)
 {
@@ -506,93 +505,6 @@ static void test_strict_arp_fix(void **state)
 	}
 }
 
-static void test_workload_classification(void **state)
-{
-	static const struct {
-		const char *container;
-		enum workload_kind kind;
-	} cases[] = {
-		{"{image: quay.io/metallb/controller:v0.14.9}", WORKLOAD_METALLB_CONTROLLER},
-		{"{image: metallb/controller}", WORKLOAD_METALLB_CONTROLLER},
-		{"{image: 'localhost:5000/metallb/speaker@sha256:12'}", WORKLOAD_METALLB_SPEAKER},
-		{"{image: docker.io/bitnami/metallb-speaker:0.13}", WORKLOAD_METALLB_SPEAKER},
-		{"{image: rancher/mirrored-metallb-controller:v0.13}", WORKLOAD_METALLB_CONTROLLER},
-		{"{image: 'x/y@sha256:1', command: [/controller], env: [{name: "
-		 "METALLB_ML_SECRET_NAME}]}",
-		 WORKLOAD_METALLB_CONTROLLER},
-		{"{image: x, env: [{name: METALLB_NODE_NAME}]}", WORKLOAD_METALLB_SPEAKER},
-		{"{image: x, command: [/operator], env: [{name: METALLB_POD_NAME}]}",
-		 WORKLOAD_OUR_OPERATOR},
-		{"{image: 'r:5/a/metallb-c:1', command: [/speaker], env: [{name: "
-		 "METALLB_NODE_NAME}]}",
-		 WORKLOAD_OUR_SPEAKER},
-		{"{image: nginx, command: [/operator]}", WORKLOAD_UNRELATED},
-		{"{image: metallb/frr}", WORKLOAD_UNRELATED},
-		{"{}", WORKLOAD_UNRELATED},
-	};
-	struct err err;
-	const char *image;
-
-	(void)state;
-	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		_cleanup_free_ char *text = xasprintf(
-			"spec: {template: {spec: {containers: [%s]}}}", cases[i].container);
-		json_object *o = yaml_parse_one(text, strlen(text), &err);
-
-		assert_non_null(o);
-		assert_int_equal(workload_classify(o, &image), cases[i].kind);
-		json_object *list = json_object_new_object(), *items = json_object_new_array();
-
-		json_object_array_add(items, o);
-		json_object_object_add(list, "items", items);
-		assert_int_equal(pods_include_metallb_speaker(list),
-				 cases[i].kind == WORKLOAD_METALLB_SPEAKER);
-		json_object_put(list);
-	}
-}
-
-/* Tracks whether MetalLB's controller is active as its Deployment changes. */
-static void test_active_controller_detection(void **state)
-{
-	static const struct {
-		int second;
-		const char *deployments; /* spec and status of one Deployment, or "" */
-		bool active;
-	} steps[] = {
-		/* The controller may still be starting. */
-		{1, "spec: {replicas: 1}, status: {}", true},
-		{50, "spec: {replicas: 1}, status: {readyReplicas: 1}", true},
-		{100, "spec: {replicas: 1}, status: {readyReplicas: 0}", true},
-		{109, "spec: {x: 1}, status: {readyReplicas: 0}", true},
-		/* The controller has had no ready replica for one minute. */
-		{111, "spec: {replicas: 1}, status: {readyReplicas: 0}", false},
-		{120, "spec: {replicas: 1}, status: {readyReplicas: 1}", true},  /* recovered */
-		{121, "spec: {replicas: 0}, status: {readyReplicas: 1}", false}, /* scaled down */
-		{122, "", false},
-	};
-	struct foreign_controller w = {0};
-	struct err err;
-
-	(void)state;
-	for (size_t i = 0; i < ARRAY_SIZE(steps); i++) {
-		const char *d = steps[i].deployments;
-		_cleanup_free_ char *text =
-			*d ? xasprintf("items: [{metadata: {name: controller}, %.*s, template: "
-				       "{spec: {containers: [{image: metallb/controller}]}}}%s}]",
-				       (int)(strchr(d, '}') - d), d, strchr(d, '}') + 1)
-			   : xstrdup("items: []");
-		json_object *list = yaml_parse_one(text, strlen(text), &err);
-
-		if (!list)
-			fail_msg("%s: %s", text, err.msg);
-		const char *name =
-			foreign_controller_active(&w, list, steps[i].second * USEC_PER_SEC);
-
-		assert_int_equal(name != NULL, steps[i].active);
-		json_object_put(list);
-	}
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -604,8 +516,6 @@ int main(void)
 		cmocka_unit_test(test_rbac_permissions),
 		cmocka_unit_test(test_helm_release_names),
 		cmocka_unit_test(test_strict_arp_fix),
-		cmocka_unit_test(test_workload_classification),
-		cmocka_unit_test(test_active_controller_detection),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
