@@ -481,6 +481,68 @@ static void test_requests(void **state)
 	}
 }
 
+/* A range that contains a /66 counts as unlimited. */
+static void test_capacity_limit(void **state)
+{
+	const int64_t expected[] = {INT64_C(1) << 61, INT64_MAX, INT64_C(1) << 62};
+	struct alloc_counters c;
+	struct fixture f = {0};
+
+	(void)state;
+	add_pool(&f, "a", "fd00::/67", NULL);
+	add_pool(&f, "b", "fd01::/66", NULL);
+	add_pool(&f, "c", "fd02::/67", "fd03::/67");
+	start(&f);
+	for (size_t i = 0; i < ARRAY_SIZE(expected); i++) {
+		allocator_counters(f.a, i, &c);
+		assert_int_equal(c.capacity[FAM_V6], expected[i]);
+	}
+	allocator_free(f.a);
+}
+
+/* The error mentions the sharing key if either Service has one. */
+static void test_sharing_key_error(void **state)
+{
+	const struct alloc_ips ips = {{ip_of("10.0.0.0")}, 1};
+
+	(void)state;
+	for (unsigned keys = 0; keys < 4; keys++) {
+		struct alloc_service a = make_service("d/a", keys & 1 ? "a" : "", 80);
+		struct alloc_service b = make_service("d/b", keys & 2 ? "b" : "", 81);
+		struct fixture f = {0};
+		struct err err;
+
+		add_pool(&f, "a", "10.0.0.0/30", NULL);
+		start(&f);
+		assert_true(allocator_assign(f.a, &a, &ips, ALLOC_REQUESTED, &err));
+		assert_false(allocator_assign(f.a, &b, &ips, ALLOC_REQUESTED, &err));
+		assert_int_equal(strstr(err.msg, "different sharing key") != NULL, keys != 0);
+		allocator_free(f.a);
+	}
+}
+
+/* Old API servers accept leading zeros, in any position. */
+static void test_legacy_ips(void **state)
+{
+	static const char *const cases[][2] = {
+		{"010.0.0.1", "10.0.0.1"},          {"100.200.100.100", "100.200.100.100"},
+		{"1.002.03.000", "1.2.3.0"},        {"00a:000b::00c0", "a:b::c0"},
+		{"2001:db8::100", "2001:db8::100"},
+	};
+	struct ip ip;
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct ip expected = ip_of(cases[i][1]);
+
+		if (!request_parse_legacy_ip(cases[i][0], &ip) || !ip_eq(&ip, &expected))
+			fail_msg("%s", cases[i][0]);
+	}
+	assert_false(request_parse_legacy_ip("", &ip));
+	assert_false(request_parse_legacy_ip("0", &ip));
+	assert_false(request_parse_legacy_ip("10.0.0.0256", &ip));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -498,6 +560,9 @@ int main(void)
 		cmocka_unit_test(test_pool_against_model),
 		cmocka_unit_test(test_history_text),
 		cmocka_unit_test(test_requests),
+		cmocka_unit_test(test_capacity_limit),
+		cmocka_unit_test(test_sharing_key_error),
+		cmocka_unit_test(test_legacy_ips),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
