@@ -172,6 +172,9 @@ static void test_view_and_bfd(void **state)
 	CHECK(&view, announce_view_equal(&view, &(T){0}), SKIP(arena, "storage"),
 	      SKIP(opt, "constant"), FIELD_TO(T, cfg, &a.cfg), NAMES(eligible), NAMES(interfaces),
 	      F(withdraw), F(node_reason));
+#define OTHER(member) FIELD_IGNORED(T, member, "does not affect which nodes are eligible")
+	CHECK(&view, announce_view_same_nodes(&view, &(T){0}), OTHER(arena), OTHER(opt), OTHER(cfg),
+	      NAMES(eligible), OTHER(interfaces), OTHER(withdraw), OTHER(node_reason));
 #undef T
 #define T struct bfd_path
 	CHECK(&path, bfd_path_eq(&path, &(T){0}), IP(remote), IP(local), F(ifindex), F(vrf),

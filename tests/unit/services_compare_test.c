@@ -12,6 +12,10 @@
 #include "tests/unit/fields.h"
 #include "tests/unit/helpers.h"
 
+/* gcc 12 does not clear the padding after an array of padded structs, such as `events`. */
+#undef FIELDS_CLEAR_PADDING
+#define FIELDS_CLEAR_PADDING(object) false
+
 #define MESSAGE "192.0.2.1 from pool p"
 
 /* A Service and the result that it already reflects. */
@@ -305,6 +309,49 @@ static void test_configuration_update(void **state)
 	config_loader_free(loader);
 }
 
+static void on_enqueue(void *user, enum reconcile_target target, const char *key)
+{
+	(void)target;
+	(void)key;
+	*(bool *)user = true;
+}
+
+static bool node_update_is_ignored(const struct node *before, const struct node *after)
+{
+	bool enqueued = false;
+	struct reconcile_spec spec = {"ns", BACKEND_NATIVE, "", "", true, on_enqueue, &enqueued};
+	struct cache_subscription kinds[RECONCILE_KINDS_MAX];
+	struct reconcile *r = reconcile_new(&spec);
+	struct cache *cache = cache_new(&(struct cache_spec){
+		kinds, reconcile_watched_kinds(r, kinds), false, ignore_change});
+
+	reconcile_set_cache(r, cache);
+	reconcile_changed(r, API_NODE, "n", before, after, 0, 0);
+	reconcile_free(r);
+	cache_free(cache);
+	return !enqueued;
+}
+
+static void test_node_update(void **state)
+{
+#define UNUSED(member) FIELD_IGNORED(struct node, member, "not used for allocation")
+	const struct field fields[] = {
+		UNUSED(obj),
+		UNUSED(network_unavailable),
+		UNUSED(ready),
+		UNUSED(unschedulable),
+		FIELD_TO(struct node, addresses, {(const char *[]){"192.0.2.10"}, 1}),
+		FIELD_TO(struct node, addresses, {0}),
+		UNUSED(pod_cidrs),
+	};
+	struct node a = {.addresses = {(const char *[]){"192.0.2.1"}, 1}}, b = a;
+
+	(void)state;
+	FIELDS_CHECK(&b, fields, node_update_is_ignored(&a, &b));
+	assert_false(node_update_is_ignored(NULL, &a));
+	assert_false(node_update_is_ignored(&a, NULL));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -314,6 +361,7 @@ int main(void)
 		cmocka_unit_test(test_order),
 		cmocka_unit_test(test_pool_status),
 		cmocka_unit_test(test_configuration_update),
+		cmocka_unit_test(test_node_update),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
