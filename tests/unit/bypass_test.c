@@ -311,7 +311,7 @@ static unsigned bypassed_at_costs(const size_t *costs)
 	static const char *ranges[BYPASS_VIP_COST_MAX];
 	_cleanup_(lab_fini) struct lab lab = {0};
 	struct service services[8];
-	struct vip vips[8];
+	__typeof__(*lab.vips) vips[ARRAY_SIZE(services)];
 	unsigned mask = 0;
 	size_t n = 0;
 
