@@ -99,6 +99,7 @@ unit_test(reconcile_test reconcile_core PkgConfig::JSONC)
 unit_test(services_compare_test reconcile_core PkgConfig::JSONC)
 unit_test(plan_test mesh plan_core speaker_options PkgConfig::JSONC)
 unit_test(session_status_test plan_core PkgConfig::JSONC)
+unit_test(statuses_test plan_core PkgConfig::JSONC)
 unit_test(settings_test config)
 unit_test(peer_status_test peers_core PkgConfig::JSONC)
 

@@ -186,12 +186,44 @@ static void test_view_and_bfd(void **state)
 #undef T
 }
 
+static bool same_bfd_session(const struct bfd_session_config *x, const struct config_bfd *profile,
+			     const struct bfd_route *route)
+{
+	struct bfd_session_config y;
+
+	bfd_session_config_build(&a.peer, profile, route, &y);
+	return bfd_path_eq(&x->path, &y.path) && bfd_params_eq(&x->params, &y.params) &&
+	       x->min_ttl == y.min_ttl;
+}
+
+/* Each field of a BFDProfile and of the route to the peer reaches the BFD session. */
+static void test_bfd_session(void **state)
+{
+	struct config_bfd profile = {"", 100, 200, 4, 60, 250, .echo_mode = true};
+	struct bfd_route route = {ip_of("192.0.2.9"), .connected = true, .forwarding = true};
+	struct bfd_session_config session;
+
+	(void)state;
+	sample_init(&a); /* an iBGP peer, which is multihop unless it is connected */
+	bfd_session_config_build(&a.peer, &profile, &route, &session);
+#define T struct config_bfd
+	CHECK(&profile, same_bfd_session(&session, &profile, &route), SKIP(name, "the reference"),
+	      F(receive_interval), F(transmit_interval), F(detect_multiplier), F(echo_interval),
+	      F(minimum_ttl), F(echo_mode), F(passive_mode));
+#undef T
+#define T struct bfd_route
+	CHECK(&route, same_bfd_session(&session, &profile, &route), IP(remote), F(ifindex),
+	      F(connected), F(forwarding));
+#undef T
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_config),
 		cmocka_unit_test(test_copies),
 		cmocka_unit_test(test_view_and_bfd),
+		cmocka_unit_test(test_bfd_session),
 	};
 
 	sample_init(&a);

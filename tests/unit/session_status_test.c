@@ -14,6 +14,7 @@
 #include "metallb/kube_client.h"
 #include "metallb/xalloc.h"
 #include "speaker/status/session_status.h"
+#include "tests/unit/fields.h"
 
 #define NS   "metallb-system"
 #define S    USEC_PER_SEC
@@ -303,6 +304,59 @@ static void test_external_change_is_reverted(void **ctx)
 	lab_free(lab);
 }
 
+static struct lab *lab_established(void)
+{
+	struct lab *lab = lab_new();
+
+	cache_set_listed(lab->cache, API_BGPSESSION);
+	peers_set(lab, 1);
+	set_session_state(lab, "tor-a", true, "");
+	run(lab, 10 * S);
+	return lab;
+}
+
+/* Returns whether the speaker writes nothing when its BGPSession has the given status. */
+static bool is_left_alone(const struct bgp_session_status *status)
+{
+	struct lab *lab = lab_established();
+	struct bgp_session_status *cached = (void *)(uintptr_t)session(lab, "node1-tor-a-");
+	struct api_object obj = cached->obj;
+
+	*cached = *status;
+	cached->obj = obj;
+	lab->writes = 0;
+	on_enqueue(lab, "tor-a");
+	run(lab, 10 * S);
+	bool unchanged = lab->writes == 0;
+
+	lab_free(lab);
+	return unchanged;
+}
+
+static void test_each_field_is_compared(void **ctx)
+{
+#define T struct bgp_session_status
+	const struct field fields[] = {
+		FIELD_SKIPPED(T, obj, "identifies the object"),
+		FIELD_IGNORED(T, node, "a speaker watches only its own objects"),
+		FIELD_TO(T, peer, "tor-aa"),
+		FIELD_TO(T, address, "192.0.2.10"),
+		FIELD_TO(T, vrf, "red"),
+		FIELD_TO(T, state, BGP_SESSION_DOWN),
+		FIELD(T, since),
+		FIELD_TO(T, last_error, "e"),
+		FIELD_TO(T, ipv4_error, "e"),
+		FIELD_TO(T, ipv6_error, "e"),
+	};
+#undef T
+	struct lab *lab = lab_established();
+	struct bgp_session_status status = *session(lab, "node1-tor-a-");
+
+	(void)ctx;
+	FIELDS_CHECK(&status, fields, is_left_alone(&status));
+	lab_free(lab);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -310,6 +364,7 @@ int main(void)
 		cmocka_unit_test(test_flapping_is_rate_limited),
 		cmocka_unit_test(test_deleted_peer),
 		cmocka_unit_test(test_external_change_is_reverted),
+		cmocka_unit_test(test_each_field_is_compared),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
