@@ -112,6 +112,53 @@ spec:
               ebgpMultiHop:
                 description: Allows an eBGP peer that is more than one hop away.
                 type: boolean
+              # MetalLB has the following fields only in v1beta2. Without a conversion webhook, any
+              # write through v1beta1 would prune them unless they are listed here. They have no
+              # defaults, which would override the values that the conversion webhook restores.
+              localASN:
+                description: See v1beta2.
+                type: integer
+                format: int64
+                minimum: 1
+                maximum: 4294967295
+              dynamicASN:
+                description: See v1beta2.
+                type: string
+                enum: [internal, external]
+              interface:
+                description: See v1beta2.
+                type: string
+              connectTime:
+                description: See v1beta2.
+                type: string
+              passwordSecret:
+                description: See v1beta2.
+                type: object
+                properties:
+                  name:
+                    description: See v1beta2.
+                    type: string
+                  namespace:
+                    description: See v1beta2.
+                    type: string
+              enableGracefulRestart:
+                description: See v1beta2.
+                type: boolean
+              ttlSecurityHops:
+                description: See v1beta2.
+                type: integer
+                format: int32
+                minimum: 1
+                maximum: 254
+              vrf:
+                description: See v1beta2.
+                type: string
+              disableMP:
+                description: See v1beta2.
+                type: boolean
+              dualStackAddressFamily:
+                description: See v1beta2.
+                type: boolean
           status:
             description: A summary of the sessions, written by the operator.
             type: object

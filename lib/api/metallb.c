@@ -224,17 +224,26 @@ static const struct field v1beta1_peer_spec_fields[] = {
 	{"password", FT_STRING, 0, PEER(password)},
 	{"bfdProfile", FT_STRING, 0, PEER(bfd_profile)},
 	{"ebgpMultiHop", FT_BOOL, 0, PEER(ebgp_multihop)},
+	/* MetalLB has the following fields only in v1beta2; see the CRD. */
+	{"localASN", FT_INT, FF_INT64 | FF_MIN | FF_MAX, PEER(local_asn), .min = 1,
+	 .max = UINT32_MAX},
+	{"dynamicASN", FT_STRING, 0, PEER(dynamic_asn), .enums = dynamic_asns},
+	{"interface", FT_STRING, 0, PEER(interface)},
+	{"connectTime", FT_DURATION, 0, PEER(connect_ns), .def = DURATION_UNSET},
+	{"passwordSecret", FT_OBJECT, .shape = &peer_secret},
+	{"enableGracefulRestart", FT_BOOL, 0, PEER(graceful_restart)},
+	{"ttlSecurityHops", FT_INT, FF_INT32 | FF_MIN | FF_MAX, PEER(ttl_security_hops), .min = 1,
+	 .max = 254},
+	{"vrf", FT_STRING, 0, PEER(vrf)},
+	{"disableMP", FT_BOOL, 0, PEER(disable_mp)},
+	{"dualStackAddressFamily", FT_BOOL, 0, PEER(dual_stack)},
 };
 
-/* Sets defaults for the fields that v1beta1 lacks. */
 static bool v1beta1_peer_finish(struct decoder *d, void *base)
 {
 	struct bgppeer *peer = base;
 
 	(void)d;
-	peer->dynamic_asn = peer->interface = peer->vrf = "";
-	peer->password_secret_name = peer->password_secret_namespace = "";
-	peer->connect_ns = DURATION_UNSET;
 	/* Conversion drops a zero port, so the v1beta2 default applies. */
 	if (peer->peer_port == 0)
 		peer->peer_port = 179;

@@ -31,7 +31,7 @@
 /* Total review_cost() of the objects converted in one batch, which takes about 5 ms. */
 #define STEP_COST (REVIEW_COST_MAX / 2)
 
-/* Fields of v1beta2 that v1beta1 lacks. */
+/* Fields that MetalLB's v1beta1 lacks, and that its clients would therefore drop from the spec. */
 static const struct {
 	const char *name;
 	enum json_type type;

@@ -185,6 +185,13 @@ def apply_configuration(cluster):
     assert cluster.get("BGPPeer", "tor", SYSTEM)["spec"].items() >= peer.items()
 
 
+def assert_v1beta1_write_keeps_fields(cluster):
+    fields = {"vrf": "red", "ttlSecurityHops": 2, "passwordSecret": {"name": "md5"}, "dualStackAddressFamily": True}
+    for version, spec in (("v1beta2", fields), ("v1beta1", {"peerASN": 3})):
+        cluster.kubectl("-n", SYSTEM, "patch", f"bgppeers.{version}.metallb.io/tor", "--type=merge", "-p", json.dumps({"spec": spec}))
+    assert cluster.get("BGPPeer", "tor", SYSTEM)["spec"].items() >= {**fields, "peerASN": 3}.items()
+
+
 def remove_finalizers(cluster):
     for name in ("bgppeer/tor", "bfdprofile/fast", "ipaddresspool/pool"):
         cluster.kubectl("-n", SYSTEM, "patch", name, "--type=merge", "-p", '{"metadata":{"finalizers":null}}')
@@ -197,6 +204,7 @@ def test_deletion_without_helm_leaves_nothing(cluster, tmp_path, order):
     shell(cluster, f"kubectl create namespace {SYSTEM} && kubectl apply --server-side -f {tmp_path / 'all.yaml'}")
     cluster.wait_for(lambda: is_registered(cluster), 120, "the webhooks to be registered")
     apply_configuration(cluster)
+    assert_v1beta1_write_keeps_fields(cluster)
     if order == "webhook first":
         cluster.api.delete("ValidatingWebhookConfiguration", "metallb-webhook-configuration")
         cluster.wait_for(lambda: is_registered(cluster), 60, "the operator to restore the webhooks")

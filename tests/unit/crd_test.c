@@ -233,6 +233,20 @@ static void tables_and_crds_agree(void **state)
 	}
 }
 
+/* Without a conversion webhook, a write through v1beta1 prunes every field that v1beta1 lacks. */
+static void v1beta1_peer_has_every_field(void **state)
+{
+	const struct shape *v1 =
+		find_field(schema_metallb_shape(API_BGPPEER, "metallb.io/v1beta1"), "spec")->shape;
+	const struct shape *v2 =
+		find_field(schema_metallb_shape(API_BGPPEER, "metallb.io/v1beta2"), "spec")->shape;
+
+	(void)state;
+	for (size_t i = 0; i < v2->n_fields; i++)
+		if (!find_field(v1, v2->fields[i].name))
+			fail_msg("BGPPeer v1beta1 lacks spec.%s", v2->fields[i].name);
+}
+
 static void crds_name_their_kinds(void **state)
 {
 	(void)state;
@@ -308,6 +322,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(tables_and_crds_agree),
+		cmocka_unit_test(v1beta1_peer_has_every_field),
 		cmocka_unit_test(crds_name_their_kinds),
 		cmocka_unit_test(crds_have_no_unsupported_keys),
 	};
