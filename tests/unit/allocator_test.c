@@ -15,13 +15,9 @@
 #include "operator/ipam/request.h"
 #include "operator/ipam/runs.h"
 #include "tests/unit/allocator_check.h"
+#include "tests/unit/allocator_fixture.h"
 #include "tests/unit/fields.h"
 #include "tests/unit/helpers.h"
-
-static struct ip_range range_of(const char *first, const char *last)
-{
-	return (struct ip_range){ip_of(first), ip_of(last)};
-}
 
 static void test_runs(void **state)
 {
@@ -53,70 +49,6 @@ static void test_runs(void **state)
 	runs_fini(&runs);
 }
 
-/* Up to three pools with up to two ranges each. */
-struct fixture {
-	struct config config;
-	struct config_pool pools[3];
-	struct config_range ranges[3][2];
-	struct allocator *a;
-};
-
-static void add_pool(struct fixture *f, const char *name, const char *p1, const char *p2)
-{
-	size_t n = f->config.n_pools++, i = 0;
-	const char *texts[] = {p1, p2};
-
-	for (; i < 2 && texts[i]; i++) {
-		struct prefix p;
-
-		assert_true(prefix_parse(texts[i], &p));
-		f->ranges[n][i] = (struct config_range){texts[i], {p.ip, prefix_last(&p)}};
-	}
-	f->pools[n] = (struct config_pool){
-		.name = name, .ranges = f->ranges[n], .n_ranges = i, .auto_assign = true};
-	f->config.pools = f->pools;
-}
-
-static void start(struct fixture *f)
-{
-	f->a = allocator_new();
-	allocator_set_config(f->a, &f->config);
-}
-
-static struct alloc_service make_service(const char *key, const char *sharing, uint16_t port)
-{
-	static const struct labels none;
-	static struct service_port ports[8];
-	static size_t at;
-	struct service_port *p = &ports[at++ % ARRAY_SIZE(ports)];
-
-	*p = (struct service_port){"", SVC_TCP, port};
-	return (struct alloc_service){key, "default", &none, sharing, "", p, 1};
-}
-
-/* Allocates and returns the IPs as text, or the error message. */
-static const char *allocate(struct fixture *f, struct alloc_service svc,
-			    struct alloc_constraints want)
-{
-	static char text[ERR_MAX];
-	char one[IP_STR_MAX];
-	struct alloc_ips ips = {0};
-	struct err err = {0};
-
-	want.pool = want.pool ? want.pool : "";
-	if (!allocator_allocate(f->a, &svc, &want, &ips, &err)) {
-		snprintf(text, sizeof(text), "%s", err.msg);
-		return text;
-	}
-	text[0] = '\0';
-	for (size_t i = 0; i < ips.n; i++) {
-		strcat(text, i ? " " : "");
-		strcat(text, ip_format(&ips.ip[i], one));
-	}
-	return text;
-}
-
-static const struct alloc_constraints v4 = {.fam = {true, false}};
 static const struct alloc_constraints dual_stack = {.fam = {true, true},
 						    .policy = ALLOC_REQUIRE_DUAL};
 
@@ -481,68 +413,6 @@ static void test_requests(void **state)
 	}
 }
 
-/* A range that contains a /66 counts as unlimited. */
-static void test_capacity_limit(void **state)
-{
-	const int64_t expected[] = {INT64_C(1) << 61, INT64_MAX, INT64_C(1) << 62};
-	struct alloc_counters c;
-	struct fixture f = {0};
-
-	(void)state;
-	add_pool(&f, "a", "fd00::/67", NULL);
-	add_pool(&f, "b", "fd01::/66", NULL);
-	add_pool(&f, "c", "fd02::/67", "fd03::/67");
-	start(&f);
-	for (size_t i = 0; i < ARRAY_SIZE(expected); i++) {
-		allocator_counters(f.a, i, &c);
-		assert_int_equal(c.capacity[FAM_V6], expected[i]);
-	}
-	allocator_free(f.a);
-}
-
-/* The error mentions the sharing key if either Service has one. */
-static void test_sharing_key_error(void **state)
-{
-	const struct alloc_ips ips = {{ip_of("10.0.0.0")}, 1};
-
-	(void)state;
-	for (unsigned keys = 0; keys < 4; keys++) {
-		struct alloc_service a = make_service("d/a", keys & 1 ? "a" : "", 80);
-		struct alloc_service b = make_service("d/b", keys & 2 ? "b" : "", 81);
-		struct fixture f = {0};
-		struct err err;
-
-		add_pool(&f, "a", "10.0.0.0/30", NULL);
-		start(&f);
-		assert_true(allocator_assign(f.a, &a, &ips, ALLOC_REQUESTED, &err));
-		assert_false(allocator_assign(f.a, &b, &ips, ALLOC_REQUESTED, &err));
-		assert_int_equal(strstr(err.msg, "different sharing key") != NULL, keys != 0);
-		allocator_free(f.a);
-	}
-}
-
-/* Old API servers accept leading zeros, in any position. */
-static void test_legacy_ips(void **state)
-{
-	static const char *const cases[][2] = {
-		{"010.0.0.1", "10.0.0.1"},          {"100.200.100.100", "100.200.100.100"},
-		{"1.002.03.000", "1.2.3.0"},        {"00a:000b::00c0", "a:b::c0"},
-		{"2001:db8::100", "2001:db8::100"},
-	};
-	struct ip ip;
-
-	(void)state;
-	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		struct ip expected = ip_of(cases[i][1]);
-
-		if (!request_parse_legacy_ip(cases[i][0], &ip) || !ip_eq(&ip, &expected))
-			fail_msg("%s", cases[i][0]);
-	}
-	assert_false(request_parse_legacy_ip("", &ip));
-	assert_false(request_parse_legacy_ip("0", &ip));
-	assert_false(request_parse_legacy_ip("10.0.0.0256", &ip));
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -560,9 +430,6 @@ int main(void)
 		cmocka_unit_test(test_pool_against_model),
 		cmocka_unit_test(test_history_text),
 		cmocka_unit_test(test_requests),
-		cmocka_unit_test(test_capacity_limit),
-		cmocka_unit_test(test_sharing_key_error),
-		cmocka_unit_test(test_legacy_ips),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
