@@ -44,7 +44,7 @@ const struct table_spec bypass_table = {
 
 /* A bypassed Service port. The next bypass_build() reads only the field `until`. */
 struct port {
-	const struct vip *vip;
+	const struct dataplane_vip *vip;
 	struct set_key key;
 	struct set_key *targets; /* IP . port */
 	uint32_t n_targets;
@@ -279,7 +279,8 @@ static struct ruleset *rules_build(const struct bypass *b)
 struct ruleset *bypass_sample(void)
 {
 	static const struct service service;
-	static const struct vip vip = {.ip = {IP_V4, {192, 0, 2, 1}}, .service = &service};
+	static const struct dataplane_vip vip = {.ip = {IP_V4, {192, 0, 2, 1}},
+						 .service = &service};
 	struct set_key target = key_of_ip(&vip.ip);
 	struct port port = {&vip, key_of_port(&vip.ip, &(struct service_port){.port = 9}), &target,
 			    1};
@@ -297,15 +298,15 @@ struct selection {
 	const struct bypass *previous;
 	const struct strs *dead;
 	/*
-	 * Maps a port key to its struct vip. If several Services claim the port, the value is a
-	 * pointer to this table instead.
+	 * Maps a port key to its struct dataplane_vip. If several Services claim the port, the
+	 * value is a pointer to this table instead.
 	 */
 	struct table owners;
 	usec_t now;
 };
 
 struct candidate {
-	const struct vip *vip;
+	const struct dataplane_vip *vip;
 	size_t n_endpoints, cost;
 };
 
@@ -314,7 +315,7 @@ static bool is_dead(const struct selection *s, const struct endpoint *ep)
 	return strs_bsearch(s->dead, ep->node_name);
 }
 
-static bool is_ready(const struct vip *vip, const struct endpointslice *slice,
+static bool is_ready(const struct dataplane_vip *vip, const struct endpointslice *slice,
 		     const struct endpoint *ep)
 {
 	return ep->ready != TRI_FALSE && ep->address.family == vip->ip.family &&
@@ -338,7 +339,7 @@ static uint16_t target_port(const struct endpointslice *slice, const struct serv
  * Writes the sorted keys (IP . port) of ready endpoints to `out` and returns their count. Selects
  * the endpoints on dead nodes if `dead` is set, and otherwise those on all other nodes.
  */
-static uint32_t list_endpoints(const struct selection *s, const struct vip *vip,
+static uint32_t list_endpoints(const struct selection *s, const struct dataplane_vip *vip,
 			       const struct service_port *port, bool dead, struct set_key *out)
 {
 	uint32_t n = 0, unique = 0;
@@ -392,7 +393,7 @@ static void select_port(struct selection *s, const struct candidate *c,
 }
 
 /* Records the VIP's ports in `owners`. Returns true if any of those ports may need the bypass. */
-static bool examine(struct selection *s, const struct vip *vip, struct candidate *out)
+static bool examine(struct selection *s, const struct dataplane_vip *vip, struct candidate *out)
 {
 	const struct service *service = vip->service;
 	size_t comparisons = 0; /* per Service port */

@@ -545,7 +545,7 @@ static void add_rules(struct nft *n, const struct dataplane_view *v)
 	add_peers(n, v->peers, v->n_peers);
 }
 
-static void add_ports(struct ruleset *rules, const struct vip *vip)
+static void add_ports(struct ruleset *rules, const struct dataplane_vip *vip)
 {
 	for (size_t i = 0; i < vip->service->n_ports; i++) {
 		struct set_key key = key_of_ip(&vip->ip);

@@ -58,7 +58,8 @@ static int dry_run(struct nfnetlink *netlink, struct ruleset *rules)
 static int check_base(struct nfnetlink *netlink)
 {
 	static const struct service service;
-	static const struct vip vip = {.ip = {IP_V4, {192, 0, 2, 1}}, .service = &service};
+	static const struct dataplane_vip vip = {.ip = {IP_V4, {192, 0, 2, 1}},
+						 .service = &service};
 	int r = dry_run(netlink, vips_build(&(struct dataplane_view){.vips = &vip, .n_vips = 1}));
 
 	if (r == 0)

@@ -247,9 +247,9 @@ static void add_node(struct nft *n, const struct family *f, const struct datapla
 /* VIPs with the same distribution of pods over nodes. */
 struct group {
 	const struct family *f;
-	const struct vip *vip;         /* the group's first VIP */
-	struct announce_share *shares; /* only the reachable nodes */
-	size_t *nodes;                 /* per share: an index into the peers, or SELF */
+	const struct dataplane_vip *vip; /* the group's first VIP */
+	struct announce_share *shares;   /* only the reachable nodes */
+	size_t *nodes;                   /* per share: an index into the peers, or SELF */
 	size_t n;
 	char chain[NAME_MAX_], buckets[NAME_MAX_];
 };
@@ -265,8 +265,8 @@ static size_t node_find(const struct dataplane_view *v, const struct family *f, 
 	return v->n_peers;
 }
 
-static struct group *group_new(const struct dataplane_view *v, const struct vip *vip, size_t number,
-			       struct arena *a)
+static struct group *group_new(const struct dataplane_view *v, const struct dataplane_vip *vip,
+			       size_t number, struct arena *a)
 {
 	struct group *g = arena_alloc(a, sizeof(*g));
 
@@ -338,7 +338,7 @@ static void add_group(struct nft *n, const struct group *g)
 	nft_rule_end(n);
 }
 
-static void group_key(const struct vip *vip, struct buf *key)
+static void group_key(const struct dataplane_vip *vip, struct buf *key)
 {
 	buf_printf(key, "%d %d", vip->ip.family, has_affinity(vip->service));
 	for (size_t i = 0; i < vip->n_shares; i++)
@@ -347,7 +347,8 @@ static void group_key(const struct vip *vip, struct buf *key)
 
 /* Finds or creates the VIP's group. Returns NULL if there are too many groups. */
 static const struct group *group_get(struct nft *n, const struct dataplane_view *v,
-				     const struct vip *vip, struct table *groups, struct arena *a)
+				     const struct dataplane_vip *vip, struct table *groups,
+				     struct arena *a)
 {
 	_cleanup_(buf_fini) struct buf key = {0};
 	struct group *g;
@@ -362,7 +363,7 @@ static const struct group *group_get(struct nft *n, const struct dataplane_view 
 	return g;
 }
 
-static bool is_spread(const struct vip *vip)
+static bool is_spread(const struct dataplane_vip *vip)
 {
 	return vip->n_shares > 0;
 }
@@ -371,7 +372,7 @@ static bool is_spread(const struct vip *vip)
  * Maps the VIP's ports to the group's chain, except for those in the set `added`. The kernel would
  * reject the whole table if two Services on a shared IP mapped one port to different chains.
  */
-static void add_ports(struct nft *n, const struct vip *vip, const struct group *g,
+static void add_ports(struct nft *n, const struct dataplane_vip *vip, const struct group *g,
 		      struct table *added)
 {
 	for (size_t i = 0; i < vip->service->n_ports; i++) {
@@ -396,7 +397,7 @@ static size_t add_vips(struct nft *n, const struct dataplane_view *v)
 
 	table_init(&groups);
 	table_init(&ports);
-	for (const struct vip *vip = v->vips; vip < v->vips + v->n_vips; vip++) {
+	for (const struct dataplane_vip *vip = v->vips; vip < v->vips + v->n_vips; vip++) {
 		if (!is_spread(vip))
 			continue;
 		const struct group *g = group_get(n, v, vip, &groups, a);

@@ -159,7 +159,7 @@ void view_add_vips(struct dataplane_view *v, const struct cache *cache, const st
 		   struct arena *a)
 {
 	_cleanup_(table_fini) struct table node_ips;
-	struct vip *vips;
+	struct dataplane_vip *vips;
 	size_t max = 0;
 
 	table_init(&node_ips);
@@ -174,7 +174,7 @@ void view_add_vips(struct dataplane_view *v, const struct cache *cache, const st
 		if (!s || d->gate != ANNOUNCE_YES || !uses_kube_proxy(s))
 			continue;
 		for (size_t i = 0; i < d->n_ips; i++)
-			vips[v->n_vips++] = (struct vip){
+			vips[v->n_vips++] = (struct dataplane_vip){
 				.ip = d->ips[i],
 				.service = s,
 				.slices = cache_find_by_service(cache, API_ENDPOINTSLICE, e->key),

@@ -17,7 +17,7 @@ struct links;
 struct member_list;
 
 /* One load balancer IP of one Service. A shared IP appears once per Service. */
-struct vip {
+struct dataplane_vip {
 	struct ip ip;
 	const struct service *service;
 	struct multimap_list slices;         /* of struct endpointslice */
@@ -49,7 +49,8 @@ struct dataplane_view {
 	const struct flow_peer *peers; /* sorted by name */
 	size_t n_peers;
 
-	const struct vip *vips; /* of all nodes, so that the rules are ready when a VIP moves */
+	const struct dataplane_vip
+		*vips; /* of all nodes, so that the rules are ready when a VIP moves */
 	size_t n_vips;
 };
 

@@ -115,7 +115,7 @@ static void add_rules(struct nft *n, const struct nft_family *f, const struct ip
 	nft_rule_end(n);
 }
 
-static void add_members(struct ruleset *rules, const struct vip *vip)
+static void add_members(struct ruleset *rules, const struct dataplane_vip *vip)
 {
 	struct set_key key = key_of_ip(&vip->ip);
 

@@ -22,8 +22,8 @@ static void check(int result, const char *action)
 	exit(1);
 }
 
-static struct vip vip_new(size_t number, const struct service *service, uint8_t endpoints,
-			  struct arena *a)
+static struct dataplane_vip vip_new(size_t number, const struct service *service, uint8_t endpoints,
+				    struct arena *a)
 {
 	uint8_t high = (uint8_t)(number >> 8), low = (uint8_t)number;
 	struct endpointslice slice = {.address_type = "IPv4",
@@ -39,7 +39,7 @@ static struct vip vip_new(size_t number, const struct service *service, uint8_t 
 	slice_pack_end(&packed);
 	slice.endpoints = arena_memdup(a, packed.data, packed.len);
 	*list = arena_memdup(a, &slice, sizeof(slice));
-	return (struct vip){{IP_V4, {198, 18, high, low}}, service, {list, 1}};
+	return (struct dataplane_vip){{IP_V4, {198, 18, high, low}}, service, {list, 1}};
 }
 
 static int double_cmp(const void *a, const void *b)
@@ -54,7 +54,7 @@ static void measure(struct reconciler *r, uint8_t endpoints, size_t n_ranges)
 	static const char *const dead[] = {"dead"};
 	static const char *const ranges[] = {"192.0.2.0/24", "203.0.113.0/25"};
 	static const struct service_port port = {"", SVC_TCP, 80};
-	static struct vip vips[SERVICES];
+	static struct dataplane_vip vips[SERVICES];
 	const struct service service = {.external_traffic_policy = "",
 					.session_affinity = "",
 					.source_ranges = {ranges, n_ranges},

@@ -22,7 +22,7 @@
 
 struct lab {
 	struct api_object *service, *slice;
-	struct vip vips[2];
+	struct dataplane_vip vips[2];
 	struct dataplane_view view;
 	struct bypass bypass;
 };
@@ -54,7 +54,7 @@ static void lab_set(struct lab *lab, const char *spec, const char *ports, const 
 		API_ENDPOINTSLICE,
 		xasprintf("{'metadata':{'name':'s'},'addressType':'IPv4',%s,'endpoints':[%s]}",
 			  ports, endpoints));
-	lab->vips[0] = (struct vip){
+	lab->vips[0] = (struct dataplane_vip){
 		ip_of("192.0.2.1"), (const void *)lab->service, {(const void *)&lab->slice, 1}};
 	lab->view = (struct dataplane_view){.dead = {dead, 1}, .vips = lab->vips, .n_vips = 1};
 }
@@ -128,7 +128,7 @@ static void test_contested_port(void **state)
 	struct service other = *lab.vips[0].service;
 
 	other.n_ports = 1;
-	lab.vips[lab.view.n_vips++] = (struct vip){lab.vips[0].ip, &other};
+	lab.vips[lab.view.n_vips++] = (struct dataplane_vip){lab.vips[0].ip, &other};
 	assert_int_equal(bypassed(&lab, 1), 1);
 }
 
@@ -184,7 +184,8 @@ static void test_oversized_service(void **state)
 		ports[i] = (struct service_port){"web", SVC_TCP, i};
 	huge.ports = ports;
 	huge.n_ports = ARRAY_SIZE(ports);
-	lab.vips[lab.view.n_vips++] = (struct vip){ip_of("192.0.2.0"), &huge, lab.vips[0].slices};
+	lab.vips[lab.view.n_vips++] =
+		(struct dataplane_vip){ip_of("192.0.2.0"), &huge, lab.vips[0].slices};
 	assert_int_equal(bypassed(&lab, 1), 1);
 	assert_int_equal(lab.bypass.n_skipped, 1);
 }
@@ -207,8 +208,8 @@ static void test_oversized_slices(void **state)
 	}
 	huge.ports = wanted;
 	huge.n_ports = ARRAY_SIZE(wanted);
-	lab.vips[lab.view.n_vips++] =
-		(struct vip){ip_of("192.0.2.0"), &huge, {(const void *)slices, ARRAY_SIZE(slices)}};
+	lab.vips[lab.view.n_vips++] = (struct dataplane_vip){
+		ip_of("192.0.2.0"), &huge, {(const void *)slices, ARRAY_SIZE(slices)}};
 	assert_int_equal(bypassed(&lab, 1), 1);
 	assert_int_equal(lab.bypass.n_skipped, 1);
 }

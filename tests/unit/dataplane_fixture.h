@@ -14,7 +14,7 @@
 
 struct fixture {
 	struct dataplane_view view;
-	struct vip vips[FIXTURE_VIPS_MAX];
+	struct dataplane_vip vips[FIXTURE_VIPS_MAX];
 	struct api_object *services[FIXTURE_VIPS_MAX], *slices[FIXTURE_VIPS_MAX];
 };
 
@@ -33,8 +33,8 @@ static inline struct api_object *fixture_decode(enum api_kind kind, char *text)
 }
 
 /* Adds a VIP to the view. `spec` and `slice` are members of the Service's spec and of its slice. */
-static inline struct vip *fixture_add(struct fixture *f, const char *ip, const char *spec,
-				      const char *slice)
+static inline struct dataplane_vip *fixture_add(struct fixture *f, const char *ip, const char *spec,
+						const char *slice)
 {
 	size_t i = f->view.n_vips++;
 
@@ -44,7 +44,7 @@ static inline struct vip *fixture_add(struct fixture *f, const char *ip, const c
 	f->slices[i] = fixture_decode(
 		API_ENDPOINTSLICE, xasprintf("{'metadata':{'name':'s'},'addressType':'IPv%d',%s}",
 					     strchr(ip, ':') ? 6 : 4, slice));
-	f->vips[i] = (struct vip){
+	f->vips[i] = (struct dataplane_vip){
 		ip_of(ip), (const void *)f->services[i], {(const void *)&f->slices[i], 1}};
 	f->view.vips = f->vips;
 	return &f->vips[i];

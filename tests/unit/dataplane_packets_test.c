@@ -87,7 +87,7 @@ static void expect_counter(const char *suffix)
 static void test_vips(void **state)
 {
 	(void)state;
-	struct vip *vip = fixture_add(&f, wire_address(VIP), PORTS(80), PORTS(8080));
+	struct dataplane_vip *vip = fixture_add(&f, wire_address(VIP), PORTS(80), PORTS(8080));
 
 	install(&vips_table, vips_build(&f.view));
 	EXPECT("pong vip > client via router", PING, CLIENT, 1, VIP);

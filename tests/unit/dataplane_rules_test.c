@@ -217,7 +217,7 @@ static void test_spread(void **state)
 		f.vips[i].shares = shares;
 		f.vips[i].n_shares = ARRAY_SIZE(shares);
 	}
-	struct vip *unreachable = fixture_add(&f, "192.0.2.3", WEB, WEB);
+	struct dataplane_vip *unreachable = fixture_add(&f, "192.0.2.3", WEB, WEB);
 
 	unreachable->shares = &shares[2];
 	unreachable->n_shares = 1;

@@ -20,10 +20,10 @@ static struct flow_peer peer(const char *v4, const char *v6, uint8_t mac)
 
 static void test_incremental_updates(void **state)
 {
-	struct vip vips[] = {{ip_of("192.0.2.1"), &service},
-			     {ip_of("2001:db8::1"), &service},
-			     {ip_of("192.0.2.2"), &service}};
-	struct vip reordered[] = {vips[2], vips[1], vips[2]};
+	struct dataplane_vip vips[] = {{ip_of("192.0.2.1"), &service},
+				       {ip_of("2001:db8::1"), &service},
+				       {ip_of("192.0.2.2"), &service}};
+	struct dataplane_vip reordered[] = {vips[2], vips[1], vips[2]};
 	struct flow_peer peers[] = {peer("10.0.0.2", "fd00::2", 2), peer("10.0.0.3", "fd00::3", 3)};
 	struct dataplane_view v = {.peers = peers, .n_peers = 2, .vips = vips, .n_vips = 2};
 	struct ruleset *r = NULL;
@@ -57,8 +57,9 @@ static void test_incremental_updates(void **state)
 
 static void test_vips(void **state)
 {
-	struct vip vips[] = {{ip_of("192.0.2.1"), &service},
-			     {ip_of("10.0.0.2"), &service, .announced = true, .is_node_ip = true}};
+	struct dataplane_vip vips[] = {
+		{ip_of("192.0.2.1"), &service},
+		{ip_of("10.0.0.2"), &service, .announced = true, .is_node_ip = true}};
 	struct dataplane_view v = {.vips = vips, .n_vips = 2};
 	struct ruleset *r = NULL;
 	struct nft_summary s = apply_ruleset(&r, vips_build(&v));
@@ -80,13 +81,13 @@ static void test_vips(void **state)
 static void test_many_vips(void **state)
 {
 	enum { N = 20000 };
-	_cleanup_free_ struct vip *vips = xcalloc(N, sizeof(*vips));
+	_cleanup_free_ struct dataplane_vip *vips = xcalloc(N, sizeof(*vips));
 	struct ruleset *r = NULL;
 
 	(void)state;
 	for (size_t i = 0; i < N; i++)
-		vips[i] = (struct vip){{i % 2 ? IP_V4 : IP_V6, {10, (uint8_t)(i >> 8), (uint8_t)i}},
-				       &service};
+		vips[i] = (struct dataplane_vip){
+			{i % 2 ? IP_V4 : IP_V6, {10, (uint8_t)(i >> 8), (uint8_t)i}}, &service};
 	struct nft_summary s =
 		apply_ruleset(&r, flows_build(&(struct dataplane_view){.vips = vips, .n_vips = N}));
 

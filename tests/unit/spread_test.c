@@ -93,7 +93,7 @@ static void test_rules(void **state)
 		{"node2", ip_of("10.0.0.2"), ip_of("fd00::2"), 2, 2, .macs = {{{2}}}, .n_macs = 1},
 		{"node3", ip_of("10.0.0.3"), ip_of("fd00::3"), 2, 0, .macs = {{{6}}}, .n_macs = 1},
 	};
-	const struct vip vips[] = {
+	const struct dataplane_vip vips[] = {
 		{ip_of("192.0.2.9"), &service},
 		{ip_of("192.0.2.1"), &service, .shares = shares, .n_shares = 4},
 		{ip_of("192.0.2.2"), &service, .shares = shares, .n_shares = 4},
@@ -130,7 +130,7 @@ static void test_group_limit(void **state)
 {
 	enum { N = SPREAD_GROUPS_MAX + 3 };
 	struct announce_share shares[N];
-	struct vip vips[N];
+	struct dataplane_vip vips[N];
 	struct dataplane_view v = {"node1", .vips = vips, .n_vips = N};
 	struct ruleset *r = NULL;
 	size_t skipped;
@@ -138,10 +138,10 @@ static void test_group_limit(void **state)
 	(void)state;
 	for (uint16_t i = 0; i < N; i++) {
 		shares[i] = (struct announce_share){"node1", i + 1u};
-		vips[i] = (struct vip){{IP_V4, {10, 0, (uint8_t)(i >> 8), (uint8_t)i}},
-				       &service,
-				       .shares = &shares[i],
-				       .n_shares = 1};
+		vips[i] = (struct dataplane_vip){{IP_V4, {10, 0, (uint8_t)(i >> 8), (uint8_t)i}},
+						 &service,
+						 .shares = &shares[i],
+						 .n_shares = 1};
 	}
 	struct nft_summary s = apply_ruleset(&r, spread_build(&v, &skipped));
 
