@@ -220,8 +220,6 @@ struct api_condition {
 
 /* Returns the condition as a new JSON object. */
 struct json_object *api_condition_json(const struct api_condition *c);
-/* Appends the condition as a JSON object. */
-void api_condition_format(const struct api_condition *c, struct buf *out);
 
 struct configuration_state {
 	struct api_object obj;

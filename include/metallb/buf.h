@@ -22,13 +22,6 @@ void buf_printf(struct buf *b, const char *fmt, ...) __attribute__((format(print
 void buf_vprintf(struct buf *b, const char *fmt, va_list ap) __attribute__((format(printf, 2, 0)));
 /* Appends `s` as a quoted JSON string. Invalid UTF-8 becomes U+FFFD. */
 void buf_add_json_str(struct buf *b, const char *s, size_t len);
-/*
- * Appends JSON from a template. ' becomes ", and %s becomes a quoted, escaped string, or null for
- * NULL. %d and %u work as in printf, optionally with l, ll or z. Example:
- *
- *     buf_json(&b, "{'metadata':{'name':%s},'spec':{'replicas':%d}}", name, n);
- */
-void buf_json(struct buf *b, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* Removes the first n bytes. */
 void buf_consume(struct buf *b, size_t n);
 const char *buf_str(const struct buf *b); /* "" when empty */

@@ -17,6 +17,9 @@
  *
  * A member whose key is followed by `?` is omitted if its value is null or "". Arguments are never
  * parsed, so they can hold untrusted text. A malformed template fails an assertion.
+ *
+ * `hack/lint json` checks the syntax of every template, and that JSON is built in no other way. The
+ * logger and the YAML and protobuf decoders are exempt.
  */
 #ifndef METALLB_JSON_H
 #define METALLB_JSON_H

@@ -11,7 +11,7 @@
  *			return;
  *		request->verb = WRITER_MERGE_PATCH;
  *		request->ref = (struct kube_ref){&kube_configmaps, ns, name, NULL};
- *		buf_json(&request->body, "{'data':{'addresses':%s}}", text);
+ *		json_write(&request->body, "{'data':{'addresses':%s}}", text);
  *	}
  *
  *	writer_enqueue(w, "addresses"); // the actual or desired state changed

@@ -17,8 +17,3 @@ json_object *api_condition_json(const struct api_condition *c)
 		json_set(o, "{'observedGeneration':%jd}", c->observed_generation);
 	return o;
 }
-
-void api_condition_format(const struct api_condition *c, struct buf *out)
-{
-	json_write(out, "%p", api_condition_json(c));
-}

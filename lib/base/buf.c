@@ -118,48 +118,6 @@ void buf_add_json_str(struct buf *b, const char *str, size_t len)
 	buf_add_char(b, '"');
 }
 
-/* Reads the argument for the integer conversion at *fmt and advances to its last character. */
-static long long json_number(const char **fmt, va_list *ap)
-{
-	size_t longs = strspn(*fmt, "l");
-
-	*fmt += longs;
-	if (**fmt == 'z') {
-		++*fmt;
-		return (long long)va_arg(*ap, size_t);
-	}
-	assert(**fmt == 'd' || **fmt == 'u');
-	if (longs == 2)
-		return va_arg(*ap, long long);
-	if (longs == 1)
-		return va_arg(*ap, long);
-	return **fmt == 'd' ? va_arg(*ap, int) : (long long)va_arg(*ap, unsigned);
-}
-
-void buf_json(struct buf *b, const char *fmt, ...)
-{
-	va_list ap;
-
-	va_start(ap, fmt);
-	for (; *fmt; fmt++) {
-		if (*fmt == '\'') {
-			buf_add_char(b, '"');
-		} else if (*fmt != '%') {
-			buf_add_char(b, *fmt);
-		} else if (*++fmt == 's') {
-			const char *s = va_arg(ap, const char *);
-
-			if (s)
-				buf_add_json_str(b, s, strlen(s));
-			else
-				buf_add_str(b, "null");
-		} else {
-			buf_printf(b, "%lld", json_number(&fmt, &ap));
-		}
-	}
-	va_end(ap);
-}
-
 void buf_consume(struct buf *b, size_t n)
 {
 	assert(n <= b->len);

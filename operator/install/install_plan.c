@@ -5,10 +5,10 @@
  */
 #include "operator/install/install_plan.h"
 
-#include <json-c/json.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "metallb/json.h"
 #include "metallb/keys.h"
 #include "metallb/xalloc.h"
 #include "operator/webhook/admission/admit_impl.h"
@@ -112,7 +112,7 @@ bool install_annotate(struct install_plan *p, struct write_request *step,
 
 	if (!live || strcmp(render_annotation(live, key), value ? value : "") == 0)
 		return false;
-	buf_json(&step->body, "{'metadata':{'annotations':{%s:%s}}}", key, value);
+	json_write(&step->body, "{'metadata':{'annotations':{%s:%s}}}", key, value);
 	return install_step(p, step, WRITER_MERGE_PATCH, resource, name, NULL);
 }
 
@@ -171,7 +171,7 @@ static bool apply(struct install_plan *p, struct write_request *step,
 	const char *version = kube_meta_str(o->live, "resourceVersion");
 
 	if (*version)
-		json_object_object_add(meta, "resourceVersion", json_object_new_string(version));
+		json_set(meta, "{'resourceVersion':%s}", version);
 	buf_add_str(&step->body, render_text(desired));
 	json_object_object_del(meta, "resourceVersion");
 	install_step(p, step, WRITER_APPLY, o->resource, o->name,
@@ -312,11 +312,11 @@ bool install_reconcile_frr(struct install_plan *p, struct write_request *step,
 	if (!binding || needed == granted)
 		return false;
 	if (needed)
-		buf_json(&step->body,
-			 "{'subjects':[{'kind':'ServiceAccount','name':%s,'namespace':%s}]}",
-			 p->options->speaker_service_account, p->ns);
+		json_write(&step->body,
+			   "{'subjects':[{'kind':'ServiceAccount','name':%s,'namespace':%s}]}",
+			   p->options->speaker_service_account, p->ns);
 	else
-		buf_json(&step->body, "{'subjects':null}");
+		json_write(&step->body, "{'subjects':null}");
 	return install_step(p, step, WRITER_MERGE_PATCH, &kube_clusterrolebindings, INSTALL_FRR,
 			    needed ? "granting speakers access to FRRConfigurations"
 				   : "revoking speakers' access to FRRConfigurations");

@@ -6,11 +6,11 @@
 #include "operator/install/render.h"
 
 #include <inttypes.h>
-#include <json-c/json.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "metallb/hash.h"
+#include "metallb/json.h"
 #include "metallb/keys.h"
 #include "metallb/xalloc.h"
 #include "metallb/yaml.h"
@@ -25,21 +25,11 @@ struct json_object *render_at(struct json_object *o, const char *path)
 	while (*path) {
 		size_t n = strcspn(path, ".");
 		_cleanup_free_ char *name = xstrndup(path, n);
-		struct json_object *next = kube_json_get(o, name);
 
-		if (!next) {
-			next = json_object_new_object();
-			json_object_object_add(o, name, next);
-		}
-		o = next;
+		o = json_child(o, name, "{}");
 		path += n + (path[n] == '.');
 	}
 	return o;
-}
-
-void render_set(struct json_object *o, const char *name, const char *value)
-{
-	json_object_object_add(o, name, json_object_new_string(value));
 }
 
 struct json_object *render_named(struct json_object *list, const char *name)
@@ -64,7 +54,7 @@ static void set_parsed(struct json_object *o, const char *name, const char *text
 	struct json_object *value = parsed(text);
 
 	if (value)
-		json_object_object_add(o, name, value);
+		json_set(o, "{%s:%p}", name, value);
 }
 
 static struct json_object *manifest(const char *file)
@@ -113,7 +103,7 @@ const char *render_backend(const struct metallb *m, const char *fallback)
 static void add_labels(struct json_object *o, const struct labels *labels)
 {
 	for (size_t i = 0; i < labels->n; i++)
-		render_set(o, labels->items[i].key, labels->items[i].value);
+		json_set(o, "{%s:%s}", labels->items[i].key, labels->items[i].value);
 }
 
 void render_pods(struct json_object *template, const char *container,
@@ -121,27 +111,22 @@ void render_pods(struct json_object *template, const char *container,
 		 const char *tolerations)
 {
 	struct json_object *spec = render_at(template, "spec");
-	struct json_object *extra = parsed(tolerations), *list = kube_json_get(spec, "tolerations");
+	struct json_object *extra = parsed(tolerations);
 	struct json_object *container_spec =
 		render_named(kube_json_get(spec, "containers"), container);
 
 	if (node_selector->n > 0)
 		add_labels(render_at(spec, "nodeSelector"), node_selector);
-	if (json_object_is_type(extra, json_type_array) && json_object_array_length(extra) > 0) {
-		if (!list) {
-			list = json_object_new_array();
-			json_object_object_add(spec, "tolerations", list);
-		}
+	if (json_object_is_type(extra, json_type_array))
 		for (size_t i = 0; i < json_object_array_length(extra); i++)
-			json_object_array_add(list,
-					      json_object_get(json_object_array_get_idx(extra, i)));
-	}
+			json_append(json_child(spec, "tolerations", "[]"), "%p",
+				    json_object_get(json_object_array_get_idx(extra, i)));
 	json_object_put(extra);
 	set_parsed(spec, "affinity", pods->affinity);
 	if (*pods->priority_class_name)
-		render_set(spec, "priorityClassName", pods->priority_class_name);
+		json_set(spec, "{'priorityClassName':%s}", pods->priority_class_name);
 	if (*pods->runtime_class_name)
-		render_set(spec, "runtimeClassName", pods->runtime_class_name);
+		json_set(spec, "{'runtimeClassName':%s}", pods->runtime_class_name);
 	if (pods->annotations.n > 0)
 		add_labels(render_at(template, "metadata.annotations"), &pods->annotations);
 	if (container_spec)
@@ -162,7 +147,7 @@ static void add_arg(struct json_object *args, const char *flag, const char *valu
 		if (arg && strncmp(arg, text, prefix) == 0)
 			break;
 	}
-	json_object_array_put_idx(args, i, json_object_new_string(text));
+	json_object_array_put_idx(args, i, json_new("%s", text));
 }
 
 static void add_port_arg(struct json_object *args, const char *flag, int64_t port)
@@ -208,18 +193,11 @@ static void add_resource_args(struct json_object *args, const struct metallb *m,
 	add_arg(args, "tls-curve-preferences", env->tls_curves);
 }
 
-static void add_env(struct json_object *container_spec, const char *name, const char *value)
+void render_env_var(struct json_object *container_spec, const char *name, const char *value)
 {
-	struct json_object *item = json_object_new_object();
-
-	render_set(item, "name", name);
-	render_set(item, "value", value);
-	json_object_array_add(kube_json_get(container_spec, "env"), item);
-}
-
-static void set_number(struct json_object *o, const char *name, int64_t value)
-{
-	json_object_object_add(o, name, json_object_new_int64(value));
+	if (*value)
+		json_append(json_child(container_spec, "env", "[]"), "{'name':%s, 'value':%s}",
+			    name, value);
 }
 
 static void remove_named(struct json_object *list, const char *name)
@@ -238,7 +216,7 @@ static void set_port(struct json_object *ports, const char *name, int64_t port)
 	if (!render_named(ports, name))
 		return;
 	if (port)
-		set_number(render_named(ports, name), "containerPort", port);
+		json_set(render_named(ports, name), "{'containerPort':%jd}", port);
 	else
 		remove_named(ports, name);
 }
@@ -273,10 +251,12 @@ static void set_ports(struct json_object *template, struct json_object *containe
 	set_port(ports, "metricshttps", env->metrics_port);
 	set_port(ports, "memberlist-tcp", env->ml_port);
 	set_port(ports, "memberlist-udp", env->ml_port);
-	set_number(render_at(container_spec, "livenessProbe.httpGet"), "port", env->health_port);
-	set_number(render_at(container_spec, "readinessProbe.httpGet"), "port", env->health_port);
-	render_set(render_at(template, "metadata.annotations"), "prometheus.io/port", metrics);
-	add_env(container_spec, "METALLB_ML_BIND_PORT", gossip);
+	json_set(render_at(container_spec, "livenessProbe.httpGet"), "{'port':%jd}",
+		 env->health_port);
+	json_set(render_at(container_spec, "readinessProbe.httpGet"), "{'port':%jd}",
+		 env->health_port);
+	json_set(render_at(template, "metadata.annotations"), "{'prometheus.io/port':%s}", metrics);
+	render_env_var(container_spec, "METALLB_ML_BIND_PORT", gossip);
 }
 
 static void set_gossip_secret(struct json_object *spec, const char *name)
@@ -285,8 +265,8 @@ static void set_gossip_secret(struct json_object *spec, const char *name)
 	struct json_object *sources = kube_json_get(render_at(volume, "projected"), "sources");
 	_cleanup_free_ char *keys = xasprintf("%s" GOSSIP_KEYS_SUFFIX, name);
 
-	render_set(render_at(json_object_array_get_idx(sources, 0), "secret"), "name", name);
-	render_set(render_at(json_object_array_get_idx(sources, 1), "secret"), "name", keys);
+	json_set(render_at(json_object_array_get_idx(sources, 0), "secret"), "{'name':%s}", name);
+	json_set(render_at(json_object_array_get_idx(sources, 1), "secret"), "{'name':%s}", keys);
 }
 
 /* Renders the ConfigMap of excluded interfaces, which speakers read only at startup. */
@@ -295,12 +275,13 @@ static struct json_object *exclude_l2(const struct metallb *m)
 	struct json_object *o = manifest("exclude_l2.yaml");
 	_cleanup_(buf_fini) struct buf text = {0};
 
-	for (size_t i = 0; i < m->exclude_interfaces.n; i++)
-		buf_json(&text, i ? ", %s" : "announcedInterfacesToExclude: [%s",
-			 m->exclude_interfaces.items[i]);
+	for (size_t i = 0; i < m->exclude_interfaces.n; i++) {
+		buf_add_str(&text, i ? ", " : "announcedInterfacesToExclude: [");
+		json_write(&text, "%s", m->exclude_interfaces.items[i]);
+	}
 	if (text.len > 0) {
 		buf_add_str(&text, "]\n");
-		render_set(render_at(o, "data"), "excludel2.yaml", buf_str(&text));
+		json_set(render_at(o, "data"), "{'excludel2.yaml':%s}", buf_str(&text));
 	}
 	return o;
 }
@@ -315,7 +296,8 @@ static void restart_for_interfaces(const struct metallb *m, struct json_object *
 	o = exclude_l2(m);
 	checksum(render_text(o), list_checksum);
 	json_object_put(o);
-	render_set(render_at(template, "metadata.annotations"), RENDER_EXCLUDE, list_checksum);
+	json_set(render_at(template, "metadata.annotations"), "{%s:%s}", RENDER_EXCLUDE,
+		 list_checksum);
 }
 
 /*
@@ -326,8 +308,8 @@ static void enable_data_plane(struct json_object *o, struct json_object *contain
 {
 	struct json_object *caps = render_at(container_spec, "securityContext.capabilities");
 
-	json_object_array_add(kube_json_get(caps, "add"), json_object_new_string("NET_ADMIN"));
-	render_set(render_at(o, "metadata.annotations"), ANNOTATION_DATA_PLANE, "true");
+	json_append(json_child(caps, "add", "[]"), "'NET_ADMIN'");
+	json_set(render_at(o, "metadata.annotations"), "{%s:%s}", ANNOTATION_DATA_PLANE, "true");
 }
 
 /* The DaemonSet before the fields of the MetalLB resource are applied. */
@@ -335,13 +317,12 @@ static struct json_object *speaker_base(const struct render_env *env)
 {
 	struct json_object *o = manifest("speaker.yaml");
 	struct json_object *template = render_at(o, "spec.template");
-	struct json_object *spec = render_at(template, "spec"), *args = json_object_new_array();
+	struct json_object *spec = render_at(template, "spec"), *args = json_new("[]");
 	struct json_object *container_spec =
 		render_named(kube_json_get(spec, "containers"), RENDER_SPEAKER);
 
-	render_set(spec, "serviceAccountName", env->account);
-	render_set(container_spec, "image", env->image);
-	json_object_object_add(container_spec, "args", args);
+	json_set(spec, "{'serviceAccountName':%s}", env->account);
+	json_set(container_spec, "{'image':%s, 'args':%p}", env->image, args);
 	add_port_arg(args, "port", env->metrics_port);
 	add_port_arg(args, "health-probe-port", env->health_port);
 	add_arg(args, "log-level", env->log_level);
@@ -364,8 +345,8 @@ static struct json_object *speaker(const struct metallb *m, const struct render_
 	add_resource_args(kube_json_get(container_spec, "args"), m, env);
 	set_heartbeat_port(container_spec, m, env->ml_port);
 	if (*backend && strcmp(backend, "native") != 0)
-		add_env(container_spec, "METALLB_BGP_TYPE", backend);
-	render_set(render_at(o, "metadata.annotations"), RENDER_VERSION, env->version);
+		render_env_var(container_spec, "METALLB_BGP_TYPE", backend);
+	json_set(render_at(o, "metadata.annotations"), "{%s:%s}", RENDER_VERSION, env->version);
 	restart_for_interfaces(m, template);
 	if (m->data_plane)
 		enable_data_plane(o, container_spec);
@@ -384,20 +365,15 @@ const struct kube_resource render_service_monitors = {"monitoring.coreos.com", "
 void render_set_checksum(struct json_object *o, char out[24])
 {
 	checksum(render_text(o), out);
-	render_set(render_at(o, "metadata.annotations"), RENDER_CHECKSUM, out);
+	json_set(render_at(o, "metadata.annotations"), "{%s:%s}", RENDER_CHECKSUM, out);
 }
 
 static void set_owner(struct json_object *o, const struct meta *metallb)
 {
-	struct json_object *refs = json_object_new_array(), *ref = json_object_new_object();
-
-	render_set(ref, "apiVersion", "metallb.io/v1beta1");
-	render_set(ref, "kind", "MetalLB");
-	render_set(ref, "name", metallb->name);
-	render_set(ref, "uid", metallb->uid);
-	json_object_object_add(ref, "controller", json_object_new_boolean(true));
-	json_object_array_add(refs, ref);
-	json_object_object_add(render_at(o, "metadata"), "ownerReferences", refs);
+	json_set(render_at(o, "metadata"),
+		 "{'ownerReferences':[{'apiVersion':'metallb.io/v1beta1', 'kind':'MetalLB',"
+		 " 'name':%s, 'uid':%s, 'controller':true}]}",
+		 metallb->name, metallb->uid);
 }
 
 /*
@@ -409,7 +385,7 @@ static void add(struct rendered *out, const struct kube_resource *resource, cons
 {
 	struct render_object *item = &out->items[out->n++];
 
-	render_set(render_at(json, "metadata"), "namespace", ns);
+	json_set(render_at(json, "metadata"), "{'namespace':%s}", ns);
 	if (owner && *owner->uid)
 		set_owner(json, owner);
 	item->resource = resource;
@@ -436,7 +412,7 @@ static void add_monitors(struct rendered *out, enum render_monitors which, const
 				kube_json_get(kube_json_get(s, "spec"), "ports");
 
 			if (strcmp(names[i], RENDER_SPEAKER) == 0)
-				set_number(json_object_array_get_idx(ports, 0), "port", port);
+				json_set(json_object_array_get_idx(ports, 0), "{'port':%jd}", port);
 			add(out, &kube_services, ns, owner, s);
 			add(out, &render_service_monitors, ns, owner, manifest(monitor));
 		}
@@ -466,8 +442,8 @@ void rendered_fini(struct rendered *r)
 
 void render_default(const char *ns, struct buf *out)
 {
-	buf_json(out,
-		 "{'apiVersion':'metallb.io/v1beta1','kind':'MetalLB',"
-		 "'metadata':{'name':'" RENDER_NAME "','namespace':%s},'spec':{}}",
-		 ns);
+	json_write(out,
+		   "{'apiVersion':'metallb.io/v1beta1', 'kind':'MetalLB',"
+		   " 'metadata':{'name':%s, 'namespace':%s}, 'spec':{}}",
+		   RENDER_NAME, ns);
 }

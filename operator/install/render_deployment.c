@@ -4,9 +4,9 @@
  * restoring later. Omitting a field from server-side apply would not restore it: the field would be
  * deleted, or left unchanged if kubectl created the Deployment. No I/O.
  */
-#include <json-c/json.h>
 #include <string.h>
 
+#include "metallb/json.h"
 #include "metallb/xalloc.h"
 #include "operator/install/render_impl.h"
 
@@ -75,7 +75,7 @@ static bool has_no_overrides(const struct metallb *m, const struct render_deploy
 static char *save_original_values(const struct metallb *m, const struct render_deployment *d,
 				  struct json_object *live)
 {
-	struct json_object *before = original_values(live), *saved = json_object_new_object();
+	struct json_object *before = original_values(live), *saved = json_new("{}");
 
 	for (size_t i = 0; i < ARRAY_SIZE(fields); i++) {
 		const struct field *f = &fields[i];
@@ -85,7 +85,7 @@ static char *save_original_values(const struct metallb *m, const struct render_d
 			continue;
 		if (!json_object_object_get_ex(before, f->name, &value))
 			value = kube_json_get(parent_of(f, live, d->container), f->name);
-		json_object_object_add(saved, f->name, json_object_get(value));
+		json_set(saved, "{%s:%p}", f->name, json_object_get(value));
 	}
 	char *text = xstrdup(render_text(saved));
 
@@ -94,34 +94,17 @@ static char *save_original_values(const struct metallb *m, const struct render_d
 	return text;
 }
 
-static void add_variable(struct json_object *container_spec, const char *name, const char *value)
-{
-	struct json_object *item;
-
-	if (!*value)
-		return;
-	if (!kube_json_get(container_spec, "env"))
-		json_object_object_add(container_spec, "env", json_object_new_array());
-	item = json_object_new_object();
-	render_set(item, "name", name);
-	render_set(item, "value", value);
-	json_object_array_add(kube_json_get(container_spec, "env"), item);
-}
-
 static void add_container(struct json_object *spec, const struct metallb *m,
 			  const struct render_deployment *d)
 {
-	struct json_object *list, *container_spec;
+	struct json_object *container_spec;
 
 	if (!has_variables(d) && !(m && *m->controller.resources))
 		return;
-	list = json_object_new_array();
-	container_spec = json_object_new_object();
-	render_set(container_spec, "name", d->container);
-	add_variable(container_spec, "METALLB_BGP_TYPE", d->backend);
-	add_variable(container_spec, "FRRK8S_EXTERNAL_NAMESPACE", d->frrk8s_namespace);
-	json_object_array_add(list, container_spec);
-	json_object_object_add(spec, "containers", list);
+	container_spec =
+		json_append(json_child(spec, "containers", "[]"), "{'name':%s}", d->container);
+	render_env_var(container_spec, "METALLB_BGP_TYPE", d->backend);
+	render_env_var(container_spec, "FRRK8S_EXTERNAL_NAMESPACE", d->frrk8s_namespace);
 }
 
 struct json_object *render_deployment(const struct metallb *m, const struct render_deployment *d,
@@ -133,16 +116,14 @@ struct json_object *render_deployment(const struct metallb *m, const struct rend
 
 	if (no_overrides && !*render_annotation(live, RENDER_CHECKSUM))
 		return NULL;
-	o = json_object_new_object();
-	render_set(o, "apiVersion", "apps/v1");
-	render_set(o, "kind", "Deployment");
-	render_set(render_at(o, "metadata"), "name", d->name);
-	render_set(render_at(o, "metadata"), "namespace", d->ns);
+	o = json_new("{'apiVersion':'apps/v1', 'kind':'Deployment',"
+		     " 'metadata':{'name':%s, 'namespace':%s}}",
+		     d->name, d->ns);
 	if (no_overrides)
 		return o;
 	_cleanup_free_ char *before = save_original_values(m, d, live);
 
-	render_set(render_at(o, "metadata.annotations"), RENDER_ORIGINAL_VALUES, before);
+	json_set(render_at(o, "metadata.annotations"), "{%s:%s}", RENDER_ORIGINAL_VALUES, before);
 	template = render_at(o, "spec.template");
 	add_container(render_at(template, "spec"), m, d);
 	if (m)
@@ -163,46 +144,48 @@ static size_t index_of(struct json_object *live, const char *container)
 }
 
 static void restore_field(const struct field *f, struct json_object *value,
-			  struct json_object *live, const char *container, struct buf *out)
+			  struct json_object *live, const char *container,
+			  struct json_object *patch)
 {
 	struct json_object *parent = parent_of(f, live, container);
 
 	if (!parent || (!value && !kube_json_get(parent, f->name)))
 		return;
-	buf_printf(out, ",{\"op\":\"%s\",\"path\":\"/spec/template/spec/",
-		   value ? "add" : "remove");
-	if (f->of_container)
-		buf_printf(out, "containers/%zu/", index_of(live, container));
-	buf_printf(out, "%s\"", f->name);
-	if (value) {
-		buf_add_str(out, ",\"value\":");
-		buf_add_str(out, render_text(value));
-	}
-	buf_add_char(out, '}');
+	_cleanup_free_ char *path = f->of_container
+					    ? xasprintf("/spec/template/spec/containers/%zu/%s",
+							index_of(live, container), f->name)
+					    : xasprintf("/spec/template/spec/%s", f->name);
+
+	if (value)
+		json_append(patch, "{'op':'add', 'path':%s, 'value':%p}", path,
+			    json_object_get(value));
+	else
+		json_append(patch, "{'op':'remove', 'path':%s}", path);
 }
 
 bool render_restore_patch(const struct metallb *m, const struct render_deployment *d,
 			  struct json_object *live, struct buf *out)
 {
 	struct json_object *before = original_values(live), *value;
-	const char *version = kube_meta_str(live, "resourceVersion");
+	struct json_object *patch =
+		json_new("[{'op':'test', 'path':'/metadata/resourceVersion', 'value':%s}]",
+			 kube_meta_str(live, "resourceVersion"));
 	size_t n = 0;
 
-	buf_json(out, "[{'op':'test','path':'/metadata/resourceVersion','value':%s}", version);
 	for (size_t i = 0; i < ARRAY_SIZE(fields); i++) {
 		if (is_overridden(m, &fields[i]) ||
 		    !json_object_object_get_ex(before, fields[i].name, &value))
 			continue;
-		restore_field(&fields[i], value, live, d->container, out);
+		restore_field(&fields[i], value, live, d->container, patch);
 		json_object_object_del(before, fields[i].name);
 		n++;
 	}
-	if (n > 0 && json_object_object_length(before) == 0) {
-		buf_json(out, ",{'op':'remove','path':'" ORIGINAL_VALUES_PATH "'}]");
-	} else if (n > 0) {
-		buf_json(out, ",{'op':'add','path':'" ORIGINAL_VALUES_PATH "','value':%s}]",
-			 render_text(before));
-	}
+	if (before && json_object_object_length(before) > 0)
+		json_append(patch, "{'op':'add', 'path':%s, 'value':%s}", ORIGINAL_VALUES_PATH,
+			    render_text(before));
+	else
+		json_append(patch, "{'op':'remove', 'path':%s}", ORIGINAL_VALUES_PATH);
+	json_write(out, "%p", patch);
 	json_object_put(before);
 	return n > 0;
 }
@@ -213,8 +196,8 @@ void render_image_patch(struct json_object *live, const char *container, const c
 	_cleanup_free_ char *path =
 		xasprintf("/spec/template/spec/containers/%zu/image", index_of(live, container));
 
-	buf_json(out,
-		 "[{'op':'test','path':'/metadata/resourceVersion','value':%s},"
-		 "{'op':'replace','path':%s,'value':%s}]",
-		 kube_meta_str(live, "resourceVersion"), path, image);
+	json_write(out,
+		   "[{'op':'test','path':'/metadata/resourceVersion','value':%s},"
+		   "{'op':'replace','path':%s,'value':%s}]",
+		   kube_meta_str(live, "resourceVersion"), path, image);
 }

@@ -1,9 +1,9 @@
 /*
  * Detects and reverts drift between rendered and live objects. No I/O.
  */
-#include <json-c/json.h>
 #include <string.h>
 
+#include "metallb/json.h"
 #include "metallb/xalloc.h"
 #include "operator/install/render_impl.h"
 #include "operator/webhook/json_superset.h"
@@ -50,10 +50,8 @@ void render_replace(const struct render_object *desired, struct json_object *liv
 		kube_json_get(kube_json_get(desired->json, "spec"), "template");
 	const char *version = kube_meta_str(live, "resourceVersion");
 
-	buf_json(out,
-		 "[{'op':'test','path':'/metadata/resourceVersion','value':%s},"
-		 "{'op':'replace','path':'/spec/template/spec','value':",
-		 version);
-	buf_add_str(out, render_text(kube_json_get(template, "spec")));
-	buf_add_str(out, "}]");
+	json_write(out,
+		   "[{'op':'test','path':'/metadata/resourceVersion','value':%s},"
+		   "{'op':'replace','path':'/spec/template/spec','value':%p}]",
+		   version, json_object_get(kube_json_get(template, "spec")));
 }

@@ -4,9 +4,9 @@
 #include "operator/install/rollout.h"
 
 #include <inttypes.h>
-#include <json-c/json.h>
 #include <string.h>
 
+#include "metallb/json.h"
 #include "metallb/xalloc.h"
 
 #define LISTED_NODES_MAX 3 /* maximum number of nodes listed in a message */
@@ -302,14 +302,14 @@ static const struct api_condition *old_condition(const struct metallb *m, const 
 
 /* Appends one condition and returns whether it differs from the existing one. */
 static bool add_condition(const struct metallb *m, struct api_condition *c, usec_t wall,
-			  struct buf *out)
+			  struct json_object *conditions)
 {
 	const struct api_condition *old = old_condition(m, c->type);
 	bool same = old && strcmp(old->status, c->status) == 0;
 
 	c->last_transition = same && old->last_transition ? old->last_transition : wall;
 	c->observed_generation = m->obj.meta.generation;
-	api_condition_format(c, out);
+	json_append(conditions, "%p", api_condition_json(c));
 	return !same || strcmp(old->reason, c->reason) != 0 ||
 	       strcmp(old->message, c->message) != 0 ||
 	       old->observed_generation != m->obj.meta.generation;
@@ -317,7 +317,7 @@ static bool add_condition(const struct metallb *m, struct api_condition *c, usec
 
 static bool add_extra_conditions(const struct metallb *m,
 				 const struct install_extra_conditions *extra_conditions,
-				 usec_t wall, const char *sep, struct buf *out)
+				 usec_t wall, struct json_object *conditions)
 {
 	bool differs = false;
 
@@ -329,8 +329,7 @@ static bool add_extra_conditions(const struct metallb *m,
 			.message = extra_conditions->items[i].message,
 		};
 
-		buf_add_str(out, i ? "," : sep);
-		differs |= add_condition(m, &c, wall, out);
+		differs |= add_condition(m, &c, wall, conditions);
 	}
 	return differs;
 }
@@ -347,23 +346,17 @@ bool install_extra_conditions_patch(const struct metallb *m,
 				    const struct install_extra_conditions *extra_conditions,
 				    usec_t wall, struct buf *out)
 {
-	const char *sep = "";
-	size_t n = 0;
+	struct json_object *conditions = json_new("[]");
 
-	buf_json(out, "{'metadata':{'resourceVersion':%s},'status':{'conditions':[",
-		 m->obj.meta.resource_version);
-	for (size_t i = 0; i < m->n_conditions; i++) {
-		if (is_extra_condition(m->conditions[i].type))
-			continue;
-		buf_add_str(out, sep);
-		api_condition_format(&m->conditions[i], out);
-		sep = ",";
-		n++;
-	}
-	bool differs = add_extra_conditions(m, extra_conditions, wall, sep, out);
+	for (size_t i = 0; i < m->n_conditions; i++)
+		if (!is_extra_condition(m->conditions[i].type))
+			json_append(conditions, "%p", api_condition_json(&m->conditions[i]));
+	bool differs = add_extra_conditions(m, extra_conditions, wall, conditions);
 
-	buf_add_str(out, "]}}");
-	return differs || m->n_conditions != n + extra_conditions->n;
+	differs |= m->n_conditions != json_object_array_length(conditions);
+	json_write(out, "{'metadata':{'resourceVersion':%s}, 'status':{'conditions':%p}}",
+		   m->obj.meta.resource_version, conditions);
+	return differs;
 }
 
 bool install_patch(const struct metallb *m, const struct install_status *v,
@@ -385,8 +378,8 @@ bool install_patch(const struct metallb *m, const struct install_status *v,
 		 "no failures detected"},
 	};
 	bool differs = m->n_conditions != ARRAY_SIZE(list) + extra_conditions->n;
+	struct json_object *conditions = json_new("[]");
 
-	buf_add_str(out, "{\"status\":{\"conditions\":[");
 	for (size_t i = 0; i < ARRAY_SIZE(list); i++) {
 		struct api_condition c = {
 			.type = list[i].type,
@@ -396,11 +389,9 @@ bool install_patch(const struct metallb *m, const struct install_status *v,
 						       : list[i].default_message,
 		};
 
-		if (i > 0)
-			buf_add_char(out, ',');
-		differs |= add_condition(m, &c, wall, out);
+		differs |= add_condition(m, &c, wall, conditions);
 	}
-	differs |= add_extra_conditions(m, extra_conditions, wall, ",", out);
-	buf_add_str(out, "]}}");
+	differs |= add_extra_conditions(m, extra_conditions, wall, conditions);
+	json_write(out, "{'status':{'conditions':%p}}", conditions);
 	return differs;
 }

@@ -4,6 +4,7 @@
  * change.
  */
 #include "metallb/buf.h"
+#include "metallb/json.h"
 #include "metallb/xalloc.h"
 #include "operator/ipam/request.h"
 #include "operator/services/balancers_impl.h"
@@ -44,8 +45,8 @@ static bool message_differs(const char *stored, const char *wanted)
 {
 	_cleanup_(buf_fini) struct buf a = {0}, b = {0};
 
-	buf_json(&a, "%s", stored);
-	buf_json(&b, "%s", wanted);
+	json_write(&a, "%s", stored);
+	json_write(&b, "%s", wanted);
 	return strcmp(buf_str(&a), buf_str(&b)) != 0;
 }
 
@@ -76,88 +77,73 @@ static bool condition_differs(const struct service *svc, const struct balancers_
 	       message_differs(current->message, desired->message);
 }
 
-/* Appends all conditions, including other controllers', because a merge patch replaces lists. */
-static void add_conditions(struct buf *out, const struct service *svc,
-			   const struct balancers_result *r, usec_t wall)
+/* Returns all conditions, including other controllers', because a merge patch replaces lists. */
+static json_object *conditions_json(const struct service *svc, const struct balancers_result *r,
+				    usec_t wall)
 {
 	const struct api_condition *current =
 		balancers_find_condition(svc, SERVICE_CONDITION_ALLOCATED);
 	const char *status = r->condition.status ? "True" : "False";
-	const char *sep = "";
 	bool history = history_differs(svc, r);
+	json_object *list = json_new("[]");
 
-	buf_add_str(out, "\"conditions\":[");
 	for (size_t i = 0; i < svc->n_conditions; i++) {
 		if (&svc->conditions[i] == current ||
 		    (history && strcmp(svc->conditions[i].type, BALANCERS_HISTORY) == 0))
 			continue;
-		buf_add_str(out, sep);
-		api_condition_format(&svc->conditions[i], out);
-		sep = ",";
+		json_append(list, "%p", api_condition_json(&svc->conditions[i]));
 	}
 	if (history && r->history[0]) {
-		buf_add_str(out, sep);
-		api_condition_format(
-			&(struct api_condition){
-				.type = BALANCERS_HISTORY,
-				.status = "True",
-				.reason = "ConfigurationChanged",
-				.message = r->history,
-				.last_transition = wall,
-			},
-			out);
-		sep = ",";
+		struct api_condition c = {
+			.type = BALANCERS_HISTORY,
+			.status = "True",
+			.reason = "ConfigurationChanged",
+			.message = r->history,
+			.last_transition = wall,
+		};
+
+		json_append(list, "%p", api_condition_json(&c));
 	}
 	if (r->condition.wanted) {
 		bool same =
 			current && strcmp(current->status, status) == 0 && current->last_transition;
 		usec_t changed = same ? current->last_transition : wall;
+		struct api_condition c = {
+			.type = SERVICE_CONDITION_ALLOCATED,
+			.status = status,
+			.reason = balancers_reason_text(r->condition.reason),
+			.message = r->condition.message,
+			.observed_generation = svc->obj.meta.generation,
+			.last_transition = r->condition.since ? r->condition.since : changed,
+		};
 
-		buf_add_str(out, sep);
-		api_condition_format(
-			&(struct api_condition){
-				.type = SERVICE_CONDITION_ALLOCATED,
-				.status = status,
-				.reason = balancers_reason_text(r->condition.reason),
-				.message = r->condition.message,
-				.observed_generation = svc->obj.meta.generation,
-				.last_transition =
-					r->condition.since ? r->condition.since : changed,
-			},
-			out);
+		json_append(list, "%p", api_condition_json(&c));
 	}
-	buf_add_char(out, ']');
+	return list;
 }
 
-/* Appends the entry for ip, preserving the hostname, ports and ipMode of an existing entry. */
-static void add_ingress_entry(struct buf *out, const struct service *svc, const struct ip *ip)
+/* Returns the entry for ip, preserving the hostname, ports and ipMode of an existing entry. */
+static json_object *ingress_entry_json(const struct service *svc, const struct ip *ip)
 {
 	char text[IP_STR_MAX];
 	struct ip old;
 
-	for (size_t i = 0; i < svc->ingress_json.n; i++) {
+	for (size_t i = 0; i < svc->ingress_json.n; i++)
 		if (svc->ingress_json.items[i][0] && ip_parse(svc->ingress.items[i], &old) &&
-		    ip_eq(&old, ip)) {
-			buf_add_str(out, svc->ingress_json.items[i]);
-			return;
-		}
-	}
-	buf_json(out, "{'ip':%s}", ip_format(ip, text));
+		    ip_eq(&old, ip))
+			return json_verbatim(svc->ingress_json.items[i]);
+	return json_new("{'ip':%s}", ip_format(ip, text));
 }
 
-static void add_ingress(struct buf *out, const struct service *svc,
-			const struct balancers_result *r)
+/* Returns status.loadBalancer. Without IPs, the ingress list is null, which removes it. */
+static json_object *load_balancer_json(const struct service *svc, const struct alloc_ips *ips)
 {
-	const struct alloc_ips *ips = &r->ips;
+	json_object *o = json_new("{'ingress':null}");
 
-	buf_add_str(out, "\"loadBalancer\":{\"ingress\":");
-	if (ips->n == 0)
-		buf_add_str(out, "null");
-	for (size_t i = 0; i < ips->n; i++) {
-		buf_add_char(out, i ? ',' : '[');
-		add_ingress_entry(out, svc, &ips->ip[i]);
-	}
-	buf_add_str(out, ips->n ? "]}" : "}");
+	for (size_t i = 0; i < ips->n; i++)
+		json_append(json_child(o, "ingress", "[]"), "%p",
+			    ingress_entry_json(svc, &ips->ip[i]));
+	return o;
 }
 
 bool balancers_patch(const struct service *svc, const struct balancers_result *r, bool conditions,
@@ -174,18 +160,13 @@ bool balancers_patch(const struct service *svc, const struct balancers_result *r
 		return false;
 	if (!out)
 		return true;
-	buf_json(out, "{'metadata':{'resourceVersion':%s", svc->obj.meta.resource_version);
+	json_object *metadata = json_new("{'resourceVersion':%s}", svc->obj.meta.resource_version);
+
 	if (annotations)
-		buf_json(out,
-			 ",'annotations':{'" ANNOTATION_FROM_POOL "':%s,'" ANNOTATION_LAST_IPS
-			 "':%s}",
-			 r->pool, r->last_ips);
-	buf_add_str(out, "},\"status\":{");
-	if (ingress)
-		add_ingress(out, svc, r);
-	buf_add_str(out, ingress && condition ? "," : "");
-	if (condition)
-		add_conditions(out, svc, r, wall);
-	buf_add_str(out, "}}");
+		json_set(metadata, "{'annotations':{%s:%s, %s:%s}}", ANNOTATION_FROM_POOL, r->pool,
+			 ANNOTATION_LAST_IPS, r->last_ips);
+	json_write(out, "{'metadata':%p, 'status':{'loadBalancer'?:%p, 'conditions'?:%p}}",
+		   metadata, ingress ? load_balancer_json(svc, &r->ips) : NULL,
+		   condition ? conditions_json(svc, r, wall) : NULL);
 	return true;
 }

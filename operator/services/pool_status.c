@@ -1,7 +1,8 @@
 #include "operator/services/pool_status.h"
 
-#include <inttypes.h>
 #include <string.h>
+
+#include "metallb/json.h"
 
 /* Delay that batches changes before pool status is checked, and again before it is written. */
 #define DEBOUNCE_DELAY (50 * USEC_PER_MSEC)
@@ -61,11 +62,11 @@ static void next_request(void *user, const char *key, usec_t now, struct write_r
 			continue;
 		step->verb = WRITER_MERGE_PATCH;
 		step->ref = (struct kube_ref){&kube_ipaddresspools, p->spec->ns, key, "status"};
-		buf_json(&step->body,
-			 "{'status':{'assignedIPv4':%" PRId64 ",'assignedIPv6':%" PRId64
-			 ",'availableIPv4':%" PRId64 ",'availableIPv6':%" PRId64 "}}",
-			 c.in_use[FAM_V4], c.in_use[FAM_V6], c.available[FAM_V4],
-			 c.available[FAM_V6]);
+		json_write(&step->body,
+			   "{'status':{'assignedIPv4':%jd, 'assignedIPv6':%jd,"
+			   " 'availableIPv4':%jd, 'availableIPv6':%jd}}",
+			   c.in_use[FAM_V4], c.in_use[FAM_V6], c.available[FAM_V4],
+			   c.available[FAM_V6]);
 		return;
 	}
 }

@@ -7,10 +7,10 @@
  */
 #include "speaker/frrk8s/configuration.h"
 
-#include <json-c/json.h>
 #include <string.h>
 
 #include "metallb/duration.h"
+#include "metallb/json.h"
 #include "metallb/keys.h"
 #include "metallb/name.h"
 #include "metallb/xalloc.h"
@@ -49,48 +49,35 @@ static void texts_sort_unique(struct texts *t)
 	t->n = n;
 }
 
-/* ---- JSON helpers: unset values are omitted ---- */
+/* ---- optional values: NULL if unset, so that the member is omitted ---- */
 
-static void add_text(json_object *o, const char *name, const char *value)
+static json_object *optional_asn(uint32_t asn)
 {
-	if (value && *value)
-		json_object_object_add(o, name, json_object_new_string(value));
+	return asn ? json_new("%u", asn) : NULL;
 }
 
-static void add_number(json_object *o, const char *name, int64_t value)
+static json_object *optional_flag(bool on)
 {
-	json_object_object_add(o, name, json_object_new_int64(value));
+	return on ? json_boolean(true) : NULL;
 }
 
-static void add_flag(json_object *o, const char *name, bool on)
-{
-	if (on)
-		json_object_object_add(o, name, json_object_new_boolean(true));
-}
-
-static void add_ip(json_object *o, const char *name, const struct ip *ip)
+static json_object *optional_ip(const struct ip *ip)
 {
 	char text[IP_STR_MAX];
 
-	if (ip->family != IP_NONE)
-		add_text(o, name, ip_format(ip, text));
+	return ip->family == IP_NONE ? NULL : json_new("%s", ip_format(ip, text));
 }
 
-static void add_duration(json_object *o, const char *name, int64_t ns)
+static json_object *optional_duration(int64_t ns)
 {
 	char text[40];
 
-	if (ns != DURATION_UNSET)
-		add_text(o, name, duration_format(ns, text));
+	return ns == DURATION_UNSET ? NULL : json_new("%s", duration_format(ns, text));
 }
 
-static json_object *texts_json(const struct texts *t)
+static json_object *optional_texts(const struct texts *t)
 {
-	json_object *out = json_object_new_array();
-
-	for (size_t i = 0; i < t->n; i++)
-		json_object_array_add(out, json_object_new_string(t->items[i]));
-	return out;
+	return t->n ? json_strings(&(struct strs){.items = t->items, .n = t->n}) : NULL;
 }
 
 /* ---- advertisements ---- */
@@ -108,18 +95,17 @@ static bool has_community(const struct announce_path *p, const char *community)
 static json_object *prefixes_with(const struct path *paths, size_t n, uint32_t pref,
 				  const char *community)
 {
-	json_object *out = json_object_new_array();
+	json_object *out = json_new("[]");
 
 	for (size_t i = 0; i < n; i++)
 		if (community ? has_community(paths[i].path, community)
 			      : paths[i].path->attrs.local_pref == pref)
-			json_object_array_add(out, json_object_new_string(paths[i].text));
+			json_append(out, "%s", paths[i].text);
 	return out;
 }
 
-static json_object *with_communities(const struct path *paths, size_t n, struct arena *a)
+static void add_communities(json_object *out, const struct path *paths, size_t n, struct arena *a)
 {
-	json_object *out = json_object_new_array();
 	struct texts all = {0};
 	char text[COMMUNITY_STR_MAX];
 
@@ -130,20 +116,15 @@ static json_object *with_communities(const struct path *paths, size_t n, struct 
 					  a, community_format(&paths[i].path->attrs.communities[j],
 							      text)));
 	texts_sort_unique(&all);
-	for (size_t i = 0; i < all.n; i++) {
-		json_object *entry = json_object_new_object();
-
-		json_object_object_add(entry, "prefixes", prefixes_with(paths, n, 0, all.items[i]));
-		add_text(entry, "community", all.items[i]);
-		json_object_array_add(out, entry);
-	}
+	for (size_t i = 0; i < all.n; i++)
+		json_append(json_child(out, "withCommunity", "[]"),
+			    "{'prefixes':%p, 'community':%s}",
+			    prefixes_with(paths, n, 0, all.items[i]), all.items[i]);
 	free(all.items);
-	return out;
 }
 
-static json_object *with_local_prefs(const struct path *paths, size_t n)
+static void add_local_prefs(json_object *out, const struct path *paths, size_t n)
 {
-	json_object *out = json_object_new_array();
 	uint32_t last = 0;
 
 	/* Emit one entry per distinct local preference, in ascending order. */
@@ -157,29 +138,19 @@ static json_object *with_local_prefs(const struct path *paths, size_t n)
 				next = pref;
 		}
 		if (next == 0)
-			return out;
-		json_object *entry = json_object_new_object();
-
-		json_object_object_add(entry, "prefixes", prefixes_with(paths, n, next, NULL));
-		add_number(entry, "localPref", next);
-		json_object_array_add(out, entry);
+			return;
+		json_append(json_child(out, "withLocalPref", "[]"),
+			    "{'prefixes':%p, 'localPref':%u}", prefixes_with(paths, n, next, NULL),
+			    next);
 		last = next;
 	}
-}
-
-static void add_unless_empty(json_object *o, const char *name, json_object *list)
-{
-	if (json_object_array_length(list) > 0)
-		json_object_object_add(o, name, list);
-	else
-		json_object_put(list);
 }
 
 /* Builds a neighbor's toAdvertise field and adds its prefixes to `all`. */
 static json_object *advertise_json(const struct frr_input *in, const struct config_peer *peer,
 				   struct arena *a, struct texts *all)
 {
-	json_object *out = json_object_new_object(), *allowed = json_object_new_object();
+	json_object *out;
 	size_t n_found, n = 0;
 	const struct announce_path *found =
 		announce_paths_build(in->routes, in->n_routes, peer->name, a, &n_found);
@@ -198,11 +169,10 @@ static json_object *advertise_json(const struct frr_input *in, const struct conf
 	if (n > 1)
 		qsort(paths, n, sizeof(*paths), strs_item_cmp); /* `text` is the first member. */
 	texts_sort_unique(&own);
-	add_unless_empty(allowed, "prefixes", texts_json(&own));
+	out = json_new("{'allowed':{'prefixes'?:%p}}", optional_texts(&own));
 	free(own.items);
-	json_object_object_add(out, "allowed", allowed);
-	add_unless_empty(out, "withLocalPref", with_local_prefs(paths, n));
-	add_unless_empty(out, "withCommunity", with_communities(paths, n, a));
+	add_local_prefs(out, paths, n);
+	add_communities(out, paths, n, a);
 	return out;
 }
 
@@ -210,44 +180,33 @@ static json_object *advertise_json(const struct frr_input *in, const struct conf
 
 static void add_password(json_object *o, const struct config_peer *p, bool pass_secrets)
 {
-	json_object *secret = json_object_new_object();
-	bool refer = pass_secrets && p->secret_name[0];
-
-	if (!refer)
-		add_text(o, "password", p->password);
-	if (refer) {
-		add_text(secret, "name", p->secret_name);
-		add_text(secret, "namespace", p->secret_namespace);
-	}
-	json_object_object_add(o, "passwordSecret", secret);
+	if (pass_secrets && p->secret_name[0])
+		json_set(o, "{'passwordSecret':{'name':%s, 'namespace'?:%s}}", p->secret_name,
+			 p->secret_namespace);
+	else
+		json_set(o, "{'password'?:%s, 'passwordSecret':{}}", p->password);
 }
 
 static json_object *neighbor_json(const struct frr_input *in, const struct config_peer *p,
 				  struct arena *a, struct texts *all)
 {
-	json_object *o = json_object_new_object(), *receive = json_object_new_object();
+	json_object *o =
+		json_new("{'asn'?:%p, 'dynamicASN'?:%s, 'localASN'?:%p}", optional_asn(p->peer_asn),
+			 p->dynamic_asn, optional_asn(p->local_asn));
 
-	if (p->peer_asn)
-		add_number(o, "asn", p->peer_asn);
-	add_text(o, "dynamicASN", p->dynamic_asn);
-	if (p->local_asn)
-		add_number(o, "localASN", p->local_asn);
-	add_ip(o, "sourceaddress", &p->source_address);
-	add_ip(o, "address", &p->address);
-	add_text(o, "interface", p->interface);
-	add_number(o, "port", p->port);
+	json_set(o, "{'sourceaddress'?:%p, 'address'?:%p, 'interface'?:%s, 'port':%d}",
+		 optional_ip(&p->source_address), optional_ip(&p->address), p->interface, p->port);
 	add_password(o, p, in->pass_secrets);
-	add_duration(o, "holdTime", p->hold_ns);
-	add_duration(o, "keepaliveTime", p->keepalive_ns);
-	add_duration(o, "connectTime", p->connect_ns);
-	add_flag(o, "ebgpMultiHop", p->ebgp_multihop);
-	add_text(o, "bfdProfile", p->bfd_profile);
-	add_flag(o, "enableGracefulRestart", p->graceful_restart);
-	json_object_object_add(o, "toAdvertise", advertise_json(in, p, a, all));
-	json_object_object_add(receive, "allowed", json_object_new_object());
-	json_object_object_add(o, "toReceive", receive);
-	add_flag(o, "disableMP", p->disable_mp);
-	add_flag(o, "dualStackAddressFamily", p->dual_stack);
+	json_set(o, "{'holdTime'?:%p, 'keepaliveTime'?:%p, 'connectTime'?:%p}",
+		 optional_duration(p->hold_ns), optional_duration(p->keepalive_ns),
+		 optional_duration(p->connect_ns));
+	json_set(o, "{'ebgpMultiHop'?:%p, 'bfdProfile'?:%s, 'enableGracefulRestart'?:%p}",
+		 optional_flag(p->ebgp_multihop), p->bfd_profile,
+		 optional_flag(p->graceful_restart));
+	json_set(o, "{'toAdvertise':%p, 'toReceive':{'allowed':{}}}",
+		 advertise_json(in, p, a, all));
+	json_set(o, "{'disableMP'?:%p, 'dualStackAddressFamily'?:%p}", optional_flag(p->disable_mp),
+		 optional_flag(p->dual_stack));
 	return o;
 }
 
@@ -286,18 +245,15 @@ static int neighbor_cmp(const void *pa, const void *pb)
 static json_object *router_json(const struct frr_input *in, const struct neighbor *list, size_t max,
 				struct arena *a, size_t *n)
 {
-	json_object *o = json_object_new_object(), *neighbors = json_object_new_array();
+	json_object *o, *neighbors = json_new("[]");
 	const struct config_peer *p = list[0].peer;
 	struct texts all = {0};
 
-	add_number(o, "asn", p->my_asn);
-	add_ip(o, "id", &p->router_id);
-	add_text(o, "vrf", p->vrf);
 	for (*n = 0; *n < max && strcmp(list[*n].router_key, list[0].router_key) == 0; (*n)++)
-		json_object_array_add(neighbors, neighbor_json(in, list[*n].peer, a, &all));
-	json_object_object_add(o, "neighbors", neighbors);
+		json_append(neighbors, "%p", neighbor_json(in, list[*n].peer, a, &all));
 	texts_sort_unique(&all);
-	add_unless_empty(o, "prefixes", texts_json(&all));
+	o = json_new("{'asn':%u, 'id'?:%p, 'vrf'?:%s, 'neighbors':%p, 'prefixes'?:%p}", p->my_asn,
+		     optional_ip(&p->router_id), p->vrf, neighbors, optional_texts(&all));
 	free(all.items);
 	return o;
 }
@@ -305,13 +261,13 @@ static json_object *router_json(const struct frr_input *in, const struct neighbo
 static json_object *routers_json(const struct frr_input *in, struct arena *a)
 {
 	struct neighbor *list = arena_calloc(a, in->n_peers, sizeof(*list));
-	json_object *out = json_object_new_array();
+	json_object *out = json_new("[]");
 
 	for (size_t i = 0; i < in->n_peers; i++)
 		list[i] = neighbor_of(in->peers[i], a);
 	qsort(list, in->n_peers, sizeof(*list), neighbor_cmp);
 	for (size_t i = 0, n; i < in->n_peers; i += n)
-		json_object_array_add(out, router_json(in, &list[i], in->n_peers - i, a, &n));
+		json_append(out, "%p", router_json(in, &list[i], in->n_peers - i, a, &n));
 	return out;
 }
 
@@ -329,14 +285,13 @@ static json_object *bfd_json(const struct config_bfd *b)
 		{"echoInterval", b->echo_interval},
 		{"minimumTtl", b->minimum_ttl},
 	};
-	json_object *o = json_object_new_object();
+	json_object *o = json_new("{'name':%s}", b->name);
 
-	add_text(o, "name", b->name);
 	for (size_t i = 0; i < ARRAY_SIZE(numbers); i++)
 		if (numbers[i].value != BFD_UNSET)
-			add_number(o, numbers[i].name, numbers[i].value);
-	json_object_object_add(o, "echoMode", json_object_new_boolean(b->echo_mode));
-	json_object_object_add(o, "passiveMode", json_object_new_boolean(b->passive_mode));
+			json_set(o, "{%s:%jd}", numbers[i].name, numbers[i].value);
+	json_set(o, "{'echoMode':%p, 'passiveMode':%p}", json_boolean(b->echo_mode),
+		 json_boolean(b->passive_mode));
 	return o;
 }
 
@@ -356,25 +311,16 @@ static const char *hostname_of(const struct frr_input *in)
 json_object *frr_configuration_spec(const struct frr_input *in)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
-	json_object *spec, *bgp, *bfds, *selector, *labels;
+	json_object *bgp;
 
 	if (in->n_peers == 0)
 		return NULL;
-	spec = json_object_new_object();
-	bgp = json_object_new_object();
-	bfds = json_object_new_array();
-	selector = json_object_new_object();
-	labels = json_object_new_object();
-	json_object_object_add(bgp, "routers", routers_json(in, a));
+	bgp = json_new("{'routers':%p}", routers_json(in, a));
 	for (size_t i = 0; i < in->cfg->n_bfds; i++)
-		json_object_array_add(bfds, bfd_json(&in->cfg->bfds[i]));
-	add_unless_empty(bgp, "bfdProfiles", bfds);
-	json_object_object_add(spec, "bgp", bgp);
-	json_object_object_add(spec, "raw", json_object_new_object());
-	add_text(labels, LABEL_HOSTNAME, hostname_of(in));
-	json_object_object_add(selector, "matchLabels", labels);
-	json_object_object_add(spec, "nodeSelector", selector);
-	return spec;
+		json_append(json_child(bgp, "bfdProfiles", "[]"), "%p",
+			    bfd_json(&in->cfg->bfds[i]));
+	return json_new("{'bgp':%p, 'raw':{}, 'nodeSelector':{'matchLabels':{%s:%s}}}", bgp,
+			LABEL_HOSTNAME, hostname_of(in));
 }
 
 char *frr_configuration_name(const char *node)

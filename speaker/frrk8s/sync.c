@@ -1,8 +1,8 @@
 #include "speaker/frrk8s/sync.h"
 
-#include <json-c/json.h>
 #include <string.h>
 
+#include "metallb/json.h"
 #include "metallb/xalloc.h"
 
 static void ref_replace(struct json_object **slot, struct json_object *o)
@@ -66,40 +66,26 @@ enum frr_step frr_sync_next(const struct frr_sync *s)
 	return FRR_UPDATE;
 }
 
-static void add_text(struct json_object *o, const char *name, const char *value)
-{
-	json_object_object_add(o, name, json_object_new_string(value));
-}
-
 /* Builds the metadata, preserving existing labels, annotations and finalizers on update. */
 static struct json_object *metadata_of(const struct frr_sync *s, enum frr_step step)
 {
 	struct json_object *old = step == FRR_UPDATE ? member(s->observed, "metadata") : NULL;
-	struct json_object *meta = NULL, *annotations;
+	struct json_object *meta = NULL;
 
 	if (!json_object_is_type(old, json_type_object) ||
 	    json_object_deep_copy(old, &meta, NULL) != 0)
-		meta = json_object_new_object();
-	add_text(meta, "name", s->name);
-	add_text(meta, "namespace", s->ns);
-	annotations = member(meta, "annotations");
-	if (!json_object_is_type(annotations, json_type_object)) {
-		annotations = json_object_new_object();
-		json_object_object_add(meta, "annotations", annotations);
-	}
-	add_text(annotations, FRR_WRITER_ANNOTATION, FRR_WRITER);
+		meta = json_new("{}");
+	json_set(meta, "{'name':%s, 'namespace':%s}", s->name, s->ns);
+	json_set(json_child(meta, "annotations", "{}"), "{%s:%s}", FRR_WRITER_ANNOTATION,
+		 FRR_WRITER);
 	return meta;
 }
 
 struct json_object *frr_sync_body(const struct frr_sync *s, enum frr_step step)
 {
-	struct json_object *o = json_object_new_object();
-
-	add_text(o, "apiVersion", "frrk8s.metallb.io/v1beta1");
-	add_text(o, "kind", "FRRConfiguration");
-	json_object_object_add(o, "metadata", metadata_of(s, step));
-	json_object_object_add(o, "spec", json_object_get(s->desired));
-	return o;
+	return json_new("{'apiVersion':'frrk8s.metallb.io/v1beta1', 'kind':'FRRConfiguration',"
+			" 'metadata':%p, 'spec':%p}",
+			metadata_of(s, step), json_object_get(s->desired));
 }
 
 void frr_sync_done(struct frr_sync *s, struct json_object *sent, struct json_object *response)

@@ -425,19 +425,6 @@ static void test_json_string(void **state)
 	}
 }
 
-static void test_json_template(void **state)
-{
-	const char *volatile none = NULL;
-	struct buf b = {0};
-
-	(void)state;
-	buf_json(&b, "{'a':%s,'b':[%s,%d,%u],", "it's \"x\"", none, -1, 4000000000u);
-	buf_json(&b, "'c':%lld,'d':%zu,'e':%ld}", (long long)INT64_MIN, (size_t)7, -8l);
-	assert_string_equal(buf_str(&b), "{\"a\":\"it's \\\"x\\\"\",\"b\":[null,-1,4000000000],"
-					 "\"c\":-9223372036854775808,\"d\":7,\"e\":-8}");
-	buf_fini(&b);
-}
-
 static void test_err(void **state)
 {
 	struct err err = {0};
@@ -553,15 +540,14 @@ static void test_base64(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_base64),        cmocka_unit_test(test_wire),
-		cmocka_unit_test(test_ip_text),       cmocka_unit_test(test_prefix),
-		cmocka_unit_test(test_summarize),     cmocka_unit_test(test_duration),
-		cmocka_unit_test(test_table),         cmocka_unit_test(test_table_records),
-		cmocka_unit_test(test_table_hash),    cmocka_unit_test(test_multimap),
-		cmocka_unit_test(test_arena),         cmocka_unit_test(test_json_string),
-		cmocka_unit_test(test_json_template), cmocka_unit_test(test_err),
-		cmocka_unit_test(test_rfc3339),       cmocka_unit_test(test_log_limit),
-		cmocka_unit_test(test_metrics),
+		cmocka_unit_test(test_base64),     cmocka_unit_test(test_wire),
+		cmocka_unit_test(test_ip_text),    cmocka_unit_test(test_prefix),
+		cmocka_unit_test(test_summarize),  cmocka_unit_test(test_duration),
+		cmocka_unit_test(test_table),      cmocka_unit_test(test_table_records),
+		cmocka_unit_test(test_table_hash), cmocka_unit_test(test_multimap),
+		cmocka_unit_test(test_arena),      cmocka_unit_test(test_json_string),
+		cmocka_unit_test(test_err),        cmocka_unit_test(test_rfc3339),
+		cmocka_unit_test(test_log_limit),  cmocka_unit_test(test_metrics),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

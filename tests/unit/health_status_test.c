@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "metallb/json.h"
 #include "metallb/kube.h"
 #include "metallb/xalloc.h"
 #include "speaker/status/health_status.h"
@@ -18,17 +19,19 @@
 static bool update(struct health_status *s, int second, const char *peer_state, size_t n_reachable,
 		   size_t n_nodes)
 {
-	_cleanup_(buf_fini) struct buf text = {0};
+	json_object *reachable = json_new("[]"), *report;
 
-	buf_json(&text,
-		 "{'state':'Up','peers':[{'node':'n2','state':%s}],'probes':[{'node':'n2','"
-		 "reachable':[",
-		 peer_state);
-	for (size_t i = 0; i < n_reachable; i++)
-		buf_printf(&text, "%s\"2001:db8::%zx\"", i ? "," : "", i);
-	buf_json(&text, "]},{'node':'n3','unreachable':['192.0.2.1']}]}");
-	return health_status_update(s, json_tokener_parse(buf_str(&text)), n_nodes,
-				    second * USEC_PER_SEC, second * USEC_PER_SEC);
+	for (size_t i = 0; i < n_reachable; i++) {
+		_cleanup_free_ char *ip = xasprintf("2001:db8::%zx", i);
+
+		json_append(reachable, "%s", ip);
+	}
+	report = json_new(
+		"{'state':'Up', 'peers':[{'node':'n2', 'state':%s}], 'probes':["
+		"{'node':'n2', 'reachable':%p}, {'node':'n3', 'unreachable':['192.0.2.1']}]}",
+		peer_state, reachable);
+	return health_status_update(s, report, n_nodes, second * USEC_PER_SEC,
+				    second * USEC_PER_SEC);
 }
 
 static void test_only_transitions_are_written(void **state)

@@ -3,7 +3,6 @@
  */
 #include "lib/kube/write/elect.h"
 
-#include <json-c/json.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdint.h>
@@ -15,6 +14,7 @@
 
 #include "lib/kube/client/parse.h"
 #include "lib/kube/client/status.h"
+#include "metallb/json.h"
 #include "metallb/kube.h"
 #include "metallb/xalloc.h"
 #include "tests/unit/lease_server.h"
@@ -485,10 +485,10 @@ static bool takes_over(const char *holder, int duration_s, usec_t age)
 {
 	_cleanup_(buf_fini) struct buf text = {0};
 
-	buf_json(&text,
-		 "{'metadata':{'resourceVersion':'1'},"
-		 "'spec':{'holderIdentity':%s,'leaseDurationSeconds':%d}}",
-		 holder, duration_s);
+	json_write(&text,
+		   "{'metadata':{'resourceVersion':'1'},"
+		   "'spec':{'holderIdentity':%s,'leaseDurationSeconds':%d}}",
+		   holder, duration_s);
 	struct server s = {kube_json_parse(text.data, text.len), 1};
 	struct kube_elect *e = candidate("one");
 

@@ -1,7 +1,6 @@
 /*
  * Access control for /metrics: bearer tokens, the API server's reviews, and the cache of results.
  */
-#include <json-c/json.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -9,6 +8,7 @@
 #include <cmocka.h>
 
 #include "lib/serve/metrics_auth.h"
+#include "metallb/json.h"
 #include "metallb/xalloc.h"
 
 #define AUTHENTICATED "{'status':{'authenticated':true,'user':{'username':'u'}}}"
@@ -158,13 +158,14 @@ static void test_review_bodies(void **state)
 		       "{'status':{'authenticated':true,'user':{'username':'u','uid':'1',"
 		       "'groups':['g','h'],'extra':{'k':['v']},'other':1}}}",
 		       ALLOWED, 0, &sent);
-	buf_json(
-		&want,
-		"{'apiVersion':'authentication.k8s.io/v1','kind':'TokenReview','spec':{'token':%s}}"
-		"{'apiVersion':'authorization.k8s.io/v1','kind':'SubjectAccessReview','spec':{"
-		"'user':'u','groups':['g','h'],'uid':'1','extra':{'k':['v']},"
-		"'nonResourceAttributes':{'path':'/metrics','verb':'get'}}}",
-		"a\"b");
+	json_write(&want,
+		   "{'apiVersion':'authentication.k8s.io/"
+		   "v1','kind':'TokenReview','spec':{'token':%s}}",
+		   "a\"b");
+	json_write(&want,
+		   "{'apiVersion':'authorization.k8s.io/v1','kind':'SubjectAccessReview','spec':{"
+		   "'user':'u','groups':['g','h'],'uid':'1','extra':{'k':['v']},"
+		   "'nonResourceAttributes':{'path':'/metrics','verb':'get'}}}");
 	assert_string_equal(buf_str(&sent), buf_str(&want));
 }
 

@@ -636,10 +636,11 @@ static void test_gossip_keys(void **state)
 		json_object *secret = json_tokener_parse(saved_json);
 		struct gossip_keys present = gossip_keys_current(gossip);
 		struct gossip_keys saved = gossip_keys_ring(secret);
+		json_object *data = gossip_keys_patch(&saved, &present, cases[i].prune);
 		struct buf out = {0};
 
-		assert_int_equal(gossip_keys_patch(&saved, &present, cases[i].prune, &out),
-				 *cases[i].want != '\0');
+		assert_int_equal(data != NULL, *cases[i].want != '\0');
+		json_write(&out, "%p", data);
 		if (*cases[i].want) {
 			json_object *got = json_tokener_parse(buf_str(&out));
 			json_object *want = json_tokener_parse(cases[i].want);

@@ -7,6 +7,7 @@
 #include <linux/if.h>
 #include <linux/if_arp.h>
 
+#include "metallb/json.h"
 #include "metallb/xalloc.h"
 #include "speaker/static/status.h"
 #include "speaker/static/supervisor.h"
@@ -430,12 +431,14 @@ static void test_status_and_metrics(void **state)
 	b->keys = NULL;
 	run(5 * SEC);
 	static_status_format(b->s.plan, &b->s.problems, &got);
-	buf_json(&want,
-		 "{'node':'b','vips':[{'ip':'10.0.0.100','state':'Owner','owner':'b'}],'members':["
-		 "{'name':'b','address':'10.0.0.1','state':'Up','apiServer':'Ready'},"
-		 "{'name':'a','address':'10.0.0.0','state':'Down','apiServer':'Unknown'}],"
-		 "'bgpPeers':[],'problems':[{'type':'InvalidConfig','message':"
-		 "'keyFile /b.key: missing (keeping the last valid configuration)'}]}\n");
+	json_write(
+		&want,
+		"{'node':'b','vips':[{'ip':'10.0.0.100','state':'Owner','owner':'b'}],'members':["
+		"{'name':'b','address':'10.0.0.1','state':'Up','apiServer':'Ready'},"
+		"{'name':'a','address':'10.0.0.0','state':'Down','apiServer':'Unknown'}],"
+		"'bgpPeers':[],'problems':[{'type':'InvalidConfig','message':"
+		"'keyFile /b.key: missing (keeping the last valid configuration)'}]}");
+	buf_add_char(&want, '\n');
 	assert_string_equal(got.data, want.data);
 	buf_clear(&got);
 	static_samples(b->s.plan, &b->s.problems, sample_add, &got);

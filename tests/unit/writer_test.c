@@ -12,8 +12,8 @@
 #include <string.h>
 
 #include <cmocka.h>
-#include <json-c/json.h>
 
+#include "metallb/json.h"
 #include "metallb/kube_queue.h"
 
 #define SEC USEC_PER_SEC
@@ -43,7 +43,7 @@ static void next(void *user, const char *key, usec_t now, struct write_request *
 		w->sent = w->verb;
 	step->log_message = "it differs";
 	step->ref = (struct kube_ref){&kube_configmaps, "ns", key, NULL};
-	buf_json(&step->body, "{'data':{'key':%s}}", key);
+	json_write(&step->body, "{'data':{'key':%s}}", key);
 }
 
 static void done(void *user, const char *key, enum write_verb verb,

@@ -41,28 +41,24 @@ struct gossip_keys gossip_keys_ring(struct json_object *secret)
 	return keys;
 }
 
-bool gossip_keys_patch(const struct gossip_keys *ring, const struct gossip_keys *current,
-		       bool prune, struct buf *out)
+struct json_object *gossip_keys_patch(const struct gossip_keys *ring,
+				      const struct gossip_keys *current, bool prune)
 {
 	struct gossip_keys next = *current;
+	struct json_object *data;
+	char name[32];
 
 	if (current->n == 0)
-		return false;
+		return NULL;
 	for (size_t i = 0; i < ring->n && !prune; i++)
 		if (strcmp(ring->items[i], current->items[0]) != 0)
 			add(&next, ring->items[i]);
 	if (next.n == ring->n && memcmp(next.items, ring->items, sizeof(next.items)) == 0)
-		return false;
-	buf_add_str(out, "{");
-	for (size_t i = 0; i < GOSSIP_KEYS_MAX; i++) {
-		if (i >= next.n && i >= ring->n)
-			break;
-		buf_printf(out, "%s\"key%zu\":", i ? "," : "", i + 1);
-		if (i < next.n)
-			buf_add_json_str(out, next.items[i], strlen(next.items[i]));
-		else
-			buf_add_str(out, "null");
+		return NULL;
+	data = json_new("{}");
+	for (size_t i = 0; i < next.n || i < ring->n; i++) {
+		snprintf(name, sizeof(name), "key%zu", i + 1);
+		json_set(data, "{%s:%p}", name, i < next.n ? json_secret(next.items[i]) : NULL);
 	}
-	buf_add_str(out, "}");
-	return true;
+	return data;
 }

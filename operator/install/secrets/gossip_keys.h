@@ -8,7 +8,7 @@
 
 #include <stdbool.h>
 
-#include "metallb/buf.h"
+#include "metallb/json.h"
 
 #define GOSSIP_KEYS_SUFFIX "-keys" /* appended to the gossip Secret's name */
 #define GOSSIP_KEYS_MAX    7
@@ -26,10 +26,11 @@ struct gossip_keys gossip_keys_current(struct json_object *secret);
 /* Returns key1, key2, ... of the key ring Secret. */
 struct gossip_keys gossip_keys_ring(struct json_object *secret);
 /*
- * Appends the `data` object of a patch that puts the current key first in the key ring. `prune`
- * drops all previous keys. Returns false if the key ring is up to date or there is no current key.
+ * Returns the `data` object of a patch that puts the current key first in the key ring. `prune`
+ * drops all previous keys. Returns NULL if the key ring is up to date or there is no current key.
+ * The caller releases the result.
  */
-bool gossip_keys_patch(const struct gossip_keys *ring, const struct gossip_keys *current,
-		       bool prune, struct buf *out);
+struct json_object *gossip_keys_patch(const struct gossip_keys *ring,
+				      const struct gossip_keys *current, bool prune);
 
 #endif

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "metallb/base64.h"
+#include "metallb/json.h"
 #include "metallb/keys.h"
 #include "metallb/kube_informer.h"
 #include "metallb/log.h"
@@ -53,24 +54,23 @@ static const struct cached_secret *find(const struct gossip_secret *m, const cha
 
 static void create(struct gossip_secret *m, struct write_request *step)
 {
-	_cleanup_(buf_fini) struct buf text = {0}, data = {0};
+	_cleanup_(buf_fini) struct buf text = {0};
+	struct json_object *owners = NULL;
 	uint8_t key[KEY_BYTES];
 
 	random_system.fill(random_system.user, key, sizeof(key));
 	base64_encode(&text, key, sizeof(key));
-	base64_encode(&data, text.data, KEY_TEXT);
 	step->verb = WRITER_CREATE_NAMED;
-	buf_json(&step->body, "{'apiVersion':'v1','kind':'Secret','metadata':{'name':%s",
-		 m->spec.name);
 	if (m->owner && *m->owner)
-		buf_json(&step->body,
-			 ",'ownerReferences':[{'apiVersion':'apps/v1','kind':'Deployment',"
-			 "'name':%s,'uid':%s}]",
-			 m->spec.deployment, m->owner);
-	buf_json(&step->body, "},'data':{'secretkey':%s}}", buf_str(&data));
+		owners = json_new(
+			"[{'apiVersion':'apps/v1', 'kind':'Deployment', 'name':%s, 'uid':%s}]",
+			m->spec.deployment, m->owner);
+	json_write(&step->body,
+		   "{'apiVersion':'v1', 'kind':'Secret',"
+		   " 'metadata':{'name':%s, 'ownerReferences'?:%p}, 'data':{'secretkey':%p}}",
+		   m->spec.name, owners, json_base64(text.data, KEY_TEXT));
 	explicit_bzero(key, sizeof(key));
 	explicit_bzero(text.data, text.len);
-	explicit_bzero(data.data, data.len);
 }
 
 static void next_gossip(struct gossip_secret *m, usec_t now, struct write_request *step)
@@ -96,23 +96,22 @@ static void next_keys(struct gossip_secret *m, usec_t now, struct write_request 
 {
 	static const struct gossip_keys none;
 	const struct cached_secret *current = find(m, m->spec.name), *ring = find(m, m->keys_name);
-	_cleanup_(buf_fini) struct buf data = {0};
+	struct json_object *data;
 	bool prune = m->unused;
 
 	m->unused = false;
 	if (!current)
 		return;
-	if (gossip_keys_patch(ring ? &ring->keys : &none, &current->keys, prune, &data)) {
+	data = gossip_keys_patch(ring ? &ring->keys : &none, &current->keys, prune);
+	if (data) {
 		step->log_message = "updating gossip key ring";
 		step->verb = ring ? WRITER_MERGE_PATCH : WRITER_APPLY;
 		step->manager = OPERATOR_MANAGER;
 		step->force = true;
-		buf_json(&step->body,
-			 "{'apiVersion':'v1','kind':'Secret','metadata':{'name':%s},'data':",
-			 m->keys_name);
-		buf_add(&step->body, data.data, data.len);
-		buf_add_char(&step->body, '}');
-		explicit_bzero(data.data, data.len);
+		json_write(
+			&step->body,
+			"{'apiVersion':'v1', 'kind':'Secret', 'metadata':{'name':%s}, 'data':%p}",
+			m->keys_name, data);
 		m->prune_at = 0;
 	} else if (!ring || ring->keys.n < 2) {
 		m->prune_at = 0;
