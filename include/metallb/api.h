@@ -101,8 +101,6 @@ bool selector_matches(const struct selector *s, const struct labels *labels);
 bool selectors_match_any(const struct selectors *s, const struct labels *labels);
 /* Validates operators, value counts, and key and value syntax as Kubernetes does. */
 bool selector_check(const struct selector *s, struct err *err);
-/* Returns the selector in canonical syntax, sorted by key and allocated in `a`. "" selects all. */
-char *selector_format(const struct selector *s, struct arena *a);
 
 const char *labels_get(const struct labels *l, const char *key); /* NULL when absent */
 bool labels_equal(const struct labels *a, const struct labels *b);

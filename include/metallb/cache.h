@@ -108,8 +108,6 @@ char *cache_service_key(const struct api_object *obj);
 void cache_config_objects(const struct cache *c, struct arena *a, struct objects *out);
 /* Reports whether a BGPPeer references a Secret that the operator has not copied yet. */
 bool cache_awaits_passwords(const struct cache *c);
-/* Returns the has_password_copies setting of the cache's spec. */
-bool cache_has_password_copies(const struct cache *c);
 
 /* Returns the kind's preferred API resource (group, version and plural name). */
 const struct kube_resource *cache_resource(enum api_kind kind);

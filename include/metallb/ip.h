@@ -73,15 +73,7 @@ bool prefix_overlaps(const struct prefix *a, const struct prefix *b);
 int prefix_cmp(const struct prefix *a, const struct prefix *b);
 /* Returns the highest address in the prefix. */
 struct ip prefix_last(const struct prefix *p);
-/* Returns the number of addresses, saturating at UINT64_MAX. */
-uint64_t prefix_size(const struct prefix *p);
-/*
- * Splits a range into the fewest CIDR prefixes, in ascending order, and returns their count. `out`
- * must hold PREFIXES_PER_RANGE entries.
- */
-#define PREFIXES_PER_RANGE 256
-size_t prefix_summarize(const struct ip_range *range, struct prefix *out);
-/* Returns the shortest prefix length that prefix_summarize() would produce. */
+/* Returns the length of the largest CIDR prefix that lies within the range. */
 unsigned range_min_prefix_len(const struct ip_range *range);
 bool ranges_overlap(const struct ip_range *a, const struct ip_range *b);
 

@@ -46,8 +46,6 @@ bool kube_queue_pop(struct kube_queue *q, usec_t now, const char **key);
 void kube_queue_done(struct kube_queue *q, const char *key);
 /* Returns when the next key is due: 0 for now, USEC_NEVER if the queue is empty. */
 usec_t kube_queue_deadline(const struct kube_queue *q);
-/* Returns the number of queued keys, including delayed keys. */
-size_t kube_queue_count(const struct kube_queue *q);
 /* Returns the number of keys that are being processed. */
 size_t kube_queue_active(const struct kube_queue *q);
 /* Returns the number of kube_queue_retry() calls for the key since its backoff was last reset. */

@@ -44,7 +44,5 @@ struct schema_report {
 void api_schema_check(enum api_kind kind, struct json_object *json, struct json_object *old,
 		      struct schema_report *report);
 void schema_report_fini(struct schema_report *report);
-/* Returns the Kubernetes name of the error type, such as "FieldValueRequired". */
-const char *schema_issue_type_name(enum schema_issue_type type);
 
 #endif

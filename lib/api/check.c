@@ -308,17 +308,3 @@ void schema_report_fini(struct schema_report *report)
 {
 	report->arena = arena_free(report->arena);
 }
-
-const char *schema_issue_type_name(enum schema_issue_type type)
-{
-	static const char *const names[] = {
-		[SCHEMA_REQUIRED] = "FieldValueRequired",
-		[SCHEMA_TYPE] = "FieldValueTypeInvalid",
-		[SCHEMA_INVALID] = "FieldValueInvalid",
-		[SCHEMA_UNSUPPORTED] = "FieldValueNotSupported",
-		[SCHEMA_TOO_LONG] = "FieldValueTooLong",
-		[SCHEMA_DUPLICATE] = "FieldValueDuplicate",
-	};
-
-	return names[type];
-}

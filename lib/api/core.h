@@ -11,7 +11,5 @@ extern const struct shape slice_port_shape;
 
 /* endpoints.c */
 extern const struct shape endpointslice_shape;
-/* Reports whether the object was decoded from a core/v1 Endpoints object. */
-bool slice_is_endpoints(const struct api_object *obj);
 
 #endif

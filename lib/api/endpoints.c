@@ -201,15 +201,6 @@ static bool is_endpoints(struct decoder *d, json_object *value, void *base)
 	return true;
 }
 
-/* Unlike an EndpointSlice, an Endpoints object has no service-name label. */
-bool slice_is_endpoints(const struct api_object *obj)
-{
-	const struct endpointslice *slice = (const void *)obj;
-
-	return obj->kind == API_ENDPOINTSLICE && slice->service_name[0] &&
-	       !labels_get(&obj->meta.labels, SERVICE_LABEL);
-}
-
 /* To save memory, a decoded EndpointSlice keeps only the label that names its Service. */
 static bool slice_labels(struct decoder *d, json_object *value, void *base)
 {

@@ -348,55 +348,12 @@ struct ip prefix_last(const struct prefix *p)
 	return from_num(p->ip.family, to_num(&p->ip) | host_mask(p->ip.family, p->len));
 }
 
-uint64_t prefix_size(const struct prefix *p)
-{
-	unsigned bits = IP_BITS(p->ip.family) - p->len;
-
-	return bits >= 64 ? UINT64_MAX : (uint64_t)1 << bits;
-}
-
-/* Counts trailing zero bits. Requires v != 0. */
-static unsigned trailing_zeros(u128 v)
-{
-	uint64_t low = (uint64_t)v;
-
-	return (unsigned)(low ? __builtin_ctzll(low) : 64 + __builtin_ctzll((uint64_t)(v >> 64)));
-}
-
 /* Returns the index of the highest set bit. Requires v != 0. */
 static unsigned highest_bit(u128 v)
 {
 	uint64_t high = (uint64_t)(v >> 64);
 
 	return (unsigned)(high ? 127 - __builtin_clzll(high) : 63 - __builtin_clzll((uint64_t)v));
-}
-
-size_t prefix_summarize(const struct ip_range *range, struct prefix *out)
-{
-	enum ip_family family = range->first.family;
-	u128 first = to_num(&range->first), last = to_num(&range->last);
-	unsigned max = IP_BITS(family);
-	size_t n = 0;
-
-	assert(family == range->last.family && first <= last);
-	if (last - first == all_ones(family)) { /* the size of ::/0 would overflow u128 */
-		out[0] = (struct prefix){range->first, 0};
-		return 1;
-	}
-	for (;;) {
-		/* the largest block that starts at `first`, is aligned and does not pass `last` */
-		unsigned bits = highest_bit(last - first + 1);
-
-		if (first != 0 && trailing_zeros(first) < bits)
-			bits = trailing_zeros(first);
-		assert(n < PREFIXES_PER_RANGE);
-		out[n++] = (struct prefix){from_num(family, first), (uint8_t)(max - bits)};
-		u128 size = (u128)1 << bits;
-
-		if (last - first < size)
-			return n;
-		first += size;
-	}
 }
 
 unsigned range_min_prefix_len(const struct ip_range *range)

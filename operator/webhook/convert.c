@@ -354,14 +354,3 @@ int conversion_step(struct conversion *c, struct buf *out)
 	}
 	return respond(c, &err, out);
 }
-
-int convert_review(const char *body, size_t len, struct buf *out)
-{
-	struct conversion c;
-	int status = conversion_init(&c, body, len, out);
-
-	while (!status)
-		status = conversion_step(&c, out);
-	conversion_fini(&c);
-	return status;
-}

@@ -32,7 +32,4 @@ int conversion_init(struct conversion *c, const char *body, size_t len, struct b
 int conversion_step(struct conversion *c, struct buf *out);
 void conversion_fini(struct conversion *c);
 
-/* Converts a whole review in one call. Returns the HTTP status of the response in `out`. */
-int convert_review(const char *body, size_t len, struct buf *out);
-
 #endif

@@ -144,7 +144,7 @@ static int on_attribute(const struct nlattr *a, void *user)
 	return MNL_CB_OK;
 }
 
-static int on_counter(const struct nlmsghdr *head, void *user)
+int nfnetlink_add_counter(const struct nlmsghdr *head, void *user)
 {
 	struct nfnetlink_totals *t = user;
 	struct counter c = {.name = ""};
@@ -158,11 +158,6 @@ static int on_counter(const struct nlmsghdr *head, void *user)
 	return MNL_CB_OK;
 }
 
-int nfnetlink_count(const void *data, size_t len, struct nfnetlink_totals *totals)
-{
-	return nfnetlink_parse(data, len, on_counter, totals);
-}
-
 int nfnetlink_counters(struct nfnetlink *nl, const char *table, struct nfnetlink_totals *totals)
 {
 	_Alignas(struct nlmsghdr) char buf[REQUEST_MAX] = {0};
@@ -173,7 +168,8 @@ int nfnetlink_counters(struct nfnetlink *nl, const char *table, struct nfnetlink
 	memset(totals->packets, 0, totals->n * sizeof(*totals->packets));
 	mnl_attr_put_strz(head, NFTA_OBJ_TABLE, table);
 	mnl_attr_put_u32(head, NFTA_OBJ_TYPE, htobe32(NFT_OBJECT_COUNTER));
-	return exchange(nl, NETLINK_NETFILTER, head, head->nlmsg_len, on_counter, totals);
+	return exchange(nl, NETLINK_NETFILTER, head, head->nlmsg_len, nfnetlink_add_counter,
+			totals);
 }
 
 /* ---- other queries ---- */

@@ -51,8 +51,8 @@ typedef int nfnetlink_fn(const struct nlmsghdr *message, void *user);
 int nfnetlink_receive(struct nfnetlink *nl, nfnetlink_fn *each, void *user);
 /* Like nfnetlink_receive(), for a datagram in `data`, aligned as an nlmsghdr. */
 int nfnetlink_parse(const void *data, size_t len, nfnetlink_fn *each, void *user);
-/* Like nfnetlink_parse(), but adds the datagram's counter values to `totals`. */
-int nfnetlink_count(const void *data, size_t len, struct nfnetlink_totals *totals);
+/* An nfnetlink_fn that adds a counter message to `user`, a struct nfnetlink_totals. */
+int nfnetlink_add_counter(const struct nlmsghdr *head, void *user);
 
 /* Sends one request on a temporary socket of any netlink bus, and passes the replies to `each`. */
 int netlink_exchange(int bus, const struct nlmsghdr *request, nfnetlink_fn *each, void *user);

@@ -21,6 +21,14 @@
 
 static uint64_t random_state;
 
+/* Returns the number of addresses, saturating at UINT64_MAX. */
+static uint64_t prefix_size(const struct prefix *p)
+{
+	unsigned bits = IP_BITS(p->ip.family) - p->len;
+
+	return bits >= 64 ? UINT64_MAX : (uint64_t)1 << bits;
+}
+
 static uint32_t next_random(void)
 {
 	uint64_t z = (random_state += 0x9e3779b97f4a7c15u);

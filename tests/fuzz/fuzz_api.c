@@ -24,7 +24,6 @@ static void check_decoded(const struct api_object *obj)
 	for (size_t i = 0; i < pool->service_selectors.n; i++) {
 		const struct selector *s = &pool->service_selectors.items[i];
 
-		(void)selector_format(s, obj->arena);
 		if (selector_check(s, NULL))
 			(void)selector_matches(s, &obj->meta.labels);
 	}

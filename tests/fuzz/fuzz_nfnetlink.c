@@ -38,7 +38,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	struct nfnetlink_totals totals = {names, 2, packets, 0};
 
 	parse_conntrack(data, len);
-	nfnetlink_count(data, len, &totals);
+	nfnetlink_parse(data, len, nfnetlink_add_counter, &totals);
 	if (totals.found > len / 16 || (totals.found == 0 && (packets[0] || packets[1])))
 		abort();
 	return 0;

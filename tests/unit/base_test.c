@@ -22,6 +22,7 @@
 #include "metallb/table.h"
 #include "metallb/wire.h"
 #include "metallb/xalloc.h"
+#include "tests/unit/prefix_summarize.h"
 
 static void test_wire(void **state)
 {
@@ -148,8 +149,6 @@ static void test_prefix(void **state)
 	ip_parse("0.0.0.1", &ip);
 	assert_true(ip_sub(&ip, 1, &out));
 	assert_false(ip_sub(&ip, 2, &out));
-	assert_true(prefix_parse("::/0", &a) && prefix_size(&a) == UINT64_MAX);
-	assert_true(prefix_parse("0.0.0.0/0", &a) && prefix_size(&a) == (uint64_t)1 << 32);
 }
 
 static void check_range(const char *first, const char *last, const char *want)

@@ -16,6 +16,7 @@
 #include "metallb/xalloc.h"
 #include "metallb/yaml.h"
 #include "tests/unit/helpers.h"
+#include "tests/unit/selector_format.h"
 
 #define OBJECTS_MAX 16 /* per kind */
 

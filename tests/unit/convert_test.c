@@ -11,6 +11,7 @@
 
 #include "metallb/xalloc.h"
 #include "operator/webhook/convert.h"
+#include "tests/unit/convert_review.h"
 
 /* Converts one object and returns the parsed response, which the caller releases. */
 static struct json_object *convert(const char *review_version, const char *want, const char *object)

@@ -35,7 +35,6 @@ static void test_each_key_once_in_order(void **state)
 	kube_queue_add(q, "a");
 	kube_queue_add(q, "b");
 	kube_queue_add(q, "a");
-	assert_int_equal(kube_queue_count(q), 2);
 	assert_true(kube_queue_deadline(q) == 0);
 	assert_pop(q, 1, "a");
 	assert_pop(q, 1, "b");
@@ -44,7 +43,8 @@ static void test_each_key_once_in_order(void **state)
 	kube_queue_done(q, "a");
 	kube_queue_done(q, "b");
 	assert_pop(q, 1, NULL);
-	assert_int_equal(kube_queue_count(q) + kube_queue_active(q), 0);
+	assert_int_equal(kube_queue_active(q), 0);
+	assert_true(kube_queue_deadline(q) == USEC_NEVER);
 	kube_queue_free(q);
 }
 
@@ -57,7 +57,6 @@ static void test_added_while_active(void **state)
 	assert_pop(q, 0, "a");
 	kube_queue_add(q, "a");
 	kube_queue_add(q, "a");
-	assert_int_equal(kube_queue_count(q), 1);
 	assert_pop(q, 0, NULL);
 	assert_true(kube_queue_deadline(q) == USEC_NEVER);
 	kube_queue_done(q, "a");

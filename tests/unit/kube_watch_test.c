@@ -600,7 +600,6 @@ static void test_api_version_fallback(void **state)
 	assert_request(&b, "/apis/discovery.k8s.io/v1beta1/endpointslices?");
 	respond(&b, 404, "404 page not found");
 	assert_request(&b, "/api/v1/endpoints?");
-	assert_int_equal(kube_watch_source(b.w), 2);
 	respond(&b, 404, "404 page not found");
 	assert_log(&b, "[kind not served: EndpointSlice of discovery.k8s.io/v1, EndpointSlice of "
 		       "discovery.k8s.io/v1beta1, Endpoints of v1] ");
@@ -620,7 +619,6 @@ static void test_api_version_fallback(void **state)
 	assert_request(&b, "/v1/endpointslices?limit");
 	respond(&b, 200, LIST("6", OBJ("a", "1", "x")));
 	assert_log(&b, "[ok] ");
-	assert_int_equal(kube_watch_source(b.w), 0);
 	fixture_fini(&b);
 }
 

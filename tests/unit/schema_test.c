@@ -15,6 +15,13 @@
 #include "metallb/schema.h"
 #include "metallb/xalloc.h"
 
+/* Kubernetes' names for the error types, without the FieldValue prefix. */
+static const char *const type_names[] = {
+	[SCHEMA_REQUIRED] = "Required", [SCHEMA_TYPE] = "TypeInvalid",
+	[SCHEMA_INVALID] = "Invalid",   [SCHEMA_UNSUPPORTED] = "NotSupported",
+	[SCHEMA_TOO_LONG] = "TooLong",  [SCHEMA_DUPLICATE] = "Duplicate",
+};
+
 #define HEAD    "{\"metadata\":{\"name\":\"x\",\"namespace\":\"n\"},"
 #define SPEC(s) HEAD "\"spec\":{" s "}}"
 
@@ -31,8 +38,7 @@ static void check(enum api_kind kind, const char *text, const char *old_text, ch
 	api_schema_check(kind, json, old, &r);
 	*out = '\0';
 	for (size_t i = 0; i < r.n_issues; i++) {
-		n += (size_t)snprintf(out + n, size - n, "%s %s;",
-				      schema_issue_type_name(r.issues[i].type) + 10,
+		n += (size_t)snprintf(out + n, size - n, "%s %s;", type_names[r.issues[i].type],
 				      r.issues[i].field);
 		assert_true(strlen(r.issues[i].detail) > 5);
 	}

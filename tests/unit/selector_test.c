@@ -14,6 +14,7 @@
 #include "metallb/api.h"
 #include "metallb/labels.h"
 #include "metallb/xalloc.h"
+#include "tests/unit/selector_format.h"
 
 /*
  * Returns an L2Advertisement with the node selector `selector` and the labels `labels`, both given

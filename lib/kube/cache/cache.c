@@ -484,11 +484,6 @@ void cache_config_objects(const struct cache *c, struct arena *a, struct objects
 		passwords_unpack(password_copy(out), a, out);
 }
 
-bool cache_has_password_copies(const struct cache *c)
-{
-	return c->spec.has_password_copies;
-}
-
 bool cache_awaits_passwords(const struct cache *c)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();

@@ -648,8 +648,3 @@ bool kube_watch_is_not_served(const struct kube_watch *w)
 {
 	return w->not_served > 0;
 }
-
-size_t kube_watch_source(const struct kube_watch *w)
-{
-	return w->source;
-}

@@ -131,7 +131,5 @@ bool kube_watch_is_synced(const struct kube_watch *w);
 const char *kube_watch_error(const struct kube_watch *w);
 /* Reports whether the API server serves none of the resources in spec.sources. */
 bool kube_watch_is_not_served(const struct kube_watch *w);
-/* Returns the index of the spec.sources entry that is in use. */
-size_t kube_watch_source(const struct kube_watch *w);
 
 #endif

@@ -24,7 +24,7 @@ struct kube_queue {
 	struct table items; /* key -> struct item */
 	struct list ready;
 	struct deadlines delayed;
-	size_t n_ready, n_active, n_dirty;
+	size_t n_ready, n_active;
 	usec_t base, max;
 	const struct random_source *random;
 };
@@ -92,7 +92,6 @@ static void make_due(struct kube_queue *q, struct item *item)
 {
 	deadlines_set(&q->delayed, &item->delay, USEC_NEVER);
 	if (item->active) {
-		q->n_dirty += !item->dirty;
 		item->dirty = true;
 	} else if (!item->is_ready) {
 		list_add_tail(&q->ready, &item->ready);
@@ -175,7 +174,6 @@ void kube_queue_done(struct kube_queue *q, const char *key)
 	q->n_active--;
 	if (item->dirty) {
 		item->dirty = false;
-		q->n_dirty--;
 		make_due(q, item);
 	}
 	drop_if_idle(q, item);
@@ -186,11 +184,6 @@ usec_t kube_queue_deadline(const struct kube_queue *q)
 	if (q->n_ready > 0)
 		return 0;
 	return q->delayed.n > 0 ? deadlines_first(&q->delayed)->due : USEC_NEVER;
-}
-
-size_t kube_queue_count(const struct kube_queue *q)
-{
-	return q->n_ready + q->delayed.n + q->n_dirty;
 }
 
 size_t kube_queue_active(const struct kube_queue *q)
