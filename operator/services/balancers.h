@@ -135,6 +135,8 @@ bool balancers_take_recheck(struct balancers *s);
  * Set *pos to 0 first. Returns NULL at the end.
  */
 const char *balancers_next_pending(const struct balancers *s, size_t *pos);
+/* Returns whether applying r to svc changes the Allocated or AllocationHistory condition. */
+bool balancers_conditions_differ(const struct service *svc, const struct balancers_result *r);
 /*
  * Appends the services/status merge patch that applies r to svc; `out` may be NULL. Returns false
  * if svc is up to date. Set `conditions` to false if the API server drops Service conditions.

@@ -77,6 +77,11 @@ static bool condition_differs(const struct service *svc, const struct balancers_
 	       message_differs(current->message, desired->message);
 }
 
+bool balancers_conditions_differ(const struct service *svc, const struct balancers_result *r)
+{
+	return r->managed && (condition_differs(svc, r) || history_differs(svc, r));
+}
+
 /* Returns all conditions, including other controllers', because a merge patch replaces lists. */
 static json_object *conditions_json(const struct service *svc, const struct balancers_result *r,
 				    usec_t wall)
@@ -153,8 +158,7 @@ bool balancers_patch(const struct service *svc, const struct balancers_result *r
 	bool annotations = r->managed && !r->keep_ips &&
 			   (annotation_differs(svc, ANNOTATION_FROM_POOL, r->pool) ||
 			    annotation_differs(svc, ANNOTATION_LAST_IPS, r->last_ips));
-	bool condition =
-		r->managed && conditions && (condition_differs(svc, r) || history_differs(svc, r));
+	bool condition = conditions && balancers_conditions_differ(svc, r);
 
 	if (!ingress && !annotations && !condition)
 		return false;

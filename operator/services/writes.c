@@ -75,7 +75,7 @@ void writes_start(struct writes *w, const char *key, const struct service *svc,
 	write->uid = xstrdup(svc->obj.meta.uid);
 	write->allocated = allocated ? xstrdup(allocated) : NULL;
 	write->condition = w->conditions && result->condition.wanted && !result->keep_condition &&
-			   strstr(buf_str(&step->body), "\"conditions\"") != NULL;
+			   balancers_conditions_differ(svc, result);
 	table_set(&w->in_flight, key, write);
 	step->verb = WRITER_MERGE_PATCH;
 	step->ref = (struct kube_ref){&kube_services, svc->obj.meta.namespace, svc->obj.meta.name,
