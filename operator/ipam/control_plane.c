@@ -11,6 +11,19 @@ static const char *annotated_vips(const struct meta *meta)
 	return list && strcmp(meta->namespace, CONTROL_PLANE_NAMESPACE) == 0 ? list : "";
 }
 
+bool control_plane_next_vip(const char **list, struct ip *vip)
+{
+	while (**list) {
+		const char *entry = *list;
+		size_t len = strcspn(entry, ", ");
+
+		*list += len + strspn(entry + len, ", ");
+		if (ip_parse_n(entry, len, vip))
+			return true;
+	}
+	return false;
+}
+
 bool control_plane_reserve(struct allocator *a, const struct pod *const *pods, size_t n_pods)
 {
 	/* The key appears in error messages and cannot collide with a Service's. */
@@ -19,12 +32,12 @@ bool control_plane_reserve(struct allocator *a, const struct pod *const *pods, s
 	size_t n = 0, cap = 0;
 
 	for (size_t i = 0; i < n_pods; i++) {
-		for (const char *list = annotated_vips(&pods[i]->obj.meta); *list;) {
-			size_t len = strcspn(list, ", ");
+		const char *list = annotated_vips(&pods[i]->obj.meta);
+		struct ip vip;
 
+		while (control_plane_next_vip(&list, &vip)) {
 			ARRAY_GROW(vips, n, cap);
-			n += ip_parse_n(list, len, &vips[n]);
-			list += len + strspn(list + len, ", ");
+			vips[n++] = vip;
 		}
 	}
 	return n > 0 && allocator_claim(a, &claimant, CLAIM_CONTROL_PLANE, vips, n);

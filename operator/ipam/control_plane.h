@@ -14,6 +14,12 @@
 #define CONTROL_PLANE_ANNOTATION "metallb.io/control-plane-vips" /* comma-separated IPs */
 
 /*
+ * Reads the next VIP from a CONTROL_PLANE_ANNOTATION value and advances *list, skipping malformed
+ * entries. Returns false at the end.
+ */
+bool control_plane_next_vip(const char **list, struct ip *vip);
+
+/*
  * Replaces the reserved VIPs with those that the Pods list, ignoring malformed entries. If they
  * list none, the reservation stays, because the kubelet deletes a mirror Pod before replacing it.
  * Returns true if an IP may have become available.

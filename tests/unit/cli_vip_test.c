@@ -74,6 +74,8 @@ static const struct {
 	{"{node: a, reserved: 10.0.0.11, status: {vips: [{ip: 10.0.0.1, owner: a}]}}",
 	 "warning: the static Pod on a does not reserve control plane VIP 10.0.0.1\n"
 	 "ok: 10.0.0.1 is on a\n"},
+	{"{node: a, reserved: '10.0.0.2, FD00:0::1', status: {vips: [{ip: 'fd00::1', owner: a}]}}",
+	 "ok: fd00::1 is on a\n"},
 	{"{node: a, status: {problems: [{type: KeyMismatch, message: text}]}}",
 	 "bad: control plane VIP on a: KeyMismatch: text\n"},
 };

@@ -5,12 +5,24 @@
 #include "metallb/xalloc.h"
 #include "operator/cli/checks/checks_impl.h"
 #include "operator/cli/model/control_plane.h"
+#include "operator/ipam/control_plane.h"
 
 #define FIX_LOGS "kubectl -n kube-system logs -l component=metallb-vip --prefix"
 
+static bool is_reserved(const char *annotation, const char *text)
+{
+	struct ip wanted, vip;
+
+	if (!ip_parse(text, &wanted))
+		return false;
+	while (control_plane_next_vip(&annotation, &vip))
+		if (ip_eq(&vip, &wanted))
+			return true;
+	return false;
+}
+
 static void check_pod(struct checker *d, json_object *report)
 {
-	_cleanup_free_ char *reserved = xasprintf(",%s,", kube_json_str(report, "reserved"));
 	json_object *view = kube_json_get(report, "status");
 	const char *node = kube_json_str(report, "node");
 
@@ -21,9 +33,7 @@ static void check_pod(struct checker *d, json_object *report)
 		check_report(d, BAD, FIX_LOGS, "control plane VIP on %s: %s: %s", node,
 			     kube_json_str(problem, "type"), kube_json_str(problem, "message"));
 	json_for_each (kube_json_get(view, "vips"), vip) {
-		_cleanup_free_ char *wanted = xasprintf(",%s,", kube_json_str(vip, "ip"));
-
-		if (!strstr(reserved, wanted))
+		if (!is_reserved(kube_json_str(report, "reserved"), kube_json_str(vip, "ip")))
 			check_report(d, WARN,
 				     "regenerate the manifest with kubectl metallb vip pod",
 				     "the static Pod on %s does not reserve control plane VIP %s",
