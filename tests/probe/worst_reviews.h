@@ -290,7 +290,8 @@ static inline void worst_format(const struct worst_case *w, size_t n, bool updat
 	worst_add_object(out, w, n);
 	if (update) {
 		buf_add_str(out, ",\"oldObject\":");
-		worst_add_object(out, w, n > 1 ? n - 1 : 1);
+		/* The objects must differ: an update that changes nothing is not validated. */
+		worst_add_object(out, w, n > 1 ? n - 1 : 2);
 	}
 	buf_add_str(out, "}}");
 }
