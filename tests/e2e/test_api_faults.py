@@ -158,7 +158,10 @@ def test_speaker_restarts_during_an_outage(lab):
     try:
         lab.cluster.signal_container(lab.speaker(owner.name))
         time.sleep(5)
-        assert lab.owner(address) == owner
+        # lab.owner() would report the Ethernet source, which is the peer, instead of the MAC address in the reply.
+        with traffic.ArpProbe(lab.cluster.client(), [address], interval=0.1) as probe:
+            lab.wait(lambda: len(probe.replies[address]) >= 5, 10, "ARP replies")
+        assert {lab.cluster.node_of_mac(mac) for _, mac in probe.replies[address]} == {owner}
     finally:
         lab.cluster.faults.clear()
     wait_installed(lab.cluster)
