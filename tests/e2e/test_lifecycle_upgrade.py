@@ -157,9 +157,15 @@ def test_stalled_rollout(lab, monitors, upgradable, loads):
     set_operator(cluster, ORIGINAL)
     wait_upgraded(cluster, ORIGINAL)
     before = speakers(cluster)
+
+    def stalled_on_a_running_pod():
+        """The short deadline can also expire before the new pod has started."""
+        found = true_condition(cluster, "Degraded", "RolloutStalled")
+        return found and "pod is running" in found["message"] and found
+
     with loads():
         set_operator(cluster, STUCK, METALLB_PROGRESS_DEADLINE_SECONDS=4, DEPLOY_SERVICEMONITORS="true")
-        degraded = cluster.wait_for(lambda: true_condition(cluster, "Degraded", "RolloutStalled"), 90, "RolloutStalled")
+        degraded = cluster.wait_for(stalled_on_a_running_pod, 90, "RolloutStalled")
         after = speakers(cluster)
         (node,) = [name for name, speaker in after.items() if speaker[0] == STUCK]
         assert {name: speaker for name, speaker in after.items() if name != node} == {
