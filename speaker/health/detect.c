@@ -145,7 +145,7 @@ static void poll_send(struct health *h, struct peer *p)
 	if (late)
 		p->session.keys = (struct gsp_peer_keys){0};
 	if (health_sends_heartbeats(h) && (p->session.id || !p->no_heartbeats))
-		session_send(h, p, HEARTBEAT_REPLY | (late || poll->sent ? HEARTBEAT_USE_LINK : 0),
+		session_send(h, p, HEARTBEAT_REPLY | (late || poll->sent ? HEARTBEAT_FALLBACK : 0),
 			     escalate);
 	if (!late && !lacks_speaker(p) && p->node.state != NODE_GOSSIP_ONLY)
 		return;

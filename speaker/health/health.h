@@ -135,11 +135,17 @@ struct health_member {
 void health_set_members(struct health *h, const struct health_member *members, size_t n,
 			usec_t now);
 
+/* Where a heartbeat message came from. Exactly one member is set. */
+struct health_source {
+	struct ip addr;        /* the source of a UDP datagram */
+	struct link_peer link; /* the source of an Ethernet frame */
+};
+
 /*
- * Handles a received heartbeat message. `link` is the source of an Ethernet frame, or NULL for UDP.
- * Returns false if the message could not be authenticated.
+ * Handles a received heartbeat message, or relays it if it is addressed to another peer. Returns
+ * false if the message could not be authenticated.
  */
-bool health_recv(struct health *h, const void *data, size_t len, const struct link_peer *link,
+bool health_recv(struct health *h, const void *data, size_t len, const struct health_source *from,
 		 usec_t now);
 /* Handles an ICMP echo reply, which shows that a peer's kernel is alive. */
 void health_echo_reply(struct health *h, const struct ip *from, usec_t now);
@@ -189,7 +195,10 @@ struct health_output {
 	struct ip addr;
 	struct link_peer link;
 	struct buf data; /* The caller frees the buffer. */
-	/* For HEALTH_OUT_PING: also ping through other gossip members and over TCP. */
+	/*
+	 * For HEALTH_OUT_PING: also ping through other gossip members and over TCP. For
+	 * HEALTH_OUT_UDP: `addr` is a relay, not the recipient.
+	 */
 	bool indirect;
 	const char *reason;
 };

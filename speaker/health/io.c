@@ -75,7 +75,9 @@ static struct sockaddr_ll packet_address(unsigned ifindex, uint16_t ethertype)
 
 static void datagram_recv(struct health_io *io, const void *data, size_t len, struct ip from)
 {
-	if (!health_recv(io->cfg.health, data, len, NULL, clock_now()) && io->cfg.on_bad_key)
+	struct health_source source = {.addr = from};
+
+	if (!health_recv(io->cfg.health, data, len, &source, clock_now()) && io->cfg.on_bad_key)
 		io->cfg.on_bad_key(io->cfg.user, &from);
 }
 
@@ -90,15 +92,15 @@ static void heartbeats_read(struct health_io *io, const ev_io *w)
 		} from = {0};
 		socklen_t len = sizeof(from);
 		ssize_t n = recvfrom(w->fd, data, sizeof(data), 0, (struct sockaddr *)&from, &len);
-		struct link_peer link = {.ifindex = (unsigned)from.link.sll_ifindex};
+		struct health_source frame = {.link.ifindex = (unsigned)from.link.sll_ifindex};
 
 		if (n < 0)
 			return;
-		memcpy(link.mac.b, from.link.sll_addr, MAC_LEN);
+		memcpy(frame.link.mac.b, from.link.sll_addr, MAC_LEN);
 		if (w == &io->udp)
 			datagram_recv(io, data, (size_t)n, sockaddr_to_ip(&from.ip, NULL));
 		else if (from.link.sll_pkttype < PACKET_OTHERHOST)
-			health_recv(io->cfg.health, data, (size_t)n, &link, clock_now());
+			health_recv(io->cfg.health, data, (size_t)n, &frame, clock_now());
 	}
 }
 

@@ -33,8 +33,10 @@ struct session {
 	bool complete;    /* All records of this session have arrived at least once. */
 	struct gsp_peer_keys keys;
 	struct link_peer link;
-	bool wants_link;
-	unsigned udp_missed, ip_missed; /* consecutive messages that arrived over Ethernet only */
+	bool wants_fallback;
+	size_t relay; /* position in health.watched of the next relay */
+	/* consecutive messages that did not arrive directly over UDP, and not over IP at all */
+	unsigned udp_missed, ip_missed;
 };
 
 /* A series of requests that ends with a reply or a timeout. */

@@ -1,6 +1,7 @@
 /*
- * The message exchange with one peer: replay protection, record transfer and the choice between UDP
- * and Ethernet.
+ * The message exchange with one peer: replay protection, record transfer and the choice of paths.
+ * Messages go directly over UDP. While that fails, copies also go over Ethernet and through a third
+ * node, the relay.
  */
 #include "metallb/xalloc.h"
 #include "speaker/health/private.h"
@@ -35,38 +36,69 @@ static struct heartbeat message_for(struct health *h, const struct peer *p, unsi
 	return m;
 }
 
-/* Sends the message over UDP and, unless `link` is NULL, over Ethernet. */
+/* The paths for copies of a message. NULL skips a path. */
+struct fallback {
+	const struct link_peer *link;
+	const struct ip *relay;
+};
+
+static void udp_send(struct health *h, const struct ip *to, bool indirect, const void *data,
+		     size_t len)
+{
+	struct health_output *o = output_add(h, HEALTH_OUT_UDP);
+
+	o->addr = *to;
+	o->indirect = indirect;
+	buf_add(&o->data, data, len);
+}
+
+/* Sends the message directly over UDP, and over the fallback paths. */
 static void transmit(struct health *h, struct peer *p, const struct heartbeat *m,
-		     const struct link_peer *link)
+		     struct fallback fallback)
 {
 	const struct gsp_key *keys[GSP_KEYS_MAX];
 	size_t n = gsp_peer_next_keys(&p->session.keys, &h->keys, keys);
 
 	for (size_t i = 0; i < n; i++) {
-		struct health_output *o;
-		struct buf data = {0};
+		_cleanup_(buf_fini) struct buf data = {0};
 
 		if (!heartbeat_encode(m, keys[i], h->cfg.random, &data)) {
-			buf_fini(&data);
 			drop(h, "encryption failed");
 			continue;
 		}
-		o = output_add(h, HEALTH_OUT_UDP);
-		o->addr = m->to_ip;
-		o->data = data;
-		if (!link)
+		udp_send(h, &m->to_ip, false, data.data, data.len);
+		if (fallback.relay)
+			udp_send(h, fallback.relay, true, data.data, data.len);
+		if (!fallback.link)
 			continue;
-		o = output_add(h, HEALTH_OUT_FRAME);
-		o->link = *link;
+		struct health_output *o = output_add(h, HEALTH_OUT_FRAME);
+
+		o->link = *fallback.link;
 		buf_add(&o->data, data.data, data.len);
 	}
+}
+
+/*
+ * Returns the IP of a ring neighbor that this node reaches directly, or NULL. The neighbors take
+ * turns, because any of them may be cut off from `target` too.
+ */
+static const struct ip *relay_next(const struct health *h, struct peer *target)
+{
+	for (size_t i = 0; i < h->n_watched; i++) {
+		const struct peer *p = h->watched[target->session.relay++ % h->n_watched];
+
+		if (p != target && p->session.udp_missed == 0 &&
+		    (p->node.state == NODE_UP || p->node.state == NODE_DEGRADED))
+			return &p->node.addr;
+	}
+	return NULL;
 }
 
 void session_send(struct health *h, struct peer *p, unsigned flags, bool broadcast)
 {
 	static const struct link_peer all_links;
 	const struct session *s = &p->session;
-	const struct link_peer *link = NULL;
+	struct fallback fallback = {0};
 	struct heartbeat m = message_for(h, p, flags);
 	uint8_t records[HEARTBEAT_MAX];
 	struct wr w = wr_init(records, heartbeat_capacity(&m));
@@ -74,27 +106,36 @@ void session_send(struct health *h, struct peer *p, unsigned flags, bool broadca
 	if (s->acked < h->head)
 		m.flags |= HEARTBEAT_REPLY;
 	if (s->udp_missed > 0)
-		m.flags |= HEARTBEAT_USE_LINK;
+		m.flags |= HEARTBEAT_FALLBACK;
 	m.base = m.last = s->acked;
 	if (s->id && p->poll.silence < h->cfg.timeout)
 		m.last = records_write(h, m.base, &w);
 	m.records = rd_init(records, wr_len(&w));
+	bool wanted = s->wants_fallback || m.flags & HEARTBEAT_FALLBACK;
+
 	if (broadcast && h->broadcasts++ < BROADCASTS_MAX)
-		link = &all_links;
-	else if (s->link.ifindex && (s->wants_link || m.flags & HEARTBEAT_USE_LINK))
-		link = &s->link;
-	transmit(h, p, &m, link);
+		fallback.link = &all_links;
+	else if (wanted && s->link.ifindex)
+		fallback.link = &s->link;
+	/* Every node polls a peer that is down, so the relays get only the occasional copy. */
+	if (wanted && (broadcast || p->node.state != NODE_DOWN))
+		fallback.relay = relay_next(h, p);
+	transmit(h, p, &m, fallback);
 }
 
-/* Replies to an unknown session. The message may be a replay, so the session stays unchanged. */
+/*
+ * Replies to an unknown session over the path that the request took. The request may be a replay,
+ * so the session stays unchanged.
+ */
 static void challenge_send(struct health *h, struct peer *p, const struct heartbeat *request,
-			   const struct link_peer *link)
+			   struct fallback path)
 {
-	struct heartbeat m = message_for(h, p, HEARTBEAT_REPLY | (link ? HEARTBEAT_USE_LINK : 0));
+	struct heartbeat m = message_for(
+		h, p, HEARTBEAT_REPLY | (path.link || path.relay ? HEARTBEAT_FALLBACK : 0));
 
 	m.response = request->challenge;
 	m.to_ip = request->from_ip;
-	transmit(h, p, &m, link);
+	transmit(h, p, &m, path);
 }
 
 static void session_begin(struct health *h, struct peer *p, uint64_t id)
@@ -132,7 +173,7 @@ static void message_accept(struct health *h, struct peer *p, struct heartbeat *m
 	s->counter = m->counter;
 	s->response = m->challenge;
 	s->acked = m->ack_session == h->session && m->ack <= h->head ? m->ack : 0;
-	s->wants_link = m->flags & HEARTBEAT_USE_LINK;
+	s->wants_fallback = m->flags & HEARTBEAT_FALLBACK;
 	p->node.addr = m->from_ip;
 	p->gossip_acks = 0;
 	h->peer_has_ip |= (m->flags & HEARTBEAT_HAS_IP) != 0;
@@ -150,12 +191,12 @@ static void message_accept(struct health *h, struct peer *p, struct heartbeat *m
 }
 
 static void session_recv(struct health *h, struct peer *p, struct heartbeat *m,
-			 const struct link_peer *link, usec_t now)
+			 struct fallback path, usec_t now)
 {
 	struct session *s = &p->session;
 
 	if (m->session != s->id && m->response != s->challenge) {
-		challenge_send(h, p, m, link);
+		challenge_send(h, p, m, path);
 		return;
 	}
 	if (m->session != s->id)
@@ -164,23 +205,41 @@ static void session_recv(struct health *h, struct peer *p, struct heartbeat *m,
 		drop(h, "replayed or reordered");
 		return;
 	}
-	if (!link) {
-		s->udp_missed = 0;
+	if (!path.link)
 		peer_reached_by_ip(h, p);
-	}
+	if (!path.link && !path.relay)
+		s->udp_missed = 0;
 	if (m->counter == s->counter)
-		return; /* the same message over another transport or with another key */
-	if (link) {
-		s->link = *link;
-		s->udp_missed++;
+		return; /* the same message over another path or with another key */
+	s->udp_missed += path.link || path.relay;
+	if (path.link) {
+		s->link = *path.link;
 		s->ip_missed++;
 	}
 	message_accept(h, p, m, now);
 }
 
-bool health_recv(struct health *h, const void *data, size_t len, const struct link_peer *link,
+/*
+ * Forwards a datagram between two known peers. It must come straight from its sender, so it is
+ * relayed at most once.
+ */
+static void relay(struct health *h, const struct heartbeat *m, const struct ip *source,
+		  const void *data, size_t len)
+{
+	const struct peer *from = table_find(&h->peers, m->from),
+			  *to = table_find(&h->peers, m->to);
+
+	if (from && to && from != to && ip_eq(source, &from->node.addr) &&
+	    ip_eq(&m->to_ip, &to->node.addr))
+		udp_send(h, &m->to_ip, false, data, len);
+	else
+		drop(h, "wrong sender or recipient");
+}
+
+bool health_recv(struct health *h, const void *data, size_t len, const struct health_source *from,
 		 usec_t now)
 {
+	const struct link_peer *link = from->link.ifindex ? &from->link : NULL;
 	_cleanup_(buf_fini) struct buf plain = {0};
 	struct heartbeat m;
 	size_t key;
@@ -201,12 +260,14 @@ bool health_recv(struct health *h, const void *data, size_t len, const struct li
 		p->session.link = *link;
 	if (!p || !for_us) {
 		if (!link)
-			drop(h, "wrong sender or recipient");
+			relay(h, &m, &from->addr, data, len);
 		return true;
 	}
 	if (m.session != p->session.id)
 		p->session.keys = (struct gsp_peer_keys){0};
 	gsp_peer_used(&p->session.keys, key);
-	session_recv(h, p, &m, link, now);
+	bool relayed = !link && !ip_eq(&from->addr, &m.from_ip);
+
+	session_recv(h, p, &m, (struct fallback){link, relayed ? &from->addr : NULL}, now);
 	return true;
 }

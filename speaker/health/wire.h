@@ -16,7 +16,7 @@
 
 enum heartbeat_flag {
 	HEARTBEAT_REPLY = 1,    /* The sender requests an immediate reply. */
-	HEARTBEAT_USE_LINK = 2, /* The sender requests a copy of each message over Ethernet. */
+	HEARTBEAT_FALLBACK = 2, /* The sender requests copies over Ethernet and through a relay. */
 	HEARTBEAT_HAS_IP = 4,   /* The sender currently reaches at least one peer over IP. */
 };
 

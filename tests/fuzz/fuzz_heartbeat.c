@@ -64,7 +64,8 @@ static void inject(struct mesh *m, struct heartbeat *message)
 	message->records = rd_init(records, wr_len(&w));
 	if (!heartbeat_encode(message, from->keys.keys, &m->random, &sealed))
 		abort();
-	health_recv(to->health, sealed.data, sealed.len, NULL, m->now);
+	health_recv(to->health, sealed.data, sealed.len, &(struct health_source){m->nodes[1].addr},
+		    m->now);
 	buf_fini(&sealed);
 }
 
@@ -73,7 +74,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	struct mesh *m = mesh_new(2, 2, 1);
 	struct heartbeat message;
 
-	health_recv(m->nodes[0].health, data, len, NULL, m->now);
+	health_recv(m->nodes[0].health, data, len, &(struct health_source){m->nodes[1].addr},
+		    m->now);
 	if (heartbeat_decode(data, len, &message)) {
 		inject(m, &message);
 		records_read(m->nodes[0].health, mesh_view(m, 0, 1), m->now);

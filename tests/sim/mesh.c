@@ -47,8 +47,12 @@ static bool is_running(const struct mesh_node *node)
 static bool passes(const struct mesh_node *a, const struct mesh_node *b,
 		   const struct health_output *o)
 {
+	bool indirect_ping = o->type == HEALTH_OUT_PING && o->indirect;
+
+	if (o->type == HEALTH_OUT_UDP && o->indirect && a->mesh->no_relays)
+		return false;
 	if (a == b || b->off || a->partition != b->partition ||
-	    (!o->indirect && (a->cut_from == b || b->cut_from == a)))
+	    (!indirect_ping && (a->cut_from == b || b->cut_from == a)))
 		return false;
 	if (o->type == HEALTH_OUT_FRAME)
 		return !a->no_ethernet && !b->no_ethernet;
@@ -113,7 +117,9 @@ static void outputs_drain(struct mesh_node *node)
 
 static void deliver(const struct mesh_packet *p, usec_t now)
 {
-	struct link_peer link = {1, {{2, 0, p->from->addr.b[2], p->from->addr.b[3]}}};
+	struct health_source udp = {p->from->addr};
+	struct health_source frame = {
+		.link = {1, {{2, 0, p->from->addr.b[2], p->from->addr.b[3]}}}};
 	double start = cpu_now(p->to);
 
 	if (p->type == HEALTH_OUT_ECHO)
@@ -122,7 +128,7 @@ static void deliver(const struct mesh_packet *p, usec_t now)
 		health_gossip_ack(p->to->health, p->from->name, now);
 	else
 		health_recv(p->to->health, p->data.data, p->data.len,
-			    p->type == HEALTH_OUT_FRAME ? &link : NULL, now);
+			    p->type == HEALTH_OUT_FRAME ? &frame : &udp, now);
 	p->to->cpu_seconds += cpu_now(p->to) - start;
 	outputs_drain(p->to);
 }

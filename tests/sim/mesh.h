@@ -42,6 +42,7 @@ struct mesh {
 	struct health_member *members;
 	size_t n, n_active;
 	usec_t now;
+	bool no_relays; /* Heartbeats that are sent to a relay are lost. */
 	unsigned loss_percent, reorder_percent;
 	/*
 	 * With `record`, an attacker captures heartbeats. With `replay`, the attacker resends one

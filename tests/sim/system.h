@@ -146,6 +146,8 @@ struct sim {
 	struct host nodes[HOSTS];
 	/* Blocked ports, indexed by port, source node and destination node. */
 	bool closed[PORTS][NODES_MAX][NODES_MAX];
+	/* No frame passes from the first node to the second on any network. */
+	bool cut[NODES_MAX][NODES_MAX];
 	struct gsp_keyring secret; /* the current gossip Secret */
 	/* The API server's objects: maps "<kind> <key>" to a struct json_object. */
 	struct table objects;

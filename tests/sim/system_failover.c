@@ -258,6 +258,7 @@ static void cluster_repair(struct trial *t)
 	t->forbidden = 0;
 	s->api_down = false;
 	memset(s->apps, 0, sizeof(s->apps));
+	memset(s->cut, 0, sizeof(s->cut));
 	for (unsigned i = 0; i < s->n; i++)
 		node_repair(s, i);
 	trial_observe(t, 5 * S);

@@ -121,13 +121,18 @@ void node_set_ip_lost(struct sim *s, unsigned i, bool lost)
 
 static bool frames_pass(const struct sim *s, unsigned a, unsigned b, unsigned network)
 {
-	return nic_works(s, a, network) && nic_works(s, b, network) &&
+	return nic_works(s, a, network) && nic_works(s, b, network) && !s->cut[a][b] &&
 	       s->nodes[a].partition == s->nodes[b].partition;
+}
+
+bool packets_pass(const struct sim *s, unsigned from, unsigned to)
+{
+	return frames_pass(s, from, to, 0) && !s->nodes[from].ip_lost && !s->nodes[to].ip_lost;
 }
 
 bool nodes_connected(const struct sim *s, unsigned a, unsigned b)
 {
-	return frames_pass(s, a, b, 0) && !s->nodes[a].ip_lost && !s->nodes[b].ip_lost;
+	return packets_pass(s, a, b) && packets_pass(s, b, a);
 }
 
 /* ---- replies from the nodes' kernels ---- */

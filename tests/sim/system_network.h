@@ -51,7 +51,9 @@ void second_nic_set(struct sim *s, unsigned i, enum nic_state state);
  * speaker's sockets keep the original IP.
  */
 void node_set_ip_lost(struct sim *s, unsigned i, bool lost);
-/* Returns whether IP packets pass between the node IPs of a and b. */
+/* Returns whether IP packets pass from one node IP to another. */
+bool packets_pass(const struct sim *s, unsigned from, unsigned to);
+/* Returns whether IP packets pass between the node IPs of a and b in both directions. */
 bool nodes_connected(const struct sim *s, unsigned a, unsigned b);
 /*
  * Sends a copy of an Ethernet frame of any EtherType, header included, subject to packet loss.

@@ -62,7 +62,8 @@ static void datagram_arrives(struct sim *s, struct event *e)
 	struct ip from = node_ip(e->from);
 
 	if (e->port == HEARTBEAT_UDP)
-		health_recv(plan_health(p->plan), e->data.data, e->data.len, NULL, s->now);
+		health_recv(plan_health(p->plan), e->data.data, e->data.len,
+			    &(struct health_source){from}, s->now);
 	else
 		swim_recv_packet(p->swim, s->now, &from, PORT, e->data.data, e->data.len);
 }
@@ -74,7 +75,7 @@ static void datagram_send(struct sim *s, enum port port, unsigned from, const st
 	struct event *e;
 
 	s->nodes[from].work.packets++;
-	if (to >= s->n || !nodes_connected(s, from, to) || s->closed[port][from][to] ||
+	if (to >= s->n || !packets_pass(s, from, to) || s->closed[port][from][to] ||
 	    rand_below(s, 100) < s->loss ||
 	    (port == HEARTBEAT_UDP && s->nodes[to].opt.heartbeat_port == 0))
 		return;
@@ -156,9 +157,9 @@ void node_frame_arrives(struct sim *s, struct event *e)
 	struct l2_frame reply;
 
 	if (e->ethertype == HEARTBEAT_ETHERTYPE && !s->drops_heartbeat_frames) {
-		struct link_peer from = {.ifindex = e->ifindex};
+		struct health_source from = {.link.ifindex = e->ifindex};
 
-		memcpy(from.mac.b, e->data.data + MAC_LEN, MAC_LEN);
+		memcpy(from.link.mac.b, e->data.data + MAC_LEN, MAC_LEN);
 		health_recv(plan_health(p->plan), e->data.data + ETHERNET_LEN,
 			    e->data.len - ETHERNET_LEN, &from, s->now);
 	}

@@ -33,6 +33,16 @@ static void advertisement_set(struct trial *t, const char *spec)
 	api_mergef(&t->s, API_L2ADVERTISEMENT, NS "/all", "{'spec':{%s}}", spec);
 }
 
+/* Gives every Service a pod on every node, so that each node can deliver on its own. */
+static void pods_spread(struct trial *t)
+{
+	for (unsigned k = 0; k < SVC_COUNT; k++) {
+		t->services[k].pods = (1u << t->s.n) - 1;
+		trial_put_endpoints(t, k);
+	}
+	trial_observe(t, 5 * S);
+}
+
 /* ---- failures of the VIP's owner ---- */
 
 static void power_loss(struct trial *t)
@@ -96,11 +106,7 @@ static void pod_network_remote(struct trial *t)
 /* The owner still reaches its local pod, so only its probe success rate reveals the fault. */
 static void pod_network_partial(struct trial *t)
 {
-	for (unsigned k = 0; k < SVC_COUNT; k++) {
-		t->services[k].pods = (1u << t->s.n) - 1;
-		trial_put_endpoints(t, k);
-	}
-	trial_observe(t, 5 * S);
+	pods_spread(t);
 	t->s.nodes[t->victim].pod_network = PODS_LOCAL_ONLY;
 	expect_recovery(t, PARTIAL_GOAL, 0);
 	if (trial_owner(t, SVC_MAIN) == t->victim)
@@ -260,6 +266,24 @@ static void ports_closed(struct trial *t)
 {
 	memset(t->s.closed, true, sizeof(t->s.closed));
 	expect_served(t, 150 * S);
+}
+
+/*
+ * Two nodes lose the path between them, in one direction or both. All other paths work. A
+ * NetworkPolicy blocks the data path probes, so only the heartbeats decide.
+ */
+static void broken_pair(struct trial *t)
+{
+	struct sim *s = &t->s;
+	unsigned a = rand_below(s, s->n), b = rand_member(s, ((1u << s->n) - 1) & ~(1u << a));
+
+	for (unsigned k = 0; k < SVC_COUNT; k++)
+		s->apps[t->services[k].vip.b[3]].blocks_probes = true;
+	pods_spread(t);
+	sim_log(s, "node%u cannot reach node%u", a, b);
+	s->cut[a][b] = true;
+	s->cut[b][a] = rand_below(s, 2);
+	expect_served(t, BRIEFLY);
 }
 
 static void speaker_await(struct trial *t, unsigned i, unsigned old_incarnation)
@@ -452,11 +476,7 @@ static void pod_network_most(struct trial *t)
 
 	trial_unpin(t);
 	t->may_withdraw = ~(1u << healthy);
-	for (unsigned k = 0; k < SVC_COUNT; k++) {
-		t->services[k].pods = (1u << t->s.n) - 1;
-		trial_put_endpoints(t, k);
-	}
-	trial_observe(t, 5 * S);
+	pods_spread(t);
 	for (unsigned i = 0; i < t->s.n; i++)
 		if (i != healthy)
 			t->s.nodes[i].pod_network = PODS_UNREACHABLE;
@@ -546,6 +566,7 @@ const struct failover_scenario failover_scenarios[] = {
 	{"isolation-heals", isolation_heals, .networks = 1, .min_nodes = 3},
 	{"heartbeats-blocked", heartbeats_blocked},
 	{"ports-closed", ports_closed, .every = 2},
+	{"broken-pair", broken_pair, .min_nodes = 3},
 	{"restart-speakers", restart_speakers, .networks = 1},
 	{"restart-speakers-strict-arp", restart_speakers, .networks = 2, .strict_arp = true},
 	{"restart-proxies", restart_proxies},

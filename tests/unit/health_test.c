@@ -178,6 +178,7 @@ static void test_distant_peer_fails_only_with_a_witness(void **state)
 
 	(void)state;
 	m->nodes[6].cut_from = &m->nodes[0];
+	m->no_relays = true;
 	m->nodes[6].gossip_closed = true;
 	health_publish_key(m->nodes[0].health, RECORD_BGP, "a", true);
 	mesh_run(m, 3 * SEC);
@@ -192,6 +193,7 @@ static void test_only_two_votes_shorten_the_poll(void **state)
 
 	(void)state;
 	m->nodes[6].cut_from = &m->nodes[0];
+	m->no_relays = true;
 	health_publish_key(m->nodes[1].health, RECORD_VOTE, m->nodes[6].name, true);
 	mesh_run(m, MESH_TIMEOUT / 3);
 	assert_true(all_up(m));
@@ -203,17 +205,46 @@ static void test_only_two_votes_shorten_the_poll(void **state)
 	mesh_free(m);
 }
 
-static void test_neighbor_that_others_reach_stays_alive(void **state)
+/* Both nodes stay Up and exchange their records, whether or not they are ring neighbors. */
+static void test_broken_pair_uses_a_relay(void **state)
 {
-	struct mesh *m = mesh_new(8, 8, 4);
+	static const size_t cases[][2] = {{3, 1}, {4, 2}, {8, 1}, {12, 6}}; /* nodes, far node */
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct mesh *m = mesh_new(cases[i][0], cases[i][0], 4);
+		struct mesh_node *far = &m->nodes[cases[i][1]];
+
+		m->nodes[0].cut_from = far;
+		mesh_run(m, 5 * SEC);
+		health_publish_key(m->nodes[0].health, RECORD_BGP, "a", true);
+		mesh_run(m, MESH_TIMEOUT / 2);
+		assert_int_equal(health_count(far->health, RECORD_BGP, "a"), 1);
+		mesh_restart(m, 0);
+		mesh_run(m, 2 * SEC);
+		assert_true(all_up(m));
+		assert_int_equal(failures(m), 0);
+		m->nodes[0].off = true;
+		mesh_run(m, DETECTION);
+		assert_true(all_see(m, 0, NODE_DOWN));
+		mesh_free(m);
+	}
+}
+
+static void test_relaying_ends_with_the_repair(void **state)
+{
+	struct mesh *m = mesh_new(3, 3, 4);
 
 	(void)state;
 	m->nodes[0].cut_from = &m->nodes[1];
-	mesh_run(m, 5 * SEC);
-	assert_int_equal(failures(m), m->entered[NODE_GOSSIP_ONLY]);
+	mesh_run(m, 7 * SEC);
+	assert_true(mesh_view(m, 0, 1)->udp_blocked && !mesh_view(m, 0, 1)->ip_unreachable);
 	m->nodes[0].cut_from = NULL;
 	mesh_run(m, SEC);
-	assert_true(all_up(m));
+	assert_false(mesh_view(m, 0, 1)->udp_blocked);
+	mesh_reset_counters(m);
+	mesh_run(m, SEC);
+	assert_in_range(m->nodes[2].sent, 2 * 4, 2 * 6);
 	mesh_free(m);
 }
 
@@ -521,7 +552,8 @@ int main(void)
 		cmocka_unit_test(test_loss_and_reordering_cause_no_failure),
 		cmocka_unit_test(test_distant_peer_fails_only_with_a_witness),
 		cmocka_unit_test(test_only_two_votes_shorten_the_poll),
-		cmocka_unit_test(test_neighbor_that_others_reach_stays_alive),
+		cmocka_unit_test(test_broken_pair_uses_a_relay),
+		cmocka_unit_test(test_relaying_ends_with_the_repair),
 		cmocka_unit_test(test_large_ring_idle_then_mass_failure),
 		cmocka_unit_test(test_partition_and_healing),
 		cmocka_unit_test(test_unlisted_peer_is_removed_only_when_down),
