@@ -96,9 +96,10 @@ spec: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1, holdTime: 90s, keep
         seen = get("v1beta1")
         assert "vrf" not in seen["spec"] and "red" in seen["metadata"]["annotations"]["metallb.io/v1beta2-fields"]
         seen["spec"]["holdTime"] = "60s"
-        # Avoid a conflict with the operator's status updates.
-        del seen["metadata"]["resourceVersion"]
-        registered.kubectl("replace", "-f", "-", stdin=json.dumps(seen))
+        # Unlike `kubectl replace`, a patch cannot conflict with the operator's status updates.
+        write = [{"op": "replace", "path": "/spec", "value": seen["spec"]},
+                 {"op": "replace", "path": "/metadata/annotations", "value": seen["metadata"]["annotations"]}]
+        registered.kubectl("patch", "bgppeers.v1beta1.metallb.io", "converted", "-n", SYSTEM, "--type=json", "-p", json.dumps(write))
         after = get("v1beta2")["spec"]
         assert after["holdTime"] == "60s" and after["vrf"] == "red" and after["connectTime"] == "5s"
         assert after["passwordSecret"] == {"name": "s"}
