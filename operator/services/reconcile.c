@@ -287,9 +287,8 @@ static void reconcile_service(struct reconcile *r, const char *key, usec_t wall,
 	writes_start(r->writes, key, svc, &result, wall, step);
 	if (result.expires)
 		step->requeue_at = result.expires - r->ctx.wall_offset;
-	if (svc->external_ips.n > 0 || !result.managed || result.keep_ips)
-		/* The Service's IPs can change pool usage even if its status is not written. */
-		pool_status_enqueue(&r->ctx);
+	/* The Service's IPs can change pool usage even if its status is not written. */
+	pool_status_enqueue(&r->ctx);
 	balancers_result_fini(&result);
 	enqueue(r, PENDING_KEY);
 }

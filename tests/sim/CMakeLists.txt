@@ -27,5 +27,8 @@ foreach(first 1 61)
   add_test(NAME system_sim_${first} COMMAND system_sim --first ${first} --seeds 60)
   set_tests_properties(system_sim_${first} PROPERTIES LABELS sim TIMEOUT 1800 COST 1000)
 endforeach()
+# A Service returns from an etcd backup with its IP, and the pool's status must count it.
+add_test(NAME system_sim_restored_service COMMAND system_sim --operators-only --seed 3119)
+set_tests_properties(system_sim_restored_service PROPERTIES LABELS sim TIMEOUT 240)
 add_test(NAME system_sim_scenarios COMMAND system_sim --scenario all --first 4 --seeds 2)
 set_tests_properties(system_sim_scenarios PROPERTIES LABELS sim TIMEOUT 1800 COST 1000)
