@@ -2,6 +2,7 @@
 
 import contextlib
 import dataclasses
+import json
 import os
 import signal
 import time
@@ -283,3 +284,21 @@ DISTURBANCES = [
     speaker_restart, proxy_restart, kubelet_restart, packet_loss, application_down, network_policy, source_ranges,
     speaker_restart_with_stalled_watch, no_health_port, api_server_outage,
 ]
+
+
+# Disturbances of the node that owns no VIP. They may cost that node's BGP routes, but must not affect layer 2.
+
+
+def drops_frames(node, hook, match=""):
+    """Drops the matching frames on both networks. `hook` is ingress or egress."""
+    return firewall(node.ns, f"{hook} devices = {{ eth0, eth1 }}", f"{match} drop", "netdev")
+
+
+def bystander_cannot_reach_the_worker(bed):
+    links = json.loads(bed.worker.ns.run(["ip", "-json", "link"]).stdout)
+    macs = "{ " + ", ".join(link["address"] for link in links if link["ifname"] in ("eth0", "eth1")) + " }"
+    with drops_frames(bed.bystander, "ingress", f"ether saddr {macs}"), drops_frames(bed.bystander, "egress", f"ether daddr {macs}"):
+        time.sleep(OBSERVE_S)
+
+
+BYSTANDER_DISTURBANCES = [bystander_cannot_reach_the_worker]

@@ -6,7 +6,7 @@ import re
 import pytest
 
 from tests.e2e import failover_bed
-from tests.e2e.failover_cases import DISTURBANCES, FAULTS
+from tests.e2e.failover_cases import BYSTANDER_DISTURBANCES, DISTURBANCES, FAULTS
 
 DEFAULT_RUN = "pods unreachable", "carrier loss"
 
@@ -46,4 +46,12 @@ def test_recovers(bed, fault):
 def test_nothing_moves(bed, disturb):
     bed.reset()
     with bed.undisturbed([*bed.layer2, bed.graceful]):
+        disturb(bed)
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("disturb", BYSTANDER_DISTURBANCES)
+def test_bystander_does_no_harm(bed, disturb):
+    bed.reset()
+    with bed.undisturbed(bed.layer2):
         disturb(bed)
