@@ -107,11 +107,11 @@ static void validation_results(void **state)
 		 SPEC("\"myASN\":1"), ""},
 		{API_BGPPEER,
 		 "{\"apiVersion\":\"metallb.io/v1beta1\",\"metadata\":{\"name\":\"x\"},\"spec\":{"
-		 "\"myASN\":1,\"vrf\":\"red\",\"nodeSelectors\":[{\"matchExpressions\":[{\"key\":"
+		 "\"myASN\":1,\"vfr\":\"red\",\"nodeSelectors\":[{\"matchExpressions\":[{\"key\":"
 		 "\"a\",\"operator\":\"In\",\"values\":[]}]}]}}",
 		 NULL,
 		 "Required spec.peerASN;Required spec.peerAddress;Invalid "
-		 "spec.nodeSelectors[0].matchExpressions[0].values;? spec.vrf;"},
+		 "spec.nodeSelectors[0].matchExpressions[0].values;? spec.vfr;"},
 		{API_SERVICEL2STATUS, HEAD "\"status\":{\"node\":\"b\"}}",
 		 HEAD "\"status\":{\"node\":\"a\"}}", "Invalid status.node;"},
 		{API_CONFIGURATIONSTATE,
