@@ -106,7 +106,10 @@ static void outputs_drain(struct mesh_node *node)
 		}
 		node->sent++;
 		if (o.type != HEALTH_OUT_FRAME || o.link.ifindex) {
-			transmit(node, &m->nodes[to[2] << 8 | to[3]], &o);
+			size_t number = (size_t)to[2] << 8 | to[3];
+
+			if (number < m->n)
+				transmit(node, &m->nodes[number], &o);
 			continue;
 		}
 		node->broadcasts++;
