@@ -117,6 +117,12 @@ int netns_setup(void **state)
 	set_net_admin(true);
 	assert_int_equal(unshare(CLONE_NEWNET), 0);
 	shell(CREATE_NODE);
+	/*
+	 * The kernel adds the local route of an IPv6 address asynchronously. Until then, it would
+	 * forward a packet for that address and report it as unreachable seconds later.
+	 */
+	shell("timeout 60 sh -c 'until ip -6 route show table local | grep -q \"^local fd00::1 \"; "
+	      "do sleep 0.01; done'");
 	metrics_reset();
 	return 0;
 }
