@@ -52,10 +52,11 @@ struct field {
 #define FIELD(type, member) FIELD_ENTRY(type, member, FIELD_ROLE_COMPARED, NULL)
 
 /* A compared field of any type. The test sets it to the initializer, such as "b" or {v, 2}. */
+/* clang-format off */
 #define FIELD_TO(type, member, ...)                                                                \
 	FIELD_ENTRY(type, member, FIELD_ROLE_COMPARED,                                             \
-		    (&(const struct { FIELD_MEMBER(type, member)                                   \
-				      v; }){__VA_ARGS__}))
+		    (&(const struct { FIELD_MEMBER(type, member) v; }){__VA_ARGS__}))
+/* clang-format on */
 
 /* A field that is deliberately not compared. The test flips one bit and expects no effect. */
 #define FIELD_IGNORED(type, member, reason) FIELD_ENTRY(type, member, FIELD_ROLE_IGNORED, NULL)
