@@ -41,7 +41,7 @@ def assert_references(release, image, imported_as):
     texts = [(release.directory / name).read_text() for name in ("metallb-c.yaml", "metallb-c-migration.yaml")]
     texts.append(subprocess.check_output([real.assets_directory() / "helm", "template", chart], text=True))
     for text in texts:
-        found = {name.replace(f":{release.version}@", "@") for name in re.findall(r" image: (\S+)", text)}
+        found = {name.replace(f":{release.version}@", "@") for name in re.findall(r' image: "?([^"\s]+)', text)}
         assert found == {f"{image}@{release.digest}"}
     for path in release.directory.glob("*.tar"):
         with tarfile.open(path) as archive:
