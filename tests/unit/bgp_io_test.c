@@ -425,7 +425,11 @@ int main(void)
 		IO_TEST(test_unnumbered_peer),
 	};
 
-	has_namespace = enter_namespace() && system(network) == 0;
+	has_namespace = enter_namespace();
+	if (has_namespace)
+		assert_int_equal(system(network), 0);
+	else
+		puts("not run: bgp_io_test: cannot create a network namespace");
 	loop = ev_loop_new(EVFLAG_NOTIMERFD);
 	links = links_new(NULL, NULL);
 	assert_int_equal(netlink_new(loop, links, on_links, NULL, &netlink), 0);
