@@ -58,8 +58,8 @@ void kube_continuity_resume(struct kube_continuity *c, usec_t now, size_t replic
  */
 bool kube_continuity_reset(struct kube_continuity *c);
 /*
- * Reports whether the server's `current` resourceVersion is lower than the one that a watch has
- * `reached`. Returns false unless both are decimal numbers.
+ * Reports whether the server's `current` resourceVersion is lower than `reached`, the watch's last
+ * resourceVersion. Returns false unless both are decimal numbers.
  */
 bool kube_version_is_rewound(const char *current, const char *reached);
 
