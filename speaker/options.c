@@ -24,6 +24,8 @@
 static const struct flag table[] = {
 	{"bgp-debounce-timeout", "METALLB_BGP_DEBOUNCE_TIMEOUT", "", FLAG_STRING, AT(bgp_debounce),
 	 "ignored; accepted for compatibility with MetalLB"},
+	{"canary-service", NULL, "", FLAG_STRING, AT(canary_service),
+	 "name of the canary Service that nodes are checked against; default: no checks"},
 	{"context", NULL, "", FLAG_STRING, AT(context), "kubeconfig context to use"},
 	{"daemonset", "METALLB_DAEMONSET", "speaker", FLAG_STRING, AT(daemonset),
 	 "name of the speaker DaemonSet; its annotation metallb.io/withdraw withdraws all VIPs"},
