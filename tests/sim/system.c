@@ -235,12 +235,17 @@ void expect_idle(struct sim *s)
 
 /* ---- lifecycle ---- */
 
+void sim_reseed(struct sim *s, unsigned stream)
+{
+	s->rng = ((uint64_t)stream << 32 | s->seed) * 0x9e3779b97f4a7c15u + 1;
+	for (int i = 0; i < 8; i++)
+		rng_next(s);
+}
+
 void sim_init(struct sim *s, unsigned seed, unsigned n)
 {
 	*s = (struct sim){.seed = seed, .n = n, .now = S, .n_networks = 1};
-	s->rng = seed * 0x9e3779b97f4a7c15u + 1;
-	for (int i = 0; i < 8; i++)
-		rng_next(s);
+	sim_reseed(s, 0);
 	s->random = (struct random_source){rng_fill, s};
 	table_init(&s->objects);
 }

@@ -103,7 +103,8 @@ struct host {
 	bool api_unreachable;
 	usec_t api_restored_at; /* when the API server last became reachable */
 	usec_t started;
-	usec_t stalled_until;
+	usec_t stalled_until; /* The process does not run before this time. */
+	usec_t paused_until;  /* The kernel does not run before this time either. */
 	bool terminating, deleted;
 	/* At the next speaker start, turn heartbeats on if they were off, and vice versa. */
 	bool switch_version;
@@ -182,6 +183,8 @@ struct sim {
 /* Initializes a simulation of `n` nodes on one network. `seed` determines all random choices. */
 void sim_init(struct sim *s, unsigned seed, unsigned n);
 void sim_fini(struct sim *s);
+/* Restarts the random numbers at a sequence that depends only on s->seed and `stream`. */
+void sim_reseed(struct sim *s, unsigned stream);
 /* Returns a random number from 0 to n - 1. */
 unsigned rand_below(struct sim *s, unsigned n);
 /* Returns a random time from `min` to `max`, inclusive. */
@@ -239,21 +242,20 @@ usec_t watch_delay(struct sim *s);
 /* Applies a merge patch on behalf of a user. */
 void api_mergef(struct sim *s, enum api_kind kind, const char *key, const char *fmt, ...)
 	__attribute__((format(printf, 4, 5)));
-/*
- * An etcd backup. Restored objects keep their resourceVersions, and a restore does not reset the
- * API server's resourceVersion counter.
- */
+/* An etcd backup. Restored objects keep their resourceVersions. */
 struct backup {
 	struct table objects;
 	struct json_object *lease;
+	unsigned version;
 };
 /* Saves all objects and the Lease in `b`. Release `b` with backup_fini() or api_restore(). */
 void api_backup(struct sim *s, struct backup *b);
 /*
  * Replaces all objects and the Lease with the backup, empties `b`, and makes connected processes
- * relist.
+ * relist. The resourceVersion counter goes back too, unless `bump_revision` is set, like the etcd
+ * flag of that name.
  */
-void api_restore(struct sim *s, struct backup *b);
+void api_restore(struct sim *s, struct backup *b, bool bump_revision);
 void backup_fini(struct backup *b);
 /* Sends a request from one of a process's writers and schedules the response. */
 void api_call(struct sim *s, unsigned host_index, unsigned writer, const char *key,
@@ -294,6 +296,11 @@ void slice_put(struct sim *s, const char *ns, unsigned k, unsigned nodes, unsign
  */
 void kubelet_set_dead(struct sim *s, unsigned i, bool dead);
 /*
+ * Restores an etcd backup without bumping the revision, and empties `b`. The kubelets and
+ * controllers then report the current state of the nodes again. Requires s->on_node_readiness.
+ */
+void cluster_restore(struct sim *s, struct backup *b);
+/*
  * Restores power, links, the API connection, the kubelet, kube-proxy and the pod network on node i.
  */
 void node_repair(struct sim *s, unsigned i);
@@ -310,6 +317,8 @@ void node_start(struct sim *s, unsigned i); /* Starts the speaker of node i. */
 void node_crash(struct sim *s, unsigned i);
 /* Pauses the speaker or operator on host i for a random time between 50 ms and `at_most`. */
 void process_stall(struct sim *s, unsigned i, usec_t at_most);
+/* Pauses node i like a virtual machine: for `time`, nothing runs and all frames are lost. */
+void node_pause(struct sim *s, unsigned i, usec_t time);
 /* Sends SIGTERM to the speaker of node i. If `deleted` is set, also deletes its Pod. */
 void node_terminate(struct sim *s, unsigned i, bool deleted);
 /* Returns whether node i is powered on and has a speaker that is not stalled. */

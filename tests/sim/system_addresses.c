@@ -241,7 +241,7 @@ static void etcd_fault(struct testbed *t)
 		return;
 	}
 	t->restored = s->now;
-	api_restore(s, &t->backup);
+	api_restore(s, &t->backup, true);
 	pool_record(t, t->backup_pool_size, false);
 	t->backup_pool_size = 0;
 }

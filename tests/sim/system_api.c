@@ -318,6 +318,7 @@ void api_backup(struct sim *s, struct backup *b)
 	table_for_each (&s->objects, e)
 		table_set(&b->objects, e->key, json_object_get(e->value));
 	b->lease = json_object_get(s->lease);
+	b->version = s->version;
 }
 
 void backup_fini(struct backup *b)
@@ -329,10 +330,12 @@ void backup_fini(struct backup *b)
 	*b = (struct backup){0};
 }
 
-void api_restore(struct sim *s, struct backup *b)
+void api_restore(struct sim *s, struct backup *b, bool bump_revision)
 {
 	struct backup now = {s->objects, s->lease};
 
+	if (!bump_revision)
+		s->version = b->version;
 	s->objects = b->objects;
 	s->lease = b->lease;
 	*b = (struct backup){0};

@@ -114,7 +114,8 @@ void nodes_tick(struct sim *s)
 			lifecycle_tick(s, i);
 		proxy_tick(s, i);
 		secret_tick(s, i);
-		if (!n->off && !n->kubelet_dead && n->start_at <= s->now)
+		if (!n->off && !n->kubelet_dead && n->start_at <= s->now &&
+		    n->paused_until <= s->now)
 			node_start(s, i);
 		if (n->speaker && n->speaker->due <= s->now)
 			node_wake(s, i);
@@ -194,6 +195,17 @@ void kubelet_set_dead(struct sim *s, unsigned i, bool dead)
 	if (s->nodes[i].kubelet_dead != dead)
 		sim_log(s, "node%u: the kubelet %s", i, dead ? "stops" : "starts");
 	s->nodes[i].kubelet_dead = dead;
+}
+
+void cluster_restore(struct sim *s, struct backup *b)
+{
+	sim_log(s, "etcd is restored from a backup");
+	api_restore(s, b, false);
+	for (unsigned i = 0; i < s->n; i++) {
+		node_condition_put(s, i);
+		speaker_pod_put(s, i);
+		s->on_node_readiness(s, i);
+	}
 }
 
 void node_repair(struct sim *s, unsigned i)

@@ -56,9 +56,26 @@ static struct mac nic_mac(unsigned i, unsigned network)
 	return (struct mac){{2, 0, 0, 0, (uint8_t)network, (uint8_t)(i + 1)}};
 }
 
-static bool nic_works(const struct sim *s, unsigned i, unsigned network)
+static enum nic_state nic_state(const struct sim *s, unsigned i, unsigned network)
 {
-	return !s->nodes[i].off && s->nodes[i].nics[network] == NIC_UP;
+	const struct host *n = &s->nodes[i];
+
+	return n->off || n->paused_until > s->now ? NIC_BLACK_HOLE : n->nics[network];
+}
+
+bool nic_works(const struct sim *s, unsigned i, unsigned network)
+{
+	return nic_state(s, i, network) == NIC_UP;
+}
+
+static bool nic_sends(const struct sim *s, unsigned i, unsigned network)
+{
+	return nic_works(s, i, network) || nic_state(s, i, network) == NIC_DEAF;
+}
+
+static bool nic_receives(const struct sim *s, unsigned i, unsigned network)
+{
+	return nic_works(s, i, network) || nic_state(s, i, network) == NIC_MUTE;
 }
 
 void nic_describe(const struct sim *s, unsigned i, unsigned network, struct nl_event *link,
@@ -87,7 +104,8 @@ void nic_describe(const struct sim *s, unsigned i, unsigned network, struct nl_e
 
 static void nics_set(struct sim *s, unsigned i, unsigned first, unsigned end, enum nic_state state)
 {
-	static const char *const text[] = {"is up", "has no carrier", "is black-holed"};
+	static const char *const text[] = {"is up", "has no carrier", "is black-holed", "is deaf",
+					   "is mute"};
 	enum nic_state *nics = s->nodes[i].nics;
 
 	if (first == end || nics[first] == state)
@@ -121,7 +139,7 @@ void node_set_ip_lost(struct sim *s, unsigned i, bool lost)
 
 static bool frames_pass(const struct sim *s, unsigned a, unsigned b, unsigned network)
 {
-	return nic_works(s, a, network) && nic_works(s, b, network) && !s->cut[a][b] &&
+	return nic_sends(s, a, network) && nic_receives(s, b, network) && !s->cut[a][b] &&
 	       s->nodes[a].partition == s->nodes[b].partition;
 }
 
@@ -285,13 +303,17 @@ struct client_entry *client_entry(struct sim *s, const struct ip *vip)
 
 static void client_recv_arp(struct sim *s, unsigned network, const struct arp_packet *arp)
 {
+	unsigned sender = arp->sender_mac.b[5] - 1u;
+
 	for (size_t k = 0; k < s->n_client; k++) {
 		struct client_entry *entry = &s->client[k];
 
 		if (!ip_eq(&entry->vip, &arp->sender_ip) || network_of(s, &entry->vip) != network)
 			continue;
-		entry->node = arp->sender_mac.b[5] - 1u;
-		entry->history |= 1u << entry->node;
+		if (entry->node != sender && entry->node < NODES_MAX)
+			entry->broken |= 1u << entry->node;
+		entry->node = sender;
+		entry->history |= 1u << sender;
 	}
 }
 
@@ -313,7 +335,7 @@ static void transmit(struct sim *s, unsigned from, unsigned network, const uint8
 	struct arp_packet arp;
 	bool is_arp = !arp_decode(&arp, data, len), flooded = data[0] & 1;
 
-	if (is_arp && flooded && nic_works(s, from, network) && s->nodes[from].partition == 0 &&
+	if (is_arp && flooded && nic_sends(s, from, network) && s->nodes[from].partition == 0 &&
 	    rand_below(s, 100) >= s->loss)
 		client_recv_arp(s, network, &arp);
 	for (unsigned to = 0; to < s->n; to++) {

@@ -26,13 +26,20 @@ enum nic_state {
 	NIC_UP,
 	NIC_NO_CARRIER,
 	NIC_BLACK_HOLE, /* The carrier is up, but the switch drops all frames. */
+	NIC_DEAF,       /* The interface sends frames, but receives none. */
+	NIC_MUTE,       /* The interface receives frames, but sends none. */
 };
 
-/* An entry of the client's ARP cache. The entry is updated by gratuitous ARP and never expires. */
+/*
+ * An entry of the client's ARP cache. The entry is updated by gratuitous ARP and never expires. The
+ * client keeps a connection to the VIP open. Only the node in the entry has the connection's NAT
+ * state, so every change of the entry breaks the connection, and the client reconnects.
+ */
 struct client_entry {
 	struct ip vip;
 	unsigned node;
 	unsigned history; /* All nodes that the entry has pointed to. */
+	unsigned broken;  /* All nodes whose connections were broken by a change of the entry. */
 };
 
 /* Returns the IP with the given last octet in a network's subnet. */
@@ -51,6 +58,8 @@ void second_nic_set(struct sim *s, unsigned i, enum nic_state state);
  * speaker's sockets keep the original IP.
  */
 void node_set_ip_lost(struct sim *s, unsigned i, bool lost);
+/* Returns whether the interface of node i on `network` both sends and receives frames. */
+bool nic_works(const struct sim *s, unsigned i, unsigned network);
 /* Returns whether IP packets pass from one node IP to another. */
 bool packets_pass(const struct sim *s, unsigned from, unsigned to);
 /* Returns whether IP packets pass between the node IPs of a and b in both directions. */
@@ -135,5 +144,10 @@ enum sim_proxy_health proxy_healthz(const struct sim *s, unsigned i);
 enum syn_result proxy_probe(struct sim *s, unsigned i, const struct ip *vip, unsigned port);
 /* Returns the nodes through which a client's request reaches at least one endpoint. */
 unsigned vip_working_nodes(struct sim *s, const struct ip *vip, unsigned port);
+/*
+ * Returns the nodes that reach more than half as many endpoints of the VIP as the node that reaches
+ * the most.
+ */
+unsigned vip_delivering_nodes(struct sim *s, const struct ip *vip, unsigned port);
 
 #endif

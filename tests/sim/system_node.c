@@ -15,7 +15,6 @@
 #define ETHERNET_LEN       14
 #define PORT               7946
 #define SIM_HEARTBEAT_PORT 7947
-/* Time limit for exiting after SIGTERM, as in speaker/main.c. */
 /* Maximum event loop iterations without the clock advancing. */
 #define ITERATIONS_MAX 1000
 
@@ -568,6 +567,17 @@ void process_stall(struct sim *s, unsigned i, usec_t at_most)
 		return;
 	n->stalled_until = until;
 	sim_log(s, "%s: the process stalls for %.2f s", n->name, (double)(until - s->now) / 1e6);
+}
+
+void node_pause(struct sim *s, unsigned i, usec_t time)
+{
+	struct host *n = &s->nodes[i];
+
+	sim_log(s, "node%u: paused for %.2f s", i, (double)time / 1e6);
+	if (n->paused_until < s->now + time)
+		n->paused_until = s->now + time;
+	if (n->stalled_until < n->paused_until)
+		n->stalled_until = n->paused_until;
 }
 
 void node_crash(struct sim *s, unsigned i)

@@ -164,16 +164,37 @@ enum syn_result proxy_probe(struct sim *s, unsigned i, const struct ip *vip, uns
 	return app->down ? SYN_RESET : SYN_ACCEPTED;
 }
 
+/* Returns the number of endpoints that a client's requests reach through node i. */
+static unsigned endpoints_reached(struct sim *s, unsigned i, const struct ip *vip, unsigned port)
+{
+	const struct proxy_rule *rule = rule_find(&s->nodes[i].proxy.rules, vip, port);
+	unsigned n = 0;
+
+	for (unsigned to = 0; rule && !s->apps[vip->b[3]].down && to < s->n; to++)
+		n += rule_endpoints(rule, i) >> to & 1 && pod_is_reachable(s, rule, i, to);
+	return n;
+}
+
 unsigned vip_working_nodes(struct sim *s, const struct ip *vip, unsigned port)
 {
 	unsigned nodes = 0;
 
-	for (unsigned i = 0; i < s->n && !s->apps[vip->b[3]].down; i++) {
-		const struct proxy_rule *rule = rule_find(&s->nodes[i].proxy.rules, vip, port);
+	for (unsigned i = 0; i < s->n; i++)
+		if (endpoints_reached(s, i, vip, port) > 0)
+			nodes |= 1u << i;
+	return nodes;
+}
 
-		for (unsigned to = 0; rule && to < s->n && !(nodes >> i & 1); to++)
-			if (rule_endpoints(rule, i) >> to & 1 && pod_is_reachable(s, rule, i, to))
-				nodes |= 1u << i;
+unsigned vip_delivering_nodes(struct sim *s, const struct ip *vip, unsigned port)
+{
+	unsigned reached[NODES_MAX], most = 0, nodes = 0;
+
+	for (unsigned i = 0; i < s->n; i++) {
+		reached[i] = endpoints_reached(s, i, vip, port);
+		most = reached[i] > most ? reached[i] : most;
 	}
+	for (unsigned i = 0; i < s->n; i++)
+		if (2 * reached[i] > most)
+			nodes |= 1u << i;
 	return nodes;
 }
