@@ -36,6 +36,16 @@ void trial_put_endpoints(struct trial *t, unsigned k)
 	slice_put(&t->s, svc->ns, k, svc->pods, svc->generation);
 }
 
+void trial_change_unrelated(struct trial *t)
+{
+	unsigned k = SVC_COUNT + t->s.version;
+
+	api_putf(&t->s, API_SERVICE,
+		 "{'metadata':{'namespace':'shop','name':'s%u'},'spec':{'clusterIP':'10.9.1.1'}}",
+		 k);
+	slice_put(&t->s, "shop", k, 1, 0);
+}
+
 static void on_node_readiness(struct sim *s, unsigned node)
 {
 	struct trial *t = container_of(s, struct trial, s);
@@ -45,7 +55,38 @@ static void on_node_readiness(struct sim *s, unsigned node)
 			trial_put_endpoints(t, k);
 }
 
-static void objects_create(struct trial *t, bool off_subnet)
+static unsigned hash_winner(const struct sim *s, const struct ip *vip)
+{
+	struct announce_candidate candidates[NODES_MAX] = {0};
+
+	for (unsigned i = 0; i < s->n; i++)
+		candidates[i].node = s->nodes[i].name;
+	announce_elect_rank(candidates, s->n, vip);
+	return (unsigned)atoi(candidates[0].node + strlen("node"));
+}
+
+/* Changes the VIPs so that each node is the hash winner of at least one. */
+static void vips_distribute(struct trial *t)
+{
+	struct sim *s = &t->s;
+	unsigned node = rand_below(s, s->n), host = 20;
+
+	for (unsigned k = 0; k < SVC_COUNT; k++) {
+		struct trial_service *svc = &t->services[k];
+
+		if (k == SVC_SHARED_B) {
+			svc->vip = t->services[SVC_SHARED_A].vip;
+			continue;
+		}
+		node = (node + 1) % s->n;
+		do
+			svc->vip.b[3] = (uint8_t)host++;
+		while (hash_winner(s, &svc->vip) != node);
+		svc->pods |= svc->local ? 1u << node : 0;
+	}
+}
+
+static void objects_create(struct trial *t, const struct failover_scenario *scenario)
 {
 	static const char *const namespaces[SVC_COUNT] = {"shop", "shop", "mail",
 							  "mail", "mail", "tenant"};
@@ -68,13 +109,17 @@ static void objects_create(struct trial *t, bool off_subnet)
 		unsigned network = k == SVC_OTHER || k == SVC_TENANT ? 0 : s->n_networks - 1;
 
 		svc->ns = namespaces[k];
-		svc->vip = network_ip(off_subnet ? 1 : network,
+		svc->vip = network_ip(scenario->off_subnet ? 1 : network,
 				      first_host + (k == SVC_SHARED_B ? SVC_SHARED_A : k));
 		svc->port = 80 + k;
 		svc->local = k == SVC_LOCAL;
 		while (__builtin_popcount(svc->pods) < 2)
 			svc->pods = rand_below(s, 1u << s->n);
-		client_entry(s, &svc->vip);
+	}
+	if (scenario->all_nodes_own)
+		vips_distribute(t);
+	for (unsigned k = 0; k < SVC_COUNT; k++) {
+		client_entry(s, &t->services[k].vip);
 		trial_put_service(t, k, "", "");
 		trial_put_endpoints(t, k);
 	}
@@ -222,34 +267,39 @@ void trial_displace(struct trial *t)
 static void cluster_start(struct trial *t, const struct failover_scenario *scenario)
 {
 	struct sim *s = &t->s;
+	unsigned max_nodes = scenario->all_nodes_own ? SVC_COUNT - 1 : NODES_MAX;
 	unsigned min_nodes = scenario->min_nodes ? scenario->min_nodes : 2;
 
-	s->n = min_nodes + (s->seed + 1) % (NODES_MAX + 1 - min_nodes);
+	s->n = min_nodes + (s->seed + 1) % (max_nodes + 1 - min_nodes);
 	s->n_networks = scenario->networks ? scenario->networks : 1 + rand_below(s, 2);
 	s->strict_arp = scenario->strict_arp || rand_below(s, 2);
 	s->secret = (struct gsp_keyring){.n = 1, .keys = {{"0123456789abcdef", 16}}};
 	s->on_node_readiness = on_node_readiness;
 	for (unsigned i = 0; i < s->n; i++) {
-		node_init(s, i, true);
+		node_init(s, i, !scenario->no_heartbeats);
 		s->nodes[i].proxy.no_health_port = scenario->no_health_port;
 	}
-	objects_create(t, scenario->off_subnet);
+	objects_create(t, scenario);
 	for (unsigned i = 0; i < s->n; i++)
 		node_start(s, i);
 	sim_run(s, rand_between(s, 10 * S, 12 * S));
-	if (s->seed & 1 && !scenario->hash_owners)
+	if (s->seed & 1 && !scenario->hash_owners && !scenario->all_nodes_own)
 		trial_displace(t);
 	expect_idle(s);
 	trial_pin(t);
-	for (unsigned k = 0; k < SVC_COUNT; k++)
-		t->services[k].next_hops = vip_next_hops(s, &t->services[k].vip);
+	for (unsigned k = 0; k < SVC_COUNT; k++) {
+		struct trial_service *svc = &t->services[k];
+
+		svc->next_hops = vip_next_hops(s, &svc->vip);
+		if (scenario->all_nodes_own && trial_owner(t, k) != hash_winner(s, &svc->vip))
+			service_fail(t, k, "is not on the hash winner after a cold start");
+	}
 	t->victim = trial_owner(t, SVC_MAIN);
 	expect_served(t, 0);
 	sim_log(s, "the scenario starts: %u networks, strictARP %d", s->n_networks, s->strict_arp);
 }
 
-/* Repairs all faults. All BGP routes must return, and pinned VIPs must not move. */
-static void cluster_repair(struct trial *t)
+void trial_repair(struct trial *t)
 {
 	struct sim *s = &t->s;
 	usec_t deadline = s->now + REPAIR_MAX;
@@ -273,7 +323,7 @@ static void cluster_repair(struct trial *t)
 	expect_served(t, 0);
 }
 
-static void trial_run(const struct failover_scenario *scenario, unsigned seed, bool trace)
+struct trial *trial_start(const struct failover_scenario *scenario, unsigned seed, bool trace)
 {
 	struct trial *t = xcalloc(1, sizeof(*t));
 
@@ -281,12 +331,24 @@ static void trial_run(const struct failover_scenario *scenario, unsigned seed, b
 	t->s.trace = trace;
 	snprintf(t->s.arguments, sizeof(t->s.arguments), " --scenario %s", scenario->name);
 	cluster_start(t, scenario);
+	return t;
+}
+
+void trial_free(struct trial *t)
+{
+	sim_fini(&t->s);
+	free(t);
+}
+
+static void trial_run(const struct failover_scenario *scenario, unsigned seed, bool trace)
+{
+	struct trial *t = trial_start(scenario, seed, trace);
+
 	scenario->run(t);
 	expect_idle(&t->s);
 	expect_served(t, 0);
-	cluster_repair(t);
-	sim_fini(&t->s);
-	free(t);
+	trial_repair(t);
+	trial_free(t);
 }
 
 bool failover_run(const char *name, unsigned first, unsigned seeds, bool trace)

@@ -13,6 +13,12 @@
 #include "tests/sim/system.h"
 
 /*
+ * The longest pause of a node that must not move a VIP. Peers have heard nothing for up to a
+ * heartbeat interval before the pause, and poll the node again within a poll interval after it.
+ */
+#define SHORT_PAUSE (300 * MS)
+
+/*
  * The test Services. The VIPs of SVC_OTHER and SVC_TENANT are on network 0; the other VIPs are on
  * the last network.
  */
@@ -37,6 +43,9 @@ struct trial {
 	unsigned victim;       /* The node that gets the fault; initially the owner of SVC_MAIN. */
 	unsigned may_withdraw; /* Nodes that may withdraw BGP routes. */
 	unsigned forbidden;    /* Nodes to which neither ARP nor BGP may direct traffic. */
+	/* Until this time, a node is in a short pause and counts as delivering its traffic. */
+	usec_t excused_until[NODES_MAX];
+	struct backup backup;
 };
 
 struct failover_scenario {
@@ -54,11 +63,21 @@ struct failover_scenario {
 	 * odd seed first move VIPs with trial_displace().
 	 */
 	bool hash_owners;
+	/* Like hash_owners, and every node owns a VIP. Limits the cluster to five nodes. */
+	bool all_nodes_own;
+	bool no_heartbeats; /* The speakers run MetalLB's algorithm. */
 };
 
 /* All failover scenarios. An entry without a name ends the array. */
 extern const struct failover_scenario failover_scenarios[];
 
+/* Starts a cluster and runs it until it is idle. Release the result with trial_free(). */
+struct trial *trial_start(const struct failover_scenario *scenario, unsigned seed, bool trace);
+/* Repairs all faults. All BGP routes must return, and pinned VIPs must not move. */
+void trial_repair(struct trial *t);
+void trial_free(struct trial *t);
+/* Creates a ClusterIP Service with an EndpointSlice, which affects no VIP. */
+void trial_change_unrelated(struct trial *t);
 /* Writes Service k. annotations and spec are "" or extra JSON members, each with a leading comma.
  */
 void trial_put_service(struct trial *t, unsigned k, const char *annotations, const char *spec);

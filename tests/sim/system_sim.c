@@ -12,6 +12,7 @@
  * Usage: system_sim [--seeds N] [--first SEED] [--seed SEED] [--trace] [MODE]
  * --speakers-only skips the simulations of the operator, and --operators-only skips the others.
  * --scenario NAME runs a scenario of system_scenarios.c instead; NAME can be "all" or "list".
+ * --scenario baseline runs the comparison of system_baseline.c.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -953,6 +954,10 @@ int main(int argc, char **argv)
 			first = (unsigned)strtoul(argv[++i], NULL, 10);
 			seeds = 1;
 		}
+	}
+	if (scenario && strcmp(scenario, "baseline") == 0) {
+		baseline_run(first, seeds, trace);
+		return 0;
 	}
 	if (scenario)
 		return failover_run(scenario, first, seeds, trace) ? 0 : 2;
