@@ -1,4 +1,4 @@
-foreach(dir bgp bfd frrk8s layer2 gossip health owner net plan status dataplane static)
+foreach(dir bgp bfd frrk8s layer2 gossip health owner net plan status dataplane static canary)
   add_subdirectory(${dir})
 endforeach()
 
