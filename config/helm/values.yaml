@@ -121,6 +121,12 @@ speaker:
   settings: {}
   frr: {enabled: null}
 
+# An unprivileged echo server next to each speaker, with two NodePort Services. The speakers use it to check that
+# nodes can deliver traffic.
+canary:
+  enabled: true
+  resources: {}
+
 prometheus:
   # 0 disables metrics.
   metricsPort: 9120

@@ -1,7 +1,7 @@
 {{- /*
-The parts that the three workloads have in common. Each template takes a dictionary:
+The parts that the workloads have in common. Each template takes a dictionary:
   root:      the chart's context
-  component: controller, webhook-server or speaker
+  component: controller, webhook-server, speaker or canary
   values:    .Values.controller or .Values.speaker
 */ -}}
 
@@ -26,13 +26,16 @@ component: {{ .component }}
 {{- include "metallb.extraLabels" . }}
 {{- end }}
 
+{{- define "metallb.podLabels" -}}
+{{ include "metallb.podSelector" . }}
+app: metallb
+component: {{ .component }}
+{{- include "metallb.extraLabels" . }}
+{{- end }}
+
 {{- /* The labels and annotations of a pod template. .annotations are added to those from the values. */ -}}
 {{- define "metallb.podMetadata" -}}
-labels:
-  {{- include "metallb.podSelector" . | nindent 2 }}
-  app: metallb
-  component: {{ .component }}
-  {{- include "metallb.extraLabels" . | indent 2 }}
+labels: {{- include "metallb.podLabels" . | nindent 2 }}
 {{- $annotations := deepCopy (.annotations | default dict) }}
 {{- with .root.Values.prometheus }}
 {{- if .scrapeAnnotations }}

@@ -36,3 +36,33 @@ memberlistWAN: ml-wan-config
 ["^$"]
 {{- end }}
 {{- end }}
+
+{{- /* The pod-level fields that the canary shares with the speaker, so that both run on the same nodes. */ -}}
+{{- define "metallb.speakerPlacement" -}}
+{{- $s := .Values.speaker -}}
+priorityClassName: {{ $s.priorityClassName | default "system-node-critical" | quote }}
+{{- with $s.runtimeClassName }}
+runtimeClassName: {{ quote . }}
+{{- end }}
+{{- with .Values.imagePullSecrets }}
+imagePullSecrets: {{- toYaml . | nindent 2 }}
+{{- end }}
+nodeSelector: {{- include "metallb.nodeSelector" (dict "values" $s) | nindent 2 }}
+{{- with $s.affinity }}
+affinity: {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- if or $s.tolerateMaster $s.tolerations }}
+tolerations:
+  {{- if $s.tolerateMaster }}
+  - key: node-role.kubernetes.io/master
+    operator: Exists
+    effect: NoSchedule
+  - key: node-role.kubernetes.io/control-plane
+    operator: Exists
+    effect: NoSchedule
+  {{- end }}
+  {{- with $s.tolerations }}
+  {{- toYaml . | nindent 2 }}
+  {{- end }}
+{{- end }}
+{{- end }}

@@ -45,41 +45,19 @@ spec:
     metadata: {{- include "metallb.podMetadata" $pod | nindent 6 }}
     spec:
       serviceAccountName: {{ include "metallb.account" $pod }}
-      priorityClassName: {{ $s.priorityClassName | default "system-node-critical" | quote }}
-      {{- with $s.runtimeClassName }}
-      runtimeClassName: {{ quote . }}
-      {{- end }}
-      {{- with .Values.imagePullSecrets }}
-      imagePullSecrets: {{- toYaml . | nindent 8 }}
-      {{- end }}
+      {{- include "metallb.speakerPlacement" . | nindent 6 }}
       hostNetwork: true
       terminationGracePeriodSeconds: 30
       {{- $security := dict "seccompProfile" (dict "type" "RuntimeDefault") }}
       {{- include "metallb.override" (dict "in" $security "by" $s.securityContext) }}
       securityContext: {{- toYaml $security | nindent 8 }}
-      nodeSelector: {{- include "metallb.nodeSelector" $pod | nindent 8 }}
-      {{- with $s.affinity }}
-      affinity: {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- if or $s.tolerateMaster $s.tolerations }}
-      tolerations:
-        {{- if $s.tolerateMaster }}
-        - key: node-role.kubernetes.io/master
-          operator: Exists
-          effect: NoSchedule
-        - key: node-role.kubernetes.io/control-plane
-          operator: Exists
-          effect: NoSchedule
-        {{- end }}
-        {{- with $s.tolerations }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
-      {{- end }}
       containers:
         - name: speaker
           command: [/speaker]
           args:
             {{- include "metallb.args" $pod | nindent 12 }}
+            # Without this Service, nodes are not checked. canary.enabled thus needs no rollout.
+            - --canary-service=metallb-canary
             {{- range $flag, $value := $settings }}
             - {{ print "--" $flag "=" $value | quote }}
             {{- end }}
