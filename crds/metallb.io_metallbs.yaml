@@ -99,6 +99,15 @@ spec:
                 description: Log level of all components. Defaults to info.
                 type: string
                 enum: [all, debug, info, warn, error, none]
+              canary:
+                description: >-
+                  An unprivileged echo server next to each speaker, with two NodePort Services. The speakers
+                  use it to check that nodes can deliver traffic. This field is a metallb-c extension.
+                type: object
+                properties:
+                  enabled:
+                    description: If false, the canary is deleted and nodes are not checked. Defaults to true.
+                    type: boolean
               dataPlane:
                 description: >-
                   Features that the speakers implement with nftables rules. This field is a

@@ -247,6 +247,7 @@ struct metallb {
 	const char *frrk8s_namespace;
 	bool secret_passthrough;
 	bool data_plane, keep_connections; /* dataPlane.enabled, dataPlane.keepConnections */
+	bool canary;                       /* canary.enabled */
 	const struct api_condition *conditions;
 	size_t n_conditions;
 };

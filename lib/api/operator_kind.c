@@ -48,8 +48,14 @@ static const struct field data_plane_fields[] = {
 };
 static const struct shape data_plane_shape = SHAPE(data_plane_fields, struct metallb);
 
+static const struct field canary_fields[] = {
+	{"enabled", FT_BOOL, 0, MLB(canary), .def = true},
+};
+static const struct shape canary_shape = SHAPE(canary_fields, struct metallb);
+
 static const struct field spec_fields[] = {
 	{"bgpBackend", FT_STRING, 0, MLB(bgp_backend)},
+	{"canary", FT_OBJECT, .shape = &canary_shape},
 	{"controllerConfig", FT_OBJECT, .shape = &controller_config},
 	{"controllerNodeSelector", FT_MAP, 0, MLB(controller_node_selector)},
 	{"controllerTolerations", FT_LIST, FF_RAW, MLB(controller_tolerations),

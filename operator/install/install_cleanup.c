@@ -86,6 +86,27 @@ static bool is_managed(const struct install_object *o)
 	       !render_is_unmanaged(o->live);
 }
 
+static bool is_rendered(const struct install_object *o, const struct rendered *r)
+{
+	for (size_t i = 0; i < r->n; i++)
+		if (r->items[i].resource == o->resource && strcmp(r->items[i].name, o->name) == 0)
+			return true;
+	return false;
+}
+
+bool install_prune(struct install_plan *p, struct write_request *step,
+		   const struct rendered *wanted)
+{
+	for (size_t i = 0; i < p->n_objects; i++) {
+		const struct install_object *o = &p->objects[i];
+
+		if (is_managed(o) && !is_rendered(o, wanted) &&
+		    remove_object(p, step, o->resource, o->name, "deleting"))
+			return true;
+	}
+	return false;
+}
+
 bool install_handle_missing_resource(struct install_plan *p, usec_t now, struct write_request *step)
 {
 	struct json_object *ds = install_live(p, &kube_daemonsets, RENDER_SPEAKER);
@@ -101,13 +122,8 @@ bool install_handle_missing_resource(struct install_plan *p, usec_t now, struct 
 	}
 	if (*render_annotation(ds, RENDER_CHECKSUM) && !render_is_unmanaged(ds))
 		return remove_daemonset(p, now, step);
-	for (size_t i = 0; i < p->n_objects; i++) {
-		const struct install_object *o = &p->objects[i];
-
-		if (is_managed(o) && remove_object(p, step, o->resource, o->name, "deleting"))
-			return true;
-	}
-	return install_reconcile_frr(p, step, NULL) || install_prune_monitors(p, step) ||
+	return install_prune(p, step, &(struct rendered){0}) ||
+	       install_reconcile_frr(p, step, NULL) || install_prune_monitors(p, step) ||
 	       install_reconcile_deployments(p, step);
 }
 

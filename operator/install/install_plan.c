@@ -353,17 +353,6 @@ static struct render_env environment(const struct install_plan *p)
 	};
 }
 
-/* Deletes the NetworkPolicy that was created before --disable-network-policies was set. */
-static bool prune_network_policy(struct install_plan *p, struct write_request *step)
-{
-	struct json_object *live = install_live(p, &kube_networkpolicies, RENDER_CONTAINER);
-
-	return p->options->disable_network_policies && *render_annotation(live, RENDER_CHECKSUM) &&
-	       !render_is_unmanaged(live) &&
-	       install_step(p, step, WRITER_DELETE, &kube_networkpolicies, RENDER_CONTAINER,
-			    "deleting");
-}
-
 static bool reconcile_all(struct install_plan *p, struct write_request *step)
 {
 	struct render_env env = environment(p);
@@ -374,7 +363,7 @@ static bool reconcile_all(struct install_plan *p, struct write_request *step)
 	for (size_t i = 0; i + 1 < r.n && !planned; i++)
 		planned = reconcile_object(p, step, &r.items[i]);
 	planned = planned || install_reconcile_frr(p, step, r.items[r.n - 1].json) ||
-		  reconcile_object(p, step, &r.items[r.n - 1]) || prune_network_policy(p, step) ||
+		  reconcile_object(p, step, &r.items[r.n - 1]) || install_prune(p, step, &r) ||
 		  install_reconcile_deployments(p, step) || install_prune_monitors(p, step);
 	rendered_fini(&r);
 	return planned;
@@ -424,4 +413,27 @@ bool install_plan_next(struct install_plan *p, usec_t now, struct write_request 
 	    cancel_removal(p, step) || fetch_own_pod(p, step))
 		return true;
 	return !p->invalid && p->crds_attempted && reconcile_all(p, step);
+}
+
+static bool reconcile_canary(struct install_plan *p, struct write_request *step)
+{
+	struct render_env env = environment(p);
+	struct rendered r;
+	bool planned;
+
+	render_canary(p->metallb, &env, &r);
+	planned = install_prune(p, step, &r);
+	for (size_t i = 0; i < r.n && !planned; i++)
+		planned = reconcile_object(p, step, &r.items[i]);
+	rendered_fini(&r);
+	return planned;
+}
+
+bool install_plan_next_canary(struct install_plan *p, struct write_request *step)
+{
+	validate_resource(p);
+	if (!p->metallb)
+		return install_prune(p, step, &(struct rendered){0});
+	return fetch_own_pod(p, step) ||
+	       (!p->invalid && p->crds_attempted && reconcile_canary(p, step));
 }

@@ -80,6 +80,11 @@ struct install_object *install_plan_add(struct install_plan *p,
  * if the installation is waiting. Returns false if there is nothing to do.
  */
 bool install_plan_next(struct install_plan *p, usec_t now, struct write_request *step);
+/*
+ * Like install_plan_next(), for a second plan that watches only the canary's objects. The plans are
+ * separate so that a rejected canary cannot delay the speakers.
+ */
+bool install_plan_next_canary(struct install_plan *p, struct write_request *step);
 /* Handles the response to the last step. */
 void install_plan_done(struct install_plan *p, const struct kube_result *result, usec_t now);
 /* Returns the cached resourceVersion of the last step's target; see writer_spec.version. */
@@ -122,6 +127,9 @@ bool install_reconcile_frr(struct install_plan *p, struct write_request *step,
  */
 bool install_handle_missing_resource(struct install_plan *p, usec_t now,
 				     struct write_request *step);
+/* Deletes the watched objects that the operator has created and that are not in `wanted`. */
+bool install_prune(struct install_plan *p, struct write_request *step,
+		   const struct rendered *wanted);
 /* Deletes Prometheus monitoring objects that the current settings no longer enable. */
 bool install_prune_monitors(struct install_plan *p, struct write_request *step);
 

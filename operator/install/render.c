@@ -326,6 +326,8 @@ static struct json_object *speaker_base(const struct render_env *env)
 	add_port_arg(args, "port", env->metrics_port);
 	add_port_arg(args, "health-probe-port", env->health_port);
 	add_arg(args, "log-level", env->log_level);
+	/* Without this Service, nodes are not checked. canary.enabled thus needs no rollout. */
+	add_arg(args, "canary-service", RENDER_CANARY);
 	set_ports(template, container_spec, env);
 	set_parsed(spec, "imagePullSecrets", env->pull_secrets);
 	if (*env->ml_secret)
@@ -355,6 +357,39 @@ static struct json_object *speaker(const struct metallb *m, const struct render_
 	return o;
 }
 
+/* ---- the canary ---- */
+
+static struct json_object *canary_daemonset(const struct metallb *m, const struct render_env *env)
+{
+	/* The fields that make the canary run on the same nodes as the speaker. */
+	static const char *const shared[] = {"affinity",         "imagePullSecrets",
+					     "nodeSelector",     "priorityClassName",
+					     "runtimeClassName", "tolerations"};
+	struct json_object *o = manifest("canary.yaml"), *speakers = speaker(m, env);
+	struct json_object *spec = render_at(o, "spec.template.spec");
+
+	for (size_t i = 0; i < ARRAY_SIZE(shared); i++) {
+		struct json_object *value =
+			kube_json_get(render_at(speakers, "spec.template.spec"), shared[i]);
+
+		if (value)
+			json_set(spec, "{%s:%p}", shared[i], json_object_get(value));
+	}
+	json_object_put(speakers);
+	json_set(render_named(kube_json_get(spec, "containers"), RENDER_CANARY), "{'image':%s}",
+		 env->image);
+	return o;
+}
+
+static struct json_object *canary_service(const char *name, const char *traffic_policy)
+{
+	struct json_object *o = manifest("canary_service.yaml");
+
+	json_set(render_at(o, "metadata"), "{'name':%s}", name);
+	json_set(render_at(o, "spec"), "{'externalTrafficPolicy':%s}", traffic_policy);
+	return o;
+}
+
 /* ---- the complete installation ---- */
 
 const struct kube_resource render_pod_monitors = {"monitoring.coreos.com", "v1", "podmonitors",
@@ -377,8 +412,8 @@ static void set_owner(struct json_object *o, const struct meta *metallb)
 }
 
 /*
- * Adds a rendered object to `out`. `owner` is NULL for the DaemonSet: the garbage collector would
- * otherwise delete the speakers before they have withdrawn their announcements.
+ * Adds a rendered object to `out`. `owner` is NULL for the speakers: the garbage collector would
+ * otherwise delete them before they have withdrawn their announcements.
  */
 static void add(struct rendered *out, const struct kube_resource *resource, const char *ns,
 		const struct meta *owner, struct json_object *json)
@@ -432,6 +467,21 @@ void render_installation(const struct metallb *m, const struct render_env *env,
 	if (env->monitors == MONITORS_SERVICE && env->webhook_pods)
 		add(out, &kube_services, env->ns, owner, manifest("monitor_service_webhook.yaml"));
 	add(out, &kube_daemonsets, env->ns, NULL, speaker(m, env));
+}
+
+void render_canary(const struct metallb *m, const struct render_env *env, struct rendered *out)
+{
+	const struct meta *owner = &m->obj.meta;
+
+	out->n = 0;
+	if (!m->canary)
+		return;
+	if (env->network_policy)
+		add(out, &kube_networkpolicies, env->ns, owner,
+		    manifest("canary_network_policy.yaml"));
+	add(out, &kube_daemonsets, env->ns, owner, canary_daemonset(m, env));
+	add(out, &kube_services, env->ns, owner, canary_service(RENDER_CANARY_CLUSTER, "Cluster"));
+	add(out, &kube_services, env->ns, owner, canary_service(RENDER_CANARY, "Local"));
 }
 
 void rendered_fini(struct rendered *r)

@@ -13,8 +13,12 @@
 #define RENDER_OBJECTS_MAX 8
 #define RENDER_NAME        "metallb"        /* the required name of the MetalLB resource */
 #define RENDER_SPEAKER     "speaker"        /* name of the speaker DaemonSet and its container */
+#define RENDER_CANARY      "canary"         /* name of the canary's objects and container */
 #define RENDER_CONTAINER   "controller"     /* the operator's container */
 #define RENDER_WEBHOOKS    "webhook-server" /* the container of dedicated webhook pods */
+
+/* The canary's second Service, whose externalTrafficPolicy is Cluster instead of Local. */
+#define RENDER_CANARY_CLUSTER RENDER_CANARY "-cluster"
 
 /* Label selector for the speaker DaemonSet and its pods. */
 #define RENDER_SELECTOR "app=metallb,component=speaker"
@@ -74,9 +78,11 @@ const char *render_lb_class(const struct metallb *m, const char *fallback);
 /* Returns spec.bgpBackend, or `fallback` if the field is unset or m is NULL. */
 const char *render_backend(const struct metallb *m, const char *fallback);
 
-/* Renders all objects, with the DaemonSet last. Free *out with rendered_fini(). */
+/* Renders all objects but the canary's, with the DaemonSet last. Free with rendered_fini(). */
 void render_installation(const struct metallb *m, const struct render_env *env,
 			 struct rendered *out);
+/* Renders the canary's objects, or none if the canary is disabled. Free with rendered_fini(). */
+void render_canary(const struct metallb *m, const struct render_env *env, struct rendered *out);
 void rendered_fini(struct rendered *r);
 
 /* One of the operator's own Deployments. */

@@ -17,27 +17,31 @@
 #include "operator/install/secrets/passwords.h"
 #include "operator/settings.h"
 
-/*
- * The queue key for the installation. Other keys are MetalLB resource names, which have no spaces.
- */
+/* The queue keys of the plans. Other keys are MetalLB resource names, which have no spaces. */
 #define INSTALL_KEY     "speaker installation"
+#define CANARY_KEY      "canary installation"
 #define DEBOUNCE_DELAY  (50 * USEC_PER_MSEC) /* batches pod updates */
 #define STATUS_INTERVAL (1 * USEC_PER_SEC)
 #define RETRY_MAX       (30 * USEC_PER_SEC)
 
-struct speakers {
-	struct speakers_spec spec;
+/* A plan with its watches. Each part has its own queue key, and thus its own retry backoff. */
+struct part {
 	struct install_plan plan;
 	struct kube_informer *informers[INSTALL_OBJECTS_MAX]; /* parallel to plan.objects */
 	char *selectors[INSTALL_OBJECTS_MAX];
+	char *failure; /* the error of the last step, or NULL */
+};
+
+struct speakers {
+	struct speakers_spec spec;
+	struct part main;              /* everything except the canary */
+	struct part canary;            /* Its failures are only a note in the status. */
 	struct kube_informer *pods;    /* stores struct speaker_pod */
 	struct kube_informer *frr_crd; /* detects whether the frr-k8s CRD exists */
-	struct writer *writer;         /* keys: INSTALL_KEY and the names of MetalLB resources */
+	struct writer *writer;         /* keys: those of the plans, and MetalLB resource names */
 	usec_t progress_at;            /* when the rollout last made progress */
 	usec_t status_at;              /* earliest time of the next status write */
-	char *failure;                 /* the error of the last step, or NULL */
-	bool forbidden;
-	char *last_event_reason; /* the reason of the last event */
+	char *last_event_reason;       /* the reason of the last event */
 };
 
 /* Decodes any object to a placeholder, for a watch that only checks whether the object exists. */
@@ -51,6 +55,7 @@ static void *decode_existence(struct json_object *o, struct err *err)
 void speakers_enqueue(struct speakers *s)
 {
 	writer_enqueue(s->writer, INSTALL_KEY);
+	writer_enqueue(s->writer, CANARY_KEY);
 }
 
 static void on_cache_event(void *user)
@@ -60,9 +65,10 @@ static void on_cache_event(void *user)
 
 /* ---- watches ---- */
 
-static void watch(struct speakers *s, const struct kube_resource *resource, const char *name)
+static void watch(struct speakers *s, struct part *part, const struct kube_resource *resource,
+		  const char *name)
 {
-	size_t i = s->plan.n_objects;
+	size_t i = part->plan.n_objects;
 	struct kube_informer_spec spec = {
 		.sources = {{resource, kube_decode_json}},
 		.n_sources = 1,
@@ -72,10 +78,10 @@ static void watch(struct speakers *s, const struct kube_resource *resource, cons
 		.user = s,
 	};
 
-	install_plan_add(&s->plan, resource, name);
-	s->selectors[i] = xasprintf("metadata.name=%s", name);
-	spec.field_selector = s->selectors[i];
-	s->informers[i] = kube_informer_new(s->spec.client, &spec);
+	install_plan_add(&part->plan, resource, name);
+	part->selectors[i] = xasprintf("metadata.name=%s", name);
+	spec.field_selector = part->selectors[i];
+	part->informers[i] = kube_informer_new(s->spec.client, &spec);
 }
 
 static void watch_all(struct speakers *s)
@@ -99,42 +105,46 @@ static void watch_all(struct speakers *s)
 		.user = s,
 	};
 
-	watch(s, &kube_deployments, o->deployment);
-	watch(s, &kube_daemonsets, RENDER_SPEAKER);
-	watch(s, &kube_configmaps, INSTALL_EXCLUDE);
-	watch(s, &kube_networkpolicies, "controller");
+	watch(s, &s->main, &kube_deployments, o->deployment);
+	watch(s, &s->main, &kube_daemonsets, RENDER_SPEAKER);
+	watch(s, &s->main, &kube_configmaps, INSTALL_EXCLUDE);
+	watch(s, &s->main, &kube_networkpolicies, "controller");
 	if (*o->webhook_deployment)
-		watch(s, &kube_deployments, o->webhook_deployment);
-	watch(s, &kube_serviceaccounts, o->speaker_service_account);
-	watch(s, &kube_clusterrolebindings, INSTALL_FRR);
+		watch(s, &s->main, &kube_deployments, o->webhook_deployment);
+	watch(s, &s->main, &kube_serviceaccounts, o->speaker_service_account);
+	watch(s, &s->main, &kube_clusterrolebindings, INSTALL_FRR);
 	if (o->deploy_podmonitors) {
-		watch(s, &render_pod_monitors, "controller");
-		watch(s, &render_pod_monitors, RENDER_SPEAKER);
+		watch(s, &s->main, &render_pod_monitors, "controller");
+		watch(s, &s->main, &render_pod_monitors, RENDER_SPEAKER);
 	}
 	if (o->deploy_servicemonitors) {
-		watch(s, &kube_services, "controller-monitor-service");
-		watch(s, &kube_services, "speaker-monitor-service");
+		watch(s, &s->main, &kube_services, "controller-monitor-service");
+		watch(s, &s->main, &kube_services, "speaker-monitor-service");
 		if (*o->webhook_deployment)
-			watch(s, &kube_services, "webhook-monitor-service");
-		watch(s, &render_service_monitors, "controller-monitor");
-		watch(s, &render_service_monitors, "speaker-monitor");
+			watch(s, &s->main, &kube_services, "webhook-monitor-service");
+		watch(s, &s->main, &render_service_monitors, "controller-monitor");
+		watch(s, &s->main, &render_service_monitors, "speaker-monitor");
 	}
+	watch(s, &s->canary, &kube_services, RENDER_CANARY);
+	watch(s, &s->canary, &kube_services, RENDER_CANARY_CLUSTER);
+	watch(s, &s->canary, &kube_daemonsets, RENDER_CANARY);
+	watch(s, &s->canary, &kube_networkpolicies, RENDER_CANARY);
 	s->pods = kube_informer_new(s->spec.client, &pods);
 	s->frr_crd = kube_informer_new(s->spec.client, &frr);
 }
 
-static void set_failure(struct speakers *s, const char *text)
+/* Records the error of a part, or clears the error if `text` is NULL. */
+static void set_failure(struct part *part, const char *text)
 {
-	free(s->failure);
-	s->failure = xstrdup(text);
-	s->forbidden = strstr(text, "403 Forbidden") != NULL;
+	free(part->failure);
+	part->failure = text ? xstrdup(text) : NULL;
 }
 
 static void fail(struct speakers *s, const char *text)
 {
-	if (!s->failure || strcmp(s->failure, text) != 0)
+	if (!s->main.failure || strcmp(s->main.failure, text) != 0)
 		log_error("failed to reconcile speakers", "error", text, NULL);
-	set_failure(s, text);
+	set_failure(&s->main, text);
 }
 
 /* Reports whether the informer has synced. Records the error of an unsynced informer, if any. */
@@ -172,16 +182,17 @@ static bool is_synced(struct speakers *s)
 {
 	const char *missing;
 
-	for (size_t i = 0; i < s->plan.n_objects; i++) {
-		const struct kube_resource *r = s->plan.objects[i].resource;
+	for (size_t i = 0; i < s->main.plan.n_objects; i++) {
+		const struct kube_resource *r = s->main.plan.objects[i].resource;
 
 		if (r != &render_pod_monitors && r != &render_service_monitors &&
-		    !check_synced(s, s->informers[i]))
+		    !check_synced(s, s->main.informers[i]))
 			return false;
 	}
 	if (!check_synced(s, s->pods) || !has_passwords(s))
 		return false;
-	missing = install_missing_rbac(&s->plan); /* The manifests may be only partially applied. */
+	missing = install_missing_rbac(
+		&s->main.plan); /* The manifests may be only partially applied. */
 	if (missing)
 		fail(s, missing);
 	return !missing;
@@ -198,24 +209,25 @@ static void refresh_rollout(struct speakers *s, usec_t now)
 {
 	struct rollout r;
 
-	rollout_read(install_live(&s->plan, &kube_daemonsets, RENDER_SPEAKER), &r);
-	if (!s->progress_at || rollout_is_done(&r) || !rollout_equal(&r, &s->plan.rollout))
+	rollout_read(install_live(&s->main.plan, &kube_daemonsets, RENDER_SPEAKER), &r);
+	if (!s->progress_at || rollout_is_done(&r) || !rollout_equal(&r, &s->main.plan.rollout))
 		s->progress_at = now;
-	s->plan.rollout = r;
-	s->plan.stalled = !rollout_is_done(&r) && now >= stall_time(s);
+	s->main.plan.rollout = r;
+	s->main.plan.stalled = !rollout_is_done(&r) && now >= stall_time(s);
 }
 
-static void refresh_objects(struct speakers *s)
+static void refresh_objects(struct speakers *s, struct part *part)
 {
 	const struct setting *set = settings_find(s->spec.settings);
 
-	s->plan.metallb = set ? set->metallb : NULL;
-	s->plan.decode_error = set ? set->decode_error : "";
-	for (size_t i = 0; i < s->plan.n_objects; i++) {
-		struct install_object *o = &s->plan.objects[i];
+	part->plan.crds_attempted = crds_were_attempted(s->spec.crds);
+	part->plan.metallb = set ? set->metallb : NULL;
+	part->plan.decode_error = set ? set->decode_error : "";
+	for (size_t i = 0; i < part->plan.n_objects; i++) {
+		struct install_object *o = &part->plan.objects[i];
 
-		o->synced = kube_informer_is_synced(s->informers[i]);
-		o->live = kube_store_find_ns(kube_informer_store(s->informers[i]),
+		o->synced = kube_informer_is_synced(part->informers[i]);
+		o->live = kube_store_find_ns(kube_informer_store(part->informers[i]),
 					     o->resource->namespaced ? s->spec.ns : NULL, o->name);
 	}
 }
@@ -226,14 +238,13 @@ static void refresh_inputs(struct speakers *s, const struct speaker_pod ***pods,
 	const struct kube_store *store = kube_informer_store(s->pods);
 	size_t pos = 0;
 
-	s->plan.crds_attempted = crds_were_attempted(s->spec.crds);
-	refresh_objects(s);
+	refresh_objects(s, &s->main);
 	refresh_rollout(s, now);
-	s->plan.n_pods = kube_store_count(store);
-	*pods = xcalloc(s->plan.n_pods + 1, sizeof(**pods));
-	for (size_t i = 0; i < s->plan.n_pods; i++)
+	s->main.plan.n_pods = kube_store_count(store);
+	*pods = xcalloc(s->main.plan.n_pods + 1, sizeof(**pods));
+	for (size_t i = 0; i < s->main.plan.n_pods; i++)
 		(*pods)[i] = kube_store_next(store, &pos, NULL);
-	s->plan.pods = *pods;
+	s->main.plan.pods = *pods;
 }
 
 /* ---- status ---- */
@@ -257,11 +268,24 @@ static void emit_status_event(struct speakers *s, const struct metallb *m,
 			    buf_str(&v->message));
 }
 
-static const char *note(const struct speakers *s, const struct setting *set)
+/* Returns the reason why the canary cannot be installed (borrowed), or NULL. */
+static const char *canary_error(const struct speakers *s)
+{
+	for (size_t i = 0; i < s->canary.plan.n_objects; i++)
+		if (!kube_informer_is_synced(s->canary.informers[i]))
+			return kube_informer_error(s->canary.informers[i]);
+	return s->canary.failure;
+}
+
+/* Returns a problem that does not affect the speakers' availability, or "". The caller frees it. */
+static char *note(const struct speakers *s, const struct setting *set)
 {
 	if (*crds_error(s->spec.crds))
-		return crds_error(s->spec.crds);
-	return set->has_image ? "spec.image is ignored: speakers use the operator's image" : "";
+		return xstrdup(crds_error(s->spec.crds));
+	if (set->metallb->canary && canary_error(s))
+		return xasprintf("failed to install the canary: %s", canary_error(s));
+	return xstrdup(set->has_image ? "spec.image is ignored: speakers use the operator's image"
+				      : "");
 }
 
 static bool lacks_frr(const struct speakers *s, const struct metallb *m)
@@ -275,13 +299,15 @@ static bool lacks_frr(const struct speakers *s, const struct metallb *m)
 
 static void evaluate_status(struct speakers *s, const struct setting *set, struct install_status *v)
 {
-	struct install_plan *p = &s->plan;
+	struct install_plan *p = &s->main.plan;
+	const char *failure = s->main.failure ? s->main.failure : "";
+	_cleanup_free_ char *text = note(s, set);
 
 	install_evaluate(
 		&(struct install_observed){
 			.invalid = p->invalid ? p->invalid : "",
-			.failure = s->failure ? s->failure : "",
-			.forbidden = s->forbidden,
+			.failure = failure,
+			.forbidden = strstr(failure, "403 Forbidden") != NULL,
 			.rollout = p->rollout,
 			.pods = p->pods,
 			.n_pods = p->n_pods,
@@ -289,7 +315,7 @@ static void evaluate_status(struct speakers *s, const struct setting *set, struc
 			.image = install_image_of(install_live(p, &kube_daemonsets, RENDER_SPEAKER),
 						  RENDER_SPEAKER),
 			.frr_missing = lacks_frr(s, set->metallb),
-			.note = note(s, set),
+			.note = text,
 		},
 		v);
 	emit_status_event(s, set->metallb, v);
@@ -330,21 +356,40 @@ static void next_status(struct speakers *s, const char *name, usec_t now,
 
 /* ---- reconciliation ---- */
 
-static void next_step(struct speakers *s, usec_t now, struct write_request *step)
+static void enqueue_statuses(struct speakers *s)
 {
 	const struct kube_store *store = settings_store(s->spec.settings);
 	const struct setting *set;
 	size_t pos = 0;
 
-	if (is_synced(s) && !install_plan_next(&s->plan, now, step)) {
-		free(s->failure);
-		s->failure = NULL;
-	}
-	if (!rollout_is_done(&s->plan.rollout) && !s->plan.stalled &&
-	    stall_time(s) < step->requeue_at)
-		step->requeue_at = stall_time(s);
 	while ((set = kube_store_next(store, &pos, NULL)))
 		writer_enqueue(s->writer, set->name);
+}
+
+static void next_step(struct speakers *s, usec_t now, struct write_request *step)
+{
+	if (is_synced(s) && !install_plan_next(&s->main.plan, now, step))
+		set_failure(&s->main, NULL);
+	if (!rollout_is_done(&s->main.plan.rollout) && !s->main.plan.stalled &&
+	    stall_time(s) < step->requeue_at)
+		step->requeue_at = stall_time(s);
+	enqueue_statuses(s);
+}
+
+static void next_canary_step(struct speakers *s, struct write_request *step)
+{
+	refresh_objects(s, &s->canary);
+	if (!install_plan_next_canary(&s->canary.plan, step))
+		set_failure(&s->canary, NULL);
+	enqueue_statuses(s);
+}
+
+/* Returns the part that has this queue key, or NULL for the name of a MetalLB resource. */
+static struct part *part_of(struct speakers *s, const char *key)
+{
+	if (strcmp(key, INSTALL_KEY) == 0)
+		return &s->main;
+	return strcmp(key, CANARY_KEY) == 0 ? &s->canary : NULL;
 }
 
 static void next_request(void *user, const char *key, usec_t now, struct write_request *step)
@@ -357,6 +402,8 @@ static void next_request(void *user, const char *key, usec_t now, struct write_r
 	refresh_inputs(s, &pods, now);
 	if (strcmp(key, INSTALL_KEY) == 0)
 		next_step(s, now, step);
+	else if (strcmp(key, CANARY_KEY) == 0)
+		next_canary_step(s, step);
 	else
 		next_status(s, key, now, step);
 }
@@ -364,24 +411,25 @@ static void next_request(void *user, const char *key, usec_t now, struct write_r
 static void done(void *user, const char *key, enum write_verb verb,
 		 const struct kube_result *result)
 {
-	struct speakers *s = user;
+	struct part *part = part_of(user, key);
 
-	if (strcmp(key, INSTALL_KEY) != 0)
+	if (!part)
 		return;
-	install_plan_done(&s->plan, result, clock_now());
+	install_plan_done(&part->plan, result, clock_now());
 	if (!result->ok && result->status != 404 && result->status != 409 &&
 	    !(result->status == 422 && verb == WRITER_JSON_PATCH))
-		set_failure(s, result->message); /* already logged by the API writer */
+		set_failure(part, result->message); /* already logged by the API writer */
 }
 
 static const char *version(void *user, const char *key)
 {
 	struct speakers *s = user;
+	struct part *part = part_of(s, key);
 	const struct setting *set;
 
-	if (strcmp(key, INSTALL_KEY) == 0) {
-		refresh_objects(s);
-		return install_plan_version(&s->plan);
+	if (part) {
+		refresh_objects(s, part);
+		return install_plan_version(&part->plan);
 	}
 	set = setting_of(s, key);
 	return set ? set->metallb->obj.meta.resource_version : "";
@@ -403,12 +451,24 @@ struct speakers *speakers_new(const struct speakers_spec *spec)
 	};
 
 	s->spec = *spec;
-	s->plan.ns = spec->ns;
-	s->plan.version = metallb_version;
-	s->plan.options = spec->options;
+	s->main.plan = s->canary.plan = (struct install_plan){
+		.ns = spec->ns,
+		.version = metallb_version,
+		.options = spec->options,
+	};
 	s->writer = writer_new(spec->client, &writer_spec);
 	watch_all(s);
 	return s;
+}
+
+static void part_fini(struct part *part)
+{
+	for (size_t i = 0; i < part->plan.n_objects; i++) {
+		kube_informer_free(part->informers[i]);
+		free(part->selectors[i]);
+	}
+	install_plan_fini(&part->plan);
+	free(part->failure);
 }
 
 struct speakers *speakers_free(struct speakers *s)
@@ -416,14 +476,10 @@ struct speakers *speakers_free(struct speakers *s)
 	if (!s)
 		return NULL;
 	writer_free(s->writer);
-	for (size_t i = 0; i < s->plan.n_objects; i++) {
-		kube_informer_free(s->informers[i]);
-		free(s->selectors[i]);
-	}
+	part_fini(&s->main);
+	part_fini(&s->canary);
 	kube_informer_free(s->pods);
 	kube_informer_free(s->frr_crd);
-	install_plan_fini(&s->plan);
-	free(s->failure);
 	free(s->last_event_reason);
 	free(s);
 	return NULL;

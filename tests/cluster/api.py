@@ -18,6 +18,7 @@ KINDS = {
     "Secret": ("v1", "secrets", True),
     "ConfigMap": ("v1", "configmaps", True),
     "ServiceAccount": ("v1", "serviceaccounts", True),
+    "ResourceQuota": ("v1", "resourcequotas", True),
     "Endpoints": ("v1", "endpoints", True),
     "Deployment": ("apps/v1", "deployments", True),
     "DaemonSet": ("apps/v1", "daemonsets", True),

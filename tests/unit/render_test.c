@@ -107,7 +107,7 @@ static void test_ports(void **state)
 	} cases[] = {
 		{7946, 9120, "{}", SPEAKER ".ports[heartbeat].containerPort", "7947"},
 		{7947, 9120, "{}", SPEAKER ".ports[heartbeat].containerPort", "7949"},
-		{7947, 9120, "{}", SPEAKER ".args[3]", "--heartbeat-port=7949"},
+		{7947, 9120, "{}", SPEAKER ".args[4]", "--heartbeat-port=7949"},
 		{7947, 9120, "{\"speakerConfig\":{\"heartbeatPort\":8000}}",
 		 SPEAKER ".ports[heartbeat].containerPort", "8000"},
 		{7946, 9120, "{\"speakerConfig\":{\"heartbeatPort\":0}}",
@@ -152,13 +152,14 @@ static void test_speaker(void **state)
 		 "{\"secret\":{\"name\":\"memberlist-keys\",\"optional\":true}}]"},
 		{"{}", SPEAKER ".image", "reg/metallb-c:1"},
 		{"{}", SPEAKER ".args",
-		 "[\"--port=9120\",\"--health-probe-port=17472\",\"--log-level=info\"]"},
+		 "[\"--port=9120\",\"--health-probe-port=17472\",\"--log-level=info\","
+		 "\"--canary-service=canary\"]"},
 		{"{}", SPEAKER ".securityContext.capabilities",
 		 "{\"drop\":[\"ALL\"],\"add\":[\"NET_RAW\"]}"},
 		{"{}", "metadata.annotations/metallb.io/data-plane", ""},
 		{"{\"dataPlane\":{\"enabled\":true}}", SPEAKER ".securityContext.capabilities",
 		 "{\"drop\":[\"ALL\"],\"add\":[\"NET_RAW\",\"NET_ADMIN\"]}"},
-		{"{\"dataPlane\":{\"enabled\":true}}", SPEAKER ".args[3]", "--data-plane=true"},
+		{"{\"dataPlane\":{\"enabled\":true}}", SPEAKER ".args[4]", "--data-plane=true"},
 		{"{\"dataPlane\":{\"enabled\":true}}", "metadata.annotations/metallb.io/data-plane",
 		 "true"},
 		{"{}", SPEAKER ".env[METALLB_BGP_TYPE]", ""},
@@ -194,26 +195,26 @@ static void test_speaker(void **state)
 		{"{\"controllerNodeSelector\":{\"zone\":\"a\"}}", "spec.template.spec.nodeSelector",
 		 "{\"kubernetes.io/os\":\"linux\"}"},
 		{"{\"logLevel\":\"debug\"}", SPEAKER ".args[2]", "--log-level=debug"},
-		{"{\"loadBalancerClass\":\"x/y\"}", SPEAKER ".args[3]", "--lb-class=x/y"},
+		{"{\"loadBalancerClass\":\"x/y\"}", SPEAKER ".args[4]", "--lb-class=x/y"},
 		{"{\"bgpBackend\":\"native\"}", SPEAKER ".env[METALLB_BGP_TYPE]", ""},
 		{"{\"bgpBackend\":\"frr\"}", SPEAKER ".env[METALLB_BGP_TYPE].value", "frr"},
-		{"{\"bgpBackend\":\"frr-k8s\"}", SPEAKER ".args[3]", ""},
+		{"{\"bgpBackend\":\"frr-k8s\"}", SPEAKER ".args[4]", ""},
 		{"{\"bgpBackend\":\"frr-k8s-external\",\"frrk8sConfig\":{\"namespace\":\"f\","
 		 "\"secretPassthrough\":true}}",
-		 SPEAKER ".args[3]", "--frrk8s-namespace=f"},
+		 SPEAKER ".args[4]", "--frrk8s-namespace=f"},
 		{"{\"bgpBackend\":\"frr-k8s-external\",\"frrk8sConfig\":{\"namespace\":\"f\","
 		 "\"secretPassthrough\":true}}",
-		 SPEAKER ".args[4]", "--frrk8s-secret-passthrough=true"},
+		 SPEAKER ".args[5]", "--frrk8s-secret-passthrough=true"},
 		{"{\"bgpBackend\":\"frr\",\"frrk8sConfig\":{\"namespace\":\"f\"}}",
-		 SPEAKER ".args[3]", ""},
-		{"{\"speakerConfig\":{\"ignoreExcludeLB\":true}}", SPEAKER ".args[3]",
+		 SPEAKER ".args[4]", ""},
+		{"{\"speakerConfig\":{\"ignoreExcludeLB\":true}}", SPEAKER ".args[4]",
 		 "--ignore-exclude-lb=true"},
 		/* Explicit settings are passed as flags, even if they equal the default. */
-		{"{\"speakerConfig\":{\"memberlistWAN\":true}}", SPEAKER ".args[3]",
+		{"{\"speakerConfig\":{\"memberlistWAN\":true}}", SPEAKER ".args[4]",
 		 "--ml-wan-config=true"},
-		{"{\"speakerConfig\":{\"heartbeatPort\":7000}}", SPEAKER ".args[3]",
+		{"{\"speakerConfig\":{\"heartbeatPort\":7000}}", SPEAKER ".args[4]",
 		 "--heartbeat-port=7000"},
-		{"{\"speakerGratuitousARPInterval\":\"1m\"}", SPEAKER ".args[3]",
+		{"{\"speakerGratuitousARPInterval\":\"1m\"}", SPEAKER ".args[4]",
 		 "--l2-refresh-interval=1m"},
 		{"{}", "spec.template.metadata.annotations/metallb.io/exclude-interfaces", ""},
 	};
@@ -273,10 +274,10 @@ static void test_environment(void **state)
 		{SPEAKER ".args[0]", "--port=7777"},
 		{SPEAKER ".args[1]", "--health-probe-port=7778"},
 		{SPEAKER ".args[2]", "--log-level=warn"},
-		{SPEAKER ".args[3]", "--lb-class=c"},
-		{SPEAKER ".args[4]", "--tls-min-version=VersionTLS12"},
-		{SPEAKER ".args[5]", "--tls-cipher-suites=S"},
-		{SPEAKER ".args[6]", "--tls-curve-preferences=29"},
+		{SPEAKER ".args[4]", "--lb-class=c"},
+		{SPEAKER ".args[5]", "--tls-min-version=VersionTLS12"},
+		{SPEAKER ".args[6]", "--tls-cipher-suites=S"},
+		{SPEAKER ".args[7]", "--tls-curve-preferences=29"},
 		{SPEAKER ".env[METALLB_BGP_TYPE].value", "frr"},
 		{SPEAKER ".env[METALLB_ML_BIND_PORT].value", "7779"},
 		{SPEAKER ".ports[metricshttps].containerPort", "7777"},
@@ -310,6 +311,51 @@ static void test_environment(void **state)
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
 		assert_string_equal(lookup(r.items[r.n - 1].json, cases[i].path), cases[i].want);
 	rendered_fini(&r);
+	resource_free(m);
+}
+
+/* The canary runs wherever the speaker does, but gets none of its other settings. */
+static void test_canary(void **state)
+{
+	static const char *const shared[] = {"affinity",         "imagePullSecrets",
+					     "nodeSelector",     "priorityClassName",
+					     "runtimeClassName", "tolerations"};
+	struct metallb *m = resource(
+		"{\"nodeSelector\":{\"a\":\"b\"},\"speakerTolerations\":[{\"key\":\"k\"}],"
+		"\"speakerConfig\":{\"affinity\":{\"nodeAffinity\":{}},\"runtimeClassName\":\"r\","
+		"\"resources\":{\"requests\":{\"memory\":\"1Gi\"}}}}");
+	struct render_env env = default_env;
+	struct rendered speakers, r;
+	json_object *spec, *speaker_spec;
+
+	(void)state;
+	env.pull_secrets = "[{\"name\":\"s\"}]";
+	render_installation(m, &env, &speakers);
+	render_canary(m, &env, &r);
+	assert_int_equal(r.n, 4);
+	spec = json_tokener_parse(lookup(r.items[1].json, "spec.template.spec"));
+	speaker_spec = json_tokener_parse(
+		lookup(speakers.items[speakers.n - 1].json, "spec.template.spec"));
+	for (size_t i = 0; i < ARRAY_SIZE(shared); i++) {
+		assert_string_not_equal(lookup(spec, shared[i]), "");
+		assert_string_equal(lookup(spec, shared[i]), lookup(speaker_spec, shared[i]));
+	}
+	assert_string_equal(lookup(spec, "hostNetwork"), "");
+	assert_string_equal(lookup(spec, "containers[canary].image"), env.image);
+	assert_string_equal(lookup(spec, "containers[canary].resources.requests.memory"), "8Mi");
+	assert_string_equal(r.items[2].name, "canary-cluster");
+	assert_string_equal(lookup(r.items[2].json, "spec.externalTrafficPolicy"), "Cluster");
+	assert_string_equal(r.items[3].name, "canary");
+	assert_string_equal(lookup(r.items[3].json, "spec.externalTrafficPolicy"), "Local");
+	json_object_put(spec);
+	json_object_put(speaker_spec);
+	rendered_fini(&r);
+	rendered_fini(&speakers);
+	resource_free(m);
+
+	m = resource("{\"canary\":{\"enabled\":false}}");
+	render_canary(m, &env, &r);
+	assert_int_equal(r.n, 0);
 	resource_free(m);
 }
 
@@ -663,6 +709,7 @@ int main(void)
 		cmocka_unit_test(test_speaker),
 		cmocka_unit_test(test_interfaces),
 		cmocka_unit_test(test_environment),
+		cmocka_unit_test(test_canary),
 		cmocka_unit_test(test_objects),
 		cmocka_unit_test(test_drift),
 		cmocka_unit_test(test_replace),

@@ -1,0 +1,57 @@
+# The default canary DaemonSet. The operator adds the namespace and image, and the fields that place the speakers.
+apiVersion: apps/v1
+kind: DaemonSet
+metadata:
+  name: canary
+  labels:
+    app: metallb
+    component: canary
+spec:
+  revisionHistoryLimit: 3
+  # A node whose canary is being replaced is checked against the other canaries.
+  updateStrategy:
+    type: RollingUpdate
+    rollingUpdate:
+      maxUnavailable: 25%
+  selector:
+    matchLabels:
+      app: metallb
+      component: canary
+  template:
+    metadata:
+      labels:
+        app: metallb
+        component: canary
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 2
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65534
+        runAsGroup: 65534
+        seccompProfile:
+          type: RuntimeDefault
+      containers:
+        - name: canary
+          imagePullPolicy: IfNotPresent
+          command: [/metallb-canary]
+          resources:
+            requests:
+              cpu: 5m
+              memory: 8Mi
+          ports:
+            - name: echo
+              containerPort: 7949
+              protocol: TCP
+          readinessProbe:
+            tcpSocket:
+              port: echo
+            periodSeconds: 2
+            timeoutSeconds: 1
+            failureThreshold: 3
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]

@@ -1,0 +1,73 @@
+"""The canary's lifecycle under the operator. test_failover_no_move.py covers its effect on traffic."""
+
+import pytest
+
+from tests.e2e.lab import SYSTEM, component_ready
+from tests.e2e.test_lifecycle_resource import installed, patch, speaker_daemonset, true_condition, wait_available  # noqa: F401
+
+OBJECTS = (("DaemonSet", "canary"), ("Service", "canary"), ("Service", "canary-cluster"), ("NetworkPolicy", "canary"))
+ECHO = """
+import socket, sys
+data = bytes(range(256)) * 64
+with socket.create_connection((sys.argv[1], int(sys.argv[2])), 1) as connection:
+    connection.sendall(data)
+    print(connection.makefile("rb").read(len(data)) == data)
+"""
+
+
+def uids(cluster):
+    return [(cluster.get(kind, name, SYSTEM) or {}).get("metadata", {}).get("uid") for kind, name in OBJECTS]
+
+
+def wait_canary(cluster):
+    cluster.wait_for(lambda: all(uids(cluster)) and component_ready(cluster, "canary", len(cluster.nodes)), 60, "the canary")
+
+
+@pytest.fixture
+def canary(installed):  # noqa: F811
+    wait_canary(installed)
+    return installed
+
+
+@pytest.mark.parametrize("name", ["canary", "canary-cluster"])
+def test_node_ports_echo_on_every_node(canary, name):
+    port = canary.get("Service", name, SYSTEM)["spec"]["ports"][0]["nodePort"]
+    for ip in (ip for node in canary.nodes for ip in (node.plan.ip4, node.plan.ip6)):
+        argv = ["/usr/bin/python3", "-I", "-c", ECHO, ip, str(port)]
+        canary.wait_for(lambda: "True" in canary.client().ns.run(argv, check=False).stdout, 20, f"an echo from {ip}")  # noqa: B023
+
+
+def test_deleted_objects_are_restored(canary):
+    before = set(uids(canary))
+    for kind, name in OBJECTS:
+        canary.api.delete(kind, name, SYSTEM)
+    wait_canary(canary)
+    assert before.isdisjoint(uids(canary))
+
+
+def test_switch_does_not_replace_the_speakers(canary):
+    generation = speaker_daemonset(canary)["metadata"]["generation"]
+    patch(canary, {"canary": {"enabled": False}})
+    canary.wait_for(lambda: not any(uids(canary)), 20, "deletion of the canary")
+    patch(canary, {"canary": None})
+    wait_canary(canary)
+    assert speaker_daemonset(canary)["metadata"]["generation"] == generation
+
+
+def test_rejected_canary_does_not_block_the_speakers(canary):
+    def message():
+        return (true_condition(canary, "Available") or {}).get("message", "")
+
+    metadata = {"name": "no-node-ports", "namespace": SYSTEM}
+    canary.api.create({"apiVersion": "v1", "kind": "ResourceQuota", "metadata": metadata, "spec": {"hard": {"services.nodeports": "0"}}})
+    try:
+        canary.wait_for(lambda: canary.get("ResourceQuota", metadata["name"], SYSTEM).get("status"), 30, "the quota's status")
+        canary.api.delete("Service", "canary", SYSTEM)
+        canary.wait_for(lambda: "failed to install the canary" in message() and "quota" in message(), 30, "the note")
+        patch(canary, {"logLevel": "debug"})
+        wait_available(canary)
+        assert "--log-level=debug" in speaker_daemonset(canary)["spec"]["template"]["spec"]["containers"][0]["args"]
+    finally:
+        canary.api.delete("ResourceQuota", metadata["name"], SYSTEM)
+    wait_canary(canary)
+    canary.wait_for(lambda: message() and "canary" not in message(), 30, "removal of the note")
