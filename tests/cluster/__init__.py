@@ -26,7 +26,8 @@ Methods: kubectl apply get wait_for · api (api.py: request get list create patc
 Addresses: cluster.plan.pool4(first, count) and pool6 give ranges of the LAN for Services (plan.py).
 Nodes (node.py): kill start set_not_ready partition heal freeze thaw containers mac ns; ns.run(argv) runs in its namespace.
 Clients (client.py): run curl arping ndisc neighbor flush_neighbors; created on demand by name.
-Traffic (traffic.py): Load (HTTP requests at a rate), ArpProbe and NdpProbe (a request every 10 ms), Sniffer (frames).
+Traffic (traffic.py): Load (HTTP requests at a rate), ArpProbe and NdpProbe (a request every 10 ms), Sniffer (frames),
+  Streams (long-lived connections), RouteMonitor (a router's next hops).
 """
 
 from .cluster import Cluster

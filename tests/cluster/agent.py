@@ -41,7 +41,8 @@ class Agent:
         self.boot_id_file.write_text(config["boot_id"] + "\n", encoding="utf-8")
         self.client = None
         self.session = None
-        self.network = podnet.PodNetwork(self.node["pod_cidr4"], self.node["pod_cidr6"], config["pod_mtu"])
+        self.network = podnet.PodNetwork(self.node["pod_cidr4"], self.node["pod_cidr6"], config["pod_mtu"], self.state)
+        self.network_ready = asyncio.Event()
         self.sources = None
         self.pods = {}
         self._secret_delay_s = 0
@@ -310,6 +311,7 @@ class Agent:
         config = self.config
         connection = kube.Client(config["server"], config["ca"], config["cert"], config["key"])
         async with connection as self.client, aiohttp.ClientSession() as self.session:
+            asyncio.get_running_loop().call_later(config["cni_delay_s"], self.network_ready.set)
             await self._register()
             self._make_informers()
             if config["proxy"]:

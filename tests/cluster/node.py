@@ -118,9 +118,12 @@ class Node:
             "boot_id": str(uuid.uuid4()),
         }
 
-    def start(self, proxy=True):
-        """Powers the node on, optionally without kube-proxy."""
-        (self.state / "agent.json").write_text(json.dumps(self.agent_config()), encoding="utf-8")
+    def start(self, proxy=True, cni_delay_s=0):
+        """Powers the node on, optionally without kube-proxy. For `cni_delay_s` seconds, only hostNetwork pods start, and
+        the other pods keep their previous status.
+        """
+        config = {**self.agent_config(), "cni_delay_s": cni_delay_s}
+        (self.state / "agent.json").write_text(json.dumps(config), encoding="utf-8")
         self._socket.unlink(missing_ok=True)
         if self.cluster.overlay:
             cni.install_pod_rules(self)

@@ -91,7 +91,12 @@ class Pod:
         if not task.cancelled() and task.exception():
             LOG.error("%s: %r", self.name, task.exception(), exc_info=task.exception())
 
+    async def _wait_network(self):
+        if not self.host_network():
+            await self.agent.network_ready.wait()
+
     async def _run(self):
+        await self._wait_network()
         await self._attach()
         self.on_change()
         await self._prepare_volumes()
@@ -174,6 +179,7 @@ class Pod:
         return f"/api/v1/namespaces/{meta['namespace']}/pods/{meta['name']}"
 
     async def _write_status(self):
+        await self._wait_network()
         while True:
             await self._dirty.wait()
             self._dirty.clear()

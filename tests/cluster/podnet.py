@@ -13,15 +13,18 @@ GATEWAY6 = "fe80::1"
 
 
 class PodNetwork:
-    """Allocates one node's pod IPs and links."""
+    """Allocates one node's pod IPs and links. `state` is a directory that survives a reboot."""
 
-    def __init__(self, pod_cidr4, pod_cidr6, mtu):
+    def __init__(self, pod_cidr4, pod_cidr6, mtu, state):
         self._mtu = mtu
         self._net4 = ipaddress.ip_network(pod_cidr4)
         self._net6 = ipaddress.ip_network(pod_cidr6)
         self._used = set()
-        # Round-robin allocation delays the reuse of a deleted pod's IP.
-        self._candidates = itertools.cycle(range(2, 254))
+        # Round-robin allocation delays the reuse of a deleted pod's IP. As with the host-local plugin, it continues
+        # after a reboot.
+        self._last = state / "last_pod_number"
+        skip = int(self._last.read_text() or 1) - 1 if self._last.exists() else 0
+        self._candidates = itertools.islice(itertools.cycle(range(2, 254)), skip, None)
         self._node_ns = netns.Netns.current("node")
 
     def attach(self, name):
@@ -30,6 +33,7 @@ class PodNetwork:
         """
         number = next(number for number in itertools.islice(self._candidates, 252) if number not in self._used)
         self._used.add(number)
+        self._last.write_text(f"{number:3}")
         address4, address6 = str(self._net4[number]), str(self._net6[number])
         ns = netns.Netns.create(name)
         link = f"pod{number}"

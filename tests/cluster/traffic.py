@@ -16,6 +16,7 @@ import time
 ETH_P_ALL, ETH_P_ARP, ETH_P_IPV6 = 0x0003, 0x0806, 0x86DD
 ICMP6, SOLICIT, ADVERTISE = 58, 135, 136
 TARGET_MAC = 2  # the Target Link-Layer Address option
+RTMGRP_IPV4_ROUTE = 0x40
 BROADCAST = b"\xff" * 6
 
 
@@ -99,11 +100,12 @@ class Load(Worker):
 
     A request fails unless it gets a 200 within `timeout` seconds; longest_gap() measures shorter outages. With
     retry_reset=True, a request is retried once after a reset, as in browsers, because packets can briefly take two
-    paths while a VIP moves.
+    paths while a VIP moves. `padding` adds that many bytes to each request.
     """
 
-    def __init__(self, client, targets, rate=50, timeout=10.0, retry_reset=False):
+    def __init__(self, client, targets, rate=50, timeout=10.0, retry_reset=False, padding=0):
         super().__init__(client.ns)
+        self._padding = b"x" * padding
         self._targets = list(targets)
         self._rate = rate
         self._timeout = timeout
@@ -147,11 +149,10 @@ class Load(Worker):
         self.resets += 1
         return await self._get(target)
 
-    @staticmethod
-    async def _get(target):
+    async def _get(self, target):
         reader, writer = await asyncio.open_connection(*target)
         try:
-            writer.write(b"GET / HTTP/1.1\r\nHost: test\r\nConnection: close\r\n\r\n")
+            writer.write(b"GET / HTTP/1.1\r\nHost: test%s\r\nConnection: close\r\n\r\n" % self._padding)
             response = await reader.read()
         finally:
             writer.close()
@@ -167,6 +168,18 @@ class Load(Worker):
         """Returns the longest time between two successful responses, in seconds."""
         times = sorted(request.at + request.seconds for request in self.requests if request.ok)
         return max((later - earlier for earlier, later in zip(times, times[1:])), default=float("inf"))
+
+
+class UdpLoad(Load):
+    """Like Load, but each request is one small datagram from a new socket."""
+
+    async def _get(self, target):
+        loop = asyncio.get_running_loop()
+        with socket.socket(socket.AF_INET6 if ":" in target[0] else socket.AF_INET, socket.SOCK_DGRAM) as sock:
+            sock.setblocking(False)
+            sock.connect(target)
+            sock.send(b"x")
+            return (await loop.sock_recv(sock, 100)).split()[0].decode()
 
 
 class Streams(Worker):
@@ -253,6 +266,39 @@ class Streams(Worker):
             await asyncio.sleep(self._interval)
             if self.stopping.is_set():
                 return
+
+
+def next_hops(router, address):
+    """Returns the set of gateway IPs of the router's host route to `address`."""
+    words = router.run(["ip", "route", "show", address]).stdout.split()
+    return {word for before, word in zip(words, words[1:]) if before == "via"}
+
+
+class RouteMonitor(Worker):
+    """Records the next hops of a router's IPv4 host routes after every change: seen[address] = [set of gateway IPs]."""
+
+    # FRR replaces a route in several steps, which take a few milliseconds.
+    SETTLE_S = 0.05
+
+    def __init__(self, router, addresses):
+        super().__init__(router.ns)
+        self._router = router
+        self.seen = {address: [] for address in addresses}
+
+    def body(self):
+        with socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, socket.NETLINK_ROUTE) as sock:
+            sock.bind((0, RTMGRP_IPV4_ROUTE))
+            self._record()
+            self.ready()
+            while not self.stopping.is_set():
+                if readable(sock, 0.1):
+                    while readable(sock, self.SETTLE_S):
+                        sock.recv(65536)
+                    self._record()
+
+    def _record(self):
+        for address, seen in self.seen.items():
+            seen.append(next_hops(self._router, address))
 
 
 def arp_frame(source_mac, source_ip, target_ip):

@@ -10,6 +10,7 @@ import pytest
 
 from tests.cluster import Cluster
 from tests.cluster.images import helper_images, product_image, stuck_image
+from tests.e2e import failover_bed
 from tests.e2e.lab import Lab, install, clean_up
 
 # The default run covers the main path of each feature. The other files in this directory get the pytest marker "full".
@@ -19,11 +20,12 @@ DEFAULT_RUN = {
     "test_layer2_failover.py", "test_cli_convert.py", "test_manifests.py", "test_demo.py", "test_hardening.py",
     "test_rbac.py", "test_cli_status.py", "test_ipam_allocation.py", "test_dual_stack.py", "test_data_plane.py",
     "test_samples.py", "test_layer2_arp.py", "test_webhook_rules.py",
-    "test_static_mode.py",
+    "test_static_mode.py", "test_failover_no_move.py",
 }
 # Files that take more than a minute, longest first. They start early, so that the workers finish together.
 LONG = [f"test_{name}.py" for name in """
-    chart_cluster failover keep_connections api_faults webhook_lifecycle layer2_keys layer2_firewall webhook_rules
+    failover_no_move failover failover_data_plane
+    chart_cluster keep_connections api_faults webhook_lifecycle layer2_keys layer2_firewall webhook_rules
     layer2_connections lifecycle_settings bgp_frrk8s lifecycle_migration cli_diagnostics
     layer2_failover ipam_tenants layer2_gossip cli_outages lifecycle_resource bfd_speaker bgp_peers bgp_drain
     migration_preflight bfd_engine layer2_traffic bgp_speaker layer2_arp data_plane
@@ -69,11 +71,21 @@ def lab(cluster):
         clean_up(cluster, instance)
 
 
+@pytest.fixture(scope="module")
+def bed(request):
+    """A cluster for the failover tests of one file; see failover_bed.py."""
+    with failover_bed.create() as instance:
+        yield instance
+        if directory := os.environ.get("METALLB_E2E_LOGS"):
+            instance.cluster.save_logs(f"{directory}/{request.path.stem}")
+
+
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_makereport(item, call):
     outcome = yield
     report = outcome.get_result()
-    cluster = item.funcargs.get("cluster") or item.funcargs.get("bare") or getattr(item.funcargs.get("lab"), "cluster", None)
+    helper = item.funcargs.get("lab") or item.funcargs.get("bed")
+    cluster = item.funcargs.get("cluster") or item.funcargs.get("bare") or getattr(helper, "cluster", None)
     if report.failed and cluster is not None and cluster.state is not None:
         for title, text in _diagnostics(cluster):
             report.sections.append((title, text))

@@ -1,33 +1,35 @@
-"""The faults that a cluster must recover from, and the disturbances that must not affect it. See failover_bed.py."""
+"""The faults that a cluster must recover from. See failover_bed.py."""
 
 import contextlib
 import dataclasses
-import json
-import os
+import functools
 import signal
 import time
 from collections.abc import Callable
 
-from tests.cluster.cni import rules as firewall
-from tests.e2e.lab import SYSTEM, wait_installed
-from tests.e2e.test_bgp_speaker import speakers_on
+from tests.cluster import cni
+from tests.cluster.cni import rules
+from tests.e2e.failover_bed import OBSERVE_S
+from tests.e2e.lab import SYSTEM
 
-OBSERVE_S = 10  # covers the slowest failover, so that a spurious one is detected
-LOSS_S = 600 if os.environ.get("METALLB_SOAK") else 15
+HIDDEN_HEALTH_PORT = 10999
+WITHOUT_HEALTH_PORT = f"--healthz-bind-address=127.0.0.1:{HIDDEN_HEALTH_PORT}"
+# How `status` describes the faults DataPathFailed, NotVerified and PodNetworkUnreachable.
+DATA_PATH_FAILED, DATA_PATH_PENDING, POD_NETWORK_FAILED = "data path", "data path|kube-proxy", "pod network"
 
 
 # Faults: context managers that break a node on entry and repair it on exit.
 
 
 @contextlib.contextmanager
-def power_loss(bed, node):
+def power_loss(bed, node, **boot_options):
     try:
         bed.cluster.signal_container(bed.lab.speaker(node.name), signal.SIGSTOP)  # so that the speaker cannot report the carrier loss
         with carrier_loss(bed, node):
             node.kill()
             yield
     finally:
-        node.start()
+        node.start(**boot_options)
 
 
 @contextlib.contextmanager
@@ -37,8 +39,7 @@ def runtime_dead(bed, node, flush=False):
     node.proxy.kill()
     try:
         if flush:
-            node.ns.run(["nft", "flush", "ruleset"])
-            node.ns.ip("neighbor flush all")  # or the node would route the traffic to a previous owner
+            _delete_proxy_rules(node)
         else:
             bed.expire_neighbors(6)  # a client with a cached MAC address would not notice the fault
         yield
@@ -50,29 +51,79 @@ def kill_runtime_and_flush_rules(bed, node):
     return runtime_dead(bed, node, flush=True)
 
 
-def pods_unreachable(_bed, node):
-    return firewall(node.ns, "forward", "drop")
+def _delete_proxy_rules(node):
+    node.ns.run(["nft", "delete table ip nat; delete table ip6 nat"])
+    node.ns.ip("neighbor flush all")  # or the node would route the traffic to a previous owner
 
 
 @contextlib.contextmanager
-def proxy_dead(bed, node):
+def proxy_dead(_bed, node):
+    """kube-proxy is down. Its rules remain."""
     node.proxy.kill()
     try:
-        bed.replace_backend()
         yield
     finally:
         node.proxy.start()
 
 
 @contextlib.contextmanager
+def no_proxy_rules(bed, node):
+    with proxy_dead(bed, node):
+        _delete_proxy_rules(node)
+        yield
+
+
+def cannot_forward(_bed, node):
+    return rules(node.ns, "forward", "drop")
+
+
+def loses_large_packets(_bed, node):
+    return rules(node.ns, "forward", "meta length > 1300 drop")
+
+
+def tunnel_blocked(_bed, node):
+    return rules(node.ns, "input", f"udp dport {cni.TUNNEL_PORT} drop")
+
+
 def api_cut(bed, node):
-    with firewall(node.ns, "input", f"tcp sport {bed.cluster.plan.api_port} drop"):
-        bed.replace_backend()
+    return rules(node.ns, "input", f"tcp sport {bed.api_ports} drop")
+
+
+def drops_frames(node, hook, match=""):
+    """Drops the frames that match on both networks; `hook` is ingress or egress."""
+    return rules(node.ns, f"{hook} devices = {{ eth0, eth1 }}", f"{match} drop", "netdev")
+
+
+@contextlib.contextmanager
+def cut_off(bed, node):
+    """Both switches block the node's port. The node sees no carrier loss."""
+    node.isolate()
+    bed.switch.port_block(bed.ports[node], True)
+    try:
+        yield
+    finally:
+        bed.switch.port_block(bed.ports[node], False)
+        node.rejoin()
+
+
+@contextlib.contextmanager
+def frozen(_bed, node):
+    node.freeze()
+    try:
+        yield
+    finally:
+        node.thaw()
+
+
+@contextlib.contextmanager
+def paused(bed, node):
+    """Like the pause of a virtual machine: no process runs and no frame passes."""
+    with frozen(bed, node), cut_off(bed, node):
         yield
 
 
 @contextlib.contextmanager
-def boot_without_proxy(bed, node):
+def boot_without_proxy(bed, node, proxy_args=()):
     node.start(proxy=False)
     try:
         bed.wait(lambda: node.ns.run(["ss", "-Hlt", "sport = 17472"]).stdout, "the speaker's start")
@@ -81,7 +132,8 @@ def boot_without_proxy(bed, node):
             time.sleep(0.2)
         yield
     finally:
-        node.proxy.start()
+        node.proxy.start(*proxy_args)
+    bed.wait(lambda: node in bed.next_hops(bed.bfd), "the route after kube-proxy's start", 20)
 
 
 @contextlib.contextmanager
@@ -94,10 +146,10 @@ def carrier_loss(bed, node):
 
 
 @contextlib.contextmanager
-def cluster_link_loss(bed, node):
+def cluster_link_loss(bed, node, observe_s=4):
     node.partition()
     try:
-        bed.expire_neighbors(4)
+        bed.expire_neighbors(observe_s)
         yield
     finally:
         node.heal()
@@ -115,18 +167,69 @@ def ip_change(bed, node):
         node.ns.ip(f"address add {old}")
         time.sleep(1)  # let the speaker see the old and the new node IP together
         node.ns.ip(f"address delete {new}")
-    # The bystander must stop using the deleted IP as the source of its probes. Otherwise the VIP owner, whose neighbor
-    # cache is flushed here, could not reply to them and would appear to have failed.
-    with bed.undisturbed(bed.layer2):
-        bed.owner.ns.ip("neighbor flush all")
-        time.sleep(4)
 
 
-# Preconditions of faults.
+@contextlib.contextmanager
+def scheduler_paused(bed):
+    """Deleted pods are not replaced, as during a slow image pull."""
+    bed.cluster.control_plane.signal("kube-scheduler", signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        bed.cluster.control_plane.signal("kube-scheduler", signal.SIGCONT)
+
+
+def delete_pods(bed, component, nodes):
+    """Deletes the pods of a MetalLB component on these nodes, and waits until they have terminated."""
+    hosts = {node.name for node in nodes}
+    names = [pod["metadata"]["name"] for pod in bed.cluster.pods(SYSTEM, component=component) if pod["spec"].get("nodeName") in hosts]
+    assert len(names) == len(nodes), f"expected one {component} pod on each of {hosts}: {names}"
+    for name in names:
+        bed.cluster.api.delete("Pod", name, SYSTEM)
+    bed.wait(lambda: not any(bed.cluster.get("Pod", name, SYSTEM) for name in names), f"termination of {names}")
+
+
+@contextlib.contextmanager
+def slow_speaker_restart(bed, node):
+    with scheduler_paused(bed):
+        delete_pods(bed, "speaker", [node])
+        bed.expire_neighbors(1)
+        yield
+
+
+def restart_proxy(bed, node, *args, down_s=0):
+    node.proxy.stop()
+    bed.expire_neighbors(down_s)
+    node.proxy.start(*args)
+    curl = ["curl", "-sfm1", f"http://127.0.0.1:{HIDDEN_HEALTH_PORT if WITHOUT_HEALTH_PORT in args else 10256}/healthz"]
+    bed.wait(lambda: node.ns.run(curl, check=False).returncode == 0, "a healthy kube-proxy")
+
+
+# Preconditions of faults: context managers that may yield additional paths.
+
+
+def no_setup(_bed):
+    return contextlib.nullcontext()
+
+
+def pods_everywhere(bed):
+    return contextlib.nullcontext(bed.everywhere)
 
 
 def no_api_server(bed):
-    return firewall(bed.cluster.control, "input", f"iifname eth0 tcp dport {bed.cluster.plan.api_port} reject with tcp reset")
+    return rules(bed.cluster.control, "input", f"iifname eth0 tcp dport {bed.api_ports} reject with tcp reset")
+
+
+@contextlib.contextmanager
+def no_health_port(bed):
+    """Nothing listens on port 10256, as with most eBPF proxies."""
+    try:
+        for node in bed.cluster.nodes:
+            restart_proxy(bed, node, WITHOUT_HEALTH_PORT)
+        yield
+    finally:
+        for node in bed.cluster.nodes:
+            restart_proxy(bed, node)
 
 
 @contextlib.contextmanager
@@ -134,6 +237,51 @@ def bystander_off(bed):
     bed.bystander.kill()
     bed.wait(lambda: bed.bystander not in bed.next_hops(bed.bfd), "the route's removal")
     yield
+
+
+@contextlib.contextmanager
+def bystander_off_without_health_port(bed):
+    with no_health_port(bed), bystander_off(bed):
+        yield
+
+
+@contextlib.contextmanager
+def unusual_services(bed):
+    """Adds Services that a TCP connection from another node could not test."""
+    specs = {
+        "udp": {"ports": [{"port": 80, "targetPort": 8080, "protocol": "UDP"}]},
+        "affinity": {"sessionAffinity": "ClientIP"},
+        "ranges": {"loadBalancerSourceRanges": [f"{bed.client.ip4}/32"]},
+    }
+    with contextlib.ExitStack() as stack:
+        paths = [stack.enter_context(bed.service(name, **spec)) for name, spec in specs.items()]
+        bed.reset(paths)
+        yield paths
+
+
+@contextlib.contextmanager
+def routed_fabric(bed):
+    """Each node is in its own subnet and reaches the others through a router."""
+    gateway = bed.cluster.client("gateway")
+    gateway.ns.sysctls({
+        "net.ipv4.ip_forward": 1, "net.ipv6.conf.all.forwarding": 1,
+        "net.ipv4.conf.all.send_redirects": 0, "net.ipv4.conf.eth0.send_redirects": 0,
+    })
+    with contextlib.ExitStack() as stack:
+        stack.enter_context(rules(gateway.ns, "output", "icmpv6 type nd-redirect drop"))
+        for node in bed.cluster.nodes:
+            node.leave_subnet(gateway)
+            stack.callback(node.return_to_subnet)
+        bed.reset()
+        yield
+
+
+def arp_inspection(bed):
+    """The switch drops ARP packets whose sender MAC address differs from the frame's source, like hypervisor port security."""
+    ports = cni.nft_set(node.port for node in bed.cluster.nodes)
+    macs = ["0x" + node.mac.replace(":", "") for node in bed.cluster.nodes]
+    text = "; ".join(f"ether type arp @ll,48,48 {mac} @ll,176,48 != {mac} drop" for mac in macs)
+    return rules(bed.cluster.lan.ns, f"ingress devices = {ports}", text, "netdev")
 
 
 @contextlib.contextmanager
@@ -163,142 +311,33 @@ def subinterfaces(bed):
 class Fault:
     name: str
     inject: Callable
-    cause: str | None  # regular expression for the line in `status` that names the node; None without an API server
-    setup: Callable = contextlib.nullcontext
+    cause: str | None  # regular expression for the line in `status` that names the node; None if there is no such line
+    setup: Callable = no_setup
     on_bystander: bool = False  # inject on node2, not on the VIP owner; layer 2 VIPs and connections must be unaffected
 
 
 FAULTS = [
     Fault("power loss", power_loss, "down"),
-    Fault("pods unreachable", pods_unreachable, "data path"),
+    Fault("cannot forward", cannot_forward, DATA_PATH_FAILED, unusual_services),
+    Fault("cannot forward, routed fabric", cannot_forward, DATA_PATH_FAILED, routed_fabric),
+    Fault("no proxy rules", no_proxy_rules, DATA_PATH_FAILED),
+    Fault("loses large packets", loses_large_packets, DATA_PATH_FAILED),
     Fault("runtime dead", runtime_dead, "speaker"),
     Fault("runtime dead, no rules", kill_runtime_and_flush_rules, "speaker"),
     Fault("runtime dead, no API server", runtime_dead, None, no_api_server),
     Fault("runtime dead, no rules, no API server", kill_runtime_and_flush_rules, None, no_api_server),
-    Fault("kube-proxy dead, pod replaced", proxy_dead, "kube-proxy"),
-    Fault("API server cut off, pod replaced", api_cut, "API"),
     Fault("carrier loss", carrier_loss, "eth1"),
     Fault("carrier loss, 100 subinterfaces", carrier_loss, "sub100", subinterfaces),
-    Fault("bystander boots without kube-proxy", boot_without_proxy, "kube-proxy", bystander_off, on_bystander=True),
+    Fault("speaker restart, ARP inspection", slow_speaker_restart, None, arp_inspection),
+    Fault("bystander boots without kube-proxy", boot_without_proxy, DATA_PATH_PENDING, bystander_off, on_bystander=True),
+    Fault("bystander boots without kube-proxy, no port 10256", functools.partial(boot_without_proxy, proxy_args=[WITHOUT_HEALTH_PORT]),
+          DATA_PATH_PENDING, bystander_off_without_health_port, on_bystander=True),
     Fault("bystander loses its cluster link", cluster_link_loss, "link is down|cluster network", on_bystander=True),
     Fault("bystander changes its IP", ip_change, "node IP", on_bystander=True),
 ]
 
-
-# Disturbances: functions that return when the disturbance is over.
-
-
-def speaker_restart(bed):
-    def names():
-        return {pod["metadata"]["name"] for pod in bed.cluster.pods(SYSTEM, component="speaker")}
-
-    old = names()
-    bed.cluster.kubectl("-n", SYSTEM, "rollout", "restart", "daemonset/speaker")
-    bed.wait(lambda: bed.expire_neighbors(1) or not old & names(), "new speakers", 120)
-    wait_installed(bed.cluster)
-
-
-def speaker_restart_with_stalled_watch(bed):
-    """The owner's speaker receives SIGTERM, but no watch event for its Pod."""
-    api_port = bed.cluster.plan.api_port
-    sockets = bed.owner.ns.run(["ss", "-Htnp"]).stdout.splitlines()
-    ports = [line.split()[3].rsplit(":", 1)[1] for line in sockets if '"speaker"' in line]
-    assert ports, sockets
-    with firewall(bed.owner.ns, "input", f"tcp sport {{ 443, {api_port} }} tcp dport {{ {', '.join(ports)} }} drop"):
-        bed.cluster.kubectl("-n", SYSTEM, "delete", "pod", speakers_on(bed.cluster, bed.owner)[0]["metadata"]["name"])
-    wait_installed(bed.cluster)
-
-
-def proxy_restart(bed, down_s=2, health_port=10256):
-    for node in bed.cluster.nodes:
-        node.proxy.stop()
-        bed.expire_neighbors(down_s)
-        node.proxy.start(*([] if health_port == 10256 else [f"--healthz-bind-address=127.0.0.1:{health_port}"]))
-        curl = ["curl", "-sfm1", f"http://127.0.0.1:{health_port}/healthz"]
-        bed.wait(lambda: node.ns.run(curl, check=False).returncode == 0, "a healthy kube-proxy")  # noqa: B023
-
-
-def kubelet_restart(bed):
-    """Simulates a kubelet restart on each node: the speaker Pod is reported as not ready for 2 s. The node agent (our
-    kubelet substitute) is only paused, because its containers would not survive a real restart.
-    """
-    for node in bed.cluster.nodes:
-        (pod,) = speakers_on(bed.cluster, node)
-        conditions = pod["status"]["conditions"]
-        unready = [{**item, "status": "False"} if item["type"] == "Ready" else item for item in conditions]
-        os.kill(node.agent.pid, signal.SIGSTOP)
-        try:
-            for reported, seconds in (unready, 2), (conditions, 0):
-                bed.cluster.api.patch("Pod", pod["metadata"]["name"], {"status": {"conditions": reported}}, SYSTEM, "status")
-                bed.expire_neighbors(seconds)
-        finally:
-            os.kill(node.agent.pid, signal.SIGCONT)
-
-
-def api_server_outage(bed):
-    bed.cluster.restart_api(OBSERVE_S, crash=True)
-    bed.reset()
-
-
-def packet_loss(bed):
-    with contextlib.ExitStack() as stack:
-        for node in bed.cluster.nodes:
-            stack.enter_context(firewall(node.ns, "ingress devices = { eth0, eth1 }", "numgen random mod 20 0 drop", "netdev"))
-        time.sleep(LOSS_S)
-
-
-def application_down(bed, verdict="reject with tcp reset"):
-    """The backend refuses new connections but stays Ready."""
-    with firewall(bed.worker.ns, "forward", f"tcp dport 8080 tcp flags == syn {verdict}"):
-        assert not bed.layer2[0].client.curl(bed.layer2[0].vip, timeout=0.5)
-        time.sleep(OBSERVE_S)
-
-
-def network_policy(bed):
-    """Simulates a deny-all NetworkPolicy with a firewall rule, because the test cluster does not enforce policies."""
-    application_down(bed, "drop")
-
-
-def source_ranges(bed):
-    """Sets loadBalancerSourceRanges that include the clients but not the nodes."""
-    def allow(ranges):
-        for name in "lan", "second", "bgp":
-            bed.cluster.api.patch("Service", name, {"spec": {"loadBalancerSourceRanges": ranges}}, bed.lab.namespace)
-
-    allow([cidr for client in bed.cluster.clients.values() for cidr in (f"{client.ip4}/32", f"{client.ip6}/128")])
-    time.sleep(OBSERVE_S)
-    allow(None)
-
-
-def no_health_port(bed):
-    """Moves kube-proxy's health endpoint off its default port while the speakers run, and then restarts the speakers."""
-    try:
-        proxy_restart(bed, 0, health_port=10999)
-        speaker_restart(bed)
-        assert len(bed.next_hops(bed.graceful)) == 3
-    finally:
-        proxy_restart(bed, 0)
-
-
-DISTURBANCES = [
-    speaker_restart, proxy_restart, kubelet_restart, packet_loss, application_down, network_policy, source_ranges,
-    speaker_restart_with_stalled_watch, no_health_port, api_server_outage,
+# Only the data plane can bypass the pods on the broken node.
+DATA_PLANE_FAULTS = [
+    Fault("cut off from the pod network", tunnel_blocked, POD_NETWORK_FAILED, pods_everywhere),
+    Fault("bystander is cut off from the pod network", tunnel_blocked, POD_NETWORK_FAILED, pods_everywhere, on_bystander=True),
 ]
-
-
-# Disturbances of the node that owns no VIP. They may cost that node's BGP routes, but must not affect layer 2.
-
-
-def drops_frames(node, hook, match=""):
-    """Drops the matching frames on both networks. `hook` is ingress or egress."""
-    return firewall(node.ns, f"{hook} devices = {{ eth0, eth1 }}", f"{match} drop", "netdev")
-
-
-def bystander_cannot_reach_the_worker(bed):
-    links = json.loads(bed.worker.ns.run(["ip", "-json", "link"]).stdout)
-    macs = "{ " + ", ".join(link["address"] for link in links if link["ifname"] in ("eth0", "eth1")) + " }"
-    with drops_frames(bed.bystander, "ingress", f"ether saddr {macs}"), drops_frames(bed.bystander, "egress", f"ether daddr {macs}"):
-        time.sleep(OBSERVE_S)
-
-
-BYSTANDER_DISTURBANCES = [bystander_cannot_reach_the_worker]

@@ -1,0 +1,88 @@
+"""A host that has the gossip key but no speaker pod. It sends heartbeats in the wire format of docs/design/failover.md."""
+
+import base64
+import hashlib
+import os
+import socket
+import struct
+
+from cryptography.hazmat.primitives.ciphers.aead import AESGCM
+
+from tests.cluster import traffic
+from tests.e2e.lab import SYSTEM
+
+PORT = 7947
+PREAMBLE = b"MLCH\1"
+HEADER = struct.Struct("!B9Q")  # flags, session, counter, challenge, response, ack_session, ack, base, last, head
+REPLY_REQUESTED, REACHES_PEER = 1, 4
+SENDER, RECIPIENT, SENDER_IP, RECIPIENT_IP, RECORD = 1, 2, 3, 4, 6
+STATUS, CLAIM, BGP, VOTE, CHECK = 1, 4, 5, 6, 7
+READY, OWNER, DOWN, FAILED = struct.pack("!BHH", 1, 0, 0), b"\3", b"\2", b"\1"
+
+
+def _tlv(kind, value):
+    return struct.pack("!BH", kind, len(value)) + value
+
+
+def _record(kind, key, value):
+    return _tlv(RECORD, _tlv(kind, key.encode()) + value)
+
+
+def cipher(cluster):
+    """Returns the speakers' cipher, with the key derived from the Secret as in MetalLB."""
+    secret = base64.b64decode(cluster.get("Secret", "memberlist", SYSTEM)["data"]["secretkey"])
+    return AESGCM((secret + hashlib.sha256().digest())[:32])
+
+
+def decode(aead, message):
+    """Returns the header fields of a heartbeat, and its TLVs as [(type, value)]."""
+    plain, tlvs = aead.decrypt(message[6:18], message[18:], PREAMBLE), []
+    at = HEADER.size
+    while at < len(plain):
+        kind, length = struct.unpack_from("!BH", plain, at)
+        tlvs.append((kind, plain[at + 3 : at + 3 + length]))
+        at += 3 + length
+    return HEADER.unpack_from(plain), tlvs
+
+
+def hostile_records(nodes, vips):
+    """Returns the records of a healthy BGP speaker that owns all `vips` and sees all `nodes` fail."""
+    records = [_record(STATUS, "", READY), _record(BGP, "bgp", b"\1")]
+    records += [_record(CLAIM, vip, OWNER + struct.pack("!QB", 1 << 40, 0)) for vip in vips]
+    return records + [_record(kind, node.name, value) for node in nodes for kind, value in ((VOTE, DOWN), (CHECK, FAILED))]
+
+
+class Stranger(traffic.Worker):
+    """Sends `records` from `host` to all nodes, under the node name `name`. `accepted_by` has the nodes that acknowledged any."""
+
+    def __init__(self, cluster, host, name, records):
+        super().__init__(host.ns)
+        self._aead, self._ip, self._name, self._records = cipher(cluster), host.ip4, name, records
+        self._nodes = {node.plan.ip4: node.name for node in cluster.nodes if node.name != name}
+        self._session, self._counter = int.from_bytes(os.urandom(8), "big") | 1, 0
+        self._challenges = dict.fromkeys(self._nodes, 0)
+        self.accepted_by = set()
+
+    def body(self):
+        with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sock:
+            sock.bind((self._ip, PORT))
+            self.ready()
+            while not self.stopping.wait(0.1):
+                for ip in self._nodes:
+                    sock.sendto(self._encode(ip), (ip, PORT))
+                while traffic.readable(sock, 0):
+                    self._receive(*sock.recvfrom(2000))
+
+    def _encode(self, ip):
+        self._counter += 1
+        count, nonce = len(self._records), os.urandom(12)
+        plain = HEADER.pack(REPLY_REQUESTED | REACHES_PEER, self._session, self._counter, 1, self._challenges[ip], 0, 0, 0, count, count)
+        plain += _tlv(SENDER, self._name.encode()) + _tlv(RECIPIENT, self._nodes[ip].encode())
+        plain += _tlv(SENDER_IP, socket.inet_aton(self._ip)) + _tlv(RECIPIENT_IP, socket.inet_aton(ip))
+        return PREAMBLE + b"\1" + nonce + self._aead.encrypt(nonce, plain + b"".join(self._records), PREAMBLE)
+
+    def _receive(self, message, source):
+        (_, _, _, challenge, _, ack_session, ack, *_), _ = decode(self._aead, message)
+        self._challenges[source[0]] = challenge
+        if ack_session == self._session and ack:
+            self.accepted_by.add(self._nodes[source[0]])
