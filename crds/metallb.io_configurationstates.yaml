@@ -70,12 +70,17 @@ spec:
                       properties:
                         type:
                           description: >-
-                            NodeIPLost, Isolated, LinkDown, StaleCache, KubeProxyNotReady,
-                            KubeProxyDown or DataPathFailed.
+                            NodeIPLost, Isolated, LinkDown, StaleCache, NotVerified,
+                            DataPathFailed or PodNetworkUnreachable.
                           type: string
                         message:
                           description: The cause in readable form.
                           type: string
+                  checks:
+                    description: >-
+                      The result of the peers' checks of this node against the canary: passing, failing,
+                      unavailable (the checks have never worked or are filtered) or off.
+                    type: string
                   peers:
                     description: The nodes that this speaker watches.
                     type: array
@@ -110,8 +115,8 @@ spec:
                             properties:
                               type:
                                 description: >-
-                                  NodeIPLost, Isolated, LinkDown, StaleCache, KubeProxyNotReady,
-                                  KubeProxyDown or DataPathFailed.
+                                  NodeIPLost, Isolated, LinkDown, StaleCache, NotVerified,
+                                  DataPathFailed or PodNetworkUnreachable.
                                 type: string
                               message:
                                 description: The cause in readable form.

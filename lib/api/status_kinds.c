@@ -156,6 +156,7 @@ static const struct field health_fields[] = {
 	{"state", FT_STRING, FF_SKIP},
 	{"lastTransitionTime", FT_TIME, FF_SKIP | FF_DATETIME},
 	{"faults", FT_LIST, FF_SKIP, .shape = &fault_shape},
+	{"checks", FT_STRING, FF_SKIP},
 	{"peers", FT_LIST, FF_SKIP, .shape = &watched_peer_shape},
 	{"probes", FT_LIST, FF_SKIP, .shape = &probe_shape},
 	{"probesOmitted", FT_INT, FF_SKIP},
