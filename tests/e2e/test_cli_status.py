@@ -86,14 +86,14 @@ def test_node_that_cannot_forward(lab):
     lab.service("web", externalTrafficPolicy="Local")
     (vip,) = lab.wait_addresses("web")
     first = lab.wait_single_owner(vip)
-    wait_status_output(lab, 0, "nodes 3 Up", f"{vip} {first.name} (reachable)")
+    wait_status_output(lab, 0, "nodes 3 Up", "checks 3 passing", f"{vip} {first.name}")
     first.ns.sysctls({"net.ipv4.ip_forward": 0})
     try:
-        out = wait_status_output(lab, 1, f"BAD node {first.name} is ", "Fix: check IP forwarding", "(reachable)")
+        out = wait_status_output(lab, 1, f"BAD node {first.name} is ", "Fix: check IP forwarding", "1 failing")
         assert out.count("BAD ") == 1, out
     finally:
         first.ns.sysctls({"net.ipv4.ip_forward": 1})
-    wait_status_output(lab, 0, "nodes 3 Up", "(reachable)")
+    wait_status_output(lab, 0, "nodes 3 Up", "checks 3 passing")
     owner = lab.wait_single_owner(vip)
     assert owner is not first
     for command in (["why", service], ["plan", "--cluster"]):

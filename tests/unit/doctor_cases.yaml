@@ -66,6 +66,61 @@ cases:
   - id: data-plane-disabled
     facts: {metallbs: {items: [{metadata: {name: metallb}, status: {conditions: [{type: Available, status: "True"}]}}]}}
     findings: ["note rollout: the data plane is disabled"]
+  - id: data-plane-disabled-without-kube-proxy
+    facts: {kube-proxy: null, metallbs: {items: [{metadata: {name: metallb}}]}}
+    findings:
+      - "unknown kube-proxy: not checked"
+      - "note rollout: the data plane is disabled: requests go to the pods of a dead node for about 50 s, and VIPs do not reply to ping; it requires kube-proxy"
+
+  # canary
+  - id: canary-filtered
+    facts: &unchecked
+      daemonsets:
+        items:
+          - metadata: {name: speaker, namespace: ns}
+            spec: {template: {spec: {containers: &ours [{image: i, command: [/speaker], env: [{name: METALLB_NODE_NAME}]}]}}}
+            status: {desiredNumberScheduled: 2, numberReady: 2}
+          - metadata: {name: canary, namespace: ns}
+            spec: {template: {metadata: {labels: {component: canary}}}}
+      services:
+        items:
+          - {metadata: &canary {name: canary, namespace: ns, labels: {component: canary}}, spec: {type: NodePort}}
+          - {metadata: {<<: *canary, name: canary-cluster}, spec: {type: NodePort}}
+      pods:
+        items:
+          - &checked1 {metadata: {name: s1}, spec: {nodeName: n1, containers: *ours}, status: &is-ready {conditions: [{type: Ready, status: "True"}]}}
+          - &checked2 {metadata: {name: s2}, spec: {nodeName: n2, containers: *ours}, status: *is-ready}
+          - {metadata: *canary, spec: {nodeName: n1}, status: *is-ready}
+      configurationstates: {items: [{status: {health: {node: n1, state: Up, checks: unavailable}}}]}
+    findings: ["warning canary: n1 is not checked: the canary is Ready, but the checks get no reply"]
+  - id: canary-pod-missing
+    facts: {<<: *unchecked, pods: {items: [*checked1, *checked2]}}
+    findings: ["warning canary: n1 is not checked: node n1 has no Ready canary pod"]
+  - id: canary-pod-rejected
+    facts:
+      <<: *unchecked
+      pods: {items: [*checked1, *checked2]}
+      events: {items: [{reason: FailedCreate, involvedObject: {kind: DaemonSet, name: canary}, message: denied}]}
+    findings: ["warning canary: n1 is not checked: canary pods cannot be created: denied"]
+  - id: canary-on-the-only-node
+    facts: {<<: *unchecked, pods: {items: [*checked1]}}
+    findings: ["note canary: n1 is not checked: there is no other speaker"]
+  - id: canary-disabled
+    facts:
+      <<: *unchecked
+      services: {items: []}
+      metallbs: {items: [{metadata: {name: metallb}, spec: {dataPlane: {enabled: true}, canary: {enabled: false}}}]}
+    findings: ["note canary: n1 is not checked: the canary is disabled"]
+  - id: canary-service-rejected
+    facts:
+      <<: *unchecked
+      services: {items: []}
+      metallbs:
+        items:
+          - metadata: {name: metallb}
+            spec: {dataPlane: {enabled: true}}
+            status: {conditions: [{type: Available, status: "True", message: "ready; failed to install the canary: exceeded quota"}]}
+    findings: ["warning canary: n1 is not checked: failed to install the canary: exceeded quota"]
 
   # workloads
   - id: not-installed

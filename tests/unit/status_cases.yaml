@@ -291,7 +291,7 @@ cases:
     names: [eligible speakers exist, but none reports, "Fix: kubectl -n ns logs -l component=speaker"]
 
   # Node health. `problems` is the number of BAD entries; `contains` is any part of the output.
-  - id: probed-and-reachable
+  - id: checks-pass
     exit: 0
     problems: 0
     facts:
@@ -299,37 +299,39 @@ cases:
         items:
           - &n1-healthy
             metadata: {resourceVersion: "9"}
-            status: {health: {node: n1, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
+            status: {health: {node: n1, state: Up, checks: passing, lastTransitionTime: "2025-12-31T23:00:00Z",
               peers: [{node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z"}]}}
           - metadata: {resourceVersion: "10"}
-            status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
-              peers: [{node: n1, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z"}],
-              probes: [{node: n1, reachable: [198.51.100.1]}]}}
-    names: ["nodes 2 Up", "Services 1 reachable"]
-    contains: "n1 (reachable)"
-  - id: probe-inconclusive
+            status: {health: {node: n2, state: Up, checks: passing, lastTransitionTime: "2025-12-31T23:00:00Z",
+              peers: [{node: n1, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z"}]}}
+    text: |
+      speakers  2 of 2 Ready
+      nodes     2 Up
+      checks    2 passing
+      leader    controller-1
+      version   0.2.0
+      pool      p: 15 IPv4 and 0 IPv6 addresses free
+
+      SERVICE  ADDRESS       ANNOUNCED BY  SINCE
+      a/web    198.51.100.1  n1            10m
+  - id: checks-unavailable
     exit: 0
     problems: 0
     facts:
       configurationstates:
         items:
           - *n1-healthy
-          - metadata: {resourceVersion: "10"}
-            status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
-              peers: [{node: n1, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z"}],
-              probes: [{node: n1, inconclusive: [198.51.100.1]}]}}
-    names: ["1 inconclusive"]
-  - id: probe-of-another-node
+          - status: {health: {node: n2, state: Up, checks: unavailable, lastTransitionTime: "2025-12-31T23:00:00Z"}}
+    names: ["checks 1 passing, 1 not checked (see doctor)"]
+  - id: checks-off
     exit: 0
     problems: 0
     facts:
       configurationstates:
         items:
-          - metadata: {resourceVersion: "9"}
-            status: {health: {node: n1, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
-              peers: [],
-              probesOmitted: 3, probes: [{node: n2, reachable: [198.51.100.1]}]}}
-    names: ["1 not probed", "results are omitted"]
+          - status: {health: {node: n1, state: Up, checks: "off", lastTransitionTime: "2025-12-31T23:00:00Z"}}
+          - status: {health: {node: n2, state: Up, checks: "off", lastTransitionTime: "2025-12-31T23:00:00Z"}}
+    names: ["checks 2 not checked (no canary)"]
   - id: power-off
     exit: 1
     problems: 1
@@ -346,7 +348,12 @@ cases:
             status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
               peers: [{node: n1, state: Down, lastTransitionTime: "2025-12-31T23:59:40Z", reason: no reply}]}}
     names: ["node n1 is Down: no reply; its pods remain endpoints", "(detected 20s ago)"]
-    contains: "1  n2 (not probed)"
+    contains: "1  n2  "
+  # The dead node's pod is still Ready, and its report still says that it passes the checks.
+  - id: power-off-in-the-summary
+    exit: 1
+    facts: {servicel2statuses: *both-owners, configurationstates: *n1-down}
+    contains: "speakers  1 of 2 Ready\nnodes     1 Down, 1 Up\nleader"
   # The dead node's pod is still Ready, and its BGPSession still says Established.
   - id: power-off-with-bgp
     exit: 1
@@ -359,6 +366,21 @@ cases:
           - {metadata: {name: n2-tor-x, namespace: ns}, status: {node: n2, peer: tor, state: Established}}
       configurationstates: *n1-down
     names: ["node n1 is Down"]
+    contains: "1 of 2 sessions up"
+  - id: speaker-dead-with-bgp
+    exit: 1
+    facts:
+      <<: *bgp
+      bgpsessions:
+        items:
+          - {metadata: {name: n1-tor-x, namespace: ns}, status: {node: n1, peer: tor, state: Established}}
+          - {metadata: {name: n2-tor-x, namespace: ns}, status: {node: n2, peer: tor, state: Established}}
+      configurationstates:
+        items:
+          - *n1-healthy
+          - metadata: {resourceVersion: "10"}
+            status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
+              peers: [{node: n1, state: Restarting, lastTransitionTime: "2025-12-31T23:59:40Z", reason: no reply}]}}
     contains: "1 of 2 sessions up"
   - id: power-off-and-not-ready
     exit: 1
@@ -430,8 +452,8 @@ cases:
       servicel2statuses: *both-owners
     names: ["has duplicate owners: announced in layer 2 by n1 and n2"]
   - id: stale-cache
-    exit: 1
-    problems: 1
+    exit: 0
+    problems: 0
     facts:
       servicel2statuses: *both-owners
       configurationstates:
@@ -440,8 +462,8 @@ cases:
           - metadata: {resourceVersion: "10"}
             status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
               peers: [{node: n1, state: Degraded, lastTransitionTime: "2025-12-31T23:59:40Z", faults: [{type: StaleCache, message: stale cache}]}]}}
-    names: ["node n1 is Degraded: stale cache", "connection to the API server"]
-    contains: "1  n2 ("
+    names: ["WARN node n1 has a stale API cache", "connection to the API server"]
+    contains: "1  n2  "
   - id: cannot-forward
     exit: 1
     problems: 1
@@ -451,10 +473,22 @@ cases:
           - *n1-healthy
           - metadata: {resourceVersion: "10"}
             status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
-              peers: [{node: n1, state: Up, lastTransitionTime: "2025-12-31T23:59:40Z", faults: [{type: DataPathFailed, message: probes fail}]}],
-              probes: [{node: n1, unreachable: [198.51.100.1]}]}}
-    names: ["node n1", "probes fail"]
-    contains: "n1 (unreachable)"
+              peers: [{node: n1, state: Up, lastTransitionTime: "2025-12-31T23:59:40Z", faults: [{type: DataPathFailed, message: checks fail}]}]}}
+    names: ["node n1", "checks fail", "Fix: check IP forwarding"]
+    contains: "n1 (data path failed)"
+  - id: cut-off-from-the-pod-network
+    exit: 1
+    problems: 1
+    facts:
+      configurationstates:
+        items:
+          - *n1-healthy
+          - metadata: {resourceVersion: "10"}
+            status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
+              peers: [{node: n1, state: Degraded, lastTransitionTime: "2025-12-31T23:59:40Z",
+                       faults: [{type: StaleCache, message: stale}, {type: PodNetworkUnreachable, message: no pod network}]}]}}
+    names: ["node n1 is Degraded: stale; no pod network", "Fix: check the CNI plugin"]
+    contains: "checks    1 failing"
   - id: node-ip-lost
     exit: 1
     problems: 1
@@ -493,8 +527,8 @@ cases:
         items:
           - metadata: {resourceVersion: "10"}
             status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
-              peers: [{node: n1, state: Starting, lastTransitionTime: "2025-12-31T23:59:40Z", faults: [{type: KubeProxyNotReady, message: no kube-proxy}]}]}}
-    names: ["node n1 is Starting: no kube-proxy"]
+              peers: [{node: n1, state: Starting, lastTransitionTime: "2025-12-31T23:59:40Z", faults: [{type: NotVerified, message: no check has passed}]}]}}
+    names: ["node n1 is Starting: no check has passed", "Fix: check that kube-proxy and the CNI"]
   - id: suspect
     exit: 0
     problems: 0
@@ -523,7 +557,7 @@ cases:
             status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
               peers: [{node: n1, state: Restarting, lastTransitionTime: "2025-12-31T23:59:40Z", reason: only the kernel replies}]}}
     names: ["node n1 is Restarting: only the kernel replies; its speaker pod is not being replaced"]
-    contains: "1  n1 ("
+    contains: "1  n1  "
   - id: rollout-pod-terminating
     exit: 0
     problems: 0

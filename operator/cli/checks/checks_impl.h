@@ -68,6 +68,9 @@ void check_crds(struct checker *d);
 /* Reports the nodes that the speakers consider failed. */
 void check_node_health(struct checker *d);
 
+/* Reports the nodes that their peers cannot check against the canary, and why. */
+void check_canary(struct checker *d);
+
 /* Reports pairs of nodes between which the heartbeat or gossip port is blocked. */
 void check_ports(struct checker *d);
 

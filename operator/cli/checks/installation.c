@@ -220,9 +220,13 @@ void check_workloads(struct checker *d)
 
 static void report_data_plane_disabled(struct checker *d, const char *fix)
 {
-	check_report(d, NOTE, fix,
+	/* A cluster without this ConfigMap may have no kube-proxy, which the data plane needs. */
+	bool has_proxy = d->f->results[FACT_KUBE_PROXY].value;
+
+	check_report(d, NOTE, has_proxy ? fix : NULL,
 		     "the data plane is disabled: requests go to the pods of a dead node for "
-		     "about 50 s, and VIPs do not reply to ping");
+		     "about 50 s, and VIPs do not reply to ping%s",
+		     has_proxy ? "" : "; it requires kube-proxy, which was not found");
 }
 
 static void check_data_plane(struct checker *d, json_object *metallb)

@@ -1,11 +1,13 @@
 /*
- * Checks that are based on the speakers' health reports: node states, blocked ports and reverse
- * path filtering. No I/O.
+ * Checks that are based on the speakers' health reports: node states, node checks, blocked ports
+ * and reverse path filtering. No I/O.
  */
 #include <string.h>
 
 #include "metallb/xalloc.h"
 #include "operator/cli/checks/checks_impl.h"
+#include "operator/install/render.h"
+#include "operator/install/rollout.h"
 
 #define MAX_NAMES 4 /* maximum number of items that a finding lists by name */
 
@@ -31,14 +33,13 @@ static const char *node_fix(const struct node_health *n)
 		{"NodeIPLost", "restore the node IP, or restart the kubelet and the speaker pod"},
 		{"Isolated", "check the node's link to the cluster network"},
 		{"LinkDown", "check the interface, its cable and its switch port"},
-		{"StaleCache", "check the node's connection to the API server"},
-		{"KubeProxyNotReady", "check kube-proxy on the node"},
-		{"KubeProxyDown", "check kube-proxy on the node"},
 		{"DataPathFailed",
 		 "check IP forwarding, the firewall, kube-proxy and the CNI on the node"},
+		{"PodNetworkUnreachable",
+		 "check the CNI plugin on the node, and that firewalls allow its tunnel"},
+		{"NotVerified",
+		 "check that kube-proxy and the CNI plugin have started on the node"},
 	};
-	json_object *faults = kube_json_get(n->observed, "faults");
-	const char *type = json_count(faults) ? kube_json_str(json_item(faults, 0), "type") : "";
 
 	if (n->partitioned)
 		return "check the network between the nodes, and that they use the same gossip key";
@@ -46,7 +47,7 @@ static const char *node_fix(const struct node_health *n)
 		return "check the node's power and network links";
 	if (!node_health_is(n, "Restarting") && !node_health_is(n, "Stopped"))
 		for (size_t i = 0; i < ARRAY_SIZE(fixes); i++)
-			if (strcmp(type, fixes[i].type) == 0)
+			if (node_health_has_fault(n, fixes[i].type))
 				return fixes[i].fix;
 	return "check the kubelet, the container runtime and the speaker pod on the node";
 }
@@ -82,9 +83,122 @@ void check_node_health(struct checker *d)
 		n_failed += n->failed;
 		if (node_health_has_finding(n))
 			report_node(d, n);
+		else if (n->pod && node_health_has_fault(n, "StaleCache"))
+			check_report(
+				d, WARN, "check the node's connection to the API server",
+				"node %s has a stale API cache and may miss changes to Services",
+				n->name);
 	}
 	if (n_failed == 0 && h->n_reports > 0)
 		check_report(d, OK, NULL, "%zu speakers report no failed node", h->n_reports);
+}
+
+/* ---- checks against the canary ---- */
+
+/* Returns the number of canary objects in a list. With `node`, counts only its Ready pods. */
+static size_t count_canaries(const struct facts *f, enum fact fact, const char *node)
+{
+	size_t n = 0;
+
+	json_for_each (f->results[fact].value, o)
+		n += workload_is_canary(f, o) &&
+		     (!node || (json_is(kube_json_get(o, "spec"), "nodeName", node) &&
+				json_true_condition(o, "Ready")));
+	return n;
+}
+
+static const char *canary_create_failure(const struct facts *f, struct buf *fix)
+{
+	json_for_each (f->results[FACT_DAEMONSETS].value, o)
+		if (workload_is_canary(f, o))
+			return workload_create_failure(f, o, fix);
+	return NULL;
+}
+
+/* Explains why the canary's DaemonSet or Services are missing. */
+static enum result explain_no_canary(const struct facts *f, struct buf *why, struct buf *fix)
+{
+	json_object *metallb = json_find_named(f->results[FACT_METALLBS].value, RENDER_NAME);
+	json_object *settings = json_at(metallb, "spec", "canary");
+
+	if (!facts_operator_manages_speakers(f)) {
+		buf_add_str(why, "the canary is not installed");
+		buf_add_str(fix, "set the Helm value canary.enabled=true");
+		return NOTE;
+	}
+	if (kube_json_get(settings, "enabled") && !json_flag(settings, "enabled")) {
+		buf_add_str(why, "the canary is disabled");
+		buf_add_str(fix, "set spec.canary.enabled of the MetalLB resource to true");
+		return NOTE;
+	}
+	const char *message = kube_json_str(json_true_condition(metallb, "Available"), "message");
+	const char *error = strstr(message, INSTALL_CANARY_FAILED);
+
+	buf_add_str(why, error ? error : "the canary's DaemonSet or Services are missing");
+	buf_printf(fix, "kubectl -n %s logs -l component=controller --prefix --tail=100", f->ns);
+	return WARN;
+}
+
+/* Explains why the nodes in `names` are not checked, and returns the severity. */
+static enum result explain_unchecked(const struct checker *d, const struct table *names,
+				     struct buf *why, struct buf *fix)
+{
+	const struct facts *f = d->f;
+	const char *failure;
+
+	if (count_canaries(f, FACT_DAEMONSETS, NULL) == 0 ||
+	    count_canaries(f, FACT_SERVICES, NULL) < 2)
+		return explain_no_canary(f, why, fix);
+	if (d->cluster->speakers.n < 2) {
+		buf_add_str(why, "there is no other speaker to run the checks");
+		return NOTE;
+	}
+	table_for_each (names, e) {
+		if (count_canaries(f, FACT_PODS, e->key) > 0)
+			continue;
+		failure = canary_create_failure(f, fix);
+		if (failure) {
+			buf_printf(why, "canary pods cannot be created: %s", failure);
+		} else {
+			buf_printf(why, "node %s has no Ready canary pod", e->key);
+			buf_printf(fix, "kubectl -n %s describe pods -l component=canary", f->ns);
+		}
+		return WARN;
+	}
+	buf_add_str(why, "the canary is Ready, but the checks get no reply");
+	buf_printf(fix,
+		   "let the nodes reach each other's NodePorts (kubectl -n %s get services -l "
+		   "component=canary), and TCP port 7949 of the canary pods",
+		   f->ns);
+	return WARN;
+}
+
+void check_canary(struct checker *d)
+{
+	_cleanup_(table_fini) struct table unchecked = {0};
+	_cleanup_(buf_fini) struct buf names = {0}, why = {0}, fix = {0};
+	size_t n_passing = 0;
+
+	table_for_each (&d->cluster->health.nodes, e) {
+		const char *checks = node_health_checks(e->value);
+
+		n_passing += strcmp(checks, "passing") == 0;
+		if (strcmp(checks, "unavailable") == 0 || strcmp(checks, "off") == 0)
+			table_set(&unchecked, e->key, e->value);
+	}
+	if (table_count(&unchecked) == 0) {
+		if (n_passing > 0)
+			check_report(d, OK, NULL, "%zu nodes pass their peers' checks", n_passing);
+		return;
+	}
+	if (!check_require(d, FACT_DAEMONSETS) || !check_require(d, FACT_SERVICES) ||
+	    !check_require(d, FACT_PODS))
+		return;
+	enum result result = explain_unchecked(d, &unchecked, &why, &fix);
+
+	add_names(&unchecked, &names);
+	check_report(d, result, buf_str(&fix), "%s %s not checked: %s", buf_str(&names),
+		     table_count(&unchecked) > 1 ? "are" : "is", buf_str(&why));
 }
 
 /* ---- blocked ports ---- */

@@ -4,6 +4,7 @@
  */
 #include <string.h>
 
+#include "metallb/config_state.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/checks/checks_impl.h"
 #include "operator/ipam/request.h"
@@ -277,7 +278,7 @@ void check_announced(struct checker *d)
 {
 	struct cluster *s = d->cluster;
 	struct announce_findings f = {0};
-	size_t n = 0, reachable = 0, bad_before = d->n_bad;
+	size_t n = 0, bad_before = d->n_bad;
 
 	if (!check_require(d, FACT_SERVICES) || !check_require(d, FACT_SLICES) ||
 	    !check_require(d, FACT_L2STATUSES) || !check_require(d, FACT_BGPSTATUSES))
@@ -290,15 +291,13 @@ void check_announced(struct checker *d)
 			continue;
 		check_announcement(s, service, &f);
 		n += service->state == SERVICE_STATE_ANNOUNCED;
-		reachable += cluster_probe(s, service, NULL) == PROBE_REACHABLE;
 	}
 	groups_report(&f.unannounced, d, BAD, "is not announced", "are not announced");
 	groups_report(&f.duplicates, d, BAD, "has duplicate owners", "have duplicate owners");
 	groups_report(&f.conflicts, d, BAD, "has an address conflict", "have an address conflict");
 	groups_report(&f.unreported, d, WARN, "has no reported owner", "have no reported owner");
 	if (d->n_bad == bad_before)
-		check_report(d, OK, NULL, "%zu Services are announced, %zu probed and reachable", n,
-			     reachable);
+		check_report(d, OK, NULL, "%zu Services are announced", n);
 	groups_report(&f.past_conflicts, d, NOTE, "had an address conflict",
 		      "had an address conflict");
 }
@@ -406,6 +405,19 @@ void check_sessions(struct checker *d)
 
 /* ---- configuration ---- */
 
+/* Returns whether a line of errorSummary is about the node's data plane, and not a resource. */
+static bool is_data_plane_error(const char *line)
+{
+	static const char *const prefixes[] = {CONFIG_STATE_NO_DATA_PLANE,
+					       CONFIG_STATE_NO_KEEP_CONNECTIONS,
+					       CONFIG_STATE_NO_SPREAD_CONNECTIONS};
+
+	for (size_t i = 0; i < ARRAY_SIZE(prefixes); i++)
+		if (strncmp(line, prefixes[i], strlen(prefixes[i])) == 0)
+			return true;
+	return false;
+}
+
 void check_config(struct checker *d)
 {
 	json_object *states = check_require(d, FACT_CONFIG_STATES);
@@ -417,11 +429,15 @@ void check_config(struct checker *d)
 		_cleanup_free_ char *errors = xstrdup(json_str_at(o, "status", "errorSummary"));
 		char *rest = errors;
 
-		do
-			groups_add(&g, strsep(&rest, "\n"),
-				   "correct the resource that the error names",
+		do {
+			const char *line = strsep(&rest, "\n");
+
+			groups_add(&g, line,
+				   is_data_plane_error(line)
+					   ? "provide what the error names, or turn the feature off"
+					   : "correct the resource that the error names",
 				   kube_meta_str(o, "name"));
-		while (rest && *rest);
+		} while (rest && *rest);
 	}
 	if (states && groups_report(&g, d, BAD, "reports", "report") == 0)
 		check_report(d, OK, NULL, "no configuration errors are reported");

@@ -137,13 +137,6 @@ void cluster_drop_superseded(const struct cluster *s, struct cluster_service *se
 bool cluster_has_duplicate_owner(const struct cluster *s, const struct cluster_service *service,
 				 struct buf *why);
 /*
- * Returns the result of the speakers' reachability probes to the Service's VIPs through `node`, or
- * through the announcing nodes if `node` is NULL. A Service is reachable only if all of its VIPs
- * are.
- */
-enum probe_result cluster_probe(const struct cluster *s, const struct cluster_service *service,
-				const char *node);
-/*
  * Limits the "layer2" list in the Service's prediction (`planned`, see plan/predict.h) to the VIP
  * owners that the speakers report.
  */

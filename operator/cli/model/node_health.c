@@ -124,23 +124,6 @@ static void observe(struct node_health *n, json_object *entry)
 	n->outdated = is_out_of_contact(entry);
 }
 
-static void add_probes(struct cluster_health *h, json_object *probe, enum probe_result result)
-{
-	json_for_each (kube_json_get(probe, probe_result_name(result)), entry) {
-		const char *vip = json_object_get_string(entry);
-		_cleanup_free_ char *key =
-			xasprintf("%s %s", kube_json_str(probe, "node"), vip ? vip : "");
-		enum probe_result *known = table_find(&h->probes, key);
-
-		if (!known) {
-			known = xcalloc(1, sizeof(*known));
-			table_set(&h->probes, key, known);
-		}
-		if (result > *known)
-			*known = result;
-	}
-}
-
 static void merge_report(struct cluster_health *h, struct node_health *author)
 {
 	observe(author, author->report);
@@ -148,11 +131,6 @@ static void merge_report(struct cluster_health *h, struct node_health *author)
 		return;
 	json_for_each (kube_json_get(author->report, "peers"), peer)
 		observe(get_node(h, kube_json_str(peer, "node")), peer);
-	json_for_each (kube_json_get(author->report, "probes"), probe)
-		for (enum probe_result r = PROBE_INCONCLUSIVE; r <= PROBE_UNREACHABLE; r++)
-			add_probes(h, probe, r);
-	h->probes_truncated |=
-		json_object_get_int64(kube_json_get(author->report, "probesOmitted")) > 0;
 }
 
 /* ---- evaluating node states ---- */
@@ -220,6 +198,10 @@ static bool has_failed(const struct node_health *n)
 		return false;
 	if (is_silent(n->observed))
 		return !n->replacing;
+	/* A stale cache is only a warning: the node still delivers traffic. */
+	if (json_count(kube_json_get(n->observed, "faults")) == 1 &&
+	    has_fault(n->observed, "StaleCache"))
+		return false;
 	return node_health_is(n, "Degraded") ||
 	       (!n->replacing && json_count(kube_json_get(n->observed, "faults")) > 0);
 }
@@ -254,10 +236,7 @@ void cluster_health_fini(struct cluster_health *h)
 {
 	table_for_each (&h->nodes, e)
 		free(e->value);
-	table_for_each (&h->probes, e)
-		free(e->value);
 	table_fini(&h->nodes);
-	table_fini(&h->probes);
 }
 
 /* ---- queries ---- */
@@ -270,30 +249,27 @@ const struct node_health *cluster_health_node(const struct cluster_health *h, co
 	return n ? n : &unknown;
 }
 
-enum probe_result cluster_health_probe(const struct cluster_health *h, const char *node,
-				       const char *vip)
-{
-	_cleanup_free_ char *key = xasprintf("%s %s", node, vip);
-	const enum probe_result *result = table_find(&h->probes, key);
-
-	return result ? *result : PROBE_NONE;
-}
-
-const char *probe_result_name(enum probe_result result)
-{
-	static const char *const names[] = {
-		[PROBE_NONE] = "notProbed",
-		[PROBE_INCONCLUSIVE] = "inconclusive",
-		[PROBE_REACHABLE] = "reachable",
-		[PROBE_UNREACHABLE] = "unreachable",
-	};
-
-	return names[result];
-}
-
 bool node_health_is(const struct node_health *n, const char *state)
 {
 	return has_state(n->observed, state);
+}
+
+bool node_health_has_fault(const struct node_health *n, const char *type)
+{
+	return has_fault(n->observed, type);
+}
+
+bool node_health_is_silent(const struct node_health *n)
+{
+	return is_silent(n->observed) && !n->partitioned && !n->replacing;
+}
+
+const char *node_health_checks(const struct node_health *n)
+{
+	if (has_fault(n->observed, "DataPathFailed") ||
+	    has_fault(n->observed, "PodNetworkUnreachable"))
+		return "failing";
+	return n->outdated ? "" : kube_json_str(n->report, "checks");
 }
 
 void node_health_cause(const struct node_health *n, struct buf *out)

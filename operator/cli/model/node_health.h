@@ -26,14 +26,9 @@ struct node_health {
 	bool failed;
 };
 
-/* The result of probing a VIP. If speakers report different results, the highest value wins. */
-enum probe_result { PROBE_NONE, PROBE_INCONCLUSIVE, PROBE_REACHABLE, PROBE_UNREACHABLE };
-
 struct cluster_health {
-	struct table nodes;  /* name -> struct node_health */
-	struct table probes; /* "NODE VIP" -> enum probe_result */
+	struct table nodes; /* name -> struct node_health */
 	size_t n_reports, n_replacing;
-	bool probes_truncated;
 };
 
 /* Initializes `h` by merging the speakers' health reports in `f`. `f` must outlive `h`. */
@@ -41,14 +36,18 @@ void cluster_health_init(struct cluster_health *h, const struct facts *f);
 void cluster_health_fini(struct cluster_health *h);
 /* Returns the health of the named node. For an unknown node, returns an all-zero entry. */
 const struct node_health *cluster_health_node(const struct cluster_health *h, const char *name);
-/* Returns the result of probing `vip` through `node`, or PROBE_NONE if none is reported. */
-enum probe_result cluster_health_probe(const struct cluster_health *h, const char *node,
-				       const char *vip);
-/* Returns "notProbed", "inconclusive", "reachable" or "unreachable". */
-const char *probe_result_name(enum probe_result result);
 
 /* Returns whether the node is in the named state, such as "Down". */
 bool node_health_is(const struct node_health *n, const char *state);
+/* Returns whether the node has the named fault, such as "DataPathFailed". */
+bool node_health_has_fault(const struct node_health *n, const char *type);
+/* Returns whether the node's speaker is dead or unreachable, although its pod may be Ready. */
+bool node_health_is_silent(const struct node_health *n);
+/*
+ * Returns the result of the peers' checks of the node against the canary: "passing", "failing",
+ * "unavailable" or "off". Returns "" if the node has no current report.
+ */
+const char *node_health_checks(const struct node_health *n);
 /* Appends the cause of the node's current health state to `out`. */
 void node_health_cause(const struct node_health *n, struct buf *out);
 /*

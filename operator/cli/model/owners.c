@@ -77,29 +77,6 @@ bool cluster_has_duplicate_owner(const struct cluster *s, const struct cluster_s
 	return true;
 }
 
-enum probe_result cluster_probe(const struct cluster *s, const struct cluster_service *service,
-				const char *node)
-{
-	enum probe_result lowest = PROBE_REACHABLE;
-	const struct strs *vips = &service->svc->ingress;
-
-	for (size_t v = 0; v < vips->n; v++) {
-		enum probe_result highest = PROBE_NONE;
-
-		for (size_t i = 0; i < (node ? 1 : service->n_announcements); i++) {
-			enum probe_result r = cluster_health_probe(
-				&s->health, node ? node : service->announcements[i].status->node,
-				vips->items[v]);
-
-			highest = r > highest ? r : highest;
-		}
-		if (highest == PROBE_UNREACHABLE)
-			return highest;
-		lowest = highest < lowest ? highest : lowest;
-	}
-	return vips->n > 0 ? lowest : PROBE_NONE;
-}
-
 static bool is_owner(const struct cluster_service *service, const char *node)
 {
 	for (size_t i = 0; i < service->n_announcements; i++)

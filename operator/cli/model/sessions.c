@@ -34,9 +34,8 @@ bool cluster_peer_runs(const struct cluster *s, const char *name, const char *no
 
 bool cluster_reports_sessions(const struct cluster *s, const char *node)
 {
-	const struct node_health *n = cluster_health_node(&s->health, node);
-
-	return cluster_has_speaker(s, node) && (n->partitioned || !node_health_is(n, "Down"));
+	return cluster_has_speaker(s, node) &&
+	       !node_health_is_silent(cluster_health_node(&s->health, node));
 }
 
 static int session_cmp(const void *pa, const void *pb)

@@ -140,6 +140,12 @@ bool workload_is_webhook_server(const struct facts *f, json_object *o)
 	       strcmp(workload_component(o), "webhook-server") == 0;
 }
 
+bool workload_is_canary(const struct facts *f, json_object *o)
+{
+	return strcmp(kube_meta_str(o, "namespace"), f->ns) == 0 &&
+	       strcmp(workload_component(o), "canary") == 0;
+}
+
 char *facts_leader(const struct facts *f)
 {
 	const char *holder = json_str_at(f->results[FACT_LEASE].value, "spec", "holderIdentity");

@@ -7,11 +7,11 @@
  *    speakers: {ready, total}, leader, version,
  *    controlPlane: {vips: [{ip, owners}], members: [{name, address, state, apiServer}]},
  *    pools: [{name, freeIPv4, freeIPv6, usedIPv4, usedIPv6}],
- *    nodes: [{name, ready, speaker, health: {state, since, cause, failed}}], probesTruncated,
+ *    nodes: [{name, ready, speaker, health: {state, since, cause, failed, checks}}],
  *    peers: [{name, address, asn, sessions: [{node, up, error}]}],
  *    sessions: [{peer, node, address, vrf, state, lastTransitionTime, lastError}],
- *    services: [{namespace, name, addresses, state, probe, externalIPConflict,
- *                announcedBy: [{node, protocol, since, probe, interfaces, from, why |
+ *    services: [{namespace, name, addresses, state, dataPathFailed, externalIPConflict,
+ *                announcedBy: [{node, protocol, since, checks, interfaces, from, why |
  *                               peers, peersDown}]}]}
  *
  * A Service's state is announced, unannounced, pending (no IP), noReadyPod or unknown. "speakers"

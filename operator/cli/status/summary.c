@@ -55,15 +55,24 @@ static json_object *forbidden_json(const struct facts *f)
 
 /* ---- workloads, pools and sessions ---- */
 
-/* Returns {ready, total}, or NULL if the DaemonSet was not found. */
+/*
+ * Returns {ready, total}, or NULL if the DaemonSet was not found. A dead speaker does not count as
+ * ready, even before Kubernetes notices.
+ */
 static json_object *speakers_json(const struct cluster *s)
 {
 	json_object *daemonset = workload_find_ours(s->f, FACT_DAEMONSETS);
+	int64_t ready = json_int_at(daemonset, "status", "numberReady");
 
 	if (!daemonset)
 		return NULL;
-	return json_new("{'ready':%jd, 'total':%jd}",
-			json_int_at(daemonset, "status", "numberReady"),
+	table_for_each (&s->health.nodes, e) {
+		const struct node_health *n = e->value;
+
+		if (ready > 0 && node_health_is_silent(n) && json_true_condition(n->pod, "Ready"))
+			ready--;
+	}
+	return json_new("{'ready':%jd, 'total':%jd}", ready,
 			json_int_at(daemonset, "status", "desiredNumberScheduled"));
 }
 
@@ -127,10 +136,10 @@ static json_object *health_json(const struct node_health *n)
 
 	if (n->failed || !node_health_is(n, "Up"))
 		node_health_cause(n, &cause);
-	return json_new("{'state':%s, 'since':%s, 'cause':%s, 'failed':%p}",
+	return json_new("{'state':%s, 'since':%s, 'cause':%s, 'failed':%p, 'checks'?:%s}",
 			kube_json_str(n->observed, "state"),
 			kube_json_str(n->observed, "lastTransitionTime"), buf_str(&cause),
-			json_boolean(n->failed));
+			json_boolean(n->failed), node_health_checks(n));
 }
 
 static json_object *nodes_json(const struct cluster *s)
@@ -156,10 +165,15 @@ static json_object *peer_sessions_json(const struct cluster *s, const struct con
 
 	for (size_t i = 0; i < s->n_nodes; i++) {
 		const struct meta *node = &s->nodes[i]->obj.meta;
+		const struct node_health *health = cluster_health_node(&s->health, node->name);
 		const struct down_session *down;
 
-		if (!cluster_reports_sessions(s, node->name) ||
-		    !announce_peer_selects_node(peer, &node->labels))
+		if (!announce_peer_selects_node(peer, &node->labels))
+			continue;
+		if (health->pod && node_health_is_silent(health))
+			json_append(list, "{'node':%s, 'up':%p, 'error':%s}", node->name,
+				    json_boolean(false), "the speaker does not reply");
+		if (!cluster_reports_sessions(s, node->name))
 			continue;
 		down = cluster_find_down_session(s, peer->name, node->name);
 		json_append(list, "{'node':%s, 'up':%p, 'error'?:%s}", node->name,
@@ -215,8 +229,9 @@ static json_object *announcement_json(const struct cluster *s,
 	json_object *o = json_new("{}");
 	char since[32];
 
-	json_set(o, "{'node':%s, 'protocol':%s, 'probe':%s}", status->node, bgp ? "bgp" : "layer2",
-		 probe_result_name(cluster_probe(s, service, status->node)));
+	json_set(o, "{'node':%s, 'protocol':%s, 'checks'?:%s}", status->node,
+		 bgp ? "bgp" : "layer2",
+		 node_health_checks(cluster_health_node(&s->health, status->node)));
 	if (created)
 		json_set(o, "{'since':%s}", clock_format_rfc3339(created, since));
 	if (bgp) {
@@ -228,6 +243,19 @@ static json_object *announcement_json(const struct cluster *s,
 			json_set(o, "{'from':%s, 'why':%s}", move.from, move.why);
 	}
 	return o;
+}
+
+/* Returns whether a node that announces the Service is known not to deliver its traffic. */
+static bool is_undelivered(const struct cluster *s, const struct cluster_service *service)
+{
+	for (size_t i = 0; i < service->n_announcements; i++) {
+		const struct announcement *by = &service->announcements[i];
+		const struct node_health *n = cluster_health_node(&s->health, by->status->node);
+
+		if (!by->down && node_health_has_fault(n, "DataPathFailed"))
+			return true;
+	}
+	return false;
 }
 
 static json_object *service_json(const struct cluster *s, const struct cluster_service *service)
@@ -250,8 +278,8 @@ static json_object *service_json(const struct cluster *s, const struct cluster_s
 		json_append(by, "%p",
 			    announcement_json(s, service, service->announcements[i].status));
 	json_set(o, "{'announcedBy':%p}", by);
-	if (service->state == SERVICE_STATE_ANNOUNCED && s->health.n_reports > 0)
-		json_set(o, "{'probe':%s}", probe_result_name(cluster_probe(s, service, NULL)));
+	if (is_undelivered(s, service))
+		json_set(o, "{'dataPathFailed':true}");
 	return o;
 }
 
@@ -276,8 +304,8 @@ json_object *status_build(const struct facts *f, struct move_history *moves)
 		 sessions_json(s));
 	for (size_t i = 0; i < s->n_services; i++)
 		json_append(services, "%p", service_json(s, &s->services[i]));
-	json_set(out, "{'services':%p, 'nodes':%p, 'probesTruncated':%p, 'peers':%p}", services,
-		 nodes_json(s), json_boolean(s->health.probes_truncated), bgp_peers_json(s));
+	json_set(out, "{'services':%p, 'nodes':%p, 'peers':%p}", services, nodes_json(s),
+		 bgp_peers_json(s));
 	if (control_plane)
 		json_set(out, "{'controlPlane':%p}", control_plane);
 	if (moves) {

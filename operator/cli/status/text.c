@@ -196,10 +196,13 @@ static const char *node_state(json_object *node)
 	return json_str_at(node, "health", "state");
 }
 
-static const char *probe_text(json_object *service)
+static const char *node_checks(json_object *node)
 {
-	return json_is(service, "probe", "notProbed") ? "not probed"
-						      : kube_json_str(service, "probe");
+	const char *checks = json_str_at(node, "health", "checks");
+
+	return strcmp(checks, "unavailable") == 0 ? "not checked (see doctor)"
+	       : strcmp(checks, "off") == 0       ? "not checked (no canary)"
+						  : checks;
 }
 
 /* Appends a line such as "nodes     2 Up, 1 Down". Items with an empty label are not counted. */
@@ -237,10 +240,7 @@ static void add_components(json_object *status, const struct status_style *style
 	else
 		buf_add_str(out, "speakers  unknown\n");
 	add_counts("nodes", kube_json_get(status, "nodes"), node_state, out);
-	add_counts("Services", kube_json_get(status, "services"), probe_text, out);
-	if (json_flag(status, "probesTruncated"))
-		buf_add_str(out,
-			    "          some probe results are omitted and count as not probed\n");
+	add_counts("checks", kube_json_get(status, "nodes"), node_checks, out);
 	buf_printf(out, "leader    %s\n",
 		   !kube_json_get(status, "leader") ? "unknown"
 		   : *leader                        ? leader
@@ -306,8 +306,8 @@ static void describe_announcers(json_object *service, usec_t now, struct buf *by
 	json_object *list = kube_json_get(service, "announcedBy");
 	const char *layer2 = describe_layer2(list, by), *bgp = describe_bgp(list, by);
 
-	if (*probe_text(service))
-		buf_printf(by, " (%s)", probe_text(service));
+	if (json_flag(service, "dataPathFailed"))
+		buf_add_str(by, " (data path failed)");
 	add_age(*layer2 ? layer2 : bgp, now, age);
 }
 
@@ -507,7 +507,7 @@ static void add_session_table(json_object *list, usec_t now, struct buf *out)
 
 static void add_node_table(json_object *nodes, usec_t now, struct buf *out)
 {
-	static const char *const titles[] = {"NODE", "STATE", "SINCE"};
+	static const char *const titles[] = {"NODE", "STATE", "CHECKS", "SINCE"};
 	struct row *rows = xcalloc(json_count(nodes) + 1, sizeof(*rows));
 	size_t n = 1;
 
@@ -518,7 +518,8 @@ static void add_node_table(json_object *nodes, usec_t now, struct buf *out)
 			continue;
 		buf_add_str(&rows[n].cells[0], kube_json_str(node, "name"));
 		buf_add_str(&rows[n].cells[1], node_state(node));
-		add_age(json_str_at(node, "health", "since"), now, &rows[n++].cells[2]);
+		buf_add_str(&rows[n].cells[2], node_checks(node));
+		add_age(json_str_at(node, "health", "since"), now, &rows[n++].cells[3]);
 	}
 	add_rows(rows, n, out);
 }

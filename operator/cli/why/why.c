@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "metallb/table.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/client/credentials.h"
 #include "operator/cli/input/load.h"
@@ -38,25 +39,35 @@ static bool is_announced(json_object *svc, json_object *state)
 		return json_count(kube_json_get(svc, "addresses")) > 0 &&
 		       json_count(kube_json_get(svc, "unannounced")) == 0;
 	return strcmp(s, "announced") == 0 && !*kube_json_str(state, "why") &&
-	       !kube_json_get(state, "duplicateOwners") && !json_is(state, "probe", "unreachable");
+	       !kube_json_get(state, "duplicateOwners") && !json_flag(state, "dataPathFailed");
 }
 
 /* ---- output ---- */
 
+/* Prints what the node checks show about the announcing nodes, and what they do not test. */
+static void print_checks(json_object *announcements)
+{
+	_cleanup_(table_fini) struct table nodes = {0};
+	size_t passing = 0, failing = 0;
+
+	json_for_each (announcements, by) {
+		if (table_set(&nodes, kube_json_str(by, "node"), by))
+			continue;
+		passing += json_is(by, "checks", "passing");
+		failing += json_is(by, "checks", "failing");
+	}
+	if (table_count(&nodes) > 0)
+		terminal_printf(stdout,
+				"    announcing nodes: %zu passing their checks, %zu failing, %zu "
+				"not checked\n"
+				"    not tested: the path from clients to the VIP, and the "
+				"application\n",
+				passing, failing, table_count(&nodes) - passing - failing);
+}
+
 static void print_health(json_object *state)
 {
-	static const struct {
-		const char *result, *text;
-	} probes[] = {
-		{"reachable", "reachable from another node"},
-		{"unreachable", "UNREACHABLE through a node that announces it"},
-		{"inconclusive", "no reply through any node; the application is down or filtered"},
-		{"notProbed", "no result; announced, but not known to be reachable"},
-	};
-
-	for (size_t i = 0; i < ARRAY_SIZE(probes); i++)
-		if (json_is(state, "probe", probes[i].result))
-			terminal_printf(stdout, "    probe: %s\n", probes[i].text);
+	print_checks(kube_json_get(state, "announcedBy"));
 	if (kube_json_get(state, "duplicateOwners"))
 		terminal_printf(stdout, "    SPLIT BRAIN: %s\n",
 				kube_json_str(state, "duplicateOwners"));

@@ -1,5 +1,5 @@
 // The side panel that explains one Service, like `kubectl metallb why`.
-import { byId, element, probeText } from "./dom.js";
+import { byId, checksText, element } from "./dom.js";
 
 let selectedKey = null; // "namespace/name" of the Service in the panel
 let explainedStatus = ""; // the Service's status when the explanation was fetched
@@ -35,7 +35,7 @@ function reportedLine(by) {
   const where = by.protocol === "bgp" ? `BGP to ${by.peers.join(", ") || "no router"}`
     : by.interfaces.length ? `layer 2 on ${by.interfaces.join(", ")}` : "layer 2 on all interfaces";
   const down = by.peersDown?.length ? `, session down: ${by.peersDown.join(", ")}` : "";
-  return line(`${by.node}: ${where}${down} (${probeText(by.probe)})`, note(`since ${new Date(by.since).toLocaleString("en-GB")}`));
+  return line(`${by.node}: ${where}${down} (${checksText(by.checks)})`, note(`since ${new Date(by.since).toLocaleString("en-GB")}`));
 }
 
 // Lists the attributes of a BGP route that are set, and the nodes that advertise the route.
@@ -55,6 +55,7 @@ function body(key, why) {
     reported?.duplicateOwners && element("div", { class: "problem" }, `Split brain: ${reported.duplicateOwners}`),
     section("Announced by", announced.slice(0, 8).map(reportedLine),
       announced.length > 8 ? [line(`and ${announced.length - 8} more nodes`)] : []),
+    announced.length > 0 && note("The checks test the nodes, not the application or the path from clients to the VIP."),
     section("Failed nodes", (reported?.nodeProblems ?? []).map((problem) => line(problem.message))),
     section("Routes", bgp.map((route) => line(`${route.prefix} to ${route.peer}`,
       note(routeText(route))))),

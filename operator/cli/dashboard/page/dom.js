@@ -42,6 +42,7 @@ export function age(since, now) {
   return `${Math.floor(seconds / 86400)}d`;
 }
 
-export const probeText = (probe) => (probe === "notProbed" ? "not probed" : probe);
+// Describes the result of the peers' checks of a node against the canary.
+export const checksText = (checks) => (["passing", "failing"].includes(checks) ? `checks ${checks}` : "not checked");
 
 export const count = (n, one, many = `${one}s`) => `${n.toLocaleString("en")} ${n === 1 ? one : many}`;

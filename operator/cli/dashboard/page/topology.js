@@ -1,5 +1,5 @@
 // The topology view: routers, the local network, nodes, Services and the links between them.
-import { age, byId, count, element, reconcile, probeText } from "./dom.js";
+import { age, byId, checksText, count, element, reconcile } from "./dom.js";
 
 const ROWS_MAX = 14, CHIPS_MAX = 90, NODES_MAX = 14, POOLS_MAX = 6;
 const STATES = {
@@ -95,7 +95,7 @@ function drawNodes(state, services, onQuery) {
   reconcile(byId("nodes"), nodes, (node) => node.name, create, (card, node) => {
     const n = of.get(node.name) ?? 0, [text, kind] = nodeState(node), fill = element("i");
     const unit = !shared && load.bgp.has(node.name) ? `by layer 2, ${load.bgp.get(node.name)} by BGP` : n === 1 ? "Service" : "Services";
-    const label = [node.name, text || `${n} ${unit}`, node.health?.cause].filter(Boolean).join(": ");
+    const label = [node.name, text || `${n} ${unit}`, node.health?.cause, !node.health?.failed && checksText(node.health?.checks)].filter(Boolean).join(": ");
     if (card.title === label && card.dataset.most === String(most)) return;
     card.dataset.most = most;
     card.title = label;
@@ -120,16 +120,16 @@ function updateService(card, service, now) {
   const by = announcerText(service), moved = card.dataset.by !== undefined && card.dataset.by !== by && service.state === "announced";
   const selected = card.classList.contains("selected"), since = announcers(service).map((one) => one.since).sort().pop();
   card.className = `card service ${service.state}${service.state === "unannounced" ? " bad-text" : ""}${selected ? " selected" : ""}`;
-  const probe = service.probe ? ` (${probeText(service.probe)})` : "";
-  if (service.state === "announced" && service.probe !== "reachable") card.classList.add(service.probe === "unreachable" ? "unreachable" : "unverified");
+  const fault = service.dataPathFailed ? " (data path failed)" : "";
+  if (fault) card.classList.add("undelivered");
   if (moved || (card.dataset.moved && now - card.dataset.moved < 5000)) card.classList.add("moved");
   if (moved) card.dataset.moved = now;
   card.dataset.by = by;
-  card.title = `${service.key}\n${service.addresses.join(", ") || "no external IP"}\n${by}${probe}`;
+  card.title = `${service.key}\n${service.addresses.join(", ") || "no external IP"}\n${by}${fault}`;
   card.setAttribute("aria-label", card.title.replaceAll("\n", ", "));
   card.replaceChildren(element("i", { class: "mark" }),
     element("span", {}, element("span", { class: "ns more" }, `${service.namespace}/`), service.name),
-    element("span", { class: "more" }, service.addresses.join(", ")), element("span", { class: "by more" }, by, probe),
+    element("span", { class: "more" }, service.addresses.join(", ")), element("span", { class: "by more" }, by, fault),
     element("span", { class: "age more" }, since ? age(since, now) : ""));
 }
 
