@@ -28,6 +28,11 @@ def pod_ready(pod):
     return any(item["type"] == "Ready" and item["status"] == "True" for item in conditions)
 
 
+def metrics_pods(cluster):
+    """Returns the installation's pods that serve metrics, which are all but the canaries."""
+    return [pod for pod in cluster.pods(SYSTEM, app="metallb") if pod["metadata"]["labels"]["component"] != "canary"]
+
+
 def component_ready(cluster, component, count):
     """Returns whether the component has exactly `count` pods and all of them are Ready."""
     pods = cluster.pods(SYSTEM, app="metallb", component=component)

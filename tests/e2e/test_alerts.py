@@ -9,7 +9,7 @@ import yaml
 
 from tests.cluster import procs
 from tests.cluster.images import PROJECT
-from tests.e2e.lab import SYSTEM
+from tests.e2e.lab import SYSTEM, metrics_pods
 from tests.e2e.test_bgp_speaker import peer, router, wait_sessions  # noqa: F401
 
 MONITORING = PROJECT / "config/monitoring"
@@ -76,7 +76,7 @@ def test_alerts_only_on_faults(lab, router, query):  # noqa: F811
     def alerts():
         return {labels["alertname"] for labels in query("ALERTS")}
 
-    pods = len(lab.cluster.pods(SYSTEM, app="metallb"))
+    pods = len(metrics_pods(lab.cluster))
     lab.wait(lambda: len(query("sum_over_time(up[1m]) >= 3")) == pods, 60, "three scrapes of every pod")
     assert alerts() == set(), "without any configuration"
 

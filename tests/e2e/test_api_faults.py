@@ -175,7 +175,7 @@ def test_blocked_log_pipe(lab):
     lab.backend("web")
     address, _ = allocate(lab, "web", 10)
     lab.wait_single_owner(address)
-    containers = lab.cluster.containers(SYSTEM)
+    containers = [item for item in lab.cluster.containers(SYSTEM) if not item["pod"].startswith("canary-")]
     with lab.cluster.blocked_logs(containers):
         new, _ = allocate(lab, "unread", 10)
         lab.backend("unread")

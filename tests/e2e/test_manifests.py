@@ -11,7 +11,7 @@ import pytest
 import yaml
 
 from tests.cluster.images import PROJECT
-from tests.e2e.lab import SYSTEM
+from tests.e2e.lab import SYSTEM, metrics_pods
 from tests.e2e.test_metrics import accounts, bearer, scrape  # noqa: F401
 
 ROOT = pathlib.Path(PROJECT)
@@ -122,7 +122,7 @@ def used_permissions(program):
         plurals |= set(re.findall(r'"([a-z]+s)"', text))  # a kube_resource defined in the file
         if "embedded_manifests" in text or "install_plan.h" in text:
             kinds = re.findall(r"^kind: (\w+)$", "\n".join(p.read_text() for p in MANIFESTS), re.MULTILINE)
-            plurals |= {kind.lower() + "s" for kind in kinds}
+            plurals |= {re.sub("ys$", "ies", kind.lower() + "s") for kind in kinds}
         if "cache_resource(" in text:
             plurals |= cached_resources(text)
         verbs = {verb for verb, pattern in VERBS.items() if re.search(pattern, text)}
@@ -248,7 +248,7 @@ def test_referenced_metrics_are_exported(accounts, tmp_path):  # noqa: F811
 
     def served():
         found = set()
-        for pod in cluster.pods(SYSTEM, app="metallb"):
+        for pod in metrics_pods(cluster):
             status, body = scrape(cluster, pod["status"]["podIP"], *auth)
             assert status == 200
             found |= set(re.findall(r"^# TYPE (\S+)", body, re.MULTILINE))

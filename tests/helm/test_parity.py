@@ -13,7 +13,8 @@ pytestmark = requires_helm()
 
 # Names in the manifests -> names in the release "metallb".
 NAMES = {"controller": "metallb-controller", "webhook-server": "metallb-webhook-server", "speaker": "metallb-speaker",
-         "node-speaker": "metallb-speaker", "memberlist": "metallb-memberlist", "memberlist-keys": "metallb-memberlist-keys"}
+         "node-speaker": "metallb-speaker", "memberlist": "metallb-memberlist", "memberlist-keys": "metallb-memberlist-keys",
+         "canary": "metallb-canary", "canary-cluster": "metallb-canary-cluster"}
 MAIN = "spec.template.spec.containers.*"
 # Intended differences, besides those names: (object pattern, field path pattern, reason).
 DIFFERENCES = [
@@ -39,6 +40,10 @@ DIFFERENCES = [
     ("DaemonSet speaker", f"{MAIN}.env.METALLB_DAEMONSET.*", "not the default name"),
     ("DaemonSet speaker", f"{MAIN}.env.METALLB_ML_LABELS.value", "the labels of MetalLB's chart"),
     ("DaemonSet speaker", "spec.template.spec.volumes.memberlist.*.0.secret.optional", "may start before the operator"),
+    ("DaemonSet canary", "spec.template.spec.nodeSelector.*", "copied from the speaker by the operator"),
+    ("DaemonSet canary", "spec.template.spec.priorityClassName", "copied from the speaker by the operator"),
+    ("DaemonSet canary", "spec.template.spec.tolerations.*", "copied from the speaker by the operator"),
+    ("Service canary*", "spec.selector.*", "the labels of the DaemonSet's selector"),
 ]
 
 
@@ -65,10 +70,17 @@ def leaves(value, path=""):
 def installed_by_the_manifests():
     """Yields the objects of config/default, and those that its operator creates."""
     yield from kustomized("default")
-    for name in ("speaker", "exclude_l2", "network_policy"):
+
+    def manifest(name):
         obj = yaml.safe_load((ROOT / f"operator/install/manifests/{name}.yaml").read_text())
         obj["metadata"]["namespace"] = "metallb-system"
-        yield obj
+        return obj
+
+    yield from map(manifest, ("speaker", "exclude_l2", "network_policy", "canary", "canary_network_policy"))
+    for name, policy in ("canary", "Local"), ("canary-cluster", "Cluster"):
+        service = manifest("canary_service")
+        service["metadata"]["name"], service["spec"]["externalTrafficPolicy"] = name, policy
+        yield service
 
 
 def test_objects(chart):

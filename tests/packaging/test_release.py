@@ -100,7 +100,7 @@ def emulate(root, arch):
     machine = {"arm64": "aarch64", "amd64": "x86_64"}[arch]
     (root / "arm64").mkdir()
     shutil.copy(f"/usr/bin/qemu-{machine}-static", root / "qemu")
-    for name in ("operator", "speaker", "kubectl-metallb"):
+    for name in ("operator", "speaker", "metallb-canary", "kubectl-metallb"):
         (root / name).rename(root / "arm64" / name)
         subprocess.run(["gcc", "-static", "-o", root / name, ROOT / "tests/packaging/emulate.c"], check=True)
 
