@@ -101,10 +101,19 @@ void peer_schedule(struct health *h, struct peer *p, usec_t now)
 	timer_set(h, p, due);
 }
 
+/* Records that packets pass in both directions between this node and some peer. */
+static void contact_confirm(struct health *h, usec_t now)
+{
+	h->heard_at = now;
+	h->unheard = false;
+	connectivity_set(h, &h->cut_off, false);
+}
+
 void peer_replied(struct health *h, struct peer *p, usec_t now)
 {
 	p->poll = (struct poll){.ping_pending = p->poll.ping_pending};
 	p->node.last_reply = now;
+	contact_confirm(h, now);
 	peer_schedule(h, p, now);
 }
 
@@ -129,6 +138,11 @@ void health_poll(struct health *h, const char *name, usec_t now)
 
 /* ---- polling ---- */
 
+unsigned peer_unheard_flag(const struct health *h, const struct peer *p)
+{
+	return h->cut_off || p->poll.silence > POLL_AFTER(h->cfg.timeout) ? HEARTBEAT_UNHEARD : 0;
+}
+
 static void poll_send(struct health *h, struct peer *p)
 {
 	const struct poll *poll = &p->poll;
@@ -145,7 +159,9 @@ static void poll_send(struct health *h, struct peer *p)
 	if (late)
 		p->session.keys = (struct gsp_peer_keys){0};
 	if (health_sends_heartbeats(h) && (p->session.id || !p->no_heartbeats))
-		session_send(h, p, HEARTBEAT_REPLY | (late || poll->sent ? HEARTBEAT_FALLBACK : 0),
+		session_send(h, p,
+			     HEARTBEAT_REPLY | peer_unheard_flag(h, p) |
+				     (late || poll->sent ? HEARTBEAT_FALLBACK : 0),
 			     escalate);
 	if (!late && !lacks_speaker(p) && p->node.state != NODE_GOSSIP_ONLY)
 		return;
@@ -211,8 +227,11 @@ void peer_timer(struct health *h, struct peer *p, usec_t now)
 		poll->silence = initial_silence(h, p, now);
 	if (poll->sent > 0)
 		poll->silence += step - poll->silence % step;
-	if (poll->sent > 0 && poll->silence >= SUSPECT_AFTER(timeout))
+	if (poll->sent > 0 && poll->silence >= SUSPECT_AFTER(timeout)) {
+		if (now - h->heard_at > POLL_AFTER(timeout) + step)
+			connectivity_set(h, &h->cut_off, true);
 		peer_event(h, p, NODE_EV_OVERDUE, now);
+	}
 	if (poll->silence >= timeout && poll_expire(h, p, now)) {
 		peer_replied(h, p, now);
 		return;
@@ -235,6 +254,7 @@ void peer_reached_by_ip(struct health *h, struct peer *p)
 static void kernel_replied(struct health *h, struct peer *p, usec_t now)
 {
 	peer_reached_by_ip(h, p);
+	contact_confirm(h, now);
 	if (lacks_speaker(p))
 		peer_replied(h, p, now);
 	else if (p->poll.sent > 0)

@@ -210,7 +210,7 @@ static void ring_update(struct health *h, usec_t now)
 
 /* ---- periodic work ---- */
 
-static void flag_set(struct health *h, bool *flag, bool value)
+void connectivity_set(struct health *h, bool *flag, bool value)
 {
 	if (*flag == value)
 		return;
@@ -231,10 +231,10 @@ static void ports_check(struct health *h, struct peer *p, usec_t now)
 	bool explained = (node->status.faults | h->self.node.status.faults) &
 			 (FAULT_NODE_IP | FAULT_ISOLATED);
 
-	flag_set(h, &node->ip_unreachable, no_ip);
-	flag_set(h, &node->udp_blocked, !explained && no_udp);
-	flag_set(h, &node->gossip_blocked,
-		 !explained && active && settled && (no_gossip || p->gossip_tcp_only));
+	connectivity_set(h, &node->ip_unreachable, no_ip);
+	connectivity_set(h, &node->udp_blocked, !explained && no_udp);
+	connectivity_set(h, &node->gossip_blocked,
+			 !explained && active && settled && (no_gossip || p->gossip_tcp_only));
 }
 
 static void heartbeats_send(struct health *h, usec_t now)
@@ -249,11 +249,11 @@ static void heartbeats_send(struct health *h, usec_t now)
 		ports_check(h, p, now);
 		if (!node_is_active(p->node.state))
 			continue;
-		session_send(h, p, 0, false);
+		session_send(h, p, peer_unheard_flag(h, p), false);
 		if (p->session.udp_missed > 0)
 			output_add(h, HEALTH_OUT_ECHO)->addr = p->node.addr;
 	}
-	flag_set(h, &h->isolated, no_ip && (h->isolated || h->peer_has_ip));
+	connectivity_set(h, &h->isolated, no_ip && (h->isolated || h->peer_has_ip));
 	/* Isolation cannot be detected without an active peer. */
 	if (h->n_in_state[NODE_UP] + h->n_in_state[NODE_DEGRADED] > 0 && !no_ip)
 		h->intervals_without_ip++;
@@ -375,6 +375,23 @@ enum quorum health_quorum(const struct health *h)
 bool health_is_isolated(const struct health *h)
 {
 	return h->isolated;
+}
+
+bool health_is_cut_off(const struct health *h)
+{
+	/* Peers without heartbeats are not polled, so their silence means nothing. */
+	return h->cut_off && h->n_ring > 0 && health_sends_heartbeats(h) &&
+	       h->n_in_state[NODE_GOSSIP_ONLY] == 0;
+}
+
+bool health_is_unheard(const struct health *h)
+{
+	return h->unheard;
+}
+
+usec_t health_timeout(const struct health *h)
+{
+	return h->cfg.timeout;
 }
 
 bool health_sends_heartbeats(const struct health *h)

@@ -91,7 +91,7 @@ struct health_observer {
 			  const char *key, struct rd value);
 	/*
 	 * Called when the set of monitored peers, their blocked ports, or the result of
-	 * health_is_isolated() may have changed.
+	 * health_is_isolated() or health_is_cut_off() may have changed.
 	 */
 	void (*on_connectivity)(void *user);
 	void (*get_cache)(void *user, struct cache_version out[CACHE_KINDS]);
@@ -243,6 +243,15 @@ enum quorum { QUORUM_MINORITY, QUORUM_HALF, QUORUM_MAJORITY };
 enum quorum health_quorum(const struct health *h);
 /* Reports whether this node reaches no peer over IP although its peers reach each other. */
 bool health_is_isolated(const struct health *h);
+/*
+ * Reports whether all peers have stopped replying on every path. Becomes true shortly before the
+ * first of them is declared Down.
+ */
+bool health_is_cut_off(const struct health *h);
+/* Reports whether a peer has said that it does not hear this node, and none has replied since. */
+bool health_is_unheard(const struct health *h);
+/* Returns the failure detection timeout. */
+usec_t health_timeout(const struct health *h);
 
 /* Reports whether heartbeats are enabled, which requires a key from health_start(). */
 bool health_sends_heartbeats(const struct health *h);

@@ -264,3 +264,16 @@ const struct health_node *link_state_find_mac(const struct health *h, const stru
 				return peer;
 	return NULL;
 }
+
+static bool is_peer_mac(const void *h, const struct mac *mac)
+{
+	return link_state_find_mac(h, mac) != NULL;
+}
+
+void link_state_update_responder(const struct health *h, struct responder *r, usec_t now)
+{
+	struct responder_peers peers = {health_is_cut_off(h), health_is_unheard(h),
+					health_timeout(h), is_peer_mac, h};
+
+	responder_set_peers(r, &peers, now);
+}

@@ -56,4 +56,7 @@ bool link_state_peer_mac(const struct health *h, const struct health_node *peer,
 /* Returns the peer that published a MAC address, or NULL. */
 const struct health_node *link_state_find_mac(const struct health *h, const struct mac *mac);
 
+/* Tells the responder whether this node has lost all its peers. Call before electing owners. */
+void link_state_update_responder(const struct health *h, struct responder *r, usec_t now);
+
 #endif

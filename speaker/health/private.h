@@ -86,6 +86,8 @@ struct health {
 	unsigned broadcasts; /* Ethernet broadcasts attempted in this heartbeat interval */
 	unsigned intervals_without_ip;
 	bool peer_has_ip, isolated;
+	usec_t heard_at; /* when any peer last replied */
+	bool cut_off, unheard;
 
 	struct health_output *outputs;
 	size_t n_outputs, cap_outputs, next_output;
@@ -106,6 +108,9 @@ uint64_t random_id(const struct health *h);
  */
 struct peer *peer_get(struct health *h, const char *name, const struct ip *addr, usec_t now);
 
+/* Sets a flag that describes connectivity, and notifies the observer if the flag changes. */
+void connectivity_set(struct health *h, bool *flag, bool value);
+
 /* detect.c */
 
 /* Passes `event` to the peer's state machine, and notifies the observer if the state changes. */
@@ -115,6 +120,9 @@ void peer_event(struct health *h, struct peer *p, enum node_event event, usec_t 
  * machine.
  */
 void peer_apply_status(struct health *h, struct peer *p, usec_t now);
+
+/* Returns HEARTBEAT_UNHEARD if the replies of this peer, or of all peers, are late; otherwise 0. */
+unsigned peer_unheard_flag(const struct health *h, const struct peer *p);
 
 /* Records a reply from the peer, ends the running poll and schedules the next poll. */
 void peer_replied(struct health *h, struct peer *p, usec_t now);

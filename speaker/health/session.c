@@ -174,6 +174,12 @@ static void message_accept(struct health *h, struct peer *p, struct heartbeat *m
 	s->response = m->challenge;
 	s->acked = m->ack_session == h->session && m->ack <= h->head ? m->ack : 0;
 	s->wants_fallback = m->flags & HEARTBEAT_FALLBACK;
+	/* A node that can send but not receive has failed, so only its next reply counts. */
+	if (m->flags & HEARTBEAT_UNHEARD) {
+		h->unheard = true;
+		session_send(h, p, HEARTBEAT_REPLY, false);
+		return;
+	}
 	p->node.addr = m->from_ip;
 	p->gossip_acks = 0;
 	h->peer_has_ip |= (m->flags & HEARTBEAT_HAS_IP) != 0;

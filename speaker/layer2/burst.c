@@ -27,6 +27,17 @@ void burst_cancel(struct responder *r, struct address *addr)
 		r->sending = NULL;
 }
 
+void burst_link(struct responder *r, const struct responder_link *link, usec_t now)
+{
+	table_for_each (&r->addresses, e) {
+		struct address *addr = e->value;
+
+		if (link_has_family(link, addr->ip.family) && address_allows(addr, link) &&
+		    addr->announcing)
+			burst_start(r, addr, now);
+	}
+}
+
 void responder_burst_all(struct responder *r, usec_t now, usec_t jitter)
 {
 	assert(jitter >= 0 && jitter <= 60 * USEC_PER_SEC);
@@ -46,25 +57,44 @@ void responder_burst(struct responder *r, const struct ip *ip, usec_t now)
 		burst_start(r, addr, now);
 }
 
-void responder_defend(struct responder *r, const struct responder_claim *claim)
+/* Returns the claimed VIP's entry if it is time to defend the VIP, and otherwise NULL. */
+static struct address *defense_begin(struct responder *r, const struct responder_claim *claim)
 {
 	struct address *addr = responder_find_address(r, &claim->ip);
 
-	if (!addr || !addr->announcing || probes_is_node_mac(r->probes, &claim->mac) ||
-	    addr->rounds_left > 0 || claim->when < addr->defend_from)
-		return; /* A burst in progress already defends the VIP. */
+	if (!addr || !addr->announcing || addr->rounds_left > 0 || claim->when < addr->defend_from)
+		return NULL; /* A burst in progress already defends the VIP. */
 	addr->defend_from = claim->when + RESPONDER_DEFEND_INTERVAL;
+	return addr;
+}
+
+void responder_defend(struct responder *r, const struct responder_claim *claim)
+{
+	struct address *addr =
+		probes_is_node_mac(r->probes, &claim->mac) ? NULL : defense_begin(r, claim);
+
+	if (!addr)
+		return;
 	addr->rounds_left = 1;
 	deadlines_set(&r->deadlines, &addr->deadline, claim->when);
+}
+
+void responder_defend_against_peer(struct responder *r, const struct responder_claim *claim)
+{
+	struct address *addr = defense_begin(r, claim);
+
+	if (addr)
+		burst_start(r, addr, claim->when + RESPONDER_PEER_DELAY);
 }
 
 usec_t responder_deadline(const struct responder *r)
 {
 	const struct deadline *d = deadlines_first(&r->deadlines);
-	usec_t due = probes_deadline(r->probes);
+	usec_t due = probes_deadline(r->probes), reception = reception_deadline(&r->reception);
 
 	if (r->sending || r->n_requests > 0)
 		return 0;
+	due = reception < due ? reception : due;
 	return d && d->due < due ? d->due : due;
 }
 
@@ -147,7 +177,7 @@ static bool round_next(struct responder *r, struct l2_frame *out)
 		const struct responder_link *link = &r->links[r->sending_link];
 
 		if (r->sending_step == (v4 ? 2 : 1) || !link_has_family(link, addr->ip.family) ||
-		    !address_allows(addr, link))
+		    !address_allows(addr, link) || responder_is_muted(r, link->ifindex))
 			continue;
 		if (v4)
 			arp_fill(link, &addr->ip,
@@ -179,6 +209,7 @@ static bool request_next(struct responder *r, struct l2_frame *out)
 
 bool responder_output(struct responder *r, usec_t now, struct l2_frame *out)
 {
+	reception_tick(r, now);
 	if (request_next(r, out) || probes_output(r->probes, r->links, r->n_links, now, out))
 		return true;
 	for (;;) {

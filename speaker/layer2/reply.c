@@ -23,6 +23,7 @@ const char *responder_result_text(enum responder_result v)
 		[RESPONDER_NO_SENDER] = "noSender",
 		[RESPONDER_OWN] = "own",
 		[RESPONDER_CLAIM] = "claim",
+		[RESPONDER_MUTED] = "muted",
 	};
 
 	assert(v < RESPONDER_RESULT_COUNT);
@@ -106,6 +107,10 @@ static enum responder_result arp_handle(struct responder *r, const struct respon
 		return RESPONDER_OWN;
 	probes_observe(r->probes, &q->sender_ip, &q->sender_mac, link->ifindex, now);
 	addr = responder_find_address(r, &q->sender_ip);
+	/* The sender of a gratuitous ARP may be a VIP, which is no witness. */
+	reception_observe(r, &(struct link_peer){link->ifindex, q->sender_mac},
+			  addr || ip_eq(&q->sender_ip, &q->target_ip) ? NULL : &q->sender_ip,
+			  q->op == ARP_OP_REPLY && mac_eq(&q->eth_dst, &link->mac), now);
 	if (addr && address_allows(addr, link))
 		return claim_add(r, addr, &q->sender_mac, link->ifindex, now);
 	if (q->op != ARP_OP_REQUEST)
@@ -119,6 +124,8 @@ static enum responder_result arp_handle(struct responder *r, const struct respon
 
 	if (!mac)
 		return RESPONDER_OTHER_INTERFACE;
+	if (responder_is_muted(r, link->ifindex))
+		return RESPONDER_MUTED;
 	addr->counts->requests++;
 	addr->counts->responses++;
 	arp_reply(link, q, mac, reply);
@@ -180,11 +187,14 @@ static enum responder_result ndp_handle(struct responder *r, const struct respon
 {
 	struct address *addr = responder_find_address(r, &q->target);
 	bool on_this_link = addr && address_allows(addr, link);
+	bool is_reply = q->type == NDP_ADVERTISE && q->flags & NDP_FLAG_SOLICITED;
+	const struct ip *sender = q->type == NDP_SOLICIT ? &q->src : &q->target;
 
 	if (mac_is_ours(r, q->has_lla ? &q->lla : &q->eth_src))
 		return RESPONDER_OWN;
-	probes_observe(r->probes, q->type == NDP_SOLICIT ? &q->src : &q->target,
-		       q->has_lla ? &q->lla : &q->eth_src, link->ifindex, now);
+	probes_observe(r->probes, sender, q->has_lla ? &q->lla : &q->eth_src, link->ifindex, now);
+	reception_observe(r, &(struct link_peer){link->ifindex, q->eth_src},
+			  q->type == NDP_SOLICIT || is_reply ? sender : NULL, is_reply, now);
 	if (q->type != NDP_SOLICIT) {
 		if (on_this_link && q->has_lla)
 			return claim_add(r, addr, &q->lla, link->ifindex, now);
@@ -198,6 +208,8 @@ static enum responder_result ndp_handle(struct responder *r, const struct respon
 		return RESPONDER_OTHER_INTERFACE;
 	if (!q->has_lla && !ip_is_unspecified(&q->src))
 		return RESPONDER_NO_SENDER;
+	if (responder_is_muted(r, link->ifindex))
+		return RESPONDER_MUTED;
 	addr->counts->requests++;
 	addr->counts->responses++;
 	ndp_reply(link, q, mac, reply);

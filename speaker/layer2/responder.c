@@ -37,6 +37,7 @@ struct responder *responder_free(struct responder *r)
 		free(c->value);
 	groups_fini(r);
 	probes_free(r->probes);
+	reception_fini(&r->reception);
 	table_fini(&r->addresses);
 	table_fini(&r->counts);
 	deadlines_fini(&r->deadlines);
@@ -95,18 +96,13 @@ void responder_link_set(struct responder *r, const struct responder_link *link, 
 	if (!old) {
 		ARRAY_GROW(r->links, r->n_links, r->cap_links);
 		old = &r->links[r->n_links++];
+		old->ifindex = link->ifindex;
+		reception_link_added(r, link->ifindex, now);
 	}
 	*old = *link;
 	r->groups_dirty = true;
-	if (!burst)
-		return;
-	table_for_each (&r->addresses, e) {
-		struct address *addr = e->value;
-
-		if (link_has_family(link, addr->ip.family) && address_allows(addr, link) &&
-		    addr->announcing)
-			burst_start(r, addr, now);
-	}
+	if (burst)
+		burst_link(r, link, now);
 }
 
 void responder_link_del(struct responder *r, unsigned ifindex)
@@ -226,6 +222,15 @@ void responder_send_request(struct responder *r, const struct responder_request 
 void responder_set_nodes(struct responder *r, const struct ip *nodes, size_t n)
 {
 	probes_set_nodes(r->probes, nodes, n);
+}
+
+void responder_set_peers(struct responder *r, const struct responder_peers *peers, usec_t now)
+{
+	bool changed = peers->lost != r->peers.lost;
+
+	r->peers = *peers;
+	if (changed)
+		reception_peers_changed(r, now);
 }
 
 bool responder_probe_next(struct responder *r, struct responder_probe *out)

@@ -25,8 +25,9 @@ struct responder;
 #define RESPONDER_REFRESH         (180 * USEC_PER_SEC) /* default; jittered by +/-25% */
 #define RESPONDER_CLAIMS_MAX      64
 #define RESPONDER_DEFEND_INTERVAL (10 * USEC_PER_SEC)
+#define RESPONDER_PEER_DELAY      (200 * USEC_PER_MSEC)
 
-#define RESPONDER_REQUESTS_MAX 16
+#define RESPONDER_REQUESTS_MAX 512
 
 /* A usable interface, as returned by links_usable_next(). */
 struct responder_link {
@@ -96,6 +97,7 @@ enum responder_result {
 	RESPONDER_NO_SENDER, /* a solicitation without a source link-layer address option */
 	RESPONDER_OWN,       /* sent by this node */
 	RESPONDER_CLAIM,     /* Another host claims one of this node's VIPs. */
+	RESPONDER_MUTED,     /* See responder_is_muted(). */
 	RESPONDER_RESULT_COUNT
 };
 
@@ -139,6 +141,27 @@ bool responder_claim_next(struct responder *r, struct responder_claim *out);
  * released.
  */
 void responder_defend(struct responder *r, const struct responder_claim *claim);
+/*
+ * Defends a VIP against a peer's announcement with a burst, which outlasts the peer's own. The
+ * burst starts after RESPONDER_PEER_DELAY, so that the caller can remove the VIP first if the
+ * peer's takeover is valid. Limited like responder_defend().
+ */
+void responder_defend_against_peer(struct responder *r, const struct responder_claim *claim);
+
+/* What the responder needs to know about the other speakers. */
+struct responder_peers {
+	bool lost;      /* No peer replies. */
+	bool one_way;   /* Messages of lost peers still arrive, so they do not hear this node. */
+	usec_t timeout; /* the failure detection timeout */
+	/* Reports whether a MAC address belongs to a peer. */
+	bool (*is_peer)(const void *user, const struct mac *mac);
+	const void *user; /* borrowed for as long as the responder gets input */
+};
+
+/* Updates the state of the peers (copied). Losing them mutes the links; see reception.h. */
+void responder_set_peers(struct responder *r, const struct responder_peers *peers, usec_t now);
+/* Reports whether announcements and replies on the link are suspended. */
+bool responder_is_muted(const struct responder *r, unsigned ifindex);
 
 /*
  * Starts a conflict probe for a VIP on the entry's interfaces. responder_probe_next() returns the

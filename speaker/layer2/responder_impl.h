@@ -8,6 +8,7 @@
 #include "metallb/deadlines.h"
 #include "metallb/table.h"
 #include "speaker/layer2/probe.h"
+#include "speaker/layer2/reception.h"
 #include "speaker/layer2/responder.h"
 
 struct address {
@@ -47,6 +48,8 @@ struct responder {
 	size_t n_group_ops, cap_group_ops, next_group_op;
 
 	struct probes *probes;
+	struct responder_peers peers;
+	struct reception reception;
 
 	struct responder_request requests[RESPONDER_REQUESTS_MAX];
 	size_t n_requests;
@@ -63,6 +66,8 @@ bool address_allows(const struct address *addr, const struct responder_link *lin
 bool link_has_family(const struct responder_link *link, enum ip_family family);
 /* Schedules a burst of announcements that starts no later than `at`. */
 void burst_start(struct responder *r, struct address *addr, usec_t at);
+/* Schedules a burst for every VIP that is announced on the link. */
+void burst_link(struct responder *r, const struct responder_link *link, usec_t now);
 /* Cancels all scheduled announcements of the VIP. */
 void burst_cancel(struct responder *r, struct address *addr);
 void groups_fini(struct responder *r);

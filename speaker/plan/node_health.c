@@ -235,6 +235,7 @@ void node_health_tick(struct node_health *n, usec_t now)
 {
 	bool round = n->round_at <= now;
 
+	link_state_update_responder(n->p->health, n->p->responder, now);
 	if (round) {
 		bool lagging = local_cache_lag(&n->local, now) >= CHECK_INTERVAL;
 

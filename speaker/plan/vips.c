@@ -506,12 +506,15 @@ void vips_announcement(struct vips *t, const struct responder_claim *claim, usec
 		return;
 	/*
 	 * ARP and NDP are not authenticated, so an announcement from a peer's MAC address only
-	 * triggers a heartbeat exchange with that peer.
+	 * triggers a heartbeat exchange, which shows whether the peer has taken over. MetalLB
+	 * speakers publish no claims, so their announcements are never contested.
 	 */
 	if (node)
 		health_poll(t->p->health, node->name, now);
-	else
+	if (!node)
 		responder_defend(t->p->responder, claim);
+	else if (!t->p->hash_election)
+		responder_defend_against_peer(t->p->responder, claim);
 	vip_announcement_heard(&e->vip, now);
 	if (e->vip.state == VIP_RELEASING)
 		vips_enqueue(t, &claim->ip);

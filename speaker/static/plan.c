@@ -139,6 +139,7 @@ usec_t static_plan_run(struct static_plan *p, usec_t now)
 		p->links_settle_at = USEC_NEVER;
 		link_state_publish(p->health, p->engines.links, true);
 	}
+	link_state_update_responder(p->health, p->engines.responder, now);
 	report_publish(p);
 	if (!p->ready) {
 		p->ready = p->report.api != APISERVER_UNKNOWN &&
@@ -213,9 +214,12 @@ void static_plan_announcement(struct static_plan *p, const struct responder_clai
 
 	if (!v || v->vip.state != VIP_OWNER)
 		return;
-	if (peer)
+	if (peer) {
 		health_poll(p->health, peer->name, now);
-	responder_defend(p->engines.responder, claim);
+		responder_defend_against_peer(p->engines.responder, claim);
+	} else {
+		responder_defend(p->engines.responder, claim);
+	}
 	if (conflicts_add(p->conflicts, claim) || now < v->conflict_until) {
 		v->conflict_mac = claim->mac;
 		v->conflict_until = now + CONFLICT_EXPIRY;

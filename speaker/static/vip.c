@@ -382,7 +382,9 @@ usec_t static_vip_run(struct static_plan *p, struct static_vip *v, bool renew, u
 	candidacy_publish(p, v, link, now);
 	if (!p->ready)
 		return USEC_NEVER;
-	bool unplugged = v->link_down || (recovering && !v->advertised);
+	/* The kernel replies to ARP for a leased VIP even while the responder is muted. */
+	bool muted = responder_is_muted(p->engines.responder, usable_link(p, v));
+	bool unplugged = v->link_down || ((recovering || muted) && !v->advertised);
 	/* An unplugged node must not elect itself, or it would attract clients when it returns. */
 	struct context c = {p, v, unplugged && health_state_count(p->health, NODE_DOWN) > 0};
 

@@ -51,6 +51,9 @@ static bool passes(const struct mesh_node *a, const struct mesh_node *b,
 
 	if (o->type == HEALTH_OUT_UDP && o->indirect && a->mesh->no_relays)
 		return false;
+	if (a->mute || b->deaf ||
+	    ((o->type == HEALTH_OUT_ECHO || o->type == HEALTH_OUT_PING) && (a->deaf || b->mute)))
+		return false;
 	if (a == b || b->off || a->partition != b->partition ||
 	    (!indirect_ping && (a->cut_from == b || b->cut_from == a)))
 		return false;

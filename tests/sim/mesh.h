@@ -23,6 +23,7 @@ struct mesh_node {
 	bool off;     /* no power */
 	bool stalled; /* The speaker does not run, but the kernel does. */
 	bool udp_closed, gossip_closed, no_ip, no_ethernet;
+	bool deaf, mute; /* The node receives nothing, or its packets are lost. */
 	unsigned partition;
 	/* All direct traffic to and from the node `cut_from` is lost. */
 	const struct mesh_node *cut_from;

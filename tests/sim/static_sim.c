@@ -21,7 +21,7 @@ enum { A, B, C, NODES };
 enum server { SERVING, HUNG, STOPPING, DEAD };
 enum { CHECK_SERVER, CHECK_ETCD, CHECK_OWNER, CHECKS };
 
-static const struct ip vip = {IP_V4, {10, 0, 0, 100}};
+static const struct ip vip = {IP_V4, {10, 0, 0, 100}}, client = {IP_V4, {10, 0, 0, 200}};
 
 struct host {
 	struct mesh_node *net;
@@ -102,13 +102,13 @@ static void forward(void *user, const struct ip *ip, const struct ip *to, usec_t
 
 static size_t list_clients(void *user, const struct ip *ip, struct static_client *out)
 {
-	*out = (struct static_client){{IP_V4, {10, 0, 0, 200}}, 40000};
+	*out = (struct static_client){client, 40000};
 	return is_local(user, ip);
 }
 
-static void tickle(void *user, const struct ip *ip, const struct static_client *client)
+static void tickle(void *user, const struct ip *ip, const struct static_client *to)
 {
-	((struct host *)user)->tickles += is_local(user, ip) && client->port == 40000;
+	((struct host *)user)->tickles += is_local(user, ip) && to->port == 40000;
 }
 
 static void carrier_set(struct host *n, bool up)
@@ -223,6 +223,18 @@ static void check_run(struct sim *s, struct host *n, int type, usec_t now)
 		(etcd ? api_health_add_etcd : api_health_add)(&n->plan->api, results[server], now);
 }
 
+/* Delivers the client's ARP request for the VIP, or its reply to a probe. */
+static void client_send(struct host *to, uint16_t op, usec_t now)
+{
+	static const struct mac mac = {{2, 0, 0, 200}};
+	uint8_t frame[ARP_FRAME_LEN];
+
+	if (!to->plan || to->net->partition || to->net->deaf)
+		return;
+	arp_encode(&(struct arp_packet){to->mac, mac, op, mac, to->mac, client, vip}, frame);
+	responder_recv_arp(to->responder, 1, frame, sizeof(frame), now, &(struct l2_frame){0});
+}
+
 /*
  * Delivers a frame. A gratuitous ARP updates the client's ARP cache, and each kernel with a lease
  * on the VIP replies to an ARP probe.
@@ -233,6 +245,10 @@ static void frame_deliver(struct sim *s, struct host *from, struct l2_frame *fra
 	struct arp_packet arp;
 
 	CHECK(!arp_decode(&arp, frame->data, frame->len));
+	if (from->net->mute)
+		return;
+	if (ip_eq(&arp.target_ip, &client))
+		client_send(from, ARP_OP_REPLY, now);
 	if (ip_eq(&arp.sender_ip, &vip) && !from->net->partition) {
 		s->moves += s->arp_cache != from - s->nodes;
 		s->arp_cache = (int)(from - s->nodes);
@@ -284,8 +300,8 @@ static void sim_run(struct sim *s, usec_t duration)
 		}
 		struct host *target = &s->nodes[s->arp_cache];
 
-		if (target->net->partition || !is_local(target, &vip) || target->server == HUNG ||
-		    target->server == DEAD)
+		if (target->net->partition || target->net->deaf || !is_local(target, &vip) ||
+		    target->server == HUNG || target->server == DEAD)
 			s->outage += MS;
 		s->overlap += leases > 1 ? MS : 0;
 		mesh_run(s->mesh, MS);
@@ -322,6 +338,8 @@ static void bootstrap(struct sim *s)
 		sim_run(s, random_time(s, SEC));
 	}
 	sim_run(s, 3 * SEC);
+	for (int i = 0; i < NODES; i++)
+		client_send(&s->nodes[i], ARP_OP_REQUEST, s->mesh->now);
 	s->outage = 0;
 	CHECK(is_undisturbed(s));
 }
@@ -449,6 +467,40 @@ static void partition(struct sim *s)
 	CHECK(s->moves == 1 && s->outage <= 610 * MS);
 }
 
+static void one_way_bystander(struct sim *s)
+{
+	struct mesh_node *net = s->nodes[B].net;
+
+	for (int i = 0; i < 8; i++) {
+		*(i % 2 ? &net->mute : &net->deaf) = true;
+		sim_run(s, 400 * MS + random_time(s, i < 4 ? SEC : 5 * SEC));
+		client_send(&s->nodes[B], ARP_OP_REQUEST, s->mesh->now);
+		sim_run(s, random_time(s, SEC));
+		net->mute = net->deaf = false;
+		client_send(&s->nodes[B], ARP_OP_REQUEST, s->mesh->now);
+		sim_run(s, 2 * SEC);
+		CHECK(is_undisturbed(s));
+	}
+}
+
+static void deaf_owner(struct sim *s)
+{
+	s->nodes[A].net->deaf = true;
+	sim_run(s, 8 * SEC);
+	s->nodes[A].net->deaf = false;
+	sim_run(s, 3 * SEC);
+	CHECK(s->moves == 1 && s->outage <= 960 * MS && !is_local(&s->nodes[A], &vip));
+}
+
+static void sole_survivor(struct sim *s)
+{
+	power_off(s, C);
+	sim_run(s, 2 * SEC);
+	power_off(s, A);
+	sim_run(s, 3 * SEC);
+	CHECK(s->moves == 1 && s->outage <= 610 * MS);
+}
+
 static void hostile_network(struct sim *s)
 {
 	s->mesh->record = true;
@@ -556,6 +608,9 @@ int main(int argc, char **argv)
 	SCENARIO(speaker_and_server_killed, seeds);
 	SCENARIO(unplugged, seeds);
 	SCENARIO(partition, seeds);
+	SCENARIO(one_way_bystander, seeds);
+	SCENARIO(deaf_owner, seeds);
+	SCENARIO(sole_survivor, seeds);
 	SCENARIO(hostile_network, seeds);
 	SCENARIO(wrong_key, seeds);
 	SCENARIO(different_members, seeds);

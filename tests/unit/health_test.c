@@ -2,6 +2,7 @@
  * The node state machine, failure detection and record replication, on a simulated network.
  */
 #include "metallb/xalloc.h"
+#include "speaker/health/timers.h"
 #include "tests/sim/mesh.h"
 #include "tests/unit/helpers.h"
 
@@ -139,6 +140,49 @@ static void test_status_reaches_every_node(void **state)
 		assert_true(health_is_flushed(m->nodes[0].health) && all_see(m, 0, steps[i].state));
 		mesh_run(m, 2 * SEC);
 		assert_true(all_see(m, 0, steps[i].state));
+	}
+	mesh_free(m);
+}
+
+/* A node whose link works in one direction only is Down, and knows that it is cut off. */
+static void test_one_way_link(void **state)
+{
+	static const size_t sizes[] = {2, 3, 12};
+
+	(void)state;
+	for (size_t i = 0; i < 2 * ARRAY_SIZE(sizes); i++) {
+		struct mesh *m = mesh_new(sizes[i / 2], sizes[i / 2], 4);
+		struct mesh_node *node = &m->nodes[1];
+
+		*(i % 2 ? &node->mute : &node->deaf) = true;
+		while (health_state_count(node->health, NODE_DOWN) == 0)
+			mesh_run(m, MS);
+		assert_true(health_is_cut_off(node->health));
+		assert_int_equal(health_is_unheard(node->health), node->mute);
+		mesh_run(m, POLL_AFTER(MESH_TIMEOUT) + 20 * MS);
+		assert_true(all_see(m, 1, NODE_DOWN));
+		mesh_reset_counters(m);
+		health_publish_key(node->health, RECORD_BGP, "a", true);
+		mesh_run(m, 3 * SEC);
+		assert_int_equal(m->entered[NODE_UP], 0);
+		assert_int_equal(health_is_cut_off(m->nodes[0].health), m->n == 2);
+		node->mute = node->deaf = false;
+		mesh_run(m, POLL_AFTER(MESH_TIMEOUT) + 20 * MS);
+		assert_true(all_up(m));
+		assert_false(health_is_cut_off(node->health) || health_is_unheard(node->health));
+		mesh_free(m);
+	}
+}
+
+static void test_live_kernel_is_contact(void **state)
+{
+	struct mesh *m = mesh_new(2, 2, 4);
+
+	(void)state;
+	m->nodes[1].stalled = true;
+	for (int i = 0; i < 2000; i++) {
+		mesh_run(m, MS);
+		assert_false(health_is_cut_off(m->nodes[0].health));
 	}
 	mesh_free(m);
 }
@@ -548,6 +592,8 @@ int main(void)
 		cmocka_unit_test(test_power_loss_and_return),
 		cmocka_unit_test(test_dead_speaker_on_a_live_node),
 		cmocka_unit_test(test_status_reaches_every_node),
+		cmocka_unit_test(test_one_way_link),
+		cmocka_unit_test(test_live_kernel_is_contact),
 		cmocka_unit_test(test_stalled_process_blames_no_peer),
 		cmocka_unit_test(test_loss_and_reordering_cause_no_failure),
 		cmocka_unit_test(test_distant_peer_fails_only_with_a_witness),

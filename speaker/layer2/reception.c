@@ -1,0 +1,196 @@
+#include "speaker/layer2/reception.h"
+
+#include "metallb/xalloc.h"
+#include "speaker/layer2/responder_impl.h"
+
+#define NEIGHBORS_MAX 4   /* per link */
+#define LINKS_MAX     512 /* above this, links that are gone or down are forgotten */
+
+/* Probes start at this interval, which doubles up to PROBE_INTERVAL_MAX. */
+#define PROBE_INTERVAL_MIN(timeout) ((timeout) / 12)
+#define PROBE_INTERVAL_MAX          (1 * USEC_PER_SEC)
+/* For this long after they are lost, the peers are still polled at PROBE_INTERVAL_MIN. */
+#define PROMPT(timeout) (2 * PROBE_INTERVAL_MIN(timeout))
+
+struct neighbor {
+	struct ip ip;
+	struct mac mac;
+};
+
+struct link_test {
+	unsigned ifindex;
+	struct neighbor neighbors[NEIGHBORS_MAX]; /* the most recently seen first */
+	size_t n_neighbors;
+	usec_t muted_until; /* 0 if not muted; USEC_NEVER until the link is shown to work */
+};
+
+static struct link_test *link_find(const struct reception *t, unsigned ifindex)
+{
+	return table_find_n(&t->links, &ifindex, sizeof(ifindex));
+}
+
+static void link_mute(struct reception *t, struct link_test *link, usec_t until)
+{
+	t->n_muted -= link->muted_until != 0;
+	t->n_muted += until != 0;
+	link->muted_until = until;
+}
+
+static void links_prune(struct responder *r)
+{
+	table_for_each (&r->reception.links, e) {
+		struct link_test *link = e->value;
+
+		if (responder_find_link(r, link->ifindex))
+			continue;
+		link_mute(&r->reception, link, 0);
+		free(table_del_n(&r->reception.links, &link->ifindex, sizeof(link->ifindex)));
+	}
+}
+
+void reception_link_added(struct responder *r, unsigned ifindex, usec_t now)
+{
+	struct reception *t = &r->reception;
+	struct link_test *link = link_find(t, ifindex);
+
+	if (!link) {
+		if (table_count(&t->links) >= LINKS_MAX)
+			links_prune(r);
+		link = xcalloc(1, sizeof(*link));
+		link->ifindex = ifindex;
+		table_set_n(&t->links, &ifindex, sizeof(ifindex), link);
+	}
+	if (r->peers.lost && link->muted_until != USEC_NEVER)
+		link_mute(t, link, now + r->peers.timeout);
+}
+
+/* Moves the neighbor to the front of the list. */
+static void neighbor_add(struct link_test *link, struct neighbor neighbor)
+{
+	size_t i = 0;
+
+	while (i < link->n_neighbors && !mac_eq(&link->neighbors[i].mac, &neighbor.mac))
+		i++;
+	if (i == NEIGHBORS_MAX)
+		i--;
+	else if (i == link->n_neighbors)
+		link->n_neighbors++;
+	memmove(&link->neighbors[1], &link->neighbors[0], i * sizeof(neighbor));
+	link->neighbors[0] = neighbor;
+}
+
+void reception_observe(struct responder *r, const struct link_peer *from, const struct ip *ip,
+		       bool is_reply, usec_t now)
+{
+	struct link_test *link = link_find(&r->reception, from->ifindex);
+	usec_t prompt = PROMPT(r->peers.timeout);
+
+	if (ip && !ip_is_unspecified(ip) && !probes_node_mac(r->probes, ip, &(struct mac){0}))
+		neighbor_add(link, (struct neighbor){*ip, from->mac});
+	/*
+	 * Any frame will do, because the known neighbors may have left or may ignore probes. But if
+	 * the peers cannot hear this node, only a reply shows that it can send.
+	 */
+	if (link->muted_until != USEC_NEVER || (r->peers.one_way && !is_reply))
+		return;
+	/* A late frame suggests that the link has just recovered, and the peers are still alive. */
+	link->muted_until =
+		now + (now - r->reception.started_at <= prompt ? prompt : r->peers.timeout);
+}
+
+/* Silence proves nothing on a link where the only known neighbors are the lost peers. */
+static bool is_testable(const struct responder_peers *peers, const struct link_test *link)
+{
+	for (size_t i = 0; i < link->n_neighbors; i++)
+		if (!peers->is_peer(peers->user, &link->neighbors[i].mac))
+			return true;
+	return false;
+}
+
+void reception_peers_changed(struct responder *r, usec_t now)
+{
+	struct reception *t = &r->reception;
+
+	t->started_at = t->request_at = now;
+	table_for_each (&t->links, e) {
+		struct link_test *link = e->value;
+
+		if (r->peers.lost && is_testable(&r->peers, link))
+			link_mute(t, link, USEC_NEVER);
+		else if (link->muted_until) /* until the claims of all peers have arrived */
+			link_mute(t, link, now + r->peers.timeout);
+	}
+}
+
+bool responder_is_muted(const struct responder *r, unsigned ifindex)
+{
+	const struct link_test *link = link_find(&r->reception, ifindex);
+
+	return link && link->muted_until;
+}
+
+/* Sends probes, which leave the neighbors' caches unchanged (RFC 5227, section 2.1.1). */
+static void probes_send(struct responder *r, const struct responder_link *link,
+			const struct link_test *test)
+{
+	for (size_t i = 0; i < test->n_neighbors; i++) {
+		const struct ip *to = &test->neighbors[i].ip;
+		struct ip from = to->family == IP_V6 ? link->link_local : (struct ip){IP_V4};
+
+		responder_send_request(r, &(struct responder_request){link->ifindex, from, *to});
+	}
+}
+
+static usec_t probe_interval(const struct responder *r, usec_t now)
+{
+	usec_t interval = now - r->reception.started_at;
+
+	if (interval < PROBE_INTERVAL_MIN(r->peers.timeout))
+		return PROBE_INTERVAL_MIN(r->peers.timeout);
+	return interval < PROBE_INTERVAL_MAX ? interval : PROBE_INTERVAL_MAX;
+}
+
+void reception_tick(struct responder *r, usec_t now)
+{
+	struct reception *t = &r->reception;
+
+	if (reception_deadline(t) > now)
+		return;
+	table_for_each (&t->links, e) {
+		struct link_test *test = e->value;
+		const struct responder_link *link = responder_find_link(r, test->ifindex);
+
+		if (link && test->muted_until == USEC_NEVER && t->request_at <= now)
+			probes_send(r, link, test);
+		if (!test->muted_until || test->muted_until > now)
+			continue;
+		link_mute(t, test, 0);
+		if (link)
+			burst_link(r, link, now);
+	}
+	if (t->request_at <= now)
+		t->request_at = now + probe_interval(r, now);
+}
+
+usec_t reception_deadline(const struct reception *t)
+{
+	usec_t first = USEC_NEVER;
+
+	if (t->n_muted == 0)
+		return first;
+	table_for_each (&t->links, e) {
+		const struct link_test *link = e->value;
+		usec_t due = link->muted_until == USEC_NEVER ? t->request_at : link->muted_until;
+
+		if (link->muted_until && due < first)
+			first = due;
+	}
+	return first;
+}
+
+void reception_fini(struct reception *t)
+{
+	table_for_each (&t->links, e)
+		free(e->value);
+	table_fini(&t->links);
+}
