@@ -39,8 +39,8 @@ enum node_fault {
 
 enum node_flag {
 	/*
-	 * The node has a peer that sends no heartbeats, so all nodes must use MetalLB's hash
-	 * election.
+	 * The node has a peer that runs MetalLB's speaker or has heartbeats turned off, so all
+	 * nodes must use MetalLB's hash election.
 	 */
 	FLAG_HASH_ELECTION = 1,
 	FLAG_NO_NETWORK = 2, /* The Node has the NetworkUnavailable condition. */

@@ -199,7 +199,7 @@ static enum vip_link best_in_subnet(const struct health_node *node,
 	return best;
 }
 
-static bool is_on_link(const struct health_node *node, const struct ip *vip)
+bool link_state_in_subnet(const struct health_node *node, const struct ip *vip)
 {
 	struct subnet subnet;
 
@@ -221,7 +221,7 @@ enum vip_link link_state_for_vip(const struct health *h, const struct health_nod
 	for (size_t pos = 0; state == VIP_LINK_MISSING && reference && pos <= HEALTH_NEIGHBORS;
 	     reference = health_next_peer(h, &pos)) {
 		state = best_in_subnet(node, reference, vip, allowed, name);
-		on_link_elsewhere |= !allowed && is_on_link(reference, vip);
+		on_link_elsewhere |= !allowed && link_state_in_subnet(reference, vip);
 	}
 	if (state != VIP_LINK_MISSING)
 		return state;

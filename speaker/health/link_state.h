@@ -10,7 +10,7 @@
 
 enum link_flag {
 	LINK_UP = 1,         /* administratively up, with carrier */
-	LINK_RECOVERING = 2, /* The link came back less than HOLD_DOWN ago. */
+	LINK_RECOVERING = 2, /* The link came back less than LINK_SETTLE ago. */
 };
 
 /* The state of one network interface, as published in a RECORD_LINK record. */
@@ -34,6 +34,8 @@ const char *link_state_next(const struct health_node *node, size_t *pos, struct 
 bool link_state_find(const struct health_node *node, const char *name, struct link_state *out);
 /* Reports whether the node has published a subnet for its interface `name`. */
 bool link_state_has_subnet(const struct health_node *node, const char *name);
+/* Reports whether the node has published a subnet that contains `vip`. */
+bool link_state_in_subnet(const struct health_node *node, const struct ip *vip);
 
 /* The state of a node's link to a VIP's network, ordered from best to worst. */
 enum vip_link { VIP_LINK_UP, VIP_LINK_UNCERTAIN, VIP_LINK_DOWN, VIP_LINK_MISSING };

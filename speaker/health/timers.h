@@ -20,18 +20,38 @@
 #define FAULT_DELAY (5 * USEC_PER_SEC)
 /* How long a stale cache or failed kube-proxy is assumed to have gone unnoticed. */
 #define FAULT_MARGIN (2 * USEC_PER_SEC)
-/*
- * Damps flapping: the minimum wait before a contested VIP moves back or a recovered link is
- * trusted.
- */
+/* pause between two comparisons of a path */
 #define HOLD_DOWN (2 * USEC_PER_SEC)
 /* interval between kube-proxy health checks, and between routine probes */
 #define CHECK_INTERVAL (1 * USEC_PER_SEC)
 #define PROBE_ROUND    (500 * USEC_PER_MSEC)
-/* delay before retesting a failed path or a VIP that another host uses */
+/* delay before retesting a failed path */
 #define RETEST_AFTER (5 * USEC_PER_SEC)
+
+/* ---- VIPs ---- */
+
+/* how long a link must be up again before its node is preferred as an owner */
+#define LINK_SETTLE (2 * USEC_PER_SEC)
+/* how long a new speaker waits before it takes a VIP that has no known owner */
 #define STARTUP_WAIT (500 * USEC_PER_MSEC)
-#define RELEASE_V4   (1 * USEC_PER_SEC)
+/* how long a speaker counts as having just started, when VIPs are spread */
+#define COLD_START (5 * USEC_PER_SEC)
+/* how long after a cold start or the hash election a VIP follows better-ranked nodes */
+#define SPREAD_PERIOD (300 * USEC_PER_SEC)
+/* the wait for the chosen node's claim, and its extension for each better-ranked candidate */
+#define CLAIM_WAIT (2 * USEC_PER_SEC)
+#define CLAIM_SKEW (500 * USEC_PER_MSEC)
+/* the minimum time between two moves of a VIP; doubles with each move */
+#define MOVE_BACKOFF (2 * USEC_PER_SEC)
+/* how long an owner with failed checks keeps a VIP if only nodes at risk could take it */
+#define AT_RISK_WAIT (10 * USEC_PER_SEC)
+/* how long a restarting owner keeps a VIP for which no peer can do proxy ARP */
+#define PROXY_WAIT (5 * USEC_PER_SEC)
+/* how soon a takeover by exactly half of the nodes must be confirmed to count as a majority's */
+#define QUORUM_WAIT (2 * USEC_PER_SEC)
+/* the minimum time between two ARP or NDP probes of a VIP */
+#define PROBE_RETRY (5 * USEC_PER_SEC)
+#define RELEASE_V4  (1 * USEC_PER_SEC)
 /*
  * The longest time that a node keeps replying for an IPv6 VIP while handing it over. Allows for
  * duplicate address detection on a link that has just come up (RFC 4862, section 5.4).

@@ -43,6 +43,7 @@ struct probe {
 	struct task task; /* first member */
 	struct ip ip;
 	usec_t started;
+	unsigned n_sent;
 	unsigned *ifindexes;
 	size_t n_ifindexes;
 	struct neighbor *claimants[CLAIMANTS_MAX]; /* NULL if the neighbor table was full */
@@ -338,8 +339,12 @@ static void result_add(struct probes *p, const struct probe *probe, bool in_use,
 		       const struct mac *mac, unsigned ifindex)
 {
 	ARRAY_GROW(p->results, p->n_results, p->cap_results);
-	p->results[p->n_results++] = (struct responder_probe){
-		.ip = probe->ip, .in_use = in_use, .mac = *mac, .ifindex = ifindex};
+	p->results[p->n_results++] = (struct responder_probe){.ip = probe->ip,
+							      .sent = probe->n_sent >= PROBE_ROUNDS,
+							      .replied = probe->n_claimants > 0,
+							      .in_use = in_use,
+							      .mac = *mac,
+							      .ifindex = ifindex};
 }
 
 /*
@@ -382,6 +387,7 @@ static bool probe_next_request(struct probe *probe, const struct responder_link 
 		if (!link)
 			continue;
 		request_build(link, &probe->ip, true, out);
+		probe->n_sent++;
 		return true;
 	}
 	return false;

@@ -172,6 +172,8 @@ void responder_probe(struct responder *r, const struct responder_entry *entry, u
 void responder_set_nodes(struct responder *r, const struct ip *nodes, size_t n);
 struct responder_probe {
 	struct ip ip;
+	bool sent;    /* A link was able to send the requests. */
+	bool replied; /* by any host, including cluster nodes and proxy ARP routers */
 	bool in_use;
 	struct mac mac; /* the conflicting host, if `in_use` is set */
 	unsigned ifindex;

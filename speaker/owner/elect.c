@@ -9,13 +9,7 @@ struct best {
 
 bool impairment_justifies_move(enum impairment node, enum impairment other)
 {
-	/*
-	 * Leave an outdated node only for a healthy node, because an IMPAIRED_AT_RISK node may have
-	 * equally stale endpoints.
-	 */
-	if (node == IMPAIRED_OUTDATED)
-		return other == IMPAIRED_NOT;
-	return node > IMPAIRED_OUTDATED && other < node;
+	return node == IMPAIRED_DOWN ? other < node : node == IMPAIRED_FORWARDING && !other;
 }
 
 static struct best best_active(const struct election *e)
@@ -52,7 +46,8 @@ static struct choice defend(const struct election *e, const char *node, struct b
 		lost.reason = MOVE_OWNER_DOWN;
 	else if (!c)
 		lost.reason = MOVE_OWNER_INELIGIBLE;
-	else if (best.candidate && impairment_justifies_move(f.impairment, best.impairment))
+	else if (best.candidate && f.impairment >= IMPAIRED_FORWARDING &&
+		 best.impairment < f.impairment)
 		lost.reason = MOVE_OWNER_IMPAIRED;
 	else if (best.candidate && !best.impairment && best.candidate->score > c->score)
 		lost.reason = MOVE_PREFERRED;
@@ -73,7 +68,8 @@ struct choice elect(const struct election *e, const char *owner)
 		return choice;
 	struct choice followed = defend(e, e->follow, best);
 
-	if (followed.reason == MOVE_NONE)
+	if (followed.reason == MOVE_NONE &&
+	    e->assess(e->user, followed.node).presence != PRESENCE_SILENT)
 		choice.node = followed.node;
 	return choice;
 }
@@ -89,7 +85,9 @@ const char *move_reason_text(enum move_reason reason)
 		[MOVE_PREFERRED] = "another node has a higher preference",
 		[MOVE_REQUESTED] = "a re-election was requested",
 		[MOVE_HASH] = "the hash election chose another node",
-		[MOVE_HANDOVER] = "the owner handed the VIP over",
+		[MOVE_SPREAD] = "the VIPs are being spread after a start",
+		[MOVE_NO_HEARTBEATS] = "the owner and the first candidate exchange no heartbeats",
+		[MOVE_OWNER_OFF_NETWORK] = "the owner does not reply on the VIP's network",
 		[MOVE_UNCLAIMED] = "the elected node did not claim the VIP",
 		[MOVE_SUPERSEDED] = "another node claimed the VIP",
 		[MOVE_RELEASE_TIMEOUT] = "the successor did not confirm the takeover",

@@ -9,28 +9,29 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* How badly a node would serve one VIP, from best to worst. */
+#include "metallb/clock.h"
+
+/* How badly a node would serve one VIP, from best to worst. The values are on the wire. */
 enum impairment {
-	IMPAIRED_NOT,
-	/*
-	 * Not known to drop traffic. The node keeps a VIP that it owns, but healthy nodes are
-	 * preferred as new owners.
-	 */
+	IMPAIRED_NOT, /* The node is known to deliver traffic. */
+	/* Nothing is known either way. The node keeps its VIPs, but healthy nodes are preferred. */
 	IMPAIRED_AT_RISK,
-	IMPAIRED_OUTDATED, /* The node has missed a backend change. */
-	IMPAIRED_FORWARDING,
-	IMPAIRED_LINK,
+	IMPAIRED_FORWARDING, /* Health checks show that the node does not deliver traffic. */
+	IMPAIRED_DOWN, /* The VIP's link is down, or in static mode the API server has stopped. */
 };
 
 enum presence {
 	PRESENCE_NONE,
 	PRESENCE_RESTARTING, /* The node can keep a VIP but cannot take one. */
+	PRESENCE_SILENT,     /* The speaker is alive, but this node does not receive its claims. */
 	PRESENCE_ACTIVE,
 };
 
 struct fitness {
 	enum presence presence;
 	enum impairment impairment;
+	bool in_subnet; /* The node has an IP in a subnet that contains the VIP. */
+	usec_t since;   /* when the node's state last changed */
 };
 
 struct candidate {
@@ -47,20 +48,23 @@ struct election {
 	void *user;
 };
 
+/* The values are part of the wire format. */
 enum move_reason {
 	MOVE_NONE,
 	MOVE_UNOWNED,
 	MOVE_OWNER_DOWN,
 	MOVE_OWNER_INELIGIBLE,
 	MOVE_OWNER_IMPAIRED,
+	MOVE_OWNER_OFF_NETWORK,
+	MOVE_OWNER_RESTARTING,
 	MOVE_PREFERRED,
 	MOVE_REQUESTED,
+	MOVE_SPREAD,
 	MOVE_HASH,
-	MOVE_HANDOVER,
+	MOVE_NO_HEARTBEATS,
 	MOVE_UNCLAIMED,
 	MOVE_SUPERSEDED,
 	MOVE_RELEASE_TIMEOUT,
-	MOVE_OWNER_RESTARTING,
 	MOVE_NO_CANDIDATE,
 	MOVE_REASON_COUNT
 };
@@ -72,10 +76,13 @@ struct choice {
 
 /*
  * Returns the node that should own the VIP. `owner` is the current owner or NULL. The reason is
- * MOVE_NONE if the owner stays.
+ * MOVE_NONE if the owner stays. An owner that cannot deliver loses to any less impaired node.
  */
 struct choice elect(const struct election *e, const char *owner);
-/* Reports whether `other` is so much healthier than `node` that traffic should move to it. */
+/*
+ * Reports whether traffic should leave `node` for `other` at once. Failed checks justify a move
+ * only to a node that is known to deliver, because the same checks may be about to fail there too.
+ */
 bool impairment_justifies_move(enum impairment node, enum impairment other);
 /* Returns a static string for logs and Events. */
 const char *move_reason_text(enum move_reason reason);

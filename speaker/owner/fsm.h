@@ -1,8 +1,11 @@
 /*
- * The VIP state machine: one instance per VIP on each node. See docs/design/failover.md.
+ * The VIP state machine: one instance per VIP on each node. The first row of the table that matches
+ * the situation and the facts decides. docs/design/failover.md has the same table.
  */
 #ifndef SPEAKER_OWNER_FSM_H
 #define SPEAKER_OWNER_FSM_H
+
+#include "speaker/owner/elect.h"
 
 /* The values are part of the wire format. */
 enum vip_state {
@@ -12,21 +15,54 @@ enum vip_state {
 	VIP_OWNER,     /* Replying with this node's MAC address. */
 	VIP_RELEASING, /* Still replying until the successor confirms the takeover. */
 	VIP_PROXY, /* Replying with the MAC address of the owner, whose speaker is restarting. */
-	VIP_STATE_COUNT
+	VIP_STATE_COUNT,
+	/* Not a state: the decision continues at once with the rows for SITUATION_ELECTED. */
+	VIP_ELECTED = VIP_STATE_COUNT,
 };
 
-enum vip_event {
-	VIP_EV_ELECTED,
-	VIP_EV_ELECTED_UNVERIFIED, /* The conflict policy requires a probe first. */
-	VIP_EV_ELECTED_IN_USE,     /* The conflict probe found another host that uses the VIP. */
-	VIP_EV_RESIGN,             /* Another node should take over. */
-	VIP_EV_PROXY_NEEDED,
-	VIP_EV_NOT_ELECTED,
-	VIP_EVENT_COUNT
+/* Who has the strongest claim to the VIP. */
+enum vip_situation {
+	SITUATION_UNCLAIMED,      /* nobody, except perhaps a proxy */
+	SITUATION_PEER_OWNS,      /* a peer in Probing, Conflict or Owner */
+	SITUATION_PEER_RELEASING, /* a peer in Releasing */
+	SITUATION_PROBING,        /* this node, in Probing or Conflict */
+	SITUATION_OWNER,          /* this node, in Owner */
+	SITUATION_RELEASING,      /* this node, in Releasing */
+	SITUATION_ELECTED,        /* A row has just given the VIP to this node. */
 };
 
-/* Returns the state after the event, which is `state` if that state ignores the event. */
-enum vip_state vip_next_state(enum vip_state state, enum vip_event event);
+/* The guards of the table are sets of these bits. The design document defines each of them. */
+enum vip_fact {
+	FACT_NO_CANDIDATE = 1 << 0,
+	FACT_CHOSEN = 1 << 1,
+	FACT_CHOSEN_SILENT = 1 << 2,
+	FACT_CHOSEN_RESTARTING = 1 << 3,
+	FACT_MAY_MOVE = 1 << 4,
+	FACT_CURRENT = 1 << 5,
+	FACT_STARTING = 1 << 6,
+	FACT_SUCCESSOR = 1 << 7,
+	FACT_OWNER_OFF_NETWORK = 1 << 8,
+	FACT_OVERDUE = 1 << 9,
+	FACT_BEST_PROXY = 1 << 10,
+	FACT_PROXYING = 1 << 11,
+	FACT_PEER_PROXYING = 1 << 12,
+	FACT_VERIFIED = 1 << 13,
+	FACT_IN_USE = 1 << 14,
+	FACT_YIELDS = 1 << 15,
+};
+
+struct vip_row {
+	enum vip_situation situation;
+	unsigned guard; /* All of these enum vip_fact bits must be set. */
+	enum vip_state next;
+	/* MOVE_NONE keeps the reason of the election, or of the peer that releases the VIP. */
+	enum move_reason reason;
+};
+
+/* Returns the first matching row (static). The last row of each situation always matches. */
+const struct vip_row *vip_row_find(enum vip_situation situation, unsigned facts);
+/* Returns the row with index `i` (static), or NULL after the last row. */
+const struct vip_row *vip_row_at(size_t i);
 /* Returns a static string such as "Owner". */
 const char *vip_state_name(enum vip_state state);
 

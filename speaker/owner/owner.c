@@ -11,10 +11,15 @@
  */
 #define EPOCH_INITIAL  ((uint64_t)1 << 62)
 #define EPOCH_TAKEOVER ((uint64_t)1 << 16)
-#define CONTESTS_MAX   8 /* maximum number of hold-down doublings */
+#define MOVES_FREE     2 /* An impaired owner is replaced this often before moves back off. */
+#define MOVES_MAX      8 /* maximum number of doublings of the backoff */
 
-struct step {
-	enum vip_event event;
+/* The working state of one vip_update(). */
+struct round {
+	struct vip *v;
+	const struct vip_input *in;
+	usec_t now;
+	const struct vip_claim *peer; /* the strongest claim, if a peer has it; otherwise NULL */
 	struct choice choice;
 };
 
@@ -36,12 +41,70 @@ static bool is_claiming(enum vip_state state)
 	return state != VIP_BACKUP && state != VIP_PROXY;
 }
 
-/* Reports whether the time `due` has passed. If not, ensures that v->deadline is no later. */
-static bool has_passed(struct vip *v, usec_t due, usec_t now)
+/* Reports whether the time `due` has passed. If not, ensures that the deadline is no later. */
+static bool has_passed(const struct round *r, usec_t due)
 {
-	if (now < due && due < v->deadline)
-		v->deadline = due;
-	return now >= due;
+	if (r->now < due && due < r->v->deadline)
+		r->v->deadline = due;
+	return r->now >= due;
+}
+
+static struct fitness fitness_of(const struct round *r, const char *node)
+{
+	return r->in->election.assess(r->in->election.user, node);
+}
+
+/* ---- backoff: neither flapping faults nor disagreeing nodes may keep a VIP moving ---- */
+
+static void owner_set(const struct round *r, const char *owner)
+{
+	struct vip *v = r->v;
+
+	if (same(v->owner, owner))
+		return;
+	if (v->owner) {
+		v->backoff_until = r->now + (MOVE_BACKOFF << v->moves);
+		v->moves += v->moves < MOVES_MAX;
+	}
+	v->reach = REACH_UNKNOWN;
+	name_set(&v->owner, owner);
+}
+
+static void backoff_expire(const struct round *r)
+{
+	const struct election *e = &r->in->election;
+	struct vip *v = r->v;
+	uint64_t inputs = HASH_START;
+
+	for (size_t i = 0; i < e->n_candidates; i++)
+		inputs =
+			hash_text(inputs, e->candidates[i].node) + (uint64_t)e->candidates[i].score;
+	if (inputs != v->inputs || r->in->reelect ||
+	    r->now >= v->backoff_until + (MOVE_BACKOFF << v->moves)) {
+		v->moves = 0;
+		v->backoff_until = 0;
+	}
+	v->inputs = inputs;
+}
+
+/* Reports whether the VIP may leave its owner now, for the reason that the election gave. */
+static bool may_move(const struct round *r, usec_t doubtful_since)
+{
+	struct vip *v = r->v;
+
+	if (r->choice.reason == MOVE_OWNER_IMPAIRED) {
+		enum impairment owner = fitness_of(r, v->owner).impairment;
+
+		if (!impairment_justifies_move(owner, fitness_of(r, r->choice.node).impairment)) {
+			v->doubtful_since = doubtful_since ? doubtful_since : r->now;
+			if (!has_passed(r, v->doubtful_since + AT_RISK_WAIT))
+				return false;
+		}
+		if (owner == IMPAIRED_DOWN || v->moves < MOVES_FREE)
+			return true;
+	}
+	return r->choice.reason == MOVE_OWNER_DOWN || r->choice.reason == MOVE_NO_HEARTBEATS ||
+	       has_passed(r, v->backoff_until);
 }
 
 /* ---- claims ---- */
@@ -62,8 +125,12 @@ bool vip_set_claim(struct vip *v, const char *node, struct rd value)
 		*c = v->claims[--v->n_claims];
 		break;
 	}
-	if (wire_take_string(rd_sub(&value, rd_u8(&value)), subject, sizeof(subject)) &&
-	    !value.bad && claim.state != VIP_BACKUP && claim.state < VIP_STATE_COUNT) {
+	bool named = wire_take_string(rd_sub(&value, rd_u8(&value)), subject, sizeof(subject));
+
+	if (claim.state == VIP_RELEASING)
+		claim.reason = rd_u8(&value);
+	if (named && !value.bad && claim.state != VIP_BACKUP && claim.state < VIP_STATE_COUNT &&
+	    claim.reason < MOVE_REASON_COUNT) {
 		claim.node = xstrdup(node);
 		claim.subject = xstrdup(subject);
 		v->claims = xreallocarray(v->claims, v->n_claims + 1, sizeof(claim));
@@ -83,6 +150,8 @@ size_t vip_encode_claim(const struct vip *v, uint8_t out[VIP_CLAIM_MAX])
 	wr_u64(&w, v->epoch);
 	wr_u8(&w, (uint8_t)strlen(subject));
 	wr_bytes(&w, subject, strlen(subject));
+	if (v->state == VIP_RELEASING)
+		wr_u8(&w, (uint8_t)v->reason);
 	return wr_len(&w);
 }
 
@@ -98,248 +167,344 @@ static bool beats(const struct vip_claim *c, enum vip_state state, uint64_t epoc
 	return c->epoch != epoch ? c->epoch > epoch : strcmp(c->node, node) < 0;
 }
 
-/* Learns the owner from the peers' claims. Returns the claim of a peer that owns the VIP now. */
-static const struct vip_claim *claims_resolve(struct vip *v, const struct vip_input *in)
+/* Learns the owner from the peers' claims. Returns the claim of a peer that has the VIP now. */
+static const struct vip_claim *claims_resolve(const struct round *r)
 {
 	const struct vip_claim *top = NULL;
+	struct vip *v = r->v;
 
 	for (size_t i = 0; i < v->n_claims; i++)
 		if (!top || beats(&v->claims[i], top->state, top->epoch, top->node))
 			top = &v->claims[i];
-	if (!top && !v->owner && in->last_owner) {
-		name_set(&v->owner, in->last_owner);
+	if (!top && !v->owner && r->in->last_owner) {
+		owner_set(r, r->in->last_owner);
 		v->usage = USAGE_FREE;
 	}
 	if (!top || ((is_claiming(v->state) || v->state == top->state) &&
-		     !beats(top, v->state, v->epoch, in->self)))
+		     !beats(top, v->state, v->epoch, r->in->self)))
 		return NULL;
 	v->epoch = top->epoch;
-	name_set(&v->owner, top->state == VIP_PROXY ? top->subject : top->node);
+	v->spread_until = top->reason == MOVE_SPREAD || top->reason == MOVE_HASH ? USEC_NEVER : 0;
+	owner_set(r, top->state == VIP_PROXY ? top->subject : top->node);
 	if (top->state != VIP_PROBING && top->state != VIP_CONFLICT)
 		v->usage = USAGE_FREE;
 	return top->state == VIP_PROXY ? NULL : top;
 }
 
-/* ---- hold-down: nodes that disagree about the candidates must not pass a VIP back and forth */
+/* ---- choosing a node ---- */
 
-static void hold_update(struct vip *v, const struct vip_input *in, usec_t now)
+/*
+ * Reports whether `node` would have won the VIP if both nodes had started together. A later change
+ * of the candidates, such as a new endpoint, is no reason to spread.
+ */
+static bool may_spread_to(const struct round *r, const char *node)
 {
-	uint64_t inputs = HASH_START;
+	struct fitness own = fitness_of(r, r->in->self), other = fitness_of(r, node);
+	usec_t since = own.since > other.since ? own.since : other.since;
 
-	for (size_t i = 0; i < in->election.n_candidates; i++)
-		inputs = hash_text(inputs, in->election.candidates[i].node) +
-			 (uint64_t)in->election.candidates[i].score;
-	if (inputs != v->inputs || in->reelect ||
-	    now > v->hold_until + (HOLD_DOWN << v->contests)) {
-		v->contests = 0;
-		v->hold_until = 0;
-	}
-	v->inputs = inputs;
+	return !same(node, r->in->self) && r->now - since < COLD_START && !own.impairment &&
+	       other.presence == PRESENCE_ACTIVE && !other.impairment &&
+	       (other.in_subnet || !own.in_subnet);
 }
 
-static void hold_start(struct vip *v, usec_t now)
+static const char *first_running(const struct round *r)
 {
-	v->hold_until = now + (HOLD_DOWN << v->contests);
-	v->contests += v->contests < CONTESTS_MAX;
+	const struct election *e = &r->in->election;
+
+	for (size_t i = 0; i < e->n_candidates; i++)
+		if (fitness_of(r, e->candidates[i].node).presence >= PRESENCE_SILENT)
+			return e->candidates[i].node;
+	return NULL;
 }
 
-static bool may_move(struct vip *v, enum move_reason reason, usec_t now)
+static bool is_silent(const struct round *r, const char *node)
 {
-	return reason == MOVE_OWNER_DOWN || (reason == MOVE_OWNER_IMPAIRED && v->contests < 2) ||
-	       has_passed(v, v->hold_until, now);
+	return node && fitness_of(r, node).presence == PRESENCE_SILENT;
 }
 
-/* ---- deriving the event ---- */
-
-static enum presence presence_of(const struct vip_input *in, const char *node)
+static struct choice choose(const struct round *r)
 {
-	return in->election.assess(in->election.user, node).presence;
+	const struct election *e = &r->in->election;
+	const struct vip *v = r->v;
+	const char *first = r->peer ? NULL : first_running(r);
+	struct choice kept = elect(e, v->owner), fresh = elect(e, NULL);
+
+	if (!fresh.node && !is_silent(r, first))
+		return kept;
+	/* Nodes that exchange no claims agree only on the ranking, so the first candidate decides.
+	 */
+	if (is_silent(r, first))
+		return (struct choice){first, MOVE_NO_HEARTBEATS};
+	if (same(first, r->in->self) && is_silent(r, v->owner))
+		return (struct choice){fresh.node, MOVE_NO_HEARTBEATS};
+	if (r->in->reelect || (v->state == VIP_RELEASING && v->reason == MOVE_REQUESTED))
+		return (struct choice){fresh.node, MOVE_REQUESTED};
+	if (kept.reason == MOVE_NONE && is_claiming(v->state) && r->now < v->spread_until &&
+	    may_spread_to(r, fresh.node))
+		return (struct choice){fresh.node, MOVE_SPREAD};
+	return kept;
 }
 
-static struct choice choose(const struct vip *v, const struct vip_input *in)
+/* ---- the facts of each situation ---- */
+
+static unsigned fact_if(bool holds, enum vip_fact fact)
 {
-	const struct election *e = &in->election;
-	bool reelect = in->reelect || (v->state == VIP_RELEASING && v->reason == MOVE_REQUESTED);
-	struct choice c = elect(e, reelect ? NULL : v->owner);
-
-	if (in->hash_only && e->n_candidates > 0) {
-		c.node = e->candidates[0].node;
-		if (same(c.node, v->owner))
-			c.reason = MOVE_NONE;
-		else if (c.reason == MOVE_NONE || c.reason == MOVE_OWNER_IMPAIRED)
-			c.reason = MOVE_HASH;
-	} else if (reelect && c.node) {
-		c.reason = MOVE_REQUESTED;
-	}
-	return c;
-}
-
-/* Chooses the next state machine event when this node has the strongest claim to the VIP. */
-static struct step step_as_owner(struct vip *v, const struct vip_input *in, struct choice c,
-				 usec_t now)
-{
-	if (!c.node)
-		return (struct step){VIP_EV_NOT_ELECTED, c};
-	if (same(c.node, in->self))
-		return (struct step){VIP_EV_ELECTED, c};
-	if (in->hash_only && v->foreign_announcement > v->since &&
-	    now - v->foreign_announcement < STARTUP_WAIT)
-		return (struct step){VIP_EV_NOT_ELECTED, {c.node, MOVE_SUPERSEDED}};
-	if (v->state != VIP_RELEASING && !in->hash_only && !may_move(v, c.reason, now))
-		return (struct step){VIP_EV_ELECTED, {in->self, MOVE_NONE}};
-	usec_t start = v->state == VIP_RELEASING ? v->since : now;
-
-	if (has_passed(v, start + (v->ip.family == IP_V4 ? RELEASE_V4 : RELEASE_V6), now))
-		return (struct step){VIP_EV_NOT_ELECTED, {c.node, MOVE_RELEASE_TIMEOUT}};
-	return (struct step){VIP_EV_RESIGN, c};
-}
-
-/* Chooses the next state machine event when a peer has the strongest claim to the VIP. */
-static struct step step_as_backup(struct vip *v, const struct vip_input *in,
-				  const struct vip_claim *top, struct choice c, usec_t now)
-{
-	bool chosen = same(c.node, in->self);
-
-	if (in->hash_only)
-		return (struct step){chosen ? VIP_EV_ELECTED : VIP_EV_NOT_ELECTED, c};
-	if (top->state == VIP_RELEASING) {
-		if (!same(top->subject, in->self) || !c.node ||
-		    presence_of(in, in->self) != PRESENCE_ACTIVE)
-			return (struct step){VIP_EV_NOT_ELECTED, {top->subject, MOVE_HANDOVER}};
-		hold_start(v, now);
-		return (struct step){VIP_EV_ELECTED, {in->self, chosen ? c.reason : MOVE_HANDOVER}};
-	}
-	if (is_claiming(v->state))
-		hold_start(v, now);
-	if (chosen && !in->stale && may_move(v, c.reason, now))
-		return (struct step){VIP_EV_ELECTED, c};
-	return (struct step){VIP_EV_NOT_ELECTED, {top->node, MOVE_SUPERSEDED}};
+	return holds ? fact : 0;
 }
 
 /*
- * Returns when this node takes the VIP if the elected node has not claimed it, or USEC_NEVER.
- * Lower-ranked candidates wait longer (compare Skew_Time in RFC 5798).
+ * Reports whether this node should stop waiting for the chosen node's claim. Lower-ranked
+ * candidates wait longer (compare Skew_Time in RFC 5798).
  */
-static usec_t takeover_time(const struct vip *v, const struct vip_input *in, const char *elected,
-			    usec_t now)
+static bool is_claim_overdue(const struct round *r)
 {
-	const struct election *e = &in->election;
-	struct fitness own = e->assess(e->user, in->self);
-	usec_t due = v->unclaimed_since + HOLD_DOWN;
+	const struct election *e = &r->in->election;
+	struct fitness own = fitness_of(r, r->in->self);
+	usec_t due = r->v->unclaimed_since + CLAIM_WAIT;
 	bool found = false;
 
-	if (in->stale || own.presence != PRESENCE_ACTIVE)
-		return USEC_NEVER;
-	if (now < due)
-		return due; /* A claim normally arrives first, so do not assess every node yet. */
+	if (r->in->stale || own.presence != PRESENCE_ACTIVE || !has_passed(r, due))
+		return false;
 	for (size_t i = 0; i < e->n_candidates; i++) {
 		const char *node = e->candidates[i].node;
-		struct fitness f = e->assess(e->user, node);
+		struct fitness f = fitness_of(r, node);
 
-		found |= same(node, in->self);
-		if (f.presence == PRESENCE_ACTIVE && !same(node, elected) &&
+		found |= same(node, r->in->self);
+		if (f.presence == PRESENCE_ACTIVE && !same(node, r->choice.node) &&
 		    (f.impairment == own.impairment ? !found : f.impairment < own.impairment))
-			due += STARTUP_WAIT;
+			due += CLAIM_SKEW;
 	}
-	return found ? due : USEC_NEVER;
+	return found && has_passed(r, due);
 }
 
-/* Chooses the next state machine event when no active node claims the VIP. */
-static struct step step_unclaimed(struct vip *v, const struct vip_input *in, struct choice c,
-				  usec_t waiting_since, usec_t now)
+static unsigned unclaimed_facts(const struct round *r, usec_t unclaimed_since)
 {
-	/* Speakers that start together wait for each other, or the first would take every VIP. */
-	if (same(c.node, in->self) &&
-	    (v->owner || in->hash_only || has_passed(v, in->ready_since + STARTUP_WAIT, now)))
-		return (struct step){VIP_EV_ELECTED, c};
-	if (!c.node || in->hash_only || same(c.node, in->self))
-		return (struct step){VIP_EV_NOT_ELECTED, c};
-	bool restarting = presence_of(in, c.node) == PRESENCE_RESTARTING;
-	bool stays_proxy = v->state == VIP_PROXY && same(c.node, v->elected) &&
-			   (!restarting || v->n_claims == 0);
-	struct step proxy = {VIP_EV_PROXY_NEEDED, {c.node, MOVE_OWNER_RESTARTING}};
+	struct vip *v = r->v;
 
-	if (restarting && v->usage == USAGE_FREE && (in->is_proxy || stays_proxy))
-		return proxy;
-	if (restarting && v->n_claims > 0)
-		return (struct step){VIP_EV_NOT_ELECTED, proxy.choice};
-	v->unclaimed_since = waiting_since && same(c.node, v->elected) ? waiting_since : now;
-	if (!has_passed(v, takeover_time(v, in, c.node, now), now))
-		return stays_proxy ? proxy : (struct step){VIP_EV_NOT_ELECTED, c};
-	if (restarting && v->usage == USAGE_FREE)
-		return proxy;
-	hold_start(v, now);
-	return (struct step){VIP_EV_ELECTED, {in->self, MOVE_UNCLAIMED}};
+	if (same(r->choice.node, r->in->self))
+		return fact_if(!v->owner && !has_passed(r, r->in->ready_since + STARTUP_WAIT),
+			       FACT_STARTING);
+	enum presence presence = fitness_of(r, r->choice.node).presence;
+	bool unchanged = same(r->choice.node, v->elected);
+	bool proxying = v->state == VIP_PROXY && unchanged;
+	unsigned facts = fact_if(presence == PRESENCE_SILENT, FACT_CHOSEN_SILENT) |
+			 fact_if(presence == PRESENCE_RESTARTING, FACT_CHOSEN_RESTARTING) |
+			 fact_if(r->in->is_proxy, FACT_BEST_PROXY) |
+			 fact_if(proxying, FACT_PROXYING) |
+			 fact_if(v->n_claims > 0, FACT_PEER_PROXYING);
+
+	/* No claim is expected from a silent node, or from a restarting node that has a proxy. */
+	if (presence != PRESENCE_ACTIVE && (presence == PRESENCE_SILENT || proxying || v->n_claims))
+		return facts;
+	v->unclaimed_since = unclaimed_since && unchanged ? unclaimed_since : r->now;
+	return facts | fact_if(is_claim_overdue(r), FACT_OVERDUE);
 }
 
-/* ---- state transitions ---- */
-
-static void take(struct vip *v, const struct vip_input *in, bool from_active_peer)
+/*
+ * Reports whether the owner has no IP in the VIP's subnet, and this node is the first healthy
+ * candidate that has one and could keep the VIP. The owner may still be on that network through an
+ * interface without an IP, so only a probe decides.
+ */
+static bool doubts_owner(const struct round *r)
 {
-	bool resumed = same(v->owner, in->self);
+	const struct election *e = &r->in->election;
 
-	v->provisional = !from_active_peer && !resumed && in->quorum == QUORUM_HALF;
-	if (from_active_peer)
+	if (!r->peer || r->peer->state != VIP_OWNER || r->in->stale ||
+	    fitness_of(r, r->peer->node).in_subnet || !fitness_of(r, r->in->self).in_subnet)
+		return false;
+	for (size_t i = 0; i < e->n_candidates; i++) {
+		const char *node = e->candidates[i].node;
+		struct fitness f = fitness_of(r, node);
+
+		if (f.presence == PRESENCE_ACTIVE && !f.impairment && f.in_subnet)
+			return same(node, r->in->self) && elect(e, node).reason == MOVE_NONE;
+	}
+	return false;
+}
+
+static usec_t release_end(const struct vip *v)
+{
+	return v->since + (v->ip.family == IP_V4 ? RELEASE_V4 : RELEASE_V6);
+}
+
+/* Evaluates the facts that the rows of the situation test, and runs the timers behind them. */
+static unsigned facts_of(const struct round *r, enum vip_situation situation)
+{
+	struct vip *v = r->v;
+	usec_t unclaimed_since = v->unclaimed_since, doubtful_since = v->doubtful_since;
+	bool chosen = same(r->choice.node, r->in->self), off_network = v->reach == REACH_SILENT;
+	unsigned facts = fact_if(chosen, FACT_CHOSEN) | fact_if(!r->in->stale, FACT_CURRENT) |
+			 fact_if(off_network, FACT_OWNER_OFF_NETWORK) |
+			 fact_if(r->in->yield_on_conflict, FACT_YIELDS) |
+			 fact_if(v->usage == USAGE_FREE, FACT_VERIFIED) |
+			 fact_if(v->usage == USAGE_TAKEN, FACT_IN_USE);
+
+	v->unclaimed_since = v->doubtful_since = 0;
+	if (!r->choice.node)
+		return facts | FACT_NO_CANDIDATE;
+	switch (situation) {
+	case SITUATION_UNCLAIMED:
+		return facts | unclaimed_facts(r, unclaimed_since);
+	case SITUATION_PEER_OWNS:
+		return facts | fact_if((chosen || off_network) && may_move(r, doubtful_since),
+				       FACT_MAY_MOVE);
+	case SITUATION_PEER_RELEASING:
+		return facts |
+		       fact_if(same(r->peer->subject, r->in->self) &&
+				       fitness_of(r, r->in->self).presence == PRESENCE_ACTIVE,
+			       FACT_SUCCESSOR);
+	case SITUATION_PROBING:
+	case SITUATION_OWNER:
+		return facts | fact_if(!chosen && may_move(r, doubtful_since), FACT_MAY_MOVE);
+	case SITUATION_RELEASING:
+		return facts | fact_if(r->now >= release_end(v), FACT_OVERDUE);
+	case SITUATION_ELECTED:
+		break;
+	}
+	return facts;
+}
+
+/* ---- deciding ---- */
+
+static enum vip_situation situation_of(const struct round *r)
+{
+	if (r->peer)
+		return r->peer->state == VIP_RELEASING ? SITUATION_PEER_RELEASING
+						       : SITUATION_PEER_OWNS;
+	if (r->v->state == VIP_OWNER)
+		return SITUATION_OWNER;
+	if (r->v->state == VIP_RELEASING)
+		return SITUATION_RELEASING;
+	return is_claiming(r->v->state) ? SITUATION_PROBING : SITUATION_UNCLAIMED;
+}
+
+/* Makes this node the owner, with an epoch that reflects how it came by the VIP. */
+static void take(const struct round *r)
+{
+	struct vip *v = r->v;
+	bool resumed = same(v->owner, r->in->self);
+
+	v->provisional = !r->peer && !resumed && r->in->quorum == QUORUM_HALF;
+	if (r->peer)
 		v->epoch++;
-	else if (!resumed)
-		v->epoch += in->quorum == QUORUM_MAJORITY ? EPOCH_TAKEOVER : -EPOCH_TAKEOVER;
+	else if (resumed)
+		v->spread_until = 0;
+	else
+		v->epoch += r->in->quorum == QUORUM_MAJORITY ? EPOCH_TAKEOVER : -EPOCH_TAKEOVER;
 	name_set(&v->previous, resumed ? NULL : v->owner);
-	name_set(&v->owner, in->self);
+	owner_set(r, r->in->self);
 }
 
-static void apply(struct vip *v, const struct vip_input *in, struct step step, usec_t now)
+/* Enters the state `next`. `elected` is the node that has the VIP or is about to, or NULL. */
+static void enter(const struct round *r, enum vip_state next, const char *elected,
+		  enum move_reason reason)
 {
-	if (step.event == VIP_EV_ELECTED && in->yield_on_conflict && v->usage != USAGE_FREE)
-		step.event =
-			v->usage == USAGE_TAKEN ? VIP_EV_ELECTED_IN_USE : VIP_EV_ELECTED_UNVERIFIED;
-	enum vip_state next = vip_next_state(v->state, step.event);
+	struct vip *v = r->v;
 
-	name_set(&v->elected, step.choice.node);
-	/*
-	 * Record the elected node as the owner without waiting for its claim: MetalLB speakers
-	 * publish no claims, and this node must not retake a VIP that it has just released.
-	 */
-	if (v->elected && !is_claiming(next) && (in->hash_only || is_claiming(v->state)))
-		name_set(&v->owner, v->elected);
-	if (in->hash_only && v->elected && next == VIP_BACKUP && !in->yield_on_conflict)
-		v->usage = USAGE_FREE;
+	name_set(&v->elected, elected);
 	if (next == v->state)
 		return;
 	v->state = next;
-	v->reason = step.choice.reason;
-	v->since = now;
+	v->reason = reason;
+	v->since = r->now;
+	v->announced = false;
+}
+
+static void enter_elected(const struct round *r, enum move_reason reason)
+{
+	enter(r, vip_row_find(SITUATION_ELECTED, facts_of(r, SITUATION_ELECTED))->next, r->in->self,
+	      reason);
+}
+
+/*
+ * MetalLB's election: the first candidate owns the VIP, whatever its health and whoever has the VIP
+ * now. The previous owner replies until the winner claims or announces the VIP.
+ */
+static void hash_elect(const struct round *r)
+{
+	const struct election *e = &r->in->election;
+	struct vip *v = r->v;
+	const char *winner = e->n_candidates > 0 ? e->candidates[0].node : NULL;
+	enum move_reason reason = elect(e, v->owner).reason;
+
+	if (winner && reason != MOVE_OWNER_DOWN && reason != MOVE_OWNER_INELIGIBLE)
+		reason = !v->owner ? MOVE_UNOWNED : same(winner, v->owner) ? MOVE_NONE : MOVE_HASH;
+	if (same(winner, r->in->self)) {
+		if (!is_claiming(v->state))
+			take(r);
+		enter_elected(r, reason);
+	} else if (winner && !r->peer && !v->announced &&
+		   (v->state == VIP_OWNER ||
+		    (v->state == VIP_RELEASING && r->now < release_end(v)))) {
+		enter(r, VIP_RELEASING, winner, reason);
+	} else {
+		enter(r, VIP_BACKUP, winner, reason);
+	}
+	if (winner && v->state != VIP_RELEASING)
+		name_set(&v->owner, winner);
+	/* MetalLB speakers publish no claims that would show the VIP to be ours. */
+	if (winner && v->state == VIP_BACKUP && !r->in->yield_on_conflict)
+		v->usage = USAGE_FREE;
+	v->spread_until = USEC_NEVER;
+}
+
+static void table_elect(struct round *r)
+{
+	enum vip_situation situation = situation_of(r);
+	struct vip *v = r->v;
+
+	if (v->spread_until == USEC_NEVER)
+		v->spread_until = r->now + SPREAD_PERIOD;
+	r->choice = choose(r);
+	const struct vip_row *row = vip_row_find(situation, facts_of(r, situation));
+	struct choice c = r->choice;
+
+	if (situation == SITUATION_PEER_RELEASING)
+		c = (struct choice){r->peer->subject, r->peer->reason};
+	else if (situation == SITUATION_PEER_OWNS)
+		c.node = r->peer->node;
+	if (row->reason)
+		c.reason = row->reason;
+	if (row->next == VIP_ELECTED) {
+		if (situation != SITUATION_PROBING)
+			take(r);
+		enter_elected(r, c.reason);
+		return;
+	}
+	/* Do not wait for a claim that may never come, or this node would retake the VIP. */
+	if (row->next == VIP_BACKUP && c.node && (is_claiming(v->state) || is_silent(r, c.node)))
+		owner_set(r, c.node);
+	enter(r, row->next, row->next == VIP_OWNER ? r->in->self : c.node, c.reason);
 }
 
 bool vip_update(struct vip *v, const struct vip_input *in, usec_t now)
 {
-	usec_t waiting_since = v->unclaimed_since;
-	const struct vip_claim *top;
-	struct step step;
+	struct round r = {v, in, now};
 
-	v->epoch = v->epoch ? v->epoch : EPOCH_INITIAL;
+	if (!v->epoch) {
+		v->epoch = EPOCH_INITIAL;
+		v->spread_until = in->cold_start ? USEC_NEVER : 0;
+	}
 	v->deadline = USEC_NEVER;
-	v->unclaimed_since = 0;
-	hold_update(v, in, now);
-	top = claims_resolve(v, in);
-	if (top)
-		step = step_as_backup(v, in, top, choose(v, in), now);
-	else if (is_claiming(v->state))
-		step = step_as_owner(v, in, choose(v, in), now);
+	backoff_expire(&r);
+	r.peer = claims_resolve(&r);
+	bool doubt = !in->hash_only && doubts_owner(&r);
+
+	if (!doubt)
+		v->reach = REACH_UNKNOWN;
+	if (in->hash_only)
+		hash_elect(&r);
 	else
-		step = step_unclaimed(v, in, choose(v, in), waiting_since, now);
-	/* The hash election ignores epochs, so duplicate owners must not keep incrementing them. */
-	if (step.event == VIP_EV_ELECTED && (!is_claiming(v->state) || (top && !in->hash_only)))
-		take(v, in, top != NULL);
-	else if (step.event == VIP_EV_ELECTED)
-		name_set(&v->owner, in->self);
-	apply(v, in, step, now);
-	if (step.event != VIP_EV_ELECTED)
-		return false;
-	if (v->provisional && in->confirmed && now - v->since < HOLD_DOWN) {
+		table_elect(&r);
+	if (v->state == VIP_RELEASING)
+		v->deadline = release_end(v);
+	if (v->provisional && in->confirmed && is_claiming(v->state) &&
+	    now - v->since < QUORUM_WAIT) {
 		v->provisional = false;
 		v->epoch += 2 * EPOCH_TAKEOVER;
 	}
-	bool probe = v->usage != USAGE_FREE && has_passed(v, v->probe_at, now);
+	bool unknown = is_claiming(v->state) ? v->usage != USAGE_FREE : doubt && !v->reach;
+	bool probe = unknown && has_passed(&r, v->probe_at);
 
 	if (probe)
 		v->probe_at = USEC_NEVER;
@@ -348,16 +513,18 @@ bool vip_update(struct vip *v, const struct vip_input *in, usec_t now)
 	return probe;
 }
 
-void vip_probe_finished(struct vip *v, bool in_use, usec_t now)
+void vip_probe_finished(struct vip *v, enum vip_probe_result result, usec_t now)
 {
-	v->probe_at = now + RETEST_AFTER;
+	v->probe_at = now + PROBE_RETRY;
 	if (v->usage != USAGE_FREE)
-		v->usage = in_use ? USAGE_TAKEN : USAGE_FREE;
+		v->usage = result == VIP_PROBE_IN_USE ? USAGE_TAKEN : USAGE_FREE;
+	else if (result != VIP_PROBE_NOT_SENT)
+		v->reach = result == VIP_PROBE_NO_REPLY ? REACH_SILENT : REACH_REPLIES;
 }
 
-void vip_announcement_heard(struct vip *v, usec_t now)
+void vip_announcement_heard(struct vip *v)
 {
-	v->foreign_announcement = now;
+	v->announced = true;
 }
 
 void vip_reset(struct vip *v)

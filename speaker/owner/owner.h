@@ -12,17 +12,28 @@
 #include "speaker/owner/elect.h"
 #include "speaker/owner/fsm.h"
 
-#define VIP_CLAIM_MAX (1 + 8 + 1 + NODE_NAME_MAX) /* bytes of an encoded claim */
+#define VIP_CLAIM_MAX (1 + 8 + 1 + NODE_NAME_MAX + 1) /* bytes of an encoded claim */
 
 struct vip_claim {
 	char *node;
 	enum vip_state state;
 	uint64_t epoch; /* Of two owners, the one with the higher epoch stays. */
 	char *subject;  /* the successor when releasing, the owner when proxying, otherwise "" */
+	enum move_reason reason; /* why the node is releasing the VIP */
 };
 
 /* Whether a host outside the cluster uses the VIP. */
 enum vip_usage { USAGE_UNKNOWN, USAGE_FREE, USAGE_TAKEN };
+
+/* Whether an owner without an IP in the VIP's subnet replies on that network. */
+enum vip_reach { REACH_UNKNOWN, REACH_REPLIES, REACH_SILENT };
+
+enum vip_probe_result {
+	VIP_PROBE_NOT_SENT, /* No link could send the probe. */
+	VIP_PROBE_NO_REPLY,
+	VIP_PROBE_REPLY,  /* Only cluster nodes or proxy ARP routers replied. */
+	VIP_PROBE_IN_USE, /* A host outside the cluster replied. */
+};
 
 /* Initialize with zeros and the IP. Callers only read the fields. */
 struct vip {
@@ -42,14 +53,19 @@ struct vip {
 
 	struct vip_claim *claims;
 	size_t n_claims;
-	usec_t unclaimed_since, foreign_announcement;
+	bool announced; /* Another node or host has announced the VIP since the last transition. */
 
 	enum vip_usage usage;
-	usec_t probe_at; /* USEC_NEVER while a conflict probe is running */
+	enum vip_reach reach;
+	usec_t probe_at; /* USEC_NEVER while a probe is running */
 
-	uint64_t inputs;   /* a hash of the candidates */
-	unsigned contests; /* moves forced on this node since the candidates last changed */
-	usec_t hold_until;
+	usec_t unclaimed_since; /* since when `elected` has been expected to claim the VIP, or 0 */
+	usec_t doubtful_since;  /* since when only nodes at risk could replace the owner, or 0 */
+	usec_t spread_until;    /* Until then, this node yields to a better-ranked node. */
+
+	uint64_t inputs; /* a hash of the candidates */
+	unsigned moves;  /* recent changes of the owner while the candidates stayed the same */
+	usec_t backoff_until;
 };
 
 struct vip_input {
@@ -62,6 +78,8 @@ struct vip_input {
 	bool yield_on_conflict; /* Do not reply before the conflict probe has found the VIP unused.
 				 */
 	bool is_proxy;          /* This node replies for a restarting owner. */
+	/* The other speakers may still be starting, so a VIP without an owner is taken for now. */
+	bool cold_start;
 	enum quorum quorum;
 	/*
 	 * This node has a ServiceL2Status for the VIP, or similar outside confirmation of
@@ -72,7 +90,10 @@ struct vip_input {
 	usec_t ready_since;     /* when this speaker became ready */
 };
 
-/* Advances the state machine. Returns true if the caller must start a conflict probe. */
+/*
+ * Advances the state machine. Returns true if the caller must probe the VIP and then call
+ * vip_probe_finished(). In VIP_BACKUP, the probe must use only the link in the VIP's subnet.
+ */
 bool vip_update(struct vip *v, const struct vip_input *in, usec_t now);
 
 /*
@@ -83,9 +104,10 @@ bool vip_set_claim(struct vip *v, const char *node, struct rd value);
 /* Encodes this node's claim. Returns its length, or 0 if there is none. */
 size_t vip_encode_claim(const struct vip *v, uint8_t out[VIP_CLAIM_MAX]);
 
-void vip_probe_finished(struct vip *v, bool in_use, usec_t now);
-/* Notes another host's ARP or NDP announcement, by which a MetalLB speaker confirms a takeover. */
-void vip_announcement_heard(struct vip *v, usec_t now);
+/* Stores the result of the probe that vip_update() requested. Call vip_update() afterwards. */
+void vip_probe_finished(struct vip *v, enum vip_probe_result result, usec_t now);
+/* Notes an ARP or NDP announcement of the VIP, by which a MetalLB speaker confirms a takeover. */
+void vip_announcement_heard(struct vip *v);
 /* Resets the VIP's state machine, keeping only the IP and the peers' claims. */
 void vip_reset(struct vip *v);
 void vip_fini(struct vip *v);

@@ -32,7 +32,7 @@ enum impairment delivery_impairment(const struct service_vip *v, const struct he
 		return IMPAIRED_FORWARDING;
 	if (frozen && v->changed_at &&
 	    v->changed_at > node->frozen_since - FAULT_DELAY - FAULT_MARGIN)
-		return IMPAIRED_OUTDATED;
+		return IMPAIRED_FORWARDING;
 	return faults & (FAULTS_FROZEN | FAULT_PROXY_NOT_READY) ? IMPAIRED_AT_RISK : IMPAIRED_NOT;
 }
 
@@ -95,7 +95,7 @@ static enum impairment bgp_impairment(const struct service_vip *v, const struct 
 	 */
 	if (impairment == IMPAIRED_AT_RISK &&
 	    node->status.faults & (FAULT_STALE_CACHE | FAULT_PROXY_NOT_READY))
-		return IMPAIRED_OUTDATED;
+		return IMPAIRED_FORWARDING;
 	return impairment;
 }
 
@@ -104,7 +104,7 @@ bool delivery_should_withdraw(const struct service_vip *v)
 	enum impairment own = bgp_impairment(v, health_self(v->p->health));
 	const struct health_node *peer;
 
-	if (own < IMPAIRED_OUTDATED)
+	if (own < IMPAIRED_FORWARDING)
 		return false;
 	for (size_t pos = 0; (peer = health_next_peer(v->p->health, &pos));)
 		if (node_is_active(peer->state) && !(peer->status.flags & FLAG_NO_NETWORK) &&

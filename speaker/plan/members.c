@@ -251,6 +251,13 @@ bool members_are_synced(const struct members *m)
 	       (m->joined && !m->changed && health_state_count(m->health, NODE_UNKNOWN) == 0);
 }
 
+bool members_has_heartbeats(const struct members *m, const char *node)
+{
+	const struct speaker_pod *pod = table_find(&m->pods, node);
+
+	return pod && pod->heartbeats;
+}
+
 uint16_t members_port(const struct members *m)
 {
 	return m->port;

@@ -56,6 +56,8 @@ bool members_has_left(const struct members *m);
 
 /* Reports whether the peers and their states are known. VIP elections must wait until then. */
 bool members_are_synced(const struct members *m);
+/* Reports whether the speaker pod on the peer `node` is known to have heartbeats turned on. */
+bool members_has_heartbeats(const struct members *m, const char *node);
 /* Returns the gossip port, or 0 if gossip has not started. */
 uint16_t members_port(const struct members *m);
 

@@ -173,6 +173,20 @@ static void faults_log(struct node_health *n, const struct health_node *self)
 	n->faults = faults;
 }
 
+/* Reports whether a live peer runs MetalLB's speaker, or ours with heartbeats turned off. */
+static bool has_hash_peer(const struct plan_context *p)
+{
+	const struct health_node *peer;
+
+	if (health_state_count(p->health, NODE_GOSSIP_ONLY) == 0)
+		return false;
+	for (size_t pos = 0; (peer = health_next_peer(p->health, &pos));)
+		if (peer->state == NODE_GOSSIP_ONLY &&
+		    !members_has_heartbeats(p->members, peer->name))
+			return true;
+	return false;
+}
+
 void node_health_publish(struct node_health *n, usec_t now)
 {
 	const struct plan_context *p = n->p;
@@ -185,7 +199,7 @@ void node_health_publish(struct node_health *n, usec_t now)
 		status.faults |= FAULT_LINK;
 	if (self->addr.family && !links_address_is_up(p->links, &self->addr))
 		status.faults |= FAULT_NODE_IP;
-	if (health_state_count(p->health, NODE_GOSSIP_ONLY) > 0)
+	if (has_hash_peer(p))
 		status.flags |= FLAG_HASH_ELECTION;
 	if (object && object->network_unavailable)
 		status.flags |= FLAG_NO_NETWORK;
@@ -227,7 +241,7 @@ void node_health_links_changed(struct node_health *n, usec_t now)
 	n->address_digest = digest;
 	if (link_state_publish(n->p->health, n->p->links, false) &&
 	    n->links_settle_at == USEC_NEVER)
-		n->links_settle_at = now + HOLD_DOWN;
+		n->links_settle_at = now + LINK_SETTLE;
 	n->status_dirty = true;
 }
 
@@ -259,14 +273,15 @@ usec_t node_health_deadline(const struct node_health *n)
 
 /* ---- queries ---- */
 
-bool node_health_use_hash_election(const struct health *h)
+bool node_health_use_hash_election(const struct plan_context *p)
 {
+	const struct health *h = p->health;
 	const struct health_node *peer;
 
 	for (size_t pos = 0; (peer = health_next_peer(h, &pos));)
 		if (node_is_active(peer->state) && peer->status.flags & FLAG_HASH_ELECTION)
 			return true;
-	return node_health_without_status(h) != NULL;
+	return !health_sends_heartbeats(h) || has_hash_peer(p);
 }
 
 const char *node_health_without_status(const struct health *h)

@@ -59,8 +59,11 @@ void node_health_tick(struct node_health *n, usec_t now);
 /* Returns when to call node_health_tick(); 0 if work is pending. */
 usec_t node_health_deadline(const struct node_health *n);
 
-/* Reports whether any speaker lacks heartbeats, so that all must use MetalLB's hash election. */
-bool node_health_use_hash_election(const struct health *h);
+/*
+ * Reports whether all speakers must use MetalLB's hash election, because one of them is MetalLB's
+ * or has heartbeats turned off.
+ */
+bool node_health_use_hash_election(const struct plan_context *p);
 /* Returns the nodes that can own VIPs, allocated in `a`. */
 struct strs node_health_eligible(const struct node_health *n, struct arena *a);
 /*

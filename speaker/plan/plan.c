@@ -192,7 +192,7 @@ static void view_rebuild(struct plan *p)
 	struct announce_view *view, *old = p->view;
 	struct objects objects;
 
-	p->ctx.hash_election = node_health_use_hash_election(ctx->health);
+	p->ctx.hash_election = node_health_use_hash_election(ctx);
 	speakers = node_health_eligible(&p->nodes, a);
 	delivery_select_targets(ctx);
 	node_detail_update(&p->detail, !node_health_without_status(ctx->health), p->now);
@@ -681,7 +681,7 @@ void plan_set_flow_forwarding(struct plan *p, bool enabled)
 struct json_object *plan_health_report(const struct plan *p, bool all_peers)
 {
 	struct json_object *o = health_report(p->ctx.health, p->ctx.prober, all_peers);
-	bool hash = node_health_use_hash_election(p->ctx.health);
+	bool hash = node_health_use_hash_election(&p->ctx);
 
 	json_set(o, "{'election':%s}", hash ? "Hash" : "Sticky");
 	return o;

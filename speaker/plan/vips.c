@@ -1,10 +1,10 @@
 #include "speaker/plan/vips.h"
 
 #include "metallb/xalloc.h"
-#include "speaker/health/link_state.h"
 #include "speaker/health/report.h"
 #include "speaker/health/timers.h"
 #include "speaker/layer2/conflict.h"
+#include "speaker/owner/node.h"
 
 struct entry {
 	struct vip vip;
@@ -91,37 +91,32 @@ static bool can_proxy(const struct service_vip *v, const struct health_node *own
 	       delivery_node_mac(v->p, owner, link, &mac);
 }
 
-static enum presence presence_of(const struct context *c, const struct health_node *node)
+/* Reports whether a restarting owner may keep the VIP, which requires a node that can proxy ARP. */
+static bool may_keep(const struct context *c, const struct health_node *node)
 {
-	if (node == health_self(c->v->p->health))
-		return node->status.phase == PHASE_SHUTDOWN ? PRESENCE_NONE : PRESENCE_ACTIVE;
-	if (node_is_active(node->state) || node->state == NODE_GOSSIP_ONLY)
-		return PRESENCE_ACTIVE;
-	if (node->state != NODE_RESTARTING || c->v->p->hash_election)
-		return PRESENCE_NONE;
-	/* A restarting owner gets only a short grace period if no node can proxy ARP for it. */
-	return c->e->vip.n_claims > 0 || c->now - node->since < FAULT_DELAY ||
-			       c->now - c->v->p->ready_since < HOLD_DOWN || can_proxy(c->v, node)
-		       ? PRESENCE_RESTARTING
-		       : PRESENCE_NONE;
+	const struct plan_context *p = c->v->p;
+	usec_t since = node->since > p->ready_since ? node->since : p->ready_since;
+
+	return !p->hash_election &&
+	       (c->e->vip.n_claims > 0 || c->now - since < PROXY_WAIT || can_proxy(c->v, node));
 }
 
 static struct fitness assess(void *user, const char *name)
 {
 	const struct context *c = user;
-	const struct health_node *node = health_find(c->v->p->health, name);
+	const struct health *h = c->v->p->health;
+	const struct health_node *node = health_find(h, name);
 	const char *link_name;
 
 	if (!node)
 		return (struct fitness){PRESENCE_NONE};
-	struct fitness f = {presence_of(c, node), delivery_impairment(c->v, node)};
 	struct rd status = health_record(node, RECORD_STATUS, "");
 	enum vip_link link = rd_left(&status) ? link_of(c->v, node, &link_name) : VIP_LINK_UP;
+	struct fitness f =
+		vip_assess(h, node, &c->v->l2->ip, delivery_impairment(c->v, node), link);
 
-	if (link >= VIP_LINK_DOWN)
-		f.impairment = IMPAIRED_LINK;
-	else if (link == VIP_LINK_UNCERTAIN && !f.impairment)
-		f.impairment = IMPAIRED_AT_RISK;
+	if (f.presence == PRESENCE_RESTARTING && !may_keep(c, node))
+		f.presence = PRESENCE_NONE;
 	return f;
 }
 
@@ -133,7 +128,7 @@ static struct fitness assess(void *user, const char *name)
 static bool is_proxy(struct context *c)
 {
 	const struct announce_l2_ip *l2 = c->v->l2;
-	enum impairment least = IMPAIRED_LINK;
+	enum impairment least = IMPAIRED_DOWN;
 	const char *best = "";
 
 	if (health_state_count(c->v->p->health, NODE_RESTARTING) == 0)
@@ -211,8 +206,7 @@ static void transition_report(struct vips *t, const struct context *c, enum vip_
 								 : NULL;
 
 	reason_explain(c, previous_owner, &reason);
-	if (from != vip->state)
-		transition_log(t, vip, from, buf_str(&reason));
+	transition_log(t, vip, from, buf_str(&reason));
 	if (vip->state != VIP_OWNER)
 		return;
 	conflicts_clear(t->conflicts, &vip->ip);
@@ -249,17 +243,17 @@ static void responder_update(const struct context *c, bool probe)
 					.all_interfaces = c->v->l2->all_interfaces,
 					.interfaces = c->v->l2->interfaces,
 					.proxy = vip->state == VIP_PROXY};
+	const char *link;
 
-	if (probe)
-		responder_probe(r, &entry, c->now);
 	if (entry.proxy)
 		proxy_macs_collect(c, &entry);
-	if (vip->state == VIP_OWNER || entry.proxy)
-		responder_set(r, &entry, c->now);
-	else if (vip->state == VIP_RELEASING)
-		responder_stop_announcing(r, &vip->ip);
-	else
-		responder_remove(r, &vip->ip);
+	vip_responder_update(vip, r, &entry, c->now);
+	if (probe && vip->state == VIP_BACKUP) {
+		link_of(c->v, health_self(c->v->p->health), &link);
+		entry = (struct responder_entry){.ip = vip->ip, .interfaces = {&link, 1}};
+	}
+	if (probe)
+		responder_probe(r, &entry, c->now);
 	if (c->e->reannounce)
 		responder_burst(r, &vip->ip, c->now);
 }
@@ -294,6 +288,7 @@ static struct vip_input input_of(struct context *c, const struct vip_request *re
 			 health_self(p->health)->status.faults & FAULT_STALE_CACHE,
 		.yield_on_conflict = l2->yield_on_conflict,
 		.is_proxy = is_proxy(c),
+		.cold_start = !p->first_pass_done || c->now - p->ready_since < COLD_START,
 		.quorum = health_quorum(p->health),
 		.ready_since = p->ready_since,
 	};
@@ -330,12 +325,7 @@ void vips_elect(struct vips *t, const struct service_vip *v, const struct vip_re
 		      e->vip.state != VIP_PROXY ||
 			      can_proxy(v, health_find(t->p->health, e->vip.elected)));
 	e->reelect = e->reannounce = false;
-	/*
-	 * Report state changes. Shortly after a handover, also refresh the recorded reason, because
-	 * the previous owner's fault can become known after the VIP has moved.
-	 */
-	if (e->vip.state != from ||
-	    (e->vip.reason == MOVE_HANDOVER && now - e->vip.since < HOLD_DOWN))
+	if (e->vip.state != from)
 		transition_report(t, &c, from);
 	if (e->vip.state != from || strcmp(elected, e->vip.elected ? e->vip.elected : "") != 0)
 		for (size_t i = 1; i < e->n_services; i++)
@@ -367,7 +357,7 @@ void vips_filter_shares(const struct vips *t, const struct service_vip *v, usec_
 	size_t n = 0;
 
 	for (size_t i = 0; i < v->l2->n_shares; i++)
-		if (assess(&c, v->l2->shares[i].node).impairment < IMPAIRED_OUTDATED)
+		if (assess(&c, v->l2->shares[i].node).impairment < IMPAIRED_FORWARDING)
 			shares[n++] = v->l2->shares[i];
 	if (n == 0)
 		return;
@@ -515,7 +505,7 @@ void vips_announcement(struct vips *t, const struct responder_claim *claim, usec
 		responder_defend(t->p->responder, claim);
 	else if (!t->p->hash_election)
 		responder_defend_against_peer(t->p->responder, claim);
-	vip_announcement_heard(&e->vip, now);
+	vip_announcement_heard(&e->vip);
 	if (e->vip.state == VIP_RELEASING)
 		vips_enqueue(t, &claim->ip);
 	else if (e->vip.state == VIP_OWNER && conflicts_add(t->conflicts, claim))
@@ -525,13 +515,16 @@ void vips_announcement(struct vips *t, const struct responder_claim *claim, usec
 void vips_probed(struct vips *t, const struct responder_probe *result, usec_t now)
 {
 	struct entry *e = entry_find(t, &result->ip);
-	bool in_use = result->in_use && !link_state_find_mac(t->p->health, &result->mac);
+	enum vip_probe_result outcome = vip_probe_result_of(result);
 
 	if (!e)
 		return;
-	if (in_use && (e->vip.state == VIP_PROBING || e->vip.state == VIP_OWNER))
+	if (outcome == VIP_PROBE_IN_USE && link_state_find_mac(t->p->health, &result->mac))
+		outcome = VIP_PROBE_REPLY;
+	if (outcome == VIP_PROBE_IN_USE &&
+	    (e->vip.state == VIP_PROBING || e->vip.state == VIP_OWNER))
 		conflict_report(t, e, &result->mac, result->ifindex);
-	vip_probe_finished(&e->vip, in_use, now);
+	vip_probe_finished(&e->vip, outcome, now);
 	vips_enqueue(t, &result->ip);
 }
 

@@ -1,6 +1,8 @@
 #include "speaker/static/api_health.h"
 
-#include "speaker/health/timers.h"
+#define API_RECOVERY_TIME (2 * USEC_PER_SEC) /* from the first success until the server is Ready   \
+					      */
+#define ETCD_SETTLE_TIME (5 * USEC_PER_SEC)  /* how long a result of the etcd check must last */
 
 static const struct {
 	const char *name;
@@ -9,9 +11,9 @@ static const struct {
 	[APISERVER_UNKNOWN] = {"Unknown", IMPAIRED_AT_RISK},
 	[APISERVER_READY] = {"Ready", IMPAIRED_NOT},
 	[APISERVER_UNSTABLE] = {"Unstable", IMPAIRED_AT_RISK},
-	[APISERVER_NOT_READY] = {"NotReady", IMPAIRED_OUTDATED},
-	[APISERVER_SHUTTING_DOWN] = {"ShuttingDown", IMPAIRED_FORWARDING},
-	[APISERVER_DOWN] = {"Down", IMPAIRED_FORWARDING},
+	[APISERVER_NOT_READY] = {"NotReady", IMPAIRED_FORWARDING},
+	[APISERVER_SHUTTING_DOWN] = {"ShuttingDown", IMPAIRED_DOWN},
+	[APISERVER_DOWN] = {"Down", IMPAIRED_DOWN},
 };
 
 void check_history_add(struct check_history *h, bool ok, usec_t delay, usec_t now)
@@ -21,7 +23,7 @@ void check_history_add(struct check_history *h, bool ok, usec_t delay, usec_t no
 		h->since = now;
 		h->impairment = IMPAIRED_AT_RISK;
 	} else if (now - h->since >= delay) {
-		h->impairment = ok ? IMPAIRED_NOT : IMPAIRED_OUTDATED;
+		h->impairment = ok ? IMPAIRED_NOT : IMPAIRED_FORWARDING;
 	}
 	h->known = true;
 }
@@ -33,9 +35,9 @@ void api_health_add(struct api_health *a, enum readyz_result result, usec_t now)
 	/* A healthy server can close a connection, too, so one failure is not enough. */
 	a->down = result == READYZ_REFUSED && (a->server.failing || !a->server.known);
 	a->last = result;
-	check_history_add(&a->server, ok, ok ? HOLD_DOWN : API_CHECK_TIMEOUT, now);
+	check_history_add(&a->server, ok, ok ? API_RECOVERY_TIME : API_CHECK_TIMEOUT, now);
 	if (a->down) {
-		a->server.impairment = IMPAIRED_OUTDATED;
+		a->server.impairment = IMPAIRED_FORWARDING;
 		a->etcd = (struct check_history){0};
 	}
 }
@@ -47,7 +49,7 @@ void api_health_add_etcd(struct api_health *a, enum readyz_result result, usec_t
 	 * etcd.
 	 */
 	if (result == READYZ_OK || (result == READYZ_FAILED && !a->server.failing))
-		check_history_add(&a->etcd, result == READYZ_OK, FAULT_DELAY, now);
+		check_history_add(&a->etcd, result == READYZ_OK, ETCD_SETTLE_TIME, now);
 }
 
 enum api_state api_health_state(const struct api_health *a)
@@ -58,7 +60,8 @@ enum api_state api_health_state(const struct api_health *a)
 		return APISERVER_DOWN;
 	if (a->last == READYZ_SHUTDOWN)
 		return APISERVER_SHUTTING_DOWN;
-	if (a->server.impairment == IMPAIRED_OUTDATED || a->etcd.impairment == IMPAIRED_OUTDATED)
+	if (a->server.impairment == IMPAIRED_FORWARDING ||
+	    a->etcd.impairment == IMPAIRED_FORWARDING)
 		return APISERVER_NOT_READY;
 	if (a->server.impairment || a->etcd.impairment || !a->etcd.known)
 		return APISERVER_UNSTABLE;

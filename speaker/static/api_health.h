@@ -19,7 +19,7 @@
 struct check_history {
 	bool known, failing;
 	usec_t since;               /* when `failing` last changed */
-	enum impairment impairment; /* IMPAIRED_NOT, IMPAIRED_AT_RISK or IMPAIRED_OUTDATED */
+	enum impairment impairment; /* IMPAIRED_NOT, IMPAIRED_AT_RISK or IMPAIRED_FORWARDING */
 };
 
 /*

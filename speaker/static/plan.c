@@ -6,7 +6,10 @@
 #include "speaker/health/report.h"
 #include "speaker/health/timers.h"
 #include "speaker/layer2/conflict.h"
+#include "speaker/owner/node.h"
 #include "speaker/static/vip.h"
+
+#define BAD_KEY_MEMORY (2 * USEC_PER_SEC) /* how long a message with the wrong key is evidence */
 
 static struct static_vip *vip_find(struct static_plan *p, const struct ip *ip)
 {
@@ -189,7 +192,7 @@ void static_plan_links_changed(struct static_plan *p, usec_t now)
 {
 	if (link_state_publish(p->health, p->engines.links, false) &&
 	    p->links_settle_at == USEC_NEVER)
-		p->links_settle_at = now + HOLD_DOWN;
+		p->links_settle_at = now + LINK_SETTLE;
 }
 
 void static_plan_owner_checked(struct static_plan *p, enum readyz_result result)
@@ -203,7 +206,7 @@ void static_plan_bad_key(struct static_plan *p, const struct ip *from, usec_t no
 {
 	for (size_t i = 0; i < p->cfg->n_members; i++)
 		if (ip_eq(from, &p->cfg->members[i].address))
-			p->bad_key_until[i] = now + FAULT_MARGIN;
+			p->bad_key_until[i] = now + BAD_KEY_MEMORY;
 }
 
 void static_plan_announcement(struct static_plan *p, const struct responder_claim *claim,
@@ -237,7 +240,7 @@ void static_plan_probed(struct static_plan *p, const struct responder_probe *res
 	if (!v)
 		return;
 	v->conflict_mac = result->mac;
-	vip_probe_finished(&v->vip, result->in_use, now);
+	vip_probe_finished(&v->vip, vip_probe_result_of(result), now);
 }
 
 /* ---- configuration ---- */

@@ -3,11 +3,15 @@
 #include <stdio.h>
 
 #include "metallb/xalloc.h"
-#include "speaker/health/link_state.h"
-#include "speaker/health/timers.h"
 #include "speaker/layer2/conflict.h"
+#include "speaker/owner/node.h"
 
 #define SETTLE_TIME      (100 * USEC_PER_MSEC) /* for an announcement or a claim to take effect */
+#define BGP_SETTLE_TIME  (5 * USEC_PER_SEC)    /* how long the sessions must stay up or down */
+#define LEASE_RETRY      (5 * USEC_PER_SEC)    /* how long a member is unfit after a kernel error */
+#define LEASE_OVERHANG   (5 * USEC_PER_SEC) /* how long a stopped member may still have its route */
+#define DRAIN_MARGIN     (2 * USEC_PER_SEC) /* how long a draining member may be late */
+#define TICKLE_INTERVAL  (1 * USEC_PER_SEC)
 #define TICKLE_ROUNDS    5
 #define WATCHED_FAILURES 2 /* failed checks after which a restarting owner loses the VIP */
 
@@ -37,7 +41,7 @@ static bool bgp_check(const struct static_plan *p, struct static_vip *v, usec_t 
 		configured = true;
 		established |= status.state == BGP_ST_ESTABLISHED;
 	}
-	check_history_add(&v->bgp, established, FAULT_DELAY, now);
+	check_history_add(&v->bgp, established, BGP_SETTLE_TIME, now);
 	return configured;
 }
 
@@ -80,20 +84,17 @@ static struct ip next_hop_of(const struct static_plan *p, const struct ip *vip)
 static void candidacy_publish(struct static_plan *p, struct static_vip *v, enum vip_link link,
 			      usec_t now)
 {
+	const struct health_node *self = health_self(p->health);
 	enum impairment impairment = api_state_impairment(p->report.api);
 	struct ip next_hop = next_hop_of(p, &v->vip.ip);
 	uint8_t value[1 + sizeof(next_hop.b)];
 	struct wr w = wr_init(value, sizeof(value));
 
-	if (v->link_down || now < v->lease_error_until)
-		impairment = IMPAIRED_LINK;
-	else if (health_self(p->health)->status.faults)
-		impairment = IMPAIRED_FORWARDING;
+	if (self->status.faults || now < v->lease_error_until)
+		impairment = IMPAIRED_DOWN;
 	else if (!*v->link && v->bgp.impairment > impairment)
 		impairment = v->bgp.impairment;
-	else if (link != VIP_LINK_UP && !impairment)
-		impairment = IMPAIRED_AT_RISK;
-	wr_u8(&w, (uint8_t)impairment);
+	wr_u8(&w, (uint8_t)vip_assess(p->health, self, &v->vip.ip, impairment, link).impairment);
 	wire_put_ip(&w, &next_hop);
 	health_publish(p->health, RECORD_CANDIDATE, v->text, value, wr_len(&w));
 }
@@ -108,28 +109,19 @@ static struct fitness assess(void *user, const char *name)
 	if (!node || (node == health_self(c->p->health) && c->offline))
 		return (struct fitness){PRESENCE_NONE};
 	struct rd record = health_record(node, RECORD_CANDIDATE, c->v->text);
-	struct fitness f = {node_is_active(node->state) ? PRESENCE_ACTIVE : PRESENCE_NONE,
-			    rd_u8(&record)};
+	/* The published impairment already reflects the member's link. */
+	struct fitness f =
+		vip_assess(c->p->health, node, &c->v->vip.ip, rd_u8(&record), VIP_LINK_UP);
 
-	if (node->state != NODE_RESTARTING)
-		return f;
-	f.presence = PRESENCE_RESTARTING;
-	if (ip_eq(&node->addr, &c->p->watched) && c->p->watched_failures >= WATCHED_FAILURES)
-		f.impairment = IMPAIRED_FORWARDING;
+	if (f.presence == PRESENCE_RESTARTING && ip_eq(&node->addr, &c->p->watched) &&
+	    c->p->watched_failures >= WATCHED_FAILURES)
+		f.impairment = IMPAIRED_DOWN;
+	/* An owner that advertises the VIP in BGP need not be on its network. */
+	f.in_subnet |= c->p->cfg->n_bgp_peers > 0;
 	return f;
 }
 
-static bool ranks_before(struct context *c, const char *a, const char *b)
-{
-	enum impairment x = assess(c, a).impairment, y = assess(c, b).impairment;
-
-	return x != y ? x < y : strcmp(a, b) < 0;
-}
-
-/*
- * Writes the VIP's candidates to `out`, best first, and returns their count. Candidates are ranked
- * by health, because a changed ranking ends the hold-down and so keeps repeated failovers fast.
- */
+/* Writes the VIP's candidates to `out`, ranked by name, and returns their count. */
 static size_t candidates_list(struct context *c, struct candidate *out)
 {
 	const struct health_node *node = health_self(c->p->health);
@@ -140,7 +132,7 @@ static size_t candidates_list(struct context *c, struct candidate *out)
 
 		if (!rd_left(&record) && node->state != NODE_RESTARTING)
 			continue;
-		for (i = n++; i > 0 && ranks_before(c, node->name, out[i - 1].node); i--)
+		for (i = n++; i > 0 && strcmp(node->name, out[i - 1].node) < 0; i--)
 			out[i] = out[i - 1];
 		out[i].node = node->name;
 	}
@@ -249,7 +241,7 @@ static void clients_tickle(struct static_plan *p, struct static_vip *v, usec_t n
 	const char *key;
 	struct rd value;
 
-	v->tickle_at = ++v->tickles < TICKLE_ROUNDS ? now + CHECK_INTERVAL : USEC_NEVER;
+	v->tickle_at = ++v->tickles < TICKLE_ROUNDS ? now + TICKLE_INTERVAL : USEC_NEVER;
 	while (previous && (key = health_next_record(previous, RECORD_CONNECTION, &pos, &value))) {
 		struct static_client client = {.port = rd_u16(&value)};
 
@@ -277,7 +269,7 @@ static void takeover_begin(struct static_plan *p, struct static_vip *v, usec_t n
 
 	if (static_report_of(previous).api != APISERVER_SHUTTING_DOWN)
 		return;
-	v->announce_until = now + p->cfg->drain + FAULT_MARGIN;
+	v->announce_until = now + p->cfg->drain + DRAIN_MARGIN;
 	if (next_hop.family == v->vip.ip.family &&
 	    links_find_by_subnet(p->engines.links, &next_hop))
 		p->engines.host.forward(p->engines.host.user, &v->vip.ip, &next_hop,
@@ -314,7 +306,7 @@ static void lease_update(struct static_plan *p, struct static_vip *v, bool renew
 		v->leased = true;
 		v->lease_error = host->lease(host->user, &v->vip.ip,
 					     p->cfg->restart_grace + STATIC_RENEW_INTERVAL);
-		v->lease_error_until = v->lease_error ? now + RETEST_AFTER : 0;
+		v->lease_error_until = v->lease_error ? now + LEASE_RETRY : 0;
 	} else if (!v->advertised && v->leased && now >= v->drain_until) {
 		v->leased = false;
 		host->release(host->user, &v->vip.ip);
@@ -340,7 +332,7 @@ static unsigned usable_link(const struct static_plan *p, const struct static_vip
 static bool has_stale_lease(const struct health_node *node, usec_t now)
 {
 	return node && (node->state == NODE_RESTARTING ||
-			(node->state == NODE_STOPPED && now - node->since < FAULT_DELAY));
+			(node->state == NODE_STOPPED && now - node->since < LEASE_OVERHANG));
 }
 
 static void responder_update(struct static_plan *p, struct static_vip *v, bool renew, usec_t now)
@@ -361,12 +353,7 @@ static void responder_update(struct static_plan *p, struct static_vip *v, bool r
 	if (entry.proxy)
 		entry.n_proxy_macs = link_state_peer_mac(p->health, node_find(p, vip->elected),
 							 link, &owner.mac);
-	if (vip->state == VIP_OWNER || entry.proxy)
-		responder_set(r, &entry, now);
-	else if (vip->state == VIP_RELEASING)
-		responder_stop_announcing(r, &vip->ip);
-	else
-		responder_remove(r, &vip->ip);
+	vip_responder_update(vip, r, &entry, now);
 	if (renew && vip->state == VIP_OWNER &&
 	    (now < v->announce_until || has_stale_lease(node_find(p, vip->previous), now)))
 		responder_burst(r, &vip->ip, now);

@@ -2,6 +2,7 @@
  * The election and the VIP state machine. Three nodes exchange claims, and each has its own view of
  * the candidates and their health.
  */
+#include "metallb/file.h"
 #include "metallb/xalloc.h"
 #include "speaker/health/timers.h"
 #include "speaker/owner/owner.h"
@@ -20,26 +21,58 @@ static const char *const names[] = {"a", "b", "c"};
  */
 static const char letters[] = "-VCORP";
 
-static void test_every_state_and_event(void **state)
+static void row_format(const struct vip_row *row, struct buf *out)
 {
-	/* clang-format off */
-	static const char *const next[VIP_EVENT_COUNT] = {
-		/* from:                       -VCORP */
-		[VIP_EV_ELECTED]            = "OOOOOO",
-		[VIP_EV_ELECTED_UNVERIFIED] = "VVCOOV",
-		[VIP_EV_ELECTED_IN_USE]     = "CCCOOC",
-		[VIP_EV_RESIGN]             = "---RR-",
-		[VIP_EV_PROXY_NEEDED]       = "PPPPPP",
-		[VIP_EV_NOT_ELECTED]        = "------",
-	};
-	/* clang-format on */
+	static const char *const situations[] = {"unclaimed", "peer owns", "peer releasing",
+						 "probing",   "owner",     "releasing",
+						 "elected"};
+	static const char *const facts[] = {
+		"no candidate",      "chosen",   "chosen silent", "chosen restarting",
+		"may move",          "current",  "starting",      "successor",
+		"owner off network", "overdue",  "best proxy",    "proxying",
+		"peer proxying",     "verified", "in use",        "yields"};
+	const char *separator = "";
+
+	assert_int_equal(row->guard >> ARRAY_SIZE(facts), 0);
+	buf_printf(out, "| %s | %s", situations[row->situation], row->guard ? "" : "otherwise");
+	for (size_t i = 0; i < ARRAY_SIZE(facts); i++) {
+		if (!(row->guard & 1u << i))
+			continue;
+		buf_printf(out, "%s%s", separator, facts[i]);
+		separator = ", ";
+	}
+	buf_printf(out, " | %s | ",
+		   row->next == VIP_ELECTED ? "*elected*" : vip_state_name(row->next));
+	if (row->reason)
+		buf_printf(out, "%s ", move_reason_text(row->reason));
+	buf_add_str(out, "|\n");
+}
+
+static void test_design_document_has_the_same_table(void **state)
+{
+	_cleanup_(buf_fini) struct buf document = {0};
+	_cleanup_(buf_fini) struct buf table = {0};
+	const struct vip_row *row;
 
 	(void)state;
-	assert_int_equal(strlen(letters), VIP_STATE_COUNT);
-	for (unsigned s = 0; s < VIP_STATE_COUNT; s++) {
-		assert_non_null(vip_state_name(s));
-		for (unsigned e = 0; e < VIP_EVENT_COUNT; e++)
-			assert_int_equal(letters[vip_next_state(s, e)], next[e][s]);
+	assert_int_equal(file_read(SOURCE_DIR "/docs/design/failover.md", 1 << 20, &document), 0);
+	buf_add_str(&table, "| Situation | Guard | Next state | Reason |\n|---|---|---|---|\n");
+	for (size_t i = 0; (row = vip_row_at(i)); i++)
+		row_format(row, &table);
+	buf_add_char(&table, '\n');
+	if (!strstr(buf_str(&document), buf_str(&table)))
+		fail_msg("docs/design/failover.md must contain this table:\n%s", buf_str(&table));
+}
+
+static void test_every_row_is_reachable_and_every_situation_is_covered(void **state)
+{
+	const struct vip_row *row;
+
+	(void)state;
+	for (size_t i = 0; (row = vip_row_at(i)); i++) {
+		assert_ptr_equal(vip_row_find(row->situation, row->guard), row);
+		if (!vip_row_at(i + 1) || vip_row_at(i + 1)->situation != row->situation)
+			assert_int_equal(row->guard, 0);
 	}
 	for (unsigned reason = 0; reason < MOVE_REASON_COUNT; reason++)
 		assert_non_null(move_reason_text(reason));
@@ -50,6 +83,8 @@ struct node {
 	struct vip_input in;
 	struct candidate candidates[NODES];
 	const char *health;
+	const char *in_subnet; /* the nodes that have an IP in the VIP's subnet, or NULL */
+	usec_t since[NODES];   /* when each node's state last changed */
 	struct claim {
 		uint8_t data[VIP_CLAIM_MAX];
 		size_t len;
@@ -67,17 +102,24 @@ struct lab {
 
 static struct fitness assess(void *user, const char *name)
 {
-	char c = ((struct node *)user)->health[*name - 'a'];
+	const struct node *n = user;
+	char c = n->health[*name - 'a'];
+	struct fitness f = {.in_subnet = n->in_subnet && strchr(n->in_subnet, *name),
+			    .since = n->since[*name - 'a']};
 
-	if (c == 'x' || c == 'r')
-		return (struct fitness){c == 'x' ? PRESENCE_NONE : PRESENCE_RESTARTING};
-	return (struct fitness){PRESENCE_ACTIVE, (enum impairment)(c - '0')};
+	if (c == 'r' || c == 's') {
+		f.presence = c == 'r' ? PRESENCE_RESTARTING : PRESENCE_SILENT;
+	} else if (c != 'x') {
+		f.presence = PRESENCE_ACTIVE;
+		f.impairment = (enum impairment)(c - '0');
+	}
+	return f;
 }
 
 /*
  * Sets one node's view of the election. `ranking` lists the candidates, with preferred ones in
  * uppercase. `health` has one character per node: its enum impairment as a digit, 'r' if it is
- * restarting, or 'x' if it is down.
+ * restarting, 's' if it is silent, or 'x' if it is down.
  */
 static void view_set(struct node *n, const char *ranking, const char *health)
 {
@@ -97,14 +139,17 @@ static void test_elect(void **state)
 	} cases[] = {
 		{"abc", "000", NULL, NULL, "a", MOVE_UNOWNED},
 		{"abc", "r10", NULL, NULL, "c", MOVE_UNOWNED},
-		{"abc", "433", NULL, NULL, "b", MOVE_UNOWNED},
+		{"abc", "322", NULL, NULL, "b", MOVE_UNOWNED},
 		{"abc", "000", "c", NULL, "c", MOVE_NONE},
 		{"abc", "00r", "c", NULL, "c", MOVE_NONE},
 		{"abc", "001", "c", NULL, "c", MOVE_NONE},
-		{"abc", "112", "c", NULL, "c", MOVE_NONE},
+		{"abc", "222", "c", NULL, "c", MOVE_NONE},
+		{"abc", "212", "c", NULL, "b", MOVE_OWNER_IMPAIRED},
+		{"abc", "00s", "c", NULL, "c", MOVE_NONE},
+		{"abc", "0sx", "c", "b", "a", MOVE_OWNER_DOWN},
 		{"abc", "333", "c", NULL, "c", MOVE_NONE},
 		{"abc", "102", "c", NULL, "b", MOVE_OWNER_IMPAIRED},
-		{"abc", "434", "c", NULL, "b", MOVE_OWNER_IMPAIRED},
+		{"abc", "323", "c", NULL, "b", MOVE_OWNER_IMPAIRED},
 		{"abc", "00x", "c", NULL, "a", MOVE_OWNER_DOWN},
 		{"ab", "000", "c", NULL, "a", MOVE_OWNER_INELIGIBLE},
 		{"Abc", "000", "c", NULL, "a", MOVE_PREFERRED},
@@ -254,7 +299,7 @@ static void test_handover_against_the_successors_ranking(void **state)
 	assert_string_equal(run(lab, STEP), "R-O");
 	assert_string_equal(run(lab, STEP), "--O");
 	assert_string_equal(run(lab, 10 * SEC), "--O");
-	assert_int_equal(lab->nodes[C].vip.reason, MOVE_HANDOVER);
+	assert_int_equal(lab->nodes[C].vip.reason, MOVE_OWNER_INELIGIBLE);
 	lab_free(lab);
 }
 
@@ -314,13 +359,13 @@ static void test_simultaneous_claims_are_resolved_by_name(void **state)
 	lab_free(lab);
 }
 
-static void test_hold_down_damps_lasting_disagreement(void **state)
+static void test_backoff_damps_lasting_disagreement(void **state)
 {
 	static const char *const views[][4] = {
 		{"b", "000", "a", "000"},
 		{"Ab", "000", "Ba", "000"},
-		{"ab", "300", "ab", "030"},
-		{"ab", "030", "ab", "300"},
+		{"ab", "200", "ab", "020"},
+		{"ab", "020", "ab", "200"},
 	};
 
 	(void)state;
@@ -344,7 +389,7 @@ static void test_unclaimed_vip_goes_to_the_next_candidate(void **state)
 
 	(void)state;
 	crash(&lab->nodes[A]); /* The peers still consider node A active. */
-	assert_string_equal(run(lab, HOLD_DOWN), "---");
+	assert_string_equal(run(lab, CLAIM_WAIT), "---");
 	assert_string_equal(run(lab, STEP), "-O-");
 	assert_string_equal(run(lab, 5 * SEC), "-O-");
 	assert_int_equal(lab->nodes[B].vip.reason, MOVE_UNCLAIMED);
@@ -358,8 +403,8 @@ static void test_unclaimed_vip_avoids_an_impaired_node(void **state)
 
 	(void)state;
 	crash(&lab->nodes[A]);
-	views_set(lab, "abc", "040");
-	assert_string_equal(run(lab, HOLD_DOWN + SOON), "--O");
+	views_set(lab, "abc", "030");
+	assert_string_equal(run(lab, CLAIM_WAIT + SOON), "--O");
 	assert_int_equal(lab->takeovers, 1);
 	lab_free(lab);
 }
@@ -401,7 +446,7 @@ static void test_missing_proxy_is_replaced(void **state)
 	(void)state;
 	crash(&lab->nodes[A]);
 	views_set(lab, "abc", "r00");
-	assert_string_equal(run(lab, HOLD_DOWN + SOON), "-P-");
+	assert_string_equal(run(lab, CLAIM_WAIT + SOON), "-P-");
 	views_set(lab, "cb", "x00");
 	assert_string_equal(run(lab, SOON), "--O");
 	lab_free(lab);
@@ -415,13 +460,13 @@ static void test_conflict_probe(void **state)
 	(void)state;
 	a->in.yield_on_conflict = lab->nodes[B].in.yield_on_conflict = true;
 	assert_string_equal(run(lab, SEC), "V--");
-	vip_probe_finished(&a->vip, true, lab->now);
+	vip_probe_finished(&a->vip, VIP_PROBE_IN_USE, lab->now);
 	a->dirty = true;
-	assert_string_equal(run(lab, RETEST_AFTER), "C--");
+	assert_string_equal(run(lab, PROBE_RETRY), "C--");
 	assert_int_equal(a->probes, 1);
 	assert_string_equal(run(lab, SOON), "C--");
 	assert_int_equal(a->probes, 2);
-	vip_probe_finished(&a->vip, false, lab->now);
+	vip_probe_finished(&a->vip, VIP_PROBE_NO_REPLY, lab->now);
 	a->dirty = true;
 	assert_string_equal(run(lab, SOON), "O--");
 	crash(a);
@@ -438,11 +483,11 @@ static void test_hash_election_ignores_owner_and_health(void **state)
 	(void)state;
 	lab->nodes[A].in.hash_only = lab->nodes[B].in.hash_only = true;
 	lab->nodes[C].stalled = true; /* A MetalLB speaker publishes no claims. */
-	views_set(lab, "bac", "040");
+	views_set(lab, "bac", "030");
 	assert_string_equal(run(lab, SOON), "-O-");
 	views_set(lab, "cba", "000");
 	assert_string_equal(run(lab, SOON), "-R-");
-	vip_announcement_heard(&lab->nodes[B].vip, lab->now);
+	vip_announcement_heard(&lab->nodes[B].vip);
 	lab->nodes[B].dirty = true;
 	assert_string_equal(run(lab, STEP), "---");
 	assert_string_equal(run(lab, 10 * SEC), "---");
@@ -479,7 +524,8 @@ static void test_make_before_break(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_every_state_and_event),
+		cmocka_unit_test(test_design_document_has_the_same_table),
+		cmocka_unit_test(test_every_row_is_reachable_and_every_situation_is_covered),
 		cmocka_unit_test(test_elect),
 		cmocka_unit_test(test_failover_without_preemption_until_requested),
 		cmocka_unit_test(test_speakers_that_start_together_wait),
@@ -487,7 +533,7 @@ int main(void)
 		cmocka_unit_test(test_release_times_out),
 		cmocka_unit_test(test_duplicate_owners_after_a_partition),
 		cmocka_unit_test(test_simultaneous_claims_are_resolved_by_name),
-		cmocka_unit_test(test_hold_down_damps_lasting_disagreement),
+		cmocka_unit_test(test_backoff_damps_lasting_disagreement),
 		cmocka_unit_test(test_unclaimed_vip_goes_to_the_next_candidate),
 		cmocka_unit_test(test_unclaimed_vip_avoids_an_impaired_node),
 		cmocka_unit_test(test_stale_node_does_not_preempt),

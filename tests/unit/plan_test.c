@@ -676,7 +676,7 @@ static void test_catching_up_does_not_impair_the_owner(void **ctx)
 	health_set_status(h, (struct node_status){PHASE_READY, FAULT_STALE_CACHE}, lab->now);
 	assert_int_equal(delivery_impairment(&v, health_self(h)), IMPAIRED_AT_RISK);
 	health_set_status(h, (struct node_status){PHASE_READY, FAULT_PROXY_DOWN}, lab->now);
-	assert_int_equal(delivery_impairment(&v, health_self(h)), IMPAIRED_OUTDATED);
+	assert_int_equal(delivery_impairment(&v, health_self(h)), IMPAIRED_FORWARDING);
 	lab_free(lab);
 }
 
