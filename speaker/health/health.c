@@ -3,6 +3,7 @@
  * of their names, and each node monitors its neighbors in the ring.
  */
 #include <assert.h>
+#include <stdio.h>
 
 #include "metallb/hash.h"
 #include "metallb/xalloc.h"
@@ -89,6 +90,12 @@ struct peer *peer_get(struct health *h, const char *name, const struct ip *addr,
 	return p;
 }
 
+void peer_set_addr(struct health *h, struct peer *p, const struct ip *addr)
+{
+	h->ring_changed |= !ip_eq(addr, &p->node.addr);
+	p->node.addr = *addr;
+}
+
 static void member_update(struct health *h, struct peer *p, const struct health_member *m,
 			  usec_t now)
 {
@@ -97,7 +104,7 @@ static void member_update(struct health *h, struct peer *p, const struct health_
 	if ((p->node.gossip == GOSSIP_ALIVE) != (m->gossip == GOSSIP_ALIVE))
 		p->gossip_since = now;
 	if (!node_is_active(p->node.state))
-		p->node.addr = m->addr;
+		peer_set_addr(h, p, &m->addr);
 	p->node.gossip = m->gossip;
 	p->gossip_tcp_only = m->gossip_tcp_only;
 	p->no_heartbeats = m->no_heartbeats;
@@ -105,28 +112,34 @@ static void member_update(struct health *h, struct peer *p, const struct health_
 		peer_gossip_changed(h, p, now);
 }
 
+/* Frees the inactive peer at this position of the ring. */
+static void peer_remove(struct health *h, size_t i)
+{
+	struct peer *p = h->ring[i];
+
+	health_publish_key(h, RECORD_VOTE, p->node.name, false);
+	deadlines_set(&h->timers, &p->timer, USEC_NEVER);
+	table_del(&h->peers, p->node.name);
+	memmove(&h->ring[i], &h->ring[i + 1], (--h->n_ring - i) * sizeof(struct peer *));
+	h->n_in_state[p->node.state]--;
+	h->n_watched = 0;
+	h->ring_changed = true;
+	peer_fini(p);
+	free(p);
+}
+
 /*
- * Handles a peer that is no longer in the member list, and frees the peer if it is Down or Stopped.
- * Returns whether the peer was freed.
+ * Handles a peer that is no longer in the member list. Returns true if the peer is Down or Stopped
+ * and can be removed.
  */
-static bool member_remove(struct health *h, struct peer *p, usec_t now)
+static bool member_unlist(struct health *h, struct peer *p, usec_t now)
 {
 	struct health_member removed = {.addr = p->node.addr, .no_heartbeats = p->no_heartbeats};
 
 	member_update(h, p, &removed, now);
 	if (!h->self.node.addr.family)
 		peer_event(h, p, NODE_EV_SHUTDOWN, now);
-	if (p->node.state != NODE_DOWN && p->node.state != NODE_STOPPED)
-		return false;
-	health_publish_key(h, RECORD_VOTE, p->node.name, false);
-	deadlines_set(&h->timers, &p->timer, USEC_NEVER);
-	table_del(&h->peers, p->node.name);
-	h->n_in_state[p->node.state]--;
-	h->n_watched = 0;
-	h->ring_changed = true;
-	peer_fini(p);
-	free(p);
-	return true;
+	return p->node.state == NODE_DOWN || p->node.state == NODE_STOPPED;
 }
 
 void health_set_members(struct health *h, const struct health_member *members, size_t n, usec_t now)
@@ -142,9 +155,62 @@ void health_set_members(struct health *h, const struct health_member *members, s
 		member_update(h, p, &members[i], now);
 	}
 	for (size_t i = h->n_ring; i-- > 0;)
-		if (!h->ring[i]->listed && member_remove(h, h->ring[i], now))
-			memmove(&h->ring[i], &h->ring[i + 1],
-				(--h->n_ring - i) * sizeof(struct peer *));
+		if (!h->ring[i]->listed && member_unlist(h, h->ring[i], now))
+			peer_remove(h, i);
+}
+
+/* ---- admission ---- */
+
+struct neighbor_key {
+	char text[IP_STR_MAX + 1 + NODE_NAME_MAX + 1];
+};
+
+static const char *neighbor_key(struct neighbor_key *key, const char *name, const struct ip *addr)
+{
+	char ip[IP_STR_MAX];
+
+	snprintf(key->text, sizeof(key->text), "%s %s", ip_format(addr, ip), name);
+	return key->text;
+}
+
+/* Vouches for the ring neighbors; see health_admits(). */
+static void neighbors_publish(struct health *h)
+{
+	struct neighbor_key key;
+
+	health_replace_begin(h, RECORD_NEIGHBOR);
+	for (size_t i = 0; i < h->n_watched; i++) {
+		const struct health_node *node = &h->watched[i]->node;
+
+		health_publish_key(h, RECORD_NEIGHBOR, neighbor_key(&key, node->name, &node->addr),
+				   true);
+	}
+	health_replace_end(h, RECORD_NEIGHBOR);
+}
+
+void health_set_admission(struct health *h, health_admission_fn *admits, void *user, usec_t now)
+{
+	h->admits = admits;
+	h->admits_user = user;
+	for (size_t i = h->n_ring; i-- > 0;) {
+		struct peer *p = h->ring[i];
+
+		if (admits(user, p->node.name, &p->node.addr))
+			continue;
+		peer_event(h, p, NODE_EV_SHUTDOWN, now);
+		peer_remove(h, i);
+	}
+	neighbors_publish(h);
+}
+
+bool health_admits(const struct health *h, const char *name, const struct ip *addr)
+{
+	const struct peer *p = table_find(&h->peers, name);
+	struct neighbor_key key;
+
+	return (p && ip_eq(addr, &p->node.addr)) ||
+	       (h->admits && h->admits(h->admits_user, name, addr)) ||
+	       health_count(h, RECORD_NEIGHBOR, neighbor_key(&key, name, addr)) > 0;
 }
 
 /* ---- the ring ---- */
@@ -204,6 +270,7 @@ static void ring_update(struct health *h, usec_t now)
 		if (p->node.watched || was)
 			vote_update(h, p);
 	}
+	neighbors_publish(h);
 	if (h->cfg.observer.on_connectivity)
 		h->cfg.observer.on_connectivity(h->cfg.observer.user);
 }

@@ -18,6 +18,8 @@
 /* number of live peers that a node monitors on each side of its position in the ring */
 #define HEALTH_NEIGHBORS 2
 #define HEALTH_PEERS_MAX 20000 /* equal to the limit on gossip members */
+/* memory for one peer's records, in bytes; enough for the claims of about 50,000 VIPs */
+#define HEALTH_PEER_QUOTA ((size_t)8 << 20)
 
 enum node_phase { PHASE_NOT_READY, PHASE_READY, PHASE_SHUTDOWN };
 
@@ -135,6 +137,15 @@ struct health_member {
 void health_set_members(struct health *h, const struct health_member *members, size_t n,
 			usec_t now);
 
+/* Reports whether a speaker may run on the node `name` at the IP `addr`. */
+typedef bool health_admission_fn(void *user, const char *name, const struct ip *addr);
+
+/*
+ * Also admits the senders that `admits` accepts; see health_admits(). Removes the current peers
+ * that it does not accept, with their records.
+ */
+void health_set_admission(struct health *h, health_admission_fn *admits, void *user, usec_t now);
+
 /* Where a heartbeat message came from. Exactly one member is set. */
 struct health_source {
 	struct ip addr;        /* the source of a UDP datagram */
@@ -214,6 +225,14 @@ const struct health_node *health_self(const struct health *h);
 const struct health_node *health_find(const struct health *h, const char *name);
 /* Iterates over the peers in ring order, starting after this node. Set *pos to 0 first. */
 const struct health_node *health_next_peer(const struct health *h, size_t *pos);
+
+/*
+ * Reports whether messages from this node name and IP are accepted. The key alone is not enough:
+ * the sender must be a peer with this IP, pass the function given to health_set_admission(), or be
+ * a member that an active peer lists among its ring neighbors. The latter covers a member list that
+ * is outdated on this node.
+ */
+bool health_admits(const struct health *h, const char *name, const struct ip *addr);
 
 /* Returns the number of known peers in any state, excluding this node. */
 size_t health_peer_count(const struct health *h);

@@ -253,15 +253,23 @@ bool link_state_peer_mac(const struct health *h, const struct health_node *peer,
 	return found;
 }
 
+bool link_state_has_mac(const struct health_node *node, const struct mac *mac)
+{
+	struct link_state link;
+
+	for (size_t pos = 0; link_state_next(node, &pos, &link);)
+		if (mac_eq(&link.mac, mac))
+			return true;
+	return false;
+}
+
 const struct health_node *link_state_find_mac(const struct health *h, const struct mac *mac)
 {
 	const struct health_node *peer;
-	struct link_state link;
 
-	for (size_t i = 0; (peer = health_next_peer(h, &i));)
-		for (size_t j = 0; link_state_next(peer, &j, &link);)
-			if (mac_eq(&link.mac, mac))
-				return peer;
+	for (size_t pos = 0; (peer = health_next_peer(h, &pos));)
+		if (link_state_has_mac(peer, mac))
+			return peer;
 	return NULL;
 }
 

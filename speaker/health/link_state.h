@@ -55,6 +55,8 @@ enum vip_link link_state_for_vip(const struct health *h, const struct health_nod
  */
 bool link_state_peer_mac(const struct health *h, const struct health_node *peer,
 			 const char *local_link, struct mac *out);
+/* Reports whether the node has published an interface with this MAC address. */
+bool link_state_has_mac(const struct health_node *node, const struct mac *mac);
 /* Returns the peer that published a MAC address, or NULL. */
 const struct health_node *link_state_find_mac(const struct health *h, const struct mac *mac);
 

@@ -53,6 +53,7 @@ struct poll {
 struct peer {
 	struct health_node node;
 	struct table links, records; /* id -> struct stored_record */
+	size_t record_bytes;         /* counts against HEALTH_PEER_QUOTA */
 	struct session session;
 	struct poll poll;
 	struct deadline timer;
@@ -71,6 +72,8 @@ struct health {
 	size_t n_ring, n_watched, n_in_state[NODE_STATE_COUNT];
 	struct deadlines timers;
 	bool ring_changed;
+	health_admission_fn *admits;
+	void *admits_user;
 
 	uint64_t session, counter;
 	struct list log;
@@ -107,6 +110,8 @@ uint64_t random_id(const struct health *h);
  * peer would exceed HEALTH_PEERS_MAX.
  */
 struct peer *peer_get(struct health *h, const char *name, const struct ip *addr, usec_t now);
+
+void peer_set_addr(struct health *h, struct peer *p, const struct ip *addr);
 
 /* Sets a flag that describes connectivity, and notifies the observer if the flag changes. */
 void connectivity_set(struct health *h, bool *flag, bool value);
@@ -162,6 +167,11 @@ void session_send(struct health *h, struct peer *p, unsigned flags, bool broadca
 /* Stores a copy of a node's record, or deletes the record if `value` is empty. */
 void records_store(struct health *h, struct peer *p, enum record_type type, const char *key,
 		   struct rd value);
+/*
+ * Stores a record from a peer's message. Returns NULL, or a static string with the reason for
+ * dropping the record.
+ */
+const char *records_accept(struct health *h, struct peer *p, const struct wire_record *r);
 /* Marks the node's records of `type` (0: all types) as obsolete until they are stored again. */
 void records_mark(struct peer *p, enum record_type type);
 /* Deletes the node's records of `type` (0: all types) that are still marked as obsolete. */

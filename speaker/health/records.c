@@ -7,7 +7,8 @@
 #include "metallb/xalloc.h"
 #include "speaker/health/private.h"
 
-#define TOMBSTONES_MAX 4096
+#define TOMBSTONES_MAX  4096
+#define RECORD_OVERHEAD 128 /* approximate bytes of memory per record, besides key and value */
 
 struct record_id {
 	char text[RECORD_MAX + 2];
@@ -104,6 +105,11 @@ static void record_unlink(struct health *h, struct stored_record *r)
 	free(r);
 }
 
+static size_t record_cost(const char *key, size_t len)
+{
+	return len > 0 ? RECORD_OVERHEAD + strlen(key) + len : 0;
+}
+
 void records_store(struct health *h, struct peer *p, enum record_type type, const char *key,
 		   struct rd value)
 {
@@ -117,6 +123,8 @@ void records_store(struct health *h, struct peer *p, enum record_type type, cons
 		r->obsolete = false;
 	if (r ? r->len == len && memcmp(r->value, value.p, len) == 0 : len == 0)
 		return;
+	p->record_bytes += record_cost(key, len);
+	p->record_bytes -= record_cost(key, r ? r->len : 0);
 	if (r)
 		record_unlink(h, r);
 	if (len == 0 && !own) {
@@ -136,6 +144,22 @@ void records_store(struct health *h, struct peer *p, enum record_type type, cons
 	}
 	if (own || node_is_active(p->node.state))
 		notify(h, p, id.text, existed, value);
+}
+
+const char *records_accept(struct health *h, struct peer *p, const struct wire_record *r)
+{
+	struct rd old = health_record(&p->node, r->type, r->key);
+	size_t before = record_cost(r->key, rd_left(&old));
+	size_t after = record_cost(r->key, rd_left(&r->value));
+	/* The node's state depends on its status, so that one record is always stored. */
+	bool is_status = r->type == RECORD_STATUS && !r->key[0];
+
+	if (r->type >= RECORD_TYPE_END)
+		return "unknown record type";
+	if (!is_status && after > before && p->record_bytes + after - before > HEALTH_PEER_QUOTA)
+		return "record quota exceeded";
+	records_store(h, p, r->type, r->key, r->value);
+	return NULL;
 }
 
 /* Iterates over both tables of a peer; pos[] starts as zeros. */

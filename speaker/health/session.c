@@ -4,6 +4,7 @@
  * node, the relay.
  */
 #include "metallb/xalloc.h"
+#include "speaker/health/link_state.h"
 #include "speaker/health/private.h"
 
 #define BROADCASTS_MAX 16 /* per heartbeat interval */
@@ -153,8 +154,12 @@ static void records_apply(struct health *h, struct peer *p, struct heartbeat *m,
 	struct wire_record r;
 
 	if (m->base <= s->applied && m->last > s->applied) {
-		while (heartbeat_next_record(&m->records, &r))
-			records_store(h, p, r.type, r.key, r.value);
+		while (heartbeat_next_record(&m->records, &r)) {
+			const char *error = records_accept(h, p, &r);
+
+			if (error)
+				drop(h, error);
+		}
 		s->applied = m->last;
 	}
 	if (s->applied != m->head)
@@ -180,7 +185,7 @@ static void message_accept(struct health *h, struct peer *p, struct heartbeat *m
 		session_send(h, p, HEARTBEAT_REPLY, false);
 		return;
 	}
-	p->node.addr = m->from_ip;
+	peer_set_addr(h, p, &m->from_ip);
 	p->gossip_acks = 0;
 	h->peer_has_ip |= (m->flags & HEARTBEAT_HAS_IP) != 0;
 	records_apply(h, p, m, now);
@@ -242,6 +247,28 @@ static void relay(struct health *h, const struct heartbeat *m, const struct ip *
 		drop(h, "wrong sender or recipient");
 }
 
+/*
+ * Reports whether a message can have come from the node that it names. A datagram must come from
+ * that node or through a peer. A frame that starts a new session must come from a MAC address that
+ * the node has published, unless those records may be outdated.
+ */
+static bool source_matches(const struct health *h, const struct heartbeat *m,
+			   const struct health_source *from)
+{
+	const struct peer *p = table_find(&h->peers, m->from);
+
+	if (from->link.ifindex)
+		return !p || !node_is_active(p->node.state) || m->session == p->session.id ||
+		       !link_state_next(&p->node, &(size_t){0}, &(struct link_state){0}) ||
+		       link_state_has_mac(&p->node, &from->link.mac);
+	if (ip_eq(&from->addr, &m->from_ip))
+		return true;
+	for (size_t i = 0; i < h->n_ring; i++)
+		if (ip_eq(&from->addr, &h->ring[i]->node.addr))
+			return true;
+	return false;
+}
+
 bool health_recv(struct health *h, const void *data, size_t len, const struct health_source *from,
 		 usec_t now)
 {
@@ -254,6 +281,10 @@ bool health_recv(struct health *h, const void *data, size_t len, const struct he
 	if (error || !heartbeat_decode(buf_str(&plain), plain.len, &m)) {
 		drop(h, error ? error : "malformed");
 		return !error;
+	}
+	if (!health_admits(h, m.from, &m.from_ip) || !source_matches(h, &m, from)) {
+		drop(h, "unknown sender");
+		return true;
 	}
 	bool for_us = strcmp(m.to, h->self.node.name) == 0 && ip_eq(&m.to_ip, &h->self.node.addr);
 	struct peer *p =

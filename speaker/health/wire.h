@@ -32,10 +32,12 @@ enum record_type {
 	RECORD_PATH_OK,
 	RECORD_CONTROL_REQUEST,
 	RECORD_CONTROL_OK,
-	/* The remaining record types are used only in static mode (without Kubernetes). */
+	/* The next three record types are used only in static mode (without Kubernetes). */
 	RECORD_MEMBER,
 	RECORD_CANDIDATE,
 	RECORD_CONNECTION,
+	RECORD_NEIGHBOR,
+	RECORD_TYPE_END
 };
 
 enum { CACHE_SERVICES, CACHE_ENDPOINTS, CACHE_KINDS };

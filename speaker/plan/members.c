@@ -10,6 +10,13 @@ struct speaker_pod {
 	bool ready, heartbeats;
 };
 
+#define POD_IPS_MAX 4
+
+struct pod_ips {
+	struct ip items[POD_IPS_MAX];
+	size_t n;
+};
+
 struct members {
 	struct health *health;
 	struct outbox *outbox;
@@ -18,9 +25,54 @@ struct members {
 	struct ip own_ip;
 	uint16_t port;
 	struct table pods; /* node name -> struct speaker_pod */
+	const struct cache *cache;
+	/* node name -> struct pod_ips, for every node with a speaker pod, even one without an IP */
+	struct table hosts;
+	bool any_address;
 	usec_t rejoin_at, join_timeout_at;
 	bool await_gossip, heartbeats, pods_known, joined, changed;
 };
+
+/*
+ * Admits the speakers of nodes that have a speaker pod. The Node's IPs count too, because a speaker
+ * can start before its pod's IP is reported.
+ */
+static bool has_speaker_pod(void *user, const char *name, const struct ip *addr)
+{
+	const struct members *m = user;
+	const struct pod_ips *ips = table_find(&m->hosts, name);
+	const struct node *node = cache_find(m->cache, API_NODE, NULL, name);
+	struct ip ip;
+
+	if (!ips)
+		return false;
+	for (size_t i = 0; i < ips->n; i++)
+		if (ip_eq(&ips->items[i], addr))
+			return true;
+	for (size_t i = 0; node && i < node->addresses.n; i++)
+		if (ip_parse(node->addresses.items[i], &ip) && ip_eq(&ip, addr))
+			return true;
+	return m->any_address;
+}
+
+/*
+ * Admits everyone until the pods are listed. This speaker elects nothing until then, and its peers
+ * would take it for a MetalLB speaker if it replied only to gossip.
+ */
+static bool admit_all(void *user, const char *name, const struct ip *addr)
+{
+	(void)user;
+	(void)name;
+	(void)addr;
+	return true;
+}
+
+/* Finds a gossip member, unless it is a stranger that merely has the key. */
+static bool gossip_find(const struct members *m, const char *name, struct swim_member *out)
+{
+	return m->swim && swim_member_find(m->swim, name, out) &&
+	       health_admits(m->health, name, &out->addr);
+}
 
 static enum gossip_state gossip_state_of(const struct swim_member *member)
 {
@@ -40,7 +92,7 @@ static struct health_member member_of(const struct members *m, const char *name)
 	struct health_member out = {.name = name, .no_heartbeats = pod && !pod->heartbeats};
 	struct swim_member member;
 
-	if (m->swim && swim_member_find(m->swim, name, &member)) {
+	if (gossip_find(m, name, &member)) {
 		out.addr = member.addr;
 		out.gossip = gossip_state_of(&member);
 		out.gossip_tcp_only = member.udp_blocked;
@@ -66,7 +118,7 @@ static void health_update(struct members *m, usec_t now)
 	}
 	for (size_t i = 0; m->swim && swim_member_at(m->swim, i, &member); i++) {
 		ARRAY_GROW(list, n, cap);
-		if (!table_find(&m->pods, member.name))
+		if (!table_find(&m->pods, member.name) && gossip_find(m, member.name, &member))
 			list[n++] = member_of(m, member.name);
 	}
 	health_set_members(m->health, list, n, now);
@@ -103,16 +155,27 @@ static void join_check(struct members *m, bool join, usec_t now)
 		join_finished(m, "all speaker pods have joined");
 }
 
+static void tables_clear(struct members *m)
+{
+	table_fini(&m->pods);
+	table_fini(&m->hosts);
+}
+
 void members_set_pods(struct members *m, const struct cache *w, usec_t now)
 {
 	const struct pod *pod;
 
-	table_fini(&m->pods);
+	tables_clear(m);
 	table_init(&m->pods);
+	table_init(&m->hosts);
+	m->cache = w;
 	for (size_t pos = 0; (pod = kube_store_next(cache_store(w, API_POD), &pos, NULL));) {
 		bool ready = pod->ready && !pod->obj.meta.deleting;
+		struct pod_ips *ips = table_record(&m->hosts, pod->node_name, sizeof(*ips));
 		struct ip ip;
 
+		if (ips->n < POD_IPS_MAX)
+			ips->n += ip_parse(pod->pod_ip, &ips->items[ips->n]);
 		if (!ip_parse(pod->pod_ip, &ip) || ip_eq(&ip, &m->own_ip) ||
 		    strcmp(pod->node_name, health_self(m->health)->name) == 0)
 			continue;
@@ -124,6 +187,8 @@ void members_set_pods(struct members *m, const struct cache *w, usec_t now)
 	}
 	if (!m->pods_known && m->await_gossip && !m->joined)
 		m->join_timeout_at = now + JOIN_TIMEOUT;
+	if (!m->pods_known)
+		health_set_admission(m->health, has_speaker_pod, m, now);
 	m->pods_known = true;
 	join_check(m, true, now);
 	health_update(m, now);
@@ -175,6 +240,8 @@ void members_node_changed(struct members *m, const struct health_node *node, use
 	bool alive = node->state == NODE_UP || node->state == NODE_DEGRADED ||
 		     node->state == NODE_GOSSIP_ONLY;
 
+	/* A peer that another peer has introduced may have been ignored as a gossip member. */
+	m->changed |= m->swim && node != health_self(m->health) && node->gossip == GOSSIP_NONE;
 	if (!m->swim || !node->watched)
 		return;
 	if (node->reason == NODE_EV_SPEAKER_TIMEOUT || node->reason == NODE_EV_NODE_TIMEOUT)
@@ -268,7 +335,8 @@ const struct gsp_keyring *members_keyring(const struct members *m)
 	return &m->keys;
 }
 
-struct members *members_new(struct health *health, bool await_gossip, struct outbox *outbox)
+struct members *members_new(struct health *health, bool await_gossip, bool any_address,
+			    struct outbox *outbox)
 {
 	struct members *m = xcalloc(1, sizeof(*m));
 
@@ -276,14 +344,17 @@ struct members *members_new(struct health *health, bool await_gossip, struct out
 	m->outbox = outbox;
 	m->await_gossip = await_gossip;
 	m->rejoin_at = m->join_timeout_at = USEC_NEVER;
+	m->any_address = any_address;
 	table_init(&m->pods);
+	table_init(&m->hosts);
+	health_set_admission(health, admit_all, NULL, 0);
 	return m;
 }
 
 struct members *members_free(struct members *m)
 {
 	if (m)
-		table_fini(&m->pods);
+		tables_clear(m);
 	free(m);
 	return NULL;
 }

@@ -1,5 +1,6 @@
 /*
  * Discovers peers from the speaker pods and from gossip, and passes them to the health engine.
+ * Gossip members and heartbeats count only if they come from the node of a speaker pod.
  * Without gossip, pod readiness determines which speakers are alive. No I/O.
  */
 #ifndef SPEAKER_PLAN_MEMBERS_H
@@ -15,8 +16,10 @@ struct members;
 /*
  * Creates the peer discovery state, borrowing the pointers. With `await_gossip`,
  * members_are_synced() returns false until the initial gossip join has finished or timed out.
+ * With `any_address`, speakers choose their own IPs, so peers are admitted by node name alone.
  */
-struct members *members_new(struct health *health, bool await_gossip, struct outbox *outbox);
+struct members *members_new(struct health *health, bool await_gossip, bool any_address,
+			    struct outbox *outbox);
 struct members *members_free(struct members *m); /* Accepts and returns NULL. */
 
 /* Starts to use the gossip engine, which is borrowed and listens on `own_ip` and `port`. */
@@ -26,7 +29,8 @@ void members_start(struct members *m, struct swim *swim, const struct ip *own_ip
 void members_enable_heartbeats(struct members *m, usec_t now);
 /* Adds the encryption keys from the mounted Secret to the key ring for gossip and heartbeats. */
 void members_set_keys(struct members *m, const struct gsp_keyring *keys, usec_t now);
-/* Reads the speaker pods from the cache and joins those that are not gossip members yet. */
+/* Reads the speaker pods from the cache and joins those that are not gossip members yet. Borrows
+ * `w`. */
 void members_set_pods(struct members *m, const struct cache *w, usec_t now);
 /*
  * Handles a gossip event, such as a join, a leave or a ping reply. Ignores requests to send

@@ -82,6 +82,8 @@ static void on_record(void *user, const struct health_node *node, enum record_ty
 	case RECORD_MEMBER:
 	case RECORD_CANDIDATE:
 	case RECORD_CONNECTION:
+	case RECORD_NEIGHBOR:
+	case RECORD_TYPE_END:
 		return;
 	}
 }

@@ -809,6 +809,13 @@ void plan_set_cache(struct plan *p, const struct cache *cache)
 	p->ctx.cache = cache;
 }
 
+static bool binds_wildcard(const struct options *opt)
+{
+	struct ip ip;
+
+	return ip_parse(opt->ml_bind_address, &ip) && ip_is_unspecified(&ip);
+}
+
 struct plan *plan_new(const struct plan_spec *spec)
 {
 	struct plan *p = xcalloc(1, sizeof(*p));
@@ -827,7 +834,8 @@ struct plan *plan_new(const struct plan_spec *spec)
 	node_health_init(&p->nodes, &p->ctx, spec->random);
 	p->nodes.cache_position = spec->cache_position;
 	p->nodes.user = spec->user;
-	p->ctx.members = members_new(p->ctx.health, spec->await_gossip, &p->outbox);
+	p->ctx.members = members_new(p->ctx.health, spec->await_gossip, binds_wildcard(spec->opt),
+				     &p->outbox);
 	p->ctx.vips = vips_new(&p->ctx);
 	p->random = spec->random;
 	label_keys_init(&p->label_keys);

@@ -91,6 +91,9 @@ static void test_power_loss_and_return(void **state)
 		assert_int_equal(health_quorum(m->nodes[0].health),
 				 m->n == 2 ? QUORUM_HALF : QUORUM_MAJORITY);
 		m->nodes[1].addr.b[1] = 1;
+		m->members[1].addr = m->nodes[1].addr;
+		health_set_members(m->nodes[0].health, m->members, m->n, m->now);
+		mesh_run(m, 5 * MS); /* Node 0 tells the other nodes about the new IP. */
 		mesh_restart(m, 1);
 		mesh_run(m, 20 * MS);
 		assert_true(all_up(m));
@@ -485,6 +488,89 @@ static void test_key_rotation(void **state)
 	mesh_free(m);
 }
 
+/* Removes node 2 from the member lists of nodes 0 and 1, and starts it with a record. */
+static struct mesh *mesh_with_stranger(void)
+{
+	struct mesh *m = mesh_new(3, 3, 4);
+
+	m->nodes[2].off = true;
+	mesh_run(m, DETECTION);
+	for (size_t i = 0; i < 2; i++)
+		health_set_members(m->nodes[i].health, m->members, 2, m->now);
+	mesh_run(m, 10 * MS);
+	mesh_restart(m, 2);
+	health_publish_key(m->nodes[2].health, RECORD_BGP, "a", true);
+	mesh_reset_counters(m);
+	return m;
+}
+
+static void test_stranger_is_ignored_until_a_peer_lists_it(void **state)
+{
+	struct mesh *m = mesh_with_stranger();
+
+	(void)state;
+	mesh_run(m, 2 * SEC);
+	assert_true(!mesh_view(m, 0, 2) && !mesh_view(m, 1, 2) && m->nodes[0].dropped > 0);
+	/* The member list of node 0 stays outdated. */
+	health_set_members(m->nodes[1].health, m->members, 3, m->now);
+	mesh_run(m, SEC);
+	assert_true(all_up(m));
+	assert_int_equal(health_count(m->nodes[0].health, RECORD_BGP, "a"), 1);
+	mesh_free(m);
+}
+
+static bool admits_all_but(void *user, const char *name, const struct ip *addr)
+{
+	(void)addr;
+	return strcmp(user, name) != 0;
+}
+
+static void test_stricter_admission_removes_a_stranger(void **state)
+{
+	struct mesh *m = mesh_with_stranger();
+	struct health *h = m->nodes[0].health;
+
+	(void)state;
+	m->nodes[1].partition = 1;
+	health_set_admission(h, admits_all_but, (char[]){""}, m->now);
+	mesh_run(m, 50 * MS);
+	assert_int_equal(health_count(h, RECORD_BGP, "a"), 1);
+	health_set_admission(h, admits_all_but, m->nodes[2].name, m->now);
+	mesh_run(m, SEC);
+	assert_true(mesh_view(m, 0, 1) && !mesh_view(m, 0, 2));
+	assert_int_equal(health_count(h, RECORD_BGP, "a") + health_state_count(h, NODE_STOPPED), 0);
+	mesh_free(m);
+}
+
+/* The stranger uses the name of node 1, first with its own IP and then with that node's IP. */
+static void test_stranger_cannot_use_the_name_of_a_member(void **state)
+{
+	(void)state;
+	for (int forged_ip = 0; forged_ip <= 1; forged_ip++) {
+		struct mesh *m = mesh_with_stranger();
+		struct mesh_node *real = &m->nodes[1], *stranger = &m->nodes[2];
+
+		health_publish(real->health, RECORD_LINK, "eth0", "\2\0\0\1\0\0\1", MAC_LEN + 1);
+		mesh_run(m, 10 * MS);
+		memcpy(stranger->name, real->name, sizeof(real->name));
+		mesh_restart(m, 2);
+		health_start(stranger->health, forged_ip ? &real->addr : &stranger->addr,
+			     &stranger->keys, m->now);
+		health_publish_key(stranger->health, RECORD_BGP, "a", true);
+		for (int i = 0; i < 2000; i++) {
+			mesh_run(m, MS);
+			assert_int_equal(health_count(m->nodes[0].health, RECORD_BGP, "a"), 0);
+		}
+		/* The real node can still restart while its ports are closed. */
+		real->udp_closed = m->nodes[0].udp_closed = stranger->off = true;
+		mesh_restart(m, 1);
+		health_publish_key(real->health, RECORD_BGP, "b", true);
+		mesh_run(m, MESH_TIMEOUT - 100 * MS);
+		assert_int_equal(health_count(m->nodes[0].health, RECORD_BGP, "b"), 1);
+		mesh_free(m);
+	}
+}
+
 /* ---- record replication ---- */
 
 static void publish_range(struct health *h, unsigned first, unsigned end, unsigned value)
@@ -574,14 +660,49 @@ static void test_longest_names_and_unknown_record_types(void **state)
 	const uint8_t value[RECORD_MAX - NODE_NAME_MAX] = {1};
 
 	(void)state;
-	for (unsigned type = 250; type <= UINT8_MAX; type++)
+	for (unsigned type = RECORD_TYPE_END - 3; type <= RECORD_TYPE_END + 1; type++)
 		health_publish(m->nodes[0].health, type, m->nodes[0].name, value, sizeof(value));
 	mesh_run(m, 50 * MS);
-	for (unsigned type = 250; type <= UINT8_MAX; type++) {
+	for (unsigned type = RECORD_TYPE_END - 3; type <= RECORD_TYPE_END + 1; type++) {
 		struct rd got = health_record(mesh_view(m, 1, 0), type, m->nodes[0].name);
 
-		assert_int_equal(rd_left(&got), sizeof(value));
+		assert_int_equal(rd_left(&got), type < RECORD_TYPE_END ? sizeof(value) : 0);
 	}
+	assert_true(health_is_flushed(m->nodes[0].health) && m->nodes[1].dropped >= 2);
+	mesh_free(m);
+}
+
+static size_t claims_count(const struct health_node *node)
+{
+	size_t n = 0;
+
+	for (size_t pos = 0; health_next_record(node, RECORD_CLAIM, &pos, &(struct rd){0});)
+		n++;
+	return n;
+}
+
+static void test_record_quota(void **state)
+{
+	struct mesh *m = mesh_new(2, 2, 4);
+	struct health *h = m->nodes[0].health;
+
+	(void)state;
+	publish_range(h, 0, 70000, 1);
+	health_set_status(h, (struct node_status){PHASE_READY, FAULT_LINK}, m->now);
+	mesh_run(m, 5 * SEC);
+	size_t stored = claims_count(mesh_view(m, 1, 0));
+
+	assert_in_range(stored, 50000, 65000);
+	assert_true(health_is_flushed(h) && all_see(m, 0, NODE_DEGRADED));
+	/* Existing records can still change, and deleting a record makes room for another. */
+	health_publish(h, RECORD_CLAIM, "10001", "next", 4);
+	health_publish_key(h, RECORD_CLAIM, "10000", false);
+	health_publish(h, RECORD_CLAIM, "fits!", "next", 4);
+	health_publish(h, RECORD_CLAIM, "extra", "next", 4);
+	mesh_run(m, 10 * MS);
+	assert_memory_equal(health_record(mesh_view(m, 1, 0), RECORD_CLAIM, "10001").p, "next", 4);
+	assert_memory_equal(health_record(mesh_view(m, 1, 0), RECORD_CLAIM, "fits!").p, "next", 4);
+	assert_int_equal(claims_count(mesh_view(m, 1, 0)), stored);
 	mesh_free(m);
 }
 
@@ -609,6 +730,10 @@ int main(void)
 		cmocka_unit_test(test_replay_neither_revives_nor_disturbs_a_node),
 		cmocka_unit_test(test_wrong_key_is_rejected),
 		cmocka_unit_test(test_key_rotation),
+		cmocka_unit_test(test_stranger_is_ignored_until_a_peer_lists_it),
+		cmocka_unit_test(test_stricter_admission_removes_a_stranger),
+		cmocka_unit_test(test_stranger_cannot_use_the_name_of_a_member),
+		cmocka_unit_test(test_record_quota),
 		cmocka_unit_test(test_replication_with_loss_and_compaction),
 		cmocka_unit_test(test_node_is_up_only_with_all_its_records),
 		cmocka_unit_test(test_longest_names_and_unknown_record_types),

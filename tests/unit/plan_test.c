@@ -707,6 +707,7 @@ static void test_bgp_waits_for_kube_proxy(void **ctx)
 	self->health = plan_health(lab->plan);
 	snprintf(self->name, sizeof(self->name), "node1");
 	health_start(self->health, &self->addr, &self->keys, m->now);
+	health_set_members(self->health, &m->members[1], 1, m->now);
 	mesh_restart(m, 1);
 	health_set_status(peer->health, (struct node_status){PHASE_READY, 0, FLAG_KUBE_PROXY},
 			  m->now);
