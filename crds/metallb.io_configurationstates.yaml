@@ -127,34 +127,6 @@ spec:
                         gossipPortBlocked:
                           description: Gossip from the node does not arrive.
                           type: boolean
-                  probes:
-                    description: The results of this speaker's data path probes.
-                    type: array
-                    items:
-                      description: The results for one node.
-                      type: object
-                      properties:
-                        node:
-                          description: The node through which the VIPs were probed.
-                          type: string
-                        reachable:
-                          description: VIPs that replied.
-                          type: array
-                          items:
-                            type: string
-                        unreachable:
-                          description: VIPs that replied only through another node.
-                          type: array
-                          items:
-                            type: string
-                        inconclusive:
-                          description: VIPs that replied through no node.
-                          type: array
-                          items:
-                            type: string
-                  probesOmitted:
-                    description: The number of probe results left out to limit the size.
-                    type: integer
                   rpFilter:
                     description: Interfaces on which reverse path filtering drops VIP traffic.
                     type: array

@@ -221,7 +221,6 @@ static bool gossip_start(struct members_io *io, struct err *err)
 		cfg.addr = self.addr;
 	io->health = health_io_new(io->loop, &(struct health_io_config){
 						     .health = plan_health(io->o.plan),
-						     .prober = plan_prober(io->o.plan),
 						     .links = io->o.links,
 						     .addr = cfg.addr,
 						     .on_output = on_health_output,

@@ -20,10 +20,11 @@
 #include "speaker/dataplane/dataplane.h"
 #include "speaker/frrk8s/frrk8s.h"
 #include "speaker/handover.h"
-#include "speaker/health/kube_proxy.h"
+#include "speaker/health/checks_io.h"
 #include "speaker/layer2/io.h"
 #include "speaker/members_io.h"
 #include "speaker/net/netlink.h"
+#include "speaker/plan/canary.h"
 #include "speaker/plan/plan.h"
 #include "speaker/plan/sessions.h"
 #include "speaker/status/publisher.h"
@@ -39,6 +40,9 @@ struct speaker {
 
 	struct cache *cache;
 	struct cache_watch *watch;
+	/* The NodePort Services of the speaker's namespace. NULL without --canary-service. */
+	struct cache *canary_cache;
+	struct cache_watch *canary_watch;
 	struct kube_recorder *recorder;
 	struct config_state *state;
 	struct session_status *session_status; /* NULL without `bgp` or --pod-name */
@@ -51,7 +55,7 @@ struct speaker {
 	struct responder *responder;
 	struct l2_io *l2;
 	struct members_io *members;
-	struct kube_proxy_check *kube_proxy;
+	struct checks_io *checks;
 	struct bgp *bgp; /* NULL with frr-k8s, or if BGP failed to start */
 	struct bfd *bfd; /* NULL without `bgp` */
 	struct frrk8s *frrk8s;
@@ -168,6 +172,8 @@ static void changes_apply(struct speaker *s)
 		cache_watch_relist(s->watch, API_NODE);
 	if (changes & PLAN_RECONNECT)
 		cache_watch_retry(s->watch);
+	if (changes & PLAN_RECONNECT && s->canary_watch)
+		cache_watch_retry(s->canary_watch);
 	if (changes & PLAN_READ_POD)
 		own_pod_read(s);
 	if (changes & PLAN_LABELS)
@@ -180,6 +186,7 @@ static void engines_flush(struct speaker *s)
 {
 	l2_io_flush(s->l2);
 	members_io_flush(s->members);
+	checks_io_flush(s->checks, clock_now());
 	if (s->bgp)
 		bgp_flush(s->bgp);
 }
@@ -247,6 +254,31 @@ static void on_plan_timer(struct ev_loop *loop, ev_timer *w, int revents)
 
 /* ---- inputs ---- */
 
+static void canary_update(struct speaker *s)
+{
+	if (!s->canary_cache || !cache_is_synced(s->canary_cache) || !cache_is_synced(s->cache))
+		return;
+	struct canary_config cfg = canary_find(s->opt, s->canary_cache, s->cache);
+
+	plan_set_canary(s->plan, &cfg);
+}
+
+static void on_canary_synced(void *user)
+{
+	canary_update(user);
+}
+
+static void on_canary_change(void *user, enum api_kind kind, const char *key, void *before,
+			     void *after)
+{
+	struct speaker *s = user;
+
+	(void)kind;
+	(void)key;
+	if (canary_depends_on(s->opt, after ? after : before))
+		canary_update(s);
+}
+
 static void on_change(void *user, enum api_kind kind, const char *key, void *before, void *after)
 {
 	struct speaker *s = user;
@@ -262,6 +294,7 @@ static void on_change(void *user, enum api_kind kind, const char *key, void *bef
 		session_status_changed(s->session_status, before, after);
 		return;
 	}
+	on_canary_change(s, kind, key, before, after);
 	if (plan_changed(s->plan, kind, key, before, after, clock_now()))
 		dataplane_object_changed(s->dataplane, kind);
 	schedule(s);
@@ -271,6 +304,7 @@ static void on_synced(void *user)
 {
 	struct speaker *s = user;
 
+	canary_update(s);
 	plan_synced(s->plan);
 	schedule(s);
 }
@@ -306,14 +340,6 @@ static void on_probe(void *user, const struct responder_probe *result)
 static void on_members(void *user)
 {
 	flush(user);
-}
-
-static void on_kube_proxy(void *user, enum kube_proxy_state state)
-{
-	struct speaker *s = user;
-
-	plan_set_kube_proxy(s->plan, state, clock_now());
-	schedule(s);
 }
 
 static uint64_t cache_position(void *user, enum api_kind kind)
@@ -503,6 +529,23 @@ static void setup_cache(struct speaker *s)
 	plan_set_cache(s->plan, s->cache);
 }
 
+static void setup_canary_cache(struct speaker *s)
+{
+	const struct cache_subscription services = {API_SERVICE, s->opt->ns,
+						    .field_selector = "spec.type=NodePort"};
+
+	if (!*s->opt->canary_service)
+		return;
+	s->canary_cache = cache_new(&(struct cache_spec){
+		.subscriptions = &services,
+		.n_subscriptions = 1,
+		.on_change = on_canary_change,
+		.on_synced = on_canary_synced,
+		.user = s,
+	});
+	s->canary_watch = cache_watch_new(s->client, s->canary_cache);
+}
+
 static void setup_config_state(struct speaker *s)
 {
 	struct config_state_spec spec = {
@@ -556,6 +599,7 @@ static void setup_plan(struct speaker *s)
 		.responder = s->responder,
 		.router = s->bgp ? bgp_router(s->bgp) : NULL,
 		.await_gossip = members_io_can_start(s->opt),
+		.await_canary = *s->opt->canary_service != '\0',
 		.random = &random_system,
 		.enqueue_status = on_status,
 		.cache_position = cache_position,
@@ -585,9 +629,8 @@ static bool setup_network(struct speaker *s, struct err *err)
 		return err_set(err, "cannot watch network interfaces: %s", strerror(-r));
 	l2_io_set_links(s->l2, s->links);
 	plan_links_changed(s->plan, clock_now());
-	plan_set_kube_proxy(s->plan, KUBE_PROXY_PENDING, clock_now());
-	s->kube_proxy = kube_proxy_check_new(s->loop, on_kube_proxy, s, err);
-	return s->kube_proxy && members_io_new(s->loop, &members, &s->members, err);
+	s->checks = checks_io_new(s->loop, plan_checks(s->plan));
+	return members_io_new(s->loop, &members, &s->members, err);
 }
 
 bool speaker_new(struct ev_loop *loop, struct kube_client *client, const struct options *opt,
@@ -619,6 +662,7 @@ bool speaker_new(struct ev_loop *loop, struct kube_client *client, const struct 
 		loop, &(struct publisher_options){opt->node_name, s->plan, s->links, s->state,
 						  s->state_writer, s->state_name});
 	s->watch = cache_watch_new(client, s->cache);
+	setup_canary_cache(s);
 	nodes_detail_set(s);
 	cache_watch_set_label_keys(s->watch, plan_label_keys(s->plan));
 	trim_start(loop, &s->trim);
@@ -638,7 +682,8 @@ struct speaker *speaker_free(struct speaker *s)
 	publisher_free(s->publisher);
 	dataplane_free(s->dataplane);
 	cache_watch_free(s->watch);
-	kube_proxy_check_free(s->kube_proxy);
+	cache_watch_free(s->canary_watch);
+	checks_io_free(s->checks);
 	members_io_free(s->members);
 	if (s->bgp) {
 		bgp_router_shutdown(bgp_router(s->bgp), "the speaker is stopping", clock_now());
@@ -656,6 +701,7 @@ struct speaker *speaker_free(struct speaker *s)
 	plan_free(s->plan);
 	bgp_free(s->bgp);
 	cache_free(s->cache);
+	cache_free(s->canary_cache);
 	writer_free(s->state_writer);
 	config_state_free(s->state);
 	links_free(s->links);

@@ -266,6 +266,7 @@ struct service_port {
 	const char *name;
 	enum svc_protocol protocol;
 	uint16_t port;
+	uint16_t node_port; /* 0 if none is allocated, and in EndpointSlices */
 };
 
 struct service {

@@ -40,7 +40,7 @@ static bool condition_is_true(json_object *list, const char *type)
 
 /* ---- Service ---- */
 
-static bool service_port_number(struct decoder *d, json_object *value, void *base)
+static bool port_decode(struct decoder *d, json_object *value, uint16_t *out)
 {
 	int64_t v;
 
@@ -48,8 +48,18 @@ static bool service_port_number(struct decoder *d, json_object *value, void *bas
 		return false;
 	if (v < 0 || v > UINT16_MAX)
 		return decode_fail(d, "%lld is not a valid port", (long long)v);
-	((struct service_port *)base)->port = (uint16_t)v;
+	*out = (uint16_t)v;
 	return true;
+}
+
+static bool service_port_number(struct decoder *d, json_object *value, void *base)
+{
+	return port_decode(d, value, &((struct service_port *)base)->port);
+}
+
+static bool service_node_port(struct decoder *d, json_object *value, void *base)
+{
+	return port_decode(d, value, &((struct service_port *)base)->node_port);
 }
 
 static const char *const protocol_names[] = {
@@ -73,6 +83,7 @@ static const struct field port_fields[] = {
 	{"name", FT_STRING, 0, offsetof(struct service_port, name)},
 	{"protocol", FT_CUSTOM, .decode = service_port_protocol},
 	{"port", FT_CUSTOM, .decode = service_port_number},
+	{"nodePort", FT_CUSTOM, .decode = service_node_port},
 };
 static const struct shape port_shape = SHAPE(port_fields, struct service_port);
 

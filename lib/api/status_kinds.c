@@ -135,14 +135,6 @@ static const struct field watched_peer_fields[] = {
 };
 static const struct shape watched_peer_shape = SHAPE(watched_peer_fields, char);
 
-static const struct field probe_fields[] = {
-	{"node", FT_STRING, FF_SKIP},
-	{"reachable", FT_STRINGS, FF_SKIP},
-	{"unreachable", FT_STRINGS, FF_SKIP},
-	{"inconclusive", FT_STRINGS, FF_SKIP},
-};
-static const struct shape probe_shape = SHAPE(probe_fields, char);
-
 static const struct field rp_filter_fields[] = {
 	{"interface", FT_STRING, FF_SKIP}, {"pool", FT_STRING, FF_SKIP},
 	{"value", FT_INT, FF_SKIP},        {"suggestedValue", FT_INT, FF_SKIP},
@@ -158,8 +150,6 @@ static const struct field health_fields[] = {
 	{"faults", FT_LIST, FF_SKIP, .shape = &fault_shape},
 	{"checks", FT_STRING, FF_SKIP},
 	{"peers", FT_LIST, FF_SKIP, .shape = &watched_peer_shape},
-	{"probes", FT_LIST, FF_SKIP, .shape = &probe_shape},
-	{"probesOmitted", FT_INT, FF_SKIP},
 	{"rpFilter", FT_LIST, FF_SKIP, .shape = &rp_filter_shape},
 };
 static const struct shape health_shape = SHAPE(health_fields, char);

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "speaker/dataplane/view.h"
+#include "speaker/health/checks.h"
 #include "speaker/health/link_state.h"
 
 /*
@@ -39,9 +40,15 @@ static bool is_isolated(const struct health *h)
 }
 
 /* Decides whether new connections avoid the endpoints on a peer. */
-static bool is_bypassed(const struct health_node *peer, bool isolated)
+static bool is_bypassed(const struct health *h, const struct health_node *peer)
 {
-	return peer->state == NODE_DOWN && !isolated;
+	/* After a quick reboot, the node's old endpoints are still ready although no pod runs yet.
+	 */
+	if (peer->returning &&
+	    (peer->state == NODE_STARTING || peer->status.faults & FAULT_NOT_VERIFIED))
+		return true;
+	return peer->state == NODE_DOWN ||
+	       (node_is_active(peer->state) && checks_pods_unreachable(h, peer));
 }
 
 static int member_cmp(const void *a, const void *b)
@@ -59,7 +66,7 @@ struct member_list member_list_read(const struct health *h, struct arena *a, use
 	};
 
 	for (size_t pos = 0; (peer = health_next_peer(h, &pos));) {
-		struct member_info m = {peer->name, is_bypassed(peer, list.isolated),
+		struct member_info m = {peer->name, !list.isolated && is_bypassed(h, peer),
 					forwards_flows(peer, now)};
 
 		if (m.forwards_flows)

@@ -1,6 +1,6 @@
-add_library(health_core STATIC detect.c fsm.c health.c icmp.c link_state.c local.c prober.c records.c report.c
+add_library(health_core STATIC checks.c detect.c fsm.c health.c icmp.c link_state.c local.c records.c report.c
   session.c tcp.c wire.c)
 target_link_libraries(health_core PUBLIC gossip_core layer2_core links_core PkgConfig::JSONC)
 
-add_library(health_io STATIC echo.c io.c kube_proxy.c)
+add_library(health_io STATIC checks_io.c echo.c io.c)
 target_link_libraries(health_io PUBLIC health_core base_shell kube ev)

@@ -26,6 +26,8 @@ static void transition(struct health *h, struct peer *p, enum node_event event, 
 
 	if (to == from)
 		return;
+	p->node.returning = (from == NODE_DOWN || p->node.returning) &&
+			    (to == NODE_STARTING || to == NODE_DEGRADED || to == NODE_SUSPECT);
 	p->node.state = to;
 	p->node.reason = event;
 	p->node.since = now;
@@ -54,8 +56,6 @@ void peer_apply_status(struct health *h, struct peer *p, usec_t now)
 	status->phase = rd_u8(&r);
 	status->faults = rd_u16(&r);
 	status->flags = rd_u16(&r);
-	if (status->faults & FAULTS_FROZEN && !(old.faults & FAULTS_FROZEN))
-		p->node.frozen_since = now;
 	/*
 	 * Notify the observer again: if the peer's records spanned several messages, the first
 	 * notification came before node.status was updated.

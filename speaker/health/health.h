@@ -1,6 +1,6 @@
 /*
  * The health engine tracks the state of every node and replicates each speaker's records (status,
- * links, VIP claims, probe results) to its peers. Nodes form a ring, ordered by the hash of their
+ * links, VIP claims, check results) to its peers. Nodes form a ring, ordered by the hash of their
  * names, and each node monitors its neighbors in the ring. See docs/design/failover.md.
  *
  * The engine does no I/O. After any input, drain health_next_output(), and call health_tick() at
@@ -28,15 +28,15 @@ enum node_fault {
 	FAULT_ISOLATED = 2,
 	FAULT_LINK = 4,
 	FAULT_STALE_CACHE = 8,
-	FAULT_PROXY_NOT_READY = 16,
-	FAULT_PROXY_DOWN = 32,
-	/* Other nodes detect this fault with probes. A node reports all other faults itself. */
-	FAULT_DATA_PATH = 64,
-	/*
-	 * With these faults, the node's forwarding rules are no longer updated when Services or
-	 * endpoints change.
-	 */
-	FAULTS_FROZEN = FAULT_STALE_CACHE | FAULT_PROXY_DOWN,
+	FAULT_NOT_VERIFIED = 16, /* The node has booted and has not passed a check yet. */
+	FAULT_POD_NETWORK_V4 = 32,
+	FAULT_POD_NETWORK_V6 = 64,
+	/* Other nodes report the data path faults. A node reports all other faults itself. */
+	FAULT_DATA_PATH_V4 = 128,
+	FAULT_DATA_PATH_V6 = 256,
+
+	FAULTS_POD_NETWORK = FAULT_POD_NETWORK_V4 | FAULT_POD_NETWORK_V6,
+	FAULTS_DATA_PATH = FAULT_DATA_PATH_V4 | FAULT_DATA_PATH_V6,
 };
 
 enum node_flag {
@@ -46,8 +46,7 @@ enum node_flag {
 	 */
 	FLAG_HASH_ELECTION = 1,
 	FLAG_NO_NETWORK = 2, /* The Node has the NetworkUnavailable condition. */
-	FLAG_KUBE_PROXY = 4, /* kube-proxy reports that it is healthy. */
-	FLAG_FLOW_FORWARDING = 8,
+	FLAG_FLOW_FORWARDING = 4,
 };
 
 /* The status that a speaker publishes about its own node, in a RECORD_STATUS record. */
@@ -70,7 +69,7 @@ struct health_node {
 	usec_t since;           /* the time of the last transition */
 	usec_t last_reply;
 	struct node_status status;
-	usec_t frozen_since; /* when one of FAULTS_FROZEN was first reported */
+	bool returning; /* The node was Down, and has not been Up or lost its speaker since. */
 	enum gossip_state gossip;
 	bool watched;     /* The local speaker monitors the node directly, as a ring neighbor. */
 	bool udp_blocked; /* The node's heartbeats do not arrive over UDP. */
@@ -239,7 +238,7 @@ size_t health_peer_count(const struct health *h);
 
 /* Returns the number of peers in `state`, excluding this node. */
 size_t health_state_count(const struct health *h, enum node_state state);
-/* Returns the node's enum node_fault bits, including FAULT_DATA_PATH. */
+/* Returns the node's enum node_fault bits, including FAULTS_DATA_PATH. */
 unsigned health_faults(const struct health *h, const struct health_node *node);
 
 /* Returns the last known value of a record, borrowed until the next input; empty if absent. */

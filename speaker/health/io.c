@@ -13,10 +13,8 @@
 #include "metallb/sockaddr.h"
 #include "metallb/xalloc.h"
 #include "speaker/health/echo.h"
-#include "speaker/health/tcp.h"
 
 #define PACKETS_PER_WAKE 256
-#define PROBES_PER_FLUSH 64
 #define SEND_PRIORITY    6 /* TC_PRIO_INTERACTIVE */
 #define RECEIVE_BUFFER   (2 << 20)
 
@@ -25,8 +23,7 @@ struct health_io {
 	struct health_io_config cfg;
 	struct echo *echo;
 	uint16_t port;
-	ev_io udp, ethernet;        /* inactive while closed */
-	struct table probe_sockets; /* {ifindex, EtherType} -> ev_io */
+	ev_io udp, ethernet; /* inactive while closed */
 	ev_timer timer;
 };
 
@@ -200,86 +197,10 @@ static void frame_send(struct health_io *io, const struct health_output *o)
 	}
 }
 
-/* ---- probes ---- */
-
-static void on_probe_reply(struct ev_loop *loop, ev_io *w, int revents)
-{
-	struct health_io *io = w->data;
-	uint8_t frame[L2_FRAME_MAX];
-	ssize_t n;
-
-	(void)loop;
-	(void)revents;
-	for (int i = 0; i < PACKETS_PER_WAKE && (n = recv(w->fd, frame, sizeof(frame), 0)) >= 0;
-	     i++)
-		prober_recv(io->cfg.prober, frame, (size_t)n);
-	io->cfg.on_input(io->cfg.user);
-}
-
-/*
- * Opens the packet socket for data path probes. A packet socket also sees replies that IP input
- * drops because IPVS makes the VIP local.
- */
-static int probe_socket_open(struct health_io *io, ev_io *w, const struct l2_frame *f)
-{
-	bool v4 = f->ethertype == ETHERTYPE_IPV4_VALUE;
-	unsigned protocol = v4 ? 23 : 20, tcp = v4 ? 34 : 54;
-	struct sock_filter code[] = {
-		BPF_STMT(BPF_LD | BPF_B | BPF_ABS, tcp + 13),
-		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SEGMENT_SYN | SEGMENT_ACK, 0, 5),
-		BPF_STMT(BPF_LD | BPF_B | BPF_ABS, protocol),
-		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, IPPROTO_TCP, 0, 3),
-		BPF_STMT(BPF_LD | BPF_H | BPF_ABS, tcp + 2),
-		BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, PROBER_PORT_MIN, 0, 1),
-		BPF_STMT(BPF_RET | BPF_K, L2_FRAME_MAX),
-		BPF_STMT(BPF_RET | BPF_K, 0),
-	};
-	struct sockaddr_ll addr = packet_address(f->ifindex, f->ethertype);
-
-	ev_init(w, on_probe_reply);
-	return socket_start(io, w, socket(AF_PACKET, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, 0),
-			    (struct sock_fprog){ARRAY_SIZE(code), code}, &addr, sizeof(addr));
-}
-
-/* Closes the probe sockets of deleted links, or every probe socket if `all` is set. */
-static void probe_sockets_close(struct health_io *io, bool all)
-{
-	table_for_each (&io->probe_sockets, e) {
-		unsigned key[2];
-
-		memcpy(key, e->key, sizeof(key));
-		if (!all && *links_name(io->cfg.links, key[0]))
-			continue;
-		socket_stop(io, e->value);
-		free(table_del_n(&io->probe_sockets, key, sizeof(key)));
-	}
-}
-
-static void probe_send(struct health_io *io, const struct l2_frame *f)
-{
-	const unsigned key[] = {f->ifindex, f->ethertype};
-	ev_io *w = table_find_n(&io->probe_sockets, key, sizeof(key));
-
-	if (!w) {
-		probe_sockets_close(io, false);
-		w = xcalloc(1, sizeof(*w));
-		table_set_n(&io->probe_sockets, key, sizeof(key), w);
-	}
-	int r = ev_is_active(w) ? 0 : probe_socket_open(io, w, f);
-
-	if (r == 0 && send(w->fd, f->data, f->len, 0) < 0)
-		r = -errno;
-	if (r < 0)
-		log_limited(LOG_WARN, "failed to send data path probe", "interface",
-			    links_name(io->cfg.links, f->ifindex), "error", strerror(-r), NULL);
-}
-
 void health_io_flush(struct health_io *io)
 {
 	struct sockaddr_storage ss;
 	struct health_output o;
-	struct l2_frame frame;
-	int n = 0;
 
 	while (health_next_output(io->cfg.health, &o)) {
 		if (o.type == HEALTH_OUT_UDP)
@@ -293,11 +214,7 @@ void health_io_flush(struct health_io *io)
 			echo_send(io->echo, &o.addr);
 		buf_fini(&o.data);
 	}
-	for (; n < PROBES_PER_FLUSH && io->cfg.prober && prober_next_frame(io->cfg.prober, &frame);
-	     n++)
-		probe_send(io, &frame);
-	loop_timer_at(io->loop, &io->timer,
-		      n == PROBES_PER_FLUSH ? 0 : health_deadline(io->cfg.health));
+	loop_timer_at(io->loop, &io->timer, health_deadline(io->cfg.health));
 }
 
 struct health_io *health_io_new(struct ev_loop *loop, const struct health_io_config *cfg)
@@ -308,7 +225,6 @@ struct health_io *health_io_new(struct ev_loop *loop, const struct health_io_con
 	io->loop = loop;
 	io->cfg = *cfg;
 	io->cfg.ethertype = cfg->ethertype ? cfg->ethertype : HEARTBEAT_ETHERTYPE;
-	table_init(&io->probe_sockets);
 	if (echo_new(loop, &cfg->addr, on_echo, io, &io->echo, &err) < 0)
 		log_error("failed to open ICMP socket, treating restarting peers as down", "error",
 			  err.msg, NULL);
@@ -324,8 +240,6 @@ struct health_io *health_io_free(struct health_io *io)
 	ev_timer_stop(io->loop, &io->timer);
 	socket_stop(io, &io->udp);
 	socket_stop(io, &io->ethernet);
-	probe_sockets_close(io, true);
-	table_fini(&io->probe_sockets);
 	echo_free(io->echo);
 	free(io);
 	return NULL;

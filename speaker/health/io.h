@@ -1,11 +1,11 @@
 /*
- * The sockets and timers of the health engine and the prober.
+ * The sockets and timers of the health engine.
  */
 #ifndef SPEAKER_HEALTH_IO_H
 #define SPEAKER_HEALTH_IO_H
 
 #include "metallb/err.h"
-#include "speaker/health/prober.h"
+#include "speaker/health/health.h"
 #include "speaker/net/links.h"
 
 struct ev_loop;
@@ -14,7 +14,6 @@ struct health_io;
 /* The arguments of health_io_new(). All pointers are borrowed until health_io_free(). */
 struct health_io_config {
 	struct health *health;
-	struct prober *prober; /* may be NULL */
 	const struct links *links;
 	struct ip addr;     /* this node's IP */
 	uint16_t ethertype; /* 0 selects HEARTBEAT_ETHERTYPE */
@@ -24,7 +23,7 @@ struct health_io_config {
 	 */
 	void (*on_output)(void *user, const struct health_output *o);
 	/*
-	 * Called after the health engine or the prober has received input. The callback must call
+	 * Called after the health engine has received input. The callback must call
 	 * or schedule health_io_flush().
 	 */
 	void (*on_input)(void *user);
@@ -34,7 +33,7 @@ struct health_io_config {
 };
 
 /*
- * Attaches the health engine and the prober to the event loop, and opens the ICMP socket. A failure
+ * Attaches the health engine to the event loop, and opens the ICMP socket. A failure
  * to open the socket is only logged.
  */
 struct health_io *health_io_new(struct ev_loop *loop, const struct health_io_config *cfg);
@@ -42,7 +41,7 @@ struct health_io *health_io_free(struct health_io *io); /* Accepts and returns N
 /* Opens the heartbeat sockets unless they are open. Returns false and sets `err` on failure. */
 bool health_io_listen(struct health_io *io, uint16_t port, struct err *err);
 /*
- * Sends the packets that the health engine and the prober have queued, and schedules the next
+ * Sends the packets that the health engine has queued, and schedules the next
  * health_tick().
  */
 void health_io_flush(struct health_io *io);

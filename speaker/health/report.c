@@ -13,11 +13,11 @@ static const struct fault_info {
 	{FAULT_LINK, "LinkDown", "a link that carries VIPs is down"},
 	{FAULT_STALE_CACHE, "StaleCache",
 	 "the API cache is stale: other nodes have received newer data from the API server"},
-	{FAULT_PROXY_NOT_READY, "KubeProxyNotReady",
-	 "kube-proxy has not become healthy (port 10256)"},
-	{FAULT_PROXY_DOWN, "KubeProxyDown", "kube-proxy fails its health check (port 10256)"},
-	{FAULT_DATA_PATH, "DataPathFailed",
-	 "data path probes do not reach the pods, but succeed through another node"},
+	{FAULT_NOT_VERIFIED, "NotVerified",
+	 "the node has not passed a data path check since it started"},
+	{FAULTS_POD_NETWORK, "PodNetworkUnreachable", "the node is cut off from the pod network"},
+	{FAULTS_DATA_PATH, "DataPathFailed",
+	 "the data path has failed: connections through the node reach no canary pod"},
 };
 
 static void fault_explain(const struct health_node *node, const struct fault_info *info,
@@ -38,7 +38,7 @@ static void fault_explain(const struct health_node *node, const struct fault_inf
 static unsigned current_faults(const struct health *h, const struct health_node *node)
 {
 	if (node->state == NODE_RESTARTING)
-		return health_faults(h, node) & FAULT_DATA_PATH;
+		return health_faults(h, node) & FAULTS_DATA_PATH;
 	return node_is_active(node->state) ? health_faults(h, node) : 0;
 }
 
@@ -91,40 +91,16 @@ static void append_peer(struct json_object *peers, const struct health *h,
 		 json_boolean(peer->gossip_blocked));
 }
 
-static void append_probes(struct json_object *probes, const struct prober *prober, const char *node)
-{
-	struct json_object *o = NULL, *lists[PATH_FAILED + 1] = {0};
-	enum path_result result;
-	const struct ip *vip;
-	char text[IP_STR_MAX];
-
-	for (size_t pos = 0; (vip = prober_next_result(prober, node, &pos, &result));) {
-		if (!o) {
-			o = json_append(probes, "{'node':%s}", node);
-			lists[PATH_REACHABLE] = json_child(o, "reachable", "[]");
-			lists[PATH_FAILED] = json_child(o, "unreachable", "[]");
-			lists[PATH_INCONCLUSIVE] = json_child(o, "inconclusive", "[]");
-		}
-		if (lists[result])
-			json_append(lists[result], "%s", ip_format(vip, text));
-	}
-}
-
-struct json_object *health_report(const struct health *h, const struct prober *prober,
-				  bool all_peers)
+struct json_object *health_report(const struct health *h, bool all_peers)
 {
 	struct json_object *o = json_new("{}");
 	const struct health_node *peer;
 
 	add_state(o, h, health_self(h));
-	struct json_object *peers = json_child(o, "peers", "[]"),
-			   *probes = json_child(o, "probes", "[]");
-	struct strs targets = prober_targets(prober);
+	struct json_object *peers = json_child(o, "peers", "[]");
 
 	for (size_t pos = 0; (peer = health_next_peer(h, &pos));)
 		if (all_peers || peer->watched)
 			append_peer(peers, h, peer);
-	for (size_t i = 0; i < targets.n; i++)
-		append_probes(probes, prober, targets.items[i]);
 	return o;
 }

@@ -4,7 +4,7 @@
 #ifndef SPEAKER_HEALTH_REPORT_H
 #define SPEAKER_HEALTH_REPORT_H
 
-#include "speaker/health/prober.h"
+#include "speaker/health/health.h"
 
 /*
  * The key of the RECORD_STATUS record that names the failed interface when a node has FAULT_LINK.
@@ -16,10 +16,9 @@ struct json_object;
 /* Appends text to `out` that explains why the node is in its current state. */
 void health_explain(const struct health *h, const struct health_node *node, struct buf *out);
 /*
- * Returns a new JSON object with the members "state", "faults", "peers" and "probes". Unless
+ * Returns a new JSON object with the members "state", "faults" and "peers". Unless
  * `all_peers` is set, "peers" lists only the nodes that this node monitors directly.
  */
-struct json_object *health_report(const struct health *h, const struct prober *prober,
-				  bool all_peers);
+struct json_object *health_report(const struct health *h, bool all_peers);
 
 #endif

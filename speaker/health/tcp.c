@@ -50,26 +50,3 @@ void tcp_encode(const struct tcp_segment *s, struct l2_frame *out)
 		wr_patch_u16(out->data + addresses - 2,
 			     inet_checksum(out->data + ETH_LEN, IPV4_LEN, 0));
 }
-
-bool tcp_decode(const void *frame, size_t len, struct tcp_segment *out)
-{
-	struct rd r = rd_init(frame, len);
-
-	rd_copy(&r, out->eth_dst.b, MAC_LEN);
-	rd_copy(&r, out->eth_src.b, MAC_LEN);
-	uint16_t type = rd_u16(&r);
-	bool v4 = type == ETHERTYPE_IPV4_VALUE;
-	const uint8_t *ip = rd_take(&r, v4 ? IPV4_LEN : 40);
-
-	if (!ip || (v4 ? ip[0] != 0x45 : type != ETHERTYPE_IPV6_VALUE) ||
-	    ip[v4 ? 9 : 6] != PROTOCOL_TCP)
-		return false;
-	out->src = v4 ? ip_from_v4(ip + 12) : ip_from_v6(ip + 8);
-	out->dst = v4 ? ip_from_v4(ip + 16) : ip_from_v6(ip + 24);
-	out->src_port = rd_u16(&r);
-	out->dst_port = rd_u16(&r);
-	out->seq = rd_u32(&r);
-	out->ack = rd_u32(&r);
-	out->flags = (uint8_t)rd_u16(&r);
-	return !r.bad;
-}

@@ -1,6 +1,5 @@
 /*
- * Encodes and decodes Ethernet frames with an empty TCP segment, for data path probes (RFC 9293,
- * section 3.1).
+ * Encodes Ethernet frames with an empty TCP segment (RFC 9293, section 3.1).
  */
 #ifndef SPEAKER_HEALTH_TCP_H
 #define SPEAKER_HEALTH_TCP_H
@@ -22,11 +21,6 @@ struct tcp_segment {
 
 /* Encodes the TCP segment as an Ethernet frame. The caller sets out->ifindex. */
 void tcp_encode(const struct tcp_segment *s, struct l2_frame *out);
-/*
- * Parses an Ethernet frame. Returns false unless the frame holds a TCP segment. Checksums are not
- * verified because they may be offloaded.
- */
-bool tcp_decode(const void *frame, size_t len, struct tcp_segment *out);
 /*
  * Returns the Internet checksum (RFC 1071) of `data`, starting from the partial sum `sum`. `len`
  * must be even.

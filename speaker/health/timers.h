@@ -16,17 +16,14 @@
  * Multiplied by the number of peers, gives the minimum interval between background polls of a peer.
  */
 #define POLL_SPACING (5 * USEC_PER_MSEC)
-/* How long a stale cache, failed kube-proxy or blocked port must persist before it is reported. */
+/* How long a stale cache or blocked port must persist before it is reported. */
 #define FAULT_DELAY (5 * USEC_PER_SEC)
-/* How long a stale cache or failed kube-proxy is assumed to have gone unnoticed. */
-#define FAULT_MARGIN (2 * USEC_PER_SEC)
-/* pause between two comparisons of a path */
-#define HOLD_DOWN (2 * USEC_PER_SEC)
-/* interval between kube-proxy health checks, and between routine probes */
-#define CHECK_INTERVAL (1 * USEC_PER_SEC)
-#define PROBE_ROUND    (500 * USEC_PER_MSEC)
-/* delay before retesting a failed path */
-#define RETEST_AFTER (5 * USEC_PER_SEC)
+/* A check runs in every other round, and in every round after a failure. */
+#define CHECK_ROUND (500 * USEC_PER_MSEC)
+/* When the connection of a check is closed. A reply after its own round counts for the next one. */
+#define CHECK_TIMEOUT (900 * USEC_PER_MSEC)
+/* The longest time that a node whose checks do not work attracts no traffic after it has booted. */
+#define VERIFY_WAIT (30 * USEC_PER_SEC)
 
 /* ---- VIPs ---- */
 

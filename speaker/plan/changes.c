@@ -29,19 +29,6 @@ bool changes_affect_spec(const struct api_object *before, const struct api_objec
 	       !labels_equal(&before->meta.labels, &after->meta.labels);
 }
 
-bool changes_affect_forwarding(const struct service *before, const struct service *after)
-{
-	if (before->n_ports != after->n_ports ||
-	    strcmp(before->obj.meta.uid, after->obj.meta.uid) != 0)
-		return true;
-	for (size_t i = 0; i < before->n_ports; i++)
-		if (before->ports[i].port != after->ports[i].port ||
-		    before->ports[i].protocol != after->ports[i].protocol)
-			return true;
-	return !strs_equal(&before->ingress, &after->ingress) ||
-	       strcmp(before->external_traffic_policy, after->external_traffic_policy) != 0;
-}
-
 bool changes_request_reelection(const struct service *before, const struct service *after,
 				const char *primary)
 {

@@ -10,7 +10,7 @@
 #include "metallb/kube_queue.h"
 #include "metallb/outbox.h"
 #include "metallb/table.h"
-#include "speaker/health/prober.h"
+#include "speaker/health/checks.h"
 #include "speaker/layer2/responder.h"
 #include "speaker/net/links.h"
 #include "speaker/options.h"
@@ -23,7 +23,7 @@ struct plan_context {
 	struct responder *responder;
 	struct members *members;
 	struct health *health;
-	struct prober *prober;
+	struct checks *checks;
 	struct vips *vips;
 	struct kube_queue *services; /* work queue of Service keys */
 	struct table records;        /* Service key -> struct record: the applied decisions */

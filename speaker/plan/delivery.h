@@ -1,6 +1,5 @@
 /*
- * Evaluates whether a node can deliver a VIP's traffic, for layer 2 and BGP, and configures the TCP
- * probes with which this node tests forwarding on other nodes. No I/O.
+ * Evaluates whether a node can deliver a VIP's traffic, for layer 2 and BGP. No I/O.
  */
 #ifndef SPEAKER_PLAN_DELIVERY_H
 #define SPEAKER_PLAN_DELIVERY_H
@@ -14,10 +13,7 @@ struct service_vip {
 	const struct announce_service *in;
 	const struct config_pool *pool;
 	struct announce_l2_ip *l2;
-	usec_t changed_at; /* when the Service or its endpoints last changed; 0 if unknown */
 	struct arena *arena;
-	uint16_t ports[PROBER_PORTS_MAX]; /* TCP ports to probe */
-	size_t n_ports;
 };
 
 /*
@@ -39,24 +35,5 @@ bool delivery_node_mac(const struct plan_context *p, const struct health_node *n
  * Needed when the node's speaker stopped before it could send its MAC address to this speaker.
  */
 void delivery_resolve_mac(const struct service_vip *v, const struct health_node *node, usec_t now);
-
-/*
- * Selects the neighboring nodes whose forwarding this node probes. Reconcile all Services
- * afterwards, so that their VIPs are probed through the selected nodes.
- */
-void delivery_select_targets(const struct plan_context *p);
-/*
- * Adds the TCP ports of the Service `in` to the ports to probe. Adds none if spreadConnections or
- * session affinity would make probes through different nodes incomparable.
- */
-void delivery_add_ports(struct service_vip *v, const struct announce_service *in);
-/*
- * Configures the probes for the VIP through each probed node. Stops probing through a node if the
- * VIP has no port to probe, the node has no usable endpoint, or no local interface reaches the
- * node. Call after the VIP's election.
- */
-void delivery_probe(const struct service_vip *v, usec_t now);
-/* Stops all data path probes for the VIP. */
-void delivery_stop_probing(const struct plan_context *p, const struct ip *vip);
 
 #endif

@@ -1,11 +1,15 @@
 #include "speaker/plan/node_health.h"
 
-#include "metallb/hash.h"
 #include "metallb/xalloc.h"
 #include "speaker/health/link_state.h"
 #include "speaker/health/report.h"
 #include "speaker/health/timers.h"
 #include "speaker/plan/vips.h"
+
+/* How long the API cache may lag behind a peer's before watches that are backing off retry. */
+#define RECONNECT_LAG (1 * USEC_PER_SEC)
+/* Long enough for a peer to run one check and publish the result. */
+#define FIRST_CHECK_WAIT (4 * CHECK_ROUND)
 
 /* ---- observing the health engine ---- */
 
@@ -53,7 +57,6 @@ static void on_record(void *user, const struct health_node *node, enum record_ty
 {
 	struct node_health *n = user;
 	bool own = node == health_self(n->p->health);
-	const char *space = strchr(key, ' ');
 	struct ip ip;
 
 	switch (type) {
@@ -61,19 +64,21 @@ static void on_record(void *user, const struct health_node *node, enum record_ty
 		if (!own && ip_parse(key, &ip))
 			vips_set_claim(n->p->vips, &ip, node->name, value);
 		return;
-	case RECORD_CONTROL_REQUEST:
-	case RECORD_CONTROL_OK:
-		if (!own && space && ip_parse(space + 1, &ip))
-			vips_enqueue(n->p->vips, &ip);
-		return;
 	case RECORD_LINK:
 		n->replan |= link_matters(n, node, key);
 		return;
-	case RECORD_PATH_OK:
-		n->status_dirty = true;
+	case RECORD_CHECK:
+	case RECORD_FAILED_V4:
+	case RECORD_FAILED_V6:
+		if (!own && strcmp(key, health_self(n->p->health)->name) == 0)
+			n->checked = n->report_changed = n->status_dirty = true;
+		if (type != RECORD_CHECK)
+			n->replan = n->report_changed = n->status_dirty = true;
+		return;
+	case RECORD_CANARY: /* See checks_pods_unreachable(). */
+		n->report_changed |= (health_faults(n->p->health, node) & FAULTS_DATA_PATH) != 0;
 		return;
 	case RECORD_STATUS:
-	case RECORD_PATH_FAILED:
 	case RECORD_SUBNET:
 	case RECORD_BGP:
 		n->replan = n->report_changed = n->status_dirty = true;
@@ -197,6 +202,10 @@ void node_health_publish(struct node_health *n, usec_t now)
 	const char *link = vips_down_link(p->vips);
 	struct node_status status = {n->phase, local_faults(&n->local, p->health, now)};
 
+	if (n->checked)
+		checks_collect(p->checks);
+	n->checked = false;
+	status.faults |= checks_faults(p->checks, n->peers_known_at, now);
 	if (*link)
 		status.faults |= FAULT_LINK;
 	if (self->addr.family && !links_address_is_up(p->links, &self->addr))
@@ -205,8 +214,6 @@ void node_health_publish(struct node_health *n, usec_t now)
 		status.flags |= FLAG_HASH_ELECTION;
 	if (object && object->network_unavailable)
 		status.flags |= FLAG_NO_NETWORK;
-	if (n->local.proxy == KUBE_PROXY_HEALTHY)
-		status.flags |= FLAG_KUBE_PROXY;
 	if (n->flow_forwarding)
 		status.flags |= FLAG_FLOW_FORWARDING;
 	health_publish(p->health, RECORD_STATUS, STATUS_KEY_LINK, link, strlen(link));
@@ -217,30 +224,17 @@ void node_health_publish(struct node_health *n, usec_t now)
 	n->status_dirty = false;
 }
 
-static uint64_t address_digest(const struct links *links)
+bool node_health_awaits_check(struct node_health *n, usec_t now)
 {
-	char text[IP_STR_MAX];
-	struct link_info link;
-	struct prefix subnet;
-	uint64_t digest = 0;
-	struct ip ip;
-
-	for (size_t i = 0; links_info_next(links, &i, &link);)
-		for (size_t j = 0; links_address_next(links, link.ifindex, &j, &ip, &subnet);)
-			digest += hash_text(HASH_START + link.ifindex, ip_format(&ip, text));
-	return digest;
+	if (!n->peers_known_at)
+		n->peers_known_at = n->round_at = now;
+	node_health_publish(n, now);
+	return health_self(n->p->health)->status.faults & FAULT_NOT_VERIFIED &&
+	       now - n->peers_known_at < FIRST_CHECK_WAIT;
 }
 
 void node_health_links_changed(struct node_health *n, usec_t now)
 {
-	uint64_t digest = address_digest(n->p->links);
-
-	/*
-	 * Reconfigure the probes when a local IP changes. Probes from a removed source IP get no
-	 * reply, so the probed node would appear broken.
-	 */
-	n->replan |= digest != n->address_digest;
-	n->address_digest = digest;
 	if (link_state_publish(n->p->health, n->p->links, false) &&
 	    n->links_settle_at == USEC_NEVER)
 		n->links_settle_at = now + LINK_SETTLE;
@@ -253,10 +247,10 @@ void node_health_tick(struct node_health *n, usec_t now)
 
 	link_state_update_responder(n->p->health, n->p->responder, now);
 	if (round) {
-		bool lagging = local_cache_lag(&n->local, now) >= CHECK_INTERVAL;
+		bool lagging = local_cache_lag(&n->local, now) >= RECONNECT_LAG;
 
-		n->round_at = now + PROBE_ROUND;
-		n->report_changed |= prober_round(n->p->prober, now);
+		n->round_at = now + CHECK_ROUND;
+		checks_round(n->p->checks);
 		n->reconnect |= lagging && !n->lagging;
 		n->lagging = lagging;
 	}
@@ -338,12 +332,12 @@ void node_health_init(struct node_health *n, struct plan_context *p,
 	*n = (struct node_health){
 		.p = p, .links_settle_at = USEC_NEVER, .blocked_ports = xstrdup("")};
 	p->health = health_new(&cfg);
-	p->prober = prober_new(p->health, random);
+	p->checks = checks_new(p->health);
 }
 
 void node_health_fini(struct node_health *n)
 {
-	prober_free(n->p->prober);
+	checks_free(n->p->checks);
 	health_free(n->p->health);
 	free(n->blocked_ports);
 }

@@ -31,20 +31,26 @@ struct node_health {
 	usec_t failed_at; /* when a peer last failed */
 
 	struct cache_version cache[CACHE_KINDS];
-	uint64_t address_digest; /* hash of this node's IP addresses */
-	usec_t round_at, links_settle_at;
+	usec_t peers_known_at, round_at, links_settle_at;
 	bool status_dirty, lagging;
+	bool checked;        /* A peer has published new check results for this node. */
 	unsigned faults;     /* the enum node_fault bits that were last logged */
 	char *blocked_ports; /* the "node:port" list that was last logged */
 };
 
-/* Creates p->health and p->prober, which node_health_fini() frees. */
+/* Creates p->health and p->checks, which node_health_fini() frees. */
 void node_health_init(struct node_health *n, struct plan_context *p,
 		      const struct random_source *random);
 void node_health_fini(struct node_health *n);
 
 /* Publishes this node's phase, faults and flags to its peers. */
 void node_health_publish(struct node_health *n, usec_t now);
+/*
+ * Reports whether a new speaker should wait briefly for its node's first check. Without the wait,
+ * speakers that restart together would withdraw the routes that routers retain for them. Call once
+ * the peers' states are known.
+ */
+bool node_health_awaits_check(struct node_health *n, usec_t now);
 /* Publishes this node's links after a change to an interface or address. */
 void node_health_links_changed(struct node_health *n, usec_t now);
 /*
@@ -53,7 +59,8 @@ void node_health_links_changed(struct node_health *n, usec_t now);
  */
 void node_health_cache_changed(struct node_health *n, enum api_kind kind,
 			       const struct api_object *before, const struct api_object *after);
-/* Runs probe rounds and refreshes this node's status. Call at node_health_deadline(). */
+/* Runs the checks of other nodes and refreshes this node's status. Call at node_health_deadline().
+ */
 void node_health_tick(struct node_health *n, usec_t now);
 
 /* Returns when to call node_health_tick(); 0 if work is pending. */

@@ -58,6 +58,7 @@ struct plan {
 	bool withdraw;          /* The speaker DaemonSet has ANNOTATION_WITHDRAW. */
 	bool daemonset_deleted; /* The speaker DaemonSet existed, and is deleted or terminating. */
 	bool ready;             /* latched result of plan_is_ready() */
+	bool awaits_canary;     /* See plan_spec.await_canary. */
 	bool config_stale;
 	usec_t now; /* the time of the current input */
 	usec_t due; /* when to run the next iteration */
@@ -194,7 +195,6 @@ static void view_rebuild(struct plan *p)
 
 	p->ctx.hash_election = node_health_use_hash_election(ctx);
 	speakers = node_health_eligible(&p->nodes, a);
-	delivery_select_targets(ctx);
 	node_detail_update(&p->detail, !node_health_without_status(ctx->health), p->now);
 	cache_config_objects(ctx->cache, a, &objects);
 	struct announce_inputs input = {
@@ -253,14 +253,15 @@ static void first_pass_done(struct plan *p)
 	p->converge_deadline = p->now + BGP_CONVERGE_TIMEOUT;
 }
 
-/* Reports whether enough is known about peers, previous owners and kube-proxy to hold elections. */
+/* Reports whether enough is known about peers, previous owners and this node to hold elections. */
 static bool can_elect(struct plan *p)
 {
 	if (p->statuses_deadline == 0)
 		p->statuses_deadline = p->now + STATUSES_TIMEOUT;
-	return members_are_synced(p->ctx.members) && p->nodes.local.proxy != KUBE_PROXY_PENDING &&
+	return members_are_synced(p->ctx.members) && !p->awaits_canary &&
 	       (cache_is_listed(p->ctx.cache, API_SERVICEL2STATUS) ||
-		p->now >= p->statuses_deadline);
+		p->now >= p->statuses_deadline) &&
+	       !node_health_awaits_check(&p->nodes, p->now);
 }
 
 /*
@@ -457,7 +458,7 @@ static bool enqueue_services_of(struct plan *p, const struct api_object *before,
 
 		if (!service || !kube_store_find(cache_store(p->ctx.cache, API_SERVICE), service))
 			continue;
-		services_changed(p->services, service, p->now);
+		kube_queue_add(p->ctx.services, service);
 		any = true;
 	}
 	return any;
@@ -517,9 +518,8 @@ static bool handle_change(struct plan *p, enum api_kind kind, const char *key, c
 	case API_SERVICE:
 		node_health_cache_changed(&p->nodes, kind, before, after);
 		if (before && after)
-			services_updated(p->services, key, before, after, p->now);
-		else
-			services_changed(p->services, key, p->now);
+			services_updated(p->services, key, before, after);
+		kube_queue_add(p->ctx.services, key);
 		return true;
 	case API_ENDPOINTSLICE:
 		node_health_cache_changed(&p->nodes, kind, before, after);
@@ -661,15 +661,16 @@ struct health *plan_health(const struct plan *p)
 	return p->ctx.health;
 }
 
-struct prober *plan_prober(const struct plan *p)
+struct checks *plan_checks(const struct plan *p)
 {
-	return p->ctx.prober;
+	return p->ctx.checks;
 }
 
-void plan_set_kube_proxy(struct plan *p, enum kube_proxy_state state, usec_t now)
+void plan_set_canary(struct plan *p, const struct canary_config *cfg)
 {
-	p->nodes.status_dirty |= state != p->nodes.local.proxy;
-	local_set_kube_proxy(&p->nodes.local, state, now);
+	checks_configure(p->ctx.checks, cfg);
+	p->awaits_canary = false;
+	p->nodes.report_changed = true;
 }
 
 void plan_set_flow_forwarding(struct plan *p, bool enabled)
@@ -680,10 +681,11 @@ void plan_set_flow_forwarding(struct plan *p, bool enabled)
 
 struct json_object *plan_health_report(const struct plan *p, bool all_peers)
 {
-	struct json_object *o = health_report(p->ctx.health, p->ctx.prober, all_peers);
+	struct json_object *o = health_report(p->ctx.health, all_peers);
 	bool hash = node_health_use_hash_election(&p->ctx);
 
-	json_set(o, "{'election':%s}", hash ? "Hash" : "Sticky");
+	json_set(o, "{'election':%s, 'checks':%s}", hash ? "Hash" : "Sticky",
+		 checks_summary(p->ctx.checks));
 	return o;
 }
 
@@ -838,6 +840,7 @@ struct plan *plan_new(const struct plan_spec *spec)
 				     &p->outbox);
 	p->ctx.vips = vips_new(&p->ctx);
 	p->random = spec->random;
+	p->awaits_canary = spec->await_canary;
 	label_keys_init(&p->label_keys);
 	node_detail_init(&p->detail, !spec->await_gossip || spec->opt->heartbeat_port == 0);
 	table_init(&p->ctx.records);

@@ -11,7 +11,7 @@
 
 #include "metallb/outbox.h"
 #include "metallb/writer.h"
-#include "speaker/health/local.h"
+#include "speaker/health/checks.h"
 #include "speaker/plan/bfd_peers.h"
 #include "speaker/plan/members.h"
 #include "speaker/plan/readiness.h"
@@ -25,6 +25,7 @@ struct plan_spec {
 	struct responder *responder;
 	struct bgp_router *router; /* NULL with frr-k8s, or if BGP failed to start */
 	bool await_gossip;         /* Wait for gossip to join before the first election. */
+	bool await_canary;         /* Wait for plan_set_canary() before the first election. */
 	const struct random_source *random;
 	/* Enqueues a key in the API writer that was created from plan_status_spec(). */
 	void (*enqueue_status)(void *user, const char *key);
@@ -68,13 +69,10 @@ void plan_bfd_event(struct plan *p, const struct bfd_event *ev, usec_t now);
 struct members *plan_members(struct plan *p);
 /* Returns the node health engine (borrowed). */
 struct health *plan_health(const struct plan *p);
-/* Returns the data path prober (borrowed). */
-struct prober *plan_prober(const struct plan *p);
-/*
- * Sets the result of the last kube-proxy health check. Nothing is announced while the first check
- * is pending.
- */
-void plan_set_kube_proxy(struct plan *p, enum kube_proxy_state state, usec_t now);
+/* Returns the checks of other nodes (borrowed). */
+struct checks *plan_checks(const struct plan *p);
+/* Sets the canary's addresses (copied). */
+void plan_set_canary(struct plan *p, const struct canary_config *cfg);
 /*
  * Sets whether this node has installed the rules for flow forwarding, which passes misdirected
  * packets on to other nodes. The value is published to peers.
@@ -148,7 +146,8 @@ const struct config *plan_config(const struct plan *p);
 /* Reports whether any L2Advertisement sets spreadConnections. */
 bool plan_spreads(const struct plan *p);
 /*
- * Returns health_report() with the additional member "election". The caller owns the JSON object.
+ * Returns health_report() with the additional members "election" and "checks". The caller owns the
+ * JSON object.
  */
 struct json_object *plan_health_report(const struct plan *p, bool all_peers);
 

@@ -14,7 +14,6 @@
 #define ASSIGNED_EVENT_DELAY (500 * USEC_PER_MSEC)
 
 struct service_state {
-	usec_t changed_at;
 	/*
 	 * No node can serve both this Service and the older Services that share its VIP. Stored so
 	 * that the warning is emitted only once.
@@ -404,7 +403,6 @@ static void sharer_add(struct services *s, const char *key, struct service_vip *
 		v->l2->n_candidates = 0;
 	if (v->l2->n_candidates == 0 && other->n_candidates > 0) {
 		v->in = in;
-		v->n_ports = 0;
 	}
 	bool narrow = !s->p->hash_election &&
 		      strcmp(in->svc->obj.meta.namespace, v->in->svc->obj.meta.namespace) == 0;
@@ -415,11 +413,6 @@ static void sharer_add(struct services *s, const char *key, struct service_vip *
 		     "no node can serve all Services that share this load balancer IP; the "
 		     "Services that were assigned the IP first take precedence");
 	state->split = split;
-	if (narrow && !split &&
-	    strcmp(in->svc->external_traffic_policy, v->in->svc->external_traffic_policy) == 0)
-		delivery_add_ports(v, in);
-	if (narrow && state->changed_at > v->changed_at)
-		v->changed_at = state->changed_at;
 }
 
 static void vip_elect(struct services *s, const char *key, struct service_vip v, const char *follow,
@@ -434,12 +427,9 @@ static void vip_elect(struct services *s, const char *key, struct service_vip v,
 		return;
 	}
 	v.l2 = &shared;
-	delivery_add_ports(&v, v.in);
 	for (size_t i = 1; i < sharers.n; i++)
 		sharer_add(s, sharers.items[i], &v);
 	vips_elect(s->p->vips, &v, &request, now);
-	vips_describe(s->p->vips, &shared);
-	delivery_probe(&v, now);
 }
 
 static void routes_withdraw(struct announce_decision *d, size_t ip, struct arena *a)
@@ -466,8 +456,7 @@ static void failover_apply(struct services *s, const char *key, const struct ann
 	struct announce_l2_ip *ips = arena_memdup(a, d->l2.ips, d->l2.n_ips * sizeof(*ips));
 
 	for (size_t i = 0; i < d->l2.n_ips; i++) {
-		struct service_vip v = {
-			s->p, in, d->pools[i], &ips[i], state_of(s, key)->changed_at, a};
+		struct service_vip v = {s->p, in, d->pools[i], &ips[i], a};
 
 		vip_elect(s, key, v, i > 0 ? ips[0].winner : NULL, now);
 		vips_describe(s->p->vips, &ips[i]);
@@ -502,22 +491,11 @@ void services_reconcile(struct services *s, const char *key, usec_t now)
 	pending_event_emit(s, key, table_find(&s->p->records, key), now);
 }
 
-void services_changed(struct services *s, const char *key, usec_t now)
-{
-	if (s->p->first_pass_done)
-		state_of(s, key)->changed_at = now;
-	kube_queue_add(s->p->services, key);
-}
-
 void services_updated(struct services *s, const char *key, const struct service *before,
-		      const struct service *after, usec_t now)
+		      const struct service *after)
 {
 	const struct record *r = table_find(&s->p->records, key);
 
-	if (changes_affect_forwarding(before, after))
-		services_changed(s, key, now);
-	else
-		kube_queue_add(s->p->services, key);
 	for (size_t i = 0; r && i < r->d.l2.n_ips; i++) {
 		const char *primary = vips_services(s->p->vips, &r->d.ips[i]).items[0];
 

@@ -37,14 +37,9 @@ void services_l2_status_added(struct services *s, const char *key, const char *n
 void services_l2_status_deleted(struct services *s, const char *key, const char *node, usec_t now);
 /* Returns how many Services this node has started to announce in layer 2 since the last call. */
 size_t services_take_acquired(struct services *s);
-/* Records the time at which the Service or its endpoints changed, and enqueues the Service. */
-void services_changed(struct services *s, const char *key, usec_t now);
-/*
- * Enqueues an updated Service. If the metallb.io/re-elect annotation has a new value, also
- * re-elects the owners of the Service's VIPs.
- */
+/* Starts a new election for the VIPs of a Service if the update requests one. */
 void services_updated(struct services *s, const char *key, const struct service *before,
-		      const struct service *after, usec_t now);
+		      const struct service *after);
 /* Prepares a graceful restart: emits the pending Events and stops all elections. */
 void services_freeze(struct services *s);
 

@@ -431,7 +431,6 @@ void vips_remove_service(struct vips *t, const struct ip *ip, const char *key)
 		transition_log(t, &e->vip, from, "no Service uses the VIP");
 	responder_remove(t->p->responder, ip);
 	claim_publish(t, &e->vip, false);
-	delivery_stop_probing(t->p, ip);
 	down_link_set(t, e, "");
 	if (e->vip.n_claims == 0)
 		entry_free(t, e);

@@ -1,5 +1,8 @@
 #include "speaker/static/plan.h"
 
+/* How long a member counts as having the wrong key after a message that failed authentication. */
+#define BAD_KEY_MEMORY (2 * USEC_PER_SEC)
+
 #include "metallb/hash.h"
 #include "metallb/xalloc.h"
 #include "speaker/health/link_state.h"

@@ -13,6 +13,8 @@
 #define DRAIN_MARGIN     (2 * USEC_PER_SEC) /* how long a draining member may be late */
 #define TICKLE_INTERVAL  (1 * USEC_PER_SEC)
 #define TICKLE_ROUNDS    5
+#define TICKLE_INTERVAL  (1 * USEC_PER_SEC)
+#define DRAIN_MARGIN     (2 * USEC_PER_SEC) /* how long announcements continue after a drain */
 #define WATCHED_FAILURES 2 /* failed checks after which a restarting owner loses the VIP */
 
 struct context {

@@ -6,9 +6,6 @@
 #include "metallb/kube.h"
 #include "metallb/xalloc.h"
 
-#define PROBE_WRITE_INTERVAL (5 * USEC_PER_SEC)
-#define PROBE_WRITE_PER_NODE (50 * USEC_PER_MSEC) /* at most 20 writes per second per cluster */
-
 json_object *health_status_item(json_object *o, const char *key, size_t i)
 {
 	json_object *list = kube_json_get(o, key);
@@ -84,58 +81,16 @@ static void set_peer_transitions(json_object *report, json_object *published, us
 	}
 }
 
-static void truncate_probes(json_object *report)
+bool health_status_update(struct health_status *s, json_object *report, usec_t wall)
 {
-	static const char *const results[] = {"unreachable", "inconclusive", "reachable"};
-	size_t slots_left = HEALTH_STATUS_VIPS_MAX, omitted = 0;
-	json_object *probe;
-
-	for (size_t r = 0; r < ARRAY_SIZE(results); r++) {
-		for (size_t i = 0; (probe = health_status_item(report, "probes", i)); i++) {
-			json_object *vips = kube_json_get(probe, results[r]);
-			size_t n = vips ? json_object_array_length(vips) : 0;
-			size_t kept = n < slots_left ? n : slots_left;
-
-			if (kept < n)
-				json_object_array_del_idx(vips, kept, n - kept);
-			omitted += n - kept;
-			slots_left -= kept;
-		}
-	}
-	json_set(report, "{'probesOmitted':%zu}", omitted);
-}
-
-static bool only_probes_differ(json_object *report, json_object *published)
-{
-	json_object_object_foreach(report, key, value)
-	{
-		if (strcmp(key, "probes") != 0 && strcmp(key, "probesOmitted") != 0 &&
-		    !json_object_equal(value, kube_json_get(published, key)))
-			return false;
-	}
-	return true;
-}
-
-bool health_status_update(struct health_status *s, json_object *report, size_t n_nodes, usec_t now,
-			  usec_t wall)
-{
-	usec_t probes_due =
-		s->published_at + PROBE_WRITE_INTERVAL + (usec_t)n_nodes * PROBE_WRITE_PER_NODE;
-
 	set_transition(report, s->published, wall);
 	set_peer_transitions(report, s->published, wall);
-	truncate_probes(report);
-	bool changed = !json_object_equal(report, s->published);
-	bool postponed = changed && now < probes_due && only_probes_differ(report, s->published);
-
-	s->retry_at = postponed ? probes_due : USEC_NEVER;
-	if (!changed || postponed) {
+	if (json_object_equal(report, s->published)) {
 		json_object_put(report);
 		return false;
 	}
 	json_object_put(s->published);
 	s->published = report;
-	s->published_at = now;
 	return true;
 }
 

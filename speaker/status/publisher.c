@@ -49,14 +49,13 @@ static void on_update(struct ev_loop *loop, ev_timer *w, int revents)
 	(void)loop;
 	(void)revents;
 	json_set(report, "{'node':%s, 'rpFilter':%p}", p->o.node, json_object_get(p->rp_findings));
-	if (health_status_update(&p->status, report, plan_node_count(p->o.plan), clock_now(),
-				 clock_wall())) {
+	if (health_status_update(&p->status, report, clock_wall())) {
 		config_state_set_health(p->o.state,
 					json_object_to_json_string_ext(p->status.published,
 								       JSON_C_TO_STRING_PLAIN));
 		writer_enqueue(p->o.writer, p->o.state_name);
 	}
-	schedule_at(p, p->status.retry_at);
+	schedule_at(p, USEC_NEVER);
 }
 
 /* ---- reverse path filtering ---- */

@@ -66,7 +66,6 @@ struct speaker_sim {
 	struct bgp_router router;
 	struct swim *swim;
 	const struct host *host;
-	usec_t kube_proxy_at; /* time of the next kube-proxy health check */
 	struct plan *plan;
 	struct writer_fsm *status_writer;
 	usec_t keys_at; /* when the speaker next reads the mounted gossip keys */

@@ -277,7 +277,6 @@ static void cluster_start(struct trial *t, const struct failover_scenario *scena
 	s->on_node_readiness = on_node_readiness;
 	for (unsigned i = 0; i < s->n; i++) {
 		node_init(s, i, !scenario->no_heartbeats);
-		s->nodes[i].proxy.no_health_port = scenario->no_health_port;
 	}
 	objects_create(t, scenario);
 	for (unsigned i = 0; i < s->n; i++)

@@ -55,9 +55,8 @@ struct failover_scenario {
 	unsigned min_nodes; /* Minimum cluster size; 0 means two nodes. */
 	/* A slow scenario runs only every Nth seed; 0 runs all seeds. */
 	unsigned every;
-	bool strict_arp;     /* Forces strictARP on; otherwise it is set at random. */
-	bool no_health_port; /* kube-proxy serves no health port. */
-	bool off_subnet;     /* No node has an address in the subnet of the VIPs. */
+	bool strict_arp; /* Forces strictARP on; otherwise it is set at random. */
+	bool off_subnet; /* No node has an address in the subnet of the VIPs. */
 	/*
 	 * If true, each VIP starts on the node that wins the hash election. Otherwise, runs with an
 	 * odd seed first move VIPs with trial_displace().

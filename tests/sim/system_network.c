@@ -15,10 +15,7 @@
 /* Apart from its node IP, the addresses of node i have the last octet NODE_HOSTS + i. */
 #define NODE_HOSTS 211
 
-/* Offsets in a frame with IPv4 (RFC 791, no options) and TCP (RFC 9293). */
-enum { AT_TYPE = 12, AT_IP = 14, AT_PROTOCOL = 23, AT_SRC = 26, AT_DST = 30, AT_TCP = 34 };
-enum { HEADER_LEN = 20, AT_FLAGS = AT_TCP + 13, PROTOCOL_TCP = 6 };
-enum { FLAG_SYN = 0x02, FLAG_RST = 0x04, FLAG_ACK = 0x10 };
+#define AT_TYPE 12 /* offset of the EtherType in a frame */
 
 static void transmit(struct sim *s, unsigned from, unsigned network, const uint8_t *data,
 		     size_t len);
@@ -186,85 +183,6 @@ static unsigned u16_at(const uint8_t *p)
 	return (unsigned)p[0] << 8 | p[1];
 }
 
-/* Returns the Internet checksum (RFC 1071). `len` must be even. */
-static uint16_t checksum(size_t sum, const uint8_t *data, size_t len)
-{
-	for (size_t i = 0; i < len; i += 2)
-		sum += u16_at(data + i);
-	while (sum >> 16)
-		sum = (sum & 0xffff) + (sum >> 16);
-	return (uint16_t)~sum;
-}
-
-static uint16_t tcp_checksum(const uint8_t *frame)
-{
-	size_t len = u16_at(frame + AT_IP + 2) - HEADER_LEN;
-
-	return checksum(PROTOCOL_TCP + len, frame + AT_SRC, AT_TCP - AT_SRC + len);
-}
-
-static bool is_syn(const uint8_t *frame, size_t len)
-{
-	return len >= AT_TCP + HEADER_LEN && u16_at(frame + AT_TYPE) == ETH_P_IP &&
-	       frame[AT_PROTOCOL] == PROTOCOL_TCP && frame[AT_FLAGS] == FLAG_SYN;
-}
-
-static void syn_reply(struct sim *s, unsigned i, unsigned network, const uint8_t *syn,
-		      uint8_t flags)
-{
-	uint8_t frame[ETH_ZLEN] = {0};
-	struct wr w = wr_init(frame, sizeof(frame));
-	struct rd sequence = rd_init(syn + AT_TCP + 4, 4);
-	struct mac mac = nic_mac(i, network);
-
-	wr_bytes(&w, syn + MAC_LEN, MAC_LEN);
-	wr_bytes(&w, mac.b, MAC_LEN);
-	wr_u16(&w, ETH_P_IP);
-	wr_u16(&w, 0x4500); /* version, header length */
-	wr_u16(&w, 2 * HEADER_LEN);
-	wr_u32(&w, 0x4000); /* don't fragment */
-	wr_u8(&w, 63);      /* TTL */
-	wr_u8(&w, PROTOCOL_TCP);
-	wr_u16(&w, 0);
-	wr_bytes(&w, syn + AT_DST, 4);
-	wr_bytes(&w, syn + AT_SRC, 4);
-	wr_bytes(&w, syn + AT_TCP + 2, 2);
-	wr_bytes(&w, syn + AT_TCP, 2);
-	wr_u32(&w, rand_below(s, UINT32_MAX));
-	wr_u32(&w, rd_u32(&sequence) + 1);
-	wr_u8(&w, HEADER_LEN / 4 << 4);
-	wr_u8(&w, flags);
-	wr_u16(&w, UINT16_MAX); /* window */
-	wr_patch_u16(frame + AT_IP + 10, checksum(0, frame + AT_IP, HEADER_LEN));
-	wr_patch_u16(frame + AT_TCP + 16, tcp_checksum(frame));
-	transmit(s, i, network, frame, sizeof(frame));
-}
-
-/*
- * Handles a TCP SYN. A node without a kube-proxy rule for the VIP routes the SYN to the VIP's
- * owner, which replies directly.
- */
-static void kernel_recv_syn(struct sim *s, unsigned i, unsigned network, const uint8_t *syn)
-{
-	struct ip vip = ip_from_v4(syn + AT_DST);
-	unsigned port = u16_at(syn + AT_TCP + 2);
-	enum syn_result result = proxy_probe(s, i, &vip, port);
-
-	if (checksum(0, syn + AT_IP, HEADER_LEN) || tcp_checksum(syn))
-		fail(s, "node%u received a SYN with a bad checksum", i);
-	if (result == SYN_NO_RULE) {
-		unsigned owners = vip_resolve(s, s->nodes[i].partition, &vip) & ~(1u << i);
-
-		if (!owners)
-			return;
-		i = (unsigned)__builtin_ctz(owners);
-		result = proxy_probe(s, i, &vip, port);
-	}
-	if (result == SYN_ACCEPTED || result == SYN_RESET)
-		syn_reply(s, i, network, syn,
-			  FLAG_ACK | (result == SYN_RESET ? FLAG_RST : FLAG_SYN));
-}
-
 /* ---- the client ---- */
 
 unsigned vip_resolve(const struct sim *s, unsigned side, const struct ip *vip)
@@ -346,8 +264,6 @@ static void transmit(struct sim *s, unsigned from, unsigned network, const uint8
 			continue;
 		if (is_arp)
 			kernel_recv_arp(s, to, network, &arp);
-		else if (!flooded && is_syn(data, len))
-			kernel_recv_syn(s, to, network, data);
 		struct event *e =
 			packet_add(s, from, to, rand_between(s, 100, MS), node_frame_arrives);
 

@@ -10,6 +10,7 @@
 
 #include "metallb/clock.h"
 #include "metallb/ip.h"
+#include "speaker/health/checks.h"
 #include "speaker/layer2/frame.h"
 
 #define NODES_MAX     6
@@ -66,7 +67,7 @@ bool packets_pass(const struct sim *s, unsigned from, unsigned to);
 bool nodes_connected(const struct sim *s, unsigned a, unsigned b);
 /*
  * Sends a copy of an Ethernet frame of any EtherType, header included, subject to packet loss.
- * Kernels reply to ARP and TCP SYN; speakers receive every frame in node_frame_arrives().
+ * Kernels reply to ARP; speakers receive every frame in node_frame_arrives().
  */
 void frame_send(struct sim *s, unsigned from, unsigned ifindex, const void *data, size_t len);
 /*
@@ -88,8 +89,6 @@ unsigned vip_next_hops(const struct sim *s, const struct ip *vip);
 /* ---- kube-proxy and pods (system_proxy.c) ---- */
 
 enum pod_network { PODS_REACHABLE, PODS_LOCAL_ONLY, PODS_UNREACHABLE };
-enum sim_proxy_health { SIM_PROXY_ABSENT, SIM_PROXY_NOT_READY, SIM_PROXY_HEALTHY };
-enum syn_result { SYN_NO_RULE, SYN_DROPPED, SYN_RESET, SYN_ACCEPTED };
 
 struct proxy_rule {
 	struct ip vip;
@@ -106,8 +105,8 @@ struct proxy_rules {
 };
 
 struct sim_proxy {
-	bool stopped, no_health_port;
-	bool synced;    /* The current kube-proxy process has written its rules at least once. */
+	bool stopped;
+	bool has_rules; /* The rules for the canary are installed. */
 	usec_t sync_at; /* Time of the next sync; USEC_NEVER if the rules are up to date. */
 	struct proxy_rules rules;
 };
@@ -138,10 +137,10 @@ void proxy_stop(struct sim *s, unsigned i);
  * after 30 s.
  */
 void proxy_flush(struct sim *s, unsigned i);
-/* Returns the result of polling kube-proxy's health port on node i. */
-enum sim_proxy_health proxy_healthz(const struct sim *s, unsigned i);
-/* Passes a SYN from another node to a random endpoint in the rules of node i. */
-enum syn_result proxy_probe(struct sim *s, unsigned i, const struct ip *vip, unsigned port);
+/* Returns the canary's addresses as the speaker of node i finds them. */
+struct canary_config canary_of_node(unsigned i);
+/* Reports whether a check that node `from` starts now reaches a canary. */
+bool canary_connect(struct sim *s, unsigned from, const struct check_request *request);
 /* Returns the nodes through which a client's request reaches at least one endpoint. */
 unsigned vip_working_nodes(struct sim *s, const struct ip *vip, unsigned port);
 /*

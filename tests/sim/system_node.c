@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "metallb/xalloc.h"
-#include "speaker/health/tcp.h"
 #include "speaker/health/timers.h"
 #include "speaker/plan/sessions.h"
 #include "tests/sim/system.h"
@@ -162,8 +161,6 @@ void node_frame_arrives(struct sim *s, struct event *e)
 		health_recv(plan_health(p->plan), e->data.data + ETHERNET_LEN,
 			    e->data.len - ETHERNET_LEN, &from, s->now);
 	}
-	if (e->ethertype == ETHERTYPE_IPV4_VALUE)
-		prober_recv(plan_prober(p->plan), e->data.data, e->data.len);
 	if (e->ethertype != ETHERTYPE_ARP_VALUE)
 		return;
 	if (node_recv_arp(s, e->to, e->ifindex, e->data.data, e->data.len, &reply))
@@ -214,7 +211,6 @@ static bool drain_health(struct sim *s, unsigned i, struct speaker_sim *p)
 {
 	struct health *h = plan_health(p->plan);
 	struct health_output o;
-	struct l2_frame frame;
 	bool any = health_deadline(h) <= s->now;
 
 	if (any)
@@ -233,17 +229,17 @@ static bool drain_health(struct sim *s, unsigned i, struct speaker_sim *p)
 			packet_add(s, to, i, 2 * delay(s), echo_arrives);
 		buf_fini(&o.data);
 	}
-	while (prober_next_frame(plan_prober(p->plan), &frame))
-		frame_send(s, i, frame.ifindex, frame.data, frame.len);
 	return any;
 }
 
-static void kube_proxy_check(struct sim *s, unsigned i, struct speaker_sim *p)
+/* Runs the queued checks of node i. A check succeeds or fails at once. */
+static void drain_checks(struct sim *s, unsigned i, struct speaker_sim *p)
 {
-	bool healthy = proxy_healthz(s, i) == SIM_PROXY_HEALTHY;
+	struct check_request request;
 
-	plan_set_kube_proxy(p->plan, healthy ? KUBE_PROXY_HEALTHY : KUBE_PROXY_UNHEALTHY, s->now);
-	p->kube_proxy_at = s->now + CHECK_INTERVAL;
+	while (checks_next_request(plan_checks(p->plan), &request))
+		if (canary_connect(s, i, &request))
+			checks_passed(plan_checks(p->plan), &request);
 }
 
 static void drain_responder(struct sim *s, unsigned i, struct speaker_sim *p)
@@ -332,7 +328,6 @@ static usec_t deadline(const struct speaker_sim *p)
 		plan_deadline(p->plan),
 		swim_deadline(p->swim),
 		health_deadline(plan_health(p->plan)),
-		p->kube_proxy_at,
 		responder_deadline(p->responder),
 		bgp_router_deadline(&p->router),
 		writer_fsm_deadline(p->status_writer),
@@ -368,8 +363,6 @@ void node_wake(struct sim *s, unsigned i)
 		keys_mount(s, i);
 	if (swim_deadline(p->swim) <= s->now)
 		swim_tick(p->swim, s->now);
-	if (p->kube_proxy_at <= s->now)
-		kube_proxy_check(s, i, p);
 	if (bgp_router_deadline(&p->router) <= s->now)
 		bgp_router_tick(&p->router, s->now);
 	for (bool more = true; more;) {
@@ -379,6 +372,7 @@ void node_wake(struct sim *s, unsigned i)
 			plan_tick(p->plan, s->now);
 		drain_responder(s, i, p);
 		drain_bgp(p);
+		drain_checks(s, i, p);
 		more = drain_gossip(s, i, p);
 		more |= drain_health(s, i, p);
 		more |= plan_deadline(p->plan) <= s->now;
@@ -488,6 +482,9 @@ static void setup_plan(struct sim *s, struct host *n, struct speaker_sim *p)
 	p->plan = plan_new(&plan);
 	p->cache = cache_new(&cache);
 	plan_set_cache(p->plan, p->cache);
+	struct canary_config canary = canary_of_node((unsigned)(n - s->nodes));
+
+	plan_set_canary(p->plan, &canary);
 	/* BGP sessions are not simulated: a configured peer counts as established. */
 	plan_bgp_event(p->plan, &(struct bgp_event){.type = BGP_EVENT_UP, .peer = "router"});
 	plan_set_frrk8s(p->plan, true, true);

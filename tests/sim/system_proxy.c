@@ -86,7 +86,7 @@ void proxy_tick(struct sim *s, unsigned i)
 	if (n->proxy.sync_at > s->now || n->proxy.stopped || n->off || n->api_unreachable)
 		return;
 	n->proxy.rules = *current_rules(s);
-	n->proxy.synced = true;
+	n->proxy.has_rules = true;
 	n->proxy.sync_at = USEC_NEVER;
 }
 
@@ -95,7 +95,7 @@ void proxy_start(struct sim *s, unsigned i, usec_t delay)
 	struct sim_proxy *proxy = &s->nodes[i].proxy;
 
 	sim_log(s, "node%u: kube-proxy starts", i);
-	proxy->stopped = proxy->synced = false;
+	proxy->stopped = false;
 	proxy->sync_at = s->now + delay;
 }
 
@@ -109,16 +109,8 @@ void proxy_flush(struct sim *s, unsigned i)
 {
 	sim_log(s, "node%u: the kube-proxy rules are deleted", i);
 	s->nodes[i].proxy.rules.n = 0;
+	s->nodes[i].proxy.has_rules = false;
 	s->nodes[i].proxy.sync_at = s->now + SYNC_PERIOD;
-}
-
-enum sim_proxy_health proxy_healthz(const struct sim *s, unsigned i)
-{
-	const struct sim_proxy *proxy = &s->nodes[i].proxy;
-
-	if (proxy->stopped || proxy->no_health_port)
-		return SIM_PROXY_ABSENT;
-	return proxy->synced ? SIM_PROXY_HEALTHY : SIM_PROXY_NOT_READY;
 }
 
 /* ---- forwarding ---- */
@@ -149,19 +141,6 @@ static bool pod_is_reachable(struct sim *s, const struct proxy_rule *rule, unsig
 		return s->nodes[from].pod_network != PODS_UNREACHABLE;
 	return nodes_connected(s, from, to) && s->nodes[from].pod_network == PODS_REACHABLE &&
 	       s->nodes[to].pod_network == PODS_REACHABLE;
-}
-
-enum syn_result proxy_probe(struct sim *s, unsigned i, const struct ip *vip, unsigned port)
-{
-	const struct proxy_rule *rule = rule_find(&s->nodes[i].proxy.rules, vip, port);
-	const struct application *app = &s->apps[vip->b[3]];
-
-	if (!rule)
-		return SYN_NO_RULE;
-	if (!rule_endpoints(rule, i) || rule->source_ranges || app->blocks_probes ||
-	    !pod_is_reachable(s, rule, i, rand_member(s, rule_endpoints(rule, i))))
-		return SYN_DROPPED;
-	return app->down ? SYN_RESET : SYN_ACCEPTED;
 }
 
 /* Returns the number of endpoints that a client's requests reach through node i. */
@@ -197,4 +176,45 @@ unsigned vip_delivering_nodes(struct sim *s, const struct ip *vip, unsigned port
 		if (2 * reached[i] > most)
 			nodes |= 1u << i;
 	return nodes;
+}
+
+/* ---- the canary ---- */
+
+enum { LOCAL_NODE_PORT = 30000, CLUSTER_NODE_PORT, CANARY_PORT = 7949 };
+
+struct canary_config canary_of_node(unsigned i)
+{
+	const uint8_t pod_ip[] = {10, 244, 0, (uint8_t)(i + 1)}, cluster_ip[] = {10, 96, 0, 1};
+
+	return (struct canary_config){
+		.local_node_port = LOCAL_NODE_PORT,
+		.cluster_node_port = CLUSTER_NODE_PORT,
+		.service_port = CANARY_PORT,
+		.pod_port = CANARY_PORT,
+		.has_pods = true,
+		.families[CHECKS_V4] = {node_ip(i), ip_from_v4(pod_ip), ip_from_v4(cluster_ip)},
+	};
+}
+
+/* Reports whether node `from` reaches the canary of node `to` over the pod network. */
+static bool canary_is_reachable(const struct sim *s, unsigned from, unsigned to)
+{
+	if (from == to)
+		return s->nodes[from].pod_network != PODS_UNREACHABLE;
+	return nodes_connected(s, from, to) && s->nodes[from].pod_network == PODS_REACHABLE &&
+	       s->nodes[to].pod_network == PODS_REACHABLE;
+}
+
+bool canary_connect(struct sim *s, unsigned from, const struct check_request *request)
+{
+	unsigned to = request->ip.b[3] - 1u, any = rand_below(s, s->n);
+
+	if (rand_below(s, 100) < 4 * s->loss)
+		return false;
+	if (request->ip.b[1] == 96)
+		return s->nodes[from].proxy.has_rules && canary_is_reachable(s, from, any);
+	if (request->port == CANARY_PORT)
+		return canary_is_reachable(s, from, to);
+	return nodes_connected(s, from, to) && s->nodes[to].proxy.has_rules &&
+	       canary_is_reachable(s, to, request->port == LOCAL_NODE_PORT ? to : any);
 }

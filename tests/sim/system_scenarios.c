@@ -121,27 +121,32 @@ static void rules_flushed(struct trial *t)
 	expect_recovery(t, DATA_PATH_GOAL, 30 * S);
 }
 
-/* Stale kube-proxy rules are harmless until the pods change, so no VIP may move earlier. */
-static void pods_replace(struct trial *t)
+/* A node that may be outdated keeps its traffic, because that is no evidence of a fault. */
+static void other_pods_replace(struct trial *t)
 {
-	t->may_withdraw = 1u << t->victim;
+	struct trial_service *svc = &t->services[SVC_TENANT];
+
 	expect_served(t, rand_between(&t->s, 0, BRIEFLY));
-	sim_log(&t->s, "the pods of s%u are replaced", SVC_MAIN);
-	t->services[SVC_MAIN].generation++;
-	trial_put_endpoints(t, SVC_MAIN);
-	expect_recovery(t, DATA_PATH_GOAL, BRIEFLY);
+	sim_log(&t->s, "the pods of s%u are replaced", SVC_TENANT);
+	svc->unservable = true;
+	svc->generation++;
+	trial_put_endpoints(t, SVC_TENANT);
+	expect_served(t, BRIEFLY);
 }
 
 static void proxy_dead(struct trial *t)
 {
 	proxy_stop(&t->s, t->victim);
-	pods_replace(t);
+	other_pods_replace(t);
 }
 
 static void api_cut(struct trial *t)
 {
 	api_set_unreachable(&t->s, t->victim, true);
-	pods_replace(t);
+	other_pods_replace(t);
+	/* Kubernetes marks the node and its pods as not ready. */
+	trial_unpin(t);
+	t->may_withdraw = 1u << t->victim;
 	expect_served(t, 40 * S);
 
 	_cleanup_(arena_freep) struct arena *a = arena_new();
@@ -198,12 +203,6 @@ static void carrier_loss_named(struct trial *t)
 	expect_served(t, 2 * S);
 	second_nic_set(&t->s, t->victim, NIC_NO_CARRIER);
 	expect_recovery(t, LINK_GOAL, BRIEFLY);
-}
-
-static void black_hole(struct trial *t)
-{
-	second_nic_set(&t->s, t->victim, NIC_BLACK_HOLE);
-	expect_recovery(t, DATA_PATH_GOAL, BRIEFLY);
 }
 
 static void peer_link_fails(struct trial *t, enum nic_state state)
@@ -420,12 +419,6 @@ static void pod_churn(struct trial *t)
 	}
 }
 
-static void no_health_port(struct trial *t)
-{
-	pod_churn(t);
-	restart_speakers(t);
-}
-
 /* ---- faults caused by a tenant's Services ---- */
 
 static void service_ignore(struct trial_service *svc)
@@ -582,12 +575,11 @@ const struct failover_scenario failover_scenarios[] = {
 	{"runtime-dead-no-rules", runtime_dead_no_rules},
 	{"runtime-dead-no-rules-no-api", runtime_dead_no_rules_no_api},
 	{"pod-network", pod_network},
-	{"pod-network-remote", pod_network_remote},
+	{"pod-network-remote", pod_network_remote, .min_nodes = 3},
 	{"pod-network-off-subnet", pod_network, .networks = 1, .off_subnet = true},
 	{"pod-network-partial", pod_network_partial, .min_nodes = 3},
 	{"rules-flushed", rules_flushed},
 	{"proxy-dead", proxy_dead},
-	{"proxy-dead-no-health-port", proxy_dead, .no_health_port = true},
 	{"api-cut", api_cut},
 	{"boot-before-proxy", boot_before_proxy},
 	{"boot-proxy-not-ready", boot_proxy_not_ready},
@@ -595,7 +587,6 @@ const struct failover_scenario failover_scenarios[] = {
 	{"carrier-loss-named", carrier_loss_named, .networks = 2},
 	{"carrier-loss-vlans", carrier_loss, .networks = NETWORKS_MAX, .every = 5},
 	{"carrier-loss-vlans-named", carrier_loss_named, .networks = NETWORKS_MAX, .every = 5},
-	{"black-hole", black_hole, .networks = 2, .min_nodes = 3},
 	{"peer-link-loss", peer_link_loss, .networks = 2},
 	{"peer-black-hole", peer_black_hole, .networks = 2, .min_nodes = 3},
 	{"peer-ip-change", peer_ip_change},
@@ -615,7 +606,6 @@ const struct failover_scenario failover_scenarios[] = {
 	{"network-policy", network_policy},
 	{"source-ranges", source_ranges},
 	{"pod-churn", pod_churn},
-	{"no-health-port", no_health_port, .networks = 1, .no_health_port = true},
 	{"tenant-drops", tenant_drops},
 	{"shared-ip-disjoint", shared_ip_disjoint},
 	{"labels-throttled", labels_throttled, .networks = 1},

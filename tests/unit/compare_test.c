@@ -139,52 +139,6 @@ static void test_spec_update(void **state)
 
 #define IGNORED(member) FIELD_IGNORED(struct service, member, "does not select the VIP's rules")
 
-static void test_service_update(void **state)
-{
-	struct service_port x[] = {{"a", SVC_TCP, 80}, {"b", SVC_TCP, 443}}, y[] = {x[0], x[1]};
-	struct service a = {.obj.meta.uid = "1",
-			    .external_traffic_policy = "Cluster",
-			    .ports = x,
-			    .n_ports = 2,
-			    .ingress = {names, 2}};
-	struct service b = a;
-	const struct field fields[] = {
-		IGNORED(obj),
-		FIELD_TO(struct service, obj.meta.uid, "11"),
-		IGNORED(type),
-		IGNORED(load_balancer_class),
-		IGNORED(load_balancer_ip),
-		IGNORED(cluster_ip),
-		IGNORED(cluster_ips),
-		IGNORED(external_ips),
-		IGNORED(source_ranges),
-		IGNORED(ip_family_policy),
-		IGNORED(ip_families),
-		FIELD_TO(struct service, external_traffic_policy, "Local"),
-		IGNORED(session_affinity),
-		IGNORED(selector),
-		FIELD_SKIPPED(struct service, ports, "see `port`"),
-		FIELD_TO(struct service, n_ports, 1),
-		FIELD_TO(struct service, ingress, {longer_names, 2}),
-		IGNORED(ingress_hostnames),
-		IGNORED(ingress_json),
-		IGNORED(ingress_proxied),
-		IGNORED(conditions),
-		IGNORED(n_conditions),
-	};
-	const struct field port[] = {
-		FIELD_IGNORED(struct service_port, name, "does not select the VIP's rules"),
-		FIELD(struct service_port, protocol),
-		FIELD(struct service_port, port),
-	};
-
-	(void)state;
-	b.ports = y;
-	FIELDS_CHECK(&b, fields, !changes_affect_forwarding(&a, &b));
-	FIELDS_CHECK(&y[0], port, !changes_affect_forwarding(&a, &b));
-	FIELDS_CHECK(&y[1], port, !changes_affect_forwarding(&a, &b));
-}
-
 static void test_reelection_request(void **state)
 {
 	static const struct {
@@ -488,9 +442,8 @@ static void test_health_transition(void **state)
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		struct health_status s = {0};
 
-		assert_true(
-			health_status_update(&s, json_tokener_parse(before), 1, 0, USEC_PER_SEC));
-		assert_int_equal(health_status_update(&s, json_tokener_parse(cases[i].after), 1, 1,
+		assert_true(health_status_update(&s, json_tokener_parse(before), USEC_PER_SEC));
+		assert_int_equal(health_status_update(&s, json_tokener_parse(cases[i].after),
 						      2 * USEC_PER_SEC),
 				 cases[i].after != before);
 		assert_string_equal(
@@ -510,7 +463,6 @@ int main(void)
 		cmocka_unit_test(test_node_update),
 		cmocka_unit_test(test_pod_update),
 		cmocka_unit_test(test_spec_update),
-		cmocka_unit_test(test_service_update),
 		cmocka_unit_test(test_reelection_request),
 		cmocka_unit_test(test_record_decision),
 		cmocka_unit_test(test_record_l2),

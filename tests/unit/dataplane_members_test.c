@@ -71,7 +71,7 @@ static void test_own_faults(void **state)
 	mesh_run(m, 5 * SEC);
 	set_status(m, 0, FAULT_STALE_CACHE, 0);
 	assert_int_equal(count_bypassed(m), 0);
-	set_status(m, 0, FAULT_PROXY_DOWN, 0);
+	set_status(m, 0, FAULT_LINK, 0);
 	assert_int_equal(count_bypassed(m), 1);
 	mesh_free(m);
 }
@@ -130,7 +130,7 @@ static void test_macs(void **state)
 	publish_link(m, 1, 1, LINK_UP);
 	publish_link(m, 1, 2, LINK_RECOVERING);
 	set_status(m, 1, 0, FLAG_FLOW_FORWARDING);
-	set_status(m, 2, 0, FLAG_KUBE_PROXY);
+	set_status(m, 2, 0, FLAG_NO_NETWORK);
 	struct member_list list = members_at(m, m->now);
 
 	assert_int_equal(list.n, 1);

@@ -1,4 +1,4 @@
-/* Faults that a node detects locally: an unhealthy kube-proxy, a stale cache and failed links. */
+/* Faults that a node detects locally: a stale cache and failed links. */
 #include <linux/if.h>
 #include <linux/if_arp.h>
 
@@ -6,35 +6,6 @@
 #include "speaker/health/local.h"
 #include "tests/sim/mesh.h"
 #include "tests/unit/helpers.h"
-
-static void peer_set_flags(struct mesh *m, unsigned flags)
-{
-	health_set_status(m->nodes[1].health, (struct node_status){PHASE_READY, 0, flags}, m->now);
-	mesh_run(m, 5 * MS);
-}
-
-static void test_kube_proxy_faults_are_relative_to_peers(void **state)
-{
-	struct mesh *m = mesh_new(2, 2, 4);
-	struct local_health l = {0};
-
-	(void)state;
-	assert_int_equal(local_faults(&l, m->nodes[0].health, SEC), 0);
-	peer_set_flags(m, FLAG_KUBE_PROXY);
-	assert_int_equal(local_faults(&l, m->nodes[0].health, SEC), FAULT_PROXY_NOT_READY);
-	health_publish_key(m->nodes[1].health, RECORD_PATH_OK, m->nodes[0].name, true);
-	mesh_run(m, 5 * MS);
-	assert_int_equal(local_faults(&l, m->nodes[0].health, SEC), 0);
-	local_set_kube_proxy(&l, KUBE_PROXY_HEALTHY, SEC);
-	assert_int_equal(local_faults(&l, m->nodes[0].health, 10 * SEC), 0);
-	local_set_kube_proxy(&l, KUBE_PROXY_UNHEALTHY, 10 * SEC);
-	local_set_kube_proxy(&l, KUBE_PROXY_UNHEALTHY, 14 * SEC);
-	assert_int_equal(local_faults(&l, m->nodes[0].health, 14 * SEC), 0);
-	assert_int_equal(local_faults(&l, m->nodes[0].health, 15 * SEC), FAULT_PROXY_DOWN);
-	peer_set_flags(m, 0);
-	assert_int_equal(local_faults(&l, m->nodes[0].health, 15 * SEC), 0);
-	mesh_free(m);
-}
 
 static void compare(struct local_health *l, struct cache_version own, struct cache_version peer,
 		    usec_t now)
@@ -178,7 +149,6 @@ static void test_peer_mac_by_subnet_before_name(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_kube_proxy_faults_are_relative_to_peers),
 		cmocka_unit_test(test_stale_cache),
 		cmocka_unit_test(test_one_of_100_links_loses_carrier),
 		cmocka_unit_test(test_peer_mac_by_subnet_before_name),

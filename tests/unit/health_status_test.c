@@ -16,22 +16,12 @@
 #include "speaker/status/health_status.h"
 #include "speaker/status/rp_filter.h"
 
-static bool update(struct health_status *s, int second, const char *peer_state, size_t n_reachable,
-		   size_t n_nodes)
+static bool update(struct health_status *s, int second, const char *peer_state)
 {
-	json_object *reachable = json_new("[]"), *report;
+	json_object *report =
+		json_new("{'state':'Up', 'peers':[{'node':'n2', 'state':%s}]}", peer_state);
 
-	for (size_t i = 0; i < n_reachable; i++) {
-		_cleanup_free_ char *ip = xasprintf("2001:db8::%zx", i);
-
-		json_append(reachable, "%s", ip);
-	}
-	report = json_new(
-		"{'state':'Up', 'peers':[{'node':'n2', 'state':%s}], 'probes':["
-		"{'node':'n2', 'reachable':%p}, {'node':'n3', 'unreachable':['192.0.2.1']}]}",
-		peer_state, reachable);
-	return health_status_update(s, report, n_nodes, second * USEC_PER_SEC,
-				    second * USEC_PER_SEC);
+	return health_status_update(s, report, second * USEC_PER_SEC);
 }
 
 static void test_only_transitions_are_written(void **state)
@@ -39,36 +29,16 @@ static void test_only_transitions_are_written(void **state)
 	struct health_status s = {0};
 
 	(void)state;
-	assert_true(update(&s, 1, "Up", 1, 3));
-	assert_false(update(&s, 20, "Suspect", 1, 3));
-	assert_false(update(&s, 30, "Up", 1, 3));
-	assert_true(s.retry_at == USEC_NEVER);
-	assert_true(update(&s, 40, "Restarting", 1, 3));
-	assert_true(update(&s, 41, "Down", 1, 3));
+	assert_true(update(&s, 1, "Up"));
+	assert_false(update(&s, 20, "Suspect"));
+	assert_false(update(&s, 30, "Up"));
+	assert_true(update(&s, 40, "Restarting"));
+	assert_true(update(&s, 41, "Down"));
 	assert_string_equal(kube_json_str(s.published, "lastTransitionTime"),
 			    "1970-01-01T00:00:01Z");
 	assert_string_equal(
 		kube_json_str(health_status_item(s.published, "peers", 0), "lastTransitionTime"),
 		"1970-01-01T00:00:41Z");
-	health_status_fini(&s);
-}
-
-static void test_probe_results_are_limited(void **state)
-{
-	struct health_status s = {0};
-
-	(void)state;
-	assert_true(update(&s, 1, "Up", 1, 20));
-	assert_false(update(&s, 2, "Up", 2, 20));
-	assert_int_equal(s.retry_at, 7 * USEC_PER_SEC);
-	assert_true(update(&s, 7, "Up", 2, 20));
-	assert_false(update(&s, 200, "Up", 3, 5000));
-	assert_true(update(&s, 201, "Down", HEALTH_STATUS_VIPS_MAX + 9, 5000));
-	assert_int_equal(json_object_get_int(kube_json_get(s.published, "probesOmitted")), 10);
-	assert_null(health_status_item(health_status_item(s.published, "probes", 0), "reachable",
-				       HEALTH_STATUS_VIPS_MAX - 1));
-	assert_non_null(
-		health_status_item(health_status_item(s.published, "probes", 1), "unreachable", 0));
 	health_status_fini(&s);
 }
 
@@ -177,7 +147,6 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_only_transitions_are_written),
-		cmocka_unit_test(test_probe_results_are_limited),
 		cmocka_unit_test(test_rp_filter),
 	};
 

@@ -132,8 +132,6 @@ static void test_tcp_checksums(void **state)
 	tcp_encode(&s, &f);
 	assert_int_equal(f.len, 74);
 	assert_int_equal(inet_checksum(f.data + 22, 32 + 20, 6 + 20), 0);
-	f.data[20] = 17; /* Change the IP protocol to UDP. */
-	assert_false(tcp_decode(f.data, f.len, &s));
 }
 
 static void test_echo(void **state)

@@ -331,7 +331,7 @@ static bool is_announceable(enum announce_reason bgp)
 static const enum announce_reason covered_elsewhere[] = {
 	ANNOUNCE_NO_CONFIG,                               /* never reached in a speaker */
 	ANNOUNCE_PROBING_ADDRESS,                         /* see test_address_in_use() */
-	ANNOUNCE_ADDRESS_IN_USE, ANNOUNCE_NODE_UNHEALTHY, /* see test_bgp_waits_for_kube_proxy() */
+	ANNOUNCE_ADDRESS_IN_USE, ANNOUNCE_NODE_UNHEALTHY, /* see test_bgp_leaves_a_broken_node() */
 };
 
 static void test_reasons_are_complete(void **ctx)
@@ -660,26 +660,6 @@ static void test_no_interface(void **ctx)
 	lab_free(lab);
 }
 
-/* A change that this node has received is no evidence that its own cache is outdated. */
-static void test_catching_up_does_not_impair_the_owner(void **ctx)
-{
-	struct lab *lab = lab_new();
-
-	run(lab, S);
-	struct health *h = plan_health(lab->plan);
-	const struct plan_context p = {.health = h, .cache = lab->cache};
-	const struct announce_service in = {.svc = cache_find(lab->cache, API_SERVICE, "d", "web")};
-	struct announce_l2_ip l2 = decision(lab)->l2.ips[0];
-	const struct service_vip v = {.p = &p, .in = &in, .l2 = &l2, .changed_at = lab->now};
-
-	(void)ctx;
-	health_set_status(h, (struct node_status){PHASE_READY, FAULT_STALE_CACHE}, lab->now);
-	assert_int_equal(delivery_impairment(&v, health_self(h)), IMPAIRED_AT_RISK);
-	health_set_status(h, (struct node_status){PHASE_READY, FAULT_PROXY_DOWN}, lab->now);
-	assert_int_equal(delivery_impairment(&v, health_self(h)), IMPAIRED_FORWARDING);
-	lab_free(lab);
-}
-
 /* ---- BGP ---- */
 
 static enum announce_reason bgp_reason_after_exchange(struct lab *lab, struct mesh *m)
@@ -692,7 +672,7 @@ static enum announce_reason bgp_reason_after_exchange(struct lab *lab, struct me
 }
 
 /* A node withdraws a route only if a healthier node advertises it. */
-static void test_bgp_waits_for_kube_proxy(void **ctx)
+static void test_bgp_leaves_a_broken_node(void **ctx)
 {
 	struct mesh *m = mesh_new(2, 2, 4);
 	struct mesh_node *self = &m->nodes[0], *peer = &m->nodes[1];
@@ -709,13 +689,12 @@ static void test_bgp_waits_for_kube_proxy(void **ctx)
 	health_start(self->health, &self->addr, &self->keys, m->now);
 	health_set_members(self->health, &m->members[1], 1, m->now);
 	mesh_restart(m, 1);
-	health_set_status(peer->health, (struct node_status){PHASE_READY, 0, FLAG_KUBE_PROXY},
-			  m->now);
+	health_publish_key(peer->health, RECORD_FAILED_V4, "node1", true);
 	assert_int_equal(bgp_reason_after_exchange(lab, m), ANNOUNCE_YES);
 	health_publish_key(peer->health, RECORD_BGP, "bgp", true);
 	assert_int_equal(bgp_reason_after_exchange(lab, m), ANNOUNCE_NODE_UNHEALTHY);
 	assert_int_equal(decision(lab)->bgp.n_routes, 0);
-	plan_set_kube_proxy(lab->plan, KUBE_PROXY_HEALTHY, lab->now);
+	health_publish_key(peer->health, RECORD_FAILED_V4, "node1", false);
 	assert_int_equal(bgp_reason_after_exchange(lab, m), ANNOUNCE_YES);
 	self->health = NULL;
 	mesh_free(m);
@@ -967,8 +946,7 @@ int main(void)
 		cmocka_unit_test(test_address_in_use),
 		cmocka_unit_test(test_conflict),
 		cmocka_unit_test(test_no_interface),
-		cmocka_unit_test(test_catching_up_does_not_impair_the_owner),
-		cmocka_unit_test(test_bgp_waits_for_kube_proxy),
+		cmocka_unit_test(test_bgp_leaves_a_broken_node),
 		cmocka_unit_test(test_peers),
 		cmocka_unit_test(test_session_not_restored),
 		cmocka_unit_test(test_handover_note_is_dropped_when_ready),

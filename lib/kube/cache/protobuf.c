@@ -82,6 +82,7 @@ static const struct member port[] = {
 	{1, PB_STRING, .name = "name"},
 	{2, PB_STRING, .name = "protocol"},
 	{3, PB_INT, .name = "port"},
+	{5, PB_INT, .name = "nodePort"},
 };
 static const struct pb_message port_message = MESSAGE(port);
 

@@ -1,0 +1,588 @@
+/*
+ * A failed check shows only that something between the checker and the canary is broken. Before a
+ * checker reports a node, it therefore rules out the other explanations:
+ *
+ *   the node's canary       The node does not forward connections to other canaries either.
+ *   a filter on NodePorts   The pod check or the node's own check fails too.
+ *   the checker itself      The checker reaches another node.
+ *   all canaries            At least half of the other nodes pass their checks.
+ */
+#include "speaker/health/checks.h"
+
+#include "metallb/xalloc.h"
+#include "speaker/health/timers.h"
+
+#define TARGETS_MAX (2 * HEALTH_NEIGHBORS)
+
+/* Numbers of consecutive failures. */
+#define FAILURES_DOUBTFUL   2  /* The check no longer counts as passing. */
+#define FAILURES_CONCLUSIVE 5  /* The failure can be reported. */
+#define FAILURES_EXPIRED    20 /* A failure that could not be reported is no longer evidence. */
+
+/*
+ * Connections per round to the NodePort with policy Cluster. Even if only one canary in three
+ * works, those of the four rounds before a report all fail with a probability below 10^-8.
+ */
+#define CONTROL_CONNECTIONS 12
+
+/*
+ * Consecutive rounds in which this node must fail to reach a canary that another node reaches. The
+ * nodes' rounds are not synchronized, so one of them notices a change up to three rounds later.
+ */
+#define CUT_OFF_ROUNDS 4
+
+/* Numbers of consecutive successes. */
+#define RECOVERY_MIN   2  /* to withdraw a report; doubles with each relapse */
+#define RECOVERY_MAX   16 /* the limit of that doubling */
+#define RECOVERY_RESET 60 /* to forget earlier relapses */
+
+/* The bits of a RECORD_CHECK, and of the first byte of a RECORD_CANARY. */
+enum result {
+	ENTRY_PASSED = 1,
+	POD_PASSED = 2,
+	POD_FAILED = 4,
+	ADMITTED = 8, /* The node has passed a check or carried traffic since it last booted. */
+	SELF_PASSED = 16,
+	SELF_FAILED = 32,
+};
+
+struct check {
+	struct check_request to; /* IP_NONE if there is nothing to check */
+	bool sent, replied;      /* in the current round */
+	bool worked;             /* A check that has never succeeded is no evidence. */
+	unsigned failures, successes;
+};
+
+/* The checks of one peer in one IP family. */
+struct path {
+	struct check entry;   /* to the peer's canary, through the NodePort with policy Local */
+	struct check control; /* to any canary, through either NodePort of the peer */
+	struct check pod;     /* to the pod IP of the peer's canary */
+	bool reported;        /* This node publishes that the peer cannot deliver traffic. */
+	unsigned recovery;    /* successes needed to withdraw the report */
+};
+
+struct target {
+	char *name;
+	bool admitted;
+	struct path paths[CHECKS_FAMILIES];
+};
+
+/* What a node publishes about its own canary in one IP family. */
+struct canary {
+	unsigned results; /* enum result */
+	struct ip node_ip, pod_ip;
+};
+
+struct checks {
+	struct health *health;
+	struct canary_config cfg;
+	struct target targets[TARGETS_MAX];
+	size_t n_targets;
+	struct check self[CHECKS_FAMILIES];
+	unsigned round;
+	bool knows_history; /* A round has run since this speaker became ready. */
+
+	/* The peers' results for this node, combined. */
+	unsigned seen[CHECKS_FAMILIES];
+	unsigned rounds_cut_off[CHECKS_FAMILIES]; /* consecutive rounds of reaches_no_pods() */
+	bool admitted;
+
+	struct check_request *requests;
+	size_t n_requests, cap_requests;
+};
+
+static const char *const family_keys[CHECKS_FAMILIES] = {"4", "6"};
+static const enum record_type report_types[CHECKS_FAMILIES] = {RECORD_FAILED_V4, RECORD_FAILED_V6};
+
+/* ---- one check ---- */
+
+static bool same_destination(const struct check_request *a, const struct check_request *b)
+{
+	return a->port == b->port && ip_eq(&a->ip, &b->ip);
+}
+
+/* Sets the check's destination. Results for a previous destination are discarded. */
+static void check_aim(struct check *k, struct ip ip, uint16_t port)
+{
+	struct check_request to = {ip, port};
+
+	if (!same_destination(&k->to, &to))
+		*k = (struct check){.to = to};
+}
+
+static void check_evaluate(struct check *k)
+{
+	if (k->replied) {
+		k->worked = true;
+		k->successes++;
+		k->failures = 0;
+	} else if (k->sent) {
+		k->successes = 0;
+		k->failures++;
+	}
+	k->sent = k->replied = false;
+}
+
+static bool is_passing(const struct check *k)
+{
+	return k->worked && k->failures < FAILURES_DOUBTFUL;
+}
+
+/* Reports whether a check that used to work has failed at least `times` times in a row. */
+static bool has_failed(const struct check *k, unsigned times)
+{
+	return k->worked && k->failures >= times;
+}
+
+static void request_add(struct checks *c, struct check_request to, unsigned count)
+{
+	for (unsigned i = 0; i < count; i++) {
+		ARRAY_GROW(c->requests, c->n_requests, c->cap_requests);
+		c->requests[c->n_requests++] = to;
+	}
+}
+
+/* Reports whether a check is due: in every other round, or in every round while it is in doubt. */
+static bool is_due(const struct checks *c, const struct check *k)
+{
+	return k->to.ip.family &&
+	       (c->round % 2 == 0 || (k->failures > 0 && k->failures < FAILURES_CONCLUSIVE));
+}
+
+/* Reports whether this node reaches the canary of any other node by its pod IP. */
+static bool reaches_any_pod(const struct checks *c, size_t family)
+{
+	for (size_t i = 0; i < c->n_targets; i++)
+		if (is_passing(&c->targets[i].paths[family].pod))
+			return true;
+	return false;
+}
+
+/* ---- records ---- */
+
+static struct canary canary_of(const struct health_node *node, size_t family)
+{
+	struct rd r = health_record(node, RECORD_CANARY, family_keys[family]);
+	struct canary canary = {.results = rd_u8(&r)};
+	int expected = family == CHECKS_V4 ? IP_V4 : IP_V6;
+
+	canary.node_ip = wire_take_ip(rd_sub(&r, rd_u8(&r)));
+	canary.pod_ip = wire_take_ip(r);
+	if (canary.node_ip.family != expected)
+		return (struct canary){0};
+	if (canary.pod_ip.family != expected)
+		canary.pod_ip = (struct ip){0};
+	return canary;
+}
+
+static void canary_publish(struct checks *c, size_t family)
+{
+	const struct canary_family *own = &c->cfg.families[family];
+	const struct check *self = &c->self[family];
+	/* If the pod IPs fail too, an egress filter explains why the cluster IP fails. */
+	bool no_rules = has_failed(self, FAILURES_DOUBTFUL) && reaches_any_pod(c, family);
+	uint8_t value[2 + 2 * sizeof(own->node_ip.b)];
+	struct wr w = wr_init(value, sizeof(value));
+
+	if (own->node_ip.family) {
+		wr_u8(&w, (uint8_t)((c->seen[family] & (ENTRY_PASSED | POD_PASSED)) |
+				    (is_passing(self) ? SELF_PASSED : 0) |
+				    (no_rules ? SELF_FAILED : 0)));
+		wr_u8(&w, (uint8_t)(IP_BITS(own->node_ip.family) / 8));
+		wire_put_ip(&w, &own->node_ip);
+		if (own->pod_ip.family)
+			wire_put_ip(&w, &own->pod_ip);
+	}
+	health_publish(c->health, RECORD_CANARY, family_keys[family], value, wr_len(&w));
+}
+
+/* Publishes the results for a target, or deletes them unless `present` is set. */
+static void target_publish(struct checks *c, const struct target *t, bool present)
+{
+	uint8_t results[CHECKS_FAMILIES];
+
+	for (size_t f = 0; f < CHECKS_FAMILIES; f++) {
+		const struct path *p = &t->paths[f];
+		bool pod_failed = has_failed(&p->pod, FAILURES_CONCLUSIVE) && reaches_any_pod(c, f);
+
+		results[f] = (is_passing(&p->entry) ? ENTRY_PASSED : 0) |
+			     (is_passing(&p->pod) ? POD_PASSED : 0) |
+			     (pod_failed ? POD_FAILED : 0) | (t->admitted ? ADMITTED : 0);
+		health_publish_key(c->health, report_types[f], t->name, present && p->reported);
+	}
+	health_publish(c->health, RECORD_CHECK, t->name, results, present ? sizeof(results) : 0);
+}
+
+/* ---- choosing the nodes to check ---- */
+
+static struct target *target_find(struct checks *c, const char *name)
+{
+	for (size_t i = 0; i < c->n_targets; i++)
+		if (c->targets[i].name && strcmp(c->targets[i].name, name) == 0)
+			return &c->targets[i];
+	return NULL;
+}
+
+/* Moves the state for `node` out of the list of targets, or creates the state. */
+static struct target target_take(struct checks *c, const struct health_node *node)
+{
+	struct target *known = target_find(c, node->name), t = {0};
+
+	if (known) {
+		t = *known;
+		known->name = NULL;
+		return t;
+	}
+	t.name = xstrdup(node->name);
+	/* If both speakers restart together, neither knows the node's history. Assume that it
+	 * worked. */
+	t.admitted = node->state == NODE_RESTARTING && !c->knows_history;
+	return t;
+}
+
+static bool is_failing(const struct target *t)
+{
+	return t->paths[CHECKS_V4].entry.failures >= FAILURES_DOUBTFUL ||
+	       t->paths[CHECKS_V6].entry.failures >= FAILURES_DOUBTFUL;
+}
+
+/*
+ * Selects this node's successors in the ring, up to the second one that is active and passes its
+ * checks. Every node thus has two active checkers, and a checker has a working node for comparison.
+ */
+static void targets_select(struct checks *c)
+{
+	struct target selected[TARGETS_MAX];
+	const struct health_node *node;
+	size_t n = 0, working = 0;
+
+	for (size_t pos = 0; c->cfg.local_node_port && working < HEALTH_NEIGHBORS &&
+			     n < TARGETS_MAX && (node = health_next_peer(c->health, &pos));) {
+		bool active = node_is_active(node->state);
+
+		if (!active && node->state != NODE_RESTARTING && node->state != NODE_STARTING)
+			continue;
+		selected[n] = target_take(c, node);
+		working += active && !is_failing(&selected[n]);
+		n++;
+	}
+	for (size_t i = 0; i < c->n_targets; i++) {
+		if (c->targets[i].name)
+			target_publish(c, &c->targets[i], false);
+		free(c->targets[i].name);
+	}
+	memcpy(c->targets, selected, n * sizeof(*selected));
+	c->n_targets = n;
+}
+
+/* Points the checks at the addresses that the node has published. */
+static void path_aim(struct checks *c, struct target *t, const struct health_node *node,
+		     size_t family)
+{
+	struct canary canary = canary_of(node, family);
+	struct path *p = &t->paths[family];
+	bool presumed_working = false;
+
+	if (canary.node_ip.family || node_is_active(node->state)) {
+		check_aim(&p->entry, canary.node_ip, c->cfg.local_node_port);
+		check_aim(&p->pod, canary.pod_ip, c->cfg.pod_port);
+	} else if (!p->entry.to.ip.family && t->admitted &&
+		   node->addr.family == c->cfg.families[family].node_ip.family) {
+		/* The speaker stopped before this one started, so it has published nothing. */
+		check_aim(&p->entry, node->addr, c->cfg.local_node_port);
+		presumed_working = true;
+	}
+	check_aim(&p->control, p->entry.to.ip, c->cfg.cluster_node_port);
+	p->control.worked |= presumed_working;
+	p->reported &= p->entry.to.ip.family != IP_NONE;
+}
+
+/* ---- deciding whether to report a node ---- */
+
+/* Reports whether this node reaches a node other than `t`, or has no other node to try. */
+static bool reaches_another(const struct checks *c, const struct target *t, size_t family)
+{
+	for (const struct target *other = c->targets; other < c->targets + c->n_targets; other++)
+		if (other != t && is_passing(&other->paths[family].entry))
+			return true;
+	return c->n_targets == 1;
+}
+
+/* Reports whether at least half of the active nodes other than `except` pass their checks. */
+static bool most_nodes_pass(const struct checks *c, const struct health_node *except, size_t family)
+{
+	const struct health_node *node;
+	size_t total = 1;
+	/* Without a third node, only this node's own check remains if the peer has no speaker. */
+	size_t passing = c->seen[family] & ENTRY_PASSED ||
+			 (!node_is_active(except->state) && is_passing(&c->self[family]));
+
+	for (size_t pos = 0; (node = health_next_peer(c->health, &pos));) {
+		if (node == except || !node_is_active(node->state))
+			continue;
+		total++;
+		passing += (canary_of(node, family).results & ENTRY_PASSED) != 0;
+	}
+	return 2 * passing >= total;
+}
+
+static bool should_report(const struct checks *c, const struct target *t,
+			  const struct health_node *node, size_t family)
+{
+	const struct path *p = &t->paths[family];
+	unsigned results = canary_of(node, family).results;
+	bool has_speaker = node_is_active(node->state);
+
+	if (p->control.failures < FAILURES_CONCLUSIVE)
+		return p->reported && p->control.successes < p->recovery;
+	if (!most_nodes_pass(c, node, family) ||
+	    (has_speaker && results & SELF_PASSED && is_passing(&p->pod)))
+		return false;
+	/* Confirm an existing report, which keeps it in place when a checker restarts. */
+	if (health_count(c->health, report_types[family], t->name) > 0)
+		return true;
+	return p->control.worked && reaches_another(c, t, family) &&
+	       (!has_speaker || results & SELF_FAILED || has_failed(&p->pod, FAILURES_DOUBTFUL));
+}
+
+static void path_decide(struct checks *c, struct target *t, const struct health_node *node,
+			size_t family)
+{
+	struct path *p = &t->paths[family];
+	bool report = should_report(c, t, node, family);
+
+	if (!report && p->control.failures >= FAILURES_EXPIRED)
+		p->control.worked = false;
+	if (p->control.successes >= RECOVERY_RESET)
+		p->recovery = 0;
+	if (report && !p->reported && p->recovery < RECOVERY_MAX)
+		p->recovery = p->recovery ? 2 * p->recovery : RECOVERY_MIN;
+	p->reported = report;
+}
+
+static void path_start(struct checks *c, struct target *t, size_t family)
+{
+	struct path *p = &t->paths[family];
+	bool relevant =
+		p->control.worked || health_count(c->health, report_types[family], t->name) > 0;
+
+	p->entry.sent = p->control.sent = is_due(c, &p->control);
+	p->pod.sent = is_due(c, &p->pod);
+	request_add(c, p->entry.to, p->entry.sent);
+	request_add(c, p->pod.to, p->pod.sent);
+	if (p->control.sent && p->entry.failures > 0 && relevant)
+		request_add(c, p->control.to, CONTROL_CONNECTIONS);
+}
+
+static void target_round(struct checks *c, struct target *t)
+{
+	const struct health_node *node = health_find(c->health, t->name);
+
+	t->admitted |= node_is_active(node->state) && !(node->status.faults & FAULT_NOT_VERIFIED);
+	for (size_t f = 0; f < CHECKS_FAMILIES; f++) {
+		path_aim(c, t, node, f);
+		path_decide(c, t, node, f);
+		path_start(c, t, f);
+		t->admitted |= is_passing(&t->paths[f].entry);
+	}
+	target_publish(c, t, true);
+}
+
+/* ---- this node's own state ---- */
+
+/* Reports whether this node reaches no other node's canary, although other nodes do. */
+static bool reaches_no_pods(const struct checks *c, size_t family)
+{
+	for (const struct target *t = c->targets; t < c->targets + c->n_targets; t++)
+		if (t->paths[family].pod.failures > 0 &&
+		    canary_of(health_find(c->health, t->name), family).results & POD_PASSED)
+			return !reaches_any_pod(c, family);
+	return false;
+}
+
+/* Reports whether the pod network fails in both directions between this node and its peers. */
+static bool is_cut_off(const struct checks *c, size_t family)
+{
+	return c->rounds_cut_off[family] >= CUT_OFF_ROUNDS &&
+	       (c->seen[family] & (POD_PASSED | POD_FAILED)) == POD_FAILED;
+}
+
+/*
+ * Adds this node's own report to those of its peers once they have established a fault, so that the
+ * fault does not lapse while one of them restarts.
+ */
+static void fault_confirm(struct checks *c, size_t family)
+{
+	const struct health_node *self = health_self(c->health);
+	struct rd own = health_record(self, report_types[family], self->name);
+	size_t reports = health_count(c->health, report_types[family], self->name);
+	unsigned fault = family == CHECKS_V4 ? FAULT_DATA_PATH_V4 : FAULT_DATA_PATH_V6;
+
+	health_publish_key(c->health, report_types[family], self->name,
+			   health_faults(c->health, self) & fault &&
+				   reports > (rd_left(&own) > 0) &&
+				   !(c->seen[family] & ENTRY_PASSED));
+}
+
+/* Checks this node's proxy rules through the cluster IP, which selects a canary at random. */
+static void self_round(struct checks *c, size_t family)
+{
+	struct check *self = &c->self[family];
+
+	self->sent = is_due(c, self);
+	if (self->sent)
+		request_add(c, self->to,
+			    self->failures > 0 && self->failures < FAILURES_EXPIRED
+				    ? CONTROL_CONNECTIONS
+				    : 1);
+	c->rounds_cut_off[family] = reaches_no_pods(c, family) ? c->rounds_cut_off[family] + 1 : 0;
+	canary_publish(c, family);
+}
+
+void checks_round(struct checks *c)
+{
+	if (!health_sends_heartbeats(c->health))
+		return;
+	c->round++;
+	c->n_requests = 0;
+	for (size_t f = 0; f < CHECKS_FAMILIES; f++) {
+		check_evaluate(&c->self[f]);
+		for (size_t i = 0; i < c->n_targets; i++) {
+			check_evaluate(&c->targets[i].paths[f].entry);
+			check_evaluate(&c->targets[i].paths[f].control);
+			check_evaluate(&c->targets[i].paths[f].pod);
+		}
+	}
+	targets_select(c);
+	c->knows_history |= health_self(c->health)->status.phase == PHASE_READY;
+	for (size_t i = 0; i < c->n_targets; i++)
+		target_round(c, &c->targets[i]);
+	for (size_t f = 0; f < CHECKS_FAMILIES; f++)
+		self_round(c, f);
+}
+
+void checks_collect(struct checks *c)
+{
+	const char *self = health_self(c->health)->name;
+	const struct health_node *node;
+
+	memset(c->seen, 0, sizeof(c->seen));
+	for (size_t pos = 0; (node = health_next_peer(c->health, &pos));) {
+		struct rd record = health_record(node, RECORD_CHECK, self);
+
+		for (size_t f = 0; node_is_active(node->state) && f < CHECKS_FAMILIES; f++)
+			c->seen[f] |= rd_u8(&record);
+	}
+	for (size_t f = 0; f < CHECKS_FAMILIES; f++) {
+		fault_confirm(c, f);
+		canary_publish(c, f);
+	}
+}
+
+/* Reports whether a node that has just started may attract traffic. */
+static bool may_attract_traffic(const struct checks *c, usec_t waited)
+{
+	bool self_passes = is_passing(&c->self[CHECKS_V4]) || is_passing(&c->self[CHECKS_V6]);
+	bool alternative = false, checks_work = false;
+	const struct health_node *node;
+
+	if (!c->cfg.has_pods || c->seen[CHECKS_V4] & ADMITTED)
+		return true;
+	for (size_t pos = 0; (node = health_next_peer(c->health, &pos));) {
+		if (!node_is_active(node->state) || node->status.faults & FAULT_NOT_VERIFIED)
+			continue;
+		alternative = true;
+		for (size_t f = 0; f < CHECKS_FAMILIES; f++)
+			checks_work |= (canary_of(node, f).results & ENTRY_PASSED) != 0;
+	}
+	if (!alternative)
+		return true;
+	/*
+	 * A node that fails even its own check while other nodes pass theirs has no proxy rules, so
+	 * it keeps waiting.
+	 */
+	return checks_work ? self_passes && waited >= VERIFY_WAIT
+			   : self_passes || waited >= VERIFY_WAIT;
+}
+
+unsigned checks_faults(struct checks *c, usec_t started, usec_t now)
+{
+	if (started && !c->admitted)
+		c->admitted = may_attract_traffic(c, now - started);
+	return (started && !c->admitted ? FAULT_NOT_VERIFIED : 0) |
+	       (is_cut_off(c, CHECKS_V4) ? FAULT_POD_NETWORK_V4 : 0) |
+	       (is_cut_off(c, CHECKS_V6) ? FAULT_POD_NETWORK_V6 : 0);
+}
+
+const char *checks_summary(const struct checks *c)
+{
+	if (!c->cfg.local_node_port || !health_sends_heartbeats(c->health))
+		return "off";
+	if (health_faults(c->health, health_self(c->health)) &
+	    (FAULTS_DATA_PATH | FAULTS_POD_NETWORK))
+		return "failing";
+	return (c->seen[CHECKS_V4] | c->seen[CHECKS_V6]) & ENTRY_PASSED ? "passing" : "unavailable";
+}
+
+bool checks_pods_unreachable(const struct health *h, const struct health_node *node)
+{
+	unsigned faults = health_faults(h, node);
+
+	return faults & FAULTS_POD_NETWORK ||
+	       (faults & FAULT_DATA_PATH_V4 &&
+		!(canary_of(node, CHECKS_V4).results & POD_PASSED)) ||
+	       (faults & FAULT_DATA_PATH_V6 && !(canary_of(node, CHECKS_V6).results & POD_PASSED));
+}
+
+/* ---- requests and lifecycle ---- */
+
+bool checks_next_request(struct checks *c, struct check_request *out)
+{
+	if (c->n_requests == 0)
+		return false;
+	*out = c->requests[--c->n_requests];
+	return true;
+}
+
+void checks_passed(struct checks *c, const struct check_request *request)
+{
+	size_t family = request->ip.family == IP_V4 ? CHECKS_V4 : CHECKS_V6;
+
+	c->self[family].replied |= same_destination(request, &c->self[family].to);
+	for (size_t i = 0; i < c->n_targets; i++) {
+		struct path *p = &c->targets[i].paths[family];
+
+		p->entry.replied |= same_destination(request, &p->entry.to);
+		p->pod.replied |= same_destination(request, &p->pod.to);
+		p->control.replied |= p->entry.replied || same_destination(request, &p->control.to);
+	}
+}
+
+void checks_configure(struct checks *c, const struct canary_config *cfg)
+{
+	c->cfg = *cfg;
+	for (size_t f = 0; f < CHECKS_FAMILIES; f++) {
+		check_aim(&c->self[f], cfg->families[f].cluster_ip, cfg->service_port);
+		canary_publish(c, f);
+	}
+}
+
+struct checks *checks_new(struct health *health)
+{
+	struct checks *c = xcalloc(1, sizeof(*c));
+
+	c->health = health;
+	return c;
+}
+
+struct checks *checks_free(struct checks *c)
+{
+	if (!c)
+		return NULL;
+	for (size_t i = 0; i < c->n_targets; i++)
+		free(c->targets[i].name);
+	free(c->requests);
+	free(c);
+	return NULL;
+}

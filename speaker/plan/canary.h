@@ -1,0 +1,20 @@
+/*
+ * Finds the canary's Services and pods among the cached API objects. No I/O.
+ */
+#ifndef SPEAKER_PLAN_CANARY_H
+#define SPEAKER_PLAN_CANARY_H
+
+#include "metallb/cache.h"
+#include "speaker/health/checks.h"
+#include "speaker/options.h"
+
+/*
+ * Returns the canary's addresses, or all zeros unless both of its Services exist with a NodePort.
+ * `services` holds the Services of the speaker's namespace; `cache` holds Nodes and EndpointSlices.
+ */
+struct canary_config canary_find(const struct options *opt, const struct cache *services,
+				 const struct cache *cache);
+/* Reports whether a change to `obj` in either cache can change the result of canary_find(). */
+bool canary_depends_on(const struct options *opt, const struct api_object *obj);
+
+#endif
