@@ -687,6 +687,7 @@ static void test_bgp_leaves_a_broken_node(void **ctx)
 	self->health = plan_health(lab->plan);
 	snprintf(self->name, sizeof(self->name), "node1");
 	health_start(self->health, &self->addr, &self->keys, m->now);
+	run(lab, 10 * MS); /* The plan replaces the members when it first reads the pods. */
 	health_set_members(self->health, &m->members[1], 1, m->now);
 	mesh_restart(m, 1);
 	health_publish_key(peer->health, RECORD_FAILED_V4, "node1", true);
