@@ -12,7 +12,7 @@
 #define IDLE_SECONDS       5
 #define IDLE_WINDOWS       4
 #define IDLE_PACKETS_MAX   150 /* per node and second */
-#define FAULT_PACKETS_MAX  400 /* per node and second, while probes are being lost */
+#define FAULT_PACKETS_MAX  400 /* per node and second, while checks or heartbeats fail */
 #define IDLE_WAKEUPS_MAX   500 /* per node and second */
 
 static uint64_t rng_next(struct sim *s)

@@ -44,6 +44,7 @@ struct event {
 	struct buf data;
 	/* The interface and EtherType, if `data` holds an Ethernet frame. */
 	unsigned ifindex, ethertype;
+	struct check_request check; /* The destination of a check that has succeeded. */
 	/* Fields for events from the API server: */
 	unsigned term; /* host.term of the target operator */
 	enum api_kind kind;
@@ -128,6 +129,8 @@ struct host {
 	bool ip_lost;
 	enum pod_network pod_network;
 	struct sim_proxy proxy;
+	struct sim_canary canary;
+	bool node_ports_filtered; /* A host firewall drops other nodes' packets to NodePorts. */
 	struct work work;
 };
 
@@ -155,6 +158,8 @@ struct sim {
 	unsigned version;
 	unsigned n_networks;
 	bool strict_arp;
+	bool arp_inspection;   /* The switches validate the sender MAC address of ARP packets. */
+	usec_t api_latency;    /* Added to the speakers' watch events, lists and reads. */
 	bool api_down;         /* The API server is down, so no Kubernetes controller runs. */
 	bool labels_throttled; /* Node lists with a label selector get status 429. */
 	/* The up-to-date kube-proxy rules, derived from `objects` on demand. */
@@ -300,7 +305,8 @@ void kubelet_set_dead(struct sim *s, unsigned i, bool dead);
  */
 void cluster_restore(struct sim *s, struct backup *b);
 /*
- * Restores power, links, the API connection, the kubelet, kube-proxy and the pod network on node i.
+ * Restores power, links, the API connection, the kubelet, kube-proxy, the pod network and the
+ * canary on node i.
  */
 void node_repair(struct sim *s, unsigned i);
 

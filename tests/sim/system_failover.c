@@ -275,9 +275,9 @@ static void cluster_start(struct trial *t, const struct failover_scenario *scena
 	s->strict_arp = scenario->strict_arp || rand_below(s, 2);
 	s->secret = (struct gsp_keyring){.n = 1, .keys = {{"0123456789abcdef", 16}}};
 	s->on_node_readiness = on_node_readiness;
-	for (unsigned i = 0; i < s->n; i++) {
+	for (unsigned i = 0; i < s->n; i++)
 		node_init(s, i, !scenario->no_heartbeats);
-	}
+	canary_install(s);
 	objects_create(t, scenario);
 	for (unsigned i = 0; i < s->n; i++)
 		node_start(s, i);

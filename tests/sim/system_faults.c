@@ -179,6 +179,11 @@ static void pods_unreachable(struct trial *t, const struct fault_target *target,
 	t->s.nodes[target->node].pod_network = on ? PODS_UNREACHABLE : PODS_REACHABLE;
 }
 
+static void no_forwarding(struct trial *t, const struct fault_target *target, bool on)
+{
+	t->s.nodes[target->node].pod_network = on ? PODS_NOT_FORWARDED : PODS_REACHABLE;
+}
+
 static void pod_network_cut(struct trial *t, const struct fault_target *target, bool on)
 {
 	t->s.nodes[target->node].pod_network = on ? PODS_LOCAL_ONLY : PODS_REACHABLE;
@@ -187,6 +192,42 @@ static void pod_network_cut(struct trial *t, const struct fault_target *target, 
 static void application_down(struct trial *t, const struct fault_target *target, bool on)
 {
 	t->s.apps[t->services[target->node].vip.b[3]].down = on;
+}
+
+/* ---- the canary ---- */
+
+static void canary_dead(struct trial *t, const struct fault_target *target, bool on)
+{
+	for (unsigned i = 0; i < t->s.n; i++)
+		if (target->nodes >> i & 1)
+			canary_replace(&t->s, i, on ? USEC_NEVER : 0);
+}
+
+static void canary_blocked(struct trial *t, const struct fault_target *target, bool on)
+{
+	for (unsigned i = 0; i < t->s.n; i++)
+		t->s.nodes[i].canary.blocked = on && target->nodes >> i & 1;
+}
+
+static void canary_flooded(struct trial *t, const struct fault_target *target, bool on)
+{
+	for (unsigned i = 0; i < t->s.n; i++)
+		t->s.nodes[i].canary.flooded = on && target->nodes >> i & 1;
+}
+
+static void canary_off(struct trial *t, const struct fault_target *target, bool on)
+{
+	(void)target;
+	if (on)
+		canary_uninstall(&t->s);
+	else
+		canary_install(&t->s);
+}
+
+static void node_ports_filtered(struct trial *t, const struct fault_target *target, bool on)
+{
+	for (unsigned i = 0; i < t->s.n; i++)
+		t->s.nodes[i].node_ports_filtered = on && target->nodes >> i & 1;
 }
 
 const struct fault faults[] = {
@@ -213,5 +254,11 @@ const struct fault faults[] = {
 	{"pods-unreachable", pods_unreachable},
 	{"pod-network-cut", pod_network_cut},
 	{"application-down", application_down},
+	{"no-forwarding", no_forwarding},
+	{"canary-dead", canary_dead},
+	{"canary-blocked", canary_blocked},
+	{"canary-flooded", canary_flooded},
+	{"canary-off", canary_off},
+	{"node-ports-filtered", node_ports_filtered},
 };
 const unsigned n_faults = ARRAY_SIZE(faults);

@@ -80,6 +80,7 @@ static void node_condition_put(struct sim *s, unsigned i)
 	json_object_object_add(json_object_array_get_idx(conditions, 0), "status",
 			       json_object_new_string(n->not_ready ? "Unknown" : "True"));
 	api_put(s, API_NODE, node);
+	canary_slice_put(s);
 }
 
 /*
@@ -112,6 +113,8 @@ void nodes_tick(struct sim *s)
 			readiness_tick(s, i);
 		if (s->on_node_readiness)
 			lifecycle_tick(s, i);
+		if (kubelet_reports(n))
+			canary_tick(s, i);
 		proxy_tick(s, i);
 		secret_tick(s, i);
 		if (!n->off && !n->kubelet_dead && n->start_at <= s->now &&
@@ -152,6 +155,7 @@ void node_power(struct sim *s, unsigned i, bool on)
 		n->ready_at = s->now + rand_between(s, S, 5 * S);
 		n->start_at = n->ready_at + rand_between(s, 0, 5 * S);
 		proxy_start(s, i, n->ready_at - s->now);
+		canary_replace(s, i, n->ready_at - s->now + rand_between(s, 0, 5 * S));
 	} else {
 		n->off_since = s->now;
 		proxy_flush(s, i);
@@ -221,4 +225,7 @@ void node_repair(struct sim *s, unsigned i)
 	node_set_ip_lost(s, i, false);
 	kubelet_set_dead(s, i, false);
 	n->pod_network = PODS_REACHABLE;
+	n->node_ports_filtered = n->canary.blocked = n->canary.flooded = false;
+	if (n->canary.starts_at == USEC_NEVER)
+		n->canary.starts_at = s->now;
 }

@@ -7,15 +7,12 @@
 #include <linux/if_ether.h>
 #include <stdio.h>
 
-#include "metallb/wire.h"
 #include "speaker/layer2/arp.h"
 #include "tests/sim/system.h"
 
 #define CLIENT_HOST 250
 /* Apart from its node IP, the addresses of node i have the last octet NODE_HOSTS + i. */
 #define NODE_HOSTS 211
-
-#define AT_TYPE 12 /* offset of the EtherType in a frame */
 
 static void transmit(struct sim *s, unsigned from, unsigned network, const uint8_t *data,
 		     size_t len);
@@ -75,6 +72,11 @@ static bool nic_receives(const struct sim *s, unsigned i, unsigned network)
 	return nic_works(s, i, network) || nic_state(s, i, network) == NIC_MUTE;
 }
 
+bool nic_has_carrier(enum nic_state state)
+{
+	return state != NIC_NO_CARRIER && state != NIC_ABSENT;
+}
+
 void nic_describe(const struct sim *s, unsigned i, unsigned network, struct nl_event *link,
 		  struct nl_event *address)
 {
@@ -101,14 +103,14 @@ void nic_describe(const struct sim *s, unsigned i, unsigned network, struct nl_e
 
 static void nics_set(struct sim *s, unsigned i, unsigned first, unsigned end, enum nic_state state)
 {
-	static const char *const text[] = {"is up", "has no carrier", "is black-holed", "is deaf",
-					   "is mute"};
+	static const char *const text[] = {"is up",   "has no carrier", "is black-holed",
+					   "is deaf", "is mute",        "is removed"};
 	enum nic_state *nics = s->nodes[i].nics;
 
 	if (first == end || nics[first] == state)
 		return;
 	sim_log(s, "node%u: eth%u %s", i, first, text[state]);
-	if (nics[first] == NIC_NO_CARRIER || state == NIC_NO_CARRIER)
+	if (!nic_has_carrier(nics[first]) || !nic_has_carrier(state))
 		packet_add(s, i, i, MS, node_links_changed);
 	for (unsigned network = first; network < end; network++)
 		nics[network] = state;
@@ -150,6 +152,35 @@ bool nodes_connected(const struct sim *s, unsigned a, unsigned b)
 	return packets_pass(s, a, b) && packets_pass(s, b, a);
 }
 
+/* Passes a frame to the speaker of node `to`, if that node has one. */
+static void frame_deliver(struct sim *s, unsigned from, unsigned to, unsigned network,
+			  const uint8_t *data, size_t len)
+{
+	struct event *e = packet_add(s, from, to, rand_between(s, 100, MS), node_frame_arrives);
+
+	if (!e)
+		return;
+	e->ifindex = FIRST_IFINDEX + network;
+	e->ethertype = (unsigned)data[ETH_HLEN - 2] << 8 | data[ETH_HLEN - 1];
+	buf_add(&e->data, data, len);
+}
+
+static void reply_encode(const struct arp_packet *request, struct mac mac,
+			 uint8_t frame[ARP_FRAME_LEN])
+{
+	struct arp_packet reply = {
+		.eth_dst = request->sender_mac,
+		.eth_src = mac,
+		.op = ARP_OP_REPLY,
+		.sender_mac = mac,
+		.sender_ip = request->target_ip,
+		.target_mac = request->sender_mac,
+		.target_ip = request->sender_ip,
+	};
+
+	arp_encode(&reply, frame);
+}
+
 /* ---- replies from the nodes' kernels ---- */
 
 /*
@@ -164,26 +195,17 @@ static void kernel_recv_arp(struct sim *s, unsigned i, unsigned network,
 
 	if (request->op != ARP_OP_REQUEST || !ip_eq(&request->target_ip, &own))
 		return;
-	struct arp_packet reply = {
-		.eth_dst = request->sender_mac,
-		.eth_src = nic_mac(i, network),
-		.op = ARP_OP_REPLY,
-		.sender_mac = nic_mac(i, network),
-		.sender_ip = own,
-		.target_mac = request->sender_mac,
-		.target_ip = request->sender_ip,
-	};
-
-	arp_encode(&reply, frame);
+	reply_encode(request, nic_mac(i, network), frame);
 	transmit(s, i, network, frame, sizeof(frame));
 }
 
-static unsigned u16_at(const uint8_t *p)
-{
-	return (unsigned)p[0] << 8 | p[1];
-}
-
 /* ---- the client ---- */
+
+/* Dynamic ARP inspection drops a packet whose sender MAC address is not the frame's source. */
+static bool passes_inspection(const struct sim *s, const struct arp_packet *arp)
+{
+	return !s->arp_inspection || mac_eq(&arp->eth_src, &arp->sender_mac);
+}
 
 unsigned vip_resolve(const struct sim *s, unsigned side, const struct ip *vip)
 {
@@ -204,7 +226,8 @@ unsigned vip_resolve(const struct sim *s, unsigned side, const struct ip *vip)
 		if (s->nodes[i].partition == side && node_is_running(s, i) &&
 		    nic_works(s, i, network) &&
 		    node_recv_arp(s, i, FIRST_IFINDEX + network, frame, sizeof(frame), &out) &&
-		    !arp_decode(&reply, out.data, out.len) && reply.sender_mac.b[4] == network)
+		    !arp_decode(&reply, out.data, out.len) && passes_inspection(s, &reply) &&
+		    reply.sender_mac.b[4] == network)
 			nodes |= 1u << (reply.sender_mac.b[5] - 1);
 	return nodes;
 }
@@ -235,6 +258,20 @@ static void client_recv_arp(struct sim *s, unsigned network, const struct arp_pa
 	}
 }
 
+/* The client replies to node i's request for the client's IP. */
+static void client_reply(struct sim *s, unsigned i, unsigned network,
+			 const struct arp_packet *request)
+{
+	struct ip own = network_ip(network, CLIENT_HOST);
+	uint8_t frame[ARP_FRAME_LEN];
+
+	if (request->op != ARP_OP_REQUEST || !ip_eq(&request->target_ip, &own) ||
+	    !nic_receives(s, i, network))
+		return;
+	reply_encode(request, nic_mac(CLIENT_HOST, network), frame);
+	frame_deliver(s, i, i, network, frame, sizeof(frame));
+}
+
 unsigned vip_next_hops(const struct sim *s, const struct ip *vip)
 {
 	unsigned nodes = 0;
@@ -253,9 +290,13 @@ static void transmit(struct sim *s, unsigned from, unsigned network, const uint8
 	struct arp_packet arp;
 	bool is_arp = !arp_decode(&arp, data, len), flooded = data[0] & 1;
 
+	if (is_arp && !passes_inspection(s, &arp))
+		return;
 	if (is_arp && flooded && nic_sends(s, from, network) && s->nodes[from].partition == 0 &&
-	    rand_below(s, 100) >= s->loss)
+	    rand_below(s, 100) >= s->loss) {
 		client_recv_arp(s, network, &arp);
+		client_reply(s, from, network, &arp);
+	}
 	for (unsigned to = 0; to < s->n; to++) {
 		struct mac mac = nic_mac(to, network);
 
@@ -264,14 +305,7 @@ static void transmit(struct sim *s, unsigned from, unsigned network, const uint8
 			continue;
 		if (is_arp)
 			kernel_recv_arp(s, to, network, &arp);
-		struct event *e =
-			packet_add(s, from, to, rand_between(s, 100, MS), node_frame_arrives);
-
-		if (!e)
-			continue;
-		e->ifindex = FIRST_IFINDEX + network;
-		e->ethertype = u16_at(data + AT_TYPE);
-		buf_add(&e->data, data, len);
+		frame_deliver(s, from, to, network, data, len);
 	}
 }
 

@@ -29,6 +29,7 @@ enum nic_state {
 	NIC_BLACK_HOLE, /* The carrier is up, but the switch drops all frames. */
 	NIC_DEAF,       /* The interface sends frames, but receives none. */
 	NIC_MUTE,       /* The interface receives frames, but sends none. */
+	NIC_ABSENT,     /* The node has no interface on the network. */
 };
 
 /*
@@ -59,6 +60,8 @@ void second_nic_set(struct sim *s, unsigned i, enum nic_state state);
  * speaker's sockets keep the original IP.
  */
 void node_set_ip_lost(struct sim *s, unsigned i, bool lost);
+/* Returns whether the kernel reports a carrier for an interface in this state. */
+bool nic_has_carrier(enum nic_state state);
 /* Returns whether the interface of node i on `network` both sends and receives frames. */
 bool nic_works(const struct sim *s, unsigned i, unsigned network);
 /* Returns whether IP packets pass from one node IP to another. */
@@ -88,13 +91,21 @@ unsigned vip_next_hops(const struct sim *s, const struct ip *vip);
 
 /* ---- kube-proxy and pods (system_proxy.c) ---- */
 
-enum pod_network { PODS_REACHABLE, PODS_LOCAL_ONLY, PODS_UNREACHABLE };
+enum pod_network {
+	PODS_REACHABLE,
+	PODS_LOCAL_ONLY,  /* The node and its pods are cut off from the other nodes' pods. */
+	PODS_UNREACHABLE, /* The node reaches no pod, and nothing reaches its pods. */
+	/*
+	 * The node forwards nothing, or no large packets, so only its own processes reach pods
+	 * through it.
+	 */
+	PODS_NOT_FORWARDED,
+};
 
 struct proxy_rule {
 	struct ip vip;
 	unsigned port;
 	bool local;                /* externalTrafficPolicy: Local */
-	bool source_ranges;        /* loadBalancerSourceRanges admits the client, but no node. */
 	struct ip pods[NODES_MAX]; /* At most one pod per node. */
 	unsigned ready;            /* Nodes with a ready endpoint. */
 };
@@ -102,11 +113,11 @@ struct proxy_rule {
 struct proxy_rules {
 	struct proxy_rule items[VIPS_MAX];
 	size_t n;
+	struct proxy_rule canary; /* Only `pods` and `ready` are set. */
 };
 
 struct sim_proxy {
 	bool stopped;
-	bool has_rules; /* The rules for the canary are installed. */
 	usec_t sync_at; /* Time of the next sync; USEC_NEVER if the rules are up to date. */
 	struct proxy_rules rules;
 };
@@ -114,7 +125,6 @@ struct sim_proxy {
 /* The behavior of the pods behind a VIP. */
 struct application {
 	bool down;           /* Resets connections, although the endpoints are ready. */
-	bool blocks_probes;  /* A NetworkPolicy admits only the client. */
 	unsigned drops_from; /* Drops traffic that enters the cluster through these nodes. */
 };
 
@@ -137,10 +147,11 @@ void proxy_stop(struct sim *s, unsigned i);
  * after 30 s.
  */
 void proxy_flush(struct sim *s, unsigned i);
-/* Returns the canary's addresses as the speaker of node i finds them. */
-struct canary_config canary_of_node(unsigned i);
-/* Reports whether a check that node `from` starts now reaches a canary. */
-bool canary_connect(struct sim *s, unsigned from, const struct check_request *request);
+/*
+ * Reports whether packets pass between node `from` and the pods of node `to`. `forwarded` is set if
+ * they come from another host.
+ */
+bool pods_are_reachable(const struct sim *s, unsigned from, unsigned to, bool forwarded);
 /* Returns the nodes through which a client's request reaches at least one endpoint. */
 unsigned vip_working_nodes(struct sim *s, const struct ip *vip, unsigned port);
 /*
@@ -148,5 +159,32 @@ unsigned vip_working_nodes(struct sim *s, const struct ip *vip, unsigned port);
  * the most.
  */
 unsigned vip_delivering_nodes(struct sim *s, const struct ip *vip, unsigned port);
+
+/* ---- the canary (system_canary.c) ---- */
+
+/* The canary pod of one node. All zeros describes a pod that is running and ready. */
+struct sim_canary {
+	usec_t starts_at;    /* The pod does not run before this time. */
+	unsigned generation; /* Third octet of the pod IP. */
+	bool blocked;        /* A NetworkPolicy denies connections from other nodes. */
+	bool flooded;        /* The pod drops most connections. */
+	/* What the kubelet has reported, and when it reports a pending change (0 if none). */
+	unsigned listed_generation;
+	bool unready;
+	usec_t report_at;
+};
+
+/* Creates the canary's Services and its EndpointSlice. Call after node_init() for all nodes. */
+void canary_install(struct sim *s);
+/* Deletes the canary's Services, which turns the checks off. */
+void canary_uninstall(struct sim *s);
+/* Writes the canary's EndpointSlice from what the kubelets have reported. */
+void canary_slice_put(struct sim *s);
+/* Stops the canary of node i. A pod with a new IP starts after `downtime`, or USEC_NEVER. */
+void canary_replace(struct sim *s, unsigned i, usec_t downtime);
+/* Runs the readiness probe of the canary on node i. Call only while the kubelet reports. */
+void canary_tick(struct sim *s, unsigned i);
+/* Reports whether a check that the speaker of node `from` starts now succeeds. */
+bool canary_connect(struct sim *s, unsigned from, const struct check_request *request);
 
 #endif

@@ -7,6 +7,7 @@
 
 #include "metallb/xalloc.h"
 #include "speaker/health/timers.h"
+#include "speaker/plan/canary.h"
 #include "speaker/plan/sessions.h"
 #include "tests/sim/system.h"
 
@@ -232,14 +233,20 @@ static bool drain_health(struct sim *s, unsigned i, struct speaker_sim *p)
 	return any;
 }
 
-/* Runs the queued checks of node i. A check succeeds or fails at once. */
+static void check_passes(struct sim *s, struct event *e)
+{
+	checks_passed(plan_checks(s->nodes[e->to].speaker->plan), &e->check);
+}
+
 static void drain_checks(struct sim *s, unsigned i, struct speaker_sim *p)
 {
 	struct check_request request;
 
-	while (checks_next_request(plan_checks(p->plan), &request))
+	while (checks_next_request(plan_checks(p->plan), &request)) {
+		s->nodes[i].work.packets++;
 		if (canary_connect(s, i, &request))
-			checks_passed(plan_checks(p->plan), &request);
+			packet_add(s, i, i, 4 * delay(s), check_passes)->check = request;
+	}
 }
 
 static void drain_responder(struct sim *s, unsigned i, struct speaker_sim *p)
@@ -317,7 +324,7 @@ static void own_pod_read(struct sim *s, unsigned i)
 
 	if (s->nodes[i].api_unreachable)
 		return;
-	e = event_add(s, s->now + rand_between(s, MS, 20 * MS), own_pod_arrives);
+	e = event_add(s, s->now + s->api_latency + rand_between(s, MS, 20 * MS), own_pod_arrives);
 	e->to = i;
 	e->incarnation = s->nodes[i].incarnation;
 }
@@ -397,15 +404,25 @@ void node_wake(struct sim *s, unsigned i)
 
 /* ---- the speaker process ---- */
 
+static void canary_update(struct speaker_sim *p)
+{
+	struct canary_config canary = canary_find(&p->host->opt, p->cache, p->cache);
+
+	plan_set_canary(p->plan, &canary);
+}
+
 static void on_change(void *user, enum api_kind kind, const char *key, void *before, void *after)
 {
 	struct speaker_sim *p = user;
 
+	if (cache_is_synced(p->cache) && canary_depends_on(&p->host->opt, after ? after : before))
+		canary_update(p);
 	plan_changed(p->plan, kind, key, before, after, p->sim->now);
 }
 
 static void on_synced(void *user)
 {
+	canary_update(user);
 	plan_synced(((struct speaker_sim *)user)->plan);
 }
 
@@ -430,9 +447,11 @@ static void links_sync(struct sim *s, unsigned i)
 	links_dump_begin(p->links);
 	for (unsigned network = 0; network < s->n_networks; network++) {
 		nic_describe(s, i, network, &link, &address);
-		links_apply(p->links, &link);
-		links_apply(p->links, &address);
-		if (s->nodes[i].nics[network] == NIC_NO_CARRIER)
+		if (s->nodes[i].nics[network] != NIC_ABSENT) {
+			links_apply(p->links, &link);
+			links_apply(p->links, &address);
+		}
+		if (!nic_has_carrier(s->nodes[i].nics[network]))
 			responder_link_del(p->responder, link.ifindex);
 	}
 	links_dump_end(p->links);
@@ -482,9 +501,6 @@ static void setup_plan(struct sim *s, struct host *n, struct speaker_sim *p)
 	p->plan = plan_new(&plan);
 	p->cache = cache_new(&cache);
 	plan_set_cache(p->plan, p->cache);
-	struct canary_config canary = canary_of_node((unsigned)(n - s->nodes));
-
-	plan_set_canary(p->plan, &canary);
 	/* BGP sessions are not simulated: a configured peer counts as established. */
 	plan_bgp_event(p->plan, &(struct bgp_event){.type = BGP_EVENT_UP, .peer = "router"});
 	plan_set_frrk8s(p->plan, true, true);
@@ -638,6 +654,7 @@ void node_init(struct sim *s, unsigned i, bool heartbeats)
 		xasprintf("--pod-name=speaker-%u", i),
 		("--namespace=" NS),
 		"--ml-labels=app=metallb",
+		"--canary-service=canary",
 		"--ml-bindaddr=10.0.0.0",
 		heartbeats ? "--heartbeat-port=7947" : "--heartbeat-port=0",
 	};

@@ -42,7 +42,6 @@ static void service_read(struct sim *s, const char *key, struct json_object *ser
 		kube_json_get(kube_json_get(service, "status"), "loadBalancer"), "ingress");
 	struct proxy_rule rule = {
 		.local = strcmp(kube_json_str(spec, "externalTrafficPolicy"), "Local") == 0,
-		.source_ranges = kube_json_get(spec, "loadBalancerSourceRanges") != NULL,
 	};
 
 	if (!ports || !ingress)
@@ -64,7 +63,9 @@ static const struct proxy_rules *current_rules(struct sim *s)
 	if (s->rules_valid)
 		return &s->rules;
 	s->rules_valid = true;
-	s->rules.n = 0;
+	s->rules = (struct proxy_rules){0};
+	if (api_get(s, API_SERVICE, NS "/canary"))
+		endpoints_read(&s->rules.canary, api_get(s, API_ENDPOINTSLICE, NS "/canary-x"));
 	table_for_each (&s->objects, e)
 		if (strncmp(e->key, prefix, strlen(prefix)) == 0)
 			service_read(s, e->key + strlen(prefix), e->value);
@@ -86,7 +87,6 @@ void proxy_tick(struct sim *s, unsigned i)
 	if (n->proxy.sync_at > s->now || n->proxy.stopped || n->off || n->api_unreachable)
 		return;
 	n->proxy.rules = *current_rules(s);
-	n->proxy.has_rules = true;
 	n->proxy.sync_at = USEC_NEVER;
 }
 
@@ -108,8 +108,7 @@ void proxy_stop(struct sim *s, unsigned i)
 void proxy_flush(struct sim *s, unsigned i)
 {
 	sim_log(s, "node%u: the kube-proxy rules are deleted", i);
-	s->nodes[i].proxy.rules.n = 0;
-	s->nodes[i].proxy.has_rules = false;
+	s->nodes[i].proxy.rules = (struct proxy_rules){0};
 	s->nodes[i].proxy.sync_at = s->now + SYNC_PERIOD;
 }
 
@@ -129,18 +128,24 @@ static unsigned rule_endpoints(const struct proxy_rule *rule, unsigned i)
 	return rule->local ? rule->ready & 1u << i : rule->ready;
 }
 
+bool pods_are_reachable(const struct sim *s, unsigned from, unsigned to, bool forwarded)
+{
+	enum pod_network state = s->nodes[from].pod_network;
+
+	if (state == PODS_UNREACHABLE || (state == PODS_NOT_FORWARDED && forwarded))
+		return false;
+	return from == to || (nodes_connected(s, from, to) && state != PODS_LOCAL_ONLY &&
+			      s->nodes[to].pod_network == PODS_REACHABLE);
+}
+
 static bool pod_is_reachable(struct sim *s, const struct proxy_rule *rule, unsigned from,
 			     unsigned to)
 {
 	const struct proxy_rule *current = rule_find(current_rules(s), &rule->vip, rule->port);
 
-	if (!current || !ip_eq(&current->pods[to], &rule->pods[to]) ||
-	    s->apps[rule->vip.b[3]].drops_from >> from & 1)
-		return false;
-	if (from == to)
-		return s->nodes[from].pod_network != PODS_UNREACHABLE;
-	return nodes_connected(s, from, to) && s->nodes[from].pod_network == PODS_REACHABLE &&
-	       s->nodes[to].pod_network == PODS_REACHABLE;
+	return current && ip_eq(&current->pods[to], &rule->pods[to]) &&
+	       !(s->apps[rule->vip.b[3]].drops_from >> from & 1) &&
+	       pods_are_reachable(s, from, to, true);
 }
 
 /* Returns the number of endpoints that a client's requests reach through node i. */
@@ -176,45 +181,4 @@ unsigned vip_delivering_nodes(struct sim *s, const struct ip *vip, unsigned port
 		if (2 * reached[i] > most)
 			nodes |= 1u << i;
 	return nodes;
-}
-
-/* ---- the canary ---- */
-
-enum { LOCAL_NODE_PORT = 30000, CLUSTER_NODE_PORT, CANARY_PORT = 7949 };
-
-struct canary_config canary_of_node(unsigned i)
-{
-	const uint8_t pod_ip[] = {10, 244, 0, (uint8_t)(i + 1)}, cluster_ip[] = {10, 96, 0, 1};
-
-	return (struct canary_config){
-		.local_node_port = LOCAL_NODE_PORT,
-		.cluster_node_port = CLUSTER_NODE_PORT,
-		.service_port = CANARY_PORT,
-		.pod_port = CANARY_PORT,
-		.has_pods = true,
-		.families[CHECKS_V4] = {node_ip(i), ip_from_v4(pod_ip), ip_from_v4(cluster_ip)},
-	};
-}
-
-/* Reports whether node `from` reaches the canary of node `to` over the pod network. */
-static bool canary_is_reachable(const struct sim *s, unsigned from, unsigned to)
-{
-	if (from == to)
-		return s->nodes[from].pod_network != PODS_UNREACHABLE;
-	return nodes_connected(s, from, to) && s->nodes[from].pod_network == PODS_REACHABLE &&
-	       s->nodes[to].pod_network == PODS_REACHABLE;
-}
-
-bool canary_connect(struct sim *s, unsigned from, const struct check_request *request)
-{
-	unsigned to = request->ip.b[3] - 1u, any = rand_below(s, s->n);
-
-	if (rand_below(s, 100) < 4 * s->loss)
-		return false;
-	if (request->ip.b[1] == 96)
-		return s->nodes[from].proxy.has_rules && canary_is_reachable(s, from, any);
-	if (request->port == CANARY_PORT)
-		return canary_is_reachable(s, from, to);
-	return nodes_connected(s, from, to) && s->nodes[to].proxy.has_rules &&
-	       canary_is_reachable(s, to, request->port == LOCAL_NODE_PORT ? to : any);
 }

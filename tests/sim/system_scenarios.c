@@ -304,16 +304,13 @@ static void ports_closed(struct trial *t)
 }
 
 /*
- * Two nodes lose the path between them, in one direction or both. All other paths work. A
- * NetworkPolicy blocks the data path probes, so only the heartbeats decide.
+ * Two nodes lose the path between them, in one direction or both. All other paths work.
  */
 static void broken_pair(struct trial *t)
 {
 	struct sim *s = &t->s;
 	unsigned a = rand_below(s, s->n), b = rand_member(s, ((1u << s->n) - 1) & ~(1u << a));
 
-	for (unsigned k = 0; k < SVC_COUNT; k++)
-		s->apps[t->services[k].vip.b[3]].blocks_probes = true;
 	pods_spread(t);
 	sim_log(s, "node%u cannot reach node%u", a, b);
 	s->cut[a][b] = true;
@@ -391,13 +388,6 @@ static void application_down(struct trial *t)
 		app->drops_from = rand_below(&t->s, 2) ? ~0u : 0;
 		t->services[k].unservable = true;
 	}
-	expect_served(t, 30 * S);
-}
-
-static void network_policy(struct trial *t)
-{
-	for (unsigned k = 0; k < SVC_COUNT; k++)
-		t->s.apps[t->services[k].vip.b[3]].blocks_probes = true;
 	expect_served(t, 30 * S);
 }
 
@@ -603,7 +593,6 @@ const struct failover_scenario failover_scenarios[] = {
 	{"api-outage", api_outage},
 	{"packet-loss", packet_loss, .every = 10},
 	{"application-down", application_down},
-	{"network-policy", network_policy},
 	{"source-ranges", source_ranges},
 	{"pod-churn", pod_churn},
 	{"tenant-drops", tenant_drops},

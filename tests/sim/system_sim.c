@@ -799,6 +799,7 @@ static void testbed_start(struct testbed *t)
 		if (t->restart_grace)
 			s->nodes[i].opt.graceful_restart_time = t->restart_grace;
 	}
+	canary_install(s);
 	objects_make(t);
 	for (unsigned i = 0; i < s->n; i++)
 		node_start(s, i);
