@@ -9,8 +9,6 @@ enum { LOCAL_NODE_PORT = 30000, CLUSTER_NODE_PORT, CANARY_PORT = 7949 };
 
 #define READY_AFTER_MAX (2 * S) /* the period of the readiness probe */
 #define UNREADY_AFTER   (6 * S) /* three failed probes */
-/* The chance in percent that a flooded canary drops a connection. */
-#define FLOOD_LOSS 80
 /* The number of packets of a check whose loss delays it past its timeout. */
 #define CRITICAL_PACKETS 4
 
@@ -117,7 +115,7 @@ static bool accepts(struct sim *s, unsigned from, unsigned i, const struct ip *i
 
 	/* A NetworkPolicy never blocks the pod's own node. */
 	return is_running(s, i) && ip_eq(ip, &own) && (!c->blocked || from == i) &&
-	       (!c->flooded || rand_below(s, 100) >= FLOOD_LOSS);
+	       rand_below(s, 100) >= c->drops;
 }
 
 /* Follows the proxy rules of node `via` to one of the canaries on the nodes in `allowed`. */

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "metallb/xalloc.h"
+#include "speaker/dataplane/members.h"
 
 #define SAMPLE  (50 * MS)
 #define GAP_MAX S /* A client repeats an ARP request or a SYN after this time. */
@@ -55,7 +56,7 @@ static void on_node_readiness(struct sim *s, unsigned node)
 			trial_put_endpoints(t, k);
 }
 
-static unsigned hash_winner(const struct sim *s, const struct ip *vip)
+unsigned hash_winner(const struct sim *s, const struct ip *vip)
 {
 	struct announce_candidate candidates[NODES_MAX] = {0};
 
@@ -248,6 +249,67 @@ void expect_recovery(struct trial *t, usec_t goal, usec_t time)
 	expect_served(t, time);
 }
 
+/* ---- steps of several scenarios ---- */
+
+unsigned all_but_victim(const struct trial *t)
+{
+	return ((1u << t->s.n) - 1) & ~(1u << t->victim);
+}
+
+void api_server_stop(struct trial *t)
+{
+	t->s.api_down = true;
+	for (unsigned i = 0; i < t->s.n; i++)
+		api_set_unreachable(&t->s, i, true);
+}
+
+void pods_spread(struct trial *t)
+{
+	for (unsigned k = 0; k < SVC_COUNT; k++) {
+		t->services[k].pods = (1u << t->s.n) - 1;
+		trial_put_endpoints(t, k);
+	}
+	trial_observe(t, 5 * S);
+}
+
+void speaker_await(struct trial *t, unsigned i, unsigned old_incarnation)
+{
+	const struct host *n = &t->s.nodes[i];
+	usec_t deadline = t->s.now + 30 * S;
+
+	while (n->incarnation == old_incarnation || !n->ready || !node_has_planned(&t->s, i)) {
+		if (t->s.now > deadline)
+			fail(&t->s, "the new speaker of node%u did not become Ready", i);
+		trial_observe(t, 100 * MS);
+	}
+}
+
+void application_down(struct trial *t)
+{
+	for (unsigned k = 0; k < SVC_COUNT; k++) {
+		struct application *app = &t->s.apps[t->services[k].vip.b[3]];
+
+		app->down = true;
+		/* Connections either time out or are reset. */
+		app->drops_from = rand_below(&t->s, 2) ? ~0u : 0;
+		t->services[k].unservable = true;
+	}
+	expect_served(t, 30 * S);
+}
+
+unsigned bypassed_by(const struct trial *t, unsigned i)
+{
+	_cleanup_(arena_freep) struct arena *a = arena_new();
+	struct member_list list =
+		member_list_read(plan_health(t->s.nodes[i].speaker->plan), a, t->s.now);
+	unsigned nodes = 0;
+
+	for (size_t k = 0; k < list.n; k++)
+		if (list.items[k].bypassed)
+			nodes |= 1u << atoi(list.items[k].name + strlen("node"));
+	return nodes;
+}
+
 /* ---- running one scenario ---- */
 
 void trial_displace(struct trial *t)
@@ -264,13 +326,24 @@ void trial_displace(struct trial *t)
 		service_fail(t, SVC_MAIN, "was preempted");
 }
 
+/* Seeds 0, 1 and 2 cover clusters of two, three and five nodes, as far as the scenario allows. */
+static unsigned cluster_size(const struct failover_scenario *scenario, unsigned seed)
+{
+	static const unsigned order[] = {2, 3, 5, 4, 6};
+	unsigned sizes[ARRAY_SIZE(order)], n = 0;
+
+	for (size_t k = 0; k < ARRAY_SIZE(order); k++)
+		if (order[k] >= scenario->min_nodes &&
+		    (!scenario->all_nodes_own || order[k] < SVC_COUNT))
+			sizes[n++] = order[k];
+	return sizes[seed % n];
+}
+
 static void cluster_start(struct trial *t, const struct failover_scenario *scenario)
 {
 	struct sim *s = &t->s;
-	unsigned max_nodes = scenario->all_nodes_own ? SVC_COUNT - 1 : NODES_MAX;
-	unsigned min_nodes = scenario->min_nodes ? scenario->min_nodes : 2;
 
-	s->n = min_nodes + (s->seed + 1) % (max_nodes + 1 - min_nodes);
+	s->n = cluster_size(scenario, s->seed);
 	s->n_networks = scenario->networks ? scenario->networks : 1 + rand_below(s, 2);
 	s->strict_arp = scenario->strict_arp || rand_below(s, 2);
 	s->secret = (struct gsp_keyring){.n = 1, .keys = {{"0123456789abcdef", 16}}};
@@ -350,11 +423,13 @@ static void trial_run(const struct failover_scenario *scenario, unsigned seed, b
 	trial_free(t);
 }
 
-bool failover_run(const char *name, unsigned first, unsigned seeds, bool trace)
+/* Runs the matching scenarios of one table. Returns whether `name` matched. */
+static bool table_run(const struct failover_scenario *table, const char *name, unsigned first,
+		      unsigned seeds, bool trace)
 {
 	bool list = strcmp(name, "list") == 0, found = list;
 
-	for (const struct failover_scenario *c = failover_scenarios; c->name; c++) {
+	for (const struct failover_scenario *c = table; c->name; c++) {
 		unsigned n = c->every ? (seeds + c->every - 1) / c->every : seeds;
 
 		if (list)
@@ -366,6 +441,14 @@ bool failover_run(const char *name, unsigned first, unsigned seeds, bool trace)
 		printf("%s: %u seeds passed\n", c->name, n);
 		found = true;
 	}
+	return found;
+}
+
+bool failover_run(const char *name, unsigned first, unsigned seeds, bool trace)
+{
+	bool found = table_run(failover_scenarios, name, first, seeds, trace);
+
+	found |= table_run(no_move_scenarios, name, first, seeds, trace);
 	if (!found)
 		fprintf(stderr, "unknown scenario \"%s\"; try --scenario list\n", name);
 	return found;

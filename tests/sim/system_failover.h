@@ -1,6 +1,7 @@
 /*
  * Failover scenarios, evaluated by what a client can reach. system_failover.c builds the cluster
- * and checks expectations; system_scenarios.c injects the faults. Sets of nodes are bit sets.
+ * and checks expectations; system_scenarios.c and system_no_move.c inject the faults. Sets of nodes
+ * are bit sets.
  *
  * A VIP is served if a new ARP request and the client's ARP cache lead to the same working node,
  * and all BGP next hops work. Every VIP is pinned (must stay on its owner) until a scenario unpins
@@ -12,6 +13,8 @@
 
 #include "tests/sim/system.h"
 
+#define BRIEFLY       (15 * S)
+#define PAST_NOTREADY (NODE_GRACE_PERIOD + 10 * S)
 /*
  * The longest pause of a node that must not move a VIP. Peers have heard nothing for up to a
  * heartbeat interval before the pause, and poll the node again within a poll interval after it.
@@ -67,8 +70,8 @@ struct failover_scenario {
 	bool no_heartbeats; /* The speakers run MetalLB's algorithm. */
 };
 
-/* All failover scenarios. An entry without a name ends the array. */
-extern const struct failover_scenario failover_scenarios[];
+/* The scenarios of each file. An entry without a name ends the array. */
+extern const struct failover_scenario failover_scenarios[], no_move_scenarios[];
 
 /* Starts a cluster and runs it until it is idle. Release the result with trial_free(). */
 struct trial *trial_start(const struct failover_scenario *scenario, unsigned seed, bool trace);
@@ -102,5 +105,20 @@ void expect_served(struct trial *t, usec_t time);
  * VIPs must then be served for the duration `time`.
  */
 void expect_recovery(struct trial *t, usec_t goal, usec_t time);
+
+/* Returns all nodes except the victim. */
+unsigned all_but_victim(const struct trial *t);
+/* Stops the API server, and with it all Kubernetes controllers. */
+void api_server_stop(struct trial *t);
+/* Gives every Service a pod on every node, so that each node can deliver on its own. */
+void pods_spread(struct trial *t);
+/* Runs until node i has a Ready speaker other than `old_incarnation`. Fails after 30 s. */
+void speaker_await(struct trial *t, unsigned i, unsigned old_incarnation);
+/* Makes all applications fail, and checks that nothing moves for 30 s. */
+void application_down(struct trial *t);
+/* Returns the nodes whose endpoints the data plane of node i avoids. Node i must have a speaker. */
+unsigned bypassed_by(const struct trial *t, unsigned i);
+/* Returns the node that wins MetalLB's election for a VIP among all nodes. */
+unsigned hash_winner(const struct sim *s, const struct ip *vip);
 
 #endif

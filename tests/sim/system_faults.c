@@ -189,7 +189,7 @@ static void pod_network_cut(struct trial *t, const struct fault_target *target, 
 	t->s.nodes[target->node].pod_network = on ? PODS_LOCAL_ONLY : PODS_REACHABLE;
 }
 
-static void application_down(struct trial *t, const struct fault_target *target, bool on)
+static void application_fails(struct trial *t, const struct fault_target *target, bool on)
 {
 	t->s.apps[t->services[target->node].vip.b[3]].down = on;
 }
@@ -212,7 +212,8 @@ static void canary_blocked(struct trial *t, const struct fault_target *target, b
 static void canary_flooded(struct trial *t, const struct fault_target *target, bool on)
 {
 	for (unsigned i = 0; i < t->s.n; i++)
-		t->s.nodes[i].canary.flooded = on && target->nodes >> i & 1;
+		t->s.nodes[i].canary.drops =
+			on && target->nodes >> i & 1 ? 50 + rand_below(&t->s, 50) : 0;
 }
 
 static void canary_off(struct trial *t, const struct fault_target *target, bool on)
@@ -253,7 +254,7 @@ const struct fault faults[] = {
 	{"rules-flushed", rules_flushed},
 	{"pods-unreachable", pods_unreachable},
 	{"pod-network-cut", pod_network_cut},
-	{"application-down", application_down},
+	{"application-down", application_fails},
 	{"no-forwarding", no_forwarding},
 	{"canary-dead", canary_dead},
 	{"canary-blocked", canary_blocked},

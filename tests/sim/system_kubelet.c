@@ -12,6 +12,7 @@ void speaker_pod_put(struct sim *s, unsigned i)
 
 	api_putf(s, API_POD,
 		 "{'metadata':{'namespace':'" NS "','name':'speaker-%u','uid':'pod%u'%s},'spec':{"
+		 "'terminationGracePeriodSeconds':30,"
 		 "'nodeName':'%s','containers':[{'name':'speaker','ports':[{'name':'%s',"
 		 "'containerPort':7947}]}]},'status':{'podIP':'%s','conditions':[{'type':'Ready',"
 		 "'status':'%s'}]}}",
@@ -225,7 +226,8 @@ void node_repair(struct sim *s, unsigned i)
 	node_set_ip_lost(s, i, false);
 	kubelet_set_dead(s, i, false);
 	n->pod_network = PODS_REACHABLE;
-	n->node_ports_filtered = n->canary.blocked = n->canary.flooded = false;
+	n->node_ports_filtered = n->canary.blocked = false;
+	n->canary.drops = 0;
 	if (n->canary.starts_at == USEC_NEVER)
 		n->canary.starts_at = s->now;
 }

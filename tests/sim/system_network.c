@@ -258,7 +258,7 @@ static void client_recv_arp(struct sim *s, unsigned network, const struct arp_pa
 	}
 }
 
-/* The client replies to node i's request for the client's IP. */
+/* A client on node i's side of a partition replies to a request for the client's IP. */
 static void client_reply(struct sim *s, unsigned i, unsigned network,
 			 const struct arp_packet *request)
 {
@@ -292,9 +292,9 @@ static void transmit(struct sim *s, unsigned from, unsigned network, const uint8
 
 	if (is_arp && !passes_inspection(s, &arp))
 		return;
-	if (is_arp && flooded && nic_sends(s, from, network) && s->nodes[from].partition == 0 &&
-	    rand_below(s, 100) >= s->loss) {
-		client_recv_arp(s, network, &arp);
+	if (is_arp && flooded && nic_sends(s, from, network) && rand_below(s, 100) >= s->loss) {
+		if (s->nodes[from].partition == 0)
+			client_recv_arp(s, network, &arp);
 		client_reply(s, from, network, &arp);
 	}
 	for (unsigned to = 0; to < s->n; to++) {

@@ -167,7 +167,7 @@ struct sim_canary {
 	usec_t starts_at;    /* The pod does not run before this time. */
 	unsigned generation; /* Third octet of the pod IP. */
 	bool blocked;        /* A NetworkPolicy denies connections from other nodes. */
-	bool flooded;        /* The pod drops most connections. */
+	unsigned drops;      /* The percentage of connections that a flooded pod drops. */
 	/* What the kubelet has reported, and when it reports a pending change (0 if none). */
 	unsigned listed_generation;
 	bool unready;

@@ -4,29 +4,16 @@
  */
 #include "metallb/xalloc.h"
 #include "speaker/dataplane/members.h"
+#include "speaker/health/timers.h"
 #include "tests/sim/system_failover.h"
 
 #define POWER_GOAL     (650 * MS)
 #define LINK_GOAL      S
 #define DEAF_GOAL      S
-#define PARTIAL_GOAL   (10 * S)
-#define DATA_PATH_GOAL (10 * S)
+#define DATA_PATH_GOAL (5 * S)
+#define RETURN_GOAL    (5 * S)
 
-#define BRIEFLY       (15 * S)
-#define PAST_NOTREADY (NODE_GRACE_PERIOD + 10 * S)
-#define PAST_RESTART  (130 * S) /* Proxy ARP for a restarting speaker ends after 120 s. */
-
-static unsigned all_but_victim(const struct trial *t)
-{
-	return ((1u << t->s.n) - 1) & ~(1u << t->victim);
-}
-
-static void api_server_stop(struct trial *t)
-{
-	t->s.api_down = true;
-	for (unsigned i = 0; i < t->s.n; i++)
-		api_set_unreachable(&t->s, i, true);
-}
+#define PAST_RESTART (130 * S) /* Proxy ARP for a restarting speaker ends after 120 s. */
 
 static void advertisement_set(struct trial *t, const char *spec)
 {
@@ -34,17 +21,33 @@ static void advertisement_set(struct trial *t, const char *spec)
 	api_mergef(&t->s, API_L2ADVERTISEMENT, NS "/all", "{'spec':{%s}}", spec);
 }
 
-/* Gives every Service a pod on every node, so that each node can deliver on its own. */
-static void pods_spread(struct trial *t)
+/* ---- failures of the VIP's owner ---- */
+
+/* Fails unless every speaker attributes one of `faults` to the victim, and none to another node. */
+static void expect_diagnosis(struct trial *t, unsigned faults)
 {
-	for (unsigned k = 0; k < SVC_COUNT; k++) {
-		t->services[k].pods = (1u << t->s.n) - 1;
-		trial_put_endpoints(t, k);
+	struct sim *s = &t->s;
+
+	for (unsigned i = 0; i < s->n; i++) {
+		const struct health *h = plan_health(s->nodes[i].speaker->plan);
+
+		for (unsigned j = 0; j < s->n; j++) {
+			unsigned found = health_faults(h, health_find(h, s->nodes[j].name));
+
+			if (j == t->victim ? !(found & faults) : found != 0)
+				fail(s, "node%u reports the faults %#x for node%u", i, found, j);
+		}
 	}
-	trial_observe(t, 5 * S);
 }
 
-/* ---- failures of the VIP's owner ---- */
+/* Fails unless every other node bypasses the victim's pods, and no other pods. */
+static void expect_bypass(struct trial *t)
+{
+	for (unsigned i = 0; i < t->s.n; i++)
+		if (i != t->victim && bypassed_by(t, i) != 1u << t->victim)
+			fail(&t->s, "node%u bypasses the nodes %#x instead of node%u", i,
+			     bypassed_by(t, i), t->victim);
+}
 
 static void power_loss(struct trial *t)
 {
@@ -91,6 +94,14 @@ static void pod_network(struct trial *t)
 	expect_recovery(t, DATA_PATH_GOAL, PAST_NOTREADY);
 }
 
+static void no_forwarding(struct trial *t)
+{
+	t->s.nodes[t->victim].pod_network = PODS_NOT_FORWARDED;
+	expect_recovery(t, DATA_PATH_GOAL, 0);
+	expect_diagnosis(t, FAULTS_DATA_PATH);
+	expect_served(t, BRIEFLY);
+}
+
 static void pod_network_remote(struct trial *t)
 {
 	for (unsigned k = 0; k < SVC_COUNT; k++) {
@@ -104,21 +115,25 @@ static void pod_network_remote(struct trial *t)
 	expect_recovery(t, DATA_PATH_GOAL, BRIEFLY);
 }
 
-/* The owner still reaches its local pod, so only its probe success rate reveals the fault. */
+/* The owner still reaches its local pod, so it keeps the Service with policy Local. */
 static void pod_network_partial(struct trial *t)
 {
 	pods_spread(t);
 	t->s.nodes[t->victim].pod_network = PODS_LOCAL_ONLY;
-	expect_recovery(t, PARTIAL_GOAL, 0);
+	expect_recovery(t, DATA_PATH_GOAL, 0);
 	if (trial_owner(t, SVC_MAIN) == t->victim)
 		fail(&t->s, "node%u reaches one pod of %u and keeps the VIP", t->victim, t->s.n);
+	expect_diagnosis(t, FAULTS_POD_NETWORK);
+	expect_bypass(t);
 	expect_served(t, BRIEFLY);
 }
 
 static void rules_flushed(struct trial *t)
 {
 	proxy_flush(&t->s, t->victim);
-	expect_recovery(t, DATA_PATH_GOAL, 30 * S);
+	expect_recovery(t, DATA_PATH_GOAL, 0);
+	expect_diagnosis(t, FAULTS_DATA_PATH);
+	expect_served(t, 30 * S);
 }
 
 /* A node that may be outdated keeps its traffic, because that is no evidence of a fault. */
@@ -180,6 +195,58 @@ static void boot_proxy_not_ready(struct trial *t)
 	expect_served(t, 30 * S);
 }
 
+/* The node's old endpoints stay ready, so its pods must be bypassed until new pods run. */
+static void reboot_bypass(struct trial *t)
+{
+	struct sim *s = &t->s;
+
+	reboot(t);
+	canary_replace(s, t->victim, BRIEFLY);
+	for (usec_t end = s->now + BRIEFLY - 100 * MS; s->now < end; trial_observe(t, 100 * MS))
+		expect_bypass(t);
+	t->forbidden = 0;
+	trial_observe(t, DATA_PATH_GOAL);
+	for (unsigned i = 0; i < s->n; i++)
+		if (bypassed_by(t, i))
+			fail(s, "node%u still bypasses the nodes %#x", i, bypassed_by(t, i));
+}
+
+/* Checks never work, so the node must attract traffic after a bounded wait. */
+static void boot_unchecked(struct trial *t)
+{
+	struct sim *s = &t->s;
+	unsigned incarnation = s->nodes[t->victim].incarnation;
+
+	for (unsigned i = 0; i < s->n; i++)
+		s->nodes[i].node_ports_filtered = s->nodes[i].canary.blocked = true;
+	reboot(t);
+	t->forbidden = 0;
+	speaker_await(t, t->victim, incarnation);
+	trial_observe(t, VERIFY_WAIT);
+	if (!node_has_route(s, t->victim, &t->services[SVC_MAIN].vip))
+		fail(s, "node%u still advertises no route", t->victim);
+}
+
+/* The nodes boot one after another, so the first one takes all VIPs for a while. */
+static void cold_start(struct trial *t)
+{
+	struct sim *s = &t->s;
+
+	trial_unpin(t);
+	for (unsigned i = 0; i < s->n; i++)
+		node_power(s, i, false);
+	sim_run(s, PAST_NOTREADY);
+	for (unsigned k = 0; k < s->n; k++) {
+		node_power(s, (t->victim + k) % s->n, true);
+		sim_run(s, rand_between(s, 0, 10 * S));
+	}
+	sim_run(s, 30 * S);
+	for (unsigned k = 0; k < SVC_COUNT; k++)
+		if (trial_owner(t, k) != hash_winner(s, &t->services[k].vip))
+			fail(s, "s%u is on node%u instead of its hash winner", k,
+			     trial_owner(t, k));
+}
+
 /* ---- link failures ---- */
 
 static void carrier_loss(struct trial *t)
@@ -203,6 +270,27 @@ static void carrier_loss_named(struct trial *t)
 	expect_served(t, 2 * S);
 	second_nic_set(&t->s, t->victim, NIC_NO_CARRIER);
 	expect_recovery(t, LINK_GOAL, BRIEFLY);
+}
+
+/* Only the victim has an interface on the last network. It reboots and gets its VIPs back. */
+static void only_node_returns(struct trial *t)
+{
+	struct sim *s = &t->s;
+
+	pods_spread(t);
+	trial_unpin(t);
+	t->may_withdraw = 1u << t->victim;
+	for (unsigned i = 0; i < s->n; i++)
+		if (i != t->victim)
+			second_nic_set(s, i, NIC_ABSENT);
+	trial_observe(t, RETURN_GOAL);
+	expect_served(t, 0);
+	node_power(s, t->victim, false);
+	trial_observe(t, rand_between(s, 5 * S, BRIEFLY));
+	node_power(s, t->victim, true);
+	while (!node_has_planned(s, t->victim) || s->nodes[t->victim].canary.starts_at > s->now)
+		trial_observe(t, 100 * MS);
+	expect_recovery(t, RETURN_GOAL, BRIEFLY);
 }
 
 static void peer_link_fails(struct trial *t, enum nic_state state)
@@ -295,154 +383,6 @@ static void heartbeats_blocked(struct trial *t)
 	expect_served(t, BRIEFLY);
 }
 
-/* ---- faults that must not move a VIP ---- */
-
-static void ports_closed(struct trial *t)
-{
-	memset(t->s.closed, true, sizeof(t->s.closed));
-	expect_served(t, 150 * S);
-}
-
-/*
- * Two nodes lose the path between them, in one direction or both. All other paths work.
- */
-static void broken_pair(struct trial *t)
-{
-	struct sim *s = &t->s;
-	unsigned a = rand_below(s, s->n), b = rand_member(s, ((1u << s->n) - 1) & ~(1u << a));
-
-	pods_spread(t);
-	sim_log(s, "node%u cannot reach node%u", a, b);
-	s->cut[a][b] = true;
-	s->cut[b][a] = rand_below(s, 2);
-	expect_served(t, BRIEFLY);
-}
-
-static void speaker_await(struct trial *t, unsigned i, unsigned old_incarnation)
-{
-	const struct host *n = &t->s.nodes[i];
-	usec_t deadline = t->s.now + 30 * S;
-
-	while (n->incarnation == old_incarnation || !n->ready || !node_has_planned(&t->s, i)) {
-		if (t->s.now > deadline)
-			fail(&t->s, "the new speaker of node%u did not become Ready", i);
-		trial_observe(t, 100 * MS);
-	}
-}
-
-static void restart_speakers(struct trial *t)
-{
-	for (unsigned k = 0; k < t->s.n; k++) {
-		unsigned i = (t->victim + k) % t->s.n;
-
-		node_terminate(&t->s, i, true);
-		speaker_await(t, i, t->s.nodes[i].incarnation);
-	}
-}
-
-static void restart_proxies(struct trial *t)
-{
-	for (unsigned i = 0; i < t->s.n; i++) {
-		proxy_stop(&t->s, i);
-		expect_served(t, rand_between(&t->s, S, BRIEFLY));
-		proxy_start(&t->s, i, rand_between(&t->s, 0, 2 * S));
-		expect_served(t, 2 * S);
-	}
-}
-
-static void restart_kubelets(struct trial *t)
-{
-	for (unsigned i = 0; i < t->s.n; i++) {
-		kubelet_set_dead(&t->s, i, true);
-		expect_served(t, rand_between(&t->s, S, BRIEFLY));
-		kubelet_set_dead(&t->s, i, false);
-	}
-}
-
-/* The nodes reconnect one by one, as their backoff timers expire. */
-static void api_outage(struct trial *t)
-{
-	api_server_stop(t);
-	expect_served(t, PAST_NOTREADY);
-	t->s.api_down = false;
-	for (unsigned i = 0; i < t->s.n; i++) {
-		api_set_unreachable(&t->s, i, false);
-		expect_served(t, rand_between(&t->s, 0, 6 * S));
-	}
-}
-
-static void packet_loss(struct trial *t)
-{
-	t->s.loss = 5;
-	trial_observe(t, 600 * S);
-	t->s.loss = 0;
-}
-
-static void application_down(struct trial *t)
-{
-	for (unsigned k = 0; k < SVC_COUNT; k++) {
-		struct application *app = &t->s.apps[t->services[k].vip.b[3]];
-
-		app->down = true;
-		/* Connections either time out or are reset. */
-		app->drops_from = rand_below(&t->s, 2) ? ~0u : 0;
-		t->services[k].unservable = true;
-	}
-	expect_served(t, 30 * S);
-}
-
-static void source_ranges(struct trial *t)
-{
-	for (unsigned k = 0; k < SVC_COUNT; k++)
-		trial_put_service(t, k, "", ",'loadBalancerSourceRanges':['198.51.100.0/24']");
-	expect_served(t, 30 * S);
-}
-
-static void pod_churn(struct trial *t)
-{
-	for (unsigned round = 0; round < 10; round++) {
-		unsigned k = rand_below(&t->s, SVC_COUNT);
-
-		t->services[k].generation++;
-		trial_put_endpoints(t, k);
-		trial_observe(t, rand_between(&t->s, S, 4 * S));
-	}
-}
-
-/* ---- faults caused by a tenant's Services ---- */
-
-static void service_ignore(struct trial_service *svc)
-{
-	svc->unservable = true;
-	svc->pinned = svc->next_hops = 0;
-}
-
-static void tenant_drops(struct trial *t)
-{
-	struct trial_service *svc = &t->services[SVC_TENANT];
-	const unsigned targets[] = {trial_owner(t, SVC_TENANT), t->victim};
-
-	service_ignore(svc);
-	for (size_t k = 0; k < ARRAY_SIZE(targets); k++) {
-		sim_log(&t->s, "the tenant drops traffic from node%u", targets[k]);
-		t->s.apps[svc->vip.b[3]].drops_from = 1u << targets[k];
-		expect_served(t, 20 * S);
-	}
-}
-
-/* Two Services with policy Local share a VIP, but no node has pods of both. */
-static void shared_ip_disjoint(struct trial *t)
-{
-	for (unsigned k = SVC_SHARED_A; k <= SVC_SHARED_B; k++) {
-		service_ignore(&t->services[k]);
-		t->services[k].local = true;
-		t->services[k].pods = 1u << (t->victim + k) % t->s.n;
-		trial_put_service(t, k, "", "");
-		trial_put_endpoints(t, k);
-	}
-	trial_observe(t, 5 * S);
-}
-
 /* ---- the election ---- */
 
 static void labels_throttled(struct trial *t)
@@ -489,21 +429,32 @@ static void reelect_after_future(struct trial *t)
 
 /* ---- several faults ---- */
 
+/* However many nodes fail their checks, at least half of a VIP's BGP next hops remain. */
 static void pod_network_most(struct trial *t)
 {
-	unsigned healthy = rand_member(&t->s, all_but_victim(t));
+	struct sim *s = &t->s;
+	unsigned healthy = rand_member(s, all_but_victim(t));
 
 	trial_unpin(t);
 	t->may_withdraw = ~(1u << healthy);
 	pods_spread(t);
-	for (unsigned i = 0; i < t->s.n; i++)
-		if (i != healthy)
-			t->s.nodes[i].pod_network = PODS_UNREACHABLE;
-	expect_recovery(t, 90 * S, BRIEFLY);
+	for (unsigned i = 0; i < s->n; i++) {
+		if (i == healthy)
+			continue;
+		s->nodes[i].pod_network = PODS_UNREACHABLE;
+		trial_observe(t, rand_between(s, 0, BRIEFLY));
+	}
+	trial_observe(t, BRIEFLY);
+	unsigned hops = vip_next_hops(s, &t->services[SVC_MAIN].vip);
+
+	if (2 * (unsigned)__builtin_popcount(hops) < s->n)
+		fail(s, "only the next hops %#x remain", hops);
+	trial_repair(t);
 }
 
 static void pod_network_during_upgrade(struct trial *t)
 {
+	pods_spread(t);
 	t->s.nodes[t->victim].pod_network = PODS_UNREACHABLE;
 	expect_recovery(t, DATA_PATH_GOAL, 5 * S);
 	for (unsigned i = 0; i < t->s.n; i++) {
@@ -527,11 +478,7 @@ static void annotation_without_proxy(struct trial *t)
 	expect_served(t, 8 * S);
 }
 
-/*
- * The pod network of the VIP's owner fails, and then that node's container runtime. In a two-node
- * cluster, the node's speaker dies before it can run the control probes, which test the same
- * Service through the other node for comparison.
- */
+/* The pod network of the VIP's owner fails, and then that node's container runtime. */
 static void pod_network_then_runtime(struct trial *t)
 {
 	t->s.nodes[t->victim].pod_network = PODS_UNREACHABLE;
@@ -565,6 +512,7 @@ const struct failover_scenario failover_scenarios[] = {
 	{"runtime-dead-no-rules", runtime_dead_no_rules},
 	{"runtime-dead-no-rules-no-api", runtime_dead_no_rules_no_api},
 	{"pod-network", pod_network},
+	{"no-forwarding", no_forwarding},
 	{"pod-network-remote", pod_network_remote, .min_nodes = 3},
 	{"pod-network-off-subnet", pod_network, .networks = 1, .off_subnet = true},
 	{"pod-network-partial", pod_network_partial, .min_nodes = 3},
@@ -573,10 +521,14 @@ const struct failover_scenario failover_scenarios[] = {
 	{"api-cut", api_cut},
 	{"boot-before-proxy", boot_before_proxy},
 	{"boot-proxy-not-ready", boot_proxy_not_ready},
+	{"reboot-bypass", reboot_bypass, .min_nodes = 3},
+	{"boot-unchecked", boot_unchecked},
+	{"cold-start", cold_start, .all_nodes_own = true},
 	{"carrier-loss", carrier_loss, .networks = 2},
 	{"carrier-loss-named", carrier_loss_named, .networks = 2},
 	{"carrier-loss-vlans", carrier_loss, .networks = NETWORKS_MAX, .every = 5},
 	{"carrier-loss-vlans-named", carrier_loss_named, .networks = NETWORKS_MAX, .every = 5},
+	{"only-node-returns", only_node_returns, .networks = 2},
 	{"peer-link-loss", peer_link_loss, .networks = 2},
 	{"peer-black-hole", peer_black_hole, .networks = 2, .min_nodes = 3},
 	{"peer-ip-change", peer_ip_change},
@@ -584,19 +536,6 @@ const struct failover_scenario failover_scenarios[] = {
 	{"deaf-owner", deaf_owner, .networks = 1, .min_nodes = 3},
 	{"flapping-bystander", flapping_bystander, .networks = 1},
 	{"heartbeats-blocked", heartbeats_blocked},
-	{"ports-closed", ports_closed, .every = 2},
-	{"broken-pair", broken_pair, .min_nodes = 3},
-	{"restart-speakers", restart_speakers, .networks = 1},
-	{"restart-speakers-strict-arp", restart_speakers, .networks = 2, .strict_arp = true},
-	{"restart-proxies", restart_proxies},
-	{"restart-kubelets", restart_kubelets},
-	{"api-outage", api_outage},
-	{"packet-loss", packet_loss, .every = 10},
-	{"application-down", application_down},
-	{"source-ranges", source_ranges},
-	{"pod-churn", pod_churn},
-	{"tenant-drops", tenant_drops},
-	{"shared-ip-disjoint", shared_ip_disjoint},
 	{"labels-throttled", labels_throttled, .networks = 1},
 	{"labels-awaited", labels_awaited},
 	{"reelect-after-future", reelect_after_future, .hash_owners = true},

@@ -1,0 +1,322 @@
+/*
+ * Scenarios in which no VIP may move, no BGP route may be withdrawn and no connection may break.
+ */
+#include "metallb/xalloc.h"
+#include "tests/sim/system_failover.h"
+
+/* ---- networks and maintenance ---- */
+
+static void ports_closed(struct trial *t)
+{
+	memset(t->s.closed, true, sizeof(t->s.closed));
+	expect_served(t, 150 * S);
+}
+
+/*
+ * Two nodes lose the path between them, in one direction or both. All other paths work.
+ */
+static void broken_pair(struct trial *t)
+{
+	struct sim *s = &t->s;
+	unsigned a = rand_below(s, s->n), b = rand_member(s, ((1u << s->n) - 1) & ~(1u << a));
+
+	pods_spread(t);
+	sim_log(s, "node%u cannot reach node%u", a, b);
+	s->cut[a][b] = true;
+	s->cut[b][a] = rand_below(s, 2);
+	expect_served(t, BRIEFLY);
+}
+
+static void restart_speakers(struct trial *t)
+{
+	for (unsigned k = 0; k < t->s.n; k++) {
+		unsigned i = (t->victim + k) % t->s.n;
+
+		node_terminate(&t->s, i, true);
+		speaker_await(t, i, t->s.nodes[i].incarnation);
+	}
+}
+
+static void restart_speakers_slow_api(struct trial *t)
+{
+	t->s.api_latency = 3 * S;
+	restart_speakers(t);
+	t->s.api_latency = 0;
+}
+
+static void short_pauses(struct trial *t)
+{
+	for (unsigned round = 0; round < 10; round++) {
+		node_pause(&t->s, t->victim, SHORT_PAUSE);
+		trial_observe(t, rand_between(&t->s, S, 2 * S));
+	}
+}
+
+/* For 30 s, Services are created and the application gains replicas. */
+static void scale_up(struct trial *t)
+{
+	for (unsigned round = 0; round < 6; round++) {
+		trial_change_unrelated(t);
+		t->services[SVC_MAIN].pods |= 1u << rand_below(&t->s, t->s.n);
+		trial_put_endpoints(t, SVC_MAIN);
+		expect_served(t, 5 * S);
+	}
+}
+
+static void scale_up_without_proxy(struct trial *t)
+{
+	proxy_stop(&t->s, t->victim);
+	scale_up(t);
+}
+
+static void scale_up_without_api(struct trial *t)
+{
+	unsigned nodes = rand_below(&t->s, 1u << t->s.n) | 1u << t->victim;
+
+	for (unsigned i = 0; i < t->s.n; i++)
+		api_set_unreachable(&t->s, i, nodes >> i & 1);
+	scale_up(t);
+	for (unsigned i = 0; i < t->s.n; i++)
+		api_set_unreachable(&t->s, i, false);
+}
+
+/* One node misses the restore, and keeps resourceVersions that are now in the future. */
+static void etcd_restore(struct trial *t)
+{
+	unsigned late = rand_below(&t->s, t->s.n);
+
+	api_backup(&t->s, &t->backup);
+	for (unsigned k = 0; k < 50; k++)
+		trial_change_unrelated(t);
+	expect_served(t, 2 * S);
+	api_set_unreachable(&t->s, late, true);
+	cluster_restore(&t->s, &t->backup);
+	expect_served(t, BRIEFLY);
+	api_set_unreachable(&t->s, late, false);
+}
+
+static void restart_proxies(struct trial *t)
+{
+	for (unsigned i = 0; i < t->s.n; i++) {
+		proxy_stop(&t->s, i);
+		expect_served(t, rand_between(&t->s, S, BRIEFLY));
+		proxy_start(&t->s, i, rand_between(&t->s, 0, 2 * S));
+		expect_served(t, 2 * S);
+	}
+}
+
+static void restart_kubelets(struct trial *t)
+{
+	for (unsigned i = 0; i < t->s.n; i++) {
+		kubelet_set_dead(&t->s, i, true);
+		expect_served(t, rand_between(&t->s, S, BRIEFLY));
+		kubelet_set_dead(&t->s, i, false);
+	}
+}
+
+/* The nodes reconnect one by one, as their backoff timers expire. */
+static void api_outage(struct trial *t)
+{
+	api_server_stop(t);
+	expect_served(t, PAST_NOTREADY);
+	t->s.api_down = false;
+	for (unsigned i = 0; i < t->s.n; i++) {
+		api_set_unreachable(&t->s, i, false);
+		expect_served(t, rand_between(&t->s, 0, 6 * S));
+	}
+}
+
+static void packet_loss(struct trial *t)
+{
+	t->s.loss = 5;
+	trial_observe(t, 600 * S);
+	t->s.loss = 0;
+}
+
+static void source_ranges(struct trial *t)
+{
+	for (unsigned k = 0; k < SVC_COUNT; k++)
+		trial_put_service(t, k, "", ",'loadBalancerSourceRanges':['198.51.100.0/24']");
+	expect_served(t, 30 * S);
+}
+
+static void pod_churn(struct trial *t)
+{
+	for (unsigned round = 0; round < 10; round++) {
+		unsigned k = rand_below(&t->s, SVC_COUNT);
+
+		t->services[k].generation++;
+		trial_put_endpoints(t, k);
+		trial_observe(t, rand_between(&t->s, S, 4 * S));
+	}
+}
+
+/* ---- faults caused by a tenant's Services ---- */
+
+static void service_ignore(struct trial_service *svc)
+{
+	svc->unservable = true;
+	svc->pinned = svc->next_hops = 0;
+}
+
+static void tenant_drops(struct trial *t)
+{
+	struct trial_service *svc = &t->services[SVC_TENANT];
+	const unsigned targets[] = {trial_owner(t, SVC_TENANT), t->victim};
+
+	service_ignore(svc);
+	for (size_t k = 0; k < ARRAY_SIZE(targets); k++) {
+		sim_log(&t->s, "the tenant drops traffic from node%u", targets[k]);
+		t->s.apps[svc->vip.b[3]].drops_from = 1u << targets[k];
+		expect_served(t, 20 * S);
+	}
+}
+
+/* Two Services with policy Local share a VIP, but no node has pods of both. */
+static void shared_ip_disjoint(struct trial *t)
+{
+	for (unsigned k = SVC_SHARED_A; k <= SVC_SHARED_B; k++) {
+		service_ignore(&t->services[k]);
+		t->services[k].local = true;
+		t->services[k].pods = 1u << (t->victim + k) % t->s.n;
+		trial_put_service(t, k, "", "");
+		trial_put_endpoints(t, k);
+	}
+	trial_observe(t, 5 * S);
+}
+
+/* ---- the canary ---- */
+
+/* Applies a change to one node after another, starting with the victim. */
+static void roll_out(struct trial *t, void (*change)(struct sim *s, unsigned i))
+{
+	for (unsigned k = 0; k < t->s.n; k++) {
+		change(&t->s, (t->victim + k) % t->s.n);
+		expect_served(t, k == 0 ? BRIEFLY : rand_between(&t->s, 0, 8 * S));
+	}
+	expect_served(t, BRIEFLY);
+}
+
+static void change_all(struct trial *t, void (*change)(struct sim *s, unsigned i))
+{
+	for (unsigned i = 0; i < t->s.n; i++)
+		change(&t->s, i);
+	expect_served(t, BRIEFLY);
+}
+
+static void canary_kill(struct sim *s, unsigned i)
+{
+	canary_replace(s, i, USEC_NEVER);
+}
+
+static void canary_restart(struct sim *s, unsigned i)
+{
+	canary_replace(s, i, rand_between(s, S, 10 * S));
+}
+
+static void canary_block(struct sim *s, unsigned i)
+{
+	sim_log(s, "node%u: the canary is blocked", i);
+	s->nodes[i].canary.blocked = true;
+}
+
+static void canary_flood(struct sim *s, unsigned i)
+{
+	sim_log(s, "node%u: the canary is flooded", i);
+	s->nodes[i].canary.drops = 60 + rand_below(s, 40);
+}
+
+/* The firewall admits neither NodePorts nor the speakers' ports. */
+static void firewall_enable(struct sim *s, unsigned i)
+{
+	sim_log(s, "node%u: the host firewall is enabled", i);
+	s->nodes[i].node_ports_filtered = true;
+	for (unsigned port = 0; port < PORTS; port++)
+		for (unsigned from = 0; from < s->n; from++)
+			s->closed[port][from][i] = true;
+}
+
+static void node_ports_filter(struct sim *s, unsigned i)
+{
+	sim_log(s, "node%u: NodePorts are filtered", i);
+	s->nodes[i].node_ports_filtered = true;
+}
+
+static void canaries_dead(struct trial *t)
+{
+	roll_out(t, canary_kill);
+}
+
+static void canaries_replaced(struct trial *t)
+{
+	roll_out(t, canary_restart);
+}
+
+static void canaries_replaced_at_once(struct trial *t)
+{
+	change_all(t, canary_restart);
+}
+
+static void canaries_blocked(struct trial *t)
+{
+	roll_out(t, canary_block);
+}
+
+static void canaries_blocked_at_once(struct trial *t)
+{
+	change_all(t, canary_block);
+}
+
+static void canaries_flooded(struct trial *t)
+{
+	roll_out(t, canary_flood);
+}
+
+static void node_ports_filtered(struct trial *t)
+{
+	roll_out(t, node_ports_filter);
+}
+
+static void host_firewall(struct trial *t)
+{
+	roll_out(t, firewall_enable);
+}
+
+static void canary_switched(struct trial *t)
+{
+	canary_uninstall(&t->s);
+	expect_served(t, 8 * S);
+	canary_install(&t->s);
+	expect_served(t, 8 * S);
+}
+
+const struct failover_scenario no_move_scenarios[] = {
+	{"ports-closed", ports_closed, .every = 2},
+	{"broken-pair", broken_pair, .min_nodes = 3},
+	{"restart-speakers", restart_speakers, .networks = 1},
+	{"restart-speakers-strict-arp", restart_speakers, .networks = 2, .strict_arp = true},
+	{"restart-speakers-slow-api", restart_speakers_slow_api},
+	{"short-pauses", short_pauses},
+	{"scale-up-without-proxy", scale_up_without_proxy},
+	{"scale-up-without-api", scale_up_without_api},
+	{"etcd-restore", etcd_restore},
+	{"restart-proxies", restart_proxies},
+	{"restart-kubelets", restart_kubelets},
+	{"api-outage", api_outage},
+	{"packet-loss", packet_loss, .every = 10},
+	{"application-down", application_down},
+	{"source-ranges", source_ranges},
+	{"pod-churn", pod_churn},
+	{"tenant-drops", tenant_drops},
+	{"shared-ip-disjoint", shared_ip_disjoint},
+	{"canaries-dead", canaries_dead},
+	{"canaries-replaced", canaries_replaced},
+	{"canaries-replaced-at-once", canaries_replaced_at_once},
+	{"canaries-blocked", canaries_blocked},
+	{"canaries-blocked-at-once", canaries_blocked_at_once},
+	{"canaries-flooded", canaries_flooded},
+	{"node-ports-filtered", node_ports_filtered},
+	{"host-firewall", host_firewall},
+	{"canary-switched", canary_switched},
+	{NULL},
+};
