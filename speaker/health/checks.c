@@ -159,6 +159,16 @@ static bool reaches_any_pod(const struct checks *c, size_t family)
 	return false;
 }
 
+/*
+ * Reports whether the pod network is to blame for a failing pod check. An overloaded canary loses
+ * entry checks too, so those must pass, unless they cannot work at all.
+ */
+static bool only_pod_fails(const struct path *p, unsigned times)
+{
+	return p->pod.failures >= times &&
+	       (!p->control.worked || p->entry.successes >= FAILURES_CONCLUSIVE);
+}
+
 /* ---- records ---- */
 
 static struct canary canary_of(const struct health_node *node, size_t family)
@@ -204,7 +214,8 @@ static void target_publish(struct checks *c, const struct target *t, bool presen
 
 	for (size_t f = 0; f < CHECKS_FAMILIES; f++) {
 		const struct path *p = &t->paths[f];
-		bool pod_failed = has_failed(&p->pod, FAILURES_CONCLUSIVE) && reaches_any_pod(c, f);
+		bool pod_failed = p->pod.worked && only_pod_fails(p, FAILURES_CONCLUSIVE) &&
+				  reaches_any_pod(c, f);
 
 		results[f] = (is_passing(&p->entry) ? ENTRY_PASSED : 0) |
 			     (is_passing(&p->pod) ? POD_PASSED : 0) |
@@ -395,7 +406,7 @@ static void target_round(struct checks *c, struct target *t)
 static bool reaches_no_pods(const struct checks *c, size_t family)
 {
 	for (const struct target *t = c->targets; t < c->targets + c->n_targets; t++)
-		if (t->paths[family].pod.failures > 0 &&
+		if (only_pod_fails(&t->paths[family], 1) &&
 		    canary_of(health_find(c->health, t->name), family).results & POD_PASSED)
 			return !reaches_any_pod(c, family);
 	return false;
