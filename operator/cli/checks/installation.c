@@ -222,11 +222,13 @@ static void report_data_plane_disabled(struct checker *d, const char *fix)
 {
 	/* A cluster without this ConfigMap may have no kube-proxy, which the data plane needs. */
 	bool has_proxy = d->f->results[FACT_KUBE_PROXY].value;
+	_cleanup_free_ char *advice =
+		xasprintf("%s%s", has_proxy ? "" : "only if the nodes run kube-proxy: ", fix);
 
-	check_report(d, NOTE, has_proxy ? fix : NULL,
+	check_report(d, NOTE, advice,
 		     "the data plane is disabled: requests go to the pods of a dead node for "
 		     "about 50 s, and VIPs do not reply to ping%s",
-		     has_proxy ? "" : "; it requires kube-proxy, which was not found");
+		     has_proxy ? "" : "; it requires kube-proxy, whose ConfigMap was not found");
 }
 
 static void check_data_plane(struct checker *d, json_object *metallb)
