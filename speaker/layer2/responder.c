@@ -224,6 +224,11 @@ void responder_set_nodes(struct responder *r, const struct ip *nodes, size_t n)
 	probes_set_nodes(r->probes, nodes, n);
 }
 
+bool responder_is_node_mac(const struct responder *r, const struct mac *mac)
+{
+	return probes_is_node_mac(r->probes, mac);
+}
+
 void responder_set_peers(struct responder *r, const struct responder_peers *peers, usec_t now)
 {
 	bool changed = peers->lost != r->peers.lost;

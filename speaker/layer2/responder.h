@@ -170,6 +170,8 @@ bool responder_is_muted(const struct responder *r, unsigned ifindex);
 void responder_probe(struct responder *r, const struct responder_entry *entry, usec_t now);
 /* Sets the cluster's node IPs (copied). A reply from a node is not a conflict. */
 void responder_set_nodes(struct responder *r, const struct ip *nodes, size_t n);
+/* Reports whether the MAC address was the last one seen for any of those node IPs. */
+bool responder_is_node_mac(const struct responder *r, const struct mac *mac);
 struct responder_probe {
 	struct ip ip;
 	bool sent;    /* A link was able to send the requests. */

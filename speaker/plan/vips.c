@@ -455,10 +455,16 @@ void vips_set_claim(struct vips *t, const struct ip *ip, const char *node, struc
 
 /* ---- other hosts that use a VIP ---- */
 
+/* MetalLB speakers publish no MAC addresses, so their nodes are known only from ARP and NDP. */
+static bool is_cluster_node(const struct vips *t, const struct mac *mac)
+{
+	return link_state_find_mac(t->p->health, mac) ||
+	       responder_is_node_mac(t->p->responder, mac);
+}
+
 static void conflict_report(const struct vips *t, const struct entry *e, const struct mac *mac,
 			    unsigned ifindex)
 {
-	const struct health_node *node = link_state_find_mac(t->p->health, mac);
 	const char *link = links_name(t->p->links, ifindex);
 	bool suppressed = e->vip.state != VIP_OWNER;
 	const uint8_t *m = mac->b;
@@ -472,9 +478,7 @@ static void conflict_report(const struct vips *t, const struct entry *e, const s
 		suppressed ? xasprintf("%s uses the address %s, which is therefore not announced "
 				       "(conflictPolicy: Yield)",
 				       host, ip)
-			   : xasprintf("another host%s%s, %s, claims the address %s",
-				       node ? ", the speaker of node " : "", node ? node->name : "",
-				       host, ip);
+			   : xasprintf("another host, %s, claims the address %s", host, ip);
 
 	if (!suppressed)
 		outbox_metric(t->p->outbox, OUTBOX_CONFLICTS, ip, 1);
@@ -507,7 +511,8 @@ void vips_announcement(struct vips *t, const struct responder_claim *claim, usec
 	vip_announcement_heard(&e->vip);
 	if (e->vip.state == VIP_RELEASING)
 		vips_enqueue(t, &claim->ip);
-	else if (e->vip.state == VIP_OWNER && conflicts_add(t->conflicts, claim))
+	else if (e->vip.state == VIP_OWNER && !is_cluster_node(t, &claim->mac) &&
+		 conflicts_add(t->conflicts, claim))
 		conflict_report(t, e, &claim->mac, claim->ifindex);
 }
 
@@ -518,7 +523,7 @@ void vips_probed(struct vips *t, const struct responder_probe *result, usec_t no
 
 	if (!e)
 		return;
-	if (outcome == VIP_PROBE_IN_USE && link_state_find_mac(t->p->health, &result->mac))
+	if (outcome == VIP_PROBE_IN_USE && is_cluster_node(t, &result->mac))
 		outcome = VIP_PROBE_REPLY;
 	if (outcome == VIP_PROBE_IN_USE &&
 	    (e->vip.state == VIP_PROBING || e->vip.state == VIP_OWNER))

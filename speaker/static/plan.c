@@ -223,9 +223,9 @@ void static_plan_announcement(struct static_plan *p, const struct responder_clai
 	if (peer) {
 		health_poll(p->health, peer->name, now);
 		responder_defend_against_peer(p->engines.responder, claim);
-	} else {
-		responder_defend(p->engines.responder, claim);
+		return; /* The election settles this; it is not an address conflict. */
 	}
+	responder_defend(p->engines.responder, claim);
 	if (conflicts_add(p->conflicts, claim) || now < v->conflict_until) {
 		v->conflict_mac = claim->mac;
 		v->conflict_until = now + CONFLICT_EXPIRY;

@@ -646,6 +646,26 @@ static void test_conflict(void **ctx)
 	lab_free(lab);
 }
 
+/* A MetalLB speaker publishes no MAC address, but its node is known from ARP. */
+static void test_cluster_node_is_no_conflict(void **ctx)
+{
+	struct lab *lab = lab_new();
+	struct ip node_ip;
+
+	(void)ctx;
+	run(lab, 3 * S);
+	buf_clear(&lab->events);
+	ip_parse("192.0.2.209", &node_ip);
+	responder_set_nodes(lab->responder, &node_ip, 1);
+	claim_send(lab, "192.0.2.209");
+	for (int i = 0; i < 3; i++) {
+		claim_send(lab, "192.0.2.1");
+		run(lab, 4 * S);
+	}
+	assert_string_equal(buf_str(&lab->events), "");
+	lab_free(lab);
+}
+
 /* ---- interfaces ---- */
 
 static void test_no_interface(void **ctx)
@@ -946,6 +966,7 @@ int main(void)
 		cmocka_unit_test(test_reasons),
 		cmocka_unit_test(test_address_in_use),
 		cmocka_unit_test(test_conflict),
+		cmocka_unit_test(test_cluster_node_is_no_conflict),
 		cmocka_unit_test(test_no_interface),
 		cmocka_unit_test(test_bgp_leaves_a_broken_node),
 		cmocka_unit_test(test_peers),

@@ -9,6 +9,7 @@
 
 #include "metallb/json.h"
 #include "metallb/xalloc.h"
+#include "speaker/layer2/conflict.h"
 #include "speaker/static/status.h"
 #include "speaker/static/supervisor.h"
 #include "tests/sim/mesh.h"
@@ -448,6 +449,28 @@ static void test_status_and_metrics(void **state)
 			    "problems{InvalidConfig,}=1 ");
 }
 
+/* Has the host with this MAC address announce a's VIP twice. Returns whether a sees a conflict. */
+static bool announcements_conflict(struct mac mac)
+{
+	struct static_vip *v = &a->s.plan->vips[0];
+
+	for (int i = 0; i < 2; i++) {
+		static_plan_announcement(a->s.plan,
+					 &(struct responder_claim){v->vip.ip, mac, 1, mesh->now},
+					 mesh->now);
+		run(CONFLICT_CONFIRM + SEC);
+	}
+	return mesh->now < v->conflict_until;
+}
+
+static void test_only_other_hosts_conflict(void **state)
+{
+	(void)state;
+	cluster_start(2, VIP);
+	assert_false(announcements_conflict((struct mac){{2, 0, 0, 1}}));
+	assert_true(announcements_conflict((struct mac){{2, 0, 0, 99}}));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -455,6 +478,7 @@ int main(void)
 		cmocka_unit_test_teardown(test_failed_lease_moves_the_vip, cluster_stop),
 		cmocka_unit_test_teardown(test_tickles_match_the_whole_vip, cluster_stop),
 		cmocka_unit_test_teardown(test_partitions, cluster_stop),
+		cmocka_unit_test_teardown(test_only_other_hosts_conflict, cluster_stop),
 		cmocka_unit_test(test_files_equal),
 		cmocka_unit_test_teardown(test_reload_needs_two_identical_reads, cluster_stop),
 		cmocka_unit_test_teardown(test_rejected_files_change_nothing, cluster_stop),

@@ -691,14 +691,14 @@ cases:
               peers: [],
               rpFilter: [{interface: eth1.7, pool: p, value: 2, suggestedValue: 0, drops: AllClients}]}}
     names: ["has no IPv4 address", "all/rp_filter=0"]
-  - id: past-conflict-between-speakers
+  - id: past-conflict
     exit: 0
     problems: 0
     facts:
       service-events:
         items:
-          - {reason: AddressConflict, involvedObject: {namespace: a, name: web}, lastTimestamp: "2025-12-31T23:59:40Z",
-             message: "another host, the speaker of node n2, claims the address"}
+          - {reason: AddressConflict, involvedObject: {namespace: a, name: web}, lastTimestamp: "2025-12-31T23:50:00Z",
+             message: "another host, 02:00:00:00:00:01 on interface eth0, claims the address"}
     names: ["speakers 2 of 2"]
     contains: "PAST a/web (198.51.100.1) had an address conflict"
 

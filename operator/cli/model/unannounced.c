@@ -162,9 +162,7 @@ enum cluster_conflict cluster_conflict(const struct cluster *s,
 	const char *details = strstr(text, " of node \"");
 
 	buf_add(why, text, details ? (size_t)(details - text) : strlen(text));
-	/* While a conflict between speakers lasts, it is reported as a duplicate owner. */
-	if (strstr(text, "the speaker of node") ||
-	    !latest_event_message(service, "AddressConflict", s->f->now - CONFLICT_AGE))
+	if (!latest_event_message(service, "AddressConflict", s->f->now - CONFLICT_AGE))
 		return CONFLICT_PAST;
 	return CONFLICT_ACTIVE;
 }
