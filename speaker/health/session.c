@@ -14,11 +14,27 @@ static void drop(struct health *h, const char *reason)
 	output_add(h, HEALTH_OUT_DROP)->reason = reason;
 }
 
+/*
+ * Reports whether this node reaches a third node over IP. Packets from the recipient do not count:
+ * a node that can receive but not send would make the healthy recipient look isolated.
+ */
+static bool reaches_third_node(const struct health *h, const struct peer *recipient)
+{
+	for (size_t i = 0; h->intervals_without_ip < 2 && i < h->n_watched; i++) {
+		const struct peer *p = h->watched[i];
+
+		if (p != recipient && p->session.ip_missed == 0 && p->node.state != NODE_UNKNOWN &&
+		    p->node.state != NODE_SUSPECT && p->node.state != NODE_DOWN)
+			return true;
+	}
+	return false;
+}
+
 static struct heartbeat message_for(struct health *h, const struct peer *p, unsigned flags)
 {
 	const struct session *s = &p->session;
 	struct heartbeat m = {
-		.flags = (uint8_t)(flags | (h->intervals_without_ip < 2 ? HEARTBEAT_HAS_IP : 0)),
+		.flags = (uint8_t)(flags | (reaches_third_node(h, p) ? HEARTBEAT_HAS_IP : 0)),
 		.session = h->session,
 		.counter = ++h->counter,
 		.challenge = s->challenge,

@@ -17,7 +17,7 @@
 enum heartbeat_flag {
 	HEARTBEAT_REPLY = 1,    /* The sender requests an immediate reply. */
 	HEARTBEAT_FALLBACK = 2, /* The sender requests copies over Ethernet and through a relay. */
-	HEARTBEAT_HAS_IP = 4,   /* The sender currently reaches at least one peer over IP. */
+	HEARTBEAT_HAS_IP = 4,   /* The sender currently reaches a third node over IP. */
 	HEARTBEAT_UNHEARD = 8,  /* The sender has not received the recipient's recent messages. */
 };
 

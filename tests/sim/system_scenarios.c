@@ -310,6 +310,18 @@ static void peer_black_hole(struct trial *t)
 	peer_link_fails(t, NIC_BLACK_HOLE);
 }
 
+/* The peer still receives on the cluster network, which must not make the owner look isolated. */
+static void peer_mute(struct trial *t)
+{
+	t->victim = rand_member(&t->s, all_but_victim(t));
+	t->may_withdraw = 1u << t->victim;
+	for (unsigned k = 0; k < SVC_COUNT; k++)
+		t->services[k].pinned &= all_but_victim(t);
+	cluster_nic_set(&t->s, t->victim, NIC_MUTE);
+	trial_observe(t, BRIEFLY);
+	trial_repair(t);
+}
+
 static void peer_ip_change(struct trial *t)
 {
 	t->victim = rand_member(&t->s, all_but_victim(t));
@@ -531,6 +543,7 @@ const struct failover_scenario failover_scenarios[] = {
 	{"only-node-returns", only_node_returns, .networks = 2},
 	{"peer-link-loss", peer_link_loss, .networks = 2},
 	{"peer-black-hole", peer_black_hole, .networks = 2, .min_nodes = 3},
+	{"peer-mute", peer_mute, .networks = 2},
 	{"peer-ip-change", peer_ip_change},
 	{"isolation-heals", isolation_heals, .networks = 1, .min_nodes = 3},
 	{"deaf-owner", deaf_owner, .networks = 1, .min_nodes = 3},
