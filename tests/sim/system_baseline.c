@@ -14,9 +14,10 @@
 
 #include "tests/sim/system_faults.h"
 
-#define SAMPLE     (50 * MS)
-#define FAULTS_MAX 3
-#define AFTERMATH  (12 * S) /* Covers gossip's failure detection after the last fault. */
+#define SAMPLE        (50 * MS)
+#define RESOLVE_EVERY 10 /* samples */
+#define FAULTS_MAX    3
+#define AFTERMATH     (12 * S) /* Covers gossip's failure detection after the last fault. */
 /* For this long after a node has recovered, a move can still result from its failure. */
 #define EVIDENCE_AGE (2 * S)
 #define RECOVERY_MAX (6 * S)
@@ -39,6 +40,7 @@ struct observer {
 	usec_t failed_at[PROTOCOLS][SVC_COUNT][NODES_MAX];
 	unsigned next_hops[SVC_COUNT];
 	usec_t served_at[SVC_COUNT];
+	unsigned samples;
 };
 
 struct step {
@@ -55,6 +57,24 @@ struct schedule {
 
 /* ---- observing clients ---- */
 
+/*
+ * Reports whether node i is cut off from a node and no speaker can relay between the two. For that
+ * node, the cut is the same as a power loss or a long pause.
+ */
+static bool looks_dead(const struct sim *s, unsigned i)
+{
+	for (unsigned j = 0; j < s->n; j++) {
+		bool silent = s->cut[i][j] || s->cut[j][i];
+
+		for (unsigned k = 0; silent && k < s->n; k++)
+			silent = k == i || k == j || !node_has_planned(s, k) ||
+				 !nodes_connected(s, i, k) || !nodes_connected(s, j, k);
+		if (silent)
+			return true;
+	}
+	return false;
+}
+
 /* Returns the nodes that have delivered Service k without interruption for EVIDENCE_AGE. */
 static unsigned delivering_update(struct observer *o, enum protocol protocol, unsigned k)
 {
@@ -65,7 +85,7 @@ static unsigned delivering_update(struct observer *o, enum protocol protocol, un
 
 	for (unsigned i = 0; i < s->n; i++) {
 		bool delivers = forwarding >> i & 1 && nic_works(s, i, network) &&
-				s->nodes[i].partition == 0;
+				s->nodes[i].partition == 0 && !looks_dead(s, i);
 
 		if (!delivers && o->t->excused_until[i] < s->now)
 			o->failed_at[protocol][k][i] = s->now;
@@ -129,7 +149,12 @@ static void sample(struct observer *o)
 		traffic_lost(o, BGP, k, routes_withdrawn(o, k));
 		outage_check(o, k);
 		entry->broken = 0;
+		/* Other clients resolve the VIP now and then, so that speakers know some neighbors.
+		 */
+		if (o->samples % RESOLVE_EVERY == 0)
+			vip_resolve(&o->t->s, 0, &entry->vip);
 	}
+	o->samples++;
 }
 
 static void observe_until(struct observer *o, usec_t end)

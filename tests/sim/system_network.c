@@ -245,14 +245,18 @@ struct client_entry *client_entry(struct sim *s, const struct ip *vip)
 static void client_recv_arp(struct sim *s, unsigned network, const struct arp_packet *arp)
 {
 	unsigned sender = arp->sender_mac.b[5] - 1u;
+	char text[IP_STR_MAX];
 
 	for (size_t k = 0; k < s->n_client; k++) {
 		struct client_entry *entry = &s->client[k];
 
 		if (!ip_eq(&entry->vip, &arp->sender_ip) || network_of(s, &entry->vip) != network)
 			continue;
-		if (entry->node != sender && entry->node < NODES_MAX)
+		if (entry->node != sender && entry->node < NODES_MAX) {
+			sim_log(s, "client: %s moves from node%u to node%u",
+				ip_format(&entry->vip, text), entry->node, sender);
 			entry->broken |= 1u << entry->node;
+		}
 		entry->node = sender;
 		entry->history |= 1u << sender;
 	}

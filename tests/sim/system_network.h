@@ -156,7 +156,7 @@ bool pods_are_reachable(const struct sim *s, unsigned from, unsigned to, bool fo
 unsigned vip_working_nodes(struct sim *s, const struct ip *vip, unsigned port);
 /*
  * Returns the nodes that reach more than half as many endpoints of the VIP as the node that reaches
- * the most.
+ * the most. A node whose own pod network has failed must reach more than half of all its endpoints.
  */
 unsigned vip_delivering_nodes(struct sim *s, const struct ip *vip, unsigned port);
 

@@ -177,8 +177,14 @@ unsigned vip_delivering_nodes(struct sim *s, const struct ip *vip, unsigned port
 		reached[i] = endpoints_reached(s, i, vip, port);
 		most = reached[i] > most ? reached[i] : most;
 	}
-	for (unsigned i = 0; i < s->n; i++)
-		if (2 * reached[i] > most)
+	for (unsigned i = 0; i < s->n; i++) {
+		const struct proxy_rule *rule = rule_find(&s->nodes[i].proxy.rules, vip, port);
+		unsigned expected = most;
+
+		if (rule && s->nodes[i].pod_network != PODS_REACHABLE)
+			expected = (unsigned)__builtin_popcount(rule_endpoints(rule, i));
+		if (2 * reached[i] > expected)
 			nodes |= 1u << i;
+	}
 	return nodes;
 }
