@@ -5,6 +5,7 @@
 struct subnet {
 	char link[LINK_NAME_MAX];
 	struct prefix prefix;
+	struct ip ip; /* for IPv4, the node's IP in the subnet */
 };
 
 static bool link_decode(struct rd r, struct link_state *out)
@@ -44,6 +45,7 @@ static bool subnet_next(const struct health_node *node, size_t *pos, struct subn
 		    !wire_take_string(rd_init(key, strcspn(key, " ")), out->link, LINK_NAME_MAX))
 			continue;
 		out->prefix = prefix_of(&ip, len);
+		out->ip = ip;
 		return true;
 	}
 	return false;
@@ -76,7 +78,8 @@ static void subnets_publish(struct health *h, const struct links *links,
 			continue;
 		snprintf(key, sizeof(key), "%s %s", link->name, prefix_format(&subnet, text));
 		wr_u8(&w, subnet.len);
-		wire_put_ip(&w, &subnet.ip);
+		/* IPv6 addresses are left out because temporary ones change often. */
+		wire_put_ip(&w, ip.family == IP_V4 ? &ip : &subnet.ip);
 		health_publish(h, RECORD_SUBNET, key, value, wr_len(&w));
 	}
 }
@@ -278,10 +281,30 @@ static bool is_peer_mac(const void *h, const struct mac *mac)
 	return link_state_find_mac(h, mac) != NULL;
 }
 
+static bool find_ipv4(const void *h, const struct mac *mac, struct ip *out)
+{
+	const struct health_node *peer = link_state_find_mac(h, mac);
+	struct link_state link;
+	struct subnet subnet;
+
+	for (size_t pos = 0; peer && subnet_next(peer, &pos, &subnet);) {
+		if (subnet.ip.family != IP_V4 || !link_state_find(peer, subnet.link, &link) ||
+		    !mac_eq(&link.mac, mac))
+			continue;
+		*out = subnet.ip;
+		return true;
+	}
+	return false;
+}
+
 void link_state_update_responder(const struct health *h, struct responder *r, usec_t now)
 {
-	struct responder_peers peers = {health_is_cut_off(h), health_is_unheard(h),
-					health_timeout(h), is_peer_mac, h};
+	struct responder_peers peers = {health_is_cut_off(h),
+					health_is_unheard(h),
+					health_timeout(h),
+					is_peer_mac,
+					find_ipv4,
+					h};
 
 	responder_set_peers(r, &peers, now);
 }

@@ -6,6 +6,7 @@
  */
 #include <assert.h>
 
+#include "metallb/xalloc.h"
 #include "speaker/layer2/arp.h"
 #include "speaker/layer2/ndp.h"
 #include "speaker/layer2/request.h"
@@ -90,12 +91,16 @@ void responder_defend_against_peer(struct responder *r, const struct responder_c
 usec_t responder_deadline(const struct responder *r)
 {
 	const struct deadline *d = deadlines_first(&r->deadlines);
-	usec_t due = probes_deadline(r->probes), reception = reception_deadline(&r->reception);
+	const usec_t times[] = {probes_deadline(r->probes), reception_deadline(&r->reception),
+				inspection_deadline(r)};
+	usec_t first = d ? d->due : USEC_NEVER;
 
 	if (r->sending || r->n_requests > 0)
 		return 0;
-	due = reception < due ? reception : due;
-	return d && d->due < due ? d->due : due;
+	for (size_t i = 0; i < ARRAY_SIZE(times); i++)
+		if (times[i] < first)
+			first = times[i];
+	return first;
 }
 
 /*
@@ -210,7 +215,8 @@ static bool request_next(struct responder *r, struct l2_frame *out)
 bool responder_output(struct responder *r, usec_t now, struct l2_frame *out)
 {
 	reception_tick(r, now);
-	if (request_next(r, out) || probes_output(r->probes, r->links, r->n_links, now, out))
+	if (request_next(r, out) || inspection_output(r, now, out) ||
+	    probes_output(r->probes, r->links, r->n_links, now, out))
 		return true;
 	for (;;) {
 		if (!r->sending) {

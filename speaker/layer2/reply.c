@@ -72,6 +72,16 @@ static const struct mac *address_mac(const struct address *addr, const struct re
 	return addr->entry.proxy ? NULL : &link->mac;
 }
 
+/* Accounts for a reply with this link and MAC address. */
+static void reply_note(struct responder *r, struct address *addr, const struct link_peer *target,
+		       usec_t now)
+{
+	addr->counts->requests++;
+	addr->counts->responses++;
+	if (addr->entry.proxy)
+		inspection_start(r, target, now);
+}
+
 /* ---- ARP ---- */
 
 static void arp_reply(const struct responder_link *link, const struct arp_packet *q,
@@ -106,6 +116,7 @@ static enum responder_result arp_handle(struct responder *r, const struct respon
 	if (mac_is_ours(r, &q->sender_mac))
 		return RESPONDER_OWN;
 	probes_observe(r->probes, &q->sender_ip, &q->sender_mac, link->ifindex, now);
+	inspection_observe(r, link->ifindex, q, now);
 	addr = responder_find_address(r, &q->sender_ip);
 	/* The sender of a gratuitous ARP may be a VIP, which is no witness. */
 	reception_observe(r, &(struct link_peer){link->ifindex, q->sender_mac},
@@ -126,8 +137,7 @@ static enum responder_result arp_handle(struct responder *r, const struct respon
 		return RESPONDER_OTHER_INTERFACE;
 	if (responder_is_muted(r, link->ifindex))
 		return RESPONDER_MUTED;
-	addr->counts->requests++;
-	addr->counts->responses++;
+	reply_note(r, addr, &(struct link_peer){link->ifindex, *mac}, now);
 	arp_reply(link, q, mac, reply);
 	return RESPONDER_REPLY;
 }
@@ -210,8 +220,7 @@ static enum responder_result ndp_handle(struct responder *r, const struct respon
 		return RESPONDER_NO_SENDER;
 	if (responder_is_muted(r, link->ifindex))
 		return RESPONDER_MUTED;
-	addr->counts->requests++;
-	addr->counts->responses++;
+	reply_note(r, addr, &(struct link_peer){link->ifindex, *mac}, now);
 	ndp_reply(link, q, mac, reply);
 	return RESPONDER_REPLY;
 }

@@ -155,6 +155,8 @@ struct responder_peers {
 	usec_t timeout; /* the failure detection timeout */
 	/* Reports whether a MAC address belongs to a peer. */
 	bool (*is_peer)(const void *user, const struct mac *mac);
+	/* Finds an IPv4 address of the peer's interface with this MAC address. */
+	bool (*find_ipv4)(const void *user, const struct mac *mac, struct ip *out);
 	const void *user; /* borrowed for as long as the responder gets input */
 };
 
@@ -162,6 +164,11 @@ struct responder_peers {
 void responder_set_peers(struct responder *r, const struct responder_peers *peers, usec_t now);
 /* Reports whether announcements and replies on the link are suspended. */
 bool responder_is_muted(const struct responder *r, unsigned ifindex);
+/*
+ * Iterates over the owners for which the network has recently been found to drop this node's proxy
+ * replies; see inspection.h. Set *pos to 0 first. Returns NULL at the end.
+ */
+const struct link_peer *responder_blocked_next(const struct responder *r, size_t *pos, usec_t now);
 
 /*
  * Starts a conflict probe for a VIP on the entry's interfaces. responder_probe_next() returns the

@@ -7,6 +7,7 @@
 
 #include "metallb/deadlines.h"
 #include "metallb/table.h"
+#include "speaker/layer2/inspection.h"
 #include "speaker/layer2/probe.h"
 #include "speaker/layer2/reception.h"
 #include "speaker/layer2/responder.h"
@@ -50,6 +51,7 @@ struct responder {
 	struct probes *probes;
 	struct responder_peers peers;
 	struct reception reception;
+	struct inspection_test tests[INSPECTION_TESTS_MAX];
 
 	struct responder_request requests[RESPONDER_REQUESTS_MAX];
 	size_t n_requests;

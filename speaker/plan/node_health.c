@@ -64,6 +64,9 @@ static void on_record(void *user, const struct health_node *node, enum record_ty
 		if (!own && ip_parse(key, &ip))
 			vips_set_claim(n->p->vips, &ip, node->name, value);
 		return;
+	case RECORD_PROXY_BLOCKED:
+		n->replan = true;
+		return;
 	case RECORD_LINK:
 		n->replan |= link_matters(n, node, key);
 		return;
@@ -241,6 +244,35 @@ void node_health_links_changed(struct node_health *n, usec_t now)
 	n->status_dirty = true;
 }
 
+/* Names the restarting owners that have waited for PROXY_WAIT and for which proxy ARP fails. */
+static void blocked_proxies_publish(struct node_health *n, usec_t now)
+{
+	const struct plan_context *p = n->p;
+	const struct link_peer *owner;
+	size_t pos = 0;
+
+	if (!n->proxy_blocked && health_state_count(p->health, NODE_RESTARTING) == 0)
+		return;
+	n->proxy_blocked = false;
+	health_replace_begin(p->health, RECORD_PROXY_BLOCKED);
+	while ((owner = responder_blocked_next(p->responder, &pos, now))) {
+		const struct health_node *node = link_state_find_mac(p->health, &owner->mac);
+
+		if (!node || node->state != NODE_RESTARTING || now - node->since < PROXY_WAIT)
+			continue;
+		if (health_count(p->health, RECORD_PROXY_BLOCKED, node->name) == 0)
+			outbox_log(
+				p->outbox, LOG_WARN,
+				"layer2: the network drops proxy ARP replies, moving the VIPs of "
+				"a restarting speaker",
+				"node", node->name, "interface",
+				links_name(p->links, owner->ifindex), NULL);
+		health_publish_key(p->health, RECORD_PROXY_BLOCKED, node->name, true);
+		n->proxy_blocked = true;
+	}
+	health_replace_end(p->health, RECORD_PROXY_BLOCKED);
+}
+
 void node_health_tick(struct node_health *n, usec_t now)
 {
 	bool round = n->round_at <= now;
@@ -253,6 +285,7 @@ void node_health_tick(struct node_health *n, usec_t now)
 		checks_round(n->p->checks);
 		n->reconnect |= lagging && !n->lagging;
 		n->lagging = lagging;
+		blocked_proxies_publish(n, now);
 	}
 	if (n->links_settle_at <= now) {
 		n->links_settle_at = USEC_NEVER;

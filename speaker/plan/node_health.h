@@ -34,6 +34,7 @@ struct node_health {
 	usec_t peers_known_at, round_at, links_settle_at;
 	bool status_dirty, lagging;
 	bool checked;        /* A peer has published new check results for this node. */
+	bool proxy_blocked;  /* This node publishes a RECORD_PROXY_BLOCKED. */
 	unsigned faults;     /* the enum node_fault bits that were last logged */
 	char *blocked_ports; /* the "node:port" list that was last logged */
 };

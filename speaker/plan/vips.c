@@ -98,6 +98,7 @@ static bool may_keep(const struct context *c, const struct health_node *node)
 	usec_t since = node->since > p->ready_since ? node->since : p->ready_since;
 
 	return !p->hash_election &&
+	       health_count(p->health, RECORD_PROXY_BLOCKED, node->name) == 0 &&
 	       (c->e->vip.n_claims > 0 || c->now - since < PROXY_WAIT || can_proxy(c->v, node));
 }
 
