@@ -288,11 +288,27 @@ unsigned vip_next_hops(const struct sim *s, const struct ip *vip)
 
 /* ---- the switch ---- */
 
+/* Like arp_decode(), but accepts a broadcast sender MAC address, as a kernel does. */
+static const char *arp_decode_leniently(struct arp_packet *arp, const uint8_t *data, size_t len)
+{
+	enum { SENDER_MAC = 22 };
+	uint8_t frame[ARP_FRAME_LEN];
+
+	if (len != sizeof(frame))
+		return "wrong length";
+	memcpy(frame, data, len);
+	memcpy(frame + SENDER_MAC, data + MAC_LEN, MAC_LEN);
+	const char *error = arp_decode(arp, frame, len);
+
+	memcpy(arp->sender_mac.b, data + SENDER_MAC, MAC_LEN);
+	return error;
+}
+
 static void transmit(struct sim *s, unsigned from, unsigned network, const uint8_t *data,
 		     size_t len)
 {
 	struct arp_packet arp;
-	bool is_arp = !arp_decode(&arp, data, len), flooded = data[0] & 1;
+	bool is_arp = !arp_decode_leniently(&arp, data, len), flooded = data[0] & 1;
 
 	if (is_arp && !passes_inspection(s, &arp))
 		return;
