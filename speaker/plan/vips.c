@@ -494,6 +494,7 @@ static void conflict_report(const struct vips *t, const struct entry *e, const s
 void vips_announcement(struct vips *t, const struct responder_claim *claim, usec_t now)
 {
 	const struct health_node *node = link_state_find_mac(t->p->health, &claim->mac);
+	const char *link = links_name(t->p->links, claim->ifindex);
 	struct entry *e = entry_find(t, &claim->ip);
 
 	if (!e)
@@ -512,8 +513,16 @@ void vips_announcement(struct vips *t, const struct responder_claim *claim, usec
 	vip_announcement_heard(&e->vip);
 	if (e->vip.state == VIP_RELEASING)
 		vips_enqueue(t, &claim->ip);
-	else if (e->vip.state == VIP_OWNER && !is_cluster_node(t, &claim->mac) &&
-		 conflicts_add(t->conflicts, claim))
+	if (e->vip.state != VIP_OWNER || is_cluster_node(t, &claim->mac) ||
+	    !conflicts_add(t->conflicts, claim))
+		return;
+	/* This node may never have seen the MAC address of a MetalLB node, but a probe asks for it.
+	 */
+	if (health_state_count(t->p->health, NODE_GOSSIP_ONLY) > 0)
+		responder_probe(
+			t->p->responder,
+			&(struct responder_entry){.ip = claim->ip, .interfaces = {&link, 1}}, now);
+	else
 		conflict_report(t, e, &claim->mac, claim->ifindex);
 }
 

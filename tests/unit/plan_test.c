@@ -666,6 +666,34 @@ static void test_cluster_node_is_no_conflict(void **ctx)
 	lab_free(lab);
 }
 
+/* The sender may be a MetalLB speaker, so only a probe can show that it is another host. */
+static void test_conflict_beside_metallb(void **ctx)
+{
+	(void)ctx;
+	for (int is_node = 0; is_node < 2; is_node++) {
+		struct lab *lab = lab_new();
+		struct health_member peer = {
+			"node2", {IP_V4, {10, 0, 0, 2}}, GOSSIP_ALIVE, .no_heartbeats = true};
+
+		put(lab, API_NODE,
+		    "{'metadata':{'name':'node2','labels':{'" ANNOUNCE_EXCLUDE_LABEL "':''}},"
+		    "'status':{'addresses':[{'type':'InternalIP','address':'10.0.0.2'}]}}");
+		run(lab, 3 * S);
+		buf_clear(&lab->events);
+		claim_send(lab, "192.0.2.1");
+		run(lab, 4 * S);
+		health_set_members(plan_health(lab->plan), &peer, 1, lab->now);
+		claim_send(lab, "192.0.2.1");
+		run(lab, 10 * MS);
+		claim_send(lab, "192.0.2.1");
+		if (is_node)
+			claim_send(lab, "10.0.0.2");
+		run(lab, S);
+		assert_int_equal(strstr(buf_str(&lab->events), "AddressConflict") == NULL, is_node);
+		lab_free(lab);
+	}
+}
+
 /* ---- interfaces ---- */
 
 static void test_no_interface(void **ctx)
@@ -967,6 +995,7 @@ int main(void)
 		cmocka_unit_test(test_address_in_use),
 		cmocka_unit_test(test_conflict),
 		cmocka_unit_test(test_cluster_node_is_no_conflict),
+		cmocka_unit_test(test_conflict_beside_metallb),
 		cmocka_unit_test(test_no_interface),
 		cmocka_unit_test(test_bgp_leaves_a_broken_node),
 		cmocka_unit_test(test_peers),
