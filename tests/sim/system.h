@@ -157,6 +157,7 @@ struct sim {
 	struct json_object *lease;
 	unsigned version;
 	unsigned n_networks;
+	unsigned unnumbered; /* Nodes that have no subnet on any network but network 0. */
 	bool strict_arp;
 	bool arp_inspection;   /* The switches validate the sender MAC address of ARP packets. */
 	usec_t api_latency;    /* Added to the speakers' watch events, lists and reads. */

@@ -8,7 +8,8 @@
 
 #define SAMPLE  (50 * MS)
 #define GAP_MAX S /* A client repeats an ARP request or a SYN after this time. */
-/* Time allowed for recovery after a repair. It is long enough for hold-down timers to expire. */
+/* Time allowed for recovery after a repair. It is long enough for the backoff of moves to expire.
+ */
 #define REPAIR_MAX (300 * S)
 
 /* ---- objects ---- */
@@ -347,6 +348,7 @@ static void cluster_start(struct trial *t, const struct failover_scenario *scena
 	s->n_networks = scenario->networks ? scenario->networks : 1 + rand_below(s, 2);
 	s->strict_arp = scenario->strict_arp || rand_below(s, 2);
 	s->secret = (struct gsp_keyring){.n = 1, .keys = {{"0123456789abcdef", 16}}};
+	s->unnumbered = scenario->unnumbered ? ~1u : 0;
 	s->on_node_readiness = on_node_readiness;
 	for (unsigned i = 0; i < s->n; i++)
 		node_init(s, i, !scenario->no_heartbeats);

@@ -60,6 +60,7 @@ struct failover_scenario {
 	unsigned every;
 	bool strict_arp; /* Forces strictARP on; otherwise it is set at random. */
 	bool off_subnet; /* No node has an address in the subnet of the VIPs. */
+	bool unnumbered; /* Only node0 has an address in the subnet of the second network. */
 	/*
 	 * If true, each VIP starts on the node that wins the hash election. Otherwise, runs with an
 	 * odd seed first move VIPs with trial_displace().

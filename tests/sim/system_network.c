@@ -99,6 +99,8 @@ void nic_describe(const struct sim *s, unsigned i, unsigned network, struct nl_e
 		.ip = nic_ip(s, i, network),
 		.prefix = network == 1 ? 23 : 24,
 	};
+	if (network > 0 && s->unnumbered >> i & 1)
+		address->prefix = 32;
 }
 
 static void nics_set(struct sim *s, unsigned i, unsigned first, unsigned end, enum nic_state state)

@@ -235,7 +235,7 @@ static void cold_start(struct trial *t)
 	trial_unpin(t);
 	for (unsigned i = 0; i < s->n; i++)
 		node_power(s, i, false);
-	sim_run(s, PAST_NOTREADY);
+	sim_run(s, s->seed & 1 ? 0 : PAST_NOTREADY);
 	for (unsigned k = 0; k < s->n; k++) {
 		node_power(s, (t->victim + k) % s->n, true);
 		sim_run(s, rand_between(s, 0, 10 * S));
@@ -382,7 +382,7 @@ static void flapping_bystander(struct trial *t)
 	t->may_withdraw = ~0u;
 }
 
-/* Without any heartbeats, gossip and the hash election keep one owner per VIP. */
+/* Without any heartbeats, gossip and the ranking keep one owner per VIP. */
 static void heartbeats_blocked(struct trial *t)
 {
 	struct sim *s = &t->s;
@@ -393,6 +393,10 @@ static void heartbeats_blocked(struct trial *t)
 		s->closed[HEARTBEAT_UDP][i][t->victim] = true;
 	trial_observe(t, 4 * S);
 	expect_served(t, BRIEFLY);
+	for (unsigned i = 0; i < s->n; i++)
+		if (health_self(plan_health(s->nodes[i].speaker->plan))->status.flags &
+		    FLAG_HASH_ELECTION)
+			fail(s, "node%u switched the cluster to the hash election", i);
 }
 
 /* ---- the election ---- */
@@ -437,6 +441,39 @@ static void reelect_after_future(struct trial *t)
 	if (rand_below(&t->s, 2))
 		trial_put_service(t, SVC_MAIN, "", "");
 	reelect_with(t, ",'metallb.io/re-elect':'2026-01-01T12:00:00Z'");
+}
+
+static void only_numbered_node_fails(struct trial *t)
+{
+	t->victim = 0;
+	node_power(&t->s, 0, false);
+	expect_recovery(t, LINK_GOAL, 5 * S);
+}
+
+/* The second interface of every node but node0 is on some other network. */
+static void attached_node_returns(struct trial *t)
+{
+	only_numbered_node_fails(t);
+	trial_unpin(t);
+	t->services[SVC_LOCAL].unservable = true; /* node0 may have no pod for it. */
+	t->may_withdraw = ~0u;
+	for (unsigned i = 1; i < t->s.n; i++)
+		second_nic_set(&t->s, i, NIC_BLACK_HOLE);
+	node_power(&t->s, 0, true);
+	speaker_await(t, 0, t->s.nodes[0].incarnation - 1);
+	trial_observe(t, 5 * S);
+	if (trial_owner(t, SVC_MAIN) != 0 ||
+	    client_entry(&t->s, &t->services[SVC_MAIN].vip)->node != 0)
+		fail(&t->s, "the VIP did not return to the only node on its network");
+}
+
+/* The other nodes are on the VIPs' network without an address there, so they keep the VIPs. */
+static void unnumbered_owner(struct trial *t)
+{
+	only_numbered_node_fails(t);
+	trial_pin(t);
+	node_power(&t->s, 0, true);
+	trial_observe(t, 30 * S);
 }
 
 /* ---- several faults ---- */
@@ -552,6 +589,8 @@ const struct failover_scenario failover_scenarios[] = {
 	{"labels-throttled", labels_throttled, .networks = 1},
 	{"labels-awaited", labels_awaited},
 	{"reelect-after-future", reelect_after_future, .hash_owners = true},
+	{"attached-node-returns", attached_node_returns, .networks = 2, .unnumbered = true},
+	{"unnumbered-owner", unnumbered_owner, .networks = 2, .unnumbered = true},
 	{"pod-network-most", pod_network_most, .every = 2},
 	{"pod-network-during-upgrade", pod_network_during_upgrade, .min_nodes = 3, .every = 2},
 	{"application-and-runtime-down", application_and_runtime_down},
