@@ -5,7 +5,7 @@
 #include "metallb/file.h"
 #include "metallb/xalloc.h"
 #include "speaker/health/timers.h"
-#include "speaker/owner/owner.h"
+#include "speaker/owner/node.h"
 #include "tests/unit/helpers.h"
 
 #define SEC  USEC_PER_SEC
@@ -78,7 +78,7 @@ static void test_every_row_is_reachable_and_every_situation_is_covered(void **st
 		assert_non_null(move_reason_text(reason));
 }
 
-struct node {
+struct member {
 	struct vip vip;
 	struct vip_input in;
 	struct candidate candidates[NODES];
@@ -94,7 +94,7 @@ struct node {
 };
 
 struct lab {
-	struct node nodes[NODES];
+	struct member nodes[NODES];
 	usec_t now, outage;
 	unsigned takeovers;
 	char states[NODES + 1];
@@ -102,7 +102,7 @@ struct lab {
 
 static struct fitness assess(void *user, const char *name)
 {
-	const struct node *n = user;
+	const struct member *n = user;
 	char c = n->health[*name - 'a'];
 	struct fitness f = {.in_subnet = n->in_subnet && strchr(n->in_subnet, *name),
 			    .since = n->since[*name - 'a']};
@@ -121,7 +121,7 @@ static struct fitness assess(void *user, const char *name)
  * uppercase. `health` has one character per node: its enum impairment as a digit, 'r' if it is
  * restarting, 's' if it is silent, or 'x' if it is down.
  */
-static void view_set(struct node *n, const char *ranking, const char *health)
+static void view_set(struct member *n, const char *ranking, const char *health)
 {
 	for (size_t i = 0; ranking[i]; i++)
 		n->candidates[i] =
@@ -160,7 +160,7 @@ static void test_elect(void **state)
 		{"abc", "xrx", "c", NULL, "", MOVE_NO_CANDIDATE},
 		{"", "000", "c", NULL, "", MOVE_NO_CANDIDATE},
 	};
-	struct node n;
+	struct member n;
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -181,7 +181,7 @@ static void views_set(struct lab *lab, const char *ranking, const char *health)
 		view_set(&lab->nodes[i], ranking, health);
 }
 
-static void claims_receive(struct lab *lab, struct node *n)
+static void claims_receive(struct lab *lab, struct member *n)
 {
 	for (size_t i = 0; i < NODES; i++) {
 		struct claim c = {0}, *old = &n->received[i];
@@ -206,7 +206,7 @@ static const char *run(struct lab *lab, usec_t duration)
 		for (size_t i = 0; i < NODES; i++)
 			claims_receive(lab, &lab->nodes[i]);
 		for (size_t i = 0; i < NODES; i++) {
-			struct node *n = &lab->nodes[i];
+			struct member *n = &lab->nodes[i];
 
 			if (!n->stalled && (n->dirty || n->vip.deadline <= lab->now)) {
 				n->probes += vip_update(&n->vip, &n->in, lab->now);
@@ -250,10 +250,31 @@ static void lab_free(struct lab *lab)
 	free(lab);
 }
 
-static void crash(struct node *n)
+static void crash(struct member *n)
 {
 	vip_reset(&n->vip);
 	n->stalled = true;
+}
+
+/* The speaker of node `i` starts or changes its state, and all nodes get this view. */
+static void starts(struct lab *lab, size_t i, const char *ranking, const char *health)
+{
+	lab->nodes[i].stalled = false;
+	for (size_t j = 0; j < NODES; j++)
+		lab->nodes[j].since[i] = lab->now;
+	views_set(lab, ranking, health);
+}
+
+static struct lab *lab_cold_started_by_c(void)
+{
+	struct lab *lab = lab_new();
+
+	for (size_t i = 0; i < NODES; i++)
+		lab->nodes[i].in.cold_start = lab->nodes[i].stalled = true;
+	lab->nodes[C].stalled = false;
+	views_set(lab, "c", "xx0");
+	assert_string_equal(run(lab, SOON), "--O");
+	return lab;
 }
 
 static void test_failover_without_preemption_until_requested(void **state)
@@ -455,7 +476,7 @@ static void test_missing_proxy_is_replaced(void **state)
 static void test_conflict_probe(void **state)
 {
 	struct lab *lab = lab_new();
-	struct node *a = &lab->nodes[A];
+	struct member *a = &lab->nodes[A];
 
 	(void)state;
 	a->in.yield_on_conflict = lab->nodes[B].in.yield_on_conflict = true;
@@ -492,6 +513,480 @@ static void test_hash_election_ignores_owner_and_health(void **state)
 	assert_string_equal(run(lab, STEP), "---");
 	assert_string_equal(run(lab, 10 * SEC), "---");
 	lab_free(lab);
+}
+
+static void test_failed_checks_justify_a_move_only_to_a_healthy_node(void **state)
+{
+	static const char *const moves[] = {"----", "----", "y---", "yyy-"};
+
+	(void)state;
+	for (unsigned node = 0; node <= IMPAIRED_DOWN; node++)
+		for (unsigned other = 0; other <= IMPAIRED_DOWN; other++)
+			assert_int_equal(impairment_justifies_move(node, other),
+					 moves[node][other] == 'y');
+}
+
+static void test_fault_that_all_nodes_share_moves_nothing(void **state)
+{
+	struct lab *lab = lab_owned_by_a();
+
+	(void)state;
+	for (int i = 0; i < 2; i++) {
+		views_set(lab, "abc", "211");
+		assert_string_equal(run(lab, AT_RISK_WAIT), "O--");
+		views_set(lab, "abc", "222");
+		assert_string_equal(run(lab, SEC), "O--");
+	}
+	assert_int_equal(lab->takeovers, 0);
+	views_set(lab, "abc", "221");
+	assert_string_equal(run(lab, AT_RISK_WAIT), "O--");
+	assert_string_equal(run(lab, STEP), "R-O");
+	lab_free(lab);
+}
+
+static void test_dead_owner_is_replaced_by_a_node_at_risk(void **state)
+{
+	struct lab *lab = lab_owned_by_a();
+
+	(void)state;
+	views_set(lab, "abc", "321");
+	assert_string_equal(run(lab, SOON), "--O");
+	crash(&lab->nodes[C]);
+	views_set(lab, "abc", "31x");
+	assert_string_equal(run(lab, STEP), "-O-");
+	lab_free(lab);
+}
+
+/* The backoff never delays the replacement of an owner that is down or has lost its link. */
+static void test_repeated_moves_back_off(void **state)
+{
+	static const usec_t delays_s[] = {0, 0, 4, 8, 16, 32, 64, 128, 256, 512, 512};
+	struct lab *lab = lab_owned_by_a();
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(delays_s); i++) {
+		usec_t start = lab->now;
+
+		views_set(lab, "ab", i % 2 ? "020" : "200");
+		while (strcmp(run(lab, STEP), i % 2 ? "O--" : "-O-") != 0)
+			assert_true(lab->now - start <= delays_s[i] * SEC + SOON);
+		assert_true(lab->now - start >= delays_s[i] * SEC - SOON);
+	}
+	views_set(lab, "ab", "030");
+	assert_string_equal(run(lab, SOON), "O--");
+	crash(&lab->nodes[A]);
+	views_set(lab, "ab", "x20");
+	assert_string_equal(run(lab, STEP), "-O-");
+	lab_free(lab);
+}
+
+static void test_backoff_ends(void **state)
+{
+	enum { STILL_RUNNING, EXPIRED, REELECTED, NEW_CANDIDATE, NEW_SCORE, CASES };
+
+	(void)state;
+	for (int i = 0; i < CASES; i++) {
+		struct lab *lab = lab_owned_by_a();
+
+		views_set(lab, "ab", "200");
+		run(lab, SOON);
+		views_set(lab, "ab", "020");
+		assert_string_equal(run(lab, i == EXPIRED ? 12 * SEC + SOON : 11 * SEC), "O--");
+		for (size_t j = 0; j < NODES; j++)
+			lab->nodes[j].in.reelect = i == REELECTED;
+		const char *ranking = i == NEW_CANDIDATE ? "abc" : i == NEW_SCORE ? "AB" : "ab";
+
+		views_set(lab, ranking, "200");
+		assert_string_equal(run(lab, SOON), "-O-");
+		views_set(lab, ranking, "020");
+		assert_string_equal(run(lab, SOON), i == STILL_RUNNING ? "-O-" : "O--");
+		lab_free(lab);
+	}
+}
+
+static void test_vip_without_candidates_is_released(void **state)
+{
+	struct lab *lab = lab_owned_by_a();
+
+	(void)state;
+	views_set(lab, "", "000");
+	assert_string_equal(run(lab, STEP), "---");
+	assert_null(lab->nodes[A].vip.elected);
+	assert_int_equal(lab->nodes[A].vip.reason, MOVE_NO_CANDIDATE);
+	lab_free(lab);
+}
+
+static void test_successor_that_shuts_down_declines(void **state)
+{
+	struct lab *lab = lab_owned_by_a();
+
+	(void)state;
+	view_set(&lab->nodes[B], "ab", "0x0");
+	view_set(&lab->nodes[A], "b", "000");
+	assert_string_equal(run(lab, SOON), "R--");
+	assert_string_equal(lab->nodes[C].vip.elected, "b");
+	lab_free(lab);
+}
+
+static void test_backup_names_the_claimant_whatever_it_would_choose(void **state)
+{
+	struct lab *lab = lab_owned_by_a();
+
+	(void)state;
+	view_set(&lab->nodes[C], "b", "000");
+	assert_string_equal(run(lab, SOON), "O--");
+	assert_string_equal(lab->nodes[C].vip.elected, "a");
+	lab_free(lab);
+}
+
+static void test_unclaimed_vip_waits_for_better_candidates(void **state)
+{
+	struct lab *lab = lab_owned_by_a();
+
+	(void)state;
+	crash(&lab->nodes[A]);
+	lab->nodes[B].in.stale = true;
+	assert_string_equal(run(lab, CLAIM_WAIT + CLAIM_SKEW), "---");
+	assert_string_equal(run(lab, STEP), "--O");
+	lab_free(lab);
+}
+
+static void test_unclaimed_vip_is_not_taken_by_an_ineligible_node(void **state)
+{
+	struct lab *lab = lab_owned_by_a();
+
+	(void)state;
+	crash(&lab->nodes[A]);
+	views_set(lab, "a", "000");
+	assert_string_equal(run(lab, 10 * SEC), "---");
+	lab_free(lab);
+}
+
+static void test_wait_for_a_claim_restarts_with_each_chosen_node(void **state)
+{
+	struct lab *lab = lab_owned_by_a();
+
+	(void)state;
+	crash(&lab->nodes[A]);
+	crash(&lab->nodes[B]);
+	views_set(lab, "ac", "000");
+	assert_string_equal(run(lab, CLAIM_WAIT - SOON), "---");
+	views_set(lab, "bc", "000");
+	assert_string_equal(run(lab, CLAIM_WAIT), "---");
+	assert_string_equal(run(lab, STEP), "--O");
+	lab_free(lab);
+}
+
+static void test_restarted_owner_gets_time_to_resume(void **state)
+{
+	struct lab *lab = lab_owned_by_a();
+
+	(void)state;
+	crash(&lab->nodes[A]);
+	lab->nodes[B].in.is_proxy = true;
+	views_set(lab, "abc", "r00");
+	assert_string_equal(run(lab, 10 * SEC), "-P-");
+	views_set(lab, "abc", "000");
+	assert_string_equal(run(lab, CLAIM_WAIT), "-P-");
+	assert_string_equal(run(lab, STEP), "-O-");
+	lab_free(lab);
+}
+
+static void test_spreading_follows_the_nodes_as_they_start(void **state)
+{
+	struct lab *lab = lab_cold_started_by_c();
+
+	(void)state;
+	starts(lab, B, "bc", "x10");
+	assert_string_equal(run(lab, SEC), "--O");
+	starts(lab, B, "bc", "x00");
+	assert_string_equal(run(lab, SOON), "-O-");
+	assert_int_equal(lab->nodes[B].vip.reason, MOVE_SPREAD);
+	run(lab, SPREAD_PERIOD - SEC);
+	starts(lab, A, "abc", "000");
+	assert_string_equal(run(lab, SOON), "O--");
+	assert_int_equal(lab->outage, 0);
+	lab_free(lab);
+}
+
+static void test_spreading_is_limited(void **state)
+{
+	enum {
+		SPREADS,
+		TOO_LATE,
+		NEW_ENDPOINT,
+		AT_RISK,
+		OWNER_AT_RISK,
+		OFF_SUBNET,
+		RESUMED,
+		CASES
+	};
+
+	(void)state;
+	for (int i = 0; i < CASES; i++) {
+		struct lab *lab = lab_cold_started_by_c();
+		struct member *c = &lab->nodes[C];
+
+		if (i == RESUMED) {
+			vip_reset(&c->vip);
+			c->in.last_owner = "c";
+			c->dirty = true;
+		}
+		run(lab, i == TOO_LATE ? SPREAD_PERIOD - SOON : SEC);
+		starts(lab, A, "ac", i == AT_RISK ? "1x1" : i == OWNER_AT_RISK ? "0x1" : "0x0");
+		c->since[A] -= i == NEW_ENDPOINT ? COLD_START : COLD_START - 1;
+		c->in_subnet = i == OFF_SUBNET ? "c" : "ac";
+		assert_string_equal(run(lab, SOON), i == SPREADS ? "O--" : "--O");
+		lab_free(lab);
+	}
+}
+
+static void test_failover_ends_the_spreading(void **state)
+{
+	struct lab *lab = lab_cold_started_by_c();
+
+	(void)state;
+	starts(lab, A, "ac", "0x0");
+	assert_string_equal(run(lab, SOON), "O--");
+	views_set(lab, "ac", "2x0");
+	assert_string_equal(run(lab, SOON), "--O");
+	starts(lab, A, "ac", "0x0");
+	assert_string_equal(run(lab, 20 * SEC), "--O");
+	starts(lab, B, "bac", "000");
+	assert_string_equal(run(lab, SOON), "--O");
+	lab_free(lab);
+}
+
+/* The last speaker without heartbeats leaves before its replacement is ready. */
+static void test_vips_are_spread_after_the_hash_election(void **state)
+{
+	struct lab *lab = lab_owned_by_a();
+
+	(void)state;
+	for (size_t i = 0; i < NODES; i++)
+		lab->nodes[i].in.hash_only = true;
+	views_set(lab, "abc", "000");
+	assert_string_equal(run(lab, 2 * SPREAD_PERIOD), "O--");
+	crash(&lab->nodes[A]);
+	views_set(lab, "cb", "x00");
+	assert_string_equal(run(lab, SOON), "--O");
+	assert_int_equal(lab->nodes[C].vip.reason, MOVE_OWNER_DOWN);
+	for (size_t i = 0; i < NODES; i++)
+		lab->nodes[i].in.hash_only = false;
+	starts(lab, A, "acb", "000");
+	assert_string_equal(run(lab, SOON), "O--");
+	lab_free(lab);
+}
+
+static void test_owner_without_an_ip_in_the_subnet_is_probed(void **state)
+{
+	(void)state;
+	for (unsigned result = 0; result <= VIP_PROBE_IN_USE; result++) {
+		struct lab *lab = lab_owned_by_a();
+		struct member *b = &lab->nodes[B];
+
+		b->in_subnet = lab->nodes[C].in_subnet = "bc";
+		views_set(lab, "abc", "000");
+		assert_string_equal(run(lab, SEC), "O--");
+		assert_int_equal(b->probes, 1);
+		vip_probe_finished(&b->vip, result, lab->now);
+		b->dirty = true;
+		assert_string_equal(run(lab, SOON), result == VIP_PROBE_NO_REPLY ? "-O-" : "O--");
+		assert_string_equal(run(lab, 60 * SEC),
+				    result == VIP_PROBE_NO_REPLY ? "-O-" : "O--");
+		assert_int_equal(b->probes, result == VIP_PROBE_NOT_SENT ? 2 : 1);
+		assert_int_equal(lab->nodes[C].probes, 0);
+		lab_free(lab);
+	}
+}
+
+static void test_owner_is_not_probed_without_a_better_node(void **state)
+{
+	static const struct {
+		const char *ranking, *health, *in_subnet;
+		bool stale, hash_only;
+	} cases[] = {
+		{"abc", "000", ""},
+		{"abc", "000", "ab"},
+		{"abc", "010", "b"},
+		{"abc", "0x0", "b"},
+		{"ac", "000", "b"},
+		{"Abc", "000", "b"},
+		{"abc", "000", "b", .stale = true},
+		{"abc", "000", "b", .hash_only = true},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct lab *lab = lab_owned_by_a();
+		struct member *b = &lab->nodes[B];
+
+		view_set(b, cases[i].ranking, cases[i].health);
+		b->in_subnet = cases[i].in_subnet;
+		b->in.stale = cases[i].stale;
+		b->in.hash_only = cases[i].hash_only;
+		run(lab, SEC);
+		assert_int_equal(b->probes, 0);
+		lab_free(lab);
+	}
+}
+
+static void test_probe_of_a_restarting_owner_is_no_evidence(void **state)
+{
+	struct lab *lab = lab_owned_by_a();
+	struct member *b = &lab->nodes[B];
+
+	(void)state;
+	b->in_subnet = "b";
+	b->dirty = true;
+	assert_string_equal(run(lab, SOON), "O--");
+	crash(&lab->nodes[A]);
+	views_set(lab, "abc", "r00");
+	vip_probe_finished(&b->vip, VIP_PROBE_NO_REPLY, lab->now);
+	assert_string_equal(run(lab, SOON), "---");
+	lab->nodes[A].in.last_owner = "a";
+	starts(lab, A, "abc", "000");
+	assert_string_equal(run(lab, 10 * SEC), "O--");
+	assert_int_equal(b->probes, 2);
+	lab_free(lab);
+}
+
+static void test_silent_peers_agree_on_one_owner(void **state)
+{
+	/* Node c exchanges no claims with the others. */
+	static const struct {
+		const char *owner, *ranking, *want;
+	} cases[] = {
+		{"a", "abc", "O--"}, {"b", "acb", "-O-"}, {"c", "cab", "--O"},
+		{"a", "cab", "--O"}, {"c", "acb", "O--"}, {"c", "ab", "O--"},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct lab *lab = lab_new();
+
+		views_set(lab, cases[i].owner, "000");
+		run(lab, SOON);
+		views_set(lab, cases[i].ranking, "00s");
+		view_set(&lab->nodes[C], cases[i].ranking, "ss0");
+		assert_string_equal(run(lab, RELEASE_V4 + SOON), cases[i].want);
+		assert_string_equal(run(lab, 30 * SEC), cases[i].want);
+		assert_int_equal(lab->outage, 0);
+		lab_free(lab);
+	}
+}
+
+static void test_hash_election_releases_for_a_bounded_time(void **state)
+{
+	struct lab *lab = lab_owned_by_a();
+	struct member *a = &lab->nodes[A];
+
+	(void)state;
+	a->in.hash_only = lab->nodes[B].stalled = lab->nodes[C].stalled = true;
+	view_set(a, "ba", "000");
+	assert_string_equal(run(lab, RELEASE_V4), "R--");
+	assert_int_equal(a->vip.reason, MOVE_HASH);
+	assert_string_equal(run(lab, STEP), "---");
+	view_set(a, "a", "000");
+	assert_string_equal(run(lab, STEP), "O--");
+	assert_int_equal(a->vip.reason, MOVE_OWNER_INELIGIBLE);
+	assert_string_equal(a->vip.previous, "b");
+	view_set(a, "", "000");
+	assert_string_equal(run(lab, STEP), "---");
+	assert_int_equal(a->vip.reason, MOVE_NO_CANDIDATE);
+	lab_free(lab);
+}
+
+static void test_hash_election_probes_unless_metallb_had_the_vip(void **state)
+{
+	(void)state;
+	for (int i = 0; i < 4; i++) {
+		struct lab *lab = lab_new();
+		struct member *a = &lab->nodes[A];
+		bool yields = i & 1, was_owned = i & 2;
+
+		a->in.hash_only = lab->nodes[B].stalled = lab->nodes[C].stalled = true;
+		a->in.yield_on_conflict = yields;
+		view_set(a, was_owned ? "ba" : "", "000");
+		run(lab, STEP);
+		view_set(a, "ab", "000");
+		assert_string_equal(run(lab, STEP), yields ? "V--" : "O--");
+		assert_int_equal(a->vip.reason, was_owned ? MOVE_HASH : MOVE_UNOWNED);
+		assert_int_equal(a->probes, yields || !was_owned);
+		lab_free(lab);
+	}
+}
+
+static void test_unverified_vip_is_probed_by_the_next_node(void **state)
+{
+	struct lab *lab = lab_new();
+
+	(void)state;
+	for (size_t i = 0; i < NODES; i++)
+		lab->nodes[i].in.yield_on_conflict = true;
+	assert_string_equal(run(lab, SOON), "V--");
+	views_set(lab, "b", "000");
+	assert_string_equal(run(lab, SOON), "-V-");
+	vip_probe_finished(&lab->nodes[B].vip, VIP_PROBE_IN_USE, lab->now);
+	views_set(lab, "b", "000");
+	assert_string_equal(run(lab, SOON), "-C-");
+	views_set(lab, "c", "000");
+	assert_string_equal(run(lab, SOON), "--V");
+	lab_free(lab);
+}
+
+static void test_late_confirmation_does_not_make_a_majority(void **state)
+{
+	(void)state;
+	for (int late = 0; late < 2; late++) {
+		struct lab *lab = lab_owned_by_a();
+		struct member *b = &lab->nodes[B];
+
+		views_set(lab, "bc", "x00");
+		view_set(&lab->nodes[A], "a", "0xx");
+		b->in.quorum = QUORUM_HALF;
+		run(lab, late ? QUORUM_WAIT : QUORUM_WAIT - STEP);
+		b->in.confirmed = b->dirty = true;
+		run(lab, STEP);
+		views_set(lab, "abc", "000");
+		assert_string_equal(run(lab, SOON), late ? "O--" : "-O-");
+		lab_free(lab);
+	}
+}
+
+static void test_claim_decoding(void **state)
+{
+	static const struct {
+		const char *value;
+		size_t len;
+		bool valid;
+	} cases[] = {
+		{"\3epoch678\0", 10, true},     {"\3epoch678", 9, false},
+		{"\0epoch678\0", 10, false},    {"\6epoch678\0", 10, false},
+		{"\4epoch678\1b\17", 12, true}, {"\4epoch678\1b\20", 12, false},
+		{"\4epoch678\1b", 11, false},   {"\5epoch678\1\0", 11, false},
+	};
+	struct vip v = {0};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		vip_set_claim(&v, "a", rd_init(cases[i].value, cases[i].len));
+		assert_int_equal(v.n_claims, cases[i].valid);
+	}
+	vip_fini(&v);
+}
+
+static void test_probe_results(void **state)
+{
+	(void)state;
+	assert_int_equal(vip_probe_result_of(&(struct responder_probe){0}), VIP_PROBE_NOT_SENT);
+	assert_int_equal(vip_probe_result_of(&(struct responder_probe){.sent = true}),
+			 VIP_PROBE_NO_REPLY);
+	assert_int_equal(vip_probe_result_of(&(struct responder_probe){.replied = true}),
+			 VIP_PROBE_REPLY);
+	assert_int_equal(
+		vip_probe_result_of(&(struct responder_probe){.replied = true, .in_use = true}),
+		VIP_PROBE_IN_USE);
 }
 
 /* The candidates change in quick succession, and each node sees the changes at a different time. */
@@ -541,6 +1036,32 @@ int main(void)
 		cmocka_unit_test(test_missing_proxy_is_replaced),
 		cmocka_unit_test(test_conflict_probe),
 		cmocka_unit_test(test_hash_election_ignores_owner_and_health),
+		cmocka_unit_test(test_failed_checks_justify_a_move_only_to_a_healthy_node),
+		cmocka_unit_test(test_fault_that_all_nodes_share_moves_nothing),
+		cmocka_unit_test(test_dead_owner_is_replaced_by_a_node_at_risk),
+		cmocka_unit_test(test_repeated_moves_back_off),
+		cmocka_unit_test(test_backoff_ends),
+		cmocka_unit_test(test_vip_without_candidates_is_released),
+		cmocka_unit_test(test_successor_that_shuts_down_declines),
+		cmocka_unit_test(test_backup_names_the_claimant_whatever_it_would_choose),
+		cmocka_unit_test(test_unclaimed_vip_waits_for_better_candidates),
+		cmocka_unit_test(test_unclaimed_vip_is_not_taken_by_an_ineligible_node),
+		cmocka_unit_test(test_wait_for_a_claim_restarts_with_each_chosen_node),
+		cmocka_unit_test(test_restarted_owner_gets_time_to_resume),
+		cmocka_unit_test(test_spreading_follows_the_nodes_as_they_start),
+		cmocka_unit_test(test_spreading_is_limited),
+		cmocka_unit_test(test_failover_ends_the_spreading),
+		cmocka_unit_test(test_vips_are_spread_after_the_hash_election),
+		cmocka_unit_test(test_owner_without_an_ip_in_the_subnet_is_probed),
+		cmocka_unit_test(test_owner_is_not_probed_without_a_better_node),
+		cmocka_unit_test(test_probe_of_a_restarting_owner_is_no_evidence),
+		cmocka_unit_test(test_silent_peers_agree_on_one_owner),
+		cmocka_unit_test(test_hash_election_releases_for_a_bounded_time),
+		cmocka_unit_test(test_hash_election_probes_unless_metallb_had_the_vip),
+		cmocka_unit_test(test_unverified_vip_is_probed_by_the_next_node),
+		cmocka_unit_test(test_late_confirmation_does_not_make_a_majority),
+		cmocka_unit_test(test_claim_decoding),
+		cmocka_unit_test(test_probe_results),
 		cmocka_unit_test(test_make_before_break),
 	};
 
