@@ -306,8 +306,9 @@ void probes_observe(struct probes *p, const struct ip *ip, const struct mac *mac
 	if (!deadlines_first(&p->deadlines))
 		return; /* No probe or classification is in progress. */
 	probe = table_find_n(&p->running, ip, sizeof(*ip));
-	if (probe)
-		claimant_add(p, probe, mac, ifindex, now);
+	for (size_t i = 0; probe && i < probe->n_ifindexes; i++)
+		if (probe->ifindexes[i] == ifindex)
+			claimant_add(p, probe, mac, ifindex, now);
 	struct neighbor *s = neighbor_find(p, mac, ifindex);
 
 	if (!s || s->kind != UNCLASSIFIED)
