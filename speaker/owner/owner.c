@@ -184,11 +184,13 @@ static const struct vip_claim *claims_resolve(const struct round *r)
 		     !beats(top, v->state, v->epoch, r->in->self)))
 		return NULL;
 	v->epoch = top->epoch;
-	v->spread_until = top->reason == MOVE_SPREAD || top->reason == MOVE_HASH ? USEC_NEVER : 0;
 	owner_set(r, top->state == VIP_PROXY ? top->subject : top->node);
 	if (top->state != VIP_PROBING && top->state != VIP_CONFLICT)
 		v->usage = USAGE_FREE;
-	return top->state == VIP_PROXY ? NULL : top;
+	if (top->state == VIP_PROXY)
+		return NULL;
+	v->spread_until = top->reason == MOVE_SPREAD || top->reason == MOVE_HASH ? USEC_NEVER : 0;
+	return top;
 }
 
 /* ---- choosing a node ---- */
