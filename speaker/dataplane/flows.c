@@ -379,8 +379,11 @@ static void add_misdirected(struct nft *n, const struct dataplane_view *v)
 	nft_lookup(n, SET_NODE_IPS, true, ADDRESS, 0);
 	rule_end(n, NF_DROP);
 
-	add_reset(n, false);
-	add_reset(n, true);
+	/* Replacing the rules empties the sets, so all timers start again when resets resume. */
+	if (!v->peer_paused) {
+		add_reset(n, false);
+		add_reset(n, true);
+	}
 	mark_add_clamp_rule(n, "misdirected");
 	for (int confirmed = 1; confirmed >= 0; confirmed--) {
 		nft_rule_begin(n, "misdirected");

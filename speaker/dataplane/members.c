@@ -13,6 +13,15 @@
  */
 #define STOPPED_GRACE (80 * USEC_PER_SEC)
 
+/* How long a Down node may only be paused: a pause of 5 s, and time for the node to resume. */
+#define PAUSE_GRACE (6 * USEC_PER_SEC)
+
+static bool may_be_paused(const struct health_node *peer, usec_t now)
+{
+	return peer->status.flags & FLAG_FLOW_FORWARDING && peer->state == NODE_DOWN &&
+	       now - peer->since < PAUSE_GRACE;
+}
+
 static bool forwards_flows(const struct health_node *peer, usec_t now)
 {
 	if (!(peer->status.flags & FLAG_FLOW_FORWARDING) || peer->state == NODE_DOWN)
@@ -69,6 +78,7 @@ struct member_list member_list_read(const struct health *h, struct arena *a, use
 		struct member_info m = {peer->name, !list.isolated && is_bypassed(h, peer),
 					forwards_flows(peer, now)};
 
+		list.paused |= may_be_paused(peer, now);
 		if (m.forwards_flows)
 			add_macs(&m, peer, a);
 		if (m.bypassed || m.forwards_flows)

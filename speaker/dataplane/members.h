@@ -23,6 +23,7 @@ struct member_list {
 	size_t n;
 	bool isolated; /* This node reaches only a minority, or its API cache is stale. */
 	bool complete; /* Every peer of the health engine has a known state. */
+	bool paused;   /* A node that forwards flows has just gone Down, and may only be paused. */
 };
 
 /*

@@ -106,6 +106,7 @@ void view_add_nodes(struct dataplane_view *v, const struct member_list *members,
 		if (members->items[i].bypassed)
 			dead[v->dead.n++] = members->items[i].name;
 	v->dead.items = dead;
+	v->peer_paused = members->paused;
 	v->self4 = own_ip(self, IP_V4, links);
 	v->self6 = own_ip(self, IP_V6, links);
 	add_peers(v, members, cache, links, a);
@@ -116,6 +117,7 @@ uint64_t view_hash_nodes(const struct dataplane_view *v)
 	_cleanup_(buf_fini) struct buf b = {0};
 
 	buf_add(&b, &v->ipvs, sizeof(v->ipvs));
+	buf_add(&b, &v->peer_paused, sizeof(v->peer_paused));
 	buf_add(&b, &v->self4, sizeof(v->self4));
 	buf_add(&b, &v->self6, sizeof(v->self6));
 	for (size_t i = 0; i < v->interfaces.n; i++)

@@ -48,6 +48,7 @@ struct dataplane_view {
 	struct strs dead;              /* sorted node names; empty while this node is isolated */
 	const struct flow_peer *peers; /* sorted by name */
 	size_t n_peers;
+	bool peer_paused; /* A node that is missing from `peers` may return with its connections. */
 
 	const struct dataplane_vip
 		*vips; /* of all nodes, so that the rules are ready when a VIP moves */

@@ -113,6 +113,25 @@ static void test_stopped_speaker(void **state)
 	mesh_free(m);
 }
 
+static void test_down_node_may_be_paused(void **state)
+{
+	struct mesh *m = mesh_new(4, 4, 4);
+
+	(void)state;
+	set_status(m, 1, 0, FLAG_FLOW_FORWARDING);
+	m->nodes[2].off = true; /* does not forward flows */
+	mesh_run(m, SEC);
+	assert_false(members_at(m, m->now).paused);
+	m->nodes[1].off = true;
+	mesh_run(m, 5500 * MS);
+	assert_true(members_at(m, m->now).paused);
+	assert_false(members_at(m, m->now + 2 * SEC).paused);
+	m->nodes[1].off = false;
+	mesh_run(m, 20 * MS);
+	assert_false(members_at(m, m->now).paused);
+	mesh_free(m);
+}
+
 static void publish_link(struct mesh *m, size_t node, uint8_t number, uint8_t flags)
 {
 	const uint8_t value[] = {2, 0, 0, 0, 0, number, flags};
@@ -173,9 +192,13 @@ static void test_complete(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_quorum),        cmocka_unit_test(test_own_faults),
-		cmocka_unit_test(test_isolated_node), cmocka_unit_test(test_stopped_speaker),
-		cmocka_unit_test(test_macs),          cmocka_unit_test(test_order),
+		cmocka_unit_test(test_quorum),
+		cmocka_unit_test(test_own_faults),
+		cmocka_unit_test(test_isolated_node),
+		cmocka_unit_test(test_stopped_speaker),
+		cmocka_unit_test(test_down_node_may_be_paused),
+		cmocka_unit_test(test_macs),
+		cmocka_unit_test(test_order),
 		cmocka_unit_test(test_complete),
 	};
 
