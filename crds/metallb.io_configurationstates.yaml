@@ -127,6 +127,11 @@ spec:
                         gossipPortBlocked:
                           description: Gossip from the node does not arrive.
                           type: boolean
+                        longestPauseMilliseconds:
+                          description: >-
+                            The longest pause in which the node lost its VIPs and their
+                            connections, since this speaker started.
+                          type: integer
                   rpFilter:
                     description: Interfaces on which reverse path filtering drops VIP traffic.
                     type: array

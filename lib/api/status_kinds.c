@@ -132,6 +132,7 @@ static const struct field watched_peer_fields[] = {
 	{"faults", FT_LIST, FF_SKIP, .shape = &fault_shape},
 	{"heartbeatPortBlocked", FT_BOOL, FF_SKIP},
 	{"gossipPortBlocked", FT_BOOL, FF_SKIP},
+	{"longestPauseMilliseconds", FT_INT, FF_SKIP},
 };
 static const struct shape watched_peer_shape = SHAPE(watched_peer_fields, char);
 

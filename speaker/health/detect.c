@@ -10,6 +10,8 @@
 #define GOSSIP_ACKS_MIN 4
 #define BROADCAST_EVERY 8 /* after a poll times out, broadcast only every Nth request */
 
+#define PAUSE_MAX (10 * USEC_PER_SEC) /* A longer absence is an outage. */
+
 bool peer_expects_heartbeats(const struct health *h, const struct peer *p)
 {
 	return health_sends_heartbeats(h) && !p->no_heartbeats;
@@ -18,6 +20,23 @@ bool peer_expects_heartbeats(const struct health *h, const struct peer *p)
 static bool lacks_speaker(const struct peer *p)
 {
 	return p->node.state == NODE_RESTARTING || p->node.state == NODE_STOPPED;
+}
+
+/* Maintains node.longest_pause when a peer becomes active or inactive. */
+static void pause_track(const struct health *h, struct peer *p, usec_t now)
+{
+	usec_t duration = now - p->paused_at;
+
+	if (node_is_active(p->node.state) && p->paused_session == p->session.id &&
+	    duration <= PAUSE_MAX && duration > p->node.longest_pause)
+		p->node.longest_pause = duration;
+	/* A node in a minority has more likely lost the network itself. */
+	bool counts = p->node.state == NODE_DOWN && health_quorum(h) != QUORUM_MINORITY &&
+		      !(p->node.status.flags & FLAG_FLOW_FORWARDING) &&
+		      health_next_record(&p->node, RECORD_CLAIM, &(size_t){0}, &(struct rd){0});
+
+	p->paused_session = counts ? p->session.id : 0;
+	p->paused_at = p->node.last_reply;
 }
 
 static void transition(struct health *h, struct peer *p, enum node_event event, usec_t now)
@@ -35,8 +54,10 @@ static void transition(struct health *h, struct peer *p, enum node_event event, 
 		h->n_in_state[from]--;
 		h->n_in_state[to]++;
 		h->ring_changed = true;
-		if (node_is_active(from) != node_is_active(to))
+		if (node_is_active(from) != node_is_active(to)) {
+			pause_track(h, p, now);
 			records_set_visible(h, p, node_is_active(to));
+		}
 	}
 	h->cfg.observer.on_transition(h->cfg.observer.user, &p->node, from, now);
 }

@@ -75,6 +75,12 @@ struct health_node {
 	bool udp_blocked; /* The node's heartbeats do not arrive over UDP. */
 	bool gossip_blocked;
 	bool ip_unreachable; /* The node replies only over raw Ethernet, not over IP. */
+	/*
+	 * The longest time for which the node was unreachable and Down before its speaker returned
+	 * without a restart, or 0. Counts only pauses that dropped connections: the node claimed
+	 * VIPs and did not forward flows.
+	 */
+	usec_t longest_pause;
 };
 
 /*

@@ -59,6 +59,10 @@ struct peer {
 	struct deadline timer;
 	uint64_t ring_position;
 	usec_t watched_since, gossip_since;
+	/* If the peer is Down and may be paused: its last session, and the time of its last reply.
+	 */
+	uint64_t paused_session;
+	usec_t paused_at;
 	unsigned gossip_acks; /* gossip ping replies since the peer's last heartbeat */
 	bool listed, no_heartbeats, gossip_tcp_only;
 };

@@ -89,6 +89,9 @@ static void append_peer(struct json_object *peers, const struct health *h,
 	json_set(o, "{'reason':%s, 'heartbeatPortBlocked':%p, 'gossipPortBlocked':%p}",
 		 buf_str(&reason), json_boolean(peer->udp_blocked),
 		 json_boolean(peer->gossip_blocked));
+	if (peer->longest_pause)
+		json_set(o, "{'longestPauseMilliseconds':%zu}",
+			 (size_t)(peer->longest_pause / USEC_PER_MSEC));
 }
 
 struct json_object *health_report(const struct health *h, bool all_peers)

@@ -122,6 +122,14 @@ cases:
             status: {conditions: [{type: Available, status: "True", message: "ready; failed to install the canary: exceeded quota"}]}
     findings: ["warning canary: n1 is not checked: failed to install the canary: exceeded quota"]
 
+  # pauses
+  - id: paused-node
+    facts:
+      <<: *unchecked
+      configurationstates:
+        items: [{status: {health: {node: n1, state: Up, peers: [{node: n2, state: Up, longestPauseMilliseconds: 2100}]}}}]
+    findings: ["warning pauses: n2 paused or lost the network for up to 2.1 s"]
+
   # workloads
   - id: not-installed
     facts: {deployments: {items: []}, daemonsets: {items: []}, lease: null}

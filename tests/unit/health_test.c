@@ -190,6 +190,46 @@ static void test_live_kernel_is_contact(void **state)
 	mesh_free(m);
 }
 
+static void test_pauses_are_recorded(void **state)
+{
+	static const struct {
+		usec_t duration;
+		bool claims, forwards, restarts, recorded;
+	} cases[] = {
+		{2 * SEC, true, .recorded = true},
+		{400 * MS, true},
+		{11 * SEC, true},
+		{2 * SEC, false},
+		{2 * SEC, true, .forwards = true},
+		{2 * SEC, true, .restarts = true},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct mesh *m = mesh_new(3, 3, 4);
+		struct node_status status = {PHASE_READY, 0,
+					     cases[i].forwards ? FLAG_FLOW_FORWARDING : 0};
+
+		health_publish_key(m->nodes[0].health, RECORD_CLAIM, "other", true);
+		health_publish_key(m->nodes[1].health, RECORD_CLAIM, "vip", cases[i].claims);
+		health_set_status(m->nodes[1].health, status, m->now);
+		/* The second pause is shorter, and must not replace the first. */
+		for (int round = 1; round <= 1 + cases[i].recorded; round++) {
+			mesh_run(m, SEC);
+			m->nodes[1].partition = 1;
+			mesh_run(m, cases[i].duration / round);
+			m->nodes[1].partition = 0;
+			if (cases[i].restarts)
+				mesh_restart(m, 1);
+		}
+		mesh_run(m, SEC);
+		assert_in_range(mesh_view(m, 0, 1)->longest_pause, cases[i].recorded ? 2 * SEC : 0,
+				cases[i].recorded ? 2600 * MS : 0);
+		assert_int_equal(mesh_view(m, 1, 0)->longest_pause, 0);
+		mesh_free(m);
+	}
+}
+
 static void test_stalled_process_blames_no_peer(void **state)
 {
 	struct mesh *m = mesh_new(8, 8, 4);
@@ -715,6 +755,7 @@ int main(void)
 		cmocka_unit_test(test_status_reaches_every_node),
 		cmocka_unit_test(test_one_way_link),
 		cmocka_unit_test(test_live_kernel_is_contact),
+		cmocka_unit_test(test_pauses_are_recorded),
 		cmocka_unit_test(test_stalled_process_blames_no_peer),
 		cmocka_unit_test(test_loss_and_reordering_cause_no_failure),
 		cmocka_unit_test(test_distant_peer_fails_only_with_a_witness),

@@ -25,6 +25,7 @@ static const struct {
 	{"services", check_services, CHECKS_STATUS},
 	{"kube-proxy", check_kube_proxy, CHECKS_STATUS | CHECKS_PREFLIGHT},
 	{"speaker-ports", check_ports, CHECKS_STATUS},
+	{"pauses", check_pauses, 0},
 	{"canary", check_canary, 0},
 	{"rp-filter", check_rp_filter, CHECKS_STATUS},
 	{"node-addresses", check_node_addresses, CHECKS_PREFLIGHT},

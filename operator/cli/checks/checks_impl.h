@@ -74,6 +74,9 @@ void check_canary(struct checker *d);
 /* Reports pairs of nodes between which the heartbeat or gossip port is blocked. */
 void check_ports(struct checker *d);
 
+/* Reports nodes that lost their VIPs in a short pause, and the settings that prevent the harm. */
+void check_pauses(struct checker *d);
+
 /* Reports interfaces whose rp_filter sysctl drops traffic to VIPs. */
 void check_rp_filter(struct checker *d);
 

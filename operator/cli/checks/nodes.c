@@ -258,6 +258,38 @@ void check_ports(struct checker *d)
 		check_report(d, OK, NULL, "no speaker reports a blocked port");
 }
 
+/* ---- pauses ---- */
+
+void check_pauses(struct checker *d)
+{
+	_cleanup_(table_fini) struct table paused = {0};
+	_cleanup_(buf_fini) struct buf names = {0};
+	int longest_ms = 0;
+
+	table_for_each (&d->cluster->health.nodes, e) {
+		const struct node_health *n = e->value;
+		json_object *peers = n->outdated ? NULL : kube_json_get(n->report, "peers");
+
+		json_for_each (peers, entry) {
+			int ms = json_object_get_int(
+				kube_json_get(entry, "longestPauseMilliseconds"));
+
+			if (ms > 0)
+				table_set(&paused, kube_json_str(entry, "node"), entry);
+			longest_ms = ms > longest_ms ? ms : longest_ms;
+		}
+	}
+	add_names(&paused, &names);
+	if (longest_ms > 0)
+		check_report(
+			d, WARN,
+			"enable dataPlane.keepConnections, or raise speakerConfig.heartbeatTimeout "
+			"above the pause",
+			"%s paused or lost the network for up to %.1f s, as in a live migration; "
+			"VIPs moved and their connections were dropped",
+			buf_str(&names), longest_ms / 1000.0);
+}
+
 /* ---- reverse path filtering ---- */
 
 struct rp_group {
