@@ -89,6 +89,42 @@ static void test_isolated_node(void **state)
 	mesh_free(m);
 }
 
+static void test_node_without_pod_network(void **state)
+{
+	struct mesh *m = mesh_new(3, 3, 4);
+
+	(void)state;
+	set_status(m, 1, FAULT_POD_NETWORK_V6, 0);
+	assert_int_equal(count_bypassed(m), 1);
+	/* The fault is known only while the node's speaker reports it. */
+	m->nodes[1].stalled = true;
+	mesh_run(m, 2 * SEC);
+	assert_int_equal(count_bypassed(m), 0);
+	mesh_free(m);
+}
+
+/* The endpoints on a rebooted node are still ready, although its pods do not run yet. */
+static void test_rebooted_node(void **state)
+{
+	struct mesh *m = mesh_new(3, 3, 4);
+
+	(void)state;
+	set_status(m, 2, FAULT_NOT_VERIFIED, 0); /* This node was never down. */
+	m->nodes[1].off = true;
+	mesh_run(m, 5 * SEC);
+	m->nodes[1].off = false;
+	mesh_restart(m, 1);
+	health_set_status(m->nodes[1].health, (struct node_status){PHASE_NOT_READY}, m->now);
+	mesh_run(m, SEC);
+	assert_int_equal(mesh_view(m, 0, 1)->state, NODE_STARTING);
+	assert_int_equal(count_bypassed(m), 1);
+	set_status(m, 1, FAULT_NOT_VERIFIED, 0);
+	assert_int_equal(count_bypassed(m), 1);
+	set_status(m, 1, FAULT_LINK, 0);
+	assert_int_equal(count_bypassed(m), 0);
+	mesh_free(m);
+}
+
 /* The pods of a node still serve if only its speaker has stopped. */
 static void test_stopped_speaker(void **state)
 {
@@ -197,6 +233,8 @@ int main(void)
 		cmocka_unit_test(test_isolated_node),
 		cmocka_unit_test(test_stopped_speaker),
 		cmocka_unit_test(test_down_node_may_be_paused),
+		cmocka_unit_test(test_node_without_pod_network),
+		cmocka_unit_test(test_rebooted_node),
 		cmocka_unit_test(test_macs),
 		cmocka_unit_test(test_order),
 		cmocka_unit_test(test_complete),
