@@ -7,11 +7,12 @@
 #include "speaker/health/timers.h"
 #include "tests/sim/system_failover.h"
 
-#define POWER_GOAL     (650 * MS)
-#define LINK_GOAL      S
-#define DEAF_GOAL      S
-#define DATA_PATH_GOAL (5 * S)
-#define RETURN_GOAL    (5 * S)
+#define POWER_GOAL      (650 * MS)
+#define LINK_GOAL       S
+#define DEAF_GOAL       S
+#define DATA_PATH_GOAL  (5 * S)
+#define RETURN_GOAL     (5 * S)
+#define INSPECTION_GOAL (10 * S)
 
 #define PAST_RESTART (130 * S) /* Proxy ARP for a restarting speaker ends after 120 s. */
 
@@ -291,6 +292,14 @@ static void only_node_returns(struct trial *t)
 	while (!node_has_planned(s, t->victim) || s->nodes[t->victim].canary.starts_at > s->now)
 		trial_observe(t, 100 * MS);
 	expect_recovery(t, RETURN_GOAL, BRIEFLY);
+}
+
+/* The switch drops proxy ARP replies, so the VIPs cannot wait for the owner's next speaker. */
+static void arp_inspection(struct trial *t)
+{
+	t->s.arp_inspection = true;
+	runtime_stop(t);
+	expect_recovery(t, INSPECTION_GOAL, BRIEFLY);
 }
 
 static void peer_link_fails(struct trial *t, enum nic_state state)
@@ -578,6 +587,7 @@ const struct failover_scenario failover_scenarios[] = {
 	{"carrier-loss-vlans", carrier_loss, .networks = NETWORKS_MAX, .every = 5},
 	{"carrier-loss-vlans-named", carrier_loss_named, .networks = NETWORKS_MAX, .every = 5},
 	{"only-node-returns", only_node_returns, .networks = 2},
+	{"arp-inspection", arp_inspection},
 	{"peer-link-loss", peer_link_loss, .networks = 2},
 	{"peer-black-hole", peer_black_hole, .networks = 2, .min_nodes = 3},
 	{"peer-mute", peer_mute, .networks = 2},
