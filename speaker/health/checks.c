@@ -311,13 +311,23 @@ static void path_aim(struct checks *c, struct target *t, const struct health_nod
 
 /* ---- deciding whether to report a node ---- */
 
-/* Reports whether this node reaches a node other than `t`, or has no other node to try. */
+/*
+ * Reports whether this node reaches a node other than `t`, or has no other node to try. Nodes that
+ * are known to have failed are no test.
+ */
 static bool reaches_another(const struct checks *c, const struct target *t, size_t family)
 {
-	for (const struct target *other = c->targets; other < c->targets + c->n_targets; other++)
-		if (other != t && is_passing(&other->paths[family].entry))
+	unsigned fault = family == CHECKS_V4 ? FAULT_DATA_PATH_V4 : FAULT_DATA_PATH_V6;
+	bool tried = false;
+
+	for (const struct target *other = c->targets; other < c->targets + c->n_targets; other++) {
+		if (other == t)
+			continue;
+		if (is_passing(&other->paths[family].entry))
 			return true;
-	return c->n_targets == 1;
+		tried |= !(health_faults(c->health, health_find(c->health, other->name)) & fault);
+	}
+	return !tried;
 }
 
 /* Reports whether at least half of the active nodes other than `except` pass their checks. */

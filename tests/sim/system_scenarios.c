@@ -510,6 +510,27 @@ static void pod_network_most(struct trial *t)
 	trial_repair(t);
 }
 
+/* A second node fails, and the first one's new speaker has never seen the second one work. */
+static void second_failure(struct trial *t)
+{
+	struct sim *s = &t->s;
+	unsigned first = t->victim;
+
+	pods_spread(t);
+	s->nodes[first].pod_network = PODS_UNREACHABLE;
+	expect_recovery(t, DATA_PATH_GOAL, 0);
+	t->victim = trial_owner(t, SVC_MAIN);
+	trial_unpin(t);
+	t->may_withdraw = ~0u;
+	node_crash(s, first);
+	proxy_stop(s, t->victim);
+	proxy_flush(s, t->victim);
+	trial_observe(t, BRIEFLY);
+	if ((1u << first | 1u << t->victim) >> trial_owner(t, SVC_MAIN) & 1)
+		fail(s, "node%u cannot deliver and keeps the VIP", trial_owner(t, SVC_MAIN));
+	trial_repair(t);
+}
+
 static void pod_network_during_upgrade(struct trial *t)
 {
 	pods_spread(t);
@@ -602,6 +623,7 @@ const struct failover_scenario failover_scenarios[] = {
 	{"attached-node-returns", attached_node_returns, .networks = 2, .unnumbered = true},
 	{"unnumbered-owner", unnumbered_owner, .networks = 2, .unnumbered = true},
 	{"pod-network-most", pod_network_most, .every = 2},
+	{"second-failure", second_failure, .min_nodes = 3},
 	{"pod-network-during-upgrade", pod_network_during_upgrade, .min_nodes = 3, .every = 2},
 	{"application-and-runtime-down", application_and_runtime_down},
 	{"annotation-without-proxy", annotation_without_proxy},
