@@ -305,7 +305,8 @@ static void path_aim(struct checks *c, struct target *t, const struct health_nod
 		presumed_working = true;
 	}
 	check_aim(&p->control, p->entry.to.ip, c->cfg.cluster_node_port);
-	p->control.worked |= presumed_working;
+	/* The node's own check stands in for the history that this speaker may have missed. */
+	p->control.worked |= presumed_working || canary.results & SELF_FAILED;
 	p->reported &= p->entry.to.ip.family != IP_NONE;
 }
 

@@ -137,6 +137,16 @@ static void rules_flushed(struct trial *t)
 	expect_served(t, 30 * S);
 }
 
+/* All checkers restart before they can report the fault. */
+static void rules_flushed_during_restart(struct trial *t)
+{
+	proxy_flush(&t->s, t->victim);
+	for (unsigned i = 0; i < t->s.n; i++)
+		if (i != t->victim)
+			node_crash(&t->s, i);
+	expect_recovery(t, BRIEFLY, 5 * S);
+}
+
 /* A node that may be outdated keeps its traffic, because that is no evidence of a fault. */
 static void other_pods_replace(struct trial *t)
 {
@@ -596,6 +606,7 @@ const struct failover_scenario failover_scenarios[] = {
 	{"pod-network-off-subnet", pod_network, .networks = 1, .off_subnet = true},
 	{"pod-network-partial", pod_network_partial, .min_nodes = 3},
 	{"rules-flushed", rules_flushed},
+	{"rules-flushed-during-restart", rules_flushed_during_restart, .networks = 1},
 	{"proxy-dead", proxy_dead},
 	{"api-cut", api_cut},
 	{"boot-before-proxy", boot_before_proxy},
