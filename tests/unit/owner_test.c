@@ -884,7 +884,9 @@ static void test_hash_election_releases_for_a_bounded_time(void **state)
 	(void)state;
 	a->in.hash_only = lab->nodes[B].stalled = lab->nodes[C].stalled = true;
 	view_set(a, "ba", "000");
-	assert_string_equal(run(lab, RELEASE_V4), "R--");
+	assert_string_equal(run(lab, STEP), "R--");
+	a->dirty = true;
+	assert_string_equal(run(lab, RELEASE_V4 - STEP), "R--");
 	assert_int_equal(a->vip.reason, MOVE_HASH);
 	assert_string_equal(run(lab, STEP), "---");
 	view_set(a, "a", "000");
@@ -976,6 +978,27 @@ static void test_claim_decoding(void **state)
 	vip_fini(&v);
 }
 
+/* The state of a claim outranks its epoch, in whichever order the claims arrive. */
+static void test_strongest_claim_wins(void **state)
+{
+	static const char *const claims[] = {"\5epoch333\1p", "\4epoch222\1r\1", "\3epoch111\0"};
+	static const size_t lengths[] = {11, 12, 10};
+
+	(void)state;
+	for (size_t i = 0; i < 4; i++) {
+		struct lab *lab = lab_new();
+		struct member *a = &lab->nodes[A];
+		size_t weak = i / 2, order[] = {weak + i % 2, weak + 1 - i % 2};
+
+		for (size_t j = 0; j < 2; j++)
+			vip_set_claim(&a->vip, order[j] == weak ? "b" : "c",
+				      rd_init(claims[order[j]], lengths[order[j]]));
+		vip_update(&a->vip, &a->in, lab->now);
+		assert_string_equal(a->vip.owner, "c");
+		lab_free(lab);
+	}
+}
+
 static void test_probe_results(void **state)
 {
 	(void)state;
@@ -1061,6 +1084,7 @@ int main(void)
 		cmocka_unit_test(test_unverified_vip_is_probed_by_the_next_node),
 		cmocka_unit_test(test_late_confirmation_does_not_make_a_majority),
 		cmocka_unit_test(test_claim_decoding),
+		cmocka_unit_test(test_strongest_claim_wins),
 		cmocka_unit_test(test_probe_results),
 		cmocka_unit_test(test_make_before_break),
 	};
