@@ -31,6 +31,9 @@
  */
 #define CUT_OFF_ROUNDS 4
 
+/* Rounds until the peers have reacted to a change of this node's canary. */
+#define PROPAGATION_ROUNDS 3
+
 /* Numbers of consecutive successes. */
 #define RECOVERY_MIN   2  /* to withdraw a report; doubles with each relapse */
 #define RECOVERY_MAX   16 /* the limit of that doubling */
@@ -44,6 +47,7 @@ enum result {
 	ADMITTED = 8, /* The node has passed a check or carried traffic since it last booted. */
 	SELF_PASSED = 16,
 	SELF_FAILED = 32,
+	ARMED = 64, /* See path.armed. */
 };
 
 struct check {
@@ -58,8 +62,10 @@ struct path {
 	struct check entry;   /* to the peer's canary, through the NodePort with policy Local */
 	struct check control; /* to any canary, through either NodePort of the peer */
 	struct check pod;     /* to the pod IP of the peer's canary */
-	bool reported;        /* This node publishes that the peer cannot deliver traffic. */
-	unsigned recovery;    /* successes needed to withdraw the report */
+	/* The entry check has reached the current canary, so that a failure is evidence. */
+	bool armed;
+	bool reported;     /* This node publishes that the peer cannot deliver traffic. */
+	unsigned recovery; /* successes needed to withdraw the report */
 };
 
 struct target {
@@ -86,6 +92,11 @@ struct checks {
 	/* The peers' results for this node, combined. */
 	unsigned seen[CHECKS_FAMILIES];
 	unsigned rounds_cut_off[CHECKS_FAMILIES]; /* consecutive rounds of reaches_no_pods() */
+	/*
+	 * Nonzero from a change of this node's canary until a peer has reached the new one. Counts
+	 * down to 1 first, because the peers' results may still describe the old canary.
+	 */
+	unsigned unconfirmed[CHECKS_FAMILIES];
 	bool admitted;
 
 	struct check_request *requests;
@@ -165,8 +176,7 @@ static bool reaches_any_pod(const struct checks *c, size_t family)
  */
 static bool only_pod_fails(const struct path *p, unsigned times)
 {
-	return p->pod.failures >= times &&
-	       (!p->control.worked || p->entry.successes >= FAILURES_CONCLUSIVE);
+	return p->pod.failures >= times && (!p->armed || p->entry.successes >= FAILURES_CONCLUSIVE);
 }
 
 /* ---- records ---- */
@@ -191,7 +201,8 @@ static void canary_publish(struct checks *c, size_t family)
 	const struct canary_family *own = &c->cfg.families[family];
 	const struct check *self = &c->self[family];
 	/* If the pod IPs fail too, an egress filter explains why the cluster IP fails. */
-	bool no_rules = has_failed(self, FAILURES_DOUBTFUL) && reaches_any_pod(c, family);
+	bool no_rules = !c->unconfirmed[family] && has_failed(self, FAILURES_DOUBTFUL) &&
+			reaches_any_pod(c, family);
 	uint8_t value[2 + 2 * sizeof(own->node_ip.b)];
 	struct wr w = wr_init(value, sizeof(value));
 
@@ -219,7 +230,8 @@ static void target_publish(struct checks *c, const struct target *t, bool presen
 
 		results[f] = (is_passing(&p->entry) ? ENTRY_PASSED : 0) |
 			     (is_passing(&p->pod) ? POD_PASSED : 0) |
-			     (pod_failed ? POD_FAILED : 0) | (t->admitted ? ADMITTED : 0);
+			     (pod_failed ? POD_FAILED : 0) | (t->admitted ? ADMITTED : 0) |
+			     (p->armed ? ARMED : 0);
 		health_publish_key(c->health, report_types[f], t->name, present && p->reported);
 	}
 	health_publish(c->health, RECORD_CHECK, t->name, results, present ? sizeof(results) : 0);
@@ -293,20 +305,22 @@ static void path_aim(struct checks *c, struct target *t, const struct health_nod
 {
 	struct canary canary = canary_of(node, family);
 	struct path *p = &t->paths[family];
-	bool presumed_working = false;
 
 	if (canary.node_ip.family || node_is_active(node->state)) {
+		/* A slow proxy selects the old canaries long after they were replaced. */
+		p->armed &= ip_eq(&p->pod.to.ip, &canary.pod_ip);
 		check_aim(&p->entry, canary.node_ip, c->cfg.local_node_port);
 		check_aim(&p->pod, canary.pod_ip, c->cfg.pod_port);
+		p->armed &= p->entry.worked;
 	} else if (!p->entry.to.ip.family && t->admitted &&
 		   node->addr.family == c->cfg.families[family].node_ip.family) {
 		/* The speaker stopped before this one started, so it has published nothing. */
 		check_aim(&p->entry, node->addr, c->cfg.local_node_port);
-		presumed_working = true;
+		p->armed = true;
 	}
 	check_aim(&p->control, p->entry.to.ip, c->cfg.cluster_node_port);
 	/* The node's own check stands in for the history that this speaker may have missed. */
-	p->control.worked |= presumed_working || canary.results & SELF_FAILED;
+	p->armed |= (canary.results & SELF_FAILED) != 0;
 	p->reported &= p->entry.to.ip.family != IP_NONE;
 }
 
@@ -364,8 +378,16 @@ static bool should_report(const struct checks *c, const struct target *t,
 	/* Confirm an existing report, which keeps it in place when a checker restarts. */
 	if (health_count(c->health, report_types[family], t->name) > 0)
 		return true;
-	return p->control.worked && reaches_another(c, t, family) &&
+	return p->armed && reaches_another(c, t, family) &&
 	       (!has_speaker || results & SELF_FAILED || has_failed(&p->pod, FAILURES_DOUBTFUL));
+}
+
+static void path_evaluate(struct path *p)
+{
+	p->armed |= p->entry.replied && p->pod.to.ip.family;
+	check_evaluate(&p->entry);
+	check_evaluate(&p->control);
+	check_evaluate(&p->pod);
 }
 
 static void path_decide(struct checks *c, struct target *t, const struct health_node *node,
@@ -375,7 +397,7 @@ static void path_decide(struct checks *c, struct target *t, const struct health_
 	bool report = should_report(c, t, node, family);
 
 	if (!report && p->control.failures >= FAILURES_EXPIRED)
-		p->control.worked = false;
+		p->armed = false;
 	if (p->control.successes >= RECOVERY_RESET)
 		p->recovery = 0;
 	if (report && !p->reported && p->recovery < RECOVERY_MAX)
@@ -386,8 +408,7 @@ static void path_decide(struct checks *c, struct target *t, const struct health_
 static void path_start(struct checks *c, struct target *t, size_t family)
 {
 	struct path *p = &t->paths[family];
-	bool relevant =
-		p->control.worked || health_count(c->health, report_types[family], t->name) > 0;
+	bool relevant = p->armed || health_count(c->health, report_types[family], t->name) > 0;
 
 	p->entry.sent = p->control.sent = is_due(c, &p->control);
 	p->pod.sent = is_due(c, &p->pod);
@@ -452,6 +473,8 @@ static void self_round(struct checks *c, size_t family)
 {
 	struct check *self = &c->self[family];
 
+	if (c->unconfirmed[family] > 1 || (c->unconfirmed[family] && c->seen[family] & ARMED))
+		c->unconfirmed[family]--;
 	self->sent = is_due(c, self);
 	if (self->sent)
 		request_add(c, self->to,
@@ -470,11 +493,8 @@ void checks_round(struct checks *c)
 	c->n_requests = 0;
 	for (size_t f = 0; f < CHECKS_FAMILIES; f++) {
 		check_evaluate(&c->self[f]);
-		for (size_t i = 0; i < c->n_targets; i++) {
-			check_evaluate(&c->targets[i].paths[f].entry);
-			check_evaluate(&c->targets[i].paths[f].control);
-			check_evaluate(&c->targets[i].paths[f].pod);
-		}
+		for (size_t i = 0; i < c->n_targets; i++)
+			path_evaluate(&c->targets[i].paths[f]);
 	}
 	targets_select(c);
 	c->knows_history |= health_self(c->health)->status.phase == PHASE_READY;
@@ -583,6 +603,9 @@ void checks_passed(struct checks *c, const struct check_request *request)
 
 void checks_configure(struct checks *c, const struct canary_config *cfg)
 {
+	for (size_t f = 0; f < CHECKS_FAMILIES; f++)
+		if (!ip_eq(&c->cfg.families[f].pod_ip, &cfg->families[f].pod_ip))
+			c->unconfirmed[f] = c->cfg.local_node_port ? PROPAGATION_ROUNDS : 1;
 	c->cfg = *cfg;
 	for (size_t f = 0; f < CHECKS_FAMILIES; f++) {
 		check_aim(&c->self[f], cfg->families[f].cluster_ip, cfg->service_port);

@@ -381,6 +381,35 @@ static void test_filtered_node_loses_its_canary_and_speaker(void **state)
 	lab_finish(l, 0);
 }
 
+/* All canaries are replaced, and the node's slow proxy still selects the old ones. */
+static void test_proxy_misses_a_canary_rollout(void **state)
+{
+	(void)state;
+	for (int ready = 0; ready <= 1; ready++) {
+		struct lab *l = lab_new(3, false);
+		struct canary_config cfg = config_of(l, 0);
+
+		/* The old canary still replies while it terminates. */
+		cfg.families[CHECKS_V4].pod_ip = (struct ip){0};
+		checks_configure(l->nodes[0].checks, &cfg);
+		run(l, 2 * SEC);
+		inject(l, 0, NO_RULES, SEC);
+		if (ready) {
+			cfg = config_of(l, 0);
+			checks_configure(l->nodes[0].checks, &cfg);
+		}
+		run(l, LONG);
+		assert_int_equal(l->nodes[0].reported, 0);
+
+		cfg = config_of(l, 0);
+		checks_configure(l->nodes[0].checks, &cfg);
+		inject(l, 0, 0, 2 * SEC);
+		inject(l, 0, NO_RULES, DETECTION);
+		assert_int_equal(faults_of(l, 0), FAULT_DATA_PATH_V4);
+		lab_finish(l, 1);
+	}
+}
+
 static void test_report_is_withdrawn_when_checks_stop_working(void **state)
 {
 	struct lab *l = lab_new(3, false);
@@ -518,6 +547,7 @@ int main(void)
 		cmocka_unit_test(test_relapses_back_off),
 		cmocka_unit_test(test_rollouts_that_break_only_the_checks),
 		cmocka_unit_test(test_filtered_node_loses_its_canary_and_speaker),
+		cmocka_unit_test(test_proxy_misses_a_canary_rollout),
 		cmocka_unit_test(test_report_is_withdrawn_when_checks_stop_working),
 		cmocka_unit_test(test_one_report_is_not_enough),
 		cmocka_unit_test(test_switching_off),
