@@ -43,14 +43,17 @@ static void test_heartbeat_layout(void **state)
 static void test_malformed_heartbeats(void **state)
 {
 	static const uint8_t patches[][2] = {
-		{8, 0},   /* session ID 0 */
-		{56, 9},  /* sequence number `base` exceeds `last` */
-		{72, 7},  /* sequence number `last` exceeds `head` */
-		{73, 99}, /* no sender */
-		{80, 0},  /* NUL in a name */
-		{81, 5},  /* cache versions TLV is too short */
-		{89, 0},  /* record type 0 */
-		{91, 3},  /* key longer than its record */
+		{8, 0},    /* session ID 0 */
+		{56, 9},   /* sequence number `base` exceeds `last` */
+		{72, 7},   /* sequence number `last` exceeds `head` */
+		{73, 99},  /* no sender */
+		{77, 99},  /* no recipient */
+		{129, 99}, /* no sender IP */
+		{136, 99}, /* no recipient IP */
+		{80, 0},   /* NUL in a name */
+		{81, 5},   /* cache versions TLV is too short */
+		{89, 0},   /* record type 0 */
+		{91, 3},   /* key longer than its record */
 	};
 	uint8_t copy[sizeof(message)];
 	struct heartbeat m;
@@ -62,6 +65,32 @@ static void test_malformed_heartbeats(void **state)
 		memcpy(copy, message, sizeof(copy));
 		copy[patches[i][0]] = patches[i][1];
 		assert_false(heartbeat_decode(copy, sizeof(copy), &m));
+	}
+}
+
+static void test_field_limits(void **state)
+{
+	uint8_t data[RECORD_MAX + 7] = {0};
+	const uint8_t value[RECORD_MAX] = {0};
+	struct wire_record record;
+	char text[3];
+
+	(void)state;
+	assert_true(wire_take_string(rd_init("ab", 2), text, sizeof(text)));
+	assert_false(wire_take_string(rd_init("abc", 3), text, sizeof(text)));
+	assert_true(wire_take_string(rd_init("", 0), text, sizeof(text)) && !text[0]);
+	for (size_t len = 0; len <= 17; len++)
+		assert_int_equal(wire_take_ip(rd_init(data, len)).family, len == 4    ? IP_V4
+									  : len == 16 ? IP_V6
+										      : IP_NONE);
+	for (size_t len = RECORD_MAX - 1; len <= RECORD_MAX; len++) {
+		struct wr small = wr_init(data, len + 6), w = wr_init(data, len + 7);
+
+		assert_false(heartbeat_put_record(&small, RECORD_BGP, "k", rd_init(value, len)));
+		assert_true(heartbeat_put_record(&w, RECORD_BGP, "k", rd_init(value, len)));
+		struct rd r = rd_init(data, wr_len(&w));
+
+		assert_int_equal(heartbeat_next_record(&r, &record), len < RECORD_MAX);
 	}
 }
 
@@ -159,6 +188,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_heartbeat_layout),
 		cmocka_unit_test(test_malformed_heartbeats),
+		cmocka_unit_test(test_field_limits),
 		cmocka_unit_test(test_largest_heartbeat_is_fully_authenticated),
 		cmocka_unit_test(test_cipher_version_cannot_be_changed),
 		cmocka_unit_test(test_tcp_checksums),
