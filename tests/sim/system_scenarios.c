@@ -625,7 +625,7 @@ const struct failover_scenario failover_scenarios[] = {
 	{"peer-mute", peer_mute, .networks = 2},
 	{"peer-ip-change", peer_ip_change},
 	{"isolation-heals", isolation_heals, .networks = 1, .min_nodes = 3},
-	{"deaf-owner", deaf_owner, .networks = 1, .min_nodes = 3},
+	{"deaf-owner", deaf_owner, .networks = 1},
 	{"flapping-bystander", flapping_bystander, .networks = 1},
 	{"heartbeats-blocked", heartbeats_blocked},
 	{"labels-throttled", labels_throttled, .networks = 1},
