@@ -117,7 +117,7 @@ static struct heartbeat message_of(struct fake *f)
 	return m;
 }
 
-static bool deliver(const struct fake *f, const struct heartbeat *m)
+static void deliver(const struct fake *f, const struct heartbeat *m)
 {
 	struct health_source from = {f->path == RELAYED ? rig.peers[f == A].addr : f->addr};
 	_cleanup_(buf_fini) struct buf data = {0};
@@ -125,17 +125,15 @@ static bool deliver(const struct fake *f, const struct heartbeat *m)
 	if (f->path == ETHERNET)
 		from = (struct health_source){.link = {1, {{2, 0, 0, 0, 0, f->addr.b[3]}}}};
 	assert_true(heartbeat_encode(m, keys.keys, &rng, &data));
-	bool authentic = health_recv(rig.h, data.data, data.len, &from, rig.now);
-
+	assert_true(health_recv(rig.h, data.data, data.len, &from, rig.now));
 	drain();
-	return authentic;
 }
 
 static void speak(struct fake *f)
 {
 	struct heartbeat m = message_of(f);
 
-	assert_true(deliver(f, &m));
+	deliver(f, &m);
 }
 
 static void publish(struct fake *f, uint8_t type, const char *key, const void *value, size_t len)
@@ -541,8 +539,8 @@ static void test_ethernet_only_peer(void **state)
 	run(200 * MS);
 	assert_true(A->last.flags & HEARTBEAT_FALLBACK && !(B->last.flags & HEARTBEAT_HAS_IP));
 	assert_sent(A, .direct = 1, .relayed = 1, .frames = 1, .echoes = 1);
-	assert_after(24 * 200 * MS, node(A)->udp_blocked);
-	assert_true(node(A)->ip_unreachable);
+	assert_after(24 * 200 * MS, node(A)->udp_blocked || node(A)->ip_unreachable);
+	assert_true(node(A)->udp_blocked && node(A)->ip_unreachable);
 	A->echoes = true;
 	run(400 * MS);
 	assert_true(node(A)->udp_blocked && !node(A)->ip_unreachable);
@@ -567,6 +565,72 @@ static void test_isolation(void **state)
 	assert_true(health_is_isolated(rig.h));
 	B->path = DIRECT;
 	assert_after(400 * MS, !health_is_isolated(rig.h));
+}
+
+/* A Degraded or Suspect peer still counts as a relay, a witness or a sign of isolation. */
+static void test_impaired_peers_still_count(void **state)
+{
+	(void)state;
+	rig_start(2);
+	status_publish(B, PHASE_READY, FAULT_LINK, 0);
+	publish(A, RECORD_FAILED_V4, "self", "\1", 1);
+	assert_int_equal(health_faults(rig.h, health_self(rig.h)), 0);
+	A->replies = false;
+	run(450 * MS);
+	assert_true(node(A)->state == NODE_SUSPECT && A->sent.relayed > 0);
+	assert_int_equal(health_faults(rig.h, health_self(rig.h)), 0);
+	B->path = ETHERNET;
+	B->flags = HEARTBEAT_HAS_IP;
+	run(2 * SEC);
+	assert_true(health_is_isolated(rig.h));
+	/* A peer that this node does not reach directly is no relay. */
+	tallies_reset();
+	run(3 * SEC);
+	assert_int_equal(A->sent.relayed + B->sent.relayed, 0);
+}
+
+static void test_check_results_trigger_a_poll(void **state)
+{
+	static const uint8_t types[] = {RECORD_FAILED_V4, RECORD_FAILED_V6, RECORD_VOTE,
+					RECORD_BGP};
+	struct fake *far = &rig.peers[3];
+
+	(void)state;
+	rig_start(7);
+	for (size_t i = 0; i < ARRAY_SIZE(types); i++) {
+		publish(A, types[i], far->name, "\1", 1);
+		run(MS);
+		assert_sent(far, .direct = types[i] != RECORD_BGP);
+	}
+}
+
+static void test_longest_pause(void **state)
+{
+	(void)state;
+	for (usec_t pause = 10 * SEC; pause <= 10 * SEC + MS; pause += MS) {
+		rig_start(2);
+		publish(A, RECORD_CLAIM, "vip", "\1", 1);
+		A->replies = false;
+		run(pause);
+		speak(A);
+		assert_int_equal(node(A)->longest_pause, pause == 10 * SEC ? pause : 0);
+	}
+}
+
+/* A poll that ends with a reply from the kernel or from gossip sends nothing more. */
+static void test_confirmed_timeout_ends_the_poll(void **state)
+{
+	(void)state;
+	for (int acks = 0; acks <= 1; acks++) {
+		rig_start(2);
+		A->replies = false;
+		A->echoes = true;
+		A->acks = acks;
+		assert_after(TIMEOUT,
+			     node(A)->state == (acks ? NODE_GOSSIP_ONLY : NODE_RESTARTING));
+		assert_int_equal(A->sent.echoes, 5 + acks); /* Deleting the vote takes one more. */
+		assert_int_equal(node(A)->last_reply, rig.now);
+	}
 }
 
 /* ---- sessions ---- */
@@ -618,8 +682,12 @@ static void test_counters_and_acknowledgments(void **state)
 	assert_true(health_count(rig.h, RECORD_BGP, "gap") == 0 && A->last.ack == 1);
 	m = message_of(A);
 	m.base = m.head + 1;
-	assert_true(deliver(A, &m));
+	deliver(A, &m);
 	assert_string_equal(rig.dropped, "malformed");
+	m = message_of(A);
+	m.from[0] = 'x';
+	deliver(A, &m);
+	assert_string_equal(rig.dropped, "unknown sender");
 	assert_false(health_recv(rig.h, "junk", 4, &(struct health_source){A->addr}, rig.now));
 }
 
@@ -715,6 +783,7 @@ static void test_own_records(void **state)
 	assert_true(A->last.session != session && A->last.base == 0 &&
 		    A->last.last == A->last.head);
 	assert_int_equal(health_count(rig.h, RECORD_BGP, "again"), 1);
+	assert_int_equal(*health_record(self, RECORD_BGP, "again").p, 1);
 }
 
 static void test_data_path_fault_needs_two_witnesses(void **state)
@@ -792,6 +861,10 @@ int main(void)
 		TEST(test_blocked_gossip_port),
 		TEST(test_ethernet_only_peer),
 		TEST(test_isolation),
+		TEST(test_impaired_peers_still_count),
+		TEST(test_check_results_trigger_a_poll),
+		TEST(test_longest_pause),
+		TEST(test_confirmed_timeout_ends_the_poll),
 		TEST(test_new_session_must_echo_the_challenge),
 		TEST(test_counters_and_acknowledgments),
 		TEST(test_relay),
