@@ -466,6 +466,14 @@ bool health_is_cut_off(const struct health *h)
 	       h->n_in_state[NODE_GOSSIP_ONLY] == 0;
 }
 
+bool health_take_interruption(struct health *h)
+{
+	bool interrupted = h->interrupted;
+
+	h->interrupted = false;
+	return interrupted;
+}
+
 bool health_is_unheard(const struct health *h)
 {
 	return h->unheard;

@@ -272,6 +272,11 @@ bool health_is_isolated(const struct health *h);
  * first of them is declared Down.
  */
 bool health_is_cut_off(const struct health *h);
+/*
+ * Reports, once, that contact with a neighbor has resumed after a silence in which the neighbor may
+ * have declared this node down, for example because this node was paused.
+ */
+bool health_take_interruption(struct health *h);
 /* Reports whether a peer has said that it does not hear this node, and none has replied since. */
 bool health_is_unheard(const struct health *h);
 /* Returns the failure detection timeout. */

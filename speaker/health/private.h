@@ -95,6 +95,7 @@ struct health {
 	bool peer_has_ip, isolated;
 	usec_t heard_at; /* when any peer last replied */
 	bool cut_off, unheard;
+	bool interrupted; /* See health_take_interruption(). */
 
 	struct health_output *outputs;
 	size_t n_outputs, cap_outputs, next_output;

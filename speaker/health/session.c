@@ -186,6 +186,17 @@ static void records_apply(struct health *h, struct peer *p, struct heartbeat *m,
 	peer_apply_status(h, p, now);
 }
 
+/*
+ * Reports whether the silence before this message was long enough for the neighbor to have declared
+ * this node down. One lost heartbeat is made up for sooner, by a poll.
+ */
+static bool follows_interruption(const struct health *h, const struct peer *p, usec_t now)
+{
+	return p->node.watched && node_is_active(p->node.state) &&
+	       p->node.last_reply > p->watched_since &&
+	       now - p->node.last_reply >= h->cfg.timeout - HEARTBEAT_INTERVAL(h->cfg.timeout);
+}
+
 static void message_accept(struct health *h, struct peer *p, struct heartbeat *m, usec_t now)
 {
 	struct session *s = &p->session;
@@ -201,6 +212,8 @@ static void message_accept(struct health *h, struct peer *p, struct heartbeat *m
 		session_send(h, p, HEARTBEAT_REPLY, false);
 		return;
 	}
+	if (follows_interruption(h, p, now))
+		connectivity_set(h, &h->interrupted, true);
 	peer_set_addr(h, p, &m->from_ip);
 	p->gossip_acks = 0;
 	h->peer_has_ip |= (m->flags & HEARTBEAT_HAS_IP) != 0;

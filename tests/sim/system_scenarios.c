@@ -57,6 +57,22 @@ static void power_loss(struct trial *t)
 	trial_pin(t);
 }
 
+/*
+ * Of two nodes without an API server, the one that took over yields when the owner resumes. The
+ * owner may never see that claim, and must still win the client back.
+ */
+static void long_pauses(struct trial *t)
+{
+	api_server_stop(t);
+	trial_unpin(t);
+	for (unsigned round = 0; round < 12; round++) {
+		node_pause(&t->s, trial_owner(t, SVC_MAIN),
+			   rand_between(&t->s, 650 * MS, 800 * MS));
+		sim_run(&t->s, 6 * S);
+		expect_served(t, 0);
+	}
+}
+
 static void runtime_stop(struct trial *t)
 {
 	kubelet_set_dead(&t->s, t->victim, true);
@@ -596,6 +612,7 @@ static void runtime_dead_during_upgrade(struct trial *t)
 
 const struct failover_scenario failover_scenarios[] = {
 	{"power-loss", power_loss},
+	{"long-pauses", long_pauses, .every = 3},
 	{"runtime-dead", runtime_dead},
 	{"runtime-dead-no-api", runtime_dead_no_api},
 	{"runtime-dead-no-rules", runtime_dead_no_rules},
