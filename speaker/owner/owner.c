@@ -457,6 +457,9 @@ static void table_elect(struct round *r)
 
 	if (v->spread_until == USEC_NEVER)
 		v->spread_until = r->now + SPREAD_PERIOD;
+	/* A VIP that loses all candidates while it is being spread gets a fresh election. */
+	if (r->in->election.n_candidates == 0 && r->now < v->spread_until)
+		name_set(&v->owner, NULL);
 	r->choice = choose(r);
 	const struct vip_row *row = vip_row_find(situation, facts_of(r, situation));
 	struct choice c = r->choice;

@@ -741,6 +741,22 @@ static void test_spreading_is_limited(void **state)
 	}
 }
 
+/* In a cold start, a Service's pods restart too, and may return long after the last speaker. */
+static void test_spreading_outlasts_a_lack_of_endpoints(void **state)
+{
+	(void)state;
+	for (int late = 0; late <= 1; late++) {
+		struct lab *lab = lab_cold_started_by_c();
+
+		run(lab, late ? SPREAD_PERIOD : SEC);
+		starts(lab, A, "", "0x0");
+		assert_string_equal(run(lab, 2 * COLD_START), "---");
+		views_set(lab, "ac", "0x0");
+		assert_string_equal(run(lab, CLAIM_WAIT + SOON), late ? "--O" : "O--");
+		lab_free(lab);
+	}
+}
+
 static void test_failover_ends_the_spreading(void **state)
 {
 	struct lab *lab = lab_cold_started_by_c();
@@ -1073,6 +1089,7 @@ int main(void)
 		cmocka_unit_test(test_restarted_owner_gets_time_to_resume),
 		cmocka_unit_test(test_spreading_follows_the_nodes_as_they_start),
 		cmocka_unit_test(test_spreading_is_limited),
+		cmocka_unit_test(test_spreading_outlasts_a_lack_of_endpoints),
 		cmocka_unit_test(test_failover_ends_the_spreading),
 		cmocka_unit_test(test_vips_are_spread_after_the_hash_election),
 		cmocka_unit_test(test_owner_without_an_ip_in_the_subnet_is_probed),
