@@ -236,6 +236,7 @@ def no_health_port(bed):
 def bystander_off(bed):
     bed.bystander.kill()
     bed.wait(lambda: bed.bystander not in bed.next_hops(bed.bfd), "the route's removal")
+    bed.wait_cause(bed.bystander, "down")  # no machine reboots faster than its peers notice
     yield
 
 
