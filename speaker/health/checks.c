@@ -64,6 +64,8 @@ struct path {
 	struct check pod;     /* to the pod IP of the peer's canary */
 	/* The entry check has reached the current canary, so that a failure is evidence. */
 	bool armed;
+	/* The speaker died unannounced. If its canary is dead too, so are the other pods. */
+	bool crashed;
 	bool reported;     /* This node publishes that the peer cannot deliver traffic. */
 	unsigned recovery; /* successes needed to withdraw the report */
 };
@@ -318,6 +320,7 @@ static void path_aim(struct checks *c, struct target *t, const struct health_nod
 		check_aim(&p->entry, node->addr, c->cfg.local_node_port);
 		p->armed = true;
 	}
+	p->crashed = node->state == NODE_RESTARTING && node->reason == NODE_EV_SPEAKER_TIMEOUT;
 	check_aim(&p->control, p->entry.to.ip, c->cfg.cluster_node_port);
 	/* The node's own check stands in for the history that this speaker may have missed. */
 	p->armed |= (canary.results & SELF_FAILED) != 0;
@@ -414,7 +417,7 @@ static void path_start(struct checks *c, struct target *t, size_t family)
 	p->pod.sent = is_due(c, &p->pod);
 	request_add(c, p->entry.to, p->entry.sent);
 	request_add(c, p->pod.to, p->pod.sent);
-	if (p->control.sent && p->entry.failures > 0 && relevant)
+	if (p->control.sent && p->entry.failures > 0 && relevant && !p->crashed)
 		request_add(c, p->control.to, CONTROL_CONNECTIONS);
 }
 

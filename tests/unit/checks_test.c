@@ -300,17 +300,33 @@ static void test_report_survives_a_rollout(void **state)
 	lab_finish(l, 1);
 }
 
-/* The container runtime dies, which is harmless. The proxy rules are deleted much later. */
+/* A rollout stops both pods, which is harmless. The proxy rules are deleted later. */
 static void test_node_without_speaker_and_canary(void **state)
 {
 	struct lab *l = lab_new(3, false);
 
 	(void)state;
+	l->nodes[0].started = 0;
+	run(l, 100 * MS);
 	l->m->nodes[0].stalled = true;
 	inject(l, 0, CANARY_DEAD, 5 * SEC);
 	assert_int_equal(l->nodes[0].reported, 0);
 	inject(l, 0, CANARY_DEAD | NO_RULES, DETECTION);
 	assert_int_equal(mesh_view(l->m, 1, 0)->state, NODE_RESTARTING);
+	assert_int_equal(faults_of(l, 0), FAULT_DATA_PATH_V4);
+	lab_finish(l, 1);
+}
+
+/* If the canary dies together with the speaker, so have the tenants' pods. */
+static void test_container_runtime_dies(void **state)
+{
+	struct lab *l = lab_new(3, false);
+
+	(void)state;
+	l->m->nodes[0].stalled = true;
+	run(l, DETECTION);
+	assert_int_equal(l->nodes[0].reported, 0);
+	inject(l, 0, CANARY_DEAD, DETECTION);
 	assert_int_equal(faults_of(l, 0), FAULT_DATA_PATH_V4);
 	lab_finish(l, 1);
 }
@@ -544,6 +560,7 @@ int main(void)
 		cmocka_unit_test(test_neighbors_fail_together),
 		cmocka_unit_test(test_report_survives_a_rollout),
 		cmocka_unit_test(test_node_without_speaker_and_canary),
+		cmocka_unit_test(test_container_runtime_dies),
 		cmocka_unit_test(test_relapses_back_off),
 		cmocka_unit_test(test_rollouts_that_break_only_the_checks),
 		cmocka_unit_test(test_filtered_node_loses_its_canary_and_speaker),
