@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "metallb/buf.h"
+#include "metallb/http.h"
 #include "metallb/keys.h"
 #include "metallb/kube_client.h"
 #include "metallb/log.h"
@@ -230,6 +231,8 @@ static bool connect_kube(struct program *p, struct err *err)
 	log_info("starting", "version", metallb_version, "commit", metallb_commit, "server",
 		 config->server, "config", config->source, "namespace", p->ns, NULL);
 	kube_config_free(config);
+	if (p->client)
+		http_fail_fast(kube_client_http(p->client));
 	return p->client != NULL;
 }
 

@@ -9,6 +9,7 @@
 
 #include "metallb/kube_client.h"
 #include "metallb/kube_config.h"
+#include "metallb/http.h"
 #include "metallb/log.h"
 #include "metallb/sandbox.h"
 #include "metallb/table.h"
@@ -43,6 +44,8 @@ static bool client_start(struct process *p, struct err *err)
 	if (!p->opt.ns[0])
 		p->opt.ns = p->kube_config->ns;
 	p->client = kube_client_new(p->loop, p->kube_config, "speaker", err);
+	if (p->client)
+		http_fail_fast(kube_client_http(p->client));
 	return p->client != NULL;
 }
 

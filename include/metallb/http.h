@@ -92,6 +92,11 @@ struct http *http_new(struct ev_loop *loop, const struct http_options *options, 
  * callback.
  */
 struct http *http_free(struct http *h);
+/*
+ * Makes new connections fail after 4 s without a reply from the server's kernel instead of 25 s,
+ * and after 1 s without a reply to the SYN. For programs that retry every request.
+ */
+void http_fail_fast(struct http *h);
 /* Starts or queues a request. Never returns NULL; errors are reported to on_done. */
 struct http_call *http_start(struct http *h, const struct http_request *request);
 /* Cancels a call without running its callbacks. Accepts and returns NULL. */

@@ -107,7 +107,7 @@ def test_stalled_watch(lab):
 
 
 def test_blackholed_connections(lab):
-    """Packets from the API server are dropped without a reset. The dead connections are closed within 30 s."""
+    """Packets from the API server are dropped without a reset. The dead watches are closed within 5 s."""
     node = lab.cluster.nodes[0]
     port = lab.cluster.pod_api_port
     start = time.monotonic()
@@ -115,9 +115,16 @@ def test_blackholed_connections(lab):
                  f"add rule ip dead in tcp sport {port} drop"])
     try:
         list_connections = ["ss", "-tnH", "state", "established", f"dport = :{port}"]
-        assert node.ns.run(list_connections).stdout
-        lab.wait(lambda: not node.ns.run(list_connections).stdout, 60, "the dead connections to close")
-        assert time.monotonic() - start < 30
+
+        def idle_connections():
+            return [line for line in node.ns.run(list_connections).stdout.splitlines() if line.split()[1] == "0"]
+
+        assert idle_connections()
+        lab.wait(lambda: not idle_connections(), 60, "the idle connections to close")
+        assert time.monotonic() - start < 5
+        # A request restarts the timeout of its connection.
+        lab.wait(lambda: not node.ns.run(list_connections).stdout, 60, "all connections to close")
+        assert time.monotonic() - start < 10
     finally:
         node.ns.run(["nft", "delete", "table", "ip", "dead"])
     start = time.monotonic()

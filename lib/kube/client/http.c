@@ -33,16 +33,24 @@
 #include "metallb/xalloc.h"
 
 /*
- * Detects a dead peer within 30 s. TCP keepalives start after KEEPALIVE_S of idle time, and the
- * connection fails at the first keepalive after USER_TIMEOUT_MS without a reply.
+ * How the kernel detects a dead peer. TCP keepalives start after `idle_s`, and the connection fails
+ * at the first keepalive after `timeout_ms` without a reply. The timeout also applies to
+ * unacknowledged data. The peer's kernel sends the replies, so a slow server is not affected.
  */
-#define KEEPALIVE_S          15
-#define KEEPALIVE_INTERVAL_S 5
-#define USER_TIMEOUT_MS      25000 /* also applies to unacknowledged data */
-#define CONNECTIONS_CACHED                                                                         \
-	(2 * HTTP_IN_FLIGHT_MAX) /* enough for HTTP/1.1 requests plus streams                      \
-				  */
-#define SPARE_HANDLES 4          /* idle libcurl handles kept for reuse; 37 kB each */
+struct liveness {
+	long idle_s, interval_s;
+	unsigned timeout_ms, syn_timeout_ms;
+};
+static const struct liveness patient = {15, 5, 25000, 25000};
+/*
+ * A Service keeps a dead API server as an endpoint for a while. A new attempt can reach another
+ * server, but a retransmitted SYN cannot.
+ */
+static const struct liveness fail_fast = {2, 1, 4000, 1000};
+
+/* enough for HTTP/1.1 requests plus streams */
+#define CONNECTIONS_CACHED (2 * HTTP_IN_FLIGHT_MAX)
+#define SPARE_HANDLES      4 /* idle libcurl handles kept for reuse; 37 kB each */
 /*
  * libcurl 7.88 copies a whole HTTP/2 frame, up to 16 KB, into the receive buffer without checking
  * its size. Streams use HTTP/1.1 and never share handles, so their buffer can be smaller.
@@ -100,6 +108,7 @@ struct http {
 	ev_timer batch_timer;
 	CURL *spare[SPARE_HANDLES];
 	size_t n_spare;
+	const struct liveness *liveness;
 
 	char *user_agent, *tls_server_name, *proxy_url, *username, *password, *headers;
 	char *ca_data, *cert_data, *key_data;
@@ -184,6 +193,12 @@ static void on_timer(struct ev_loop *loop, ev_timer *t, int revents)
 	run_deferred(h);
 }
 
+static void set_user_timeout(curl_socket_t fd, unsigned ms)
+{
+	if (setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &ms, sizeof(ms)) < 0)
+		log_debug("http: cannot set TCP_USER_TIMEOUT", NULL);
+}
+
 static int on_curl_socket(CURL *easy, curl_socket_t fd, int message, void *user, void *assigned)
 {
 	struct pool *p = user;
@@ -205,6 +220,8 @@ static int on_curl_socket(CURL *easy, curl_socket_t fd, int message, void *user,
 		list_init(&s->in_http);
 		curl_multi_assign(p->multi, fd, s);
 	}
+	if (message & CURL_POLL_IN) /* The TCP handshake is complete. */
+		set_user_timeout(fd, p->http->liveness->timeout_ms);
 	/* May be NULL: newer libcurl versions close connections with an internal handle. */
 	const struct http_call *c = call_of(easy);
 
@@ -363,12 +380,10 @@ static size_t on_body(char *data, size_t size, size_t n, void *user)
 
 static int on_new_socket(void *user, curl_socket_t fd, curlsocktype purpose)
 {
-	unsigned int ms = USER_TIMEOUT_MS;
+	const struct http *h = user;
 
-	(void)user;
 	(void)purpose;
-	if (setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &ms, sizeof(ms)) < 0)
-		log_debug("http: cannot set TCP_USER_TIMEOUT", NULL);
+	set_user_timeout(fd, h->liveness->syn_timeout_ms);
 	return CURL_SOCKOPT_OK;
 }
 
@@ -425,9 +440,10 @@ static void set_transport(struct http_call *c)
 	curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS,
 			 (long)(HTTP_CONNECT_TIMEOUT / USEC_PER_MSEC));
 	curl_easy_setopt(easy, CURLOPT_TCP_KEEPALIVE, 1L);
-	curl_easy_setopt(easy, CURLOPT_TCP_KEEPIDLE, (long)KEEPALIVE_S);
-	curl_easy_setopt(easy, CURLOPT_TCP_KEEPINTVL, (long)KEEPALIVE_INTERVAL_S);
+	curl_easy_setopt(easy, CURLOPT_TCP_KEEPIDLE, h->liveness->idle_s);
+	curl_easy_setopt(easy, CURLOPT_TCP_KEEPINTVL, h->liveness->interval_s);
 	curl_easy_setopt(easy, CURLOPT_SOCKOPTFUNCTION, on_new_socket);
+	curl_easy_setopt(easy, CURLOPT_SOCKOPTDATA, c->http);
 	curl_easy_setopt(easy, CURLOPT_BUFFERSIZE,
 			 multiplexed ? (long)RECV_BUFFER : (long)STREAM_BUFFER);
 	curl_easy_setopt(easy, CURLOPT_UPLOAD_BUFFERSIZE, 16384L);
@@ -867,6 +883,7 @@ struct http *http_new(struct ev_loop *loop, const struct http_options *o, struct
 	}
 	h = xcalloc(1, sizeof(*h));
 	h->loop = loop;
+	h->liveness = &patient;
 	list_init(&h->pools);
 	list_init(&h->queued);
 	list_init(&h->low_priority);
@@ -898,6 +915,11 @@ struct http *http_new(struct ev_loop *loop, const struct http_options *o, struct
 		return http_free(h);
 	refresh_credentials(h);
 	return h;
+}
+
+void http_fail_fast(struct http *h)
+{
+	h->liveness = &fail_fast;
 }
 
 struct http *http_free(struct http *h)
