@@ -750,6 +750,10 @@ spec:
                   runtimeClassName:
                     description: Runtime class of the pods.
                     type: string
+              markPodsNotReady:
+                description: >-
+                  Report dead nodes to the operator, which marks their pods as not ready. Default: false.
+                type: boolean
               speakerGratuitousARPInterval:
                 description: >-
                   Approximate interval between periodic gratuitous ARP and NDP announcements; 0

@@ -15,15 +15,18 @@ target_link_libraries(coexist_core PUBLIC yaml kube_core base PkgConfig::JSONC)
 # Aggregation of BGPSessions into BGPPeer status.
 add_library(peers_core STATIC peers/peer_status.c)
 target_link_libraries(peers_core PUBLIC cache_core)
+# The selection of pods to mark as not ready.
+add_library(readiness_core STATIC readiness/decide.c)
+target_link_libraries(readiness_core PUBLIC cache_core)
 add_subdirectory(webhook)
 add_subdirectory(install)
 if(TARGET config AND TARGET serve_metrics)
   # Everything except main().
   add_library(operator_program STATIC ipam_controller.c leader.c metrics.c settings.c coexist/dataplane_watch.c coexist/proxy_watch.c
-    coexist/standby.c
+    coexist/standby.c readiness/controller.c
     install/crds.c install/condition_writer.c install/speakers.c install/secrets/passwords.c install/secrets/gossip_secret.c)
   target_link_libraries(operator_program PUBLIC reconcile_core operator_options operator_webhook render_core
-    peers_core coexist_core cache version serve_metrics PkgConfig::JSONC ev)
+    peers_core readiness_core coexist_core cache version serve_metrics PkgConfig::JSONC ev)
   add_executable(operator main.c)
   target_link_libraries(operator PRIVATE operator_program)
 endif()

@@ -24,6 +24,7 @@
 #include "operator/leader.h"
 #include "operator/metrics.h"
 #include "operator/options.h"
+#include "operator/readiness/controller.h"
 #include "operator/settings.h"
 #include "operator/webhook/webhook.h"
 #include "operator/webhook/webhook_manager.h"
@@ -45,7 +46,8 @@ struct program {
 	struct webhook_options webhook_options;
 	struct settings *settings;
 	struct leader *leader;
-	unsigned n_stopping; /* components that are still shutting down */
+	struct readiness_controller *readiness; /* NULL without markPodsNotReady */
+	unsigned n_stopping;                    /* components that are still shutting down */
 	struct serve_route health_routes[2];
 	ev_signal term, interrupt;
 	ev_timer deadline, trim;
@@ -236,6 +238,19 @@ static bool connect_kube(struct program *p, struct err *err)
 	return p->client != NULL;
 }
 
+static void update_readiness_controller(struct program *p)
+{
+	const struct metallb *m = settings_metallb(p->settings);
+	bool enabled = p->options.mark_pods_not_ready ||
+		       (m && strcmp(m->settings[SETTING_MARK_PODS], "true") == 0);
+
+	if (!enabled || p->options.webhook_mode == WEBHOOK_ONLY)
+		p->readiness = readiness_controller_free(p->readiness);
+	else if (!p->readiness)
+		p->readiness = readiness_controller_new(p->client, p->ns,
+							p->options.speaker_service_account);
+}
+
 /* Applies the settings of the MetalLB resource, which override the flags. */
 static void on_settings(void *user)
 {
@@ -250,6 +265,7 @@ static void on_settings(void *user)
 				    settings_backend(render_backend(m, p->options.bgp_type)));
 	if (p->leader)
 		leader_settings_changed(p->leader);
+	update_readiness_controller(p);
 }
 
 static void on_active(void *user, bool active)
@@ -274,6 +290,7 @@ static bool start_leader_election(struct program *p, struct err *err)
 
 	p->settings = settings_new(p->client, p->ns, on_settings, p);
 	spec.settings = p->settings;
+	update_readiness_controller(p);
 	if (is_follower(&p->options))
 		return true;
 	p->leader = leader_new(&spec, err);
@@ -293,6 +310,7 @@ static bool start(struct program *p, struct err *err)
 
 static void program_fini(struct program *p)
 {
+	readiness_controller_free(p->readiness);
 	leader_free(p->leader);
 	settings_free(p->settings);
 	webhook_free(p->webhook);

@@ -97,6 +97,9 @@ static const struct flag table[] = {
 	 AT(disable_network_policies), "do not create a NetworkPolicy for the operator"},
 	{"avoid-node-addresses", NULL, "true", FLAG_BOOL, AT(avoid_node_addresses),
 	 "exclude node IPs from automatic allocation"},
+	{"mark-pods-not-ready", NULL, "false", FLAG_BOOL, AT(mark_pods_not_ready),
+	 "mark the pods of dead nodes as not ready, even without spec.markPodsNotReady; the "
+	 "speakers need the same flag"},
 };
 
 static const struct flags flags = {table, ARRAY_SIZE(table), NULL, NULL};

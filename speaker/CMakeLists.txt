@@ -10,6 +10,6 @@ add_library(speaker_program STATIC status/bfd_metrics.c status/bgp_metrics.c frr
   status/print_status.c status/report.c status/servers.c speaker.c status/speaker_metrics.c status/publisher.c)
 target_link_libraries(speaker_program PUBLIC bfd bgp exclude frrk8s_core gossip_shell kube health_io layer2_io
   netlink netlink_request plan_core serve serve_metrics speaker_options dataplane version cache
-  health_status_core PkgConfig::MNL ev)
+  down_reporter_core health_status_core PkgConfig::MNL ev)
 add_executable(speaker main.c)
 target_link_libraries(speaker PRIVATE speaker_program static_io warnings)

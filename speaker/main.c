@@ -7,9 +7,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "metallb/http.h"
 #include "metallb/kube_client.h"
 #include "metallb/kube_config.h"
-#include "metallb/http.h"
 #include "metallb/log.h"
 #include "metallb/sandbox.h"
 #include "metallb/table.h"

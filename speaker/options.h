@@ -29,7 +29,7 @@ struct options {
 	const char *pprof_address;
 	const char *ml_bind_address, *ml_bind_port, *ml_labels, *ml_secret_key_path;
 	bool ml_wan_config;
-	bool ignore_exclude_lb;
+	bool ignore_exclude_lb, mark_pods_not_ready;
 	const char *bgp_type_text, *bgp_debounce, *frrk8s_namespace;
 	bool frrk8s_passthrough;
 	enum bgp_backend backend;

@@ -9,6 +9,7 @@
 
 #include "metallb/cache_watch.h"
 #include "metallb/config_state.h"
+#include "metallb/down_report.h"
 #include "metallb/kube_event.h"
 #include "metallb/log.h"
 #include "metallb/loop.h"
@@ -27,6 +28,7 @@
 #include "speaker/plan/canary.h"
 #include "speaker/plan/plan.h"
 #include "speaker/plan/sessions.h"
+#include "speaker/status/down_reporter.h"
 #include "speaker/status/publisher.h"
 #include "speaker/status/report.h"
 #include "speaker/status/session_status.h"
@@ -49,6 +51,8 @@ struct speaker {
 	struct writer *state_writer, *status_writer, *session_writer;
 	struct handover *handover;
 	struct publisher *publisher;
+	struct down_reporter *down_reporter; /* NULL without --mark-pods-not-ready */
+	struct writer *down_writer;
 
 	struct links *links;
 	struct netlink *netlink;
@@ -155,6 +159,9 @@ static void changes_apply(struct speaker *s)
 	if (changes & PLAN_ERRORS)
 		state_write(s);
 	if (changes & PLAN_HEALTH) {
+		if (s->down_reporter &&
+		    down_reporter_update(s->down_reporter, clock_now(), clock_wall()))
+			writer_enqueue(s->down_writer, s->state_name);
 		publisher_schedule(s->publisher);
 		dataplane_changed(s->dataplane, DATAPLANE_NODES);
 	}
@@ -284,6 +291,8 @@ static void on_change(void *user, enum api_kind kind, const char *key, void *bef
 	struct speaker *s = user;
 
 	if (kind == API_CONFIGURATIONSTATE) {
+		if (s->down_writer)
+			writer_enqueue(s->down_writer, s->state_name);
 		if (!after) {
 			config_state_deleted(s->state);
 			writer_enqueue(s->state_writer, s->state_name);
@@ -565,6 +574,17 @@ static void setup_config_state(struct speaker *s)
 	s->state_writer = writer_new(s->client, &writer_spec);
 }
 
+static void setup_down_reporter(struct speaker *s)
+{
+	if (!s->opt->mark_pods_not_ready)
+		return;
+	s->down_reporter = down_reporter_new(plan_health(s->plan), s->cache, s->opt->ns,
+					     s->opt->heartbeat_timeout);
+	struct writer_spec writer_spec = down_reporter_writer_spec(s->down_reporter);
+
+	s->down_writer = writer_new(s->client, &writer_spec);
+}
+
 static void setup_bgp(struct speaker *s)
 {
 	struct bgp_options opt = {
@@ -614,6 +634,7 @@ static void setup_plan(struct speaker *s)
 
 	s->status_writer = writer_new(s->client, &statuses);
 	setup_session_status(s);
+	setup_down_reporter(s);
 	s->frrk8s = frrk8s_new(&frrk8s);
 	handover.cache = s->cache;
 	s->handover = handover_new(&handover);
@@ -644,7 +665,7 @@ bool speaker_new(struct ev_loop *loop, struct kube_client *client, const struct 
 	s->opt = opt;
 	s->flushing = true; /* Suppress flush() until all components exist. */
 	s->own_selector = xasprintf(CACHE_LABEL_NODE "=%s", node_label);
-	s->state_name = name_format(SUBDOMAIN_MAX, "speaker-%s", opt->node_name);
+	s->state_name = name_format(SUBDOMAIN_MAX, DOWN_REPORT_STATE_PREFIX "%s", opt->node_name);
 	ev_timer_init(&s->plan_timer, on_plan_timer, 0., 0.);
 	s->plan_timer.data = s;
 	speaker_metrics_init();
@@ -697,6 +718,8 @@ struct speaker *speaker_free(struct speaker *s)
 	handover_free(s->handover);
 	writer_free(s->status_writer);
 	writer_free(s->session_writer);
+	writer_free(s->down_writer);
+	down_reporter_free(s->down_reporter);
 	session_status_free(s->session_status);
 	plan_free(s->plan);
 	bgp_free(s->bgp);

@@ -280,7 +280,7 @@ struct service {
 	struct strs source_ranges;    /* loadBalancerSourceRanges, unparsed */
 	const char *ip_family_policy; /* "" when absent */
 	struct strs ip_families;      /* "IPv4", "IPv6" */
-	const char *external_traffic_policy;
+	const char *external_traffic_policy, *internal_traffic_policy;
 	const char *session_affinity; /* "ClientIP", "None" or "" */
 	struct labels selector;
 	const struct service_port *ports;
@@ -346,6 +346,9 @@ struct namespace_ {
 	struct api_object obj;
 };
 
+/* The reason of the Ready condition and of the Event when the operator marks a pod not ready. */
+#define POD_REASON_NODE_DOWN "NodeDown"
+
 struct pod {
 	struct api_object obj;
 	const char *node_name, *pod_ip, *phase;
@@ -353,6 +356,8 @@ struct pod {
 	int64_t termination_grace_s; /* spec.terminationGracePeriodSeconds */
 	bool heartbeats;             /* The pod is a speaker that sends heartbeats. */
 	bool ready;                  /* condition Ready is True */
+	bool marked_not_ready;       /* condition Ready is False for POD_REASON_NODE_DOWN */
+	size_t ready_index;          /* the position of condition Ready in status.conditions */
 };
 
 struct secret {

@@ -22,20 +22,30 @@ static const struct field condition_fields[] = {
 };
 static const struct shape condition_shape = SHAPE(condition_fields, struct api_condition);
 
-static bool condition_is_true(json_object *list, const char *type)
+static bool member_is(json_object *o, const char *name, const char *text)
+{
+	json_object *member = decode_member(o, name);
+
+	return json_object_is_type(member, json_type_string) &&
+	       strcmp(json_object_get_string(member), text) == 0;
+}
+
+/* Returns the condition of this type and sets *index to its position, or returns NULL. */
+static json_object *find_condition(json_object *list, const char *type, size_t *index)
 {
 	size_t n = json_object_is_type(list, json_type_array) ? json_object_array_length(list) : 0;
 
-	for (size_t i = 0; i < n; i++) {
-		json_object *c = json_object_array_get_idx(list, i);
-		json_object *t = decode_member(c, "type"), *s = decode_member(c, "status");
+	for (*index = 0; *index < n; ++*index)
+		if (member_is(json_object_array_get_idx(list, *index), "type", type))
+			return json_object_array_get_idx(list, *index);
+	return NULL;
+}
 
-		if (json_object_is_type(t, json_type_string) &&
-		    json_object_is_type(s, json_type_string) &&
-		    strcmp(json_object_get_string(t), type) == 0)
-			return strcmp(json_object_get_string(s), "True") == 0;
-	}
-	return false;
+static bool condition_is_true(json_object *list, const char *type)
+{
+	size_t index;
+
+	return member_is(find_condition(list, type, &index), "status", "True");
 }
 
 /* ---- Service ---- */
@@ -164,6 +174,7 @@ static const struct field service_spec_fields[] = {
 	{"ipFamilyPolicy", FT_STRING, 0, SVC(ip_family_policy)},
 	{"ipFamilies", FT_STRINGS, 0, SVC(ip_families)},
 	{"externalTrafficPolicy", FT_STRING, 0, SVC(external_traffic_policy)},
+	{"internalTrafficPolicy", FT_STRING, 0, SVC(internal_traffic_policy)},
 	{"sessionAffinity", FT_STRING, 0, SVC(session_affinity)},
 	{"selector", FT_MAP, 0, SVC(selector)},
 	{"ports", FT_LIST, 0, SVC(ports), .shape = &port_shape},
@@ -244,8 +255,12 @@ static const struct shape node_shape = SHAPE(node_fields, struct node);
 
 static bool pod_conditions(struct decoder *d, json_object *value, void *base)
 {
+	struct pod *pod = base;
+	json_object *ready = find_condition(value, "Ready", &pod->ready_index);
+
 	(void)d;
-	((struct pod *)base)->ready = condition_is_true(value, "Ready");
+	pod->ready = member_is(ready, "status", "True");
+	pod->marked_not_ready = !pod->ready && member_is(ready, "reason", POD_REASON_NODE_DOWN);
 	return true;
 }
 

@@ -106,6 +106,7 @@ unit_test(plan_test mesh plan_core speaker_options PkgConfig::JSONC)
 unit_test(members_test plan_core PkgConfig::JSONC)
 unit_test(session_status_test plan_core PkgConfig::JSONC)
 unit_test(statuses_test plan_core PkgConfig::JSONC)
+unit_test(pod_readiness_test mesh down_reporter_core readiness_core)
 unit_test(settings_test config)
 unit_test(peer_status_test peers_core PkgConfig::JSONC)
 

@@ -32,6 +32,7 @@ static inline void service_print(struct buf *out, const struct service *s)
 	buf_printf(out, " type=%s class=%s loadBalancerIP=%s clusterIP=%s", s->type,
 		   s->load_balancer_class ? s->load_balancer_class : "(absent)",
 		   s->load_balancer_ip, s->cluster_ip);
+	buf_printf(out, " internalTrafficPolicy=%s", s->internal_traffic_policy);
 	buf_printf(out, " ipFamilyPolicy=%s externalTrafficPolicy=%s sessionAffinity=%s",
 		   s->ip_family_policy, s->external_traffic_policy, s->session_affinity);
 	strs_print(out, "clusterIPs", &s->cluster_ips);

@@ -152,6 +152,14 @@ uint64_t cache_watch_position(const struct cache_watch *w, enum api_kind kind)
 	return 0;
 }
 
+bool cache_watch_has_error(const struct cache_watch *w)
+{
+	for (size_t i = 0; i < w->n; i++)
+		if (kube_informer_error(w->watches[i].informer))
+			return true;
+	return false;
+}
+
 void cache_watch_retry(struct cache_watch *w)
 {
 	for (size_t i = 0; i < w->n; i++)

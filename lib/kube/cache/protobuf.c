@@ -100,6 +100,7 @@ static const struct member service_spec[] = {
 	{18, PB_STRING, true, "clusterIPs"},
 	{19, PB_STRING, true, "ipFamilies"},
 	{21, PB_STRING, .name = "loadBalancerClass"},
+	{22, PB_STRING, .name = "internalTrafficPolicy"},
 };
 static const struct pb_message service_spec_message = MESSAGE(service_spec);
 

@@ -32,6 +32,8 @@ RESOURCE(crds, "apiextensions.k8s.io", "v1", "customresourcedefinitions",
 	 "CustomResourceDefinition", false);
 RESOURCE(validating_webhooks, "admissionregistration.k8s.io", "v1",
 	 "validatingwebhookconfigurations", "ValidatingWebhookConfiguration", false);
+RESOURCE(admission_policy_bindings, "admissionregistration.k8s.io", "v1",
+	 "validatingadmissionpolicybindings", "ValidatingAdmissionPolicyBinding", false);
 RESOURCE(networkpolicies, "networking.k8s.io", "v1", "networkpolicies", "NetworkPolicy", true);
 RESOURCE(roles, "rbac.authorization.k8s.io", "v1", "roles", "Role", true);
 RESOURCE(rolebindings, "rbac.authorization.k8s.io", "v1", "rolebindings", "RoleBinding", true);

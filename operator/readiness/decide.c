@@ -1,0 +1,256 @@
+#include "operator/readiness/decide.h"
+
+#include "metallb/down_report.h"
+#include "metallb/json.h"
+#include "metallb/xalloc.h"
+
+/* Fits DOWN_REPORTERS_MAX entries with the longest node names. */
+#define REPORT_BYTES_MAX 8192u
+
+/* ---- counting reports ---- */
+
+/* The reports about one speaker node. */
+struct tally {
+	usec_t latest[DOWN_REPORTERS_MAX]; /* in descending order, then zeros */
+};
+
+static void tally_add(struct tally *t, usec_t time)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(t->latest); i++) {
+		usec_t other = t->latest[i];
+
+		if (time > other) {
+			t->latest[i] = time;
+			time = other;
+		}
+	}
+}
+
+/* Adds a report, which is untrusted, to the tallies. Invalid entries count for nothing. */
+static void report_add(struct table *tallies, const struct api_object *state)
+{
+	const size_t prefix = strlen(DOWN_REPORT_STATE_PREFIX);
+	const char *text = labels_get(&state->meta.annotations, DOWN_REPORT_ANNOTATION);
+
+	if (!text || strlen(text) > REPORT_BYTES_MAX ||
+	    strncmp(state->meta.name, DOWN_REPORT_STATE_PREFIX, prefix) != 0)
+		return;
+	const struct tally *reporter = table_find(tallies, state->meta.name + prefix);
+	_cleanup_(json_putp) json_object *report = json_tokener_parse(text);
+
+	if (!reporter || !json_object_is_type(report, json_type_object))
+		return;
+	json_object_object_foreach(report, node, value)
+	{
+		struct tally *t = table_find(tallies, node);
+		usec_t time;
+
+		if (t && t != reporter && json_object_is_type(value, json_type_string) &&
+		    clock_parse_rfc3339(json_object_get_string(value), &time))
+			tally_add(t, time);
+	}
+}
+
+/*
+ * Returns how many reports are a majority. The reported node counts as one of the `n_speakers`, so
+ * a single report is never enough.
+ */
+static size_t majority(size_t n_speakers)
+{
+	return (n_speakers <= DOWN_REPORTERS_MAX ? n_speakers : DOWN_REPORTERS_MAX + 1) / 2 + 1;
+}
+
+static struct down_node *node_get(struct readiness *r, const char *name)
+{
+	struct down_node *node = table_find(&r->nodes, name);
+
+	if (!node) {
+		node = table_record(&r->nodes, name, sizeof(*node));
+		node->lease_renewed = USEC_NEVER;
+	}
+	return node;
+}
+
+void readiness_count_reports(struct readiness *r)
+{
+	const struct kube_store *states = cache_store(r->cache, API_CONFIGURATIONSTATE);
+	_cleanup_(table_fini) struct table tallies = {0};
+	const struct api_object *state;
+	const struct pod *pod;
+	size_t n_down = 0;
+
+	for (size_t pos = 0; (pod = kube_store_next(cache_store(r->cache, API_POD), &pos, NULL));)
+		if (*pod->node_name)
+			table_record(&tallies, pod->node_name, sizeof(struct tally));
+	for (size_t pos = 0; (state = kube_store_next(states, &pos, NULL));)
+		report_add(&tallies, state);
+	size_t last = majority(table_count(&tallies)) - 1;
+
+	table_for_each (&tallies, e)
+		if (((struct tally *)e->value)->latest[last] > 0)
+			node_get(r, e->key);
+	table_for_each (&r->nodes, e) {
+		const struct tally *t = table_find(&tallies, e->key);
+		struct down_node *node = e->value;
+
+		node->kubelet_active &= node->since > 0;
+		node->since = t ? t->latest[last] : 0;
+		n_down += node->since > 0;
+	}
+	r->too_many_down = n_down > down_nodes_max(table_count(&tallies));
+}
+
+/* ---- nodes ---- */
+
+void down_node_pod_changed(struct down_node *node, const struct pod *before,
+			   const struct pod *after)
+{
+	node->kubelet_active |= before && after && !before->ready && after->ready;
+}
+
+bool down_node_has_recovered(const struct down_node *node)
+{
+	const struct pod *pod;
+
+	for (size_t pos = 0; node->pods && (pod = kube_store_next(node->pods, &pos, NULL));)
+		if (pod->marked_not_ready)
+			return false;
+	return node->since == 0;
+}
+
+static bool is_dead(const struct down_node *node)
+{
+	return node->pods && node->since > node->lease_renewed && !node->kubelet_active;
+}
+
+/* ---- selecting pods ---- */
+
+static bool has_port(const struct endpointslice *slice, const char *name)
+{
+	for (size_t i = 0; i < slice->n_ports; i++)
+		if (strcmp(slice->ports[i].name, name) == 0)
+			return true;
+	return false;
+}
+
+/*
+ * Reports whether one of the slices has a ready endpoint of this IP family and port (NULL for any).
+ * Endpoints on r->nodes do not count, because an EndpointSlice may not show a marked pod yet.
+ */
+static bool has_other_endpoint(const struct readiness *r, struct multimap_list slices,
+			       const char *family, const char *port)
+{
+	for (size_t i = 0; i < slices.n; i++) {
+		const struct endpointslice *slice = slices.items[i];
+
+		if (strcmp(slice->address_type, family) != 0 || (port && !has_port(slice, port)))
+			continue;
+		slice_for_each (slice, ep)
+			if (ep.ready != TRI_FALSE && !table_find(&r->nodes, ep.node_name))
+				return true;
+	}
+	return false;
+}
+
+/* Reports whether all clients of the slice's Service can use endpoints on other nodes. */
+static bool is_replaceable(const struct readiness *r, const struct endpointslice *slice)
+{
+	_cleanup_free_ char *key = kube_key(slice->obj.meta.namespace, slice->service_name);
+	const struct service *service = kube_store_find(cache_store(r->cache, API_SERVICE), key);
+	struct multimap_list slices = cache_find_by_service(r->cache, API_ENDPOINTSLICE, key);
+
+	if (service && strcmp(service->internal_traffic_policy, "Local") == 0)
+		return false;
+	for (size_t i = 0; i < slice->n_ports; i++)
+		if (!has_other_endpoint(r, slices, slice->address_type, slice->ports[i].name))
+			return false;
+	return has_other_endpoint(r, slices, slice->address_type, NULL);
+}
+
+enum use { USE_REPLACEABLE = 1, USE_ESSENTIAL = 2 };
+
+static char *endpoint_key(const char *ns, const char *node, const struct ip *ip)
+{
+	char text[IP_STR_MAX];
+
+	return xasprintf("%s/%s/%s", ns, node, ip_format(ip, text));
+}
+
+/* Fills `uses` with the enum use bits of each endpoint on r->nodes, by endpoint_key(). */
+static void find_uses(const struct readiness *r, struct table *uses)
+{
+	const struct kube_store *slices = cache_store(r->cache, API_ENDPOINTSLICE);
+	const struct endpointslice *slice;
+
+	for (size_t pos = 0; (slice = kube_store_next(slices, &pos, NULL));) {
+		unsigned use = 0;
+
+		slice_for_each (slice, ep) {
+			if (!*slice->service_name || ep.address.family == IP_NONE ||
+			    !table_find(&r->nodes, ep.node_name))
+				continue;
+			_cleanup_free_ char *key =
+				endpoint_key(slice->obj.meta.namespace, ep.node_name, &ep.address);
+
+			if (!use)
+				use = is_replaceable(r, slice) ? USE_REPLACEABLE : USE_ESSENTIAL;
+			*(unsigned *)table_record(uses, key, sizeof(use)) |= use;
+		}
+	}
+}
+
+static unsigned pod_uses(const struct table *uses, const struct pod *pod)
+{
+	unsigned bits = 0;
+	struct ip ip;
+
+	for (size_t i = 0; i < pod->pod_ips.n; i++) {
+		if (!ip_parse(pod->pod_ips.items[i], &ip))
+			continue;
+		_cleanup_free_ char *key =
+			endpoint_key(pod->obj.meta.namespace, pod->node_name, &ip);
+		const unsigned *use = table_find(uses, key);
+
+		bits |= use ? *use : 0;
+	}
+	return bits;
+}
+
+void readiness_select_pods(const struct readiness *r, struct table *out)
+{
+	_cleanup_(table_fini) struct table uses = {0};
+
+	table_for_each (&r->nodes, e) {
+		const struct down_node *node = e->value;
+		const struct pod *pod;
+		const char *key;
+
+		if (r->too_many_down || !is_dead(node))
+			continue;
+		for (size_t pos = 0; (pod = kube_store_next(node->pods, &pos, &key));)
+			if (pod->ready && strcmp(pod->node_name, e->key) == 0)
+				table_set(out, key, (void *)pod);
+	}
+	if (table_count(out) > 0)
+		find_uses(r, &uses);
+	table_for_each (out, e)
+		if (pod_uses(&uses, e->value) != USE_REPLACEABLE)
+			table_del(out, e->key);
+}
+
+void readiness_format_patch(const struct pod *pod, usec_t now, struct buf *out)
+{
+	_cleanup_free_ char *path = xasprintf("/status/conditions/%zu", pod->ready_index);
+	struct api_condition condition = {
+		.type = "Ready",
+		.status = "False",
+		.reason = POD_REASON_NODE_DOWN,
+		.message = "a majority of the load balancer's speakers cannot reach the node",
+		.last_transition = now,
+	};
+
+	json_write(out,
+		   "[{'op':'test', 'path':'/metadata/resourceVersion', 'value':%s}, "
+		   "{'op':'replace', 'path':%s, 'value':%p}]",
+		   pod->obj.meta.resource_version, path, api_condition_json(&condition));
+}
