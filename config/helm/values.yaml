@@ -14,6 +14,10 @@ fullnameOverride: ""
 # Serve only Services of this class; when empty, only Services without a class.
 loadBalancerClass: ""
 
+# Mark the pods of a dead node as not ready, so that all service proxies avoid them. Lets the operator set the Ready
+# condition of every pod to False. Requires Kubernetes 1.30.
+markPodsNotReady: false
+
 rbac:
   create: true
 

@@ -35,6 +35,19 @@ def test_speaker_values():
     assert "heartbeat" not in [port["name"] for port in main["ports"]]
 
 
+def test_mark_pods_not_ready():
+    """Only the value grants the permission, and the policy names the operator's ServiceAccount."""
+    assert "pods/status" not in str(render({}))
+    chart = render({"markPodsNotReady": True, "controller": {"serviceAccount": {"name": "operator"}}})
+    assert all("--mark-pods-not-ready=true" in container(chart, name)["args"] for name in ("controller", "speaker"))
+    assert "pods/status" in chart["ClusterRole", "metallb:pod-readiness"]["rules"][0]["resources"]
+    (subject,) = chart["ClusterRoleBinding", "metallb:pod-readiness"]["subjects"]
+    (condition,) = chart["ValidatingAdmissionPolicy", "metallb-pod-readiness"]["spec"]["matchConditions"]
+    assert condition["expression"].endswith(f'"system:serviceaccount:{subject["namespace"]}:operator"')
+    assert {name for kind, name in chart if kind == "ValidatingAdmissionPolicyBinding"} == {
+        "metallb-pod-readiness", "metallb-down-reports"}
+
+
 @pytest.mark.parametrize("image, expected", [
     ({"tag": "1.0.0"}, "metallb-c@sha256:1"),
     ({"tag": "1.0.1"}, "metallb-c:1.0.1"),

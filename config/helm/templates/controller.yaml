@@ -44,6 +44,9 @@ spec:
             {{- end }}
             {{- /* A conversion webhook is part of the CRD, and would therefore outlive the release. */}}
             - --conversion-webhook=false
+            {{- if .Values.markPodsNotReady }}
+            - --mark-pods-not-ready=true
+            {{- end }}
           env:
             - name: METALLB_NAMESPACE
               valueFrom:

@@ -70,6 +70,9 @@ spec:
             {{- if $s.dataPlane.keepConnections }}
             - --keep-connections=true
             {{- end }}
+            {{- if .Values.markPodsNotReady }}
+            - --mark-pods-not-ready=true
+            {{- end }}
             {{- if and .Values.frrk8s.external .Values.frrk8s.secretPassthrough }}
             - --frrk8s-secret-passthrough=true
             {{- end }}

@@ -1,0 +1,1 @@
+../../mark-pods-not-ready/rbac.yaml
