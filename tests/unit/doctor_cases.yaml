@@ -17,7 +17,8 @@ base:
         status: {readyReplicas: 2}
   daemonsets:
     items:
-      - metadata: {name: speaker, namespace: ns}
+      - &speaker
+        metadata: {name: speaker, namespace: ns}
         spec:
           template:
             spec:
@@ -129,6 +130,45 @@ cases:
       configurationstates:
         items: [{status: {health: {node: n1, state: Up, peers: [{node: n2, state: Up, longestPauseMilliseconds: 2100}]}}}]
     findings: ["warning pauses: n2 paused or lost the network for up to 2.1 s"]
+
+  # markPodsNotReady
+  - id: data-plane-unavailable
+    facts:
+      configurationstates:
+        items: [{metadata: {name: speaker-n1}, status: {errorSummary: "the data plane is unavailable: no kube-proxy"}}]
+    findings: ["note pod-readiness: requests go to the pods of a dead node for about 50 s, and the data plane is unavailable"]
+  - id: kube-proxy-replacement
+    facts:
+      metallbs: &no-data-plane {items: [{metadata: {name: metallb}, status: {conditions: [{type: Available, status: "True"}]}}]}
+      daemonsets: {items: [*speaker, {metadata: {name: cilium, namespace: kube-system}}]}
+    findings: ["note pod-readiness: requests go to the pods of a dead node for about 50 s, and the data plane needs kube-proxy"]
+  - id: cilium-with-kube-proxy
+    facts:
+      metallbs: *no-data-plane
+      daemonsets: {items: [*speaker, {metadata: {name: cilium}}, {metadata: {name: kube-proxy}}]}
+    findings: ["note rollout: the data plane is disabled"]
+  - id: mark-pods-not-ready
+    facts:
+      metallbs: *no-data-plane
+      admission-policy: {metadata: {name: metallb-down-reports}}
+      daemonsets: &marking
+        items:
+          - metadata: {name: speaker, namespace: ns}
+            spec: &marking-spec
+              template:
+                spec:
+                  containers:
+                    - {image: metallb-c:latest, command: [/speaker], args: [--mark-pods-not-ready=true], env: [{name: METALLB_NODE_NAME}]}
+            status: {desiredNumberScheduled: 3, numberReady: 3}
+    findings: []
+  - id: mark-pods-not-ready-without-manifest
+    facts: {daemonsets: *marking}
+    findings: ["bad pod-readiness: markPodsNotReady has no effect: ValidatingAdmissionPolicyBinding metallb-down-reports is missing"]
+  - id: mark-pods-not-ready-on-two-nodes
+    facts:
+      admission-policy: {metadata: {name: metallb-down-reports}}
+      daemonsets: {items: [{metadata: {name: speaker, namespace: ns}, spec: *marking-spec, status: {desiredNumberScheduled: 2, numberReady: 2}}]}
+    findings: ["warning pod-readiness: markPodsNotReady has no effect with fewer than 3 speakers"]
 
   # workloads
   - id: not-installed

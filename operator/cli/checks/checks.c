@@ -32,6 +32,7 @@ static const struct {
 	{"clocks", check_clocks, CHECKS_PREFLIGHT},
 	{"configuration", check_config, CHECKS_STATUS},
 	{"rollout", check_rollout, CHECKS_STATUS},
+	{"pod-readiness", check_pod_readiness, 0},
 	{"layer2-balance", check_layer2_balance, CHECKS_STATUS},
 	{"migration", check_migration, CHECKS_PREFLIGHT},
 };

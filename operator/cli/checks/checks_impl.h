@@ -80,6 +80,14 @@ void check_pauses(struct checker *d);
 /* Reports interfaces whose rp_filter sysctl drops traffic to VIPs. */
 void check_rp_filter(struct checker *d);
 
+/* ---- checks/pod_readiness.c ---- */
+
+/* Checks the prerequisites of markPodsNotReady, or recommends it if the data plane cannot work. */
+void check_pod_readiness(struct checker *d);
+
+/* Reports whether markPodsNotReady is enabled or recommended instead of the data plane. */
+bool check_prefers_pod_readiness(const struct checker *d);
+
 /* ---- checks/services.c ---- */
 
 /* Reports the configuration errors listed in ConfigurationState objects. */

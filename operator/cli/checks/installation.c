@@ -225,6 +225,8 @@ static void report_data_plane_disabled(struct checker *d, const char *fix)
 	_cleanup_free_ char *advice =
 		xasprintf("%s%s", has_proxy ? "" : "only if the nodes run kube-proxy: ", fix);
 
+	if (check_prefers_pod_readiness(d))
+		return;
 	check_report(d, NOTE, advice,
 		     "the data plane is disabled: requests go to the pods of a dead node for "
 		     "about 50 s, and VIPs do not reply to ping%s",

@@ -1,5 +1,6 @@
 #include "operator/cli/model/facts.h"
 
+#include "metallb/down_report.h"
 #include "metallb/passwords.h"
 #include "metallb/xalloc.h"
 #include "operator/coexist/kube_proxy.h"
@@ -38,6 +39,8 @@ const struct fact_source fact_sources[FACT_COUNT] = {
 			  WEBHOOK_CONFIGURATION},
 	[FACT_WEBHOOK_PROBE] = {"probe"},
 	[FACT_VIP] = {"control-plane-vip"},
+	[FACT_DOWN_REPORT_POLICY] = {"admission-policy", FACTS_DOCTOR,
+				     &kube_admission_policy_bindings, NULL, DOWN_REPORT_POLICY},
 	[FACT_NAMESPACES] = {"namespaces", FACTS_PLAN, &kube_namespaces},
 	[FACT_BFDS] = {"bfdprofiles", FACTS_PLAN, &kube_bfdprofiles, OURS},
 	[FACT_COMMUNITIES] = {"communities", FACTS_PLAN, &kube_communities, OURS},

@@ -31,9 +31,10 @@ enum fact {
 	FACT_METALLBS,
 	FACT_CONFIG_STATES, /* ConfigurationStates */
 	FACT_KUBE_PROXY,
-	FACT_WEBHOOK,       /* the ValidatingWebhookConfiguration */
-	FACT_WEBHOOK_PROBE, /* {status, message} from a dry run that creates an invalid pool */
-	FACT_VIP,           /* the control plane VIP; see vip/vip_poller.h */
+	FACT_WEBHOOK,            /* the ValidatingWebhookConfiguration */
+	FACT_WEBHOOK_PROBE,      /* {status, message} from a dry run that creates an invalid pool */
+	FACT_VIP,                /* the control plane VIP; see vip/vip_poller.h */
+	FACT_DOWN_REPORT_POLICY, /* the ValidatingAdmissionPolicyBinding */
 	FACT_NAMESPACES,
 	FACT_BFDS,
 	FACT_COMMUNITIES,

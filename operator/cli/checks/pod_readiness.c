@@ -1,0 +1,82 @@
+/*
+ * Checks of the markPodsNotReady setting. No I/O.
+ */
+#include <string.h>
+
+#include "metallb/config_state.h"
+#include "metallb/down_report.h"
+#include "metallb/xalloc.h"
+#include "operator/cli/checks/checks_impl.h"
+
+#define MANIFEST     "metallb-c-mark-pods-not-ready.yaml"
+#define SPEAKERS_MIN 3 /* With fewer speakers, the survivors are never a majority. */
+
+static bool is_enabled(json_object *daemonset)
+{
+	return daemonset && strcmp(workload_arg(daemonset, "mark-pods-not-ready"), "true") == 0;
+}
+
+/* Some distributions embed kube-proxy, so its absence alone does not imply a replacement. */
+static bool replaces_kube_proxy(const struct facts *f)
+{
+	bool ebpf = false;
+
+	json_for_each (f->results[FACT_DAEMONSETS].value, daemonset) {
+		const char *name = kube_meta_str(daemonset, "name");
+
+		if (strcmp(name, "kube-proxy") == 0)
+			return false;
+		ebpf |= strcmp(name, "cilium") == 0 || strcmp(name, "calico-node") == 0;
+	}
+	return ebpf;
+}
+
+/* Returns why the data plane cannot bypass the pods of dead nodes, or NULL. */
+static const char *data_plane_obstacle(const struct facts *f)
+{
+	json_for_each (f->results[FACT_CONFIG_STATES].value, state)
+		if (strstr(kube_json_str(kube_json_get(state, "status"), "errorSummary"),
+			   CONFIG_STATE_NO_DATA_PLANE))
+			return "the data plane is unavailable";
+	return replaces_kube_proxy(f) ? "the data plane needs kube-proxy, which has no DaemonSet"
+				      : NULL;
+}
+
+bool check_prefers_pod_readiness(const struct checker *d)
+{
+	return is_enabled(workload_find_ours(d->f, FACT_DAEMONSETS)) || data_plane_obstacle(d->f);
+}
+
+static void check_enabled(struct checker *d, json_object *daemonset)
+{
+	const struct fact_result *policy = &d->f->results[FACT_DOWN_REPORT_POLICY];
+
+	if (!policy->value && !policy->error)
+		check_report(d, BAD,
+			     "apply " MANIFEST " from the release; it requires Kubernetes 1.30",
+			     "markPodsNotReady has no effect: ValidatingAdmissionPolicyBinding %s "
+			     "is missing",
+			     DOWN_REPORT_POLICY);
+	else if (json_object_get_int(json_at(daemonset, "status", "desiredNumberScheduled")) <
+		 SPEAKERS_MIN)
+		check_report(d, WARN, "run speakers on more nodes, or use the data plane",
+			     "markPodsNotReady has no effect with fewer than %d speakers",
+			     SPEAKERS_MIN);
+	else if (check_require(d, FACT_DOWN_REPORT_POLICY))
+		check_report(d, OK, NULL, "markPodsNotReady and its admission policy are in place");
+}
+
+void check_pod_readiness(struct checker *d)
+{
+	json_object *daemonset = workload_find_ours(d->f, FACT_DAEMONSETS);
+	const char *obstacle = data_plane_obstacle(d->f);
+
+	if (is_enabled(daemonset))
+		check_enabled(d, daemonset);
+	else if (daemonset && obstacle)
+		check_report(d, NOTE,
+			     "apply " MANIFEST " from the release and set spec.markPodsNotReady in "
+			     "the MetalLB resource (Helm value: markPodsNotReady)",
+			     "requests go to the pods of a dead node for about 50 s, and %s",
+			     obstacle);
+}
