@@ -1,6 +1,6 @@
 """Powers off nodes under load, with default timers, a pod on every node and externalTrafficPolicy: Cluster.
 
-test_install.py asserts on the results. `python3 -m tests.kubeadm.node_loss` prints them for hack/bench.
+test_install.py and test_pod_readiness.py assert on the results. `python3 -m tests.kubeadm.node_loss` prints them for hack/bench.
 """
 
 import collections
@@ -17,11 +17,18 @@ from tests.e2e.dataplane import bypasses, pings
 from tests.e2e.test_docs_bgp import DocumentedFrr
 
 from . import docs, release
-from .admin import L2_VIP, Admin
+from .admin import L2_VIP, SYSTEM, Admin
 from .cluster import KubeadmCluster, unavailable
 
 BGP_VIP = "203.0.113.1"
 ROLES = "VIP owner", "other worker", "control plane"
+WORKER_ROLES = "VIP owner", "other worker", "operator leader"
+
+# A way to avoid the pods of a dead node: its name in the results, the instructions, and the resulting speaker flag.
+Setting = collections.namedtuple("Setting", "name page heading flag")
+DATA_PLANE = Setting("data plane on", "getting-started", "Enable the data plane", "--data-plane=true")
+MARK_PODS = Setting("markPodsNotReady", "how-to/dead-nodes", "Mark pods not ready", "--mark-pods-not-ready=true")
+NEITHER = Setting("data plane off", None, None, None)
 
 # Counts the requests that started after a node was powered off. last_failure is the time in seconds from the power-off
 # to the start of the last failed request.
@@ -58,27 +65,31 @@ def next_hops(admin, vip):
     return {hop["gateway"] for route in routes for hop in route.get("nexthops", [route])}
 
 
-def paths(cluster):
-    return {"layer 2": (cluster.client(), L2_VIP), "BGP": (cluster.router, BGP_VIP)}
+def paths(cluster, cluster_ip=False):
+    """Returns {name: (client, IP)}. The client of the cluster IP is the control plane node."""
+    found = {"layer 2": (cluster.client(), L2_VIP), "BGP": (cluster.router, BGP_VIP)}
+    if cluster_ip:
+        found["ClusterIP"] = cluster.nodes[0], cluster.get("Service", "web", "default")["spec"]["clusterIP"]
+    return found
 
 
 @contextlib.contextmanager
-def prepared(admin, data_plane):
+def prepared(admin, setting):
     """Starts the router, installs the release and publishes one layer 2 VIP and one BGP VIP. Yields the router."""
     ns = admin.cluster.router.ns
     ns.sysctls({"net.ipv4.fib_multipath_hash_fields": 0x37, "net.ipv4.fib_multipath_hash_policy": 3})  # ECMP by 5-tuple
     with contextlib.closing(Router(ns, [{}], bfd=" ")) as router:
         router.start()
-        install(admin, data_plane)
+        install(admin, setting)
         yield router
 
 
-def install(admin, data_plane):
+def install(admin, setting):
     cluster = admin.cluster
     admin.follow("getting-started", "Install with the manifest")
-    if data_plane:
-        admin.follow("getting-started", "Enable the data plane")
-        admin.wait(lambda: sum("--data-plane=true" in pod["spec"]["containers"][0]["args"]
+    if setting is not NEITHER:
+        admin.follow(setting.page, setting.heading)
+        admin.wait(lambda: sum(setting.flag in pod["spec"]["containers"][0]["args"]
                                for pod in admin.ready_speakers()) == len(cluster.nodes), "the updated speakers")
     cluster.apply(WEB, docs.yaml_example("getting-started", "Create an address pool"),
                   docs.yaml_example("how-to/bgp", "Peer with a router").replace("  enableGracefulRestart: true\n", ""))
@@ -87,7 +98,7 @@ def install(admin, data_plane):
                 "loadBalancerIP": vip, "loadBalancerSourceRanges": ranges}
         cluster.apply({"apiVersion": "v1", "kind": "Service", "metadata": {"name": name}, "spec": spec})
     wait_healthy(admin)
-    if data_plane:
+    if setting is DATA_PLANE:
         admin.wait(lambda: all(pings(*path) for path in paths(cluster).values()), "echo replies")
 
 
@@ -105,8 +116,25 @@ def wait_healthy(admin):
     admin.wait(lambda: not any(map(bypasses, cluster.nodes)), "no bypass rules")
 
 
-def power_off(admin, router, role, until_caught_up=False, seconds=5):
-    """Powers off the node with `role` (one of ROLES) under HTTP load. Returns {"layer 2": Result, "BGP": Result}.
+def leader_node(cluster):
+    """Returns the node of the operator's leader, or None unless both replicas are ready."""
+    holder = cluster.get("Lease", "metallb-controller", SYSTEM)["spec"].get("holderIdentity", "")
+    pods = cluster.pods(SYSTEM, component="controller")
+    leaders = [pod for pod in pods if holder.startswith(pod["metadata"]["name"])]
+    return cluster.node(leaders[0]["spec"]["nodeName"]) if leaders and all(map(ready, pods)) else None
+
+
+def find_node(admin, role):
+    cluster = admin.cluster
+    control_plane, *workers = cluster.nodes
+    leader = admin.wait(lambda: leader_node(cluster), "the operator")
+    owner = cluster.node_of_mac(cluster.client().neighbor(L2_VIP))
+    other = next(node for node in workers if node is not owner)
+    return {"VIP owner": owner, "other worker": other, "control plane": control_plane, "operator leader": leader}[role]
+
+
+def power_off(admin, router, role, until_caught_up=False, seconds=5, cluster_ip=False):
+    """Powers off the node with `role` under HTTP load. Returns a Result for each of paths().
 
     The load continues for `seconds` after the power-off. With `until_caught_up`, that time starts only when Kubernetes
     has marked the node's pod unready and the speakers have stopped bypassing the pod. If the node is a worker, it is
@@ -115,11 +143,10 @@ def power_off(admin, router, role, until_caught_up=False, seconds=5):
     cluster = admin.cluster
     control_plane, *workers = cluster.nodes
     admin.wait(lambda: all(router.bfd_session(node.bgp_ip4).get("status") == "up" for node in workers), "the BFD sessions")
-    owner = cluster.node_of_mac(cluster.client().neighbor(L2_VIP))
-    victim = (owner, next(node for node in workers if node is not owner), control_plane)[ROLES.index(role)]
+    victim = find_node(admin, role)
     with contextlib.ExitStack() as stack:
         loads = {name: stack.enter_context(traffic.Load(client, [(vip, 80)], rate=20, timeout=5))
-                 for name, (client, vip) in paths(cluster).items()}
+                 for name, (client, vip) in paths(cluster, cluster_ip).items()}
         lost = time.monotonic()
         victim.power_off()
         if until_caught_up:
@@ -134,18 +161,20 @@ def power_off(admin, router, role, until_caught_up=False, seconds=5):
     results = {}
     for name, load in loads.items():
         failures = [request.at - lost for request in load.failed() if request.at >= lost]
+        print(f"{name}, failed requests:", [(round(request.at - lost, 2), request.error) for request in load.failed()])
         results[name] = Result(sum(request.at >= lost for request in load.requests), len(failures), max(failures, default=0))
     return results
 
 
-def measure(data_plane):
+def measure(setting):
+    roles = WORKER_ROLES if setting is MARK_PODS else ROLES
     with KubeadmCluster() as cluster, tempfile.TemporaryDirectory() as home:
         admin = Admin(cluster, pathlib.Path(home))
-        with contextlib.redirect_stdout(sys.stderr), prepared(admin, data_plane) as router:
-            results = {role: power_off(admin, router, role, seconds=70) for role in ROLES}
+        with contextlib.redirect_stdout(sys.stderr), prepared(admin, setting) as router:
+            results = {role: power_off(admin, router, role, seconds=70, cluster_ip=setting is MARK_PODS) for role in roles}
     for role, by_path in results.items():
         for path, result in by_path.items():
-            metric = f"{role} off, data plane {'on' if data_plane else 'off'}: {path}"
+            metric = f"{role} off, {setting.name}: {path}"
             for value, unit in (result.failed, f"failed of {result.requests}"), (round(result.last_failure, 1), "s"):
                 entry = {"bench": "failover", "metric": metric, "unit": unit, "runs": 1}
                 print(json.dumps({**entry, "value": value, "min": value, "max": value}), flush=True)
@@ -156,8 +185,8 @@ def main():
         print(f"node loss not measured: {reason}", file=sys.stderr)
         return
     release.build()
-    for data_plane in True, False:
-        measure(data_plane)
+    for setting in DATA_PLANE, MARK_PODS, NEITHER:
+        measure(setting)
 
 
 if __name__ == "__main__":

@@ -264,7 +264,7 @@ def test_node_loss(admin):
     This test must run last, because it leaves the control plane node powered off. Only the first power-off lasts until
     Kubernetes marks the node NotReady.
     """
-    with node_loss.prepared(admin, data_plane=True) as router:
+    with node_loss.prepared(admin, node_loss.DATA_PLANE) as router:
         for role in node_loss.ROLES:
             with traffic.Load(admin.cluster.client("outsider"), [(L2_VIP, 80)], rate=5, timeout=1) as blocked:
                 results = node_loss.power_off(admin, router, role, until_caught_up=role == node_loss.ROLES[0])
