@@ -23,7 +23,8 @@ import urllib.parse
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 TRIPLETS = {"amd64": "x86_64-linux-gnu", "arm64": "aarch64-linux-gnu"}
-IMAGE_PROGRAMS = ("operator/operator", "speaker/speaker", "speaker/canary/metallb-canary", "operator/cli/kubectl-metallb")
+IMAGE_PROGRAMS = ("operator/operator", "speaker/speaker", "speaker/metallb-helper", "speaker/canary/metallb-canary",
+                  "operator/cli/kubectl-metallb")
 # libwebsockets loads this plugin with dlopen(), so no binary lists it as a dependency.
 PLUGIN = "libwebsockets-evlib_ev.so"
 TITLE = "metallb-c"

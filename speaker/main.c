@@ -15,6 +15,7 @@
 #include "metallb/table.h"
 #include "metallb/version.h"
 #include "metallb/xalloc.h"
+#include "speaker/helper/client.h"
 #include "speaker/net/exclude.h"
 #include "speaker/options.h"
 #include "speaker/speaker.h"
@@ -95,12 +96,24 @@ static const char *env_get(const char *name)
 	return getenv(name);
 }
 
-static void process_prepare(const struct options *o)
+/* Starts the helpers while this process still has the capabilities that they inherit. */
+static bool helpers_start(const struct options *o, struct err *err)
+{
+	if (*o->static_config)
+		return helper_start(HELPER_ROLE_STATIC, o->log_level_text, o->log_format, err);
+	return helper_start(HELPER_ROLE_SOCKETS, o->log_level_text, o->log_format, err) &&
+	       (!o->data_plane ||
+		helper_start(HELPER_ROLE_DATA_PLANE, o->log_level_text, o->log_format, err));
+}
+
+static bool process_prepare(const struct options *o, struct err *err)
 {
 	uint64_t seed[2];
 
 	log_set_level(o->log_level);
 	log_set_text(strcmp(o->log_format, "text") == 0);
+	if (!helpers_start(o, err))
+		return false;
 	sandbox_enter();
 	log_writer_start();
 	random_system.fill(random_system.user, seed, sizeof(seed));
@@ -110,6 +123,7 @@ static void process_prepare(const struct options *o)
 		log_error("ignoring unknown flag", "flag", o->unknown[i], NULL);
 	if (o->pprof_address[0])
 		log_warn("--pprof-bind-address has no effect: there is no profiler", NULL);
+	return true;
 }
 
 static void print_help(void)
@@ -143,7 +157,10 @@ int main(int argc, char **argv)
 		printf("speaker %s, commit %s\n", metallb_version, metallb_commit);
 		return 0;
 	}
-	process_prepare(&p.opt);
+	if (!process_prepare(&p.opt, &err)) {
+		log_error("failed to start", "error", err.msg, NULL);
+		return 1;
+	}
 	log_info("speaker starting", "version", metallb_version, "commit", metallb_commit, "node",
 		 p.opt.node_name, NULL);
 	if (*p.opt.static_config)
@@ -155,6 +172,7 @@ int main(int argc, char **argv)
 	p.term.data = p.interrupt.data = p.shutdown_poll.data = &p;
 	ev_signal_start(p.loop, &p.term);
 	ev_signal_start(p.loop, &p.interrupt);
+	helper_watch(p.loop);
 	bool ok = components_start(&p, &err);
 
 	if (ok)
@@ -162,6 +180,7 @@ int main(int argc, char **argv)
 	else
 		log_error("failed to start", "error", err.msg, NULL);
 	components_stop(&p);
+	helper_stop(p.loop);
 	ev_timer_stop(p.loop, &p.shutdown_poll);
 	ev_signal_stop(p.loop, &p.term);
 	ev_signal_stop(p.loop, &p.interrupt);

@@ -22,6 +22,7 @@
 #include "speaker/frrk8s/frrk8s.h"
 #include "speaker/handover.h"
 #include "speaker/health/checks_io.h"
+#include "speaker/helper/client.h"
 #include "speaker/layer2/io.h"
 #include "speaker/members_io.h"
 #include "speaker/net/netlink.h"
@@ -674,7 +675,8 @@ bool speaker_new(struct ev_loop *loop, struct kube_client *client, const struct 
 	setup_engines(s, exclude);
 	setup_plan(s);
 	s->dataplane = dataplane_new(
-		loop, &(struct dataplane_options){opt, s->plan, s->links, on_dataplane_problem, s});
+		loop, &(struct dataplane_options){opt, s->plan, s->links, on_dataplane_problem, s,
+						  helper_data_plane_channel()});
 	if (!setup_network(s, err)) {
 		speaker_free(s);
 		return false;

@@ -35,7 +35,7 @@ function(fuzz_target name)
 endfunction()
 add_subdirectory(fuzz)
 
-foreach(dir kube conformance bench gossip bgp bfd)
+foreach(dir kube conformance bench gossip bgp bfd sandbox)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${dir}/CMakeLists.txt)
     add_subdirectory(${dir})
   endif()

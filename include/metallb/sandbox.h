@@ -1,17 +1,22 @@
 /*
- * Hardens the process at startup: disables core dumps, ptrace access by processes of the same user,
- * and dangerous system calls.
+ * Confines the process at startup (docs/design/privilege-separation.md). Call before creating
+ * threads. The process exits if it cannot drop its capabilities. Other failures are logged.
  */
 #ifndef METALLB_SANDBOX_H
 #define METALLB_SANDBOX_H
 
-/* Applies all restrictions and logs any that fail. Must be called before creating threads. */
+#include <stdint.h>
+
+/*
+ * Drops all capabilities. Denies core dumps, ptrace, executing programs, signals to other
+ * processes, writing files, writable code, and new sockets other than TCP, UDP and rtnetlink.
+ */
 void sandbox_enter(void);
 
 /*
- * Installs only the seccomp filter. Returns 0 or -errno. Denied system calls fail with an error
- * instead of killing the process.
+ * Like sandbox_enter(), but keeps `capabilities`, a mask of 1 << CAP_*. Allows raw and netlink
+ * sockets, and denies listen().
  */
-int sandbox_filter(void);
+void sandbox_enter_helper(uint32_t capabilities);
 
 #endif

@@ -1,223 +1,117 @@
-/*
- * A seccomp filter on top of the container runtime's profile. The filter denies exec, process
- * inspection, namespaces, mounts, kernel modules, keyrings and bpf(). A denylist is used because
- * future library versions may need new system calls.
- */
 #include "metallb/sandbox.h"
 
 #include <errno.h>
-#include <linux/audit.h>
-#include <linux/filter.h>
-#include <linux/seccomp.h>
-#include <sched.h>
-#include <stddef.h>
+#include <linux/capability.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
-#include <sys/socket.h>
 #include <sys/syscall.h>
+#include <unistd.h>
 
+#include "lib/base/seccomp.h"
 #include "metallb/log.h"
-#include "metallb/xalloc.h"
 
-#if defined(__x86_64__)
-#define ARCH AUDIT_ARCH_X86_64
-#elif defined(__aarch64__)
-#define ARCH AUDIT_ARCH_AARCH64
-#elif defined(__powerpc64__) && defined(__LITTLE_ENDIAN__)
-#define ARCH AUDIT_ARCH_PPC64LE
-#elif defined(__s390x__)
-#define ARCH AUDIT_ARCH_S390X
-#elif defined(__riscv) && __riscv_xlen == 64
-#define ARCH AUDIT_ARCH_RISCV64
-#endif
-
-#ifdef ARCH
-
-#define X32_BIT 0x40000000u /* marks x32 ABI system calls, which would bypass the denylist */
-
-#ifdef __s390x__
-#define CLONE_FLAGS 1 /* index of clone()'s flags argument */
-#else
-#define CLONE_FLAGS 0
-#endif
-#if __BYTE_ORDER__ == __ORDER_BIG_ENDIAN__
-#define LOW_HALF 4
-#else
-#define LOW_HALF 0
-#endif
-
-#define LOAD(field) BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, field))
-#define LOAD_ARG(i)                                                                                \
-	BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, args[i]) + LOW_HALF)
-#define RETURN(action) BPF_STMT(BPF_RET | BPF_K, (action))
-#define FAIL(error)    RETURN(SECCOMP_RET_ERRNO | (error))
-/* Skip the next instruction unless the loaded value is `value`. */
-#define IF(value) BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, (value), 0, 1)
-
-/* System calls that old kernel headers do not define are left to the runtime's profile. */
-static const unsigned denied_syscalls[] = {
-	/* process creation */
-	__NR_execve,
-	__NR_execveat,
-#ifdef __NR_fork
-	__NR_fork,
-	__NR_vfork,
-#endif
-	/* process inspection */
-	__NR_ptrace,
-	__NR_process_vm_readv,
-	__NR_process_vm_writev,
-	__NR_kcmp,
-#ifdef __NR_pidfd_getfd
-	__NR_pidfd_getfd,
-#endif
-	/* namespaces and file systems */
-	__NR_unshare,
-	__NR_setns,
-	__NR_mount,
-	__NR_umount2,
-	__NR_pivot_root,
-	__NR_chroot,
-	__NR_swapon,
-	__NR_swapoff,
-	__NR_quotactl,
-	__NR_open_by_handle_at,
-#ifdef __NR_fsopen
-	__NR_open_tree,
-	__NR_move_mount,
-	__NR_fsopen,
-	__NR_fsconfig,
-	__NR_fsmount,
-	__NR_fspick,
-#endif
-#ifdef __NR_mount_setattr
-	__NR_mount_setattr,
-#endif
-	/* kernel administration, and subsystems with a large attack surface */
-	__NR_init_module,
-	__NR_finit_module,
-	__NR_delete_module,
-	__NR_kexec_load,
-	__NR_reboot,
-	__NR_syslog,
-	__NR_acct,
-	__NR_bpf,
-	__NR_perf_event_open,
-	__NR_userfaultfd,
-#ifdef __NR_io_uring_setup
-	__NR_io_uring_setup,
-	__NR_io_uring_enter,
-	__NR_io_uring_register,
-#endif
-#ifdef __NR_ioperm
-	__NR_ioperm,
-	__NR_iopl,
-	__NR_modify_ldt,
-#endif
-	/* keyrings */
-	__NR_add_key,
-	__NR_request_key,
-	__NR_keyctl,
-	/* clock and hostname */
-	__NR_settimeofday,
-	__NR_clock_settime,
-	__NR_sethostname,
-	__NR_setdomainname,
-};
-
-static const struct sock_filter prologue[] = {
-	LOAD(arch),
-	BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, ARCH, 1, 0),
-	FAIL(ENOSYS),
-	LOAD(nr),
-#ifdef __x86_64__
-	BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, X32_BIT, 0, 1),
-	FAIL(ENOSYS),
-#endif
-};
-
-static const struct sock_filter epilogue[] = {
-#ifdef __NR_clone3
-	/* seccomp cannot inspect clone3's flags. ENOSYS makes libc fall back to clone. */
-	IF(__NR_clone3),
-	FAIL(ENOSYS),
-#endif
-	/* Allow clone for threads only. */
-	BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, __NR_clone, 0, 4),
-	LOAD_ARG(CLONE_FLAGS),
-	BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, CLONE_THREAD, 1, 0),
-	FAIL(EPERM),
-	RETURN(SECCOMP_RET_ALLOW),
-	/*
-	 * Allow only the socket families in use. Rare families have a history of vulnerabilities.
-	 */
-	BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, __NR_socket, 1, 0),
-	RETURN(SECCOMP_RET_ALLOW),
-	LOAD_ARG(0),
-	IF(AF_UNIX),
-	RETURN(SECCOMP_RET_ALLOW),
-	IF(AF_INET),
-	RETURN(SECCOMP_RET_ALLOW),
-	IF(AF_INET6),
-	RETURN(SECCOMP_RET_ALLOW),
-	IF(AF_NETLINK),
-	RETURN(SECCOMP_RET_ALLOW),
-	IF(AF_PACKET),
-	RETURN(SECCOMP_RET_ALLOW),
-	FAIL(EAFNOSUPPORT),
-};
-
-int sandbox_filter(void)
-{
-	struct sock_filter items[ARRAY_SIZE(prologue) + 2 * ARRAY_SIZE(denied_syscalls) +
-				 ARRAY_SIZE(epilogue)];
-	struct sock_fprog program = {ARRAY_SIZE(items), items};
-	size_t n = ARRAY_SIZE(prologue);
-
-	memcpy(items, prologue, sizeof(prologue));
-	for (size_t i = 0; i < ARRAY_SIZE(denied_syscalls); i++) {
-		items[n++] = (struct sock_filter)IF(denied_syscalls[i]);
-		items[n++] = (struct sock_filter)FAIL(EPERM);
-	}
-	memcpy(items + n, epilogue, sizeof(epilogue));
-	if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0 ||
-	    prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) < 0)
-		return -errno;
-	return 0;
-}
-
-#else
-
-int sandbox_filter(void)
-{
-	return -EOPNOTSUPP;
-}
-
-#endif
-
-/* LeakSanitizer traces the process from a child, which the sandbox would prevent. */
+/* LeakSanitizer traces the process from a child, so such builds only drop the capabilities. */
 #if defined(__SANITIZE_ADDRESS__)
-#define SANITIZED 1
+#define SANITIZED true
 #elif defined(__has_feature)
 #if __has_feature(address_sanitizer)
-#define SANITIZED 1
+#define SANITIZED true
 #endif
 #endif
+#ifndef SANITIZED
+#define SANITIZED false
+#endif
+
+/* From landlock(7) and prctl(2). Debian 12's kernel headers lack several of these. */
+enum { CREATE_RULESET = 444, RESTRICT_SELF = 446, QUERY_ABI = 1 };
+enum { FS_READ_FILE = 1 << 2, FS_READ_DIR = 1 << 3 };
+enum { SCOPE_ABSTRACT_UNIX_SOCKET = 1, SCOPE_SIGNAL = 2, ABI_SCOPES = 6 };
+enum { SET_MDWE = 65, MDWE_REFUSE_EXEC_GAIN = 1 };
+
+/* Keeps only those capabilities of `keep` that the process has. Returns 0 or -errno. */
+static int capabilities_limit(uint32_t keep)
+{
+	struct __user_cap_header_struct header = {_LINUX_CAPABILITY_VERSION_3};
+	struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3] = {0};
+
+	if (syscall(SYS_capget, &header, sets) < 0)
+		return -errno;
+	keep &= sets[0].permitted;
+	memset(sets, 0, sizeof(sets)); /* An empty inheritable set also empties the ambient set. */
+	sets[0].effective = sets[0].permitted = keep;
+	return syscall(SYS_capset, &header, sets) < 0 ? -errno : 0;
+}
+
+/*
+ * Denies every file system access except reading and, since Linux 6.12, signals and abstract Unix
+ * sockets outside this process. Returns 0 or -errno.
+ */
+static int landlock_enter(void)
+{
+	long abi = syscall(CREATE_RULESET, NULL, (size_t)0, QUERY_ABI);
+
+	if (abi < 0)
+		return -errno;
+	unsigned n_rights = abi == 1 ? 13 : abi == 2 ? 14 : 15;
+	const struct {
+		uint64_t fs, net, scoped;
+	} denied = {
+		.fs = ((1u << n_rights) - 1) & ~(unsigned)(FS_READ_FILE | FS_READ_DIR),
+		.scoped = abi >= ABI_SCOPES ? SCOPE_ABSTRACT_UNIX_SOCKET | SCOPE_SIGNAL : 0,
+	};
+	int fd = (int)syscall(CREATE_RULESET, &denied, sizeof(denied), 0);
+
+	if (fd < 0)
+		return -errno;
+	int r = syscall(RESTRICT_SELF, fd, 0) < 0 ? -errno : 0;
+
+	close(fd);
+	return r;
+}
+
+static void warn_on_error(int result, const char *message)
+{
+	if (result < 0)
+		log_warn(message, "error", strerror(errno), NULL);
+}
+
+static void confine(uint32_t capabilities, bool is_helper)
+{
+	static const struct rlimit no_core = {0, 0};
+	int r = capabilities_limit(capabilities);
+
+	if (r < 0) {
+		log_error("sandbox: failed to drop capabilities", "error", strerror(-r), NULL);
+		exit(1);
+	}
+	if (SANITIZED)
+		return;
+	warn_on_error(setrlimit(RLIMIT_CORE, &no_core), "sandbox: failed to disable core dumps");
+	warn_on_error(prctl(PR_SET_DUMPABLE, 0L, 0L, 0L, 0L),
+		      "sandbox: failed to disable ptrace access");
+	warn_on_error(prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L),
+		      "sandbox: failed to set no_new_privs");
+	int landlock = landlock_enter();
+	int mdwe = prctl(SET_MDWE, (long)MDWE_REFUSE_EXEC_GAIN, 0L, 0L, 0L) < 0 ? -errno : 0;
+
+	/* A helper runs on the same kernel as its speaker, which logs this line. */
+	if ((landlock < 0 || mdwe < 0) && !is_helper)
+		log_info("sandbox: running without some kernel features", "landlock",
+			 landlock < 0 ? strerror(-landlock) : "enabled", "mdwe",
+			 mdwe < 0 ? strerror(-mdwe) : "enabled", NULL);
+	r = seccomp_install(is_helper);
+	if (r < 0)
+		log_warn("sandbox: failed to install seccomp filter", "error", strerror(-r), NULL);
+}
 
 void sandbox_enter(void)
 {
-#ifndef SANITIZED
-	static const struct rlimit no_core = {0, 0};
-	int r;
+	confine(0, false);
+}
 
-	if (setrlimit(RLIMIT_CORE, &no_core) < 0)
-		log_warn("sandbox: failed to disable core dumps", "error", strerror(errno), NULL);
-	if (prctl(PR_SET_DUMPABLE, 0, 0, 0, 0) < 0)
-		log_warn("sandbox: failed to disable ptrace access", "error", strerror(errno),
-			 NULL);
-	r = sandbox_filter();
-	if (r < 0)
-		log_warn("sandbox: failed to install seccomp filter", "error", strerror(-r), NULL);
-#endif
+void sandbox_enter_helper(uint32_t capabilities)
+{
+	confine(capabilities, true);
 }

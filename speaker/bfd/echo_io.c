@@ -4,7 +4,6 @@
  * packets.
  */
 #include <errno.h>
-#include <linux/filter.h>
 #include <linux/if_packet.h>
 #include <net/ethernet.h>
 #include <netinet/in.h>
@@ -13,52 +12,7 @@
 
 #include "metallb/xalloc.h"
 #include "speaker/bfd/io.h"
-
-/* Offsets into the IPv4, IPv6 and UDP headers. */
-enum { FRAGMENT = 6, PROTOCOL = 9, NEXT_HEADER = 6, IPV6_HEADER = 40, DESTINATION_PORT = 2 };
-
-static int filter_attach(int fd, const struct sock_filter *code, size_t n)
-{
-	struct sock_fprog prog = {.len = (unsigned short)n, .filter = (struct sock_filter *)code};
-
-	return setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &prog, sizeof(prog)) < 0 ? -errno : 0;
-}
-
-static int filter_attach_v6(int fd)
-{
-	static const struct sock_filter code[] = {
-		BPF_STMT(BPF_LD | BPF_W | BPF_ABS, (unsigned)SKF_AD_OFF + SKF_AD_PKTTYPE),
-		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, PACKET_HOST, 0, 5),
-		BPF_STMT(BPF_LD | BPF_B | BPF_ABS, NEXT_HEADER),
-		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, IPPROTO_UDP, 0, 3),
-		BPF_STMT(BPF_LD | BPF_H | BPF_ABS, IPV6_HEADER + DESTINATION_PORT),
-		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, BFD_ECHO_PORT, 0, 1),
-		BPF_STMT(BPF_RET | BPF_K, 0xffff),
-		BPF_STMT(BPF_RET | BPF_K, 0),
-	};
-
-	return filter_attach(fd, code, ARRAY_SIZE(code));
-}
-
-static int filter_attach_v4(int fd)
-{
-	static const struct sock_filter code[] = {
-		/* Ignore outgoing packets and packets for other hosts. */
-		BPF_STMT(BPF_LD | BPF_W | BPF_ABS, (unsigned)SKF_AD_OFF + SKF_AD_PKTTYPE),
-		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, PACKET_HOST, 0, 8),
-		BPF_STMT(BPF_LD | BPF_B | BPF_ABS, PROTOCOL),
-		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, IPPROTO_UDP, 0, 6),
-		BPF_STMT(BPF_LD | BPF_H | BPF_ABS, FRAGMENT),
-		BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, 0x1fff, 4, 0),
-		BPF_STMT(BPF_LDX | BPF_B | BPF_MSH, 0),
-		BPF_STMT(BPF_LD | BPF_H | BPF_IND, DESTINATION_PORT),
-		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, BFD_ECHO_PORT, 0, 1),
-		BPF_STMT(BPF_RET | BPF_K, 0xffff),
-		BPF_STMT(BPF_RET | BPF_K, 0),
-	};
-
-	return filter_attach(fd, code, ARRAY_SIZE(code));
-}
+#include "speaker/helper/client.h"
 
 static void socket_read(struct bfd_echo_socket *s, usec_t now)
 {
@@ -98,21 +52,14 @@ static struct bfd_echo_socket *socket_of(struct bfd *b, enum ip_family family)
 int bfd_echo_open(struct bfd *b, enum ip_family family)
 {
 	struct bfd_echo_socket *s = socket_of(b, family);
-	struct sockaddr_ll any = {.sll_family = AF_PACKET,
-				  .sll_protocol = htons(family == IP_V6 ? ETH_P_IPV6 : ETH_P_IP)};
-	int fd, r;
 
 	if (s->fd >= 0)
 		return 0;
-	fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	r = fd < 0 ? -errno : family == IP_V6 ? filter_attach_v6(fd) : filter_attach_v4(fd);
-	if (r == 0 && bind(fd, (struct sockaddr *)&any, sizeof(any)) < 0)
-		r = -errno;
-	if (r < 0) {
-		log_warn("bfd: failed to open echo socket", "error", strerror(-r), NULL);
-		if (fd >= 0)
-			close(fd);
-		return r;
+	int fd = helper_open_socket(&(struct socket_spec){SOCKET_BFD_ECHO, family});
+
+	if (fd < 0) {
+		log_warn("bfd: failed to open echo socket", "error", strerror(-fd), NULL);
+		return fd;
 	}
 	s->bfd = b;
 	s->fd = fd;

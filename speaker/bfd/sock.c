@@ -11,6 +11,7 @@
 #include "metallb/sockaddr.h"
 #include "metallb/xalloc.h"
 #include "speaker/bfd/io.h"
+#include "speaker/helper/client.h"
 
 #define SOURCE_PORT_MIN   49152 /* RFC 5881 section 4 */
 #define SOURCE_PORTS      16384
@@ -35,16 +36,14 @@ static int address_bind(int fd, int family, uint16_t port)
 /* Opens a single-family UDP socket in the VRF. The caller closes *fd, even on failure. */
 static int socket_open(const char *vrf, int family, int *fd)
 {
-	int r = 0;
+	*fd = helper_open_ip_socket(family, SOCK_DGRAM, vrf);
+	if (*fd < 0) {
+		int r = *fd;
 
-	*fd = socket(family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	if (*fd < 0)
-		return -errno;
-	if (*vrf && setsockopt(*fd, SOL_SOCKET, SO_BINDTODEVICE, vrf, (socklen_t)strlen(vrf)) < 0)
-		r = -errno;
-	if (r == 0 && family == AF_INET6)
-		r = option_set(*fd, IPPROTO_IPV6, IPV6_V6ONLY, 1);
-	return r;
+		*fd = -1;
+		return r;
+	}
+	return family == AF_INET6 ? option_set(*fd, IPPROTO_IPV6, IPV6_V6ONLY, 1) : 0;
 }
 
 static int ttl_set(int fd, int family)

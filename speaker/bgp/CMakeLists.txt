@@ -3,4 +3,4 @@ add_library(bgp_core STATIC config.c explain.c fsm.c message.c open.c peer.c ra.
 target_link_libraries(bgp_core PUBLIC base config)
 
 add_library(bgp STATIC discover.c io.c sock.c sockopt.c)
-target_link_libraries(bgp PUBLIC bgp_core base_shell links_core ev)
+target_link_libraries(bgp PUBLIC bgp_core base_shell links_core ev PRIVATE helper_client)

@@ -8,6 +8,7 @@
 
 #include "metallb/xalloc.h"
 #include "speaker/bgp/io.h"
+#include "speaker/helper/client.h"
 
 #define RETRY 1.0 /* seconds between checks of the interface and the advertisement timer */
 #define READS 16  /* messages per loop iteration */
@@ -111,12 +112,10 @@ static int discovery_open(struct bgp_discovery *d)
 
 	if (!ifindex)
 		return -ENODEV;
-	fd = socket(AF_INET6, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, IPPROTO_ICMPV6);
+	fd = helper_open_socket(&(struct socket_spec){SOCKET_ICMP, IP_V6, .device = d->interface});
 	if (fd < 0)
-		return -errno;
-	r = bgp_sockopt_bind_device(fd, d->interface);
-	if (r == 0)
-		r = set_options(fd, ifindex);
+		return fd;
+	r = set_options(fd, ifindex);
 	if (r < 0) {
 		close(fd);
 		return r;

@@ -108,7 +108,6 @@ int bgp_sockopt_check_syn(int fd, int family, uint8_t min_ttl);
 /* Sets the TCP MD5 key for a peer (RFC 2385). An empty password deletes the key. */
 int bgp_sockopt_set_md5(int fd, const struct ip *peer, const char *password);
 /* Binds the socket to an interface or VRF device. */
-int bgp_sockopt_bind_device(int fd, const char *name);
 /* Gets the local address of a connected socket and the addresses of its interface. */
 int bgp_sock_local(const struct links *links, int fd, const char *interface, struct bgp_local *out);
 

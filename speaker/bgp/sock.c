@@ -8,6 +8,7 @@
 
 #include "metallb/xalloc.h"
 #include "speaker/bgp/io.h"
+#include "speaker/helper/client.h"
 
 static void on_sock(struct ev_loop *loop, ev_io *w, int revents);
 
@@ -188,12 +189,9 @@ static void on_sock(struct ev_loop *loop, ev_io *w, int revents)
 static int prepare(int fd, const struct bgp_peer *p, int family)
 {
 	const struct bgp_peer_config *cfg = &p->cfg;
-	const char *device = *cfg->interface ? cfg->interface : cfg->vrf;
 	struct sockaddr_storage ss = {0};
 	int r = bgp_sockopt_set(fd, cfg, family);
 
-	if (r == 0 && *device)
-		r = bgp_sockopt_bind_device(fd, device);
 	if (r == 0 && *cfg->password)
 		r = bgp_sockopt_set_md5(fd, &p->remote, cfg->password);
 	if (r == 0 && cfg->source.family == p->remote.family) {
@@ -209,12 +207,13 @@ static int prepare(int fd, const struct bgp_peer *p, int family)
 static int start_connect(struct bgp *b, struct bgp_peer *p, size_t conn)
 {
 	int family = p->remote.family == IP_V6 ? AF_INET6 : AF_INET;
-	int fd = socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	const char *device = *p->cfg.interface ? p->cfg.interface : p->cfg.vrf;
+	int fd = helper_open_ip_socket(family, SOCK_STREAM, device);
 	struct sockaddr_storage ss;
 	unsigned scope = p->ifindex;
 
 	if (fd < 0)
-		return -errno;
+		return fd;
 	if (!scope && *p->cfg.interface)
 		scope = links_find_by_name(b->links, p->cfg.interface);
 	int r = prepare(fd, p, family);
@@ -342,10 +341,10 @@ static int listener_open(const struct bgp *b, int family, const char *vrf)
 	struct ip any = {.family = family == AF_INET6 ? IP_V6 : IP_V4};
 	struct sockaddr_storage ss;
 	int on = 1;
-	int fd = socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	int fd = helper_open_ip_socket(family, SOCK_STREAM, vrf);
 
 	if (fd < 0)
-		return -errno;
+		return fd;
 	int r = bgp_sockopt_set_listener(fd, family);
 	socklen_t len = sockaddr_from_ip(&any, b->listen_port, &ss);
 
@@ -354,8 +353,6 @@ static int listener_open(const struct bgp *b, int family, const char *vrf)
 	if (r == 0 && family == AF_INET6 &&
 	    setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof(on)) < 0)
 		r = -errno;
-	if (r == 0 && *vrf)
-		r = bgp_sockopt_bind_device(fd, vrf);
 	if (r == 0 && (bind(fd, (struct sockaddr *)&ss, len) < 0 || listen(fd, BGP_BACKLOG) < 0))
 		r = -errno;
 	if (r == 0)

@@ -28,13 +28,6 @@ int bgp_sockopt_set_md5(int fd, const struct ip *peer, const char *password)
 	return setsockopt(fd, IPPROTO_TCP, TCP_MD5SIG, &sig, sizeof(sig)) < 0 ? -errno : 0;
 }
 
-int bgp_sockopt_bind_device(int fd, const char *name)
-{
-	socklen_t n = (socklen_t)strlen(name);
-
-	return setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, name, n) < 0 ? -errno : 0;
-}
-
 static int set_int(int fd, int level, int option, int value)
 {
 	return setsockopt(fd, level, option, &value, sizeof(value)) < 0 ? -errno : 0;

@@ -31,17 +31,6 @@
 
 #define SET_VIPS "vips"
 
-static const char *const counters[] = {"redirected"};
-
-const struct table_spec bypass_table = {
-	.name = "metallb-bypass",
-	.lease = 10 * USEC_PER_SEC, /* short, because endpoints and source ranges get out of date */
-	.counters = counters,
-	.n_counters = ARRAY_SIZE(counters),
-	.metric = "metallb_data_plane_bypass_connections_total",
-	.help = "New connections that bypassed the endpoints on dead nodes",
-};
-
 /* A bypassed Service port. The next bypass_build() reads only the field `until`. */
 struct port {
 	const struct dataplane_vip *vip;
@@ -107,7 +96,7 @@ static void add_pick(struct nft *n, const struct nft_family *f, const struct por
 					 f->len + 4, (uint32_t)count * n_targets});
 	nft_add_chain(n, chain);
 	nft_rule_begin(n, chain);
-	nft_count(n, counters[0]);
+	nft_count(n, bypass_counter_names[0]);
 	set_mark(n, MASQUERADE_MARK);
 	key_load_port(n, f);
 	nft_random(n, n_targets, REG + PORT_KEY_LEN(f) / 4);

@@ -17,8 +17,6 @@
 #define BYPASS_VIP_COST_MAX   10000
 #define BYPASS_TOTAL_COST_MAX 50000
 
-extern const struct table_spec bypass_table;
-
 /* The result of the last bypass_build(). Zero-initialize it before the first call. */
 struct bypass {
 	struct arena *arena;

@@ -1,42 +1,56 @@
+/*
+ * At most one request to the helper is in flight. A pass (features.h) spans up to three requests:
+ * DATAPLANE_POLL, DATAPLANE_APPLY, and another DATAPLANE_APPLY that removes tables after an error.
+ * Changes that arrive meanwhile are deferred until the helper is idle.
+ */
 #include "speaker/dataplane/dataplane.h"
 
+#include <errno.h>
+#include <poll.h>
+#include <sys/socket.h>
+
+#include "metallb/config_state.h"
 #include "metallb/log.h"
 #include "metallb/loop.h"
 #include "metallb/metrics.h"
 #include "metallb/xalloc.h"
-#include "speaker/dataplane/bypass.h"
 #include "speaker/dataplane/members.h"
-#include "speaker/dataplane/proxy.h"
-#include "speaker/dataplane/reconciler.h"
-#include "speaker/dataplane/selftest.h"
-#include "speaker/dataplane/sweep.h"
-#include "speaker/dataplane/tables.h"
+#include "speaker/dataplane/protocol.h"
 #include "speaker/dataplane/tunnel.h"
-#include "speaker/dataplane/vxlan.h"
+#include "speaker/helper/channel.h"
+#include "speaker/helper/client.h"
+
+#define STALL_TIMEOUT   (10 * USEC_PER_SEC) /* until a missing reply is reported */
+#define METRICS_WAIT_MS 20
 
 struct dataplane {
 	struct ev_loop *loop;
 	struct dataplane_options o;
 	struct features features;
-	ev_timer timer; /* fires at features.due */
+	ev_timer timer; /* fires at features.due or, while busy, after STALL_TIMEOUT */
+	usec_t pass_start;
 
-	struct nfnetlink netlink;
-	struct selftest *selftest;
-	struct reconciler tables[FEATURE_COUNT];
-	struct bypass bypass;
-	struct sweep *sweep;
-	struct vxlan vxlan;
-	bool ipvs;
+	bool busy, stalled;
+	struct dataplane_request request; /* in flight; without its view */
+	struct buf output;
+	size_t n_sent;
+	ev_io readable, writable;
+	struct dataplane_status status; /* the last reply */
+	unsigned deferred;              /* a mask of 1 << enum dataplane_input */
 
 	struct buf reported;
-	struct metric *active, *flow_forwarding_active, *bypassed_ports;
+	struct metric *active, *flow_forwarding_active, *bypassed_ports, *packets[FEATURE_COUNT];
 };
 
 /* ---- problems ---- */
 
 void dataplane_append_problems(const struct dataplane *d, struct buf *out)
 {
-	features_append_problems(&d->features, plan_spreads(d->o.plan), out);
+	if (d->stalled)
+		buf_printf(out, "%s" CONFIG_STATE_NO_DATA_PLANE HELPER_PROGRAM " does not respond",
+			   out->len > 0 ? "\n" : "");
+	else
+		features_append_problems(&d->features, plan_spreads(d->o.plan), out);
 }
 
 static void report(struct dataplane *d)
@@ -57,147 +71,207 @@ static void report(struct dataplane *d)
 	d->o.on_problem(d->o.user);
 }
 
-/* ---- updates: each returns NULL, or an error text that the caller frees ---- */
+/* ---- the channel ---- */
 
-static char *apply_error(int result)
+static void output_flush(struct dataplane *d)
 {
-	return result < 0 ? xstrdup(features_error_text(result)) : NULL;
-}
+	ssize_t n = send(d->o.channel, d->output.data + d->n_sent, d->output.len - d->n_sent,
+			 MSG_DONTWAIT | MSG_NOSIGNAL);
 
-static char *update_bypass(struct dataplane *d, const struct dataplane_view *v, usec_t now)
-{
-	size_t bypassed = d->bypass.n_bypassed, skipped = d->bypass.n_skipped;
-	int r = reconciler_apply(&d->tables[FEATURE_BYPASS], bypass_build(&d->bypass, v, now), now);
-
-	if (r > 0)
-		sweep_request(d->sweep);
-	if (r >= 0 && d->bypass.n_bypassed != bypassed)
-		log_info("updated the bypass of endpoints on dead nodes", "ports",
-			 log_int((long long)d->bypass.n_bypassed), "milliseconds",
-			 log_int((clock_now() - now) / 1000), NULL);
-	if (d->bypass.n_skipped > skipped)
-		log_warn("too many endpoints to bypass, leaving the largest Services to kube-proxy",
-			 "vips", log_int((long long)d->bypass.n_skipped), NULL);
-	return apply_error(r);
-}
-
-static char *update_vips(struct dataplane *d, const struct dataplane_view *v, usec_t now)
-{
-	return apply_error(reconciler_apply(&d->tables[FEATURE_VIPS], vips_build(v), now));
-}
-
-static char *update_flows(struct dataplane *d, const struct dataplane_view *v, usec_t now)
-{
-	int r = reconciler_apply(&d->tables[FEATURE_FLOWS], flows_build(v), now);
-
-	if (r < 0)
-		return apply_error(r);
-	r = vxlan_apply(&d->vxlan, v);
-	if (r < 0)
-		return xasprintf("failed to create the VXLAN interface " TUNNEL_NAME
-				 " for nodes in other subnets: %s",
-				 strerror(-r));
-	return NULL;
-}
-
-static char *update_spread(struct dataplane *d, const struct dataplane_view *v, usec_t now)
-{
-	struct ruleset *rules = spread_build(v, &d->features.spread_skipped);
-
-	return apply_error(reconciler_apply(&d->tables[FEATURE_SPREAD], rules, now));
-}
-
-static const struct {
-	const struct table_spec *spec;
-	char *(*update)(struct dataplane *d, const struct dataplane_view *v, usec_t now);
-} builders[FEATURE_COUNT] = {
-	[FEATURE_BYPASS] = {&bypass_table, update_bypass},
-	[FEATURE_VIPS] = {&vips_table, update_vips},
-	[FEATURE_FLOWS] = {&flows_table, update_flows},
-	[FEATURE_SPREAD] = {&spread_table, update_spread},
-};
-
-/*
- * Removes a feature's table. This is the only cleanup path: it runs for disabled and unsupported
- * features, after errors, and on exit.
- */
-static void uninstall(struct dataplane *d, enum feature_id id, usec_t now)
-{
-	struct reconciler *table = &d->tables[id];
-	int r;
-
-	if (table->synced && !table->installed)
+	if (n < 0 && errno != EAGAIN && errno != EINTR)
+		helper_lost();
+	d->n_sent += n > 0 ? (size_t)n : 0;
+	if (d->n_sent < d->output.len) {
+		ev_io_start(d->loop, &d->writable);
 		return;
-	if (id == FEATURE_BYPASS)
-		bypass_fini(&d->bypass);
-	/*
-	 * Delete the VXLAN interface first, because the rules filter the packets that it receives.
-	 */
-	r = id == FEATURE_FLOWS ? vxlan_delete(&d->vxlan) : 0;
-	if (r == 0)
-		r = reconciler_apply(table, NULL, now);
-	if (r < 0)
-		log_limited(LOG_WARN, "failed to remove data plane rules", "table",
-			    table->spec->name, "error", strerror(-r), NULL);
+	}
+	ev_io_stop(d->loop, &d->writable);
+	buf_fini(&d->output);
 }
 
-/* ---- reconciling ---- */
-
-static void poll_kernel(struct dataplane *d, usec_t now)
+static void request_send(struct dataplane *d, const struct dataplane_request *request)
 {
-	struct selftest_result test = selftest_poll(d->selftest, now);
+	channel_request_begin(&d->output);
+	dataplane_request_encode(request, &d->output);
+	channel_request_end(&d->output);
+	d->request = *request;
+	d->request.view = (struct dataplane_view){0};
+	d->n_sent = 0;
+	d->busy = true;
+	ev_io_start(d->loop, &d->readable);
+	loop_timer_at(d->loop, &d->timer, clock_now() + STALL_TIMEOUT);
+	output_flush(d);
+}
+
+/* Blocks until the request in flight has its reply. The helper sends a reply in one piece. */
+static void reply_receive(struct dataplane *d)
+{
+	while (d->output.len > 0) {
+		(void)poll(&(struct pollfd){d->o.channel, POLLOUT}, 1, -1);
+		output_flush(d);
+	}
+	if (!channel_receive(d->o.channel, &d->status, sizeof(d->status), NULL))
+		helper_lost();
+	ev_io_stop(d->loop, &d->readable);
+	d->busy = d->stalled = false;
+}
+
+/* ---- passes ---- */
+
+static void become_idle(struct dataplane *d)
+{
+	for (enum dataplane_input input = 0; d->deferred >> input; input++)
+		if (d->deferred & 1u << input)
+			features_changed(&d->features, input, clock_now());
+	d->deferred = 0;
+	loop_timer_at(d->loop, &d->timer, d->features.due);
+}
+
+static void pass_end(struct dataplane *d)
+{
+	const struct table_status *flows = &d->status.tables[FEATURE_FLOWS];
+
+	if (plan_stats(d->o.plan).first_pass_done) {
+		if (flows->synced)
+			plan_set_flow_forwarding(d->o.plan, flows->installed);
+		report(d);
+	}
+	features_end_pass(&d->features, d->pass_start, clock_now());
+	become_idle(d);
+}
+
+/* Returns what to do with a table. A table that is known to be absent needs no removal. */
+static enum feature_action next_action(struct dataplane *d, enum feature_id id, usec_t now)
+{
+	const struct table_status *t = &d->status.tables[id];
+	enum feature_action action = features_next(&d->features, id, t->synced, now);
+
+	return action == FEATURE_REMOVE && t->synced && !t->installed ? FEATURE_KEEP : action;
+}
+
+/* Removes the tables that must not stay after a failed update. Returns false if there are none. */
+static bool remove_failed(struct dataplane *d, usec_t now)
+{
+	struct dataplane_request q = {DATAPLANE_APPLY};
+	bool any = false;
 
 	for (enum feature_id id = 0; id < FEATURE_COUNT; id++) {
-		reconciler_read(&d->tables[id]);
-		reconciler_renew(&d->tables[id], now);
+		if (next_action(d, id, now) != FEATURE_REMOVE)
+			continue;
+		q.actions[id] = FEATURE_REMOVE;
+		any = true;
 	}
+	if (any)
+		request_send(d, &q);
+	return any;
+}
+
+/* Sends the tables' updates to the helper. Returns false if the tables are up to date. */
+static bool reconcile(struct dataplane *d, usec_t now)
+{
+	struct plan *plan = d->o.plan;
+
+	if (!plan_stats(plan).first_pass_done)
+		return false;
+	_cleanup_(arena_freep) struct arena *a = arena_new();
+	struct dataplane_request q = {DATAPLANE_APPLY, .view = {d->o.opt->node_name, d->status.ipvs,
+								d->o.opt->heartbeat_timeout}};
+	const struct member_list members = member_list_read(plan_health(plan), a, now);
+
+	view_add_nodes(&q.view, &members, plan_cache(plan), d->o.links, a);
+	if (plan_spreads(plan))
+		view_add_interfaces(&q.view, d->o.links, a);
+	features_set_nodes(&d->features, &q.view,
+			   members.complete && members_are_synced(plan_members(plan)), now);
+	if (now >= d->status.bypass_deadline)
+		features_invalidate(&d->features, FEATURE_BYPASS);
+	if (d->status.vxlan_is_missing)
+		features_invalidate(&d->features, FEATURE_FLOWS);
+	bool any = false;
+
+	for (enum feature_id id = 0; id < FEATURE_COUNT; id++) {
+		q.actions[id] = next_action(d, id, now);
+		any |= q.actions[id] != FEATURE_KEEP;
+	}
+	if (!any)
+		return false;
+	if (dataplane_request_has_view(&q))
+		view_add_vips(&q.view, plan_cache(plan), plan_records(plan), a);
+	request_send(d, &q);
+	return true;
+}
+
+static void record_poll(struct dataplane *d, usec_t now)
+{
+	const struct dataplane_status *s = &d->status;
 	const struct kernel_status status = {
-		.base = test.base,
-		.flows = test.flows,
-		.proxy_problem = proxy_check(&d->netlink),
-		.untracked = d->tables[FEATURE_FLOWS].counters[FLOW_UNTRACKED] > 0,
+		.base = s->base,
+		.flows = s->flows,
+		.proxy_problem = *s->proxy_problem ? s->proxy_problem : NULL,
+		.untracked = s->tables[FEATURE_FLOWS].totals[FLOW_UNTRACKED] > 0,
 	};
 
 	features_set_kernel(&d->features, &status, now);
-	d->ipvs = proxy_is_ipvs();
 }
 
-static void reconcile_table(struct dataplane *d, enum feature_id id, struct dataplane_view *v,
-			    struct arena *a, usec_t now)
+/* Returns NULL, or an error text that the caller frees. */
+static char *update_error(const struct dataplane_status *s, enum feature_id id)
 {
-	enum feature_action action = features_next(&d->features, id, d->tables[id].synced, now);
+	if (s->tables[id].error < 0)
+		return xstrdup(features_error_text(s->tables[id].error));
+	if (id == FEATURE_FLOWS && s->vxlan_error < 0)
+		return xasprintf("failed to create the VXLAN interface " TUNNEL_NAME
+				 " for nodes in other subnets: %s",
+				 strerror(-s->vxlan_error));
+	return NULL;
+}
 
-	if (action == FEATURE_UPDATE) {
-		if (!v->vips)
-			view_add_vips(v, plan_cache(d->o.plan), plan_records(d->o.plan), a);
-		action = features_updated(&d->features, id, builders[id].update(d, v, now), now);
+/* Returns false if an update has failed. */
+static bool record_updates(struct dataplane *d, usec_t now)
+{
+	bool ok = true;
+
+	for (enum feature_id id = 0; id < FEATURE_COUNT; id++) {
+		if (d->request.actions[id] != FEATURE_UPDATE)
+			continue;
+		char *error = update_error(&d->status, id);
+
+		ok &= !error;
+		features_updated(&d->features, id, error, now);
 	}
-	if (action == FEATURE_REMOVE)
-		uninstall(d, id, now);
+	d->features.spread_skipped = d->status.spread_skipped;
+	return ok;
 }
 
-static void reconcile(struct dataplane *d, usec_t now)
+static void reply_handle(struct dataplane *d)
 {
-	_cleanup_(arena_freep) struct arena *a = arena_new();
-	struct plan *plan = d->o.plan;
-	struct dataplane_view v = {d->o.opt->node_name, d->ipvs, d->o.opt->heartbeat_timeout};
-	const struct member_list members = member_list_read(plan_health(plan), a, now);
-	const struct reconciler *flows = &d->tables[FEATURE_FLOWS];
+	reply_receive(d);
+	usec_t now = clock_now();
 
-	view_add_nodes(&v, &members, plan_cache(plan), d->o.links, a);
-	if (plan_spreads(plan))
-		view_add_interfaces(&v, d->o.links, a);
-	features_set_nodes(&d->features, &v,
-			   members.complete && members_are_synced(plan_members(plan)), now);
-	if (now >= d->bypass.deadline)
-		features_invalidate(&d->features, FEATURE_BYPASS);
-	if (vxlan_is_missing(&d->vxlan))
-		features_invalidate(&d->features, FEATURE_FLOWS);
-	for (enum feature_id id = 0; id < FEATURE_COUNT; id++)
-		reconcile_table(d, id, &v, a, now);
-	if (flows->synced)
-		plan_set_flow_forwarding(plan, flows->installed);
-	report(d);
+	switch (d->request.op) {
+	case DATAPLANE_READ:
+		become_idle(d);
+		break;
+	case DATAPLANE_POLL:
+		record_poll(d, now);
+		d->pass_start = now;
+		if (!reconcile(d, now))
+			pass_end(d);
+		break;
+	case DATAPLANE_APPLY:
+		if (record_updates(d, now) || !remove_failed(d, now))
+			pass_end(d);
+		break;
+	}
+}
+
+static void on_channel(struct ev_loop *loop, ev_io *w, int revents)
+{
+	(void)loop;
+	if (revents & EV_WRITE)
+		output_flush(w->data);
+	else
+		reply_handle(w->data);
 }
 
 static void on_timer(struct ev_loop *loop, ev_timer *w, int revents)
@@ -205,55 +279,95 @@ static void on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 	struct dataplane *d = w->data;
 	usec_t now = clock_now();
 
+	(void)loop;
 	(void)revents;
+	if (d->busy) {
+		d->stalled = true;
+		report(d);
+		return;
+	}
+	d->pass_start = now;
 	if (now >= d->features.poll_at)
-		poll_kernel(d, now);
-	if (plan_stats(d->o.plan).first_pass_done)
-		reconcile(d, now);
-	features_end_pass(&d->features, now, clock_now());
-	loop_timer_at(loop, w, d->features.due);
-}
-
-/* Restarting the timer discards a pending expiry, so an unchanged deadline leaves it alone. */
-static void reschedule(struct dataplane *d, usec_t previous)
-{
-	if (d->features.due != previous)
-		loop_timer_at(d->loop, &d->timer, d->features.due);
+		request_send(
+			d, &(struct dataplane_request){DATAPLANE_POLL, d->o.opt->keep_connections});
+	else if (!reconcile(d, now))
+		pass_end(d);
 }
 
 void dataplane_changed(struct dataplane *d, enum dataplane_input input)
 {
 	usec_t due = d->features.due;
 
+	if (d->busy) {
+		d->deferred |= 1u << input;
+		return;
+	}
 	features_changed(&d->features, input, clock_now());
-	reschedule(d, due);
+	/* Restarting the timer discards a pending expiry, so leave an unchanged deadline alone. */
+	if (d->features.due != due)
+		loop_timer_at(d->loop, &d->timer, d->features.due);
 }
 
 void dataplane_object_changed(struct dataplane *d, enum api_kind kind)
 {
-	usec_t due = d->features.due;
+	enum dataplane_input input;
 
-	features_object_changed(&d->features, kind, clock_now());
-	reschedule(d, due);
+	if (features_input_of(kind, &input))
+		dataplane_changed(d, input);
+}
+
+bool dataplane_is_busy(const struct dataplane *d)
+{
+	return d->busy;
 }
 
 /* ---- metrics and lifecycle ---- */
 
+/* Has an idle helper read the counters. The values of the last poll are at most a second old. */
+static void counters_refresh(struct dataplane *d)
+{
+	if (d->busy)
+		return;
+	request_send(d, &(struct dataplane_request){DATAPLANE_READ});
+	if (poll(&(struct pollfd){d->o.channel, POLLIN}, 1, METRICS_WAIT_MS) > 0)
+		reply_handle(d);
+}
+
 void dataplane_sync_metrics(struct dataplane *d)
 {
+	const struct table_status *tables = d->status.tables;
+
 	if (!d->features.enabled)
 		return;
+	counters_refresh(d);
 	for (enum feature_id id = 0; id < FEATURE_COUNT; id++)
-		reconciler_read(&d->tables[id]);
+		for (size_t i = 0; i < feature_tables[id]->n_counters; i++)
+			metric_set(d->packets[id], METRIC_VALUES(feature_tables[id]->counters[i]),
+				   (double)tables[id].totals[i]);
 	metric_set(d->active, NULL,
-		   features_are_active(&d->features, d->tables[FEATURE_VIPS].synced));
-	metric_set(d->flow_forwarding_active, NULL, d->tables[FEATURE_FLOWS].installed != NULL);
-	metric_set(d->bypassed_ports, NULL, (double)d->bypass.n_bypassed);
+		   !d->stalled && features_are_active(&d->features, tables[FEATURE_VIPS].synced));
+	metric_set(d->flow_forwarding_active, NULL, tables[FEATURE_FLOWS].installed);
+	metric_set(d->bypassed_ports, NULL, (double)d->status.n_bypassed);
 }
 
 static struct metric *gauge_new(const char *name, const char *help)
 {
 	return metric_new(METRIC_GAUGE, name, help, NULL, NULL, 0);
+}
+
+static void metrics_register(struct dataplane *d)
+{
+	static const char *const labels[] = {"result", NULL};
+
+	for (enum feature_id id = 0; id < FEATURE_COUNT; id++)
+		d->packets[id] = metric_new(METRIC_COUNTER, feature_tables[id]->metric,
+					    feature_tables[id]->help, labels, NULL, 0);
+	d->active =
+		gauge_new("metallb_data_plane_active", "1 while the data plane works on this node");
+	d->flow_forwarding_active = gauge_new("metallb_data_plane_flow_forwarding_active",
+					      "1 while this node has the flow forwarding rules");
+	d->bypassed_ports = gauge_new("metallb_data_plane_bypass_ports",
+				      "Service ports whose endpoints on dead nodes are bypassed");
 }
 
 struct dataplane *dataplane_new(struct ev_loop *loop, const struct dataplane_options *options)
@@ -262,23 +376,19 @@ struct dataplane *dataplane_new(struct ev_loop *loop, const struct dataplane_opt
 
 	*d = (struct dataplane){loop, *options};
 	features_init(&d->features, options->opt->data_plane, options->opt->keep_connections);
-	ev_init(&d->timer, on_timer);
-	d->timer.data = d;
 	if (!d->features.enabled)
 		return d;
-	for (enum feature_id id = 0; id < FEATURE_COUNT; id++)
-		reconciler_init(&d->tables[id], builders[id].spec, &d->netlink);
-	d->active =
-		gauge_new("metallb_data_plane_active", "1 while the data plane works on this node");
-	d->flow_forwarding_active = gauge_new("metallb_data_plane_flow_forwarding_active",
-					      "1 while this node has the flow forwarding rules");
-	d->bypassed_ports = gauge_new("metallb_data_plane_bypass_ports",
-				      "Service ports whose endpoints on dead nodes are bypassed");
-	d->selftest = selftest_new(&d->netlink, options->opt->keep_connections, clock_now());
-	d->sweep = sweep_new(loop, &d->netlink, &d->bypass.stale);
-	plan_set_flow_forwarding(
-		options->plan, nfnetlink_exists(&d->netlink, NFPROTO_IPV4, flows_table.name, NULL));
-	loop_timer_at(loop, &d->timer, d->features.due);
+	ev_init(&d->timer, on_timer);
+	ev_io_init(&d->readable, on_channel, options->channel, EV_READ);
+	ev_io_init(&d->writable, on_channel, options->channel, EV_WRITE);
+	/* If this process was paused, the reply must win over the stall timer. */
+	ev_set_priority(&d->readable, 1);
+	d->timer.data = d->readable.data = d->writable.data = d;
+	metrics_register(d);
+	/* The first heartbeat must already say whether this node forwards flows. */
+	request_send(d, &(struct dataplane_request){DATAPLANE_READ});
+	reply_handle(d);
+	plan_set_flow_forwarding(options->plan, d->status.inherited_flows);
 	return d;
 }
 
@@ -290,22 +400,26 @@ static bool has_successor(const struct dataplane *d)
 		cache_find(plan_cache(d->o.plan), API_DAEMONSET, opt->ns, opt->daemonset));
 }
 
+static void tables_remove(struct dataplane *d)
+{
+	struct dataplane_request request = {DATAPLANE_APPLY};
+
+	for (enum feature_id id = 0; id < FEATURE_COUNT; id++)
+		request.actions[id] = FEATURE_REMOVE;
+	request_send(d, &request);
+	reply_receive(d);
+}
+
 struct dataplane *dataplane_free(struct dataplane *d)
 {
 	if (!d)
 		return NULL;
+	if (d->busy)
+		reply_receive(d);
+	if (d->features.enabled && !has_successor(d))
+		tables_remove(d);
 	ev_timer_stop(d->loop, &d->timer);
-	for (enum feature_id id = 0; d->features.enabled && id < FEATURE_COUNT; id++) {
-		if (!has_successor(d))
-			uninstall(d, id, clock_now());
-		reconciler_fini(&d->tables[id]);
-	}
 	features_fini(&d->features);
-	sweep_free(d->sweep);
-	selftest_free(d->selftest);
-	bypass_fini(&d->bypass);
-	vxlan_fini(&d->vxlan);
-	nfnetlink_close(&d->netlink);
 	buf_fini(&d->reported);
 	free(d);
 	return NULL;

@@ -1,6 +1,7 @@
 /*
- * Owns all nftables rules of the speaker (docs/design/dataplane.md). Without --data-plane this
- * module never touches the kernel, and only reports enabled features that need the data plane.
+ * Decides on the nftables rules of the speaker (docs/design/dataplane.md), and has metallb-helper
+ * install them without waiting for it. Without --data-plane this module only reports enabled
+ * features that need the data plane.
  */
 #ifndef SPEAKER_DATAPLANE_DATAPLANE_H
 #define SPEAKER_DATAPLANE_DATAPLANE_H
@@ -18,12 +19,13 @@ struct dataplane_options {
 	const struct links *links;
 	void (*on_problem)(void *user); /* the output of dataplane_append_problems() has changed */
 	void *user;
+	int channel; /* to a process that runs dataplane_serve(); unused without --data-plane */
 };
 
 struct dataplane *dataplane_new(struct ev_loop *loop, const struct dataplane_options *options);
 /*
  * Frees `d` and deletes the nftables rules, unless the DaemonSet shows that the next speaker pod
- * will adopt them. Returns NULL.
+ * will adopt them. Waits for the helper. Returns NULL.
  */
 struct dataplane *dataplane_free(struct dataplane *d);
 
@@ -34,6 +36,9 @@ void dataplane_object_changed(struct dataplane *d, enum api_kind kind);
 
 /* Appends a line for each enabled feature that does not work: CONFIG_STATE_* and the reason. */
 void dataplane_append_problems(const struct dataplane *d, struct buf *out);
+/* Reports whether a request to the helper is in flight. */
+bool dataplane_is_busy(const struct dataplane *d);
+/* Updates the metrics. Waits up to 20 ms for current counters, unless the helper is busy. */
 void dataplane_sync_metrics(struct dataplane *d);
 
 #endif

@@ -63,7 +63,9 @@ static const char *unavailable_reason(const struct features *f, enum feature_id 
 		       "speaker after you change that";
 	if (f->flows_unavailable)
 		return f->flows_unavailable;
-	return id == FEATURE_SPREAD ? f->items[FEATURE_FLOWS].error : NULL;
+	const struct feature *flows = &f->items[FEATURE_FLOWS];
+
+	return id == FEATURE_SPREAD && !flows->has_good ? flows->error : NULL;
 }
 
 static const char *problem(const struct features *f, enum feature_id id)
@@ -151,12 +153,10 @@ void features_changed(struct features *f, enum dataplane_input input, usec_t now
 		f->due = at;
 }
 
-void features_object_changed(struct features *f, enum api_kind kind, usec_t now)
+bool features_input_of(enum api_kind kind, enum dataplane_input *out)
 {
-	if (kind == API_SERVICE || kind == API_NODE)
-		features_changed(f, DATAPLANE_OBJECTS, now);
-	else if (kind == API_ENDPOINTSLICE)
-		features_changed(f, DATAPLANE_ENDPOINTS, now);
+	*out = kind == API_ENDPOINTSLICE ? DATAPLANE_ENDPOINTS : DATAPLANE_OBJECTS;
+	return kind == API_SERVICE || kind == API_NODE || kind == API_ENDPOINTSLICE;
 }
 
 void features_set_kernel(struct features *f, const struct kernel_status *status, usec_t now)
@@ -202,25 +202,35 @@ enum feature_action features_next(struct features *f, enum feature_id id, bool s
 
 	if (unavailable_reason(f, id)) {
 		item->dirty = true;
+		item->has_good = false;
 		return FEATURE_REMOVE;
 	}
-	if ((synced && !item->dirty) || now < item->retry_at || !has_inputs(f, id, synced))
+	if (item->error && item->has_good &&
+	    (item->good_nodes_hash != f->nodes_hash || now >= item->good_until))
+		item->has_good = false;
+	if (now < item->retry_at)
+		return item->has_good ? FEATURE_KEEP : FEATURE_REMOVE;
+	if ((synced && !item->dirty) || !has_inputs(f, id, synced))
 		return FEATURE_KEEP;
 	return FEATURE_UPDATE;
 }
 
-enum feature_action features_updated(struct features *f, enum feature_id id, char *error,
-				     usec_t now)
+void features_updated(struct features *f, enum feature_id id, char *error, usec_t now)
 {
 	struct feature *item = &f->items[id];
 
 	free(item->error);
+	if (!error) {
+		*item = (struct feature){.has_good = true,
+					 .good_nodes_hash = f->nodes_hash,
+					 .good_until = USEC_NEVER};
+		return;
+	}
 	item->error = error;
-	item->dirty = error != NULL;
-	if (!error)
-		return FEATURE_KEEP;
+	item->dirty = true;
 	item->retry_at = now + RETRY_INTERVAL;
-	return FEATURE_REMOVE;
+	if (item->good_until == USEC_NEVER)
+		item->good_until = now + feature_tables[id]->lease;
 }
 
 void features_end_pass(struct features *f, usec_t start, usec_t end)

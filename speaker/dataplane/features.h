@@ -13,10 +13,8 @@
 #define SPEAKER_DATAPLANE_FEATURES_H
 
 #include "metallb/buf.h"
+#include "speaker/dataplane/specs.h"
 #include "speaker/dataplane/view.h"
-
-/* One per nftables table, in the order of updates: the most urgent comes first. */
-enum feature_id { FEATURE_BYPASS, FEATURE_VIPS, FEATURE_FLOWS, FEATURE_SPREAD, FEATURE_COUNT };
 
 enum dataplane_input {
 	DATAPLANE_NODES,     /* node states; applied without delay */
@@ -30,6 +28,11 @@ struct feature {
 	bool dirty;  /* An input has changed since the last update. */
 	char *error; /* of the last update; NULL: none */
 	usec_t retry_at;
+
+	/* The last good table: the one that the last successful update installed. */
+	bool has_good;
+	uint64_t good_nodes_hash;
+	usec_t good_until; /* USEC_NEVER unless `error` is set */
 };
 
 /* Callers set `spread_skipped`, and only read the other fields. */
@@ -56,8 +59,8 @@ void features_fini(struct features *f);
 
 /* Marks the tables that depend on `input` as out of date, and may move `due` forward. */
 void features_changed(struct features *f, enum dataplane_input input, usec_t now);
-/* Like features_changed(), for a change to an object of `kind`. */
-void features_object_changed(struct features *f, enum api_kind kind, usec_t now);
+/* Stores the input that objects of `kind` belong to. Returns false if no table depends on them. */
+bool features_input_of(enum api_kind kind, enum dataplane_input *out);
 /* Marks one table as out of date, during a pass. */
 void features_invalidate(struct features *f, enum feature_id id);
 
@@ -77,16 +80,15 @@ void features_set_nodes(struct features *f, const struct dataplane_view *v, bool
 
 /* ---- decisions ---- */
 
-enum feature_action { FEATURE_KEEP, FEATURE_UPDATE, FEATURE_REMOVE };
-
 /* Returns what to do with a table. `synced`: the kernel holds what this speaker last applied. */
 enum feature_action features_next(struct features *f, enum feature_id id, bool synced, usec_t now);
 /*
- * Records the result of an update, and takes ownership of `error`, which is NULL on success.
- * Returns FEATURE_KEEP, or FEATURE_REMOVE after an error.
+ * Records the result of an update, and takes ownership of `error`, which is NULL on success. After
+ * an error, the last good table stays, so that a bad object does not affect other Services.
+ * features_next() removes that table after its lease period, or if the nodes have changed, because
+ * its rules could then send traffic to a dead node.
  */
-enum feature_action features_updated(struct features *f, enum feature_id id, char *error,
-				     usec_t now);
+void features_updated(struct features *f, enum feature_id id, char *error, usec_t now);
 /* Sets `due` after a pass that ran from `start` to `end`. */
 void features_end_pass(struct features *f, usec_t start, usec_t end);
 

@@ -60,13 +60,6 @@
 #define SET_TUNNEL_ENDPOINTS "tunnel-endpoints" /* remote tunnel endpoints */
 #define CHAIN_MAX            32
 
-static const char *const flow_counter_names[FLOW_COUNTERS] = {
-	[FLOW_FLOODED] = "flooded",     [FLOW_FORWARDED] = "forwarded",
-	[FLOW_ACCEPTED] = "accepted",   [FLOW_UNKNOWN] = "unknown",
-	[FLOW_RESET] = "reset",         [FLOW_RATE_LIMITED] = "ratelimited",
-	[FLOW_UNTRACKED] = "untracked",
-};
-
 struct layout {
 	uint32_t type, len;           /* IP address length */
 	uint32_t source, destination; /* offsets in the IP header */
@@ -558,15 +551,6 @@ static void add_ports(struct ruleset *rules, const struct dataplane_vip *vip)
 			ruleset_add_member(rules, SET_SERVICES, &key);
 	}
 }
-
-const struct table_spec flows_table = {
-	.name = "metallb-flows",
-	.lease = RESTART_LEASE,
-	.counters = flow_counter_names,
-	.n_counters = FLOW_COUNTERS,
-	.metric = "metallb_data_plane_flow_forwarding_packets_total",
-	.help = "Packets of connections that entered through another node, by result",
-};
 
 struct ruleset *flows_build(const struct dataplane_view *v)
 {

@@ -1,7 +1,6 @@
 #include "speaker/dataplane/reconciler.h"
 
 #include "metallb/log.h"
-#include "metallb/metrics.h"
 #include "metallb/xalloc.h"
 
 #define RENEWALS_PER_LEASE 5
@@ -26,8 +25,7 @@ void reconciler_read(struct reconciler *r)
 	for (size_t i = 0; i < spec->n_counters; i++) {
 		uint64_t before = packets[i] < r->counters[i] ? 0 : r->counters[i];
 
-		metric_add(r->metric, METRIC_VALUES(spec->counters[i]),
-			   (double)(packets[i] - before));
+		r->totals[i] += packets[i] - before;
 		r->counters[i] = packets[i];
 	}
 }
@@ -41,64 +39,73 @@ static void delete_leftovers(const struct reconciler *r, struct buf *batch)
 			nft_clear_table(&(struct nft){batch, r->spec->name, families[i]});
 }
 
-static int transact(struct reconciler *r, const struct ruleset *rules, usec_t now)
+/*
+ * Sends one transaction, which replaces the table unless `incremental` is set. A rejected
+ * transaction changes nothing, neither in the kernel nor in `r`.
+ */
+static int transact(struct reconciler *r, const struct ruleset *rules, bool incremental, usec_t now)
 {
 	_cleanup_(buf_fini) struct buf batch = {0};
-	int result = 0;
 
 	nft_batch_begin(&batch);
 	size_t empty = batch.len;
 
-	if (!r->synced)
+	if (!incremental)
 		delete_leftovers(r, &batch);
-	bool replaces = ruleset_diff(r->synced ? r->installed : NULL, rules, &batch) || !r->synced;
+	bool replaces =
+		ruleset_diff(incremental ? r->installed : NULL, rules, &batch) || !incremental;
+	bool renews = replaces || now >= r->renew_at;
 
-	if (replaces) {
+	if (replaces)
 		reconciler_read(r);
-		memset(r->counters, 0, sizeof(r->counters));
-	}
-	if (replaces || now >= r->renew_at) {
+	if (renews)
 		ruleset_renew(rules, &batch);
-		r->renew_at = now + r->spec->lease / RENEWALS_PER_LEASE;
-	}
 	if (batch.len > empty) {
 		nft_batch_end(&batch);
-		result = nfnetlink_send(r->netlink, &batch);
+		int result = nfnetlink_send(r->netlink, &batch);
+
+		if (result < 0)
+			return result;
 	}
-	r->synced = result == 0;
-	return result < 0 ? result : replaces;
+	if (replaces)
+		memset(r->counters, 0, sizeof(r->counters));
+	if (renews)
+		r->renew_at = now + r->spec->lease / RENEWALS_PER_LEASE;
+	r->synced = true;
+	return replaces;
 }
 
 int reconciler_apply(struct reconciler *r, struct ruleset *rules, usec_t now)
 {
-	bool incremental = r->synced && r->installed;
-	int result = transact(r, rules, now);
+	bool incremental = r->synced;
+	int result = transact(r, rules, incremental, now);
 
 	/* An incremental update fails if another program edited the table, so replace it. */
-	if (result < 0 && incremental)
-		result = transact(r, rules, now);
+	if (result < 0 && incremental && r->installed)
+		result = transact(r, rules, false, now);
+	if (result < 0) {
+		ruleset_free(rules);
+		return result;
+	}
 	ruleset_free(r->installed);
-	r->installed = result < 0 ? ruleset_free(rules) : rules;
+	r->installed = rules;
 	return result;
 }
 
 void reconciler_renew(struct reconciler *r, usec_t now)
 {
-	int result = r->synced && now >= r->renew_at ? transact(r, r->installed, now) : 0;
+	int result = r->synced && now >= r->renew_at ? transact(r, r->installed, true, now) : 0;
 
-	if (result < 0)
-		log_warn("failed to renew nftables table", "table", r->spec->name, "error",
-			 strerror(-result), NULL);
+	if (result >= 0)
+		return;
+	r->synced = false;
+	log_warn("failed to renew nftables table", "table", r->spec->name, "error",
+		 strerror(-result), NULL);
 }
 
 void reconciler_init(struct reconciler *r, const struct table_spec *spec, struct nfnetlink *netlink)
 {
-	static const char *const labels[] = {"result", NULL};
-
 	*r = (struct reconciler){spec, netlink};
-	r->metric = metric_new(METRIC_COUNTER, spec->metric, spec->help, labels, NULL, 0);
-	for (size_t i = 0; i < spec->n_counters; i++)
-		metric_add(r->metric, METRIC_VALUES(spec->counters[i]), 0);
 }
 
 void reconciler_fini(struct reconciler *r)

@@ -1,6 +1,6 @@
 /*
  * Keeps one nftables table equal to a ruleset: applies changes atomically, renews the lease,
- * restores a deleted table and exports the counters. A table of an earlier speaker stays untouched
+ * restores a deleted table and reads the counters. A table of an earlier speaker stays untouched
  * until the first reconciler_apply().
  */
 #ifndef SPEAKER_DATAPLANE_RECONCILER_H
@@ -17,10 +17,10 @@ struct reconciler {
 	bool synced; /* the kernel is known to hold exactly `installed` */
 	usec_t renew_at;
 	uint64_t counters[TABLE_COUNTERS_MAX]; /* packets since the table was created */
-	struct metric *metric;
+	uint64_t totals[TABLE_COUNTERS_MAX];   /* packets since reconciler_init() */
 };
 
-/* Borrows `spec` and `netlink`, and registers the table's metric. */
+/* Borrows `spec` and `netlink`. */
 void reconciler_init(struct reconciler *r, const struct table_spec *spec,
 		     struct nfnetlink *netlink);
 /* Frees the memory. The kernel keeps the table. */
@@ -29,6 +29,7 @@ void reconciler_fini(struct reconciler *r);
 /*
  * Takes ownership of `rules` and installs them; NULL deletes the table. Returns 1 if the table was
  * created, replaced or deleted, otherwise 0, or -errno if the kernel rejected the transaction.
+ * After an error, the previous rules stay installed.
  */
 int reconciler_apply(struct reconciler *r, struct ruleset *rules, usec_t now);
 /* Reads the counters. Clears `synced` if the table is missing. */

@@ -11,16 +11,7 @@
 
 #include "metallb/api.h"
 #include "speaker/dataplane/nft.h"
-
-#define TABLE_COUNTERS_MAX 8
-
-struct table_spec {
-	const char *name;
-	usec_t lease;                /* the rules stop matching this long after the last renewal */
-	const char *const *counters; /* at least one */
-	size_t n_counters;
-	const char *metric, *help; /* exports the counters, with the label "result" */
-};
+#include "speaker/dataplane/specs.h"
 
 /* A concatenation as nftables stores it: each field is padded to a multiple of four bytes. */
 struct set_key {

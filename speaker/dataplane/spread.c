@@ -28,12 +28,6 @@
 #define SET_NODES  "nodes"  /* the peers' source MAC addresses */
 #define SET_ERRORS "errors" /* ICMP and ICMPv6 types that embed the offending packet */
 
-enum { SPREAD_FORWARDED, SPREAD_LOCAL, SPREAD_COUNTERS };
-static const char *const spread_counter_names[SPREAD_COUNTERS] = {
-	[SPREAD_FORWARDED] = "forwarded",
-	[SPREAD_LOCAL] = "local",
-};
-
 /* The offsets of an IP address, the protocol and a port in a packet. */
 struct offsets {
 	enum nft_payload_bases base;
@@ -410,15 +404,6 @@ static size_t add_vips(struct nft *n, const struct dataplane_view *v)
 }
 
 /* ---- the table ---- */
-
-const struct table_spec spread_table = {
-	.name = "metallb-spread",
-	.lease = RESTART_LEASE,
-	.counters = spread_counter_names,
-	.n_counters = SPREAD_COUNTERS,
-	.metric = "metallb_data_plane_spread_packets_total",
-	.help = "Packets to Services whose connections are spread over nodes, by destination",
-};
 
 struct ruleset *spread_build(const struct dataplane_view *v, size_t *skipped)
 {

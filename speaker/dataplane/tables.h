@@ -9,14 +9,6 @@
 #include "speaker/dataplane/view.h"
 
 /*
- * How long rules keep working without renewal if they must survive a speaker replacement, including
- * an image pull.
- */
-#define RESTART_LEASE (300 * USEC_PER_SEC)
-
-extern const struct table_spec vips_table, flows_table, spread_table;
-
-/*
  * Builds rules that reply to ping on all VIPs, and reject traffic to unused ports of the VIPs that
  * this node announces.
  */
@@ -27,18 +19,6 @@ struct ruleset *vips_build(const struct dataplane_view *v);
  * (keepConnections).
  */
 struct ruleset *flows_build(const struct dataplane_view *v);
-
-/* Indexes of flows_table.counters. */
-enum flow_counter {
-	FLOW_FLOODED,      /* copied to all peers */
-	FLOW_FORWARDED,    /* copied to the peer that tracks the connection */
-	FLOW_ACCEPTED,     /* from a peer, tracked here */
-	FLOW_UNKNOWN,      /* from a peer, not tracked here */
-	FLOW_RESET,        /* no node tracks the connection */
-	FLOW_RATE_LIMITED, /* dropped by the rate limit */
-	FLOW_UNTRACKED,    /* exempt from conntrack, which rules out flow forwarding */
-	FLOW_COUNTERS
-};
 
 #define SPREAD_GROUPS_MAX 256 /* distinct distributions of pods over nodes */
 

@@ -1,6 +1,9 @@
 /*
  * The input from which all rules are computed: VIPs, nodes and interfaces. A view lives in an arena
  * and borrows from the plan, so it is valid only until the next event. No I/O.
+ *
+ * The rules are built in metallb-helper, which sees only the fields that protocol.c encodes. That
+ * includes the fields of Services and EndpointSlices.
  */
 #ifndef SPEAKER_DATAPLANE_VIEW_H
 #define SPEAKER_DATAPLANE_VIEW_H

@@ -17,18 +17,6 @@
 #define SET_ANNOUNCED "announced"
 #define SET_PORTS     "ports"
 
-enum { PING, REJECTED, DROPPED, COUNTERS };
-static const char *const counters[COUNTERS] = {"ping", "rejected", "dropped"};
-
-const struct table_spec vips_table = {
-	.name = "metallb-vips",
-	.lease = RESTART_LEASE,
-	.counters = counters,
-	.n_counters = COUNTERS,
-	.metric = "metallb_data_plane_vip_packets_total",
-	.help = "Packets to VIPs that kube-proxy did not handle, by result",
-};
-
 static void rule_begin(struct nft *n, const struct nft_family *f, const char *chain,
 		       const char *set)
 {
@@ -51,7 +39,7 @@ static void add_ping(struct nft *n, const struct nft_family *f, const char *chai
 	nft_match_protocol(n, true, f->icmp);
 	nft_payload(n, NFT_PAYLOAD_TRANSPORT_HEADER, 0, 1, REG);
 	nft_cmp(n, true, REG, &echo_request, 1);
-	nft_count(n, counters[PING]);
+	nft_count(n, vip_counter_names[VIP_PING]);
 	if (self->family == IP_NONE) {
 		nft_redirect(n);
 	} else {
@@ -83,7 +71,7 @@ static void add_reject(struct nft *n, const struct nft_family *f)
 	nft_rule_end(n);
 
 	nft_rule_begin(n, "unhandled");
-	nft_count(n, counters[REJECTED]);
+	nft_count(n, vip_counter_names[VIP_REJECTED]);
 	nft_match_protocol(n, true, IPPROTO_TCP);
 	nft_tcp_reset(n);
 	nft_rule_end(n);
@@ -110,7 +98,7 @@ static void add_rules(struct nft *n, const struct nft_family *f, const struct ip
 	 */
 	nft_add_base_chain(n, "forward", "filter", NF_INET_FORWARD, AFTER_FILTER);
 	rule_begin(n, f, "forward", SET_ANNOUNCED);
-	nft_count(n, counters[DROPPED]);
+	nft_count(n, vip_counter_names[VIP_DROPPED]);
 	nft_verdict(n, NF_DROP, NULL);
 	nft_rule_end(n);
 }

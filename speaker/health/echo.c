@@ -13,6 +13,7 @@
 #include "metallb/sockaddr.h"
 #include "metallb/xalloc.h"
 #include "speaker/health/icmp.h"
+#include "speaker/helper/client.h"
 
 #define PACKETS_PER_WAKE 64
 
@@ -68,12 +69,11 @@ int echo_new(struct ev_loop *loop, const struct ip *own,
 {
 	struct sockaddr_storage ss;
 	socklen_t len = sockaddr_from_ip(own, 0, &ss);
-	int protocol = own->family == IP_V4 ? IPPROTO_ICMP : IPPROTO_ICMPV6;
-	int fd = socket(ss.ss_family, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, protocol);
+	int fd = helper_open_socket(&(struct socket_spec){SOCKET_ICMP, own->family});
 
 	if (fd < 0 || filter_set(fd, own->family) < 0 ||
 	    bind(fd, (struct sockaddr *)&ss, len) < 0) {
-		int r = -errno;
+		int r = fd < 0 ? fd : -errno;
 
 		if (fd >= 0)
 			close(fd);

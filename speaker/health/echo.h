@@ -11,8 +11,8 @@ struct ev_loop;
 struct echo;
 
 /*
- * Opens a raw ICMP socket with the source IP `own`. Calls `on_reply` for each echo reply. Requires
- * the NET_RAW capability. Returns 0, or -errno and sets `err`.
+ * Opens a raw ICMP socket with the source IP `own`. Calls `on_reply` for each echo reply.
+ * Returns 0, or -errno and sets `err`.
  */
 int echo_new(struct ev_loop *loop, const struct ip *own,
 	     void (*on_reply)(void *user, const struct ip *from), void *user, struct echo **out,

@@ -13,6 +13,7 @@
 #include "metallb/sockaddr.h"
 #include "metallb/xalloc.h"
 #include "speaker/health/echo.h"
+#include "speaker/helper/client.h"
 
 #define PACKETS_PER_WAKE 256
 #define SEND_PRIORITY    6 /* TC_PRIO_INTERACTIVE */
@@ -27,20 +28,13 @@ struct health_io {
 	ev_timer timer;
 };
 
-/*
- * Configures and binds `fd` and starts the watcher `w`. On failure, closes `fd` and returns -errno.
- */
-static int socket_start(struct health_io *io, ev_io *w, int fd, struct sock_fprog filter,
-			const void *addr, socklen_t addr_len)
+/* Configures `fd` and starts the watcher `w`. On failure, closes `fd` and returns -errno. */
+static int socket_watch(struct health_io *io, ev_io *w, int fd)
 {
 	int priority = SEND_PRIORITY, size = RECEIVE_BUFFER;
 
-	if (fd < 0)
-		return -errno;
 	if (setsockopt(fd, SOL_SOCKET, SO_PRIORITY, &priority, sizeof(priority)) < 0 ||
-	    setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &size, sizeof(size)) < 0 ||
-	    setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter)) < 0 ||
-	    bind(fd, addr, addr_len) < 0) {
+	    setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &size, sizeof(size)) < 0) {
 		int r = -errno;
 
 		close(fd);
@@ -135,24 +129,42 @@ static void on_echo(void *user, const struct ip *from)
 	io->cfg.on_input(io->cfg.user);
 }
 
-static int heartbeat_socket_open(struct health_io *io, ev_io *w, int family, const void *addr,
-				 socklen_t len)
+static int udp_open(struct health_io *io, const struct sockaddr_storage *addr, socklen_t len)
 {
 	struct sock_filter code[] = {
-		BPF_STMT(BPF_LD | BPF_W | BPF_ABS, family == AF_PACKET ? 0 : 8), /* UDP header */
+		BPF_STMT(BPF_LD | BPF_W | BPF_ABS, 8), /* after the UDP header */
 		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, HEARTBEAT_MAGIC, 0, 1),
 		BPF_STMT(BPF_RET | BPF_K, UINT32_MAX),
 		BPF_STMT(BPF_RET | BPF_K, 0),
 	};
+	const struct sock_fprog filter = {ARRAY_SIZE(code), code};
+	int fd = socket(addr->ss_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 
-	ev_init(w, on_heartbeat);
-	return socket_start(io, w, socket(family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0),
-			    (struct sock_fprog){ARRAY_SIZE(code), code}, addr, len);
+	if (fd < 0)
+		return -errno;
+	if (setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter)) < 0 ||
+	    bind(fd, (const struct sockaddr *)addr, len) < 0) {
+		int r = -errno;
+
+		close(fd);
+		return r;
+	}
+	ev_init(&io->udp, on_heartbeat);
+	return socket_watch(io, &io->udp, fd);
+}
+
+static int ethernet_open(struct health_io *io)
+{
+	int fd = helper_open_socket(&(struct socket_spec){io->cfg.ethertype == STATIC_ETHERTYPE
+								  ? SOCKET_STATIC_HEARTBEAT
+								  : SOCKET_HEARTBEAT});
+
+	ev_init(&io->ethernet, on_heartbeat);
+	return fd < 0 ? fd : socket_watch(io, &io->ethernet, fd);
 }
 
 bool health_io_listen(struct health_io *io, uint16_t port, struct err *err)
 {
-	struct sockaddr_ll all_links = packet_address(0, io->cfg.ethertype);
 	struct sockaddr_storage ss;
 	socklen_t len = sockaddr_from_ip(&io->cfg.addr, port, &ss);
 	char text[IP_STR_MAX];
@@ -160,12 +172,12 @@ bool health_io_listen(struct health_io *io, uint16_t port, struct err *err)
 
 	if (ev_is_active(&io->udp))
 		return true;
-	r = heartbeat_socket_open(io, &io->udp, ss.ss_family, &ss, len);
+	r = udp_open(io, &ss, len);
 	if (r < 0)
 		return err_set(err, "cannot bind %s port %u: %s", ip_format(&io->cfg.addr, text),
 			       port, strerror(-r));
 	io->port = port;
-	r = heartbeat_socket_open(io, &io->ethernet, AF_PACKET, &all_links, sizeof(all_links));
+	r = ethernet_open(io);
 	if (r < 0)
 		log_error("failed to open packet socket, sending heartbeats over UDP only", "error",
 			  strerror(-r), NULL);

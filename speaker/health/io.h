@@ -16,7 +16,7 @@ struct health_io_config {
 	struct health *health;
 	const struct links *links;
 	struct ip addr;     /* this node's IP */
-	uint16_t ethertype; /* 0 selects HEARTBEAT_ETHERTYPE */
+	uint16_t ethertype; /* STATIC_ETHERTYPE, or 0 for HEARTBEAT_ETHERTYPE */
 	/*
 	 * Called for the outputs that the caller must handle: gossip pings (HEALTH_OUT_PING) and
 	 * dropped messages (HEALTH_OUT_DROP).

@@ -1,6 +1,6 @@
 #include "speaker/health/tcp.h"
 
-#include "speaker/health/wire.h"
+#include "metallb/wire.h"
 
 enum { ETH_LEN = 14, IPV4_LEN = 20, TCP_LEN = 20, PROTOCOL_TCP = 6, HOP_LIMIT = 16 };
 
@@ -32,8 +32,8 @@ void tcp_encode(const struct tcp_segment *s, struct l2_frame *out)
 	}
 	size_t addresses = wr_len(&w);
 
-	wire_put_ip(&w, &s->src);
-	wire_put_ip(&w, &s->dst);
+	wr_bytes(&w, s->src.b, IP_BITS(s->src.family) / 8);
+	wr_bytes(&w, s->dst.b, IP_BITS(s->dst.family) / 8);
 	wr_u16(&w, s->src_port);
 	wr_u16(&w, s->dst_port);
 	wr_u32(&w, s->seq);

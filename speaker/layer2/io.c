@@ -18,7 +18,7 @@
 #include "metallb/log.h"
 #include "metallb/loop.h"
 #include "metallb/xalloc.h"
-#include "speaker/layer2/filter.h"
+#include "speaker/helper/client.h"
 #include "speaker/layer2/memberships.h"
 
 #define FRAMES_PER_WAKE  64   /* frames received before yielding to the event loop */
@@ -178,30 +178,17 @@ static void on_frames(struct ev_loop *loop, ev_io *w, int revents)
 
 /* ---- interfaces ---- */
 
-static int socket_bind(int fd, uint16_t ethertype, unsigned ifindex)
-{
-	struct sockaddr_ll addr = {
-		.sll_family = AF_PACKET,
-		.sll_protocol = htons(ethertype),
-		.sll_ifindex = (int)ifindex,
-	};
-	int priority = SEND_PRIORITY;
-	int r = ethertype == ETHERTYPE_ARP_VALUE ? filter_attach_arp(fd) : filter_attach_ndp(fd);
-
-	if (r < 0)
-		return r;
-	if (setsockopt(fd, SOL_SOCKET, SO_PRIORITY, &priority, sizeof(priority)) < 0)
-		return -errno;
-	return bind(fd, (struct sockaddr *)&addr, sizeof(addr)) < 0 ? -errno : 0;
-}
-
 static void socket_open(struct port_socket *s, uint16_t ethertype)
 {
 	struct port *port = s->port;
-	/* With protocol 0, no frames arrive until bind(), when the filter is already attached. */
-	int fd = socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-	int r = fd < 0 ? -errno : socket_bind(fd, ethertype, port->link.ifindex);
+	int priority = SEND_PRIORITY;
+	int fd = helper_open_socket(
+		&(struct socket_spec){ethertype == ETHERTYPE_ARP_VALUE ? SOCKET_ARP : SOCKET_NDP,
+				      .ifindex = port->link.ifindex});
+	int r = fd;
 
+	if (fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_PRIORITY, &priority, sizeof(priority)) < 0)
+		r = -errno;
 	if (r < 0) {
 		log_error("layer2: failed to open packet socket, retrying", "interface",
 			  port->link.name, "protocol",

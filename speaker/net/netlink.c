@@ -170,10 +170,8 @@ static int netlink_open(struct netlink *nl)
 		return -errno;
 	if (mnl_socket_bind(nl->sock, groups, MNL_SOCKET_AUTOPID) < 0)
 		return -errno;
-	/* SO_RCVBUFFORCE requires NET_ADMIN. SO_RCVBUF is capped at net.core.rmem_max. */
-	if (setsockopt(mnl_socket_get_fd(nl->sock), SOL_SOCKET, SO_RCVBUFFORCE, &size,
-		       sizeof(size)) < 0 &&
-	    setsockopt(mnl_socket_get_fd(nl->sock), SOL_SOCKET, SO_RCVBUF, &size, sizeof(size)) < 0)
+	/* The kernel caps the size at net.core.rmem_max. */
+	if (setsockopt(mnl_socket_get_fd(nl->sock), SOL_SOCKET, SO_RCVBUF, &size, sizeof(size)) < 0)
 		return -errno;
 	return 0;
 }

@@ -67,3 +67,11 @@ bool netlink_get_route(const struct ip *to, const struct ip *from, unsigned oif,
 
 	return netlink_parse(&p, &len, route, &reason) && !reason && route->type == NL_ROUTE;
 }
+
+bool netlink_is_local(const struct ip *ip)
+{
+	struct nl_event route;
+
+	return netlink_get_route(ip, &(struct ip){0}, 0, &route) &&
+	       route.ifindex == LOOPBACK_IFINDEX;
+}

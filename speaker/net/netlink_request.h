@@ -10,6 +10,7 @@
 
 #include "speaker/net/netlink_parse.h"
 
+#define LOOPBACK_IFINDEX    1
 #define NETLINK_REQUEST_MAX 4096
 
 /*
@@ -24,5 +25,7 @@ ssize_t netlink_request(uint8_t buf[NETLINK_REQUEST_MAX]);
  */
 bool netlink_get_route(const struct ip *to, const struct ip *from, unsigned oif,
 		       struct nl_event *route);
+/* Reports whether the kernel delivers packets for this IP to local sockets. */
+bool netlink_is_local(const struct ip *ip);
 
 #endif

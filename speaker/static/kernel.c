@@ -19,18 +19,10 @@
 
 /* ---- the lease ---- */
 
-bool kernel_is_local(const struct ip *ip)
-{
-	struct nl_event route;
-
-	return netlink_get_route(ip, &(struct ip){0}, 0, &route) &&
-	       route.ifindex == LOOPBACK_IFINDEX;
-}
-
 int kernel_lease(const struct ip *vip, usec_t lifetime)
 {
 	struct kernel_request requests[LEASE_REQUESTS_MAX];
-	size_t n = kernel_lease_requests(vip, lifetime, kernel_is_local(vip), requests);
+	size_t n = kernel_lease_requests(vip, lifetime, netlink_is_local(vip), requests);
 	int r = 0;
 
 	for (size_t i = 0; i < n && r >= 0; i++)

@@ -1,14 +1,12 @@
 /*
- * Makes a VIP local to this node, and lists and resets its TCP connections. The calls are
- * synchronous and need NET_ADMIN or NET_RAW. Functions of type int return 0 or -errno.
+ * Makes a VIP local to this node, and lists and resets its TCP connections. Runs in the helper,
+ * with NET_ADMIN and NET_RAW. Functions of type int return 0 or -errno.
  */
 #ifndef SPEAKER_STATIC_KERNEL_H
 #define SPEAKER_STATIC_KERNEL_H
 
 #include "speaker/static/plan.h"
 
-/* Reports whether the kernel delivers packets for this IP to local sockets. */
-bool kernel_is_local(const struct ip *ip);
 /* Adds or renews a local route, which the kernel removes after `lifetime` (whole seconds). */
 int kernel_lease(const struct ip *vip, usec_t lifetime);
 /* Removes the VIP's local route. A missing route is not an error. */

@@ -8,8 +8,8 @@
 
 #include "metallb/clock.h"
 #include "metallb/ip.h"
+#include "speaker/net/netlink_request.h"
 
-#define LOOPBACK_IFINDEX   1
 #define LEASE_REQUESTS_MAX 3
 
 /* One netlink message. */

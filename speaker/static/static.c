@@ -9,16 +9,13 @@
 #include "metallb/loop.h"
 #include "metallb/xalloc.h"
 #include "speaker/health/io.h"
+#include "speaker/helper/client.h"
 #include "speaker/layer2/io.h"
 #include "speaker/net/netlink.h"
-#include "speaker/static/forward.h"
-#include "speaker/static/kernel.h"
+#include "speaker/net/netlink_request.h"
 #include "speaker/static/readyz.h"
 #include "speaker/static/server.h"
 #include "speaker/static/supervisor.h"
-
-/* IEEE 802 local experimental EtherType 2. The regular speaker uses experimental EtherType 1. */
-#define STATIC_ETHERTYPE 0x88b6
 
 struct daemon {
 	struct ev_loop *loop;
@@ -32,7 +29,6 @@ struct daemon {
 	struct bgp *bgp;
 	struct http *http;
 	struct readyz api, etcd, owner;
-	struct nfnetlink nftables;
 	struct static_server *server;
 
 	ev_prepare prepare;
@@ -52,53 +48,52 @@ static void warn_on_error(int result, const char *message)
 static bool host_is_local(void *user, const struct ip *vip)
 {
 	(void)user;
-	return kernel_is_local(vip);
+	return netlink_is_local(vip);
 }
 
 static int host_lease(void *user, const struct ip *vip, usec_t lifetime)
 {
 	(void)user;
-	return kernel_lease(vip, lifetime);
+	return helper_call(
+		&(struct helper_request){HELPER_LEASE, .vip = *vip, .duration = lifetime});
 }
 
-/*
- * Removes the VIP's local route and resets its connections. Remote clients are reset first, because
- * sending a RST needs the route. Local clients are reset last, so that they cannot reconnect to
- * this node.
- */
 static void host_release(void *user, const struct ip *vip)
 {
 	(void)user;
-	warn_on_error(kernel_reset_connections(vip, false), "failed to reset remote clients");
-	warn_on_error(kernel_release(vip), "failed to remove the VIP's local route");
-	warn_on_error(kernel_reset_connections(vip, true), "failed to reset local clients");
+	warn_on_error(helper_call(&(struct helper_request){HELPER_RELEASE, .vip = *vip}),
+		      "failed to remove the VIP's local route");
 }
 
+/* Waits for the rules, because they must be in place before this node announces the VIP. */
 static void host_forward(void *user, const struct ip *vip, const struct ip *to, usec_t duration)
 {
 	struct daemon *d = user;
+	const struct helper_request request = {HELPER_FORWARD, .vip = *vip, .peer = *to,
+					       .duration = duration};
 
-	warn_on_error(forward_start(&d->nftables, vip, to, duration),
-		      "failed to forward connections to the previous owner");
+	warn_on_error(helper_call(&request), "failed to forward connections to the previous owner");
 	static_supervisor_forwarding(&d->supervisor, clock_now() + duration);
 }
 
 static size_t host_list_clients(void *user, const struct ip *vip, struct static_client *out)
 {
 	const struct daemon *d = user;
-	size_t n;
+	const struct helper_request request = {HELPER_LIST_CLIENTS, .vip = *vip,
+					       .port = d->supervisor.plan->cfg->api_port};
+	int n = helper_call_list(&request, out, sizeof(*out), STATIC_CLIENTS_MAX);
 
-	warn_on_error(kernel_list_clients(vip, d->supervisor.plan->cfg->api_port, out, &n),
-		      "failed to list connections");
-	return n;
+	warn_on_error(n, "failed to list connections");
+	return n < 0 ? 0 : (size_t)n;
 }
 
 static void host_tickle(void *user, const struct ip *vip, const struct static_client *client)
 {
 	const struct daemon *d = user;
 
-	warn_on_error(kernel_tickle(vip, d->supervisor.plan->cfg->api_port, client),
-		      "failed to send tickle ACK");
+	helper_post(&(struct helper_request){HELPER_TICKLE, .vip = *vip, .peer = client->ip,
+					     .port = d->supervisor.plan->cfg->api_port,
+					     .peer_port = client->port});
 }
 
 /* ---- files ---- */
@@ -131,7 +126,7 @@ static void run(struct daemon *d, usec_t now)
 	readyz_set_target(&d->etcd, &localhost, p->cfg->api_port);
 	readyz_set_target(&d->owner, &p->watched, p->cfg->api_port);
 	if (static_supervisor_forwarding_ended(s, now))
-		warn_on_error(forward_clear(&d->nftables), "failed to delete forwarding rules");
+		helper_post(&(struct helper_request){HELPER_FORWARD_CLEAR});
 	outbox_flush(&p->log, &(struct outbox_sink){0});
 	loop_timer_at(d->loop, &d->timer, deadline);
 	if (static_supervisor_is_done(s, now))
@@ -318,9 +313,9 @@ static void daemon_fini(struct daemon *d)
 	static_supervisor_fini(&d->supervisor);
 	responder_free(d->responder);
 	links_free(d->links);
-	nfnetlink_close(&d->nftables);
 	for (size_t i = 0; i < ARRAY_SIZE(d->signals); i++)
 		ev_signal_stop(d->loop, &d->signals[i]);
+	helper_stop(d->loop);
 	ev_loop_destroy(d->loop);
 }
 
@@ -340,6 +335,7 @@ int static_main(const char *config_path, const char *node_name)
 	ev_init(&d.timer, on_timer);
 	ev_prepare_init(&d.prepare, on_prepare);
 	d.timer.data = d.prepare.data = &d;
+	helper_watch(d.loop);
 	bool ok = daemon_start(&d, node_name, &err);
 
 	if (ok) {

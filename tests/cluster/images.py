@@ -11,7 +11,7 @@ import platform
 import subprocess
 
 PROJECT = pathlib.Path(__file__).resolve().parents[2]
-PROGRAMS = ("operator", "speaker", "metallb-canary", "kubectl-metallb")
+PROGRAMS = ("operator", "speaker", "metallb-helper", "metallb-canary", "kubectl-metallb")
 
 
 def build_directory():
@@ -27,7 +27,7 @@ def build_directory():
 
 def find_program(directory, name):
     """Returns the path of the executable `name` in a build directory, or None."""
-    for subdirectory in ("", "bin", name, "operator/cli", "speaker/canary"):
+    for subdirectory in ("", "bin", name, "operator/cli", "speaker", "speaker/canary"):
         path = pathlib.Path(directory, subdirectory, name)
         if path.is_file() and os.access(path, os.X_OK):
             return path

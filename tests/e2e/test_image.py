@@ -31,10 +31,10 @@ def rootfs():
 def test_contents(rootfs):
     assert 1 << 20 < (ROOT / "build/image.tar").stat().st_size < MAX_SIZE
     names = {str(path.relative_to(rootfs)) for path in rootfs.rglob("*")}
-    assert {"operator", "speaker", "metallb-canary", "kubectl-metallb", "etc/ssl/certs/ca-certificates.crt"} <= names
+    assert {"operator", "speaker", "metallb-helper", "metallb-canary", "kubectl-metallb", "etc/ssl/certs/ca-certificates.crt"} <= names
     assert not {name for name in names if re.search(r"bin/|(^|/)(sh|bash|dash|busybox)$", name)}
     assert len([name for name in names if ".so" in name and "/ld-linux" not in name]) <= MAX_LIBRARIES
-    for program in ("operator", "speaker", "metallb-canary", "kubectl-metallb"):
+    for program in ("operator", "speaker", "metallb-helper", "metallb-canary", "kubectl-metallb"):
         assert program in run("chroot", rootfs, f"/{program}", "--version")
 
 

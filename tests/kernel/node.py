@@ -102,7 +102,8 @@ class GuestNode:
             value = fields[item["valueFrom"]["fieldRef"]["fieldPath"]] if "valueFrom" in item else item.get("value", "")
             env.append(f"{item['name']}={value}")
         capabilities = "".join(f",+{name.lower()}" for name in container["securityContext"]["capabilities"]["add"])
-        self.run(f"cp {shlex.quote(str(find_program(build_directory(), 'speaker')))} /speaker")
+        for name in ("speaker", "metallb-helper"):
+            self.run(f"cp {shlex.quote(str(find_program(build_directory(), name)))} /{name}")
         self._spawn("speaker", ["env", *env, "setpriv", f"--bounding-set=-all{capabilities}", "/speaker", *container["args"]])
 
     def _spawn(self, name, argv):

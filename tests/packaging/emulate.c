@@ -1,5 +1,6 @@
 /*
- * Runs an arm64 binary under QEMU: invoked as /operator, it executes /arm64/operator.
+ * Runs an arm64 binary under QEMU: invoked as /operator, it executes /operator.arm64. The binary
+ * stays in the same directory, so that the speaker finds the wrapper of metallb-helper.
  */
 #include <stdio.h>
 #include <string.h>
@@ -10,7 +11,7 @@ int main(int argc, char **argv)
 	const char *name = strrchr(argv[0], '/');
 	char *args[64] = {"/qemu"}, path[256];
 
-	snprintf(path, sizeof(path), "/arm64%s", name ? name : "");
+	snprintf(path, sizeof(path), "%s.arm64", name ? name : "");
 	args[1] = path;
 	for (int i = 1; i < argc && i < 60; i++)
 		args[i + 1] = argv[i];

@@ -98,10 +98,9 @@ def unpack(release, arch, root):
 def emulate(root, arch):
     """Wraps the image's programs so that they run under QEMU."""
     machine = {"arm64": "aarch64", "amd64": "x86_64"}[arch]
-    (root / "arm64").mkdir()
     shutil.copy(f"/usr/bin/qemu-{machine}-static", root / "qemu")
-    for name in ("operator", "speaker", "metallb-canary", "kubectl-metallb"):
-        (root / name).rename(root / "arm64" / name)
+    for name in ("operator", "speaker", "metallb-helper", "metallb-canary", "kubectl-metallb"):
+        (root / name).rename(root / f"{name}.arm64")
         subprocess.run(["gcc", "-static", "-o", root / name, ROOT / "tests/packaging/emulate.c"], check=True)
 
 

@@ -304,7 +304,7 @@ static int nd_socket(void)
 	struct ipv6_mreq routers = {{.s6_addr = {0xff, 2, [15] = 2}}, if_nametoindex("far")};
 	int fd = keep(socket(AF_INET6, SOCK_RAW | SOCK_NONBLOCK, IPPROTO_ICMPV6));
 
-	assert_int_equal(bgp_sockopt_bind_device(fd, "far"), 0);
+	assert_int_equal(setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, "far", sizeof("far")), 0);
 	set_int(fd, IPPROTO_IPV6, IPV6_MULTICAST_HOPS, 255);
 	assert_int_equal(setsockopt(fd, IPPROTO_IPV6, IPV6_JOIN_GROUP, &routers, sizeof(routers)),
 			 0);

@@ -32,7 +32,7 @@ static const char *actions(struct features *f, bool synced, usec_t now)
 static void update_all(struct features *f, usec_t now)
 {
 	for (enum feature_id id = 0; id < FEATURE_COUNT; id++)
-		assert_int_equal(features_updated(f, id, NULL, now), FEATURE_KEEP);
+		features_updated(f, id, NULL, now);
 }
 
 /* Returns the state after a first pass at START that installed all tables. */
@@ -95,8 +95,10 @@ static void test_object_kinds(void **state)
 	for (enum api_kind kind = 0; kind < API_KIND_COUNT; kind++) {
 		struct features f = running(&one_dead);
 		const char *others = kind == API_ENDPOINTSLICE ? "U---" : "----";
+		enum dataplane_input input;
 
-		features_object_changed(&f, kind, START);
+		if (features_input_of(kind, &input))
+			features_changed(&f, input, START);
 		assert_string_equal(actions(&f, true, START),
 				    kind == API_SERVICE || kind == API_NODE ? "UUUU" : others);
 	}
@@ -212,10 +214,7 @@ static void test_failed_update(void **state)
 	} cases[FEATURE_COUNT] = {
 		[FEATURE_BYPASS] = {"----", "U---", CONFIG_STATE_NO_DATA_PLANE "x", false},
 		[FEATURE_VIPS] = {"----", "-U--", CONFIG_STATE_NO_DATA_PLANE "x", false},
-		[FEATURE_FLOWS] = {"---R", "--UR",
-				   CONFIG_STATE_NO_KEEP_CONNECTIONS
-				   "x\n" CONFIG_STATE_NO_SPREAD_CONNECTIONS "x",
-				   true},
+		[FEATURE_FLOWS] = {"----", "--U-", CONFIG_STATE_NO_KEEP_CONNECTIONS "x", true},
 		[FEATURE_SPREAD] = {"----", "---U", CONFIG_STATE_NO_SPREAD_CONNECTIONS "x", true},
 	};
 
@@ -223,7 +222,7 @@ static void test_failed_update(void **state)
 	for (enum feature_id id = 0; id < FEATURE_COUNT; id++) {
 		_cleanup_(features_fini) struct features f = running(&all_alive);
 
-		assert_int_equal(features_updated(&f, id, xstrdup("x"), START), FEATURE_REMOVE);
+		features_updated(&f, id, xstrdup("x"), START);
 		assert_string_equal(problems(&f, true), cases[id].problems);
 		assert_int_equal(features_are_active(&f, true), cases[id].active);
 		assert_string_equal(actions(&f, true, START + 5 * S - 1), cases[id].waiting);
@@ -233,6 +232,42 @@ static void test_failed_update(void **state)
 		assert_true(features_are_active(&f, true));
 		assert_false(features_are_active(&f, false));
 	}
+}
+
+/* The last good table must not outlive its lease, or send traffic to a node that has died. */
+static void test_last_good_table_expires(void **state)
+{
+	static const char *const removed[FEATURE_COUNT] = {"R---", "-R--", "--RR", "---R"};
+
+	(void)state;
+	for (enum feature_id id = 0; id < FEATURE_COUNT; id++) {
+		_cleanup_(features_fini) struct features aged = running(&all_alive);
+		_cleanup_(features_fini) struct features moved = running(&all_alive);
+		usec_t end = START + feature_tables[id]->lease;
+
+		features_updated(&aged, id, xstrdup("x"), START);
+		features_updated(&aged, id, xstrdup("x"), end - 1);
+		assert_string_equal(actions(&aged, true, end - 1), "----");
+		assert_string_equal(actions(&aged, true, end), removed[id]);
+
+		features_updated(&moved, id, xstrdup("x"), START);
+		features_set_nodes(&moved, &one_dead, true, START);
+		assert_int_equal(actions(&moved, true, START)[id], 'R');
+	}
+}
+
+static void test_first_update_fails(void **state)
+{
+	_cleanup_(features_fini) struct features f;
+
+	(void)state;
+	features_init(&f, true, true);
+	features_set_kernel(&f, &healthy, START);
+	features_set_nodes(&f, &all_alive, true, START);
+	features_updated(&f, FEATURE_FLOWS, xstrdup("x"), START);
+	assert_string_equal(actions(&f, false, START), "UURR");
+	assert_string_equal(problems(&f, true), CONFIG_STATE_NO_KEEP_CONNECTIONS
+			    "x\n" CONFIG_STATE_NO_SPREAD_CONNECTIONS "x");
 }
 
 static void test_skipped_vips(void **state)
@@ -298,6 +333,8 @@ int main(void)
 		cmocka_unit_test(test_kernel_status),
 		cmocka_unit_test(test_untracked_packets),
 		cmocka_unit_test(test_failed_update),
+		cmocka_unit_test(test_last_good_table_expires),
+		cmocka_unit_test(test_first_update_fails),
 		cmocka_unit_test(test_skipped_vips),
 		cmocka_unit_test(test_settings),
 		cmocka_unit_test(test_successor),

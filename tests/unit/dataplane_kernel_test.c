@@ -126,8 +126,12 @@ static void test_rejected_update(void **state)
 	assert_true(table.synced);
 	f.vips[0].announced = true;
 	assert_int_equal(apply(S), -EPERM);
-	assert_false(table.synced);
-	assert_null(table.installed);
+	assert_true(table.synced);
+
+	/* The last good table is still the base for updates. */
+	set_net_admin(true);
+	assert_int_equal(apply(S), 0);
+	expect_output("nft list set ip metallb-vips announced", true, "192.0.2.1");
 }
 
 /* The kernel reports an error for each of these requests, which overflows the receive queue. */
@@ -152,34 +156,34 @@ static void ping_vip(bool ipv6, uint16_t id)
 	wire_close();
 }
 
-/* The metric adds up both families, and keeps counting when the kernel's counters restart. */
+/* The totals add up both families, and keep counting when the kernel's counters restart. */
 static void test_counters(void **state)
 {
 	(void)state;
-	expect_metric("{result=\"ping\"} 0");
-	expect_metric("{result=\"dropped\"} 0");
+	assert_int_equal(table.totals[VIP_PING], 0);
+	assert_int_equal(table.totals[VIP_DROPPED], 0);
 	fixture_add(&f, "2001:db8::1", WEB, WEB);
 	apply(S);
 	ping_vip(false, 1);
 	ping_vip(true, 1);
 	reconciler_read(&table);
 	reconciler_read(&table);
-	expect_metric("{result=\"ping\"} 2");
+	assert_int_equal(table.totals[VIP_PING], 2);
 
 	shell("nft reset counters");
 	ping_vip(false, 2);
 	reconciler_read(&table);
-	expect_metric("{result=\"ping\"} 3");
+	assert_int_equal(table.totals[VIP_PING], 3);
 
 	ping_vip(false, 3);
 	f.view.self4 = ip_of("10.0.0.1");
 	assert_int_equal(apply(S), 1);
-	expect_metric("{result=\"ping\"} 4");
+	assert_int_equal(table.totals[VIP_PING], 4);
 	for (uint16_t id = 4; id < 7; id++)
 		ping_vip(false, id);
 	reconciler_read(&table);
-	expect_metric("{result=\"ping\"} 7");
-	expect_metric("{result=\"rejected\"} 0");
+	assert_int_equal(table.totals[VIP_PING], 7);
+	assert_int_equal(table.totals[VIP_REJECTED], 0);
 }
 
 /* ---- netlink framing ---- */

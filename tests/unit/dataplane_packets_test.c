@@ -76,10 +76,10 @@ static void expire_lease(const char *family)
 	shell(command);
 }
 
-static void expect_counter(const char *suffix)
+static void expect_counter(size_t index, uint64_t packets)
 {
 	reconciler_read(&table);
-	expect_metric(suffix);
+	assert_int_equal(table.totals[index], packets);
 }
 
 /* ---- VIPs ---- */
@@ -103,8 +103,8 @@ static void test_vips(void **state)
 		strstr(wire_send((struct packet){UDP, CLIENT, 1002, VIP, 81}), "unreachable"));
 	EXPECT("", SYN, CLIENT, 1003, VIP, 80); /* kube-proxy has no rule yet */
 	EXPECT("SYN client:1004 > pod1:81 via router", SYN, CLIENT, 1004, POD1, 81);
-	expect_counter("{result=\"rejected\"} 2");
-	expect_counter("{result=\"dropped\"} 1");
+	expect_counter(VIP_REJECTED, 2);
+	expect_counter(VIP_DROPPED, 1);
 
 	expire_lease(NULL);
 	EXPECT("ping client > vip via router", PING, CLIENT, 3, VIP);
@@ -148,7 +148,7 @@ static void test_bypass(void **state)
 	/* The client has the last address of the source range, and the stranger has the next one.
 	 */
 	EXPECT("SYN stranger:1000 > pod2:80 via router", SYN, STRANGER, 1000, VIP, 80);
-	expect_counter("{result=\"redirected\"} 2");
+	expect_counter(0, 2);
 
 	expire_lease(NULL);
 	EXPECT("SYN client:1002 > pod2:80 via router", SYN, CLIENT, 1002, VIP, 80);
@@ -241,8 +241,8 @@ static void test_tracking_node(void **state)
 	/* A copy of an unknown connection is not copied again. */
 	EXPECT("", ACK, CLIENT, 1001, VIP, 80, PEER2, 0xc000);
 	EXPECT("", ACK, CLIENT, 1001, VIP, 80, PEER2, 0x8000);
-	expect_counter("{result=\"accepted\"} 2");
-	expect_counter("{result=\"unknown\"} 2");
+	expect_counter(FLOW_ACCEPTED, 2);
+	expect_counter(FLOW_UNKNOWN, 2);
 }
 
 /* A mark from a sender that is not a peer is an ordinary urgent pointer. */

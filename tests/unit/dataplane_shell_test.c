@@ -1,8 +1,16 @@
 /*
- * Runs the whole data plane with a real plan against the real kernel. The test controls the
- * clock and the state of the other node.
+ * Runs the whole data plane with a real plan against the real kernel, with the helper's side in a
+ * child process. The test controls the clock and the state of the other node.
  */
 #include "speaker/dataplane/dataplane.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdatomic.h>
+#include <sys/mman.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include <linux/if.h>
 #include <linux/if_arp.h>
@@ -10,6 +18,8 @@
 #include "metallb/config_state.h"
 #include "metallb/loop.h"
 #include "speaker/dataplane/members.h"
+#include "speaker/dataplane/nfnetlink.h"
+#include "speaker/dataplane/server.h"
 #include "speaker/dataplane/tunnel.h"
 #include "tests/unit/dataplane_fixture.h"
 #include "tests/unit/netns.h"
@@ -37,17 +47,34 @@ static struct {
 	struct member_info other; /* the second node */
 	bool other_is_unknown;
 	int reports;
+	pid_t helper;
+	int channel;
 } lab;
 
-static usec_t now = S;
+/* Memory that is shared with the helper. */
+static struct {
+	_Atomic usec_t now;
+	atomic_bool rejects; /* nftables transactions fail */
+} * shared;
 
-/* The linker redirects clock_now() and member_list_read() to these functions. */
+/* The linker redirects these three functions. */
 usec_t __wrap_clock_now(void);
 __typeof__(member_list_read) __wrap_member_list_read;
+__typeof__(nfnetlink_send) __wrap_nfnetlink_send, __real_nfnetlink_send;
 
 usec_t __wrap_clock_now(void)
 {
-	return now;
+	return shared->now;
+}
+
+int __wrap_nfnetlink_send(struct nfnetlink *nl, const struct buf *requests)
+{
+	/* Reject only transactions that add the new port, so that a removal would succeed. */
+	static const uint8_t key[] = {192, 0, 2, 1, 0, 81};
+
+	if (shared->rejects && memmem(requests->data, requests->len, key, sizeof(key)))
+		return -EEXIST;
+	return __real_nfnetlink_send(nl, requests);
 }
 
 struct member_list __wrap_member_list_read(const struct health *h, struct arena *a, usec_t at)
@@ -65,7 +92,7 @@ static const char *no_env(const char *name)
 static void on_change(void *user, enum api_kind kind, const char *key, void *before, void *after)
 {
 	(void)user;
-	plan_changed(lab.plan, kind, key, before, after, now);
+	plan_changed(lab.plan, kind, key, before, after, shared->now);
 	if (lab.d)
 		dataplane_object_changed(lab.d, kind);
 }
@@ -157,10 +184,23 @@ static int setup(void **state)
 	return 0;
 }
 
+static void stop(void)
+{
+	int status;
+
+	if (!lab.d)
+		return;
+	assert_int_equal(kill(lab.helper, SIGCONT), 0);
+	lab.d = dataplane_free(lab.d);
+	close(lab.channel);
+	assert_int_equal(waitpid(lab.helper, &status, 0), lab.helper);
+	assert_int_equal(status, 0);
+}
+
 static int teardown(void **state)
 {
 	(void)state;
-	dataplane_free(lab.d);
+	stop();
 	plan_free(lab.plan);
 	cache_free(lab.cache);
 	responder_free(lab.responder);
@@ -171,14 +211,41 @@ static int teardown(void **state)
 
 static void start(void)
 {
-	lab.d = dataplane_new(
-		lab.loop, &(struct dataplane_options){&lab.opt, lab.plan, lab.links, on_problem});
+	int pair[2];
+
+	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair), 0);
+	lab.helper = fork();
+	assert_true(lab.helper >= 0);
+	if (lab.helper == 0) {
+		close(pair[0]);
+		dataplane_serve(pair[1]);
+		_exit(0);
+	}
+	close(pair[1]);
+	lab.channel = pair[0];
+	lab.d = dataplane_new(lab.loop, &(struct dataplane_options){&lab.opt, lab.plan, lab.links,
+								    on_problem, NULL, lab.channel});
+}
+
+static void finish_pass(void)
+{
+	while (dataplane_is_busy(lab.d))
+		ev_run(lab.loop, EVRUN_ONCE);
+}
+
+/* The first call may give up on the helper's reply, so the second call exports it. */
+static void sync_metrics(void)
+{
+	dataplane_sync_metrics(lab.d);
+	finish_pass();
+	dataplane_sync_metrics(lab.d);
+	finish_pass();
 }
 
 static void tick_plan(void)
 {
-	for (int i = 0; i < 3; i++, now += S / 10)
-		plan_tick(lab.plan, now);
+	for (int i = 0; i < 3; i++, shared->now += S / 10)
+		plan_tick(lab.plan, shared->now);
 }
 
 static void sync_plan(void)
@@ -192,10 +259,11 @@ static void sync_plan(void)
 /* Advances the clock by `time`, and runs one pass of the data plane. */
 static void run_after(usec_t time)
 {
-	now += time;
+	shared->now += time;
 	dataplane_changed(lab.d, DATAPLANE_NODES);
 	ev_run(lab.loop, EVRUN_ONCE);
-	dataplane_sync_metrics(lab.d);
+	finish_pass();
+	sync_metrics();
 }
 
 static void start_and_sync(void)
@@ -242,7 +310,7 @@ static void test_lifecycle(void **state)
 	assert_string_equal(wire_send((struct packet){PING, CLIENT, 1, VIP}),
 			    "pong vip > client via router");
 	wire_close();
-	dataplane_sync_metrics(lab.d);
+	sync_metrics();
 	expect_metric("{result=\"ping\"} 1");
 
 	shell("nft flush ruleset; " KUBE_PROXY
@@ -252,7 +320,7 @@ static void test_lifecycle(void **state)
 	expect_output("nft list chains", true, "before-ipvs");
 
 	shell("ip link add " TUNNEL_NAME " type vxlan id 1 dstport 1");
-	lab.d = dataplane_free(lab.d);
+	stop();
 	expect_output(TABLES, true, "tables:\n");
 	expect_output("ip link", false, TUNNEL_NAME);
 	assert_false(ev_run(lab.loop, EVRUN_NOWAIT));
@@ -264,7 +332,7 @@ static void test_successor(void **state)
 	put(API_DAEMONSET, "{'metadata':{'namespace':'" NS "','name':'speaker',"
 			   "'annotations':{'metallb.io/data-plane':'true'}}}");
 	start_and_sync();
-	lab.d = dataplane_free(lab.d);
+	stop();
 	expect_output(TABLES, true, "tables: metallb-flows metallb-vips\n");
 
 	lab.opt.keep_connections = false;
@@ -287,7 +355,7 @@ static void test_disabled(void **state)
 	assert_false(ev_run(lab.loop, EVRUN_NOWAIT));
 	dataplane_sync_metrics(lab.d);
 	expect_problems(CONFIG_STATE_NO_KEEP_CONNECTIONS);
-	lab.d = dataplane_free(lab.d);
+	stop();
 	expect_output(TABLES, true, "tables: metallb-vips\n");
 }
 
@@ -330,14 +398,63 @@ static void test_rejected_update(void **state)
 {
 	(void)state;
 	start_and_sync();
-	set_net_admin(false);
+	shared->rejects = true;
 	put(API_SERVICE, SERVICE(81));
-	ev_run(lab.loop, EVRUN_ONCE);
-	set_net_admin(true);
-	expect_problems(CONFIG_STATE_NO_DATA_PLANE "the speaker lacks the capability NET_ADMIN");
+	run_after(0);
+	expect_problems(CONFIG_STATE_NO_KEEP_CONNECTIONS "File exists");
+	expect_output("nft list set ip metallb-flows services", true, "192.0.2.1 . 80");
+	assert_true(advertises_flows());
+
+	shared->rejects = false;
 	run_after(5 * S);
 	expect_problems("");
 	expect_output("nft list set ip metallb-flows services", true, "192.0.2.1 . 81");
+}
+
+static void test_lasting_rejection(void **state)
+{
+	(void)state;
+	start_and_sync();
+	shared->rejects = true;
+	put(API_SERVICE, SERVICE(81));
+	run_after(0);
+	run_after(300 * S);
+	shared->rejects = false;
+	expect_output(TABLES, true, "tables: metallb-vips\n");
+	assert_false(advertises_flows());
+}
+
+/* The event loop must keep running, even if a request does not fit into the socket's buffer. */
+static void test_stalled_helper(void **state)
+{
+	_cleanup_(buf_fini) struct buf service = {0};
+
+	(void)state;
+	start_and_sync();
+	assert_int_equal(setsockopt(lab.channel, SOL_SOCKET, SO_SNDBUF, &(int){1}, sizeof(int)), 0);
+	assert_int_equal(kill(lab.helper, SIGSTOP), 0);
+	assert_int_equal(waitpid(lab.helper, NULL, WUNTRACED), lab.helper);
+	buf_add_str(&service,
+		    "{'metadata':{'namespace':'d','name':'web'},'status':{'loadBalancer':{"
+		    "'ingress':[{'ip':'192.0.2.1'}]}},'spec':{'type':'LoadBalancer','ports':[");
+	for (int port = 1; port <= 5000; port++)
+		buf_printf(&service, "{'port':%d}%s", port, port < 5000 ? "," : "]}}");
+	put(API_SERVICE, buf_str(&service));
+	dataplane_changed(lab.d, DATAPLANE_NODES);
+	ev_run(lab.loop, EVRUN_ONCE);
+	assert_true(dataplane_is_busy(lab.d));
+
+	put(API_SERVICE, SERVICE(8081));
+	while (lab.reports == 0)
+		ev_run(lab.loop, EVRUN_ONCE);
+	expect_problems(CONFIG_STATE_NO_DATA_PLANE "metallb-helper does not respond");
+
+	assert_int_equal(kill(lab.helper, SIGCONT), 0);
+	finish_pass();
+	expect_problems("");
+	expect_output("nft list set ip metallb-flows services", true, "192.0.2.1 . 5000");
+	run_after(0);
+	expect_output("nft list set ip metallb-flows services", true, "{ 192.0.2.1 . 8081 }");
 }
 
 static void test_routed_peer(void **state)
@@ -357,7 +474,7 @@ static void test_routed_peer(void **state)
 	run_after(5 * S);
 	expect_problems("");
 	shell("ip link delete " TUNNEL_NAME);
-	run_after(0);
+	run_after(S);
 	expect_output("bridge fdb show dev " TUNNEL_NAME, true, "dst 10.9.0.2");
 }
 
@@ -375,8 +492,8 @@ static void test_bypass(void **state)
 	run_after(0);
 	expect_metric("bypass_ports 1");
 	/* A retransmission selects a new endpoint once the conntrack entry has been deleted. */
-	for (int i = 0; i < 10 && strstr(wire_send(syn), "pod2"); i++)
-		ev_run(lab.loop, EVRUN_ONCE);
+	for (int i = 0; i < 600 && strstr(wire_send(syn), "pod2"); i++)
+		usleep(50000);
 	assert_string_equal(wire_send(syn), "SYN node:* > pod1:80 via router");
 	wire_close();
 
@@ -410,10 +527,16 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_proxy_disappears, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_untracked_packets, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_rejected_update, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_lasting_rejection, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_stalled_helper, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_routed_peer, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_bypass, setup, teardown),
 	};
 
 	netns_require();
+	shared = mmap(NULL, sizeof(*shared), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1,
+		      0);
+	assert_true(shared != MAP_FAILED);
+	shared->now = S;
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,6 +10,7 @@
 #include "metallb/cache.h"
 #include "metallb/xalloc.h"
 #include "speaker/dataplane/members.h"
+#include "speaker/dataplane/protocol.h"
 #include "speaker/dataplane/tunnel.h"
 #include "speaker/net/links.h"
 #include "speaker/plan/record.h"
@@ -222,6 +223,7 @@ static void test_hash(void **state)
 		FIELD_TO(struct dataplane_view, dead, {names, 2}),
 		FIELD_TO(struct dataplane_view, peers, &other),
 		FIELD(struct dataplane_view, n_peers),
+		FIELD(struct dataplane_view, peer_paused),
 		FIELD_IGNORED(struct dataplane_view, vips, "tracked by enum dataplane_input"),
 		FIELD_IGNORED(struct dataplane_view, n_vips, "tracked by enum dataplane_input"),
 	};
@@ -237,6 +239,70 @@ static void test_hash(void **state)
 	(void)state;
 	FIELDS_CHECK(&v, view_fields, view_hash_nodes(&v) == hash);
 	FIELDS_CHECK(&peer, peer_fields, view_hash_nodes(&v) == hash);
+}
+
+static uint64_t request_hash(const struct dataplane_view *v)
+{
+	const struct dataplane_request request = {DATAPLANE_APPLY, .actions = {FEATURE_UPDATE},
+						  .view = *v};
+	_cleanup_(buf_fini) struct buf data = {0};
+
+	dataplane_request_encode(&request, &data);
+	return table_hash(data.data, data.len);
+}
+
+/* The helper would silently build its rules without a field that the request omits. */
+static void test_request_has_all_fields(void **state)
+{
+	static const char *const names[] = {"a", "b"};
+	static const struct announce_share shares[] = {{"a", 1}, {"b", 1}};
+	static const struct service service = {.session_affinity = "",
+					       .external_traffic_policy = ""},
+				    local = {.session_affinity = "",
+					     .external_traffic_policy = "Local"};
+	static const struct endpointslice slice = {.address_type = "IPv4"};
+	static const void *const slices[] = {&slice};
+	struct flow_peer peer = {"a", .n_macs = 1}, other_peer = {"b"};
+	struct dataplane_vip vip = {.service = &service, .shares = shares, .n_shares = 1},
+			     other_vip = {.service = &service};
+	struct dataplane_view v = {"self",       .dead = {names, 1}, .peers = &peer,
+				   .n_peers = 1, .vips = &vip,       .n_vips = 1};
+	const struct field view_fields[] = {
+		FIELD_TO(struct dataplane_view, self, "b"),
+		FIELD(struct dataplane_view, ipvs),
+		FIELD_TO(struct dataplane_view, heartbeat_timeout, USEC_PER_MSEC),
+		FIELD(struct dataplane_view, self4),
+		FIELD(struct dataplane_view, self6),
+		FIELD_TO(struct dataplane_view, interfaces, {names, 1}),
+		FIELD_TO(struct dataplane_view, dead, {names + 1, 1}),
+		FIELD_TO(struct dataplane_view, peers, &other_peer),
+		FIELD(struct dataplane_view, n_peers),
+		FIELD(struct dataplane_view, peer_paused),
+		FIELD_TO(struct dataplane_view, vips, &other_vip),
+		FIELD(struct dataplane_view, n_vips),
+	};
+	const struct field peer_fields[] = {
+		FIELD_TO(struct flow_peer, name, "b"), FIELD(struct flow_peer, v4),
+		FIELD(struct flow_peer, v6),           FIELD(struct flow_peer, ifindex4),
+		FIELD(struct flow_peer, ifindex6),     FIELD(struct flow_peer, local),
+		FIELD(struct flow_peer, remote),       FIELD(struct flow_peer, macs),
+		FIELD(struct flow_peer, n_macs),
+	};
+	const struct field vip_fields[] = {
+		FIELD(struct dataplane_vip, ip),
+		FIELD_TO(struct dataplane_vip, service, &local),
+		FIELD_TO(struct dataplane_vip, slices, {slices, 1}),
+		FIELD(struct dataplane_vip, announced),
+		FIELD(struct dataplane_vip, is_node_ip),
+		FIELD_TO(struct dataplane_vip, shares, shares + 1),
+		FIELD(struct dataplane_vip, n_shares),
+	};
+	uint64_t hash = request_hash(&v);
+
+	(void)state;
+	FIELDS_CHECK(&v, view_fields, request_hash(&v) == hash);
+	FIELDS_CHECK(&peer, peer_fields, request_hash(&v) == hash);
+	FIELDS_CHECK(&vip, vip_fields, request_hash(&v) == hash);
 }
 
 /* ---- VIPs ---- */
@@ -303,6 +369,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_limits, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_interfaces, setup, teardown),
 		cmocka_unit_test(test_hash),
+		cmocka_unit_test(test_request_has_all_fields),
 		cmocka_unit_test_setup_teardown(test_vips, setup, teardown),
 	};
 

@@ -1,0 +1,217 @@
+#include "speaker/dataplane/server.h"
+
+#include <errno.h>
+#include <stdio.h>
+
+#include "metallb/log.h"
+#include "metallb/loop.h"
+#include "metallb/trim.h"
+#include "metallb/xalloc.h"
+#include "speaker/dataplane/bypass.h"
+#include "speaker/dataplane/protocol.h"
+#include "speaker/dataplane/proxy.h"
+#include "speaker/dataplane/reconciler.h"
+#include "speaker/dataplane/selftest.h"
+#include "speaker/dataplane/sweep.h"
+#include "speaker/dataplane/tables.h"
+#include "speaker/dataplane/vxlan.h"
+#include "speaker/helper/channel.h"
+
+struct server {
+	struct nfnetlink netlink;
+	struct selftest *selftest; /* NULL until the first DATAPLANE_POLL */
+	struct reconciler tables[FEATURE_COUNT];
+	struct bypass bypass;
+	struct sweep *sweep;
+	struct vxlan vxlan;
+	struct dataplane_status status;
+};
+
+/* ---- updates: each returns the result of reconciler_apply() ---- */
+
+static int update_bypass(struct server *s, const struct dataplane_view *v, usec_t now)
+{
+	size_t bypassed = s->status.n_bypassed, skipped = s->bypass.n_skipped;
+	int r = reconciler_apply(&s->tables[FEATURE_BYPASS], bypass_build(&s->bypass, v, now), now);
+
+	if (r > 0)
+		sweep_request(s->sweep);
+	if (r >= 0)
+		s->status.n_bypassed = s->bypass.n_bypassed;
+	if (s->status.n_bypassed != bypassed)
+		log_info("updated the bypass of endpoints on dead nodes", "ports",
+			 log_int((long long)s->bypass.n_bypassed), "milliseconds",
+			 log_int((clock_now() - now) / 1000), NULL);
+	if (s->bypass.n_skipped > skipped)
+		log_warn("too many endpoints to bypass, leaving the largest Services to kube-proxy",
+			 "vips", log_int((long long)s->bypass.n_skipped), NULL);
+	return r;
+}
+
+static int update_vips(struct server *s, const struct dataplane_view *v, usec_t now)
+{
+	return reconciler_apply(&s->tables[FEATURE_VIPS], vips_build(v), now);
+}
+
+static int update_flows(struct server *s, const struct dataplane_view *v, usec_t now)
+{
+	int r = reconciler_apply(&s->tables[FEATURE_FLOWS], flows_build(v), now);
+
+	if (r >= 0)
+		s->status.vxlan_error = vxlan_apply(&s->vxlan, v);
+	return r;
+}
+
+static int update_spread(struct server *s, const struct dataplane_view *v, usec_t now)
+{
+	struct ruleset *rules = spread_build(v, &s->status.spread_skipped);
+
+	return reconciler_apply(&s->tables[FEATURE_SPREAD], rules, now);
+}
+
+static int (*const updates[FEATURE_COUNT])(struct server *, const struct dataplane_view *,
+					   usec_t) = {
+	[FEATURE_BYPASS] = update_bypass,
+	[FEATURE_VIPS] = update_vips,
+	[FEATURE_FLOWS] = update_flows,
+	[FEATURE_SPREAD] = update_spread,
+};
+
+/*
+ * Removes a feature's table. This is the only cleanup path: it runs for disabled and unsupported
+ * features, after lasting errors, and on exit.
+ */
+static void uninstall(struct server *s, enum feature_id id, usec_t now)
+{
+	struct reconciler *table = &s->tables[id];
+
+	if (id == FEATURE_BYPASS) {
+		bypass_fini(&s->bypass);
+		s->status.n_bypassed = 0;
+	}
+	/*
+	 * Delete the VXLAN interface first, because the rules filter the packets that it receives.
+	 */
+	int r = id == FEATURE_FLOWS ? vxlan_delete(&s->vxlan) : 0;
+
+	if (r == 0)
+		r = reconciler_apply(table, NULL, now);
+	if (r < 0)
+		log_limited(LOG_WARN, "failed to remove data plane rules", "table",
+			    table->spec->name, "error", strerror(-r), NULL);
+}
+
+/* ---- requests ---- */
+
+static void poll_kernel(struct server *s, bool test_flows, usec_t now)
+{
+	struct dataplane_status *status = &s->status;
+
+	if (!s->selftest)
+		s->selftest = selftest_new(&s->netlink, test_flows, now);
+	struct selftest_result test = selftest_poll(s->selftest, now);
+	const char *problem = proxy_check(&s->netlink);
+
+	status->base = test.base;
+	status->flows = test.flows;
+	snprintf(status->proxy_problem, sizeof(status->proxy_problem), "%s",
+		 problem ? problem : "");
+	status->ipvs = proxy_is_ipvs();
+	for (enum feature_id id = 0; id < FEATURE_COUNT; id++)
+		reconciler_renew(&s->tables[id], now);
+}
+
+static void execute(struct server *s, const struct dataplane_request *q, usec_t now)
+{
+	for (enum feature_id id = 0; id < FEATURE_COUNT; id++) {
+		int r = 0;
+
+		if (q->op != DATAPLANE_APPLY)
+			reconciler_read(&s->tables[id]);
+		else if (q->actions[id] == FEATURE_UPDATE)
+			r = updates[id](s, &q->view, now);
+		else if (q->actions[id] == FEATURE_REMOVE)
+			uninstall(s, id, now);
+		s->status.tables[id].error = r < 0 ? r : 0;
+	}
+	if (q->op == DATAPLANE_POLL)
+		poll_kernel(s, q->test_flows, now);
+}
+
+static void reject(struct server *s)
+{
+	log_limited(LOG_WARN, "rejected an invalid request from the speaker", NULL);
+	for (enum feature_id id = 0; id < FEATURE_COUNT; id++)
+		s->status.tables[id].error = -EBADMSG;
+}
+
+static bool reply(struct server *s, int channel)
+{
+	for (enum feature_id id = 0; id < FEATURE_COUNT; id++) {
+		struct table_status *t = &s->status.tables[id];
+
+		t->synced = s->tables[id].synced;
+		t->installed = s->tables[id].installed != NULL;
+		memcpy(t->totals, s->tables[id].totals, sizeof(t->totals));
+	}
+	s->status.bypass_deadline = s->bypass.deadline;
+	s->status.vxlan_is_missing = vxlan_is_missing(&s->vxlan);
+	return channel_send(channel, &s->status, sizeof(s->status), -1);
+}
+
+static bool serve_one(struct server *s, int channel)
+{
+	_cleanup_(arena_freep) struct arena *a = arena_new();
+	_cleanup_(buf_fini) struct buf body = {0};
+	struct dataplane_request request;
+
+	if (!channel_receive_request(channel, DATAPLANE_REQUEST_MAX, &body))
+		return false;
+	s->status.vxlan_error = 0;
+	if (dataplane_request_decode(body.data, body.len, a, &request))
+		execute(s, &request, clock_now());
+	else
+		reject(s);
+	return reply(s, channel);
+}
+
+static void on_request(struct ev_loop *loop, ev_io *w, int revents)
+{
+	(void)revents;
+	if (!serve_one(w->data, w->fd))
+		ev_break(loop, EVBREAK_ALL);
+}
+
+void dataplane_serve(int channel)
+{
+	struct ev_loop *loop = ev_loop_new(EVFLAG_AUTO);
+	struct server s = {0};
+	ev_io readable;
+	ev_timer trim;
+
+	if (!loop) {
+		log_error("failed to create the event loop", NULL);
+		return;
+	}
+	for (enum feature_id id = 0; id < FEATURE_COUNT; id++)
+		reconciler_init(&s.tables[id], feature_tables[id], &s.netlink);
+	s.sweep = sweep_new(loop, &s.netlink, &s.bypass.stale);
+	s.status.inherited_flows =
+		nfnetlink_exists(&s.netlink, NFPROTO_IPV4, flows_table.name, NULL);
+	ev_io_init(&readable, on_request, channel, EV_READ);
+	readable.data = &s;
+	ev_io_start(loop, &readable);
+	trim_start(loop, &trim);
+	ev_run(loop, 0);
+
+	ev_timer_stop(loop, &trim);
+	ev_io_stop(loop, &readable);
+	for (enum feature_id id = 0; id < FEATURE_COUNT; id++)
+		reconciler_fini(&s.tables[id]);
+	sweep_free(s.sweep);
+	selftest_free(s.selftest);
+	bypass_fini(&s.bypass);
+	vxlan_fini(&s.vxlan);
+	nfnetlink_close(&s.netlink);
+	ev_loop_destroy(loop);
+}

@@ -1,0 +1,15 @@
+/*
+ * Opens the sockets that need NET_RAW.
+ */
+#ifndef SPEAKER_HELPER_SOCKETS_H
+#define SPEAKER_HELPER_SOCKETS_H
+
+#include "speaker/helper/request.h"
+
+/*
+ * Returns a nonblocking socket that the caller owns, or -errno. A packet socket is bound, and has a
+ * locked filter, so that it receives only its own protocol even if it is bound again.
+ */
+int sockets_open(const struct socket_spec *spec);
+
+#endif
