@@ -3,9 +3,11 @@
 import contextlib
 import json
 import re
+import shutil
 
 import pytest
 
+from tests import sandbox
 from tests.cluster import real, traffic
 from tests.cluster.markers import requires
 from tests.cluster.workloads import ready
@@ -18,7 +20,6 @@ from .node import CommandError
 from .node_loss import next_hops
 
 pytestmark = requires(unavailable)
-CAP_NET_RAW = 1 << 13
 
 
 def helm3_missing():
@@ -70,7 +71,10 @@ def assert_confined(cluster):
         node, pid = cluster.process_of(pod)
         text = node.shell(f"cd /proc/{pid}; cat status limits; stat -c 'Owner: %u' environ")
         status = dict(re.findall(r"^(\w+):[ \t]+(\S+)", text, re.MULTILINE))
-        assert (status["Uid"], int(status["CapEff"], 16)) == (("0", CAP_NET_RAW) if component == "speaker" else ("65534", 0))
+        assert (status["Uid"], sandbox.capabilities(text)) == ("0" if component == "speaker" else "65534", 0)
+        if component == "speaker":
+            helper = node.shell(f"cat /proc/$(pgrep -P {pid} -f 'metallb-helper sockets')/status")
+            assert sandbox.capabilities(helper) == sandbox.NET_RAW
         assert status["NoNewPrivs"] == "1" and int(status["Seccomp_filters"]) >= 2, "the runtime's filter and our own"
         assert re.search(r"^Max core file size +0 +0 ", text, re.MULTILINE)
         assert status["Owner"] == "0", f"{component} is dumpable"
@@ -99,6 +103,26 @@ def test_getting_started_with_helm(admin):
     (admin.bin / "kubectl-metallb").unlink()
     admin.run(extract.replace("/usr/local/bin", str(admin.bin)).replace("amd64", images.ARCH))
     assert release.FIRST in admin.run(version)
+
+
+def test_attacks_fail_inside_the_speaker(admin):
+    admin.follow("getting-started", "Install with Helm")
+    for node in admin.cluster.nodes:
+        shutil.copy(sandbox.probe_library(), node.disk / "var/probe.so")
+    container = {"name": "speaker", "env": [{"name": "LD_PRELOAD", "value": "/probe.so"}],
+                 "volumeMounts": [{"name": "probe", "mountPath": "/probe.so", "readOnly": True}]}
+    pod = {"containers": [container], "volumes": [{"name": "probe", "hostPath": {"path": "/var/probe.so"}}]}
+    patch = json.dumps({"spec": {"template": {"spec": pod}}})
+    admin.cluster.kubectl("-n", SYSTEM, "patch", "daemonset", "metallb-speaker", "-p", patch)
+    admin.run(f"kubectl -n {SYSTEM} rollout status daemonset/metallb-speaker --timeout=3m")
+    speakers = admin.ready_speakers()
+    assert len(speakers) == len(admin.cluster.nodes)
+    for speaker in speakers:
+        log = admin.cluster.kubectl("-n", SYSTEM, "logs", speaker["metadata"]["name"])
+        sandbox.assert_attacks_denied(log, has_packet_socket=True)
+        assert "sandbox: " not in log, "a part of the sandbox is missing"
+    assert_confined(admin.cluster)
+    admin.publish_web()
 
 
 def assert_install_fails_under_pod_security(admin):
