@@ -24,6 +24,8 @@ jobs:
       - uses: actions/checkout@v4
       - run: hack/demo --check
       - run: hack/test unit
+      - run: hack/prove
+        if: matrix.release == 13
   test:
     runs-on: ubuntu-latest
     timeout-minutes: 60
