@@ -37,6 +37,11 @@ struct link_ {
 	size_t n_addrs, cap_addrs;
 };
 
+struct gateways {
+	struct ip items[LINKS_GATEWAYS_MAX];
+	size_t n;
+};
+
 struct links {
 	links_excluded_fn excluded;
 	void *user;
@@ -44,6 +49,7 @@ struct links {
 	size_t n, cap;
 	unsigned failovers;
 	struct table followed; /* set of names; see links_follow() */
+	struct gateways gateways, dumped_gateways;
 };
 
 struct links *links_new(links_excluded_fn excluded, void *user)
@@ -197,6 +203,46 @@ static bool address_remove(struct links *l, const struct nl_event *e)
 	return true;
 }
 
+static void gateway_add(struct gateways *g, const struct ip *ip)
+{
+	if (ip->family == IP_NONE || ip_is_link_local(ip) || g->n == LINKS_GATEWAYS_MAX)
+		return;
+	for (size_t i = 0; i < g->n; i++)
+		if (ip_eq(&g->items[i], ip))
+			return;
+	g->items[g->n++] = *ip;
+}
+
+static void route_apply(struct links *l, const struct nl_event *e)
+{
+	if (!e->dumped || e->prefix != 0)
+		return;
+	gateway_add(&l->dumped_gateways, &e->gateway);
+	for (size_t i = 0; i < ARRAY_SIZE(e->more_gateways); i++)
+		gateway_add(&l->dumped_gateways, &e->more_gateways[i]);
+}
+
+void links_routes_begin(struct links *l)
+{
+	l->dumped_gateways.n = 0;
+}
+
+bool links_routes_end(struct links *l)
+{
+	bool changed = l->gateways.n != l->dumped_gateways.n;
+
+	for (size_t i = 0; !changed && i < l->gateways.n; i++)
+		changed = !ip_eq(&l->gateways.items[i], &l->dumped_gateways.items[i]);
+	l->gateways = l->dumped_gateways;
+	return changed;
+}
+
+const struct ip *links_gateways(const struct links *l, size_t *n)
+{
+	*n = l->gateways.n;
+	return l->gateways.items;
+}
+
 static bool event_apply(struct links *l, const struct nl_event *event)
 {
 	struct link_ *link;
@@ -214,6 +260,9 @@ static bool event_apply(struct links *l, const struct nl_event *event)
 	case NL_ADDR_DEL:
 		return address_remove(l, event);
 	case NL_ROUTE:
+		route_apply(l, event);
+		return false;
+	case NL_ROUTE_DEL:
 	case NL_DONE:
 	case NL_ERROR:
 	case NL_OTHER:

@@ -1,6 +1,6 @@
 /*
- * Tracks this node's interfaces and addresses from netlink events, and selects the interfaces that
- * layer 2 can use. No I/O.
+ * Tracks this node's interfaces, addresses and default gateways from netlink events, and selects
+ * the interfaces that layer 2 can use. No I/O.
  */
 #ifndef METALLB_SPEAKER_LINKS_H
 #define METALLB_SPEAKER_LINKS_H
@@ -36,6 +36,20 @@ void links_dump_begin(struct links *l);
  * Removes the links and addresses missing from the netlink dump. Returns true if any were removed.
  */
 bool links_dump_end(struct links *l);
+/*
+ * Replaces the default gateways with those of the dumped routes that links_apply() has received
+ * since links_routes_begin(). Returns whether the gateways changed.
+ */
+bool links_routes_end(struct links *l);
+/* Discards the routes of an incomplete dump. Call before a netlink dump of the routes. */
+void links_routes_begin(struct links *l);
+
+#define LINKS_GATEWAYS_MAX 64
+/*
+ * Returns the *n gateways of the default routes in all routing tables, except link-local ones.
+ * Borrowed until the next change.
+ */
+const struct ip *links_gateways(const struct links *l, size_t *n);
 
 /* Returns the names of all interfaces that are not excluded, up or down, allocated in `a`. */
 struct strs links_names(const struct links *l, struct arena *a);

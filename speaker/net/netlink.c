@@ -1,13 +1,17 @@
 /*
- * Subscribes to changes first, and then dumps the links and addresses. If the kernel drops messages
- * (ENOBUFS) or interrupts a dump, the dump is repeated, and entries missing from it are removed.
+ * Subscribes to changes first, and then dumps the links, addresses and routes. If the kernel drops
+ * messages (ENOBUFS) or interrupts a dump, the dump is repeated, and entries missing from it are
+ * removed. A change of a default route also repeats the dump, because the kernel does not report
+ * which route a new one replaces.
  */
 #include "speaker/net/netlink.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <ev.h>
 #include <fcntl.h>
 #include <libmnl/libmnl.h>
+#include <linux/filter.h>
 #include <linux/rtnetlink.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -19,7 +23,7 @@
 #define NETLINK_RCVBUF   (4 << 20)
 #define NETLINK_PER_WAKE 64 /* datagrams received before yielding to the event loop */
 
-enum dump { DUMP_NONE, DUMP_LINKS, DUMP_ADDRESSES };
+enum dump { DUMP_NONE, DUMP_LINKS, DUMP_ADDRESSES, DUMP_ROUTES };
 
 struct netlink {
 	struct ev_loop *loop;
@@ -43,8 +47,9 @@ static void dump_request(struct netlink *nl, uint16_t type)
 	head->nlmsg_type = type;
 	head->nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
 	head->nlmsg_seq = ++nl->seq;
-	mnl_nlmsg_put_extra_header(head, type == RTM_GETLINK ? sizeof(struct ifinfomsg)
-							     : sizeof(struct ifaddrmsg));
+	mnl_nlmsg_put_extra_header(head, type == RTM_GETLINK   ? sizeof(struct ifinfomsg)
+					 : type == RTM_GETADDR ? sizeof(struct ifaddrmsg)
+							       : sizeof(struct rtmsg));
 	if (mnl_socket_sendto(nl->sock, head, head->nlmsg_len) < 0) {
 		log_error("netlink: failed to request interface dump", "error", strerror(errno),
 			  NULL);
@@ -61,7 +66,16 @@ static void dump_start(struct netlink *nl)
 	dump_request(nl, RTM_GETLINK);
 }
 
-/* Handles the end of the link or address dump. Returns whether the link table changed. */
+/* Starts a dump now, or after the current one. */
+static void dump_repeat(struct netlink *nl)
+{
+	if (nl->dump == DUMP_NONE)
+		dump_start(nl);
+	else
+		nl->dump_again = true;
+}
+
+/* Handles the end of one part of the dump. Returns whether the link table changed. */
 static bool dump_done(struct netlink *nl)
 {
 	if (nl->dump == DUMP_NONE)
@@ -75,8 +89,14 @@ static bool dump_done(struct netlink *nl)
 		dump_request(nl, RTM_GETADDR);
 		return false;
 	}
+	if (nl->dump == DUMP_ADDRESSES) {
+		nl->dump = DUMP_ROUTES;
+		links_routes_begin(nl->links);
+		dump_request(nl, RTM_GETROUTE);
+		return links_dump_end(nl->links);
+	}
 	nl->dump = DUMP_NONE;
-	return links_dump_end(nl->links);
+	return links_routes_end(nl->links);
 }
 
 static bool event_handle(struct netlink *nl, const struct nl_event *e)
@@ -90,6 +110,8 @@ static bool event_handle(struct netlink *nl, const struct nl_event *e)
 		ev_timer_again(nl->loop, &nl->retry);
 		return false;
 	}
+	if ((e->type == NL_ROUTE || e->type == NL_ROUTE_DEL) && !e->dumped && e->prefix == 0)
+		dump_repeat(nl);
 	return links_apply(nl->links, e);
 }
 
@@ -123,10 +145,7 @@ static bool receive_one(struct netlink *nl, bool *changed, int *error)
 		return true;
 	if (errno == ENOBUFS || errno == ENOSPC) {
 		log_warn("netlink: receive buffer overrun, resyncing", NULL);
-		if (nl->dump == DUMP_NONE)
-			dump_start(nl);
-		else
-			nl->dump_again = true;
+		dump_repeat(nl);
 		return true;
 	}
 	*error = errno;
@@ -160,15 +179,40 @@ static void on_retry(struct ev_loop *loop, ev_timer *w, int revents)
 		dump_start(nl);
 }
 
+/*
+ * Drops the notifications about routes other than default routes, of which a CNI plugin or a
+ * routing daemon can cause thousands per second. BPF loads in network byte order.
+ */
+static int route_filter_attach(int fd)
+{
+	struct sock_filter code[] = {
+		BPF_STMT(BPF_LD | BPF_H | BPF_ABS, offsetof(struct nlmsghdr, nlmsg_flags)),
+		BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, htons(NLM_F_MULTI), 5, 0),
+		BPF_STMT(BPF_LD | BPF_H | BPF_ABS, offsetof(struct nlmsghdr, nlmsg_type)),
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, htons(RTM_NEWROUTE), 1, 0),
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, htons(RTM_DELROUTE), 0, 2),
+		BPF_STMT(BPF_LD | BPF_B | BPF_ABS,
+			 sizeof(struct nlmsghdr) + offsetof(struct rtmsg, rtm_dst_len)),
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, 0, 0, 1),
+		BPF_STMT(BPF_RET | BPF_K, UINT32_MAX),
+		BPF_STMT(BPF_RET | BPF_K, 0),
+	};
+	struct sock_fprog filter = {ARRAY_SIZE(code), code};
+
+	return setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter));
+}
+
 static int netlink_open(struct netlink *nl)
 {
-	unsigned groups = RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR;
+	unsigned groups = RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR |
+			  RTMGRP_IPV4_ROUTE | RTMGRP_IPV6_ROUTE;
 	int size = NETLINK_RCVBUF;
 
 	nl->sock = mnl_socket_open2(NETLINK_ROUTE, SOCK_CLOEXEC);
 	if (!nl->sock)
 		return -errno;
-	if (mnl_socket_bind(nl->sock, groups, MNL_SOCKET_AUTOPID) < 0)
+	if (route_filter_attach(mnl_socket_get_fd(nl->sock)) < 0 ||
+	    mnl_socket_bind(nl->sock, groups, MNL_SOCKET_AUTOPID) < 0)
 		return -errno;
 	/* The kernel caps the size at net.core.rmem_max. */
 	if (setsockopt(mnl_socket_get_fd(nl->sock), SOL_SOCKET, SO_RCVBUF, &size, sizeof(size)) < 0)

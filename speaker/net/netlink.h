@@ -1,5 +1,5 @@
 /*
- * Watches the links and addresses of this network namespace over netlink.
+ * Watches the links, addresses and default gateways of this network namespace over netlink.
  */
 #ifndef METALLB_SPEAKER_NETLINK_H
 #define METALLB_SPEAKER_NETLINK_H

@@ -143,6 +143,28 @@ static const char *addr_parse(const uint8_t *p, size_t len, struct nl_event *e)
 	return e->ip.family != IP_NONE ? NULL : "address message without an address";
 }
 
+/* Parses RTA_MULTIPATH: a list of struct rtnexthop, each followed by its attributes. */
+static void next_hops_parse(const uint8_t *p, size_t len, int family, struct nl_event *e)
+{
+	struct rtnexthop hop;
+	struct attr a;
+
+	for (size_t i = 0; i < NL_NEXT_HOPS_MAX && len >= sizeof(hop); i++) {
+		memcpy(&hop, p, sizeof(hop));
+		if (hop.rtnh_len < sizeof(hop) || hop.rtnh_len > len)
+			return;
+		const uint8_t *attrs = p + sizeof(hop);
+		size_t attrs_len = hop.rtnh_len - sizeof(hop);
+
+		while (attr_next(&attrs, &attrs_len, &a))
+			if (a.type == RTA_GATEWAY)
+				attr_ip(&a, family,
+					i == 0 ? &e->gateway : &e->more_gateways[i - 1]);
+		p += hop.rtnh_len;
+		len -= hop.rtnh_len;
+	}
+}
+
 static const char *route_parse(const uint8_t *p, size_t len, struct nl_event *e)
 {
 	struct rtmsg info;
@@ -151,6 +173,11 @@ static const char *route_parse(const uint8_t *p, size_t len, struct nl_event *e)
 	if (len < sizeof(info))
 		return "short route message";
 	memcpy(&info, p, sizeof(info));
+	if (info.rtm_family != AF_INET && info.rtm_family != AF_INET6) {
+		e->type = NL_OTHER;
+		return NULL;
+	}
+	e->prefix = info.rtm_dst_len;
 	p += NLMSG_ALIGN(sizeof(info));
 	len -= NLMSG_ALIGN(sizeof(info));
 	while (attr_next(&p, &len, &a)) {
@@ -160,8 +187,10 @@ static const char *route_parse(const uint8_t *p, size_t len, struct nl_event *e)
 			attr_ip(&a, info.rtm_family, &e->ip);
 		else if (a.type == RTA_GATEWAY)
 			attr_ip(&a, info.rtm_family, &e->gateway);
+		else if (a.type == RTA_MULTIPATH)
+			next_hops_parse(a.data, a.len, info.rtm_family, e);
 	}
-	return e->ifindex ? NULL : "route without an interface";
+	return NULL;
 }
 
 static const char *message_parse(const struct nlmsghdr *head, const uint8_t *p, size_t len,
@@ -184,6 +213,9 @@ static const char *message_parse(const struct nlmsghdr *head, const uint8_t *p, 
 		return addr_parse(p, len, e);
 	case RTM_NEWROUTE:
 		e->type = NL_ROUTE;
+		return route_parse(p, len, e);
+	case RTM_DELROUTE:
+		e->type = NL_ROUTE_DEL;
 		return route_parse(p, len, e);
 	case NLMSG_DONE:
 		e->type = NL_DONE;
@@ -217,7 +249,8 @@ bool netlink_parse(const uint8_t **data, size_t *len, struct nl_event *event, co
 		*reason = "bad message length";
 		return false;
 	}
-	*event = (struct nl_event){.interrupted = head.nlmsg_flags & NLM_F_DUMP_INTR};
+	*event = (struct nl_event){.interrupted = head.nlmsg_flags & NLM_F_DUMP_INTR,
+				   .dumped = head.nlmsg_flags & NLM_F_MULTI};
 	*reason = message_parse(&head, *data + sizeof(head), head.nlmsg_len - sizeof(head), event);
 	size_t step = NLMSG_ALIGN((size_t)head.nlmsg_len);
 

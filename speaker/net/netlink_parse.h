@@ -10,14 +10,16 @@
 
 #include "metallb/ip.h"
 
-#define NL_NAME_MAX 16
+#define NL_NAME_MAX      16
+#define NL_NEXT_HOPS_MAX 8 /* per multipath route; further next hops are ignored */
 
 enum nl_type {
 	NL_LINK_NEW, /* A link was added or changed. */
 	NL_LINK_DEL,
 	NL_ADDR_NEW,
 	NL_ADDR_DEL,
-	NL_ROUTE, /* the reply to a route lookup */
+	NL_ROUTE, /* A route was added, looked up or dumped. */
+	NL_ROUTE_DEL,
 	NL_DONE,  /* a dump is complete */
 	NL_ERROR, /* `error` is -errno, or 0 for an acknowledgment. */
 	NL_OTHER
@@ -26,6 +28,7 @@ enum nl_type {
 struct nl_event {
 	enum nl_type type;
 	bool interrupted; /* NLM_F_DUMP_INTR: the dump is inconsistent */
+	bool dumped;      /* part of a dump, as opposed to a notification */
 	int error;
 	unsigned ifindex;
 	/* links */
@@ -43,8 +46,10 @@ struct nl_event {
 	struct ip ip;
 	unsigned prefix;     /* prefix length */
 	unsigned addr_flags; /* IFA_F_* */
-	/* routes: `ip` is the preferred source IP, or IP_NONE */
+	/* routes: `ip` is the preferred source IP or IP_NONE; `prefix` is 0 for a default route */
 	struct ip gateway; /* IP_NONE for a directly connected route */
+	struct ip
+		more_gateways[NL_NEXT_HOPS_MAX - 1]; /* of a multipath route; the rest is IP_NONE */
 };
 
 /*

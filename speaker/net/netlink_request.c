@@ -65,7 +65,8 @@ bool netlink_get_route(const struct ip *to, const struct ip *from, unsigned oif,
 	ssize_t n = netlink_request(buf);
 	size_t len = n > 0 ? (size_t)n : 0;
 
-	return netlink_parse(&p, &len, route, &reason) && !reason && route->type == NL_ROUTE;
+	return netlink_parse(&p, &len, route, &reason) && !reason && route->type == NL_ROUTE &&
+	       route->ifindex;
 }
 
 bool netlink_is_local(const struct ip *ip)

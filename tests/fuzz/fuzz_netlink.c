@@ -28,6 +28,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 		    !(link.arp || link.ndp))
 			abort();
 	links_dump_end(links);
+	links_routes_end(links);
 	links_free(links);
 	return 0;
 }

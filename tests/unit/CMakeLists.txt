@@ -135,6 +135,7 @@ unit_test(cli_vip_test cli_vip_core cli_model_core yaml)
 # Tests against the real kernel, in private network namespaces.
 add_library(netns STATIC netns.c wire.c)
 target_link_libraries(netns PUBLIC base_shell PRIVATE warnings PkgConfig::CMOCKA)
+unit_test(gateways_test netns netlink ev)
 unit_test(dataplane_packets_test netns dataplane_kernel ev PkgConfig::JSONC)
 unit_test(dataplane_kernel_test netns dataplane_kernel PkgConfig::JSONC PkgConfig::MNL)
 unit_test(dataplane_shell_test netns dataplane dataplane_server speaker_options ev PkgConfig::JSONC)
