@@ -132,6 +132,16 @@ spec:
                             The longest pause in which the node lost its VIPs and their
                             connections, since this speaker started.
                           type: integer
+                  subnets:
+                    description: The subnets of the node's layer 2 interfaces.
+                    type: array
+                    items:
+                      type: string
+                  gateways:
+                    description: The node's default gateways, except link-local ones.
+                    type: array
+                    items:
+                      type: string
                   rpFilter:
                     description: Interfaces on which reverse path filtering drops VIP traffic.
                     type: array

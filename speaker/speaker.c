@@ -325,6 +325,8 @@ static void on_links(void *user)
 
 	l2_io_set_links(s->l2, s->links);
 	plan_links_changed(s->plan, clock_now());
+	if (s->publisher)
+		publisher_schedule(s->publisher);
 	if (s->bfd)
 		bfd_links_changed(s->bfd);
 	bfd_update(s);

@@ -51,6 +51,7 @@ rules:
       - bgpadvertisements
       - bgppeers
       - communities
+      - configurationstates
       - ipaddresspools
       - l2advertisements
       - metallbs

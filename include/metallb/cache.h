@@ -104,6 +104,8 @@ struct multimap_list cache_find_by_service(const struct cache *c, enum api_kind 
 /* Returns the key of the Service that the object belongs to, or NULL. The caller frees the key. */
 char *cache_service_key(const struct api_object *obj);
 
+/* Returns an array of pointers to the *n objects of a kind, in `a`. The objects are borrowed. */
+const void *cache_list(const struct cache *c, enum api_kind kind, struct arena *a, size_t *n);
 /* Collects the input for config_build(). The arrays are in `a`; the objects are borrowed. */
 void cache_config_objects(const struct cache *c, struct arena *a, struct objects *out);
 /* Reports whether a BGPPeer references a Secret that the operator has not copied yet. */

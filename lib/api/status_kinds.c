@@ -151,15 +151,17 @@ static const struct field health_fields[] = {
 	{"faults", FT_LIST, FF_SKIP, .shape = &fault_shape},
 	{"checks", FT_STRING, FF_SKIP},
 	{"peers", FT_LIST, FF_SKIP, .shape = &watched_peer_shape},
+	{"subnets", FT_STRINGS, 0, STATE(subnets)},
+	{"gateways", FT_STRINGS, 0, STATE(gateways)},
 	{"rpFilter", FT_LIST, FF_SKIP, .shape = &rp_filter_shape},
 };
-static const struct shape health_shape = SHAPE(health_fields, char);
+static const struct shape health_shape = SHAPE(health_fields, struct configuration_state);
 
 static const struct field state_status_fields[] = {
 	{"conditions", FT_LIST, FF_LISTMAP, STATE(conditions), .list_key = "type",
 	 .shape = &schema_condition},
 	{"errorSummary", FT_STRING, 0, STATE(error_summary)},
-	{"health", FT_OBJECT, FF_SKIP, .shape = &health_shape},
+	{"health", FT_OBJECT, .shape = &health_shape},
 	{"result", FT_STRING, 0, STATE(result), .enums = results},
 };
 static const struct shape state_status = SHAPE(state_status_fields, struct configuration_state);

@@ -97,7 +97,10 @@ static void on_object(void *user, enum api_kind kind, const char *key, void *bef
 	(void)key;
 	(void)before;
 	(void)after;
-	s->changed = s->config_changed = true;
+	s->changed = true;
+	if (kind == API_CONFIGURATIONSTATE)
+		return;
+	s->config_changed = true;
 	if (kind != API_NODE && kind != API_NAMESPACE) /* only kinds that this webhook admits */
 		s->on_change(s->user);
 }
@@ -114,10 +117,15 @@ struct webhook_store *webhook_store_new(struct kube_client *client, const char *
 {
 	struct webhook_store *s = xcalloc(1, sizeof(*s));
 	const struct cache_subscription kinds[] = {
-		{.kind = API_IPADDRESSPOOL, .ns = ns},    {.kind = API_L2ADVERTISEMENT, .ns = ns},
-		{.kind = API_BGPADVERTISEMENT, .ns = ns}, {.kind = API_BGPPEER, .ns = ns},
-		{.kind = API_BFDPROFILE, .ns = ns},       {.kind = API_COMMUNITY, .ns = ns},
-		{.kind = API_NODE, .as_table = true},     {.kind = API_NAMESPACE},
+		{.kind = API_IPADDRESSPOOL, .ns = ns},
+		{.kind = API_L2ADVERTISEMENT, .ns = ns},
+		{.kind = API_BGPADVERTISEMENT, .ns = ns},
+		{.kind = API_BGPPEER, .ns = ns},
+		{.kind = API_BFDPROFILE, .ns = ns},
+		{.kind = API_COMMUNITY, .ns = ns},
+		{.kind = API_NODE, .as_table = true},
+		{.kind = API_NAMESPACE},
+		{.kind = API_CONFIGURATIONSTATE, .ns = ns, .optional = true, .allow_missing = true},
 	};
 	struct cache_spec cache = {
 		.subscriptions = kinds,
@@ -171,6 +179,8 @@ static void list_all(struct webhook_store *s)
 	arena_free(s->lists);
 	s->lists = arena_new();
 	cache_config_objects(s->cache, s->lists, &s->built.objs);
+	s->built.states =
+		cache_list(s->cache, API_CONFIGURATIONSTATE, s->lists, &s->built.n_states);
 	services = arena_calloc(s->lists, kube_store_count(store), sizeof(*services));
 	for (s->built.n_services = 0; s->built.n_services < kube_store_count(store);)
 		services[s->built.n_services++] = kube_store_next(store, &pos, NULL);

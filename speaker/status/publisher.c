@@ -11,6 +11,7 @@
 #include "metallb/xalloc.h"
 #include "speaker/net/netlink_request.h"
 #include "speaker/status/health_status.h"
+#include "speaker/status/networks.h"
 #include "speaker/status/rp_filter.h"
 
 #define BATCH_DELAY          (500 * USEC_PER_MSEC)
@@ -49,6 +50,7 @@ static void on_update(struct ev_loop *loop, ev_timer *w, int revents)
 	(void)loop;
 	(void)revents;
 	json_set(report, "{'node':%s, 'rpFilter':%p}", p->o.node, json_object_get(p->rp_findings));
+	networks_report(p->o.links, report);
 	if (health_status_update(&p->status, report, clock_wall())) {
 		config_state_set_health(p->o.state,
 					json_object_to_json_string_ext(p->status.published,

@@ -443,10 +443,85 @@ static void test_namespaces(void **state)
 	api_object_free(metallb);
 }
 
+#define CUSTOM(kind, spec)                                                                         \
+	"{\"apiVersion\":\"metallb.io/v1beta1\",\"kind\":\"" kind                                  \
+	"\"," META("c") ",\"spec\":{" spec "}}"
+#define LAN_POOL(more) CUSTOM("IPAddressPool", "\"addresses\":[\"10.5.0.0/25\"]" more)
+
+static void test_network_warnings(void **state)
+{
+	static const struct {
+		enum api_kind kind;
+		const char *object;
+		bool layer2, reported;
+		const char *warnings[2];
+	} rows[] = {
+		{API_IPADDRESSPOOL,
+		 LAN_POOL(""),
+		 true,
+		 true,
+		 {"default gateway 10.5.0.1,", "node IP 10.5.0.11,"}},
+		{API_IPADDRESSPOOL, LAN_POOL(",\"avoidAddresses\":[\"10.5.0.1-10.5.0.20\"]"), true,
+		 true},
+		{API_IPADDRESSPOOL, POOL("c", "\"10.5.0.128/25\""), true, true},
+		{API_IPADDRESSPOOL,
+		 POOL("c", "\"10.6.0.0/24\""),
+		 true,
+		 true,
+		 {"\"10.6.0.0/24\" is in no node's subnet"}},
+		{API_IPADDRESSPOOL, POOL("c", "\"10.6.0.0/24\""), false, true},
+		{API_IPADDRESSPOOL, POOL("c", "\"10.6.0.0/24\""), true, false},
+		{API_L2ADVERTISEMENT,
+		 CUSTOM("L2Advertisement", "\"ipAddressPools\":[\"b\"]"),
+		 false,
+		 true,
+		 {"IPAddressPool b: spec.addresses[0]"}},
+	};
+	struct api_object *node =
+		decode(API_NODE, "{\"metadata\":{\"name\":\"n1\"},\"status\":{\"addresses\":[{"
+				 "\"type\":\"InternalIP\",\"address\":\"10.5.0.11\"}]}}");
+	struct api_object *report = decode(
+		API_CONFIGURATIONSTATE, "{" META("s") ",\"status\":{\"health\":{\"subnets\":[\"10."
+						      "5.0.0/24\"],\"gateways\":[\"10.5.0.1\"]}}}");
+	struct api_object *l2 = decode(API_L2ADVERTISEMENT, CUSTOM("L2Advertisement", ""));
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		struct api_object *object = decode(rows[i].kind, rows[i].object);
+		struct admit_snapshot s = {
+			.ns = "n",
+			.objs = {.pools = (const void *)pools,
+				 .n_pools = 2,
+				 .nodes = (const void *)&node,
+				 .n_nodes = 1,
+				 .l2advs = (const void *)&l2,
+				 .n_l2advs = rows[i].layer2,
+				 .bgp_extras = ""},
+			.states = (const void *)&report,
+			.n_states = rows[i].reported,
+		};
+		struct admit_result v;
+
+		admit_snapshot_build(&s);
+		admit_object(&s, ADMIT_CREATE, object, NULL, &v);
+		assert_true(v.allowed);
+		assert_int_equal(v.n_warnings, !!rows[i].warnings[0] + !!rows[i].warnings[1]);
+		for (size_t k = 0; k < v.n_warnings; k++)
+			assert_non_null(strstr(v.warnings[k], rows[i].warnings[k]));
+		admit_result_fini(&v);
+		admit_snapshot_fini(&s);
+		api_object_free(object);
+	}
+	api_object_free(l2);
+	api_object_free(report);
+	api_object_free(node);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_reviews),
+		cmocka_unit_test(test_network_warnings),
 		cmocka_unit_test(test_bad_bodies),
 		cmocka_unit_test(test_malicious_bodies),
 		cmocka_unit_test(test_sizes),

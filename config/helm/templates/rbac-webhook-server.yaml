@@ -38,6 +38,7 @@ rules:
       - bgpadvertisements
       - bgppeers
       - communities
+      - configurationstates
       - ipaddresspools
       - l2advertisements
       - metallbs

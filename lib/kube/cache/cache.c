@@ -434,7 +434,7 @@ bool cache_is_listed(const struct cache *c, enum api_kind kind)
 	return c->kinds[kind].listed;
 }
 
-static const void *list_of(const struct cache *c, enum api_kind kind, struct arena *a, size_t *n)
+const void *cache_list(const struct cache *c, enum api_kind kind, struct arena *a, size_t *n)
 {
 	const struct kube_store *store = cache_store(c, kind);
 	const void **list = arena_calloc(a, kube_store_count(store), sizeof(*list));
@@ -471,15 +471,15 @@ static const struct secret *password_copy(const struct objects *objs)
 void cache_config_objects(const struct cache *c, struct arena *a, struct objects *out)
 {
 	*out = (struct objects){.bgp_extras = bgp_extras(c)};
-	out->pools = list_of(c, API_IPADDRESSPOOL, a, &out->n_pools);
-	out->l2advs = list_of(c, API_L2ADVERTISEMENT, a, &out->n_l2advs);
-	out->bgpadvs = list_of(c, API_BGPADVERTISEMENT, a, &out->n_bgpadvs);
-	out->peers = list_of(c, API_BGPPEER, a, &out->n_peers);
-	out->bfds = list_of(c, API_BFDPROFILE, a, &out->n_bfds);
-	out->communities = list_of(c, API_COMMUNITY, a, &out->n_communities);
-	out->nodes = list_of(c, API_NODE, a, &out->n_nodes);
-	out->namespaces = list_of(c, API_NAMESPACE, a, &out->n_namespaces);
-	out->secrets = list_of(c, API_SECRET, a, &out->n_secrets);
+	out->pools = cache_list(c, API_IPADDRESSPOOL, a, &out->n_pools);
+	out->l2advs = cache_list(c, API_L2ADVERTISEMENT, a, &out->n_l2advs);
+	out->bgpadvs = cache_list(c, API_BGPADVERTISEMENT, a, &out->n_bgpadvs);
+	out->peers = cache_list(c, API_BGPPEER, a, &out->n_peers);
+	out->bfds = cache_list(c, API_BFDPROFILE, a, &out->n_bfds);
+	out->communities = cache_list(c, API_COMMUNITY, a, &out->n_communities);
+	out->nodes = cache_list(c, API_NODE, a, &out->n_nodes);
+	out->namespaces = cache_list(c, API_NAMESPACE, a, &out->n_namespaces);
+	out->secrets = cache_list(c, API_SECRET, a, &out->n_secrets);
 	if (c->spec.has_password_copies)
 		passwords_unpack(password_copy(out), a, out);
 }
@@ -491,8 +491,8 @@ bool cache_awaits_passwords(const struct cache *c)
 
 	if (!c->spec.has_password_copies)
 		return false;
-	objs.peers = list_of(c, API_BGPPEER, a, &objs.n_peers);
-	objs.secrets = list_of(c, API_SECRET, a, &objs.n_secrets);
+	objs.peers = cache_list(c, API_BGPPEER, a, &objs.n_peers);
+	objs.secrets = cache_list(c, API_SECRET, a, &objs.n_secrets);
 	return !passwords_are_copied(&objs, password_copy(&objs));
 }
 

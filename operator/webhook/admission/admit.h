@@ -35,6 +35,8 @@ struct admit_snapshot {
 	struct config_report *report;
 	const struct admit_service *const *services;
 	size_t n_services;
+	const struct configuration_state *const *states; /* with the nodes' subnets and gateways */
+	size_t n_states;
 	bool frrk8s_namespace_known; /* the environment names the external frr-k8s namespace */
 };
 

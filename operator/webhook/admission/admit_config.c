@@ -250,6 +250,7 @@ void admit_check_config(const struct admit_snapshot *s, const struct api_object 
 		check_errors(s, object, report, v);
 	if (!v->allowed)
 		return;
+	admit_warn_network(s, object, cfg, v);
 	if (has_references(object))
 		check_references(s, &proposed.objs, object, v);
 	else

@@ -21,6 +21,12 @@ void admit_check_config(const struct admit_snapshot *s, const struct api_object 
  */
 void admit_warn_pool_use(const struct admit_snapshot *s, const struct ipaddresspool *object,
 			 const struct ipaddresspool *old, struct admit_result *v);
+/*
+ * Warns about pools that contain a node IP or a default gateway, and about layer 2 pools outside
+ * the nodes' subnets. `cfg` is the configuration that would result from storing `object`.
+ */
+void admit_warn_network(const struct admit_snapshot *s, const struct api_object *object,
+			const struct config *cfg, struct admit_result *v);
 /* Denies the deletion of a BFDProfile that a BGPPeer references. */
 void admit_check_bfd_use(const struct admit_snapshot *s, const struct bfdprofile *old,
 			 struct admit_result *v);

@@ -1,0 +1,111 @@
+/*
+ * Compares pools with the nodes' network. The results are only warnings: MetalLB accepts such
+ * pools, and a router can have an on-link route to a pool outside the nodes' subnets.
+ */
+#include <string.h>
+
+#include "operator/webhook/admission/admit_impl.h"
+
+static bool range_contains(const struct ip_range *r, const struct ip *ip)
+{
+	return ranges_overlap(r, &(struct ip_range){*ip, *ip});
+}
+
+static bool can_allocate(const struct config *cfg, const struct ip *ip)
+{
+	const struct config_pool *pool = config_pool_of(cfg, ip);
+
+	for (size_t i = 0; pool && i < pool->n_avoid; i++)
+		if (range_contains(&pool->avoid[i], ip))
+			return false;
+	return pool && !(pool->avoid_buggy_ips && config_ip_is_buggy(ip));
+}
+
+/* Returns the first of `addresses` that a pool can allocate, or NULL. */
+static const char *find_allocatable(const struct config *cfg, const struct strs *addresses)
+{
+	struct ip ip;
+
+	for (size_t i = 0; i < addresses->n; i++)
+		if (ip_parse(addresses->items[i], &ip) && can_allocate(cfg, &ip))
+			return addresses->items[i];
+	return NULL;
+}
+
+static void warn_reserved(const struct admit_snapshot *s, const struct config *cfg,
+			  struct admit_result *v)
+{
+	const char *node_ip = NULL, *gateway = NULL;
+
+	for (size_t i = 0; !gateway && i < s->n_states; i++)
+		gateway = find_allocatable(cfg, &s->states[i]->gateways);
+	for (size_t i = 0; !node_ip && i < s->objs.n_nodes; i++)
+		node_ip = find_allocatable(cfg, &s->objs.nodes[i]->addresses);
+	if (gateway)
+		admit_warn(v,
+			   "spec.addresses: contains the default gateway %s, which speakers do not "
+			   "announce; add it to spec.avoidAddresses",
+			   gateway);
+	if (node_ip)
+		admit_warn(v,
+			   "spec.addresses: contains the node IP %s, which cannot fail over; add "
+			   "the node IPs to spec.avoidAddresses",
+			   node_ip);
+}
+
+/* Returns false as long as no speaker has reported a subnet. */
+static bool is_off_link(const struct admit_snapshot *s, const struct ip_range *range)
+{
+	bool known = false;
+
+	for (size_t i = 0; i < s->n_states; i++) {
+		for (size_t k = 0; k < s->states[i]->subnets.n; k++) {
+			struct prefix subnet;
+
+			if (!prefix_parse(s->states[i]->subnets.items[k], &subnet))
+				continue;
+			if (ranges_overlap(range,
+					   &(struct ip_range){subnet.ip, prefix_last(&subnet)}))
+				return false;
+			known = true;
+		}
+	}
+	return known;
+}
+
+/* Reports whether `object` is the pool of a layer 2 announcement, or its L2Advertisement. */
+static bool announces_in_layer2(const struct api_object *object, const struct config_pool *pool)
+{
+	for (size_t i = 0; i < pool->n_l2advs; i++)
+		if (object->kind == API_IPADDRESSPOOL ||
+		    strcmp(pool->l2advs[i]->name, object->meta.name) == 0)
+			return true;
+	return false;
+}
+
+static void warn_off_link(const struct admit_snapshot *s, const struct config_pool *pool,
+			  struct admit_result *v)
+{
+	for (size_t i = 0; i < pool->n_ranges; i++) {
+		if (!is_off_link(s, &pool->ranges[i].range))
+			continue;
+		admit_warn(
+			v,
+			"IPAddressPool %s: spec.addresses[%zu]: \"%s\" is in no node's subnet; in "
+			"layer 2, clients need an on-link route to it",
+			pool->name, i, pool->ranges[i].text);
+		return;
+	}
+}
+
+void admit_warn_network(const struct admit_snapshot *s, const struct api_object *object,
+			const struct config *cfg, struct admit_result *v)
+{
+	if (object->kind == API_IPADDRESSPOOL)
+		warn_reserved(s, cfg, v);
+	else if (object->kind != API_L2ADVERTISEMENT)
+		return;
+	for (size_t i = 0; i < cfg->n_pools && v->n_warnings < ADMIT_WARNINGS_MAX; i++)
+		if (announces_in_layer2(object, &cfg->pools[i]))
+			warn_off_link(s, &cfg->pools[i], v);
+}
