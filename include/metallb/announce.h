@@ -41,6 +41,9 @@ enum announce_reason {
 	ANNOUNCE_NODE_EXCLUDED,
 	ANNOUNCE_NO_LOCAL_ENDPOINTS,
 	ANNOUNCE_NO_ENDPOINTS,
+	/* Reasons for one VIP on this node, which MetalLB lacks. */
+	ANNOUNCE_DEFAULT_GATEWAY,
+	ANNOUNCE_OTHER_NODE_IP,
 	/* Set by the speaker for conflictPolicy: Yield. */
 	ANNOUNCE_PROBING_ADDRESS,
 	ANNOUNCE_ADDRESS_IN_USE,
@@ -68,6 +71,11 @@ struct announce_inputs {
 	const struct strs *speakers; /* names of nodes with a live speaker; NULL: all nodes */
 	struct strs interfaces;      /* names of the usable local interfaces */
 	bool withdraw;               /* Withdraw all announcements cluster-wide. */
+	/* The speaker pods. Their IPs are node IPs, which a Node in Table format may lack. */
+	const struct pod *const *pods;
+	size_t n_pods;
+	const struct ip *gateways; /* this node's default gateways */
+	size_t n_gateways;
 };
 
 struct announce_view;

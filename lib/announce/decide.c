@@ -29,6 +29,8 @@ const char *announce_reason_text(enum announce_reason reason)
 		[ANNOUNCE_NODE_EXCLUDED] = "nodeLabeledExcludeBalancers",
 		[ANNOUNCE_NO_LOCAL_ENDPOINTS] = "noLocalEndpoints",
 		[ANNOUNCE_NO_ENDPOINTS] = "noEndpoints",
+		[ANNOUNCE_DEFAULT_GATEWAY] = "defaultGateway",
+		[ANNOUNCE_OTHER_NODE_IP] = "otherNodeIP",
 		[ANNOUNCE_PROBING_ADDRESS] = "probingAddress",
 		[ANNOUNCE_ADDRESS_IN_USE] = "addressInUse",
 		[ANNOUNCE_NODE_UNHEALTHY] = "nodeUnhealthy",
@@ -121,6 +123,7 @@ struct announce_view *announce_view_new(const struct announce_options *opt,
 		names[i] = arena_strdup(a, inputs->interfaces.items[i]);
 	view->interfaces = strs_sorted(a, &(struct strs){names, inputs->interfaces.n});
 	collect_eligible_nodes(view, &nodes, inputs->speakers);
+	reserved_collect(view, inputs);
 	return view;
 }
 
@@ -134,7 +137,8 @@ struct announce_view *announce_view_free(struct announce_view *view)
 bool announce_view_equal(const struct announce_view *a, const struct announce_view *b)
 {
 	return a->cfg == b->cfg && a->withdraw == b->withdraw && a->node_reason == b->node_reason &&
-	       strs_equal(&a->eligible, &b->eligible) && strs_equal(&a->interfaces, &b->interfaces);
+	       strs_equal(&a->eligible, &b->eligible) &&
+	       strs_equal(&a->interfaces, &b->interfaces) && reserved_equal(a, b);
 }
 
 bool announce_view_same_nodes(const struct announce_view *a, const struct announce_view *b)

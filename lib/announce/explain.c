@@ -30,6 +30,8 @@ static const char *reason_message(enum announce_reason reason)
 		[ANNOUNCE_NO_LOCAL_ENDPOINTS] =
 			"externalTrafficPolicy is Local and this node has no ready endpoints",
 		[ANNOUNCE_NO_ENDPOINTS] = "the Service has no ready endpoints",
+		[ANNOUNCE_DEFAULT_GATEWAY] = "the VIP is the node's default gateway",
+		[ANNOUNCE_OTHER_NODE_IP] = "the VIP is the IP of another node",
 		[ANNOUNCE_PROBING_ADDRESS] =
 			"the VIP is being probed for address conflicts before first use",
 		[ANNOUNCE_ADDRESS_IN_USE] = "the VIP is in use by another host",

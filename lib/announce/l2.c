@@ -345,6 +345,34 @@ static void shares_collect(const struct announce_view *view, const struct announ
 	out->shares = shares;
 }
 
+/* Leaves no candidate for this node's default gateway, and only the node itself for a node IP. */
+static void reserved_apply(const struct announce_view *view, struct arena *a,
+			   struct announce_l2_ip *ip)
+{
+	enum announce_reason reason = reserved_reason(view, &ip->ip);
+	size_t n = 0;
+
+	if (ip->n_candidates == 0 || (reason == ANNOUNCE_YES && view->n_node_ips == 0))
+		return;
+	struct announce_candidate *kept = arena_calloc(a, ip->n_candidates, sizeof(*kept));
+
+	for (size_t i = 0; reason != ANNOUNCE_DEFAULT_GATEWAY && i < ip->n_candidates; i++)
+		if (!reserved_for_other_node(view, &ip->ip, ip->candidates[i].node))
+			kept[n++] = ip->candidates[i];
+	if (n == 0) {
+		/* Without a reason, the VIP is the IP of this node, which is not a candidate. */
+		*ip = (struct announce_l2_ip){
+			.ip = ip->ip,
+			.reason = reason != ANNOUNCE_YES ? reason : ANNOUNCE_NOT_OWNER,
+			.detail = reason != ANNOUNCE_YES ? ANNOUNCE_DETAIL_NONE
+							 : ANNOUNCE_DETAIL_NO_CANDIDATES};
+		return;
+	}
+	candidates_set(ip, kept, n, view->opt.node);
+	if (reason != ANNOUNCE_YES)
+		ip->ineligible_reason = reason;
+}
+
 static void pool_groups_evaluate(const struct announce_view *view,
 				 const struct announce_service *in,
 				 const struct pool_groups *pool_groups, struct arena *a,
@@ -365,6 +393,8 @@ static void pool_groups_evaluate(const struct announce_view *view,
 		if (p && local && any_spreads(&p->m))
 			shares_collect(view, in, &p->m, a, &ips[i]);
 	}
+	for (size_t i = 0; i < d->n_ips; i++)
+		reserved_apply(view, a, &ips[i]);
 	d->l2.ips = ips;
 	d->l2.n_ips = d->n_ips;
 	d->l2.reason = announce_l2_combined_reason(&d->l2);

@@ -185,6 +185,12 @@ void bgp_decide(const struct announce_view *view, const struct announce_service 
 		results[i] = i > 0 && d->pools[i] == d->pools[i - 1]
 				     ? results[i - 1]
 				     : pool_evaluate(view, in, d->pools[i], a);
+	}
+	for (size_t i = 0; i < d->n_ips; i++) {
+		enum announce_reason reserved = reserved_reason(view, &d->ips[i]);
+
+		if (results[i].reason == ANNOUNCE_YES && reserved != ANNOUNCE_YES)
+			results[i] = (struct pool_result){.reason = reserved};
 		reasons[i] = results[i].reason;
 		max += results[i].n;
 	}

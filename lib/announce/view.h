@@ -7,6 +7,11 @@
 
 #include "metallb/announce.h"
 
+struct node_ip {
+	struct ip ip;
+	const char *node;
+};
+
 struct announce_view {
 	struct arena *arena;
 	struct announce_options opt;
@@ -15,7 +20,24 @@ struct announce_view {
 	struct strs interfaces; /* this node's interface names, sorted */
 	bool withdraw;
 	enum announce_reason node_reason; /* why this node is ineligible, or ANNOUNCE_YES */
+	/* Only the node IPs and default gateways that are in a pool. */
+	struct node_ip *node_ips;
+	struct ip *gateways;
+	size_t n_node_ips, n_gateways;
 };
+
+/* Fills in the node IPs and gateways of a view that has its arena and configuration. */
+void reserved_collect(struct announce_view *view, const struct announce_inputs *inputs);
+/* Reports whether two views have the same node IPs and gateways. */
+bool reserved_equal(const struct announce_view *a, const struct announce_view *b);
+/* Reports whether `ip` is an IP of one or more nodes, of which `node` is none. */
+bool reserved_for_other_node(const struct announce_view *view, const struct ip *ip,
+			     const char *node);
+/*
+ * Returns ANNOUNCE_DEFAULT_GATEWAY or ANNOUNCE_OTHER_NODE_IP if this node must not announce `ip`,
+ * and otherwise ANNOUNCE_YES.
+ */
+enum announce_reason reserved_reason(const struct announce_view *view, const struct ip *ip);
 
 /*
  * Returns the node name of each ready endpoint in the IP family of `ip`, so names can repeat. The

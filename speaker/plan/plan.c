@@ -206,6 +206,8 @@ static void view_rebuild(struct plan *p)
 		.withdraw = p->withdraw,
 	};
 
+	input.pods = cache_list(ctx->cache, API_POD, a, &input.n_pods);
+	input.gateways = links_gateways(ctx->links, &input.n_gateways);
 	p->view_dirty = false;
 	p->n_nodes = objects.n_nodes;
 	view = announce_view_new(&p->policy, &input);

@@ -206,6 +206,34 @@ static void report_missing_interfaces(const struct services *s, const char *key,
 	}
 }
 
+static bool is_gateway(const struct announce_decision *d, const struct ip *ip)
+{
+	size_t i;
+
+	return d && record_find_ip(d, ip, &i) &&
+	       (announce_reason_of(d, ANNOUNCE_LAYER2, i) == ANNOUNCE_DEFAULT_GATEWAY ||
+		announce_reason_of(d, ANNOUNCE_BGP, i) == ANNOUNCE_DEFAULT_GATEWAY);
+}
+
+/* Emits a warning Event when a VIP turns out to be this node's default gateway. */
+static void report_gateways(const struct services *s, const char *key,
+			    const struct announce_decision *old, const struct announce_decision *d)
+{
+	for (size_t i = 0; i < d->n_ips; i++) {
+		char ip[IP_STR_MAX];
+
+		if (!is_gateway(d, &d->ips[i]) || is_gateway(old, &d->ips[i]))
+			continue;
+		_cleanup_free_ char *text =
+			xasprintf("%s is the default gateway of node \"%s\", which does not "
+				  "announce it; add it "
+				  "to the pool's spec.avoidAddresses",
+				  ip_format(&d->ips[i], ip), s->p->opt->node_name);
+
+		warn(s, key, "GatewayIPAllocated", text);
+	}
+}
+
 /* ---- applying decisions ---- */
 
 /*
@@ -306,6 +334,7 @@ static void apply(struct services *s, const char *key, const struct announce_dec
 	if (!l2 && !bgp && old->gate == d->gate)
 		return;
 	invalid_ip_log(s, key, old, d);
+	report_gateways(s, key, old, d);
 	s->p->records_changed = true;
 	s->p->shares_changed |= record_has_shares(old) || record_has_shares(d);
 	bool gained = l2 && l2_apply(s, key, old, d);

@@ -660,12 +660,45 @@ static void test_explain_ineligible(void **state)
 	cluster_free(w);
 }
 
+#define NODE_WITH_IP(name, ip)                                                                     \
+	NODE(name, "") "status: {addresses: [{type: InternalIP, address: " ip "}]}\n"
+
+/* MetalLB's election gives 192.168.1.240 to node3. */
+static void test_node_ips(void **state)
+{
+	static const char *const without_node2[] = {"node1", "node3", NULL};
+	struct cluster *w =
+		cluster_new(NODE("node1", "") NODE_WITH_IP("node2", "192.168.1.240") NODE_WITH_IP(
+			"node3", "192.168.1.3") POOL L2 BGP SERVICE("s", "", "", "192.168.1.240")
+				    SLICE("s", READY("node1")) SERVICE("t", "", "", "192.168.1.241")
+					    SLICE("t", READY("node1")));
+
+	(void)state;
+	cluster_decide(w, "node2", NULL);
+	assert_int_equal(w->d[0].l2.reason, ANNOUNCE_YES);
+	assert_int_equal(w->d[0].bgp.n_routes, 1);
+	cluster_decide(w, "node3", NULL);
+	assert_int_equal(w->d[0].l2.reason, ANNOUNCE_NOT_OWNER);
+	assert_string_equal(w->d[0].l2.ips[0].winner, "node2");
+	assert_int_equal(w->d[0].l2.ips[0].n_candidates, 1);
+	assert_int_equal(w->d[0].bgp.reason, ANNOUNCE_OTHER_NODE_IP);
+	assert_int_equal(w->d[0].bgp.n_routes, 0);
+	assert_int_equal(w->d[1].l2.ips[0].n_candidates, 3);
+	assert_int_equal(w->d[1].bgp.n_routes, 1);
+	/* The IP does not fail over, because the node may be running without its speaker. */
+	cluster_decide(w, "node3", without_node2);
+	assert_int_equal(w->d[0].l2.reason, ANNOUNCE_OTHER_NODE_IP);
+	assert_int_equal(w->d[0].l2.ips[0].n_candidates, 0);
+	cluster_free(w);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_election_vectors),
 		cmocka_unit_test(test_election_order),
 		cmocka_unit_test(test_reasons),
+		cmocka_unit_test(test_node_ips),
 		cmocka_unit_test(test_nodes),
 		cmocka_unit_test(test_interfaces),
 		cmocka_unit_test(test_shared_ip),

@@ -104,7 +104,7 @@ static void test_pod_update(void **state)
 		FIELD_TO(struct pod, node_name, "n2"),
 		FIELD_TO(struct pod, pod_ip, "192.0.2.10"),
 		FIELD_IGNORED(struct pod, phase, "not used by the plan"),
-		FIELD_IGNORED(struct pod, pod_ips, "not used by the plan"),
+		FIELD_TO(struct pod, pod_ips, {names, 2}),
 		FIELD_IGNORED(struct pod, termination_grace_s, "read when the speaker terminates"),
 		FIELD(struct pod, heartbeats),
 		FIELD(struct pod, ready),
@@ -352,6 +352,7 @@ static void test_link_update(void **state)
 	const struct field fields[] = {
 		FIELD_SKIPPED(struct nl_event, type, "selects the handler"),
 		FIELD_SKIPPED(struct nl_event, interrupted, "describes the dump"),
+		FIELD_IGNORED(struct nl_event, dumped, "describes the dump"),
 		FIELD_IGNORED(struct nl_event, error, "describes the dump"),
 		FIELD(struct nl_event, ifindex),
 		FIELD_TO(struct nl_event, name, "eth10"),
@@ -369,6 +370,7 @@ static void test_link_update(void **state)
 		FIELD_IGNORED(struct nl_event, prefix, "describes an address"),
 		FIELD_IGNORED(struct nl_event, addr_flags, "describes an address"),
 		FIELD_IGNORED(struct nl_event, gateway, "describes a route"),
+		FIELD_IGNORED(struct nl_event, more_gateways, "describes a route"),
 	};
 
 	(void)state;

@@ -312,6 +312,18 @@ static const struct reason_case {
 	 {SERVICE(LB ",'externalTrafficPolicy':'Local'", IP1),
 	  SLICE("{'addresses':['10.1.0.2'],'nodeName':'node2','conditions':{'ready':true}}")}},
 	{ANNOUNCE_NOT_OWNER, ANNOUNCE_NO_ENDPOINTS, {SLICE("")}},
+	{ANNOUNCE_OTHER_NODE_IP,
+	 ANNOUNCE_OTHER_NODE_IP,
+	 {{API_NODE, "{'metadata':{'name':'node2'},'status':{'addresses':[{'type':'InternalIP','"
+		     "address':'192.0.2.1'}]}}"},
+	  L2ADV("'nodeSelectors':[" LABELED "]"),
+	  NODE(",'labels':{'x':'y'}}")}},
+	/* A Node in Table format lacks its second IP, but its speaker pod has both. */
+	{ANNOUNCE_OTHER_NODE_IP,
+	 ANNOUNCE_OTHER_NODE_IP,
+	 {{API_POD, "{'metadata':{'namespace':'" NS
+		    "','name':'speaker-2'},'spec':{'nodeName':'node2'},'status':{'podIPs':[{'ip':'"
+		    "2001:db8::2'},{'ip':'192.0.2.1'}]}}"}}},
 	{ANNOUNCE_YES, ANNOUNCE_NOT_OWNER, {BGPADV("bgp", "'nodeSelectors':[" LABELED "]")}},
 	{ANNOUNCE_YES, ANNOUNCE_YES, {L2ADV("'serviceSelectors':[" LABELED "]"), LABELED_SERVICE}},
 	{ANNOUNCE_YES,
@@ -329,9 +341,10 @@ static bool is_announceable(enum announce_reason bgp)
 
 /* Reasons that the table does not cover. */
 static const enum announce_reason covered_elsewhere[] = {
-	ANNOUNCE_NO_CONFIG,                               /* never reached in a speaker */
-	ANNOUNCE_PROBING_ADDRESS,                         /* see test_address_in_use() */
-	ANNOUNCE_ADDRESS_IN_USE, ANNOUNCE_NODE_UNHEALTHY, /* see test_bgp_leaves_a_broken_node() */
+	ANNOUNCE_NO_CONFIG,                                /* never reached in a speaker */
+	ANNOUNCE_DEFAULT_GATEWAY,                          /* see test_default_gateway() */
+	ANNOUNCE_PROBING_ADDRESS,                          /* see test_address_in_use() */
+	ANNOUNCE_ADDRESS_IN_USE,  ANNOUNCE_NODE_UNHEALTHY, /* see test_bgp_leaves_a_broken_node() */
 };
 
 static void test_reasons_are_complete(void **ctx)
@@ -980,6 +993,37 @@ static void test_sharers_without_a_common_node_do_not_spin(void **state)
 	lab_free(lab);
 }
 
+static void gateway_set(struct lab *lab, uint8_t host)
+{
+	struct nl_event route = {
+		.type = NL_ROUTE, .dumped = true, .gateway = {IP_V4, {192, 0, 2, host}}};
+
+	links_routes_begin(lab->links);
+	links_apply(lab->links, &route);
+	assert_true(links_routes_end(lab->links));
+	plan_links_changed(lab->plan, lab->now);
+	run(lab, 100 * MS);
+}
+
+static void test_default_gateway(void **ctx)
+{
+	struct lab *lab = lab_new();
+
+	(void)ctx;
+	gateway_set(lab, 254);
+	assert_true(replies_to_arp(lab));
+	gateway_set(lab, 1);
+	assert_false(replies_to_arp(lab));
+	assert_int_equal(decision(lab)->l2.reason, ANNOUNCE_DEFAULT_GATEWAY);
+	assert_int_equal(decision(lab)->bgp.reason, ANNOUNCE_DEFAULT_GATEWAY);
+	assert_int_equal(decision(lab)->bgp.n_routes, 0);
+	expect_event(lab, "GatewayIPAllocated d/web");
+	gateway_set(lab, 254);
+	assert_true(replies_to_arp(lab));
+	assert_int_equal(decision(lab)->bgp.n_routes, 1);
+	lab_free(lab);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -992,6 +1036,7 @@ int main(void)
 		cmocka_unit_test(test_termination_with_watch_event),
 		cmocka_unit_test(test_weights),
 		cmocka_unit_test(test_reasons),
+		cmocka_unit_test(test_default_gateway),
 		cmocka_unit_test(test_address_in_use),
 		cmocka_unit_test(test_conflict),
 		cmocka_unit_test(test_cluster_node_is_no_conflict),

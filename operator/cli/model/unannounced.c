@@ -21,6 +21,9 @@ static const struct reason {
 	const char *why, *fix;
 	const char *fix_suffix; /* if set, the advice is `fix`, a node name, and `fix_suffix` */
 } reasons[] = {
+	{ANNOUNCE_OTHER_NODE_IP, "its address is the IP of a node that cannot announce it",
+	 "request another address, and exclude the node IPs with the pool's spec.avoidAddresses",
+	 NULL},
 	{ANNOUNCE_NODE_EXCLUDED, "its nodes have the label " ANNOUNCE_EXCLUDE_LABEL,
 	 "kubectl label node ", " " ANNOUNCE_EXCLUDE_LABEL "-"},
 	{ANNOUNCE_NETWORK_UNAVAILABLE, "its nodes have the NetworkUnavailable condition",
