@@ -1,4 +1,4 @@
-"""Shared by hack/image and hack/release: cross-compilation, root file systems, OCI archives and the SBOM.
+"""Shared by hack/image and hack/release: cross-compilation, root file systems and OCI archives.
 
 Timestamps, file owners and ordering are fixed, so that builds are reproducible.
 """
@@ -19,7 +19,6 @@ import shutil
 import subprocess
 import sys
 import tarfile
-import urllib.parse
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 TRIPLETS = {"amd64": "x86_64-linux-gnu", "arm64": "aarch64-linux-gnu"}
@@ -96,9 +95,11 @@ def compile_programs(arch, release="", static=False):
     # relative and absolute paths to the same __FILE__. Stripping at link time (-s) keeps the paths in the debug
     # information from affecting the build ID.
     flags = f"-ffile-prefix-map={ROOT}=. -ffile-prefix-map={os.path.relpath(ROOT, tree)}=. -ffile-prefix-map={root}="
+    # Without -B, a native compiler links the host's C library. The linker maps name the static libraries that are used.
+    link = f"-s -B{root}/usr/lib/{TRIPLETS[arch]} -Wl,-Map=%"
     run("cmake", "-G", "Ninja", "-S", ROOT, "-B", tree, f"-DCMAKE_TOOLCHAIN_FILE={root}/toolchain.cmake",
-        "-DCMAKE_BUILD_TYPE=Release", f"-DCMAKE_C_FLAGS={flags}", "-DCMAKE_EXE_LINKER_FLAGS=-s", "-DMETALLB_WERROR=ON",
-        f"-DMETALLB_STATIC={'ON' if static else 'OFF'}", f"-DMETALLB_RELEASE={release}")
+        "-DCMAKE_BUILD_TYPE=Release", f"-DCMAKE_C_FLAGS={flags}", f"-DCMAKE_EXE_LINKER_FLAGS={link}",
+        "-DMETALLB_WERROR=ON", f"-DMETALLB_STATIC={'ON' if static else 'OFF'}", f"-DMETALLB_RELEASE={release}")
     run("cmake", "--build", tree, "-j", os.cpu_count(), "--target", *[pathlib.Path(name).name for name in programs],
         env={**os.environ, "CCACHE_BASEDIR": str(ROOT), "CCACHE_NOHASHDIR": "1"})
     stamp.write_text(str(root))
@@ -144,6 +145,10 @@ class Packages:
     def source(self, name):
         return self.field(name, "Source", name).split()[0]
 
+    def source_version(self, name):
+        found = re.search(r"\((.*)\)", self.field(name, "Source", ""))
+        return found[1] if found else self.field(name, "Version")
+
     def license(self, name):
         return LICENSES[self.source(name)]
 
@@ -151,13 +156,14 @@ class Packages:
 def needed_libraries(root, arch, programs):
     """Returns the sysroot paths of the shared libraries that `programs` need, excluding the dynamic loader."""
     folder = root / "usr/lib" / TRIPLETS[arch]
-    found, todo = {}, [*programs, folder / PLUGIN]
+    found, todo = {}, list(programs)
     while todo:
         for name in re.findall(r"\(NEEDED\).*\[(.*)\]", run("readelf", "-dW", todo.pop())):
-            if name not in found and not name.startswith("ld-linux"):
-                found[name] = folder / name
-                todo.append(folder / name)
-    return [folder / PLUGIN, *found.values()]
+            for library in [name, PLUGIN] if name.startswith("libwebsockets.") else [name]:
+                if library not in found and not library.startswith("ld-linux"):
+                    found[library] = folder / library
+                    todo.append(folder / library)
+    return list(found.values())
 
 
 # ---- the image's root file system ----
@@ -170,17 +176,23 @@ def write(root, name, data, mode=0o644):
     path.chmod(mode)
 
 
+def notices(packages, names):
+    """Returns {path: contents} for the packages' copyright files and the license texts that those refer to."""
+    paths = [f"usr/share/doc/{name}/copyright" for name in sorted(names)]
+    found = {path: (packages.root / path).read_bytes() for path in paths}
+    common = set(re.findall(rb"/(usr/share/common-licenses/[\w.-]*\w)", b"".join(found.values())))
+    for path in sorted(map(os.fsdecode, common)):
+        if (packages.root / path).is_file():
+            found[path] = (packages.root / path).read_bytes()
+    return found
+
+
 def copy_notices(packages, names, target):
     """Copies the licenses, and the dpkg status entries that vulnerability scanners read."""
-    common = set()
-    for name in sorted(names):
-        notice = (packages.root / "usr/share/doc" / name / "copyright").read_bytes()
-        write(target, f"usr/share/doc/{name}/copyright", notice)
+    for path, text in notices(packages, names).items():
+        write(target, path, text)
+    for name in names:
         write(target, f"var/lib/dpkg/status.d/{name}", packages.status(name))
-        common |= set(re.findall(rb"/(usr/share/common-licenses/[\w.-]*\w)", notice))
-    for name in sorted(common):
-        if (packages.root / os.fsdecode(name)).is_file():
-            write(target, os.fsdecode(name), (packages.root / os.fsdecode(name)).read_bytes())
 
 
 def make_root(arch, programs, target):
@@ -271,6 +283,11 @@ class Archive:
                 archive.addfile(member, io.BytesIO(data))
 
 
+def conjunction(licenses):
+    """Returns the SPDX expression for all of `licenses` together."""
+    return " AND ".join(sorted(f"({one})" if " " in one else one for one in set(licenses)))
+
+
 def labels(build, licenses):
     found = {
         "title": TITLE,
@@ -278,7 +295,7 @@ def labels(build, licenses):
         "version": build.version,
         "revision": build.commit,
         "created": rfc3339(build.epoch),
-        "licenses": " AND ".join(sorted(f"({one})" if " " in one else one for one in {"Apache-2.0", *licenses})),
+        "licenses": conjunction({"Apache-2.0", *licenses}),
     }
     if build.source:
         found["source"] = found["url"] = build.source
@@ -363,79 +380,3 @@ def check_image(root, arch, build):
         output = run(*emulator(arch), loader, "--library-path", library_path, program, "--version")
         if output != f"{program.name} {build.version}, commit {build.commit}":
             sys.exit(f"{program}: unexpected --version output: {output}")
-
-
-# ---- software bill of materials ----
-
-
-def linked_packages(arch, packages):
-    """Returns the packages that are statically linked into kubectl-metallb, according to the linker map."""
-    text = (ROOT / "build/cross" / arch / "static/kubectl-metallb.map").read_text()
-    archives = {pathlib.Path(name).resolve() for name in re.findall(r"^(/.*\.a)\(", text, re.M)}
-    inside = {path for path in archives if path.is_relative_to(packages.root.resolve())}
-    return {"libcurl4" if path.name == "libcurl.a" else packages.owner_of(path) for path in inside}
-
-
-def spdx_package(arch, packages, name):
-    version, source = packages.field(name, "Version"), packages.source(name)
-    return {
-        "SPDXID": f"SPDXRef-{arch}-{name.replace('_', '-').replace('+', '-')}",
-        "name": name,
-        "versionInfo": version,
-        "supplier": "Organization: Debian",
-        "downloadLocation": "NOASSERTION",
-        "filesAnalyzed": False,
-        "licenseConcluded": "NOASSERTION",
-        "licenseDeclared": LICENSES[source],
-        "copyrightText": "NOASSERTION",
-        "sourceInfo": f"Debian source package {source}",
-        "externalRefs": [{
-            "referenceCategory": "PACKAGE-MANAGER",
-            "referenceType": "purl",
-            "referenceLocator": f"pkg:deb/debian/{urllib.parse.quote(name)}@{urllib.parse.quote(version, safe='')}"
-                                f"?arch={arch}&upstream={source}",
-        }],
-    }
-
-
-def project_package(name, build):
-    return {
-        "SPDXID": f"SPDXRef-{name}",
-        "name": name,
-        "versionInfo": build.version,
-        "downloadLocation": f"git+{build.source}@{build.commit}" if build.source else "NOASSERTION",
-        "filesAnalyzed": False,
-        "licenseConcluded": "NOASSERTION",
-        "licenseDeclared": "Apache-2.0",
-        "copyrightText": "NOASSERTION",
-    }
-
-
-def write_sbom(path, build, images):
-    """Writes the SPDX 2.3 SBOM for the images and kubectl-metallb."""
-    found, relations = {}, []
-
-    def relate(one, kind, other):
-        relations.append({"spdxElementId": one, "relationshipType": kind, "relatedSpdxElement": other})
-
-    for arch, root in sorted(images.items()):
-        parts = ("image", "CONTAINS", root.names), ("kubectl", "STATIC_LINK", linked_packages(arch, root.packages))
-        for part, kind, names in parts:
-            own = project_package(f"{TITLE}-{part}-{arch}", build)
-            found[own["SPDXID"]] = own
-            relate("SPDXRef-DOCUMENT", "DESCRIBES", own["SPDXID"])
-            for name in sorted(names):
-                package = spdx_package(arch, root.packages, name)
-                found[package["SPDXID"]] = package
-                relate(own["SPDXID"], kind, package["SPDXID"])
-    document = {
-        "spdxVersion": "SPDX-2.3",
-        "dataLicense": "CC0-1.0",
-        "SPDXID": "SPDXRef-DOCUMENT",
-        "name": f"{TITLE}-{build.version}",
-        "documentNamespace": f"https://spdx.org/spdxdocs/{TITLE}-{build.version}-{build.commit}",
-        "creationInfo": {"created": rfc3339(build.epoch), "creators": ["Tool: hack-release"]},
-        "packages": list(found.values()),
-        "relationships": relations,
-    }
-    path.write_text(json.dumps(document, indent=1) + "\n")

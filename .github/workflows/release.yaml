@@ -1,4 +1,4 @@
-# A tag such as v1.0.0 becomes a release, and its image is pushed to this repository's registry.
+# A tag such as v1.0.0 becomes a signed release, and its image is pushed to this repository's registry.
 name: release
 on:
   push:
@@ -13,14 +13,17 @@ jobs:
     permissions:
       contents: write
       packages: write
+      id-token: write # for keyless signing
     runs-on: ubuntu-latest
     container: debian:12
     env:
       GH_TOKEN: ${{ github.token }}
       SOURCE: ${{ github.server_url }}/${{ github.repository }}
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates gh git skopeo
-      - uses: actions/checkout@v4
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl gh git skopeo
+      - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
+        with:
+          persist-credentials: false
       - name: Build
         run: |
           git config --global --add safe.directory "$PWD"
@@ -33,10 +36,14 @@ jobs:
         shell: bash
       - name: Push the image
         run: |
+          # cosign reads the same file.
+          export REGISTRY_AUTH_FILE=$HOME/.docker/config.json
           skopeo login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
           skopeo copy --all --preserve-digests "oci-archive:/tmp/release/metallb-c-image-$VERSION.tar:$IMAGE:$VERSION" \
             "docker://$IMAGE:$VERSION"
         shell: bash
+      - name: Sign the image and the files
+        run: hack/sign /tmp/release
       - name: Publish the files
         run: gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --notes-file /tmp/release/NOTES.md /tmp/release/*
         shell: bash

@@ -41,6 +41,6 @@ target_link_libraries(kubectl-metallb PRIVATE cli_vip_core dashboard_access cli_
   announce config api yaml kube PkgConfig::JSONC ev)
 if(METALLB_STATIC)
   target_sources(kubectl-metallb PRIVATE static_resolver.c)
-  target_link_options(kubectl-metallb PRIVATE -static-pie -Wl,-Map=${PROJECT_BINARY_DIR}/kubectl-metallb.map)
+  target_link_options(kubectl-metallb PRIVATE -static-pie)
 endif()
 add_subdirectory(vip)

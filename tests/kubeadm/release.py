@@ -61,8 +61,9 @@ def build(version=FIRST):
         fingerprint = _fingerprint()
         if not (out.exists() and stamp.exists() and stamp.read_text() == fingerprint):
             stamp.unlink(missing_ok=True)
-            subprocess.run([PROJECT / "hack/release", version, "--arch", ARCH, "--uncommitted", "--out", out,
-                            "--source", "https://example.org/metallb-c"], stdout=subprocess.DEVNULL, check=True)
+            subprocess.run([PROJECT / "hack/release", version, "--arch", ARCH, "--uncommitted", "--no-debian-sources",
+                            "--out", out, "--source", "https://example.org/metallb-c"],
+                           stdout=subprocess.DEVNULL, check=True)
             stamp.write_text(fingerprint)
     return Release(version, out)
 

@@ -29,7 +29,8 @@ IMAGE = "registry.example.org/lb/metallb-c"
 
 def release_from_clone(clone, *options, **env):
     subprocess.run(["git", "clone", "-q", ROOT, clone], check=True)
-    subprocess.run([clone / "hack/release", VERSION, "--image", IMAGE, *options], env={**os.environ, **env}, check=True)
+    subprocess.run([clone / "hack/release", VERSION, "--image", IMAGE, "--no-debian-sources", *options],
+                   env={**os.environ, **env}, check=True)
     return clone / f"build/metallb-c-{VERSION}"
 
 
