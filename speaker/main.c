@@ -164,7 +164,7 @@ int main(int argc, char **argv)
 	log_info("speaker starting", "version", metallb_version, "commit", metallb_commit, "node",
 		 p.opt.node_name, NULL);
 	if (*p.opt.static_config)
-		return static_main(p.opt.static_config, p.opt.node_name);
+		return static_main(p.opt.static_config, p.opt.node_name, p.opt.host);
 	p.loop = ev_default_loop(EVFLAG_AUTO);
 	ev_timer_init(&p.shutdown_poll, on_shutdown_poll, .02, .02);
 	ev_signal_init(&p.term, on_signal, SIGTERM);

@@ -78,10 +78,16 @@ static void on_metrics(struct serve_request *r, void *user)
 }
 
 struct static_server *static_server_new(struct ev_loop *loop, const struct static_plan *plan,
-					const struct table *problems, struct err *err)
+					const struct table *problems, const char *hosts,
+					struct err *err)
 {
+	char own[IP_STR_MAX];
+	_cleanup_free_ char *addresses =
+		xasprintf("%s,127.0.0.1%s%s", ip_format(&health_self(plan->health)->addr, own),
+			  *hosts ? "," : "", hosts);
 	struct static_server *s = xcalloc(1, sizeof(*s));
 	struct serve_options options = {.name = "status",
+					.addresses = addresses,
 					.port = plan->cfg->port,
 					.routes = s->routes,
 					.n_routes = ARRAY_SIZE(s->routes),
@@ -101,7 +107,8 @@ struct static_server *static_server_new(struct ev_loop *loop, const struct stati
 
 	if (r == 0)
 		return s;
-	err_set(err, "port: failed to listen on TCP port %u: %s", options.port, strerror(-r));
+	err_set(err, "port: failed to listen on TCP port %u of %s: %s", options.port, addresses,
+		strerror(-r));
 	return static_server_free(s);
 }
 

@@ -30,6 +30,7 @@ struct daemon {
 	struct http *http;
 	struct readyz api, etcd, owner;
 	struct static_server *server;
+	const char *hosts; /* further addresses for the server */
 
 	ev_prepare prepare;
 	ev_timer timer;
@@ -298,7 +299,7 @@ static bool daemon_start(struct daemon *d, const char *node_name, struct err *er
 
 	d->health = health_io_new(d->loop, &health);
 	if (health_io_listen(d->health, cfg->port, err))
-		d->server = static_server_new(d->loop, s->plan, &s->problems, err);
+		d->server = static_server_new(d->loop, s->plan, &s->problems, d->hosts, err);
 	return d->server != NULL;
 }
 
@@ -319,11 +320,12 @@ static void daemon_fini(struct daemon *d)
 	ev_loop_destroy(d->loop);
 }
 
-int static_main(const char *config_path, const char *node_name)
+int static_main(const char *config_path, const char *node_name, const char *hosts)
 {
 	static const int signals[] = {SIGTERM, SIGINT, SIGHUP};
 	struct daemon d = {.loop = ev_default_loop(EVFLAG_AUTO),
 			   .supervisor = {.path = config_path, .read = text_read},
+			   .hosts = hosts,
 			   .dirty = true};
 	struct err err = {0};
 

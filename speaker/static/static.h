@@ -7,8 +7,8 @@
 
 /*
  * Runs until SIGTERM or SIGINT and returns the exit status. If `node_name` is "", this node is the
- * member whose address is local.
+ * member whose address is local. `hosts` lists further IPs for the status server, or is "".
  */
-int static_main(const char *config_path, const char *node_name);
+int static_main(const char *config_path, const char *node_name, const char *hosts);
 
 #endif

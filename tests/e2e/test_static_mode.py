@@ -46,6 +46,19 @@ def test_vip_is_not_a_node_address(net):
         wait_until(lambda: f"metallb_static_{sample}" in cp2.fetch("/metrics"), TIMEOUT, sample)
 
 
+def test_nothing_listens_on_the_vip(net):
+    cp1, _, _ = net.start(only_first_ready=True)
+    net.wait_served(cp1)
+
+    def curl_status(ip):
+        return net.client.run(["curl", "-gsm5", f"http://{f'[{ip}]' if ':' in ip else ip}:7950/status"], check=False).returncode
+
+    assert curl_status(cp1.addresses[0]) == 0
+    assert [curl_status(vip) for vip in VIPS] == [7] * len(VIPS)  # 7: connection refused
+    sockets = [line.split()[4] for line in cp1.ns.run(["ss", "-Hlntup"]).stdout.splitlines() if '"speaker"' in line]
+    assert {local.rpartition(":")[0] for local in sockets} == {cp1.addresses[0], "127.0.0.1"}
+
+
 def test_clients_are_reset_after_a_move(net):
     cp1, cp2, cp3 = net.start(only_first_ready=True)
     connections = open_idle_connections([net.client, cp1.ns, cp2.ns], cp1)

@@ -28,6 +28,8 @@ static const char pod_format[] =
 	"      image: \"%s\"\n"
 	"      imagePullPolicy: IfNotPresent\n"
 	"      command: [/speaker, " CONFIG_FLAG "]\n"
+	"      env: # The API server's pod proxy reads the status from the pod IP.\n"
+	"        - {name: METALLB_HOST, valueFrom: {fieldRef: {fieldPath: status.podIP}}}\n"
 	"      ports:\n"
 	"        - {name: status, containerPort: %u}\n"
 	"      livenessProbe:\n"
