@@ -26,10 +26,6 @@ rules:
     resources: [configmaps]
     resourceNames: [kube-proxy]
     verbs: [list, watch]
-  # The control plane VIP's mirror Pods, also in kube-system, list IPs that must not be allocated.
-  - apiGroups: [""]
-    resources: [pods]
-    verbs: [list, watch]
   # Inject the CA bundle into the admission and conversion webhooks, and create or upgrade the CRDs.
   - apiGroups: [admissionregistration.k8s.io]
     resources: [validatingwebhookconfigurations]
@@ -157,6 +153,36 @@ roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
   name: controller
+subjects:
+  - kind: ServiceAccount
+    name: controller
+    namespace: metallb-system
+---
+# The control plane VIP's mirror Pods list IPs that must not be allocated. If the "namespace" of an overlay moves this
+# Role out of kube-system, the operator logs a warning and allocates without that list.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: metallb-system:control-plane-vips
+  namespace: kube-system
+  labels:
+    app: metallb
+rules:
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [list, watch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: metallb-system:control-plane-vips
+  namespace: kube-system
+  labels:
+    app: metallb
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: metallb-system:control-plane-vips
 subjects:
   - kind: ServiceAccount
     name: controller

@@ -44,9 +44,10 @@ struct cache_subscription {
 	 * `prefilter` is NULL, all items are parsed. See struct kube_source.
 	 */
 	const char *const *prefilter;
-	bool optional;      /* not required for the cache to be synced */
-	bool allow_missing; /* as in kube_informer_spec */
-	uint32_t page_size; /* as in kube_informer_spec */
+	bool optional;           /* not required for the cache to be synced */
+	bool empty_if_forbidden; /* A 403 response counts as an empty first list, with a warning. */
+	bool allow_missing;      /* as in kube_informer_spec */
+	uint32_t page_size;      /* as in kube_informer_spec */
 };
 /* A kube_decode_fn that keeps only Services of type LoadBalancer. */
 void *cache_decode_load_balancer(struct json_object *json, struct err *err);
@@ -143,6 +144,8 @@ void cache_labels_listed(struct cache *c, size_t i);
  */
 bool cache_informer_spec(const struct cache *c, size_t i, enum api_kind *kind,
 			 struct kube_informer_spec *out);
+/* Reports whether subscription `i` has empty_if_forbidden set. */
+bool cache_subscription_may_be_forbidden(const struct cache *c, size_t i);
 /* Reports whether subscription `i` has as_table or no_metadata set. */
 bool cache_subscription_is_table(const struct cache *c, size_t i);
 /* Returns the kube_informer_prefer() index for Table rows or full objects. */

@@ -102,6 +102,8 @@ struct kube_informer_spec {
 	 * The error is already logged. May be NULL.
 	 */
 	void (*on_state)(void *user, const char *error);
+	/* Called for each 403 response, after which the informer retries. May be NULL. */
+	void (*on_forbidden)(void *user);
 	/*
 	 * Called after every on_change, on_synced and on_state event, for callers that recompute
 	 * all their state on any change. May be NULL.

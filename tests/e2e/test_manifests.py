@@ -162,9 +162,11 @@ def test_no_unused_permissions(account, program):
 
 
 def test_all_objects_are_in_one_namespace():
-    """The manifests must use a single namespace, because a kustomize overlay that sets `namespace` moves every object."""
-    found = {o["metadata"].get("namespace") for o in kustomize(CONFIG / "default")}
-    assert found == {"metallb-system", None}
+    """The manifests must use a single namespace, because a kustomize overlay that sets `namespace` moves every object.
+    The one exception is optional; see test_allocation_without_the_role_in_kube_system().
+    """
+    elsewhere = [o for o in kustomize(CONFIG / "default") if o["metadata"].get("namespace") not in ("metallb-system", None)]
+    assert {o["metadata"]["name"] for o in elsewhere} == {"metallb-system:control-plane-vips"}
 
 
 def test_operator_writes_are_restricted_by_name():

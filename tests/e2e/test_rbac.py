@@ -99,6 +99,29 @@ def test_secret_access(lab, tokens):
         assert not token.may_create(password_secret("new", "x")), program
 
 
+def test_pod_access(lab, tokens):
+    """Pods can have credentials in their environment, so no component may list a tenant's."""
+    for program, token in tokens.items():
+        assert not token.may_list("Pod", None) and not token.may_list("Pod", lab.namespace), program
+        assert token.may_list("Pod", "kube-system") == (program == "controller"), program
+
+
+def test_allocation_without_the_role_in_kube_system(lab):
+    """A kustomize overlay that sets `namespace` moves the Role, which must not stop the operator."""
+    name = "metallb-system:control-plane-vips"
+    binding = lab.cluster.get("RoleBinding", name, "kube-system")
+    lab.api.delete("RoleBinding", name, "kube-system")
+    try:
+        old = {pod["metadata"]["name"] for pod in lab.cluster.pods(SYSTEM, component="controller")}
+        lab.cluster.kubectl("-n", SYSTEM, "delete", "pod", *old)
+        lab.pool()
+        lab.service("web")
+        lab.wait_addresses("web", timeout=60)
+        assert [line for _, line in lab.log_lines("controller-") if "kube-system" in str(line) and "forbidden" in str(line).lower()]
+    finally:
+        lab.api.create({**binding, "metadata": {key: binding["metadata"][key] for key in ("name", "namespace", "labels")}})
+
+
 def escalation_objects():
     """Yields objects that would give their creator more privileges or root on a node."""
     meta = {"name": "thief", "namespace": SYSTEM}

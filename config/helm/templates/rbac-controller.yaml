@@ -26,9 +26,6 @@ rules:
     resources: [configmaps]
     resourceNames: [kube-proxy]
     verbs: [list, watch]
-  - apiGroups: [""]
-    resources: [pods]
-    verbs: [list, watch]
   - apiGroups: [admissionregistration.k8s.io]
     resources: [validatingwebhookconfigurations]
     verbs: [list, watch]
@@ -67,6 +64,19 @@ rules:
     verbs: [get]
 ---
 {{ include "metallb.binding" (dict "root" . "kind" "ClusterRole" "name" (print $full ":controller") "component" "controller") }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ $full }}:control-plane-vips
+  namespace: kube-system
+  labels: {{- include "metallb.labels" . | nindent 4 }}
+rules:
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [list, watch]
+---
+{{ include "metallb.binding" (dict "root" . "kind" "Role" "name" (print $full ":control-plane-vips") "namespace" "kube-system" "component" "controller") }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role

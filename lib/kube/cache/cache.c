@@ -401,6 +401,11 @@ bool cache_informer_spec(const struct cache *c, size_t i, enum api_kind *kind,
 	return true;
 }
 
+bool cache_subscription_may_be_forbidden(const struct cache *c, size_t i)
+{
+	return c->spec.subscriptions[i].empty_if_forbidden;
+}
+
 bool cache_subscription_is_table(const struct cache *c, size_t i)
 {
 	return uses_table(&c->subscriptions[i]);

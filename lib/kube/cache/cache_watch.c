@@ -9,6 +9,7 @@ struct watch {
 	struct cache *cache;
 	enum api_kind kind;
 	struct kube_informer *informer;
+	bool listed;
 };
 
 /* A watch for the Nodes that have one label key. */
@@ -36,8 +37,11 @@ static void on_change(void *user, const char *key, void *before, void *after)
 
 static void on_synced(void *user)
 {
-	const struct watch *k = user;
+	struct watch *k = user;
 
+	if (k->listed)
+		return;
+	k->listed = true;
 	cache_set_listed(k->cache, k->kind);
 }
 
@@ -56,6 +60,8 @@ struct cache_watch *cache_watch_new(struct kube_client *client, struct cache *ca
 		k->kind = kind;
 		spec.on_change = on_change;
 		spec.on_synced = on_synced;
+		if (cache_subscription_may_be_forbidden(cache, w->n))
+			spec.on_forbidden = on_synced;
 		spec.user = k;
 		k->informer = kube_informer_new(client, &spec);
 	}

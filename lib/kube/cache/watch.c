@@ -198,6 +198,8 @@ static void fail(struct kube_watch *w, usec_t now, const char *error)
 		kube_continuity_break(&w->continuity, KUBE_GAP_OUTAGE);
 	w->failures++;
 	wait_until(w, now + delay);
+	if (w->status == 403 && w->spec.on_forbidden)
+		w->spec.on_forbidden(w->spec.user);
 }
 
 /*
