@@ -1,6 +1,7 @@
 #include "speaker/health/wire.h"
 
 #include <assert.h>
+#include <openssl/evp.h>
 #include <string.h>
 
 #include "metallb/xalloc.h"
@@ -10,7 +11,30 @@ enum { TLV_HEADER = 3, FIXED_LEN = 1 + 9 * 8, CACHE_LEN = 16 * CACHE_KINDS };
 
 #define SEAL_VERSION 1 /* without padding */
 
-static const uint8_t preamble[] = {'M', 'L', 'C', 'H', HEARTBEAT_VERSION};
+/* The cleartext header: magic, version, the sender's session and the generation of its key. */
+enum { PREAMBLE_LEN = 4 + 1 + 8 + 4 };
+/* A key encrypts 2^24 messages. NIST SP 800-38D, section 8.3, allows 2^32 with random nonces. */
+#define GENERATION_SHIFT 24
+
+/*
+ * Derives the key for the messages with this preamble: the one-step key derivation function of NIST
+ * SP 800-56C, section 4.1, with SHA-256.
+ */
+static bool session_key_derive(const struct gsp_key *shared, const uint8_t *preamble,
+			       struct gsp_key *out)
+{
+	static EVP_MD *sha256; /* Fetching the algorithm takes longer than hashing. */
+	uint8_t input[4 + GSP_KEY_MAX + PREAMBLE_LEN];
+	struct wr w = wr_init(input, sizeof(input));
+
+	if (!sha256)
+		sha256 = EVP_MD_fetch(NULL, "SHA256", NULL);
+	wr_u32(&w, 1);
+	wr_bytes(&w, shared->bytes, shared->len);
+	wr_bytes(&w, preamble, PREAMBLE_LEN);
+	out->len = GSP_KEY_MAX;
+	return sha256 && EVP_Digest(input, wr_len(&w), out->bytes, NULL, sha256, NULL);
+}
 
 static size_t ip_len(const struct ip *ip)
 {
@@ -55,7 +79,7 @@ static void put_tlv(struct wr *w, uint8_t type, const void *value, size_t len)
 
 size_t heartbeat_capacity(const struct heartbeat *m)
 {
-	return HEARTBEAT_MAX - sizeof(preamble) - GSP_SEAL_OVERHEAD_V1 - FIXED_LEN -
+	return HEARTBEAT_MAX - PREAMBLE_LEN - GSP_SEAL_OVERHEAD_V1 - FIXED_LEN -
 	       5 * (size_t)TLV_HEADER - 2 * sizeof(m->to_ip.b) - CACHE_LEN - strlen(m->from) -
 	       strlen(m->to);
 }
@@ -77,9 +101,15 @@ bool heartbeat_encode(const struct heartbeat *m, const struct gsp_key *key,
 {
 	const uint64_t fixed[] = {m->session, m->counter, m->challenge, m->response, m->ack_session,
 				  m->ack,     m->base,    m->last,      m->head};
-	uint8_t plain[HEARTBEAT_MAX - sizeof(preamble) - GSP_SEAL_OVERHEAD_V1];
-	struct wr w = wr_init(plain, sizeof(plain));
+	uint8_t plain[HEARTBEAT_MAX - PREAMBLE_LEN - GSP_SEAL_OVERHEAD_V1];
+	uint8_t preamble[PREAMBLE_LEN];
+	struct wr w = wr_init(plain, sizeof(plain)), head = wr_init(preamble, sizeof(preamble));
+	struct gsp_key derived;
 
+	wr_u32(&head, HEARTBEAT_MAGIC);
+	wr_u8(&head, HEARTBEAT_VERSION);
+	wr_u64(&head, m->session);
+	wr_u32(&head, (uint32_t)(m->counter >> GENERATION_SHIFT));
 	wr_u8(&w, m->flags);
 	for (size_t i = 0; i < ARRAY_SIZE(fixed); i++)
 		wr_u64(&w, fixed[i]);
@@ -95,8 +125,9 @@ bool heartbeat_encode(const struct heartbeat *m, const struct gsp_key *key,
 	if (m->records.p)
 		wr_bytes(&w, m->records.p, rd_left(&m->records));
 	assert(!w.bad);
-	buf_add(out, preamble, sizeof(preamble));
-	return gsp_seal(key, SEAL_VERSION, random, plain, wr_len(&w), preamble, sizeof(preamble),
+	buf_add(out, preamble, PREAMBLE_LEN);
+	return session_key_derive(key, preamble, &derived) &&
+	       gsp_seal(&derived, SEAL_VERSION, random, plain, wr_len(&w), preamble, PREAMBLE_LEN,
 			out);
 }
 
@@ -104,6 +135,7 @@ const char *heartbeat_decrypt(const void *data, size_t len, const struct gsp_key
 			      struct buf *plain, size_t *key)
 {
 	struct rd r = rd_init(data, len);
+	struct gsp_keyring derived = {.n = ring->n};
 
 	if (rd_u32(&r) != HEARTBEAT_MAGIC || len > HEARTBEAT_MAX)
 		return "not a heartbeat";
@@ -111,9 +143,13 @@ const char *heartbeat_decrypt(const void *data, size_t len, const struct gsp_key
 	 * Accept only SEAL_VERSION: the encryption version byte is not authenticated, and version 0
 	 * would strip plaintext as padding.
 	 */
-	if (rd_u8(&r) != HEARTBEAT_VERSION || rd_left(&r) == 0 || *r.p != SEAL_VERSION)
+	if (rd_u8(&r) != HEARTBEAT_VERSION || !rd_take(&r, 8 + 4) || rd_left(&r) == 0 ||
+	    *r.p != SEAL_VERSION)
 		return "unsupported version";
-	return gsp_open(ring, r.p, rd_left(&r), preamble, sizeof(preamble), plain, key);
+	for (size_t i = 0; i < ring->n; i++)
+		if (!session_key_derive(&ring->keys[i], data, &derived.keys[i]))
+			return "key derivation failed";
+	return gsp_open(&derived, r.p, rd_left(&r), data, PREAMBLE_LEN, plain, key);
 }
 
 static bool next_tlv(struct rd *r, uint8_t *type, struct rd *value)

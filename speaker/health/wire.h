@@ -77,7 +77,10 @@ bool heartbeat_put_record(struct wr *w, uint8_t type, const char *key, struct rd
 /* Reads the next record of a decoded message. Returns false at the end. */
 bool heartbeat_next_record(struct rd *records, struct wire_record *out);
 
-/* Appends the encrypted message to `out`. Returns false if encryption fails. */
+/*
+ * Appends the message to `out`, encrypted with a key that is derived from `key` and m->session.
+ * Returns false if encryption fails.
+ */
 bool heartbeat_encode(const struct heartbeat *m, const struct gsp_key *key,
 		      const struct random_source *random, struct buf *out);
 /*

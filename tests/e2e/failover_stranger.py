@@ -12,7 +12,8 @@ from tests.cluster import traffic
 from tests.e2e.lab import SYSTEM
 
 PORT = 7947
-PREAMBLE = b"MLCH\1"
+MAGIC = b"MLCH\1"
+PREAMBLE = struct.Struct("!5sQI")  # magic and version, session, key generation
 HEADER = struct.Struct("!B9Q")  # flags, session, counter, challenge, response, ack_session, ack, base, last, head
 REPLY_REQUESTED, REACHES_PEER = 1, 4
 SENDER, RECIPIENT, SENDER_IP, RECIPIENT_IP, RECORD = 1, 2, 3, 4, 6
@@ -28,15 +29,20 @@ def _record(kind, key, value):
     return _tlv(RECORD, _tlv(kind, key.encode()) + value)
 
 
-def cipher(cluster):
-    """Returns the speakers' cipher, with the key derived from the Secret as in MetalLB."""
+def gossip_key(cluster):
+    """Returns the speakers' key, which is derived from the Secret as in MetalLB."""
     secret = base64.b64decode(cluster.get("Secret", "memberlist", SYSTEM)["data"]["secretkey"])
-    return AESGCM((secret + hashlib.sha256().digest())[:32])
+    return (secret + hashlib.sha256().digest())[:32]
 
 
-def decode(aead, message):
+def _cipher(key, preamble):
+    return AESGCM(hashlib.sha256(struct.pack("!I", 1) + key + preamble).digest())
+
+
+def decode(key, message):
     """Returns the header fields of a heartbeat, and its TLVs as [(type, value)]."""
-    plain, tlvs = aead.decrypt(message[6:18], message[18:], PREAMBLE), []
+    preamble, envelope = message[: PREAMBLE.size], message[PREAMBLE.size :]
+    plain, tlvs = _cipher(key, preamble).decrypt(envelope[1:13], envelope[13:], preamble), []
     at = HEADER.size
     while at < len(plain):
         kind, length = struct.unpack_from("!BH", plain, at)
@@ -57,7 +63,7 @@ class Stranger(traffic.Worker):
 
     def __init__(self, cluster, host, name, records):
         super().__init__(host.ns)
-        self._aead, self._ip, self._name, self._records = cipher(cluster), host.ip4, name, records
+        self._key, self._ip, self._name, self._records = gossip_key(cluster), host.ip4, name, records
         self._nodes = {node.plan.ip4: node.name for node in cluster.nodes if node.name != name}
         self._session, self._counter = int.from_bytes(os.urandom(8), "big") | 1, 0
         self._challenges = dict.fromkeys(self._nodes, 0)
@@ -79,10 +85,11 @@ class Stranger(traffic.Worker):
         plain = HEADER.pack(REPLY_REQUESTED | REACHES_PEER, self._session, self._counter, 1, self._challenges[ip], 0, 0, 0, count, count)
         plain += _tlv(SENDER, self._name.encode()) + _tlv(RECIPIENT, self._nodes[ip].encode())
         plain += _tlv(SENDER_IP, socket.inet_aton(self._ip)) + _tlv(RECIPIENT_IP, socket.inet_aton(ip))
-        return PREAMBLE + b"\1" + nonce + self._aead.encrypt(nonce, plain + b"".join(self._records), PREAMBLE)
+        preamble = PREAMBLE.pack(MAGIC, self._session, 0)
+        return preamble + b"\1" + nonce + _cipher(self._key, preamble).encrypt(nonce, plain + b"".join(self._records), preamble)
 
     def _receive(self, message, source):
-        (_, _, _, challenge, _, ack_session, ack, *_), _ = decode(self._aead, message)
+        (_, _, _, challenge, _, ack_session, ack, *_), _ = decode(self._key, message)
         self._challenges[source[0]] = challenge
         if ack_session == self._session and ack:
             self.accepted_by.add(self._nodes[source[0]])

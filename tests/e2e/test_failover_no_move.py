@@ -293,8 +293,8 @@ def test_strangers_send_records(bed):
     """Two hosts invent node names, which would make two witnesses, and a third uses the bystander's name."""
     # The speakers do not reply to strangers, so check the strangers' key and wire format against a real heartbeat.
     with traffic.Sniffer(bed.owner.ns, protocol=0x0800) as sniffer:
-        heartbeats = bed.wait(lambda: [frame[42:] for _, frame in list(sniffer.frames) if frame[42:].startswith(stranger.PREAMBLE)], "a heartbeat")
-    assert (stranger.RECIPIENT, bed.owner.name.encode()) in stranger.decode(stranger.cipher(bed.cluster), heartbeats[0])[1]
+        heartbeats = bed.wait(lambda: [frame[42:] for _, frame in list(sniffer.frames) if frame[42:].startswith(stranger.MAGIC)], "a heartbeat")
+    assert (stranger.RECIPIENT, bed.owner.name.encode()) in stranger.decode(stranger.gossip_key(bed.cluster), heartbeats[0])[1]
 
     records = stranger.hostile_records(bed.cluster.nodes, [path.vip for path in bed.layer2])
     names = "ghost1", "ghost2", bed.bystander.name

@@ -120,6 +120,37 @@ static void test_largest_heartbeat_is_fully_authenticated(void **state)
 	}
 }
 
+/* With equal nonces, equal keys would give the same ciphertext for the first eight bytes. */
+static void test_keys_differ_by_session_and_generation(void **state)
+{
+	static const struct {
+		uint64_t session, counter;
+		bool same_key;
+	} cases[] = {{1, 1, true}, {1, (1 << 24) - 1, true}, {1, 1 << 24, false}, {2, 1, false}};
+	const struct gsp_keyring ring = {{{"0123456789abcdef", 16}}, 1};
+	uint8_t first[8];
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct heartbeat m = {.session = cases[i].session,
+				      .counter = cases[i].counter,
+				      .from_ip = ip_of("10.0.0.1"),
+				      .to_ip = ip_of("10.0.0.2")};
+		_cleanup_(buf_fini) struct buf sealed = {0}, plain = {0};
+		uint32_t seed = 1;
+		size_t key;
+
+		assert_true(heartbeat_encode(&m, ring.keys,
+					     &(struct random_source){random_fill, &seed}, &sealed));
+		assert_null(heartbeat_decrypt(sealed.data, sealed.len, &ring, &plain, &key));
+		const char *ciphertext = sealed.data + 17 + 1 + GSP_NONCE_LEN;
+
+		if (i == 0)
+			memcpy(first, ciphertext, sizeof(first));
+		assert_int_equal(memcmp(first, ciphertext, sizeof(first)) == 0, cases[i].same_key);
+	}
+}
+
 /*
  * A heartbeat with a modified encryption version byte must be rejected. The byte is not
  * authenticated, and version 0 would strip the last bytes of the plaintext as padding.
@@ -139,7 +170,8 @@ static void test_cipher_version_cannot_be_changed(void **state)
 		m.from[i] = 'a';
 		assert_true(heartbeat_encode(&m, ring.keys,
 					     &(struct random_source){random_fill, &seed}, &sealed));
-		sealed.data[5] = 0;
+		assert_int_equal(sealed.data[17], 1);
+		sealed.data[17] = 0;
 		assert_non_null(heartbeat_decrypt(sealed.data, sealed.len, &ring, &plain, &key));
 	}
 }
@@ -190,6 +222,7 @@ int main(void)
 		cmocka_unit_test(test_malformed_heartbeats),
 		cmocka_unit_test(test_field_limits),
 		cmocka_unit_test(test_largest_heartbeat_is_fully_authenticated),
+		cmocka_unit_test(test_keys_differ_by_session_and_generation),
 		cmocka_unit_test(test_cipher_version_cannot_be_changed),
 		cmocka_unit_test(test_tcp_checksums),
 		cmocka_unit_test(test_echo),
