@@ -14,6 +14,7 @@
 #include <stdio.h>
 
 #include "metallb/xalloc.h"
+#include "speaker/dataplane/sources.h"
 
 #define BEFORE_DNAT (-110)
 #define AFTER_SNAT  110
@@ -145,14 +146,9 @@ static size_t list_grants(const struct port *port, struct grant *out)
 
 	if (ranges->n == 0)
 		out[n++] = (struct grant){range, port};
-	for (size_t i = 0; i < ranges->n; i++) {
-		/* The API server allows spaces around a source range. */
-		const char *text = ranges->items[i] + strspn(ranges->items[i], " ");
-
-		if (prefix_parse_n(text, strcspn(text, " "), &range) &&
-		    range.ip.family == port->vip->ip.family)
+	for (size_t i = 0; i < ranges->n; i++)
+		if (source_range_parse(ranges->items[i], port->vip->ip.family, &range))
 			out[n++] = (struct grant){range, port};
-	}
 	return n;
 }
 

@@ -5,8 +5,10 @@
  *	marked		copies from a peer, marked MARK_QUERY or MARK_FORWARD
  *	reply, peer-N	copies marked MARK_REPLY: the sender owns the connection
  *	misdirected	segments of a connection that this node does not track
+ *	sources		skips clients outside the source ranges; see sources.h
  *	flood		sends a copy to every peer
  *	tunnel		admits only copies from the VXLAN interface
+ *	input, forward	admit only the nodes' own VXLAN packets
  *	before-ipvs, after-ipvs	hide outgoing copies from IPVS
  *
  * The registers from 00 hold the connection (source . port . destination . port), whose second half
@@ -20,6 +22,7 @@
 
 #include "metallb/xalloc.h"
 #include "speaker/dataplane/mark.h"
+#include "speaker/dataplane/sources.h"
 #include "speaker/dataplane/tunnel.h"
 
 #define PRIORITY  (-150) /* between conntrack (-200) and DNAT (-100) */
@@ -46,9 +49,12 @@
 #define KNOWN_MS             60000
 #define CONNECTIONS_MAX      131072 /* capacity of each dynamic set */
 
-/* Rate limits per second: copies to all peers together, and flooded segments. */
+/* Rate limits per VIP and second: copies to all peers together, and flooded segments. */
 #define COPY_RATE_MAX  20000
 #define FLOOD_RATE_MAX 10000
+/* The limit for all VIPs together is this many times higher, so that one VIP cannot exhaust it. */
+#define TOTAL_RATE_FACTOR 2
+#define FLOOD_RATE_MS     2000 /* how long the rate of an idle VIP is stored */
 
 #define SET_SERVICES "services" /* VIP . port */
 #define SET_NODE_IPS "node-ips"
@@ -165,6 +171,8 @@ static void add_sets(struct nft *n)
 		 */
 		{"awaiting-reply", dynamic, connection, l->connection, 0, 0, CONNECTIONS_MAX},
 		{"flooded", dynamic, connection, l->connection, 0, 0, CONNECTIONS_MAX},
+		/* the rate limit of each VIP */
+		{"flood-rates", dynamic, l->type, l->len, 0, 0, CONNECTIONS_MAX},
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(sets); i++)
@@ -216,12 +224,47 @@ static void add_prerouting(struct nft *n)
  */
 #define PRIORITY_AFTER_IPVS 200
 
+/* Opens a rule for VXLAN packets, and loads the IP at `offset` in the header into ADDRESS. */
+static void tunnel_rule_begin(struct nft *n, const char *chain, uint32_t offset)
+{
+	static const uint8_t port[2] = {TUNNEL_PORT >> 8, TUNNEL_PORT & 0xff};
+
+	nft_rule_begin(n, chain);
+	nft_match_protocol(n, true, IPPROTO_UDP);
+	nft_payload(n, NFT_PAYLOAD_TRANSPORT_HEADER, 2, sizeof(port), REST);
+	nft_cmp(n, true, REST, port, sizeof(port));
+	nft_payload(n, NFT_PAYLOAD_NETWORK_HEADER, offset, layout(n)->len, ADDRESS);
+}
+
+/*
+ * Admits VXLAN packets only from a peer's tunnel endpoint to the local one. Masquerading would give
+ * a pod's packet such addresses, so no packet is forwarded to a peer's endpoint either.
+ */
+static void add_tunnel_port_filter(struct nft *n, const struct flow_peer *peers, size_t n_peers)
+{
+	const struct layout *l = layout(n);
+	const struct ip *local = tunnel_local(peers, n_peers);
+
+	add_tunnel_endpoints(n, peers, n_peers);
+	nft_add_base_chain(n, "input", "filter", NF_INET_LOCAL_IN, PRIORITY_AFTER_IPVS);
+	tunnel_rule_begin(n, "input", l->source);
+	nft_lookup(n, SET_TUNNEL_ENDPOINTS, false, ADDRESS, 0);
+	rule_end(n, NF_DROP);
+	if (IP_BITS(local->family) == 8 * l->len) {
+		tunnel_rule_begin(n, "input", l->destination);
+		nft_cmp(n, false, ADDRESS, local->b, l->len);
+		rule_end(n, NF_DROP);
+	}
+	nft_add_base_chain(n, "forward", "filter", NF_INET_FORWARD, 0);
+	tunnel_rule_begin(n, "forward", l->destination);
+	nft_lookup(n, SET_TUNNEL_ENDPOINTS, true, ADDRESS, 0);
+	rule_end(n, NF_DROP);
+}
+
 /* Accepts only marked copies from the VXLAN interface, and VXLAN packets only from peers. */
 static void add_tunnel(struct nft *n, const struct flow_peer *peers, size_t n_peers)
 {
 	static const char device[IFNAMSIZ] = TUNNEL_NAME;
-	static const uint8_t port[2] = {TUNNEL_PORT >> 8, TUNNEL_PORT & 0xff};
-	const struct layout *l = layout(n);
 
 	nft_add_chain(n, "tunnel");
 	nft_rule_begin(n, "prerouting");
@@ -236,16 +279,7 @@ static void add_tunnel(struct nft *n, const struct flow_peer *peers, size_t n_pe
 	jump_if_marked(n, "tunnel");
 	nft_rule_begin(n, "tunnel");
 	rule_end(n, NF_DROP);
-
-	add_tunnel_endpoints(n, peers, n_peers);
-	nft_add_base_chain(n, "input", "filter", NF_INET_LOCAL_IN, PRIORITY_AFTER_IPVS);
-	nft_rule_begin(n, "input");
-	nft_match_protocol(n, true, IPPROTO_UDP);
-	nft_payload(n, NFT_PAYLOAD_TRANSPORT_HEADER, 2, sizeof(port), REST);
-	nft_cmp(n, true, REST, port, sizeof(port));
-	nft_payload(n, NFT_PAYLOAD_NETWORK_HEADER, l->source, l->len, ADDRESS);
-	nft_lookup(n, SET_TUNNEL_ENDPOINTS, false, ADDRESS, 0);
-	rule_end(n, NF_DROP);
+	add_tunnel_port_filter(n, peers, n_peers);
 }
 
 /*
@@ -364,6 +398,7 @@ static void add_misdirected(struct nft *n, const struct dataplane_view *v)
 	nft_rule_begin(n, "misdirected");
 	match_flag(n, FLAG_SYN);
 	rule_end(n, NFT_RETURN);
+	sources_add_rules(n, &nft_families[n->family == NFPROTO_IPV6], "misdirected");
 
 	/* The health probes of other speakers end with resets that belong to no connection. */
 	nft_rule_begin(n, "misdirected");
@@ -415,6 +450,13 @@ static void add_flood(struct nft *n, const struct dataplane_view *v)
 		reachable += is_reachable(n, &v->peers[i]);
 	rate = COPY_RATE_MAX / (reachable ? reachable : 1);
 	rate = rate > FLOOD_RATE_MAX ? FLOOD_RATE_MAX : rate;
+	nft_rule_begin(n, "flood");
+	nft_payload(n, NFT_PAYLOAD_NETWORK_HEADER, layout(n)->destination, layout(n)->len, ADDRESS);
+	nft_meter_over(n, "flood-rates", ADDRESS, rate, FLOOD_RATE_MS);
+	nft_count(n, flow_counter_names[FLOW_RATE_LIMITED]);
+	rule_end(n, NF_DROP);
+
+	rate *= TOTAL_RATE_FACTOR;
 	nft_rule_begin(n, "flood");
 	nft_limit_over(n, rate, rate);
 	nft_count(n, flow_counter_names[FLOW_RATE_LIMITED]);
@@ -561,6 +603,7 @@ struct ruleset *flows_build(const struct dataplane_view *v)
 		for (size_t i = 0; i < v->n_vips; i++)
 			if (v->vips[i].ip.family == f->ip)
 				add_ports(rules, &v->vips[i]);
+		sources_add_members(rules, f, v);
 	}
 	return ruleset_finish(rules);
 }

@@ -378,15 +378,32 @@ void nft_lookup(struct nft *n, const char *set, bool in, uint32_t key, uint32_t 
 		nftnl_expr_set_u32(e, NFTNL_EXPR_LOOKUP_FLAGS, NFT_LOOKUP_F_INV);
 }
 
-void nft_limit_over(struct nft *n, uint64_t rate, uint32_t burst)
+static void limit_set(struct nftnl_expr *e, uint64_t rate, uint32_t burst)
 {
-	struct nftnl_expr *e = expression(n, "limit");
-
 	nftnl_expr_set_u64(e, NFTNL_EXPR_LIMIT_RATE, rate);
 	nftnl_expr_set_u64(e, NFTNL_EXPR_LIMIT_UNIT, 1);
 	nftnl_expr_set_u32(e, NFTNL_EXPR_LIMIT_BURST, burst);
 	nftnl_expr_set_u32(e, NFTNL_EXPR_LIMIT_TYPE, NFT_LIMIT_PKTS);
 	nftnl_expr_set_u32(e, NFTNL_EXPR_LIMIT_FLAGS, NFT_LIMIT_F_INV);
+}
+
+void nft_limit_over(struct nft *n, uint64_t rate, uint32_t burst)
+{
+	limit_set(expression(n, "limit"), rate, burst);
+}
+
+void nft_meter_over(struct nft *n, const char *set, uint32_t key, uint32_t rate,
+		    uint64_t timeout_ms)
+{
+	struct nftnl_expr *e = expression(n, "dynset"),
+			  *limit = allocated(nftnl_expr_alloc("limit"));
+
+	limit_set(limit, rate, rate);
+	nftnl_expr_set_str(e, NFTNL_EXPR_DYNSET_SET_NAME, set);
+	nftnl_expr_set_u32(e, NFTNL_EXPR_DYNSET_OP, NFT_DYNSET_OP_UPDATE);
+	nftnl_expr_set_u32(e, NFTNL_EXPR_DYNSET_SREG_KEY, key);
+	nftnl_expr_set_u64(e, NFTNL_EXPR_DYNSET_TIMEOUT, timeout_ms);
+	nftnl_expr_set(e, NFTNL_EXPR_DYNSET_EXPR, limit, 0); /* takes ownership */
 }
 
 void nft_payload_set(struct nft *n, uint32_t offset, uint32_t len, uint32_t reg)

@@ -127,6 +127,12 @@ void nft_match_protocol(struct nft *n, bool equal, uint8_t protocol);
 void nft_lookup(struct nft *n, const char *set, bool in, uint32_t key, uint32_t data);
 /* Matches the packets that exceed `rate` per second. */
 void nft_limit_over(struct nft *n, uint64_t rate, uint32_t burst);
+/*
+ * Like nft_limit_over(), with a separate limit for each value of register `key` and a burst of one
+ * second. The dynamic set `set` keeps the state of a value until it is unused for `timeout_ms`.
+ */
+void nft_meter_over(struct nft *n, const char *set, uint32_t key, uint32_t rate,
+		    uint64_t timeout_ms);
 
 /* Writes to the TCP header and updates its checksum. */
 void nft_payload_set(struct nft *n, uint32_t offset, uint32_t len, uint32_t reg);

@@ -15,7 +15,7 @@
 
 /* A concatenation as nftables stores it: each field is padded to a multiple of four bytes. */
 struct set_key {
-	uint8_t len, b[40];
+	uint8_t len, b[48];
 };
 void key_add(struct set_key *key, const void *field, size_t len);
 void key_add_port(struct set_key *key, uint16_t port); /* host byte order */

@@ -9,6 +9,7 @@
 #include "speaker/dataplane/reconciler.h"
 #include "speaker/dataplane/sweep.h"
 #include "speaker/dataplane/tables.h"
+#include "speaker/dataplane/tunnel.h"
 #include "tests/unit/dataplane_fixture.h"
 #include "tests/unit/netns.h"
 #include "tests/unit/wire.h"
@@ -257,6 +258,62 @@ static void test_forged_mark(void **state)
 	EXPECT(FLOODED(1000), ACK, CLIENT, 1000, VIP, 80);
 }
 
+#define RANGES(v4, v6) PORTS(80) ",'loadBalancerSourceRanges':['" v4 "','" v6 "']"
+
+/* The client has the last address of the /29 and the /125, and the stranger has the next one. */
+static void test_flow_source_ranges(void **state)
+{
+	(void)state;
+	fixture_add(&f, wire_address(VIP), RANGES(" 198.51.100.0/29", "2001:db8:1::/125"),
+		    PORTS(8080));
+	install(&flows_table, flows_build(&f.view));
+	EXPECT(FLOODED(1000), ACK, CLIENT, 1000, VIP, 80);
+	EXPECT("ACK stranger:1000 > vip:80 via router", ACK, STRANGER, 1000, VIP, 80);
+
+	/* Further Services on the VIP admit other clients, without replacing the table. */
+	fixture_add(&f, wire_address(VIP), RANGES("203.0.113.0/24", "fd07::/16"), PORTS(8080));
+	assert_int_equal(reconciler_apply(&table, flows_build(&f.view), 2), 0);
+	EXPECT("ACK stranger:1001 > vip:80 via router", ACK, STRANGER, 1001, VIP, 80);
+	fixture_add(&f, wire_address(VIP), RANGES("128.0.0.0/1", "2000::/3"), PORTS(8080));
+	assert_int_equal(reconciler_apply(&table, flows_build(&f.view), 3), 0);
+	assert_non_null(
+		strstr(wire_send((struct packet){ACK, STRANGER, 1002, VIP, 80}), "via peer2"));
+	expect_output("nft list ruleset", true, ". 1000 . ");
+}
+
+/* Ranges of the other family, and a Service without ranges on the same VIP, restrict nothing. */
+static void test_flow_without_source_ranges(void **state)
+{
+	(void)state;
+	fixture_add(&f, wire_address(VIP),
+		    ipv6 ? RANGES("10.7.0.0/16", "x") : RANGES("x", "fd07::/16"), PORTS(8080));
+	install(&flows_table, flows_build(&f.view));
+	EXPECT(FLOODED(1000), ACK, CLIENT, 1000, VIP, 80);
+	fixture_add(&f, wire_address(VIP), RANGES("10.7.0.0/16", "fd07::/16"), PORTS(8080));
+	install(&flows_table, flows_build(&f.view));
+	EXPECT(FLOODED(1001), ACK, CLIENT, 1001, VIP, 80);
+}
+
+/* A pod's packet would reach the peer with this node's IP if it is masqueraded. */
+static void test_tunnel_port_is_not_forwarded(void **state)
+{
+	(void)state;
+	peers[0].local = ip_of(wire_address(NODE));
+	peers[0].remote = ip_of(wire_address(STRANGER));
+	install_flows();
+	EXPECT("", UDP, POD1, 1000, STRANGER, TUNNEL_PORT);
+	EXPECT("UDP pod1:1000 > stranger:53 via router", UDP, POD1, 1000, STRANGER, 53);
+	EXPECT("UDP pod1:1000 > client:7948 via router", UDP, POD1, 1000, CLIENT, TUNNEL_PORT);
+
+	/* No socket is open, so an admitted packet causes an ICMP error. */
+	assert_non_null(strstr(wire_send((struct packet){UDP, STRANGER, 1000, NODE, TUNNEL_PORT}),
+			       "unreachable"));
+	EXPECT("", UDP, CLIENT, 1000, NODE, TUNNEL_PORT);
+	peers[0].local.b[2]++;
+	install(&flows_table, flows_build(&f.view));
+	EXPECT("", UDP, STRANGER, 1001, NODE, TUNNEL_PORT);
+}
+
 /* ---- spreading ---- */
 
 static void install_spread(void)
@@ -347,6 +404,9 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_new_owner, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_tracking_node, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_forged_mark, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_flow_source_ranges, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_flow_without_source_ranges, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_tunnel_port_is_not_forwarded, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_spread, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_spread_with_affinity, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_spread_contested_port, setup, teardown),

@@ -168,7 +168,7 @@ static void test_flows(void **state)
 	expect_text(flows_build(&f.view), false, "tunnel");
 }
 
-/* All peers together get at most 20,000 copies per second. */
+/* All peers together get at most 20,000 copies per second for one VIP. */
 static void test_flood_rate(void **state)
 {
 	static const char *const rates[] = {"over 10000 ", "over 10000 ", "over 10000 ",

@@ -230,25 +230,31 @@ static const char *list_lookup(struct listing *l, const struct nlattr *const *a)
 	return format(l, "%s %smap @%s", key, negation, name);
 }
 
-static const char *list_dynset(struct listing *l, const struct nlattr *const *a)
-{
-	static const char *const operations[] = {"add", "update", "delete"};
-	const char *name = string(l, a[NFTA_DYNSET_SET_NAME]);
-	const struct set *set = find_set(l, name);
-	const struct nlattr *value = a[NFTA_DYNSET_SREG_DATA];
-
-	return format(l, "%s @%s { %s%s%s%s }", NAME(l, operations, number(a[NFTA_DYNSET_OP])),
-		      name, load(l, a[NFTA_DYNSET_SREG_KEY], set->key_len), value ? " : " : "",
-		      value ? load(l, value, set->data_len) : "",
-		      option(l, "timeout_ms", a[NFTA_DYNSET_TIMEOUT]));
-}
-
 static const char *list_limit(struct listing *l, const struct nlattr *const *a)
 {
 	return format(l, "limit rate %s%u per %u s burst %u %s",
 		      number(a[NFTA_LIMIT_FLAGS]) ? "over " : "", number(a[NFTA_LIMIT_RATE]),
 		      number(a[NFTA_LIMIT_UNIT]), number(a[NFTA_LIMIT_BURST]),
 		      number(a[NFTA_LIMIT_TYPE]) ? "bytes" : "packets");
+}
+
+static const char *list_dynset(struct listing *l, const struct nlattr *const *a)
+{
+	static const char *const operations[] = {"add", "update", "delete"};
+	const char *name = string(l, a[NFTA_DYNSET_SET_NAME]);
+	const struct set *set = find_set(l, name);
+	const struct nlattr *value = a[NFTA_DYNSET_SREG_DATA];
+	const char *limit = "";
+
+	if (a[NFTA_DYNSET_EXPR]) {
+		struct attrs e = nested(a[NFTA_DYNSET_EXPR]), data = nested(e.of[NFTA_EXPR_DATA]);
+
+		limit = format(l, " %s", list_limit(l, data.of));
+	}
+	return format(l, "%s @%s { %s%s%s%s%s }", NAME(l, operations, number(a[NFTA_DYNSET_OP])),
+		      name, load(l, a[NFTA_DYNSET_SREG_KEY], set->key_len), value ? " : " : "",
+		      value ? load(l, value, set->data_len) : "",
+		      option(l, "timeout_ms", a[NFTA_DYNSET_TIMEOUT]), limit);
 }
 
 static const char *list_objref(struct listing *l, const struct nlattr *const *a)
