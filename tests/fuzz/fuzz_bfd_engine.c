@@ -1,7 +1,7 @@
 /*
  * Fuzzes the BFD engine. Each record is a flags byte (source, delay, whether to insert our
- * discriminator) and a 24-byte packet. Output must be bounded, up and down events must alternate,
- * and packets from unknown peers must be dropped.
+ * discriminator, whether to loop back echoes) and a 24-byte packet. Output must be bounded, up and
+ * down events must alternate, and packets from unknown peers must be dropped.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -63,6 +63,15 @@ static void echo_recv(struct bfd_engine *e, const uint8_t *pkt, usec_t now)
 	(void)bfd_engine_recv_echo(e, pkt, BFD_PACKET_LEN, now);
 }
 
+/* Returns an echo as a router does, with the bits of `noise` flipped in one byte. */
+static void echo_loop(struct bfd_engine *e, struct bfd_send *echo, uint8_t noise, usec_t now)
+{
+	echo->data[8]--; /* TTL */
+	echo->data[noise % echo->len] ^= noise;
+	if (bfd_engine_recv_echo(e, echo->data, echo->len, now) && noise == 0)
+		abort();
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
 	uint8_t state = 0;
@@ -99,9 +108,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 			echo_recv(&e, pkt, now);
 		if (!drop && d.from.b[3] * 2u + d.multihop >= N_SESSIONS)
 			abort();
-		while (bfd_engine_output(&e, now, &out))
+		while (bfd_engine_output(&e, now, &out)) {
 			if (++sent > 3 * N_SESSIONS)
 				abort();
+			if (out.echo && flags & 32)
+				echo_loop(&e, &out, pkt[BFD_PACKET_LEN - 1], now);
+		}
 		check(&e, up);
 		e.n_events = 0;
 	}
