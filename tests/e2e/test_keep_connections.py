@@ -390,6 +390,47 @@ def test_forged_marks_cause_no_loops(lab, addresses):
     assert seen.pop("unknown") > 0 and not any(seen.values()), "spoofed packets must only be dropped"
 
 
+@pytest.mark.full
+def test_excluded_clients_cause_no_copies(lab, addresses):
+    """Of 60 segments from different clients, only the 16 from within loadBalancerSourceRanges are flooded."""
+    address = next(found for found in addresses if ":" not in found)
+    node = wait_owner(lab, address)
+    lab.api.patch("Service", "web", {"spec": {"loadBalancerSourceRanges": ["10.99.1.16/28"]}}, lab.namespace)
+    lab.wait(lambda: "10.99.1.31" in node.ns.run(["nft", "list", "table", "ip", "metallb-flows"]).stdout, 10, "the range")
+    lab.cluster.client().ns.run(["/usr/bin/python3", "-c", SEND_IP],
+                                input="\n".join(packet(address, 256 + host).hex() for host in reversed(range(16, 76))))
+    admitted = {f"10.99.1.{host}" for host in range(16, 32)}
+    lab.wait(lambda: admitted <= queried_clients(lab), 3, "queries for the admitted clients")
+    assert {client for client in queried_clients(lab) if client.startswith("10.99.1.")} == admitted
+
+
+@pytest.mark.full
+def test_masqueraded_pods_cannot_reach_the_tunnel(lab, addresses, racks):
+    """Flannel and Calico give a pod's packets to other nodes the source IP of the pod's node."""
+    target, home, _ = lab.cluster.nodes
+    address = next(found for found in addresses if ":" not in found)
+    pid = next(item["pid"] for item in lab.cluster.containers(lab.namespace, "web-") if item["node"] == home.name)
+    inner = mac_bytes(target, TUNNEL) + mac_bytes(home, TUNNEL) + b"\x08\x00" + packet(address, 7, FORWARD)
+    send = "import socket, sys; socket.socket(type=socket.SOCK_DGRAM).sendto(bytes.fromhex(sys.argv[1]), (sys.argv[2], 7948))"
+    rule = ["POSTROUTING", "-s", str(home.plan.pod_cidr4), "-d", target.plan.ip4, "-j", "MASQUERADE"]
+
+    def arrives():
+        before = counters(target)["unknown"]
+        subprocess.run(["nsenter", f"--net=/proc/{pid}/ns/net", "/usr/bin/python3", "-c", send,
+                        (struct.pack(">II", 8 << 24, 7948 << 8) + inner).hex(), target.plan.ip4], check=True)
+        time.sleep(0.3)
+        return counters(target)["unknown"] > before
+
+    home.ns.run(["iptables", "-t", "nat", "-A", *rule])
+    try:
+        assert not arrives()
+        home.ns.run(["nft", "insert", "rule", "ip", "metallb-flows", "forward", "accept"])
+        assert arrives(), "expected the packet with the rule bypassed"
+    finally:
+        home.ns.run(["iptables", "-t", "nat", "-D", *rule])
+        home.ns.run(["nft", "delete", "table", "ip", "metallb-flows"])
+
+
 def echo_replies(client):
     """Returns the number of ICMP echo replies that the client has received."""
     names, values = (line.split() for line in client.run(["cat", "/proc/net/snmp"]).stdout.splitlines() if line.startswith("Icmp:"))
