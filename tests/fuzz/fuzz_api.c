@@ -1,7 +1,7 @@
 /*
  * Fuzzes object decoding, schema validation and selector formatting. A decoder must return either
- * an error that names the kind or a named object that survives a round trip. The first byte selects
- * the kind.
+ * an error that names the kind or a named object that survives a round trip. Each input is decoded
+ * as every kind, so that a new kind cannot make the seeds select the wrong decoders.
  */
 #include <json-c/json.h>
 #include <stdint.h>
@@ -29,18 +29,10 @@ static void check_decoded(const struct api_object *obj)
 	}
 }
 
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
+static void decode_as(enum api_kind kind, json_object *json)
 {
 	struct err err = {.msg = ""};
 	struct schema_report report;
-
-	if (len < 2 || len > 1 << 20)
-		return 0;
-	enum api_kind kind = (enum api_kind)(data[0] % API_KIND_COUNT);
-	json_tokener *tok = json_tokener_new_ex(API_DEPTH_MAX);
-	json_object *json = json_tokener_parse_ex(tok, (const char *)data + 1, (int)len - 1);
-
-	json_tokener_free(tok);
 	struct api_object *obj = api_decode(kind, json, &err);
 
 	if (obj)
@@ -52,6 +44,18 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 		api_schema_check(kind, json, json, &report);
 		schema_report_fini(&report);
 	}
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
+{
+	if (len == 0 || len > 1 << 20)
+		return 0;
+	json_tokener *tok = json_tokener_new_ex(API_DEPTH_MAX);
+	json_object *json = json_tokener_parse_ex(tok, (const char *)data, (int)len);
+
+	json_tokener_free(tok);
+	for (int kind = 0; kind < API_KIND_COUNT; kind++)
+		decode_as((enum api_kind)kind, json);
 	json_object_put(json);
 	return 0;
 }

@@ -3,6 +3,7 @@
  * discriminator, whether to loop back echoes) and a 24-byte packet. Output must be bounded, up and
  * down events must alternate, and packets from unknown peers must be dropped.
  */
+#include <endian.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -99,7 +100,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 
 		memcpy(pkt, data + 1, sizeof(pkt));
 		if (flags & 16 && e.n_desired)
-			memcpy(pkt + 8, &e.desired[0]->session.local_discr, 4);
+			memcpy(pkt + 8, &(uint32_t){htobe32(e.desired[0]->session.local_discr)}, 4);
 		now += (flags >> 6) * 60 * USEC_PER_MSEC;
 		bfd_engine_tick(&e, now);
 		const char *drop = bfd_engine_recv(&e, &d, now);
