@@ -63,7 +63,7 @@ static ssize_t receive(int fd, void *data, size_t size)
 
 static void expect_echo(int fd, size_t size)
 {
-	uint8_t sent[CANARY_ECHO_MAX], received[CANARY_ECHO_MAX];
+	uint8_t sent[CANARY_ECHO_MAX] = {0}, received[CANARY_ECHO_MAX];
 
 	for (size_t i = 0; i < size; i++)
 		sent[i] = (uint8_t)(i % 251);
