@@ -157,13 +157,14 @@ static void view_invalidate(struct plan *p)
 
 /*
  * Reannounces all VIPs, with jitter, after the set of nodes changes or contact was interrupted,
- * because another node may have announced them in the meantime.
+ * because another node may have announced them in the meantime. A delay lets the claims of
+ * peers arrive that have taken over for good.
  */
-static void reannounce_all(struct plan *p, usec_t delay)
+static void reannounce_all(struct plan *p)
 {
 	usec_t jitter = (usec_t)table_count(&p->ctx.records) * REANNOUNCE_JITTER_PER_SERVICE;
 
-	responder_burst_all(p->ctx.responder, p->now + delay,
+	responder_burst_all(p->ctx.responder, p->now + RESPONDER_PEER_DELAY,
 			    jitter < REANNOUNCE_JITTER_MAX ? jitter : REANNOUNCE_JITTER_MAX);
 }
 
@@ -212,7 +213,7 @@ static void view_rebuild(struct plan *p)
 	p->n_nodes = objects.n_nodes;
 	view = announce_view_new(&p->policy, &input);
 	if (old && !announce_view_same_nodes(old, view))
-		reannounce_all(p, 0);
+		reannounce_all(p);
 	if (!old || !announce_view_equal(old, view))
 		p->all_dirty = true;
 	p->view = view;
@@ -404,9 +405,8 @@ void plan_tick(struct plan *p, usec_t now)
 	p->now = now;
 	members_tick(p->ctx.members, now);
 	node_health_tick(&p->nodes, now);
-	/* The delay lets the claims of peers arrive that have taken over for good. */
 	if (health_take_interruption(p->ctx.health))
-		reannounce_all(p, RESPONDER_PEER_DELAY);
+		reannounce_all(p);
 	detail_tick(p);
 	balance_tick(&p->balance, &p->ctx, now);
 	shutdown_step(p);
