@@ -267,6 +267,9 @@ static bool is_claim_overdue(const struct round *r)
 
 	if (r->in->stale || own.presence != PRESENCE_ACTIVE || !has_passed(r, due))
 		return false;
+	/* A node that cannot deliver must not take the VIP from a proxy. */
+	if (own.impairment >= IMPAIRED_FORWARDING && r->v->n_claims > 0)
+		return false;
 	for (size_t i = 0; i < e->n_candidates; i++) {
 		const char *node = e->candidates[i].node;
 		struct fitness f = fitness_of(r, node);
@@ -482,6 +485,21 @@ static void table_elect(struct round *r)
 	enter(r, row->next, row->next == VIP_OWNER ? r->in->self : c.node, c.reason);
 }
 
+/*
+ * Lowers the epoch of an owner that has lost its link and sees no other claim, once. Clients cannot
+ * be using this node, so a node that has taken over in the meantime must keep the VIP afterward.
+ */
+static void demote_if_unplugged(const struct round *r)
+{
+	struct vip *v = r->v;
+	bool unplugged = v->state == VIP_OWNER && v->n_claims == 0 && !r->in->hash_only &&
+			 fitness_of(r, r->in->self).impairment == IMPAIRED_DOWN;
+
+	if (unplugged && !v->unplugged)
+		v->epoch -= 2 * EPOCH_TAKEOVER;
+	v->unplugged = unplugged;
+}
+
 bool vip_update(struct vip *v, const struct vip_input *in, usec_t now)
 {
 	struct round r = {v, in, now};
@@ -508,6 +526,7 @@ bool vip_update(struct vip *v, const struct vip_input *in, usec_t now)
 		v->provisional = false;
 		v->epoch += 2 * EPOCH_TAKEOVER;
 	}
+	demote_if_unplugged(&r);
 	bool unknown = is_claiming(v->state) ? v->usage != USAGE_FREE : doubt && !v->reach;
 	bool probe = unknown && has_passed(&r, v->probe_at);
 

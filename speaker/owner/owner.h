@@ -50,6 +50,7 @@ struct vip {
 	 * not confirmed yet.
 	 */
 	bool provisional;
+	bool unplugged; /* This node owns the VIP while its link to the VIP's network is down. */
 
 	struct vip_claim *claims;
 	size_t n_claims;

@@ -27,8 +27,8 @@ add_executable(system_sim system_sim.c system.c system_addresses.c system_api.c 
   system_baseline.c system_canary.c system_faults.c system_no_move.c system_tenants.c)
 target_link_libraries(system_sim PRIVATE dataplane_view_core plan_core reconcile_core speaker_options warnings PkgConfig::JSONC)
 # The longest tests start first.
-foreach(first 1 41)
-  add_test(NAME system_sim_${first} COMMAND system_sim --first ${first} --seeds 40)
+foreach(first 1 61)
+  add_test(NAME system_sim_${first} COMMAND system_sim --first ${first} --seeds 60)
   set_tests_properties(system_sim_${first} PROPERTIES LABELS sim TIMEOUT 1800 COST 1000)
 endforeach()
 # A Service returns from an etcd backup with its IP, and the pool's status must count it.
@@ -36,6 +36,11 @@ add_test(NAME system_sim_restored_service COMMAND system_sim --operators-only --
 set_tests_properties(system_sim_restored_service PROPERTIES LABELS sim TIMEOUT 240)
 add_test(NAME system_sim_scenarios COMMAND system_sim --scenario all --first 0 --seeds 3)
 set_tests_properties(system_sim_scenarios PROPERTIES LABELS sim TIMEOUT 1800 COST 1000)
-# Some other seeds reach the known differences that docs/design/failover.md lists.
-add_test(NAME system_sim_baseline COMMAND system_sim --scenario baseline --first 41 --seeds 60)
+# Seeds 16 and 28 reach the known differences that docs/design/failover.md lists.
+add_test(NAME system_sim_baseline COMMAND system_sim --scenario baseline --first 29 --seeds 72)
 set_tests_properties(system_sim_baseline PROPERTIES LABELS sim TIMEOUT 1800 COST 500)
+# Nodes that return from a pause or a partition, or cannot deliver, must not draw clients away.
+foreach(seed 22 218 342)
+  add_test(NAME system_sim_baseline_${seed} COMMAND system_sim --scenario baseline --seed ${seed})
+  set_tests_properties(system_sim_baseline_${seed} PROPERTIES LABELS sim TIMEOUT 240)
+endforeach()
