@@ -57,7 +57,6 @@
 #define FLOOD_RATE_MS     2000 /* how long the rate of an idle VIP is stored */
 
 #define SET_SERVICES "services" /* VIP . port */
-#define SET_NODE_IPS "node-ips"
 
 /* The next three sets are keyed by the peers' source MAC addresses. */
 #define SET_NODES            "nodes"
@@ -156,7 +155,6 @@ static void add_sets(struct nft *n)
 	uint32_t connection = service << 12 | service;
 	const struct nft_set sets[] = {
 		{SET_SERVICES, 0, service, l->service, 0, 0, 0},
-		{SET_NODE_IPS, 0, l->type, l->len, 0, 0, 0},
 		{SET_NODES, 0, TYPE_ETHER, MAC_LEN, 0, 0, 0},
 		{SET_ADDRESSES, NFT_SET_MAP, TYPE_ETHER, MAC_LEN, l->type, l->len, 0},
 		{SET_CHAINS, NFT_SET_MAP, TYPE_ETHER, MAC_LEN, NFT_DATA_VERDICT, 0, 0},
@@ -400,13 +398,6 @@ static void add_misdirected(struct nft *n, const struct dataplane_view *v)
 	rule_end(n, NFT_RETURN);
 	sources_add_rules(n, &nft_families[n->family == NFPROTO_IPV6], "misdirected");
 
-	/* The health probes of other speakers end with resets that belong to no connection. */
-	nft_rule_begin(n, "misdirected");
-	match_flag(n, FLAG_RST);
-	nft_payload(n, NFT_PAYLOAD_NETWORK_HEADER, layout(n)->source, layout(n)->len, ADDRESS);
-	nft_lookup(n, SET_NODE_IPS, true, ADDRESS, 0);
-	rule_end(n, NF_DROP);
-
 	/* Replacing the rules empties the sets, so all timers start again when resets resume. */
 	if (!v->peer_paused) {
 		add_reset(n, false);
@@ -526,8 +517,6 @@ static void add_peers(struct nft *n, const struct flow_peer *peers, size_t n_pee
 		snprintf(chain, sizeof(chain), "peer-%zu", i);
 		nft_add_chain(n, chain);
 		add_peer(n, chain, peer_ip(n, &peers[i]));
-		nft_add_element(n, SET_NODE_IPS,
-				(struct nft_element){peer_ip(n, &peers[i])->b, layout(n)->len});
 	}
 	for (size_t i = 0; i < ARRAY_SIZE(sets); i++)
 		add_macs(n, sets[i], peers, n_peers);

@@ -206,7 +206,6 @@ static void test_new_owner(void **state)
 	EXPECT("SYN client:999 > vip:80 via router", SYN, CLIENT, 999, VIP, 80);
 	EXPECT("ACK client:1000 > vip:81 via router", ACK, CLIENT, 1000, VIP, 81);
 	EXPECT("UDP client:1000 > vip:80 via router", UDP, CLIENT, 1000, VIP, 80);
-	EXPECT("", RST, PEER1, 1000, VIP, 80, PEER1); /* the end of a health probe */
 
 	/* A peer cannot claim a connection that this node has not asked about. */
 	EXPECT("", ACK, CLIENT, 1000, VIP, 80, PEER1, 0x4000);
