@@ -1,8 +1,9 @@
 #include "speaker/static/api_health.h"
 
-#define API_RECOVERY_TIME (2 * USEC_PER_SEC) /* from the first success until the server is Ready   \
-					      */
-#define ETCD_SETTLE_TIME (5 * USEC_PER_SEC)  /* how long a result of the etcd check must last */
+/* The time from the first success until the server is Ready. */
+#define API_RECOVERY_TIME (2 * USEC_PER_SEC)
+/* How long a result of the etcd check must last. */
+#define ETCD_SETTLE_TIME (5 * USEC_PER_SEC)
 
 static const struct {
 	const char *name;
