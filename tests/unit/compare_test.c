@@ -108,6 +108,8 @@ static void test_pod_update(void **state)
 		FIELD_IGNORED(struct pod, termination_grace_s, "read when the speaker terminates"),
 		FIELD(struct pod, heartbeats),
 		FIELD(struct pod, ready),
+		FIELD_IGNORED(struct pod, marked_not_ready, "used only by the operator"),
+		FIELD_IGNORED(struct pod, ready_index, "used only by the operator"),
 	};
 
 	(void)state;

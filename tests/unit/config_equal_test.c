@@ -163,18 +163,25 @@ static void test_copies(void **state)
 
 static void test_view_and_bfd(void **state)
 {
-	struct announce_view view = {0};
+	struct node_ip node_ips[] = {{ip_of("192.0.2.1"), "a"}, {ip_of("192.0.2.1"), "b"}};
+	struct ip gateways[] = {ip_of("192.0.2.1"), ip_of("192.0.2.2")};
+	const struct announce_view base = {
+		.node_ips = node_ips, .gateways = gateways, .n_node_ips = 1, .n_gateways = 1};
+	struct announce_view view = base;
 	struct bfd_path path = {0};
 	struct bfd_params params = {0};
 
 	(void)state;
 #define T struct announce_view
-	CHECK(&view, announce_view_equal(&view, &(T){0}), SKIP(arena, "storage"),
+	CHECK(&view, announce_view_equal(&view, &base), SKIP(arena, "storage"),
 	      SKIP(opt, "constant"), FIELD_TO(T, cfg, &a.cfg), NAMES(eligible), NAMES(interfaces),
-	      F(withdraw), F(node_reason));
+	      F(withdraw), F(node_reason), FIELD_TO(T, node_ips, node_ips + 1),
+	      FIELD_TO(T, gateways, gateways + 1), FIELD_TO(T, n_node_ips, 2),
+	      FIELD_TO(T, n_gateways, 2));
 #define OTHER(member) FIELD_IGNORED(T, member, "does not affect which nodes are eligible")
-	CHECK(&view, announce_view_same_nodes(&view, &(T){0}), OTHER(arena), OTHER(opt), OTHER(cfg),
-	      NAMES(eligible), OTHER(interfaces), OTHER(withdraw), OTHER(node_reason));
+	CHECK(&view, announce_view_same_nodes(&view, &base), OTHER(arena), OTHER(opt), OTHER(cfg),
+	      NAMES(eligible), OTHER(interfaces), OTHER(withdraw), OTHER(node_reason),
+	      OTHER(node_ips), OTHER(gateways), OTHER(n_node_ips), OTHER(n_gateways));
 #undef T
 #define T struct bfd_path
 	CHECK(&path, bfd_path_eq(&path, &(T){0}), IP(remote), IP(local), F(ifindex), F(vrf),

@@ -158,8 +158,8 @@ static void test_routed_peers(void **state)
 	assert_ptr_equal(tunnel_local(peers, 3), &peers[2].local);
 	struct nft_summary c = apply_ruleset(&r, flows_build(&v));
 
-	/* Four tunnel chains, plus two for the second peer and one for the third. */
-	assert_int_equal(c.types[NFT_MSG_NEWCHAIN], chains + 4 + 3);
+	/* Three tunnel chains per family, plus two for the second peer and one for the third. */
+	assert_int_equal(c.types[NFT_MSG_NEWCHAIN], chains + 6 + 3);
 	assert_int_equal(set_changes(&c, "tunnel-endpoints")->added, 2);
 
 	tunnel_add(&b, "node1", peers, 3);

@@ -160,7 +160,7 @@ static void test_elect(void **state)
 		{"abc", "xrx", "c", NULL, "", MOVE_NO_CANDIDATE},
 		{"", "000", "c", NULL, "", MOVE_NO_CANDIDATE},
 	};
-	struct member n;
+	struct member n = {0};
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -997,7 +997,7 @@ static void test_claim_decoding(void **state)
 /* The state of a claim outranks its epoch, in whichever order the claims arrive. */
 static void test_strongest_claim_wins(void **state)
 {
-	static const char *const claims[] = {"\5epoch333\1p", "\4epoch222\1r\1", "\3epoch111\0"};
+	static const char *const claims[] = {"\5epoch333\1b", "\4epoch222\1b\1", "\3epoch111\0"};
 	static const size_t lengths[] = {11, 12, 10};
 
 	(void)state;
