@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "metallb/xalloc.h"
 #include "operator/ipam/allocator.h"
 #include "tests/unit/helpers.h"
 
