@@ -159,7 +159,8 @@ def test_bgp_connection_refused(lab, router):  # noqa: F811
     wait_sessions(lab, frr)
     out = wait_status_output(lab, 1, "BAD BGPPeer deaf: session down", f"{lab.namespace}/web {address} 3 nodes to tor ")
     assert "not announced" not in out
-    assert status(cluster.kubeconfig, "why", f"{lab.namespace}/web")[0] == 0
+    code, out = status(cluster.kubeconfig, "why", f"{lab.namespace}/web")
+    assert code == 0 and " not checked not tested: the path from clients to the VIP" in out, out
     cluster.api.delete("BGPPeer", "deaf", SYSTEM)
     wait_status_output(lab, 0, f"{lab.namespace}/web {address} 3 nodes to tor")
 

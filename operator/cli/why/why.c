@@ -56,13 +56,14 @@ static void print_checks(json_object *announcements)
 		passing += json_is(by, "checks", "passing");
 		failing += json_is(by, "checks", "failing");
 	}
-	if (table_count(&nodes) > 0)
-		terminal_printf(stdout,
-				"    announcing nodes: %zu passing their checks, %zu failing, %zu "
-				"not checked\n"
-				"    not tested: the path from clients to the VIP, and the "
-				"application\n",
-				passing, failing, table_count(&nodes) - passing - failing);
+	if (table_count(&nodes) == 0)
+		return;
+	terminal_printf(
+		stdout,
+		"    announcing nodes: %zu passing their checks, %zu failing, %zu not checked\n",
+		passing, failing, table_count(&nodes) - passing - failing);
+	terminal_printf(stdout,
+			"    not tested: the path from clients to the VIP, and the application\n");
 }
 
 static void print_health(json_object *state)
