@@ -597,6 +597,19 @@ cases:
         items:
           - *n1-restarting
     names: ["WARN a/web", "a speaker pod is being replaced"]
+  - id: rollout-data-path-fails
+    exit: 1
+    problems: 1
+    facts:
+      daemonsets: {items: [{<<: *speakers, status: {desiredNumberScheduled: 2, numberReady: 1}}]}
+      pods: {items: [*speaker2]}
+      servicel2statuses: {items: []}
+      configurationstates:
+        items:
+          - metadata: {resourceVersion: "10"}
+            status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
+              peers: [{node: n1, state: Restarting, lastTransitionTime: "2025-12-31T23:59:40Z", faults: [{type: DataPathFailed, message: checks fail}]}]}}
+    names: ["node n1 is Restarting: checks fail (", "Fix: check IP forwarding"]
   - id: rollout-pod-starting
     exit: 0
     problems: 0

@@ -45,7 +45,7 @@ static const char *node_fix(const struct node_health *n)
 		return "check the network between the nodes, and that they use the same gossip key";
 	if (node_health_is(n, "Down"))
 		return "check the node's power and network links";
-	if (!node_health_is(n, "Restarting") && !node_health_is(n, "Stopped"))
+	if (n->replacing || (!node_health_is(n, "Restarting") && !node_health_is(n, "Stopped")))
 		for (size_t i = 0; i < ARRAY_SIZE(fixes); i++)
 			if (node_health_has_fault(n, fixes[i].type))
 				return fixes[i].fix;
@@ -62,7 +62,7 @@ static void report_node(struct checker *d, const struct node_health *n)
 	else if (n->node && node_health_is(n, "Down") && !n->partitioned)
 		buf_add_str(&cause,
 			    "; its pods remain endpoints until Kubernetes marks it NotReady");
-	else if (node_health_is(n, "Restarting") && !n->partitioned)
+	else if (node_health_is(n, "Restarting") && !n->partitioned && !n->replacing)
 		buf_add_str(&cause, "; its speaker pod is not being replaced");
 	check_report(d, BAD, node_fix(n), "node %s is %s: %s", n->name,
 		     kube_json_str(n->observed, "state"), buf_str(&cause));

@@ -194,6 +194,9 @@ static bool is_replacing(const struct node_health *n, usec_t now)
 
 static bool has_failed(const struct node_health *n)
 {
+	/* Peers keep checking a node while its speaker is replaced. */
+	if (n->replacing && has_fault(n->observed, "DataPathFailed"))
+		return true;
 	if (!n->pod) /* the node was removed, or is not meant to run a speaker */
 		return false;
 	if (is_silent(n->observed))
@@ -296,7 +299,7 @@ void node_health_cause(const struct node_health *n, struct buf *out)
 bool node_health_has_finding(const struct node_health *n)
 {
 	/* If the kubelet knows why the speaker is not running, the pod's status is more precise. */
-	bool pod_explains = is_silent(n->observed) && !node_health_is(n, "Down") &&
+	bool pod_explains = is_silent(n->observed) && !node_health_is(n, "Down") && !n->replacing &&
 			    !json_true_condition(n->pod, "Ready") &&
 			    json_true_condition(n->node, "Ready");
 
