@@ -435,8 +435,11 @@ cases:
   # balance
   - id: unbalanced
     facts:
+      pods: {items: [{metadata: {name: s1}}, {metadata: {name: s2}}]}
       events:
         items:
+          - {reason: VIPsUnbalanced, lastTimestamp: "2025-12-31T23:59:30Z", involvedObject: {name: replaced},
+             message: node n3 has 8 layer 2 addresses; and more}
           - {reason: VIPsUnbalanced, lastTimestamp: "2025-12-31T23:59:30Z", involvedObject: {name: s1},
              message: node n1 has 7 layer 2 addresses; and more}
           - {reason: VIPsUnbalanced, lastTimestamp: "2025-12-31T23:59:30Z", involvedObject: {name: s2},

@@ -227,6 +227,18 @@ static bool is_recent(const struct checker *d, json_object *event)
 	       (!d->f->now || d->f->now - at <= EVENT_AGE);
 }
 
+/* Returns whether the Event's pod has been deleted, and can therefore never resolve the Event. */
+static bool is_orphaned(const struct checker *d, json_object *event)
+{
+	json_object *pods = d->f->results[FACT_PODS].value;
+
+	json_for_each (pods, pod)
+		if (json_is(kube_json_get(event, "involvedObject"), "name",
+			    kube_meta_str(pod, "name")))
+			return false;
+	return pods != NULL;
+}
+
 void check_layer2_balance(struct checker *d)
 {
 	json_object *events = check_require(d, FACT_EVENTS);
@@ -236,7 +248,7 @@ void check_layer2_balance(struct checker *d)
 		const char *text = kube_json_str(e, "message");
 
 		if (!json_is(e, "reason", "VIPsUnbalanced") || !is_recent(d, e) ||
-		    is_resolved(events, e, "VIPsBalanced", " has "))
+		    is_orphaned(d, e) || is_resolved(events, e, "VIPsBalanced", " has "))
 			continue;
 		n++;
 		check_report(d, WARN,
