@@ -278,7 +278,7 @@ static bool is_failing(const struct target *t)
  */
 static void targets_select(struct checks *c)
 {
-	struct target selected[TARGETS_MAX];
+	struct target selected[TARGETS_MAX] = {0};
 	const struct health_node *node;
 	size_t n = 0, working = 0;
 
