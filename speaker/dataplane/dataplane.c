@@ -236,6 +236,9 @@ static bool record_updates(struct dataplane *d, usec_t now)
 			continue;
 		char *error = update_error(&d->status, id);
 
+		/* If only a later step failed, the last good table has already been replaced. */
+		if (d->status.tables[id].error == 0)
+			d->features.items[id].has_good = false;
 		ok &= !error;
 		features_updated(&d->features, id, error, now);
 	}
