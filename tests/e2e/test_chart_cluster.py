@@ -41,6 +41,7 @@ def cluster(bare):  # noqa: F811
     bare.kubectl("delete", "crd,validatingwebhookconfiguration", "--all")
     for label in ("app=metallb", "app.kubernetes.io/name=metallb"):
         bare.kubectl("delete", "clusterrole,clusterrolebinding", "-l", label)
+        bare.kubectl("delete", "role,rolebinding", "-n", "kube-system", "-l", label)
     return bare
 
 

@@ -2,10 +2,21 @@
 
 import signal
 
+import pytest
+
 from tests.e2e.test_bgp_drain import advertise_service, hops
 from tests.e2e.test_bgp_speaker import host_prefix, router  # noqa: F401: `router` is used as a pytest fixture
 
 LOST_WRITES = 1500  # more than the restored cluster makes during the test, so the watches resume from a future version
+
+
+@pytest.fixture(autouse=True)
+def _reboot_nodes(lab):
+    """kube-proxy and the node agents do not notice a restore, and later tests share the cluster."""
+    yield
+    for node in lab.cluster.nodes:
+        node.kill()
+        node.start()
 
 
 def test_restore(lab, router, tmp_path):  # noqa: F811

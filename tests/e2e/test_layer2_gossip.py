@@ -220,6 +220,7 @@ def test_ping_on_demand(net):
     net.run("nft", "-f", "-", input="table inet t { chain c { type filter hook input priority 0; udp dport 7946 drop; }\n }\n", text=True)
     assert replies(engine, "go1", "127.0.0.2", {"ack"}) == {"ack"}
     os.kill(go.process.pid, 19)
+    os.waitid(os.P_PID, go.process.pid, os.WSTOPPED | os.WNOWAIT)  # the threads stop asynchronously
     assert replies(engine, "go1", "127.0.0.2", set()) == set()
     os.kill(go.process.pid, 18)
 
