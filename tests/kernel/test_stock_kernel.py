@@ -3,6 +3,7 @@ on the host's kernel. The guest boots once for all tests.
 """
 
 import contextlib
+import socket
 import subprocess
 import sys
 import time
@@ -220,18 +221,20 @@ def test_ipvs_strict_arp(lab, guest):
     guest.run("sysctl net.ipv4.conf.all.arp_ignore=1")
 
 
-def test_ipvs_data_path_probe(lab, guest):
-    """The other speaker's health probes to the VIPs pass through IPVS on the guest, where the VIPs are local addresses."""
+def test_ipvs_node_checks(lab, guest):
+    """The guest checks the other node, and forwards to that node's canary through IPVS. The guest has no canary, which is no fault."""
     guest.use_proxy("ipvs")
-    announce_from(lab, guest, guest)
-    native, vips = lab.cluster.nodes[0], set(lab.addresses("lan"))
+    native = lab.cluster.nodes[0]
+    port = lab.cluster.get("Service", "canary-cluster", SYSTEM)["spec"]["ports"][0]["nodePort"]
 
-    def reachable():
-        probes = lab.speaker_status(native)["health"]["probes"]
-        return {vip for item in probes if item["node"] == guest.name for vip in item["reachable"]}
+    def echoes():
+        with contextlib.suppress(OSError), native.ns.call(lambda: socket.create_connection((guest.plan.ip4, port), 5)) as connection:
+            connection.sendall(bytes(3000))
+            return len(connection.makefile("rb").read(3000)) == 3000
 
-    guest.wait(lambda: native.plan.ip4 + ":6" in guest.run("ipvsadm -Lnc"), "a probe (source port 61000 or higher) in IPVS")
-    guest.wait(lambda: vips <= reachable(), "successful probes")
+    guest.wait(echoes, "an echo through the guest's NodePort")
+    guest.wait(lambda: lab.speaker_status(native)["health"]["checks"] == "passing", "the guest's checks of the other node")
+    guest.wait(lambda: [item["state"] for item in lab.speaker_status(native)["health"]["peers"]] == ["Up"], "the guest to be Up")
 
 
 def test_ipvs_keep_connections(lab, guest):
