@@ -9,6 +9,9 @@ rules:
     resources: [pods/status]
     verbs: [patch]
   # Find the pods that back a Service, and the Service's other endpoints.
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [list, watch]
   - apiGroups: [discovery.k8s.io]
     resources: [endpointslices]
     verbs: [list, watch]
