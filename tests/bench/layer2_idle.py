@@ -41,7 +41,7 @@ def anonymous_mb(pid):
 
 
 def start_backend(cluster):
-    """Starts a backend pod and returns its IP. Without a pod, unanswered data path probes would keep the speakers busy."""
+    """Starts a backend pod and returns its IP."""
     spec = {"nodeName": "node1", "automountServiceAccountToken": False, "containers": [{"name": "backend", "image": "backend"}]}
     cluster.api.create({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "backend", "namespace": "default"}, "spec": spec})
     return cluster.wait_for(lambda: cluster.get("Pod", "backend", "default")["status"].get("podIP"), 60, "the backend's IP")
