@@ -29,7 +29,7 @@ struct feature {
 	char *error; /* of the last update; NULL: none */
 	usec_t retry_at;
 
-	/* The last good table: the one that the last successful update installed. */
+	/* The last good table is the result of the last successful update. */
 	bool has_good;
 	uint64_t good_nodes_hash;
 	usec_t good_until; /* USEC_NEVER unless `error` is set */

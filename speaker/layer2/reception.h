@@ -1,7 +1,7 @@
 /*
  * Tests whether this node can still receive on its links after it has lost all its peers. Such a
- * node takes over every VIP. If the node itself is the one that failed, it would draw clients away
- * from the working owners. Each link is therefore muted, for announcements and replies alike, until
+ * node takes over every VIP. If the node itself has failed, it would attract the clients of the
+ * working owners. Each link is therefore muted, for announcements and replies alike, until
  * the link is shown to work and the peers have had time to reply. No I/O.
  */
 #ifndef SPEAKER_LAYER2_RECEPTION_H

@@ -22,7 +22,7 @@ enum vip_state {
 
 /* Who has the strongest claim to the VIP. */
 enum vip_situation {
-	SITUATION_UNCLAIMED,      /* nobody, except perhaps a proxy */
+	SITUATION_UNCLAIMED,      /* no node, except perhaps a proxy */
 	SITUATION_PEER_OWNS,      /* a peer in Probing, Conflict or Owner */
 	SITUATION_PEER_RELEASING, /* a peer in Releasing */
 	SITUATION_PROBING,        /* this node, in Probing or Conflict */

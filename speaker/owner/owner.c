@@ -422,8 +422,8 @@ static void enter_elected(const struct round *r, enum move_reason reason)
 }
 
 /*
- * MetalLB's election: the first candidate owns the VIP, whatever its health and whoever has the VIP
- * now. The previous owner replies until the winner claims or announces the VIP.
+ * MetalLB's election: the first candidate owns the VIP, regardless of health and current
+ * ownership. The previous owner replies until the winner claims or announces the VIP.
  */
 static void hash_elect(const struct round *r)
 {
