@@ -17,6 +17,8 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
+#include <string.h>
 #include <sys/ioctl.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
@@ -198,5 +200,8 @@ int main(int argc, char **argv)
 	if (argc > 1) /* run by the attack "execute a program" */
 		return SUCCEEDED;
 	privileged = unshare(CLONE_NEWNET) == 0;
+	if (!privileged)
+		printf("not run: sandbox_test: the attacks need a network namespace: %s\n",
+		       strerror(errno));
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
