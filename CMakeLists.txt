@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(metallb-c VERSION 0.2.0 LANGUAGES C)
+project(metallb-c VERSION 0.1.0 LANGUAGES C)
 
 option(METALLB_SANITIZE "Build with AddressSanitizer and UndefinedBehaviorSanitizer" OFF)
 option(METALLB_TESTS "Build the unit tests and simulations" OFF)

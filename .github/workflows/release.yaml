@@ -1,4 +1,4 @@
-# A tag such as v1.0.0 becomes a signed release, and its image is pushed to this repository's registry.
+# A tag such as v0.1.0 becomes a signed release, and its image is pushed to this repository's registry.
 name: release
 on:
   push:

@@ -2,8 +2,8 @@ apiVersion: v2
 name: metallb-c
 description: A load balancer for bare-metal Kubernetes, compatible with MetalLB
 type: application
-version: 0.2.0
-appVersion: "0.2.0"
+version: 0.1.0
+appVersion: "0.1.0"
 kubeVersion: ">=1.20.0-0"
 keywords: [load balancer, metallb, bare metal, bgp, arp]
 annotations:

@@ -3,8 +3,8 @@
     from tests.kubeadm.cluster import KubeadmCluster
 
     with KubeadmCluster(nodes=3) as cluster:
-        cluster.import_image("build/metallb-c-1.0.0/metallb-c-image-1.0.0.tar")
-        cluster.shell("kubectl apply -f build/metallb-c-1.0.0/metallb-c.yaml")
+        cluster.import_image("build/metallb-c-0.1.0/metallb-c-image-0.1.0.tar")
+        cluster.shell("kubectl apply -f build/metallb-c-0.1.0/metallb-c.yaml")
         cluster.node(2).power_off()
 
 `python3 -m tests.kubeadm` opens a shell on such a cluster. It requires root and about 3 GB of memory.

@@ -12,7 +12,7 @@ base:
   daemonsets:
     items:
       - &speakers
-        metadata: {name: speaker, namespace: ns, annotations: {metallb.io/version: 0.2.0}}
+        metadata: {name: speaker, namespace: ns, annotations: {metallb.io/version: 0.1.0}}
         spec: {template: &speaker {spec: {containers: [{image: metallb-c, command: [/speaker], env: [{name: METALLB_NODE_NAME}]}]}}}
         status: {desiredNumberScheduled: 2, numberReady: 2}
   pods:
@@ -69,7 +69,7 @@ cases:
     text: |
       speakers  2 of 2 Ready
       leader    controller-1
-      version   0.2.0
+      version   0.1.0
       pool      p: 15 IPv4 and 0 IPv6 addresses free
 
       SERVICE  ADDRESS       ANNOUNCED BY  SINCE
@@ -90,7 +90,7 @@ cases:
     text: |
       speakers  2 of 2 Ready
       leader    controller-1
-      version   0.2.0
+      version   0.1.0
       pool      p: 15 IPv4 and 0 IPv6 addresses free
 
       SERVICE  ADDRESS       ANNOUNCED BY  SINCE
@@ -119,7 +119,7 @@ cases:
     text: |
       speakers  2 of 2 Ready
       leader    controller-1
-      version   0.2.0
+      version   0.1.0
       pool      p: 15 IPv4 and 0 IPv6 addresses free
 
       SERVICE  ADDRESS       ANNOUNCED BY  SINCE
@@ -176,7 +176,7 @@ cases:
 
       speakers  2 of 2 Ready
       leader    controller-1
-      version   0.2.0
+      version   0.1.0
       pool      p: 15 IPv4 and 0 IPv6 addresses free
 
       SERVICE  ADDRESS       ANNOUNCED BY  SINCE
@@ -202,7 +202,7 @@ cases:
 
       speakers  2 of 2 Ready
       leader    controller-1
-      version   0.2.0
+      version   0.1.0
       BGP       1 of 3 sessions up
       pool      p: 15 IPv4 and 0 IPv6 addresses free
 
@@ -309,7 +309,7 @@ cases:
       nodes     2 Up
       checks    2 passing
       leader    controller-1
-      version   0.2.0
+      version   0.1.0
       pool      p: 15 IPv4 and 0 IPv6 addresses free
 
       SERVICE  ADDRESS       ANNOUNCED BY  SINCE
@@ -798,7 +798,7 @@ cases:
 
       speakers  2 of 2 Ready
       leader    controller-1
-      version   0.2.0
+      version   0.1.0
       pool      p: 15 IPv4 and 0 IPv6 addresses free
 
       SERVICE  ADDRESS       ANNOUNCED BY  SINCE
@@ -906,7 +906,7 @@ cases:
     text: |
       speakers  2 of 2 Ready
       leader    controller-1
-      version   0.2.0
+      version   0.1.0
       pool      p: 15 IPv4 and 0 IPv6 addresses free
 
       not announced because no pod is ready:
