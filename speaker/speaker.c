@@ -713,8 +713,12 @@ struct speaker *speaker_free(struct speaker *s)
 	if (s->bgp) {
 		bgp_router_shutdown(bgp_router(s->bgp), "the speaker is stopping", clock_now());
 		bgp_flush(s->bgp);
+		bgp_wait_closed(s->bgp);
 	}
-	/* Stop BFD after BGP, so that routers are already in graceful restart helper mode. */
+	/*
+	 * Stop BFD only after the routers have entered graceful restart helper mode. FRR removes
+	 * the routes of a session that is still established when it receives AdminDown.
+	 */
 	bfd_free(s->bfd);
 	flush_outbox(s);
 	netlink_free(s->netlink);

@@ -157,6 +157,8 @@ struct bgp *bgp_new(struct ev_loop *loop, const struct bgp_options *opt, bgp_eve
  * for that. Blocks for up to 0.5 s while peers read the last messages. Accepts and returns NULL.
  */
 struct bgp *bgp_free(struct bgp *b);
+/* Blocks until the peers have closed their side of all closed sessions, for up to 0.5 s in all. */
+void bgp_wait_closed(struct bgp *b);
 
 /* Returns the router (router.h), which holds peers and routes. It is owned by `b`. */
 struct bgp_router *bgp_router(struct bgp *b);

@@ -89,8 +89,7 @@ static void close_peers(struct bgp_peer **peers, size_t n)
 				bgp_sock_destroy(peers[i]->conn[k].io);
 }
 
-/* Closes the lingering sockets once their peers have closed, or after EXIT_LINGER in total. */
-static void close_lingering(struct bgp *b)
+void bgp_wait_closed(struct bgp *b)
 {
 	usec_t deadline = clock_now() + EXIT_LINGER;
 	struct list *pos, *tmp;
@@ -112,7 +111,7 @@ struct bgp *bgp_free(struct bgp *b)
 		return NULL;
 	close_peers(b->router.peers, b->router.n_peers);
 	close_peers(b->router.closing, b->router.n_closing);
-	close_lingering(b);
+	bgp_wait_closed(b);
 	bgp_listeners_free(b);
 	bgp_discoveries_free(b);
 	ev_timer_stop(b->loop, &b->timer);

@@ -2,8 +2,8 @@
 
 A neighbor is a dict: name, address (the speaker's; "" if unnumbered), interface, asn (the speaker's), local (the
 router's address), families ("4", "6", "46"), password, multihop, enh (extended next hop), old (two-octet ASNs), gr
-(graceful restart), bfd (enables BFD; for FRR a profile name or ""), bfd_restarts (tolerate BFD Down during a graceful
-restart), active (the router connects too), ttl_security (hops).
+(graceful restart), bfd (enables BFD; for FRR a profile name or ""), active (the router connects too),
+ttl_security (hops).
 A route is a dict: next_hops, as_path, local_pref, communities, large.
 """
 
@@ -111,8 +111,6 @@ class Frr(Router):
                 lines.append(f" neighbor {address} capability extended-nexthop")
             if "bfd" in n:
                 lines.append(f" neighbor {address} bfd" + (f" profile {n['bfd']}" if n["bfd"] else ""))
-            if n.get("bfd_restarts"):
-                lines.append(f" neighbor {address} bfd check-control-plane-failure")
             lines.append(f" neighbor {address} timers 3 {n.get('hold', 9)}")
             lines.append(f" neighbor {address} timers connect 1")
         for family, word in (("4", "ipv4"), ("6", "ipv6")):

@@ -217,8 +217,8 @@ def test_changes_without_a_flap(lab, router):
 
 
 def test_restart_keeps_the_routes(lab, router):
-    """Our BFD shares fate with the control plane (C bit 0), so the router keeps the routes during a graceful restart."""
-    frr, address = establish(lab, router, {"gr": True, "bfd_restarts": True}, enableGracefulRestart=True)
+    """The speaker closes BGP before it stops BFD, so the router keeps the routes during a graceful restart."""
+    frr, address = establish(lab, router, {"gr": True}, enableGracefulRestart=True)
     node = lab.cluster.nodes[0]
     (old,) = [pod for pod in speakers(lab.cluster) if pod["spec"].get("nodeName") == node.name]
 

@@ -1,5 +1,6 @@
 """The router configuration in docs/how-to/bgp.md, loaded verbatim into FRR, works with the BGP and BFD engines."""
 
+import contextlib
 import re
 import time
 
@@ -15,6 +16,7 @@ from tests.cluster.netns import Netns
 
 PAGE = (PROJECT / "docs/how-to/bgp.md").read_text()
 NODE = "192.0.2.11"
+VIP = "203.0.113.1/32"
 
 
 class Addresses:
@@ -44,49 +46,59 @@ def objects():
 
 
 @pytest.fixture
-def daemons():
-    node_ns, router_ns = Netns.create("docs-node"), Netns.create("docs-router")
-    for ns in (node_ns, router_ns):
-        ns.sysctls({"net.ipv6.conf.default.accept_dad": 0})
-    add_link(node_ns, router_ns, "w", Addresses)
-    router, bgp, bfd = DocumentedFrr(router_ns, [{}], bfd=" "), Probe(node_ns), BfdProbe(node_ns)
-    try:
-        router.start()
-        yield router, bgp, bfd
-    finally:
-        bgp.close()
-        bfd.close()
-        router.close()
-        node_ns.close()
-        router_ns.close()
+def router():
+    with contextlib.ExitStack() as stack:
+        node_ns, router_ns = (stack.enter_context(contextlib.closing(Netns.create(f"docs-{name}"))) for name in ("node", "router"))
+        for ns in (node_ns, router_ns):
+            ns.sysctls({"net.ipv6.conf.default.accept_dad": 0})
+        add_link(node_ns, router_ns, "w", Addresses)
+        frr = stack.enter_context(contextlib.closing(DocumentedFrr(router_ns, [{}], bfd=" ")))
+        frr.node_ns = node_ns
+        frr.start()
+        yield frr
 
 
-def test_session_routes_and_bfd(daemons):
-    router, bgp, bfd = daemons
+@contextlib.contextmanager
+def speaker(router):
+    """Runs the engines with the example's settings. Yields the BGP engine once the router has the route and BFD is up.
+
+    The engines stop in the same order as in the speaker: BGP first, which waits for the router, and then BFD.
+    """
     example = objects()
     peer, profile = example["BGPPeer"]["spec"], example["BFDProfile"]["spec"]
-    bgp.peers({
-        "name": "tor", "my_asn": peer["myASN"], "peer_asn": peer["peerASN"], "address": peer["peerAddress"],
-        "port": 179, "hold": "90s", "keepalive": "30s", "connect": "1s", "router_id": NODE,
-        "password": example["Secret"]["stringData"]["password"], "graceful_restart": peer["enableGracefulRestart"],
-    })
-    bgp.routes("tor", {"prefix": "203.0.113.1/32"}, {"prefix": "198.51.100.1/32"})
-    bgp.wait_state("tor")
-    route = router.wait_route("203.0.113.1/32")
-    assert route["next_hops"] == {NODE} and route["valid"]
-    assert not router.route("198.51.100.1/32")  # outside the pool, so the router filters it
+    with contextlib.closing(BfdProbe(router.node_ns)) as bfd, contextlib.closing(Probe(router.node_ns)) as bgp:
+        bgp.peers({
+            "name": "tor", "my_asn": peer["myASN"], "peer_asn": peer["peerASN"], "address": peer["peerAddress"],
+            "port": 179, "hold": "90s", "keepalive": "30s", "connect": "1s", "router_id": NODE,
+            "password": example["Secret"]["stringData"]["password"], "graceful_restart": peer["enableGracefulRestart"],
+        })
+        bgp.routes("tor", {"prefix": VIP}, {"prefix": "198.51.100.1/32"})
+        bgp.wait_state("tor")
+        wait_for("a current route", lambda: (route := router.route(VIP)) and not route["stale"])
+        bfd.sessions({"remote": peer["peerAddress"], "tx_ms": profile["transmitInterval"], "rx_ms": profile["receiveInterval"]})
+        wait_for("BFD is up", lambda: router.bfd_session(NODE).get("status") == "up")
+        yield bgp
 
-    bfd.sessions({"remote": peer["peerAddress"], "tx_ms": profile["transmitInterval"], "rx_ms": profile["receiveInterval"]})
-    wait_for("BFD is up", lambda: router.bfd_session(NODE).get("status") == "up")
-    # FRR mistakes the Final bit for the C bit (control plane independent), so wait until the first poll sequence is
-    # over.
-    time.sleep(2 * profile["transmitInterval"] / 1000)
-    # Simulates a speaker restart: BFD stops without taking BGP down, and the router keeps the routes.
-    bfd.kill()
-    wait_for("BFD is down", lambda: router.bfd_session(NODE).get("status") == "down")
-    time.sleep(1)
-    assert not [event for event in bgp.events if event["event"] == "down"]
-    bgp.kill()
-    time.sleep(1)
-    route = router.route("203.0.113.1/32")
-    assert route and route["stale"]
+
+def test_router_accepts_only_the_pool(router):
+    with speaker(router):
+        route = router.route(VIP)
+        assert route["next_hops"] == {NODE} and route["valid"]
+        assert not router.route("198.51.100.1/32")
+
+
+def test_route_survives_a_restart(router):
+    for _ in range(2):
+        with speaker(router) as bgp:
+            bgp.request("shutdown")
+        wait_for("BFD is down", lambda: router.bfd_session(NODE).get("status") != "up")
+        time.sleep(1)  # lets bfdd notify bgpd
+        route = router.route(VIP)
+        assert route and route["stale"]
+
+
+def test_route_of_a_dead_node_is_removed(router):
+    with speaker(router):
+        router.node_ns.ip("address flush dev w")
+        # Without BFD, the route would stay for the hold time and then for the restart time.
+        wait_for("removal of the route", lambda: not router.route(VIP), timeout=30)

@@ -52,14 +52,6 @@ spec:
 """
 
 
-class Router(DocumentedFrr):
-    """FRR configured as in docs/how-to/bgp.md, except that a BFD failure removes a node's routes instead of starting a
-    graceful restart.
-    """
-
-    page = DocumentedFrr.page.replace(" neighbor KUBERNETES bfd check-control-plane-failure\n", "")
-
-
 def next_hops(admin, vip):
     routes = json.loads(admin.cluster.router.run(["ip", "-json", "route", "show", vip]).stdout)
     return {hop["gateway"] for route in routes for hop in route.get("nexthops", [route])}
@@ -78,7 +70,7 @@ def prepared(admin, setting):
     """Starts the router, installs the release and publishes one layer 2 VIP and one BGP VIP. Yields the router."""
     ns = admin.cluster.router.ns
     ns.sysctls({"net.ipv4.fib_multipath_hash_fields": 0x37, "net.ipv4.fib_multipath_hash_policy": 3})  # ECMP by 5-tuple
-    with contextlib.closing(Router(ns, [{}], bfd=" ")) as router:
+    with contextlib.closing(DocumentedFrr(ns, [{}], bfd=" ")) as router:
         router.start()
         install(admin, setting)
         yield router
@@ -92,7 +84,7 @@ def install(admin, setting):
         admin.wait(lambda: sum(setting.flag in pod["spec"]["containers"][0]["args"]
                                for pod in admin.ready_speakers()) == len(cluster.nodes), "the updated speakers")
     cluster.apply(WEB, docs.yaml_example("getting-started", "Create an address pool"),
-                  docs.yaml_example("how-to/bgp", "Peer with a router").replace("  enableGracefulRestart: true\n", ""))
+                  docs.yaml_example("how-to/bgp", "Peer with a router"))
     for name, vip, ranges in ("web", L2_VIP, [f"{cluster.client().ip4}/32"]), ("routed", BGP_VIP, []):
         spec = {"type": "LoadBalancer", "selector": {"app": "web"}, "ports": [{"port": 80, "targetPort": "http"}],
                 "loadBalancerIP": vip, "loadBalancerSourceRanges": ranges}
