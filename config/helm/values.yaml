@@ -56,6 +56,8 @@ controller:
   logLevel: info
   webhookMode: enabled
   replicas: 2
+  # Evict one replica at a time. This blocks the drain of the only node that can run the replicas.
+  podDisruptionBudget: {enabled: false}
   strategy: {}
   image: {pullPolicy: ""}
   serviceAccount: {create: true, name: "", annotations: {}}
