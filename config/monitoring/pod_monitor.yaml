@@ -47,3 +47,24 @@ spec:
       bearerTokenSecret:
         name: metrics-token
         key: token
+---
+# The static Pods of the control plane VIP, if the cluster has one.
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata:
+  name: control-plane-vip
+  namespace: metallb-system
+  labels:
+    app: metallb
+    component: metallb-vip
+spec:
+  jobLabel: component
+  namespaceSelector:
+    matchNames: [kube-system]
+  selector:
+    matchLabels:
+      component: metallb-vip
+  podMetricsEndpoints:
+    - port: status
+      path: /metrics
+      scheme: http

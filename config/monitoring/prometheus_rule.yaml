@@ -1,4 +1,4 @@
-# Alerts that also exist in MetalLB have the same names.
+# Alerts that also exist in MetalLB have the same names. hack/release --source makes each runbook_url absolute.
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
@@ -16,88 +16,138 @@ spec:
           labels:
             severity: warning
           annotations:
+            summary: Part of the load balancer configuration was rejected.
             message: '{{ $labels.job }} on {{ $labels.pod }} has had a stale configuration for more than 1 minute'
+            runbook_url: docs/how-to/alerts.md#metallbstaleconfig
         - alert: MetalLBConfigNotLoaded
           expr: metallb_k8s_client_config_loaded_bool == 0
           for: 1m
           labels:
             severity: warning
           annotations:
+            summary: A component has no configuration.
             message: '{{ $labels.job }} on {{ $labels.pod }} has not loaded a configuration for more than 1 minute'
+            runbook_url: docs/how-to/alerts.md#metallbconfignotloaded
         - alert: MetalLBNodeUnhealthy
           expr: count by (target_node) (metallb_speaker_node_state{state=~"Down|Restarting|Stopped"} or metallb_speaker_node_fault)
           for: 3m
           labels:
             severity: warning
           annotations:
+            summary: A node cannot serve VIPs.
             message: 'node {{ $labels.target_node }} has been unhealthy for more than 3 minutes. kubectl metallb status shows the cause'
+            runbook_url: docs/how-to/alerts.md#metallbnodeunhealthy
+        # A pool with one address per family pins the IP of one Service. It is meant to be full, so the pool alerts skip it.
         - alert: MetalLBAddressPoolExhausted
-          expr: metallb_allocator_addresses_in_use_total >= on(pool) metallb_allocator_addresses_total
+          expr: metallb_allocator_addresses_in_use_total >= on(pool) (metallb_allocator_addresses_total > 1 unless metallb_allocator_ipv4_addresses_total * metallb_allocator_ipv6_addresses_total == 1)
           for: 1m
           labels:
             severity: critical
           annotations:
+            summary: An address pool is exhausted.
             message: 'pool {{ $labels.pool }} has been exhausted for more than 1 minute'
+            runbook_url: docs/how-to/alerts.md#metallbaddresspoolexhausted
         - alert: MetalLBAddressPoolUsage75Percent
-          expr: metallb_allocator_addresses_in_use_total / on(pool) metallb_allocator_addresses_total * 100 > 75
+          expr: metallb_allocator_addresses_in_use_total / on(pool) (metallb_allocator_addresses_total > 1 unless metallb_allocator_ipv4_addresses_total * metallb_allocator_ipv6_addresses_total == 1) * 100 > 75
           labels:
             severity: warning
           annotations:
+            summary: An address pool is more than 75% full.
             message: 'more than 75% of the addresses of pool {{ $labels.pool }} are in use'
+            runbook_url: docs/how-to/alerts.md#metallbaddresspoolusage
         - alert: MetalLBAddressPoolUsage85Percent
-          expr: metallb_allocator_addresses_in_use_total / on(pool) metallb_allocator_addresses_total * 100 > 85
+          expr: metallb_allocator_addresses_in_use_total / on(pool) (metallb_allocator_addresses_total > 1 unless metallb_allocator_ipv4_addresses_total * metallb_allocator_ipv6_addresses_total == 1) * 100 > 85
           labels:
             severity: warning
           annotations:
+            summary: An address pool is more than 85% full.
             message: 'more than 85% of the addresses of pool {{ $labels.pool }} are in use'
+            runbook_url: docs/how-to/alerts.md#metallbaddresspoolusage
         - alert: MetalLBAddressPoolUsage95Percent
-          expr: metallb_allocator_addresses_in_use_total / on(pool) metallb_allocator_addresses_total * 100 > 95
+          expr: metallb_allocator_addresses_in_use_total / on(pool) (metallb_allocator_addresses_total > 1 unless metallb_allocator_ipv4_addresses_total * metallb_allocator_ipv6_addresses_total == 1) * 100 > 95
           labels:
             severity: warning
           annotations:
+            summary: An address pool is more than 95% full.
             message: 'more than 95% of the addresses of pool {{ $labels.pool }} are in use'
+            runbook_url: docs/how-to/alerts.md#metallbaddresspoolusage
         # A dual-stack pool can run out of IPv4 addresses while its total usage is near zero.
         - alert: MetalLBAddressFamilyNearlyExhausted
           expr: |
-            label_replace(metallb_allocator_ipv4_addresses_in_use_total / on(pool) metallb_allocator_ipv4_addresses_total, "family", "IPv4", "", "") > 0.9
+            label_replace(metallb_allocator_ipv4_addresses_in_use_total / on(pool) (metallb_allocator_ipv4_addresses_total > 1), "family", "IPv4", "", "") > 0.9
             or
-            label_replace(metallb_allocator_ipv6_addresses_in_use_total / on(pool) metallb_allocator_ipv6_addresses_total, "family", "IPv6", "", "") > 0.9
+            label_replace(metallb_allocator_ipv6_addresses_in_use_total / on(pool) (metallb_allocator_ipv6_addresses_total > 1), "family", "IPv6", "", "") > 0.9
           for: 1m
           labels:
             severity: warning
           annotations:
+            summary: An address pool is running out of IPv4 or IPv6 addresses.
             message: 'more than 90% of the {{ $labels.family }} addresses of pool {{ $labels.pool }} are in use'
+            runbook_url: docs/how-to/alerts.md#metallbaddressfamilynearlyexhausted
         - alert: MetalLBBGPSessionDown
           expr: metallb_bgp_session_up == 0
           for: 1m
           labels:
             severity: critical
           annotations:
+            summary: A BGP session is down.
             message: 'the BGP session between {{ $labels.pod }} and {{ $labels.peer }} has been down for more than 1 minute'
+            runbook_url: docs/how-to/alerts.md#metallbbgpsessiondown
         - alert: MetalLBServiceNotAnnounced
           expr: max(metallb_speaker_announceable_services) - (count(count by (service) (metallb_speaker_announced)) or vector(0)) > 0
           for: 1m
           labels:
             severity: critical
           annotations:
+            summary: A Service is not announced by any node.
             message: '{{ $value }} Services with an IP and ready endpoints have not been announced for more than 1 minute. kubectl metallb status lists them'
+            runbook_url: docs/how-to/alerts.md#metallbservicenotannounced
         - alert: MetalLBNoLeader
-          expr: sum(metallb_operator_leader) == 0
+          expr: absent(metallb_operator_leader == 1)
           for: 1m
           labels:
             severity: critical
           annotations:
+            summary: The operator is down or has no leader.
             message: 'the operator has had no leader for more than 1 minute; IPs are not being allocated'
+            runbook_url: docs/how-to/alerts.md#metallbnoleader
+        - alert: MetalLBSpeakersDown
+          expr: absent(metallb_speaker_announceable_services)
+          for: 2m
+          labels:
+            severity: critical
+          annotations:
+            summary: All speakers are down.
+            message: 'no speaker has been scraped for more than 2 minutes; VIPs may not be announced'
+            runbook_url: docs/how-to/alerts.md#metallbspeakersdown
+        # The first term covers the VIPs of the running members, and those that had an owner recently, because service
+        # discovery can drop the members. The second term covers members that have been down for longer.
+        - alert: MetalLBControlPlaneVIPDown
+          expr: |
+            (group by (ip) (metallb_static_vip_takeovers_total or last_over_time(metallb_static_vip_owner[1h])) unless on(ip) metallb_static_vip_owner)
+            or on()
+            max(up{job="metallb-vip"}) == 0
+          for: 1m
+          labels:
+            severity: critical
+          annotations:
+            summary: The control plane VIP has no owner.
+            message: 'no member has reported an owner of the control plane VIP {{ with $labels.ip }}{{ . }} {{ end }}for more than 1 minute'
+            runbook_url: docs/how-to/alerts.md#metallbcontrolplanevipdown
         - alert: MetalLBSpeakerUnreachable
           expr: metallb_memberlist_members{state=~"suspect|dead"} > 0
           for: 5m
           labels:
             severity: warning
           annotations:
+            summary: Speakers cannot reach each other.
             message: '{{ $labels.pod }} has not reached {{ $value }} other speakers by gossip for more than 5 minutes'
+            runbook_url: docs/how-to/alerts.md#metallbspeakerunreachable
         - alert: MetalLBAddressConflict
           expr: increase(metallb_layer2_conflicts_total[10m]) > 0
           labels:
             severity: critical
           annotations:
+            summary: Another host uses a VIP.
             message: '{{ $labels.pod }} detected another host using VIP {{ $labels.ip }}'
+            runbook_url: docs/how-to/alerts.md#metallbaddressconflict

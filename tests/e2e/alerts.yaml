@@ -70,6 +70,7 @@ tests:
       - {series: 'metallb_operator_leader{pod="a"}', values: '0x20'}
       - {series: 'metallb_operator_leader{pod="b"}', values: '0x20'}
       - {series: 'metallb_bgp_session_up{peer="192.0.2.1:179",pod="s"}', values: '1x20'}
+      - {series: 'metallb_speaker_announceable_services{pod="s"}', values: '0x20'}
     promql_expr_test:
       - expr: count(ALERTS{alertstate="firing"}) by (alertname)
         eval_time: 15m
@@ -93,3 +94,77 @@ tests:
             exp_annotations: {message: node n1 has been unhealthy for more than 3 minutes. kubectl metallb status shows the cause}
           - exp_labels: {severity: warning, target_node: n2}
             exp_annotations: {message: node n2 has been unhealthy for more than 3 minutes. kubectl metallb status shows the cause}
+  - name: the speakers stop one after the other, and then the operator
+    interval: 1m
+    input_series:
+      - {series: 'metallb_speaker_announceable_services{pod="a"}', values: '0x2 stale'}
+      - {series: 'metallb_speaker_announceable_services{pod="b"}', values: '0x9 stale'}
+      - {series: 'metallb_operator_leader{pod="c"}', values: '1x19 stale'}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 9m}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="MetalLBSpeakersDown"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 3h
+        exp_samples:
+          - {labels: '{alertname="MetalLBSpeakersDown"}', value: 1}
+          - {labels: '{alertname="MetalLBNoLeader"}', value: 1}
+  - name: the control plane VIP moves, and then all members stop
+    interval: 1m
+    input_series:
+      - {series: 'up{job="metallb-vip",pod="a"}', values: '1x4 0x180'}
+      - {series: 'up{job="metallb-vip",pod="b"}', values: '1x9 0x180'}
+      - {series: 'metallb_static_vip_owner{pod="a",ip="192.0.2.100",node="a"}', values: '1x4 stale'}
+      - {series: 'metallb_static_vip_owner{pod="b",ip="192.0.2.100",node="b"}', values: '_x5 1x4 stale'}
+    alert_rule_test:
+      - {alertname: MetalLBControlPlaneVIPDown, eval_time: 9m}
+      - alertname: MetalLBControlPlaneVIPDown
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: critical, ip: 192.0.2.100}
+            exp_annotations: {message: no member has reported an owner of the control plane VIP 192.0.2.100 for more than 1 minute}
+      - alertname: MetalLBControlPlaneVIPDown
+        eval_time: 3h
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations: {message: no member has reported an owner of the control plane VIP for more than 1 minute}
+  - name: one of two control plane VIPs never gets an owner
+    interval: 1m
+    input_series:
+      - {series: 'metallb_static_vip_takeovers_total{ip="192.0.2.100"}', values: '0x5'}
+      - {series: 'metallb_static_vip_takeovers_total{ip="2001:db8::100"}', values: '0x5'}
+      - {series: 'metallb_static_vip_owner{ip="192.0.2.100",node="a"}', values: '1x5'}
+    alert_rule_test:
+      - alertname: MetalLBControlPlaneVIPDown
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {severity: critical, ip: "2001:db8::100"}
+            exp_annotations: {message: "no member has reported an owner of the control plane VIP 2001:db8::100 for more than 1 minute"}
+  - name: full pools raise alerts unless they have one address per family
+    interval: 1m
+    input_series:
+      - {series: 'metallb_allocator_addresses_total{pool="single"}', values: '1x10'}
+      - {series: 'metallb_allocator_addresses_in_use_total{pool="single"}', values: '1x10'}
+      - {series: 'metallb_allocator_ipv4_addresses_total{pool="single"}', values: '1x10'}
+      - {series: 'metallb_allocator_ipv4_addresses_in_use_total{pool="single"}', values: '1x10'}
+      - {series: 'metallb_allocator_ipv6_addresses_total{pool="single"}', values: '0x10'}
+      - {series: 'metallb_allocator_ipv6_addresses_in_use_total{pool="single"}', values: '0x10'}
+      - {series: 'metallb_allocator_addresses_total{pool="dual"}', values: '2x10'}
+      - {series: 'metallb_allocator_addresses_in_use_total{pool="dual"}', values: '2x10'}
+      - {series: 'metallb_allocator_ipv4_addresses_total{pool="dual"}', values: '1x10'}
+      - {series: 'metallb_allocator_ipv4_addresses_in_use_total{pool="dual"}', values: '1x10'}
+      - {series: 'metallb_allocator_ipv6_addresses_total{pool="dual"}', values: '1x10'}
+      - {series: 'metallb_allocator_ipv6_addresses_in_use_total{pool="dual"}', values: '1x10'}
+      - {series: 'metallb_allocator_addresses_total{pool="two"}', values: '2x10'}
+      - {series: 'metallb_allocator_addresses_in_use_total{pool="two"}', values: '2x10'}
+      - {series: 'metallb_allocator_ipv4_addresses_total{pool="two"}', values: '2x10'}
+      - {series: 'metallb_allocator_ipv4_addresses_in_use_total{pool="two"}', values: '2x10'}
+      - {series: 'metallb_allocator_ipv6_addresses_total{pool="two"}', values: '0x10'}
+      - {series: 'metallb_allocator_ipv6_addresses_in_use_total{pool="two"}', values: '0x10'}
+    promql_expr_test:
+      - expr: count by (pool) (ALERTS{pool!=""})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{pool="two"}', value: 5}

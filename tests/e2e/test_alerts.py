@@ -23,18 +23,19 @@ def scrape_config(cluster, monitor):
     for term in spec["selector"].get("matchExpressions", []):
         terms.append(f"{term['key']} {term['operator'].lower()} ({','.join(term['values'])})")
     targets = []
-    for pod in cluster.api.list("Pod", SYSTEM, labelSelector=",".join(terms)):
+    (namespace,) = spec.get("namespaceSelector", {"matchNames": [SYSTEM]})["matchNames"]
+    for pod in cluster.api.list("Pod", namespace, labelSelector=",".join(terms)):
         (port,) = [p["containerPort"] for p in pod["spec"]["containers"][0]["ports"] if p["name"] == endpoint["port"]]
         targets.append({"targets": [f"{pod['status']['podIP']}:{port}"], "labels": {"pod": pod["metadata"]["name"]}})
-    secret = endpoint["bearerTokenSecret"]
+    job = {"job_name": monitor["metadata"]["labels"]["component"], "scheme": endpoint["scheme"], "metrics_path": endpoint["path"],
+           "static_configs": targets}
+    if not (secret := endpoint.get("bearerTokenSecret")):
+        return job
     data = cluster.wait_for(lambda: cluster.get("Secret", secret["name"], SYSTEM).get("data"), 30, "the metrics token")
     return {
-        "job_name": monitor["metadata"]["name"],
-        "scheme": endpoint["scheme"],
-        "metrics_path": endpoint["path"],
+        **job,
         "tls_config": {"insecure_skip_verify": endpoint["tlsConfig"]["insecureSkipVerify"]},
         "authorization": {"credentials": base64.b64decode(data[secret["key"]]).decode()},
-        "static_configs": targets,
     }
 
 

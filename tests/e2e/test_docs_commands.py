@@ -16,7 +16,7 @@ from tests.e2e.test_docs_pages import ROOT, read
 from tests.e2e.test_cli_doctor import proxy_config  # noqa: F401
 
 PAGES = (
-    "how-to/bgp", "how-to/data-plane", "how-to/inspect", "how-to/maintenance", "how-to/troubleshooting",
+    "how-to/alerts", "how-to/bgp", "how-to/data-plane", "how-to/inspect", "how-to/maintenance", "how-to/troubleshooting",
     "reference/cli", "reference/settings",
 )
 WRITES = r"kubectl (?:-n \S+ )?(?:apply|annotate|create|delete|expose|label|patch|set) "

@@ -12,6 +12,7 @@ import yaml
 
 from tests.cluster.images import PROJECT
 from tests.e2e.lab import SYSTEM, metrics_pods
+from tests.e2e.test_docs_pages import read
 from tests.e2e.test_metrics import accounts, bearer, scrape  # noqa: F401
 
 ROOT = pathlib.Path(PROJECT)
@@ -204,9 +205,18 @@ def test_alert_rules_are_valid(tmp_path):
     assert upstream <= {r["alert"] for r in rules}
 
 
+def test_alerts_have_a_summary_and_a_runbook(tmp_path):
+    for rule in rule_file(tmp_path)[1]:
+        page, _, anchor = rule["annotations"]["runbook_url"].partition("#")
+        assert rule["annotations"]["summary"]
+        assert anchor in read(ROOT / page).anchors() and rule["alert"].lower().startswith(anchor)
+
+
 def test_alerts_fire(tmp_path):
-    """Runs the promtool unit tests in alerts.yaml."""
-    path, _ = rule_file(tmp_path)
+    """Runs the promtool unit tests in alerts.yaml, which expect only the annotation `message`."""
+    path, rules = rule_file(tmp_path)
+    rules = [{**rule, "annotations": {"message": rule["annotations"]["message"]}} for rule in rules]
+    path.write_text(yaml.safe_dump({"groups": [{"name": "alerts", "rules": rules}]}))
     tests = yaml.safe_load(pathlib.Path(__file__).with_name("alerts.yaml").read_text())
     (tmp_path / "tests.yaml").write_text(yaml.safe_dump({**tests, "rule_files": [str(path)]}))
     result = subprocess.run(["promtool", "test", "rules", tmp_path / "tests.yaml"], capture_output=True, text=True, check=False)
@@ -262,6 +272,8 @@ def test_referenced_metrics_are_exported(accounts, tmp_path):  # noqa: F811
     assert all(f'"{name}"' in declared for name in referenced)
     referenced -= {"metallb_layer2_conflicts_total"}
     referenced -= {"metallb_speaker_node_fault"}  # only while a node has a fault
+    # These features are off in this cluster, so their metrics are checked only against the source.
+    referenced = {name for name in referenced if not name.startswith(("metallb_bfd_", "metallb_data_plane_", "metallb_static_"))}
     try:
         cluster.wait_for(lambda: referenced <= served(), 15, "all referenced metrics", 0.5)
     except TimeoutError:

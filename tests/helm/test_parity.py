@@ -136,6 +136,12 @@ def test_metrics_reader():
         assert dict(leaves(obj)).items() <= dict(leaves(monitored[key])).items()
 
 
+def test_control_plane_vip_monitor():
+    monitored = render({"prometheus": {"podMonitor": {"enabled": True}}, "crds": {"enabled": False}})
+    manifests = by_name(kustomized("monitoring"))
+    assert monitored["PodMonitor", "metallb-control-plane-vip"]["spec"] == manifests["PodMonitor", "control-plane-vip"]["spec"]
+
+
 def test_every_speaker_setting_is_a_value():
     header = (ROOT / "include/metallb/speaker_settings.h").read_text().partition("#define SPEAKER_SETTINGS_OF_CONFIG")[2]
     flags = dict(re.findall(r'X\(\w+, "(\w+)", "([\w-]+)"', header))

@@ -4,7 +4,7 @@ import shutil
 
 import pytest
 
-from tests.helm.chart import CHART, ChartError, container, pod, pod_template, render, requires_helm
+from tests.helm.chart import CHART, ChartError, by_name, container, kustomized, pod, pod_template, render, requires_helm
 
 pytestmark = requires_helm()
 
@@ -152,6 +152,24 @@ def test_monitors_and_alerts():
     assert [name for name in alerts if "Usage" in name] == ["MetalLBAddressPoolUsage60Percent"]
     assert alerts["MetalLBAddressPoolUsage60Percent"]["expr"].endswith("> 60")
     assert '{pool!~"lab.*"}' in alerts["MetalLBAddressPoolExhausted"]["expr"]
+
+
+@pytest.mark.parametrize("component, alert", [("speaker", "MetalLBSpeakersDown"), ("controller", "MetalLBNoLeader")])
+@pytest.mark.parametrize("enabled", [True, False])
+def test_disabled_component_raises_no_alert(component, alert, enabled):
+    chart = render({component: {"enabled": enabled}, "prometheus": {"prometheusRule": {"enabled": True}}, "crds": {"enabled": False}})
+    assert (alert in [rule["alert"] for rule in chart["PrometheusRule", "metallb"]["spec"]["groups"][0]["rules"]]) == enabled
+
+
+@pytest.mark.parametrize("version, api", [("1.20.2", "policy/v1beta1"), ("1.21.0", "policy/v1")])
+def test_disruption_budgets(version, api):
+    chart = render({"controller": {"podDisruptionBudget": {"enabled": True}}, "crds": {"enabled": False}}, f"--kube-version={version}")
+    manifests = by_name(kustomized("default") + kustomized("disruption-budgets"))
+    for found, prefix, expected in (chart, "metallb-", api), (manifests, "", "policy/v1"):
+        for name in f"{prefix}controller", f"{prefix}webhook-server":
+            budget = found["PodDisruptionBudget", name]
+            assert budget["apiVersion"] == expected
+            assert budget["spec"] == {"maxUnavailable": 1, "selector": found["Deployment", name]["spec"]["selector"]}
 
 
 def test_names_match_metallb_chart():

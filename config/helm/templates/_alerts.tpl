@@ -2,13 +2,15 @@
 {{- define "metallb.alerts" -}}
 {{- $r := .rule }}
 {{- $configured := dict "MetalLBStaleConfig" $r.staleConfig "MetalLBConfigNotLoaded" $r.configNotLoaded
-  "MetalLBBGPSessionDown" $r.bgpSessionDown "MetalLBAddressPoolExhausted" $r.addressPoolExhausted }}
+  "MetalLBBGPSessionDown" $r.bgpSessionDown "MetalLBAddressPoolExhausted" $r.addressPoolExhausted
+  "MetalLBNoLeader" (pick .values.controller "enabled") "MetalLBSpeakersDown" (pick .values.speaker "enabled") }}
 {{- $out := list }}
 {{- range $alert := .alerts }}
 {{- $own := index $configured $alert.alert | default dict }}
 {{- if eq $alert.alert "MetalLBAddressPoolUsage75Percent" }}
 {{- range ternary list $r.addressPoolUsage.thresholds (not $r.addressPoolUsage.enabled) }}
 {{- $next := toYaml $alert | replace "75" (toString .percent) | fromYaml }}
+{{- $_ := set $next.annotations "runbook_url" $alert.annotations.runbook_url }}
 {{- $_ := set $next "labels" (.labels | default $next.labels) }}
 {{- $out = append $out (include "metallb.withoutPools" (dict "alert" $next "pools" $r.addressPoolUsage.excludePools) | fromYaml) }}
 {{- end }}

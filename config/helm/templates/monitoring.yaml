@@ -12,7 +12,7 @@ metadata: {{- include "metallb.monitorMetadata" (dict "root" . "name" $full "own
 spec:
   groups:
     - name: {{ $group.name }}
-      rules: {{- include "metallb.alerts" (dict "rule" $p.prometheusRule "alerts" $group.rules) | nindent 8 }}
+      rules: {{- include "metallb.alerts" (dict "rule" $p.prometheusRule "alerts" $group.rules "values" .Values) | nindent 8 }}
 {{- end }}
 
 {{- if $monitored }}
@@ -103,6 +103,23 @@ spec:
   {{- end }}
 {{- end }}
 {{- end }}
+{{- end }}
+
+{{- if $p.podMonitor.enabled }}
+---
+# The static Pods of the control plane VIP, if the cluster has one.
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata: {{- include "metallb.monitorMetadata" (dict "root" . "name" (print $full "-control-plane-vip") "own" $p.podMonitor) | nindent 2 }}
+spec:
+  jobLabel: component
+  namespaceSelector:
+    matchNames: [kube-system]
+  selector:
+    matchLabels:
+      component: metallb-vip
+  podMetricsEndpoints:
+    - {port: status, path: /metrics, scheme: http}
 {{- end }}
 
 {{- if and $monitored $p.rbacPrometheus $p.serviceAccount }}
