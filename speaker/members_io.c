@@ -23,6 +23,7 @@ struct members_io {
 	struct members_io_options o;
 	struct gossip *gossip;    /* NULL if gossip is disabled or waiting for its key */
 	struct health_io *health; /* NULL without gossip */
+	uint16_t gossip_port;
 	ev_timer keys;
 	struct log_limit drops;
 	struct metric *gossip_dropped, *by_state, *score;
@@ -129,7 +130,7 @@ static bool gossip_config_build(struct members_io *io, struct swim_config *cfg, 
 			return err_set(err, "--ml-bindport: \"%s\" is not a port", o->ml_bind_port);
 		cfg->port = (uint16_t)port;
 	}
-	cfg->port = cfg->port ? cfg->port : SWIM_PORT_DEFAULT;
+	io->gossip_port = cfg->port = cfg->port ? cfg->port : SWIM_PORT_DEFAULT;
 	cfg->keyring = *members_keyring(plan_members(io->o.plan));
 	if (!o->ml_secret_key_path[0])
 		log_warn("no --ml-secret-key-path: gossip is not encrypted", NULL);
@@ -180,6 +181,11 @@ static void on_health_input(void *user)
 	const struct members_io *io = user;
 
 	io->o.on_output(io->o.user);
+}
+
+uint16_t members_io_gossip_port(const struct members_io *io)
+{
+	return io->gossip_port;
 }
 
 void members_io_flush(struct members_io *io)

@@ -34,6 +34,9 @@
 #include "speaker/status/report.h"
 #include "speaker/status/session_status.h"
 #include "speaker/status/speaker_metrics.h"
+#include "speaker/status/tcp_probe.h"
+
+#define KUBELET_PORT 10250
 
 struct speaker {
 	struct ev_loop *loop;
@@ -54,6 +57,7 @@ struct speaker {
 	struct publisher *publisher;
 	struct down_reporter *down_reporter; /* NULL without --mark-pods-not-ready */
 	struct writer *down_writer;
+	struct tcp_prober *prober;
 
 	struct links *links;
 	struct netlink *netlink;
@@ -153,6 +157,35 @@ static void own_pod_read(struct speaker *s)
 	kube_client_get(s->client, &pod, on_own_pod, s);
 }
 
+/* A firewall between working nodes is likely to allow the gossip port or the kubelet's port. */
+static void down_report_update(struct speaker *s)
+{
+	const uint16_t ports[] = {members_io_gossip_port(s->members), KUBELET_PORT};
+	struct ip ip;
+
+	if (down_reporter_update(s->down_reporter, clock_now(), clock_wall()))
+		writer_enqueue(s->down_writer, s->state_name);
+	while (down_reporter_next_probe(s->down_reporter, &ip))
+		for (size_t i = 0; i < ARRAY_SIZE(ports); i++) {
+			int r = tcp_prober_start(s->prober, &ip, ports[i]);
+
+			if (r < 0)
+				log_warn("failed to probe a node that is Down", "error",
+					 strerror(-r), NULL);
+		}
+}
+
+static void on_tcp_reply(void *user, const struct ip *ip)
+{
+	struct speaker *s = user;
+	char text[IP_STR_MAX];
+
+	log_info("not reporting a node as down: it replies to TCP", "ip", ip_format(ip, text),
+		 NULL);
+	down_reporter_veto(s->down_reporter, ip);
+	down_report_update(s);
+}
+
 static void changes_apply(struct speaker *s)
 {
 	unsigned changes = plan_take_changes(s->plan);
@@ -160,9 +193,8 @@ static void changes_apply(struct speaker *s)
 	if (changes & PLAN_ERRORS)
 		state_write(s);
 	if (changes & PLAN_HEALTH) {
-		if (s->down_reporter &&
-		    down_reporter_update(s->down_reporter, clock_now(), clock_wall()))
-			writer_enqueue(s->down_writer, s->state_name);
+		if (s->down_reporter)
+			down_report_update(s);
 		publisher_schedule(s->publisher);
 		dataplane_changed(s->dataplane, DATAPLANE_NODES);
 	}
@@ -586,6 +618,7 @@ static void setup_down_reporter(struct speaker *s)
 	struct writer_spec writer_spec = down_reporter_writer_spec(s->down_reporter);
 
 	s->down_writer = writer_new(s->client, &writer_spec);
+	s->prober = tcp_prober_new(s->loop, on_tcp_reply, s);
 }
 
 static void setup_bgp(struct speaker *s)
@@ -726,6 +759,7 @@ struct speaker *speaker_free(struct speaker *s)
 	handover_free(s->handover);
 	writer_free(s->status_writer);
 	writer_free(s->session_writer);
+	tcp_prober_free(s->prober);
 	writer_free(s->down_writer);
 	down_reporter_free(s->down_reporter);
 	session_status_free(s->session_status);

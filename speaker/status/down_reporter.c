@@ -7,7 +7,8 @@
 
 /*
  * Nodes that fail together sent their last heartbeats up to one interval apart. This long after the
- * first of them is Down, all speakers suspect the others, and can count them.
+ * first of them is Down, all speakers suspect the others, and can count them. The
+ * delay also leaves time for a reply to the TCP probes.
  */
 #define REPORT_DELAY(timeout)                                                                      \
 	(HEARTBEAT_INTERVAL(timeout) + SUSPECT_AFTER(timeout) + POLL_INTERVAL(timeout) - (timeout))
@@ -16,6 +17,8 @@
 struct outage {
 	usec_t since;  /* monotonic */
 	char time[40]; /* `since` on the wall clock, or "" if the outage is not reported */
+	struct ip addr;
+	bool probed;
 };
 
 struct down_reporter {
@@ -55,7 +58,7 @@ static const struct outage *outage_of(struct down_reporter *r, const struct heal
 
 	if (o->since == peer->since)
 		return o;
-	*o = (struct outage){.since = peer->since};
+	*o = (struct outage){.since = peer->since, .addr = peer->addr};
 	if (peer->status.phase == PHASE_READY && is_pod_ip(r->cache, peer))
 		clock_format_rfc3339_micro(peer->since + wall_offset, o->time);
 	return o;
@@ -100,6 +103,30 @@ bool down_reporter_update(struct down_reporter *r, usec_t now, usec_t wall)
 	r->report = xstrdup(buf_str(&text));
 	r->publish_at = now + r->delay;
 	return true;
+}
+
+bool down_reporter_next_probe(struct down_reporter *r, struct ip *out)
+{
+	table_for_each (&r->outages, e) {
+		struct outage *o = e->value;
+
+		if (*o->time && !o->probed) {
+			o->probed = true;
+			*out = o->addr;
+			return true;
+		}
+	}
+	return false;
+}
+
+void down_reporter_veto(struct down_reporter *r, const struct ip *ip)
+{
+	table_for_each (&r->outages, e) {
+		struct outage *o = e->value;
+
+		if (ip_eq(&o->addr, ip))
+			o->time[0] = '\0';
+	}
 }
 
 static void next(void *user, const char *key, usec_t now, struct write_request *request)

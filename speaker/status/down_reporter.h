@@ -25,6 +25,18 @@ struct down_reporter *down_reporter_free(struct down_reporter *r); /* Accepts an
 bool down_reporter_update(struct down_reporter *r, usec_t now, usec_t wall);
 
 /*
+ * Returns the IP of a peer that is about to be reported, once per outage, or false if there is
+ * none. Call after down_reporter_update() until it returns false, and probe each IP over TCP.
+ */
+bool down_reporter_next_probe(struct down_reporter *r, struct ip *out);
+
+/*
+ * Excludes the peer at `ip` from the report for the rest of its outage, because its kernel may be
+ * alive. Call down_reporter_update() afterward.
+ */
+void down_reporter_veto(struct down_reporter *r, const struct ip *ip);
+
+/*
  * Returns the spec of the writer that publishes the report. Its key is the ConfigurationState's
  * name. Enqueue the key when the report or the cached ConfigurationState changes.
  */

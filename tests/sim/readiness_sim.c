@@ -29,7 +29,7 @@ enum fault {
 	POWER_LOSS, ISOLATION, ISOLATION_WITH_API,
 	/* The remaining faults must not cause any write to a pod. */
 	TOO_MANY_OFF, LARGE_PARTITION, SPEAKER_CRASH, SPEAKER_RESTART,
-	CLOSED_PORTS, BROKEN_PAIR, PACKET_LOSS, FAULTS
+	CRASH_WITHOUT_ICMP, CLOSED_PORTS, BROKEN_PAIR, PACKET_LOSS, FAULTS
 };
 /* clang-format on */
 
@@ -174,6 +174,18 @@ static void report_write(struct sim *s, size_t i, const char *report)
 
 /* ---- the nodes ---- */
 
+/* A running kernel replies to a TCP probe, even if a firewall drops all of the mesh's packets. */
+static void probes_run(struct sim *s, size_t i)
+{
+	const struct mesh_node *from = &s->mesh->nodes[i];
+	struct ip ip;
+
+	while (down_reporter_next_probe(s->nodes[i].reporter, &ip))
+		for (const struct mesh_node *m = s->mesh->nodes; m < s->mesh->nodes + s->n; m++)
+			if (ip_eq(&m->addr, &ip) && !m->off && m->partition == from->partition)
+				down_reporter_veto(s->nodes[i].reporter, &ip);
+}
+
 static void speaker_step(struct sim *s, size_t i)
 {
 	struct writer_spec spec = down_reporter_writer_spec(s->nodes[i].reporter);
@@ -181,6 +193,7 @@ static void speaker_step(struct sim *s, size_t i)
 	struct write_request request = {0};
 
 	down_reporter_update(s->nodes[i].reporter, s->mesh->now, s->mesh->now);
+	probes_run(s, i);
 	spec.next(spec.user, name, s->mesh->now, &request);
 	if (request.verb != WRITER_NONE && has_api(s, i)) {
 		_cleanup_(json_putp) json_object *patch = json_tokener_parse(request.body.data);
@@ -328,7 +341,8 @@ static void inject(struct sim *s, size_t i)
 	m->off = f == POWER_LOSS || f == TOO_MANY_OFF;
 	m->partition = f == ISOLATION || f == ISOLATION_WITH_API || f == LARGE_PARTITION;
 	m->udp_closed = m->gossip_closed = m->no_ethernet = f == CLOSED_PORTS;
-	m->stalled = f == SPEAKER_CRASH;
+	m->stalled = f == SPEAKER_CRASH || f == CRASH_WITHOUT_ICMP;
+	m->no_ip = f == CRASH_WITHOUT_ICMP;
 	m->cut_from = f == BROKEN_PAIR ? &s->mesh->nodes[(i + 1) % s->n] : NULL;
 	s->mesh->loss_percent = f == PACKET_LOSS ? 10 : 0;
 	if (f ==

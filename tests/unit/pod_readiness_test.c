@@ -343,6 +343,16 @@ static bool is_reported(const char *pod_ip, size_t n_off)
 
 	/* A step of the wall clock must not make the report newer than a Lease renewal. */
 	assert_false(down_reporter_update(r, m->now, m->now + SEC));
+	if (reported) {
+		struct ip ip;
+
+		assert_true(down_reporter_next_probe(r, &ip) && ip_eq(&ip, &m->nodes[1].addr));
+		assert_false(down_reporter_next_probe(r, &ip));
+		down_reporter_veto(r, &m->nodes[2].addr);
+		assert_false(down_reporter_update(r, m->now, m->now));
+		down_reporter_veto(r, &m->nodes[1].addr);
+		assert_true(down_reporter_update(r, m->now, m->now));
+	}
 	down_reporter_free(r);
 	cache_free(cache);
 	mesh_free(m);
