@@ -36,7 +36,7 @@
 
 enum { SUCCEEDED, FAILED, BROKEN }; /* exit statuses */
 
-static bool privileged; /* The test runs as root, in a network namespace of its own. */
+static bool privileged; /* The test runs as root, in namespaces of its own. */
 
 static void confine(bool is_helper)
 {
@@ -188,6 +188,29 @@ static void test_rebound_socket_captures_nothing_else(void **state)
 	close(fd);
 }
 
+/* Continues in a child. The parent exits with the child's status. */
+static void continue_in_child(void)
+{
+	pid_t child = fork();
+
+	if (child != 0)
+		_exit(exit_status(child));
+}
+
+/*
+ * Hides the host's processes, as a container does: without Landlock, root can read the memory of
+ * any root process that has no capabilities either. Returns false and sets errno on failure.
+ */
+static bool enter_namespaces(void)
+{
+	if (unshare(CLONE_NEWNET | CLONE_NEWNS | CLONE_NEWPID) < 0)
+		return false;
+	continue_in_child();
+	continue_in_child(); /* kill(-1) skips PID 1, so the attacks need another target. */
+	return mount(NULL, "/proc", NULL, MS_PRIVATE | MS_REC, NULL) == 0 &&
+	       mount("proc", "/proc", "proc", 0, NULL) == 0;
+}
+
 int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
@@ -199,9 +222,9 @@ int main(int argc, char **argv)
 	(void)argv;
 	if (argc > 1) /* run by the attack "execute a program" */
 		return SUCCEEDED;
-	privileged = unshare(CLONE_NEWNET) == 0;
+	privileged = enter_namespaces();
 	if (!privileged)
-		printf("not run: sandbox_test: the attacks need a network namespace: %s\n",
+		printf("not run: sandbox_test: the attacks need namespaces: %s\n",
 		       strerror(errno));
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
