@@ -294,7 +294,9 @@ static void test_slow_router(void **state)
 	assert_non_null(peer->up);
 	bgp_router_drain(bgp_router(bgp), 0, true, "bye", clock_now());
 	bgp_flush(bgp);
-	RUN_UNTIL(read(fd, sink, sizeof(sink)) < 0 && bgp->n_lingering == 1);
+	/* Stop in the iteration that closes the session, because lingering ends after a timeout. */
+	RUN_UNTIL(read(fd, sink, sizeof(sink)) == 0 || !peer->up);
+	assert_int_equal(bgp->n_lingering, 1);
 }
 
 /* ---- unnumbered peers ---- */
