@@ -100,11 +100,13 @@ class Load(Worker):
 
     A request fails unless it gets a 200 within `timeout` seconds; longest_gap() measures shorter outages. With
     retry_reset=True, a request is retried once after a reset, as in browsers, because packets can briefly take two
-    paths while a VIP moves. `padding` adds that many bytes to each request.
+    paths while a VIP moves. `padding` adds that many bytes to each request. `source_ports` is an iterator of IPv4 source
+    ports; by default, the kernel chooses them.
     """
 
-    def __init__(self, client, targets, rate=50, timeout=10.0, retry_reset=False, padding=0):
+    def __init__(self, client, targets, rate=50, timeout=10.0, retry_reset=False, padding=0, source_ports=None):
         super().__init__(client.ns)
+        self._source_ports = source_ports
         self._padding = b"x" * padding
         self._targets = list(targets)
         self._rate = rate
@@ -150,7 +152,8 @@ class Load(Worker):
         return await self._get(target)
 
     async def _get(self, target):
-        reader, writer = await asyncio.open_connection(*target)
+        source = self._source_ports and ("0.0.0.0", next(self._source_ports))
+        reader, writer = await asyncio.open_connection(*target, local_addr=source)
         try:
             writer.write(b"GET / HTTP/1.1\r\nHost: test%s\r\nConnection: close\r\n\r\n" % self._padding)
             response = await reader.read()

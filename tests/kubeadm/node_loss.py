@@ -1,10 +1,12 @@
 """Powers off nodes under load, with default timers, a pod on every node and externalTrafficPolicy: Cluster.
 
-test_install.py and test_pod_readiness.py assert on the results. `python3 -m tests.kubeadm.node_loss` prints them for hack/bench.
+test_install.py asserts on the results. `python3 -m tests.kubeadm.node_loss` prints them for hack/bench.
 """
 
+import argparse
 import collections
 import contextlib
+import itertools
 import json
 import pathlib
 import sys
@@ -29,6 +31,11 @@ Setting = collections.namedtuple("Setting", "name page heading flag")
 DATA_PLANE = Setting("data plane on", "getting-started", "Enable the data plane", "--data-plane=true")
 MARK_PODS = Setting("markPodsNotReady", "how-to/dead-nodes", "Mark pods not ready", "--mark-pods-not-ready=true")
 NEITHER = Setting("data plane off", None, None, None)
+SETTINGS = {"dataPlane": DATA_PLANE, "markPodsNotReady": MARK_PODS, "neither": NEITHER}
+
+# A failed connection leaves a conntrack entry that sends its source port to the dead pod for another 120 s. The kernel
+# reuses ports at random, so each path takes its ports in turn from a range that nothing else uses.
+SOURCE_PORTS = collections.defaultdict(lambda: itertools.cycle(range(20000, 30000)))
 
 # Counts the requests that started after a node was powered off. last_failure is the time in seconds from the power-off
 # to the start of the last failed request.
@@ -63,6 +70,17 @@ def paths(cluster, cluster_ip=False):
     if cluster_ip:
         found["ClusterIP"] = cluster.nodes[0], cluster.get("Service", "web", "default")["spec"]["clusterIP"]
     return found
+
+
+@contextlib.contextmanager
+def under_load(cluster, cluster_ip=False):
+    """Sends requests on all paths(). Yields {name: Load}."""
+    with contextlib.ExitStack() as stack:
+        loads = {name: stack.enter_context(traffic.Load(client, [(vip, 80)], rate=20, timeout=5, source_ports=SOURCE_PORTS[name]))
+                 for name, (client, vip) in paths(cluster, cluster_ip).items()}
+        yield loads
+        for load in loads.values():
+            load.stopping.set()
 
 
 @contextlib.contextmanager
@@ -125,6 +143,11 @@ def find_node(admin, role):
     return {"VIP owner": owner, "other worker": other, "control plane": control_plane, "operator leader": leader}[role]
 
 
+def wait_for_bfd(admin, router):
+    workers = admin.cluster.nodes[1:]
+    admin.wait(lambda: all(router.bfd_session(node.bgp_ip4).get("status") == "up" for node in workers), "the BFD sessions")
+
+
 def power_off(admin, router, role, until_caught_up=False, seconds=5, cluster_ip=False):
     """Powers off the node with `role` under HTTP load. Returns a Result for each of paths().
 
@@ -133,21 +156,16 @@ def power_off(admin, router, role, until_caught_up=False, seconds=5, cluster_ip=
     then powered on again.
     """
     cluster = admin.cluster
-    control_plane, *workers = cluster.nodes
-    admin.wait(lambda: all(router.bfd_session(node.bgp_ip4).get("status") == "up" for node in workers), "the BFD sessions")
+    wait_for_bfd(admin, router)
     victim = find_node(admin, role)
-    with contextlib.ExitStack() as stack:
-        loads = {name: stack.enter_context(traffic.Load(client, [(vip, 80)], rate=20, timeout=5))
-                 for name, (client, vip) in paths(cluster, cluster_ip).items()}
+    with under_load(cluster, cluster_ip) as loads:
         lost = time.monotonic()
         victim.power_off()
         if until_caught_up:
             admin.wait(lambda: not all(map(ready, cluster.pods("default", app="web"))), "an unready pod")
             admin.wait(lambda: not any(bypasses(node) for node in cluster.nodes if node is not victim), "removal of the bypass")
         time.sleep(seconds)
-        for load in loads.values():
-            load.stopping.set()
-    if victim is not control_plane:
+    if victim is not cluster.nodes[0]:
         victim.power_on()
         wait_healthy(admin)
     results = {}
@@ -158,12 +176,12 @@ def power_off(admin, router, role, until_caught_up=False, seconds=5, cluster_ip=
     return results
 
 
-def measure(setting):
+def measure(setting, seconds):
     roles = WORKER_ROLES if setting is MARK_PODS else ROLES
     with KubeadmCluster() as cluster, tempfile.TemporaryDirectory() as home:
         admin = Admin(cluster, pathlib.Path(home))
         with contextlib.redirect_stdout(sys.stderr), prepared(admin, setting) as router:
-            results = {role: power_off(admin, router, role, seconds=70, cluster_ip=setting is MARK_PODS) for role in roles}
+            results = {role: power_off(admin, router, role, seconds=seconds, cluster_ip=setting is MARK_PODS) for role in roles}
     for role, by_path in results.items():
         for path, result in by_path.items():
             metric = f"{role} off, {setting.name}: {path}"
@@ -172,14 +190,18 @@ def measure(setting):
                 print(json.dumps({**entry, "value": value, "min": value, "max": value}), flush=True)
 
 
-def main():
+def main(argv=()):
+    parser = argparse.ArgumentParser(description="Measures how long requests fail after a power-off.")
+    parser.add_argument("--setting", action="append", choices=SETTINGS, help="default: all")
+    parser.add_argument("--seconds", type=int, default=70, help="duration of the load after each power-off")
+    options = parser.parse_args(argv)
     if reason := unavailable():
         print(f"node loss not measured: {reason}", file=sys.stderr)
         return
     release.build()
-    for setting in DATA_PLANE, MARK_PODS, NEITHER:
-        measure(setting)
+    for name in options.setting or SETTINGS:
+        measure(SETTINGS[name], options.seconds)
 
 
 if __name__ == "__main__":
-    main()
+    main(sys.argv[1:])

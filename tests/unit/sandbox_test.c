@@ -224,7 +224,6 @@ int main(int argc, char **argv)
 		return SUCCEEDED;
 	privileged = enter_namespaces();
 	if (!privileged)
-		printf("not run: sandbox_test: the attacks need namespaces: %s\n",
-		       strerror(errno));
+		printf("not run: sandbox_test: the attacks need namespaces: %s\n", strerror(errno));
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
