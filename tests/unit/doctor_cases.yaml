@@ -161,6 +161,32 @@ cases:
                     - {image: metallb-c:latest, command: [/speaker], args: [--mark-pods-not-ready=true], env: [{name: METALLB_NODE_NAME}]}
             status: {desiredNumberScheduled: 3, numberReady: 3}
     findings: []
+  - id: mark-pods-not-ready-with-replicas-on-one-node
+    facts:
+      admission-policy: {metadata: {name: metallb-down-reports}}
+      daemonsets: *marking
+      pods:
+        items:
+          - &replica-on-n1
+            metadata: {name: controller-1}
+            spec:
+              nodeName: n1
+              containers: &operator-containers [{image: metallb-c:latest, command: [/operator], env: [{name: METALLB_POD_NAME}]}]
+            status: &pod-is-ready {conditions: [{type: Ready, status: "True"}]}
+          - {metadata: {name: controller-2}, spec: {nodeName: n1, containers: *operator-containers}, status: *pod-is-ready}
+          - metadata: {name: webhook-server-1, labels: {component: webhook-server}}
+            spec: {nodeName: n2, containers: *operator-containers}
+            status: *pod-is-ready
+    findings: ["warning pod-readiness: markPodsNotReady does not cover node n1, which runs all ready operator replicas"]
+  - id: mark-pods-not-ready-with-replicas-on-two-nodes
+    facts:
+      admission-policy: {metadata: {name: metallb-down-reports}}
+      daemonsets: *marking
+      pods:
+        items:
+          - *replica-on-n1
+          - {metadata: {name: controller-2}, spec: {nodeName: n2, containers: *operator-containers}, status: *pod-is-ready}
+    findings: []
   - id: mark-pods-not-ready-without-manifest
     facts: {daemonsets: *marking}
     findings: ["bad pod-readiness: markPodsNotReady has no effect: ValidatingAdmissionPolicyBinding metallb-down-reports is missing"]

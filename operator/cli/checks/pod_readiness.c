@@ -7,6 +7,7 @@
 #include "metallb/down_report.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/checks/checks_impl.h"
+#include "operator/coexist/workload.h"
 
 #define MANIFEST     "metallb-c-mark-pods-not-ready.yaml"
 #define SPEAKERS_MIN 3 /* With fewer speakers, the survivors are never a majority. */
@@ -66,17 +67,45 @@ static void check_enabled(struct checker *d, json_object *daemonset)
 		check_report(d, OK, NULL, "markPodsNotReady and its admission policy are in place");
 }
 
+/* The Deployment's anti-affinity is only a preference, which a node failure can defeat. */
+static void check_replicas(struct checker *d)
+{
+	json_object *deployment = workload_find_ours(d->f, FACT_DEPLOYMENTS);
+	const char *image, *only = NULL;
+
+	json_for_each (d->f->results[FACT_PODS].value, pod) {
+		const char *node = json_str_at(pod, "spec", "nodeName");
+
+		if (workload_classify(pod, &image) != WORKLOAD_OUR_OPERATOR ||
+		    strcmp(workload_component(pod), workload_component(deployment)) != 0 ||
+		    !json_true_condition(pod, "Ready"))
+			continue;
+		if (only && strcmp(only, node) != 0)
+			return;
+		only = node;
+	}
+	if (only)
+		check_report(
+			d, WARN,
+			"run two operator replicas; if they share a node, delete one of the pods",
+			"markPodsNotReady does not cover node %s, which runs all ready "
+			"operator replicas",
+			only);
+}
+
 void check_pod_readiness(struct checker *d)
 {
 	json_object *daemonset = workload_find_ours(d->f, FACT_DAEMONSETS);
 	const char *obstacle = data_plane_obstacle(d->f);
 
-	if (is_enabled(daemonset))
+	if (is_enabled(daemonset)) {
 		check_enabled(d, daemonset);
-	else if (daemonset && obstacle)
+		check_replicas(d);
+	} else if (daemonset && obstacle) {
 		check_report(d, NOTE,
 			     "apply " MANIFEST " from the release and set spec.markPodsNotReady in "
 			     "the MetalLB resource (Helm value: markPodsNotReady)",
 			     "requests go to the pods of a dead node for about 50 s, and %s",
 			     obstacle);
+	}
 }
