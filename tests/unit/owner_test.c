@@ -324,6 +324,40 @@ static void test_handover_against_the_successors_ranking(void **state)
 	lab_free(lab);
 }
 
+/* The owner regains its eligibility while it waits for a slow successor that now outranks it. */
+static void test_only_a_requested_release_is_never_canceled(void **state)
+{
+	(void)state;
+	for (int requested = 0; requested <= 1; requested++) {
+		struct lab *lab = lab_owned_by_a();
+		struct member *a = &lab->nodes[A];
+
+		lab->nodes[B].stalled = true;
+		a->in.reelect = requested;
+		view_set(a, requested ? "ba" : "b", "000");
+		assert_string_equal(run(lab, SOON), "R--");
+		view_set(a, "ba", "000");
+		assert_string_equal(run(lab, SOON), requested ? "R--" : "O--");
+		lab_free(lab);
+	}
+}
+
+static void test_reelection_applies_only_once(void **state)
+{
+	struct lab *lab = lab_owned_by_a();
+
+	(void)state;
+	views_set(lab, "bac", "000");
+	lab->nodes[A].in.reelect = true;
+	assert_string_equal(run(lab, SOON), "-O-");
+	assert_int_equal(lab->nodes[B].vip.reason, MOVE_REQUESTED);
+	views_set(lab, "cba", "000");
+	assert_string_equal(run(lab, 10 * SEC), "-O-");
+	for (size_t i = 0; i < NODES; i++)
+		assert_true(lab->nodes[i].vip.deadline == USEC_NEVER);
+	lab_free(lab);
+}
+
 static void test_release_times_out(void **state)
 {
 	(void)state;
@@ -364,6 +398,94 @@ static void test_duplicate_owners_after_a_partition(void **state)
 		assert_string_equal(run(lab, STEP), cases[i].healed);
 		assert_string_equal(run(lab, 5 * SEC), cases[i].healed);
 		assert_int_equal(lab->nodes[strcspn(lab->states, "O")].reannouncements, 1);
+		lab_free(lab);
+	}
+}
+
+/* Without a majority, a takeover is outranked by an owner that clients can still reach. */
+static void test_unplugged_owner_yields_to_any_takeover(void **state)
+{
+	(void)state;
+	for (enum quorum quorum = QUORUM_MINORITY; quorum <= QUORUM_HALF; quorum++) {
+		for (int unplugged = 0; unplugged <= 1; unplugged++) {
+			struct lab *lab = lab_owned_by_a();
+
+			views_set(lab, "bc", "x00");
+			view_set(&lab->nodes[A], "a", unplugged ? "3xx" : "2xx");
+			lab->nodes[B].in.quorum = quorum;
+			assert_string_equal(run(lab, 5 * SEC), "OO-");
+			view_set(&lab->nodes[A], "a",
+				 "0xx"); /* The link is up before the peers reply. */
+			assert_string_equal(run(lab, SOON), "OO-");
+			views_set(lab, "abc", "000");
+			assert_string_equal(run(lab, STEP), unplugged ? "-O-" : "O--");
+			lab_free(lab);
+		}
+	}
+}
+
+/* Updates a node, and returns by how much it has lowered its epoch. */
+static uint64_t epoch_drop(struct lab *lab, size_t i, const char *health)
+{
+	struct member *n = &lab->nodes[i];
+	uint64_t before = n->vip.epoch;
+
+	view_set(n, "a", health);
+	vip_update(&n->vip, &n->in, lab->now);
+	assert_true(n->vip.epoch <= before);
+	return before - n->vip.epoch;
+}
+
+static void test_epoch_is_lowered_once_for_each_loss_of_the_link(void **state)
+{
+	struct lab *lab = lab_owned_by_a();
+	struct member *a = &lab->nodes[A];
+
+	(void)state;
+	for (int i = 0; i < 2; i++) {
+		assert_true(epoch_drop(lab, A, "3xx") > 0);
+		assert_int_equal(epoch_drop(lab, A, "3xx"), 0);
+		assert_int_equal(epoch_drop(lab, A, "0xx"), 0);
+	}
+	/* A backup has no claim to lower, and MetalLB's election ignores epochs. */
+	vip_set_claim(&lab->nodes[B].vip, "a", rd_init("", 0));
+	assert_int_equal(epoch_drop(lab, B, "03x"), 0);
+	a->in.hash_only = true;
+	assert_int_equal(epoch_drop(lab, A, "3xx"), 0);
+	/* A node that receives a peer's claim is not cut off. */
+	a->in.hash_only = false;
+	vip_set_claim(&a->vip, "b", rd_init("\3\0\0\0\0\0\0\0\1\0", 10));
+	assert_int_equal(epoch_drop(lab, A, "33x"), 0);
+	assert_int_equal(a->vip.state, VIP_OWNER);
+	lab_free(lab);
+}
+
+static void test_only_a_takeover_by_a_half_is_confirmed_and_only_once(void **state)
+{
+	enum { TAKEOVER, HANDOVER, RESUMED, CASES };
+
+	(void)state;
+	for (int i = 0; i < CASES; i++) {
+		struct lab *lab = lab_owned_by_a();
+		struct member *b = &lab->nodes[B];
+
+		b->in.quorum = QUORUM_HALF;
+		if (i != HANDOVER)
+			crash(&lab->nodes[A]);
+		if (i == RESUMED) {
+			vip_reset(&b->vip);
+			b->in.last_owner = "b";
+		}
+		views_set(lab, "b", i == HANDOVER ? "000" : "x00");
+		assert_string_equal(run(lab, SOON), "-O-");
+		assert_true(i == RESUMED ? !b->vip.previous : *b->vip.previous == 'a');
+		b->in.confirmed = true;
+		for (int update = 0; update < 2; update++) {
+			uint64_t before = b->vip.epoch;
+
+			vip_update(&b->vip, &b->in, lab->now);
+			assert_int_equal(b->vip.epoch > before, i == TAKEOVER && update == 0);
+		}
 		lab_free(lab);
 	}
 }
@@ -471,6 +593,57 @@ static void test_missing_proxy_is_replaced(void **state)
 	views_set(lab, "cb", "x00");
 	assert_string_equal(run(lab, SOON), "--O");
 	lab_free(lab);
+}
+
+static void test_better_proxy_relieves_the_current_one(void **state)
+{
+	struct lab *lab = lab_owned_by_a();
+
+	(void)state;
+	crash(&lab->nodes[A]);
+	for (size_t i = 0; i < 4; i++) {
+		lab->nodes[B].in.is_proxy = i % 2 == 0;
+		lab->nodes[C].in.is_proxy = i % 2 == 1;
+		views_set(lab, "abc", "r00");
+		assert_string_equal(run(lab, SOON), i % 2 ? "--P" : "-P-");
+	}
+	assert_int_equal(lab->outage, 0);
+	lab_free(lab);
+}
+
+/* The owner is the only candidate, so a re-election has no other node to offer. */
+static void test_reelection_leaves_a_restarting_sole_candidate_alone(void **state)
+{
+	struct lab *lab = lab_owned_by_a();
+
+	(void)state;
+	crash(&lab->nodes[A]);
+	lab->nodes[B].in.is_proxy = lab->nodes[B].in.reelect = true;
+	views_set(lab, "a", "r00");
+	assert_string_equal(run(lab, STEP), "-P-");
+	lab_free(lab);
+}
+
+/* The restarted owner is ready but does not claim the VIP, and node C is its proxy. */
+static void test_node_that_cannot_deliver_does_not_replace_a_proxy(void **state)
+{
+	static const struct {
+		const char *health, *want;
+		bool proxy;
+	} cases[] = {{"010", "-O-", true}, {"020", "--P", true}, {"020", "-O-", false}};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct lab *lab = lab_owned_by_a();
+
+		crash(&lab->nodes[A]);
+		lab->nodes[C].in.is_proxy = cases[i].proxy;
+		views_set(lab, "ab", "r00");
+		run(lab, SOON);
+		views_set(lab, "ab", cases[i].health);
+		assert_string_equal(run(lab, CLAIM_WAIT + SOON), cases[i].want);
+		lab_free(lab);
+	}
 }
 
 static void test_conflict_probe(void **state)
@@ -649,6 +822,29 @@ static void test_unclaimed_vip_waits_for_better_candidates(void **state)
 	assert_string_equal(run(lab, CLAIM_WAIT + CLAIM_SKEW), "---");
 	assert_string_equal(run(lab, STEP), "--O");
 	lab_free(lab);
+}
+
+static void test_better_candidates_are_ranked_by_health_first(void **state)
+{
+	static const struct {
+		const char *ranking, *health;
+		unsigned better; /* than node C, apart from the chosen node A */
+	} cases[] = {
+		{"abc", "000", 1}, {"acb", "000", 0}, {"abc", "010", 0}, {"acb", "001", 1},
+		{"abc", "011", 1}, {"abc", "0r0", 0}, {"bac", "000", 1}, {"cab", "000", 0},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct lab *lab = lab_owned_by_a();
+
+		crash(&lab->nodes[A]);
+		lab->nodes[B].stalled = true;
+		views_set(lab, cases[i].ranking, cases[i].health);
+		assert_string_equal(run(lab, CLAIM_WAIT + cases[i].better * CLAIM_SKEW), "---");
+		assert_string_equal(run(lab, STEP), "--O");
+		lab_free(lab);
+	}
 }
 
 static void test_unclaimed_vip_is_not_taken_by_an_ineligible_node(void **state)
@@ -892,6 +1088,35 @@ static void test_silent_peers_agree_on_one_owner(void **state)
 	}
 }
 
+static void test_silent_sole_candidate_is_presumed_to_own_the_vip(void **state)
+{
+	struct lab *lab = lab_new();
+	struct member *a = &lab->nodes[A];
+
+	(void)state;
+	lab->nodes[B].stalled = lab->nodes[C].stalled = true;
+	view_set(a, "bc", "0xs");
+	assert_string_equal(run(lab, 10 * SEC), "---");
+	assert_string_equal(a->vip.elected, "c");
+	assert_string_equal(a->vip.owner, "c");
+	lab_free(lab);
+}
+
+static void test_earlier_announcement_does_not_end_a_release(void **state)
+{
+	struct lab *lab = lab_new();
+	struct member *a = &lab->nodes[A];
+
+	(void)state;
+	a->in.hash_only = lab->nodes[B].stalled = lab->nodes[C].stalled = true;
+	vip_announcement_heard(&a->vip);
+	assert_string_equal(run(lab, SOON), "O--");
+	view_set(a, "ba", "000");
+	assert_string_equal(run(lab, SOON), "R--");
+	assert_string_equal(a->vip.owner, "a");
+	lab_free(lab);
+}
+
 static void test_hash_election_releases_for_a_bounded_time(void **state)
 {
 	struct lab *lab = lab_owned_by_a();
@@ -969,6 +1194,55 @@ static void test_late_confirmation_does_not_make_a_majority(void **state)
 		views_set(lab, "abc", "000");
 		assert_string_equal(run(lab, SOON), late ? "O--" : "-O-");
 		lab_free(lab);
+	}
+}
+
+static void test_claim_encoding(void **state)
+{
+	static const struct {
+		enum vip_state state;
+		const char *value;
+		size_t len;
+	} cases[] = {
+		{VIP_BACKUP, "", 0},
+		{VIP_PROBING, "\1epoch678\0", 10},
+		{VIP_CONFLICT, "\2epoch678\0", 10},
+		{VIP_OWNER, "\3epoch678\0", 10},
+		{VIP_RELEASING, "\4epoch678\1b\7", 12},
+		{VIP_PROXY, "\5epoch678\1b", 11},
+	};
+	char name[NODE_NAME_MAX + 1] = "b";
+	struct vip v = {.reason = MOVE_PREFERRED, .elected = name, .epoch = 0x65706f6368363738};
+	struct vip peer = {0};
+	uint8_t data[VIP_CLAIM_MAX];
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		v.state = cases[i].state;
+		assert_int_equal(vip_encode_claim(&v, data), cases[i].len);
+		assert_memory_equal(data, cases[i].value, cases[i].len);
+	}
+	memset(name, 'n', NODE_NAME_MAX);
+	v.state = VIP_RELEASING;
+	vip_set_claim(&peer, "a", rd_init(data, vip_encode_claim(&v, data)));
+	assert_int_equal(peer.n_claims, 1);
+	assert_string_equal(peer.claims[0].subject, name);
+	vip_fini(&peer);
+}
+
+static void test_owner_announces_again_only_after_a_duplicate_owner(void **state)
+{
+	(void)state;
+	for (unsigned i = 0; i < VIP_STATE_COUNT * VIP_STATE_COUNT * VIP_STATE_COUNT; i++) {
+		uint8_t before[11] = {(uint8_t)(i % VIP_STATE_COUNT)};
+		uint8_t after[11] = {(uint8_t)(i / VIP_STATE_COUNT % VIP_STATE_COUNT)};
+		struct vip v = {.state = i / VIP_STATE_COUNT / VIP_STATE_COUNT};
+
+		assert_false(vip_set_claim(&v, "a", rd_init(before, sizeof(before))));
+		assert_int_equal(vip_set_claim(&v, "a", rd_init(after, sizeof(after))),
+				 v.state == VIP_OWNER && *before == VIP_OWNER &&
+					 *after != VIP_OWNER);
+		vip_fini(&v);
 	}
 }
 
@@ -1064,8 +1338,13 @@ int main(void)
 		cmocka_unit_test(test_failover_without_preemption_until_requested),
 		cmocka_unit_test(test_speakers_that_start_together_wait),
 		cmocka_unit_test(test_handover_against_the_successors_ranking),
+		cmocka_unit_test(test_only_a_requested_release_is_never_canceled),
+		cmocka_unit_test(test_reelection_applies_only_once),
 		cmocka_unit_test(test_release_times_out),
 		cmocka_unit_test(test_duplicate_owners_after_a_partition),
+		cmocka_unit_test(test_unplugged_owner_yields_to_any_takeover),
+		cmocka_unit_test(test_epoch_is_lowered_once_for_each_loss_of_the_link),
+		cmocka_unit_test(test_only_a_takeover_by_a_half_is_confirmed_and_only_once),
 		cmocka_unit_test(test_simultaneous_claims_are_resolved_by_name),
 		cmocka_unit_test(test_backoff_damps_lasting_disagreement),
 		cmocka_unit_test(test_unclaimed_vip_goes_to_the_next_candidate),
@@ -1073,6 +1352,9 @@ int main(void)
 		cmocka_unit_test(test_stale_node_does_not_preempt),
 		cmocka_unit_test(test_proxy_bridges_a_restart),
 		cmocka_unit_test(test_missing_proxy_is_replaced),
+		cmocka_unit_test(test_better_proxy_relieves_the_current_one),
+		cmocka_unit_test(test_reelection_leaves_a_restarting_sole_candidate_alone),
+		cmocka_unit_test(test_node_that_cannot_deliver_does_not_replace_a_proxy),
 		cmocka_unit_test(test_conflict_probe),
 		cmocka_unit_test(test_hash_election_ignores_owner_and_health),
 		cmocka_unit_test(test_failed_checks_justify_a_move_only_to_a_healthy_node),
@@ -1084,6 +1366,7 @@ int main(void)
 		cmocka_unit_test(test_successor_that_shuts_down_declines),
 		cmocka_unit_test(test_backup_names_the_claimant_whatever_it_would_choose),
 		cmocka_unit_test(test_unclaimed_vip_waits_for_better_candidates),
+		cmocka_unit_test(test_better_candidates_are_ranked_by_health_first),
 		cmocka_unit_test(test_unclaimed_vip_is_not_taken_by_an_ineligible_node),
 		cmocka_unit_test(test_wait_for_a_claim_restarts_with_each_chosen_node),
 		cmocka_unit_test(test_restarted_owner_gets_time_to_resume),
@@ -1096,10 +1379,14 @@ int main(void)
 		cmocka_unit_test(test_owner_is_not_probed_without_a_better_node),
 		cmocka_unit_test(test_probe_of_a_restarting_owner_is_no_evidence),
 		cmocka_unit_test(test_silent_peers_agree_on_one_owner),
+		cmocka_unit_test(test_silent_sole_candidate_is_presumed_to_own_the_vip),
+		cmocka_unit_test(test_earlier_announcement_does_not_end_a_release),
 		cmocka_unit_test(test_hash_election_releases_for_a_bounded_time),
 		cmocka_unit_test(test_hash_election_probes_unless_metallb_had_the_vip),
 		cmocka_unit_test(test_unverified_vip_is_probed_by_the_next_node),
 		cmocka_unit_test(test_late_confirmation_does_not_make_a_majority),
+		cmocka_unit_test(test_claim_encoding),
+		cmocka_unit_test(test_owner_announces_again_only_after_a_duplicate_owner),
 		cmocka_unit_test(test_claim_decoding),
 		cmocka_unit_test(test_strongest_claim_wins),
 		cmocka_unit_test(test_probe_results),
