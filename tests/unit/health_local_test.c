@@ -4,6 +4,7 @@
 
 #include "speaker/health/link_state.h"
 #include "speaker/health/local.h"
+#include "speaker/health/timers.h"
 #include "tests/sim/mesh.h"
 #include "tests/unit/helpers.h"
 
@@ -90,6 +91,45 @@ static enum vip_link evaluate(struct mesh *m, const struct links *links, const c
 				  only ? &(struct strs){&only, 1} : NULL, &name);
 }
 
+static void test_cache_lag_of_each_kind(void **state)
+{
+	(void)state;
+	for (size_t kind = 0; kind < CACHE_KINDS; kind++) {
+		struct cache_version own[CACHE_KINDS] = {0}, peer[CACHE_KINDS] = {0};
+		struct local_health l = {0};
+
+		own[kind] = (struct cache_version){10, 1};
+		/* Neither cache is known to be newer. */
+		peer[kind] = (struct cache_version){10, 2};
+		local_compare_cache(&l, own, peer, SEC);
+		local_compare_cache(&l, own, peer, 2 * SEC);
+		assert_int_equal(local_cache_lag(&l, 2 * SEC), 0);
+		peer[kind].position = 11;
+		local_compare_cache(&l, own, peer, 3 * SEC);
+		local_compare_cache(&l, own, peer, 4 * SEC);
+		assert_int_equal(local_cache_lag(&l, 4 * SEC + FAULT_DELAY - 1), SEC);
+		assert_int_equal(local_cache_lag(&l, 4 * SEC + FAULT_DELAY), 0);
+		/* A peer that is as new as the first one has the same objects as this node. */
+		peer[kind].digest = 1;
+		local_compare_cache(&l, own, peer, 5 * SEC);
+		assert_int_equal(local_cache_lag(&l, 5 * SEC), 0);
+	}
+}
+
+static void test_isolation_is_a_fault(void **state)
+{
+	struct mesh *m = mesh_new(3, 3, 4);
+
+	(void)state;
+	m->nodes[0].no_ip = true;
+	mesh_run(m, 2 * SEC);
+	for (size_t i = 0; i < m->n; i++)
+		assert_int_equal(
+			local_faults(&(struct local_health){0}, m->nodes[i].health, m->now),
+			i == 0 ? FAULT_ISOLATED : 0);
+	mesh_free(m);
+}
+
 static void test_one_of_100_links_loses_carrier(void **state)
 {
 	struct mesh *m = mesh_new(2, 2, 4);
@@ -150,6 +190,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_stale_cache),
+		cmocka_unit_test(test_cache_lag_of_each_kind),
+		cmocka_unit_test(test_isolation_is_a_fault),
 		cmocka_unit_test(test_one_of_100_links_loses_carrier),
 		cmocka_unit_test(test_peer_mac_by_subnet_before_name),
 	};

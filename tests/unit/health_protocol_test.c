@@ -26,8 +26,9 @@ struct fake {
 	enum path path;
 	unsigned flags;
 	uint64_t session, counter, head;
-	struct heartbeat last; /* the last message to this peer, without its records */
-	size_t last_records;   /* their size in bytes */
+	struct heartbeat last;      /* the last message to this peer, without its records */
+	size_t last_records;        /* their size in bytes */
+	struct link_peer last_link; /* the destination of the last frame */
 	struct tally sent;
 	bool heartbeat_due, echo_due, ack_due;
 };
@@ -67,6 +68,7 @@ static void message_note(const struct health_output *o)
 	for (f->last_records = 0; heartbeat_next_record(&m.records, &r);)
 		f->last_records += rd_left(&r.value);
 	f->last = m;
+	f->last_link = o->type == HEALTH_OUT_FRAME ? o->link : f->last_link;
 	f->heartbeat_due |= f->replies;
 	if (o->type == HEALTH_OUT_FRAME)
 		++*(o->link.ifindex ? &f->sent.frames : &f->sent.broadcasts);
@@ -487,6 +489,104 @@ static void test_gossip_only_peer(void **state)
 	assert_int_equal(node(A)->state, NODE_STOPPED);
 }
 
+/* Replies to the peer's gossip pings, and returns how many it takes until the peer is GossipOnly.
+ */
+static unsigned acks_needed(struct fake *f)
+{
+	unsigned acks = 0;
+
+	for (; node(f)->state != NODE_GOSSIP_ONLY && acks < 10; acks++) {
+		tallies_reset();
+		for (usec_t end = rig.now + SEC; f->sent.pings + f->sent.indirect_pings == 0;
+		     run(MS))
+			assert_true(rig.now < end);
+		health_gossip_ack(rig.h, f->name, rig.now);
+	}
+	return acks;
+}
+
+static void test_four_gossip_acks_before_the_timeout_suffice(void **state)
+{
+	(void)state;
+	rig_start(2);
+	A->replies = false;
+	run(390 * MS);
+	A->acks = true;
+	assert_after(210 * MS, node(A)->state != NODE_SUSPECT && node(A)->state != NODE_UP);
+	assert_int_equal(node(A)->state, NODE_GOSSIP_ONLY);
+}
+
+/* Gossip acks show a speaker without heartbeats only if they all come from the same process. */
+static void test_gossip_acks_are_counted_again_after_a_failure(void **state)
+{
+	enum { NODE_FAILS, SPEAKER_FAILS, SPEAKER_LEAVES, HEARTBEAT_ARRIVES, CASES };
+
+	(void)state;
+	for (int i = 0; i < CASES; i++) {
+		rig_start(2);
+		A->replies = false;
+		run(SEC);
+		assert_int_equal(acks_needed(A), 4);
+		A->echoes = i != NODE_FAILS;
+		if (i == HEARTBEAT_ARRIVES)
+			speak(A);
+		rig.members[0].gossip = i == SPEAKER_LEAVES ? GOSSIP_LEFT : GOSSIP_ALIVE;
+		members_set();
+		run(3 * SEC);
+		assert_int_equal(node(A)->state, i == NODE_FAILS ? NODE_DOWN : NODE_STOPPED);
+		rig.members[0].gossip = GOSSIP_ALIVE;
+		members_set();
+		assert_int_equal(acks_needed(A), 4);
+	}
+}
+
+static void test_gossip_acks_are_forgotten_when_the_node_goes_down(void **state)
+{
+	(void)state;
+	rig_start(2);
+	A->replies = false;
+	run(440 * MS);
+	A->acks = true;
+	run(160 * MS);
+	assert_int_equal(node(A)->state, NODE_RESTARTING);
+	A->acks = false;
+	run(SEC);
+	assert_int_equal(node(A)->state, NODE_DOWN);
+	assert_int_equal(acks_needed(A), 4);
+}
+
+static void test_interruption_is_reported_once(void **state)
+{
+	struct fake *far = &rig.peers[3];
+	const usec_t limit = TIMEOUT - HEARTBEAT_INTERVAL(TIMEOUT);
+
+	(void)state;
+	rig_start(7);
+	speak(A);
+	rig.now += limit - 1;
+	speak(A);
+	assert_false(health_take_interruption(rig.h));
+	rig.now += limit;
+	speak(far);
+	assert_false(health_take_interruption(rig.h));
+	tallies_reset();
+	speak(A);
+	assert_true(rig.connectivity == 1 && health_take_interruption(rig.h));
+	assert_false(health_take_interruption(rig.h));
+}
+
+static void test_return_of_a_failed_or_new_neighbor_is_no_interruption(void **state)
+{
+	(void)state;
+	rig_start(7);
+	A->replies = C->replies = false;
+	run(TIMEOUT + MS);
+	assert_true(node(A)->state == NODE_DOWN && node(C)->watched);
+	speak(C);
+	speak(A);
+	assert_false(health_take_interruption(rig.h));
+}
+
 static void test_speaker_without_heartbeats(void **state)
 {
 	(void)state;
@@ -691,6 +791,38 @@ static void test_counters_and_acknowledgments(void **state)
 	assert_false(health_recv(rig.h, "junk", 4, &(struct health_source){A->addr}, rig.now));
 }
 
+/* Delivers a frame that peer A has broadcast for peer B, from a MAC address that ends in `mac`. */
+static void overhear(uint64_t session, uint64_t counter, uint8_t mac)
+{
+	struct heartbeat m = {
+		.session = session, .counter = counter, .from_ip = A->addr, .to_ip = B->addr};
+	_cleanup_(buf_fini) struct buf data = {0};
+
+	memcpy(m.from, A->name, sizeof(A->name));
+	memcpy(m.to, B->name, sizeof(B->name));
+	assert_true(heartbeat_encode(&m, keys.keys, &rng, &data));
+	assert_true(health_recv(rig.h, data.data, data.len,
+				&(struct health_source){.link = {1, {{2, 0, 0, 0, 0, mac}}}},
+				rig.now));
+}
+
+static void test_replayed_broadcast_does_not_redirect_frames(void **state)
+{
+	static const struct {
+		uint64_t session, counter_offset;
+		uint8_t mac, used;
+	} frames[] = {{9, 0, 11, 11}, {1, 1, 12, 12}, {1, 0, 13, 12}, {9, 1, 14, 12}};
+
+	(void)state;
+	rig_start(2);
+	A->flags = HEARTBEAT_REPLY | HEARTBEAT_FALLBACK;
+	for (size_t i = 0; i < ARRAY_SIZE(frames); i++) {
+		overhear(frames[i].session, A->counter + frames[i].counter_offset, frames[i].mac);
+		speak(A);
+		assert_int_equal(A->last_link.mac.b[5], frames[i].used);
+	}
+}
+
 static void test_relay(void **state)
 {
 	(void)state;
@@ -786,6 +918,48 @@ static void test_own_records(void **state)
 	assert_int_equal(*health_record(self, RECORD_BGP, "again").p, 1);
 }
 
+static void test_records_are_retransmitted_until_the_timeout(void **state)
+{
+	(void)state;
+	rig_start(2);
+	A->replies = false;
+	run(400 * MS);
+	health_publish_key(rig.h, RECORD_BGP, "a", true);
+	run(199 * MS);
+	assert_true(A->last_records > 0);
+	run(MS);
+	assert_true(node(A)->state == NODE_DOWN && A->last_records == 0);
+}
+
+static void test_compaction_sends_all_records_to_every_peer_at_once(void **state)
+{
+	char key[8];
+
+	(void)state;
+	rig_start(3);
+	for (unsigned i = 0; i < 4096; i++) {
+		snprintf(key, sizeof(key), "%u", i);
+		health_publish_key(rig.h, RECORD_BGP, key, true);
+		health_publish_key(rig.h, RECORD_BGP, key, false);
+	}
+	health_tick(rig.h, rig.now);
+	drain();
+	for (struct fake *f = A; f <= C; f++)
+		assert_true(f->last.base == 0 && f->last_records > 0);
+}
+
+/* Speakers of all versions must agree on the ring, or a node could be left without monitors. */
+static void test_ring_order_is_fixed(void **state)
+{
+	_cleanup_(buf_fini) struct buf order = {0};
+
+	(void)state;
+	rig_create(12);
+	for (size_t i = 0; i < rig.n; i++)
+		buf_printf(&order, " %s", rig.peers[i].name);
+	assert_string_equal(buf_str(&order), " p8 p10 p3 p9 p0 p1 p2 p4 p11 p7 p5 p6");
+}
+
 static void test_data_path_fault_needs_two_witnesses(void **state)
 {
 	(void)state;
@@ -857,6 +1031,11 @@ int main(void)
 		TEST(test_large_cluster_limits_its_bursts),
 		TEST(test_distant_peer),
 		TEST(test_gossip_only_peer),
+		TEST(test_four_gossip_acks_before_the_timeout_suffice),
+		TEST(test_gossip_acks_are_counted_again_after_a_failure),
+		TEST(test_gossip_acks_are_forgotten_when_the_node_goes_down),
+		TEST(test_interruption_is_reported_once),
+		TEST(test_return_of_a_failed_or_new_neighbor_is_no_interruption),
 		TEST(test_speaker_without_heartbeats),
 		TEST(test_blocked_gossip_port),
 		TEST(test_ethernet_only_peer),
@@ -867,9 +1046,13 @@ int main(void)
 		TEST(test_confirmed_timeout_ends_the_poll),
 		TEST(test_new_session_must_echo_the_challenge),
 		TEST(test_counters_and_acknowledgments),
+		TEST(test_replayed_broadcast_does_not_redirect_frames),
 		TEST(test_relay),
 		TEST(test_observer_sees_the_records_of_active_peers),
 		TEST(test_own_records),
+		TEST(test_records_are_retransmitted_until_the_timeout),
+		TEST(test_compaction_sends_all_records_to_every_peer_at_once),
+		TEST(test_ring_order_is_fixed),
 		TEST(test_data_path_fault_needs_two_witnesses),
 		TEST(test_members_come_and_go),
 	};

@@ -60,6 +60,43 @@ static void test_failed_link_is_named_if_known(void **state)
 	mesh_free(m);
 }
 
+static void test_suspect_and_unknown_nodes_are_explained(void **state)
+{
+	struct mesh *m = mesh_new(2, 2, 4);
+
+	(void)state;
+	set_faults(m, 1, FAULT_NODE_IP);
+	m->nodes[1].off = true;
+	while (mesh_view(m, 0, 1)->state == NODE_DEGRADED)
+		mesh_run(m, MS);
+	assert_explanation(m, "heartbeats are overdue; " NODE_IP_LOST);
+	mesh_restart(m, 0);
+	assert_explanation(m, "the node has not been contacted yet");
+	mesh_free(m);
+}
+
+static void test_pause_is_reported_in_milliseconds(void **state)
+{
+	struct mesh *m = mesh_new(3, 3, 4);
+
+	(void)state;
+	health_publish_key(m->nodes[1].health, RECORD_CLAIM, "vip", true);
+	mesh_run(m, SEC);
+	m->nodes[1].off = true;
+	mesh_run(m, 2 * SEC);
+	m->nodes[1].off = false;
+	mesh_run(m, SEC);
+	struct json_object *report = health_report(m->nodes[0].health, true);
+	struct json_object *peers = kube_json_get(report, "peers");
+
+	assert_in_range(json_object_get_int(kube_json_get(json_object_array_get_idx(peers, 0),
+							  "longestPauseMilliseconds")),
+			2000, 2300);
+	assert_null(kube_json_get(json_object_array_get_idx(peers, 1), "longestPauseMilliseconds"));
+	json_object_put(report);
+	mesh_free(m);
+}
+
 static void test_report(void **state)
 {
 	static const char *const types[] = {"NodeIPLost",    "Isolated",    "LinkDown",
@@ -95,6 +132,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_only_current_faults_are_explained),
 		cmocka_unit_test(test_failed_link_is_named_if_known),
+		cmocka_unit_test(test_suspect_and_unknown_nodes_are_explained),
+		cmocka_unit_test(test_pause_is_reported_in_milliseconds),
 		cmocka_unit_test(test_report),
 	};
 

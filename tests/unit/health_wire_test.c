@@ -40,6 +40,76 @@ static void test_heartbeat_layout(void **state)
 	assert_false(heartbeat_next_record(&m.records, &r));
 }
 
+static void assert_hex(const void *data, size_t len, const char *expected)
+{
+	_cleanup_(buf_fini) struct buf text = {0};
+
+	for (size_t i = 0; i < len; i++)
+		buf_printf(&text, "%02x", ((const uint8_t *)data)[i]);
+	assert_string_equal(buf_str(&text), expected);
+}
+
+static void constant_fill(void *user, void *buf, size_t n)
+{
+	(void)user;
+	memset(buf, 0x55, n);
+}
+
+/* The expected bytes were computed from the design document, with Python's cryptography package. */
+static void test_encrypted_heartbeat_matches_the_specification(void **state)
+{
+	const struct heartbeat m = {
+		.flags = HEARTBEAT_FALLBACK | HEARTBEAT_UNHEARD,
+		.session = 0x0102030405060708,
+		.counter = (5 << 24) + 9,
+		.challenge = 3,
+		.response = 4,
+		.ack_session = 5,
+		.ack = 6,
+		.base = 7,
+		.last = 8,
+		.head = 9,
+		.from = "a",
+		.to = "b",
+		.from_ip = ip_of("10.0.0.1"),
+		.to_ip = ip_of("10.0.0.2"),
+		.cache = {{10, 11}, {12, 13}},
+		.records = rd_init(message + 86, 8),
+	};
+	_cleanup_(buf_fini) struct buf sealed = {0};
+
+	(void)state;
+	assert_true(heartbeat_encode(&m, &(struct gsp_key){"0123456789abcdef", 16},
+				     &(struct random_source){constant_fill}, &sealed));
+	assert_hex(sealed.data, sealed.len,
+		   "4d4c4348010102030405060708000000050155555555555555555555555559220a7689b1"
+		   "38638b9897f11fb6f4990cbc15e5798d6496c23124663304c20fa5d76ee4546fb8df4bd2"
+		   "c926b62e4ec363bd06dc43b0d34294de4db57dd62ad86ee4a5e1d7e801caa2391cc20477"
+		   "56401eb3ff70f61419519b7214bf6e3ef8d98000ee1460ab8c75cc5e89f0273cc3008751"
+		   "afab8dc1be814efd169baae07736478ca03eac834adc6ac23a300997c060dd88ebdb676e"
+		   "dcac881a");
+}
+
+static void test_reasons_for_dropping_a_message(void **state)
+{
+	static const struct {
+		size_t len;
+		const char *reason;
+	} cases[] = {{3, "not a heartbeat"},
+		     {5, "unsupported version"},
+		     {17, "unsupported version"},
+		     {HEARTBEAT_MAX + 1, "not a heartbeat"}};
+	static const uint8_t data[HEARTBEAT_MAX + 1] = {'M', 'L', 'C', 'H', 1, [17] = 1};
+	const struct gsp_keyring ring = {{{"0123456789abcdef", 16}}, 1};
+	_cleanup_(buf_fini) struct buf plain = {0};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
+		assert_string_equal(
+			heartbeat_decrypt(data, cases[i].len, &ring, &plain, &(size_t){0}),
+			cases[i].reason);
+}
+
 static void test_malformed_heartbeats(void **state)
 {
 	static const uint8_t patches[][2] = {
@@ -195,6 +265,60 @@ static void test_tcp_checksums(void **state)
 	assert_int_equal(inet_checksum(f.data + 22, 32 + 20, 6 + 20), 0);
 }
 
+static void test_checksum_carries(void **state)
+{
+	(void)state;
+	assert_int_equal(inet_checksum((const uint8_t *)"\x80\0", 2, 0), 0x7fff);
+	assert_int_equal(inet_checksum((const uint8_t *)"\xff\xff\0\1", 4, 0), 0xfffe);
+	/* Adding the carry carries again. */
+	assert_int_equal(inet_checksum((const uint8_t *)"\xff\xff\0\1", 4, 0xffff), 0xfffe);
+}
+
+static void test_tcp_segment_layout(void **state)
+{
+	struct tcp_segment s = {{{2, 0, 0, 0, 0, 2}},
+				{{2, 0, 0, 0, 0, 1}},
+				ip_of("192.0.2.1"),
+				ip_of("192.0.2.2"),
+				443,
+				50000,
+				0x01020304,
+				0x05060708,
+				SEGMENT_ACK};
+	struct l2_frame f;
+
+	(void)state;
+	tcp_encode(&s, &f);
+	assert_int_equal(f.ethertype, 0x0800);
+	assert_hex(f.data, f.len,
+		   "0200000000020200000000010800"
+		   "45000028000040001006e6ccc0000201c0000202"
+		   "01bbc35001020304050607085010ffff56b10000");
+	s.src = ip_of("fd00::1");
+	s.dst = ip_of("fd00::2");
+	tcp_encode(&s, &f);
+	assert_int_equal(f.ethertype, 0x86dd);
+	assert_hex(f.data, f.len,
+		   "02000000000202000000000186dd"
+		   "6000000000140610"
+		   "fd000000000000000000000000000001fd000000000000000000000000000002"
+		   "01bbc35001020304050607085010ffffe0b00000");
+}
+
+static void test_echo_reply_follows_an_ipv4_header_of_any_valid_length(void **state)
+{
+	(void)state;
+	for (uint8_t words = 1; words <= 15; words++) {
+		uint8_t packet[60 + ICMP_ECHO_LEN] = {0x40 | words}, *reply = packet + 4 * words;
+
+		reply[ICMP_ECHO_LEN - 1] = 7; /* the cookie */
+		assert_int_equal(icmp_echo_is_reply(IP_V4, 7, packet, 4u * words + ICMP_ECHO_LEN),
+				 words >= 5);
+		reply[1] = 1; /* the code */
+		assert_false(icmp_echo_is_reply(IP_V4, 7, packet, sizeof(packet)));
+	}
+}
+
 static void test_echo(void **state)
 {
 	uint8_t v4[20 + ICMP_ECHO_LEN] = {0x45}, v6[ICMP_ECHO_LEN];
@@ -210,7 +334,8 @@ static void test_echo(void **state)
 	v4[0] = 0x44; /* a header that is too short */
 	assert_false(icmp_echo_is_reply(IP_V4, 0x0102030405060708, v4, sizeof(v4)));
 	icmp_echo_request(IP_V6, 7, v6);
-	assert_int_equal(v6[0], 128);
+	assert_hex(v6, sizeof(v6), "80000000000000000000000000000007");
+	assert_false(icmp_echo_is_reply(IP_V6, 7, v6, sizeof(v6)));
 	v6[0] = 129;
 	assert_true(icmp_echo_is_reply(IP_V6, 7, v6, sizeof(v6)));
 }
@@ -219,12 +344,17 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_heartbeat_layout),
+		cmocka_unit_test(test_encrypted_heartbeat_matches_the_specification),
+		cmocka_unit_test(test_reasons_for_dropping_a_message),
 		cmocka_unit_test(test_malformed_heartbeats),
 		cmocka_unit_test(test_field_limits),
 		cmocka_unit_test(test_largest_heartbeat_is_fully_authenticated),
 		cmocka_unit_test(test_keys_differ_by_session_and_generation),
 		cmocka_unit_test(test_cipher_version_cannot_be_changed),
 		cmocka_unit_test(test_tcp_checksums),
+		cmocka_unit_test(test_checksum_carries),
+		cmocka_unit_test(test_tcp_segment_layout),
+		cmocka_unit_test(test_echo_reply_follows_an_ipv4_header_of_any_valid_length),
 		cmocka_unit_test(test_echo),
 	};
 
