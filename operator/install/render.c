@@ -57,7 +57,7 @@ static void set_parsed(struct json_object *o, const char *name, const char *text
 		json_set(o, "{%s:%p}", name, value);
 }
 
-static struct json_object *manifest(const char *file)
+struct json_object *render_manifest(const char *file)
 {
 	struct err err;
 
@@ -272,7 +272,7 @@ static void set_gossip_secret(struct json_object *spec, const char *name)
 /* Renders the ConfigMap of excluded interfaces, which speakers read only at startup. */
 static struct json_object *exclude_l2(const struct metallb *m)
 {
-	struct json_object *o = manifest("exclude_l2.yaml");
+	struct json_object *o = render_manifest("exclude_l2.yaml");
 	_cleanup_(buf_fini) struct buf text = {0};
 
 	for (size_t i = 0; i < m->exclude_interfaces.n; i++) {
@@ -315,7 +315,7 @@ static void enable_data_plane(struct json_object *o, struct json_object *contain
 /* The DaemonSet before the fields of the MetalLB resource are applied. */
 static struct json_object *speaker_base(const struct render_env *env)
 {
-	struct json_object *o = manifest("speaker.yaml");
+	struct json_object *o = render_manifest("speaker.yaml");
 	struct json_object *template = render_at(o, "spec.template");
 	struct json_object *spec = render_at(template, "spec"), *args = json_new("[]");
 	struct json_object *container_spec =
@@ -365,7 +365,7 @@ static struct json_object *canary_daemonset(const struct metallb *m, const struc
 	static const char *const shared[] = {"affinity",         "imagePullSecrets",
 					     "nodeSelector",     "priorityClassName",
 					     "runtimeClassName", "tolerations"};
-	struct json_object *o = manifest("canary.yaml"), *speakers = speaker(m, env);
+	struct json_object *o = render_manifest("canary.yaml"), *speakers = speaker(m, env);
 	struct json_object *spec = render_at(o, "spec.template.spec");
 
 	for (size_t i = 0; i < ARRAY_SIZE(shared); i++) {
@@ -383,7 +383,7 @@ static struct json_object *canary_daemonset(const struct metallb *m, const struc
 
 static struct json_object *canary_service(const char *name, const char *traffic_policy)
 {
-	struct json_object *o = manifest("canary_service.yaml");
+	struct json_object *o = render_manifest("canary_service.yaml");
 
 	json_set(render_at(o, "metadata"), "{'name':%s}", name);
 	json_set(render_at(o, "spec"), "{'externalTrafficPolicy':%s}", traffic_policy);
@@ -440,16 +440,16 @@ static void add_monitors(struct rendered *out, enum render_monitors which, const
 		_cleanup_free_ char *service = xasprintf("monitor_service_%s.yaml", names[i]);
 
 		if (which == MONITORS_POD) {
-			add(out, &render_pod_monitors, ns, owner, manifest(pods));
+			add(out, &render_pod_monitors, ns, owner, render_manifest(pods));
 		} else if (which == MONITORS_SERVICE) {
-			struct json_object *s = manifest(service);
+			struct json_object *s = render_manifest(service);
 			struct json_object *ports =
 				kube_json_get(kube_json_get(s, "spec"), "ports");
 
 			if (strcmp(names[i], RENDER_SPEAKER) == 0)
 				json_set(json_object_array_get_idx(ports, 0), "{'port':%jd}", port);
 			add(out, &kube_services, ns, owner, s);
-			add(out, &render_service_monitors, ns, owner, manifest(monitor));
+			add(out, &render_service_monitors, ns, owner, render_manifest(monitor));
 		}
 	}
 }
@@ -462,10 +462,12 @@ void render_installation(const struct metallb *m, const struct render_env *env,
 	out->n = 0;
 	add(out, &kube_configmaps, env->ns, owner, exclude_l2(m));
 	if (env->network_policy)
-		add(out, &kube_networkpolicies, env->ns, owner, manifest("network_policy.yaml"));
+		add(out, &kube_networkpolicies, env->ns, owner,
+		    render_manifest("network_policy.yaml"));
 	add_monitors(out, env->monitors, env->ns, owner, env->metrics_port);
 	if (env->monitors == MONITORS_SERVICE && env->webhook_pods)
-		add(out, &kube_services, env->ns, owner, manifest("monitor_service_webhook.yaml"));
+		add(out, &kube_services, env->ns, owner,
+		    render_manifest("monitor_service_webhook.yaml"));
 	add(out, &kube_daemonsets, env->ns, NULL, speaker(m, env));
 }
 
@@ -478,7 +480,7 @@ void render_canary(const struct metallb *m, const struct render_env *env, struct
 		return;
 	if (env->network_policy)
 		add(out, &kube_networkpolicies, env->ns, owner,
-		    manifest("canary_network_policy.yaml"));
+		    render_manifest("canary_network_policy.yaml"));
 	add(out, &kube_daemonsets, env->ns, owner, canary_daemonset(m, env));
 	add(out, &kube_services, env->ns, owner, canary_service(RENDER_CANARY_CLUSTER, "Cluster"));
 	add(out, &kube_services, env->ns, owner, canary_service(RENDER_CANARY, "Local"));

@@ -108,6 +108,10 @@ bool render_restore_patch(const struct metallb *m, const struct render_deploymen
 void render_image_patch(struct json_object *live, const char *container, const char *image,
 			struct buf *out);
 
+/* Parses a file of operator/install/manifests. The caller owns the result; NULL if there is none.
+ */
+struct json_object *render_manifest(const char *file);
+
 /* Appends the default MetalLB resource, which has an empty spec. */
 void render_default(const char *ns, struct buf *out);
 

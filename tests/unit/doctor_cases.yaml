@@ -402,6 +402,111 @@ cases:
             status: {loadBalancer: {ingress: [{ip: 203.0.113.7}]}}
     findings:
       - "bad migration: Service shop/web would change from 203.0.113.7 to 198.51.100."
+  - id: migration-of-unchanged-manifests
+    facts:
+      deployments: {items: []}
+      daemonsets:
+        items:
+          - metadata: {name: speaker, namespace: ns}
+            spec:
+              template:
+                metadata: {labels: {app: metallb, component: speaker}, annotations: {prometheus.io/scrape: "true"}}
+                spec:
+                  dnsPolicy: ClusterFirst
+                  hostNetwork: true
+                  nodeSelector: {kubernetes.io/os: linux}
+                  tolerations: [{key: node-role.kubernetes.io/control-plane, operator: Exists, effect: NoSchedule}]
+                  volumes: [{name: memberlist}, {name: frr-conf}]
+                  initContainers: [{name: cp-frr-files, image: frr}]
+                  containers:
+                    - {name: frr, image: frr}
+                    - image: quay.io/metallb/speaker:v0.14.2
+                      args: [--port=9120, --log-level=info]
+                      resources: {}
+                      env: [{name: METALLB_ML_BIND_ADDR, valueFrom: {fieldRef: {fieldPath: status.podIP}}}]
+    findings: []
+  - id: migration-would-lose-settings
+    facts:
+      deployments:
+        items:
+          - metadata: {name: controller, namespace: ns}
+            spec: {template: {spec: {tolerations: [{operator: Exists}], containers: [{image: metallb/controller}]}}}
+      daemonsets:
+        items:
+          - metadata: {name: speaker, namespace: ns, ownerReferences: [{kind: MetalLB, name: metallb}]}
+            spec: &customized
+              template:
+                metadata: {labels: {app: metallb, team: net}}
+                spec:
+                  tolerations: [{key: kept, operator: Exists}, {key: ingress, operator: Exists}]
+                  nodeSelector: {kubernetes.io/os: linux, kept: "true", edge: "true"}
+                  affinity: {nodeAffinity: {}}
+                  dnsPolicy: ClusterFirstWithHostNet
+                  imagePullSecrets: [{name: mirror}]
+                  volumes: [{name: certs}]
+                  containers:
+                    - image: quay.io/metallb/speaker:v0.13.12
+                      args: [--port=7472, --lb-class, lb, --ignore-exclude-lb=false, --unknown=secret]
+                      env: [{name: METALLB_BGP_TYPE, value: frr-k8s}, {name: METALLB_ML_BIND_PORT, value: "7000"}, {name: TZ, value: UTC}]
+                    - {name: proxy, image: proxy}
+      metallbs:
+        items:
+          - metadata: {name: metallb, namespace: ns}
+            spec: {speakerTolerations: [{key: kept, operator: Exists}], nodeSelector: {kept: "true"}}
+      configmaps:
+        items: [{metadata: {name: metallb-excludel2}, data: {excludel2.yaml: "announcedInterfacesToExclude: [^lo$, ^storage0$]"}}]
+    findings:
+      - "bad migration: MetalLB's speaker: the toleration of ingress would be lost without spec.speakerTolerations"
+      - "bad migration: MetalLB's speaker: the node selector edge would be lost without spec.nodeSelector"
+      - "bad migration: MetalLB's speaker: affinity would be lost without spec.speakerConfig.affinity"
+      - "warning migration: MetalLB's speaker: --port=7472 would be lost; metrics would be served with HTTPS"
+      - "bad migration: MetalLB's speaker: --lb-class=lb would be lost without spec.loadBalancerClass"
+      - "warning migration: MetalLB's speaker: flag --unknown would be lost"
+      - "warning migration: MetalLB's speaker: METALLB_ML_BIND_PORT=7000 would be lost; the new speakers would gossip on port 7946"
+      - "warning migration: MetalLB's speaker: variable TZ would be lost"
+      - "warning migration: MetalLB's speaker: container proxy would be lost"
+      - "warning migration: MetalLB's speaker: field imagePullSecrets would be lost"
+      - "warning migration: MetalLB's speaker: field dnsPolicy would be lost"
+      - "warning migration: MetalLB's speaker: pod label team would be lost"
+      - "warning migration: MetalLB's speaker: volume certs would be lost"
+      - "bad migration: ConfigMap metallb-excludel2: the exclusion of ^storage0$ would be lost"
+      - "warning migration: frr-k8s would keep running"
+      - "warning migration: MetalLB's speaker: quay.io/metallb/speaker:v0.13.12 is older than v0.14.2"
+      - "warning migration: MetalLB's controller: the toleration of all taints would be lost"
+      - "warning migration: MetalLB's speaker is owned by MetalLB metallb"
+  - id: migration-with-helm-keeps-the-values
+    facts:
+      deployments: {items: []}
+      daemonsets:
+        items: [{metadata: {name: metallb-speaker, namespace: ns, labels: {app.kubernetes.io/managed-by: Helm}}, spec: *customized}]
+    findings: ["warning migration: MetalLB's speaker: quay.io/metallb/speaker:v0.13.12 is older than v0.14.2"]
+  - id: migration-would-add-nodes-and-exclude-interfaces
+    facts:
+      deployments: {items: []}
+      daemonsets: {items: [{metadata: {name: speaker, namespace: ns}, spec: {template: {spec: {containers: [{image: metallb/speaker}]}}}}]}
+      nodes: {items: [{metadata: {name: n1, labels: {node-role.kubernetes.io/control-plane: ""}}}]}
+      configmaps: {items: [{metadata: {name: metallb-excludel2}, data: {excludel2.yaml: "announcedInterfacesToExclude: []"}}]}
+    findings:
+      - "warning migration: MetalLB's speaker does not tolerate the taints of control plane nodes"
+      - "warning migration: ConfigMap metallb-excludel2: interfaces that match ^docker.*, "
+  - id: frr-configurations-left-behind
+    facts:
+      frrconfigurations: &frr
+        items:
+          - {metadata: {name: metallb-n1, namespace: frr}, spec: {bgp: {routers: [{asn: 64512}]}}}
+          - {metadata: {name: metallb-extras, namespace: frr}, spec: {bgp: {routers: [{asn: 64512}]}}}
+    findings: ["bad frr-k8s: FRRConfiguration frr/metallb-n1 is no longer updated"]
+  - id: frr-configurations-in-use
+    facts:
+      frrconfigurations: *frr
+      daemonsets:
+        items:
+          - <<: *speaker
+            spec:
+              template:
+                spec:
+                  containers: [{command: [/speaker], env: [{name: METALLB_NODE_NAME}, {name: METALLB_BGP_TYPE, value: frr-k8s}]}]
+    findings: []
   - id: metallb-under-another-name
     facts:
       deployments:

@@ -733,6 +733,15 @@ cases:
       service-events: {items: [{reason: AllocationFailed, involvedObject: {namespace: a, name: web, uid: u1}, message: there is no pool}]}
     names: ["a/web has no external IP: there is no pool", "Fix: create an IPAddressPool"]
 
+  - id: configmap-of-an-old-tutorial
+    exit: 1
+    facts:
+      pools: {items: []}
+      legacy-config: {data: {config: "address-pools: []"}}
+      services: {items: [{metadata: {name: web, namespace: a, uid: u1}, spec: {type: LoadBalancer}}]}
+      service-events: {items: [{reason: AllocationFailed, involvedObject: {namespace: a, name: web, uid: u1}, message: there is no pool}]}
+    names: ["Fix: ConfigMap config has the format of MetalLB v0.9 to v0.12 and is ignored", "kubectl metallb convert FILE"]
+
   - id: unserved-class
     exit: 0
     facts: {services: {items: [{metadata: {name: web, namespace: a}, spec: {type: LoadBalancer, loadBalancerClass: x.y/z}}]}}

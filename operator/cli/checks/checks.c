@@ -34,6 +34,7 @@ static const struct {
 	{"rollout", check_rollout, CHECKS_STATUS},
 	{"pod-readiness", check_pod_readiness, 0},
 	{"layer2-balance", check_layer2_balance, CHECKS_STATUS},
+	{"frr-k8s", check_frr_k8s, 0},
 	{"migration", check_migration, CHECKS_PREFLIGHT},
 };
 

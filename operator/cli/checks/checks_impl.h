@@ -13,7 +13,6 @@
 /* Suggested fixes, which must work for users who have no source checkout. */
 #define FIX_INSTALL "apply metallb-c.yaml from the release, or run helm upgrade --install"
 #define FIX_CRDS    "apply metallb-c-crds.yaml from the release"
-#define FIX_POOL    "create an IPAddressPool; see kubectl explain ipaddresspool.spec"
 #define FIX_MIGRATE "finish the migration by deleting MetalLB's controller and speakers"
 
 enum result { OK, BAD, WARN, NOTE, UNKNOWN };
@@ -132,5 +131,16 @@ void check_clocks(struct checker *d);
  * after a migration.
  */
 void check_migration(struct checker *d);
+
+/* Reports the FRRConfigurations of speakers that no longer use frr-k8s. */
+void check_frr_k8s(struct checker *d);
+
+/* ---- checks/migration_settings.c ---- */
+
+/*
+ * Reports each setting of MetalLB's manifests that metallb-c.yaml and the MetalLB resource lack.
+ * Part of check_migration().
+ */
+void check_lost_settings(struct checker *d);
 
 #endif

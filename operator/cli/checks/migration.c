@@ -9,27 +9,30 @@
 #include "operator/cli/checks/checks_impl.h"
 #include "operator/cli/convert/legacy_config.h"
 #include "operator/cli/plan/predict.h"
+#include "operator/install/render.h"
 
 struct migration {
 	struct checker *d;
 	struct docs docs;
-	json_object *old_speaker, *new_speaker; /* DaemonSets; NULL if not installed */
 	enum bgp_backend old_backend, new_backend;
 	const char *lb_class; /* MetalLB's loadBalancerClass */
 };
 
-static enum bgp_backend backend_of(json_object *speaker)
+static enum bgp_backend backend_named(const char *name)
 {
 	enum bgp_backend backend;
 
-	json_for_each (workload_containers(speaker), container) {
-		json_for_each (kube_json_get(container, "env"), var) {
-			if (json_is(var, "name", "METALLB_BGP_TYPE") &&
-			    config_parse_backend(kube_json_str(var, "value"), &backend))
-				return backend;
-		}
-	}
-	return BACKEND_NATIVE;
+	return config_parse_backend(name, &backend) ? backend : BACKEND_NATIVE;
+}
+
+/* Returns the backend of our speakers or, before they are installed, of the MetalLB resource. */
+static enum bgp_backend our_backend(const struct facts *f)
+{
+	json_object *speaker = workload_find_ours(f, FACT_DAEMONSETS);
+	json_object *resource = json_find_named(f->results[FACT_METALLBS].value, RENDER_NAME);
+
+	return backend_named(speaker ? workload_env(speaker, "METALLB_BGP_TYPE")
+				     : json_str_at(resource, "spec", "bgpBackend"));
 }
 
 static const char *configmap_value(const struct migration *m, const char *name, const char *key)
@@ -169,14 +172,14 @@ static void check_service(const struct migration *m, json_object *planned)
 					     *m->lb_class ? " --lb-class " : "", m->lb_class);
 	const struct cluster_service *now = table_find(&m->d->cluster->by_key, key);
 
-	if (!now || strcmp(m->lb_class, workload_arg(m->new_speaker, "lb-class")) != 0)
+	if (!now) {
 		check_report(m->d, WARN,
 			     "set spec.loadBalancerClass of the MetalLB resource to MetalLB's "
 			     "--lb-class",
 			     "Service %s would only be served with load balancer class \"%s\"", key,
 			     m->lb_class);
-	if (!now)
 		return;
+	}
 	const struct strs *current = &now->svc->ingress;
 	bool same = same_ips(current, kube_json_get(planned, "addresses"));
 
@@ -214,13 +217,6 @@ static void compare(struct migration *m)
 			check_peer(m, (const void *)m->docs.items[i].obj);
 	json_for_each (services, service)
 		check_service(m, service);
-	if (strcmp(workload_arg(m->old_speaker, "ignore-exclude-lb"), "true") == 0 &&
-	    !*workload_arg(m->new_speaker, "ignore-exclude-lb"))
-		check_report(m->d, WARN,
-			     "remove the label, or set spec.speakerConfig.ignoreExcludeLB of the "
-			     "MetalLB resource",
-			     "MetalLB runs with --ignore-exclude-lb; nodes with the "
-			     "label " ANNOUNCE_EXCLUDE_LABEL " would stop announcing");
 	json_object_put(plan);
 }
 
@@ -230,10 +226,10 @@ static void compare(struct migration *m)
  */
 static bool has_facts(struct checker *d)
 {
-	static const enum fact needed[] = {FACT_SERVICES,    FACT_SLICES,    FACT_NODES,
-					   FACT_NAMESPACES,  FACT_POOLS,     FACT_L2ADVS,
-					   FACT_BGPADVS,     FACT_PEERS,     FACT_BFDS,
-					   FACT_COMMUNITIES, FACT_CONFIGMAPS};
+	static const enum fact needed[] = {FACT_SERVICES,    FACT_SLICES,     FACT_NODES,
+					   FACT_NAMESPACES,  FACT_POOLS,      FACT_L2ADVS,
+					   FACT_BGPADVS,     FACT_PEERS,      FACT_BFDS,
+					   FACT_COMMUNITIES, FACT_CONFIGMAPS, FACT_METALLBS};
 
 	for (size_t i = 0; i < ARRAY_SIZE(needed); i++)
 		if (d->f->results[needed[i]].error && !check_require(d, needed[i]))
@@ -249,21 +245,45 @@ void check_migration(struct checker *d)
 	size_t before = json_count(d->findings);
 	struct migration m = {
 		.d = d,
-		.old_speaker = workload_find_metallb(f, FACT_DAEMONSETS),
-		.new_speaker = workload_find_ours(f, FACT_DAEMONSETS),
 		.lb_class = workload_arg(workload_find_metallb(f, FACT_DEPLOYMENTS), "lb-class"),
 	};
 
 	if (!facts_have_metallb(f) || !has_facts(d))
 		return;
-	m.old_backend = backend_of(m.old_speaker);
-	m.new_backend = backend_of(m.new_speaker);
+	m.old_backend = backend_named(
+		workload_env(workload_find_metallb(f, FACT_DAEMONSETS), "METALLB_BGP_TYPE"));
+	m.new_backend = our_backend(f);
 	docs_init(&m.docs, f->ns);
 	docs_add_facts(&m.docs, f);
-	m.docs.has_pod_list = false; /* our speakers will run on every node */
+	m.docs.has_pod_list = false; /* check_lost_settings() covers where the speakers run. */
+	check_lost_settings(d);
 	load_legacy_config(&m);
 	compare(&m);
 	if (json_count(d->findings) == before)
 		check_report(d, OK, NULL, "no Service or BGPPeer would behave differently");
 	docs_fini(&m.docs);
+}
+
+void check_frr_k8s(struct checker *d)
+{
+	const struct facts *f = d->f;
+	const struct fact_result *found = &f->results[FACT_FRR_CONFIGURATIONS];
+
+	if (!workload_find_ours(f, FACT_DAEMONSETS) || our_backend(f) == BACKEND_FRR_K8S ||
+	    (found->error && !check_require(d, FACT_FRR_CONFIGURATIONS)))
+		return;
+	json_for_each (found->value, o) {
+		const char *name = kube_meta_str(o, "name"), *ns = kube_meta_str(o, "namespace");
+		_cleanup_free_ char *fix =
+			xasprintf("kubectl -n %s delete frrconfiguration %s", ns, name);
+
+		if (strncmp(name, "metallb-", strlen("metallb-")) == 0 &&
+		    json_find_named(f->results[FACT_NODES].value, name + strlen("metallb-")) &&
+		    json_count(kube_json_get(json_at(o, "spec", "bgp"), "routers")) > 0)
+			check_report(
+				d, BAD, fix,
+				"FRRConfiguration %s/%s is no longer updated, but frr-k8s keeps "
+				"its sessions and routes",
+				ns, name);
+	}
 }

@@ -9,6 +9,9 @@
 #define OURS   ""
 #define COMMON (FACTS_STATUS | FACTS_PLAN)
 
+static const struct kube_resource frr_configurations = {
+	"frrk8s.metallb.io", "v1beta1", "frrconfigurations", "FRRConfiguration", true};
+
 const struct fact_source fact_sources[FACT_COUNT] = {
 	[FACT_VERSION] = {"version"},
 	[FACT_CRDS] = {"crds", FACTS_DOCTOR, &kube_crds},
@@ -45,6 +48,8 @@ const struct fact_source fact_sources[FACT_COUNT] = {
 	[FACT_BFDS] = {"bfdprofiles", FACTS_PLAN, &kube_bfdprofiles, OURS},
 	[FACT_COMMUNITIES] = {"communities", FACTS_PLAN, &kube_communities, OURS},
 	[FACT_CONFIGMAPS] = {"configmaps", FACTS_MIGRATION, &kube_configmaps, OURS},
+	[FACT_LEGACY_CONFIG] = {"legacy-config", FACTS_STATUS, &kube_configmaps, OURS, "config"},
+	[FACT_FRR_CONFIGURATIONS] = {"frrconfigurations", FACTS_FRR_K8S, &frr_configurations},
 	[FACT_PASSWORDS] = {"passwords", FACTS_MIGRATION, &kube_secrets, OURS, NULL,
 			    "type=" PASSWORDS_TYPE},
 	[FACT_SECRETS] = {"secrets", FACTS_SECRETS, &kube_secrets, OURS},

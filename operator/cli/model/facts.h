@@ -39,7 +39,9 @@ enum fact {
 	FACT_BFDS,
 	FACT_COMMUNITIES,
 	FACT_CONFIGMAPS,
-	FACT_PASSWORDS, /* Secrets of type basic-auth */
+	FACT_LEGACY_CONFIG, /* the ConfigMap of MetalLB v0.9 to v0.12, under its default name */
+	FACT_FRR_CONFIGURATIONS, /* in all namespaces */
+	FACT_PASSWORDS,          /* Secrets of type basic-auth */
 	FACT_SECRETS,
 	FACT_COUNT
 };
@@ -53,6 +55,7 @@ enum fact_set {
 		1 << 3, /* includes FACT_WEBHOOK_PROBE, the access reviews and the embedded CRDs */
 	FACTS_MIGRATION = 1 << 4,   /* implied by FACTS_DOCTOR if MetalLB is installed */
 	FACTS_ALLOW_STALE = 1 << 5, /* list from the API server's watch cache instead of etcd */
+	FACTS_FRR_K8S = 1 << 6,     /* implied by FACTS_DOCTOR if frr-k8s is installed */
 };
 
 /* Describes the API request that fetches a fact. */

@@ -368,7 +368,8 @@ bool facts_fetch(struct kube_client *client, const char *ns, unsigned sets, stru
 	if (!parse_crds(facts->crds, err) || !review_permissions(&g, err))
 		return false;
 	probe_webhook(&g);
-	fetch_sets(&g, facts_have_metallb(facts) ? FACTS_MIGRATION : 0);
+	fetch_sets(&g, (facts_have_metallb(facts) ? FACTS_MIGRATION : 0) |
+			       (workload_find_frr_k8s(facts) ? FACTS_FRR_K8S : 0));
 	return true;
 }
 

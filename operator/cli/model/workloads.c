@@ -30,6 +30,14 @@ json_object *workload_find_metallb(const struct facts *f, enum fact fact)
 						     : WORKLOAD_METALLB_CONTROLLER);
 }
 
+json_object *workload_find_frr_k8s(const struct facts *f)
+{
+	json_for_each (f->results[FACT_DAEMONSETS].value, o)
+		if (strstr(kube_meta_str(o, "name"), "frr-k8s"))
+			return o;
+	return NULL;
+}
+
 bool facts_have_metallb(const struct facts *f)
 {
 	return workload_find_metallb(f, FACT_DEPLOYMENTS) ||
@@ -58,6 +66,15 @@ const char *workload_arg(json_object *o, const char *name)
 				return arg[len] ? arg + len + 1 : "true";
 		}
 	}
+	return "";
+}
+
+const char *workload_env(json_object *o, const char *name)
+{
+	json_for_each (workload_containers(o), container)
+		json_for_each (kube_json_get(container, "env"), var)
+			if (json_is(var, "name", name))
+				return kube_json_str(var, "value");
 	return "";
 }
 

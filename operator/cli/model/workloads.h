@@ -32,9 +32,14 @@ char *facts_leader(const struct facts *f);
 const char *facts_workload_arg(const struct facts *f, enum fact fact, const char *name);
 /* Like facts_workload_arg(), for any Deployment or DaemonSet, which may be NULL. */
 const char *workload_arg(json_object *o, const char *name);
+/* Returns the literal value of an environment variable of a workload (may be NULL), or "". */
+const char *workload_env(json_object *o, const char *name);
 /* Returns MetalLB's controller (FACT_DEPLOYMENTS) or speaker (FACT_DAEMONSETS) in our namespace, or
  * NULL. */
 json_object *workload_find_metallb(const struct facts *f, enum fact fact);
+
+/* Returns the DaemonSet of frr-k8s in any namespace, or NULL. */
+json_object *workload_find_frr_k8s(const struct facts *f);
 
 /* Returns whether upstream MetalLB's controller or speaker is installed in our namespace. */
 bool facts_have_metallb(const struct facts *f);
