@@ -1448,7 +1448,7 @@ spec:
             properties:
               conditions:
                 description: >-
-                  Available, Upgradeable, Progressing and Degraded. Standby, Layer2Degraded,
+                  Available, Upgradeable, Progressing and Degraded. Layer2Degraded,
                   DataPlaneUnavailable, KeepConnectionsUnavailable and
                   SpreadConnectionsUnavailable are present only while true.
                 type: array

@@ -16,7 +16,6 @@
 #include "metallb/xalloc.h"
 #include "operator/coexist/dataplane_watch.h"
 #include "operator/coexist/proxy_watch.h"
-#include "operator/coexist/standby.h"
 #include "operator/install/condition_writer.h"
 #include "operator/install/crds.h"
 #include "operator/install/render.h"
@@ -39,18 +38,16 @@ struct leader {
 	struct ipam_controller *ipam_controller;
 	char *lb_class; /* the class that `ipam_controller` was created with */
 	enum bgp_backend backend;
-	ev_timer restart;             /* restarts the reconciler with new settings */
-	struct gossip_secret *secret; /* also runs on standby */
+	ev_timer restart; /* restarts the reconciler with new settings */
+	struct gossip_secret *secret;
 	struct crds *crds;
 	struct speakers *speakers;
-	struct standby *standby;
 	struct proxy_watch *proxy;
 	/* Runs only while this replica manages the speakers and a MetalLB resource exists. */
 	struct dataplane_watch *dataplane;
-	struct password_sync *passwords;           /* also runs on standby */
+	struct password_sync *passwords;
 	struct condition_writer *condition_writer; /* only while `speakers` is NULL */
-	/* This replica is the leader, and MetalLB's controller is not running. */
-	bool active;
+	bool active;                               /* This replica is the leader. */
 	void (*on_active)(void *user, bool active);
 	void *active_user;
 	const struct settings *settings;
@@ -86,9 +83,6 @@ static void collect_conditions(void *user, struct install_extra_conditions *out)
 	};
 	const struct leader *l = user;
 
-	if (l->standby && *standby_message(l->standby))
-		add_extra_condition(out, INSTALL_STANDBY, STANDBY_REASON,
-				    standby_message(l->standby));
 	if (l->proxy && proxy_watch_has_conflict(l->proxy))
 		add_extra_condition(out, INSTALL_LAYER2_DEGRADED, PROXY_WATCH_REASON,
 				    proxy_watch_warning);
@@ -220,17 +214,8 @@ static void start_speakers(struct leader *l)
 		.user = l,
 	};
 
-	l->condition_writer = condition_writer_free(
-		l->condition_writer); /* speakers.c writes the entire status. */
 	l->speakers = speakers_new(&spec);
 	update_dataplane_watch(l);
-}
-
-static bool active(void *user)
-{
-	const struct leader *l = user;
-
-	return l->active;
 }
 
 static void start_secret(struct leader *l)
@@ -242,7 +227,6 @@ static void start_secret(struct leader *l)
 		.name = o->ml_secret_name,
 		.deployment = o->deployment,
 		.may_write = may_write,
-		.may_create = active,
 		.user = l,
 	};
 
@@ -250,74 +234,28 @@ static void start_secret(struct leader *l)
 		l->secret = gossip_secret_new(&spec);
 }
 
-static void activate(struct leader *l)
+static void on_started_leading(void *user)
 {
+	struct leader *l = user;
 	const struct options *o = l->options;
 
+	log_info("started leading", NULL);
+	metric_set(operator_metrics.leader, NULL, 1);
 	l->active = true;
 	l->on_active(l->active_user, true);
 	if (o->webhook_mode == WEBHOOK_ONLY)
 		return;
-	start_ipam_controller(l);
-	start_proxy(l);
-	if (l->secret)
-		gossip_secret_enqueue(l->secret);
-	if (!*o->deployment)
-		return;
-	start_crds(l);
-	if (o->manage_speakers && (*o->pod_name || *o->speaker_image))
-		start_speakers(l);
-}
-
-static void deactivate(struct leader *l)
-{
-	l->active = false;
-	l->on_active(l->active_user, false);
-	ev_timer_stop(kube_client_loop(l->client), &l->restart);
-	l->ipam_controller = ipam_controller_free(l->ipam_controller);
-	l->speakers = speakers_free(l->speakers);
-	l->crds = crds_free(l->crds);
-	update_dataplane_watch(l);
-	l->proxy = proxy_watch_free(l->proxy);
-}
-
-static void on_standby_change(void *user)
-{
-	struct leader *l = user;
-	bool allowed = standby_may_reconcile(l->standby);
-
-	if (l->done)
-		return; /* stepping down */
-	if (allowed && !l->active)
-		activate(l);
-	else if (!allowed && l->active)
-		deactivate(l);
-	if (!l->speakers && !l->condition_writer)
-		start_condition_writer(l);
-	on_condition_change(l);
-}
-
-static void on_started_leading(void *user)
-{
-	struct leader *l = user;
-	struct standby_spec spec = {
-		.client = l->client,
-		.recorder = l->recorder,
-		.ns = l->ns,
-		.pod_name = l->options->pod_name,
-		.on_change = on_standby_change,
-		.user = l,
-	};
-
-	log_info("started leading", NULL);
-	metric_set(operator_metrics.leader, NULL, 1);
-	if (l->options->webhook_mode == WEBHOOK_ONLY) {
-		activate(l);
-		return;
-	}
 	start_passwords(l);
 	start_secret(l);
-	l->standby = standby_new(&spec);
+	start_ipam_controller(l);
+	start_proxy(l);
+	if (*o->deployment)
+		start_crds(l);
+	if (*o->deployment && o->manage_speakers && (*o->pod_name || *o->speaker_image))
+		start_speakers(l); /* speakers.c writes the entire status. */
+	else
+		start_condition_writer(l);
+	on_condition_change(l);
 }
 
 static void on_stopped_leading(void *user)
@@ -326,9 +264,15 @@ static void on_stopped_leading(void *user)
 
 	log_info("stopped leading", NULL);
 	metric_set(operator_metrics.leader, NULL, 0);
-	l->standby = standby_free(l->standby);
 	l->condition_writer = condition_writer_free(l->condition_writer);
-	deactivate(l);
+	l->active = false;
+	l->on_active(l->active_user, false);
+	ev_timer_stop(kube_client_loop(l->client), &l->restart);
+	l->ipam_controller = ipam_controller_free(l->ipam_controller);
+	l->speakers = speakers_free(l->speakers);
+	l->crds = crds_free(l->crds);
+	update_dataplane_watch(l);
+	l->proxy = proxy_watch_free(l->proxy);
 	l->passwords = password_sync_free(l->passwords);
 	l->secret = gossip_secret_free(l->secret);
 	/* The Lease expired during shutdown, so there is nothing left to flush or release. */
@@ -468,7 +412,6 @@ struct leader *leader_free(struct leader *l)
 	if (!l)
 		return NULL;
 	ev_timer_stop(kube_client_loop(l->client), &l->restart);
-	standby_free(l->standby);
 	ipam_controller_free(l->ipam_controller);
 	gossip_secret_free(l->secret);
 	speakers_free(l->speakers);

@@ -109,15 +109,11 @@ rules:
     resources: [endpoints]
     resourceNames: [metallb-webhook-service]
     verbs: [get]
-  # Detect MetalLB's controller, which puts the operator on standby.
-  - apiGroups: [apps]
-    resources: [deployments]
-    verbs: [list]
   # The operator's Deployment owns the gossip Secret. The webhooks are unregistered when their Deployment is deleted.
   - apiGroups: [apps]
     resources: [deployments]
     resourceNames: [controller, webhook-server]
-    verbs: [get, watch]
+    verbs: [get, list, watch]
   - apiGroups: [metallb.io]
     resources: [metallbs]
     verbs: [list, watch]

@@ -127,34 +127,3 @@ bool pods_include_metallb_speaker(struct json_object *pods)
 			return true;
 	return false;
 }
-
-static int64_t number(json_object *o, const char *outer, const char *inner, int64_t absent)
-{
-	json_object *v = kube_json_get(kube_json_get(o, outer), inner);
-
-	return v ? json_object_get_int64(v) : absent;
-}
-
-const char *foreign_controller_active(struct foreign_controller *w, struct json_object *deployments,
-				      usec_t now)
-{
-	json_object *list = kube_json_get(deployments, "items");
-	const char *image;
-
-	if (w->last_ready == 0)
-		w->last_ready = now;
-	if (!json_object_is_type(list, json_type_array))
-		return NULL;
-	for (size_t i = 0; i < json_object_array_length(list); i++) {
-		json_object *d = json_object_array_get_idx(list, i);
-
-		if (workload_classify(d, &image) != WORKLOAD_METALLB_CONTROLLER ||
-		    number(d, "spec", "replicas", 1) == 0)
-			continue;
-		if (number(d, "status", "readyReplicas", 0) > 0)
-			w->last_ready = now;
-		if (now - w->last_ready < FOREIGN_CONTROLLER_TIMEOUT)
-			return kube_meta_str(d, "name");
-	}
-	return NULL;
-}

@@ -11,8 +11,8 @@ struct condition_writer {
 };
 
 /*
- * Builds the status patch for the extra conditions (rollout.h), such as Standby. Preserves all
- * other conditions.
+ * Builds the status patch for the extra conditions (rollout.h), such as Layer2Degraded. Preserves
+ * all other conditions.
  */
 static void next_request(void *user, const char *key, usec_t now, struct write_request *step)
 {

@@ -1,7 +1,6 @@
 /*
- * Writes the extra conditions, such as Standby (see rollout.h), to the MetalLB resource's status.
- * Used only on standby or with --manage-speakers=false; otherwise speakers.c writes the entire
- * status.
+ * Writes the extra conditions, such as Layer2Degraded (see rollout.h), to the MetalLB resource's
+ * status. Used only with --manage-speakers=false; otherwise speakers.c writes the entire status.
  */
 #ifndef OPERATOR_INSTALL_CONDITION_WRITER_H
 #define OPERATOR_INSTALL_CONDITION_WRITER_H

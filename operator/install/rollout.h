@@ -63,12 +63,11 @@ struct install_status {
 void install_evaluate(const struct install_observed *f, struct install_status *out);
 
 /* Extra conditions that are present, and True, only while their cause persists. */
-#define INSTALL_STANDBY              "Standby"
 #define INSTALL_LAYER2_DEGRADED      "Layer2Degraded"
 #define INSTALL_KEEP_UNAVAILABLE     "KeepConnectionsUnavailable"
 #define INSTALL_SPREAD_UNAVAILABLE   "SpreadConnectionsUnavailable"
 #define INSTALL_NO_DATA_PLANE        "DataPlaneUnavailable"
-#define INSTALL_EXTRA_CONDITIONS_MAX 5
+#define INSTALL_EXTRA_CONDITIONS_MAX 4
 
 struct install_extra_conditions {
 	struct install_extra_condition {

@@ -60,20 +60,6 @@ def custom(cluster, kind, name, spec):
     cluster.api.create({"apiVersion": "metallb.io/v1beta1", "kind": kind, "metadata": meta, "spec": spec})
 
 
-def create_metallb_objects(cluster, assigned):
-    """Creates the namespace, the CRDs, a pool, an advertisement, the memberlist Secret and one Service per assigned IP."""
-    cluster.kubectl("apply", "-k", ROOT / "crds")
-    cluster.kubectl("apply", "-f", ROOT / "config/default/namespace.yaml")
-    cluster.wait_for(lambda: "IPAddressPool" in cluster.kubectl("api-resources"), 20, "the CRDs to be served", 0.5)
-    custom(cluster, "IPAddressPool", "old", {"addresses": [f"{assigned[0]}-{assigned[-1]}", cluster.plan.pool4(32, 16)]})
-    custom(cluster, "L2Advertisement", "old", {})
-    secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "memberlist", "namespace": SYSTEM}}
-    cluster.api.create({**secret, "stringData": {"secretkey": "an old key of MetalLB's own"}})
-    workload(cluster, "web")
-    for i, address in enumerate(assigned):
-        service(cluster, f"old-{i}", address)
-
-
 def preassigned_ips(cluster, count):
     """Returns `count` IPs from the middle of the LAN's range, which an allocator would not pick by coincidence."""
     base, _, last = cluster.plan.pool4(10, count).partition("-")[0].rpartition(".")

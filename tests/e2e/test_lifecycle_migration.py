@@ -1,74 +1,72 @@
-"""The node-by-node migration from MetalLB in docs/how-to/migration.md: each VIP has one owner at every step.
+"""The migration from MetalLB and the rollback in docs/how-to/migration.md: each VIP has one owner after every step.
 
 MetalLB's speakers are simulated by fake_metallb_speaker.py, in a DaemonSet with MetalLB's name and labels. MetalLB's
-controller is an idle Deployment, and the test writes the Service status. METALLB_SOAK also runs the second half of the
-procedure, which switches from the temporary metallb-c-* object names to those of a default installation.
+controller is an idle Deployment, and the test writes the Service status and the gossip Secret.
 """
 
-import os
-import re
+import json
 import time
 
 from tests.cluster import traffic
-from tests.e2e.bare import (  # noqa: F401
-    ROOT,
-    addresses,
-    bare,
-    elected,
-    preassigned_ips,
-    create_metallb_objects,
-    service,
-)
-from tests.e2e.lab import SYSTEM, pod_ready, component_ready
-from tests.e2e.test_migration_preflight import run_with_release_files
+from tests.e2e.bare import ROOT, addresses, bare, custom, elected, preassigned_ips, service, workload  # noqa: F401
+from tests.e2e.lab import SYSTEM, pod_ready
+from tests.e2e.test_cli_doctor import doctor_findings
+from tests.e2e.test_migration_preflight import carry_over_settings, documented, run_with_release_files
+from tests.helm import metallb
 
-LABELS = {"app": "metallb", "component": "speaker"}
+TOLERATION = {"key": "dedicated", "operator": "Exists"}
 SETTLE_S = 40
 KEY_S = 25  # time for a speaker to load a new key, and for gossip to declare a node with the wrong key dead
 
 
+def metallb_objects(cluster, vips):
+    """Yields the objects of MetalLB's manifest, with a toleration and an excluded interface added."""
+    def obj(version, kind, name, **rest):
+        return {"apiVersion": version, "kind": kind, "metadata": {"name": name, "namespace": SYSTEM}, **rest}
+
+    yield from metallb.crds(SYSTEM)
+    for program, kind, role in (
+        ("controller", "Role", "controller"), ("controller", "ClusterRole", "metallb-system:controller"),
+        ("speaker", "Role", "pod-lister"), ("speaker", "ClusterRole", "metallb-system:speaker"),
+    ):
+        yield obj(metallb.RBAC, kind, role, rules=[{"apiGroups": [""], "resources": ["pods"], "verbs": ["list"]}])
+        yield obj(metallb.RBAC, f"{kind}Binding", role, roleRef={"apiGroup": "rbac.authorization.k8s.io", "kind": kind, "name": role},
+                  subjects=[{"kind": "ServiceAccount", "name": program, "namespace": SYSTEM}])
+    yield obj("v1", "Secret", "metallb-webhook-cert")
+    yield obj("v1", "ConfigMap", "metallb-excludel2", data={"excludel2.yaml": "announcedInterfacesToExclude: ['^lo$', '^storage0$']"})
+    yield obj("v1", "Service", "metallb-webhook-service",
+              spec={"ports": [{"port": 443, "targetPort": 9443}], "selector": {"component": "controller"}})
+    yield obj("admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration", "metallb-webhook-configuration", webhooks=[])
+    for of_chart in metallb.programs(SYSTEM, [str(plan.ip4) for plan in cluster.node_plans], vips):
+        pod = of_chart["spec"]["template"]["spec"]
+        name = pod["serviceAccountName"] = pod["containers"][0]["name"]
+        if name == "speaker":
+            pod.update(tolerations=[TOLERATION], volumes=[{"name": "memberlist", "secret": {"secretName": "memberlist"}}])
+            pod["containers"][0]["env"].append({"name": "METALLB_ML_LABELS", "value": "app=metallb,component=speaker"})
+        else:
+            pod["containers"][0]["env"] = [{"name": "METALLB_ML_SECRET_NAME", "value": "memberlist"}]
+        labels = {"app": "metallb", "component": name}
+        yield obj("v1", "ServiceAccount", name)
+        yield obj("apps/v1", of_chart["kind"], name,
+                  spec={"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod}})
+
+
 def install_metallb(cluster, vips):
-    """Creates the workloads and the webhook configuration of MetalLB's manifests."""
-    field = lambda path: {"fieldRef": {"fieldPath": path}}  # noqa: E731
-    peers = ",".join(str(plan.ip4) for plan in cluster.node_plans)
-    env = [
-        {"name": "METALLB_NODE_NAME", "valueFrom": field("spec.nodeName")},
-        {"name": "METALLB_HOST", "valueFrom": field("status.hostIP")},
-        {"name": "METALLB_ML_LABELS", "value": "app=metallb,component=speaker"},
-        {"name": "ADDRESSES", "value": ",".join(vips)},
-        {"name": "PEERS", "value": peers},
-    ]
-    speaker = {
-        "name": "speaker",
-        "image": "quay.io/metallb/speaker:v0.14.9",
-        "env": env,
-        "securityContext": {"capabilities": {"add": ["NET_RAW"]}},
-        "volumeMounts": [{"name": "memberlist", "mountPath": "/etc/ml_secret_key"}],
-    }
-    pod = {
-        "hostNetwork": True,
-        "terminationGracePeriodSeconds": 2,
-        "containers": [speaker],
-        "volumes": [{"name": "memberlist", "secret": {"secretName": "memberlist"}}],
-    }
-    meta = {"name": "speaker", "namespace": SYSTEM, "labels": LABELS}
-    spec = {"selector": {"matchLabels": LABELS}, "template": {"metadata": {"labels": LABELS}, "spec": pod}}
-    cluster.api.create({"apiVersion": "apps/v1", "kind": "DaemonSet", "metadata": meta, "spec": spec})
-
-    labels = {"app": "metallb", "component": "controller"}
-    controller = {
-        "name": "controller",
-        "image": "quay.io/metallb/controller:v0.14.9",
-        "env": [{"name": "METALLB_ML_SECRET_NAME", "value": "memberlist"}],
-    }
-    template = {"metadata": {"labels": labels}, "spec": {"containers": [controller], "terminationGracePeriodSeconds": 1}}
-    meta = {"name": "controller", "namespace": SYSTEM, "labels": labels}
-    spec = {"replicas": 1, "selector": {"matchLabels": labels}, "template": template}
-    cluster.api.create({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": meta, "spec": spec})
-
-    meta = {"name": "metallb-webhook-configuration"}
-    version = "admissionregistration.k8s.io/v1"
-    cluster.api.create({"apiVersion": version, "kind": "ValidatingWebhookConfiguration", "metadata": meta, "webhooks": []})
+    """Installs MetalLB with a pool and one Service per VIP. Returns its manifest as {file name: text}."""
+    files = {"metallb-native.yaml": "".join(f"---\n{json.dumps(item)}\n" for item in metallb_objects(cluster, vips))}
+    cluster.kubectl("apply", "-f", ROOT / "config/default/namespace.yaml")
+    run_with_release_files(cluster, ["kubectl apply -f metallb-native.yaml", "kubectl wait --for=condition=Established crd --all"], files)
+    # MetalLB's controller creates the Secret with this owner, so the Secret is deleted with the Deployment.
+    uid = cluster.get("Deployment", "controller", SYSTEM)["metadata"]["uid"]
+    owner = {"apiVersion": "apps/v1", "kind": "Deployment", "name": "controller", "uid": uid}
+    meta = {"name": "memberlist", "namespace": SYSTEM, "ownerReferences": [owner]}
+    cluster.api.create({"apiVersion": "v1", "kind": "Secret", "metadata": meta, "stringData": {"secretkey": "MetalLB's key"}})
+    custom(cluster, "IPAddressPool", "old", {"addresses": [f"{vips[0]}-{vips[-1]}", cluster.plan.pool4(32, 16)]})
+    custom(cluster, "L2Advertisement", "old", {})
+    workload(cluster, "web")
+    for i, address in enumerate(vips):
+        service(cluster, f"old-{i}", address)
+    return files
 
 
 class OwnerMonitor:
@@ -76,18 +74,18 @@ class OwnerMonitor:
 
     def __init__(self, cluster, probe, vips):
         self.cluster, self.probe, self.vips = cluster, probe, vips
-        self.expected = {a: {cluster.node(elected(cluster, a)).mac} for a in vips}
-        self.all_migrated = False
+        self.expected = {}
 
-    def settled(self, step):
+    def settled(self, step, any_owner=False):
         """Waits until only the elected node has replied for each VIP for one second.
 
-        Once all speakers are migrated there is no preemption, so any single owner is accepted.
+        Without MetalLB's speakers there is no preemption, so `any_owner` accepts any single owner.
         """
+        self.expected = {a: {self.cluster.node(elected(self.cluster, a)).mac} for a in self.vips}
         end, since = time.monotonic() + SETTLE_S, None
         while since is None or time.monotonic() - since < 1:
             found = {a: set(self.probe.owner(a)) for a in self.vips}
-            if self.all_migrated and found != self.expected and all(len(macs) == 1 for macs in found.values()):
+            if any_owner and found != self.expected and all(len(macs) == 1 for macs in found.values()):
                 self.expected, since = found, None
             if found != self.expected:
                 since = None
@@ -120,30 +118,16 @@ class OwnerMonitor:
             time.sleep(0.05)
 
 
-def rolled_out(cluster, name):
-    """Returns whether all pods of a DaemonSet are up to date and Ready."""
-    obj = cluster.get("DaemonSet", name, SYSTEM)
-    status, nodes = obj["status"], len(cluster.nodes)
-    seen = status.get("observedGeneration") == obj["metadata"]["generation"]
-    return seen and status.get("updatedNumberScheduled") == status.get("numberReady") == nodes
+def speakers(cluster, image):
+    """Returns {node: pod name} for the Ready speakers whose image name contains `image`."""
+    pods = [pod for pod in cluster.pods(SYSTEM, component="speaker") if pod_ready(pod)]
+    return {pod["spec"]["nodeName"]: pod["metadata"]["name"] for pod in pods if image in pod["spec"]["containers"][0]["image"]}
 
 
-def pods_of(cluster, app):
-    return {p["spec"]["nodeName"]: p for p in cluster.pods(SYSTEM, app=app, component="speaker") if pod_ready(p)}
-
-
-def versions(cluster):
-    """Returns the resourceVersions of objects that must not change while MetalLB's controller is active."""
-    objects = [cluster.get("Secret", "memberlist", SYSTEM)]
-    objects.append(cluster.get("ValidatingWebhookConfiguration", "metallb-webhook-configuration"))
-    objects += cluster.api.list("CustomResourceDefinition")
-    return {o["metadata"]["name"]: o["metadata"]["resourceVersion"] for o in objects}
-
-
-def standby_condition(cluster):
-    """Returns the MetalLB resource's standby condition, or None."""
-    found = (cluster.get("MetalLB", "metallb", SYSTEM).get("status") or {}).get("conditions") or []
-    return next((item for item in found if item["type"] == "Standby"), None)
+def bindings(cluster):
+    """Returns the names of the role bindings that have a subject in the installation's namespace."""
+    found = json.loads(cluster.kubectl("get", "rolebindings,clusterrolebindings", "-A", "-o", "json"))["items"]
+    return {o["metadata"]["name"] for o in found if any(s.get("namespace") == SYSTEM for s in o.get("subjects") or [])}
 
 
 def change_key(cluster, monitor, node):
@@ -158,92 +142,69 @@ def change_key(cluster, monitor, node):
 
     cluster.wait_for(in_keyring, 10, "the old key in the keyring")
     monitor.stays("the key has changed", KEY_S)
-    pod = pods_of(cluster, "metallb-c")[node.name]["metadata"]["name"]
+    pod = speakers(cluster, "metallb-c")[node.name]
     cluster.api.delete("Pod", pod, SYSTEM)
     cluster.wait_for(lambda: not cluster.get("Pod", pod, SYSTEM), 20, "deletion of the speaker pod")
-    cluster.wait_for(lambda: node.name in pods_of(cluster, "metallb-c"), 30, "the replacement speaker")
+    cluster.wait_for(lambda: node.name in speakers(cluster, "metallb-c"), 30, "the replacement speaker")
     monitor.settled("a speaker that started with the new key")
     monitor.stays("a speaker that started with the new key", KEY_S)
 
 
-def documented(number):
-    """Returns the commands of step `number` in docs/how-to/migration.md."""
-    text = (ROOT / "docs/how-to/migration.md").read_text()
-    part = re.search(rf"^{number}\. (.*?)(?=^\d\. |^## |\Z)", text, re.MULTILINE | re.DOTALL)[1]
-    return re.findall(r"^ {7}(kubectl .*)$", part, re.MULTILINE)
+def migrate(cluster, monitor):
+    first, last = cluster.nodes
+    key = cluster.get("Secret", "memberlist", SYSTEM)["data"]
+    assert doctor_findings(cluster)[0] == 1
+    assert carry_over_settings(cluster) == 2
+    assert doctor_findings(cluster)[0] == 0
+
+    old = speakers(cluster, "metallb/speaker")
+    run_with_release_files(cluster, documented("Replace MetalLB", 1))
+    assert speakers(cluster, "metallb/speaker") == old
+    monitor.settled("MetalLB's speakers without a DaemonSet")
+
+    # Pause the rollout halfway: the new DaemonSet considers a pod with this label up to date.
+    cluster.kubectl("-n", SYSTEM, "label", "pod", old[last.name], "pod-template-generation=1")
+    run_with_release_files(cluster, documented("Replace MetalLB", 3)[:1])
+    cluster.wait_for(lambda: first.name in speakers(cluster, "metallb-c"), 120, "the first new speaker")
+    monitor.settled("both kinds of speakers")
+    assert cluster.get("Secret", "memberlist", SYSTEM)["data"] == key
+    change_key(cluster, monitor, first)
+    assert speakers(cluster, "metallb/speaker") == {last.name: old[last.name]}
+
+    cluster.kubectl("-n", SYSTEM, "label", "pod", old[last.name], "pod-template-generation-")
+    cluster.wait_for(lambda: not cluster.get("Pod", old[last.name], SYSTEM), 60, "the rollout to continue")
+    run_with_release_files(cluster, documented("Replace MetalLB", 3, 4))
+    assert len(speakers(cluster, "metallb-c")) == len(cluster.nodes)
+    monitor.settled("migrated", any_owner=True)
+    assert "^storage0$" in cluster.get("ConfigMap", "metallb-excludel2", SYSTEM)["data"]["excludel2.yaml"]
+    assert not bindings(cluster) & {"pod-lister", "metallb-system:speaker"}
 
 
-def run_step(cluster, number, **names):
-    lines = documented(number)
-    for name, value in names.items():
-        lines = [line.replace(name, value) for line in lines]
-    run_with_release_files(cluster, lines)
+def roll_back(cluster, monitor, files):
+    ours = speakers(cluster, "metallb-c")
+    run_with_release_files(cluster, documented("Roll back to MetalLB", 1))
+    assert speakers(cluster, "metallb-c") == ours
+    monitor.settled("our speakers without a DaemonSet", any_owner=True)
+    run_with_release_files(cluster, documented("Roll back to MetalLB", 3, 4), files)
+    assert len(speakers(cluster, "metallb/speaker")) == len(cluster.nodes)
+    monitor.settled("rolled back")
+    cluster.wait_for(lambda: not cluster.pods(SYSTEM, component="canary"), 60, "the canary to be deleted")
+    assert cluster.get("ConfigMap", "metallb-excludel2", SYSTEM) and not cluster.kubectl("get", "pdb", "-n", SYSTEM, "-o", "name")
 
 
-def test_node_by_node(bare):  # noqa: F811
+def test_migrate_and_roll_back(bare):  # noqa: F811
     vips = preassigned_ips(bare, 4)
-    create_metallb_objects(bare, vips)
-    install_metallb(bare, vips)
+    bare.kubectl("taint", "node", bare.nodes[-1].name, "dedicated=edge:NoSchedule")
+    files = install_metallb(bare, vips)
+    bare.wait_for(lambda: len(speakers(bare, "metallb/speaker")) == len(bare.nodes), 120, "MetalLB's speakers")
+    before = bindings(bare)
     with traffic.ArpProbe(bare.client(), vips) as probe:
-        migrate(bare, vips, OwnerMonitor(bare, probe, vips))
-
-
-def migrate(cluster, vips, monitor):
-    monitor.settled("MetalLB alone")
-
-    # The operator starts in standby.
-    before = versions(cluster)
-    cluster.kubectl("apply", "-f", ROOT / "config/migration/metallb.yaml")
-    run_step(cluster, 1)
-    cluster.wait_for(
-        lambda: any(e["reason"] == "MetalLBControllerRunning" for e in cluster.api.list("Event", SYSTEM)), 30, "the standby Event")
-    condition = cluster.wait_for(lambda: standby_condition(cluster), 10, "the condition")
-    assert (condition["status"], condition["reason"]) == ("True", "MetalLBControllerRunning")
-    assert f"MetalLB's controller {SYSTEM}/controller is running" in condition["message"]
-    service(cluster, "new")
-    time.sleep(2)
-    assert addresses(cluster, "new") == [] and versions(cluster) == before
-    assert not pods_of(cluster, "metallb-c")
-    monitor.settled("operator in standby")
-
-    run_step(cluster, 2)
-    cluster.wait_for(lambda: rolled_out(cluster, "speaker"), 40, "MetalLB's speakers rolled")
-    monitor.settled("MetalLB excluded from labeled nodes")
-
-    for node in cluster.nodes:
-        run_step(cluster, 3, NODE=node.name)
-        cluster.wait_for(lambda: node.name in pods_of(cluster, "metallb-c"), 30, f"our speaker on {node.name}")
-        cluster.wait_for(lambda: node.name not in pods_of(cluster, "metallb"), 30, f"removal of MetalLB's speaker from {node.name}")
-        monitor.all_migrated = node is cluster.nodes[-1]
-        monitor.settled(f"{node.name} migrated")
-        if node is cluster.nodes[0]:
-            change_key(cluster, monitor, node)
-            before = versions(cluster)
-    assert addresses(cluster, "new") == [] and versions(cluster) == before
-
-    # After MetalLB is removed, assigned IPs stay and pending Services get one.
-    run_step(cluster, 4)
-    cluster.wait_for(lambda: addresses(cluster, "new"), 30, "an IP for the pending Service")
-    assert addresses(cluster, "new")[0] not in vips
-    assert [addresses(cluster, f"old-{i}") for i in range(4)] == [[a] for a in vips]
-    cluster.wait_for(lambda: not standby_condition(cluster), 10, "the condition to clear")
-    monitor.settled("MetalLB is gone")
-    if os.environ.get("METALLB_SOAK"):
-        adopt_default_names(cluster, vips, monitor)
-
-
-def adopt_default_names(cluster, vips, monitor):
-    """Switches to the object names of a default installation."""
-    run_step(cluster, 5)
-    cluster.wait_for(lambda: component_ready(cluster, "controller", 2), 60, "the operator of the default installation")
-    monitor.settled("the default operator")
-    for node in cluster.nodes:
-        run_step(cluster, 6, NODE=node.name)
-        cluster.wait_for(lambda: node.name in pods_of(cluster, "metallb"), 60, f"the default speaker on {node.name}")
-        monitor.settled(f"{node.name} on the default DaemonSet")
-    run_step(cluster, 7)
-    cluster.wait_for(lambda: rolled_out(cluster, "speaker"), 60, "the speakers without a selector")
-    monitor.settled("done")
-    assert [addresses(cluster, f"old-{i}") for i in range(4)] == [[a] for a in vips]
-    left = cluster.kubectl("get", "all,roles,rolebindings", "-n", SYSTEM, "-o", "name")
-    assert "metallb-c-" not in left, left
+        monitor = OwnerMonitor(bare, probe, vips)
+        monitor.settled("MetalLB alone")
+        migrate(bare, monitor)
+        service(bare, "new")
+        assert bare.wait_for(lambda: addresses(bare, "new"), 60, "an IP for a new Service")[0] not in vips
+        roll_back(bare, monitor, files)
+    assert [addresses(bare, f"old-{i}") for i in range(len(vips))] == [[address] for address in vips]
+    assert bindings(bare) == before
+    assert all(bare.client().curl(address) for address in vips)

@@ -5,6 +5,7 @@ MetalLB's workloads and the Service status that it wrote exist in the API server
 
 import json
 import os
+import pathlib
 import re
 import shutil
 import tempfile
@@ -16,29 +17,56 @@ from tests.e2e.bare import ROOT, addresses, custom, preassigned_ips, service
 from tests.e2e.lab import SYSTEM, Lab, wait_installed
 from tests.e2e.test_ipam_cli import PROGRAM, obj, slice_of
 from tests.e2e.test_cli_convert import config_map
-from tests.e2e.test_cli_doctor import doctor_findings, workload
-from tests.kubeadm import release
+from tests.e2e.test_cli_doctor import doctor_findings, run_doctor, workload
+from tests.kubeadm import docs, release
 from tests.kubeadm.node import run_shell
+
+
+def metallb_workload(kind, name):
+    found = workload(kind, name, SYSTEM, f"quay.io/metallb/{name}")
+    found["spec"]["selector"]["matchLabels"].update(app="metallb", component=name)
+    return found
 
 
 @pytest.fixture
 def old():
     with Cluster(nodes=1, faults=False) as cluster:
         cluster.kubectl("apply", "-f", ROOT / "config/default/namespace.yaml")
-        cluster.api.create(workload("Deployment", "controller", SYSTEM, "quay.io/metallb/controller"))
-        cluster.api.create(workload("DaemonSet", "speaker", SYSTEM, "quay.io/metallb/speaker"))
+        cluster.api.create(metallb_workload("Deployment", "controller"))
+        speaker = metallb_workload("DaemonSet", "speaker")
+        speaker["spec"]["template"]["spec"]["nodeSelector"] = {"kubernetes.io/os": "none"}  # creates no pods
+        cluster.api.create(speaker)
         yield cluster
 
 
-def run_with_release_files(cluster, lines):
-    """Runs shell commands in a directory that contains only the files of a release."""
+def documented(heading, *steps):
+    """Returns the commands of a section of the migration guide, or only those of its numbered `steps`."""
+    parts = re.split(r"^\d\. ", docs.section("how-to/migration", heading), flags=re.MULTILINE)
+    text = "".join(parts[step] for step in steps or range(len(parts)))
+    return re.findall(r"^ {4,7}(kubectl .*)$", text, re.MULTILINE)
+
+
+def run_with_release_files(cluster, lines, files=None):
+    """Runs shell commands in a directory that contains only the files of a release and `files`, {name: text}."""
     env = cluster.kubectl_env()
     env["PATH"] = f"{PROGRAM.absolute().parent}:{os.environ['PATH']}"
     assert lines
     with tempfile.TemporaryDirectory() as directory:
         shutil.copytree(release.build().directory, directory, dirs_exist_ok=True)
+        for name, text in (files or {}).items():
+            pathlib.Path(directory, name).write_text(text)
         for line in lines:
             run_shell([], line, env, cwd=directory)
+
+
+def carry_over_settings(cluster):
+    """Creates the MetalLB resource as documented, and runs the commands that doctor prints. Returns their number."""
+    heading = "Carry over the settings"
+    run_with_release_files(cluster, documented(heading), {"settings.yaml": docs.yaml_example("how-to/migration", heading)})
+    fixes = re.findall(r"Fix: (kubectl -n \S+ patch metallb .*)", run_doctor(cluster)[1])
+    for fix in fixes:
+        run_shell([], fix, cluster.kubectl_env())
+    return len(fixes)
 
 
 def expect(cluster, status, *expected):
@@ -62,13 +90,20 @@ def test_migration_from_a_configmap_keeps_every_ip(old):
     add_endpoint(old, "web")
     expect(old, 1, "bad ConfigMap config has not been converted")
 
-    section = (ROOT / "docs/how-to/migration.md").read_text().split("## Migrate from the ConfigMap")[1]
-    run_with_release_files(old, re.findall(r"^    (kubectl .*)$", section, re.MULTILINE))
+    old.kubectl("-n", SYSTEM, "create", "secret", "generic", "memberlist", "--from-literal=secretkey=old")
+    run_with_release_files(old, documented("Migrate from the ConfigMap of v0.9 to v0.12"))
+    carry_over_settings(old)
+    run_with_release_files(old, documented("Replace MetalLB"))
     wait_installed(old, 120)
     service(old, "new")
     assert old.wait_for(lambda: addresses(old, "new"), 60, "an IP for a new Service")[0] not in assigned.values()
     assert {name: addresses(old, name)[0] for name in assigned} == assigned
     Lab(old).wait_single_owner(assigned["web"])
+
+    # The ConfigMap without pools is also what a new user gets from an old tutorial.
+    assert "metallb convert" not in run_doctor(old)[1]
+    old.kubectl("-n", SYSTEM, "delete", "ipaddresspool", "--all")
+    assert "kubectl metallb convert FILE" in run_doctor(old)[1]
 
 
 def test_doctor_lists_what_would_change(old):
@@ -101,3 +136,32 @@ def test_doctor_lists_what_would_change(old):
            "warning Service default/b could not share",
            "bad Service default/named would lose 203.0.113.7",
            "warning Service default/web: 198.51.100.7 would not be announced")
+
+
+def test_the_fixes_of_doctor_carry_over_every_setting(old):
+    term = {"matchExpressions": [{"key": "rack", "operator": "NotIn", "values": ["lab"]}]}
+    flags = ["--lb-class", "example.org/lb", "-ignore-exclude-lb", "--ml-wan-config=true", "--gratuitous-arp-interval=30",
+             "--log-level=debug", "--frrk8s-secret-passthrough"]
+    env = [{"name": "METALLB_BGP_TYPE", "value": "frr-k8s"}, {"name": "FRRK8S_NAMESPACE", "value": "frr"}]
+    pod = {
+        "tolerations": [{"key": "dedicated", "operator": "Exists"}],
+        "nodeSelector": {"edge": "true"},
+        "affinity": {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": [term]}}},
+        "priorityClassName": "high",
+        "runtimeClassName": "runc",
+        "containers": [{"name": "main", "resources": {"limits": {"memory": "100Mi"}}}],
+    }
+    template = {"metadata": {"annotations": {"example.org/owner": "it's $(mine)"}}, "spec": pod}
+    old.kubectl("-n", SYSTEM, "patch", "deployment/controller", "-p", json.dumps({"spec": {"template": template}}))
+    pod["containers"][0].update(args=flags, env=env)
+    old.kubectl("-n", SYSTEM, "patch", "daemonset/speaker", "-p", json.dumps({"spec": {"template": template}}))
+    old.kubectl("-n", SYSTEM, "create", "configmap", "metallb-excludel2",
+                "--from-literal=excludel2.yaml=announcedInterfacesToExclude: ['^storage0$']")
+    old.kubectl("apply", "-k", ROOT / "crds")
+    old.kubectl("wait", "--for=condition=Established", "crd", "--all")
+    peer = {"myASN": 64512, "peerASN": 64513, "peerAddress": "192.0.2.1"}
+    old.api.create(obj("BGPPeer", "tor", peer, "metallb.io/v1beta2"))
+
+    assert carry_over_settings(old) == 23
+    expect(old, 0, "ok no Service or BGPPeer would behave differently")
+    assert old.get("MetalLB", "metallb", SYSTEM)["spec"]["speakerConfig"]["annotations"] == template["metadata"]["annotations"]

@@ -39,7 +39,7 @@ def assert_references(release, image, imported_as):
     containerd both the tag and the digest as image names.
     """
     chart = release.directory / f"metallb-c-{release.version}.tgz"
-    texts = [(release.directory / name).read_text() for name in ("metallb-c.yaml", "metallb-c-migration.yaml")]
+    texts = [(release.directory / "metallb-c.yaml").read_text()]
     texts.append(subprocess.check_output([real.assets_directory() / "helm", "template", chart], text=True))
     for text in texts:
         found = {name.replace(f":{release.version}@", "@") for name in re.findall(r' image: "?([^"\s]+)', text)}

@@ -288,8 +288,9 @@ static void test_extra_conditions(void **state)
 /* Patching only the extra conditions preserves all others. */
 static void test_patch_preserves_other_conditions(void **state)
 {
-	const struct install_extra_conditions one = {{{INSTALL_STANDBY, "R", "who"}}, 1},
-					      other = {{{INSTALL_STANDBY, "R", "another"}}, 1};
+	const struct install_extra_conditions one = {{{INSTALL_LAYER2_DEGRADED, "R", "who"}}, 1},
+					      other = {{{INSTALL_LAYER2_DEGRADED, "R", "another"}},
+						       1};
 	static const char before[] =
 		"{\"conditions\":[{\"type\":\"Available\",\"status\":\"True\",\"reason\":\"a\","
 		"\"message\":\"b\",\"lastTransitionTime\":\"2001-02-03T04:05:06Z\","

@@ -82,51 +82,7 @@ static void test_workload_classification(void **state)
 	}
 }
 
-/* Tracks whether MetalLB's controller is active as its Deployment changes. */
-static void test_active_controller_detection(void **state)
-{
-	static const struct {
-		int second;
-		const char *deployments; /* spec and status of one Deployment, or "" */
-		bool active;
-	} steps[] = {
-		/* The controller may still be starting. */
-		{1, "spec: {replicas: 1}, status: {}", true},
-		{50, "spec: {replicas: 1}, status: {readyReplicas: 1}", true},
-		{100, "spec: {replicas: 1}, status: {readyReplicas: 0}", true},
-		{109, "spec: {x: 1}, status: {readyReplicas: 0}", true},
-		/* The controller has had no ready replica for one minute. */
-		{110, "spec: {replicas: 1}, status: {readyReplicas: 0}", false},
-		{120, "spec: {replicas: 1}, status: {readyReplicas: 1}", true},  /* recovered */
-		{121, "spec: {replicas: 0}, status: {readyReplicas: 1}", false}, /* scaled down */
-		{122, "", false},
-	};
-	struct foreign_controller w = {0};
-	struct err err;
-
-	(void)state;
-	for (size_t i = 0; i < ARRAY_SIZE(steps); i++) {
-		const char *d = steps[i].deployments;
-		_cleanup_free_ char *text =
-			*d ? xasprintf("items: [{metadata: {name: controller}, %.*s, template: "
-				       "{spec: {containers: [{image: metallb/controller}]}}}%s}]",
-				       (int)(strchr(d, '}') - d), d, strchr(d, '}') + 1)
-			   : xstrdup("items: []");
-		json_object *list = yaml_parse_one(text, strlen(text), &err);
-
-		if (!list)
-			fail_msg("%s: %s", text, err.msg);
-		const char *name =
-			foreign_controller_active(&w, list, steps[i].second * USEC_PER_SEC);
-
-		assert_int_equal(name != NULL, steps[i].active);
-		json_object_put(list);
-	}
-}
-
 #define POD(image) "{spec: {containers: [{image: " image "}]}}"
-#define DEPLOYMENT(name, image, replicas)                                                          \
-	"{metadata: {name: " name "}, spec: {replicas: " replicas ", template: " POD(image) "}}"
 
 static json_object *list_of(const char *items)
 {
@@ -140,55 +96,29 @@ static json_object *list_of(const char *items)
 static void test_lists(void **state)
 {
 	static const struct {
-		const char *items, *controller;
+		const char *items;
 		bool has_speaker;
 	} cases[] = {
-		{"", "", false},
-		{POD("nginx") "," POD("nginx"), "", false},
-		{POD("nginx") "," POD("metallb/speaker"), "", true},
-		{POD("metallb/speaker") "," POD("nginx"), "", true},
-		{DEPLOYMENT("a", "nginx", "1"), "", false},
-		{DEPLOYMENT("a", "nginx", "1") "," DEPLOYMENT("b", "metallb/controller", "2"), "b",
-		 false},
-		{DEPLOYMENT("a", "metallb/controller",
-			    "0") "," DEPLOYMENT("b", "metallb/controller", "1"),
-		 "b", false},
+		{"", false},
+		{POD("nginx") "," POD("nginx"), false},
+		{POD("nginx") "," POD("metallb/speaker"), true},
+		{POD("metallb/speaker") "," POD("nginx"), true},
 	};
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		json_object *list = list_of(cases[i].items);
-		const char *name =
-			foreign_controller_active(&(struct foreign_controller){0}, list, 1);
 
-		assert_string_equal(name ? name : "", cases[i].controller);
 		assert_int_equal(pods_include_metallb_speaker(list), cases[i].has_speaker);
 		json_object_put(list);
 	}
-}
-
-/* For a controller that is never ready, the timeout starts at the first poll. */
-static void test_timeout(void **state)
-{
-	const usec_t start = 10 * FOREIGN_CONTROLLER_TIMEOUT;
-	json_object *list = list_of(DEPLOYMENT("a", "metallb/controller", "1"));
-	struct foreign_controller w = {0};
-
-	(void)state;
-	assert_non_null(foreign_controller_active(&w, list, start));
-	assert_non_null(
-		foreign_controller_active(&w, list, start + FOREIGN_CONTROLLER_TIMEOUT - 1));
-	assert_null(foreign_controller_active(&w, list, start + FOREIGN_CONTROLLER_TIMEOUT));
-	json_object_put(list);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_workload_classification),
-		cmocka_unit_test(test_active_controller_detection),
 		cmocka_unit_test(test_lists),
-		cmocka_unit_test(test_timeout),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

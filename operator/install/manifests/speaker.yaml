@@ -69,9 +69,8 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: status.podIP
-            # Also selects the speakers of a migration in progress.
             - name: METALLB_ML_LABELS
-              value: app in (metallb,metallb-c),component=speaker
+              value: app=metallb,component=speaker
             - name: METALLB_ML_SECRET_KEY_PATH
               value: /etc/ml_secret_key
             - name: METALLB_PASSWORDS_SECRET

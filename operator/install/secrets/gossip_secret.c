@@ -79,8 +79,6 @@ static void next_gossip(struct gossip_secret *m, usec_t now, struct write_reques
 		m->create_at = now + RECREATE_DELAY;
 	} else if (now < m->create_at) {
 		step->requeue_at = m->create_at;
-	} else if (!m->spec.may_create(m->spec.user)) {
-		return; /* The leader retries when may_create() becomes true. */
 	} else if (*m->spec.deployment && !m->owner) {
 		step->verb = WRITER_GET;
 		step->ref.resource = &kube_deployments;
@@ -167,15 +165,12 @@ static const char *version(void *user, const char *key)
 	return cached_secret ? cached_secret->version : "";
 }
 
-void gossip_secret_enqueue(struct gossip_secret *m)
-{
-	writer_enqueue(m->writer, m->spec.name);
-	writer_enqueue(m->writer, m->keys_name);
-}
-
 static void on_cache_event(void *user)
 {
-	gossip_secret_enqueue(user);
+	struct gossip_secret *m = user;
+
+	writer_enqueue(m->writer, m->spec.name);
+	writer_enqueue(m->writer, m->keys_name);
 }
 
 static void *cached_secret_new(struct json_object *o, struct gossip_keys keys)

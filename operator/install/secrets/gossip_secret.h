@@ -12,17 +12,14 @@ struct gossip_secret;
 /* Strings are borrowed. */
 struct gossip_secret_spec {
 	struct kube_client *client;
-	const char *ns, *name;          /* of the gossip Secret */
-	const char *deployment;         /* the Deployment that owns the Secret, or "" */
-	bool (*may_write)(void *user);  /* checked before each write */
-	bool (*may_create)(void *user); /* false while MetalLB's controller manages the Secret */
+	const char *ns, *name;         /* of the gossip Secret */
+	const char *deployment;        /* the Deployment that owns the Secret, or "" */
+	bool (*may_write)(void *user); /* checked before each write */
 	void *user;
 };
 
 /* Starts watching and reconciling the gossip Secret and the key ring Secret. */
 struct gossip_secret *gossip_secret_new(const struct gossip_secret_spec *spec);
-/* Schedules a reconciliation. Call this when the result of may_create() changes. */
-void gossip_secret_enqueue(struct gossip_secret *m);
 struct gossip_secret *gossip_secret_free(struct gossip_secret *m);
 
 #endif
