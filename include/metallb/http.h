@@ -28,8 +28,8 @@ struct http_call;
 /* Strings are copied, and NULL means unset. Files are reloaded when they change. */
 struct http_options {
 	const char *user_agent;
-	const char *tls_server_name; /* instead of the URL's host, for SNI and verification */
-	const char *proxy_url; /* NULL: the environment (HTTPS_PROXY, NO_PROXY, ...) decides */
+	const char *tls_server_name;   /* instead of the URL's host, for SNI and verification */
+	const char *proxy_url;         /* NULL: connect directly, whatever the environment says */
 	const char *ca_file, *ca_data; /* If both are NULL, the system CAs are used. */
 	const char *cert_file, *cert_data;
 	const char *key_file, *key_data;

@@ -31,7 +31,7 @@ bool print_status(int health_port, struct err *err)
 {
 	struct fetch a = {.loop = ev_default_loop(0)};
 	_cleanup_free_ char *url = xasprintf("http://127.0.0.1:%d/status", health_port);
-	struct http *http = http_new(a.loop, &(struct http_options){.proxy_url = ""}, err);
+	struct http *http = http_new(a.loop, &(struct http_options){0}, err);
 
 	if (!http)
 		return false;

@@ -1,5 +1,5 @@
 /*
- * Fuzzes the YAML and kubeconfig parsers. Parsed values must be serializable. An accepted
+ * Fuzzes the YAML, kubeconfig and NO_PROXY parsers. Parsed values must be serializable. An accepted
  * kubeconfig must have a server, a namespace and at most one source for each certificate.
  */
 #include <json-c/json.h>
@@ -8,6 +8,8 @@
 #include <string.h>
 
 #include "lib/kube/client/kubeconfig.h"
+#include "lib/kube/client/proxy.h"
+#include "metallb/xalloc.h"
 #include "metallb/yaml.h"
 
 static bool on_document(void *user, struct json_object *value, size_t line, struct err *err)
@@ -19,6 +21,28 @@ static bool on_document(void *user, struct json_object *value, size_t line, stru
 		__builtin_trap();
 	*last = line;
 	return true;
+}
+
+static char *variable; /* the value of every environment variable */
+
+static const char *get_variable(const char *name)
+{
+	(void)name;
+	return variable;
+}
+
+static void fuzz_proxy(const uint8_t *data, size_t len)
+{
+	variable = xstrndup(len ? (const char *)data : "", len);
+	const char *const servers[] = {variable, "https://a.example:1", "http://[fd00::1]"};
+
+	for (size_t i = 0; i < ARRAY_SIZE(servers); i++) {
+		const char *proxy = proxy_select(servers[i], get_variable);
+
+		if (proxy && (proxy != variable || !*proxy))
+			__builtin_trap();
+	}
+	free(variable);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
@@ -44,5 +68,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 		__builtin_trap();
 	kube_config_free(c);
 	json_object_put(o);
+	fuzz_proxy(data, len);
 	return 0;
 }

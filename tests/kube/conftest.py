@@ -26,8 +26,9 @@ users:
 
 
 class Probe:
-	def __init__(self, kubeconfig, *args):
+	def __init__(self, kubeconfig, *args, variables=()):
 		env = {key: value for key, value in os.environ.items() if "proxy" not in key.lower()}
+		env.update(variables)
 		self.lines = queue.Queue()
 		self.seen = []
 		self.process = subprocess.Popen([os.environ["KUBE_PROBE"], str(kubeconfig), *args], env=env,
@@ -113,8 +114,8 @@ def kubeconfig(tmp_path):
 def probe(kubeconfig):
 	started = []
 
-	def start(server, *args, cluster="", user=""):
-		process = Probe(kubeconfig(server, cluster, user), *args)
+	def start(server, *args, cluster="", user="", **variables):
+		process = Probe(kubeconfig(server, cluster, user), *args, variables=variables)
 		started.append(process)
 		return process
 	yield start

@@ -65,6 +65,13 @@ def test_tls_server_name(pki, probe):
 	api.close()
 
 
+def test_proxy_variables_work_as_in_kubectl(api, probe):
+	dead, remote = "http://127.0.0.1:9", "http://kube.invalid:1"
+	assert probe(api.url, "get", "/x", http_proxy=dead, ALL_PROXY=dead).end() == ["ok 200"]
+	assert probe(remote, "get", "/x", HTTP_PROXY=api.url, NO_PROXY="kube.invalid:2").end() == ["ok 200"]
+	assert probe(remote, "get", "/x", cluster=f'proxy-url: "{api.url}"', HTTP_PROXY=dead, no_proxy="*").end() == ["ok 200"]
+
+
 def test_kubeconfig_proxy_url(api, probe):
 	assert probe("http://kube.invalid:1", "get", "/x", cluster=f'proxy-url: "{api.url}"').end() == ["ok 200"]
 	assert [path for _, _, path, _ in api.requests] == ["/x"]

@@ -78,7 +78,7 @@ static void test_request_outlives_its_strings(void **state)
 	struct sockaddr_storage a;
 	socklen_t len = sockaddr_from_ip(&(struct ip){IP_V4, {127, 0, 0, 1}}, 0, &a);
 	int listener = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
-	struct http_options options = {.user_agent = "test", .proxy_url = ""};
+	struct http_options options = {.user_agent = "test"};
 	struct err err;
 	struct exchange x = {http_new(EV_DEFAULT, &options, &err)};
 

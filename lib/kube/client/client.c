@@ -11,6 +11,7 @@
 #include "lib/kube/cache/protobuf.h"
 #include "lib/kube/client/client_impl.h"
 #include "lib/kube/client/parse.h"
+#include "lib/kube/client/proxy.h"
 #include "lib/kube/client/status.h"
 #include "metallb/http.h"
 #include "metallb/json.h"
@@ -52,6 +53,11 @@ struct kube_call {
 	bool any_body;              /* accept a non-JSON body */
 };
 
+static const char *env_get(const char *name)
+{
+	return getenv(name);
+}
+
 struct kube_client *kube_client_new(struct ev_loop *loop, const struct kube_config *config,
 				    const char *program, struct err *err)
 {
@@ -61,7 +67,9 @@ struct kube_client *kube_client_new(struct ev_loop *loop, const struct kube_conf
 	struct http_options options = {
 		.user_agent = agent,
 		.tls_server_name = config->tls_server_name,
-		.proxy_url = config->proxy_url,
+		.proxy_url = config->proxy_url && *config->proxy_url
+				     ? config->proxy_url
+				     : proxy_select(config->server, env_get),
 		.ca_file = config->ca_file,
 		.ca_data = config->ca_data,
 		.cert_file = config->cert_file,

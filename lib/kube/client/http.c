@@ -417,6 +417,19 @@ static void set_tls(const struct http *h, CURL *easy)
 		set_blob(easy, CURLOPT_SSLKEY_BLOB, h->key_data);
 }
 
+/* Overrides libcurl's proxy variables, and interprets the URL as kubectl does. */
+static void set_proxy(const char *url, CURL *easy)
+{
+	/* With socks5h, the proxy resolves the server's name. */
+	_cleanup_free_ char *socks =
+		strncmp(url, "socks5:", 7) == 0 ? xasprintf("socks5h:%s", url + 7) : NULL;
+
+	curl_easy_setopt(easy, CURLOPT_PROXY, socks ? socks : url);
+	curl_easy_setopt(easy, CURLOPT_NOPROXY, "");
+	if (!strstr(url, "://") || strncmp(url, "http:", 5) == 0)
+		curl_easy_setopt(easy, CURLOPT_PROXYPORT, 80L); /* unless the URL has a port */
+}
+
 static enum pool_kind kind_of(const struct http_call *c)
 {
 	return c->req.on_data || c->req.large_reply ? POOL_STREAMS : POOL_REQUESTS;
@@ -447,8 +460,7 @@ static void set_transport(struct http_call *c)
 	curl_easy_setopt(easy, CURLOPT_BUFFERSIZE,
 			 multiplexed ? (long)RECV_BUFFER : (long)STREAM_BUFFER);
 	curl_easy_setopt(easy, CURLOPT_UPLOAD_BUFFERSIZE, 16384L);
-	if (h->proxy_url)
-		curl_easy_setopt(easy, CURLOPT_PROXY, h->proxy_url);
+	set_proxy(h->proxy_url ? h->proxy_url : "", easy);
 	if (h->user_agent)
 		curl_easy_setopt(easy, CURLOPT_USERAGENT, h->user_agent);
 	if (h->username && !h->token.len) {
