@@ -33,7 +33,9 @@ static void set_timers(const struct config_peer *peer, const struct defaults *d,
 	/* Round a subsecond interval up, because 0 means no keepalives. */
 	if (out->keepalive_s == 0 && out->hold_s > 0)
 		out->keepalive_s = 1;
-	if (peer->hold_ns != DURATION_UNSET && peer->keepalive_ns == DURATION_UNSET)
+	/* 0s is the only keepaliveTime that MetalLB's native backend accepts, and means "unset". */
+	if (peer->keepalive_ns == 0 ||
+	    (peer->hold_ns != DURATION_UNSET && peer->keepalive_ns == DURATION_UNSET))
 		out->keepalive_s = out->hold_s / 3;
 	out->connect_s =
 		peer->connect_ns == DURATION_UNSET ? CONNECT_DEFAULT_S : seconds(peer->connect_ns);

@@ -18,7 +18,12 @@ uint32_t bgp_router_id_of_name(const char *name)
 			crc = crc >> 1 ^ (crc & 1 ? 0xEDB88320 : 0);
 	}
 	crc = ~crc;
-	return (crc & 0xFF) << 24 | (crc >> 8 & 0xFF) << 16 | (crc >> 16 & 0xFF) << 8 | crc >> 24;
+	uint32_t first = crc & 0xFF;
+
+	/* Some routers still require a unicast address (RFC 4271), although RFC 6286 does not. */
+	if (first == 0 || first == 127 || first >= 224)
+		first = 1 + first % 126;
+	return first << 24 | (crc >> 8 & 0xFF) << 16 | (crc >> 16 & 0xFF) << 8 | crc >> 24;
 }
 
 void bgp_router_init(struct bgp_router *r, const struct random_source *random,
@@ -28,8 +33,6 @@ void bgp_router_init(struct bgp_router *r, const struct random_source *random,
 	r->shared.random = random;
 	r->shared.restarted = restarted;
 	r->shared.fallback_id = bgp_router_id_of_name(node_name ? node_name : "");
-	if (r->shared.fallback_id == 0)
-		r->shared.fallback_id = 1;
 }
 
 void bgp_router_fini(struct bgp_router *r)

@@ -80,7 +80,10 @@ usec_t bgp_router_deadline(const struct bgp_router *r);
 /* Frees removed peers whose connections are all closed. */
 void bgp_router_reap(struct bgp_router *r);
 
-/* Returns the fallback router ID for a node name: its CRC-32 (IEEE), byte-swapped. */
+/*
+ * Returns the fallback router ID for a node name: its CRC-32 (IEEE), byte-swapped, as in MetalLB.
+ * The first octet is replaced if the result would not be a unicast address.
+ */
 uint32_t bgp_router_id_of_name(const char *name);
 
 #endif

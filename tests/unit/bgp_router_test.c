@@ -174,6 +174,9 @@ static void test_session_values(void **state)
 	assert_true(cfg.router_id == 0x01020304 && cfg.families == BGP_FAMILY_V6);
 	assert_true(cfg.hold_s == 65535 && cfg.keepalive_s == 1 && cfg.restart_s == 120);
 	assert_int_equal(cfg.min_ttl, 0);
+	peer.hold_ns = 90 * NS;
+	peer.keepalive_ns = 0;
+	assert_int_equal(build(&peer, BACKEND_NATIVE).keepalive_s, 30);
 	for (size_t i = 0; i < 2 * ARRAY_SIZE(hops); i++) {
 		peer.ttl_security_hops = hops[i / 2][0];
 		cfg = build(&peer, i % 2 ? BACKEND_FRR : BACKEND_NATIVE);

@@ -93,6 +93,13 @@ static void test_router_id(void **state)
 	s->local.v4 = (struct ip){0};
 	assert_int_equal(sent_id(s), 0x4025ef85); /* the CRC-32 of "node1" */
 	assert_int_equal(bgp_router_id_of_name("123456789"), 0x2639f4cb);
+	for (int i = 0; i < 2000; i++) {
+		char name[16];
+
+		snprintf(name, sizeof(name), "node%d", i);
+		assert_in_range(bgp_router_id_of_name(name) >> 24, 1, 223);
+		assert_int_not_equal(bgp_router_id_of_name(name) >> 24, 127);
+	}
 	s->cfg.router_id = 7;
 	assert_int_equal(sent_id(s), 7);
 }
