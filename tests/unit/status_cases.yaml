@@ -558,6 +558,23 @@ cases:
               peers: [{node: n1, state: Restarting, lastTransitionTime: "2025-12-31T23:59:40Z", reason: only the kernel replies}]}}
     names: ["node n1 is Restarting: only the kernel replies; its speaker pod is not being replaced"]
     contains: "1  n1  "
+  - id: deleted-node-leaves-its-pod
+    exit: 0
+    problems: 0
+    facts:
+      pods:
+        items:
+          - *speaker1
+          - *speaker2
+          - <<: *speaker1
+            metadata: {name: speaker-0}
+            spec: {nodeName: n0, containers: *speaker-containers}
+      configurationstates:
+        items:
+          - *n1-healthy
+          - metadata: {resourceVersion: "10"}
+            status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
+              peers: [{node: n0, state: Restarting, lastTransitionTime: "2025-12-31T23:59:40Z"}]}}
   - id: rollout-pod-terminating
     exit: 0
     problems: 0

@@ -62,6 +62,7 @@ static struct node_health *get_node(struct cluster_health *h, const char *name)
 static void add_nodes(struct cluster_health *h, const struct facts *f)
 {
 	json_object *nodes = f->results[FACT_NODES].value, *pods = f->results[FACT_PODS].value;
+	bool has_all_nodes = json_count(nodes) > 0 && !json_flag(nodes, "truncated");
 	const char *image;
 
 	for (size_t i = 0; i < json_count(nodes); i++)
@@ -71,6 +72,9 @@ static void add_nodes(struct cluster_health *h, const struct facts *f)
 			continue;
 		struct node_health *n = get_node(h, json_str_at(pod, "spec", "nodeName"));
 
+		/* The pods of a deleted Node stay until they are garbage collected. */
+		if (has_all_nodes && !n->node)
+			continue;
 		if (!n->pod || *kube_meta_str(n->pod, "deletionTimestamp"))
 			n->pod = pod;
 	}
