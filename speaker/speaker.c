@@ -359,6 +359,8 @@ static void on_links(void *user)
 	plan_links_changed(s->plan, clock_now());
 	if (s->publisher)
 		publisher_schedule(s->publisher);
+	if (s->bgp)
+		bgp_links_changed(s->bgp);
 	if (s->bfd)
 		bfd_links_changed(s->bfd);
 	bfd_update(s);

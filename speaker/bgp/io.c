@@ -125,6 +125,20 @@ struct bgp_router *bgp_router(struct bgp *b)
 	return &b->router;
 }
 
+void bgp_links_changed(struct bgp *b)
+{
+	for (size_t i = 0; i < b->router.n_peers; i++) {
+		struct bgp_peer *p = b->router.peers[i];
+
+		for (size_t k = 0; k < BGP_CONNS; k++) {
+			struct bgp_local local = p->conn[k].local;
+
+			bgp_local_update(b->links, p->cfg.interface, &local);
+			bgp_peer_local_changed(p, k, &local, clock_now());
+		}
+	}
+}
+
 void bgp_flush(struct bgp *b)
 {
 	if (b->generation != b->router.generation) {

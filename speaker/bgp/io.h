@@ -98,7 +98,7 @@ void bgp_discoveries_update(struct bgp *b);
 /* Stops unnumbered peer discovery on all interfaces. */
 void bgp_discoveries_free(struct bgp *b);
 
-/* ---- sockopt.c: all functions return 0 or -errno ---- */
+/* ---- sockopt.c: an int result is 0 or -errno ---- */
 /* Sets TCP_NODELAY, the DSCP and both TTL limits. `family` is AF_INET or AF_INET6. */
 int bgp_sockopt_set(int fd, const struct bgp_peer_config *cfg, int family);
 /* Prepares a listener for TTL security: handshakes use TTL 255, and each SYN is saved. */
@@ -107,8 +107,12 @@ int bgp_sockopt_set_listener(int fd, int family);
 int bgp_sockopt_check_syn(int fd, int family, uint8_t min_ttl);
 /* Sets the TCP MD5 key for a peer (RFC 2385). An empty password deletes the key. */
 int bgp_sockopt_set_md5(int fd, const struct ip *peer, const char *password);
-/* Binds the socket to an interface or VRF device. */
 /* Gets the local address of a connected socket and the addresses of its interface. */
 int bgp_sock_local(const struct links *links, int fd, const char *interface, struct bgp_local *out);
+/*
+ * Sets local->v4 and local->v6 from `interface` or, if that is "", from the interface that has
+ * local->addr. Changes nothing if there is no such interface.
+ */
+void bgp_local_update(const struct links *links, const char *interface, struct bgp_local *local);
 
 #endif

@@ -20,7 +20,7 @@
 /* The local end of a TCP connection. */
 struct bgp_local {
 	struct ip addr;
-	struct ip v4, v6; /* the interface's first IPv4 and global IPv6 address, or IP_NONE */
+	struct ip v4, v6; /* the interface's best address of each family, or IP_NONE */
 };
 
 struct bgp_conn {
@@ -96,6 +96,9 @@ struct bgp_peer *bgp_peer_free(struct bgp_peer *p);
 /* ---- input from the I/O layer ---- */
 /* Reports that the outgoing TCP connection is established. */
 void bgp_peer_connected(struct bgp_peer *p, size_t conn, const struct bgp_local *local, usec_t now);
+/* Reports a connection's current local addresses. Readvertises routes whose next hop changes. */
+void bgp_peer_local_changed(struct bgp_peer *p, size_t conn, const struct bgp_local *local,
+			    usec_t now);
 /* Reports a failed connect() or a lost connection. `error` is a positive errno, or 0 for EOF. */
 void bgp_peer_disconnected(struct bgp_peer *p, size_t conn, int error, usec_t now);
 /* Reports that the socket was closed, and frees the connection's buffers. */

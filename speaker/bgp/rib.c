@@ -132,13 +132,13 @@ static void entry_set_want(struct bgp_rib *rib, struct bgp_entry *e, struct bgp_
 	attr_set_put(rib, old);
 }
 
-/* Records that the entry's desired state was sent to the peer. */
-static void entry_set_sent(struct bgp_rib *rib, struct bgp_entry *e)
+/* Records that the prefix was advertised with the attributes `sent`, or withdrawn if NULL. */
+static void entry_set_sent(struct bgp_rib *rib, struct bgp_entry *e, struct bgp_attr_set *sent)
 {
 	struct bgp_attr_set *old = e->sent;
 
 	entry_uncount(rib, e);
-	e->sent = e->want;
+	e->sent = sent;
 	e->force = false;
 	if (e->sent)
 		e->sent->refs++;
@@ -334,7 +334,13 @@ static void consume_token(struct bgp_rib *rib, struct bgp_entry *e, usec_t now)
 			e->refilled = now;
 		e->tokens = (uint8_t)(e->tokens - (e->tokens > 0));
 	}
-	entry_set_sent(rib, e);
+	entry_set_sent(rib, e, e->want);
+}
+
+/* Reports whether the route is no longer desired, or is advertised but has lost its next hop. */
+static bool needs_withdrawal(const struct bgp_entry *e, const struct bgp_encoding *enc)
+{
+	return !e->want || (e->sent && enc->next_hop[family_index(&e->prefix)].family == IP_NONE);
 }
 
 /*
@@ -365,7 +371,8 @@ static size_t put_announcements(struct bgp_rib *rib, size_t first, const struct 
 	return bgp_update_end(&u);
 }
 
-static size_t put_withdrawals(struct bgp_rib *rib, size_t first, usec_t now, uint8_t *out)
+static size_t put_withdrawals(struct bgp_rib *rib, size_t first, const struct bgp_encoding *enc,
+			      usec_t now, uint8_t *out)
 {
 	size_t f = family_index(&rib->entries[first].prefix);
 	usec_t due = USEC_NEVER;
@@ -375,11 +382,12 @@ static size_t put_withdrawals(struct bgp_rib *rib, size_t first, usec_t now, uin
 	for (size_t i = first; i < rib->n && rib->n_dirty[f] > 0; i++) {
 		struct bgp_entry *e = &rib->entries[i];
 
-		if (e->want || family_index(&e->prefix) != f || !is_sendable(rib, e, now, &due))
+		if (!needs_withdrawal(e, enc) || family_index(&e->prefix) != f ||
+		    !is_sendable(rib, e, now, &due))
 			continue;
 		if (!bgp_update_add(&u, &e->prefix))
 			break;
-		consume_token(rib, e, now);
+		entry_set_sent(rib, e, NULL);
 	}
 	return bgp_update_end(&u);
 }
@@ -405,7 +413,7 @@ size_t bgp_rib_output(struct bgp_rib *rib, const struct bgp_encoding *enc, usec_
 
 		if (!is_sendable(rib, e, now, &due))
 			continue;
-		if (!e->want) {
+		if (needs_withdrawal(e, enc)) {
 			if (first_withdraw == SIZE_MAX)
 				first_withdraw = i;
 			continue;
@@ -417,7 +425,7 @@ size_t bgp_rib_output(struct bgp_rib *rib, const struct bgp_encoding *enc, usec_
 	if (len)
 		return len;
 	if (first_withdraw != SIZE_MAX)
-		return put_withdrawals(rib, first_withdraw, now, out);
+		return put_withdrawals(rib, first_withdraw, enc, now, out);
 	rib->scan_from = due == USEC_NEVER ? rib->n : 0;
 	if (rib->n > 2 * rib->n_want + 64)
 		compact(rib);

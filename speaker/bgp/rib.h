@@ -70,7 +70,7 @@ void bgp_rib_resend(struct bgp_rib *rib, unsigned families);
 
 /*
  * Writes the next UPDATE to `out` and returns its length, or 0 if none is due. Routes without a
- * usable next hop are skipped and stay pending.
+ * usable next hop are withdrawn and stay pending.
  */
 size_t bgp_rib_output(struct bgp_rib *rib, const struct bgp_encoding *enc, usec_t now,
 		      uint8_t out[BGP_MSG_MAX]);

@@ -170,11 +170,36 @@ static void handle_open(struct bgp_peer *p, struct bgp_conn *c, const uint8_t *b
 	bgp_peer_step(p, c, BGP_EV_OPEN, &in, NULL, now);
 }
 
+/* Derives the next hops from the connection's addresses. Returns the families that changed. */
+static unsigned next_hops_set(struct bgp_peer *p, const struct bgp_conn *c)
+{
+	const struct bgp_local *l = &c->local;
+	bool is_v6 = l->addr.family == IP_V6;
+	bool extended = c->peer_open.caps.v4_over_v6 && wants_v4_over_v6(p);
+	struct ip v4 = !is_v6 || extended ? l->addr : l->v4, v6 = is_v6 ? l->addr : l->v6;
+	unsigned changed = (ip_eq(&v4, &p->enc.next_hop[0]) ? 0u : BGP_FAMILY_V4) |
+			   (ip_eq(&v6, &p->enc.next_hop[1]) ? 0u : BGP_FAMILY_V6);
+
+	p->enc.next_hop[0] = v4;
+	p->enc.next_hop[1] = v6;
+	return changed;
+}
+
+static void missing_next_hops_report(struct bgp_peer *p, unsigned families)
+{
+	if ((families & BGP_FAMILY_V4) && p->enc.next_hop[0].family == IP_NONE)
+		bgp_peer_event(p, BGP_EVENT_NOTICE,
+			       "cannot advertise IPv4 routes: the peer lacks the extended next hop "
+			       "capability and the interface has no IPv4 address");
+	if ((families & BGP_FAMILY_V6) && p->enc.next_hop[1].family == IP_NONE)
+		bgp_peer_event(p, BGP_EVENT_NOTICE,
+			       "cannot advertise IPv6 routes: the interface has no global IPv6 "
+			       "address to use as the next hop");
+}
+
 void bgp_peer_negotiate(struct bgp_peer *p, struct bgp_conn *c)
 {
 	const struct bgp_caps *caps = &c->peer_open.caps;
-	const struct bgp_local *l = &c->local;
-	bool v6 = l->addr.family == IP_V6;
 
 	p->families = p->cfg.families & caps->families;
 	p->gr = p->cfg.graceful_restart && caps->gr;
@@ -186,16 +211,29 @@ void bgp_peer_negotiate(struct bgp_peer *p, struct bgp_conn *c)
 		.local_asn = p->cfg.local_asn,
 		.default_local_pref = p->cfg.default_local_pref,
 	};
-	p->enc.next_hop[0] = !v6 || (caps->v4_over_v6 && wants_v4_over_v6(p)) ? l->addr : l->v4;
-	p->enc.next_hop[1] = v6 ? l->addr : l->v6;
-	if ((p->families & BGP_FAMILY_V4) && p->enc.next_hop[0].family == IP_NONE)
-		bgp_peer_event(p, BGP_EVENT_NOTICE,
-			       "cannot advertise IPv4 routes: the peer lacks the extended next hop "
-			       "capability and the interface has no IPv4 address");
-	if ((p->families & BGP_FAMILY_V6) && p->enc.next_hop[1].family == IP_NONE)
-		bgp_peer_event(p, BGP_EVENT_NOTICE,
-			       "cannot advertise IPv6 routes: the interface has no global IPv6 "
-			       "address to use as the next hop");
+	next_hops_set(p, c);
+	missing_next_hops_report(p, p->families);
+}
+
+void bgp_peer_local_changed(struct bgp_peer *p, size_t conn, const struct bgp_local *local,
+			    usec_t now)
+{
+	struct bgp_conn *c = &p->conn[conn];
+
+	c->local = *local;
+	if (c != p->up)
+		return;
+	unsigned changed = next_hops_set(p, c) & p->families;
+
+	if (!changed)
+		return;
+	char v4[IP_STR_MAX], v6[IP_STR_MAX];
+
+	bgp_peer_event(p, BGP_EVENT_NOTICE, "the next hop changed: IPv4 \"%s\", IPv6 \"%s\"",
+		       ip_format(&p->enc.next_hop[0], v4), ip_format(&p->enc.next_hop[1], v6));
+	missing_next_hops_report(p, changed);
+	bgp_rib_resend(&p->rib, changed);
+	bgp_peer_flush(p, now);
 }
 
 static void handle_update(struct bgp_peer *p, struct bgp_conn *c, const uint8_t *body, size_t len,

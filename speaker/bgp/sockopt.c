@@ -80,25 +80,26 @@ int bgp_sockopt_check_syn(int fd, int family, uint8_t min_ttl)
 	return headers[ttl_at] < min_ttl ? -EPERM : 0;
 }
 
+void bgp_local_update(const struct links *links, const char *interface, struct bgp_local *local)
+{
+	unsigned ifindex = *interface ? links_find_by_name(links, interface)
+				      : links_find_by_address(links, &local->addr);
+
+	if (!ifindex)
+		return;
+	local->v4 = links_best_address(links, ifindex, IP_V4);
+	local->v6 = links_best_address(links, ifindex, IP_V6);
+}
+
 int bgp_sock_local(const struct links *links, int fd, const char *interface, struct bgp_local *out)
 {
 	struct sockaddr_storage ss;
 	socklen_t len = sizeof(ss);
-	struct prefix subnet;
-	struct ip ip;
 
 	*out = (struct bgp_local){0};
 	if (getsockname(fd, (struct sockaddr *)&ss, &len) < 0)
 		return -errno;
 	out->addr = sockaddr_to_ip(&ss, NULL);
-	unsigned ifindex = *interface ? links_find_by_name(links, interface)
-				      : links_find_by_address(links, &out->addr);
-
-	for (size_t pos = 0; links_address_next(links, ifindex, &pos, &ip, &subnet);) {
-		struct ip *first = ip.family == IP_V4 ? &out->v4 : &out->v6;
-
-		if (first->family == IP_NONE)
-			*first = ip;
-	}
+	bgp_local_update(links, interface, out);
 	return 0;
 }

@@ -20,11 +20,14 @@
 
 #define LINKS_MAX          4096u /* per node */
 #define LINK_ADDRESSES_MAX 4096u /* per interface */
+/* IFA_F_SECONDARY of IPv4 and IFA_F_TEMPORARY of IPv6 are the same bit. */
+#define RANKED_FLAGS (IFA_F_DEPRECATED | IFA_F_TEMPORARY)
 
 struct link_address {
 	struct ip ip;
 	unsigned prefix;
-	bool usable; /* not tentative, not a duplicate */
+	bool usable;    /* not tentative, not a duplicate */
+	unsigned flags; /* IFA_F_* */
 	bool seen;
 };
 
@@ -178,14 +181,15 @@ static bool address_apply(struct links *l, const struct nl_event *e)
 		addr = &link->addrs[link->n_addrs++];
 		*addr = (struct link_address){.ip = e->ip, .prefix = e->prefix, .usable = !usable};
 	}
-	bool changed = addr->usable != usable;
+	bool changed = addr->usable != usable || (addr->flags ^ e->addr_flags) & RANKED_FLAGS;
 
 	addr->usable = usable;
+	addr->flags = e->addr_flags;
 	addr->seen = true;
 	return changed;
 }
 
-/* Preserves the order, because BGP uses an interface's first address as the next hop. */
+/* Preserves the order, because links_best_address() prefers older addresses. */
 static void address_delete(struct link_ *link, struct link_address *addr)
 {
 	link->n_addrs--;
@@ -521,6 +525,38 @@ bool links_address_next(const struct links *l, unsigned ifindex, size_t *pos, st
 		return true;
 	}
 	return false;
+}
+
+static bool is_loopback(const struct ip *ip)
+{
+	return ip->family == IP_V4 ? ip->b[0] == 127 : ip_eq(ip, &(struct ip){IP_V6, {[15] = 1}});
+}
+
+/* Returns 0 for an address that neighbors cannot reach. A higher rank is likely to last longer. */
+static int address_rank(const struct link_address *addr)
+{
+	if (!addr->usable || ip_is_link_local(&addr->ip) || is_loopback(&addr->ip))
+		return 0;
+	/* An address without a subnet is often another program's VIP, which can move away. */
+	return 1 + 4 * !(addr->flags & IFA_F_DEPRECATED) + 2 * !(addr->flags & IFA_F_TEMPORARY) +
+	       (addr->prefix < IP_BITS(addr->ip.family));
+}
+
+struct ip links_best_address(const struct links *l, unsigned ifindex, enum ip_family family)
+{
+	const struct link_ *link = link_find(l, ifindex);
+	struct ip best = {0};
+	int best_rank = 0;
+
+	for (size_t i = 0; link && i < link->n_addrs; i++) {
+		const struct link_address *addr = &link->addrs[i];
+
+		if (addr->ip.family == family && address_rank(addr) > best_rank) {
+			best = addr->ip;
+			best_rank = address_rank(addr);
+		}
+	}
+	return best;
 }
 
 bool links_address_is_up(const struct links *l, const struct ip *ip)

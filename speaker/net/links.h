@@ -69,6 +69,12 @@ bool links_info_next(const struct links *l, size_t *pos, struct link_info *out);
 /* Iterates over a link's addresses, except link-local ones, oldest first. Set *pos to 0 first. */
 bool links_address_next(const struct links *l, unsigned ifindex, size_t *pos, struct ip *ip,
 			struct prefix *subnet);
+/*
+ * Returns the address that represents the link to its neighbors, or IP_NONE. Never returns a
+ * tentative, duplicate, link-local or loopback address. Avoids, in this order, deprecated
+ * addresses, temporary or secondary ones, and those without a subnet. The oldest wins a tie.
+ */
+struct ip links_best_address(const struct links *l, unsigned ifindex, enum ip_family family);
 /* Reports whether the address is configured on any link that has carrier. */
 bool links_address_is_up(const struct links *l, const struct ip *ip);
 bool links_has_address(const struct links *l, unsigned ifindex, const struct ip *ip);

@@ -86,7 +86,7 @@ void session_status_event(struct session_status *s, const struct bgp_event *ev, 
 {
 	const struct bgp_peer *peer = bgp_router_find(s->spec.router, ev->peer);
 
-	if (!peer || ev->type == BGP_EVENT_NOTICE)
+	if (!peer)
 		return;
 	if (ev->type == BGP_EVENT_DOWN)
 		strcpy(peer_state_get(s, ev->peer)->down_reason, ev->text);

@@ -42,7 +42,7 @@ static void test_outgoing_session(void **state)
 
 		assert_socket(establish(fd), v6, 7, 255);
 		assert_true(ip_eq(&peer->up->local.addr, &cfg.source));
-		assert_int_equal(peer->up->local.v4.b[0], 127);
+		assert_int_equal(peer->up->local.v4.b[0], 192); /* not 127.0.0.1 */
 		RUN_UNTIL(strstr(buf_str(&events), "established with AS 2"));
 		if (v6) /* Send an RST instead of a FIN. */
 			setsockopt(fd, SOL_SOCKET, SO_LINGER, &(struct linger){1, 0},

@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 #include <linux/if.h>
+#include <linux/if_addr.h>
 #include <linux/if_arp.h>
 #include <linux/if_link.h>
 #include <linux/rtnetlink.h>
@@ -409,6 +410,45 @@ static void test_pod_interfaces_cause_no_work(void **state)
 	links_free(links);
 }
 
+static void test_best_address(void **state)
+{
+	/* Each step adds or updates an address. */
+	static const struct {
+		const char *ip;
+		unsigned prefix, flags;
+		const char *best;
+	} steps[] = {
+		{"::1", 128, 0, ""},
+		{"fe80::1", 64, 0, ""},
+		{"2001:db8::1", 64, IFA_F_TENTATIVE | IFA_F_DADFAILED, ""},
+		{"2001:db8::2", 64, IFA_F_DEPRECATED, "2001:db8::2"},
+		{"2001:db8::3", 64, IFA_F_TEMPORARY, "2001:db8::3"},
+		{"2001:db8::4", 128, 0, "2001:db8::4"},
+		{"2001:db8::5", 64, IFA_F_TENTATIVE, "2001:db8::4"},
+		{"2001:db8::5", 64, 0, "2001:db8::5"},
+		{"2001:db8::6", 64, 0, "2001:db8::5"},
+		{"2001:db8::5", 64, IFA_F_DEPRECATED, "2001:db8::6"},
+	};
+	struct links *links = links_new(NULL, NULL);
+	char text[IP_STR_MAX];
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(steps); i++) {
+		struct nl_event e = {.type = NL_ADDR_NEW,
+				     .ifindex = 2,
+				     .prefix = steps[i].prefix,
+				     .addr_flags = steps[i].flags};
+
+		assert_true(ip_parse(steps[i].ip, &e.ip));
+		assert_true(links_apply(links, &e));
+		struct ip best = links_best_address(links, 2, IP_V6);
+
+		assert_string_equal(ip_format(&best, text), steps[i].best);
+		assert_int_equal(links_best_address(links, 2, IP_V4).family, IP_NONE);
+	}
+	links_free(links);
+}
+
 /* An excluded interface can still carry the node IP or a BFD session. */
 static void test_relevant_excluded_interfaces(void **state)
 {
@@ -653,6 +693,7 @@ int main(void)
 		cmocka_unit_test(test_pod_interfaces_cause_no_work),
 		cmocka_unit_test(test_relevant_excluded_interfaces),
 		cmocka_unit_test(test_addresses_keep_their_order),
+		cmocka_unit_test(test_best_address),
 		cmocka_unit_test(test_vlan),
 		cmocka_unit_test(test_bond),
 		cmocka_unit_test(test_bond_failover),
