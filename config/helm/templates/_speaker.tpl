@@ -31,7 +31,7 @@ memberlistWAN: ml-wan-config
 {{- if .Values.speaker.settings.excludeInterfaces }}
 {{- toJson .Values.speaker.settings.excludeInterfaces }}
 {{- else if .Values.speaker.excludeInterfaces.enabled -}}
-["^docker.*", "^cbr.*", "^dummy.*", "^virbr.*", "^lxcbr.*", "^veth.*", "^lo$", "^cali.*", "^tunl.*", "^flannel.*", "^kube-ipvs.*", "^cni.*", "^nodelocaldns.*", "^lxc.*"]
+["^docker.*", "^cbr.*", "^dummy.*", "^virbr.*", "^lxcbr.*", "^veth.*", "^lo$", "^cali.*", "^tunl.*", "^flannel.*", "^kube-ipvs.*", "^cni.*", "^nodelocaldns.*", "^lxc.*", "^vxlan(-v6)?[.]calico$", "^cilium_.*", "^kube-bridge$", "^kube-dummy-if$", "^antrea-.*", "^ovn-k8s-.*", "^ovn0$", "^(genev|vxlan)_sys_.*", "^weave$"]
 {{- else -}}
 ["^$"]
 {{- end }}

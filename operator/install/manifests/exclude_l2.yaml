@@ -7,4 +7,4 @@ metadata:
     app: metallb
 data:
   excludel2.yaml: |
-    announcedInterfacesToExclude: ["^docker.*", "^cbr.*", "^dummy.*", "^virbr.*", "^lxcbr.*", "^veth.*", "^lo$", "^cali.*", "^tunl.*", "^flannel.*", "^kube-ipvs.*", "^cni.*", "^nodelocaldns.*", "^lxc.*"]
+    announcedInterfacesToExclude: ["^docker.*", "^cbr.*", "^dummy.*", "^virbr.*", "^lxcbr.*", "^veth.*", "^lo$", "^cali.*", "^tunl.*", "^flannel.*", "^kube-ipvs.*", "^cni.*", "^nodelocaldns.*", "^lxc.*", "^vxlan(-v6)?[.]calico$", "^cilium_.*", "^kube-bridge$", "^kube-dummy-if$", "^antrea-.*", "^ovn-k8s-.*", "^ovn0$", "^(genev|vxlan)_sys_.*", "^weave$"]
