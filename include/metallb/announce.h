@@ -160,8 +160,8 @@ struct announce_l2_ip {
  */
 void announce_l2_set_winner(struct announce_l2_ip *ip, const char *winner, const char *self);
 /*
- * Returns true if `node` may announce the VIP on all interfaces. Otherwise, returns false and
- * stores the allowed interface names in *out, allocated in `a`.
+ * Stores in *out the interfaces that the VIP's advertisements name for `node`, allocated in `a`.
+ * Returns true if an advertisement names none, which allows all interfaces.
  */
 bool announce_l2_interfaces(const struct announce_l2_ip *ip, const char *node, struct arena *a,
 			    struct strs *out);

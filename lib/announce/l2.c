@@ -208,8 +208,8 @@ bool announce_l2_interfaces(const struct announce_l2_ip *ip, const char *node, s
 			    struct strs *out)
 {
 	size_t max = 0, n = 0;
+	bool all = false;
 
-	*out = (struct strs){0};
 	for (size_t i = 0; i < ip->n_advs; i++)
 		max += ip->advs[i]->interfaces.n;
 	const char **names = arena_calloc(a, max, sizeof(*names));
@@ -219,13 +219,12 @@ bool announce_l2_interfaces(const struct announce_l2_ip *ip, const char *node, s
 
 		if (!strs_bsearch(&adv->nodes, node))
 			continue;
-		if (adv->all_interfaces)
-			return true;
+		all |= adv->all_interfaces;
 		for (size_t j = 0; j < adv->interfaces.n; j++)
 			names[n++] = adv->interfaces.items[j];
 	}
 	*out = strs_sorted(a, &(struct strs){names, n});
-	return false;
+	return all;
 }
 
 void announce_l2_set_winner(struct announce_l2_ip *ip, const char *winner, const char *self)

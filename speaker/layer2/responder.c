@@ -155,7 +155,7 @@ void responder_set(struct responder *r, const struct responder_entry *entry, use
 {
 	struct address *addr = address_get(r, &entry->ip), old = *addr;
 	struct arena *a = arena_new_sized(entry->interfaces.n * 2 * LINK_NAME_MAX + 1);
-	bool gained = false;
+	bool changed = false;
 
 	addr->arena = a;
 	addr->entry = *entry;
@@ -168,12 +168,12 @@ void responder_set(struct responder *r, const struct responder_entry *entry, use
 		bool after = address_allows(addr, &r->links[i]);
 
 		r->groups_dirty |= before != after;
-		gained |= after && !before && link_has_family(&r->links[i], addr->ip.family);
+		changed |= before != after && link_has_family(&r->links[i], addr->ip.family);
 	}
 	arena_free(old.arena);
 	if (!addr->announcing)
 		burst_cancel(r, addr);
-	else if (gained || !old.announcing)
+	else if (changed || !old.announcing)
 		burst_start(r, addr, now);
 }
 

@@ -70,7 +70,7 @@ struct responder_entry {
 
 /*
  * Adds or replaces a VIP's entry (copied). Unless `proxy` is set, starts a burst of announcements
- * if the VIP was not being announced or has gained an interface.
+ * if the VIP was not being announced or its interfaces have changed.
  */
 void responder_set(struct responder *r, const struct responder_entry *entry, usec_t now);
 /* Keeps replying for the VIP, but sends no more unsolicited announcements. */

@@ -494,6 +494,33 @@ static bool link_is_redundant(const struct links *l, const struct link_ *link)
 	return false;
 }
 
+static bool link_is_in_subnet(const struct link_ *link, const struct ip *ip)
+{
+	for (size_t i = 0; i < link->n_addrs; i++)
+		if (link->addrs[i].prefix < IP_BITS(ip->family) &&
+		    is_in_subnet(&link->addrs[i], ip))
+			return true;
+	return false;
+}
+
+static bool link_has_protocol(const struct link_ *link, enum ip_family family)
+{
+	return family == IP_V4 ? (link->info.flags & IFF_BROADCAST) != 0
+			       : link_local_of(link).family == IP_V6;
+}
+
+const char *links_subnet_next(const struct links *l, const struct ip *vip, size_t *pos)
+{
+	while (*pos < l->n) {
+		const struct link_ *link = &l->items[(*pos)++];
+
+		if (link_is_usable(link) && link_is_in_subnet(link, vip) &&
+		    link_has_protocol(link, vip->family) && !link_is_redundant(l, link))
+			return link->info.name;
+	}
+	return NULL;
+}
+
 bool links_info_next(const struct links *l, size_t *pos, struct link_info *out)
 {
 	while (*pos < l->n) {

@@ -55,6 +55,11 @@ const struct ip *links_gateways(const struct links *l, size_t *n);
 struct strs links_names(const struct links *l, struct arena *a);
 /* Iterates over the interfaces that can currently use ARP or NDP. Set *pos to 0 first. */
 bool links_usable_next(const struct links *l, size_t *pos, struct responder_link *out);
+/*
+ * Iterates over the usable interfaces that have `vip` in a subnet and are not `named_only`. Returns
+ * a name, borrowed until the next change, or NULL at the end. Set *pos to 0 first.
+ */
+const char *links_subnet_next(const struct links *l, const struct ip *vip, size_t *pos);
 
 /* A link that layer 2 uses while it is up. */
 struct link_info {

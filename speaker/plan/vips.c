@@ -236,6 +236,29 @@ static void proxy_macs_collect(const struct context *c, struct responder_entry *
 		delivery_resolve_mac(c->v, owner, c->now);
 }
 
+/*
+ * Replaces "all interfaces" with those in the VIP's subnet, if there are any. Another NIC on the
+ * same switch would reply too, and attract traffic that rp_filter or a firewall then drops.
+ */
+static void interfaces_narrow(const struct context *c, struct responder_entry *entry)
+{
+	const struct links *links = c->v->p->links;
+	size_t n = 0;
+
+	for (size_t pos = 0; links_subnet_next(links, &entry->ip, &pos);)
+		n++;
+	if (n == 0)
+		return;
+	const char **names = arena_calloc(c->v->arena, n + entry->interfaces.n, sizeof(*names));
+
+	for (size_t i = 0, pos = 0; i < n; i++)
+		names[i] = links_subnet_next(links, &entry->ip, &pos);
+	for (size_t i = 0; i < entry->interfaces.n; i++)
+		names[n++] = entry->interfaces.items[i];
+	entry->interfaces = (struct strs){names, n};
+	entry->all_interfaces = false;
+}
+
 static void responder_update(const struct context *c, bool probe)
 {
 	struct responder *r = c->v->p->responder;
@@ -246,6 +269,8 @@ static void responder_update(const struct context *c, bool probe)
 					.proxy = vip->state == VIP_PROXY};
 	const char *link;
 
+	if (entry.all_interfaces)
+		interfaces_narrow(c, &entry);
 	if (entry.proxy)
 		proxy_macs_collect(c, &entry);
 	vip_responder_update(vip, r, &entry, c->now);

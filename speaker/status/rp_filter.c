@@ -42,9 +42,20 @@ static json_object *check_link(const struct check *c, const struct responder_lin
 			on_link ? "RoutedClients" : "AllClients");
 }
 
+static bool replies_in_subnet(const struct check *c, const struct responder_link *link,
+			      const struct ip *vip)
+{
+	const char *name;
+
+	for (size_t pos = 0; (name = links_subnet_next(c->links, vip, &pos));)
+		if (strcmp(name, link->name) == 0)
+			return true;
+	return false;
+}
+
 /*
- * Checks rp_filter on the links that receive the VIP's traffic: the link in the VIP's subnet or, if
- * there is none, the links that the L2Advertisement names.
+ * Checks rp_filter on the links that receive the VIP's traffic: the links in the VIP's subnet or,
+ * if there are none, the links that the L2Advertisement names.
  */
 static void check_vip(struct check *c, const struct config_l2adv *adv, const char *pool,
 		      const struct ip *vip)
@@ -54,7 +65,7 @@ static void check_vip(struct check *c, const struct config_l2adv *adv, const cha
 	for (size_t i = 0; i < c->n_usable; i++) {
 		const struct responder_link *link = &c->usable[i];
 
-		if (subnet_link && subnet_link != link->ifindex)
+		if (subnet_link && subnet_link != link->ifindex && !replies_in_subnet(c, link, vip))
 			continue;
 		bool receives = adv->all_interfaces ? subnet_link != 0
 						    : strs_contains(&adv->interfaces, link->name);

@@ -158,7 +158,7 @@ def test_why_for_an_announced_service(lab):
     assert lines[:4] == [
         f"{lab.namespace}/web",
         f"    address: {address} from pool pool",
-        f"    layer 2: {address} by {owner} on all interfaces",
+        f"    layer 2: {address} by {owner} on the default interfaces",
         f"    layer 2: node {owner} reports announcing",
     ]
     assert f"    no layer 2 on other nodes: node {owner} is elected ({', '.join(others)})" in lines

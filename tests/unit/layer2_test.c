@@ -406,11 +406,11 @@ static void test_burst(void **state)
 		assert_int_equal(drain(r, now), 4);
 	}
 	assert_true(responder_deadline(r) == USEC_NEVER);
-	/* Only adding an interface triggers new announcements. */
+	/* Only a change of interfaces triggers new announcements. */
 	announce(r, "192.0.2.9", NULL, now);
 	assert_true(responder_deadline(r) == USEC_NEVER);
 	announce(r, "192.0.2.9", "eth0", now);
-	assert_true(responder_deadline(r) == USEC_NEVER);
+	assert_int_equal(drain(r, now), 2); /* Clients may have cached the MAC address of eth1. */
 	announce(r, "192.0.2.9", "eth1", now);
 	assert_int_equal(drain(r, now), 2);
 	withdraw(r, "192.0.2.9");

@@ -22,7 +22,7 @@ char *plan_layer2_text(json_object *svc)
 		json_object *on = kube_json_get(o, "interfaces");
 		_cleanup_free_ char *names = json_object_is_type(on, json_type_array)
 						     ? json_join(on)
-						     : xstrdup("all interfaces");
+						     : xstrdup("the default interfaces");
 
 		buf_printf(&b, "%s%s by %s on %s", i ? "; " : "", kube_json_str(o, "address"),
 			   kube_json_str(o, "node"), names);
