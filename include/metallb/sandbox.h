@@ -10,6 +10,7 @@
 /*
  * Drops all capabilities. Denies core dumps, ptrace, executing programs, signals to other
  * processes, writing files, writable code, and new sockets other than TCP, UDP and rtnetlink.
+ * First raises the soft limit of open files to the hard limit, which is not possible afterward.
  */
 void sandbox_enter(void);
 

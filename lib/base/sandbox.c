@@ -77,6 +77,17 @@ static void warn_on_error(int result, const char *message)
 		log_warn(message, "error", strerror(errno), NULL);
 }
 
+/* The usual soft limit is 1,024, and a speaker needs two sockets for each interface. */
+static int open_files_raise(void)
+{
+	struct rlimit limit;
+
+	if (getrlimit(RLIMIT_NOFILE, &limit) < 0)
+		return -1;
+	limit.rlim_cur = limit.rlim_max;
+	return setrlimit(RLIMIT_NOFILE, &limit);
+}
+
 static void confine(uint32_t capabilities, bool is_helper)
 {
 	static const struct rlimit no_core = {0, 0};
@@ -86,6 +97,7 @@ static void confine(uint32_t capabilities, bool is_helper)
 		log_error("sandbox: failed to drop capabilities", "error", strerror(-r), NULL);
 		exit(1);
 	}
+	warn_on_error(open_files_raise(), "sandbox: failed to raise the limit of open files");
 	if (SANITIZED)
 		return;
 	warn_on_error(setrlimit(RLIMIT_CORE, &no_core), "sandbox: failed to disable core dumps");
