@@ -22,6 +22,13 @@ struct static_member {
 	struct ip bgp_source; /* IP_NONE: chosen by the kernel */
 };
 
+/* The files with which the health check authenticates: absolute paths, or NULL if unset. */
+struct static_credentials {
+	const char *cert_file, *key_file; /* both or neither */
+	const char *token_file;           /* requires ca_file */
+	const char *ca_file;
+};
+
 struct static_config {
 	struct arena *arena;
 	struct ip vips[STATIC_LIST_MAX];
@@ -29,6 +36,7 @@ struct static_config {
 	struct config_peer bgp_peers[STATIC_LIST_MAX];
 	size_t n_vips, n_members, n_bgp_peers;
 	const char *key_file;
+	struct static_credentials credentials;
 	const char *interface; /* "": chosen by subnet */
 	uint16_t port;         /* UDP for heartbeats, TCP for status and metrics */
 	uint16_t api_port;

@@ -137,6 +137,16 @@ static int64_t get_seconds(struct field f, const char *fallback, int min, int ma
 	return 0;
 }
 
+/* Returns an absolute path, or NULL if the field is absent. */
+static const char *get_path(struct field f)
+{
+	const char *path = get_string(f, NULL);
+
+	if (path && path[0] != '/')
+		reject(f, "\"%s\" is not an absolute path", path);
+	return path;
+}
+
 static bool is_global_unicast(const struct ip *ip)
 {
 	static const struct ip loopback = {IP_V6, {[15] = 1}};
@@ -229,25 +239,46 @@ static void parse_bgp_peer(struct field f)
 	cfg->bgp_peers[cfg->n_bgp_peers++] = peer;
 }
 
+static void parse_health_check(struct field f)
+{
+	struct static_credentials *c = &f.parser->cfg->credentials;
+
+	if (!f.value)
+		return;
+	check_mapping(f, (const char *const[]){"certFile", "keyFile", "tokenFile", "caFile", NULL});
+	c->cert_file = get_path(optional(f, "certFile"));
+	c->key_file = get_path(optional(f, "keyFile"));
+	c->token_file = get_path(optional(f, "tokenFile"));
+	c->ca_file = get_path(optional(f, "caFile"));
+	if (c->cert_file && !c->key_file)
+		reject(optional(f, "keyFile"), "is required with certFile");
+	if (c->key_file && !c->cert_file)
+		reject(optional(f, "certFile"), "is required with keyFile");
+	if (c->token_file && !c->ca_file)
+		reject(optional(f, "caFile"), "is required with tokenFile, so that only the API "
+					      "server receives the token");
+	if (!c->cert_file && !c->token_file)
+		reject(f, "requires certFile and keyFile, or tokenFile and caFile");
+}
+
 static void parse_document(struct field f)
 {
 	struct static_config *cfg = f.parser->cfg;
 
 	check_mapping(f, (const char *const[]){"vips", "members", "keyFile", "interface", "port",
 					       "apiServerPort", "restartGracePeriod", "drainPeriod",
-					       "bgpPeers", NULL});
+					       "bgpPeers", "healthCheck", NULL});
 	parse_list(required(f, "vips"), parse_vip);
 	parse_list(required(f, "members"), parse_member);
 	parse_list(optional(f, "bgpPeers"), parse_bgp_peer);
-	cfg->key_file = get_string(required(f, "keyFile"), "");
+	cfg->key_file = get_path(required(f, "keyFile"));
+	parse_health_check(optional(f, "healthCheck"));
 	cfg->interface = get_string(optional(f, "interface"), "");
 	cfg->port = (uint16_t)get_number(optional(f, "port"), STATIC_PORT_DEFAULT, UINT16_MAX);
 	cfg->api_port = (uint16_t)get_number(optional(f, "apiServerPort"), 6443, UINT16_MAX);
 	cfg->restart_grace =
 		get_seconds(optional(f, "restartGracePeriod"), "30s", 2, 60) * USEC_PER_SEC;
 	cfg->drain = get_seconds(optional(f, "drainPeriod"), "1s", 1, 15) * USEC_PER_SEC;
-	if (cfg->key_file[0] != '/')
-		reject(optional(f, "keyFile"), "\"%s\" is not an absolute path", cfg->key_file);
 	if (strlen(cfg->interface) >= IF_NAMESIZE || strpbrk(cfg->interface, "/: \t\n"))
 		reject(optional(f, "interface"), "\"%s\" is not an interface name", cfg->interface);
 	if (cfg->port == cfg->api_port)

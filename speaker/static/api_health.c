@@ -15,6 +15,7 @@ static const struct {
 	[APISERVER_NOT_READY] = {"NotReady", IMPAIRED_FORWARDING},
 	[APISERVER_SHUTTING_DOWN] = {"ShuttingDown", IMPAIRED_DOWN},
 	[APISERVER_DOWN] = {"Down", IMPAIRED_DOWN},
+	[APISERVER_UNAUTHORIZED] = {"Unauthorized", IMPAIRED_AT_RISK},
 };
 
 void check_history_add(struct check_history *h, bool ok, usec_t delay, usec_t now)
@@ -31,7 +32,7 @@ void check_history_add(struct check_history *h, bool ok, usec_t delay, usec_t no
 
 void api_health_add(struct api_health *a, enum readyz_result result, usec_t now)
 {
-	bool ok = result == READYZ_OK;
+	bool ok = result == READYZ_OK || result == READYZ_UNAUTHORIZED;
 
 	/* A healthy server can close a connection, too, so one failure is not enough. */
 	a->down = result == READYZ_REFUSED && (a->server.failing || !a->server.known);
@@ -51,6 +52,8 @@ void api_health_add_etcd(struct api_health *a, enum readyz_result result, usec_t
 	 */
 	if (result == READYZ_OK || (result == READYZ_FAILED && !a->server.failing))
 		check_history_add(&a->etcd, result == READYZ_OK, ETCD_SETTLE_TIME, now);
+	else if (result == READYZ_UNAUTHORIZED)
+		a->etcd = (struct check_history){0};
 }
 
 enum api_state api_health_state(const struct api_health *a)
@@ -64,6 +67,8 @@ enum api_state api_health_state(const struct api_health *a)
 	if (a->server.impairment == IMPAIRED_FORWARDING ||
 	    a->etcd.impairment == IMPAIRED_FORWARDING)
 		return APISERVER_NOT_READY;
+	if (!a->server.impairment && a->last == READYZ_UNAUTHORIZED)
+		return APISERVER_UNAUTHORIZED;
 	if (a->server.impairment || a->etcd.impairment || !a->etcd.known)
 		return APISERVER_UNSTABLE;
 	return APISERVER_READY;

@@ -32,7 +32,8 @@ enum readyz_result {
 	READYZ_OK,
 	READYZ_FAILED, /* an error status or a timeout */
 	READYZ_SHUTDOWN,
-	READYZ_REFUSED, /* The connection failed before the timeout. */
+	READYZ_REFUSED,      /* The connection failed before the timeout. */
+	READYZ_UNAUTHORIZED, /* 401 or 403: the server is alive, but its readiness is unknown. */
 };
 
 /* The values are part of the wire format. */
@@ -43,6 +44,7 @@ enum api_state {
 	APISERVER_NOT_READY,
 	APISERVER_SHUTTING_DOWN,
 	APISERVER_DOWN,
+	APISERVER_UNAUTHORIZED, /* The server responds, but rejects the check. */
 	APISERVER_STATE_COUNT
 };
 

@@ -22,6 +22,18 @@ static struct static_vip *vip_find(struct static_plan *p, const struct ip *ip)
 	return NULL;
 }
 
+struct ip static_address_toward(const struct static_plan *p, const struct ip *ip)
+{
+	unsigned ifindex = links_find_by_subnet(p->engines.links, ip);
+	struct prefix subnet;
+	struct ip own;
+
+	for (size_t pos = 0; links_address_next(p->engines.links, ifindex, &pos, &own, &subnet);)
+		if (prefix_contains(&subnet, ip) && !ip_eq(&own, ip))
+			return own;
+	return health_self(p->health)->addr;
+}
+
 /* ---- published records ---- */
 
 struct static_report static_report_of(const struct health_node *node)

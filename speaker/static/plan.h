@@ -68,12 +68,14 @@ struct static_report {
 	uint64_t digests[SHARED_COUNT];
 };
 
-/* Callers feed `api` and `health`, drain `log`, and only read the other fields. */
+/* Callers feed `api`, `credentials_error` and `health`, drain `log`, and only read the other
+ * fields. */
 struct static_plan {
 	struct static_engines engines;
 	struct static_config *cfg;
 	struct health *health;
 	struct api_health api;
+	struct err credentials_error; /* why the health check cannot use its credentials, or "" */
 	struct outbox log;
 
 	struct static_vip vips[STATIC_LIST_MAX]; /* in the order of cfg->vips */
@@ -118,6 +120,9 @@ void static_plan_announcement(struct static_plan *p, const struct responder_clai
 			      usec_t now);
 /* Handles the result of an address conflict probe for a VIP. */
 void static_plan_probed(struct static_plan *p, const struct responder_probe *result, usec_t now);
+
+/* Returns this node's address in the subnet of `ip`, or else its member address. */
+struct ip static_address_toward(const struct static_plan *p, const struct ip *ip);
 
 /*
  * Returns the API server state and configuration digests that a member has published, or zeros if

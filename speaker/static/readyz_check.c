@@ -31,19 +31,14 @@ usec_t readyz_check_begin(struct readyz_check *c, usec_t now, struct buf *url)
 }
 
 enum readyz_result readyz_check_end(struct readyz_check *c, int status, const char *body,
-				    usec_t now, struct outbox *log)
+				    usec_t now)
 {
-	if (status == 401 && c->last_status != 401 && c->with_etcd)
-		outbox_log(
-			log, LOG_WARN,
-			"the API server rejects anonymous requests for /readyz, so the VIP fails "
-			"over only if the API server is down; allow anonymous access to /readyz",
-			NULL);
-	c->last_status = status;
 	c->due = now + (c->with_etcd ? ETCD_CHECK_INTERVAL : API_CHECK_INTERVAL);
 	if (!body)
 		return now - c->sent_at < timeout_of(c) / 2 ? READYZ_REFUSED : READYZ_FAILED;
 	if (status == 200)
 		return READYZ_OK;
+	if (status == 401 || status == 403)
+		return READYZ_UNAUTHORIZED;
 	return strstr(body, "[-]shutdown") ? READYZ_SHUTDOWN : READYZ_FAILED;
 }

@@ -4,8 +4,8 @@
 #ifndef SPEAKER_STATIC_READYZ_CHECK_H
 #define SPEAKER_STATIC_READYZ_CHECK_H
 
+#include "metallb/buf.h"
 #include "metallb/ip.h"
-#include "metallb/outbox.h"
 #include "speaker/static/api_health.h"
 
 /* Set `with_etcd`, and zero the rest. */
@@ -17,7 +17,6 @@ struct readyz_check {
 	uint16_t port;
 	usec_t sent_at;
 	usec_t due; /* when to send the next request, or USEC_NEVER */
-	int last_status;
 };
 
 /* Selects the server. Returns true if it has changed, which voids a request in flight. */
@@ -26,9 +25,9 @@ bool readyz_check_set_target(struct readyz_check *c, const struct ip *address, u
 usec_t readyz_check_begin(struct readyz_check *c, usec_t now, struct buf *url);
 /*
  * Ends the request and schedules the next one. `status` is the HTTP status, and `body` is NULL if
- * there was no complete response. Adds a warning to `log` if the server requires credentials.
+ * there was no complete response.
  */
 enum readyz_result readyz_check_end(struct readyz_check *c, int status, const char *body,
-				    usec_t now, struct outbox *log);
+				    usec_t now);
 
 #endif

@@ -201,9 +201,18 @@ static void on_bad_key(void *user, const struct ip *from)
 	static_plan_bad_key(plan_for_input(user), from, clock_now());
 }
 
+static const struct static_credentials *credentials(void *user)
+{
+	return &((struct daemon *)user)->supervisor.plan->cfg->credentials;
+}
+
 static void on_api_result(void *user, enum readyz_result result)
 {
-	api_health_add(&plan_for_input(user)->api, result, clock_now());
+	struct daemon *d = user;
+	struct static_plan *p = plan_for_input(d);
+
+	p->credentials_error = d->api.error;
+	api_health_add(&p->api, result, clock_now());
 }
 
 static void on_etcd_result(void *user, enum readyz_result result)
@@ -253,14 +262,14 @@ static bool engines_start(struct daemon *d, const char *name, struct err *err)
 	if (r < 0)
 		return err_set(err, "failed to watch network interfaces: %s", strerror(-r));
 	l2_io_set_links(d->l2, d->links);
-	/* The cluster CA does not exist before kubeadm init, and the requests carry no secret. */
-	struct http_options http = {
-		.user_agent = "metallb-speaker", .proxy_url = "", .insecure = true};
+	/* The cluster CA does not exist before kubeadm init, and these requests carry no secret. */
+	struct http_options http = {.user_agent = "metallb-speaker", .insecure = true};
 
 	d->http = http_new(d->loop, &http, err);
-	d->api = (struct readyz){d->loop, d->http, on_api_result, d};
-	d->etcd = (struct readyz){d->loop, d->http, on_etcd_result, d, {.with_etcd = true}};
-	d->owner = (struct readyz){d->loop, d->http, on_owner_result, d};
+	d->api = (struct readyz){d->loop, d->http, credentials, on_api_result, d};
+	d->etcd = (struct readyz){d->loop,        d->http, credentials,
+				  on_etcd_result, d,       {.with_etcd = true}};
+	d->owner = (struct readyz){d->loop, d->http, credentials, on_owner_result, d};
 	return d->http != NULL;
 }
 
@@ -306,6 +315,9 @@ static bool daemon_start(struct daemon *d, const char *node_name, struct err *er
 static void daemon_fini(struct daemon *d)
 {
 	static_server_free(d->server);
+	readyz_fini(&d->api);
+	readyz_fini(&d->etcd);
+	readyz_fini(&d->owner);
 	http_free(d->http);
 	health_io_free(d->health);
 	netlink_free(d->netlink);

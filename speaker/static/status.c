@@ -3,6 +3,9 @@
 #include "metallb/json.h"
 #include "metallb/xalloc.h"
 
+/* A starting API server rejects requests until it has loaded its RBAC rules. */
+#define UNAUTHORIZED_DELAY (10 * USEC_PER_SEC)
+
 static void __attribute__((format(printf, 3, 4)))
 problem_add(struct table *out, const char *type, const char *fmt, ...)
 {
@@ -59,6 +62,28 @@ static void vip_problems(const struct static_vip *v, usec_t now, struct table *o
 			    v->text, strerror(-v->lease_error));
 }
 
+static void health_check_problems(const struct static_plan *p, usec_t now, struct table *out)
+{
+	const struct static_credentials *c = &p->cfg->credentials;
+
+	if (p->report.api != APISERVER_UNAUTHORIZED ||
+	    now - p->api.server.since < UNAUTHORIZED_DELAY)
+		return;
+	if (*p->credentials_error.msg)
+		problem_add(out, "HealthCheckUnauthorized",
+			    "failed to use the credentials in healthCheck: %s",
+			    p->credentials_error.msg);
+	else if (c->cert_file || c->token_file)
+		problem_add(out, "HealthCheckUnauthorized",
+			    "the API server rejects the credentials in healthCheck; renew %s",
+			    c->cert_file ? c->cert_file : c->token_file);
+	else
+		problem_add(
+			out, "HealthCheckUnauthorized",
+			"the API server rejects anonymous requests for /readyz, so its readiness "
+			"is unknown; set a client certificate or token in healthCheck");
+}
+
 void static_problems(const struct static_plan *p, const char *config_error, usec_t now,
 		     struct table *out)
 {
@@ -68,6 +93,7 @@ void static_problems(const struct static_plan *p, const char *config_error, usec
 	if (*config_error)
 		problem_add(out, "InvalidConfig", "%s (keeping the last valid configuration)",
 			    config_error);
+	health_check_problems(p, now, out);
 	for (size_t pos = 0; (peer = health_next_peer(p->health, &pos));)
 		peer_problems(p, peer, now, out);
 	for (size_t i = 0; i < p->cfg->n_vips; i++)
@@ -87,13 +113,27 @@ const char *static_owner(const struct static_vip *v)
 	return served && v->vip.owner ? v->vip.owner : "";
 }
 
+/* The source addresses let the plugin detect a BGPPeer that competes for the same session. */
+static void bgp_peer_append(const struct static_plan *p, const struct bgp_peer *peer,
+			    json_object *list)
+{
+	struct ip fallback = static_address_toward(p, &peer->cfg.address);
+	char source[IP_STR_MAX], default_source[IP_STR_MAX];
+	struct bgp_peer_status status;
+
+	bgp_peer_get_status(peer, &status);
+	json_append(list, "{'address':%s, 'state':%s, 'source':%s, 'defaultSource':%s}",
+		    status.name, bgp_state_format(status.state),
+		    ip_format(peer->cfg.source.family ? &peer->cfg.source : &fallback, source),
+		    ip_format(&fallback, default_source));
+}
+
 void static_status_format(const struct static_plan *p, const struct table *problems,
 			  struct buf *out)
 {
 	json_object *vips = json_new("[]"), *members = json_new("[]"), *peers = json_new("[]"),
 		    *problem_list = json_new("[]");
 	const struct health_node *self = health_self(p->health), *node = self;
-	struct bgp_peer_status bgp;
 	char text[IP_STR_MAX];
 
 	for (const struct static_vip *v = p->vips; v < p->vips + p->cfg->n_vips; v++)
@@ -103,11 +143,8 @@ void static_status_format(const struct static_plan *p, const struct table *probl
 		json_append(members, "{'name':%s, 'address':%s, 'state':%s, 'apiServer':%s}",
 			    node->name, ip_format(&node->addr, text), node_state_name(node->state),
 			    api_state_name(static_report_of(node).api));
-	for (size_t i = 0; i < p->engines.router->n_peers; i++) {
-		bgp_peer_get_status(p->engines.router->peers[i], &bgp);
-		json_append(peers, "{'address':%s, 'state':%s}", bgp.name,
-			    bgp_state_format(bgp.state));
-	}
+	for (size_t i = 0; i < p->engines.router->n_peers; i++)
+		bgp_peer_append(p, p->engines.router->peers[i], peers);
 	table_for_each (problems, e)
 		json_append(problem_list, "{'type':%s, 'message':%s}", (const char *)e->value,
 			    e->key);

@@ -66,19 +66,6 @@ static enum vip_link link_select(const struct static_plan *p, struct static_vip 
 				  &ignored);
 }
 
-/* Returns this node's address in the VIP's subnet, or else its member address. */
-static struct ip next_hop_of(const struct static_plan *p, const struct ip *vip)
-{
-	unsigned ifindex = links_find_by_subnet(p->engines.links, vip);
-	struct prefix subnet;
-	struct ip ip;
-
-	for (size_t pos = 0; links_address_next(p->engines.links, ifindex, &pos, &ip, &subnet);)
-		if (prefix_contains(&subnet, vip) && !ip_eq(&ip, vip))
-			return ip;
-	return health_self(p->health)->addr;
-}
-
 /*
  * Publishes this node's impairment (how unfit the node is to own the VIP) and next hop. Each member
  * evaluates only itself, so members with different configuration files still agree on the owner.
@@ -88,7 +75,7 @@ static void candidacy_publish(struct static_plan *p, struct static_vip *v, enum 
 {
 	const struct health_node *self = health_self(p->health);
 	enum impairment impairment = api_state_impairment(p->report.api);
-	struct ip next_hop = next_hop_of(p, &v->vip.ip);
+	struct ip next_hop = static_address_toward(p, &v->vip.ip);
 	uint8_t value[1 + sizeof(next_hop.b)];
 	struct wr w = wr_init(value, sizeof(value));
 
@@ -190,7 +177,9 @@ static void election_run(struct context *c, usec_t now)
 		.self = self,
 		.election = {ranked, candidates_list(c, ranked),
 			     v == p->vips ? NULL : p->vips[0].vip.elected, assess, c},
-		.yield_on_conflict = *v->link != '\0',
+		/* Without carrier there is no probe, and a single member has nobody to yield to. */
+		.yield_on_conflict =
+			*v->link && !(v->link_down && health_peer_count(p->health) == 0),
 		.is_proxy = true,
 		.quorum = health_quorum(p->health),
 		.confirmed = p->report.api == APISERVER_READY,

@@ -23,6 +23,7 @@ from tests.cluster.procs import Process, wait_until
 VIPS = ["192.0.2.10", "2001:db8::10"]
 API_PORT, STATUS_PORT = 6443, 7950
 TIMEOUT = 40
+UNAUTHORIZED = "authentication"  # as a member's `failed_check`, makes /readyz return 401
 
 
 def new_key():
@@ -43,9 +44,12 @@ class ApiHandler(http.server.BaseHTTPRequestHandler):
         if self.server.fileno() < 0:
             raise ConnectionAbortedError("the server was stopped")
         member = self.server.member
+        if member.hung:
+            self.rfile.read()  # until the client gives up
+            raise ConnectionAbortedError("the server is hung")
         failed = self.path.startswith("/readyz") and member.failed_check
         body = (f"[-]{failed} failed: reason withheld" if failed else member.name).encode()
-        self.send_response(500 if failed else 200)
+        self.send_response(401 if failed == UNAUTHORIZED else 500 if failed else 200)
         self.send_header("Content-Length", len(body))
         self.end_headers()
         self.wfile.write(body)
@@ -96,7 +100,7 @@ class Member:
         argv = ["setpriv", "--bounding-set=-all,+net_admin,+net_raw", "--", find_program(build_directory(), "speaker")]
         argv += [f"--static-config={self.config_file}", "--log-format=text"]
         self.speaker = Process(self.name, argv, self.ns, lab.directory / f"{self.name}.log")
-        self.failed_check = None
+        self.failed_check, self.hung = None, False
         self.api = self.ns.call(lambda: ApiServer(("::", API_PORT), ApiHandler))
         self.api.member = self
         self.api.socket = lab.tls.wrap_socket(self.api.socket, server_side=True, do_handshake_on_connect=False)
@@ -135,7 +139,7 @@ class StaticLab:
     def __init__(self, directory):
         self.directory = directory
         self.key = new_key()
-        pki = Pki(directory)
+        self.pki = pki = Pki(directory)
         pki.issue("api", "api", hosts=VIPS)
         self.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         self.tls.load_cert_chain(pki.path("api.crt"), pki.path("api.key"))

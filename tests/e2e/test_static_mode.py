@@ -3,13 +3,18 @@
 import contextlib
 import json
 import os
+import shutil
+import subprocess
 import time
 
 import pytest
+import yaml
 
 from tests.bgp.routers import ASN, Frr
-from tests.cluster.procs import wait_until
-from tests.e2e.static_lab import TIMEOUT, VIPS, StaticLab, connect, get, new_key, served_by
+from tests.cluster.procs import Process, wait_until
+from tests.cluster.real import assets_directory
+from tests.e2e.static_lab import API_PORT, TIMEOUT, UNAUTHORIZED, VIPS, StaticLab, connect, get, new_key, served_by
+from tests.kubeadm import docs
 
 
 @pytest.fixture
@@ -192,6 +197,102 @@ def test_blocked_port_falls_back_to_ethernet(net):
 
 
 @pytest.mark.full
+def test_hung_server_loses_to_one_that_rejects_the_check(net):
+    cp1, cp2, cp3 = net.start(only_first_ready=True)
+    cp1.failed_check = cp2.failed_check = UNAUTHORIZED
+    wait_until(lambda: cp3.status("members", "apiServer").count("Unauthorized") == 2, TIMEOUT, "two 401s")
+    cp1.wait_problem("the API server rejects anonymous requests for /readyz")
+    cp1.hung = True
+    net.wait_served(cp2)
+
+
+def start_real_api_server(net, member, stack):
+    """Replaces a member's stub with kube-apiserver, which rejects anonymous requests and knows the token "secret"."""
+    member.stop_api()
+    net.pki.issue("real", "kube-apiserver", hosts=["kubernetes.default.svc"])
+    path = net.pki.path
+    path("tokens.csv").write_text("secret,metallb-vip,1\n")
+    for name, *flags in [
+        ("etcd", f"--data-dir={path('etcd')}", "--listen-client-urls=http://127.0.0.1:2379",
+         "--advertise-client-urls=http://127.0.0.1:2379"),
+        ("kube-apiserver", "--anonymous-auth=false", "--authorization-mode=RBAC", "--etcd-servers=http://127.0.0.1:2379",
+         f"--secure-port={API_PORT}", f"--advertise-address={member.addresses[0]}", "--service-cluster-ip-range=10.96.0.0/24",
+         f"--tls-cert-file={path('real.crt')}", f"--tls-private-key-file={path('real.key')}",
+         f"--client-ca-file={path('ca.crt')}", f"--token-auth-file={path('tokens.csv')}",
+         f"--service-account-key-file={path('sa.pub')}", f"--service-account-signing-key-file={path('sa.key')}",
+         "--service-account-issuer=https://kubernetes.default.svc"),
+    ]:
+        process = Process(name, [assets_directory() / name, *flags], member.ns, path(f"{name}.log"))
+        stack.callback(process.kill)
+        process.start()
+
+
+@pytest.mark.full
+def test_credentials_with_a_real_api_server(net, tmp_path):
+    cp1, guide = net.members[0], ("how-to/control-plane-vip", "Authenticate the health check")
+    files = tmp_path / "metallb-vip"
+    files.mkdir()
+
+    def localize(text):
+        return text.replace("/etc/metallb-vip", str(files))
+
+    def wait_state(state):
+        wait_until(lambda: cp1.status("members", "apiServer") == [state], 5 * TIMEOUT, state)
+
+    with contextlib.ExitStack() as stack:
+        start_real_api_server(net, cp1, stack)
+        net.configure(members=net.config["members"][:1])
+        cp1.speaker.start()
+        wait_state("Unauthorized")
+
+        net.configure(**yaml.safe_load(localize(docs.yaml_example(*guide))))
+        cp1.wait_problem(f"failed to use the credentials in healthCheck: cannot read {files}")
+        for command in docs.commands(*guide):
+            subprocess.run(localize(command), shell=True, check=True, env={**os.environ, "CA": str(tmp_path / "ca")})
+        wait_state("Ready")
+        cp1.wait_status("problems", "type", [])
+
+        (files / "token").write_text("wrong\n")
+        shutil.copy(tmp_path / "api.crt", files / "ca.crt")
+        net.configure(healthCheck={"tokenFile": str(files / "token"), "caFile": str(files / "ca.crt")})
+        cp1.wait_problem("failed to use the credentials in healthCheck")  # The server is not trusted with the token.
+        shutil.copy(tmp_path / "ca.crt", files / "ca.crt")
+        cp1.wait_problem("the API server rejects the credentials in healthCheck")
+        (files / "token").write_text("secret\n")
+        wait_state("Ready")
+    wait_state("Down")
+
+
+@pytest.mark.full
+def test_single_member_needs_no_carrier(net):
+    cp1 = net.members[0]
+    net.bridge.port_set(cp1.port, False)
+    net.configure(members=net.config["members"][:1])
+    cp1.speaker.start()
+    net.wait_served(cp1, cp1.ns)
+    net.bridge.port_set(cp1.port, True)
+    net.wait_served(cp1)
+    cp1.wait_status("problems", "type", [])
+    connections = open_idle_connections([cp1.ns], cp1)
+    net.bridge.port_set(cp1.port, False)
+    cp1.wait_status("problems", "type", ["LinkDown", "LinkDown"])
+    assert [get(connection) for connection in connections] == ["cp1", "cp1"]
+
+
+@pytest.mark.full
+def test_more_interfaces_than_the_soft_limit_of_open_files(net):
+    cp1 = net.members[0]
+    for number in range(40):
+        cp1.ns.ip(f"link add a{number} up type veth peer name b{number}", f"link set b{number} up")
+    cp1.speaker.argv[:0] = ["prlimit", "--nofile=64:1024", "--"]
+    net.configure(members=net.config["members"][:1])
+    cp1.speaker.start()
+    net.wait_served(cp1)
+    cp1.wait_status("vips", "state", ["Owner", "Owner"])
+    assert len(cp1.ns.run(["ss", "-H", "--packet", "--all"]).stdout.splitlines()) > 80
+
+
+@pytest.mark.full
 def test_bgp(net):
     neighbors = []
     for member, entry in zip(net.members, net.config["members"]):
@@ -211,6 +312,8 @@ def test_bgp(net):
         wait_until(lambda: not router.route("198.51.100.1/32")["stale"], TIMEOUT, "route refresh")
         cp3.failed_check = "shutdown"
         cp1.wait_status("bgpPeers", "state", ["Established", "Established"])
+        assert cp1.status("bgpPeers", "source") == ["192.0.2.15", cp1.addresses[1]]
+        assert cp1.status("bgpPeers", "defaultSource") == cp1.addresses
         wait_until(lambda: "ShuttingDown" in cp1.status("members", "apiServer"), TIMEOUT, "cp3 shutting down")
         cp1.failed_check = "shutdown"
         net.wait_served(cp2)

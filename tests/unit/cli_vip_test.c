@@ -43,6 +43,10 @@ static void test_pod_manifest(void **state)
 	assert_false(vip_manifest_pod(&cfg, NULL, &out, &err));
 	assert_false(vip_manifest_pod(&cfg, "metallb-c:", &out, &err));
 	assert_false(vip_manifest_pod(&cfg, "a\"\nb", &out, &err));
+	cfg.credentials.token_file = "/root/token";
+	assert_false(vip_manifest_pod(&cfg, "a", &out, &err));
+	assert_non_null(strstr(err.msg, "healthCheck.tokenFile"));
+	cfg.credentials.token_file = NULL;
 	cfg.key_file = VIP_DIRECTORY "/../key";
 	assert_false(vip_manifest_pod(&cfg, "a", &out, &err));
 	cfg.key_file = VIP_DIRECTORY "2/key";
@@ -118,11 +122,54 @@ static void test_status(void **state)
 	}
 }
 
+static void test_bgp_collision(void **state)
+{
+	static const char collision[] =
+		"bad: BGPPeer tor and the control plane VIP on a both connect from %s to "
+		"10.0.0.254, so their sessions displace each other\n";
+	static const struct {
+		const char *spec, *source;
+		bool collides;
+	} cases[] = {
+		{"peerAddress: 10.0.0.254", "10.0.0.1", true},
+		{"peerAddress: 10.0.0.254", "10.0.0.2", false},
+		{"peerAddress: 10.0.0.253", "10.0.0.1", false},
+		{"peerAddress: 10.0.0.254, sourceAddress: 10.0.0.1", "10.0.0.1", true},
+		{"peerAddress: 10.0.0.254, sourceAddress: 10.0.0.2", "10.0.0.2", true},
+		{"peerAddress: 10.0.0.254, sourceAddress: 10.0.0.2", "10.0.0.1", false},
+		{"peerAddress: 10.0.0.254, vrf: red", "10.0.0.1", false},
+		{"peerAddress: 10.0.0.254, nodeSelectors: [{matchLabels: {a: b}}]", "10.0.0.1",
+		 false},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		_cleanup_(facts_fini) struct facts facts = {.ns = "metallb-system"};
+		_cleanup_free_ char *reports =
+			xasprintf("reports: [{node: a, status: {bgpPeers: [{address: 10.0.0.254, "
+				  "source: %s, defaultSource: 10.0.0.1}]}}]",
+				  cases[i].source);
+		_cleanup_free_ char *peers =
+			xasprintf("items: [{apiVersion: metallb.io/v1beta2, kind: BGPPeer, "
+				  "metadata: {namespace: metallb-system, name: tor}, spec: {myASN: "
+				  "1, peerASN: 2, %s}}]",
+				  cases[i].spec);
+		_cleanup_free_ char *expected = xasprintf(collision, cases[i].source);
+
+		facts.results[FACT_VIP].value = parse(reports);
+		facts.results[FACT_PEERS].value = parse(peers);
+		facts.results[FACT_NODES].value = parse("items: [{metadata: {name: a}}]");
+		assert_findings(&facts, CHECKS_STATUS, cases[i].collides ? expected : "");
+		assert_findings(&facts, CHECKS_DOCTOR, cases[i].collides ? expected : "");
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_pod_manifest),
 		cmocka_unit_test(test_status),
+		cmocka_unit_test(test_bgp_collision),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -69,6 +69,13 @@ static void test_errors_name_line_and_field(void **state)
 		{BASE "port: 1x", "line 5: port: \"1x\" is not a number"},
 		{BASE "interface: \"a\\0b\"", "line 5: interface: must be a single value"},
 		{BASE "interface: a/b", "is not an interface name"},
+		{BASE "healthCheck: {}", "line 5: healthCheck: requires certFile and keyFile, or"},
+		{BASE "healthCheck: x", "line 5: healthCheck: must be a mapping"},
+		{BASE "healthCheck: {certFile: /a}", "line 5: healthCheck.keyFile: is required"},
+		{BASE "healthCheck: {keyFile: /a}", "line 5: healthCheck.certFile: is required"},
+		{BASE "healthCheck: {tokenFile: /a}", "line 5: healthCheck.caFile: is required"},
+		{BASE "healthCheck: {caFile: a}",
+		 "line 5: healthCheck.caFile: \"a\" is not an absolute"},
 		{BASE "bgpPeers: x", "line 5: bgpPeers: must be a list"},
 		{"vips: [1.1.1.1]\nmembers: []", "line 2: members: is required"},
 		{"vips: [1.1.1.1]\nmembers: [{name: a, address: 1.1.1.2}]\nkeyFile: k/",
@@ -112,18 +119,20 @@ static void test_keys(void **state)
 
 /*
  * Each case pairs health check results, one letter per second, with the expected states. Results: o
- * = ok, f = failed, s = shutdown, r = refused, e = only etcd failed. States: R = Ready, U =
- * Unstable, N = NotReady, S = ShuttingDown, D = Down.
+ * = ok, f = failed, s = shutdown, r = refused, a = unauthorized, e = only etcd failed. States: R =
+ * Ready, U = Unstable, N = NotReady, S = ShuttingDown, D = Down, A = Unauthorized.
  */
 static void test_api_server_states(void **state)
 {
-	static const char results[] = "ofsre", states[] = "?RUNSD";
+	static const char results[] = "ofsrae", states[] = "?RUNSDA";
 	static const char *const cases[][2] = {
 		{"rrffooo", "DDNNUUR"},
 		{"orooorr", "RUUURUD"},
 		{"ofoffooo", "RUUUNUUR"},
 		{"ossr", "RSSD"},
 		{"oeeeeeeoooooo", "RUUUUUNUUUUUR"},
+		{"aaffaaarr", "AAUNUUAUD"},
+		{"oeeeeeeaa", "RUUUUUNAA"},
 	};
 
 	(void)state;
@@ -275,8 +284,8 @@ static void test_readyz_requests(void **state)
 		assert_string_equal(url.data, cases[i].url);
 		assert_int_equal(c.due, USEC_NEVER);
 		/* An early failure means that nothing listens. A late failure may be a timeout. */
-		assert_int_equal(readyz_check_end(&c, 0, NULL, 7 + half - 1, NULL), READYZ_REFUSED);
-		assert_int_equal(readyz_check_end(&c, 0, NULL, 7 + half, NULL), READYZ_FAILED);
+		assert_int_equal(readyz_check_end(&c, 0, NULL, 7 + half - 1), READYZ_REFUSED);
+		assert_int_equal(readyz_check_end(&c, 0, NULL, 7 + half), READYZ_FAILED);
 		assert_int_equal(c.due, 7 + half + cases[i].interval_ms * USEC_PER_MSEC);
 	}
 }
@@ -291,7 +300,8 @@ static void test_readyz_results(void **state)
 		{200, "ok", READYZ_OK},
 		{200, NULL, READYZ_REFUSED},
 		{204, "", READYZ_FAILED},
-		{401, "", READYZ_FAILED},
+		{401, "", READYZ_UNAUTHORIZED},
+		{403, "", READYZ_UNAUTHORIZED},
 		{500, "[-]etcd failed\n[+]shutdown ok\n", READYZ_FAILED},
 		{500, "[+]etcd ok\n[-]shutdown failed\n", READYZ_SHUTDOWN},
 	};
@@ -299,22 +309,8 @@ static void test_readyz_results(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-		assert_int_equal(readyz_check_end(&c, cases[i].status, cases[i].body, 0, NULL),
+		assert_int_equal(readyz_check_end(&c, cases[i].status, cases[i].body, 0),
 				 cases[i].result);
-}
-
-static void test_readyz_warns_once_about_credentials(void **state)
-{
-	static const int steps[][2] = {{403, 0}, {401, 1}, {401, 1}, {200, 1}, {401, 2}};
-	struct readyz_check c = {.with_etcd = true};
-	struct outbox log = {0};
-
-	(void)state;
-	for (size_t i = 0; i < ARRAY_SIZE(steps); i++) {
-		readyz_check_end(&c, steps[i][0], "", 0, &log);
-		assert_int_equal(log.n, steps[i][1]);
-	}
-	outbox_fini(&log);
 }
 
 static void test_readyz_target(void **state)
@@ -327,7 +323,6 @@ static void test_readyz_target(void **state)
 		FIELD(struct readyz_check, port),
 		FIELD_IGNORED(struct readyz_check, sent_at, "not part of the target"),
 		FIELD_IGNORED(struct readyz_check, due, "not part of the target"),
-		FIELD_IGNORED(struct readyz_check, last_status, "not part of the target"),
 	};
 
 	(void)state;
@@ -453,7 +448,6 @@ int main(void)
 		cmocka_unit_test(test_most_keys),
 		cmocka_unit_test(test_readyz_requests),
 		cmocka_unit_test(test_readyz_results),
-		cmocka_unit_test(test_readyz_warns_once_about_credentials),
 		cmocka_unit_test(test_readyz_target),
 		cmocka_unit_test(test_lease_requests),
 		cmocka_unit_test(test_socket_selection),

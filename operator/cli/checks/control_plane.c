@@ -21,6 +21,36 @@ static bool is_reserved(const char *annotation, const char *text)
 	return false;
 }
 
+static bool is_ip(json_object *o, const char *key, const struct ip *ip)
+{
+	struct ip parsed;
+
+	return ip_parse(kube_json_str(o, key), &parsed) && ip_eq(&parsed, ip);
+}
+
+/* A router accepts one session per source address, so two speakers would displace each other. */
+static void check_bgp_session(struct checker *d, const char *node, json_object *session)
+{
+	const struct config *config = d->cluster->config;
+	const char *source = kube_json_str(session, "source");
+
+	for (size_t i = 0; config && i < config->n_peers; i++) {
+		const struct config_peer *peer = &config->peers[i];
+		bool same_source = peer->source_address.family
+					   ? is_ip(session, "source", &peer->source_address)
+					   : json_is(session, "defaultSource", source);
+
+		if (same_source && !*peer->vrf && is_ip(session, "address", &peer->address) &&
+		    cluster_peer_runs(d->cluster, peer->name, node))
+			check_report(d, BAD,
+				     "give the member a second address in bgpSourceAddress, or "
+				     "exclude the node with the BGPPeer's spec.nodeSelectors",
+				     "BGPPeer %s and the control plane VIP on %s both connect from "
+				     "%s to %s, so their sessions displace each other",
+				     peer->name, node, source, kube_json_str(session, "address"));
+	}
+}
+
 static void check_pod(struct checker *d, json_object *report)
 {
 	json_object *view = kube_json_get(report, "status");
@@ -32,6 +62,8 @@ static void check_pod(struct checker *d, json_object *report)
 	json_for_each (kube_json_get(view, "problems"), problem)
 		check_report(d, BAD, FIX_LOGS, "control plane VIP on %s: %s: %s", node,
 			     kube_json_str(problem, "type"), kube_json_str(problem, "message"));
+	json_for_each (kube_json_get(view, "bgpPeers"), session)
+		check_bgp_session(d, node, session);
 	json_for_each (kube_json_get(view, "vips"), vip) {
 		if (!is_reserved(kube_json_str(report, "reserved"), kube_json_str(vip, "ip")))
 			check_report(d, WARN,

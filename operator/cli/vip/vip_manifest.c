@@ -73,13 +73,24 @@ static const char systemd_unit[] =
 	"[Install]\n"
 	"WantedBy=multi-user.target\n";
 
-static bool check_key_file(const char *path, struct err *err)
+static bool check_path(const char *field, const char *path, struct err *err)
 {
-	if (strncmp(path, VIP_DIRECTORY "/", strlen(VIP_DIRECTORY "/")) == 0 &&
-	    !strstr(path, "/../"))
+	if (!path || (strncmp(path, VIP_DIRECTORY "/", strlen(VIP_DIRECTORY "/")) == 0 &&
+		      !strstr(path, "/../")))
 		return true;
-	return err_set(err, "keyFile \"%s\" is outside the mounted directory; use %s/key", path,
-		       VIP_DIRECTORY);
+	return err_set(err, "%s \"%s\" is outside the mounted directory; put the file in %s", field,
+		       path, VIP_DIRECTORY);
+}
+
+static bool check_paths(const struct static_config *cfg, struct err *err)
+{
+	const struct static_credentials *c = &cfg->credentials;
+
+	return check_path("keyFile", cfg->key_file, err) &&
+	       check_path("healthCheck.certFile", c->cert_file, err) &&
+	       check_path("healthCheck.keyFile", c->key_file, err) &&
+	       check_path("healthCheck.tokenFile", c->token_file, err) &&
+	       check_path("healthCheck.caFile", c->ca_file, err);
 }
 
 bool vip_manifest_pod(const struct static_config *cfg, const char *image, struct buf *out,
@@ -92,7 +103,7 @@ bool vip_manifest_pod(const struct static_config *cfg, const char *image, struct
 		return err_set(err, "--image is required; the release's NOTES.md names the image");
 	if (image[strspn(image, IMAGE_CHARACTERS)] || image[strlen(image) - 1] == ':')
 		return err_set(err, "--image \"%s\" is not a valid image reference", image);
-	if (!check_key_file(cfg->key_file, err))
+	if (!check_paths(cfg, err))
 		return false;
 	for (size_t i = 0; i < cfg->n_vips; i++)
 		buf_printf(&vips, "%s%s", i ? "," : "", ip_format(&cfg->vips[i], text));
@@ -102,7 +113,7 @@ bool vip_manifest_pod(const struct static_config *cfg, const char *image, struct
 
 bool vip_manifest_systemd(const struct static_config *cfg, struct buf *out, struct err *err)
 {
-	if (!check_key_file(cfg->key_file, err))
+	if (!check_paths(cfg, err))
 		return false;
 	buf_add_str(out, systemd_unit);
 	return true;
