@@ -52,7 +52,7 @@ def populate(cluster):
 
 def capture_dashboard(cluster, lab, path):
     cards = "document.querySelectorAll('.service.announced').length"
-    with dashboard(cluster.kubeconfig) as url, Chromium(width=1280, height=800) as browser:
+    with dashboard(cluster.kubeconfig) as url, Chromium(width=1440, height=900) as browser:
         browser.open(url)
         browser.wait(f"{cards} === 7")
         owner = lab.wait_single_owner(lab.wait_addresses("cart")[0])

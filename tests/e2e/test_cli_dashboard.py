@@ -2,6 +2,7 @@
 
 import contextlib
 import http.client
+import json
 import pathlib
 import socket
 import socketserver
@@ -13,6 +14,7 @@ import urllib.parse
 import pytest
 import yaml
 
+from tests.browser import fake_cluster
 from tests.browser.chromium import Chromium
 from tests.e2e.test_ipam_cli import PROGRAM
 
@@ -82,6 +84,36 @@ def test_node_failure(lab, page):
     page.wait(f"document.getElementById('details').innerText.includes('{new.name}: layer 2')")
     page.press("Escape")
     page.wait("document.getElementById('details').hidden")
+
+
+@contextlib.contextmanager
+def page_with(model):
+    """Yields a browser that shows the page for a synthetic status."""
+    with fake_cluster.serve(model) as server, Chromium(width=1280) as browser:
+        try:
+            browser.open(server.url)
+            yield browser
+            assert browser.errors == []
+        finally:
+            server.ending.set()
+            server.shutdown()
+
+
+def test_loading_state():
+    with page_with({"server": "https://10.0.0.1:6443"}) as browser:
+        browser.wait("document.body.innerText.includes('10.0.0.1')")
+        text = browser.run("document.body.innerText")
+        assert "Loading" in text and "Nodes" not in text and "none" not in text
+
+
+def test_long_node_names_are_not_truncated():
+    text = json.dumps(fake_cluster.model(3, 8)).replace('"node-', '"worker.rack-12.frankfurt.example.org-')
+    with page_with(json.loads(text)) as browser:
+        browser.wait("document.querySelectorAll('.service').length === 8")
+        assert "Loading" not in browser.run("document.body.innerText")
+        assert "of 4 layer 2 Services" in browser.run("document.querySelector('#nodes .card').innerText")
+        assert browser.run("""[...document.querySelectorAll('.service .by, #moves span, #nodes b')]
+                              .filter((cell) => cell.scrollWidth > cell.clientWidth).map((cell) => cell.innerText)""") == []
 
 
 def test_html_in_service_data_is_escaped(lab, page):

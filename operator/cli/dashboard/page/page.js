@@ -21,8 +21,8 @@ function drawFacts() {
   const { speakers, leader, version, server } = state;
   const facts = [
     ["Cluster", server?.replace(/^https?:\/\//, "")],
-    ["Speakers", speakers ? `${speakers.ready} of ${speakers.total} Ready` : "unknown"],
-    ["Leader", leader === null ? "unknown" : leader || "none"],
+    ["Speakers", state.known && (speakers ? `${speakers.ready} of ${speakers.total} Ready` : "unknown")],
+    ["Leader", state.known && (leader === null ? "unknown" : leader || "none")],
     ["Version", version],
   ];
   byId("facts").replaceChildren(...facts.filter(([, value]) => value)
@@ -42,7 +42,6 @@ function drawProblems() {
   const lines = [
     state.disconnected && "Disconnected from kubectl metallb dashboard. Showing the last known state.",
     state.problem && `Not up to date, retrying: ${state.problem}`,
-    !state.known && !state.disconnected && "Loading …",
     state.known && !state.problem && notChecked.length > 0 && `${notChecked[0].check}: ${notChecked[0].message}`,
   ].filter(Boolean);
   byId("notice").hidden = lines.length === 0;
@@ -55,6 +54,8 @@ function scheduleRender() {
   renderPending = true;
   requestAnimationFrame(() => {
     renderPending = false;
+    byId("loading").hidden = state.known || state.disconnected === true;
+    byId("topology").hidden = !state.known;
     drawFacts();
     drawProblems();
     draw(state, { onService: open, onQuery: search });

@@ -86,24 +86,27 @@ function nodeState(node) {
 function drawNodes(state, services, onQuery) {
   const nodes = [...(state.nodes ?? [])].sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
   const load = loads(services), shared = load.layer2.size === 0, of = shared ? load.bgp : load.layer2;
-  const most = Math.max(1, ...of.values());
-  byId("nodes").classList.toggle("many", nodes.length > NODES_MAX);
-  byId("nodes-count").textContent = nodes.length ? nodes.length : "";
+  const many = nodes.length > NODES_MAX, total = services.filter((service) => (shared ? announcers(service).length > 0 : isLayer2(service))).length;
+  // Among many nodes, shares of the total are too small to see, so the bars are relative to the busiest node.
+  const most = Math.max(1, ...(many ? of.values() : [total]));
+  byId("nodes").classList.toggle("many", many);
+  byId("nodes-count").textContent = many ? `${nodes.length}, with their ${shared ? "BGP" : "layer 2"} Services` : nodes.length || "";
   const create = (node) => element("button", { type: "button", class: "card",
     onclick: () => onQuery(state.query === `node:${node.name}` ? "" : `node:${node.name}`),
     onpointerenter: () => setHovered(node.name), onpointerleave: () => setHovered(null) });
   reconcile(byId("nodes"), nodes, (node) => node.name, create, (card, node) => {
     const n = of.get(node.name) ?? 0, [text, kind] = nodeState(node), fill = element("i");
-    const unit = !shared && load.bgp.has(node.name) ? `by layer 2, ${load.bgp.get(node.name)} by BGP` : n === 1 ? "Service" : "Services";
-    const label = [node.name, text || `${n} ${unit}`, node.health?.cause, !node.health?.failed && checksText(node.health?.checks)].filter(Boolean).join(": ");
-    if (card.title === label && card.dataset.most === String(most)) return;
-    card.dataset.most = most;
+    const share = `${n} of ${count(total, `${shared ? "BGP" : "layer 2"} Service`)}`;
+    const alsoBgp = !shared && load.bgp.has(node.name) ? `, ${load.bgp.get(node.name)} by BGP` : "";
+    const label = [node.name, text, share + alsoBgp, node.health?.cause, !node.health?.failed && checksText(node.health?.checks)].filter(Boolean).join(": ");
+    if (card.title === label && card.dataset.scale === `${most} ${many}`) return;
+    card.dataset.scale = `${most} ${many}`;
     card.title = label;
     card.classList.toggle("out", kind === "bad");
     fill.style.width = `${(n / most) * 100}%`;
     card.replaceChildren(
-      element("div", { class: "title" }, element("b", {}, node.name), element("span", { class: `note state ${kind}` }, text || n, !text && element("span", { class: "more" }, ` ${unit}`))),
-      element("div", { class: "bar" }, fill));
+      element("div", { class: "title" }, element("b", {}, node.name), element("span", { class: `note state ${kind}` }, text || (many ? n : ""))),
+      element("div", { class: "note share" }, share, alsoBgp), element("div", { class: "bar" }, fill));
   });
 }
 
