@@ -153,3 +153,6 @@ def test_version():
     version = re.search(r"^project\(.* VERSION ([0-9.]+)", (ROOT / "CMakeLists.txt").read_text(), re.MULTILINE)[1]
     metadata = yaml.safe_load((CHART / "Chart.yaml").read_text())
     assert (metadata["version"], metadata["appVersion"]) == (version, version)
+    for page in ROOT / "README.md", *ROOT.glob("docs/**/*.md"):
+        named = re.findall(r"(?:VERSION=|hack/release |metallb-c-(?:image-)?)(\d+\.\d+\.\d+)", page.read_text())
+        assert set(named) <= {version}, page

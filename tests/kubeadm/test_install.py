@@ -11,6 +11,7 @@ from tests import sandbox
 from tests.cluster import real, traffic
 from tests.cluster.markers import requires
 from tests.cluster.workloads import ready
+from tests.e2e.dataplane import pings
 from tests.e2e.test_docs_bgp import DocumentedFrr
 
 from . import docs, images, node_loss, release
@@ -91,6 +92,12 @@ def assert_withdrawn(admin, bgp_vip):
 
 
 def test_getting_started_with_helm(admin):
+    extract, version = docs.commands("getting-started", "Install the kubectl plugin")
+    assert [extract, version] == docs.commands("how-to/installation", "Install the kubectl plugin")
+    (admin.bin / "kubectl-metallb").unlink()
+    admin.run(extract.replace("/usr/local/bin", str(admin.bin)).replace("amd64", images.ARCH))
+    assert release.FIRST in admin.run(version)
+
     assert "mode: iptables" in admin.follow("getting-started", "kube-proxy in IPVS mode")
     admin.follow("getting-started", "Install with Helm")
     assert admin.speakers_run(admin.release), "helm --wait returned before the speakers were ready"
@@ -99,10 +106,8 @@ def test_getting_started_with_helm(admin):
     output = admin.follow("how-to/installation", "Verify the installation")
     assert all(word in output for word in (L2_VIP, "nodeAssigned", "local", "controller")), output
 
-    extract, version = docs.commands("how-to/installation", "Install the kubectl plugin")
-    (admin.bin / "kubectl-metallb").unlink()
-    admin.run(extract.replace("/usr/local/bin", str(admin.bin)).replace("amd64", images.ARCH))
-    assert release.FIRST in admin.run(version)
+    admin.follow("getting-started", "Enable the data plane with Helm")
+    admin.wait(lambda: pings(admin.cluster.client(), L2_VIP), "echo replies from the VIP")
 
 
 def test_attacks_fail_inside_the_speaker(admin):
