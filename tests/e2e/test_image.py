@@ -4,6 +4,7 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 
 import pytest
@@ -36,6 +37,14 @@ def test_contents(rootfs):
     assert len([name for name in names if ".so" in name and "/ld-linux" not in name]) <= MAX_LIBRARIES
     for program in ("operator", "speaker", "metallb-helper", "metallb-canary", "kubectl-metallb"):
         assert program in run("chroot", rootfs, f"/{program}", "--version")
+
+
+def test_plugin_runs_from_the_image(lab, rootfs, tmp_path):
+    """Follows docs/how-to/installation.md, with chroot in place of Docker."""
+    cluster, root = lab.cluster, shutil.copytree(rootfs, tmp_path / "root", symlinks=True)
+    (root / "kubeconfig").write_text(cluster.kubectl("config", "view", "--minify", "--flatten"))
+    status = json.loads(run("chroot", "--userspec=1000", root, "/kubectl-metallb", "status", "--kubeconfig", "/kubeconfig", "-o", "json"))
+    assert {node["name"] for node in status["nodes"]} == {node.name for node in cluster.nodes}
 
 
 def test_packages_have_version_and_license(rootfs):
