@@ -1,4 +1,5 @@
-# A tag such as v0.1.0 becomes a signed release, and its image is pushed to this repository's registry.
+# A tag such as v0.1.0 becomes a signed release. Its image and chart are pushed to this repository's registry, and its
+# documentation to the branch gh-pages.
 name: release
 on:
   push:
@@ -33,6 +34,7 @@ jobs:
           echo "IMAGE=$image" >>"$GITHUB_ENV"
           hack/deps release
           hack/release "$version" --image "$image" --source "$SOURCE" --out /tmp/release
+          hack/site --source "$SOURCE" /tmp/site
         shell: bash
       - name: Push the image
         run: |
@@ -42,8 +44,24 @@ jobs:
           skopeo copy --all --preserve-digests "oci-archive:/tmp/release/metallb-c-image-$VERSION.tar:$IMAGE:$VERSION" \
             "docker://$IMAGE:$VERSION"
         shell: bash
+      - name: Push the chart
+        run: |
+          helm=$(hack/kube-assets helm)/helm
+          "$helm" registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
+          "$helm" push "/tmp/release/metallb-c-$VERSION.tgz" "oci://$IMAGE/charts"
+        shell: bash
       - name: Sign the image and the files
         run: hack/sign /tmp/release
       - name: Publish the files
         run: gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --notes-file /tmp/release/NOTES.md /tmp/release/*
+        shell: bash
+      - name: Publish the documentation
+        if: ${{ !contains(github.ref_name, '-') }} # not for release candidates
+        working-directory: /tmp/site
+        run: |
+          touch .nojekyll
+          git init --initial-branch gh-pages
+          git add --all
+          git -c user.name="$GITHUB_ACTOR" -c user.email="$GITHUB_ACTOR@users.noreply.github.com" commit -m "Documentation of $VERSION"
+          git -c credential.helper='!gh auth git-credential' push --force "$SOURCE" gh-pages
         shell: bash

@@ -9,5 +9,6 @@ keywords: [load balancer, metallb, bare metal, bgp, arp]
 annotations:
   artifacthub.io/category: networking
   artifacthub.io/license: Apache-2.0
+  artifacthub.io/operator: "true"
   # repository:tag@digest of the released image; set by hack/release.
   metallb.io/image: ""

@@ -15,7 +15,7 @@ import yaml
 from tests.cluster.images import PROJECT, build_directory, find_program
 
 ROOT = pathlib.Path(PROJECT)
-PAGES = sorted([ROOT / "README.md", *ROOT.glob("docs/**/*.md"), *ROOT.glob(".github/**/*.md")])
+PAGES = sorted([ROOT / "README.md", ROOT / "config/helm/README.md", *ROOT.glob("docs/**/*.md"), *ROOT.glob(".github/**/*.md")])
 SOURCES = ("speaker", "operator", "lib", "include", "crds", "config", "hack")
 PROGRAMS = ("speaker", "operator", "kubectl-metallb")
 UNTESTED = "not tested here"  # required in sections about other projects that the tests do not run

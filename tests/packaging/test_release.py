@@ -1,7 +1,7 @@
 """The release files that hack/release builds are consistent and reproducible. tests/kubeadm tests their installation.
 
-With METALLB_SOAK=1, the tests build for both amd64 and arm64, and run the non-native image under QEMU, which does not
-support seccomp.
+The full run also builds the image for the other architecture and runs it under QEMU, which does not support seccomp.
+With METALLB_SOAK=1, the builds for both architectures must be reproducible.
 """
 
 import json
@@ -16,7 +16,6 @@ import yaml
 
 from tests.cluster import Cluster, real
 from tests.cluster.images import PROJECT as ROOT, helper_images
-from tests.cluster.markers import requires
 from tests.e2e.bare import addresses, custom, service, workload
 from tests.e2e.lab import SYSTEM
 from tests.kubeadm.images import ARCH
@@ -53,6 +52,19 @@ def assert_references(release, image, imported_as):
 
 def test_image_references():
     assert_references(build(), "metallb-c", "docker.io/library/metallb-c")
+
+
+def test_links_to_the_repository():
+    release, source = build(), "https://example.org/metallb-c"
+    helm, chart = real.assets_directory() / "helm", release.directory / f"metallb-c-{release.version}.tgz"
+    metadata = yaml.safe_load(subprocess.check_output([helm, "show", "chart", chart]))
+    assert (metadata["home"], metadata["sources"]) == (source, [source])
+    images, links = (yaml.safe_load(metadata["annotations"][f"artifacthub.io/{key}"]) for key in ("images", "links"))
+    assert images == [{"name": "metallb-c", "image": f"metallb-c:{release.version}"}]
+    assert links and all(link["url"].startswith(source) for link in links)
+    rendered = subprocess.check_output([helm, "template", chart, "--set", "prometheus.prometheusRule.enabled=true"], text=True)
+    for text in rendered, (release.directory / "metallb-c-monitoring.yaml").read_text():
+        assert set(re.findall(r"runbook_url: ([^#]*)", text)) == {f"{source}/blob/v{release.version}/docs/how-to/alerts.md"}
 
 
 def test_checksums():
@@ -106,7 +118,6 @@ def emulate(root, arch):
 
 
 @pytest.mark.full
-@requires(lambda: None if SOAK else "cross-compiles the tree; runs in `hack/test soak`")
 def test_foreign_architecture_serves_traffic(tmp_path):
     (arch,) = {"amd64", "arm64"} - {ARCH}
     release = release_from_clone(tmp_path / "clone")

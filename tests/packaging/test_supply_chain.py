@@ -131,6 +131,17 @@ def registry(tmp_path):
 
 
 @pytest.mark.full
+def test_chart_in_an_oci_registry(release, registry):
+    def helm(*words):
+        return subprocess.check_output([tool("helm"), *words, "--plain-http"], text=True)
+
+    helm("push", release.directory / f"metallb-c-{release.version}.tgz", f"oci://{registry}/metallb-c/charts")
+    chart = f"oci://{registry}/metallb-c/charts/metallb-c", "--version", release.version
+    assert release.digest in helm("template", *chart)
+    assert "helm install" in helm("show", "readme", *chart)
+
+
+@pytest.mark.full
 def test_signatures(release, registry, tmp_path):
     directory, image, program = shutil.copytree(release.directory, tmp_path / "release"), f"{registry}/metallb-c", tool("cosign")
     env = {**os.environ, "COSIGN_PASSWORD": ""}
