@@ -21,6 +21,7 @@ PROGRAMS = ("speaker", "operator", "kubectl-metallb")
 UNTESTED = "not tested here"  # required in sections about other projects that the tests do not run
 FOREIGN_COMMANDS = ("k3s", "calicoctl", "cilium")
 HELM_FLAGS = {"atomic", "force-conflicts", "no-hooks", "values", "wait"}
+DOCKER_FLAGS = {"entrypoint", "rm", "user"}
 KUBERNETES_GROUPS = ("", "apps", "batch", "kubeadm.k8s.io", "kustomize.config.k8s.io", "rbac.authorization.k8s.io")
 # Service and Node fields that the pages mention.
 KUBERNETES_FIELDS = {
@@ -179,7 +180,8 @@ def foreign_commands(page):
 def known_flags(code):
     """Returns the valid flags for a code snippet, or None if it runs another project's program."""
     if tool := re.search(r"kubectl[- ]metallb(?: ([a-z][a-z-]*))?", code):
-        return flags("kubectl-metallb", *([tool[1]] if tool[1] else []))
+        docker = DOCKER_FLAGS if code.startswith("docker run ") else set()
+        return flags("kubectl-metallb", *([tool[1]] if tool[1] else [])) | docker
     if script := re.match(r"hack/[\w-]+", code):
         return script_flags(script[0])
     if code.startswith("-"):
