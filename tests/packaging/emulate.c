@@ -1,6 +1,6 @@
 /*
  * Runs an arm64 binary under QEMU: invoked as /operator, it executes /operator.arm64. The binary
- * stays in the same directory, so that the speaker finds the wrapper of metallb-helper.
+ * stays in the same directory, so that the speaker finds metallb-helper.
  */
 #include <stdio.h>
 #include <string.h>
