@@ -14,13 +14,20 @@
 
 #define FD_SCAN_MAX 256
 
-/* Runs the loop until `condition` holds. The limit only keeps a broken test from hanging. */
+/* The limit only keeps a broken test from hanging. */
+static inline void loop_step(struct ev_loop *loop, int iteration, const char *awaited)
+{
+	if (iteration > 60000)
+		fail_msg("never true: %s", awaited);
+	poll(NULL, 0, 1);
+	ev_run(loop, EVRUN_NOWAIT);
+}
+
+/* Runs the event loop until `condition` holds. */
 #define run_until(loop, condition)                                                                 \
-	for (int iteration_ = 0; !(condition); iteration_++) {                                     \
-		if (iteration_ == 60000)                                                           \
-			fail_msg("never true: %s", #condition);                                    \
-		poll(NULL, 0, 1);                                                                  \
-		ev_run(loop, EVRUN_NOWAIT);                                                        \
+	for (int iteration_ = 0;; loop_step(loop, ++iteration_, #condition)) {                     \
+		if (condition)                                                                     \
+			break;                                                                     \
 	}
 
 static inline bool is_readable(int fd, int timeout_ms)
