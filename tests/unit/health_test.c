@@ -743,6 +743,27 @@ static void test_record_quota(void **state)
 	assert_memory_equal(health_record(mesh_view(m, 1, 0), RECORD_CLAIM, "10001").p, "next", 4);
 	assert_memory_equal(health_record(mesh_view(m, 1, 0), RECORD_CLAIM, "fits!").p, "next", 4);
 	assert_int_equal(claims_count(mesh_view(m, 1, 0)), stored);
+	/* Only the status itself is exempt from the quota, even if a later version extends it. */
+	const uint8_t extended[RECORD_MAX / 2] = {PHASE_READY};
+	static const struct {
+		enum record_type type;
+		const char *key;
+		bool stored;
+	} large[] = {{RECORD_STATUS, "", true}, {RECORD_STATUS, "link"}, {RECORD_BGP, ""}};
+
+	for (size_t i = 0; i < ARRAY_SIZE(large); i++) {
+		health_publish(h, large[i].type, large[i].key, extended, sizeof(extended));
+		mesh_run(m, 10 * MS);
+		struct rd value = health_record(mesh_view(m, 1, 0), large[i].type, large[i].key);
+
+		assert_int_equal(rd_left(&value), large[i].stored ? sizeof(extended) : 0);
+	}
+	/* A peer that is over its quota can still change and delete records. */
+	health_publish(h, RECORD_CLAIM, "10001", "last", 4);
+	health_publish_key(h, RECORD_CLAIM, "10002", false);
+	mesh_run(m, 10 * MS);
+	assert_memory_equal(health_record(mesh_view(m, 1, 0), RECORD_CLAIM, "10001").p, "last", 4);
+	assert_int_equal(claims_count(mesh_view(m, 1, 0)), stored - 1);
 	mesh_free(m);
 }
 
