@@ -156,16 +156,23 @@ def test_why_for_an_announced_service(lab):
     assert (result.returncode, result.stderr) == (0, "")
     lines = result.stdout.splitlines()
     assert lines[:4] == [
-        f"{lab.namespace}/web",
+        f"{lab.namespace}/web is announced",
         f"    address: {address} from pool pool",
         f"    layer 2: {address} by {owner} on the default interfaces",
         f"    layer 2: node {owner} reports announcing",
     ]
     assert f"    no layer 2 on other nodes: node {owner} is elected ({', '.join(others)})" in lines
-    assert any(line.startswith("    no bgp: no advertisement for the pool") for line in lines)
+    assert lines[-1].endswith("and the application on target port 8080") and "no bgp" not in result.stdout
     report = json.loads(why(lab, f"{lab.namespace}/web", "-o", "json").stdout)
     assert report["layer2Status"] == [{"node": owner, "interfaces": []}]
     assert [item["node"] for item in report["layer2"]] == [owner]
+
+    lab.api.patch("Service", "web", {"spec": {"selector": {"app": "wep"}}}, lab.namespace)
+    lab.wait(lambda: "spec.selector matches no running pod" in why(lab, "web", "-n", lab.namespace).stdout, 30, "the cause")
+    result = why(lab, "web", "-n", lab.namespace)
+    assert result.returncode == 1 and result.stdout.startswith(f"{lab.namespace}/web is not announced\n")
+    assert f"kubectl -n {lab.namespace} get pods -l app=wep\n" in result.stdout
+    assert "    no bgp: no advertisement for the pool" in result.stdout
 
 
 def test_a_node_without_a_speaker_is_no_candidate(lab):

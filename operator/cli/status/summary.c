@@ -283,6 +283,48 @@ static json_object *service_json(const struct cluster *s, const struct cluster_s
 	return o;
 }
 
+/* Returns the distinct ports of the Service's endpoints. */
+static json_object *target_ports_json(const struct cluster_service *service)
+{
+	_cleanup_(table_fini) struct table seen = {0};
+	json_object *list = json_new("[]");
+
+	for (size_t i = 0; i < service->n_slices; i++) {
+		for (size_t k = 0; k < service->slices[i]->n_ports; k++) {
+			uint16_t port = service->slices[i]->ports[k].port;
+			_cleanup_free_ char *key = xasprintf("%u", port);
+
+			if (port && !table_set(&seen, key, list))
+				json_append(list, "%u", port);
+		}
+	}
+	return list;
+}
+
+static void explain_no_endpoint(const struct cluster_service *service, struct buf *why,
+				struct buf *fix)
+{
+	const struct labels *selector = &service->svc->selector;
+	size_t n_endpoints = 0;
+
+	if (selector->n == 0) {
+		buf_add_str(why, "the Service has neither a selector nor a ready endpoint");
+		buf_add_str(fix, "set spec.selector, or create an EndpointSlice for the Service");
+		return;
+	}
+	for (size_t i = 0; i < service->n_slices; i++)
+		n_endpoints += service->slices[i]->n_endpoints;
+	buf_add_str(why, n_endpoints ? "none of its pods is ready"
+				     : "spec.selector matches no running pod");
+	buf_printf(fix, "%s: kubectl -n %s get pods -l ",
+		   n_endpoints ? "check the pods and their readiness probes"
+			       : "correct the selector, or start the pods",
+		   service->svc->obj.meta.namespace);
+	for (size_t i = 0; i < selector->n; i++)
+		buf_printf(fix, "%s%s=%s", i ? "," : "", selector->items[i].key,
+			   selector->items[i].value);
+}
+
 /* ---- entry points ---- */
 
 json_object *status_build(const struct facts *f, struct move_history *moves)
@@ -324,12 +366,15 @@ json_object *status_service(struct cluster *s, const struct cluster_service *ser
 	_cleanup_(buf_fini) struct buf why = {0}, fix = {0}, owners = {0};
 	json_object *out = service_json(s, service), *findings = checks_run(s, CHECKS_WHY);
 
-	json_set(out, "{'nodeProblems':%p}", filter_findings(findings, "bad", NULL));
+	json_set(out, "{'nodeProblems':%p, 'targetPorts':%p}",
+		 filter_findings(findings, "bad", NULL), target_ports_json(service));
 	json_object_put(findings);
 	if (cluster_has_duplicate_owner(s, service, &owners))
 		json_set(out, "{'duplicateOwners':%s}", buf_str(&owners));
 	if (service->state == SERVICE_STATE_UNANNOUNCED)
 		cluster_explain_unannounced(s, service, &why, &fix);
+	else if (service->state == SERVICE_STATE_NO_ENDPOINT)
+		explain_no_endpoint(service, &why, &fix);
 	else
 		cluster_unsent_ip(s, service, &why, &fix);
 	if (why.len > 0)

@@ -45,12 +45,13 @@ static bool is_announced(json_object *svc, json_object *state)
 /* ---- output ---- */
 
 /* Prints what the node checks show about the announcing nodes, and what they do not test. */
-static void print_checks(json_object *announcements)
+static void print_checks(json_object *state)
 {
+	_cleanup_free_ char *ports = json_join(kube_json_get(state, "targetPorts"));
 	_cleanup_(table_fini) struct table nodes = {0};
 	size_t passing = 0, failing = 0;
 
-	json_for_each (announcements, by) {
+	json_for_each (kube_json_get(state, "announcedBy"), by) {
 		if (table_set(&nodes, kube_json_str(by, "node"), by))
 			continue;
 		passing += json_is(by, "checks", "passing");
@@ -62,13 +63,15 @@ static void print_checks(json_object *announcements)
 		stdout,
 		"    announcing nodes: %zu passing their checks, %zu failing, %zu not checked\n",
 		passing, failing, table_count(&nodes) - passing - failing);
-	terminal_printf(stdout,
-			"    not tested: the path from clients to the VIP, and the application\n");
+	terminal_printf(
+		stdout,
+		"    not tested: the path from clients to the VIP, and the application%s%s\n",
+		*ports ? " on target port " : "", ports);
 }
 
 static void print_health(json_object *state)
 {
-	print_checks(kube_json_get(state, "announcedBy"));
+	print_checks(state);
 	if (kube_json_get(state, "duplicateOwners"))
 		terminal_printf(stdout, "    SPLIT BRAIN: %s\n",
 				kube_json_str(state, "duplicateOwners"));
@@ -76,14 +79,38 @@ static void print_health(json_object *state)
 		terminal_printf(stdout, "    health: %s\n", kube_json_str(problem, "message"));
 }
 
-static void print_explanation(json_object *svc, json_object *state, const char *key)
+static const char *summary(json_object *svc, json_object *state)
+{
+	if (json_count(kube_json_get(svc, "addresses")) == 0)
+		return "has no external IP";
+	if (!state || json_is(state, "state", "unknown"))
+		return is_announced(svc, state)
+			       ? "should be announced; the speakers' reports are unavailable"
+			       : "is not announced";
+	if (is_announced(svc, state))
+		return "is announced";
+	return json_is(state, "state", "announced") ? "is announced, but has a problem"
+						    : "is not announced";
+}
+
+/* Prints why nodes do not use a protocol, unless the Service works and the cluster does not use it.
+ */
+static void print_reasons(const char *what, json_object *reasons, bool works,
+			  json_object *advertisements)
+{
+	if (!works || json_count(advertisements) > 0)
+		plan_print_reasons(what, reasons);
+}
+
+static void print_explanation(const struct facts *f, json_object *svc, json_object *state,
+			      const char *key)
 {
 	_cleanup_free_ char *addresses = json_join(kube_json_get(svc, "addresses"));
 	_cleanup_free_ char *layer2 = plan_layer2_text(svc);
 	json_object *routes = kube_json_get(svc, "bgp");
 	const char *pool = kube_json_str(svc, "pool");
 
-	terminal_printf(stdout, "%s\n", key);
+	terminal_printf(stdout, "%s %s\n", key, summary(svc, state));
 	terminal_printf(stdout, "    address: %s%s%s\n", *addresses ? addresses : "none",
 			*pool ? " from pool " : "", pool);
 	if (kube_json_get(svc, "externalIPs")) {
@@ -111,16 +138,18 @@ static void print_explanation(json_object *svc, json_object *state, const char *
 		terminal_printf(stdout, "    layer 2: %s\n", layer2);
 	plan_print_group(svc);
 	print_statuses("layer 2", kube_json_get(state, "announcedBy"), "interfaces");
-	plan_print_reasons(*layer2 ? "no layer 2 on other nodes" : "no layer 2",
-			   kube_json_get(svc, "layer2Reasons"));
+	print_reasons(*layer2 ? "no layer 2 on other nodes" : "no layer 2",
+		      kube_json_get(svc, "layer2Reasons"), is_announced(svc, state),
+		      f->results[FACT_L2ADVS].value);
 	json_for_each (routes, entry) {
 		_cleanup_free_ char *route = plan_route_text(entry);
 
 		terminal_printf(stdout, "    bgp: %s\n", route);
 	}
 	print_statuses("bgp", kube_json_get(state, "announcedBy"), "peers");
-	plan_print_reasons(json_count(routes) == 0 ? "no bgp" : "no bgp on other nodes",
-			   kube_json_get(svc, "bgpReasons"));
+	print_reasons(json_count(routes) == 0 ? "no bgp" : "no bgp on other nodes",
+		      kube_json_get(svc, "bgpReasons"), is_announced(svc, state),
+		      f->results[FACT_BGPADVS].value);
 	print_health(state);
 }
 
@@ -181,8 +210,8 @@ int cli_why(const struct cli_options *opt)
 	bool ok = is_announced(svc, state) && !plan_has_errors(kube_json_get(svc, "findings"));
 
 	if (opt->output == OUTPUT_TEXT) {
+		print_explanation(&facts, svc, state, key);
 		plan_print_findings(stdout, kube_json_get(svc, "findings"), false);
-		print_explanation(svc, state, key);
 	} else {
 		cli_print(svc, opt->output);
 	}
