@@ -759,6 +759,19 @@ cases:
       service-events: {items: [{reason: AllocationFailed, involvedObject: {namespace: a, name: web, uid: u1}, message: there is no pool}]}
     names: ["Fix: ConfigMap config has the format of MetalLB v0.9 to v0.12 and is ignored", "kubectl metallb convert FILE"]
 
+  - id: dead-node-is-no-longer-desired
+    exit: 1
+    facts:
+      daemonsets: {items: [{<<: *speakers, status: {desiredNumberScheduled: 1, numberReady: 1}}]}
+      nodes: {items: [*n1, {metadata: {name: n2}, status: {conditions: [{type: Ready, status: Unknown}]}}]}
+      pods:
+        items:
+          - *speaker1
+          - <<: *speaker2
+            metadata: {name: speaker-2, labels: {component: speaker}}
+            status: {phase: Running, conditions: [{type: Ready, status: "False"}]}
+    contains: speakers  1 of 2 Ready
+
   - id: unserved-class
     exit: 0
     facts: {services: {items: [{metadata: {name: web, namespace: a}, spec: {type: LoadBalancer, loadBalancerClass: x.y/z}}]}}

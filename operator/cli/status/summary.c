@@ -63,17 +63,22 @@ static json_object *speakers_json(const struct cluster *s)
 {
 	json_object *daemonset = workload_find_ours(s->f, FACT_DAEMONSETS);
 	int64_t ready = json_int_at(daemonset, "status", "numberReady");
+	int64_t desired = json_int_at(daemonset, "status", "desiredNumberScheduled"), total = ready;
 
 	if (!daemonset)
 		return NULL;
+	/* Kubernetes taints a dead node, which then no longer counts as desired. */
+	json_for_each (s->f->results[FACT_PODS].value, pod)
+		total += total < INT64_MAX && pod_is_speaker(pod) &&
+			 !json_true_condition(pod, "Ready") &&
+			 !*kube_meta_str(pod, "deletionTimestamp");
 	table_for_each (&s->health.nodes, e) {
 		const struct node_health *n = e->value;
 
 		if (ready > 0 && node_health_is_silent(n) && json_true_condition(n->pod, "Ready"))
 			ready--;
 	}
-	return json_new("{'ready':%jd, 'total':%jd}", ready,
-			json_int_at(daemonset, "status", "desiredNumberScheduled"));
+	return json_new("{'ready':%jd, 'total':%jd}", ready, total > desired ? total : desired);
 }
 
 /* Returns the operator's version, from an annotation on the speaker DaemonSet. */
