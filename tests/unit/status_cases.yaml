@@ -772,6 +772,31 @@ cases:
             status: {phase: Running, conditions: [{type: Ready, status: "False"}]}
     contains: speakers  1 of 2 Ready
 
+  - id: only-the-control-plane-vip
+    exit: 0
+    facts: &only-vip
+      control-plane-vip: {reports: [{reserved: 10.0.0.1, status: {vips: [{ip: 10.0.0.1, owner: n1}]}}]}
+      deployments: {items: []}
+      daemonsets: {items: []}
+      pods: {items: []}
+      services: {items: []}
+      lease: null
+      pools: null
+      l2advertisements: null
+      bgpadvertisements: null
+      bgppeers: null
+      servicel2statuses: null
+      servicebgpstatuses: null
+      configurationstates: null
+      metallbs: null
+    text: |
+      Services  no load balancer is installed, only the control plane VIP
+      API VIP   10.0.0.1 on n1
+  - id: control-plane-vip-and-a-deleted-operator
+    exit: 1
+    facts: {<<: *only-vip, pools: {items: []}}
+    contains: the operator is not installed
+
   - id: unserved-class
     exit: 0
     facts: {services: {items: [{metadata: {name: web, namespace: a}, spec: {type: LoadBalancer, loadBalancerClass: x.y/z}}]}}

@@ -4,6 +4,7 @@
 
 #include "metallb/xalloc.h"
 #include "operator/cli/checks/checks_impl.h"
+#include "operator/cli/model/control_plane.h"
 
 /* All checks, ordered so that root causes are reported before their symptoms. */
 static const struct {
@@ -11,7 +12,8 @@ static const struct {
 	void (*run)(struct checker *d);
 	unsigned sets; /* enum check_set bits; CHECKS_DOCTOR always includes the check */
 } checks[] = {
-	{"control-plane-vip", check_control_plane, CHECKS_STATUS | CHECKS_PREFLIGHT},
+	{"control-plane-vip", check_control_plane,
+	 CHECKS_STATUS | CHECKS_VIP_ONLY | CHECKS_PREFLIGHT},
 	{"crds", check_crds, CHECKS_STATUS},
 	{"metallb", check_metallb, CHECKS_STATUS},
 	{"node-health", check_node_health, CHECKS_STATUS | CHECKS_WHY},
@@ -75,6 +77,8 @@ json_object *checks_run(struct cluster *cluster, enum check_set set)
 	if (set == CHECKS_DOCTOR && facts_have_metallb(f) &&
 	    !workload_find_ours(f, FACT_DEPLOYMENTS) && !workload_find_ours(f, FACT_DAEMONSETS))
 		d.set = CHECKS_PREFLIGHT;
+	else if (control_plane_is_standalone(f))
+		d.set = CHECKS_VIP_ONLY;
 	for (size_t i = 0; i < ARRAY_SIZE(checks); i++) {
 		d.check = checks[i].name;
 		if ((checks[i].sets | CHECKS_DOCTOR) & d.set)

@@ -12,6 +12,8 @@ enum check_set {
 	CHECKS_STATUS = 1 << 1, /* the status and dashboard commands */
 	CHECKS_WHY = 1 << 2,
 	CHECKS_PREFLIGHT = 1 << 3, /* replaces CHECKS_DOCTOR while only MetalLB is installed */
+	CHECKS_VIP_ONLY =
+		1 << 4, /* replaces any set while only the control plane VIP is installed */
 };
 
 /*

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "metallb/xalloc.h"
+#include "operator/cli/model/workloads.h"
 
 /* Returns the item of `list` with the same `key` as `like`, creating it if necessary. */
 static json_object *find_or_add(json_object *list, const char *key, json_object *like)
@@ -57,4 +58,14 @@ json_object *control_plane_summary(const struct facts *f)
 		return summary;
 	json_object_put(summary);
 	return NULL;
+}
+
+bool control_plane_is_standalone(const struct facts *f)
+{
+	const struct fact_result *pools = &f->results[FACT_POOLS];
+
+	return json_count(kube_json_get(f->results[FACT_VIP].value, "reports")) > 0 &&
+	       !pools->value && !pools->error && f->results[FACT_DEPLOYMENTS].value &&
+	       f->results[FACT_DAEMONSETS].value && !workload_find_ours(f, FACT_DEPLOYMENTS) &&
+	       !workload_find_ours(f, FACT_DAEMONSETS) && !facts_have_metallb(f);
 }

@@ -13,4 +13,10 @@
  */
 json_object *control_plane_summary(const struct facts *f);
 
+/*
+ * Reports whether the cluster has a control plane VIP and certainly no other part of metallb-c or
+ * MetalLB: no operator, no speaker DaemonSet and no CRD for pools.
+ */
+bool control_plane_is_standalone(const struct facts *f);
+
 #endif

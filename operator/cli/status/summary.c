@@ -36,6 +36,11 @@ static bool is_complete(const struct facts *f)
 	static const enum fact needed[] = {FACT_SERVICES,    FACT_SLICES, FACT_L2STATUSES,
 					   FACT_BGPSTATUSES, FACT_PODS,   FACT_CONFIG_STATES};
 
+	if (control_plane_is_standalone(f)) {
+		_cleanup_(json_putp) json_object *summary = control_plane_summary(f);
+
+		return summary != NULL;
+	}
 	for (size_t i = 0; i < ARRAY_SIZE(needed); i++)
 		if (!f->results[needed[i]].value)
 			return false;
@@ -353,6 +358,8 @@ json_object *status_build(const struct facts *f, struct move_history *moves)
 		json_append(services, "%p", service_json(s, &s->services[i]));
 	json_set(out, "{'services':%p, 'nodes':%p, 'peers':%p}", services, nodes_json(s),
 		 bgp_peers_json(s));
+	if (control_plane_is_standalone(f))
+		json_set(out, "{'controlPlaneOnly':true}");
 	if (control_plane)
 		json_set(out, "{'controlPlane':%p}", control_plane);
 	if (moves) {

@@ -549,7 +549,12 @@ void status_format(json_object *model, const struct status_style *style, struct 
 	add_problems(kube_json_get(status, "warnings"),
 		     style->colored ? "\033[33mWARN\033[0m " : "WARN ", style, out);
 	add_forbidden(kube_json_get(status, "forbidden"), out);
-	add_components(status, style, out);
+	if (json_flag(status, "controlPlaneOnly"))
+		buf_add_str(
+			out,
+			"Services  no load balancer is installed, only the control plane VIP\n");
+	else
+		add_components(status, style, out);
 	add_control_plane(kube_json_get(status, "controlPlane"), out);
 	add_unchecked(kube_json_get(status, "notChecked"), out);
 	add_services(kube_json_get(status, "services"), style, out);
