@@ -12,6 +12,7 @@
  * final owner.
  */
 #define ASSIGNED_EVENT_DELAY (500 * USEC_PER_MSEC)
+#define EVENT_NAMES_MAX      8 /* interfaces that an Event lists */
 
 struct service_state {
 	/*
@@ -186,6 +187,14 @@ static bool lacks_interface(const struct announce_decision *d, const struct ip *
 	       d->l2.ips[i].detail == ANNOUNCE_DETAIL_NO_INTERFACE;
 }
 
+static void add_names(const struct strs *names, struct buf *out)
+{
+	for (size_t i = 0; i < names->n && i < EVENT_NAMES_MAX; i++)
+		buf_printf(out, "%s%s", i ? ", " : "", names->items[i]);
+	if (names->n > EVENT_NAMES_MAX)
+		buf_printf(out, " and %zu more", names->n - EVENT_NAMES_MAX);
+}
+
 /* Emits a warning Event if this node was elected but has none of the selected interfaces. */
 static void report_missing_interfaces(const struct services *s, const char *key,
 				      const struct announce_decision *old,
@@ -196,13 +205,22 @@ static void report_missing_interfaces(const struct services *s, const char *key,
 
 		if (!lacks_interface(d, &d->ips[i]) || lacks_interface(old, &d->ips[i]))
 			continue;
-		/* The wording matches MetalLB's Event, because users search for it. */
-		_cleanup_free_ char *text = xasprintf(
-			"the interfaces specified by LB IP \"%s\" doesn't exist in assigned node "
-			"\"%s\" with protocol \"layer2\"",
-			ip_format(&d->ips[i], ip), s->p->opt->node_name);
+		_cleanup_(arena_freep) struct arena *a = arena_new();
+		_cleanup_(buf_fini) struct buf text = {0};
+		struct strs local = links_names(s->p->links, a);
 
-		warn(s, key, "announceFailed", text);
+		local = strs_sorted(a, &local);
+		/* The first clause matches MetalLB's Event, because users search for it. */
+		buf_printf(
+			&text,
+			"the interfaces specified by LB IP \"%s\" doesn't exist in assigned node "
+			"\"%s\" with protocol \"layer2\": the L2Advertisements name ",
+			ip_format(&d->ips[i], ip), s->p->opt->node_name);
+		add_names(&d->l2.ips[i].interfaces, &text);
+		buf_add_str(&text,
+			    local.n ? ", but the node has " : ", and all interfaces are excluded");
+		add_names(&local, &text);
+		warn(s, key, "announceFailed", buf_str(&text));
 	}
 }
 

@@ -114,6 +114,7 @@ def test_interfaces_of_the_advertisement(lab):
     (address,) = lab.wait_addresses("web")
     event = lab.wait_event("web", "announceFailed")
     assert address in event["message"] and event["type"] == "Warning"
+    assert "eth0" in event["message"].partition("the L2Advertisements name none0, but the node has ")[2]
     assert lab.cluster.client().arping(address, timeout=0.5) == []
     lab.api.patch("L2Advertisement", "l2", {"spec": {"interfaces": ["none0", "eth0"]}}, SYSTEM)
     lab.wait_single_owner(address, 5)
