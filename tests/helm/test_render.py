@@ -49,7 +49,7 @@ def test_mark_pods_not_ready():
 
 
 @pytest.mark.parametrize("image, expected", [
-    ({"tag": "1.0.0"}, "metallb-c@sha256:1"),
+    ({"tag": "1.0.0"}, "metallb-c:1.0.0@sha256:1"),
     ({"tag": "1.0.1"}, "metallb-c:1.0.1"),
     ({"tag": "1.0.0", "repository": "mirror/metallb-c"}, "mirror/metallb-c:1.0.0"),
 ])

@@ -33,7 +33,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- $name := printf "%s:%v" $image.repository ($image.tag | default .Chart.AppVersion) }}
 {{- $released := index .Chart.Annotations "metallb.io/image" }}
 {{- if $image.digest }}{{ $image.repository }}@{{ $image.digest }}
-{{- else if hasPrefix (print $name "@") $released }}{{ $image.repository }}{{ trimPrefix $name $released }}
+{{- else if hasPrefix (print $name "@") $released }}{{ $released }}
 {{- else }}{{ $name }}
 {{- end }}
 {{- end }}
