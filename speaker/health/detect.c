@@ -5,6 +5,7 @@
  */
 #include "metallb/xalloc.h"
 #include "speaker/health/private.h"
+#include "speaker/layer2/responder.h"
 
 /* A starting speaker replies to gossip before its first heartbeat, so one ack proves nothing. */
 #define GOSSIP_ACKS_MIN 4
@@ -122,9 +123,27 @@ void peer_schedule(struct health *h, struct peer *p, usec_t now)
 	timer_set(h, p, due);
 }
 
+/*
+ * Polls the silent peers anew. Their silence so far is no evidence if it was this node that could
+ * not communicate.
+ */
+static void polls_restart(struct health *h)
+{
+	for (size_t i = 0; i < h->n_ring; i++) {
+		struct peer *p = h->ring[i];
+
+		if (p->poll.sent == 0)
+			continue;
+		p->poll = (struct poll){.silence = POLL_AFTER(h->cfg.timeout)};
+		timer_set(h, p, 0);
+	}
+}
+
 /* Records that packets pass in both directions between this node and some peer. */
 static void contact_confirm(struct health *h, usec_t now)
 {
+	if (h->cut_off)
+		polls_restart(h);
 	h->heard_at = now;
 	h->unheard = false;
 	connectivity_set(h, &h->cut_off, false);
@@ -237,6 +256,20 @@ static bool poll_expire(struct health *h, struct peer *p, usec_t now)
 	return p->poll.kernel_replied;
 }
 
+/*
+ * Returns when to poll a peer whose poll has timed out. A node without a majority may be announcing
+ * VIPs that still have an owner. If the partition heals, the node must learn that before it repeats
+ * an announcement, so it polls its neighbors just ahead of each batch, if they are few.
+ */
+static usec_t next_background_poll(const struct health *h, const struct peer *p, usec_t now)
+{
+	if (!p->node.watched || (usec_t)h->n_watched * POLL_SPACING > RESPONDER_BATCH ||
+	    now - p->node.since > RESPONDER_ROUNDS * RESPONDER_INTERVAL ||
+	    health_quorum(h) == QUORUM_MAJORITY)
+		return now + background_interval(h, p);
+	return now + RESPONDER_BATCH - (now + POLL_LEAD) % RESPONDER_BATCH;
+}
+
 void peer_timer(struct health *h, struct peer *p, usec_t now)
 {
 	struct poll *poll = &p->poll;
@@ -260,8 +293,8 @@ void peer_timer(struct health *h, struct peer *p, usec_t now)
 	poll_send(h, p);
 	poll->sent++;
 	timer_set(h, p,
-		  now + (poll->silence < timeout ? step - poll->silence % step
-						 : background_interval(h, p)));
+		  poll->silence < timeout ? now + step - poll->silence % step
+					  : next_background_poll(h, p, now));
 }
 
 /* ---- replies other than heartbeats ---- */

@@ -110,6 +110,11 @@ static void member_update(struct health *h, struct peer *p, const struct health_
 	p->no_heartbeats = m->no_heartbeats;
 	if (changed)
 		peer_gossip_changed(h, p, now);
+	/* The effect of these faults depends on the membership. */
+	if (changed && node_is_active(p->node.state) &&
+	    p->node.status.faults & FAULTS_CLUSTER_NETWORK)
+		h->cfg.observer.on_record(h->cfg.observer.user, &p->node, RECORD_STATUS, "",
+					  health_record(&p->node, RECORD_STATUS, ""));
 }
 
 /* Frees the inactive peer at this position of the ring. */
@@ -295,8 +300,8 @@ static void ports_check(struct health *h, struct peer *p, usec_t now)
 	bool no_udp = active ? p->session.udp_missed >= BLOCKED_MESSAGES
 			     : node->state == NODE_GOSSIP_ONLY && settled &&
 				       peer_expects_heartbeats(h, p);
-	bool explained = (node->status.faults | h->self.node.status.faults) &
-			 (FAULT_NODE_IP | FAULT_ISOLATED);
+	bool explained =
+		(node->status.faults | h->self.node.status.faults) & FAULTS_CLUSTER_NETWORK;
 
 	connectivity_set(h, &node->ip_unreachable, no_ip);
 	connectivity_set(h, &node->udp_blocked, !explained && no_udp);
@@ -457,6 +462,20 @@ enum quorum health_quorum(const struct health *h)
 bool health_is_isolated(const struct health *h)
 {
 	return h->isolated;
+}
+
+bool health_is_split_pair(const struct health *h)
+{
+	if (h->n_in_state[NODE_UP] + h->n_in_state[NODE_DEGRADED] != 1)
+		return false;
+	for (size_t i = 0; i < h->n_watched; i++) {
+		const struct peer *p = h->watched[i];
+
+		if (p->node.state == NODE_UP || p->node.state == NODE_DEGRADED)
+			return p->node.gossip != GOSSIP_ALIVE &&
+			       (p->session.ip_missed > 0 || p->session.wants_fallback);
+	}
+	return false;
 }
 
 bool health_is_cut_off(const struct health *h)

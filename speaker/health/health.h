@@ -35,6 +35,7 @@ enum node_fault {
 	FAULT_DATA_PATH_V4 = 128,
 	FAULT_DATA_PATH_V6 = 256,
 
+	FAULTS_CLUSTER_NETWORK = FAULT_NODE_IP | FAULT_ISOLATED,
 	FAULTS_POD_NETWORK = FAULT_POD_NETWORK_V4 | FAULT_POD_NETWORK_V6,
 	FAULTS_DATA_PATH = FAULT_DATA_PATH_V4 | FAULT_DATA_PATH_V6,
 };
@@ -267,6 +268,11 @@ enum quorum { QUORUM_MINORITY, QUORUM_HALF, QUORUM_MAJORITY };
 enum quorum health_quorum(const struct health *h);
 /* Reports whether this node reaches no peer over IP although its peers reach each other. */
 bool health_is_isolated(const struct health *h);
+/*
+ * Reports whether this node has exactly one live peer, and neither gossip nor heartbeats pass both
+ * ways over IP between the two.
+ */
+bool health_is_split_pair(const struct health *h);
 /*
  * Reports whether all peers have stopped replying on every path. Becomes true shortly before the
  * first of them is declared Down.

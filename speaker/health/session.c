@@ -134,8 +134,8 @@ void session_send(struct health *h, struct peer *p, unsigned flags, bool broadca
 		fallback.link = &all_links;
 	else if (wanted && s->link.ifindex)
 		fallback.link = &s->link;
-	/* Every node polls a peer that is down, so the relays get only the occasional copy. */
-	if (wanted && (broadcast || p->node.state != NODE_DOWN))
+	/* Every node polls a peer that is down, so the relays get only a few of these polls. */
+	if (wanted && (broadcast || p->node.state != NODE_DOWN || !(flags & HEARTBEAT_FALLBACK)))
 		fallback.relay = relay_next(h, p);
 	transmit(h, p, &m, fallback);
 }
@@ -209,7 +209,8 @@ static void message_accept(struct health *h, struct peer *p, struct heartbeat *m
 	/* A node that can send but not receive has failed, so only its next reply counts. */
 	if (m->flags & HEARTBEAT_UNHEARD) {
 		h->unheard = true;
-		session_send(h, p, HEARTBEAT_REPLY, false);
+		/* The link on which the message arrived may be the one that cannot send. */
+		session_send(h, p, HEARTBEAT_REPLY, node_is_active(p->node.state));
 		return;
 	}
 	if (follows_interruption(h, p, now))

@@ -12,8 +12,7 @@
 #include "speaker/layer2/request.h"
 #include "speaker/layer2/responder_impl.h"
 
-#define BATCH_WINDOW (100 * USEC_PER_MSEC)
-#define LATE_AFTER   (20 * USEC_PER_MSEC)
+#define LATE_AFTER (20 * USEC_PER_MSEC)
 
 void burst_start(struct responder *r, struct address *addr, usec_t at)
 {
@@ -110,7 +109,7 @@ usec_t responder_deadline(const struct responder *r)
  */
 static usec_t align_to_batch(usec_t at)
 {
-	return at - at % BATCH_WINDOW;
+	return at - at % RESPONDER_BATCH;
 }
 
 /* Finishes a round and schedules the next. */

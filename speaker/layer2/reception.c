@@ -22,6 +22,7 @@ struct link_test {
 	struct neighbor neighbors[NEIGHBORS_MAX]; /* the most recently seen first */
 	size_t n_neighbors;
 	usec_t muted_until; /* 0 if not muted; USEC_NEVER until the link is shown to work */
+	bool unanswered;    /* No host has replied since the last responder_test_link(). */
 };
 
 static struct link_test *link_find(const struct reception *t, unsigned ifindex)
@@ -87,6 +88,7 @@ void reception_observe(struct responder *r, const struct link_peer *from, const 
 
 	if (ip && !ip_is_unspecified(ip) && !probes_node_mac(r->probes, ip, &(struct mac){0}))
 		neighbor_add(link, (struct neighbor){*ip, from->mac});
+	link->unanswered &= !is_reply;
 	/*
 	 * Any frame will do, because the known neighbors may have left or may ignore probes. But if
 	 * the peers cannot hear this node, only a reply shows that it can send.
@@ -120,6 +122,12 @@ void reception_peers_changed(struct responder *r, usec_t now)
 		else if (link->muted_until) /* until the claims of all peers have arrived */
 			link_mute(t, link, now + r->peers.timeout);
 	}
+	t->tested = r->peers.lost && t->n_muted > 0;
+}
+
+bool responder_receives_alone(const struct responder *r)
+{
+	return r->reception.tested && r->reception.n_muted == 0;
 }
 
 bool responder_is_muted(const struct responder *r, unsigned ifindex)
@@ -139,6 +147,20 @@ static void probes_send(struct responder *r, const struct responder_link *link,
 
 		responder_send_request(r, &(struct responder_request){link->ifindex, from, *to});
 	}
+}
+
+bool responder_test_link(struct responder *r, unsigned ifindex)
+{
+	const struct responder_link *link = responder_find_link(r, ifindex);
+	struct link_test *test = link_find(&r->reception, ifindex);
+
+	if (!link || !is_testable(&r->peers, test))
+		return true;
+	bool answered = !test->unanswered;
+
+	probes_send(r, link, test);
+	test->unanswered = true;
+	return answered;
 }
 
 static usec_t probe_interval(const struct responder *r, usec_t now)

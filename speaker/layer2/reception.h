@@ -16,6 +16,7 @@ struct reception {
 	usec_t started_at;  /* when the peers were lost */
 	usec_t request_at;  /* when the neighbors on muted links are probed next */
 	size_t n_muted;
+	bool tested; /* The peers are lost, and at least one link was muted for a test. */
 };
 
 /* Starts the test if responder.peers says that the peers are lost, and otherwise ends it. */

@@ -22,7 +22,8 @@ struct responder;
 #define LINK_NAME_MAX             16
 #define RESPONDER_ROUNDS          5 /* rounds of announcements per burst */
 #define RESPONDER_INTERVAL        (1100 * USEC_PER_MSEC)
-#define RESPONDER_REFRESH         (180 * USEC_PER_SEC) /* default; jittered by +/-25% */
+#define RESPONDER_BATCH           (100 * USEC_PER_MSEC) /* Rounds repeat at multiples of this. */
+#define RESPONDER_REFRESH         (180 * USEC_PER_SEC)  /* default; jittered by +/-25% */
 #define RESPONDER_CLAIMS_MAX      64
 #define RESPONDER_DEFEND_INTERVAL (10 * USEC_PER_SEC)
 #define RESPONDER_PEER_DELAY      (200 * USEC_PER_MSEC)
@@ -164,6 +165,13 @@ struct responder_peers {
 void responder_set_peers(struct responder *r, const struct responder_peers *peers, usec_t now);
 /* Reports whether announcements and replies on the link are suspended. */
 bool responder_is_muted(const struct responder *r, unsigned ifindex);
+/* Reports whether this node has lost all its peers, and has shown since that its links work. */
+bool responder_receives_alone(const struct responder *r);
+/*
+ * Probes the hosts that were last seen on the link. Returns false if no host has replied since the
+ * previous call. A link on which only the peers are known cannot be tested, and passes.
+ */
+bool responder_test_link(struct responder *r, unsigned ifindex);
 /*
  * Iterates over the owners for which the network has recently been found to drop this node's proxy
  * replies; see inspection.h. Set *pos to 0 first. Returns NULL at the end.

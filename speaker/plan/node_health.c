@@ -10,6 +10,7 @@
 #define RECONNECT_LAG (1 * USEC_PER_SEC)
 /* Long enough for a peer to run one check and publish the result. */
 #define FIRST_CHECK_WAIT (4 * CHECK_ROUND)
+#define LINK_TESTS       3 /* consecutive rounds without a reply that show a link to have failed */
 
 /* ---- observing the health engine ---- */
 
@@ -209,6 +210,8 @@ void node_health_publish(struct node_health *n, usec_t now)
 		checks_collect(p->checks);
 	n->checked = false;
 	status.faults |= checks_faults(p->checks, n->peers_known_at, now);
+	if (n->failed_link_tests >= LINK_TESTS)
+		status.faults |= FAULT_ISOLATED;
 	if (*link)
 		status.faults |= FAULT_LINK;
 	if (self->addr.family && !links_address_is_up(p->links, &self->addr))
@@ -273,6 +276,19 @@ static void blocked_proxies_publish(struct node_health *n, usec_t now)
 	health_replace_end(p->health, RECORD_PROXY_BLOCKED);
 }
 
+/*
+ * If the cluster network fails between the only two live nodes, no third node can tell which of
+ * them is isolated. Each of them then probes the other hosts on its own link.
+ */
+static void cluster_link_test(struct node_health *n)
+{
+	const struct plan_context *p = n->p;
+	unsigned link = links_find_by_address(p->links, &health_self(p->health)->addr);
+	bool failed = health_is_split_pair(p->health) && !responder_test_link(p->responder, link);
+
+	n->failed_link_tests = failed ? n->failed_link_tests + 1 : 0;
+}
+
 void node_health_tick(struct node_health *n, usec_t now)
 {
 	bool round = n->round_at <= now;
@@ -283,6 +299,7 @@ void node_health_tick(struct node_health *n, usec_t now)
 
 		n->round_at = now + CHECK_ROUND;
 		checks_round(n->p->checks);
+		cluster_link_test(n);
 		n->reconnect |= lagging && !n->lagging;
 		n->lagging = lagging;
 		blocked_proxies_publish(n, now);

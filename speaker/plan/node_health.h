@@ -33,10 +33,11 @@ struct node_health {
 	struct cache_version cache[CACHE_KINDS];
 	usec_t peers_known_at, round_at, links_settle_at;
 	bool status_dirty, lagging;
-	bool checked;        /* A peer has published new check results for this node. */
-	bool proxy_blocked;  /* This node publishes a RECORD_PROXY_BLOCKED. */
-	unsigned faults;     /* the enum node_fault bits that were last logged */
-	char *blocked_ports; /* the "node:port" list that was last logged */
+	bool checked;               /* A peer has published new check results for this node. */
+	bool proxy_blocked;         /* This node publishes a RECORD_PROXY_BLOCKED. */
+	unsigned failed_link_tests; /* consecutive rounds in which no neighbor has replied */
+	unsigned faults;            /* the enum node_fault bits that were last logged */
+	char *blocked_ports;        /* the "node:port" list that was last logged */
 };
 
 /* Creates p->health and p->checks, which node_health_fini() frees. */

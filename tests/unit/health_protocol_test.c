@@ -4,6 +4,7 @@
 #include "metallb/xalloc.h"
 #include "speaker/health/health.h"
 #include "speaker/health/timers.h"
+#include "speaker/layer2/responder.h"
 #include "tests/unit/helpers.h"
 
 #define MS        USEC_PER_MSEC
@@ -431,6 +432,58 @@ static void test_large_cluster_limits_its_bursts(void **state)
 	tallies_reset();
 	run(4 * 80 * POLL_SPACING);
 	assert_int_equal(A->sent.direct, 4);
+}
+
+static void test_minority_polls_ahead_of_its_repeated_announcements(void **state)
+{
+	(void)state;
+	rig_start(2);
+	A->replies = B->replies = false;
+	run(SEC);
+	run(RESPONDER_BATCH - rig.now % RESPONDER_BATCH);
+	tallies_reset();
+	assert_after(RESPONDER_BATCH - POLL_LEAD, A->sent.direct > 0);
+	run(RESPONDER_ROUNDS * RESPONDER_INTERVAL);
+	tallies_reset();
+	run(3 * POLL_AFTER(TIMEOUT));
+	assert_int_equal(A->sent.direct, 3);
+}
+
+/* This node's own link was down, so the time without replies does not count against B. */
+static void test_first_contact_after_an_outage_restarts_the_other_polls(void **state)
+{
+	(void)state;
+	rig_start(2);
+	A->replies = B->replies = false;
+	while (!health_is_cut_off(rig.h))
+		run(MS);
+	run(TIMEOUT / 6);
+	A->replies = true;
+	speak(A);
+	assert_after(POLL_AFTER(TIMEOUT) + MS, node(B)->state == NODE_DOWN);
+}
+
+static void test_split_pair(void **state)
+{
+	(void)state;
+	for (size_t n = 1; n <= 2; n++) {
+		rig.h = health_free(rig.h);
+		rig_start(n);
+		rig.members[0].gossip = GOSSIP_SUSPECT;
+		health_set_members(rig.h, rig.members, n, rig.now);
+		run(SEC);
+		assert_false(health_is_split_pair(rig.h));
+		A->path = ETHERNET;
+		run(SEC);
+		assert_int_equal(health_is_split_pair(rig.h), n == 1);
+		A->path = DIRECT;
+		A->flags = HEARTBEAT_FALLBACK; /* The peer does not hear this node over IP. */
+		run(SEC);
+		assert_int_equal(health_is_split_pair(rig.h), n == 1);
+		rig.members[0].gossip = GOSSIP_ALIVE;
+		health_set_members(rig.h, rig.members, n, rig.now);
+		assert_false(health_is_split_pair(rig.h));
+	}
 }
 
 static void test_distant_peer(void **state)
@@ -1029,6 +1082,9 @@ int main(void)
 		TEST(test_restart_grace),
 		TEST(test_unknown_peer_times_out),
 		TEST(test_large_cluster_limits_its_bursts),
+		TEST(test_minority_polls_ahead_of_its_repeated_announcements),
+		TEST(test_first_contact_after_an_outage_restarts_the_other_polls),
+		TEST(test_split_pair),
 		TEST(test_distant_peer),
 		TEST(test_gossip_only_peer),
 		TEST(test_four_gossip_acks_before_the_timeout_suffice),

@@ -268,6 +268,42 @@ static void test_defense_against_a_peer(void **state)
 	assert_int_equal(lab->announcements[1], 0);
 }
 
+static void test_receiving_alone_needs_a_passed_test(void **state)
+{
+	struct lab *lab = *state;
+
+	peers_set(lab, true, false);
+	assert_false(responder_receives_alone(lab->r));
+	peers_set(lab, false, false);
+	arp_from(lab, CLIENT, ARP_OP_REQUEST);
+	peers_set(lab, true, false);
+	assert_false(responder_receives_alone(lab->r));
+	arp_from(lab, CLIENT, ARP_OP_REPLY);
+	run(lab, RECOVERY);
+	assert_true(responder_receives_alone(lab->r));
+	peers_set(lab, false, false);
+	assert_false(responder_receives_alone(lab->r));
+}
+
+static void test_link_passes_its_test_only_with_a_reply(void **state)
+{
+	struct lab *lab = *state;
+
+	peers_set(lab, false, false);
+	arp_from(lab, PEER, ARP_OP_REQUEST);
+	assert_true(responder_test_link(lab->r, 1) && responder_test_link(lab->r, 1));
+	assert_true(responder_test_link(lab->r, 0));
+	arp_from(lab, CLIENT, ARP_OP_REQUEST);
+	assert_true(responder_test_link(lab->r, 1));
+	run(lab, MS);
+	assert_int_equal(lab->requests, 2);
+	arp_from(lab, CLIENT, ARP_OP_REQUEST);
+	assert_false(responder_test_link(lab->r, 1));
+	arp_from(lab, CLIENT, ARP_OP_REPLY);
+	assert_true(responder_test_link(lab->r, 1));
+	assert_false(responder_is_muted(lab->r, 1));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -281,6 +317,8 @@ int main(void)
 		TEST(test_returning_peer_ends_the_test),
 		TEST(test_peer_is_no_witness),
 		TEST(test_only_the_latest_neighbors_are_probed),
+		TEST(test_receiving_alone_needs_a_passed_test),
+		TEST(test_link_passes_its_test_only_with_a_reply),
 		TEST(test_defense_against_a_peer),
 	};
 
