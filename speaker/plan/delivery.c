@@ -25,25 +25,58 @@ static bool is_off_pod_network(const struct plan_context *p, const struct endpoi
 	return host && strs_contains(&host->addresses, ip_format(&ep->address, text));
 }
 
-/*
- * Reports whether a node that is cut off from the pod network still reaches most of the endpoints
- * that it selects for the Service.
- */
-static bool serves_without_pod_network(const struct service_vip *v, const char *node)
+static bool is_cut_off(const struct service_vip *v, const struct health_node *node)
 {
-	size_t total = 0, reachable = 0;
+	return node->status.faults &
+	       (v->l2->ip.family == IP_V4 ? FAULT_POD_NETWORK_V4 : FAULT_POD_NETWORK_V6);
+}
 
-	if (strcmp(v->in->svc->external_traffic_policy, "Local") == 0)
-		return true;
+static bool is_policy_local(const struct service_vip *v)
+{
+	return strcmp(v->in->svc->external_traffic_policy, "Local") == 0;
+}
+
+/* The serving endpoints that a node selects for a Service, except those on nodes that are down. */
+struct selection {
+	size_t total;
+	size_t direct;  /* that the node reaches without the pod network */
+	size_t cut_off; /* the other endpoints on nodes that are cut off from the pod network */
+};
+
+static struct selection selection_of(const struct service_vip *v, const char *node)
+{
+	struct selection s = {0};
+
+	if (is_policy_local(v))
+		return (struct selection){.total = 1, .direct = 1};
 	for (size_t i = 0; i < v->in->n_slices; i++) {
 		slice_for_each (v->in->slices[i], ep) {
-			if (!announce_endpoint_is_serving(&ep))
+			const struct health_node *host = health_find(v->p->health, ep.node_name);
+
+			if (!announce_endpoint_is_serving(&ep) ||
+			    (host && host->state == NODE_DOWN))
 				continue;
-			total++;
-			reachable += is_off_pod_network(v->p, &ep, node);
+			s.total++;
+			if (is_off_pod_network(v->p, &ep, node))
+				s.direct++;
+			else
+				s.cut_off += host && is_cut_off(v, host);
 		}
 	}
-	return 2 * reachable > total;
+	return s;
+}
+
+/* Reports whether a failure of the pod network keeps `node` from serving the VIP. */
+static bool lacks_pod_network(const struct service_vip *v, const struct health_node *node)
+{
+	const struct health *h = v->p->health;
+
+	if (health_self(h)->state == NODE_UP && health_state_count(h, NODE_DEGRADED) == 0 &&
+	    !is_cut_off(v, node))
+		return false;
+	struct selection s = selection_of(v, node->name);
+
+	return is_cut_off(v, node) ? 2 * s.direct <= s.total : s.total > 0 && s.cut_off == s.total;
 }
 
 enum impairment delivery_impairment(const struct service_vip *v, const struct health_node *node)
@@ -52,11 +85,9 @@ enum impairment delivery_impairment(const struct service_vip *v, const struct he
 	unsigned faults = health_faults(h, node);
 	bool v4 = v->l2->ip.family == IP_V4;
 
-	if (faults &
-	    (FAULT_NODE_IP | FAULT_ISOLATED | (v4 ? FAULT_DATA_PATH_V4 : FAULT_DATA_PATH_V6)))
+	if (faults & (FAULTS_CLUSTER_NETWORK | (v4 ? FAULT_DATA_PATH_V4 : FAULT_DATA_PATH_V6)))
 		return IMPAIRED_FORWARDING;
-	if (faults & (v4 ? FAULT_POD_NETWORK_V4 : FAULT_POD_NETWORK_V6) &&
-	    !serves_without_pod_network(v, node->name))
+	if (lacks_pod_network(v, node))
 		return IMPAIRED_FORWARDING;
 	/*
 	 * Two nodes that cannot reach each other cannot tell which of them is isolated, so use the
@@ -67,13 +98,36 @@ enum impairment delivery_impairment(const struct service_vip *v, const struct he
 	return faults & (FAULT_STALE_CACHE | FAULT_NOT_VERIFIED) ? IMPAIRED_AT_RISK : IMPAIRED_NOT;
 }
 
+enum impairment delivery_l2_impairment(const struct service_vip *v, const struct health_node *node)
+{
+	const struct links *links = v->p->links;
+	const struct health_node *self = health_self(v->p->health);
+
+	if (!(node->status.faults & FAULTS_CLUSTER_NETWORK))
+		return delivery_impairment(v, node);
+	unsigned link = links_find_by_subnet(links, &v->l2->ip);
+	bool other_network = link && link != links_find_by_subnet(links, &self->addr);
+	/*
+	 * Without the cluster network, a node can still serve another network from its own pods.
+	 * Its replies may need the cluster network's gateway, so it keeps the VIP only as long as
+	 * MetalLB would.
+	 */
+	bool member =
+		node == self || node->gossip == GOSSIP_ALIVE || node->gossip == GOSSIP_SUSPECT;
+	struct selection s = selection_of(v, node->name);
+
+	/* A move pays off if the other nodes reach at least twice as many endpoints. */
+	return other_network && member && s.total - s.direct < 2 * s.direct ? IMPAIRED_AT_RISK
+									    : IMPAIRED_FORWARDING;
+}
+
 /*
  * Reports whether the Service has an endpoint that `node` may use under the Service's
  * externalTrafficPolicy.
  */
 static bool has_backend(const struct service_vip *v, const char *node)
 {
-	if (strcmp(v->in->svc->external_traffic_policy, "Local") != 0)
+	if (!is_policy_local(v))
 		return v->l2->detail != ANNOUNCE_DETAIL_NO_ENDPOINTS;
 	return announce_node_has_endpoint(v->in, node);
 }
