@@ -7,6 +7,8 @@
 /* clang-format off */
 static const struct vip_row rows[] = {
 	{SITUATION_UNCLAIMED,      FACT_NO_CANDIDATE,         VIP_BACKUP},
+	{SITUATION_UNCLAIMED,      FACT_OWNER_DOWN | FACT_PEER_PROXYING,
+	                                                      VIP_BACKUP,  MOVE_OWNER_RESTARTING},
 	{SITUATION_UNCLAIMED,      FACT_CHOSEN | FACT_STARTING,
 	                                                      VIP_BACKUP},
 	{SITUATION_UNCLAIMED,      FACT_CHOSEN,               VIP_ELECTED},

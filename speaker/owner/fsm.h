@@ -49,6 +49,7 @@ enum vip_fact {
 	FACT_VERIFIED = 1 << 13,
 	FACT_IN_USE = 1 << 14,
 	FACT_YIELDS = 1 << 15,
+	FACT_OWNER_DOWN = 1 << 16,
 };
 
 struct vip_row {

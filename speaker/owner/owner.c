@@ -5,14 +5,23 @@
 #include "speaker/health/timers.h"
 
 /*
- * When two nodes claim a VIP, the claim with the higher epoch wins. The epoch starts high because a
- * takeover in a minority partition lowers it, so that the minority's claim loses when the partition
- * heals.
+ * When two nodes claim a VIP, the claim with the higher epoch wins. A handover adds one. While
+ * nodes cannot exchange claims, each of them shifts its epoch by the evidence that the clients are
+ * on its side, so that the node that has served them keeps the VIP afterward.
  */
-#define EPOCH_INITIAL  ((uint64_t)1 << 62)
-#define EPOCH_TAKEOVER ((uint64_t)1 << 16)
-#define MOVES_FREE     2 /* An impaired owner is replaced this often before moves back off. */
-#define MOVES_MAX      8 /* maximum number of doublings of the backoff */
+#define EPOCH_INITIAL   ((uint64_t)1 << 62)
+#define EPOCH_UNIT      (1 << 14)
+#define EPOCH_CONFIRMED (8 * EPOCH_UNIT)  /* The API server has accepted a takeover by a half. */
+#define EPOCH_RECEIVING (2 * EPOCH_UNIT)  /* All peers are lost, but the node's links work. */
+#define EPOCH_UNPLUGGED (-8 * EPOCH_UNIT) /* The link to the VIP's network is down. */
+static const int takeover_steps[] = {
+	[QUORUM_MINORITY] = -4 * EPOCH_UNIT,
+	[QUORUM_HALF] = -1 * EPOCH_UNIT,
+	[QUORUM_MAJORITY] = 4 * EPOCH_UNIT,
+};
+
+#define MOVES_FREE 2 /* An impaired owner is replaced this often before moves back off. */
+#define MOVES_MAX  8 /* maximum number of doublings of the backoff */
 
 /* The working state of one vip_update(). */
 struct round {
@@ -20,6 +29,7 @@ struct round {
 	const struct vip_input *in;
 	usec_t now;
 	const struct vip_claim *peer; /* the strongest claim, if a peer has it; otherwise NULL */
+	bool outranked;               /* by `peer` or by a proxy */
 	struct choice choice;
 };
 
@@ -160,33 +170,45 @@ static int strength(enum vip_state state)
 	return state == VIP_PROXY ? 0 : state == VIP_RELEASING ? 1 : 2;
 }
 
-static bool beats(const struct vip_claim *c, enum vip_state state, uint64_t epoch, const char *node)
+static bool stands_in_for(const struct vip_claim *proxy, const struct vip_claim *owner)
 {
-	if (strength(c->state) != strength(state))
-		return strength(c->state) > strength(state);
-	return c->epoch != epoch ? c->epoch > epoch : strcmp(c->node, node) < 0;
+	return proxy->state == VIP_PROXY && same(proxy->subject, owner->node);
+}
+
+/* A proxy upholds the epoch of the restarting owner against other nodes, but not against the owner.
+ */
+static bool beats(const struct vip_claim *a, const struct vip_claim *b)
+{
+	if (stands_in_for(a, b) != stands_in_for(b, a))
+		return stands_in_for(b, a);
+	if (a->epoch != b->epoch)
+		return a->epoch > b->epoch;
+	if (strength(a->state) != strength(b->state))
+		return strength(a->state) > strength(b->state);
+	return strcmp(a->node, b->node) < 0;
 }
 
 /* Learns the owner from the peers' claims. Returns the claim of a peer that has the VIP now. */
-static const struct vip_claim *claims_resolve(const struct round *r)
+static const struct vip_claim *claims_resolve(struct round *r)
 {
 	const struct vip_claim *top = NULL;
 	struct vip *v = r->v;
+	const struct vip_claim own = {(char *)r->in->self, v->state, v->epoch, v->elected};
 
 	for (size_t i = 0; i < v->n_claims; i++)
-		if (!top || beats(&v->claims[i], top->state, top->epoch, top->node))
+		if (!top || beats(&v->claims[i], top))
 			top = &v->claims[i];
 	if (!top && !v->owner && r->in->last_owner) {
 		owner_set(r, r->in->last_owner);
 		v->usage = USAGE_FREE;
 	}
-	if (!top || ((is_claiming(v->state) || v->state == top->state) &&
-		     !beats(top, v->state, v->epoch, r->in->self)))
+	if (!top || (v->state != VIP_BACKUP && !beats(top, &own)))
 		return NULL;
 	v->epoch = top->epoch;
 	owner_set(r, top->state == VIP_PROXY ? top->subject : top->node);
 	if (top->state != VIP_PROBING && top->state != VIP_CONFLICT)
 		v->usage = USAGE_FREE;
+	r->outranked = true;
 	if (top->state == VIP_PROXY)
 		return NULL;
 	v->spread_until = top->reason == MOVE_SPREAD || top->reason == MOVE_HASH ? USEC_NEVER : 0;
@@ -267,8 +289,10 @@ static bool is_claim_overdue(const struct round *r)
 
 	if (r->in->stale || own.presence != PRESENCE_ACTIVE || !has_passed(r, due))
 		return false;
-	/* A node that cannot deliver must not take the VIP from a proxy. */
-	if (own.impairment >= IMPAIRED_FORWARDING && r->v->n_claims > 0)
+	/* A node that cannot deliver must not overrule a proxy, or a node that may hear the owner.
+	 */
+	if (own.impairment >= IMPAIRED_FORWARDING &&
+	    (r->v->n_claims > 0 || r->choice.reason == MOVE_OWNER_DOWN))
 		return false;
 	for (size_t i = 0; i < e->n_candidates; i++) {
 		const char *node = e->candidates[i].node;
@@ -285,18 +309,20 @@ static bool is_claim_overdue(const struct round *r)
 static unsigned unclaimed_facts(const struct round *r, usec_t unclaimed_since)
 {
 	struct vip *v = r->v;
+	unsigned facts = fact_if(v->n_claims > 0, FACT_PEER_PROXYING) |
+			 fact_if(r->choice.reason == MOVE_OWNER_DOWN, FACT_OWNER_DOWN);
 
 	if (same(r->choice.node, r->in->self))
-		return fact_if(!v->owner && !has_passed(r, r->in->ready_since + STARTUP_WAIT),
+		return facts |
+		       fact_if(!v->owner && !has_passed(r, r->in->ready_since + STARTUP_WAIT),
 			       FACT_STARTING);
 	enum presence presence = fitness_of(r, r->choice.node).presence;
 	bool unchanged = same(r->choice.node, v->elected);
 	bool proxying = v->state == VIP_PROXY && unchanged;
-	unsigned facts = fact_if(presence == PRESENCE_SILENT, FACT_CHOSEN_SILENT) |
-			 fact_if(presence == PRESENCE_RESTARTING, FACT_CHOSEN_RESTARTING) |
-			 fact_if(r->in->is_proxy, FACT_BEST_PROXY) |
-			 fact_if(proxying, FACT_PROXYING) |
-			 fact_if(v->n_claims > 0, FACT_PEER_PROXYING);
+
+	facts |= fact_if(presence == PRESENCE_SILENT, FACT_CHOSEN_SILENT) |
+		 fact_if(presence == PRESENCE_RESTARTING, FACT_CHOSEN_RESTARTING) |
+		 fact_if(r->in->is_proxy, FACT_BEST_PROXY) | fact_if(proxying, FACT_PROXYING);
 
 	/* No claim is expected from a silent node, or from a restarting node that has a proxy. */
 	if (presence != PRESENCE_ACTIVE && (presence == PRESENCE_SILENT || proxying || v->n_claims))
@@ -376,6 +402,8 @@ static enum vip_situation situation_of(const struct round *r)
 	if (r->peer)
 		return r->peer->state == VIP_RELEASING ? SITUATION_PEER_RELEASING
 						       : SITUATION_PEER_OWNS;
+	if (r->outranked)
+		return SITUATION_UNCLAIMED;
 	if (r->v->state == VIP_OWNER)
 		return SITUATION_OWNER;
 	if (r->v->state == VIP_RELEASING)
@@ -389,13 +417,13 @@ static void take(const struct round *r)
 	struct vip *v = r->v;
 	bool resumed = same(v->owner, r->in->self);
 
-	v->provisional = !r->peer && !resumed && r->in->quorum == QUORUM_HALF;
-	if (r->peer)
-		v->epoch++;
-	else if (resumed)
+	v->provisional = !r->outranked && !resumed && r->in->quorum == QUORUM_HALF;
+	if (resumed && !r->peer)
 		v->spread_until = 0;
+	else if (r->outranked)
+		v->epoch++;
 	else
-		v->epoch += r->in->quorum == QUORUM_MAJORITY ? EPOCH_TAKEOVER : -EPOCH_TAKEOVER;
+		v->epoch += (uint64_t)takeover_steps[r->in->quorum];
 	name_set(&v->previous, resumed ? NULL : v->owner);
 	owner_set(r, r->in->self);
 }
@@ -485,19 +513,21 @@ static void table_elect(struct round *r)
 	enter(r, row->next, row->next == VIP_OWNER ? r->in->self : c.node, c.reason);
 }
 
-/*
- * Lowers the epoch of an owner that has lost its link and sees no other claim, once. Clients cannot
- * be using this node, so a node that has taken over in the meantime must keep the VIP afterward.
- */
-static void demote_if_unplugged(const struct round *r)
+/* Shifts the epoch of an owner that sees no other claim, once for each state of its links. */
+static void epoch_shift(const struct round *r)
 {
 	struct vip *v = r->v;
-	bool unplugged = v->state == VIP_OWNER && v->n_claims == 0 && !r->in->hash_only &&
-			 fitness_of(r, r->in->self).impairment == IMPAIRED_DOWN;
+	int shift = 0;
 
-	if (unplugged && !v->unplugged)
-		v->epoch -= 2 * EPOCH_TAKEOVER;
-	v->unplugged = unplugged;
+	if (v->state == VIP_OWNER && v->n_claims == 0 && !r->in->hash_only) {
+		if (fitness_of(r, r->in->self).impairment == IMPAIRED_DOWN)
+			shift = EPOCH_UNPLUGGED;
+		else if (r->in->receives_alone)
+			shift = EPOCH_RECEIVING;
+	}
+	if (shift != v->shift)
+		v->epoch += (uint64_t)shift;
+	v->shift = shift;
 }
 
 bool vip_update(struct vip *v, const struct vip_input *in, usec_t now)
@@ -524,9 +554,9 @@ bool vip_update(struct vip *v, const struct vip_input *in, usec_t now)
 	if (v->provisional && in->confirmed && is_claiming(v->state) &&
 	    now - v->since < QUORUM_WAIT) {
 		v->provisional = false;
-		v->epoch += 2 * EPOCH_TAKEOVER;
+		v->epoch += EPOCH_CONFIRMED;
 	}
-	demote_if_unplugged(&r);
+	epoch_shift(&r);
 	bool unknown = is_claiming(v->state) ? v->usage != USAGE_FREE : doubt && !v->reach;
 	bool probe = unknown && has_passed(&r, v->probe_at);
 

@@ -50,7 +50,7 @@ struct vip {
 	 * not confirmed yet.
 	 */
 	bool provisional;
-	bool unplugged; /* This node owns the VIP while its link to the VIP's network is down. */
+	int shift; /* what the current state of this node's links has added to the epoch */
 
 	struct vip_claim *claims;
 	size_t n_claims;
@@ -82,6 +82,7 @@ struct vip_input {
 	/* The other speakers may still be starting, so a VIP without an owner is taken for now. */
 	bool cold_start;
 	enum quorum quorum;
+	bool receives_alone; /* See responder_receives_alone(). */
 	/*
 	 * This node has a ServiceL2Status for the VIP, or similar outside confirmation of
 	 * ownership.

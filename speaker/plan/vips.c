@@ -114,7 +114,7 @@ static struct fitness assess(void *user, const char *name)
 	struct rd status = health_record(node, RECORD_STATUS, "");
 	enum vip_link link = rd_left(&status) ? link_of(c->v, node, &link_name) : VIP_LINK_UP;
 	struct fitness f =
-		vip_assess(h, node, &c->v->l2->ip, delivery_impairment(c->v, node), link);
+		vip_assess(h, node, &c->v->l2->ip, delivery_l2_impairment(c->v, node), link);
 
 	if (f.presence == PRESENCE_RESTARTING && !may_keep(c, node))
 		f.presence = PRESENCE_NONE;
@@ -316,6 +316,7 @@ static struct vip_input input_of(struct context *c, const struct vip_request *re
 		.is_proxy = is_proxy(c),
 		.cold_start = !p->first_pass_done || c->now - p->ready_since < COLD_START,
 		.quorum = health_quorum(p->health),
+		.receives_alone = responder_receives_alone(p->responder),
 		.ready_since = p->ready_since,
 	};
 
@@ -568,6 +569,13 @@ void vips_probed(struct vips *t, const struct responder_probe *result, usec_t no
 }
 
 /* ---- queries ---- */
+
+bool vips_is_in_use(const struct vips *t, const struct ip *ip)
+{
+	const struct entry *e = entry_find(t, ip);
+
+	return e && e->n_services > 0;
+}
 
 const char *vips_last_move(const struct vips *t, const struct ip *ip)
 {

@@ -182,6 +182,7 @@ static void election_run(struct context *c, usec_t now)
 			*v->link && !(v->link_down && health_peer_count(p->health) == 0),
 		.is_proxy = true,
 		.quorum = health_quorum(p->health),
+		.receives_alone = responder_receives_alone(p->engines.responder),
 		.confirmed = p->report.api == APISERVER_READY,
 		.last_owner = v->leased ? self : NULL,
 		.ready_since = p->ready_since,

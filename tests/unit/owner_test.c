@@ -27,10 +27,10 @@ static void row_format(const struct vip_row *row, struct buf *out)
 						 "probing",   "owner",     "releasing",
 						 "elected"};
 	static const char *const facts[] = {
-		"no candidate",      "chosen",   "chosen silent", "chosen restarting",
-		"may move",          "current",  "starting",      "successor",
-		"owner off network", "overdue",  "best proxy",    "proxying",
-		"peer proxying",     "verified", "in use",        "yields"};
+		"no candidate", "chosen",    "chosen silent", "chosen restarting", "may move",
+		"current",      "starting",  "successor",     "owner off network", "overdue",
+		"best proxy",   "proxying",  "peer proxying", "verified",          "in use",
+		"yields",       "owner down"};
 	const char *separator = "";
 
 	assert_int_equal(row->guard >> ARRAY_SIZE(facts), 0);
@@ -488,6 +488,75 @@ static void test_only_a_takeover_by_a_half_is_confirmed_and_only_once(void **sta
 		}
 		lab_free(lab);
 	}
+}
+
+/* Neither half reaches the API server. Only the links of one may be known to work. */
+static void test_half_that_receives_keeps_the_vip(void **state)
+{
+	(void)state;
+	for (int i = 0; i < 4; i++) {
+		struct lab *lab = lab_owned_by_a();
+		bool owner_receives = i & 1, successor_receives = i & 2;
+
+		views_set(lab, "b", "x0x");
+		view_set(&lab->nodes[A], "a", "0xx");
+		lab->nodes[A].in.receives_alone = owner_receives;
+		lab->nodes[B].in.receives_alone = successor_receives;
+		lab->nodes[B].in.quorum = QUORUM_HALF;
+		assert_string_equal(run(lab, SEC), "OO-");
+		views_set(lab, "abc", "000");
+		assert_string_equal(run(lab, SEC),
+				    successor_receives && !owner_receives ? "-O-" : "O--");
+		lab_free(lab);
+	}
+}
+
+/* The winner of a split brain releases the VIP at once, while the loser's claim is still visible.
+ */
+static void test_release_outranks_an_older_owner(void **state)
+{
+	struct lab *lab = lab_owned_by_a();
+
+	(void)state;
+	views_set(lab, "bc", "x00");
+	view_set(&lab->nodes[A], "a", "0xx");
+	assert_string_equal(run(lab, SEC), "OO-");
+	views_set(lab, "a", "000");
+	assert_string_equal(run(lab, SOON), "O--");
+	assert_int_equal(lab->outage, 0);
+	lab_free(lab);
+}
+
+/* Node B was cut off while the owner's speaker restarted, and still considers the owner down. */
+static void test_proxy_outranks_the_takeover_of_a_minority(void **state)
+{
+	struct lab *lab = lab_owned_by_a();
+
+	(void)state;
+	crash(&lab->nodes[A]);
+	lab->nodes[C].in.is_proxy = true;
+	lab->nodes[B].in.quorum = QUORUM_MINORITY;
+	view_set(&lab->nodes[B], "b", "x0x");
+	view_set(&lab->nodes[C], "ac", "rx0");
+	assert_string_equal(run(lab, SEC), "-OP");
+	lab->nodes[B].in.quorum = QUORUM_MAJORITY;
+	view_set(&lab->nodes[B], "bc", "x00");
+	view_set(&lab->nodes[C], "abc", "r00");
+	assert_string_equal(run(lab, 10 * SEC), "--P");
+	views_set(lab, "bc", "x00");
+	assert_string_equal(run(lab, SOON), "-O-");
+	lab_free(lab);
+}
+
+static void test_node_that_cannot_deliver_does_not_declare_the_owner_down(void **state)
+{
+	struct lab *lab = lab_owned_by_a();
+
+	(void)state;
+	view_set(&lab->nodes[B], "bc", "x20");
+	assert_string_equal(run(lab, 10 * SEC), "O--");
+	assert_int_equal(lab->takeovers, 0);
+	lab_free(lab);
 }
 
 static void test_simultaneous_claims_are_resolved_by_name(void **state)
@@ -1269,9 +1338,9 @@ static void test_claim_decoding(void **state)
 }
 
 /* The state of a claim outranks its epoch, in whichever order the claims arrive. */
-static void test_strongest_claim_wins(void **state)
+static void test_strongest_claim_wins_within_an_epoch(void **state)
 {
-	static const char *const claims[] = {"\5epoch333\1b", "\4epoch222\1b\1", "\3epoch111\0"};
+	static const char *const claims[] = {"\5epoch111\1b", "\4epoch111\1b\1", "\3epoch111\0"};
 	static const size_t lengths[] = {11, 12, 10};
 
 	(void)state;
@@ -1345,6 +1414,10 @@ int main(void)
 		cmocka_unit_test(test_unplugged_owner_yields_to_any_takeover),
 		cmocka_unit_test(test_epoch_is_lowered_once_for_each_loss_of_the_link),
 		cmocka_unit_test(test_only_a_takeover_by_a_half_is_confirmed_and_only_once),
+		cmocka_unit_test(test_half_that_receives_keeps_the_vip),
+		cmocka_unit_test(test_release_outranks_an_older_owner),
+		cmocka_unit_test(test_proxy_outranks_the_takeover_of_a_minority),
+		cmocka_unit_test(test_node_that_cannot_deliver_does_not_declare_the_owner_down),
 		cmocka_unit_test(test_simultaneous_claims_are_resolved_by_name),
 		cmocka_unit_test(test_backoff_damps_lasting_disagreement),
 		cmocka_unit_test(test_unclaimed_vip_goes_to_the_next_candidate),
@@ -1388,7 +1461,7 @@ int main(void)
 		cmocka_unit_test(test_claim_encoding),
 		cmocka_unit_test(test_owner_announces_again_only_after_a_duplicate_owner),
 		cmocka_unit_test(test_claim_decoding),
-		cmocka_unit_test(test_strongest_claim_wins),
+		cmocka_unit_test(test_strongest_claim_wins_within_an_epoch),
 		cmocka_unit_test(test_probe_results),
 		cmocka_unit_test(test_make_before_break),
 	};
