@@ -22,6 +22,7 @@
 #include "speaker/frrk8s/frrk8s.h"
 #include "speaker/handover.h"
 #include "speaker/health/checks_io.h"
+#include "speaker/health/syn_ack.h"
 #include "speaker/helper/client.h"
 #include "speaker/layer2/io.h"
 #include "speaker/members_io.h"
@@ -65,6 +66,7 @@ struct speaker {
 	struct l2_io *l2;
 	struct members_io *members;
 	struct checks_io *checks;
+	struct syn_ack *syn_ack;
 	struct bgp *bgp; /* NULL with frr-k8s, or if BGP failed to start */
 	struct bfd *bfd; /* NULL without `bgp` */
 	struct frrk8s *frrk8s;
@@ -227,6 +229,7 @@ static void engines_flush(struct speaker *s)
 	l2_io_flush(s->l2);
 	members_io_flush(s->members);
 	checks_io_flush(s->checks, clock_now());
+	syn_ack_flush(s->syn_ack);
 	if (s->bgp)
 		bgp_flush(s->bgp);
 }
@@ -293,6 +296,14 @@ static void on_plan_timer(struct ev_loop *loop, ev_timer *w, int revents)
 }
 
 /* ---- inputs ---- */
+
+static void on_syn_ack(void *user, const struct ip *source, unsigned ifindex)
+{
+	struct speaker *s = user;
+
+	if (plan_syn_ack_sent(s->plan, source, ifindex))
+		flush(s);
+}
 
 static void canary_update(struct speaker *s)
 {
@@ -689,6 +700,7 @@ static bool setup_network(struct speaker *s, struct err *err)
 	l2_io_set_links(s->l2, s->links);
 	plan_links_changed(s->plan, clock_now());
 	s->checks = checks_io_new(s->loop, plan_checks(s->plan));
+	s->syn_ack = syn_ack_new(s->loop, plan_checks(s->plan), on_syn_ack, s);
 	return members_io_new(s->loop, &members, &s->members, err);
 }
 
@@ -744,6 +756,7 @@ struct speaker *speaker_free(struct speaker *s)
 	cache_watch_free(s->watch);
 	cache_watch_free(s->canary_watch);
 	checks_io_free(s->checks);
+	syn_ack_free(s->syn_ack);
 	members_io_free(s->members);
 	if (s->bgp) {
 		bgp_router_shutdown(bgp_router(s->bgp), "the speaker is stopping", clock_now());

@@ -4,6 +4,7 @@
  *
  *   the node's canary       The node does not forward connections to other canaries either.
  *   a filter on NodePorts   The pod check or the node's own check fails too.
+ *   a filter on all checks  Clients' connections are not accepted either.
  *   the checker itself      The checker reaches another node.
  *   all canaries            At least half of the other nodes pass their checks.
  */
@@ -31,6 +32,9 @@
  */
 #define CUT_OFF_ROUNDS 4
 
+/* Rounds for which an established connection counts: those of two checks, and a late reply. */
+#define CONNECTED_ROUNDS 4
+
 /* Rounds until the peers have reacted to a change of this node's canary. */
 #define PROPAGATION_ROUNDS 3
 
@@ -47,7 +51,8 @@ enum result {
 	ADMITTED = 8, /* The node has passed a check or carried traffic since it last booted. */
 	SELF_PASSED = 16,
 	SELF_FAILED = 32,
-	ARMED = 64, /* See path.armed. */
+	ARMED = 64,    /* See path.armed. */
+	SERVING = 128, /* See checks.serving. */
 };
 
 struct check {
@@ -66,8 +71,10 @@ struct path {
 	bool armed;
 	/* The speaker died unannounced. If its canary is dead too, so are the other pods. */
 	bool crashed;
-	bool reported;     /* This node publishes that the peer cannot deliver traffic. */
-	unsigned recovery; /* successes needed to withdraw the report */
+	/* Connections through the NodePorts are established, whether or not data passes. */
+	unsigned rounds_connected; /* counts down from the last such connection */
+	bool reported;             /* This node publishes that the peer cannot deliver traffic. */
+	unsigned recovery;         /* successes needed to withdraw the report */
 };
 
 struct target {
@@ -99,6 +106,8 @@ struct checks {
 	 * down to 1 first, because the peers' results may still describe the old canary.
 	 */
 	unsigned unconfirmed[CHECKS_FAMILIES];
+	/* The node has accepted a client's connection since its entry checks stopped passing. */
+	bool serving[CHECKS_FAMILIES];
 	bool admitted;
 
 	struct check_request *requests;
@@ -209,9 +218,10 @@ static void canary_publish(struct checks *c, size_t family)
 	struct wr w = wr_init(value, sizeof(value));
 
 	if (own->node_ip.family) {
-		wr_u8(&w, (uint8_t)((c->seen[family] & (ENTRY_PASSED | POD_PASSED)) |
-				    (is_passing(self) ? SELF_PASSED : 0) |
-				    (no_rules ? SELF_FAILED : 0)));
+		wr_u8(&w,
+		      (uint8_t)((c->seen[family] & (ENTRY_PASSED | POD_PASSED)) |
+				(is_passing(self) ? SELF_PASSED : 0) |
+				(no_rules ? SELF_FAILED : 0) | (c->serving[family] ? SERVING : 0)));
 		wr_u8(&w, (uint8_t)(IP_BITS(own->node_ip.family) / 8));
 		wire_put_ip(&w, &own->node_ip);
 		if (own->pod_ip.family)
@@ -375,8 +385,12 @@ static bool should_report(const struct checks *c, const struct target *t,
 
 	if (p->control.failures < FAILURES_CONCLUSIVE)
 		return p->reported && p->control.successes < p->recovery;
-	if (!most_nodes_pass(c, node, family) ||
+	if (health_self(c->health)->status.faults & FAULTS_CLUSTER_NETWORK ||
+	    !most_nodes_pass(c, node, family) ||
 	    (has_speaker && results & SELF_PASSED && is_passing(&p->pod)))
+		return false;
+	/* Only the checks are filtered. A node that loses large packets would accept them too. */
+	if (has_speaker && results & SERVING && !(results & SELF_FAILED) && !p->rounds_connected)
 		return false;
 	/* Confirm an existing report, which keeps it in place when a checker restarts. */
 	if (health_count(c->health, report_types[family], t->name) > 0)
@@ -388,6 +402,7 @@ static bool should_report(const struct checks *c, const struct target *t,
 static void path_evaluate(struct path *p)
 {
 	p->armed |= p->entry.replied && p->pod.to.ip.family;
+	p->rounds_connected -= p->rounds_connected > 0;
 	check_evaluate(&p->entry);
 	check_evaluate(&p->control);
 	check_evaluate(&p->pod);
@@ -447,11 +462,22 @@ static bool reaches_no_pods(const struct checks *c, size_t family)
 	return false;
 }
 
-/* Reports whether the pod network fails in both directions between this node and its peers. */
+/*
+ * Reports whether the pod network fails in both directions between this node and its peers. An
+ * established fault does not lapse with the third node that has witnessed it.
+ */
 static bool is_cut_off(const struct checks *c, size_t family)
 {
-	return c->rounds_cut_off[family] >= CUT_OFF_ROUNDS &&
-	       (c->seen[family] & (POD_PASSED | POD_FAILED)) == POD_FAILED;
+	unsigned fault = family == CHECKS_V4 ? FAULT_POD_NETWORK_V4 : FAULT_POD_NETWORK_V6;
+
+	if (c->seen[family] & POD_PASSED || reaches_any_pod(c, family))
+		return false;
+	if (!(health_self(c->health)->status.faults & fault))
+		return c->rounds_cut_off[family] >= CUT_OFF_ROUNDS && c->seen[family] & POD_FAILED;
+	for (const struct target *t = c->targets; t < c->targets + c->n_targets; t++)
+		if (only_pod_fails(&t->paths[family], 1))
+			return true;
+	return false;
 }
 
 /*
@@ -520,6 +546,7 @@ void checks_collect(struct checks *c)
 			c->seen[f] |= rd_u8(&record);
 	}
 	for (size_t f = 0; f < CHECKS_FAMILIES; f++) {
+		c->serving[f] &= !(c->seen[f] & ENTRY_PASSED);
 		fault_confirm(c, f);
 		canary_publish(c, f);
 	}
@@ -590,9 +617,36 @@ bool checks_next_request(struct checks *c, struct check_request *out)
 	return true;
 }
 
+static size_t family_of(const struct ip *ip)
+{
+	return ip->family == IP_V4 ? CHECKS_V4 : CHECKS_V6;
+}
+
+void checks_connected(struct checks *c, const struct check_request *request)
+{
+	for (size_t i = 0; i < c->n_targets; i++) {
+		struct path *p = &c->targets[i].paths[family_of(&request->ip)];
+
+		if (same_destination(request, &p->entry.to) ||
+		    same_destination(request, &p->control.to))
+			p->rounds_connected = CONNECTED_ROUNDS;
+	}
+}
+
+bool checks_awaits_client(const struct checks *c, size_t family)
+{
+	return (c->seen[family] & (ARMED | ENTRY_PASSED)) == ARMED && !c->serving[family];
+}
+
+void checks_client_accepted(struct checks *c, const struct ip *vip)
+{
+	c->serving[family_of(vip)] |= checks_awaits_client(c, family_of(vip));
+	canary_publish(c, family_of(vip));
+}
+
 void checks_passed(struct checks *c, const struct check_request *request)
 {
-	size_t family = request->ip.family == IP_V4 ? CHECKS_V4 : CHECKS_V6;
+	size_t family = family_of(&request->ip);
 
 	c->self[family].replied |= same_destination(request, &c->self[family].to);
 	for (size_t i = 0; i < c->n_targets; i++) {

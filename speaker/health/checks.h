@@ -52,8 +52,18 @@ void checks_round(struct checks *c);
  * not be reported.
  */
 bool checks_next_request(struct checks *c, struct check_request *out);
+/* Records that the connection of a request is established. */
+void checks_connected(struct checks *c, const struct check_request *request);
 /* Records that a request has succeeded. Ignores a destination that is no longer checked. */
 void checks_passed(struct checks *c, const struct check_request *request);
+
+/*
+ * Reports whether the peers' checks of this node are failing in `family` (CHECKS_V4 or CHECKS_V6),
+ * so that the caller must watch whether the node still accepts connections to its VIPs.
+ */
+bool checks_awaits_client(const struct checks *c, size_t family);
+/* Records that this node has sent a SYN-ACK from `vip` to a client outside the node. */
+void checks_client_accepted(struct checks *c, const struct ip *vip);
 
 /*
  * Reads the peers' results for this node. Call when a check record about this node has changed.

@@ -52,6 +52,7 @@ static bool payload_send(struct ev_loop *loop, struct connection *c)
 
 	if (n <= 0)
 		return false;
+	checks_connected(c->checks, &c->request);
 	c->awaited = (size_t)n;
 	ev_io_stop(loop, &c->watcher);
 	ev_io_set(&c->watcher, c->watcher.fd, EV_READ);

@@ -5,6 +5,7 @@
 #include <linux/if_ether.h>
 #include <linux/if_packet.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -17,15 +18,18 @@
 
 /* ---- filters ---- */
 
-/* Offsets into the IPv4, IPv6 and UDP headers. */
-enum { FRAGMENT = 6, PROTOCOL = 9, NEXT_HEADER = 6, IPV6_HEADER = 40, DESTINATION_PORT = 2 };
+/* Offsets into the IPv4, IPv6, UDP and TCP headers. */
+enum { FRAGMENT = 6, PROTOCOL = 9, DESTINATION_V4 = 16 };
+enum { NEXT_HEADER = 6, DESTINATION_V6 = 24, IPV6_HEADER = 40 };
+enum { DESTINATION_PORT = 2, TCP_FLAGS = 13 };
 
-#define LOAD(size, offset) BPF_STMT(BPF_LD | (size) | BPF_ABS, (offset))
-#define LOAD_META(field)   LOAD(BPF_W, (unsigned)SKF_AD_OFF + (field))
-#define ACCEPT             BPF_STMT(BPF_RET | BPF_K, 0xffff)
-#define DROP               BPF_STMT(BPF_RET | BPF_K, 0)
-#define REQUIRE(value)     BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, (value), 1, 0), DROP
-#define DROP_IF(test, k)   BPF_JUMP(BPF_JMP | (test) | BPF_K, (k), 0, 1), DROP
+#define LOAD(size, offset)  BPF_STMT(BPF_LD | (size) | BPF_ABS, (offset))
+#define LOAD_META(field)    LOAD(BPF_W, (unsigned)SKF_AD_OFF + (field))
+#define ACCEPT_FIRST(bytes) BPF_STMT(BPF_RET | BPF_K, (bytes))
+#define ACCEPT              ACCEPT_FIRST(0xffff)
+#define DROP                BPF_STMT(BPF_RET | BPF_K, 0)
+#define REQUIRE(value)      BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, (value), 1, 0), DROP
+#define DROP_IF(test, k)    BPF_JUMP(BPF_JMP | (test) | BPF_K, (k), 0, 1), DROP
 
 /*
  * Drops outgoing frames, frames for other hosts, and VLAN frames. If a VLAN has no interface, the
@@ -65,6 +69,26 @@ static const struct sock_filter bfd_echo_v6[] = {
 	LOAD(BPF_H, IPV6_HEADER + DESTINATION_PORT), REQUIRE(BFD_ECHO_PORT),
 	ACCEPT,
 };
+
+#define REQUIRE_SYN_ACK \
+	BPF_STMT(BPF_ALU | BPF_AND | BPF_K, TH_SYN | TH_ACK | TH_RST), REQUIRE(TH_SYN | TH_ACK)
+
+/* Outgoing SYN-ACKs. They are cut off after the source address, so they reveal no client. */
+static const struct sock_filter syn_ack_v4[] = {
+	LOAD_META(SKF_AD_PKTTYPE), REQUIRE(PACKET_OUTGOING),
+	LOAD(BPF_B, PROTOCOL), REQUIRE(IPPROTO_TCP),
+	LOAD(BPF_H, FRAGMENT), DROP_IF(BPF_JSET, 0x1fff),
+	BPF_STMT(BPF_LDX | BPF_B | BPF_MSH, 0),
+	BPF_STMT(BPF_LD | BPF_B | BPF_IND, TCP_FLAGS), REQUIRE_SYN_ACK,
+	ACCEPT_FIRST(DESTINATION_V4),
+};
+
+static const struct sock_filter syn_ack_v6[] = {
+	LOAD_META(SKF_AD_PKTTYPE), REQUIRE(PACKET_OUTGOING),
+	LOAD(BPF_B, NEXT_HEADER), REQUIRE(IPPROTO_TCP),
+	LOAD(BPF_B, IPV6_HEADER + TCP_FLAGS), REQUIRE_SYN_ACK,
+	ACCEPT_FIRST(DESTINATION_V6),
+};
 /* clang-format on */
 
 /* ---- sockets ---- */
@@ -82,7 +106,10 @@ static int packet_open(int type, uint16_t ethertype, unsigned ifindex,
 		       const struct sock_filter *code, size_t size)
 {
 	const struct sock_filter prologue[] = {LOAD_META(SKF_AD_PROTOCOL), REQUIRE(ethertype)};
-	const struct sockaddr_ll address = {AF_PACKET, htons(ethertype), (int)ifindex};
+	/* Only a socket for all protocols receives outgoing frames. */
+	bool outgoing = code == syn_ack_v4 || code == syn_ack_v6;
+	const struct sockaddr_ll address = {AF_PACKET, htons(outgoing ? ETH_P_ALL : ethertype),
+					    (int)ifindex};
 	_cleanup_(buf_fini) struct buf all = {0};
 	int on = 1;
 
@@ -133,6 +160,10 @@ int sockets_open(const struct socket_spec *s)
 			return packet_open(SOCK_DGRAM, ETH_P_IP, 0, bfd_echo_v4,
 					   sizeof(bfd_echo_v4));
 		return packet_open(SOCK_DGRAM, ETH_P_IPV6, 0, bfd_echo_v6, sizeof(bfd_echo_v6));
+	case SOCKET_SYN_ACK:
+		if (s->family == IP_V4)
+			return packet_open(SOCK_DGRAM, ETH_P_IP, 0, syn_ack_v4, sizeof(syn_ack_v4));
+		return packet_open(SOCK_DGRAM, ETH_P_IPV6, 0, syn_ack_v6, sizeof(syn_ack_v6));
 	case SOCKET_ICMP:
 		return ip_open(s, SOCK_RAW, s->family == IP_V4 ? IPPROTO_ICMP : IPPROTO_ICMPV6);
 	case SOCKET_TCP:

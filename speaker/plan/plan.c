@@ -671,6 +671,15 @@ struct checks *plan_checks(const struct plan *p)
 	return p->ctx.checks;
 }
 
+bool plan_syn_ack_sent(struct plan *p, const struct ip *source, unsigned ifindex)
+{
+	/* A client on the node itself, or in one of its pods, needs no forwarding from outside. */
+	if (!links_is_eligible(p->ctx.links, ifindex) || !vips_is_in_use(p->ctx.vips, source))
+		return false;
+	checks_client_accepted(p->ctx.checks, source);
+	return true;
+}
+
 void plan_set_canary(struct plan *p, const struct canary_config *cfg)
 {
 	checks_configure(p->ctx.checks, cfg);

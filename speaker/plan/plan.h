@@ -71,6 +71,11 @@ struct members *plan_members(struct plan *p);
 struct health *plan_health(const struct plan *p);
 /* Returns the checks of other nodes (borrowed). */
 struct checks *plan_checks(const struct plan *p);
+/*
+ * Handles a SYN-ACK that this node has sent from `source` on an interface. Returns whether it shows
+ * that the node accepts connections to a VIP; see checks_awaits_client().
+ */
+bool plan_syn_ack_sent(struct plan *p, const struct ip *source, unsigned ifindex);
 /* Sets the canary's addresses (copied). */
 void plan_set_canary(struct plan *p, const struct canary_config *cfg);
 /*

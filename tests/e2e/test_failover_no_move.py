@@ -351,9 +351,21 @@ def canary_firewall(bed, step_s):
     return on_nodes(bed.cluster.nodes, lambda node: rules(node.ns, "prerouting", rule, priority=-150), step_s)
 
 
+@contextlib.contextmanager
+def forwarding_allowlist(bed, step_s):
+    """A host firewall forwards the tenants' connections, but none to a canary. Only new connections of clients show that
+    a node still forwards, so every BGP next hop gets about ten per second.
+    """
+    def block(node):
+        return rules(node.ns, "forward", f"tcp dport {CANARY_PORT} drop")
+
+    with bed.graceful_local.load(rate=30), on_nodes(bed.cluster.nodes, block, step_s):
+        yield
+
+
 @pytest.mark.full
 @pytest.mark.parametrize("step_s", [0, ROLLOUT_STEP_S], ids=("at_once", "node_by_node"))
-@pytest.mark.parametrize("block", [canary_network_policy, canary_firewall])
+@pytest.mark.parametrize("block", [canary_network_policy, canary_firewall, forwarding_allowlist])
 def test_canary_is_blocked(bed, block, step_s):
     with bed.undisturbed(), block(bed, step_s):
         time.sleep(ROLLOUT_STEP_S)

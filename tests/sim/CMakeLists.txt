@@ -36,11 +36,10 @@ add_test(NAME system_sim_restored_service COMMAND system_sim --operators-only --
 set_tests_properties(system_sim_restored_service PROPERTIES LABELS sim TIMEOUT 240)
 add_test(NAME system_sim_scenarios COMMAND system_sim --scenario all --first 0 --seeds 3)
 set_tests_properties(system_sim_scenarios PROPERTIES LABELS sim TIMEOUT 1800 COST 1000)
-# Seeds 16 and 28 reach the known differences that docs/design/failover.md lists.
-add_test(NAME system_sim_baseline COMMAND system_sim --scenario baseline --first 29 --seeds 72)
+add_test(NAME system_sim_baseline COMMAND system_sim --scenario baseline --first 1 --seeds 100)
 set_tests_properties(system_sim_baseline PROPERTIES LABELS sim TIMEOUT 1800 COST 500)
-# Nodes that return from a pause or a partition, or cannot deliver, must not draw clients away.
-foreach(seed 22 218 342)
+# Each of these seeds once found a different way in which the defaults were worse than the baseline.
+foreach(seed 110 218 261 342 373 380 381 394 404 411 549 598 649 909 1451 1775 1938)
   add_test(NAME system_sim_baseline_${seed} COMMAND system_sim --scenario baseline --seed ${seed})
   set_tests_properties(system_sim_baseline_${seed} PROPERTIES LABELS sim TIMEOUT 240)
 endforeach()

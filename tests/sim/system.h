@@ -131,6 +131,7 @@ struct host {
 	struct sim_proxy proxy;
 	struct sim_canary canary;
 	bool node_ports_filtered; /* A host firewall drops other nodes' packets to NodePorts. */
+	bool egress_filtered;     /* The node's own connections to canaries are dropped. */
 	struct work work;
 };
 

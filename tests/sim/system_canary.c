@@ -134,7 +134,7 @@ bool canary_connect(struct sim *s, unsigned from, const struct check_request *re
 {
 	unsigned to = request->ip.b[3] - 1u;
 
-	if (rand_below(s, 100) < CRITICAL_PACKETS * s->loss)
+	if (rand_below(s, 100) < CRITICAL_PACKETS * s->loss || s->nodes[from].egress_filtered)
 		return false;
 	if (request->ip.b[1] == 96)
 		return service_connect(s, from, from, ~0u);

@@ -226,7 +226,7 @@ void node_repair(struct sim *s, unsigned i)
 	node_set_ip_lost(s, i, false);
 	kubelet_set_dead(s, i, false);
 	n->pod_network = PODS_REACHABLE;
-	n->node_ports_filtered = n->canary.blocked = false;
+	n->node_ports_filtered = n->egress_filtered = n->canary.blocked = false;
 	n->canary.drops = 0;
 	if (n->canary.starts_at == USEC_NEVER)
 		n->canary.starts_at = s->now;

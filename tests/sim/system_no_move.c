@@ -242,6 +242,19 @@ static void node_ports_filter(struct sim *s, unsigned i)
 	s->nodes[i].node_ports_filtered = true;
 }
 
+/* The firewall forwards only the ports of the tenants' Services. */
+static void allowlist_enable(struct sim *s, unsigned i)
+{
+	node_ports_filter(s, i);
+	canary_block(s, i);
+}
+
+static void egress_filter(struct sim *s, unsigned i)
+{
+	sim_log(s, "node%u: outgoing checks are filtered", i);
+	s->nodes[i].egress_filtered = true;
+}
+
 static void canaries_dead(struct trial *t)
 {
 	roll_out(t, canary_kill);
@@ -282,6 +295,16 @@ static void host_firewall(struct trial *t)
 	roll_out(t, firewall_enable);
 }
 
+static void allowlist_firewall(struct trial *t)
+{
+	roll_out(t, allowlist_enable);
+}
+
+static void egress_firewall(struct trial *t)
+{
+	roll_out(t, egress_filter);
+}
+
 static void canary_switched(struct trial *t)
 {
 	canary_uninstall(&t->s);
@@ -317,6 +340,8 @@ const struct failover_scenario no_move_scenarios[] = {
 	{"canaries-flooded", canaries_flooded},
 	{"node-ports-filtered", node_ports_filtered},
 	{"host-firewall", host_firewall},
+	{"allowlist-firewall", allowlist_firewall},
+	{"egress-firewall", egress_firewall},
 	{"canary-switched", canary_switched},
 	{NULL},
 };

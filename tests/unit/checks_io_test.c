@@ -21,10 +21,11 @@ static struct rig {
 	int listener, idle_sockets;
 	struct check_request canary, queue[2];
 	size_t n_queued;
-	unsigned passed;
+	unsigned connected, passed;
 } rig;
 
 bool __wrap_checks_next_request(struct checks *c, struct check_request *out);
+void __wrap_checks_connected(struct checks *c, const struct check_request *request);
 void __wrap_checks_passed(struct checks *c, const struct check_request *request);
 
 bool __wrap_checks_next_request(struct checks *c, struct check_request *out)
@@ -34,6 +35,13 @@ bool __wrap_checks_next_request(struct checks *c, struct check_request *out)
 		return false;
 	*out = rig.queue[--rig.n_queued];
 	return true;
+}
+
+void __wrap_checks_connected(struct checks *c, const struct check_request *request)
+{
+	(void)c;
+	assert_int_equal(request->port, rig.canary.port);
+	rig.connected++;
 }
 
 void __wrap_checks_passed(struct checks *c, const struct check_request *request)
@@ -114,6 +122,7 @@ static void test_check_passes_when_two_full_segments_return(void **state)
 	int canary = check_accept(START), checker = socket_find(AF_INET, SOCK_STREAM);
 	int mss = socket_option(checker, IPPROTO_TCP, TCP_MAXSEG);
 
+	assert_int_equal(rig.connected, 1);
 	assert_in_range(mss, 1300, mtu_limited);
 	assert_int_equal(setsockopt(canary, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int)), 0);
 	/* The echo arrives in pieces, and only the last byte completes the check. */

@@ -22,6 +22,7 @@ enum {
 	SELF_PASSED = 16,
 	SELF_FAILED = 32,
 	ARMED = 64,
+	SERVING = 128,
 	HEALTHY = ENTRY_PASSED | POD_PASSED | SELF_PASSED,
 };
 
@@ -35,6 +36,7 @@ static struct rig {
 	struct checks *checks;
 	struct canary_config cfg;
 	unsigned failing[NODES_MAX];
+	unsigned connecting; /* the kinds of failing checks whose connections are established */
 	struct check_request pending[100]; /* the requests of the last round */
 	size_t n_pending;
 } rig;
@@ -161,9 +163,15 @@ static unsigned requested(size_t node, unsigned kinds)
 static void rounds(unsigned n)
 {
 	while (n-- > 0) {
-		for (size_t i = 0; i < rig.n_pending; i++)
-			if (!(rig.failing[rig.pending[i].ip.b[3]] & kind_of(&rig.pending[i])))
-				checks_passed(rig.checks, &rig.pending[i]);
+		for (const struct check_request *r = rig.pending; r < rig.pending + rig.n_pending;
+		     r++) {
+			bool passes = !(rig.failing[r->ip.b[3]] & kind_of(r));
+
+			if (passes || rig.connecting & kind_of(r))
+				checks_connected(rig.checks, r);
+			if (passes)
+				checks_passed(rig.checks, r);
+		}
 		checks_round(rig.checks);
 		for (rig.n_pending = 0;
 		     checks_next_request(rig.checks, &rig.pending[rig.n_pending]);)
@@ -756,11 +764,91 @@ static void test_wait_of_a_booting_node(void **state)
 	}
 }
 
+/* ---- clients as counterevidence ---- */
+
+static void test_node_watches_for_clients_while_its_checks_fail(void **state)
+{
+	struct ip vip = address(CLUSTER_IP, 9);
+
+	(void)state;
+	rig_start(3);
+	checks_client_accepted(rig.checks, &vip);
+	assert_false(checks_awaits_client(rig.checks, family) || own_results() & SERVING);
+	peer_sees(2, ADMITTED);
+	assert_false(checks_awaits_client(rig.checks, family));
+	peer_sees(2, ADMITTED | ARMED);
+	assert_true(checks_awaits_client(rig.checks, family));
+	assert_false(checks_awaits_client(rig.checks, !family) || own_results() & SERVING);
+	checks_client_accepted(rig.checks, &vip);
+	assert_false(checks_awaits_client(rig.checks, family));
+	peer_sees(2, ADMITTED);
+	assert_true(own_results() & SERVING);
+	peer_sees(1, ENTRY_PASSED | ADMITTED | ARMED);
+	assert_false(own_results() & SERVING);
+}
+
+static void test_node_that_accepts_clients_is_reported_only_if_no_filter_explains_it(void **state)
+{
+	static const struct {
+		unsigned results, connecting;
+		bool reported;
+	} cases[] = {
+		{SELF_PASSED, 0, true},
+		{SELF_PASSED | SERVING, 0, false},
+		{SELF_PASSED | SERVING, POD, false},
+		{SELF_PASSED | SERVING, ENTRY, true}, /* Large packets are lost. */
+		{SELF_PASSED | SERVING, CONTROL, true},
+		{SELF_FAILED | SERVING, 0, true},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		rig_start(3);
+		rig.failing[1] = ALL;
+		rig.connecting = cases[i].connecting;
+		peer_has(1, cases[i].results);
+		evaluate(5, 1, ENTRY);
+		for (int round = 0; round < 10; round++, rounds(1))
+			assert_int_equal(is_reported(1), cases[i].reported);
+	}
+}
+
+static void test_checker_without_the_cluster_network_is_no_witness(void **state)
+{
+	(void)state;
+	rig_start(3);
+	rig.failing[1] = ALL;
+	status_set(0, PHASE_READY, FAULT_NODE_IP);
+	peer_reports(2, 1, true);
+	evaluate(6, 1, ENTRY);
+	assert_false(is_reported(1));
+}
+
+static void test_cut_off_node_stays_so_when_the_third_node_leaves(void **state)
+{
+	(void)state;
+	rig_start(2);
+	rig.failing[1] = POD;
+	peer_sees(1, ENTRY_PASSED | ADMITTED | ARMED);
+	evaluate(6, 1, POD);
+	assert_false(is_cut_off());
+	status_set(0, PHASE_READY, FAULTS_POD_NETWORK);
+	assert_true(is_cut_off());
+	/* A canary that fails the entry check too says nothing about the pod network. */
+	rig.failing[1] = ALL;
+	evaluate(1, 1, ENTRY);
+	assert_false(is_cut_off());
+}
+
 #define TEST(name) cmocka_unit_test_teardown(name, teardown)
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		TEST(test_node_watches_for_clients_while_its_checks_fail),
+		TEST(test_node_that_accepts_clients_is_reported_only_if_no_filter_explains_it),
+		TEST(test_checker_without_the_cluster_network_is_no_witness),
+		TEST(test_cut_off_node_stays_so_when_the_third_node_leaves),
 		TEST(test_canary_record),
 		TEST(test_addresses_of_the_wrong_family_are_not_checked),
 		TEST(test_nothing_is_checked_without_heartbeats),
