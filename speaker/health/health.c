@@ -313,6 +313,9 @@ static void heartbeats_send(struct health *h, usec_t now)
 {
 	bool no_ip = h->intervals_without_ip + 1 >= ISOLATED_INTERVALS;
 
+	/* A peer may have taken over during this pause, and may not be alive to say so. */
+	if (h->n_watched > 0 && now - h->heartbeat_at >= POLL_AFTER(h->cfg.timeout))
+		connectivity_set(h, &h->interrupted, true);
 	h->heartbeat_at = now + HEARTBEAT_INTERVAL(h->cfg.timeout);
 	h->broadcasts = 0;
 	for (size_t i = 0; i < h->n_watched; i++) {

@@ -280,7 +280,7 @@ bool health_is_split_pair(const struct health *h);
 bool health_is_cut_off(const struct health *h);
 /*
  * Reports, once, that contact with a neighbor has resumed after a silence in which the neighbor may
- * have declared this node down, for example because this node was paused.
+ * have declared this node down, or that this node has been paused for that long.
  */
 bool health_take_interruption(struct health *h);
 /* Reports whether a peer has said that it does not hear this node, and none has replied since. */
