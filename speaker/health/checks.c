@@ -214,13 +214,15 @@ static void canary_publish(struct checks *c, size_t family)
 	/* If the pod IPs fail too, an egress filter explains why the cluster IP fails. */
 	bool no_rules = !c->unconfirmed[family] && has_failed(self, FAILURES_DOUBTFUL) &&
 			reaches_any_pod(c, family);
+	/* The record outlives this speaker, and must not vouch for the node afterward. */
+	bool stopping = c->knows_history && health_self(c->health)->status.phase != PHASE_READY;
 	uint8_t value[2 + 2 * sizeof(own->node_ip.b)];
 	struct wr w = wr_init(value, sizeof(value));
 
 	if (own->node_ip.family) {
 		wr_u8(&w,
 		      (uint8_t)((c->seen[family] & (ENTRY_PASSED | POD_PASSED)) |
-				(is_passing(self) ? SELF_PASSED : 0) |
+				(is_passing(self) && !stopping ? SELF_PASSED : 0) |
 				(no_rules ? SELF_FAILED : 0) | (c->serving[family] ? SERVING : 0)));
 		wr_u8(&w, (uint8_t)(IP_BITS(own->node_ip.family) / 8));
 		wire_put_ip(&w, &own->node_ip);
@@ -330,7 +332,14 @@ static void path_aim(struct checks *c, struct target *t, const struct health_nod
 		check_aim(&p->entry, node->addr, c->cfg.local_node_port);
 		p->armed = true;
 	}
-	p->crashed = node->state == NODE_RESTARTING && node->reason == NODE_EV_SPEAKER_TIMEOUT;
+	/* A crash leaves the last status in place until the next speaker replaces it. */
+	bool crashed = node->state == NODE_RESTARTING && node->reason == NODE_EV_SPEAKER_TIMEOUT &&
+		       (node->status.phase == PHASE_READY || !canary.node_ip.family);
+
+	/* The control check has been suspended, so its first success refutes the report. */
+	if (p->crashed && !crashed)
+		p->recovery = 0;
+	p->crashed = crashed;
 	check_aim(&p->control, p->entry.to.ip, c->cfg.cluster_node_port);
 	/* The node's own check stands in for the history that this speaker may have missed. */
 	p->armed |= (canary.results & SELF_FAILED) != 0;
@@ -382,12 +391,12 @@ static bool should_report(const struct checks *c, const struct target *t,
 	const struct path *p = &t->paths[family];
 	unsigned results = canary_of(node, family).results;
 	bool has_speaker = node_is_active(node->state);
+	bool is_current = has_speaker || node->status.phase == PHASE_NOT_READY;
 
 	if (p->control.failures < FAILURES_CONCLUSIVE)
 		return p->reported && p->control.successes < p->recovery;
-	if (health_self(c->health)->status.faults & FAULTS_CLUSTER_NETWORK ||
-	    !most_nodes_pass(c, node, family) ||
-	    (has_speaker && results & SELF_PASSED && is_passing(&p->pod)))
+	if (!most_nodes_pass(c, node, family) ||
+	    (is_current && results & SELF_PASSED && is_passing(&p->pod)))
 		return false;
 	/* Only the checks are filtered. A node that loses large packets would accept them too. */
 	if (has_speaker && results & SERVING && !(results & SELF_FAILED) && !p->rounds_connected)
@@ -412,7 +421,12 @@ static void path_decide(struct checks *c, struct target *t, const struct health_
 			size_t family)
 {
 	struct path *p = &t->paths[family];
-	bool report = should_report(c, t, node, family);
+	bool off_network = health_self(c->health)->status.faults & FAULTS_CLUSTER_NETWORK;
+
+	/* These failures must not count after this node has recovered either. */
+	if (off_network)
+		p->control.failures = 0;
+	bool report = !off_network && should_report(c, t, node, family);
 
 	if (!report && p->control.failures >= FAILURES_EXPIRED)
 		p->armed = false;

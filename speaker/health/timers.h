@@ -17,7 +17,7 @@
  */
 #define POLL_SPACING (5 * USEC_PER_MSEC)
 /* How long before a repeated announcement a node without a majority polls its lost neighbors. */
-#define POLL_LEAD (5 * USEC_PER_MSEC)
+#define POLL_LEAD (10 * USEC_PER_MSEC)
 /* How long a stale cache or blocked port must persist before it is reported. */
 #define FAULT_DELAY (5 * USEC_PER_SEC)
 /* A check runs in every other round, and in every round after a failure. */

@@ -235,8 +235,12 @@ bool node_health_awaits_check(struct node_health *n, usec_t now)
 	if (!n->peers_known_at)
 		n->peers_known_at = n->round_at = now;
 	node_health_publish(n, now);
-	return health_self(n->p->health)->status.faults & FAULT_NOT_VERIFIED &&
-	       now - n->peers_known_at < FIRST_CHECK_WAIT;
+	unsigned faults = health_faults(n->p->health, health_self(n->p->health));
+
+	/* The peers have reported the node without a speaker's testimony, and may yet retract. */
+	if (faults & FAULTS_DATA_PATH && !(faults & FAULT_NOT_VERIFIED))
+		return now - n->peers_known_at < 2 * FIRST_CHECK_WAIT;
+	return faults & FAULT_NOT_VERIFIED && now - n->peers_known_at < FIRST_CHECK_WAIT;
 }
 
 void node_health_links_changed(struct node_health *n, usec_t now)

@@ -48,9 +48,9 @@ void node_health_fini(struct node_health *n);
 /* Publishes this node's phase, faults and flags to its peers. */
 void node_health_publish(struct node_health *n, usec_t now);
 /*
- * Reports whether a new speaker should wait briefly for its node's first check. Without the wait,
- * speakers that restart together would withdraw the routes that routers retain for them. Call once
- * the peers' states are known.
+ * Reports whether a new speaker should wait briefly for its node's first check, or for the peers to
+ * reconsider a report. Without the wait, it could withdraw routes that routers rightly retain. Call
+ * once the peers' states are known.
  */
 bool node_health_awaits_check(struct node_health *n, usec_t now);
 /* Publishes this node's links after a change to an interface or address. */

@@ -432,7 +432,8 @@ static void test_other_explanations_prevent_a_report(void **state)
 		{NODE_PORTS, SELF_FAILED, .reported = true},
 		{ALL, SELF_PASSED, .reported = true},
 		{ALL, 0, .reported = true},
-		{NODE_PORTS, SELF_PASSED, .no_speaker = true, .reported = true},
+		{NODE_PORTS, 0, .no_speaker = true, .reported = true},
+		{NODE_PORTS, SELF_PASSED, .no_speaker = true}, /* The next speaker testifies. */
 		{ENTRY | POD, SELF_PASSED, .no_speaker = true},
 	};
 
@@ -822,6 +823,17 @@ static void test_checker_without_the_cluster_network_is_no_witness(void **state)
 	peer_reports(2, 1, true);
 	evaluate(6, 1, ENTRY);
 	assert_false(is_reported(1));
+	status_set(0, PHASE_READY, 0);
+	assert_after(5, 1, ENTRY, is_reported(1));
+}
+
+static void test_stopping_speaker_withdraws_its_testimony(void **state)
+{
+	(void)state;
+	rig_start(3);
+	assert_true(own_results() & SELF_PASSED);
+	status_set(0, PHASE_NOT_READY, 0);
+	assert_false(own_results() & SELF_PASSED);
 }
 
 static void test_cut_off_node_stays_so_when_the_third_node_leaves(void **state)
@@ -849,6 +861,7 @@ int main(void)
 		TEST(test_node_that_accepts_clients_is_reported_only_if_no_filter_explains_it),
 		TEST(test_checker_without_the_cluster_network_is_no_witness),
 		TEST(test_cut_off_node_stays_so_when_the_third_node_leaves),
+		TEST(test_stopping_speaker_withdraws_its_testimony),
 		TEST(test_canary_record),
 		TEST(test_addresses_of_the_wrong_family_are_not_checked),
 		TEST(test_nothing_is_checked_without_heartbeats),
