@@ -9,12 +9,10 @@ result: {"bench", "metric", "unit", "value", "runs", "min", "max"}.
 
 import argparse
 import ipaddress
-import json
 import os
 import pathlib
 import re
 import signal
-import statistics
 import subprocess
 import tempfile
 import threading
@@ -30,6 +28,7 @@ from tests.cluster.images import PROJECT, find_program
 from tests.cluster.netns import Netns
 from tests.cluster.traffic import Sniffer
 from tests.e2e.lab import SYSTEM, ingress_of
+from tests.results import print_result
 
 BUILD = pathlib.Path(os.environ.get("METALLB_BUILD", pathlib.Path(PROJECT, "build", "release")))
 MY_ASN = 64512
@@ -38,9 +37,7 @@ PEERS = 4
 
 
 def report(metric, unit, values):
-    value = statistics.median(values)
-    line = {"bench": "bgp", "metric": metric, "unit": unit, "value": round(value, 4), "runs": len(values)}
-    print(json.dumps({**line, "min": round(min(values), 4), "max": round(max(values), 4)}), flush=True)
+    print_result("bgp", metric, unit, values)
 
 
 class Usage:

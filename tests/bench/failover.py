@@ -2,34 +2,36 @@
 
 The layer 2 value is the longest outage of several VIPs: IPv4 and IPv6 on two networks, and both traffic policies. The BGP
 router uses BFD. The first rows are power-offs on the kubeadm cluster, with the data plane, with markPodsNotReady and with
-neither: the failed requests within 70 s, and the start of the last failed request.
+neither: the failed requests within 70 s, the start of the last failed request, and the slowest successful request.
 The last rows need the data plane.
 """
-
-import json
 
 from tests.e2e import failover_bed
 from tests.e2e.dataplane import set_data_plane
 from tests.e2e.failover_cases import DATA_PLANE_FAULTS, FAULTS
 from tests.kubeadm import node_loss
+from tests.results import print_result
 
 
-def measure(bed, faults):
-    for fault in faults:
+def measure(bed, fault, runs):
+    results = []
+    for _ in range(runs):
         with bed.suffer(fault) as outages:
-            for mode, routed in ("layer 2", False), ("BGP", True):
-                values = [round(seconds, 1) for path, seconds in outages.items() if bool(path.router) == routed]
-                entry = {"bench": "failover", "metric": f"{fault.name}: {mode}", "unit": "s", "runs": 1}
-                print(json.dumps({**entry, "value": max(values), "min": min(values), "max": max(values)}), flush=True)
+            results.append(outages)
+    for mode, routed in ("layer 2", False), ("BGP", True):
+        longest = [max(seconds for path, seconds in outages.items() if bool(path.router) == routed) for outages in results]
+        print_result("failover", f"{fault.name}: {mode}", "s", longest)
 
 
-def main():
-    node_loss.main()
+def measure_faults(faults, data_plane_faults, runs):
     with failover_bed.create() as bed:
-        measure(bed, FAULTS)
+        for fault in faults:
+            measure(bed, fault, runs)
         set_data_plane(bed.cluster, True)
-        measure(bed, DATA_PLANE_FAULTS)
+        for fault in data_plane_faults:
+            measure(bed, fault, runs)
 
 
 if __name__ == "__main__":
-    main()
+    node_loss.main()
+    measure_faults(FAULTS, DATA_PLANE_FAULTS, runs=1)

@@ -14,7 +14,6 @@ import json
 import os
 import pathlib
 import ssl
-import statistics
 import subprocess
 import sys
 import tempfile
@@ -24,14 +23,13 @@ import time
 from tests.cluster import Cluster, procs
 from tests.cluster.images import PROJECT, find_program
 from tests.e2e.lab import SYSTEM, ingress_of
+from tests.results import print_result
 
 HZ = os.sysconf("SC_CLK_TCK")
 
 
 def report(metric, unit, values):
-    value = statistics.median(values)
-    line = {"bench": "operator", "metric": metric, "unit": unit, "value": round(value, 4), "runs": len(values)}
-    print(json.dumps({**line, "min": round(min(values), 4), "max": round(max(values), 4)}), flush=True)
+    print_result("operator", metric, unit, values)
 
 
 class Watcher:
@@ -219,12 +217,12 @@ def bench_baseline(cluster, watcher, count):
     delete_services(cluster)
 
 
-def main():
+def main(argv=None):
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--services", type=int, default=1000)
     parser.add_argument("--singles", type=int, default=200)
     parser.add_argument("--runs", type=int, default=3)
-    args = parser.parse_args()
+    args = parser.parse_args(argv)
     with Cluster(nodes=0, faults=False, images={}) as cluster:
         cluster.kubectl("apply", "-k", pathlib.Path(PROJECT, "crds"))
         cluster.kubectl("create", "namespace", SYSTEM)

@@ -16,7 +16,6 @@ import json
 import os
 import pathlib
 import secrets
-import statistics
 import subprocess
 import tempfile
 import time
@@ -28,6 +27,7 @@ from tests.cluster.images import PROJECT, built_image, find_program
 from tests.cluster.kube import ApiError
 from tests.cluster.traffic import ArpProbe
 from tests.e2e.lab import SYSTEM, ingress_of
+from tests.results import print_result
 
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME", pathlib.Path.home() / ".cache"), "metallb-c")
 CACHE_VERSION = 2  # increment to invalidate the cached etcd data
@@ -39,9 +39,7 @@ TRIMMED_S = 25
 
 
 def report(metric, unit, values):
-    value = statistics.median(values)
-    line = {"bench": "scale", "metric": metric, "unit": unit, "value": round(value, 4), "runs": len(values)}
-    print(json.dumps({**line, "min": round(min(values), 4), "max": round(max(values), 4)}), flush=True)
+    print_result("scale", metric, unit, values)
 
 
 def in_parallel(function, items):

@@ -17,6 +17,7 @@ from tests.cluster import traffic
 from tests.cluster.workloads import ready
 from tests.e2e.dataplane import bypasses, pings
 from tests.e2e.test_docs_bgp import DocumentedFrr
+from tests.results import print_result
 
 from . import docs, release
 from .admin import L2_VIP, SYSTEM, Admin
@@ -38,8 +39,8 @@ SETTINGS = {"dataPlane": DATA_PLANE, "markPodsNotReady": MARK_PODS, "neither": N
 SOURCE_PORTS = collections.defaultdict(lambda: itertools.cycle(range(20000, 30000)))
 
 # Counts the requests that started after a node was powered off. last_failure is the time in seconds from the power-off
-# to the start of the last failed request.
-Result = collections.namedtuple("Result", "requests failed last_failure")
+# to the start of the last failed request, and slowest is the duration of the slowest successful request.
+Result = collections.namedtuple("Result", "requests failed last_failure slowest")
 
 WEB = """
 apiVersion: apps/v1
@@ -172,35 +173,38 @@ def power_off(admin, router, role, until_caught_up=False, seconds=5, cluster_ip=
     for name, load in loads.items():
         failures = [request.at - lost for request in load.failed() if request.at >= lost]
         print(f"{name}, failed requests:", [(round(request.at - lost, 2), request.error) for request in load.failed()])
-        results[name] = Result(sum(request.at >= lost for request in load.requests), len(failures), max(failures, default=0))
+        requests = [request for request in load.requests if request.at >= lost]
+        slowest = max((request.seconds for request in requests if request.ok), default=0)
+        results[name] = Result(len(requests), len(failures), max(failures, default=0), slowest)
     return results
 
 
-def measure(setting, seconds):
-    roles = WORKER_ROLES if setting is MARK_PODS else ROLES
+def measure(setting, roles, seconds, runs):
     with KubeadmCluster() as cluster, tempfile.TemporaryDirectory() as home:
         admin = Admin(cluster, pathlib.Path(home))
         with contextlib.redirect_stdout(sys.stderr), prepared(admin, setting) as router:
-            results = {role: power_off(admin, router, role, seconds=seconds, cluster_ip=setting is MARK_PODS) for role in roles}
-    for role, by_path in results.items():
-        for path, result in by_path.items():
-            metric = f"{role} off, {setting.name}: {path}"
-            for value, unit in (result.failed, f"failed of {result.requests}"), (round(result.last_failure, 1), "s"):
-                entry = {"bench": "failover", "metric": metric, "unit": unit, "runs": 1}
-                print(json.dumps({**entry, "value": value, "min": value, "max": value}), flush=True)
+            results = {role: [power_off(admin, router, role, seconds=seconds, cluster_ip=setting is MARK_PODS) for _ in range(runs)]
+                       for role in roles or (WORKER_ROLES if setting is MARK_PODS else ROLES)}
+    for role, by_run in results.items():
+        for path in by_run[0]:
+            for field, unit in zip(Result._fields, ("requests", "requests", "s", "s")):
+                values = [getattr(by_path[path], field) for by_path in by_run]
+                print_result("failover", f"{role} off, {setting.name}: {path}: {field.replace('_', ' ')}", unit, values)
 
 
 def main(argv=()):
     parser = argparse.ArgumentParser(description="Measures how long requests fail after a power-off.")
     parser.add_argument("--setting", action="append", choices=SETTINGS, help="default: all")
     parser.add_argument("--seconds", type=int, default=70, help="duration of the load after each power-off")
+    parser.add_argument("--role", action="append", choices=sorted({*ROLES, *WORKER_ROLES}), help="the node to power off")
+    parser.add_argument("--runs", type=int, default=1, help="only for workers, which are powered on again")
     options = parser.parse_args(argv)
     if reason := unavailable():
         print(f"node loss not measured: {reason}", file=sys.stderr)
         return
     release.build()
     for name in options.setting or SETTINGS:
-        measure(SETTINGS[name], options.seconds)
+        measure(SETTINGS[name], options.role, options.seconds, options.runs)
 
 
 if __name__ == "__main__":

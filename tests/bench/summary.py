@@ -1,0 +1,34 @@
+"""Measures the rows of docs/benchmarks.md, five times each.
+
+    python3 -m tests.bench.summary [power] [faults] [resources]
+"""
+
+import sys
+
+from tests.bench import failover, operator_bench
+from tests.e2e.failover_cases import DATA_PLANE_FAULTS, FAULTS
+from tests.kubeadm import node_loss
+
+RUNS = 5
+FAULT_NAMES = {"power loss", "carrier loss", "cannot forward", "no proxy rules", "loses large packets",
+               "speaker restart, ARP inspection", "cut off from the pod network"}
+
+
+def power():
+    for setting, seconds, roles in ("dataPlane", 6, 1), ("markPodsNotReady", 6, 2), ("neither", 60, 1):
+        victims = [f"--role={role}" for role in ("VIP owner", "operator leader")[:roles]]
+        node_loss.main([f"--setting={setting}", f"--seconds={seconds}", f"--runs={RUNS}", *victims])
+
+
+def faults():
+    failover.measure_faults(*([fault for fault in group if fault.name in FAULT_NAMES] for group in (FAULTS, DATA_PLANE_FAULTS)), RUNS)
+
+
+def resources():
+    operator_bench.main([f"--runs={RUNS}", "--singles=0"])
+
+
+if __name__ == "__main__":
+    for part in power, faults, resources:
+        if part.__name__ in sys.argv[1:] or not sys.argv[1:]:
+            part()
