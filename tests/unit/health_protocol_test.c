@@ -720,6 +720,33 @@ static void test_isolation(void **state)
 	assert_after(400 * MS, !health_is_isolated(rig.h));
 }
 
+static void test_isolation_needs_a_ready_peer(void **state)
+{
+	(void)state;
+	rig_start(2);
+	status_publish(A, PHASE_NOT_READY, 0, 0);
+	status_publish(B, PHASE_NOT_READY, 0, 0);
+	A->path = B->path = ETHERNET;
+	A->flags = B->flags = HEARTBEAT_HAS_IP;
+	for (int i = 0; i < 20; i++) {
+		run(100 * MS);
+		assert_false(health_is_isolated(rig.h));
+	}
+}
+
+static void test_echo_reply_counts_only_during_a_poll(void **state)
+{
+	(void)state;
+	for (int polled = 0; polled <= 1; polled++) {
+		rig_start(2);
+		A->replies = false;
+		run(POLL_AFTER(TIMEOUT) - (polled ? 0 : MS));
+		health_echo_reply(rig.h, &A->addr, rig.now);
+		run(POLL_AFTER(TIMEOUT) + MS);
+		assert_int_equal(node(A)->state, polled ? NODE_RESTARTING : NODE_DOWN);
+	}
+}
+
 /* A Degraded or Suspect peer still counts as a relay, a witness or a sign of isolation. */
 static void test_impaired_peers_still_count(void **state)
 {
@@ -1096,6 +1123,8 @@ int main(void)
 		TEST(test_blocked_gossip_port),
 		TEST(test_ethernet_only_peer),
 		TEST(test_isolation),
+		TEST(test_isolation_needs_a_ready_peer),
+		TEST(test_echo_reply_counts_only_during_a_poll),
 		TEST(test_impaired_peers_still_count),
 		TEST(test_check_results_trigger_a_poll),
 		TEST(test_longest_pause),

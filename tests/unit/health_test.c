@@ -544,6 +544,25 @@ static struct mesh *mesh_with_stranger(void)
 	return m;
 }
 
+/* The key that a peer's previous process used says nothing about the keys of the new process. */
+static void test_peer_restarts_with_an_older_key(void **state)
+{
+	struct mesh *m = mesh_new(2, 2, 4);
+	const struct gsp_keyring old = m->nodes[1].keys, next = {{{"fedcba9876543210", 16}}, 1};
+
+	(void)state;
+	for (size_t i = 0; i < m->n; i++) {
+		assert_true(gsp_keyring_rotate(&m->nodes[i].keys, &next));
+		health_start(m->nodes[i].health, &m->nodes[i].addr, &m->nodes[i].keys, m->now);
+	}
+	mesh_run(m, 2 * SEC);
+	m->nodes[1].keys = old;
+	mesh_restart(m, 1);
+	mesh_run(m, 10 * MS);
+	assert_true(all_up(m));
+	mesh_free(m);
+}
+
 static void test_stranger_is_ignored_until_a_peer_lists_it(void **state)
 {
 	struct mesh *m = mesh_with_stranger();
@@ -792,6 +811,7 @@ int main(void)
 		cmocka_unit_test(test_replay_neither_revives_nor_disturbs_a_node),
 		cmocka_unit_test(test_wrong_key_is_rejected),
 		cmocka_unit_test(test_key_rotation),
+		cmocka_unit_test(test_peer_restarts_with_an_older_key),
 		cmocka_unit_test(test_stranger_is_ignored_until_a_peer_lists_it),
 		cmocka_unit_test(test_stricter_admission_removes_a_stranger),
 		cmocka_unit_test(test_stranger_cannot_use_the_name_of_a_member),

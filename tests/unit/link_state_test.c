@@ -216,7 +216,9 @@ static void test_malformed_records_are_skipped(void **state)
 	for (size_t i = 0; i < ARRAY_SIZE(subnets); i++) {
 		publish(1, RECORD_SUBNET, subnets[i].key, subnets[i].value, subnets[i].len);
 		assert_int_equal(link_state_in_subnet(node(1), &vip), subnets[i].valid);
-		assert_true(subnets[i].valid || !link_state_has_subnet(node(1), "eth1"));
+		assert_int_equal(link_state_has_subnet(node(1), "eth1") ||
+					 link_state_has_subnet(node(1), "fifteen-letters"),
+				 subnets[i].valid);
 		publish(1, RECORD_SUBNET, subnets[i].key, "", 0);
 	}
 	publish(1, RECORD_LINK, "short", "\2\0\0\0\0\1", MAC_LEN);
