@@ -585,6 +585,24 @@ static void test_restarting_node_is_presumed_to_work_only_by_a_new_speaker(void 
 	}
 }
 
+/* A canary that dies together with the speaker points to the container runtime. */
+static void test_next_speaker_lets_the_control_check_refute_a_crash(void **state)
+{
+	(void)state;
+	rig_start(3);
+	rig.m->nodes[1].stalled = true;
+	mesh_run(rig.m, SEC);
+	rig.failing[1] = ENTRY | POD;
+	assert_after(5, 1, ENTRY, is_reported(1));
+	rounds(1);
+	assert_true(requested(1, ENTRY) == 1 && requested(1, CONTROL) == 0);
+	rig.m->nodes[1].stalled = false;
+	status_set(1, PHASE_NOT_READY, 0);
+	mesh_run(rig.m, SEC);
+	rounds(2);
+	assert_after(1, 1, CONTROL, !is_reported(1));
+}
+
 static void test_unverified_node_is_admitted_by_its_first_entry_check(void **state)
 {
 	(void)state;
@@ -814,6 +832,21 @@ static void test_node_that_accepts_clients_is_reported_only_if_no_filter_explain
 	}
 }
 
+static void test_established_connection_is_evidence_for_four_rounds(void **state)
+{
+	(void)state;
+	rig_start(3);
+	rig.failing[1] = ALL;
+	rig.connecting = ENTRY;
+	peer_has(1, SELF_PASSED | SERVING);
+	evaluate(5, 1, ENTRY);
+	rig.connecting = 0;
+	rounds(2);
+	assert_true(is_reported(1));
+	rounds(1);
+	assert_false(is_reported(1));
+}
+
 static void test_checker_without_the_cluster_network_is_no_witness(void **state)
 {
 	(void)state;
@@ -859,6 +892,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(test_node_watches_for_clients_while_its_checks_fail),
 		TEST(test_node_that_accepts_clients_is_reported_only_if_no_filter_explains_it),
+		TEST(test_established_connection_is_evidence_for_four_rounds),
 		TEST(test_checker_without_the_cluster_network_is_no_witness),
 		TEST(test_cut_off_node_stays_so_when_the_third_node_leaves),
 		TEST(test_stopping_speaker_withdraws_its_testimony),
@@ -878,6 +912,7 @@ int main(void)
 		TEST(test_new_address_discards_the_evidence),
 		TEST(test_relapses_double_the_successes_that_withdraw_a_report),
 		TEST(test_restarting_node_is_presumed_to_work_only_by_a_new_speaker),
+		TEST(test_next_speaker_lets_the_control_check_refute_a_crash),
 		TEST(test_unverified_node_is_admitted_by_its_first_entry_check),
 		TEST(test_pod_failure_needs_a_working_canary_and_checker),
 		TEST(test_overloaded_canary_is_no_pod_failure),

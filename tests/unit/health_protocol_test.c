@@ -628,6 +628,52 @@ static void test_interruption_is_reported_once(void **state)
 	assert_false(health_take_interruption(rig.h));
 }
 
+static void test_own_pause_is_an_interruption_if_there_is_a_peer(void **state)
+{
+	(void)state;
+	for (int i = 0; i < 4; i++) {
+		bool has_peer = i & 1, is_long = i & 2;
+
+		rig_start(has_peer);
+		rig.now = health_deadline(rig.h) + POLL_AFTER(TIMEOUT) - !is_long;
+		health_tick(rig.h, rig.now);
+		assert_int_equal(health_take_interruption(rig.h), has_peer && is_long);
+	}
+}
+
+static void test_reply_to_an_active_peer_that_hears_nothing_is_broadcast(void **state)
+{
+	(void)state;
+	rig_start(1);
+	A->flags = HEARTBEAT_UNHEARD;
+	speak(A);
+	assert_true(A->last.flags & HEARTBEAT_REPLY);
+	assert_sent(A, .direct = 1, .broadcasts = 1);
+}
+
+static void test_gossip_change_of_a_node_without_the_cluster_network_is_reported(void **state)
+{
+	static const struct {
+		enum node_phase phase;
+		uint8_t faults;
+		unsigned notifications;
+	} cases[] = {{PHASE_READY, FAULT_NODE_IP, 1},
+		     {PHASE_READY, FAULT_ISOLATED, 1},
+		     {PHASE_READY, FAULT_LINK, 0},
+		     {PHASE_NOT_READY, FAULT_ISOLATED, 0}};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		rig_start(1);
+		status_publish(A, cases[i].phase, cases[i].faults, 0);
+		tallies_reset();
+		rig.members[0].gossip = GOSSIP_DEAD;
+		members_set();
+		members_set();
+		assert_int_equal(rig.added, cases[i].notifications);
+	}
+}
+
 static void test_return_of_a_failed_or_new_neighbor_is_no_interruption(void **state)
 {
 	(void)state;
@@ -1118,6 +1164,9 @@ int main(void)
 		TEST(test_gossip_acks_are_counted_again_after_a_failure),
 		TEST(test_gossip_acks_are_forgotten_when_the_node_goes_down),
 		TEST(test_interruption_is_reported_once),
+		TEST(test_own_pause_is_an_interruption_if_there_is_a_peer),
+		TEST(test_reply_to_an_active_peer_that_hears_nothing_is_broadcast),
+		TEST(test_gossip_change_of_a_node_without_the_cluster_network_is_reported),
 		TEST(test_return_of_a_failed_or_new_neighbor_is_no_interruption),
 		TEST(test_speaker_without_heartbeats),
 		TEST(test_blocked_gossip_port),
