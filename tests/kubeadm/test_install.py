@@ -214,6 +214,8 @@ def test_manifest_lifecycle(admin, frr):
     first = admin.release
     admin.follow("getting-started", "Install with the manifest")
     assert admin.speakers_run(first)
+    admin.follow("how-to/installation", "Add PodDisruptionBudgets")
+    admin.run(f"kubectl -n {SYSTEM} wait --timeout=5m --for=jsonpath={{.status.disruptionsAllowed}}=1 pdb/controller pdb/webhook-server")
     admin.publish_web()
     assert_confined(admin.cluster)
     bgp_vip = publish_over_bgp(admin)
