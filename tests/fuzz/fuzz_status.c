@@ -1,10 +1,12 @@
 /*
  * Fuzzes the API responses that `kubectl metallb status` reads: the status must be printable. The
- * input is a JSON object with one member per fact, such as {"nodes": {"items": [...]}}.
+ * input is a JSON object with one member per fact, such as {"nodes": {"items": [...]}}. Also
+ * fuzzes the flags, image tags and excluded interfaces that `doctor` reads from MetalLB's objects.
  */
 #include <stdint.h>
 
 #include "metallb/xalloc.h"
+#include "operator/cli/checks/checks_impl.h"
 #include "operator/cli/status/status.h"
 
 #define NOW (1767225600 * USEC_PER_SEC) /* 2026-01-01T00:00:00Z */
@@ -31,6 +33,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	status_format(status, &(struct status_style){.now = NOW, .all = true}, &text);
 	if (text.len == 0)
 		__builtin_trap();
+	struct checker d = {.f = &facts, .check = "migration", .findings = json_new("[]")};
+
+	check_lost_settings(&d);
+	json_object_put(d.findings);
 	json_object_put(status);
 	json_object_put(all);
 	return 0;
