@@ -150,7 +150,8 @@ def change_key(cluster, monitor, node):
     monitor.stays("a speaker that started with the new key", KEY_S)
 
 
-def migrate(cluster, monitor):
+def migrate_one_node(cluster, monitor):
+    """Starts the migration and pauses it. Returns the name of MetalLB's remaining pod."""
     first, last = cluster.nodes
     key = cluster.get("Secret", "memberlist", SYSTEM)["data"]
     assert doctor_findings(cluster)[0] == 1
@@ -168,11 +169,15 @@ def migrate(cluster, monitor):
     cluster.wait_for(lambda: first.name in speakers(cluster, "metallb-c"), 120, "the first new speaker")
     monitor.settled("both kinds of speakers")
     assert cluster.get("Secret", "memberlist", SYSTEM)["data"] == key
-    change_key(cluster, monitor, first)
     assert speakers(cluster, "metallb/speaker") == {last.name: old[last.name]}
+    return old[last.name]
 
-    cluster.kubectl("-n", SYSTEM, "label", "pod", old[last.name], "pod-template-generation-")
-    cluster.wait_for(lambda: not cluster.get("Pod", old[last.name], SYSTEM), 60, "the rollout to continue")
+
+def migrate(cluster, monitor):
+    remaining = migrate_one_node(cluster, monitor)
+    change_key(cluster, monitor, cluster.nodes[0])
+    cluster.kubectl("-n", SYSTEM, "label", "pod", remaining, "pod-template-generation-")
+    cluster.wait_for(lambda: not cluster.get("Pod", remaining, SYSTEM), 60, "the rollout to continue")
     run_with_release_files(cluster, documented("Replace MetalLB", 3, 4))
     assert len(speakers(cluster, "metallb-c")) == len(cluster.nodes)
     monitor.settled("migrated", any_owner=True)
@@ -201,6 +206,8 @@ def test_migrate_and_roll_back(bare):  # noqa: F811
     with traffic.ArpProbe(bare.client(), vips) as probe:
         monitor = OwnerMonitor(bare, probe, vips)
         monitor.settled("MetalLB alone")
+        migrate_one_node(bare, monitor)
+        roll_back(bare, monitor, files)
         migrate(bare, monitor)
         service(bare, "new")
         assert bare.wait_for(lambda: addresses(bare, "new"), 60, "an IP for a new Service")[0] not in vips
