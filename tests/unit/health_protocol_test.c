@@ -476,6 +476,8 @@ static void test_split_pair(void **state)
 		A->path = ETHERNET;
 		run(SEC);
 		assert_int_equal(health_is_split_pair(rig.h), n == 1);
+		status_publish(A, PHASE_READY, FAULT_ISOLATED, 0);
+		assert_int_equal(health_is_split_pair(rig.h), n == 1);
 		A->path = DIRECT;
 		A->flags = HEARTBEAT_FALLBACK; /* The peer does not hear this node over IP. */
 		run(SEC);
