@@ -642,6 +642,30 @@ cases:
         items:
           - *n1-restarting
     names: ["1 Restarting"]
+  - id: rollout-pod-without-a-sandbox
+    exit: 1
+    facts: &no-sandbox
+      daemonsets: {items: [{<<: *speakers, status: {desiredNumberScheduled: 2, numberReady: 1}}]}
+      pods:
+        items:
+          - *speaker2
+          - <<: *speaker1
+            metadata: {name: speaker-1, creationTimestamp: "2025-12-31T23:59:42Z"}
+            status: {containerStatuses: [{state: {waiting: {reason: ContainerCreating}}}]}
+      configurationstates: {items: [*n1-restarting]}
+      events:
+        items:
+          - &sandbox-event {type: Warning, reason: FailedCreatePodSandBox, involvedObject: {kind: Pod, name: speaker-1},
+                            lastTimestamp: "2025-12-31T23:59:44Z", message: container init was OOM-killed}
+          - &mount-event {<<: *sandbox-event, reason: FailedMount, lastTimestamp: "2025-12-31T23:59:43Z", message: no such Secret}
+    names: ["BAD pod speaker-1 on node n1 is not Ready: ContainerCreating: container init was OOM-killed"]
+  - id: rollout-pod-waiting-for-a-volume
+    exit: 0
+    problems: 0
+    facts:
+      <<: *no-sandbox
+      events: {items: [*mount-event, {<<: *sandbox-event, involvedObject: {kind: Pod, name: speaker-0}}]}
+    names: ["1 Restarting"]
   - id: rollout-pod-ready-before-the-report
     exit: 0
     problems: 0

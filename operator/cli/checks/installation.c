@@ -125,6 +125,8 @@ static int64_t report_pods(struct checker *d, json_object *workload, enum worklo
 		const char *reason = waiting_reason(pod, &message);
 		_cleanup_free_ char *fix = pod_fix(d, pod, reason);
 
+		if (!*message)
+			message = kube_json_str(pod_creation_warning(d->f, pod), "message");
 		check_report(d, BAD, fix, "pod %s on node %s is not Ready: %s%s%s",
 			     kube_meta_str(pod, "name"), json_str_at(pod, "spec", "nodeName"),
 			     reason, *message ? ": " : "", message);

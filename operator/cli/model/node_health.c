@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "metallb/xalloc.h"
+#include "operator/cli/model/workloads.h"
 #include "operator/coexist/workload.h"
 
 #define REPLACEMENT_MAX (120 * USEC_PER_SEC) /* the speakers' default graceful restart time */
@@ -161,8 +162,11 @@ static bool is_partitioned(const struct cluster_health *h, const struct node_hea
 	return false;
 }
 
-static bool starts_normally(json_object *pod)
+static bool starts_normally(const struct facts *f, json_object *pod)
 {
+	/* FailedMount also occurs in a normal start, until the kubelet has cached the Secrets. */
+	if (json_is(pod_creation_warning(f, pod), "reason", "FailedCreatePodSandBox"))
+		return false;
 	json_for_each (json_at(pod, "status", "containerStatuses"), container) {
 		const char *waiting =
 			json_str_at(kube_json_get(container, "state"), "waiting", "reason");
@@ -175,8 +179,9 @@ static bool starts_normally(json_object *pod)
 	return true;
 }
 
-static bool is_replacing(const struct node_health *n, usec_t now)
+static bool is_replacing(const struct facts *f, const struct node_health *n)
 {
+	usec_t now = f->now;
 	usec_t created = parse_time(kube_meta_str(n->pod, "creationTimestamp"));
 	usec_t deleted = parse_time(kube_meta_str(n->pod, "deletionTimestamp"));
 
@@ -187,7 +192,7 @@ static bool is_replacing(const struct node_health *n, usec_t now)
 		       (!node_health_is(n, "Stopped") || now - n->since < REPORT_LAG);
 	if (deleted) /* deletionTimestamp is the end of the termination grace period */
 		return now - deleted < REPORT_LAG;
-	if (now - created > REPLACEMENT_MAX || !starts_normally(n->pod))
+	if (now - created > REPLACEMENT_MAX || !starts_normally(f, n->pod))
 		return false;
 	if (!json_true_condition(n->pod, "Ready"))
 		return true;
@@ -232,7 +237,7 @@ void cluster_health_init(struct cluster_health *h, const struct facts *f)
 	table_for_each (&h->nodes, e) {
 		struct node_health *n = e->value;
 
-		n->replacing = is_replacing(n, f->now);
+		n->replacing = is_replacing(f, n);
 		n->partitioned = !n->replacing && is_partitioned(h, n);
 		n->failed = has_failed(n);
 		h->n_replacing += n->replacing;

@@ -151,6 +151,25 @@ const char *workload_create_failure(const struct facts *f, json_object *workload
 	return message;
 }
 
+json_object *pod_creation_warning(const struct facts *f, json_object *pod)
+{
+	json_object *container = json_item(json_at(pod, "status", "containerStatuses"), 0);
+	json_object *newest = NULL;
+
+	if (!json_is(json_at(container, "state", "waiting"), "reason", "ContainerCreating"))
+		return NULL;
+	json_for_each (f->results[FACT_EVENTS].value, e) {
+		json_object *about = kube_json_get(e, "involvedObject");
+
+		if (json_is(e, "type", "Warning") && json_is(about, "kind", "Pod") &&
+		    json_is(about, "name", kube_meta_str(pod, "name")) &&
+		    strcmp(kube_json_str(e, "lastTimestamp"),
+			   kube_json_str(newest, "lastTimestamp")) >= 0)
+			newest = e;
+	}
+	return newest;
+}
+
 bool workload_is_webhook_server(const struct facts *f, json_object *o)
 {
 	return strcmp(kube_meta_str(o, "namespace"), f->ns) == 0 &&

@@ -52,6 +52,12 @@ const char *facts_lb_class(const struct facts *f);
  */
 const char *workload_create_failure(const struct facts *f, json_object *workload, struct buf *fix);
 
+/*
+ * Returns the newest Warning Event about a pod in the state ContainerCreating, or NULL. The kubelet
+ * reports a failure to mount a volume or to create the sandbox only as an Event.
+ */
+json_object *pod_creation_warning(const struct facts *f, json_object *pod);
+
 /* Returns the containers of a Deployment or DaemonSet, or NULL. */
 json_object *workload_containers(json_object *workload);
 /* Returns false if the operator runs with --manage-speakers=false, as it does with Helm. */
