@@ -121,6 +121,7 @@ static void start_passwords(struct leader *l)
 	struct password_sync_spec spec = {
 		.client = l->client,
 		.ns = l->ns,
+		.owner = l->options->owner,
 		.may_write = may_write,
 		.on_change = on_condition_change,
 		.user = l,
@@ -226,6 +227,7 @@ static void start_secret(struct leader *l)
 		.ns = l->ns,
 		.name = o->ml_secret_name,
 		.deployment = o->deployment,
+		.keys_owner = o->owner,
 		.may_write = may_write,
 		.user = l,
 	};

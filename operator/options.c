@@ -51,9 +51,9 @@ static const struct flag table[] = {
 	 AT(webhook_deployment),
 	 "Deployment that serves the webhooks with --webhook-mode=onlywebhook, while the operator "
 	 "manages their certificate and registration; default: this process does both"},
-	{"webhook-owner", NULL, "", FLAG_STRING, AT(webhook_owner),
-	 "ClusterRole with which the ValidatingWebhookConfiguration is garbage collected; default: "
-	 "the Namespace"},
+	{"owner", NULL, "", FLAG_STRING, AT(owner),
+	 "ClusterRole with which the ValidatingWebhookConfiguration and the operator's Secrets are "
+	 "garbage collected; default: the Namespace"},
 	{"conversion-webhook", NULL, "true", FLAG_BOOL, AT(conversion_webhook),
 	 "register the webhook that converts between the versions of BGPPeer"},
 	{"cert-service-name", NULL, "metallb-webhook-service", FLAG_STRING, AT(cert_service_name),

@@ -30,7 +30,7 @@ struct options {
 	enum webhook_mode webhook_mode;
 	const char *webhook_policy_text;
 	bool webhook_fail_open, conversion_webhook;
-	const char *webhook_owner;
+	const char *owner; /* a ClusterRole; "" = the Namespace */
 	/* The Deployment that serves the webhooks; "" = the operator's own Deployment. */
 	const char *webhook_deployment;
 	enum bgp_backend backend;

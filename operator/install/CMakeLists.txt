@@ -15,3 +15,7 @@ add_library(render_core STATIC secrets/gossip_keys.c render.c render_deployment.
   crd_plan.c install_plan.c install_cleanup.c
   ${CMAKE_CURRENT_BINARY_DIR}/embedded_manifests.c ${CMAKE_CURRENT_BINARY_DIR}/embedded_crds.c)
 target_link_libraries(render_core PUBLIC admit_core kube_core api yaml base PkgConfig::JSONC)
+
+# The owner reference of the operator's Secrets.
+add_library(secret_owner_core STATIC secrets/secret_owner.c)
+target_link_libraries(secret_owner_core PUBLIC kube_core base PkgConfig::JSONC)

@@ -14,6 +14,7 @@
 #include "metallb/serve_metrics.h"
 #include "metallb/writer.h"
 #include "metallb/xalloc.h"
+#include "operator/install/secrets/secret_owner.h"
 #include "operator/webhook/certs.h"
 
 #define RESYNC_INTERVAL (60 * USEC_PER_SEC) /* interval between expiry checks */
@@ -34,6 +35,7 @@ struct webhook_certs {
 	char *ca_key; /* PEM private key of the last CA that this process created, or NULL */
 	char *admin_ca;
 	struct writer *writer;
+	struct secret_owner owner;
 	bool is_leader;
 };
 
@@ -187,8 +189,22 @@ static void next_request(void *user, const char *key, usec_t now, struct write_r
 	step->requeue_at = now + RESYNC_INTERVAL;
 	actual = find(c) ? &find(c)->certs : &none;
 	load_certs(c, actual, &spec);
-	if (c->is_leader && o->may_write(o->user))
-		repair(c, actual, &spec, step);
+	if (!c->is_leader || !o->may_write(o->user) ||
+	    (!find(c) && secret_owner_fetch(&c->owner, step)))
+		return;
+	repair(c, actual, &spec, step);
+	if (step->verb == WRITER_CREATE_NAMED)
+		secret_owner_add(&c->owner, &step->body);
+}
+
+static void done(void *user, const char *key, enum write_verb verb,
+		 const struct kube_result *result)
+{
+	struct webhook_certs *c = user;
+
+	(void)key;
+	if (verb == WRITER_GET)
+		secret_owner_fetched(&c->owner, result);
 }
 
 static const char *version(void *user, const char *key)
@@ -242,11 +258,13 @@ struct webhook_certs *webhook_certs_new(struct ev_loop *loop, const struct webho
 	struct writer_spec writer_spec = {
 		.failure_message = "webhook: failed to store certificates",
 		.next = next_request,
+		.done = done,
 		.version = version,
 		.user = c,
 	};
 
 	c->spec = *spec;
+	c->owner.name = o->owner;
 	c->writer = writer_new(o->client, &writer_spec);
 	c->names[0] = xasprintf("%s.%s.svc", o->service_name, o->ns);
 	c->names[1] = xasprintf("%s.%s.svc.cluster.local", o->service_name, o->ns);
@@ -269,6 +287,7 @@ struct webhook_certs *webhook_certs_free(struct webhook_certs *c)
 	for (size_t i = 0; i < ARRAY_SIZE(c->names); i++)
 		free(c->names[i]);
 	free(c->selector);
+	secret_owner_fini(&c->owner);
 	free(c->ca_key);
 	free(c->admin_ca);
 	free(c);

@@ -223,6 +223,7 @@ def test_deletion_without_helm_leaves_nothing(cluster, tmp_path, order):
                               for kind in sorted(kinds - {"ValidatingWebhookConfiguration"})) + " & wait")
     cluster.wait_for(lambda: not shell(cluster, f"kubectl get pods,{','.join(kinds)} {release} -o name"), 90, "all objects to be deleted")
     assert not cluster.api.list("ValidatingWebhookConfiguration") and not conversion_namespace(cluster)
+    cluster.wait_for(lambda: not cluster.api.list("Secret", SYSTEM), 60, "the operator's Secrets to be deleted")
     apply_configuration(cluster)
     remove_finalizers(cluster)
 

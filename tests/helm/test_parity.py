@@ -30,7 +30,8 @@ DIFFERENCES = [
     ("D*", f"{MAIN}.*Probe.successThreshold", "an explicit default"),
     ("D*", f"{MAIN}.env.METALLB_BGP_TYPE.*", "MetalLB's chart defaults to FRR"),
     ("Deployment controller", f"{MAIN}.args.--manage-speakers", "Helm owns the DaemonSet"),
-    ("Deployment controller", f"{MAIN}.args.--webhook-*", "explicit defaults, and an owner that is part of the release"),
+    ("Deployment controller", f"{MAIN}.args.--webhook-*", "explicit defaults"),
+    ("Deployment controller", f"{MAIN}.args.--owner", "an owner that is part of the release"),
     ("Deployment controller", f"{MAIN}.args.--conversion-webhook", "it would outlive the release"),
     ("DaemonSet speaker", "metadata.annotations.metallb.io/version", "set by the operator"),
     ("DaemonSet speaker", "spec.template.metadata.annotations.metallb.io/exclude-interfaces", "set by the operator"),
@@ -116,8 +117,8 @@ def permissions(found):
 def test_permissions(chart):
     files = [path for path in (ROOT / "config/rbac").glob("*.yaml") if path.stem not in ("kustomization", "speaker_management")]
     manifests = by_name([obj for path in files for obj in objects(path.read_text())])
-    webhook_owner = ("metallb-controller", None, "rbac.authorization.k8s.io", "clusterroles", "metallb:controller", "get")
-    assert permissions(chart) == permissions(manifests) | {webhook_owner}
+    owner = ("metallb-controller", None, "rbac.authorization.k8s.io", "clusterroles", "metallb:controller", "get")
+    assert permissions(chart) == permissions(manifests) | {owner}
     external = render({"frrk8s": {"external": True, "namespace": "frr"}, "crds": {"enabled": False}})
     assert external["ClusterRole", "metallb:speaker-frr-k8s"]["rules"] == manifests["ClusterRole", "metallb-system:speaker-frr-k8s"]["rules"]
     assert {(entry[0], entry[3]) for entry in permissions(external) - permissions(chart)} == {("metallb-speaker", "frrconfigurations")}

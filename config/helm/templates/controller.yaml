@@ -40,7 +40,7 @@ spec:
             - --webhook-mode={{ $c.webhookMode }}
             - --webhook-failure-policy={{ .Values.crds.validationFailurePolicy }}
             {{- if .Values.rbac.create }}
-            - --webhook-owner={{ $full }}:controller
+            - --owner={{ $full }}:controller
             {{- end }}
             {{- /* A conversion webhook is part of the CRD, and would therefore outlive the release. */}}
             - --conversion-webhook=false

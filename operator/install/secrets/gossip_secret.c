@@ -1,7 +1,7 @@
 /*
  * The gossip Secret is owned by the operator's Deployment. Its only entry, secretkey, holds 16
- * random bytes as unpadded base64. The key ring Secret has no owner, because it must survive when
- * the Deployment, and with it the gossip Secret, is deleted and re-created.
+ * random bytes as unpadded base64. The Deployment does not own the key ring Secret, which must
+ * survive when the Deployment, and with it the gossip Secret, is deleted and re-created.
  */
 #include "operator/install/secrets/gossip_secret.h"
 
@@ -17,6 +17,7 @@
 #include "metallb/xalloc.h"
 #include "operator/coexist/workload.h"
 #include "operator/install/secrets/gossip_keys.h"
+#include "operator/install/secrets/secret_owner.h"
 
 #define KEY_BYTES      16
 #define KEY_TEXT       22                    /* length of the key in unpadded base64 */
@@ -36,6 +37,7 @@ struct gossip_secret {
 	char *keys_name, *selectors[2];
 	struct kube_informer *gossip, *keys; /* store struct cached_secret */
 	struct writer *writer;               /* keyed by Secret name */
+	struct secret_owner keys_owner;
 	char *owner;      /* the Deployment's UID; "" = not found, NULL = not fetched yet */
 	usec_t create_at; /* earliest time to create a missing gossip Secret */
 	usec_t prune_at;  /* when to check whether previous keys are in use; 0 = unscheduled */
@@ -98,7 +100,7 @@ static void next_keys(struct gossip_secret *m, usec_t now, struct write_request 
 	bool prune = m->unused;
 
 	m->unused = false;
-	if (!current)
+	if (!current || (!ring && secret_owner_fetch(&m->keys_owner, step)))
 		return;
 	data = gossip_keys_patch(ring ? &ring->keys : &none, &current->keys, prune);
 	if (data) {
@@ -110,6 +112,7 @@ static void next_keys(struct gossip_secret *m, usec_t now, struct write_request 
 			&step->body,
 			"{'apiVersion':'v1', 'kind':'Secret', 'metadata':{'name':%s}, 'data':%p}",
 			m->keys_name, data);
+		secret_owner_add(&m->keys_owner, &step->body);
 		m->prune_at = 0;
 	} else if (!ring || ring->keys.n < 2) {
 		m->prune_at = 0;
@@ -147,6 +150,8 @@ static void done(void *user, const char *key, enum write_verb verb,
 	if (verb == WRITER_LIST) {
 		/* MetalLB's speakers use the key that they started with for as long as they run. */
 		m->unused = result->ok && !pods_include_metallb_speaker(result->body);
+	} else if (verb == WRITER_GET && strcmp(key, m->keys_name) == 0) {
+		secret_owner_fetched(&m->keys_owner, result);
 	} else if (verb == WRITER_GET) {
 		if (result->ok || result->status == 404)
 			m->owner = xstrdup(result->ok ? kube_meta_str(result->body, "uid") : "");
@@ -224,6 +229,7 @@ struct gossip_secret *gossip_secret_new(const struct gossip_secret_spec *spec)
 	};
 
 	m->spec = *spec;
+	m->keys_owner.name = spec->keys_owner;
 	m->keys_name = xasprintf("%s" GOSSIP_KEYS_SUFFIX, spec->name);
 	m->selectors[0] = xasprintf("metadata.name=%s", spec->name);
 	m->selectors[1] = xasprintf("metadata.name=%s", m->keys_name);
@@ -243,6 +249,7 @@ struct gossip_secret *gossip_secret_free(struct gossip_secret *m)
 	free(m->keys_name);
 	free(m->selectors[0]);
 	free(m->selectors[1]);
+	secret_owner_fini(&m->keys_owner);
 	free(m->owner);
 	free(m);
 	return NULL;

@@ -14,6 +14,7 @@ struct gossip_secret_spec {
 	struct kube_client *client;
 	const char *ns, *name;         /* of the gossip Secret */
 	const char *deployment;        /* the Deployment that owns the Secret, or "" */
+	const char *keys_owner;        /* the ClusterRole that owns the key ring Secret, or "" */
 	bool (*may_write)(void *user); /* checked before each write */
 	void *user;
 };

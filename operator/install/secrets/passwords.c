@@ -10,11 +10,13 @@
 #include "metallb/passwords.h"
 #include "metallb/writer.h"
 #include "metallb/xalloc.h"
+#include "operator/install/secrets/secret_owner.h"
 
 struct password_sync {
 	struct password_sync_spec spec;
 	struct kube_informer *peers, *secrets; /* `secrets` includes the speakers' Secret */
 	struct writer *writer;
+	struct secret_owner owner;
 	char *error; /* the last error, or NULL */
 	bool done;
 };
@@ -100,6 +102,9 @@ static void next_request(void *user, const char *key, usec_t now, struct write_r
 		set_state(k, NULL, true);
 		return;
 	}
+	if (!find_speaker_secret(k) && secret_owner_fetch(&k->owner, step))
+		return;
+	secret_owner_add(&k->owner, &step->body);
 	step->log_message = "syncing BGP passwords to the speakers' Secret";
 	step->verb = find_speaker_secret(k) ? WRITER_MERGE_PATCH : WRITER_CREATE_NAMED;
 	step->ref = (struct kube_ref){&kube_secrets, k->spec.ns, key, NULL};
@@ -108,10 +113,13 @@ static void next_request(void *user, const char *key, usec_t now, struct write_r
 static void done(void *user, const char *key, enum write_verb verb,
 		 const struct kube_result *result)
 {
+	struct password_sync *k = user;
+
 	(void)key;
-	(void)verb;
+	if (verb == WRITER_GET)
+		secret_owner_fetched(&k->owner, result);
 	if (!result->ok)
-		set_state(user, result->message, false);
+		set_state(k, result->message, false);
 }
 
 static const char *version(void *user, const char *key)
@@ -165,6 +173,7 @@ struct password_sync *password_sync_new(const struct password_sync_spec *spec)
 	};
 
 	k->spec = *spec;
+	k->owner.name = spec->owner;
 	k->writer = writer_new(spec->client, &writer_spec);
 	k->peers = watch(k, &kube_bgppeers, decode_peer);
 	k->secrets = watch(k, &kube_secrets, decode_secret);
@@ -178,6 +187,7 @@ struct password_sync *password_sync_free(struct password_sync *k)
 	writer_free(k->writer);
 	kube_informer_free(k->peers);
 	kube_informer_free(k->secrets);
+	secret_owner_fini(&k->owner);
 	free(k->error);
 	free(k);
 	return NULL;

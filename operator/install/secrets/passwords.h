@@ -13,6 +13,7 @@ struct password_sync;
 struct password_sync_spec {
 	struct kube_client *client;
 	const char *ns;
+	const char *owner;             /* the ClusterRole that owns the Secret, or "" */
 	bool (*may_write)(void *user); /* checked before each write */
 	void (*on_change)(void *user); /* called when the sync or error state changes */
 	void *user;
