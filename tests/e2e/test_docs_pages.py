@@ -167,7 +167,7 @@ def manifests(page):
             result = subprocess.run([tool, "validate", "-"], input=text, capture_output=True, text=True, check=False)
             if result.returncode != 0:
                 yield f"{result.stdout}{result.stderr}\n{text}"
-        if groups - {"metallb.io", *KUBERNETES_GROUPS} and not is_marked(section):
+        if groups - {"metallb.io", "argoproj.io", *KUBERNETES_GROUPS} and not is_marked(section):
             yield f'say "{UNTESTED}" above this:\n{text}'
 
 

@@ -19,7 +19,7 @@ VERSIONS = dict(re.findall(r"\[(\w+)\]=(\d+\.\d+\.\d+)", (HACK / "kube-assets").
 ARCH = {"x86_64": "amd64", "aarch64": "arm64"}[platform.machine()]
 OLDEST = ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kube-proxy", "kubectl"]
 DEFAULT = [*OLDEST, "kubeadm", "kubelet", "helm"]
-FULL = [*DEFAULT, "helm3", "actionlint"]
+FULL = [*DEFAULT, "helm3", "actionlint", "argocd"]
 # The only programs in the PATH of hack/kube-assets during the tests, so that it cannot find the host's micromamba.
 UTILITIES = "awk bash chmod curl cut dirname flock gzip ln mkdir nproc realpath rm sed sha256sum sort tail tar touch uname"
 
@@ -60,6 +60,9 @@ def publish(site):
     name = f"actionlint_{VERSIONS['actionlint']}"
     path = site / f"github.com/rhysd/actionlint/releases/download/v{VERSIONS['actionlint']}/{name}_linux_{ARCH}.tar.gz"
     publish_archive(path, f"{name}_checksums.txt", "actionlint", "actionlint")
+    path = site / f"github.com/argoproj/argo-cd/releases/download/v{VERSIONS['argocd']}/argocd-linux-{ARCH}"
+    write(path, script("echo release argocd"))
+    path.with_name("cli_checksums.txt").write_text(f"{hashlib.sha256(path.read_bytes()).hexdigest()}  {path.name}\n")
 
 
 @pytest.fixture
@@ -116,7 +119,7 @@ def test_bad_checksum_is_fatal_and_not_cached(assets, tmp_path, pattern):
 
 
 def test_download_without_checksum_is_not_used(assets, tmp_path):
-    next((tmp_path / "site").rglob("*_checksums.txt")).unlink()
+    next((tmp_path / "site").rglob("actionlint_*_checksums.txt")).unlink()
     result = assets("actionlint")
     assert (result.returncode, result.stdout) == (1, "")
 

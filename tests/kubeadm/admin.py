@@ -21,6 +21,7 @@ class Admin:
         self.home = home
         self.bin = home / "bin"
         self.bin.mkdir()
+        self.clone = None  # if set, the directory in which commands run instead
         self.use_release(release.FIRST)
 
     def use_release(self, version):
@@ -39,8 +40,9 @@ class Admin:
         if (self.bin / "helm").exists():
             line = line.replace("--rollback-on-failure", "--atomic")  # as docs/how-to/upgrade.md says for Helm 3
         print(f"{time.strftime('%T')} $ {line}")
-        env = {"VERSION": self.release.version, "PATH": f"{self.bin}:{self.cluster.environment()['PATH']}"}
-        return self.cluster.shell(line, env, cwd=self.directory)
+        env = {"VERSION": self.release.version, "RELEASE": str(self.directory),
+               "PATH": f"{self.bin}:{self.cluster.environment()['PATH']}"}
+        return self.cluster.shell(line, env, cwd=self.clone or self.directory)
 
     def follow(self, page, heading, options=""):
         """Runs the commands under `heading` in docs/PAGE.md, each with `options` appended, and returns their output."""
@@ -53,6 +55,10 @@ class Admin:
         """Follows docs/getting-started.md to create an address pool and the Service "web", and checks the HTTP reply."""
         (self.directory / "pool.yaml").write_text(docs.yaml_example("getting-started", "Create an address pool"))
         self.follow("getting-started", "Create an address pool")
+        self.create_web()
+
+    def create_web(self):
+        """Follows docs/getting-started.md to create the Service "web", and checks the HTTP reply."""
         self.follow("getting-started", "Create a Service")
         self.wait_for_http(L2_VIP)
         # The guide's next commands show the ServiceL2Status, which the speaker writes only after it starts announcing.
@@ -87,6 +93,13 @@ class Admin:
         """Returns KIND/NAME of everything that belongs to an installation outside of its namespace."""
         kinds = "validatingwebhookconfigurations,crds,clusterroles,clusterrolebindings,namespaces"
         return [name for name in self.cluster.kubectl("get", kinds, "-o", "name").split() if "metallb" in name]
+
+    def namespaced_objects(self):
+        """Returns KIND/NAME of everything in the installation's namespace, except Events and what Kubernetes puts there."""
+        kinds = [kind for kind in self.cluster.kubectl("api-resources", "--namespaced", "--verbs=list", "-o", "name").split()
+                 if not kind.startswith("events")]
+        names = self.cluster.kubectl("-n", SYSTEM, "get", ",".join(kinds), "-o", "name").split()
+        return set(names) - {"configmap/kube-root-ca.crt", "serviceaccount/default"}
 
     def reset(self):
         """Removes the metallb-c installation and the workloads that an earlier test left behind."""

@@ -6,6 +6,7 @@ import re
 import shutil
 
 import pytest
+import yaml
 
 from tests import sandbox
 from tests.cluster import real, traffic
@@ -14,13 +15,17 @@ from tests.cluster.workloads import ready
 from tests.e2e.dataplane import pings
 from tests.e2e.test_docs_bgp import DocumentedFrr
 
-from . import docs, images, node_loss, release
+from . import argocd, docs, images, node_loss, release
 from .admin import L2_VIP, SYSTEM
 from .cluster import unavailable
 from .node import CommandError
 from .node_loss import next_hops
 
 pytestmark = requires(unavailable)
+
+GITOPS = "how-to/gitops"
+# runc cannot start a speaker with these resources.
+UNSTARTABLE = {"requests": {"memory": "1Mi"}, "limits": {"memory": "1Mi"}}
 
 
 def helm3_missing():
@@ -45,6 +50,10 @@ def wait_for_bgp(admin, vip):
 def publish_over_bgp(admin):
     """Applies the example of docs/how-to/bgp.md, exposes the web pods through its pool, and returns the VIP."""
     admin.cluster.apply(docs.yaml_example("how-to/bgp", "Peer with a router"))
+    return expose_over_bgp(admin)
+
+
+def expose_over_bgp(admin):
     vip = "203.0.113.1"
     admin.run(f"kubectl expose deployment web --name=routed --port=80 --type=LoadBalancer --load-balancer-ip={vip}")
     wait_for_bgp(admin, vip)
@@ -88,7 +97,49 @@ def assert_withdrawn(admin, bgp_vip):
     admin.cluster.wait_for(lambda: not next_hops(admin, bgp_vip), 60, "withdrawal of the routes")
     admin.wait(lambda: not admin.cluster.pods(SYSTEM, component="speaker"), "deletion of the speakers")
     assert not admin.http(L2_VIP)
+
+
+def assert_vips_kept(admin, bgp_vip):
     assert (admin.vip("web"), admin.vip("routed")) == (L2_VIP, bgp_vip)
+
+
+def configuration_objects(admin):
+    """Returns KIND/NAME of the pools and the other objects that the administrator has applied."""
+    text = (admin.directory / "pool.yaml").read_text() + "---\n" + docs.yaml_example("how-to/bgp", "Peer with a router")
+    return admin.cluster.kubectl("get", "-f", "-", "-o", "name", stdin=text).split()
+
+
+def assert_chart_removed(admin, configuration=()):
+    """Asserts that only the documented objects and `configuration` (KIND/NAME) outlive the garbage collection."""
+    kept = {"lease.coordination.k8s.io/metallb-controller", *configuration}
+
+    def is_removed():
+        left = {name for name in admin.cluster_scoped_objects() if not name.startswith(("customresourcedefinition.", "namespace/"))}
+        left |= admin.namespaced_objects() - kept
+        print("not deleted yet:", left)
+        return not left
+
+    admin.wait(is_removed, "deletion of the chart's objects")
+    assert admin.namespaced_objects() == kept
+    assert {re.split("[./]", name)[0] for name in admin.cluster_scoped_objects()} == {"customresourcedefinition", "namespace"}
+
+
+def assert_broken_speaker_reported(admin):
+    """Asserts that a rollout of UNSTARTABLE stops at the first node, and that the documented command gives the cause."""
+    def broken_pods():
+        return [pod for pod in admin.cluster.pods(SYSTEM, component="speaker")
+                if "nodeName" in pod["spec"] and pod["spec"]["containers"][0]["resources"].get("limits") == UNSTARTABLE["limits"]]
+
+    def report():
+        try:
+            admin.follow("how-to/upgrade", "Diagnose a stalled rollout")
+        except CommandError as error:
+            return re.search(rf"pod {pod['metadata']['name']} on node {pod['spec']['nodeName']} is not Ready: \w+: .+", str(error))
+        return None
+
+    (pod,) = admin.wait(broken_pods, "the first broken speaker")
+    print(admin.wait(report, "a report of the broken speaker and the cause")[0])
+    assert len(admin.ready_speakers()) == len(admin.cluster.nodes) - 1
 
 
 def test_getting_started_with_helm(admin):
@@ -179,7 +230,8 @@ def test_helm_lifecycle(admin, frr, helm):
 
     admin.follow("how-to/upgrade", "Uninstall with Helm")
     assert_withdrawn(admin, bgp_vip)
-    assert {re.split("[./]", name)[0] for name in admin.cluster_scoped_objects()} == {"customresourcedefinition", "namespace"}
+    assert_vips_kept(admin, bgp_vip)
+    assert_chart_removed(admin, configuration_objects(admin))
 
     admin.follow("getting-started", "Install with Helm")
     wait_for_helm(admin, admin.release)
@@ -209,6 +261,10 @@ def condition(admin, name):
     return next(item for item in conditions if item["type"] == name)
 
 
+def set_speaker_resources(admin, resources):
+    admin.cluster.api.patch("MetalLB", "metallb", {"spec": {"speakerConfig": {"resources": resources}}}, SYSTEM)
+
+
 @pytest.mark.full
 def test_manifest_lifecycle(admin, frr):
     first = admin.release
@@ -232,10 +288,18 @@ def test_manifest_lifecycle(admin, frr):
         admin.follow("how-to/upgrade", "Upgrade with the manifest")
         wait_for_rollout(admin, first)
 
+    set_speaker_resources(admin, UNSTARTABLE)
+    assert_broken_speaker_reported(admin)
+    admin.wait(lambda: condition(admin, "Available")["status"] == "False", "the condition Available to become False")
+    set_speaker_resources(admin, None)
+    admin.wait(lambda: admin.speakers_run(first), "the repaired speaker")
+    wait_for_bgp(admin, bgp_vip)
+
     *withdraw, delete = docs.commands("how-to/upgrade", "Uninstall with the manifest")
     for line in withdraw:
         admin.run(line)
     assert_withdrawn(admin, bgp_vip)
+    assert_vips_kept(admin, bgp_vip)
     admin.run(delete)
     admin.wait(lambda: not admin.cluster_scoped_objects(), "deletion of all cluster-scoped objects")
     assert_reinstall_adopts_existing_objects(admin)
@@ -257,6 +321,70 @@ def assert_reinstall_adopts_existing_objects(admin):
                "the VIP in the pool's status")
     after = admin.cluster.get("Secret", "memberlist", SYSTEM)
     assert (admin.vip("web"), after["metadata"]["uid"], after["data"]) == (vip, before["metadata"]["uid"], before["data"])
+
+
+@pytest.fixture
+def argo(admin):
+    with argocd.ArgoCd(admin.cluster, admin.home / "argocd") as instance:
+        admin.clone = instance.clone
+        yield instance
+
+
+def wait_for_argo_cd(admin):
+    admin.follow(GITOPS, "Wait for the rollout")
+    assert admin.speakers_run(admin.release), "the Application was Healthy before the speakers were ready"
+
+
+def nftables_tables(admin):
+    return [node.name for node in admin.cluster.nodes if "metallb" in node.shell("nft list tables")]
+
+
+@pytest.mark.full
+@requires(argocd.unavailable)
+def test_argo_cd_lifecycle(admin, frr, argo):
+    files = argo.clone / "metallb"
+    values = docs.yaml_example(GITOPS, "Add the chart")
+    admin.follow(GITOPS, "Add the chart")
+    (files / "values.yaml").write_text(values)
+    (files / "resources/pool.yaml").write_text(docs.yaml_example(GITOPS, "Add an address pool"))
+    (files / "resources/bgp.yaml").write_text(docs.yaml_example("how-to/bgp", "Peer with a router"))
+    (files / "application.yaml").write_text(
+        docs.yaml_example(GITOPS, "Create the Application").replace("https://git.example.org/cluster.git", argo.url))
+    admin.follow(GITOPS, "Create the Application")
+    wait_for_argo_cd(admin)
+    admin.create_web()
+    bgp_vip = expose_over_bgp(admin)
+
+    admin.use_release(release.SECOND)
+    with uninterrupted_traffic(admin, bgp_vip):
+        admin.follow(GITOPS, "Upgrade")
+        admin.follow(GITOPS, "Push a change")
+        wait_for_argo_cd(admin)
+
+    broken = yaml.safe_load(values)
+    broken["speaker"]["resources"] = UNSTARTABLE
+    (files / "values.yaml").write_text(yaml.safe_dump(broken))
+    admin.follow(GITOPS, "Push a change")
+    *wait_until_synced, _ = docs.commands(GITOPS, "Wait for the rollout")
+    for line in wait_until_synced:
+        admin.run(line)
+    assert_broken_speaker_reported(admin)
+    assert admin.follow(GITOPS, "Diagnose a stalled rollout") == "Progressing"
+    admin.follow(GITOPS, "Roll back")
+    admin.follow(GITOPS, "Push a change")
+    wait_for_argo_cd(admin)
+    admin.wait_for_http(L2_VIP)
+    wait_for_bgp(admin, bgp_vip)
+
+    # The uninstallation must remove a webhook that fails closed, and the rules of the data plane.
+    webhooks = admin.cluster.get("ValidatingWebhookConfiguration", "metallb-webhook-configuration")["webhooks"]
+    assert "Fail" in {webhook["failurePolicy"] for webhook in webhooks}
+    assert nftables_tables(admin)
+
+    admin.follow(GITOPS, "Uninstall")
+    assert_withdrawn(admin, bgp_vip)
+    assert_chart_removed(admin)
+    assert not nftables_tables(admin)
 
 
 @pytest.mark.full
