@@ -38,8 +38,8 @@ struct gossip_secret {
 	struct kube_informer *gossip, *keys; /* store struct cached_secret */
 	struct writer *writer;               /* keyed by Secret name */
 	struct secret_owner keys_owner;
-	char *owner;      /* the Deployment's UID; "" = not found, NULL = not fetched yet */
-	usec_t create_at; /* earliest time to create a missing gossip Secret */
+	char *owner;      /* the Deployment's UID, or NULL if not fetched yet */
+	usec_t create_at; /* when to create the gossip Secret; USEC_NEVER while it exists */
 	usec_t prune_at;  /* when to check whether previous keys are in use; 0 = unscheduled */
 	bool unused;      /* No speaker uses the previous keys. */
 };
@@ -63,7 +63,7 @@ static void create(struct gossip_secret *m, struct write_request *step)
 	random_system.fill(random_system.user, key, sizeof(key));
 	base64_encode(&text, key, sizeof(key));
 	step->verb = WRITER_CREATE_NAMED;
-	if (m->owner && *m->owner)
+	if (m->owner)
 		owners = json_new(
 			"[{'apiVersion':'apps/v1', 'kind':'Deployment', 'name':%s, 'uid':%s}]",
 			m->spec.deployment, m->owner);
@@ -78,8 +78,12 @@ static void create(struct gossip_secret *m, struct write_request *step)
 static void next_gossip(struct gossip_secret *m, usec_t now, struct write_request *step)
 {
 	if (find(m, m->spec.name)) {
+		m->create_at = USEC_NEVER;
+		return;
+	}
+	if (m->create_at == USEC_NEVER)
 		m->create_at = now + RECREATE_DELAY;
-	} else if (now < m->create_at) {
+	if (now < m->create_at) {
 		step->requeue_at = m->create_at;
 	} else if (*m->spec.deployment && !m->owner) {
 		step->verb = WRITER_GET;
@@ -153,8 +157,9 @@ static void done(void *user, const char *key, enum write_verb verb,
 	} else if (verb == WRITER_GET && strcmp(key, m->keys_name) == 0) {
 		secret_owner_fetched(&m->keys_owner, result);
 	} else if (verb == WRITER_GET) {
-		if (result->ok || result->status == 404)
-			m->owner = xstrdup(result->ok ? kube_meta_str(result->body, "uid") : "");
+		/* Without its Deployment, the operator is being uninstalled. */
+		if (result->ok)
+			m->owner = xstrdup(kube_meta_str(result->body, "uid"));
 	} else if (verb == WRITER_CREATE_NAMED) {
 		if (result->ok)
 			log_info("gossip Secret created", "secret", key, NULL);
