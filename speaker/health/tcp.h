@@ -9,7 +9,7 @@
 
 #define ETHERTYPE_IPV4_VALUE 0x0800
 
-enum { SEGMENT_SYN = 0x02, SEGMENT_RST = 0x04, SEGMENT_ACK = 0x10 };
+enum { SEGMENT_SYN = 0x02, SEGMENT_ACK = 0x10 };
 
 struct tcp_segment {
 	struct mac eth_dst, eth_src;
