@@ -270,15 +270,29 @@ static void takeover_begin(struct static_plan *p, struct static_vip *v, usec_t n
 
 /* ---- applying the state ---- */
 
+/* Explains the VIP's last state change. The caller frees the text. */
+static char *reason_explain(const struct static_plan *p, const struct vip *vip)
+{
+	const struct health_node *from = vip->state == VIP_RELEASING ? health_self(p->health)
+					 : vip->previous             ? node_find(p, vip->previous)
+								     : NULL;
+	enum api_state api = from ? static_report_of(from).api : APISERVER_READY;
+
+	if (vip->reason == MOVE_OWNER_IMPAIRED && api_state_impairment(api) >= IMPAIRED_FORWARDING)
+		return xasprintf("the owner's API server is %s", api_state_name(api));
+	return xstrdup(move_reason_text(vip->reason));
+}
+
 static void transition_apply(struct static_plan *p, struct static_vip *v, enum vip_state from,
 			     usec_t now)
 {
 	const struct vip *vip = &v->vip;
 	bool serving = vip->state == VIP_OWNER || vip->state == VIP_RELEASING;
+	_cleanup_free_ char *reason = reason_explain(p, vip);
 
 	outbox_log(&p->log, LOG_INFO, "VIP state changed", "ip", v->text, "from",
 		   vip_state_name(from), "to", vip_state_name(vip->state), "owner",
-		   vip->elected ? vip->elected : "", "reason", move_reason_text(vip->reason), NULL);
+		   vip->elected ? vip->elected : "", "reason", reason, NULL);
 	if (serving == v->advertised)
 		return;
 	v->advertised = serving;

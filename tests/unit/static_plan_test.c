@@ -31,6 +31,9 @@ struct host {
 	int lease_error;
 	unsigned tickles;
 	struct buf log;
+	unsigned forwards;
+	bool shutting_down; /* the API server */
+	char reason[80];    /* of the last VIP state change */
 };
 
 static struct mesh *mesh;
@@ -84,6 +87,14 @@ static size_t list_clients(void *user, const struct ip *vip, struct static_clien
 	return 1;
 }
 
+static void forward(void *user, const struct ip *vip, const struct ip *to, usec_t duration)
+{
+	(void)vip;
+	(void)to;
+	(void)duration;
+	((struct host *)user)->forwards++;
+}
+
 static void tickle(void *user, const struct ip *vip, const struct static_client *client)
 {
 	assert_int_equal(client->ip.b[3], vip->b[3]);
@@ -113,11 +124,12 @@ static void host_start(size_t i, const char *settings)
 	assert_true(links_usable_next(h->links, &(size_t){0}, &usable));
 	responder_link_set(h->responder, &usable, mesh->now);
 	bgp_router_init(&h->router, &mesh->random, names[i], true);
-	struct static_engines engines = {h->links,
-					 h->responder,
-					 &h->router,
-					 &mesh->random,
-					 {is_local, lease, release, NULL, list_clients, tickle, h}};
+	struct static_engines engines = {
+		h->links,
+		h->responder,
+		&h->router,
+		&mesh->random,
+		{is_local, lease, release, forward, list_clients, tickle, h}};
 
 	static_supervisor_start(&h->s, &engines, names[i], static_supervisor_load(&h->s, NULL),
 				mesh->now);
@@ -132,15 +144,19 @@ static void host_run(struct host *h)
 	struct responder_probe result;
 	struct l2_frame frame;
 
-	api_health_add(&p->api, READYZ_OK, mesh->now);
+	api_health_add(&p->api, h->shutting_down ? READYZ_SHUTDOWN : READYZ_OK, mesh->now);
 	api_health_add_etcd(&p->api, READYZ_OK, mesh->now);
 	static_supervisor_run(&h->s, mesh->now);
 	while (responder_output(h->responder, mesh->now, &frame))
 		;
 	while (responder_probe_next(h->responder, &result))
 		static_plan_probed(p, &result, mesh->now);
-	for (size_t i = 0; i < p->log.n; i++)
-		buf_printf(&h->log, "%s\n", p->log.items[i].text);
+	for (const struct outbox_item *item = p->log.items;
+	     p->log.n && item < p->log.items + p->log.n; item++) {
+		buf_printf(&h->log, "%s\n", item->text);
+		if (strcmp(item->text, "VIP state changed") == 0)
+			snprintf(h->reason, sizeof(h->reason), "%s", item->pairs[9]);
+	}
 	outbox_fini(&p->log);
 }
 
@@ -220,6 +236,16 @@ static void test_failed_lease_moves_the_vip(void **state)
 	run(5 * SEC);
 	expect_problem(a, "KernelError", "VIP 10.0.0.100 (requires NET_ADMIN)");
 	assert_true(a->lifetime == 0 && b->lifetime > 0);
+}
+
+static void test_move_names_the_state_of_the_api_server(void **state)
+{
+	(void)state;
+	cluster_start(2, VIP);
+	a->shutting_down = true;
+	run(5 * SEC);
+	assert_string_equal(b->reason, "the owner's API server is ShuttingDown");
+	assert_int_equal(b->forwards, 1);
 }
 
 /* One VIP's text is a prefix of the other's, and each resets only its own clients. */
@@ -476,6 +502,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_teardown(test_lease_covers_the_grace_period, cluster_stop),
 		cmocka_unit_test_teardown(test_failed_lease_moves_the_vip, cluster_stop),
+		cmocka_unit_test_teardown(test_move_names_the_state_of_the_api_server,
+					  cluster_stop),
 		cmocka_unit_test_teardown(test_tickles_match_the_whole_vip, cluster_stop),
 		cmocka_unit_test_teardown(test_partitions, cluster_stop),
 		cmocka_unit_test_teardown(test_only_other_hosts_conflict, cluster_stop),
