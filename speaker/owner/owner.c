@@ -170,17 +170,22 @@ static int strength(enum vip_state state)
 	return state == VIP_PROXY ? 0 : state == VIP_RELEASING ? 1 : 2;
 }
 
-static bool stands_in_for(const struct vip_claim *proxy, const struct vip_claim *owner)
+/* Reports whether `c` is the claim of a proxy whose owner has returned with a claim of its own. */
+static bool is_relieved(const struct round *r, const struct vip_claim *c)
 {
-	return proxy->state == VIP_PROXY && same(proxy->subject, owner->node);
+	if (c->state != VIP_PROXY)
+		return false;
+	for (size_t i = 0; i < r->v->n_claims; i++)
+		if (same(r->v->claims[i].node, c->subject) && is_claiming(r->v->claims[i].state))
+			return true;
+	return same(r->in->self, c->subject) && is_claiming(r->v->state);
 }
 
-/* A proxy upholds the epoch of the restarting owner against other nodes, but not against the owner.
- */
-static bool beats(const struct vip_claim *a, const struct vip_claim *b)
+/* Until it is relieved, a proxy upholds the epoch of the restarting owner against other nodes. */
+static bool beats(const struct round *r, const struct vip_claim *a, const struct vip_claim *b)
 {
-	if (stands_in_for(a, b) != stands_in_for(b, a))
-		return stands_in_for(b, a);
+	if (is_relieved(r, a) != is_relieved(r, b))
+		return is_relieved(r, b);
 	if (a->epoch != b->epoch)
 		return a->epoch > b->epoch;
 	if (strength(a->state) != strength(b->state))
@@ -196,13 +201,13 @@ static const struct vip_claim *claims_resolve(struct round *r)
 	const struct vip_claim own = {(char *)r->in->self, v->state, v->epoch, v->elected};
 
 	for (size_t i = 0; i < v->n_claims; i++)
-		if (!top || beats(&v->claims[i], top))
+		if (!top || beats(r, &v->claims[i], top))
 			top = &v->claims[i];
 	if (!top && !v->owner && r->in->last_owner) {
 		owner_set(r, r->in->last_owner);
 		v->usage = USAGE_FREE;
 	}
-	if (!top || (v->state != VIP_BACKUP && !beats(top, &own)))
+	if (!top || (v->state != VIP_BACKUP && !beats(r, top, &own)))
 		return NULL;
 	v->epoch = top->epoch;
 	owner_set(r, top->state == VIP_PROXY ? top->subject : top->node);

@@ -548,6 +548,21 @@ static void test_proxy_outranks_the_takeover_of_a_minority(void **state)
 	lab_free(lab);
 }
 
+/* The proxy's epoch is above B's, and B's is above that of the owner, which has returned. */
+static void test_relieved_proxy_does_not_shield_a_duplicate_owner(void **state)
+{
+	struct lab *lab = lab_owned_by_a();
+	struct member *a = &lab->nodes[A];
+
+	(void)state;
+	vip_set_claim(&a->vip, "c", rd_init("\5zzzzzzz2\1a", 11));
+	vip_set_claim(&a->vip, "b", rd_init("\3zzzzzzz1\0", 10));
+	vip_update(&a->vip, &a->in, lab->now);
+	assert_int_equal(a->vip.state, VIP_BACKUP);
+	assert_string_equal(a->vip.owner, "b");
+	lab_free(lab);
+}
+
 static void test_node_that_cannot_deliver_does_not_declare_the_owner_down(void **state)
 {
 	struct lab *lab = lab_owned_by_a();
@@ -1415,6 +1430,7 @@ int main(void)
 		cmocka_unit_test(test_epoch_is_lowered_once_for_each_loss_of_the_link),
 		cmocka_unit_test(test_only_a_takeover_by_a_half_is_confirmed_and_only_once),
 		cmocka_unit_test(test_half_that_receives_keeps_the_vip),
+		cmocka_unit_test(test_relieved_proxy_does_not_shield_a_duplicate_owner),
 		cmocka_unit_test(test_release_outranks_an_older_owner),
 		cmocka_unit_test(test_proxy_outranks_the_takeover_of_a_minority),
 		cmocka_unit_test(test_node_that_cannot_deliver_does_not_declare_the_owner_down),
