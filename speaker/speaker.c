@@ -22,7 +22,7 @@
 #include "speaker/frrk8s/frrk8s.h"
 #include "speaker/handover.h"
 #include "speaker/health/checks_io.h"
-#include "speaker/health/syn_ack.h"
+#include "speaker/health/vip_traffic.h"
 #include "speaker/helper/client.h"
 #include "speaker/layer2/io.h"
 #include "speaker/members_io.h"
@@ -66,7 +66,7 @@ struct speaker {
 	struct l2_io *l2;
 	struct members_io *members;
 	struct checks_io *checks;
-	struct syn_ack *syn_ack;
+	struct vip_traffic *vip_traffic;
 	struct bgp *bgp; /* NULL with frr-k8s, or if BGP failed to start */
 	struct bfd *bfd; /* NULL without `bgp` */
 	struct frrk8s *frrk8s;
@@ -229,7 +229,7 @@ static void engines_flush(struct speaker *s)
 	l2_io_flush(s->l2);
 	members_io_flush(s->members);
 	checks_io_flush(s->checks, clock_now());
-	syn_ack_flush(s->syn_ack);
+	vip_traffic_flush(s->vip_traffic);
 	if (s->bgp)
 		bgp_flush(s->bgp);
 }
@@ -297,11 +297,11 @@ static void on_plan_timer(struct ev_loop *loop, ev_timer *w, int revents)
 
 /* ---- inputs ---- */
 
-static void on_syn_ack(void *user, const struct ip *source, unsigned ifindex)
+static void on_vip_traffic(void *user, const struct ip *ip, bool is_reply, unsigned ifindex)
 {
 	struct speaker *s = user;
 
-	if (plan_syn_ack_sent(s->plan, source, ifindex))
+	if (plan_traffic_seen(s->plan, ip, is_reply, ifindex) && is_reply)
 		flush(s);
 }
 
@@ -700,7 +700,7 @@ static bool setup_network(struct speaker *s, struct err *err)
 	l2_io_set_links(s->l2, s->links);
 	plan_links_changed(s->plan, clock_now());
 	s->checks = checks_io_new(s->loop, plan_checks(s->plan));
-	s->syn_ack = syn_ack_new(s->loop, plan_checks(s->plan), on_syn_ack, s);
+	s->vip_traffic = vip_traffic_new(s->loop, plan_checks(s->plan), on_vip_traffic, s);
 	return members_io_new(s->loop, &members, &s->members, err);
 }
 
@@ -756,7 +756,7 @@ struct speaker *speaker_free(struct speaker *s)
 	cache_watch_free(s->watch);
 	cache_watch_free(s->canary_watch);
 	checks_io_free(s->checks);
-	syn_ack_free(s->syn_ack);
+	vip_traffic_free(s->vip_traffic);
 	members_io_free(s->members);
 	if (s->bgp) {
 		bgp_router_shutdown(bgp_router(s->bgp), "the speaker is stopping", clock_now());

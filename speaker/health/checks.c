@@ -3,8 +3,8 @@
  * checker reports a node, it therefore rules out the other explanations:
  *
  *   the node's canary       The node does not forward connections to other canaries either.
- *   a filter on NodePorts   The pod check or the node's own check fails too.
- *   a filter on all checks  Clients' connections are not accepted either.
+ *   a filter on NodePorts   The pod check, the node's own check or clients' connections fail too.
+ *   a filter on all checks  The node replies to no client.
  *   the checker itself      The checker reaches another node.
  *   all canaries            At least half of the other nodes pass their checks.
  */
@@ -43,16 +43,36 @@
 #define RECOVERY_MAX   16 /* the limit of that doubling */
 #define RECOVERY_RESET 60 /* to forget earlier relapses */
 
-/* The bits of a RECORD_CHECK, and of the first byte of a RECORD_CANARY. */
-enum result {
+/* Rounds for which a reply to a client counts: the first one, and any that confirms it. */
+#define REPLY_ROUNDS     8
+#define CONFIRMED_ROUNDS 32
+#define CONFIRM_AFTER    2 /* rounds, so that a moment of recovery is no confirmation */
+/* Consecutive rounds with connection attempts and no reply that show clients to be failing. */
+#define UNANSWERED_ROUNDS 3
+
+/* The bits of a RECORD_CHECK. */
+enum check_result {
 	ENTRY_PASSED = 1,
 	POD_PASSED = 2,
 	POD_FAILED = 4,
 	ADMITTED = 8, /* The node has passed a check or carried traffic since it last booted. */
+	CONTROL_FAILED = 16, /* and the path is armed, so that a report may follow */
+	ARMED = 64,          /* See path.armed. */
+};
+
+/* The first byte of a RECORD_CANARY has these bits, and the peers' ENTRY_PASSED and POD_PASSED. */
+enum own_result {
 	SELF_PASSED = 16,
 	SELF_FAILED = 32,
-	ARMED = 64,    /* See path.armed. */
-	SERVING = 128, /* See checks.serving. */
+	UNANSWERED = 64, /* See struct clients. */
+	SERVING = 128,
+};
+
+/* What a node has seen of its clients in one IP family since its checks began to fail. */
+struct clients {
+	bool attempted;      /* in the current round */
+	unsigned unanswered; /* rounds; stays at UNANSWERED_ROUNDS after the traffic has left */
+	unsigned serving;    /* rounds for which the last reply still counts */
 };
 
 struct check {
@@ -85,7 +105,7 @@ struct target {
 
 /* What a node publishes about its own canary in one IP family. */
 struct canary {
-	unsigned results; /* enum result */
+	unsigned results; /* enum own_result */
 	struct ip node_ip, pod_ip;
 };
 
@@ -106,8 +126,7 @@ struct checks {
 	 * down to 1 first, because the peers' results may still describe the old canary.
 	 */
 	unsigned unconfirmed[CHECKS_FAMILIES];
-	/* The node has accepted a client's connection since its entry checks stopped passing. */
-	bool serving[CHECKS_FAMILIES];
+	struct clients clients[CHECKS_FAMILIES];
 	bool admitted;
 
 	struct check_request *requests;
@@ -207,6 +226,15 @@ static struct canary canary_of(const struct health_node *node, size_t family)
 	return canary;
 }
 
+/* A firewall that blocks the checks in one IP family explains their failure in the other one too.
+ */
+static unsigned clients_results(const struct checks *c, size_t family)
+{
+	if (c->clients[family].unanswered == UNANSWERED_ROUNDS)
+		return UNANSWERED;
+	return c->clients[CHECKS_V4].serving || c->clients[CHECKS_V6].serving ? SERVING : 0;
+}
+
 static void canary_publish(struct checks *c, size_t family)
 {
 	const struct canary_family *own = &c->cfg.families[family];
@@ -220,10 +248,9 @@ static void canary_publish(struct checks *c, size_t family)
 	struct wr w = wr_init(value, sizeof(value));
 
 	if (own->node_ip.family) {
-		wr_u8(&w,
-		      (uint8_t)((c->seen[family] & (ENTRY_PASSED | POD_PASSED)) |
-				(is_passing(self) && !stopping ? SELF_PASSED : 0) |
-				(no_rules ? SELF_FAILED : 0) | (c->serving[family] ? SERVING : 0)));
+		wr_u8(&w, (uint8_t)((c->seen[family] & (ENTRY_PASSED | POD_PASSED)) |
+				    (is_passing(self) && !stopping ? SELF_PASSED : 0) |
+				    (no_rules ? SELF_FAILED : 0) | clients_results(c, family)));
 		wr_u8(&w, (uint8_t)(IP_BITS(own->node_ip.family) / 8));
 		wire_put_ip(&w, &own->node_ip);
 		if (own->pod_ip.family)
@@ -245,6 +272,8 @@ static void target_publish(struct checks *c, const struct target *t, bool presen
 		results[f] = (is_passing(&p->entry) ? ENTRY_PASSED : 0) |
 			     (is_passing(&p->pod) ? POD_PASSED : 0) |
 			     (pod_failed ? POD_FAILED : 0) | (t->admitted ? ADMITTED : 0) |
+			     (p->armed && p->control.failures >= FAILURES_DOUBTFUL ? CONTROL_FAILED
+										   : 0) |
 			     (p->armed ? ARMED : 0);
 		health_publish_key(c->health, report_types[f], t->name, present && p->reported);
 	}
@@ -396,7 +425,8 @@ static bool should_report(const struct checks *c, const struct target *t,
 	if (p->control.failures < FAILURES_CONCLUSIVE)
 		return p->reported && p->control.successes < p->recovery;
 	if (!most_nodes_pass(c, node, family) ||
-	    (is_current && results & SELF_PASSED && is_passing(&p->pod)))
+	    (is_current && (results & (SELF_PASSED | UNANSWERED)) == SELF_PASSED &&
+	     is_passing(&p->pod)))
 		return false;
 	/* Only the checks are filtered. A node that loses large packets would accept them too. */
 	if (has_speaker && results & SERVING && !(results & SELF_FAILED) && !p->rounds_connected)
@@ -405,7 +435,8 @@ static bool should_report(const struct checks *c, const struct target *t,
 	if (health_count(c->health, report_types[family], t->name) > 0)
 		return true;
 	return p->armed && reaches_another(c, t, family) &&
-	       (!has_speaker || results & SELF_FAILED || has_failed(&p->pod, FAILURES_DOUBTFUL));
+	       (!has_speaker || results & (SELF_FAILED | UNANSWERED) ||
+		has_failed(&p->pod, FAILURES_DOUBTFUL));
 }
 
 static void path_evaluate(struct path *p)
@@ -511,6 +542,14 @@ static void fault_confirm(struct checks *c, size_t family)
 				   !(c->seen[family] & ENTRY_PASSED));
 }
 
+static void clients_round(struct clients *k)
+{
+	if (k->unanswered < UNANSWERED_ROUNDS)
+		k->unanswered = k->attempted && !k->serving ? k->unanswered + 1 : 0;
+	k->serving -= k->serving > 0;
+	k->attempted = false;
+}
+
 /* Checks this node's proxy rules through the cluster IP, which selects a canary at random. */
 static void self_round(struct checks *c, size_t family)
 {
@@ -536,6 +575,7 @@ void checks_round(struct checks *c)
 	c->n_requests = 0;
 	for (size_t f = 0; f < CHECKS_FAMILIES; f++) {
 		check_evaluate(&c->self[f]);
+		clients_round(&c->clients[f]);
 		for (size_t i = 0; i < c->n_targets; i++)
 			path_evaluate(&c->targets[i].paths[f]);
 	}
@@ -560,10 +600,12 @@ void checks_collect(struct checks *c)
 			c->seen[f] |= rd_u8(&record);
 	}
 	for (size_t f = 0; f < CHECKS_FAMILIES; f++) {
-		c->serving[f] &= !(c->seen[f] & ENTRY_PASSED);
+		if (!(c->seen[f] & CONTROL_FAILED))
+			c->clients[f] = (struct clients){0};
 		fault_confirm(c, f);
-		canary_publish(c, f);
 	}
+	for (size_t f = 0; f < CHECKS_FAMILIES; f++)
+		canary_publish(c, f);
 }
 
 /* Reports whether a node that has just started may attract traffic. */
@@ -608,6 +650,9 @@ const char *checks_summary(const struct checks *c)
 	if (health_faults(c->health, health_self(c->health)) &
 	    (FAULTS_DATA_PATH | FAULTS_POD_NETWORK))
 		return "failing";
+	for (size_t f = 0; f < CHECKS_FAMILIES; f++)
+		if (c->cfg.families[f].node_ip.family && !(c->seen[f] & ENTRY_PASSED))
+			return "unavailable";
 	return (c->seen[CHECKS_V4] | c->seen[CHECKS_V6]) & ENTRY_PASSED ? "passing" : "unavailable";
 }
 
@@ -649,13 +694,23 @@ void checks_connected(struct checks *c, const struct check_request *request)
 
 bool checks_awaits_client(const struct checks *c, size_t family)
 {
-	return (c->seen[family] & (ARMED | ENTRY_PASSED)) == ARMED && !c->serving[family];
+	return c->seen[family] & CONTROL_FAILED &&
+	       c->clients[family].serving <= REPLY_ROUNDS - CONFIRM_AFTER;
 }
 
-void checks_client_accepted(struct checks *c, const struct ip *vip)
+void checks_client_seen(struct checks *c, const struct ip *vip, bool is_reply)
 {
-	c->serving[family_of(vip)] |= checks_awaits_client(c, family_of(vip));
-	canary_publish(c, family_of(vip));
+	size_t family = family_of(vip);
+	struct clients *k = &c->clients[family];
+
+	if (!checks_awaits_client(c, family))
+		return;
+	k->attempted = true;
+	if (!is_reply)
+		return;
+	*k = (struct clients){.serving = k->serving ? CONFIRMED_ROUNDS : REPLY_ROUNDS};
+	for (size_t f = 0; f < CHECKS_FAMILIES; f++)
+		canary_publish(c, f);
 }
 
 void checks_passed(struct checks *c, const struct check_request *request)

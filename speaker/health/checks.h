@@ -62,8 +62,8 @@ void checks_passed(struct checks *c, const struct check_request *request);
  * so that the caller must watch whether the node still accepts connections to its VIPs.
  */
 bool checks_awaits_client(const struct checks *c, size_t family);
-/* Records that this node has sent a SYN-ACK from `vip` to a client outside the node. */
-void checks_client_accepted(struct checks *c, const struct ip *vip);
+/* Records a client's attempt to connect to `vip` or, if `is_reply` is set, a reply to a client. */
+void checks_client_seen(struct checks *c, const struct ip *vip, bool is_reply);
 
 /*
  * Reads the peers' results for this node. Call when a check record about this node has changed.

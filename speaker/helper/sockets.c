@@ -19,9 +19,10 @@
 /* ---- filters ---- */
 
 /* Offsets into the IPv4, IPv6, UDP and TCP headers. */
-enum { FRAGMENT = 6, PROTOCOL = 9, DESTINATION_V4 = 16 };
-enum { NEXT_HEADER = 6, DESTINATION_V6 = 24, IPV6_HEADER = 40 };
+enum { FRAGMENT = 6, PROTOCOL = 9, IPV4_HEADER = 20 };
+enum { NEXT_HEADER = 6, IPV6_HEADER = 40 };
 enum { DESTINATION_PORT = 2, TCP_FLAGS = 13 };
+enum { VXLAN_PORT = 4789, GENEVE_PORT = 6081, LINUX_VXLAN_PORT = 8472 };
 
 #define LOAD(size, offset)  BPF_STMT(BPF_LD | (size) | BPF_ABS, (offset))
 #define LOAD_META(field)    LOAD(BPF_W, (unsigned)SKF_AD_OFF + (field))
@@ -70,24 +71,34 @@ static const struct sock_filter bfd_echo_v6[] = {
 	ACCEPT,
 };
 
-#define REQUIRE_SYN_ACK \
-	BPF_STMT(BPF_ALU | BPF_AND | BPF_K, TH_SYN | TH_ACK | TH_RST), REQUIRE(TH_SYN | TH_ACK)
+#define LOAD_TRANSPORT(size, offset) BPF_STMT(BPF_LD | (size) | BPF_IND, (offset))
+#define SKIP_IF(value, instructions) BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, (value), (instructions), 0)
+/* 7 instructions; the accumulator holds the IP protocol. */
+#define ACCEPT_TCP(flags, bytes) \
+	REQUIRE(IPPROTO_TCP), LOAD_TRANSPORT(BPF_B, TCP_FLAGS), \
+	BPF_STMT(BPF_ALU | BPF_AND | BPF_K, TH_SYN | TH_ACK | TH_RST), REQUIRE(flags), \
+	ACCEPT_FIRST(bytes)
 
-/* Outgoing SYN-ACKs. They are cut off after the source address, so they reveal no client. */
-static const struct sock_filter syn_ack_v4[] = {
-	LOAD_META(SKF_AD_PKTTYPE), REQUIRE(PACKET_OUTGOING),
-	LOAD(BPF_B, PROTOCOL), REQUIRE(IPPROTO_TCP),
+/*
+ * Incoming SYNs, outgoing SYN-ACKs, and outgoing UDP other than an overlay's. Only the fixed IP
+ * header is passed on. The index register holds the offset of the transport header.
+ */
+#define VIP_TRAFFIC(protocol, bytes) \
+	LOAD_META(SKF_AD_PKTTYPE), SKIP_IF(PACKET_OUTGOING, 10), \
+	REQUIRE(PACKET_HOST), LOAD(BPF_B, protocol), ACCEPT_TCP(TH_SYN, bytes), \
+	LOAD(BPF_B, protocol), SKIP_IF(IPPROTO_UDP, 7), ACCEPT_TCP(TH_SYN | TH_ACK, bytes), \
+	LOAD_TRANSPORT(BPF_H, DESTINATION_PORT), DROP_IF(BPF_JEQ, VXLAN_PORT), \
+	DROP_IF(BPF_JEQ, LINUX_VXLAN_PORT), DROP_IF(BPF_JEQ, GENEVE_PORT), ACCEPT_FIRST(bytes)
+
+static const struct sock_filter vip_traffic_v4[] = {
 	LOAD(BPF_H, FRAGMENT), DROP_IF(BPF_JSET, 0x1fff),
 	BPF_STMT(BPF_LDX | BPF_B | BPF_MSH, 0),
-	BPF_STMT(BPF_LD | BPF_B | BPF_IND, TCP_FLAGS), REQUIRE_SYN_ACK,
-	ACCEPT_FIRST(DESTINATION_V4),
+	VIP_TRAFFIC(PROTOCOL, IPV4_HEADER),
 };
 
-static const struct sock_filter syn_ack_v6[] = {
-	LOAD_META(SKF_AD_PKTTYPE), REQUIRE(PACKET_OUTGOING),
-	LOAD(BPF_B, NEXT_HEADER), REQUIRE(IPPROTO_TCP),
-	LOAD(BPF_B, IPV6_HEADER + TCP_FLAGS), REQUIRE_SYN_ACK,
-	ACCEPT_FIRST(DESTINATION_V6),
+static const struct sock_filter vip_traffic_v6[] = {
+	BPF_STMT(BPF_LDX | BPF_IMM, IPV6_HEADER),
+	VIP_TRAFFIC(NEXT_HEADER, IPV6_HEADER),
 };
 /* clang-format on */
 
@@ -107,7 +118,7 @@ static int packet_open(int type, uint16_t ethertype, unsigned ifindex,
 {
 	const struct sock_filter prologue[] = {LOAD_META(SKF_AD_PROTOCOL), REQUIRE(ethertype)};
 	/* Only a socket for all protocols receives outgoing frames. */
-	bool outgoing = code == syn_ack_v4 || code == syn_ack_v6;
+	bool outgoing = code == vip_traffic_v4 || code == vip_traffic_v6;
 	const struct sockaddr_ll address = {AF_PACKET, htons(outgoing ? ETH_P_ALL : ethertype),
 					    (int)ifindex};
 	_cleanup_(buf_fini) struct buf all = {0};
@@ -160,10 +171,12 @@ int sockets_open(const struct socket_spec *s)
 			return packet_open(SOCK_DGRAM, ETH_P_IP, 0, bfd_echo_v4,
 					   sizeof(bfd_echo_v4));
 		return packet_open(SOCK_DGRAM, ETH_P_IPV6, 0, bfd_echo_v6, sizeof(bfd_echo_v6));
-	case SOCKET_SYN_ACK:
+	case SOCKET_VIP_TRAFFIC:
 		if (s->family == IP_V4)
-			return packet_open(SOCK_DGRAM, ETH_P_IP, 0, syn_ack_v4, sizeof(syn_ack_v4));
-		return packet_open(SOCK_DGRAM, ETH_P_IPV6, 0, syn_ack_v6, sizeof(syn_ack_v6));
+			return packet_open(SOCK_DGRAM, ETH_P_IP, 0, vip_traffic_v4,
+					   sizeof(vip_traffic_v4));
+		return packet_open(SOCK_DGRAM, ETH_P_IPV6, 0, vip_traffic_v6,
+				   sizeof(vip_traffic_v6));
 	case SOCKET_ICMP:
 		return ip_open(s, SOCK_RAW, s->family == IP_V4 ? IPPROTO_ICMP : IPPROTO_ICMPV6);
 	case SOCKET_TCP:

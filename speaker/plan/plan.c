@@ -671,12 +671,12 @@ struct checks *plan_checks(const struct plan *p)
 	return p->ctx.checks;
 }
 
-bool plan_syn_ack_sent(struct plan *p, const struct ip *source, unsigned ifindex)
+bool plan_traffic_seen(struct plan *p, const struct ip *ip, bool is_reply, unsigned ifindex)
 {
 	/* A client on the node itself, or in one of its pods, needs no forwarding from outside. */
-	if (!links_is_eligible(p->ctx.links, ifindex) || !vips_is_in_use(p->ctx.vips, source))
+	if (!vips_is_in_use(p->ctx.vips, ip) || !links_is_eligible(p->ctx.links, ifindex))
 		return false;
-	checks_client_accepted(p->ctx.checks, source);
+	checks_client_seen(p->ctx.checks, ip, is_reply);
 	return true;
 }
 

@@ -72,10 +72,10 @@ struct health *plan_health(const struct plan *p);
 /* Returns the checks of other nodes (borrowed). */
 struct checks *plan_checks(const struct plan *p);
 /*
- * Handles a SYN-ACK that this node has sent from `source` on an interface. Returns whether it shows
- * that the node accepts connections to a VIP; see checks_awaits_client().
+ * Handles a packet that vip_traffic.h has observed. Returns whether it was exchanged between a VIP
+ * and a client outside the node.
  */
-bool plan_syn_ack_sent(struct plan *p, const struct ip *source, unsigned ifindex);
+bool plan_traffic_seen(struct plan *p, const struct ip *ip, bool is_reply, unsigned ifindex);
 /* Sets the canary's addresses (copied). */
 void plan_set_canary(struct plan *p, const struct canary_config *cfg);
 /*

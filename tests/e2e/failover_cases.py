@@ -77,6 +77,21 @@ def cannot_forward(_bed, node):
     return rules(node.ns, "forward", "drop")
 
 
+def cannot_forward_from_outside(_bed, node):
+    """The pod network and the node's own connections still work, as with a firewall on the NodePorts."""
+    return rules(node.ns, "forward", "iifname { eth0, eth1 } drop")
+
+
+@contextlib.contextmanager
+def cannot_forward_after_a_blip(bed, node):
+    """The node serves clients for a moment, which is too short for a check to pass."""
+    with bed.local.load(rate=100):
+        with cannot_forward(bed, node):
+            time.sleep(2)
+        with cannot_forward(bed, node):
+            yield
+
+
 def loses_large_packets(_bed, node):
     return rules(node.ns, "forward", "meta length > 1300 drop")
 
@@ -321,6 +336,8 @@ FAULTS = [
     Fault("power loss", power_loss, "down"),
     Fault("cannot forward", cannot_forward, DATA_PATH_FAILED, unusual_services),
     Fault("cannot forward, routed fabric", cannot_forward, DATA_PATH_FAILED, routed_fabric),
+    Fault("cannot forward from outside", cannot_forward_from_outside, DATA_PATH_FAILED),
+    Fault("cannot forward after a blip", cannot_forward_after_a_blip, DATA_PATH_FAILED),
     Fault("no proxy rules", no_proxy_rules, DATA_PATH_FAILED),
     Fault("loses large packets", loses_large_packets, DATA_PATH_FAILED),
     Fault("runtime dead", runtime_dead, "speaker"),

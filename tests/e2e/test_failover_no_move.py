@@ -373,6 +373,16 @@ def test_canary_is_blocked(bed, block, step_s):
 
 
 @pytest.mark.full
+def test_udp_clients_show_that_only_the_canary_is_blocked(bed):
+    """There is no TCP client, and no client at all in IPv6."""
+    with bed.service("udp", ports=[{"port": 80, "targetPort": 8080, "protocol": "UDP"}]) as path:
+        bed.reset([path])
+        with path.load(), rules(bed.owner.ns, "forward", f"tcp dport {CANARY_PORT} drop"):
+            time.sleep(OBSERVE_S)
+            assert all(nodes == {bed.owner.name} for nodes in bed.owners([path, *bed.layer2]).values())
+
+
+@pytest.mark.full
 def test_node_boots_where_checks_never_work(bed):
     """The node waits only a bounded time for its first successful check."""
     node = bed.bystander

@@ -250,9 +250,10 @@ static void clients_connect(struct sim *s, unsigned i, struct speaker_sim *p)
 		unsigned network = node_has_route(s, i, &rule->vip) ? 0 : network_of(s, &rule->vip);
 
 		if ((node_has_route(s, i, &rule->vip) || client_entry(s, &rule->vip)->node == i) &&
-		    nic_works(s, i, network) &&
-		    vip_working_nodes(s, &rule->vip, rule->port) >> i & 1)
-			plan_syn_ack_sent(p->plan, &rule->vip, FIRST_IFINDEX + network);
+		    nic_works(s, i, network))
+			plan_traffic_seen(p->plan, &rule->vip,
+					  vip_working_nodes(s, &rule->vip, rule->port) >> i & 1,
+					  FIRST_IFINDEX + network);
 	}
 }
 

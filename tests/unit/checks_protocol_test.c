@@ -22,6 +22,8 @@ enum {
 	SELF_PASSED = 16,
 	SELF_FAILED = 32,
 	ARMED = 64,
+	CONTROL_FAILED = 16,
+	UNANSWERED = 64,
 	SERVING = 128,
 	HEALTHY = ENTRY_PASSED | POD_PASSED | SELF_PASSED,
 };
@@ -410,7 +412,7 @@ static void test_one_failure_is_tolerated_and_five_are_reported(void **state)
 	evaluate(1, 1, ENTRY);
 	assert_int_equal(results_for(1), ENTRY_PASSED | POD_PASSED | ADMITTED | ARMED);
 	evaluate(1, 1, ENTRY);
-	assert_int_equal(results_for(1), ADMITTED | ARMED);
+	assert_int_equal(results_for(1), ADMITTED | ARMED | CONTROL_FAILED);
 	assert_after(3, 1, ENTRY, is_reported(1));
 	/* A report does not expire, but is deleted with its target. */
 	evaluate(30, 1, ENTRY);
@@ -429,6 +431,7 @@ static void test_other_explanations_prevent_a_report(void **state)
 		{ENTRY | POD, SELF_FAILED},
 		{NODE_PORTS, SELF_PASSED},
 		{NODE_PORTS, 0},
+		{NODE_PORTS, SELF_PASSED | UNANSWERED, .reported = true},
 		{NODE_PORTS, SELF_FAILED, .reported = true},
 		{ALL, SELF_PASSED, .reported = true},
 		{ALL, 0, .reported = true},
@@ -785,25 +788,62 @@ static void test_wait_of_a_booting_node(void **state)
 
 /* ---- clients as counterevidence ---- */
 
-static void test_node_watches_for_clients_while_its_checks_fail(void **state)
+static void client_seen(bool is_reply)
 {
 	struct ip vip = address(CLUSTER_IP, 9);
 
+	checks_client_seen(rig.checks, &vip, is_reply);
+}
+
+static void test_node_watches_for_clients_while_its_checks_fail(void **state)
+{
 	(void)state;
 	rig_start(3);
-	checks_client_accepted(rig.checks, &vip);
-	assert_false(checks_awaits_client(rig.checks, family) || own_results() & SERVING);
-	peer_sees(2, ADMITTED);
-	assert_false(checks_awaits_client(rig.checks, family));
 	peer_sees(2, ADMITTED | ARMED);
+	client_seen(true);
+	assert_false(checks_awaits_client(rig.checks, family) || own_results() & SERVING);
+	peer_sees(2, ADMITTED | ARMED | CONTROL_FAILED);
 	assert_true(checks_awaits_client(rig.checks, family));
 	assert_false(checks_awaits_client(rig.checks, !family) || own_results() & SERVING);
-	checks_client_accepted(rig.checks, &vip);
-	assert_false(checks_awaits_client(rig.checks, family));
-	peer_sees(2, ADMITTED);
-	assert_true(own_results() & SERVING);
-	peer_sees(1, ENTRY_PASSED | ADMITTED | ARMED);
+	client_seen(true);
+	assert_true(own_results() & SERVING && !checks_awaits_client(rig.checks, family));
+	peer_sees(2, ENTRY_PASSED | ADMITTED | ARMED);
 	assert_false(own_results() & SERVING);
+}
+
+static void test_reply_counts_briefly_unless_a_later_one_confirms_it(void **state)
+{
+	(void)state;
+	for (unsigned gap = 1; gap <= 2; gap++) {
+		rig_start(3);
+		peer_sees(2, ADMITTED | ARMED | CONTROL_FAILED);
+		client_seen(true);
+		rounds(gap);
+		client_seen(true);
+		rounds(gap == 1 ? 6 : 31);
+		assert_true(own_results() & SERVING);
+		rounds(1);
+		assert_false(own_results() & SERVING);
+	}
+}
+
+static void test_only_sustained_attempts_without_a_reply_count_as_unanswered(void **state)
+{
+	(void)state;
+	rig_start(3);
+	peer_sees(2, ADMITTED | ARMED | CONTROL_FAILED);
+	for (const char *attempts = "yy-yyy"; *attempts; attempts++, rounds(1)) {
+		assert_false(own_results() & UNANSWERED);
+		if (*attempts == 'y')
+			client_seen(false);
+	}
+	rounds(10);
+	assert_true(own_results() & UNANSWERED);
+	client_seen(true);
+	for (int i = 0; i < 8; i++, rounds(1)) {
+		assert_false(own_results() & UNANSWERED);
+		client_seen(false);
+	}
 }
 
 static void test_node_that_accepts_clients_is_reported_only_if_no_filter_explains_it(void **state)
@@ -896,6 +936,8 @@ int main(void)
 		TEST(test_checker_without_the_cluster_network_is_no_witness),
 		TEST(test_cut_off_node_stays_so_when_the_third_node_leaves),
 		TEST(test_stopping_speaker_withdraws_its_testimony),
+		TEST(test_reply_counts_briefly_unless_a_later_one_confirms_it),
+		TEST(test_only_sustained_attempts_without_a_reply_count_as_unanswered),
 		TEST(test_canary_record),
 		TEST(test_addresses_of_the_wrong_family_are_not_checked),
 		TEST(test_nothing_is_checked_without_heartbeats),

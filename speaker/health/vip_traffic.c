@@ -1,4 +1,4 @@
-#include "speaker/health/syn_ack.h"
+#include "speaker/health/vip_traffic.h"
 
 #include <ev.h>
 #include <linux/if_packet.h>
@@ -11,23 +11,23 @@
 #include "metallb/xalloc.h"
 #include "speaker/helper/client.h"
 
-/* Offsets of the source address in the IPv4 and IPv6 headers. */
-enum { SOURCE_V4 = 12, SOURCE_V6 = 8 };
+/* Offsets of the addresses in the IPv4 and IPv6 headers. */
+enum { SOURCE_V4 = 12, DESTINATION_V4 = 16, SOURCE_V6 = 8, DESTINATION_V6 = 24 };
 
-struct syn_ack {
+struct vip_traffic {
 	struct ev_loop *loop;
 	const struct checks *checks;
-	syn_ack_fn *on_seen;
+	vip_traffic_fn *on_seen;
 	void *user;
 	ev_io watchers[CHECKS_FAMILIES]; /* active while a socket is open */
 };
 
 static void on_readable(struct ev_loop *loop, ev_io *w, int revents)
 {
-	struct syn_ack *s = w->data;
+	struct vip_traffic *s = w->data;
 	bool v4 = w == &s->watchers[CHECKS_V4];
-	uint8_t header[SOURCE_V6 + sizeof(struct in6_addr)] = {0};
-	struct sockaddr_ll link;
+	uint8_t header[DESTINATION_V6 + sizeof(struct in6_addr)] = {0};
+	struct sockaddr_ll link = {0};
 
 	(void)loop;
 	(void)revents;
@@ -35,12 +35,14 @@ static void on_readable(struct ev_loop *loop, ev_io *w, int revents)
 	if (recvfrom(w->fd, header, sizeof(header), 0, (struct sockaddr *)&link,
 		     &(socklen_t){sizeof(link)}) < 0)
 		return;
-	struct ip source = v4 ? ip_from_v4(header + SOURCE_V4) : ip_from_v6(header + SOURCE_V6);
+	bool is_reply = link.sll_pkttype == PACKET_OUTGOING;
+	struct ip ip = v4 ? ip_from_v4(header + (is_reply ? SOURCE_V4 : DESTINATION_V4))
+			  : ip_from_v6(header + (is_reply ? SOURCE_V6 : DESTINATION_V6));
 
-	s->on_seen(s->user, &source, (unsigned)link.sll_ifindex);
+	s->on_seen(s->user, &ip, is_reply, (unsigned)link.sll_ifindex);
 }
 
-static void observe(struct syn_ack *s, size_t family, bool wanted)
+static void observe(struct vip_traffic *s, size_t family, bool wanted)
 {
 	ev_io *w = &s->watchers[family];
 
@@ -52,7 +54,7 @@ static void observe(struct syn_ack *s, size_t family, bool wanted)
 		return;
 	}
 	int fd = helper_open_socket(
-		&(struct socket_spec){SOCKET_SYN_ACK, family == CHECKS_V4 ? IP_V4 : IP_V6});
+		&(struct socket_spec){SOCKET_VIP_TRAFFIC, family == CHECKS_V4 ? IP_V4 : IP_V6});
 
 	if (fd < 0) {
 		log_limited(LOG_WARN, "failed to open packet socket for the health checks", "error",
@@ -64,22 +66,22 @@ static void observe(struct syn_ack *s, size_t family, bool wanted)
 	ev_io_start(s->loop, w);
 }
 
-void syn_ack_flush(struct syn_ack *s)
+void vip_traffic_flush(struct vip_traffic *s)
 {
 	for (size_t f = 0; f < CHECKS_FAMILIES; f++)
 		observe(s, f, checks_awaits_client(s->checks, f));
 }
 
-struct syn_ack *syn_ack_new(struct ev_loop *loop, const struct checks *checks, syn_ack_fn *on_seen,
-			    void *user)
+struct vip_traffic *vip_traffic_new(struct ev_loop *loop, const struct checks *checks,
+				    vip_traffic_fn *on_seen, void *user)
 {
-	struct syn_ack *s = xcalloc(1, sizeof(*s));
+	struct vip_traffic *s = xcalloc(1, sizeof(*s));
 
-	*s = (struct syn_ack){.loop = loop, .checks = checks, .on_seen = on_seen, .user = user};
+	*s = (struct vip_traffic){.loop = loop, .checks = checks, .on_seen = on_seen, .user = user};
 	return s;
 }
 
-struct syn_ack *syn_ack_free(struct syn_ack *s)
+struct vip_traffic *vip_traffic_free(struct vip_traffic *s)
 {
 	for (size_t f = 0; s && f < CHECKS_FAMILIES; f++)
 		observe(s, f, false);
