@@ -36,7 +36,8 @@ struct bgp_sock {
 	int fd;
 	bool connecting;
 	ev_io io;
-	ev_timer timer; /* linger timeout */
+	ev_timer timer;    /* linger timeout */
+	struct buf unsent; /* while lingering: the output up to the final NOTIFICATION */
 };
 
 /* The listening socket for one address family in one VRF. */

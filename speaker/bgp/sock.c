@@ -43,6 +43,7 @@ void bgp_sock_destroy(struct bgp_sock *s)
 	ev_timer_stop(s->bgp->loop, &s->timer);
 	ev_io_stop(s->bgp->loop, &s->io);
 	close(s->fd);
+	buf_fini(&s->unsent);
 	free(s);
 }
 
@@ -88,10 +89,16 @@ static void on_linger(struct ev_loop *loop, ev_io *w, int revents)
 {
 	struct bgp_sock *s = container_of(w, struct bgp_sock, io);
 	char buf[4096];
-	ssize_t n = recv(s->fd, buf, sizeof(buf), 0);
+	ssize_t n;
 
 	(void)loop;
-	(void)revents;
+	if (revents & EV_WRITE) {
+		n = send(s->fd, s->unsent.data, s->unsent.len, MSG_NOSIGNAL);
+		if (n > 0) /* Fatal errors are detected by the read. */
+			buf_consume(&s->unsent, (size_t)n);
+		want_events(s, s->unsent.len > 0 ? EV_READ | EV_WRITE : EV_READ);
+	}
+	n = recv(s->fd, buf, sizeof(buf), 0);
 	if (n == 0 || (n < 0 && errno != EAGAIN && errno != EINTR))
 		bgp_sock_destroy(s);
 }
@@ -108,18 +115,20 @@ void bgp_sock_close(struct bgp_sock *s)
 
 	if (!s->connecting)
 		bgp_sock_flush(s);
-	if (s->connecting || c->tx.len > 0 || b->n_lingering >= BGP_LINGER_MAX ||
-	    (!c->notified && shutdown(s->fd, SHUT_WR) < 0)) {
+	if (s->connecting || b->n_lingering >= BGP_LINGER_MAX ||
+	    (!c->notified && (c->tx.len > 0 || shutdown(s->fd, SHUT_WR) < 0))) {
 		bgp_sock_destroy(s);
 		return;
 	}
+	s->unsent = c->tx;
+	c->tx = (struct buf){0};
 	c->io = NULL;
 	bgp_peer_closed(s->peer, s->conn);
 	s->peer = NULL;
 	b->n_lingering++;
 	list_add_tail(&b->lingering, &s->link);
 	ev_io_stop(b->loop, &s->io);
-	ev_io_init(&s->io, on_linger, s->fd, EV_READ);
+	ev_io_init(&s->io, on_linger, s->fd, s->unsent.len > 0 ? EV_READ | EV_WRITE : EV_READ);
 	ev_io_start(b->loop, &s->io);
 	ev_timer_init(&s->timer, on_linger_timeout, BGP_LINGER_TIME, 0.);
 	ev_timer_start(b->loop, &s->timer);

@@ -299,6 +299,31 @@ static void test_slow_router(void **state)
 	assert_int_equal(bgp->n_lingering, 1);
 }
 
+static void test_notification_waits_for_room_in_the_socket(void **state)
+{
+	static const uint8_t filler[4096];
+	_cleanup_(buf_fini) struct buf received = {0};
+	size_t queued = 0;
+	uint8_t data[65536];
+	ssize_t n;
+
+	(void)state;
+	int fd = start_established();
+	struct bgp_sock *s = peer->up->io;
+
+	set_int(s->fd, SOL_SOCKET, SO_SNDBUF, 4096);
+	while ((n = send(s->fd, filler, sizeof(filler), 0)) > 0)
+		queued += (size_t)n;
+	bgp_router_shutdown(bgp_router(bgp), "bye", clock_now());
+	bgp_flush(bgp);
+	assert_int_equal(bgp->n_lingering, 1);
+	for (usec_t end = clock_now() + 15 * USEC_PER_SEC;
+	     !memmem(buf_str(&received), received.len, "bye", 3); step(end))
+		while ((n = read(fd, data, sizeof(data))) > 0)
+			buf_add(&received, data, (size_t)n);
+	assert_true(received.len > queued);
+}
+
 /* ---- unnumbered peers ---- */
 
 static int nd_socket(void)
@@ -424,6 +449,7 @@ int main(void)
 		IO_TEST(test_lingering_close),
 		IO_TEST(test_close_without_notification),
 		IO_TEST(test_slow_router),
+		IO_TEST(test_notification_waits_for_room_in_the_socket),
 		IO_TEST(test_unnumbered_peer),
 	};
 
