@@ -92,9 +92,9 @@ class QuietServer(http.server.ThreadingHTTPServer):
 
 
 class FakeApi:
-	def __init__(self, pki=None, port=0):
+	def __init__(self, pki=None, port=0, version=100):
 		self.objects = {}
-		self.version = 100
+		self.version = version
 		self.script = []
 		self.requests = []  # (time, method, path, query)
 		self.connections = []

@@ -269,9 +269,8 @@ def test_watch_recovers_after_server_restart(api, probe):
 	p = start(api, probe, "a")
 	api.close()
 	p.wait("state watch services:")
-	restarted = FakeApi(port=api.port)
+	restarted = FakeApi(port=api.port, version=api.version)
 	try:
-		restarted.version = api.version
 		restarted.put("b")
 		p.wait("add ns/b", timeout=20)
 		assert "state ok" in p.seen or p.wait("state ok")
@@ -287,7 +286,7 @@ def test_first_reconnect_resets_backoff_of_other_watches(api, probe):
 		p.wait("synced 0")
 	api.close()
 	time.sleep(12)  # let each watch's backoff grow to up to 10 s
-	restarted = FakeApi(port=api.port)
+	restarted = FakeApi(port=api.port, version=api.version)
 	try:
 		start = time.monotonic()
 		for _ in kinds:
