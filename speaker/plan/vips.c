@@ -6,6 +6,8 @@
 #include "speaker/layer2/conflict.h"
 #include "speaker/owner/node.h"
 
+#define CAUSE_WAIT USEC_PER_SEC /* for the cause of a move; longer than the delay of its Event */
+
 struct entry {
 	struct vip vip;
 	/* Service keys (owned), in the order in which the Services got the VIP */
@@ -198,6 +200,30 @@ static void transition_log(const struct vips *t, const struct vip *vip, enum vip
 		   vip->elected ? vip->elected : "", "reason", reason, NULL);
 }
 
+/* An owner's release can arrive before the API server reports why that node is ineligible. */
+static bool is_cause_known(const struct context *c)
+{
+	const struct vip *vip = &c->e->vip;
+
+	if (vip->reason != MOVE_OWNER_INELIGIBLE || !vip->previous ||
+	    c->now - vip->since > CAUSE_WAIT)
+		return false;
+	const struct health_node *node = health_find(c->v->p->health, vip->previous);
+
+	return node && ineligible_text(c->v, node);
+}
+
+static void last_move_set(const struct context *c)
+{
+	const char *from = c->e->vip.previous;
+	_cleanup_(buf_fini) struct buf reason = {0};
+
+	reason_explain(c, from, &reason);
+	free(c->e->last_move);
+	c->e->last_move =
+		from ? xasprintf("; moved from node \"%s\": %s", from, buf_str(&reason)) : NULL;
+}
+
 static void transition_report(struct vips *t, const struct context *c, enum vip_state from)
 {
 	const struct vip *vip = &c->e->vip;
@@ -211,10 +237,7 @@ static void transition_report(struct vips *t, const struct context *c, enum vip_
 	if (vip->state != VIP_OWNER)
 		return;
 	conflicts_clear(t->conflicts, &vip->ip);
-	free(c->e->last_move);
-	c->e->last_move = previous_owner ? xasprintf("; moved from node \"%s\": %s", previous_owner,
-						     buf_str(&reason))
-					 : NULL;
+	last_move_set(c);
 }
 
 static void proxy_macs_collect(const struct context *c, struct responder_entry *out)
@@ -354,6 +377,8 @@ void vips_elect(struct vips *t, const struct service_vip *v, const struct vip_re
 	e->reelect = e->reannounce = false;
 	if (e->vip.state != from)
 		transition_report(t, &c, from);
+	else if (from == VIP_OWNER && is_cause_known(&c))
+		last_move_set(&c);
 	if (e->vip.state != from || strcmp(elected, e->vip.elected ? e->vip.elected : "") != 0)
 		for (size_t i = 1; i < e->n_services; i++)
 			kube_queue_add(t->p->services, e->services[i]);
