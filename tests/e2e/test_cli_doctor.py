@@ -100,6 +100,7 @@ def test_problems_are_reported_and_strict_arp_is_fixed(lab, cluster, proxy_confi
         status, found = doctor_findings(cluster)
         assert status == 1
         messages = {check: rows[0][1] for check, rows in found.items() if rows[0][0] in ("bad", "warning")}
+        messages.pop("pauses", None)  # earlier tests on this cluster cut nodes off, which the speakers remember
         assert set(messages) == {"kube-proxy", "rbac", "metallb", "other-controllers", "node-addresses", "services"}, found
         assert "mode ipvs without strictARP" in messages["kube-proxy"]
         assert "controller cannot patch services/status" in messages["rbac"]
