@@ -124,8 +124,8 @@ void peer_schedule(struct health *h, struct peer *p, usec_t now)
 }
 
 /*
- * Polls the silent peers anew. Their silence so far is no evidence if it was this node that could
- * not communicate.
+ * Restarts the running polls. A peer's silence so far is no evidence if this node itself could not
+ * communicate.
  */
 static void polls_restart(struct health *h)
 {

@@ -209,7 +209,7 @@ static void message_accept(struct health *h, struct peer *p, struct heartbeat *m
 	/* A node that can send but not receive has failed, so only its next reply counts. */
 	if (m->flags & HEARTBEAT_UNHEARD) {
 		h->unheard = true;
-		/* The link on which the message arrived may be the one that cannot send. */
+		/* The link on which the message arrived may be unable to send. */
 		session_send(h, p, HEARTBEAT_REPLY, node_is_active(p->node.state));
 		return;
 	}

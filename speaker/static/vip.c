@@ -177,7 +177,7 @@ static void election_run(struct context *c, usec_t now)
 		.self = self,
 		.election = {ranked, candidates_list(c, ranked),
 			     v == p->vips ? NULL : p->vips[0].vip.elected, assess, c},
-		/* Without carrier there is no probe, and a single member has nobody to yield to. */
+		/* A link without carrier cannot be probed, and a single member has no successor. */
 		.yield_on_conflict =
 			*v->link && !(v->link_down && health_peer_count(p->health) == 0),
 		.is_proxy = true,

@@ -207,7 +207,7 @@ def test_hung_server_loses_to_one_that_rejects_the_check(net):
 
 
 def start_real_api_server(net, member, stack):
-    """Replaces a member's stub with kube-apiserver, which rejects anonymous requests and knows the token "secret"."""
+    """Replaces a member's fake API server with kube-apiserver, which rejects anonymous requests and knows the token "secret"."""
     member.stop_api()
     net.pki.issue("real", "kube-apiserver", hosts=["kubernetes.default.svc"])
     path = net.pki.path
