@@ -233,6 +233,8 @@ const struct config_peer *config_find_peer(const struct config *cfg, const char 
 const struct config_bfd *config_find_bfd(const struct config *cfg, const char *name);
 /* Returns the pool that contains `ip`, or NULL. Ignores avoidBuggyIPs and avoidAddresses. */
 const struct config_pool *config_pool_of(const struct config *cfg, const struct ip *ip);
+/* Reports whether a pool contains `ip` and does not exclude it with either of these fields. */
+bool config_can_allocate(const struct config *cfg, const struct ip *ip);
 /* Returns whether the pool's serviceAllocation selects a Service in ns with these labels. */
 bool config_pool_selects(const struct config_pool *pool, const char *ns,
 			 const struct labels *labels);

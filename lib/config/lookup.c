@@ -60,6 +60,16 @@ const struct config_pool *config_pool_of(const struct config *cfg, const struct 
 	return cfg->spans[n - 1].pool;
 }
 
+bool config_can_allocate(const struct config *cfg, const struct ip *ip)
+{
+	const struct config_pool *pool = config_pool_of(cfg, ip);
+
+	for (size_t i = 0; pool && i < pool->n_avoid; i++)
+		if (ranges_overlap(&pool->avoid[i], &(struct ip_range){*ip, *ip}))
+			return false;
+	return pool && !(pool->avoid_buggy_ips && config_ip_is_buggy(ip));
+}
+
 bool config_pool_selects(const struct config_pool *pool, const char *ns,
 			 const struct labels *labels)
 {

@@ -587,6 +587,13 @@ cases:
           - {apiVersion: metallb.io/v1beta1, kind: IPAddressPool, metadata: {name: p, namespace: ns},
              spec: {addresses: [192.0.2.0-192.0.2.9]}}
     findings: ["bad node-addresses: address 192.0.2.1 of node n1 is in pool p"]
+  - id: node-in-pool-but-avoided
+    facts:
+      pools:
+        items:
+          - {apiVersion: metallb.io/v1beta1, kind: IPAddressPool, metadata: {name: p, namespace: ns},
+             spec: {addresses: [192.0.2.0-192.0.2.9], avoidAddresses: [192.0.2.1-192.0.2.3]}}
+    findings: []
   - id: pods-in-pool
     facts:
       pools:

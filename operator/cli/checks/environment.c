@@ -261,6 +261,16 @@ void check_layer2_balance(struct checker *d)
 
 /* ---- nodes ---- */
 
+/* Returns the name of the pool that can allocate the IP in `text`, or NULL. */
+static const char *allocating_pool(const struct config *config, const char *text)
+{
+	struct ip ip;
+
+	if (!ip_parse(text, &ip) || !config_can_allocate(config, &ip))
+		return NULL;
+	return config_pool_of(config, &ip)->name;
+}
+
 static size_t report_overlaps(struct checker *d, json_object *node)
 {
 	json_object *addresses = json_at(node, "status", "addresses");
@@ -270,7 +280,7 @@ static size_t report_overlaps(struct checker *d, json_object *node)
 	json_for_each (addresses, entry) {
 		const char *a = kube_json_str(entry, "address");
 
-		if (!(pool = overlapping_pool(d->cluster->config, a)))
+		if (!(pool = allocating_pool(d->cluster->config, a)))
 			continue;
 		n++;
 		check_report(d, BAD,

@@ -6,28 +6,13 @@
 
 #include "operator/webhook/admission/admit_impl.h"
 
-static bool range_contains(const struct ip_range *r, const struct ip *ip)
-{
-	return ranges_overlap(r, &(struct ip_range){*ip, *ip});
-}
-
-static bool can_allocate(const struct config *cfg, const struct ip *ip)
-{
-	const struct config_pool *pool = config_pool_of(cfg, ip);
-
-	for (size_t i = 0; pool && i < pool->n_avoid; i++)
-		if (range_contains(&pool->avoid[i], ip))
-			return false;
-	return pool && !(pool->avoid_buggy_ips && config_ip_is_buggy(ip));
-}
-
 /* Returns the first of `addresses` that a pool can allocate, or NULL. */
 static const char *find_allocatable(const struct config *cfg, const struct strs *addresses)
 {
 	struct ip ip;
 
 	for (size_t i = 0; i < addresses->n; i++)
-		if (ip_parse(addresses->items[i], &ip) && can_allocate(cfg, &ip))
+		if (ip_parse(addresses->items[i], &ip) && config_can_allocate(cfg, &ip))
 			return addresses->items[i];
 	return NULL;
 }
