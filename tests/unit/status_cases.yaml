@@ -285,6 +285,12 @@ cases:
           - {reason: AddressConflict, involvedObject: {kind: Service, namespace: a, name: web, uid: u1},
              lastTimestamp: "2025-12-31T23:05:00Z", message: another host claims the address}
     names: [speakers 2 of 2 Ready]
+  - id: vip-is-the-gateway
+    exit: 1
+    facts:
+      servicel2statuses: {items: []}
+      configurationstates: {items: [{status: {health: {node: n1, state: Up, gateways: [198.51.100.1]}}}]}
+    names: ["198.51.100.1 is the nodes' default gateway", "Fix: list the IP in spec.avoidAddresses, and recreate the Service"]
   - id: not-reported
     exit: 1
     facts: {servicel2statuses: {items: []}}

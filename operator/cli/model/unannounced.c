@@ -170,14 +170,34 @@ enum cluster_conflict cluster_conflict(const struct cluster *s,
 	return CONFLICT_ACTIVE;
 }
 
+/* Returns an IP of the Service that a speaker reports as its default gateway, or NULL. */
+static const char *gateway_among_ips(const struct cluster *s, const struct service *svc)
+{
+	table_for_each (&s->health.nodes, e) {
+		const struct node_health *n = e->value;
+
+		json_for_each (kube_json_get(n->report, "gateways"), item) {
+			const char *gateway = json_object_get_string(item);
+
+			if (gateway && strs_contains(&svc->ingress, gateway))
+				return gateway;
+		}
+	}
+	return NULL;
+}
+
 /* Explains a Service that should be announced but that no speaker reports as announced. */
 static bool explain_unreported(const struct cluster *s, const struct cluster_service *service,
 			       const struct evaluation *v, struct buf *why, struct buf *fix)
 {
 	const char *in_use = latest_event_message(service, "AnnouncementSuppressed", 0);
 	const char *failed = latest_event_message(service, "announceFailed", 0);
+	const char *gateway = gateway_among_ips(s, service->svc);
 
-	if (in_use) {
+	if (gateway) {
+		buf_printf(why, "%s is the nodes' default gateway", gateway);
+		buf_add_str(fix, "list the IP in spec.avoidAddresses, and recreate the Service");
+	} else if (in_use) {
 		buf_printf(why, "address in use: %s", in_use);
 		buf_add_str(fix, "remove the IP from the conflicting host or from the pool");
 	} else if (failed) {
