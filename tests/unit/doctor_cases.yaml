@@ -594,6 +594,25 @@ cases:
           - {apiVersion: metallb.io/v1beta1, kind: IPAddressPool, metadata: {name: p, namespace: ns},
              spec: {addresses: [192.0.2.0-192.0.2.9], avoidAddresses: [192.0.2.1-192.0.2.3]}}
     findings: []
+  - id: layer2-pool-outside-the-subnets
+    facts: &off-link
+      l2advertisements: {items: [{metadata: {name: l2, namespace: ns}, spec: {}}]}
+      pods:
+        items:
+          - metadata: {name: speaker-1}
+            spec: {nodeName: n1, containers: [{image: metallb-c, command: [/speaker], env: [{name: METALLB_NODE_NAME}]}]}
+            status: {phase: Running, conditions: [{type: Ready, status: "True"}]}
+      configurationstates: {items: [{status: {health: {node: n1, state: Up, checks: passing, subnets: [192.0.2.0/24]}}}]}
+    findings: ["warning node-addresses: 198.51.100.0/28 of layer 2 pool p is in no node's subnet"]
+  - id: bgp-pool-outside-the-subnets
+    facts: {<<: *off-link, l2advertisements: {items: []}}
+    findings: []
+  - id: layer2-pool-in-a-subnet
+    facts:
+      <<: *off-link
+      configurationstates:
+        items: [{status: {health: {node: n1, state: Up, checks: passing, subnets: [192.0.2.0/24, 198.51.100.0/24]}}}]
+    findings: []
   - id: pods-in-pool
     facts:
       pools:
