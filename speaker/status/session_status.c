@@ -288,9 +288,7 @@ static void next_request(void *user, const char *key, usec_t now, struct write_r
 	const struct bgp_peer *peer = bgp_router_find(s->spec.router, key);
 	const struct bgp_session_status *extra, *found = object_find(s, key, &extra);
 
-	if (!s->started)
-		return; /* session_status_set_peers() enqueues the peers. */
-	if (!cache_is_listed(s->spec.cache, API_BGPSESSION)) {
+	if (!s->started || !cache_is_listed(s->spec.cache, API_BGPSESSION)) {
 		step->requeue_at = now + RETRY_INTERVAL;
 		return;
 	}

@@ -286,6 +286,24 @@ static void test_deleted_peer(void **ctx)
 	lab_free(lab);
 }
 
+/* The BGPSessions can be listed before the configuration is loaded. */
+static void test_peer_deleted_during_a_restart(void **ctx)
+{
+	struct lab *lab = lab_new();
+
+	(void)ctx;
+	put(lab, API_BGPSESSION,
+	    "{'metadata':{'namespace':'" NS "','name':'old','uid':'o'},'status':{'peer':'old'}}");
+	cache_set_listed(lab->cache, API_BGPSESSION);
+	session_status_changed(lab->status, NULL, session(lab, "old"));
+	run(lab, 10 * S);
+	assert_int_equal(lab->writes, 0);
+	peers_set(lab, 0);
+	run(lab, 10 * S);
+	assert_null(session(lab, "old"));
+	lab_free(lab);
+}
+
 /* A running speaker overwrites the Unknown state that the operator sets for unready nodes. */
 static void test_external_change_is_reverted(void **ctx)
 {
@@ -363,6 +381,7 @@ int main(void)
 		cmocka_unit_test(test_state_since_and_error),
 		cmocka_unit_test(test_flapping_is_rate_limited),
 		cmocka_unit_test(test_deleted_peer),
+		cmocka_unit_test(test_peer_deleted_during_a_restart),
 		cmocka_unit_test(test_external_change_is_reverted),
 		cmocka_unit_test(test_each_field_is_compared),
 	};
