@@ -75,6 +75,35 @@ cases:
       SERVICE  ADDRESS       ANNOUNCED BY  SINCE
       a/web    198.51.100.1  n1            10m
 
+  # The upgrade recreated the ServiceL2Status, so its age says nothing about the last move.
+  - id: speakers-upgraded
+    exit: 0
+    facts:
+      pods: &upgraded-pods
+        items: [{<<: *speaker1, metadata: {name: speaker-1, creationTimestamp: "2025-12-31T23:49:55Z"}}, *speaker2]
+    text: |
+      speakers  2 of 2 Ready
+      leader    controller-1
+      version   0.1.0
+      pool      p: 15 IPv4 and 0 IPv6 addresses free
+
+      SERVICE  ADDRESS       ANNOUNCED BY  SINCE
+      a/web    198.51.100.1  n1            >10m
+
+  - id: service-created-after-the-upgrade
+    exit: 0
+    facts:
+      pods: *upgraded-pods
+      services: {items: [{<<: *web, metadata: {name: web, namespace: a, uid: u1, creationTimestamp: "2025-12-31T23:50:00Z"}}]}
+    text: |
+      speakers  2 of 2 Ready
+      leader    controller-1
+      version   0.1.0
+      pool      p: 15 IPv4 and 0 IPv6 addresses free
+
+      SERVICE  ADDRESS       ANNOUNCED BY  SINCE
+      a/web    198.51.100.1  n1            10m
+
   - id: moved-a-minute-ago
     exit: 0
     facts:

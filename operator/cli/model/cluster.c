@@ -66,9 +66,15 @@ static void find_speakers(struct cluster *s)
 	size_t n = 0;
 
 	s->has_pod_list = pods != NULL;
-	json_for_each (pods, pod)
-		if (is_ready_speaker(pod))
-			names[n++] = json_str_at(pod, "spec", "nodeName");
+	s->speaker_starts = arena_calloc(s->arena, json_count(pods) + 1, sizeof(usec_t));
+	json_for_each (pods, pod) {
+		if (!is_ready_speaker(pod))
+			continue;
+		names[n++] = json_str_at(pod, "spec", "nodeName");
+		if (clock_parse_rfc3339(kube_meta_str(pod, "creationTimestamp"),
+					&s->speaker_starts[s->n_speaker_starts]))
+			s->n_speaker_starts++;
+	}
 	for (size_t i = 0; i < s->n_nodes && !pods; i++)
 		names[n++] = s->nodes[i]->obj.meta.name;
 	s->speakers = strs_sorted(s->arena, &(struct strs){names, n});

@@ -62,6 +62,8 @@ struct cluster {
 	struct config_report *report;
 	struct strs speakers; /* nodes with a Ready speaker, sorted; all nodes if unknown */
 	bool has_pod_list;
+	usec_t *speaker_starts; /* creation times of the Ready speaker pods */
+	size_t n_speaker_starts;
 	struct cluster_health health;
 	const struct node *const *nodes;
 	size_t n_nodes;
@@ -125,6 +127,12 @@ const struct down_session *cluster_find_down_session(const struct cluster *s, co
 
 /* Returns false for a status object that a dead node or a stopped speaker has left behind. */
 bool cluster_status_is_live(const struct cluster *s, const struct service_status *status);
+/*
+ * Returns whether the replacement of a speaker pod may have recreated the status object. Status
+ * objects are deleted with their pod, so the announcement can then be older than its object.
+ */
+bool cluster_status_may_be_recreated(const struct cluster *s, const struct cluster_service *service,
+				     const struct service_status *status);
 /*
  * Removes from service->announcements the former VIP owners that were unable to delete their
  * ServiceL2Status.

@@ -1,10 +1,14 @@
 /*
  * Determines which nodes really announce a Service, from status objects and node health. No I/O.
  */
+#include <stdlib.h>
 #include <string.h>
 
 #include "metallb/xalloc.h"
 #include "operator/cli/model/cluster.h"
+
+/* The longest expected time between the creation of a speaker pod and of its status objects. */
+#define POD_START_TIME (120 * USEC_PER_SEC)
 
 static bool is_layer2(const struct service_status *status)
 {
@@ -21,6 +25,17 @@ bool cluster_status_is_live(const struct cluster *s, const struct service_status
 	if (node_health_is(n, "Restarting"))
 		return is_layer2(status) || n->replacing;
 	return !node_health_is(n, "Down") && !node_health_is(n, "Stopped");
+}
+
+bool cluster_status_may_be_recreated(const struct cluster *s, const struct cluster_service *service,
+				     const struct service_status *status)
+{
+	/* Any node's pod counts, because a proxy writes objects on behalf of a restarting owner. */
+	for (size_t i = 0; i < s->n_speaker_starts; i++)
+		if (s->speaker_starts[i] > service->svc->obj.meta.created &&
+		    llabs(s->speaker_starts[i] - status->obj.meta.created) < POD_START_TIME)
+			return true;
+	return false;
 }
 
 static bool is_superseded(const struct cluster *s, const struct cluster_service *service,

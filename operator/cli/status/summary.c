@@ -252,6 +252,8 @@ static json_object *announcement_json(const struct cluster *s,
 		if (cluster_last_move(service, status->node, created, &move))
 			json_set(o, "{'from':%s, 'why':%s}", move.from, move.why);
 	}
+	if (!kube_json_get(o, "from") && cluster_status_may_be_recreated(s, service, status))
+		json_set(o, "{'sinceOrEarlier':true}");
 	return o;
 }
 

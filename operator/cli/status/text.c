@@ -253,11 +253,16 @@ static void add_components(json_object *status, const struct status_style *style
 
 /* ---- Services ---- */
 
-/* Appends a summary such as "3 nodes to tor". Returns the time of the oldest announcement. */
-static const char *describe_bgp(json_object *list, struct buf *out)
+static bool is_older(json_object *announcement, json_object *other)
 {
-	const char *since = "", *node = "";
-	json_object *to = NULL;
+	return strcmp(kube_json_str(announcement, "since"), kube_json_str(other, "since")) < 0;
+}
+
+/* Appends a summary such as "3 nodes to tor". Returns the oldest announcement, or NULL. */
+static json_object *describe_bgp(json_object *list, struct buf *out)
+{
+	const char *node = "";
+	json_object *to = NULL, *oldest = NULL;
 	size_t n = 0;
 
 	json_for_each (list, o) {
@@ -268,11 +273,11 @@ static const char *describe_bgp(json_object *list, struct buf *out)
 		n++;
 		node = kube_json_str(o, "node");
 		to = json_count(peers) > json_count(to) ? peers : to;
-		if (!*since || strcmp(kube_json_str(o, "since"), since) < 0)
-			since = kube_json_str(o, "since");
+		if (!oldest || is_older(o, oldest))
+			oldest = o;
 	}
 	if (n == 0)
-		return since;
+		return NULL;
 	add_comma(out);
 	if (n == 1)
 		buf_printf(out, "%s to ", node);
@@ -282,33 +287,36 @@ static const char *describe_bgp(json_object *list, struct buf *out)
 		buf_add_str(out, json_object_get_string(json_item(to, 0)));
 	else
 		buf_printf(out, "%zu peers", json_count(to));
-	return since;
+	return oldest;
 }
 
-/* Appends the layer 2 owners. Returns the time of the newest announcement. */
-static const char *describe_layer2(json_object *list, struct buf *out)
+/* Appends the layer 2 owners. Returns the newest announcement, or NULL. */
+static json_object *describe_layer2(json_object *list, struct buf *out)
 {
-	const char *since = "";
+	json_object *newest = NULL;
 
 	json_for_each (list, o) {
 		if (!kube_json_get(o, "interfaces"))
 			continue;
 		add_comma(out);
 		buf_add_str(out, kube_json_str(o, "node"));
-		if (strcmp(kube_json_str(o, "since"), since) > 0)
-			since = kube_json_str(o, "since");
+		if (!newest || is_older(newest, o))
+			newest = o;
 	}
-	return since;
+	return newest;
 }
 
 static void describe_announcers(json_object *service, usec_t now, struct buf *by, struct buf *age)
 {
 	json_object *list = kube_json_get(service, "announcedBy");
-	const char *layer2 = describe_layer2(list, by), *bgp = describe_bgp(list, by);
+	json_object *layer2 = describe_layer2(list, by), *bgp = describe_bgp(list, by);
+	json_object *shown = layer2 ? layer2 : bgp;
 
 	if (json_flag(service, "dataPathFailed"))
 		buf_add_str(by, " (data path failed)");
-	add_age(*layer2 ? layer2 : bgp, now, age);
+	if (now && json_flag(shown, "sinceOrEarlier"))
+		buf_add_char(age, '>');
+	add_age(kube_json_str(shown, "since"), now, age);
 }
 
 /* Appends the previous owner and the reason if the Service moved within the last hour. */

@@ -35,7 +35,8 @@ function reportedLine(by) {
   const where = by.protocol === "bgp" ? `BGP to ${by.peers.join(", ") || "no router"}`
     : by.interfaces.length ? `layer 2 on ${by.interfaces.join(", ")}` : "layer 2 on the default interfaces";
   const down = by.peersDown?.length ? `, session down: ${by.peersDown.join(", ")}` : "";
-  return line(`${by.node}: ${where}${down} (${checksText(by.checks)})`, note(`since ${new Date(by.since).toLocaleString("en-GB")}`));
+  const since = `since ${new Date(by.since).toLocaleString("en-GB")}${by.sinceOrEarlier ? " or earlier" : ""}`;
+  return line(`${by.node}: ${where}${down} (${checksText(by.checks)})`, note(since));
 }
 
 // Lists the attributes of a BGP route that are set, and the nodes that advertise the route.

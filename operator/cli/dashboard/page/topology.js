@@ -122,6 +122,7 @@ function announcerText(service) {
 function updateService(card, service, now) {
   const by = announcerText(service), moved = card.dataset.by !== undefined && card.dataset.by !== by && service.state === "announced";
   const selected = card.classList.contains("selected"), since = announcers(service).map((one) => one.since).sort().pop();
+  const atLeast = announcers(service).some((one) => one.since === since && one.sinceOrEarlier) ? ">" : "";
   card.className = `card service ${service.state}${service.state === "unannounced" ? " bad-text" : ""}${selected ? " selected" : ""}`;
   const fault = service.dataPathFailed ? " (data path failed)" : "";
   if (fault) card.classList.add("undelivered");
@@ -133,7 +134,7 @@ function updateService(card, service, now) {
   card.replaceChildren(element("i", { class: "mark" }),
     element("span", {}, element("span", { class: "ns more" }, `${service.namespace}/`), service.name),
     element("span", { class: "more" }, service.addresses.join(", ")), element("span", { class: "by more" }, by, fault),
-    element("span", { class: "age more" }, since ? age(since, now) : ""));
+    element("span", { class: "age more" }, since ? atLeast + age(since, now) : ""));
 }
 
 function drawServices(state, all, onService) {
