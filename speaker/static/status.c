@@ -128,6 +128,19 @@ static void bgp_peer_append(const struct static_plan *p, const struct bgp_peer *
 		    ip_format(&fallback, default_source));
 }
 
+/*
+ * A member whose kernel replies is treated as restarting, in case it owned VIPs before this speaker
+ * started. Unless its speaker has been ready, it may just as well never have run.
+ */
+static const char *member_state_name(const struct health_node *node)
+{
+	bool never_ready =
+		node->reason == NODE_EV_SPEAKER_TIMEOUT && node->status.phase == PHASE_NOT_READY;
+
+	return node_state_name(node->state == NODE_RESTARTING && never_ready ? NODE_UNKNOWN
+									     : node->state);
+}
+
 void static_status_format(const struct static_plan *p, const struct table *problems,
 			  struct buf *out)
 {
@@ -141,7 +154,7 @@ void static_status_format(const struct static_plan *p, const struct table *probl
 			    vip_state_name(v->vip.state), static_owner(v));
 	for (size_t pos = 0; node; node = health_next_peer(p->health, &pos))
 		json_append(members, "{'name':%s, 'address':%s, 'state':%s, 'apiServer':%s}",
-			    node->name, ip_format(&node->addr, text), node_state_name(node->state),
+			    node->name, ip_format(&node->addr, text), member_state_name(node),
 			    api_state_name(static_report_of(node).api));
 	for (size_t i = 0; i < p->engines.router->n_peers; i++)
 		bgp_peer_append(p, p->engines.router->peers[i], peers);
@@ -164,7 +177,7 @@ void static_samples(const struct static_plan *p, const struct table *problems,
 		add(user, STATIC_METRIC_TAKEOVERS, v->text, NULL, v->takeovers);
 	}
 	for (size_t pos = 0; node; node = health_next_peer(p->health, &pos)) {
-		add(user, STATIC_METRIC_MEMBER_STATE, node->name, node_state_name(node->state), 1);
+		add(user, STATIC_METRIC_MEMBER_STATE, node->name, member_state_name(node), 1);
 		add(user, STATIC_METRIC_API_SERVER_STATE, node->name,
 		    api_state_name(static_report_of(node).api), 1);
 	}

@@ -51,6 +51,14 @@ def test_vip_is_not_a_node_address(net):
         wait_until(lambda: f"metallb_static_{sample}" in cp2.fetch("/metrics"), TIMEOUT, sample)
 
 
+def test_member_that_never_ran_is_not_restarting(net):
+    net.configure(members=[{"name": m.name, "address": m.addresses[0]} for m in net.members])
+    cp1 = net.members[0]
+    cp1.speaker.start()
+    cp1.wait_status("vips", "state", ["Owner", "Owner"])
+    assert sorted(cp1.status("members", "state")) == ["Unknown", "Unknown", "Up"]
+
+
 def test_nothing_listens_on_the_vip(net):
     cp1, _, _ = net.start(only_first_ready=True)
     net.wait_served(cp1)
