@@ -8,6 +8,7 @@ import os
 import pathlib
 import re
 import shutil
+import subprocess
 import tempfile
 
 import pytest
@@ -104,6 +105,9 @@ def test_migration_from_a_configmap_keeps_every_ip(old):
     assert "metallb convert" not in run_doctor(old)[1]
     old.kubectl("-n", SYSTEM, "delete", "ipaddresspool", "--all")
     assert "kubectl metallb convert FILE" in run_doctor(old)[1]
+    service(old, "pending")
+    why = subprocess.run([PROGRAM, "why", "default/pending"], env=old.kubectl_env(), capture_output=True, text=True, check=False)
+    assert "kubectl metallb convert FILE" in why.stdout
 
 
 def test_doctor_lists_what_would_change(old):

@@ -89,17 +89,16 @@ static const char *pending_reason(const struct cluster_service *service)
 }
 
 /* Returns the fix for a cluster without pools. Old tutorials create a ConfigMap instead. */
-static const char *no_pool_fix(const struct checker *d)
+static const char *no_pool_fix(const struct facts *f)
 {
-	if (*json_str_at(d->f->results[FACT_LEGACY_CONFIG].value, "data", "config"))
+	if (*json_str_at(f->results[FACT_LEGACY_CONFIG].value, "data", "config"))
 		return "ConfigMap config has the format of MetalLB v0.9 to v0.12 and is ignored; "
-		       "save "
-		       "it to a file, and apply the output of kubectl metallb convert FILE";
+		       "save it to a file, and apply the output of kubectl metallb convert FILE";
 	return "create an IPAddressPool; see kubectl explain ipaddresspool.spec";
 }
 
 /* Selects a fix by matching substrings of the operator's message, most specific first. */
-static const char *pending_fix(const struct checker *d, const char *reason)
+const char *checks_pending_fix(const struct facts *f, const char *reason)
 {
 	static const struct {
 		const char *substring, *fix;
@@ -125,7 +124,7 @@ static const char *pending_fix(const struct checker *d, const char *reason)
 	};
 
 	if (strstr(reason, "there is no valid IPAddressPool") || strstr(reason, "there is no pool"))
-		return no_pool_fix(d);
+		return no_pool_fix(f);
 	for (size_t i = 0; i < ARRAY_SIZE(known); i++)
 		if (strstr(reason, known[i].substring))
 			return known[i].fix;
@@ -234,7 +233,8 @@ void check_services(struct checker *d)
 		if (s->services[i].state == SERVICE_STATE_PENDING)
 			groups_add(is_request_error(s, svc, reason) ? &requests : &g,
 				   *reason ? reason : "the operator has reported no reason",
-				   *reason ? pending_fix(d, reason) : logs, s->services[i].key);
+				   *reason ? checks_pending_fix(d->f, reason) : logs,
+				   s->services[i].key);
 	}
 	add_other_classes(d, &requests, &orphaned);
 	size_t n = groups_report(&g, d, BAD, "has no external IP", "have no external IP");
@@ -452,6 +452,6 @@ void check_config(struct checker *d)
 	if (states && groups_report(&g, d, BAD, "reports", "report") == 0)
 		check_report(d, OK, NULL, "no configuration errors are reported");
 	if (d->f->results[FACT_POOLS].value && json_count(d->f->results[FACT_POOLS].value) == 0)
-		check_report(d, NOTE, no_pool_fix(d),
+		check_report(d, NOTE, no_pool_fix(d->f),
 			     "there is no IPAddressPool: no IPs can be allocated");
 }

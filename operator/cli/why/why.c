@@ -7,6 +7,7 @@
 
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
+#include "operator/cli/checks/checks.h"
 #include "operator/cli/client/credentials.h"
 #include "operator/cli/input/load.h"
 #include "operator/cli/model/workloads.h"
@@ -108,7 +109,8 @@ static void print_explanation(const struct facts *f, json_object *svc, json_obje
 	_cleanup_free_ char *addresses = json_join(kube_json_get(svc, "addresses"));
 	_cleanup_free_ char *layer2 = plan_layer2_text(svc);
 	json_object *routes = kube_json_get(svc, "bgp");
-	const char *pool = kube_json_str(svc, "pool");
+	const char *pool = kube_json_str(svc, "pool"), *reason = kube_json_str(svc, "reason");
+	const char *fix = checks_pending_fix(f, reason);
 
 	terminal_printf(stdout, "%s %s\n", key, summary(svc, state));
 	terminal_printf(stdout, "    address: %s%s%s\n", *addresses ? addresses : "none",
@@ -122,8 +124,10 @@ static void print_explanation(const struct facts *f, json_object *svc, json_obje
 			"metallb.io/loadBalancerIPs)\n",
 			external);
 	}
-	if (*kube_json_str(svc, "reason"))
-		terminal_printf(stdout, "    pending: %s\n", kube_json_str(svc, "reason"));
+	if (*reason)
+		terminal_printf(stdout, "    pending: %s\n", reason);
+	if (*fix)
+		terminal_printf(stdout, "        Fix: %s\n", fix);
 	if (!*addresses)
 		return;
 	if (*kube_json_str(state, "why")) {
