@@ -133,8 +133,10 @@ int cli_status(const struct cli_options *opt)
 		rc = show(opt, &facts);
 	} else {
 		terminal_fail(err.msg);
-		terminal_printf(stderr, "Fix: check that the API server is running, or select "
-					"another cluster with --kubeconfig or --context\n");
+		terminal_printf(stderr,
+				"Fix: check that the API server is running and that any proxy "
+				"(HTTPS_PROXY) can reach it, or select another cluster with "
+				"--kubeconfig or --context\n");
 	}
 	return rc;
 }
