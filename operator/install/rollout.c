@@ -105,11 +105,13 @@ static char *not_ready_reason(struct json_object *pod)
 	return xstrdup("pod is starting");
 }
 
-/* Returns the target node of an unscheduled DaemonSet pod, from its node affinity. */
-static const char *intended_node(struct json_object *spec)
+const char *pod_target_node(struct json_object *pod)
 {
+	struct json_object *spec = kube_json_get(pod, "spec");
 	struct json_object *o = kube_json_get(kube_json_get(spec, "affinity"), "nodeAffinity");
 
+	if (*str(spec, "nodeName"))
+		return str(spec, "nodeName");
 	o = kube_json_get(o, "requiredDuringSchedulingIgnoredDuringExecution");
 	o = first(kube_json_get(o, "nodeSelectorTerms"));
 	o = first(kube_json_get(o, "matchFields"));
@@ -120,12 +122,10 @@ static const char *intended_node(struct json_object *spec)
 void *speaker_pod_decode(struct json_object *o, struct err *err)
 {
 	struct speaker_pod *p = xcalloc(1, sizeof(*p));
-	struct json_object *spec = kube_json_get(o, "spec");
-	const char *node = str(spec, "nodeName");
 
 	(void)err;
 	p->name = xstrdup(kube_meta_str(o, "name"));
-	p->node = xstrdup(*node ? node : intended_node(spec));
+	p->node = xstrdup(pod_target_node(o));
 	p->not_ready_reason = not_ready_reason(o);
 	p->ready = !*p->not_ready_reason;
 	return p;

@@ -16,6 +16,12 @@ struct speaker_pod {
 	bool ready;
 };
 
+/*
+ * Returns the pod's node (borrowed), or "". For a DaemonSet pod that is not scheduled yet, returns
+ * the node in its node affinity.
+ */
+const char *pod_target_node(struct json_object *pod);
+
 /* Decodes a pod for an informer. Never fails: a malformed pod counts as not ready. */
 void *speaker_pod_decode(struct json_object *pod, struct err *err);
 void speaker_pod_free(void *pod);

@@ -224,6 +224,25 @@ cases:
     findings:
       - "bad workloads: pod speaker-x on node n3 is not Ready: ErrImagePull: no such image"
       - "note workloads: 2 of 3 speaker pods are Ready"
+  - id: pod-unschedulable
+    facts:
+      daemonsets:
+        items:
+          - metadata: {name: speaker, namespace: ns}
+            spec: {template: {spec: {containers: [{image: i, command: [/speaker], env: [{name: METALLB_NODE_NAME}]}]}}}
+            status: {desiredNumberScheduled: 1, numberReady: 0}
+      pods:
+        items:
+          - metadata: {name: speaker-x}
+            spec:
+              affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchFields: [{values: [n3]}]}]}}}
+              containers: [{image: i, command: [/speaker], env: [{name: METALLB_NODE_NAME}]}]
+            status:
+              phase: Pending
+              conditions: [{type: PodScheduled, status: "False", reason: Unschedulable, message: Insufficient cpu}]
+    findings:
+      - "bad workloads: pod speaker-x on node n3 is not Ready: Unschedulable: Insufficient cpu"
+      - "note workloads: 0 of 1 speaker pods are Ready"
   - id: no-node-selected
     facts:
       daemonsets:

@@ -649,6 +649,35 @@ cases:
         items:
           - *n1-restarting
     names: ["WARN a/web", "a speaker pod is being replaced"]
+  - id: rollout-pod-unschedulable
+    exit: 1
+    problems: 1
+    facts: &unschedulable
+      daemonsets: {items: [{<<: *speakers, status: {desiredNumberScheduled: 2, numberReady: 1}}]}
+      pods:
+        items:
+          - *speaker2
+          - &unscheduled
+            metadata: {name: speaker-1, creationTimestamp: "2025-12-31T23:59:50Z"}
+            spec:
+              affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchFields: [{values: [n1]}]}]}}}
+              containers: *speaker-containers
+            status:
+              conditions:
+                - &no-cpu {type: PodScheduled, status: "False", reason: Unschedulable, message: Insufficient cpu,
+                           lastTransitionTime: "2025-12-31T23:59:50Z"}
+      configurationstates: {items: [*n1-restarting]}
+    names: ["pod speaker-1 on node n1 is not Ready: Unschedulable: Insufficient cpu"]
+  - id: rollout-pod-briefly-unschedulable
+    exit: 0
+    problems: 0
+    facts:
+      <<: *unschedulable
+      pods:
+        items:
+          - *speaker2
+          - {<<: *unscheduled, status: {conditions: [{<<: *no-cpu, lastTransitionTime: "2025-12-31T23:59:59Z"}]}}
+    names: ["1 Restarting"]
   - id: rollout-data-path-fails
     exit: 1
     problems: 1

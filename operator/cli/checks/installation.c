@@ -10,6 +10,7 @@
 #include "metallb/xalloc.h"
 #include "operator/cli/checks/checks_impl.h"
 #include "operator/coexist/workload.h"
+#include "operator/install/rollout.h"
 
 #define MAX_NAMES 5 /* maximum number of items listed by name */
 
@@ -23,9 +24,15 @@ static int64_t clamped_int(json_object *o, const char *outer, const char *inner)
 
 /* ---- workloads ---- */
 
-/* Returns a container's waiting reason, such as "ErrImagePull", or else the pod's phase. */
+/* Returns why the pod waits, such as "Unschedulable" or "ErrImagePull", or else its phase. */
 static const char *waiting_reason(json_object *pod, const char **message)
 {
+	json_object *unscheduled = pod_scheduling_failure(pod);
+
+	if (unscheduled) {
+		*message = kube_json_str(unscheduled, "message");
+		return kube_json_str(unscheduled, "reason");
+	}
 	json_for_each (json_at(pod, "status", "containerStatuses"), item) {
 		json_object *state = kube_json_get(item, "state");
 		const char *reason = json_str_at(state, "waiting", "reason");
@@ -56,7 +63,7 @@ static char *pod_fix(const struct checker *d, json_object *pod, const char *reas
 
 static const struct node_health *health_of(const struct checker *d, json_object *pod)
 {
-	return cluster_health_node(&d->cluster->health, json_str_at(pod, "spec", "nodeName"));
+	return cluster_health_node(&d->cluster->health, pod_target_node(pod));
 }
 
 /* Returns true if the pod and its node are both not Ready, even if the pod's phase is Running. */
@@ -75,8 +82,6 @@ static bool is_explained(const struct checker *d, json_object *pod)
 	if (*kube_meta_str(pod, "deletionTimestamp") &&
 	    (!pod_is_speaker(pod) || json_is(kube_json_get(pod, "status"), "phase", "Succeeded")))
 		return true;
-	if (!*json_str_at(pod, "spec", "nodeName"))
-		return pod_is_speaker(pod) && d->cluster->health.n_replacing > 0;
 	return is_on_unready_node(d, pod) ||
 	       (pod == n->pod && (n->replacing || node_health_has_finding(n)));
 }
@@ -97,8 +102,7 @@ static void report_nodes(struct checker *d)
 		    node_health_has_finding(cluster_health_node(&d->cluster->health, node)))
 			continue;
 		json_for_each (pods, pod) {
-			if (strcmp(json_str_at(pod, "spec", "nodeName"), node) == 0 &&
-			    is_on_unready_node(d, pod) &&
+			if (strcmp(pod_target_node(pod), node) == 0 && is_on_unready_node(d, pod) &&
 			    workload_classify(pod, &image) != WORKLOAD_UNRELATED)
 				buf_printf(&names, "%s%s", names.len ? ", " : "",
 					   kube_meta_str(pod, "name"));
@@ -122,14 +126,14 @@ static int64_t report_pods(struct checker *d, json_object *workload, enum worklo
 		n++;
 		if (is_explained(d, pod) || ++named > MAX_NAMES)
 			continue;
-		const char *reason = waiting_reason(pod, &message);
+		const char *reason = waiting_reason(pod, &message), *node = pod_target_node(pod);
 		_cleanup_free_ char *fix = pod_fix(d, pod, reason);
 
 		if (!*message)
 			message = kube_json_str(pod_creation_warning(d->f, pod), "message");
-		check_report(d, BAD, fix, "pod %s on node %s is not Ready: %s%s%s",
-			     kube_meta_str(pod, "name"), json_str_at(pod, "spec", "nodeName"),
-			     reason, *message ? ": " : "", message);
+		check_report(d, BAD, fix, "pod %s%s%s is not Ready: %s%s%s",
+			     kube_meta_str(pod, "name"), *node ? " on node " : "", node, reason,
+			     *message ? ": " : "", message);
 	}
 	return n;
 }

@@ -6,6 +6,7 @@
 #include "metallb/xalloc.h"
 #include "operator/cli/model/workloads.h"
 #include "operator/coexist/workload.h"
+#include "operator/install/rollout.h"
 
 #define REPLACEMENT_MAX (120 * USEC_PER_SEC) /* the speakers' default graceful restart time */
 #define REPORT_LAG      (5 * USEC_PER_SEC)   /* maximum lag between reports of the same event */
@@ -71,7 +72,7 @@ static void add_nodes(struct cluster_health *h, const struct facts *f)
 	json_for_each (pods, pod) {
 		if (workload_classify(pod, &image) != WORKLOAD_OUR_SPEAKER)
 			continue;
-		struct node_health *n = get_node(h, json_str_at(pod, "spec", "nodeName"));
+		struct node_health *n = get_node(h, pod_target_node(pod));
 
 		/* The pods of a deleted Node stay until they are garbage collected. */
 		if (has_all_nodes && !n->node)
@@ -164,6 +165,12 @@ static bool is_partitioned(const struct cluster_health *h, const struct node_hea
 
 static bool starts_normally(const struct facts *f, json_object *pod)
 {
+	json_object *unscheduled = pod_scheduling_failure(pod);
+
+	/* The scheduler may briefly count the previous pod's host ports and resources. */
+	if (unscheduled &&
+	    f->now - parse_time(kube_json_str(unscheduled, "lastTransitionTime")) >= REPORT_LAG)
+		return false;
 	/* FailedMount also occurs in a normal start, until the kubelet has cached the Secrets. */
 	if (json_is(pod_creation_warning(f, pod), "reason", "FailedCreatePodSandBox"))
 		return false;

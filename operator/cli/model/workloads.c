@@ -198,3 +198,12 @@ json_object *workload_containers(json_object *workload)
 {
 	return json_at(json_at(workload, "spec", "template"), "spec", "containers");
 }
+
+json_object *pod_scheduling_failure(json_object *pod)
+{
+	json_for_each (json_at(pod, "status", "conditions"), condition)
+		if (json_is(condition, "type", "PodScheduled") &&
+		    json_is(condition, "status", "False"))
+			return condition;
+	return NULL;
+}

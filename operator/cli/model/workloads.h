@@ -57,6 +57,8 @@ const char *workload_create_failure(const struct facts *f, json_object *workload
  * reports a failure to mount a volume or to create the sandbox only as an Event.
  */
 json_object *pod_creation_warning(const struct facts *f, json_object *pod);
+/* Returns the pod's PodScheduled condition if the scheduler has found no node for it, or NULL. */
+json_object *pod_scheduling_failure(json_object *pod);
 
 /* Returns the containers of a Deployment or DaemonSet, or NULL. */
 json_object *workload_containers(json_object *workload);
