@@ -13,6 +13,7 @@
 
 #include "metallb/api.h"
 #include "metallb/route_attrs.h"
+#include "metallb/table.h"
 
 /* The MetalLB backend whose limits and defaults apply (METALLB_BGP_TYPE or spec.bgpBackend). */
 enum bgp_backend { BACKEND_NATIVE, BACKEND_FRR, BACKEND_FRR_K8S };
@@ -235,6 +236,11 @@ const struct config_bfd *config_find_bfd(const struct config *cfg, const char *n
 const struct config_pool *config_pool_of(const struct config *cfg, const struct ip *ip);
 /* Reports whether a pool contains `ip` and does not exclude it with either of these fields. */
 bool config_can_allocate(const struct config *cfg, const struct ip *ip);
+/*
+ * Returns the index of the pool's first range that overlaps none of the subnets, which are the
+ * table's keys in CIDR notation. Returns -1 if there is no such range, or no valid subnet.
+ */
+int config_pool_off_link(const struct config_pool *pool, const struct table *subnets);
 /* Returns whether the pool's serviceAllocation selects a Service in ns with these labels. */
 bool config_pool_selects(const struct config_pool *pool, const char *ns,
 			 const struct labels *labels);

@@ -70,6 +70,30 @@ bool config_can_allocate(const struct config *cfg, const struct ip *ip)
 	return pool && !(pool->avoid_buggy_ips && config_ip_is_buggy(ip));
 }
 
+static bool is_off_link(const struct ip_range *range, const struct table *subnets)
+{
+	bool known = false;
+
+	table_for_each (subnets, e) {
+		struct prefix subnet;
+
+		if (!prefix_parse(e->key, &subnet))
+			continue;
+		if (ranges_overlap(range, &(struct ip_range){subnet.ip, prefix_last(&subnet)}))
+			return false;
+		known = true;
+	}
+	return known;
+}
+
+int config_pool_off_link(const struct config_pool *pool, const struct table *subnets)
+{
+	for (size_t i = 0; i < pool->n_ranges; i++)
+		if (is_off_link(&pool->ranges[i].range, subnets))
+			return (int)i;
+	return -1;
+}
+
 bool config_pool_selects(const struct config_pool *pool, const char *ns,
 			 const struct labels *labels)
 {

@@ -299,40 +299,29 @@ static size_t report_overlaps(struct checker *d, json_object *node)
 	return n;
 }
 
-/* Returns false as long as no speaker has reported a subnet. */
-static bool is_off_link(const struct cluster *s, const struct ip_range *range)
+/* Repeats the admission warning, which GitOps tools do not show. */
+static void report_off_link(struct checker *d)
 {
-	bool known = false;
+	const struct config *config = d->cluster->config;
+	_cleanup_(table_fini) struct table subnets = {0};
 
-	table_for_each (&s->health.nodes, e) {
+	table_for_each (&d->cluster->health.nodes, e) {
 		const struct node_health *n = e->value;
 
-		json_for_each (kube_json_get(n->report, "subnets"), item) {
-			struct prefix subnet;
-
-			if (!item || !prefix_parse(json_object_get_string(item), &subnet))
-				continue;
-			if (ranges_overlap(range,
-					   &(struct ip_range){subnet.ip, prefix_last(&subnet)}))
-				return false;
-			known = true;
-		}
+		json_for_each (kube_json_get(n->report, "subnets"), item)
+			if (item)
+				table_set(&subnets, json_object_get_string(item), item);
 	}
-	return known;
-}
+	for (size_t i = 0; i < config->n_pools; i++) {
+		const struct config_pool *pool = &config->pools[i];
+		int range = config_pool_off_link(pool, &subnets);
 
-/* Repeats the admission warning, which GitOps tools do not show. */
-static void report_off_link(struct checker *d, const struct config_pool *pool)
-{
-	for (size_t i = 0; pool->n_l2advs > 0 && i < pool->n_ranges; i++) {
-		if (!is_off_link(d->cluster, &pool->ranges[i].range))
-			continue;
-		check_report(d, WARN,
-			     "use addresses from the nodes' subnet, unless the clients or their "
-			     "router have an on-link route to the pool",
-			     "%s of layer 2 pool %s is in no node's subnet", pool->ranges[i].text,
-			     pool->name);
-		return;
+		if (pool->n_l2advs > 0 && range >= 0)
+			check_report(d, WARN,
+				     "use addresses from the nodes' subnet, unless the clients or "
+				     "their router have an on-link route to the pool",
+				     "%s of layer 2 pool %s is in no node's subnet",
+				     pool->ranges[range].text, pool->name);
 	}
 }
 
@@ -348,8 +337,7 @@ void check_node_addresses(struct checker *d)
 	if (n == 0)
 		check_report(d, OK, NULL, "no pool overlaps the IPs or pod CIDRs of the %zu nodes",
 			     json_count(nodes));
-	for (size_t i = 0; i < d->cluster->config->n_pools; i++)
-		report_off_link(d, &d->cluster->config->pools[i]);
+	report_off_link(d);
 }
 
 /* ---- clocks ---- */

@@ -4,6 +4,7 @@
  */
 #include <string.h>
 
+#include "metallb/xalloc.h"
 #include "operator/webhook/admission/admit_impl.h"
 
 /* Returns the first of `addresses` that a pool can allocate, or NULL. */
@@ -38,26 +39,6 @@ static void warn_reserved(const struct admit_snapshot *s, const struct config *c
 			   node_ip);
 }
 
-/* Returns false as long as no speaker has reported a subnet. */
-static bool is_off_link(const struct admit_snapshot *s, const struct ip_range *range)
-{
-	bool known = false;
-
-	for (size_t i = 0; i < s->n_states; i++) {
-		for (size_t k = 0; k < s->states[i]->subnets.n; k++) {
-			struct prefix subnet;
-
-			if (!prefix_parse(s->states[i]->subnets.items[k], &subnet))
-				continue;
-			if (ranges_overlap(range,
-					   &(struct ip_range){subnet.ip, prefix_last(&subnet)}))
-				return false;
-			known = true;
-		}
-	}
-	return known;
-}
-
 /* Reports whether `object` is the pool of a layer 2 announcement, or its L2Advertisement. */
 static bool announces_in_layer2(const struct api_object *object, const struct config_pool *pool)
 {
@@ -68,29 +49,32 @@ static bool announces_in_layer2(const struct api_object *object, const struct co
 	return false;
 }
 
-static void warn_off_link(const struct admit_snapshot *s, const struct config_pool *pool,
+static void warn_off_link(const struct table *subnets, const struct config_pool *pool,
 			  struct admit_result *v)
 {
-	for (size_t i = 0; i < pool->n_ranges; i++) {
-		if (!is_off_link(s, &pool->ranges[i].range))
-			continue;
+	int i = config_pool_off_link(pool, subnets);
+
+	if (i >= 0)
 		admit_warn(
 			v,
-			"IPAddressPool %s: spec.addresses[%zu]: \"%s\" is in no node's subnet; in "
+			"IPAddressPool %s: spec.addresses[%d]: \"%s\" is in no node's subnet; in "
 			"layer 2, clients need an on-link route to it",
 			pool->name, i, pool->ranges[i].text);
-		return;
-	}
 }
 
 void admit_warn_network(const struct admit_snapshot *s, const struct api_object *object,
 			const struct config *cfg, struct admit_result *v)
 {
+	_cleanup_(table_fini) struct table subnets = {0};
+
 	if (object->kind == API_IPADDRESSPOOL)
 		warn_reserved(s, cfg, v);
 	else if (object->kind != API_L2ADVERTISEMENT)
 		return;
+	for (size_t i = 0; i < s->n_states; i++)
+		for (size_t k = 0; k < s->states[i]->subnets.n; k++)
+			table_set(&subnets, s->states[i]->subnets.items[k], &subnets);
 	for (size_t i = 0; i < cfg->n_pools && v->n_warnings < ADMIT_WARNINGS_MAX; i++)
 		if (announces_in_layer2(object, &cfg->pools[i]))
-			warn_off_link(s, &cfg->pools[i], v);
+			warn_off_link(&subnets, &cfg->pools[i], v);
 }
