@@ -24,10 +24,9 @@
 #include <string.h>
 #include <strings.h>
 
-#include "lib/kube/client/credfile.h"
+#include "lib/kube/client/http_access.h"
 #include "lib/kube/client/read_batch.h"
 #include "metallb/buf.h"
-#include "metallb/file.h"
 #include "metallb/list.h"
 #include "metallb/log.h"
 #include "metallb/xalloc.h"
@@ -84,7 +83,7 @@ struct http_call {
 	struct pool *pool;       /* set only in state CALL_STARTED */
 	struct http_request req; /* the request, with strings that the call owns */
 	CURL *easy;              /* set only in state CALL_STARTED */
-	struct curl_slist *headers, *connect_to;
+	struct http_lists lists; /* set only in state CALL_STARTED */
 	struct buf body;
 	char *warning;
 	char error[CURL_ERROR_SIZE];
@@ -109,12 +108,8 @@ struct http {
 	CURL *spare[SPARE_HANDLES];
 	size_t n_spare;
 	const struct liveness *liveness;
-
-	char *user_agent, *tls_server_name, *proxy_url, *username, *password, *headers;
-	char *ca_data, *cert_data, *key_data;
-	struct credfile ca_file, cert_file, key_file, token_file;
-	struct buf token;
-	bool insecure, token_rejected, has_canceled;
+	struct http_access access;
+	bool has_canceled;
 };
 
 static void run_deferred(struct http *h);
@@ -387,49 +382,6 @@ static int on_new_socket(void *user, curl_socket_t fd, curlsocktype purpose)
 	return CURL_SOCKOPT_OK;
 }
 
-static void set_blob(CURL *easy, CURLoption option, const char *data)
-{
-	struct curl_blob blob = {
-		.data = (void *)(uintptr_t)data, .len = strlen(data), .flags = CURL_BLOB_NOCOPY};
-
-	curl_easy_setopt(easy, option, &blob);
-}
-
-static void set_tls(const struct http *h, CURL *easy)
-{
-	curl_easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
-	curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, h->insecure ? 0L : 1L);
-	curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, h->insecure ? 0L : 2L);
-	/* A configured CA replaces the system trust store. */
-	if (h->ca_file.path || h->ca_data)
-		curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
-	if (h->ca_file.path)
-		curl_easy_setopt(easy, CURLOPT_CAINFO, h->ca_file.path);
-	else if (h->ca_data)
-		set_blob(easy, CURLOPT_CAINFO_BLOB, h->ca_data);
-	if (h->cert_file.path)
-		curl_easy_setopt(easy, CURLOPT_SSLCERT, h->cert_file.path);
-	else if (h->cert_data)
-		set_blob(easy, CURLOPT_SSLCERT_BLOB, h->cert_data);
-	if (h->key_file.path)
-		curl_easy_setopt(easy, CURLOPT_SSLKEY, h->key_file.path);
-	else if (h->key_data)
-		set_blob(easy, CURLOPT_SSLKEY_BLOB, h->key_data);
-}
-
-/* Overrides libcurl's proxy variables, and interprets the URL as kubectl does. */
-static void set_proxy(const char *url, CURL *easy)
-{
-	/* With socks5h, the proxy resolves the server's name. */
-	_cleanup_free_ char *socks =
-		strncmp(url, "socks5:", 7) == 0 ? xasprintf("socks5h:%s", url + 7) : NULL;
-
-	curl_easy_setopt(easy, CURLOPT_PROXY, socks ? socks : url);
-	curl_easy_setopt(easy, CURLOPT_NOPROXY, "");
-	if (!strstr(url, "://") || strncmp(url, "http:", 5) == 0)
-		curl_easy_setopt(easy, CURLOPT_PROXYPORT, 80L); /* unless the URL has a port */
-}
-
 static enum pool_kind kind_of(const struct http_call *c)
 {
 	return c->req.on_data || c->req.large_reply ? POOL_STREAMS : POOL_REQUESTS;
@@ -460,94 +412,6 @@ static void set_transport(struct http_call *c)
 	curl_easy_setopt(easy, CURLOPT_BUFFERSIZE,
 			 multiplexed ? (long)RECV_BUFFER : (long)STREAM_BUFFER);
 	curl_easy_setopt(easy, CURLOPT_UPLOAD_BUFFERSIZE, 16384L);
-	set_proxy(h->proxy_url ? h->proxy_url : "", easy);
-	if (h->user_agent)
-		curl_easy_setopt(easy, CURLOPT_USERAGENT, h->user_agent);
-	if (h->username && !h->token.len) {
-		curl_easy_setopt(easy, CURLOPT_HTTPAUTH, (long)CURLAUTH_BASIC);
-		curl_easy_setopt(easy, CURLOPT_USERNAME, h->username);
-		curl_easy_setopt(easy, CURLOPT_PASSWORD, h->password ? h->password : "");
-	}
-	set_tls(h, easy);
-}
-
-static void add_header(struct http_call *c, const char *name, const char *value)
-{
-	char *line = xasprintf("%s: %s", name, value);
-	struct curl_slist *l = curl_slist_append(c->headers, line);
-
-	if (!l)
-		abort();
-	c->headers = l;
-	explicit_bzero(line, strlen(line));
-	free(line);
-}
-
-static void add_extra_headers(struct http_call *c)
-{
-	for (const char *s = c->http->headers; s && *s; s += strcspn(s, "\n") + 1) {
-		_cleanup_free_ char *line = xstrndup(s, strcspn(s, "\n"));
-		struct curl_slist *l = curl_slist_append(c->headers, line);
-
-		if (!l)
-			abort();
-		c->headers = l;
-	}
-}
-
-static void set_headers(struct http_call *c)
-{
-	const struct http_request *r = &c->req;
-
-	add_extra_headers(c);
-	add_header(c, "Accept", r->accept ? r->accept : "application/json");
-	if (r->body)
-		add_header(c, "Content-Type",
-			   r->content_type ? r->content_type : "application/json");
-	if (c->http->token.len) {
-		_cleanup_free_ char *bearer = xasprintf("Bearer %s", buf_str(&c->http->token));
-
-		add_header(c, "Authorization", bearer);
-		explicit_bzero(bearer, strlen(bearer));
-	}
-	curl_easy_setopt(c->easy, CURLOPT_HTTPHEADER, c->headers);
-}
-
-/*
- * libcurl takes the name for SNI and verification from the URL. To override that name, put the TLS
- * server name in the URL, and the real host in CURLOPT_CONNECT_TO and the Host header.
- */
-static bool set_url(struct http_call *c, const char *url)
-{
-	const char *name = c->http->tls_server_name;
-	char *host = NULL, *port = NULL, *scheme = NULL, *renamed = NULL;
-	CURLU *u;
-	bool ok;
-
-	if (!name)
-		return curl_easy_setopt(c->easy, CURLOPT_URL, url) == CURLE_OK;
-	u = curl_url();
-	ok = u && !curl_url_set(u, CURLUPART_URL, url, 0) &&
-	     !curl_url_get(u, CURLUPART_SCHEME, &scheme, 0) &&
-	     !curl_url_get(u, CURLUPART_HOST, &host, 0) &&
-	     !curl_url_get(u, CURLUPART_PORT, &port, CURLU_DEFAULT_PORT) &&
-	     !curl_url_set(u, CURLUPART_HOST, name, 0) &&
-	     !curl_url_get(u, CURLUPART_URL, &renamed, 0);
-	if (ok) {
-		_cleanup_free_ char *to = xasprintf("::%s:%s", host, port);
-		_cleanup_free_ char *authority = xasprintf("%s:%s", host, port);
-
-		c->connect_to = curl_slist_append(NULL, to);
-		curl_easy_setopt(c->easy, CURLOPT_CONNECT_TO, c->connect_to);
-		add_header(c, "Host", authority);
-		ok = curl_easy_setopt(c->easy, CURLOPT_URL, renamed) == CURLE_OK;
-	}
-	curl_free(host);
-	curl_free(port);
-	curl_free(scheme);
-	curl_free(renamed);
-	curl_url_cleanup(u);
-	return ok;
 }
 
 static void set_request(struct http_call *c)
@@ -609,9 +473,7 @@ static void call_detach(struct http_call *c)
 	}
 	easy_release(c->http, c->easy, kind_of(c));
 	c->easy = NULL;
-	curl_slist_free_all(c->headers);
-	curl_slist_free_all(c->connect_to);
-	c->headers = c->connect_to = NULL;
+	http_lists_fini(&c->lists);
 }
 
 static void call_free(struct http_call *c)
@@ -637,35 +499,6 @@ static void call_move(struct http_call *c, enum call_state call_state)
 	c->call_state = call_state;
 }
 
-/* ---- credentials ---- */
-
-static void read_token(struct http *h)
-{
-	int e = file_read(h->token_file.path, CREDFILE_MAX, &h->token);
-
-	if (e < 0) {
-		buf_clear(&h->token);
-		log_warn("http: cannot read the token file", "file", h->token_file.path, "error",
-			 strerror(-e), NULL);
-	}
-	while (h->token.len > 0 && strchr(" \t\r\n", h->token.data[h->token.len - 1]))
-		h->token.data[--h->token.len] = '\0';
-}
-
-static void refresh_credentials(struct http *h)
-{
-	usec_t now = clock_now();
-
-	if (credfile_changed(&h->token_file, now, h->token_rejected))
-		read_token(h);
-	h->token_rejected = false;
-	bool ca = credfile_changed(&h->ca_file, now, false);
-	bool cert = credfile_changed(&h->cert_file, now, false);
-	bool key = credfile_changed(&h->key_file, now, false);
-	if (ca || cert || key)
-		pools_renew(h);
-}
-
 /* ---- dispatch and completion ---- */
 
 static void call_fail(struct http_call *c, const char *reason)
@@ -681,7 +514,8 @@ static void call_launch(struct http_call *c)
 	struct http *h = c->http;
 	struct pool *p;
 
-	refresh_credentials(h);
+	if (http_access_refresh(&h->access))
+		pools_renew(h);
 	p = h->current[kind_of(c)];
 	c->easy = kind_of(c) == POOL_REQUESTS && h->n_spare > 0 ? h->spare[--h->n_spare]
 								: curl_easy_init();
@@ -689,11 +523,10 @@ static void call_launch(struct http_call *c)
 		abort();
 	set_transport(c);
 	set_request(c);
-	if (!set_url(c, c->req.url)) {
+	if (!http_access_apply(&h->access, &c->req, c->easy, &c->lists)) {
 		call_fail(c, "invalid URL");
 		return;
 	}
-	set_headers(c);
 	if (curl_multi_add_handle(p->multi, c->easy) != CURLM_OK) {
 		call_fail(c, "libcurl failed to start the request");
 		return;
@@ -747,7 +580,7 @@ static void reap(struct http *h, struct pool *p)
 			c->abort_reason = c->error;
 		}
 		if (result == CURLE_OK && c->status == 401)
-			h->token_rejected = true;
+			h->access.token_rejected = true;
 		call_detach(c);
 		call_move(c, CALL_DONE);
 	}
@@ -852,37 +685,6 @@ struct http_call *http_abandon(struct http_call *c)
 
 /* ---- client lifecycle ---- */
 
-static char *copy(const char *s)
-{
-	return s ? xstrdup(s) : NULL;
-}
-
-static char *wipe(char *s)
-{
-	if (s)
-		explicit_bzero(s, strlen(s));
-	free(s);
-	return NULL;
-}
-
-static bool check_files(const struct http *h, struct err *err)
-{
-	const char *const paths[] = {h->ca_file.path, h->cert_file.path, h->key_file.path,
-				     h->token_file.path};
-	struct buf text = {0};
-
-	for (size_t i = 0; i < ARRAY_SIZE(paths); i++) {
-		int e = paths[i] ? file_read(paths[i], CREDFILE_MAX, &text) : 0;
-
-		if (text.data)
-			explicit_bzero(text.data, text.len);
-		buf_fini(&text);
-		if (e < 0)
-			return err_set(err, "cannot read %s: %s", paths[i], strerror(-e));
-	}
-	return true;
-}
-
 struct http *http_new(struct ev_loop *loop, const struct http_options *o, struct err *err)
 {
 	struct http *h;
@@ -906,27 +708,8 @@ struct http *http_new(struct ev_loop *loop, const struct http_options *o, struct
 	list_init(&h->batched);
 	ev_timer_init(&h->batch_timer, on_batch_timer, 0., (double)READ_BATCH_INTERVAL / 1e6);
 	h->batch_timer.data = h;
-	h->user_agent = copy(o->user_agent);
-	h->tls_server_name = copy(o->tls_server_name);
-	h->proxy_url = copy(o->proxy_url);
-	h->username = copy(o->username);
-	h->password = copy(o->password);
-	h->headers = copy(o->headers);
-	h->ca_data = copy(o->ca_data);
-	h->cert_data = copy(o->cert_data);
-	h->key_data = copy(o->key_data);
-	h->insecure = o->insecure;
-	credfile_init(&h->ca_file, o->ca_file);
-	credfile_init(&h->cert_file, o->cert_file);
-	credfile_init(&h->key_file, o->key_file);
-	credfile_init(&h->token_file, o->token_file);
-	if (o->token)
-		buf_add_str(&h->token, o->token);
 	pools_renew(h);
-	if (!check_files(h, err))
-		return http_free(h);
-	refresh_credentials(h);
-	return h;
+	return http_access_init(&h->access, o, err) ? h : http_free(h);
 }
 
 void http_fail_fast(struct http *h)
@@ -951,22 +734,7 @@ struct http *http_free(struct http *h)
 		curl_easy_cleanup(h->spare[--h->n_spare]);
 	ev_timer_stop(h->loop, &h->work);
 	ev_timer_stop(h->loop, &h->batch_timer);
-	free(h->user_agent);
-	free(h->tls_server_name);
-	free(h->proxy_url);
-	free(h->username);
-	free(h->headers);
-	free(h->ca_data);
-	free(h->cert_data);
-	wipe(h->password);
-	wipe(h->key_data);
-	credfile_fini(&h->ca_file);
-	credfile_fini(&h->cert_file);
-	credfile_fini(&h->key_file);
-	credfile_fini(&h->token_file);
-	if (h->token.data)
-		explicit_bzero(h->token.data, h->token.len);
-	buf_fini(&h->token);
+	http_access_fini(&h->access);
 	free(h);
 	curl_global_cleanup();
 	return NULL;
