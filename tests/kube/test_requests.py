@@ -1,6 +1,7 @@
 """Single requests, credentials, Events and leases against the fake server."""
 import base64
 import json
+import os
 import threading
 import time
 
@@ -256,3 +257,16 @@ def test_lease_does_not_queue_behind_other_requests(api, probe):
 		assert time.monotonic() < deadline, len(writes)
 		time.sleep(0.05)
 	assert "/events" not in writes[1:-8] and sum("/events" in path for path in writes[-8:]) == 1
+
+
+def test_event_loop_does_not_wait_for_the_resolver(probe, tmp_path):
+	"""The event loop continues after a name lookup times out or is canceled, although the lookup never returns."""
+	# glibc opens HOSTALIASES before it sends a DNS query for a name without dots. Opening a FIFO blocks forever.
+	os.mkfifo(fifo := tmp_path / "aliases")
+	probes = [probe("http://apiserver:1", "watch", "services", HOSTALIASES=str(fifo), **proxy)
+		for proxy in ({}, {"HTTP_PROXY": "http://proxy:1"})]
+	for p in probes:
+		p.wait("Resolving timed out", 30)
+	time.sleep(2)  # The next attempt has begun, and exiting cancels it.
+	for p in probes:
+		p.stop()

@@ -393,6 +393,11 @@ static void set_transport(struct http_call *c)
 	const struct http *h = c->http;
 
 	curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
+	/*
+	 * Without this, a transfer that times out or is canceled waits for its resolver thread, in
+	 * the event loop. The detached thread frees its own memory when the lookup returns.
+	 */
+	curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L);
 	curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
 	bool multiplexed = kind_of(c) == POOL_REQUESTS;
 
