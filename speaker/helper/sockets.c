@@ -33,13 +33,10 @@ enum { VXLAN_PORT = 4789, GENEVE_PORT = 6081, LINUX_VXLAN_PORT = 8472 };
 #define DROP_IF(test, k)    BPF_JUMP(BPF_JMP | (test) | BPF_K, (k), 0, 1), DROP
 
 /*
- * Drops outgoing frames, frames for other hosts, and VLAN frames. If a VLAN has no interface, the
- * kernel strips the tag and delivers its frames to the parent's sockets, and the reply would be
- * sent untagged.
+ * Drops outgoing frames and frames for other hosts, which include those of a VLAN that has no
+ * interface. SKF_AD_VLAN_TAG is useless here: Linux 5.0 to 6.1 leave a stale value in it.
  */
-#define OWN_FRAMES_ONLY                                                                            \
-	LOAD_META(SKF_AD_PKTTYPE), DROP_IF(BPF_JGE, PACKET_OTHERHOST), LOAD_META(SKF_AD_VLAN_TAG), \
-		DROP_IF(BPF_JSET, 0xfff)
+#define OWN_FRAMES_ONLY LOAD_META(SKF_AD_PKTTYPE), DROP_IF(BPF_JGE, PACKET_OTHERHOST)
 
 /* clang-format off */
 static const struct sock_filter arp[] = {OWN_FRAMES_ONLY, ACCEPT};
@@ -117,6 +114,8 @@ static int packet_open(int type, uint16_t ethertype, unsigned ifindex,
 		       const struct sock_filter *code, size_t size)
 {
 	const struct sock_filter prologue[] = {LOAD_META(SKF_AD_PROTOCOL), REQUIRE(ethertype)};
+	/* A socket on a NIC also gets the frames that the kernel has passed to a VLAN interface. */
+	const struct sock_filter interface[] = {LOAD_META(SKF_AD_IFINDEX), REQUIRE(ifindex)};
 	/* Only a socket for all protocols receives outgoing frames. */
 	bool outgoing = code == vip_traffic_v4 || code == vip_traffic_v6;
 	const struct sockaddr_ll address = {AF_PACKET, htons(outgoing ? ETH_P_ALL : ethertype),
@@ -125,6 +124,8 @@ static int packet_open(int type, uint16_t ethertype, unsigned ifindex,
 	int on = 1;
 
 	buf_add(&all, prologue, sizeof(prologue));
+	if (ifindex)
+		buf_add(&all, interface, sizeof(interface));
 	buf_add(&all, code, size);
 	const struct sock_fprog filter = {(unsigned short)(all.len / sizeof(*code)),
 					  (void *)all.data};
