@@ -80,8 +80,8 @@ bool address_allows(const struct address *addr, const struct responder_link *lin
 static bool link_needs_burst(const struct responder_link *old, const struct responder_link *new)
 {
 	return !mac_eq(&old->mac, &new->mac) || strcmp(old->name, new->name) != 0 ||
-	       (new->arp && !old->arp) || (new->ndp && !old->ndp) ||
-	       (old->named_only && !new->named_only) || old->failover != new->failover;
+	       old->arp != new->arp || old->ndp != new->ndp || old->named_only != new->named_only ||
+	       old->failover != new->failover;
 }
 
 void responder_link_set(struct responder *r, const struct responder_link *link, usec_t now)
@@ -93,6 +93,8 @@ void responder_link_set(struct responder *r, const struct responder_link *link, 
 			old = &r->links[i];
 	bool burst = !old || link_needs_burst(old, link);
 
+	if (old && burst)
+		burst_link(r, old, now);
 	if (!old) {
 		ARRAY_GROW(r->links, r->n_links, r->cap_links);
 		old = &r->links[r->n_links++];
@@ -110,6 +112,7 @@ void responder_link_del(struct responder *r, unsigned ifindex)
 	for (size_t i = 0; i < r->n_links; i++) {
 		if (r->links[i].ifindex != ifindex)
 			continue;
+		burst_link(r, &r->links[i], 0);
 		r->links[i] = r->links[--r->n_links];
 		r->groups_dirty = true;
 		return;

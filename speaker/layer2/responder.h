@@ -52,7 +52,10 @@ struct responder *responder_free(struct responder *r);
 
 /* Adds or updates a link, and reannounces its VIPs if neighbors may have stale entries. */
 void responder_link_set(struct responder *r, const struct responder_link *link, usec_t now);
-/* Stops replying and announcing on an interface. */
+/*
+ * Stops replying and announcing on an interface. Reannounces its VIPs on their other interfaces,
+ * because neighbors may have learned this one's MAC address.
+ */
 void responder_link_del(struct responder *r, unsigned ifindex);
 
 /* A VIP that this node replies for. */

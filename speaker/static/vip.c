@@ -56,6 +56,8 @@ static enum vip_link link_select(const struct static_plan *p, struct static_vip 
 	const struct strs allowed = {&name, 1};
 
 	if (!*name)
+		name = links_subnet_next(links, &v->vip.ip, &(size_t){0});
+	if (!name) /* No link in the VIP's subnet is up. */
 		name = links_name(links, links_find_by_subnet(links, &v->vip.ip));
 	if (!*name && !has_bgp)
 		name = links_name(links, links_find_by_subnet(links, &self->addr));

@@ -593,6 +593,38 @@ static void test_link_changes(void **state)
 	responder_free(r);
 }
 
+/* Neighbors may have learned the MAC address of the lost link. */
+static void test_losing_a_link_reannounces_on_the_others(void **state)
+{
+	const usec_t now = 100 * USEC_PER_SEC;
+
+	(void)state;
+	for (int change = 0; change < 3; change++) {
+		struct responder *r = responder_make(0);
+		struct responder_link wlan0 = {.ifindex = 9,
+					       .name = "wlan0",
+					       .mac = {{2, 9}},
+					       .arp = true,
+					       .ndp = true,
+					       .link_local = ip_of("fe80::9")};
+		struct l2_frame f;
+
+		responder_link_set(r, &wlan0, 0);
+		announce(r, change == 0 ? "192.0.2.9" : "2001:db8::9", NULL, 0);
+		for (int i = 0; i < RESPONDER_ROUNDS; i++)
+			drain(r, i * RESPONDER_INTERVAL);
+		assert_false(responder_output(r, now, &f));
+		wlan0.ndp = false;
+		if (change < 2)
+			responder_link_del(r, wlan0.ifindex);
+		else
+			responder_link_set(r, &wlan0, now);
+		assert_true(responder_output(r, now, &f));
+		assert_int_equal(f.ifindex, 2);
+		responder_free(r);
+	}
+}
+
 static void test_link_failover_and_named_only(void **state)
 {
 	struct responder *r = responder_make(0);
@@ -733,6 +765,7 @@ int main(void)
 		cmocka_unit_test(test_address_defense),
 		cmocka_unit_test(test_outgoing_requests),
 		cmocka_unit_test(test_link_changes),
+		cmocka_unit_test(test_losing_a_link_reannounces_on_the_others),
 		cmocka_unit_test(test_link_failover_and_named_only),
 		cmocka_unit_test(test_refresh),
 		cmocka_unit_test(test_groups),
