@@ -2,6 +2,8 @@
 
 #include <stdio.h>
 
+#include "speaker/health/timers.h"
+
 struct subnet {
 	char link[LINK_NAME_MAX];
 	struct prefix prefix;
@@ -63,13 +65,41 @@ bool link_state_has_subnet(const struct health_node *node, const char *name)
 
 /* ---- publishing ---- */
 
-static void subnets_publish(struct health *h, const struct links *links,
-			    const struct link_info *link)
+static void condition_set(struct link_condition *c, bool holds, usec_t now)
+{
+	if (c->holds != holds)
+		c->since = now;
+	c->holds = holds;
+}
+
+/* Reports whether the condition has changed within `period`. If so, sets m->due to its end. */
+static bool is_recent(struct link_monitor *m, const struct link_condition *c, usec_t period,
+		      usec_t now)
+{
+	usec_t end = c->since + period;
+
+	if (now < end && end < m->due)
+		m->due = end;
+	return now < end;
+}
+
+/* Notes that the link or subnet `key` exists. */
+static const struct link_condition *observe(struct link_monitor *m, const char *key, bool holds,
+					    usec_t now)
+{
+	struct link_condition *c = table_record(&m->conditions, key, sizeof(*c));
+
+	condition_set(c, holds, now);
+	c->seen = true;
+	return c;
+}
+
+static void subnets_publish(struct link_monitor *m, const struct link_info *link, usec_t now)
 {
 	struct prefix subnet;
 	struct ip ip;
 
-	for (size_t pos = 0; links_address_next(links, link->ifindex, &pos, &ip, &subnet);) {
+	for (size_t pos = 0; links_address_next(m->links, link->ifindex, &pos, &ip, &subnet);) {
 		char text[PREFIX_STR_MAX], key[LINK_NAME_MAX + PREFIX_STR_MAX];
 		uint8_t value[1 + sizeof(ip.b)];
 		struct wr w = wr_init(value, sizeof(value));
@@ -80,69 +110,97 @@ static void subnets_publish(struct health *h, const struct links *links,
 		wr_u8(&w, subnet.len);
 		/* IPv6 addresses are left out because temporary ones change often. */
 		wire_put_ip(&w, ip.family == IP_V4 ? &ip : &subnet.ip);
-		health_publish(h, RECORD_SUBNET, key, value, wr_len(&w));
+		health_publish(m->health, RECORD_SUBNET, key, value, wr_len(&w));
+		observe(m, key, true, now);
 	}
 }
 
-static unsigned flags_of(const struct health *h, const struct link_info *link, bool settled)
+static unsigned flags_of(struct link_monitor *m, const struct link_info *link, usec_t now)
 {
+	const struct link_condition *up = observe(m, link->name, link->up, now);
 	struct link_state old;
-	bool recovering = link_state_find(health_self(h), link->name, &old) &&
-			  (!(old.flags & LINK_UP) || (old.flags & LINK_RECOVERING && !settled));
 
+	if (!link_state_find(health_self(m->health), link->name, &old))
+		return link->up ? LINK_UP : 0;
 	if (!link->up)
-		return 0;
-	return LINK_UP | (recovering ? LINK_RECOVERING : 0);
+		return is_recent(m, up, SUSPECT_AFTER(health_timeout(m->health)), now) ? old.flags
+										       : 0;
+	bool was_down = !(old.flags & LINK_UP) || old.flags & LINK_RECOVERING;
+
+	return LINK_UP | (was_down && is_recent(m, up, LINK_SETTLE, now) ? LINK_RECOVERING : 0);
 }
 
-static bool is_present(const struct links *links, const char *name)
+static bool is_used_by_neighbor(const struct health *h, const char *link)
 {
-	struct link_info link;
+	const struct health_node *peer;
 
-	for (size_t pos = 0; links_info_next(links, &pos, &link);)
-		if (strcmp(link.name, name) == 0)
+	for (size_t i = 0; i < HEALTH_NEIGHBORS && (peer = health_next_peer(h, &i));)
+		if (link_state_has_subnet(peer, link))
 			return true;
 	return false;
 }
 
 /*
- * Keeps publishing a deleted local link as down, for as long as a ring neighbor has a subnet on a
- * link with the same name.
+ * Withdraws a link or subnet that no longer exists. A subnet stays for longer, because IPv6
+ * addresses take that long to return after their link was set down and up. A deleted link is
+ * published as down for as long as a ring neighbor has a subnet on a link with the same name.
  */
-static void deleted_publish(struct health *h, const struct links *links)
+static void missing_publish(struct link_monitor *m, const char *key, struct link_condition *c,
+			    usec_t now)
 {
 	static const uint8_t down[MAC_LEN + 1];
-	const struct health_node *peer;
-	struct link_state old;
-	struct subnet subnet;
+	bool is_subnet = strchr(key, ' ');
 
-	for (size_t i = 0; i < HEALTH_NEIGHBORS && (peer = health_next_peer(h, &i));)
-		for (size_t j = 0; subnet_next(peer, &j, &subnet);)
-			if (link_state_find(health_self(h), subnet.link, &old) &&
-			    !is_present(links, subnet.link))
-				health_publish(h, RECORD_LINK, subnet.link, down, sizeof(down));
+	condition_set(c, false, now);
+	if (is_recent(m, c, is_subnet ? LINK_SETTLE : SUSPECT_AFTER(health_timeout(m->health)),
+		      now))
+		return;
+	if (!is_subnet && is_used_by_neighbor(m->health, key)) {
+		health_publish(m->health, RECORD_LINK, key, down, sizeof(down));
+		return;
+	}
+	health_publish_key(m->health, is_subnet ? RECORD_SUBNET : RECORD_LINK, key, false);
+	table_del(&m->conditions, key);
 }
 
-bool link_state_publish(struct health *h, const struct links *links, bool settled)
+void link_monitor_publish(struct link_monitor *m, usec_t now)
 {
 	struct link_info link;
-	bool recovering = false;
 
-	health_replace_begin(h, RECORD_LINK);
-	health_replace_begin(h, RECORD_SUBNET);
-	for (size_t pos = 0; links_info_next(links, &pos, &link);) {
+	m->due = USEC_NEVER;
+	for (size_t pos = 0; links_info_next(m->links, &pos, &link);) {
 		uint8_t value[MAC_LEN + 1];
 
 		memcpy(value, link.mac.b, MAC_LEN);
-		value[MAC_LEN] = (uint8_t)flags_of(h, &link, settled);
-		recovering |= (value[MAC_LEN] & LINK_RECOVERING) != 0;
-		health_publish(h, RECORD_LINK, link.name, value, sizeof(value));
-		subnets_publish(h, links, &link);
+		value[MAC_LEN] = (uint8_t)flags_of(m, &link, now);
+		health_publish(m->health, RECORD_LINK, link.name, value, sizeof(value));
+		subnets_publish(m, &link, now);
 	}
-	deleted_publish(h, links);
-	health_replace_end(h, RECORD_LINK);
-	health_replace_end(h, RECORD_SUBNET);
-	return recovering;
+	table_for_each (&m->conditions, e) {
+		struct link_condition *c = e->value;
+
+		if (c->seen)
+			c->seen = false;
+		else
+			missing_publish(m, e->key, c, now);
+	}
+}
+
+unsigned link_monitor_faults(struct link_monitor *m, usec_t now)
+{
+	const struct ip *addr = &health_self(m->health)->addr;
+	unsigned faults = health_is_isolated(m->health) ? FAULT_ISOLATED : 0;
+
+	condition_set(&m->node_ip, !addr->family || links_address_is_up(m->links, addr), now);
+	if (!m->node_ip.holds &&
+	    !is_recent(m, &m->node_ip, SUSPECT_AFTER(health_timeout(m->health)), now))
+		faults |= FAULT_NODE_IP;
+	return faults;
+}
+
+void link_monitor_fini(struct link_monitor *m)
+{
+	table_fini(&m->conditions);
 }
 
 /* ---- evaluating ---- */

@@ -19,12 +19,34 @@ struct link_state {
 	unsigned flags;
 };
 
+/* Whether a link is up or an address exists, and when that last changed. */
+struct link_condition {
+	bool holds, seen;
+	usec_t since;
+};
+
 /*
- * Publishes the current state of this node's interfaces. An interface that comes back up has the
- * flag LINK_RECOVERING until a call with `settled` set. Returns whether any interface has that
- * flag.
+ * Publishes this node's links. A loss is published only after SUSPECT_AFTER, so a short
+ * interruption of any link moves nothing. Set `health` and `links` (both borrowed), zero the rest,
+ * and release with link_monitor_fini().
  */
-bool link_state_publish(struct health *h, const struct links *links, bool settled);
+struct link_monitor {
+	struct health *health;
+	const struct links *links;
+	usec_t due;              /* when to call link_monitor_publish() again, or USEC_NEVER */
+	struct table conditions; /* key of a link or subnet record -> struct link_condition */
+	struct link_condition node_ip;
+};
+
+/*
+ * Publishes the link and subnet records. Call after the links have changed and at m->due, and then
+ * call link_monitor_faults().
+ */
+void link_monitor_publish(struct link_monitor *m, usec_t now);
+/* Returns this node's FAULTS_CLUSTER_NETWORK bits. May make m->due earlier. */
+unsigned link_monitor_faults(struct link_monitor *m, usec_t now);
+void link_monitor_fini(struct link_monitor *m);
+
 /* Iterates over a node's links. Returns the borrowed name, or NULL at the end. */
 const char *link_state_next(const struct health_node *node, size_t *pos, struct link_state *out);
 /*

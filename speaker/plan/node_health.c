@@ -1,7 +1,6 @@
 #include "speaker/plan/node_health.h"
 
 #include "metallb/xalloc.h"
-#include "speaker/health/link_state.h"
 #include "speaker/health/report.h"
 #include "speaker/health/timers.h"
 #include "speaker/plan/vips.h"
@@ -214,8 +213,7 @@ void node_health_publish(struct node_health *n, usec_t now)
 		status.faults |= FAULT_ISOLATED;
 	if (*link)
 		status.faults |= FAULT_LINK;
-	if (self->addr.family && !links_address_is_up(p->links, &self->addr))
-		status.faults |= FAULT_NODE_IP;
+	status.faults |= link_monitor_faults(&n->links, now);
 	if (has_hash_peer(p))
 		status.flags |= FLAG_HASH_ELECTION;
 	if (object && object->network_unavailable)
@@ -245,9 +243,7 @@ bool node_health_awaits_check(struct node_health *n, usec_t now)
 
 void node_health_links_changed(struct node_health *n, usec_t now)
 {
-	if (link_state_publish(n->p->health, n->p->links, false) &&
-	    n->links_settle_at == USEC_NEVER)
-		n->links_settle_at = now + LINK_SETTLE;
+	link_monitor_publish(&n->links, now);
 	n->status_dirty = true;
 }
 
@@ -308,17 +304,17 @@ void node_health_tick(struct node_health *n, usec_t now)
 		n->lagging = lagging;
 		blocked_proxies_publish(n, now);
 	}
-	if (n->links_settle_at <= now) {
-		n->links_settle_at = USEC_NEVER;
-		link_state_publish(n->p->health, n->p->links, true);
-	}
+	if (n->links.due <= now)
+		node_health_links_changed(n, now);
 	if (round || n->status_dirty)
 		node_health_publish(n, now);
 }
 
 usec_t node_health_deadline(const struct node_health *n)
 {
-	return n->status_dirty || n->replan ? 0 : n->round_at;
+	if (n->status_dirty || n->replan)
+		return 0;
+	return n->links.due < n->round_at ? n->links.due : n->round_at;
 }
 
 /* ---- queries ---- */
@@ -383,15 +379,16 @@ void node_health_init(struct node_health *n, struct plan_context *p,
 			     n},
 	};
 
-	*n = (struct node_health){
-		.p = p, .links_settle_at = USEC_NEVER, .blocked_ports = xstrdup("")};
 	p->health = health_new(&cfg);
+	*n = (struct node_health){
+		.p = p, .links = {p->health, p->links}, .blocked_ports = xstrdup("")};
 	p->checks = checks_new(p->health);
 }
 
 void node_health_fini(struct node_health *n)
 {
 	checks_free(n->p->checks);
+	link_monitor_fini(&n->links);
 	health_free(n->p->health);
 	free(n->blocked_ports);
 }

@@ -6,6 +6,7 @@
 #ifndef SPEAKER_PLAN_NODE_HEALTH_H
 #define SPEAKER_PLAN_NODE_HEALTH_H
 
+#include "speaker/health/link_state.h"
 #include "speaker/health/local.h"
 #include "speaker/plan/context.h"
 
@@ -31,7 +32,8 @@ struct node_health {
 	usec_t failed_at; /* when a peer last failed */
 
 	struct cache_version cache[CACHE_KINDS];
-	usec_t peers_known_at, round_at, links_settle_at;
+	struct link_monitor links;
+	usec_t peers_known_at, round_at;
 	bool status_dirty, lagging;
 	bool checked;               /* A peer has published new check results for this node. */
 	bool proxy_blocked;         /* This node publishes a RECORD_PROXY_BLOCKED. */

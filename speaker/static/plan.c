@@ -5,7 +5,6 @@
 
 #include "metallb/hash.h"
 #include "metallb/xalloc.h"
-#include "speaker/health/link_state.h"
 #include "speaker/health/report.h"
 #include "speaker/health/timers.h"
 #include "speaker/layer2/conflict.h"
@@ -66,12 +65,9 @@ static void report_publish(struct static_plan *p)
 
 static void status_publish(struct static_plan *p, usec_t now)
 {
-	struct node_status status = {p->ready ? PHASE_READY : PHASE_NOT_READY};
+	struct node_status status = {p->ready ? PHASE_READY : PHASE_NOT_READY,
+				     link_monitor_faults(&p->links, now)};
 
-	if (!links_address_is_up(p->engines.links, &health_self(p->health)->addr))
-		status.faults |= FAULT_NODE_IP;
-	if (health_is_isolated(p->health))
-		status.faults |= FAULT_ISOLATED;
 	health_set_status(p->health, status, now);
 }
 
@@ -153,10 +149,8 @@ usec_t static_plan_run(struct static_plan *p, usec_t now)
 		return USEC_NEVER;
 	if (renew)
 		p->renew_at = now + STATIC_RENEW_INTERVAL;
-	if (now >= p->links_settle_at) {
-		p->links_settle_at = USEC_NEVER;
-		link_state_publish(p->health, p->engines.links, true);
-	}
+	if (now >= p->links.due)
+		link_monitor_publish(&p->links, now);
 	link_state_update_responder(p->health, p->engines.responder, now);
 	report_publish(p);
 	if (!p->ready) {
@@ -165,7 +159,7 @@ usec_t static_plan_run(struct static_plan *p, usec_t now)
 		p->ready_since = now;
 	}
 	status_publish(p, now);
-	usec_t deadline = p->renew_at < p->links_settle_at ? p->renew_at : p->links_settle_at;
+	usec_t deadline = p->renew_at < p->links.due ? p->renew_at : p->links.due;
 
 	for (size_t i = 0; i < p->cfg->n_vips; i++) {
 		usec_t due = static_vip_run(p, &p->vips[i], renew, now);
@@ -205,9 +199,7 @@ void static_plan_stop(struct static_plan *p, usec_t now)
 
 void static_plan_links_changed(struct static_plan *p, usec_t now)
 {
-	if (link_state_publish(p->health, p->engines.links, false) &&
-	    p->links_settle_at == USEC_NEVER)
-		p->links_settle_at = now + LINK_SETTLE;
+	link_monitor_publish(&p->links, now);
 }
 
 void static_plan_owner_checked(struct static_plan *p, enum readyz_result result)
@@ -385,7 +377,6 @@ struct static_plan *static_plan_new(const struct static_engines *engines, const 
 
 	p->engines = *engines;
 	p->conflicts = conflicts_new();
-	p->links_settle_at = USEC_NEVER;
 	p->health = health_new(&(struct health_config){
 		.name = name,
 		.timeout = STATIC_HEARTBEAT_TIMEOUT,
@@ -393,6 +384,7 @@ struct static_plan *static_plan_new(const struct static_engines *engines, const 
 		.random = engines->random,
 		.observer = {.on_transition = on_transition, .on_record = on_record, .user = p},
 	});
+	p->links = (struct link_monitor){p->health, engines->links};
 	configure(p, cfg, keys, now);
 	static_plan_links_changed(p, now);
 	/*
@@ -409,6 +401,7 @@ struct static_plan *static_plan_free(struct static_plan *p)
 		return NULL;
 	for (size_t i = 0; i < p->cfg->n_vips; i++)
 		vip_fini(&p->vips[i].vip);
+	link_monitor_fini(&p->links);
 	health_free(p->health);
 	conflicts_free(p->conflicts);
 	static_config_free(p->cfg);

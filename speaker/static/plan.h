@@ -10,6 +10,7 @@
 #include "metallb/outbox.h"
 #include "metallb/static_config.h"
 #include "speaker/bgp/router.h"
+#include "speaker/health/link_state.h"
 #include "speaker/net/links.h"
 #include "speaker/owner/owner.h"
 #include "speaker/static/api_health.h"
@@ -85,7 +86,8 @@ struct static_plan {
 	struct ip watched;         /* a restarting owner whose API server to check, or IP_NONE */
 	unsigned watched_failures; /* consecutive failed checks of `watched` */
 	bool ready, stopping, routes_changed;
-	usec_t ready_since, renew_at, links_settle_at;
+	struct link_monitor links;
+	usec_t ready_since, renew_at;
 };
 
 /* Creates the plan for the member `name`. Takes ownership of `cfg`, which must list that member. */

@@ -370,7 +370,7 @@ static void responder_update(struct static_plan *p, struct static_vip *v, bool r
 usec_t static_vip_run(struct static_plan *p, struct static_vip *v, bool renew, usec_t now)
 {
 	enum vip_link link = link_select(p, v, bgp_check(p, v, now));
-	bool recovering = link != VIP_LINK_UP && p->links_settle_at != USEC_NEVER;
+	bool recovering = link != VIP_LINK_UP && p->links.due != USEC_NEVER;
 	enum vip_state from = v->vip.state;
 
 	v->link_down = link >= VIP_LINK_DOWN;

@@ -52,6 +52,36 @@ static void short_pauses(struct trial *t)
 	}
 }
 
+/* Each interface loses its carrier or disappears for less than half of the timeout. */
+static void link_blips(struct trial *t)
+{
+	struct sim *s = &t->s;
+
+	for (unsigned round = 0; round < 20; round++) {
+		bool cluster = round % 4 == 0;
+		usec_t duration = rand_between(s, 10 * MS, SHORT_PAUSE - MS);
+
+		if (cluster)
+			cluster_nic_set(s, t->victim, NIC_NO_CARRIER);
+		else
+			second_nic_set(s, t->victim, round % 4 == 1 ? NIC_ABSENT : NIC_NO_CARRIER);
+		sim_run(s, duration);
+		cluster_nic_set(s, t->victim, NIC_UP);
+		second_nic_set(s, t->victim, NIC_UP);
+		/* Blips of the second interface follow each other closely. */
+		trial_observe(t, round % 4 == 3 ? 2 * S : rand_between(s, 50 * MS, 400 * MS));
+	}
+}
+
+/* The speakers resume their VIPs from the status objects, because no proxy is left. */
+static void crash_all_speakers(struct trial *t)
+{
+	for (unsigned i = 0; i < t->s.n; i++)
+		node_crash(&t->s, i);
+	sim_run(&t->s, BRIEFLY);
+	trial_observe(t, S);
+}
+
 /* For 30 s, Services are created and the application gains replicas. */
 static void scale_up(struct trial *t)
 {
@@ -319,7 +349,9 @@ const struct failover_scenario no_move_scenarios[] = {
 	{"restart-speakers", restart_speakers, .networks = 1},
 	{"restart-speakers-strict-arp", restart_speakers, .networks = 2, .strict_arp = true},
 	{"restart-speakers-slow-api", restart_speakers_slow_api},
+	{"crash-all-speakers", crash_all_speakers},
 	{"short-pauses", short_pauses},
+	{"link-blips", link_blips, .networks = 2},
 	{"scale-up-without-proxy", scale_up_without_proxy},
 	{"scale-up-without-api", scale_up_without_api},
 	{"etcd-restore", etcd_restore},

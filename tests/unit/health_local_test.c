@@ -78,17 +78,27 @@ static struct links *links_with_subnets(uint8_t n)
 	return links;
 }
 
-/* Publishes the links of node 0 and returns how node 1 evaluates them. */
-static enum vip_link evaluate(struct mesh *m, const struct links *links, const char *vip,
+/* Publishes the links of node 0 and returns how node 1 evaluates them a second later. */
+static enum vip_link evaluate(struct mesh *m, struct link_monitor *monitor, const char *vip,
 			      const char *only)
 {
 	struct ip ip = ip_of(vip);
 	const char *name;
 
-	link_state_publish(m->nodes[0].health, links, false);
-	mesh_run(m, 50 * MS);
+	for (int i = 0; i < 2; i++) {
+		link_monitor_publish(monitor, m->now);
+		mesh_run(m, 500 * MS);
+	}
 	return link_state_for_vip(m->nodes[1].health, mesh_view(m, 1, 0), &ip,
 				  only ? &(struct strs){&only, 1} : NULL, &name);
+}
+
+static void publish_once(struct mesh *m, size_t node, const struct links *links)
+{
+	struct link_monitor monitor = {m->nodes[node].health, links};
+
+	link_monitor_publish(&monitor, m->now);
+	link_monitor_fini(&monitor);
 }
 
 static void test_cache_lag_of_each_kind(void **state)
@@ -134,27 +144,29 @@ static void test_one_of_100_links_loses_carrier(void **state)
 {
 	struct mesh *m = mesh_new(2, 2, 4);
 	struct links *links = links_with_subnets(100);
+	struct link_monitor monitor = {m->nodes[0].health, links};
 
 	(void)state;
-	link_state_publish(m->nodes[1].health, links, true);
-	assert_int_equal(evaluate(m, links, "10.0.99.9", NULL), VIP_LINK_UP);
+	publish_once(m, 1, links);
+	assert_int_equal(evaluate(m, &monitor, "10.0.99.9", NULL), VIP_LINK_UP);
 	link_set(links, 99, false);
-	assert_int_equal(evaluate(m, links, "10.0.99.9", NULL), VIP_LINK_DOWN);
-	assert_int_equal(evaluate(m, links, "10.0.99.9", "eth1"), VIP_LINK_UP);
-	assert_int_equal(evaluate(m, links, "10.0.98.9", NULL), VIP_LINK_UP);
-	assert_int_equal(evaluate(m, links, "192.0.2.1", NULL), VIP_LINK_UP);
-	assert_int_equal(evaluate(m, links, "192.0.2.1", "eth99"), VIP_LINK_DOWN);
-	assert_int_equal(evaluate(m, links, "192.0.2.1", "bond0"), VIP_LINK_MISSING);
+	assert_int_equal(evaluate(m, &monitor, "10.0.99.9", NULL), VIP_LINK_DOWN);
+	assert_int_equal(evaluate(m, &monitor, "10.0.99.9", "eth1"), VIP_LINK_UP);
+	assert_int_equal(evaluate(m, &monitor, "10.0.98.9", NULL), VIP_LINK_UP);
+	assert_int_equal(evaluate(m, &monitor, "192.0.2.1", NULL), VIP_LINK_UP);
+	assert_int_equal(evaluate(m, &monitor, "192.0.2.1", "eth99"), VIP_LINK_DOWN);
+	assert_int_equal(evaluate(m, &monitor, "192.0.2.1", "bond0"), VIP_LINK_MISSING);
 	links_apply(links, &(struct nl_event){.type = NL_LINK_DEL,
 					      .ifindex = links_find_by_subnet(
 						      links, &(struct ip){IP_V4, {10, 0, 98, 9}})});
-	assert_int_equal(evaluate(m, links, "10.0.98.9", NULL), VIP_LINK_DOWN);
+	assert_int_equal(evaluate(m, &monitor, "10.0.98.9", NULL), VIP_LINK_DOWN);
 	address_event(links, NL_ADDR_DEL, 99, 99);
-	assert_int_equal(evaluate(m, links, "10.0.99.9", NULL), VIP_LINK_DOWN);
+	assert_int_equal(evaluate(m, &monitor, "10.0.99.9", NULL), VIP_LINK_DOWN);
 	link_set(links, 99, true);
-	assert_int_equal(evaluate(m, links, "10.0.99.9", NULL), VIP_LINK_UNCERTAIN);
-	assert_false(link_state_publish(m->nodes[0].health, links, true));
-	assert_int_equal(evaluate(m, links, "10.0.99.9", NULL), VIP_LINK_UP);
+	assert_int_equal(evaluate(m, &monitor, "10.0.99.9", NULL), VIP_LINK_UNCERTAIN);
+	mesh_run(m, LINK_SETTLE);
+	assert_int_equal(evaluate(m, &monitor, "10.0.99.9", NULL), VIP_LINK_UP);
+	link_monitor_fini(&monitor);
 	links_free(links);
 	mesh_free(m);
 }
@@ -171,8 +183,8 @@ static void test_peer_mac_by_subnet_before_name(void **state)
 	link_set(theirs, 3, false);
 	link_set(theirs, 7, true);
 	address_event(theirs, NL_ADDR_NEW, 7, 1);
-	link_state_publish(m->nodes[0].health, own, true);
-	link_state_publish(m->nodes[1].health, theirs, true);
+	publish_once(m, 0, own);
+	publish_once(m, 1, theirs);
 	mesh_run(m, 10 * MS);
 	const struct health_node *peer = mesh_view(m, 0, 1);
 

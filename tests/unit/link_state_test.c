@@ -6,6 +6,7 @@
 #include <linux/if_arp.h>
 
 #include "metallb/xalloc.h"
+#include "speaker/health/timers.h"
 #include "speaker/layer2/arp.h"
 #include "speaker/owner/node.h"
 #include "tests/sim/mesh.h"
@@ -121,6 +122,7 @@ static size_t records_count(enum record_type type)
 static void test_records_have_the_documented_format(void **state)
 {
 	struct links *links = links_new(NULL, NULL);
+	struct link_monitor monitor = {m->nodes[0].health, links};
 
 	(void)state;
 	link_event(links, NL_LINK_NEW, 1, true);
@@ -130,7 +132,8 @@ static void test_records_have_the_documented_format(void **state)
 	/* A host route is no subnet. */
 	address_add(links, 2, "10.0.2.7", 32);
 	address_add(links, 2, "fd00:2::7", 128);
-	assert_false(link_state_publish(m->nodes[0].health, links, false));
+	link_monitor_publish(&monitor, m->now);
+	assert_true(monitor.due == USEC_NEVER);
 	assert_record(RECORD_LINK, "eth1", (uint8_t[]){2, 0, 0, 0, 0, 1, UP}, 7);
 	assert_record(RECORD_LINK, "eth2", (uint8_t[]){2, 0, 0, 0, 0, 2, DOWN}, 7);
 	assert_record(RECORD_SUBNET, "eth1 10.0.1.0/24", (uint8_t[]){24, 10, 0, 1, 7}, 5);
@@ -138,38 +141,82 @@ static void test_records_have_the_documented_format(void **state)
 	assert_int_equal(records_count(RECORD_SUBNET), 2);
 	assert_true(link_state_has_subnet(node(0), "eth1"));
 	assert_false(link_state_has_subnet(node(0), "eth2"));
+	link_monitor_fini(&monitor);
 	links_free(links);
 }
 
-static void test_link_that_returns_is_recovering_until_it_has_settled(void **state)
+static void test_loss_and_return_of_a_link_are_published_after_a_delay(void **state)
 {
-	static const struct {
-		bool carrier, settled;
+	const usec_t tolerance = SUSPECT_AFTER(MESH_TIMEOUT);
+	const struct {
+		usec_t after; /* the previous step */
+		bool carrier;
 		unsigned flags;
+		usec_t due; /* 0: never */
 	} steps[] = {
-		{true, false, UP},         {true, false, UP},         {false, false, DOWN},
-		{true, true, RECOVERING},  {true, false, RECOVERING}, {false, false, DOWN},
-		{true, false, RECOVERING}, {true, true, UP},          {true, false, UP},
+		{0, true, UP},
+		{SEC, false, UP, tolerance},
+		{tolerance - 1, false, UP, 1},
+		{0, true, UP},
+		{1, false, UP, tolerance}, /* Interruptions do not add up. */
+		{tolerance, false, DOWN},
+		{SEC, true, RECOVERING, LINK_SETTLE},
+		{SEC, false, RECOVERING, tolerance},
+		{1, true, RECOVERING, LINK_SETTLE},
+		{LINK_SETTLE, true, UP},
 	};
 	struct links *links = links_new(NULL, NULL);
+	struct link_monitor monitor = {m->nodes[0].health, links};
 	struct link_state link;
+	usec_t now = m->now;
 
 	(void)state;
 	for (uint8_t i = 1; i <= 3; i++)
 		link_event(links, NL_LINK_NEW, i, true);
 	for (size_t i = 0; i < ARRAY_SIZE(steps); i++) {
+		now += steps[i].after;
 		link_event(links, NL_LINK_NEW, 2, steps[i].carrier);
-		assert_int_equal(link_state_publish(m->nodes[0].health, links, steps[i].settled),
-				 steps[i].flags == RECOVERING);
+		link_monitor_publish(&monitor, now);
+		assert_int_equal(monitor.due, steps[i].due ? now + steps[i].due : USEC_NEVER);
 		assert_true(link_state_find(node(0), "eth2", &link));
 		assert_int_equal(link.flags, steps[i].flags);
 	}
+	link_monitor_fini(&monitor);
+	links_free(links);
+}
+
+/* Setting a link down removes its IPv6 addresses, and they return later than the link. */
+static void test_loss_of_an_address_is_published_after_a_delay(void **state)
+{
+	struct links *links = links_new(NULL, NULL);
+	struct link_monitor monitor = {m->nodes[0].health, links};
+	const struct ip addr = node(0)->addr;
+	struct nl_event event = {.type = NL_ADDR_NEW, .ifindex = 1, .ip = addr, .prefix = 24};
+	const usec_t now = m->now;
+
+	(void)state;
+	link_event(links, NL_LINK_NEW, 1, true);
+	links_apply(links, &event);
+	link_monitor_publish(&monitor, now);
+	assert_int_equal(link_monitor_faults(&monitor, now), 0);
+	event.type = NL_ADDR_DEL;
+	links_apply(links, &event);
+	link_monitor_publish(&monitor, now);
+	assert_int_equal(link_monitor_faults(&monitor, now), 0);
+	assert_int_equal(monitor.due, now + SUSPECT_AFTER(MESH_TIMEOUT));
+	assert_int_equal(link_monitor_faults(&monitor, monitor.due), FAULT_NODE_IP);
+	link_monitor_publish(&monitor, now + LINK_SETTLE - 1);
+	assert_true(link_state_in_subnet(node(0), &addr));
+	link_monitor_publish(&monitor, now + LINK_SETTLE);
+	assert_false(link_state_in_subnet(node(0), &addr));
+	link_monitor_fini(&monitor);
 	links_free(links);
 }
 
 static void test_deleted_link_stays_down_while_a_neighbor_uses_its_name(void **state)
 {
 	struct links *links = links_new(NULL, NULL);
+	struct link_monitor monitor = {m->nodes[0].health, links};
 
 	(void)state;
 	link_publish(1, 1, UP, "10.0.1.1");
@@ -180,14 +227,17 @@ static void test_deleted_link_stays_down_while_a_neighbor_uses_its_name(void **s
 	link_event(links, NL_LINK_NEW, 4, true);
 	for (uint8_t i = 1; i <= 3; i++)
 		link_event(links, NL_LINK_NEW, i, true);
-	link_state_publish(m->nodes[0].health, links, true);
+	link_monitor_publish(&monitor, m->now);
 	for (uint8_t i = 1; i <= 3; i++)
 		link_event(links, NL_LINK_DEL, i, false);
-	link_state_publish(m->nodes[0].health, links, true);
+	link_monitor_publish(&monitor, m->now);
+	assert_int_equal(records_count(RECORD_LINK), 4);
+	link_monitor_publish(&monitor, monitor.due);
 	assert_record(RECORD_LINK, "eth1", (uint8_t[7]){0}, 7);
 	assert_record(RECORD_LINK, "eth2", (uint8_t[7]){0}, 7);
 	assert_record(RECORD_LINK, "eth4", (uint8_t[]){2, 0, 0, 0, 0, 4, UP}, 7);
 	assert_int_equal(records_count(RECORD_LINK), 3);
+	link_monitor_fini(&monitor);
 	links_free(links);
 }
 
@@ -490,7 +540,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(test_records_have_the_documented_format),
-		TEST(test_link_that_returns_is_recovering_until_it_has_settled),
+		TEST(test_loss_and_return_of_a_link_are_published_after_a_delay),
+		TEST(test_loss_of_an_address_is_published_after_a_delay),
 		TEST(test_deleted_link_stays_down_while_a_neighbor_uses_its_name),
 		TEST(test_malformed_records_are_skipped),
 		TEST(test_best_link_in_the_subnet_decides),
