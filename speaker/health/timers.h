@@ -33,8 +33,11 @@
 #define LINK_SETTLE (2 * USEC_PER_SEC)
 /* how long a new speaker waits before it takes a VIP that has no known owner */
 #define STARTUP_WAIT (500 * USEC_PER_MSEC)
-/* how long a speaker counts as having just started, when VIPs are spread */
-#define COLD_START (5 * USEC_PER_SEC)
+/*
+ * How long a speaker or its node may take to start: a restarting owner without a proxy keeps its
+ * VIPs for this long, and VIPs are spread to a new node only afterward.
+ */
+#define START_WAIT (5 * USEC_PER_SEC)
 /* how long after a cold start or the hash election a VIP follows better-ranked nodes */
 #define SPREAD_PERIOD (300 * USEC_PER_SEC)
 /* the wait for the chosen node's claim, and its extension for each better-ranked candidate */
@@ -44,8 +47,6 @@
 #define MOVE_BACKOFF (2 * USEC_PER_SEC)
 /* how long an owner with failed checks keeps a VIP if only nodes at risk could take it */
 #define AT_RISK_WAIT (10 * USEC_PER_SEC)
-/* how long a restarting owner keeps a VIP for which no peer can do proxy ARP */
-#define PROXY_WAIT (5 * USEC_PER_SEC)
 /* how soon a takeover by exactly half of the nodes must be confirmed to count as a majority's */
 #define QUORUM_WAIT (2 * USEC_PER_SEC)
 /* the minimum time between two ARP or NDP probes of a VIP */

@@ -152,14 +152,9 @@ bool probes_is_node_mac(const struct probes *p, const struct mac *mac)
 	return false;
 }
 
-bool probes_node_mac(const struct probes *p, const struct ip *ip, struct mac *out)
+bool probes_is_node_ip(const struct probes *p, const struct ip *ip)
 {
-	const struct node_address *node = table_find_n(&p->node_set, ip, sizeof(*ip));
-
-	if (!node || !mac_is_unicast(&node->mac))
-		return false;
-	*out = node->mac;
-	return true;
+	return table_find_n(&p->node_set, ip, sizeof(*ip)) != NULL;
 }
 
 /* ---- classifying neighbors ---- */

@@ -32,8 +32,8 @@ void probes_start(struct probes *p, const struct ip *ip, const unsigned *ifindex
 void probes_set_nodes(struct probes *p, const struct ip *nodes, size_t n);
 /* Reports whether the MAC address was the last one seen for any node IP. */
 bool probes_is_node_mac(const struct probes *p, const struct mac *mac);
-/* Stores the MAC address last seen for a node IP in *out. Returns false if none is known. */
-bool probes_node_mac(const struct probes *p, const struct ip *ip, struct mac *out);
+/* Reports whether `ip` is one of those node IPs. */
+bool probes_is_node_ip(const struct probes *p, const struct ip *ip);
 /* Handles an IP-to-MAC binding seen in an ARP or NDP frame. */
 void probes_observe(struct probes *p, const struct ip *ip, const struct mac *mac, unsigned ifindex,
 		    usec_t now);

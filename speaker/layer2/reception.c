@@ -86,7 +86,7 @@ void reception_observe(struct responder *r, const struct link_peer *from, const 
 	struct link_test *link = link_find(&r->reception, from->ifindex);
 	usec_t prompt = PROMPT(r->peers.timeout);
 
-	if (ip && !ip_is_unspecified(ip) && !probes_node_mac(r->probes, ip, &(struct mac){0}))
+	if (ip && !ip_is_unspecified(ip) && !probes_is_node_ip(r->probes, ip))
 		neighbor_add(link, (struct neighbor){*ip, from->mac});
 	link->unanswered &= !is_reply;
 	/*

@@ -245,8 +245,3 @@ bool responder_probe_next(struct responder *r, struct responder_probe *out)
 {
 	return probes_next(r->probes, out);
 }
-
-bool responder_node_mac(const struct responder *r, const struct ip *node_ip, struct mac *out)
-{
-	return probes_node_mac(r->probes, node_ip, out);
-}

@@ -81,11 +81,6 @@ void responder_set(struct responder *r, const struct responder_entry *entry, use
 void responder_stop_announcing(struct responder *r, const struct ip *ip);
 /* Stops replying for the VIP and cancels its announcements. */
 void responder_remove(struct responder *r, const struct ip *ip);
-/*
- * Stores in *out the MAC address last seen for a node IP that was passed to responder_set_nodes().
- * Returns false if no MAC address is known.
- */
-bool responder_node_mac(const struct responder *r, const struct ip *node_ip, struct mac *out);
 /* Reannounces every owned VIP, each after a random delay of up to `jitter` (at most 60 s). */
 void responder_burst_all(struct responder *r, usec_t now, usec_t jitter);
 /* Reannounces one VIP if this node owns it. */
@@ -206,10 +201,7 @@ struct responder_request {
 	unsigned ifindex;
 	struct ip from, to;
 };
-/*
- * Queues a request, for example to resolve a node IP for responder_node_mac(). Requests beyond
- * RESPONDER_REQUESTS_MAX are dropped.
- */
+/* Queues a request. Requests beyond RESPONDER_REQUESTS_MAX are dropped. */
 void responder_send_request(struct responder *r, const struct responder_request *q);
 
 /* The counters of a VIP, which persist after the VIP is removed. */

@@ -223,17 +223,18 @@ static const struct vip_claim *claims_resolve(struct round *r)
 /* ---- choosing a node ---- */
 
 /*
- * Reports whether `node` would have won the VIP if both nodes had started together. A later change
- * of the candidates, such as a new endpoint, is no reason to spread.
+ * Reports whether `node` would have won the VIP if both nodes had started together, and has had
+ * time for its service proxy and pod network to start too. A later change of the candidates, such
+ * as a new endpoint, is no reason to spread.
  */
 static bool may_spread_to(const struct round *r, const char *node)
 {
 	struct fitness own = fitness_of(r, r->in->self), other = fitness_of(r, node);
-	usec_t since = own.since > other.since ? own.since : other.since;
+	usec_t due = (own.since > other.since ? own.since : other.since) + START_WAIT;
 
-	return !same(node, r->in->self) && r->now - since < COLD_START && !own.impairment &&
+	return !same(node, r->in->self) && r->now < due + START_WAIT && !own.impairment &&
 	       other.presence == PRESENCE_ACTIVE && !other.impairment &&
-	       (other.in_subnet || !own.in_subnet);
+	       (other.in_subnet || !own.in_subnet) && has_passed(r, due);
 }
 
 static const char *first_running(const struct round *r)

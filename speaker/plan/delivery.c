@@ -1,9 +1,6 @@
 #include "speaker/plan/delivery.h"
 
 #include "metallb/xalloc.h"
-#include "speaker/health/link_state.h"
-
-#define RESOLVE_INTERVAL (500 * USEC_PER_MSEC) /* between requests for a peer's MAC address */
 
 static bool is_ready(const struct plan_context *p, const struct health_node *node)
 {
@@ -132,27 +129,6 @@ static bool has_backend(const struct service_vip *v, const char *node)
 	return announce_node_has_endpoint(v->in, node);
 }
 
-bool delivery_node_mac(const struct plan_context *p, const struct health_node *node,
-		       const char *link, struct mac *mac)
-{
-	return link_state_peer_mac(p->health, node, link, mac) ||
-	       (strcmp(link, links_name(p->links, links_find_by_subnet(p->links, &node->addr))) ==
-			0 &&
-		responder_node_mac(p->responder, &node->addr, mac));
-}
-
-void delivery_resolve_mac(const struct service_vip *v, const struct health_node *node, usec_t now)
-{
-	const struct plan_context *p = v->p;
-	const struct api_object *svc = &v->in->svc->obj;
-	_cleanup_free_ char *key = kube_key(svc->meta.namespace, svc->meta.name);
-
-	responder_send_request(p->responder, &(struct responder_request){
-						     links_find_by_subnet(p->links, &node->addr),
-						     health_self(p->health)->addr, node->addr});
-	kube_queue_add_after(p->services, key, now + RESOLVE_INTERVAL);
-}
-
 /* ---- withdrawing BGP routes from an unhealthy node ---- */
 
 static bool can_advertise(const struct service_vip *v, const struct health_node *node)
@@ -173,11 +149,16 @@ static bool can_advertise(const struct service_vip *v, const struct health_node 
 	return false;
 }
 
-/* Reports whether `node` would be one of the VIP's next hops if it were healthy. */
+/*
+ * Reports whether `node` would be one of the VIP's next hops if it were healthy. A node whose
+ * speaker this one has never heard may be booting rather than restarting.
+ */
 static bool is_next_hop(const struct service_vip *v, const struct health_node *node)
 {
-	bool serving = node_is_active(node->state) ? !(node->status.faults & FAULT_NOT_VERIFIED)
-						   : node->state == NODE_RESTARTING;
+	struct rd status = health_record(node, RECORD_STATUS, "");
+	bool serving = node_is_active(node->state)
+			       ? !(node->status.faults & FAULT_NOT_VERIFIED)
+			       : node->state == NODE_RESTARTING && rd_left(&status) > 0;
 
 	return serving && !(node->status.flags & FLAG_NO_NETWORK) && can_advertise(v, node);
 }

@@ -26,16 +26,4 @@ enum impairment delivery_l2_impairment(const struct service_vip *v, const struct
 /* Reports whether this node should withdraw the VIP's routes in favor of a healthier node. */
 bool delivery_should_withdraw(const struct service_vip *v);
 
-/*
- * Finds the MAC address at which `node` is reachable from the local interface `link`. Returns false
- * if the MAC address is unknown.
- */
-bool delivery_node_mac(const struct plan_context *p, const struct health_node *node,
-		       const char *link, struct mac *mac);
-/*
- * Sends an ARP request or neighbor solicitation for the IP of `node`, and requeues the Service.
- * Needed when the node's speaker stopped before it could send its MAC address to this speaker.
- */
-void delivery_resolve_mac(const struct service_vip *v, const struct health_node *node, usec_t now);
-
 #endif

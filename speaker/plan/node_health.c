@@ -247,7 +247,7 @@ void node_health_links_changed(struct node_health *n, usec_t now)
 	n->status_dirty = true;
 }
 
-/* Names the restarting owners that have waited for PROXY_WAIT and for which proxy ARP fails. */
+/* Names the restarting owners that have waited for START_WAIT and for which proxy ARP fails. */
 static void blocked_proxies_publish(struct node_health *n, usec_t now)
 {
 	const struct plan_context *p = n->p;
@@ -261,7 +261,7 @@ static void blocked_proxies_publish(struct node_health *n, usec_t now)
 	while ((owner = responder_blocked_next(p->responder, &pos, now))) {
 		const struct health_node *node = link_state_find_mac(p->health, &owner->mac);
 
-		if (!node || node->state != NODE_RESTARTING || now - node->since < PROXY_WAIT)
+		if (!node || node->state != NODE_RESTARTING || now - node->since < START_WAIT)
 			continue;
 		if (health_count(p->health, RECORD_PROXY_BLOCKED, node->name) == 0)
 			outbox_log(

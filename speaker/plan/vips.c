@@ -90,18 +90,26 @@ static bool can_proxy(const struct service_vip *v, const struct health_node *own
 	struct mac mac;
 
 	return link_of(v, health_self(v->p->health), &link) < VIP_LINK_DOWN &&
-	       delivery_node_mac(v->p, owner, link, &mac);
+	       link_state_peer_mac(v->p->health, owner, link, &mac);
 }
 
-/* Reports whether a restarting owner may keep the VIP, which requires a node that can proxy ARP. */
+/*
+ * Reports whether an owner without a speaker may keep the VIP. That requires a proxy that has heard
+ * the speaker: the kernel of a booting node replies just like that of a restarting one. Without a
+ * proxy, the speaker gets START_WAIT to appear, in case all speakers have restarted together.
+ */
 static bool may_keep(const struct context *c, const struct health_node *node)
 {
 	const struct plan_context *p = c->v->p;
-	usec_t since = node->since > p->ready_since ? node->since : p->ready_since;
+	usec_t end = (node->since > p->ready_since ? node->since : p->ready_since) + START_WAIT;
 
-	return !p->hash_election &&
-	       health_count(p->health, RECORD_PROXY_BLOCKED, node->name) == 0 &&
-	       (c->e->vip.n_claims > 0 || c->now - since < PROXY_WAIT || can_proxy(c->v, node));
+	if (p->hash_election || health_count(p->health, RECORD_PROXY_BLOCKED, node->name) > 0)
+		return false;
+	if (c->e->vip.n_claims > 0 || can_proxy(c->v, node))
+		return true;
+	if (c->now < end)
+		kube_queue_add_after(p->services, c->e->services[0], end);
+	return c->now < end;
 }
 
 static struct fitness assess(void *user, const char *name)
@@ -253,10 +261,8 @@ static void proxy_macs_collect(const struct context *c, struct responder_entry *
 
 	out->proxy_macs = macs;
 	for (size_t pos = 0; links_usable_next(p->links, &pos, &link);)
-		if (delivery_node_mac(p, owner, link.name, &macs[out->n_proxy_macs].mac))
+		if (link_state_peer_mac(p->health, owner, link.name, &macs[out->n_proxy_macs].mac))
 			macs[out->n_proxy_macs++].ifindex = link.ifindex;
-	if (c->e->vip.n_claims == 0 && !can_proxy(c->v, owner))
-		delivery_resolve_mac(c->v, owner, c->now);
 }
 
 /*
@@ -337,7 +343,7 @@ static struct vip_input input_of(struct context *c, const struct vip_request *re
 			 health_self(p->health)->status.faults & FAULT_STALE_CACHE,
 		.yield_on_conflict = l2->yield_on_conflict,
 		.is_proxy = is_proxy(c),
-		.cold_start = !p->first_pass_done || c->now - p->ready_since < COLD_START,
+		.cold_start = !p->first_pass_done || c->now - p->ready_since < START_WAIT,
 		.quorum = health_quorum(p->health),
 		.receives_alone = responder_receives_alone(p->responder),
 		.ready_since = p->ready_since,

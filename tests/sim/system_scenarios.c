@@ -11,6 +11,7 @@
 #define LINK_GOAL       S
 #define DEAF_GOAL       S
 #define DATA_PATH_GOAL  (5 * S)
+#define POWER_CUT_GOAL  (10 * S)
 #define RETURN_GOAL     (5 * S)
 #define INSPECTION_GOAL (10 * S)
 
@@ -272,6 +273,46 @@ static void cold_start(struct trial *t)
 		if (trial_owner(t, k) != hash_winner(s, &t->services[k].vip))
 			fail(s, "s%u is on node%u instead of its hash winner", k,
 			     trial_owner(t, k));
+}
+
+/*
+ * All nodes lose power. Their kernels return together, but the kubelets far apart. No VIP may point
+ * at a node that is still booting, although the status objects name those nodes.
+ */
+static void power_cut(struct trial *t)
+{
+	struct sim *s = &t->s;
+	unsigned incarnation = s->nodes[t->victim].incarnation;
+
+	pods_spread(t);
+	trial_unpin(t);
+	t->may_withdraw = ~0u;
+	for (unsigned i = 0; i < s->n; i++)
+		node_power(s, i, false);
+	sim_run(s, 5 * S);
+	t->forbidden = all_but_victim(t);
+	for (unsigned i = 0; i < s->n; i++) {
+		node_power(s, i, true);
+		if (i == t->victim)
+			continue;
+		kubelet_set_dead(s, i, true);
+		proxy_stop(s, i);
+	}
+	speaker_await(t, t->victim, incarnation);
+	trial_observe(t, POWER_CUT_GOAL);
+	expect_served(t, rand_between(s, 10 * S, PAST_NOTREADY));
+	/* Each of the other speakers starts before its node's proxy rules exist. */
+	for (unsigned i = 0; i < s->n; i++) {
+		if (i == t->victim)
+			continue;
+		kubelet_set_dead(s, i, false);
+		proxy_start(s, i, 4 * S);
+		for (usec_t end = s->now + 10 * S; s->now < end; sim_run(s, 100 * MS))
+			if (vip_resolve(s, 0, &t->services[SVC_OTHER].vip) >> i & 1 &&
+			    s->nodes[i].proxy.rules.n == 0)
+				fail(s, "node%u has no proxy rules yet, but owns a VIP", i);
+	}
+	t->forbidden = 0;
 }
 
 /* ---- link failures ---- */
@@ -631,6 +672,7 @@ const struct failover_scenario failover_scenarios[] = {
 	{"reboot-bypass", reboot_bypass, .min_nodes = 3},
 	{"boot-unchecked", boot_unchecked},
 	{"cold-start", cold_start, .all_nodes_own = true},
+	{"power-cut", power_cut, .all_nodes_own = true},
 	{"carrier-loss", carrier_loss, .networks = 2},
 	{"carrier-loss-named", carrier_loss_named, .networks = 2},
 	{"carrier-loss-vlans", carrier_loss, .networks = NETWORKS_MAX, .every = 5},

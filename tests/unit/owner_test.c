@@ -980,11 +980,12 @@ static void test_spreading_follows_the_nodes_as_they_start(void **state)
 	starts(lab, B, "bc", "x10");
 	assert_string_equal(run(lab, SEC), "--O");
 	starts(lab, B, "bc", "x00");
-	assert_string_equal(run(lab, SOON), "-O-");
+	assert_string_equal(run(lab, START_WAIT - STEP), "--O");
+	assert_string_equal(run(lab, STEP + SOON), "-O-");
 	assert_int_equal(lab->nodes[B].vip.reason, MOVE_SPREAD);
-	run(lab, SPREAD_PERIOD - SEC);
+	run(lab, SPREAD_PERIOD - START_WAIT - SEC);
 	starts(lab, A, "abc", "000");
-	assert_string_equal(run(lab, SOON), "O--");
+	assert_string_equal(run(lab, START_WAIT + SOON), "O--");
 	assert_int_equal(lab->outage, 0);
 	lab_free(lab);
 }
@@ -1014,7 +1015,8 @@ static void test_spreading_is_limited(void **state)
 		}
 		run(lab, i == TOO_LATE ? SPREAD_PERIOD - SOON : SEC);
 		starts(lab, A, "ac", i == AT_RISK ? "1x1" : i == OWNER_AT_RISK ? "0x1" : "0x0");
-		c->since[A] -= i == NEW_ENDPOINT ? COLD_START : COLD_START - 1;
+		c->since[A] -= i == NEW_ENDPOINT ? 2 * START_WAIT : 2 * START_WAIT - 1;
+		c->since[C] = c->since[A];
 		c->in_subnet = i == OFF_SUBNET ? "c" : "ac";
 		assert_string_equal(run(lab, SOON), i == SPREADS ? "O--" : "--O");
 		lab_free(lab);
@@ -1030,7 +1032,7 @@ static void test_spreading_outlasts_a_lack_of_endpoints(void **state)
 
 		run(lab, late ? SPREAD_PERIOD : SEC);
 		starts(lab, A, "", "0x0");
-		assert_string_equal(run(lab, 2 * COLD_START), "---");
+		assert_string_equal(run(lab, 3 * START_WAIT), "---");
 		views_set(lab, "ac", "0x0");
 		assert_string_equal(run(lab, CLAIM_WAIT + SOON), late ? "--O" : "O--");
 		lab_free(lab);
@@ -1043,13 +1045,13 @@ static void test_failover_ends_the_spreading(void **state)
 
 	(void)state;
 	starts(lab, A, "ac", "0x0");
-	assert_string_equal(run(lab, SOON), "O--");
+	assert_string_equal(run(lab, START_WAIT + SOON), "O--");
 	views_set(lab, "ac", "2x0");
 	assert_string_equal(run(lab, SOON), "--O");
 	starts(lab, A, "ac", "0x0");
 	assert_string_equal(run(lab, 20 * SEC), "--O");
 	starts(lab, B, "bac", "000");
-	assert_string_equal(run(lab, SOON), "--O");
+	assert_string_equal(run(lab, 2 * START_WAIT), "--O");
 	lab_free(lab);
 }
 
@@ -1070,7 +1072,7 @@ static void test_vips_are_spread_after_the_hash_election(void **state)
 	for (size_t i = 0; i < NODES; i++)
 		lab->nodes[i].in.hash_only = false;
 	starts(lab, A, "acb", "000");
-	assert_string_equal(run(lab, SOON), "O--");
+	assert_string_equal(run(lab, START_WAIT + SOON), "O--");
 	lab_free(lab);
 }
 
