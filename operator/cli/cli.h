@@ -15,18 +15,16 @@ struct cli_options {
 	const char *namespace_flag; /* value of -n, or NULL */
 	/* MetalLB's namespace as given on the command line; NULL to detect the namespace. */
 	const char *system_ns;
-	enum bgp_backend backend;
+	const char *backend, *lb_class; /* override the installation's settings; may be NULL */
 	enum output output;
 	const char *before; /* plan: directory of manifests to compare with, or NULL */
 	bool cluster;       /* plan: read from the API server */
 	const char *kubeconfig, *context;
-	const char *lb_class;
-	const char *only_service; /* plan only this Service ("namespace/name"); NULL for all */
-	const char *fix;          /* doctor: the fix to apply; NULL to run the checks */
-	bool all;                 /* status: list everything */
-	bool watch;               /* status: refresh on every change */
-	uint16_t port;            /* dashboard: 0 selects a free port */
-	const char *image;        /* vip pod: the container image, or NULL */
+	const char *fix;   /* doctor: the fix to apply; NULL to run the checks */
+	bool all;          /* status: list everything */
+	bool watch;        /* status: refresh on every change */
+	uint16_t port;     /* dashboard: 0 selects a free port */
+	const char *image; /* vip pod: the container image, or NULL */
 	bool help;
 	char **paths;
 	size_t n_paths;

@@ -68,9 +68,8 @@ static int parse_option(struct cli_options *opt, int c)
 			       ? -1
 			       : usage_error("unknown output format", optarg);
 	case OPT_BACKEND:
-		return config_parse_backend(optarg, &opt->backend)
-			       ? -1
-			       : usage_error("unknown backend", optarg);
+		opt->backend = optarg;
+		return -1;
 	case OPT_BEFORE:
 		opt->before = optarg;
 		return -1;
@@ -185,8 +184,7 @@ static int print(struct buf *text)
 
 static int parse_and_run(int argc, char **argv)
 {
-	struct cli_options opt = {.ns = "metallb-system", .lb_class = ""};
-	const char *backend = getenv("METALLB_BGP_TYPE");
+	struct cli_options opt = {.ns = "metallb-system", .backend = getenv("METALLB_BGP_TYPE")};
 	struct option longs[CLI_FLAGS_MAX + 1];
 	_cleanup_(buf_fini) struct buf letters = {0}, text = {0};
 
@@ -194,8 +192,6 @@ static int parse_and_run(int argc, char **argv)
 		cli_complete(argv + 2, (size_t)argc - 2, &text);
 		return print(&text);
 	}
-	if (backend && *backend && !config_parse_backend(backend, &opt.backend))
-		return usage_error("unknown backend in METALLB_BGP_TYPE", backend);
 	fill_options(longs, &letters);
 	for (int c; (c = getopt_long(argc, argv, buf_str(&letters), longs, NULL)) != -1;) {
 		int rc = parse_option(&opt, c);
@@ -205,6 +201,8 @@ static int parse_and_run(int argc, char **argv)
 	}
 	const struct cli_command *command = optind < argc ? cli_command_find(argv[optind]) : NULL;
 
+	if (opt.backend && !config_parse_backend(opt.backend, &(enum bgp_backend){0}))
+		return usage_error("unknown backend in --backend or METALLB_BGP_TYPE", opt.backend);
 	if (optind < argc && !command)
 		return unknown_command(argv[optind]);
 	if (opt.help) {

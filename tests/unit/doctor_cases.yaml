@@ -682,14 +682,14 @@ cases:
       services:
         items:
           - &s {metadata: {name: s, namespace: a}, spec: {type: LoadBalancer}}
-          - *s
-          - *s
-          - *s
-          - *s
-          - *s
-          - *s
+          - {<<: *s, metadata: {name: s2, namespace: a}}
+          - {<<: *s, metadata: {name: s3, namespace: a}}
+          - {<<: *s, metadata: {name: s4, namespace: a}}
+          - {<<: *s, metadata: {name: s5, namespace: a}}
+          - {<<: *s, metadata: {name: s6, namespace: a}}
+          - {<<: *s, metadata: {name: s7, namespace: a}}
           - {metadata: {name: c, namespace: a}, spec: {type: ClusterIP}}
-    findings: ["bad services: a/s, a/s, a/s and 4 more have no external IP: the operator has reported no reason"]
+    findings: ["bad services: a/s, a/s2, a/s3 and 4 more have no external IP: the operator has reported no reason"]
 
   # CRDs: `wanted` lists the CRDs that this version expects
   - id: crd-missing

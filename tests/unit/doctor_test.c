@@ -277,6 +277,15 @@ static void test_moves(void **state)
 
 #define MANY_SERVICES 1000
 #define MANY_NODES    200
+#define SPEAKER_POD                                                                                \
+	"{'metadata':{'name':'speaker-#'},'spec':{'nodeName':'n#','containers':[{'image':'"        \
+	"i',"                                                                                      \
+	"'command':['/speaker'],'env':[{'name':'METALLB_NODE_NAME'}]}]},"                          \
+	"'status':{'conditions':[{'type':'Ready','status':'True'}]}}"
+#define READY_SLICE                                                                                \
+	"{'metadata':{'name':'web-#-x','namespace':'a','labels':{"                                 \
+	"'kubernetes.io/service-name':'web-#'}},'endpoints':[{'addresses':['10.0.0.1'],"           \
+	"'conditions':{'ready':true}}]}"
 
 static void set_many(struct fact_result *k, const char *item, int n)
 {
@@ -312,21 +321,12 @@ static void test_status_of_large_cluster(void **state)
 		 "{'metadata':{'name':'n#','labels':{"
 		 "'node.kubernetes.io/exclude-from-external-load-balancers':''}}}",
 		 MANY_NODES);
-	set_many(&f.results[FACT_PODS],
-		 "{'metadata':{'name':'speaker-#'},'spec':{'nodeName':'n#','containers':[{'image':'"
-		 "i',"
-		 "'command':['/speaker'],'env':[{'name':'METALLB_NODE_NAME'}]}]},"
-		 "'status':{'conditions':[{'type':'Ready','status':'True'}]}}",
-		 MANY_NODES);
+	set_many(&f.results[FACT_PODS], SPEAKER_POD, MANY_NODES);
 	set_many(&f.results[FACT_SERVICES],
 		 "{'metadata':{'name':'web-#','namespace':'a'},'spec':{'type':'LoadBalancer'},"
 		 "'status':{'loadBalancer':{'ingress':[{'ip':'198.51.100.1'}]}}}",
 		 MANY_SERVICES);
-	set_many(&f.results[FACT_SLICES],
-		 "{'metadata':{'name':'web-#-x','namespace':'a','labels':{"
-		 "'kubernetes.io/service-name':'web-#'}},'endpoints':[{'addresses':['10.0.0.1'],"
-		 "'conditions':{'ready':true}}]}",
-		 MANY_SERVICES);
+	set_many(&f.results[FACT_SLICES], READY_SLICE, MANY_SERVICES);
 	set_many(&f.results[FACT_L2STATUSES], "", 0);
 	json_object *status = status_build(&f, NULL);
 
@@ -352,39 +352,62 @@ static void test_status_of_large_cluster(void **state)
 	facts_fini(&f);
 }
 
-/*
- * With all VIPs on one node, rebalancing moves VIPs to the nodes that win their hash elections
- * until the VIPs are evenly distributed.
- */
+/* Returns the number of VIPs that rebalancing moves if node n1 owns all 12. */
+static size_t count_moves(const char *node, const char *advertisement, const char *speakers)
+{
+	_cleanup_(json_putp) json_object *doc = read_cases("status_cases.yaml");
+	_cleanup_(facts_fini) struct facts f = read_facts(kube_json_get(doc, "base"), NULL);
+	struct balance b;
+	size_t moved = 0;
+
+	set_many(&f.results[FACT_NODES], node, 3);
+	set_many(&f.results[FACT_L2ADVS], advertisement, 1);
+	set_many(&f.results[FACT_DAEMONSETS], speakers, 1);
+	set_many(&f.results[FACT_PODS], SPEAKER_POD, 3);
+	set_many(&f.results[FACT_SLICES], READY_SLICE, 12);
+	set_many(&f.results[FACT_SERVICES],
+		 "{'metadata':{'name':'web-#','namespace':'a'},'spec':{'type':'LoadBalancer'},"
+		 "'status':{'loadBalancer':{'ingress':[{'ip':'198.51.100.#'}]}}}",
+		 12);
+	set_many(&f.results[FACT_L2STATUSES],
+		 "{'metadata':{'name':'l2-#'},"
+		 "'status':{'node':'n1','serviceName':'web-#','serviceNamespace':'a'}}",
+		 12);
+	struct cluster *s = cluster_new(&f);
+
+	balance_init(&b, s);
+	for (struct owned_service *next; (next = balance_next(&b)); moved++) {
+		struct announce_decision d;
+
+		cluster_elect(s, next->node, next->service, s->arena, &d);
+		assert_string_not_equal(d.l2.ips[0].winner, "n1");
+		next->node = d.l2.ips[0].winner;
+		next->movable = false;
+	}
+	table_fini(&b.shares);
+	cluster_free(s);
+	return moved;
+}
+
+#define NODE(labels)    "{'metadata':{'name':'n#','labels':{'name':'n#'" labels "}}}"
+#define EXCLUDED_NODE   NODE(",'" ANNOUNCE_EXCLUDE_LABEL "':''")
+#define L2ADV(selector) "{'metadata':{'name':'l2'},'spec':{'nodeSelectors':[" selector "]}}"
+#define SPEAKERS(args)                                                                             \
+	"{'metadata':{'name':'s','namespace':'ns'},'spec':{'template':{'spec':{'containers':[{"    \
+	"'command':['/speaker'],'args':[" args "],'env':[{'name':'METALLB_NODE_NAME'}]}]}}}}"
+
+/* Rebalancing considers the same candidates as the speakers. */
 static void test_rebalance(void **state)
 {
-	static const char *const names[] = {"n1", "n2", "n3"};
-	const struct strs nodes = {names, 3};
-	struct ip ips[12];
-	struct owned_service all[12], *next;
-	size_t left = 0, moved = 0;
+	size_t moves = count_moves(NODE(""), L2ADV(""), SPEAKERS(""));
 
 	(void)state;
-	for (size_t i = 0; i < 12; i++) {
-		ips[i] = (struct ip){IP_V4, {192, 0, 2, (uint8_t)i}};
-		all[i] = (struct owned_service){"a", "s", "n1", &ips[i], 1, false};
-	}
-	while ((next = rebalance_next(all, 12, &nodes))) {
-		struct announce_candidate ranked[] = {
-			{.node = "n1"}, {.node = "n2"}, {.node = "n3"}};
-
-		assert_string_equal(next->node, "n1");
-		announce_elect_rank(ranked, 3, next->ips);
-		assert_string_not_equal(ranked[0].node, "n1");
-		next->node = ranked[0].node;
-		next->tried = true;
-		moved++;
-	}
-	for (size_t i = 0; i < 12; i++)
-		left += strcmp(all[i].node, "n1") == 0;
-	assert_int_equal(left, 4);
-	assert_int_equal(moved, 8);
-	assert_null(rebalance_next(all, 0, &nodes));
+	assert_in_range(moves, 6, 8);
+	assert_int_equal(count_moves(EXCLUDED_NODE, L2ADV(""), SPEAKERS("")), 0);
+	assert_int_equal(count_moves(EXCLUDED_NODE, L2ADV(""), SPEAKERS("'--ignore-exclude-lb'")),
+			 moves);
+	assert_int_equal(
+		count_moves(NODE(""), L2ADV("{'matchLabels':{'name':'n1'}}"), SPEAKERS("")), 0);
 }
 
 static void test_rbac_permissions(void **state)

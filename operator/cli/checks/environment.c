@@ -180,7 +180,7 @@ static size_t report_foreign_ips(struct checker *d)
 
 void check_other_controllers(struct checker *d)
 {
-	const char *class = facts_lb_class(d->f);
+	const char *class = d->cluster->settings.lb_class;
 	size_t n = 0;
 
 	if (!check_require(d, FACT_DEPLOYMENTS) || !check_require(d, FACT_DAEMONSETS) ||

@@ -273,7 +273,7 @@ static void check_unmanaged_rollout(struct checker *d)
 			     (long long)updated, (long long)desired);
 	else
 		check_report(d, OK, NULL, "DaemonSet %s is up to date", name);
-	if (strcmp(workload_arg(daemonset, "data-plane"), "true") != 0)
+	if (!d->cluster->settings.data_plane)
 		report_data_plane_disabled(d, "set the Helm value speaker.dataPlane.enabled=true");
 }
 

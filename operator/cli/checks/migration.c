@@ -9,31 +9,12 @@
 #include "operator/cli/checks/checks_impl.h"
 #include "operator/cli/convert/legacy_config.h"
 #include "operator/cli/plan/predict.h"
-#include "operator/install/render.h"
 
 struct migration {
 	struct checker *d;
 	struct docs docs;
 	enum bgp_backend old_backend, new_backend;
-	const char *lb_class; /* MetalLB's loadBalancerClass */
 };
-
-static enum bgp_backend backend_named(const char *name)
-{
-	enum bgp_backend backend;
-
-	return config_parse_backend(name, &backend) ? backend : BACKEND_NATIVE;
-}
-
-/* Returns the backend of our speakers or, before they are installed, of the MetalLB resource. */
-static enum bgp_backend our_backend(const struct facts *f)
-{
-	json_object *speaker = workload_find_ours(f, FACT_DAEMONSETS);
-	json_object *resource = json_find_named(f->results[FACT_METALLBS].value, RENDER_NAME);
-
-	return backend_named(speaker ? workload_env(speaker, "METALLB_BGP_TYPE")
-				     : json_str_at(resource, "spec", "bgpBackend"));
-}
 
 static const char *configmap_value(const struct migration *m, const char *name, const char *key)
 {
@@ -67,7 +48,7 @@ static void load_legacy_config(struct migration *m)
 	json_for_each (notes, note)
 		check_report(m->d, WARN, NULL, "%s", json_object_get_string(note));
 	json_for_each (items, item)
-		docs_add(&m->docs, json_object_get(item), "cluster", 0);
+		docs_add(&m->docs, json_object_get(item), name, 0);
 	json_object_put(items);
 	json_object_put(notes);
 }
@@ -168,18 +149,8 @@ static void check_service(const struct migration *m, json_object *planned)
 		kube_key(kube_json_str(planned, "namespace"), kube_json_str(planned, "name"));
 	_cleanup_free_ char *ips = json_join(kube_json_get(planned, "addresses"));
 	_cleanup_free_ char *unannounced = json_join(kube_json_get(planned, "unannounced"));
-	_cleanup_free_ char *why = xasprintf("kubectl metallb why %s%s%s", key,
-					     *m->lb_class ? " --lb-class " : "", m->lb_class);
+	_cleanup_free_ char *why = xasprintf("kubectl metallb why %s", key);
 	const struct cluster_service *now = table_find(&m->d->cluster->by_key, key);
-
-	if (!now) {
-		check_report(m->d, WARN,
-			     "set spec.loadBalancerClass of the MetalLB resource to MetalLB's "
-			     "--lb-class",
-			     "Service %s would only be served with load balancer class \"%s\"", key,
-			     m->lb_class);
-		return;
-	}
 	const struct strs *current = &now->svc->ingress;
 	bool same = same_ips(current, kube_json_get(planned, "addresses"));
 
@@ -206,18 +177,36 @@ static void check_service(const struct migration *m, json_object *planned)
 
 static void compare(struct migration *m)
 {
-	const struct cli_options opt = {
-		.ns = m->docs.ns, .backend = m->new_backend, .lb_class = m->lb_class};
-	json_object *plan = plan_build(&opt, &m->docs, m->d->f->now);
-	json_object *services = kube_json_get(plan, "services");
+	struct cluster *after = cluster_build(m->d->f, &m->docs, NULL);
+	json_object *plan = plan_build(after, NULL, m->d->f->now);
 
 	check_objects(m->d, kube_json_get(plan, "findings"));
-	for (size_t i = 0; i < m->docs.n; i++)
-		if (m->docs.items[i].obj && m->docs.items[i].kind == API_BGPPEER)
-			check_peer(m, (const void *)m->docs.items[i].obj);
-	json_for_each (services, service)
+	for (size_t i = 0; i < after->lists.objs.n_peers; i++)
+		check_peer(m, after->lists.objs.peers[i]);
+	json_for_each (kube_json_get(plan, "services"), service)
 		check_service(m, service);
 	json_object_put(plan);
+	cluster_free(after);
+}
+
+/* Reports the Services that MetalLB serves and that the MetalLB resource's class leaves out. */
+static void check_class(struct checker *d)
+{
+	json_object *controller = workload_find_metallb(d->f, FACT_DEPLOYMENTS);
+	const char *class = workload_arg(controller, "lb-class");
+
+	if (!controller || strcmp(class, d->cluster->settings.lb_class) == 0)
+		return;
+	json_for_each (d->f->results[FACT_SERVICES].value, o)
+		if (json_is(kube_json_get(o, "spec"), "type", "LoadBalancer") &&
+		    json_is(kube_json_get(o, "spec"), "loadBalancerClass", class))
+			check_report(
+				d, WARN,
+				"set spec.loadBalancerClass of the MetalLB resource to MetalLB's "
+				"--lb-class",
+				"Service %s/%s would only be served with load balancer class "
+				"\"%s\"",
+				kube_meta_str(o, "namespace"), kube_meta_str(o, "name"), class);
 }
 
 /*
@@ -243,25 +232,21 @@ void check_migration(struct checker *d)
 {
 	const struct facts *f = d->f;
 	size_t before = json_count(d->findings);
-	struct migration m = {
-		.d = d,
-		.lb_class = workload_arg(workload_find_metallb(f, FACT_DEPLOYMENTS), "lb-class"),
-	};
+	struct migration m = {.d = d, .new_backend = d->cluster->settings.backend};
+	json_object *speaker = workload_find_metallb(f, FACT_DAEMONSETS);
 
 	if (!facts_have_metallb(f) || !has_facts(d))
 		return;
-	m.old_backend = backend_named(
-		workload_env(workload_find_metallb(f, FACT_DAEMONSETS), "METALLB_BGP_TYPE"));
-	m.new_backend = our_backend(f);
-	docs_init(&m.docs, f->ns);
-	docs_add_facts(&m.docs, f);
+	if (!config_parse_backend(workload_env(speaker, "METALLB_BGP_TYPE"), &m.old_backend))
+		m.old_backend = BACKEND_NATIVE;
+	docs_init(&m.docs, f);
 	m.docs.has_pod_list = false; /* check_lost_settings() covers where the speakers run. */
 	check_lost_settings(d);
 	load_legacy_config(&m);
 	compare(&m);
+	check_class(d);
 	if (json_count(d->findings) == before)
 		check_report(d, OK, NULL, "no Service or BGPPeer would behave differently");
-	docs_fini(&m.docs);
 }
 
 void check_frr_k8s(struct checker *d)
@@ -269,7 +254,8 @@ void check_frr_k8s(struct checker *d)
 	const struct facts *f = d->f;
 	const struct fact_result *found = &f->results[FACT_FRR_CONFIGURATIONS];
 
-	if (!workload_find_ours(f, FACT_DAEMONSETS) || our_backend(f) == BACKEND_FRR_K8S ||
+	if (!workload_find_ours(f, FACT_DAEMONSETS) ||
+	    d->cluster->settings.backend == BACKEND_FRR_K8S ||
 	    (found->error && !check_require(d, FACT_FRR_CONFIGURATIONS)))
 		return;
 	json_for_each (found->value, o) {

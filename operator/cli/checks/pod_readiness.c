@@ -12,11 +12,6 @@
 #define MANIFEST     "metallb-c-mark-pods-not-ready.yaml"
 #define SPEAKERS_MIN 3 /* With fewer speakers, the survivors are never a majority. */
 
-static bool is_enabled(json_object *daemonset)
-{
-	return daemonset && strcmp(workload_arg(daemonset, "mark-pods-not-ready"), "true") == 0;
-}
-
 /* Some distributions embed kube-proxy, so its absence alone does not imply a replacement. */
 static bool replaces_kube_proxy(const struct facts *f)
 {
@@ -45,7 +40,7 @@ static const char *data_plane_obstacle(const struct facts *f)
 
 bool check_prefers_pod_readiness(const struct checker *d)
 {
-	return is_enabled(workload_find_ours(d->f, FACT_DAEMONSETS)) || data_plane_obstacle(d->f);
+	return d->cluster->settings.mark_pods_not_ready || data_plane_obstacle(d->f);
 }
 
 static void check_enabled(struct checker *d, json_object *daemonset)
@@ -98,7 +93,7 @@ void check_pod_readiness(struct checker *d)
 	json_object *daemonset = workload_find_ours(d->f, FACT_DAEMONSETS);
 	const char *obstacle = data_plane_obstacle(d->f);
 
-	if (is_enabled(daemonset)) {
+	if (daemonset && d->cluster->settings.mark_pods_not_ready) {
 		check_enabled(d, daemonset);
 		check_replicas(d);
 	} else if (daemonset && obstacle) {

@@ -166,7 +166,7 @@ static bool has_pool_ip(const struct config *config, json_object *ingress)
 static void add_other_classes(const struct checker *d, struct table *pending,
 			      struct table *orphaned)
 {
-	const char *class = facts_lb_class(d->f);
+	const char *class = d->cluster->settings.lb_class;
 	_cleanup_free_ char *fix =
 		*class ? xasprintf("recreate the Service with spec.loadBalancerClass: %s", class)
 		       : xstrdup("recreate the Service without spec.loadBalancerClass, or install "

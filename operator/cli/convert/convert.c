@@ -81,7 +81,7 @@ int cli_convert(const struct cli_options *opt)
 	struct err err;
 	bool read = true, ok = true;
 
-	docs_init(&docs, opt->ns);
+	docs_init(&docs, &(struct facts){.ns = opt->ns});
 	for (size_t i = 0; i < opt->n_paths && read; i++)
 		read = docs_load(&docs, opt->paths[i], &err);
 	for (size_t i = 0; read && i < docs.n && ok; i++)

@@ -20,7 +20,6 @@
 #include "operator/install/manifests/embed.h"
 
 struct dashboard {
-	const struct cli_options *opt;
 	struct fact_watch *fact_watch;
 	struct serve *server;
 	char token[DASHBOARD_TOKEN_LEN + 1];
@@ -126,14 +125,14 @@ static const char *content_type(const char *file)
 static void reply_why(struct dashboard *d, struct serve_request *r)
 {
 	_cleanup_free_ char *service = serve_request_header(r, SERVE_QUERY);
-	json_object *o = strchr(service, '/')
-				 ? explain_service(d->opt, fact_watch_facts(d->fact_watch), service)
-				 : NULL;
+	struct cluster *s = cluster_new(fact_watch_facts(d->fact_watch));
+	json_object *o = explain_service(s, service);
 	struct buf body = {0};
 
 	buf_add_str(&body, o ? to_json(o) : "null");
 	serve_reply(r, 200, "application/json", &body);
 	json_object_put(o);
+	cluster_free(s);
 }
 
 static void on_request(struct serve_request *r, void *user)
@@ -166,7 +165,7 @@ static void on_request(struct serve_request *r, void *user)
 
 int cli_dashboard(const struct cli_options *opt)
 {
-	struct dashboard d = {.opt = opt, .moves = move_history_new()};
+	struct dashboard d = {.moves = move_history_new()};
 	struct serve_route route = {.method = SERVE_GET, .handle = on_request, .user = &d};
 	struct ev_loop *loop = ev_default_loop(0);
 	struct err err;

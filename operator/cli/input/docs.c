@@ -1,16 +1,11 @@
 #include "operator/cli/input/docs.h"
 
+#include <stdarg.h>
 #include <string.h>
 
 #include "metallb/buf.h"
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
-#include "operator/cli/model/workloads.h"
-
-void docs_init(struct docs *d, const char *ns)
-{
-	*d = (struct docs){.ns = ns};
-}
 
 void docs_fini(struct docs *d)
 {
@@ -21,6 +16,7 @@ void docs_fini(struct docs *d)
 		free(d->items[i].duplicate_keys);
 	}
 	free(d->items);
+	json_object_put(d->findings);
 	*d = (struct docs){0};
 }
 
@@ -83,11 +79,9 @@ static void default_namespace(const struct docs *d, struct doc *doc)
  */
 static void inherit_status(const struct docs *d, const struct doc *doc)
 {
-	for (size_t i = 0; i < d->n; i++) {
-		const struct doc *old = &d->items[i];
-
-		if (!old->known || old->kind != API_SERVICE || strcmp(old->name, doc->name) != 0 ||
-		    strcmp(old->ns, doc->ns) != 0 || strcmp(old->file, "cluster") != 0)
+	for (const struct doc *old = d->items; old->stored; old++) {
+		if (old->kind != API_SERVICE || !*doc->name || strcmp(old->name, doc->name) != 0 ||
+		    strcmp(old->ns, doc->ns) != 0)
 			continue;
 		json_set(doc->json, "{'status':%p}",
 			 json_object_get(kube_json_get(old->json, "status")));
@@ -97,58 +91,126 @@ static void inherit_status(const struct docs *d, const struct doc *doc)
 	}
 }
 
+/*
+ * Adds placeholder cluster IPs to a Service manifest that has none, assuming a dual-stack cluster.
+ * The allocator derives a Service's address families from its cluster IPs.
+ */
+static void assume_cluster_ips(json_object *spec)
+{
+	const char *first = json_object_get_string(json_item(kube_json_get(spec, "ipFamilies"), 0));
+	bool v6 = first && strcmp(first, "IPv6") == 0;
+
+	if (!json_object_is_type(spec, json_type_object) || kube_json_get(spec, "clusterIP") ||
+	    kube_json_get(spec, "clusterIPs"))
+		return;
+	json_set(spec, "{'clusterIPs':[%s]}", v6 ? "::" : "0.0.0.0");
+	if (strstr(kube_json_str(spec, "ipFamilyPolicy"), "DualStack"))
+		json_append(kube_json_get(spec, "clusterIPs"), "%s", v6 ? "0.0.0.0" : "::");
+}
+
+static struct doc *append(struct docs *d, json_object *json)
+{
+	ARRAY_GROW(d->items, d->n, d->cap);
+	d->items[d->n] = (struct doc){
+		.json = json,
+		.api_version = kube_json_str(json, "apiVersion"),
+		.kind_name = kube_json_str(json, "kind"),
+		.ns = kube_meta_str(json, "namespace"),
+		.name = kube_meta_str(json, "name"),
+	};
+	return &d->items[d->n++];
+}
+
 void docs_add(struct docs *d, json_object *json, const char *file, size_t line)
 {
-	json_object *meta = kube_json_get(json, "metadata");
-
 	if (is_list(json)) {
 		add_list(d, json, file, line);
 		return;
 	}
-	struct doc doc = {
-		.json = json,
-		.file = xstrdup(file),
-		.line = line,
-		.api_version = kube_json_str(json, "apiVersion"),
-		.kind_name = kube_json_str(json, "kind"),
-		.ns = kube_json_str(meta, "namespace"),
-		.name = kube_json_str(meta, "name"),
-	};
+	struct doc *doc = append(d, json);
 
-	doc.known = api_kind_find(doc.api_version, doc.kind_name, &doc.kind);
-	default_namespace(d, &doc);
-	if (doc.known && doc.kind == API_NAMESPACE && !d->stored)
+	doc->file = xstrdup(file);
+	doc->line = line;
+	doc->known = api_kind_find(doc->api_version, doc->kind_name, &doc->kind);
+	default_namespace(d, doc);
+	if (doc->known && doc->kind == API_NAMESPACE)
 		api_label_namespace(json);
-	if (doc.known && doc.kind == API_SERVICE && *doc.name && !d->stored)
-		inherit_status(d, &doc);
-	ARRAY_GROW(d->items, d->n, d->cap);
-	d->items[d->n++] = doc;
+	if (doc->known && doc->kind == API_SERVICE) {
+		inherit_status(d, doc);
+		assume_cluster_ips(kube_json_get(json, "spec"));
+	}
 }
 
-void docs_add_facts(struct docs *d, const struct facts *f)
+void docs_init(struct docs *d, const struct facts *f)
 {
-	d->ns = f->ns;
-	d->lacks_secrets = !f->results[FACT_PASSWORDS].value && !f->results[FACT_SECRETS].value;
-	d->has_pod_list = f->results[FACT_PODS].value != NULL;
-	d->stored = true;
-	for (enum fact fact = 0; fact < FACT_COUNT; fact++) {
-		const struct kube_resource *resource = fact_sources[fact].resource;
-		_cleanup_(buf_fini) struct buf version = {0};
+	static const struct {
+		enum fact fact;
+		enum api_kind kind;
+	} kinds[] = {
+		{FACT_POOLS, API_IPADDRESSPOOL},
+		{FACT_L2ADVS, API_L2ADVERTISEMENT},
+		{FACT_BGPADVS, API_BGPADVERTISEMENT},
+		{FACT_PEERS, API_BGPPEER},
+		{FACT_BFDS, API_BFDPROFILE},
+		{FACT_COMMUNITIES, API_COMMUNITY},
+		{FACT_L2STATUSES, API_SERVICEL2STATUS},
+		{FACT_BGPSTATUSES, API_SERVICEBGPSTATUS},
+		{FACT_SESSIONS, API_BGPSESSION},
+		{FACT_METALLBS, API_METALLB},
+		{FACT_SERVICES, API_SERVICE},
+		{FACT_SLICES, API_ENDPOINTSLICE},
+		{FACT_NODES, API_NODE},
+		{FACT_NAMESPACES, API_NAMESPACE},
+		{FACT_VIP_PODS, API_POD},
+		{FACT_PASSWORDS, API_SECRET},
+		{FACT_SECRETS, API_SECRET},
+	};
 
-		if (!(fact_sources[fact].sets & FACTS_PLAN) && resource != &kube_secrets)
-			continue;
-		kube_api_version(resource, &version);
-		json_for_each (f->results[fact].value, item) {
-			if (json_object_is_type(item, json_type_object) &&
-			    json_is(item, "kind", "")) {
-				json_set(item, "{'kind':%s, 'apiVersion':%s}", resource->kind,
-					 buf_str(&version));
-			}
-			if (fact != FACT_PODS || pod_is_speaker(item))
-				docs_add(d, json_object_get(item), "cluster", 0);
+	*d = (struct docs){.ns = f->ns,
+			   .has_pod_list = f->results[FACT_PODS].value != NULL,
+			   .findings = json_new("[]")};
+	for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
+		json_for_each (f->results[kinds[i].fact].value, item) {
+			struct doc *doc = append(d, json_object_get(item));
+
+			doc->kind = kinds[i].kind;
+			doc->kind_name = api_kind_info(doc->kind)->kind;
+			doc->known = doc->stored = true;
 		}
-	}
-	d->stored = false;
+}
+
+/* ---- decoding and findings ---- */
+
+void doc_report(struct docs *d, const struct doc *doc, const char *severity, const char *field,
+		const char *fmt, ...)
+{
+	static const struct doc none = {.kind_name = "", .ns = "", .name = ""};
+	va_list ap;
+
+	va_start(ap, fmt);
+	_cleanup_free_ char *reason = xvasprintf(fmt, ap);
+
+	va_end(ap);
+	doc = doc ? doc : &none;
+	json_append(d->findings,
+		    "{'file'?:%s, 'line'?:%p, 'severity':%s, 'kind':%s, 'namespace':%s, 'name':%s, "
+		    "'field':%s, 'reason':%s}",
+		    doc->file, doc->file ? json_new("%zu", doc->line) : NULL, severity,
+		    doc->kind_name, doc->ns, doc->name, field, reason);
+}
+
+void doc_report_message(struct docs *d, const struct doc *doc, const char *severity,
+			const char *message)
+{
+	_cleanup_free_ char *prefix =
+		xasprintf("%s %s%s%s: ", doc->kind_name, doc->ns, *doc->ns ? "/" : "", doc->name);
+
+	message += strncmp(message, prefix, strlen(prefix)) == 0 ? strlen(prefix) : 0;
+	size_t n = strcspn(message, ": ");
+	bool has_field = strncmp(message + n, ": ", 2) == 0;
+	_cleanup_free_ char *field = xstrndup(message, has_field ? n : 0);
+
+	doc_report(d, doc, severity, field, "%s", has_field ? message + n + 2 : message);
 }
 
 static bool is_in_group(const char *api_version, const char *group)
@@ -159,62 +221,53 @@ static bool is_in_group(const char *api_version, const char *group)
 			: strncmp(api_version, group, len) == 0 && api_version[len] == '/';
 }
 
-bool doc_explain_unknown(const struct doc *doc, struct buf *why)
+void doc_report_unknown(struct docs *d, const struct doc *doc)
 {
-	size_t before = why->len;
-
-	if (doc->known)
-		return false;
 	if (!*doc->kind_name || !*doc->api_version) {
-		buf_printf(why, "not a Kubernetes object: no %s",
+		doc_report(d, doc, "error", "", "not a Kubernetes object: no %s",
 			   *doc->kind_name ? "apiVersion" : "kind");
-		return true;
+		return;
 	}
 	for (unsigned k = 0; k < API_KIND_COUNT; k++) {
 		const struct api_kind_info *info = api_kind_info((enum api_kind)k);
 
-		if (strcmp(info->kind, doc->kind_name) == 0 &&
-		    is_in_group(doc->api_version, info->group))
-			buf_printf(why, "there is no kind %s in %s: use apiVersion: %s%s%s",
-				   doc->kind_name, doc->api_version, info->group,
-				   *info->group ? "/" : "", info->version);
+		if (strcmp(info->kind, doc->kind_name) != 0 ||
+		    !is_in_group(doc->api_version, info->group))
+			continue;
+		doc_report(d, doc, "error", "", "there is no kind %s in %s: use apiVersion: %s%s%s",
+			   doc->kind_name, doc->api_version, info->group, *info->group ? "/" : "",
+			   info->version);
+		return;
 	}
-	if (why->len == before && is_in_group(doc->api_version, "metallb.io"))
-		buf_printf(why, "there is no kind %s in %s", doc->kind_name, doc->api_version);
-	return why->len > before;
+	if (is_in_group(doc->api_version, "metallb.io"))
+		doc_report(d, doc, "error", "", "there is no kind %s in %s", doc->kind_name,
+			   doc->api_version);
 }
 
-const char *doc_strip_name(const struct doc *doc, const char *message)
-{
-	_cleanup_free_ char *prefix =
-		xasprintf("%s %s%s%s: ", doc->kind_name, doc->ns, *doc->ns ? "/" : "", doc->name);
-	size_t n = strlen(prefix);
-
-	return strncmp(message, prefix, n) == 0 ? message + n : message;
-}
-
-const char *docs_class(const struct docs *d)
+void docs_decode(struct docs *d)
 {
 	for (size_t i = 0; i < d->n; i++) {
-		const struct doc *doc = &d->items[i];
+		struct doc *doc = &d->items[i];
+		struct err err;
 
-		if (doc->known && doc->kind == API_METALLB)
-			return kube_json_str(kube_json_get(doc->json, "spec"), "loadBalancerClass");
+		if (doc->checked)
+			continue;
+		if (!doc->known)
+			doc_report_unknown(d, doc);
+		else if (!(doc->obj = api_decode(doc->kind, doc->json, &err)))
+			doc_report_message(d, doc, "error", err.msg);
 	}
-	return "";
 }
 
 /* ---- input for config_build() ---- */
 
 static bool in_scope(const struct docs *d, const struct doc *doc)
 {
-	return doc->kind > API_METALLB && doc->kind != API_SECRET && doc->kind != API_CONFIGMAP
-		       ? true
-		       : strcmp(doc->ns, d->ns) == 0;
+	return doc->stored || strcmp(doc->ns, d->ns) == 0 ||
+	       (doc->kind > API_METALLB && doc->kind != API_SECRET && doc->kind != API_CONFIGMAP);
 }
 
-void doc_lists_init(struct doc_lists *l, const struct docs *d, size_t n_docs,
-		    bool (*use)(const struct doc *doc))
+void doc_lists_init(struct doc_lists *l, const struct docs *d, size_t n_docs)
 {
 	_cleanup_(table_fini) struct table last = {0};
 
@@ -224,7 +277,7 @@ void doc_lists_init(struct doc_lists *l, const struct docs *d, size_t n_docs,
 		_cleanup_free_ char *key =
 			xasprintf("%s/%s/%s", doc->kind_name, doc->ns, doc->name);
 
-		if (doc->obj && in_scope(d, doc) && (!use || use(doc)))
+		if (doc->obj && in_scope(d, doc))
 			table_set(&last, key, doc->obj);
 	}
 	for (size_t k = 0; k < API_KIND_COUNT; k++)

@@ -14,11 +14,13 @@
 
 struct doc {
 	json_object *json;
-	char *file; /* a path, "-" for standard input, or "cluster" */
+	char *file; /* a path, "-" for standard input, or NULL if `stored` */
 	size_t line;
 	const char *api_version, *kind_name, *ns, *name; /* "" when absent */
 	bool known;                                      /* the kind is supported */
 	bool ns_is_assumed;                              /* the namespace was defaulted */
+	bool stored;  /* the object was read from the API server */
+	bool checked; /* docs_decode() skips the document */
 	enum api_kind kind;
 	struct api_object *obj; /* NULL if not decoded yet, or rejected */
 	/* Repeated YAML keys and their line numbers, for a warning; NULL if there are none. */
@@ -28,40 +30,34 @@ struct doc {
 struct docs {
 	struct doc *items;
 	size_t n, cap;
-	const char *ns;     /* MetalLB's namespace, the default for its resources */
-	bool has_pod_list;  /* the documents include all speaker pods */
-	bool lacks_secrets; /* Secrets were not loaded; skip references to them */
-	/*
-	 * Set while adding objects read from a cluster, which already have the API server's
-	 * defaults.
-	 */
-	bool stored;
+	const char *ns;    /* MetalLB's namespace, the default for its resources */
+	bool has_pod_list; /* the documents include all speaker pods */
+	/* [{file, line, severity, kind, namespace, name, field, reason}]; see doc_report() */
+	json_object *findings;
 };
 
-/* Initializes an empty document list. `ns` is MetalLB's namespace and must outlive `d`. */
-void docs_init(struct docs *d, const char *ns);
+/* Initializes `d` with the API objects in `f`, if any. `f->ns` must outlive `d`. */
+void docs_init(struct docs *d, const struct facts *f);
 
 /* Frees the documents and their decoded objects. */
 void docs_fini(struct docs *d);
 /* Adds one object, or each item of a List. Takes ownership of `json`. */
 void docs_add(struct docs *d, json_object *json, const char *file, size_t line);
-/*
- * Adds the API objects in `f` that plan_build() needs, without copying them, and sets d->ns to
- * f->ns.
- */
-void docs_add_facts(struct docs *d, const struct facts *f);
+/* Decodes the documents, and reports those that are invalid. */
+void docs_decode(struct docs *d);
 
 /*
- * Appends an explanation and returns true if the document's kind or apiVersion is missing or wrong.
- * Returns false for supported kinds and for unrelated kinds.
+ * Adds an entry to d->findings. `severity` is "error", "warning" or "note". `doc` is NULL for a
+ * finding about the whole input.
  */
-bool doc_explain_unknown(const struct doc *doc, struct buf *why);
+void doc_report(struct docs *d, const struct doc *doc, const char *severity, const char *field,
+		const char *fmt, ...) __attribute__((format(printf, 5, 6)));
+/* Reports a message of the form "Kind namespace/name: field: reason"; each prefix is optional. */
+void doc_report_message(struct docs *d, const struct doc *doc, const char *severity,
+			const char *message);
 
-/* Returns the part of `message` that follows the prefix "Kind namespace/name: ", if it has one. */
-const char *doc_strip_name(const struct doc *doc, const char *message);
-
-/* Returns the loadBalancerClass of the MetalLB resource (borrowed), or "". */
-const char *docs_class(const struct docs *d);
+/* Reports an error if the kind or apiVersion is missing or wrong. Ignores unrelated kinds. */
+void doc_report_unknown(struct docs *d, const struct doc *doc);
 
 /* Decoded objects, borrowed from the documents and grouped by kind for config_build(). */
 struct doc_lists {
@@ -71,12 +67,10 @@ struct doc_lists {
 };
 
 /*
- * Groups the first `n_docs` documents by kind, skipping any that `use` rejects (NULL accepts all).
- * If an object appears twice, the last copy wins. Skips metallb.io objects, Secrets and ConfigMaps
- * outside d->ns.
+ * Groups the first `n_docs` documents by kind. If an object appears twice, the last copy wins.
+ * Skips metallb.io objects, Secrets and ConfigMaps outside d->ns.
  */
-void doc_lists_init(struct doc_lists *l, const struct docs *d, size_t n_docs,
-		    bool (*use)(const struct doc *doc));
+void doc_lists_init(struct doc_lists *l, const struct docs *d, size_t n_docs);
 void doc_lists_fini(struct doc_lists *l);
 
 #endif

@@ -124,17 +124,18 @@ bool docs_load(struct docs *d, const char *path, struct err *err)
 bool facts_load_for_plan(const struct cli_options *opt, unsigned sets, struct facts *f,
 			 struct err *err)
 {
-	const unsigned needed = FACTS_PLAN | FACTS_SECRETS;
+	const unsigned needed = FACTS_PLAN | (sets & FACTS_SECRETS);
 
 	if (!facts_load(opt, sets | needed, f, err))
 		return false;
 	for (size_t i = 0; i < FACT_COUNT; i++) {
 		const struct fact_source *source = &fact_sources[i];
 		const char *error = f->results[i].error;
+		bool optional = source->ns || i == FACT_DEPLOYMENTS || i == FACT_DAEMONSETS;
 
 		if (!(source->sets & needed) || f->results[i].value)
 			continue;
-		if (error && (!source->ns || !strstr(error, "orbidden")))
+		if (error && (!optional || !strstr(error, "orbidden")))
 			return err_set(err, "%s", error);
 		terminal_printf(stderr, "kubectl-metallb: skipping %s: %s\n",
 				source->resource->plural,

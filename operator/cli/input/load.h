@@ -14,9 +14,9 @@
 bool docs_load(struct docs *d, const char *path, struct err *err);
 
 /*
- * Like facts_load(), but also loads the objects that plan_build() needs, and fails if they cannot
- * be read. In MetalLB's namespace, kinds that are forbidden or not served are skipped with a
- * message on stderr.
+ * Like facts_load(), but also loads the objects that a prediction needs, and fails if they cannot
+ * be read. Workloads and kinds in a single namespace are skipped with a message on stderr if they
+ * are forbidden or not served.
  */
 bool facts_load_for_plan(const struct cli_options *opt, unsigned sets, struct facts *f,
 			 struct err *err);

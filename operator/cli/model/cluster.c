@@ -9,42 +9,36 @@
 
 /* ---- decoding ---- */
 
-const void *cluster_decode(struct cluster *s, enum fact fact, enum api_kind kind, size_t *n)
+const void *cluster_list(const struct cluster *s, enum api_kind kind, size_t *n)
 {
-	json_object *list = s->f->results[fact].value;
-	const struct api_object **items =
-		arena_calloc(s->arena, json_count(list) + 1, sizeof(*items));
+	*n = s->lists.n[kind];
+	return s->lists.items[kind];
+}
 
-	*n = 0;
-	json_for_each (list, item) {
-		struct err err;
-		struct api_object *o = api_decode(kind, item, &err);
+static int node_cmp(const void *pa, const void *pb)
+{
+	const struct node *const *a = pa, *const *b = pb;
 
-		if (!o)
-			continue;
-		ARRAY_GROW(s->objects, s->n_objects, s->cap_objects);
-		s->objects[s->n_objects++] = o;
-		items[(*n)++] = o;
-	}
-	return items;
+	return strcmp((*a)->obj.meta.name, (*b)->obj.meta.name);
 }
 
 static void build_config(struct cluster *s)
 {
-	struct config_options opt = {.ignore_references = true};
-	struct objects objs = {0};
+	const struct fact_result *r = s->f->results;
+	bool lacks_secrets =
+		r[FACT_SERVICES].value && !r[FACT_PASSWORDS].value && !r[FACT_SECRETS].value;
+	struct config_options opt = {
+		.backend = s->settings.backend,
+		.ignore_references = r[FACT_BFDS].error || r[FACT_COMMUNITIES].error,
+		.secret_passthrough = s->settings.secret_passthrough || lacks_secrets,
+	};
 
-	objs.pools = cluster_decode(s, FACT_POOLS, API_IPADDRESSPOOL, &objs.n_pools);
-	objs.l2advs = cluster_decode(s, FACT_L2ADVS, API_L2ADVERTISEMENT, &objs.n_l2advs);
-	objs.bgpadvs = cluster_decode(s, FACT_BGPADVS, API_BGPADVERTISEMENT, &objs.n_bgpadvs);
-	objs.peers = cluster_decode(s, FACT_PEERS, API_BGPPEER, &objs.n_peers);
-	objs.nodes = cluster_decode(s, FACT_NODES, API_NODE, &objs.n_nodes);
-	s->nodes = objs.nodes;
-	s->n_nodes = objs.n_nodes;
+	s->nodes = cluster_list(s, API_NODE, &s->n_nodes);
+	qsort(s->lists.items[API_NODE], s->n_nodes, sizeof(void *), node_cmp);
 	for (size_t i = 0; i < s->n_nodes; i++)
 		table_set(&s->node_by_name, s->nodes[i]->obj.meta.name,
 			  (void *)(uintptr_t)s->nodes[i]);
-	config_build(&objs, &opt, &s->config, &s->report);
+	config_build(&s->lists.objs, &opt, &s->config, &s->report);
 }
 
 /* ---- speakers ---- */
@@ -60,12 +54,11 @@ static bool is_ready_speaker(json_object *pod)
 
 static void find_speakers(struct cluster *s)
 {
-	json_object *pods = s->f->results[FACT_PODS].value;
+	json_object *pods = s->docs.has_pod_list ? s->f->results[FACT_PODS].value : NULL;
 	const char **names =
 		arena_calloc(s->arena, json_count(pods) + s->n_nodes + 1, sizeof(*names));
 	size_t n = 0;
 
-	s->has_pod_list = pods != NULL;
 	s->speaker_starts = arena_calloc(s->arena, json_count(pods) + 1, sizeof(usec_t));
 	json_for_each (pods, pod) {
 		if (!is_ready_speaker(pod))
@@ -82,7 +75,7 @@ static void find_speakers(struct cluster *s)
 
 bool cluster_has_speaker(const struct cluster *s, const char *node)
 {
-	return !s->has_pod_list || strs_bsearch(&s->speakers, node);
+	return !s->docs.has_pod_list || strs_bsearch(&s->speakers, node);
 }
 
 /* ---- BGP sessions ---- */
@@ -115,13 +108,12 @@ static int service_cmp(const void *pa, const void *pb)
 
 static void find_services(struct cluster *s)
 {
-	const char *class = facts_lb_class(s->f);
 	size_t n;
-	const struct service *const *all = cluster_decode(s, FACT_SERVICES, API_SERVICE, &n);
+	const struct service *const *all = cluster_list(s, API_SERVICE, &n);
 
 	s->services = arena_calloc(s->arena, n + 1, sizeof(*s->services));
 	for (size_t i = 0; i < n; i++)
-		if (is_ours(all[i], class))
+		if (is_ours(all[i], s->settings.lb_class))
 			s->services[s->n_services++].svc = all[i];
 	if (s->n_services > 1)
 		qsort(s->services, s->n_services, sizeof(*s->services), service_cmp);
@@ -146,8 +138,7 @@ struct cluster_service *cluster_find_service(const struct cluster *s, const char
 static void add_slices(struct cluster *s)
 {
 	size_t n;
-	const struct endpointslice *const *all =
-		cluster_decode(s, FACT_SLICES, API_ENDPOINTSLICE, &n);
+	const struct endpointslice *const *all = cluster_list(s, API_ENDPOINTSLICE, &n);
 
 	for (size_t i = 0; i < n; i++) {
 		struct cluster_service *service =
@@ -176,10 +167,10 @@ static void add_events(struct cluster *s)
 }
 
 /* Attaches status objects to their Services, skipping stale ones from stopped speakers. */
-static void add_statuses(struct cluster *s, enum fact fact, enum api_kind kind)
+static void add_statuses(struct cluster *s, enum api_kind kind)
 {
 	size_t n;
-	const struct service_status *const *all = cluster_decode(s, fact, kind, &n);
+	const struct service_status *const *all = cluster_list(s, kind, &n);
 
 	for (size_t i = 0; i < n; i++) {
 		struct cluster_service *service =
@@ -227,13 +218,19 @@ static enum service_state evaluate_state(const struct cluster *s,
 		       : SERVICE_STATE_UNKNOWN;
 }
 
-struct cluster *cluster_new(const struct facts *f)
+struct cluster *cluster_build(const struct facts *f, struct docs *docs,
+			      const struct cli_options *opt)
 {
 	struct arena *arena = arena_new();
 	struct cluster *s = arena_alloc(arena, sizeof(*s));
 
 	s->f = f;
 	s->arena = arena;
+	s->docs = *docs;
+	*docs = (struct docs){0};
+	docs_decode(&s->docs);
+	doc_lists_init(&s->lists, &s->docs, s->docs.n);
+	s->settings = cluster_settings_read(f, &s->docs, opt);
 	build_config(s);
 	find_speakers(s);
 	cluster_health_init(&s->health, f);
@@ -241,8 +238,8 @@ struct cluster *cluster_new(const struct facts *f)
 	find_services(s);
 	add_slices(s);
 	add_events(s);
-	add_statuses(s, FACT_L2STATUSES, API_SERVICEL2STATUS);
-	add_statuses(s, FACT_BGPSTATUSES, API_SERVICEBGPSTATUS);
+	add_statuses(s, API_SERVICEL2STATUS);
+	add_statuses(s, API_SERVICEBGPSTATUS);
 	for (size_t i = 0; i < s->n_services; i++) {
 		cluster_drop_superseded(s, &s->services[i]);
 		s->services[i].state = evaluate_state(s, &s->services[i]);
@@ -251,13 +248,22 @@ struct cluster *cluster_new(const struct facts *f)
 	return s;
 }
 
+struct cluster *cluster_new(const struct facts *f)
+{
+	struct docs docs;
+
+	docs_init(&docs, f);
+	return cluster_build(f, &docs, NULL);
+}
+
 struct cluster *cluster_free(struct cluster *s)
 {
 	if (!s)
 		return NULL;
-	for (size_t i = 0; s->views && i < s->speakers.n; i++)
-		announce_view_free(s->views[i]);
-	free(s->views);
+	table_for_each (&s->views, e)
+		announce_view_free(e->value);
+	table_fini(&s->views);
+	multimap_fini(&s->sharers);
 	for (size_t i = 0; i < s->n_services; i++) {
 		json_object_put(s->services[i].events);
 		free(s->services[i].announcements);
@@ -270,9 +276,8 @@ struct cluster *cluster_free(struct cluster *s)
 	table_fini(&s->node_by_name);
 	config_report_free(s->report);
 	config_free(s->config);
-	for (size_t i = 0; i < s->n_objects; i++)
-		api_object_free(s->objects[i]);
-	free(s->objects);
+	doc_lists_fini(&s->lists);
+	docs_fini(&s->docs);
 	free(s->sessions);
 	arena_free(s->arena);
 	return NULL;

@@ -1,15 +1,17 @@
 /*
- * The cluster model that the status, why, doctor and dashboard commands share. It decodes
- * and indexes the raw API responses (model/facts.h), determines from the speakers' reports which
- * nodes announce each Service, and explains why other Services are not announced. No I/O.
+ * The cluster model that all commands share. It decodes and indexes the raw API responses
+ * (model/facts.h) and any manifests, runs the speakers' decisions with the installation's settings,
+ * and determines from the speakers' reports which nodes announce each Service. No I/O.
  */
 #ifndef CLI_MODEL_CLUSTER_H
 #define CLI_MODEL_CLUSTER_H
 
 #include "metallb/announce.h"
+#include "metallb/multimap.h"
 #include "metallb/table.h"
 #include "operator/cli/model/facts.h"
 #include "operator/cli/model/node_health.h"
+#include "operator/cli/model/settings.h"
 #include "operator/cli/model/workloads.h"
 
 enum service_state {
@@ -56,12 +58,12 @@ struct owner_change {
 struct cluster {
 	const struct facts *f;
 	struct arena *arena;
-	struct api_object **objects; /* owns all decoded objects */
-	size_t n_objects, cap_objects;
+	struct docs docs;       /* owns all decoded objects, and the findings about them */
+	struct doc_lists lists; /* the decoded objects by kind */
+	struct cluster_settings settings;
 	struct config *config;
 	struct config_report *report;
-	struct strs speakers; /* nodes with a Ready speaker, sorted; all nodes if unknown */
-	bool has_pod_list;
+	struct strs speakers;   /* nodes with a Ready speaker, sorted; all nodes if unknown */
 	usec_t *speaker_starts; /* creation times of the Ready speaker pods */
 	size_t n_speaker_starts;
 	struct cluster_health health;
@@ -77,12 +79,21 @@ struct cluster {
 	size_t n_up;              /* number of Established BGPSessions */
 	struct table established; /* "PEER NODE" -> struct bgp_session_status */
 	struct table down;        /* "PEER NODE" -> struct down_session */
-	/* The cluster as seen by each speaker in `speakers`; built on demand. */
-	struct announce_view **views;
+	/* Built on demand by model/decide.c. */
+	struct table views;      /* node name -> struct announce_view */
+	struct multimap sharers; /* IP as text -> struct cluster_service, oldest first */
+	bool has_sharers;
 };
 
 /* Builds the cluster model from the API responses in `f`. `f` must outlive the model. */
 struct cluster *cluster_new(const struct facts *f);
+/*
+ * Like cluster_new(), but with the objects in `docs`: those of docs_init(), followed by
+ * manifests that replace them. Moves `docs` into the model. `opt` may be NULL; see
+ * cluster_settings_read().
+ */
+struct cluster *cluster_build(const struct facts *f, struct docs *docs,
+			      const struct cli_options *opt);
 
 /* Frees the model, which may be NULL. Returns NULL. */
 struct cluster *cluster_free(struct cluster *s);
@@ -93,11 +104,8 @@ struct cluster_service *cluster_find_service(const struct cluster *s, const char
 
 /* ---- helpers shared by the files in model/ ---- */
 
-/*
- * Decodes a list into an array of *n object pointers, owned by `s`. Skips invalid objects, which
- * the operator reports.
- */
-const void *cluster_decode(struct cluster *s, enum fact fact, enum api_kind kind, size_t *n);
+/* Returns an array of the *n valid objects of a kind, owned by `s`. */
+const void *cluster_list(const struct cluster *s, enum api_kind kind, size_t *n);
 /* Loads the BGP session states into s->sessions, s->down, s->established and s->n_up. */
 void cluster_load_sessions(struct cluster *s);
 /*
@@ -122,6 +130,20 @@ bool cluster_reports_sessions(const struct cluster *s, const char *node);
 /* Returns the BGP session if it is reported as down, or NULL. */
 const struct down_session *cluster_find_down_session(const struct cluster *s, const char *peer,
 						     const char *node);
+
+/* ---- model/decide.c ---- */
+
+/* Runs the decision of the speaker on `node` for one Service alone. `out` points into `a`. */
+void cluster_decide(struct cluster *s, const char *node, const struct cluster_service *service,
+		    struct arena *a, struct announce_decision *out);
+/*
+ * Like cluster_decide(), but elects one owner for all Services that share a VIP, as the speakers do
+ * for a VIP without an owner. Returns false if no node can serve all of those Services.
+ */
+bool cluster_elect(struct cluster *s, const char *node, const struct cluster_service *service,
+		   struct arena *a, struct announce_decision *out);
+/* Returns the struct cluster_service of each Service that has the IP, oldest first. */
+struct multimap_list cluster_sharers(struct cluster *s, const char *ip);
 
 /* ---- model/owners.c ---- */
 

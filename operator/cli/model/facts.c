@@ -4,6 +4,7 @@
 #include "metallb/passwords.h"
 #include "metallb/xalloc.h"
 #include "operator/coexist/kube_proxy.h"
+#include "operator/ipam/control_plane.h"
 #include "operator/webhook/webhook_rules.h"
 
 #define OURS   ""
@@ -15,8 +16,8 @@ static const struct kube_resource frr_configurations = {
 const struct fact_source fact_sources[FACT_COUNT] = {
 	[FACT_VERSION] = {"version"},
 	[FACT_CRDS] = {"crds", FACTS_DOCTOR, &kube_crds},
-	[FACT_DEPLOYMENTS] = {"deployments", FACTS_STATUS, &kube_deployments},
-	[FACT_DAEMONSETS] = {"daemonsets", FACTS_STATUS, &kube_daemonsets},
+	[FACT_DEPLOYMENTS] = {"deployments", COMMON, &kube_deployments},
+	[FACT_DAEMONSETS] = {"daemonsets", COMMON, &kube_daemonsets},
 	[FACT_PODS] = {"pods", COMMON, &kube_pods, OURS},
 	[FACT_LEASE] = {"lease", FACTS_STATUS, &kube_leases, OURS, "metallb-controller"},
 	[FACT_NODE_LEASES] = {"node-leases", FACTS_DOCTOR, &kube_leases, "kube-node-lease"},
@@ -34,19 +35,20 @@ const struct fact_source fact_sources[FACT_COUNT] = {
 	[FACT_SESSIONS] = {"bgpsessions", FACTS_STATUS, &kube_bgpsessions, OURS},
 	[FACT_SLICES] = {"endpointslices", COMMON, &kube_endpointslices},
 	[FACT_METALLBS] = {"metallbs", COMMON, &kube_metallbs, OURS},
-	[FACT_CONFIG_STATES] = {"configurationstates", FACTS_STATUS, &kube_configurationstates,
-				OURS},
+	[FACT_CONFIG_STATES] = {"configurationstates", COMMON, &kube_configurationstates, OURS},
 	[FACT_KUBE_PROXY] = {"kube-proxy", FACTS_STATUS, &kube_configmaps, KUBE_PROXY_NS,
 			     KUBE_PROXY_CONFIG},
 	[FACT_WEBHOOK] = {"webhook", FACTS_DOCTOR, &kube_validating_webhooks, NULL,
 			  WEBHOOK_CONFIGURATION},
 	[FACT_WEBHOOK_PROBE] = {"probe"},
 	[FACT_VIP] = {"control-plane-vip"},
+	[FACT_VIP_PODS] = {"control-plane-vip-pods", FACTS_PLAN, &kube_pods,
+			   CONTROL_PLANE_NAMESPACE, .labels = CONTROL_PLANE_SELECTOR},
 	[FACT_DOWN_REPORT_POLICY] = {"admission-policy", FACTS_DOCTOR,
 				     &kube_admission_policy_bindings, NULL, DOWN_REPORT_POLICY},
 	[FACT_NAMESPACES] = {"namespaces", FACTS_PLAN, &kube_namespaces},
-	[FACT_BFDS] = {"bfdprofiles", FACTS_PLAN, &kube_bfdprofiles, OURS},
-	[FACT_COMMUNITIES] = {"communities", FACTS_PLAN, &kube_communities, OURS},
+	[FACT_BFDS] = {"bfdprofiles", COMMON, &kube_bfdprofiles, OURS},
+	[FACT_COMMUNITIES] = {"communities", COMMON, &kube_communities, OURS},
 	[FACT_CONFIGMAPS] = {"configmaps", FACTS_MIGRATION, &kube_configmaps, OURS},
 	[FACT_LEGACY_CONFIG] = {"legacy-config", FACTS_STATUS, &kube_configmaps, OURS, "config"},
 	[FACT_FRR_CONFIGURATIONS] = {"frrconfigurations", FACTS_FRR_K8S, &frr_configurations},

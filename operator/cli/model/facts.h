@@ -34,6 +34,7 @@ enum fact {
 	FACT_WEBHOOK,            /* the ValidatingWebhookConfiguration */
 	FACT_WEBHOOK_PROBE,      /* {status, message} from a dry run that creates an invalid pool */
 	FACT_VIP,                /* the control plane VIP; see vip/vip_poller.h */
+	FACT_VIP_PODS,           /* the mirror Pods that reserve the control plane VIPs */
 	FACT_DOWN_REPORT_POLICY, /* the ValidatingAdmissionPolicyBinding */
 	FACT_NAMESPACES,
 	FACT_BFDS,
@@ -66,6 +67,7 @@ struct fact_source {
 	const char *ns;       /* NULL for all namespaces, "" for MetalLB's */
 	const char *name;     /* name of the object to get; NULL to list objects */
 	const char *selector; /* field selector, or NULL */
+	const char *labels;   /* label selector, or NULL */
 };
 
 extern const struct fact_source fact_sources[FACT_COUNT];

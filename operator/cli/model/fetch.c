@@ -118,6 +118,7 @@ static void fetch_page(struct request *q, const char *token)
 	struct kube_list_options opt = {.limit = PAGE_LIMIT,
 					.continue_token = token,
 					.field_selector = fact_sources[q->fact].selector,
+					.label_selector = fact_sources[q->fact].labels,
 					.allow_stale = q->allow_stale,
 					.on_item = on_item,
 					.protobuf = true};

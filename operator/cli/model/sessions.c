@@ -65,8 +65,7 @@ static void session_add(struct cluster *s, const char *peer, const char *node, c
 static void read_session_objects(struct cluster *s, struct table *known)
 {
 	size_t n;
-	const struct bgp_session_status *const *all =
-		cluster_decode(s, FACT_SESSIONS, API_BGPSESSION, &n);
+	const struct bgp_session_status *const *all = cluster_list(s, API_BGPSESSION, &n);
 
 	for (size_t i = 0; i < n; i++) {
 		const struct bgp_session_status *o = all[i];

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "metallb/clock.h"
+#include "metallb/keys.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/model/cluster.h"
 
@@ -21,6 +22,8 @@ static const struct reason {
 	const char *why, *fix;
 	const char *fix_suffix; /* if set, the advice is `fix`, a node name, and `fix_suffix` */
 } reasons[] = {
+	{ANNOUNCE_WITHDRAWN, "the speaker DaemonSet has the annotation " ANNOTATION_WITHDRAW,
+	 "remove the annotation, unless the speakers are being uninstalled", NULL},
 	{ANNOUNCE_OTHER_NODE_IP, "its address is the IP of a node that cannot announce it",
 	 "request another address, and exclude the node IPs with the pool's spec.avoidAddresses",
 	 NULL},
@@ -43,28 +46,6 @@ static const struct reason {
 	 "add the address to an IPAddressPool, or recreate the Service", NULL},
 };
 
-/*
- * Returns the cluster as one speaker sees it. Views are cached, because building a view takes time
- * proportional to the node count.
- */
-static const struct announce_view *speaker_view(struct cluster *s, size_t speaker)
-{
-	if (!s->views)
-		s->views = xcalloc(s->speakers.n, sizeof(struct announce_view *));
-	if (s->views[speaker])
-		return s->views[speaker];
-	struct announce_inputs cache = {.cfg = s->config,
-					.nodes = s->nodes,
-					.n_nodes = s->n_nodes,
-					.speakers = &s->speakers};
-	const char *ignore = facts_workload_arg(s->f, FACT_DAEMONSETS, "ignore-exclude-lb");
-	struct announce_options opt = {.node = s->speakers.items[speaker],
-				       .ignore_exclude_lb = strcmp(ignore, "true") == 0,
-				       .lb_class = facts_lb_class(s->f)};
-
-	return s->views[speaker] = announce_view_new(&opt, &cache);
-}
-
 /* Returns how many speakers to evaluate per Service in order to stay near DECISIONS_MAX. */
 static size_t speakers_to_evaluate(const struct cluster *s)
 {
@@ -77,9 +58,10 @@ static size_t speakers_to_evaluate(const struct cluster *s)
 struct evaluation {
 	size_t rank; /* index into `reasons`; ARRAY_SIZE(reasons) if no reason applies */
 	const char *node, *pool;
-	bool l2, bgp;    /* some node should announce with this protocol */
-	bool has_peer;   /* some node has a BGPPeer for one of the routes */
-	bool unselected; /* no advertisement selects the pool */
+	const char *gateway; /* an IP of the Service that is a node's default gateway */
+	bool l2, bgp;        /* some node should announce with this protocol */
+	bool has_peer;       /* some node has a BGPPeer for one of the routes */
+	bool unselected;     /* no advertisement selects the pool */
 };
 
 static void record_reason(struct evaluation *v, enum announce_reason reason, const char *node)
@@ -102,14 +84,13 @@ static bool has_peer(const struct cluster *s, const struct announce_bgp *bgp, co
 	return false;
 }
 
-static void evaluate_speaker(struct cluster *s, size_t speaker, const struct announce_service *in,
-			     struct evaluation *v)
+static void evaluate_speaker(struct cluster *s, const char *node,
+			     const struct cluster_service *service, struct evaluation *v)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
-	const char *node = s->speakers.items[speaker];
 	struct announce_decision d;
 
-	announce_decide(speaker_view(s, speaker), in, a, &d);
+	cluster_decide(s, node, service, a, &d);
 	if (d.gate != ANNOUNCE_YES) {
 		record_reason(v, d.gate, node);
 		return;
@@ -122,6 +103,9 @@ static void evaluate_speaker(struct cluster *s, size_t speaker, const struct ann
 			v->pool = d.pools[i]->name;
 			v->unselected = d.pools[i]->n_l2advs + d.pools[i]->n_bgpadvs == 0;
 		}
+		if (l2->reason == ANNOUNCE_DEFAULT_GATEWAY ||
+		    d.bgp.reasons[i] == ANNOUNCE_DEFAULT_GATEWAY)
+			v->gateway = service->svc->ingress.items[i];
 		v->l2 |= l2->winner != NULL;
 		v->bgp |= d.bgp.reasons[i] == ANNOUNCE_YES;
 		record_reason(v,
@@ -170,32 +154,15 @@ enum cluster_conflict cluster_conflict(const struct cluster *s,
 	return CONFLICT_ACTIVE;
 }
 
-/* Returns an IP of the Service that a speaker reports as its default gateway, or NULL. */
-static const char *gateway_among_ips(const struct cluster *s, const struct service *svc)
-{
-	table_for_each (&s->health.nodes, e) {
-		const struct node_health *n = e->value;
-
-		json_for_each (kube_json_get(n->report, "gateways"), item) {
-			const char *gateway = json_object_get_string(item);
-
-			if (gateway && strs_contains(&svc->ingress, gateway))
-				return gateway;
-		}
-	}
-	return NULL;
-}
-
 /* Explains a Service that should be announced but that no speaker reports as announced. */
 static bool explain_unreported(const struct cluster *s, const struct cluster_service *service,
 			       const struct evaluation *v, struct buf *why, struct buf *fix)
 {
 	const char *in_use = latest_event_message(service, "AnnouncementSuppressed", 0);
 	const char *failed = latest_event_message(service, "announceFailed", 0);
-	const char *gateway = gateway_among_ips(s, service->svc);
 
-	if (gateway) {
-		buf_printf(why, "%s is the nodes' default gateway", gateway);
+	if (v->gateway) {
+		buf_printf(why, "%s is the nodes' default gateway", v->gateway);
 		buf_add_str(fix, "list the IP in spec.avoidAddresses, and recreate the Service");
 	} else if (in_use) {
 		buf_printf(why, "address in use: %s", in_use);
@@ -229,12 +196,10 @@ static bool explain_unreported(const struct cluster *s, const struct cluster_ser
 bool cluster_explain_unannounced(struct cluster *s, const struct cluster_service *service,
 				 struct buf *why, struct buf *fix)
 {
-	struct announce_service in = {
-		.svc = service->svc, .slices = service->slices, .n_slices = service->n_slices};
 	struct evaluation v = {.rank = ARRAY_SIZE(reasons)};
 	size_t n = speakers_to_evaluate(s);
 
-	if (s->has_pod_list && s->speakers.n == 0) {
+	if (s->docs.has_pod_list && s->speakers.n == 0) {
 		json_object *speakers = workload_find_ours(s->f, FACT_DAEMONSETS);
 		const char *failure = workload_create_failure(s->f, speakers, fix);
 
@@ -246,14 +211,14 @@ bool cluster_explain_unannounced(struct cluster *s, const struct cluster_service
 		return true;
 	}
 	for (size_t i = 0; i < n; i++)
-		evaluate_speaker(s, i, &in, &v);
+		evaluate_speaker(s, s->speakers.items[i], service, &v);
 	if (v.unselected) {
 		buf_printf(why, "no L2Advertisement or BGPAdvertisement selects pool %s", v.pool);
 		buf_printf(fix,
 			   "create an L2Advertisement with spec.ipAddressPools: [%s], or correct "
 			   "that field in an existing advertisement",
 			   v.pool);
-	} else if (v.l2 || v.bgp || v.rank == ARRAY_SIZE(reasons)) {
+	} else if (v.l2 || v.bgp || v.gateway || v.rank == ARRAY_SIZE(reasons)) {
 		return explain_unreported(s, service, &v, why, fix);
 	} else {
 		const struct reason *r = &reasons[v.rank];

@@ -99,6 +99,7 @@ static void source_start(struct fact_watch_source *s)
 		.n_sources = 1,
 		.ns = fact_source_ns(s->source, s->w->facts.ns),
 		.field_selector = s->source->selector,
+		.label_selector = s->source->labels,
 		.free_value = kube_free_json,
 		.on_change = on_object,
 		.on_synced = on_synced,

@@ -44,29 +44,38 @@ bool facts_have_metallb(const struct facts *f)
 	       workload_find_metallb(f, FACT_DAEMONSETS);
 }
 
-const char *facts_workload_arg(const struct facts *f, enum fact fact, const char *name)
+static const char *find_arg(json_object *args, const char *name, const char *found)
 {
-	json_object *ours = workload_find_ours(f, fact);
+	size_t len = strlen(name);
 
-	return workload_arg(ours ? ours : workload_find_metallb(f, fact), name);
+	for (size_t i = 0; i < json_count(args); i++) {
+		const char *arg = json_object_get_string(json_item(args, i));
+		const char *next = json_object_get_string(json_item(args, i + 1));
+
+		if (!arg || *arg != '-')
+			continue;
+		arg += strspn(arg, "-");
+		if (strncmp(arg, name, len) == 0 && (arg[len] == '=' || !arg[len]))
+			found = arg[len] ? arg + len + 1 : next && *next != '-' ? next : "true";
+	}
+	return found;
 }
 
 const char *workload_arg(json_object *o, const char *name)
 {
-	size_t len = strlen(name);
+	const char *found = "";
 
-	json_for_each (workload_containers(o), container) {
-		json_for_each (kube_json_get(container, "args"), entry) {
-			const char *arg = json_object_get_string(entry);
+	json_for_each (workload_containers(o), container)
+		found = find_arg(kube_json_get(container, "args"), name,
+				 find_arg(kube_json_get(container, "command"), name, found));
+	return found;
+}
 
-			if (!arg)
-				continue;
-			arg += strspn(arg, "-");
-			if (strncmp(arg, name, len) == 0 && (arg[len] == '=' || !arg[len]))
-				return arg[len] ? arg + len + 1 : "true";
-		}
-	}
-	return "";
+bool workload_flag(json_object *o, const char *name, bool fallback)
+{
+	const char *value = workload_arg(o, name);
+
+	return *value ? strchr("1tT", *value) != NULL : fallback; /* as Go's strconv.ParseBool */
 }
 
 const char *workload_env(json_object *o, const char *name)
@@ -80,18 +89,7 @@ const char *workload_env(json_object *o, const char *name)
 
 bool facts_operator_manages_speakers(const struct facts *f)
 {
-	return strcmp(facts_workload_arg(f, FACT_DEPLOYMENTS, "manage-speakers"), "false") != 0;
-}
-
-const char *facts_lb_class(const struct facts *f)
-{
-	json_for_each (f->results[FACT_METALLBS].value, item) {
-		const char *class = json_str_at(item, "spec", "loadBalancerClass");
-
-		if (*class)
-			return class;
-	}
-	return facts_workload_arg(f, FACT_DEPLOYMENTS, "lb-class");
+	return workload_flag(workload_find_ours(f, FACT_DEPLOYMENTS), "manage-speakers", true);
 }
 
 const char *workload_component(json_object *o)

@@ -26,12 +26,12 @@ bool pod_is_speaker(json_object *pod);
  */
 char *facts_leader(const struct facts *f);
 /*
- * Returns a flag of our operator (FACT_DEPLOYMENTS) or speaker (FACT_DAEMONSETS): VALUE for
- * --NAME=VALUE, "true" for --NAME, and "" if absent. Before a migration, uses MetalLB's workload.
+ * Returns a flag of a workload, which may be NULL: VALUE for --NAME=VALUE and --NAME VALUE, "true"
+ * for --NAME, and "" if absent. The last occurrence wins.
  */
-const char *facts_workload_arg(const struct facts *f, enum fact fact, const char *name);
-/* Like facts_workload_arg(), for any Deployment or DaemonSet, which may be NULL. */
 const char *workload_arg(json_object *o, const char *name);
+/* Returns a boolean flag of a workload, or `fallback` if the flag is absent. */
+bool workload_flag(json_object *o, const char *name, bool fallback);
 /* Returns the literal value of an environment variable of a workload (may be NULL), or "". */
 const char *workload_env(json_object *o, const char *name);
 /* Returns MetalLB's controller (FACT_DEPLOYMENTS) or speaker (FACT_DAEMONSETS) in our namespace, or
@@ -43,8 +43,6 @@ json_object *workload_find_frr_k8s(const struct facts *f);
 
 /* Returns whether upstream MetalLB's controller or speaker is installed in our namespace. */
 bool facts_have_metallb(const struct facts *f);
-/* Returns the loadBalancerClass that we serve; "" means Services without a class. */
-const char *facts_lb_class(const struct facts *f);
 
 /*
  * Returns why the API server rejects the pods of a workload (borrowed) and appends advice to `fix`.

@@ -149,31 +149,31 @@ static void print_changes(json_object *list)
 
 /* ---- the command ---- */
 
-static json_object *load(const struct cli_options *options, char *const *paths, size_t n,
-			 bool current)
+static json_object *load(const struct cli_options *opt, char *const *paths, size_t n, bool current)
 {
-	struct cli_options own = *options, *opt = &own;
-	struct facts facts = {0};
-	json_object *plan = NULL;
-	struct docs docs;
+	_cleanup_(facts_fini) struct facts facts = {.ns = opt->ns};
+	_cleanup_(docs_fini) struct docs docs = {0};
 	struct err err;
-	bool ok = true;
+	bool ok = !opt->cluster || facts_load_for_plan(opt, FACTS_SECRETS, &facts, &err);
 
-	docs_init(&docs, opt->ns);
-	if (current && opt->cluster) {
-		ok = facts_load_for_plan(opt, 0, &facts, &err);
-		docs_add_facts(&docs, &facts);
-	}
+	/* The manifests of --before take only the installation's settings from the cluster. */
+	struct facts installation = {.ns = opt->ns};
+	const struct facts *f = current ? &facts : &installation;
+
+	installation.results[FACT_DEPLOYMENTS] = facts.results[FACT_DEPLOYMENTS];
+	installation.results[FACT_DAEMONSETS] = facts.results[FACT_DAEMONSETS];
+	installation.results[FACT_METALLBS] = facts.results[FACT_METALLBS];
+	docs_init(&docs, f);
 	for (size_t i = 0; i < n && ok; i++)
 		ok = docs_load(&docs, paths[i], &err);
-	if (ok && !*opt->lb_class)
-		opt->lb_class = docs_class(&docs);
-	if (ok)
-		plan = plan_build(opt, &docs, clock_wall());
-	else
+	if (!ok) {
 		terminal_fail(err.msg);
-	docs_fini(&docs);
-	facts_fini(&facts);
+		return NULL;
+	}
+	struct cluster *s = cluster_build(f, &docs, opt);
+	json_object *plan = plan_build(s, NULL, clock_wall());
+
+	cluster_free(s);
 	return plan;
 }
 

@@ -1,25 +1,27 @@
 /*
- * Predicts the IP allocations and announcements for a set of objects. This "plan" is a JSON value:
+ * Predicts the IP allocations and announcements for the cluster model. This "plan" is a JSON value:
  *
  *   services: [{namespace, name, addresses, pool, reason,
  *               layer2: [{address, node, interfaces}], layer2Reasons: {text: [nodes]},
  *               bgp: [{prefix, peer, ROUTE ATTRIBUTES, nodes}], bgpReasons: ...,
  *               unannounced, externalIPs, sharesWith: ["namespace/name"], electedTogether}]
- *   findings: [{severity, kind, namespace, name, field, reason}]
+ *   findings: see struct docs
  *
- * Only Services that share an IP have sharesWith and electedTogether. The severity is error,
- * warning or note. The kind is "" for notes about the whole input. No I/O.
+ * Only Services that share an IP have sharesWith and electedTogether. No I/O.
  */
 #ifndef CLI_PLAN_PREDICT_H
 #define CLI_PLAN_PREDICT_H
 
-#include "operator/cli/cli.h"
+#include "operator/cli/model/cluster.h"
 
 /*
- * Decodes `docs` in place and returns the prediction described above, owned by the caller. Invalid
- * objects are reported in the "findings" member. `wall` is the current wall-clock time.
+ * Returns the prediction described above, owned by the caller. `only` limits it to one Service
+ * unless it is NULL. `wall` is the current wall-clock time. Gives the model's Services their
+ * predicted IPs, so read their actual state first.
  */
-json_object *plan_build(const struct cli_options *opt, struct docs *docs, usec_t wall);
+json_object *plan_build(struct cluster *s, const struct cluster_service *only, usec_t wall);
+/* Adds the Service's layer 2 and BGP announcements to its prediction. Part of plan_build(). */
+void plan_announce(struct cluster *s, const struct cluster_service *service, json_object *out);
 
 /* Returns whether some, but not all, of the Service's IPs are announced. */
 bool plan_is_partial(json_object *svc);

@@ -91,18 +91,19 @@ bool plan_has_errors(json_object *findings)
 void plan_print_findings(FILE *to, json_object *list, bool notes)
 {
 	json_for_each (list, f) {
+		const char *ns = kube_json_str(f, "namespace"), *field = kube_json_str(f, "field");
+		const char *kind = kube_json_str(f, "kind"), *name = kube_json_str(f, "name");
+
 		if (!notes && json_is(f, "severity", "note"))
 			continue;
-		if (!*kube_json_str(f, "kind")) {
-			terminal_printf(to, "%s: %s\n", kube_json_str(f, "severity"),
-					kube_json_str(f, "reason"));
-			continue;
-		}
-		const char *ns = kube_json_str(f, "namespace"), *field = kube_json_str(f, "field");
-
-		terminal_printf(to, "%s: %s %s%s%s: %s%s%s\n", kube_json_str(f, "severity"),
-				kube_json_str(f, "kind"), ns, *ns ? "/" : "",
-				kube_json_str(f, "name"), field, *field ? ": " : "",
+		if (kube_json_get(f, "file"))
+			terminal_printf(to, "%s:%d: ", kube_json_str(f, "file"),
+					json_object_get_int(kube_json_get(f, "line")));
+		terminal_printf(to, "%s: ", kube_json_str(f, "severity"));
+		if (*kind || kube_json_get(f, "file"))
+			terminal_printf(to, "%s%s%s%s%s: ", *kind ? kind : "document",
+					*ns || *name ? " " : "", ns, *ns ? "/" : "", name);
+		terminal_printf(to, "%s%s%s\n", field, *field ? ": " : "",
 				kube_json_str(f, "reason"));
 	}
 }

@@ -2,65 +2,62 @@
 
 #include <string.h>
 
-#include "metallb/announce.h"
+#include "metallb/xalloc.h"
 
-static size_t count_vips(const struct owned_service *all, size_t n, const char *node)
+#define EPSILON 1e-6 /* tolerates rounding errors in sums of fractions */
+
+static void add_service(struct balance *b, struct cluster *s, const struct cluster_service *service,
+			const char *owner)
 {
-	size_t sum = 0;
+	_cleanup_(arena_freep) struct arena *a = arena_new();
+	struct owned_service *h = &b->services[b->n++];
+	struct announce_decision d;
 
-	for (size_t i = 0; i < n; i++)
-		sum += strcmp(all[i].node, node) == 0 ? all[i].n : 0;
-	return sum;
-}
+	*h = (struct owned_service){service, owner, 0, false};
+	cluster_elect(s, owner, service, a, &d);
+	for (size_t i = 0; i < d.l2.n_ips; i++) {
+		const struct announce_l2_ip *ip = &d.l2.ips[i];
 
-/* Returns whether `node` wins the hash election for the IP among `nodes`. */
-static bool wins_election(const char *node, const struct ip *ip, const struct strs *nodes)
-{
-	uint8_t hash[ANNOUNCE_HASH_SIZE], other[ANNOUNCE_HASH_SIZE];
-
-	announce_elect_hash(node, ip, hash);
-	for (size_t i = 0; i < nodes->n; i++) {
-		announce_elect_hash(nodes->items[i], ip, other);
-		if (memcmp(other, hash, sizeof(hash)) < 0)
-			return false;
+		h->n_vips += ip->winner != NULL;
+		h->movable |= ip->winner && strcmp(ip->winner, owner) != 0;
+		for (size_t k = 0; k < ip->n_candidates; k++)
+			*(double *)table_record(&b->shares, ip->candidates[k].node,
+						sizeof(double)) += 1. / (double)ip->n_candidates;
 	}
-	return true;
 }
 
-static bool may_move(const struct owned_service *h, const struct strs *nodes)
+void balance_init(struct balance *b, struct cluster *s)
 {
-	for (size_t i = 0; i < h->n && !h->tried; i++)
-		if (!wins_election(h->node, &h->ips[i], nodes))
-			return true;
-	return false;
+	*b = (struct balance){.services =
+				      arena_calloc(s->arena, s->n_services, sizeof(*b->services))};
+	for (size_t i = 0; i < s->n_services; i++)
+		for (size_t k = 0; k < s->services[i].n_announcements; k++) {
+			const struct service_status *status =
+				s->services[i].announcements[k].status;
+
+			if (status->obj.kind != API_SERVICEL2STATUS)
+				continue;
+			add_service(b, s, &s->services[i], status->node);
+			break;
+		}
 }
 
-static struct owned_service *movable_from(struct owned_service *all, size_t n, const char *node,
-					  const struct strs *nodes)
+struct owned_service *balance_next(const struct balance *b)
 {
-	for (size_t i = 0; i < n; i++)
-		if (strcmp(all[i].node, node) == 0 && may_move(&all[i], nodes))
-			return &all[i];
-	return NULL;
-}
-
-struct owned_service *rebalance_next(struct owned_service *all, size_t n, const struct strs *nodes)
-{
-	size_t sum = 0, most = 0, share;
+	_cleanup_(table_fini) struct table counts = {0};
 	struct owned_service *next = NULL;
+	size_t most = 0;
 
-	for (size_t i = 0; i < nodes->n; i++)
-		sum += count_vips(all, n, nodes->items[i]);
-	share = nodes->n ? (sum + nodes->n - 1) / nodes->n : 0;
-	for (size_t i = 0; i < nodes->n; i++) {
-		size_t count = count_vips(all, n, nodes->items[i]);
-		struct owned_service *first;
+	for (const struct owned_service *h = b->services; h < b->services + b->n; h++)
+		*(size_t *)table_record(&counts, h->node, sizeof(size_t)) += h->n_vips;
+	for (struct owned_service *h = b->services; h < b->services + b->n; h++) {
+		const double *share = table_find(&b->shares, h->node);
+		size_t count = *(size_t *)table_find(&counts, h->node);
 
-		if (count <= share || count <= most ||
-		    !(first = movable_from(all, n, nodes->items[i], nodes)))
+		if (!h->movable || count <= most || (share && (double)count - 1 < *share - EPSILON))
 			continue;
 		most = count;
-		next = first;
+		next = h;
 	}
 	return next;
 }

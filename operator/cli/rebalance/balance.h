@@ -4,23 +4,28 @@
 #ifndef CLI_REBALANCE_BALANCE_H
 #define CLI_REBALANCE_BALANCE_H
 
-#include <stdbool.h>
-#include <stddef.h>
+#include "operator/cli/model/cluster.h"
 
-#include "metallb/api.h"
-
-/* A Service, its VIPs, and the node that owns them. */
+/* A Service and the node that owns its VIPs. */
 struct owned_service {
-	const char *ns, *name, *node;
-	const struct ip *ips;
-	size_t n;
-	bool tried;
+	const struct cluster_service *service;
+	const char *node;
+	size_t n_vips;
+	bool movable; /* a re-election would choose another node, and has not been tried yet */
 };
 
+struct balance {
+	struct owned_service *services; /* allocated in the model's arena */
+	size_t n;
+	struct table shares; /* node name -> double: its fair share of the VIPs that it can own */
+};
+
+/* Reads the current owners. Free the result with table_fini(&b->shares). */
+void balance_init(struct balance *b, struct cluster *s);
 /*
- * Returns the next untried Service to re-elect, preferring the node with the most VIPs. Returns
- * NULL if no node exceeds its fair share or if no election would move a VIP off such a node.
+ * Returns the next movable Service, preferring the node with the most VIPs. Returns NULL if no node
+ * with such a Service exceeds its fair share, rounded up.
  */
-struct owned_service *rebalance_next(struct owned_service *all, size_t n, const struct strs *nodes);
+struct owned_service *balance_next(const struct balance *b);
 
 #endif

@@ -1,25 +1,33 @@
 #include "operator/cli/validate/notes.h"
 
-#include <stdio.h>
 #include <string.h>
 
-#include "metallb/buf.h"
 #include "metallb/typo.h"
 #include "metallb/xalloc.h"
+#include "operator/install/render.h"
+#include "operator/ipam/request.h"
 
-struct notes {
-	const struct docs *docs;
-	const struct config *cfg;
-	note_fn *add;
-	void *user;
-};
+static void report_config(struct cluster *s)
+{
+	_cleanup_(table_fini) struct table by_object = {0};
 
-static bool is_unadvertised(const struct notes *n, const struct doc *doc)
+	for (size_t i = 0; i < s->docs.n; i++)
+		table_set_n(&by_object, &s->docs.items[i].obj, sizeof(void *), &s->docs.items[i]);
+	for (size_t i = 0; i < s->report->n_findings; i++) {
+		const struct config_finding *f = &s->report->findings[i];
+
+		doc_report(&s->docs, table_find_n(&by_object, &f->obj, sizeof(void *)),
+			   f->severity == FINDING_ERROR ? "error" : "warning", f->field, "%s",
+			   f->message);
+	}
+}
+
+static bool is_unadvertised(const struct cluster *s, const struct doc *doc)
 {
 	const struct config_pool *pool = NULL;
 
-	if (doc->obj && doc->kind == API_IPADDRESSPOOL && strcmp(doc->ns, n->docs->ns) == 0)
-		pool = config_find_pool(n->cfg, doc->name);
+	if (doc->obj && doc->kind == API_IPADDRESSPOOL && strcmp(doc->ns, s->docs.ns) == 0)
+		pool = config_find_pool(s->config, doc->name);
 	return pool && pool->n_l2advs + pool->n_bgpadvs == 0;
 }
 
@@ -27,99 +35,77 @@ static bool is_unadvertised(const struct notes *n, const struct doc *doc)
  * Adds a single note for all unadvertised pools, because the advertisements may just be in another
  * file.
  */
-static void note_pools(const struct notes *n)
+static void note_pools(struct cluster *s)
 {
 	const struct doc *first = NULL;
-	_cleanup_(buf_fini) struct buf text = {0};
+	_cleanup_(buf_fini) struct buf others = {0};
 	size_t more = 0;
 
-	for (size_t i = 0; i < n->docs->n; i++) {
-		const struct doc *doc = &n->docs->items[i];
-
-		if (!is_unadvertised(n, doc))
+	for (size_t i = 0; i < s->docs.n; i++) {
+		if (!is_unadvertised(s, &s->docs.items[i]))
 			continue;
 		more += first != NULL;
-		first = first ? first : doc;
+		first = first ? first : &s->docs.items[i];
 	}
-	if (!first)
-		return;
-	buf_add_str(&text, "no L2Advertisement or BGPAdvertisement in the input selects this pool");
 	if (more > 0)
-		buf_printf(&text, " and %zu other pool%s", more, more == 1 ? "" : "s");
-	buf_add_str(&text, ": its IPs will not be announced");
-	n->add(n->user, first, "", buf_str(&text));
+		buf_printf(&others, " and %zu other pool%s", more, more == 1 ? "" : "s");
+	if (first)
+		doc_report(&s->docs, first, "note", "",
+			   "no L2Advertisement or BGPAdvertisement in the input selects this "
+			   "pool%s: its IPs will not be announced",
+			   buf_str(&others));
 }
 
-static bool is_avoided(const struct config_pool *pool, const struct ip *ip)
+static void note_node(struct cluster *s, const struct doc *doc)
 {
-	const struct ip_range one = {*ip, *ip};
+	const struct strs *addresses = &((const struct node *)doc->obj)->addresses;
+	struct ip ip;
 
-	for (size_t i = 0; i < pool->n_avoid; i++)
-		if (ranges_overlap(&pool->avoid[i], &one))
-			return true;
-	return false;
+	for (size_t i = 0; i < addresses->n; i++)
+		if (ip_parse(addresses->items[i], &ip) && config_can_allocate(s->config, &ip))
+			doc_report(
+				&s->docs, doc, "note", "status.addresses",
+				"%s is in IPAddressPool %s: remove the IP from the pool, or add it "
+				"to spec.avoidAddresses",
+				addresses->items[i], config_pool_of(s->config, &ip)->name);
 }
 
-static void note_node(const struct notes *n, const struct doc *doc)
+static void note_annotation(struct docs *d, const struct doc *doc, const char *severity,
+			    const char *key)
 {
-	const struct node *node = (const void *)doc->obj;
+	static const char *const known[] = {
+		ANNOTATION_POOL,      ANNOTATION_IPS,      ANNOTATION_SHARING,
+		ANNOTATION_FROM_POOL, ANNOTATION_LAST_IPS, ANNOTATION_REELECT,
+		RENDER_CHECKSUM,      RENDER_VERSION,      RENDER_UNMANAGED};
+	const char *name = strchr(key, '/'), *suggestion = "";
 
-	for (size_t i = 0; i < node->addresses.n; i++) {
-		_cleanup_(buf_fini) struct buf text = {0};
-		const struct config_pool *pool;
-		struct ip ip;
-
-		if (!ip_parse(node->addresses.items[i], &ip) ||
-		    !(pool = config_pool_of(n->cfg, &ip)) || is_avoided(pool, &ip))
-			continue;
-		buf_printf(&text,
-			   "%s is in IPAddressPool %s: remove the IP from the pool, or add it to "
-			   "spec.avoidAddresses",
-			   node->addresses.items[i], pool->name);
-		n->add(n->user, doc, "status.addresses", buf_str(&text));
-	}
-}
-
-static void note_annotation(const struct notes *n, const struct doc *doc, const char *key)
-{
-	static const char *const known[] = {"address-pool",       "loadBalancerIPs",
-					    "allow-shared-ip",    "ip-allocated-from-pool",
-					    "last-allocated-ips", "re-elect"};
-	static const char *const groups[] = {"metallb.io/", "metallb.universe.tf/"};
-	_cleanup_(buf_fini) struct buf text = {0};
-	const char *name = NULL, *suggestion = NULL;
-
-	for (size_t i = 0; i < ARRAY_SIZE(groups); i++)
-		if (strncmp(key, groups[i], strlen(groups[i])) == 0)
-			name = key + strlen(groups[i]);
-	for (size_t i = 0; i < ARRAY_SIZE(known) && name; i++) {
-		if (strcmp(name, known[i]) == 0)
+	if (strstr(key, "metallb.io/") != key && strstr(key, DEPRECATED_PREFIX "/") != key)
+		return;
+	for (size_t i = 0; i < ARRAY_SIZE(known); i++) {
+		if (strcmp(name, strchr(known[i], '/')) == 0)
 			return;
-		if (typo_of(name, strlen(name), known[i]))
+		if (typo_of(name + 1, strlen(name + 1), strchr(known[i], '/') + 1))
 			suggestion = known[i];
 	}
-	if (!name)
-		return;
-	buf_printf(&text, "unknown annotation %s", key);
-	if (suggestion)
-		buf_printf(&text, ": did you mean metallb.io/%s?", suggestion);
-	n->add(n->user, doc, "metadata.annotations", buf_str(&text));
+	doc_report(d, doc, severity, "metadata.annotations", "unknown annotation %s%s%s%s", key,
+		   *suggestion ? ": did you mean " : "", suggestion, *suggestion ? "?" : "");
 }
 
-void notes_find(const struct docs *docs, const struct config *cfg, note_fn *add, void *user)
+void notes_find(struct cluster *s, const struct cluster_service *only)
 {
-	const struct notes n = {docs, cfg, add, user};
+	report_config(s);
+	if (!only)
+		note_pools(s);
+	for (size_t i = 0; i < s->docs.n; i++) {
+		const struct doc *doc = &s->docs.items[i];
 
-	note_pools(&n);
-	for (size_t i = 0; i < docs->n; i++) {
-		const struct doc *doc = &docs->items[i];
-
-		if (!doc->obj)
+		if (!doc->obj || (only && doc->obj != &only->svc->obj))
 			continue;
 		if (doc->kind == API_NODE)
-			note_node(&n, doc);
+			note_node(s, doc);
 		for (size_t k = 0; doc->kind == API_SERVICE && k < doc->obj->meta.annotations.n;
 		     k++)
-			note_annotation(&n, doc, doc->obj->meta.annotations.items[k].key);
+			note_annotation(&s->docs, doc, only ? "warning" : "note",
+					doc->obj->meta.annotations.items[k].key);
 	}
 }

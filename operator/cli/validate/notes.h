@@ -1,15 +1,16 @@
 /*
- * Finds configuration that is valid but probably a mistake: pools without an advertisement, node
- * IPs in a pool, and unknown annotations.
+ * Reports invalid configuration, and configuration that is valid but probably a mistake: pools
+ * without an advertisement, node IPs in a pool, and unknown annotations.
  */
 #ifndef CLI_VALIDATE_NOTES_H
 #define CLI_VALIDATE_NOTES_H
 
-#include "operator/cli/input/docs.h"
+#include "operator/cli/model/cluster.h"
 
-typedef void note_fn(void *user, const struct doc *doc, const char *field, const char *text);
-
-/* Calls `add` for each note. `docs` must be decoded, and `cfg` must be built from them. */
-void notes_find(const struct docs *docs, const struct config *cfg, note_fn *add, void *user);
+/*
+ * Adds the errors, warnings and notes to s->docs.findings. If `only` is not NULL, adds only the
+ * notes about that Service, as warnings.
+ */
+void notes_find(struct cluster *s, const struct cluster_service *only);
 
 #endif

@@ -3,7 +3,6 @@
  * offline, on each object in the order in which kubectl would apply it. Also reports references
  * that the input does not resolve.
  */
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -13,59 +12,18 @@
 #include "operator/cli/cli.h"
 #include "operator/cli/input/load.h"
 #include "operator/cli/output/terminal.h"
+#include "operator/cli/plan/text.h"
 #include "operator/cli/validate/notes.h"
 #include "operator/webhook/admission/admit.h"
 
 struct validate {
 	const struct cli_options *opt;
 	struct docs docs;
-	json_object *findings; /* JSON array of errors, warnings and notes */
-	size_t n_errors;
+	enum bgp_backend backend;
 	bool batch; /* validate all objects in one config_build() */
 };
 
 #define BATCH_THRESHOLD 300 /* document count above which `batch` may be used */
-
-enum severity { NOTE, WARNING, ERROR };
-static const char *const severities[] = {"note", "warning", "error"};
-
-static void add(struct validate *v, const struct doc *doc, enum severity severity,
-		const char *field, const char *fmt, ...) __attribute__((format(printf, 5, 6)));
-
-static void add(struct validate *v, const struct doc *doc, enum severity severity,
-		const char *field, const char *fmt, ...)
-{
-	va_list ap;
-
-	va_start(ap, fmt);
-	_cleanup_free_ char *reason = xvasprintf(fmt, ap);
-
-	va_end(ap);
-	v->n_errors += severity == ERROR;
-	json_append(v->findings,
-		    "{'file':%s, 'line':%zu, 'severity':%s, 'kind':%s, 'namespace':%s, 'name':%s, "
-		    "'field':%s, 'reason':%s}",
-		    doc->file, doc->line, severities[severity], doc->kind_name, doc->ns, doc->name,
-		    field, reason);
-}
-
-/*
- * Adds a finding from a "Kind namespace/name: field: reason" message, without the redundant prefix.
- */
-static void add_reason(struct validate *v, const struct doc *doc, enum severity severity,
-		       const char *reason)
-{
-	reason = doc_strip_name(doc, reason);
-	size_t n = strcspn(reason, ": ");
-
-	if (reason[n] != ':' || reason[n + 1] != ' ') {
-		add(v, doc, severity, "", "%s", reason);
-		return;
-	}
-	_cleanup_free_ char *field = xstrndup(reason, n);
-
-	add(v, doc, severity, field, "%s", reason + n + 2);
-}
 
 /* Returns the earlier, admitted document that `doc` would update, or NULL. */
 static const struct doc *find_old(const struct validate *v, const struct doc *doc)
@@ -83,11 +41,12 @@ static bool check_schema(struct validate *v, const struct doc *doc, const struct
 
 	api_schema_check(doc->kind, doc->json, old ? old->json : NULL, &report);
 	for (size_t i = 0; i < report.n_issues; i++)
-		add(v, doc, ERROR, report.issues[i].field, "%s", report.issues[i].detail);
+		doc_report(&v->docs, doc, "error", report.issues[i].field, "%s",
+			   report.issues[i].detail);
 	for (size_t i = 0; i < report.unknown.n; i++)
-		add(v, doc, ERROR, report.unknown.items[i], "unknown field%s%s%s",
-		    *report.suggestions.items[i] ? ": did you mean " : "",
-		    report.suggestions.items[i], *report.suggestions.items[i] ? "?" : "");
+		doc_report(&v->docs, doc, "error", report.unknown.items[i], "unknown field%s%s%s",
+			   *report.suggestions.items[i] ? ": did you mean " : "",
+			   report.suggestions.items[i], *report.suggestions.items[i] ? "?" : "");
 	bool ok = report.n_issues == 0;
 
 	schema_report_fini(&report);
@@ -99,7 +58,7 @@ static size_t add_findings(struct validate *v, const struct doc *doc, const stru
 			   bool ignore_references)
 {
 	struct config_options opt = {
-		.backend = v->opt->backend,
+		.backend = v->backend,
 		.ignore_references = ignore_references,
 		.newest = doc->obj,
 	};
@@ -113,7 +72,7 @@ static size_t add_findings(struct validate *v, const struct doc *doc, const stru
 
 		if (f->obj != doc->obj || f->severity != FINDING_ERROR)
 			continue;
-		add(v, doc, ERROR, f->field, "%s", f->message);
+		doc_report(&v->docs, doc, "error", f->field, "%s", f->message);
 		n++;
 	}
 	config_report_free(report);
@@ -128,8 +87,8 @@ static bool check_admission(struct validate *v, const struct doc *doc, const str
 	struct doc_lists before, now;
 	struct admit_result result;
 
-	doc_lists_init(&before, &v->docs, position, NULL);
-	struct admit_snapshot s = {.ns = v->opt->ns, .backend = v->opt->backend};
+	doc_lists_init(&before, &v->docs, position);
+	struct admit_snapshot s = {.ns = v->opt->ns, .backend = v->backend};
 
 	s.objs = before.objs;
 	admit_snapshot_build(&s);
@@ -139,14 +98,14 @@ static bool check_admission(struct validate *v, const struct doc *doc, const str
 		size_t n = 0;
 
 		if (strcmp(doc->ns, v->opt->ns) == 0) {
-			doc_lists_init(&now, &v->docs, position + 1, NULL);
+			doc_lists_init(&now, &v->docs, position + 1);
 			n = add_findings(v, doc, &now, true);
 			if (n == 0)
 				n = add_findings(v, doc, &now, false);
 			doc_lists_fini(&now);
 		}
 		if (n == 0)
-			add_reason(v, doc, ERROR, buf_str(&result.message));
+			doc_report_message(&v->docs, doc, "error", buf_str(&result.message));
 	}
 	bool ok = result.allowed;
 
@@ -161,25 +120,23 @@ static void check_doc(struct validate *v, struct doc *doc)
 	const struct doc *old = v->batch ? NULL : find_old(v, doc);
 	struct err err;
 
-	_cleanup_(buf_fini) struct buf why = {0};
-
+	doc->checked = doc->known;
 	if (doc->duplicate_keys)
-		add(v, doc, WARNING, "", "duplicate key %s: the last value is used",
-		    doc->duplicate_keys);
-	if (doc_explain_unknown(doc, &why))
-		add(v, doc, ERROR, "", "%s", buf_str(&why));
+		doc_report(&v->docs, doc, "warning", "", "duplicate key %s: the last value is used",
+			   doc->duplicate_keys);
 	if (!doc->known)
 		return;
 	bool ours = doc->kind <= API_METALLB;
 
 	if (ours && doc->ns_is_assumed)
-		add(v, doc, WARNING, "metadata.namespace",
-		    "is missing: apply it with -n %s; other namespaces are rejected", v->opt->ns);
+		doc_report(&v->docs, doc, "warning", "metadata.namespace",
+			   "is missing: apply it with -n %s; other namespaces are rejected",
+			   v->opt->ns);
 	if (ours && !check_schema(v, doc, old))
 		return;
 	doc->obj = api_decode(doc->kind, doc->json, &err);
 	if (!doc->obj) {
-		add_reason(v, doc, ours ? ERROR : WARNING, err.msg);
+		doc_report_message(&v->docs, doc, ours ? "error" : "warning", err.msg);
 		return;
 	}
 	bool has_webhook = doc->kind <= API_COMMUNITY || doc->kind == API_METALLB;
@@ -189,8 +146,8 @@ static void check_doc(struct validate *v, struct doc *doc)
 	if (has_webhook && !v->batch && !check_admission(v, doc, old))
 		doc->obj = api_object_free(doc->obj);
 	else if (has_webhook && v->batch && strcmp(doc->ns, v->opt->ns) != 0)
-		add(v, doc, ERROR, "metadata.namespace", "must be created in the namespace %s",
-		    v->opt->ns);
+		doc_report(&v->docs, doc, "error", "metadata.namespace",
+			   "must be created in the namespace %s", v->opt->ns);
 }
 
 /*
@@ -215,76 +172,33 @@ static bool can_batch(const struct validate *v)
 	return !duplicate;
 }
 
-static const struct doc *doc_of(const struct validate *v, const struct api_object *obj)
-{
-	return &v->docs.items[obj->meta.created - 1];
-}
-
-static void add_note(void *user, const struct doc *doc, const char *field, const char *text)
-{
-	add(user, doc, NOTE, field, "%s", text);
-}
-
-/* Checks the complete input for unresolved references, warnings and notes. */
-static void check_all(struct validate *v)
-{
-	struct config_options opt = {.backend = v->opt->backend};
-	struct doc_lists lists;
-	struct config *cfg;
-	struct config_report *report;
-
-	doc_lists_init(&lists, &v->docs, v->docs.n, NULL);
-	config_build(&lists.objs, &opt, &cfg, &report);
-	for (size_t i = 0; i < report->n_findings; i++) {
-		const struct config_finding *f = &report->findings[i];
-
-		add(v, doc_of(v, f->obj), f->severity == FINDING_ERROR ? ERROR : WARNING, f->field,
-		    "%s", f->message);
-	}
-	notes_find(&v->docs, cfg, add_note, v);
-	config_report_free(report);
-	config_free(cfg);
-	doc_lists_fini(&lists);
-}
-
-static void print_text(const struct validate *v)
-{
-	json_for_each (v->findings, f) {
-		const char *ns = kube_json_str(f, "namespace");
-		const char *field = kube_json_str(f, "field");
-		const char *kind = kube_json_str(f, "kind"), *name = kube_json_str(f, "name");
-
-		terminal_printf(stdout, "%s:%lld: %s: %s%s%s%s%s: %s%s%s\n",
-				kube_json_str(f, "file"),
-				(long long)json_object_get_int64(json_object_object_get(f, "line")),
-				kube_json_str(f, "severity"), *kind ? kind : "document",
-				*ns || *name ? " " : "", ns, *ns ? "/" : "", name, field,
-				*field ? ": " : "", kube_json_str(f, "reason"));
-	}
-}
-
 int cli_validate(const struct cli_options *opt)
 {
-	struct validate v = {.opt = opt, .findings = json_new("[]")};
+	const struct facts none = {.ns = opt->ns};
+	struct validate v = {.opt = opt};
 	struct err err;
-	bool ok = true;
 
-	docs_init(&v.docs, opt->ns);
-	for (size_t i = 0; i < opt->n_paths && ok; i++)
-		ok = docs_load(&v.docs, opt->paths[i], &err);
-	if (ok) {
-		v.batch = can_batch(&v);
-		for (size_t i = 0; i < v.docs.n; i++)
-			check_doc(&v, &v.docs.items[i]);
-		check_all(&v);
-		if (opt->output == OUTPUT_TEXT)
-			print_text(&v);
-		else
-			cli_print(v.findings, opt->output);
-	} else {
-		terminal_fail(err.msg);
+	docs_init(&v.docs, &none);
+	for (size_t i = 0; i < opt->n_paths; i++) {
+		if (docs_load(&v.docs, opt->paths[i], &err))
+			continue;
+		docs_fini(&v.docs);
+		return terminal_fail(err.msg);
 	}
-	docs_fini(&v.docs);
-	json_object_put(v.findings);
-	return !ok ? 2 : v.n_errors > 0;
+	v.backend = cluster_settings_read(&none, &v.docs, opt).backend;
+	v.batch = can_batch(&v);
+	for (size_t i = 0; i < v.docs.n; i++)
+		check_doc(&v, &v.docs.items[i]);
+	/* Check the complete input for unresolved references, warnings and notes. */
+	struct cluster *s = cluster_build(&none, &v.docs, opt);
+
+	notes_find(s, NULL);
+	if (opt->output == OUTPUT_TEXT)
+		plan_print_findings(stdout, s->docs.findings, true);
+	else
+		cli_print(s->docs.findings, opt->output);
+	bool failed = plan_has_errors(s->docs.findings);
+
+	cluster_free(s);
+	return failed;
 }

@@ -3,9 +3,7 @@
 #include <string.h>
 
 #include "metallb/xalloc.h"
-#include "operator/cli/model/facts.h"
 #include "operator/cli/plan/predict.h"
-#include "operator/cli/plan/text.h"
 #include "operator/cli/status/status.h"
 
 #define EVENTS_MAX 8
@@ -32,20 +30,18 @@ static json_object *events_of(const struct cluster_service *service)
 }
 
 /* Returns [{node, interfaces or peers}] from the Service's status objects of this kind. */
-static json_object *statuses(const struct docs *docs, json_object *planned, enum api_kind kind)
+static json_object *statuses(const struct cluster_service *service, enum api_kind kind)
 {
 	json_object *list = json_new("[]");
+	bool l2 = kind == API_SERVICEL2STATUS;
 
-	for (size_t i = 0; i < docs->n; i++) {
-		const struct service_status *s = (const void *)docs->items[i].obj;
-		bool l2 = kind == API_SERVICEL2STATUS;
+	for (size_t i = 0; i < service->n_announcements; i++) {
+		const struct service_status *s = service->announcements[i].status;
 
-		if (!s || s->obj.kind != kind ||
-		    !json_is(planned, "namespace", s->service_namespace) ||
-		    !json_is(planned, "name", s->service_name))
-			continue;
-		json_append(list, "{'node':%s, %s:%p}", s->node, l2 ? "interfaces" : "peers",
-			    json_strings(l2 ? &s->interfaces : &s->peers));
+		if (s->obj.kind == kind)
+			json_append(list, "{'node':%s, %s:%p}", s->node,
+				    l2 ? "interfaces" : "peers",
+				    json_strings(l2 ? &s->interfaces : &s->peers));
 	}
 	return list;
 }
@@ -70,42 +66,23 @@ static void mark_pending(json_object *planned)
 		json_set(planned, "{%s:[]}", predicted[i]);
 }
 
-static void add_reported(const struct facts *f, const char *key, json_object *planned)
+json_object *explain_service(struct cluster *s, const char *key)
 {
-	struct cluster *cluster = cluster_new(f);
-	const struct cluster_service *service = table_find(&cluster->by_key, key);
+	const struct cluster_service *service = table_find(&s->by_key, key);
 
-	if (service) {
-		if (service->state == SERVICE_STATE_PENDING)
-			mark_pending(planned);
-		cluster_confirm_owners(cluster, service, planned);
-		cluster_confirm_routes(cluster, service, planned);
-		json_set(planned, "{'reported':%p, 'events':%p}", status_service(cluster, service),
-			 events_of(service));
-	}
-	cluster_free(cluster);
-}
-
-json_object *explain_service(const struct cli_options *opt, const struct facts *f,
-			     const char *service)
-{
-	_cleanup_(docs_fini) struct docs docs = {0};
-	struct cli_options own = *opt;
-
-	own.only_service = service;
-	if (!*own.lb_class)
-		own.lb_class = facts_lb_class(f);
-	docs_add_facts(&docs, f);
-	json_object *plan = plan_build(&own, &docs, clock_wall());
+	if (!service)
+		return NULL;
+	json_object *reported = status_service(s, service);
+	_cleanup_(json_putp) json_object *plan = plan_build(s, service, clock_wall());
 	json_object *out = json_object_get(json_item(kube_json_get(plan, "services"), 0));
 
-	if (out) {
-		json_set(out, "{'layer2Status':%p}", statuses(&docs, out, API_SERVICEL2STATUS));
-		json_set(out, "{'bgpStatus':%p, 'findings':%p}",
-			 statuses(&docs, out, API_SERVICEBGPSTATUS),
-			 json_object_get(kube_json_get(plan, "findings")));
-		add_reported(f, service, out);
-	}
-	json_object_put(plan);
+	if (service->state == SERVICE_STATE_PENDING)
+		mark_pending(out);
+	cluster_confirm_owners(s, service, out);
+	cluster_confirm_routes(s, service, out);
+	json_set(out,
+		 "{'layer2Status':%p, 'bgpStatus':%p, 'findings':%p, 'reported':%p, 'events':%p}",
+		 statuses(service, API_SERVICEL2STATUS), statuses(service, API_SERVICEBGPSTATUS),
+		 json_object_get(s->docs.findings), reported, events_of(service));
 	return out;
 }

@@ -6,14 +6,12 @@
 #ifndef CLI_WHY_EXPLAIN_H
 #define CLI_WHY_EXPLAIN_H
 
-#include "operator/cli/cli.h"
-#include "operator/cli/model/facts.h"
+#include "operator/cli/model/cluster.h"
 
 /*
  * Explains the Service "namespace/name". The caller owns the result. Returns NULL if the Service
- * does not exist or we do not serve it.
+ * does not exist or we do not serve it. Modifies the model like plan_build().
  */
-json_object *explain_service(const struct cli_options *opt, const struct facts *f,
-			     const char *service);
+json_object *explain_service(struct cluster *s, const char *key);
 
 #endif

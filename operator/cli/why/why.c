@@ -34,7 +34,7 @@ static void print_statuses(const char *protocol, json_object *list, const char *
 
 static bool is_announced(json_object *svc, json_object *state)
 {
-	const char *s = state ? kube_json_str(state, "state") : "unknown";
+	const char *s = kube_json_str(state, "state");
 
 	if (strcmp(s, "unknown") == 0) /* no reported state, so use the prediction */
 		return json_count(kube_json_get(svc, "addresses")) > 0 &&
@@ -84,7 +84,7 @@ static const char *summary(json_object *svc, json_object *state)
 {
 	if (json_count(kube_json_get(svc, "addresses")) == 0)
 		return "has no external IP";
-	if (!state || json_is(state, "state", "unknown"))
+	if (json_is(state, "state", "unknown"))
 		return is_announced(svc, state)
 			       ? "should be announced; the speakers' reports are unavailable"
 			       : "is not announced";
@@ -158,10 +158,8 @@ static void print_explanation(const struct facts *f, json_object *svc, json_obje
 }
 
 /* Prints why this installation does not manage the Service, and returns the exit status. */
-static int explain_unmanaged(const struct cli_options *opt, const struct facts *f, const char *key)
+static int explain_unmanaged(const struct facts *f, const char *class, const char *key)
 {
-	const char *class = *opt->lb_class ? opt->lb_class : facts_lb_class(f);
-
 	json_for_each (f->results[FACT_SERVICES].value, svc) {
 		_cleanup_free_ char *other =
 			kube_key(kube_meta_str(svc, "namespace"), kube_meta_str(svc, "name"));
@@ -201,16 +199,20 @@ static char *service_key(const struct cli_options *opt, struct err *err)
 int cli_why(const struct cli_options *opt)
 {
 	_cleanup_(facts_fini) struct facts facts = {0};
+	struct docs docs;
 	struct err err;
 	_cleanup_free_ char *key = service_key(opt, &err);
 
-	if (!key || !facts_load_for_plan(opt, FACTS_STATUS, &facts, &err))
+	if (!key || !facts_load_for_plan(opt, FACTS_STATUS | FACTS_SECRETS, &facts, &err))
 		return terminal_fail(err.msg);
-	json_object *svc = explain_service(opt, &facts, key),
-		    *state = kube_json_get(svc, "reported");
+	docs_init(&docs, &facts);
+	struct cluster *s = cluster_build(&facts, &docs, opt);
+	const char *class = s->settings.lb_class;
+	json_object *svc = explain_service(s, key), *state = kube_json_get(svc, "reported");
 
+	cluster_free(s);
 	if (!svc)
-		return explain_unmanaged(opt, &facts, key);
+		return explain_unmanaged(&facts, class, key);
 	bool ok = is_announced(svc, state) && !plan_has_errors(kube_json_get(svc, "findings"));
 
 	if (opt->output == OUTPUT_TEXT) {

@@ -1,0 +1,66 @@
+#include "operator/cli/model/settings.h"
+
+#include <string.h>
+
+#include "operator/cli/model/workloads.h"
+#include "operator/install/render.h"
+
+/* Returns the MetalLB resource that the operator acts on, or NULL. The last copy wins. */
+static const struct doc *find_resource(const struct facts *f, const struct docs *docs)
+{
+	for (size_t i = facts_operator_manages_speakers(f) ? docs->n : 0; i-- > 0;) {
+		const struct doc *doc = &docs->items[i];
+
+		if (doc->known && doc->kind == API_METALLB && strcmp(doc->name, RENDER_NAME) == 0 &&
+		    (doc->stored || strcmp(doc->ns, docs->ns) == 0))
+			return doc;
+	}
+	return NULL;
+}
+
+/* Returns a boolean: `field` of the MetalLB resource if it is set, or else the workload's flag. */
+static bool is_set(json_object *field, json_object *workload, const char *flag)
+{
+	return field ? json_object_get_boolean(field) : workload_flag(workload, flag, false);
+}
+
+static const char *or_else(const char *value, const char *fallback)
+{
+	return value && *value ? value : fallback;
+}
+
+struct cluster_settings cluster_settings_read(const struct facts *f, const struct docs *docs,
+					      const struct cli_options *opt)
+{
+	json_object *controller = workload_find_ours(f, FACT_DEPLOYMENTS);
+	json_object *ours = workload_find_ours(f, FACT_DAEMONSETS);
+	const struct doc *resource = find_resource(f, docs);
+	json_object *spec = resource ? kube_json_get(resource->json, "spec") : NULL;
+	/* The operator's settings follow the resource at once, the speakers' only in a rollout. */
+	json_object *running = resource && !resource->stored ? NULL : ours;
+	json_object *pending = running ? NULL : spec;
+	json_object *speaker = ours ? running : workload_find_metallb(f, FACT_DAEMONSETS);
+	const char *class = workload_arg(
+		controller ? controller : workload_find_metallb(f, FACT_DEPLOYMENTS), "lb-class");
+	const char *backend = running ? workload_env(running, "METALLB_BGP_TYPE")
+				      : or_else(kube_json_str(spec, "bgpBackend"),
+						workload_env(controller, "METALLB_BGP_TYPE"));
+	struct cluster_settings s = {
+		.lb_class = or_else(opt ? opt->lb_class : NULL,
+				    or_else(kube_json_str(spec, "loadBalancerClass"), class)),
+		.avoid_node_ips = workload_flag(controller, "avoid-node-addresses", true),
+		.ignore_exclude_lb = is_set(json_at(pending, "speakerConfig", "ignoreExcludeLB"),
+					    speaker, "ignore-exclude-lb"),
+		.secret_passthrough = is_set(json_at(pending, "frrk8sConfig", "secretPassthrough"),
+					     speaker, "frrk8s-secret-passthrough"),
+		.data_plane =
+			is_set(json_at(pending, "dataPlane", "enabled"), speaker, "data-plane"),
+		.mark_pods_not_ready = is_set(kube_json_get(pending, "markPodsNotReady"), speaker,
+					      "mark-pods-not-ready"),
+		.withdraw = *render_annotation(ours, ANNOTATION_WITHDRAW) != '\0',
+	};
+
+	if (!config_parse_backend(or_else(opt ? opt->backend : NULL, backend), &s.backend))
+		s.backend = BACKEND_NATIVE;
+	return s;
+}

@@ -1,0 +1,29 @@
+/*
+ * The effective settings of an installation, whether they come from Helm values or from the MetalLB
+ * resource. Every command takes them from cluster.settings. No I/O.
+ */
+#ifndef CLI_MODEL_SETTINGS_H
+#define CLI_MODEL_SETTINGS_H
+
+#include "operator/cli/cli.h"
+
+struct cluster_settings {
+	const char *lb_class; /* "" selects Services without a class */
+	enum bgp_backend backend;
+	bool avoid_node_ips;     /* the operator's --avoid-node-addresses */
+	bool ignore_exclude_lb;  /* announce from nodes with ANNOUNCE_EXCLUDE_LABEL */
+	bool secret_passthrough; /* frr-k8s reads the password Secrets itself */
+	bool data_plane, mark_pods_not_ready;
+	bool withdraw; /* the speaker DaemonSet has ANNOTATION_WITHDRAW */
+};
+
+/*
+ * Returns the settings that the workloads in `f` run with. The MetalLB resource in `docs` takes
+ * their place if it comes from a file or has not been rolled out yet; before a migration, MetalLB's
+ * flags fill its gaps. --lb-class and --backend in `opt` (may be NULL) override the result. Strings
+ * are borrowed from the arguments.
+ */
+struct cluster_settings cluster_settings_read(const struct facts *f, const struct docs *docs,
+					      const struct cli_options *opt);
+
+#endif
