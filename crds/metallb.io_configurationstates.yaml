@@ -70,7 +70,7 @@ spec:
                       properties:
                         type:
                           description: >-
-                            NodeIPLost, Isolated, LinkDown, StaleCache, NotVerified,
+                            NodeIPLost, Isolated, LinkDown, APIUnreachable, NotVerified,
                             DataPathFailed or PodNetworkUnreachable.
                           type: string
                         message:
@@ -115,7 +115,7 @@ spec:
                             properties:
                               type:
                                 description: >-
-                                  NodeIPLost, Isolated, LinkDown, StaleCache, NotVerified,
+                                  NodeIPLost, Isolated, LinkDown, APIUnreachable, NotVerified,
                                   DataPathFailed or PodNetworkUnreachable.
                                 type: string
                               message:

@@ -212,10 +212,6 @@ static void changes_apply(struct speaker *s)
 		dataplane_changed(s->dataplane, DATAPLANE_RECORDS);
 	if (changes & PLAN_NODES)
 		cache_watch_relist(s->watch, API_NODE);
-	if (changes & PLAN_RECONNECT)
-		cache_watch_retry(s->watch);
-	if (changes & PLAN_RECONNECT && s->canary_watch)
-		cache_watch_retry(s->canary_watch);
 	if (changes & PLAN_READ_POD)
 		own_pod_read(s);
 	if (changes & PLAN_LABELS)
@@ -399,11 +395,11 @@ static void on_members(void *user)
 	flush(user);
 }
 
-static uint64_t cache_position(void *user, enum api_kind kind)
+static bool watches_fail(void *user)
 {
 	const struct speaker *s = user;
 
-	return cache_watch_position(s->watch, kind);
+	return s->watch && cache_watch_has_error(s->watch);
 }
 
 static void on_bgp(void *user, const struct bgp_event *ev)
@@ -671,7 +667,7 @@ static void setup_plan(struct speaker *s)
 		.await_canary = *s->opt->canary_service != '\0',
 		.random = &random_system,
 		.enqueue_status = on_status,
-		.cache_position = cache_position,
+		.watches_fail = watches_fail,
 		.user = s,
 	};
 	struct frrk8s_options frrk8s = {s->client, s->opt, on_frrk8s_problem, on_frrk8s_deleted, s};

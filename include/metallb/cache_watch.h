@@ -12,12 +12,8 @@ struct cache_watch;
 /* Starts the informers. The client and the cache must outlive the result. */
 struct cache_watch *cache_watch_new(struct kube_client *client, struct cache *cache);
 struct cache_watch *cache_watch_free(struct cache_watch *w); /* Accepts and returns NULL. */
-/* Returns the resourceVersion up to which a kind has been received, or 0 if unknown. */
-uint64_t cache_watch_position(const struct cache_watch *w, enum api_kind kind);
 /* Reports whether the list or watch of a subscription is failing, so the cache may be stale. */
 bool cache_watch_has_error(const struct cache_watch *w);
-/* Ends the backoff of all watches that are waiting to retry. */
-void cache_watch_retry(struct cache_watch *w);
 /*
  * Switches the kind's as_table and no_metadata subscriptions between Table format, the default, and
  * full objects. Affects only future updates.

@@ -123,10 +123,6 @@ struct kube_informer *kube_informer_free(struct kube_informer *i); /* frees with
 void kube_informer_prefer(struct kube_informer *i, size_t source);
 /* Relists and decodes every object again. Cached values remain until they are replaced. */
 void kube_informer_relist(struct kube_informer *i);
-/* Ends the backoff if the informer is waiting to retry. */
-void kube_informer_retry(struct kube_informer *i);
-/* Returns the resourceVersion up to which the informer has received changes, or 0 if unknown. */
-uint64_t kube_informer_position(const struct kube_informer *i);
 /* Returns the cached objects. The informer owns the store. */
 const struct kube_store *kube_informer_store(const struct kube_informer *i);
 /* Reports whether the first list has completed. */

@@ -45,7 +45,7 @@ static void add_macs(struct member_info *m, const struct health_node *peer, stru
 static bool is_isolated(const struct health *h)
 {
 	return health_is_isolated(h) || health_quorum(h) == QUORUM_MINORITY ||
-	       health_self(h)->status.faults & FAULT_STALE_CACHE;
+	       health_is_outdated(h);
 }
 
 /* Decides whether new connections avoid the endpoints on a peer. */

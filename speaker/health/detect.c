@@ -5,7 +5,6 @@
  */
 #include "metallb/xalloc.h"
 #include "speaker/health/private.h"
-#include "speaker/layer2/responder.h"
 
 /* A starting speaker replies to gossip before its first heartbeat, so one ack proves nothing. */
 #define GOSSIP_ACKS_MIN 4
@@ -256,20 +255,6 @@ static bool poll_expire(struct health *h, struct peer *p, usec_t now)
 	return p->poll.kernel_replied;
 }
 
-/*
- * Returns when to poll a peer whose poll has timed out. A node without a majority may be announcing
- * VIPs that still have an owner. If the partition heals, the node must learn that before it repeats
- * an announcement, so it polls its neighbors just ahead of each batch, if they are few.
- */
-static usec_t next_background_poll(const struct health *h, const struct peer *p, usec_t now)
-{
-	if (!p->node.watched || (usec_t)h->n_watched * POLL_SPACING > RESPONDER_BATCH ||
-	    now - p->node.since > RESPONDER_ROUNDS * RESPONDER_INTERVAL ||
-	    health_quorum(h) == QUORUM_MAJORITY)
-		return now + background_interval(h, p);
-	return now + RESPONDER_BATCH - (now + POLL_LEAD) % RESPONDER_BATCH;
-}
-
 void peer_timer(struct health *h, struct peer *p, usec_t now)
 {
 	struct poll *poll = &p->poll;
@@ -294,7 +279,7 @@ void peer_timer(struct health *h, struct peer *p, usec_t now)
 	poll->sent++;
 	timer_set(h, p,
 		  poll->silence < timeout ? now + step - poll->silence % step
-					  : next_background_poll(h, p, now));
+					  : now + background_interval(h, p));
 }
 
 /* ---- replies other than heartbeats ---- */

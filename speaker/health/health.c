@@ -110,11 +110,6 @@ static void member_update(struct health *h, struct peer *p, const struct health_
 	p->no_heartbeats = m->no_heartbeats;
 	if (changed)
 		peer_gossip_changed(h, p, now);
-	/* The effect of these faults depends on the membership. */
-	if (changed && node_is_active(p->node.state) &&
-	    p->node.status.faults & FAULTS_CLUSTER_NETWORK)
-		h->cfg.observer.on_record(h->cfg.observer.user, &p->node, RECORD_STATUS, "",
-					  health_record(&p->node, RECORD_STATUS, ""));
 }
 
 /* Frees the inactive peer at this position of the ring. */
@@ -266,8 +261,7 @@ static void ring_update(struct health *h, usec_t now)
 		if (p->node.watched)
 			h->watched[h->n_watched++] = p;
 		else
-			p->node.udp_blocked = p->node.gossip_blocked = p->node.ip_unreachable =
-				false;
+			p->node.udp_blocked = p->node.gossip_blocked = false;
 		if (p->node.watched && !was) {
 			p->watched_since = now;
 			peer_verify(h, p, false);
@@ -296,14 +290,12 @@ static void ports_check(struct health *h, struct peer *p, usec_t now)
 	struct health_node *node = &p->node;
 	bool active = node_is_active(node->state), settled = now - node->since >= FAULT_DELAY;
 	bool no_gossip = node->gossip != GOSSIP_ALIVE && now - p->gossip_since >= FAULT_DELAY;
-	bool no_ip = active && p->session.ip_missed >= BLOCKED_MESSAGES;
 	bool no_udp = active ? p->session.udp_missed >= BLOCKED_MESSAGES
 			     : node->state == NODE_GOSSIP_ONLY && settled &&
 				       peer_expects_heartbeats(h, p);
 	bool explained =
 		(node->status.faults | h->self.node.status.faults) & FAULTS_CLUSTER_NETWORK;
 
-	connectivity_set(h, &node->ip_unreachable, no_ip);
 	connectivity_set(h, &node->udp_blocked, !explained && no_udp);
 	connectivity_set(h, &node->gossip_blocked,
 			 !explained && active && settled && (no_gossip || p->gossip_tcp_only));
@@ -460,6 +452,11 @@ enum quorum health_quorum(const struct health *h)
 	if (2 * reached == total)
 		return QUORUM_HALF;
 	return 2 * reached > total ? QUORUM_MAJORITY : QUORUM_MINORITY;
+}
+
+bool health_is_outdated(const struct health *h)
+{
+	return h->self.node.status.faults & FAULT_API && h->n_in_state[NODE_UP] > 0;
 }
 
 bool health_is_isolated(const struct health *h)

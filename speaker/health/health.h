@@ -27,7 +27,7 @@ enum node_fault {
 	FAULT_NODE_IP = 1,
 	FAULT_ISOLATED = 2,
 	FAULT_LINK = 4,
-	FAULT_STALE_CACHE = 8,
+	FAULT_API = 8,           /* The speaker's watches have been failing for FAULT_DELAY. */
 	FAULT_NOT_VERIFIED = 16, /* The node has booted and has not passed a check yet. */
 	FAULT_POD_NETWORK_V4 = 32,
 	FAULT_POD_NETWORK_V6 = 64,
@@ -75,7 +75,6 @@ struct health_node {
 	bool watched;     /* The local speaker monitors the node directly, as a ring neighbor. */
 	bool udp_blocked; /* The node's heartbeats do not arrive over UDP. */
 	bool gossip_blocked;
-	bool ip_unreachable; /* The node replies only over raw Ethernet, not over IP. */
 	/*
 	 * The longest time for which the node was unreachable and Down before its speaker returned
 	 * without a restart, or 0. Counts only pauses that dropped connections: the node claimed
@@ -86,7 +85,7 @@ struct health_node {
 
 /*
  * Callbacks from the health engine, which may query the engine but must not pass input to it.
- * on_connectivity, get_cache and on_peer_cache may be NULL.
+ * on_connectivity may be NULL.
  */
 struct health_observer {
 	void (*on_transition)(void *user, const struct health_node *node, enum node_state from,
@@ -102,8 +101,6 @@ struct health_observer {
 	 * health_is_isolated() or health_is_cut_off() may have changed.
 	 */
 	void (*on_connectivity)(void *user);
-	void (*get_cache)(void *user, struct cache_version out[CACHE_KINDS]);
-	void (*on_peer_cache)(void *user, const struct cache_version peer[CACHE_KINDS], usec_t now);
 	void *user;
 };
 
@@ -266,6 +263,8 @@ enum quorum { QUORUM_MINORITY, QUORUM_HALF, QUORUM_MAJORITY };
  * counting itself.
  */
 enum quorum health_quorum(const struct health *h);
+/* Reports whether this node has lost the API server while a peer has not. */
+bool health_is_outdated(const struct health *h);
 /* Reports whether this node reaches no peer over IP although its peers reach each other. */
 bool health_is_isolated(const struct health *h);
 /*

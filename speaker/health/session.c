@@ -48,8 +48,6 @@ static struct heartbeat message_for(struct health *h, const struct peer *p, unsi
 
 	memcpy(m.from, h->self.node.name, strlen(h->self.node.name));
 	memcpy(m.to, p->node.name, strlen(p->node.name));
-	if (h->cfg.observer.get_cache)
-		h->cfg.observer.get_cache(h->cfg.observer.user, m.cache);
 	return m;
 }
 
@@ -219,8 +217,6 @@ static void message_accept(struct health *h, struct peer *p, struct heartbeat *m
 	p->gossip_acks = 0;
 	h->peer_has_ip |= (m->flags & HEARTBEAT_HAS_IP) != 0;
 	records_apply(h, p, m, now);
-	if (node_is_active(p->node.state) && h->cfg.observer.on_peer_cache)
-		h->cfg.observer.on_peer_cache(h->cfg.observer.user, m->cache, now);
 	peer_replied(h, p, now);
 	if (s->acked < h->head)
 		peer_timer(h, p, now);

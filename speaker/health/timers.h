@@ -16,9 +16,7 @@
  * Multiplied by the number of peers, gives the minimum interval between background polls of a peer.
  */
 #define POLL_SPACING (5 * USEC_PER_MSEC)
-/* How long before a repeated announcement a node without a majority polls its lost neighbors. */
-#define POLL_LEAD (10 * USEC_PER_MSEC)
-/* How long a stale cache or blocked port must persist before it is reported. */
+/* How long a failing watch or blocked port must persist before it is reported. */
 #define FAULT_DELAY (5 * USEC_PER_SEC)
 /* A check runs in every other round, and in every round after a failure. */
 #define CHECK_ROUND (500 * USEC_PER_MSEC)
@@ -45,8 +43,6 @@
 #define CLAIM_SKEW (500 * USEC_PER_MSEC)
 /* the minimum time between two moves of a VIP; doubles with each move */
 #define MOVE_BACKOFF (2 * USEC_PER_SEC)
-/* how long an owner with failed checks keeps a VIP if only nodes at risk could take it */
-#define AT_RISK_WAIT (10 * USEC_PER_SEC)
 /* how soon a takeover by exactly half of the nodes must be confirmed to count as a majority's */
 #define QUORUM_WAIT (2 * USEC_PER_SEC)
 /* the minimum time between two ARP or NDP probes of a VIP */

@@ -6,8 +6,8 @@
 
 #include "metallb/xalloc.h"
 
-enum { TLV_FROM = 1, TLV_TO, TLV_FROM_IP, TLV_TO_IP, TLV_CACHE, TLV_RECORD };
-enum { TLV_HEADER = 3, FIXED_LEN = 1 + 9 * 8, CACHE_LEN = 16 * CACHE_KINDS };
+enum { TLV_FROM = 1, TLV_TO, TLV_FROM_IP, TLV_TO_IP, TLV_RECORD = 6 };
+enum { TLV_HEADER = 3, FIXED_LEN = 1 + 9 * 8 };
 
 #define SEAL_VERSION 1 /* without padding */
 
@@ -80,8 +80,7 @@ static void put_tlv(struct wr *w, uint8_t type, const void *value, size_t len)
 size_t heartbeat_capacity(const struct heartbeat *m)
 {
 	return HEARTBEAT_MAX - PREAMBLE_LEN - GSP_SEAL_OVERHEAD_V1 - FIXED_LEN -
-	       5 * (size_t)TLV_HEADER - 2 * sizeof(m->to_ip.b) - CACHE_LEN - strlen(m->from) -
-	       strlen(m->to);
+	       4 * (size_t)TLV_HEADER - 2 * sizeof(m->to_ip.b) - strlen(m->from) - strlen(m->to);
 }
 
 bool heartbeat_put_record(struct wr *w, uint8_t type, const char *key, struct rd value)
@@ -117,11 +116,6 @@ bool heartbeat_encode(const struct heartbeat *m, const struct gsp_key *key,
 	put_tlv(&w, TLV_TO, m->to, strlen(m->to));
 	put_tlv(&w, TLV_FROM_IP, m->from_ip.b, ip_len(&m->from_ip));
 	put_tlv(&w, TLV_TO_IP, m->to_ip.b, ip_len(&m->to_ip));
-	put_header(&w, TLV_CACHE, CACHE_LEN);
-	for (size_t i = 0; i < CACHE_KINDS; i++) {
-		wr_u64(&w, m->cache[i].position);
-		wr_u64(&w, m->cache[i].digest);
-	}
 	if (m->records.p)
 		wr_bytes(&w, m->records.p, rd_left(&m->records));
 	assert(!w.bad);
@@ -197,12 +191,6 @@ static bool take_tlv(struct heartbeat *m, uint8_t type, struct rd value)
 	case TLV_TO_IP:
 		m->to_ip = wire_take_ip(value);
 		return true;
-	case TLV_CACHE:
-		for (size_t i = 0; i < CACHE_KINDS; i++) {
-			m->cache[i].position = rd_u64(&value);
-			m->cache[i].digest = rd_u64(&value);
-		}
-		return !value.bad;
 	case TLV_RECORD:
 		return take_record(value, &record);
 	default:

@@ -42,14 +42,6 @@ enum record_type {
 	RECORD_TYPE_END
 };
 
-enum { CACHE_SERVICES, CACHE_ENDPOINTS, CACHE_KINDS };
-
-/* Identifies the content of a speaker's cache of one kind of API object. */
-struct cache_version {
-	uint64_t position; /* the latest resourceVersion received; 0 if unknown */
-	uint64_t digest;   /* equal for caches with the same objects */
-};
-
 struct heartbeat {
 	uint8_t flags;
 	uint64_t session, counter, challenge, response;
@@ -57,7 +49,6 @@ struct heartbeat {
 	uint64_t base, last, head; /* The message has the records after `base` up to `last`. */
 	char from[NODE_NAME_MAX + 1], to[NODE_NAME_MAX + 1];
 	struct ip from_ip, to_ip;
-	struct cache_version cache[CACHE_KINDS];
 	struct rd records; /* the records in type-length-value encoding; borrowed */
 };
 

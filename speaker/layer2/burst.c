@@ -12,8 +12,6 @@
 #include "speaker/layer2/request.h"
 #include "speaker/layer2/responder_impl.h"
 
-#define LATE_AFTER (20 * USEC_PER_MSEC)
-
 void burst_start(struct responder *r, struct address *addr, usec_t at)
 {
 	addr->rounds_left = RESPONDER_ROUNDS;
@@ -212,19 +210,6 @@ static bool request_next(struct responder *r, struct l2_frame *out)
 	return false;
 }
 
-/*
- * Postpones a repeated announcement, once, if it is late. This node may have been paused, and the
- * claim of a node that has taken over in the meantime must get time to arrive.
- */
-static bool round_postpone(struct responder *r, struct address *addr, usec_t now)
-{
-	addr->postponed = !addr->postponed && addr->rounds_left < RESPONDER_ROUNDS &&
-			  r->peers.timeout > 0 && now - addr->deadline.due > LATE_AFTER;
-	if (addr->postponed)
-		deadlines_set(&r->deadlines, &addr->deadline, now + RESPONDER_PEER_DELAY);
-	return addr->postponed;
-}
-
 bool responder_output(struct responder *r, usec_t now, struct l2_frame *out)
 {
 	reception_tick(r, now);
@@ -237,11 +222,7 @@ bool responder_output(struct responder *r, usec_t now, struct l2_frame *out)
 
 			if (!d || d->due > now)
 				return false;
-			struct address *addr = (struct address *)d; /* its first member */
-
-			if (round_postpone(r, addr, now))
-				continue;
-			r->sending = addr;
+			r->sending = (struct address *)d; /* its first member */
 			r->sending_link = 0;
 			r->sending_step = 0;
 		}

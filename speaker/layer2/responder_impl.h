@@ -19,7 +19,6 @@ struct address {
 	struct responder_entry entry;
 	bool announcing;
 	unsigned rounds_left; /* in the current burst */
-	bool postponed;       /* The next round was late, and has been postponed. */
 	usec_t defend_from;   /* the earliest time of the next defense */
 	struct responder_counts *counts;
 };

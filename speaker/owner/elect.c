@@ -7,11 +7,6 @@ struct best {
 	enum impairment impairment;
 };
 
-bool impairment_justifies_move(enum impairment node, enum impairment other)
-{
-	return node == IMPAIRED_DOWN ? other < node : node == IMPAIRED_FORWARDING && !other;
-}
-
 static struct best best_active(const struct election *e)
 {
 	struct best best = {0};

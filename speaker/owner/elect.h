@@ -79,11 +79,6 @@ struct choice {
  * MOVE_NONE if the owner stays. An owner that cannot deliver loses to any less impaired node.
  */
 struct choice elect(const struct election *e, const char *owner);
-/*
- * Reports whether traffic should leave `node` for `other` at once. Failed checks justify a move
- * only to a node that is known to deliver, because the same checks may be about to fail there too.
- */
-bool impairment_justifies_move(enum impairment node, enum impairment other);
 /* Returns a static string for logs and Events. */
 const char *move_reason_text(enum move_reason reason);
 

@@ -98,21 +98,13 @@ static void backoff_expire(const struct round *r)
 }
 
 /* Reports whether the VIP may leave its owner now, for the reason that the election gave. */
-static bool may_move(const struct round *r, usec_t doubtful_since)
+static bool may_move(const struct round *r)
 {
-	struct vip *v = r->v;
+	const struct vip *v = r->v;
 
-	if (r->choice.reason == MOVE_OWNER_IMPAIRED) {
-		enum impairment owner = fitness_of(r, v->owner).impairment;
-
-		if (!impairment_justifies_move(owner, fitness_of(r, r->choice.node).impairment)) {
-			v->doubtful_since = doubtful_since ? doubtful_since : r->now;
-			if (!has_passed(r, v->doubtful_since + AT_RISK_WAIT))
-				return false;
-		}
-		if (owner == IMPAIRED_DOWN || v->moves < MOVES_FREE)
-			return true;
-	}
+	if (r->choice.reason == MOVE_OWNER_IMPAIRED &&
+	    (v->moves < MOVES_FREE || fitness_of(r, v->owner).impairment == IMPAIRED_DOWN))
+		return true;
 	return r->choice.reason == MOVE_OWNER_DOWN || r->choice.reason == MOVE_NO_HEARTBEATS ||
 	       has_passed(r, v->backoff_until);
 }
@@ -368,7 +360,7 @@ static usec_t release_end(const struct vip *v)
 static unsigned facts_of(const struct round *r, enum vip_situation situation)
 {
 	struct vip *v = r->v;
-	usec_t unclaimed_since = v->unclaimed_since, doubtful_since = v->doubtful_since;
+	usec_t unclaimed_since = v->unclaimed_since;
 	bool chosen = same(r->choice.node, r->in->self), off_network = v->reach == REACH_SILENT;
 	unsigned facts = fact_if(chosen, FACT_CHOSEN) | fact_if(!r->in->stale, FACT_CURRENT) |
 			 fact_if(off_network, FACT_OWNER_OFF_NETWORK) |
@@ -376,15 +368,14 @@ static unsigned facts_of(const struct round *r, enum vip_situation situation)
 			 fact_if(v->usage == USAGE_FREE, FACT_VERIFIED) |
 			 fact_if(v->usage == USAGE_TAKEN, FACT_IN_USE);
 
-	v->unclaimed_since = v->doubtful_since = 0;
+	v->unclaimed_since = 0;
 	if (!r->choice.node)
 		return facts | FACT_NO_CANDIDATE;
 	switch (situation) {
 	case SITUATION_UNCLAIMED:
 		return facts | unclaimed_facts(r, unclaimed_since);
 	case SITUATION_PEER_OWNS:
-		return facts | fact_if((chosen || off_network) && may_move(r, doubtful_since),
-				       FACT_MAY_MOVE);
+		return facts | fact_if((chosen || off_network) && may_move(r), FACT_MAY_MOVE);
 	case SITUATION_PEER_RELEASING:
 		return facts |
 		       fact_if(same(r->peer->subject, r->in->self) &&
@@ -392,7 +383,7 @@ static unsigned facts_of(const struct round *r, enum vip_situation situation)
 			       FACT_SUCCESSOR);
 	case SITUATION_PROBING:
 	case SITUATION_OWNER:
-		return facts | fact_if(!chosen && may_move(r, doubtful_since), FACT_MAY_MOVE);
+		return facts | fact_if(!chosen && may_move(r), FACT_MAY_MOVE);
 	case SITUATION_RELEASING:
 		return facts | fact_if(r->now >= release_end(v), FACT_OVERDUE);
 	case SITUATION_ELECTED:

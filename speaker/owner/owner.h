@@ -61,7 +61,6 @@ struct vip {
 	usec_t probe_at; /* USEC_NEVER while a probe is running */
 
 	usec_t unclaimed_since; /* since when `elected` has been expected to claim the VIP, or 0 */
-	usec_t doubtful_since;  /* since when only nodes at risk could replace the owner, or 0 */
 	usec_t spread_until;    /* Until then, this node yields to a better-ranked node. */
 
 	uint64_t inputs; /* a hash of the candidates */

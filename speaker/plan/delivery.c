@@ -2,13 +2,6 @@
 
 #include "metallb/xalloc.h"
 
-static bool is_ready(const struct plan_context *p, const struct health_node *node)
-{
-	const struct node *object = cache_find(p->cache, API_NODE, NULL, node->name);
-
-	return object && object->ready;
-}
-
 /* Reports whether `node` reaches the endpoint without the pod network. */
 static bool is_off_pod_network(const struct plan_context *p, const struct endpoint *ep,
 			       const char *node)
@@ -86,36 +79,7 @@ enum impairment delivery_impairment(const struct service_vip *v, const struct he
 		return IMPAIRED_FORWARDING;
 	if (lacks_pod_network(v, node))
 		return IMPAIRED_FORWARDING;
-	/*
-	 * Two nodes that cannot reach each other cannot tell which of them is isolated, so use the
-	 * Ready conditions of their Nodes.
-	 */
-	if (node->ip_unreachable && !is_ready(v->p, node) && is_ready(v->p, health_self(h)))
-		return IMPAIRED_FORWARDING;
-	return faults & (FAULT_STALE_CACHE | FAULT_NOT_VERIFIED) ? IMPAIRED_AT_RISK : IMPAIRED_NOT;
-}
-
-enum impairment delivery_l2_impairment(const struct service_vip *v, const struct health_node *node)
-{
-	const struct links *links = v->p->links;
-	const struct health_node *self = health_self(v->p->health);
-
-	if (!(node->status.faults & FAULTS_CLUSTER_NETWORK))
-		return delivery_impairment(v, node);
-	unsigned link = links_find_by_subnet(links, &v->l2->ip);
-	bool other_network = link && link != links_find_by_subnet(links, &self->addr);
-	/*
-	 * Without the cluster network, a node can still serve another network from its own pods.
-	 * Its replies may need the cluster network's gateway, so it keeps the VIP only as long as
-	 * MetalLB would.
-	 */
-	bool member =
-		node == self || node->gossip == GOSSIP_ALIVE || node->gossip == GOSSIP_SUSPECT;
-	struct selection s = selection_of(v, node->name);
-
-	/* A move pays off if the other nodes reach at least twice as many endpoints. */
-	return other_network && member && s.total - s.direct < 2 * s.direct ? IMPAIRED_AT_RISK
-									    : IMPAIRED_FORWARDING;
+	return faults & (FAULT_API | FAULT_NOT_VERIFIED) ? IMPAIRED_AT_RISK : IMPAIRED_NOT;
 }
 
 /*

@@ -21,8 +21,6 @@ struct service_vip {
  * VIP's network.
  */
 enum impairment delivery_impairment(const struct service_vip *v, const struct health_node *node);
-/* Like delivery_impairment(), for traffic that arrives on the VIP's own network. */
-enum impairment delivery_l2_impairment(const struct service_vip *v, const struct health_node *node);
 /* Reports whether this node should withdraw the VIP's routes in favor of a healthier node. */
 bool delivery_should_withdraw(const struct service_vip *v);
 

@@ -5,8 +5,6 @@
 #include "speaker/health/timers.h"
 #include "speaker/plan/vips.h"
 
-/* How long the API cache may lag behind a peer's before watches that are backing off retry. */
-#define RECONNECT_LAG (1 * USEC_PER_SEC)
 /* Long enough for a peer to run one check and publish the result. */
 #define FIRST_CHECK_WAIT (4 * CHECK_ROUND)
 #define LINK_TESTS       3 /* consecutive rounds without a reply that show a link to have failed */
@@ -103,42 +101,6 @@ static void on_connectivity(void *user)
 	n->report_changed = n->status_dirty = true;
 }
 
-static void get_cache(void *user, struct cache_version out[CACHE_KINDS])
-{
-	static const enum api_kind kinds[CACHE_KINDS] = {API_SERVICE, API_ENDPOINTSLICE};
-	const struct node_health *n = user;
-
-	for (size_t i = 0; i < CACHE_KINDS; i++) {
-		out[i] = n->cache[i];
-		out[i].position = n->cache_position ? n->cache_position(n->user, kinds[i]) : 0;
-	}
-}
-
-static void on_peer_cache(void *user, const struct cache_version peer[CACHE_KINDS], usec_t now)
-{
-	struct node_health *n = user;
-	struct cache_version own[CACHE_KINDS];
-
-	if (!cache_is_synced(n->p->cache))
-		return;
-	get_cache(n, own);
-	local_compare_cache(&n->local, own, peer, now);
-}
-
-/* Returns the object's resourceVersion, or 0 for NULL. A digest is the sum of these numbers. */
-static uint64_t version_of(const struct api_object *obj)
-{
-	return obj ? strtoull(obj->meta.resource_version, NULL, 10) : 0;
-}
-
-void node_health_cache_changed(struct node_health *n, enum api_kind kind,
-			       const struct api_object *before, const struct api_object *after)
-{
-	struct cache_version *v = &n->cache[kind == API_SERVICE ? CACHE_SERVICES : CACHE_ENDPOINTS];
-
-	v->digest += version_of(after) - version_of(before);
-}
-
 /* ---- this node's status ---- */
 
 static void blocked_ports_log(struct node_health *n)
@@ -203,7 +165,7 @@ void node_health_publish(struct node_health *n, usec_t now)
 	const struct health_node *self = health_self(p->health);
 	const struct node *object = cache_find(p->cache, API_NODE, NULL, self->name);
 	const char *link = vips_down_link(p->vips);
-	struct node_status status = {n->phase, local_faults(&n->local, p->health, now)};
+	struct node_status status = {n->phase, link_monitor_faults(&n->links, now)};
 
 	if (n->checked)
 		checks_collect(p->checks);
@@ -213,7 +175,10 @@ void node_health_publish(struct node_health *n, usec_t now)
 		status.faults |= FAULT_ISOLATED;
 	if (*link)
 		status.faults |= FAULT_LINK;
-	status.faults |= link_monitor_faults(&n->links, now);
+	if (!n->watches_fail || !n->watches_fail(n->user))
+		n->watches_worked_at = now;
+	if (now - n->watches_worked_at >= FAULT_DELAY)
+		status.faults |= FAULT_API;
 	if (has_hash_peer(p))
 		status.flags |= FLAG_HASH_ELECTION;
 	if (object && object->network_unavailable)
@@ -295,13 +260,9 @@ void node_health_tick(struct node_health *n, usec_t now)
 
 	link_state_update_responder(n->p->health, n->p->responder, now);
 	if (round) {
-		bool lagging = local_cache_lag(&n->local, now) >= RECONNECT_LAG;
-
 		n->round_at = now + CHECK_ROUND;
 		checks_round(n->p->checks);
 		cluster_link_test(n);
-		n->reconnect |= lagging && !n->lagging;
-		n->lagging = lagging;
 		blocked_proxies_publish(n, now);
 	}
 	if (n->links.due <= now)
@@ -375,8 +336,7 @@ void node_health_init(struct node_health *n, struct plan_context *p,
 		.timeout = p->opt->heartbeat_timeout,
 		.restart_grace = p->opt->graceful_restart_time,
 		.random = random,
-		.observer = {on_transition, on_record, on_connectivity, get_cache, on_peer_cache,
-			     n},
+		.observer = {on_transition, on_record, on_connectivity, n},
 	};
 
 	p->health = health_new(&cfg);

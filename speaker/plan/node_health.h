@@ -7,34 +7,26 @@
 #define SPEAKER_PLAN_NODE_HEALTH_H
 
 #include "speaker/health/link_state.h"
-#include "speaker/health/local.h"
 #include "speaker/plan/context.h"
 
 struct node_health {
 	struct plan_context *p;
-	const struct config *cfg; /* NULL before the first configuration */
-	/* Returns the resourceVersion up to which a kind has been received. May be NULL. */
-	uint64_t (*cache_position)(void *user, enum api_kind kind);
+	const struct config *cfg;         /* NULL before the first configuration */
+	bool (*watches_fail)(void *user); /* See struct plan_spec. */
 	void *user;
 
 	/* Input fields. Call node_health_publish() after changing any of these fields. */
 	enum node_phase phase;
 	bool flow_forwarding;
-	struct local_health local;
 
 	/* Output fields, which the caller clears after handling them. */
 	bool replan;         /* The result of any election may have changed. */
 	bool report_changed; /* health_report() may have changed. */
-	/*
-	 * Watches should reconnect now: peers have newer API data, so the API server is available.
-	 */
-	bool reconnect;
-	usec_t failed_at; /* when a peer last failed */
+	usec_t failed_at;    /* when a peer last failed */
 
-	struct cache_version cache[CACHE_KINDS];
 	struct link_monitor links;
-	usec_t peers_known_at, round_at;
-	bool status_dirty, lagging;
+	usec_t peers_known_at, round_at, watches_worked_at;
+	bool status_dirty;
 	bool checked;               /* A peer has published new check results for this node. */
 	bool proxy_blocked;         /* This node publishes a RECORD_PROXY_BLOCKED. */
 	unsigned failed_link_tests; /* consecutive rounds in which no neighbor has replied */
@@ -57,12 +49,6 @@ void node_health_publish(struct node_health *n, usec_t now);
 bool node_health_awaits_check(struct node_health *n, usec_t now);
 /* Publishes this node's links after a change to an interface or address. */
 void node_health_links_changed(struct node_health *n, usec_t now);
-/*
- * Updates the cache version that heartbeats carry after a Service or EndpointSlice changes.
- * `before` or `after` may be NULL.
- */
-void node_health_cache_changed(struct node_health *n, enum api_kind kind,
-			       const struct api_object *before, const struct api_object *after);
 /* Runs the checks of other nodes and refreshes this node's status. Call at node_health_deadline().
  */
 void node_health_tick(struct node_health *n, usec_t now);

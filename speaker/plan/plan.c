@@ -521,13 +521,11 @@ static bool handle_change(struct plan *p, enum api_kind kind, const char *key, c
 {
 	switch (kind) {
 	case API_SERVICE:
-		node_health_cache_changed(&p->nodes, kind, before, after);
 		if (before && after)
 			services_updated(p->services, key, before, after);
 		kube_queue_add(p->ctx.services, key);
 		return true;
 	case API_ENDPOINTSLICE:
-		node_health_cache_changed(&p->nodes, kind, before, after);
 		return enqueue_services_of(p, before, after);
 	case API_NODE:
 		if (!changes_affect_node(before, after))
@@ -714,12 +712,11 @@ unsigned plan_take_changes(struct plan *p)
 {
 	unsigned changes = p->changes | (p->ctx.shares_changed ? PLAN_SHARES : 0) |
 			   (p->ctx.records_changed ? PLAN_RECORDS : 0) |
-			   (p->nodes.report_changed ? PLAN_HEALTH : 0) |
-			   (p->nodes.reconnect ? PLAN_RECONNECT : 0);
+			   (p->nodes.report_changed ? PLAN_HEALTH : 0);
 
 	p->changes = 0;
 	p->ctx.records_changed = false;
-	p->ctx.shares_changed = p->nodes.report_changed = p->nodes.reconnect = false;
+	p->ctx.shares_changed = p->nodes.report_changed = false;
 	return changes;
 }
 
@@ -848,7 +845,7 @@ struct plan *plan_new(const struct plan_spec *spec)
 		.outbox = &p->outbox,
 	};
 	node_health_init(&p->nodes, &p->ctx, spec->random);
-	p->nodes.cache_position = spec->cache_position;
+	p->nodes.watches_fail = spec->watches_fail;
 	p->nodes.user = spec->user;
 	p->ctx.members = members_new(p->ctx.health, spec->await_gossip, binds_wildcard(spec->opt),
 				     &p->outbox);

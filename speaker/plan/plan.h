@@ -29,8 +29,8 @@ struct plan_spec {
 	const struct random_source *random;
 	/* Enqueues a key in the API writer that was created from plan_status_spec(). */
 	void (*enqueue_status)(void *user, const char *key);
-	/* Returns the resourceVersion up to which a kind has been received, or 0. May be NULL. */
-	uint64_t (*cache_position)(void *user, enum api_kind kind);
+	/* Reports whether a watch of the API server is failing. May be NULL. */
+	bool (*watches_fail)(void *user);
 	void *user;
 };
 
@@ -118,16 +118,15 @@ usec_t plan_exit_deadline(const struct plan *p);
 /* Returns the pending logs, Events and metric updates. The caller takes ownership. */
 struct outbox plan_take_outbox(struct plan *p);
 enum plan_change {
-	PLAN_PEERS = 1,       /* The BGP peers or plan_bfd_sessions() may have changed. */
-	PLAN_ROUTES = 2,      /* The peers or routes for frr-k8s may have changed. */
-	PLAN_ERRORS = 4,      /* plan_errors() may have changed. */
-	PLAN_NODES = 8,       /* Other Nodes must be listed again. */
-	PLAN_LABELS = 16,     /* plan_label_keys() changed. */
-	PLAN_SHARES = 32,     /* The nodes used by spreadConnections may have changed. */
-	PLAN_HEALTH = 64,     /* plan_health_report() or a node's state may have changed. */
-	PLAN_RECONNECT = 128, /* Watches that are backing off should retry now. */
-	PLAN_RECORDS = 256,   /* plan_records() changed. */
-	PLAN_READ_POD = 512,  /* GET this speaker's Pod and call plan_recv_pod(). */
+	PLAN_PEERS = 1,      /* The BGP peers or plan_bfd_sessions() may have changed. */
+	PLAN_ROUTES = 2,     /* The peers or routes for frr-k8s may have changed. */
+	PLAN_ERRORS = 4,     /* plan_errors() may have changed. */
+	PLAN_NODES = 8,      /* Other Nodes must be listed again. */
+	PLAN_LABELS = 16,    /* plan_label_keys() changed. */
+	PLAN_SHARES = 32,    /* The nodes used by spreadConnections may have changed. */
+	PLAN_HEALTH = 64,    /* plan_health_report() or a node's state may have changed. */
+	PLAN_RECORDS = 128,  /* plan_records() changed. */
+	PLAN_READ_POD = 256, /* GET this speaker's Pod and call plan_recv_pod(). */
 };
 /* Returns and clears the enum plan_change bits. */
 unsigned plan_take_changes(struct plan *p);

@@ -124,7 +124,7 @@ static struct fitness assess(void *user, const char *name)
 	struct rd status = health_record(node, RECORD_STATUS, "");
 	enum vip_link link = rd_left(&status) ? link_of(c->v, node, &link_name) : VIP_LINK_UP;
 	struct fitness f =
-		vip_assess(h, node, &c->v->l2->ip, delivery_l2_impairment(c->v, node), link);
+		vip_assess(h, node, &c->v->l2->ip, delivery_impairment(c->v, node), link);
 
 	if (f.presence == PRESENCE_RESTARTING && !may_keep(c, node))
 		f.presence = PRESENCE_NONE;
@@ -339,8 +339,7 @@ static struct vip_input input_of(struct context *c, const struct vip_request *re
 		.election = {ranked, l2->n_candidates, request->follow, assess, c},
 		.hash_only = p->hash_election,
 		.reelect = c->e->reelect,
-		.stale = p->labels_missing ||
-			 health_self(p->health)->status.faults & FAULT_STALE_CACHE,
+		.stale = p->labels_missing || health_is_outdated(p->health),
 		.yield_on_conflict = l2->yield_on_conflict,
 		.is_proxy = is_proxy(c),
 		.cold_start = !p->first_pass_done || c->now - p->ready_since < START_WAIT,

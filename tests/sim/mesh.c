@@ -200,19 +200,6 @@ static void on_connectivity(void *user)
 	(void)user;
 }
 
-static void get_cache(void *user, struct cache_version out[CACHE_KINDS])
-{
-	(void)user;
-	memset(out, 0, CACHE_KINDS * sizeof(*out));
-}
-
-static void on_peer_cache(void *user, const struct cache_version peer[CACHE_KINDS], usec_t now)
-{
-	(void)user;
-	(void)peer;
-	(void)now;
-}
-
 void mesh_restart(struct mesh *m, size_t node)
 {
 	struct mesh_node *n = &m->nodes[node];
@@ -224,8 +211,7 @@ void mesh_restart(struct mesh *m, size_t node)
 		.timeout = MESH_TIMEOUT,
 		.restart_grace = MESH_GRACE,
 		.random = &m->random,
-		.observer = {on_transition, on_record, on_connectivity, get_cache, on_peer_cache,
-			     n},
+		.observer = {on_transition, on_record, on_connectivity, n},
 	});
 	health_start(n->health, &n->addr, &n->keys, m->now);
 	health_set_members(n->health, m->members, node < m->n_active ? m->n : 0, m->now);

@@ -48,11 +48,6 @@ struct event {
 	/* Fields for events from the API server: */
 	unsigned term; /* host.term of the target operator */
 	enum api_kind kind;
-	/*
-	 * After this event, the cache is complete up to this resourceVersion. 0 for an item of a
-	 * list.
-	 */
-	unsigned version;
 	char *key;
 	struct json_object *json;
 	struct call *call;
@@ -101,7 +96,7 @@ struct host {
 	usec_t off_since;
 	unsigned partition; /* Nodes in other partitions are unreachable. */
 	bool api_unreachable;
-	usec_t api_restored_at; /* when the API server last became reachable */
+	usec_t api_lost_at, api_restored_at; /* when api_unreachable last changed */
 	usec_t started;
 	usec_t stalled_until; /* The process does not run before this time. */
 	usec_t paused_until;  /* The kernel does not run before this time either. */
@@ -116,11 +111,6 @@ struct host {
 	/* When the kubelet will detect a readiness change; 0 if no change is pending. */
 	usec_t ready_at;
 	usec_t last_event_at[API_KIND_COUNT]; /* arrival of the last watch event */
-	/*
-	 * For each kind, the resourceVersion of the last delivered watch event or complete list; 0
-	 * before the first delivery.
-	 */
-	unsigned delivered[API_KIND_COUNT];
 	bool kubelet_dead;
 	bool not_ready; /* The Node's Ready condition is not True. */
 	usec_t lease_renewed;

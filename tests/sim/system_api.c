@@ -67,8 +67,6 @@ static void change_arrives(struct sim *s, struct event *e)
 
 	if (e->term != s->nodes[e->to].term || e->id != s->nodes[e->to].watch)
 		return;
-	if (e->version)
-		s->nodes[e->to].delivered[e->kind] = e->version;
 	if (!e->key) {
 		cache_set_listed(w, e->kind);
 	} else if (!e->json) {
@@ -115,7 +113,7 @@ static void notify_watchers(struct sim *s, enum api_kind kind, const char *key,
 {
 	for (unsigned i = 0; i < HOSTS; i++)
 		if (cache_of(&s->nodes[i]) && !s->nodes[i].api_unreachable && !s->nodes[i].off)
-			change_send(s, i, kind, key, json)->version = s->version;
+			change_send(s, i, kind, key, json);
 	for (unsigned i = 0; kind == API_NODE && i < s->n; i++)
 		label_watches_notify(s, i);
 	if (kind == API_SERVICE || kind == API_ENDPOINTSLICE)
@@ -133,7 +131,7 @@ static void kind_list(struct sim *s, unsigned i, enum api_kind k)
 		    strncmp(e->key, kind, strlen(kind)) == 0)
 			change_send(s, i, k, key, e->value);
 	}
-	change_send(s, i, k, NULL, NULL)->version = s->version;
+	change_send(s, i, k, NULL, NULL);
 	if (k == API_NODE && s->nodes[i].speaker)
 		change_send(s, i, k, NULL, NULL); /* The speaker lists its own Node separately. */
 }
@@ -175,8 +173,10 @@ void api_set_unreachable(struct sim *s, unsigned i, bool cut)
 		return;
 	s->nodes[i].api_unreachable = cut;
 	sim_log(s, "node%u: the API server is %s", i, cut ? "unreachable" : "reachable");
-	if (cut)
+	if (cut) {
+		s->nodes[i].api_lost_at = s->now;
 		return;
+	}
 	s->nodes[i].api_restored_at = s->now;
 	api_relist(s, i);
 }

@@ -12,6 +12,7 @@
 #include "tests/sim/system.h"
 
 #define KEY_POLL_INTERVAL  (15 * S)
+#define WATCH_TIMEOUT      (25 * S)
 #define ETHERNET_LEN       14
 #define PORT               7946
 #define SIM_HEARTBEAT_PORT 7947
@@ -453,9 +454,12 @@ static void on_status(void *user, const char *key)
 	writer_fsm_enqueue(p->status_writer, key, p->sim->now);
 }
 
-static uint64_t cache_position(void *user, enum api_kind kind)
+/* A watch fails when its TCP keepalives time out. */
+static bool watches_fail(void *user)
 {
-	return ((const struct speaker_sim *)user)->host->delivered[kind];
+	const struct speaker_sim *p = user;
+
+	return p->host->api_unreachable && p->sim->now - p->host->api_lost_at >= WATCH_TIMEOUT;
 }
 
 static void links_sync(struct sim *s, unsigned i)
@@ -495,7 +499,7 @@ static void setup_plan(struct sim *s, struct host *n, struct speaker_sim *p)
 		.await_gossip = true,
 		.random = &s->random,
 		.enqueue_status = on_status,
-		.cache_position = cache_position,
+		.watches_fail = watches_fail,
 		.user = p,
 	};
 	const struct cache_subscription wants[] = {
@@ -575,7 +579,6 @@ void node_start(struct sim *s, unsigned i)
 	n->started = s->now;
 	n->stalled_until = 0;
 	memset(n->last_event_at, 0, sizeof(n->last_event_at));
-	memset(n->delivered, 0, sizeof(n->delivered));
 	p->sim = s;
 	p->host = n;
 	p->responder = responder_new(&responder);

@@ -197,7 +197,8 @@ static void api_cut(struct trial *t)
 	for (unsigned i = 0; i < t->s.n; i++)
 		if (member_list_read(plan_health(t->s.nodes[i].speaker->plan), a, t->s.now)
 			    .isolated != (i == t->victim))
-			fail(&t->s, "node%u: only a stale cache must disable the bypass", i);
+			fail(&t->s, "node%u: only losing the API server must disable the bypass",
+			     i);
 }
 
 static void reboot(struct trial *t)

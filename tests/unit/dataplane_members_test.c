@@ -69,8 +69,12 @@ static void test_own_faults(void **state)
 	(void)state;
 	m->nodes[1].off = true;
 	mesh_run(m, 5 * SEC);
-	set_status(m, 0, FAULT_STALE_CACHE, 0);
+	set_status(m, 0, FAULT_API, 0);
 	assert_int_equal(count_bypassed(m), 0);
+	/* If no node reaches the API server, the endpoints do not change. */
+	set_status(m, 2, FAULT_API, 0);
+	assert_int_equal(count_bypassed(m), 1);
+	set_status(m, 2, 0, 0);
 	set_status(m, 0, FAULT_LINK, 0);
 	assert_int_equal(count_bypassed(m), 1);
 	mesh_free(m);

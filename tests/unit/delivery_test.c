@@ -179,14 +179,10 @@ static void test_which_faults_withdraw(void **state)
 		unsigned faults;
 		bool v4, v6;
 	} cases[] = {
-		{FAULT_STALE_CACHE | FAULT_LINK, false, false},
-		{FAULT_NODE_IP, true, true},
-		{FAULT_ISOLATED, true, true},
-		{FAULT_NOT_VERIFIED, true, true},
-		{FAULT_DATA_PATH_V4, true, false},
-		{FAULT_DATA_PATH_V6, false, true},
-		{FAULT_POD_NETWORK_V4, true, false},
-		{FAULT_POD_NETWORK_V6, false, true},
+		{FAULT_API | FAULT_LINK, false, false}, {FAULT_NODE_IP, true, true},
+		{FAULT_ISOLATED, true, true},           {FAULT_NOT_VERIFIED, true, true},
+		{FAULT_DATA_PATH_V4, true, false},      {FAULT_DATA_PATH_V6, false, true},
+		{FAULT_POD_NETWORK_V4, true, false},    {FAULT_POD_NETWORK_V6, false, true},
 	};
 	struct lab l = lab_new(3);
 

@@ -41,7 +41,7 @@ static struct rig {
 	size_t n;
 	usec_t now;
 	uint32_t seed;
-	unsigned drops, connectivity, caches, added, removed;
+	unsigned drops, connectivity, added, removed;
 	const char *dropped;
 } rig;
 
@@ -188,7 +188,7 @@ static void tallies_reset(void)
 {
 	for (size_t i = 0; i < rig.n; i++)
 		rig.peers[i].sent = (struct tally){0};
-	rig.drops = rig.connectivity = rig.caches = rig.added = rig.removed = 0;
+	rig.drops = rig.connectivity = rig.added = rig.removed = 0;
 }
 
 #define assert_sent(f, ...) tally_check(&(f)->sent, &(struct tally){__VA_ARGS__}, __LINE__)
@@ -232,18 +232,6 @@ static void on_connectivity(void *user)
 	rig.connectivity++;
 }
 
-static void get_cache(void *user, struct cache_version out[CACHE_KINDS])
-{
-	(void)user;
-	out[CACHE_ENDPOINTS] = (struct cache_version){5, 6};
-}
-
-static void on_peer_cache(void *user, const struct cache_version peer[CACHE_KINDS], usec_t now)
-{
-	(void)user, (void)peer, (void)now;
-	rig.caches++;
-}
-
 static void members_set(void)
 {
 	health_set_members(rig.h, rig.members, rig.n, rig.now);
@@ -258,11 +246,7 @@ static void rig_create(size_t n)
 	health_free(rig.h);
 	rig = (struct rig){.n = n, .now = 100 * SEC};
 	rig.h = health_new(&(struct health_config){
-		"self",
-		TIMEOUT,
-		GRACE,
-		&rng,
-		{on_transition, on_record, on_connectivity, get_cache, on_peer_cache}});
+		"self", TIMEOUT, GRACE, &rng, {on_transition, on_record, on_connectivity}});
 	for (uint8_t i = 0; i < n; i++) {
 		snprintf(names[i], sizeof(names[i]), "p%u", i);
 		rig.members[i] = (struct health_member){names[i]};
@@ -309,13 +293,12 @@ static void test_idle_heartbeats(void **state)
 	rig_start(6);
 	run(SEC);
 	assert_int_equal(rig.connectivity + rig.drops, 0);
-	assert_int_equal(rig.caches, 4 * 5);
 	for (size_t i = 0; i < 6; i++) {
 		assert_int_equal(node(&rig.peers[i])->watched, i < 2 || i >= 4);
 		assert_int_equal(rig.peers[i].sent.direct, i < 2 || i >= 4 ? 5 : 0);
 	}
 	assert_true(A->last.flags == HEARTBEAT_HAS_IP && A->last.response == 77);
-	assert_true(A->last.cache[CACHE_ENDPOINTS].position == 5 && A->last_records == 0);
+	assert_true(A->last_records == 0);
 	assert_sent(A, .direct = 5);
 	/* A message shortly before the next heartbeat advances that heartbeat. */
 	run(150 * MS);
@@ -432,21 +415,6 @@ static void test_large_cluster_limits_its_bursts(void **state)
 	tallies_reset();
 	run(4 * 80 * POLL_SPACING);
 	assert_int_equal(A->sent.direct, 4);
-}
-
-static void test_minority_polls_ahead_of_its_repeated_announcements(void **state)
-{
-	(void)state;
-	rig_start(2);
-	A->replies = B->replies = false;
-	run(SEC);
-	run(RESPONDER_BATCH - rig.now % RESPONDER_BATCH);
-	tallies_reset();
-	assert_after(RESPONDER_BATCH - POLL_LEAD, A->sent.direct > 0);
-	run(RESPONDER_ROUNDS * RESPONDER_INTERVAL);
-	tallies_reset();
-	run(3 * POLL_AFTER(TIMEOUT));
-	assert_int_equal(A->sent.direct, 3);
 }
 
 /* This node's own link was down, so the time without replies does not count against B. */
@@ -653,29 +621,6 @@ static void test_reply_to_an_active_peer_that_hears_nothing_is_broadcast(void **
 	assert_sent(A, .direct = 1, .broadcasts = 1);
 }
 
-static void test_gossip_change_of_a_node_without_the_cluster_network_is_reported(void **state)
-{
-	static const struct {
-		enum node_phase phase;
-		uint8_t faults;
-		unsigned notifications;
-	} cases[] = {{PHASE_READY, FAULT_NODE_IP, 1},
-		     {PHASE_READY, FAULT_ISOLATED, 1},
-		     {PHASE_READY, FAULT_LINK, 0},
-		     {PHASE_NOT_READY, FAULT_ISOLATED, 0}};
-
-	(void)state;
-	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		rig_start(1);
-		status_publish(A, cases[i].phase, cases[i].faults, 0);
-		tallies_reset();
-		rig.members[0].gossip = GOSSIP_DEAD;
-		members_set();
-		members_set();
-		assert_int_equal(rig.added, cases[i].notifications);
-	}
-}
-
 static void test_return_of_a_failed_or_new_neighbor_is_no_interruption(void **state)
 {
 	(void)state;
@@ -740,11 +685,10 @@ static void test_ethernet_only_peer(void **state)
 	run(200 * MS);
 	assert_true(A->last.flags & HEARTBEAT_FALLBACK && !(B->last.flags & HEARTBEAT_HAS_IP));
 	assert_sent(A, .direct = 1, .relayed = 1, .frames = 1, .echoes = 1);
-	assert_after(24 * 200 * MS, node(A)->udp_blocked || node(A)->ip_unreachable);
-	assert_true(node(A)->udp_blocked && node(A)->ip_unreachable);
+	assert_after(24 * 200 * MS, node(A)->udp_blocked);
 	A->echoes = true;
 	run(400 * MS);
-	assert_true(node(A)->udp_blocked && !node(A)->ip_unreachable);
+	assert_true(node(A)->udp_blocked);
 	/* The peer asks for copies although its own datagrams arrive. */
 	A->path = DIRECT;
 	A->flags = HEARTBEAT_FALLBACK;
@@ -1002,7 +946,7 @@ static void test_observer_sees_the_records_of_active_peers(void **state)
 	assert_true(rig.removed == 3 && health_count(rig.h, RECORD_BGP, "a") == 0);
 	tallies_reset();
 	publish(A, RECORD_BGP, "b", "\1", 1);
-	assert_int_equal(rig.added + rig.caches, 0);
+	assert_int_equal(rig.added, 0);
 	status_publish(A, PHASE_READY, FAULT_LINK, FLAG_NO_NETWORK);
 	assert_true(rig.added == 4 && health_count(rig.h, RECORD_BGP, "b") == 1);
 }
@@ -1157,7 +1101,6 @@ int main(void)
 		TEST(test_restart_grace),
 		TEST(test_unknown_peer_times_out),
 		TEST(test_large_cluster_limits_its_bursts),
-		TEST(test_minority_polls_ahead_of_its_repeated_announcements),
 		TEST(test_first_contact_after_an_outage_restarts_the_other_polls),
 		TEST(test_split_pair),
 		TEST(test_distant_peer),
@@ -1168,7 +1111,6 @@ int main(void)
 		TEST(test_interruption_is_reported_once),
 		TEST(test_own_pause_is_an_interruption_if_there_is_a_peer),
 		TEST(test_reply_to_an_active_peer_that_hears_nothing_is_broadcast),
-		TEST(test_gossip_change_of_a_node_without_the_cluster_network_is_reported),
 		TEST(test_return_of_a_failed_or_new_neighbor_is_no_interruption),
 		TEST(test_speaker_without_heartbeats),
 		TEST(test_blocked_gossip_port),

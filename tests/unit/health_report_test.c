@@ -99,8 +99,9 @@ static void test_pause_is_reported_in_milliseconds(void **state)
 
 static void test_report(void **state)
 {
-	static const char *const types[] = {"NodeIPLost",    "Isolated",    "LinkDown",
-					    "StaleCache",    "NotVerified", "PodNetworkUnreachable",
+	static const char *const types[] = {"NodeIPLost",    "Isolated",
+					    "LinkDown",      "APIUnreachable",
+					    "NotVerified",   "PodNetworkUnreachable",
 					    "DataPathFailed"};
 	struct mesh *m = mesh_new(8, 8, 4);
 

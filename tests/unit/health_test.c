@@ -325,7 +325,7 @@ static void test_relaying_ends_with_the_repair(void **state)
 	(void)state;
 	m->nodes[0].cut_from = &m->nodes[1];
 	mesh_run(m, 7 * SEC);
-	assert_true(mesh_view(m, 0, 1)->udp_blocked && !mesh_view(m, 0, 1)->ip_unreachable);
+	assert_true(mesh_view(m, 0, 1)->udp_blocked);
 	m->nodes[0].cut_from = NULL;
 	mesh_run(m, SEC);
 	assert_false(mesh_view(m, 0, 1)->udp_blocked);
@@ -446,12 +446,10 @@ static void test_lost_cluster_link(void **state)
 		m->nodes[0].no_ip = true;
 		mesh_run(m, 7 * SEC);
 		assert_int_equal(health_is_isolated(m->nodes[0].health), n > 2);
-		assert_true(!health_is_isolated(m->nodes[1].health) &&
-			    mesh_view(m, 1, 0)->ip_unreachable);
+		assert_true(!health_is_isolated(m->nodes[1].health));
 		m->nodes[0].no_ip = false;
 		mesh_run(m, SEC);
-		assert_false(health_is_isolated(m->nodes[0].health) ||
-			     mesh_view(m, 1, 0)->ip_unreachable);
+		assert_false(health_is_isolated(m->nodes[0].health));
 		assert_int_equal(failures(m), 0);
 		mesh_free(m);
 	}

@@ -15,7 +15,6 @@ static const uint8_t message[] = {
 	2, 0, 1, 'b',                        /* offset 77: recipient */
 	99, 0, 2, 0xff, 0xff,                /* offset 81: unknown TLV */
 	6, 0, 5, 4, 0, 1, 'k', 'v',          /* offset 86: claim record */
-	5, 0, 32, U64(10), U64(11), U64(12), U64(13), /* offset 94: cache versions */
 	3, 0, 4, 10, 0, 0, 1,
 	4, 0, 4, 10, 0, 0, 2,
 };
@@ -31,8 +30,6 @@ static void test_heartbeat_layout(void **state)
 	assert_true(m.flags == HEARTBEAT_REPLY && m.session == 1 && m.counter == 2);
 	assert_true(m.challenge == 3 && m.response == 4 && m.ack_session == 5 && m.ack == 6);
 	assert_true(m.base == 7 && m.last == 8 && m.head == 9);
-	assert_true(m.cache[CACHE_SERVICES].position == 10 &&
-		    m.cache[CACHE_ENDPOINTS].digest == 13);
 	assert_true(m.from[0] == 'a' && m.to[0] == 'b' && m.to_ip.b[3] == 2);
 	assert_true(heartbeat_next_record(&m.records, &r));
 	assert_true(r.type == RECORD_CLAIM && rd_u8(&r.value) == 'v');
@@ -73,7 +70,6 @@ static void test_encrypted_heartbeat_matches_the_specification(void **state)
 		.to = "b",
 		.from_ip = ip_of("10.0.0.1"),
 		.to_ip = ip_of("10.0.0.2"),
-		.cache = {{10, 11}, {12, 13}},
 		.records = rd_init(message + 86, 8),
 	};
 	_cleanup_(buf_fini) struct buf sealed = {0};
@@ -85,9 +81,8 @@ static void test_encrypted_heartbeat_matches_the_specification(void **state)
 		   "4d4c4348010102030405060708000000050155555555555555555555555559220a7689b1"
 		   "38638b9897f11fb6f4990cbc15e5798d6496c23124663304c20fa5d76ee4546fb8df4bd2"
 		   "c926b62e4ec363bd06dc43b0d34294de4db57dd62ad86ee4a5e1d7e801caa2391cc20477"
-		   "56401eb3ff70f61419519b7214bf6e3ef8d98000ee1460ab8c75cc5e89f0273cc3008751"
-		   "afab8dc1be814efd169baae07736478ca03eac834adc6ac23a300997c060dd88ebdb676e"
-		   "dcac881a");
+		   "56401eb3ff70f61419519b7214bf6e3ef8da8025ea1461c0fa5f7d835bd18f39329675aa"
+		   "15d118629b");
 }
 
 static void test_reasons_for_dropping_a_message(void **state)
@@ -118,10 +113,9 @@ static void test_malformed_heartbeats(void **state)
 		{72, 7},   /* sequence number `last` exceeds `head` */
 		{73, 99},  /* no sender */
 		{77, 99},  /* no recipient */
-		{129, 99}, /* no sender IP */
-		{136, 99}, /* no recipient IP */
+		{94, 99},  /* no sender IP */
+		{101, 99}, /* no recipient IP */
 		{80, 0},   /* NUL in a name */
-		{81, 5},   /* cache versions TLV is too short */
 		{89, 0},   /* record type 0 */
 		{91, 3},   /* key longer than its record */
 	};

@@ -365,23 +365,6 @@ static void test_bursts_are_batched(void **state)
 	responder_free(r);
 }
 
-/* After a pause, another node may own the VIP. Its claim must get time to arrive. */
-static void test_late_repetition_is_postponed_once(void **state)
-{
-	const usec_t pause = 3 * USEC_PER_SEC;
-	struct responder *r = responder_make(0);
-
-	(void)state;
-	responder_set_peers(r, &(struct responder_peers){.timeout = 600 * USEC_PER_MSEC}, 0);
-	announce(r, "192.0.2.9", "eth0", 0);
-	assert_int_equal(drain(r, pause), 2); /* The first round is never postponed. */
-	assert_int_equal(drain(r, 2 * pause), 0);
-	assert_int_equal(responder_deadline(r), 2 * pause + RESPONDER_PEER_DELAY);
-	assert_int_equal(drain(r, 3 * pause), 2);
-	assert_int_equal(drain(r, responder_deadline(r)), 2);
-	responder_free(r);
-}
-
 static void test_burst(void **state)
 {
 	struct responder *r = responder_make(0);
@@ -759,7 +742,6 @@ int main(void)
 		cmocka_unit_test(test_ndp_replies),
 		cmocka_unit_test(test_bursts_are_batched),
 		cmocka_unit_test(test_burst),
-		cmocka_unit_test(test_late_repetition_is_postponed_once),
 		cmocka_unit_test(test_released_vip_replies_without_announcing),
 		cmocka_unit_test(test_proxy_replies_with_the_owners_mac),
 		cmocka_unit_test(test_address_defense),

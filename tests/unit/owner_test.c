@@ -772,32 +772,16 @@ static void test_hash_election_ignores_owner_and_health(void **state)
 	lab_free(lab);
 }
 
-static void test_failed_checks_justify_a_move_only_to_a_healthy_node(void **state)
-{
-	static const char *const moves[] = {"----", "----", "y---", "yyy-"};
-
-	(void)state;
-	for (unsigned node = 0; node <= IMPAIRED_DOWN; node++)
-		for (unsigned other = 0; other <= IMPAIRED_DOWN; other++)
-			assert_int_equal(impairment_justifies_move(node, other),
-					 moves[node][other] == 'y');
-}
-
 static void test_fault_that_all_nodes_share_moves_nothing(void **state)
 {
 	struct lab *lab = lab_owned_by_a();
 
 	(void)state;
-	for (int i = 0; i < 2; i++) {
-		views_set(lab, "abc", "211");
-		assert_string_equal(run(lab, AT_RISK_WAIT), "O--");
-		views_set(lab, "abc", "222");
-		assert_string_equal(run(lab, SEC), "O--");
-	}
+	views_set(lab, "abc", "222");
+	assert_string_equal(run(lab, 10 * SEC), "O--");
 	assert_int_equal(lab->takeovers, 0);
 	views_set(lab, "abc", "221");
-	assert_string_equal(run(lab, AT_RISK_WAIT), "O--");
-	assert_string_equal(run(lab, STEP), "R-O");
+	assert_string_equal(run(lab, SOON), "--O");
 	lab_free(lab);
 }
 
@@ -1448,7 +1432,6 @@ int main(void)
 		cmocka_unit_test(test_node_that_cannot_deliver_does_not_replace_a_proxy),
 		cmocka_unit_test(test_conflict_probe),
 		cmocka_unit_test(test_hash_election_ignores_owner_and_health),
-		cmocka_unit_test(test_failed_checks_justify_a_move_only_to_a_healthy_node),
 		cmocka_unit_test(test_fault_that_all_nodes_share_moves_nothing),
 		cmocka_unit_test(test_dead_owner_is_replaced_by_a_node_at_risk),
 		cmocka_unit_test(test_repeated_moves_back_off),

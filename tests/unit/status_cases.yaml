@@ -496,8 +496,8 @@ cases:
           - *n1-healthy
           - metadata: {resourceVersion: "10"}
             status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
-              peers: [{node: n1, state: Degraded, lastTransitionTime: "2025-12-31T23:59:40Z", faults: [{type: StaleCache, message: stale cache}]}]}}
-    names: ["WARN node n1 has a stale API cache", "connection to the API server"]
+              peers: [{node: n1, state: Degraded, lastTransitionTime: "2025-12-31T23:59:40Z", faults: [{type: APIUnreachable, message: stale cache}]}]}}
+    names: ["WARN node n1 cannot watch the API server", "connection to the API server"]
     contains: "1  n2  "
   - id: cannot-forward
     exit: 1
@@ -521,7 +521,7 @@ cases:
           - metadata: {resourceVersion: "10"}
             status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
               peers: [{node: n1, state: Degraded, lastTransitionTime: "2025-12-31T23:59:40Z",
-                       faults: [{type: StaleCache, message: stale}, {type: PodNetworkUnreachable, message: no pod network}]}]}}
+                       faults: [{type: APIUnreachable, message: stale}, {type: PodNetworkUnreachable, message: no pod network}]}]}}
     names: ["node n1 is Degraded: stale; no pod network", "Fix: check the CNI plugin"]
     contains: "checks    1 failing"
   - id: node-ip-lost

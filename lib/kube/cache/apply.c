@@ -177,11 +177,6 @@ static void set_resume_point(struct kube_watch *w, struct json_object *object)
 	w->failures = 0;
 }
 
-uint64_t kube_watch_position(const struct kube_watch *w)
-{
-	return w->resource_version ? strtoull(w->resource_version, NULL, 10) : 0;
-}
-
 bool kube_watch_is_expired(struct json_object *status)
 {
 	const char *reason = kube_json_str(status, "reason");

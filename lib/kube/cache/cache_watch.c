@@ -150,24 +150,10 @@ void cache_watch_relist(struct cache_watch *w, enum api_kind kind)
 			kube_informer_relist(w->watches[i].informer);
 }
 
-uint64_t cache_watch_position(const struct cache_watch *w, enum api_kind kind)
-{
-	for (size_t i = 0; i < w->n; i++)
-		if (w->watches[i].kind == kind)
-			return kube_informer_position(w->watches[i].informer);
-	return 0;
-}
-
 bool cache_watch_has_error(const struct cache_watch *w)
 {
 	for (size_t i = 0; i < w->n; i++)
 		if (kube_informer_error(w->watches[i].informer))
 			return true;
 	return false;
-}
-
-void cache_watch_retry(struct cache_watch *w)
-{
-	for (size_t i = 0; i < w->n; i++)
-		kube_informer_retry(w->watches[i].informer);
 }

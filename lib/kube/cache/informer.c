@@ -245,17 +245,6 @@ void kube_informer_relist(struct kube_informer *i)
 	timer_set(i);
 }
 
-void kube_informer_retry(struct kube_informer *i)
-{
-	kube_watch_expedite(i->watch, clock_now());
-	timer_set(i);
-}
-
-uint64_t kube_informer_position(const struct kube_informer *i)
-{
-	return kube_watch_position(i->watch);
-}
-
 const struct kube_store *kube_informer_store(const struct kube_informer *i)
 {
 	return kube_watch_store(i->watch);

@@ -122,8 +122,6 @@ const char *kube_watch_accept(const struct kube_watch *w);
 enum kube_watch_state kube_watch_state(const struct kube_watch *w);
 /* Reports whether the current request has received status 200. */
 bool kube_watch_is_connected(const struct kube_watch *w);
-/* See kube_informer_position(). */
-uint64_t kube_watch_position(const struct kube_watch *w);
 const struct kube_store *kube_watch_store(const struct kube_watch *w);
 /* Reports whether the first list has completed. */
 bool kube_watch_is_synced(const struct kube_watch *w);

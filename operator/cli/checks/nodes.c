@@ -83,11 +83,11 @@ void check_node_health(struct checker *d)
 		n_failed += n->failed;
 		if (node_health_has_finding(n))
 			report_node(d, n);
-		else if (n->pod && node_health_has_fault(n, "StaleCache"))
-			check_report(
-				d, WARN, "check the node's connection to the API server",
-				"node %s has a stale API cache and may miss changes to Services",
-				n->name);
+		else if (n->pod && node_health_has_fault(n, "APIUnreachable"))
+			check_report(d, WARN, "check the node's connection to the API server",
+				     "node %s cannot watch the API server and may miss changes to "
+				     "Services",
+				     n->name);
 	}
 	if (n_failed == 0 && h->n_reports > 0)
 		check_report(d, OK, NULL, "%zu speakers report no failed node", h->n_reports);

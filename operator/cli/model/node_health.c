@@ -37,7 +37,7 @@ static bool is_disconnected(json_object *entry)
 
 static bool is_out_of_contact(json_object *entry)
 {
-	return is_silent(entry) || is_disconnected(entry) || has_fault(entry, "StaleCache");
+	return is_silent(entry) || is_disconnected(entry) || has_fault(entry, "APIUnreachable");
 }
 
 static usec_t parse_time(const char *text)
@@ -217,9 +217,9 @@ static bool has_failed(const struct node_health *n)
 		return false;
 	if (is_silent(n->observed))
 		return !n->replacing;
-	/* A stale cache is only a warning: the node still delivers traffic. */
+	/* Losing the API server is only a warning: the node still delivers traffic. */
 	if (json_count(kube_json_get(n->observed, "faults")) == 1 &&
-	    has_fault(n->observed, "StaleCache"))
+	    has_fault(n->observed, "APIUnreachable"))
 		return false;
 	return node_health_is(n, "Degraded") ||
 	       (!n->replacing && json_count(kube_json_get(n->observed, "faults")) > 0);

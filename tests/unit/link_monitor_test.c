@@ -1,49 +1,11 @@
-/* Faults that a node detects locally: a stale cache and failed links. */
+/* What peers learn from a node's link monitor. */
 #include <linux/if.h>
 #include <linux/if_arp.h>
 
 #include "speaker/health/link_state.h"
-#include "speaker/health/local.h"
 #include "speaker/health/timers.h"
 #include "tests/sim/mesh.h"
 #include "tests/unit/helpers.h"
-
-static void compare(struct local_health *l, struct cache_version own, struct cache_version peer,
-		    usec_t now)
-{
-	local_compare_cache(l, (struct cache_version[CACHE_KINDS]){[CACHE_ENDPOINTS] = own},
-			    (struct cache_version[CACHE_KINDS]){[CACHE_ENDPOINTS] = peer}, now);
-}
-
-static void test_stale_cache(void **state)
-{
-	struct mesh *m = mesh_new(1, 1, 4);
-	const struct cache_version old = {10, 1}, bookmarked = {20, 1}, changed = {20, 2};
-	struct local_health stale = {0}, idle = {0}, ahead = {0}, busy = {0};
-
-	(void)state;
-	for (unsigned i = 1; i <= 8; i++) {
-		usec_t now = i * SEC;
-
-		compare(&stale, old, changed, now);
-		/* A second peer has the same stale cache version. */
-		compare(&stale, old, old, now);
-		compare(&idle, old, bookmarked, now);
-		compare(&ahead, changed, old, now);
-		compare(&busy, (struct cache_version){i, i}, (struct cache_version){i + 1, i + 1},
-			now);
-		assert_int_equal(local_faults(&stale, m->nodes[0].health, now),
-				 i > 5 ? FAULT_STALE_CACHE : 0);
-		assert_int_equal(local_cache_lag(&idle, now), 0);
-		assert_int_equal(local_cache_lag(&ahead, now), 0);
-		assert_int_equal(local_cache_lag(&busy, now), 0);
-	}
-	/* The lag expires when no peer has recently reported a newer cache version. */
-	assert_int_equal(local_cache_lag(&stale, 20 * SEC), 0);
-	compare(&stale, changed, changed, 9 * SEC);
-	assert_int_equal(local_cache_lag(&stale, 9 * SEC), 0);
-	mesh_free(m);
-}
 
 /* Adds or updates the link with ifindex `n`, named eth<n>. */
 static void link_set(struct links *links, uint8_t n, bool carrier)
@@ -101,42 +63,21 @@ static void publish_once(struct mesh *m, size_t node, const struct links *links)
 	link_monitor_fini(&monitor);
 }
 
-static void test_cache_lag_of_each_kind(void **state)
-{
-	(void)state;
-	for (size_t kind = 0; kind < CACHE_KINDS; kind++) {
-		struct cache_version own[CACHE_KINDS] = {0}, peer[CACHE_KINDS] = {0};
-		struct local_health l = {0};
-
-		own[kind] = (struct cache_version){10, 1};
-		/* Neither cache is known to be newer. */
-		peer[kind] = (struct cache_version){10, 2};
-		local_compare_cache(&l, own, peer, SEC);
-		local_compare_cache(&l, own, peer, 2 * SEC);
-		assert_int_equal(local_cache_lag(&l, 2 * SEC), 0);
-		peer[kind].position = 11;
-		local_compare_cache(&l, own, peer, 3 * SEC);
-		local_compare_cache(&l, own, peer, 4 * SEC);
-		assert_int_equal(local_cache_lag(&l, 4 * SEC + FAULT_DELAY - 1), SEC);
-		assert_int_equal(local_cache_lag(&l, 4 * SEC + FAULT_DELAY), 0);
-		/* A peer that is as new as the first one has the same objects as this node. */
-		peer[kind].digest = 1;
-		local_compare_cache(&l, own, peer, 5 * SEC);
-		assert_int_equal(local_cache_lag(&l, 5 * SEC), 0);
-	}
-}
-
 static void test_isolation_is_a_fault(void **state)
 {
 	struct mesh *m = mesh_new(3, 3, 4);
+	struct links *links = links_new(NULL, NULL);
 
 	(void)state;
 	m->nodes[0].no_ip = true;
 	mesh_run(m, 2 * SEC);
-	for (size_t i = 0; i < m->n; i++)
-		assert_int_equal(
-			local_faults(&(struct local_health){0}, m->nodes[i].health, m->now),
-			i == 0 ? FAULT_ISOLATED : 0);
+	for (size_t i = 0; i < m->n; i++) {
+		struct link_monitor monitor = {m->nodes[i].health, links};
+
+		assert_int_equal(link_monitor_faults(&monitor, m->now) & FAULT_ISOLATED,
+				 i == 0 ? FAULT_ISOLATED : 0);
+	}
+	links_free(links);
 	mesh_free(m);
 }
 
@@ -201,8 +142,6 @@ static void test_peer_mac_by_subnet_before_name(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_stale_cache),
-		cmocka_unit_test(test_cache_lag_of_each_kind),
 		cmocka_unit_test(test_isolation_is_a_fault),
 		cmocka_unit_test(test_one_of_100_links_loses_carrier),
 		cmocka_unit_test(test_peer_mac_by_subnet_before_name),
