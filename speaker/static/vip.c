@@ -92,6 +92,20 @@ static void candidacy_publish(struct static_plan *p, struct static_vip *v, enum 
 
 /* ---- the election ---- */
 
+/*
+ * Reports whether no member's API server is ready, and one has just started to fail or to recover.
+ * An etcd outage reaches the members at different times, and is no reason to move the VIP.
+ */
+static bool is_api_outage_shared(const struct static_plan *p)
+{
+	const struct health_node *peer;
+	unsigned states = 1u << p->report.api;
+
+	for (size_t pos = 0; (peer = health_next_peer(p->health, &pos));)
+		states |= 1u << static_report_of(peer).api;
+	return states & 1u << APISERVER_UNSTABLE && !(states & 1u << APISERVER_READY);
+}
+
 static struct fitness assess(void *user, const char *name)
 {
 	const struct context *c = user;
@@ -104,6 +118,9 @@ static struct fitness assess(void *user, const char *name)
 	struct fitness f =
 		vip_assess(c->p->health, node, &c->v->vip.ip, rd_u8(&record), VIP_LINK_UP);
 
+	if (f.impairment == IMPAIRED_FORWARDING && node == node_find(c->p, c->v->vip.owner) &&
+	    is_api_outage_shared(c->p))
+		f.impairment = IMPAIRED_AT_RISK;
 	if (f.presence == PRESENCE_RESTARTING && ip_eq(&node->addr, &c->p->watched) &&
 	    c->p->watched_failures >= WATCHED_FAILURES)
 		f.impairment = IMPAIRED_DOWN;
