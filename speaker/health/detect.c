@@ -5,6 +5,7 @@
  */
 #include "metallb/xalloc.h"
 #include "speaker/health/private.h"
+#include "speaker/layer2/responder.h"
 
 /* A starting speaker replies to gossip before its first heartbeat, so one ack proves nothing. */
 #define GOSSIP_ACKS_MIN 4
@@ -103,16 +104,25 @@ static void timer_set(struct health *h, struct peer *p, usec_t due)
 	deadlines_set(&h->timers, &p->timer, h->self.node.addr.family ? due : USEC_NEVER);
 }
 
-static usec_t background_interval(const struct health *h, const struct peer *p)
+/*
+ * Returns the interval between polls of an inactive peer. A node that has just lost its majority
+ * may be announcing VIPs that still have an owner, so it must notice at once when a partition
+ * heals.
+ */
+static usec_t background_interval(const struct health *h, const struct peer *p, usec_t now)
 {
+	bool urgent = p->node.watched && p->node.state == NODE_DOWN &&
+		      now - p->node.since < RESPONDER_ROUNDS * RESPONDER_INTERVAL &&
+		      health_quorum(h) != QUORUM_MAJORITY;
+	usec_t least = urgent ? POLL_INTERVAL(h->cfg.timeout) : POLL_AFTER(h->cfg.timeout);
 	usec_t spaced = (usec_t)(p->node.watched ? h->n_watched : h->n_ring) * POLL_SPACING;
 
-	return spaced > POLL_AFTER(h->cfg.timeout) ? spaced : POLL_AFTER(h->cfg.timeout);
+	return spaced > least ? spaced : least;
 }
 
 void peer_schedule(struct health *h, struct peer *p, usec_t now)
 {
-	usec_t due = now + background_interval(h, p);
+	usec_t due = now + background_interval(h, p, now);
 
 	if (node_is_active(p->node.state))
 		due = p->node.watched ? now + POLL_AFTER(h->cfg.timeout) : USEC_NEVER;
@@ -216,11 +226,14 @@ static void poll_send(struct health *h, struct peer *p)
 }
 
 /*
- * Reports whether the poll of this peer may time out. A peer that is not a ring neighbor times out
- * only if another node or gossip also suspects it.
+ * Reports whether the poll of this peer may time out. Without heartbeats, gossip decides, as in
+ * MetalLB. A peer that is not a ring neighbor times out only if another node or gossip also
+ * suspects it.
  */
 static bool may_time_out(const struct health *h, const struct peer *p)
 {
+	if (p->node.state == NODE_GOSSIP_ONLY && !peer_expects_heartbeats(h, p))
+		return p->node.gossip != GOSSIP_ALIVE && p->node.gossip != GOSSIP_SUSPECT;
 	return p->node.watched || p->node.state == NODE_UNKNOWN || p->node.gossip != GOSSIP_ALIVE ||
 	       health_count(h, RECORD_VOTE, p->node.name) > 0;
 }
@@ -279,7 +292,7 @@ void peer_timer(struct health *h, struct peer *p, usec_t now)
 	poll->sent++;
 	timer_set(h, p,
 		  poll->silence < timeout ? now + step - poll->silence % step
-					  : now + background_interval(h, p));
+					  : now + background_interval(h, p, now));
 }
 
 /* ---- replies other than heartbeats ---- */

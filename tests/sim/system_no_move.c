@@ -73,6 +73,14 @@ static void link_blips(struct trial *t)
 	}
 }
 
+/* Gossip declares a node dead no sooner than 4 s after it has begun to suspect the node. */
+static void pause_without_heartbeats(struct trial *t)
+{
+	node_pause(&t->s, t->victim, 3500 * MS);
+	sim_run(&t->s, BRIEFLY);
+	trial_observe(t, S);
+}
+
 /* The speakers resume their VIPs from the status objects, because no proxy is left. */
 static void crash_all_speakers(struct trial *t)
 {
@@ -351,6 +359,8 @@ const struct failover_scenario no_move_scenarios[] = {
 	{"restart-speakers-slow-api", restart_speakers_slow_api},
 	{"crash-all-speakers", crash_all_speakers},
 	{"short-pauses", short_pauses},
+	{"pause-without-heartbeats", pause_without_heartbeats, .hash_owners = true,
+	 .no_heartbeats = true},
 	{"link-blips", link_blips, .networks = 2},
 	{"scale-up-without-proxy", scale_up_without_proxy},
 	{"scale-up-without-api", scale_up_without_api},

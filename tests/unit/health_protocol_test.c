@@ -417,6 +417,21 @@ static void test_large_cluster_limits_its_bursts(void **state)
 	assert_int_equal(A->sent.direct, 4);
 }
 
+static void test_minority_keeps_polling_while_it_announces(void **state)
+{
+	(void)state;
+	rig_start(2);
+	A->replies = B->replies = false;
+	run(SEC);
+	tallies_reset();
+	run(3 * POLL_INTERVAL(TIMEOUT));
+	assert_int_equal(A->sent.direct, 3);
+	run(RESPONDER_ROUNDS * RESPONDER_INTERVAL);
+	tallies_reset();
+	run(3 * POLL_AFTER(TIMEOUT));
+	assert_int_equal(A->sent.direct, 3);
+}
+
 /* This node's own link was down, so the time without replies does not count against B. */
 static void test_first_contact_after_an_outage_restarts_the_other_polls(void **state)
 {
@@ -648,7 +663,11 @@ static void test_speaker_without_heartbeats(void **state)
 	assert_sent(A, .echoes = 1, .indirect_pings = 1);
 	A->acks = false;
 	A->echoes = true;
-	assert_after(900 * MS, node(A)->state == NODE_STOPPED);
+	run(5 * SEC);
+	assert_int_equal(node(A)->state, NODE_GOSSIP_ONLY);
+	rig.members[0].gossip = GOSSIP_DEAD;
+	members_set();
+	assert_after(151 * MS, node(A)->state == NODE_STOPPED);
 	health_start(rig.h, &own, &(struct gsp_keyring){0}, rig.now);
 	tallies_reset();
 	run(SEC);
@@ -1101,6 +1120,7 @@ int main(void)
 		TEST(test_restart_grace),
 		TEST(test_unknown_peer_times_out),
 		TEST(test_large_cluster_limits_its_bursts),
+		TEST(test_minority_keeps_polling_while_it_announces),
 		TEST(test_first_contact_after_an_outage_restarts_the_other_polls),
 		TEST(test_split_pair),
 		TEST(test_distant_peer),
