@@ -29,8 +29,6 @@
 
 /* how long a link must be up again before its node is preferred as an owner */
 #define LINK_SETTLE (2 * USEC_PER_SEC)
-/* how long a new speaker waits before it takes a VIP that has no known owner */
-#define STARTUP_WAIT (500 * USEC_PER_MSEC)
 /*
  * How long a speaker or its node may take to start: a restarting owner without a proxy keeps its
  * VIPs for this long, and VIPs are spread to a new node only afterward.
@@ -38,20 +36,19 @@
 #define START_WAIT (5 * USEC_PER_SEC)
 /* how long after a cold start or the hash election a VIP follows better-ranked nodes */
 #define SPREAD_PERIOD (300 * USEC_PER_SEC)
-/* the wait for the chosen node's claim, and its extension for each better-ranked candidate */
+/*
+ * How long a node waits for a step of a handover: for the claim of the chosen node or of its
+ * successor, or for the API server to confirm a takeover by exactly half of the nodes.
+ */
 #define CLAIM_WAIT (2 * USEC_PER_SEC)
+/*
+ * The head start of a better candidate. It extends CLAIM_WAIT once per such candidate, and a new
+ * speaker waits this long before it takes a VIP that has no known owner.
+ */
 #define CLAIM_SKEW (500 * USEC_PER_MSEC)
 /* the minimum time between two moves of a VIP; doubles with each move */
 #define MOVE_BACKOFF (2 * USEC_PER_SEC)
-/* how soon a takeover by exactly half of the nodes must be confirmed to count as a majority's */
-#define QUORUM_WAIT (2 * USEC_PER_SEC)
 /* the minimum time between two ARP or NDP probes of a VIP */
 #define PROBE_RETRY (5 * USEC_PER_SEC)
-#define RELEASE_V4  (1 * USEC_PER_SEC)
-/*
- * The longest time that a node keeps replying for an IPv6 VIP while handing it over. Allows for
- * duplicate address detection on a link that has just come up (RFC 4862, section 5.4).
- */
-#define RELEASE_V6 (3 * USEC_PER_SEC)
 
 #endif

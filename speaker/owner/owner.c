@@ -311,9 +311,8 @@ static unsigned unclaimed_facts(const struct round *r, usec_t unclaimed_since)
 			 fact_if(r->choice.reason == MOVE_OWNER_DOWN, FACT_OWNER_DOWN);
 
 	if (same(r->choice.node, r->in->self))
-		return facts |
-		       fact_if(!v->owner && !has_passed(r, r->in->ready_since + STARTUP_WAIT),
-			       FACT_STARTING);
+		return facts | fact_if(!v->owner && !has_passed(r, r->in->ready_since + CLAIM_SKEW),
+				       FACT_STARTING);
 	enum presence presence = fitness_of(r, r->choice.node).presence;
 	bool unchanged = same(r->choice.node, v->elected);
 	bool proxying = v->state == VIP_PROXY && unchanged;
@@ -353,7 +352,7 @@ static bool doubts_owner(const struct round *r)
 
 static usec_t release_end(const struct vip *v)
 {
-	return v->since + (v->ip.family == IP_V4 ? RELEASE_V4 : RELEASE_V6);
+	return v->since + CLAIM_WAIT;
 }
 
 /* Evaluates the facts that the rows of the situation test, and runs the timers behind them. */
@@ -549,7 +548,7 @@ bool vip_update(struct vip *v, const struct vip_input *in, usec_t now)
 	if (v->state == VIP_RELEASING)
 		v->deadline = release_end(v);
 	if (v->provisional && in->confirmed && is_claiming(v->state) &&
-	    now - v->since < QUORUM_WAIT) {
+	    now - v->since < CLAIM_WAIT) {
 		v->provisional = false;
 		v->epoch += EPOCH_CONFIRMED;
 	}

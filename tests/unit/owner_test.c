@@ -304,7 +304,7 @@ static void test_speakers_that_start_together_wait(void **state)
 	(void)state;
 	lab->nodes[B].in.ready_since = lab->nodes[A].in.ready_since = lab->now;
 	view_set(&lab->nodes[B], "b", "x0x");
-	assert_string_equal(run(lab, STARTUP_WAIT - STEP), "---");
+	assert_string_equal(run(lab, CLAIM_SKEW - STEP), "---");
 	views_set(lab, "abc", "000");
 	assert_string_equal(run(lab, SOON), "O--");
 	lab_free(lab);
@@ -367,7 +367,7 @@ static void test_release_times_out(void **state)
 		lab->nodes[A].vip.ip = ip_of(v6 ? "fd00::1" : "192.0.2.1");
 		lab->nodes[B].stalled = true;
 		views_set(lab, "b", "000");
-		assert_string_equal(run(lab, v6 ? RELEASE_V6 : RELEASE_V4), "R--");
+		assert_string_equal(run(lab, CLAIM_WAIT), "R--");
 		assert_string_equal(run(lab, STEP), "---");
 		lab_free(lab);
 	}
@@ -1151,7 +1151,7 @@ static void test_silent_peers_agree_on_one_owner(void **state)
 		run(lab, SOON);
 		views_set(lab, cases[i].ranking, "00s");
 		view_set(&lab->nodes[C], cases[i].ranking, "ss0");
-		assert_string_equal(run(lab, RELEASE_V4 + SOON), cases[i].want);
+		assert_string_equal(run(lab, CLAIM_WAIT + SOON), cases[i].want);
 		assert_string_equal(run(lab, 30 * SEC), cases[i].want);
 		assert_int_equal(lab->outage, 0);
 		lab_free(lab);
@@ -1197,7 +1197,7 @@ static void test_hash_election_releases_for_a_bounded_time(void **state)
 	view_set(a, "ba", "000");
 	assert_string_equal(run(lab, STEP), "R--");
 	a->dirty = true;
-	assert_string_equal(run(lab, RELEASE_V4 - STEP), "R--");
+	assert_string_equal(run(lab, CLAIM_WAIT - STEP), "R--");
 	assert_int_equal(a->vip.reason, MOVE_HASH);
 	assert_string_equal(run(lab, STEP), "---");
 	view_set(a, "a", "000");
@@ -1258,7 +1258,7 @@ static void test_late_confirmation_does_not_make_a_majority(void **state)
 		views_set(lab, "bc", "x00");
 		view_set(&lab->nodes[A], "a", "0xx");
 		b->in.quorum = QUORUM_HALF;
-		run(lab, late ? QUORUM_WAIT : QUORUM_WAIT - STEP);
+		run(lab, late ? CLAIM_WAIT : CLAIM_WAIT - STEP);
 		b->in.confirmed = b->dirty = true;
 		run(lab, STEP);
 		views_set(lab, "abc", "000");
