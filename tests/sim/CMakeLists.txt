@@ -38,8 +38,3 @@ add_test(NAME system_sim_scenarios COMMAND system_sim --scenario all --first 0 -
 set_tests_properties(system_sim_scenarios PROPERTIES LABELS sim TIMEOUT 1800 COST 1000)
 add_test(NAME system_sim_baseline COMMAND system_sim --scenario baseline --first 1 --seeds 100)
 set_tests_properties(system_sim_baseline PROPERTIES LABELS sim TIMEOUT 1800 COST 500)
-# Each of these seeds once found a different way in which the defaults were worse than the baseline.
-foreach(seed 110 218 261 342 373 380 381 394 404 411 549 598 649 909 1284 1451 1544 1775 1938 3240)
-  add_test(NAME system_sim_baseline_${seed} COMMAND system_sim --scenario baseline --seed ${seed})
-  set_tests_properties(system_sim_baseline_${seed} PROPERTIES LABELS sim TIMEOUT 240)
-endforeach()

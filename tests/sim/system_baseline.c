@@ -1,6 +1,6 @@
 /*
  * Compares the default settings with the baseline, which is heartbeatPort 0 and therefore MetalLB's
- * algorithm. Each seed runs one fault schedule on two clusters that differ only in that setting.
+ * algorithm. Each seed runs a single fault on two clusters that differ only in that setting.
  *
  * After the first failover, the clusters place VIPs differently, so nodes are compared instead of
  * VIPs. Each node starts as the hash winner of a VIP, which the baseline returns to that node
@@ -8,19 +8,24 @@
  *
  * 1. If the default takes traffic from a node that is delivering it, the baseline does so too.
  * 2. The default's longest outage of a VIP is no longer than the baseline's or than RECOVERY_MAX.
+ *
+ * Each seed also runs overlapping faults on the default cluster, which must then recover fully.
  */
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "metallb/xalloc.h"
+#include "speaker/health/timers.h"
 #include "tests/sim/system_faults.h"
 
 #define SAMPLE        (50 * MS)
 #define RESOLVE_EVERY 10 /* samples */
 #define FAULTS_MAX    3
 #define AFTERMATH     (12 * S) /* Covers gossip's failure detection after the last fault. */
-/* For this long after a node has recovered, a move can still result from its failure. */
-#define EVIDENCE_AGE (2 * S)
-#define RECOVERY_MAX (6 * S)
+/* For this long after an interruption of SHORT_PAUSE or more, a move can still result from it. */
+#define EVIDENCE_AGE    (2 * S)
+#define POLL_ROUND_TRIP (100 * MS) /* POLL_INTERVAL and the longest network delay */
+#define RECOVERY_MAX    (6 * S)
 /* Outages of the same length can differ by this much, because kube-proxy's delay is random. */
 #define OUTAGE_JITTER S
 
@@ -36,10 +41,12 @@ struct observer {
 	struct trial *t;
 	const struct harm *allowed; /* The baseline's result; NULL while the baseline runs. */
 	struct harm harm;
-	/* When each node was last unable to deliver each Service. */
+	/* When each node last delivered each Service, and was last in a long interruption. */
+	usec_t delivered_at[PROTOCOLS][SVC_COUNT][NODES_MAX];
 	usec_t failed_at[PROTOCOLS][SVC_COUNT][NODES_MAX];
 	unsigned next_hops[SVC_COUNT];
 	usec_t served_at[SVC_COUNT];
+	unsigned unconfirmed; /* Services whose VIP may return to its previous owner. */
 	unsigned samples;
 };
 
@@ -75,7 +82,8 @@ static bool looks_dead(const struct sim *s, unsigned i)
 	return false;
 }
 
-/* Returns the nodes that have delivered Service k without interruption for EVIDENCE_AGE. */
+/* Returns the nodes that have delivered Service k for EVIDENCE_AGE, with only short interruptions.
+ */
 static unsigned delivering_update(struct observer *o, enum protocol protocol, unsigned k)
 {
 	struct sim *s = &o->t->s;
@@ -85,9 +93,12 @@ static unsigned delivering_update(struct observer *o, enum protocol protocol, un
 
 	for (unsigned i = 0; i < s->n; i++) {
 		bool delivers = forwarding >> i & 1 && nic_works(s, i, network) &&
-				s->nodes[i].partition == 0 && !looks_dead(s, i);
+				nic_works(s, i, 0) && s->nodes[i].partition == 0 &&
+				!looks_dead(s, i);
 
-		if (!delivers && o->t->excused_until[i] < s->now)
+		if (delivers)
+			o->delivered_at[protocol][k][i] = s->now;
+		else if (s->now - o->delivered_at[protocol][k][i] >= SHORT_PAUSE)
 			o->failed_at[protocol][k][i] = s->now;
 		if (s->now - o->failed_at[protocol][k][i] > EVIDENCE_AGE)
 			nodes |= 1u << i;
@@ -97,6 +108,8 @@ static unsigned delivering_update(struct observer *o, enum protocol protocol, un
 
 static void traffic_lost(struct observer *o, enum protocol protocol, unsigned k, unsigned nodes)
 {
+	if (protocol == LAYER2 && o->unconfirmed >> k & 1)
+		nodes = 0;
 	unsigned harmed = nodes & delivering_update(o, protocol, k);
 	unsigned worse = o->allowed ? harmed & ~o->allowed->nodes[protocol] : 0;
 
@@ -167,6 +180,33 @@ static void observe_until(struct observer *o, usec_t end)
 	}
 }
 
+/*
+ * Observes the end of a fault of this duration. No node can learn of the end before its next poll,
+ * so a node that was cut off may announce once more. That is no loss if the client returns at once.
+ * Neither is undoing a takeover that the API server has had no time to confirm.
+ */
+static void observe_repair(struct observer *o, usec_t duration)
+{
+	struct sim *s = &o->t->s;
+	unsigned before[SVC_COUNT];
+
+	for (unsigned k = 0; k < SVC_COUNT; k++) {
+		const struct ip *vip = &o->t->services[k].vip;
+
+		before[k] = client_entry(s, vip)->node;
+		if (duration < CLAIM_WAIT && before[k] != hash_winner(s, vip))
+			o->unconfirmed |= 1u << k;
+	}
+	sim_run(s, POLL_ROUND_TRIP);
+	for (unsigned k = 0; k < SVC_COUNT; k++)
+		client_entry(s, &o->t->services[k].vip)->broken = 0;
+	observe_until(o, s->now + SHORT_PAUSE);
+	for (unsigned k = 0; k < SVC_COUNT; k++)
+		if (client_entry(s, &o->t->services[k].vip)->node != before[k])
+			traffic_lost(o, LAYER2, k, 1u << before[k]);
+	o->unconfirmed = 0;
+}
+
 /* ---- the fault schedule ---- */
 
 static int step_compare(const void *a, const void *b)
@@ -184,33 +224,34 @@ static bool is_scheduled(const struct schedule *schedule, const struct fault *fa
 	return false;
 }
 
-/* Draws up to FAULTS_MAX different faults, which may overlap. The result depends only on the seed.
- */
-static void schedule_draw(struct sim *s, struct schedule *schedule)
+/* Draws up to `n` different faults of any duration. The result depends only on the seed. */
+static void schedule_draw(struct sim *s, struct schedule *schedule, unsigned n)
 {
-	sim_reseed(s, 1);
-	for (unsigned left = 1 + rand_below(s, FAULTS_MAX); left > 0; left--) {
+	static const usec_t longest[] = {SHORT_PAUSE, 2 * S, 20 * S, 20 * S};
+
+	sim_reseed(s, n);
+	for (unsigned left = n; left > 0; left--) {
 		struct step step = {.fault = &faults[rand_below(s, n_faults)], .begins = true};
 
-		step.at = rand_between(s, 0, 10 * S);
+		step.at = rand_between(s, 0, n > 1 ? 10 * S : S);
 		step.target = fault_target_draw(s);
 		if (is_scheduled(schedule, step.fault))
 			continue;
 		schedule->steps[schedule->n++] = step;
-		step.at += rand_between(s, 100 * MS, rand_below(s, 3) ? 20 * S : 2 * S);
+		step.at += rand_between(s, 10 * MS, longest[rand_below(s, ARRAY_SIZE(longest))]);
 		step.begins = false;
 		schedule->steps[schedule->n++] = step;
 	}
 	qsort(schedule->steps, schedule->n, sizeof(*schedule->steps), step_compare);
 }
 
-static void schedule_run(struct observer *o)
+static void schedule_run(struct observer *o, unsigned n)
 {
 	struct sim *s = &o->t->s;
 	struct schedule schedule = {0};
 	usec_t start = s->now;
 
-	schedule_draw(s, &schedule);
+	schedule_draw(s, &schedule, n);
 	for (unsigned k = 0; k < schedule.n; k++) {
 		const struct step *step = &schedule.steps[k];
 
@@ -219,17 +260,23 @@ static void schedule_run(struct observer *o)
 			step->begins ? "begins" : "ends", step->target.node, step->target.other,
 			step->target.nodes);
 		/* Both clusters get the same random details, such as the time to restart. */
-		sim_reseed(s, 2 + k);
+		sim_reseed(s, FAULTS_MAX + 1 + k);
 		step->fault->set(o->t, &step->target, step->begins);
 	}
+	usec_t duration = schedule.steps[1].at - schedule.steps[0].at;
+
+	if (n == 1 && duration >= SHORT_PAUSE)
+		observe_repair(o, duration);
 	observe_until(o, s->now + AFTERMATH);
 }
 
-/* Runs the baseline if `allowed` is NULL. Otherwise runs the default and compares it. */
-static struct harm cluster_run(unsigned seed, bool trace, const struct harm *allowed)
+/* Runs `n` faults with or without heartbeats. Compares the result with `allowed` unless it is NULL.
+ */
+static struct harm cluster_run(unsigned seed, bool trace, bool heartbeats, unsigned n,
+			       const struct harm *allowed)
 {
 	const struct failover_scenario scenario = {
-		.name = "baseline", .no_heartbeats = !allowed, .all_nodes_own = true};
+		.name = "baseline", .no_heartbeats = !heartbeats, .all_nodes_own = true};
 	struct observer o = {.t = trial_start(&scenario, seed, trace), .allowed = allowed};
 
 	for (unsigned k = 0; k < SVC_COUNT; k++)
@@ -237,8 +284,8 @@ static struct harm cluster_run(unsigned seed, bool trace, const struct harm *all
 	sample(&o);
 	trial_unpin(o.t);
 	o.t->may_withdraw = ~0u;
-	schedule_run(&o);
-	if (allowed)
+	schedule_run(&o, n);
+	if (heartbeats)
 		trial_repair(o.t);
 	trial_free(o.t);
 	return o.harm;
@@ -249,9 +296,10 @@ void baseline_run(unsigned first, unsigned seeds, bool trace)
 	unsigned baseline_harmed = 0, default_harmed = 0;
 
 	for (unsigned i = 0; i < seeds; i++) {
-		struct harm baseline = cluster_run(first + i, trace, NULL);
-		struct harm result = cluster_run(first + i, trace, &baseline);
+		struct harm baseline = cluster_run(first + i, trace, false, 1, NULL);
+		struct harm result = cluster_run(first + i, trace, true, 1, &baseline);
 
+		cluster_run(first + i, trace, true, FAULTS_MAX, NULL);
 		baseline_harmed += baseline.nodes[LAYER2] || baseline.nodes[BGP];
 		default_harmed += result.nodes[LAYER2] || result.nodes[BGP];
 	}

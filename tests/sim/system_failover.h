@@ -46,8 +46,6 @@ struct trial {
 	unsigned victim;       /* The node that gets the fault; initially the owner of SVC_MAIN. */
 	unsigned may_withdraw; /* Nodes that may withdraw BGP routes. */
 	unsigned forbidden;    /* Nodes to which neither ARP nor BGP may direct traffic. */
-	/* Until this time, a node is in a short pause and counts as delivering its traffic. */
-	usec_t excused_until[NODES_MAX];
 	struct backup backup;
 };
 

@@ -45,10 +45,8 @@ static void power_loss(struct trial *t, const struct fault_target *target, bool 
 
 static void short_pause(struct trial *t, const struct fault_target *target, bool on)
 {
-	if (!on)
-		return;
-	t->excused_until[target->node] = t->s.now + SHORT_PAUSE;
-	node_pause(&t->s, target->node, rand_between(&t->s, 50 * MS, SHORT_PAUSE));
+	if (on)
+		node_pause(&t->s, target->node, rand_between(&t->s, 50 * MS, SHORT_PAUSE));
 }
 
 static void long_pause(struct trial *t, const struct fault_target *target, bool on)

@@ -7,7 +7,8 @@
  * 3. After convergence, status objects, Events and plans agree with the ARP replies.
  * 4. A new speaker starts announcing promptly once it reaches the API server.
  *
- * Isolated faults have tighter bounds; see `single_faults`.
+ * While faults overlap, the owner need not be the best node; it must deliver once they have ended.
+ * Single faults have tighter bounds; see `single_faults`.
  *
  * Usage: system_sim [--seeds N] [--first SEED] [--seed SEED] [--trace] [MODE]
  * --speakers-only skips the simulations of the operator, and --operators-only skips the others.
@@ -200,16 +201,15 @@ static void starts_check(struct sim *s)
 	}
 }
 
-static usec_t violation_max(const struct testbed *t)
+static usec_t violation_max(const struct testbed *t, unsigned a)
 {
-	/*
-	 * On a second network, a new speaker cannot do proxy ARP for a dead speaker. The new
-	 * speaker waits for the dead speaker to return, so allow more time.
-	 */
-	for (unsigned i = 0; t->s.n_networks > 1 && i < t->s.n; i++)
-		if (t->s.nodes[i].kubelet_dead && !t->s.nodes[i].speaker && !t->s.nodes[i].off)
-			return VIOLATION_MAX + FAULT_DELAY;
-	return (t->mixed ? 8 : 1) * VIOLATION_MAX;
+	usec_t max = (t->mixed ? 8 : 1) * VIOLATION_MAX;
+
+	/* A new speaker waits for an owner that it has never heard, instead of replying for it. */
+	for (unsigned i = 0; i < t->s.n; i++)
+		if (t->s.now - t->s.nodes[i].started < max + START_WAIT && !all_owners(&t->s, a))
+			return max + START_WAIT;
+	return max;
 }
 
 static void check(struct sim *s)
@@ -234,7 +234,7 @@ static void check(struct sim *s)
 
 		if (s->now - since > t->longest)
 			t->longest = s->now - since;
-		if (s->now - since <= violation_max(t))
+		if (s->now - since <= violation_max(t, a))
 			continue;
 		log_owners(s, a);
 		fail(s, "%.1f s without exactly one owner for address %u of s%u",
@@ -716,27 +716,6 @@ static bool is_misplaced(struct testbed *t, unsigned a)
 	return false;
 }
 
-/*
- * Runs for twice `bound` and fails if is_misplaced() holds for a VIP for longer than `bound`. Even
- * without new faults, a node's ability to deliver traffic changes as kube-proxy resyncs and Nodes
- * become NotReady.
- */
-static void delivery_check(struct testbed *t, usec_t bound)
-{
-	struct sim *s = &t->s;
-	usec_t samples[ADDRESSES] = {0};
-
-	for (usec_t elapsed = 0; elapsed <= 2 * bound; elapsed += S) {
-		for (unsigned a = 0; a < ADDRESSES; a++) {
-			samples[a] = is_misplaced(t, a) ? samples[a] + 1 : 0;
-			if (samples[a] * S > bound)
-				fail(s, "the owner of s%u cannot deliver, but another node can",
-				     service_of(a));
-		}
-		sim_run(s, S);
-	}
-}
-
 static void restart_fault(struct testbed *t)
 {
 	struct sim *s = &t->s;
@@ -838,8 +817,6 @@ static usec_t random_faults_run(unsigned seed, bool trace)
 		sim_run(s, rand_below(s, 3) ? rand_between(s, 0, 2 * S)
 					    : rand_between(s, 2 * S, 15 * S));
 	}
-	if (t->partial && !t->partitioned)
-		delivery_check(t, QUIET);
 	repair_all(t);
 	sim_run(s, QUIET);
 	for (unsigned k = 0; k < SERVICES; k++) {
@@ -850,7 +827,10 @@ static usec_t random_faults_run(unsigned seed, bool trace)
 		event_check(t, k);
 	}
 	peers_check(t);
-	delivery_check(t, 0);
+	for (unsigned a = 0; a < ADDRESSES; a++)
+		if (is_misplaced(t, a))
+			fail(s, "the owner of s%u cannot deliver, but another node can",
+			     service_of(a));
 	expect_idle(s);
 	longest = t->longest;
 	testbed_free(t);
