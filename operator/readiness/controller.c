@@ -252,12 +252,15 @@ static void *decode_report(struct json_object *json, struct err *err)
 	return api_decode(API_CONFIGURATIONSTATE, json, err);
 }
 
-static void *decode_local_service(struct json_object *json, struct err *err)
+static void *decode_distinct_service(struct json_object *json, struct err *err)
 {
-	const char *policy = kube_json_str(kube_json_get(json, "spec"), "internalTrafficPolicy");
+	struct api_object *obj = api_decode(API_SERVICE, json, err);
 
+	if (!obj || readiness_endpoints_are_distinct((const struct service *)obj))
+		return obj;
+	api_object_free(obj);
 	err->msg[0] = '\0';
-	return strcmp(policy, "Local") == 0 ? api_decode(API_SERVICE, json, err) : NULL;
+	return NULL;
 }
 
 static void watches_start(struct readiness_controller *c, const char *ns)
@@ -266,7 +269,7 @@ static void watches_start(struct readiness_controller *c, const char *ns)
 		{API_CONFIGURATIONSTATE, ns, .decode = decode_report},
 		{API_POD, ns, .field_selector = c->speaker_selector},
 		{API_ENDPOINTSLICE},
-		{API_SERVICE, .decode = decode_local_service},
+		{API_SERVICE, .decode = decode_distinct_service},
 	};
 	struct kube_informer_spec policy = {
 		.sources = {{&kube_admission_policy_bindings, kube_decode_json}},

@@ -152,6 +152,14 @@ static bool has_other_endpoint(const struct readiness *r, struct multimap_list s
 	return false;
 }
 
+bool readiness_endpoints_are_distinct(const struct service *svc)
+{
+	return strcmp(svc->internal_traffic_policy, "Local") == 0 ||
+	       strcmp(svc->external_traffic_policy, "Local") == 0 ||
+	       strcmp(svc->session_affinity, "ClientIP") == 0 ||
+	       strcmp(svc->cluster_ip, "None") == 0;
+}
+
 /* Reports whether all clients of the slice's Service can use endpoints on other nodes. */
 static bool is_replaceable(const struct readiness *r, const struct endpointslice *slice)
 {
@@ -159,7 +167,7 @@ static bool is_replaceable(const struct readiness *r, const struct endpointslice
 	const struct service *service = kube_store_find(cache_store(r->cache, API_SERVICE), key);
 	struct multimap_list slices = cache_find_by_service(r->cache, API_ENDPOINTSLICE, key);
 
-	if (service && strcmp(service->internal_traffic_policy, "Local") == 0)
+	if (service && readiness_endpoints_are_distinct(service))
 		return false;
 	for (size_t i = 0; i < slice->n_ports; i++)
 		if (!has_other_endpoint(r, slices, slice->address_type, slice->ports[i].name))

@@ -22,7 +22,7 @@ struct down_node {
 struct readiness {
 	/*
 	 * The speaker pods, the ConfigurationStates with a down report, all EndpointSlices, and at
-	 * least the Services with internalTrafficPolicy Local.
+	 * least the Services for which readiness_endpoints_are_distinct() holds.
 	 */
 	const struct cache *cache;
 	struct table nodes; /* node name -> struct down_node, owned by the table */
@@ -39,6 +39,12 @@ void down_node_pod_changed(struct down_node *node, const struct pod *before,
 /* Reports whether the node has neither a majority nor a marked pod. Remove it from r->nodes then.
  */
 bool down_node_has_recovered(const struct down_node *node);
+
+/*
+ * Reports whether a client of the Service can depend on one endpoint, because of a traffic policy,
+ * session affinity or the DNS records of a headless Service. Such endpoints are never marked.
+ */
+bool readiness_endpoints_are_distinct(const struct service *svc);
 
 /* Adds the pods to mark to `out`, by "namespace/name". The pods are borrowed from their stores. */
 void readiness_select_pods(const struct readiness *r, struct table *out);

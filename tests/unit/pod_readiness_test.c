@@ -259,17 +259,28 @@ static void test_last_endpoint(void **state)
 	fixture_fini(&f);
 }
 
-static void test_internal_traffic_policy(void **state)
+static void test_only_interchangeable_endpoints(void **state)
 {
+	static const struct {
+		const char *field, *value;
+		size_t marked;
+	} cases[] = {
+		{"internalTrafficPolicy", "Cluster", 1}, {"internalTrafficPolicy", "Local", 0},
+		{"externalTrafficPolicy", "Cluster", 1}, {"externalTrafficPolicy", "Local", 0},
+		{"sessionAffinity", "None", 1},          {"sessionAffinity", "ClientIP", 0},
+		{"clusterIP", "10.96.0.9", 1},           {"clusterIP", "None", 0},
+	};
 	struct fixture f;
 
 	(void)state;
-	fixture_init_down(&f);
-	put(f.cache, API_SERVICE,
-	    "{'metadata':{'namespace':'ns', 'name':'web'}, "
-	    "'spec':{'internalTrafficPolicy':'Local'}}");
-	assert_int_equal(decide(&f), 0);
-	fixture_fini(&f);
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		fixture_init_down(&f);
+		put(f.cache, API_SERVICE,
+		    "{'metadata':{'namespace':'ns', 'name':'web'}, 'spec':{'%s':'%s'}}",
+		    cases[i].field, cases[i].value);
+		assert_int_equal(decide(&f), cases[i].marked);
+		fixture_fini(&f);
+	}
 }
 
 /* The EndpointSlice does not show yet that the pod on the previous dead node was marked. */
@@ -375,7 +386,7 @@ int main(void)
 		cmocka_unit_test(test_too_many_down),
 		cmocka_unit_test(test_signs_of_life),
 		cmocka_unit_test(test_last_endpoint),
-		cmocka_unit_test(test_internal_traffic_policy),
+		cmocka_unit_test(test_only_interchangeable_endpoints),
 		cmocka_unit_test(test_lagging_endpoints),
 		cmocka_unit_test(test_other_pods),
 		cmocka_unit_test(test_patch),
