@@ -72,13 +72,14 @@ class NamespacedApi(api.Api):
 class KubeadmCluster:
     """A kubeadm cluster of `nodes` nodes, including the control plane node.
 
-    `proxy_mode` is kube-proxy's mode: "iptables" or "nftables". api, get, pods, node, client, kubectl, apply and
-    wait_for work as in tests.cluster.Cluster.
+    `proxy_mode` is kube-proxy's mode: "iptables" or "nftables". `dual_stack` gives nodes, pods and Services IPv6
+    addresses too. api, get, pods, node, client, kubectl, apply and wait_for work as in tests.cluster.Cluster.
     """
 
     local_etcd = True  # node1 runs etcd
 
-    def __init__(self, nodes=3, proxy_mode="iptables"):
+    def __init__(self, nodes=3, proxy_mode="iptables", dual_stack=False):
+        self.dual_stack = dual_stack
         self.assets = real.assets_directory().resolve()
         self.plan = ClientAddresses()
         self._node_count = nodes
@@ -99,6 +100,9 @@ class KubeadmCluster:
         return self
 
     def __exit__(self, *exc):
+        self.close()
+
+    def close(self):
         self._undo.close()
 
     def _create_state(self):
@@ -142,6 +146,7 @@ class KubeadmCluster:
         self._preload_images()
         config = string.Template(pathlib.Path(__file__).with_name("kubeadm.yaml").read_text()).substitute(
             version=self.version, proxy_mode=self._proxy_mode,
+            pods6=",fd00:244::/56" * self.dual_stack, services6=",fd00:96::/112" * self.dual_stack,
             oom_score_adj=int(pathlib.Path("/proc/self/oom_score_adj").read_text()))
         (first.disk / "var/kubeadm.yaml").write_text(config)
         # The preflight checks expect systemd and a registry.

@@ -1,4 +1,7 @@
-"""One kubeadm cluster per test module. Each test starts without an installation."""
+"""One kubeadm cluster per test module. Each test starts without an installation.
+
+A module that sets KEEP_CLUSTER passes its cluster on to the next module, which saves starting one.
+"""
 
 import pytest
 
@@ -8,11 +11,23 @@ from .cluster import KubeadmCluster
 from .node import CommandError
 
 
+@pytest.fixture(scope="session")
+def kept_clusters():
+    clusters = []
+    yield clusters
+    for cluster in clusters:
+        cluster.close()
+
+
 @pytest.fixture(scope="module")
-def kubeadm():
+def kubeadm(request, kept_clusters):
     release.build()
-    with KubeadmCluster() as cluster:
-        yield cluster
+    cluster = kept_clusters.pop() if kept_clusters else KubeadmCluster().__enter__()
+    yield cluster
+    if getattr(request.module, "KEEP_CLUSTER", False):
+        kept_clusters.append(cluster)
+    else:
+        cluster.close()
 
 
 @pytest.fixture

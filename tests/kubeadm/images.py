@@ -4,6 +4,7 @@ Besides Kubernetes' own images, every node has:
 
     busybox:stable   a shell and basic tools
     nginx:stable     not nginx, but tests/cluster/images/backend.py on port 80, under the name that the docs use
+    ingress:stable   the same program, stopped with SIGTERM instead of SIGKILL
 """
 
 import hashlib
@@ -69,7 +70,7 @@ def pack(directory, name, files, links=(), **config):
     return file
 
 
-def _backend(directory):
+def _backends(directory):
     script = PROJECT / "tests/cluster/images/backend.py"
     imports = re.findall(r"^(?:import|from) .*", script.read_text(), re.MULTILINE)
     report = "for m in list(sys.modules.values()): print(getattr(m, '__file__', ''), getattr(m, '__cached__', ''))"
@@ -77,8 +78,9 @@ def _backend(directory):
     modules.append(f"{sysconfig.get_path('stdlib')}/os.py")  # Python locates its library by this file.
     files = {path: path for path in modules if pathlib.Path(path).is_file()}
     files.update({f"{BIN}/python3": sys.executable, "/backend": script})
-    return pack(directory, "nginx:stable", files, Cmd=["python3", "-S", "/backend"], StopSignal="SIGKILL",
-                Env=["PORT=80", f"PATH={BIN}", f"PYTHONHOME={sys.base_prefix}"])
+    return [pack(directory, name, files, Cmd=["python3", "-S", "/backend"], StopSignal=signal,
+                 Env=["PORT=80", f"PATH={BIN}", f"PYTHONHOME={sys.base_prefix}"])
+            for name, signal in (("nginx:stable", "SIGKILL"), ("ingress:stable", "SIGTERM"))]
 
 
 def for_all_nodes(directory, assets, version):
@@ -93,7 +95,7 @@ def for_all_nodes(directory, assets, version):
         pack(directory, pause, _programs("busybox"), Cmd=[f"{BIN}/busybox", "sleep", "2000000000"]),
         pack(directory, "busybox:stable", _programs("busybox"), applets, Cmd=["/bin/sh"]),
         pack(directory, f"registry.k8s.io/kube-proxy:{version}", proxy),
-        _backend(directory),
+        *_backends(directory),
     ]
 
 

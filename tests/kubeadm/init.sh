@@ -73,9 +73,13 @@ configure() {
     printf '%032d\n' "$index" >/etc/machine-id
     echo "127.0.0.1 localhost" >/etc/hosts
     : >/etc/resolv.conf
+    local ranges="[{\"subnet\": \"10.244.$index.0/24\"}]" routes='{"dst": "0.0.0.0/0"}'
+    if [ -n "${DUAL_STACK-}" ]; then
+        ranges+=", [{\"subnet\": \"fd00:244:0:$index::/64\"}]" routes+=', {"dst": "::/0"}'
+    fi
     cat >/etc/cni/net.d/10-pods.conflist <<END
 {"cniVersion": "0.4.0", "name": "pods", "plugins": [{"type": "ptp", "ipam": {"type": "host-local",
- "dataDir": "/run/ipam", "subnet": "10.244.$index.0/24", "routes": [{"dst": "0.0.0.0/0"}]}}]}
+ "dataDir": "/run/ipam", "ranges": [$ranges], "routes": [$routes]}}]}
 END
     # containerd 2 converts this format.
     cat >/etc/containerd/config.toml <<END

@@ -2,7 +2,7 @@
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration
 kubernetesVersion: $version
-networking: {podSubnet: 10.244.0.0/16}
+networking: {podSubnet: "10.244.0.0/16$pods6", serviceSubnet: "10.96.0.0/12$services6"}
 etcd: {external: {endpoints: ["http://127.0.0.1:2379"]}}
 controllerManager:
   extraArgs:

@@ -37,6 +37,7 @@ class Node:
         self.index = index
         self.name = f"node{index}"
         self.ip4 = f"192.168.1.{10 + index}"
+        self.ip6 = f"fd00:1::{10 + index}"
         self.bgp_ip4 = f"192.0.2.{10 + index}"
         self.mac = f"02:4b:00:01:00:{index:02x}"
         self.disk = cluster.state / self.name
@@ -46,10 +47,13 @@ class Node:
         self._env = {"PATH": f"/var/bin:{os.environ['PATH']}"}
         if index == 1 and cluster.local_etcd:
             self._env["RUN_ETCD"] = "yes"
+        if cluster.dual_stack:
+            self._env["DUAL_STACK"] = "yes"
 
     def power_on(self):
         """Boots the node and waits for containerd. The node dies with the calling thread (see procs.py)."""
-        self._connect()
+        if not self.ns:
+            self.boot_kernel()
         for group in self._groups:
             group.mkdir()
         booted = self.disk / "var/booted"
@@ -61,14 +65,24 @@ class Node:
         self._init = procs.Process(self.name, argv, self.ns, self.disk / "init.log", self._env, "/").start()
         procs.wait_until(lambda: self._init.check() or booted.exists(), 180, f"containerd on {self.name}")
 
-    def _connect(self):
+    def boot_kernel(self):
+        """Brings up the node's network, but no daemon. power_on() completes the boot."""
         # A new namespace for every boot, so that no conntrack entry or firewall rule survives.
         self.ns = netns.Netns.create(self.name)
         self.ns.sysctl(net__ipv4__ip_forward=1)
         self.port = self.cluster.lan.plug(self.ns, addresses=[f"{self.ip4}/24", f"{self.bgp_ip4}/24"])
+        self.ns.ip(f"link set eth0 address {self.mac}")
+        if self.cluster.dual_stack:
+            self.ns.sysctl(net__ipv6__conf__all__forwarding=1, net__ipv6__conf__eth0__keep_addr_on_down=1)
+            self.ns.ip(f"address add {self.ip6}/64 dev eth0 nodad")
+        self.add_routes()
+
+    def add_routes(self):
+        """Adds the default route and the routes to other nodes' pods, which the kernel deletes when eth0 is set down."""
         peers = [node for node in self.cluster.nodes if node is not self]
-        self.ns.ip(f"link set eth0 address {self.mac}", f"route add default via {self.cluster.router.ip4}",
-                   *(f"route add 10.244.{node.index}.0/24 via {node.ip4}" for node in peers))
+        self.ns.ip(f"route replace default via {self.cluster.router.ip4}",
+                   *(f"route replace 10.244.{node.index}.0/24 via {node.ip4}" for node in peers),
+                   *(f"-6 route replace fd00:244:0:{node.index}::/64 via {node.ip6}" for node in peers if self.cluster.dual_stack))
 
     def power_off(self):
         """Simulates a power loss. Removes the link first, so that peers see no FIN or RST. Does nothing if the node is

@@ -5,10 +5,13 @@ GET /          "HOSTNAME CLIENT-ADDRESS CLIENT-PORT"
 GET /echo      a line with HOSTNAME, then everything that the client sends (no HTTP header)
 GET /fill      an endless stream of data
 GET /unready   makes /healthz return 503 until GET /ready
+
+With DRAIN_SECONDS in the environment, SIGTERM closes the listener, and open connections are served for that long.
 """
 
 import asyncio
 import os
+import signal
 import socket
 import sys
 
@@ -79,7 +82,12 @@ async def main():
         udp.bind((host, port))
         await asyncio.get_running_loop().create_datagram_endpoint(Echo, sock=udp)
     print(f"serving on port {port}", flush=True)
-    await server.serve_forever()
+    terminated = asyncio.Event()
+    if "DRAIN_SECONDS" in os.environ:
+        asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, terminated.set)
+    await terminated.wait()
+    server.close()
+    await asyncio.sleep(float(os.environ["DRAIN_SECONDS"]))
 
 
 asyncio.run(main())
