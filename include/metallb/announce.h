@@ -71,6 +71,8 @@ struct announce_inputs {
 	const struct strs *speakers; /* names of nodes with a live speaker; NULL: all nodes */
 	struct strs interfaces;      /* names of the usable local interfaces */
 	bool withdraw;               /* Withdraw all announcements cluster-wide. */
+	/* Rank nodes with terminating pods like the others, to agree with MetalLB speakers. */
+	bool hash_election;
 	/* The speaker pods. Their IPs are node IPs, which a Node in Table format may lack. */
 	const struct pod *const *pods;
 	size_t n_pods;
@@ -261,14 +263,22 @@ void announce_elect_hash(const char *node, const struct ip *ip, uint8_t out[ANNO
 
 struct announce_candidate {
 	const char *node;
-	int64_t score;
+	int64_t score; /* of preferredNodeSelectors; negative if the node is draining */
 	uint8_t hash[ANNOUNCE_HASH_SIZE];
 };
 /* Fills in the hashes and sorts the candidates by descending score, then ascending hash. */
 void announce_elect_rank(struct announce_candidate *candidates, size_t n, const struct ip *ip);
 
-/* Reports whether the Service has a serving endpoint on the node. */
-bool announce_node_has_endpoint(const struct announce_service *in, const char *node);
+enum announce_endpoints {
+	ANNOUNCE_ENDPOINTS_NONE,
+	ANNOUNCE_ENDPOINTS_DRAINING, /* They still serve, but all of them are terminating. */
+	ANNOUNCE_ENDPOINTS_READY,
+};
+/* Returns the state of the Service's best endpoint on the node. */
+enum announce_endpoints announce_node_endpoints(const struct announce_service *in,
+						const char *node);
+/* Returns the number of the Service's serving endpoints. */
+size_t announce_count_serving(const struct announce_service *in);
 /* Reports whether the endpoint can take traffic: ready is unset or true, or serving is true. */
 bool announce_endpoint_is_serving(const struct endpoint *ep);
 

@@ -114,6 +114,7 @@ struct announce_view *announce_view_new(const struct announce_options *opt,
 	view->opt = *opt;
 	view->cfg = inputs->cfg;
 	view->withdraw = inputs->withdraw;
+	view->hash_election = inputs->hash_election;
 	for (size_t i = 0; i < inputs->n_nodes; i++)
 		nodes.items[i] = inputs->nodes[i];
 	if (nodes.n > 1)
@@ -137,7 +138,7 @@ struct announce_view *announce_view_free(struct announce_view *view)
 bool announce_view_equal(const struct announce_view *a, const struct announce_view *b)
 {
 	return a->cfg == b->cfg && a->withdraw == b->withdraw && a->node_reason == b->node_reason &&
-	       strs_equal(&a->eligible, &b->eligible) &&
+	       a->hash_election == b->hash_election && strs_equal(&a->eligible, &b->eligible) &&
 	       strs_equal(&a->interfaces, &b->interfaces) && reserved_equal(a, b);
 }
 

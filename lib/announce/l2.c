@@ -9,6 +9,8 @@
 #include "lib/announce/view.h"
 #include "metallb/xalloc.h"
 
+#define DRAINING_PENALTY ((int64_t)1 << 40) /* exceeds any sum of preference weights */
+
 /* The L2Advertisements that apply to a Service. */
 struct matched_advs {
 	const struct config_l2adv **advs;
@@ -32,22 +34,32 @@ static struct matched_advs matching_collect(const struct config_pool *pool,
 	return m;
 }
 
-bool announce_node_has_endpoint(const struct announce_service *in, const char *node)
+static enum announce_endpoints endpoint_state(const struct endpoint *ep)
 {
-	for (size_t i = 0; i < in->n_slices; i++)
-		slice_for_each (in->slices[i], ep)
-			if (strcmp(ep.node_name, node) == 0 && announce_endpoint_is_serving(&ep))
-				return true;
-	return false;
+	if (!announce_endpoint_is_serving(ep))
+		return ANNOUNCE_ENDPOINTS_NONE;
+	return ep->terminating == TRI_TRUE ? ANNOUNCE_ENDPOINTS_DRAINING : ANNOUNCE_ENDPOINTS_READY;
 }
 
-static bool any_endpoint_serves(const struct announce_service *in)
+enum announce_endpoints announce_node_endpoints(const struct announce_service *in, const char *node)
 {
+	enum announce_endpoints best = ANNOUNCE_ENDPOINTS_NONE;
+
 	for (size_t i = 0; i < in->n_slices; i++)
 		slice_for_each (in->slices[i], ep)
-			if (announce_endpoint_is_serving(&ep))
-				return true;
-	return false;
+			if (endpoint_state(&ep) > best && strcmp(ep.node_name, node) == 0)
+				best = endpoint_state(&ep);
+	return best;
+}
+
+size_t announce_count_serving(const struct announce_service *in)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < in->n_slices; i++)
+		slice_for_each (in->slices[i], ep)
+			n += announce_endpoint_is_serving(&ep);
+	return n;
 }
 
 static bool matching_has_node(const struct matched_advs *m, const char *node)
@@ -69,8 +81,9 @@ static int64_t matching_score(const struct matched_advs *m, const char *node)
 	return sum;
 }
 
-/* Returns the sorted nodes that have a serving endpoint, for externalTrafficPolicy Local. */
-static struct strs serving_nodes(const struct announce_service *in, struct arena *a)
+/* Returns the sorted nodes that have an endpoint in the state `least` or a better one. */
+static struct strs nodes_with(const struct announce_service *in, enum announce_endpoints least,
+			      struct arena *a)
 {
 	const char **names;
 	size_t max = 0, n = 0;
@@ -80,18 +93,24 @@ static struct strs serving_nodes(const struct announce_service *in, struct arena
 	names = arena_calloc(a, max, sizeof(*names));
 	for (size_t i = 0; i < in->n_slices; i++)
 		slice_for_each (in->slices[i], ep)
-			if (ep.node_name[0] && announce_endpoint_is_serving(&ep))
+			if (ep.node_name[0] && endpoint_state(&ep) >= least)
 				names[n++] = ep.node_name;
 	return strs_sorted(a, &(struct strs){names, n});
 }
 
+/*
+ * With externalTrafficPolicy Local, a node whose pods are all terminating ranks last. It remains a
+ * candidate, because the nodes with ready pods may be unable to take the VIP.
+ */
 static struct announce_candidate *candidates_collect(const struct announce_view *view,
 						     const struct announce_service *in,
 						     const struct matched_advs *m, struct arena *a,
 						     size_t *n)
 {
 	bool local = strcmp(in->svc->external_traffic_policy, "Local") == 0;
-	struct strs serving = local ? serving_nodes(in, a) : (struct strs){0};
+	struct strs serving =
+		local ? nodes_with(in, ANNOUNCE_ENDPOINTS_DRAINING, a) : (struct strs){0};
+	struct strs ready = local ? nodes_with(in, ANNOUNCE_ENDPOINTS_READY, a) : (struct strs){0};
 	struct announce_candidate *out = arena_calloc(a, view->eligible.n, sizeof(*out));
 
 	*n = 0;
@@ -100,8 +119,11 @@ static struct announce_candidate *candidates_collect(const struct announce_view 
 
 		if (!matching_has_node(m, node) || (local && !strs_bsearch(&serving, node)))
 			continue;
-		out[(*n)++] =
-			(struct announce_candidate){.node = node, .score = matching_score(m, node)};
+		int64_t score = matching_score(m, node);
+
+		if (local && !view->hash_election && !strs_bsearch(&ready, node))
+			score -= DRAINING_PENALTY;
+		out[(*n)++] = (struct announce_candidate){.node = node, .score = score};
 	}
 	return out;
 }
@@ -422,7 +444,7 @@ static void set_no_endpoints(struct arena *a, struct announce_decision *d)
 void l2_decide(const struct announce_view *view, const struct announce_service *in, struct arena *a,
 	       struct announce_decision *d)
 {
-	if (!any_endpoint_serves(in)) {
+	if (announce_count_serving(in) == 0) {
 		set_no_endpoints(a, d);
 		return;
 	}

@@ -18,7 +18,7 @@ struct announce_view {
 	const struct config *cfg;
 	struct strs eligible;   /* eligible nodes with a live speaker, sorted */
 	struct strs interfaces; /* this node's interface names, sorted */
-	bool withdraw;
+	bool withdraw, hash_election;
 	enum announce_reason node_reason; /* why this node is ineligible, or ANNOUNCE_YES */
 	/* Only the node IPs and default gateways that are in a pool. */
 	struct node_ip *node_ips;

@@ -29,6 +29,8 @@
 
 /* how long a link must be up again before its node is preferred as an owner */
 #define LINK_SETTLE (2 * USEC_PER_SEC)
+/* how long kube-proxy may take to apply a change: its default minSyncPeriod, and one sync */
+#define RULES_WAIT (1500 * USEC_PER_MSEC)
 /*
  * How long a speaker or its node may take to start: a restarting owner without a proxy keeps its
  * VIPs for this long, and VIPs are spread to a new node only afterward.

@@ -89,6 +89,9 @@ struct vip_input {
 	bool confirmed;
 	const char *last_owner; /* the owner before this process started, or NULL */
 	usec_t ready_since;     /* when this speaker became ready */
+	/* when the service proxies will have rules for a new VIP or endpoint; 0 if they have them
+	 */
+	usec_t synced_at;
 };
 
 /*

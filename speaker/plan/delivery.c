@@ -90,7 +90,7 @@ static bool has_backend(const struct service_vip *v, const char *node)
 {
 	if (!is_policy_local(v))
 		return v->l2->detail != ANNOUNCE_DETAIL_NO_ENDPOINTS;
-	return announce_node_has_endpoint(v->in, node);
+	return announce_node_endpoints(v->in, node) != ANNOUNCE_ENDPOINTS_NONE;
 }
 
 /* ---- withdrawing BGP routes from an unhealthy node ---- */
@@ -147,4 +147,21 @@ bool delivery_should_withdraw(const struct service_vip *v)
 				node_is_active(peer->state) && strcmp(peer->name, self->name) < 0;
 	}
 	return working > 0 && (booting || 2 * withdrawn <= total);
+}
+
+bool delivery_is_drained(const struct service_vip *v)
+{
+	const struct health_node *peer;
+
+	if (!is_policy_local(v) ||
+	    announce_node_endpoints(v->in, health_self(v->p->health)->name) !=
+		    ANNOUNCE_ENDPOINTS_DRAINING)
+		return false;
+	/* A restarting speaker does not count, because it may never have advertised its new pod. */
+	for (size_t pos = 0; (peer = health_next_peer(v->p->health, &pos));)
+		if (node_is_active(peer->state) && is_next_hop(v, peer) &&
+		    delivery_impairment(v, peer) == IMPAIRED_NOT &&
+		    announce_node_endpoints(v->in, peer->name) == ANNOUNCE_ENDPOINTS_READY)
+			return true;
+	return false;
 }

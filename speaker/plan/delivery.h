@@ -23,5 +23,10 @@ struct service_vip {
 enum impairment delivery_impairment(const struct service_vip *v, const struct health_node *node);
 /* Reports whether this node should withdraw the VIP's routes in favor of a healthier node. */
 bool delivery_should_withdraw(const struct service_vip *v);
+/*
+ * Reports whether, under externalTrafficPolicy Local, this node has only terminating endpoints
+ * while a healthy node advertises the VIP for a ready one.
+ */
+bool delivery_is_drained(const struct service_vip *v);
 
 #endif

@@ -205,6 +205,7 @@ static void view_rebuild(struct plan *p)
 		.speakers = &speakers,
 		.interfaces = links_names(ctx->links, a),
 		.withdraw = p->withdraw,
+		.hash_election = ctx->hash_election,
 	};
 
 	input.pods = cache_list(ctx->cache, API_POD, a, &input.n_pods);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "metallb/xalloc.h"
+#include "speaker/health/timers.h"
 #include "speaker/plan/changes.h"
 #include "speaker/plan/record.h"
 #include "speaker/plan/vips.h"
@@ -20,6 +21,8 @@ struct service_state {
 	 * that the warning is emitted only once.
 	 */
 	bool split;
+	size_t n_serving; /* endpoints, as of the last reconciliation */
+	usec_t synced_at; /* when the service proxies will have rules for the VIPs and endpoints */
 };
 
 struct services {
@@ -427,6 +430,23 @@ static void vips_sync(struct services *s, const char *key, const struct service 
 }
 
 /*
+ * Restarts the wait for the service proxies if the Service has a new VIP or endpoint. Further
+ * endpoints do not extend a wait, so that a rollout cannot postpone a move indefinitely.
+ */
+static void synced_at_update(struct services *s, const char *key, const struct announce_service *in,
+			     const struct announce_decision *d, usec_t now)
+{
+	const struct record *old = table_find(&s->p->records, key);
+	struct service_state *state = state_of(s, key);
+	size_t before = old && record_same_ips(&old->d, d) ? state->n_serving : 0;
+
+	state->n_serving = announce_count_serving(in);
+	if (s->p->first_pass_done && state->n_serving > before &&
+	    (before == 0 || now >= state->synced_at))
+		state->synced_at = now + RULES_WAIT;
+}
+
+/*
  * Adds a Service to the election of a shared VIP. Only Services in the same namespace as the VIP's
  * primary Service (the first that was assigned the VIP) can make the VIP move.
  */
@@ -466,7 +486,8 @@ static void vip_elect(struct services *s, const char *key, struct service_vip v,
 		      usec_t now)
 {
 	struct strs sharers = vips_services(s->p->vips, &v.l2->ip);
-	struct vip_request request = {follow, statuses_l2_nodes(s->deps.statuses, key, v.arena)};
+	struct vip_request request = {follow, statuses_l2_nodes(s->deps.statuses, key, v.arena),
+				      state_of(s, key)->synced_at};
 	struct announce_l2_ip shared = *v.l2;
 
 	if (strcmp(sharers.items[0], key) != 0) {
@@ -479,7 +500,20 @@ static void vip_elect(struct services *s, const char *key, struct service_vip v,
 	vips_elect(s->p->vips, &v, &request, now);
 }
 
-static void routes_withdraw(struct announce_decision *d, size_t ip, struct arena *a)
+/* Reports whether a drained node keeps its route for now, while its successor gets ready. */
+static bool route_lingers(struct services *s, const char *key, const struct ip *ip, usec_t now)
+{
+	const struct record *old = table_find(&s->p->records, key);
+	usec_t synced_at = state_of(s, key)->synced_at;
+
+	if (now >= synced_at || !old || !announces(&old->d, ANNOUNCE_BGP, ip))
+		return false;
+	kube_queue_add_after(s->p->services, key, synced_at);
+	return true;
+}
+
+static void routes_withdraw(struct announce_decision *d, size_t ip, enum announce_reason reason,
+			    struct arena *a)
 {
 	enum announce_reason *reasons =
 		arena_memdup(a, d->bgp.reasons, d->n_ips * sizeof(*reasons));
@@ -489,7 +523,7 @@ static void routes_withdraw(struct announce_decision *d, size_t ip, struct arena
 	for (size_t i = 0; i < d->bgp.n_routes; i++)
 		if (!prefix_contains(&d->bgp.routes[i].prefix, &d->ips[ip]))
 			routes[n++] = d->bgp.routes[i];
-	reasons[ip] = ANNOUNCE_NODE_UNHEALTHY;
+	reasons[ip] = reason;
 	d->bgp = (struct announce_bgp){n > 0 ? ANNOUNCE_YES : reasons[ip], reasons, routes, n};
 }
 
@@ -509,8 +543,12 @@ static void failover_apply(struct services *s, const char *key, const struct ann
 		vips_describe(s->p->vips, &ips[i]);
 		ips[i].winner = arena_strdup(a, ips[i].winner);
 		vips_filter_shares(s->p->vips, &v, now);
-		if (d->bgp.reasons[i] == ANNOUNCE_YES && delivery_should_withdraw(&v))
-			routes_withdraw(d, i, a);
+		if (d->bgp.reasons[i] != ANNOUNCE_YES)
+			continue;
+		if (delivery_should_withdraw(&v))
+			routes_withdraw(d, i, ANNOUNCE_NODE_UNHEALTHY, a);
+		else if (delivery_is_drained(&v) && !route_lingers(s, key, &d->ips[i], now))
+			routes_withdraw(d, i, ANNOUNCE_NO_LOCAL_ENDPOINTS, a);
 	}
 	d->l2.ips = ips;
 	d->l2.reason = announce_l2_combined_reason(&d->l2);
@@ -532,8 +570,10 @@ void services_reconcile(struct services *s, const char *key, usec_t now)
 		apply_deletion(s, key);
 		return;
 	}
-	if (d.gate == ANNOUNCE_YES)
+	if (d.gate == ANNOUNCE_YES) {
+		synced_at_update(s, key, &in, &d, now);
 		failover_apply(s, key, &in, &d, a, now);
+	}
 	apply(s, key, &d, now);
 	pending_event_emit(s, key, table_find(&s->p->records, key), now);
 }

@@ -173,8 +173,8 @@ static const char *ineligible_text(const struct service_vip *v, const struct hea
 	if (node->state == NODE_RESTARTING && !object->ready)
 		return "the node has no speaker and is NotReady";
 	if (strcmp(v->in->svc->external_traffic_policy, "Local") == 0 &&
-	    !announce_node_has_endpoint(v->in, node->name))
-		return "the node has no serving endpoint";
+	    announce_node_endpoints(v->in, node->name) != ANNOUNCE_ENDPOINTS_READY)
+		return "the node has no ready endpoint";
 	return NULL;
 }
 
@@ -213,8 +213,8 @@ static bool is_cause_known(const struct context *c)
 {
 	const struct vip *vip = &c->e->vip;
 
-	if (vip->reason != MOVE_OWNER_INELIGIBLE || !vip->previous ||
-	    c->now - vip->since > CAUSE_WAIT)
+	if ((vip->reason != MOVE_OWNER_INELIGIBLE && vip->reason != MOVE_PREFERRED) ||
+	    !vip->previous || c->now - vip->since > CAUSE_WAIT)
 		return false;
 	const struct health_node *node = health_find(c->v->p->health, vip->previous);
 
@@ -346,6 +346,7 @@ static struct vip_input input_of(struct context *c, const struct vip_request *re
 		.quorum = health_quorum(p->health),
 		.receives_alone = responder_receives_alone(p->responder),
 		.ready_since = p->ready_since,
+		.synced_at = request->synced_at,
 	};
 
 	for (size_t i = 0; i < l2->n_candidates; i++)

@@ -27,6 +27,7 @@ struct strs vips_services(const struct vips *t, const struct ip *ip);
 struct vip_request {
 	const char *follow;   /* the owner of the Service's first VIP, or NULL */
 	struct strs reported; /* the nodes that have a ServiceL2Status for the Service */
+	usec_t synced_at;     /* See struct vip_input. */
 };
 
 /*

@@ -538,6 +538,7 @@ static struct announce_view *view_of(const struct run *run, const struct speaker
 	struct strs *alive = arena_memdup(a, &lists[1], sizeof(lists[1]));
 
 	cluster.speakers = run->alive ? alive : NULL;
+	cluster.hash_election = true;
 	return announce_view_new(&opt, &cluster);
 }
 

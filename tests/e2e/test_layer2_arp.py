@@ -8,6 +8,8 @@ import pytest
 
 from tests.cluster import traffic
 
+FIRST_ANNOUNCEMENT_S = 2  # A new VIP is announced only after kube-proxy has had time to sync.
+
 
 @pytest.fixture(name="web")
 def _web(lab):
@@ -44,6 +46,7 @@ def test_no_reply_without_an_advertisement(lab):
     lab.backend("web", replicas=1)
     lab.service("web")
     (address,) = lab.wait_addresses("web")
+    time.sleep(FIRST_ANNOUNCEMENT_S)
     assert lab.cluster.client().arping(address, timeout=0.5) == []
     lab.l2()
     lab.wait_single_owner(address, 5)
@@ -56,6 +59,7 @@ def test_no_reply_without_a_ready_backend(lab):
     lab.l2()
     lab.service("web")
     (address,) = lab.wait_addresses("web")
+    time.sleep(FIRST_ANNOUNCEMENT_S)
     assert lab.cluster.client().arping(address, timeout=0.5) == []
     lab.backend("web", replicas=1)
     lab.wait_single_owner(address, 5)

@@ -113,6 +113,7 @@ struct host {
 	usec_t last_event_at[API_KIND_COUNT]; /* arrival of the last watch event */
 	bool kubelet_dead;
 	bool not_ready; /* The Node's Ready condition is not True. */
+	bool draining;  /* slice_put() lists the node's pods as terminating but serving. */
 	usec_t lease_renewed;
 	/* data path state */
 	enum nic_state nics[NETWORKS_MAX];

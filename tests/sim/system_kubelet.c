@@ -186,9 +186,12 @@ void slice_put(struct sim *s, const char *ns, unsigned k, unsigned nodes, unsign
 		if (nodes >> i & 1)
 			buf_printf(&list,
 				   "%s{'addresses':['10.8.%u.%u'],'nodeName':'node%u',"
-				   "'conditions':{'ready':%s}}",
+				   "'conditions':{'ready':%s%s}}",
 				   list.len ? "," : "", generation, i + 1, i,
-				   s->nodes[i].not_ready ? "false" : "true");
+				   s->nodes[i].not_ready || s->nodes[i].draining ? "false" : "true",
+				   s->nodes[i].draining && !s->nodes[i].not_ready
+					   ? ",'serving':true,'terminating':true"
+					   : "");
 	api_putf(s, API_ENDPOINTSLICE,
 		 "{'metadata':{'namespace':'%s','name':'s%u-x','uid':'s%u-x','labels':{"
 		 "'kubernetes.io/service-name':'s%u'}},'addressType':'IPv4','endpoints':[%s]}",

@@ -23,6 +23,101 @@ static void advertisement_set(struct trial *t, const char *spec)
 	api_mergef(&t->s, API_L2ADVERTISEMENT, NS "/all", "{'spec':{%s}}", spec);
 }
 
+/* ---- changes of Services and pods ---- */
+
+/* Gives SVC_LOCAL ready pods on the nodes `ready` and terminating ones on `draining`. */
+static void local_pods_set(struct trial *t, unsigned ready, unsigned draining)
+{
+	for (unsigned i = 0; i < t->s.n; i++)
+		t->s.nodes[i].draining = draining >> i & 1;
+	t->services[SVC_LOCAL].pods = ready | draining;
+	trial_put_endpoints(t, SVC_LOCAL);
+}
+
+/* Runs for `time`. Then `owner` must own the VIP of SVC_LOCAL, and `hops` must advertise it. */
+static void expect_local(struct trial *t, usec_t time, unsigned owner, unsigned hops)
+{
+	sim_run(&t->s, time);
+	unsigned actual = vip_next_hops(&t->s, &t->services[SVC_LOCAL].vip);
+
+	if (trial_owner(t, SVC_LOCAL) != owner || actual != hops)
+		fail(&t->s, "expected node%u and next hops %#x, not node%u and %#x", owner, hops,
+		     trial_owner(t, SVC_LOCAL), actual);
+}
+
+/* Traffic leaves a terminating pod once its successor's node has proxy rules, with no backoff. */
+static void local_rollouts(struct trial *t)
+{
+	unsigned old = trial_owner(t, SVC_LOCAL), new = old;
+
+	trial_unpin(t);
+	t->services[SVC_LOCAL].next_hops = 0;
+	for (unsigned round = 0; round < 6; round++, old = new) {
+		new = (old + 1) % t->s.n;
+		local_pods_set(t, 1u << old, 0);
+		expect_local(t, RULES_WAIT, old, 1u << old);
+		local_pods_set(t, 1u << new, 1u << old);
+		expect_local(t, S, old, 1u << old | 1u << new);
+		expect_local(t, S, new, 1u << new);
+		/* Another new pod must not bring the terminating pod's route back. */
+		unsigned others = ((1u << t->s.n) - 1) & ~(1u << old);
+
+		local_pods_set(t, others, 1u << old);
+		expect_local(t, 500 * MS, new, others);
+	}
+	local_pods_set(t, 1u << new, 0);
+	sim_run(&t->s, 2 * S);
+}
+
+/* A terminating pod keeps or regains the traffic while no node with a ready pod can take it. */
+static void local_drain(struct trial *t)
+{
+	unsigned old = trial_owner(t, SVC_LOCAL), new = (old + 1) % t->s.n;
+
+	trial_unpin(t);
+	t->services[SVC_LOCAL].next_hops = 0;
+	local_pods_set(t, 1u << old | 1u << new, 0);
+	expect_local(t, 2 * S, old, 1u << old | 1u << new);
+	local_pods_set(t, 0, 1u << old | 1u << new);
+	expect_local(t, 2 * S, old, 1u << old | 1u << new);
+	local_pods_set(t, 1u << new, 1u << old);
+	expect_local(t, 500 * MS, new, 1u << new);
+	node_put(&t->s, new, ",'" ANNOUNCE_EXCLUDE_LABEL "':''", true);
+	sim_run(&t->s, 500 * MS);
+	if (!(vip_next_hops(&t->s, &t->services[SVC_LOCAL].vip) >> old & 1))
+		fail(&t->s, "node%u relies on the route of an excluded node", old);
+	node_put(&t->s, new, "", true);
+	expect_local(t, 3 * S, new, 1u << new);
+	node_power(&t->s, new, false);
+	sim_run(&t->s, POWER_GOAL);
+	if (trial_owner(t, SVC_LOCAL) != old ||
+	    !(vip_next_hops(&t->s, &t->services[SVC_LOCAL].vip) >> old & 1))
+		fail(&t->s, "the traffic did not return to the terminating pod on node%u", old);
+	local_pods_set(t, 1u << old, 0);
+	node_repair(&t->s, new);
+	sim_run(&t->s, 40 * S);
+}
+
+/* A new VIP is advertised at once, but gets no ARP reply before its owner has proxy rules. */
+static void new_vip(struct trial *t)
+{
+	struct trial_service *svc = &t->services[SVC_TENANT];
+
+	trial_unpin(t);
+	svc->vip.b[3] += SVC_COUNT;
+	client_entry(&t->s, &svc->vip);
+	trial_put_service(t, SVC_TENANT, "", "");
+	for (usec_t time = 0; time < 2 * S; time += 50 * MS) {
+		if (vip_resolve(&t->s, 0, &svc->vip) &
+		    ~vip_working_nodes(&t->s, &svc->vip, svc->port))
+			fail(&t->s, "the new VIP is announced by a node without proxy rules");
+		if (time >= 500 * MS && vip_next_hops(&t->s, &svc->vip) != svc->next_hops)
+			fail(&t->s, "the routes of the new VIP are delayed");
+		sim_run(&t->s, 50 * MS);
+	}
+	expect_served(t, 0);
+}
+
 /* ---- failures of the VIP's owner ---- */
 
 /* Fails unless every speaker attributes one of `faults` to the victim, and none to another node. */
@@ -653,6 +748,9 @@ static void runtime_dead_during_upgrade(struct trial *t)
 }
 
 const struct failover_scenario failover_scenarios[] = {
+	{"local-rollouts", local_rollouts},
+	{"local-drain", local_drain},
+	{"new-vip", new_vip},
 	{"power-loss", power_loss},
 	{"long-pauses", long_pauses, .every = 3},
 	{"runtime-dead", runtime_dead},

@@ -75,6 +75,7 @@ struct cluster {
 	const struct endpointslice *slices[8][8];
 	size_t n_services;
 	struct announce_view *view;
+	bool hash_election;
 	struct announce_decision d[8];
 	struct arena *a;
 };
@@ -149,7 +150,8 @@ static void cluster_decide(struct cluster *w, const char *node, const char *cons
 	struct announce_inputs cluster = {.cfg = w->cfg,
 					  .nodes = w->nodes,
 					  .n_nodes = w->n_nodes,
-					  .interfaces = {interfaces, 2}};
+					  .interfaces = {interfaces, 2},
+					  .hash_election = w->hash_election};
 
 	while (alive && alive[speakers.n])
 		speakers.n++;
@@ -270,6 +272,26 @@ static void test_reasons(void **state)
 				 announce_reason_text(w->d[0].bgp.reason));
 		cluster_free(w);
 	}
+}
+
+/* node3 wins the hash election, but its pod is terminating. */
+static void test_draining_node_ranks_last(void **state)
+{
+	struct cluster *w = cluster_new(
+		NODES POOL L2 SERVICE("s", "", ", externalTrafficPolicy: Local", "192.168.1.240")
+			SLICE("s",
+			      READY("node1") ", {addresses: [10.0.0.3], nodeName: node3, "
+					     "conditions: "
+					     "{ready: false, serving: true, terminating: true}}"));
+
+	(void)state;
+	cluster_decide(w, "node3", NULL);
+	assert_string_equal(w->d[0].l2.ips[0].winner, "node1");
+	assert_int_equal(w->d[0].l2.ips[0].n_candidates, 2);
+	w->hash_election = true;
+	cluster_decide(w, "node3", NULL);
+	assert_string_equal(w->d[0].l2.ips[0].winner, "node3");
+	cluster_free(w);
 }
 
 static void test_nodes(void **state)
@@ -699,6 +721,7 @@ int main(void)
 		cmocka_unit_test(test_election_order),
 		cmocka_unit_test(test_reasons),
 		cmocka_unit_test(test_node_ips),
+		cmocka_unit_test(test_draining_node_ranks_last),
 		cmocka_unit_test(test_nodes),
 		cmocka_unit_test(test_interfaces),
 		cmocka_unit_test(test_shared_ip),
