@@ -10,14 +10,13 @@
 
 Needs root (or a user namespace with network and mount namespaces of its own) and leaves nothing behind.
 
-Cluster(nodes, images, faults, node_labels, fake_api, proxy_mode, overlay, fast_proxy)
+Cluster(nodes, images, faults, node_labels, fake_api, proxy_mode, overlay)
   images       image name -> files (images.py); default: metallb-c from $METALLB_BUILD or build/*,
                backend (an HTTP server), machine (this machine's /usr; the Pod names the command)
   faults       Pods reach the API server through the fault proxy: cluster.faults (faults.py)
   fake_api     True: use hack/demo's in-memory API server and service proxy instead of Kubernetes
   proxy_mode   kube-proxy's mode: iptables (default) or nftables
   overlay      True: the pod network is a VXLAN overlay with masquerading (cni.py); by default it is routed
-  fast_proxy   False: kube-proxy keeps its default minimum sync period of 1 s, instead of 250 ms
 
 The binaries come from $KUBEBUILDER_ASSETS or hack/kube-assets (real.py).
 

@@ -59,10 +59,9 @@ class Cluster:
     """A lightweight Kubernetes cluster in network namespaces. tests/cluster/__init__.py describes the parameters."""
 
     def __init__(
-        self, nodes=3, images=None, faults=True, node_labels=None, fake_api=False, proxy_mode="iptables", overlay=False, fast_proxy=True
+        self, nodes=3, images=None, faults=True, node_labels=None, fake_api=False, proxy_mode="iptables", overlay=False
     ):
         self.overlay = overlay
-        self.fast_proxy = fast_proxy
         self.proxy_mode = proxy_mode
         self.fake_api = fake_api
         self.node_count = nodes

@@ -1,6 +1,7 @@
 """One pod on a node: network, volumes, containers, status and termination."""
 
 import asyncio
+import contextlib
 import logging
 import pathlib
 import shutil
@@ -15,6 +16,8 @@ LOG = logging.getLogger("pod")
 # The kubelet's minimum grace period.
 GRACE_MIN_S = 2
 VOLUME_RETRY_S = 0.5
+# Like the kubelet, the agent corrects another writer's change of a pod's status only in its periodic sync.
+STATUS_SYNC_S = 10
 
 
 def subset(desired, actual):
@@ -136,7 +139,6 @@ class Pod:
     def update(self, pod):
         """Handles an update of the Pod object. Spec changes are ignored."""
         self.pod = self.volumes.pod = pod
-        self._dirty.set()
         if pod["metadata"].get("deletionTimestamp"):
             self.end(pod["metadata"].get("deletionGracePeriodSeconds"))
 
@@ -181,7 +183,8 @@ class Pod:
     async def _write_status(self):
         await self._wait_network()
         while True:
-            await self._dirty.wait()
+            with contextlib.suppress(asyncio.TimeoutError):
+                await asyncio.wait_for(self._dirty.wait(), STATUS_SYNC_S)
             self._dirty.clear()
             try:
                 await self._push_status()

@@ -82,8 +82,6 @@ class RealControlPlane:
     def node_proxy(self, node):
         """Returns a Process for the node's kube-proxy, without starting it."""
         argv = self.proxy_command(node.plan, node.cluster.proxy_mode)
-        if node.cluster.fast_proxy:
-            argv.append("--iptables-min-sync-period=250ms")
         return procs.Process(f"kube-proxy of {node.name}", argv, ns=node.ns, log=node.state / "kube-proxy.log", env=self._env())
 
     def proxy_command(self, node_plan, mode):

@@ -77,7 +77,7 @@ def _second_ips(host):
 @contextlib.contextmanager
 def create():
     """Starts a three-node cluster with clients and routers, and yields it as a Bed."""
-    with Cluster(nodes=3, overlay=True, fast_proxy=False) as cluster, contextlib.ExitStack() as stack:
+    with Cluster(nodes=3, overlay=True) as cluster, contextlib.ExitStack() as stack:
         yield Bed(cluster, stack)
 
 
