@@ -693,6 +693,8 @@ static bool setup_network(struct speaker *s, struct err *err)
 
 	if (r < 0)
 		return err_set(err, "cannot watch network interfaces: %s", strerror(-r));
+	if (!links_have_ipv6(s->links))
+		log_info("IPv6 is disabled on this node, using only IPv4", NULL);
 	l2_io_set_links(s->l2, s->links);
 	plan_links_changed(s->plan, clock_now());
 	s->checks = checks_io_new(s->loop, plan_checks(s->plan));

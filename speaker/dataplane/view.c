@@ -35,13 +35,13 @@ static struct ip own_ip(const struct node *self, uint8_t family, const struct li
 	return (struct ip){0};
 }
 
-/* Uses the tunnel for each family in which the peer has an IP, but none that is on-link. */
+/* Uses the tunnel for each enabled family in which the peer has an IP, but none that is on-link. */
 static void peer_add_tunnel(struct flow_peer *p, const struct node *node, const struct ip *local,
-			    size_t number)
+			    bool has_ipv6, size_t number)
 {
 	struct ip remote = node_ip(node, local->family, NULL);
 	bool routed4 = !p->ifindex4 && node_ip(node, IP_V4, NULL).family != IP_NONE;
-	bool routed6 = !p->ifindex6 && node_ip(node, IP_V6, NULL).family != IP_NONE;
+	bool routed6 = has_ipv6 && !p->ifindex6 && node_ip(node, IP_V6, NULL).family != IP_NONE;
 
 	if (remote.family == IP_NONE || (!routed4 && !routed6))
 		return;
@@ -59,6 +59,7 @@ static void add_peers(struct dataplane_view *v, const struct member_list *member
 {
 	struct flow_peer *peers = arena_calloc(a, members->n, sizeof(*peers));
 	struct ip local = own_ip(cache_find(cache, API_NODE, NULL, v->self), IP_NONE, links);
+	bool has_ipv6 = links_have_ipv6(links);
 
 	for (size_t i = 0; i < members->n && v->n_peers < FLOW_PEERS_MAX; i++) {
 		const struct member_info *m = &members->items[i];
@@ -72,7 +73,7 @@ static void add_peers(struct dataplane_view *v, const struct member_list *member
 
 		p.ifindex4 = p.v4.family == IP_NONE ? 0 : links_find_by_subnet(links, &p.v4);
 		p.ifindex6 = p.v6.family == IP_NONE ? 0 : links_find_by_subnet(links, &p.v6);
-		peer_add_tunnel(&p, node, &local, v->n_peers);
+		peer_add_tunnel(&p, node, &local, has_ipv6, v->n_peers);
 		for (size_t k = 0; k < m->n_macs && p.n_macs < FLOW_MACS_MAX; k++)
 			p.macs[p.n_macs++] = m->macs[k];
 		if (p.v4.family != IP_NONE || p.v6.family != IP_NONE)

@@ -392,6 +392,15 @@ bool links_has_ipv4(const struct links *l, unsigned ifindex)
 	return false;
 }
 
+bool links_have_ipv6(const struct links *l)
+{
+	for (size_t i = 0; i < l->n; i++)
+		for (size_t k = 0; k < l->items[i].n_addrs; k++)
+			if (l->items[i].addrs[k].ip.family == IP_V6)
+				return true;
+	return false;
+}
+
 unsigned links_vrf(const struct links *l, unsigned ifindex)
 {
 	const struct link_ *link = link_find(l, ifindex);

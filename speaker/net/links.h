@@ -94,6 +94,8 @@ unsigned links_find_by_address(const struct links *l, const struct ip *ip);
 /* Reports whether `ip` is in a subnet of any interface, excluded or not. */
 bool links_is_connected(const struct links *l, const struct ip *ip);
 bool links_has_ipv4(const struct links *l, unsigned ifindex);
+/* Reports whether any interface, including loopback, has an IPv6 address: IPv6 is enabled. */
+bool links_have_ipv6(const struct links *l);
 /* Returns the ifindex of the VRF that the interface belongs to, or 0. */
 unsigned links_vrf(const struct links *l, unsigned ifindex);
 

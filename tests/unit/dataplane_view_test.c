@@ -159,6 +159,24 @@ static void test_next_hops(void **state)
 	}
 }
 
+/* The kernel would reject the IPv6 part of the tunnel's configuration, and with it the rest. */
+static void test_no_tunnel_for_disabled_ipv6(void **state)
+{
+	struct member_info member = {"peer", false, true};
+
+	(void)state;
+	links_free(links);
+	links = links_new(NULL, NULL);
+	add_link(2, "10.0.0.1", 24);
+	put_node("peer", "10.0.0.2", "fd00::2");
+	assert_null(tunnel_local(view_of(&member, 1).peers, 1));
+	put_node("peer", "10.9.0.2", "fd00::2");
+	const struct flow_peer *p = view_of(&member, 1).peers;
+
+	assert_string_equal(text_of(&p->v4), "169.254.77.1");
+	assert_string_equal(text_of(&p->v6), "-");
+}
+
 static void test_dead_nodes_and_peers(void **state)
 {
 	struct member_info members[] = {{"a", true},        {"b", false, true}, {"c", true},
@@ -365,6 +383,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(test_own_ips, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_next_hops, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_no_tunnel_for_disabled_ipv6, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_dead_nodes_and_peers, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_limits, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_interfaces, setup, teardown),
