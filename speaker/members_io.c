@@ -24,6 +24,7 @@ struct members_io {
 	struct gossip *gossip;    /* NULL if gossip is disabled or waiting for its key */
 	struct health_io *health; /* NULL without gossip */
 	uint16_t gossip_port;
+	struct err heartbeat_error; /* "" unless heartbeats have failed to start */
 	ev_timer keys;
 	struct log_limit drops;
 	struct metric *gossip_dropped, *by_state, *score;
@@ -188,6 +189,11 @@ uint16_t members_io_gossip_port(const struct members_io *io)
 	return io->gossip_port;
 }
 
+const char *members_io_heartbeat_error(const struct members_io *io)
+{
+	return io->heartbeat_error.msg;
+}
+
 void members_io_flush(struct members_io *io)
 {
 	if (!io->gossip)
@@ -202,15 +208,14 @@ void members_io_flush(struct members_io *io)
 static void heartbeats_start(struct members_io *io, uint16_t gossip_port)
 {
 	const struct options *opt = io->o.opt;
-	struct err err;
+	struct err *err = &io->heartbeat_error;
 
+	err->msg[0] = '\0';
 	if (opt->heartbeat_port == 0 || members_keyring(plan_members(io->o.plan))->n == 0)
 		return;
 	if (opt->heartbeat_port == gossip_port)
-		log_error("heartbeat: --heartbeat-port must differ from the gossip port", NULL);
-	else if (!health_io_listen(io->health, (uint16_t)opt->heartbeat_port, &err))
-		log_error("heartbeat: failed to start, retrying", "error", err.msg, NULL);
-	else
+		(void)err_set(err, "%u is the gossip port; use another port", gossip_port);
+	else if (health_io_listen(io->health, (uint16_t)opt->heartbeat_port, err))
 		members_enable_heartbeats(plan_members(io->o.plan), clock_now());
 }
 

@@ -31,6 +31,8 @@ bool members_io_new(struct ev_loop *loop, const struct members_io_options *optio
 struct members_io *members_io_free(struct members_io *io);
 /* Returns the TCP and UDP port of gossip, or 0 if gossip has not started. */
 uint16_t members_io_gossip_port(const struct members_io *io);
+/* Returns why the heartbeat port is not open (borrowed), or "". */
+const char *members_io_heartbeat_error(const struct members_io *io);
 /* Sends pending gossip and health packets. Call it after any input to the plan. */
 void members_io_flush(struct members_io *io);
 /* Updates the gossip and heartbeat metrics. Call before each scrape. */

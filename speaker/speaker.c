@@ -52,6 +52,7 @@ struct speaker {
 	struct cache_watch *canary_watch;
 	struct kube_recorder *recorder;
 	struct config_state *state;
+	struct buf port_errors;                /* one line for each port setting that has failed */
 	struct session_status *session_status; /* NULL without `bgp` or --pod-name */
 	struct writer *state_writer, *status_writer, *session_writer;
 	struct handover *handover;
@@ -128,15 +129,39 @@ static void frrk8s_update(struct speaker *s)
 		   plan_config(s->plan), peers, n_peers, routes, n_routes);
 }
 
-/* Reports configuration and data plane errors in the ConfigurationState. */
+/* Reports configuration, port and data plane errors in the ConfigurationState. */
 static void state_write(struct speaker *s)
 {
 	_cleanup_(buf_fini) struct buf text = {0};
 
 	buf_add_str(&text, plan_errors(s->plan));
+	if (s->port_errors.len)
+		buf_printf(&text, "%s%s", text.len ? "\n" : "", buf_str(&s->port_errors));
 	dataplane_append_problems(s->dataplane, &text);
 	if (config_state_set(s->state, buf_str(&text), clock_wall()))
 		writer_enqueue(s->state_writer, s->state_name);
+}
+
+/* Logs and reports a change in the settings whose ports cannot be opened. */
+static void port_errors_update(struct speaker *s)
+{
+	const char *const errors[][2] = {
+		{"bgpListenPort", bgp_listen_error(s->bgp)},
+		{"heartbeatPort", members_io_heartbeat_error(s->members)},
+	};
+	_cleanup_(buf_fini) struct buf text = {0};
+
+	for (size_t i = 0; i < ARRAY_SIZE(errors); i++)
+		if (*errors[i][1])
+			buf_printf(&text, "%s%s: %s", text.len ? "\n" : "", errors[i][0],
+				   errors[i][1]);
+	if (strcmp(buf_str(&text), buf_str(&s->port_errors)) == 0)
+		return;
+	if (text.len)
+		log_error("failed to open a port, retrying", "error", buf_str(&text), NULL);
+	buf_clear(&s->port_errors);
+	buf_add_str(&s->port_errors, buf_str(&text));
+	state_write(s);
 }
 
 static void flush(struct speaker *s);
@@ -250,6 +275,7 @@ static void flush(struct speaker *s)
 		s->flush_again = false;
 		changes_apply(s);
 		engines_flush(s);
+		port_errors_update(s);
 		plan_set_frrk8s(s->plan, frrk8s_is_deleted(s->frrk8s), frrk8s_is_clean(s->frrk8s));
 		flush_outbox(s);
 	} while (s->flush_again);
@@ -786,6 +812,7 @@ struct speaker *speaker_free(struct speaker *s)
 	l2_io_free(s->l2);
 	responder_free(s->responder);
 	kube_recorder_free(s->recorder);
+	buf_fini(&s->port_errors);
 	free(s->own_selector);
 	free(s->state_name);
 	free(s);

@@ -12,9 +12,12 @@
 #include "metallb/buf.h"
 #include "metallb/err.h"
 
+#define PORT_BGP              179
+#define PORT_UNPRIVILEGED_MIN 1024 /* Binding a lower port needs NET_BIND_SERVICE. */
+
 enum setting_type {
 	SETTING_BOOL,
-	SETTING_PORT,         /* 0 to 65535 */
+	SETTING_PORT,         /* 0, an unprivileged port or, for the BGP listener, PORT_BGP */
 	SETTING_TIME,         /* a duration such as "1m30s": 0, or from `min_ms` to `max_ms` */
 	SETTING_NONZERO_TIME, /* like SETTING_TIME, but 0 is not allowed */
 };

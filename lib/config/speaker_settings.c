@@ -21,6 +21,11 @@ const struct speaker_setting speaker_settings[SPEAKER_SETTINGS_N] = {
 #undef X
 };
 
+static bool is_bgp_port(const struct speaker_setting *s)
+{
+	return s == &speaker_settings[SETTING_BGP_PORT];
+}
+
 void speaker_setting_range(const struct speaker_setting *s, struct buf *out)
 {
 	char min[40], max[40];
@@ -30,7 +35,7 @@ void speaker_setting_range(const struct speaker_setting *s, struct buf *out)
 		buf_add_str(out, "true or false");
 		return;
 	case SETTING_PORT:
-		buf_add_str(out, "0 to 65535");
+		buf_printf(out, "0, %s1024 to 65535", is_bgp_port(s) ? "179, " : "");
 		return;
 	case SETTING_TIME:
 		buf_add_str(out, "0, ");
@@ -57,12 +62,14 @@ static bool bool_parse(const char *text, int64_t *value)
 	return false;
 }
 
-static bool port_parse(const char *text, int64_t *value)
+static bool port_parse(const struct speaker_setting *s, const char *text, int64_t *value)
 {
 	char *end;
 	long v = strtol(text, &end, 10);
 
 	if (end == text || *end || v < 0 || v > 65535)
+		return false;
+	if (v > 0 && v < PORT_UNPRIVILEGED_MIN && !(v == PORT_BGP && is_bgp_port(s)))
 		return false;
 	*value = v;
 	return true;
@@ -86,7 +93,7 @@ bool speaker_setting_parse(const struct speaker_setting *s, const char *text, in
 {
 	_cleanup_(buf_fini) struct buf range = {0};
 	bool ok = s->type == SETTING_BOOL   ? bool_parse(text, value)
-		  : s->type == SETTING_PORT ? port_parse(text, value)
+		  : s->type == SETTING_PORT ? port_parse(s, text, value)
 					    : time_parse(s, text, value);
 
 	if (ok)

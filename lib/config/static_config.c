@@ -6,6 +6,7 @@
 #include "metallb/base64.h"
 #include "metallb/duration.h"
 #include "metallb/labels.h"
+#include "metallb/speaker_settings.h"
 #include "metallb/typo.h"
 #include "metallb/xalloc.h"
 #include "metallb/yaml.h"
@@ -281,6 +282,8 @@ static void parse_document(struct field f)
 	cfg->drain = get_seconds(optional(f, "drainPeriod"), "1s", 1, 15) * USEC_PER_SEC;
 	if (strlen(cfg->interface) >= IF_NAMESIZE || strpbrk(cfg->interface, "/: \t\n"))
 		reject(optional(f, "interface"), "\"%s\" is not an interface name", cfg->interface);
+	if (cfg->port < PORT_UNPRIVILEGED_MIN)
+		reject(optional(f, "port"), "must be at least %d", PORT_UNPRIVILEGED_MIN);
 	if (cfg->port == cfg->api_port)
 		reject(optional(f, "port"), "must differ from apiServerPort");
 }

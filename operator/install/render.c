@@ -300,15 +300,20 @@ static void restart_for_interfaces(const struct metallb *m, struct json_object *
 		 list_checksum);
 }
 
+static void add_capability(struct json_object *container_spec, const char *name)
+{
+	struct json_object *caps = render_at(container_spec, "securityContext.capabilities");
+
+	json_append(json_child(caps, "add", "[]"), "%s", name);
+}
+
 /*
  * Grants the speaker NET_ADMIN and sets the ANNOTATION_DATA_PLANE annotation. The annotation tells
  * a terminating speaker that the next speaker pod will take over its data plane rules.
  */
 static void enable_data_plane(struct json_object *o, struct json_object *container_spec)
 {
-	struct json_object *caps = render_at(container_spec, "securityContext.capabilities");
-
-	json_append(json_child(caps, "add", "[]"), "'NET_ADMIN'");
+	add_capability(container_spec, "NET_ADMIN");
 	json_set(render_at(o, "metadata.annotations"), "{%s:%s}", ANNOTATION_DATA_PLANE, "true");
 }
 
@@ -352,6 +357,8 @@ static struct json_object *speaker(const struct metallb *m, const struct render_
 	restart_for_interfaces(m, template);
 	if (m->data_plane)
 		enable_data_plane(o, container_spec);
+	if (strtol(m->settings[SETTING_BGP_PORT], NULL, 10) == PORT_BGP)
+		add_capability(container_spec, "NET_BIND_SERVICE");
 	render_pods(template, RENDER_SPEAKER, &m->speaker, &m->node_selector,
 		    m->speaker_tolerations);
 	return o;

@@ -166,5 +166,7 @@ struct bgp_router *bgp_router(struct bgp *b);
 void bgp_links_changed(struct bgp *b);
 /* Updates sockets, sends pending data and rearms the timer. Call it after changing the router. */
 void bgp_flush(struct bgp *b);
+/* Returns why a listener is not open (borrowed), or "". bgp_flush() retries. Accepts NULL. */
+const char *bgp_listen_error(const struct bgp *b);
 
 #endif

@@ -145,6 +145,13 @@ void bgp_flush(struct bgp *b)
 		b->generation = b->router.generation;
 		bgp_discoveries_update(b);
 		bgp_listeners_update(b);
+	} else if (*b->listen_error.msg && clock_now() >= b->listen_retry_at) {
+		bgp_listeners_update(b);
 	}
 	bgp_io_sync(b);
+}
+
+const char *bgp_listen_error(const struct bgp *b)
+{
+	return b ? b->listen_error.msg : "";
 }

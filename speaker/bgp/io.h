@@ -23,6 +23,7 @@
 #define BGP_LINGER_MAX   64 /* sockets waiting for the peer's FIN */
 #define BGP_LINGER_TIME  2.0
 #define BGP_BACKLOG      128
+#define BGP_LISTEN_RETRY (5 * USEC_PER_SEC)
 
 /*
  * A TCP connection to a peer. `peer` is NULL while the socket is lingering, that is,
@@ -73,6 +74,8 @@ struct bgp {
 	void *user;
 	ev_timer timer;
 	uint16_t listen_port;
+	struct err listen_error; /* "" if all listeners are open */
+	usec_t listen_retry_at;
 	struct list listeners, discoveries, lingering;
 	size_t n_lingering;
 	struct log_limit rejected_log, accept_log;

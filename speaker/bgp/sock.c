@@ -347,22 +347,15 @@ static void on_listener(struct ev_loop *loop, ev_io *w, int revents)
 
 static int listener_open(const struct bgp *b, int family, const char *vrf)
 {
-	struct ip any = {.family = family == AF_INET6 ? IP_V6 : IP_V4};
-	struct sockaddr_storage ss;
-	int on = 1;
-	int fd = helper_open_ip_socket(family, SOCK_STREAM, vrf);
+	int fd = helper_open_socket(&(struct socket_spec){SOCKET_BGP_LISTENER,
+							  family == AF_INET6 ? IP_V6 : IP_V4,
+							  .device = vrf, .port = b->listen_port});
 
 	if (fd < 0)
 		return fd;
 	int r = bgp_sockopt_set_listener(fd, family);
-	socklen_t len = sockaddr_from_ip(&any, b->listen_port, &ss);
 
-	if (r == 0 && setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) < 0)
-		r = -errno;
-	if (r == 0 && family == AF_INET6 &&
-	    setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof(on)) < 0)
-		r = -errno;
-	if (r == 0 && (bind(fd, (struct sockaddr *)&ss, len) < 0 || listen(fd, BGP_BACKLOG) < 0))
+	if (r == 0 && listen(fd, BGP_BACKLOG) < 0)
 		r = -errno;
 	if (r == 0)
 		return fd;
@@ -402,8 +395,9 @@ static void listener_add(struct bgp *b, int family, const char *vrf)
 	int fd = listener_open(b, family, vrf);
 
 	if (fd < 0) {
-		log_warn("bgp: cannot listen", "port", log_int(b->listen_port), "vrf", vrf, "error",
-			 strerror(-fd), NULL);
+		if (fd != -EAFNOSUPPORT) /* IPv6 may be disabled. */
+			(void)err_set(&b->listen_error, "cannot listen on TCP port %u%s%s: %s",
+				      b->listen_port, *vrf ? " in VRF " : "", vrf, strerror(-fd));
 		return;
 	}
 	struct bgp_listener *l = xcalloc(1, sizeof(*l));
@@ -467,6 +461,8 @@ void bgp_listeners_update(struct bgp *b)
 
 	if (!b->listen_port)
 		return;
+	b->listen_error.msg[0] = '\0';
+	b->listen_retry_at = clock_now() + BGP_LISTEN_RETRY;
 	listener_add(b, AF_INET, "");
 	listener_add(b, AF_INET6, "");
 	for (size_t i = 0; i < b->router.n_peers; i++) {

@@ -17,7 +17,7 @@
 #include "speaker/helper/server.h"
 
 static const uint32_t capabilities[HELPER_ROLES] = {
-	[HELPER_ROLE_SOCKETS] = 1u << CAP_NET_RAW,
+	[HELPER_ROLE_SOCKETS] = 1u << CAP_NET_RAW | 1u << CAP_NET_BIND_SERVICE,
 	[HELPER_ROLE_STATIC] = 1u << CAP_NET_RAW | 1u << CAP_NET_ADMIN,
 	[HELPER_ROLE_DATA_PLANE] = 1u << CAP_NET_ADMIN,
 };

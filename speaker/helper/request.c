@@ -2,6 +2,8 @@
 
 #include <limits.h>
 
+#include "metallb/speaker_settings.h"
+
 const char *const helper_role_names[HELPER_ROLES] = {
 	[HELPER_ROLE_SOCKETS] = "sockets",
 	[HELPER_ROLE_STATIC] = "static",
@@ -87,7 +89,7 @@ void helper_request_encode(const struct helper_request *request, struct buf *out
 	field_put_string(out, s->device ? s->device : "");
 	field_put_ip(out, &request->vip);
 	field_put_ip(out, &request->peer);
-	field_put_u32(out, request->port);
+	field_put_u32(out, request->op == HELPER_OPEN_SOCKET ? s->port : request->port);
 	field_put_u32(out, request->peer_port);
 	field_put_u32(out, (size_t)(request->duration / USEC_PER_MSEC));
 }
@@ -96,6 +98,10 @@ static bool socket_is_valid(const struct socket_spec *s)
 {
 	if (s->kind == SOCKET_ARP || s->kind == SOCKET_NDP)
 		return s->ifindex != 0;
+	/* The speaker must not be able to pose as another of the node's services. */
+	if (s->kind == SOCKET_BGP_LISTENER && s->port < PORT_UNPRIVILEGED_MIN &&
+	    s->port != PORT_BGP)
+		return false;
 	return s->kind == SOCKET_HEARTBEAT || s->kind == SOCKET_STATIC_HEARTBEAT ||
 	       s->family == IP_V4 || s->family == IP_V6;
 }
@@ -153,7 +159,7 @@ bool helper_request_decode(const void *data, size_t len, enum helper_role role,
 	out->socket.device = field_take_string(&r, DEVICE_NAME_MAX);
 	out->vip = field_take_ip(&r);
 	out->peer = field_take_ip(&r);
-	out->port = (uint16_t)field_take_u32(&r, UINT16_MAX);
+	out->port = out->socket.port = (uint16_t)field_take_u32(&r, UINT16_MAX);
 	out->peer_port = (uint16_t)field_take_u32(&r, UINT16_MAX);
 	out->duration = field_take_u32(&r, HELPER_DURATION_MAX / USEC_PER_MSEC) * USEC_PER_MSEC;
 	if (r.bad || rd_left(&r) > 0 || !is_valid(out))

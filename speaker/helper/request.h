@@ -31,6 +31,7 @@ enum socket_kind {
 	SOCKET_ICMP,             /* family, device */
 	SOCKET_TCP,              /* family, device */
 	SOCKET_UDP,              /* family, device */
+	SOCKET_BGP_LISTENER,     /* family, device, port */
 	SOCKET_KINDS
 };
 
@@ -39,6 +40,7 @@ struct socket_spec {
 	enum ip_family family;
 	unsigned ifindex;
 	const char *device; /* an interface or VRF to bind to; NULL or "": none */
+	uint16_t port;
 };
 
 /* The comments name the fields of struct helper_request. See static/kernel.h and forward.h. */

@@ -9,6 +9,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "metallb/sockaddr.h"
 #include "metallb/xalloc.h"
 #include "speaker/bfd/echo.h"
 #include "speaker/health/wire.h"
@@ -155,6 +156,22 @@ static int ip_open(const struct socket_spec *s, int type, int protocol)
 	return fd;
 }
 
+static int listener_open(const struct socket_spec *s)
+{
+	struct sockaddr_storage address;
+	socklen_t len = sockaddr_from_ip(&(struct ip){(uint8_t)s->family}, s->port, &address);
+	int fd = ip_open(s, SOCK_STREAM, 0), on = 1;
+
+	if (fd < 0)
+		return fd;
+	if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) < 0 ||
+	    (s->family == IP_V6 &&
+	     setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof(on)) < 0) ||
+	    bind(fd, (const struct sockaddr *)&address, len) < 0)
+		return fail(fd);
+	return fd;
+}
+
 int sockets_open(const struct socket_spec *s)
 {
 	switch (s->kind) {
@@ -184,6 +201,8 @@ int sockets_open(const struct socket_spec *s)
 		return ip_open(s, SOCK_STREAM, 0);
 	case SOCKET_UDP:
 		return ip_open(s, SOCK_DGRAM, 0);
+	case SOCKET_BGP_LISTENER:
+		return listener_open(s);
 	case SOCKET_KINDS:
 		break;
 	}

@@ -1,5 +1,5 @@
 /*
- * Opens the sockets that need NET_RAW.
+ * Opens the sockets that need NET_RAW or NET_BIND_SERVICE.
  */
 #ifndef SPEAKER_HELPER_SOCKETS_H
 #define SPEAKER_HELPER_SOCKETS_H

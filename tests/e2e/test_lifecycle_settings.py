@@ -1,7 +1,11 @@
 """Speaker settings in the MetalLB resource."""
 
+import socket
+
 from tests.cluster.netns import NetnsError
 from tests.e2e.lab import SYSTEM, wait_installed
+from tests.e2e.test_bgp_speaker import peer
+from tests.e2e.test_cli_doctor import doctor_findings
 from tests.e2e.test_layer2_moves import EXCLUDE, announce_service, label_node
 from tests.e2e.test_lifecycle_resource import (  # noqa: F401
     installed,
@@ -30,6 +34,42 @@ def test_ignore_exclude_label(lab, installed):  # noqa: F811
         for node in lab.cluster.nodes:
             label_node(lab, node.name, None)
     assert EXCLUDE not in str(lab.api.list("Node"))
+
+
+def test_settings_work_in_the_sandbox(lab, installed):  # noqa: F811
+    """The speakers run with a value other than the default for each setting. On one node, both ports are in use at
+    first, which doctor reports.
+    """
+    router, busy = installed.client(), installed.nodes[0]
+    settings = {
+        "bgpGracefulShutdownTime": "1s", "bgpListenPort": 179, "heartbeatPort": 7950, "heartbeatTimeout": "3s",
+        "l2GracefulRestartTime": "30s", "memberlistWAN": True,
+    }
+
+    def errors():
+        return " ".join(message for rows in doctor_findings(installed)[1].values() for _, message in rows)
+
+    def sends_open(node):
+        try:
+            with router.ns.call(lambda: socket.create_connection((node.plan.ip4, 179), 5)) as connection:
+                return connection.recv(19)[18:] == b"\1"
+        except ConnectionError:
+            return False
+
+    peer(lab, router.ip4)
+    with busy.ns.call(lambda: socket.create_server(("", 179))), busy.ns.call(lambda: socket.socket(type=socket.SOCK_DGRAM)) as udp:
+        udp.bind(("", 7950))
+        patch(installed, {"speakerGratuitousARPInterval": "10s", "speakerConfig": settings})
+        installed.wait_for(lambda: "--bgp-listen-port=179" in speaker_spec(installed)["containers"][0]["args"], 10, "the flag")
+        installed.wait_for(lambda: speakers_rolled_out(installed), 180, "speakers with the settings")
+        found = errors()
+        assert "bgpListenPort: cannot listen on TCP port 179: Address already in use" in found
+        assert f"heartbeatPort: cannot bind {busy.plan.ip4} port 7950: Address already in use" in found
+    installed.wait_for(lambda: "already in use" not in errors(), 60, "both ports to be open", interval=2)
+    for node in installed.nodes:
+        installed.wait_for(lambda: sends_open(node), 30, f"an OPEN from {node.name}")  # noqa: B023
+        installed.wait_for(lambda: {item["state"] for item in lab.peer_health(node).values()} == {"Up"}, 60, "heartbeats")  # noqa: B023
+    announce_service(lab)
 
 
 def test_invalid_value_is_rejected(installed):  # noqa: F811

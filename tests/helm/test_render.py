@@ -22,7 +22,7 @@ def test_speaker_values():
         "nodeSelector": {"edge": True},
         "tolerations": [{"key": "edge", "operator": "Exists"}],
         "dataPlane": {"enabled": True, "keepConnections": True},
-        "settings": {"memberlistWAN": False, "heartbeatPort": 0},
+        "settings": {"memberlistWAN": False, "heartbeatPort": 0, "bgpListenPort": 179},
     }
     chart = render({"speaker": speaker, "loadBalancerClass": "lan"})
     spec, main = pod(chart, "speaker"), container(chart, "speaker")
@@ -30,7 +30,7 @@ def test_speaker_values():
     assert spec["tolerations"][2:] == speaker["tolerations"]
     assert {"--lb-class=lan", "--ml-wan-config=false", "--heartbeat-port=0"} <= set(main["args"])
     assert {"--data-plane=true", "--keep-connections=true"} <= set(main["args"])
-    assert main["securityContext"]["capabilities"]["add"] == ["NET_RAW", "NET_ADMIN"]
+    assert main["securityContext"]["capabilities"]["add"] == ["NET_RAW", "NET_ADMIN", "NET_BIND_SERVICE"]
     assert chart["DaemonSet", "metallb-speaker"]["metadata"]["annotations"]["metallb.io/data-plane"] == "true"
     assert "heartbeat" not in [port["name"] for port in main["ports"]]
 

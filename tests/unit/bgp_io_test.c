@@ -181,12 +181,17 @@ static void test_listeners_are_retried(void **state)
 
 	configure();
 	assert_int_equal(count_listeners(), 0);
+	assert_non_null(strstr(bgp_listen_error(bgp), "Address already in use"));
 	for (size_t i = 0; i < ARRAY_SIZE(blockers); i++) {
 		drop(blockers[i]);
 		cfg.vrf = "missing";
 		configure();
 		assert_int_equal(count_listeners(), i + 1);
 	}
+	assert_non_null(strstr(bgp_listen_error(bgp), "in VRF missing: No such device"));
+	cfg.vrf = "";
+	configure();
+	assert_string_equal(bgp_listen_error(bgp), "");
 }
 
 static void test_accept_pauses_without_descriptors(void **state)

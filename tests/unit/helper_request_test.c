@@ -34,6 +34,10 @@ static void test_sockets(void **state)
 	assert_true(accepts_socket((struct socket_spec){SOCKET_TCP, IP_V6, 0, "123456789012345"}));
 	assert_false(
 		accepts_socket((struct socket_spec){SOCKET_TCP, IP_V6, 0, "1234567890123456"}));
+	assert_true(accepts_socket((struct socket_spec){SOCKET_BGP_LISTENER, IP_V4, .port = 179}));
+	assert_true(accepts_socket((struct socket_spec){SOCKET_BGP_LISTENER, IP_V6, .port = 1024}));
+	assert_false(
+		accepts_socket((struct socket_spec){SOCKET_BGP_LISTENER, IP_V4, .port = 1023}));
 	assert_false(accepts_socket((struct socket_spec){SOCKET_NDP}));
 	assert_false(accepts_socket((struct socket_spec){SOCKET_ICMP, 5}));
 	assert_false(accepts_socket((struct socket_spec){SOCKET_KINDS, IP_V4, 2}));

@@ -342,7 +342,7 @@ static void test_rejected_files_change_nothing(void **state)
 		{"", KEY, "/a: line 1: vips: is required (keeping the last valid"},
 		{VIP, "", "keyFile /a.key: contains no key"},
 		{VIP, NULL, "keyFile /a.key: missing"},
-		{VIP "port: 1", KEY, "/a: port: restart the speaker"},
+		{VIP "port: 1024", KEY, "/a: port: restart the speaker"},
 		{VIP "restartGracePeriod: 2s", KEY, "/a: restartGracePeriod: restart the speaker"},
 	};
 

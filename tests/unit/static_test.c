@@ -64,6 +64,7 @@ static void test_errors_name_line_and_field(void **state)
 		{BASE "interface: [x]", "line 5: interface: must be a single value"},
 		{BASE "interface: abcdefghijklmnop", "is not an interface name"},
 		{BASE "port: 65536", "line 5: port: \"65536\" is not a number from 1 to 65535"},
+		{BASE "port: 1023", "line 5: port: must be at least 1024"},
 		{BASE "port: 6443", "line 5: port: must differ"},
 		{BASE "zzz: x", "line 5: zzz: unknown field"},
 		{BASE "port: 1x", "line 5: port: \"1x\" is not a number"},
@@ -175,7 +176,7 @@ static void test_number_limits(void **state)
 		const char *key, *unit;
 		long long min, max;
 	} cases[] = {
-		{"port", "", 1, 65535},
+		{"port", "", 1024, 65535},
 		{"apiServerPort", "", 1, 65535},
 		{"restartGracePeriod", "s", 2, 60},
 		{"drainPeriod", "s", 1, 15},

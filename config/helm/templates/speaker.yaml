@@ -150,6 +150,9 @@ spec:
                 {{- if $s.dataPlane.enabled }}
                 - NET_ADMIN
                 {{- end }}
+                {{- if eq (int $s.settings.bgpListenPort) 179 }}
+                - NET_BIND_SERVICE
+                {{- end }}
           volumeMounts:
             - name: memberlist
               mountPath: {{ quote $s.memberlist.mlSecretKeyPath }}
