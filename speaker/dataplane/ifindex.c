@@ -1,5 +1,6 @@
 #include "speaker/dataplane/ifindex.h"
 
+#include <errno.h>
 #include <net/if.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -15,10 +16,13 @@ unsigned ifindex_find(const char *name)
 	if (fd < 0)
 		return 0;
 	snprintf(request.ifr_name, sizeof(request.ifr_name), "%s", name);
-	/* Binding fails for a missing interface without loading a module. */
-	bool found = setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, request.ifr_name,
-				sizeof(request.ifr_name)) == 0 &&
-		     ioctl(fd, SIOCGIFINDEX, &request) == 0;
+	/*
+	 * Binding fails for a missing interface without loading a module, as the ioctl would.
+	 * Before Linux 5.7, it needs NET_RAW, which the helper lacks.
+	 */
+	int r = setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, request.ifr_name,
+			   sizeof(request.ifr_name));
+	bool found = (r == 0 || errno == EPERM) && ioctl(fd, SIOCGIFINDEX, &request) == 0;
 
 	close(fd);
 	return found ? (unsigned)request.ifr_ifindex : 0;
