@@ -1,7 +1,6 @@
 /*
- * Caches entries of the kernel's neighbor table. A lookup (RTM_GETNEIGH; requires Linux 5.0) waits
- * for the RTNL lock, so each peer is looked up once and then updated from the kernel's
- * notifications.
+ * Caches entries of the kernel's neighbor table. A lookup waits for the RTNL lock, so each peer is
+ * looked up once and then updated from the kernel's notifications.
  */
 #include <errno.h>
 #include <libmnl/libmnl.h>
@@ -46,28 +45,29 @@ static int on_attribute(const struct nlattr *attr, void *user)
 }
 
 /* Applies a reply or a notification to the cached entry that it concerns, if any. */
-static void message_apply(struct bfd_neighbors *cache, const uint8_t *data, ssize_t len)
+static int message_apply(const struct nlmsghdr *head, void *user)
 {
-	const struct nlmsghdr *head = (const void *)data;
+	struct bfd_neighbors *cache = user;
 	struct neighbor update = {0}, *entry;
 	struct ndmsg nd;
 
-	if (!mnl_nlmsg_ok(head, (int)len) || mnl_nlmsg_get_payload_len(head) < sizeof(nd) ||
+	if (mnl_nlmsg_get_payload_len(head) < sizeof(nd) ||
 	    (head->nlmsg_type != RTM_NEWNEIGH && head->nlmsg_type != RTM_DELNEIGH) ||
 	    mnl_attr_parse(head, sizeof(nd), on_attribute, &update) < 0)
-		return;
+		return MNL_CB_OK;
 	memcpy(&nd, mnl_nlmsg_get_payload(head), sizeof(nd));
 	update.key.ifindex = (uint32_t)nd.ndm_ifindex;
 	update.resolved &= head->nlmsg_type == RTM_NEWNEIGH && (nd.ndm_state & NUD_KNOWN);
 	entry = table_find_n(&cache->entries, &update.key, sizeof(update.key));
 	if (entry && nd.ndm_family != AF_BRIDGE)
 		*entry = update;
+	return MNL_CB_OK;
 }
 
 static void on_events(struct ev_loop *loop, ev_io *w, int revents)
 {
 	struct bfd *b = container_of(w, struct bfd, neighbors.io);
-	_Alignas(struct nlmsghdr) uint8_t buf[NETLINK_REQUEST_MAX];
+	_Alignas(struct nlmsghdr) uint8_t buf[NETLINK_MESSAGE_MAX];
 
 	(void)loop;
 	(void)revents;
@@ -78,7 +78,7 @@ static void on_events(struct ev_loop *loop, ev_io *w, int revents)
 			bfd_neighbors_close(b); /* Notifications were lost, so start over. */
 		if (n < 0)
 			return;
-		message_apply(&b->neighbors, buf, n);
+		mnl_cb_run(buf, (size_t)n, 0, 0, message_apply, &b->neighbors);
 	}
 }
 
@@ -122,20 +122,18 @@ static int entry_add(struct bfd_neighbors *cache, const struct key *key)
 	_Alignas(struct nlmsghdr) uint8_t buf[NETLINK_REQUEST_MAX] = {0};
 	struct nlmsghdr *head = mnl_nlmsg_put_header(buf);
 	struct ndmsg *nd;
-	ssize_t n;
 
 	head->nlmsg_type = RTM_GETNEIGH;
-	head->nlmsg_flags = NLM_F_REQUEST;
+	head->nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP; /* Getting one entry needs Linux 5.0. */
 	nd = mnl_nlmsg_put_extra_header(head, sizeof(*nd));
 	nd->ndm_family = key->ip_len == sizeof(key->ip) ? AF_INET6 : AF_INET;
-	nd->ndm_ifindex = (int)key->ifindex;
-	mnl_attr_put(head, NDA_DST, key->ip_len, key->ip);
-	n = netlink_request(buf);
-	if (n < 0)
-		return (int)n;
+	mnl_attr_put_u32(head, NDA_IFINDEX, key->ifindex);
 	table_set_n(&cache->entries, key, sizeof(*key), xcalloc(1, sizeof(struct neighbor)));
-	message_apply(cache, buf, n);
-	return 0;
+	int r = netlink_request(head, message_apply, cache);
+
+	if (r < 0)
+		free(table_del_n(&cache->entries, key, sizeof(*key)));
+	return r;
 }
 
 int bfd_neighbor(struct bfd *b, const struct ip *ip, unsigned ifindex, uint8_t mac[MAC_LEN])

@@ -1,5 +1,5 @@
 /*
- * Each request uses a new socket, so the only message received is its reply.
+ * Each request uses a new socket, so it receives nothing but its replies.
  */
 #include "speaker/net/netlink_request.h"
 
@@ -9,31 +9,47 @@
 #include <sys/socket.h>
 #include <sys/time.h>
 
-static ssize_t transact(struct mnl_socket *sock, uint8_t *buf)
+static int transact(struct mnl_socket *sock, const struct nlmsghdr *request,
+		    netlink_reply_fn *on_reply, void *user)
 {
-	const struct nlmsghdr *head = (const void *)buf;
+	_Alignas(struct nlmsghdr) uint8_t buf[NETLINK_MESSAGE_MAX];
 	struct timeval limit = {.tv_sec = 1};
-	ssize_t n;
+	int r;
 
 	if (setsockopt(mnl_socket_get_fd(sock), SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof(limit)) <
 		    0 ||
 	    mnl_socket_bind(sock, 0, MNL_SOCKET_AUTOPID) < 0 ||
-	    mnl_socket_sendto(sock, head, head->nlmsg_len) < 0)
+	    mnl_socket_sendto(sock, request, request->nlmsg_len) < 0)
 		return -errno;
-	n = mnl_socket_recvfrom(sock, buf, NETLINK_REQUEST_MAX);
-	return n < 0 ? -errno : n;
+	do {
+		ssize_t n = mnl_socket_recvfrom(sock, buf, sizeof(buf));
+
+		r = n < 0 ? MNL_CB_ERROR : mnl_cb_run(buf, (size_t)n, 0, 0, on_reply, user);
+	} while (r == MNL_CB_OK);
+	return r == MNL_CB_ERROR ? -errno : 0;
 }
 
-ssize_t netlink_request(uint8_t buf[NETLINK_REQUEST_MAX])
+int netlink_request(const struct nlmsghdr *request, netlink_reply_fn *on_reply, void *user)
 {
 	struct mnl_socket *sock = mnl_socket_open2(NETLINK_ROUTE, SOCK_CLOEXEC);
-	ssize_t n;
 
 	if (!sock)
 		return -errno;
-	n = transact(sock, buf);
+	int r = transact(sock, request, on_reply, user);
+
 	mnl_socket_close(sock);
-	return n;
+	return r;
+}
+
+static int on_route(const struct nlmsghdr *head, void *user)
+{
+	const uint8_t *data = (const void *)head;
+	struct nl_event *route = user;
+	const char *reason;
+
+	if (!netlink_parse(&data, &(size_t){head->nlmsg_len}, route, &reason))
+		route->type = NL_OTHER;
+	return MNL_CB_STOP;
 }
 
 static void address_put(struct nlmsghdr *head, uint16_t type, const struct ip *ip)
@@ -46,8 +62,6 @@ bool netlink_get_route(const struct ip *to, const struct ip *from, unsigned oif,
 {
 	_Alignas(struct nlmsghdr) uint8_t buf[NETLINK_REQUEST_MAX] = {0};
 	struct nlmsghdr *head = mnl_nlmsg_put_header(buf);
-	const uint8_t *p = buf;
-	const char *reason;
 	struct rtmsg *rt;
 
 	head->nlmsg_type = RTM_GETROUTE;
@@ -62,10 +76,8 @@ bool netlink_get_route(const struct ip *to, const struct ip *from, unsigned oif,
 	}
 	if (oif)
 		mnl_attr_put_u32(head, RTA_OIF, oif);
-	ssize_t n = netlink_request(buf);
-	size_t len = n > 0 ? (size_t)n : 0;
-
-	return netlink_parse(&p, &len, route, &reason) && !reason && route->type == NL_ROUTE &&
+	route->type = NL_OTHER;
+	return netlink_request(head, on_route, route) == 0 && route->type == NL_ROUTE &&
 	       route->ifindex;
 }
 

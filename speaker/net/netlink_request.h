@@ -4,20 +4,20 @@
 #ifndef SPEAKER_NET_NETLINK_REQUEST_H
 #define SPEAKER_NET_NETLINK_REQUEST_H
 
-#include <stddef.h>
-#include <stdint.h>
-#include <sys/types.h>
-
 #include "speaker/net/netlink_parse.h"
 
 #define LOOPBACK_IFINDEX    1
-#define NETLINK_REQUEST_MAX 4096
+#define NETLINK_REQUEST_MAX 128
+#define NETLINK_MESSAGE_MAX 8192 /* the smallest buffer that holds any part of a dump */
+
+struct nlmsghdr;
+typedef int netlink_reply_fn(const struct nlmsghdr *reply, void *user);
 
 /*
- * Sends the request in `buf` and stores the reply in `buf`. Returns the length of the reply in
- * bytes, or -errno.
+ * Sends a request, and passes each reply to `on_reply` until that returns MNL_CB_STOP or the dump
+ * ends. Returns 0 or -errno.
  */
-ssize_t netlink_request(uint8_t buf[NETLINK_REQUEST_MAX]);
+int netlink_request(const struct nlmsghdr *request, netlink_reply_fn *on_reply, void *user);
 
 /*
  * Looks up the route to `to`. `from` is the source IP or has the family IP_NONE, and `oif` is the
