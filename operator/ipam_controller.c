@@ -9,7 +9,7 @@
 #include "operator/metrics.h"
 #include "operator/peers/peer_status.h"
 
-#define WATCHED_KINDS_MAX (RECONCILE_KINDS_MAX + 3) /* plus BGPPeers, BGPSessions and Nodes */
+#define WATCHED_KINDS_MAX (RECONCILE_KINDS_MAX + 2) /* plus BGPPeers and BGPSessions */
 /*
  * Seconds to wait before listing the Nodes again, multiplied by the number of Nodes. This keeps the
  * API server load independent of the cluster size.
@@ -55,7 +55,7 @@ static void on_relist_timer(struct ev_loop *loop, ev_timer *w, int revents)
 
 static void schedule_node_relist(struct ipam_controller *a, double seconds)
 {
-	if (!a->spec.avoid_nodes || ev_is_active(&a->relist_timer))
+	if (ev_is_active(&a->relist_timer))
 		return;
 	ev_timer_set(&a->relist_timer, seconds, 0.);
 	ev_timer_start(kube_client_loop(a->spec.client), &a->relist_timer);
@@ -136,7 +136,7 @@ void ipam_controller_sync_metrics(struct ipam_controller *a)
 
 /* ---- lifecycle ---- */
 
-/* Collects the kinds to cache, without duplicates, and returns their number. */
+/* Collects the kinds to cache and returns their number. */
 static size_t collect_watched_kinds(const struct ipam_controller *a, struct cache_subscription *out)
 {
 	size_t n = 0;
@@ -148,9 +148,6 @@ static size_t collect_watched_kinds(const struct ipam_controller *a, struct cach
 	out[n++] = (struct cache_subscription){API_BGPPEER, a->spec.ns, .optional = true};
 	out[n++] = (struct cache_subscription){API_BGPSESSION, a->spec.ns, .optional = true,
 					       .allow_missing = true};
-	if (!a->spec.avoid_nodes)
-		out[n++] = (struct cache_subscription){API_NODE, .no_metadata = true,
-						       .optional = true};
 	return n + reconcile_watched_kinds(a->reconcile, &out[n]);
 }
 
@@ -198,7 +195,6 @@ struct ipam_controller *ipam_controller_new(const struct ipam_controller_spec *s
 		.backend = spec->backend,
 		.pod_name = spec->pod_name,
 		.lb_class = spec->lb_class,
-		.avoid_nodes = spec->avoid_nodes,
 		.enqueue = on_enqueue,
 		.user = a,
 	};

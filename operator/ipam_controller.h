@@ -19,7 +19,6 @@ struct ipam_controller_spec {
 	enum bgp_backend backend;
 	const char *pod_name;          /* owner of the ConfigurationState, or "" */
 	const char *lb_class;          /* "" = Services without a class */
-	bool avoid_nodes;              /* never allocate a node IP automatically */
 	bool (*may_write)(void *user); /* checked before each write */
 	void *user;
 };

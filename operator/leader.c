@@ -179,7 +179,6 @@ static void start_ipam_controller(struct leader *l)
 		.backend = l->backend,
 		.pod_name = o->pod_name,
 		.lb_class = l->lb_class,
-		.avoid_nodes = o->avoid_node_addresses,
 		.may_write = may_write,
 		.user = l,
 	};

@@ -95,8 +95,6 @@ static const struct flag table[] = {
 	 AT(deploy_servicemonitors), "create ServiceMonitors"},
 	{"disable-network-policies", "DISABLE_NETWORK_POLICIES", "false", FLAG_BOOL,
 	 AT(disable_network_policies), "do not create a NetworkPolicy for the operator"},
-	{"avoid-node-addresses", NULL, "true", FLAG_BOOL, AT(avoid_node_addresses),
-	 "exclude node IPs from automatic allocation"},
 	{"mark-pods-not-ready", NULL, "false", FLAG_BOOL, AT(mark_pods_not_ready),
 	 "mark the pods of dead nodes as not ready, even without spec.markPodsNotReady; the "
 	 "speakers need the same flag"},

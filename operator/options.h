@@ -40,7 +40,7 @@ struct options {
 	const char *speaker_image, *speaker_service_account, *frrk8s_namespace;
 	int speaker_metrics_port, speaker_health_port, ml_bind_port;
 	int progress_deadline_s;
-	bool avoid_node_addresses, mark_pods_not_ready;
+	bool mark_pods_not_ready;
 };
 
 /* Applies defaults, then the environment, then argv[1..]. Returns false with err if invalid. */

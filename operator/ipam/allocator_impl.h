@@ -54,7 +54,7 @@ struct pool_list {
 
 struct allocator {
 	struct pool *pools;     /* sorted by name */
-	struct pool *unclaimed; /* like `pools`, but Services' previous IPs also count as used */
+	struct pool *unclaimed; /* like `pools`, without node IPs and Services' previous IPs */
 	size_t n_pools;
 	struct range_entry *range_index;
 	size_t n_ranges;

@@ -1,7 +1,8 @@
 /*
  * Selects the pool and IPs for a Service. Pools pinned to the Service's namespace or labels by
  * serviceAllocation are tried first, by priority, then unrestricted pools, by name. Within a pool,
- * the Service gets the lowest IP that is free or that its sharing key allows it to share.
+ * the Service gets the lowest IP that is free or that its sharing key allows it to share. It gets a
+ * node IP or another Service's previous IP only if the pool has nothing else.
  */
 #include <assert.h>
 
@@ -110,7 +111,7 @@ static bool lowest_shared(const struct allocator *a, const struct alloc_service 
 	for (; lo < s->n && ip_cmp(&s->items[lo], &range->last) <= 0; lo++) {
 		const struct ip *ip = &s->items[lo];
 
-		if (pool_is_buggy(p, ip) || pool_is_avoided(p, ip) || allocator_node_of(a, ip) ||
+		if (pool_is_buggy(p, ip) || pool_is_avoided(p, ip) || node_ips_find(p->nodes, ip) ||
 		    !allocator_check_sharing(a, svc, ip, ALLOC_REQUESTED, NULL))
 			continue;
 		*out = *ip;
@@ -290,11 +291,13 @@ static bool choose_named(struct allocator *a, const struct alloc_service *svc,
 bool allocator_may_choose(const struct allocator *a, const struct alloc_service *svc,
 			  const struct alloc_constraints *constraints, const struct ip *ip)
 {
-	if (!allocator_allows(a, svc, ip) || allocator_node_of(a, ip))
+	if (!allocator_allows(a, svc, ip))
 		return false;
 	const struct pool *p = allocator_find_range(a, ip)->pool;
+	struct ip other;
 
-	if (pool_is_avoided(p, ip))
+	if (pool_is_avoided(p, ip) || (allocator_node_of(a, ip) &&
+				       pool_lowest(&a->unclaimed[p - a->pools], fam_of(ip), &other)))
 		return false;
 	return constraints->pool[0] ? strcmp(p->cfg->name, constraints->pool) == 0
 				    : p->cfg->auto_assign;

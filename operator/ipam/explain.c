@@ -33,8 +33,6 @@ static void explain_family(struct allocator *a, struct pool *p, const struct all
 		buf_printf(out, "%" PRId64 " of %" PRId64 " %s in use", p->in_use[fam],
 			   p->capacity[fam], fam_name(fam));
 		allocator_explain_claims(a, p, svc, fam, out);
-		if (p->in_use[fam] < p->capacity[fam])
-			buf_add_str(out, ", the rest are node IPs");
 	}
 }
 

@@ -22,7 +22,7 @@ static inline const char *fam_name(unsigned fam)
 	return fam == FAM_V4 ? "IPv4" : "IPv6";
 }
 
-/* Node IPs, which are never allocated automatically. Sorted and unique. */
+/* Node IPs, which are allocated last. Sorted and unique. */
 struct node_ips {
 	struct ip *items;
 	const char **names; /* node names, parallel to items */
@@ -41,7 +41,7 @@ struct pool {
 	bool has_family[FAM_COUNT];         /* The pool has a range of this family. */
 };
 
-/* Initializes an unused pool. cfg and nodes are borrowed. */
+/* Initializes an unused pool that excludes `nodes`. cfg and nodes are borrowed. */
 void pool_init(struct pool *p, const struct config_pool *cfg, const struct node_ips *nodes);
 void pool_fini(struct pool *p);
 /* Marks a free IP as in use. */

@@ -85,6 +85,14 @@ static void index_pool(struct allocator *a, struct pool *p)
 	}
 }
 
+static void init_pool(struct allocator *a, size_t i, const struct config_pool *cfg)
+{
+	static const struct node_ips none;
+
+	pool_init(&a->pools[i], cfg, &none);
+	pool_init(&a->unclaimed[i], cfg, &a->nodes);
+}
+
 static void build_pools(struct allocator *a, const struct config *cfg)
 {
 	size_t n_ranges = 0;
@@ -98,8 +106,7 @@ static void build_pools(struct allocator *a, const struct config *cfg)
 	for (size_t i = 0; i < a->n_pools; i++) {
 		struct pool *p = &a->pools[i];
 
-		pool_init(p, &cfg->pools[i], &a->nodes);
-		pool_init(&a->unclaimed[i], p->cfg, &a->nodes);
+		init_pool(a, i, &cfg->pools[i]);
 		for (size_t j = 0; j < p->cfg->n_ranges; j++)
 			a->range_index[a->n_ranges++] =
 				(struct range_entry){p->cfg->ranges[j].range, p, j};
@@ -195,9 +202,8 @@ void allocator_set_nodes(struct allocator *a, const struct ip *ips, const char *
 		const struct config_pool *cfg = a->pools[i].cfg;
 
 		pool_fini(&a->pools[i]);
-		pool_init(&a->pools[i], cfg, &a->nodes);
 		pool_fini(&a->unclaimed[i]);
-		pool_init(&a->unclaimed[i], cfg, &a->nodes);
+		init_pool(a, i, cfg);
 	}
 	allocator_rebuild_usage(a);
 }

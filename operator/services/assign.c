@@ -73,6 +73,15 @@ void pass_event_allocated(struct pass *p)
 	for (size_t i = 0; i < p->current.n; i++)
 		buf_printf(&text, "%s\"%s\"", i ? " " : "", ip_format(&p->current.ip[i], ip));
 	pass_event(p, false, BALANCERS_IP_ALLOCATED, "Assigned IP [%s]", buf_str(&text));
+	for (size_t i = 0; i < p->current.n; i++) {
+		const char *node = allocator_node_of(p->s->alloc, &p->current.ip[i]);
+
+		if (node)
+			pass_event(p, true, BALANCERS_NODE_IP_ALLOCATED,
+				   "%s is an IP of node %s: it cannot fail over, and the Service's "
+				   "ports take precedence over the node's",
+				   ip_format(&p->current.ip[i], ip), node);
+	}
 }
 
 /*
@@ -141,20 +150,6 @@ static bool assign_requested(struct pass *p, struct err *err)
 	return true;
 }
 
-static void warn_about_node_ips(struct pass *p)
-{
-	char text[IP_STR_MAX];
-
-	for (size_t i = 0; i < p->request.n; i++) {
-		const char *node = allocator_node_of(p->s->alloc, &p->request.ip[i]);
-
-		if (node)
-			pass_event(p, true, BALANCERS_NODE_IP_ALLOCATED,
-				   "%s was allocated as requested, but is also an IP of node %s",
-				   ip_format(&p->request.ip[i], text), node);
-	}
-}
-
 bool pass_assign_ips(struct pass *p, struct err *err)
 {
 	if (!p->request_ok)
@@ -165,7 +160,6 @@ bool pass_assign_ips(struct pass *p, struct err *err)
 		if (!assign_requested(p, err))
 			return false;
 		pass_event_allocated(p);
-		warn_about_node_ips(p);
 		return true;
 	}
 	p->pools_searched = !(p->constraints.fam[FAM_V4] && p->constraints.fam[FAM_V6] &&

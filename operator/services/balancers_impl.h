@@ -46,7 +46,7 @@ void pass_event(struct pass *p, bool warning, enum balancers_reason reason, cons
 	__attribute__((format(printf, 4, 5)));
 /* Hashes an Event's reason and messages for deduplication. */
 uint64_t pass_event_hash(const struct balancers_event *e);
-/* Adds the IPAllocated Event for p->current. */
+/* Adds the IPAllocated Event for p->current, and a warning for each node IP. */
 void pass_event_allocated(struct pass *p);
 /* Reports whether the IPs in the status came from a pool that exists but is now invalid. */
 bool pass_has_invalid_pool(const struct pass *p);

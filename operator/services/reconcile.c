@@ -73,7 +73,7 @@ size_t reconcile_watched_kinds(const struct reconcile *r,
 {
 	const struct cache_subscription kinds[RECONCILE_KINDS_MAX] = {
 		/*
-		 * Nodes are watched to keep their IPs from being allocated. Startup waits only for
+		 * Nodes are watched so that their IPs are allocated last. Startup waits only for
 		 * each Node's first IP of each address type.
 		 */
 		{API_NODE, .no_metadata = true, .full_lists = true},
@@ -91,10 +91,9 @@ size_t reconcile_watched_kinds(const struct reconcile *r,
 		{API_SERVICE, .decode = decode_service, .prefilter = service_prefilter,
 		 .page_size = 5000},
 	};
-	size_t first = r->spec.avoid_nodes ? 0 : 1;
 
-	memcpy(out, &kinds[first], sizeof(kinds) - first * sizeof(*kinds));
-	return RECONCILE_KINDS_MAX - first;
+	memcpy(out, kinds, sizeof(kinds));
+	return RECONCILE_KINDS_MAX;
 }
 
 void reconcile_set_cache(struct reconcile *r, const struct cache *cache)
@@ -198,7 +197,7 @@ static void resync_all(struct reconcile *r, usec_t wall)
 	}
 }
 
-/* Passes the node IPs to the allocator, which excludes them from automatic allocation. */
+/* Passes the node IPs to the allocator, which allocates them last. */
 static void apply_nodes(struct reconcile *r)
 {
 	const struct kube_store *store = cache_store(r->ctx.cache, API_NODE);
@@ -265,7 +264,7 @@ static bool prepare(struct reconcile *r, usec_t wall)
 		log_count(r, "Service cache synced", "count",
 			  kube_store_count(cache_store(r->ctx.cache, API_SERVICE)));
 	}
-	if (r->nodes_dirty && r->spec.avoid_nodes)
+	if (r->nodes_dirty)
 		apply_nodes(r);
 	if (r->config_dirty)
 		apply_config(r, wall);

@@ -31,7 +31,6 @@ struct reconcile_spec {
 	enum bgp_backend backend;
 	const char *pod_name; /* owner of the ConfigurationState, or "" */
 	const char *lb_class; /* "" = Services without a class */
-	bool avoid_nodes;     /* never allocate a node IP automatically */
 	/* Enqueues `key` in the API writer for `target`. */
 	void (*enqueue)(void *user, enum reconcile_target target, const char *key);
 	void *user;

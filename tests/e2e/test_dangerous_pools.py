@@ -51,6 +51,17 @@ def test_node_ip_is_announced_only_by_its_node(lab):
         assert lab.owner(ip) is node
 
 
+def test_pool_of_one_node_ip_is_served(lab):
+    node = lab.cluster.nodes[1]
+    lab.pool(addresses=[f"{node.plan.ip4}/32"])
+    lab.l2()
+    lab.backend("web", replicas=1)
+    lab.service("web")
+    assert lab.wait_addresses("web") == [node.plan.ip4]
+    lab.wait_served(node.plan.ip4)
+    assert lab.owner(node.plan.ip4) is node
+
+
 def test_layer2_pool_outside_the_subnets(lab):
     elsewhere = ["203.0.113.0/28"]
     assert "Warning" not in warnings(lab, elsewhere)

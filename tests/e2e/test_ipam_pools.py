@@ -56,15 +56,14 @@ def test_partial_dual_stack_allocation_is_reported(lab):
     assert "IPv6" in event["message"]
 
 
-def test_node_ips_are_not_allocated(lab):
-    """Neither IPv4 nor IPv6 node IPs are allocated, although the API's Table format shows only one IP per Node."""
-    node_ips = {entry["address"] for entry in lab.api.get("Node", "node1")["status"]["addresses"] if entry["type"] == "InternalIP"}
-    ip4, ip6 = sorted(node_ips, key=lambda text: ":" in text)
-    lab.pool("own", [f"{ip4}/32", f"{ip6}/128"])
-    for number, family in enumerate(("IPv4", "IPv6")):
-        lab.service(f"web{number}", ipFamilies=[family])
-        assert lab.stays_pending(f"web{number}")
-    lab.wait_event("web1", "AllocationFailed")
+def test_node_ips_are_allocated_last(lab):
+    """Covers IPv6 too, although the API's Table format shows only one IP per Node."""
+    node = lab.cluster.node(1).plan
+    lab.pool("own", [f"{node.ip4}/32", f"{node.ip6}/128", "10.205.0.1/32", "fd00:205::1/128"])
+    for name, expected in (("first", ["10.205.0.1", "fd00:205::1"]), ("last", [node.ip4, node.ip6])):
+        lab.service(name, ipFamilyPolicy="RequireDualStack")
+        assert lab.wait_addresses(name, 2) == expected
+    lab.wait_event("last", "NodeIPAllocated")
 
 
 def test_sharing(lab):

@@ -699,9 +699,6 @@ static void check_gained(struct sim *w, unsigned i)
 			continue;
 		if (!p->auto_assign && !s->pool[0] && !added)
 			fail(w, "s%u got an IP from a pool without autoAssign", i);
-		for (size_t j = 0; j < w->n_node_ips; j++)
-			if (ip_eq(&w->node_ips[j], ip))
-				fail(w, "s%u got a node IP", i);
 	}
 	set_add(s->owned, &s->ips);
 }

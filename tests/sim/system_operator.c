@@ -196,7 +196,6 @@ static void term_begin(struct sim *s, struct operator_sim *op)
 		.ns = NS,
 		.pod_name = s->nodes[op->i].name,
 		.lb_class = "",
-		.avoid_nodes = true,
 		.enqueue = on_enqueue,
 		.user = op,
 	};

@@ -151,6 +151,34 @@ static void test_avoided_and_nodes(void **state)
 	allocator_free(f.a);
 }
 
+static void test_node_ips_are_allocated_last(void **state)
+{
+	const struct ip nodes[] = {ip_of("10.0.0.0"), ip_of("10.0.0.1"), ip_of("fd00::")};
+	const struct alloc_constraints any = {.fam = {true}, .pool = ""};
+	const struct alloc_service restored = make_service("d/z", "", 80);
+	const struct ip_range avoid[] = {range_of("10.0.0.0", "10.0.0.0"),
+					 range_of("10.0.0.3", "10.0.0.3")};
+	struct fixture f = {0};
+
+	(void)state;
+	add_pool(&f, "a", "10.0.0.0/30", "fd00::/128");
+	f.pools[0].avoid = avoid;
+	f.pools[0].n_avoid = 2;
+	start(&f);
+	allocator_set_nodes(f.a, nodes, (const char *[]){"n0", "n1", "n1"}, 3);
+	assert_false(allocator_may_choose(f.a, &restored, &any, &nodes[1]));
+	assert_string_equal(allocate(&f, make_service("d/a", "", 80), v4), "10.0.0.2");
+	assert_true(allocator_may_choose(f.a, &restored, &any, &nodes[1]));
+	assert_string_equal(allocate(&f, make_service("d/b", "k", 80), dual_stack),
+			    "10.0.0.1 fd00::");
+	assert_string_equal(allocate(&f, make_service("d/c", "k", 81), v4), "10.0.0.1");
+	assert_string_equal(allocate(&f, make_service("d/d", "", 80), v4), "no available IPs");
+	allocator_release(f.a, "d/a");
+	assert_string_equal(allocate(&f, make_service("d/e", "k", 82), v4), "10.0.0.2");
+	assert_true(allocator_is_consistent(f.a));
+	allocator_free(f.a);
+}
+
 static void test_counters(void **state)
 {
 	struct alloc_counters c;
@@ -214,7 +242,8 @@ static void test_sharing_boundaries(void **state)
 		{&shop, {"shop/b", "shop", "k", "app=xy", true}, false},
 		{&shop, {"shop/b", "shop", "k", "", false}, false},
 		{&cluster, {"shop-prod/b", "shop-prod", "k", "", false}, true},
-		{&cluster, {"shop/b", "shop", "k", "", true}, false},
+		{&cluster, {"shop/b", "shop", "k", "", true}, true},
+		{&cluster, {"shoe/b", "shoe", "k", "", true}, false},
 		{&cluster, {"shop/b", "shop", "kk", "", false}, false},
 		{&cluster, {"shop/ab", "shop", "", "", false}, false},
 	};
@@ -422,6 +451,7 @@ int main(void)
 		cmocka_unit_test(test_sharing),
 		cmocka_unit_test(test_priority_and_names),
 		cmocka_unit_test(test_avoided_and_nodes),
+		cmocka_unit_test(test_node_ips_are_allocated_last),
 		cmocka_unit_test(test_counters),
 		cmocka_unit_test(test_explain),
 		cmocka_unit_test(test_sharing_boundaries),

@@ -86,7 +86,6 @@ static struct lab *lab_new(void)
 		.ns = NS,
 		.pod_name = "",
 		.lb_class = "",
-		.avoid_nodes = true,
 		.enqueue = on_enqueue,
 		.user = lab,
 	};
@@ -273,6 +272,12 @@ static const struct reason_case {
 	 "NodeIPAllocated; IPAllocated; ",
 	 {V4,
 	  SERVICE("web", ANNOTATED("metallb.io/loadBalancerIPs", "192.0.2.1"), LB, ""),
+	  {API_NODE, "{'metadata':{'name':'n'},'status':{'addresses':[{'type':'InternalIP',"
+		     "'address':'192.0.2.1'}]}}"}}},
+	{"web: 192.0.2.1 Allocated; ",
+	 "NodeIPAllocated; IPAllocated; ",
+	 {V4,
+	  SERVICE("web", "", LB, ""),
 	  {API_NODE, "{'metadata':{'name':'n'},'status':{'addresses':[{'type':'InternalIP',"
 		     "'address':'192.0.2.1'}]}}"}}},
 	{"web: 192.0.2.1 Allocated; ",

@@ -34,8 +34,8 @@ static void warn_reserved(const struct admit_snapshot *s, const struct config *c
 			   gateway);
 	if (node_ip)
 		admit_warn(v,
-			   "spec.addresses: contains the node IP %s, which cannot fail over; add "
-			   "the node IPs to spec.avoidAddresses",
+			   "spec.addresses: contains the node IP %s, which cannot fail over and is "
+			   "allocated last; to exclude it, add it to spec.avoidAddresses",
 			   node_ip);
 }
 
