@@ -315,16 +315,19 @@ static bool check_ports(const struct alloc_service *svc, const struct allocation
 	return true;
 }
 
+bool alloc_same_namespace(const struct alloc_service *svc, const char *key)
+{
+	return strncmp(svc->key, key, strlen(svc->ns) + 1) == 0;
+}
+
 /*
- * Returns whether sharing an IP could send one Service's traffic to nodes without its pods. With
- * externalTrafficPolicy Local, all traffic for the IP goes to the nodes of one Service's endpoints.
- * Equal selectors imply equal endpoints only if they are not empty and in the same namespace.
+ * Returns whether sharing an IP could send another tenant's traffic to nodes without its pods. With
+ * externalTrafficPolicy Local, all traffic for the IP goes to the nodes of one Service's endpoints,
+ * and equal selectors in different namespaces select different pods.
  */
 static bool may_divert_traffic(const struct alloc_service *svc, const struct allocation *other)
 {
-	bool same_namespace = strncmp(svc->key, other->key, strlen(svc->ns) + 1) == 0;
-
-	return (svc->local || other->local) && (!same_namespace || !svc->backend_key[0]);
+	return (svc->local || other->local) && !alloc_same_namespace(svc, other->key);
 }
 
 /*
@@ -364,8 +367,7 @@ bool allocator_check_pair(const struct allocator *a, const struct alloc_service 
 	if (may_divert_traffic(svc, o) && is_joining(a, svc, o, ip, source))
 		return err_set(err,
 			       "%s is in use by %s; with externalTrafficPolicy Local, "
-			       "sharing requires the same namespace and the same "
-			       "nonempty spec.selector",
+			       "sharing requires the same namespace",
 			       ip_format(ip, text), o->key);
 	return check_ports(svc, o, ip, err);
 }

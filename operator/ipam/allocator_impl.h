@@ -75,6 +75,8 @@ static inline bool alloc_is_from_status(enum alloc_source source)
 	return source == ALLOC_ADOPTED || source == ALLOC_CURRENT;
 }
 
+/* Returns whether the Service `key` is in the namespace of svc. */
+bool alloc_same_namespace(const struct alloc_service *svc, const char *key);
 /* Returns the pool range that contains ip, or NULL. */
 const struct range_entry *allocator_find_range(const struct allocator *a, const struct ip *ip);
 /* Returns the allocation of a Service, or NULL. */

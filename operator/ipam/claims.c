@@ -285,6 +285,9 @@ static bool blocks(const struct allocator *a, const struct claim *claim,
 	 */
 	if (source == ALLOC_RESTORED)
 		return false;
+	if (set->kind == CLAIM_EXTERNAL && source == ALLOC_REQUESTED &&
+	    alloc_same_namespace(svc, set->key))
+		return false;
 	return !set->sharing_key || strcmp(set->sharing_key, svc->sharing_key) != 0;
 }
 

@@ -170,7 +170,7 @@ static void populate(struct scenario *t)
 
 	t->external = UINT64_C(1) << external;
 	api_putf(s, API_SERVICE,
-		 "{'metadata':{'namespace':'hostile','name':'gateway'},"
+		 "{'metadata':{'namespace':'edge','name':'gateway'},"
 		 "'spec':{'externalIPs':['192.0.2.%03u']}}",
 		 external);
 	api_putf(s, API_SERVICE,

@@ -131,12 +131,11 @@ static void check_local_sharing(struct checker *d, const struct service *svc, co
 
 		if (other == svc || other->ingress.n == 0 ||
 		    strcmp(other->ingress.items[0], svc->ingress.items[0]) != 0 ||
-		    (svc->selector.n > 0 && strcmp(meta->namespace, svc->obj.meta.namespace) == 0))
+		    strcmp(meta->namespace, svc->obj.meta.namespace) == 0)
 			continue;
 		check_report(
 			d, WARN,
-			"use externalTrafficPolicy: Cluster, or one namespace and the same "
-			"nonempty selector",
+			"use externalTrafficPolicy: Cluster, or one namespace",
 			"Service %s could not share its IP with %s/%s again if it were recreated",
 			key, meta->namespace, meta->name);
 		return;
