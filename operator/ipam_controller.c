@@ -61,12 +61,11 @@ static void schedule_node_relist(struct ipam_controller *a, double seconds)
 	ev_timer_start(kube_client_loop(a->spec.client), &a->relist_timer);
 }
 
-/* A Node that is new or whose first IP changed may have further IPs that the watch omits. */
+/* A Node that is new, or whose IPs a Table row replaced, may have IPs that the watch omits. */
 static bool node_ips_may_be_incomplete(const struct node *before, const struct node *after)
 {
-	return after &&
-	       (!before || (after->addresses.n > 0 && before->addresses.n > 0 &&
-			    strcmp(after->addresses.items[0], before->addresses.items[0]) != 0));
+	return after && (!before || (!*after->obj.meta.uid &&
+				     !strs_equal(&before->addresses, &after->addresses)));
 }
 
 static void on_change(void *user, enum api_kind kind, const char *key, void *before, void *after)

@@ -340,6 +340,7 @@ struct node {
 	bool ready;               /* condition Ready is True */
 	bool unschedulable;
 	struct strs addresses; /* status.addresses of type InternalIP and ExternalIP */
+	bool has_internal_ip, has_external_ip;
 	struct strs pod_cidrs;
 };
 

@@ -227,6 +227,8 @@ static bool node_addresses(struct decoder *d, json_object *value, void *base)
 
 		if (!address || (strcmp(t, "InternalIP") != 0 && strcmp(t, "ExternalIP") != 0))
 			continue;
+		node->has_internal_ip |= strcmp(t, "InternalIP") == 0;
+		node->has_external_ip |= strcmp(t, "ExternalIP") == 0;
 		items[m] = decode_string(d, address);
 		if (!items[m++])
 			return false;

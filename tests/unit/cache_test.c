@@ -265,6 +265,22 @@ static void test_nodes_without_metadata(void **state)
 	lab_fini(&lab);
 }
 
+static void test_removed_external_ip(void **state)
+{
+	static const struct cache_subscription want = {API_NODE, .no_metadata = true,
+						       .full_lists = true};
+	struct lab lab;
+
+	(void)state;
+	lab_init_with(&lab, &want, 1);
+	assert_request(&lab, 0, "nodes?includeObject=None");
+	respond(&lab, 0, 200, TABLE("9", ROW("a", "4", "Ready", "x")));
+	assert_int_equal(node(&lab, "a")->addresses.n, 2);
+	events(&lab, 0, EVENT("MODIFIED", TABLE("12", CELLS("a", "Ready", "10d", "10.0.0.7"))));
+	assert_int_equal(node(&lab, "a")->addresses.n, 1);
+	lab_fini(&lab);
+}
+
 #define REORDERED "[" COLUMN("Roles") "," COLUMN("Status") "," COLUMN("Name") "]"
 
 static void test_node_columns(void **state)
@@ -410,6 +426,7 @@ int main(void)
 		cmocka_unit_test(test_other_nodes_use_table_format),
 		cmocka_unit_test(test_detail_can_be_changed),
 		cmocka_unit_test(test_nodes_without_metadata),
+		cmocka_unit_test(test_removed_external_ip),
 		cmocka_unit_test(test_node_columns),
 		cmocka_unit_test(test_label_watch),
 		cmocka_unit_test(test_server_without_tables),

@@ -137,17 +137,20 @@ static struct json_object *node_of_item(struct json_object *item)
 
 /*
  * Preserves a Node's cached addresses when it is updated from a Table row, which has only the first
- * address of each type. The cached list is kept if it contains all of the row's addresses.
+ * address of each type. The cached list is kept if it has the row's address types and addresses.
  */
 static void merge_addresses(void *user, const void *known)
 {
-	const struct strs *old = &((const struct node *)known)->addresses;
+	const struct node *old = known;
 	struct node *after = user;
 
+	if (old->has_internal_ip != after->has_internal_ip ||
+	    old->has_external_ip != after->has_external_ip)
+		return;
 	for (size_t i = 0; i < after->addresses.n; i++)
-		if (!strs_contains(old, after->addresses.items[i]))
+		if (!strs_contains(&old->addresses, after->addresses.items[i]))
 			return;
-	after->addresses = strs_copy(after->obj.arena, old);
+	after->addresses = strs_copy(after->obj.arena, &old->addresses);
 }
 
 const struct kube_resource *cache_resource(enum api_kind kind)
