@@ -155,18 +155,21 @@ bool balancers_patch(const struct service *svc, const struct balancers_result *r
 		     usec_t wall, struct buf *out)
 {
 	bool ingress = r->managed && !r->keep_ips && ingress_differs(svc, r);
-	bool annotations = r->managed && !r->keep_ips &&
-			   (annotation_differs(svc, ANNOTATION_FROM_POOL, r->pool) ||
-			    annotation_differs(svc, ANNOTATION_LAST_IPS, r->last_ips));
+	bool pool = r->managed && !r->keep_ips &&
+		    annotation_differs(svc, ANNOTATION_FROM_POOL, r->pool);
 	bool condition = conditions && balancers_conditions_differ(svc, r);
 
-	if (!ingress && !annotations && !condition)
+	if (!ingress && !pool && !condition)
 		return false;
 	if (!out)
 		return true;
 	json_object *metadata = json_new("{'resourceVersion':%s}", svc->obj.meta.resource_version);
 
-	if (annotations)
+	/*
+	 * ANNOTATION_LAST_IPS only accompanies other changes, because the Service's owner may
+	 * remove each annotation that it does not know.
+	 */
+	if (!r->keep_ips)
 		json_set(metadata, "{'annotations':{%s:%s, %s:%s}}", ANNOTATION_FROM_POOL, r->pool,
 			 ANNOTATION_LAST_IPS, r->last_ips);
 	json_write(out, "{'metadata':%p, 'status':{'loadBalancer'?:%p, 'conditions'?:%p}}",

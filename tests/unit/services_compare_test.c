@@ -72,8 +72,7 @@ static void test_result(void **state)
 		FIELD_TO(T, ips.n, 0),
 		FIELD_TO(T, pool, "pp"),
 		FIELD_TO(T, pool, NULL),
-		FIELD_TO(T, last_ips, "192.0.2.99"),
-		FIELD_TO(T, last_ips, NULL),
+		FIELD_IGNORED(T, last_ips, "written only with another change"),
 		FIELD_TO(T, history, "hh"),
 		FIELD_TO(T, history, ""),
 		FIELD_IGNORED(T, keep_condition, "only suppresses writes"),
@@ -133,8 +132,9 @@ static void test_stored_status(void **state)
 	FIELDS_CHECK(&s.conditions[0], allocated, !needs_patch(&s));
 	FIELDS_CHECK(&s.conditions[1], history, !needs_patch(&s));
 	FIELDS_CHECK(&s.annotations[0], annotation, !needs_patch(&s));
-	FIELDS_CHECK(&s.annotations[1], annotation, !needs_patch(&s));
 	FIELDS_CHECK(&s.svc.ingress, ingress, !needs_patch(&s));
+	s.svc.obj.meta.annotations.n = 1; /* ANNOTATION_LAST_IPS alone causes no write. */
+	assert_false(needs_patch(&s));
 }
 
 static void test_suppressed_writes(void **state)
@@ -319,7 +319,7 @@ static void on_enqueue(void *user, enum reconcile_target target, const char *key
 static bool node_update_is_ignored(const struct node *before, const struct node *after)
 {
 	bool enqueued = false;
-	struct reconcile_spec spec = {"ns", BACKEND_NATIVE, "", "", true, on_enqueue, &enqueued};
+	struct reconcile_spec spec = {"ns", BACKEND_NATIVE, "", "", on_enqueue, &enqueued};
 	struct cache_subscription kinds[RECONCILE_KINDS_MAX];
 	struct reconcile *r = reconcile_new(&spec);
 	struct cache *cache = cache_new(&(struct cache_spec){
@@ -342,6 +342,8 @@ static void test_node_update(void **state)
 		UNUSED(unschedulable),
 		FIELD_TO(struct node, addresses, {(const char *[]){"192.0.2.10"}, 1}),
 		FIELD_TO(struct node, addresses, {0}),
+		UNUSED(has_internal_ip),
+		UNUSED(has_external_ip),
 		UNUSED(pod_cidrs),
 	};
 	struct node a = {.addresses = {(const char *[]){"192.0.2.1"}, 1}}, b = a;
