@@ -5,6 +5,10 @@
  * flight. Failures are retried with exponential backoff and honor Retry-After. 404, 409, and 422
  * for a JSON patch count as conflicts, which are logged only if they persist.
  *
+ * If another client keeps reverting a write, the writer backs off and emits a WRITER_REVERTED
+ *Event. A write counts as reverted if the same write is needed again soon, so different changes are
+ *never delayed.
+ *
  *	static void next(void *user, const char *key, usec_t now, struct write_request *request)
  *	{
  *		if (...the ConfigMap is up to date...)
@@ -50,8 +54,10 @@ struct write_request {
 	bool force;              /* APPLY: take fields from other managers */
 	const char *uid;         /* DELETE: UID precondition, or NULL */
 	unsigned limit;          /* LIST: maximum number of items; 0 for all */
-	usec_t requeue_at;       /* when to requeue unconditionally, or USEC_NEVER */
-	struct arena *arena;     /* for the strings in `ref`; freed after sending */
+	/* Identifies the desired state if the body can vary for the same state; otherwise 0. */
+	uint64_t state_hash;
+	usec_t requeue_at;   /* when to requeue unconditionally, or USEC_NEVER */
+	struct arena *arena; /* for the strings in `ref`; freed after sending */
 };
 
 struct writer_spec {
@@ -86,6 +92,8 @@ struct writer_spec {
 #define WRITER_OBSERVE_TIMEOUT (5 * USEC_PER_SEC)   /* wait for a write to reach the cache */
 #define WRITER_GATE_INTERVAL   (1 * USEC_PER_SEC)   /* poll interval while may_write is false */
 #define WRITER_RETRY_AFTER_MAX (300 * USEC_PER_SEC) /* cap on Retry-After */
+
+#define WRITER_REVERTED "ChangeReverted" /* Event reason */
 
 /* ---- event loop driver ---- */
 
@@ -129,6 +137,8 @@ void write_request_fini(struct write_request *request);
  * WRITER_OBSERVE_TIMEOUT. Returns NULL if there was none.
  */
 const struct kube_resource *writer_fsm_take_unobserved(struct writer_fsm *w);
+/* Returns and clears the backoff that the latest result started for a reverted write, or 0. */
+usec_t writer_fsm_take_backoff(struct writer_fsm *w);
 /* Handles a request's result. Returns true for a new failure that should be logged. */
 bool writer_fsm_done(struct writer_fsm *w, const char *key, const struct kube_result *result,
 		     usec_t now);

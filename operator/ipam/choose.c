@@ -296,8 +296,9 @@ bool allocator_may_choose(const struct allocator *a, const struct alloc_service 
 	const struct pool *p = allocator_find_range(a, ip)->pool;
 	struct ip other;
 
-	if (pool_is_avoided(p, ip) || (allocator_node_of(a, ip) &&
-				       pool_lowest(&a->unclaimed[p - a->pools], fam_of(ip), &other)))
+	if (pool_is_avoided(p, ip) ||
+	    (allocator_node_of(a, ip) &&
+	     pool_lowest(&a->unclaimed[p - a->pools], fam_of(ip), &other)))
 		return false;
 	return constraints->pool[0] ? strcmp(p->cfg->name, constraints->pool) == 0
 				    : p->cfg->auto_assign;

@@ -13,6 +13,7 @@
 
 #include <cmocka.h>
 
+#include "lib/kube/write/reverts.h"
 #include "metallb/json.h"
 #include "metallb/kube_queue.h"
 
@@ -478,10 +479,161 @@ static void test_flush_without_the_lease(void **state)
 	writer_fsm_free(k);
 }
 
+/* ---- reverted writes ---- */
+
+/* A write, and the UID and resourceVersion in its response. */
+struct scripted {
+	enum write_verb verb;
+	const char *name;
+	unsigned state, uid, version;
+	bool pending;
+};
+
+static void scripted_next(void *user, const char *key, usec_t now, struct write_request *step)
+{
+	struct scripted *s = user;
+	char time[32], version[24];
+
+	(void)key;
+	if (!s->pending)
+		return;
+	s->pending = false;
+	snprintf(version, sizeof(version), "%u", s->version);
+	step->verb = s->verb;
+	step->ref = (struct kube_ref){&kube_configmaps, "ns", s->name, NULL};
+	json_write(&step->body, "{'resourceVersion':%s, 'time':%s, 'state':%u}", version,
+		   clock_format_rfc3339(now, time), s->state);
+}
+
+/* Returns how many writes are sent in a minute if a write is needed `gap` after each write. */
+static unsigned count_writes(struct scripted (*script)(unsigned i), usec_t gap, unsigned *backoffs)
+{
+	struct scripted s = script(0);
+	struct writer_fsm *k =
+		writer_fsm_new(&(struct writer_spec){.next = scripted_next, .user = &s}, NULL);
+	unsigned n = 0;
+
+	*backoffs = 0;
+	for (usec_t now = SEC, due = SEC; now < 61 * SEC; now += 100 * MS) {
+		struct write_request step;
+		const char *key;
+		char uid[24], version[24];
+
+		if (now == due) {
+			s = script(n);
+			s.pending = true;
+			writer_fsm_enqueue(k, "key", now);
+		}
+		if (!writer_fsm_next(k, now, &key, &step))
+			continue;
+		write_request_fini(&step);
+		snprintf(uid, sizeof(uid), "u%u", s.uid);
+		snprintf(version, sizeof(version), "%u", s.version);
+		json_object *body =
+			json_new("{'metadata':{'uid':%s, 'resourceVersion':%s}}", uid, version);
+
+		writer_fsm_done(k, key, &(struct kube_result){.ok = true, .body = body}, now);
+		json_object_put(body);
+		*backoffs += writer_fsm_take_backoff(k) > 0;
+		due = now + gap;
+		n++;
+	}
+	writer_fsm_free(k);
+	return n;
+}
+
+#define SCRIPT(name, ...)                                                                          \
+	static struct scripted name(unsigned i)                                                    \
+	{                                                                                          \
+		(void)i;                                                                           \
+		return (struct scripted){__VA_ARGS__};                                             \
+	}
+
+SCRIPT(reverted_patch, WRITER_MERGE_PATCH, "a", 0, 0, i)
+SCRIPT(deleted_object, WRITER_CREATE, NULL, 0, i, i)
+SCRIPT(recreated_object, WRITER_DELETE, "a", 0, i, i)
+SCRIPT(two_objects, WRITER_APPLY, i % 2 ? "a" : "b", 0, 0, i)
+SCRIPT(two_verbs, i % 2 ? WRITER_APPLY : WRITER_JSON_PATCH, "a", 0, 0, i)
+SCRIPT(new_states, WRITER_MERGE_PATCH, "a", i, 0, i)
+SCRIPT(flapping_state, WRITER_MERGE_PATCH, "a", i % 2, 0, i)
+SCRIPT(flapping_object, i % 2 ? WRITER_DELETE : WRITER_CREATE, "a", 0, i, i)
+SCRIPT(flapping_setting, i % 2 ? WRITER_JSON_PATCH : WRITER_APPLY, "a", i % 4 == 2, 0, i)
+SCRIPT(new_objects, WRITER_MERGE_PATCH, "a", 0, i, i)
+SCRIPT(no_effect, WRITER_MERGE_PATCH, "a", 0, 0, 0)
+
+static void test_reverted_writes_back_off(void **state)
+{
+	unsigned backoffs;
+
+	(void)state;
+	/* Five writes, and then one each after 1, 2, 4, 8 and 16 s. */
+	assert_int_equal(count_writes(reverted_patch, 100 * MS, &backoffs), 10);
+	assert_int_equal(backoffs, 6);
+	assert_int_equal(count_writes(deleted_object, 100 * MS, &backoffs), 10);
+	assert_int_equal(count_writes(recreated_object, 100 * MS, &backoffs), 10);
+	assert_in_range(count_writes(two_objects, 100 * MS, &backoffs), 10, 20);
+	assert_in_range(count_writes(two_verbs, 100 * MS, &backoffs), 10, 20);
+}
+
+static void test_legitimate_writes_are_not_delayed(void **state)
+{
+	struct scripted (*const scripts[])(unsigned) = {new_states,      flapping_state,
+							flapping_object, flapping_setting,
+							new_objects,     no_effect};
+	unsigned backoffs;
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(scripts) / sizeof(*scripts); i++) {
+		assert_int_equal(count_writes(scripts[i], 100 * MS, &backoffs), 600);
+		assert_int_equal(backoffs, 0);
+	}
+}
+
+static void test_rare_reverts_are_not_counted(void **state)
+{
+	const struct write_id id = {.verb = WRITER_APPLY};
+	struct reverts r = {0};
+
+	(void)state;
+	for (usec_t i = 1; i < 10; i++)
+		assert_int_equal(reverts_record(&r, "key", &id, NULL, i * REVERTS_WINDOW), 0);
+	reverts_record(&r, "other", &id, NULL, 20 * REVERTS_WINDOW);
+	assert_int_equal(table_count(&r.keys), 1);
+	reverts_fini(&r);
+}
+
+static void test_field_managers(void **state)
+{
+	static const char *const cases[][2] = {
+		{"{'items':[{'metadata':{'managedFields':[{'manager':'old','time':'1'},7,null,"
+		 "{'manager':'speaker','time':'9'},{'manager':'metallb-1','time':'9'},"
+		 "{'manager':'new','time':'3'},{'manager':'new','time':'2'}]}}]}",
+		 "new, old"},
+		{"{'items':[{'metadata':{'managedFields':{}}}]}", ""},
+		{"{'items':[]}", ""},
+		{"{'items':[null]}", ""},
+		{"text", ""},
+		{NULL, ""},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		struct buf text = {0};
+
+		reverts_format_managers(cases[i][0], "speaker", &text);
+		assert_string_equal(buf_str(&text), cases[i][1]);
+		buf_fini(&text);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_each_verb),
+		cmocka_unit_test(test_reverted_writes_back_off),
+		cmocka_unit_test(test_legitimate_writes_are_not_delayed),
+		cmocka_unit_test(test_rare_reverts_are_not_counted),
+		cmocka_unit_test(test_field_managers),
 		cmocka_unit_test(test_failures),
 		cmocka_unit_test(test_each_failure_is_reported_once),
 		cmocka_unit_test(test_reason_is_logged_once),

@@ -24,7 +24,7 @@
 struct kube_client {
 	struct ev_loop *loop;
 	struct http *http;
-	char *server, *host;
+	char *server, *host, *program;
 	struct list calls, informers;
 	size_t replicas;
 };
@@ -88,6 +88,7 @@ struct kube_client *kube_client_new(struct ev_loop *loop, const struct kube_conf
 	list_init(&c->informers);
 	c->replicas = 1;
 	c->loop = loop;
+	c->program = xstrdup(program);
 	c->server = xstrdup(config->server);
 	c->host = xstrdup(host ? host + 3 : config->server);
 	if (config->plugin) { /* kubectl-metallb resolves plugins before this point */
@@ -127,6 +128,7 @@ struct kube_client *kube_client_free(struct kube_client *c)
 		call_free(container_of(c->calls.next, struct kube_call, in_client));
 	free(c->server);
 	free(c->host);
+	free(c->program);
 	free(c);
 	return NULL;
 }
@@ -144,6 +146,11 @@ struct http *kube_client_http(const struct kube_client *c)
 const char *kube_client_server(const struct kube_client *c)
 {
 	return c->server;
+}
+
+const char *kube_client_program(const struct kube_client *c)
+{
+	return c->program;
 }
 
 struct list *kube_client_informers(struct kube_client *c)

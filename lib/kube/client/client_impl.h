@@ -9,6 +9,8 @@
 
 /* Returns the client's informers, linked through in_client. */
 struct list *kube_client_informers(struct kube_client *c);
+/* Returns the program name, which is also the default field manager. */
+const char *kube_client_program(const struct kube_client *c);
 /* Returns the number set with kube_client_set_replicas(); the default is 1. */
 size_t kube_client_replicas(const struct kube_client *c);
 

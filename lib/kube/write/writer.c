@@ -5,6 +5,9 @@
 #include <string.h>
 
 #include "lib/kube/client/client_impl.h"
+#include "lib/kube/write/reverts.h"
+#include "metallb/json.h"
+#include "metallb/kube_event.h"
 #include "metallb/list.h"
 #include "metallb/log.h"
 #include "metallb/loop.h"
@@ -18,7 +21,8 @@ struct writer {
 	ev_timer timer;
 	usec_t due; /* the timer's deadline while it is active */
 	struct list in_flight;
-	void (*flushed)(void *user); /* NULL unless flushing */
+	struct kube_recorder *recorder; /* NULL until the first Event */
+	void (*flushed)(void *user);    /* NULL unless flushing */
 	void *user;
 };
 
@@ -27,9 +31,65 @@ struct in_flight {
 	struct writer *writer;
 	const char *key; /* owned by the state machine */
 	struct kube_call *call;
+	const struct kube_resource *resource;
+	/* After a reverted write: the metadata of the written object, and when to read it again. */
+	json_object *metadata;
+	ev_timer timer;
 };
 
 static void run(struct writer *w);
+
+static void in_flight_free(struct in_flight *s)
+{
+	ev_timer_stop(kube_client_loop(s->writer->client), &s->timer);
+	list_del(&s->list);
+	json_object_put(s->metadata);
+	free(s);
+}
+
+static void on_reverted_object(void *user, const struct kube_result *result)
+{
+	struct in_flight *s = user;
+	struct writer *w = s->writer;
+	const char *program = kube_client_program(w->client);
+	struct kube_event_object object = {s->resource, kube_json_str(s->metadata, "namespace"),
+					   kube_json_str(s->metadata, "name"),
+					   kube_json_str(s->metadata, "uid")};
+	_cleanup_(buf_fini) struct buf managers = {0};
+
+	reverts_format_managers(result->text, program, &managers);
+	_cleanup_free_ char *message =
+		xasprintf("another client keeps reverting the changes of %s, which is backing off; "
+			  "other field managers, latest first: %s",
+			  program, managers.len > 0 ? buf_str(&managers) : "none recorded");
+
+	log_warn("write keeps being reverted, backing off", "kind", s->resource->kind, "namespace",
+		 object.ns, "name", object.name, "managers", buf_str(&managers), NULL);
+	if (!w->recorder)
+		w->recorder = kube_recorder_new(w->client, program, NULL);
+	if (*object.name)
+		kube_recorder_event(w->recorder, &object, "Warning", WRITER_REVERTED, message);
+	in_flight_free(s);
+}
+
+/*
+ * Reads the object during the backoff, because each of our writes removes the other client from
+ * managedFields. Uses a list request, since RBAC allows those for everything that is watched.
+ */
+static void on_backoff_timer(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	struct in_flight *s = timer->data;
+	struct kube_ref ref = {s->resource, kube_json_str(s->metadata, "namespace")};
+	_cleanup_free_ char *selector =
+		xasprintf("metadata.name=%s", kube_json_str(s->metadata, "name"));
+
+	(void)loop;
+	(void)events;
+	ref.ns = s->resource->namespaced ? ref.ns : NULL;
+	s->call = kube_client_list(s->writer->client, &ref,
+				   &(struct kube_list_options){.field_selector = selector},
+				   on_reverted_object, s);
+}
 
 static void on_response(void *user, const struct kube_result *result)
 {
@@ -37,10 +97,18 @@ static void on_response(void *user, const struct kube_result *result)
 	struct writer *w = s->writer;
 	_cleanup_free_ char *key = xstrdup(s->key);
 
-	list_del(&s->list);
-	free(s);
+	s->call = NULL;
 	if (writer_fsm_done(w->fsm, key, result, clock_now()) && w->failure_message)
 		log_error(w->failure_message, "object", key, "error", result->message, NULL);
+	usec_t backoff = writer_fsm_take_backoff(w->fsm);
+
+	if (backoff > 0) {
+		s->metadata = json_object_get(kube_json_get(result->body, "metadata"));
+		loop_timer_at(kube_client_loop(w->client), &s->timer,
+			      clock_now() + backoff * 3 / 4);
+	} else {
+		in_flight_free(s);
+	}
 	run(w);
 }
 
@@ -115,6 +183,9 @@ static void run(struct writer *w)
 				 request.ref.name ? request.ref.name : "", NULL);
 		s->writer = w;
 		s->key = key;
+		s->resource = request.ref.resource;
+		ev_init(&s->timer, on_backoff_timer);
+		s->timer.data = s;
 		list_add_tail(&w->in_flight, &s->list);
 		s->call = send(w->client, &request, s);
 		write_request_fini(&request);
@@ -178,8 +249,9 @@ struct writer *writer_free(struct writer *w)
 		struct in_flight *s = container_of(pos, struct in_flight, list);
 
 		kube_client_cancel(s->call);
-		free(s);
+		in_flight_free(s);
 	}
+	kube_recorder_free(w->recorder);
 	writer_fsm_free(w->fsm);
 	free(w);
 	return NULL;

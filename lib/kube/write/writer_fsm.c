@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "lib/kube/write/reverts.h"
 #include "metallb/arena.h"
 #include "metallb/kube_queue.h"
 #include "metallb/table.h"
@@ -24,16 +25,18 @@ struct item {
 	 * waiting.
 	 */
 	usec_t observe_deadline;
-	usec_t not_before;                    /* earliest retry time, from the Retry-After header */
+	usec_t not_before;                    /* from Retry-After, or after a reverted write */
 	char *logged_error;                   /* the last logged error, or NULL */
 	const struct kube_resource *resource; /* the resource of the last request */
-	enum write_verb verb;
+	struct write_id id;
 };
 
 struct writer_fsm {
 	struct writer_spec spec;
 	struct kube_queue *queue;
 	struct table items;
+	struct reverts reverts;
+	usec_t backoff;     /* see writer_fsm_take_backoff() */
 	usec_t gated_until; /* when to poll may_write again */
 	const struct kube_resource *unobserved;
 	bool flushing;
@@ -68,6 +71,7 @@ struct writer_fsm *writer_fsm_free(struct writer_fsm *w)
 	table_for_each (&w->items, e)
 		item_free(e->value);
 	table_fini(&w->items);
+	reverts_fini(&w->reverts);
 	kube_queue_free(w->queue);
 	free(w);
 	return NULL;
@@ -116,6 +120,14 @@ const struct kube_resource *writer_fsm_take_unobserved(struct writer_fsm *w)
 	return resource;
 }
 
+usec_t writer_fsm_take_backoff(struct writer_fsm *w)
+{
+	usec_t backoff = w->backoff;
+
+	w->backoff = 0;
+	return backoff;
+}
+
 static void forget(struct writer_fsm *w, const char *key)
 {
 	item_free(table_del(&w->items, key));
@@ -133,7 +145,7 @@ static void record_request(struct writer_fsm *w, const char *key,
 		table_set(&w->items, key, item);
 	}
 	item->not_before = item->observe_deadline = 0;
-	item->verb = request->verb;
+	item->id = write_id_of(request, version);
 	item->resource = request->ref.resource;
 	free(item->base_version);
 	item->base_version = version ? xstrdup(version) : NULL;
@@ -195,7 +207,7 @@ static bool is_read(enum write_verb verb)
 static void on_success(struct writer_fsm *w, const char *key, struct item *item,
 		       const struct kube_result *result, usec_t now)
 {
-	if (is_read(item->verb)) { /* A read must not reset the backoff of a failing write. */
+	if (is_read(item->id.verb)) { /* A read must not reset the backoff of a failing write. */
 		kube_queue_add(w->queue, key);
 		return;
 	}
@@ -210,6 +222,8 @@ static void on_success(struct writer_fsm *w, const char *key, struct item *item,
 		return;
 	}
 	kube_queue_forget(w->queue, key);
+	w->backoff = reverts_record(&w->reverts, key, &item->id, result->body, now);
+	item->not_before = w->backoff > 0 ? now + w->backoff : 0;
 	if (!item->base_version && w->flushing) {
 		kube_queue_add(w->queue, key);
 	} else if (!item->base_version) {
@@ -227,7 +241,8 @@ static void on_success(struct writer_fsm *w, const char *key, struct item *item,
 /* Reports whether the object changed concurrently. A failed JSON patch `test` returns 422. */
 static bool is_conflict(const struct item *item, int status)
 {
-	return status == 404 || status == 409 || (status == 422 && item->verb == WRITER_JSON_PATCH);
+	return status == 404 || status == 409 ||
+	       (status == 422 && item->id.verb == WRITER_JSON_PATCH);
 }
 
 static bool on_failure(struct writer_fsm *w, const char *key, struct item *item,
@@ -240,7 +255,7 @@ static bool on_failure(struct writer_fsm *w, const char *key, struct item *item,
 	item->not_before = wait > 0 ? now + wait : 0;
 	if (is_conflict(item, result->status) &&
 	    kube_queue_failures(w->queue, key) < CONFLICTS_MAX) {
-		if (item->base_version && !is_read(item->verb)) /* the cached version is stale */
+		if (item->base_version && !is_read(item->id.verb)) /* the cached version is stale */
 			item->observe_deadline = now + WRITER_OBSERVE_TIMEOUT;
 		if (w->flushing)
 			kube_queue_add(w->queue, key);
@@ -260,7 +275,7 @@ bool writer_fsm_done(struct writer_fsm *w, const char *key, const struct kube_re
 	bool should_log = false;
 
 	if (w->spec.done)
-		w->spec.done(w->spec.user, key, item->verb, result);
+		w->spec.done(w->spec.user, key, item->id.verb, result);
 	if (result->ok)
 		on_success(w, key, item, result, now);
 	else

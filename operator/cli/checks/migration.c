@@ -134,8 +134,7 @@ static void check_local_sharing(struct checker *d, const struct service *svc, co
 		    strcmp(meta->namespace, svc->obj.meta.namespace) == 0)
 			continue;
 		check_report(
-			d, WARN,
-			"use externalTrafficPolicy: Cluster, or one namespace",
+			d, WARN, "use externalTrafficPolicy: Cluster, or one namespace",
 			"Service %s could not share its IP with %s/%s again if it were recreated",
 			key, meta->namespace, meta->name);
 		return;

@@ -222,14 +222,20 @@ void check_services(struct checker *d)
 {
 	const struct cluster *s = d->cluster;
 	_cleanup_free_ char *logs = xasprintf("kubectl -n %s get pods,lease", d->f->ns);
-	struct table g = {0}, requests = {0}, orphaned = {0};
+	struct table g = {0}, requests = {0}, orphaned = {0}, reverted = {0};
 
 	if (!check_require(d, FACT_SERVICES))
 		return;
 	for (size_t i = 0; i < s->n_services; i++) {
 		const struct service *svc = s->services[i].svc;
 		const char *reason = pending_reason(&s->services[i]);
+		const char *conflict = cluster_reverted(s, &s->services[i]);
 
+		if (conflict)
+			groups_add(&reverted, conflict,
+				   "make that client ignore the status and the "
+				   "annotation " ANNOTATION_FROM_POOL,
+				   s->services[i].key);
 		if (s->services[i].state == SERVICE_STATE_PENDING)
 			groups_add(is_request_error(s, svc, reason) ? &requests : &g,
 				   *reason ? reason : "the operator has reported no reason",
@@ -240,6 +246,7 @@ void check_services(struct checker *d)
 	size_t n = groups_report(&g, d, BAD, "has no external IP", "have no external IP");
 
 	n += report_claimants(d);
+	n += groups_report(&reverted, d, WARN, "has a write conflict", "have a write conflict");
 	n += groups_report(&orphaned, d, WARN, "has an unmanaged VIP", "have unmanaged VIPs");
 	if (n + groups_report(&requests, d, WARN, "has no external IP", "have no external IP") == 0)
 		check_report(d, OK, NULL, "all %zu LoadBalancer Services have an external IP",

@@ -220,6 +220,9 @@ bool cluster_last_move(const struct cluster_service *service, const char *to, us
  */
 void cluster_explain_move(const struct cluster *s, const char *from, struct buf *why);
 
+/* Returns the message of a recent WRITER_REVERTED Event about the Service, or NULL. */
+const char *cluster_reverted(const struct cluster *s, const struct cluster_service *service);
+
 enum cluster_conflict { CONFLICT_NONE, CONFLICT_PAST, CONFLICT_ACTIVE };
 /*
  * Returns whether another host uses, or recently used, one of the Service's VIPs, according to

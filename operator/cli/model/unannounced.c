@@ -5,6 +5,7 @@
 
 #include "metallb/clock.h"
 #include "metallb/keys.h"
+#include "metallb/writer.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/model/cluster.h"
 
@@ -132,6 +133,12 @@ static const char *latest_event_message(const struct cluster_service *service, c
 		since = at;
 	}
 	return found;
+}
+
+const char *cluster_reverted(const struct cluster *s, const struct cluster_service *service)
+{
+	/* A recurring Event is rate-limited to one in five minutes. */
+	return latest_event_message(service, WRITER_REVERTED, s->f->now - 360 * USEC_PER_SEC);
 }
 
 enum cluster_conflict cluster_conflict(const struct cluster *s,

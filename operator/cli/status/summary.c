@@ -383,6 +383,7 @@ json_object *status_service(struct cluster *s, const struct cluster_service *ser
 	json_set(out, "{'nodeProblems':%p, 'targetPorts':%p}",
 		 filter_findings(findings, "bad", NULL), target_ports_json(service));
 	json_object_put(findings);
+	json_set(out, "{'reverted'?:%s}", cluster_reverted(s, service));
 	if (cluster_has_duplicate_owner(s, service, &owners))
 		json_set(out, "{'duplicateOwners':%s}", buf_str(&owners));
 	if (service->state == SERVICE_STATE_UNANNOUNCED)

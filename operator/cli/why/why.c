@@ -124,6 +124,9 @@ static void print_explanation(const struct facts *f, json_object *svc, json_obje
 			"metallb.io/loadBalancerIPs)\n",
 			external);
 	}
+	if (*kube_json_str(state, "reverted"))
+		terminal_printf(stdout, "    write conflict: %s\n",
+				kube_json_str(state, "reverted"));
 	if (*reason)
 		terminal_printf(stdout, "    pending: %s\n", reason);
 	if (*fix)
