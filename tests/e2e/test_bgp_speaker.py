@@ -205,7 +205,8 @@ def check_forwarding(lab, machine, addresses):
     remote = lab.cluster.client("behind-router")
     remote.ns.ip(f"route replace {POOL4} via {machine.ip4}", f"-6 route replace {POOL6} via {machine.ip6}")
     for address in addresses:
-        # The first response shows that the router's kernel and kube-proxy have converged.
+        lab.wait_forwarded(address)
+        # The first response shows that the router's kernel has converged.
         lab.wait(lambda vip=address: remote.curl(vip), 10, f"a response from {address}")
         responses = [remote.curl(address) for _ in range(10)]
         assert None not in responses
