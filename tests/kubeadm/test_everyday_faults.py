@@ -9,11 +9,10 @@ import json
 import socket
 import struct
 import time
-from http.client import HTTPException
 
 import pytest
 
-from tests.cluster import api, netns, traffic
+from tests.cluster import netns, traffic
 from tests.cluster.markers import requires
 from tests.cluster.workloads import ready
 
@@ -145,25 +144,20 @@ def test_one_of_two_nics_fails(kubeadm, admin, vip):
     assert load.requests[-1].at > deadline and failures(load, deadline) == []
 
 
-def restarts(cluster, node):
-    """Returns the restart counts of the ready pods on a node through which its VIPs are served."""
-    pods = [*cluster.pods(SYSTEM, component="speaker"), *cluster.pods("default", app="web"),
-            *cluster.pods("kube-system", **{"k8s-app": "kube-proxy"})]
-    return {pod["metadata"]["name"]: pod["status"]["containerStatuses"][0]["restartCount"]
-            for pod in pods if pod["spec"]["nodeName"] == node.name and ready(pod)}
-
-
 def test_power_cut(kubeadm, admin):
     """All kernels return together, but one worker's kubelet starts at least 20 s after the others."""
     client, late = kubeadm.client(), owner_of(kubeadm, WEB)
     (early,) = [node for node in kubeadm.nodes[1:] if node is not late]
-    before = restarts(kubeadm, early)
+    specs = [kubeadm.get("Service", f"web{number}", "default")["spec"] for number in range(len(WEB_VIPS) + 1)]
 
-    def is_serving():
-        with contextlib.suppress(OSError, HTTPException, api.ApiError):  # The API server is starting too.
-            after = restarts(kubeadm, early)
-            return all(after.get(name, 0) > count for name, count in before.items())
-        return False
+    def pod_is_reachable():
+        """The pod has a new IP, which kube-proxy learns only when the controller manager is back."""
+        return all(client.curl(early.ip6 if spec["ipFamilies"] == ["IPv6"] else early.ip4, spec["ports"][0]["nodePort"], timeout=1)
+                   for spec in specs)
+
+    def speaker_is_ready():
+        return any(pod["spec"]["nodeName"] == early.name and pod["status"]["containerStatuses"][0]["restartCount"]
+                   for pod in admin.ready_speakers())
 
     for node in kubeadm.nodes:
         node.power_off()
@@ -173,7 +167,8 @@ def test_power_cut(kubeadm, admin):
         with traffic.ArpProbe(client, WEB_VIPS, interval=0.2) as probe:
             kubeadm.node(1).power_on()
             early.power_on()
-            admin.wait(is_serving, "the first worker's speaker, kube-proxy and pod")
+            admin.wait(pod_is_reachable, "the first worker's node ports")
+            admin.wait(speaker_is_ready, "the first worker's speaker")
             deadline = time.monotonic() + 10
             with traffic.Load(client, [(vip, 80) for vip in (*WEB_VIPS, WEB6)], rate=14, timeout=2) as load:
                 everyday.sleep_until(deadline + 10)
