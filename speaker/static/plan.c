@@ -1,8 +1,5 @@
 #include "speaker/static/plan.h"
 
-/* How long a member counts as having the wrong key after a message that failed authentication. */
-#define BAD_KEY_MEMORY (2 * USEC_PER_SEC)
-
 #include "metallb/hash.h"
 #include "metallb/xalloc.h"
 #include "speaker/health/report.h"

@@ -10,8 +10,6 @@
 #define BGP_SETTLE_TIME  (5 * USEC_PER_SEC)    /* how long the sessions must stay up or down */
 #define LEASE_RETRY      (5 * USEC_PER_SEC)    /* how long a member is unfit after a kernel error */
 #define LEASE_OVERHANG   (5 * USEC_PER_SEC) /* how long a stopped member may still have its route */
-#define DRAIN_MARGIN     (2 * USEC_PER_SEC) /* how long a draining member may be late */
-#define TICKLE_INTERVAL  (1 * USEC_PER_SEC)
 #define TICKLE_ROUNDS    5
 #define TICKLE_INTERVAL  (1 * USEC_PER_SEC)
 #define DRAIN_MARGIN     (2 * USEC_PER_SEC) /* how long announcements continue after a drain */
