@@ -129,7 +129,7 @@ static void stream_in(struct swim *s, usec_t now, const uint8_t *p, size_t n, un
 /* Appends a message as a peer sends it. The peer uses the older of the two keys. */
 static void seal(const struct run *run, bool stream, const void *msg, size_t n, struct buf *out)
 {
-	uint8_t head[5];
+	uint8_t head[5] = {0};
 	struct wr w = wr_init(head, sizeof(head));
 
 	if (run->cfg.keyring.n == 0) {
