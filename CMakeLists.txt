@@ -11,10 +11,15 @@ set(CMAKE_C_STANDARD 17)
 set(CMAKE_C_STANDARD_REQUIRED ON)
 set(CMAKE_C_EXTENSIONS ON)
 
+if(NOT CMAKE_BUILD_TYPE)
+  set(CMAKE_BUILD_TYPE Release CACHE STRING "Release, Debug, RelWithDebInfo or None" FORCE)
+endif()
+
 # assert() guards against our own bugs in release builds too, so NDEBUG is never set.
 set(CMAKE_C_FLAGS_RELEASE "-O2 -g1")
 set(CMAKE_C_FLAGS_DEBUG "-O1 -g") # -O1 makes the simulations three times faster
 set(CMAKE_C_FLAGS_RELWITHDEBINFO "-O1 -g")
+set(CMAKE_C_FLAGS_MINSIZEREL "-Os")
 
 find_program(CCACHE ccache)
 if(CCACHE)
@@ -52,8 +57,14 @@ else()
   set(CMAKE_REQUIRED_FLAGS "-O2 -Werror -D_FORTIFY_SOURCE=3")
   check_c_source_compiles("#include <string.h>\nint main(void) { return 0; }" HAS_FORTIFY_3)
   unset(CMAKE_REQUIRED_FLAGS)
+  check_c_source_compiles("int main(void) { return __PIE__; }" HAS_DEFAULT_PIE)
+  if(NOT HAS_DEFAULT_PIE)
+    include(CheckPIESupported)
+    check_pie_supported()
+    set(CMAKE_POSITION_INDEPENDENT_CODE ON)
+  endif()
   target_compile_options(warnings INTERFACE
-    $<$<CONFIG:Release>:-D_FORTIFY_SOURCE=$<IF:$<BOOL:${HAS_FORTIFY_3}>,3,2>>)
+    $<$<CONFIG:Release,RelWithDebInfo,MinSizeRel>:-D_FORTIFY_SOURCE=$<IF:$<BOOL:${HAS_FORTIFY_3}>,3,2>>)
   target_link_options(warnings INTERFACE -Wl,-z,relro,-z,now)
 endif()
 if(METALLB_FUZZ)
@@ -90,3 +101,7 @@ add_subdirectory(lib)
 add_subdirectory(operator)
 add_subdirectory(speaker)
 add_subdirectory(tests)
+
+# The speaker looks for metallb-helper in its own directory.
+include(GNUInstallDirs)
+install(TARGETS operator speaker metallb-helper metallb-canary kubectl-metallb)
