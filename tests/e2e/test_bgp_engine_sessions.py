@@ -9,7 +9,6 @@ import pytest
 
 from tests.bgp.matrix import PASSWORD, Matrix
 from tests.bgp.probe import Probe, wait_for
-from tests.cluster.markers import requires_link
 
 EBGP = [("ebgp", "v4", "plain")]
 
@@ -249,15 +248,9 @@ def test_router_without_four_octet_as_numbers(lab, kind, my_asn):
     assert route["communities"] == {"65000:1"}
 
 
-@pytest.mark.parametrize("vrf", [pytest.param("blue", marks=requires_link("vrf")), ""])
-def test_session_in_a_vrf(lab, vrf):
-    """A session bound to the VRF device reaches its router although the main table has a wrong route.
-
-    The variant with a plain interface tests the binding on kernels without VRF support.
-    """
+def test_session_bound_to_a_device(lab):
+    """A bound session reaches its router although the main table has a wrong route. tests/kernel covers a real VRF."""
     matrix, cell = lab()
-    if vrf:
-        matrix.local_ns.ip(f"link add {vrf} type vrf table 10", f"link set {vrf} up", f"link set {cell.interface} master {vrf}")
     matrix.local_ns.ip(
         "link add detour0 type veth peer name detour1",
         "link set detour0 up",
@@ -267,5 +260,5 @@ def test_session_in_a_vrf(lab, vrf):
     )
     matrix.probe.peers(cell.peer())
     matrix.probe.wait_event("failed", cell.name, timeout=20)
-    establish(matrix, cell, vrf=vrf or cell.interface)
+    establish(matrix, cell, vrf=cell.interface)
     matrix.router.wait_route(cell.prefixes[0])
