@@ -9,6 +9,8 @@ permissions:
 jobs:
   test:
     uses: ./.github/workflows/test.yaml
+    with:
+      run: full
   release:
     needs: test
     permissions:
@@ -53,7 +55,9 @@ jobs:
       - name: Sign the image and the files
         run: hack/sign /tmp/release
       - name: Publish the files
-        run: gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --notes-file /tmp/release/NOTES.md /tmp/release/*
+        run: >-
+          gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --prerelease=${{ contains(github.ref_name, '-') }}
+          --notes-file /tmp/release/NOTES.md /tmp/release/*
         shell: bash
       - name: Publish the documentation
         if: ${{ !contains(github.ref_name, '-') }} # not for release candidates

@@ -1,12 +1,19 @@
-# Tests pull requests and the main branch. release.yaml calls this workflow before it publishes.
+# Tests pull requests and the main branch. full.yaml and release.yaml call this workflow for the full run.
 name: test
 on:
   pull_request:
   push:
     branches: [main]
   workflow_call:
+    inputs:
+      run:
+        description: The argument of hack/test
+        type: string
+        required: true
 permissions:
   contents: read
+env:
+  CI: "true" # A test that cannot run fails.
 jobs:
   debian:
     name: Demo and unit tests on Debian ${{ matrix.release }}
@@ -28,7 +35,7 @@ jobs:
         if: matrix.release == 13
   test:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: ${{ inputs.run == 'full' && 240 || 60 }}
     container:
       image: debian:12
       # The kubeadm cluster needs cgroups, kernel modules and a file system other than overlayfs.
@@ -39,7 +46,7 @@ jobs:
         with:
           fetch-depth: 0
       - run: git config --global --add safe.directory "$PWD"
-      - run: hack/test
+      - run: hack/test ${{ inputs.run }}
       - run: hack/lint workflows
   dockerfile:
     runs-on: ubuntu-latest
@@ -48,3 +55,4 @@ jobs:
       - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
       - run: docker build -f hack/Dockerfile -t metallb-c:latest .
       - run: docker run --rm metallb-c:latest --version
+      - run: docker cp "$(docker create metallb-c:latest):/kubectl-metallb" . && ./kubectl-metallb --version
