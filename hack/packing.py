@@ -14,6 +14,7 @@ import io
 import json
 import os
 import pathlib
+import platform
 import re
 import shutil
 import subprocess
@@ -63,7 +64,7 @@ def run(*words, **options):
 
 
 def host_architecture():
-    return run("dpkg", "--print-architecture")
+    return {"x86_64": "amd64", "aarch64": "arm64"}[platform.machine()]
 
 
 @functools.cache
