@@ -17,6 +17,11 @@ die() {
     exit 1
 }
 
+# Call this after reporting that a test cannot run, so that a gate cannot pass without its tests.
+fail_in_ci() {
+    [ -z "${CI:-}" ] || die "every test must run in CI"
+}
+
 # Prints the script's header comment and exits with status 2.
 usage_error() {
     sed -n '1d; /^#/!q; s/^# \{0,1\}//p' "$ROOT/hack/${0##*/}" >&2

@@ -1,5 +1,6 @@
 """Test selection and reporting for all pytest suites. The markers are described in tests/cluster/markers.py."""
 
+import os
 import signal
 
 import pytest
@@ -17,6 +18,23 @@ def pytest_runtest_setup(item):
     for marker in item.iter_markers("requires"):
         if reason := marker.args[0]():
             pytest.skip(reason)
+
+
+def _fail_if_skipped(report):
+    """In CI, a test that cannot run fails, so that a gate cannot pass without its tests."""
+    if report.skipped and os.environ.get("CI") and not hasattr(report, "wasxfail"):
+        report.outcome = "failed"
+        report.longrepr = f"every test must run in CI: {report.longrepr[2].removeprefix('Skipped: ')}"
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_makereport():
+    _fail_if_skipped((yield).get_result())
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_make_collect_report():
+    _fail_if_skipped((yield).get_result())
 
 
 def pytest_terminal_summary(terminalreporter):

@@ -145,3 +145,11 @@ def test_debian_is_the_last_fallback(assets, tmp_path):
     result = assets()
     assert sources(result) == dict.fromkeys(OLDEST, "debian")
     assert "helm is unavailable" in result.stderr
+
+
+@pytest.mark.parametrize("site", ["dl.k8s.io", "get.helm.sh"])
+def test_no_fallback_in_ci(assets, tmp_path, site):
+    shutil.rmtree(tmp_path / "site" / site)
+    result = assets(CI="true")
+    assert (result.returncode, result.stdout) == (1, "")
+    assert "is unavailable" in result.stderr
