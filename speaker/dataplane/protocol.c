@@ -180,7 +180,7 @@ static void take_vip(struct rd *r, struct arena *a, struct dataplane_vip *vip)
 	struct service *s = arena_alloc(a, sizeof(*s));
 
 	vip->ip = field_take_ip(r);
-	require(r, vip->ip.family != IP_NONE);
+	require(r, helper_accepts_vip(&vip->ip));
 	vip->announced = field_take_u8(r, true);
 	vip->is_node_ip = field_take_u8(r, true);
 	s->session_affinity = field_take_string(r, ANY_LENGTH);

@@ -4,6 +4,7 @@
 #include "metallb/xalloc.h"
 #include "speaker/dataplane/members.h"
 #include "speaker/dataplane/tunnel.h"
+#include "speaker/helper/request.h"
 #include "speaker/net/links.h"
 #include "speaker/plan/record.h"
 
@@ -176,7 +177,9 @@ void view_add_vips(struct dataplane_view *v, const struct cache *cache, const st
 
 		if (!s || d->gate != ANNOUNCE_YES || !uses_kube_proxy(s))
 			continue;
-		for (size_t i = 0; i < d->n_ips; i++)
+		for (size_t i = 0; i < d->n_ips; i++) {
+			if (!helper_accepts_vip(&d->ips[i])) /* It would reject the whole view. */
+				continue;
 			vips[v->n_vips++] = (struct dataplane_vip){
 				.ip = d->ips[i],
 				.service = s,
@@ -188,5 +191,6 @@ void view_add_vips(struct dataplane_view *v, const struct cache *cache, const st
 				.shares = d->l2.ips[i].shares,
 				.n_shares = d->l2.ips[i].n_shares,
 			};
+		}
 	}
 }

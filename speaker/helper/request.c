@@ -63,6 +63,8 @@ struct ip field_take_ip(struct rd *r)
 
 	r->bad |= ip.family != IP_NONE && ip.family != IP_V4 && ip.family != IP_V6;
 	rd_copy(r, ip.b, ip_size(&ip));
+	/* An IPv4-mapped address would get past the checks for its IPv4 address. */
+	r->bad |= ip.family == IP_V6 && ip_from_v6(ip.b).family != IP_V6;
 	return r->bad ? (struct ip){0} : ip;
 }
 
@@ -111,8 +113,7 @@ static bool is_unicast(const struct ip *ip)
 	return ip->family != IP_NONE && !ip_is_unspecified(ip) && !ip_is_multicast(ip);
 }
 
-/* Releasing a loopback address would reset the connections between the node's own daemons. */
-static bool is_vip(const struct ip *ip)
+bool helper_accepts_vip(const struct ip *ip)
 {
 	static const struct ip loopback6 = {IP_V6, {[15] = 1}};
 
@@ -122,23 +123,24 @@ static bool is_vip(const struct ip *ip)
 
 static bool is_valid(const struct helper_request *q)
 {
+	bool has_vip = helper_accepts_vip(&q->vip);
 	bool has_peer = is_unicast(&q->peer) && q->peer.family == q->vip.family;
 
 	switch (q->op) {
 	case HELPER_OPEN_SOCKET:
 		return socket_is_valid(&q->socket);
 	case HELPER_LEASE:
-		return is_vip(&q->vip) && q->duration >= USEC_PER_SEC;
+		return has_vip && q->duration >= USEC_PER_SEC;
 	case HELPER_RELEASE:
-		return is_vip(&q->vip);
+		return has_vip;
 	case HELPER_FORWARD: /* nftables treats a timeout of 0 as unlimited. */
-		return is_vip(&q->vip) && has_peer && q->duration > 0;
+		return has_vip && has_peer && q->duration > 0;
 	case HELPER_LIST_CLIENTS:
-		return is_vip(&q->vip) && q->port != 0;
+		return has_vip && q->port != 0;
 	case HELPER_FORWARD_CLEAR:
 		return true;
 	case HELPER_TICKLE:
-		return is_vip(&q->vip) && has_peer && q->port != 0;
+		return has_vip && has_peer && q->port != 0;
 	case HELPER_OPS:
 		break;
 	}

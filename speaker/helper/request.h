@@ -71,6 +71,11 @@ void helper_request_encode(const struct helper_request *request, struct buf *out
  */
 bool helper_request_decode(const void *data, size_t len, enum helper_role role,
 			   struct helper_request *out);
+/*
+ * Reports whether `ip` is unicast and not a loopback address. With a loopback address, the speaker
+ * could intercept or reset the connections between the node's own daemons.
+ */
+bool helper_accepts_vip(const struct ip *ip);
 /* Reports whether the helper replies to the operation, even if the request is invalid. */
 bool helper_op_has_reply(enum helper_op op);
 

@@ -369,6 +369,8 @@ static void test_vips(void **state)
 		assert_int_equal(v.vips[i].is_node_ip, i > 0);
 		assert_int_equal(v.vips[i].n_shares, i == 0);
 	}
+	record.d.ips = (struct ip[]){ips[0], ip_of("127.0.0.1"), ips[2]};
+	assert_int_equal(view_of_record(&record).n_vips, 2);
 	record.d.gate = ANNOUNCE_IP_NOT_ALLOWED;
 	assert_int_equal(view_of_record(&record).n_vips, 0);
 	record.d.gate = ANNOUNCE_YES;
