@@ -7,7 +7,6 @@
 #include "metallb/cache_watch.h"
 #include "metallb/down_report.h"
 #include "metallb/http.h"
-#include "metallb/keys.h"
 #include "metallb/kube_event.h"
 #include "metallb/log.h"
 #include "metallb/loop.h"
@@ -65,12 +64,10 @@ static void on_pod(void *user, const char *key, void *before, void *after)
 static void on_lease(void *user, const char *key, void *before, void *after)
 {
 	const struct node_watch *w = user;
-	const char *renewed = kube_json_str(kube_json_get(after, "spec"), "renewTime");
 
 	(void)key;
 	(void)before;
-	if (!clock_parse_rfc3339(renewed, &w->node->lease_renewed))
-		w->node->lease_renewed = USEC_NEVER;
+	down_node_lease_changed(w->node, after);
 }
 
 static void on_node_event(void *user)
@@ -124,17 +121,10 @@ static void node_watch_free(struct node_watch *w)
 
 /* ---- deciding ---- */
 
-/* Without the admission policy, any speaker could write all reports. */
-static bool has_policy(const struct readiness_controller *c)
+/* Starts and stops the node watches. */
+static void nodes_update(struct readiness_controller *c)
 {
-	return kube_store_count(kube_informer_store(c->policy)) > 0;
-}
-
-/* Starts and stops the node watches. Returns false if one of them has failed. */
-static bool nodes_update(struct readiness_controller *c)
-{
-	bool current = true;
-
+	c->state.has_policy = kube_store_count(kube_informer_store(c->policy)) > 0;
 	readiness_count_reports(&c->state);
 	table_for_each (&c->state.nodes, e) {
 		struct down_node *node = e->value;
@@ -143,7 +133,7 @@ static bool nodes_update(struct readiness_controller *c)
 		if (!w) {
 			log_warn("a majority of the speakers report a node as down", "node", e->key,
 				 NULL);
-			if (kube_informer_is_synced(c->policy) && !has_policy(c))
+			if (kube_informer_is_synced(c->policy) && !c->state.has_policy)
 				log_error("not marking pods: admission policy binding not found",
 					  "name", DOWN_REPORT_POLICY, NULL);
 			node_watch_start(c, e->key, node);
@@ -152,10 +142,10 @@ static bool nodes_update(struct readiness_controller *c)
 			node_watch_free(w);
 			table_del(&c->state.nodes, e->key);
 		} else {
-			current &= !kube_informer_error(w->pods) && !kube_informer_error(w->lease);
+			node->outdated =
+				kube_informer_error(w->pods) || kube_informer_error(w->lease);
 		}
 	}
-	return current;
 }
 
 static void on_update(struct ev_loop *loop, ev_timer *timer, int events)
@@ -166,8 +156,7 @@ static void on_update(struct ev_loop *loop, ev_timer *timer, int events)
 	(void)events;
 	table_fini(&c->selected);
 	table_init(&c->selected);
-	if (!cache_is_synced(c->cache) || !nodes_update(c) || !has_policy(c))
-		return;
+	nodes_update(c);
 	readiness_select_pods(&c->state, &c->selected);
 	table_for_each (&c->selected, e)
 		writer_enqueue(c->writer, e->key);
@@ -199,17 +188,8 @@ static void next(void *user, const char *key, usec_t now, struct write_request *
 	const struct readiness_controller *c = user;
 	const struct pod *pod = find_selected(c, key);
 
-	if (!pod)
-		return;
-	if (cache_watch_has_error(c->watch)) { /* The endpoints may be outdated. */
-		request->requeue_at = now + WRITER_GATE_INTERVAL;
-		return;
-	}
-	request->verb = WRITER_JSON_PATCH;
-	request->manager = OPERATOR_MANAGER;
-	request->ref = (struct kube_ref){&kube_pods, pod->obj.meta.namespace, pod->obj.meta.name,
-					 "status"};
-	readiness_format_patch(pod, clock_wall(), &request->body);
+	if (pod)
+		readiness_request(pod, cache_watch_has_error(c->watch), now, clock_wall(), request);
 }
 
 static const char *version(void *user, const char *key)
@@ -252,24 +232,13 @@ static void *decode_report(struct json_object *json, struct err *err)
 	return api_decode(API_CONFIGURATIONSTATE, json, err);
 }
 
-static void *decode_distinct_service(struct json_object *json, struct err *err)
-{
-	struct api_object *obj = api_decode(API_SERVICE, json, err);
-
-	if (!obj || readiness_endpoints_are_distinct((const struct service *)obj))
-		return obj;
-	api_object_free(obj);
-	err->msg[0] = '\0';
-	return NULL;
-}
-
 static void watches_start(struct readiness_controller *c, const char *ns)
 {
 	const struct cache_subscription watches[] = {
 		{API_CONFIGURATIONSTATE, ns, .decode = decode_report},
 		{API_POD, ns, .field_selector = c->speaker_selector},
 		{API_ENDPOINTSLICE},
-		{API_SERVICE, .decode = decode_distinct_service},
+		{API_SERVICE, .decode = readiness_decode_service},
 	};
 	struct kube_informer_spec policy = {
 		.sources = {{&kube_admission_policy_bindings, kube_decode_json}},

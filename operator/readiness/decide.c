@@ -2,6 +2,7 @@
 
 #include "metallb/down_report.h"
 #include "metallb/json.h"
+#include "metallb/keys.h"
 #include "metallb/xalloc.h"
 
 /* Fits DOWN_REPORTERS_MAX entries with the longest node names. */
@@ -79,6 +80,8 @@ void readiness_count_reports(struct readiness *r)
 	const struct pod *pod;
 	size_t n_down = 0;
 
+	if (!cache_is_synced(r->cache))
+		return;
 	for (size_t pos = 0; (pod = kube_store_next(cache_store(r->cache, API_POD), &pos, NULL));)
 		if (*pod->node_name)
 			table_record(&tallies, pod->node_name, sizeof(struct tally));
@@ -108,6 +111,14 @@ void down_node_pod_changed(struct down_node *node, const struct pod *before,
 	node->kubelet_active |= before && after && !before->ready && after->ready;
 }
 
+void down_node_lease_changed(struct down_node *node, struct json_object *lease)
+{
+	const char *renewed = kube_json_str(kube_json_get(lease, "spec"), "renewTime");
+
+	if (!clock_parse_rfc3339(renewed, &node->lease_renewed))
+		node->lease_renewed = USEC_NEVER;
+}
+
 bool down_node_has_recovered(const struct down_node *node)
 {
 	const struct pod *pod;
@@ -124,6 +135,29 @@ static bool is_dead(const struct down_node *node)
 }
 
 /* ---- selecting pods ---- */
+
+/*
+ * Reports whether a client of the Service can depend on one endpoint, because of a traffic policy,
+ * session affinity or the DNS records of a headless Service. Such endpoints are never marked.
+ */
+static bool endpoints_are_distinct(const struct service *svc)
+{
+	return strcmp(svc->internal_traffic_policy, "Local") == 0 ||
+	       strcmp(svc->external_traffic_policy, "Local") == 0 ||
+	       strcmp(svc->session_affinity, "ClientIP") == 0 ||
+	       strcmp(svc->cluster_ip, "None") == 0;
+}
+
+void *readiness_decode_service(struct json_object *json, struct err *err)
+{
+	struct api_object *obj = api_decode(API_SERVICE, json, err);
+
+	if (!obj || endpoints_are_distinct((const struct service *)obj))
+		return obj;
+	api_object_free(obj);
+	err->msg[0] = '\0';
+	return NULL;
+}
 
 static bool has_port(const struct endpointslice *slice, const char *name)
 {
@@ -152,14 +186,6 @@ static bool has_other_endpoint(const struct readiness *r, struct multimap_list s
 	return false;
 }
 
-bool readiness_endpoints_are_distinct(const struct service *svc)
-{
-	return strcmp(svc->internal_traffic_policy, "Local") == 0 ||
-	       strcmp(svc->external_traffic_policy, "Local") == 0 ||
-	       strcmp(svc->session_affinity, "ClientIP") == 0 ||
-	       strcmp(svc->cluster_ip, "None") == 0;
-}
-
 /* Reports whether all clients of the slice's Service can use endpoints on other nodes. */
 static bool is_replaceable(const struct readiness *r, const struct endpointslice *slice)
 {
@@ -167,7 +193,7 @@ static bool is_replaceable(const struct readiness *r, const struct endpointslice
 	const struct service *service = kube_store_find(cache_store(r->cache, API_SERVICE), key);
 	struct multimap_list slices = cache_find_by_service(r->cache, API_ENDPOINTSLICE, key);
 
-	if (service && readiness_endpoints_are_distinct(service))
+	if (service && endpoints_are_distinct(service))
 		return false;
 	for (size_t i = 0; i < slice->n_ports; i++)
 		if (!has_other_endpoint(r, slices, slice->address_type, slice->ports[i].name))
@@ -228,12 +254,15 @@ void readiness_select_pods(const struct readiness *r, struct table *out)
 {
 	_cleanup_(table_fini) struct table uses = {0};
 
+	table_for_each (&r->nodes, e)
+		if (((const struct down_node *)e->value)->outdated)
+			return;
 	table_for_each (&r->nodes, e) {
 		const struct down_node *node = e->value;
 		const struct pod *pod;
 		const char *key;
 
-		if (r->too_many_down || !is_dead(node))
+		if (!r->has_policy || r->too_many_down || !is_dead(node))
 			continue;
 		for (size_t pos = 0; (pod = kube_store_next(node->pods, &pos, &key));)
 			if (pod->ready && strcmp(pod->node_name, e->key) == 0)
@@ -246,7 +275,8 @@ void readiness_select_pods(const struct readiness *r, struct table *out)
 			table_del(out, e->key);
 }
 
-void readiness_format_patch(const struct pod *pod, usec_t now, struct buf *out)
+void readiness_request(const struct pod *pod, bool outdated, usec_t now, usec_t wall,
+		       struct write_request *request)
 {
 	_cleanup_free_ char *path = xasprintf("/status/conditions/%zu", pod->ready_index);
 	struct api_condition condition = {
@@ -254,10 +284,18 @@ void readiness_format_patch(const struct pod *pod, usec_t now, struct buf *out)
 		.status = "False",
 		.reason = POD_REASON_NODE_DOWN,
 		.message = "a majority of the load balancer's speakers cannot reach the node",
-		.last_transition = now,
+		.last_transition = wall,
 	};
 
-	json_write(out,
+	if (outdated) {
+		request->requeue_at = now + WRITER_GATE_INTERVAL;
+		return;
+	}
+	request->verb = WRITER_JSON_PATCH;
+	request->manager = OPERATOR_MANAGER;
+	request->ref = (struct kube_ref){&kube_pods, pod->obj.meta.namespace, pod->obj.meta.name,
+					 "status"};
+	json_write(&request->body,
 		   "[{'op':'test', 'path':'/metadata/resourceVersion', 'value':%s}, "
 		   "{'op':'replace', 'path':%s, 'value':%p}]",
 		   pod->obj.meta.resource_version, path, api_condition_json(&condition));

@@ -9,6 +9,7 @@ import pytest
 
 from tests.cluster.api import path_of
 from tests.cluster.images import PROJECT
+from tests.cluster.kube import ApiError
 from tests.e2e.lab import SYSTEM
 from tests.e2e.tokens import PATCH, Token
 
@@ -81,6 +82,9 @@ def test_speaker_can_write_only_its_own_report(lab, manifest):
     assert report(own)[0] == 200
     forged = {"apiVersion": "metallb.io/v1beta1", "kind": "ConfigurationState", "metadata": {**metadata, "name": "speaker-new"}}
     assert denied_by("metallb-down-reports", token.request("POST", path_of("ConfigurationState", None, SYSTEM), forged))
+    # An administrator's token names no node.
+    with pytest.raises(ApiError, match="only a pod on the ConfigurationState's node"):
+        lab.api.patch("ConfigurationState", f"speaker-{own}", {"metadata": metadata}, SYSTEM)
     # The status subresource is outside of the policy, but ignores metadata.
     path = path_of("ConfigurationState", f"speaker-{others[0]}", SYSTEM) + "/status"
     status, state = token.request("PATCH", path, {"metadata": metadata}, PATCH)

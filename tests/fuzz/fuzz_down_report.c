@@ -26,6 +26,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	struct cache *cache = cache_new(&(struct cache_spec){kinds, ARRAY_SIZE(kinds)});
 	struct readiness r = {.cache = cache};
 
+	cache_set_listed(cache, API_POD);
+	cache_set_listed(cache, API_CONFIGURATIONSTATE);
 	for (size_t i = 0; i < ARRAY_SIZE(nodes); i++)
 		put(cache, API_POD,
 		    json_new("{'metadata':{'name':%s}, 'spec':{'nodeName':%s}}", nodes[i],

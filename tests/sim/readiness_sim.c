@@ -293,6 +293,7 @@ static void replica_step(struct sim *s, struct replica *r)
 		replica_receive(s, r, &s->events[r->cursor++]);
 	if (r->cursor == start)
 		return;
+	r->state.has_policy = true;
 	readiness_count_reports(&r->state);
 	for (size_t i = 0; i < s->n; i++) {
 		struct down_node *node = table_find(&r->state.nodes, name_of(s, i));
@@ -414,6 +415,9 @@ static struct cache *cache_with_speakers(const struct sim *s)
 	struct cache *cache = cache_new(&(struct cache_spec){kinds, ARRAY_SIZE(kinds)});
 	char ip[IP_STR_MAX];
 
+	cache_set_listed(cache, API_POD);
+	cache_set_listed(cache, API_CONFIGURATIONSTATE);
+	cache_set_listed(cache, API_ENDPOINTSLICE);
 	for (size_t i = 0; i < s->n; i++) {
 		_cleanup_(json_putp) json_object *pod = json_new(
 			"{'metadata':{'namespace':'ns', 'name':%s}, "

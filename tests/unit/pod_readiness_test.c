@@ -17,6 +17,7 @@
 #define AT_20 "'1970-01-01T00:00:20Z'"
 #define AT_05 "'1970-01-01T00:00:05Z'"
 #define HTTP  "{'name':'http', 'port':80}"
+#define DNS   "{'name':'dns', 'port':53}"
 
 /* Adds an object, given as JSON with single quotes. */
 static void __attribute__((format(printf, 3, 4)))
@@ -94,10 +95,10 @@ static void put_reports(struct fixture *f, size_t n, size_t count, const char *r
 }
 
 /* Speakers on n0, n1, ..., and the Service "web" with one endpoint each on n0 and n1. */
-static void fixture_init(struct fixture *f, size_t n_speakers)
+static void fixture_init_unsynced(struct fixture *f, size_t n_speakers)
 {
 	*f = (struct fixture){cache_of_all_kinds(), cache_of_all_kinds()};
-	f->r.cache = f->cache;
+	f->r = (struct readiness){f->cache, .has_policy = true};
 	for (size_t i = 0; i < n_speakers; i++) {
 		_cleanup_free_ char *node = xasprintf("n%zu", i);
 
@@ -106,6 +107,20 @@ static void fixture_init(struct fixture *f, size_t n_speakers)
 	put_pod(f->pods, "web", "n0", "10.0.0.1", "'status':'True'");
 	put_slice(f, "web", "n0", "10.0.0.1", true, HTTP);
 	put_slice(f, "web", "n1", "10.0.1.1", true, HTTP);
+}
+
+static void fixture_sync(struct fixture *f)
+{
+	cache_set_listed(f->cache, API_POD);
+	cache_set_listed(f->cache, API_CONFIGURATIONSTATE);
+	cache_set_listed(f->cache, API_ENDPOINTSLICE);
+	cache_set_listed(f->cache, API_SERVICE);
+}
+
+static void fixture_init(struct fixture *f, size_t n_speakers)
+{
+	fixture_init_unsynced(f, n_speakers);
+	fixture_sync(f);
 }
 
 static void fixture_init_down(struct fixture *f)
@@ -169,6 +184,7 @@ static void test_reports_that_do_not_count(void **state)
 	static const char *const cases[][2] = {
 		{"speaker-n0", "{'n0':" AT_20 "}"},       /* the node itself */
 		{"speaker-stranger", "{'n0':" AT_20 "}"}, /* no speaker pod */
+		{"speaker_n1", "{'n0':" AT_20 "}"},
 		{"impostorn1", "{'n0':" AT_20 "}"},
 		{"speaker-n2", "{'n0':" AT_20 ", 'n0':" AT_20 "}"},
 		{"speaker-n1", "{'n0':" AT_05 "}"}, /* older than the Lease */
@@ -217,6 +233,8 @@ static void test_signs_of_life(void **state)
 	node->lease_renewed = 21 * SEC;
 	assert_int_equal(count_selected(&f), 0);
 	down_node_pod_changed(node, NULL, &ready);
+	down_node_pod_changed(node, &ready, &ready);
+	down_node_pod_changed(node, &not_ready, NULL);
 	down_node_pod_changed(node, &ready, &not_ready);
 	assert_int_equal(decide(&f), 1);
 	down_node_pod_changed(node, &not_ready, &ready);
@@ -235,11 +253,9 @@ static void test_last_endpoint(void **state)
 		const char *node, *ip, *port;
 		bool ready, marked;
 	} others[] = {
-		{"n1", "10.0.1.2", HTTP, true, true},
-		{"n1", "10.0.1.2", HTTP, false, false},
-		{"n0", "10.0.0.2", HTTP, true, false},
-		{"n1", "fd00::1", HTTP, true, false},
-		{"n1", "10.0.1.2", "{'name':'dns', 'port':53}", true, false},
+		{"n1", "10.0.1.2", HTTP, true, true},  {"n1", "10.0.1.2", HTTP, false, false},
+		{"n0", "10.0.0.2", HTTP, true, false}, {"n1", "fd00::1", HTTP, true, false},
+		{"n1", "10.0.1.2", DNS, true, false},
 	};
 	struct fixture f;
 
@@ -274,11 +290,125 @@ static void test_only_interchangeable_endpoints(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		_cleanup_(json_putp) json_object *json =
+			json_new("{'metadata':{'namespace':'ns', 'name':'web'}, 'spec':{%s:%s}}",
+				 cases[i].field, cases[i].value);
+		struct api_object *service = readiness_decode_service(json, &(struct err){0});
+
 		fixture_init_down(&f);
-		put(f.cache, API_SERVICE,
-		    "{'metadata':{'namespace':'ns', 'name':'web'}, 'spec':{'%s':'%s'}}",
-		    cases[i].field, cases[i].value);
+		if (service)
+			cache_put(f.cache, service);
 		assert_int_equal(decide(&f), cases[i].marked);
+		fixture_fini(&f);
+	}
+}
+
+/* The pod is the last endpoint for its first or its second IP family, port or Service. */
+static void test_every_ip_and_port_needs_another_endpoint(void **state)
+{
+	static const char *const ips[] = {"10.0.0.1", "fd00::1"};
+	static const char *const others[] = {"10.0.1.2", "fd00::2"};
+	static const char *const ports[] = {HTTP, DNS};
+	struct fixture f;
+
+	(void)state;
+	for (size_t i = 0; i < 2; i++) {
+		fixture_init_down(&f);
+		put(f.pods, API_POD,
+		    "{'metadata':{'namespace':'ns', 'name':'web'}, 'spec':{'nodeName':'n0'}, "
+		    "'status':{'podIPs':[{'ip':'%s'}, {'ip':'%s'}], "
+		    "'conditions':[{'type':'Ready', 'status':'True'}]}}",
+		    ips[0], ips[1]);
+		put_slice(&f, "web", "n0", ips[1], true, HTTP);
+		put_slice(&f, "web", "n1", "fd00::3", true, HTTP);
+		assert_int_equal(decide(&f), 1);
+		put_slice(&f, "second", "n0", ips[i], true, HTTP "," DNS);
+		assert_int_equal(decide(&f), 0);
+		put_slice(&f, "second", "n1", others[i], true, ports[i]);
+		assert_int_equal(decide(&f), 0);
+		put_slice(&f, "second", "n1", others[i], true, DNS "," HTTP);
+		assert_int_equal(decide(&f), 1);
+		fixture_fini(&f);
+	}
+}
+
+/* A tenant's EndpointSlices count neither for nor against the pods of other namespaces. */
+static void test_other_namespace(void **state)
+{
+	static const char slice[] =
+		"{'metadata':{'namespace':'tenant', 'name':'a', "
+		"'labels':{'kubernetes.io/service-name':'web'}}, 'addressType':'IPv4', "
+		"'ports':[" HTTP "], 'endpoints':[{'addresses':['%s'], 'nodeName':'%s'}]}";
+	struct fixture f;
+
+	(void)state;
+	fixture_init_down(&f);
+	put(f.cache, API_ENDPOINTSLICE, slice, "10.0.0.1", "n0");
+	assert_int_equal(decide(&f), 1);
+	put(f.cache, API_ENDPOINTSLICE, slice, "10.0.1.9", "n1");
+	put_slice(&f, "web", "n1", "10.0.1.1", false, HTTP);
+	assert_int_equal(decide(&f), 0);
+	fixture_fini(&f);
+}
+
+static void test_missing_evidence(void **state)
+{
+	struct fixture f;
+
+	(void)state;
+	fixture_init_unsynced(&f, 20);
+	put_reports(&f, 20, 9, "{'n0':" AT_20 ", 'n2':" AT_20 "}");
+	assert_int_equal(decide(&f), 0);
+	fixture_sync(&f);
+	assert_int_equal(decide(&f), 1);
+	f.r.has_policy = false;
+	assert_int_equal(decide(&f), 0);
+	f.r.has_policy = true;
+	table_for_each (&f.r.nodes, e) {
+		struct down_node *node = e->value;
+
+		node->outdated = true;
+		assert_int_equal(decide(&f), 0);
+		node->outdated = false;
+	}
+	fixture_fini(&f);
+}
+
+static void test_lease(void **state)
+{
+	static const struct {
+		const char *lease;
+		bool marked;
+	} cases[] = {
+		{"{'spec':{'renewTime':" AT_05 "}}", true},  {"null", false},
+		{"{'spec':{'renewTime':" AT_05 "}}", true},  {"{'spec':{'renewTime':'x'}}", false},
+		{"{'spec':{'renewTime':" AT_20 "}}", false},
+	};
+	struct fixture f;
+
+	(void)state;
+	fixture_init_down(&f);
+	decide(&f);
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		_cleanup_(json_putp) json_object *lease = json_tokener_parse(cases[i].lease);
+
+		down_node_lease_changed(table_find(&f.r.nodes, "n0"), lease);
+		assert_int_equal(count_selected(&f), cases[i].marked);
+	}
+	fixture_fini(&f);
+}
+
+static void test_report_size(void **state)
+{
+	struct fixture f;
+
+	(void)state;
+	for (int size = 8192; size <= 8193; size++) {
+		_cleanup_free_ char *report = xasprintf("%*s", size, "{'n0':" AT_20 "}");
+
+		fixture_init(&f, 3);
+		put_reports(&f, 3, 2, report);
+		assert_int_equal(decide(&f), size == 8192);
 		fixture_fini(&f);
 	}
 }
@@ -320,18 +450,25 @@ static void test_other_pods(void **state)
 
 static void test_patch(void **state)
 {
-	_cleanup_(buf_fini) struct buf patch = {0};
+	struct write_request request = {0};
 	struct fixture f;
 
 	(void)state;
 	fixture_init_down(&f);
-	readiness_format_patch(cache_find(f.pods, API_POD, "ns", "web"), 0, &patch);
-	_cleanup_(json_putp) json_object *ops = json_tokener_parse(buf_str(&patch));
+	const struct pod *pod = cache_find(f.pods, API_POD, "ns", "web");
+
+	readiness_request(pod, true, SEC, 0, &request);
+	assert_true(!request.verb && request.requeue_at > SEC);
+	readiness_request(pod, false, SEC, 0, &request);
+	assert_int_equal(request.verb, WRITER_JSON_PATCH);
+	_cleanup_(json_putp) json_object *ops = json_tokener_parse(buf_str(&request.body));
 	json_object *replace = json_object_array_get_idx(ops, 1);
 
 	assert_string_equal(kube_json_str(json_object_array_get_idx(ops, 0), "value"), "7");
 	assert_string_equal(kube_json_str(replace, "path"), "/status/conditions/1");
 	assert_string_equal(kube_json_str(kube_json_get(replace, "value"), "status"), "False");
+	assert_string_equal(kube_json_str(json_object_array_get_idx(ops, 0), "op"), "test");
+	buf_fini(&request.body);
 	fixture_fini(&f);
 }
 
@@ -387,6 +524,11 @@ int main(void)
 		cmocka_unit_test(test_signs_of_life),
 		cmocka_unit_test(test_last_endpoint),
 		cmocka_unit_test(test_only_interchangeable_endpoints),
+		cmocka_unit_test(test_every_ip_and_port_needs_another_endpoint),
+		cmocka_unit_test(test_other_namespace),
+		cmocka_unit_test(test_missing_evidence),
+		cmocka_unit_test(test_lease),
+		cmocka_unit_test(test_report_size),
 		cmocka_unit_test(test_lagging_endpoints),
 		cmocka_unit_test(test_other_pods),
 		cmocka_unit_test(test_patch),
