@@ -3,6 +3,7 @@
  */
 #include "metallb/xalloc.h"
 #include "speaker/health/health.h"
+#include "speaker/health/link_state.h"
 #include "speaker/health/timers.h"
 #include "speaker/layer2/responder.h"
 #include "tests/unit/helpers.h"
@@ -40,7 +41,7 @@ static struct rig {
 	struct health_member members[PEERS_MAX];
 	size_t n;
 	usec_t now;
-	uint32_t seed;
+	uint32_t seed, next_seed; /* of this engine and of the next one */
 	unsigned drops, connectivity, added, removed;
 	const char *dropped;
 } rig;
@@ -244,7 +245,7 @@ static void rig_create(size_t n)
 	const struct health_node *peer;
 
 	health_free(rig.h);
-	rig = (struct rig){.n = n, .now = 100 * SEC};
+	rig = (struct rig){.n = n, .now = 100 * SEC, .seed = rig.next_seed};
 	rig.h = health_new(&(struct health_config){
 		"self", TIMEOUT, GRACE, &rng, {on_transition, on_record, on_connectivity}});
 	for (uint8_t i = 0; i < n; i++) {
@@ -847,6 +848,145 @@ static void test_new_session_must_echo_the_challenge(void **state)
 	}
 }
 
+/* Starts a new session of A. Returns the message that echoes the challenge. */
+static struct heartbeat peer_restart(void)
+{
+	A->session++;
+	A->head = A->counter = 0;
+	A->last = (struct heartbeat){0};
+	speak(A);
+	struct heartbeat echo = message_of(A);
+
+	deliver(A, &echo);
+	status_publish(A, PHASE_READY, 0, 0);
+	return echo;
+}
+
+static void test_replay_after_the_peer_restarts(void **state)
+{
+	(void)state;
+	for (enum path path = DIRECT; path <= RELAYED; path++) {
+		rig_start(2);
+		struct heartbeat recorded[] = {peer_restart(), message_of(A)};
+
+		peer_restart();
+		publish(A, RECORD_BGP, "new", "\1", 1);
+		A->path = path;
+		for (size_t i = 0; i < ARRAY_SIZE(recorded); i++) {
+			recorded[i].challenge = 99;
+			deliver(A, &recorded[i]);
+			assert_true(A->last.ack_session == A->session);
+			assert_int_equal(health_count(rig.h, RECORD_BGP, "new"), 1);
+			/* The current session still gets the response to its own challenge. */
+			A->replies = false;
+			run(TIMEOUT / 2);
+			assert_int_equal(A->last.response, 77);
+			speak(A);
+		}
+	}
+}
+
+/* Replaces the engine with a new process. A and its session remain. */
+static void self_restart(void)
+{
+	const struct fake before = *A;
+
+	rig.next_seed = rig.seed;
+	rig_create(rig.n);
+	*A = before;
+}
+
+static void test_replay_after_this_node_restarts(void **state)
+{
+	(void)state;
+	for (enum path path = DIRECT; path <= RELAYED; path++) {
+		rig_create(2);
+		run(MS);
+		struct heartbeat recorded[2] = {message_of(A)};
+
+		deliver(A, &recorded[0]);
+		assert_true(node(A)->last_reply == rig.now);
+		recorded[1] = message_of(A);
+		self_restart();
+		A->path = path;
+		for (size_t i = 0; i < ARRAY_SIZE(recorded); i++) {
+			deliver(A, &recorded[i]);
+			assert_true(A->last.ack_session == 0 && node(A)->last_reply != rig.now);
+		}
+		speak(A);
+		assert_true(node(A)->last_reply == rig.now);
+	}
+}
+
+static void test_acknowledgment_for_the_previous_process_does_not_count(void **state)
+{
+	(void)state;
+	rig_start(1);
+	const struct heartbeat before = A->last;
+
+	self_restart();
+	A->replies = false;
+	A->flags = HEARTBEAT_REPLY;
+	run(MS);
+	assert_true(A->last.session != before.session);
+	struct heartbeat m = message_of(A);
+
+	m.ack_session = before.session;
+	m.ack = A->last.head;
+	deliver(A, &m);
+	assert_true(A->last.base == 0 && A->last_records > 0);
+}
+
+/* Returns whether the engine accepts the message as a sign of life of A. */
+static bool is_accepted(struct heartbeat m, struct health_source from)
+{
+	_cleanup_(buf_fini) struct buf data = {0};
+
+	rig.now++;
+	assert_true(heartbeat_encode(&m, keys.keys, &rng, &data));
+	assert_true(health_recv(rig.h, data.data, data.len, &from, rig.now));
+	drain();
+	return node(A)->last_reply == rig.now;
+}
+
+static void test_sender_and_recipient_must_match(void **state)
+{
+	const struct ip stranger = {IP_V4, {10, 0, 2, 0}};
+
+	(void)state;
+	rig_start(2);
+	assert_true(is_accepted(message_of(A), (struct health_source){A->addr}));
+	assert_true(is_accepted(message_of(A), (struct health_source){B->addr}));
+	assert_false(is_accepted(message_of(A), (struct health_source){stranger}));
+	struct heartbeat m = message_of(A);
+
+	m.from_ip = stranger;
+	assert_false(is_accepted(m, (struct health_source){stranger}));
+	m.from_ip = B->addr;
+	assert_false(is_accepted(m, (struct health_source){B->addr}));
+	m = message_of(A);
+	m.to_ip = B->addr;
+	assert_false(is_accepted(m, (struct health_source){A->addr}));
+	m = message_of(A);
+	m.to[0] = 'x';
+	assert_false(is_accepted(m, (struct health_source){A->addr}));
+}
+
+static void test_new_session_over_ethernet_needs_a_published_mac(void **state)
+{
+	(void)state;
+	for (uint8_t mac = 1; mac <= 3; mac++) {
+		const struct health_source from = {.link = {1, {{2, 0, 0, 0, 0, mac}}}};
+
+		rig_start(2);
+		publish(A, RECORD_LINK, "eth0", (uint8_t[]){2, 0, 0, 0, 0, 1, LINK_UP}, 7);
+		publish(A, RECORD_LINK, "eth1", (uint8_t[]){2, 0, 0, 0, 0, 2, LINK_UP}, 7);
+		assert_true(is_accepted(message_of(A), from));
+		A->session++;
+		assert_int_equal(is_accepted(message_of(A), from), mac <= 2);
+	}
+}
+
 static void test_counters_and_acknowledgments(void **state)
 {
 	(void)state;
@@ -1143,6 +1283,11 @@ int main(void)
 		TEST(test_longest_pause),
 		TEST(test_confirmed_timeout_ends_the_poll),
 		TEST(test_new_session_must_echo_the_challenge),
+		TEST(test_replay_after_the_peer_restarts),
+		TEST(test_replay_after_this_node_restarts),
+		TEST(test_acknowledgment_for_the_previous_process_does_not_count),
+		TEST(test_sender_and_recipient_must_match),
+		TEST(test_new_session_over_ethernet_needs_a_published_mac),
 		TEST(test_counters_and_acknowledgments),
 		TEST(test_replayed_broadcast_does_not_redirect_frames),
 		TEST(test_relay),
