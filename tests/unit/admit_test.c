@@ -143,6 +143,12 @@ static const struct {
 			     "\"metadata\":{\"name\":\"a\",\"namespace\":\"n\",\"uid\":\"x\"},"
 			     "\"spec\":{\"addresses\":[\"10.0.0.0/24\"]}}")),
 	 RESPONSE("v1", "\"allowed\":true")},
+	{API_IPADDRESSPOOL,
+	 REVIEW("v1", UPDATE(POOL("a", "\"10.0.0.0/25\""),
+			     "{\"apiVersion\":\"metallb.io/v1beta1\",\"kind\":\"IPAddressPool\","
+			     "\"metadata\":{\"name\":\"a\",\"namespace\":\"n\",\"uid\":\"x\"},"
+			     "\"spec\":{\"addresses\":[\"10.0.0.0/24\"]}}")),
+	 RESPONSE("v1", "\"allowed\":true")},
 	{API_IPADDRESSPOOL, REVIEW("v1", DELETE(POOL("none", "\"0.0.0.0/0\""))),
 	 RESPONSE("v1", "\"allowed\":true")},
 	{API_IPADDRESSPOOL,
@@ -213,6 +219,58 @@ static void test_reviews(void **state)
 				 200);
 		assert_string_equal(buf_str(&out), cases[i].response);
 	}
+}
+
+/* Every way to revoke an IP warns, for a Service's first IP and for its second. */
+static void test_either_ip_is_lost(void **state)
+{
+	static const char *const edits[] = {
+		NULL, /* deletion */
+		POOL("a", "\"10.0.0.0/25\""),
+		SELECTIVE("\"namespaces\":[\"other\"]"),
+		SELECTIVE("\"serviceSelectors\":[{\"matchLabels\":{\"a\":\"b\"}}]"),
+		POOL("a", "\"10.0.0.0/24\"],\"avoidBuggyIPs\":true,\"avoidAddresses\":["),
+	};
+	static const struct ip ips[] = {{IP_V6, {0xfd}}, {IP_V4, {10, 0, 0, 255}}, {IP_V6, {0xfd}}};
+
+	(void)state;
+	for (size_t i = 0; i < 2 * ARRAY_SIZE(edits); i++) {
+		const struct admit_service *service =
+			&(struct admit_service){"ns", "dual", ips + i % 2, 2};
+		struct api_object *edited =
+			edits[i / 2] ? decode(API_IPADDRESSPOOL, edits[i / 2]) : NULL;
+		struct admit_snapshot s = snapshot;
+		struct admit_result v;
+
+		s.services = &service;
+		s.n_services = 1;
+		admit_object(&s, edited ? ADMIT_UPDATE : ADMIT_DELETE, edited, pools[0], &v);
+		assert_true(v.allowed && v.n_warnings == 1);
+		assert_non_null(strstr(v.warnings[0], "ns/dual"));
+		admit_result_fini(&v);
+		api_object_free(edited);
+	}
+}
+
+/* A terminating BGPPeer does not hide another one that uses the BFDProfile. */
+static void test_either_peer_uses_the_profile(void **state)
+{
+	struct api_object *profile = decode(API_BFDPROFILE, BFD("g"));
+	struct api_object *user = decode(API_BGPPEER, PEER("r", ",\"bfdProfile\":\"g\""));
+	struct api_object *list[] = {peers[1], user, peers[1]};
+
+	(void)state;
+	for (size_t i = 0; i < 2; i++) {
+		struct admit_snapshot s = snapshot;
+		struct admit_result v;
+
+		s.objs.peers = (const void *)(list + i);
+		admit_object(&s, ADMIT_DELETE, NULL, profile, &v);
+		assert_false(v.allowed);
+		admit_result_fini(&v);
+	}
+	api_object_free(user);
+	api_object_free(profile);
 }
 
 static void test_bad_bodies(void **state)
@@ -522,6 +580,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_reviews),
 		cmocka_unit_test(test_network_warnings),
+		cmocka_unit_test(test_either_ip_is_lost),
+		cmocka_unit_test(test_either_peer_uses_the_profile),
 		cmocka_unit_test(test_bad_bodies),
 		cmocka_unit_test(test_malicious_bodies),
 		cmocka_unit_test(test_sizes),

@@ -206,6 +206,44 @@ static void test_only_deletion_webhooks_fail_open(void **state)
 	}
 }
 
+/* The chart's admission policy denies any other API group. */
+static void test_every_rule(void **state)
+{
+	struct fixture *f = *state;
+	_cleanup_(buf_fini) struct buf found = {0};
+
+	establish(f);
+	struct json_object *webhooks = kube_json_get(f->in.configuration, "webhooks");
+
+	for (size_t i = 0; i < json_object_array_length(webhooks); i++) {
+		struct json_object *w = json_object_array_get_idx(webhooks, i);
+		struct json_object *rules = kube_json_get(w, "rules");
+		struct json_object *service =
+			kube_json_get(kube_json_get(w, "clientConfig"), "service");
+
+		assert_int_equal(json_object_array_length(rules), 1);
+		json_object_object_foreach(json_object_array_get_idx(rules, 0), key, list)
+		{
+			for (size_t k = 0;
+			     strcmp(key, "scope") && k < json_object_array_length(list); k++)
+				buf_printf(
+					&found, "%s ",
+					json_object_get_string(json_object_array_get_idx(list, k)));
+		}
+		buf_printf(&found, "%s\n", strrchr(kube_json_str(service, "path"), '-') + 1);
+	}
+	assert_string_equal(buf_str(&found),
+			    "metallb.io v1beta2 CREATE UPDATE bgppeers bgppeer\n"
+			    "metallb.io v1beta1 CREATE UPDATE ipaddresspools ipaddresspool\n"
+			    "metallb.io v1beta1 CREATE UPDATE bgpadvertisements bgpadvertisement\n"
+			    "metallb.io v1beta1 CREATE UPDATE l2advertisements l2advertisement\n"
+			    "metallb.io v1beta1 CREATE UPDATE communities community\n"
+			    "metallb.io v1beta1 CREATE UPDATE bfdprofiles bfdprofile\n"
+			    "metallb.io v1beta1 CREATE UPDATE metallbs metallb\n"
+			    "metallb.io v1beta1 DELETE bfdprofiles bfdprofile\n"
+			    "metallb.io v1beta1 DELETE ipaddresspools ipaddresspool\n");
+}
+
 static void test_fail_open_option(void **state)
 {
 	struct fixture *f = *state;
@@ -506,6 +544,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(test_stages),
 		TEST(test_only_deletion_webhooks_fail_open),
+		TEST(test_every_rule),
 		TEST(test_fail_open_option),
 		TEST(test_waits_for_a_ready_endpoint),
 		TEST(test_lost_endpoint_restarts_the_wait),
