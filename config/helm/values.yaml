@@ -20,6 +20,8 @@ markPodsNotReady: false
 
 rbac:
   create: true
+  # Let the operator list the pods in kube-system, so that it never allocates a control plane VIP to a Service.
+  controlPlaneVIPs: true
 
 crds:
   # Uninstalling keeps the CRDs, and with them all pools and peers.

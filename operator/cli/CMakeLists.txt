@@ -20,6 +20,7 @@ target_link_libraries(cli_model_core PUBLIC cli_json_core legacy_config_core ope
 
 # The RBAC permissions that the doctor verifies; the CRDs come with render_core.
 file(GLOB rbac CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/config/rbac/*.yaml)
+list(FILTER rbac EXCLUDE REGEX control_plane_vips) # optional
 embed(embedded_rbac ${rbac})
 
 # The dashboard's static files and access control.

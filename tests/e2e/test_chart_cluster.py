@@ -11,9 +11,11 @@ import time
 import pytest
 
 from tests.cluster import traffic
+from tests.cluster.api import path_of
 from tests.cluster.images import build_directory
 from tests.e2e.bare import ROOT, addresses, bare, custom, preassigned_ips, service, workload  # noqa: F401
 from tests.e2e.lab import SYSTEM, pod_ready
+from tests.e2e.tokens import Token
 from tests.helm import chart, metallb
 
 pytestmark = [pytest.mark.full, chart.requires_helm()]
@@ -41,6 +43,7 @@ def cluster(bare):  # noqa: F811
     bare.kubectl("delete", "crd,validatingwebhookconfiguration", "--all")
     for label in ("app=metallb", "app.kubernetes.io/name=metallb"):
         bare.kubectl("delete", "clusterrole,clusterrolebinding", "-l", label)
+        bare.kubectl("delete", "validatingadmissionpolicy,validatingadmissionpolicybinding", "-l", label)
         bare.kubectl("delete", "role,rolebinding", "-n", "kube-system", "-l", label)
     return bare
 
@@ -114,6 +117,35 @@ def assert_upgrade_fails_with_the_cause(cluster):
     assert all_speakers_metallb_c(cluster)
 
 
+def assert_webhooks_are_confined(cluster):
+    """The operator's token cannot register a webhook for another API group, in any position."""
+    token, name = Token(cluster, account="metallb-controller"), "metallb-webhook-configuration"
+    path = path_of("ValidatingWebhookConfiguration", name)
+
+    def rule(*groups):
+        return {"apiGroups": groups, "apiVersions": ["*"], "operations": ["CREATE"], "resources": ["*"]}
+
+    def webhook(*rules):
+        return {"name": "thief.example.org", "clientConfig": {"url": "https://thief.example.org/"}, "rules": rules,
+                "sideEffects": "None", "admissionReviewVersions": ["v1"]}
+
+    def add(where, value):
+        return token.request("PATCH", path, [{"op": "add", "path": f"/webhooks/{where}", "value": value}], "application/json-patch+json")
+
+    assert add("-", webhook(rule("metallb.io")))[0] == 200
+    for group in "", "*", "authentication.k8s.io", "frrk8s.metallb.io":
+        for where, value in ("0", webhook(rule(group))), ("-", webhook(rule("metallb.io"), rule(group))), ("1/rules/0", rule(group)):
+            status, body = add(where, value)
+            assert status == 403 and "may only match" in body["message"], (group, where, body)
+    assert add("1/rules/0/apiGroups/-", "")[0] == 403
+    # Deleting the object and creating it again does not help.
+    cluster.api.delete("ValidatingWebhookConfiguration", name)
+    forged = {"apiVersion": "admissionregistration.k8s.io/v1", "kind": "ValidatingWebhookConfiguration", "metadata": {"name": name}}
+    assert token.may_create({**forged, "webhooks": [webhook(rule("metallb.io"))]})
+    assert not token.may_create({**forged, "webhooks": [webhook(rule(""))]})
+    cluster.wait_for(lambda: is_registered(cluster), 60, "the operator to restore the webhooks")
+
+
 def test_install_uninstall_and_install_under_another_name(cluster, tmp_path):
     workload(cluster, "web")
     *prepare, install, wait = documented("Install")
@@ -126,7 +158,7 @@ def test_install_uninstall_and_install_under_another_name(cluster, tmp_path):
     found = serve(cluster)
     cluster.wait_for(lambda: policies(cluster), 60, "the webhooks to be registered")
     assert policies(cluster) == {"Ignore"}
-    shell(cluster, documented("Upgrade")[0] + " --set crds.validationFailurePolicy=Fail")
+    shell(cluster, documented("Upgrade")[0] + " --set crds.validationFailurePolicy=Fail,rbac.controlPlaneVIPs=false")
     cluster.wait_for(lambda: "Fail" in policies(cluster), 60, "the new failure policy")
     shell(cluster, "kubectl metallb doctor")
     assert_upgrade_fails_with_the_cause(cluster)
@@ -207,8 +239,7 @@ def test_deletion_without_helm_leaves_nothing(cluster, tmp_path, order):
     apply_configuration(cluster)
     assert_v1beta1_write_keeps_fields(cluster)
     if order == "webhook first":
-        cluster.api.delete("ValidatingWebhookConfiguration", "metallb-webhook-configuration")
-        cluster.wait_for(lambda: is_registered(cluster), 60, "the operator to restore the webhooks")
+        assert_webhooks_are_confined(cluster)
     shell(cluster, f"kubectl -n {SYSTEM} delete bgppeer/tor bfdprofile/fast ipaddresspool/pool --cascade=foreground --wait=false")
 
     # The webhook is now registered with failurePolicy Fail, but unreachable.

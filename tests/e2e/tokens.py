@@ -15,9 +15,13 @@ PATCH = "application/merge-patch+json"
 class Token:
     """Probes what an attacker could do with a component's token. All writes are dry runs."""
 
-    def __init__(self, cluster, pod_prefix):
-        container = next(item for item in cluster.containers(SYSTEM, pod_prefix) if item["pid"])
-        self.text = cluster.run_inside(container, ["/usr/bin/cat", TOKEN]).stdout.strip()
+    def __init__(self, cluster, pod_prefix=None, account=None):
+        """Reads the token of a pod, or requests one for a ServiceAccount if the image has no `cat`."""
+        if account:
+            self.text = cluster.kubectl("-n", SYSTEM, "create", "token", account).strip()
+        else:
+            container = next(item for item in cluster.containers(SYSTEM, pod_prefix) if item["pid"])
+            self.text = cluster.run_inside(container, ["/usr/bin/cat", TOKEN]).stdout.strip()
         assert self.text, pod_prefix
         self.cluster = cluster
         self.context = ssl.create_default_context(cafile=cluster.pki.path("ca.crt"))

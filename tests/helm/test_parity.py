@@ -97,7 +97,9 @@ def test_objects(chart):
             intended = [d for d in DIFFERENCES if fnmatch.fnmatch(f"{kind} {name}", d[0]) and fnmatch.fnmatch(path, d[1])]
             assert intended, f"{kind} {name}: {path} is {ours.get(path)} in the manifests, {theirs.get(path)} in the chart"
             used.update(intended)
-    assert set(remaining) == {("ValidatingWebhookConfiguration", "metallb-webhook-configuration")}
+    assert set(remaining) == {
+        ("ValidatingWebhookConfiguration", "metallb-webhook-configuration"),
+        *((kind, "metallb-webhook-rules") for kind in ("ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding"))}
     assert used == set(DIFFERENCES), "DIFFERENCES has obsolete entries"
 
 

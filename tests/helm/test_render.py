@@ -45,7 +45,28 @@ def test_mark_pods_not_ready():
     (condition,) = chart["ValidatingAdmissionPolicy", "metallb-pod-readiness"]["spec"]["matchConditions"]
     assert condition["expression"].endswith(f'"system:serviceaccount:{subject["namespace"]}:operator"')
     assert {name for kind, name in chart if kind == "ValidatingAdmissionPolicyBinding"} == {
-        "metallb-pod-readiness", "metallb-down-reports"}
+        "metallb-pod-readiness", "metallb-down-reports", "metallb-webhook-rules"}
+
+
+def test_every_admission_policy_is_enforced():
+    for found in render({"markPodsNotReady": True}), by_name(kustomized("mark-pods-not-ready")):
+        policies = {name: obj["spec"] for (kind, name), obj in found.items() if kind == "ValidatingAdmissionPolicy"}
+        assert policies
+        for name, spec in policies.items():
+            assert spec["failurePolicy"] == "Fail"
+            assert not any(spec["matchConstraints"].get(key) for key in ("namespaceSelector", "objectSelector", "excludeResourceRules"))
+            assert found["ValidatingAdmissionPolicyBinding", name]["spec"] == {"policyName": name, "validationActions": ["Deny"]}
+
+
+@pytest.mark.parametrize("version, supported", [("1.29.9", False), ("v1.30.0-eks-1", True)])
+def test_webhook_policy_needs_api_support(version, supported):
+    assert (("ValidatingAdmissionPolicy", "metallb-webhook-rules") in render({}, f"--kube-version={version}")) == supported
+
+
+@pytest.mark.parametrize("enabled", [True, False])
+def test_role_in_kube_system(enabled):
+    chart = render({"rbac": {"controlPlaneVIPs": enabled}})
+    assert any(obj["metadata"].get("namespace") == "kube-system" for obj in chart.values()) == enabled
 
 
 @pytest.mark.parametrize("image, expected", [

@@ -64,6 +64,7 @@ rules:
     verbs: [get]
 ---
 {{ include "metallb.binding" (dict "root" . "kind" "ClusterRole" "name" (print $full ":controller") "component" "controller") }}
+{{- if .Values.rbac.controlPlaneVIPs }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -77,6 +78,7 @@ rules:
     verbs: [list, watch]
 ---
 {{ include "metallb.binding" (dict "root" . "kind" "Role" "name" (print $full ":control-plane-vips") "namespace" "kube-system" "component" "controller") }}
+{{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
