@@ -1,6 +1,10 @@
 # Builds the contents of hack/image's container image on any host. From the top of the source tree:
 #
 #     docker build -f hack/Dockerfile -t metallb-c:latest .
+#
+# Or writes the static kubectl plugin to the current directory:
+#
+#     docker build -f hack/Dockerfile --target plugin --output . .
 ARG BASE=docker.io/library/debian:12
 FROM ${BASE} AS build
 WORKDIR /src
@@ -10,6 +14,12 @@ RUN hack/deps image && hack/sysroot "$(dpkg --print-architecture)"
 COPY . .
 # Only the root file system is used, so the timestamp of hack/image's archive does not matter.
 RUN SOURCE_DATE_EPOCH=0 hack/image && mv "build/image/$(dpkg --print-architecture)" /rootfs
+
+FROM build AS build-plugin
+RUN hack/image --plugin
+
+FROM scratch AS plugin
+COPY --from=build-plugin /src/build/kubectl-metallb /
 
 FROM scratch
 COPY --from=build /rootfs /

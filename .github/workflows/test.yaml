@@ -55,4 +55,4 @@ jobs:
       - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
       - run: docker build -f hack/Dockerfile -t metallb-c:latest .
       - run: docker run --rm metallb-c:latest --version
-      - run: docker cp "$(docker create metallb-c:latest):/kubectl-metallb" . && ./kubectl-metallb --version
+      - run: docker build -f hack/Dockerfile --target plugin --output . . && ./kubectl-metallb --version

@@ -1,4 +1,4 @@
-"""hack/Dockerfile builds a working image. The base image comes from debootstrap, so no registry is needed."""
+"""hack/Dockerfile builds a working image and a static plugin. The base image comes from debootstrap, so no registry is needed."""
 
 import json
 import os
@@ -24,11 +24,11 @@ def buildah(tmp_path):
 
     yield call
     call("rm", "--all")
-    call("rmi", "--all")
+    call("rmi", "--all", "--force")
 
 
 @pytest.mark.full
-def test_dockerfile(buildah):
+def test_dockerfile(buildah, tmp_path):
     base = buildah("from", "scratch")
     buildah("add", base, run("hack/debian-base", "12"), "/")
     buildah("config", "--env", "PATH=/usr/sbin:/usr/bin", base)
@@ -36,8 +36,11 @@ def test_dockerfile(buildah):
     # The sysroot and the compiler cache persist between runs.
     cache = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "metallb-c/dockerfile")
     cache.mkdir(parents=True, exist_ok=True)
-    buildah("build", "--isolation", "chroot", "--pull-never", "--build-arg", "BASE=localhost/debian",
-            "--volume", f"{cache}:/root/.cache", "-f", "hack/Dockerfile", "-t", "localhost/metallb-c", ".")
+    build = ("build", "--isolation", "chroot", "--pull-never", "--layers", "--build-arg", "BASE=localhost/debian",
+             "--volume", f"{cache}:/root/.cache", "-f", "hack/Dockerfile")
+    buildah(*build, "-t", "localhost/metallb-c", ".")
+    buildah(*build, "--target", "plugin", "--output", tmp_path / "plugin", ".")
+    assert "-dev" in run("chroot", tmp_path / "plugin", "/kubectl-metallb", "--version")
 
     config = json.loads(buildah("inspect", "--type", "image", "localhost/metallb-c"))["OCIv1"]["config"]
     assert (config["User"], config["Entrypoint"]) == ("65534:65534", ["/operator"])
