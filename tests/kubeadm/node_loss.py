@@ -29,7 +29,7 @@ WORKER_ROLES = "VIP owner", "other worker", "operator leader"
 
 # A way to avoid the pods of a dead node: its name in the results, the instructions, and the resulting speaker flag.
 Setting = collections.namedtuple("Setting", "name page heading flag")
-DATA_PLANE = Setting("data plane on", "getting-started", "Enable the data plane", "--data-plane=true")
+DATA_PLANE = Setting("data plane on", "getting-started", "Enable the data plane with the manifest", "--data-plane=true")
 MARK_PODS = Setting("markPodsNotReady", "how-to/dead-nodes", "Mark pods not ready", "--mark-pods-not-ready=true")
 NEITHER = Setting("data plane off", None, None, None)
 SETTINGS = {"dataPlane": DATA_PLANE, "markPodsNotReady": MARK_PODS, "neither": NEITHER}
