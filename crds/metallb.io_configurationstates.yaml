@@ -79,7 +79,10 @@ spec:
                   checks:
                     description: >-
                       The result of the peers' checks of this node against the canary: passing, failing,
-                      unavailable (the checks have never worked or are filtered) or off.
+                      unavailable (a check gives no result) or off.
+                    type: string
+                  checksMessage:
+                    description: The name, port and reason of each check that is not passing, or else the value of checks.
                     type: string
                   peers:
                     description: The nodes that this speaker watches.

@@ -99,15 +99,26 @@ spec:
                 description: Log level of all components. Defaults to info.
                 type: string
                 enum: [all, debug, info, warn, error, none]
-              canary:
+              nodeChecks:
                 description: >-
-                  An unprivileged echo server next to each speaker, with two NodePort Services. The speakers
-                  use it to check that nodes can deliver traffic. This field is a metallb-c extension.
+                  Checks that each node can deliver traffic, against an unprivileged echo server (the canary)
+                  next to each speaker. This field is a metallb-c extension.
                 type: object
                 properties:
                   enabled:
-                    description: If false, the canary is deleted and nodes are not checked. Defaults to true.
+                    description: >-
+                      Installs the canary. The nodes must reach each other's NodePort and TCP port 7949 of the
+                      canary pods, because a node that fails a check loses its traffic.
                     type: boolean
+                  nodePort:
+                    description: The canary's NodePort. By default, Kubernetes assigns one.
+                    type: integer
+                    minimum: 1
+                    maximum: 65535
+                  timeout:
+                    description: >-
+                      How long a node check must fail before the node loses its traffic. Default: 3s.
+                    type: string
               dataPlane:
                 description: >-
                   Features that the speakers implement with nftables rules. This field is a

@@ -22,8 +22,9 @@ struct options {
 	const char *log_level_text, *log_format;
 	enum log_level log_level;
 	int port, health_port, bgp_listen_port;
-	const char *daemonset;        /* the name of the speaker DaemonSet */
-	const char *canary_service;   /* If "", nodes are not checked. */
+	const char *daemonset;      /* the name of the speaker DaemonSet */
+	const char *canary_service; /* If "", nodes are not checked. */
+	usec_t node_check_timeout;
 	const char *passwords_secret; /* If "", read the Secrets that BGPPeers reference. */
 	const char *metrics_cert_dir, *tls_min_version, *tls_cipher_suites, *tls_curves;
 	const char *pprof_address;

@@ -22,7 +22,6 @@
 #include "speaker/frrk8s/frrk8s.h"
 #include "speaker/handover.h"
 #include "speaker/health/checks_io.h"
-#include "speaker/health/vip_traffic.h"
 #include "speaker/helper/client.h"
 #include "speaker/layer2/io.h"
 #include "speaker/members_io.h"
@@ -67,7 +66,6 @@ struct speaker {
 	struct l2_io *l2;
 	struct members_io *members;
 	struct checks_io *checks;
-	struct vip_traffic *vip_traffic;
 	struct bgp *bgp; /* NULL with frr-k8s, or if BGP failed to start */
 	struct bfd *bfd; /* NULL without `bgp` */
 	struct frrk8s *frrk8s;
@@ -250,7 +248,6 @@ static void engines_flush(struct speaker *s)
 	l2_io_flush(s->l2);
 	members_io_flush(s->members);
 	checks_io_flush(s->checks, clock_now());
-	vip_traffic_flush(s->vip_traffic);
 	if (s->bgp)
 		bgp_flush(s->bgp);
 }
@@ -318,14 +315,6 @@ static void on_plan_timer(struct ev_loop *loop, ev_timer *w, int revents)
 }
 
 /* ---- inputs ---- */
-
-static void on_vip_traffic(void *user, const struct ip *ip, bool is_reply, unsigned ifindex)
-{
-	struct speaker *s = user;
-
-	if (plan_traffic_seen(s->plan, ip, is_reply, ifindex) && is_reply)
-		flush(s);
-}
 
 static void canary_update(struct speaker *s)
 {
@@ -724,7 +713,6 @@ static bool setup_network(struct speaker *s, struct err *err)
 	l2_io_set_links(s->l2, s->links);
 	plan_links_changed(s->plan, clock_now());
 	s->checks = checks_io_new(s->loop, plan_checks(s->plan));
-	s->vip_traffic = vip_traffic_new(s->loop, plan_checks(s->plan), on_vip_traffic, s);
 	return members_io_new(s->loop, &members, &s->members, err);
 }
 
@@ -780,7 +768,6 @@ struct speaker *speaker_free(struct speaker *s)
 	cache_watch_free(s->watch);
 	cache_watch_free(s->canary_watch);
 	checks_io_free(s->checks);
-	vip_traffic_free(s->vip_traffic);
 	members_io_free(s->members);
 	if (s->bgp) {
 		bgp_router_shutdown(bgp_router(s->bgp), "the speaker is stopping", clock_now());

@@ -129,10 +129,15 @@ speaker:
   settings: {}
   frr: {enabled: null}
 
-# An unprivileged echo server next to each speaker, with two NodePort Services. The speakers use it to check that
-# nodes can deliver traffic.
-canary:
-  enabled: true
+# Move traffic away from a node that cannot deliver it. Runs an unprivileged echo server, the canary, next to each
+# speaker. The nodes must reach each other's nodePort, and TCP port 7949 of the canary pods.
+nodeChecks:
+  enabled: false
+  # 0 lets Kubernetes assign the port.
+  nodePort: 0
+  timeout: 3s
+  # Overrides of controller.securityContext and speaker.resources, which also apply to the canary.
+  securityContext: {}
   resources: {}
 
 prometheus:

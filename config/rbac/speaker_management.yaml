@@ -72,7 +72,7 @@ rules:
     verbs: [create, delete, list, patch, watch]
   - apiGroups: [""]
     resources: [services]
-    resourceNames: [canary, canary-cluster]
+    resourceNames: [canary]
     verbs: [create, delete, patch]
   - apiGroups: [networking.k8s.io]
     resources: [networkpolicies]

@@ -48,9 +48,14 @@ enum setting_type {
 	  heartbeat_timeout, "time without a heartbeat before a speaker is declared dead")     \
 	X(WAN, "memberlistWAN", "ml-wan-config", NULL, "false", BOOL, 0, 0,                            \
 	  ml_wan_config, "use gossip timers suited to high-latency networks")
+
+#define SPEAKER_SETTINGS_OF_CHECKS(X)                                                              \
+	X(CHECK_TIMEOUT, "timeout", "node-check-timeout", NULL, "3s", NONZERO_TIME, 2000, 60000,       \
+	  node_check_timeout, "how long a node check must fail before the node loses its traffic")
 /* clang-format on */
 
-#define SPEAKER_SETTINGS(X) SPEAKER_SETTINGS_OF_SPEC(X) SPEAKER_SETTINGS_OF_CONFIG(X)
+#define SPEAKER_SETTINGS(X)                                                                        \
+	SPEAKER_SETTINGS_OF_SPEC(X) SPEAKER_SETTINGS_OF_CONFIG(X) SPEAKER_SETTINGS_OF_CHECKS(X)
 
 enum speaker_setting_id {
 #define X(id, ...) SETTING_##id,

@@ -48,14 +48,14 @@ static const struct field data_plane_fields[] = {
 };
 static const struct shape data_plane_shape = SHAPE(data_plane_fields, struct metallb);
 
-static const struct field canary_fields[] = {
-	{"enabled", FT_BOOL, 0, MLB(canary), .def = true},
-};
-static const struct shape canary_shape = SHAPE(canary_fields, struct metallb);
+static const struct field node_checks_fields[] = {
+	{"enabled", FT_BOOL, 0, MLB(node_checks)},
+	{"nodePort", FT_INT, FF_MIN | FF_MAX, MLB(node_check_port), .min = 1, .max = 65535},
+	SPEAKER_SETTINGS_OF_CHECKS(X)};
+static const struct shape node_checks_shape = SHAPE(node_checks_fields, struct metallb);
 
 static const struct field spec_fields[] = {
 	{"bgpBackend", FT_STRING, 0, MLB(bgp_backend)},
-	{"canary", FT_OBJECT, .shape = &canary_shape},
 	{"controllerConfig", FT_OBJECT, .shape = &controller_config},
 	{"controllerNodeSelector", FT_MAP, 0, MLB(controller_node_selector)},
 	{"controllerTolerations", FT_LIST, FF_RAW, MLB(controller_tolerations),
@@ -67,6 +67,7 @@ static const struct field spec_fields[] = {
 	 .pattern = "^([a-z0-9A-Z]([A-Za-z0-9_.-]*[a-z0-9A-Z])?/"
 		    ")?[a-z0-9A-Z]([A-Za-z0-9_.-]*[a-z0-9A-Z])?$"},
 	{"logLevel", FT_STRING, 0, MLB(log_level), .enums = log_levels},
+	{"nodeChecks", FT_OBJECT, .shape = &node_checks_shape},
 	{"nodeSelector", FT_MAP, 0, MLB(node_selector)},
 	{"speakerConfig", FT_OBJECT, .shape = &speaker_config},
 	{"speakerTolerations", FT_LIST, FF_RAW, MLB(speaker_tolerations),

@@ -150,6 +150,7 @@ static const struct field health_fields[] = {
 	{"lastTransitionTime", FT_TIME, FF_SKIP | FF_DATETIME},
 	{"faults", FT_LIST, FF_SKIP, .shape = &fault_shape},
 	{"checks", FT_STRING, FF_SKIP},
+	{"checksMessage", FT_STRING, FF_SKIP},
 	{"peers", FT_LIST, FF_SKIP, .shape = &watched_peer_shape},
 	{"subnets", FT_STRINGS, 0, STATE(subnets)},
 	{"gateways", FT_STRINGS, 0, STATE(gateways)},

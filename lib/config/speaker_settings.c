@@ -19,6 +19,10 @@ const struct speaker_setting speaker_settings[SPEAKER_SETTINGS_N] = {
 	ROW("speakerConfig.", id, field, flag, env, fallback, type, least, most, help)
 		SPEAKER_SETTINGS_OF_CONFIG(X)
 #undef X
+#define X(id, field, flag, env, fallback, type, least, most, member, help)                         \
+	ROW("nodeChecks.", id, field, flag, env, fallback, type, least, most, help)
+			SPEAKER_SETTINGS_OF_CHECKS(X)
+#undef X
 };
 
 static bool is_bgp_port(const struct speaker_setting *s)

@@ -331,7 +331,7 @@ static struct json_object *speaker_base(const struct render_env *env)
 	add_port_arg(args, "port", env->metrics_port);
 	add_port_arg(args, "health-probe-port", env->health_port);
 	add_arg(args, "log-level", env->log_level);
-	/* Without this Service, nodes are not checked. canary.enabled thus needs no rollout. */
+	/* Without this Service, nodes are not checked. Enabling them thus needs no rollout. */
 	add_arg(args, "canary-service", RENDER_CANARY);
 	set_ports(template, container_spec, env);
 	set_parsed(spec, "imagePullSecrets", env->pull_secrets);
@@ -374,6 +374,8 @@ static struct json_object *canary_daemonset(const struct metallb *m, const struc
 					     "runtimeClassName", "tolerations"};
 	struct json_object *o = render_manifest("canary.yaml"), *speakers = speaker(m, env);
 	struct json_object *spec = render_at(o, "spec.template.spec");
+	struct json_object *container_spec =
+		render_named(kube_json_get(spec, "containers"), RENDER_CANARY);
 
 	for (size_t i = 0; i < ARRAY_SIZE(shared); i++) {
 		struct json_object *value =
@@ -383,17 +385,19 @@ static struct json_object *canary_daemonset(const struct metallb *m, const struc
 			json_set(spec, "{%s:%p}", shared[i], json_object_get(value));
 	}
 	json_object_put(speakers);
-	json_set(render_named(kube_json_get(spec, "containers"), RENDER_CANARY), "{'image':%s}",
-		 env->image);
+	json_set(container_spec, "{'image':%s}", env->image);
+	set_parsed(container_spec, "resources", m->speaker.resources);
 	return o;
 }
 
-static struct json_object *canary_service(const char *name, const char *traffic_policy)
+static struct json_object *canary_service(const struct metallb *m)
 {
 	struct json_object *o = render_manifest("canary_service.yaml");
+	struct json_object *ports = kube_json_get(render_at(o, "spec"), "ports");
 
-	json_set(render_at(o, "metadata"), "{'name':%s}", name);
-	json_set(render_at(o, "spec"), "{'externalTrafficPolicy':%s}", traffic_policy);
+	if (m->node_check_port)
+		json_set(json_object_array_get_idx(ports, 0), "{'nodePort':%jd}",
+			 m->node_check_port);
 	return o;
 }
 
@@ -483,14 +487,13 @@ void render_canary(const struct metallb *m, const struct render_env *env, struct
 	const struct meta *owner = &m->obj.meta;
 
 	out->n = 0;
-	if (!m->canary)
+	if (!m->node_checks)
 		return;
 	if (env->network_policy)
 		add(out, &kube_networkpolicies, env->ns, owner,
 		    render_manifest("canary_network_policy.yaml"));
 	add(out, &kube_daemonsets, env->ns, owner, canary_daemonset(m, env));
-	add(out, &kube_services, env->ns, owner, canary_service(RENDER_CANARY_CLUSTER, "Cluster"));
-	add(out, &kube_services, env->ns, owner, canary_service(RENDER_CANARY, "Local"));
+	add(out, &kube_services, env->ns, owner, canary_service(m));
 }
 
 void rendered_fini(struct rendered *r)

@@ -17,9 +17,6 @@
 #define RENDER_CONTAINER   "controller"     /* the operator's container */
 #define RENDER_WEBHOOKS    "webhook-server" /* the container of dedicated webhook pods */
 
-/* The canary's second Service, whose externalTrafficPolicy is Cluster instead of Local. */
-#define RENDER_CANARY_CLUSTER RENDER_CANARY "-cluster"
-
 /* Label selector for the speaker DaemonSet and its pods. */
 #define RENDER_SELECTOR "app=metallb,component=speaker"
 
@@ -81,7 +78,7 @@ const char *render_backend(const struct metallb *m, const char *fallback);
 /* Renders all objects but the canary's, with the DaemonSet last. Free with rendered_fini(). */
 void render_installation(const struct metallb *m, const struct render_env *env,
 			 struct rendered *out);
-/* Renders the canary's objects, or none if the canary is disabled. Free with rendered_fini(). */
+/* Renders the canary's objects, or none if nodeChecks is disabled. Free with rendered_fini(). */
 void render_canary(const struct metallb *m, const struct render_env *env, struct rendered *out);
 void rendered_fini(struct rendered *r);
 

@@ -126,7 +126,6 @@ static void watch_all(struct speakers *s)
 		watch(s, &s->main, &render_service_monitors, "speaker-monitor");
 	}
 	watch(s, &s->canary, &kube_services, RENDER_CANARY);
-	watch(s, &s->canary, &kube_services, RENDER_CANARY_CLUSTER);
 	watch(s, &s->canary, &kube_daemonsets, RENDER_CANARY);
 	watch(s, &s->canary, &kube_networkpolicies, RENDER_CANARY);
 	s->pods = kube_informer_new(s->spec.client, &pods);
@@ -282,7 +281,7 @@ static char *note(const struct speakers *s, const struct setting *set)
 {
 	if (*crds_error(s->spec.crds))
 		return xstrdup(crds_error(s->spec.crds));
-	if (set->metallb->canary && canary_error(s))
+	if (set->metallb->node_checks && canary_error(s))
 		return xasprintf(INSTALL_CANARY_FAILED "%s", canary_error(s));
 	return xstrdup(set->has_image ? "spec.image is ignored: speakers use the operator's image"
 				      : "");

@@ -3,6 +3,7 @@
  */
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "metallb/log.h"
@@ -22,8 +23,13 @@ static int serve(void)
 	struct ev_loop *loop = ev_default_loop(0);
 	struct canary_server *server;
 	ev_signal terminate, interrupt;
+	const char *node = getenv("NODE_NAME");
 	int fd;
 
+	if (!node) {
+		log_error("NODE_NAME is not set", NULL);
+		return 1;
+	}
 	if (!loop) {
 		log_error("failed to create the event loop", NULL);
 		return 1;
@@ -38,7 +44,7 @@ static int serve(void)
 	ev_signal_init(&interrupt, on_signal, SIGINT);
 	ev_signal_start(loop, &terminate);
 	ev_signal_start(loop, &interrupt);
-	server = canary_server_new(loop, fd, CANARY_TIMEOUT);
+	server = canary_server_new(loop, fd, node, CANARY_TIMEOUT);
 	log_info("canary started", "version", metallb_version, "port", log_int(CANARY_PORT), NULL);
 	ev_run(loop, 0);
 	canary_server_free(server);
@@ -57,7 +63,8 @@ int main(int argc, char **argv)
 		return 0;
 	}
 	if (argc == 2 && strcmp(argv[1], "--help") == 0) {
-		printf("Echoes data on TCP port %d for the speakers' node checks.\n\n"
+		printf("Sends $NODE_NAME and echoes data on TCP port %d, for the node "
+		       "checks.\n\n"
 		       "Usage: metallb-canary [--help | --version]\n",
 		       CANARY_PORT);
 		return 0;

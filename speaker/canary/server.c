@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <stdio.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -26,6 +27,7 @@ struct connection {
 struct canary_server {
 	struct ev_loop *loop;
 	ev_io listener;
+	char node[CANARY_NAME_SIZE];
 	usec_t timeout;
 	struct list connections; /* oldest first */
 	size_t n_connections;
@@ -96,6 +98,8 @@ static void connection_open(struct canary_server *s, int fd)
 	ev_timer_start(s->loop, &c->expiry);
 	list_add_tail(&s->connections, &c->link);
 	s->n_connections++;
+	if (send(fd, s->node, sizeof(s->node), MSG_NOSIGNAL) != (ssize_t)sizeof(s->node))
+		connection_reset(c);
 }
 
 static void on_listener(struct ev_loop *loop, ev_io *w, int events)
@@ -164,11 +168,13 @@ int canary_listen(uint16_t port)
 	return fd == -EAFNOSUPPORT ? listen_on(AF_INET, port) : fd;
 }
 
-struct canary_server *canary_server_new(struct ev_loop *loop, int listener, usec_t timeout)
+struct canary_server *canary_server_new(struct ev_loop *loop, int listener, const char *node,
+					usec_t timeout)
 {
 	struct canary_server *s = xcalloc(1, sizeof(*s));
 
 	s->loop = loop;
+	snprintf(s->node, sizeof(s->node), "%s", node);
 	s->timeout = timeout;
 	list_init(&s->connections);
 	ev_io_init(&s->listener, on_listener, listener, EV_READ);

@@ -3,7 +3,6 @@
 #include <stdlib.h>
 
 #include "speaker/dataplane/view.h"
-#include "speaker/health/checks.h"
 #include "speaker/health/link_state.h"
 
 /*
@@ -49,7 +48,7 @@ static bool is_isolated(const struct health *h)
 }
 
 /* Decides whether new connections avoid the endpoints on a peer. */
-static bool is_bypassed(const struct health *h, const struct health_node *peer)
+static bool is_bypassed(const struct health_node *peer)
 {
 	/* After a quick reboot, the node's old endpoints are still ready although no pod runs yet.
 	 */
@@ -57,7 +56,7 @@ static bool is_bypassed(const struct health *h, const struct health_node *peer)
 	    (peer->state == NODE_STARTING || peer->status.faults & FAULT_NOT_VERIFIED))
 		return true;
 	return peer->state == NODE_DOWN ||
-	       (node_is_active(peer->state) && checks_pods_unreachable(h, peer));
+	       (node_is_active(peer->state) && peer->status.faults & FAULTS_POD_NETWORK);
 }
 
 static int member_cmp(const void *a, const void *b)
@@ -75,7 +74,7 @@ struct member_list member_list_read(const struct health *h, struct arena *a, use
 	};
 
 	for (size_t pos = 0; (peer = health_next_peer(h, &pos));) {
-		struct member_info m = {peer->name, !list.isolated && is_bypassed(h, peer),
+		struct member_info m = {peer->name, !list.isolated && is_bypassed(peer),
 					forwards_flows(peer, now)};
 
 		list.paused |= may_be_paused(peer, now);

@@ -1,257 +1,135 @@
-/*
- * A failed check shows only that something between the checker and the canary is broken. Before a
- * checker reports a node, it therefore rules out the other explanations:
- *
- *   the node's canary       The node does not forward connections to other canaries either.
- *   a filter on NodePorts   The pod check, the node's own check or clients' connections fail too.
- *   a filter on all checks  The node replies to no client.
- *   the checker itself      The checker reaches another node.
- *   all canaries            At least half of the other nodes pass their checks.
- */
 #include "speaker/health/checks.h"
 
 #include "metallb/xalloc.h"
+#include "speaker/canary/protocol.h"
 #include "speaker/health/timers.h"
 
 #define TARGETS_MAX (2 * HEALTH_NEIGHBORS)
 
-/* Numbers of consecutive failures. */
-#define FAILURES_DOUBTFUL   2  /* The check no longer counts as passing. */
-#define FAILURES_CONCLUSIVE 5  /* The failure can be reported. */
-#define FAILURES_EXPIRED    20 /* A failure that could not be reported is no longer evidence. */
+enum check_kind { KIND_PROXY, KIND_POD, KINDS };
 
-/*
- * Connections per round to the NodePort with policy Cluster. Even if only one canary in three
- * works, those of the four rounds before a report all fail with a probability below 10^-8.
- */
-#define CONTROL_CONNECTIONS 12
-
-/*
- * Consecutive rounds in which this node must fail to reach a canary that another node reaches. The
- * nodes' rounds are not synchronized, so one of them notices a change up to three rounds later.
- */
-#define CUT_OFF_ROUNDS 4
-
-/* Rounds for which an established connection counts: those of two checks, and a late reply. */
-#define CONNECTED_ROUNDS 4
-
-/* Rounds until the peers have reacted to a change of this node's canary. */
-#define PROPAGATION_ROUNDS 3
-
-/* Numbers of consecutive successes. */
-#define RECOVERY_MIN   2  /* to withdraw a report; doubles with each relapse */
-#define RECOVERY_MAX   16 /* the limit of that doubling */
-#define RECOVERY_RESET 60 /* to forget earlier relapses */
-
-/* Rounds for which a reply to a client counts: the first one, and any that confirms it. */
-#define REPLY_ROUNDS     8
-#define CONFIRMED_ROUNDS 32
-#define CONFIRM_AFTER    2 /* rounds, so that a moment of recovery is no confirmation */
-/* Consecutive rounds with connection attempts and no reply that show clients to be failing. */
-#define UNANSWERED_ROUNDS 3
-
-/* The bits of a RECORD_CHECK. */
-enum check_result {
-	ENTRY_PASSED = 1,
-	POD_PASSED = 2,
-	POD_FAILED = 4,
-	ADMITTED = 8, /* The node has passed a check or carried traffic since it last booted. */
-	CONTROL_FAILED = 16, /* and the path is armed, so that a report may follow */
-	ARMED = 64,          /* See path.armed. */
+/* A peer's result for one check, in a RECORD_CHECK. */
+enum result {
+	RESULT_NONE,
+	RESULT_PASSED,
+	RESULT_MISSED,
+	RESULT_SKIPPED,
+	RESULT_TRANSLATED,
+	RESULTS
 };
 
-/* The first byte of a RECORD_CANARY has these bits, and the peers' ENTRY_PASSED and POD_PASSED. */
-enum own_result {
-	SELF_PASSED = 16,
-	SELF_FAILED = 32,
-	UNANSWERED = 64, /* See struct clients. */
-	SERVING = 128,
+const struct check_row check_rows[] = {
+	{CHECK_TRANSLATED, 0, "the peers' service proxy translates NodePorts before sending"},
+	{CHECK_SKIPPED, 0, "the peers lack this IP family"},
+	{CHECK_FEW_PASS, 0, "fewer than half of the other nodes pass"},
+	{CHECK_NEW | CHECK_OWN_FAILED, FAULT_NOT_VERIFIED, "the canary has not started to reply"},
+	{CHECK_NEW, FAULT_NOT_VERIFIED, "no peer has had a reply yet"},
+	{CHECK_OWN_FAILED, 0, "the canary is starting, missing or overloaded"},
+	{CHECK_PROXY | CHECK_PROVEN | CHECK_FAILED, FAULTS_DATA_PATH, "the peers get no reply"},
+	{CHECK_POD | CHECK_FAILED, FAULTS_POD_NETWORK, "the peers get no reply"},
+	{CHECK_PROVEN | CHECK_REPLYING, 0, NULL},
+	{0, 0, "no peer has had steady replies from this canary"},
 };
 
-/* What a node has seen of its clients in one IP family since its checks began to fail. */
-struct clients {
-	bool attempted;      /* in the current round */
-	unsigned unanswered; /* rounds; stays at UNANSWERED_ROUNDS after the traffic has left */
-	unsigned serving;    /* rounds for which the last reply still counts */
-};
-
+/* A series of connections to one destination. */
 struct check {
-	struct check_request to; /* IP_NONE if there is nothing to check */
-	bool sent, replied;      /* in the current round */
-	bool worked;             /* A check that has never succeeded is no evidence. */
-	unsigned failures, successes;
+	struct check_request to; /* IP_NONE if the canary has no such address */
+	unsigned sent, replies;  /* in the current round */
+	unsigned passed, failed; /* consecutive rounds; both are 0 before the first one */
 };
 
-/* The checks of one peer in one IP family. */
-struct path {
-	struct check entry;   /* to the peer's canary, through the NodePort with policy Local */
-	struct check control; /* to any canary, through either NodePort of the peer */
-	struct check pod;     /* to the pod IP of the peer's canary */
-	/* The entry check has reached the current canary, so that a failure is evidence. */
-	bool armed;
-	/* The speaker died unannounced. If its canary is dead too, so are the other pods. */
-	bool crashed;
-	/* Connections through the NodePorts are established, whether or not data passes. */
-	unsigned rounds_connected; /* counts down from the last such connection */
-	bool reported;             /* This node publishes that the peer cannot deliver traffic. */
-	unsigned recovery;         /* successes needed to withdraw the report */
-};
-
+/* A peer that this node checks. */
 struct target {
 	char *name;
-	bool admitted;
-	struct path paths[CHECKS_FAMILIES];
+	struct check checks[CHECKS_FAMILIES][KINDS];
 };
 
-/* What a node publishes about its own canary in one IP family. */
+/* One check of this node, as its peers see it. */
+struct evaluation {
+	unsigned results[RESULTS]; /* the number of peers that report each result */
+	unsigned passed, failed;   /* consecutive rounds */
+	unsigned facts;            /* enum check_fact bits */
+	bool has_passed, proven;
+};
+
+/* The content of a RECORD_CANARY. */
 struct canary {
-	unsigned results; /* enum own_result */
-	struct ip node_ip, pod_ip;
+	struct canary_address address;
+	unsigned facts[KINDS];
 };
 
 struct checks {
 	struct health *health;
+	unsigned timeout_rounds;
 	struct canary_config cfg;
+
 	struct target targets[TARGETS_MAX];
 	size_t n_targets;
-	struct check self[CHECKS_FAMILIES];
-	unsigned round;
-	bool knows_history; /* A round has run since this speaker became ready. */
+	bool translates; /* This node's connections to a peer's NodePort do not reach that peer. */
 
-	/* The peers' results for this node, combined. */
-	unsigned seen[CHECKS_FAMILIES];
-	unsigned rounds_cut_off[CHECKS_FAMILIES]; /* consecutive rounds of reaches_no_pods() */
-	/*
-	 * Nonzero from a change of this node's canary until a peer has reached the new one. Counts
-	 * down to 1 first, because the peers' results may still describe the old canary.
-	 */
-	unsigned unconfirmed[CHECKS_FAMILIES];
-	struct clients clients[CHECKS_FAMILIES];
-	bool admitted;
+	struct check own[CHECKS_FAMILIES];
+	struct evaluation evaluations[CHECKS_FAMILIES][KINDS];
+	bool admitted; /* This node may have connections, so it is no longer new. */
+	unsigned faults;
 
 	struct check_request *requests;
 	size_t n_requests, cap_requests;
 };
 
 static const char *const family_keys[CHECKS_FAMILIES] = {"4", "6"};
-static const enum record_type report_types[CHECKS_FAMILIES] = {RECORD_FAILED_V4, RECORD_FAILED_V6};
 
-/* ---- one check ---- */
-
-static bool same_destination(const struct check_request *a, const struct check_request *b)
+static const struct check_row *row_find(unsigned facts)
 {
-	return a->port == b->port && ip_eq(&a->ip, &b->ip);
+	const struct check_row *row = check_rows;
+
+	while (row->guard & ~facts)
+		row++;
+	return row;
 }
 
-/* Sets the check's destination. Results for a previous destination are discarded. */
-static void check_aim(struct check *k, struct ip ip, uint16_t port)
+/* Returns the faults that a check gives a node. A new node can have a second fault. */
+static unsigned faults_of(unsigned facts, size_t family)
 {
-	struct check_request to = {ip, port};
+	unsigned other = family == CHECKS_V4 ? FAULT_DATA_PATH_V6 | FAULT_POD_NETWORK_V6
+					     : FAULT_DATA_PATH_V4 | FAULT_POD_NETWORK_V4;
 
-	if (!same_destination(&k->to, &to))
-		*k = (struct check){.to = to};
+	return (row_find(facts)->fault | row_find(facts & ~(unsigned)CHECK_NEW)->fault) & ~other;
 }
 
-static void check_evaluate(struct check *k)
+static bool is_enabled(const struct checks *c)
 {
-	if (k->replied) {
-		k->worked = true;
-		k->successes++;
-		k->failures = 0;
-	} else if (k->sent) {
-		k->successes = 0;
-		k->failures++;
-	}
-	k->sent = k->replied = false;
-}
-
-static bool is_passing(const struct check *k)
-{
-	return k->worked && k->failures < FAILURES_DOUBTFUL;
-}
-
-/* Reports whether a check that used to work has failed at least `times` times in a row. */
-static bool has_failed(const struct check *k, unsigned times)
-{
-	return k->worked && k->failures >= times;
-}
-
-static void request_add(struct checks *c, struct check_request to, unsigned count)
-{
-	for (unsigned i = 0; i < count; i++) {
-		ARRAY_GROW(c->requests, c->n_requests, c->cap_requests);
-		c->requests[c->n_requests++] = to;
-	}
-}
-
-/* Reports whether a check is due: in every other round, or in every round while it is in doubt. */
-static bool is_due(const struct checks *c, const struct check *k)
-{
-	return k->to.ip.family &&
-	       (c->round % 2 == 0 || (k->failures > 0 && k->failures < FAILURES_CONCLUSIVE));
-}
-
-/* Reports whether this node reaches the canary of any other node by its pod IP. */
-static bool reaches_any_pod(const struct checks *c, size_t family)
-{
-	for (size_t i = 0; i < c->n_targets; i++)
-		if (is_passing(&c->targets[i].paths[family].pod))
-			return true;
-	return false;
-}
-
-/*
- * Reports whether the pod network is to blame for a failing pod check. An overloaded canary loses
- * entry checks too, so those must pass, unless they cannot work at all.
- */
-static bool only_pod_fails(const struct path *p, unsigned times)
-{
-	return p->pod.failures >= times && (!p->armed || p->entry.successes >= FAILURES_CONCLUSIVE);
+	return c->cfg.families[CHECKS_V4].node_port || c->cfg.families[CHECKS_V6].node_port;
 }
 
 /* ---- records ---- */
 
+/* Returns what a node has published about its canary, or all zeros. */
 static struct canary canary_of(const struct health_node *node, size_t family)
 {
 	struct rd r = health_record(node, RECORD_CANARY, family_keys[family]);
-	struct canary canary = {.results = rd_u8(&r)};
 	int expected = family == CHECKS_V4 ? IP_V4 : IP_V6;
+	struct canary canary;
 
-	canary.node_ip = wire_take_ip(rd_sub(&r, rd_u8(&r)));
-	canary.pod_ip = wire_take_ip(r);
-	if (canary.node_ip.family != expected)
-		return (struct canary){0};
-	if (canary.pod_ip.family != expected)
-		canary.pod_ip = (struct ip){0};
-	return canary;
-}
-
-/* A firewall that blocks the checks in one IP family explains their failure in the other one too.
- */
-static unsigned clients_results(const struct checks *c, size_t family)
-{
-	if (c->clients[family].unanswered == UNANSWERED_ROUNDS)
-		return UNANSWERED;
-	return c->clients[CHECKS_V4].serving || c->clients[CHECKS_V6].serving ? SERVING : 0;
+	for (size_t k = 0; k < KINDS; k++)
+		canary.facts[k] = rd_u16(&r);
+	canary.address.node_port = rd_u16(&r);
+	canary.address.node_ip = wire_take_ip(rd_sub(&r, IP_BITS(expected) / 8));
+	canary.address.pod_ip = wire_take_ip(r);
+	if (canary.address.pod_ip.family != expected)
+		canary.address.pod_ip = (struct ip){0};
+	return canary.address.node_ip.family ? canary : (struct canary){0};
 }
 
 static void canary_publish(struct checks *c, size_t family)
 {
-	const struct canary_family *own = &c->cfg.families[family];
-	const struct check *self = &c->self[family];
-	/* If the pod IPs fail too, an egress filter explains why the cluster IP fails. */
-	bool no_rules = !c->unconfirmed[family] && has_failed(self, FAILURES_DOUBTFUL) &&
-			reaches_any_pod(c, family);
-	/* The record outlives this speaker, and must not vouch for the node afterward. */
-	bool stopping = c->knows_history && health_self(c->health)->status.phase != PHASE_READY;
-	uint8_t value[2 + 2 * sizeof(own->node_ip.b)];
+	const struct canary_address *own = &c->cfg.families[family];
+	uint8_t value[2 * KINDS + 2 + 2 * sizeof(own->node_ip.b)];
 	struct wr w = wr_init(value, sizeof(value));
 
-	if (own->node_ip.family) {
-		wr_u8(&w, (uint8_t)((c->seen[family] & (ENTRY_PASSED | POD_PASSED)) |
-				    (is_passing(self) && !stopping ? SELF_PASSED : 0) |
-				    (no_rules ? SELF_FAILED : 0) | clients_results(c, family)));
-		wr_u8(&w, (uint8_t)(IP_BITS(own->node_ip.family) / 8));
+	if (own->node_port) {
+		for (size_t k = 0; k < KINDS; k++)
+			wr_u16(&w, (uint16_t)c->evaluations[family][k].facts);
+		wr_u16(&w, own->node_port);
 		wire_put_ip(&w, &own->node_ip);
 		if (own->pod_ip.family)
 			wire_put_ip(&w, &own->pod_ip);
@@ -259,414 +137,36 @@ static void canary_publish(struct checks *c, size_t family)
 	health_publish(c->health, RECORD_CANARY, family_keys[family], value, wr_len(&w));
 }
 
-/* Publishes the results for a target, or deletes them unless `present` is set. */
-static void target_publish(struct checks *c, const struct target *t, bool present)
+/* ---- connections ---- */
+
+static bool same_destination(const struct check_request *a, const struct check_request *b)
 {
-	uint8_t results[CHECKS_FAMILIES];
-
-	for (size_t f = 0; f < CHECKS_FAMILIES; f++) {
-		const struct path *p = &t->paths[f];
-		bool pod_failed = p->pod.worked && only_pod_fails(p, FAILURES_CONCLUSIVE) &&
-				  reaches_any_pod(c, f);
-
-		results[f] = (is_passing(&p->entry) ? ENTRY_PASSED : 0) |
-			     (is_passing(&p->pod) ? POD_PASSED : 0) |
-			     (pod_failed ? POD_FAILED : 0) | (t->admitted ? ADMITTED : 0) |
-			     (p->armed && p->control.failures >= FAILURES_DOUBTFUL ? CONTROL_FAILED
-										   : 0) |
-			     (p->armed ? ARMED : 0);
-		health_publish_key(c->health, report_types[f], t->name, present && p->reported);
-	}
-	health_publish(c->health, RECORD_CHECK, t->name, results, present ? sizeof(results) : 0);
+	return a->port == b->port && ip_eq(&a->ip, &b->ip);
 }
 
-/* ---- choosing the nodes to check ---- */
-
-static struct target *target_find(struct checks *c, const char *name)
+/* Ends a round, which has passed if every connection got a reply. */
+static void check_finish(struct check *k)
 {
-	for (size_t i = 0; i < c->n_targets; i++)
-		if (c->targets[i].name && strcmp(c->targets[i].name, name) == 0)
-			return &c->targets[i];
-	return NULL;
-}
+	bool passed = k->replies >= k->sent;
 
-/* Moves the state for `node` out of the list of targets, or creates the state. */
-static struct target target_take(struct checks *c, const struct health_node *node)
-{
-	struct target *known = target_find(c, node->name), t = {0};
-
-	if (known) {
-		t = *known;
-		known->name = NULL;
-		return t;
-	}
-	t.name = xstrdup(node->name);
-	/* If both speakers restart together, neither knows the node's history. Assume that it
-	 * worked. */
-	t.admitted = node->state == NODE_RESTARTING && !c->knows_history;
-	return t;
-}
-
-static bool is_failing(const struct target *t)
-{
-	return t->paths[CHECKS_V4].entry.failures >= FAILURES_DOUBTFUL ||
-	       t->paths[CHECKS_V6].entry.failures >= FAILURES_DOUBTFUL;
-}
-
-/*
- * Selects this node's successors in the ring, up to the second one that is active and passes its
- * checks. Every node thus has two active checkers, and a checker has a working node for comparison.
- */
-static void targets_select(struct checks *c)
-{
-	struct target selected[TARGETS_MAX] = {0};
-	const struct health_node *node;
-	size_t n = 0, working = 0;
-
-	for (size_t pos = 0; c->cfg.local_node_port && working < HEALTH_NEIGHBORS &&
-			     n < TARGETS_MAX && (node = health_next_peer(c->health, &pos));) {
-		bool active = node_is_active(node->state);
-
-		if (!active && node->state != NODE_RESTARTING && node->state != NODE_STARTING)
-			continue;
-		selected[n] = target_take(c, node);
-		working += active && !is_failing(&selected[n]);
-		n++;
-	}
-	for (size_t i = 0; i < c->n_targets; i++) {
-		if (c->targets[i].name)
-			target_publish(c, &c->targets[i], false);
-		free(c->targets[i].name);
-	}
-	memcpy(c->targets, selected, n * sizeof(*selected));
-	c->n_targets = n;
-}
-
-/* Points the checks at the addresses that the node has published. */
-static void path_aim(struct checks *c, struct target *t, const struct health_node *node,
-		     size_t family)
-{
-	struct canary canary = canary_of(node, family);
-	struct path *p = &t->paths[family];
-
-	if (canary.node_ip.family || node_is_active(node->state)) {
-		/* A slow proxy selects the old canaries long after they were replaced. */
-		p->armed &= ip_eq(&p->pod.to.ip, &canary.pod_ip);
-		check_aim(&p->entry, canary.node_ip, c->cfg.local_node_port);
-		check_aim(&p->pod, canary.pod_ip, c->cfg.pod_port);
-		p->armed &= p->entry.worked;
-	} else if (!p->entry.to.ip.family && t->admitted &&
-		   node->addr.family == c->cfg.families[family].node_ip.family) {
-		/* The speaker stopped before this one started, so it has published nothing. */
-		check_aim(&p->entry, node->addr, c->cfg.local_node_port);
-		p->armed = true;
-	}
-	/* A crash leaves the last status in place until the next speaker replaces it. */
-	bool crashed = node->state == NODE_RESTARTING && node->reason == NODE_EV_SPEAKER_TIMEOUT &&
-		       (node->status.phase == PHASE_READY || !canary.node_ip.family);
-
-	/* The control check has been suspended, so its first success refutes the report. */
-	if (p->crashed && !crashed)
-		p->recovery = 0;
-	p->crashed = crashed;
-	check_aim(&p->control, p->entry.to.ip, c->cfg.cluster_node_port);
-	/* The node's own check stands in for the history that this speaker may have missed. */
-	p->armed |= (canary.results & SELF_FAILED) != 0;
-	p->reported &= p->entry.to.ip.family != IP_NONE;
-}
-
-/* ---- deciding whether to report a node ---- */
-
-/*
- * Reports whether this node reaches a node other than `t`, or has no other node to try. Nodes that
- * are known to have failed are no test.
- */
-static bool reaches_another(const struct checks *c, const struct target *t, size_t family)
-{
-	unsigned fault = family == CHECKS_V4 ? FAULT_DATA_PATH_V4 : FAULT_DATA_PATH_V6;
-	bool tried = false;
-
-	for (const struct target *other = c->targets; other < c->targets + c->n_targets; other++) {
-		if (other == t)
-			continue;
-		if (is_passing(&other->paths[family].entry))
-			return true;
-		tried |= !(health_faults(c->health, health_find(c->health, other->name)) & fault);
-	}
-	return !tried;
-}
-
-/* Reports whether at least half of the active nodes other than `except` pass their checks. */
-static bool most_nodes_pass(const struct checks *c, const struct health_node *except, size_t family)
-{
-	const struct health_node *node;
-	size_t total = 1;
-	/* Without a third node, only this node's own check remains if the peer has no speaker. */
-	size_t passing = c->seen[family] & ENTRY_PASSED ||
-			 (!node_is_active(except->state) && is_passing(&c->self[family]));
-
-	for (size_t pos = 0; (node = health_next_peer(c->health, &pos));) {
-		if (node == except || !node_is_active(node->state))
-			continue;
-		total++;
-		passing += (canary_of(node, family).results & ENTRY_PASSED) != 0;
-	}
-	return 2 * passing >= total;
-}
-
-static bool should_report(const struct checks *c, const struct target *t,
-			  const struct health_node *node, size_t family)
-{
-	const struct path *p = &t->paths[family];
-	unsigned results = canary_of(node, family).results;
-	bool has_speaker = node_is_active(node->state);
-	bool is_current = has_speaker || node->status.phase == PHASE_NOT_READY;
-
-	if (p->control.failures < FAILURES_CONCLUSIVE)
-		return p->reported && p->control.successes < p->recovery;
-	if (!most_nodes_pass(c, node, family) ||
-	    (is_current && (results & (SELF_PASSED | UNANSWERED)) == SELF_PASSED &&
-	     is_passing(&p->pod)))
-		return false;
-	/* Only the checks are filtered. A node that loses large packets would accept them too. */
-	if (has_speaker && results & SERVING && !(results & SELF_FAILED) && !p->rounds_connected)
-		return false;
-	/* Confirm an existing report, which keeps it in place when a checker restarts. */
-	if (health_count(c->health, report_types[family], t->name) > 0)
-		return true;
-	return p->armed && reaches_another(c, t, family) &&
-	       (!has_speaker || results & (SELF_FAILED | UNANSWERED) ||
-		has_failed(&p->pod, FAILURES_DOUBTFUL));
-}
-
-static void path_evaluate(struct path *p)
-{
-	p->armed |= p->entry.replied && p->pod.to.ip.family;
-	p->rounds_connected -= p->rounds_connected > 0;
-	check_evaluate(&p->entry);
-	check_evaluate(&p->control);
-	check_evaluate(&p->pod);
-}
-
-static void path_decide(struct checks *c, struct target *t, const struct health_node *node,
-			size_t family)
-{
-	struct path *p = &t->paths[family];
-	bool off_network = health_self(c->health)->status.faults & FAULTS_CLUSTER_NETWORK;
-
-	/* These failures must not count after this node has recovered either. */
-	if (off_network)
-		p->control.failures = 0;
-	bool report = !off_network && should_report(c, t, node, family);
-
-	if (!report && p->control.failures >= FAILURES_EXPIRED)
-		p->armed = false;
-	if (p->control.successes >= RECOVERY_RESET)
-		p->recovery = 0;
-	if (report && !p->reported && p->recovery < RECOVERY_MAX)
-		p->recovery = p->recovery ? 2 * p->recovery : RECOVERY_MIN;
-	p->reported = report;
-}
-
-static void path_start(struct checks *c, struct target *t, size_t family)
-{
-	struct path *p = &t->paths[family];
-	bool relevant = p->armed || health_count(c->health, report_types[family], t->name) > 0;
-
-	p->entry.sent = p->control.sent = is_due(c, &p->control);
-	p->pod.sent = is_due(c, &p->pod);
-	request_add(c, p->entry.to, p->entry.sent);
-	request_add(c, p->pod.to, p->pod.sent);
-	if (p->control.sent && p->entry.failures > 0 && relevant && !p->crashed)
-		request_add(c, p->control.to, CONTROL_CONNECTIONS);
-}
-
-static void target_round(struct checks *c, struct target *t)
-{
-	const struct health_node *node = health_find(c->health, t->name);
-
-	t->admitted |= node_is_active(node->state) && !(node->status.faults & FAULT_NOT_VERIFIED);
-	for (size_t f = 0; f < CHECKS_FAMILIES; f++) {
-		path_aim(c, t, node, f);
-		path_decide(c, t, node, f);
-		path_start(c, t, f);
-		t->admitted |= is_passing(&t->paths[f].entry);
-	}
-	target_publish(c, t, true);
-}
-
-/* ---- this node's own state ---- */
-
-/* Reports whether this node reaches no other node's canary, although other nodes do. */
-static bool reaches_no_pods(const struct checks *c, size_t family)
-{
-	for (const struct target *t = c->targets; t < c->targets + c->n_targets; t++)
-		if (only_pod_fails(&t->paths[family], 1) &&
-		    canary_of(health_find(c->health, t->name), family).results & POD_PASSED)
-			return !reaches_any_pod(c, family);
-	return false;
-}
-
-/*
- * Reports whether the pod network fails in both directions between this node and its peers. An
- * established fault does not lapse with the third node that has witnessed it.
- */
-static bool is_cut_off(const struct checks *c, size_t family)
-{
-	unsigned fault = family == CHECKS_V4 ? FAULT_POD_NETWORK_V4 : FAULT_POD_NETWORK_V6;
-
-	if (c->seen[family] & POD_PASSED || reaches_any_pod(c, family))
-		return false;
-	if (!(health_self(c->health)->status.faults & fault))
-		return c->rounds_cut_off[family] >= CUT_OFF_ROUNDS && c->seen[family] & POD_FAILED;
-	for (const struct target *t = c->targets; t < c->targets + c->n_targets; t++)
-		if (only_pod_fails(&t->paths[family], 1))
-			return true;
-	return false;
-}
-
-/*
- * Adds this node's own report to those of its peers once they have established a fault, so that the
- * fault does not lapse while one of them restarts.
- */
-static void fault_confirm(struct checks *c, size_t family)
-{
-	const struct health_node *self = health_self(c->health);
-	struct rd own = health_record(self, report_types[family], self->name);
-	size_t reports = health_count(c->health, report_types[family], self->name);
-	unsigned fault = family == CHECKS_V4 ? FAULT_DATA_PATH_V4 : FAULT_DATA_PATH_V6;
-
-	health_publish_key(c->health, report_types[family], self->name,
-			   health_faults(c->health, self) & fault &&
-				   reports > (rd_left(&own) > 0) &&
-				   !(c->seen[family] & ENTRY_PASSED));
-}
-
-static void clients_round(struct clients *k)
-{
-	if (k->unanswered < UNANSWERED_ROUNDS)
-		k->unanswered = k->attempted && !k->serving ? k->unanswered + 1 : 0;
-	k->serving -= k->serving > 0;
-	k->attempted = false;
-}
-
-/* Checks this node's proxy rules through the cluster IP, which selects a canary at random. */
-static void self_round(struct checks *c, size_t family)
-{
-	struct check *self = &c->self[family];
-
-	if (c->unconfirmed[family] > 1 || (c->unconfirmed[family] && c->seen[family] & ARMED))
-		c->unconfirmed[family]--;
-	self->sent = is_due(c, self);
-	if (self->sent)
-		request_add(c, self->to,
-			    self->failures > 0 && self->failures < FAILURES_EXPIRED
-				    ? CONTROL_CONNECTIONS
-				    : 1);
-	c->rounds_cut_off[family] = reaches_no_pods(c, family) ? c->rounds_cut_off[family] + 1 : 0;
-	canary_publish(c, family);
-}
-
-void checks_round(struct checks *c)
-{
-	if (!health_sends_heartbeats(c->health))
+	if (k->sent == 0)
 		return;
-	c->round++;
-	c->n_requests = 0;
-	for (size_t f = 0; f < CHECKS_FAMILIES; f++) {
-		check_evaluate(&c->self[f]);
-		clients_round(&c->clients[f]);
-		for (size_t i = 0; i < c->n_targets; i++)
-			path_evaluate(&c->targets[i].paths[f]);
+	k->passed = passed ? k->passed + 1 : 0;
+	k->failed = passed ? 0 : k->failed + 1;
+	k->sent = k->replies = 0;
+}
+
+/* Starts a round of `count` connections. Discards the results for a previous destination. */
+static void check_start(struct checks *c, struct check *k, struct check_request to, unsigned count)
+{
+	if (!same_destination(&k->to, &to))
+		*k = (struct check){.to = to};
+	k->sent = count;
+	for (unsigned i = 0; to.ip.family && i < count; i++) {
+		ARRAY_GROW(c->requests, c->n_requests, c->cap_requests);
+		c->requests[c->n_requests++] = to;
 	}
-	targets_select(c);
-	c->knows_history |= health_self(c->health)->status.phase == PHASE_READY;
-	for (size_t i = 0; i < c->n_targets; i++)
-		target_round(c, &c->targets[i]);
-	for (size_t f = 0; f < CHECKS_FAMILIES; f++)
-		self_round(c, f);
 }
-
-void checks_collect(struct checks *c)
-{
-	const char *self = health_self(c->health)->name;
-	const struct health_node *node;
-
-	memset(c->seen, 0, sizeof(c->seen));
-	for (size_t pos = 0; (node = health_next_peer(c->health, &pos));) {
-		struct rd record = health_record(node, RECORD_CHECK, self);
-
-		for (size_t f = 0; node_is_active(node->state) && f < CHECKS_FAMILIES; f++)
-			c->seen[f] |= rd_u8(&record);
-	}
-	for (size_t f = 0; f < CHECKS_FAMILIES; f++) {
-		if (!(c->seen[f] & CONTROL_FAILED))
-			c->clients[f] = (struct clients){0};
-		fault_confirm(c, f);
-	}
-	for (size_t f = 0; f < CHECKS_FAMILIES; f++)
-		canary_publish(c, f);
-}
-
-/* Reports whether a node that has just started may attract traffic. */
-static bool may_attract_traffic(const struct checks *c, usec_t waited)
-{
-	bool self_passes = is_passing(&c->self[CHECKS_V4]) || is_passing(&c->self[CHECKS_V6]);
-	bool alternative = false, checks_work = false;
-	const struct health_node *node;
-
-	if (!c->cfg.has_pods || c->seen[CHECKS_V4] & ADMITTED)
-		return true;
-	for (size_t pos = 0; (node = health_next_peer(c->health, &pos));) {
-		if (!node_is_active(node->state) || node->status.faults & FAULT_NOT_VERIFIED)
-			continue;
-		alternative = true;
-		for (size_t f = 0; f < CHECKS_FAMILIES; f++)
-			checks_work |= (canary_of(node, f).results & ENTRY_PASSED) != 0;
-	}
-	if (!alternative)
-		return true;
-	/*
-	 * A node that fails even its own check while other nodes pass theirs has no proxy rules, so
-	 * it keeps waiting.
-	 */
-	return checks_work ? self_passes && waited >= VERIFY_WAIT
-			   : self_passes || waited >= VERIFY_WAIT;
-}
-
-unsigned checks_faults(struct checks *c, usec_t started, usec_t now)
-{
-	if (started && !c->admitted)
-		c->admitted = may_attract_traffic(c, now - started);
-	return (started && !c->admitted ? FAULT_NOT_VERIFIED : 0) |
-	       (is_cut_off(c, CHECKS_V4) ? FAULT_POD_NETWORK_V4 : 0) |
-	       (is_cut_off(c, CHECKS_V6) ? FAULT_POD_NETWORK_V6 : 0);
-}
-
-const char *checks_summary(const struct checks *c)
-{
-	if (!c->cfg.local_node_port || !health_sends_heartbeats(c->health))
-		return "off";
-	if (health_faults(c->health, health_self(c->health)) &
-	    (FAULTS_DATA_PATH | FAULTS_POD_NETWORK))
-		return "failing";
-	for (size_t f = 0; f < CHECKS_FAMILIES; f++)
-		if (c->cfg.families[f].node_ip.family && !(c->seen[f] & ENTRY_PASSED))
-			return "unavailable";
-	return (c->seen[CHECKS_V4] | c->seen[CHECKS_V6]) & ENTRY_PASSED ? "passing" : "unavailable";
-}
-
-bool checks_pods_unreachable(const struct health *h, const struct health_node *node)
-{
-	unsigned faults = health_faults(h, node);
-
-	return faults & FAULTS_POD_NETWORK ||
-	       (faults & FAULT_DATA_PATH_V4 &&
-		!(canary_of(node, CHECKS_V4).results & POD_PASSED)) ||
-	       (faults & FAULT_DATA_PATH_V6 && !(canary_of(node, CHECKS_V6).results & POD_PASSED));
-}
-
-/* ---- requests and lifecycle ---- */
 
 bool checks_next_request(struct checks *c, struct check_request *out)
 {
@@ -676,74 +176,282 @@ bool checks_next_request(struct checks *c, struct check_request *out)
 	return true;
 }
 
-static size_t family_of(const struct ip *ip)
+void checks_replied(struct checks *c, const struct check_request *request, const char *node)
 {
-	return ip->family == IP_V4 ? CHECKS_V4 : CHECKS_V6;
+	size_t family = request->ip.family == IP_V4 ? CHECKS_V4 : CHECKS_V6;
+
+	if (same_destination(request, &c->own[family].to))
+		c->own[family].replies += strcmp(node, health_self(c->health)->name) == 0;
+	for (struct target *t = c->targets; t < c->targets + c->n_targets; t++)
+		for (size_t k = 0; k < KINDS; k++) {
+			if (!same_destination(request, &t->checks[family][k].to))
+				continue;
+			if (strcmp(node, t->name) == 0)
+				t->checks[family][k].replies++;
+			else if (k == KIND_PROXY && health_find(c->health, node))
+				c->translates = true;
+		}
 }
 
-void checks_connected(struct checks *c, const struct check_request *request)
-{
-	for (size_t i = 0; i < c->n_targets; i++) {
-		struct path *p = &c->targets[i].paths[family_of(&request->ip)];
+/* ---- checking the peers ---- */
 
-		if (same_destination(request, &p->entry.to) ||
-		    same_destination(request, &p->control.to))
-			p->rounds_connected = CONNECTED_ROUNDS;
+/* Moves the state for a node out of the list of targets, or creates the state. */
+static struct target target_take(struct checks *c, const char *name)
+{
+	for (struct target *t = c->targets; t < c->targets + c->n_targets; t++) {
+		struct target taken = *t;
+
+		if (!t->name || strcmp(t->name, name) != 0)
+			continue;
+		t->name = NULL;
+		return taken;
 	}
+	return (struct target){.name = xstrdup(name)};
 }
 
-bool checks_awaits_client(const struct checks *c, size_t family)
+/* Starts the next round of one check of a peer, and returns the result so far. */
+static enum result peer_check(struct checks *c, struct check *k, const struct health_node *node,
+			      size_t family, enum check_kind kind)
 {
-	return c->seen[family] & CONTROL_FAILED &&
-	       c->clients[family].serving <= REPLY_ROUNDS - CONFIRM_AFTER;
+	struct canary_address to = canary_of(node, family).address;
+
+	if (!c->cfg.families[family].node_port)
+		return RESULT_SKIPPED;
+	if (kind == KIND_PROXY && c->translates)
+		return RESULT_TRANSLATED;
+	check_finish(k);
+	check_start(c, k,
+		    kind == KIND_PROXY ? (struct check_request){to.node_ip, to.node_port}
+				       : (struct check_request){to.pod_ip, CANARY_PORT},
+		    to.node_port != 0);
+	if (k->failed >= CHECK_MISSES)
+		return RESULT_MISSED;
+	return k->passed > 0 ? RESULT_PASSED : RESULT_NONE;
 }
 
-void checks_client_seen(struct checks *c, const struct ip *vip, bool is_reply)
+/* Checks a peer and publishes the results. Returns false if the peer misses a check. */
+static bool target_round(struct checks *c, struct target *t, const struct health_node *node)
 {
-	size_t family = family_of(vip);
-	struct clients *k = &c->clients[family];
+	uint8_t value[1 + CHECKS_FAMILIES * KINDS], *result = value + 1;
 
-	if (!checks_awaits_client(c, family))
-		return;
-	k->attempted = true;
-	if (!is_reply)
-		return;
-	*k = (struct clients){.serving = k->serving ? CONFIRMED_ROUNDS : REPLY_ROUNDS};
+	/* Tells a new speaker that its node has not booted since it last carried traffic. */
+	value[0] = node->state == NODE_RESTARTING && node->verified;
 	for (size_t f = 0; f < CHECKS_FAMILIES; f++)
-		canary_publish(c, f);
+		for (enum check_kind k = 0; k < KINDS; k++)
+			*result++ = (uint8_t)peer_check(c, &t->checks[f][k], node, f, k);
+	health_publish(c->health, RECORD_CHECK, t->name, value, sizeof(value));
+	return !memchr(value + 1, RESULT_MISSED, sizeof(value) - 1);
 }
 
-void checks_passed(struct checks *c, const struct check_request *request)
+/*
+ * Checks this node's successors in the ring, up to the second one that is active and passes. A node
+ * whose predecessors are broken is thus also checked by working nodes.
+ */
+static void targets_round(struct checks *c)
 {
-	size_t family = family_of(&request->ip);
+	struct target selected[TARGETS_MAX];
+	const struct health_node *node;
+	size_t n = 0, working = 0;
 
-	c->self[family].replied |= same_destination(request, &c->self[family].to);
-	for (size_t i = 0; i < c->n_targets; i++) {
-		struct path *p = &c->targets[i].paths[family];
+	for (size_t pos = 0; is_enabled(c) && working < HEALTH_NEIGHBORS && n < TARGETS_MAX &&
+			     (node = health_next_peer(c->health, &pos));) {
+		bool active = node_is_active(node->state);
 
-		p->entry.replied |= same_destination(request, &p->entry.to);
-		p->pod.replied |= same_destination(request, &p->pod.to);
-		p->control.replied |= p->entry.replied || same_destination(request, &p->control.to);
+		if (!active && node->state != NODE_RESTARTING && node->state != NODE_STARTING)
+			continue;
+		selected[n] = target_take(c, node->name);
+		working += target_round(c, &selected[n++], node) && active;
 	}
+	for (struct target *t = c->targets; t < c->targets + c->n_targets; t++) {
+		if (t->name)
+			health_publish_key(c->health, RECORD_CHECK, t->name, false);
+		free(t->name);
+	}
+	memcpy(c->targets, selected, n * sizeof(*selected));
+	c->n_targets = n;
+}
+
+/* ---- evaluating this node ---- */
+
+/* Counts the active peers' results for this node. */
+static void results_collect(struct checks *c)
+{
+	const struct health_node *peer;
+
+	for (size_t f = 0; f < CHECKS_FAMILIES; f++)
+		for (size_t k = 0; k < KINDS; k++)
+			memset(c->evaluations[f][k].results, 0, RESULTS * sizeof(unsigned));
+	for (size_t pos = 0; is_enabled(c) && (peer = health_next_peer(c->health, &pos));) {
+		struct rd r = health_record(peer, RECORD_CHECK, health_self(c->health)->name);
+
+		if (!node_is_active(peer->state))
+			continue;
+		c->admitted |= rd_u8(&r) != 0;
+		for (size_t f = 0; f < CHECKS_FAMILIES; f++)
+			for (size_t k = 0; k < KINDS; k++)
+				c->evaluations[f][k].results[rd_u8(&r) % RESULTS]++;
+	}
+}
+
+/* Reports whether fewer than half of the other nodes pass a check. New nodes do not count. */
+static bool few_pass(const struct health *h, size_t family, enum check_kind kind)
+{
+	const struct health_node *peer;
+	size_t total = 0, passing = 0;
+
+	for (size_t pos = 0; (peer = health_next_peer(h, &pos));) {
+		unsigned facts = canary_of(peer, family).facts[kind];
+
+		if (!node_is_active(peer->state) || !facts || facts & CHECK_NEW)
+			continue;
+		total++;
+		passing += (facts & CHECK_PASSES) != 0;
+	}
+	return passing == 0 || 2 * passing < total;
+}
+
+/* Returns how many peers must miss a check: two, or one if only one peer is alive. */
+static unsigned witnesses_needed(const struct health *h)
+{
+	size_t live = health_state_count(h, NODE_UP) + health_state_count(h, NODE_DEGRADED) +
+		      health_state_count(h, NODE_SUSPECT) + health_state_count(h, NODE_RESTARTING);
+
+	return live > 1 ? 2 : 1;
+}
+
+/* Updates the facts about one check of this node. */
+static void evaluate(struct checks *c, size_t family, enum check_kind kind)
+{
+	struct evaluation *e = &c->evaluations[family][kind];
+	/* A peer reports a miss only after CHECK_MISSES rounds, which count toward the timeout. */
+	unsigned rounds = c->timeout_rounds - (CHECK_MISSES - 1);
+	bool passed = e->results[RESULT_PASSED] > 0, few = few_pass(c->health, family, kind);
+	bool missed = !passed && e->results[RESULT_MISSED] >= witnesses_needed(c->health);
+	bool untried = !passed && e->results[RESULT_MISSED] == 0;
+	bool had_fault = faults_of(e->facts, family) & ~(unsigned)FAULT_NOT_VERIFIED;
+	unsigned facts = kind == KIND_PROXY ? CHECK_PROXY : CHECK_POD;
+
+	e->passed = passed ? e->passed + 1 : 0;
+	e->failed = missed && !few ? e->failed + 1 : 0;
+	/* The first results may date from before a quick reboot. */
+	e->has_passed |= e->passed > CHECK_MISSES;
+	e->proven |= e->passed >= rounds;
+
+	facts |= untried && e->results[RESULT_TRANSLATED] ? CHECK_TRANSLATED : 0;
+	facts |= untried && e->results[RESULT_SKIPPED] ? CHECK_SKIPPED : 0;
+	facts |= few ? CHECK_FEW_PASS : 0;
+	facts |= !c->admitted && !e->has_passed ? CHECK_NEW : 0;
+	facts |= c->own[family].passed < c->timeout_rounds ? CHECK_OWN_FAILED : 0;
+	facts |= e->proven ? CHECK_PROVEN : 0;
+	facts |= e->failed >= rounds ? CHECK_FAILED : 0;
+	facts |= passed ? CHECK_REPLYING | CHECK_PASSES : 0;
+	if (!missed && !(facts & CHECK_TRANSLATED))
+		facts |= e->facts & CHECK_PASSES;
+	/* A fault outlasts the canary and its witnesses, until the check has passed steadily. */
+	if (had_fault && e->passed < rounds)
+		facts = (facts | CHECK_PROVEN | CHECK_FAILED) & ~(unsigned)CHECK_OWN_FAILED;
+	e->facts = facts;
+}
+
+static void family_round(struct checks *c, size_t family)
+{
+	struct check_request own = {c->cfg.families[family].pod_ip, CANARY_PORT};
+	bool suspected = false;
+
+	check_finish(&c->own[family]);
+	for (enum check_kind k = 0; k < KINDS; k++) {
+		evaluate(c, family, k);
+		c->faults |= faults_of(c->evaluations[family][k].facts, family);
+		suspected |= c->evaluations[family][k].failed > 0;
+	}
+	/* A flooded canary must not pass the own check by chance while it drops the peers' checks.
+	 */
+	check_start(c, &c->own[family], own, suspected ? CHECK_OWN_CONNECTIONS : 1);
+}
+
+void checks_round(struct checks *c)
+{
+	c->n_requests = c->faults = 0;
+	if (!health_sends_heartbeats(c->health))
+		return;
+	targets_round(c);
+	results_collect(c);
+	for (size_t f = 0; f < CHECKS_FAMILIES; f++) {
+		if (c->cfg.families[f].node_port)
+			family_round(c, f);
+		canary_publish(c, f);
+	}
+	/* A node in a minority cannot know yet whether other nodes pass their checks. */
+	if (health_self(c->health)->status.phase == PHASE_READY &&
+	    !(c->faults & FAULT_NOT_VERIFIED))
+		c->admitted |= !is_enabled(c) || health_quorum(c->health) != QUORUM_MINORITY;
 }
 
 void checks_configure(struct checks *c, const struct canary_config *cfg)
 {
-	for (size_t f = 0; f < CHECKS_FAMILIES; f++)
-		if (!ip_eq(&c->cfg.families[f].pod_ip, &cfg->families[f].pod_ip))
-			c->unconfirmed[f] = c->cfg.local_node_port ? PROPAGATION_ROUNDS : 1;
-	c->cfg = *cfg;
 	for (size_t f = 0; f < CHECKS_FAMILIES; f++) {
-		check_aim(&c->self[f], cfg->families[f].cluster_ip, cfg->service_port);
-		canary_publish(c, f);
+		const struct canary_address *old = &c->cfg.families[f], *new = &cfg->families[f];
+
+		if (old->node_port == new->node_port && ip_eq(&old->pod_ip, &new->pod_ip))
+			continue;
+		/* A service proxy that is slow or down has no rules for the new canary. */
+		for (struct evaluation *e = c->evaluations[f]; e < c->evaluations[f] + KINDS; e++)
+			*e = (struct evaluation){.facts = new->node_port ? e->facts : 0};
 	}
+	c->cfg = *cfg;
+	c->translates &= is_enabled(c);
 }
 
-struct checks *checks_new(struct health *health)
+/* ---- queries and lifecycle ---- */
+
+unsigned checks_faults(const struct checks *c)
+{
+	return c->faults;
+}
+
+void checks_explain(const struct health_node *node, unsigned faults, struct buf *out)
+{
+	unsigned ignored = faults && faults != FAULT_NOT_VERIFIED ? CHECK_NEW : 0;
+	size_t start = out->len;
+
+	for (enum check_kind k = 0; k < KINDS; k++)
+		for (size_t f = 0; f < CHECKS_FAMILIES; f++) {
+			struct canary canary = canary_of(node, f);
+			const struct check_row *row = row_find(canary.facts[k] & ~ignored);
+
+			if (!canary.facts[k] || !row->reason || (faults && !(row->fault & faults)))
+				continue;
+			buf_printf(out, "%sIPv%s %s check, port %d: %s",
+				   out->len > start ? "; " : "", family_keys[f],
+				   k == KIND_PROXY ? "proxy" : "pod",
+				   k == KIND_PROXY ? canary.address.node_port : CANARY_PORT,
+				   row->reason);
+			break;
+		}
+}
+
+const char *checks_summary(const struct checks *c, struct buf *message)
+{
+	const struct health_node *self = health_self(c->health);
+
+	if (!is_enabled(c))
+		return "off";
+	if (!health_sends_heartbeats(c->health))
+		buf_add_str(message, "the checks need heartbeats, which are turned off");
+	else if (!canary_of(self, CHECKS_V4).facts[0] && !canary_of(self, CHECKS_V6).facts[0])
+		buf_add_str(message, "the checks are starting");
+	checks_explain(self, 0, message);
+	if (c->faults & ~(unsigned)FAULT_NOT_VERIFIED)
+		return "failing";
+	return message->len > 0 ? "unavailable" : "passing";
+}
+
+struct checks *checks_new(struct health *health, usec_t timeout)
 {
 	struct checks *c = xcalloc(1, sizeof(*c));
 
 	c->health = health;
+	c->timeout_rounds = (unsigned)((timeout + CHECK_ROUND - 1) / CHECK_ROUND);
 	return c;
 }
 

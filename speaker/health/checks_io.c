@@ -11,9 +11,8 @@
 #include "metallb/log.h"
 #include "metallb/sockaddr.h"
 #include "metallb/xalloc.h"
+#include "speaker/canary/protocol.h"
 #include "speaker/health/timers.h"
-
-#define PAYLOAD_MAX 16384 /* bytes; the most that a canary echoes */
 
 struct connection {
 	struct list in_io;
@@ -22,6 +21,8 @@ struct connection {
 	ev_io watcher;
 	usec_t started;
 	size_t awaited; /* bytes that were sent and have not come back; 0 while connecting */
+	char node[CANARY_NAME_SIZE + 1];
+	size_t node_len;
 };
 
 struct checks_io {
@@ -41,18 +42,18 @@ static void connection_close(struct ev_loop *loop, struct connection *c)
 /* Sends two full-sized segments. Returns false if the connection has failed. */
 static bool payload_send(struct ev_loop *loop, struct connection *c)
 {
-	static const uint8_t payload[PAYLOAD_MAX];
+	static const uint8_t payload[CANARY_ECHO_MAX];
 	socklen_t len = sizeof(int);
 	int mss;
 
 	if (getsockopt(c->watcher.fd, IPPROTO_TCP, TCP_MAXSEG, &mss, &len) < 0)
 		return false;
-	ssize_t n = send(c->watcher.fd, payload,
-			 mss < PAYLOAD_MAX / 2 ? 2 * (size_t)mss : PAYLOAD_MAX, MSG_NOSIGNAL);
+	ssize_t n =
+		send(c->watcher.fd, payload,
+		     mss < CANARY_ECHO_MAX / 2 ? 2 * (size_t)mss : CANARY_ECHO_MAX, MSG_NOSIGNAL);
 
 	if (n <= 0)
 		return false;
-	checks_connected(c->checks, &c->request);
 	c->awaited = (size_t)n;
 	ev_io_stop(loop, &c->watcher);
 	ev_io_set(&c->watcher, c->watcher.fd, EV_READ);
@@ -60,17 +61,25 @@ static bool payload_send(struct ev_loop *loop, struct connection *c)
 	return true;
 }
 
-/* Discards the echoed bytes. Returns false when the connection is finished or has failed. */
-static bool echo_read(struct connection *c)
+/*
+ * Reads the canary's node name, and then discards the echoed bytes. Returns false when the
+ * connection is finished or has failed.
+ */
+static bool reply_read(struct connection *c)
 {
-	uint8_t data[PAYLOAD_MAX];
-	ssize_t n = recv(c->watcher.fd, data, c->awaited, 0);
+	char data[CANARY_ECHO_MAX];
+	size_t missing = CANARY_NAME_SIZE - c->node_len;
+	ssize_t n = missing ? recv(c->watcher.fd, c->node + c->node_len, missing, 0)
+			    : recv(c->watcher.fd, data, c->awaited, 0);
 
 	if (n <= 0)
 		return n < 0 && (errno == EAGAIN || errno == EINTR);
-	c->awaited -= (size_t)n;
+	if (missing)
+		c->node_len += (size_t)n;
+	else
+		c->awaited -= (size_t)n;
 	if (c->awaited == 0)
-		checks_passed(c->checks, &c->request);
+		checks_replied(c->checks, &c->request, c->node);
 	return c->awaited > 0;
 }
 
@@ -79,7 +88,7 @@ static void on_ready(struct ev_loop *loop, ev_io *w, int revents)
 	struct connection *c = container_of(w, struct connection, watcher);
 
 	(void)revents;
-	if (!(c->awaited ? echo_read(c) : payload_send(loop, c)))
+	if (!(c->awaited ? reply_read(c) : payload_send(loop, c)))
 		connection_close(loop, c);
 }
 
@@ -106,8 +115,10 @@ static void connection_open(struct checks_io *io, const struct check_request *re
 	int fd = socket_open(ss.ss_family);
 
 	if (fd < 0) {
-		log_limited(LOG_WARN, "failed to open socket for a health check", "error",
-			    strerror(-fd), NULL);
+		/* A kernel without IPv6 is no error, and the node's status shows the effect. */
+		if (fd != -EAFNOSUPPORT)
+			log_limited(LOG_WARN, "failed to open socket for a health check", "error",
+				    strerror(-fd), NULL);
 		return;
 	}
 	/* An immediate error, such as a missing route, is a failed check like any other. */
@@ -141,7 +152,7 @@ void checks_io_flush(struct checks_io *io, usec_t now)
 {
 	struct check_request request;
 
-	connections_expire(io, now - CHECK_TIMEOUT);
+	connections_expire(io, now - CHECK_MISSES * CHECK_ROUND);
 	while (checks_next_request(io->checks, &request))
 		connection_open(io, &request, now);
 }

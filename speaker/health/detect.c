@@ -78,6 +78,8 @@ void peer_apply_status(struct health *h, struct peer *p, usec_t now)
 	status->phase = rd_u8(&r);
 	status->faults = rd_u16(&r);
 	status->flags = rd_u16(&r);
+	if (status->phase == PHASE_READY)
+		p->node.verified = !(status->faults & FAULTS_CHECKS);
 	/*
 	 * Notify the observer again: if the peer's records spanned several messages, the first
 	 * notification came before node.status was updated.
@@ -85,8 +87,7 @@ void peer_apply_status(struct health *h, struct peer *p, usec_t now)
 	if (status->faults != old.faults || status->flags != old.flags)
 		h->cfg.observer.on_record(h->cfg.observer.user, &p->node, RECORD_STATUS, "", value);
 	if (status->phase == PHASE_READY)
-		peer_event(h, p, health_faults(h, &p->node) ? NODE_EV_FAULTY : NODE_EV_HEALTHY,
-			   now);
+		peer_event(h, p, status->faults ? NODE_EV_FAULTY : NODE_EV_HEALTHY, now);
 	else
 		peer_event(h, p,
 			   status->phase == PHASE_SHUTDOWN ? NODE_EV_SHUTDOWN : NODE_EV_NOT_READY,

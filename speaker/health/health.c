@@ -418,27 +418,6 @@ size_t health_state_count(const struct health *h, enum node_state state)
 	return h->n_in_state[state];
 }
 
-/* Returns how many peers must report a fault of `node`: two, or one if it has only one live peer.
- */
-static size_t witnesses_needed(const struct health *h, const struct health_node *node)
-{
-	size_t live = h->n_in_state[NODE_UP] + h->n_in_state[NODE_DEGRADED] +
-		      h->n_in_state[NODE_SUSPECT] + h->n_in_state[NODE_RESTARTING];
-	bool counted = node == &h->self.node || node_is_active(node->state) ||
-		       node->state == NODE_RESTARTING;
-
-	return live + !counted > 1 ? 2 : 1;
-}
-
-unsigned health_faults(const struct health *h, const struct health_node *node)
-{
-	size_t needed = witnesses_needed(h, node);
-
-	return node->status.faults |
-	       (health_count(h, RECORD_FAILED_V4, node->name) >= needed ? FAULT_DATA_PATH_V4 : 0) |
-	       (health_count(h, RECORD_FAILED_V6, node->name) >= needed ? FAULT_DATA_PATH_V6 : 0);
-}
-
 enum quorum health_quorum(const struct health *h)
 {
 	size_t reached = 1, total = h->n_ring + 1;

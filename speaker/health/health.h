@@ -31,13 +31,13 @@ enum node_fault {
 	FAULT_NOT_VERIFIED = 16, /* The node has booted and has not passed a check yet. */
 	FAULT_POD_NETWORK_V4 = 32,
 	FAULT_POD_NETWORK_V6 = 64,
-	/* Other nodes report the data path faults. A node reports all other faults itself. */
 	FAULT_DATA_PATH_V4 = 128,
 	FAULT_DATA_PATH_V6 = 256,
 
 	FAULTS_CLUSTER_NETWORK = FAULT_NODE_IP | FAULT_ISOLATED,
 	FAULTS_POD_NETWORK = FAULT_POD_NETWORK_V4 | FAULT_POD_NETWORK_V6,
 	FAULTS_DATA_PATH = FAULT_DATA_PATH_V4 | FAULT_DATA_PATH_V6,
+	FAULTS_CHECKS = FAULT_NOT_VERIFIED | FAULTS_POD_NETWORK | FAULTS_DATA_PATH,
 };
 
 enum node_flag {
@@ -71,6 +71,7 @@ struct health_node {
 	usec_t last_reply;
 	struct node_status status;
 	bool returning; /* The node was Down, and has not been Up or lost its speaker since. */
+	bool verified;  /* The node had none of FAULTS_CHECKS when its speaker was last ready. */
 	enum gossip_state gossip;
 	bool watched;     /* The local speaker monitors the node directly, as a ring neighbor. */
 	bool udp_blocked; /* The node's heartbeats do not arrive over UDP. */
@@ -242,8 +243,6 @@ size_t health_peer_count(const struct health *h);
 
 /* Returns the number of peers in `state`, excluding this node. */
 size_t health_state_count(const struct health *h, enum node_state state);
-/* Returns the node's enum node_fault bits, including FAULTS_DATA_PATH. */
-unsigned health_faults(const struct health *h, const struct health_node *node);
 
 /* Returns the last known value of a record, borrowed until the next input; empty if absent. */
 struct rd health_record(const struct health_node *node, enum record_type type, const char *key);

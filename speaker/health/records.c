@@ -93,8 +93,6 @@ static void notify(struct health *h, struct peer *p, const char *id, bool existe
 		count_update(h, id, exists);
 	if (subject && type == RECORD_VOTE && p != &h->self && !subject->node.watched)
 		peer_verify(h, subject, exists && health_count(h, type, id + 1) >= 2);
-	if (subject && (type == RECORD_FAILED_V4 || type == RECORD_FAILED_V6))
-		peer_verify(h, subject, false);
 	h->cfg.observer.on_record(h->cfg.observer.user, &p->node, type, id + 1, value);
 }
 

@@ -2,6 +2,7 @@
 
 #include "metallb/json.h"
 #include "metallb/xalloc.h"
+#include "speaker/health/checks.h"
 #include "speaker/health/link_state.h"
 
 static const struct fault_info {
@@ -15,8 +16,7 @@ static const struct fault_info {
 	{FAULT_NOT_VERIFIED, "NotVerified",
 	 "the node has not passed a data path check since it started"},
 	{FAULTS_POD_NETWORK, "PodNetworkUnreachable", "the node is cut off from the pod network"},
-	{FAULTS_DATA_PATH, "DataPathFailed",
-	 "the data path has failed: connections through the node reach no canary pod"},
+	{FAULTS_DATA_PATH, "DataPathFailed", "the data path has failed"},
 };
 
 static void fault_explain(const struct health_node *node, const struct fault_info *info,
@@ -24,6 +24,7 @@ static void fault_explain(const struct health_node *node, const struct fault_inf
 {
 	char name[LINK_NAME_MAX];
 	struct link_state link;
+	_cleanup_(buf_fini) struct buf checks = {0};
 
 	if (info->fault != FAULT_LINK ||
 	    !wire_take_string(health_record(node, RECORD_STATUS, STATUS_KEY_LINK), name,
@@ -32,18 +33,19 @@ static void fault_explain(const struct health_node *node, const struct fault_inf
 		buf_add_str(out, info->message);
 	else
 		buf_printf(out, "interface %s is down or has no carrier", name);
+	checks_explain(node, info->fault, &checks);
+	if (checks.len > 0)
+		buf_printf(out, " (%s)", buf_str(&checks));
 }
 
-static unsigned current_faults(const struct health *h, const struct health_node *node)
+static unsigned current_faults(const struct health_node *node)
 {
-	if (node->state == NODE_RESTARTING)
-		return health_faults(h, node) & FAULTS_DATA_PATH;
-	return node_is_active(node->state) ? health_faults(h, node) : 0;
+	return node_is_active(node->state) ? node->status.faults : 0;
 }
 
-void health_explain(const struct health *h, const struct health_node *node, struct buf *out)
+void health_explain(const struct health_node *node, struct buf *out)
 {
-	unsigned faults = current_faults(h, node);
+	unsigned faults = current_faults(node);
 	size_t start = out->len;
 
 	if (node->state == NODE_UNKNOWN)
@@ -58,13 +60,13 @@ void health_explain(const struct health *h, const struct health_node *node, stru
 	}
 }
 
-static void add_state(struct json_object *o, const struct health *h, const struct health_node *node)
+static void add_state(struct json_object *o, const struct health_node *node)
 {
 	json_set(o, "{'state':%s}", node_state_name(node->state));
 	struct json_object *faults = json_child(o, "faults", "[]");
 
 	for (size_t i = 0; i < ARRAY_SIZE(fault_infos); i++) {
-		if (!(current_faults(h, node) & fault_infos[i].fault))
+		if (!(current_faults(node) & fault_infos[i].fault))
 			continue;
 		_cleanup_(buf_fini) struct buf message = {0};
 
@@ -74,17 +76,16 @@ static void add_state(struct json_object *o, const struct health *h, const struc
 	}
 }
 
-static void append_peer(struct json_object *peers, const struct health *h,
-			const struct health_node *peer)
+static void append_peer(struct json_object *peers, const struct health_node *peer)
 {
 	_cleanup_(buf_fini) struct buf reason = {0};
 	char text[IP_STR_MAX];
 
-	health_explain(h, peer, &reason);
+	health_explain(peer, &reason);
 	struct json_object *o = json_append(peers, "{'node':%s, 'address':%s}", peer->name,
 					    ip_format(&peer->addr, text));
 
-	add_state(o, h, peer);
+	add_state(o, peer);
 	json_set(o, "{'reason':%s, 'heartbeatPortBlocked':%p, 'gossipPortBlocked':%p}",
 		 buf_str(&reason), json_boolean(peer->udp_blocked),
 		 json_boolean(peer->gossip_blocked));
@@ -98,11 +99,11 @@ struct json_object *health_report(const struct health *h, bool all_peers)
 	struct json_object *o = json_new("{}");
 	const struct health_node *peer;
 
-	add_state(o, h, health_self(h));
+	add_state(o, health_self(h));
 	struct json_object *peers = json_child(o, "peers", "[]");
 
 	for (size_t pos = 0; (peer = health_next_peer(h, &pos));)
 		if (all_peers || peer->watched)
-			append_peer(peers, h, peer);
+			append_peer(peers, peer);
 	return o;
 }

@@ -14,7 +14,7 @@
 struct json_object;
 
 /* Appends text to `out` that explains why the node is in its current state. */
-void health_explain(const struct health *h, const struct health_node *node, struct buf *out);
+void health_explain(const struct health_node *node, struct buf *out);
 /*
  * Returns a new JSON object with the members "state", "faults" and "peers". Unless
  * `all_peers` is set, "peers" lists only the nodes that this node monitors directly.

@@ -18,12 +18,17 @@
 #define POLL_SPACING (5 * USEC_PER_MSEC)
 /* How long a failing watch or blocked port must persist before it is reported. */
 #define FAULT_DELAY (5 * USEC_PER_SEC)
-/* A check runs in every other round, and in every round after a failure. */
+
+/* ---- node checks ---- */
+
+/* between two checks of the same destination */
 #define CHECK_ROUND (500 * USEC_PER_MSEC)
-/* When the connection of a check is closed. A reply after its own round counts for the next one. */
-#define CHECK_TIMEOUT (900 * USEC_PER_MSEC)
-/* The longest time that a node whose checks do not work attracts no traffic after it has booted. */
-#define VERIFY_WAIT (30 * USEC_PER_SEC)
+/* how long a new speaker waits for its node's first check before it becomes ready */
+#define FIRST_CHECK_WAIT (8 * CHECK_ROUND)
+/* rounds without a reply before a peer reports a miss; also the lifetime of a connection */
+#define CHECK_MISSES 2
+/* connections per round of the own check while the peers report misses */
+#define CHECK_OWN_CONNECTIONS 4
 
 /* ---- VIPs ---- */
 

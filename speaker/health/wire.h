@@ -31,8 +31,6 @@ enum record_type {
 	RECORD_VOTE,
 	RECORD_CANARY,
 	RECORD_CHECK,
-	RECORD_FAILED_V4,
-	RECORD_FAILED_V6,
 	/* The next three record types are used only in static mode (without Kubernetes). */
 	RECORD_MEMBER,
 	RECORD_CANDIDATE,

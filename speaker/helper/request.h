@@ -27,7 +27,6 @@ enum socket_kind {
 	SOCKET_HEARTBEAT,        /* all interfaces */
 	SOCKET_STATIC_HEARTBEAT, /* all interfaces */
 	SOCKET_BFD_ECHO,         /* family */
-	SOCKET_VIP_TRAFFIC,      /* family */
 	SOCKET_ICMP,             /* family, device */
 	SOCKET_TCP,              /* family, device */
 	SOCKET_UDP,              /* family, device */

@@ -5,7 +5,6 @@
 #include <linux/if_ether.h>
 #include <linux/if_packet.h>
 #include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -19,19 +18,17 @@
 
 /* ---- filters ---- */
 
-/* Offsets into the IPv4, IPv6, UDP and TCP headers. */
-enum { FRAGMENT = 6, PROTOCOL = 9, IPV4_HEADER = 20 };
+/* Offsets into the IPv4, IPv6 and UDP headers. */
+enum { FRAGMENT = 6, PROTOCOL = 9 };
 enum { NEXT_HEADER = 6, IPV6_HEADER = 40 };
-enum { DESTINATION_PORT = 2, TCP_FLAGS = 13 };
-enum { VXLAN_PORT = 4789, GENEVE_PORT = 6081, LINUX_VXLAN_PORT = 8472 };
+enum { DESTINATION_PORT = 2 };
 
-#define LOAD(size, offset)  BPF_STMT(BPF_LD | (size) | BPF_ABS, (offset))
-#define LOAD_META(field)    LOAD(BPF_W, (unsigned)SKF_AD_OFF + (field))
-#define ACCEPT_FIRST(bytes) BPF_STMT(BPF_RET | BPF_K, (bytes))
-#define ACCEPT              ACCEPT_FIRST(0xffff)
-#define DROP                BPF_STMT(BPF_RET | BPF_K, 0)
-#define REQUIRE(value)      BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, (value), 1, 0), DROP
-#define DROP_IF(test, k)    BPF_JUMP(BPF_JMP | (test) | BPF_K, (k), 0, 1), DROP
+#define LOAD(size, offset) BPF_STMT(BPF_LD | (size) | BPF_ABS, (offset))
+#define LOAD_META(field)   LOAD(BPF_W, (unsigned)SKF_AD_OFF + (field))
+#define ACCEPT             BPF_STMT(BPF_RET | BPF_K, 0xffff)
+#define DROP               BPF_STMT(BPF_RET | BPF_K, 0)
+#define REQUIRE(value)     BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, (value), 1, 0), DROP
+#define DROP_IF(test, k)   BPF_JUMP(BPF_JMP | (test) | BPF_K, (k), 0, 1), DROP
 
 /*
  * Drops outgoing frames and frames for other hosts, which include those of a VLAN that has no
@@ -68,36 +65,6 @@ static const struct sock_filter bfd_echo_v6[] = {
 	LOAD(BPF_H, IPV6_HEADER + DESTINATION_PORT), REQUIRE(BFD_ECHO_PORT),
 	ACCEPT,
 };
-
-#define LOAD_TRANSPORT(size, offset) BPF_STMT(BPF_LD | (size) | BPF_IND, (offset))
-#define SKIP_IF(value, instructions) BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, (value), (instructions), 0)
-/* 7 instructions; the accumulator holds the IP protocol. */
-#define ACCEPT_TCP(flags, bytes) \
-	REQUIRE(IPPROTO_TCP), LOAD_TRANSPORT(BPF_B, TCP_FLAGS), \
-	BPF_STMT(BPF_ALU | BPF_AND | BPF_K, TH_SYN | TH_ACK | TH_RST), REQUIRE(flags), \
-	ACCEPT_FIRST(bytes)
-
-/*
- * Incoming SYNs, outgoing SYN-ACKs, and outgoing UDP other than an overlay's. Only the fixed IP
- * header is passed on. The index register holds the offset of the transport header.
- */
-#define VIP_TRAFFIC(protocol, bytes) \
-	LOAD_META(SKF_AD_PKTTYPE), SKIP_IF(PACKET_OUTGOING, 10), \
-	REQUIRE(PACKET_HOST), LOAD(BPF_B, protocol), ACCEPT_TCP(TH_SYN, bytes), \
-	LOAD(BPF_B, protocol), SKIP_IF(IPPROTO_UDP, 7), ACCEPT_TCP(TH_SYN | TH_ACK, bytes), \
-	LOAD_TRANSPORT(BPF_H, DESTINATION_PORT), DROP_IF(BPF_JEQ, VXLAN_PORT), \
-	DROP_IF(BPF_JEQ, LINUX_VXLAN_PORT), DROP_IF(BPF_JEQ, GENEVE_PORT), ACCEPT_FIRST(bytes)
-
-static const struct sock_filter vip_traffic_v4[] = {
-	LOAD(BPF_H, FRAGMENT), DROP_IF(BPF_JSET, 0x1fff),
-	BPF_STMT(BPF_LDX | BPF_B | BPF_MSH, 0),
-	VIP_TRAFFIC(PROTOCOL, IPV4_HEADER),
-};
-
-static const struct sock_filter vip_traffic_v6[] = {
-	BPF_STMT(BPF_LDX | BPF_IMM, IPV6_HEADER),
-	VIP_TRAFFIC(NEXT_HEADER, IPV6_HEADER),
-};
 /* clang-format on */
 
 /* ---- sockets ---- */
@@ -117,10 +84,7 @@ static int packet_open(int type, uint16_t ethertype, unsigned ifindex,
 	const struct sock_filter prologue[] = {LOAD_META(SKF_AD_PROTOCOL), REQUIRE(ethertype)};
 	/* A socket on a NIC also gets the frames that the kernel has passed to a VLAN interface. */
 	const struct sock_filter interface[] = {LOAD_META(SKF_AD_IFINDEX), REQUIRE(ifindex)};
-	/* Only a socket for all protocols receives outgoing frames. */
-	bool outgoing = code == vip_traffic_v4 || code == vip_traffic_v6;
-	const struct sockaddr_ll address = {AF_PACKET, htons(outgoing ? ETH_P_ALL : ethertype),
-					    (int)ifindex};
+	const struct sockaddr_ll address = {AF_PACKET, htons(ethertype), (int)ifindex};
 	_cleanup_(buf_fini) struct buf all = {0};
 	int on = 1;
 
@@ -189,12 +153,6 @@ int sockets_open(const struct socket_spec *s)
 			return packet_open(SOCK_DGRAM, ETH_P_IP, 0, bfd_echo_v4,
 					   sizeof(bfd_echo_v4));
 		return packet_open(SOCK_DGRAM, ETH_P_IPV6, 0, bfd_echo_v6, sizeof(bfd_echo_v6));
-	case SOCKET_VIP_TRAFFIC:
-		if (s->family == IP_V4)
-			return packet_open(SOCK_DGRAM, ETH_P_IP, 0, vip_traffic_v4,
-					   sizeof(vip_traffic_v4));
-		return packet_open(SOCK_DGRAM, ETH_P_IPV6, 0, vip_traffic_v6,
-				   sizeof(vip_traffic_v6));
 	case SOCKET_ICMP:
 		return ip_open(s, SOCK_RAW, s->family == IP_V4 ? IPPROTO_ICMP : IPPROTO_ICMPV6);
 	case SOCKET_TCP:

@@ -455,13 +455,6 @@ static bool link_is_eligible(const struct link_ *link)
 	       link->info.link_type == ARPHRD_ETHER;
 }
 
-bool links_is_eligible(const struct links *l, unsigned ifindex)
-{
-	const struct link_ *link = link_find(l, ifindex);
-
-	return link && link_is_eligible(link);
-}
-
 static bool link_is_usable(const struct link_ *link)
 {
 	return link_is_eligible(link) && (link->info.flags & IFF_UP) &&

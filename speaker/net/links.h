@@ -83,8 +83,6 @@ struct ip links_best_address(const struct links *l, unsigned ifindex, enum ip_fa
 /* Reports whether the address is configured on any link that has carrier. */
 bool links_address_is_up(const struct links *l, const struct ip *ip);
 bool links_has_address(const struct links *l, unsigned ifindex, const struct ip *ip);
-/* Reports whether VIPs can be announced on the interface while it is up. */
-bool links_is_eligible(const struct links *l, unsigned ifindex);
 /* Returns the ifindex of a non-excluded interface with `ip` in one of its subnets, or 0. */
 unsigned links_find_by_subnet(const struct links *l, const struct ip *ip);
 const char *links_name(const struct links *l, unsigned ifindex);      /* "" when unknown */

@@ -1,5 +1,5 @@
 /*
- * Finds the canary's Services and pods among the cached API objects. No I/O.
+ * Finds the canary's Service and pod among the cached API objects. No I/O.
  */
 #ifndef SPEAKER_PLAN_CANARY_H
 #define SPEAKER_PLAN_CANARY_H
@@ -9,7 +9,7 @@
 #include "speaker/options.h"
 
 /*
- * Returns the canary's addresses, or all zeros unless both of its Services exist with a NodePort.
+ * Returns the addresses of this node's canary, in the IP families of both the Service and the Node.
  * `services` holds the Services of the speaker's namespace; `cache` holds Nodes and EndpointSlices.
  */
 struct canary_config canary_find(const struct options *opt, const struct cache *services,

@@ -71,8 +71,7 @@ static bool lacks_pod_network(const struct service_vip *v, const struct health_n
 
 enum impairment delivery_impairment(const struct service_vip *v, const struct health_node *node)
 {
-	const struct health *h = v->p->health;
-	unsigned faults = health_faults(h, node);
+	unsigned faults = node->status.faults;
 	bool v4 = v->l2->ip.family == IP_V4;
 
 	if (faults & (FAULTS_CLUSTER_NETWORK | (v4 ? FAULT_DATA_PATH_V4 : FAULT_DATA_PATH_V6)))

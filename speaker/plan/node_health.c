@@ -5,9 +5,7 @@
 #include "speaker/health/timers.h"
 #include "speaker/plan/vips.h"
 
-/* Long enough for a peer to run one check and publish the result. */
-#define FIRST_CHECK_WAIT (4 * CHECK_ROUND)
-#define LINK_TESTS       3 /* consecutive rounds without a reply that show a link to have failed */
+#define LINK_TESTS 3 /* consecutive rounds without a reply that show a link to have failed */
 
 /* ---- observing the health engine ---- */
 
@@ -19,7 +17,7 @@ static void on_transition(void *user, const struct health_node *node, enum node_
 	bool timeout =
 		node->reason == NODE_EV_NODE_TIMEOUT || node->reason == NODE_EV_SPEAKER_TIMEOUT;
 
-	health_explain(n->p->health, node, &reason);
+	health_explain(node, &reason);
 	outbox_log(n->p->outbox, timeout || node->state == NODE_DEGRADED ? LOG_WARN : LOG_INFO,
 		   "node state changed", "node", node->name, "from", node_state_name(from), "to",
 		   node_state_name(node->state), "reason", buf_str(&reason), NULL);
@@ -68,22 +66,15 @@ static void on_record(void *user, const struct health_node *node, enum record_ty
 	case RECORD_LINK:
 		n->replan |= link_matters(n, node, key);
 		return;
-	case RECORD_CHECK:
-	case RECORD_FAILED_V4:
-	case RECORD_FAILED_V6:
-		if (!own && strcmp(key, health_self(n->p->health)->name) == 0)
-			n->checked = n->report_changed = n->status_dirty = true;
-		if (type != RECORD_CHECK)
-			n->replan = n->report_changed = n->status_dirty = true;
-		return;
-	case RECORD_CANARY: /* See checks_pods_unreachable(). */
-		n->report_changed |= (health_faults(n->p->health, node) & FAULTS_DATA_PATH) != 0;
+	case RECORD_CANARY: /* See checks_explain(). */
+		n->report_changed |= own || node->status.faults & FAULTS_CHECKS;
 		return;
 	case RECORD_STATUS:
 	case RECORD_SUBNET:
 	case RECORD_BGP:
 		n->replan = n->report_changed = n->status_dirty = true;
 		return;
+	case RECORD_CHECK:
 	case RECORD_VOTE:
 	case RECORD_MEMBER:
 	case RECORD_CANDIDATE:
@@ -134,11 +125,11 @@ static void blocked_ports_log(struct node_health *n)
  */
 static void faults_log(struct node_health *n, const struct health_node *self)
 {
-	unsigned faults = health_faults(n->p->health, self);
+	unsigned faults = self->status.faults;
 	_cleanup_(buf_fini) struct buf reason = {0};
 
 	if (faults && n->faults && faults != n->faults && self->state == NODE_DEGRADED) {
-		health_explain(n->p->health, self, &reason);
+		health_explain(self, &reason);
 		outbox_log(n->p->outbox, LOG_WARN, "node faults changed", "node", self->name,
 			   "reason", buf_str(&reason), NULL);
 	}
@@ -167,10 +158,7 @@ void node_health_publish(struct node_health *n, usec_t now)
 	const char *link = vips_down_link(p->vips);
 	struct node_status status = {n->phase, link_monitor_faults(&n->links, now)};
 
-	if (n->checked)
-		checks_collect(p->checks);
-	n->checked = false;
-	status.faults |= checks_faults(p->checks, n->peers_known_at, now);
+	status.faults |= checks_faults(p->checks);
 	if (n->failed_link_tests >= LINK_TESTS)
 		status.faults |= FAULT_ISOLATED;
 	if (*link)
@@ -195,15 +183,13 @@ void node_health_publish(struct node_health *n, usec_t now)
 
 bool node_health_awaits_check(struct node_health *n, usec_t now)
 {
-	if (!n->peers_known_at)
-		n->peers_known_at = n->round_at = now;
+	if (!n->peers_known_at) {
+		n->peers_known_at = now;
+		n->round_at = now + CHECK_ROUND;
+		checks_round(n->p->checks);
+	}
 	node_health_publish(n, now);
-	unsigned faults = health_faults(n->p->health, health_self(n->p->health));
-
-	/* The peers have reported the node without a speaker's testimony, and may yet retract. */
-	if (faults & FAULTS_DATA_PATH && !(faults & FAULT_NOT_VERIFIED))
-		return now - n->peers_known_at < 2 * FIRST_CHECK_WAIT;
-	return faults & FAULT_NOT_VERIFIED && now - n->peers_known_at < FIRST_CHECK_WAIT;
+	return checks_faults(n->p->checks) && now - n->peers_known_at < FIRST_CHECK_WAIT;
 }
 
 void node_health_links_changed(struct node_health *n, usec_t now)
@@ -342,7 +328,7 @@ void node_health_init(struct node_health *n, struct plan_context *p,
 	p->health = health_new(&cfg);
 	*n = (struct node_health){
 		.p = p, .links = {p->health, p->links}, .blocked_ports = xstrdup("")};
-	p->checks = checks_new(p->health);
+	p->checks = checks_new(p->health, p->opt->node_check_timeout);
 }
 
 void node_health_fini(struct node_health *n)

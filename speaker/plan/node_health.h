@@ -27,7 +27,6 @@ struct node_health {
 	struct link_monitor links;
 	usec_t peers_known_at, round_at, watches_worked_at;
 	bool status_dirty;
-	bool checked;               /* A peer has published new check results for this node. */
 	bool proxy_blocked;         /* This node publishes a RECORD_PROXY_BLOCKED. */
 	unsigned failed_link_tests; /* consecutive rounds in which no neighbor has replied */
 	unsigned faults;            /* the enum node_fault bits that were last logged */
@@ -42,8 +41,8 @@ void node_health_fini(struct node_health *n);
 /* Publishes this node's phase, faults and flags to its peers. */
 void node_health_publish(struct node_health *n, usec_t now);
 /*
- * Reports whether a new speaker should wait briefly for its node's first check, or for the peers to
- * reconsider a report. Without the wait, it could withdraw routes that routers rightly retain. Call
+ * Reports whether a new speaker should wait briefly for its node's first check.
+ * Without the wait, it could withdraw routes that routers rightly retain. Call
  * once the peers' states are known.
  */
 bool node_health_awaits_check(struct node_health *n, usec_t now);

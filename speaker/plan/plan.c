@@ -670,15 +670,6 @@ struct checks *plan_checks(const struct plan *p)
 	return p->ctx.checks;
 }
 
-bool plan_traffic_seen(struct plan *p, const struct ip *ip, bool is_reply, unsigned ifindex)
-{
-	/* A client on the node itself, or in one of its pods, needs no forwarding from outside. */
-	if (!vips_is_in_use(p->ctx.vips, ip) || !links_is_eligible(p->ctx.links, ifindex))
-		return false;
-	checks_client_seen(p->ctx.checks, ip, is_reply);
-	return true;
-}
-
 void plan_set_canary(struct plan *p, const struct canary_config *cfg)
 {
 	checks_configure(p->ctx.checks, cfg);
@@ -696,9 +687,12 @@ struct json_object *plan_health_report(const struct plan *p, bool all_peers)
 {
 	struct json_object *o = health_report(p->ctx.health, all_peers);
 	bool hash = node_health_use_hash_election(&p->ctx);
+	_cleanup_(buf_fini) struct buf message = {0};
+	const char *checks = checks_summary(p->ctx.checks, &message);
 
-	json_set(o, "{'election':%s, 'checks':%s}", hash ? "Hash" : "Sticky",
-		 checks_summary(p->ctx.checks));
+	/* The message is never omitted, because a merge patch would keep the previous one. */
+	json_set(o, "{'election':%s, 'checks':%s, 'checksMessage':%s}", hash ? "Hash" : "Sticky",
+		 checks, message.len > 0 ? buf_str(&message) : checks);
 	return o;
 }
 

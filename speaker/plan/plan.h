@@ -71,11 +71,6 @@ struct members *plan_members(struct plan *p);
 struct health *plan_health(const struct plan *p);
 /* Returns the checks of other nodes (borrowed). */
 struct checks *plan_checks(const struct plan *p);
-/*
- * Handles a packet that vip_traffic.h has observed. Returns whether it was exchanged between a VIP
- * and a client outside the node.
- */
-bool plan_traffic_seen(struct plan *p, const struct ip *ip, bool is_reply, unsigned ifindex);
 /* Sets the canary's addresses (copied). */
 void plan_set_canary(struct plan *p, const struct canary_config *cfg);
 /*
@@ -150,8 +145,8 @@ const struct config *plan_config(const struct plan *p);
 /* Reports whether any L2Advertisement sets spreadConnections. */
 bool plan_spreads(const struct plan *p);
 /*
- * Returns health_report() with the additional members "election" and "checks". The caller owns the
- * JSON object.
+ * Returns health_report() with the additional members "election", "checks" and "checksMessage". The
+ * caller owns the JSON object.
  */
 struct json_object *plan_health_report(const struct plan *p, bool all_peers);
 

@@ -192,8 +192,8 @@ static void reason_explain(const struct context *c, const char *from, struct buf
 
 	if (impaired && link_of(c->v, node, &link) == VIP_LINK_DOWN)
 		buf_printf(out, "interface %s is down or has no carrier", link);
-	else if ((impaired && health_faults(h, node)) || (node && reason == MOVE_OWNER_DOWN))
-		health_explain(h, node, out);
+	else if ((impaired && node->status.faults) || (node && reason == MOVE_OWNER_DOWN))
+		health_explain(node, out);
 	else
 		buf_add_str(out, ineligible ? ineligible : move_reason_text(reason));
 }
@@ -600,13 +600,6 @@ void vips_probed(struct vips *t, const struct responder_probe *result, usec_t no
 }
 
 /* ---- queries ---- */
-
-bool vips_is_in_use(const struct vips *t, const struct ip *ip)
-{
-	const struct entry *e = entry_find(t, ip);
-
-	return e && e->n_services > 0;
-}
 
 const char *vips_last_move(const struct vips *t, const struct ip *ip)
 {

@@ -46,8 +46,6 @@ void vips_describe(const struct vips *t, struct announce_l2_ip *l2);
  * the list unchanged if no node would remain.
  */
 void vips_filter_shares(const struct vips *t, const struct service_vip *v, usec_t now);
-/* Reports whether `ip` is the VIP of a Service. */
-bool vips_is_in_use(const struct vips *t, const struct ip *ip);
 /*
  * Returns the Event message suffix for this node's last takeover of the VIP (borrowed), such as ';
  * moved from node "a": REASON'. Returns "" if the VIP had no previous owner.

@@ -346,7 +346,7 @@ static void on_transition(void *user, const struct health_node *node, enum node_
 	/* The peer may have announced a VIP while it was cut off, and have restarted since. */
 	if (from == NODE_DOWN)
 		responder_burst_all(p->engines.responder, now + RESPONDER_PEER_DELAY, 0);
-	health_explain(p->health, node, &reason);
+	health_explain(node, &reason);
 	outbox_log(&p->log, LOG_INFO, "node state changed", "node", node->name, "from",
 		   node_state_name(from), "to", node_state_name(node->state), "reason",
 		   buf_str(&reason), NULL);

@@ -20,7 +20,7 @@ from tests.bgp.routers import ASN, Frr
 from tests.cluster import Cluster, cni, netns, traffic, workloads
 from tests.cluster.client import Client
 from tests.cluster.images import build_directory
-from tests.e2e.lab import SYSTEM, Lab, install, pod_ready, wait_installed
+from tests.e2e.lab import SYSTEM, Lab, install, pod_ready, set_node_checks, wait_installed
 
 SPEAKER_ASN = 64999
 BGP_POOL = "198.51.100.0/24"
@@ -29,7 +29,6 @@ REQUEST_BYTES = 3000  # more than one MTU
 STABLE_S = 2.5  # 25 requests: if one of three next hops is broken, the chance that all avoid it is 0.004%
 OBSERVE_S = 8  # covers the slowest failover, so that a spurious one is detected
 RECOVERY_TIMEOUT_S = 25  # half of the time until Kubernetes marks a node NotReady
-NOT_CHECKED = "not checked"  # in the output of `status` while the canary does not work
 
 
 @dataclasses.dataclass(frozen=True)
@@ -92,7 +91,7 @@ class Bed:
     """
 
     def __init__(self, cluster, stack):
-        self.cluster = cluster
+        self.cluster, self.checks = cluster, False
         self.owner, self.bystander, self.worker = cluster.nodes
         self.api_ports = cni.nft_set([cluster.plan.api_port, cluster.pod_api_port])
         self.switch = stack.enter_context(contextlib.closing(netns.Bridge("second", "02:4e:00:00")))
@@ -206,6 +205,12 @@ class Bed:
     def wait(self, condition, what, timeout=90):
         return self.cluster.wait_for(condition, timeout, what, interval=0.2)
 
+    def set_checks(self, enabled):
+        """Turns the node checks on or off."""
+        if enabled != self.checks:
+            self.checks = enabled
+            set_node_checks(self.cluster, enabled)
+
     def advertise(self, name, **spec):
         self.cluster.api.patch("L2Advertisement", name, {"spec": spec}, SYSTEM)
 
@@ -268,7 +273,7 @@ class Bed:
         return owners
 
     def wait_healthy(self):
-        """Waits until all nodes are Up, checked and advertising, and serve their pods."""
+        """Waits until all nodes are Up and advertising, serve their pods, and pass the node checks if those are on."""
         wait_installed(self.cluster, 120)
         for ip in self.lab.get("lan")["spec"]["clusterIPs"]:
             self.lab.wait_served(ip)
@@ -276,7 +281,8 @@ class Bed:
         self.wait(lambda: all(self.bfd.client.curl(node.plan.ip4, port, timeout=1) for node in self.cluster.nodes), "a pod on every node")
         routed = self.bfd, self.graceful, self.graceful_local, self.everywhere[1]
         self.wait(lambda: all(len(self.next_hops(path)) == 3 for path in routed), "routes from all nodes")
-        self.wait_plugin("status", lambda _, output: re.search(r"^nodes +3 Up\b", output, re.M) and NOT_CHECKED not in output, 90)
+        summary = rf"^nodes +3 Up\nchecks +3 {'passing' if self.checks else 'off'}$"
+        self.wait_plugin("status", lambda _, output: re.search(summary, output, re.M), 90)
         # For two minutes, conntrack would send a new connection from the port of a failed request to the same deleted pod.
         for node in self.cluster.nodes:
             for family in "ipv4", "ipv6":
@@ -330,6 +336,7 @@ class Bed:
     @contextlib.contextmanager
     def suffer(self, fault):
         """Injects a Fault and waits until requests succeed on all paths. Yields {path: outage in seconds} while the fault persists."""
+        self.set_checks(fault.checks)
         self.reset()
         with fault.setup(self) as extra, contextlib.ExitStack() as repair:
             paths = [*self.layer2, self.bfd, *(extra or [])]

@@ -2,7 +2,6 @@
 
 import contextlib
 import dataclasses
-import functools
 import signal
 import time
 from collections.abc import Callable
@@ -12,10 +11,10 @@ from tests.cluster.cni import rules
 from tests.e2e.failover_bed import OBSERVE_S
 from tests.e2e.lab import SYSTEM
 
-HIDDEN_HEALTH_PORT = 10999
-WITHOUT_HEALTH_PORT = f"--healthz-bind-address=127.0.0.1:{HIDDEN_HEALTH_PORT}"
 # How `status` describes the faults DataPathFailed, NotVerified and PodNetworkUnreachable.
-DATA_PATH_FAILED, DATA_PATH_PENDING, POD_NETWORK_FAILED = "data path", "data path|kube-proxy", "pod network"
+DATA_PATH_FAILED = r"data path has failed \(IPv. proxy check, port \d+: the peers get no reply"
+NOT_VERIFIED = r"has not passed a data path check.*\(IPv. {} check, port \d+: no peer has had a reply"
+POD_NETWORK_FAILED = r"cut off from the pod network \(IPv. pod check, port 7949"
 
 
 # Faults: context managers that break a node on entry and repair it on exit.
@@ -33,22 +32,15 @@ def power_loss(bed, node, **boot_options):
 
 
 @contextlib.contextmanager
-def runtime_dead(bed, node, flush=False):
+def runtime_dead(bed, node):
     """The kubelet and all containers die, including kube-proxy. The kernel keeps running."""
     node.agent.kill()
     node.proxy.kill()
     try:
-        if flush:
-            _delete_proxy_rules(node)
-        else:
-            bed.expire_neighbors(6)  # a client with a cached MAC address would not notice the fault
+        bed.expire_neighbors(6)  # a client with a cached MAC address would not notice the fault
         yield
     finally:
         node.start()
-
-
-def kill_runtime_and_flush_rules(bed, node):
-    return runtime_dead(bed, node, flush=True)
 
 
 def _delete_proxy_rules(node):
@@ -75,21 +67,6 @@ def no_proxy_rules(bed, node):
 
 def cannot_forward(_bed, node):
     return rules(node.ns, "forward", "drop")
-
-
-def cannot_forward_from_outside(_bed, node):
-    """The pod network and the node's own connections still work, as with a firewall on the NodePorts."""
-    return rules(node.ns, "forward", "iifname { eth0, eth1 } drop")
-
-
-@contextlib.contextmanager
-def cannot_forward_after_a_blip(bed, node):
-    """The node serves clients for a moment, which is too short for a check to pass."""
-    with bed.local.load(rate=100):
-        with cannot_forward(bed, node):
-            time.sleep(2)
-        with cannot_forward(bed, node):
-            yield
 
 
 def loses_large_packets(_bed, node):
@@ -137,18 +114,32 @@ def paused(bed, node):
         yield
 
 
+def _assert_attracts_nothing(bed, node):
+    """Asserts that a booting node advertises no route."""
+    bed.wait(lambda: node.ns.run(["ss", "-Hlt", "sport = 17472"]).stdout, "the speaker's start")
+    for _ in range(OBSERVE_S * 5):
+        assert node not in bed.next_hops(bed.bfd), f"{node.name} advertises a route although it cannot deliver"
+        time.sleep(0.2)
+
+
 @contextlib.contextmanager
-def boot_without_proxy(bed, node, proxy_args=()):
+def boot_without_proxy(bed, node):
     node.start(proxy=False)
     try:
-        bed.wait(lambda: node.ns.run(["ss", "-Hlt", "sport = 17472"]).stdout, "the speaker's start")
-        for _ in range(OBSERVE_S * 5):
-            assert node not in bed.next_hops(bed.bfd), f"{node.name} advertises a route without kube-proxy's rules"
-            time.sleep(0.2)
+        _assert_attracts_nothing(bed, node)
         yield
     finally:
-        node.proxy.start(*proxy_args)
+        node.proxy.start()
     bed.wait(lambda: node in bed.next_hops(bed.bfd), "the route after kube-proxy's start", 20)
+
+
+@contextlib.contextmanager
+def boot_without_tunnel(bed, node):
+    with tunnel_blocked(bed, node):
+        node.start()
+        _assert_attracts_nothing(bed, node)
+        yield
+    bed.wait(lambda: node in bed.next_hops(bed.bfd), "the route after the tunnel's repair", 20)
 
 
 @contextlib.contextmanager
@@ -216,7 +207,7 @@ def restart_proxy(bed, node, *args, down_s=0):
     node.proxy.stop()
     bed.expire_neighbors(down_s)
     node.proxy.start(*args)
-    curl = ["curl", "-sfm1", f"http://127.0.0.1:{HIDDEN_HEALTH_PORT if WITHOUT_HEALTH_PORT in args else 10256}/healthz"]
+    curl = ["curl", "-sfm1", "http://127.0.0.1:10256/healthz"]
     bed.wait(lambda: node.ns.run(curl, check=False).returncode == 0, "a healthy kube-proxy")
 
 
@@ -236,43 +227,11 @@ def no_api_server(bed):
 
 
 @contextlib.contextmanager
-def no_health_port(bed):
-    """Nothing listens on port 10256, as with most eBPF proxies."""
-    try:
-        for node in bed.cluster.nodes:
-            restart_proxy(bed, node, WITHOUT_HEALTH_PORT)
-        yield
-    finally:
-        for node in bed.cluster.nodes:
-            restart_proxy(bed, node)
-
-
-@contextlib.contextmanager
 def bystander_off(bed):
     bed.bystander.kill()
     bed.wait(lambda: bed.bystander not in bed.next_hops(bed.bfd), "the route's removal")
-    bed.wait_cause(bed.bystander, "down")  # no machine reboots faster than its peers notice
+    bed.wait_cause(bed.bystander, "down")
     yield
-
-
-@contextlib.contextmanager
-def bystander_off_without_health_port(bed):
-    with no_health_port(bed), bystander_off(bed):
-        yield
-
-
-@contextlib.contextmanager
-def unusual_services(bed):
-    """Adds Services that a TCP connection from another node could not test."""
-    specs = {
-        "udp": {"ports": [{"port": 80, "targetPort": 8080, "protocol": "UDP"}]},
-        "affinity": {"sessionAffinity": "ClientIP"},
-        "ranges": {"loadBalancerSourceRanges": [f"{bed.client.ip4}/32"]},
-    }
-    with contextlib.ExitStack() as stack:
-        paths = [stack.enter_context(bed.service(name, **spec)) for name, spec in specs.items()]
-        bed.reset(paths)
-        yield paths
 
 
 @contextlib.contextmanager
@@ -330,32 +289,28 @@ class Fault:
     cause: str | None  # regular expression for the line in `status` that names the node; None if there is no such line
     setup: Callable = no_setup
     on_bystander: bool = False  # inject on node2, not on the VIP owner; layer 2 VIPs and connections must be unaffected
+    checks: bool = False  # whether nodeChecks is on
 
 
 FAULTS = [
+    Fault("cannot forward", cannot_forward, DATA_PATH_FAILED, checks=True),
+    Fault("cannot forward, routed fabric", cannot_forward, DATA_PATH_FAILED, routed_fabric, checks=True),
+    Fault("no proxy rules", no_proxy_rules, DATA_PATH_FAILED, checks=True),
+    Fault("loses large packets", loses_large_packets, DATA_PATH_FAILED, checks=True),
+    Fault("bystander boots without kube-proxy", boot_without_proxy, NOT_VERIFIED.format("proxy"), bystander_off, on_bystander=True, checks=True),
+    Fault("bystander boots without the tunnel", boot_without_tunnel, NOT_VERIFIED.format("pod"), bystander_off, on_bystander=True, checks=True),
     Fault("power loss", power_loss, "down"),
-    Fault("cannot forward", cannot_forward, DATA_PATH_FAILED, unusual_services),
-    Fault("cannot forward, routed fabric", cannot_forward, DATA_PATH_FAILED, routed_fabric),
-    Fault("cannot forward from outside", cannot_forward_from_outside, DATA_PATH_FAILED),
-    Fault("cannot forward after a blip", cannot_forward_after_a_blip, DATA_PATH_FAILED),
-    Fault("no proxy rules", no_proxy_rules, DATA_PATH_FAILED),
-    Fault("loses large packets", loses_large_packets, DATA_PATH_FAILED),
     Fault("runtime dead", runtime_dead, "speaker"),
-    Fault("runtime dead, no rules", kill_runtime_and_flush_rules, "speaker"),
     Fault("runtime dead, no API server", runtime_dead, None, no_api_server),
-    Fault("runtime dead, no rules, no API server", kill_runtime_and_flush_rules, None, no_api_server),
     Fault("carrier loss", carrier_loss, "eth1"),
     Fault("carrier loss, 100 subinterfaces", carrier_loss, "sub100", subinterfaces),
     Fault("speaker restart, ARP inspection", slow_speaker_restart, None, arp_inspection),
-    Fault("bystander boots without kube-proxy", boot_without_proxy, DATA_PATH_PENDING, bystander_off, on_bystander=True),
-    Fault("bystander boots without kube-proxy, no port 10256", functools.partial(boot_without_proxy, proxy_args=[WITHOUT_HEALTH_PORT]),
-          DATA_PATH_PENDING, bystander_off_without_health_port, on_bystander=True),
     Fault("bystander loses its cluster link", cluster_link_loss, "link is down|cluster network", on_bystander=True),
     Fault("bystander changes its IP", ip_change, "node IP", on_bystander=True),
 ]
 
 # Only the data plane can bypass the pods on the broken node.
 DATA_PLANE_FAULTS = [
-    Fault("cut off from the pod network", tunnel_blocked, POD_NETWORK_FAILED, pods_everywhere),
-    Fault("bystander is cut off from the pod network", tunnel_blocked, POD_NETWORK_FAILED, pods_everywhere, on_bystander=True),
+    Fault("cut off from the pod network", tunnel_blocked, POD_NETWORK_FAILED, pods_everywhere, checks=True),
+    Fault("bystander is cut off from the pod network", tunnel_blocked, POD_NETWORK_FAILED, pods_everywhere, on_bystander=True, checks=True),
 ]

@@ -72,8 +72,8 @@ def random_record(rng, names, vips):
         (SUBNET, f"{link} x{rng.randrange(3)}", bytes([rng.choice([0, 8, 16, 33, 128])]) + rng.randbytes(size)),
         *[(CLAIM, vip, struct.pack("!BQB", rng.randrange(7), epoch, len(subject)) + subject + rng.randbytes(1))] * 4,
         # No check can connect to these multicast and broadcast IPs.
-        (CANARY, rng.choice("46"), rng.randbytes(1) + bytes([size]) + (b"\xe0" if size == 4 else b"\xff") * 2 * size),
-        (CHECK, node, rng.randbytes(2)),
+        (CANARY, rng.choice("46"), rng.randbytes(6) + (b"\xe0" if size == 4 else b"\xff") * 2 * size),
+        (CHECK, node, rng.randbytes(5)),
         (rng.randrange(CHECK + 1, rng.choice([16, 256])), rng.choice([node, vip, f"{vip} {node}", ""]),
          rng.choice([b"\1", rng.randbytes(rng.randrange(40))])),
     ])

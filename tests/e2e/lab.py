@@ -53,6 +53,12 @@ def install(cluster):
     wait_installed(cluster)
 
 
+def set_node_checks(cluster, enabled):
+    """Sets spec.nodeChecks of the MetalLB resource, and waits until the canaries are Ready or deleted."""
+    cluster.api.patch("MetalLB", "metallb", {"spec": {"nodeChecks": {"enabled": True} if enabled else None}}, SYSTEM)
+    cluster.wait_for(lambda: component_ready(cluster, "canary", len(cluster.nodes) if enabled else 0), 90, "the canaries")
+
+
 def ingress_of(service):
     """Returns the load balancer IPs in a Service's status."""
     ingress = ((service or {}).get("status", {}).get("loadBalancer") or {}).get("ingress") or []

@@ -182,7 +182,7 @@ def test_blocked_log_pipe(lab):
     lab.backend("web")
     address, _ = allocate(lab, "web", 10)
     lab.wait_single_owner(address)
-    containers = [item for item in lab.cluster.containers(SYSTEM) if not item["pod"].startswith("canary-")]
+    containers = lab.cluster.containers(SYSTEM)
     with lab.cluster.blocked_logs(containers):
         new, _ = allocate(lab, "unread", 10)
         lab.backend("unread")

@@ -1,17 +1,18 @@
-"""The canary's lifecycle under the operator. test_failover_no_move.py covers its effect on traffic."""
+"""The canary's lifecycle under the operator. test_node_checks.py covers its effect on traffic."""
 
 import pytest
 
 from tests.e2e.lab import SYSTEM, component_ready
 from tests.e2e.test_lifecycle_resource import installed, patch, speaker_daemonset, true_condition, wait_available  # noqa: F401
 
-OBJECTS = (("DaemonSet", "canary"), ("Service", "canary"), ("Service", "canary-cluster"), ("NetworkPolicy", "canary"))
+NODE_PORT = 30949
+OBJECTS = (("DaemonSet", "canary"), ("Service", "canary"), ("NetworkPolicy", "canary"))
 ECHO = """
 import socket, sys
 data = bytes(range(256)) * 64
 with socket.create_connection((sys.argv[1], int(sys.argv[2])), 1) as connection:
     connection.sendall(data)
-    print(connection.makefile("rb").read(len(data)) == data)
+    print(connection.makefile("rb").read(256 + len(data)) == sys.argv[3].encode().ljust(256, b"\\0") + data)
 """
 
 
@@ -25,15 +26,14 @@ def wait_canary(cluster):
 
 @pytest.fixture
 def canary(installed):  # noqa: F811
+    patch(installed, {"nodeChecks": {"enabled": True, "nodePort": NODE_PORT}})
     wait_canary(installed)
     return installed
 
 
-@pytest.mark.parametrize("name", ["canary", "canary-cluster"])
-def test_node_ports_echo_on_every_node(canary, name):
-    port = canary.get("Service", name, SYSTEM)["spec"]["ports"][0]["nodePort"]
-    for ip in (ip for node in canary.nodes for ip in (node.plan.ip4, node.plan.ip6)):
-        argv = ["/usr/bin/python3", "-I", "-c", ECHO, ip, str(port)]
+def test_node_port_names_each_node_and_echoes(canary):
+    for node, ip in ((node, ip) for node in canary.nodes for ip in (node.plan.ip4, node.plan.ip6)):
+        argv = ["/usr/bin/python3", "-I", "-c", ECHO, ip, str(NODE_PORT), node.name]
         canary.wait_for(lambda: "True" in canary.client().ns.run(argv, check=False).stdout, 20, f"an echo from {ip}")  # noqa: B023
 
 
@@ -47,9 +47,9 @@ def test_deleted_objects_are_restored(canary):
 
 def test_switch_does_not_replace_the_speakers(canary):
     generation = speaker_daemonset(canary)["metadata"]["generation"]
-    patch(canary, {"canary": {"enabled": False}})
+    patch(canary, {"nodeChecks": None})
     canary.wait_for(lambda: not any(uids(canary)), 20, "deletion of the canary")
-    patch(canary, {"canary": None})
+    patch(canary, {"nodeChecks": {"enabled": True}})
     wait_canary(canary)
     assert speaker_daemonset(canary)["metadata"]["generation"] == generation
 

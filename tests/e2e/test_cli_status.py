@@ -8,7 +8,7 @@ import subprocess
 import pytest
 
 from tests.cluster.images import build_directory
-from tests.e2e.lab import SYSTEM, pod_ready
+from tests.e2e.lab import SYSTEM, pod_ready, set_node_checks
 from tests.e2e.test_bgp_speaker import peer, router, wait_sessions  # noqa: F401
 from tests.e2e.test_ipam_cli import PROGRAM
 
@@ -75,7 +75,7 @@ def test_outages_and_their_fixes(lab):
     wait_status_output(lab, 0, f"not announced because no pod is ready: {lab.namespace}/web")
 
 
-def test_node_that_cannot_forward(lab):
+def test_node_that_cannot_forward(lab, request):
     """`status` reports a node with IP forwarding disabled in one BAD entry. After the repair, the VIP stays with its
     new owner, and `why` and `plan` name that owner.
     """
@@ -86,6 +86,8 @@ def test_node_that_cannot_forward(lab):
     lab.service("web", externalTrafficPolicy="Local")
     (vip,) = lab.wait_addresses("web")
     first = lab.wait_single_owner(vip)
+    request.addfinalizer(lambda: set_node_checks(lab.cluster, False))
+    set_node_checks(lab.cluster, True)
     wait_status_output(lab, 0, "nodes 3 Up", "checks 3 passing", f"{vip} {first.name}")
     first.ns.sysctls({"net.ipv4.ip_forward": 0})
     try:

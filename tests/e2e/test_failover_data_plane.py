@@ -34,6 +34,7 @@ def test_quick_reboot(bed):
     are still ready.
     """
     set_data_plane(bed.cluster, True)
+    bed.set_checks(True)
     bed.reset()
     with loads(bed.everywhere, timeout=2) as running:
         start = time.monotonic()
@@ -50,6 +51,7 @@ def test_quick_reboot(bed):
 def test_nemesis(bed):
     """After every round the cluster recovers completely, and connections that used no faulty node have survived."""
     set_data_plane(bed.cluster, True)
+    bed.set_checks(True)
     bed.wait_healthy()
     rng, results = random.Random(NEMESIS_SEED), {}
     with bed.services(6, app="everywhere", externalTrafficPolicy="Local") as extra:

@@ -193,7 +193,6 @@ def roll_back(cluster, monitor, files):
     run_with_release_files(cluster, documented("Roll back to MetalLB", 3, 4), files)
     assert len(speakers(cluster, "metallb/speaker")) == len(cluster.nodes)
     monitor.settled("rolled back")
-    cluster.wait_for(lambda: not cluster.pods(SYSTEM, component="canary"), 60, "the canary to be deleted")
     assert cluster.get("ConfigMap", "metallb-excludel2", SYSTEM) and not cluster.kubectl("get", "pdb", "-n", SYSTEM, "-o", "name")
 
 

@@ -12,7 +12,7 @@ from tests.cluster import Cluster
 from tests.cluster.images import PROGRAMS, helper_images, product_image
 from tests.cluster.procs import wait_until
 from tests.e2e.dataplane import pings, set_data_plane
-from tests.e2e.lab import SYSTEM, Lab, install, wait_installed
+from tests.e2e.lab import SYSTEM, Lab, install, set_node_checks, wait_installed
 from tests.e2e.static_lab import TIMEOUT, VIPS, StaticLab, connect, get
 from tests.sandbox import NET_ADMIN, NET_RAW, assert_attacks_denied, capabilities, probe_finished, probe_library
 
@@ -52,6 +52,7 @@ def _lab():
     image["env"]["LD_PRELOAD"] = "/probe.so"
     with Cluster(nodes=2, faults=False, images={"metallb-c": image, **helper_images()}) as cluster:
         install(cluster)
+        set_node_checks(cluster, True)
         set_data_plane(cluster, True)
         lab = Lab(cluster)
         lab.pool()

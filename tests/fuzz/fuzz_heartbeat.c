@@ -43,7 +43,7 @@ static void records_read(struct health *h, const struct health_node *peer, usec_
 	link_state_for_vip(h, peer, &vip.ip, NULL, &link);
 	link_state_peer_mac(h, peer, "eth0", &mac);
 	link_state_find_mac(h, &mac);
-	health_explain(h, peer, &text);
+	health_explain(peer, &text);
 	buf_fini(&text);
 	for (size_t pos = 0; health_next_record(peer, RECORD_CLAIM, &pos, &value); now += SEC) {
 		vip_set_claim(&vip, peer->name, value);

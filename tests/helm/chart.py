@@ -72,7 +72,7 @@ def kustomized(part):
 
 
 def pod_template(chart, component):
-    return chart["DaemonSet" if component == "speaker" else "Deployment", f"metallb-{component}"]["spec"]["template"]
+    return chart["DaemonSet" if component in ("speaker", "canary") else "Deployment", f"metallb-{component}"]["spec"]["template"]
 
 
 def pod(chart, component="controller"):

@@ -14,7 +14,7 @@ pytestmark = requires_helm()
 # Names in the manifests -> names in the release "metallb".
 NAMES = {"controller": "metallb-controller", "webhook-server": "metallb-webhook-server", "speaker": "metallb-speaker",
          "node-speaker": "metallb-speaker", "memberlist": "metallb-memberlist", "memberlist-keys": "metallb-memberlist-keys",
-         "canary": "metallb-canary", "canary-cluster": "metallb-canary-cluster"}
+         "canary": "metallb-canary"}
 MAIN = "spec.template.spec.containers.*"
 # Intended differences, besides those names: (object pattern, field path pattern, reason).
 DIFFERENCES = [
@@ -44,13 +44,13 @@ DIFFERENCES = [
     ("DaemonSet canary", "spec.template.spec.nodeSelector.*", "copied from the speaker by the operator"),
     ("DaemonSet canary", "spec.template.spec.priorityClassName", "copied from the speaker by the operator"),
     ("DaemonSet canary", "spec.template.spec.tolerations.*", "copied from the speaker by the operator"),
-    ("Service canary*", "spec.selector.*", "the labels of the DaemonSet's selector"),
+    ("Service canary", "spec.selector.*", "the labels of the DaemonSet's selector"),
 ]
 
 
 @pytest.fixture(scope="module")
 def chart():
-    return render()
+    return render({"nodeChecks": {"enabled": True}})
 
 
 def leaves(value, path=""):
@@ -77,11 +77,7 @@ def installed_by_the_manifests():
         obj["metadata"]["namespace"] = "metallb-system"
         return obj
 
-    yield from map(manifest, ("speaker", "exclude_l2", "network_policy", "canary", "canary_network_policy"))
-    for name, policy in ("canary", "Local"), ("canary-cluster", "Cluster"):
-        service = manifest("canary_service")
-        service["metadata"]["name"], service["spec"]["externalTrafficPolicy"] = name, policy
-        yield service
+    yield from map(manifest, ("speaker", "exclude_l2", "network_policy", "canary", "canary_network_policy", "canary_service"))
 
 
 def test_objects(chart):
@@ -146,7 +142,7 @@ def test_control_plane_vip_monitor():
 
 
 def test_every_speaker_setting_is_a_value():
-    header = (ROOT / "include/metallb/speaker_settings.h").read_text().partition("#define SPEAKER_SETTINGS_OF_CONFIG")[2]
+    header = (ROOT / "include/metallb/speaker_settings.h").read_text().partition("#define SPEAKER_SETTINGS_OF_CONFIG")[2].partition("#define")[0]
     flags = dict(re.findall(r'X\(\w+, "(\w+)", "([\w-]+)"', header))
     args = container(render({"speaker": {"settings": dict.fromkeys(flags, 4321)}, "crds": {"enabled": False}}), "speaker")["args"]
     assert {arg for arg in args if "4321" in arg} == {f"--{flag}=4321" for flag in flags.values()} != set()

@@ -49,11 +49,11 @@ METALLB = {
 }
 MARK = 4321
 SAMPLES = {int: MARK, str: f"x{MARK}", dict: {"key": f"x{MARK}"}, list: [{"name": f"x{MARK}", "percent": MARK}]}
-ENUMS = {"logLevel": "debug", "webhookMode": "disabled", "validationFailurePolicy": "Ignore"}
+ENUMS = {"logLevel": "debug", "webhookMode": "disabled", "validationFailurePolicy": "Ignore", "timeout": f"{MARK}ms"}
 # Base values for the tests. They enable the features that other values depend on, and disable the CRDs, which are slow
 # to render and depend on no other value.
 BASE = {
-    "crds.enabled": False, "prometheus.serviceAccount": "scraper", "prometheus.namespace": "watch",
+    "crds.enabled": False, "nodeChecks.enabled": True, "prometheus.serviceAccount": "scraper", "prometheus.namespace": "watch",
     **{f"prometheus.{feature}.enabled": True for feature in ("podMonitor", "serviceMonitor", "prometheusRule")},
 }
 
@@ -142,6 +142,27 @@ def test_null_selects_the_default(helm):
     expected = render(nest(BASE), helm=helm)
     assert render(nest(nulls | BASE), helm=helm) == expected
     assert render({**nest(BASE), "tls": None, "image": None, "speaker": {"memberlist": None}}, helm=helm) == expected
+
+
+def test_node_checks_are_off_by_default():
+    assert not [name for _, name in render(nest({"crds.enabled": False})) if "canary" in name]
+
+
+def test_canary_follows_the_other_pods():
+    """MetalLB's instructions for OpenShift remove the operator's user ID, and a quota may require limits."""
+    limits = {"limits": {"memory": "64Mi"}}
+    found = render(nest({**BASE, "controller.securityContext": {"runAsUser": None, "fsGroup": None}, "speaker.resources": limits}))
+    assert not pod(found, "canary")["securityContext"].get("runAsUser") and not pod(found, "canary")["securityContext"].get("fsGroup")
+    assert container(found, "canary")["resources"] == limits
+
+
+@pytest.mark.parametrize("proxy, flags", [("kube-proxy", {"--data-plane=true", "--keep-connections=true"}), ("ebpf", {"--mark-pods-not-ready=true"})])
+def test_production_values(proxy, flags):
+    values = yaml.safe_load((CHART / f"production-{proxy}.yaml").read_text())
+    found = render(values)
+    assert not warnings(values)
+    assert flags <= set(container(found, "speaker")["args"])
+    assert found["Service", "metallb-canary"]["spec"]["ports"][0]["nodePort"] == 30049
 
 
 # ---- the files in values/; the first line of each states the expected result ----

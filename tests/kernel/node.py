@@ -44,7 +44,7 @@ class GuestNode:
         labels = {"kubernetes.io/hostname": self.name, "kubernetes.io/os": "linux"}
         status = {
             "addresses": [{"type": "InternalIP", "address": ip} for ip in addresses],
-            "capacity": {"cpu": "1", "memory": "1Gi", "pods": "2"},  # the speaker, and a canary that never starts
+            "capacity": {"cpu": "1", "memory": "1Gi", "pods": "2"},
             "conditions": READY,
         }
         api = self.cluster.api

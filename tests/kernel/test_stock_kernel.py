@@ -3,7 +3,6 @@ on the host's kernel. The guest boots once for all tests.
 """
 
 import contextlib
-import socket
 import subprocess
 import sys
 import time
@@ -219,22 +218,6 @@ def test_ipvs_strict_arp(lab, guest):
     guest.run("sysctl net.ipv4.conf.all.arp_ignore=0")
     guest.wait(lambda: responders(client, address) == {native.mac, guest.mac}, "two responders without strictARP")
     guest.run("sysctl net.ipv4.conf.all.arp_ignore=1")
-
-
-def test_ipvs_node_checks(lab, guest):
-    """The guest checks the other node, and forwards to that node's canary through IPVS. The guest has no canary, which is no fault."""
-    guest.use_proxy("ipvs")
-    native = lab.cluster.nodes[0]
-    port = lab.cluster.get("Service", "canary-cluster", SYSTEM)["spec"]["ports"][0]["nodePort"]
-
-    def echoes():
-        with contextlib.suppress(OSError), native.ns.call(lambda: socket.create_connection((guest.plan.ip4, port), 5)) as connection:
-            connection.sendall(bytes(3000))
-            return len(connection.makefile("rb").read(3000)) == 3000
-
-    guest.wait(echoes, "an echo through the guest's NodePort")
-    guest.wait(lambda: lab.speaker_status(native)["health"]["checks"] == "passing", "the guest's checks of the other node")
-    guest.wait(lambda: [item["state"] for item in lab.speaker_status(native)["health"]["peers"]] == ["Up"], "the guest to be Up")
 
 
 def test_ipvs_keep_connections(lab, guest):

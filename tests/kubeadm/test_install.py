@@ -89,7 +89,7 @@ def assert_confined(cluster):
         assert re.search(r"^Max core file size +0 +0 ", text, re.MULTILINE)
         assert status["Owner"] == "0", f"{component} is dumpable"
         seen.add(component)
-    assert seen == {"canary", "controller", "speaker", "webhook-server"}
+    assert seen == {"controller", "speaker", "webhook-server"}
 
 
 def assert_withdrawn(admin, bgp_vip):

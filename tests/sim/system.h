@@ -45,6 +45,7 @@ struct event {
 	/* The interface and EtherType, if `data` holds an Ethernet frame. */
 	unsigned ifindex, ethertype;
 	struct check_request check; /* The destination of a check that has succeeded. */
+	unsigned replier;           /* The node whose canary has replied. */
 	/* Fields for events from the API server: */
 	unsigned term; /* host.term of the target operator */
 	enum api_kind kind;
@@ -129,6 +130,8 @@ struct host {
 struct sim {
 	uint64_t rng;
 	struct random_source random;
+	/* Like Cilium, each node sends its own connections to a NodePort to any of the pods. */
+	bool translates_node_ports;
 	unsigned seed, loss;
 	bool trace;
 	bool drops_heartbeat_frames; /* The network passes only IP and ARP. */

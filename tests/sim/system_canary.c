@@ -1,14 +1,13 @@
 /*
- * The canary's pods and Services, and the connections that speakers make to them. Speakers and
+ * The canary's pods and Service, and the connections that speakers make to them. Speakers and
  * kube-proxy learn about the pods from an EndpointSlice, which lags behind the pods.
  */
 #include "metallb/xalloc.h"
+#include "speaker/canary/protocol.h"
 #include "tests/sim/system.h"
 
-enum { LOCAL_NODE_PORT = 30000, CLUSTER_NODE_PORT, CANARY_PORT = 7949 };
-
+#define NODE_PORT       30000
 #define READY_AFTER_MAX (2 * S) /* the period of the readiness probe */
-#define UNREADY_AFTER   (6 * S) /* three failed probes */
 /* The number of packets of a check whose loss delays it past its timeout. */
 #define CRITICAL_PACKETS 4
 
@@ -42,29 +41,20 @@ void canary_slice_put(struct sim *s)
 		 buf_str(&list), CANARY_PORT);
 }
 
-static void service_put(struct sim *s, const char *name, const char *policy, unsigned node_port)
-{
-	unsigned host = 1 + node_port - LOCAL_NODE_PORT;
-
-	api_putf(
-		s, API_SERVICE,
-		"{'metadata':{'namespace':'" NS "','name':'%s'},'spec':{'type':'NodePort',"
-		"'clusterIP':'10.96.0.%u','clusterIPs':['10.96.0.%u'],'externalTrafficPolicy':'%s',"
-		"'ports':[{'name':'echo','protocol':'TCP','port':%d,'nodePort':%u}]}}",
-		name, host, host, policy, CANARY_PORT, node_port);
-}
-
 void canary_install(struct sim *s)
 {
-	service_put(s, "canary", "Local", LOCAL_NODE_PORT);
-	service_put(s, "canary-cluster", "Cluster", CLUSTER_NODE_PORT);
+	api_putf(s, API_SERVICE,
+		 "{'metadata':{'namespace':'" NS "','name':'canary'},'spec':{'type':'NodePort',"
+		 "'clusterIP':'10.96.0.1','clusterIPs':['10.96.0.1'],'externalTrafficPolicy':'"
+		 "Local',"
+		 "'ports':[{'name':'echo','protocol':'TCP','port':%d,'nodePort':%d}]}}",
+		 CANARY_PORT, NODE_PORT);
 	canary_slice_put(s);
 }
 
 void canary_uninstall(struct sim *s)
 {
 	api_del(s, API_SERVICE, NS "/canary");
-	api_del(s, API_SERVICE, NS "/canary-cluster");
 }
 
 /* ---- pods ---- */
@@ -87,15 +77,14 @@ void canary_tick(struct sim *s, unsigned i)
 {
 	struct sim_canary *c = &s->nodes[i].canary;
 	bool running = is_running(s, i);
-	bool unready = !running || s->nodes[i].pod_network == PODS_UNREACHABLE;
+	bool unready = !running;
 
 	if (unready == c->unready && (!running || c->generation == c->listed_generation)) {
 		c->report_at = 0;
 		return;
 	}
 	if (!c->report_at)
-		c->report_at = s->now + (unready && running ? UNREADY_AFTER
-							    : rand_between(s, 0, READY_AFTER_MAX));
+		c->report_at = s->now + rand_between(s, 0, READY_AFTER_MAX);
 	if (s->now < c->report_at)
 		return;
 	sim_log(s, "node%u: the canary is %s", i, unready ? "not ready" : "ready");
@@ -118,28 +107,25 @@ static bool accepts(struct sim *s, unsigned from, unsigned i, const struct ip *i
 	       rand_below(s, 100) >= c->drops;
 }
 
-/* Follows the proxy rules of node `via` to one of the canaries on the nodes in `allowed`. */
-static bool service_connect(struct sim *s, unsigned from, unsigned via, unsigned allowed)
-{
-	const struct proxy_rule *rule = &s->nodes[via].proxy.rules.canary;
-
-	if (!(rule->ready & allowed))
-		return false;
-	unsigned to = rand_member(s, rule->ready & allowed);
-
-	return pods_are_reachable(s, via, to, from != via) && accepts(s, from, to, &rule->pods[to]);
-}
-
-bool canary_connect(struct sim *s, unsigned from, const struct check_request *request)
+bool canary_connect(struct sim *s, unsigned from, const struct check_request *request,
+		    unsigned *replier)
 {
 	unsigned to = request->ip.b[3] - 1u;
 
-	if (rand_below(s, 100) < CRITICAL_PACKETS * s->loss || s->nodes[from].egress_filtered)
+	*replier = to;
+	if (to != from &&
+	    (rand_below(s, 100) < CRITICAL_PACKETS * s->loss || s->nodes[from].egress_filtered))
 		return false;
-	if (request->ip.b[1] == 96)
-		return service_connect(s, from, from, ~0u);
 	if (request->port == CANARY_PORT)
 		return pods_are_reachable(s, from, to, false) && accepts(s, from, to, &request->ip);
-	return nodes_connected(s, from, to) && !s->nodes[to].node_ports_filtered &&
-	       service_connect(s, from, to, request->port == LOCAL_NODE_PORT ? 1u << to : ~0u);
+	/* The node whose proxy rules select the canary. */
+	unsigned via = s->translates_node_ports ? from : to;
+	const struct proxy_rule *rule = &s->nodes[via].proxy.rules.canary;
+
+	if (s->translates_node_ports && rule->ready)
+		*replier = to = rand_member(s, rule->ready);
+	else if (!nodes_connected(s, from, to) || s->nodes[to].node_ports_filtered)
+		return false;
+	return rule->ready >> to & 1 && pods_are_reachable(s, via, to, from != via) &&
+	       accepts(s, from, to, &rule->pods[to]);
 }

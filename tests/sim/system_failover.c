@@ -352,7 +352,8 @@ static void cluster_start(struct trial *t, const struct failover_scenario *scena
 	s->on_node_readiness = on_node_readiness;
 	for (unsigned i = 0; i < s->n; i++)
 		node_init(s, i, !scenario->no_heartbeats);
-	canary_install(s);
+	if (scenario->checks == CHECKS_ON || (scenario->checks == CHECKS_EITHER && s->seed & 2))
+		canary_install(s);
 	objects_create(t, scenario);
 	for (unsigned i = 0; i < s->n; i++)
 		node_start(s, i);

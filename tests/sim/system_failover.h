@@ -66,6 +66,8 @@ struct failover_scenario {
 	bool hash_owners;
 	/* Like hash_owners, and every node owns a VIP. Limits the cluster to five nodes. */
 	bool all_nodes_own;
+	/* Whether nodeChecks is on. By default, it is on for two seeds out of four. */
+	enum { CHECKS_EITHER, CHECKS_ON, CHECKS_OFF } checks;
 	bool no_heartbeats; /* The speakers run MetalLB's algorithm. */
 };
 

@@ -172,11 +172,6 @@ static void rules_flushed(struct trial *t, const struct fault_target *target, bo
 		proxy_start(&t->s, target->node, 0);
 }
 
-static void pods_unreachable(struct trial *t, const struct fault_target *target, bool on)
-{
-	t->s.nodes[target->node].pod_network = on ? PODS_UNREACHABLE : PODS_REACHABLE;
-}
-
 static void no_forwarding(struct trial *t, const struct fault_target *target, bool on)
 {
 	t->s.nodes[target->node].pod_network = on ? PODS_NOT_FORWARDED : PODS_REACHABLE;
@@ -201,10 +196,12 @@ static void canary_dead(struct trial *t, const struct fault_target *target, bool
 			canary_replace(&t->s, i, on ? USEC_NEVER : 0);
 }
 
+/* On a single node, blocked checks are meant to move the traffic. */
 static void canary_blocked(struct trial *t, const struct fault_target *target, bool on)
 {
+	(void)target;
 	for (unsigned i = 0; i < t->s.n; i++)
-		t->s.nodes[i].canary.blocked = on && target->nodes >> i & 1;
+		t->s.nodes[i].canary.blocked = on;
 }
 
 static void canary_flooded(struct trial *t, const struct fault_target *target, bool on)
@@ -225,8 +222,9 @@ static void canary_off(struct trial *t, const struct fault_target *target, bool 
 
 static void node_ports_filtered(struct trial *t, const struct fault_target *target, bool on)
 {
+	(void)target;
 	for (unsigned i = 0; i < t->s.n; i++)
-		t->s.nodes[i].node_ports_filtered = on && target->nodes >> i & 1;
+		t->s.nodes[i].node_ports_filtered = on;
 }
 
 const struct fault faults[] = {
@@ -250,7 +248,6 @@ const struct fault faults[] = {
 	{"etcd-restore", etcd_restore},
 	{"proxy-down", proxy_down},
 	{"rules-flushed", rules_flushed},
-	{"pods-unreachable", pods_unreachable},
 	{"pod-network-cut", pod_network_cut},
 	{"application-down", application_fails},
 	{"no-forwarding", no_forwarding},

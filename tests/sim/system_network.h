@@ -93,8 +93,7 @@ unsigned vip_next_hops(const struct sim *s, const struct ip *vip);
 
 enum pod_network {
 	PODS_REACHABLE,
-	PODS_LOCAL_ONLY,  /* The node and its pods are cut off from the other nodes' pods. */
-	PODS_UNREACHABLE, /* The node reaches no pod, and nothing reaches its pods. */
+	PODS_LOCAL_ONLY, /* The node and its pods are cut off from the other nodes' pods. */
 	/*
 	 * The node forwards nothing, or no large packets, so only its own processes reach pods
 	 * through it.
@@ -174,9 +173,9 @@ struct sim_canary {
 	usec_t report_at;
 };
 
-/* Creates the canary's Services and its EndpointSlice. Call after node_init() for all nodes. */
+/* Creates the canary's Service and its EndpointSlice. Call after node_init() for all nodes. */
 void canary_install(struct sim *s);
-/* Deletes the canary's Services, which turns the checks off. */
+/* Deletes the canary's Service, which turns the checks off. */
 void canary_uninstall(struct sim *s);
 /* Writes the canary's EndpointSlice from what the kubelets have reported. */
 void canary_slice_put(struct sim *s);
@@ -184,7 +183,11 @@ void canary_slice_put(struct sim *s);
 void canary_replace(struct sim *s, unsigned i, usec_t downtime);
 /* Runs the readiness probe of the canary on node i. Call only while the kubelet reports. */
 void canary_tick(struct sim *s, unsigned i);
-/* Reports whether a check that the speaker of node `from` starts now succeeds. */
-bool canary_connect(struct sim *s, unsigned from, const struct check_request *request);
+/*
+ * Reports whether a check that the speaker of node `from` starts now gets a reply, and sets
+ * *replier to the node whose canary replies.
+ */
+bool canary_connect(struct sim *s, unsigned from, const struct check_request *request,
+		    unsigned *replier);
 
 #endif

@@ -6,6 +6,19 @@
 
 /* ---- networks and maintenance ---- */
 
+static void idle(struct trial *t)
+{
+	const unsigned seconds = 20, packets_per_second = 30;
+
+	for (unsigned i = 0; i < t->s.n; i++)
+		t->s.nodes[i].work = (struct work){0};
+	expect_served(t, seconds * S);
+	for (unsigned i = 0; i < t->s.n; i++)
+		if (t->s.nodes[i].work.packets > seconds * packets_per_second)
+			fail(&t->s, "node%u sends %u packets per second", i,
+			     (unsigned)t->s.nodes[i].work.packets / seconds);
+}
+
 static void ports_closed(struct trial *t)
 {
 	memset(t->s.closed, true, sizeof(t->s.closed));
@@ -264,16 +277,6 @@ static void canary_flood(struct sim *s, unsigned i)
 	s->nodes[i].canary.drops = 60 + rand_below(s, 40);
 }
 
-/* The firewall admits neither NodePorts nor the speakers' ports. */
-static void firewall_enable(struct sim *s, unsigned i)
-{
-	sim_log(s, "node%u: the host firewall is enabled", i);
-	s->nodes[i].node_ports_filtered = true;
-	for (unsigned port = 0; port < PORTS; port++)
-		for (unsigned from = 0; from < s->n; from++)
-			s->closed[port][from][i] = true;
-}
-
 static void node_ports_filter(struct sim *s, unsigned i)
 {
 	sim_log(s, "node%u: NodePorts are filtered", i);
@@ -308,11 +311,6 @@ static void canaries_replaced_at_once(struct trial *t)
 	change_all(t, canary_restart);
 }
 
-static void canaries_blocked(struct trial *t)
-{
-	roll_out(t, canary_block);
-}
-
 static void canaries_blocked_at_once(struct trial *t)
 {
 	change_all(t, canary_block);
@@ -323,35 +321,52 @@ static void canaries_flooded(struct trial *t)
 	roll_out(t, canary_flood);
 }
 
-static void node_ports_filtered(struct trial *t)
+static void node_ports_filtered_at_once(struct trial *t)
 {
-	roll_out(t, node_ports_filter);
+	change_all(t, node_ports_filter);
 }
 
-static void host_firewall(struct trial *t)
+static void allowlist_at_once(struct trial *t)
 {
-	roll_out(t, firewall_enable);
+	change_all(t, allowlist_enable);
 }
 
-static void allowlist_firewall(struct trial *t)
+/* The victim's proxy rules keep selecting its previous canary. */
+static void canary_replaced_without_proxy(struct trial *t)
 {
-	roll_out(t, allowlist_enable);
+	proxy_stop(&t->s, t->victim);
+	canary_replace(&t->s, t->victim, rand_between(&t->s, 0, 3 * S));
+	expect_served(t, 30 * S);
+}
+
+/* An upgrade, during which the victim's canary cannot start. */
+static void restart_speakers_without_canary(struct trial *t)
+{
+	canary_kill(&t->s, t->victim);
+	restart_speakers(t);
+	expect_served(t, BRIEFLY);
 }
 
 static void egress_firewall(struct trial *t)
 {
-	roll_out(t, egress_filter);
+	egress_filter(&t->s, t->victim);
+	expect_served(t, BRIEFLY);
 }
 
-static void canary_switched(struct trial *t)
+/* The checks are turned on while the speakers are replaced, and one canary never starts. */
+static void checks_switched(struct trial *t)
 {
-	canary_uninstall(&t->s);
-	expect_served(t, 8 * S);
+	canary_kill(&t->s, t->victim);
 	canary_install(&t->s);
+	if (rand_below(&t->s, 2))
+		restart_speakers(t);
+	expect_served(t, BRIEFLY);
+	canary_uninstall(&t->s);
 	expect_served(t, 8 * S);
 }
 
 const struct failover_scenario no_move_scenarios[] = {
+	{"idle", idle, .checks = CHECKS_OFF},
 	{"ports-closed", ports_closed, .every = 2},
 	{"broken-pair", broken_pair, .min_nodes = 3},
 	{"restart-speakers", restart_speakers, .networks = 1},
@@ -374,16 +389,16 @@ const struct failover_scenario no_move_scenarios[] = {
 	{"pod-churn", pod_churn},
 	{"tenant-drops", tenant_drops},
 	{"shared-ip-disjoint", shared_ip_disjoint},
-	{"canaries-dead", canaries_dead},
-	{"canaries-replaced", canaries_replaced},
-	{"canaries-replaced-at-once", canaries_replaced_at_once},
-	{"canaries-blocked", canaries_blocked},
-	{"canaries-blocked-at-once", canaries_blocked_at_once},
-	{"canaries-flooded", canaries_flooded},
-	{"node-ports-filtered", node_ports_filtered},
-	{"host-firewall", host_firewall},
-	{"allowlist-firewall", allowlist_firewall},
-	{"egress-firewall", egress_firewall},
-	{"canary-switched", canary_switched},
+	{"canaries-dead", canaries_dead, .checks = CHECKS_ON},
+	{"canaries-replaced", canaries_replaced, .checks = CHECKS_ON},
+	{"canaries-replaced-at-once", canaries_replaced_at_once, .checks = CHECKS_ON},
+	{"canary-replaced-without-proxy", canary_replaced_without_proxy, .checks = CHECKS_ON},
+	{"restart-speakers-without-canary", restart_speakers_without_canary, .checks = CHECKS_ON},
+	{"canaries-flooded", canaries_flooded, .checks = CHECKS_ON},
+	{"canaries-blocked-at-once", canaries_blocked_at_once, .checks = CHECKS_ON},
+	{"node-ports-filtered-at-once", node_ports_filtered_at_once, .checks = CHECKS_ON},
+	{"allowlist-at-once", allowlist_at_once, .checks = CHECKS_ON},
+	{"egress-firewall", egress_firewall, .min_nodes = 3, .checks = CHECKS_ON},
+	{"checks-switched", checks_switched, .checks = CHECKS_OFF},
 	{NULL},
 };

@@ -236,36 +236,23 @@ static bool drain_health(struct sim *s, unsigned i, struct speaker_sim *p)
 
 static void check_passes(struct sim *s, struct event *e)
 {
-	checks_connected(plan_checks(s->nodes[e->to].speaker->plan), &e->check);
-	checks_passed(plan_checks(s->nodes[e->to].speaker->plan), &e->check);
-}
-
-/* The client opens connections all the time, to the nodes in its ARP cache and to BGP next hops. */
-static void clients_connect(struct sim *s, unsigned i, struct speaker_sim *p)
-{
-	const struct proxy_rules *rules = &s->nodes[i].proxy.rules;
-
-	for (size_t k = 0; checks_awaits_client(plan_checks(p->plan), CHECKS_V4) && k < rules->n;
-	     k++) {
-		const struct proxy_rule *rule = &rules->items[k];
-		unsigned network = node_has_route(s, i, &rule->vip) ? 0 : network_of(s, &rule->vip);
-
-		if ((node_has_route(s, i, &rule->vip) || client_entry(s, &rule->vip)->node == i) &&
-		    nic_works(s, i, network))
-			plan_traffic_seen(p->plan, &rule->vip,
-					  vip_working_nodes(s, &rule->vip, rule->port) >> i & 1,
-					  FIRST_IFINDEX + network);
-	}
+	checks_replied(plan_checks(s->nodes[e->to].speaker->plan), &e->check,
+		       s->nodes[e->replier].name);
 }
 
 static void drain_checks(struct sim *s, unsigned i, struct speaker_sim *p)
 {
 	struct check_request request;
+	unsigned replier;
 
 	while (checks_next_request(plan_checks(p->plan), &request)) {
 		s->nodes[i].work.packets++;
-		if (canary_connect(s, i, &request))
-			packet_add(s, i, i, 4 * delay(s), check_passes)->check = request;
+		if (!canary_connect(s, i, &request, &replier))
+			continue;
+		struct event *e = packet_add(s, i, i, 4 * delay(s), check_passes);
+
+		e->check = request;
+		e->replier = replier;
 	}
 }
 
@@ -400,7 +387,6 @@ void node_wake(struct sim *s, unsigned i)
 		drain_responder(s, i, p);
 		drain_bgp(p);
 		drain_checks(s, i, p);
-		clients_connect(s, i, p);
 		more = drain_gossip(s, i, p);
 		more |= drain_health(s, i, p);
 		more |= plan_deadline(p->plan) <= s->now;

@@ -132,7 +132,7 @@ bool pods_are_reachable(const struct sim *s, unsigned from, unsigned to, bool fo
 {
 	enum pod_network state = s->nodes[from].pod_network;
 
-	if (state == PODS_UNREACHABLE || (state == PODS_NOT_FORWARDED && forwarded))
+	if (state == PODS_NOT_FORWARDED && forwarded)
 		return false;
 	return from == to || (nodes_connected(s, from, to) && state != PODS_LOCAL_ONLY &&
 			      s->nodes[to].pod_network == PODS_REACHABLE);

@@ -129,7 +129,7 @@ static void expect_diagnosis(struct trial *t, unsigned faults)
 		const struct health *h = plan_health(s->nodes[i].speaker->plan);
 
 		for (unsigned j = 0; j < s->n; j++) {
-			unsigned found = health_faults(h, health_find(h, s->nodes[j].name));
+			unsigned found = health_find(h, s->nodes[j].name)->status.faults;
 
 			if (j == t->victim ? !(found & faults) : found != 0)
 				fail(s, "node%u reports the faults %#x for node%u", i, found, j);
@@ -187,24 +187,14 @@ static void runtime_dead_no_api(struct trial *t)
 	runtime_dead(t);
 }
 
-static void runtime_dead_no_rules(struct trial *t)
+/* Fails unless the summary of node i's checks has this result and contains `text`. */
+static void expect_summary(struct trial *t, unsigned i, const char *result, const char *text)
 {
-	runtime_stop(t);
-	proxy_stop(&t->s, t->victim);
-	proxy_flush(&t->s, t->victim);
-	expect_recovery(t, DATA_PATH_GOAL, PAST_NOTREADY);
-}
+	_cleanup_(buf_fini) struct buf message = {0};
+	const char *found = checks_summary(plan_checks(t->s.nodes[i].speaker->plan), &message);
 
-static void runtime_dead_no_rules_no_api(struct trial *t)
-{
-	api_server_stop(t);
-	runtime_dead_no_rules(t);
-}
-
-static void pod_network(struct trial *t)
-{
-	t->s.nodes[t->victim].pod_network = PODS_UNREACHABLE;
-	expect_recovery(t, DATA_PATH_GOAL, PAST_NOTREADY);
+	if (strcmp(found, result) != 0 || !strstr(buf_str(&message), text))
+		fail(&t->s, "the checks of node%u are %s: %s", i, found, buf_str(&message));
 }
 
 static void no_forwarding(struct trial *t)
@@ -213,6 +203,27 @@ static void no_forwarding(struct trial *t)
 	expect_recovery(t, DATA_PATH_GOAL, 0);
 	expect_diagnosis(t, FAULTS_DATA_PATH);
 	expect_served(t, BRIEFLY);
+}
+
+/* Blocked checks mean a failed node: its traffic moves once, and only its routes return. */
+static void checks_blocked(struct trial *t)
+{
+	struct host *n = &t->s.nodes[t->victim];
+	unsigned blocked = 1 + rand_below(&t->s, 3);
+
+	n->node_ports_filtered = blocked & 1;
+	n->canary.blocked = blocked & 2;
+	expect_recovery(t, DATA_PATH_GOAL, 0);
+	if (trial_owner(t, SVC_MAIN) == t->victim)
+		fail(&t->s, "node%u fails its checks and keeps the VIP", t->victim);
+	expect_summary(t, t->victim, "failing", "proxy check, port 30000: the peers get no reply");
+	trial_pin(t);
+	expect_served(t, BRIEFLY);
+	node_repair(&t->s, t->victim);
+	expect_served(t, 10 * S);
+	expect_summary(t, t->victim, "passing", "");
+	if (!node_has_route(&t->s, t->victim, &t->services[SVC_MAIN].vip))
+		fail(&t->s, "node%u has not recovered", t->victim);
 }
 
 static void pod_network_remote(struct trial *t)
@@ -239,6 +250,15 @@ static void pod_network_partial(struct trial *t)
 	expect_diagnosis(t, FAULTS_POD_NETWORK);
 	expect_bypass(t);
 	expect_served(t, BRIEFLY);
+}
+
+static void translated_node_ports(struct trial *t)
+{
+	t->s.translates_node_ports = true;
+	expect_served(t, BRIEFLY);
+	for (unsigned i = 0; i < t->s.n; i++)
+		expect_summary(t, i, "unavailable", "translates NodePorts");
+	pod_network_partial(t);
 }
 
 static void rules_flushed(struct trial *t)
@@ -335,7 +355,34 @@ static void reboot_bypass(struct trial *t)
 			fail(s, "node%u still bypasses the nodes %#x", i, bypassed_by(t, i));
 }
 
-/* Checks never work, so the node must attract traffic after a bounded wait. */
+/* The node returns just after its peers have noticed its absence. */
+static void quick_boot_before_proxy(struct trial *t)
+{
+	node_power(&t->s, t->victim, false);
+	expect_recovery(t, POWER_GOAL, 0);
+	trial_pin(t);
+	node_power(&t->s, t->victim, true);
+	t->s.nodes[t->victim].start_at = t->s.now;
+	t->forbidden = 1u << t->victim;
+	proxy_stop(&t->s, t->victim);
+	expect_served(t, 30 * S);
+	expect_diagnosis(t, FAULT_NOT_VERIFIED);
+}
+
+/* A replacement of the node's speaker must not admit the node either. */
+static void boot_without_tunnel(struct trial *t)
+{
+	pods_spread(t);
+	reboot(t);
+	t->s.nodes[t->victim].pod_network = PODS_LOCAL_ONLY;
+	expect_served(t, 40 * S);
+	node_terminate(&t->s, t->victim, true);
+	expect_served(t, BRIEFLY);
+	expect_diagnosis(t, FAULT_NOT_VERIFIED);
+	expect_summary(t, t->victim, "failing", "pod check, port 7949: no peer has had a reply");
+}
+
+/* No node passes the checks, so they do not hold back a node that boots. */
 static void boot_unchecked(struct trial *t)
 {
 	struct sim *s = &t->s;
@@ -343,10 +390,11 @@ static void boot_unchecked(struct trial *t)
 
 	for (unsigned i = 0; i < s->n; i++)
 		s->nodes[i].node_ports_filtered = s->nodes[i].canary.blocked = true;
+	expect_served(t, 3 * S);
 	reboot(t);
 	t->forbidden = 0;
 	speaker_await(t, t->victim, incarnation);
-	trial_observe(t, VERIFY_WAIT);
+	trial_observe(t, 2 * S);
 	if (!node_has_route(s, t->victim, &t->services[SVC_MAIN].vip))
 		fail(s, "node%u still advertises no route", t->victim);
 }
@@ -662,7 +710,7 @@ static void pod_network_most(struct trial *t)
 	for (unsigned i = 0; i < s->n; i++) {
 		if (i == healthy)
 			continue;
-		s->nodes[i].pod_network = PODS_UNREACHABLE;
+		s->nodes[i].pod_network = PODS_NOT_FORWARDED;
 		trial_observe(t, rand_between(s, 0, BRIEFLY));
 	}
 	trial_observe(t, BRIEFLY);
@@ -680,7 +728,7 @@ static void second_failure(struct trial *t)
 	unsigned first = t->victim;
 
 	pods_spread(t);
-	s->nodes[first].pod_network = PODS_UNREACHABLE;
+	s->nodes[first].pod_network = PODS_NOT_FORWARDED;
 	expect_recovery(t, DATA_PATH_GOAL, 0);
 	t->victim = trial_owner(t, SVC_MAIN);
 	trial_unpin(t);
@@ -697,7 +745,7 @@ static void second_failure(struct trial *t)
 static void pod_network_during_upgrade(struct trial *t)
 {
 	pods_spread(t);
-	t->s.nodes[t->victim].pod_network = PODS_UNREACHABLE;
+	t->s.nodes[t->victim].pod_network = PODS_NOT_FORWARDED;
 	expect_recovery(t, DATA_PATH_GOAL, 5 * S);
 	for (unsigned i = 0; i < t->s.n; i++) {
 		node_terminate(&t->s, i, true);
@@ -720,15 +768,6 @@ static void annotation_without_proxy(struct trial *t)
 	expect_served(t, 8 * S);
 }
 
-/* The pod network of the VIP's owner fails, and then that node's container runtime. */
-static void pod_network_then_runtime(struct trial *t)
-{
-	t->s.nodes[t->victim].pod_network = PODS_UNREACHABLE;
-	trial_observe(t, 2500 * MS);
-	runtime_stop(t);
-	expect_recovery(t, DATA_PATH_GOAL, BRIEFLY);
-}
-
 /*
  * The owner's container runtime stops and all other speakers are replaced, so no running speaker
  * has received the owner's MAC address.
@@ -743,8 +782,7 @@ static void runtime_dead_during_upgrade(struct trial *t)
 		node_terminate(&t->s, i, true);
 	}
 	sim_run(&t->s, 8 * S);
-	t->s.nodes[t->victim].pod_network = PODS_UNREACHABLE;
-	expect_recovery(t, DATA_PATH_GOAL, BRIEFLY);
+	expect_recovery(t, START_WAIT, BRIEFLY);
 }
 
 const struct failover_scenario failover_scenarios[] = {
@@ -755,21 +793,24 @@ const struct failover_scenario failover_scenarios[] = {
 	{"long-pauses", long_pauses, .every = 3},
 	{"runtime-dead", runtime_dead},
 	{"runtime-dead-no-api", runtime_dead_no_api},
-	{"runtime-dead-no-rules", runtime_dead_no_rules},
-	{"runtime-dead-no-rules-no-api", runtime_dead_no_rules_no_api},
-	{"pod-network", pod_network},
-	{"no-forwarding", no_forwarding},
-	{"pod-network-remote", pod_network_remote, .min_nodes = 3},
-	{"pod-network-off-subnet", pod_network, .networks = 1, .off_subnet = true},
-	{"pod-network-partial", pod_network_partial, .min_nodes = 3},
-	{"rules-flushed", rules_flushed},
-	{"rules-flushed-during-restart", rules_flushed_during_restart, .networks = 1},
+	{"no-forwarding", no_forwarding, .checks = CHECKS_ON},
+	{"pod-network-remote", pod_network_remote, .min_nodes = 3, .checks = CHECKS_ON},
+	{"no-forwarding-off-subnet", no_forwarding, .networks = 1, .off_subnet = true,
+	 .checks = CHECKS_ON},
+	{"pod-network-partial", pod_network_partial, .min_nodes = 3, .checks = CHECKS_ON},
+	{"translated-node-ports", translated_node_ports, .min_nodes = 3, .checks = CHECKS_ON},
+	{"checks-blocked", checks_blocked, .checks = CHECKS_ON},
+	{"rules-flushed", rules_flushed, .checks = CHECKS_ON},
+	{"rules-flushed-during-restart", rules_flushed_during_restart, .networks = 1,
+	 .checks = CHECKS_ON},
 	{"proxy-dead", proxy_dead},
 	{"api-cut", api_cut},
-	{"boot-before-proxy", boot_before_proxy},
-	{"boot-proxy-not-ready", boot_proxy_not_ready},
-	{"reboot-bypass", reboot_bypass, .min_nodes = 3},
-	{"boot-unchecked", boot_unchecked},
+	{"boot-before-proxy", boot_before_proxy, .checks = CHECKS_ON},
+	{"boot-proxy-not-ready", boot_proxy_not_ready, .checks = CHECKS_ON},
+	{"quick-boot-before-proxy", quick_boot_before_proxy, .checks = CHECKS_ON},
+	{"boot-without-tunnel", boot_without_tunnel, .min_nodes = 3, .checks = CHECKS_ON},
+	{"reboot-bypass", reboot_bypass, .min_nodes = 3, .checks = CHECKS_ON},
+	{"boot-unchecked", boot_unchecked, .checks = CHECKS_ON},
 	{"cold-start", cold_start, .all_nodes_own = true},
 	{"power-cut", power_cut, .all_nodes_own = true},
 	{"carrier-loss", carrier_loss, .networks = 2},
@@ -791,12 +832,12 @@ const struct failover_scenario failover_scenarios[] = {
 	{"reelect-after-future", reelect_after_future, .hash_owners = true},
 	{"attached-node-returns", attached_node_returns, .networks = 2, .unnumbered = true},
 	{"unnumbered-owner", unnumbered_owner, .networks = 2, .unnumbered = true},
-	{"pod-network-most", pod_network_most, .every = 2},
-	{"second-failure", second_failure, .min_nodes = 3},
-	{"pod-network-during-upgrade", pod_network_during_upgrade, .min_nodes = 3, .every = 2},
+	{"pod-network-most", pod_network_most, .every = 2, .checks = CHECKS_ON},
+	{"second-failure", second_failure, .min_nodes = 3, .checks = CHECKS_ON},
+	{"pod-network-during-upgrade", pod_network_during_upgrade, .min_nodes = 3, .every = 2,
+	 .checks = CHECKS_ON},
 	{"application-and-runtime-down", application_and_runtime_down},
 	{"annotation-without-proxy", annotation_without_proxy},
-	{"pod-network-then-runtime", pod_network_then_runtime},
 	{"runtime-dead-during-upgrade", runtime_dead_during_upgrade, .networks = 1},
 	{NULL},
 };

@@ -692,7 +692,7 @@ static void partial_fault(struct testbed *t, unsigned i)
 		proxy_flush(s, i);
 		break;
 	case 3:
-		s->nodes[i].pod_network = rand_below(s, 2) ? PODS_LOCAL_ONLY : PODS_UNREACHABLE;
+		s->nodes[i].pod_network = rand_below(s, 2) ? PODS_LOCAL_ONLY : PODS_NOT_FORWARDED;
 		sim_log(s, "node%u: the pod network fails (mode %d)", i,
 			(int)s->nodes[i].pod_network);
 		break;
@@ -778,7 +778,9 @@ static void testbed_start(struct testbed *t)
 		if (t->restart_grace)
 			s->nodes[i].opt.graceful_restart_time = t->restart_grace;
 	}
-	canary_install(s);
+	/* Only the node checks detect partial faults. Other runs alternate. */
+	if (t->partial || s->seed & 1)
+		canary_install(s);
 	objects_make(t);
 	for (unsigned i = 0; i < s->n; i++)
 		node_start(s, i);

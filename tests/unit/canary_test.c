@@ -32,7 +32,7 @@ static void start(usec_t timeout)
 			 0);
 	address = (struct sockaddr_in){AF_INET, bound.sin6_port, {htonl(INADDR_LOOPBACK)}};
 	loop = ev_loop_new(0);
-	server = canary_server_new(loop, fd, timeout);
+	server = canary_server_new(loop, fd, "node1", timeout);
 }
 
 static int stop(void **state)
@@ -43,14 +43,6 @@ static int stop(void **state)
 	return 0;
 }
 
-static int dial(void)
-{
-	int fd = socket(AF_INET, SOCK_STREAM, 0);
-
-	assert_int_equal(connect(fd, (struct sockaddr *)&address, sizeof(address)), 0);
-	return fd;
-}
-
 /* Runs the server until the client can read. Returns the number of bytes, or -errno. */
 static ssize_t receive(int fd, void *data, size_t size)
 {
@@ -59,6 +51,19 @@ static ssize_t receive(int fd, void *data, size_t size)
 	while ((n = recv(fd, data, size, MSG_DONTWAIT)) < 0 && errno == EAGAIN)
 		ev_run(loop, EVRUN_NOWAIT);
 	return n < 0 ? -errno : n;
+}
+
+/* Connects and reads the node's name. */
+static int dial(void)
+{
+	const char expected[CANARY_NAME_SIZE] = "node1";
+	char name[CANARY_NAME_SIZE];
+	int fd = socket(AF_INET, SOCK_STREAM, 0);
+
+	assert_int_equal(connect(fd, (struct sockaddr *)&address, sizeof(address)), 0);
+	assert_int_equal(receive(fd, name, sizeof(name)), sizeof(name));
+	assert_memory_equal(name, expected, sizeof(name));
+	return fd;
 }
 
 static void expect_echo(int fd, size_t size)

@@ -8,12 +8,13 @@
 #include <sys/resource.h>
 
 #include "metallb/xalloc.h"
+#include "speaker/canary/protocol.h"
 #include "speaker/health/checks_io.h"
 #include "speaker/health/timers.h"
 #include "tests/unit/io_helpers.h"
 
-#define ECHO_MAX 16384 /* bytes; the most that a canary echoes */
-#define START    (100 * USEC_PER_SEC)
+#define TIMEOUT (CHECK_MISSES * CHECK_ROUND)
+#define START   (100 * USEC_PER_SEC)
 
 static struct rig {
 	struct ev_loop *loop;
@@ -21,12 +22,11 @@ static struct rig {
 	int listener, idle_sockets;
 	struct check_request canary, queue[2];
 	size_t n_queued;
-	unsigned connected, passed;
+	unsigned passed;
 } rig;
 
 bool __wrap_checks_next_request(struct checks *c, struct check_request *out);
-void __wrap_checks_connected(struct checks *c, const struct check_request *request);
-void __wrap_checks_passed(struct checks *c, const struct check_request *request);
+void __wrap_checks_replied(struct checks *c, const struct check_request *request, const char *node);
 
 bool __wrap_checks_next_request(struct checks *c, struct check_request *out)
 {
@@ -37,17 +37,12 @@ bool __wrap_checks_next_request(struct checks *c, struct check_request *out)
 	return true;
 }
 
-void __wrap_checks_connected(struct checks *c, const struct check_request *request)
-{
-	(void)c;
-	assert_int_equal(request->port, rig.canary.port);
-	rig.connected++;
-}
-
-void __wrap_checks_passed(struct checks *c, const struct check_request *request)
+void __wrap_checks_replied(struct checks *c, const struct check_request *request, const char *node)
 {
 	(void)c;
 	assert_true(ip_eq(&request->ip, &rig.canary.ip) && request->port == rig.canary.port);
+	assert_int_equal(strlen(node), CANARY_NAME_SIZE);
+	assert_int_equal(strspn(node, "n"), CANARY_NAME_SIZE);
 	rig.passed++;
 }
 
@@ -89,14 +84,22 @@ static int check_accept(usec_t now)
 	wait_readable(rig.listener);
 	int fd = accept(rig.listener, NULL, NULL);
 
+	char name[CANARY_NAME_SIZE];
+
 	assert_true(fd >= 0);
+	/* The name lacks its terminator, and arrives in two pieces. */
+	memset(name, 'n', sizeof(name));
+	assert_int_equal(send(fd, name, 1, 0), 1);
 	run_until(rig.loop, is_readable(fd, 0));
+	ev_run(rig.loop, EVRUN_NOWAIT);
+	assert_int_equal(send(fd, name, sizeof(name) - 1, 0), sizeof(name) - 1);
+	ev_run(rig.loop, EVRUN_NOWAIT);
 	return fd;
 }
 
 static void echo(int fd, size_t len)
 {
-	uint8_t data[ECHO_MAX];
+	uint8_t data[CANARY_ECHO_MAX];
 
 	assert_int_equal(recv(fd, data, len, MSG_WAITALL), len);
 	assert_int_equal(send(fd, data, len, MSG_NOSIGNAL), len);
@@ -122,7 +125,6 @@ static void test_check_passes_when_two_full_segments_return(void **state)
 	int canary = check_accept(START), checker = socket_find(AF_INET, SOCK_STREAM);
 	int mss = socket_option(checker, IPPROTO_TCP, TCP_MAXSEG);
 
-	assert_int_equal(rig.connected, 1);
 	assert_in_range(mss, 1300, mtu_limited);
 	assert_int_equal(setsockopt(canary, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int)), 0);
 	/* The echo arrives in pieces, and only the last byte completes the check. */
@@ -145,7 +147,7 @@ static void test_payload_is_limited_on_a_large_mtu(void **state)
 	int canary = check_accept(START);
 
 	(void)state;
-	echo(canary, ECHO_MAX);
+	echo(canary, CANARY_ECHO_MAX);
 	run_until(rig.loop, rig.passed == 1);
 	expect_reset(canary);
 }
@@ -205,11 +207,11 @@ static void test_each_connection_has_its_own_timeout(void **state)
 	int open = sockets_count();
 
 	(void)state;
-	checks_io_flush(rig.io, START + CHECK_TIMEOUT);
+	checks_io_flush(rig.io, START + TIMEOUT);
 	assert_int_equal(sockets_count(), open);
-	checks_io_flush(rig.io, START + CHECK_TIMEOUT + 1);
+	checks_io_flush(rig.io, START + TIMEOUT + 1);
 	assert_int_equal(sockets_count(), open - 1);
-	echo(newer, ECHO_MAX);
+	echo(newer, CANARY_ECHO_MAX);
 	run_until(rig.loop, rig.passed == 1);
 	close(older);
 	close(newer);

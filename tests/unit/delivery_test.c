@@ -75,30 +75,23 @@ static void test_canary_is_found(void **state)
 	assert_true(canary_depends_on(&opt, put_node(c, "n1", "192.0.2.1")));
 	assert_false(canary_depends_on(&opt, put_node(c, "n2", "192.0.2.2")));
 	assert_true(canary_depends_on(&opt, put_service(c, "lb", "canary", 30001)));
-	assert_false(canary_depends_on(&opt, put_service(c, "tenant", "canary-cluster", 30009)));
-	assert_int_equal(canary_find(&opt, c, c).local_node_port, 0);
-	put_service(c, "lb", "canary-cluster", 0);
-	assert_int_equal(canary_find(&opt, c, c).local_node_port, 0);
-	put_service(c, "lb", "canary-cluster", 30002);
+	assert_false(canary_depends_on(&opt, put_service(c, "tenant", "canary", 30009)));
 	assert_false(canary_depends_on(&opt, put(c, API_ENDPOINTSLICE, slice_new("lb", "other"))));
 
 	endpoint_add(slice, "n1", "10.244.1.1", false);
-	assert_true(canary_depends_on(&opt, put(c, API_ENDPOINTSLICE, json_object_get(slice))));
-	assert_false(canary_find(&opt, c, c).has_pods);
-	endpoint_add(slice, "n1", "10.244.1.2", true);
 	endpoint_add(slice, "n2", "10.244.2.1", true);
+	assert_true(canary_depends_on(&opt, put(c, API_ENDPOINTSLICE, json_object_get(slice))));
+	assert_ip(canary_find(&opt, c, c).families[CHECKS_V4].pod_ip, "");
+	endpoint_add(slice, "n1", "10.244.1.2", true);
 	put(c, API_ENDPOINTSLICE, slice);
 	struct canary_config cfg = canary_find(&opt, c, c);
 
-	assert_true(cfg.has_pods);
-	assert_int_equal(cfg.local_node_port, 30001);
-	assert_int_equal(cfg.cluster_node_port, 30002);
-	assert_int_equal(cfg.service_port, 80);
-	assert_int_equal(cfg.pod_port, 7949);
+	assert_int_equal(cfg.families[CHECKS_V4].node_port, 30001);
 	assert_ip(cfg.families[CHECKS_V4].node_ip, "192.0.2.1");
 	assert_ip(cfg.families[CHECKS_V4].pod_ip, "10.244.1.2");
-	assert_ip(cfg.families[CHECKS_V4].cluster_ip, "10.96.0.1");
-	assert_ip(cfg.families[CHECKS_V6].node_ip, "");
+	assert_int_equal(cfg.families[CHECKS_V6].node_port, 0); /* The Node has no IPv6 address. */
+	put_service(c, "lb", "canary", 0);
+	assert_int_equal(canary_find(&opt, c, c).families[CHECKS_V4].node_port, 0);
 	cache_free(c);
 }
 

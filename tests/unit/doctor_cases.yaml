@@ -86,14 +86,13 @@ cases:
       services:
         items:
           - {metadata: &canary {name: canary, namespace: ns, labels: {component: canary}}, spec: {type: NodePort}}
-          - {metadata: {<<: *canary, name: canary-cluster}, spec: {type: NodePort}}
       pods:
         items:
           - &checked1 {metadata: {name: s1}, spec: {nodeName: n1, containers: *ours}, status: &is-ready {conditions: [{type: Ready, status: "True"}]}}
           - &checked2 {metadata: {name: s2}, spec: {nodeName: n2, containers: *ours}, status: *is-ready}
           - {metadata: *canary, spec: {nodeName: n1}, status: *is-ready}
-      configurationstates: {items: [{status: {health: {node: n1, state: Up, checks: unavailable}}}]}
-    findings: ["warning canary: n1 is not checked: the canary is Ready, but the checks get no reply"]
+      configurationstates: {items: [{status: {health: {node: n1, state: Up, checks: unavailable, checksMessage: no reply}}}]}
+    findings: ["warning canary: n1 is not checked: no reply"]
   - id: canary-pod-missing
     facts: {<<: *unchecked, pods: {items: [*checked1, *checked2]}}
     findings: ["warning canary: n1 is not checked: node n1 has no Ready canary pod"]
@@ -106,20 +105,18 @@ cases:
   - id: canary-on-the-only-node
     facts: {<<: *unchecked, pods: {items: [*checked1]}}
     findings: ["note canary: n1 is not checked: there is no other speaker"]
-  - id: canary-disabled
-    facts:
+  - id: checks-off
+    facts: &off
       <<: *unchecked
-      services: {items: []}
-      metallbs: {items: [{metadata: {name: metallb}, spec: {dataPlane: {enabled: true}, canary: {enabled: false}}}]}
-    findings: ["note canary: n1 is not checked: the canary is disabled"]
+      configurationstates: {items: [{status: {health: {node: n1, state: Up, checks: "off"}}}]}
+    findings: ["note canary: n1 is not checked: nodeChecks is off"]
   - id: canary-service-rejected
     facts:
-      <<: *unchecked
-      services: {items: []}
+      <<: *off
       metallbs:
         items:
           - metadata: {name: metallb}
-            spec: {dataPlane: {enabled: true}}
+            spec: {dataPlane: {enabled: true}, nodeChecks: {enabled: true}}
             status: {conditions: [{type: Available, status: "True", message: "ready; failed to install the canary: exceeded quota"}]}
     findings: ["warning canary: n1 is not checked: failed to install the canary: exceeded quota"]
 

@@ -759,18 +759,15 @@ static void test_echo_reply_counts_only_during_a_poll(void **state)
 	}
 }
 
-/* A Degraded or Suspect peer still counts as a relay, a witness or a sign of isolation. */
+/* A Degraded or Suspect peer still counts as a relay or a sign of isolation. */
 static void test_impaired_peers_still_count(void **state)
 {
 	(void)state;
 	rig_start(2);
 	status_publish(B, PHASE_READY, FAULT_LINK, 0);
-	publish(A, RECORD_FAILED_V4, "self", "\1", 1);
-	assert_int_equal(health_faults(rig.h, health_self(rig.h)), 0);
 	A->replies = false;
 	run(450 * MS);
 	assert_true(node(A)->state == NODE_SUSPECT && A->sent.relayed > 0);
-	assert_int_equal(health_faults(rig.h, health_self(rig.h)), 0);
 	B->path = ETHERNET;
 	B->flags = HEARTBEAT_HAS_IP;
 	run(2 * SEC);
@@ -781,10 +778,9 @@ static void test_impaired_peers_still_count(void **state)
 	assert_int_equal(A->sent.relayed + B->sent.relayed, 0);
 }
 
-static void test_check_results_trigger_a_poll(void **state)
+static void test_vote_triggers_a_poll(void **state)
 {
-	static const uint8_t types[] = {RECORD_FAILED_V4, RECORD_FAILED_V6, RECORD_VOTE,
-					RECORD_BGP};
+	static const uint8_t types[] = {RECORD_VOTE, RECORD_BGP};
 	struct fake *far = &rig.peers[3];
 
 	(void)state;
@@ -1191,28 +1187,17 @@ static void test_ring_order_is_fixed(void **state)
 	assert_string_equal(buf_str(&order), " p8 p10 p3 p9 p0 p1 p2 p4 p11 p7 p5 p6");
 }
 
-static void test_data_path_fault_needs_two_witnesses(void **state)
+static void test_history_of_a_peer(void **state)
 {
 	(void)state;
 	rig_start(2);
-	publish(A, RECORD_FAILED_V4, "self", "\1", 1);
-	publish(A, RECORD_FAILED_V6, B->name, "\1", 1);
-	assert_int_equal(health_faults(rig.h, health_self(rig.h)) | health_faults(rig.h, node(B)),
-			 0);
-	health_publish_key(rig.h, RECORD_FAILED_V6, B->name, true);
-	run(MS);
-	assert_int_equal(health_faults(rig.h, node(B)), FAULT_DATA_PATH_V6);
-	assert_true(node(B)->state == NODE_DEGRADED && !node(B)->returning);
-	health_publish_key(rig.h, RECORD_FAILED_V6, B->name, false);
+	status_publish(B, PHASE_READY, FAULT_LINK, 0);
+	assert_true(node(B)->verified && !node(B)->returning);
+	status_publish(B, PHASE_READY, FAULT_DATA_PATH_V4, 0);
+	status_publish(B, PHASE_NOT_READY, 0, 0);
+	assert_false(node(B)->verified);
 	B->replies = false;
-	B->echoes = true;
 	run(SEC);
-	assert_int_equal(health_faults(rig.h, health_self(rig.h)) | health_faults(rig.h, node(B)),
-			 0);
-	B->echoes = false;
-	run(SEC);
-	assert_int_equal(health_faults(rig.h, health_self(rig.h)), FAULT_DATA_PATH_V4);
-	assert_int_equal(health_faults(rig.h, node(B)), 0);
 	status_publish(B, PHASE_NOT_READY, 0, 0);
 	status_publish(B, PHASE_READY, FAULT_LINK, 0);
 	assert_true(node(B)->returning);
@@ -1279,7 +1264,7 @@ int main(void)
 		TEST(test_isolation_needs_a_ready_peer),
 		TEST(test_echo_reply_counts_only_during_a_poll),
 		TEST(test_impaired_peers_still_count),
-		TEST(test_check_results_trigger_a_poll),
+		TEST(test_vote_triggers_a_poll),
 		TEST(test_longest_pause),
 		TEST(test_confirmed_timeout_ends_the_poll),
 		TEST(test_new_session_must_echo_the_challenge),
@@ -1296,7 +1281,7 @@ int main(void)
 		TEST(test_records_are_retransmitted_until_the_timeout),
 		TEST(test_compaction_sends_all_records_to_every_peer_at_once),
 		TEST(test_ring_order_is_fixed),
-		TEST(test_data_path_fault_needs_two_witnesses),
+		TEST(test_history_of_a_peer),
 		TEST(test_members_come_and_go),
 	};
 

@@ -7,7 +7,6 @@
 #include "tests/unit/helpers.h"
 
 #define NODE_IP_LOST "the node IP was removed or its link is down"
-#define DATA_PATH    "the data path has failed: connections through the node reach no canary pod"
 
 static void set_faults(struct mesh *m, size_t node, unsigned faults)
 {
@@ -21,7 +20,7 @@ static void assert_explanation(const struct mesh *m, const char *expected)
 	_cleanup_(buf_fini) struct buf text = {0};
 
 	buf_add_char(&text, '>');
-	health_explain(m->nodes[0].health, mesh_view(m, 0, 1), &text);
+	health_explain(mesh_view(m, 0, 1), &text);
 	assert_string_equal(buf_str(&text) + 1, expected);
 }
 
@@ -34,11 +33,9 @@ static void test_only_current_faults_are_explained(void **state)
 	assert_explanation(m, "the speaker is ready");
 	set_faults(m, 1, FAULT_NODE_IP);
 	assert_explanation(m, NODE_IP_LOST);
-	health_publish_key(m->nodes[0].health, RECORD_FAILED_V6, m->nodes[1].name, true);
-	assert_explanation(m, NODE_IP_LOST "; " DATA_PATH);
 	m->nodes[1].stalled = true;
 	mesh_run(m, 2 * SEC);
-	assert_explanation(m, "the speaker does not reply, but the kernel does; " DATA_PATH);
+	assert_explanation(m, "the speaker does not reply, but the kernel does");
 	m->nodes[1].off = true;
 	mesh_run(m, 2 * SEC);
 	assert_explanation(m, "no reply to heartbeats or ICMP echo requests");

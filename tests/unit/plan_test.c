@@ -725,7 +725,7 @@ static void test_no_interface(void **ctx)
 
 static enum announce_reason bgp_reason_after_exchange(struct lab *lab, struct mesh *m)
 {
-	for (int i = 0; i < 10; i++) {
+	for (int i = 0; i < 100; i++) {
 		mesh_run(m, 10 * MS);
 		run(lab, 10 * MS);
 	}
@@ -751,12 +751,18 @@ static void test_bgp_leaves_a_broken_node(void **ctx)
 	run(lab, 10 * MS); /* The plan replaces the members when it first reads the pods. */
 	health_set_members(self->health, &m->members[1], 1, m->now);
 	mesh_restart(m, 1);
-	health_publish_key(peer->health, RECORD_FAILED_V4, "node1", true);
+	links_apply(lab->links,
+		    &(struct nl_event){
+			    .type = NL_ADDR_DEL, .ifindex = 2, .ip = self->addr, .prefix = 8});
+	plan_links_changed(lab->plan, lab->now);
 	assert_int_equal(bgp_reason_after_exchange(lab, m), ANNOUNCE_YES);
 	health_publish_key(peer->health, RECORD_BGP, "bgp", true);
 	assert_int_equal(bgp_reason_after_exchange(lab, m), ANNOUNCE_NODE_UNHEALTHY);
 	assert_int_equal(decision(lab)->bgp.n_routes, 0);
-	health_publish_key(peer->health, RECORD_FAILED_V4, "node1", false);
+	links_apply(lab->links,
+		    &(struct nl_event){
+			    .type = NL_ADDR_NEW, .ifindex = 2, .ip = self->addr, .prefix = 8});
+	plan_links_changed(lab->plan, lab->now);
 	assert_int_equal(bgp_reason_after_exchange(lab, m), ANNOUNCE_YES);
 	self->health = NULL;
 	mesh_free(m);

@@ -317,7 +317,7 @@ static void test_environment(void **state)
 	resource_free(m);
 }
 
-/* The canary runs wherever the speaker does, but gets none of its other settings. */
+/* The canary runs wherever the speaker does, and gets its resources. */
 static void test_canary(void **state)
 {
 	static const char *const shared[] = {"affinity",         "imagePullSecrets",
@@ -325,6 +325,7 @@ static void test_canary(void **state)
 					     "runtimeClassName", "tolerations"};
 	struct metallb *m = resource(
 		"{\"nodeSelector\":{\"a\":\"b\"},\"speakerTolerations\":[{\"key\":\"k\"}],"
+		"\"nodeChecks\":{\"enabled\":true,\"nodePort\":30949},"
 		"\"speakerConfig\":{\"affinity\":{\"nodeAffinity\":{}},\"runtimeClassName\":\"r\","
 		"\"resources\":{\"requests\":{\"memory\":\"1Gi\"}}}}");
 	struct render_env env = default_env;
@@ -335,7 +336,7 @@ static void test_canary(void **state)
 	env.pull_secrets = "[{\"name\":\"s\"}]";
 	render_installation(m, &env, &speakers);
 	render_canary(m, &env, &r);
-	assert_int_equal(r.n, 4);
+	assert_int_equal(r.n, 3);
 	spec = json_tokener_parse(lookup(r.items[1].json, "spec.template.spec"));
 	speaker_spec = json_tokener_parse(
 		lookup(speakers.items[speakers.n - 1].json, "spec.template.spec"));
@@ -345,18 +346,16 @@ static void test_canary(void **state)
 	}
 	assert_string_equal(lookup(spec, "hostNetwork"), "");
 	assert_string_equal(lookup(spec, "containers[canary].image"), env.image);
-	assert_string_equal(lookup(spec, "containers[canary].resources.requests.memory"), "8Mi");
-	assert_string_equal(r.items[2].name, "canary-cluster");
-	assert_string_equal(lookup(r.items[2].json, "spec.externalTrafficPolicy"), "Cluster");
-	assert_string_equal(r.items[3].name, "canary");
-	assert_string_equal(lookup(r.items[3].json, "spec.externalTrafficPolicy"), "Local");
+	assert_string_equal(lookup(spec, "containers[canary].resources.requests.memory"), "1Gi");
+	assert_string_equal(lookup(r.items[2].json, "spec.externalTrafficPolicy"), "Local");
+	assert_non_null(strstr(lookup(r.items[2].json, "spec.ports"), "\"nodePort\":30949"));
 	json_object_put(spec);
 	json_object_put(speaker_spec);
 	rendered_fini(&r);
 	rendered_fini(&speakers);
 	resource_free(m);
 
-	m = resource("{\"canary\":{\"enabled\":false}}");
+	m = resource("{}");
 	render_canary(m, &env, &r);
 	assert_int_equal(r.n, 0);
 	resource_free(m);

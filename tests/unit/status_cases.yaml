@@ -356,8 +356,8 @@ cases:
       configurationstates:
         items:
           - *n1-healthy
-          - status: {health: {node: n2, state: Up, checks: unavailable, lastTransitionTime: "2025-12-31T23:00:00Z"}}
-    names: ["checks 1 passing, 1 not checked (see doctor)"]
+          - status: {health: {node: n2, state: Up, checks: unavailable, checksMessage: no reply, lastTransitionTime: "2025-12-31T23:00:00Z"}}
+    names: ["checks 1 passing, 1 not checked", "1 not passing: no reply"]
   - id: checks-off
     exit: 0
     problems: 0
@@ -366,7 +366,7 @@ cases:
         items:
           - status: {health: {node: n1, state: Up, checks: "off", lastTransitionTime: "2025-12-31T23:00:00Z"}}
           - status: {health: {node: n2, state: Up, checks: "off", lastTransitionTime: "2025-12-31T23:00:00Z"}}
-    names: ["checks 2 not checked (no canary)"]
+    names: ["checks 2 off"]
   - id: power-off
     exit: 1
     problems: 1
@@ -563,7 +563,7 @@ cases:
           - metadata: {resourceVersion: "10"}
             status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
               peers: [{node: n1, state: Starting, lastTransitionTime: "2025-12-31T23:59:40Z", faults: [{type: NotVerified, message: no check has passed}]}]}}
-    names: ["node n1 is Starting: no check has passed", "Fix: check that kube-proxy and the CNI"]
+    names: ["node n1 is Starting: no check has passed", "Fix: check kube-proxy, the CNI"]
   - id: suspect
     exit: 0
     problems: 0
@@ -678,19 +678,6 @@ cases:
           - *speaker2
           - {<<: *unscheduled, status: {conditions: [{<<: *no-cpu, lastTransitionTime: "2025-12-31T23:59:59Z"}]}}
     names: ["1 Restarting"]
-  - id: rollout-data-path-fails
-    exit: 1
-    problems: 1
-    facts:
-      daemonsets: {items: [{<<: *speakers, status: {desiredNumberScheduled: 2, numberReady: 1}}]}
-      pods: {items: [*speaker2]}
-      servicel2statuses: {items: []}
-      configurationstates:
-        items:
-          - metadata: {resourceVersion: "10"}
-            status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
-              peers: [{node: n1, state: Restarting, lastTransitionTime: "2025-12-31T23:59:40Z", faults: [{type: DataPathFailed, message: checks fail}]}]}}
-    names: ["node n1 is Restarting: checks fail (", "Fix: check IP forwarding"]
   - id: rollout-pod-starting
     exit: 0
     problems: 0

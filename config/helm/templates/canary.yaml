@@ -1,6 +1,6 @@
 {{- include "metallb.defaults" . }}
 {{- $s := .Values.speaker }}
-{{- if and $s.enabled .Values.canary.enabled }}
+{{- if and $s.enabled .Values.nodeChecks.enabled }}
 {{- $pod := dict "root" . "component" "canary" "values" (pick $s "labels") }}
 apiVersion: apps/v1
 kind: DaemonSet
@@ -10,7 +10,7 @@ metadata:
   labels: {{- include "metallb.workloadLabels" $pod | nindent 4 }}
 spec:
   revisionHistoryLimit: 3
-  # A node whose canary is being replaced is checked against the other canaries.
+  # A node whose canary is being replaced is not checked, and keeps its traffic.
   updateStrategy:
     type: RollingUpdate
     rollingUpdate:
@@ -25,19 +25,23 @@ spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
       terminationGracePeriodSeconds: 2
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 65534
-        runAsGroup: 65534
-        seccompProfile:
-          type: RuntimeDefault
+      {{- /* The canary is unprivileged like the operator, so the same user IDs suit it. */}}
+      {{- $security := dict "runAsNonRoot" true "runAsUser" 65534 "fsGroup" 65534 "seccompProfile" (dict "type" "RuntimeDefault") }}
+      {{- include "metallb.override" (dict "in" $security "by" .Values.controller.securityContext) }}
+      {{- include "metallb.override" (dict "in" $security "by" .Values.nodeChecks.securityContext) }}
+      securityContext: {{- toYaml $security | nindent 8 }}
       containers:
         - name: canary
           image: {{ include "metallb.image" . | quote }}
           imagePullPolicy: {{ $s.image.pullPolicy | default .Values.image.pullPolicy }}
           command: [/metallb-canary]
+          env:
+            - name: NODE_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: spec.nodeName
           resources:
-            {{- with .Values.canary.resources }}
+            {{- with .Values.nodeChecks.resources | default $s.resources }}
             {{- toYaml . | nindent 12 }}
             {{- else }}
             requests:
@@ -59,24 +63,25 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
-{{- range $name, $policy := dict "metallb-canary" "Local" "metallb-canary-cluster" "Cluster" }}
 ---
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace }}
+  name: metallb-canary
+  namespace: {{ .Release.Namespace }}
   labels: {{- include "metallb.workloadLabels" $pod | nindent 4 }}
 spec:
   type: NodePort
-  externalTrafficPolicy: {{ $policy }}
+  externalTrafficPolicy: Local
   ipFamilyPolicy: PreferDualStack
   selector: {{- include "metallb.podSelector" $pod | nindent 4 }}
   ports:
     - port: 7949
       protocol: TCP
       targetPort: 7949
-{{- end }}
+      {{- with int .Values.nodeChecks.nodePort }}
+      nodePort: {{ . }}
+      {{- end }}
 {{- if or .Values.networkpolicies.enabled .Values.networkpolicies.defaultDeny }}
 ---
 # Admits the node checks, even if the namespace denies ingress by default. Their source IPs depend on the CNI plugin.

@@ -56,8 +56,11 @@ spec:
           command: [/speaker]
           args:
             {{- include "metallb.args" $pod | nindent 12 }}
-            # Without this Service, nodes are not checked. canary.enabled thus needs no rollout.
+            # Without this Service, nodes are not checked. Enabling them thus needs no rollout.
             - --canary-service=metallb-canary
+            {{- if ne (toString .Values.nodeChecks.timeout) "3s" }}
+            - {{ print "--node-check-timeout=" .Values.nodeChecks.timeout | quote }}
+            {{- end }}
             {{- range $flag, $value := $settings }}
             - {{ print "--" $flag "=" $value | quote }}
             {{- end }}

@@ -38,14 +38,14 @@ static const char *node_fix(const struct node_health *n)
 		{"PodNetworkUnreachable",
 		 "check the CNI plugin on the node, and that firewalls allow its tunnel"},
 		{"NotVerified",
-		 "check that kube-proxy and the CNI plugin have started on the node"},
+		 "check kube-proxy, the CNI plugin, the firewall and the canary on the node"},
 	};
 
 	if (n->partitioned)
 		return "check the network between the nodes, and that they use the same gossip key";
 	if (node_health_is(n, "Down"))
 		return "check the node's power and network links";
-	if (n->replacing || (!node_health_is(n, "Restarting") && !node_health_is(n, "Stopped")))
+	if (!node_health_is(n, "Restarting") && !node_health_is(n, "Stopped"))
 		for (size_t i = 0; i < ARRAY_SIZE(fixes); i++)
 			if (node_health_has_fault(n, fixes[i].type))
 				return fixes[i].fix;
@@ -95,16 +95,13 @@ void check_node_health(struct checker *d)
 
 /* ---- checks against the canary ---- */
 
-/* Returns the number of canary objects in a list. With `node`, counts only its Ready pods. */
-static size_t count_canaries(const struct facts *f, enum fact fact, const char *node)
+static bool has_ready_canary(const struct facts *f, const char *node)
 {
-	size_t n = 0;
-
-	json_for_each (f->results[fact].value, o)
-		n += workload_is_canary(f, o) &&
-		     (!node || (json_is(kube_json_get(o, "spec"), "nodeName", node) &&
-				json_true_condition(o, "Ready")));
-	return n;
+	json_for_each (f->results[FACT_PODS].value, pod)
+		if (workload_is_canary(f, pod) && json_true_condition(pod, "Ready") &&
+		    json_is(kube_json_get(pod, "spec"), "nodeName", node))
+			return true;
+	return false;
 }
 
 static const char *canary_create_failure(const struct facts *f, struct buf *fix)
@@ -115,61 +112,51 @@ static const char *canary_create_failure(const struct facts *f, struct buf *fix)
 	return NULL;
 }
 
-/* Explains why the canary's DaemonSet or Services are missing. */
-static enum result explain_no_canary(const struct facts *f, struct buf *why, struct buf *fix)
+/* Explains why a speaker has not found the canary's Service, and returns the severity. */
+static enum result explain_off(const struct facts *f, struct buf *why, struct buf *fix)
 {
 	json_object *metallb = json_find_named(f->results[FACT_METALLBS].value, RENDER_NAME);
-	json_object *settings = json_at(metallb, "spec", "canary");
-
-	if (!facts_operator_manages_speakers(f)) {
-		buf_add_str(why, "the canary is not installed");
-		buf_add_str(fix, "set the Helm value canary.enabled=true");
-		return NOTE;
-	}
-	if (kube_json_get(settings, "enabled") && !json_flag(settings, "enabled")) {
-		buf_add_str(why, "the canary is disabled");
-		buf_add_str(fix, "set spec.canary.enabled of the MetalLB resource to true");
-		return NOTE;
-	}
 	const char *message = kube_json_str(json_true_condition(metallb, "Available"), "message");
 	const char *error = strstr(message, INSTALL_CANARY_FAILED);
 
-	buf_add_str(why, error ? error : "the canary's DaemonSet or Services are missing");
+	if (!json_flag(json_at(metallb, "spec", "nodeChecks"), "enabled")) {
+		buf_add_str(why,
+			    "nodeChecks is off, so a node that stops forwarding keeps its VIPs");
+		buf_add_str(
+			fix,
+			"see docs/how-to/production.md for this and other optional protections");
+		return NOTE;
+	}
+	buf_add_str(why, error ? error : "the canary's Service is missing");
 	buf_printf(fix, "kubectl -n %s logs -l component=controller --prefix --tail=100", f->ns);
 	return WARN;
 }
 
-/* Explains why the nodes in `names` are not checked, and returns the severity. */
-static enum result explain_unchecked(const struct checker *d, const struct table *names,
+/* Explains why a node is not checked, and returns the severity. */
+static enum result explain_unchecked(const struct checker *d, const struct node_health *n,
 				     struct buf *why, struct buf *fix)
 {
 	const struct facts *f = d->f;
-	const char *failure;
 
-	if (count_canaries(f, FACT_DAEMONSETS, NULL) == 0 ||
-	    count_canaries(f, FACT_SERVICES, NULL) < 2)
-		return explain_no_canary(f, why, fix);
+	if (strcmp(node_health_checks(n), "off") == 0)
+		return explain_off(f, why, fix);
 	if (d->cluster->speakers.n < 2) {
 		buf_add_str(why, "there is no other speaker to run the checks");
 		return NOTE;
 	}
-	table_for_each (names, e) {
-		if (count_canaries(f, FACT_PODS, e->key) > 0)
-			continue;
-		failure = canary_create_failure(f, fix);
-		if (failure) {
-			buf_printf(why, "canary pods cannot be created: %s", failure);
-		} else {
-			buf_printf(why, "node %s has no Ready canary pod", e->key);
-			buf_printf(fix, "kubectl -n %s describe pods -l component=canary", f->ns);
-		}
+	if (has_ready_canary(f, n->name)) {
+		buf_add_str(why, kube_json_str(n->report, "checksMessage"));
+		buf_add_str(fix, "see docs/design/node-checks.md for what the checks require");
 		return WARN;
 	}
-	buf_add_str(why, "the canary is Ready, but the checks get no reply");
-	buf_printf(fix,
-		   "let the nodes reach each other's NodePorts (kubectl -n %s get services -l "
-		   "component=canary), and TCP port 7949 of the canary pods",
-		   f->ns);
+	const char *failure = canary_create_failure(f, fix);
+
+	if (failure) {
+		buf_printf(why, "canary pods cannot be created: %s", failure);
+	} else {
+		buf_printf(why, "node %s has no Ready canary pod", n->name);
+		buf_printf(fix, "kubectl -n %s describe pods -l component=canary", f->ns);
+	}
 	return WARN;
 }
 
@@ -177,24 +164,27 @@ void check_canary(struct checker *d)
 {
 	_cleanup_(table_fini) struct table unchecked = {0};
 	_cleanup_(buf_fini) struct buf names = {0}, why = {0}, fix = {0};
+	const struct node_health *example = NULL;
 	size_t n_passing = 0;
 
 	table_for_each (&d->cluster->health.nodes, e) {
 		const char *checks = node_health_checks(e->value);
 
 		n_passing += strcmp(checks, "passing") == 0;
-		if (strcmp(checks, "unavailable") == 0 || strcmp(checks, "off") == 0)
-			table_set(&unchecked, e->key, e->value);
+		if (strcmp(checks, "unavailable") != 0 && strcmp(checks, "off") != 0)
+			continue;
+		table_set(&unchecked, e->key, e->value);
+		if (!example || !has_ready_canary(d->f, e->key))
+			example = e->value;
 	}
-	if (table_count(&unchecked) == 0) {
+	if (!example) {
 		if (n_passing > 0)
 			check_report(d, OK, NULL, "%zu nodes pass their peers' checks", n_passing);
 		return;
 	}
-	if (!check_require(d, FACT_DAEMONSETS) || !check_require(d, FACT_SERVICES) ||
-	    !check_require(d, FACT_PODS))
+	if (!check_require(d, FACT_DAEMONSETS) || !check_require(d, FACT_PODS))
 		return;
-	enum result result = explain_unchecked(d, &unchecked, &why, &fix);
+	enum result result = explain_unchecked(d, example, &why, &fix);
 
 	add_names(&unchecked, &names);
 	check_report(d, result, buf_str(&fix), "%s %s not checked: %s", buf_str(&names),

@@ -210,9 +210,6 @@ static bool is_replacing(const struct facts *f, const struct node_health *n)
 
 static bool has_failed(const struct node_health *n)
 {
-	/* Peers keep checking a node while its speaker is replaced. */
-	if (n->replacing && has_fault(n->observed, "DataPathFailed"))
-		return true;
 	if (!n->pod) /* the node was removed, or is not meant to run a speaker */
 		return false;
 	if (is_silent(n->observed))

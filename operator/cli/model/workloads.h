@@ -13,7 +13,7 @@
 json_object *workload_find_ours(const struct facts *f, enum fact fact);
 /* Returns whether `o` is the standalone webhook server's Deployment or one of its pods. */
 bool workload_is_webhook_server(const struct facts *f, json_object *o);
-/* Returns whether `o` is the canary's DaemonSet, or one of its pods or Services. */
+/* Returns whether `o` is the canary's DaemonSet, or one of its pods. */
 bool workload_is_canary(const struct facts *f, json_object *o);
 /* Returns the component label of a pod or of a workload's pod template, or "". */
 const char *workload_component(json_object *o);

@@ -142,14 +142,19 @@ static json_object *sessions_json(const struct cluster *s)
 
 static json_object *health_json(const struct node_health *n)
 {
+	const char *message = kube_json_str(n->report, "checksMessage");
 	_cleanup_(buf_fini) struct buf cause = {0};
 
 	if (n->failed || !node_health_is(n, "Up"))
 		node_health_cause(n, &cause);
-	return json_new("{'state':%s, 'since':%s, 'cause':%s, 'failed':%p, 'checks'?:%s}",
+	return json_new("{'state':%s, 'since':%s, 'cause':%s, 'failed':%p, 'checks'?:%s,"
+			" 'checksMessage'?:%s}",
 			kube_json_str(n->observed, "state"),
 			kube_json_str(n->observed, "lastTransitionTime"), buf_str(&cause),
-			json_boolean(n->failed), node_health_checks(n));
+			json_boolean(n->failed), node_health_checks(n),
+			n->outdated || strcmp(message, kube_json_str(n->report, "checks")) == 0
+				? ""
+				: message);
 }
 
 static json_object *nodes_json(const struct cluster *s)

@@ -200,12 +200,16 @@ static const char *node_checks(json_object *node)
 {
 	const char *checks = json_str_at(node, "health", "checks");
 
-	return strcmp(checks, "unavailable") == 0 ? "not checked (see doctor)"
-	       : strcmp(checks, "off") == 0       ? "not checked (no canary)"
-						  : checks;
+	return strcmp(checks, "unavailable") == 0 ? "not checked" : checks;
 }
 
-/* Appends a line such as "nodes     2 Up, 1 Down". Items with an empty label are not counted. */
+static const char *node_checks_message(json_object *node)
+{
+	return json_str_at(node, "health", "checksMessage");
+}
+
+/* Appends a line such as "nodes     2 Up, 1 Down". Items with an empty label are not counted.
+ * Without a title, the line explains the previous one. */
 static void add_counts(const char *title, json_object *list, const char *(*label)(json_object *),
 		       struct buf *out)
 {
@@ -221,7 +225,7 @@ static void add_counts(const char *title, json_object *list, const char *(*label
 		for (size_t k = i; k < json_count(list); k++)
 			n += strcmp(label(json_item(list, k)), name) == 0;
 		add_comma(&line);
-		buf_printf(&line, "%zu %s", n, name);
+		buf_printf(&line, "%zu %s%s", n, *title ? "" : "not passing: ", name);
 	}
 	if (line.len == 0)
 		return;
@@ -241,6 +245,7 @@ static void add_components(json_object *status, const struct status_style *style
 		buf_add_str(out, "speakers  unknown\n");
 	add_counts("nodes", kube_json_get(status, "nodes"), node_state, out);
 	add_counts("checks", kube_json_get(status, "nodes"), node_checks, out);
+	add_counts("", kube_json_get(status, "nodes"), node_checks_message, out);
 	buf_printf(out, "leader    %s\n",
 		   !kube_json_get(status, "leader") ? "unknown"
 		   : *leader                        ? leader

@@ -8,7 +8,7 @@ metadata:
     component: canary
 spec:
   revisionHistoryLimit: 3
-  # A node whose canary is being replaced is checked against the other canaries.
+  # A node whose canary is being replaced is not checked, and keeps its traffic.
   updateStrategy:
     type: RollingUpdate
     rollingUpdate:
@@ -29,13 +29,18 @@ spec:
       securityContext:
         runAsNonRoot: true
         runAsUser: 65534
-        runAsGroup: 65534
+        fsGroup: 65534
         seccompProfile:
           type: RuntimeDefault
       containers:
         - name: canary
           imagePullPolicy: IfNotPresent
           command: [/metallb-canary]
+          env:
+            - name: NODE_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: spec.nodeName
           resources:
             requests:
               cpu: 5m

@@ -1,12 +1,14 @@
-# Both of the canary's Services. The operator adds the name and the externalTrafficPolicy.
+# The canary's Service. The operator adds nodeChecks.nodePort.
 apiVersion: v1
 kind: Service
 metadata:
+  name: canary
   labels:
     app: metallb
     component: canary
 spec:
   type: NodePort
+  externalTrafficPolicy: Local
   ipFamilyPolicy: PreferDualStack
   selector:
     app: metallb

@@ -1,0 +1,6 @@
+# Production values for a cluster with an eBPF service proxy, such as Cilium's. See docs/how-to/production.md.
+markPodsNotReady: true
+# Allow TCP port 30049 between the nodes, and TCP port 7949 from the nodes to the canary pods.
+nodeChecks:
+  enabled: true
+  nodePort: 30049
