@@ -162,6 +162,26 @@ def test_no_unused_permissions(account, program):
     assert not unused, sorted(unused)
 
 
+def list_permissions():
+    """Yields a line for each rule of each binding in config/, except for reads of metallb.io resources."""
+    found = {(o["kind"], o["metadata"]["name"]): o for part in ("rbac", "mark-pods-not-ready", "monitoring") for o in kustomize(CONFIG / part)}
+    bound = {(o["roleRef"]["kind"], o["roleRef"]["name"]) for o in found.values() if "roleRef" in o}
+    unbound = [{"metadata": o["metadata"], "roleRef": {"kind": key[0], "name": key[1]}, "subjects": [{"name": key[1]}]}
+               for key, o in found.items() if key[0].endswith("Role") and key not in bound]
+    for binding in *found.values(), *unbound:
+        for subject in binding.get("subjects", ()):
+            for rule in found[binding["roleRef"]["kind"], binding["roleRef"]["name"]]["rules"]:
+                if rule.get("apiGroups") != ["metallb.io"] or set(rule["verbs"]) - {"get", "list", "watch"}:
+                    fields = (",".join(rule.get(key, ())) for key in ("verbs", "apiGroups", "resources", "nonResourceURLs", "resourceNames"))
+                    yield " ".join([subject["name"], binding["metadata"].get("namespace", "*"), *filter(None, fields)])
+
+
+def test_every_permission_is_reviewed():
+    """tests/helm/test_parity.py extends this to the chart."""
+    reviewed = pathlib.Path(__file__).with_name("permissions.txt").read_text().splitlines()
+    assert set(list_permissions()) == {line for line in reviewed if not line.startswith("#")}
+
+
 def test_all_objects_are_in_one_namespace():
     """The manifests must use a single namespace, because a kustomize overlay that sets `namespace` moves every object.
     The one exception is optional; see test_allocation_without_the_role_in_kube_system().
