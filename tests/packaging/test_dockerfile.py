@@ -24,7 +24,7 @@ def buildah(tmp_path):
 
     yield call
     call("rm", "--all")
-    call("rmi", "--all", "--force")
+    call("rmi", "--all")
 
 
 @pytest.mark.full
@@ -36,7 +36,7 @@ def test_dockerfile(buildah, tmp_path):
     # The sysroot and the compiler cache persist between runs.
     cache = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "metallb-c/dockerfile")
     cache.mkdir(parents=True, exist_ok=True)
-    build = ("build", "--isolation", "chroot", "--pull-never", "--layers", "--build-arg", "BASE=localhost/debian",
+    build = ("build", "--isolation", "chroot", "--pull-never", "--build-arg", "BASE=localhost/debian",
              "--volume", f"{cache}:/root/.cache", "-f", "hack/Dockerfile")
     buildah(*build, "-t", "localhost/metallb-c", ".")
     buildah(*build, "--target", "plugin", "--output", tmp_path / "plugin", ".")
