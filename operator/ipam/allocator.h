@@ -169,13 +169,16 @@ size_t allocator_n_pools(const struct allocator *a);
 /* Gets the IP counts of a pool. `pool` is an index below allocator_n_pools(). */
 void allocator_counters(const struct allocator *a, size_t pool, struct alloc_counters *out);
 
+/* Why a pool has no IP for a Service. A later value is closer to success. */
+enum alloc_obstacle { ALLOC_UNSUITABLE, ALLOC_EXHAUSTED, ALLOC_EXTERNAL_IPS, ALLOC_NOT_SHAREABLE };
+
 /*
  * Appends why allocation failed for each pool, sorted by name: "pool a: namespace not selected;
  * pool b: 16 of 16 IPv4 in use". Pools that do not fit into `max` bytes are only counted. `fam`
- * selects the missing families.
+ * selects the missing families. Returns the highest obstacle of the listed pools.
  */
-void allocator_explain(struct allocator *a, const struct alloc_service *svc,
-		       const struct alloc_constraints *constraints, const bool fam[FAM_COUNT],
-		       size_t max, struct buf *out);
+enum alloc_obstacle allocator_explain(struct allocator *a, const struct alloc_service *svc,
+				      const struct alloc_constraints *constraints,
+				      const bool fam[FAM_COUNT], size_t max, struct buf *out);
 
 #endif

@@ -120,8 +120,8 @@ void allocator_rebuild_usage(struct allocator *a);
 /* Returns false, with the claimant in err, if a claim keeps svc from getting ip. */
 bool allocator_check_claims(const struct allocator *a, const struct alloc_service *svc,
 			    const struct ip *ip, enum alloc_source source, struct err *err);
-/* Appends the Service whose spec.externalIPs block the most IPs of a pool and family, if any. */
-void allocator_explain_claims(const struct allocator *a, const struct pool *p,
+/* Appends the Service whose spec.externalIPs block the most IPs of a pool. False if none does. */
+bool allocator_explain_claims(const struct allocator *a, const struct pool *p,
 			      const struct alloc_service *svc, unsigned fam, struct buf *out);
 /* Frees all claims. Call allocator_free_pools() first. */
 void allocator_free_claims(struct allocator *a);

@@ -336,7 +336,7 @@ static size_t count_unallocated(const struct allocator *a, const struct claim_se
 	return n;
 }
 
-void allocator_explain_claims(const struct allocator *a, const struct pool *p,
+bool allocator_explain_claims(const struct allocator *a, const struct pool *p,
 			      const struct alloc_service *svc, unsigned fam, struct buf *out)
 {
 	const char *top = "";
@@ -362,6 +362,7 @@ void allocator_explain_claims(const struct allocator *a, const struct pool *p,
 	else if (claimants > 1)
 		buf_printf(out, " (%zu in spec.externalIPs of %s, one of %zu such Services)", most,
 			   top, claimants);
+	return claimants > 0;
 }
 
 void allocator_rebuild_usage(struct allocator *a)

@@ -20,29 +20,51 @@ static void explain_selection(const struct pool *p, const struct alloc_service *
 		buf_add_str(out, "no namespace selected");
 }
 
-static void explain_family(struct allocator *a, struct pool *p, const struct alloc_service *svc,
-			   unsigned fam, struct buf *out)
+/* Appends why svc cannot share the pool's first IP that has its sharing key. False if none has. */
+static bool explain_sharing(const struct allocator *a, const struct pool *p,
+			    const struct alloc_service *svc, unsigned fam, struct buf *out)
+{
+	const struct sharing_group *s = table_find(&a->sharing_groups, svc->sharing_key);
+	struct err err;
+
+	for (size_t i = 0; s && i < s->n; i++) {
+		const struct ip *ip = &s->items[i];
+
+		if (fam_of(ip) == fam && allocator_find_range(a, ip)->pool == p &&
+		    !allocator_check_sharing(a, svc, ip, ALLOC_REQUESTED, &err)) {
+			buf_printf(out, " (cannot share: %s)", err.msg);
+			return true;
+		}
+	}
+	return false;
+}
+
+static enum alloc_obstacle explain_family(struct allocator *a, struct pool *p,
+					  const struct alloc_service *svc, unsigned fam,
+					  struct buf *out)
 {
 	struct ip ip;
 
-	if (!p->has_family[fam]) {
-		buf_printf(out, "no %s addresses", fam_name(fam));
-	} else if (allocator_next_available(a, p, svc, fam, &ip)) {
-		buf_printf(out, "has free %s addresses", fam_name(fam));
-	} else {
-		buf_printf(out, "%" PRId64 " of %" PRId64 " %s in use", p->in_use[fam],
-			   p->capacity[fam], fam_name(fam));
-		allocator_explain_claims(a, p, svc, fam, out);
+	if (!p->has_family[fam] || allocator_next_available(a, p, svc, fam, &ip)) {
+		buf_printf(out, "%s %s addresses", p->has_family[fam] ? "has free" : "no",
+			   fam_name(fam));
+		return ALLOC_UNSUITABLE;
 	}
+	buf_printf(out, "%" PRId64 " of %" PRId64 " %s in use", p->in_use[fam], p->capacity[fam],
+		   fam_name(fam));
+	if (explain_sharing(a, p, svc, fam, out))
+		return ALLOC_NOT_SHAREABLE;
+	return allocator_explain_claims(a, p, svc, fam, out) ? ALLOC_EXTERNAL_IPS : ALLOC_EXHAUSTED;
 }
 
+/* Appends why the pool has no IP for svc, and raises *highest to that obstacle. */
 static void explain_pool(struct allocator *a, struct pool *p, const struct alloc_service *svc,
-			 const struct alloc_constraints *constraints, const bool fam[FAM_COUNT],
+			 bool by_name, const bool fam[FAM_COUNT], enum alloc_obstacle *highest,
 			 struct buf *out)
 {
 	const char *sep = "";
 
-	if (!constraints->pool[0] && !p->cfg->auto_assign) {
+	if (!by_name && !p->cfg->auto_assign) {
 		buf_add_str(out, "autoAssign is false");
 		return;
 	}
@@ -54,16 +76,19 @@ static void explain_pool(struct allocator *a, struct pool *p, const struct alloc
 		if (!fam[f])
 			continue;
 		buf_add_str(out, sep);
-		explain_family(a, p, svc, f, out);
+		enum alloc_obstacle obstacle = explain_family(a, p, svc, f, out);
+
+		*highest = obstacle > *highest ? obstacle : *highest;
 		sep = ", ";
 	}
 }
 
-void allocator_explain(struct allocator *a, const struct alloc_service *svc,
-		       const struct alloc_constraints *constraints, const bool fam[FAM_COUNT],
-		       size_t max, struct buf *out)
+enum alloc_obstacle allocator_explain(struct allocator *a, const struct alloc_service *svc,
+				      const struct alloc_constraints *constraints,
+				      const bool fam[FAM_COUNT], size_t max, struct buf *out)
 {
 	_cleanup_(buf_fini) struct buf part = {0};
+	enum alloc_obstacle highest = ALLOC_UNSUITABLE;
 	size_t start = out->len;
 	bool by_name = constraints->pool[0];
 
@@ -76,13 +101,14 @@ void allocator_explain(struct allocator *a, const struct alloc_service *svc,
 			continue;
 		buf_clear(&part);
 		buf_printf(&part, "%spool %s: ", out->len > start ? "; " : "", p->cfg->name);
-		explain_pool(a, p, svc, constraints, fam, &part);
+		explain_pool(a, p, svc, by_name, fam, &highest, &part);
 		if (out->len - start + part.len + SUFFIX_MAX > max) {
 			if (!by_name)
 				buf_printf(out, "%s%zu more pools", i ? "; and " : "none of ",
 					   a->n_pools - i);
-			return;
+			break;
 		}
 		buf_add(out, part.data, part.len);
 	}
+	return highest;
 }

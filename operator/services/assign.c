@@ -34,6 +34,11 @@ const char *balancers_reason_text(enum balancers_reason reason)
 		[BALANCERS_SERVICE_FAMILY] = "noclusterIPsIPFamily",
 		[BALANCERS_DEPRECATED] = "deprecatedAnnotation",
 		[BALANCERS_DUPLICATE_ALLOCATION] = "DuplicateAllocation",
+		[BALANCERS_NO_MATCHING_POOL] = "NoMatchingPool",
+		[BALANCERS_POOL_EXHAUSTED] = "PoolExhausted",
+		[BALANCERS_EXTERNAL_IPS] = "BlockedByExternalIPs",
+		[BALANCERS_SHARING_CONFLICT] = "SharingConflict",
+		[BALANCERS_IP_IN_USE] = "IPInUse",
 	};
 
 	return text[reason];
@@ -173,32 +178,45 @@ bool pass_assign_ips(struct pass *p, struct err *err)
 /* ---- Event and condition messages ---- */
 
 /* Appends ": " and why allocation failed in each pool, in at most `max` bytes. */
-static void explain_pools(struct pass *p, size_t max, struct buf *out)
+static enum balancers_reason explain_pools(struct pass *p, size_t max, struct buf *out)
 {
+	static const enum balancers_reason reasons[] = {
+		[ALLOC_UNSUITABLE] = BALANCERS_NO_MATCHING_POOL,
+		[ALLOC_EXHAUSTED] = BALANCERS_POOL_EXHAUSTED,
+		[ALLOC_EXTERNAL_IPS] = BALANCERS_EXTERNAL_IPS,
+		[ALLOC_NOT_SHAREABLE] = BALANCERS_SHARING_CONFLICT,
+	};
 	_cleanup_(buf_fini) struct buf pools = {0};
+	enum alloc_obstacle obstacle =
+		allocator_explain(p->s->alloc, &p->requester, &p->constraints, p->constraints.fam,
+				  max > 2 ? max - 2 : 0, &pools);
 
-	allocator_explain(p->s->alloc, &p->requester, &p->constraints, p->constraints.fam,
-			  max > 2 ? max - 2 : 0, &pools);
 	if (pools.len > 0)
 		buf_printf(out, ": %s", buf_str(&pools));
+	return reasons[obstacle];
 }
 
 void pass_explain_failure(struct pass *p, const struct err *err)
 {
 	_cleanup_(buf_fini) struct buf event = {0}, condition = {0};
+	enum balancers_reason reason = BALANCERS_INVALID_REQUEST;
 
+	for (size_t i = 0; i < p->request.n; i++)
+		if (allocator_owner_of(p->s->alloc, &p->request.ip[i]))
+			reason = p->requester.sharing_key[0] ? BALANCERS_SHARING_CONFLICT
+							     : BALANCERS_IP_IN_USE;
 	buf_printf(&condition, "%.*s", (int)EVENT_TEXT_MAX / 2, err->msg);
 	buf_printf(&event, "Failed to allocate IP for \"%s\": %s", p->requester.key,
 		   buf_str(&condition));
 	if (p->pools_searched) {
 		explain_pools(p, event.len < EVENT_TEXT_MAX ? EVENT_TEXT_MAX - event.len : 0,
 			      &event);
-		explain_pools(p, CONDITION_TEXT_MAX, &condition);
+		reason = explain_pools(p, CONDITION_TEXT_MAX, &condition);
 	}
 	pass_event(p, true, BALANCERS_ALLOCATION_FAILED, "%s", buf_str(&event));
 	p->out->condition = (struct balancers_condition){
 		.wanted = true,
-		.reason = BALANCERS_ALLOCATION_FAILED,
+		.reason = reason,
 		.message = arena_strdup(p->out->arena, buf_str(&condition)),
 	};
 }

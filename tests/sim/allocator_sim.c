@@ -262,7 +262,7 @@ static bool reconcile_slot(struct sim *w, unsigned i)
 	bool changed = balancers_patch(svc, &r, true, w->wall, NULL);
 
 	s->expires = r.expires;
-	s->foreign = r.keep_ips && r.condition.reason != BALANCERS_INVALID_REQUEST;
+	s->foreign = r.keep_ips && !r.condition.status;
 	if (changed) {
 		apply(s, &r, w->wall);
 		observe(w, i);

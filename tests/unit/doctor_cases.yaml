@@ -673,7 +673,7 @@ cases:
           - {reason: AllocationFailed, involvedObject: {namespace: a, name: s, uid: u1}, message: no pool}
           - {reason: Other, involvedObject: {namespace: a, name: s, uid: u1}, message: other}
           - {involvedObject: {namespace: a, name: s, uid: u2}, message: other}
-    findings: ["warning services: a/s has no external IP: no pool"]
+    findings: ["bad services: a/s has no external IP: no pool"]
   - id: seven-pending
     facts:
       services:

@@ -221,6 +221,8 @@ static void expect(struct buf *out, const char *text)
 #define DUAL(policy)                                                                               \
 	LB ",'clusterIPs':['10.9.0.1','fd00::1'],'ipFamilies':['IPv4','IPv6'],'"                   \
 	   "ipFamilyPolicy':'" policy "'"
+#define SHARES      ANNOTATED("metallb.io/allow-shared-ip", "k")
+#define LOCAL       ",'externalTrafficPolicy':'Local','selector':{'app':'web'}"
 #define IP(address) "{'ip':'" address "'}"
 #define V4          POOL("'192.0.2.1/32'")
 
@@ -237,13 +239,27 @@ static const struct reason_case {
 	{"web: - NotEnoughClusterIPs; ",
 	 "not enough clusterips; ",
 	 {V4, SERVICE("web", "", LB ",'ipFamilyPolicy':'RequireDualStack'", "")}},
-	{"old: - Allocated; web: - AllocationFailed; ",
+	{"old: - Allocated; web: - PoolExhausted; ",
 	 "AllocationFailed; ",
 	 {V4, SERVICE("web", "", LB, ""), SERVICE("old", "", LB, IP("192.0.2.1"))}},
 	{"web: - InvalidRequest; ",
 	 "LoadBalancerFailed; ",
 	 {V4, SERVICE("web", ANNOTATED("metallb.io/loadBalancerIPs", "x"), LB, IP("192.0.2.1"))}},
-	{"web: - AllocationFailed; ",
+	{"web: - NoMatchingPool; ",
+	 "AllocationFailed; ",
+	 {V4, SERVICE("web", ANNOTATED("metallb.io/address-pool", "x"), LB, "")}},
+	{"web: - BlockedByExternalIPs; ",
+	 "AllocationFailed; ",
+	 {V4, SERVICE("web", "", LB, ""),
+	  SERVICE("old", "", "'type':'ClusterIP','externalIPs':['192.0.2.1']", "")}},
+	{"old: - Allocated; web: - IPInUse; ",
+	 "AllocationFailed; ",
+	 {V4, SERVICE("web", "", LB ",'loadBalancerIP':'192.0.2.1'", ""),
+	  SERVICE("old", "", LB, IP("192.0.2.1"))}},
+	{"old: - Allocated; web: - SharingConflict; ",
+	 "AllocationFailed; ",
+	 {V4, SERVICE("web", SHARES, LB LOCAL, ""), SERVICE("old", SHARES, LB, IP("192.0.2.1"))}},
+	{"web: - InvalidRequest; ",
 	 "AllocationFailed; ",
 	 {V4, SERVICE("web", ANNOTATED("metallb.io/loadBalancerIPs", "x"), LB, "")}},
 	{"web: 192.0.2.1 PartiallyAllocated; ",
@@ -256,7 +272,7 @@ static const struct reason_case {
 	 "IPAllocated; ",
 	 {POOL("'192.0.2.1/32','fd00:1::1/128'"),
 	  SERVICE("web", "", DUAL("RequireDualStack"), IP("192.0.2.1"))}},
-	{"old: - Allocated; web: none AllocationFailed; ",
+	{"old: - Allocated; web: none PoolExhausted; ",
 	 "ClearAssignment; AllocationFailed; DuplicateAllocation; DuplicateAllocation; ",
 	 {V4, SERVICE("web", "", LB, IP("192.0.2.1")), SERVICE("old", "", LB, IP("192.0.2.1"))}},
 	{"web: 192.0.2.1 ConfigurationChanged Allocated; ",
@@ -459,7 +475,7 @@ static void test_invalid_pool(void **ctx)
 	expect(&lab->patches, "");
 	put_pool(lab, 2, "192.0.2.0/24", 0);
 	run(lab, 100 * MS);
-	expect(&lab->patches, "a: none ConfigurationChanged AllocationFailed; b: - Allocated; ");
+	expect(&lab->patches, "a: none ConfigurationChanged IPInUse; b: - Allocated; ");
 	lab_free(lab);
 }
 
@@ -577,7 +593,7 @@ static void test_control_plane_vip_is_reserved(void **ctx)
 	    "{'metadata':{'namespace':'d','name':'b'},"
 	    "'spec':{" LB ",'loadBalancerIP':'192.0.2.1'}}");
 	run(lab, 100 * MS);
-	expect(&lab->patches, "b: - AllocationFailed; ");
+	expect(&lab->patches, "b: - InvalidRequest; ");
 
 	cache_remove(lab->cache, API_SERVICE, "d/b");
 	put_vip_pod(lab, "kube-system", "192.0.2.9");

@@ -815,14 +815,26 @@ cases:
         items:
           - metadata: {name: web, namespace: a}
             spec: {type: LoadBalancer}
-            status: {conditions: [{type: metallb.io/Allocated, status: "False", message: "pool p: 16 of 16 IPv4 in use"}]}
+            status: {conditions: [{type: metallb.io/Allocated, status: "False", reason: PoolExhausted, message: "pool p: 16 of 16 IPv4 in use"}]}
     names: ["BAD a/web has no external IP: pool p: 16 of 16 IPv4 in use", "Fix: add addresses to the pool"]
+  - id: message-does-not-select-the-fix
+    exit: 0
+    facts:
+      services:
+        items:
+          - metadata: {name: web, namespace: a}
+            spec: {type: LoadBalancer}
+            status: {conditions: [{type: metallb.io/Allocated, status: "False", reason: SharingConflict, message: 1 of 1 in use}]}
+    names: ["WARN a/web has no external IP: 1 of 1 in use", "Fix: to share an IP"]
   - id: no-pool
     exit: 1
     facts:
       pools: {items: []}
-      services: {items: [{metadata: {name: web, namespace: a, uid: u1}, spec: {type: LoadBalancer}}]}
-      service-events: {items: [{reason: AllocationFailed, involvedObject: {namespace: a, name: web, uid: u1}, message: there is no pool}]}
+      services:
+        items:
+          - metadata: {name: web, namespace: a}
+            spec: {type: LoadBalancer}
+            status: {conditions: [{type: metallb.io/Allocated, status: "False", reason: NoPools, message: there is no pool}]}
     names: ["a/web has no external IP: there is no pool", "Fix: create an IPAddressPool"]
 
   - id: configmap-of-an-old-tutorial
@@ -830,8 +842,11 @@ cases:
     facts:
       pools: {items: []}
       legacy-config: {data: {config: "address-pools: []"}}
-      services: {items: [{metadata: {name: web, namespace: a, uid: u1}, spec: {type: LoadBalancer}}]}
-      service-events: {items: [{reason: AllocationFailed, involvedObject: {namespace: a, name: web, uid: u1}, message: there is no pool}]}
+      services:
+        items:
+          - metadata: {name: web, namespace: a}
+            spec: {type: LoadBalancer}
+            status: {conditions: [{type: metallb.io/Allocated, status: "False", reason: NoPools, message: there is no pool}]}
     names: ["Fix: ConfigMap config has the format of MetalLB v0.9 to v0.12 and is ignored", "kubectl metallb convert FILE"]
 
   - id: dead-node-is-no-longer-desired
@@ -1115,7 +1130,7 @@ cases:
             spec: {type: LoadBalancer}
             status:
               conditions:
-                - {type: metallb.io/Allocated, status: "False", message: "pool p: 16 of 16 IPv4 in use (16 in spec.externalIPs of t/x)"}
+                - {type: metallb.io/Allocated, status: "False", reason: PoolExhausted, message: "pool p: 16 of 16 IPv4 in use (16 in spec.externalIPs of t/x)"}
     names: ["spec.externalIPs of t/x", "Fix: remove the IPs from"]
   - id: tenant-text-is-escaped-and-cannot-pose-as-an-outage
     exit: 0
@@ -1124,7 +1139,7 @@ cases:
         items:
           - metadata: {name: web, namespace: a, annotations: {metallb.io/address-pool: "\e[2J\n in use"}}
             spec: {type: LoadBalancer}
-            status: {conditions: [{type: metallb.io/Allocated, status: "False", message: "pool \e[2J\n in use does not exist"}]}
+            status: {conditions: [{type: metallb.io/Allocated, status: "False", reason: NoMatchingPool, message: "pool \e[2J\n in use does not exist"}]}
     names: ['WARN a/web has no external IP: pool \u001b[2J\n in use does not exist']
 
   - id: ipv6-service-with-only-an-ipv4-peer

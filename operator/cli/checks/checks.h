@@ -24,7 +24,7 @@ enum check_set {
 json_object *checks_run(struct cluster *cluster, enum check_set set);
 /* Returns true if none of the findings has the result "bad". */
 bool checks_passed(json_object *findings);
-/* Returns the remedy for the `reason` why a Service has no IP as a static string, or "". */
+/* Returns the remedy for the reason of an Allocated condition as a static string, or "". */
 const char *checks_pending_fix(const struct facts *f, const char *reason);
 
 #endif

@@ -8,10 +8,10 @@
 #include "metallb/xalloc.h"
 #include "operator/cli/checks/checks_impl.h"
 #include "operator/ipam/request.h"
+#include "operator/services/balancers.h"
 
 #define MAX_NAMES 3 /* maximum number of items that a finding lists by name */
 
-#define FIX_SELECTION "correct the pool's spec.serviceAllocation, or the Service's labels"
 #define FIX_EXTERNAL_IPS                                                                           \
 	"remove the IPs from spec.externalIPs; the DenyServiceExternalIPs admission plugin "       \
 	"prevents new entries"
@@ -69,23 +69,26 @@ static size_t groups_report(struct table *g, struct checker *d, enum result resu
 /* ---- pending Services ---- */
 
 /*
- * Returns why the Service has no IP, from its Allocated condition or else from an AllocationFailed
- * Event. Before Kubernetes 1.24, only the Event is available.
+ * Returns why the Service has no IP: its Allocated condition, or else the message of an
+ * AllocationFailed Event. Before Kubernetes 1.24, only the Event is available.
  */
-static const char *pending_reason(const struct cluster_service *service)
+static struct api_condition pending_condition(const struct cluster_service *service)
 {
 	const struct service *svc = service->svc;
-	const char *reason = "";
+	struct api_condition c = {.reason = "", .message = ""};
 
 	for (size_t i = 0; i < svc->n_conditions; i++)
 		if (strcmp(svc->conditions[i].type, SERVICE_CONDITION_ALLOCATED) == 0)
-			return svc->conditions[i].message;
+			return svc->conditions[i];
 	json_for_each (service->events, e) {
 		if (*svc->obj.meta.uid && json_is(e, "reason", "AllocationFailed") &&
 		    strcmp(json_str_at(e, "involvedObject", "uid"), svc->obj.meta.uid) == 0)
-			reason = kube_json_str(e, "message");
+			c.message = kube_json_str(e, "message");
 	}
-	return reason;
+	if (*c.message && (*svc->load_balancer_ip || *request_annotation(svc, ANNOTATION_IPS) ||
+			   *request_annotation(svc, ANNOTATION_POOL)))
+		c.reason = "AllocationFailed"; /* The Service's own request may be the cause. */
+	return c;
 }
 
 /* Returns the fix for a cluster without pools. Old tutorials create a ConfigMap instead. */
@@ -97,55 +100,40 @@ static const char *no_pool_fix(const struct facts *f)
 	return "create an IPAddressPool; see kubectl explain ipaddresspool.spec";
 }
 
-/* Selects a fix by matching substrings of the operator's message, most specific first. */
-const char *checks_pending_fix(const struct facts *f, const char *reason)
+static bool is_reason(const char *text, enum balancers_reason reason)
 {
-	static const struct {
-		const char *substring, *fix;
-	} known[] = {
-		{" in spec.externalIPs of ", FIX_EXTERNAL_IPS},
-		{"already in use by",
-		 "choose another IP or port, or enable IP sharing (metallb.io/allow-shared-ip)"},
-		{"is in use by",
-		 "choose another IP, or enable IP sharing (metallb.io/allow-shared-ip)"},
-		{" in use",
-		 "add addresses to the pool (spec.addresses), or delete unused Services"},
-		{"autoAssign is false", "annotate the Service with metallb.io/address-pool: POOL"},
-		{"not selected", FIX_SELECTION},
-		{"serviceAllocation does not select", FIX_SELECTION},
-		{" does not exist", "correct metallb.io/address-pool, or create that pool"},
-		{"avoidAddresses",
-		 "request another IP, or remove the IP from the pool's spec.avoidAddresses"},
-		{"avoidBuggyIPs", "request an IP that does not end in .0 or .255"},
-		{"is not in any pool", "request an IP that is in an IPAddressPool"},
-		{"is not an IP address",
-		 "correct metallb.io/loadBalancerIPs or spec.loadBalancerIP"},
-		{"no IPv", "add addresses of this family to a pool"},
-	};
-
-	if (strstr(reason, "there is no valid IPAddressPool") || strstr(reason, "there is no pool"))
-		return no_pool_fix(f);
-	for (size_t i = 0; i < ARRAY_SIZE(known); i++)
-		if (strstr(reason, known[i].substring))
-			return known[i].fix;
-	return "";
+	return strcmp(text, balancers_reason_text(reason)) == 0;
 }
 
-/*
- * Returns whether a Service is pending because of its own spec or annotations. Returns false if the
- * operator reported no reason, or if pools are missing or exhausted. `reason` can quote user input
- * from an invalid request, so its text is searched only if the request is valid.
- */
-static bool is_request_error(const struct cluster *s, const struct service *svc, const char *reason)
+const char *checks_pending_fix(const struct facts *f, const char *reason)
 {
-	const char *pool = request_annotation(svc, ANNOTATION_POOL);
+	static const char *const fixes[BALANCERS_REASON_COUNT] = {
+		[BALANCERS_NO_MATCHING_POOL] = "correct metallb.io/address-pool or the Service's "
+					       "labels, or make a pool match the Service",
+		[BALANCERS_POOL_EXHAUSTED] =
+			"add addresses to the pool (spec.addresses), or delete unused Services",
+		[BALANCERS_EXTERNAL_IPS] = FIX_EXTERNAL_IPS,
+		[BALANCERS_SHARING_CONFLICT] =
+			"to share an IP, use the same key and externalTrafficPolicy, different "
+			"ports and, with policy Local, the same namespace and selector",
+		[BALANCERS_IP_IN_USE] =
+			"choose another IP, or enable IP sharing (metallb.io/allow-shared-ip)",
+		[BALANCERS_INVALID_REQUEST] =
+			"correct metallb.io/loadBalancerIPs or spec.loadBalancerIP",
+	};
 
-	if (!*reason || s->config->n_pools == 0)
-		return false;
-	if (*svc->load_balancer_ip || *request_annotation(svc, ANNOTATION_IPS) ||
-	    (*pool && !config_find_pool(s->config, pool)))
-		return true;
-	return !strstr(reason, " in use");
+	for (enum balancers_reason r = 0; r < BALANCERS_REASON_COUNT; r++)
+		if (fixes[r] && is_reason(reason, r))
+			return fixes[r];
+	return is_reason(reason, BALANCERS_NO_POOLS) ? no_pool_fix(f) : "";
+}
+
+/* Returns whether the Allocated condition's reason blames the Service's own spec or annotations. */
+static bool is_request_error(const char *reason)
+{
+	return *reason && !is_reason(reason, BALANCERS_NO_POOLS) &&
+	       !is_reason(reason, BALANCERS_POOL_EXHAUSTED) &&
+	       !is_reason(reason, BALANCERS_EXTERNAL_IPS);
 }
 
 static bool has_pool_ip(const struct config *config, json_object *ingress)
@@ -227,8 +215,7 @@ void check_services(struct checker *d)
 	if (!check_require(d, FACT_SERVICES))
 		return;
 	for (size_t i = 0; i < s->n_services; i++) {
-		const struct service *svc = s->services[i].svc;
-		const char *reason = pending_reason(&s->services[i]);
+		struct api_condition c = pending_condition(&s->services[i]);
 		const char *conflict = cluster_reverted(s, &s->services[i]);
 
 		if (conflict)
@@ -237,9 +224,9 @@ void check_services(struct checker *d)
 				   "annotation " ANNOTATION_FROM_POOL,
 				   s->services[i].key);
 		if (s->services[i].state == SERVICE_STATE_PENDING)
-			groups_add(is_request_error(s, svc, reason) ? &requests : &g,
-				   *reason ? reason : "the operator has reported no reason",
-				   *reason ? checks_pending_fix(d->f, reason) : logs,
+			groups_add(is_request_error(c.reason) ? &requests : &g,
+				   *c.message ? c.message : "the operator has reported no reason",
+				   *c.message ? checks_pending_fix(d->f, c.reason) : logs,
 				   s->services[i].key);
 	}
 	add_other_classes(d, &requests, &orphaned);

@@ -147,6 +147,8 @@ static struct service *as_allocated(struct arena *a, const struct service *svc,
 	if (svc->external_ips.n > 0)
 		json_set(out, "{'externalIPs':%p}", json_strings(&svc->external_ips));
 	json_set(out, "{'pool':%s, 'reason'?:%s}", r->pool, failure(r));
+	if (r->condition.wanted && !r->condition.status)
+		json_set(out, "{'conditionReason':%s}", balancers_reason_text(r->condition.reason));
 	return next;
 }
 

@@ -110,7 +110,7 @@ static void print_explanation(const struct facts *f, json_object *svc, json_obje
 	_cleanup_free_ char *layer2 = plan_layer2_text(svc);
 	json_object *routes = kube_json_get(svc, "bgp");
 	const char *pool = kube_json_str(svc, "pool"), *reason = kube_json_str(svc, "reason");
-	const char *fix = checks_pending_fix(f, reason);
+	const char *fix = checks_pending_fix(f, kube_json_str(svc, "conditionReason"));
 
 	terminal_printf(stdout, "%s %s\n", key, summary(svc, state));
 	terminal_printf(stdout, "    address: %s%s%s\n", *addresses ? addresses : "none",
