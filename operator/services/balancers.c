@@ -461,7 +461,7 @@ static bool pass_protect(struct pass *p, const struct alloc_info *before)
 
 	pass_keep_foreign_status(p, before);
 	pass_report_conflicts(p, &before->ips);
-	pass_record_sharing(p);
+	pass_record(p);
 	bool unchanged = !out->managed || out->keep_ips || alloc_ips_equal(&out->ips, &p->status);
 
 	pass_claim(p, CLAIM_UNCONFIRMED, out->ips.ip, unchanged ? 0 : out->ips.n);

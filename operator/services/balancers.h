@@ -18,6 +18,11 @@ struct balancers;
 #define BALANCERS_EVENTS_MAX 8
 /* Type of the Service condition that stores the allocation history; see ip_history.h. */
 #define BALANCERS_HISTORY "metallb.io/AllocationHistory"
+/*
+ * Type of the Service condition whose reason identifies the IPs that we assigned and the terms on
+ * which the Service shared them. Unlike an annotation, it cannot be forged by a tenant.
+ */
+#define BALANCERS_RECORD "metallb.io/AllocationRecord"
 
 /* Event and condition reasons. Users search for these strings, and most match MetalLB's. */
 enum balancers_reason {
@@ -80,7 +85,8 @@ struct balancers_result {
 	const char *pool;     /* value of the pool annotation; NULL = none */
 	const char *last_ips; /* value of ANNOTATION_LAST_IPS; NULL = none */
 	const char *history;  /* message of BALANCERS_HISTORY; "" = none, NULL = unchanged */
-	bool keep_condition;
+	bool keep_condition;  /* leave the Allocated condition and BALANCERS_RECORD unchanged */
+	const char *record;   /* reason of BALANCERS_RECORD; NULL = none */
 	struct balancers_condition condition;
 	struct balancers_event events[BALANCERS_EVENTS_MAX];
 	size_t n_events;
@@ -140,7 +146,7 @@ bool balancers_take_recheck(struct balancers *s);
  * Set *pos to 0 first. Returns NULL at the end.
  */
 const char *balancers_next_pending(const struct balancers *s, size_t *pos);
-/* Returns whether applying r to svc changes the Allocated or AllocationHistory condition. */
+/* Returns whether applying r to svc changes one of our conditions. */
 bool balancers_conditions_differ(const struct service *svc, const struct balancers_result *r);
 /*
  * Appends the services/status merge patch that applies r to svc; `out` may be NULL. Returns false

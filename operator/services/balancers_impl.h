@@ -71,11 +71,8 @@ const struct api_condition *balancers_find_condition(const struct service *svc, 
 
 /* Returns when we assigned the IPs in the status (wall clock), or 0 if that is not recorded. */
 usec_t balancers_assigned_at(const struct service *svc);
-/*
- * If the Service keeps IPs that it may share, appends a hash of its sharing key, ports and traffic
- * policy to the Allocated condition. The next operator can then tell which Service was edited.
- */
-void pass_record_sharing(struct pass *p);
+/* Sets p->out->record if the Service has or keeps IPs that we assigned. */
+void pass_record(struct pass *p);
 /* Sorts Services in the order that balancers_resync() describes. */
 void balancers_sort(const struct service **services, size_t n);
 /* Calls allocator_claim() and wakes waiting Services if that released an IP. */

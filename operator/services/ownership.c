@@ -3,7 +3,9 @@
  * conflicts, and decides whether this operator may remove them.
  */
 #include <inttypes.h>
+#include <stdio.h>
 
+#include "metallb/hash.h"
 #include "metallb/xalloc.h"
 #include "operator/ipam/request.h"
 #include "operator/services/balancers_impl.h"
@@ -31,27 +33,59 @@ void pass_claim_fields(struct pass *p)
 
 /* ---- status ownership ---- */
 
-/* Reports whether the message, as written by pass_explain_allocated(), lists the IP. */
-static bool condition_lists(const struct api_condition *c, const char *ip)
-{
-	_cleanup_free_ char *message = xasprintf(" %s", c->message);
-	_cleanup_free_ char *item = xasprintf(" %s from pool ", ip);
+/*
+ * The reason of BALANCERS_RECORD is a hash of the IPs and, with a sharing key, a hash of that key,
+ * the ports and the traffic policy. Later versions must be able to read it.
+ */
+#define RECORD_IPS     "IPs_%016" PRIx64
+#define RECORD_SHARING "_%016" PRIx64
+#define RECORD_IPS_LEN 20
 
-	return strstr(message, item) != NULL;
+/* Returns the hash of one IP. The hash of several IPs is the sum. */
+static uint64_t ip_text_hash(const struct ip *ip)
+{
+	char text[IP_STR_MAX];
+
+	return hash_text(HASH_START, ip_format(ip, text));
+}
+
+static const char *sharing_record(const struct alloc_service *requester, struct arena *a)
+{
+	return requester->sharing_key[0]
+		       ? arena_printf(a, RECORD_SHARING, alloc_service_sharing_hash(requester))
+		       : "";
+}
+
+void pass_record(struct pass *p)
+{
+	const struct alloc_ips *ips = p->out->keep_ips ? &p->status : &p->out->ips;
+	uint64_t hash = 0;
+
+	for (size_t i = 0; i < ips->n; i++)
+		hash += ip_text_hash(&ips->ip[i]);
+	if (p->out->condition.status)
+		p->out->record = arena_printf(p->out->arena, RECORD_IPS "%s", hash,
+					      sharing_record(&p->requester, p->out->arena));
 }
 
 /*
- * Returns whether this operator or MetalLB assigned the IPs in the Service's status. Uses the
- * Allocated condition or, if that is absent, the pool annotation that both write.
+ * Returns whether this operator or MetalLB assigned the IPs in the Service's status. Uses our
+ * conditions or, if they are absent, the pool annotation that both write.
  */
 static bool status_is_ours(const struct service *svc)
 {
-	const struct api_condition *c = balancers_find_condition(svc, SERVICE_CONDITION_ALLOCATED);
+	const struct api_condition *record = balancers_find_condition(svc, BALANCERS_RECORD);
+	char expected[RECORD_IPS_LEN + 1];
+	uint64_t hash = 0;
+	struct ip ip;
 
-	if (!c)
-		return request_annotation(svc, ANNOTATION_FROM_POOL)[0] != '\0';
-	return strcmp(c->reason, balancers_reason_text(BALANCERS_INVALID_REQUEST)) == 0 ||
-	       condition_lists(c, svc->ingress.items[0]);
+	if (!record)
+		return !balancers_find_condition(svc, SERVICE_CONDITION_ALLOCATED) &&
+		       request_annotation(svc, ANNOTATION_FROM_POOL)[0] != '\0';
+	for (size_t i = 0; i < svc->ingress.n; i++)
+		hash += ip_parse(svc->ingress.items[i], &ip) ? ip_text_hash(&ip) : 0;
+	snprintf(expected, sizeof(expected), RECORD_IPS, hash);
+	return strncmp(record->reason, expected, RECORD_IPS_LEN) == 0;
 }
 
 usec_t balancers_assigned_at(const struct service *svc)
@@ -61,33 +95,18 @@ usec_t balancers_assigned_at(const struct service *svc)
 	return c && svc->ingress.n > 0 && status_is_ours(svc) ? c->last_transition : 0;
 }
 
-#define SHARING_PREFIX "; sharing hash "
-
-static const char *sharing_suffix(const struct alloc_service *requester, struct arena *a)
+/* Returns whether a Service that has a matching record was edited since it last could share. */
+static bool sharing_changed(const struct service *svc)
 {
-	return arena_printf(a, SHARING_PREFIX "%016" PRIx64, alloc_service_sharing_hash(requester));
-}
+	const char *recorded =
+		balancers_find_condition(svc, BALANCERS_RECORD)->reason + RECORD_IPS_LEN;
 
-void pass_record_sharing(struct pass *p)
-{
-	struct balancers_condition *c = &p->out->condition;
-
-	if (c->status && p->requester.sharing_key[0])
-		c->message = arena_printf(p->out->arena, "%s%s", c->message,
-					  sharing_suffix(&p->requester, p->out->arena));
-}
-
-/* Returns whether svc no longer matches the hash that pass_record_sharing() left in `c`. */
-static bool sharing_changed(const struct service *svc, const struct api_condition *c)
-{
-	const char *recorded = strrchr(c->message, SHARING_PREFIX[0]);
-
-	if (!recorded || strncmp(recorded, SHARING_PREFIX, strlen(SHARING_PREFIX)) != 0)
+	if (!*recorded)
 		return false;
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 	struct alloc_service requester = balancers_requester(svc, a);
 
-	return strcmp(recorded, sharing_suffix(&requester, a)) != 0;
+	return strcmp(recorded, sharing_record(&requester, a)) != 0;
 }
 
 /* In a conflict, the Service with the lower rank keeps the IP. */
@@ -95,10 +114,8 @@ enum rank { RANK_ASSIGNED, RANK_EDITED, RANK_METALLB, RANK_FOREIGN, RANK_NO_IPS 
 
 static enum rank rank_of(const struct service *svc)
 {
-	const struct api_condition *c = balancers_find_condition(svc, SERVICE_CONDITION_ALLOCATED);
-
 	if (balancers_assigned_at(svc))
-		return sharing_changed(svc, c) ? RANK_EDITED : RANK_ASSIGNED;
+		return sharing_changed(svc) ? RANK_EDITED : RANK_ASSIGNED;
 	if (svc->ingress.n == 0)
 		return RANK_NO_IPS;
 	return status_is_ours(svc) ? RANK_METALLB : RANK_FOREIGN;

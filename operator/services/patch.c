@@ -66,10 +66,13 @@ static bool condition_differs(const struct service *svc, const struct balancers_
 {
 	const struct api_condition *current =
 		balancers_find_condition(svc, SERVICE_CONDITION_ALLOCATED);
+	const struct api_condition *record = balancers_find_condition(svc, BALANCERS_RECORD);
 	const struct balancers_condition *desired = &r->condition;
 
 	if (r->keep_condition)
 		return false;
+	if (strcmp(record ? record->reason : "", r->record ? r->record : "") != 0)
+		return true;
 	if (!desired->wanted || !current)
 		return desired->wanted != (current != NULL);
 	return strcmp(current->status, desired->status ? "True" : "False") != 0 ||
@@ -94,6 +97,7 @@ static json_object *conditions_json(const struct service *svc, const struct bala
 
 	for (size_t i = 0; i < svc->n_conditions; i++) {
 		if (&svc->conditions[i] == current ||
+		    strcmp(svc->conditions[i].type, BALANCERS_RECORD) == 0 ||
 		    (history && strcmp(svc->conditions[i].type, BALANCERS_HISTORY) == 0))
 			continue;
 		json_append(list, "%p", api_condition_json(&svc->conditions[i]));
@@ -123,6 +127,10 @@ static json_object *conditions_json(const struct service *svc, const struct bala
 		};
 
 		json_append(list, "%p", api_condition_json(&c));
+		c = (struct api_condition){BALANCERS_RECORD, "True", r->record, "for internal use",
+					   .last_transition = c.last_transition};
+		if (r->record)
+			json_append(list, "%p", api_condition_json(&c));
 	}
 	return list;
 }

@@ -52,6 +52,7 @@ struct slot {
 	char from[24]; /* The annotation that names the pool from which the IPs were allocated. */
 	char last_ips[2 * IP_STR_MAX]; /* ANNOTATION_LAST_IPS */
 	struct condition allocated, history;
+	char record[48];
 	usec_t expires; /* when the operator reconciles the Service again; 0 = never */
 	bool foreign;   /* The operator kept IPs that another controller wrote, but serves none. */
 	/* The IPs that the Service has had, and those that it has claimed to have had. */
@@ -148,7 +149,7 @@ static void build_status(const struct slot *s, struct service *svc, struct arena
 {
 	const char **ips = arena_calloc(a, ALLOC_IPS_MAX, sizeof(*ips));
 	const char **hosts = arena_calloc(a, ALLOC_IPS_MAX, sizeof(*hosts));
-	struct api_condition *c = arena_calloc(a, 2, sizeof(*c));
+	struct api_condition *c = arena_calloc(a, 3, sizeof(*c));
 
 	for (size_t i = 0; i < s->ips.n; i++) {
 		ips[i] = ip_format(&s->ips.ip[i], arena_alloc(a, IP_STR_MAX));
@@ -161,6 +162,9 @@ static void build_status(const struct slot *s, struct service *svc, struct arena
 			build_condition(SERVICE_CONDITION_ALLOCATED, &s->allocated);
 	if (s->history.message[0])
 		c[svc->n_conditions++] = build_condition(BALANCERS_HISTORY, &s->history);
+	if (s->record[0])
+		c[svc->n_conditions++] =
+			(struct api_condition){BALANCERS_RECORD, "True", s->record, ""};
 	svc->conditions = c;
 }
 
@@ -239,8 +243,10 @@ static void apply(struct slot *s, const struct balancers_result *r, usec_t wall)
 		snprintf(s->from, sizeof(s->from), "%s", r->pool ? r->pool : "");
 		snprintf(s->last_ips, sizeof(s->last_ips), "%s", r->last_ips ? r->last_ips : "");
 	}
-	if (!r->keep_condition)
+	if (!r->keep_condition) {
 		apply_condition(&s->allocated, &r->condition, wall);
+		snprintf(s->record, sizeof(s->record), "%s", r->record ? r->record : "");
+	}
 }
 
 static void observe(struct sim *w, unsigned i)
@@ -457,6 +463,7 @@ static void op_restore(struct sim *w)
 	snprintf(s->last_ips, sizeof(s->last_ips), "%s", buf_str(&text));
 	s->ips.n = 0;
 	s->allocated = s->history = (struct condition){0};
+	s->record[0] = '\0';
 	memset(s->owned, 0, sizeof(s->owned));
 	set_add(s->claimed, &last);
 	settle_one(w, i);

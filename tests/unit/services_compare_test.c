@@ -19,10 +19,13 @@
 #define MESSAGE "192.0.2.1 from pool p"
 
 /* A Service and the result that it already reflects. */
+/* Stored in Services, so this value must never change. */
+#define RECORD "IPs_5f93b4e9d93f74ff"
+
 struct sample {
 	struct kv annotations[2];
 	const char *ingress[2];
-	struct api_condition conditions[2];
+	struct api_condition conditions[3];
 	struct service svc;
 	struct balancers_result result;
 };
@@ -34,16 +37,18 @@ static void sample_init(struct sample *s)
 		.ingress = {"192.0.2.1", "2001:db8::1"},
 		.conditions = {{SERVICE_CONDITION_ALLOCATED, "True",
 				balancers_reason_text(BALANCERS_ALLOCATED), MESSAGE, 1, 100},
-			       {BALANCERS_HISTORY, "True", "ConfigurationChanged", "h", 1, 100}},
+			       {BALANCERS_HISTORY, "True", "ConfigurationChanged", "h", 1, 100},
+			       {BALANCERS_RECORD, "True", RECORD, "", 0, 100}},
 		.svc = {.obj.meta = {.name = "web", .namespace = "ns", .created = 10},
 			.ingress = {s->ingress, 2},
 			.conditions = s->conditions,
-			.n_conditions = 2},
+			.n_conditions = 3},
 		.result = {.managed = true,
 			   .ips = {{ip_of("192.0.2.1"), ip_of("2001:db8::1")}, 2},
 			   .pool = "p",
 			   .last_ips = "192.0.2.9",
 			   .history = "h",
+			   .record = RECORD,
 			   .condition = {true, true, BALANCERS_ALLOCATED, MESSAGE}},
 	};
 	assert_true(strcmp(ANNOTATION_FROM_POOL, ANNOTATION_LAST_IPS) < 0); /* Labels are sorted. */
@@ -76,6 +81,8 @@ static void test_result(void **state)
 		FIELD_TO(T, history, "hh"),
 		FIELD_TO(T, history, ""),
 		FIELD_IGNORED(T, keep_condition, "only suppresses writes"),
+		FIELD_TO(T, record, RECORD "_0"),
+		FIELD_TO(T, record, NULL),
 		FIELD(T, condition.wanted),
 		FIELD(T, condition.status),
 		FIELD_TO(T, condition.reason, BALANCERS_INVALID_REQUEST),
@@ -190,8 +197,13 @@ static void test_order(void **state)
 	expect_order(&b, &a);
 	b.svc.n_conditions = 0; /* assigned by MetalLB, at an unknown time */
 	expect_order(&a, &b);
-	a.ingress[0] = "92.0.2.1"; /* not the IP that the condition lists */
-	expect_order(&b, &a);
+	a.conditions[0].message = "reworded";
+	expect_order(&a, &b);
+	for (size_t i = 0; i < 2; i++) { /* Another controller has replaced one of the IPs. */
+		a.ingress[i] = i ? "2001:db8::2" : "92.0.2.1";
+		a.ingress[1 - i] = b.ingress[1 - i];
+		expect_order(&b, &a);
+	}
 	b.svc.ingress.n = 0;
 	b.svc.obj.meta.created = 1;
 	expect_order(&a, &b);
