@@ -86,7 +86,8 @@ void bgp_explain_error(const struct bgp_peer *p, const struct bgp_conn *c, int e
 			 ttl_hint(p));
 		return;
 	case ENETUNREACH:
-		snprintf(out, BGP_TEXT_MAX, "no route to %s: %s", a, strerror(error));
+		snprintf(out, BGP_TEXT_MAX, "no route to %s: %s; check spec.peerAddress", a,
+			 strerror(error));
 		return;
 	case EADDRNOTAVAIL:
 		snprintf(out, BGP_TEXT_MAX, "source address %s is not on this node",

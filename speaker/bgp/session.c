@@ -87,9 +87,10 @@ static bool check_asn(const struct bgp_peer *p, const struct bgp_open *o, struct
 	default:
 		if (o->asn == cfg->peer_asn)
 			return true;
-		return bgp_error_set(e, BGP_ERR_OPEN, BGP_OPEN_PEER_AS, NULL, 0,
-				     "AS mismatch: the peer is in AS %u, expected AS %u", o->asn,
-				     cfg->peer_asn);
+		return bgp_error_set(
+			e, BGP_ERR_OPEN, BGP_OPEN_PEER_AS, NULL, 0,
+			"AS mismatch: the peer is in AS %u, expected AS %u (spec.peerASN)", o->asn,
+			cfg->peer_asn);
 	}
 }
 
@@ -277,9 +278,10 @@ static void handle_notification(struct bgp_peer *p, struct bgp_conn *c, const ui
 	snprintf(p->last_notification, sizeof(p->last_notification), "received %.240s",
 		 description);
 	if (e.code == BGP_ERR_OPEN && e.subcode == BGP_OPEN_PEER_AS)
-		snprintf(detail, sizeof(detail),
-			 "AS mismatch: the peer rejected the local AS %u (%s)", p->cfg.local_asn,
-			 description);
+		snprintf(
+			detail, sizeof(detail),
+			"AS mismatch: the peer rejected the local AS %u (%.200s); check spec.myASN",
+			p->cfg.local_asn, description);
 	else
 		snprintf(detail, sizeof(detail), "the peer sent NOTIFICATION %s", description);
 	bgp_peer_step(p, c,

@@ -209,8 +209,8 @@ OUTAGES = {
                     "Fix: recreate the Service with spec.loadBalancerClass: example.org/metallb"),
     address_in_use: (WEB + "address in use: ", "{found}", "Fix: remove the IP from the conflicting host"),
     closed_ports: ("blocked between node1 and ", "allow TCP and UDP port 7946"),
-    refused_session: ("BGPPeer tor: session down on node1, node2, node3: connection refused", "Fix: start BGP on the router"),
-    no_route: ("BGPPeer tor: session down on node1, node2, node3: no route to 203.0.113.9", "Fix: correct spec.peerAddress"),
+    refused_session: ("BGPPeer tor: session down on node1, node2, node3: connection refused", "BGP is not listening"),
+    no_route: ("BGPPeer tor: session down on node1, node2, node3: no route to 203.0.113.9", "check spec.peerAddress"),
     webhook_down: ("the webhook server has spec.replicas: 0", "Fix: kubectl -n metallb-system scale deployment webhook-server"),
     operator_down: ("the operator has spec.replicas: 0", "Fix: kubectl -n metallb-system scale deployment controller"),
     dead_node: ("node node3 is Down: ", "node node3 is not Ready", "Fix: check the node's power"),
@@ -262,7 +262,7 @@ def test_why_does_not_present_a_predicted_ip_as_allocated(lab):
 def test_as_mismatch(lab, router):  # noqa: F811
     frr = router(families="4", asn=64999)
     peer(lab, frr.machine.ip4, connectTime="1s")
-    check(lab, ("BGPPeer tor: session down on node1, node2, node3: AS mismatch: the peer is in AS 64999", "Fix: set spec.peerASN"))
+    check(lab, ("BGPPeer tor: session down on node1, node2, node3: AS mismatch: the peer is in AS 64999", "(spec.peerASN)"))
 
 
 def test_speaker_crash_loop(lab):

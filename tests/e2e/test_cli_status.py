@@ -152,7 +152,7 @@ def test_bgp_connection_refused(lab, router):  # noqa: F811
     lab.backend("web", replicas=3)
     lab.service("web")
     (address,) = lab.wait_addresses("web")
-    wait_status_output(lab, 1, "BAD BGPPeer deaf: session down on node1, node2, node3: connection refused", "Fix: start BGP on the router",
+    wait_status_output(lab, 1, "BAD BGPPeer deaf: session down on node1, node2, node3: connection refused", "Fix: compare the BGPPeer",
                f"{lab.namespace}/web ({address}) is not announced: only BGPAdvertisements select it, and all sessions are down")
     code, out = status(cluster.kubeconfig, "why", f"{lab.namespace}/web")
     assert code == 1 and "NOT announced: only BGPAdvertisements select it, and all sessions are down" in out, out

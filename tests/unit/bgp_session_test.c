@@ -114,7 +114,7 @@ static void test_open_checks(void **state)
 	} cases[] = {
 		{BGP_DYNAMIC_NONE, 65000, 0x0b0d0f11, BGP_FAMILY_V4, "keepalive", ""},
 		{BGP_DYNAMIC_NONE, 65002, 1, BGP_FAMILY_V4, "2/2 close",
-		 "AS mismatch: the peer is in AS 65002, expected AS 65000"},
+		 "AS mismatch: the peer is in AS 65002, expected AS 65000 (spec.peerASN)"},
 		{BGP_DYNAMIC_INTERNAL, 65001, 1, BGP_FAMILY_V4, "keepalive", ""},
 		{BGP_DYNAMIC_INTERNAL, 65000, 1, BGP_FAMILY_V4, "2/2 close",
 		 "AS mismatch: the peer is in AS 65000, expected the local AS 65001"},
@@ -440,7 +440,7 @@ static void test_received_notifications(void **state)
 {
 	static const char *const cases[][2] = {
 		{"0202", "AS mismatch: the peer rejected the local AS 65001 (OPEN Message "
-			 "Error/Bad Peer AS)"},
+			 "Error/Bad Peer AS); check spec.myASN"},
 		{"0201",
 		 "the peer sent NOTIFICATION OPEN Message Error/Unsupported Version Number"},
 		{"0602 04 1f207e7f",
@@ -492,7 +492,7 @@ static void test_connection_errors(void **state)
 		 "rejects it"},
 		{EHOSTUNREACH, 0, 0, "", NO_ARP},
 		{EHOSTUNREACH, 1, 0, "", NO_ARP TTL_1},
-		{ENETUNREACH, 0, 0, "", "no route to 192.0.2.2: Network is unreachable"},
+		{ENETUNREACH, 0, 0, "", "no route to 192.0.2.2: Network is unreachable; check spec.peerAddress"},
 		{EADDRNOTAVAIL, 0, 0, "", "source address 192.0.2.7 is not on this node"},
 		{ENODEV, 0, 0, "", "interface red is not on this node"},
 		{ETIMEDOUT, 255, 0, "", NO_REPLY "the peer requires an MD5 password"},

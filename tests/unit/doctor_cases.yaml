@@ -40,6 +40,7 @@ base:
   endpointslices: {items: []}
   servicel2statuses: {items: []}
   servicebgpstatuses: {items: []}
+  bgpsessions: {items: []}
   bgppeers: {items: []}
   events: {items: []}
   service-events: {items: []}

@@ -59,6 +59,7 @@ base:
         status: {assignedIPv4: 1, assignedIPv6: 0, availableIPv4: 15, availableIPv6: 0}
   l2advertisements: {items: [{metadata: {name: l2, namespace: ns}, spec: {}}]}
   bgpadvertisements: {items: []}
+  bgpsessions: {items: []}
   bgppeers: {items: []}
   configurationstates: {items: []}
   metallbs: {items: [{metadata: {name: metallb}, status: {conditions: [{type: Available, status: "True"}]}}]}
@@ -173,44 +174,17 @@ cases:
             status: {node: n1, serviceName: web, serviceNamespace: a, peers: [tor]}
           - metadata: {name: bgp-2, namespace: ns, creationTimestamp: "2025-12-31T23:50:00Z"}
             status: {node: n2, serviceName: web, serviceNamespace: a, peers: [tor]}
-      events:
+      bgpsessions:
         items:
-          - &refused1
-            {reason: BGPSessionDown, source: {host: n1}, lastTimestamp: "2025-12-31T23:59:00Z",
-             involvedObject: {kind: BGPPeer, name: tor}, message: 'node "n1": connection refused by 192.0.2.1 port 179'}
-          - &refused2
-            {reason: BGPSessionDown, source: {host: n2}, lastTimestamp: "2025-12-31T23:59:00Z",
-             involvedObject: {kind: BGPPeer, name: tor}, message: 'node "n2": connection refused by 192.0.2.1 port 179'}
+          - metadata: {name: n1-tor-x, namespace: ns}
+            status: {node: n1, peer: tor, state: Down, lastError: connection refused by 192.0.2.1 port 179}
+          - metadata: {name: n2-tor-x, namespace: ns}
+            status: {node: n2, peer: tor, state: Down, lastError: connection refused by 192.0.2.1 port 179}
     names:
       - "BAD BGPPeer tor: session down on n1, n2: connection refused by 192.0.2.1 port 179"
-      - "Fix: start BGP on the router"
+      - "Fix: compare the BGPPeer"
       - "BAD a/web (198.51.100.1) is not announced: only BGPAdvertisements select it,"
-  - id: one-session-wrong-as
-    exit: 1
-    facts:
-      <<: *bgp
-      events:
-        items:
-          - {reason: BGPSessionDown, source: {host: n1}, lastTimestamp: "2025-12-31T23:59:00Z",
-             involvedObject: {kind: BGPPeer, name: tor},
-             message: '(combined from similar events): node "n1": AS mismatch: the peer is in AS 64999, expected AS 64513'}
-          - {reason: BGPSessionUp, source: {host: n2}, lastTimestamp: "2025-12-31T23:59:01Z", metadata: {resourceVersion: "10"},
-             involvedObject: {kind: BGPPeer, name: tor}, message: 'node "n2": BGP session established'}
-          - {reason: BGPSessionDown, source: {host: n2}, lastTimestamp: "2025-12-31T23:59:01Z", metadata: {resourceVersion: "9"},
-             involvedObject: {kind: BGPPeer, name: tor}, message: 'node "n2": closed'}
-    text: |
-      BAD  BGPPeer tor: session down on n1: AS mismatch: the peer is in AS 64999,
-           expected AS 64513
-           Fix: set spec.peerASN to the router's AS, or correct spec.dynamicASN
-
-      speakers  2 of 2 Ready
-      leader    controller-1
-      version   0.1.0
-      pool      p: 15 IPv4 and 0 IPv6 addresses free
-
-      SERVICE  ADDRESS       ANNOUNCED BY  SINCE
-      a/web    198.51.100.1  n2 to tor     10m
-  # BGPSessions take precedence over older Events. No speaker is Ready on n3.
+  # No speaker is Ready on n3.
   - id: sessions-have-objects
     exit: 1
     all: true
@@ -227,7 +201,7 @@ cases:
     text: |
       BAD  BGPPeer tor: session down on n1: no route to 192.0.2.1: Network is
            unreachable
-           Fix: correct spec.peerAddress, or the nodes' route to it
+           Fix: compare the BGPPeer with the router's configuration and log
 
       speakers  2 of 2 Ready
       leader    controller-1
@@ -244,7 +218,7 @@ cases:
       tor      n3    Unknown      30s
   - id: no-peer
     exit: 1
-    facts: {<<: *bgp, bgppeers: {items: []}, servicebgpstatuses: {items: []}, events: {items: []}}
+    facts: {<<: *bgp, bgppeers: {items: []}, servicebgpstatuses: {items: []}, bgpsessions: {items: []}}
     names: [only BGPAdvertisements select it, "Fix: create a BGPPeer"]
 
   # layer 2
@@ -1130,7 +1104,7 @@ cases:
             spec: {type: LoadBalancer}
             status:
               conditions:
-                - {type: metallb.io/Allocated, status: "False", reason: PoolExhausted, message: "pool p: 16 of 16 IPv4 in use (16 in spec.externalIPs of t/x)"}
+                - {type: metallb.io/Allocated, status: "False", reason: BlockedByExternalIPs, message: "pool p: 16 of 16 IPv4 in use (16 in spec.externalIPs of t/x)"}
     names: ["spec.externalIPs of t/x", "Fix: remove the IPs from"]
   - id: tenant-text-is-escaped-and-cannot-pose-as-an-outage
     exit: 0
@@ -1146,7 +1120,7 @@ cases:
     exit: 1
     facts:
       <<: *bgp
-      events: {items: []}
+      bgpsessions: {items: []}
       pools: {items: [{<<: *pool, spec: {addresses: ["2001:db8::/120"]}}]}
       services: {items: [{<<: *web, status: {loadBalancer: {ingress: [{ip: "2001:db8::1"}]}}}]}
     names: ["a/web (2001:db8::1) is not announced: no IPv6 route is sent to BGPPeer tor", "Fix: set spec.dualStackAddressFamily"]
@@ -1154,7 +1128,7 @@ cases:
     exit: 1
     facts:
       <<: *bgp
-      events: {items: []}
+      bgpsessions: {items: []}
       servicebgpstatuses: {items: []}
       bgpadvertisements: {items: [{metadata: {name: all, namespace: ns}, spec: {peers: [top]}}]}
     names: ["its BGPAdvertisements select no BGPPeer", "Fix: check spec.peers"]

@@ -308,44 +308,6 @@ void check_announced(struct checker *d)
 
 /* ---- BGP sessions ---- */
 
-/* Selects a fix by matching substrings of the speaker's error message. */
-static const char *session_fix(const char *error)
-{
-	static const struct {
-		const char *substring, *fix;
-	} known[] = {
-		{"rejected the local AS", "set spec.myASN to the AS that the router expects"},
-		{"AS mismatch", "set spec.peerASN to the router's AS, or correct spec.dynamicASN"},
-		{"Bad Peer AS", "set spec.myASN to the AS that the router expects"},
-		{"refused",
-		 "start BGP on the router, allow TCP port 179 from the nodes, or correct "
-		 "spec.peerAddress"},
-		{"contains a newline",
-		 "remove the newline from the password (echo adds one; use printf)"},
-		{"the TTL is 1",
-		 "set spec.ebgpMultiHop if the peer is not directly connected; otherwise check "
-		 "spec.peerAddress, the link, firewalls and the password"},
-		{"no reply from", "check the link, firewalls, and that both sides agree on the "
-				  "password and on TTL security"},
-		{"spec.ttlSecurityHops",
-		 "enable TTL security on both sides or on neither, and check the link"},
-		{"no route", "correct spec.peerAddress, or the nodes' route to it"},
-		{"is unreachable",
-		 "check spec.peerAddress, and that the router is up and reachable"},
-		{"closed the connection",
-		 "configure the nodes as neighbors on the router, with the AS "
-		 "of spec.myASN"},
-		{"is not on this node", "correct spec.sourceAddress, spec.interface or spec.vrf, "
-					"or exclude the node with spec.nodeSelectors"},
-		{"timer expired", "check the link and the router, which stopped responding"},
-	};
-
-	for (size_t i = 0; i < ARRAY_SIZE(known); i++)
-		if (strstr(error, known[i].substring))
-			return known[i].fix;
-	return "compare the BGPPeer with the router's configuration and log";
-}
-
 /*
  * Reports BGPPeers without graceful restart. Connections routed through such a peer may be dropped
  * whenever an upgrade restarts the speakers.
@@ -377,7 +339,7 @@ void check_sessions(struct checker *d)
 {
 	const struct cluster *s = d->cluster;
 
-	if (!check_require(d, FACT_PEERS) || !check_require(d, FACT_EVENTS))
+	if (!check_require(d, FACT_PEERS) || !check_require(d, FACT_SESSIONS))
 		return;
 	for (size_t i = 0, n; i < s->n_sessions; i += n) {
 		const struct down_session *first = &s->sessions[i];
@@ -394,7 +356,7 @@ void check_sessions(struct checker *d)
 		}
 		if (n > MAX_NAMES)
 			buf_printf(&nodes, " and %zu more", n - MAX_NAMES);
-		check_report(d, BAD, session_fix(first->error),
+		check_report(d, BAD, "compare the BGPPeer with the router's configuration and log",
 			     "BGPPeer %s: session down on %s: %s", first->peer, buf_str(&nodes),
 			     first->error);
 	}
