@@ -12,8 +12,9 @@ struct kube_recorder;
 
 struct kube_event_object {
 	const struct kube_resource *resource;
-	const char *ns, *name, *uid;  /* ns NULL or "": cluster-scoped */
-	const char *resource_version; /* or NULL */
+	const char *ns, *name, *uid;   /* ns NULL or "": cluster-scoped */
+	const char *resource_version;  /* or NULL */
+	const char *event_annotations; /* a JSON object for the Event's metadata, or NULL */
 };
 
 /*

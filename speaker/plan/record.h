@@ -15,7 +15,7 @@ struct record {
 	 * NULL.
 	 */
 	char *conflicting_owner;
-	/* message suffix of the nodeAssigned Event that is due at `event_at`, or NULL */
+	/* For the nodeAssigned Event due at `event_at`: the node that yielded or "". Else NULL. */
 	char *pending_event;
 	usec_t event_at;
 };

@@ -84,12 +84,12 @@ static void announced_log(const struct services *s, const char *key,
 		   NULL);
 }
 
-/* Schedules assigned_event_emit(). Takes ownership of `reason`. */
+/* Schedules assigned_event_emit(). `yielded` is the other owner in a split brain, or "". */
 static void assigned_event_schedule(const struct services *s, const char *key, struct record *r,
-				    char *reason, usec_t now)
+				    const char *yielded, usec_t now)
 {
 	free(r->pending_event);
-	r->pending_event = reason;
+	r->pending_event = xstrdup(yielded);
 	r->event_at = now + ASSIGNED_EVENT_DELAY;
 	kube_queue_add_after(s->p->services, key, r->event_at);
 }
@@ -103,12 +103,17 @@ static void pending_event_emit(const struct services *s, const char *key, struct
 		kube_queue_add_after(s->p->services, key, r->event_at);
 		return;
 	}
-	const char *reason = r->pending_event;
+	const char *from = r->pending_event, *cause = *from ? "a split brain was resolved" : "";
 
-	for (size_t i = 0; !*reason && i < r->d.l2.n_ips; i++)
+	for (size_t i = 0; !*from && i < r->d.l2.n_ips; i++)
 		if (r->d.l2.ips[i].reason == ANNOUNCE_YES)
-			reason = vips_last_move(s->p->vips, &r->d.ips[i]);
-	assigned_event_emit(s, key, &r->d, ANNOUNCE_LAYER2, reason);
+			from = vips_last_move(s->p->vips, &r->d.ips[i], &cause);
+	_cleanup_free_ char *move =
+		xasprintf("; %s from node \"%s\": %s", *r->pending_event ? "reclaimed" : "moved",
+			  from, cause);
+
+	assigned_event_emit(s, key, &r->d, ANNOUNCE_LAYER2, *from ? move : "");
+	outbox_annotate(s->p->outbox, cause, from);
 	free(r->pending_event);
 	r->pending_event = NULL;
 }
@@ -330,9 +335,7 @@ void services_l2_status_deleted(struct services *s, const char *key, const char 
 	r->conflicting_owner = NULL;
 	if (r->pending_event) /* An Event is already pending. */
 		return;
-	assigned_event_schedule(
-		s, key, r,
-		xasprintf("; reclaimed from node \"%s\": a split brain was resolved", node), now);
+	assigned_event_schedule(s, key, r, node, now);
 }
 
 static void pending_event_move(struct record *new, struct record *old)
@@ -369,7 +372,7 @@ static void apply(struct services *s, const char *key, const struct announce_dec
 		record->conflicting_owner = NULL;
 	}
 	if (gained)
-		assigned_event_schedule(s, key, new, xstrdup(""), now);
+		assigned_event_schedule(s, key, new, "", now);
 	else if (record && record_announces_l2(new))
 		pending_event_move(new, record);
 	table_set(&s->p->records, key, new);

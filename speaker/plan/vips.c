@@ -14,7 +14,7 @@ struct entry {
 	const char **services;
 	usec_t *assigned;
 	size_t n_services;
-	char *last_move;
+	char *moved_from, *move_cause;
 	char down_link[LINK_NAME_MAX];
 	bool reelect, reannounce;
 };
@@ -57,7 +57,8 @@ static void entry_free(struct vips *t, struct entry *e)
 		free((char *)e->services[i]);
 	free(e->services);
 	free(e->assigned);
-	free(e->last_move);
+	free(e->moved_from);
+	free(e->move_cause);
 	free(e);
 }
 
@@ -227,9 +228,10 @@ static void last_move_set(const struct context *c)
 	_cleanup_(buf_fini) struct buf reason = {0};
 
 	reason_explain(c, from, &reason);
-	free(c->e->last_move);
-	c->e->last_move =
-		from ? xasprintf("; moved from node \"%s\": %s", from, buf_str(&reason)) : NULL;
+	free(c->e->moved_from);
+	free(c->e->move_cause);
+	c->e->moved_from = from ? xstrdup(from) : NULL;
+	c->e->move_cause = buf_steal(&reason);
 }
 
 static void transition_report(struct vips *t, const struct context *c, enum vip_state from)
@@ -527,25 +529,29 @@ static void conflict_report(const struct vips *t, const struct entry *e, const s
 	bool suppressed = e->vip.state != VIP_OWNER;
 	const uint8_t *m = mac->b;
 	char ip[IP_STR_MAX];
-	_cleanup_free_ char *host =
-		xasprintf("%02x:%02x:%02x:%02x:%02x:%02x on interface %s of node \"%s\"", m[0],
-			  m[1], m[2], m[3], m[4], m[5], link, t->p->opt->node_name);
+	_cleanup_free_ char *host = xasprintf("%02x:%02x:%02x:%02x:%02x:%02x on interface %s", m[0],
+					      m[1], m[2], m[3], m[4], m[5], link);
+	const char *node = t->p->opt->node_name;
 
 	ip_format(&e->vip.ip, ip);
 	_cleanup_free_ char *text =
-		suppressed ? xasprintf("%s uses the address %s, which is therefore not announced "
+		suppressed ? xasprintf("%s of node \"%s\" uses the address %s, which is therefore "
+				       "not announced "
 				       "(conflictPolicy: Yield)",
-				       host, ip)
-			   : xasprintf("another host, %s, claims the address %s", host, ip);
+				       host, node, ip)
+			   : xasprintf("another host, %s of node \"%s\", claims the address %s",
+				       host, node, ip);
 
 	if (!suppressed)
 		outbox_metric(t->p->outbox, OUTBOX_CONFLICTS, ip, 1);
 	outbox_log(t->p->outbox, LOG_WARN,
 		   suppressed ? "layer2: address is in use" : "layer2: address conflict", "ip", ip,
 		   "interface", link, "reason", text, NULL);
-	for (size_t i = 0; i < e->n_services; i++)
+	for (size_t i = 0; i < e->n_services; i++) {
 		outbox_event(t->p->outbox, API_SERVICE, e->services[i], true,
 			     suppressed ? "AnnouncementSuppressed" : "AddressConflict", text);
+		outbox_annotate(t->p->outbox, host, "");
+	}
 }
 
 void vips_announcement(struct vips *t, const struct responder_claim *claim, usec_t now)
@@ -601,11 +607,12 @@ void vips_probed(struct vips *t, const struct responder_probe *result, usec_t no
 
 /* ---- queries ---- */
 
-const char *vips_last_move(const struct vips *t, const struct ip *ip)
+const char *vips_last_move(const struct vips *t, const struct ip *ip, const char **cause)
 {
 	const struct entry *e = entry_find(t, ip);
 
-	return e && e->last_move ? e->last_move : "";
+	*cause = e && e->moved_from ? e->move_cause : "";
+	return e && e->moved_from ? e->moved_from : "";
 }
 
 const struct vip *vips_next(const struct vips *t, size_t *pos)

@@ -46,11 +46,8 @@ void vips_describe(const struct vips *t, struct announce_l2_ip *l2);
  * the list unchanged if no node would remain.
  */
 void vips_filter_shares(const struct vips *t, const struct service_vip *v, usec_t now);
-/*
- * Returns the Event message suffix for this node's last takeover of the VIP (borrowed), such as ';
- * moved from node "a": REASON'. Returns "" if the VIP had no previous owner.
- */
-const char *vips_last_move(const struct vips *t, const struct ip *ip);
+/* Returns the VIP's previous owner and sets *cause to why the VIP moved. Both are "" if unknown. */
+const char *vips_last_move(const struct vips *t, const struct ip *ip, const char **cause);
 
 /* Enqueues the VIP's primary Service, if there is one. */
 void vips_enqueue(struct vips *t, const struct ip *ip);

@@ -1,9 +1,11 @@
 """A Service's Events record each move of its VIP, with the old node, the new node and the reason."""
 
+import json
 import time
 
 from tests.e2e.lab import SYSTEM
 from tests.e2e.test_bgp_speaker import replace_speaker
+from tests.e2e.test_ipam_plan import why
 from tests.e2e.test_layer2_moves import announce_service, label_node
 
 
@@ -44,6 +46,12 @@ def test_move_by_exclude_label_and_reelection(lab):
         other = lab.wait_single_owner(address)
         assert other != owner and f'announcing from node "{other.name}"' in found[-1]
         assert len(found) == before + 1
+
+        def reported():
+            return json.loads(why(lab, f"{lab.namespace}/web", "-o", "json").stdout)["reported"]["announcedBy"]
+
+        (move,) = lab.wait(lambda: [by for by in reported() if by.get("from") == owner.name], 20, "the move in the plugin")
+        assert "the node has the label" in move["why"]
     finally:
         label_node(lab, owner.name, None)
     lab.reelect("web")

@@ -209,14 +209,14 @@ static void set_owner(struct facts *f, const char *node)
 }
 
 /* Sets a current nodeAssigned Event for Service a/web from the speaker on `node`. */
-static void set_event(struct facts *f, const char *node, const char *why)
+static void set_event(struct facts *f, const char *node, const char *from, const char *why)
 {
 	_cleanup_free_ char *item =
-		xasprintf("{\"items\":[{\"reason\":\"nodeAssigned\",\"source\":{\"host\":\"%s\"},"
-			  "\"involvedObject\":{\"namespace\":\"a\",\"name\":\"web\"},"
-			  "\"lastTimestamp\":\"2026-01-01T00:00:00Z\",\"message\":"
-			  "\"announcing from node \\\"%s\\\" with protocol \\\"layer2\\\"%s\"}]}",
-			  node, node, why);
+		xasprintf("{'items':[{'reason':'nodeAssigned','source':{'host':'%s'},"
+			  "'involvedObject':{'namespace':'a','name':'web'},"
+			  "'lastTimestamp':'2026-01-01T00:00:00Z','metadata':{'annotations':"
+			  "{'metallb.io/previous-node':'%s','metallb.io/cause':'%s'}}}]}",
+			  node, from, why);
 	struct fact_result *k = &f->results[FACT_SERVICE_EVENTS];
 
 	json_object_put(k->value);
@@ -255,9 +255,9 @@ static void test_moves(void **state)
 	expect_move(&f, m, 1, "n1 > n2: ");
 	set_owner(&f, "n1");
 	expect_move(&f, m, 2, "n2 > n1: ");
-	set_event(&f, "n1", "; moved from node \\\"n3\\\": of another move");
+	set_event(&f, "n1", "n3", "of another move");
 	expect_move(&f, m, 2, "n2 > n1: ");
-	set_event(&f, "n1", "; moved from node \\\"n2\\\": it did not answer for 602 ms");
+	set_event(&f, "n1", "n2", "it did not answer for 602 ms");
 	expect_move(&f, m, 2, "n2 > n1: it did not answer for 602 ms");
 	set_owner(&f, "");
 	expect_move(&f, m, 2, "n2 > n1: it did not answer for 602 ms");

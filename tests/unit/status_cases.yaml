@@ -113,10 +113,10 @@ cases:
         items:
           - {reason: nodeAssigned, source: {host: n1}, involvedObject: {kind: Service, namespace: a, name: web},
              lastTimestamp: "2025-12-31T23:59:01Z",
-             message: 'announcing from node "n1" with protocol "layer2"; moved from node "n2": it did not answer for 602 ms'}
+             metadata: {annotations: {metallb.io/previous-node: n2, metallb.io/cause: it did not answer for 602 ms}}}
           - {reason: nodeAssigned, source: {host: n1}, involvedObject: {kind: Service, namespace: a, name: web},
              lastTimestamp: "2025-12-31T22:00:00Z",
-             message: 'announcing from node "n1" with protocol "layer2"; reclaimed from node "n3": both announced it'}
+             metadata: {annotations: {metallb.io/previous-node: n3, metallb.io/cause: both announced it}}}
     text: |
       speakers  2 of 2 Ready
       leader    controller-1
@@ -278,7 +278,7 @@ cases:
       service-events:
         items:
           - {reason: AddressConflict, involvedObject: {kind: Service, namespace: a, name: web, uid: u1},
-             lastTimestamp: "2025-12-31T23:58:00Z", message: "another host, 02:00:00:00:00:01 on interface eth0, claims the address"}
+             lastTimestamp: "2025-12-31T23:58:00Z", metadata: {annotations: {metallb.io/cause: "02:00:00:00:00:01 on interface eth0"}}}
     names: ["a/web (198.51.100.1) has an address conflict: another host, 02:00:00:00:00:01", "Fix: remove the IP from"]
   - id: conflict-of-an-hour-ago
     exit: 0
@@ -777,7 +777,7 @@ cases:
       service-events:
         items:
           - {reason: AddressConflict, involvedObject: {namespace: a, name: web}, lastTimestamp: "2025-12-31T23:50:00Z",
-             message: "another host, 02:00:00:00:00:01 on interface eth0, claims the address"}
+             metadata: {annotations: {metallb.io/cause: "02:00:00:00:00:01 on interface eth0"}}}
     names: ["speakers 2 of 2"]
     contains: "PAST a/web (198.51.100.1) had an address conflict"
 

@@ -105,7 +105,9 @@ static void free_strings(struct kube_event *e)
 	free(e->resource_version);
 	free(e->reason);
 	free(e->message);
-	e->ns = e->name = e->uid = e->resource_version = e->reason = e->message = NULL;
+	free(e->annotations);
+	e->ns = e->name = e->uid = e->resource_version = e->reason = e->message = e->annotations =
+		NULL;
 }
 
 void kube_event_release(struct kube_event *e)
@@ -286,6 +288,7 @@ struct kube_event *kube_correlate_add(struct kube_correlate *k, usec_t now, usec
 	e->type = strcmp(type, "Warning") == 0 ? "Warning" : "Normal";
 	e->reason = xstrdup(reason);
 	e->message = truncate_message(combined ? COMBINED : "", message);
+	e->annotations = copy(object->event_annotations);
 	e->last = wall;
 	e->count++;
 	return e;

@@ -23,7 +23,7 @@ struct kube_event {
 	const struct kube_resource *resource;
 	char *ns, *name, *uid, *resource_version; /* the involved object; "" when unknown */
 	const char *type;                         /* "Normal" or "Warning" */
-	char *reason, *message;
+	char *reason, *message, *annotations;
 
 	char *event_name;   /* metadata.name of the Event object */
 	usec_t first, last; /* wall-clock times of the first and latest occurrence */

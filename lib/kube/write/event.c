@@ -68,10 +68,13 @@ static struct json_object *event_json(const struct kube_recorder *r, const struc
 		json_new("{'count':%jd, 'message'?:%s, 'lastTimestamp':%s}", (int64_t)e->count,
 			 e->message, clock_format_rfc3339(e->last, last));
 
+	if (*e->annotations)
+		json_set(o, "{'metadata':{'annotations':%p}}", json_verbatim(e->annotations));
 	if (e->written)
 		return o;
-	json_set(o, "{'kind':'Event', 'apiVersion':'v1', 'metadata':{'namespace':%s, 'name':%s}}",
-		 event_ns(e), e->event_name);
+	json_set(o, "{'kind':'Event', 'apiVersion':'v1'}");
+	json_set(json_child(o, "metadata", "{}"), "{'namespace':%s, 'name':%s}", event_ns(e),
+		 e->event_name);
 	json_set(o, "{'involvedObject':%p, 'type'?:%s, 'reason'?:%s, 'firstTimestamp':%s}",
 		 involved_object(e), e->type, e->reason, clock_format_rfc3339(e->first, first));
 	json_set(o, "{'source':{'component'?:%s, 'host'?:%s}}", r->component, r->host);

@@ -2,6 +2,7 @@
 
 #include <stdarg.h>
 
+#include "metallb/json.h"
 #include "metallb/xalloc.h"
 
 #define PAIRS_MAX 16 /* counts both keys and values */
@@ -51,6 +52,14 @@ void outbox_event(struct outbox *n, enum api_kind kind, const char *object, bool
 	item->warning = warning;
 	item->reason = reason;
 	item->text = arena_strdup(n->arena, text);
+}
+
+void outbox_annotate(struct outbox *n, const char *cause, const char *previous_node)
+{
+	_cleanup_(buf_fini) struct buf json = {0};
+
+	json_write(&json, "{%s:%s, %s:%s}", EVENT_CAUSE, cause, EVENT_PREVIOUS_NODE, previous_node);
+	n->items[n->n - 1].annotations = arena_strdup(n->arena, buf_str(&json));
 }
 
 void outbox_metric(struct outbox *n, enum outbox_metric metric, const char *label, double value)

@@ -11,7 +11,9 @@ static void event_write(const struct outbox_sink *t, const struct outbox_item *i
 	const struct api_object *obj =
 		kube_store_find(cache_store(t->cache, item->kind), item->object);
 	_cleanup_free_ char *key = xstrdup(item->object);
-	struct kube_event_object involved = {.resource = cache_resource(item->kind), .uid = ""};
+	struct kube_event_object involved = {.resource = cache_resource(item->kind),
+					     .uid = "",
+					     .event_annotations = item->annotations};
 
 	if (obj) {
 		involved.uid = obj->meta.uid;

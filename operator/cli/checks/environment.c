@@ -197,20 +197,15 @@ void check_other_controllers(struct checker *d)
 
 /* ---- conditions that speakers report with recurring Events ---- */
 
-/*
- * Returns whether a later Event with reason `end` resolves `event`. Both Events must involve the
- * same object, and their messages must be identical up to the first occurrence of `word`.
- */
-static bool is_resolved(json_object *events, json_object *event, const char *end, const char *word)
+/* Returns whether a later Event with reason `end` about the same object resolves `event`. */
+static bool is_resolved(json_object *events, json_object *event, const char *end)
 {
-	const char *text = kube_json_str(event, "message"), *at = strstr(text, word);
 	usec_t since, then;
 
-	if (!at || !clock_parse_rfc3339(kube_json_str(event, "lastTimestamp"), &since))
+	if (!clock_parse_rfc3339(kube_json_str(event, "lastTimestamp"), &since))
 		return false;
 	json_for_each (events, e) {
 		if (json_is(e, "reason", end) &&
-		    strncmp(kube_json_str(e, "message"), text, (size_t)(at - text)) == 0 &&
 		    strcmp(json_str_at(e, "involvedObject", "name"),
 			   json_str_at(event, "involvedObject", "name")) == 0 &&
 		    clock_parse_rfc3339(kube_json_str(e, "lastTimestamp"), &then) && then >= since)
@@ -245,15 +240,13 @@ void check_layer2_balance(struct checker *d)
 	size_t n = 0;
 
 	json_for_each (events, e) {
-		const char *text = kube_json_str(e, "message");
-
 		if (!json_is(e, "reason", "VIPsUnbalanced") || !is_recent(d, e) ||
-		    is_orphaned(d, e) || is_resolved(events, e, "VIPsBalanced", " has "))
+		    is_orphaned(d, e) || is_resolved(events, e, "VIPsBalanced"))
 			continue;
 		n++;
 		check_report(d, WARN,
 			     "kubectl metallb rebalance; moving a VIP drops its open connections",
-			     "%.*s", (int)strcspn(text, ";"), text);
+			     "%s", kube_json_str(e, "message"));
 	}
 	if (events && n == 0)
 		check_report(d, OK, NULL, "no node owns more than twice its share of the VIPs");

@@ -51,8 +51,7 @@ struct down_session {
 
 /* A change of a VIP's layer 2 owner. */
 struct owner_change {
-	char from[254];
-	const char *why; /* reason for the change, borrowed from the Event's message */
+	const char *from, *why; /* borrowed from the Event */
 };
 
 struct cluster {
@@ -206,9 +205,9 @@ bool event_is_l2_assignment(json_object *event);
  * Extracts a VIP's previous owner and the reason for the move from a nodeAssigned Event. Returns
  * false if the Event does not describe a move.
  */
-bool event_parse_move(json_object *event, struct owner_change *out);
+bool event_get_move(json_object *event, struct owner_change *out);
 /*
- * Parses the Event for the latest move of the Service's VIP to node `to`. Returns false if
+ * Reads the Event for the latest move of the Service's VIP to node `to`. Returns false if
  * `service` is NULL, or if no such Event is newer than `since` (wall-clock time) minus MOVE_SLACK.
  */
 bool cluster_last_move(const struct cluster_service *service, const char *to, usec_t since,

@@ -5,36 +5,22 @@
 #include <string.h>
 
 #include "metallb/clock.h"
-#include "metallb/xalloc.h"
+#include "metallb/outbox.h"
 #include "operator/cli/model/cluster.h"
 
 bool event_is_l2_assignment(json_object *event)
 {
 	return json_is(event, "reason", "nodeAssigned") &&
-	       strstr(kube_json_str(event, "message"), "\"layer2\"");
+	       kube_json_get(json_at(event, "metadata", "annotations"), EVENT_PREVIOUS_NODE);
 }
 
-/* Parses an Event message that ends in `; moved from node "NODE": REASON`. */
-bool event_parse_move(json_object *event, struct owner_change *out)
+bool event_get_move(json_object *event, struct owner_change *out)
 {
-	static const char *const markers[] = {"; moved from node \"", "; reclaimed from node \""};
-	const char *text = kube_json_str(event, "message");
+	json_object *annotations = json_at(event, "metadata", "annotations");
 
-	for (size_t i = 0; i < ARRAY_SIZE(markers); i++) {
-		const char *from = strstr(text, markers[i]), *end;
-
-		if (!from)
-			continue;
-		from += strlen(markers[i]);
-		end = strstr(from, "\": ");
-		if (!end || (size_t)(end - from) >= sizeof(out->from))
-			return false;
-		memcpy(out->from, from, (size_t)(end - from));
-		out->from[end - from] = '\0';
-		out->why = end + 3;
-		return true;
-	}
-	return false;
+	out->from = kube_json_str(annotations, EVENT_PREVIOUS_NODE);
+	out->why = kube_json_str(annotations, EVENT_CAUSE);
+	return *out->from;
 }
 
 bool cluster_last_move(const struct cluster_service *service, const char *to, usec_t since,
@@ -53,5 +39,5 @@ bool cluster_last_move(const struct cluster_service *service, const char *to, us
 		latest = event;
 		earliest = at;
 	}
-	return event_parse_move(latest, out);
+	return event_get_move(latest, out);
 }

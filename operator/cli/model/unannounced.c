@@ -5,6 +5,7 @@
 
 #include "metallb/clock.h"
 #include "metallb/keys.h"
+#include "metallb/outbox.h"
 #include "metallb/writer.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/model/cluster.h"
@@ -117,11 +118,11 @@ static void evaluate_speaker(struct cluster *s, const char *node,
 	}
 }
 
-/* Returns the message of the Service's latest Event with `reason` at or after `since`, or NULL. */
-static const char *latest_event_message(const struct cluster_service *service, const char *reason,
-					usec_t since)
+/* Returns the Service's latest Event with `reason` at or after `since`, or NULL. */
+static json_object *latest_event(const struct cluster_service *service, const char *reason,
+				 usec_t since)
 {
-	const char *found = NULL;
+	json_object *found = NULL;
 
 	json_for_each (service->events, e) {
 		usec_t at;
@@ -129,7 +130,7 @@ static const char *latest_event_message(const struct cluster_service *service, c
 		if (!json_is(e, "reason", reason) ||
 		    !clock_parse_rfc3339(kube_json_str(e, "lastTimestamp"), &at) || at < since)
 			continue;
-		found = kube_json_str(e, "message");
+		found = e;
 		since = at;
 	}
 	return found;
@@ -138,25 +139,21 @@ static const char *latest_event_message(const struct cluster_service *service, c
 const char *cluster_reverted(const struct cluster *s, const struct cluster_service *service)
 {
 	/* A recurring Event is rate-limited to one in five minutes. */
-	return latest_event_message(service, WRITER_REVERTED, s->f->now - 360 * USEC_PER_SEC);
+	json_object *event = latest_event(service, WRITER_REVERTED, s->f->now - 360 * USEC_PER_SEC);
+
+	return event ? kube_json_str(event, "message") : NULL;
 }
 
 enum cluster_conflict cluster_conflict(const struct cluster *s,
 				       const struct cluster_service *service, struct buf *why)
 {
-	const char *text =
-		latest_event_message(service, "AddressConflict", s->f->now - HISTORY_AGE);
+	json_object *event = latest_event(service, "AddressConflict", s->f->now - HISTORY_AGE);
 
-	if (!text)
+	if (!event)
 		return CONFLICT_NONE;
-	/*
-	 * Cut the message before the VIP and the reporting node, so that all conflicts with the
-	 * same host are grouped into one finding.
-	 */
-	const char *details = strstr(text, " of node \"");
-
-	buf_add(why, text, details ? (size_t)(details - text) : strlen(text));
-	if (!latest_event_message(service, "AddressConflict", s->f->now - CONFLICT_AGE))
+	buf_printf(why, "another host, %s",
+		   kube_json_str(json_at(event, "metadata", "annotations"), EVENT_CAUSE));
+	if (!latest_event(service, "AddressConflict", s->f->now - CONFLICT_AGE))
 		return CONFLICT_PAST;
 	return CONFLICT_ACTIVE;
 }
@@ -165,17 +162,17 @@ enum cluster_conflict cluster_conflict(const struct cluster *s,
 static bool explain_unreported(const struct cluster *s, const struct cluster_service *service,
 			       const struct evaluation *v, struct buf *why, struct buf *fix)
 {
-	const char *in_use = latest_event_message(service, "AnnouncementSuppressed", 0);
-	const char *failed = latest_event_message(service, "announceFailed", 0);
+	json_object *in_use = latest_event(service, "AnnouncementSuppressed", 0);
+	json_object *failed = latest_event(service, "announceFailed", 0);
 
 	if (v->gateway) {
 		buf_printf(why, "%s is the nodes' default gateway", v->gateway);
 		buf_add_str(fix, "list the IP in spec.avoidAddresses, and recreate the Service");
 	} else if (in_use) {
-		buf_printf(why, "address in use: %s", in_use);
+		buf_printf(why, "address in use: %s", kube_json_str(in_use, "message"));
 		buf_add_str(fix, "remove the IP from the conflicting host or from the pool");
 	} else if (failed) {
-		buf_add_str(why, failed);
+		buf_add_str(why, kube_json_str(failed, "message"));
 		buf_add_str(fix, "correct spec.interfaces of the L2Advertisement");
 	} else if (service->n_announcements > 0) {
 		if (cluster_unsent_ip(s, service, why, fix))

@@ -130,7 +130,7 @@ static void load_from_events(struct move_history *m, const struct cluster *s)
 		_cleanup_free_ char *key = kube_key(involved.namespace, involved.name);
 		const char *from = table_find(&last, key);
 		struct owner_change move;
-		bool has_reason = event_parse_move(e, &move);
+		bool has_reason = event_get_move(e, &move);
 		usec_t at;
 
 		if (!table_find(&s->by_key, key) ||
