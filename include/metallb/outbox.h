@@ -63,9 +63,10 @@ void outbox_add_log(struct outbox *n, enum log_level level, bool rate_limited, c
 void outbox_event(struct outbox *n, enum api_kind kind, const char *object, bool warning,
 		  const char *reason, const char *text);
 /* Annotations of Events, which programs read instead of the message. */
-#define EVENT_CAUSE         "metallb.io/cause" /* why a VIP moved, or the conflicting host */
-#define EVENT_PREVIOUS_NODE "metallb.io/previous-node" /* on every nodeAssigned Event of layer 2   \
-							*/
+#define EVENT_CAUSE "metallb.io/cause" /* why a VIP moved, or the conflicting host */
+#define EVENT_PREVIOUS_NODE                                                                        \
+	"metallb.io/previous-node" /* on every nodeAssigned Event of layer 2                       \
+				    */
 /* Sets those annotations on the Event that was queued last. The strings are copied. */
 void outbox_annotate(struct outbox *n, const char *cause, const char *previous_node);
 /* Queues a metric update. The label is copied. */

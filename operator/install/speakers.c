@@ -29,7 +29,8 @@ struct part {
 	struct install_plan plan;
 	struct kube_informer *informers[INSTALL_OBJECTS_MAX]; /* parallel to plan.objects */
 	char *selectors[INSTALL_OBJECTS_MAX];
-	char *failure; /* the error of the last step, or NULL */
+	char *failure;  /* the error of the last step, or NULL */
+	bool forbidden; /* The failure is a 403. */
 };
 
 struct speakers {
@@ -135,15 +136,17 @@ static void watch_all(struct speakers *s)
 /* Records the error of a part, or clears the error if `text` is NULL. */
 static void set_failure(struct part *part, const char *text)
 {
+	part->forbidden = false;
 	free(part->failure);
 	part->failure = text ? xstrdup(text) : NULL;
 }
 
-static void fail(struct speakers *s, const char *text)
+static void fail(struct speakers *s, const char *text, bool forbidden)
 {
 	if (!s->main.failure || strcmp(s->main.failure, text) != 0)
 		log_error("failed to reconcile speakers", "error", text, NULL);
 	set_failure(&s->main, text);
+	s->main.forbidden = forbidden;
 }
 
 /* Reports whether the informer has synced. Records the error of an unsynced informer, if any. */
@@ -154,7 +157,7 @@ static bool check_synced(struct speakers *s, const struct kube_informer *informe
 	if (kube_informer_is_synced(informer))
 		return true;
 	if (error)
-		fail(s, error);
+		fail(s, error, kube_informer_is_forbidden(informer));
 	return false;
 }
 
@@ -169,7 +172,7 @@ static bool has_passwords(struct speakers *s)
 	if (password_sync_is_done(s->spec.passwords))
 		return true;
 	if (*problem)
-		fail(s, problem);
+		fail(s, problem, password_sync_is_forbidden(s->spec.passwords));
 	return false;
 }
 
@@ -193,7 +196,7 @@ static bool is_synced(struct speakers *s)
 	missing = install_missing_rbac(
 		&s->main.plan); /* The manifests may be only partially applied. */
 	if (missing)
-		fail(s, missing);
+		fail(s, missing, false);
 	return !missing;
 }
 
@@ -306,7 +309,7 @@ static void evaluate_status(struct speakers *s, const struct setting *set, struc
 		&(struct install_observed){
 			.invalid = p->invalid ? p->invalid : "",
 			.failure = failure,
-			.forbidden = strstr(failure, "403 Forbidden") != NULL,
+			.forbidden = s->main.forbidden,
 			.rollout = p->rollout,
 			.pods = p->pods,
 			.n_pods = p->n_pods,
@@ -416,8 +419,10 @@ static void done(void *user, const char *key, enum write_verb verb,
 		return;
 	install_plan_done(&part->plan, result, clock_now());
 	if (!result->ok && result->status != 404 && result->status != 409 &&
-	    !(result->status == 422 && verb == WRITER_JSON_PATCH))
+	    !(result->status == 422 && verb == WRITER_JSON_PATCH)) {
 		set_failure(part, result->message); /* already logged by the API writer */
+		part->forbidden = result->status == 403;
+	}
 }
 
 static const char *version(void *user, const char *key)

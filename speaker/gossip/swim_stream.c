@@ -391,6 +391,7 @@ enum swim_stream_action swim_stream_accepted(struct swim *s, usec_t now,
 	struct buf msg = {0}, response = {0};
 	const char *reason = NULL;
 	size_t key = 0;
+	struct rd header = rd_init(data, len);
 
 	switch (receive(s, false, framing, data, len, &msg, &key, &reason)) {
 	case RECV_PARTIAL:
@@ -400,7 +401,8 @@ enum swim_stream_action swim_stream_accepted(struct swim *s, usec_t now,
 		break;
 	case RECV_REJECTED:
 		swim_drop(s, reason);
-		if (!strstr(reason, "label"))
+		/* A stream with another label gets no reply. */
+		if (!gsp_strip_label(&header, s->cfg.label))
 			gsp_encode(GSP_ERROR, &(struct gsp_msg){.error = swim_text(reason)},
 				   &response);
 		action = SWIM_STREAM_CLOSE;

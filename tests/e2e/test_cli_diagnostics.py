@@ -143,6 +143,6 @@ def test_pod_security_is_diagnosed_and_the_advice_works(lab):
     lab.cluster.kubectl("label", "--overwrite", "namespace", NAMESPACE, "pod-security.kubernetes.io/enforce=baseline")
     lab.cluster.kubectl("-n", NAMESPACE, "delete", "pods", "-l", "component=speaker", "--wait=false")
     for args in (["why", f"{lab.namespace}/web"], ["doctor"], ["status"]):
-        out = wait_output(lab, args, 1, "Pod Security admission rejects")
-    lab.cluster.kubectl(*re.search(r"Fix: kubectl (label .*)", out)[1].split())
+        out = wait_output(lab, args, 1, "PodSecurity")
+    lab.cluster.kubectl(*re.search(r"run\s+kubectl\s+(label\s[^=]*=privileged)", out)[1].split())
     wait_output(lab, ["status"], 0, "speakers 2 of 2 Ready")

@@ -341,7 +341,7 @@ cases:
     facts: {probe: {status: 500, message: 'failed calling webhook "x": timeout'}}
     findings: ["bad webhook: the API server cannot reach the webhook: failed calling webhook"]
   - id: webhook-test-forbidden
-    facts: {probe: {status: 403, message: 'ipaddresspools is forbidden: User "u" cannot create'}}
+    facts: {probe: {status: 403, details: {kind: ipaddresspools}, message: 'ipaddresspools is forbidden: User "u" cannot create'}}
     findings: ["unknown webhook: not checked: ipaddresspools is forbidden"]
 
   # RBAC permissions

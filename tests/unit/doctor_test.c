@@ -54,6 +54,7 @@ static void set_fact(struct fact_result *k, json_object *base, json_object *fact
 		k->error = xstrdup(json_object_get_string(v));
 	else
 		k->value = json_object_get(v);
+	k->forbidden = k->error && strstr(k->error, "orbidden");
 }
 
 static void check_findings(json_object *row, json_object *findings)

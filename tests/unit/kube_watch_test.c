@@ -842,8 +842,7 @@ static void test_event_cancels_version_check(void **state)
 	fixture_fini(&b);
 }
 
-#define TOO_LARGE                                                                                  \
-	"{\"code\":504,\"message\":\"Timeout: Too large resource version: 10, current: 5\"}"
+#define TOO_LARGE "{\"code\":504,\"reason\":\"Timeout\",\"message\":\"Too large resource version\"}"
 
 static void test_server_rejects_future_version(void **state)
 {

@@ -1070,7 +1070,7 @@ cases:
         items:
           - {reason: FailedCreate, involvedObject: {kind: DaemonSet, name: speaker}, lastTimestamp: "2025-12-31T23:50:00Z",
              message: 'Error creating: pods "speaker-x" is forbidden: violates PodSecurity "baseline:latest": host namespaces'}
-    names: ["BAD speaker pods cannot be created: Pod Security", "Fix: kubectl label --overwrite namespace ns pod-security"]
+    names: ["BAD speaker pods cannot be created: Error creating", "kubectl label --overwrite namespace ns pod-security"]
   - id: pod-created-after-the-rejection
     exit: 1
     facts:

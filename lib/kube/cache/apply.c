@@ -181,9 +181,10 @@ bool kube_watch_is_expired(struct json_object *status)
 {
 	const char *reason = kube_json_str(status, "reason");
 
+	/* A watch times out only if its resourceVersion is too large. */
 	return json_object_get_int(kube_json_get(status, "code")) == 410 ||
 	       strcmp(reason, "Expired") == 0 || strcmp(reason, "Gone") == 0 ||
-	       strstr(kube_json_str(status, "message"), "Too large resource version");
+	       strcmp(reason, "Timeout") == 0;
 }
 
 static bool apply_error(struct kube_watch *w, struct json_object *status, struct err *err)

@@ -255,6 +255,11 @@ bool kube_informer_is_synced(const struct kube_informer *i)
 	return kube_watch_is_synced(i->watch);
 }
 
+bool kube_informer_is_forbidden(const struct kube_informer *i)
+{
+	return kube_watch_is_forbidden(i->watch);
+}
+
 const char *kube_informer_error(const struct kube_informer *i)
 {
 	return kube_watch_error(i->watch);

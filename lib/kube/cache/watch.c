@@ -198,7 +198,8 @@ static void fail(struct kube_watch *w, usec_t now, const char *error)
 		kube_continuity_break(&w->continuity, KUBE_GAP_OUTAGE);
 	w->failures++;
 	wait_until(w, now + delay);
-	if (w->status == 403 && w->spec.on_forbidden)
+	w->forbidden = w->status == 403;
+	if (w->forbidden && w->spec.on_forbidden)
 		w->spec.on_forbidden(w->spec.user);
 }
 
@@ -639,6 +640,11 @@ const struct kube_store *kube_watch_store(const struct kube_watch *w)
 bool kube_watch_is_synced(const struct kube_watch *w)
 {
 	return w->synced;
+}
+
+bool kube_watch_is_forbidden(const struct kube_watch *w)
+{
+	return w->error && w->forbidden;
 }
 
 const char *kube_watch_error(const struct kube_watch *w)

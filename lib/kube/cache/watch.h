@@ -127,6 +127,7 @@ const struct kube_store *kube_watch_store(const struct kube_watch *w);
 bool kube_watch_is_synced(const struct kube_watch *w);
 /* Returns the current list or watch error, or NULL. */
 const char *kube_watch_error(const struct kube_watch *w);
+bool kube_watch_is_forbidden(const struct kube_watch *w);
 /* Reports whether the API server serves none of the resources in spec.sources. */
 bool kube_watch_is_not_served(const struct kube_watch *w);
 

@@ -56,6 +56,7 @@ struct kube_watch {
 	usec_t backoff_max;
 	usec_t not_served; /* the backoff while the kind is not served, otherwise 0 */
 	char *error;       /* NULL when healthy */
+	bool forbidden;    /* The last failure was a 403. */
 };
 
 /* Sets w->path for the next list, watch or probe request. */

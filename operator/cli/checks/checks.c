@@ -62,7 +62,8 @@ json_object *check_require(struct checker *d, enum fact fact)
 {
 	const struct fact_result *k = &d->f->results[fact];
 
-	if (!k->value)
+	/* The status lists the missing permissions separately. */
+	if (!k->value && !(k->forbidden && d->set == CHECKS_STATUS))
 		check_report(d, UNKNOWN, NULL, "not checked: %s%s",
 			     k->error ? k->error : fact_sources[fact].label,
 			     k->error ? "" : " not found");

@@ -370,18 +370,19 @@ void check_webhook(struct checker *d)
 	}
 	if (!probe)
 		(void)check_require(d, FACT_WEBHOOK_PROBE);
-	else if (strstr(message, "denied the request"))
+	/* Only errors of the API server itself have details. */
+	else if (status == 403 && !kube_json_get(probe, "details"))
 		check_report(d, OK, NULL, "an invalid test pool is rejected");
 	else if (status >= 200 && status < 300)
 		check_report(d, BAD, NULL,
 			     "an invalid test pool was accepted: the API server does not call the "
 			     "webhook");
-	else if (strstr(message, "failed calling webhook") && failed_webhook_node(d))
+	else if (status == 500 && failed_webhook_node(d))
 		check_report(d, NOTE, NULL,
 			     "a test request to the webhook failed; one replica is on the failed "
 			     "node %s",
 			     failed_webhook_node(d));
-	else if (strstr(message, "failed calling webhook"))
+	else if (status == 500)
 		check_report(
 			d, BAD,
 			"let the API server reach the webhook-server pods on TCP port 9443, or "

@@ -135,7 +135,7 @@ bool facts_load_for_plan(const struct cli_options *opt, unsigned sets, struct fa
 
 		if (!(source->sets & needed) || f->results[i].value)
 			continue;
-		if (error && (!optional || !strstr(error, "orbidden")))
+		if (error && (!optional || !f->results[i].forbidden))
 			return err_set(err, "%s", error);
 		terminal_printf(stderr, "kubectl-metallb: skipping %s: %s\n",
 				source->resource->plural,

@@ -77,6 +77,7 @@ const char *fact_source_ns(const struct fact_source *source, const char *ours);
 struct fact_result {
 	struct json_object *value; /* NULL if unavailable */
 	char *error;               /* the read error; NULL on success or a 404 */
+	bool forbidden;            /* The error is a 403. */
 };
 
 struct facts {

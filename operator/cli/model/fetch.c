@@ -86,6 +86,7 @@ static void record_error(struct request *q, const struct kube_result *r)
 {
 	struct fact_result *k = &q->g->facts->results[q->fact];
 
+	k->forbidden = r->status == 403;
 	if (r->status != 404)
 		k->error = xstrdup(r->message);
 }
@@ -280,7 +281,8 @@ static void on_probe(void *user, const struct kube_result *r)
 	if (r->status == 0) {
 		k->error = xstrdup(r->message);
 	} else {
-		k->value = json_new("{'status':%d, 'message':%s}", r->status, r->message);
+		k->value = json_new("{'status':%d, 'message':%s, 'details'?:%p}", r->status,
+				    r->message, json_object_get(kube_json_get(r->body, "details")));
 	}
 	request_finish(q);
 }

@@ -141,6 +141,7 @@ static void source_read(struct fact_watch_source *s)
 		if (k->value) /* keep the old value while resyncing after a reconnect */
 			return;
 		free(k->error);
+		k->forbidden = kube_informer_is_forbidden(s->informer);
 		k->error = kube_informer_is_not_served(s->informer)
 				   ? NULL
 				   : xstrdup(error ? error : "not synced yet");
@@ -152,6 +153,7 @@ static void source_read(struct fact_watch_source *s)
 	free(k->error);
 	json_object_put(k->value);
 	k->error = NULL;
+	k->forbidden = false;
 	k->value = s->source->name ? json_object_get(kube_store_next(store, &first, NULL))
 				   : list_of(store);
 }

@@ -136,15 +136,10 @@ const char *workload_create_failure(const struct facts *f, json_object *workload
 		since = kube_json_str(e, "lastTimestamp");
 		message = kube_json_str(e, "message");
 	}
-	if (message && strstr(message, "violates PodSecurity")) {
-		buf_printf(fix,
-			   "kubectl label --overwrite namespace %s "
-			   "pod-security.kubernetes.io/enforce=privileged",
-			   f->ns);
-		return "Pod Security admission rejects the pods in this namespace";
-	}
 	if (message)
-		buf_printf(fix, "kubectl -n %s get events --field-selector reason=FailedCreate",
+		buf_printf(fix,
+			   "if Pod Security admission is the cause, run kubectl label --overwrite "
+			   "namespace %s pod-security.kubernetes.io/enforce=privileged",
 			   f->ns);
 	return message;
 }

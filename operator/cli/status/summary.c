@@ -53,7 +53,7 @@ static json_object *forbidden_json(const struct facts *f)
 	json_object *list = json_new("[]");
 
 	for (size_t i = 0; i < FACT_COUNT; i++)
-		if (f->results[i].error && strstr(f->results[i].error, "orbidden"))
+		if (f->results[i].forbidden)
 			json_append(list, "%s", fact_sources[i].label);
 	return list;
 }

@@ -124,8 +124,6 @@ static void add_forbidden(json_object *list, struct buf *out)
 static void add_unchecked(json_object *list, struct buf *out)
 {
 	json_for_each (list, item) {
-		if (strstr(kube_json_str(item, "message"), "orbidden"))
-			continue; /* reported by add_forbidden() */
 		_cleanup_free_ char *line = xasprintf("%s: %s", kube_json_str(item, "check"),
 						      kube_json_str(item, "message"));
 

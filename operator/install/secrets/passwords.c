@@ -17,7 +17,8 @@ struct password_sync {
 	struct kube_informer *peers, *secrets; /* `secrets` includes the speakers' Secret */
 	struct writer *writer;
 	struct secret_owner owner;
-	char *error; /* the last error, or NULL */
+	char *error;    /* the last error, or NULL */
+	bool forbidden; /* The last request failed with a 403. */
 	bool done;
 };
 
@@ -118,6 +119,7 @@ static void done(void *user, const char *key, enum write_verb verb,
 	(void)key;
 	if (verb == WRITER_GET)
 		secret_owner_fetched(&k->owner, result);
+	k->forbidden = result->status == 403;
 	if (!result->ok)
 		set_state(k, result->message, false);
 }
@@ -196,6 +198,12 @@ struct password_sync *password_sync_free(struct password_sync *k)
 bool password_sync_is_done(const struct password_sync *k)
 {
 	return k->done;
+}
+
+bool password_sync_is_forbidden(const struct password_sync *k)
+{
+	return k->forbidden || kube_informer_is_forbidden(k->peers) ||
+	       kube_informer_is_forbidden(k->secrets);
 }
 
 const char *password_sync_error(const struct password_sync *k)

@@ -26,5 +26,7 @@ struct password_sync *password_sync_free(struct password_sync *k);
 bool password_sync_is_done(const struct password_sync *k);
 /* Returns the last watch or write error (borrowed), or "". */
 const char *password_sync_error(const struct password_sync *k);
+/* Reports whether that error is a 403. */
+bool password_sync_is_forbidden(const struct password_sync *k);
 
 #endif
