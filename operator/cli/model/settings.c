@@ -48,7 +48,6 @@ struct cluster_settings cluster_settings_read(const struct facts *f, const struc
 	struct cluster_settings s = {
 		.lb_class = or_else(opt ? opt->lb_class : NULL,
 				    or_else(kube_json_str(spec, "loadBalancerClass"), class)),
-		.avoid_node_ips = workload_flag(controller, "avoid-node-addresses", true),
 		.ignore_exclude_lb = is_set(json_at(pending, "speakerConfig", "ignoreExcludeLB"),
 					    speaker, "ignore-exclude-lb"),
 		.secret_passthrough = is_set(json_at(pending, "frrk8sConfig", "secretPassthrough"),

@@ -10,7 +10,6 @@
 struct cluster_settings {
 	const char *lb_class; /* "" selects Services without a class */
 	enum bgp_backend backend;
-	bool avoid_node_ips;     /* the operator's --avoid-node-addresses */
 	bool ignore_exclude_lb;  /* announce from nodes with ANNOUNCE_EXCLUDE_LABEL */
 	bool secret_passthrough; /* frr-k8s reads the password Secrets itself */
 	bool data_plane, mark_pods_not_ready;

@@ -158,8 +158,7 @@ static void allocate(struct cluster *s, usec_t wall, json_object *list)
 	struct balancers *b = balancers_new(s->settings.lb_class);
 	struct strs invalid = invalid_pools(s);
 
-	if (s->settings.avoid_node_ips)
-		set_node_addresses(s, b);
+	set_node_addresses(s, b);
 	balancers_set_vip_pods(b, (const void *)s->lists.items[API_POD], s->lists.n[API_POD]);
 	balancers_set_config(b, s->config, &invalid);
 	for (const struct service **svc = resync(s, b, wall); *svc; svc++) {
