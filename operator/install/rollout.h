@@ -56,9 +56,6 @@ struct install_observed {
 	const char *note;  /* appended to the message without affecting the state, or "" */
 };
 
-/* Precedes the error in the note about a canary that cannot be installed. */
-#define INSTALL_CANARY_FAILED "failed to install the canary: "
-
 struct install_status {
 	enum install_state state;
 	const char *reason; /* for the condition that is True */

@@ -285,7 +285,7 @@ static char *note(const struct speakers *s, const struct setting *set)
 	if (*crds_error(s->spec.crds))
 		return xstrdup(crds_error(s->spec.crds));
 	if (set->metallb->node_checks && canary_error(s))
-		return xasprintf(INSTALL_CANARY_FAILED "%s", canary_error(s));
+		return xasprintf("failed to install the canary: %s", canary_error(s));
 	return xstrdup(set->has_image ? "spec.image is ignored: speakers use the operator's image"
 				      : "");
 }

@@ -119,7 +119,7 @@ cases:
           - metadata: {name: metallb}
             spec: {dataPlane: {enabled: true}, nodeChecks: {enabled: true}}
             status: {conditions: [{type: Available, status: "True", message: "ready; failed to install the canary: exceeded quota"}]}
-    findings: ["warning canary: n1 is not checked: failed to install the canary: exceeded quota"]
+    findings: ["warning canary: n1 is not checked: the canary's Service is missing; the operator reports: ready; failed to install"]
 
   # pauses
   - id: paused-node

@@ -117,7 +117,6 @@ static enum result explain_off(const struct facts *f, struct buf *why, struct bu
 {
 	json_object *metallb = json_find_named(f->results[FACT_METALLBS].value, RENDER_NAME);
 	const char *message = kube_json_str(json_true_condition(metallb, "Available"), "message");
-	const char *error = strstr(message, INSTALL_CANARY_FAILED);
 
 	if (!json_flag(json_at(metallb, "spec", "nodeChecks"), "enabled")) {
 		buf_add_str(why,
@@ -127,7 +126,8 @@ static enum result explain_off(const struct facts *f, struct buf *why, struct bu
 			"see docs/how-to/production.md for this and other optional protections");
 		return NOTE;
 	}
-	buf_add_str(why, error ? error : "the canary's Service is missing");
+	buf_printf(why, "the canary's Service is missing%s%s",
+		   *message ? "; the operator reports: " : "", message);
 	buf_printf(fix, "kubectl -n %s logs -l component=controller --prefix --tail=100", f->ns);
 	return WARN;
 }
