@@ -322,9 +322,21 @@ static void test_successor(void **state)
 	assert_false(features_have_successor(&set));
 }
 
+/* The operator and the plugin recognize these prefixes, also from speakers of another version. */
+static void test_prefixes_never_change(void **state)
+{
+	(void)state;
+	assert_string_equal(CONFIG_STATE_NO_DATA_PLANE, "the data plane is unavailable: ");
+	assert_string_equal(CONFIG_STATE_NO_KEEP_CONNECTIONS,
+			    "connections are not preserved when a VIP moves: ");
+	assert_string_equal(CONFIG_STATE_NO_SPREAD_CONNECTIONS,
+			    "connections are not spread over nodes: ");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_prefixes_never_change),
 		cmocka_unit_test(test_inputs),
 		cmocka_unit_test(test_object_kinds),
 		cmocka_unit_test(test_node_changes_and_repair),
