@@ -95,7 +95,8 @@ def surviving_connections(paths):
     with contextlib.ExitStack() as stack:
         streams = [stack.enter_context(traffic.Streams(*path, count=10, interval=0.2)) for path in paths]
         yield
-    assert [each.broken for each in streams] == [{}] * len(paths)
+    broken = [each.broken for each in streams]
+    assert not any(broken), broken
 
 
 def failures(load, since=0.0):

@@ -104,15 +104,18 @@ def blip(ns, ifname, seconds=0.1):
 
 
 def test_short_link_losses_move_nothing(kubeadm, admin):
-    """The cluster's link and a second one, which only carries VIPs, each lose carrier and are each set down."""
+    """The cluster's link and a second one, which only carries VIPs, each lose carrier and are each set down.
+
+    The BGP VIP is left out because its session has BFD. The kernel flushes its neighbors with the link, and repeats a
+    lost ARP request only after 1 s, which exceeds BFD's detection time.
+    """
     vip, client = "172.16.0.100", kubeadm.client("second")
     with contextlib.closing(netns.Bridge("second", "02:4b:00:02")) as switch:
         switch.plug(client.ns, "eth1", ["172.16.0.2/24"])
         ports = {node: switch.plug(node.ns, "eth1", [f"172.16.0.{10 + node.index}/24"]) for node in kubeadm.nodes}
         kubeadm.apply(*layer2_pool("second", f"{vip}/32"), service("second", "web", vip))
         admin.wait(lambda: client.curl(vip), "a reply on the second network")
-        paths = [(client, [(vip, 80)]), (kubeadm.client(), [(each, 80) for each in (*WEB_VIPS, WEB6)]),
-                 (kubeadm.router, [(WEB_BGP, 80)])]
+        paths = [(client, [(vip, 80)]), (kubeadm.client(), [(each, 80) for each in (*WEB_VIPS, WEB6)])]
         with requests(paths) as loads, surviving_connections(paths):
             for node in kubeadm.nodes[1:]:
                 for link in (switch.ns, ports[node]), (node.ns, "eth1"), (kubeadm.lan.ns, node.port), (node.ns, "eth0"):
@@ -120,7 +123,7 @@ def test_short_link_losses_move_nothing(kubeadm, admin):
                     node.add_routes()
                     time.sleep(1.5)
         kubeadm.kubectl("delete", "service", "second")
-    assert [load.failed() for load in loads] == [[], [], []]
+    assert [load.failed() for load in loads] == [[], []]
 
 
 @pytest.mark.parametrize("vip", [WEB, WEB6])
