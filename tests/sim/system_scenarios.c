@@ -98,6 +98,17 @@ static void local_drain(struct trial *t)
 	sim_run(&t->s, 40 * S);
 }
 
+/* MetalLB speakers disregard `terminating`, so the hash election must too. */
+static void local_drain_by_hash(struct trial *t)
+{
+	unsigned owner = trial_owner(t, SVC_LOCAL), pods = t->services[SVC_LOCAL].pods;
+
+	local_pods_set(t, pods & ~(1u << owner), 1u << owner);
+	expect_local(t, 5 * S, owner, pods);
+	local_pods_set(t, pods, 0);
+	sim_run(&t->s, 2 * S);
+}
+
 /* A new VIP is advertised at once, but gets no ARP reply before its owner has proxy rules. */
 static void new_vip(struct trial *t)
 {
@@ -788,6 +799,7 @@ static void runtime_dead_during_upgrade(struct trial *t)
 const struct failover_scenario failover_scenarios[] = {
 	{"local-rollouts", local_rollouts},
 	{"local-drain", local_drain},
+	{"local-drain-by-hash", local_drain_by_hash, .hash_owners = true, .no_heartbeats = true},
 	{"new-vip", new_vip},
 	{"power-loss", power_loss},
 	{"long-pauses", long_pauses, .every = 3},
