@@ -1,5 +1,5 @@
 /*
- * Encodes and decodes heartbeat messages. docs/design/failover.md specifies the format.
+ * Encodes and decodes heartbeat messages. docs/design/heartbeats.md specifies the format.
  */
 #ifndef SPEAKER_HEALTH_WIRE_H
 #define SPEAKER_HEALTH_WIRE_H

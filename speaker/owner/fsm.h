@@ -31,25 +31,25 @@ enum vip_situation {
 	SITUATION_ELECTED,        /* A row has just given the VIP to this node. */
 };
 
-/* The guards of the table are sets of these bits. The design document defines each of them. */
+/* The guards of the table are sets of these bits. */
 enum vip_fact {
-	FACT_NO_CANDIDATE = 1 << 0,
-	FACT_CHOSEN = 1 << 1,
-	FACT_CHOSEN_SILENT = 1 << 2,
-	FACT_CHOSEN_RESTARTING = 1 << 3,
-	FACT_MAY_MOVE = 1 << 4,
-	FACT_CURRENT = 1 << 5,
-	FACT_STARTING = 1 << 6,
-	FACT_SUCCESSOR = 1 << 7,
-	FACT_OWNER_OFF_NETWORK = 1 << 8,
-	FACT_OVERDUE = 1 << 9,
-	FACT_BEST_PROXY = 1 << 10,
-	FACT_PROXYING = 1 << 11,
-	FACT_PEER_PROXYING = 1 << 12,
-	FACT_VERIFIED = 1 << 13,
-	FACT_IN_USE = 1 << 14,
-	FACT_YIELDS = 1 << 15,
-	FACT_OWNER_DOWN = 1 << 16,
+	FACT_NO_CANDIDATE = 1 << 0,      /* The election chose no node. */
+	FACT_CHOSEN = 1 << 1,            /* The election chose this node. */
+	FACT_CHOSEN_SILENT = 1 << 2,     /* It chose a peer whose claims do not arrive. */
+	FACT_CHOSEN_RESTARTING = 1 << 3, /* It chose the owner, whose speaker is restarting. */
+	FACT_MAY_MOVE = 1 << 4,          /* The backoff does not delay the move. */
+	FACT_CURRENT = 1 << 5,           /* This node's candidates are not known to be outdated. */
+	FACT_STARTING = 1 << 6,          /* No owner is known; the speaker or VIP is new. */
+	FACT_SUCCESSOR = 1 << 7,         /* The releasing peer names this node. */
+	FACT_OWNER_OFF_NETWORK = 1 << 8, /* The owner did not reply on the VIP's network. */
+	FACT_OVERDUE = 1 << 9,           /* The chosen node has not claimed the VIP in time. */
+	FACT_BEST_PROXY = 1 << 10,       /* This is the healthiest node that could be the proxy. */
+	FACT_PROXYING = 1 << 11,         /* This node is already the proxy for the chosen node. */
+	FACT_PEER_PROXYING = 1 << 12,    /* A peer is a proxy. */
+	FACT_VERIFIED = 1 << 13,         /* No other host uses the VIP, or a node has owned it. */
+	FACT_IN_USE = 1 << 14,           /* The conflict probe found a host outside the cluster. */
+	FACT_YIELDS = 1 << 15,           /* conflictPolicy is Yield. */
+	FACT_OWNER_DOWN = 1 << 16,       /* This node considers the last owner down. */
 };
 
 struct vip_row {

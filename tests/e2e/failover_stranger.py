@@ -1,4 +1,4 @@
-"""Attackers that have the gossip key. They send heartbeats in the wire format of docs/design/failover.md."""
+"""Attackers that have the gossip key. They send heartbeats in the wire format of docs/design/heartbeats.md."""
 
 import base64
 import hashlib
