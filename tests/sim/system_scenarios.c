@@ -12,6 +12,7 @@
 #define DEAF_GOAL       S
 #define DATA_PATH_GOAL  (5 * S)
 #define POWER_CUT_GOAL  (10 * S)
+#define PAIR_GOAL       (6 * S)
 #define RETURN_GOAL     (5 * S)
 #define INSPECTION_GOAL (10 * S)
 
@@ -541,6 +542,15 @@ static void peer_black_hole(struct trial *t)
 	peer_link_fails(t, NIC_BLACK_HOLE);
 }
 
+/* With two nodes, no third one can tell which is isolated. Gossip needs some time to give up. */
+static void black_hole_in_a_pair(struct trial *t)
+{
+	pods_spread(t);
+	t->victim = trial_owner(t, SVC_OTHER);
+	cluster_nic_set(&t->s, t->victim, NIC_BLACK_HOLE);
+	expect_recovery(t, PAIR_GOAL, PAST_NOTREADY);
+}
+
 /* The peer still receives on the cluster network, which must not make the owner look isolated. */
 static void peer_mute(struct trial *t)
 {
@@ -833,6 +843,7 @@ const struct failover_scenario failover_scenarios[] = {
 	{"arp-inspection", arp_inspection},
 	{"peer-link-loss", peer_link_loss, .networks = 2},
 	{"peer-black-hole", peer_black_hole, .networks = 2, .min_nodes = 3},
+	{"black-hole-in-a-pair", black_hole_in_a_pair, .networks = 2},
 	{"peer-mute", peer_mute, .networks = 2},
 	{"peer-ip-change", peer_ip_change},
 	{"isolation-heals", isolation_heals, .networks = 1, .min_nodes = 3},
