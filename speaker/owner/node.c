@@ -15,7 +15,7 @@ struct fitness vip_assess(const struct health *h, const struct health_node *node
 			  const struct ip *ip, enum impairment delivery, enum vip_link link)
 {
 	struct fitness f = {presence_of(h, node), delivery, link_state_in_subnet(node, ip),
-			    node->since};
+			    node->joined_at};
 
 	/* A silent node would not learn that its VIPs have moved, so its health must not count. */
 	if (f.presence == PRESENCE_SILENT)
