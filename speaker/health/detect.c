@@ -7,11 +7,7 @@
 #include "speaker/health/private.h"
 #include "speaker/layer2/responder.h"
 
-/* A starting speaker replies to gossip before its first heartbeat, so one ack proves nothing. */
-#define GOSSIP_ACKS_MIN 4
 #define BROADCAST_EVERY 8 /* after a poll times out, broadcast only every Nth request */
-
-#define PAUSE_MAX (10 * USEC_PER_SEC) /* A longer absence is an outage. */
 
 bool peer_expects_heartbeats(const struct health *h, const struct peer *p)
 {

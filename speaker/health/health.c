@@ -9,9 +9,7 @@
 #include "metallb/xalloc.h"
 #include "speaker/health/private.h"
 
-#define POLLS_PER_TICK     64 /* so that the replies fit into the socket buffer */
-#define ISOLATED_INTERVALS 4
-#define BLOCKED_MESSAGES   25
+#define POLLS_PER_TICK 64 /* so that the replies fit into the socket buffer */
 
 struct health_output *output_add(struct health *h, enum health_output_type type)
 {

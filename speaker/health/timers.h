@@ -1,51 +1,45 @@
 /*
- * All timers of the failover state machines. docs/design/failover.md explains each of them.
+ * All timers and thresholds of failover (docs/design/failover.md). Three more times are settings:
+ * heartbeatTimeout (`timeout` below), l2GracefulRestartTime and nodeChecks.timeout.
  */
 #ifndef SPEAKER_HEALTH_TIMERS_H
 #define SPEAKER_HEALTH_TIMERS_H
 
 #include "metallb/clock.h"
 
-/* Fractions of the configured failure detection timeout. */
+/* ---- failure detection ---- */
+
 #define HEARTBEAT_INTERVAL(timeout) ((timeout) / 3)
-#define POLL_AFTER(timeout)         ((timeout) / 2)
-#define POLL_INTERVAL(timeout)      (((timeout) + 11) / 12)
-#define SUSPECT_AFTER(timeout)      (3 * (timeout) / 4)
-
-/*
- * Multiplied by the number of peers, gives the minimum interval between background polls of a peer.
- */
+/* the silence that starts a poll; also the interval between polls of an inactive peer */
+#define POLL_AFTER(timeout) ((timeout) / 2)
+/* between the requests of a poll, and between retransmissions of records */
+#define POLL_INTERVAL(timeout) (((timeout) + 11) / 12)
+/* the silence after which a peer is Suspect, and the loss of a local link is published */
+#define SUSPECT_AFTER(timeout) (3 * (timeout) / 4)
+/* per peer; slows the polls of inactive peers in large clusters */
 #define POLL_SPACING (5 * USEC_PER_MSEC)
-/* How long a failing watch or blocked port must persist before it is reported. */
+/* how long a failing watch or blocked port must persist before it is reported */
 #define FAULT_DELAY (5 * USEC_PER_SEC)
-
-/* ---- node checks ---- */
-
-/* between two checks of the same destination */
+/* between two node checks of the same destination, and between two tests of the cluster link */
 #define CHECK_ROUND (500 * USEC_PER_MSEC)
-/* how long a new speaker waits for its node's first check before it becomes ready */
-#define FIRST_CHECK_WAIT (8 * CHECK_ROUND)
-/* rounds without a reply before a peer reports a miss; also the lifetime of a connection */
-#define CHECK_MISSES 2
-/* connections per round of the own check while the peers report misses */
-#define CHECK_OWN_CONNECTIONS 4
+/* how long a link and its addresses may take to work again after the link has come up */
+#define LINK_SETTLE (2 * USEC_PER_SEC)
 
 /* ---- VIPs ---- */
 
-/* how long a link must be up again before its node is preferred as an owner */
-#define LINK_SETTLE (2 * USEC_PER_SEC)
 /* how long kube-proxy may take to apply a change: its default minSyncPeriod, and one sync */
 #define RULES_WAIT (1500 * USEC_PER_MSEC)
 /*
- * How long a speaker or its node may take to start: a restarting owner without a proxy keeps its
- * VIPs for this long, and VIPs are spread to a new node only afterward.
+ * How long a speaker or its node may take to start. A restarting owner without a proxy keeps its
+ * VIPs for this long, a new speaker waits this long for its first node check, and VIPs are spread
+ * to a new node only afterward.
  */
 #define START_WAIT (5 * USEC_PER_SEC)
 /* how long after a cold start or the hash election a VIP follows better-ranked nodes */
 #define SPREAD_PERIOD (300 * USEC_PER_SEC)
 /*
  * How long a node waits for a step of a handover: for the claim of the chosen node or of its
- * successor, or for the API server to confirm a takeover by exactly half of the nodes.
+ * successor, or for the API server to confirm a takeover or report its cause.
  */
 #define CLAIM_WAIT (2 * USEC_PER_SEC)
 /*
@@ -55,7 +49,34 @@
 #define CLAIM_SKEW (500 * USEC_PER_MSEC)
 /* the minimum time between two moves of a VIP; doubles with each move */
 #define MOVE_BACKOFF (2 * USEC_PER_SEC)
-/* the minimum time between two ARP or NDP probes of a VIP */
+/* before a probe of a VIP, or an inconclusive test for ARP inspection, is repeated */
 #define PROBE_RETRY (5 * USEC_PER_SEC)
+/* between the rounds of a test for ARP inspection, and the lifetime of a conclusive result */
+#define INSPECTION_INTERVAL (200 * USEC_PER_MSEC)
+#define INSPECTION_TTL      (30 * USEC_PER_SEC)
+
+/* ---- thresholds ---- */
+
+/* gossip acks without a heartbeat that make a peer GossipOnly; a starting speaker sends fewer */
+#define GOSSIP_ACKS_MIN 4
+/* heartbeat intervals without an IP packet from any peer that make this node Isolated */
+#define ISOLATED_INTERVALS 4
+/* the same with one peer: rounds in which no other host on the cluster link has replied */
+#define LINK_TESTS 3
+/* consecutive heartbeats over a fallback path before the heartbeat port is reported as blocked */
+#define BLOCKED_MESSAGES 25
+/* the longest absence of a node that is reported as a pause rather than as an outage */
+#define PAUSE_MAX (10 * USEC_PER_SEC)
+/* rounds without a reply before a peer reports a missed check; also a connection's lifetime */
+#define CHECK_MISSES 2
+/* connections per round of the own check while the peers report misses */
+#define CHECK_OWN_CONNECTIONS 4
+/* An impaired owner is replaced this often before moves back off. */
+#define MOVES_FREE 2
+/* the maximum number of doublings of MOVE_BACKOFF */
+#define MOVES_MAX 8
+/* rounds of a test for ARP inspection, and the control replies that make it conclusive */
+#define INSPECTION_ROUNDS      5
+#define INSPECTION_REPLIES_MIN 3
 
 #endif

@@ -1,9 +1,7 @@
 #include "speaker/layer2/inspection.h"
 
+#include "speaker/health/timers.h"
 #include "speaker/layer2/responder_impl.h"
-
-#define CONTROL_REPLIES_MIN 3 /* Fewer suggest packet loss, and the test is inconclusive. */
-#define RETRY_AFTER         (3 * USEC_PER_SEC)
 
 static const struct mac broadcast = {{0xff, 0xff, 0xff, 0xff, 0xff, 0xff}};
 
@@ -75,8 +73,8 @@ bool inspection_output(struct responder *r, usec_t now, struct l2_frame *out)
 
 		if (!link || !link->arp || t->sent == 2 * INSPECTION_ROUNDS) {
 			t->running = false;
-			t->blocked = t->control_replies >= CONTROL_REPLIES_MIN;
-			t->due = now + (t->blocked ? INSPECTION_TTL : RETRY_AFTER);
+			t->blocked = t->control_replies >= INSPECTION_REPLIES_MIN;
+			t->due = now + (t->blocked ? INSPECTION_TTL : PROBE_RETRY);
 			continue;
 		}
 		probe_build(t, link, t->sent % 2 == 0, out);

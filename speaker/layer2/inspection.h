@@ -14,9 +14,6 @@
 #include "speaker/layer2/responder.h"
 
 #define INSPECTION_TESTS_MAX 8
-#define INSPECTION_ROUNDS    5
-#define INSPECTION_INTERVAL  (200 * USEC_PER_MSEC)
-#define INSPECTION_TTL       (30 * USEC_PER_SEC) /* lifetime of a conclusive result */
 
 /* Initialize with zeros. */
 struct inspection_test {

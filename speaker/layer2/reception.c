@@ -1,16 +1,11 @@
 #include "speaker/layer2/reception.h"
 
 #include "metallb/xalloc.h"
+#include "speaker/health/timers.h"
 #include "speaker/layer2/responder_impl.h"
 
 #define NEIGHBORS_MAX 4   /* per link */
 #define LINKS_MAX     512 /* above this, links that are gone or down are forgotten */
-
-/* Probes start at this interval, which doubles up to PROBE_INTERVAL_MAX. */
-#define PROBE_INTERVAL_MIN(timeout) ((timeout) / 12)
-#define PROBE_INTERVAL_MAX          (1 * USEC_PER_SEC)
-/* For this long after they are lost, the peers are still polled at PROBE_INTERVAL_MIN. */
-#define PROMPT(timeout) (2 * PROBE_INTERVAL_MIN(timeout))
 
 struct neighbor {
 	struct ip ip;
@@ -84,7 +79,8 @@ void reception_observe(struct responder *r, const struct link_peer *from, const 
 		       bool is_reply, usec_t now)
 {
 	struct link_test *link = link_find(&r->reception, from->ifindex);
-	usec_t prompt = PROMPT(r->peers.timeout);
+	/* The peers time out this long after they count as lost. */
+	usec_t prompt = 2 * POLL_INTERVAL(r->peers.timeout);
 
 	if (ip && !ip_is_unspecified(ip) && !probes_is_node_ip(r->probes, ip))
 		neighbor_add(link, (struct neighbor){*ip, from->mac});
@@ -163,13 +159,14 @@ bool responder_test_link(struct responder *r, unsigned ifindex)
 	return answered;
 }
 
+/* The interval doubles from POLL_INTERVAL up to the failure detection timeout. */
 static usec_t probe_interval(const struct responder *r, usec_t now)
 {
 	usec_t interval = now - r->reception.started_at;
 
-	if (interval < PROBE_INTERVAL_MIN(r->peers.timeout))
-		return PROBE_INTERVAL_MIN(r->peers.timeout);
-	return interval < PROBE_INTERVAL_MAX ? interval : PROBE_INTERVAL_MAX;
+	if (interval < POLL_INTERVAL(r->peers.timeout))
+		return POLL_INTERVAL(r->peers.timeout);
+	return interval < r->peers.timeout ? interval : r->peers.timeout;
 }
 
 void reception_tick(struct responder *r, usec_t now)

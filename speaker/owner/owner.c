@@ -20,9 +20,6 @@ static const int takeover_steps[] = {
 	[QUORUM_MAJORITY] = 4 * EPOCH_UNIT,
 };
 
-#define MOVES_FREE 2 /* An impaired owner is replaced this often before moves back off. */
-#define MOVES_MAX  8 /* maximum number of doublings of the backoff */
-
 /* The working state of one vip_update(). */
 struct round {
 	struct vip *v;

@@ -5,8 +5,6 @@
 #include "speaker/health/timers.h"
 #include "speaker/plan/vips.h"
 
-#define LINK_TESTS 3 /* consecutive rounds without a reply that show a link to have failed */
-
 /* ---- observing the health engine ---- */
 
 static void on_transition(void *user, const struct health_node *node, enum node_state from,
@@ -189,7 +187,7 @@ bool node_health_awaits_check(struct node_health *n, usec_t now)
 		checks_round(n->p->checks);
 	}
 	node_health_publish(n, now);
-	return checks_faults(n->p->checks) && now - n->peers_known_at < FIRST_CHECK_WAIT;
+	return checks_faults(n->p->checks) && now - n->peers_known_at < START_WAIT;
 }
 
 void node_health_links_changed(struct node_health *n, usec_t now)

@@ -6,8 +6,6 @@
 #include "speaker/layer2/conflict.h"
 #include "speaker/owner/node.h"
 
-#define CAUSE_WAIT USEC_PER_SEC /* for the cause of a move; longer than the delay of its Event */
-
 struct entry {
 	struct vip vip;
 	/* Service keys (owned), in the order in which the Services got the VIP */
@@ -215,7 +213,7 @@ static bool is_cause_known(const struct context *c)
 	const struct vip *vip = &c->e->vip;
 
 	if ((vip->reason != MOVE_OWNER_INELIGIBLE && vip->reason != MOVE_PREFERRED) ||
-	    !vip->previous || c->now - vip->since > CAUSE_WAIT)
+	    !vip->previous || c->now - vip->since > CLAIM_WAIT)
 		return false;
 	const struct health_node *node = health_find(c->v->p->health, vip->previous);
 

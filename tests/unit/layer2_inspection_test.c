@@ -1,6 +1,7 @@
 /*
  * The test for switches that drop a proxy's ARP replies.
  */
+#include "speaker/health/timers.h"
 #include "speaker/layer2/inspection.h"
 #include "tests/unit/helpers.h"
 
@@ -114,7 +115,7 @@ static void test_loss_is_inconclusive(void **state)
 	lab->inspects = true;
 	lab->lost = 2 * INSPECTION_ROUNDS - 4;
 	assert_false(is_blocked_after(lab, 2000 * MS, true));
-	assert_true(is_blocked_after(lab, 3200 * MS, true));
+	assert_true(is_blocked_after(lab, PROBE_RETRY + 200 * MS, true));
 }
 
 static void test_owner_without_ipv4_is_not_tested(void **state)

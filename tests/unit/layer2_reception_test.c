@@ -132,7 +132,7 @@ static void test_deaf_link_stays_silent(void **state)
 	lose_peers_and_take_vip(lab);
 	run(lab, 10000 * MS);
 	assert_int_equal(lab->announcements[1], 0);
-	assert_in_range(lab->requests, 10, 16);
+	assert_in_range(lab->requests, 17, 23); /* The interval doubles up to the timeout. */
 	/* No neighbor is known on the second link, so its silence is no evidence. */
 	assert_int_equal(lab->announcements[2], 2 * RESPONDER_ROUNDS);
 }
