@@ -159,6 +159,50 @@ spec:
               dualStackAddressFamily:
                 description: See v1beta2.
                 type: boolean
+              peerAddressFrom:
+                description: See v1beta2.
+                type: object
+                properties:
+                  defaultGateway:
+                    description: See v1beta2.
+                    type: string
+                    enum: [IPv4, IPv6]
+                  label:
+                    description: See v1beta2.
+                    type: string
+                  annotation:
+                    description: See v1beta2.
+                    type: string
+              sourceAddressFrom:
+                description: See v1beta2.
+                type: object
+                properties:
+                  label:
+                    description: See v1beta2.
+                    type: string
+                  annotation:
+                    description: See v1beta2.
+                    type: string
+              myASNFrom:
+                description: See v1beta2.
+                type: object
+                properties:
+                  label:
+                    description: See v1beta2.
+                    type: string
+                  annotation:
+                    description: See v1beta2.
+                    type: string
+              peerASNFrom:
+                description: See v1beta2.
+                type: object
+                properties:
+                  label:
+                    description: See v1beta2.
+                    type: string
+                  annotation:
+                    description: See v1beta2.
+                    type: string
           status:
             description: A summary of the sessions, written by the operator.
             type: object
@@ -167,6 +211,10 @@ spec:
                 description: >-
                   Established and total sessions with this peer, such as "2/3". See the BGPSession
                   objects for details.
+                type: string
+              nodeErrors:
+                description: >-
+                  The first five nodes on which a per-node value is missing or invalid, one per line.
                 type: string
     subresources:
       status: {}
@@ -205,17 +253,20 @@ spec:
           spec:
             description: The BGP session parameters.
             type: object
-            required: [myASN]
+            anyOf:
+            - required: [myASN]
+            - required: [myASNFrom]
             properties:
               myASN:
-                description: Local AS number.
+                description: Local AS number. Exactly one of myASN and myASNFrom is required.
                 type: integer
                 format: int64
                 minimum: 0
                 maximum: 4294967295
               peerASN:
                 description: >-
-                  AS number of the peer. Exactly one of peerASN and dynamicASN is required.
+                  AS number of the peer. Exactly one of peerASN, peerASNFrom and dynamicASN is
+                  required.
                 type: integer
                 format: int64
                 minimum: 0
@@ -234,7 +285,8 @@ spec:
                 enum: [internal, external]
               peerAddress:
                 description: >-
-                  IP address of the peer. Exactly one of peerAddress and interface is required.
+                  IP address of the peer. Without peerAddressFrom, exactly one of peerAddress and
+                  interface is required.
                 type: string
               interface:
                 description: Interface on which to discover the peer, for BGP unnumbered.
@@ -348,6 +400,58 @@ spec:
                   session.
                 type: boolean
                 default: false
+              peerAddressFrom:
+                description: >-
+                  Takes peerAddress from each node. Set exactly one member. With interface, only that
+                  interface is used. This field is a metallb-c extension.
+                type: object
+                properties:
+                  defaultGateway:
+                    description: IP family of the default gateway to peer with.
+                    type: string
+                    enum: [IPv4, IPv6]
+                  label:
+                    description: Key of the Node label that has the value.
+                    type: string
+                  annotation:
+                    description: Key of the Node annotation that has the value.
+                    type: string
+              sourceAddressFrom:
+                description: >-
+                  Takes sourceAddress from each node. Set exactly one member.
+                  This field is a metallb-c extension.
+                type: object
+                properties:
+                  label:
+                    description: Key of the Node label that has the value.
+                    type: string
+                  annotation:
+                    description: Key of the Node annotation that has the value.
+                    type: string
+              myASNFrom:
+                description: >-
+                  Takes myASN from each node. Set exactly one member.
+                  This field is a metallb-c extension.
+                type: object
+                properties:
+                  label:
+                    description: Key of the Node label that has the value.
+                    type: string
+                  annotation:
+                    description: Key of the Node annotation that has the value.
+                    type: string
+              peerASNFrom:
+                description: >-
+                  Takes peerASN from each node. Set exactly one member.
+                  This field is a metallb-c extension.
+                type: object
+                properties:
+                  label:
+                    description: Key of the Node label that has the value.
+                    type: string
+                  annotation:
+                    description: Key of the Node annotation that has the value.
+                    type: string
           status:
             description: A summary of the sessions, written by the operator.
             type: object
@@ -356,6 +460,10 @@ spec:
                 description: >-
                   Established and total sessions with this peer, such as "2/3". See the BGPSession
                   objects for details.
+                type: string
+              nodeErrors:
+                description: >-
+                  The first five nodes on which a per-node value is missing or invalid, one per line.
                 type: string
     subresources:
       status: {}

@@ -42,7 +42,7 @@ spec:
               address:
                 description: >-
                   IP address of the peer, or the interface name until an unnumbered peer is
-                  discovered.
+                  discovered. Empty while a per-node value of the BGPPeer is missing or invalid.
                 type: string
               vrf:
                 description: VRF of the session. Empty for the default VRF.

@@ -152,6 +152,16 @@ struct bgpadvertisement {
 
 #define DURATION_UNSET INT64_MIN /* marks an absent nanosecond field */
 
+/* The values of a BGPPeer that can differ between nodes (metallb-c only). */
+enum peer_value { PEER_ADDRESS, PEER_SOURCE, PEER_MY_ASN, PEER_PEER_ASN, PEER_VALUE_COUNT };
+
+/* peerAddressFrom, sourceAddressFrom, myASNFrom or peerASNFrom. */
+struct peer_value_source {
+	const char *label, *annotation; /* keys in the Node's metadata */
+	const char *default_gateway;    /* "IPv4", "IPv6" or ""; NULL except for PEER_ADDRESS */
+	bool present;
+};
+
 struct bgppeer {
 	struct api_object obj;
 	int64_t my_asn, peer_asn, local_asn; /* 0 when absent */
@@ -166,6 +176,8 @@ struct bgppeer {
 	bool graceful_restart, ebgp_multihop, disable_mp, dual_stack;
 	/* The established and total session counts from the status, such as "2/3"; "" if absent. */
 	const char *sessions;
+	const char *node_errors; /* status.nodeErrors */
+	struct peer_value_source from[PEER_VALUE_COUNT];
 };
 
 #define BFD_UNSET (-1)
@@ -208,6 +220,9 @@ struct bgp_session_status {
 #define BGP_SESSION_CONNECTING  "Connecting" /* The first attempt is in progress. */
 #define BGP_SESSION_DOWN        "Down"
 #define BGP_SESSION_UNKNOWN     "Unknown" /* The node is not reporting. */
+
+/* Reports whether the session is down because a per-node value is missing or invalid. */
+bool bgp_session_is_unresolved(const struct bgp_session_status *s);
 
 /* One entry of a status.conditions list. */
 struct api_condition {

@@ -88,6 +88,12 @@ struct config_bfd {
 	bool echo_mode, passive_mode;
 };
 
+/* The key of a Node label or annotation. */
+struct config_node_key {
+	const char *key; /* NULL when unset */
+	bool annotation;
+};
+
 struct config_peer {
 	const char *name;
 	uint32_t my_asn, peer_asn, local_asn;
@@ -108,6 +114,10 @@ struct config_peer {
 	bool password_from_secret;
 	const char *bfd_profile, *vrf; /* "" when unset */
 	bool graceful_restart, ebgp_multihop, disable_mp, dual_stack;
+	/* The sources of per-node values, which are 0 or IP_NONE until config_peer_resolve(). */
+	struct config_node_key from[PEER_VALUE_COUNT];
+	/* The peer is the node's default gateway of this family, which only the speaker knows. */
+	enum ip_family gateway_family;
 };
 
 #define CONFIG_PASSWORD_MAX 80 /* TCP_MD5SIG_MAXKEYLEN */
@@ -121,6 +131,17 @@ struct config_peer_error {
 
 /* Validates a peer's session parameters. Returns false with the first error in *fault. */
 bool config_peer_check(const struct config_peer *p, struct config_peer_error *fault)
+	__attribute__((warn_unused_result));
+
+/* Reports whether the peer takes any value from the node. */
+bool config_peer_is_per_node(const struct config_peer *p);
+/*
+ * Copies the peer to *out, with the values from the labels and annotations of `node`, which may be
+ * NULL. If a value is missing or invalid, fills in none, and returns false with the field and the
+ * key in `err`.
+ */
+bool config_peer_resolve(const struct config_peer *p, const struct meta *node,
+			 struct config_peer *out, struct err *err)
 	__attribute__((warn_unused_result));
 
 /* Returns whether the peer has the ASN that this node presents to it (iBGP). */

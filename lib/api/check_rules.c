@@ -74,6 +74,9 @@ void check_rules(struct check *c, enum api_kind kind, const char *api_version, j
 	case API_BGPPEER:
 		if (strcmp(api_version, "metallb.io/v1beta1") == 0)
 			break;
+		if (decode_member(json, "spec") && !member(json, "spec", "myASN") &&
+		    !member(json, "spec", "myASNFrom")) /* anyOf in the CRD */
+			check_add_at(c, "spec.myASN", SCHEMA_REQUIRED, "is required");
 		check_connect_time(c, json);
 		check_immutable(c, json, old, "spec", "enableGracefulRestart");
 		break;

@@ -168,9 +168,30 @@ static const struct field peer_secret_fields[] = {
 };
 static const struct shape peer_secret = SHAPE(peer_secret_fields, struct bgppeer);
 
+#define SOURCE(member) offsetof(struct peer_value_source, member)
+
+static const char *const gateway_families[] = {"IPv4", "IPv6", NULL};
+
+static const struct field value_source_fields[] = {
+	{"label", FT_STRING, 0, SOURCE(label)},
+	{"annotation", FT_STRING, 0, SOURCE(annotation)},
+};
+static const struct shape value_source = SHAPE(value_source_fields, struct peer_value_source);
+static const struct field address_source_fields[] = {
+	{"label", FT_STRING, 0, SOURCE(label)},
+	{"annotation", FT_STRING, 0, SOURCE(annotation)},
+	{"defaultGateway", FT_STRING, 0, SOURCE(default_gateway), .enums = gateway_families},
+};
+static const struct shape address_source = SHAPE(address_source_fields, struct peer_value_source);
+
+#define FROM(name, value, source)                                                                  \
+	{                                                                                          \
+		name, FT_OBJECT, 0, PEER(from[value]), .shape = &(source),                         \
+						       .present = PEER(from[value].present)        \
+	}
+
 static const struct field peer_spec_fields[] = {
-	{"myASN", FT_INT, FF_REQUIRED | FF_INT64 | FF_MIN | FF_MAX, PEER(my_asn), .min = 0,
-	 .max = UINT32_MAX},
+	{"myASN", FT_INT, FF_INT64 | FF_MIN | FF_MAX, PEER(my_asn), .min = 0, .max = UINT32_MAX},
 	{"peerASN", FT_INT, FF_INT64 | FF_MIN | FF_MAX, PEER(peer_asn), .min = 0,
 	 .max = UINT32_MAX},
 	{"localASN", FT_INT, FF_INT64 | FF_MIN | FF_MAX, PEER(local_asn), .min = 1,
@@ -196,10 +217,15 @@ static const struct field peer_spec_fields[] = {
 	{"vrf", FT_STRING, 0, PEER(vrf)},
 	{"disableMP", FT_BOOL, FF_DEFAULT, PEER(disable_mp)},
 	{"dualStackAddressFamily", FT_BOOL, FF_DEFAULT, PEER(dual_stack)},
+	FROM("peerAddressFrom", PEER_ADDRESS, address_source),
+	FROM("sourceAddressFrom", PEER_SOURCE, value_source),
+	FROM("myASNFrom", PEER_MY_ASN, value_source),
+	FROM("peerASNFrom", PEER_PEER_ASN, value_source),
 };
 static const struct shape peer_spec = SHAPE(peer_spec_fields, struct bgppeer);
 static const struct field peer_status_fields[] = {
 	{"sessions", FT_STRING, 0, PEER(sessions)},
+	{"nodeErrors", FT_STRING, 0, PEER(node_errors)},
 };
 static const struct shape peer_status = SHAPE(peer_status_fields, struct bgppeer);
 static const struct field peer_fields[] = {
@@ -237,6 +263,10 @@ static const struct field v1beta1_peer_spec_fields[] = {
 	{"vrf", FT_STRING, 0, PEER(vrf)},
 	{"disableMP", FT_BOOL, 0, PEER(disable_mp)},
 	{"dualStackAddressFamily", FT_BOOL, 0, PEER(dual_stack)},
+	FROM("peerAddressFrom", PEER_ADDRESS, address_source),
+	FROM("sourceAddressFrom", PEER_SOURCE, value_source),
+	FROM("myASNFrom", PEER_MY_ASN, value_source),
+	FROM("peerASNFrom", PEER_PEER_ASN, value_source),
 };
 
 static bool v1beta1_peer_finish(struct decoder *d, void *base)

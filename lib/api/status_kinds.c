@@ -2,6 +2,8 @@
  * Schema tables of the status kinds (ServiceL2Status, ServiceBGPStatus, BGPSession and
  * ConfigurationState), and of metav1.Condition as the CRDs define it.
  */
+#include <string.h>
+
 #include "lib/api/metallb_kinds.h"
 
 #define CONDITION(member) offsetof(struct api_condition, member)
@@ -170,3 +172,8 @@ static const struct field state_fields[] = {
 	{"status", FT_OBJECT, .shape = &state_status},
 };
 const struct shape configuration_state_shape = SHAPE(state_fields, struct configuration_state);
+
+bool bgp_session_is_unresolved(const struct bgp_session_status *s)
+{
+	return !*s->address && *s->last_error && strcmp(s->state, BGP_SESSION_DOWN) == 0;
+}

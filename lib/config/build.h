@@ -176,6 +176,8 @@ bool build_communities_of(struct build *b, const struct bgpadvertisement *in,
 			  struct config_bgpadv *out);
 /* Validates the BGPPeers and fills b->peers (peers.c). */
 void build_peers(struct build *b);
+/* Validates the fields that take a value from the node, and copies them to `out`. */
+bool build_peer_sources(struct build *b, const struct bgppeer *p, struct config_peer *out);
 /* With the frr-k8s backend, rejects peers that conflict with an older peer (peer_pairs.c). */
 void check_peer_pairs(struct build *b);
 /* Validates the IPAddressPools and fills b->pools (pools.c). */

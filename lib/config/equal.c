@@ -83,6 +83,15 @@ static bool pool_eq(const struct config_pool *a, const struct config_pool *b)
 	       selectors_eq(&a->service_selectors, &b->service_selectors) && pool_advs_eq(a, b);
 }
 
+static bool peer_sources_eq(const struct config_peer *a, const struct config_peer *b)
+{
+	for (enum peer_value v = 0; v < PEER_VALUE_COUNT; v++)
+		if (!str_eq(a->from[v].key ?: "", b->from[v].key ?: "") ||
+		    a->from[v].annotation != b->from[v].annotation)
+			return false;
+	return a->gateway_family == b->gateway_family;
+}
+
 static bool peer_eq(const struct config_peer *a, const struct config_peer *b)
 {
 	return str_eq(a->name, b->name) && a->my_asn == b->my_asn && a->peer_asn == b->peer_asn &&
@@ -98,7 +107,8 @@ static bool peer_eq(const struct config_peer *a, const struct config_peer *b)
 	       a->password_from_secret == b->password_from_secret &&
 	       str_eq(a->bfd_profile, b->bfd_profile) && str_eq(a->vrf, b->vrf) &&
 	       a->graceful_restart == b->graceful_restart && a->ebgp_multihop == b->ebgp_multihop &&
-	       a->disable_mp == b->disable_mp && a->dual_stack == b->dual_stack;
+	       a->disable_mp == b->disable_mp && a->dual_stack == b->dual_stack &&
+	       peer_sources_eq(a, b);
 }
 
 static bool bfd_eq(const struct config_bfd *a, const struct config_bfd *b)

@@ -170,10 +170,12 @@ bool config_peer_is_internal(const struct config_peer *p)
 {
 	if (p->dynamic_asn && *p->dynamic_asn)
 		return strcmp(p->dynamic_asn, "internal") == 0;
-	return p->peer_asn == (p->local_asn ? p->local_asn : p->my_asn);
+	return p->peer_asn != 0 && p->peer_asn == (p->local_asn ? p->local_asn : p->my_asn);
 }
 
 bool config_peer_has_family(const struct config_peer *p, const struct ip *ip)
 {
-	return p->dual_stack || p->address.family == IP_NONE || p->address.family == ip->family;
+	enum ip_family family = p->gateway_family ? p->gateway_family : p->address.family;
+
+	return p->dual_stack || family == IP_NONE || family == ip->family;
 }

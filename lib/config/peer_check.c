@@ -41,9 +41,12 @@ static bool check_asns(const struct config_peer *p, struct config_peer_error *fa
 {
 	bool dynamic = is_set(p->dynamic_asn);
 
-	if (p->my_asn == 0)
+	if (p->my_asn == 0 && !p->from[PEER_MY_ASN].key)
 		return reject(fault, "spec.myASN", "must not be 0");
-	if (p->peer_asn == 0 && !dynamic)
+	if (p->from[PEER_PEER_ASN].key && dynamic)
+		return reject_strict(fault, "spec.peerASNFrom",
+				     "cannot be used with spec.dynamicASN");
+	if (p->peer_asn == 0 && !p->from[PEER_PEER_ASN].key && !dynamic)
 		return reject(fault, "spec.peerASN", "peerASN or dynamicASN is required");
 	if (p->peer_asn != 0 && dynamic)
 		return reject(fault, "spec.dynamicASN",
@@ -51,7 +54,7 @@ static bool check_asns(const struct config_peer *p, struct config_peer_error *fa
 	if (dynamic && strcmp(p->dynamic_asn, "internal") != 0 &&
 	    strcmp(p->dynamic_asn, "external") != 0)
 		return reject(fault, "spec.dynamicASN", "must be internal or external");
-	if (p->peer_asn == p->my_asn && p->ebgp_multihop)
+	if (p->peer_asn != 0 && p->peer_asn == p->my_asn && p->ebgp_multihop)
 		return reject(fault, "spec.ebgpMultiHop",
 			      "cannot be used with iBGP (peerASN equals myASN)");
 	return true;
@@ -60,14 +63,15 @@ static bool check_asns(const struct config_peer *p, struct config_peer_error *fa
 static bool check_addresses(const struct config_peer *p, struct config_peer_error *fault)
 {
 	char peer[IP_STR_MAX], source[IP_STR_MAX];
+	bool from_node = p->from[PEER_ADDRESS].key || p->gateway_family != IP_NONE;
 
 	ip_format(&p->address, peer);
-	if (!*peer && !is_set(p->interface))
+	if (!*peer && !from_node && !is_set(p->interface))
 		return reject(fault, "spec.peerAddress", "peerAddress or interface is required");
-	if (*peer && is_set(p->interface))
+	if (*peer && !from_node && is_set(p->interface))
 		return reject(fault, "spec.interface",
 			      "peerAddress and interface are mutually exclusive");
-	if (p->address.family == IP_V6 && ip_is_link_local(&p->address))
+	if (p->address.family == IP_V6 && ip_is_link_local(&p->address) && !is_set(p->interface))
 		return reject_strict(fault, "spec.peerAddress",
 				     "%s is link-local; use spec.interface instead", peer);
 	if (p->source_address.family != IP_NONE && *peer &&
@@ -75,6 +79,11 @@ static bool check_addresses(const struct config_peer *p, struct config_peer_erro
 		return reject_strict(fault, "spec.sourceAddress",
 				     "%s is not in the same address family as peerAddress %s",
 				     ip_format(&p->source_address, source), peer);
+	if (p->source_address.family != IP_NONE && p->gateway_family != IP_NONE &&
+	    p->source_address.family != p->gateway_family)
+		return reject_strict(fault, "spec.sourceAddress",
+				     "%s is not in the address family of the default gateway",
+				     ip_format(&p->source_address, source));
 	if (p->router_id.family == IP_V6)
 		return reject_strict(fault, "spec.routerID", "must be an IPv4 address, not %s",
 				     ip_format(&p->router_id, source));

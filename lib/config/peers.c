@@ -148,7 +148,8 @@ static bool build_peer(struct build *b, const struct bgppeer *p, struct config_p
 					   "the frr-k8s backends do not support TTL security; "
 					   "remove the field, or use the native or frr backend");
 	derive_timers(p, out);
-	if (!parse_addresses(b, p, out) || !check_values(b, p, out) ||
+	if (!build_peer_sources(b, p, out) || !parse_addresses(b, p, out) ||
+	    !check_values(b, p, out) ||
 	    !check_selectors(b, &p->obj, "spec.nodeSelectors", &p->node_selectors) ||
 	    !check_references(b, p, out))
 		return false;

@@ -4,6 +4,7 @@
  */
 #include "operator/peers/peer_status.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "metallb/json.h"
@@ -11,6 +12,8 @@
 
 #define DEBOUNCE_DELAY                                                                             \
 	(2 * USEC_PER_SEC) /* batches writes, because every speaker watches BGPPeers */
+
+#define NODE_ERRORS_MAX 5 /* nodes that status.nodeErrors names */
 
 #define PEER    "peer "
 #define SESSION "session "
@@ -89,12 +92,32 @@ void peer_status_listed(struct peer_status *p)
 
 /* ---- desired state ---- */
 
+static int node_cmp(const void *a, const void *b)
+{
+	return strcmp((*(const struct bgp_session_status *const *)a)->node,
+		      (*(const struct bgp_session_status *const *)b)->node);
+}
+
+/* Sorts the sessions by node, and appends the errors of the first ones to `out`. */
+static void node_errors_format(const struct bgp_session_status **list, size_t n, struct buf *out)
+{
+	qsort(list, n, sizeof(*list), node_cmp);
+	for (size_t i = 0; i < n && i < NODE_ERRORS_MAX; i++)
+		buf_printf(out, "%snode %s: %s", i ? "\n" : "", list[i]->node, list[i]->last_error);
+	if (n > NODE_ERRORS_MAX)
+		buf_printf(out, "\nand %zu more", n - NODE_ERRORS_MAX);
+}
+
 static void peer_next(const struct peer_status *p, const char *name, struct write_request *step)
 {
 	const struct bgppeer *peer = cache_find(p->cache, API_BGPPEER, p->spec.ns, name);
 	const struct kube_store *store = cache_store(p->cache, API_BGPSESSION);
+	_cleanup_free_ const struct bgp_session_status **unresolved =
+		xcalloc(kube_store_count(store) + 1, sizeof(*unresolved));
+	_cleanup_(buf_fini) struct buf errors = {0};
 	const struct bgp_session_status *s;
-	size_t pos = 0, n = 0, up = 0;
+	size_t pos = 0, n = 0, up = 0, n_unresolved = 0;
+	json_object *status;
 	const char *text;
 
 	while ((s = kube_store_next(store, &pos, NULL))) {
@@ -102,14 +125,21 @@ static void peer_next(const struct peer_status *p, const char *name, struct writ
 			continue;
 		n++;
 		up += strcmp(s->state, BGP_SESSION_ESTABLISHED) == 0;
+		if (bgp_session_is_unresolved(s))
+			unresolved[n_unresolved++] = s;
 	}
 	text = n > 0 ? arena_printf(step->arena, "%zu/%zu", up, n) : "";
-	if (!peer || strcmp(peer->sessions, text) == 0)
+	node_errors_format(unresolved, n_unresolved, &errors);
+	if (!peer ||
+	    (strcmp(peer->sessions, text) == 0 && strcmp(peer->node_errors, buf_str(&errors)) == 0))
 		return;
 	step->verb = WRITER_MERGE_PATCH;
 	step->ref = (struct kube_ref){&kube_bgppeers, p->spec.ns, arena_strdup(step->arena, name),
 				      "status"};
-	json_write(&step->body, "{'status':{'sessions':%s}}", n > 0 ? text : NULL);
+	status = json_new("{'sessions':%s}", n > 0 ? text : NULL);
+	if (errors.len > 0 || *peer->node_errors)
+		json_set(status, "{'nodeErrors':%s}", errors.len > 0 ? buf_str(&errors) : NULL);
+	json_write(&step->body, "{'status':%p}", status);
 }
 
 static void session_next(struct peer_status *p, const char *name, struct write_request *step)

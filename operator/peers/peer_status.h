@@ -1,7 +1,8 @@
 /*
  * Aggregates the speakers' BGPSessions into BGPPeer.status.sessions as established/total, such as
- * "2/3". Also sets the sessions of a NotReady node to Unknown, which a failed speaker cannot do
- * itself. No I/O; an API writer (writer.h) sends the requests.
+ * "2/3", and lists the nodes that lack a per-node value in status.nodeErrors. Also sets the
+ * sessions of a NotReady node to Unknown, which a failed speaker cannot do itself. No I/O; an API
+ * writer (writer.h) sends the requests.
  */
 #ifndef OPERATOR_PEER_STATUS_H
 #define OPERATOR_PEER_STATUS_H

@@ -47,6 +47,10 @@ static const struct {
 	{"vrf", json_type_string, false},
 	{"disableMP", json_type_boolean, true},
 	{"dualStackAddressFamily", json_type_boolean, true},
+	{"peerAddressFrom", json_type_object, false},
+	{"sourceAddressFrom", json_type_object, false},
+	{"myASNFrom", json_type_object, false},
+	{"peerASNFrom", json_type_object, false},
 };
 
 /* Fields that v1beta1 always has, with their zero values. */
@@ -55,10 +59,8 @@ static const struct {
 	const char *text; /* NULL: the number 0 */
 	bool implied;     /* omitting the field in v1beta1 implies this value */
 } always_v1[] = {
-	{"peerASN", NULL, false},
-	{"peerAddress", "", false},
-	{"holdTime", "0s", true},
-	{"keepaliveTime", "0s", true},
+	{"myASN", NULL, false},   {"peerASN", NULL, false},      {"peerAddress", "", false},
+	{"holdTime", "0s", true}, {"keepaliveTime", "0s", true},
 };
 
 static struct json_object *empty_value(size_t i)

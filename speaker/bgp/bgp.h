@@ -70,6 +70,10 @@ struct bgp_peer_config {
 	/* Omit the N bit (RFC 8538), so that the peer drops the routes when its hold timer expires.
 	 */
 	bool no_graceful_notification;
+	bool per_node; /* The addresses or ASNs come from the node, which can move to another rack.
+			*/
+	/* Why a per-node value is unknown. Such a peer never connects, and reports this error. */
+	const char *unresolved;
 };
 
 /*

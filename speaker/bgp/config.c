@@ -69,6 +69,7 @@ void bgp_peer_config_build(const struct config_peer *peer, enum bgp_backend back
 		.graceful_restart = peer->graceful_restart,
 		.restart_s = RESTART_DEFAULT_S,
 		.default_local_pref = d->local_pref,
+		.per_node = config_peer_is_per_node(peer),
 	};
 	if (peer->dynamic_asn && strcmp(peer->dynamic_asn, "internal") == 0)
 		out->dynamic = BGP_DYNAMIC_INTERNAL;
@@ -104,7 +105,9 @@ static struct config_peer peer_of(const struct bgp_peer_config *c)
 		.my_asn = c->local_asn,
 		.peer_asn = c->peer_asn,
 		.dynamic_asn = dynamic[c->dynamic],
-		.address = c->address,
+		/* Unlike spec.peerAddress, a per-node address can be bound to an interface. */
+		.address =
+			c->per_node && c->interface && *c->interface ? (struct ip){0} : c->address,
 		.interface = c->interface,
 		.source_address = c->source,
 		.hold_ns = c->hold_s * SEC_NS,
@@ -119,6 +122,8 @@ bool bgp_peer_config_check(const struct bgp_peer_config *c, struct err *err)
 	const struct config_peer peer = peer_of(c);
 	struct config_peer_error fault;
 
+	if (c->unresolved && *c->unresolved)
+		return true;
 	if (!config_peer_check(&peer, &fault))
 		return err_set(err, "%s: %s", fault.field, fault.message);
 	if (c->families == 0)
@@ -143,5 +148,6 @@ bool bgp_peer_config_same_session(const struct bgp_peer_config *a, const struct 
 	       a->hold_s == b->hold_s && a->keepalive_s == b->keepalive_s && a->ttl == b->ttl &&
 	       a->min_ttl == b->min_ttl && a->graceful_restart == b->graceful_restart &&
 	       a->restart_s == b->restart_s &&
-	       a->no_graceful_notification == b->no_graceful_notification;
+	       a->no_graceful_notification == b->no_graceful_notification &&
+	       str_eq(a->unresolved, b->unresolved);
 }

@@ -13,6 +13,11 @@
 #define RETRY 1.0 /* seconds between checks of the interface and the advertisement timer */
 #define READS 16  /* messages per loop iteration */
 
+static bool is_unnumbered(const struct bgp_peer *p)
+{
+	return p->cfg.address.family == IP_NONE && !*p->cfg.unresolved;
+}
+
 static void notify_peers(struct bgp_discovery *d)
 {
 	struct bgp_router *r = &d->bgp->router;
@@ -20,7 +25,7 @@ static void notify_peers(struct bgp_discovery *d)
 	for (size_t i = 0; i < r->n_peers; i++) {
 		struct bgp_peer *p = r->peers[i];
 
-		if (p->cfg.address.family == IP_NONE && strcmp(p->cfg.interface, d->interface) == 0)
+		if (is_unnumbered(p) && strcmp(p->cfg.interface, d->interface) == 0)
 			bgp_peer_discovered(p, &d->neighbor.addr, d->ifindex, clock_now());
 	}
 	bgp_listeners_update(d->bgp);
@@ -205,7 +210,7 @@ void bgp_discoveries_update(struct bgp *b)
 		const struct bgp_peer *p = b->router.peers[i];
 		struct bgp_discovery *d;
 
-		if (p->cfg.address.family != IP_NONE)
+		if (!is_unnumbered(p))
 			continue;
 		d = discovery_get(b, p->cfg.interface);
 		d->used = true;

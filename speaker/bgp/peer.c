@@ -32,6 +32,7 @@ static void set_config(struct bgp_peer *p, const struct bgp_peer_config *cfg)
 	p->cfg.interface = copy(cfg->interface);
 	p->cfg.vrf = copy(cfg->vrf);
 	p->cfg.password = copy(cfg->password);
+	p->cfg.unresolved = copy(cfg->unresolved);
 	p->params = (struct bgp_fsm_params){
 		.connect_max = (cfg->connect_s ? cfg->connect_s : 1) * USEC_PER_SEC,
 		.hold_s = cfg->hold_s,
@@ -46,6 +47,7 @@ static void free_config(struct bgp_peer *p)
 	free_const(p->cfg.interface);
 	free_const(p->cfg.vrf);
 	free_const(p->cfg.password);
+	free_const(p->cfg.unresolved);
 }
 
 void bgp_peer_update_config(struct bgp_peer *p, const struct bgp_peer_config *cfg, usec_t now)
@@ -70,7 +72,12 @@ struct bgp_peer *bgp_peer_new(struct bgp_shared_state *shared, const struct bgp_
 
 	p->shared = shared;
 	set_config(p, cfg);
-	p->remote = cfg->address;
+	if (*p->cfg.unresolved) {
+		snprintf(p->last_error, sizeof(p->last_error), "%s", p->cfg.unresolved);
+		bgp_peer_event(p, BGP_EVENT_FAILED, "%s", p->last_error);
+	} else {
+		p->remote = cfg->address;
+	}
 	p->enabled = true;
 	p->last_transition = now;
 	p->accept_tokens = ACCEPT_BURST;

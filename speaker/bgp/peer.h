@@ -59,7 +59,7 @@ struct bgp_peer {
 	struct bgp_shared_state *shared;
 	struct bgp_peer_config cfg; /* strings owned */
 	struct bgp_fsm_params params;
-	struct ip remote; /* cfg.address, or discovered */
+	struct ip remote; /* cfg.address, or discovered; IP_NONE while cfg.unresolved is set */
 	unsigned ifindex; /* scope of a discovered link-local address */
 	bool enabled;
 	struct bgp_conn conn[BGP_CONNS];

@@ -104,6 +104,17 @@ static struct bgp_peer *add_peer(struct bgp_router *r, const struct bgp_peer_con
 	return p;
 }
 
+/*
+ * Reports whether the node has left the old peer's router, or returns to it as another neighbor.
+ * A graceful restart helper must then delete the routes, which no session will refresh.
+ */
+static bool has_moved(const struct bgp_peer *old, const struct bgp_peer *p)
+{
+	return p->cfg.per_node &&
+	       (!ip_eq(&old->remote, &p->remote) || !ip_eq(&old->cfg.source, &p->cfg.source) ||
+		strcmp(old->cfg.interface, p->cfg.interface) != 0);
+}
+
 /* Updates a peer in place or, if its session must be reset, replaces it and keeps its routes. */
 static struct bgp_peer *change_peer(struct bgp_router *r, struct bgp_peer *old,
 				    const struct bgp_peer_config *cfg, usec_t now)
@@ -117,7 +128,8 @@ static struct bgp_peer *change_peer(struct bgp_router *r, struct bgp_peer *old,
 	p = add_peer(r, cfg, now);
 	p->was_up = old->was_up;
 	p->counters = old->counters;
-	remove_peer(r, old, BGP_CEASE_CONFIG, "the peer's configuration changed", now);
+	remove_peer(r, old, has_moved(old, p) ? BGP_CEASE_DECONFIGURED : BGP_CEASE_CONFIG,
+		    "the peer's configuration changed", now);
 	if (!r->draining) {
 		bgp_rib_fini(&p->rib);
 		bgp_rib_move(&p->rib, &old->rib);

@@ -24,8 +24,8 @@ struct links *links_free(struct links *l);
 
 /*
  * Applies a netlink event. Returns whether a relevant interface changed. An excluded interface is
- * relevant only if it has an IP other than a link-local one, or was passed to links_follow(). So
- * pod interfaces are stored, but cause no work.
+ * relevant only if it has an IP other than a link-local one or a default route, or was passed to
+ * links_follow(). So pod interfaces are stored, but cause no work.
  */
 bool links_apply(struct links *l, const struct nl_event *event);
 /* Makes the interface with this name relevant even if it is excluded. Ignores "". */
@@ -50,6 +50,22 @@ void links_routes_begin(struct links *l);
  * Borrowed until the next change.
  */
 const struct ip *links_gateways(const struct links *l, size_t *n);
+/* Reports whether the gateway of a default route is on the interface. */
+bool links_has_default_route(const struct links *l, unsigned ifindex);
+
+struct links_gateway {
+	struct ip ip;
+	char interface[NL_NAME_MAX];
+};
+
+/*
+ * Replaces *gateway with the best default gateway in `vrf`, or in the main table for "". Considers
+ * the links that have carrier, and only `interface` unless it is "". The lowest metric wins, then
+ * the highest IPv6 router preference, then *gateway itself, then the lowest IP. Returns whether
+ * *gateway changed, which it does not if there is no default gateway.
+ */
+bool links_choose_gateway(const struct links *l, enum ip_family family, const char *interface,
+			  const char *vrf, struct links_gateway *gateway);
 
 /* Returns the names of all interfaces that are not excluded, up or down, allocated in `a`. */
 struct strs links_names(const struct links *l, struct arena *a);

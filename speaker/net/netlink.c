@@ -112,7 +112,13 @@ static bool event_handle(struct netlink *nl, const struct nl_event *e)
 	}
 	if ((e->type == NL_ROUTE || e->type == NL_ROUTE_DEL) && !e->dumped && e->prefix == 0)
 		dump_repeat(nl);
-	return links_apply(nl->links, e);
+	bool changed = links_apply(nl->links, e);
+
+	/* The kernel silently deletes the IPv4 routes of a link that goes down or loses an IP. */
+	if (changed && !e->dumped && e->type != NL_ADDR_NEW &&
+	    links_has_default_route(nl->links, e->ifindex))
+		dump_repeat(nl);
+	return changed;
 }
 
 static bool datagram_handle(struct netlink *nl, const uint8_t *p, size_t len)

@@ -4,6 +4,7 @@
  */
 #include "speaker/net/netlink_parse.h"
 
+#include <linux/icmpv6.h>
 #include <linux/if.h>
 #include <linux/if_addr.h>
 #include <linux/if_link.h>
@@ -158,8 +159,9 @@ static void next_hops_parse(const uint8_t *p, size_t len, int family, struct nl_
 
 		while (attr_next(&attrs, &attrs_len, &a))
 			if (a.type == RTA_GATEWAY)
-				attr_ip(&a, family,
-					i == 0 ? &e->gateway : &e->more_gateways[i - 1]);
+				attr_ip(&a, family, &e->next_hops[i].gateway);
+		e->next_hops[i].ifindex = (unsigned)hop.rtnh_ifindex;
+		e->gateway = e->next_hops[0].gateway;
 		p += hop.rtnh_len;
 		len -= hop.rtnh_len;
 	}
@@ -178,6 +180,7 @@ static const char *route_parse(const uint8_t *p, size_t len, struct nl_event *e)
 		return NULL;
 	}
 	e->prefix = info.rtm_dst_len;
+	e->main_table = info.rtm_table == RT_TABLE_MAIN;
 	p += NLMSG_ALIGN(sizeof(info));
 	len -= NLMSG_ALIGN(sizeof(info));
 	while (attr_next(&p, &len, &a)) {
@@ -187,6 +190,11 @@ static const char *route_parse(const uint8_t *p, size_t len, struct nl_event *e)
 			attr_ip(&a, info.rtm_family, &e->ip);
 		else if (a.type == RTA_GATEWAY)
 			attr_ip(&a, info.rtm_family, &e->gateway);
+		else if (a.type == RTA_PRIORITY)
+			e->metric = attr_u32(&a);
+		else if (a.type == RTA_PREF && a.len == 1)
+			e->preference = (*a.data == ICMPV6_ROUTER_PREF_HIGH) -
+					(*a.data == ICMPV6_ROUTER_PREF_LOW);
 		else if (a.type == RTA_MULTIPATH)
 			next_hops_parse(a.data, a.len, info.rtm_family, e);
 	}

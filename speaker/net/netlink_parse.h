@@ -48,8 +48,13 @@ struct nl_event {
 	unsigned addr_flags; /* IFA_F_* */
 	/* routes: `ip` is the preferred source IP or IP_NONE; `prefix` is 0 for a default route */
 	struct ip gateway; /* IP_NONE for a directly connected route */
-	struct ip
-		more_gateways[NL_NEXT_HOPS_MAX - 1]; /* of a multipath route; the rest is IP_NONE */
+	bool main_table;
+	uint32_t metric;
+	int preference; /* of an IPv6 router (RFC 4191): 1 is high, 0 medium and -1 low */
+	struct nl_next_hop {
+		struct ip gateway;
+		unsigned ifindex;
+	} next_hops[NL_NEXT_HOPS_MAX]; /* of a multipath route; the rest is zero */
 };
 
 /*

@@ -412,7 +412,7 @@ void plan_tick(struct plan *p, usec_t now)
 	balance_tick(&p->balance, &p->ctx, now);
 	shutdown_step(p);
 	if (sessions_deadline(p->sessions) <= now) {
-		sessions_invalidate_routes(p->sessions);
+		sessions_tick(p->sessions, now);
 		p->due = now;
 	}
 	if (p->nodes.replan) {
@@ -529,6 +529,8 @@ static bool handle_change(struct plan *p, enum api_kind kind, const char *key, c
 	case API_ENDPOINTSLICE:
 		return enqueue_services_of(p, before, after);
 	case API_NODE:
+		if (strcmp(key, p->ctx.opt->node_name) == 0)
+			sessions_node_changed(p->sessions);
 		if (!changes_affect_node(before, after))
 			return false;
 		p->config_dirty = p->view_dirty = true;
@@ -575,6 +577,7 @@ void plan_links_changed(struct plan *p, usec_t now)
 {
 	p->now = now;
 	node_health_links_changed(&p->nodes, now);
+	sessions_node_changed(p->sessions);
 	view_invalidate(p);
 }
 

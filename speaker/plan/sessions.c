@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "metallb/xalloc.h"
+#include "speaker/plan/local_peer.h"
 #include "speaker/plan/weights.h"
 
 /* The longest BGP drain during a node shutdown, when the speaker has little time left. */
@@ -12,9 +13,12 @@ struct sessions {
 	const struct plan_context *p;
 	const struct config *cfg;
 	struct bgp_router *router;
-	const struct config_peer **peers; /* the peers that select this node, sorted by name */
+	struct local_peer *local; /* the peers that select this node, sorted by name */
+	size_t n_local;
+	const struct config_peer **peers; /* those of `local` that the BGP engine accepted */
 	size_t n_peers;
-	char *names; /* the peer names, one per line, to detect changes */
+	usec_t resolve_at; /* when to resolve the per-node values again, or USEC_NEVER */
+	char *names;       /* the peer names, one per line, to detect changes */
 	enum sessions_mode mode;
 	unsigned changes;
 	bool routes_dirty;
@@ -96,6 +100,8 @@ void sessions_event(struct sessions *s, const struct bgp_event *ev)
 		return;
 	case BGP_EVENT_DOWN:
 		table_del(&s->established, ev->peer);
+		if (s->resolve_at != USEC_NEVER)
+			s->resolve_at = 0; /* There may be no session left to hold a gateway for. */
 		advertisements_publish(s);
 		outbox_log(n, LOG_ERROR, "BGP session down", "event", "sessionDown", "peer",
 			   ev->peer, "error", ev->text, NULL);
@@ -175,34 +181,77 @@ static void names_compare(struct sessions *s)
 	s->names = text;
 }
 
-void sessions_set_config(struct sessions *s, const struct config *cfg, usec_t now)
+static const struct local_peer *local_find(const struct sessions *s, const char *name)
 {
-	const struct options *opt = s->p->opt;
-	const struct node *self = cache_find(s->p->cache, API_NODE, NULL, opt->node_name);
-	_cleanup_free_ struct bgp_peer_config *desired =
-		xcalloc(cfg->n_peers + 1, sizeof(*desired));
+	for (size_t i = 0; i < s->n_local; i++)
+		if (strcmp(s->local[i].spec->name, name) == 0)
+			return &s->local[i];
+	return NULL;
+}
 
-	s->cfg = cfg;
-	s->peers = xreallocarray(s->peers, cfg->n_peers + 1, sizeof(struct config_peer *));
-	s->n_peers = 0;
-	for (size_t i = 0; i < cfg->n_peers; i++) {
-		if (!announce_peer_selects_node(&cfg->peers[i],
-						self ? &self->obj.meta.labels : NULL))
+/* Replaces s->local with the peers of s->cfg that select this node. */
+static void local_resolve(struct sessions *s, usec_t now)
+{
+	const struct node *self = cache_find(s->p->cache, API_NODE, NULL, s->p->opt->node_name);
+	struct local_peer_inputs in = {self ? &self->obj.meta : NULL, s->p->links};
+	struct local_peer *local = xcalloc(s->cfg->n_peers + 1, sizeof(*local));
+	size_t n = 0;
+
+	s->resolve_at = USEC_NEVER;
+	for (size_t i = 0; i < s->cfg->n_peers; i++) {
+		const struct config_peer *spec = &s->cfg->peers[i];
+
+		if (!announce_peer_selects_node(spec, self ? &self->obj.meta.labels : NULL))
 			continue;
-		bgp_peer_config_build(&cfg->peers[i], opt->backend, &desired[s->n_peers]);
-		s->peers[s->n_peers++] = &cfg->peers[i];
+		in.previous = spec->gateway_family ? local_find(s, spec->name) : NULL;
+		in.established = table_find(&s->established, spec->name);
+		local_peer_resolve(spec, &in, now, &local[n]);
+		if (local[n].switch_at < s->resolve_at)
+			s->resolve_at = local[n].switch_at;
+		n++;
+	}
+	free(s->local);
+	s->local = local;
+	s->n_local = n;
+}
+
+static void peers_apply(struct sessions *s, usec_t now)
+{
+	_cleanup_free_ struct bgp_peer_config *desired =
+		xcalloc(s->cfg->n_peers + 1, sizeof(*desired));
+
+	local_resolve(s, now);
+	s->n_peers = s->n_local;
+	s->peers = xreallocarray(s->peers, s->n_peers + 1, sizeof(struct config_peer *));
+	for (size_t i = 0; i < s->n_peers; i++) {
+		s->peers[i] = &s->local[i].peer;
+		bgp_peer_config_build(s->peers[i], s->p->opt->backend, &desired[i]);
+		desired[i].unresolved = s->local[i].error.msg;
 	}
 	if (s->router) {
 		bgp_router_set_peers(s->router, desired, s->n_peers, now);
 		drop_rejected(s);
 	}
-	extras_reject(s);
 	names_compare(s);
 	advertisements_publish(s);
 	s->routes_dirty = true;
 	s->changes |= SESSIONS_NEW_PEERS;
 	if (s->mode != SESSIONS_ANNOUNCE && !sessions_is_draining(s))
 		s->changes |= SESSIONS_DRAINED; /* The last draining peer may have been removed. */
+}
+
+void sessions_set_config(struct sessions *s, const struct config *cfg, usec_t now)
+{
+	s->cfg = cfg;
+	peers_apply(s, now);
+	extras_reject(s);
+}
+
+void sessions_node_changed(struct sessions *s)
+{
+	for (size_t i = 0; i < s->n_local; i++)
+		if (config_peer_is_per_node(s->local[i].spec))
+			s->resolve_at = 0;
 }
 
 struct strs sessions_peers_of(const struct sessions *s, const struct record *r, struct arena *a)
@@ -327,7 +376,16 @@ void sessions_flush(struct sessions *s, usec_t now)
 
 usec_t sessions_deadline(const struct sessions *s)
 {
-	return s->routes_dirty ? USEC_NEVER : weights_deadline(s->weights);
+	usec_t weights = s->routes_dirty ? USEC_NEVER : weights_deadline(s->weights);
+
+	return weights < s->resolve_at ? weights : s->resolve_at;
+}
+
+void sessions_tick(struct sessions *s, usec_t now)
+{
+	if (s->resolve_at <= now)
+		peers_apply(s, now);
+	s->routes_dirty = true;
 }
 
 /* ---- readiness ---- */
@@ -425,6 +483,7 @@ struct sessions *sessions_new(const struct plan_context *p, struct bgp_router *r
 	s->p = p;
 	s->router = router;
 	s->frrk8s_deleted = true;
+	s->resolve_at = USEC_NEVER;
 	table_init(&s->established);
 	s->weights = weights_new();
 	return s;
@@ -437,6 +496,7 @@ struct sessions *sessions_free(struct sessions *s)
 	table_fini(&s->established);
 	weights_free(s->weights);
 	arena_free(s->previous_arena);
+	free(s->local);
 	free(s->peers);
 	free(s->names);
 	free(s);

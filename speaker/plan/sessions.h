@@ -23,6 +23,8 @@ struct sessions *sessions_free(struct sessions *s); /* Accepts and returns NULL.
  * Applies a change to the configuration or this node's labels. Borrows `cfg` until the next call.
  */
 void sessions_set_config(struct sessions *s, const struct config *cfg, usec_t now);
+/* Reports a change to this node's annotations or interfaces, which per-node values depend on. */
+void sessions_node_changed(struct sessions *s);
 /* Makes the next sessions_flush() recompute the routes. */
 void sessions_invalidate_routes(struct sessions *s);
 enum sessions_mode {
@@ -39,11 +41,10 @@ enum sessions_mode {
 void sessions_set_mode(struct sessions *s, enum sessions_mode mode, usec_t now);
 /* Passes changed routes to the BGP sessions. */
 void sessions_flush(struct sessions *s, usec_t now);
-/*
- * Returns when to call sessions_invalidate_routes() for a delayed link bandwidth change, or
- * USEC_NEVER.
- */
+/* Returns when to call sessions_tick(), or USEC_NEVER. */
 usec_t sessions_deadline(const struct sessions *s);
+/* Applies delayed changes of per-node values and link bandwidths. Call sessions_flush() next. */
+void sessions_tick(struct sessions *s, usec_t now);
 /*
  * Reports a BGP session event in the log and on the BGPPeer, and publishes to other speakers the
  * BGPAdvertisements for which this node has an established session.
@@ -93,7 +94,7 @@ unsigned sessions_take_changes(struct sessions *s);
 void sessions_set_frrk8s(struct sessions *s, bool deleted, bool clean);
 /* Emits a warning Event on each of this node's BGPPeers. */
 void sessions_failed(struct sessions *s, const char *reason, const char *text);
-/* Returns this node's peers, borrowed until the next sessions_set_config(). */
+/* Returns this node's peers, borrowed until sessions_set_config() or sessions_tick(). */
 const struct config_peer *const *sessions_peers(const struct sessions *s, size_t *n);
 /*
  * Returns the routes of all Services. The array is allocated in `a`, and the routes are borrowed.

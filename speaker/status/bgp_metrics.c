@@ -52,8 +52,8 @@ static void peer_export(const struct bgp_peer_status *st)
 {
 	char address[IP_STR_MAX];
 	const char *host =
-		st->address.family != IP_NONE ? ip_format(&st->address, address) : st->interface;
-	_cleanup_free_ char *peer = xasprintf("%s:%u", host ? host : "", st->port);
+		st->address.family != IP_NONE ? ip_format(&st->address, address) : *st->interface ? st->interface : st->name;
+	_cleanup_free_ char *peer = xasprintf("%s:%u", host, st->port);
 	const char *vrf = st->vrf && st->vrf[0] ? st->vrf : "default";
 	const char *const labels[] = {peer, vrf, NULL};
 

@@ -134,10 +134,11 @@ static struct desired desired_status(const struct bgp_peer *peer, const struct p
 
 	bgp_peer_get_status(peer, &st);
 
-	const char *error = error_find(&st, n, a);
+	bool unresolved = *peer->cfg.unresolved;
+	const char *error = unresolved ? st.last_error : error_find(&st, n, a);
 
 	return (struct desired){
-		.address = address_format(&st, a),
+		.address = unresolved ? "" : address_format(&st, a),
 		.vrf = st.vrf,
 		.state = st.state == BGP_ST_ESTABLISHED ? BGP_SESSION_ESTABLISHED
 			 : error[0]                     ? BGP_SESSION_DOWN

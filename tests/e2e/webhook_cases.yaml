@@ -686,6 +686,17 @@
   good: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1}
   message: 'spec.myASN'
   schema: true
+- id: peer-my-asn-twice
+  kind: BGPPeer
+  bad: {myASN: 64512, myASNFrom: {label: asn}, peerASN: 64513, peerAddress: 192.0.2.1}
+  good: {myASNFrom: {label: asn}, peerASN: 64513, peerAddress: 192.0.2.1}
+  message: 'spec.myASNFrom: cannot be used with spec.myASN'
+- id: peer-gateway-family
+  kind: BGPPeer
+  bad: {myASN: 64512, peerASN: 64513, peerAddressFrom: {defaultGateway: ipv6}}
+  good: {myASN: 64512, peerASN: 64513, peerAddressFrom: {defaultGateway: IPv6}, interface: eth0}
+  message: 'spec.peerAddressFrom.defaultGateway'
+  schema: true
 - id: peer-peer-asn-missing
   kind: BGPPeer
   bad: {myASN: 64512, peerAddress: 192.0.2.1}

@@ -49,6 +49,8 @@ static void test_changes_that_reset_the_session(void **state)
 		FIELD(CFG, restart_s),
 		FIELD_IGNORED(CFG, default_local_pref, "only the routes change"),
 		FIELD(CFG, no_graceful_notification),
+		FIELD_IGNORED(CFG, per_node, "selects the NOTIFICATION for a change"),
+		FIELD_TO(CFG, unresolved, "no label"),
 	};
 
 	s->cfg.password = "secret";
@@ -78,6 +80,41 @@ static void test_replaced_session(void **state)
 	assert_int_equal(status(s).counters.established, 2);
 	bgp_router_set_peers(&s->router, NULL, 0, s->now);
 	expect_sent(s, 0, "6/9 close");
+}
+
+/* A router must not retain the routes of a node that will not return as the same neighbor. */
+static void test_moved_node(void **state)
+{
+	static const struct {
+		const char *address, *source, *interface, *unresolved, *sent;
+	} cases[] = {
+		{"fe80::1", "fe80::2", "eth0", "", "6/6 close"},
+		{"fe80::3", "fe80::2", "eth0", "", "6/9 close"},
+		{"fe80::1", "fe80::3", "eth0", "", "6/9 close"},
+		{"fe80::1", "fe80::2", "eth1", "", "6/9 close"},
+		{"fe80::1", "fe80::2", "eth0", "no label", "6/9 close"},
+	};
+	struct session *s = *state;
+
+	s->cfg.graceful_restart = s->remote.caps.gr = s->remote.caps.gr_notification = true;
+	s->cfg.per_node = true;
+	s->cfg.address = ip_of("fe80::1");
+	s->cfg.source = ip_of("fe80::2");
+	s->cfg.interface = "eth0";
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct bgp_peer_config moved = s->cfg;
+
+		restart_established(s);
+		moved.local_asn++;
+		moved.address = ip_of(cases[i].address);
+		moved.source = ip_of(cases[i].source);
+		moved.interface = cases[i].interface;
+		moved.unresolved = cases[i].unresolved;
+		bgp_router_set_peers(&s->router, &moved, 1, s->now);
+		expect_sent(s, 0, cases[i].sent);
+		assert_int_equal(bgp_router_deadline(&s->router) == USEC_NEVER,
+				 !!*moved.unresolved);
+	}
 }
 
 static void test_default_local_pref_is_sent_again(void **state)
@@ -153,6 +190,8 @@ static void test_every_field_reaches_the_session(void **state)
 		FIELD(PEER, ebgp_multihop),
 		FIELD_IGNORED(PEER, disable_mp, "deprecated"),
 		FIELD(PEER, dual_stack),
+		FIELD_SKIPPED(PEER, from, "resolved to the addresses and ASNs"),
+		FIELD_TO(PEER, gateway_family, IP_V6),
 	};
 
 	(void)state;
@@ -377,6 +416,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		SESSION_TEST(test_changes_that_reset_the_session),
 		SESSION_TEST(test_replaced_session),
+		SESSION_TEST(test_moved_node),
 		SESSION_TEST(test_default_local_pref_is_sent_again),
 		SESSION_TEST(test_every_field_reaches_the_session),
 		SESSION_TEST(test_session_values),

@@ -372,7 +372,10 @@ static void test_link_update(void **state)
 		FIELD_IGNORED(struct nl_event, prefix, "describes an address"),
 		FIELD_IGNORED(struct nl_event, addr_flags, "describes an address"),
 		FIELD_IGNORED(struct nl_event, gateway, "describes a route"),
-		FIELD_IGNORED(struct nl_event, more_gateways, "describes a route"),
+		FIELD_IGNORED(struct nl_event, next_hops, "describes a route"),
+		FIELD_IGNORED(struct nl_event, main_table, "describes a route"),
+		FIELD_IGNORED(struct nl_event, metric, "describes a route"),
+		FIELD_IGNORED(struct nl_event, preference, "describes a route"),
 	};
 
 	(void)state;

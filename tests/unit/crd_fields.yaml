@@ -1,6 +1,6 @@
 # Input of crd_fields_test.c: a configuration, and another value for every field of it.
 objects:
-- {apiVersion: v1, kind: Node, metadata: {name: n1, labels: {id: n1}}}
+- {apiVersion: v1, kind: Node, metadata: {name: n1, labels: {id: n1, asn: "7"}, annotations: {ip: 192.0.2.7}}}
 - {apiVersion: v1, kind: Node, metadata: {name: n2, labels: {id: n2}}}
 - {apiVersion: v1, kind: Namespace, metadata: {name: red, labels: {id: red}}}
 - {apiVersion: v1, kind: Secret, metadata: {name: a}, type: kubernetes.io/basic-auth, data: {password: YQ==}}
@@ -88,7 +88,15 @@ extensions:
   IPAddressPool: {avoidAddresses: [10.0.0.0/32]}
   L2Advertisement: {conflictPolicy: Yield, spreadConnections: true}
   BGPAdvertisement: {asPathPrepend: 1, linkBandwidth: ReadyPods}
-  BGPPeer: {ttlSecurityHops: 1}
+  BGPPeer:
+    ttlSecurityHops: 1
+    peerAddressFrom: {annotation: ip}
+    sourceAddressFrom: {annotation: ip}
+    myASNFrom: {label: asn}
+    peerASNFrom: {label: asn}
+
+# Fields that are set as a whole, and the field that each excludes.
+replaces: {peerAddressFrom: peerAddress, sourceAddressFrom: sourceAddress, myASNFrom: myASN, peerASNFrom: peerASN}
 
 # Fields that change nothing with the built-in BGP engine.
 noEffect: {disableMP: deprecated, passwordSecret.namespace: only for frr-k8s}

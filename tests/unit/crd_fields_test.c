@@ -29,6 +29,7 @@ struct outcome {
 	struct arena *arena;
 	struct announce_decision decision;
 	struct alloc_ips allocated;
+	struct config_peer resolved[LIST_MAX];
 	const struct config_peer *peers[LIST_MAX];
 	struct bgp_peer_config sessions[LIST_MAX];
 	struct bfd_session_config bfd[LIST_MAX];
@@ -103,9 +104,13 @@ static void run(struct outcome *o, json_object *objects, enum bgp_backend backen
 	for (size_t i = 0; i < o->decision.bgp.n_routes; i++)
 		routes[i] = &o->decision.bgp.routes[i];
 	for (size_t i = 0; i < o->cfg->n_peers; i++) {
-		const struct config_peer *peer = o->peers[o->n_peers++] = &o->cfg->peers[i];
-		const struct config_bfd *profile = config_find_bfd(o->cfg, peer->bfd_profile);
+		const struct config_peer *peer = o->peers[o->n_peers++] = &o->resolved[i];
+		const struct config_bfd *profile =
+			config_find_bfd(o->cfg, o->cfg->peers[i].bfd_profile);
+		const struct api_object *node = o->objs[API_NODE][0];
 
+		assert_true(
+			config_peer_resolve(&o->cfg->peers[i], &node->meta, &o->resolved[i], NULL));
 		bgp_peer_config_build(peer, backend, &o->sessions[i]);
 		if (profile)
 			bfd_session_config_build(peer, profile, &(struct bfd_route){peer->address},
@@ -174,6 +179,12 @@ static json_object *parent_of(const struct edit *e, json_object *object)
 	return json_object_is_type(o, json_type_array) ? json_object_array_get_idx(o, 0) : o;
 }
 
+/* Returns the name of the field that `path` excludes, or NULL. */
+static const char *replaced_by(const char *path)
+{
+	return text_of(decode_member(fixture, "replaces"), path);
+}
+
 static void apply(struct edit *e)
 {
 	json_object *value = decode_member(
@@ -196,6 +207,8 @@ static void apply(struct edit *e)
 			e->object = o;
 	}
 	json_set(parent_of(e, e->object), "{%s:%p}", e->name, json_object_get(value));
+	if (replaced_by(e->path))
+		json_object_object_del(parent_of(e, e->object), replaced_by(e->path));
 }
 
 static void check_backend(const struct edit *e, enum bgp_backend backend)
@@ -281,7 +294,7 @@ static void check_fields(enum api_kind kind, const struct shape *shape, const ch
 		_cleanup_free_ char *inner = xasprintf("%s.", path);
 		struct edit e = {kind, api_kind_info(kind)->kind, path, path + strlen(prefix)};
 
-		if (f->shape && f->shape != &schema_selector) {
+		if (f->shape && f->shape != &schema_selector && !replaced_by(path)) {
 			check_fields(kind, f->shape, inner);
 			continue;
 		}

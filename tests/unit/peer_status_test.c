@@ -164,6 +164,32 @@ static void test_sessions_are_counted(void **ctx)
 	lab_free(lab);
 }
 
+static void test_node_errors(void **ctx)
+{
+	struct lab *lab = lab_new();
+
+	(void)ctx;
+	mark_synced(lab);
+	for (int i = 9; i > 2; i--) {
+		_cleanup_free_ char *session = xasprintf(
+			"{'metadata':{'namespace':'" NS "','name':'node%d-tor'},'status':{'node':"
+			"'node%d','peer':'tor','state':'Down','lastError':'e%d','address':'%s'}}",
+			i, i, i, i == 4 ? "192.0.2.1" : "");
+
+		put(lab, API_BGPSESSION, session);
+	}
+	expect(lab,
+	       "tor/status {\"status\":{\"sessions\":\"1/9\",\"nodeErrors\":\"node node3: e3\\n"
+	       "node node5: e5\\nnode node6: e6\\nnode node7: e7\\nnode node8: e8\\nand 1 "
+	       "more\"}}\n");
+	lab_free(lab);
+	lab = lab_new();
+	mark_synced(lab);
+	put(lab, API_BGPPEER, PEER(",'status':{'sessions':'1/2','nodeErrors':'node node2: e'}"));
+	expect(lab, "tor/status {\"status\":{\"sessions\":\"1/2\",\"nodeErrors\":null}}\n");
+	lab_free(lab);
+}
+
 static void test_node_not_ready(void **ctx)
 {
 	static const char unknown[] =
@@ -199,6 +225,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_sessions_are_counted),
+		cmocka_unit_test(test_node_errors),
 		cmocka_unit_test(test_node_not_ready),
 	};
 

@@ -1030,6 +1030,160 @@ static void test_default_gateway(void **ctx)
 	lab_free(lab);
 }
 
+/* ---- BGPPeers with per-node values ---- */
+
+static void rack_peer_put(struct lab *lab, const char *spec)
+{
+	_cleanup_free_ char *text =
+		xasprintf("{'metadata':{'namespace':'" NS "','name':'tor'},'spec':{%s}}", spec);
+
+	put(lab, API_BGPPEER, text);
+	run(lab, 50 * MS);
+}
+
+/* Asserts the session's "address%interface source local-AS peer-AS", or why there is none. */
+static void expect_session(struct lab *lab, const char *expected)
+{
+	const struct bgp_peer *p = bgp_router_find(&lab->router, "tor");
+	char remote[IP_STR_MAX], source[IP_STR_MAX];
+
+	assert_non_null(p);
+	_cleanup_free_ char *text =
+		xasprintf("%s%%%s %s %u %u", ip_format(&p->remote, remote), p->cfg.interface,
+			  ip_format(&p->cfg.source, source), p->cfg.local_asn, p->cfg.peer_asn);
+
+	assert_string_equal(p->remote.family == IP_NONE ? p->last_error : text, expected);
+}
+
+static void test_peer_values_from_the_node(void **ctx)
+{
+#define NO_ASN(text)                                                                               \
+	"spec.myASNFrom: the Node's label my is \"" text                                           \
+	"\", which is not an AS number from 1 to 4294967295"
+#define NO_IP(text)                                                                                \
+	"spec.peerAddressFrom: the Node's annotation tor is \"" text                               \
+	"\", which is not a unicast IP address"
+	static const struct {
+		const char *labels, *tor, *session;
+	} cases[] = {
+		{"'my':'1','peer':'4294967295'", "10.0.0.1", "10.0.0.1% 10.0.0.9 1 4294967295"},
+		{"'my':'1','peer':'4294967295'", "10.0.0.2", "10.0.0.2% 10.0.0.9 1 4294967295"},
+		{"'my':'1'", "10.0.0.1", "spec.peerASNFrom: the Node has no label peer"},
+		{"'my':'','peer':'2'", "10.0.0.1", NO_ASN("")},
+		{"'my':'0','peer':'2'", "10.0.0.1", NO_ASN("0")},
+		{"'my':'1.5','peer':'2'", "10.0.0.1", NO_ASN("1.5")},
+		{"'my':'4294967297','peer':'2'", "10.0.0.1", NO_ASN("4294967297")},
+		{"'my':'1','peer':'2'", "0.0.0.0", NO_IP("0.0.0.0")},
+		{"'my':'1','peer':'2'", "224.0.0.1", NO_IP("224.0.0.1")},
+		{"'my':'1','peer':'2'", "10.0.0.1\\n", NO_IP("10.0.0.1...")},
+		{"'my':'1','peer':'2'", "fe80::1",
+		 "spec.peerAddressFrom: the Node's annotation tor is \"fe80::1\": "
+		 "spec.peerAddress: fe80::1 is link-local; use spec.interface instead"},
+		{"'my':'1','peer':'2'", "fd00::1",
+		 "spec.sourceAddressFrom: the Node's annotation src is \"10.0.0.9\": "
+		 "spec.sourceAddress: 10.0.0.9 is not in the same address family as peerAddress "
+		 "fd00::1"},
+		{"'my':'2','peer':'2'", "10.0.0.1",
+		 "spec.peerASNFrom: the Node's label peer is \"2\": spec.ebgpMultiHop: cannot be "
+		 "used with iBGP (peerASN equals myASN)"},
+		{"'my':'3','peer':'2'", "10.0.0.1", "10.0.0.1% 10.0.0.9 3 2"},
+	};
+	struct lab *lab = lab_new();
+
+	(void)ctx;
+	put(lab, API_BGPPEER,
+	    "{'metadata':{'namespace':'" NS "','name':'other'},'spec':{'myASN':1,'peerASN':2,"
+	    "'peerAddress':'10.0.0.7'}}");
+	rack_peer_put(lab,
+		      "'peerAddressFrom':{'annotation':'tor'},'myASNFrom':{'label':'my'},"
+		      "'sourceAddressFrom':{'annotation':'src'},'peerASNFrom':{'label':'peer'},"
+		      "'ebgpMultiHop':true");
+	expect_session(lab, "spec.peerAddressFrom: the Node has no annotation tor");
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		const struct bgp_peer *other = bgp_router_find(&lab->router, "other");
+		_cleanup_free_ char *node =
+			xasprintf("{'metadata':{'name':'node1','labels':{%s},'annotations':{'tor':'"
+				  "%s','src':'10.0.0.9'}}}",
+				  cases[i].labels, cases[i].tor);
+
+		put(lab, API_NODE, node);
+		run(lab, 50 * MS);
+		expect_session(lab, cases[i].session);
+		assert_ptr_equal(bgp_router_find(&lab->router, "other"), other);
+	}
+	assert_string_equal(plan_errors(lab->plan), "");
+	assert_false(
+		strs_contains(plan_label_keys(lab->plan), "my")); /* No watch of other Nodes. */
+	lab_free(lab);
+}
+
+/* Replaces the default routes with those through the two gateways, which may be "". */
+static void routes_set(struct lab *lab, const char *primary, const char *backup, usec_t time)
+{
+	const char *const gateways[] = {primary, backup};
+
+	links_routes_begin(lab->links);
+	for (uint32_t i = 0; i < ARRAY_SIZE(gateways); i++) {
+		struct nl_event route = {.type = NL_ROUTE,
+					 .dumped = true,
+					 .ifindex = 2,
+					 .main_table = true,
+					 .metric = i};
+
+		if (ip_parse(gateways[i], &route.gateway))
+			links_apply(lab->links, &route);
+	}
+	links_routes_end(lab->links);
+	plan_links_changed(lab->plan, lab->now);
+	run(lab, time);
+}
+
+static void test_peer_with_the_default_gateway(void **ctx)
+{
+	struct lab *lab = lab_new();
+	const struct bgp_peer *first;
+
+	(void)ctx;
+	rack_peer_put(lab, "'myASN':1,'peerASN':2,'peerAddressFrom':{'defaultGateway':'IPv4'}");
+	expect_session(lab, "spec.peerAddressFrom: the node has no IPv4 default gateway");
+	routes_set(lab, "10.0.0.1", "10.0.0.2", 50 * MS);
+	expect_session(lab, "10.0.0.1%  1 2");
+	first = bgp_router_find(&lab->router, "tor");
+	plan_bgp_event(lab->plan, &(struct bgp_event){BGP_EVENT_UP, "tor"});
+	/* Short absences do not add up, and the time without any default route does not count. */
+	routes_set(lab, "", "10.0.0.2", 9 * S);
+	routes_set(lab, "10.0.0.1", "10.0.0.2", S);
+	routes_set(lab, "", "", 30 * S);
+	routes_set(lab, "", "10.0.0.2", 5 * S);
+	routes_set(lab, "", "10.0.0.2", 4 * S);
+	assert_ptr_equal(bgp_router_find(&lab->router, "tor"), first);
+	run(lab, 2 * S);
+	expect_session(lab, "10.0.0.2%  1 2");
+	/* The wait ends with the session. */
+	routes_set(lab, "10.0.0.1", "10.0.0.2", S);
+	expect_session(lab, "10.0.0.2%  1 2");
+	plan_bgp_event(lab->plan, &(struct bgp_event){BGP_EVENT_DOWN, "tor"});
+	run(lab, 50 * MS);
+	expect_session(lab, "10.0.0.1%  1 2");
+	/* A gateway is not kept for another family. */
+	rack_peer_put(lab, "'myASN':1,'peerASN':2,'peerAddressFrom':{'defaultGateway':'IPv6'}");
+	expect_session(lab, "spec.peerAddressFrom: the node has no IPv6 default gateway");
+	routes_set(lab, "10.0.0.1", "fe80::1", 50 * MS);
+	expect_session(lab, "fe80::1%eth0  1 2");
+	rack_peer_put(
+		lab,
+		"'myASN':1,'peerASN':2,'peerAddressFrom':{'defaultGateway':'IPv6'},'vrf':'red'");
+	expect_session(lab,
+		       "spec.peerAddressFrom: the node has no IPv6 default gateway in VRF red");
+	links_apply(lab->links, &(struct nl_event){NL_LINK_NEW, .ifindex = 3, .name = "red"});
+	links_apply(lab->links,
+		    &(struct nl_event){NL_LINK_NEW, .ifindex = 2, .name = "eth0",
+				       .flags = IFF_LOWER_UP, .master = 3, .in_vrf = true});
+	routes_set(lab, "fd00::1", "", 50 * MS);
+	expect_session(lab, "fd00::1%  1 2");
+	lab_free(lab);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -1043,6 +1197,8 @@ int main(void)
 		cmocka_unit_test(test_weights),
 		cmocka_unit_test(test_reasons),
 		cmocka_unit_test(test_default_gateway),
+		cmocka_unit_test(test_peer_values_from_the_node),
+		cmocka_unit_test(test_peer_with_the_default_gateway),
 		cmocka_unit_test(test_address_in_use),
 		cmocka_unit_test(test_conflict),
 		cmocka_unit_test(test_cluster_node_is_no_conflict),

@@ -193,7 +193,7 @@ cases:
       bgpsessions:
         items:
           - metadata: {name: n1-tor-x, namespace: ns}
-            status: {node: n1, peer: tor, state: Down, lastTransitionTime: "2025-12-31T23:59:00Z", lastError: "no route to 192.0.2.1: Network is unreachable"}
+            status: {node: n1, peer: tor, address: 192.0.2.1, state: Down, lastTransitionTime: "2025-12-31T23:59:00Z", lastError: "no route to 192.0.2.1: Network is unreachable"}
           - metadata: {name: n2-tor-x, namespace: ns}
             status: {node: n2, peer: tor, state: Established, lastTransitionTime: "2025-12-31T23:59:30Z", lastError: closed}
           - metadata: {name: n3-tor-x, namespace: ns}

@@ -35,7 +35,10 @@ static void check_bgp_session(struct checker *d, const char *node, json_object *
 	const char *source = kube_json_str(session, "source");
 
 	for (size_t i = 0; config && i < config->n_peers; i++) {
-		const struct config_peer *peer = &config->peers[i];
+		struct config_peer resolved, *peer = &resolved;
+
+		if (!cluster_resolve_peer(d->cluster, &config->peers[i], node, peer, NULL))
+			continue;
 		bool same_source = peer->source_address.family
 					   ? is_ip(session, "source", &peer->source_address)
 					   : json_is(session, "defaultSource", source);

@@ -356,9 +356,13 @@ void check_sessions(struct checker *d)
 		}
 		if (n > MAX_NAMES)
 			buf_printf(&nodes, " and %zu more", n - MAX_NAMES);
-		check_report(d, BAD, "compare the BGPPeer with the router's configuration and log",
-			     "BGPPeer %s: session down on %s: %s", first->peer, buf_str(&nodes),
-			     first->error);
+		check_report(
+			d, BAD,
+			first->unresolved
+				? "correct the node, or exclude it with spec.nodeSelectors"
+				: "compare the BGPPeer with the router's configuration and log",
+			"BGPPeer %s: session down on %s: %s", first->peer, buf_str(&nodes),
+			first->error);
 	}
 	report_graceful_restart(d);
 	if (s->n_sessions == 0 && s->n_up > 0)

@@ -272,6 +272,7 @@ struct cluster *cluster_free(struct cluster *s)
 	cluster_health_fini(&s->health);
 	table_fini(&s->by_key);
 	table_fini(&s->established);
+	table_fini(&s->reported);
 	table_fini(&s->down);
 	table_fini(&s->node_by_name);
 	config_report_free(s->report);

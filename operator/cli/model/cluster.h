@@ -47,6 +47,7 @@ struct cluster_service {
 /* A BGP session that is not up. */
 struct down_session {
 	const char *peer, *node, *error;
+	bool unresolved; /* A per-node value of the BGPPeer is missing or invalid. */
 };
 
 /* A change of a VIP's layer 2 owner. */
@@ -77,6 +78,7 @@ struct cluster {
 	size_t n_sessions, cap_sessions;
 	size_t n_up;              /* number of Established BGPSessions */
 	struct table established; /* "PEER NODE" -> struct bgp_session_status */
+	struct table reported;    /* like `established`, for sessions in any state */
 	struct table down;        /* "PEER NODE" -> struct down_session */
 	/* Built on demand by model/decide.c. */
 	struct table views;      /* node name -> struct announce_view */
@@ -120,6 +122,12 @@ bool cluster_has_full_list(const struct cluster *s, enum fact fact);
 bool cluster_has_speaker(const struct cluster *s, const char *node);
 /* Returns whether the BGPPeer is valid and selects the node, and the node has a Ready speaker. */
 bool cluster_peer_runs(const struct cluster *s, const char *name, const char *node);
+/*
+ * Like config_peer_resolve(), for the named node. Also fills in a default gateway if the node's
+ * speaker reports it.
+ */
+bool cluster_resolve_peer(const struct cluster *s, const struct config_peer *peer, const char *node,
+			  struct config_peer *out, struct err *err);
 /*
  * Returns whether the node's reported BGP session states are current. Pod readiness alone is not
  * enough, because a failed node's speaker pod stays Ready until Kubernetes' node grace period

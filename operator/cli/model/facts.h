@@ -57,6 +57,7 @@ enum fact_set {
 	FACTS_MIGRATION = 1 << 4,   /* implied by FACTS_DOCTOR if MetalLB is installed */
 	FACTS_ALLOW_STALE = 1 << 5, /* list from the API server's watch cache instead of etcd */
 	FACTS_FRR_K8S = 1 << 6,     /* implied by FACTS_DOCTOR if frr-k8s is installed */
+	FACTS_SESSIONS = 1 << 7,
 };
 
 /* Describes the API request that fetches a fact. */

@@ -20,8 +20,10 @@ static struct blocker find_blocker(const struct cluster *s, const char *peer, co
 	const struct down_session *down = up ? NULL : cluster_find_down_session(s, peer, node);
 	const struct config_peer *config = config_find_peer(s->config, peer);
 	const char *error = !up ? "" : ip->family == IP_V6 ? up->ipv6_error : up->ipv4_error;
+	struct config_peer resolved;
 
-	if (config && !config_peer_has_family(config, ip))
+	if (config && cluster_resolve_peer(s, config, node, &resolved, NULL) &&
+	    !config_peer_has_family(&resolved, ip))
 		return (struct blocker){
 			"the session carries only the address family of spec.peerAddress",
 			"set spec.dualStackAddressFamily: true in the BGPPeer, or add a BGPPeer of "

@@ -16,6 +16,37 @@ bool cluster_peer_runs(const struct cluster *s, const char *name, const char *no
 	       announce_peer_selects_node(peer, found ? &found->obj.meta.labels : NULL);
 }
 
+/* Reports whether the speakers use the same gateways, which a previewed manifest may change. */
+static bool gateway_is_applied(const struct cluster *s, const struct config_peer *peer)
+{
+	json_for_each (s->f->results[FACT_PEERS].value, o) {
+		json_object *spec = kube_json_get(o, "spec");
+
+		if (strcmp(kube_meta_str(o, "name"), peer->name) == 0)
+			return json_is(kube_json_get(spec, "peerAddressFrom"), "defaultGateway",
+				       peer->gateway_family == IP_V6 ? "IPv6" : "IPv4") &&
+			       json_is(spec, "interface", peer->interface) &&
+			       json_is(spec, "vrf", peer->vrf);
+	}
+	return false;
+}
+
+bool cluster_resolve_peer(const struct cluster *s, const struct config_peer *peer, const char *node,
+			  struct config_peer *out, struct err *err)
+{
+	_cleanup_free_ char *key = xasprintf("%s %s", peer->name, node);
+	const struct bgp_session_status *session = table_find(&s->reported, key);
+	const struct node *found = table_find(&s->node_by_name, node);
+	struct ip gateway;
+
+	if (!config_peer_resolve(peer, found ? &found->obj.meta : NULL, out, err))
+		return false;
+	if (peer->gateway_family && session && gateway_is_applied(s, peer) &&
+	    ip_parse_n(session->address, strcspn(session->address, "%"), &gateway))
+		out->address = gateway;
+	return true;
+}
+
 bool cluster_reports_sessions(const struct cluster *s, const char *node)
 {
 	return cluster_has_speaker(s, node) &&
@@ -31,10 +62,11 @@ static int session_cmp(const void *pa, const void *pb)
 	return c ? c : strcmp(a->node, b->node);
 }
 
-static void session_add(struct cluster *s, const char *peer, const char *node, const char *error)
+static void session_add(struct cluster *s, const char *peer, const char *node, const char *error,
+			bool unresolved)
 {
 	ARRAY_GROW(s->sessions, s->n_sessions, s->cap_sessions);
-	s->sessions[s->n_sessions++] = (struct down_session){peer, node, error};
+	s->sessions[s->n_sessions++] = (struct down_session){peer, node, error, unresolved};
 }
 
 void cluster_load_sessions(struct cluster *s)
@@ -49,11 +81,13 @@ void cluster_load_sessions(struct cluster *s)
 		if (!cluster_peer_runs(s, o->peer, o->node) ||
 		    !cluster_reports_sessions(s, o->node))
 			continue;
+		table_set(&s->reported, key, (void *)(uintptr_t)o);
 		if (strcmp(o->state, BGP_SESSION_ESTABLISHED) == 0)
 			s->n_up += !table_set(&s->established, key, (void *)(uintptr_t)o);
 		else
 			session_add(s, o->peer, o->node,
-				    *o->last_error ? o->last_error : "not connected yet");
+				    *o->last_error ? o->last_error : "not connected yet",
+				    bgp_session_is_unresolved(o));
 	}
 	if (s->n_sessions > 1)
 		qsort(s->sessions, s->n_sessions, sizeof(*s->sessions), session_cmp);

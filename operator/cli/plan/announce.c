@@ -29,10 +29,34 @@ static void add_l2(const struct announce_decision *d, const char *node, json_obj
 	}
 }
 
-static json_object *path_json(const struct announce_path *p, const char *peer)
+/* Describes a session with the values of one node. The caller frees the text. */
+static char *session_text(const struct config_peer *peer)
 {
+	char ip[IP_STR_MAX];
+	struct buf b = {0};
+
+	buf_printf(&b, "from AS %u", peer->local_asn ? peer->local_asn : peer->my_asn);
+	if (peer->source_address.family)
+		buf_printf(&b, " at %s", ip_format(&peer->source_address, ip));
+	if (peer->peer_asn)
+		buf_printf(&b, " to AS %u", peer->peer_asn);
+	else
+		buf_printf(&b, " to an %s AS", peer->dynamic_asn);
+	if (peer->address.family)
+		buf_printf(&b, " at %s", ip_format(&peer->address, ip));
+	else if (peer->gateway_family)
+		buf_printf(&b, " at the IPv%d default gateway", peer->gateway_family);
+	if (*peer->interface)
+		buf_printf(&b, " on %s", peer->interface);
+	return buf_steal(&b);
+}
+
+static json_object *path_json(const struct announce_path *p, const struct config_peer *peer)
+{
+	_cleanup_free_ char *session = config_peer_is_per_node(peer) ? session_text(peer) : NULL;
 	char buf[PREFIX_STR_MAX];
-	json_object *o = json_new("{'prefix':%s, 'peer':%s}", prefix_format(&p->prefix, buf), peer);
+	json_object *o = json_new("{'prefix':%s, 'peer':%s, 'session'?:%s}",
+				  prefix_format(&p->prefix, buf), peer->name, session);
 
 	route_attrs_add_json(&p->attrs, o);
 	return o;
@@ -70,9 +94,12 @@ static void add_family_reason(json_object *reasons, const struct prefix *prefix,
 	add_reason(reasons, why, node);
 }
 
-/* Adds the node's routes to `list`, and sets announced[i] for each IP that a route covers. */
-static void add_bgp(const struct config *cfg, struct arena *a, const struct announce_decision *d,
-		    const struct node *node, json_object *list, json_object *reasons,
+/*
+ * Adds the node's routes to "bgp" or "peerErrors" in `out`, and sets announced[i] for each IP that
+ * a route covers.
+ */
+static void add_bgp(const struct cluster *s, struct arena *a, const struct announce_decision *d,
+		    const struct node *node, json_object *out, json_object *reasons,
 		    bool *announced)
 {
 	bool has_peer = false;
@@ -80,22 +107,31 @@ static void add_bgp(const struct config *cfg, struct arena *a, const struct anno
 
 	for (size_t i = 0; i < d->bgp.n_routes; i++)
 		routes[i] = &d->bgp.routes[i];
-	for (size_t i = 0; i < cfg->n_peers; i++) {
-		const struct config_peer *peer = &cfg->peers[i];
+	for (size_t i = 0; i < s->config->n_peers; i++) {
+		const struct config_peer *peer = &s->config->peers[i];
 		const struct announce_path *paths;
+		struct config_peer resolved;
+		struct err err;
 		size_t n;
 
 		if (!announce_peer_selects_node(peer, &node->obj.meta.labels))
 			continue;
 		paths = announce_paths_build(routes, d->bgp.n_routes, peer->name, a, &n);
 		has_peer |= n > 0;
+		if (n > 0 && !cluster_resolve_peer(s, peer, node->obj.meta.name, &resolved, &err)) {
+			err_wrap(&err, "BGPPeer %s", peer->name);
+			add_reason(json_child(out, "peerErrors", "{}"), err.msg,
+				   node->obj.meta.name);
+			continue;
+		}
 		for (size_t j = 0; j < n; j++) {
-			if (!config_peer_has_family(peer, &paths[j].prefix.ip)) {
+			if (!config_peer_has_family(&resolved, &paths[j].prefix.ip)) {
 				add_family_reason(reasons, &paths[j].prefix, peer->name,
 						  node->obj.meta.name);
 				continue;
 			}
-			add_route(list, path_json(&paths[j], peer->name), node->obj.meta.name);
+			add_route(kube_json_get(out, "bgp"), path_json(&paths[j], &resolved),
+				  node->obj.meta.name);
 			for (size_t k = 0; k < d->n_ips; k++)
 				announced[k] |= prefix_contains(&paths[j].prefix, &d->ips[k]);
 		}
@@ -203,6 +239,8 @@ void plan_announce(struct cluster *s, const struct cluster_service *service, jso
 	bool has_common_node = true,
 	     *announced = arena_calloc(s->arena, ingress->n, sizeof(*announced));
 
+	json_set(out, "{'layer2':%p, 'layer2Reasons':%p, 'bgp':%p, 'bgpReasons':%p}", l2,
+		 reasons.l2, bgp, reasons.bgp);
 	for (size_t i = 0; i < s->n_nodes; i++) {
 		_cleanup_(arena_freep) struct arena *a = arena_new();
 		const char *node = s->nodes[i]->obj.meta.name;
@@ -216,11 +254,9 @@ void plan_announce(struct cluster *s, const struct cluster_service *service, jso
 		has_common_node &= cluster_elect(s, node, service, a, &d);
 		keep_owners(service, node, a, &d.l2);
 		add_l2(&d, node, l2, announced);
-		add_bgp(s->config, a, &d, s->nodes[i], bgp, reasons.bgp, announced);
+		add_bgp(s, a, &d, s->nodes[i], out, reasons.bgp, announced);
 		add_reasons(&d, node, &reasons);
 	}
-	json_set(out, "{'layer2':%p, 'layer2Reasons':%p, 'bgp':%p, 'bgpReasons':%p}", l2,
-		 reasons.l2, bgp, reasons.bgp);
 	json_set(out, "{'unannounced':%p}", unannounced_json(ingress, announced));
 	if (json_count(others) == 0)
 		return;

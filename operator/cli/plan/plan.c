@@ -47,6 +47,7 @@ static void print_service(json_object *svc)
 
 		terminal_printf(stdout, "    bgp: %s\n", route);
 	}
+	plan_print_peer_errors(svc);
 	plan_print_group(svc);
 	plan_print_partial(svc);
 	if (json_count(l2) == 0 || plan_is_partial(svc))
@@ -154,7 +155,8 @@ static json_object *load(const struct cli_options *opt, char *const *paths, size
 	_cleanup_(facts_fini) struct facts facts = {.ns = opt->ns};
 	_cleanup_(docs_fini) struct docs docs = {0};
 	struct err err;
-	bool ok = !opt->cluster || facts_load_for_plan(opt, FACTS_SECRETS, &facts, &err);
+	bool ok = !opt->cluster ||
+		  facts_load_for_plan(opt, FACTS_SECRETS | FACTS_SESSIONS, &facts, &err);
 
 	/* The manifests of --before take only the installation's settings from the cluster. */
 	struct facts installation = {.ns = opt->ns};

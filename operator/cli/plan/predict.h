@@ -3,11 +3,12 @@
  *
  *   services: [{namespace, name, addresses, pool, reason,
  *               layer2: [{address, node, interfaces}], layer2Reasons: {text: [nodes]},
- *               bgp: [{prefix, peer, ROUTE ATTRIBUTES, nodes}], bgpReasons: ...,
- *               unannounced, externalIPs, sharesWith: ["namespace/name"], electedTogether}]
+ *               bgp: [{prefix, peer, session, ROUTE ATTRIBUTES, nodes}], bgpReasons: ...,
+ * peerErrors: ..., unannounced, externalIPs, sharesWith: ["namespace/name"], electedTogether}]
  *   findings: see struct docs
  *
- * Only Services that share an IP have sharesWith and electedTogether. No I/O.
+ * Only Services that share an IP have sharesWith and electedTogether. Only BGPPeers with per-node
+ * values cause session and peerErrors. No I/O.
  */
 #ifndef CLI_PLAN_PREDICT_H
 #define CLI_PLAN_PREDICT_H

@@ -44,7 +44,8 @@ char *plan_route_text(json_object *o)
 		if (strcmp(name, "prefix") == 0 || strcmp(name, "peer") == 0 ||
 		    strcmp(name, "nodes") == 0)
 			continue;
-		/* The other members are route attributes. Omit those that are unset. */
+		/* The other members are the session and route attributes. Omit those that are
+		 * unset. */
 		text = json_object_is_type(value, json_type_array)
 			       ? json_join(value)
 			       : xstrdup(json_object_get_string(value));
@@ -70,6 +71,12 @@ void plan_print_reasons(const char *what, json_object *reasons)
 			terminal_printf(stdout, " and %zu more", n - NODES_SHOWN);
 		terminal_printf(stdout, ")\n");
 	}
+}
+
+void plan_print_peer_errors(json_object *svc)
+{
+	if (kube_json_get(svc, "peerErrors"))
+		plan_print_reasons("no session", kube_json_get(svc, "peerErrors"));
 }
 
 void plan_print_partial(json_object *svc)

@@ -28,5 +28,7 @@ bool plan_has_errors(json_object *findings);
 void plan_print_partial(json_object *svc);
 /* Prints the Services that share an IP with `svc`, and how that affects the layer 2 election. */
 void plan_print_group(json_object *svc);
+/* Prints the nodes that lack a per-node value of a BGPPeer that would get the Service's routes. */
+void plan_print_peer_errors(json_object *svc);
 
 #endif

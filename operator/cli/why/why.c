@@ -153,6 +153,7 @@ static void print_explanation(const struct facts *f, json_object *svc, json_obje
 
 		terminal_printf(stdout, "    bgp: %s\n", route);
 	}
+	plan_print_peer_errors(svc);
 	print_statuses("bgp", kube_json_get(state, "announcedBy"), "peers");
 	print_reasons(json_count(routes) == 0 ? "no bgp" : "no bgp on other nodes",
 		      kube_json_get(svc, "bgpReasons"), is_announced(svc, state),
