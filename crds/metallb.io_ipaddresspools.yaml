@@ -46,6 +46,15 @@ spec:
                 type: array
                 items:
                   type: string
+              returnGateways:
+                description: >-
+                  The routers through which the nodes send the replies of connections to this
+                  pool's IPs, at most one per IP family. Each must be in a subnet of the nodes.
+                  Requires spec.dataPlane.enabled in the MetalLB resource. This field is a
+                  metallb-c extension.
+                type: array
+                items:
+                  type: string
               autoAssign:
                 description: >-
                   Enables automatic allocation. If false, a Service must request the pool or one

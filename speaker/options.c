@@ -18,6 +18,7 @@
 /* Settings use the same parser as the fields of the MetalLB resource. */
 #define FLAG_OF_BOOL         FLAG_CUSTOM_BOOL
 #define FLAG_OF_PORT         FLAG_CUSTOM
+#define FLAG_OF_NUMBER       FLAG_CUSTOM
 #define FLAG_OF_TIME         FLAG_CUSTOM
 #define FLAG_OF_NONZERO_TIME FLAG_CUSTOM
 
@@ -104,7 +105,7 @@ static bool setting_set(void *out, const struct flag *f, const char *value, stru
 		return err_wrap(err, "--%s", f->name);
 	if (s->type == SETTING_BOOL)
 		*(bool *)field = v != 0;
-	else if (s->type == SETTING_PORT)
+	else if (s->type == SETTING_PORT || s->type == SETTING_NUMBER)
 		memcpy(field, &(int){(int)v}, sizeof(int));
 	else
 		memcpy(field, &v, sizeof(v));

@@ -42,6 +42,7 @@ struct options {
 	int heartbeat_port;            /* 0 = off */
 	usec_t heartbeat_timeout;
 	bool data_plane, keep_connections;
+	int return_mark_bit, return_priority, return_table;
 	usec_t graceful_restart_time; /* restart grace period, during which a node keeps its VIPs; 0
 					 = off */
 	const char *unknown[8];       /* unknown flags that were ignored */

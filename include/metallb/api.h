@@ -112,7 +112,8 @@ struct ipaddresspool {
 	struct strs addresses;
 	/* IPs that are never allocated, even if a Service requests them (metallb-c only). */
 	struct strs avoid_addresses;
-	bool auto_assign; /* default true */
+	struct strs return_gateways; /* metallb-c only */
+	bool auto_assign;            /* default true */
 	bool avoid_buggy_ips;
 	bool has_allocation; /* serviceAllocation is present */
 	int64_t priority;

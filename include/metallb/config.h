@@ -61,6 +61,7 @@ struct config_pool {
 	size_t n_ranges;
 	const struct ip_range *avoid; /* spec.avoidAddresses */
 	size_t n_avoid;
+	struct ip return_gateways[2]; /* IPv4, IPv6; IP_NONE: none */
 	bool auto_assign, avoid_buggy_ips;
 	/* serviceAllocation */
 	bool has_allocation;
@@ -262,6 +263,10 @@ bool config_can_allocate(const struct config *cfg, const struct ip *ip);
  * table's keys in CIDR notation. Returns -1 if there is no such range, or no valid subnet.
  */
 int config_pool_off_link(const struct config_pool *pool, const struct table *subnets);
+/* Returns the return gateway for a VIP, or IP_NONE. `cfg` may be NULL. */
+struct ip config_return_gateway(const struct config *cfg, const struct ip *vip);
+/* Reports whether an advertisement of the pool selects the node. */
+bool config_pool_uses_node(const struct config_pool *pool, const char *node);
 /* Returns whether the pool's serviceAllocation selects a Service in ns with these labels. */
 bool config_pool_selects(const struct config_pool *pool, const char *ns,
 			 const struct labels *labels);

@@ -29,6 +29,8 @@ struct config_state;
  * in effect.
  */
 #define CONFIG_STATE_NO_SPREAD_CONNECTIONS "connections are not spread over nodes: "
+/* The prefix of a ConfigurationState line that explains why a return gateway is not in effect. */
+#define CONFIG_STATE_NO_RETURN_GATEWAY "replies do not use the return gateway: "
 
 /* The strings are borrowed and must outlive the config_state. */
 struct config_state_spec {

@@ -52,6 +52,8 @@ static inline bool ip_eq(const struct ip *a, const struct ip *b)
 bool ip_is_link_local(const struct ip *ip); /* 169.254/16, fe80::/10 */
 bool ip_is_multicast(const struct ip *ip);
 bool ip_is_unspecified(const struct ip *ip);
+/* Returns false for IP_NONE and unspecified, loopback, link-local, multicast or broadcast IPs. */
+bool ip_is_global_unicast(const struct ip *ip);
 /* Computes ip + n. Returns false on overflow. */
 bool ip_add(const struct ip *ip, uint64_t n, struct ip *out);
 /* Computes ip - n. Returns false on underflow. */

@@ -70,6 +70,7 @@ static const struct shape allocation_shape = SHAPE(allocation_fields, struct ipa
 static const struct field pool_spec_fields[] = {
 	{"addresses", FT_STRINGS, FF_REQUIRED, POOL(addresses)},
 	{"avoidAddresses", FT_STRINGS, 0, POOL(avoid_addresses)},
+	{"returnGateways", FT_STRINGS, 0, POOL(return_gateways)},
 	{"autoAssign", FT_BOOL, FF_DEFAULT, POOL(auto_assign), .def = 1},
 	{"avoidBuggyIPs", FT_BOOL, FF_DEFAULT, POOL(avoid_buggy_ips), .def = 0},
 	{"serviceAllocation", FT_OBJECT, .shape = &allocation_shape,

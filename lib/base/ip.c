@@ -239,6 +239,17 @@ bool ip_is_multicast(const struct ip *ip)
 	return ip->family == IP_V6 && ip->b[0] == 0xff;
 }
 
+bool ip_is_global_unicast(const struct ip *ip)
+{
+	static const struct ip broadcast = {IP_V4, {255, 255, 255, 255}},
+			       loopback = {IP_V6, {[15] = 1}};
+
+	if (ip->family == IP_NONE || (ip->family == IP_V4 && ip->b[0] == 127))
+		return false;
+	return !ip_is_unspecified(ip) && !ip_is_link_local(ip) && !ip_is_multicast(ip) &&
+	       !ip_eq(ip, &broadcast) && !ip_eq(ip, &loopback);
+}
+
 bool ip_is_unspecified(const struct ip *ip)
 {
 	static const uint8_t zero[16];

@@ -76,6 +76,7 @@ static bool pool_advs_eq(const struct config_pool *a, const struct config_pool *
 static bool pool_eq(const struct config_pool *a, const struct config_pool *b)
 {
 	return str_eq(a->name, b->name) && labels_equal(&a->labels, &b->labels) &&
+	       memcmp(a->return_gateways, b->return_gateways, sizeof(a->return_gateways)) == 0 &&
 	       ranges_eq(a, b) && a->auto_assign == b->auto_assign &&
 	       a->avoid_buggy_ips == b->avoid_buggy_ips && a->has_allocation == b->has_allocation &&
 	       a->priority == b->priority && a->restricts_namespaces == b->restricts_namespaces &&

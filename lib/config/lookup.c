@@ -60,6 +60,24 @@ const struct config_pool *config_pool_of(const struct config *cfg, const struct 
 	return cfg->spans[n - 1].pool;
 }
 
+struct ip config_return_gateway(const struct config *cfg, const struct ip *vip)
+{
+	const struct config_pool *pool = cfg ? config_pool_of(cfg, vip) : NULL;
+
+	return pool ? pool->return_gateways[vip->family == IP_V6] : (struct ip){0};
+}
+
+bool config_pool_uses_node(const struct config_pool *pool, const char *node)
+{
+	for (size_t i = 0; i < pool->n_l2advs; i++)
+		if (strs_bsearch(&pool->l2advs[i]->nodes, node))
+			return true;
+	for (size_t i = 0; i < pool->n_bgpadvs; i++)
+		if (strs_bsearch(&pool->bgpadvs[i]->nodes, node))
+			return true;
+	return false;
+}
+
 bool config_can_allocate(const struct config *cfg, const struct ip *ip)
 {
 	const struct config_pool *pool = config_pool_of(cfg, ip);

@@ -1,5 +1,6 @@
 /*
- * Parses the CIDRs and IP ranges in spec.addresses and spec.avoidAddresses.
+ * Parses the CIDRs and IP ranges in spec.addresses and spec.avoidAddresses, and
+ * spec.returnGateways.
  */
 #include <stdio.h>
 #include <string.h>
@@ -100,6 +101,52 @@ static bool build_avoid(struct build *b, struct pool_work *p)
 	return true;
 }
 
+static bool can_allocate(const struct config_pool *pool, const struct ip *ip)
+{
+	const struct ip_range one = {*ip, *ip};
+	bool found = false;
+
+	for (size_t i = 0; i < pool->n_ranges; i++)
+		found |= ranges_overlap(&pool->ranges[i].range, &one);
+	for (size_t i = 0; i < pool->n_avoid; i++)
+		found &= !ranges_overlap(&pool->avoid[i], &one);
+	return found;
+}
+
+/* Stores an entry of spec.returnGateways. Returns NULL, or what is wrong with the entry. */
+static const char *add_gateway(struct pool_work *p, const char *text)
+{
+	struct ip ip;
+
+	if (!ip_parse(text, &ip))
+		return "is not an IP address";
+	if (!ip_is_global_unicast(&ip))
+		return "is a link-local, loopback or non-unicast address; use the gateway's IP in "
+		       "the nodes' subnet";
+	if (!(ip.family == IP_V4 ? p->has_v4 : p->has_v6))
+		return "is of an IP family that spec.addresses lacks";
+	if (p->out->return_gateways[ip.family == IP_V6].family != IP_NONE)
+		return "is the second gateway of its IP family";
+	if (can_allocate(p->out, &ip))
+		return "could be allocated to a Service; add it to spec.avoidAddresses";
+	p->out->return_gateways[ip.family == IP_V6] = ip;
+	return NULL;
+}
+
+static bool build_gateways(struct build *b, struct pool_work *p)
+{
+	for (size_t i = 0; i < p->in->return_gateways.n; i++) {
+		const char *text = p->in->return_gateways.items[i], *problem = add_gateway(p, text);
+
+		if (problem)
+			return build_reject_strict(
+				b, &p->in->obj,
+				arena_printf(b->scratch, "spec.returnGateways[%zu]", i),
+				"\"%.*s\" %s", QUOTE_MAX, text, problem);
+	}
+	return true;
+}
+
 /* Compares two IP addresses as MetalLB does, treating IPv4 as IPv4-mapped IPv6. */
 static int mapped_cmp(const struct ip *a, const struct ip *b)
 {
@@ -191,5 +238,5 @@ bool build_ranges(struct build *b, struct pool_work *p)
 	}
 	p->out->ranges = out;
 	p->out->n_ranges = in->n;
-	return build_avoid(b, p);
+	return build_avoid(b, p) && build_gateways(b, p);
 }

@@ -30,6 +30,12 @@ static bool is_bgp_port(const struct speaker_setting *s)
 	return s == &speaker_settings[SETTING_BGP_PORT];
 }
 
+/* Return gateways clear their five mark bits, which must not include kube-proxy's 14 and 15. */
+static bool is_mark_bit(const struct speaker_setting *s)
+{
+	return s == &speaker_settings[SETTING_RETURN_MARK_BIT];
+}
+
 void speaker_setting_range(const struct speaker_setting *s, struct buf *out)
 {
 	char min[40], max[40];
@@ -41,14 +47,18 @@ void speaker_setting_range(const struct speaker_setting *s, struct buf *out)
 	case SETTING_PORT:
 		buf_printf(out, "0, %s1024 to 65535", is_bgp_port(s) ? "179, " : "");
 		return;
+	case SETTING_NUMBER:
+		buf_printf(out, "%lld to %s%lld", (long long)s->min,
+			   is_mark_bit(s) ? "9, 16 to " : "", (long long)s->max);
+		return;
 	case SETTING_TIME:
 		buf_add_str(out, "0, ");
 		break;
 	case SETTING_NONZERO_TIME:
 		break;
 	}
-	buf_printf(out, "%s to %s", duration_format(s->min_ms * NS_PER_MS, min),
-		   duration_format(s->max_ms * NS_PER_MS, max));
+	buf_printf(out, "%s to %s", duration_format(s->min * NS_PER_MS, min),
+		   duration_format(s->max * NS_PER_MS, max));
 }
 
 /* Accepts the same strings as Go's strconv.ParseBool. */
@@ -66,17 +76,22 @@ static bool bool_parse(const char *text, int64_t *value)
 	return false;
 }
 
-static bool port_parse(const struct speaker_setting *s, const char *text, int64_t *value)
+static bool number_parse(const char *text, int64_t min, int64_t max, int64_t *value)
 {
 	char *end;
 	long v = strtol(text, &end, 10);
 
-	if (end == text || *end || v < 0 || v > 65535)
-		return false;
-	if (v > 0 && v < PORT_UNPRIVILEGED_MIN && !(v == PORT_BGP && is_bgp_port(s)))
+	if (end == text || *end || v < min || v > max)
 		return false;
 	*value = v;
 	return true;
+}
+
+static bool port_parse(const struct speaker_setting *s, const char *text, int64_t *value)
+{
+	return number_parse(text, PORT_UNPRIVILEGED_MIN, 65535, value) ||
+	       number_parse(text, 0, 0, value) ||
+	       (is_bgp_port(s) && number_parse(text, PORT_BGP, PORT_BGP, value));
 }
 
 static bool time_parse(const struct speaker_setting *s, const char *text, int64_t *value)
@@ -86,7 +101,7 @@ static bool time_parse(const struct speaker_setting *s, const char *text, int64_
 	if (!duration_parse(text, &ns))
 		return false;
 	if (!(ns == 0 && s->type == SETTING_TIME) &&
-	    (ns < s->min_ms * NS_PER_MS || ns > s->max_ms * NS_PER_MS))
+	    (ns < s->min * NS_PER_MS || ns > s->max * NS_PER_MS))
 		return false;
 	*value = ns / 1000;
 	return true;
@@ -98,7 +113,10 @@ bool speaker_setting_parse(const struct speaker_setting *s, const char *text, in
 	_cleanup_(buf_fini) struct buf range = {0};
 	bool ok = s->type == SETTING_BOOL   ? bool_parse(text, value)
 		  : s->type == SETTING_PORT ? port_parse(s, text, value)
-					    : time_parse(s, text, value);
+		  : is_mark_bit(s)          ? number_parse(text, s->min, 9, value) ||
+					     number_parse(text, 16, s->max, value)
+		  : s->type == SETTING_NUMBER ? number_parse(text, s->min, s->max, value)
+					      : time_parse(s, text, value);
 
 	if (ok)
 		return true;

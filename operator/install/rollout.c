@@ -339,6 +339,7 @@ static bool is_extra_condition(const char *type)
 	return strcmp(type, INSTALL_LAYER2_DEGRADED) == 0 ||
 	       strcmp(type, INSTALL_KEEP_UNAVAILABLE) == 0 ||
 	       strcmp(type, INSTALL_SPREAD_UNAVAILABLE) == 0 ||
+	       strcmp(type, INSTALL_RETURN_UNAVAILABLE) == 0 ||
 	       strcmp(type, INSTALL_NO_DATA_PLANE) == 0;
 }
 

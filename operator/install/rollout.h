@@ -69,8 +69,9 @@ void install_evaluate(const struct install_observed *f, struct install_status *o
 #define INSTALL_LAYER2_DEGRADED      "Layer2Degraded"
 #define INSTALL_KEEP_UNAVAILABLE     "KeepConnectionsUnavailable"
 #define INSTALL_SPREAD_UNAVAILABLE   "SpreadConnectionsUnavailable"
+#define INSTALL_RETURN_UNAVAILABLE   "ReturnGatewayUnavailable"
 #define INSTALL_NO_DATA_PLANE        "DataPlaneUnavailable"
-#define INSTALL_EXTRA_CONDITIONS_MAX 4
+#define INSTALL_EXTRA_CONDITIONS_MAX 5
 
 struct install_extra_conditions {
 	struct install_extra_condition {

@@ -14,10 +14,10 @@ target_link_libraries(dataplane PUBLIC dataplane_view_core helper_client PRIVATE
 # ---- in metallb-helper ----
 
 # The desired nftables rules and the netlink messages that install them. No I/O.
-add_library(dataplane_core STATIC bypass.c conntrack.c flows.c mark.c nft.c buckets.c ruleset.c sources.c spread.c vips.c)
+add_library(dataplane_core STATIC bypass.c conntrack.c flows.c mark.c nft.c buckets.c return.c routes.c ruleset.c sources.c spread.c vips.c)
 target_link_libraries(dataplane_core PUBLIC dataplane_protocol_core PRIVATE PkgConfig::NFTNL PkgConfig::MNL m warnings)
 
-add_library(dataplane_kernel STATIC ifindex.c nfnetlink.c proxy.c reconciler.c selftest.c sweep.c vxlan.c)
+add_library(dataplane_kernel STATIC ifindex.c nfnetlink.c proxy.c reconciler.c routing.c selftest.c sweep.c vxlan.c)
 target_link_libraries(dataplane_kernel PUBLIC dataplane_core base_shell PRIVATE PkgConfig::NFTNL PkgConfig::MNL ev warnings)
 
 add_library(dataplane_server STATIC server.c)

@@ -44,6 +44,17 @@ struct dataplane {
 
 /* ---- problems ---- */
 
+static void append_return_problems(const struct dataplane *d, struct buf *out)
+{
+	_cleanup_(arena_freep) struct arena *a = arena_new();
+	struct dataplane_view v = {d->o.opt->node_name};
+	size_t before = out->len;
+
+	view_add_gateways(&v, plan_config(d->o.plan), d->o.links, a, out);
+	if (v.n_gateways > 0 || out->len > before)
+		features_append_return_problem(&d->features, d->status.routing_problem, out);
+}
+
 void dataplane_append_problems(const struct dataplane *d, struct buf *out)
 {
 	if (d->stalled)
@@ -51,6 +62,7 @@ void dataplane_append_problems(const struct dataplane *d, struct buf *out)
 			   out->len > 0 ? "\n" : "");
 	else
 		features_append_problems(&d->features, plan_spreads(d->o.plan), out);
+	append_return_problems(d, out);
 }
 
 static void report(struct dataplane *d)
@@ -181,6 +193,9 @@ static bool reconcile(struct dataplane *d, usec_t now)
 	view_add_nodes(&q.view, &members, plan_cache(plan), d->o.links, a);
 	if (plan_spreads(plan))
 		view_add_interfaces(&q.view, d->o.links, a);
+	q.view.routing = (struct return_routing){d->o.opt->return_mark_bit,
+						 d->o.opt->return_priority, d->o.opt->return_table};
+	view_add_gateways(&q.view, plan_config(plan), d->o.links, a, NULL);
 	features_set_nodes(&d->features, &q.view,
 			   members.complete && members_are_synced(plan_members(plan)), now);
 	if (now >= d->status.bypass_deadline)
@@ -196,7 +211,7 @@ static bool reconcile(struct dataplane *d, usec_t now)
 	if (!any)
 		return false;
 	if (dataplane_request_has_view(&q))
-		view_add_vips(&q.view, plan_cache(plan), plan_records(plan), a);
+		view_add_vips(&q.view, plan_cache(plan), plan_records(plan), plan_config(plan), a);
 	request_send(d, &q);
 	return true;
 }

@@ -52,7 +52,7 @@ const char *features_error_text(int error)
 /* Returns the reason why a table cannot be installed, or NULL. */
 static const char *unavailable_reason(const struct features *f, enum feature_id id)
 {
-	if (id == FEATURE_BYPASS || id == FEATURE_VIPS)
+	if (id != FEATURE_FLOWS && id != FEATURE_SPREAD)
 		return f->unavailable;
 	if (!f->keep_connections)
 		return "spec.dataPlane.keepConnections of the MetalLB resource is not set";
@@ -104,6 +104,13 @@ void features_append_problems(const struct features *f, bool spreads, struct buf
 		append_line(out, CONFIG_STATE_NO_KEEP_CONNECTIONS, problem(f, FEATURE_FLOWS));
 	if (spreads)
 		append_line(out, CONFIG_STATE_NO_SPREAD_CONNECTIONS, spread);
+}
+
+void features_append_return_problem(const struct features *f, const char *routing, struct buf *out)
+{
+	const char *reason = problem(f, FEATURE_RETURN);
+
+	append_line(out, CONFIG_STATE_NO_RETURN_GATEWAY, reason || !*routing ? reason : routing);
 }
 
 /* ---- inputs ---- */
@@ -191,7 +198,7 @@ void features_set_nodes(struct features *f, const struct dataplane_view *v, bool
  */
 static bool has_inputs(const struct features *f, enum feature_id id, bool synced)
 {
-	if (id == FEATURE_VIPS || (id == FEATURE_BYPASS && f->any_dead))
+	if (id == FEATURE_VIPS || id == FEATURE_RETURN || (id == FEATURE_BYPASS && f->any_dead))
 		return true;
 	return (id == FEATURE_BYPASS || f->flows_tested) && (f->peers_known || synced);
 }

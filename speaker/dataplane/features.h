@@ -109,5 +109,7 @@ bool features_are_active(const struct features *f, bool vips_synced);
  * `spreads` says that an L2Advertisement sets spreadConnections.
  */
 void features_append_problems(const struct features *f, bool spreads, struct buf *out);
+/* Does the same for return gateways. `routing` is the `problem` of struct routing. */
+void features_append_return_problem(const struct features *f, const char *routing, struct buf *out);
 
 #endif

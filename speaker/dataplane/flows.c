@@ -119,7 +119,7 @@ static void match_state(struct nft *n, uint32_t states)
 {
 	static const uint32_t none;
 
-	nft_ct_state(n, REST);
+	nft_ct(n, NFT_CT_STATE, REST);
 	nft_bitwise(n, REST, &states, &none, sizeof(states));
 	nft_cmp(n, false, REST, &none, sizeof(none));
 }

@@ -285,11 +285,11 @@ void nft_meta(struct nft *n, enum nft_meta_keys key, uint32_t reg)
 	nftnl_expr_set_u32(e, NFTNL_EXPR_META_DREG, reg);
 }
 
-void nft_ct_state(struct nft *n, uint32_t reg)
+void nft_ct(struct nft *n, enum nft_ct_keys key, uint32_t reg)
 {
 	struct nftnl_expr *e = expression(n, "ct");
 
-	nftnl_expr_set_u32(e, NFTNL_EXPR_CT_KEY, NFT_CT_STATE);
+	nftnl_expr_set_u32(e, NFTNL_EXPR_CT_KEY, key);
 	nftnl_expr_set_u32(e, NFTNL_EXPR_CT_DREG, reg);
 }
 
@@ -303,12 +303,12 @@ void nft_ct_original_destination(struct nft *n, uint32_t reg)
 	nftnl_expr_set_u32(e, NFTNL_EXPR_CT_DREG, reg);
 }
 
-void nft_destination_type(struct nft *n, uint32_t reg)
+void nft_fib(struct nft *n, uint32_t flags, enum nft_fib_result result, uint32_t reg)
 {
 	struct nftnl_expr *e = expression(n, "fib");
 
-	nftnl_expr_set_u32(e, NFTNL_EXPR_FIB_FLAGS, NFTA_FIB_F_DADDR);
-	nftnl_expr_set_u32(e, NFTNL_EXPR_FIB_RESULT, NFT_FIB_RESULT_ADDRTYPE);
+	nftnl_expr_set_u32(e, NFTNL_EXPR_FIB_FLAGS, flags);
+	nftnl_expr_set_u32(e, NFTNL_EXPR_FIB_RESULT, result);
 	nftnl_expr_set_u32(e, NFTNL_EXPR_FIB_DREG, reg);
 }
 
@@ -424,6 +424,14 @@ void nft_meta_set(struct nft *n, enum nft_meta_keys key, uint32_t reg)
 
 	nftnl_expr_set_u32(e, NFTNL_EXPR_META_KEY, key);
 	nftnl_expr_set_u32(e, NFTNL_EXPR_META_SREG, reg);
+}
+
+void nft_ct_set(struct nft *n, enum nft_ct_keys key, uint32_t reg)
+{
+	struct nftnl_expr *e = expression(n, "ct");
+
+	nftnl_expr_set_u32(e, NFTNL_EXPR_CT_KEY, key);
+	nftnl_expr_set_u32(e, NFTNL_EXPR_CT_SREG, reg);
 }
 
 void nft_dynset(struct nft *n, const char *set, enum nft_dynset_ops op, uint32_t key, uint32_t data,

@@ -64,7 +64,7 @@ void nft_add_table(struct nft *n);
 void nft_clear_table(struct nft *n);
 void nft_add_counter(struct nft *n, const char *name);
 void nft_add_chain(struct nft *n, const char *name);
-/* Adds a chain of type "filter" or "nat" on an NF_INET_* hook, with the policy accept. */
+/* Adds a chain of type "filter", "nat" or "route" on an NF_INET_* hook, with the policy accept. */
 void nft_add_base_chain(struct nft *n, const char *name, const char *type, uint32_t hook,
 			int32_t priority);
 /* Adds a netdev chain that sees an interface's frames before the IP layer. */
@@ -102,12 +102,12 @@ void nft_payload(struct nft *n, enum nft_payload_bases base, uint32_t offset, ui
 		 uint32_t reg);
 /* Loads the packet metadata `key` into register `reg`. */
 void nft_meta(struct nft *n, enum nft_meta_keys key, uint32_t reg);
-/* Loads the conntrack state bits into register `reg`. */
-void nft_ct_state(struct nft *n, uint32_t reg);
+/* Loads the conntrack data `key` into register `reg`. */
+void nft_ct(struct nft *n, enum nft_ct_keys key, uint32_t reg);
 /* Loads the destination IP before DNAT into register `reg`. */
 void nft_ct_original_destination(struct nft *n, uint32_t reg);
-/* Loads the route type of the destination IP into register `reg`. */
-void nft_destination_type(struct nft *n, uint32_t reg); /* RTN_* */
+/* Looks up the route for the packet fields in `flags` (NFTA_FIB_F_*) into register `reg`. */
+void nft_fib(struct nft *n, uint32_t flags, enum nft_fib_result result, uint32_t reg);
 /* Loads a constant into register `reg`. */
 void nft_value(struct nft *n, uint32_t reg, const void *value, size_t len);
 /* Loads a random number below `modulus` into register `reg`. */
@@ -138,6 +138,8 @@ void nft_meter_over(struct nft *n, const char *set, uint32_t key, uint32_t rate,
 void nft_payload_set(struct nft *n, uint32_t offset, uint32_t len, uint32_t reg);
 /* Sets the packet metadata `key` from register `reg`. */
 void nft_meta_set(struct nft *n, enum nft_meta_keys key, uint32_t reg);
+/* Sets the conntrack data `key` from register `reg`. */
+void nft_ct_set(struct nft *n, enum nft_ct_keys key, uint32_t reg);
 /*
  * Adds, updates or deletes the set element in register `key`. NFT_DYNSET_OP_UPDATE restarts the
  * timeout of an existing element; NFT_DYNSET_OP_ADD does not.

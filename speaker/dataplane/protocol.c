@@ -2,6 +2,7 @@
 
 #include <limits.h>
 
+#include "metallb/speaker_settings.h"
 #include "metallb/xalloc.h"
 #include "speaker/helper/request.h"
 
@@ -54,6 +55,7 @@ static void put_vip(struct buf *out, const struct dataplane_vip *vip, bool with_
 	field_put_ip(out, &vip->ip);
 	field_put_u8(out, vip->announced);
 	field_put_u8(out, vip->is_node_ip);
+	field_put_ip(out, &vip->gateway);
 	field_put_string(out, s->session_affinity);
 	field_put_string(out, s->external_traffic_policy);
 	put_strings(out, &s->source_ranges);
@@ -81,6 +83,33 @@ static void put_peer(struct buf *out, const struct flow_peer *p)
 	buf_add(out, p->macs, p->n_macs * sizeof(*p->macs));
 }
 
+static void put_gateways(struct buf *out, const struct dataplane_view *v)
+{
+	field_put_u32(out, v->n_gateways);
+	if (v->n_gateways == 0)
+		return;
+	field_put_u32(out, (size_t)v->routing.mark_bit);
+	field_put_u32(out, (size_t)v->routing.priority);
+	field_put_u32(out, (size_t)v->routing.table);
+	field_put_u32(out, v->node_links[0]);
+	field_put_u32(out, v->node_links[1]);
+	for (const struct return_gateway *g = v->gateways; g < v->gateways + v->n_gateways; g++) {
+		field_put_ip(out, &g->ip);
+		field_put_u8(out, g->prefix_len);
+		field_put_u32(out, g->ifindex);
+		field_put_string(out, g->interface);
+		field_put_string(out, g->pool);
+	}
+}
+
+uint64_t view_hash_gateways(const struct dataplane_view *v)
+{
+	_cleanup_(buf_fini) struct buf b = {0};
+
+	put_gateways(&b, v);
+	return table_hash(b.data, b.len);
+}
+
 void dataplane_request_encode(const struct dataplane_request *request, struct buf *out)
 {
 	const struct dataplane_view *v = &request->view;
@@ -106,6 +135,7 @@ void dataplane_request_encode(const struct dataplane_request *request, struct bu
 	field_put_u32(out, v->n_vips);
 	for (size_t i = 0; i < v->n_vips; i++)
 		put_vip(out, &v->vips[i], with_slices);
+	put_gateways(out, v);
 }
 
 /* ---- decoding ---- */
@@ -183,6 +213,7 @@ static void take_vip(struct rd *r, struct arena *a, struct dataplane_vip *vip)
 	require(r, helper_accepts_vip(&vip->ip));
 	vip->announced = field_take_u8(r, true);
 	vip->is_node_ip = field_take_u8(r, true);
+	vip->gateway = take_optional_ip(r, vip->ip.family);
 	s->session_affinity = field_take_string(r, ANY_LENGTH);
 	s->external_traffic_policy = field_take_string(r, ANY_LENGTH);
 	s->source_ranges = take_strings(r, ANY_LENGTH, a);
@@ -222,6 +253,39 @@ static void take_peer(struct rd *r, struct flow_peer *p)
 	require(r, p->remote.family == IP_NONE || p->n_macs > 0);
 }
 
+static int take_number(struct rd *r, uint32_t min, uint32_t max)
+{
+	uint32_t value = field_take_u32(r, max);
+
+	require(r, value >= min);
+	return (int)value;
+}
+
+static void take_gateways(struct rd *r, struct arena *a, struct dataplane_view *v)
+{
+	v->n_gateways = take_count(r, 12);
+	if (v->n_gateways == 0)
+		return;
+	struct return_gateway *gateways = arena_calloc(a, v->n_gateways, sizeof(*gateways));
+
+	v->gateways = gateways;
+	v->routing.mark_bit = take_number(r, 0, RETURN_MARK_BIT_MAX);
+	v->routing.priority = take_number(r, 1, RETURN_PRIORITY_MAX);
+	v->routing.table = take_number(r, RETURN_TABLE_MIN, RETURN_TABLE_MAX);
+	v->node_links[0] = field_take_u32(r, INT_MAX);
+	v->node_links[1] = field_take_u32(r, INT_MAX);
+	for (struct return_gateway *g = gateways; g < gateways + v->n_gateways; g++) {
+		g->ip = field_take_ip(r);
+		g->prefix_len = field_take_u8(r, IP_BITS(g->ip.family));
+		g->ifindex = (unsigned)take_number(r, 1, INT_MAX);
+		const char *interface = field_take_string(r, sizeof(g->interface) - 1);
+
+		memcpy(g->interface, interface, strlen(interface));
+		g->pool = field_take_string(r, ANY_LENGTH);
+		require(r, ip_is_global_unicast(&g->ip) && g->prefix_len > 0 && *interface);
+	}
+}
+
 static void take_view(struct rd *r, struct arena *a, struct dataplane_view *v)
 {
 	v->self = field_take_string(r, ANY_LENGTH);
@@ -247,6 +311,7 @@ static void take_view(struct rd *r, struct arena *a, struct dataplane_view *v)
 	for (size_t i = 0; i < v->n_vips && !r->bad; i++)
 		take_vip(r, a, &vips[i]);
 	v->vips = vips;
+	take_gateways(r, a, v);
 }
 
 bool dataplane_request_decode(const void *data, size_t len, struct arena *a,

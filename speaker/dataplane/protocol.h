@@ -37,7 +37,8 @@ struct dataplane_status {
 	bool vxlan_is_missing;
 	bool inherited_flows; /* The flow forwarding table existed when the helper started. */
 	size_t n_bypassed, spread_skipped;
-	usec_t bypass_deadline; /* as in struct bypass */
+	char routing_problem[128]; /* as in struct routing */
+	usec_t bypass_deadline;    /* as in struct bypass */
 
 	/* The results of the last DATAPLANE_POLL. */
 	int base, flows;         /* as in struct selftest_result */
@@ -47,6 +48,8 @@ struct dataplane_status {
 
 /* Reports whether an action of the request is FEATURE_UPDATE, so that it needs a view. */
 bool dataplane_request_has_view(const struct dataplane_request *request);
+/* Returns a hash of the view's return gateways and their settings, to detect changes. */
+uint64_t view_hash_gateways(const struct dataplane_view *v);
 /* Appends a request. Omits the EndpointSlices unless the bypass needs them. */
 void dataplane_request_encode(const struct dataplane_request *request, struct buf *out);
 /*

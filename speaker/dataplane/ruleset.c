@@ -11,7 +11,7 @@
 #define SET_LEASE "lease"
 
 struct member {
-	const char *set;
+	char set[SET_NAME_MAX];
 	uint8_t family;
 	struct set_key key;
 };
@@ -107,7 +107,9 @@ struct nft *ruleset_add_family(struct ruleset *r, uint8_t family)
 void ruleset_add_member(struct ruleset *r, const char *set, const struct set_key *key)
 {
 	ARRAY_GROW(r->members, r->n_members, r->members_cap);
-	r->members[r->n_members++] = (struct member){set, r->builder.family, *key};
+	assert(strlen(set) < SET_NAME_MAX);
+	r->members[r->n_members] = (struct member){.family = r->builder.family, .key = *key};
+	memcpy(r->members[r->n_members++].set, set, strlen(set));
 }
 
 void ruleset_match_lease(struct nft *n, bool valid)

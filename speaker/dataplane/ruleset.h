@@ -38,9 +38,8 @@ struct ruleset *ruleset_free(struct ruleset *r);            /* accepts and retur
  * table's rules.
  */
 struct nft *ruleset_add_family(struct ruleset *r, uint8_t family);
-/*
- * Adds `key` to a set of the current family. `set` must be a static string. Duplicates are ignored.
- */
+#define SET_NAME_MAX 20 /* bytes, including the NUL */
+/* Adds `key` to a set of the current family. Duplicates are ignored. */
 void ruleset_add_member(struct ruleset *r, const char *set, const struct set_key *key);
 /*
  * Continues the open rule only if the table's lease is still valid or, if `valid` is false, has

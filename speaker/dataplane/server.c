@@ -11,6 +11,7 @@
 #include "speaker/dataplane/protocol.h"
 #include "speaker/dataplane/proxy.h"
 #include "speaker/dataplane/reconciler.h"
+#include "speaker/dataplane/routing.h"
 #include "speaker/dataplane/selftest.h"
 #include "speaker/dataplane/sweep.h"
 #include "speaker/dataplane/tables.h"
@@ -24,6 +25,7 @@ struct server {
 	struct bypass bypass;
 	struct sweep *sweep;
 	struct vxlan vxlan;
+	struct routing routing;
 	struct dataplane_status status;
 };
 
@@ -69,12 +71,20 @@ static int update_spread(struct server *s, const struct dataplane_view *v, usec_
 	return reconciler_apply(&s->tables[FEATURE_SPREAD], rules, now);
 }
 
+static int update_return(struct server *s, const struct dataplane_view *v, usec_t now)
+{
+	int r = routing_apply(&s->routing, v);
+
+	if (r < 0)
+		return r;
+	return reconciler_apply(&s->tables[FEATURE_RETURN], return_build(v, &s->routing.plan), now);
+}
+
 static int (*const updates[FEATURE_COUNT])(struct server *, const struct dataplane_view *,
 					   usec_t) = {
-	[FEATURE_BYPASS] = update_bypass,
-	[FEATURE_VIPS] = update_vips,
-	[FEATURE_FLOWS] = update_flows,
-	[FEATURE_SPREAD] = update_spread,
+	[FEATURE_BYPASS] = update_bypass, [FEATURE_VIPS] = update_vips,
+	[FEATURE_FLOWS] = update_flows,   [FEATURE_SPREAD] = update_spread,
+	[FEATURE_RETURN] = update_return,
 };
 
 /*
@@ -94,6 +104,8 @@ static void uninstall(struct server *s, enum feature_id id, usec_t now)
 	 */
 	int r = id == FEATURE_FLOWS ? vxlan_delete(&s->vxlan) : 0;
 
+	if (id == FEATURE_RETURN)
+		r = routing_apply(&s->routing, &(struct dataplane_view){0});
 	if (r == 0)
 		r = reconciler_apply(table, NULL, now);
 	if (r < 0)
@@ -119,6 +131,7 @@ static void poll_kernel(struct server *s, bool test_flows, usec_t now)
 	status->ipvs = proxy_is_ipvs();
 	for (enum feature_id id = 0; id < FEATURE_COUNT; id++)
 		reconciler_renew(&s->tables[id], now);
+	routing_repair(&s->routing);
 }
 
 static void execute(struct server *s, const struct dataplane_request *q, usec_t now)
@@ -154,6 +167,7 @@ static bool reply(struct server *s, int channel)
 		t->installed = s->tables[id].installed != NULL;
 		memcpy(t->totals, s->tables[id].totals, sizeof(t->totals));
 	}
+	memcpy(s->status.routing_problem, s->routing.problem, sizeof(s->routing.problem));
 	s->status.bypass_deadline = s->bypass.deadline;
 	s->status.vxlan_is_missing = vxlan_is_missing(&s->vxlan);
 	return channel_send(channel, &s->status, sizeof(s->status), -1);
@@ -212,6 +226,7 @@ void dataplane_serve(int channel)
 	selftest_free(s.selftest);
 	bypass_fini(&s.bypass);
 	vxlan_fini(&s.vxlan);
+	routes_fini(&s.routing.plan);
 	nfnetlink_close(&s.netlink);
 	ev_loop_destroy(loop);
 }

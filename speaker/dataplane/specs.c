@@ -60,9 +60,19 @@ const struct table_spec spread_table = {
 	.help = "Packets to Services whose connections are spread over nodes, by destination",
 };
 
+const char *const return_counter_names[1] = {"marked"};
+
+const struct table_spec return_table = {
+	.name = "metallb-return",
+	.lease = RESTART_LEASE,
+	.counters = return_counter_names,
+	.n_counters = ARRAY_SIZE(return_counter_names),
+	.metric = "metallb_data_plane_return_connections_total",
+	.help = "Connections whose replies use the routing table of a return gateway",
+};
+
 const struct table_spec *const feature_tables[FEATURE_COUNT] = {
-	[FEATURE_BYPASS] = &bypass_table,
-	[FEATURE_VIPS] = &vips_table,
-	[FEATURE_FLOWS] = &flows_table,
-	[FEATURE_SPREAD] = &spread_table,
+	[FEATURE_BYPASS] = &bypass_table, [FEATURE_VIPS] = &vips_table,
+	[FEATURE_FLOWS] = &flows_table,   [FEATURE_SPREAD] = &spread_table,
+	[FEATURE_RETURN] = &return_table,
 };

@@ -9,7 +9,14 @@
 #include "metallb/clock.h"
 
 /* One per nftables table, in the order of updates: the most urgent comes first. */
-enum feature_id { FEATURE_BYPASS, FEATURE_VIPS, FEATURE_FLOWS, FEATURE_SPREAD, FEATURE_COUNT };
+enum feature_id {
+	FEATURE_BYPASS,
+	FEATURE_VIPS,
+	FEATURE_FLOWS,
+	FEATURE_SPREAD,
+	FEATURE_RETURN,
+	FEATURE_COUNT
+};
 
 enum feature_action { FEATURE_KEEP, FEATURE_UPDATE, FEATURE_REMOVE };
 
@@ -23,7 +30,7 @@ struct table_spec {
 	const char *metric, *help; /* exports the counters, with the label "result" */
 };
 
-extern const struct table_spec bypass_table, vips_table, flows_table, spread_table;
+extern const struct table_spec bypass_table, vips_table, flows_table, spread_table, return_table;
 extern const struct table_spec *const feature_tables[FEATURE_COUNT];
 
 /* Indexes of flows_table.counters. */
@@ -41,7 +48,7 @@ enum flow_counter {
 enum vip_counter { VIP_PING, VIP_REJECTED, VIP_DROPPED, VIP_COUNTERS };
 enum spread_counter { SPREAD_FORWARDED, SPREAD_LOCAL, SPREAD_COUNTERS };
 
-extern const char *const bypass_counter_names[1];
+extern const char *const bypass_counter_names[1], *const return_counter_names[1];
 extern const char *const vip_counter_names[VIP_COUNTERS];
 extern const char *const flow_counter_names[FLOW_COUNTERS];
 extern const char *const spread_counter_names[SPREAD_COUNTERS];

@@ -28,4 +28,8 @@ struct ruleset *flows_build(const struct dataplane_view *v);
  */
 struct ruleset *spread_build(const struct dataplane_view *v, size_t *skipped);
 
+struct routes;
+/* Builds rules that mark replies for the routing rules in `plan`, from routes_plan() for `v`. */
+struct ruleset *return_build(const struct dataplane_view *v, const struct routes *plan);
+
 #endif

@@ -1,8 +1,12 @@
 #include "speaker/dataplane/view.h"
 
+#include <stdio.h>
+
 #include "metallb/cache.h"
+#include "metallb/config_state.h"
 #include "metallb/xalloc.h"
 #include "speaker/dataplane/members.h"
+#include "speaker/dataplane/protocol.h"
 #include "speaker/dataplane/tunnel.h"
 #include "speaker/helper/request.h"
 #include "speaker/net/links.h"
@@ -134,7 +138,53 @@ uint64_t view_hash_nodes(const struct dataplane_view *v)
 		buf_add(&b, ips, sizeof(ips));
 		buf_add(&b, p->macs, p->n_macs * sizeof(*p->macs));
 	}
-	return table_hash(b.data, b.len);
+	return table_hash(b.data, b.len) ^ view_hash_gateways(v);
+}
+
+/* ---- return gateways ---- */
+
+/* Finds the gateway's interface and subnet. Returns NULL, or why this node cannot use it. */
+static const char *gateway_resolve(struct return_gateway *g, const struct links *links)
+{
+	struct prefix subnet;
+
+	if (links_find_by_address(links, &g->ip))
+		return "an IP of this node";
+	g->ifindex = links_find_subnet(links, &g->ip, &subnet);
+	if (!g->ifindex || subnet.len == 0)
+		return "not on-link; give the node an IP in the gateway's subnet";
+	g->prefix_len = subnet.len;
+	snprintf(g->interface, sizeof(g->interface), "%s", links_name(links, g->ifindex));
+	return NULL;
+}
+
+void view_add_gateways(struct dataplane_view *v, const struct config *config,
+		       const struct links *links, struct arena *a, struct buf *problems)
+{
+	size_t n = config ? 2 * config->n_pools : 0;
+	struct return_gateway *gateways = NULL;
+	char text[IP_STR_MAX];
+
+	for (size_t i = 0; i < n; i++) {
+		const struct config_pool *pool = &config->pools[i / 2];
+		struct return_gateway g = {pool->return_gateways[i % 2], .pool = pool->name};
+
+		if (g.ip.family == IP_NONE)
+			continue;
+		const char *problem = gateway_resolve(&g, links);
+
+		if (!gateways)
+			v->gateways = gateways = arena_calloc(a, n, sizeof(*gateways));
+		if (!problem)
+			gateways[v->n_gateways++] = g;
+		else if (problems && config_pool_uses_node(pool, v->self))
+			buf_printf(problems,
+				   "%s" CONFIG_STATE_NO_RETURN_GATEWAY "%s of pool %s is %s",
+				   problems->len > 0 ? "\n" : "", ip_format(&g.ip, text),
+				   pool->name, problem);
+	}
+	v->node_links[0] = links_find_by_subnet(links, &v->self4);
+	v->node_links[1] = links_find_by_subnet(links, &v->self6);
 }
 
 /* ---- VIPs ---- */
@@ -160,7 +210,7 @@ static void collect_node_ips(const struct cache *cache, struct table *out)
 }
 
 void view_add_vips(struct dataplane_view *v, const struct cache *cache, const struct table *records,
-		   struct arena *a)
+		   const struct config *config, struct arena *a)
 {
 	_cleanup_(table_fini) struct table node_ips;
 	struct dataplane_vip *vips;
@@ -190,6 +240,8 @@ void view_add_vips(struct dataplane_view *v, const struct cache *cache, const st
 					table_find_n(&node_ips, &d->ips[i], sizeof(struct ip)),
 				.shares = d->l2.ips[i].shares,
 				.n_shares = d->l2.ips[i].n_shares,
+				.gateway = config_return_gateway(v->n_gateways ? config : NULL,
+								 &d->ips[i]),
 			};
 		}
 	}

@@ -11,6 +11,7 @@
 #include "metallb/announce.h"
 #include "metallb/multimap.h"
 #include "speaker/layer2/frame.h"
+#include "speaker/net/netlink_parse.h"
 
 #define FLOW_PEERS_MAX 250
 #define FLOW_MACS_MAX  16
@@ -28,6 +29,20 @@ struct dataplane_vip {
 	bool is_node_ip;                     /* also the address of a Node */
 	const struct announce_share *shares; /* the nodes that spreadConnections uses */
 	size_t n_shares;
+	struct ip gateway; /* the pool's return gateway; IP_NONE: none */
+};
+
+/* A pool's return gateway that is on-link. Several pools can have the same one. */
+struct return_gateway {
+	struct ip ip;
+	unsigned prefix_len, ifindex; /* of this node's address in the gateway's subnet */
+	char interface[NL_NAME_MAX];
+	const char *pool;
+};
+
+/* The settings returnGatewayMarkBit, returnGatewayRulePriority and returnGatewayTable. */
+struct return_routing {
+	int mark_bit, priority, table;
 };
 
 /* Another node that has the flow forwarding rules. */
@@ -56,6 +71,12 @@ struct dataplane_view {
 	const struct dataplane_vip
 		*vips; /* of all nodes, so that the rules are ready when a VIP moves */
 	size_t n_vips;
+
+	const struct return_gateway *gateways;
+	size_t n_gateways;
+	/* Only if there are gateways: */
+	struct return_routing routing;
+	unsigned node_links[2]; /* the ifindexes of `self4` and `self6`, or 0 */
 };
 
 /* Reports whether the Service has sessionAffinity: ClientIP. */
@@ -72,9 +93,15 @@ void view_add_nodes(struct dataplane_view *v, const struct member_list *members,
 		    const struct cache *cache, const struct links *links, struct arena *a);
 /* Fills in the interfaces, which only spreadConnections needs. */
 void view_add_interfaces(struct dataplane_view *v, const struct links *links, struct arena *a);
+/*
+ * Fills in the return gateways; call after view_add_nodes(). `config` may be NULL. Unless
+ * `problems` is NULL, appends a line for each gateway that this node needs but cannot use.
+ */
+void view_add_gateways(struct dataplane_view *v, const struct config *config,
+		       const struct links *links, struct arena *a, struct buf *problems);
 /* Fills in the VIPs from plan_records(). Omits those that kube-proxy does not handle. */
 void view_add_vips(struct dataplane_view *v, const struct cache *cache, const struct table *records,
-		   struct arena *a);
+		   const struct config *config, struct arena *a);
 /* Returns a hash of everything but the VIPs, to detect changes. */
 uint64_t view_hash_nodes(const struct dataplane_view *v);
 

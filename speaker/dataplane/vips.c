@@ -59,7 +59,7 @@ static void add_reject(struct nft *n, const struct nft_family *f)
 
 	nft_add_chain(n, "unhandled");
 	rule_begin(n, f, "prerouting", SET_ANNOUNCED);
-	nft_destination_type(n, REG);
+	nft_fib(n, NFTA_FIB_F_DADDR, NFT_FIB_RESULT_ADDRTYPE, REG);
 	nft_cmp(n, false, REG, &local, sizeof(local));
 	nft_verdict(n, NFT_GOTO, "unhandled");
 	nft_rule_end(n);

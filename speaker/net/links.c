@@ -512,6 +512,22 @@ unsigned links_find_by_subnet(const struct links *l, const struct ip *ip)
 	return 0;
 }
 
+unsigned links_find_subnet(const struct links *l, const struct ip *ip, struct prefix *subnet)
+{
+	unsigned ifindex = 0;
+
+	for (size_t i = 0; i < l->n; i++)
+		for (size_t k = 0; k < l->items[i].n_addrs; k++) {
+			const struct link_address *addr = &l->items[i].addrs[k];
+
+			if (!is_in_subnet(addr, ip) || (ifindex && addr->prefix <= subnet->len))
+				continue;
+			ifindex = l->items[i].info.ifindex;
+			*subnet = prefix_of(ip, addr->prefix);
+		}
+	return ifindex;
+}
+
 /* ---- usable links ---- */
 
 static struct ip link_local_of(const struct link_ *link)

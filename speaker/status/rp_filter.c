@@ -21,11 +21,25 @@ struct check {
 	json_object *findings;
 };
 
+static int effective_value(const struct check *c, const char *interface)
+{
+	int all = c->kernel->sysctl("all"), own = c->kernel->sysctl(interface);
+
+	return all > own ? all : own;
+}
+
+static json_object *finding_new(const char *interface, const char *pool, int value, int suggested,
+				bool only_routed)
+{
+	return json_new("{'interface':%s, 'pool':%s, 'value':%d, 'suggestedValue':%d, 'drops':%s}",
+			interface, pool, value, suggested,
+			only_routed ? "RoutedClients" : "AllClients");
+}
+
 static json_object *check_link(const struct check *c, const struct responder_link *link,
 			       const char *pool, const struct ip *vip)
 {
-	int all = c->kernel->sysctl("all"), own = c->kernel->sysctl(link->name);
-	int value = all > own ? all : own;
+	int value = effective_value(c, link->name);
 	bool numbered = links_has_ipv4(c->links, link->ifindex);
 	unsigned vrf = links_vrf(c->links, link->ifindex);
 
@@ -37,9 +51,7 @@ static json_object *check_link(const struct check *c, const struct responder_lin
 
 	if (reverse_path == link->ifindex || (on_link && !reverse_path))
 		return NULL;
-	return json_new("{'interface':%s, 'pool':%s, 'value':%d, 'suggestedValue':%d, 'drops':%s}",
-			link->name, pool, value, numbered ? RP_LOOSE : RP_OFF,
-			on_link ? "RoutedClients" : "AllClients");
+	return finding_new(link->name, pool, value, numbered ? RP_LOOSE : RP_OFF, on_link);
 }
 
 static bool replies_in_subnet(const struct check *c, const struct responder_link *link,
@@ -79,8 +91,28 @@ static void check_vip(struct check *c, const struct config_l2adv *adv, const cha
 	}
 }
 
+/* The clients behind a return gateway send to the gateway's interface, in layer 2 and BGP mode. */
+static void check_gateway(struct check *c, const struct config_pool *pool)
+{
+	unsigned ifindex =
+		links_find_subnet(c->links, &pool->return_gateways[0], &(struct prefix){0});
+	const char *name = links_name(c->links, ifindex);
+
+	if (!ifindex || !config_pool_uses_node(pool, c->node) || table_set(&c->checked, name, c))
+		return;
+	int value = effective_value(c, name);
+	unsigned reverse_path = c->kernel->route(&remote_client, links_vrf(c->links, ifindex));
+
+	if (reverse_path ? value == RP_STRICT && reverse_path != ifindex : value != RP_OFF)
+		json_append(c->findings, "%p",
+			    finding_new(name, pool->name, value, reverse_path ? RP_LOOSE : RP_OFF,
+					true));
+}
+
 static void check_pool(struct check *c, const struct config_pool *pool)
 {
+	if (pool->return_gateways[0].family == IP_V4)
+		check_gateway(c, pool);
 	for (size_t i = 0; i < pool->n_l2advs; i++) {
 		if (!strs_contains(&pool->l2advs[i]->nodes, c->node))
 			continue;

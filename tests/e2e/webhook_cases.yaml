@@ -148,6 +148,11 @@
   bad: {addresses: [192.0.2.0/24], avoidAddresses: [nonsense]}
   good: {addresses: [192.0.2.0/24], avoidAddresses: [192.0.2.7/32]}
   message: 'spec.avoidAddresses[0]'
+- id: pool-return-gateway
+  kind: IPAddressPool
+  bad: {addresses: [192.0.2.0/25], returnGateways: [192.0.2.1]}
+  good: {addresses: [192.0.2.0/25], returnGateways: [192.0.2.254]}
+  message: 'spec.returnGateways[0]'
 - id: pool-avoid-addresses-text
   kind: IPAddressPool
   bad: {addresses: [192.0.2.0/24], avoidAddresses: 192.0.2.7/32}

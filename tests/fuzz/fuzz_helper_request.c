@@ -7,6 +7,7 @@
 #include "metallb/xalloc.h"
 #include "speaker/dataplane/bypass.h"
 #include "speaker/dataplane/protocol.h"
+#include "speaker/dataplane/routes.h"
 #include "speaker/dataplane/tables.h"
 #include "speaker/dataplane/tunnel.h"
 #include "speaker/helper/request.h"
@@ -48,6 +49,11 @@ static void check_data_plane(const uint8_t *data, size_t len)
 	consume(vips_build(v), &messages);
 	consume(flows_build(v), &messages);
 	consume(spread_build(v, &(size_t){0}), &messages);
+	_cleanup_(routes_fini) struct routes plan = routes_plan(v, &(struct routes){0});
+
+	consume(return_build(v, &plan), &messages);
+	for (size_t i = 0; i < plan.n; i++)
+		routes_encode(&plan.entries[i], true, &messages);
 	if (!tunnel_local(v->peers, v->n_peers))
 		return;
 	tunnel_add(&messages, v->self, v->peers, v->n_peers);

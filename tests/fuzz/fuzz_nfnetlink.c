@@ -1,11 +1,12 @@
 /*
- * Fuzzes the parsers for nftables counter dumps and conntrack dumps.
+ * Fuzzes the parsers for dumps of nftables counters, conntrack entries, routing rules and routes.
  */
 #include <stdlib.h>
 #include <string.h>
 
 #include "speaker/dataplane/conntrack.h"
 #include "speaker/dataplane/nfnetlink.h"
+#include "speaker/dataplane/routes.h"
 
 static int on_entry(const struct nlmsghdr *entry, void *stale)
 {
@@ -36,7 +37,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	static const char *const names[] = {"asked", "taken"};
 	uint64_t packets[2] = {0};
 	struct nfnetlink_totals totals = {names, 2, packets, 0};
+	struct routes dump = {.first_table = 7900};
 
+	nfnetlink_parse(data, len, routes_add_dumped, &dump);
+	routes_fini(&dump);
 	parse_conntrack(data, len);
 	nfnetlink_parse(data, len, nfnetlink_add_counter, &totals);
 	if (totals.found > len / 16 || (totals.found == 0 && (packets[0] || packets[1])))

@@ -15,6 +15,7 @@ from tests.cluster.images import PROJECT
 from tests.cluster.markers import requires
 from tests.e2e.dataplane import backends, peers, pings, set_keep_connections
 from tests.e2e.lab import SYSTEM, Lab, install
+from tests.e2e.return_gateway import client_behind, download, replies
 from tests.e2e.spread import UdpFlows, remote_buckets
 from tests.e2e.test_bgp_speaker import MY_ASN, peer
 from tests.kernel import vm
@@ -223,6 +224,27 @@ def test_ipvs_strict_arp(lab, guest):
 def test_ipvs_keep_connections(lab, guest):
     guest.use_proxy("ipvs")
     assert_keeps_connections(lab, guest)
+
+
+def test_ipvs_return_gateway(lab, guest):
+    """Replies leave through a second router on the nodes' own network, and not by the default route."""
+    guest.use_proxy("ipvs")
+    firewall, default, addresses = lab.cluster.client("firewall"), lab.cluster.client(), lab.addresses("lan")
+    announce_from(lab, guest, guest)
+    with contextlib.ExitStack() as stack:
+        client = client_behind(stack, firewall.ns, 1)
+        for ip in default.ip4, default.ip6:
+            guest.run(f"ip route add default via {ip}")
+            stack.callback(guest.run, f"ip route delete default via {ip}")
+        assert [replies(client, address, count=1, timeout=2) for address in addresses] == [0, 0]
+        lab.api.patch("IPAddressPool", "lan", {"spec": {"returnGateways": [firewall.ip4, firewall.ip6]}}, SYSTEM)
+        for address in addresses:
+            guest.wait(lambda address=address: replies(client, address, count=1), f"a reply from {address}")
+            assert (replies(client, address, timeout=30), replies(client, address, socket.SOCK_DGRAM, timeout=30)) == (6, 6)
+            assert pings(client, address)
+            download(client, address)
+        assert client.ip4 in guest.run("ipvsadm -Lnc"), "the requests did not go through IPVS"
+    lab.api.patch("IPAddressPool", "lan", {"spec": {"returnGateways": None}}, SYSTEM)
 
 
 @pytest.fixture(name="guest_pod", scope="module")

@@ -158,5 +158,6 @@ unit_test(dataplane_kernel_test netns dataplane_kernel PkgConfig::JSONC PkgConfi
 unit_test(dataplane_shell_test netns dataplane dataplane_server speaker_options ev PkgConfig::JSONC)
 target_link_options(dataplane_shell_test PRIVATE -Wl,--wrap=clock_now,--wrap=member_list_read,--wrap=nfnetlink_send)
 unit_test(dataplane_tenants_test netns dataplane_kernel PkgConfig::JSONC)
+unit_test(dataplane_return_test netns dataplane_kernel PkgConfig::JSONC)
 set_tests_properties(dataplane_packets_test dataplane_kernel_test dataplane_shell_test dataplane_tenants_test
-  PROPERTIES SKIP_RETURN_CODE 77)
+  dataplane_return_test PROPERTIES SKIP_RETURN_CODE 77)

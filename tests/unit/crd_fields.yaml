@@ -85,7 +85,7 @@ metallb:
 
 # The fields that metallb-c adds:
 extensions:
-  IPAddressPool: {avoidAddresses: [10.0.0.0/32]}
+  IPAddressPool: {avoidAddresses: [10.0.0.0/32], returnGateways: [10.9.9.9]}
   L2Advertisement: {conflictPolicy: Yield, spreadConnections: true}
   BGPAdvertisement: {asPathPrepend: 1, linkBandwidth: ReadyPods}
   BGPPeer:

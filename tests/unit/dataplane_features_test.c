@@ -17,7 +17,8 @@ static const char *const dead[] = {"node2"};
 static const struct dataplane_view all_alive, one_dead = {.dead = {dead, 1}};
 static const struct kernel_status healthy;
 
-/* Returns one letter per table (bypass, VIPs, flows, spread): Update, Remove, or "-" to keep. */
+/* Returns one letter per table (bypass, VIPs, flows, spread, return): Update, Remove, or "-" to
+ * keep. */
 static const char *actions(struct features *f, bool synced, usec_t now)
 {
 	static const char letters[] = {
@@ -44,10 +45,10 @@ static struct features running(const struct dataplane_view *v)
 	assert_int_equal(f.due, 0);
 	features_set_kernel(&f, &healthy, START);
 	features_set_nodes(&f, v, true, START);
-	assert_string_equal(actions(&f, false, START), "UUUU");
+	assert_string_equal(actions(&f, false, START), "UUUUU");
 	update_all(&f, START);
 	features_end_pass(&f, START, START);
-	assert_string_equal(actions(&f, true, START), "----");
+	assert_string_equal(actions(&f, true, START), "-----");
 	assert_int_equal(f.due, START + S);
 	return f;
 }
@@ -58,6 +59,8 @@ static const char *problems(const struct features *f, bool spreads)
 	_cleanup_(buf_fini) struct buf b = {0};
 
 	features_append_problems(f, spreads, &b);
+	if (f->items[FEATURE_RETURN].error)
+		features_append_return_problem(f, "", &b);
 	snprintf(text, sizeof(text), "%s", buf_str(&b));
 	return text;
 }
@@ -70,12 +73,12 @@ static void test_inputs(void **state)
 		const char *actions;
 		usec_t due;
 	} cases[] = {
-		{&all_alive, DATAPLANE_NODES, "----", 0},
-		{&all_alive, DATAPLANE_OBJECTS, "UUUU", START + 20 * MS},
-		{&all_alive, DATAPLANE_RECORDS, "UUU-", START + 20 * MS},
-		{&all_alive, DATAPLANE_SHARES, "---U", START + 20 * MS},
-		{&all_alive, DATAPLANE_ENDPOINTS, "----", START + S},
-		{&one_dead, DATAPLANE_ENDPOINTS, "U---", START + 20 * MS},
+		{&all_alive, DATAPLANE_NODES, "-----", 0},
+		{&all_alive, DATAPLANE_OBJECTS, "UUUUU", START + 20 * MS},
+		{&all_alive, DATAPLANE_RECORDS, "UUU-U", START + 20 * MS},
+		{&all_alive, DATAPLANE_SHARES, "---U-", START + 20 * MS},
+		{&all_alive, DATAPLANE_ENDPOINTS, "-----", START + S},
+		{&one_dead, DATAPLANE_ENDPOINTS, "U----", START + 20 * MS},
 	};
 
 	(void)state;
@@ -94,13 +97,13 @@ static void test_object_kinds(void **state)
 	(void)state;
 	for (enum api_kind kind = 0; kind < API_KIND_COUNT; kind++) {
 		struct features f = running(&one_dead);
-		const char *others = kind == API_ENDPOINTSLICE ? "U---" : "----";
+		const char *others = kind == API_ENDPOINTSLICE ? "U----" : "-----";
 		enum dataplane_input input;
 
 		if (features_input_of(kind, &input))
 			features_changed(&f, input, START);
 		assert_string_equal(actions(&f, true, START),
-				    kind == API_SERVICE || kind == API_NODE ? "UUUU" : others);
+				    kind == API_SERVICE || kind == API_NODE ? "UUUUU" : others);
 	}
 }
 
@@ -110,12 +113,12 @@ static void test_node_changes_and_repair(void **state)
 
 	(void)state;
 	features_set_nodes(&f, &all_alive, true, START);
-	assert_string_equal(actions(&f, true, START), "----");
-	assert_string_equal(actions(&f, false, START), "UUUU");
+	assert_string_equal(actions(&f, true, START), "-----");
+	assert_string_equal(actions(&f, false, START), "UUUUU");
 	features_invalidate(&f, FEATURE_FLOWS);
-	assert_string_equal(actions(&f, true, START), "--U-");
+	assert_string_equal(actions(&f, true, START), "--U--");
 	features_set_nodes(&f, &one_dead, true, START);
-	assert_string_equal(actions(&f, true, START), "UUUU");
+	assert_string_equal(actions(&f, true, START), "UUUUU");
 }
 
 /* A slow pass delays the next one, unless that one is part of a failover. */
@@ -146,17 +149,17 @@ static void test_startup(void **state)
 	features_init(&f, true, true);
 	features_set_kernel(&f, &healthy, START);
 	features_set_nodes(&f, &all_alive, false, START);
-	assert_string_equal(actions(&f, false, START), "-U--");
-	assert_string_equal(actions(&f, true, START), "UUUU");
+	assert_string_equal(actions(&f, false, START), "-U--U");
+	assert_string_equal(actions(&f, true, START), "UUUUU");
 	features_set_nodes(&f, &one_dead, false, START + 10 * S - 1);
-	assert_string_equal(actions(&f, false, START), "UU--");
+	assert_string_equal(actions(&f, false, START), "UU--U");
 	features_set_nodes(&f, &all_alive, false, START + 10 * S);
-	assert_string_equal(actions(&f, false, START), "UUUU");
+	assert_string_equal(actions(&f, false, START), "UUUUU");
 
 	/* A node that joins later does not suspend repairs. */
 	f = running(&all_alive);
 	features_set_nodes(&f, &all_alive, false, START + 1);
-	assert_string_equal(actions(&f, false, START), "UUUU");
+	assert_string_equal(actions(&f, false, START), "UUUUU");
 }
 
 static void test_kernel_status(void **state)
@@ -165,14 +168,14 @@ static void test_kernel_status(void **state)
 		struct kernel_status status;
 		const char *actions, *problem;
 	} cases[] = {
-		{{.base = -EPERM, .proxy_problem = "eBPF"}, "RRRR", "NET_ADMIN"},
-		{{.base = -EPROTONOSUPPORT}, "RRRR", "older than Linux 5.9"},
-		{{.base = -ENOENT}, "RRRR", "lacks an nftables module"},
-		{{.base = -ENOMEM}, "RRRR", " memory"},
-		{{.proxy_problem = "eBPF"}, "RRRR", CONFIG_STATE_NO_DATA_PLANE "eBPF"},
-		{{.flows = -ENOMSG}, "UURR", "self-test failed"},
-		{{.flows = -EPERM}, "UURR", "NET_ADMIN"},
-		{{.flows = -EINPROGRESS}, "UU--", ""},
+		{{.base = -EPERM, .proxy_problem = "eBPF"}, "RRRRR", "NET_ADMIN"},
+		{{.base = -EPROTONOSUPPORT}, "RRRRR", "older than Linux 5.9"},
+		{{.base = -ENOENT}, "RRRRR", "lacks an nftables module"},
+		{{.base = -ENOMEM}, "RRRRR", " memory"},
+		{{.proxy_problem = "eBPF"}, "RRRRR", CONFIG_STATE_NO_DATA_PLANE "eBPF"},
+		{{.flows = -ENOMSG}, "UURRU", "self-test failed"},
+		{{.flows = -EPERM}, "UURRU", "NET_ADMIN"},
+		{{.flows = -EINPROGRESS}, "UU--U", ""},
 	};
 
 	(void)state;
@@ -202,7 +205,7 @@ static void test_untracked_packets(void **state)
 	(void)state;
 	features_set_kernel(&f, &(struct kernel_status){.untracked = true}, START);
 	features_set_kernel(&f, &healthy, START + S);
-	assert_string_equal(actions(&f, true, START + S), "--RR");
+	assert_string_equal(actions(&f, true, START + S), "--RR-");
 	assert_non_null(strstr(problems(&f, false), "NOTRACK"));
 }
 
@@ -212,10 +215,11 @@ static void test_failed_update(void **state)
 		const char *waiting, *retrying, *problems;
 		bool active;
 	} cases[FEATURE_COUNT] = {
-		[FEATURE_BYPASS] = {"----", "U---", CONFIG_STATE_NO_DATA_PLANE "x", false},
-		[FEATURE_VIPS] = {"----", "-U--", CONFIG_STATE_NO_DATA_PLANE "x", false},
-		[FEATURE_FLOWS] = {"----", "--U-", CONFIG_STATE_NO_KEEP_CONNECTIONS "x", true},
-		[FEATURE_SPREAD] = {"----", "---U", CONFIG_STATE_NO_SPREAD_CONNECTIONS "x", true},
+		[FEATURE_BYPASS] = {"-----", "U----", CONFIG_STATE_NO_DATA_PLANE "x", false},
+		[FEATURE_VIPS] = {"-----", "-U---", CONFIG_STATE_NO_DATA_PLANE "x", false},
+		[FEATURE_FLOWS] = {"-----", "--U--", CONFIG_STATE_NO_KEEP_CONNECTIONS "x", true},
+		[FEATURE_SPREAD] = {"-----", "---U-", CONFIG_STATE_NO_SPREAD_CONNECTIONS "x", true},
+		[FEATURE_RETURN] = {"-----", "----U", CONFIG_STATE_NO_RETURN_GATEWAY "x", true},
 	};
 
 	(void)state;
@@ -237,7 +241,8 @@ static void test_failed_update(void **state)
 /* The last good table must not outlive its lease, or send traffic to a node that has died. */
 static void test_last_good_table_expires(void **state)
 {
-	static const char *const removed[FEATURE_COUNT] = {"R---", "-R--", "--RR", "---R"};
+	static const char *const removed[FEATURE_COUNT] = {"R----", "-R---", "--RR-", "---R-",
+							   "----R"};
 
 	(void)state;
 	for (enum feature_id id = 0; id < FEATURE_COUNT; id++) {
@@ -247,7 +252,7 @@ static void test_last_good_table_expires(void **state)
 
 		features_updated(&aged, id, xstrdup("x"), START);
 		features_updated(&aged, id, xstrdup("x"), end - 1);
-		assert_string_equal(actions(&aged, true, end - 1), "----");
+		assert_string_equal(actions(&aged, true, end - 1), "-----");
 		assert_string_equal(actions(&aged, true, end), removed[id]);
 
 		features_updated(&moved, id, xstrdup("x"), START);
@@ -265,7 +270,7 @@ static void test_first_update_fails(void **state)
 	features_set_kernel(&f, &healthy, START);
 	features_set_nodes(&f, &all_alive, true, START);
 	features_updated(&f, FEATURE_FLOWS, xstrdup("x"), START);
-	assert_string_equal(actions(&f, false, START), "UURR");
+	assert_string_equal(actions(&f, false, START), "UURRU");
 	assert_string_equal(problems(&f, true), CONFIG_STATE_NO_KEEP_CONNECTIONS
 			    "x\n" CONFIG_STATE_NO_SPREAD_CONNECTIONS "x");
 }
@@ -299,7 +304,7 @@ static void test_settings(void **state)
 
 	features_init(&f, true, false);
 	features_set_nodes(&f, &all_alive, true, START);
-	assert_string_equal(actions(&f, false, START), "UURR");
+	assert_string_equal(actions(&f, false, START), "UURRU");
 	assert_string_equal(problems(&f, false), "");
 	assert_string_equal(problems(&f, true), CONFIG_STATE_NO_SPREAD_CONNECTIONS
 			    "spec.dataPlane.keepConnections of the MetalLB resource is not set");
@@ -331,6 +336,8 @@ static void test_prefixes_never_change(void **state)
 			    "connections are not preserved when a VIP moves: ");
 	assert_string_equal(CONFIG_STATE_NO_SPREAD_CONNECTIONS,
 			    "connections are not spread over nodes: ");
+	assert_string_equal(CONFIG_STATE_NO_RETURN_GATEWAY,
+			    "replies do not use the return gateway: ");
 }
 
 int main(void)

@@ -223,12 +223,15 @@ static void test_interfaces(void **state)
 	assert_true(strs_contains(&v.interfaces, "eth2") && strs_contains(&v.interfaces, "eth3"));
 }
 
+static const struct return_gateway gateways[] = {{.pool = "a"}, {.pool = "b"}};
+
 static void test_hash(void **state)
 {
 	static const char *const names[] = {"a", "b"};
 	struct flow_peer peer = {"a", .n_macs = 1}, other = {"b"};
-	struct dataplane_view v = {"self", .interfaces = {names, 1}, .dead = {names, 1},
-				   .peers = &peer, .n_peers = 1};
+	struct dataplane_view v = {
+		"self",       .interfaces = {names, 1}, .dead = {names, 1}, .peers = &peer,
+		.n_peers = 1, .gateways = gateways,     .n_gateways = 1};
 	const struct field view_fields[] = {
 		FIELD_IGNORED(struct dataplane_view, self, "constant"),
 		FIELD(struct dataplane_view, ipvs),
@@ -244,6 +247,10 @@ static void test_hash(void **state)
 		FIELD(struct dataplane_view, peer_paused),
 		FIELD_IGNORED(struct dataplane_view, vips, "tracked by enum dataplane_input"),
 		FIELD_IGNORED(struct dataplane_view, n_vips, "tracked by enum dataplane_input"),
+		FIELD_TO(struct dataplane_view, gateways, gateways + 1),
+		FIELD(struct dataplane_view, n_gateways),
+		FIELD(struct dataplane_view, routing),
+		FIELD(struct dataplane_view, node_links),
 	};
 	const struct field peer_fields[] = {
 		FIELD_TO(struct flow_peer, name, "b"), FIELD(struct flow_peer, v4),
@@ -283,8 +290,9 @@ static void test_request_has_all_fields(void **state)
 	struct flow_peer peer = {"a", .n_macs = 1}, other_peer = {"b"};
 	struct dataplane_vip vip = {.service = &service, .shares = shares, .n_shares = 1},
 			     other_vip = {.service = &service};
-	struct dataplane_view v = {"self",       .dead = {names, 1}, .peers = &peer,
-				   .n_peers = 1, .vips = &vip,       .n_vips = 1};
+	struct dataplane_view v = {
+		"self",       .dead = {names, 1}, .peers = &peer,       .n_peers = 1,
+		.vips = &vip, .n_vips = 1,        .gateways = gateways, .n_gateways = 1};
 	const struct field view_fields[] = {
 		FIELD_TO(struct dataplane_view, self, "b"),
 		FIELD(struct dataplane_view, ipvs),
@@ -298,6 +306,10 @@ static void test_request_has_all_fields(void **state)
 		FIELD(struct dataplane_view, peer_paused),
 		FIELD_TO(struct dataplane_view, vips, &other_vip),
 		FIELD(struct dataplane_view, n_vips),
+		FIELD_TO(struct dataplane_view, gateways, gateways + 1),
+		FIELD(struct dataplane_view, n_gateways),
+		FIELD(struct dataplane_view, routing),
+		FIELD(struct dataplane_view, node_links),
 	};
 	const struct field peer_fields[] = {
 		FIELD_TO(struct flow_peer, name, "b"), FIELD(struct flow_peer, v4),
@@ -314,6 +326,7 @@ static void test_request_has_all_fields(void **state)
 		FIELD(struct dataplane_vip, is_node_ip),
 		FIELD_TO(struct dataplane_vip, shares, shares + 1),
 		FIELD(struct dataplane_vip, n_shares),
+		FIELD(struct dataplane_vip, gateway),
 	};
 	uint64_t hash = request_hash(&v);
 
@@ -340,7 +353,7 @@ static struct dataplane_view view_of_record(struct record *record)
 
 	table_init(&records);
 	table_set(&records, "d/web", record);
-	view_add_vips(&v, cache, &records, arena);
+	view_add_vips(&v, cache, &records, NULL, arena);
 	return v;
 }
 

@@ -240,6 +240,7 @@ static void test_pool_status(void **state)
 		FIELD_SKIPPED(T, obj, "identifies the pool"),
 		SPEC(addresses),
 		SPEC(avoid_addresses),
+		FIELD_IGNORED(T, return_gateways, "does not affect the status"),
 		SPEC(auto_assign),
 		SPEC(avoid_buggy_ips),
 		SPEC(has_allocation),

@@ -7,6 +7,9 @@ l2GracefulRestartTime: l2-graceful-restart-time
 heartbeatPort: heartbeat-port
 heartbeatTimeout: heartbeat-timeout
 memberlistWAN: ml-wan-config
+returnGatewayMarkBit: return-gateway-mark-bit
+returnGatewayRulePriority: return-gateway-rule-priority
+returnGatewayTable: return-gateway-table
 {{- end }}
 
 {{- /* The values of those flags, as a YAML map. speaker.settings overrides the equivalent values of MetalLB's chart. */ -}}

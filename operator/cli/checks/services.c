@@ -378,9 +378,9 @@ void check_sessions(struct checker *d)
 /* Returns whether a line of errorSummary is about the node's data plane, and not a resource. */
 static bool is_data_plane_error(const char *line)
 {
-	static const char *const prefixes[] = {CONFIG_STATE_NO_DATA_PLANE,
-					       CONFIG_STATE_NO_KEEP_CONNECTIONS,
-					       CONFIG_STATE_NO_SPREAD_CONNECTIONS};
+	static const char *const prefixes[] = {
+		CONFIG_STATE_NO_DATA_PLANE, CONFIG_STATE_NO_KEEP_CONNECTIONS,
+		CONFIG_STATE_NO_RETURN_GATEWAY, CONFIG_STATE_NO_SPREAD_CONNECTIONS};
 
 	for (size_t i = 0; i < ARRAY_SIZE(prefixes); i++)
 		if (strncmp(line, prefixes[i], strlen(prefixes[i])) == 0)

@@ -218,6 +218,24 @@ static void add_reasons(const struct announce_decision *d, const char *node, str
 	buf_fini(&why);
 }
 
+/* Lists the IPs whose pool has a return gateway in out.returnPaths. */
+static void add_return_paths(const struct config *cfg, const struct strs *ingress, json_object *out)
+{
+	char text[IP_STR_MAX];
+	struct ip ip;
+
+	for (size_t i = 0; i < ingress->n; i++) {
+		if (!ip_parse(ingress->items[i], &ip))
+			continue;
+		struct ip gateway = config_return_gateway(cfg, &ip);
+
+		if (gateway.family != IP_NONE)
+			json_append(json_child(out, "returnPaths", "[]"),
+				    "{'address':%s, 'gateway':%s}", ingress->items[i],
+				    ip_format(&gateway, text));
+	}
+}
+
 /* Returns the IPs that no node announces. */
 static json_object *unannounced_json(const struct strs *ingress, const bool *announced)
 {
@@ -258,6 +276,7 @@ void plan_announce(struct cluster *s, const struct cluster_service *service, jso
 		add_reasons(&d, node, &reasons);
 	}
 	json_set(out, "{'unannounced':%p}", unannounced_json(ingress, announced));
+	add_return_paths(s->config, ingress, out);
 	if (json_count(others) == 0)
 		return;
 	json_set(out, "{'sharesWith':%p, 'electedTogether':%p}", json_object_get(others),

@@ -49,6 +49,7 @@ static void print_service(json_object *svc)
 	}
 	plan_print_peer_errors(svc);
 	plan_print_group(svc);
+	plan_print_return_paths(svc);
 	plan_print_partial(svc);
 	if (json_count(l2) == 0 || plan_is_partial(svc))
 		plan_print_reasons("no layer 2", kube_json_get(svc, "layer2Reasons"));

@@ -87,6 +87,13 @@ void plan_print_partial(json_object *svc)
 		terminal_printf(stdout, "    not announced by any node: %s\n", missing);
 }
 
+void plan_print_return_paths(json_object *svc)
+{
+	json_for_each (kube_json_get(svc, "returnPaths"), path)
+		terminal_printf(stdout, "    replies: from %s through the return gateway %s\n",
+				kube_json_str(path, "address"), kube_json_str(path, "gateway"));
+}
+
 bool plan_has_errors(json_object *findings)
 {
 	json_for_each (findings, f)

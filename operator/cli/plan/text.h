@@ -26,6 +26,8 @@ void plan_print_findings(FILE *to, json_object *list, bool notes);
 bool plan_has_errors(json_object *findings);
 /* Prints the Service's unannounced IPs, but only if another of its IPs is announced. */
 void plan_print_partial(json_object *svc);
+/* Prints the return gateway of each IP that has one. */
+void plan_print_return_paths(json_object *svc);
 /* Prints the Services that share an IP with `svc`, and how that affects the layer 2 election. */
 void plan_print_group(json_object *svc);
 /* Prints the nodes that lack a per-node value of a BGPPeer that would get the Service's routes. */

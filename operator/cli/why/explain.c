@@ -52,7 +52,8 @@ static json_object *statuses(const struct cluster_service *service, enum api_kin
  */
 static void mark_pending(json_object *planned)
 {
-	static const char *const predicted[] = {"addresses", "layer2", "bgp", "unannounced"};
+	static const char *const predicted[] = {"addresses", "layer2", "bgp", "unannounced",
+						"returnPaths"};
 	_cleanup_free_ char *ips = json_join(kube_json_get(planned, "addresses"));
 	_cleanup_free_ char *reason = xasprintf("the operator has not allocated an IP, although %s "
 						"is available; run kubectl metallb status",

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "metallb/config_state.h"
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/checks/checks.h"
@@ -78,6 +79,21 @@ static void print_health(json_object *state)
 				kube_json_str(state, "duplicateOwners"));
 	json_for_each (kube_json_get(state, "nodeProblems"), problem)
 		terminal_printf(stdout, "    health: %s\n", kube_json_str(problem, "message"));
+}
+
+/* Prints the return paths, and the speakers' reports of return gateways that are not in effect. */
+static void print_return_paths(const struct facts *f, json_object *svc)
+{
+	if (json_count(kube_json_get(svc, "returnPaths")) == 0)
+		return;
+	plan_print_return_paths(svc);
+	json_for_each (f->results[FACT_CONFIG_STATES].value, o) {
+		const char *line = json_str_at(o, "status", "errorSummary");
+
+		for (; (line = strstr(line, CONFIG_STATE_NO_RETURN_GATEWAY)); line++)
+			terminal_printf(stdout, "        %s: %.*s\n", kube_meta_str(o, "name"),
+					(int)strcspn(line, "\n"), line);
+	}
 }
 
 static const char *summary(json_object *svc, json_object *state)
@@ -158,6 +174,7 @@ static void print_explanation(const struct facts *f, json_object *svc, json_obje
 	print_reasons(json_count(routes) == 0 ? "no bgp" : "no bgp on other nodes",
 		      kube_json_get(svc, "bgpReasons"), is_announced(svc, state),
 		      f->results[FACT_BGPADVS].value);
+	print_return_paths(f, svc);
 	print_health(state);
 }
 

@@ -51,6 +51,24 @@ findings: |
   error pool j spec.addresses[0] "x" is neither a CIDR nor an IP range
   strict pool k spec.avoidAddresses[1] "x" is neither a CIDR nor an IP range
 ---
+name: invalid return gateways
+objects:
+  pool a: {addresses: [10.0.0.0/24], returnGateways: [10.1.0.0/24]}
+  pool b: {addresses: ["2001:db8::/64"], returnGateways: ["fe80::1"]}
+  pool c: {addresses: [10.0.0.0/24], returnGateways: [127.0.0.1]}
+  pool d: {addresses: [10.0.0.0/24], returnGateways: ["2001:db8::1"]}
+  pool e: {addresses: [10.0.0.0/24], returnGateways: [10.1.0.1, 10.1.0.2]}
+  pool f: {addresses: [10.0.0.0/24], returnGateways: [10.0.0.1]}
+  pool g: {addresses: [10.0.0.0/24], avoidAddresses: [10.0.0.1], returnGateways: [10.0.0.1, 224.0.0.1]}
+findings: |
+  strict pool a spec.returnGateways[0] "10.1.0.0/24" is not an IP address
+  strict pool b spec.returnGateways[0] "fe80::1" is a link-local, loopback or non-unicast address; use the gateway's IP in the nodes' subnet
+  strict pool c spec.returnGateways[0] "127.0.0.1" is a link-local, loopback or non-unicast address; use the gateway's IP in the nodes' subnet
+  strict pool d spec.returnGateways[0] "2001:db8::1" is of an IP family that spec.addresses lacks
+  strict pool e spec.returnGateways[1] "10.1.0.2" is the second gateway of its IP family
+  strict pool f spec.returnGateways[0] "10.0.0.1" could be allocated to a Service; add it to spec.avoidAddresses
+  strict pool g spec.returnGateways[1] "224.0.0.1" is a link-local, loopback or non-unicast address; use the gateway's IP in the nodes' subnet
+---
 name: an error quotes at most 100 bytes
 objects:
   pool a: {addresses: [x123456789x123456789x123456789x123456789x123456789x123456789x123456789x123456789x123456789x123456789!]}

@@ -1,0 +1,172 @@
+/*
+ * Marks the replies that a routing rule (routes.h) sends to a return gateway. Chains:
+ *
+ *	prerouting	before DNAT; dispatches to the next two
+ *	arrival, track	set the connection mark if the client is outside this node
+ *	tracked		gives a reply the packet mark of its VIP's gateway
+ *	output		the same for the node's own packets, such as ICMP errors and echo replies
+ *	postrouting	clears the packet mark, which a tunnel would copy to its outer packet
+ *
+ * The connection mark does not identify the gateway, so connections follow a change of the pool.
+ */
+#include <netinet/in.h>
+#include <stdio.h>
+
+#include <linux/netfilter/nf_conntrack_tuple_common.h>
+
+#include "speaker/dataplane/routes.h"
+#include "speaker/dataplane/tables.h"
+
+#define PRIORITY (-160) /* after conntrack, and before flow forwarding, which sends resets */
+#define REG      NFT_REG32_00
+
+#define SET_VIPS  "vips"
+#define SET_PORTS "ports" /* of VIPs that are node IPs, whose other traffic must keep its path */
+
+static void rule_goto(struct nft *n, const char *chain)
+{
+	nft_verdict(n, NFT_GOTO, chain);
+	nft_rule_end(n);
+}
+
+/* Opens a rule for the connections that have the connection mark. */
+static void tracked_rule_begin(struct nft *n, const char *chain, uint32_t mask)
+{
+	nft_rule_begin(n, chain);
+	nft_ct(n, NFT_CT_MARK, REG);
+	nft_bitwise(n, REG, &mask, &(uint32_t){0}, sizeof(mask));
+	nft_cmp(n, true, REG, &mask, sizeof(mask));
+}
+
+static void packet_mark_set(struct nft *n, uint32_t mask, uint32_t mark)
+{
+	nft_meta(n, NFT_META_MARK, REG);
+	nft_bitwise(n, REG, &(uint32_t){~mask}, &mark, sizeof(mark));
+	nft_meta_set(n, NFT_META_MARK, REG);
+}
+
+static void add_hooks(struct nft *n, const struct nft_family *f, uint32_t mask)
+{
+	nft_add_base_chain(n, "prerouting", "filter", NF_INET_PRE_ROUTING, PRIORITY);
+	tracked_rule_begin(n, "prerouting", mask);
+	rule_goto(n, "tracked");
+
+	nft_rule_begin(n, "prerouting");
+	nft_payload(n, NFT_PAYLOAD_NETWORK_HEADER, f->destination, f->len, REG);
+	nft_lookup(n, SET_VIPS, true, REG, 0);
+	rule_goto(n, "arrival");
+
+	nft_rule_begin(n, "prerouting");
+	key_load_port(n, f);
+	nft_lookup(n, SET_PORTS, true, REG, 0);
+	rule_goto(n, "arrival");
+
+	/* With fwmark_reflect=1, an ICMP error to the pod inherits the mark of the reply. */
+	nft_add_base_chain(n, "output", "route", NF_INET_LOCAL_OUT, PRIORITY);
+	tracked_rule_begin(n, "output", mask);
+	packet_mark_set(n, mask, 0);
+	rule_goto(n, "tracked");
+
+	/* The forward hook would be too early, because IPVS routes a reply again there. */
+	nft_add_base_chain(n, "postrouting", "filter", NF_INET_POST_ROUTING, PRIORITY);
+	tracked_rule_begin(n, "postrouting", mask);
+	packet_mark_set(n, mask, 0);
+	nft_rule_end(n);
+}
+
+static void track_link(struct nft *n, uint32_t ifindex)
+{
+	if (!ifindex)
+		return;
+	nft_rule_begin(n, "arrival");
+	nft_meta(n, NFT_META_IIF, REG);
+	nft_cmp(n, true, REG, &ifindex, sizeof(ifindex));
+	rule_goto(n, "track");
+}
+
+/*
+ * A local pod must get its replies directly. Whatever the CNI plugin, its packets arrive on the
+ * interface that leads back to it, and that interface has neither a node IP nor a return gateway.
+ */
+static void add_arrival(struct nft *n, const struct dataplane_view *v, uint32_t mask)
+{
+	track_link(n, v->node_links[0]);
+	if (v->node_links[1] != v->node_links[0])
+		track_link(n, v->node_links[1]);
+	nft_rule_begin(n, "arrival");
+	nft_fib(n, NFTA_FIB_F_SADDR | NFTA_FIB_F_IIF, NFT_FIB_RESULT_OIF, REG);
+	nft_cmp(n, true, REG, &(uint32_t){0}, sizeof(uint32_t));
+	rule_goto(n, "track");
+
+	nft_rule_begin(n, "track");
+	ruleset_match_lease(n, true);
+	nft_ct(n, NFT_CT_MARK, REG);
+	nft_bitwise(n, REG, &(uint32_t){~mask}, &mask, sizeof(mask));
+	nft_ct_set(n, NFT_CT_MARK, REG);
+	nft_count(n, return_counter_names[0]);
+	nft_rule_end(n);
+}
+
+static void add_rules(struct nft *n, const struct nft_family *f, const struct dataplane_view *v)
+{
+	nft_add_set(n, &(struct nft_set){SET_VIPS, 0, f->type, f->len});
+	nft_add_set(n, &(struct nft_set){SET_PORTS, 0, PORT_KEY_TYPE(f), PORT_KEY_LEN(f)});
+	nft_add_chain(n, "arrival");
+	nft_add_chain(n, "track");
+	nft_add_chain(n, "tracked");
+	add_hooks(n, f, routes_mask(&v->routing));
+	add_arrival(n, v, routes_mask(&v->routing));
+}
+
+static void add_gateway(struct ruleset *rules, struct nft *n, const struct nft_family *f,
+			const struct dataplane_view *v, const struct route_entry *route)
+{
+	int slot = (int)route->table - v->routing.table;
+	char set[SET_NAME_MAX];
+
+	snprintf(set, sizeof(set), "table-%u", route->table);
+	nft_add_set(n, &(struct nft_set){set, 0, f->type, f->len});
+	track_link(n, route->ifindex);
+	nft_rule_begin(n, "tracked");
+	nft_ct(n, NFT_CT_DIRECTION, REG);
+	nft_cmp(n, true, REG, &(uint8_t){IP_CT_DIR_REPLY}, 1);
+	nft_ct_original_destination(n, REG);
+	nft_lookup(n, set, true, REG, 0);
+	packet_mark_set(n, routes_mask(&v->routing), routes_mark(&v->routing, slot));
+	nft_verdict(n, NF_ACCEPT, NULL);
+	nft_rule_end(n);
+
+	for (const struct dataplane_vip *vip = v->vips; vip < v->vips + v->n_vips; vip++) {
+		struct set_key key = key_of_ip(&vip->ip);
+
+		if (!ip_eq(&vip->gateway, &route->via))
+			continue;
+		ruleset_add_member(rules, set, &key);
+		if (!vip->is_node_ip)
+			ruleset_add_member(rules, SET_VIPS, &key);
+		for (size_t i = 0; vip->is_node_ip && i < vip->service->n_ports; i++) {
+			key = key_of_port(&vip->ip, &vip->service->ports[i]);
+			ruleset_add_member(rules, SET_PORTS, &key);
+		}
+	}
+}
+
+struct ruleset *return_build(const struct dataplane_view *v, const struct routes *plan)
+{
+	struct ruleset *rules = ruleset_new(&return_table);
+
+	for (const struct nft_family *f = nft_families; f < nft_families + NFT_FAMILIES; f++) {
+		struct nft *n = NULL;
+
+		for (size_t i = 0; i < plan->n; i++) {
+			if (plan->entries[i].via.family != f->ip)
+				continue;
+			if (!n) {
+				n = ruleset_add_family(rules, f->nfproto);
+				add_rules(n, f, v);
+			}
+			add_gateway(rules, n, f, v, &plan->entries[i]);
+		}
+	}
+	return ruleset_finish(rules);
+}

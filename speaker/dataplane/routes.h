@@ -1,0 +1,68 @@
+/*
+ * The routing rules and routes of the return gateways (docs/design/dataplane.md), and their
+ * rtnetlink(7) messages. No I/O.
+ *
+ * Each gateway has a slot within its IP family. Slot N stands for the routing table `table` + N and
+ * the packet mark N + 1, shifted left by `mark_bit`; see struct return_routing.
+ */
+#ifndef SPEAKER_DATAPLANE_ROUTES_H
+#define SPEAKER_DATAPLANE_ROUTES_H
+
+#include "metallb/buf.h"
+#include "speaker/dataplane/view.h"
+
+#define RETURN_SLOTS    31
+#define RETURN_PROTOCOL 177 /* the `proto` that identifies our rules and routes */
+
+struct nlmsghdr;
+
+/* A routing rule or a route. Unused members are zero. */
+struct route_entry {
+	uint32_t table;
+	uint32_t priority, mark, mask; /* of a rule */
+	uint32_t ifindex;              /* of a route */
+	bool is_rule;
+	struct prefix to; /* For a rule, only the family is set. */
+	struct ip via;
+	char iif[NL_NAME_MAX];
+};
+
+/* Zero-initialize. */
+struct routes {
+	struct route_entry *entries;
+	size_t n, cap;
+	/* In a dump: */
+	uint32_t first_table;   /* set by the caller */
+	uint32_t foreign_slots; /* bit N: another program uses table first_table + N */
+	/* In a plan: */
+	struct ip slots[2][RETURN_SLOTS]; /* the IPv4 and IPv6 gateways; IP_NONE: free */
+	struct ip unassigned;             /* a gateway that got no slot, or IP_NONE */
+};
+void routes_fini(struct routes *r);
+
+/* An nfnetlink_fn that records a dumped rule or route in `dump`, a struct routes. */
+int routes_add_dumped(const struct nlmsghdr *head, void *dump);
+/*
+ * Returns the entries for the view's gateways, in the order in which to add them. A gateway keeps
+ * the slot that it has in `dump`, so that its replies never take another gateway's table.
+ */
+struct routes routes_plan(const struct dataplane_view *v, const struct routes *dump);
+/* Returns the gateway's slot in a plan, or -1. */
+int routes_find_slot(const struct routes *plan, const struct ip *gateway);
+bool routes_contain(const struct routes *r, const struct route_entry *e);
+/* Appends the request that adds the entry unless it exists, or deletes it. */
+void routes_encode(const struct route_entry *e, bool add, struct buf *out);
+
+/* Returns the packet mark of a slot. */
+static inline uint32_t routes_mark(const struct return_routing *r, int slot)
+{
+	return (uint32_t)(slot + 1) << r->mark_bit;
+}
+
+/* Returns the bits that the packet marks use. */
+static inline uint32_t routes_mask(const struct return_routing *r)
+{
+	return routes_mark(r, RETURN_SLOTS - 1);
+}
+
+#endif
