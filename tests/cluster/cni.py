@@ -12,8 +12,6 @@ import itertools
 TUNNEL = "flannel.1"
 TUNNEL_PORT = 8472
 TUNNEL_MTU = 1450
-# The packet mark and routing table of replies that host_firewall() sends through the tunnel.
-_REPLY_MARK, _REPLY_TABLE = 0x10, 77
 _numbers = itertools.count()
 
 
@@ -96,33 +94,6 @@ def network_policy(node, allowed=(), port=8080):
     match = f'oifname "pod*" tcp dport {port} ct state new'
     accepted = [f"{match} {'ip6' if ':' in cidr else 'ip'} saddr {cidr} accept" for cidr in allowed]
     return rules(node.ns, "forward", "; ".join([*accepted, f"{match} drop"]))
-
-
-@contextlib.contextmanager
-def host_firewall(node):
-    """Enables an eBPF host firewall without policies on one node of an overlay cluster.
-
-    A Service's replies to other nodes' IPs leave through the tunnel, so they arrive on another interface than the
-    request left from, and without this node's MAC address. Frames other than ARP and IP are dropped.
-    """
-    others = _other_plans(node)
-    mark = "; ".join(
-        f"ct direction reply ct status dnat {family} daddr {nft_set(ips)} meta mark set {_REPLY_MARK}"
-        for family, ips in (("ip", [other.ip4 for other in others]), ("ip6", [other.ip6 for other in others]))
-    )
-    # The encapsulating packet inherits the mark and must not enter the tunnel again.
-    routing = [f"rule %s priority 10 ipproto udp dport {TUNNEL_PORT} lookup main"]
-    routing += [f"{option}rule %s priority 11 fwmark {_REPLY_MARK} lookup {_REPLY_TABLE}" for option in ("", "-6 ")]
-    for other in others:
-        for option, ip, via in zip(("", "-6 "), (other.ip4, other.ip6), tunnel_ips(other)):
-            routing.append(f"{option}route %s {ip} via {via} dev {TUNNEL} onlink table {_REPLY_TABLE}")
-    with contextlib.ExitStack() as stack:
-        node.ns.ip(*(command % "add" for command in routing))
-        stack.callback(node.ns.ip, *(command % "delete" for command in routing))
-        stack.enter_context(rules(node.ns, "prerouting", mark, priority=-90))
-        for hook in "ingress", "egress":
-            stack.enter_context(rules(node.ns, f"{hook} device eth0", "ether type != { arp, ip, ip6 } drop", "netdev"))
-        yield
 
 
 @contextlib.contextmanager

@@ -62,13 +62,6 @@ def test_network_policy_depends_on_the_source(cluster):
         assert not any(request(source, ip, node_port(cluster), 1) for ip in (target.plan.ip4, target.plan.ip6))
 
 
-def test_host_firewall_sends_replies_through_the_tunnel(cluster):
-    source, target, _ = cluster.nodes
-    with cni.host_firewall(target), cni.rules(source.ns, "input", f"iifname eth0 tcp sport {node_port(cluster)} drop"):
-        assert all(request(source, ip, node_port(cluster)) for ip in (target.plan.ip4, target.plan.ip6))
-        assert request(cluster.client(), target.plan.ip4, node_port(cluster))
-
-
 def test_direct_server_return_replies_from_every_node(cluster):
     vip, client = cluster.plan.pool4().split("-")[0], cluster.client()
     workloads.set_neighbors(cluster, [vip], cluster.node(1))

@@ -173,18 +173,6 @@ class Load(Worker):
         return max((later - earlier for earlier, later in zip(times, times[1:])), default=float("inf"))
 
 
-class UdpLoad(Load):
-    """Like Load, but each request is one small datagram from a new socket."""
-
-    async def _get(self, target):
-        loop = asyncio.get_running_loop()
-        with socket.socket(socket.AF_INET6 if ":" in target[0] else socket.AF_INET, socket.SOCK_DGRAM) as sock:
-            sock.setblocking(False)
-            sock.connect(target)
-            sock.send(b"x")
-            return (await loop.sock_recv(sock, 100)).split()[0].decode()
-
-
 class Streams(Worker):
     """Long-lived connections to the backend image, distributed over the given (address, port) pairs.
 

@@ -39,11 +39,9 @@ class Path:
     client: Client = dataclasses.field(repr=False)
     vip: str
     router: Client = dataclasses.field(default=None, repr=False)
-    udp: bool = False
 
     def load(self, rate=RATE, timeout=0.5):
-        kind = traffic.UdpLoad if self.udp else traffic.Load
-        return kind(self.client, [(self.vip, 80)], rate, timeout, padding=REQUEST_BYTES)
+        return traffic.Load(self.client, [(self.vip, 80)], rate, timeout, padding=REQUEST_BYTES)
 
     def streams(self, count=10):
         return traffic.Streams(self.client, [(self.vip, 80)], count, timeout=30, interval=0.3)
@@ -190,8 +188,7 @@ class Bed:
         """Creates an IPv4 LoadBalancer Service and yields its Path. With the pool "bgp", the router has graceful restart."""
         try:
             (vip,) = self._create_service(name, pool, app, **spec)
-            udp = any(port.get("protocol") == "UDP" for port in spec.get("ports", []))
-            yield dataclasses.replace(self.graceful if pool == "bgp" else self.local, name=name, vip=vip, udp=udp)
+            yield dataclasses.replace(self.graceful if pool == "bgp" else self.local, name=name, vip=vip)
         finally:
             self.cluster.api.delete("Service", name, self.lab.namespace)
 

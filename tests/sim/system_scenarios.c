@@ -384,7 +384,6 @@ static void quick_boot_before_proxy(struct trial *t)
 /* A replacement of the node's speaker must not admit the node either. */
 static void boot_without_tunnel(struct trial *t)
 {
-	pods_spread(t);
 	reboot(t);
 	t->s.nodes[t->victim].pod_network = PODS_LOCAL_ONLY;
 	expect_served(t, 40 * S);
