@@ -18,7 +18,7 @@ from tests.e2e.lab import SYSTEM, Lab, install
 from tests.e2e.return_gateway import client_behind, download, replies
 from tests.e2e.spread import UdpFlows, remote_buckets
 from tests.e2e.test_bgp_speaker import MY_ASN, peer
-from tests.kernel import vm
+from tests.kernel import debian, vm
 from tests.kernel.node import NICS, GuestNode
 
 pytestmark = [pytest.mark.full, requires(vm.unavailable)]
@@ -49,7 +49,7 @@ def _lab():
 @pytest.fixture(name="guest", scope="module")
 def _guest(lab):
     cluster = lab.cluster
-    with vm.boot(cluster.lan.ns, cluster.state, NICS) as machine:
+    with vm.boot(cluster.lan.ns, cluster.state, NICS, debian.current_kernel()) as machine:
         print("guest kernel:", machine.run("uname -r"))
         guest = GuestNode(cluster, machine)
         guest.join()
@@ -74,15 +74,20 @@ def wait_served(guest, client, address, node):
     guest.wait(lambda: client.curl(address) and client.neighbor(address) == node.mac, f"an HTTP reply from {address}")
 
 
+def lan_vips(lab, guest):
+    """Returns the VIPs of the LAN in the guest's IP families."""
+    return [vip for vip in lab.addresses("lan") if ":" not in vip or guest.plan.ip6 in guest.addresses]
+
+
 def announce_from(lab, guest, node):
     """Moves the IPv4 and IPv6 VIPs of the LAN to a node."""
     lab.api.patch("L2Advertisement", "lan", {"spec": {"nodeSelectors": only(node)}}, SYSTEM)
-    for address in lab.addresses("lan"):
+    for address in lan_vips(lab, guest):
         wait_served(guest, lab.cluster.client(), address, node)
 
 
-def streams(lab, count=8):
-    targets = [(address, 80) for address in lab.addresses("lan")]
+def streams(lab, guest, count=8):
+    targets = [(address, 80) for address in lan_vips(lab, guest)]
     return traffic.Streams(lab.cluster.client(), targets, count=count, timeout=60, interval=0.3, size=4000)
 
 
@@ -97,7 +102,7 @@ def assert_keeps_connections(lab, guest):
     wait_flow_rules(lab, guest)
     announce_from(lab, guest, native)
     for successor in (guest, native):
-        with streams(lab) as connections:
+        with streams(lab, guest) as connections:
             announce_from(lab, guest, successor)
         assert not connections.broken, f"after the move to {successor.name}"
 
@@ -113,7 +118,7 @@ def test_keep_connections_during_stall(lab, guest):
     """
     wait_flow_rules(lab, guest)
     announce_from(lab, guest, guest)
-    with streams(lab) as connections:
+    with streams(lab, guest) as connections:
         announce_from(lab, guest, lab.cluster.nodes[0])
         assert not connections.verify(), "before the stall"
         guest.stall(3)
@@ -124,7 +129,7 @@ def test_bond(lab, guest):
     """Open and new connections work after the bond's active interface fails."""
     announce_from(lab, guest, guest)
     active = guest.run("cat /sys/class/net/bond0/bonding/active_slave").strip()
-    with streams(lab) as connections:
+    with streams(lab, guest) as connections:
         guest.run(f"ip link set {active} down")
         lab.cluster.client().flush_neighbors()
         for address in lab.addresses("lan"):
@@ -142,7 +147,7 @@ def test_no_duplicate_replies(lab, guest, kind):
     client, address = lab.cluster.client(), lab.addresses("lan")[0]
     announce_from(lab, guest, guest)
     guest.run(f"ip link add {kind}0 link bond0 up type {kind} mode {'l2' if kind == 'ipvlan' else 'bridge'}")
-    guest.wait(lambda: f"{kind}0" in (guest.state / "speaker.log").read_text(), "the speaker using the device")
+    guest.wait(lambda: f"{kind}0" in guest.log(), "the speaker using the device")
     with traffic.ArpProbe(client, [address], interval=3) as probe:
         time.sleep(1)  # long enough for exactly one ARP request
     guest.run(f"ip link delete {kind}0")
@@ -285,7 +290,7 @@ def test_ipvs_spread_connections(lab, guest, guest_pod):
     wait_backends(lab, guest, 2)
     lab.api.patch("Service", "lan", {"spec": {"externalTrafficPolicy": "Local"}}, lab.namespace)
     wait_backends(lab, guest, 1)
-    with streams(lab, 16) as connections:
+    with streams(lab, guest, 16) as connections:
         lab.api.patch("L2Advertisement", "lan", {"spec": {"spreadConnections": True, "nodeSelectors": None}}, SYSTEM)
         guest.wait(lambda: remote_buckets(native), "the spreading rules")
         wait_backends(lab, guest, 2)
@@ -309,6 +314,6 @@ def test_ipvs_ping_and_bypass(lab, guest, guest_pod):
         flows = [stack.enter_context(contextlib.closing(UdpFlows(client, address, 6))) for address in addresses]
         assert all(len(set(udp_flows.pods())) == 2 for udp_flows in flows)
         lab.cluster.nodes[0].kill()
-        guest.wait(lambda: "deleted conntrack entries" in (guest.state / "speaker.log").read_text(), "the bypass")
+        guest.wait(lambda: "deleted conntrack entries" in guest.log(), "the bypass")
         assert all(backends(client, address) == {guest_pod} for address in addresses)
         assert all(set(udp_flows.pods()) == {guest_pod} for udp_flows in flows)

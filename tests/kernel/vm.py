@@ -1,4 +1,4 @@
-"""A QEMU virtual machine that boots Debian's kernel on the host's file system and runs shell commands."""
+"""A QEMU virtual machine that boots a Debian kernel and runs shell commands. An amd64 guest uses the host's programs."""
 
 import contextlib
 import lzma
@@ -14,13 +14,14 @@ import tempfile
 import time
 
 from tests.cluster import procs, traffic
-from tests.cluster.images import PROJECT
+from tests.kernel.debian import output
 
-QEMU = "qemu-system-x86_64"
-BOOT_MODULES = "virtio_pci", "virtio_net", "virtio_console", "9pnet_virtio", "9p", "overlay"
+QEMU = {"amd64": "qemu-system-x86_64", "arm64": "qemu-system-aarch64"}
+CONSOLE = {"amd64": "ttyS0", "arm64": "ttyAMA0"}
+BOOT_MODULES = "virtio_pci", "virtio_net", "virtio_console", "virtio_rng", "9pnet_virtio", "9p", "overlay"
 # The options from mitigations=off onward only speed up the emulated guest.
 KERNEL_OPTIONS = (
-    "console=ttyS0 loglevel=4 panic=-1 "
+    "loglevel=4 panic=-1 bonding.max_bonds=0 "
     "mitigations=off tsc=reliable no_timer_check cryptomgr.notests init_on_alloc=0"
 )
 TIMEOUT_S = 600  # timeout for any operation in the guest, where emulated programs run about 35 times slower
@@ -32,49 +33,29 @@ def unavailable():
         return "the virtual machine runs the host's programs and is x86-64 only"
     if not os.access("/dev/net/tun", os.W_OK):
         return "/dev/net/tun is not available"
-    missing = [name for name in (QEMU, "apt-get", "busybox", "depmod", "ipset", "ipvsadm") if not shutil.which(name)]
+    missing = [name for name in (*QEMU.values(), "apt-get", "busybox", "depmod", "ipset", "ipvsadm") if not shutil.which(name)]
     return f"{', '.join(missing)} not installed (hack/deps full)" if missing else None
 
 
-def _output(*argv, **options):
-    return subprocess.run(argv, stdout=subprocess.PIPE, text=True, check=True, **options).stdout
-
-
-def _accelerator():
-    """Selects QEMU's accelerator. KVM needs hardware support: a paravirtualized /dev/kvm (PVM) creates a machine but
+def _machine(arch):
+    """Selects QEMU's CPU and accelerator. KVM needs hardware support: a paravirtualized /dev/kvm (PVM) creates a machine but
     cannot boot a stock kernel.
     """
+    if arch == "arm64":
+        return ["-machine", "virt", "-cpu", "cortex-a57"]
     hardware = {"vmx", "svm"} & set(pathlib.Path("/proc/cpuinfo").read_text().split())
     return [*(["-accel", "kvm"] if hardware else []), "-accel", "tcg", "-cpu", "Westmere"]
 
 
-def _unpack_kernel():
-    """Downloads the current kernel package once, without installing it. Returns its directory and version."""
-    package = re.search(r"linux-image-\d\S+", _output("apt-cache", "depends", "linux-image-amd64"))[0]
-    version = package.removeprefix("linux-image-")
-    root = PROJECT / "build/kernel" / version
-    if not root.exists():
-        root.parent.mkdir(parents=True, exist_ok=True)
-        with tempfile.TemporaryDirectory(dir=root.parent) as work:
-            files = pathlib.Path(work, "files")
-            _output("apt-get", "download", package, cwd=work)
-            _output("dpkg-deb", "-x", *pathlib.Path(work).glob("*.deb"), files)
-            if not (files / "lib").exists():  # Debian 13's package has only usr/lib
-                (files / "lib").symlink_to("usr/lib")
-            _output("depmod", "-b", files, version)
-            files.rename(root)
-    return root, version
-
-
-def _write_initrd(path, root, version):
-    listing = _output("modprobe", "-d", root, "-S", version, "-a", "--show-depends", *BOOT_MODULES)
+def _write_initrd(path, root, version, busybox):
+    listing = output("modprobe", "-d", root, "-S", version, "-a", "--show-depends", *BOOT_MODULES)
     with tempfile.TemporaryDirectory() as work:
         for number, module in enumerate(dict.fromkeys(re.findall(r"^insmod (\S+)", listing, re.M))):
             data = pathlib.Path(module).read_bytes()
             pathlib.Path(work, f"{number:02}.ko").write_bytes(lzma.decompress(data) if module.endswith(".xz") else data)
-        shutil.copy(shutil.which("busybox"), work)
+        shutil.copy(busybox, work)
         shutil.copy(pathlib.Path(__file__).with_name("init.sh"), f"{work}/init")
-        _output("busybox", "cpio", "-o", "-H", "newc", "-F", path, cwd=work, input="\n".join(os.listdir(work)))
+        output("busybox", "cpio", "-o", "-H", "newc", "-F", path, cwd=work, input="\n".join(os.listdir(work)))
 
 
 class VirtualMachine:
@@ -112,22 +93,28 @@ class VirtualMachine:
 
 
 @contextlib.contextmanager
-def boot(ns, share, nics):
-    """Yields a VirtualMachine, which may still be booting.
+def boot(ns, share, nics, root, options=""):
+    """Yields a VirtualMachine, which may still be booting. `root` is from debian.py, and `options` are for the kernel.
 
     The guest's ethN is connected to tapN in the namespace `ns`, for N below `nics`. Only the guest's writes to the
     directory `share` reach the host.
     """
-    root, version = _unpack_kernel()
-    _write_initrd(share / "initrd", root, version)
+    (kernel,) = root.glob("boot/vmlinuz-*")
+    version = kernel.name.removeprefix("vmlinuz-")
+    arch = version.rpartition("-")[2]
+    programs = pathlib.Path("/") if arch == "amd64" else root
+    _write_initrd(share / "initrd", root, version, programs / "bin/busybox")
+    (share / "vm.sock").unlink(missing_ok=True)
     export = "local,security_model=none,multidevs=remap"
     argv = [
-        QEMU, *_accelerator(), "-m", "1G", "-nodefaults", "-display", "none", "-no-reboot", "-serial", "stdio",
-        "-kernel", root / f"boot/vmlinuz-{version}", "-initrd", share / "initrd",
-        "-append", f'{KERNEL_OPTIONS} MODULES="{root}/lib/modules" SHARE="{share}"',
-        "-virtfs", f"{export},path=/,mount_tag=host,readonly=on", "-virtfs", f"{export},path={share},mount_tag=share",
+        QEMU[arch], *_machine(arch), "-m", "1G", "-nodefaults", "-display", "none", "-no-reboot", "-serial", "stdio",
+        "-kernel", kernel, "-initrd", share / "initrd",
+        "-append", f'console={CONSOLE[arch]} {KERNEL_OPTIONS} {options} SHARE="{share}"',
+        "-virtfs", f"{export},path={programs},mount_tag=host,readonly=on",
+        "-virtfs", f"{export},path={root}/lib/modules,mount_tag=modules,readonly=on",
+        "-virtfs", f"{export},path={share},mount_tag=share", "-device", "virtio-rng-pci",
         "-chardev", f"socket,id=control,path={share}/vm.sock",
-        "-device", "virtio-serial", "-device", "virtserialport,chardev=control",
+        "-device", "virtio-serial-pci", "-device", "virtserialport,chardev=control",
     ]
     for i in range(nics):
         argv += ["-netdev", f"tap,id=net{i},ifname=tap{i},script=no,downscript=no"]
