@@ -603,7 +603,7 @@ cases:
         items:
           - {apiVersion: metallb.io/v1beta1, kind: IPAddressPool, metadata: {name: p, namespace: ns},
              spec: {addresses: [192.0.2.0-192.0.2.9]}}
-    findings: ["bad node-addresses: address 192.0.2.1 of node n1 is in pool p"]
+    findings: ["warning node-addresses: address 192.0.2.1 of node n1 is in pool p"]
   - id: node-in-pool-but-avoided
     facts:
       pools:

@@ -276,8 +276,8 @@ static size_t report_overlaps(struct checker *d, json_object *node)
 		if (!(pool = allocating_pool(d->cluster->config, a)))
 			continue;
 		n++;
-		check_report(d, BAD,
-			     "remove the IP from the pool, or add it to spec.avoidAddresses",
+		check_report(d, WARN,
+			     "if Services must fail over, add the IP to spec.avoidAddresses",
 			     "address %s of node %s is in pool %s", a, name, pool);
 	}
 	json_for_each (json_at(node, "spec", "podCIDRs"), cidr) {
