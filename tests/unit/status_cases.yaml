@@ -177,9 +177,9 @@ cases:
       bgpsessions:
         items:
           - metadata: {name: n1-tor-x, namespace: ns}
-            status: {node: n1, peer: tor, state: Down, lastError: connection refused by 192.0.2.1 port 179}
+            status: {node: n1, peer: tor, address: 192.0.2.1, state: Down, lastError: connection refused by 192.0.2.1 port 179}
           - metadata: {name: n2-tor-x, namespace: ns}
-            status: {node: n2, peer: tor, state: Down, lastError: connection refused by 192.0.2.1 port 179}
+            status: {node: n2, peer: tor, address: 192.0.2.1, state: Down, lastError: connection refused by 192.0.2.1 port 179}
     names:
       - "BAD BGPPeer tor: session down on n1, n2: connection refused by 192.0.2.1 port 179"
       - "Fix: compare the BGPPeer"
