@@ -47,8 +47,8 @@ static void transition(struct health *h, struct peer *p, enum node_event event, 
 	p->node.state = to;
 	p->node.reason = event;
 	p->node.since = now;
-	if (!node_is_active(from))
-		p->node.joined_at = now;
+	if (to == NODE_GOSSIP_ONLY)
+		p->node.joined_at = 0;
 	if (p != &h->self) {
 		h->n_in_state[from]--;
 		h->n_in_state[to]++;
@@ -78,7 +78,8 @@ void peer_apply_status(struct health *h, struct peer *p, usec_t now)
 	status->flags = rd_u16(&r);
 	if (status->phase == PHASE_READY)
 		p->node.verified = !(status->faults & FAULTS_CHECKS);
-	if (old.faults & FAULT_NOT_VERIFIED)
+	if (!p->node.joined_at && status->phase == PHASE_READY &&
+	    !(status->faults & FAULT_NOT_VERIFIED))
 		p->node.joined_at = now;
 	/*
 	 * Notify the observer again: if the peer's records spanned several messages, the first

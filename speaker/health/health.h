@@ -68,7 +68,7 @@ struct health_node {
 	enum node_state state;
 	enum node_event reason; /* the event that caused the last transition */
 	usec_t since;           /* the time of the last transition */
-	usec_t joined_at;       /* when the node last became active, or stopped being NotVerified */
+	usec_t joined_at;       /* when the node was first seen ready and verified, or 0 */
 	usec_t last_reply;
 	struct node_status status;
 	bool returning; /* The node was Down, and has not been Up or lost its speaker since. */

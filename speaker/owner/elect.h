@@ -31,7 +31,7 @@ struct fitness {
 	enum presence presence;
 	enum impairment impairment;
 	bool in_subnet; /* The node has an IP in a subnet that contains the VIP. */
-	usec_t since;   /* when the node last joined; see health_node.joined_at */
+	usec_t since;   /* when the node joined; see health_node.joined_at */
 };
 
 struct candidate {

@@ -215,8 +215,8 @@ static const struct vip_claim *claims_resolve(struct round *r)
 
 /*
  * Reports whether `node` would have won the VIP if both nodes had started together, and has had
- * time for its service proxy and pod network to start too. A later change of the candidates, such
- * as a new endpoint, is no reason to spread.
+ * time for its service proxy and pod network to start too. A later change, such as a new endpoint
+ * or a restart, is no reason to spread.
  */
 static bool may_spread_to(const struct round *r, const char *node)
 {
