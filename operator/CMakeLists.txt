@@ -24,7 +24,7 @@ if(TARGET config AND TARGET serve_metrics)
   # Everything except main().
   add_library(operator_program STATIC ipam_controller.c leader.c metrics.c settings.c coexist/dataplane_watch.c coexist/proxy_watch.c
     readiness/controller.c
-    install/crds.c install/condition_writer.c install/speakers.c install/secrets/passwords.c install/secrets/gossip_secret.c)
+    install/crds.c install/speakers.c install/secrets/passwords.c install/secrets/gossip_secret.c)
   target_link_libraries(operator_program PUBLIC reconcile_core operator_options operator_webhook render_core
     peers_core readiness_core coexist_core cache version serve_metrics PkgConfig::JSONC ev)
   add_executable(operator main.c)

@@ -16,7 +16,6 @@
 #include "metallb/xalloc.h"
 #include "operator/coexist/dataplane_watch.h"
 #include "operator/coexist/proxy_watch.h"
-#include "operator/install/condition_writer.h"
 #include "operator/install/crds.h"
 #include "operator/install/render.h"
 #include "operator/install/secrets/gossip_secret.h"
@@ -46,8 +45,7 @@ struct leader {
 	/* Runs only while this replica manages the speakers and a MetalLB resource exists. */
 	struct dataplane_watch *dataplane;
 	struct password_sync *passwords;
-	struct condition_writer *condition_writer; /* only while `speakers` is NULL */
-	bool active;                               /* This replica is the leader. */
+	bool active; /* This replica is the leader. */
 	void (*on_active)(void *user, bool active);
 	void *active_user;
 	const struct settings *settings;
@@ -99,22 +97,6 @@ static void on_condition_change(void *user)
 
 	if (l->speakers)
 		speakers_enqueue(l->speakers);
-	else if (l->condition_writer)
-		condition_writer_enqueue(l->condition_writer);
-}
-
-static void start_condition_writer(struct leader *l)
-{
-	struct condition_writer_spec spec = {
-		.client = l->client,
-		.ns = l->ns,
-		.settings = l->settings,
-		.may_write = may_write,
-		.collect = collect_conditions,
-		.user = l,
-	};
-
-	l->condition_writer = condition_writer_new(&spec);
 }
 
 static void start_passwords(struct leader *l)
@@ -254,9 +236,7 @@ static void on_started_leading(void *user)
 	if (*o->deployment)
 		start_crds(l);
 	if (*o->deployment && o->manage_speakers && (*o->pod_name || *o->speaker_image))
-		start_speakers(l); /* speakers.c writes the entire status. */
-	else
-		start_condition_writer(l);
+		start_speakers(l);
 	on_condition_change(l);
 }
 
@@ -266,7 +246,6 @@ static void on_stopped_leading(void *user)
 
 	log_info("stopped leading", NULL);
 	metric_set(operator_metrics.leader, NULL, 0);
-	l->condition_writer = condition_writer_free(l->condition_writer);
 	l->active = false;
 	l->on_active(l->active_user, false);
 	ev_timer_stop(kube_client_loop(l->client), &l->restart);
@@ -421,7 +400,6 @@ struct leader *leader_free(struct leader *l)
 	password_sync_free(l->passwords);
 	proxy_watch_free(l->proxy);
 	dataplane_watch_free(l->dataplane);
-	condition_writer_free(l->condition_writer);
 	free(l->lb_class);
 	kube_lease_free(l->lease);
 	kube_recorder_free(l->recorder);

@@ -203,6 +203,7 @@ static bool start_webhook(struct program *p, struct err *err)
 		.tls = &p->tls,
 		.backend = o->backend,
 		.frrk8s_namespace_known = *o->frrk8s_namespace,
+		.ignores_metallb = !o->manage_speakers,
 		.disable_cert_rotation = o->disable_cert_rotation,
 		.cert_dir = o->cert_dir,
 		.may_write = may_write,
@@ -288,7 +289,7 @@ static bool start_leader_election(struct program *p, struct err *err)
 		.user = p,
 	};
 
-	p->settings = settings_new(p->client, p->ns, on_settings, p);
+	p->settings = settings_new(p->client, p->ns, !p->options.manage_speakers, on_settings, p);
 	spec.settings = p->settings;
 	update_readiness_controller(p);
 	if (is_follower(&p->options))

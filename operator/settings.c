@@ -14,6 +14,7 @@
 struct settings {
 	struct kube_informer *informer;
 	const char *ns;
+	bool ignored;
 };
 
 /* Decodes the resource without its spec, so that its status can still be written. */
@@ -57,7 +58,7 @@ static void free_value(void *value)
 	free(s);
 }
 
-struct settings *settings_new(struct kube_client *client, const char *ns,
+struct settings *settings_new(struct kube_client *client, const char *ns, bool ignored,
 			      void (*changed)(void *user), void *user)
 {
 	struct settings *s = xcalloc(1, sizeof(*s));
@@ -71,6 +72,7 @@ struct settings *settings_new(struct kube_client *client, const char *ns,
 	};
 
 	s->ns = ns;
+	s->ignored = ignored;
 	s->informer = kube_informer_new(client, &spec);
 	return s;
 }
@@ -96,7 +98,7 @@ const struct kube_store *settings_store(const struct settings *s)
 
 const struct setting *settings_find(const struct settings *s)
 {
-	return kube_store_find_ns(settings_store(s), s->ns, RENDER_NAME);
+	return s->ignored ? NULL : kube_store_find_ns(settings_store(s), s->ns, RENDER_NAME);
 }
 
 const struct metallb *settings_metallb(const struct settings *s)

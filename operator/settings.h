@@ -21,8 +21,11 @@ struct setting {
 	bool has_image;     /* The ignored field spec.image is set. */
 };
 
-/* Starts the watch. client and ns are borrowed. */
-struct settings *settings_new(struct kube_client *client, const char *ns,
+/*
+ * Starts the watch. client and ns are borrowed. If `ignored` is set, as it is with Helm, no
+ * resource is active, because the speakers would not follow it.
+ */
+struct settings *settings_new(struct kube_client *client, const char *ns, bool ignored,
 			      void (*on_change)(void *user), void *user);
 struct settings *settings_free(struct settings *s);
 /* Reports whether the initial list has completed. */

@@ -334,32 +334,6 @@ static bool add_extra_conditions(const struct metallb *m,
 	return differs;
 }
 
-static bool is_extra_condition(const char *type)
-{
-	return strcmp(type, INSTALL_LAYER2_DEGRADED) == 0 ||
-	       strcmp(type, INSTALL_KEEP_UNAVAILABLE) == 0 ||
-	       strcmp(type, INSTALL_SPREAD_UNAVAILABLE) == 0 ||
-	       strcmp(type, INSTALL_RETURN_UNAVAILABLE) == 0 ||
-	       strcmp(type, INSTALL_NO_DATA_PLANE) == 0;
-}
-
-bool install_extra_conditions_patch(const struct metallb *m,
-				    const struct install_extra_conditions *extra_conditions,
-				    usec_t wall, struct buf *out)
-{
-	struct json_object *conditions = json_new("[]");
-
-	for (size_t i = 0; i < m->n_conditions; i++)
-		if (!is_extra_condition(m->conditions[i].type))
-			json_append(conditions, "%p", api_condition_json(&m->conditions[i]));
-	bool differs = add_extra_conditions(m, extra_conditions, wall, conditions);
-
-	differs |= m->n_conditions != json_object_array_length(conditions);
-	json_write(out, "{'metadata':{'resourceVersion':%s}, 'status':{'conditions':%p}}",
-		   m->obj.meta.resource_version, conditions);
-	return differs;
-}
-
 bool install_patch(const struct metallb *m, const struct install_status *v,
 		   const struct install_extra_conditions *extra_conditions, usec_t wall,
 		   struct buf *out)

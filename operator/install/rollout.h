@@ -88,10 +88,5 @@ struct install_extra_conditions {
 bool install_patch(const struct metallb *m, const struct install_status *v,
 		   const struct install_extra_conditions *extra_conditions, usec_t wall,
 		   struct buf *out);
-/* Like install_patch(), but updates only the extra conditions and preserves all other conditions.
- */
-bool install_extra_conditions_patch(const struct metallb *m,
-				    const struct install_extra_conditions *extra_conditions,
-				    usec_t wall, struct buf *out);
 
 #endif

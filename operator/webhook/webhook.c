@@ -140,6 +140,7 @@ static void evaluate(struct serve_request *r, const struct webhook_path *p, usec
 		.ns = w->options.ns,
 		.backend = w->options.backend,
 		.frrk8s_namespace_known = w->options.frrk8s_namespace_known,
+		.ignores_metallb = w->options.ignores_metallb,
 	};
 	struct review_state *state = serve_request_state(r);
 	struct admit_outcome outcome = {0};

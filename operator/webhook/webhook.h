@@ -38,7 +38,7 @@ struct webhook_options {
 	uint16_t port;
 	const struct serve_tls *tls;
 	enum bgp_backend backend;
-	bool frrk8s_namespace_known;
+	bool frrk8s_namespace_known, ignores_metallb; /* see struct admit_snapshot */
 	/* Load user-provided certificates from cert_dir instead of generating them. */
 	bool disable_cert_rotation;
 	const char *cert_dir;

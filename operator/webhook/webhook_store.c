@@ -194,6 +194,7 @@ void webhook_store_snapshot(struct webhook_store *s, struct admit_snapshot *out)
 	s->built.ns = out->ns;
 	s->built.backend = out->backend;
 	s->built.frrk8s_namespace_known = out->frrk8s_namespace_known;
+	s->built.ignores_metallb = out->ignores_metallb;
 	if (s->config_changed) {
 		admit_snapshot_fini(&s->built);
 		admit_snapshot_build(&s->built);

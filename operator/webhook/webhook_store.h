@@ -17,7 +17,7 @@ struct webhook_store *webhook_store_free(struct webhook_store *s);
 bool webhook_store_is_synced(const struct webhook_store *s);
 /*
  * Fills in *out with the cached objects and the configuration built from them. The caller first
- * sets ns, backend and frrk8s_namespace_known. The result is borrowed until the event loop runs
+ * sets ns, backend and the two flags. The result is borrowed until the event loop runs
  * again.
  */
 void webhook_store_snapshot(struct webhook_store *s, struct admit_snapshot *out);

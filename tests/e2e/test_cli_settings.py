@@ -75,6 +75,17 @@ def service(name, **spec):
             "spec": {"type": "LoadBalancer", "selector": {"app": "web"}, "ports": [{"port": 80, "targetPort": 8080}], **spec}}
 
 
+def assert_resource_is_ignored(site):
+    resource = {"apiVersion": "metallb.io/v1beta1", "kind": "MetalLB", "metadata": {"name": "metallb", "namespace": SYSTEM},
+                "spec": {"loadBalancerClass": "example.org/other"}}
+    applied = subprocess.run(["kubectl", "apply", "-f", "-"], input=json.dumps(resource), env=site.cluster.kubectl_env(),
+                             capture_output=True, text=True, timeout=60, check=True)
+    assert "the MetalLB resource is ignored" in applied.stderr
+    assert "the MetalLB resource is ignored" in site.plugin("status").stdout
+    site.cluster.api.create(service("later", loadBalancerClass=CLASS))
+    site.assert_agreement(["classed", "later"], announced=True)
+
+
 @pytest.mark.parametrize("uses_helm", [False, pytest.param(True, marks=chart.requires_helm())], ids=["manifest", "helm"])
 def test_commands_follow_each_setting(uses_helm):
     with Cluster(nodes=2, images={"metallb-c": product_image(), **helper_images()}, faults=False) as cluster:
@@ -106,3 +117,5 @@ def test_commands_follow_each_setting(uses_helm):
         cluster.api.create(classed)
         assert cluster.wait_for(lambda: addresses(cluster, "classed"), 60, "an IP") == predicted
         site.assert_agreement(["classed"], announced=True)
+        if uses_helm:
+            assert_resource_is_ignored(site)

@@ -29,7 +29,7 @@ DIFFERENCES = [
     ("D*", f"{MAIN}.args.--health-probe-port", "an explicit default"),
     ("D*", f"{MAIN}.*Probe.successThreshold", "an explicit default"),
     ("D*", f"{MAIN}.env.METALLB_BGP_TYPE.*", "MetalLB's chart defaults to FRR"),
-    ("Deployment controller", f"{MAIN}.args.--manage-speakers", "Helm owns the DaemonSet"),
+    ("Deployment *", f"{MAIN}.args.--manage-speakers", "Helm owns the DaemonSet"),
     ("Deployment controller", f"{MAIN}.args.--webhook-*", "explicit defaults"),
     ("Deployment controller", f"{MAIN}.args.--owner", "an owner that is part of the release"),
     ("Deployment controller", f"{MAIN}.args.--conversion-webhook", "it would outlive the release"),

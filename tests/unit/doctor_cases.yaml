@@ -298,7 +298,7 @@ cases:
   - id: helm-rollout-and-stray-resource
     facts: {deployments: *helm-operator}
     findings:
-      - "note rollout: the MetalLB resource does not configure the speakers"
+      - "warning rollout: the MetalLB resource is ignored"
       - "note rollout: DaemonSet speaker has updated 0 of 1 nodes"
       - "note rollout: the data plane is disabled"
 

@@ -285,37 +285,6 @@ static void test_extra_conditions(void **state)
 	arena_free(m->obj.arena);
 }
 
-/* Patching only the extra conditions preserves all others. */
-static void test_patch_preserves_other_conditions(void **state)
-{
-	const struct install_extra_conditions one = {{{INSTALL_LAYER2_DEGRADED, "R", "who"}}, 1},
-					      other = {{{INSTALL_LAYER2_DEGRADED, "R", "another"}},
-						       1};
-	static const char before[] =
-		"{\"conditions\":[{\"type\":\"Available\",\"status\":\"True\",\"reason\":\"a\","
-		"\"message\":\"b\",\"lastTransitionTime\":\"2001-02-03T04:05:06Z\","
-		"\"observedGeneration\":1}]}";
-	struct metallb *m = resource(before);
-	_cleanup_(buf_fini) struct buf first = {0}, again = {0}, last = {0};
-
-	(void)state;
-	assert_false(install_extra_conditions_patch(m, &none, USEC_PER_SEC, &again));
-	assert_true(install_extra_conditions_patch(m, &one, USEC_PER_SEC, &first));
-	assert_non_null(strstr(buf_str(&first), "\"resourceVersion\":"));
-	assert_non_null(strstr(buf_str(&first), "2001-02-03T04:05:06Z\",\"observedGeneration\":1"));
-	m = patched(m, &first);
-	assert_int_equal(m->n_conditions, 2);
-	buf_clear(&again);
-	assert_false(install_extra_conditions_patch(m, &one, 2 * USEC_PER_SEC, &again));
-	buf_clear(&again);
-	assert_true(install_extra_conditions_patch(m, &other, 2 * USEC_PER_SEC, &again));
-	assert_true(install_extra_conditions_patch(m, &none, 2 * USEC_PER_SEC, &last));
-	m = patched(m, &last);
-	assert_int_equal(m->n_conditions, 1);
-	assert_string_equal(m->conditions[0].message, "b");
-	arena_free(m->obj.arena);
-}
-
 /* ---- CRDs ---- */
 
 /* These CRDs are YAML, to avoid escaping. */
@@ -441,7 +410,6 @@ int main(void)
 		cmocka_unit_test(test_status),
 		cmocka_unit_test(test_conditions),
 		cmocka_unit_test(test_extra_conditions),
-		cmocka_unit_test(test_patch_preserves_other_conditions),
 		cmocka_unit_test(test_crds),
 		cmocka_unit_test(test_embedded_crds),
 	};

@@ -53,6 +53,7 @@ spec:
           args:
             {{- include "metallb.args" $pod | nindent 12 }}
             - --webhook-mode=onlywebhook
+            - --manage-speakers=false
           env:
             - name: METALLB_NAMESPACE
               valueFrom:

@@ -263,9 +263,10 @@ static void check_unmanaged_rollout(struct checker *d)
 	const char *name = kube_meta_str(daemonset, "name");
 
 	if (json_count(d->f->results[FACT_METALLBS].value) > 0)
-		check_report(d, NOTE, "set Helm values or speaker flags instead",
-			     "the MetalLB resource does not configure the speakers, because the "
-			     "operator does not manage them");
+		check_report(d, WARN,
+			     "set Helm values or speaker flags instead, and delete the resource",
+			     "the MetalLB resource is ignored, because the operator does not "
+			     "manage the speakers");
 	if (!daemonset)
 		return; /* check_workloads() reports this. */
 	if (updated < desired)

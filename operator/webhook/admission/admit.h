@@ -38,6 +38,7 @@ struct admit_snapshot {
 	const struct configuration_state *const *states; /* with the nodes' subnets and gateways */
 	size_t n_states;
 	bool frrk8s_namespace_known; /* the environment names the external frr-k8s namespace */
+	bool ignores_metallb;        /* the operator runs with --manage-speakers=false */
 };
 
 /* Builds `current` and `report` from `objs`. */

@@ -133,6 +133,9 @@ void admit_check_metallb(const struct admit_snapshot *s, const struct metallb *m
 {
 	if (create && strcmp(m->obj.meta.name, NAME) != 0)
 		reject(v, m, "metadata.name", "the MetalLB resource must be named " NAME);
+	if (s->ignores_metallb)
+		admit_warn(v, "the MetalLB resource is ignored, because the operator does not "
+			      "manage the speakers; set Helm values instead");
 	check_tolerations(m, "controllerTolerations", m->controller_tolerations, v);
 	check_tolerations(m, "speakerTolerations", m->speaker_tolerations, v);
 	check_affinity(m, "controllerConfig", m->controller.affinity, v);
