@@ -13,7 +13,7 @@ add_library(cli_model_core STATIC
   checks/nodes.c checks/pod_readiness.c checks/services.c input/docs.c model/cluster.c
   model/control_plane.c model/decide.c model/external_ips.c model/facts.c model/last_move.c
   model/node_health.c model/owners.c model/permissions.c model/routes.c model/sessions.c
-  model/settings.c model/unannounced.c model/workloads.c output/escape.c plan/announce.c plan/predict.c
+  model/settings.c model/unannounced.c model/workloads.c output/escape.c output/words.c plan/announce.c plan/predict.c
   rebalance/balance.c status/history.c status/summary.c status/text.c validate/notes.c)
 target_link_libraries(cli_model_core PUBLIC cli_json_core legacy_config_core operator_core coexist_core render_core
   announce config api yaml kube_core base version PkgConfig::JSONC)
@@ -29,17 +29,13 @@ embed(embedded_page ${page})
 add_library(dashboard_access STATIC dashboard/access.c)
 target_link_libraries(dashboard_access PUBLIC serve PRIVATE PkgConfig::CRYPTO)
 
-# The tables of commands and flags.
-add_library(cli_options_core STATIC options.c)
-target_link_libraries(cli_options_core PUBLIC version base)
-
 add_executable(kubectl-metallb
   client/credentials.c client/namespace.c client/request.c
   completion/completion.c convert/convert.c dashboard/dashboard.c doctor/doctor.c input/load.c main.c
-  model/fetch.c model/watch.c output/print.c output/terminal.c plan/plan.c plan/text.c
+  model/fetch.c model/watch.c options.c output/print.c output/terminal.c plan/plan.c plan/text.c
   rebalance/rebalance.c remove/remove.c status/status.c validate/validate.c wait/wait.c why/explain.c
   why/why.c ${CMAKE_CURRENT_BINARY_DIR}/embedded_page.c ${CMAKE_CURRENT_BINARY_DIR}/embedded_rbac.c)
-target_link_libraries(kubectl-metallb PRIVATE cli_vip_core dashboard_access cli_options_core cli_model_core legacy_config_core render_core registration_core admit_core operator_core
+target_link_libraries(kubectl-metallb PRIVATE cli_vip_core dashboard_access cli_model_core legacy_config_core render_core registration_core admit_core operator_core
   announce config api yaml kube PkgConfig::JSONC ev)
 if(METALLB_STATIC)
   target_sources(kubectl-metallb PRIVATE static_resolver.c)

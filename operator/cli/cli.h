@@ -20,12 +20,13 @@ struct cli_options {
 	const char *before; /* plan: directory of manifests to compare with, or NULL */
 	bool cluster;       /* plan: read from the API server */
 	const char *kubeconfig, *context;
-	const char *fix;   /* doctor: the fix to apply; NULL to run the checks */
-	bool all;          /* status: list everything */
-	bool watch;        /* status: refresh on every change */
-	uint16_t port;     /* dashboard: 0 selects a free port */
-	const char *image; /* vip pod: the container image, or NULL */
-	bool help;
+	const char *fix;                     /* doctor: the fix to apply; NULL to run the checks */
+	bool all;                            /* status: list everything */
+	bool watch;                          /* status: refresh on every change */
+	const char *output_text, *port_text; /* unparsed; NULL if absent */
+	uint16_t port;                       /* dashboard: 0 selects a free port */
+	const char *image;                   /* vip pod: the container image, or NULL */
+	bool help, version;
 	char **paths;
 	size_t n_paths;
 };

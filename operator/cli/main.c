@@ -30,85 +30,23 @@ static int unknown_command(const char *name)
 	return 2;
 }
 
-static bool parse_output(const char *s, enum output *out)
+/* Validates and converts the flags' values. Returns 0, or the exit status of a usage error. */
+static int parse_values(struct cli_options *opt)
 {
-	if (strcmp(s, "json") == 0)
-		*out = OUTPUT_JSON;
-	else if (strcmp(s, "yaml") == 0)
-		*out = OUTPUT_YAML;
-	else
-		return false;
-	return true;
-}
+	const char *output = opt->output_text;
+	char *end = NULL;
+	long port = opt->port_text ? strtol(opt->port_text, &end, 10) : 0;
 
-static bool parse_port(const char *s, uint16_t *out)
-{
-	char *end;
-	long port = strtol(s, &end, 10);
-
-	*out = (uint16_t)port;
-	return *s && !*end && port > 0 && port <= UINT16_MAX;
-}
-
-/*
- * Applies the getopt option `c` to `opt`. Returns -1 if parsing should continue, or else the status
- * with which the program should exit.
- */
-static int parse_option(struct cli_options *opt, int c)
-{
-	switch (c) {
-	case 'n':
-		opt->namespace_flag = optarg;
-		return -1;
-	case OPT_SYSTEM_NAMESPACE:
-		opt->system_ns = optarg;
-		return -1;
-	case 'o':
-		return parse_output(optarg, &opt->output)
-			       ? -1
-			       : usage_error("unknown output format", optarg);
-	case OPT_BACKEND:
-		opt->backend = optarg;
-		return -1;
-	case OPT_BEFORE:
-		opt->before = optarg;
-		return -1;
-	case OPT_CLASS:
-		opt->lb_class = optarg;
-		return -1;
-	case OPT_CLUSTER:
-		opt->cluster = true;
-		return -1;
-	case OPT_KUBECONFIG:
-		opt->kubeconfig = optarg;
-		return -1;
-	case OPT_CONTEXT:
-		opt->context = optarg;
-		return -1;
-	case OPT_FIX:
-		opt->fix = optarg;
-		return -1;
-	case OPT_ALL:
-		opt->all = true;
-		return -1;
-	case 'w':
-		opt->watch = true;
-		return -1;
-	case OPT_IMAGE:
-		opt->image = optarg;
-		return -1;
-	case OPT_PORT:
-		return parse_port(optarg, &opt->port) ? -1 : usage_error("invalid port", optarg);
-	case OPT_VERSION:
-		terminal_printf(stdout, "kubectl-metallb %s, commit %s\n", metallb_version,
-				metallb_commit);
-		return 0;
-	case 'h':
-		opt->help = true;
-		return -1;
-	default:
-		return usage_error("invalid option", NULL);
-	}
+	opt->port = (uint16_t)port;
+	if (end && (*end || port <= 0 || port > UINT16_MAX))
+		return usage_error("invalid port", opt->port_text);
+	if (output && strcmp(output, "json") != 0 && strcmp(output, "yaml") != 0)
+		return usage_error("unknown output format", output);
+	opt->output = !output ? OUTPUT_TEXT : *output == 'j' ? OUTPUT_JSON : OUTPUT_YAML;
+	if (opt->backend && !config_parse_backend(opt->backend, &(enum bgp_backend){0}))
+		return usage_error("unknown backend in --backend or METALLB_BGP_TYPE",
+				   opt->backend);
+	return 0;
 }
 
 static int run_in_cluster(const struct cli_options *opt, int (*command)(const struct cli_options *))
@@ -128,51 +66,44 @@ static int run_in_cluster(const struct cli_options *opt, int (*command)(const st
 
 static int run(const struct cli_options *opt, const struct cli_command *command)
 {
-	static const struct {
-		const char *name;
-		int (*run)(const struct cli_options *opt);
-		bool needs_cluster;
-	} runs[] = {
-		{"completion", cli_completion, false},
-		{"convert", cli_convert, false},
-		{"dashboard", cli_dashboard, true},
-		{"doctor", cli_doctor, true},
-		{"rebalance", cli_rebalance, true},
-		{"plan", cli_plan, false},
-		{"remove", cli_remove, true},
-		{"status", cli_status, true},
-		{"validate", cli_validate, false},
-		{"wait", cli_wait, true},
-		{"why", cli_why, true},
-		{"vip", cli_vip, false},
-	};
-
 	if (opt->n_paths < command->min && !(strcmp(command->name, "plan") == 0 && opt->cluster))
 		return usage_error("missing operand", command->operand.name);
 	if (opt->n_paths > command->max)
 		return usage_error("unexpected operand", opt->paths[command->max]);
 	if (strcmp(command->name, "validate") == 0 && (opt->cluster || opt->before))
 		return usage_error("validate does not support --cluster or --before", NULL);
-	for (size_t i = 0; i < ARRAY_SIZE(runs); i++)
-		if (strcmp(runs[i].name, command->name) == 0)
-			return runs[i].needs_cluster || opt->cluster
-				       ? run_in_cluster(opt, runs[i].run)
-				       : runs[i].run(opt);
-	return usage_error("unknown command", command->name);
+	return command->needs_cluster || opt->cluster ? run_in_cluster(opt, command->run)
+						      : command->run(opt);
 }
 
-/* Converts cli_flags to the long and short options of getopt_long(). */
-static void fill_options(struct option *longs, struct buf *letters)
+/* Stores the flags in `opt`, and leaves optind at the command. Returns false for an unknown flag.
+ */
+static bool parse_flags(struct cli_options *opt, int argc, char **argv)
 {
+	struct option longs[CLI_FLAGS_MAX + 1] = {0};
+	_cleanup_(buf_fini) struct buf letters = {0};
+
 	for (size_t i = 0; i < cli_n_flags; i++) {
 		const struct cli_flag *f = &cli_flags[i];
 
 		longs[i] = (struct option){f->name, f->value.name ? required_argument : no_argument,
-					   NULL, f->id};
-		if (f->id < 256)
-			buf_printf(letters, "%c%s", f->id, f->value.name ? ":" : "");
+					   NULL, f->letter ? f->letter : 256 + (int)i};
+		if (f->letter)
+			buf_printf(&letters, "%c%s", f->letter, f->value.name ? ":" : "");
 	}
-	longs[cli_n_flags] = (struct option){0};
+	for (int c; (c = getopt_long(argc, argv, buf_str(&letters), longs, NULL)) != -1;) {
+		size_t i = 0;
+
+		while (i < cli_n_flags && longs[i].val != c)
+			i++;
+		if (i == cli_n_flags)
+			return false;
+		if (longs[i].has_arg)
+			memcpy((char *)opt + cli_flags[i].offset, &optarg, sizeof(optarg));
+		else
+			*(bool *)((char *)opt + cli_flags[i].offset) = true;
+	}
+	return true;
 }
 
 static int print(struct buf *text)
@@ -185,24 +116,23 @@ static int print(struct buf *text)
 static int parse_and_run(int argc, char **argv)
 {
 	struct cli_options opt = {.ns = "metallb-system", .backend = getenv("METALLB_BGP_TYPE")};
-	struct option longs[CLI_FLAGS_MAX + 1];
-	_cleanup_(buf_fini) struct buf letters = {0}, text = {0};
+	_cleanup_(buf_fini) struct buf text = {0};
 
 	if (argc > 1 && strcmp(argv[1], "__complete") == 0) {
 		cli_complete(argv + 2, (size_t)argc - 2, &text);
 		return print(&text);
 	}
-	fill_options(longs, &letters);
-	for (int c; (c = getopt_long(argc, argv, buf_str(&letters), longs, NULL)) != -1;) {
-		int rc = parse_option(&opt, c);
-
-		if (rc >= 0)
-			return rc;
+	if (!parse_flags(&opt, argc, argv))
+		return usage_error("invalid option", NULL);
+	if (opt.version) {
+		buf_printf(&text, "kubectl-metallb %s, commit %s\n", metallb_version,
+			   metallb_commit);
+		return print(&text);
 	}
 	const struct cli_command *command = optind < argc ? cli_command_find(argv[optind]) : NULL;
 
-	if (opt.backend && !config_parse_backend(opt.backend, &(enum bgp_backend){0}))
-		return usage_error("unknown backend in --backend or METALLB_BGP_TYPE", opt.backend);
+	if (parse_values(&opt) != 0)
+		return 2;
 	if (optind < argc && !command)
 		return unknown_command(argv[optind]);
 	if (opt.help) {

@@ -6,6 +6,7 @@
 #include "metallb/typo.h"
 #include "metallb/version.h"
 #include "metallb/xalloc.h"
+#include "operator/cli/output/words.h"
 
 static const struct cli_command commands[] = {
 	{"status",
@@ -13,110 +14,156 @@ static const struct cli_command commands[] = {
 	 "show problems and their fixes, pool usage, and the nodes that announce each Service "
 	 "(default command)",
 	 0,
-	 0},
+	 0,
+	 cli_status,
+	 true},
 	{"dashboard",
 	 {0},
 	 "serve a live web dashboard of announcements, BGP sessions, pools and failovers",
 	 0,
-	 0},
+	 0,
+	 cli_dashboard,
+	 true},
 	{"validate",
 	 {"FILE"},
 	 "validate manifests offline with the admission webhook's rules",
 	 1,
-	 1000000},
+	 1000000,
+	 cli_validate,
+	 false},
 	{"plan",
 	 {"FILE"},
 	 "predict the IPs of each Service and the nodes that would announce them",
 	 1,
-	 1000000},
+	 1000000,
+	 cli_plan,
+	 false},
 	{"why",
 	 {"SERVICE", ""},
 	 "explain a Service's IPs, which nodes announce them, and why other nodes do not",
 	 1,
-	 1},
-	{"doctor", {0}, "diagnose the installation and its environment, and suggest fixes", 0, 0},
+	 1,
+	 cli_why,
+	 true},
+	{"doctor",
+	 {0},
+	 "diagnose the installation and its environment, and suggest fixes",
+	 0,
+	 0,
+	 cli_doctor,
+	 true},
 	{"rebalance",
 	 {0},
 	 "rebalance layer 2 VIPs across nodes, one at a time; moving a VIP drops its open "
 	 "connections",
 	 0,
-	 0},
-	{"wait", {0}, "wait until all speakers are up to date and ready", 0, 0},
+	 0,
+	 cli_rebalance,
+	 true},
+	{"wait", {0}, "wait until all speakers are up to date and ready", 0, 0, cli_wait, true},
 	{"remove",
 	 {0},
 	 "withdraw all announcements and remove the speakers and webhooks before uninstalling",
 	 0,
-	 0},
+	 0,
+	 cli_remove,
+	 true},
 	{"convert",
 	 {"FILE"},
 	 "convert the ConfigMap of MetalLB v0.9 to v0.12 to custom resources",
 	 1,
-	 1000000},
+	 1000000,
+	 cli_convert,
+	 false},
 	{"vip",
 	 {"ARG", "key pod systemd"},
 	 "generate the files for a control plane VIP, offline: vip key, vip pod FILE --image "
 	 "IMAGE, or vip "
 	 "systemd FILE",
 	 1,
-	 2},
+	 2,
+	 cli_vip,
+	 false},
 	{"completion",
 	 {"SHELL", "bash zsh fish kubectl man"},
 	 "print a completion script for a shell or for kubectl (kubectl_complete-metallb), or the "
 	 "man page",
 	 1,
-	 1},
+	 1,
+	 cli_completion,
+	 false},
 };
+
+#define AT(member) offsetof(struct cli_options, member)
 
 const struct cli_flag cli_flags[] = {
 	{'n',
 	 "namespace",
+	 AT(namespace_flag),
 	 {"NAME", ""},
 	 "",
 	 "the installation's namespace (default: detected, or metallb-system); with the why "
 	 "command, the Service's namespace"},
-	{OPT_SYSTEM_NAMESPACE,
+	{0,
 	 "system-namespace",
+	 AT(system_ns),
 	 {"NAME", ""},
 	 "",
 	 "the installation's namespace, for any command"},
-	{OPT_BACKEND,
+	{0,
 	 "backend",
+	 AT(backend),
 	 {"NAME", "native frr frr-k8s"},
 	 "validate plan why",
 	 "BGP backend to validate against (default: $METALLB_BGP_TYPE, or the installation's)"},
-	{'o', "output", {"FORMAT", "json yaml"}, "", "print json or yaml instead of text"},
-	{OPT_BEFORE, "before", {"DIR"}, "plan", "show the differences from the manifests in DIR"},
-	{OPT_CLASS,
+	{'o',
+	 "output",
+	 AT(output_text),
+	 {"FORMAT", "json yaml"},
+	 "",
+	 "print json or yaml instead of text"},
+	{0,
+	 "before",
+	 AT(before),
+	 {"DIR"},
+	 "plan",
+	 "show the differences from the manifests in DIR"},
+	{0,
 	 "lb-class",
+	 AT(lb_class),
 	 {"NAME", ""},
 	 "plan why",
 	 "the loadBalancerClass to manage (default: the installation's)"},
-	{OPT_CLUSTER, "cluster", {0}, "plan", "read from the API server, not from files"},
-	{OPT_FIX,
+	{0, "cluster", AT(cluster), {0}, "plan", "read from the API server, not from files"},
+	{0,
 	 "fix",
+	 AT(fix),
 	 {"NAME", "strict-arp"},
 	 "doctor",
 	 "apply a fix; strict-arp sets strictARP in kube-proxy's configuration"},
-	{OPT_ALL, "all", {0}, "status", "list every Service, pool and BGP session"},
-	{'w', "watch", {0}, "status", "watch for changes"},
-	{OPT_PORT,
+	{0, "all", AT(all), {0}, "status", "list every Service, pool and BGP session"},
+	{'w', "watch", AT(watch), {0}, "status", "watch for changes"},
+	{0,
 	 "port",
+	 AT(port_text),
 	 {"PORT", ""},
 	 "dashboard",
 	 "local port to listen on (default: any free port)"},
-	{OPT_IMAGE, "image", {"IMAGE", ""}, "vip", "container image of the static Pod"},
-	{OPT_KUBECONFIG,
+	{0, "image", AT(image), {"IMAGE", ""}, "vip", "container image of the static Pod"},
+	{0,
 	 "kubeconfig",
+	 AT(kubeconfig),
 	 {"FILE"},
 	 "status dashboard plan why doctor rebalance wait remove",
 	 "path to the kubeconfig file"},
-	{OPT_CONTEXT,
+	{0,
 	 "context",
+	 AT(context),
 	 {"NAME", ""},
 	 "status dashboard plan why doctor rebalance wait remove",
 	 "kubeconfig context to use"},
-	{OPT_VERSION, "version", {0}, "", "print version and commit"},
-	{'h', "help", {0}, "", "show help, in general or for one command"},
+	{0, "version", AT(version), {0}, "", "print version and commit"},
+	{'h', "help", AT(help), {0}, "", "show help, in general or for one command"},
 };
 const size_t cli_n_flags = ARRAY_SIZE(cli_flags);
 _Static_assert(ARRAY_SIZE(cli_flags) <= CLI_FLAGS_MAX, "raise CLI_FLAGS_MAX");
@@ -143,20 +190,9 @@ const char *cli_command_suggest(const char *name)
 	return NULL;
 }
 
-/* Returns whether the space-separated list contains `word`. */
-static bool has_word(const char *list, const char *word)
-{
-	size_t len = strlen(word);
-
-	for (const char *at = list; (at = strstr(at, word)); at += len)
-		if ((at == list || at[-1] == ' ') && (at[len] == ' ' || at[len] == '\0'))
-			return true;
-	return false;
-}
-
 static bool accepts_flag(const struct cli_command *command, const struct cli_flag *flag)
 {
-	return !command || !*flag->commands || has_word(flag->commands, command->name);
+	return !command || !*flag->commands || words_contain(flag->commands, command->name);
 }
 
 /* ---- help ---- */
@@ -171,44 +207,19 @@ static void add_usage(const struct cli_command *c, struct buf *out)
 
 static void add_flag(const struct cli_flag *f, struct buf *out)
 {
-	if (f->id < 256)
-		buf_printf(out, "-%c, ", f->id);
+	if (f->letter)
+		buf_printf(out, "-%c, ", f->letter);
 	buf_printf(out, "--%s", f->name);
 	if (f->value.name)
 		buf_printf(out, " %s", f->value.name);
 }
 
-/* Appends `text`, indented by `indent` and wrapped at 80 columns. The cursor is at `column`. */
-static void add_wrapped(const char *text, size_t column, size_t indent, struct buf *out)
-{
-	while (*text) {
-		size_t len = strcspn(text, " ");
-
-		if (column > indent && column + 1 + len > 80) {
-			buf_add_char(out, '\n');
-			column = 0;
-		}
-		if (column < indent)
-			buf_printf(out, "%*s", (int)(indent - column), "");
-		else if (column > indent)
-			buf_add_char(out, ' ');
-		column = (column < indent ? indent : column + (column > indent)) + len;
-		buf_add(out, text, len);
-		text += len + strspn(text + len, " ");
-	}
-	buf_add_char(out, '\n');
-}
-
 static void add_entry(struct buf *entry, const char *help, size_t indent, struct buf *out)
 {
-	buf_printf(out, "  %s", buf_str(entry));
-	size_t column = entry->len + 2;
-
-	if (column + 2 > indent) {
-		buf_add_char(out, '\n');
-		column = 0;
-	}
-	add_wrapped(help, column, indent, out);
+	buf_printf(out, "  %-*s", (int)(entry->len + 4 > indent ? 0 : indent - 2), buf_str(entry));
+	if (entry->len + 4 > indent)
+		buf_printf(out, "\n%*s", (int)indent, "");
+	words_wrap(help, indent, out);
 }
 
 void cli_help(const struct cli_command *command, struct buf *out)
@@ -217,7 +228,7 @@ void cli_help(const struct cli_command *command, struct buf *out)
 	if (command) {
 		add_usage(command, out);
 		buf_add_str(out, " [OPTION...]\n\n");
-		add_wrapped(command->help, 0, 0, out);
+		words_wrap(command->help, 0, out);
 	} else {
 		buf_add_str(out, "[COMMAND] [OPTION...] [FILE|DIRECTORY|-]...\n\ncommands:\n");
 	}
@@ -236,8 +247,8 @@ void cli_help(const struct cli_command *command, struct buf *out)
 		add_flag(&cli_flags[i], &entry);
 		add_entry(&entry, cli_flags[i].help, 26, out);
 	}
-	buf_add_str(out, "\nexit status\n");
-	add_wrapped(exit_status, 0, 2, out);
+	buf_add_str(out, "\nexit status\n  ");
+	words_wrap(exit_status, 2, out);
 }
 
 /* ---- the manual page ---- */
@@ -321,7 +332,7 @@ static const struct cli_flag *find_flag(const char *word)
 		const struct cli_flag *f = &cli_flags[i];
 
 		if ((strncmp(word, "--", 2) == 0 && strcmp(word + 2, f->name) == 0) ||
-		    (f->id < 256 && word[0] == '-' && word[1] == f->id && word[2] == '\0'))
+		    (f->letter && word[0] == '-' && word[1] == f->letter && word[2] == '\0'))
 			return f;
 	}
 	return NULL;

@@ -8,6 +8,7 @@
 #include <stddef.h>
 
 #include "metallb/buf.h"
+#include "operator/cli/cli.h"
 
 /* The argument of a flag or command, and its completions. */
 struct cli_value {
@@ -16,8 +17,9 @@ struct cli_value {
 };
 
 struct cli_flag {
-	int id; /* the short option's letter, or an OPT_* value */
+	char letter; /* of the short option, or 0 */
 	const char *name;
+	size_t offset; /* in struct cli_options, of a string or, without a value, of a bool */
 	struct cli_value value;
 	const char *commands; /* such as "plan why"; "" for all commands */
 	const char *help;
@@ -28,21 +30,8 @@ struct cli_command {
 	struct cli_value operand;
 	const char *help;
 	size_t min, max; /* number of operands */
-};
-
-enum {
-	OPT_BACKEND = 256,
-	OPT_BEFORE,
-	OPT_CLASS,
-	OPT_CLUSTER,
-	OPT_KUBECONFIG,
-	OPT_CONTEXT,
-	OPT_FIX,
-	OPT_SYSTEM_NAMESPACE,
-	OPT_ALL,
-	OPT_PORT,
-	OPT_IMAGE,
-	OPT_VERSION
+	int (*run)(const struct cli_options *opt);
+	bool needs_cluster;
 };
 
 #define CLI_FLAGS_MAX 32

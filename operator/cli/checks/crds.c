@@ -75,19 +75,13 @@ static void validate_crd(json_object *expected, json_object *installed, struct b
 /* If the CRDs were not fetched, infers missing CRDs from list requests that returned 404. */
 static void check_kinds(struct checker *d)
 {
-	static const struct {
-		enum fact fact;
-		const struct kube_resource *resource;
-	} kinds[] = {{FACT_POOLS, &kube_ipaddresspools},
-		     {FACT_L2ADVS, &kube_l2advertisements},
-		     {FACT_BGPADVS, &kube_bgpadvertisements},
-		     {FACT_PEERS, &kube_bgppeers}};
+	static const enum fact kinds[] = {FACT_POOLS, FACT_L2ADVS, FACT_BGPADVS, FACT_PEERS};
 	_cleanup_(buf_fini) struct buf names = {0};
 
 	for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
-		if (!d->f->results[kinds[i].fact].value && !d->f->results[kinds[i].fact].error)
+		if (!d->f->results[kinds[i]].value && !d->f->results[kinds[i]].error)
 			buf_printf(&names, "%s%s.metallb.io", names.len ? ", " : "",
-				   kinds[i].resource->plural);
+				   fact_sources[kinds[i]].resource->plural);
 	if (names.len > 0)
 		check_report(d, BAD, FIX_CRDS, "missing CRDs: %s", buf_str(&names));
 }

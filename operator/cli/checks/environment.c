@@ -195,58 +195,36 @@ void check_other_controllers(struct checker *d)
 			     *class ? "class " : "no class", class);
 }
 
-/* ---- conditions that speakers report with recurring Events ---- */
-
-/* Returns whether a later Event with reason `end` about the same object resolves `event`. */
-static bool is_resolved(json_object *events, json_object *event, const char *end)
-{
-	usec_t since, then;
-
-	if (!clock_parse_rfc3339(kube_json_str(event, "lastTimestamp"), &since))
-		return false;
-	json_for_each (events, e) {
-		if (json_is(e, "reason", end) &&
-		    strcmp(json_str_at(e, "involvedObject", "name"),
-			   json_str_at(event, "involvedObject", "name")) == 0 &&
-		    clock_parse_rfc3339(kube_json_str(e, "lastTimestamp"), &then) && then >= since)
-			return true;
-	}
-	return false;
-}
-
-static bool is_recent(const struct checker *d, json_object *event)
-{
-	usec_t at;
-
-	return clock_parse_rfc3339(kube_json_str(event, "lastTimestamp"), &at) &&
-	       (!d->f->now || d->f->now - at <= EVENT_AGE);
-}
-
-/* Returns whether the Event's pod has been deleted, and can therefore never resolve the Event. */
-static bool is_orphaned(const struct checker *d, json_object *event)
-{
-	json_object *pods = d->f->results[FACT_PODS].value;
-
-	json_for_each (pods, pod)
-		if (json_is(kube_json_get(event, "involvedObject"), "name",
-			    kube_meta_str(pod, "name")))
-			return false;
-	return pods != NULL;
-}
+/* ---- VIP distribution ---- */
 
 void check_layer2_balance(struct checker *d)
 {
+	_cleanup_(table_fini) struct table latest = {0}; /* pod name -> its latest Event */
 	json_object *events = check_require(d, FACT_EVENTS);
 	size_t n = 0;
 
 	json_for_each (events, e) {
-		if (!json_is(e, "reason", "VIPsUnbalanced") || !is_recent(d, e) ||
-		    is_orphaned(d, e) || is_resolved(events, e, "VIPsBalanced"))
+		const char *pod = json_str_at(e, "involvedObject", "name");
+
+		if ((json_is(e, "reason", "VIPsUnbalanced") ||
+		     json_is(e, "reason", "VIPsBalanced")) &&
+		    strcmp(kube_json_str(e, "lastTimestamp"),
+			   kube_json_str(table_find(&latest, pod), "lastTimestamp")) >= 0)
+			table_set(&latest, pod, e);
+	}
+	/* Speakers repeat the Event while the imbalance lasts. A deleted pod cannot end it. */
+	table_for_each (&latest, e) {
+		usec_t at;
+
+		if (!json_is(e->value, "reason", "VIPsUnbalanced") ||
+		    !json_find_named(d->f->results[FACT_PODS].value, e->key) ||
+		    !clock_parse_rfc3339(kube_json_str(e->value, "lastTimestamp"), &at) ||
+		    d->f->now - at > EVENT_AGE)
 			continue;
 		n++;
 		check_report(d, WARN,
 			     "kubectl metallb rebalance; moving a VIP drops its open connections",
-			     "%s", kube_json_str(e, "message"));
+			     "%s", kube_json_str(e->value, "message"));
 	}
 	if (events && n == 0)
 		check_report(d, OK, NULL, "no node owns more than twice its share of the VIPs");

@@ -9,6 +9,7 @@
 #include "metallb/xalloc.h"
 #include "metallb/yaml.h"
 #include "operator/cli/checks/checks_impl.h"
+#include "operator/cli/output/words.h"
 #include "operator/coexist/workload.h"
 #include "operator/install/install_plan.h"
 #include "operator/install/render.h"
@@ -26,17 +27,6 @@ struct source {
 	bool is_speaker;
 	json_object *workload, *template, *pod;
 };
-
-/* Reports whether `word` is in a list of words that are separated by spaces. */
-static bool is_one_of(const char *word, const char *words)
-{
-	for (size_t n; *words; words += n + (words[n] == ' ')) {
-		n = strcspn(words, " ");
-		if (n == strlen(word) && strncmp(words, word, n) == 0)
-			return true;
-	}
-	return false;
-}
 
 static bool contains(json_object *list, json_object *value)
 {
@@ -120,7 +110,7 @@ static void check_tolerations(const struct source *s)
 		const char *key = kube_json_str(t, "key");
 
 		if (contains(all, t) ||
-		    (s->is_speaker && is_one_of(key, CONTROL_PLANE " " MASTER) &&
+		    (s->is_speaker && words_contain(CONTROL_PLANE " " MASTER, key) &&
 		     json_is(t, "effect", "NoSchedule")))
 			continue;
 		json_append(all, "%p", json_object_get(t));
@@ -136,7 +126,7 @@ static void check_control_plane_nodes(const struct source *s)
 {
 	json_for_each (kube_json_get(s->pod, "tolerations"), t)
 		if (json_is(t, "key", "") ||
-		    is_one_of(kube_json_str(t, "key"), CONTROL_PLANE " " MASTER))
+		    words_contain(CONTROL_PLANE " " MASTER, kube_json_str(t, "key")))
 			return;
 	if (current(s, s->selector) || current(s, "speakerConfig.affinity"))
 		return;
@@ -166,7 +156,7 @@ static void check_map(const struct source *s, enum result result, const char *ki
 		return;
 	json_object_object_foreach(map, key, value)
 	{
-		if (is_one_of(key, ignored) ||
+		if (words_contain(ignored, key) ||
 		    json_object_equal(kube_json_get(current(s, path), key), value))
 			continue;
 		json_set(missing, "{%s:%p}", key, json_object_get(value));
@@ -238,12 +228,12 @@ static void check_option(const struct source *s, const char *name, const char *v
 {
 	const struct option *o = options;
 
-	while (o < options + ARRAY_SIZE(options) && !is_one_of(name, o->names))
+	while (o < options + ARRAY_SIZE(options) && !words_contain(o->names, name))
 		o++;
 	bool known = o < options + ARRAY_SIZE(options);
 	_cleanup_free_ char *what = xasprintf("%s=%s", name, value);
 
-	if (known && (!o->defaults || !*value || is_one_of(value, o->defaults)))
+	if (known && (!o->defaults || !*value || words_contain(o->defaults, value)))
 		return;
 	if (known && o->field) {
 		_cleanup_(json_putp) json_object *wanted = option_value(o, value);
@@ -257,20 +247,14 @@ static void check_option(const struct source *s, const char *name, const char *v
 	}
 }
 
-/* Checks flags in the forms of Go's flag package: -name, --name=value and --name value. */
 static void check_args(const struct source *s, json_object *args)
 {
-	for (size_t i = 0; i < json_count(args); i++) {
-		const char *arg = json_object_get_string(json_item(args, i));
-		const char *next = json_object_get_string(json_item(args, i + 1));
+	const char *flag, *value;
 
-		if (!arg || *arg != '-')
-			continue;
-		arg += strspn(arg, "-");
-		size_t n = strcspn(arg, "=");
-		_cleanup_free_ char *name = xasprintf("--%.*s", (int)n, arg);
+	for (size_t pos = 0; (flag = args_next(args, &pos, &value));) {
+		_cleanup_free_ char *name = xasprintf("--%.*s", (int)strcspn(flag, "="), flag);
 
-		check_option(s, name, arg[n] ? arg + n + 1 : next && *next != '-' ? next : "true");
+		check_option(s, name, value);
 	}
 }
 
@@ -284,8 +268,8 @@ static void check_container(const struct source *s, json_object *container)
 
 	if (workload_classify(alone, &image) == WORKLOAD_UNRELATED) {
 		/* The speaker's own BGP implementation replaces FRR's containers. */
-		if (!is_one_of(name,
-			       "frr frr-metrics reloader cp-frr-files cp-metrics cp-reloader"))
+		if (!words_contain("frr frr-metrics reloader cp-frr-files cp-metrics cp-reloader",
+				   name))
 			report_no_field(s, "container", name);
 		return;
 	}
@@ -311,7 +295,7 @@ static void check_members(const struct source *s, const char *kind, json_object 
 		return;
 	json_object_object_foreach(o, key, value)
 	{
-		if (value && !is_one_of(key, known))
+		if (value && !words_contain(known, key))
 			report_no_field(s, kind, key);
 	}
 }
@@ -331,10 +315,10 @@ static void check_other_fields(const struct source *s)
 		report_no_field(s, "field", "schedulerName");
 	check_members(s, "pod label", json_at(s->template, "metadata", "labels"), "app component");
 	json_for_each (kube_json_get(s->pod, "volumes"), volume)
-		if (!is_one_of(kube_json_str(volume, "name"),
-			       "cert memberlist memberlist-config metallb-excludel2 frr-conf "
-			       "frr-lib frr-log "
-			       "frr-sockets frr-startup frr-tmp metrics reloader"))
+		if (!words_contain("cert memberlist memberlist-config metallb-excludel2 frr-conf "
+				   "frr-lib frr-log "
+				   "frr-sockets frr-startup frr-tmp metrics reloader",
+				   kube_json_str(volume, "name")))
 			report_no_field(s, "volume", kube_json_str(volume, "name"));
 }
 

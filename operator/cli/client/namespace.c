@@ -19,12 +19,11 @@
 static size_t find_controllers(struct api_session *c, const char *scope, struct buf *names)
 {
 	const char *image, *last = "";
-	json_object *o;
 	size_t n = 0;
 
 	if (!api_session_list(c, &kube_deployments, scope, NULL))
 		return 0;
-	for (size_t i = 0; (o = json_item(c->body, i)); i++) {
+	json_for_each (c->body, o) {
 		enum workload_kind kind = workload_classify(o, &image);
 		const char *ns = kube_meta_str(o, "namespace");
 

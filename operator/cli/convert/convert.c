@@ -17,14 +17,6 @@ struct convert {
 	size_t n_found;
 };
 
-static bool convert_text(struct convert *c, json_object *text, struct err *err)
-{
-	c->n_found++;
-	return legacy_config_convert(json_object_get_string(text),
-				     (size_t)json_object_get_string_len(text), c->opt->ns, c->items,
-				     c->notes, err);
-}
-
 /* Detects a legacy configuration that is not wrapped in a ConfigMap. */
 static bool is_bare(const struct doc *doc)
 {
@@ -34,22 +26,20 @@ static bool is_bare(const struct doc *doc)
 
 static bool convert_doc(struct convert *c, const struct doc *doc, struct err *err)
 {
-	json_object *data, *text;
+	json_object *text = json_at(doc->json, "data", "config");
 
-	if (!json_object_is_type(doc->json, json_type_object))
-		return true;
 	if (is_bare(doc))
 		return err_set(err,
 			       "%s:%zu: the configuration is not wrapped in a ConfigMap; put it "
 			       "under the key config of a ConfigMap",
 			       doc->file, doc->line);
 	if (strcmp(doc->kind_name, "ConfigMap") != 0 ||
-	    !json_object_object_get_ex(doc->json, "data", &data) ||
-	    !json_object_is_type(data, json_type_object) ||
-	    !json_object_object_get_ex(data, "config", &text) ||
 	    !json_object_is_type(text, json_type_string))
 		return true;
-	return convert_text(c, text, err) ||
+	c->n_found++;
+	return legacy_config_convert(json_object_get_string(text),
+				     (size_t)json_object_get_string_len(text), c->opt->ns, c->items,
+				     c->notes, err) ||
 	       err_wrap(err, "%s:%zu: ConfigMap %s: key config", doc->file, doc->line, doc->name);
 }
 
@@ -79,11 +69,10 @@ int cli_convert(const struct cli_options *opt)
 	struct convert c = {.opt = opt, .items = json_new("[]"), .notes = json_new("[]")};
 	struct docs docs;
 	struct err err;
-	bool read = true, ok = true;
 
 	docs_init(&docs, &(struct facts){.ns = opt->ns});
-	for (size_t i = 0; i < opt->n_paths && read; i++)
-		read = docs_load(&docs, opt->paths[i], &err);
+	bool read = docs_load(&docs, opt->paths, opt->n_paths, &err), ok = true;
+
 	for (size_t i = 0; read && i < docs.n && ok; i++)
 		ok = convert_doc(&c, &docs.items[i], &err);
 	if (read && ok && c.n_found == 0)

@@ -34,22 +34,16 @@ static char *service_key(json_object *service)
 	return kube_key(kube_json_str(service, "namespace"), kube_json_str(service, "name"));
 }
 
-static void index_services(json_object *list, struct table *out)
-{
-	table_init(out);
-	json_for_each (list, service) {
-		_cleanup_free_ char *key = service_key(service);
-
-		table_set(out, key, service);
-	}
-}
-
 static void compare_services(json_object *before, json_object *after, json_object *out)
 {
 	json_object *changed = json_new("[]"), *deleted = json_new("[]");
-	struct table old;
+	struct table old = {0};
 
-	index_services(before, &old);
+	json_for_each (before, service) {
+		_cleanup_free_ char *key = service_key(service);
+
+		table_set(&old, key, service);
+	}
 	json_for_each (after, service) {
 		_cleanup_free_ char *key = service_key(service);
 

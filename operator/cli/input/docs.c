@@ -221,7 +221,8 @@ static bool is_in_group(const char *api_version, const char *group)
 			: strncmp(api_version, group, len) == 0 && api_version[len] == '/';
 }
 
-void doc_report_unknown(struct docs *d, const struct doc *doc)
+/* Reports an error if the kind or apiVersion is missing or wrong. Ignores unrelated kinds. */
+static void report_unknown(struct docs *d, const struct doc *doc)
 {
 	if (!*doc->kind_name || !*doc->api_version) {
 		doc_report(d, doc, "error", "", "not a Kubernetes object: no %s",
@@ -253,7 +254,7 @@ void docs_decode(struct docs *d)
 		if (doc->checked)
 			continue;
 		if (!doc->known)
-			doc_report_unknown(d, doc);
+			report_unknown(d, doc);
 		else if (!(doc->obj = api_decode(doc->kind, doc->json, &err)))
 			doc_report_message(d, doc, "error", err.msg);
 	}

@@ -56,9 +56,6 @@ void doc_report(struct docs *d, const struct doc *doc, const char *severity, con
 void doc_report_message(struct docs *d, const struct doc *doc, const char *severity,
 			const char *message);
 
-/* Reports an error if the kind or apiVersion is missing or wrong. Ignores unrelated kinds. */
-void doc_report_unknown(struct docs *d, const struct doc *doc);
-
 /* Decoded objects, borrowed from the documents and grouped by kind for config_build(). */
 struct doc_lists {
 	struct objects objs;

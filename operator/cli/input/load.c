@@ -110,15 +110,19 @@ static bool load_dir(struct docs *d, const char *path, struct err *err)
 	return ok;
 }
 
-bool docs_load(struct docs *d, const char *path, struct err *err)
+bool docs_load(struct docs *d, char *const *paths, size_t n, struct err *err)
 {
+	bool ok = true;
 	struct stat st;
 
-	if (strcmp(path, "-") == 0)
-		return load_stream(d, stdin, "-", err);
-	if (stat(path, &st) < 0)
-		return err_set(err, "%s: %s", path, strerror(errno));
-	return S_ISDIR(st.st_mode) ? load_dir(d, path, err) : load_file(d, path, err);
+	for (size_t i = 0; i < n && ok; i++)
+		if (strcmp(paths[i], "-") == 0)
+			ok = load_stream(d, stdin, "-", err);
+		else if (stat(paths[i], &st) == 0 && S_ISDIR(st.st_mode))
+			ok = load_dir(d, paths[i], err);
+		else
+			ok = load_file(d, paths[i], err);
+	return ok;
 }
 
 bool facts_load_for_plan(const struct cli_options *opt, unsigned sets, struct facts *f,

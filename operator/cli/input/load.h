@@ -8,10 +8,10 @@
 #include "operator/cli/input/docs.h"
 
 /*
- * Loads a file, a directory (its .yaml, .yml and .json files, sorted by name), or "-" for standard
- * input. Returns false and sets `err` on a read or syntax error.
+ * Loads each path: a file, a directory (its .yaml, .yml and .json files, sorted by name), or "-"
+ * for standard input. Returns false and sets `err` on a read or syntax error.
  */
-bool docs_load(struct docs *d, const char *path, struct err *err);
+bool docs_load(struct docs *d, char *const *paths, size_t n, struct err *err);
 
 /*
  * Like facts_load(), but also loads the objects that a prediction needs, and fails if they cannot

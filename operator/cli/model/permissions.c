@@ -4,6 +4,7 @@
 
 #include "metallb/xalloc.h"
 #include "metallb/yaml.h"
+#include "operator/cli/model/workloads.h"
 
 #define MANIFEST_NS "metallb-system" /* the namespace in the manifests */
 
@@ -93,30 +94,18 @@ static void add_binding(struct expansion *r, json_object *binding)
 			add_rule(r, kube_json_str(subject, "name"), installed_ns(r, ns), rule);
 }
 
-static const char *env_value(json_object *container, const char *name)
-{
-	json_for_each (kube_json_get(container, "env"), item) {
-		if (json_is(item, "name", name))
-			return kube_json_str(item, "value");
-	}
-	return "";
-}
-
 json_object *permissions_name_map(json_object *deployment, json_object *daemonset)
 {
-	json_object *template = json_at(deployment, "spec", "template");
-	json_object *pod = kube_json_get(template, "spec"),
-		    *list = kube_json_get(pod, "containers");
-	json_object *container = json_count(list) ? json_item(list, 0) : NULL, *names;
-	const char *secret = env_value(container, "METALLB_ML_SECRET_NAME");
-	const char *webhooks = env_value(container, "METALLB_WEBHOOK_DEPLOYMENT");
+	json_object *pod = kube_json_get(json_at(deployment, "spec", "template"), "spec"), *names;
+	const char *secret = workload_env(deployment, "METALLB_ML_SECRET_NAME");
+	const char *webhooks = workload_env(deployment, "METALLB_WEBHOOK_DEPLOYMENT");
 	_cleanup_free_ char *keys = *secret ? xasprintf("%s-keys", secret) : xstrdup("");
 
-	if (!container)
+	if (!deployment)
 		return NULL;
 	names = json_new("{'serviceaccounts/controller':%s, 'serviceaccounts/node-speaker':%s}",
 			 kube_json_str(pod, "serviceAccountName"),
-			 env_value(container, "METALLB_SPEAKER_SERVICE_ACCOUNT"));
+			 workload_env(deployment, "METALLB_SPEAKER_SERVICE_ACCOUNT"));
 	json_set(names, "{'serviceaccounts/webhook-server':%s, 'deployments/controller':%s}",
 		 webhooks, kube_meta_str(deployment, "name"));
 	json_set(names, "{'deployments/webhook-server':%s, 'daemonsets/speaker':%s}", webhooks,

@@ -44,20 +44,29 @@ bool facts_have_metallb(const struct facts *f)
 	       workload_find_metallb(f, FACT_DAEMONSETS);
 }
 
-static const char *find_arg(json_object *args, const char *name, const char *found)
+const char *args_next(json_object *args, size_t *pos, const char **value)
 {
-	size_t len = strlen(name);
-
-	for (size_t i = 0; i < json_count(args); i++) {
-		const char *arg = json_object_get_string(json_item(args, i));
-		const char *next = json_object_get_string(json_item(args, i + 1));
+	while (*pos < json_count(args)) {
+		const char *arg = json_object_get_string(json_item(args, (*pos)++));
+		const char *next = json_object_get_string(json_item(args, *pos));
 
 		if (!arg || *arg != '-')
 			continue;
-		arg += strspn(arg, "-");
-		if (strncmp(arg, name, len) == 0 && (arg[len] == '=' || !arg[len]))
-			found = arg[len] ? arg + len + 1 : next && *next != '-' ? next : "true";
+		*value = strchr(arg, '=')       ? strchr(arg, '=') + 1
+			 : next && *next != '-' ? next
+						: "true";
+		return arg + strspn(arg, "-");
 	}
+	return NULL;
+}
+
+static const char *find_arg(json_object *args, const char *name, const char *found)
+{
+	const char *flag, *value;
+
+	for (size_t pos = 0; (flag = args_next(args, &pos, &value));)
+		if (strcspn(flag, "=") == strlen(name) && strncmp(flag, name, strlen(name)) == 0)
+			found = value;
 	return found;
 }
 

@@ -26,9 +26,11 @@ bool pod_is_speaker(json_object *pod);
  */
 char *facts_leader(const struct facts *f);
 /*
- * Returns a flag of a workload, which may be NULL: VALUE for --NAME=VALUE and --NAME VALUE, "true"
- * for --NAME, and "" if absent. The last occurrence wins.
+ * Iterates over the flags in a container's "args" or "command". Returns "NAME" or "NAME=VALUE", or
+ * NULL at the end. Sets *value to VALUE for --NAME=VALUE and --NAME VALUE, and otherwise to "true".
  */
+const char *args_next(json_object *args, size_t *pos, const char **value);
+/* Returns the last value of a flag of a workload (may be NULL), or "". */
 const char *workload_arg(json_object *o, const char *name);
 /* Returns a boolean flag of a workload, or `fallback` if the flag is absent. */
 bool workload_flag(json_object *o, const char *name, bool fallback);

@@ -6,25 +6,11 @@
 #include <string.h>
 
 #include "metallb/buf.h"
-#include "metallb/table.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/input/load.h"
 #include "operator/cli/output/terminal.h"
 #include "operator/cli/plan/predict.h"
 #include "operator/cli/plan/text.h"
-
-static char *bgp_text(json_object *svc)
-{
-	json_object *list = kube_json_get(svc, "bgp");
-	struct buf b = {0};
-
-	for (size_t i = 0; i < json_count(list); i++) {
-		_cleanup_free_ char *route = plan_route_text(json_item(list, i));
-
-		buf_printf(&b, "%s%s", i ? "; " : "", route);
-	}
-	return buf_steal(&b);
-}
 
 static void print_service(json_object *svc)
 {
@@ -67,72 +53,49 @@ static void print_plan(json_object *plan)
 
 /* ---- comparing two predictions (--before) ---- */
 
-struct side {
-	char *addresses, *layer2, *bgp;
-};
-
-static struct side side_of(json_object *svc)
+/* Records the Service's IPs and announcements as the `side` ("before" or "after") of changes. */
+static void add_side(json_object *changes, json_object *svc, const char *side)
 {
-	if (!svc)
-		return (struct side){xstrdup(""), xstrdup(""), xstrdup("")};
-	return (struct side){json_join(kube_json_get(svc, "addresses")), plan_layer2_text(svc),
-			     bgp_text(svc)};
-}
+	static const char *const names[] = {"addresses", "layer2", "bgp"};
+	const char *ns = kube_json_str(svc, "namespace"), *name = kube_json_str(svc, "name");
+	struct buf bgp = {0};
 
-static void side_fini(struct side *s)
-{
-	free(s->addresses);
-	free(s->layer2);
-	free(s->bgp);
-}
+	json_for_each (kube_json_get(svc, "bgp"), entry) {
+		_cleanup_free_ char *route = plan_route_text(entry);
 
-static void add_change(json_object *list, json_object *svc, const char *what, const char *before,
-		       const char *after)
-{
-	if (strcmp(before, after) == 0)
-		return;
-	json_append(list, "{'namespace':%s, 'name':%s, 'what':%s, 'before':%s, 'after':%s}",
-		    kube_json_str(svc, "namespace"), kube_json_str(svc, "name"), what, before,
-		    after);
-}
+		buf_printf(&bgp, "%s%s", bgp.len ? "; " : "", route);
+	}
+	char *texts[] = {json_join(kube_json_get(svc, "addresses")), plan_layer2_text(svc),
+			 buf_steal(&bgp)};
 
-static void compare(json_object *list, json_object *before, json_object *after)
-{
-	json_object *svc = after ? after : before;
-	struct side a = side_of(before), b = side_of(after);
+	for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+		_cleanup_free_ char *key = xasprintf("%s/%s/%s", ns, name, names[i]);
 
-	add_change(list, svc, "addresses", a.addresses, b.addresses);
-	add_change(list, svc, "layer2", a.layer2, b.layer2);
-	add_change(list, svc, "bgp", a.bgp, b.bgp);
-	side_fini(&a);
-	side_fini(&b);
-}
-
-static void index_services(json_object *plan, struct table *out)
-{
-	table_init(out);
-	json_for_each (kube_json_get(plan, "services"), svc) {
-		_cleanup_free_ char *key =
-			kube_key(kube_json_str(svc, "namespace"), kube_json_str(svc, "name"));
-
-		table_set(out, key, svc);
+		if (!kube_json_get(changes, key))
+			json_set(changes,
+				 "{%s:{'namespace':%s, 'name':%s, 'what':%s, 'before':'', "
+				 "'after':''}}",
+				 key, ns, name, names[i]);
+		json_set(kube_json_get(changes, key), "{%s:%s}", side, texts[i]);
+		free(texts[i]);
 	}
 }
 
 static json_object *changes_of(json_object *before, json_object *after)
 {
+	_cleanup_(json_putp) json_object *all = json_new("{}");
 	json_object *list = json_new("[]");
-	struct table old, now;
 
-	index_services(before, &old);
-	index_services(after, &now);
-	table_for_each (&now, e)
-		compare(list, table_find(&old, e->key), e->value);
-	table_for_each (&old, e)
-		if (!table_find(&now, e->key))
-			compare(list, e->value, NULL);
-	table_fini(&old);
-	table_fini(&now);
+	json_for_each (kube_json_get(after, "services"), svc)
+		add_side(all, svc, "after");
+	json_for_each (kube_json_get(before, "services"), svc)
+		add_side(all, svc, "before");
+	json_object_object_foreach(all, key, change)
+	{
+		(void)key;
+		if (!json_is(change, "before", kube_json_str(change, "after")))
+			json_append(list, "%p", json_object_get(change));
+	}
 	return list;
 }
 
@@ -167,9 +130,7 @@ static json_object *load(const struct cli_options *opt, char *const *paths, size
 	installation.results[FACT_DAEMONSETS] = facts.results[FACT_DAEMONSETS];
 	installation.results[FACT_METALLBS] = facts.results[FACT_METALLBS];
 	docs_init(&docs, f);
-	for (size_t i = 0; i < n && ok; i++)
-		ok = docs_load(&docs, paths[i], &err);
-	if (!ok) {
+	if (!ok || !docs_load(&docs, paths, n, &err)) {
 		terminal_fail(err.msg);
 		return NULL;
 	}

@@ -14,7 +14,6 @@ struct ownership {
 	char *nodes;        /* the last known owners, such as "n1" or "n1, n2" */
 	usec_t since;       /* when the Service lost its owner; 0 while it has one */
 	bool loss_recorded; /* the history already has an entry for the loss of the owner */
-	bool seen;
 };
 
 struct move_history {
@@ -32,18 +31,12 @@ struct move_history *move_history_new(void)
 	return m;
 }
 
-static void ownership_free(struct ownership *h)
-{
-	free(h->nodes);
-	free(h);
-}
-
 struct move_history *move_history_free(struct move_history *m)
 {
 	if (!m)
 		return NULL;
 	table_for_each (&m->owners, e)
-		ownership_free(e->value);
+		free(((struct ownership *)e->value)->nodes);
 	table_fini(&m->owners);
 	table_fini(&m->down);
 	json_object_put(m->list);
@@ -194,13 +187,8 @@ static void update_service(struct move_history *m, struct cluster *s,
 	const struct meta *meta = &service->svc->obj.meta;
 	_cleanup_free_ char *nodes = nodes_of(service);
 	_cleanup_(buf_fini) struct buf why = {0};
-	struct ownership *h = table_find(&m->owners, service->key);
+	struct ownership *h = table_record(&m->owners, service->key, sizeof(*h));
 
-	if (!h) {
-		h = xcalloc(1, sizeof(*h));
-		table_set(&m->owners, service->key, h);
-	}
-	h->seen = true;
 	if (!*nodes) {
 		update_gap(m, s, service, h);
 		return;
@@ -219,17 +207,13 @@ static void update_service(struct move_history *m, struct cluster *s,
 	h->since = 0;
 }
 
-static void prune_deleted(struct move_history *m)
+static void prune_deleted(struct move_history *m, const struct cluster *s)
 {
 	table_for_each (&m->owners, e) {
-		struct ownership *h = e->value;
-
-		if (!h->seen) {
-			table_del(&m->owners, e->key);
-			ownership_free(h);
+		if (table_find(&s->by_key, e->key))
 			continue;
-		}
-		h->seen = false;
+		free(((struct ownership *)e->value)->nodes);
+		table_del(&m->owners, e->key);
 	}
 }
 
@@ -267,7 +251,7 @@ void move_history_update(struct move_history *m, struct cluster *s)
 		load_from_events(m, s);
 	for (size_t i = 0; i < s->n_services; i++)
 		update_service(m, s, &s->services[i]);
-	prune_deleted(m);
+	prune_deleted(m, s);
 	update_sessions(m, s);
 	fill_reasons(m, s);
 	m->initialized = true;

@@ -7,9 +7,9 @@
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/output/escape.h"
+#include "operator/cli/output/words.h"
 #include "operator/cli/status/status.h"
 
-#define WIDTH        80
 #define SERVICES_MAX 20 /* with more Services, only totals are shown unless --all is set */
 #define POOLS_MAX    5
 #define MAX_NAMES    5
@@ -47,29 +47,6 @@ static void add_comma(struct buf *out)
 
 /* ---- problems ---- */
 
-/* Appends word-wrapped text. The cursor must already be at column `indent`. */
-static void add_wrapped(const char *text, size_t indent, struct buf *out)
-{
-	size_t column = indent;
-
-	while (*text) {
-		size_t len = strcspn(text, " ");
-
-		/* Never wrap before "Fix:", or untrusted text could forge a suggested fix. */
-		if (column > indent && column + 1 + len > WIDTH && strncmp(text, "Fix:", 4) != 0) {
-			buf_printf(out, "\n%*s", (int)indent, "");
-			column = indent;
-		} else if (column > indent) {
-			buf_add_char(out, ' ');
-			column++;
-		}
-		buf_add(out, text, len);
-		column += len;
-		text += len + strspn(text + len, " ");
-	}
-	buf_add_char(out, '\n');
-}
-
 /* Appends a "Fix:" line. kubectl commands are not wrapped, so that they can be copied. */
 static void add_fix(const char *fix, struct buf *out)
 {
@@ -79,7 +56,7 @@ static void add_fix(const char *fix, struct buf *out)
 	if (strncmp(fix, "kubectl ", 8) == 0)
 		buf_printf(out, "%s\n", fix);
 	else
-		add_wrapped(fix, 10, out);
+		words_wrap(fix, 10, out);
 }
 
 static void add_problems(json_object *list, const char *tag, const struct status_style *style,
@@ -96,7 +73,7 @@ static void add_problems(json_object *list, const char *tag, const struct status
 		if (age.len > 0)
 			buf_printf(&line, " (detected %s ago)", buf_str(&age));
 		buf_add_str(out, tag);
-		add_wrapped(buf_str(&line), 5, out);
+		words_wrap(buf_str(&line), 5, out);
 		add_fix(kube_json_str(p, "fix"), out);
 	}
 	if (n_shown < n)
@@ -117,7 +94,7 @@ static void add_forbidden(json_object *list, struct buf *out)
 	if (json_count(list) > MAX_NAMES)
 		buf_printf(&line, " and %zu more kinds", json_count(list) - MAX_NAMES);
 	buf_add_str(out, "?    ");
-	add_wrapped(buf_str(&line), 5, out);
+	words_wrap(buf_str(&line), 5, out);
 	add_fix("ask an administrator for get and list permissions, or use another --context", out);
 }
 
@@ -128,7 +105,7 @@ static void add_unchecked(json_object *list, struct buf *out)
 						      kube_json_str(item, "message"));
 
 		buf_add_str(out, "?    ");
-		add_wrapped(line, 5, out);
+		words_wrap(line, 5, out);
 	}
 }
 
@@ -228,7 +205,7 @@ static void add_counts(const char *title, json_object *list, const char *(*label
 	if (line.len == 0)
 		return;
 	buf_printf(out, "%-10s", title);
-	add_wrapped(buf_str(&line), 10, out);
+	words_wrap(buf_str(&line), 10, out);
 }
 
 static void add_components(json_object *status, const struct status_style *style, struct buf *out)
@@ -391,7 +368,7 @@ static void add_row(const struct row *r, const struct widths *w, struct buf *out
 	buf_add_char(out, '\n');
 	if (r->move.len > 0) {
 		buf_printf(out, "%*s", (int)w->start[1], "");
-		add_wrapped(buf_str(&r->move), w->start[1], out);
+		words_wrap(buf_str(&r->move), w->start[1], out);
 	}
 }
 
@@ -479,7 +456,7 @@ static void add_without_pod(json_object *services, const struct status_style *st
 	if (total > MAX_NAMES && !style->all)
 		buf_printf(&line, " and %zu more (--all)", total - MAX_NAMES);
 	buf_add_str(out, "\nnot announced because no pod is ready:\n  ");
-	add_wrapped(buf_str(&line), 2, out);
+	words_wrap(buf_str(&line), 2, out);
 }
 
 static void add_services(json_object *services, const struct status_style *style, struct buf *out)

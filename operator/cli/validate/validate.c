@@ -179,9 +179,7 @@ int cli_validate(const struct cli_options *opt)
 	struct err err;
 
 	docs_init(&v.docs, &none);
-	for (size_t i = 0; i < opt->n_paths; i++) {
-		if (docs_load(&v.docs, opt->paths[i], &err))
-			continue;
+	if (!docs_load(&v.docs, opt->paths, opt->n_paths, &err)) {
 		docs_fini(&v.docs);
 		return terminal_fail(err.msg);
 	}

@@ -2,7 +2,6 @@
  * `kubectl metallb vip`: prints the key, the static Pod or the systemd unit of a control plane VIP.
  * Needs no cluster.
  */
-#include <errno.h>
 #include <string.h>
 
 #include "metallb/base64.h"
@@ -60,13 +59,8 @@ int cli_vip(const struct cli_options *opt)
 	_cleanup_(buf_fini) struct buf out = {0};
 	struct err err;
 
-	if (!generate(opt, &out, &err)) {
-		terminal_printf(stderr, "kubectl-metallb: %s\n", err.msg);
-		return 2;
-	}
+	if (!generate(opt, &out, &err))
+		return terminal_fail(err.msg);
 	terminal_write_trusted(buf_str(&out));
-	if (fflush(stdout) == 0)
-		return 0;
-	terminal_printf(stderr, "kubectl-metallb: failed to write: %s\n", strerror(errno));
-	return 2;
+	return 0;
 }

@@ -2,9 +2,9 @@
 
 #include <ev.h>
 
-#include "metallb/json.h"
 #include "metallb/static_config.h"
 #include "metallb/xalloc.h"
+#include "operator/cli/json.h"
 #include "operator/ipam/control_plane.h"
 
 #define POLL_INTERVAL 2. /* seconds between rounds of polling all Pods */
@@ -66,19 +66,12 @@ static void on_status(void *user, const struct kube_result *result)
 		finish_round(r->poller);
 }
 
-static json_object *item(json_object *o, const char *key, size_t i)
-{
-	json_object *list = kube_json_get(o, key);
-
-	return json_object_is_type(list, json_type_array) ? json_object_array_get_idx(list, i)
-							  : NULL;
-}
-
 static void request_status(struct vip_poller *p, json_object *pod)
 {
 	json_object *spec = kube_json_get(pod, "spec");
 	json_object *annotations = kube_json_get(kube_json_get(pod, "metadata"), "annotations");
-	json_object *port = item(item(spec, "containers", 0), "ports", 0);
+	json_object *port = json_item(
+		kube_json_get(json_item(kube_json_get(spec, "containers"), 0), "ports"), 0);
 	struct kube_ref ref = {&kube_pods, CONTROL_PLANE_NAMESPACE, kube_meta_str(pod, "name"),
 			       NULL};
 	struct request *r = &p->requests[p->n_pending++];
@@ -103,7 +96,7 @@ static void on_pods(void *user, const struct kube_result *result)
 	p->round = json_new("{'reports':[]}");
 	if (!result->ok && result->status != 403)
 		json_set(p->round, "{'error':%s}", result->message);
-	for (size_t i = 0; i < STATIC_LIST_MAX && (pod = item(result->body, "items", i)); i++)
+	for (size_t i = 0; i < STATIC_LIST_MAX && (pod = json_item(result->body, i)); i++)
 		request_status(p, pod);
 	p->found_pods |= p->n_pending > 0;
 	if (p->n_pending > 0)

@@ -1,0 +1,15 @@
+/*
+ * Text that consists of words separated by spaces. No I/O.
+ */
+#ifndef CLI_OUTPUT_WORDS_H
+#define CLI_OUTPUT_WORDS_H
+
+#include <stdbool.h>
+
+#include "metallb/buf.h"
+
+bool words_contain(const char *words, const char *word);
+/* Appends lines of at most 80 columns. The cursor must already be at column `indent`. */
+void words_wrap(const char *text, size_t indent, struct buf *out);
+
+#endif
