@@ -12,7 +12,7 @@ add_library(cli_model_core STATIC
   checks/migration.c checks/migration_settings.c
   checks/nodes.c checks/pod_readiness.c checks/services.c input/docs.c model/cluster.c
   model/control_plane.c model/decide.c model/external_ips.c model/facts.c model/last_move.c
-  model/node_health.c model/owners.c model/permissions.c model/routes.c model/sessions.c
+  model/node_health.c model/owners.c model/permissions.c model/reach.c model/routes.c model/sessions.c
   model/settings.c model/unannounced.c model/workloads.c output/escape.c output/words.c plan/announce.c plan/predict.c
   rebalance/balance.c status/history.c status/summary.c status/text.c validate/notes.c)
 target_link_libraries(cli_model_core PUBLIC cli_json_core legacy_config_core operator_core coexist_core render_core

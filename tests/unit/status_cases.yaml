@@ -744,6 +744,43 @@ cases:
             status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
               peers: [{node: n1, state: Up, lastTransitionTime: "2025-12-31T23:59:40Z", heartbeatPortBlocked: true}]}}
     names: ["the heartbeat port is blocked between n1 and n2 Fix"]
+  - id: owner-in-another-subnet
+    exit: 1
+    facts:
+      servicel2statuses: &on-default-interfaces
+        items: [{<<: *by1, status: {node: n1, serviceName: web, serviceNamespace: a}}]
+      configurationstates: &only-n2-in-subnet
+        items:
+          - status: {health: {node: n1, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z", subnets: [192.0.2.0/24]}}
+          - status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z", subnets: [198.51.100.0/24]}}
+    names: ["BAD a/web (198.51.100.1) is announced on another subnet: its owner n1 has no IP in the VIP's subnet, but n2"]
+  - id: owner-may-have-a-named-interface-without-an-ip
+    exit: 0
+    facts: {configurationstates: *only-n2-in-subnet}
+    names: ["WARN a/web (198.51.100.1) may be unreachable from its subnet"]
+  - id: owner-in-the-subnet
+    exit: 0
+    facts:
+      servicel2statuses: *on-default-interfaces
+      configurationstates:
+        items:
+          - status: {health: {node: n1, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z", subnets: [192.0.2.0/24, 198.51.100.0/24]}}
+          - status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z", subnets: [192.0.2.0/24]}}
+    names: ["speakers 2 of 2 Ready nodes 2 Up leader controller-1 version 0.1.0 pool"]
+  - id: bgp-pool-inside-a-subnet
+    exit: 0
+    facts: {<<: *bgp, bgpsessions: {items: []}, configurationstates: *only-n2-in-subnet}
+    names: ["WARN a/web (198.51.100.1) may be unreachable from its subnet: only BGP announces it"]
+  - id: bgp-pool-outside-the-subnets
+    exit: 0
+    facts:
+      <<: *bgp
+      bgpsessions: {items: []}
+      configurationstates:
+        items:
+          - status: {health: {node: n1, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z", subnets: [192.0.2.0/24]}}
+          - status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z", subnets: [192.0.2.0/24]}}
+    names: ["speakers 2 of 2 Ready nodes 2 Up leader controller-1 version 0.1.0 pool"]
   - id: rp-filter-strict
     exit: 0
     problems: 0

@@ -274,18 +274,10 @@ static size_t report_overlaps(struct checker *d, json_object *node)
 static void report_off_link(struct checker *d)
 {
 	const struct config *config = d->cluster->config;
-	_cleanup_(table_fini) struct table subnets = {0};
 
-	table_for_each (&d->cluster->health.nodes, e) {
-		const struct node_health *n = e->value;
-
-		json_for_each (kube_json_get(n->report, "subnets"), item)
-			if (item)
-				table_set(&subnets, json_object_get_string(item), item);
-	}
 	for (size_t i = 0; i < config->n_pools; i++) {
 		const struct config_pool *pool = &config->pools[i];
-		int range = config_pool_off_link(pool, &subnets);
+		int range = config_pool_off_link(pool, &d->cluster->health.subnets);
 
 		if (pool->n_l2advs > 0 && range >= 0)
 			check_report(d, WARN,

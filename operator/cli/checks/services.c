@@ -246,7 +246,22 @@ void check_services(struct checker *d)
 
 struct announce_findings {
 	struct table unannounced, unreported, duplicates, conflicts, past_conflicts;
+	struct table unreachable, doubtful;
 };
+
+static void check_reach(const struct cluster *s, const struct cluster_service *service,
+			struct announce_findings *f)
+{
+	_cleanup_(buf_fini) struct buf why = {0}, fix = {0}, name = {0};
+	const char *vip;
+	enum reach reach = cluster_check_reach(s, service, &vip, &why, &fix);
+
+	if (reach == REACH_NO_DOUBT)
+		return;
+	buf_printf(&name, "%s (%s)", service->key, vip);
+	groups_add(reach == REACH_NONE ? &f->unreachable : &f->doubtful, buf_str(&why),
+		   buf_str(&fix), buf_str(&name));
+}
 
 static void check_announcement(struct cluster *s, const struct cluster_service *service,
 			       struct announce_findings *f)
@@ -294,11 +309,16 @@ void check_announced(struct checker *d)
 		    service->state != SERVICE_STATE_ANNOUNCED)
 			continue;
 		check_announcement(s, service, &f);
+		check_reach(s, service, &f);
 		n += service->state == SERVICE_STATE_ANNOUNCED;
 	}
 	groups_report(&f.unannounced, d, BAD, "is not announced", "are not announced");
 	groups_report(&f.duplicates, d, BAD, "has duplicate owners", "have duplicate owners");
 	groups_report(&f.conflicts, d, BAD, "has an address conflict", "have an address conflict");
+	groups_report(&f.unreachable, d, BAD, "is announced on another subnet",
+		      "are announced on another subnet");
+	groups_report(&f.doubtful, d, WARN, "may be unreachable from its subnet",
+		      "may be unreachable from their subnet");
 	groups_report(&f.unreported, d, WARN, "has no reported owner", "have no reported owner");
 	if (d->n_bad == bad_before)
 		check_report(d, OK, NULL, "%zu Services are announced", n);

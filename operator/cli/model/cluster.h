@@ -180,6 +180,20 @@ bool cluster_has_duplicate_owner(const struct cluster *s, const struct cluster_s
 void cluster_confirm_owners(const struct cluster *s, const struct cluster_service *service,
 			    json_object *planned);
 
+/* ---- model/reach.c ---- */
+
+enum reach {
+	REACH_NO_DOUBT,
+	REACH_DOUBTFUL, /* the hosts of the VIP's subnet may get no ARP or NDP reply */
+	REACH_NONE,     /* the only announcement is on other subnets than the VIP's */
+};
+/*
+ * Compares the Service's VIPs with the subnets of the announcing nodes. If there is a doubt, sets
+ * *vip (borrowed), and appends the observation to `why` and the remedy to `fix`.
+ */
+enum reach cluster_check_reach(const struct cluster *s, const struct cluster_service *service,
+			       const char **vip, struct buf *why, struct buf *fix);
+
 /* ---- model/routes.c ---- */
 
 /* Returns whether the session of `node` with `peer` carries at least one IP of the Service. */

@@ -94,6 +94,9 @@ static struct node_health *add_report(struct cluster_health *h, json_object *sta
 	if (!report || !n || !json_true_condition(n->pod, "Ready"))
 		return NULL;
 	n->report = report;
+	json_for_each (kube_json_get(report, "subnets"), item)
+		if (item && !table_find(&h->subnets, json_object_get_string(item)))
+			table_set(&h->subnets, json_object_get_string(item), n);
 	n->version = strtoull(kube_meta_str(state, "resourceVersion"), NULL, 10);
 	json_for_each (kube_json_get(report, "peers"), peer)
 		if (is_out_of_contact(peer))
@@ -253,6 +256,7 @@ void cluster_health_fini(struct cluster_health *h)
 	table_for_each (&h->nodes, e)
 		free(e->value);
 	table_fini(&h->nodes);
+	table_fini(&h->subnets);
 }
 
 /* ---- queries ---- */

@@ -27,7 +27,8 @@ struct node_health {
 };
 
 struct cluster_health {
-	struct table nodes; /* name -> struct node_health */
+	struct table nodes;   /* name -> struct node_health */
+	struct table subnets; /* CIDR -> struct node_health of a node that reports the subnet */
 	size_t n_reports, n_replacing;
 };
 

@@ -36,6 +36,7 @@ struct json_object *status_build(const struct facts *f, struct move_history *mov
  * Returns the Service's entry of "services", owned by the caller. If an IP is not announced, "why"
  * and "fix" explain it. "nodeProblems" lists failed nodes, "duplicateOwners" describes a split
  * brain, and "reverted" a client that reverts the operator's writes.
+ * "subnetProblem" is {address, why, fix, unreachable} from cluster_check_reach().
  */
 struct json_object *status_service(struct cluster *s, const struct cluster_service *service);
 /* Returns the exit status: 0 if healthy, 1 if there are problems, 2 if the data is incomplete. */

@@ -380,6 +380,18 @@ json_object *status_build(const struct facts *f, struct move_history *moves)
 	return out;
 }
 
+static json_object *reach_json(const struct cluster *s, const struct cluster_service *service)
+{
+	_cleanup_(buf_fini) struct buf why = {0}, fix = {0};
+	const char *vip;
+	enum reach reach = cluster_check_reach(s, service, &vip, &why, &fix);
+
+	if (reach == REACH_NO_DOUBT)
+		return NULL;
+	return json_new("{'address':%s, 'why':%s, 'fix':%s, 'unreachable':%p}", vip, buf_str(&why),
+			buf_str(&fix), json_boolean(reach == REACH_NONE));
+}
+
 json_object *status_service(struct cluster *s, const struct cluster_service *service)
 {
 	_cleanup_(buf_fini) struct buf why = {0}, fix = {0}, owners = {0};
@@ -389,6 +401,7 @@ json_object *status_service(struct cluster *s, const struct cluster_service *ser
 		 filter_findings(findings, "bad", NULL), target_ports_json(service));
 	json_object_put(findings);
 	json_set(out, "{'reverted'?:%s}", cluster_reverted(s, service));
+	json_set(out, "{'subnetProblem'?:%p}", reach_json(s, service));
 	if (cluster_has_duplicate_owner(s, service, &owners))
 		json_set(out, "{'duplicateOwners':%s}", buf_str(&owners));
 	if (service->state == SERVICE_STATE_UNANNOUNCED)

@@ -41,7 +41,8 @@ static bool is_announced(json_object *svc, json_object *state)
 		return json_count(kube_json_get(svc, "addresses")) > 0 &&
 		       json_count(kube_json_get(svc, "unannounced")) == 0;
 	return strcmp(s, "announced") == 0 && !*kube_json_str(state, "why") &&
-	       !kube_json_get(state, "duplicateOwners") && !json_flag(state, "dataPathFailed");
+	       !kube_json_get(state, "duplicateOwners") && !json_flag(state, "dataPathFailed") &&
+	       !json_flag(kube_json_get(state, "subnetProblem"), "unreachable");
 }
 
 /* ---- output ---- */
@@ -73,6 +74,13 @@ static void print_checks(json_object *state)
 
 static void print_health(json_object *state)
 {
+	json_object *subnet = kube_json_get(state, "subnetProblem");
+
+	if (subnet) {
+		terminal_printf(stdout, "    %s: %s\n", kube_json_str(subnet, "address"),
+				kube_json_str(subnet, "why"));
+		terminal_printf(stdout, "        Fix: %s\n", kube_json_str(subnet, "fix"));
+	}
 	print_checks(state);
 	if (kube_json_get(state, "duplicateOwners"))
 		terminal_printf(stdout, "    SPLIT BRAIN: %s\n",

@@ -53,6 +53,8 @@ function body(key, why) {
     element("p", {}, addresses.length ? `${addresses.join(", ")}${pool ? ` from pool ${pool}` : ""}` : "no external IP"),
     reason && element("p", { class: "problem" }, reason),
     reported?.why && element("div", { class: "problem" }, `Not announced: ${reported.why}`, fixLine(reported)),
+    reported?.subnetProblem && element("div", { class: "problem" },
+      `${reported.subnetProblem.address}: ${reported.subnetProblem.why}`, fixLine(reported.subnetProblem)),
     reported?.duplicateOwners && element("div", { class: "problem" }, `Split brain: ${reported.duplicateOwners}`),
     section("Announced by", announced.slice(0, 8).map(reportedLine),
       announced.length > 8 ? [line(`and ${announced.length - 8} more nodes`)] : []),
