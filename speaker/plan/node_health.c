@@ -107,10 +107,10 @@ static void blocked_ports_log(struct node_health *n)
 
 	if (strcmp(text, n->blocked_ports) != 0) {
 		if (*text)
-			outbox_log(n->p->outbox, LOG_WARN, "ports between speakers are blocked",
-				   "peers", text + 1, NULL);
+			outbox_log(n->p->outbox, LOG_WARN, "heartbeats or gossip fail", "peers",
+				   text + 1, NULL);
 		else
-			outbox_log(n->p->outbox, LOG_INFO, "no ports between speakers are blocked",
+			outbox_log(n->p->outbox, LOG_INFO, "heartbeats and gossip work again",
 				   NULL);
 	}
 	free(n->blocked_ports);

@@ -127,7 +127,7 @@ cases:
       <<: *unchecked
       configurationstates:
         items: [{status: {health: {node: n1, state: Up, peers: [{node: n2, state: Up, longestPauseMilliseconds: 2100}]}}}]
-    findings: ["warning pauses: n2 paused or lost the network for up to 2.1 s"]
+    findings: ["warning pauses: n2 did not reply for up to 2.1 s"]
 
   # markPodsNotReady
   - id: data-plane-unavailable
@@ -339,7 +339,7 @@ cases:
     findings: ["bad webhook: an invalid test pool was accepted"]
   - id: webhook-unreachable
     facts: {probe: {status: 500, message: 'failed calling webhook "x": timeout'}}
-    findings: ["bad webhook: the API server cannot reach the webhook: failed calling webhook"]
+    findings: ["bad webhook: the API server's request to the webhook failed: failed calling webhook"]
   - id: webhook-test-forbidden
     facts: {probe: {status: 403, details: {kind: ipaddresspools}, message: 'ipaddresspools is forbidden: User "u" cannot create'}}
     findings: ["unknown webhook: not checked: ipaddresspools is forbidden"]
@@ -724,4 +724,4 @@ cases:
                   served: true
                   schema: {openAPIV3Schema: {properties: {spec: {properties: {list: {items: {properties: {x: {}}}}}}}}}
             status: {conditions: [{type: Established, status: "True"}]}
-    findings: ["bad crds: a.metallb.io lacks field spec.list.z of v1: the CRD is from MetalLB or from an older release"]
+    findings: ["bad crds: a.metallb.io lacks field spec.list.z of v1"]

@@ -358,6 +358,24 @@ cases:
               peers: [{node: n1, state: Down, lastTransitionTime: "2025-12-31T23:59:40Z", reason: no reply}]}}
     names: ["node n1 is Down: no reply; its pods remain endpoints", "(detected 20s ago)"]
     contains: "1  n2  "
+  - id: power-off-with-marked-pods
+    exit: 1
+    problems: 1
+    facts:
+      servicel2statuses: *both-owners
+      configurationstates: *n1-down
+      deployments:
+        items:
+          - metadata: {name: controller, namespace: ns}
+            spec: {replicas: 2, template: {spec: {containers: &operator [{command: [/operator], env: [{name: METALLB_POD_NAME}]}]}}}
+            status: {readyReplicas: 1}
+      daemonsets:
+        items:
+          - <<: *speakers
+            spec: {template: {spec: {containers: [{command: [/speaker], args: [--mark-pods-not-ready], env: [{name: METALLB_NODE_NAME}]}]}}}
+      pods:
+        items: [*speaker1, *speaker2, {metadata: {name: controller-2}, spec: {nodeName: n1, containers: *operator}, status: {phase: Running}}]
+    names: ["node n1 is Down: no reply (detected 20s ago)"]
   # The dead node's pod is still Ready, and its report still says that it passes the checks.
   - id: power-off-in-the-summary
     exit: 1
@@ -743,7 +761,7 @@ cases:
           - metadata: {resourceVersion: "10"}
             status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
               peers: [{node: n1, state: Up, lastTransitionTime: "2025-12-31T23:59:40Z", heartbeatPortBlocked: true}]}}
-    names: ["the heartbeat port is blocked between n1 and n2 Fix"]
+    names: ["UDP heartbeats fail between n1 and n2 Fix: allow TCP and UDP port 7946 and UDP port 7947"]
   - id: owner-in-another-subnet
     exit: 1
     facts:

@@ -65,10 +65,7 @@ static void validate_crd(json_object *expected, json_object *installed, struct b
 		if (!json_flag(other, "served"))
 			buf_printf(why, "does not serve %s", v);
 		else if (find_missing(properties(version), properties(other), &path))
-			buf_printf(why,
-				   "lacks field %s of %s: the CRD is from MetalLB or from an older "
-				   "release",
-				   buf_str(&path), v);
+			buf_printf(why, "lacks field %s of %s", buf_str(&path), v);
 	}
 }
 

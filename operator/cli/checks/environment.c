@@ -125,8 +125,8 @@ static size_t report_other_load_balancers(struct checker *d, enum fact fact)
 			continue;
 		n++;
 		check_report(d, workload_severity(d, o),
-			     "remove the other load balancer, or set spec.loadBalancerClass in the "
-			     "MetalLB resource and in your Services",
+			     "remove the other load balancer, or set loadBalancerClass in the Helm "
+			     "values or the MetalLB resource, and in your Services",
 			     "%s (%s/%s) also manages Services without a loadBalancerClass",
 			     product, kube_meta_str(o, "namespace"), kube_meta_str(o, "name"));
 	}
@@ -169,11 +169,10 @@ static size_t report_foreign_ips(struct checker *d)
 		if (!ip || overlapping_pool(d->cluster->config, ip))
 			continue;
 		n++;
-		check_report(d, BAD, NULL,
-			     "%s/%s has %s, which is in no IPAddressPool: another controller "
-			     "assigned it, or its pool was deleted",
-			     svc->obj.meta.namespace, svc->obj.meta.name,
-			     *ip ? ip : svc->ingress_hostnames.items[0]);
+		check_report(d, BAD,
+			     "restore its pool, or find the controller that assigned the IP",
+			     "%s/%s has %s, which is in no IPAddressPool", svc->obj.meta.namespace,
+			     svc->obj.meta.name, *ip ? ip : svc->ingress_hostnames.items[0]);
 	}
 	return n;
 }

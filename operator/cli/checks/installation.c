@@ -82,7 +82,7 @@ static bool is_explained(const struct checker *d, json_object *pod)
 	if (*kube_meta_str(pod, "deletionTimestamp") &&
 	    (!pod_is_speaker(pod) || json_is(kube_json_get(pod, "status"), "phase", "Succeeded")))
 		return true;
-	return is_on_unready_node(d, pod) ||
+	return is_on_unready_node(d, pod) || (node_health_is(n, "Down") && n->failed) ||
 	       (pod == n->pod && (n->replacing || node_health_has_finding(n)));
 }
 
@@ -366,7 +366,12 @@ void check_webhook(struct checker *d)
 	int64_t status = json_object_get_int64(kube_json_get(probe, "status"));
 
 	if (!config->value && !config->error) {
-		check_report(d, BAD, logs, "no webhook is registered: resources are not validated");
+		const char *mode =
+			workload_arg(workload_find_ours(d->f, FACT_DEPLOYMENTS), "webhook-mode");
+		bool disabled = strcmp(mode, "disabled") == 0;
+
+		check_report(d, disabled ? NOTE : BAD, disabled ? NULL : logs,
+			     "no webhook is registered: resources are not validated");
 		return;
 	}
 	if (!probe)
@@ -388,7 +393,7 @@ void check_webhook(struct checker *d)
 			d, BAD,
 			"let the API server reach the webhook-server pods on TCP port 9443, or "
 			"run the operator with --webhook-failure-policy=Ignore",
-			"the API server cannot reach the webhook: %s", message);
+			"the API server's request to the webhook failed: %s", message);
 	else
 		check_report(d, UNKNOWN, NULL, "not checked: %s", message);
 }

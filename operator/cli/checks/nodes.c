@@ -59,7 +59,8 @@ static void report_node(struct checker *d, const struct node_health *n)
 	node_health_cause(n, &cause);
 	if (n->node && !json_true_condition(n->node, "Ready"))
 		buf_printf(&cause, "; node %s is not Ready", n->name);
-	else if (n->node && node_health_is(n, "Down") && !n->partitioned)
+	else if (n->node && node_health_is(n, "Down") && !n->partitioned &&
+		 !d->cluster->settings.mark_pods_not_ready)
 		buf_add_str(&cause,
 			    "; its pods remain endpoints until Kubernetes marks it NotReady");
 	else if (node_health_is(n, "Restarting") && !n->partitioned && !n->replacing)
@@ -233,16 +234,17 @@ void check_ports(struct checker *d)
 	_cleanup_(buf_fini) struct buf names = {0};
 	bool heartbeats = find_blocked(h, "heartbeatPortBlocked", &pairs);
 	bool gossip = find_blocked(h, "gossipPortBlocked", &pairs);
+	_cleanup_free_ char *fix =
+		xasprintf("allow TCP and UDP port %s and UDP port %s between the nodes, and check "
+			  "the cluster network and the speakers' logs",
+			  d->cluster->settings.gossip_port, d->cluster->settings.heartbeat_port);
 
 	add_names(&pairs, &names);
 	if (heartbeats || gossip)
-		check_report(d, BAD,
-			     "check the cluster network, and allow TCP and UDP port 7946 and UDP "
-			     "port 7947 between the nodes",
-			     "%s blocked between %s",
-			     !gossip       ? "the heartbeat port is"
-			     : !heartbeats ? "the gossip port is"
-					   : "the heartbeat and gossip ports are",
+		check_report(d, BAD, fix, "%s between %s",
+			     !gossip       ? "UDP heartbeats fail"
+			     : !heartbeats ? "gossip fails"
+					   : "UDP heartbeats and gossip fail",
 			     buf_str(&names));
 	else if (h->n_reports > 0)
 		check_report(d, OK, NULL, "no speaker reports a blocked port");
@@ -275,8 +277,7 @@ void check_pauses(struct checker *d)
 			d, WARN,
 			"enable dataPlane.keepConnections, or raise speakerConfig.heartbeatTimeout "
 			"above the pause",
-			"%s paused or lost the network for up to %.1f s, as in a live migration; "
-			"VIPs moved and their connections were dropped",
+			"%s did not reply for up to %.1f s, long enough for VIPs to move",
 			buf_str(&names), longest_ms / 1000.0);
 }
 

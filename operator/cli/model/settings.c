@@ -56,6 +56,9 @@ struct cluster_settings cluster_settings_read(const struct facts *f, const struc
 			is_set(json_at(pending, "dataPlane", "enabled"), speaker, "data-plane"),
 		.mark_pods_not_ready = is_set(kube_json_get(pending, "markPodsNotReady"), speaker,
 					      "mark-pods-not-ready"),
+		.gossip_port = or_else(workload_env(ours, "METALLB_ML_BIND_PORT"), "7946"),
+		.heartbeat_port = or_else(workload_arg(ours, "heartbeat-port"),
+					  speaker_settings[SETTING_HEARTBEAT_PORT].default_value),
 		.withdraw = *render_annotation(ours, ANNOTATION_WITHDRAW) != '\0',
 	};
 

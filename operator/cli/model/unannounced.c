@@ -172,7 +172,8 @@ static bool explain_unreported(const struct cluster *s, const struct cluster_ser
 		buf_printf(why, "address in use: %s", kube_json_str(in_use, "message"));
 		buf_add_str(fix, "remove the IP from the conflicting host or from the pool");
 	} else if (failed) {
-		buf_add_str(why, kube_json_str(failed, "message"));
+		buf_printf(why, "the last announceFailed Event says: %s",
+			   kube_json_str(failed, "message"));
 		buf_add_str(fix, "correct spec.interfaces of the L2Advertisement");
 	} else if (service->n_announcements > 0) {
 		if (cluster_unsent_ip(s, service, why, fix))
