@@ -105,6 +105,7 @@ static void member_update(struct health *h, struct peer *p, const struct health_
 		peer_set_addr(h, p, &m->addr);
 	p->node.gossip = m->gossip;
 	p->gossip_tcp_only = m->gossip_tcp_only;
+	p->gossip_addr = m->gossip_addr;
 	p->no_heartbeats = m->no_heartbeats;
 	if (changed)
 		peer_gossip_changed(h, p, now);
@@ -286,6 +287,11 @@ void connectivity_set(struct health *h, bool *flag, bool value)
 static void ports_check(struct health *h, struct peer *p, usec_t now)
 {
 	struct health_node *node = &p->node;
+	/* Gossip rejects a node with a new IP until the entry with its former IP has expired. */
+	bool has_new_ip = p->gossip_addr.family && !ip_eq(&p->gossip_addr, &node->addr);
+
+	if (has_new_ip)
+		p->gossip_since = now;
 	bool active = node_is_active(node->state), settled = now - node->since >= FAULT_DELAY;
 	bool no_gossip = node->gossip != GOSSIP_ALIVE && now - p->gossip_since >= FAULT_DELAY;
 	bool no_udp = active ? p->session.udp_missed >= BLOCKED_MESSAGES
@@ -296,7 +302,8 @@ static void ports_check(struct health *h, struct peer *p, usec_t now)
 
 	connectivity_set(h, &node->udp_blocked, !explained && no_udp);
 	connectivity_set(h, &node->gossip_blocked,
-			 !explained && active && settled && (no_gossip || p->gossip_tcp_only));
+			 !explained && active && settled && !has_new_ip &&
+				 (no_gossip || p->gossip_tcp_only));
 }
 
 static void heartbeats_send(struct health *h, usec_t now)

@@ -135,7 +135,8 @@ struct health_member {
 	struct ip addr;
 	enum gossip_state gossip;
 	bool gossip_tcp_only;
-	bool no_heartbeats; /* The speaker is known not to send heartbeats. */
+	bool no_heartbeats;    /* The speaker is known not to send heartbeats. */
+	struct ip gossip_addr; /* the IP of the gossip member with this name, or IP_NONE */
 };
 
 /* Sets the expected peers. An unlisted peer is removed once it is Stopped or Down. */

@@ -65,6 +65,7 @@ struct peer {
 	usec_t paused_at;
 	unsigned gossip_acks; /* gossip ping replies since the peer's last heartbeat */
 	bool listed, no_heartbeats, gossip_tcp_only;
+	struct ip gossip_addr;
 };
 
 struct health {

@@ -92,6 +92,8 @@ static struct health_member member_of(const struct members *m, const char *name)
 	struct health_member out = {.name = name, .no_heartbeats = pod && !pod->heartbeats};
 	struct swim_member member;
 
+	if (m->swim && swim_member_find(m->swim, name, &member))
+		out.gossip_addr = member.addr;
 	if (gossip_find(m, name, &member)) {
 		out.addr = member.addr;
 		out.gossip = gossip_state_of(&member);

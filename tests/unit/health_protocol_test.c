@@ -675,6 +675,23 @@ static void test_speaker_without_heartbeats(void **state)
 	assert_true(!health_sends_heartbeats(rig.h) && B->sent.direct == 0);
 }
 
+static void test_former_ip_in_gossip_is_no_blocked_port(void **state)
+{
+	(void)state;
+	rig_start(2);
+	rig.members[0].gossip = GOSSIP_DEAD;
+	rig.members[0].gossip_addr = (struct ip){IP_V4, {203, 0, 113, 9}};
+	members_set();
+	run(2 * FAULT_DELAY);
+	assert_false(node(A)->gossip_blocked);
+	rig.members[0].gossip_addr = A->addr;
+	members_set();
+	run(FAULT_DELAY - SEC);
+	assert_false(node(A)->gossip_blocked);
+	run(2 * SEC);
+	assert_true(node(A)->gossip_blocked);
+}
+
 static void test_blocked_gossip_port(void **state)
 {
 	(void)state;
@@ -1258,6 +1275,7 @@ int main(void)
 		TEST(test_reply_to_an_active_peer_that_hears_nothing_is_broadcast),
 		TEST(test_return_of_a_failed_or_new_neighbor_is_no_interruption),
 		TEST(test_speaker_without_heartbeats),
+		TEST(test_former_ip_in_gossip_is_no_blocked_port),
 		TEST(test_blocked_gossip_port),
 		TEST(test_ethernet_only_peer),
 		TEST(test_isolation),
