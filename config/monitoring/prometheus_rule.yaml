@@ -134,6 +134,15 @@ spec:
             summary: The control plane VIP has no owner.
             message: 'no member has reported an owner of the control plane VIP {{ with $labels.ip }}{{ . }} {{ end }}for more than 1 minute'
             runbook_url: docs/how-to/alerts.md#metallbcontrolplanevipdown
+        - alert: MetalLBControlPlaneVIPProblem
+          expr: metallb_static_problems > 0
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: A member of the control plane VIP reports a problem.
+            message: '{{ $labels.instance }} has reported {{ $labels.type }} for more than 5 minutes'
+            runbook_url: docs/how-to/alerts.md#metallbcontrolplanevipproblem
         - alert: MetalLBSpeakerUnreachable
           expr: metallb_memberlist_members{state=~"suspect|dead"} > 0
           for: 5m

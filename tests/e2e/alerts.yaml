@@ -142,6 +142,17 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, ip: "2001:db8::100"}
             exp_annotations: {message: "no member has reported an owner of the control plane VIP 2001:db8::100 for more than 1 minute"}
+  - name: only a lasting problem of a control plane member raises an alert
+    interval: 1m
+    input_series:
+      - {series: 'metallb_static_problems{instance="a",type="KeyMismatch"}', values: '1x10'}
+      - {series: 'metallb_static_problems{instance="a",type="LinkDown"}', values: '1x3 stale'}
+    alert_rule_test:
+      - alertname: MetalLBControlPlaneVIPProblem
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, type: KeyMismatch}
+            exp_annotations: {message: a has reported KeyMismatch for more than 5 minutes}
   - name: full pools raise alerts unless they have one address per family
     interval: 1m
     input_series:
