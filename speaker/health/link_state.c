@@ -53,6 +53,16 @@ static bool subnet_next(const struct health_node *node, size_t *pos, struct subn
 	return false;
 }
 
+void link_state_explain(const struct health_node *node, const char *name, struct buf *out)
+{
+	struct link_state link;
+	bool up = link_state_find(node, name, &link) && link.flags & LINK_UP;
+
+	buf_printf(out, "interface %s %s", name,
+		   up && link.flags & LINK_NO_NDP ? "has no IPv6 link-local address"
+						  : "is down or has no carrier");
+}
+
 bool link_state_has_subnet(const struct health_node *node, const char *name)
 {
 	struct subnet subnet;
@@ -130,6 +140,17 @@ static unsigned flags_of(struct link_monitor *m, const struct link_info *link, u
 	return LINK_UP | (was_down && is_recent(m, up, LINK_SETTLE, now) ? LINK_RECOVERING : 0);
 }
 
+/* After a short interruption, duplicate address detection alone can take LINK_SETTLE. */
+static unsigned ndp_flag_of(struct link_monitor *m, const struct link_info *link, usec_t now)
+{
+	char key[LINK_NAME_MAX + sizeof(" ndp")];
+
+	snprintf(key, sizeof(key), "%s ndp", link->name);
+	const struct link_condition *ndp = observe(m, key, link->ndp, now);
+
+	return link->ndp || is_recent(m, ndp, 2 * LINK_SETTLE, now) ? 0 : LINK_NO_NDP;
+}
+
 static bool is_used_by_neighbor(const struct health *h, const char *link)
 {
 	const struct health_node *peer;
@@ -172,7 +193,7 @@ void link_monitor_publish(struct link_monitor *m, usec_t now)
 		uint8_t value[MAC_LEN + 1];
 
 		memcpy(value, link.mac.b, MAC_LEN);
-		value[MAC_LEN] = (uint8_t)flags_of(m, &link, now);
+		value[MAC_LEN] = (uint8_t)(flags_of(m, &link, now) | ndp_flag_of(m, &link, now));
 		health_publish(m->health, RECORD_LINK, link.name, value, sizeof(value));
 		subnets_publish(m, &link, now);
 	}
@@ -210,25 +231,25 @@ static bool is_allowed(const struct strs *allowed, const char *name)
 	return !allowed || strs_contains(allowed, name);
 }
 
-static enum vip_link state_of(unsigned flags)
+static enum vip_link state_of(unsigned flags, const struct ip *vip)
 {
-	if (!(flags & LINK_UP))
+	if (!(flags & LINK_UP) || (flags & LINK_NO_NDP && vip->family == IP_V6))
 		return VIP_LINK_DOWN;
 	return flags & LINK_RECOVERING ? VIP_LINK_UNCERTAIN : VIP_LINK_UP;
 }
 
 /* Returns the best state among the node's links that are named in `names` (NULL: all links). */
-static enum vip_link best_of(const struct health_node *node, const struct strs *names,
-			     const char **best_name)
+static enum vip_link best_of(const struct health_node *node, const struct ip *vip,
+			     const struct strs *names, const char **best_name)
 {
 	enum vip_link best = VIP_LINK_MISSING;
 	struct link_state link;
 	const char *name;
 
 	for (size_t pos = 0; (name = link_state_next(node, &pos, &link));) {
-		if (state_of(link.flags) >= best || !is_allowed(names, name))
+		if (state_of(link.flags, vip) >= best || !is_allowed(names, name))
 			continue;
-		best = state_of(link.flags);
+		best = state_of(link.flags, vip);
 		*best_name = name;
 	}
 	return best;
@@ -250,7 +271,7 @@ static enum vip_link best_in_subnet(const struct health_node *node,
 
 		if (!prefix_contains(&subnet.prefix, vip) || !is_allowed(allowed, link))
 			continue;
-		enum vip_link state = best_of(node, &(struct strs){&link, 1}, &name);
+		enum vip_link state = best_of(node, vip, &(struct strs){&link, 1}, &name);
 
 		if (state < best) {
 			best = state;
@@ -286,7 +307,7 @@ enum vip_link link_state_for_vip(const struct health *h, const struct health_nod
 	}
 	if (state != VIP_LINK_MISSING)
 		return state;
-	state = best_of(node, allowed, name);
+	state = best_of(node, vip, allowed, name);
 	/*
 	 * If only other nodes have an IP in the VIP's subnet, `node` is probably not on that
 	 * network and should not be preferred as the owner.

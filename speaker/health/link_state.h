@@ -11,6 +11,7 @@
 enum link_flag {
 	LINK_UP = 1,         /* administratively up, with carrier */
 	LINK_RECOVERING = 2, /* The link came back less than LINK_SETTLE ago. */
+	LINK_NO_NDP = 4,     /* Without a link-local address, the link is down for IPv6 VIPs. */
 };
 
 /* The state of one network interface, as published in a RECORD_LINK record. */
@@ -54,6 +55,8 @@ const char *link_state_next(const struct health_node *node, size_t *pos, struct 
  * published that interface.
  */
 bool link_state_find(const struct health_node *node, const char *name, struct link_state *out);
+/* Appends why the node's interface `name` has the state VIP_LINK_DOWN. */
+void link_state_explain(const struct health_node *node, const char *name, struct buf *out);
 /* Reports whether the node has published a subnet for its interface `name`. */
 bool link_state_has_subnet(const struct health_node *node, const char *name);
 /* Reports whether the node has published a subnet that contains `vip`. */

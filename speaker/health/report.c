@@ -32,7 +32,7 @@ static void fault_explain(const struct health_node *node, const struct fault_inf
 	    !link_state_find(node, name, &link))
 		buf_add_str(out, info->message);
 	else
-		buf_printf(out, "interface %s is down or has no carrier", name);
+		link_state_explain(node, name, out);
 	checks_explain(node, info->fault, &checks);
 	if (checks.len > 0)
 		buf_printf(out, " (%s)", buf_str(&checks));

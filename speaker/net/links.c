@@ -631,7 +631,8 @@ bool links_info_next(const struct links *l, size_t *pos, struct link_info *out)
 			continue;
 		*out = (struct link_info){.ifindex = link->info.ifindex,
 					  .name = link->info.name,
-					  .up = link_is_usable(link)};
+					  .up = link_is_usable(link),
+					  .ndp = link_has_protocol(link, IP_V6)};
 		memcpy(out->mac.b, link->info.mac, sizeof(out->mac.b));
 		return true;
 	}

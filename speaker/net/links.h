@@ -82,7 +82,8 @@ struct link_info {
 	unsigned ifindex;
 	const char *name; /* borrowed until the next change */
 	struct mac mac;
-	bool up; /* administratively up, with carrier */
+	bool up;  /* administratively up, with carrier */
+	bool ndp; /* has a usable link-local address, which NDP requires */
 };
 
 /* Iterates over the links, up or down, that are eligible for layer 2. Set *pos to 0 first. */

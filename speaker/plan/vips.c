@@ -190,7 +190,7 @@ static void reason_explain(const struct context *c, const char *from, struct buf
 	bool impaired = node && reason == MOVE_OWNER_IMPAIRED;
 
 	if (impaired && link_of(c->v, node, &link) == VIP_LINK_DOWN)
-		buf_printf(out, "interface %s is down or has no carrier", link);
+		link_state_explain(node, link, out);
 	else if ((impaired && node->status.faults) || (node && reason == MOVE_OWNER_DOWN))
 		health_explain(node, out);
 	else

@@ -112,6 +112,31 @@ static void test_one_of_100_links_loses_carrier(void **state)
 	mesh_free(m);
 }
 
+static void test_ipv6_needs_a_link_local_address(void **state)
+{
+	struct mesh *m = mesh_new(2, 2, 4);
+	struct links *links = links_with_subnets(1);
+	struct link_monitor monitor = {m->nodes[0].health, links};
+	struct nl_event address = {
+		.type = NL_ADDR_NEW, .ifindex = 1, .ip = ip_of("fe80::1"), .prefix = 64};
+
+	(void)state;
+	links_apply(links, &address);
+	assert_int_equal(evaluate(m, &monitor, "2001:db8::9", NULL), VIP_LINK_UP);
+	address.type = NL_ADDR_DEL;
+	links_apply(links, &address);
+	assert_int_equal(evaluate(m, &monitor, "2001:db8::9", NULL), VIP_LINK_UP);
+	mesh_run(m, 2 * LINK_SETTLE);
+	assert_int_equal(evaluate(m, &monitor, "2001:db8::9", NULL), VIP_LINK_DOWN);
+	assert_int_equal(evaluate(m, &monitor, "10.0.1.9", NULL), VIP_LINK_UP);
+	address.type = NL_ADDR_NEW;
+	links_apply(links, &address);
+	assert_int_equal(evaluate(m, &monitor, "2001:db8::9", NULL), VIP_LINK_UP);
+	link_monitor_fini(&monitor);
+	links_free(links);
+	mesh_free(m);
+}
+
 static void test_peer_mac_by_subnet_before_name(void **state)
 {
 	struct mesh *m = mesh_new(2, 2, 4);
@@ -144,6 +169,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_isolation_is_a_fault),
 		cmocka_unit_test(test_one_of_100_links_loses_carrier),
+		cmocka_unit_test(test_ipv6_needs_a_link_local_address),
 		cmocka_unit_test(test_peer_mac_by_subnet_before_name),
 	};
 

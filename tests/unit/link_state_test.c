@@ -81,6 +81,14 @@ static const struct health_node *node(size_t i)
 
 /* ---- publishing ---- */
 
+static void address_add(struct links *links, uint8_t link, const char *ip, uint8_t prefix)
+{
+	links_apply(links, &(struct nl_event){.type = NL_ADDR_NEW,
+					      .ifindex = link,
+					      .ip = ip_of(ip),
+					      .prefix = prefix});
+}
+
 static void link_event(struct links *links, enum nl_type type, uint8_t link, bool carrier)
 {
 	struct nl_event e = {.type = type,
@@ -92,14 +100,8 @@ static void link_event(struct links *links, enum nl_type type, uint8_t link, boo
 	memcpy(e.mac, mac_of(0, link).b, MAC_LEN);
 	snprintf(e.name, sizeof(e.name), "eth%u", link);
 	links_apply(links, &e);
-}
-
-static void address_add(struct links *links, uint8_t link, const char *ip, uint8_t prefix)
-{
-	links_apply(links, &(struct nl_event){.type = NL_ADDR_NEW,
-					      .ifindex = link,
-					      .ip = ip_of(ip),
-					      .prefix = prefix});
+	if (type == NL_LINK_NEW)
+		address_add(links, link, "fe80::1", 64);
 }
 
 static void assert_record(enum record_type type, const char *key, const void *value, size_t len)
