@@ -66,6 +66,8 @@ int cli_rebalance(const struct cli_options *opt)
 
 	if (!api_session_init(&c, opt) || !facts_load_for_plan(opt, 0, &facts, &c.err))
 		return terminal_fail(c.err.msg);
+	if (facts.results[FACT_L2STATUSES].error)
+		return terminal_fail(facts.results[FACT_L2STATUSES].error);
 	struct cluster *s = cluster_new(&facts);
 
 	balance_init(&b, s);
