@@ -409,7 +409,7 @@ static void test_presence_follows_the_node_state(void **state)
 		mesh_run(m, 10 * MS);
 		assert_int_equal(assess(0, IMPAIRED_NOT, VIP_LINK_UP).presence, steps[i].to_itself);
 		assert_int_equal(assess(1, IMPAIRED_NOT, VIP_LINK_UP).presence, steps[i].to_peers);
-		assert_int_equal(assess(1, IMPAIRED_NOT, VIP_LINK_UP).since, node(1)->since);
+		assert_int_equal(assess(1, IMPAIRED_NOT, VIP_LINK_UP).since, node(1)->joined_at);
 	}
 }
 
