@@ -323,8 +323,9 @@ static unsigned unclaimed_facts(const struct round *r, usec_t unclaimed_since)
 		 fact_if(presence == PRESENCE_RESTARTING, FACT_CHOSEN_RESTARTING) |
 		 fact_if(r->in->is_proxy, FACT_BEST_PROXY) | fact_if(proxying, FACT_PROXYING);
 
-	/* No claim is expected from a silent node, or from a restarting node that has a proxy. */
-	if (presence != PRESENCE_ACTIVE && (presence == PRESENCE_SILENT || proxying || v->n_claims))
+	/* No claim is expected from a silent node, or while a proxy upholds the last owner. */
+	if (presence == PRESENCE_SILENT || (presence != PRESENCE_ACTIVE && proxying) ||
+	    (v->n_claims && (presence != PRESENCE_ACTIVE || facts & FACT_OWNER_DOWN)))
 		return facts;
 	v->unclaimed_since = unclaimed_since && unchanged ? unclaimed_since : r->now;
 	return facts | fact_if(is_claim_overdue(r), FACT_OVERDUE);
