@@ -315,7 +315,7 @@ static void test_reconfiguration_during_drain(void **state)
 
 	(void)state;
 	cfg.name = "p";
-	cfg.interface = cfg.vrf = cfg.password = "";
+	cfg.interface = cfg.vrf = cfg.password = cfg.unresolved = "";
 	set_routes(w, 2);
 	bgp_router_drain(&w->router, WAIT, false, "label", w->now);
 	cfg.hold_s = 9;
@@ -481,7 +481,7 @@ static void test_invalid_peer_is_isolated(void **state)
 	(void)state;
 	establish(w);
 	up.name = "p";
-	up.interface = up.vrf = up.password = "";
+	up.interface = up.vrf = up.password = up.unresolved = "";
 	for (size_t i = 0; i < ARRAY_SIZE(bad); i++)
 		bad[i] = other_peer(i < 4 ? "bad" : "p", 9);
 	assert_true(ip_parse("fe80::1", &bad[0].address));
@@ -514,7 +514,7 @@ static void test_peer_becomes_invalid(void **state)
 	(void)state;
 	establish(w);
 	set[0].name = "p";
-	set[0].interface = set[0].vrf = set[0].password = "";
+	set[0].interface = set[0].vrf = set[0].password = set[0].unresolved = "";
 	bgp_router_set_peers(&w->router, set, 2, w->now);
 	set[0].hold_s = 1;
 	bgp_router_set_peers(&w->router, set, 2, w->now);

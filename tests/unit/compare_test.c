@@ -87,6 +87,8 @@ static void test_node_update(void **state)
 		FIELD(struct node, ready),
 		FIELD_IGNORED(struct node, unschedulable, "a cordoned node keeps announcing"),
 		FIELD_TO(struct node, addresses, {longer_names, 2}),
+		FIELD_IGNORED(struct node, has_internal_ip, "follows from the addresses"),
+		FIELD_IGNORED(struct node, has_external_ip, "follows from the addresses"),
 		FIELD_IGNORED(struct node, pod_cidrs, "not used by the plan"),
 	};
 
@@ -422,8 +424,8 @@ static void test_responder_link_update(void **state)
 
 	(void)state;
 	FIELDS_CHECK(&a, fields, stays_silent(&a, &b));
-	a.ndp = false; /* Losing a capability needs no announcement. */
-	assert_true(stays_silent(&b, &a));
+	a.ndp = false; /* Neighbors must learn the MAC address of another link. */
+	assert_false(stays_silent(&b, &a));
 }
 
 /* ---- the health report ---- */

@@ -177,13 +177,14 @@ static void test_view_and_bfd(void **state)
 #define T struct announce_view
 	CHECK(&view, announce_view_equal(&view, &base), SKIP(arena, "storage"),
 	      SKIP(opt, "constant"), FIELD_TO(T, cfg, &a.cfg), NAMES(eligible), NAMES(interfaces),
-	      F(withdraw), F(node_reason), FIELD_TO(T, node_ips, node_ips + 1),
+	      F(withdraw), F(hash_election), F(node_reason), FIELD_TO(T, node_ips, node_ips + 1),
 	      FIELD_TO(T, gateways, gateways + 1), FIELD_TO(T, n_node_ips, 2),
 	      FIELD_TO(T, n_gateways, 2));
 #define OTHER(member) FIELD_IGNORED(T, member, "does not affect which nodes are eligible")
 	CHECK(&view, announce_view_same_nodes(&view, &base), OTHER(arena), OTHER(opt), OTHER(cfg),
-	      NAMES(eligible), OTHER(interfaces), OTHER(withdraw), OTHER(node_reason),
-	      OTHER(node_ips), OTHER(gateways), OTHER(n_node_ips), OTHER(n_gateways));
+	      NAMES(eligible), OTHER(interfaces), OTHER(withdraw), OTHER(hash_election),
+	      OTHER(node_reason), OTHER(node_ips), OTHER(gateways), OTHER(n_node_ips),
+	      OTHER(n_gateways));
 #undef T
 #define T struct bfd_path
 	CHECK(&path, bfd_path_eq(&path, &(T){0}), IP(remote), IP(local), F(ifindex), F(vrf),

@@ -126,6 +126,8 @@ static void test_relabeled_node(void **state)
 		COPIED(ready),
 		COPIED(unschedulable),
 		COPIED(addresses),
+		COPIED(has_internal_ip),
+		COPIED(has_external_ip),
 		COPIED(pod_cidrs),
 	};
 	char text[][16] = {"v1", "n", "7", "192.0.2.1", "10.0.0.0/24", "a", "1", "b", "2"};
@@ -135,6 +137,8 @@ static void test_relabeled_node(void **state)
 			   true,
 			   true,
 			   {(const char *[]){text[3]}, 1},
+			   true,
+			   true,
 			   {(const char *[]){text[4]}, 1}};
 	struct arena *arena = arena_new();
 	struct node *labeled = arena_calloc(arena, 1, sizeof(*labeled));
