@@ -146,6 +146,8 @@ bool cache_informer_spec(const struct cache *c, size_t i, enum api_kind *kind,
 			 struct kube_informer_spec *out);
 /* Reports whether subscription `i` has empty_if_forbidden set. */
 bool cache_subscription_may_be_forbidden(const struct cache *c, size_t i);
+/* Reports whether subscription `i` has `optional` set. */
+bool cache_subscription_is_optional(const struct cache *c, size_t i);
 /* Reports whether subscription `i` has as_table or no_metadata set. */
 bool cache_subscription_is_table(const struct cache *c, size_t i);
 /* Returns the kube_informer_prefer() index for Table rows or full objects. */

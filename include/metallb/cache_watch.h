@@ -12,7 +12,10 @@ struct cache_watch;
 /* Starts the informers. The client and the cache must outlive the result. */
 struct cache_watch *cache_watch_new(struct kube_client *client, struct cache *cache);
 struct cache_watch *cache_watch_free(struct cache_watch *w); /* Accepts and returns NULL. */
-/* Reports whether the list or watch of a subscription is failing, so the cache may be stale. */
+/*
+ * Reports whether the list or watch of a subscription is failing, so the cache may be stale.
+ * Ignores optional subscriptions, which can fail forever for lack of a CRD or an RBAC permission.
+ */
 bool cache_watch_has_error(const struct cache_watch *w);
 /*
  * Switches the kind's as_table and no_metadata subscriptions between Table format, the default, and

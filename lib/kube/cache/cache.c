@@ -409,6 +409,11 @@ bool cache_subscription_may_be_forbidden(const struct cache *c, size_t i)
 	return c->spec.subscriptions[i].empty_if_forbidden;
 }
 
+bool cache_subscription_is_optional(const struct cache *c, size_t i)
+{
+	return c->spec.subscriptions[i].optional;
+}
+
 bool cache_subscription_is_table(const struct cache *c, size_t i)
 {
 	return uses_table(&c->subscriptions[i]);

@@ -153,7 +153,8 @@ void cache_watch_relist(struct cache_watch *w, enum api_kind kind)
 bool cache_watch_has_error(const struct cache_watch *w)
 {
 	for (size_t i = 0; i < w->n; i++)
-		if (kube_informer_error(w->watches[i].informer))
+		if (!cache_subscription_is_optional(w->cache, i) &&
+		    kube_informer_error(w->watches[i].informer))
 			return true;
 	return false;
 }
