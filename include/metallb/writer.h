@@ -6,8 +6,8 @@
  * for a JSON patch count as conflicts, which are logged only if they persist.
  *
  * If another client keeps reverting a write, the writer backs off and emits a WRITER_REVERTED
- *Event. A write counts as reverted if the same write is needed again soon, so different changes are
- *never delayed.
+ * Event. A write counts as reverted if the same write is needed again soon. The backoff delays all
+ * requests of that key.
  *
  *	static void next(void *user, const char *key, usec_t now, struct write_request *request)
  *	{
