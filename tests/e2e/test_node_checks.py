@@ -1,5 +1,6 @@
 """What must and must not move traffic while nodeChecks is on. failover_cases.py has the faults that the checks detect."""
 
+import concurrent.futures
 import contextlib
 import pathlib
 import re
@@ -13,7 +14,7 @@ from tests.cluster.cni import rules
 from tests.e2e import failover_cases as cases
 from tests.e2e.failover_bed import OBSERVE_S, STABLE_S, loads, outage, print_outages, wait_stable
 from tests.e2e.lab import SYSTEM, component_ready
-from tests.e2e.test_failover_no_move import on_nodes, restart_speakers
+from tests.e2e.test_failover_no_move import restart_speakers
 
 CANARY_PORT = 7949
 HOSTILE = ["/usr/bin/python3", "-I", "-c", pathlib.Path(__file__).with_name("failover_hostile.py").read_text()]
@@ -140,9 +141,20 @@ def checks_blocked(_bed, node):
     return rules(node.ns, "forward", f"tcp dport {CANARY_PORT} drop")
 
 
+@contextlib.contextmanager
+def at_once(changes):
+    """Enters and exits the context managers in parallel. A node that is blocked long before the others has failed."""
+    with concurrent.futures.ThreadPoolExecutor(len(changes)) as pool:
+        list(pool.map(lambda change: change.__enter__(), changes))
+        try:
+            yield
+        finally:
+            list(pool.map(lambda change: change.__exit__(None, None, None), changes))
+
+
 def test_checks_are_blocked_on_all_nodes(bed):
     with bed.undisturbed():
-        with on_nodes(bed.cluster.nodes, lambda node: checks_blocked(bed, node)):
+        with at_once([checks_blocked(bed, node) for node in bed.cluster.nodes]):
             time.sleep(OBSERVE_S)
             wait_not_checked(bed, "pod check, port 7949: fewer than half")
         bed.wait_healthy()
