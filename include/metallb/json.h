@@ -1,5 +1,5 @@
 /*
- * Builds JSON from templates. No I/O.
+ * Builds JSON from templates, and reads the JSON of API objects. No I/O.
  *
  *	json_object *peer = json_new("{'name':%s, 'asn':%u, 'vrf'?:%s}", name, asn, vrf);
  *
@@ -26,6 +26,7 @@
 
 #include <json-c/json.h>
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "metallb/buf.h"
 #include "metallb/strs.h"
@@ -66,5 +67,64 @@ json_object *json_verbatim(const char *text);
 
 /* Releases *value. For use with _cleanup_(). */
 void json_putp(json_object **value);
+
+/*
+ * ---- reading ----
+ *
+ * These functions accept NULL and values of any type, because API objects are untrusted. Values
+ * that are read remain owned by their container.
+ */
+
+/* Returns a member of `o`, or NULL if the member is absent or `o` is not an object. */
+json_object *kube_json_get(json_object *o, const char *name);
+/* Returns a string member, or "" if it is absent or not a string. */
+const char *kube_json_str(json_object *o, const char *name);
+/* Like kube_json_str(), for a member of the object's metadata. */
+const char *kube_meta_str(json_object *o, const char *name);
+
+/* Returns the length of an array, or 0 for any other value. */
+size_t json_length(json_object *array);
+
+/* Returns the number of items in `list`, which is a JSON array or an object with "items". */
+size_t json_count(json_object *list);
+
+/* Returns item `i` of the list, or NULL if `i` is out of range. */
+json_object *json_item(json_object *list, size_t i);
+
+/* Returns the first list item for which json_is() is true, or NULL. */
+json_object *json_find(json_object *list, const char *key, const char *value);
+
+/* Returns the list item whose metadata.name is `name`, or NULL. */
+json_object *json_find_named(json_object *list, const char *name);
+
+/* Declares `item` and runs the following statement for each item of the list. */
+#define json_for_each(list, item)                                                                  \
+	for (size_t item##_i = 0, item##_once = 1; item##_once; item##_once = 0)                   \
+		for (json_object *item##_list = (list), *item;                                     \
+		     json_next(item##_list, &item##_i, &item);)
+
+/* Stores item *i of the list in *item and increments *i. Returns false at the end of the list. */
+bool json_next(json_object *list, size_t *i, json_object **item);
+
+/* Returns the nested member o[outer][inner], or NULL if it is absent. */
+json_object *json_at(json_object *o, const char *outer, const char *inner);
+
+/* Returns the string o[outer][inner], or "" if it is absent. */
+const char *json_str_at(json_object *o, const char *outer, const char *inner);
+
+/* Returns the integer o[outer][inner], or 0 if it is absent. */
+int64_t json_int_at(json_object *o, const char *outer, const char *inner);
+/* Returns whether o[key] is the string `value`. An absent member equals "". */
+bool json_is(json_object *o, const char *key, const char *value);
+/* Returns a boolean member, or false if it is absent. */
+bool json_flag(json_object *o, const char *key);
+/*
+ * Returns the object's status condition `type`, such as "Ready". Returns NULL if the condition is
+ * absent or not True.
+ */
+json_object *json_true_condition(json_object *o, const char *type);
+
+/* Joins a JSON array of strings with ", ". The caller frees the result. */
+char *json_join(json_object *list);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * Resource definitions, object references and JSON helpers for the Kubernetes API client. See also:
+ * Resource definitions and object references for the Kubernetes API client. See also:
  *
  *   kube_config.h    server address and credentials
  *   kube_client.h    get, list, create, update, patch, delete
@@ -16,8 +16,7 @@
 #include <stddef.h>
 
 #include "metallb/buf.h"
-
-struct json_object;
+#include "metallb/json.h"
 
 struct kube_resource {
 	const char *group; /* "" for the core group */
@@ -61,12 +60,6 @@ char *kube_key(const char *ns, const char *name);
 /* Splits a key in place. *ns is "" if the key has no namespace. */
 void kube_key_split(char *key, const char **ns, const char **name);
 
-/* Returns a borrowed member of `o`, or NULL if the member is absent or `o` is not an object. */
-struct json_object *kube_json_get(struct json_object *o, const char *name);
-/* Returns a borrowed string member, or "" if it is absent or not a string. */
-const char *kube_json_str(struct json_object *o, const char *name);
-/* Like kube_json_str(), for a member of the object's metadata. */
-const char *kube_meta_str(struct json_object *o, const char *name);
 /* Sets the ownerReferences in `metadata` to one object of the core API group. */
 void kube_set_owner(struct json_object *metadata, const char *kind, const char *name,
 		    const char *uid);

@@ -95,7 +95,7 @@ static void check_shape(struct check *c, const struct shape *shape, json_object 
 	}
 	for (size_t i = 0; i < shape->n_fields; i++) {
 		const struct field *f = &shape->fields[i];
-		json_object *v = decode_member(json, f->name);
+		json_object *v = kube_json_get(json, f->name);
 
 		if (!v) {
 			if (f->flags & FF_REQUIRED)
@@ -179,10 +179,10 @@ static void check_strings(struct check *c, json_object *v)
 /* Records an error if element i of an associative list repeats an earlier key. */
 static void check_list_keys(struct check *c, const struct field *f, json_object *v, size_t i)
 {
-	json_object *key = decode_member(json_object_array_get_idx(v, i), f->list_key);
+	json_object *key = kube_json_get(json_object_array_get_idx(v, i), f->list_key);
 
 	for (size_t j = 0; key && j < i; j++) {
-		json_object *other = decode_member(json_object_array_get_idx(v, j), f->list_key);
+		json_object *other = kube_json_get(json_object_array_get_idx(v, j), f->list_key);
 
 		if (other && json_object_equal(key, other)) {
 			check_add(c, SCHEMA_DUPLICATE, "\"%.100s\" is listed twice",
@@ -279,7 +279,7 @@ void api_schema_check(enum api_kind kind, json_object *json, json_object *old,
 
 	*report = (struct schema_report){.arena = arena_new()};
 	if (json_object_is_type(json, json_type_object)) {
-		json_object *v = decode_member(json, "apiVersion");
+		json_object *v = kube_json_get(json, "apiVersion");
 
 		if (json_object_is_type(v, json_type_string))
 			version = json_object_get_string(v);

@@ -16,10 +16,10 @@ static bool is_string(json_object *v)
 
 static void check_name(struct check *c, json_object *meta)
 {
-	json_object *name = decode_member(meta, "name");
+	json_object *name = kube_json_get(meta, "name");
 
 	if (!name || (is_string(name) && !*json_object_get_string(name))) {
-		if (!decode_member(meta, "generateName"))
+		if (!kube_json_get(meta, "generateName"))
 			check_add_at(c, "name", SCHEMA_REQUIRED, "is required");
 		return;
 	}
@@ -45,7 +45,7 @@ static bool is_dns_label(const char *s)
 
 static void check_namespace(struct check *c, json_object *meta, bool namespaced)
 {
-	json_object *ns = decode_member(meta, "namespace");
+	json_object *ns = kube_json_get(meta, "namespace");
 
 	if (!namespaced || !ns)
 		return;
@@ -106,7 +106,7 @@ static void check_annotations(struct check *c, json_object *annotations)
 static void check_map_of(struct check *c, json_object *meta, const char *name,
 			 void (*fn)(struct check *c, json_object *map))
 {
-	json_object *map = decode_member(meta, name);
+	json_object *map = kube_json_get(meta, name);
 	size_t mark;
 
 	if (!map)
@@ -121,7 +121,7 @@ static void check_map_of(struct check *c, json_object *meta, const char *name,
 
 void check_metadata(struct check *c, json_object *json, bool namespaced)
 {
-	json_object *meta = decode_member(json, "metadata");
+	json_object *meta = kube_json_get(json, "metadata");
 	size_t mark = decode_enter(&c->path, "metadata");
 
 	if (meta && !json_object_is_type(meta, json_type_object)) {

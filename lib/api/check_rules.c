@@ -10,11 +10,6 @@
 
 #define SEC_NS INT64_C(1000000000)
 
-static json_object *member(json_object *json, const char *outer, const char *name)
-{
-	return decode_member(decode_member(json, outer), name);
-}
-
 static int64_t int_or(json_object *v, int64_t absent)
 {
 	int64_t n;
@@ -24,9 +19,9 @@ static int64_t int_or(json_object *v, int64_t absent)
 
 static void check_bgpadvertisement(struct check *c, json_object *json)
 {
-	json_object *services = member(json, "spec", "serviceSelectors");
-	int64_t v4 = int_or(member(json, "spec", "aggregationLength"), 32);
-	int64_t v6 = int_or(member(json, "spec", "aggregationLengthV6"), 128);
+	json_object *services = json_at(json, "spec", "serviceSelectors");
+	int64_t v4 = int_or(json_at(json, "spec", "aggregationLength"), 32);
+	int64_t v6 = int_or(json_at(json, "spec", "aggregationLengthV6"), 128);
 
 	if (services && json_object_array_length(services) > 0 && (v4 != 32 || v6 != 128))
 		check_add_at(c, "spec", SCHEMA_INVALID,
@@ -36,7 +31,7 @@ static void check_bgpadvertisement(struct check *c, json_object *json)
 
 static void check_connect_time(struct check *c, json_object *json)
 {
-	json_object *v = member(json, "spec", "connectTime");
+	json_object *v = json_at(json, "spec", "connectTime");
 	int64_t ns;
 
 	if (!v)
@@ -55,7 +50,7 @@ static void check_connect_time(struct check *c, json_object *json)
 static void check_immutable(struct check *c, json_object *json, json_object *old, const char *outer,
 			    const char *name)
 {
-	json_object *after = member(json, outer, name), *before = member(old, outer, name);
+	json_object *after = json_at(json, outer, name), *before = json_at(old, outer, name);
 	char path[64];
 
 	if (!after || !before || json_object_equal(after, before))
@@ -74,8 +69,8 @@ void check_rules(struct check *c, enum api_kind kind, const char *api_version, j
 	case API_BGPPEER:
 		if (strcmp(api_version, "metallb.io/v1beta1") == 0)
 			break;
-		if (decode_member(json, "spec") && !member(json, "spec", "myASN") &&
-		    !member(json, "spec", "myASNFrom")) /* anyOf in the CRD */
+		if (kube_json_get(json, "spec") && !json_at(json, "spec", "myASN") &&
+		    !json_at(json, "spec", "myASNFrom")) /* anyOf in the CRD */
 			check_add_at(c, "spec.myASN", SCHEMA_REQUIRED, "is required");
 		check_connect_time(c, json);
 		check_immutable(c, json, old, "spec", "enableGracefulRestart");

@@ -22,21 +22,11 @@ static const struct field condition_fields[] = {
 };
 static const struct shape condition_shape = SHAPE(condition_fields, struct api_condition);
 
-static bool member_is(json_object *o, const char *name, const char *text)
-{
-	json_object *member = decode_member(o, name);
-
-	return json_object_is_type(member, json_type_string) &&
-	       strcmp(json_object_get_string(member), text) == 0;
-}
-
 /* Returns the condition of this type and sets *index to its position, or returns NULL. */
 static json_object *find_condition(json_object *list, const char *type, size_t *index)
 {
-	size_t n = json_object_is_type(list, json_type_array) ? json_object_array_length(list) : 0;
-
-	for (*index = 0; *index < n; ++*index)
-		if (member_is(json_object_array_get_idx(list, *index), "type", type))
+	for (*index = 0; *index < json_length(list); ++*index)
+		if (json_is(json_object_array_get_idx(list, *index), "type", type))
 			return json_object_array_get_idx(list, *index);
 	return NULL;
 }
@@ -45,7 +35,7 @@ static bool condition_is_true(json_object *list, const char *type)
 {
 	size_t index;
 
-	return member_is(find_condition(list, type, &index), "status", "True");
+	return json_is(find_condition(list, type, &index), "status", "True");
 }
 
 /* ---- Service ---- */
@@ -120,9 +110,9 @@ const struct shape slice_port_shape = SHAPE(slice_port_fields, struct service_po
 
 static const char *ingress_json(const struct decoder *d, json_object *entry)
 {
-	json_object *mode = decode_member(entry, "ipMode");
+	json_object *mode = kube_json_get(entry, "ipMode");
 
-	if (!decode_member(entry, "hostname") && !decode_member(entry, "ports") &&
+	if (!kube_json_get(entry, "hostname") && !kube_json_get(entry, "ports") &&
 	    (!mode || strcmp(json_object_get_string(mode), "VIP") == 0))
 		return "";
 	return arena_strdup(d->arena,
@@ -142,9 +132,9 @@ static bool service_ingress(struct decoder *d, json_object *value, void *base)
 
 	for (size_t i = 0; i < n; i++) {
 		json_object *entry = json_object_array_get_idx(value, i);
-		json_object *ip = decode_member(entry, "ip");
-		json_object *name = decode_member(entry, "hostname");
-		json_object *mode = decode_member(entry, "ipMode");
+		json_object *ip = kube_json_get(entry, "ip");
+		json_object *name = kube_json_get(entry, "hostname");
+		json_object *mode = kube_json_get(entry, "ipMode");
 		size_t mark = decode_enter_index(d, i);
 
 		ips[i] = ip ? decode_string(d, ip) : "";
@@ -221,8 +211,8 @@ static bool node_addresses(struct decoder *d, json_object *value, void *base)
 
 	for (size_t i = 0; i < n; i++) {
 		json_object *entry = json_object_array_get_idx(value, i);
-		json_object *type = decode_member(entry, "type");
-		json_object *address = decode_member(entry, "address");
+		json_object *type = kube_json_get(entry, "type");
+		json_object *address = kube_json_get(entry, "address");
 		const char *t = type ? json_object_get_string(type) : "";
 
 		if (!address || (strcmp(t, "InternalIP") != 0 && strcmp(t, "ExternalIP") != 0))
@@ -261,8 +251,8 @@ static bool pod_conditions(struct decoder *d, json_object *value, void *base)
 	json_object *ready = find_condition(value, "Ready", &pod->ready_index);
 
 	(void)d;
-	pod->ready = member_is(ready, "status", "True");
-	pod->marked_not_ready = !pod->ready && member_is(ready, "reason", POD_REASON_NODE_DOWN);
+	pod->ready = json_is(ready, "status", "True");
+	pod->marked_not_ready = !pod->ready && json_is(ready, "reason", POD_REASON_NODE_DOWN);
 	return true;
 }
 
@@ -276,7 +266,7 @@ static bool pod_ips(struct decoder *d, json_object *value, void *base)
 	const char **items = arena_calloc(d->arena, n, sizeof(*items));
 
 	for (size_t i = 0; i < n; i++) {
-		json_object *ip = decode_member(json_object_array_get_idx(value, i), "ip");
+		json_object *ip = kube_json_get(json_object_array_get_idx(value, i), "ip");
 
 		if (!ip)
 			continue;
@@ -291,14 +281,12 @@ static bool pod_ips(struct decoder *d, json_object *value, void *base)
 /* Returns member `value` of the list entry named `name`, or NULL. */
 static const char *named_value(json_object *list, const char *name, const char *value)
 {
-	size_t n = json_object_is_type(list, json_type_array) ? json_object_array_length(list) : 0;
-
-	for (size_t i = 0; i < n; i++) {
+	for (size_t i = 0; i < json_length(list); i++) {
 		json_object *item = json_object_array_get_idx(list, i);
-		json_object *text = decode_member(item, "name");
+		json_object *text = kube_json_get(item, "name");
 
 		if (text && strcmp(json_object_get_string(text), name) == 0)
-			return json_object_get_string(decode_member(item, value));
+			return json_object_get_string(kube_json_get(item, value));
 	}
 	return NULL;
 }
@@ -314,9 +302,9 @@ static bool pod_containers(struct decoder *d, json_object *value, void *base)
 	for (size_t i = 0; i < n; i++) {
 		json_object *c = json_object_array_get_idx(value, i);
 		const char *port =
-			named_value(decode_member(c, "env"), "METALLB_HEARTBEAT_PORT", "value");
+			named_value(kube_json_get(c, "env"), "METALLB_HEARTBEAT_PORT", "value");
 
-		if (named_value(decode_member(c, "ports"), "heartbeat", "containerPort") &&
+		if (named_value(kube_json_get(c, "ports"), "heartbeat", "containerPort") &&
 		    (!port || strcmp(port, "0") != 0))
 			pod->heartbeats = true;
 	}
@@ -420,8 +408,8 @@ static const struct shape namespace_shape = {.size = sizeof(struct namespace_)};
 
 void api_label_namespace(json_object *json)
 {
-	json_object *meta = decode_member(json, "metadata"), *name = decode_member(meta, "name");
-	json_object *labels = decode_member(meta, "labels");
+	json_object *meta = kube_json_get(json, "metadata"), *name = kube_json_get(meta, "name");
+	json_object *labels = kube_json_get(meta, "labels");
 
 	if (!json_object_is_type(name, json_type_string) || !json_object_get_string_len(name))
 		return;

@@ -55,15 +55,6 @@ void decode_leave(struct decoder *d, size_t mark)
 		d->path.data[mark] = '\0';
 }
 
-json_object *decode_member(json_object *obj, const char *name)
-{
-	json_object *v = NULL;
-
-	if (json_object_is_type(obj, json_type_object))
-		json_object_object_get_ex(obj, name, &v);
-	return v;
-}
-
 bool json_integer(json_object *value, int64_t *out)
 {
 	if (json_object_is_type(value, json_type_double)) {
@@ -445,7 +436,7 @@ bool decode_shape(struct decoder *d, const struct shape *shape, json_object *jso
 {
 	for (size_t i = 0; i < shape->n_fields; i++) {
 		const struct field *f = &shape->fields[i];
-		json_object *value = json ? decode_member(json, f->name) : NULL;
+		json_object *value = json ? kube_json_get(json, f->name) : NULL;
 
 		if (!value) {
 			if (!decode_absent(d, f, json != NULL, base))

@@ -29,16 +29,11 @@ static bool store_packed(const struct decoder *d, struct endpointslice *slice, s
 
 static uint8_t tristate_of(json_object *conditions, const char *name)
 {
-	json_object *v = decode_member(conditions, name);
+	json_object *v = kube_json_get(conditions, name);
 
 	if (!json_object_is_type(v, json_type_boolean))
 		return TRI_UNSET;
 	return json_object_get_boolean(v) ? TRI_TRUE : TRI_FALSE;
-}
-
-static size_t list_length(json_object *list)
-{
-	return json_object_is_type(list, json_type_array) ? json_object_array_length(list) : 0;
 }
 
 static struct ip address_of(json_object *value)
@@ -54,21 +49,21 @@ static struct ip address_of(json_object *value)
 static bool slice_endpoint(struct decoder *d, json_object *json, struct buf *packed)
 {
 	struct endpoint ep = {0};
-	json_object *conditions = decode_member(json, "conditions");
-	json_object *addresses = decode_member(json, "addresses");
-	json_object *node = decode_member(json, "nodeName");
+	json_object *conditions = kube_json_get(json, "conditions");
+	json_object *addresses = kube_json_get(json, "addresses");
+	json_object *node = kube_json_get(json, "nodeName");
 
 	if (!json_object_is_type(json, json_type_object))
 		return decode_fail_type(d, json, "an object");
 	if (!node)
-		node = decode_member(decode_member(json, "topology"), LABEL_HOSTNAME);
+		node = kube_json_get(kube_json_get(json, "topology"), LABEL_HOSTNAME);
 	ep.node_name = node_name_of(d, node);
 	if (!ep.node_name)
 		return false;
 	ep.ready = tristate_of(conditions, "ready");
 	ep.serving = tristate_of(conditions, "serving");
 	ep.terminating = tristate_of(conditions, "terminating");
-	ep.has_address = list_length(addresses) > 0;
+	ep.has_address = json_length(addresses) > 0;
 	if (ep.has_address)
 		ep.address = address_of(json_object_array_get_idx(addresses, 0));
 	slice_pack(packed, &ep);
@@ -96,13 +91,13 @@ static bool slice_endpoints(struct decoder *d, json_object *value, void *base)
 static bool subset_addresses(struct decoder *d, json_object *list, uint8_t ready,
 			     struct buf *packed)
 {
-	for (size_t i = 0; i < list_length(list); i++) {
+	for (size_t i = 0; i < json_length(list); i++) {
 		json_object *entry = json_object_array_get_idx(list, i);
 		struct endpoint ep = {
-			.node_name = node_name_of(d, decode_member(entry, "nodeName")),
+			.node_name = node_name_of(d, kube_json_get(entry, "nodeName")),
 			.ready = ready,
 			.serving = ready,
-			.has_address = decode_member(entry, "ip") != NULL,
+			.has_address = kube_json_get(entry, "ip") != NULL,
 		};
 
 		if (!ep.node_name)
@@ -123,14 +118,14 @@ static bool endpoints_subsets(struct decoder *d, json_object *value, void *base)
 	for (size_t i = 0; i < n; i++) {
 		json_object *s = json_object_array_get_idx(value, i);
 
-		total += list_length(decode_member(s, "addresses")) +
-			 list_length(decode_member(s, "notReadyAddresses"));
+		total += json_length(kube_json_get(s, "addresses")) +
+			 json_length(kube_json_get(s, "notReadyAddresses"));
 	}
 	for (size_t i = 0; i < n; i++) {
 		json_object *s = json_object_array_get_idx(value, i);
 
-		if (!subset_addresses(d, decode_member(s, "addresses"), TRI_TRUE, &packed) ||
-		    !subset_addresses(d, decode_member(s, "notReadyAddresses"), TRI_FALSE, &packed))
+		if (!subset_addresses(d, kube_json_get(s, "addresses"), TRI_TRUE, &packed) ||
+		    !subset_addresses(d, kube_json_get(s, "notReadyAddresses"), TRI_FALSE, &packed))
 			return false;
 	}
 	slice->service_name = slice->obj.meta.name;
@@ -152,7 +147,7 @@ static bool is_endpoints(struct decoder *d, json_object *value, void *base)
 /* To save memory, a decoded EndpointSlice keeps only the label that names its Service. */
 static bool slice_labels(struct decoder *d, json_object *value, void *base)
 {
-	json_object *name = decode_member(value, SERVICE_LABEL);
+	json_object *name = kube_json_get(value, SERVICE_LABEL);
 	struct kv *label;
 
 	if (!json_object_is_type(value, json_type_object))

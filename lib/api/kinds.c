@@ -109,8 +109,8 @@ const struct shape *schema_shape(enum api_kind kind, const char *api_version)
 /* Decodes apiVersion and metadata. The name remains available if a later field is invalid. */
 static bool decode_head(struct decoder *d, json_object *json, struct api_object *obj)
 {
-	json_object *version = decode_member(json, "apiVersion");
-	json_object *meta = decode_member(json, "metadata");
+	json_object *version = kube_json_get(json, "apiVersion");
+	json_object *meta = kube_json_get(json, "metadata");
 	const struct shape *meta_shape = schema_shape(obj->kind, "")->metadata;
 
 	obj->meta.name = obj->meta.namespace = "";

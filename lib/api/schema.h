@@ -13,6 +13,7 @@
 
 #include "metallb/api.h"
 #include "metallb/buf.h"
+#include "metallb/json.h"
 
 enum field_type {
 	FT_STRING,   /* const char * */
@@ -130,8 +131,6 @@ bool decode_map(struct decoder *d, json_object *value, struct labels *out);
 bool decode_time(struct decoder *d, json_object *value, usec_t *out);
 /* Gets an array's length. Fails if the value is not an array or exceeds the size limit. */
 bool decode_list_size(struct decoder *d, json_object *value, size_t *n);
-/* Returns a borrowed member, or NULL if it is absent or null or `obj` is not an object. */
-json_object *decode_member(json_object *obj, const char *name);
 
 /* Reads an integer in any JSON notation (1, 1.0, 1e3). Fails on a fraction or overflow. */
 bool json_integer(json_object *value, int64_t *out);

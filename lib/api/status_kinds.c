@@ -38,7 +38,7 @@ static bool interface_names(struct decoder *d, json_object *value, void *base)
 	const char **items = arena_calloc(d->arena, n, sizeof(*items));
 
 	for (size_t i = 0; i < n; i++) {
-		json_object *name = decode_member(json_object_array_get_idx(value, i), "name");
+		json_object *name = kube_json_get(json_object_array_get_idx(value, i), "name");
 		size_t mark = decode_enter_index(d, i);
 
 		items[i] = name ? decode_string(d, name) : "";

@@ -300,3 +300,109 @@ void json_putp(json_object **value)
 {
 	json_object_put(*value);
 }
+
+/* ---- reading ---- */
+
+json_object *kube_json_get(json_object *o, const char *name)
+{
+	json_object *value = NULL;
+
+	if (json_object_is_type(o, json_type_object))
+		json_object_object_get_ex(o, name, &value);
+	return value;
+}
+
+const char *kube_json_str(json_object *o, const char *name)
+{
+	json_object *value = kube_json_get(o, name);
+
+	return json_object_is_type(value, json_type_string) ? json_object_get_string(value) : "";
+}
+
+const char *kube_meta_str(json_object *o, const char *name)
+{
+	return kube_json_str(kube_json_get(o, "metadata"), name);
+}
+
+size_t json_length(json_object *array)
+{
+	return json_object_is_type(array, json_type_array) ? json_object_array_length(array) : 0;
+}
+
+static json_object *items_of(json_object *list)
+{
+	return json_object_is_type(list, json_type_object) ? kube_json_get(list, "items") : list;
+}
+
+size_t json_count(json_object *list)
+{
+	return json_length(items_of(list));
+}
+
+json_object *json_item(json_object *list, size_t i)
+{
+	return i < json_count(list) ? json_object_array_get_idx(items_of(list), i) : NULL;
+}
+
+bool json_next(json_object *list, size_t *i, json_object **item)
+{
+	*item = json_item(list, (*i)++);
+	return *item || *i <= json_count(list); /* an item may be null */
+}
+
+json_object *json_at(json_object *o, const char *outer, const char *inner)
+{
+	return kube_json_get(kube_json_get(o, outer), inner);
+}
+
+const char *json_str_at(json_object *o, const char *outer, const char *inner)
+{
+	return kube_json_str(kube_json_get(o, outer), inner);
+}
+
+int64_t json_int_at(json_object *o, const char *outer, const char *inner)
+{
+	return json_object_get_int64(kube_json_get(kube_json_get(o, outer), inner));
+}
+
+json_object *json_find(json_object *list, const char *key, const char *value)
+{
+	json_for_each (list, item)
+		if (json_is(item, key, value))
+			return item;
+	return NULL;
+}
+
+json_object *json_find_named(json_object *list, const char *name)
+{
+	for (size_t i = 0; i < json_count(list); i++)
+		if (strcmp(kube_meta_str(json_item(list, i), "name"), name) == 0)
+			return json_item(list, i);
+	return NULL;
+}
+
+bool json_is(json_object *o, const char *key, const char *value)
+{
+	return strcmp(kube_json_str(o, key), value) == 0;
+}
+
+bool json_flag(json_object *o, const char *key)
+{
+	return json_object_get_boolean(kube_json_get(o, key));
+}
+
+json_object *json_true_condition(json_object *o, const char *type)
+{
+	json_object *condition = json_find(json_at(o, "status", "conditions"), "type", type);
+
+	return json_is(condition, "status", "True") ? condition : NULL;
+}
+
+char *json_join(json_object *list)
+{
+	struct buf b = {0};
+
+	for (size_t i = 0; i < json_count(list); i++)
+		buf_printf(&b, "%s%s", i ? ", " : "", json_object_get_string(json_item(list, i)));
+	return buf_steal(&b);
+}

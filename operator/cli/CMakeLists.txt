@@ -1,10 +1,8 @@
 # The *_core libraries do no I/O, so unit tests and fuzz targets can link them.
-add_library(cli_json_core STATIC json.c)
-target_link_libraries(cli_json_core PUBLIC kube_core base PkgConfig::JSONC)
 
 # Converts the ConfigMap of MetalLB v0.9 to v0.12.
 add_library(legacy_config_core STATIC convert/legacy_config.c convert/legacy_reader.c)
-target_link_libraries(legacy_config_core PUBLIC cli_json_core config yaml base PkgConfig::JSONC)
+target_link_libraries(legacy_config_core PUBLIC kube_core config yaml base PkgConfig::JSONC)
 
 # The cluster model, the checks, the status, and the prediction of allocations and announcements.
 add_library(cli_model_core STATIC
@@ -15,7 +13,7 @@ add_library(cli_model_core STATIC
   model/node_health.c model/owners.c model/permissions.c model/reach.c model/routes.c model/sessions.c
   model/settings.c model/unannounced.c model/workloads.c output/escape.c output/words.c plan/announce.c plan/predict.c
   rebalance/balance.c status/history.c status/summary.c status/text.c validate/notes.c)
-target_link_libraries(cli_model_core PUBLIC cli_json_core legacy_config_core operator_core coexist_core render_core
+target_link_libraries(cli_model_core PUBLIC legacy_config_core operator_core coexist_core render_core
   announce config api yaml kube_core base version PkgConfig::JSONC)
 
 # The RBAC permissions that the doctor verifies; the CRDs come with render_core.

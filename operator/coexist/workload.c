@@ -45,25 +45,13 @@ static enum workload_kind classify_image(const char *image)
 
 static bool has_env(json_object *container, const char *name)
 {
-	json_object *env = kube_json_get(container, "env");
-
-	if (!json_object_is_type(env, json_type_array))
-		return false;
-	for (size_t i = 0; i < json_object_array_length(env); i++)
-		if (strcmp(kube_json_str(json_object_array_get_idx(env, i), "name"), name) == 0)
-			return true;
-	return false;
+	return json_find(kube_json_get(container, "env"), "name", name);
 }
 
 /* Returns the basename of command[0], or "" if the container uses the image's entrypoint. */
 static const char *program(json_object *container)
 {
-	json_object *command = kube_json_get(container, "command");
-
-	if (!json_object_is_type(command, json_type_array) ||
-	    json_object_array_length(command) == 0)
-		return "";
-	json_object *word = json_object_array_get_idx(command, 0);
+	json_object *word = json_item(kube_json_get(container, "command"), 0);
 
 	if (!json_object_is_type(word, json_type_string))
 		return "";
@@ -100,10 +88,7 @@ enum workload_kind workload_classify(struct json_object *workload, const char **
 	json_object *list = kube_json_get(pod_spec(workload), "containers");
 
 	*image = "";
-	if (!json_object_is_type(list, json_type_array))
-		return WORKLOAD_UNRELATED;
-	for (size_t i = 0; i < json_object_array_length(list); i++) {
-		json_object *container = json_object_array_get_idx(list, i);
+	json_for_each (list, container) {
 		enum workload_kind kind = classify_container(container);
 
 		if (kind == WORKLOAD_UNRELATED)
@@ -116,14 +101,10 @@ enum workload_kind workload_classify(struct json_object *workload, const char **
 
 bool pods_include_metallb_speaker(struct json_object *pods)
 {
-	json_object *list = kube_json_get(pods, "items");
 	const char *image;
 
-	if (!json_object_is_type(list, json_type_array))
-		return false;
-	for (size_t i = 0; i < json_object_array_length(list); i++)
-		if (workload_classify(json_object_array_get_idx(list, i), &image) ==
-		    WORKLOAD_METALLB_SPEAKER)
+	json_for_each (pods, pod)
+		if (workload_classify(pod, &image) == WORKLOAD_METALLB_SPEAKER)
 			return true;
 	return false;
 }

@@ -12,22 +12,6 @@
 #include "metallb/kube.h"
 #include "metallb/xalloc.h"
 
-static size_t length(struct json_object *list)
-{
-	return json_object_is_type(list, json_type_array) ? json_object_array_length(list) : 0;
-}
-
-static struct json_object *find_version(struct json_object *versions, const char *name)
-{
-	for (size_t i = 0; i < length(versions); i++) {
-		struct json_object *v = json_object_array_get_idx(versions, i);
-
-		if (strcmp(kube_json_str(v, "name"), name) == 0)
-			return v;
-	}
-	return NULL;
-}
-
 static struct json_object *copy_of(struct json_object *o)
 {
 	struct json_object *copy = NULL;
@@ -79,9 +63,9 @@ static bool has_more(struct json_object *crd, struct json_object *other)
 {
 	_cleanup_(json_putp) struct json_object *scratch = copy_of(versions_of(other));
 
-	for (size_t i = 0; i < length(versions_of(crd)); i++) {
+	for (size_t i = 0; i < json_length(versions_of(crd)); i++) {
 		struct json_object *v = json_object_array_get_idx(versions_of(crd), i);
-		struct json_object *same = find_version(scratch, kube_json_str(v, "name"));
+		struct json_object *same = json_find(scratch, "name", kube_json_str(v, "name"));
 
 		if (!same || add_fields(schema_of(same), schema_of(v)))
 			return true;
@@ -93,7 +77,7 @@ static bool is_stored(struct json_object *live, const char *version)
 {
 	struct json_object *stored = kube_json_get(kube_json_get(live, "status"), "storedVersions");
 
-	for (size_t i = 0; i < length(stored); i++)
+	for (size_t i = 0; i < json_length(stored); i++)
 		if (strcmp(json_object_get_string(json_object_array_get_idx(stored, i)), version) ==
 		    0)
 			return true;
@@ -106,10 +90,10 @@ static struct json_object *merge_versions(struct json_object *live,
 {
 	struct json_object *out = copy_of(versions_of(desired_json));
 
-	for (size_t i = 0; i < length(versions_of(live)); i++) {
+	for (size_t i = 0; i < json_length(versions_of(live)); i++) {
 		struct json_object *old = json_object_array_get_idx(versions_of(live), i);
 		const char *name = kube_json_str(old, "name");
-		struct json_object *same = find_version(out, name);
+		struct json_object *same = json_find(out, "name", name);
 
 		if (same)
 			add_fields(schema_of(same), schema_of(old));

@@ -18,19 +18,11 @@
 static const struct kube_resource *const statuses[] = {&kube_servicel2statuses,
 						       &kube_servicebgpstatuses};
 
-static struct json_object *first_of(const struct kube_result *result)
-{
-	struct json_object *items = kube_json_get(result->body, "items");
-
-	return json_object_is_type(items, json_type_array) ? json_object_array_get_idx(items, 0)
-							   : NULL;
-}
-
 /* ---- speaker removal ---- */
 
 static void on_status(struct install_plan *p, const struct kube_result *result, usec_t now)
 {
-	if (result->ok && !first_of(result))
+	if (result->ok && !json_item(result->body, 0))
 		p->n_kinds_withdrawn++;
 	else
 		p->poll_at = now + POLL_INTERVAL;
@@ -151,7 +143,7 @@ static bool is_wanted(const struct install_plan *p, const struct monitor_object 
 
 static void on_found(struct install_plan *p, const struct kube_result *result, usec_t now)
 {
-	struct json_object *live = first_of(result);
+	struct json_object *live = json_item(result->body, 0);
 
 	(void)now;
 	if (result->ok && *render_annotation(live, RENDER_CHECKSUM) && !render_is_unmanaged(live))

@@ -53,17 +53,9 @@ struct json_object *install_live(struct install_plan *p, const struct kube_resou
 
 static const char *image_in(struct json_object *pod_spec, const char *container)
 {
-	struct json_object *list = kube_json_get(pod_spec, "containers");
+	json_object *list = kube_json_get(pod_spec, "containers");
 
-	for (size_t i = 0;
-	     json_object_is_type(list, json_type_array) && i < json_object_array_length(list);
-	     i++) {
-		struct json_object *item = json_object_array_get_idx(list, i);
-
-		if (strcmp(kube_json_str(item, "name"), container) == 0)
-			return kube_json_str(item, "image");
-	}
-	return "";
+	return kube_json_str(json_find(list, "name", container), "image");
 }
 
 const char *install_image_of(struct json_object *workload, const char *container)
@@ -302,9 +294,7 @@ bool install_reconcile_frr(struct install_plan *p, struct write_request *step,
 {
 	struct json_object *live = install_live(p, &kube_daemonsets, RENDER_SPEAKER);
 	struct json_object *binding = install_live(p, &kube_clusterrolebindings, INSTALL_FRR);
-	struct json_object *subjects = kube_json_get(binding, "subjects");
-	bool granted = json_object_is_type(subjects, json_type_array) &&
-		       json_object_array_length(subjects) > 0;
+	bool granted = json_length(kube_json_get(binding, "subjects")) > 0;
 	/* After a backend change, each speaker deletes its FRRConfiguration before it is ready. */
 	bool needed = daemonset_uses_frrk8s(wanted) || daemonset_uses_frrk8s(live) ||
 		      (granted && live && !rollout_is_done(&p->rollout));

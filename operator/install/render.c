@@ -32,17 +32,6 @@ struct json_object *render_at(struct json_object *o, const char *path)
 	return o;
 }
 
-struct json_object *render_named(struct json_object *list, const char *name)
-{
-	for (size_t i = 0; list && i < json_object_array_length(list); i++) {
-		struct json_object *item = json_object_array_get_idx(list, i);
-
-		if (strcmp(kube_json_str(item, "name"), name) == 0)
-			return item;
-	}
-	return NULL;
-}
-
 /* Parses JSON that the API server has already validated. Returns NULL for "". */
 static struct json_object *parsed(const char *text)
 {
@@ -113,14 +102,13 @@ void render_pods(struct json_object *template, const char *container,
 	struct json_object *spec = render_at(template, "spec");
 	struct json_object *extra = parsed(tolerations);
 	struct json_object *container_spec =
-		render_named(kube_json_get(spec, "containers"), container);
+		json_find(kube_json_get(spec, "containers"), "name", container);
 
 	if (node_selector->n > 0)
 		add_labels(render_at(spec, "nodeSelector"), node_selector);
-	if (json_object_is_type(extra, json_type_array))
-		for (size_t i = 0; i < json_object_array_length(extra); i++)
-			json_append(json_child(spec, "tolerations", "[]"), "%p",
-				    json_object_get(json_object_array_get_idx(extra, i)));
+	for (size_t i = 0; i < json_length(extra); i++)
+		json_append(json_child(spec, "tolerations", "[]"), "%p",
+			    json_object_get(json_object_array_get_idx(extra, i)));
 	json_object_put(extra);
 	set_parsed(spec, "affinity", pods->affinity);
 	if (*pods->priority_class_name)
@@ -213,10 +201,10 @@ static void remove_named(struct json_object *list, const char *name)
  */
 static void set_port(struct json_object *ports, const char *name, int64_t port)
 {
-	if (!render_named(ports, name))
+	if (!json_find(ports, "name", name))
 		return;
 	if (port)
-		json_set(render_named(ports, name), "{'containerPort':%jd}", port);
+		json_set(json_find(ports, "name", name), "{'containerPort':%jd}", port);
 	else
 		remove_named(ports, name);
 }
@@ -261,7 +249,8 @@ static void set_ports(struct json_object *template, struct json_object *containe
 
 static void set_gossip_secret(struct json_object *spec, const char *name)
 {
-	struct json_object *volume = render_named(kube_json_get(spec, "volumes"), "memberlist");
+	struct json_object *volume =
+		json_find(kube_json_get(spec, "volumes"), "name", "memberlist");
 	struct json_object *sources = kube_json_get(render_at(volume, "projected"), "sources");
 	_cleanup_free_ char *keys = xasprintf("%s" GOSSIP_KEYS_SUFFIX, name);
 
@@ -324,7 +313,7 @@ static struct json_object *speaker_base(const struct render_env *env)
 	struct json_object *template = render_at(o, "spec.template");
 	struct json_object *spec = render_at(template, "spec"), *args = json_new("[]");
 	struct json_object *container_spec =
-		render_named(kube_json_get(spec, "containers"), RENDER_SPEAKER);
+		json_find(kube_json_get(spec, "containers"), "name", RENDER_SPEAKER);
 
 	json_set(spec, "{'serviceAccountName':%s}", env->account);
 	json_set(container_spec, "{'image':%s, 'args':%p}", env->image, args);
@@ -346,7 +335,7 @@ static struct json_object *speaker(const struct metallb *m, const struct render_
 	struct json_object *template = render_at(o, "spec.template");
 	struct json_object *spec = render_at(template, "spec");
 	struct json_object *container_spec =
-		render_named(kube_json_get(spec, "containers"), RENDER_SPEAKER);
+		json_find(kube_json_get(spec, "containers"), "name", RENDER_SPEAKER);
 	const char *backend = render_backend(m, env->backend);
 
 	add_resource_args(kube_json_get(container_spec, "args"), m, env);
@@ -375,7 +364,7 @@ static struct json_object *canary_daemonset(const struct metallb *m, const struc
 	struct json_object *o = render_manifest("canary.yaml"), *speakers = speaker(m, env);
 	struct json_object *spec = render_at(o, "spec.template.spec");
 	struct json_object *container_spec =
-		render_named(kube_json_get(spec, "containers"), RENDER_CANARY);
+		json_find(kube_json_get(spec, "containers"), "name", RENDER_CANARY);
 
 	for (size_t i = 0; i < ARRAY_SIZE(shared); i++) {
 		struct json_object *value =

@@ -40,7 +40,8 @@ static struct json_object *parent_of(const struct field *f, struct json_object *
 {
 	struct json_object *spec = pod_spec(live);
 
-	return f->of_container ? render_named(kube_json_get(spec, "containers"), container) : spec;
+	return f->of_container ? json_find(kube_json_get(spec, "containers"), "name", container)
+			       : spec;
 }
 
 /* Returns the saved original values, owned by the caller, or NULL if there are none. */

@@ -8,8 +8,6 @@
 
 /* Returns the object at a path such as "a.b.c" (borrowed), creating missing objects. */
 struct json_object *render_at(struct json_object *o, const char *path);
-/* Returns the list entry with this name (borrowed), or NULL. */
-struct json_object *render_named(struct json_object *list, const char *name);
 /* Appends an environment variable to a container, unless the value is empty. */
 void render_env_var(struct json_object *container_spec, const char *name, const char *value);
 /* Applies the MetalLB resource's overrides to a pod template. `tolerations` is JSON or "". */

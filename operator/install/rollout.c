@@ -11,39 +11,7 @@
 
 #define LISTED_NODES_MAX 3 /* maximum number of nodes listed in a message */
 
-static const char *str(struct json_object *o, const char *name)
-{
-	return kube_json_str(o, name);
-}
-
-static struct json_object *first(struct json_object *list)
-{
-	return json_object_is_type(list, json_type_array) && json_object_array_length(list) > 0
-		       ? json_object_array_get_idx(list, 0)
-		       : NULL;
-}
-
 /* ---- pods ---- */
-
-static struct json_object *find_condition(struct json_object *status, const char *type)
-{
-	struct json_object *list = kube_json_get(status, "conditions");
-
-	if (!json_object_is_type(list, json_type_array))
-		return NULL;
-	for (size_t i = 0; i < json_object_array_length(list); i++) {
-		struct json_object *c = json_object_array_get_idx(list, i);
-
-		if (strcmp(str(c, "type"), type) == 0)
-			return c;
-	}
-	return NULL;
-}
-
-static bool is_true(struct json_object *condition)
-{
-	return strcmp(str(condition, "status"), "True") == 0;
-}
 
 static bool ends_with(const char *text, const char *end)
 {
@@ -54,14 +22,16 @@ static bool ends_with(const char *text, const char *end)
 
 static char *describe_waiting(struct json_object *container_spec, struct json_object *waiting)
 {
-	const char *reason = str(waiting, "reason"), *message = str(waiting, "message");
+	const char *reason = kube_json_str(waiting, "reason"),
+		   *message = kube_json_str(waiting, "message");
 	struct json_object *last =
 		kube_json_get(kube_json_get(container_spec, "lastState"), "terminated");
 
 	if (strstr(reason, "ImagePull") || strstr(reason, "InvalidImage") ||
 	    strstr(reason, "ErrImage"))
-		return xasprintf("image %s cannot be pulled (%s%s%s)", str(container_spec, "image"),
-				 reason, *message ? ": " : "", message);
+		return xasprintf("image %s cannot be pulled (%s%s%s)",
+				 kube_json_str(container_spec, "image"), reason,
+				 *message ? ": " : "", message);
 	if (strcmp(reason, "CrashLoopBackOff") == 0) {
 		struct json_object *code = kube_json_get(last, "exitCode");
 
@@ -79,15 +49,17 @@ static char *describe_waiting(struct json_object *container_spec, struct json_ob
 static char *not_ready_reason(struct json_object *pod)
 {
 	struct json_object *status = kube_json_get(pod, "status");
-	struct json_object *container_spec = first(kube_json_get(status, "containerStatuses"));
+	struct json_object *container_spec =
+		json_item(kube_json_get(status, "containerStatuses"), 0);
 	struct json_object *state = kube_json_get(container_spec, "state");
 	struct json_object *waiting = kube_json_get(state, "waiting");
 	struct json_object *terminated = kube_json_get(state, "terminated");
-	struct json_object *scheduled = find_condition(status, "PodScheduled");
+	struct json_object *scheduled =
+		json_find(kube_json_get(status, "conditions"), "type", "PodScheduled");
 
 	if (*kube_meta_str(pod, "deletionTimestamp"))
 		return xstrdup("previous pod is terminating");
-	if (is_true(find_condition(status, "Ready")))
+	if (json_true_condition(pod, "Ready"))
 		return xstrdup("");
 	if (waiting)
 		return describe_waiting(container_spec, waiting);
@@ -98,10 +70,11 @@ static char *not_ready_reason(struct json_object *pod)
 		return xasprintf(
 			"pod is running but not ready (see its log: kubectl logs -n %s %s)",
 			kube_meta_str(pod, "namespace"), kube_meta_str(pod, "name"));
-	if (scheduled && !is_true(scheduled))
-		return xasprintf("pod cannot be scheduled (%s)", str(scheduled, "message"));
-	if (*str(status, "message"))
-		return xstrdup(str(status, "message"));
+	if (scheduled && !json_is(scheduled, "status", "True"))
+		return xasprintf("pod cannot be scheduled (%s)",
+				 kube_json_str(scheduled, "message"));
+	if (*kube_json_str(status, "message"))
+		return xstrdup(kube_json_str(status, "message"));
 	return xstrdup("pod is starting");
 }
 
@@ -110,12 +83,12 @@ const char *pod_target_node(struct json_object *pod)
 	struct json_object *spec = kube_json_get(pod, "spec");
 	struct json_object *o = kube_json_get(kube_json_get(spec, "affinity"), "nodeAffinity");
 
-	if (*str(spec, "nodeName"))
-		return str(spec, "nodeName");
+	if (*kube_json_str(spec, "nodeName"))
+		return kube_json_str(spec, "nodeName");
 	o = kube_json_get(o, "requiredDuringSchedulingIgnoredDuringExecution");
-	o = first(kube_json_get(o, "nodeSelectorTerms"));
-	o = first(kube_json_get(o, "matchFields"));
-	o = first(kube_json_get(o, "values"));
+	o = json_item(kube_json_get(o, "nodeSelectorTerms"), 0);
+	o = json_item(kube_json_get(o, "matchFields"), 0);
+	o = json_item(kube_json_get(o, "values"), 0);
 	return json_object_is_type(o, json_type_string) ? json_object_get_string(o) : "";
 }
 
@@ -160,17 +133,11 @@ static struct json_object *pod_spec(struct json_object *daemonset)
 bool daemonset_uses_frrk8s(struct json_object *daemonset)
 {
 	struct json_object *container_spec =
-		first(kube_json_get(pod_spec(daemonset), "containers"));
-	struct json_object *env = kube_json_get(container_spec, "env");
+		json_item(kube_json_get(pod_spec(daemonset), "containers"), 0);
+	json_object *var =
+		json_find(kube_json_get(container_spec, "env"), "name", "METALLB_BGP_TYPE");
 
-	for (size_t i = 0;
-	     json_object_is_type(env, json_type_array) && i < json_object_array_length(env); i++) {
-		struct json_object *item = json_object_array_get_idx(env, i);
-
-		if (strcmp(str(item, "name"), "METALLB_BGP_TYPE") == 0)
-			return strncmp(str(item, "value"), "frr-k8s", strlen("frr-k8s")) == 0;
-	}
-	return false;
+	return strncmp(kube_json_str(var, "value"), "frr-k8s", strlen("frr-k8s")) == 0;
 }
 
 void rollout_read(struct json_object *daemonset, struct rollout *out)

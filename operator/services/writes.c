@@ -98,18 +98,10 @@ void writes_start(struct writes *w, const char *key, const struct service *svc,
 
 bool writes_find_condition(struct json_object *service)
 {
-	struct json_object *list = kube_json_get(kube_json_get(service, "status"), "conditions");
+	json_object *list = json_at(service, "status", "conditions");
 
-	if (!json_object_is_type(list, json_type_array))
-		return false;
-	for (size_t i = 0; i < json_object_array_length(list); i++) {
-		const char *type = kube_json_str(json_object_array_get_idx(list, i), "type");
-
-		if (strcmp(type, SERVICE_CONDITION_ALLOCATED) == 0 ||
-		    strcmp(type, BALANCERS_HISTORY) == 0)
-			return true;
-	}
-	return false;
+	return json_find(list, "type", SERVICE_CONDITION_ALLOCATED) ||
+	       json_find(list, "type", BALANCERS_HISTORY);
 }
 
 /* Returns false if the Service was deleted or re-created while the write was in flight. */

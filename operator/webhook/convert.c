@@ -210,7 +210,8 @@ static void convert_up(struct json_object *object)
 
 static bool convert_object(struct json_object *object, const char *desired, struct err *err)
 {
-	const char *actual = review_str(object, "apiVersion"), *kind = review_str(object, "kind");
+	const char *actual = kube_json_str(object, "apiVersion"),
+		   *kind = kube_json_str(object, "kind");
 	struct json_object *metadata = review_get(object, "metadata", json_type_object);
 
 	if (strcmp(kind, "BGPPeer") != 0)
@@ -223,7 +224,8 @@ static bool convert_object(struct json_object *object, const char *desired, stru
 		convert_up(object);
 	else
 		return err_set(err, "BGPPeer %s/%s: cannot convert from %s to %s",
-			       review_str(metadata, "namespace"), review_str(metadata, "name"),
+			       kube_json_str(metadata, "namespace"),
+			       kube_json_str(metadata, "name"),
 			       *actual ? actual : "an empty apiVersion",
 			       *desired ? desired : "an empty apiVersion");
 	json_set(object, "{'apiVersion':%s}", desired);
@@ -278,7 +280,7 @@ void conversion_fini(struct conversion *c)
 
 static bool check_request(const struct conversion *c, struct err *err)
 {
-	const char *desired = review_str(c->review.request, "desiredAPIVersion");
+	const char *desired = kube_json_str(c->review.request, "desiredAPIVersion");
 	struct json_object *objects = review_get(c->review.request, "objects", json_type_array);
 
 	if (strcmp(desired, V1) != 0 && strcmp(desired, V2) != 0)
@@ -307,7 +309,7 @@ static int convert_next(struct conversion *c, size_t end, struct err *err)
 	if (start < end && c->body[start] == '{' &&
 	    !(object = review_parse(c->body + c->at, end - c->at, err)))
 		return 400;
-	if (!convert_object(object, review_str(c->review.request, "desiredAPIVersion"), err))
+	if (!convert_object(object, kube_json_str(c->review.request, "desiredAPIVersion"), err))
 		return 200;
 	/* As text, the converted objects take a fraction of the memory. */
 	json_append(c->converted, "%p",

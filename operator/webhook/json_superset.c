@@ -3,29 +3,21 @@
  * webhooks) as maps. All other lists are compared as atomic lists. No I/O.
  */
 #include "operator/webhook/json_superset.h"
+#include "metallb/json.h"
 
 #include <json-c/json.h>
 #include <string.h>
 
 static bool is_named(struct json_object *list)
 {
-	struct json_object *name = NULL, *first = NULL;
+	json_object *first = json_length(list) > 0 ? json_object_array_get_idx(list, 0) : NULL;
 
-	if (json_object_is_type(list, json_type_array) && json_object_array_length(list) > 0)
-		first = json_object_array_get_idx(list, 0);
-	return json_object_is_type(first, json_type_object) &&
-	       json_object_object_get_ex(first, "name", &name) &&
-	       json_object_is_type(name, json_type_string);
-}
-
-static size_t length(struct json_object *list)
-{
-	return json_object_is_type(list, json_type_array) ? json_object_array_length(list) : 0;
+	return json_object_is_type(kube_json_get(first, "name"), json_type_string);
 }
 
 static struct json_object *find_superset(struct json_object *actual, struct json_object *desired)
 {
-	for (size_t i = 0; i < length(actual); i++) {
+	for (size_t i = 0; i < json_length(actual); i++) {
 		struct json_object *item = json_object_array_get_idx(actual, i);
 
 		if (json_is_superset(item, desired))
@@ -38,7 +30,7 @@ static bool list_is_superset(struct json_object *actual, struct json_object *des
 {
 	size_t n = json_object_array_length(desired);
 
-	if (!json_object_is_type(actual, json_type_array) || length(actual) != n)
+	if (!json_object_is_type(actual, json_type_array) || json_length(actual) != n)
 		return false;
 	for (size_t i = 0; i < n; i++)
 		if (!json_is_superset(json_object_array_get_idx(actual, i),
@@ -77,7 +69,7 @@ static bool list_has_extra_entries(struct json_object *actual, struct json_objec
 {
 	if (!is_named(desired))
 		return false;
-	if (length(actual) > json_object_array_length(desired))
+	if (json_length(actual) > json_object_array_length(desired))
 		return true;
 	for (size_t i = 0; i < json_object_array_length(desired); i++) {
 		struct json_object *w = json_object_array_get_idx(desired, i);
@@ -90,9 +82,8 @@ static bool list_has_extra_entries(struct json_object *actual, struct json_objec
 
 static int count_limits(struct json_object *resources)
 {
-	struct json_object *limits = NULL;
+	struct json_object *limits = kube_json_get(resources, "limits");
 
-	json_object_object_get_ex(resources, "limits", &limits);
 	return json_object_is_type(limits, json_type_object) ? json_object_object_length(limits)
 							     : 0;
 }

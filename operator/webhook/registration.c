@@ -21,11 +21,6 @@
  */
 #define RESTORE_DELAY (10 * USEC_PER_SEC)
 
-static int64_t number(struct json_object *o, const char *name)
-{
-	return json_object_get_int64(kube_json_get(o, name));
-}
-
 /* ---- trusted CA bundle ---- */
 
 static void replace(char **text, const char *with)
@@ -63,7 +58,7 @@ static bool update_trusted_bundle(struct registration *r, const struct registrat
 
 bool registration_observe(struct registration *r, const struct registration_input *in)
 {
-	r->server_was_ready |= number(kube_json_get(in->server, "status"), "readyReplicas") > 0;
+	r->server_was_ready |= json_int_at(in->server, "status", "readyReplicas") > 0;
 	return update_trusted_bundle(r, in);
 }
 
@@ -71,18 +66,9 @@ bool registration_observe(struct registration *r, const struct registration_inpu
 
 static bool has_ready_address(struct json_object *endpoints)
 {
-	struct json_object *subsets = kube_json_get(endpoints, "subsets");
-
-	if (!json_object_is_type(subsets, json_type_array))
-		return false;
-	for (size_t i = 0; i < json_object_array_length(subsets); i++) {
-		struct json_object *list =
-			kube_json_get(json_object_array_get_idx(subsets, i), "addresses");
-
-		if (json_object_is_type(list, json_type_array) &&
-		    json_object_array_length(list) > 0)
+	json_for_each (kube_json_get(endpoints, "subsets"), subset)
+		if (json_length(kube_json_get(subset, "addresses")) > 0)
 			return true;
-	}
 	return false;
 }
 
@@ -92,11 +78,8 @@ static bool has_ready_address(struct json_object *endpoints)
  */
 static bool is_ours(struct json_object *configuration)
 {
-	struct json_object *owners =
-		kube_json_get(kube_json_get(configuration, "metadata"), "ownerReferences");
-
-	return !configuration || (json_object_is_type(owners, json_type_array) &&
-				  json_object_array_length(owners) > 0);
+	return !configuration ||
+	       json_length(json_at(configuration, "metadata", "ownerReferences")) > 0;
 }
 
 /* Reports whether registration has reached the failurePolicy Fail stage. */
@@ -116,7 +99,7 @@ static bool is_established(struct registration *r, const struct registration_inp
 /* Reports whether the webhook Deployment has been absent or scaled to 0 for UNREGISTER_DELAY. */
 static bool is_scaled_down(struct registration *r, const struct registration_input *in)
 {
-	if (!*in->options->server || number(kube_json_get(in->server, "spec"), "replicas") > 0)
+	if (!*in->options->server || json_int_at(in->server, "spec", "replicas") > 0)
 		r->scaled_down_since = 0;
 	else if (r->scaled_down_since == 0)
 		r->scaled_down_since = in->now;

@@ -98,7 +98,7 @@ static bool has_condition(struct json_object *webhook)
 	struct json_object *list = review_get(webhook, "matchConditions", json_type_array);
 
 	return list && json_object_array_length(list) == 1 &&
-	       strcmp(review_str(json_object_array_get_idx(list, 0), "expression"),
+	       strcmp(kube_json_str(json_object_array_get_idx(list, 0), "expression"),
 		      changes_configuration) == 0;
 }
 
@@ -109,7 +109,7 @@ bool webhook_conditions_patch(struct json_object *live, struct buf *out)
 	bool missing = false;
 	json_object *patch =
 		json_new("[{'op':'test', 'path':'/metadata/resourceVersion', 'value':%s}]",
-			 review_str(meta, "resourceVersion"));
+			 kube_json_str(meta, "resourceVersion"));
 
 	for (size_t i = 0; list && i < json_object_array_length(list); i++) {
 		_cleanup_free_ char *path = xasprintf("/webhooks/%zu/matchConditions", i);
@@ -143,24 +143,18 @@ static struct json_object *first_webhook(struct json_object *configuration)
 	struct json_object *list = review_get(configuration, "webhooks", json_type_array);
 	_cleanup_free_ char *name = xasprintf("%s.metallb.io", webhook_rules[0].name);
 
-	for (size_t i = 0; list && i < json_object_array_length(list); i++) {
-		struct json_object *w = json_object_array_get_idx(list, i);
-
-		if (strcmp(review_str(w, "name"), name) == 0)
-			return w;
-	}
-	return NULL;
+	return json_find(list, "name", name);
 }
 
 const char *webhook_json_policy(struct json_object *configuration)
 {
-	return review_str(first_webhook(configuration), "failurePolicy");
+	return kube_json_str(first_webhook(configuration), "failurePolicy");
 }
 
 static char *bundle_of(struct json_object *parent)
 {
 	struct json_object *client = review_get(parent, "clientConfig", json_type_object);
-	const char *text = review_str(client, "caBundle");
+	const char *text = kube_json_str(client, "caBundle");
 	size_t n = strlen(text), len;
 
 	if (n == 0 || n > 2 * CERTS_PEM_MAX)

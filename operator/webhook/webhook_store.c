@@ -33,9 +33,7 @@ static size_t read_ips(struct json_object *o, struct ip ips[SERVICE_IPS_MAX])
 	struct json_object *list = kube_json_get(balancer, "ingress");
 	size_t n = 0;
 
-	if (!json_object_is_type(list, json_type_array))
-		return 0;
-	for (size_t i = 0; i < json_object_array_length(list) && n < SERVICE_IPS_MAX; i++)
+	for (size_t i = 0; i < json_length(list) && n < SERVICE_IPS_MAX; i++)
 		if (ip_parse(kube_json_str(json_object_array_get_idx(list, i), "ip"), &ips[n]))
 			n++;
 	return n;

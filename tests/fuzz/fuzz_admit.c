@@ -80,10 +80,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	reply_json = json_tokener_parse(buf_str(&out));
 	response = review_get(reply_json, "response", json_type_object);
 	allowed_json = review_get(response, "allowed", json_type_boolean);
-	if (!*review_str(response, "uid") || !allowed_json ||
+	if (!*kube_json_str(response, "uid") || !allowed_json ||
 	    (bool)json_object_get_boolean(allowed_json) != outcome.allowed ||
 	    (!outcome.allowed &&
-	     !*review_str(review_get(response, "status", json_type_object), "message")))
+	     !*kube_json_str(review_get(response, "status", json_type_object), "message")))
 		__builtin_trap();
 	json_object_put(reply_json);
 	return 0;

@@ -21,7 +21,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 		return 0;
 	reply_json = json_tokener_parse(buf_str(&out));
 	response = review_get(reply_json, "response", json_type_object);
-	if (!response || !*review_str(response, "uid") ||
+	if (!response || !*kube_json_str(response, "uid") ||
 	    !review_get(response, "convertedObjects", json_type_array) ||
 	    !review_get(response, "result", json_type_object))
 		__builtin_trap();

@@ -39,7 +39,7 @@ struct outcome {
 
 static const char *text_of(json_object *o, const char *name)
 {
-	return json_object_get_string(decode_member(o, name));
+	return json_object_get_string(kube_json_get(o, name));
 }
 
 static void configure(struct outcome *o, json_object *objects, enum bgp_backend backend)
@@ -172,41 +172,41 @@ struct edit {
 /* Returns the JSON object that contains the field, or would contain it. It may be NULL. */
 static json_object *parent_of(const struct edit *e, json_object *object)
 {
-	json_object *o = decode_member(object, "spec");
+	json_object *o = kube_json_get(object, "spec");
 	char outer[64];
 
 	if (e->name == e->path)
 		return o;
 	snprintf(outer, sizeof(outer), "%.*s", (int)(e->name - e->path - 1), e->path);
-	o = decode_member(o, outer);
+	o = kube_json_get(o, outer);
 	return json_object_is_type(o, json_type_array) ? json_object_array_get_idx(o, 0) : o;
 }
 
 /* Returns the name of the field that `path` excludes, or NULL. */
 static const char *replaced_by(const char *path)
 {
-	return text_of(decode_member(fixture, "replaces"), path);
+	return text_of(kube_json_get(fixture, "replaces"), path);
 }
 
 static void apply(struct edit *e)
 {
-	json_object *value = decode_member(
-		decode_member(decode_member(fixture, "metallb"), e->kind_name), e->path);
+	json_object *value = kube_json_get(
+		kube_json_get(kube_json_get(fixture, "metallb"), e->kind_name), e->path);
 
 	e->extension = !value;
 	if (!value)
-		value = decode_member(
-			decode_member(decode_member(fixture, "extensions"), e->kind_name), e->path);
+		value = kube_json_get(
+			kube_json_get(kube_json_get(fixture, "extensions"), e->kind_name), e->path);
 	REQUIRE(e, value, "add a value to tests/unit/crd_fields.yaml");
 	assert_int_equal(
-		json_object_deep_copy(decode_member(fixture, "objects"), &e->objects, NULL), 0);
+		json_object_deep_copy(kube_json_get(fixture, "objects"), &e->objects, NULL), 0);
 	for (size_t i = 0; i < json_object_array_length(e->objects); i++) {
 		json_object *o = json_object_array_get_idx(e->objects, i);
 
 		if (strcmp(text_of(o, "kind"), e->kind_name) != 0 || !parent_of(e, o))
 			continue;
-		if (!e->object || (decode_member(parent_of(e, o), e->name) &&
-				   !decode_member(parent_of(e, e->object), e->name)))
+		if (!e->object || (kube_json_get(parent_of(e, o), e->name) &&
+				   !kube_json_get(parent_of(e, e->object), e->name)))
 			e->object = o;
 	}
 	json_set(parent_of(e, e->object), "{%s:%p}", e->name, json_object_get(value));
@@ -219,7 +219,7 @@ static void check_backend(const struct edit *e, enum bgp_backend backend)
 	struct outcome before, after;
 	bool reported = false;
 
-	run(&before, decode_member(fixture, "objects"), backend);
+	run(&before, kube_json_get(fixture, "objects"), backend);
 	run(&after, e->objects, backend);
 	REQUIRE(e, before.report->n_findings == 0, before.report->findings[0].message);
 	for (size_t i = 0; i < after.report->n_findings; i++)
@@ -233,7 +233,7 @@ static void check_backend(const struct edit *e, enum bgp_backend backend)
 			"lib/config does not copy it, or equal.c does not compare it");
 		REQUIRE(e,
 			same_behavior(&before, &after) ==
-				!!decode_member(decode_member(fixture, "noEffect"), e->path),
+				!!kube_json_get(kube_json_get(fixture, "noEffect"), e->path),
 			"changes no allocation, announcement or session");
 	}
 	outcome_fini(&before);
@@ -256,7 +256,7 @@ static json_object *convert(json_object *peer, const char *version)
 	conversion_fini(&c);
 	review = json_tokener_parse(buf_str(&out));
 	return json_object_get(json_object_array_get_idx(
-		decode_member(decode_member(review, "response"), "convertedObjects"), 0));
+		kube_json_get(kube_json_get(review, "response"), "convertedObjects"), 0));
 }
 
 static void check_conversion(const struct edit *e)

@@ -207,9 +207,7 @@ static struct json_object *item_of(struct json_object *object)
 {
 	struct json_object *rows = kube_json_get(object, "rows");
 
-	return json_object_is_type(rows, json_type_array) && json_object_array_length(rows) == 1
-		       ? json_object_array_get_idx(rows, 0)
-		       : object;
+	return json_length(rows) == 1 ? json_object_array_get_idx(rows, 0) : object;
 }
 
 static bool apply_event(struct kube_watch *w, struct json_object *event, struct err *err)

@@ -81,8 +81,7 @@ static void save_list_meta(struct kube_page *p, struct json_object *meta)
 
 void kube_page_set_columns(struct kube_page *p, struct json_object *columns)
 {
-	if (!json_object_is_type(columns, json_type_array) ||
-	    json_object_array_length(columns) == 0)
+	if (json_length(columns) == 0)
 		return;
 	json_object_put(p->columns);
 	p->columns = json_object_get(columns);

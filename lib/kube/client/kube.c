@@ -1,6 +1,5 @@
 /*
- * Defines the API resources, builds request paths and cache keys, and reads common fields of JSON
- * objects. No I/O.
+ * Defines the API resources, and builds request paths and cache keys. No I/O.
  */
 #include "metallb/kube.h"
 
@@ -130,27 +129,6 @@ void kube_key_split(char *key, const char **ns, const char **name)
 	*name = slash ? slash + 1 : key;
 	if (slash)
 		*slash = '\0';
-}
-
-struct json_object *kube_json_get(struct json_object *o, const char *name)
-{
-	struct json_object *value = NULL;
-
-	if (json_object_is_type(o, json_type_object))
-		json_object_object_get_ex(o, name, &value);
-	return value;
-}
-
-const char *kube_json_str(struct json_object *o, const char *name)
-{
-	struct json_object *value = kube_json_get(o, name);
-
-	return json_object_is_type(value, json_type_string) ? json_object_get_string(value) : "";
-}
-
-const char *kube_meta_str(struct json_object *o, const char *name)
-{
-	return kube_json_str(kube_json_get(o, "metadata"), name);
 }
 
 void kube_set_owner(json_object *metadata, const char *kind, const char *name, const char *uid)

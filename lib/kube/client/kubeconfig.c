@@ -28,25 +28,12 @@ struct entry {
 	const char *name;
 };
 
-static struct json_object *find_in(struct json_object *list, const char *name, const char *member)
-{
-	if (!json_object_is_type(list, json_type_array))
-		return NULL;
-	for (size_t i = 0; i < json_object_array_length(list); i++) {
-		struct json_object *item = json_object_array_get_idx(list, i);
-
-		if (strcmp(kube_json_str(item, "name"), name) == 0)
-			return kube_json_get(item, member);
-	}
-	return NULL;
-}
-
 static bool find_entry(const struct kubeconfig_file *files, size_t n, const char *list,
 		       const char *member, const char *name, struct entry *out, struct err *err)
 {
 	for (size_t i = 0; i < n; i++) {
 		struct json_object *all = kube_json_get(files[i].object, list);
-		struct json_object *found = find_in(all, name, member);
+		struct json_object *found = kube_json_get(json_find(all, "name", name), member);
 
 		if (all && !json_object_is_type(all, json_type_array))
 			return err_set(err, "%s: %s is not a list", files[i].path, list);

@@ -109,18 +109,9 @@ static bool may_retry(const struct job *j, const struct kube_result *result)
 /* Reports whether the write failed because the namespace is terminating, which is harmless. */
 static bool is_namespace_terminating(const struct kube_result *result)
 {
-	struct json_object *causes =
-		kube_json_get(kube_json_get(result->body, "details"), "causes");
+	json_object *causes = json_at(result->body, "details", "causes");
 
-	if (result->status != 403 || !json_object_is_type(causes, json_type_array))
-		return false;
-	for (size_t i = 0; i < json_object_array_length(causes); i++) {
-		struct json_object *cause = json_object_array_get_idx(causes, i);
-
-		if (strcmp(kube_json_str(cause, "reason"), "NamespaceTerminating") == 0)
-			return true;
-	}
-	return false;
+	return result->status == 403 && json_find(causes, "reason", "NamespaceTerminating");
 }
 
 static void on_written(void *user, const struct kube_result *result)

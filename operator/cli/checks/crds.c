@@ -38,14 +38,6 @@ static bool find_missing(json_object *expected, json_object *installed, struct b
 	return false;
 }
 
-static json_object *find_version(json_object *crd, const char *name)
-{
-	json_for_each (json_at(crd, "spec", "versions"), item)
-		if (json_is(item, "name", name))
-			return item;
-	return NULL;
-}
-
 /* Appends the first problem with the installed CRD (`installed`), if any, to `why`. */
 static void validate_crd(json_object *expected, json_object *installed, struct buf *why)
 {
@@ -59,7 +51,7 @@ static void validate_crd(json_object *expected, json_object *installed, struct b
 	for (size_t i = 0; i < json_count(versions) && why->len == 0; i++) {
 		json_object *version = json_item(versions, i);
 		const char *v = kube_json_str(version, "name");
-		json_object *other = find_version(installed, v);
+		json_object *other = json_find(json_at(installed, "spec", "versions"), "name", v);
 
 		buf_clear(&path);
 		if (!json_flag(other, "served"))

@@ -10,13 +10,13 @@
 #include <string.h>
 
 #include "metallb/config.h"
+#include "metallb/json.h"
 #include "metallb/name.h"
 #include "metallb/passwords.h"
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
 #include "metallb/yaml.h"
 #include "operator/cli/convert/legacy_reader.h"
-#include "operator/cli/json.h"
 
 struct conv {
 	struct legacy_reader reader; /* must be first: callbacks cast it to struct conv */

@@ -8,10 +8,10 @@
 #include <string.h>
 
 #include "metallb/duration.h"
+#include "metallb/json.h"
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
 #include "metallb/yaml.h"
-#include "operator/cli/json.h"
 
 bool legacy_fail(struct legacy_reader *c, const char *fmt, ...)
 {

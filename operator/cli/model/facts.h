@@ -5,7 +5,9 @@
 #ifndef CLI_MODEL_FACTS_H
 #define CLI_MODEL_FACTS_H
 
-#include "operator/cli/json.h"
+#include "metallb/api.h"
+#include "metallb/json.h"
+#include "metallb/kube.h"
 
 /* Each fact is one object or a list, {"items": [...]}. */
 enum fact {

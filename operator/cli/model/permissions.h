@@ -5,7 +5,7 @@
 #define CLI_MODEL_PERMISSIONS_H
 
 #include "metallb/err.h"
-#include "operator/cli/json.h"
+#include "metallb/json.h"
 
 /*
  * Maps object names in config/rbac to the installed names, which Helm may change:

@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "metallb/buf.h"
+#include "metallb/json.h"
 #include "metallb/xalloc.h"
-#include "operator/cli/json.h"
 #include "operator/cli/output/terminal.h"
 #include "operator/cli/plan/predict.h"
 

@@ -2,9 +2,9 @@
 
 #include <ev.h>
 
+#include "metallb/json.h"
 #include "metallb/static_config.h"
 #include "metallb/xalloc.h"
-#include "operator/cli/json.h"
 #include "operator/ipam/control_plane.h"
 
 #define POLL_INTERVAL 2. /* seconds between rounds of polling all Pods */

@@ -139,10 +139,11 @@ static struct api_object *decode(struct json_object *request, const char *member
 		admit_deny(v, 400, "request.%s is missing", member);
 		return NULL;
 	}
-	if (!api_kind_find(review_str(json, "apiVersion"), review_str(json, "kind"), &found) ||
+	if (!api_kind_find(kube_json_str(json, "apiVersion"), kube_json_str(json, "kind"),
+			   &found) ||
 	    found != kind) {
 		admit_deny(v, 400, "request.%s is a %.100s of %.100s, not a %s", member,
-			   review_str(json, "kind"), review_str(json, "apiVersion"),
+			   kube_json_str(json, "kind"), kube_json_str(json, "apiVersion"),
 			   api_kind_info(kind)->kind);
 		return NULL;
 	}
@@ -172,7 +173,7 @@ static void check_immutable(struct json_object *request, enum api_kind kind, str
 		admit_deny(v, 403,
 			   "BGPPeer %s/%s: spec.%s: cannot be changed once it is set; delete and "
 			   "recreate the BGPPeer",
-			   review_str(meta, "namespace"), review_str(meta, "name"), name);
+			   kube_json_str(meta, "namespace"), kube_json_str(meta, "name"), name);
 }
 
 static bool same_member(struct json_object *a, struct json_object *b, const char *name)
@@ -202,11 +203,11 @@ static void evaluate(const struct admit_snapshot *s, enum api_kind kind,
 {
 	_cleanup_(object_freep) struct api_object *object = NULL;
 	_cleanup_(object_freep) struct api_object *old = NULL;
-	const char *operation = review_str(request, "operation");
+	const char *operation = kube_json_str(request, "operation");
 	enum admit_operation op;
 
 	*v = (struct admit_result){.allowed = true, .code = 200};
-	if (*review_str(request, "subResource"))
+	if (*kube_json_str(request, "subResource"))
 		return;
 	if (!parse_operation(operation, &op)) {
 		admit_deny(v, 400, "request.operation: \"%.20s\" is not supported", operation);
@@ -273,7 +274,7 @@ static int reject_oversized(enum api_kind kind, const char *body, size_t len, st
 		return 413;
 	}
 	admit_deny(&v, 403, "%s %s/%s: %s", api_kind_info(kind)->kind,
-		   review_str(r.request, "namespace"), review_str(r.request, "name"), reason);
+		   kube_json_str(r.request, "namespace"), kube_json_str(r.request, "name"), reason);
 	format_result(&r, &v, out);
 	*outcome = (struct admit_outcome){0};
 	admit_result_fini(&v);

@@ -25,15 +25,13 @@ static void check_tolerations(const struct metallb *m, const char *field, const 
 {
 	_cleanup_(json_putp) struct json_object *list = *text ? json_tokener_parse(text) : NULL;
 
-	if (!json_object_is_type(list, json_type_array))
-		return;
-	for (size_t i = 0; i < json_object_array_length(list); i++) {
+	for (size_t i = 0; i < json_length(list); i++) {
 		struct json_object *t = json_object_array_get_idx(list, i);
 		struct json_object *seconds = review_get(t, "tolerationSeconds", json_type_int);
 		_cleanup_free_ char *field_path = NULL;
 
 		if (!seconds || json_object_get_int64(seconds) <= 0 ||
-		    strcmp(review_str(t, "effect"), "NoExecute") == 0)
+		    strcmp(kube_json_str(t, "effect"), "NoExecute") == 0)
 			continue;
 		field_path = xasprintf("spec.%s[%zu].tolerationSeconds", field, i);
 		reject(v, m, field_path, "requires effect NoExecute");

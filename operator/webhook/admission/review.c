@@ -122,19 +122,9 @@ struct json_object *review_parse(const char *body, size_t len, struct err *err)
 
 struct json_object *review_get(struct json_object *o, const char *name, enum json_type type)
 {
-	struct json_object *v;
+	struct json_object *v = kube_json_get(o, name);
 
-	if (!json_object_is_type(o, json_type_object) || !json_object_object_get_ex(o, name, &v) ||
-	    !json_object_is_type(v, type))
-		return NULL;
-	return v;
-}
-
-const char *review_str(struct json_object *o, const char *name)
-{
-	struct json_object *v = review_get(o, name, json_type_string);
-
-	return v ? json_object_get_string(v) : "";
+	return json_object_is_type(v, type) ? v : NULL;
 }
 
 static bool is_version_of(const char *api_version, const char *group)
@@ -154,10 +144,11 @@ bool review_decode(struct review *r, const char *body, size_t len, const char *g
 
 	if (!v.root)
 		return false;
-	v.api_version = review_str(v.root, "apiVersion");
+	v.api_version = kube_json_str(v.root, "apiVersion");
 	v.request = review_get(v.root, "request", json_type_object);
-	v.uid = review_str(v.request, "uid");
-	if (strcmp(review_str(v.root, "kind"), kind) != 0 || !is_version_of(v.api_version, group))
+	v.uid = kube_json_str(v.request, "uid");
+	if (strcmp(kube_json_str(v.root, "kind"), kind) != 0 ||
+	    !is_version_of(v.api_version, group))
 		reason = "unexpected apiVersion or kind";
 	else if (!v.request)
 		reason = "request is missing";

@@ -10,6 +10,7 @@
 
 #include "metallb/buf.h"
 #include "metallb/err.h"
+#include "metallb/json.h"
 
 #define REVIEW_DEPTH_MAX 64  /* maximum JSON nesting; Kubernetes objects stay below 32 */
 #define REVIEW_UID_MAX   256 /* maximum length of request.uid in bytes */
@@ -51,8 +52,6 @@ struct json_object *review_parse(const char *text, size_t len, struct err *err);
 void review_format(const struct review *r, const char *kind, struct json_object *response,
 		   struct buf *out);
 
-/* Returns a borrowed string member, or "" if it is absent or not a string. */
-const char *review_str(struct json_object *o, const char *name);
 /* Returns a borrowed member, or NULL if it is absent or has another type. */
 struct json_object *review_get(struct json_object *o, const char *name, enum json_type type);
 
