@@ -1,73 +1,177 @@
 /*
- * Connects certificate rotation and webhook registration. The registration publishes the CA bundle,
- * and rotation switches to a new CA only after the API server trusts it.
+ * Connects the decisions in registration.c to the watches, the writer and certificate rotation. The
+ * leader reconciles the ValidatingWebhookConfiguration and the BGPPeer CRD's conversion settings.
+ * They publish the CA bundle, and rotation switches to a new CA only after the API server trusts
+ * it.
  */
 #include "operator/webhook/webhook_manager.h"
 
+#include <string.h>
+
+#include "metallb/kube_informer.h"
 #include "metallb/xalloc.h"
+#include "operator/webhook/registration.h"
 #include "operator/webhook/webhook_certs.h"
-#include "operator/webhook/webhook_register.h"
+#include "operator/webhook/webhook_rules.h"
+
+#define SYNC_POLL_INTERVAL (1 * USEC_PER_SEC)
+
+enum { WATCH_CONFIGURATION, WATCH_CRD, WATCH_SERVER, WATCH_COUNT };
 
 struct webhook_manager {
 	struct webhook_manager_spec spec;
 	struct webhook_certs *certs;
-	struct webhook_register *registration; /* NULL with options->serve_only */
+	struct kube_informer *informers[WATCH_COUNT]; /* store json_object; NULL if unused */
+	char *server_selector;
+	struct writer
+		*writer; /* writes WEBHOOK_CONFIGURATION and WEBHOOK_CRD; NULL with serve_only */
+	bool is_leader;
+	struct registration state;
 };
 
-static void on_bundle(void *user)
+static struct json_object *live(const struct webhook_manager *k, int which)
 {
-	struct webhook_manager *k = user;
-
-	if (k->registration)
-		webhook_register_enqueue(k->registration);
+	return kube_store_find(kube_informer_store(k->informers[which]),
+			       which == WATCH_CRD ? WEBHOOK_CRD : WEBHOOK_CONFIGURATION);
 }
 
-static const char *get_trusted(void *user)
+static struct json_object *server(const struct webhook_manager *k)
 {
-	struct webhook_manager *k = user;
+	const struct webhook_options *o = k->spec.options;
 
-	return k->registration ? webhook_register_trusted(k->registration) : NULL;
+	return k->informers[WATCH_SERVER]
+		       ? kube_store_find_ns(kube_informer_store(k->informers[WATCH_SERVER]), o->ns,
+					    o->server)
+		       : NULL;
 }
 
-static const char *get_bundle(void *user)
+static bool is_synced(const struct webhook_manager *k)
 {
-	struct webhook_manager *k = user;
+	for (size_t i = 0; i < WATCH_COUNT; i++)
+		if (k->informers[i] && !kube_informer_is_synced(k->informers[i]))
+			return false;
+	return true;
+}
+
+/* Returns the PEM CA bundle, "" if it is injected externally, or NULL if not ready. */
+static const char *get_bundle(const struct webhook_manager *k)
+{
 	bool ready =
 		k->spec.serve ? k->spec.is_ready(k->spec.user) : webhook_certs_are_loaded(k->certs);
 
 	return ready ? webhook_certs_bundle(k->certs) : NULL;
 }
 
-static void on_trusted(void *user)
+static void next_request(void *user, const char *key, usec_t now, struct write_request *request)
+{
+	struct webhook_manager *k = user;
+	const struct webhook_options *o = k->spec.options;
+	struct registration_input in = {
+		.options = o,
+		.configuration = live(k, WATCH_CONFIGURATION),
+		.crd = live(k, WATCH_CRD),
+		.server = server(k),
+		.ca_bundle = get_bundle(k),
+		.is_leader = k->is_leader && o->may_write(o->user),
+		.now = now,
+	};
+
+	if (strcmp(key, WEBHOOK_CRD) == 0) {
+		registration_next_crd(&k->state, &in, request);
+		return;
+	}
+	if (!is_synced(k)) {
+		request->requeue_at = now + SYNC_POLL_INTERVAL;
+		return;
+	}
+	if (registration_observe(&k->state, &in))
+		webhook_certs_enqueue(k->certs);
+	registration_next(&k->state, &in, request);
+	writer_enqueue(k->writer, WEBHOOK_CRD);
+}
+
+static void done(void *user, const char *key, enum write_verb verb,
+		 const struct kube_result *result)
 {
 	struct webhook_manager *k = user;
 
-	if (k->certs)
-		webhook_certs_enqueue(k->certs);
+	(void)key;
+	if (verb == WRITER_GET)
+		registration_fetched(&k->state, result);
+	else if (verb == WRITER_JSON_PATCH)
+		registration_patched(&k->state, result);
+}
+
+static const char *version(void *user, const char *key)
+{
+	return kube_meta_str(
+		live(user, strcmp(key, WEBHOOK_CRD) == 0 ? WATCH_CRD : WATCH_CONFIGURATION),
+		"resourceVersion");
+}
+
+static void enqueue(void *user)
+{
+	struct webhook_manager *k = user;
+
+	if (k->writer)
+		writer_enqueue(k->writer, WEBHOOK_CONFIGURATION);
+}
+
+static const char *get_trusted(void *user)
+{
+	const struct webhook_manager *k = user;
+
+	return k->state.trusted;
+}
+
+static struct kube_informer *watch(struct webhook_manager *k, const struct kube_resource *resource,
+				   const char *selector)
+{
+	struct kube_informer_spec spec = {
+		.sources = {{resource, kube_decode_json}},
+		.n_sources = 1,
+		.ns = resource->namespaced ? k->spec.options->ns : NULL,
+		.field_selector = selector,
+		.free_value = kube_free_json,
+		.on_any = enqueue,
+		.user = k,
+	};
+
+	return kube_informer_new(k->spec.options->client, &spec);
 }
 
 struct webhook_manager *webhook_manager_new(struct ev_loop *loop,
 					    const struct webhook_manager_spec *spec)
 {
 	struct webhook_manager *k = xcalloc(1, sizeof(*k));
+	struct writer_spec writer_spec = {
+		.failure_message = "webhook: registration failed",
+		.next = next_request,
+		.done = done,
+		.version = version,
+		.user = k,
+	};
 	struct webhook_certs_spec certs = {
 		.options = spec->options,
 		.serve = spec->serve,
-		.on_bundle = on_bundle,
+		.on_bundle = enqueue,
 		.trusted = get_trusted,
-		.user = k,
-	};
-	struct webhook_register_spec registration = {
-		.options = spec->options,
-		.bundle = get_bundle,
-		.on_trusted = on_trusted,
 		.user = k,
 	};
 
 	k->spec = *spec;
 	k->certs = webhook_certs_new(loop, &certs);
-	if (!spec->options->serve_only)
-		k->registration = webhook_register_new(&registration);
+	if (spec->options->serve_only)
+		return k;
+	k->writer = writer_new(spec->options->client, &writer_spec);
+	k->informers[WATCH_CONFIGURATION] =
+		watch(k, &kube_validating_webhooks, "metadata.name=" WEBHOOK_CONFIGURATION);
+	k->informers[WATCH_CRD] = watch(k, &kube_crds, "metadata.name=" WEBHOOK_CRD);
+	if (*spec->options->server) {
+		k->server_selector = xasprintf("metadata.name=%s", spec->options->server);
+		k->informers[WATCH_SERVER] = watch(k, &kube_deployments, k->server_selector);
+	}
+	enqueue(k);
 	return k;
 }
 
@@ -75,7 +179,11 @@ struct webhook_manager *webhook_manager_free(struct webhook_manager *k)
 {
 	if (!k)
 		return NULL;
-	webhook_register_free(k->registration);
+	writer_free(k->writer);
+	for (size_t i = 0; i < WATCH_COUNT; i++)
+		kube_informer_free(k->informers[i]);
+	free(k->server_selector);
+	registration_fini(&k->state);
 	webhook_certs_free(k->certs);
 	free(k);
 	return NULL;
@@ -84,19 +192,23 @@ struct webhook_manager *webhook_manager_free(struct webhook_manager *k)
 void webhook_manager_set_leader(struct webhook_manager *k, bool is_leader)
 {
 	webhook_certs_set_leader(k->certs, is_leader);
-	if (k->registration)
-		webhook_register_set_leader(k->registration, is_leader);
+	k->is_leader = is_leader;
+	enqueue(k);
 }
 
 bool webhook_manager_server_was_ready(const struct webhook_manager *k)
 {
-	return webhook_register_server_was_ready(k->registration);
+	return k->state.server_was_ready;
 }
 
-void webhook_manager_stop(struct webhook_manager *k, void (*done)(void *user), void *user)
+void webhook_manager_stop(struct webhook_manager *k, void (*stopped)(void *user), void *user)
 {
-	if (k->registration)
-		webhook_register_stop(k->registration, done, user);
-	else
-		done(user);
+	if (!k->writer) {
+		stopped(user);
+		return;
+	}
+	k->state.stopping = true;
+	if (*k->spec.options->deployment)
+		enqueue(k);
+	writer_flush(k->writer, stopped, user);
 }

@@ -37,8 +37,9 @@ void webhook_manager_set_leader(struct webhook_manager *k, bool is_leader);
 /* Returns whether the Deployment options->server has had a ready pod since startup. */
 bool webhook_manager_server_was_ready(const struct webhook_manager *k);
 /*
- * Stops managing the webhook registration, if any, then calls `done`. See webhook_register_stop().
+ * Stops reconciling, and unregisters the webhooks if this pod's Deployment is deleted or scaled to
+ * 0. Then calls `stopped` once.
  */
-void webhook_manager_stop(struct webhook_manager *k, void (*done)(void *user), void *user);
+void webhook_manager_stop(struct webhook_manager *k, void (*stopped)(void *user), void *user);
 
 #endif
