@@ -78,8 +78,9 @@ struct kube_informer_spec {
 	size_t n_sources;
 	const char *ns;                              /* NULL = all */
 	const char *label_selector, *field_selector; /* or NULL */
-	bool allow_missing;                          /* do not warn about 403 or 404 */
-	uint32_t page_size;                          /* list page size; 0 means 500 */
+	const char *name;   /* the only object to watch, or NULL; replaces field_selector */
+	bool allow_missing; /* do not warn about 403 or 404 */
+	uint32_t page_size; /* list page size; 0 means 500 */
 	void (*free_value)(void *value);
 	/*
 	 * Called with `before` ahead of on_change if etcd may have been restored, because an equal
@@ -112,7 +113,10 @@ struct kube_informer_spec {
 	void *user;
 };
 
-/* Creates and starts an informer. The spec's strings and resources must outlive the informer. */
+/*
+ * Creates and starts an informer. The spec's resources and strings, except `name`, must outlive the
+ * informer.
+ */
 struct kube_informer *kube_informer_new(struct kube_client *c,
 					const struct kube_informer_spec *spec);
 struct kube_informer *kube_informer_free(struct kube_informer *i); /* frees without callbacks */

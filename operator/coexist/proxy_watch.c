@@ -63,7 +63,7 @@ struct proxy_watch *proxy_watch_new(const struct proxy_watch_spec *spec)
 		.sources = {{&kube_configmaps, kube_decode_json}},
 		.n_sources = 1,
 		.ns = KUBE_PROXY_NS,
-		.field_selector = "metadata.name=" KUBE_PROXY_CONFIG,
+		.name = KUBE_PROXY_CONFIG,
 		.free_value = kube_free_json,
 		.on_change = on_change,
 		.user = w,

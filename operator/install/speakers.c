@@ -28,7 +28,6 @@
 struct part {
 	struct install_plan plan;
 	struct kube_informer *informers[INSTALL_OBJECTS_MAX]; /* parallel to plan.objects */
-	char *selectors[INSTALL_OBJECTS_MAX];
 	char *failure;  /* the error of the last step, or NULL */
 	bool forbidden; /* The failure is a 403. */
 };
@@ -74,14 +73,13 @@ static void watch(struct speakers *s, struct part *part, const struct kube_resou
 		.sources = {{resource, kube_decode_json}},
 		.n_sources = 1,
 		.ns = resource->namespaced ? s->spec.ns : NULL,
+		.name = name,
 		.free_value = kube_free_json,
 		.on_any = on_cache_event,
 		.user = s,
 	};
 
 	install_plan_add(&part->plan, resource, name);
-	part->selectors[i] = xasprintf("metadata.name=%s", name);
-	spec.field_selector = part->selectors[i];
 	part->informers[i] = kube_informer_new(s->spec.client, &spec);
 }
 
@@ -100,7 +98,7 @@ static void watch_all(struct speakers *s)
 	struct kube_informer_spec frr = {
 		.sources = {{&kube_crds, decode_existence}},
 		.n_sources = 1,
-		.field_selector = "metadata.name=frrconfigurations.frrk8s.metallb.io",
+		.name = "frrconfigurations.frrk8s.metallb.io",
 		.free_value = free,
 		.on_any = on_cache_event,
 		.user = s,
@@ -467,10 +465,8 @@ struct speakers *speakers_new(const struct speakers_spec *spec)
 
 static void part_fini(struct part *part)
 {
-	for (size_t i = 0; i < part->plan.n_objects; i++) {
+	for (size_t i = 0; i < part->plan.n_objects; i++)
 		kube_informer_free(part->informers[i]);
-		free(part->selectors[i]);
-	}
 	install_plan_fini(&part->plan);
 	free(part->failure);
 }

@@ -30,7 +30,7 @@ struct readiness_controller {
 struct node_watch {
 	struct readiness_controller *controller;
 	struct down_node *node;
-	char *pod_selector, *lease_selector;
+	char *pod_selector;
 	struct kube_informer *pods, *lease;
 };
 
@@ -82,8 +82,7 @@ static void node_watch_start(struct readiness_controller *c, const char *name,
 {
 	struct node_watch *w = xcalloc(1, sizeof(*w));
 
-	*w = (struct node_watch){c, node, xasprintf("spec.nodeName=%s", name),
-				 xasprintf("metadata.name=%s", name)};
+	*w = (struct node_watch){c, node, xasprintf("spec.nodeName=%s", name)};
 	struct kube_informer_spec pods = {
 		.sources = {{&kube_pods, decode_pod}},
 		.n_sources = 1,
@@ -97,7 +96,7 @@ static void node_watch_start(struct readiness_controller *c, const char *name,
 		.sources = {{&kube_leases, kube_decode_json}},
 		.n_sources = 1,
 		.ns = "kube-node-lease",
-		.field_selector = w->lease_selector,
+		.name = name,
 		.free_value = kube_free_json,
 		.on_change = on_lease,
 		.on_any = on_node_event,
@@ -115,7 +114,6 @@ static void node_watch_free(struct node_watch *w)
 	kube_informer_free(w->pods);
 	kube_informer_free(w->lease);
 	free(w->pod_selector);
-	free(w->lease_selector);
 	free(w);
 }
 
@@ -243,7 +241,7 @@ static void watches_start(struct readiness_controller *c, const char *ns)
 	struct kube_informer_spec policy = {
 		.sources = {{&kube_admission_policy_bindings, kube_decode_json}},
 		.n_sources = 1,
-		.field_selector = "metadata.name=" DOWN_REPORT_POLICY,
+		.name = DOWN_REPORT_POLICY,
 		.free_value = kube_free_json,
 		.on_any = schedule,
 		.user = c,

@@ -27,7 +27,6 @@ struct cached_secret {
 
 struct webhook_certs {
 	struct webhook_certs_spec spec;
-	char *selector;
 	char *names[3];
 	struct kube_informer *informer; /* stores struct cached_secret */
 	struct serve_certdir *certdir;  /* replaces the informer with --disable-cert-rotation */
@@ -242,13 +241,12 @@ static void watch_secret(struct webhook_certs *c)
 		.sources = {{&kube_secrets, decode}},
 		.n_sources = 1,
 		.ns = o->ns,
+		.name = o->secret_name,
 		.free_value = free_value,
 		.on_any = on_cache_event,
 		.user = c,
 	};
 
-	c->selector = xasprintf("metadata.name=%s", o->secret_name);
-	spec.field_selector = c->selector;
 	c->informer = kube_informer_new(o->client, &spec);
 }
 
@@ -287,7 +285,6 @@ struct webhook_certs *webhook_certs_free(struct webhook_certs *c)
 	certs_fini(&c->current);
 	for (size_t i = 0; i < ARRAY_SIZE(c->names); i++)
 		free(c->names[i]);
-	free(c->selector);
 	secret_owner_fini(&c->owner);
 	free(c->ca_key);
 	free(c->admin_ca);

@@ -22,9 +22,8 @@ struct webhook_manager {
 	struct webhook_manager_spec spec;
 	struct webhook_certs *certs;
 	struct kube_informer *informers[WATCH_COUNT]; /* store json_object; NULL if unused */
-	char *server_selector;
-	struct writer
-		*writer; /* writes WEBHOOK_CONFIGURATION and WEBHOOK_CRD; NULL with serve_only */
+	/* Writes WEBHOOK_CONFIGURATION and WEBHOOK_CRD. NULL with options->serve_only. */
+	struct writer *writer;
 	bool is_leader;
 	struct registration state;
 };
@@ -125,13 +124,13 @@ static const char *get_trusted(void *user)
 }
 
 static struct kube_informer *watch(struct webhook_manager *k, const struct kube_resource *resource,
-				   const char *selector)
+				   const char *name)
 {
 	struct kube_informer_spec spec = {
 		.sources = {{resource, kube_decode_json}},
 		.n_sources = 1,
 		.ns = resource->namespaced ? k->spec.options->ns : NULL,
-		.field_selector = selector,
+		.name = name,
 		.free_value = kube_free_json,
 		.on_any = enqueue,
 		.user = k,
@@ -165,12 +164,10 @@ struct webhook_manager *webhook_manager_new(struct ev_loop *loop,
 		return k;
 	k->writer = writer_new(spec->options->client, &writer_spec);
 	k->informers[WATCH_CONFIGURATION] =
-		watch(k, &kube_validating_webhooks, "metadata.name=" WEBHOOK_CONFIGURATION);
-	k->informers[WATCH_CRD] = watch(k, &kube_crds, "metadata.name=" WEBHOOK_CRD);
-	if (*spec->options->server) {
-		k->server_selector = xasprintf("metadata.name=%s", spec->options->server);
-		k->informers[WATCH_SERVER] = watch(k, &kube_deployments, k->server_selector);
-	}
+		watch(k, &kube_validating_webhooks, WEBHOOK_CONFIGURATION);
+	k->informers[WATCH_CRD] = watch(k, &kube_crds, WEBHOOK_CRD);
+	if (*spec->options->server)
+		k->informers[WATCH_SERVER] = watch(k, &kube_deployments, spec->options->server);
 	enqueue(k);
 	return k;
 }
@@ -182,7 +179,6 @@ struct webhook_manager *webhook_manager_free(struct webhook_manager *k)
 	writer_free(k->writer);
 	for (size_t i = 0; i < WATCH_COUNT; i++)
 		kube_informer_free(k->informers[i]);
-	free(k->server_selector);
 	registration_fini(&k->state);
 	webhook_certs_free(k->certs);
 	free(k);

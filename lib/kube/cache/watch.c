@@ -38,6 +38,9 @@ struct kube_watch *kube_watch_new(const struct kube_informer_spec *spec,
 
 	assert(spec->n_sources > 0 && spec->n_sources <= KUBE_SOURCES_MAX);
 	w->spec = *spec;
+	if (spec->name)
+		w->spec.field_selector = w->name_selector =
+			xasprintf("metadata.name=%s", spec->name);
 	w->hooks = *hooks;
 	w->store = spec->store ? spec->store : kube_store_new(spec->free_value);
 	w->must_list = true;
@@ -64,6 +67,7 @@ struct kube_watch *kube_watch_free(struct kube_watch *w)
 	buf_fini(&w->path);
 	free(w->resource_version);
 	free(w->continue_token);
+	free(w->name_selector);
 	free(w->error);
 	free(w);
 	return NULL;

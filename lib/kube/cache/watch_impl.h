@@ -13,6 +13,7 @@ struct pb_message;
 
 struct kube_watch {
 	struct kube_informer_spec spec;
+	char *name_selector; /* the field selector for spec.name, or NULL */
 	struct kube_watch_hooks hooks;
 	struct kube_store *store;
 	size_t source; /* index in spec.sources */

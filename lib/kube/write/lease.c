@@ -23,7 +23,6 @@ struct kube_lease {
 	struct kube_lease_spec spec; /* ns and name are copies */
 	struct kube_call *call;
 	struct kube_informer *informer; /* NULL unless spec.watch is set */
-	char *selector;
 	ev_timer timer;
 	bool notified_leader; /* on_started was called, on_stopped not yet */
 	char *notified_holder;
@@ -152,13 +151,12 @@ static void watch(struct kube_lease *l)
 		.sources = {{&kube_leases, kube_decode_json}},
 		.n_sources = 1,
 		.ns = l->spec.ns,
+		.name = l->spec.name,
 		.free_value = kube_free_json,
 		.on_change = on_change,
 		.user = l,
 	};
 
-	l->selector = xasprintf("metadata.name=%s", l->spec.name);
-	spec.field_selector = l->selector;
 	l->informer = kube_informer_new(l->client, &spec);
 }
 
@@ -208,7 +206,6 @@ struct kube_lease *kube_lease_free(struct kube_lease *l)
 	if (!l)
 		return NULL;
 	kube_informer_free(l->informer);
-	free(l->selector);
 	kube_client_cancel(l->call);
 	ev_timer_stop(kube_client_loop(l->client), &l->timer);
 	kube_elect_free(l->elect);

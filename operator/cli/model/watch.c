@@ -22,7 +22,6 @@ struct fact_watch_source {
 	struct fact_watch *w;
 	enum fact fact;
 	const struct fact_source *source;
-	char *selector; /* field selector for a single object */
 	struct kube_informer *informer;
 	bool changed;
 };
@@ -98,6 +97,7 @@ static void source_start(struct fact_watch_source *s)
 		.sources = {{s->source->resource, kube_decode_json, .protobuf = true}},
 		.n_sources = 1,
 		.ns = fact_source_ns(s->source, s->w->facts.ns),
+		.name = s->source->name,
 		.field_selector = s->source->selector,
 		.label_selector = s->source->labels,
 		.free_value = kube_free_json,
@@ -112,10 +112,6 @@ static void source_start(struct fact_watch_source *s)
 	if (s->source->resource == &kube_endpointslices) /* fallback for Kubernetes < 1.21 */
 		spec.sources[spec.n_sources++] = (struct kube_source){
 			&kube_endpointslices_v1beta1, kube_decode_json, .protobuf = true};
-	if (s->source->name) {
-		free(s->selector);
-		spec.field_selector = s->selector = xasprintf("metadata.name=%s", s->source->name);
-	}
 	s->changed = true;
 	s->informer = kube_informer_new(s->w->client, &spec);
 }
@@ -311,8 +307,6 @@ struct fact_watch *fact_watch_free(struct fact_watch *w)
 	ev_timer_stop(w->loop, &w->debounce);
 	ev_timer_stop(w->loop, &w->tick);
 	disconnect(w);
-	for (size_t i = 0; i < w->n_sources; i++)
-		free(w->sources[i].selector);
 	facts_fini(&w->facts);
 	free(w->problem);
 	free(w->server);

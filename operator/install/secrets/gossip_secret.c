@@ -34,7 +34,7 @@ struct cached_secret {
 
 struct gossip_secret {
 	struct gossip_secret_spec spec;
-	char *keys_name, *selectors[2];
+	char *keys_name;
 	struct kube_informer *gossip, *keys; /* store struct cached_secret */
 	struct writer *writer;               /* keyed by Secret name */
 	struct secret_owner keys_owner;
@@ -204,14 +204,13 @@ static void *decode_ring(struct json_object *o, struct err *err)
 	return cached_secret_new(o, gossip_keys_ring(o));
 }
 
-static struct kube_informer *watch(struct gossip_secret *m, const char *selector,
-				   kube_decode_fn decode)
+static struct kube_informer *watch(struct gossip_secret *m, const char *name, kube_decode_fn decode)
 {
 	struct kube_informer_spec spec = {
 		.sources = {{&kube_secrets, decode}},
 		.n_sources = 1,
 		.ns = m->spec.ns,
-		.field_selector = selector,
+		.name = name,
 		.free_value = free,
 		.on_any = on_cache_event,
 		.user = m,
@@ -236,11 +235,9 @@ struct gossip_secret *gossip_secret_new(const struct gossip_secret_spec *spec)
 	m->spec = *spec;
 	m->keys_owner.name = spec->keys_owner;
 	m->keys_name = xasprintf("%s" GOSSIP_KEYS_SUFFIX, spec->name);
-	m->selectors[0] = xasprintf("metadata.name=%s", spec->name);
-	m->selectors[1] = xasprintf("metadata.name=%s", m->keys_name);
 	m->writer = writer_new(spec->client, &writer_spec);
-	m->gossip = watch(m, m->selectors[0], decode_current);
-	m->keys = watch(m, m->selectors[1], decode_ring);
+	m->gossip = watch(m, spec->name, decode_current);
+	m->keys = watch(m, m->keys_name, decode_ring);
 	return m;
 }
 
@@ -252,8 +249,6 @@ struct gossip_secret *gossip_secret_free(struct gossip_secret *m)
 	kube_informer_free(m->gossip);
 	kube_informer_free(m->keys);
 	free(m->keys_name);
-	free(m->selectors[0]);
-	free(m->selectors[1]);
 	secret_owner_fini(&m->keys_owner);
 	free(m->owner);
 	free(m);
