@@ -225,6 +225,37 @@ int ip_cmp(const struct ip *a, const struct ip *b)
 	return (c > 0) - (c < 0);
 }
 
+int ip_item_cmp(const void *a, const void *b)
+{
+	return ip_cmp(a, b);
+}
+
+/* Counts the elements whose comparison with `ip` gives less than `limit`. */
+static size_t count_below(const void *items, size_t n, size_t size, const struct ip *ip, int limit)
+{
+	size_t low = 0, high = n;
+
+	while (low < high) {
+		size_t mid = low + (high - low) / 2;
+
+		if (ip_item_cmp((const char *)items + mid * size, ip) < limit)
+			low = mid + 1;
+		else
+			high = mid;
+	}
+	return low;
+}
+
+size_t ip_lower_bound(const void *items, size_t n, size_t size, const struct ip *ip)
+{
+	return count_below(items, n, size, ip, 0);
+}
+
+size_t ip_upper_bound(const void *items, size_t n, size_t size, const struct ip *ip)
+{
+	return count_below(items, n, size, ip, 1);
+}
+
 bool ip_is_link_local(const struct ip *ip)
 {
 	if (ip->family == IP_V4)

@@ -7,13 +7,6 @@
 
 #include "lib/config/build.h"
 
-static int span_cmp(const void *x, const void *y)
-{
-	const struct config_span *a = x, *b = y;
-
-	return ip_cmp(&a->range.first, &b->range.first);
-}
-
 void build_spans(struct build *b)
 {
 	const struct config *cfg = b->cfg;
@@ -30,7 +23,7 @@ void build_spans(struct build *b)
 				(struct config_span){cfg->pools[i].ranges[j].range, &cfg->pools[i],
 						     cfg->pools[i].ranges[j].text};
 	if (n > 1)
-		qsort(spans, n, sizeof(*spans), span_cmp);
+		qsort(spans, n, sizeof(*spans), ip_item_cmp);
 	b->cfg->spans = spans;
 	b->cfg->n_spans = n;
 }
@@ -38,17 +31,7 @@ void build_spans(struct build *b)
 /* Counts the pool address ranges that start at or before `ip`. */
 static size_t count_upto(const struct config *cfg, const struct ip *ip)
 {
-	size_t low = 0, high = cfg->n_spans;
-
-	while (low < high) {
-		size_t mid = low + (high - low) / 2;
-
-		if (ip_cmp(&cfg->spans[mid].range.first, ip) <= 0)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return low;
+	return ip_upper_bound(cfg->spans, cfg->n_spans, sizeof(*cfg->spans), ip);
 }
 
 const struct config_pool *config_pool_of(const struct config *cfg, const struct ip *ip)

@@ -12,7 +12,7 @@
 #define LEVELS 5 /* 64^5 ranges */
 
 struct span {
-	struct ip first, last;
+	struct ip first, last; /* must be first, for ip_item_cmp() */
 	struct pool_work *pool;
 	const struct config_range *range;
 };
@@ -51,33 +51,10 @@ static size_t accepted_below(const struct accepted *k, size_t i)
 	return SIZE_MAX;
 }
 
-static int span_cmp(const void *x, const void *y)
-{
-	const struct span *a = x, *b = y;
-
-	return ip_cmp(&a->first, &b->first);
-}
-
-/* Counts the address ranges in the sorted array `spans` that start at or before `ip`. */
-static size_t count_upto(const struct span *spans, size_t n, const struct ip *ip)
-{
-	size_t low = 0;
-
-	while (low < n) {
-		size_t mid = low + (n - low) / 2;
-
-		if (ip_cmp(&spans[mid].first, ip) <= 0)
-			low = mid + 1;
-		else
-			n = mid;
-	}
-	return low;
-}
-
 static const struct span *find_overlap(const struct span *spans, size_t n,
 				       const struct accepted *accepted, const struct ip_range *r)
 {
-	size_t i = accepted_below(accepted, count_upto(spans, n, &r->last));
+	size_t i = accepted_below(accepted, ip_upper_bound(spans, n, sizeof(*spans), &r->last));
 
 	return i != SIZE_MAX && ip_cmp(&spans[i].last, &r->first) >= 0 ? &spans[i] : NULL;
 }
@@ -106,7 +83,7 @@ static void work_init(struct build *b, struct work *w)
 				(struct span){r->range.first, r->range.last, &b->pools[i], r};
 		}
 	if (n > 1)
-		qsort(w->spans, n, sizeof(*w->spans), span_cmp);
+		qsort(w->spans, n, sizeof(*w->spans), ip_item_cmp);
 	size = n + 1;
 	for (int l = 0; l < LEVELS; l++) {
 		size = size / 64 + 1;
@@ -161,7 +138,7 @@ static bool check_pool(struct build *b, const struct work *w, const struct pool_
 	for (size_t i = 0; i < n; i++)
 		own[i] = w->spans[span_index[i]];
 	if (n > 1)
-		qsort(own, n, sizeof(*own), span_cmp);
+		qsort(own, n, sizeof(*own), ip_item_cmp);
 	for (size_t i = 1; i < n; i++)
 		if (ip_cmp(&own[i - 1].last, &own[i].first) >= 0)
 			return reject(b, p, (size_t)(own[i].range - p->out->ranges), &own[i - 1]);

@@ -52,22 +52,6 @@ struct allocation *allocator_lookup(const struct allocator *a, const char *key)
 
 /* ---- addresses by sharing key ---- */
 
-/* Returns the index of the group's first IP that is >= ip, or s->n if there is none. */
-static size_t sharing_group_position(const struct sharing_group *s, const struct ip *ip)
-{
-	size_t lo = 0, hi = s->n;
-
-	while (lo < hi) {
-		size_t mid = lo + (hi - lo) / 2;
-
-		if (ip_cmp(&s->items[mid], ip) < 0)
-			lo = mid + 1;
-		else
-			hi = mid;
-	}
-	return lo;
-}
-
 static void sharing_group_add(struct allocator *a, const char *key, const struct ip *ip)
 {
 	struct sharing_group *s = table_find(&a->sharing_groups, key);
@@ -76,7 +60,7 @@ static void sharing_group_add(struct allocator *a, const char *key, const struct
 		s = xcalloc(1, sizeof(*s));
 		table_set(&a->sharing_groups, key, s);
 	}
-	size_t at = sharing_group_position(s, ip);
+	size_t at = ip_lower_bound(s->items, s->n, sizeof(*s->items), ip);
 
 	ARRAY_GROW(s->items, s->n, s->cap);
 	memmove(&s->items[at + 1], &s->items[at], (s->n - at) * sizeof(*s->items));
@@ -93,7 +77,7 @@ static void sharing_group_free(struct sharing_group *s)
 static void sharing_group_del(struct allocator *a, const char *key, const struct ip *ip)
 {
 	struct sharing_group *s = table_find(&a->sharing_groups, key);
-	size_t at = sharing_group_position(s, ip);
+	size_t at = ip_lower_bound(s->items, s->n, sizeof(*s->items), ip);
 
 	assert(at < s->n && ip_eq(&s->items[at], ip));
 	s->n--;

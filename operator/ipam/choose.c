@@ -98,16 +98,8 @@ static bool lowest_shared(const struct allocator *a, const struct alloc_service 
 			  const struct pool *p, const struct sharing_group *s,
 			  const struct ip_range *range, struct ip *out)
 {
-	size_t lo = 0, hi = s->n;
+	size_t lo = ip_lower_bound(s->items, s->n, sizeof(*s->items), &range->first);
 
-	while (lo < hi) {
-		size_t mid = lo + (hi - lo) / 2;
-
-		if (ip_cmp(&s->items[mid], &range->first) < 0)
-			lo = mid + 1;
-		else
-			hi = mid;
-	}
 	for (; lo < s->n && ip_cmp(&s->items[lo], &range->last) <= 0; lo++) {
 		const struct ip *ip = &s->items[lo];
 

@@ -6,7 +6,7 @@
 #include "operator/ipam/allocator_impl.h"
 
 struct claim {
-	/* Must be the first member, so that claim_cmp() can compare a claim with a plain IP. */
+	/* Must be the first member, so that ip_item_cmp() can compare a claim with a plain IP. */
 	struct ip ip;
 	struct list link; /* in claimed_ip.claims while indexed */
 	const struct claim_set *set;
@@ -30,11 +30,6 @@ struct claimed_ip {
 	struct list claims;
 	size_t n_blocking; /* claims other than CLAIM_FORMER */
 };
-
-static int claim_cmp(const void *a, const void *b)
-{
-	return ip_cmp(a, b);
-}
 
 static struct claimed_ip *claimed_find(const struct allocator *a, const struct ip *ip)
 {
@@ -125,7 +120,7 @@ static struct claim_set *set_new(const struct alloc_service *svc, enum alloc_cla
 		set->items[i] = (struct claim){.ip = ips[i],
 					       .set = set,
 					       .tenure = ip_history_tenure(svc->history, &ips[i])};
-	qsort(set->items, n, sizeof(*set->items), claim_cmp);
+	qsort(set->items, n, sizeof(*set->items), ip_item_cmp);
 	for (size_t i = 0; i < n; i++)
 		if (i == 0 || !ip_eq(&set->items[i].ip, &set->items[set->n - 1].ip))
 			set->items[set->n++] = set->items[i];
@@ -164,7 +159,7 @@ bool allocator_claim(struct allocator *a, const struct alloc_service *svc, enum 
 
 		released =
 			!is_allocated_to(a, svc->key, ip) &&
-			!(set && bsearch(ip, set->items, set->n, sizeof(*set->items), claim_cmp));
+			!(set && bsearch(ip, set->items, set->n, sizeof(*set->items), ip_item_cmp));
 	}
 	set_free(old);
 	return released;
@@ -321,16 +316,8 @@ bool allocator_check_claims(const struct allocator *a, const struct alloc_servic
 static size_t count_unallocated(const struct allocator *a, const struct claim_set *set,
 				const struct ip_range *range)
 {
-	size_t lo = 0, hi = set->n, n = 0;
+	size_t lo = ip_lower_bound(set->items, set->n, sizeof(*set->items), &range->first), n = 0;
 
-	while (lo < hi) {
-		size_t mid = lo + (hi - lo) / 2;
-
-		if (ip_cmp(&set->items[mid].ip, &range->first) < 0)
-			lo = mid + 1;
-		else
-			hi = mid;
-	}
 	for (; lo < set->n && ip_cmp(&set->items[lo].ip, &range->last) <= 0; lo++)
 		n += !table_find_n(&a->addresses, &set->items[lo].ip, sizeof(struct ip));
 	return n;

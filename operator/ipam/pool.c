@@ -12,11 +12,6 @@
 
 #define CAPACITY_BITS_MAX 62u /* A prefix with this many host bits counts as unlimited. */
 
-static int range_cmp(const void *a, const void *b)
-{
-	return ip_cmp(&((const struct ip_range *)a)->first, &((const struct ip_range *)b)->first);
-}
-
 /* Copy, sort and merge spec.avoidAddresses. */
 static void load_avoid(struct pool *p)
 {
@@ -27,7 +22,7 @@ static void load_avoid(struct pool *p)
 		return;
 	p->avoid = xreallocarray(NULL, cfg->n_avoid, sizeof(*p->avoid));
 	memcpy(p->avoid, cfg->avoid, cfg->n_avoid * sizeof(*p->avoid));
-	qsort(p->avoid, cfg->n_avoid, sizeof(*p->avoid), range_cmp);
+	qsort(p->avoid, cfg->n_avoid, sizeof(*p->avoid), ip_item_cmp);
 	for (size_t i = 1; i < cfg->n_avoid; i++) {
 		struct ip_range *last = &p->avoid[n];
 
@@ -164,20 +159,10 @@ bool pool_is_avoided(const struct pool *p, const struct ip *ip)
 
 const char *node_ips_find(const struct node_ips *nodes, const struct ip *ip)
 {
-	size_t lo = 0, hi = nodes->n;
+	const struct ip *found =
+		nodes->n > 0 ? bsearch(ip, nodes->items, nodes->n, sizeof(*ip), ip_item_cmp) : NULL;
 
-	while (lo < hi) {
-		size_t mid = lo + (hi - lo) / 2;
-		int c = ip_cmp(&nodes->items[mid], ip);
-
-		if (c == 0)
-			return nodes->names[mid];
-		if (c < 0)
-			lo = mid + 1;
-		else
-			hi = mid;
-	}
-	return NULL;
+	return found ? nodes->names[found - nodes->items] : NULL;
 }
 
 /* Reports whether ip is excluded. If so, *last is the end of the excluded segment. */

@@ -7,24 +7,10 @@
 #include "metallb/xalloc.h"
 #include "operator/ipam/choose.h"
 
-static int range_entry_cmp(const void *a, const void *b)
-{
-	return ip_cmp(&((const struct range_entry *)a)->range.first,
-		      &((const struct range_entry *)b)->range.first);
-}
-
 const struct range_entry *allocator_find_range(const struct allocator *a, const struct ip *ip)
 {
-	size_t lo = 0, hi = a->n_ranges;
+	size_t lo = ip_upper_bound(a->range_index, a->n_ranges, sizeof(*a->range_index), ip);
 
-	while (lo < hi) {
-		size_t mid = lo + (hi - lo) / 2;
-
-		if (ip_cmp(&a->range_index[mid].range.first, ip) <= 0)
-			lo = mid + 1;
-		else
-			hi = mid;
-	}
 	if (lo == 0 || ip_cmp(&a->range_index[lo - 1].range.last, ip) < 0)
 		return NULL;
 	return &a->range_index[lo - 1];
@@ -112,7 +98,7 @@ static void build_pools(struct allocator *a, const struct config *cfg)
 				(struct range_entry){p->cfg->ranges[j].range, p, j};
 		index_pool(a, p);
 	}
-	qsort(a->range_index, a->n_ranges, sizeof(*a->range_index), range_entry_cmp);
+	qsort(a->range_index, a->n_ranges, sizeof(*a->range_index), ip_item_cmp);
 	pool_list_sort(&a->selector);
 	table_for_each (&a->by_ns, e) {
 		pool_list_sort(e->value);
@@ -159,14 +145,9 @@ void allocator_set_config(struct allocator *a, const struct config *cfg)
 }
 
 struct named_ip {
-	struct ip ip;
+	struct ip ip; /* must be first, for ip_item_cmp() */
 	const char *name;
 };
-
-static int named_ip_cmp(const void *a, const void *b)
-{
-	return ip_cmp(&((const struct named_ip *)a)->ip, &((const struct named_ip *)b)->ip);
-}
 
 static void nodes_fini(struct node_ips *nodes)
 {
@@ -185,7 +166,7 @@ void allocator_set_nodes(struct allocator *a, const struct ip *ips, const char *
 	nodes_fini(&a->nodes);
 	for (size_t i = 0; i < n; i++)
 		sorted[i] = (struct named_ip){ips[i], names[i]};
-	qsort(sorted, n, sizeof(*sorted), named_ip_cmp);
+	qsort(sorted, n, sizeof(*sorted), ip_item_cmp);
 	if (n > 0) {
 		a->nodes.items = xcalloc(n, sizeof(*a->nodes.items));
 		a->nodes.names = xcalloc(n, sizeof(*a->nodes.names));
