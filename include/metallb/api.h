@@ -414,6 +414,8 @@ struct configmap {
  */
 struct api_object *api_decode(enum api_kind kind, struct json_object *json, struct err *err);
 struct api_object *api_object_free(struct api_object *obj); /* Accepts and returns NULL. */
+/* The qsort() comparator that sorts an array of object pointers by name. */
+int api_object_name_cmp(const void *a, const void *b);
 
 /*
  * Sets the kubernetes.io/metadata.name label to the Namespace's name, as API servers do since

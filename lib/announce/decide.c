@@ -42,13 +42,6 @@ const char *announce_reason_text(enum announce_reason reason)
 
 /* ---- the view: cluster state shared by all Services' decisions ---- */
 
-static int node_cmp(const void *pa, const void *pb)
-{
-	const struct node *const *a = pa, *const *b = pb;
-
-	return strcmp((*a)->obj.meta.name, (*b)->obj.meta.name);
-}
-
 static int node_name_cmp(const void *name, const void *p)
 {
 	const struct node *const *node = p;
@@ -118,7 +111,7 @@ struct announce_view *announce_view_new(const struct announce_options *opt,
 	for (size_t i = 0; i < inputs->n_nodes; i++)
 		nodes.items[i] = inputs->nodes[i];
 	if (nodes.n > 1)
-		qsort(nodes.items, nodes.n, sizeof(*nodes.items), node_cmp);
+		qsort(nodes.items, nodes.n, sizeof(*nodes.items), api_object_name_cmp);
 	view->node_reason = node_ineligible_reason(view, node_find(&nodes, opt->node));
 	for (size_t i = 0; i < inputs->interfaces.n; i++)
 		names[i] = arena_strdup(a, inputs->interfaces.items[i]);

@@ -180,11 +180,6 @@ bool decode_list_size(struct decoder *d, json_object *value, size_t *n)
 	return true;
 }
 
-static int kv_cmp(const void *a, const void *b)
-{
-	return strcmp(((const struct kv *)a)->key, ((const struct kv *)b)->key);
-}
-
 /* kubectl's last-applied annotation is dropped because it is unused and can be large. */
 #define LAST_APPLIED "kubectl.kubernetes.io/last-applied-configuration"
 
@@ -214,7 +209,7 @@ bool decode_map(struct decoder *d, json_object *value, struct labels *out)
 		decode_leave(d, mark);
 	}
 	if (i > 1)
-		qsort(items, i, sizeof(*items), kv_cmp);
+		qsort(items, i, sizeof(*items), strs_item_cmp);
 	*out = (struct labels){items, i};
 	return true;
 }

@@ -178,6 +178,13 @@ struct api_object *api_decode(enum api_kind kind, struct json_object *json, stru
 	return obj;
 }
 
+int api_object_name_cmp(const void *a, const void *b)
+{
+	const struct api_object *const *x = a, *const *y = b;
+
+	return strcmp((*x)->meta.name, (*y)->meta.name);
+}
+
 struct api_object *api_object_free(struct api_object *obj)
 {
 	if (obj)

@@ -2,7 +2,7 @@
  * Label selectors with apimachinery's semantics: matching, validation (LabelSelectorAsSelector),
  * and the canonical string form (labels.Selector). Also validates label keys and values.
  */
-#include <stdlib.h>
+#include <assert.h>
 #include <string.h>
 
 #include "lib/api/metallb_kinds.h"
@@ -27,20 +27,10 @@ enum selector_op selector_op_parse(const char *text)
 
 const char *labels_get(const struct labels *l, const char *key)
 {
-	size_t low = 0, high = l->n;
+	const struct kv *found = strs_item_find(l->items, l->n, sizeof(*l->items), key);
 
-	while (low < high) {
-		size_t mid = low + (high - low) / 2;
-		int c = strcmp(l->items[mid].key, key);
-
-		if (c == 0)
-			return l->items[mid].value;
-		if (c < 0)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return NULL;
+	static_assert(offsetof(struct kv, key) == 0, "");
+	return found ? found->value : NULL;
 }
 
 bool labels_equal(const struct labels *a, const struct labels *b)

@@ -8,6 +8,11 @@ int strs_item_cmp(const void *a, const void *b)
 	return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
+const void *strs_item_find(const void *items, size_t n, size_t size, const char *s)
+{
+	return n > 0 ? bsearch(&s, items, n, size, strs_item_cmp) : NULL;
+}
+
 bool strs_contains(const struct strs *list, const char *s)
 {
 	for (size_t i = 0; i < list->n; i++)
@@ -18,7 +23,7 @@ bool strs_contains(const struct strs *list, const char *s)
 
 bool strs_bsearch(const struct strs *sorted, const char *s)
 {
-	return sorted->n > 0 && bsearch(&s, sorted->items, sorted->n, sizeof(s), strs_item_cmp);
+	return strs_item_find(sorted->items, sorted->n, sizeof(s), s);
 }
 
 bool strs_equal(const struct strs *a, const struct strs *b)

@@ -29,11 +29,6 @@ static bool check_profile(struct build *b, const struct bfdprofile *p)
 	       in_range(b, p, "spec.minimumTtl", p->minimum_ttl, 1, 254);
 }
 
-static int by_name(const void *a, const void *b)
-{
-	return strcmp(((const struct config_bfd *)a)->name, ((const struct config_bfd *)b)->name);
-}
-
 void build_bfds(struct build *b)
 {
 	const struct api_object **order = build_sort_by_age(b, b->objs->bfds, b->objs->n_bfds);
@@ -59,7 +54,7 @@ void build_bfds(struct build *b)
 		n++;
 	}
 	if (n > 1)
-		qsort(out, n, sizeof(*out), by_name);
+		qsort(out, n, sizeof(*out), strs_item_cmp);
 	b->cfg->bfds = out;
 	b->cfg->n_bfds = n;
 }

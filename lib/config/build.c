@@ -8,11 +8,6 @@
 #include "lib/config/build.h"
 #include "metallb/xalloc.h"
 
-static int peer_cmp(const void *x, const void *y)
-{
-	return strcmp(((const struct config_peer *)x)->name, ((const struct config_peer *)y)->name);
-}
-
 static int adv_cmp(const void *x, const void *y)
 {
 	return strcmp((*(const struct config_bgpadv *const *)x)->name,
@@ -28,7 +23,7 @@ static void emit_peers(struct build *b)
 		if (!b->peers[i].rejected)
 			out[n++] = *b->peers[i].out;
 	if (n > 1)
-		qsort(out, n, sizeof(*out), peer_cmp);
+		qsort(out, n, sizeof(*out), strs_item_cmp);
 	b->cfg->peers = out;
 	b->cfg->n_peers = n;
 }

@@ -127,13 +127,6 @@ static struct l2_work build_l2adv(struct build *b, struct table *classes,
 	return (struct l2_work){out, class_of(b, classes, in, nodes)};
 }
 
-static int by_name(const void *x, const void *y)
-{
-	const struct api_object *const *a = x, *const *b = y;
-
-	return strcmp((*a)->meta.name, (*b)->meta.name);
-}
-
 void build_l2advs(struct build *b)
 {
 	size_t n = b->objs->n_l2advs, m = 0;
@@ -143,7 +136,7 @@ void build_l2advs(struct build *b)
 	struct table classes, seen;
 
 	if (n > 1)
-		qsort(order, n, sizeof(*order), by_name);
+		qsort(order, n, sizeof(*order), api_object_name_cmp);
 	table_init(&classes);
 	table_init(&seen);
 	for (size_t i = 0; i < n; i++) {

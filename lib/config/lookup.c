@@ -124,42 +124,22 @@ const struct config_span *config_find_overlap(const struct config *cfg, const st
 	return NULL;
 }
 
-/* Binary search in an array of structs sorted by name. The name must be the first member. */
-static const void *find(const void *items, size_t n, size_t size, const char *name)
-{
-	size_t low = 0, high = n;
-
-	while (low < high) {
-		size_t mid = low + (high - low) / 2;
-		const char *const *at = (const void *)((const char *)items + mid * size);
-		int c = strcmp(*at, name);
-
-		if (c == 0)
-			return at;
-		if (c < 0)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return NULL;
-}
-
 const struct config_pool *config_find_pool(const struct config *cfg, const char *name)
 {
 	static_assert(offsetof(struct config_pool, name) == 0, "");
-	return find(cfg->pools, cfg->n_pools, sizeof(*cfg->pools), name);
+	return strs_item_find(cfg->pools, cfg->n_pools, sizeof(*cfg->pools), name);
 }
 
 const struct config_peer *config_find_peer(const struct config *cfg, const char *name)
 {
 	static_assert(offsetof(struct config_peer, name) == 0, "");
-	return find(cfg->peers, cfg->n_peers, sizeof(*cfg->peers), name);
+	return strs_item_find(cfg->peers, cfg->n_peers, sizeof(*cfg->peers), name);
 }
 
 const struct config_bfd *config_find_bfd(const struct config *cfg, const char *name)
 {
 	static_assert(offsetof(struct config_bfd, name) == 0, "");
-	return find(cfg->bfds, cfg->n_bfds, sizeof(*cfg->bfds), name);
+	return strs_item_find(cfg->bfds, cfg->n_bfds, sizeof(*cfg->bfds), name);
 }
 
 bool config_ip_is_buggy(const struct ip *ip)

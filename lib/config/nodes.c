@@ -8,13 +8,6 @@
 #include "lib/config/build.h"
 #include "metallb/xalloc.h"
 
-static int node_cmp(const void *x, const void *y)
-{
-	const struct node *const *a = x, *const *b = y;
-
-	return strcmp((*a)->obj.meta.name, (*b)->obj.meta.name);
-}
-
 void nodes_init(struct build *b)
 {
 	struct node_cache *c = &b->nodes;
@@ -23,7 +16,7 @@ void nodes_init(struct build *b)
 	const struct labels **labels;
 
 	if (n > 1)
-		qsort(sorted, n, sizeof(*sorted), node_cmp);
+		qsort(sorted, n, sizeof(*sorted), api_object_name_cmp);
 	c->names = arena_calloc(b->arena, n, sizeof(*c->names));
 	labels = arena_calloc(b->scratch, n, sizeof(*labels));
 	for (size_t i = 0; i < n; i++) {

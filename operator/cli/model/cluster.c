@@ -15,13 +15,6 @@ const void *cluster_list(const struct cluster *s, enum api_kind kind, size_t *n)
 	return s->lists.items[kind];
 }
 
-static int node_cmp(const void *pa, const void *pb)
-{
-	const struct node *const *a = pa, *const *b = pb;
-
-	return strcmp((*a)->obj.meta.name, (*b)->obj.meta.name);
-}
-
 static void build_config(struct cluster *s)
 {
 	const struct fact_result *r = s->f->results;
@@ -34,7 +27,7 @@ static void build_config(struct cluster *s)
 	};
 
 	s->nodes = cluster_list(s, API_NODE, &s->n_nodes);
-	qsort(s->lists.items[API_NODE], s->n_nodes, sizeof(void *), node_cmp);
+	qsort(s->lists.items[API_NODE], s->n_nodes, sizeof(void *), api_object_name_cmp);
 	for (size_t i = 0; i < s->n_nodes; i++)
 		table_set(&s->node_by_name, s->nodes[i]->obj.meta.name,
 			  (void *)(uintptr_t)s->nodes[i]);
