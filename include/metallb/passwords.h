@@ -32,4 +32,7 @@ bool passwords_are_copied(const struct objects *objs, const struct secret *copy)
  */
 void passwords_unpack(const struct secret *copy, struct arena *a, struct objects *objs);
 
+/* Returns the Secret with this name (borrowed), or NULL. */
+const struct secret *passwords_find_secret(const struct objects *objs, const char *name);
+
 #endif

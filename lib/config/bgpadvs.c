@@ -170,18 +170,6 @@ static bool build_adv(struct build *b, struct adv_work *w)
 	return true;
 }
 
-static bool selects_local_node(struct build *b, const struct bgpadvertisement *in)
-{
-	struct err err;
-
-	if (!*b->opt->node || in->node_selectors.n == 0)
-		return true;
-	for (size_t i = 0; i < in->node_selectors.n; i++)
-		if (!selector_check(&in->node_selectors.items[i], &err))
-			return true;
-	return strs_bsearch(&nodes_select(b, &in->node_selectors)->names, b->opt->node);
-}
-
 void build_bgpadvs(struct build *b)
 {
 	size_t n = b->objs->n_bgpadvs;
@@ -194,7 +182,8 @@ void build_bgpadvs(struct build *b)
 		struct adv_work *w = &b->advs[b->n_advs];
 
 		*w = (struct adv_work){.in = (const void *)order[i]};
-		if (!selects_local_node(b, w->in) || !check_adv(b, w->in) || !build_adv(b, w))
+		if (!nodes_select_local(b, &w->in->node_selectors) || !check_adv(b, w->in) ||
+		    !build_adv(b, w))
 			continue;
 		w->class = class_of(&classes, w);
 		b->n_advs++;

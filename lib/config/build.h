@@ -162,6 +162,11 @@ void nodes_fini(struct build *b);
  * valid. The build owns the result.
  */
 const struct node_set *nodes_select(struct build *b, const struct selectors *s);
+/*
+ * Reports whether the selectors match the local node, opt->node. Also returns true if opt->node is
+ * empty, or if a selector is invalid so that the caller's validation reports the error.
+ */
+bool nodes_select_local(struct build *b, const struct selectors *s);
 /* Reports whether two node sets intersect. */
 bool node_sets_intersect(const struct build *b, const struct node_set *x, const struct node_set *y);
 

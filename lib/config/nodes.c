@@ -96,3 +96,15 @@ bool node_sets_intersect(const struct build *b, const struct node_set *x, const 
 			return true;
 	return false;
 }
+
+bool nodes_select_local(struct build *b, const struct selectors *s)
+{
+	struct err err;
+
+	if (!*b->opt->node || s->n == 0)
+		return true;
+	for (size_t i = 0; i < s->n; i++)
+		if (!selector_check(&s->items[i], &err))
+			return true;
+	return strs_bsearch(&nodes_select(b, s)->names, b->opt->node);
+}

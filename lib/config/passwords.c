@@ -25,7 +25,7 @@ static const struct secret_item *find_item(const struct secret *s, const char *k
 	return NULL;
 }
 
-static const struct secret *find_secret(const struct objects *objs, const char *name)
+const struct secret *passwords_find_secret(const struct objects *objs, const char *name)
 {
 	for (size_t i = 0; i < objs->n_secrets; i++)
 		if (strcmp(objs->secrets[i]->obj.meta.name, name) == 0)
@@ -66,7 +66,7 @@ bool passwords_patch(const struct objects *objs, const struct secret *copy, stru
 
 		if (!*name || is_referenced(objs, i, name))
 			continue;
-		pack(find_secret(objs, name), &value);
+		pack(passwords_find_secret(objs, name), &value);
 		if (existing && existing->len == value.len &&
 		    (value.len == 0 || memcmp(existing->value, value.data, value.len) == 0))
 			continue;

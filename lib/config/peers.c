@@ -67,19 +67,11 @@ static const char *copy_password(struct build *b, const struct bgppeer *p, const
 	return copy_str(b->arena, password);
 }
 
-static const struct secret *find_secret(const struct build *b, const char *name)
-{
-	for (size_t i = 0; i < b->objs->n_secrets; i++)
-		if (strcmp(b->objs->secrets[i]->obj.meta.name, name) == 0)
-			return b->objs->secrets[i];
-	return NULL;
-}
-
 static bool check_secret(struct build *b, const struct bgppeer *p, struct config_peer *out)
 {
 	static const char field[] = "spec.passwordSecret";
 	const char *name = p->password_secret_name;
-	const struct secret *secret = find_secret(b, name);
+	const struct secret *secret = passwords_find_secret(b->objs, name);
 
 	if (!secret)
 		return build_reject_transient(b, &p->obj, field, "Secret %s not found", name);
@@ -159,22 +151,6 @@ static bool build_peer(struct build *b, const struct bgppeer *p, struct config_p
 	return true;
 }
 
-/*
- * Reports whether the peer's nodeSelectors match the local node, opt->node. Also returns true if
- * opt->node is empty, or if a selector is invalid so that build_peer() reports the error.
- */
-static bool selects_local_node(struct build *b, const struct bgppeer *p)
-{
-	struct err err;
-
-	if (!*b->opt->node || p->node_selectors.n == 0)
-		return true;
-	for (size_t i = 0; i < p->node_selectors.n; i++)
-		if (!selector_check(&p->node_selectors.items[i], &err))
-			return true;
-	return strs_bsearch(&nodes_select(b, &p->node_selectors)->names, b->opt->node);
-}
-
 void build_peers(struct build *b)
 {
 	size_t n = b->objs->n_peers;
@@ -185,7 +161,7 @@ void build_peers(struct build *b)
 	for (size_t i = 0; i < n; i++) {
 		const struct bgppeer *p = (const void *)order[i];
 
-		if (!selects_local_node(b, p) || !build_peer(b, p, &out[i]))
+		if (!nodes_select_local(b, &p->node_selectors) || !build_peer(b, p, &out[i]))
 			continue;
 		table_set(&b->peer_names, p->obj.meta.name, &out[i]);
 		b->peers[b->n_peers++] = (struct peer_work){
