@@ -28,6 +28,8 @@ typedef void *(*kube_decode_fn)(struct json_object *object, struct err *err);
 void *kube_decode_json(struct json_object *object, struct err *err);
 /* Releases a value that kube_decode_json() returned. */
 void kube_free_json(void *value);
+/* Frees a value that api_decode() returned. */
+void kube_free_object(void *value);
 
 /* An API resource and the format in which to request it. */
 struct kube_source {

@@ -26,6 +26,8 @@ void *xmemdup(const void *p, size_t n) _must_check_;
 char *xasprintf(const char *fmt, ...) __attribute__((format(printf, 1, 2))) _must_check_;
 char *xvasprintf(const char *fmt, va_list ap) __attribute__((format(printf, 1, 0))) _must_check_;
 
+void free_secret(char *s); /* Wipes and frees a string. Accepts NULL. */
+
 /* For _cleanup_: frees what the pointer variable at p points to. */
 static inline void freep(void *p)
 {

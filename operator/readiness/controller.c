@@ -48,11 +48,6 @@ static void *decode_pod(struct json_object *json, struct err *err)
 	return api_decode(API_POD, json, err);
 }
 
-static void free_pod(void *pod)
-{
-	api_object_free(pod);
-}
-
 static void on_pod(void *user, const char *key, void *before, void *after)
 {
 	const struct node_watch *w = user;
@@ -87,7 +82,7 @@ static void node_watch_start(struct readiness_controller *c, const char *name,
 		.sources = {{&kube_pods, decode_pod}},
 		.n_sources = 1,
 		.field_selector = w->pod_selector,
-		.free_value = free_pod,
+		.free_value = kube_free_object,
 		.on_change = on_pod,
 		.on_any = on_node_event,
 		.user = w,

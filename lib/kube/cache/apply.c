@@ -7,6 +7,7 @@
 #include "lib/kube/cache/protobuf.h"
 #include "lib/kube/cache/watch_impl.h"
 #include "lib/kube/client/status.h"
+#include "metallb/api.h"
 #include "metallb/json.h"
 #include "metallb/xalloc.h"
 
@@ -16,6 +17,11 @@ void *kube_decode_json(struct json_object *object, struct err *err)
 {
 	(void)err;
 	return json_object_get(object);
+}
+
+void kube_free_object(void *value)
+{
+	api_object_free(value);
 }
 
 void kube_free_json(void *value)

@@ -511,11 +511,6 @@ bool cache_awaits_passwords(const struct cache *c)
 
 /* ---- lifecycle ---- */
 
-static void object_free(void *value)
-{
-	api_object_free(value);
-}
-
 static void subscription_add(struct cache *c, size_t i, const struct cache_subscription *sub)
 {
 	struct kind *k = &c->kinds[sub->kind];
@@ -537,7 +532,7 @@ struct cache *cache_new(const struct cache_spec *spec)
 
 	c->spec = *spec;
 	for (size_t i = 0; i < API_KIND_COUNT; i++) {
-		c->kinds[i].store = kube_store_new(object_free);
+		c->kinds[i].store = kube_store_new(kube_free_object);
 		multimap_init(&c->kinds[i].by_service);
 	}
 	assert(spec->n_subscriptions <= API_KIND_COUNT);

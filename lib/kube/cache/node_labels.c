@@ -2,12 +2,8 @@
 
 #include <string.h>
 
+#include "metallb/kube_informer.h"
 #include "metallb/xalloc.h"
-
-static void object_free(void *value)
-{
-	api_object_free(value);
-}
 
 size_t node_labels_find(const struct node_labels *l, const char *key)
 {
@@ -23,7 +19,7 @@ size_t node_labels_add(struct node_labels *l, const char *key)
 		if (l->keys[i])
 			continue;
 		l->keys[i] = xstrdup(key);
-		l->nodes[i] = kube_store_new(object_free);
+		l->nodes[i] = kube_store_new(kube_free_object);
 		l->listed[i] = false;
 		return i;
 	}

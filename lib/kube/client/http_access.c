@@ -39,13 +39,6 @@ static char *copy(const char *s)
 	return s ? xstrdup(s) : NULL;
 }
 
-static void wipe(char *s)
-{
-	if (s)
-		explicit_bzero(s, strlen(s));
-	free(s);
-}
-
 static bool check_files(const struct http_access *a, struct err *err)
 {
 	const char *const paths[] = {a->ca_file.path, a->cert_file.path, a->key_file.path,
@@ -97,8 +90,8 @@ void http_access_fini(struct http_access *a)
 	free(a->headers);
 	free(a->ca_data);
 	free(a->cert_data);
-	wipe(a->password);
-	wipe(a->key_data);
+	free_secret(a->password);
+	free_secret(a->key_data);
 	credfile_fini(&a->ca_file);
 	credfile_fini(&a->cert_file);
 	credfile_fini(&a->key_file);
@@ -165,7 +158,7 @@ static void add_header(struct http_lists *lists, const char *name, const char *v
 	char *line = xasprintf("%s: %s", name, value);
 
 	append(&lists->headers, line);
-	wipe(line);
+	free_secret(line);
 }
 
 static void add_headers(const struct http_access *a, const struct http_request *r,
@@ -184,7 +177,7 @@ static void add_headers(const struct http_access *a, const struct http_request *
 		char *bearer = xasprintf("Bearer %s", buf_str(&a->token));
 
 		add_header(lists, "Authorization", bearer);
-		wipe(bearer);
+		free_secret(bearer);
 	}
 }
 

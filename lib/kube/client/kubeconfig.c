@@ -336,14 +336,6 @@ static bool read_context(struct kube_config *c, const struct kubeconfig_file *fi
 	       read_user(c, &user, err);
 }
 
-static char *wipe(char *s)
-{
-	if (s)
-		explicit_bzero(s, strlen(s));
-	free(s);
-	return NULL;
-}
-
 struct kube_config *kube_config_free(struct kube_config *c)
 {
 	if (!c)
@@ -354,9 +346,9 @@ struct kube_config *kube_config_free(struct kube_config *c)
 				    c->plugin,     c->plugin_spec,     c->headers};
 	for (size_t i = 0; i < ARRAY_SIZE(non_secret); i++)
 		free(non_secret[i]);
-	wipe(c->key_data);
-	wipe(c->token);
-	wipe(c->password);
+	free_secret(c->key_data);
+	free_secret(c->token);
+	free_secret(c->password);
 	free(c);
 	return NULL;
 }

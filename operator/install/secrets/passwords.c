@@ -48,11 +48,6 @@ static void *decode_secret(struct json_object *o, struct err *err)
 	return s;
 }
 
-static void free_value(void *value)
-{
-	api_object_free(value);
-}
-
 static void set_state(struct password_sync *k, const char *error, bool done)
 {
 	bool changed = done != k->done || !error != !k->error;
@@ -152,7 +147,7 @@ static struct kube_informer *watch(struct password_sync *k, const struct kube_re
 		.sources = {{resource, decode}},
 		.n_sources = 1,
 		.ns = k->spec.ns,
-		.free_value = free_value,
+		.free_value = kube_free_object,
 		.on_state = on_state,
 		.on_any = on_cache_event,
 		.user = k,
