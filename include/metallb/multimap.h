@@ -6,7 +6,7 @@
 
 #include "metallb/table.h"
 
-struct multimap {
+struct multimap { /* A zeroed struct is an empty multimap. */
 	struct table keys;
 };
 
@@ -15,7 +15,6 @@ struct multimap_list {
 	size_t n;
 };
 
-void multimap_init(struct multimap *m);
 void multimap_fini(struct multimap *m);
 /* Adds `value` to the key's values, without checking for duplicates. */
 void multimap_add(struct multimap *m, const char *key, const void *value);

@@ -15,6 +15,7 @@ struct table_entry {
 	void *value;
 };
 
+/* A zeroed struct is an empty table. table_fini() leaves an empty table. */
 struct table {
 	struct table_entry *entries; /* in insertion order */
 	uint32_t *index;             /* open addressing; 0 = free, else entry number + 1 */

@@ -70,7 +70,6 @@ static void anchors_clear(struct reader *r)
 		free(a);
 	}
 	table_fini(&r->anchors);
-	table_init(&r->anchors);
 }
 
 /* Registers an anchor, shadowing any earlier anchor with the same name. */
@@ -379,7 +378,6 @@ static bool read_text(struct reader *r, const char *text, size_t len, yaml_docum
 		return err_set(r->err, "larger than %zu bytes", YAML_TEXT_MAX);
 	if (!yaml_parser_initialize(&r->parser))
 		return err_set(r->err, "failed to initialize the YAML parser");
-	table_init(&r->anchors);
 	yaml_parser_set_input_string(&r->parser, (const unsigned char *)text, len);
 	ok = read_stream(r, fn, user);
 	if (r->has_event)

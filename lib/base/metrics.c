@@ -128,7 +128,6 @@ void metric_clear(struct metric *m)
 	table_for_each (&m->series, e)
 		series_free(e->value);
 	table_fini(&m->series);
-	table_init(&m->series);
 }
 
 static void add_label_text(struct buf *out, const char *s)

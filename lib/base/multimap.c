@@ -36,11 +36,6 @@ static void values_add(struct values *v, const void *value)
 	v->items[v->n++] = value;
 }
 
-void multimap_init(struct multimap *m)
-{
-	table_init(&m->keys);
-}
-
 void multimap_fini(struct multimap *m)
 {
 	table_for_each (&m->keys, e)

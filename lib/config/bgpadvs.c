@@ -174,9 +174,8 @@ void build_bgpadvs(struct build *b)
 {
 	size_t n = b->objs->n_bgpadvs;
 	const struct api_object **order = build_sort_by_age(b, b->objs->bgpadvs, n);
-	struct table classes;
+	struct table classes = {0};
 
-	table_init(&classes);
 	b->advs = arena_calloc(b->scratch, n, sizeof(*b->advs));
 	for (size_t i = 0; i < n; i++) {
 		struct adv_work *w = &b->advs[b->n_advs];

@@ -64,10 +64,9 @@ bool config_parse_community(const char *s, struct community_value *out)
  */
 static bool check_aliases(struct build *b, const struct community *c)
 {
-	struct table seen;
+	struct table seen = {0};
 	bool ok = true;
 
-	table_init(&seen);
 	for (size_t i = 0; i < c->n_aliases && ok; i++) {
 		const struct community_alias *a = &c->aliases[i];
 		const char *field = arena_printf(b->scratch, "spec.communities[%zu]", i);

@@ -133,12 +133,10 @@ void build_l2advs(struct build *b)
 	const struct api_object **order =
 		arena_memdup(b->scratch, b->objs->l2advs, n * sizeof(*order));
 	const struct config_l2adv **all = arena_calloc(b->arena, n, sizeof(*all));
-	struct table classes, seen;
+	struct table classes = {0}, seen = {0};
 
 	if (n > 1)
 		qsort(order, n, sizeof(*order), api_object_name_cmp);
-	table_init(&classes);
-	table_init(&seen);
 	for (size_t i = 0; i < n; i++) {
 		const struct l2advertisement *in = (const void *)order[i];
 

@@ -23,7 +23,6 @@ struct label_key {
 void label_index_init(struct label_index *x, const struct labels *const *labels, size_t n)
 {
 	*x = (struct label_index){.labels = labels, .n = n, .n_words = n / 64 + 1};
-	table_init(&x->keys);
 }
 
 static void object_set_fini(struct object_set *h)
@@ -37,13 +36,10 @@ void label_index_fini(struct label_index *x)
 	table_for_each (&x->keys, k) {
 		struct label_key *key = k->value;
 
-		table_for_each (&key->values, v) {
+		table_for_each (&key->values, v)
 			object_set_fini(v->value);
-			free(v->value);
-		}
 		table_fini(&key->values);
 		object_set_fini(&key->all);
-		free(key);
 	}
 	table_fini(&x->keys);
 }
@@ -82,18 +78,10 @@ static void fill(struct label_index *x)
 	for (size_t i = 0; i < x->n; i++)
 		for (size_t j = 0; j < x->labels[i]->n; j++) {
 			const struct kv *kv = &x->labels[i]->items[j];
-			struct label_key *key = table_find(&x->keys, kv->key);
-			struct object_set *value;
+			struct label_key *key = table_record(&x->keys, kv->key, sizeof(*key));
+			struct object_set *value =
+				table_record(&key->values, kv->value, sizeof(*value));
 
-			if (!key) {
-				key = xcalloc(1, sizeof(*key));
-				table_set(&x->keys, kv->key, key);
-			}
-			value = table_find(&key->values, kv->value);
-			if (!value) {
-				value = xcalloc(1, sizeof(*value));
-				table_set(&key->values, kv->value, value);
-			}
 			object_set_add(x, value, i);
 			object_set_add(x, &key->all, i);
 		}

@@ -29,8 +29,6 @@ void nodes_init(struct build *b)
 	}
 	c->n_nodes = m;
 	label_index_init(&c->labels, labels, m);
-	table_init(&c->by_selectors);
-	table_init(&c->by_bits);
 }
 
 void nodes_fini(struct build *b)

@@ -59,10 +59,9 @@ static const char *find_duplicate(struct build *b, const struct strs *s)
 
 	if (sorted.n == s->n)
 		return NULL;
-	struct table seen;
+	struct table seen = {0};
 	const char *found = NULL;
 
-	table_init(&seen);
 	for (size_t i = 0; i < s->n && !found; i++)
 		if (table_set(&seen, s->items[i], b))
 			found = s->items[i];

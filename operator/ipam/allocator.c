@@ -446,16 +446,7 @@ void allocator_counters(const struct allocator *a, size_t pool, struct alloc_cou
 
 struct allocator *allocator_new(void)
 {
-	struct allocator *a = xcalloc(1, sizeof(*a));
-
-	table_init(&a->by_ns);
-	table_init(&a->allocations);
-	table_init(&a->addresses);
-	table_init(&a->sharing_groups);
-	table_init(&a->claimed);
-	for (size_t kind = 0; kind < CLAIM_KIND_COUNT; kind++)
-		table_init(&a->claims[kind]);
-	return a;
+	return xcalloc(1, sizeof(struct allocator));
 }
 
 struct allocator *allocator_free(struct allocator *a)

@@ -357,7 +357,6 @@ void allocator_rebuild_usage(struct allocator *a)
 	table_for_each (&a->claimed, e)
 		free(e->value);
 	table_fini(&a->claimed);
-	table_init(&a->claimed);
 	table_for_each (&a->addresses, e)
 		allocator_usage_changed(a, &((const struct address *)e->value)->ip, USAGE_FREE);
 	for (size_t kind = 0; kind < CLAIM_KIND_COUNT; kind++)

@@ -37,10 +37,8 @@ void allocator_free_pools(struct allocator *a)
 		struct pool_list *l = e->value;
 
 		free(l->items);
-		free(l);
 	}
 	table_fini(&a->by_ns);
-	table_init(&a->by_ns);
 	a->pools = a->unclaimed = NULL;
 	a->range_index = NULL;
 	a->generic = a->selector = (struct pool_list){0};
@@ -61,12 +59,8 @@ static void index_pool(struct allocator *a, struct pool *p)
 	if (c->namespaces.n == 0 && c->service_selectors.n > 0)
 		pool_list_add(&a->selector, p);
 	for (size_t i = 0; i < c->namespaces.n; i++) {
-		struct pool_list *l = table_find(&a->by_ns, c->namespaces.items[i]);
+		struct pool_list *l = table_record(&a->by_ns, c->namespaces.items[i], sizeof(*l));
 
-		if (!l) {
-			l = xcalloc(1, sizeof(*l));
-			table_set(&a->by_ns, c->namespaces.items[i], l);
-		}
 		pool_list_add(l, p);
 	}
 }

@@ -220,7 +220,6 @@ struct peer_status *peer_status_new(const struct peer_status_spec *spec)
 	struct peer_status *p = xcalloc(1, sizeof(*p));
 
 	p->spec = *spec;
-	table_init(&p->marked);
 	return p;
 }
 

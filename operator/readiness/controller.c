@@ -148,7 +148,6 @@ static void on_update(struct ev_loop *loop, ev_timer *timer, int events)
 	(void)loop;
 	(void)events;
 	table_fini(&c->selected);
-	table_init(&c->selected);
 	nodes_update(c);
 	readiness_select_pods(&c->state, &c->selected);
 	table_for_each (&c->selected, e)

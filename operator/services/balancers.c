@@ -19,8 +19,6 @@ struct balancers *balancers_new(const char *lb_class)
 
 	s->lb_class = lb_class;
 	s->alloc = allocator_new();
-	table_init(&s->pending);
-	table_init(&s->invalid_pools);
 	return s;
 }
 
@@ -47,7 +45,6 @@ void balancers_set_config(struct balancers *s, const struct config *cfg,
 			  const struct strs *invalid_pools)
 {
 	table_fini(&s->invalid_pools);
-	table_init(&s->invalid_pools);
 	for (size_t i = 0; i < invalid_pools->n; i++)
 		table_set(&s->invalid_pools, invalid_pools->items[i], s);
 	allocator_set_config(s->alloc, cfg);

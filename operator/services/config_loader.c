@@ -26,7 +26,6 @@ struct config_loader *config_loader_new(enum bgp_backend backend, struct outbox 
 
 	g->backend = backend;
 	g->outbox = outbox;
-	table_init(&g->last_valid);
 	return g;
 }
 
@@ -136,9 +135,8 @@ static bool use_last_valid(struct config_loader *g, const struct config_report *
 /* Drops the saved versions of pools that are valid again. */
 static void prune_last_valid(struct config_loader *g, const struct objects *in)
 {
-	struct table used;
+	struct table used = {0};
 
-	table_init(&used);
 	for (size_t i = 0; i < in->n_pools; i++)
 		if (table_find(&g->last_valid, in->pools[i]->obj.meta.name) == in->pools[i])
 			table_set(&used, in->pools[i]->obj.meta.name, g);

@@ -149,7 +149,6 @@ struct writes *writes_new(const struct reconcile_context *p)
 
 	w->p = p;
 	w->conditions = true;
-	table_init(&w->in_flight);
 	return w;
 }
 

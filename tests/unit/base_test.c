@@ -304,10 +304,9 @@ static unsigned values_of(const struct multimap *m, const char *key, const int *
 static void test_multimap(void **state)
 {
 	static const int values[4];
-	struct multimap m;
+	struct multimap m = {0};
 
 	(void)state;
-	multimap_init(&m);
 	assert_int_equal(multimap_find(&m, "a").n, 0);
 	multimap_add(&m, "a", &values[0]);
 	multimap_add(&m, "b", &values[3]);

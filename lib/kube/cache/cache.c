@@ -531,10 +531,8 @@ struct cache *cache_new(const struct cache_spec *spec)
 	struct cache *c = xcalloc(1, sizeof(*c));
 
 	c->spec = *spec;
-	for (size_t i = 0; i < API_KIND_COUNT; i++) {
+	for (size_t i = 0; i < API_KIND_COUNT; i++)
 		c->kinds[i].store = kube_store_new(kube_free_object);
-		multimap_init(&c->kinds[i].by_service);
-	}
 	assert(spec->n_subscriptions <= API_KIND_COUNT);
 	c->spec.subscriptions = c->subscriptions;
 	for (size_t i = 0; i < spec->n_subscriptions; i++)

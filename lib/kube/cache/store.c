@@ -28,7 +28,6 @@ struct kube_store *kube_store_new(void (*free_value)(void *value))
 {
 	struct kube_store *s = xcalloc(1, sizeof(*s));
 
-	table_init(&s->entries);
 	s->free_value = free_value;
 	return s;
 }

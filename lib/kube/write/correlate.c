@@ -57,7 +57,6 @@ struct kube_correlate {
 
 static void lru_init(struct lru *c)
 {
-	table_init(&c->by_key);
 	list_init(&c->lru_link);
 }
 

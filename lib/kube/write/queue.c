@@ -33,7 +33,6 @@ struct kube_queue *kube_queue_new(usec_t base, usec_t max, const struct random_s
 {
 	struct kube_queue *q = xcalloc(1, sizeof(*q));
 
-	table_init(&q->items);
 	list_init(&q->ready);
 	q->base = base > 0 ? base : KUBE_QUEUE_BASE;
 	q->max = max > 0 ? max : KUBE_QUEUE_MAX;

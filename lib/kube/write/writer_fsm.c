@@ -51,7 +51,6 @@ struct writer_fsm *writer_fsm_new(const struct writer_spec *spec,
 	if (w->spec.in_flight_max == 0)
 		w->spec.in_flight_max = WRITER_IN_FLIGHT_MAX;
 	w->queue = kube_queue_new(0, spec->retry_max, random);
-	table_init(&w->items);
 	return w;
 }
 

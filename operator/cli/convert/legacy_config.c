@@ -496,9 +496,6 @@ bool legacy_config_convert(const char *text, size_t len, const char *ns, json_ob
 		return err_set(err, "larger than %zu bytes", LEGACY_CONFIG_MAX);
 	if (!yaml_parse_text(text, len, &root, err))
 		return false;
-	table_init(&c.pools);
-	table_init(&c.bfds);
-	table_init(&c.used_names);
 	c.layer2 = json_new("[]");
 	bool ok = convert_root(&c, root);
 

@@ -51,13 +51,9 @@ static usec_t parse_time(const char *text)
 
 static struct node_health *get_node(struct cluster_health *h, const char *name)
 {
-	struct node_health *n = table_find(&h->nodes, name);
+	struct node_health *n = table_record(&h->nodes, name, sizeof(*n));
 
-	if (!n) {
-		n = xcalloc(1, sizeof(*n));
-		n->name = name;
-		table_set(&h->nodes, name, n);
-	}
+	n->name = name;
 	return n;
 }
 
@@ -253,8 +249,6 @@ void cluster_health_init(struct cluster_health *h, const struct facts *f)
 
 void cluster_health_fini(struct cluster_health *h)
 {
-	table_for_each (&h->nodes, e)
-		free(e->value);
 	table_fini(&h->nodes);
 	table_fini(&h->subnets);
 }
