@@ -174,7 +174,6 @@ static void start_crds(struct leader *l)
 	struct crds_spec spec = {
 		.client = l->client,
 		.may_write = may_write,
-		.may_write_user = l,
 		.on_change = on_condition_change,
 		.user = l,
 	};

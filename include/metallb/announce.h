@@ -257,9 +257,7 @@ void announce_explain_missing(const struct announce_decision *d, enum announce_p
 
 /* ---- election (identical to MetalLB's) ---- */
 
-#define ANNOUNCE_HASH_SIZE 32
-/* Computes the SHA-256 of the string "<node>#<ip>". */
-void announce_elect_hash(const char *node, const struct ip *ip, uint8_t out[ANNOUNCE_HASH_SIZE]);
+#define ANNOUNCE_HASH_SIZE 32 /* the SHA-256 of the string "<node>#<ip>" */
 
 struct announce_candidate {
 	const char *node;

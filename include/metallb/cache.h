@@ -77,10 +77,6 @@ struct cache *cache_free(struct cache *c); /* Accepts and returns NULL. */
 
 /* ---- updates ---- */
 
-/* Adds or replaces an object and takes ownership of it. */
-void cache_put(struct cache *c, struct api_object *obj);
-/* Removes and frees the object with this key. Does nothing if the key is not cached. */
-void cache_remove(struct cache *c, enum api_kind kind, const char *key);
 /* Records that one of the kind's subscriptions has completed its initial list. */
 void cache_set_listed(struct cache *c, enum api_kind kind);
 

@@ -31,7 +31,6 @@ struct kube_config {
 	 */
 	char *source;
 	bool insecure;
-	bool in_cluster;
 };
 
 struct kube_config_options {

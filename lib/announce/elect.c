@@ -34,15 +34,6 @@ static void hash_text(struct buf *scratch, const char *node, const char *ip,
 		abort();
 }
 
-void announce_elect_hash(const char *node, const struct ip *ip, uint8_t out[ANNOUNCE_HASH_SIZE])
-{
-	struct buf scratch = {0};
-	char text[IP_STR_MAX];
-
-	hash_text(&scratch, node, ip_format(ip, text), out);
-	buf_fini(&scratch);
-}
-
 static int candidate_cmp(const void *pa, const void *pb)
 {
 	const struct announce_candidate *a = pa, *b = pb;

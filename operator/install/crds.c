@@ -145,7 +145,7 @@ struct crds *crds_new(const struct crds_spec *spec)
 		.done = done,
 		.user = c,
 		.may_write = spec->may_write,
-		.may_write_user = spec->may_write_user,
+		.may_write_user = spec->user,
 		.retry_max = RETRY_MAX,
 		.in_flight_max = 1,
 	};

@@ -10,8 +10,7 @@ struct crds;
 
 struct crds_spec {
 	struct kube_client *client;
-	bool (*may_write)(void *may_write_user); /* checked before each request */
-	void *may_write_user;
+	bool (*may_write)(void *user); /* checked before each request */
 	/*
 	 * Called once every CRD is either up to date or has failed to install, and whenever
 	 * crds_error() changes later.

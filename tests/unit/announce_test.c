@@ -37,13 +37,13 @@ static void test_election_vectors(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		uint8_t hash[ANNOUNCE_HASH_SIZE];
+		struct announce_candidate c = {.node = cases[i].node};
 		struct ip ip = ip_of(cases[i].ip);
 		char hex[2 * ANNOUNCE_HASH_SIZE + 1];
 
-		announce_elect_hash(cases[i].node, &ip, hash);
-		for (size_t j = 0; j < sizeof(hash); j++)
-			snprintf(hex + 2 * j, 3, "%02x", hash[j]);
+		announce_elect_rank(&c, 1, &ip);
+		for (size_t j = 0; j < sizeof(c.hash); j++)
+			snprintf(hex + 2 * j, 3, "%02x", c.hash[j]);
 		assert_string_equal(hex, cases[i].hex);
 	}
 }

@@ -21,6 +21,7 @@
 #include "speaker/dataplane/nfnetlink.h"
 #include "speaker/dataplane/server.h"
 #include "speaker/dataplane/tunnel.h"
+#include "tests/unit/cache_fill.h"
 #include "tests/unit/dataplane_fixture.h"
 #include "tests/unit/netns.h"
 #include "tests/unit/wire.h"

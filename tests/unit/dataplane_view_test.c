@@ -14,6 +14,7 @@
 #include "speaker/dataplane/tunnel.h"
 #include "speaker/net/links.h"
 #include "speaker/plan/record.h"
+#include "tests/unit/cache_fill.h"
 #include "tests/unit/fields.h"
 #include "tests/unit/helpers.h"
 

@@ -5,6 +5,7 @@
 #include "metallb/xalloc.h"
 #include "speaker/plan/canary.h"
 #include "tests/sim/mesh.h"
+#include "tests/unit/cache_fill.h"
 #include "tests/unit/helpers.h"
 
 static struct cache *cache_empty(void)

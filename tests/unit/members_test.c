@@ -5,6 +5,7 @@
 
 #include "metallb/xalloc.h"
 #include "speaker/plan/members.h"
+#include "tests/unit/cache_fill.h"
 #include "tests/unit/helpers.h"
 
 #define NOW (100 * USEC_PER_SEC)

@@ -14,6 +14,7 @@
 #include "metallb/kube_client.h"
 #include "metallb/xalloc.h"
 #include "operator/peers/peer_status.h"
+#include "tests/unit/cache_fill.h"
 
 #define NS "metallb-system"
 #define S  USEC_PER_SEC

@@ -22,6 +22,7 @@
 #include "speaker/plan/sessions.h"
 #include "speaker/plan/weights.h"
 #include "tests/sim/mesh.h"
+#include "tests/unit/cache_fill.h"
 
 #define NS          "metallb-system"
 #define S           USEC_PER_SEC

@@ -13,6 +13,7 @@
 #include "operator/readiness/decide.h"
 #include "speaker/status/down_reporter.h"
 #include "tests/sim/mesh.h"
+#include "tests/unit/cache_fill.h"
 
 #define AT_20 "'1970-01-01T00:00:20Z'"
 #define AT_05 "'1970-01-01T00:00:05Z'"

@@ -15,6 +15,7 @@
 #include "operator/ipam/request.h"
 #include "operator/services/balancers.h"
 #include "operator/services/reconcile.h"
+#include "tests/unit/cache_fill.h"
 
 #define NS          "metallb-system"
 #define MS          USEC_PER_MSEC

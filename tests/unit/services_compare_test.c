@@ -9,6 +9,7 @@
 #include "operator/services/balancers_impl.h"
 #include "operator/services/config_loader.h"
 #include "operator/services/pool_status.h"
+#include "tests/unit/cache_fill.h"
 #include "tests/unit/fields.h"
 #include "tests/unit/helpers.h"
 

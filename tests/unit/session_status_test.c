@@ -14,6 +14,7 @@
 #include "metallb/kube_client.h"
 #include "metallb/xalloc.h"
 #include "speaker/status/session_status.h"
+#include "tests/unit/cache_fill.h"
 #include "tests/unit/fields.h"
 
 #define NS   "metallb-system"

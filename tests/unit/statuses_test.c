@@ -6,6 +6,7 @@
 #include <json-c/json.h>
 
 #include "metallb/xalloc.h"
+#include "tests/unit/cache_fill.h"
 #include "tests/unit/fields.h"
 #include "tests/unit/helpers.h"
 

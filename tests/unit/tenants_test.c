@@ -13,6 +13,7 @@
 #include "metallb/xalloc.h"
 #include "operator/ipam/request.h"
 #include "operator/services/reconcile.h"
+#include "tests/unit/cache_fill.h"
 
 #define ANNOTATE(key, value) "{'metadata':{'annotations':{'" key "':" value "}}}"
 #define LABEL(value)         "{'metadata':{'labels':{'lb':'" value "'}}}"

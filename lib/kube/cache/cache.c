@@ -226,27 +226,6 @@ void cache_changed(struct cache *c, enum api_kind kind, const char *key, void *b
 		c->spec.on_change(c->spec.user, kind, key, before, after);
 }
 
-void cache_put(struct cache *c, struct api_object *obj)
-{
-	struct kind *k = &c->kinds[obj->kind];
-	_cleanup_free_ char *key = kube_key(obj->meta.namespace, obj->meta.name);
-	void *before = kube_store_put(k->store, 0, key, obj, cache_object_version(&obj->meta));
-
-	cache_changed(c, obj->kind, key, before, obj);
-	kube_store_free_value(k->store, before);
-}
-
-void cache_remove(struct cache *c, enum api_kind kind, const char *key)
-{
-	struct kind *k = &c->kinds[kind];
-	void *before = kube_store_take(k->store, key);
-
-	if (!before)
-		return;
-	cache_changed(c, kind, key, before, NULL);
-	kube_store_free_value(k->store, before);
-}
-
 void cache_set_listed(struct cache *c, enum api_kind kind)
 {
 	struct kind *k = &c->kinds[kind];

@@ -113,7 +113,6 @@ static struct kube_config *load_in_cluster(const char *host, const char *port, s
 	}
 	buf_fini(&ns);
 	c->source = xstrdup("in-cluster");
-	c->in_cluster = true;
 	return c;
 }
 

@@ -34,8 +34,6 @@ RESOURCE(validating_webhooks, "admissionregistration.k8s.io", "v1",
 RESOURCE(admission_policy_bindings, "admissionregistration.k8s.io", "v1",
 	 "validatingadmissionpolicybindings", "ValidatingAdmissionPolicyBinding", false);
 RESOURCE(networkpolicies, "networking.k8s.io", "v1", "networkpolicies", "NetworkPolicy", true);
-RESOURCE(roles, "rbac.authorization.k8s.io", "v1", "roles", "Role", true);
-RESOURCE(rolebindings, "rbac.authorization.k8s.io", "v1", "rolebindings", "RoleBinding", true);
 RESOURCE(clusterroles, "rbac.authorization.k8s.io", "v1", "clusterroles", "ClusterRole", false);
 RESOURCE(clusterrolebindings, "rbac.authorization.k8s.io", "v1", "clusterrolebindings",
 	 "ClusterRoleBinding", false);
