@@ -1,10 +1,8 @@
 #include "operator/ipam_controller.h"
 
 #include <ev.h>
-#include <string.h>
 
 #include "metallb/cache_watch.h"
-#include "metallb/kube_event.h"
 #include "metallb/xalloc.h"
 #include "operator/metrics.h"
 #include "operator/peers/peer_status.h"

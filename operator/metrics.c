@@ -1,8 +1,6 @@
 /* Registers the operator's Prometheus metrics and updates the per-pool gauges. */
 #include "operator/metrics.h"
 
-#include "metallb/xalloc.h"
-
 struct operator_metrics operator_metrics;
 
 /* Per-pool gauges, indexed by IP family. Index FAM_COUNT holds the sum of both families. */

@@ -4,8 +4,6 @@
  */
 #include "operator/settings.h"
 
-#include <string.h>
-
 #include "metallb/json.h"
 #include "metallb/kube_informer.h"
 #include "metallb/xalloc.h"

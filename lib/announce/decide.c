@@ -6,10 +6,10 @@
 #include "metallb/announce.h"
 
 #include <assert.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "lib/announce/view.h"
-#include "metallb/xalloc.h"
 
 const char *announce_reason_text(enum announce_reason reason)
 {

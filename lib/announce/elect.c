@@ -8,8 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "metallb/xalloc.h"
-
 /*
  * Returns OpenSSL's SHA-256 algorithm. The result is cached, because fetching the algorithm takes
  * longer than hashing a node name.

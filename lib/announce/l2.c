@@ -4,10 +4,10 @@
  * from several pools, which MetalLB does not announce, gets a single owner if some node is eligible
  * for all of the pools, and otherwise one owner per pool.
  */
+#include <stdlib.h>
 #include <string.h>
 
 #include "lib/announce/view.h"
-#include "metallb/xalloc.h"
 
 #define DRAINING_PENALTY ((int64_t)1 << 40) /* exceeds any sum of preference weights */
 

@@ -2,10 +2,10 @@
  * Decides which BGP routes this node advertises for a Service, and merges the routes of all
  * Services into the paths for each peer.
  */
+#include <stdlib.h>
 #include <string.h>
 
 #include "lib/announce/view.h"
-#include "metallb/xalloc.h"
 
 /* ---- computing the routes of one Service ---- */
 

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "lib/api/metallb_kinds.h"
-#include "metallb/buf.h"
 #include "metallb/labels.h"
 #include "metallb/xalloc.h"
 

@@ -7,7 +7,6 @@
 #include "lib/api/yaml_scalar.h"
 
 #include <ctype.h>
-#include <errno.h>
 #include <json-c/json.h>
 #include <math.h>
 #include <stdint.h>

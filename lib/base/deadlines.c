@@ -3,8 +3,6 @@
  */
 #include "metallb/deadlines.h"
 
-#include <stdint.h>
-
 #include "metallb/xalloc.h"
 
 void deadlines_fini(struct deadlines *h)

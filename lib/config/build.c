@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "lib/config/build.h"
-#include "metallb/xalloc.h"
 
 static int adv_cmp(const void *x, const void *y)
 {

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "lib/config/build.h"
-#include "metallb/xalloc.h"
 
 void nodes_init(struct build *b)
 {

@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "metallb/config.h"
-#include "metallb/duration.h"
 
 #define SEC_NS      INT64_C(1000000000)
 #define HOLD_MAX_NS (INT64_C(65535) * SEC_NS) /* RFC 4271 4.2: two octets of seconds */

@@ -1,7 +1,6 @@
 /*
  * The BGPPeer values that each node takes from a label or an annotation of its own Node.
  */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

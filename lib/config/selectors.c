@@ -2,7 +2,6 @@
  * Validates selectors and name lists. Like MetalLB, rejects duplicate values in an expression,
  * duplicate expressions in a selector, and duplicate selectors or names in a list.
  */
-#include <string.h>
 
 #include "lib/config/build.h"
 #include "metallb/buf.h"

@@ -2,7 +2,6 @@
  * Reloads certificates from a mounted Secret. The content is polled every ten seconds, because the
  * kubelet updates the volume by swapping a directory symlink rather than writing to the files.
  */
-#include <errno.h>
 #include <ev.h>
 #include <fcntl.h>
 #include <string.h>

@@ -4,7 +4,6 @@
 #include <strings.h>
 
 #include "metallb/json.h"
-#include "metallb/kube.h"
 #include "metallb/xalloc.h"
 
 #define SCHEME      "Bearer "

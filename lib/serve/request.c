@@ -10,7 +10,6 @@
 #include <strings.h>
 
 #include "https.h"
-#include "metallb/log.h"
 #include "metallb/xalloc.h"
 
 #define DRAIN_MAX    ((size_t)16 << 20)  /* the largest rejected body to drain */

@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "metallb/json.h"
-#include "metallb/kube.h"
 #include "metallb/xalloc.h"
 #include "metallb/yaml.h"
 

@@ -9,7 +9,7 @@
 #include <json-c/json.h>
 #include <string.h>
 
-#include "metallb/kube.h"
+#include "metallb/json.h"
 #include "metallb/xalloc.h"
 
 /* The image without registry host, tag and digest: "metallb/controller". */

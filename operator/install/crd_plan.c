@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include "metallb/json.h"
-#include "metallb/kube.h"
 #include "metallb/xalloc.h"
 
 static struct json_object *copy_of(struct json_object *o)

@@ -4,8 +4,7 @@
 #include <string.h>
 
 #include "metallb/json.h"
-#include "metallb/xalloc.h"
-#include "operator/install/render_impl.h"
+#include "operator/install/render.h"
 #include "operator/webhook/json_superset.h"
 
 const char *render_annotation(struct json_object *o, const char *key)

@@ -5,8 +5,9 @@
  * node IP or another Service's previous IP only if the pool has nothing else.
  */
 #include <assert.h>
+#include <stdlib.h>
+#include <string.h>
 
-#include "metallb/xalloc.h"
 #include "operator/ipam/allocator_impl.h"
 #include "operator/ipam/choose.h"
 

@@ -5,9 +5,9 @@
 
 #include <ctype.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "metallb/buf.h"
-#include "metallb/xalloc.h"
 
 const char *request_annotation(const struct service *svc, const char *stable_key)
 {

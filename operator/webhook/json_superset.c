@@ -3,10 +3,8 @@
  * webhooks) as maps. All other lists are compared as atomic lists. No I/O.
  */
 #include "operator/webhook/json_superset.h"
-#include "metallb/json.h"
 
-#include <json-c/json.h>
-#include <string.h>
+#include "metallb/json.h"
 
 static bool is_named(struct json_object *list)
 {

@@ -1,8 +1,5 @@
 #include "metallb/cache_watch.h"
 
-#include <assert.h>
-#include <string.h>
-
 #include "metallb/xalloc.h"
 
 struct watch {

@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "lib/kube/cache/protobuf.h"
-#include "metallb/kube.h"
+#include "metallb/json.h"
 #include "metallb/xalloc.h"
 
 /* The comments give the input that the parser expects next. */

@@ -4,8 +4,6 @@
  */
 #include "lib/kube/cache/store.h"
 
-#include <string.h>
-
 #include "metallb/hash.h"
 #include "metallb/kube.h"
 #include "metallb/table.h"

@@ -9,13 +9,12 @@
 
 #include <assert.h>
 #include <json-c/json.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "metallb/base64.h"
 #include "metallb/buf.h"
-#include "metallb/kube.h"
+#include "metallb/json.h"
 #include "metallb/xalloc.h"
 
 #define DATA_MAX ((size_t)1 << 20) /* maximum bytes of a decoded certificate or key */

@@ -4,7 +4,6 @@
  */
 #include "lib/kube/client/status.h"
 
-#include <json-c/json.h>
 #include <string.h>
 
 /* Appends untrusted text, truncated and with control characters replaced by spaces. */

@@ -13,7 +13,6 @@
 #include <string.h>
 
 #include "metallb/json.h"
-#include "metallb/kube.h"
 #include "metallb/xalloc.h"
 
 #define DURATION_MAX_S 3600 /* a larger leaseDurationSeconds is ignored */

@@ -6,7 +6,6 @@
 
 #include <ev.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "lib/kube/write/correlate.h"
 #include "metallb/json.h"

@@ -5,7 +5,6 @@
 #include "metallb/kube_lease.h"
 
 #include <ev.h>
-#include <json-c/json.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>

@@ -2,7 +2,6 @@
  * Drives the API writer's state machine (writer_fsm.c) with a client and a timer.
  */
 #include <ev.h>
-#include <string.h>
 
 #include "lib/kube/client/client_impl.h"
 #include "lib/kube/write/reverts.h"

@@ -1,10 +1,8 @@
 /* Checks the control plane VIP. Reports nothing if the cluster has no control plane VIP. */
-#include <string.h>
 
-#include "metallb/strs.h"
-#include "metallb/xalloc.h"
-#include "operator/cli/checks/checks_impl.h"
 #include "operator/cli/model/control_plane.h"
+#include "metallb/strs.h"
+#include "operator/cli/checks/checks_impl.h"
 #include "operator/ipam/control_plane.h"
 
 #define FIX_LOGS "kubectl -n kube-system logs -l component=metallb-vip --prefix"

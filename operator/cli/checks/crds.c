@@ -1,7 +1,6 @@
 /*
  * Checks that the installed CRDs have every field that this release of metallb-c defines. No I/O.
  */
-#include <string.h>
 
 #include "metallb/version.h"
 #include "metallb/xalloc.h"

@@ -2,7 +2,6 @@
  * Checks the installation itself: workloads, leader election,
  * webhooks, RBAC permissions and configuration. No I/O.
  */
-#include <stdarg.h>
 #include <string.h>
 
 #include "metallb/buf.h"

@@ -7,7 +7,6 @@
 #include "metallb/xalloc.h"
 #include "operator/cli/checks/checks_impl.h"
 #include "operator/install/render.h"
-#include "operator/install/rollout.h"
 
 #define MAX_NAMES 4 /* maximum number of items that a finding lists by name */
 

@@ -5,7 +5,6 @@
 
 #include "metallb/config_state.h"
 #include "metallb/down_report.h"
-#include "metallb/xalloc.h"
 #include "operator/cli/checks/checks_impl.h"
 #include "operator/coexist/workload.h"
 

@@ -3,7 +3,6 @@
 #include <stdarg.h>
 #include <string.h>
 
-#include "metallb/buf.h"
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
 

@@ -2,7 +2,6 @@
 
 #include "metallb/down_report.h"
 #include "metallb/passwords.h"
-#include "metallb/xalloc.h"
 #include "operator/coexist/kube_proxy.h"
 #include "operator/ipam/control_plane.h"
 #include "operator/webhook/webhook_rules.h"

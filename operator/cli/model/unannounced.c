@@ -1,7 +1,6 @@
 /*
  * Explains why no node announces a VIP by replaying each speaker's decision. No I/O.
  */
-#include <string.h>
 
 #include "metallb/clock.h"
 #include "metallb/keys.h"

@@ -3,7 +3,6 @@
  * prints how they differ from the prediction for the manifests in DIR.
  */
 #include <stdio.h>
-#include <string.h>
 
 #include "metallb/buf.h"
 #include "metallb/xalloc.h"

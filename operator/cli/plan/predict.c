@@ -4,8 +4,6 @@
  */
 #include "operator/cli/plan/predict.h"
 
-#include <string.h>
-
 #include "metallb/xalloc.h"
 #include "operator/cli/validate/notes.h"
 #include "operator/services/balancers.h"

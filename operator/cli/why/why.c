@@ -11,7 +11,6 @@
 #include "operator/cli/checks/checks.h"
 #include "operator/cli/client/credentials.h"
 #include "operator/cli/input/load.h"
-#include "operator/cli/model/workloads.h"
 #include "operator/cli/output/terminal.h"
 #include "operator/cli/plan/text.h"
 #include "operator/cli/why/explain.h"

@@ -4,8 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "metallb/kube.h"
-
 /*
  * Adds a base64-encoded key, truncated to 44 characters. That is still valid base64 and includes
  * the first 32 bytes of the key, which are all that speakers use.

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "metallb/kube_informer.h"
-#include "metallb/log.h"
 #include "metallb/passwords.h"
 #include "metallb/writer.h"
 #include "metallb/xalloc.h"
