@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "metallb/wire.h"
+#include "speaker/net/checksum.h"
 
 enum {
 	IPV4_HEADER = 20,
@@ -63,21 +64,6 @@ bool bfd_echo_tick(struct bfd_echo *e, const struct bfd_session *s, usec_t now,
 	return false;
 }
 
-/* Adds an even number of bytes to an Internet checksum (RFC 1071). */
-static uint32_t sum_add(uint32_t sum, const uint8_t *data, size_t len)
-{
-	for (size_t i = 0; i + 1 < len; i += 2)
-		sum += (uint32_t)data[i] << 8 | data[i + 1];
-	return sum;
-}
-
-static uint16_t sum_end(uint32_t sum)
-{
-	sum = (sum & 0xffff) + (sum >> 16);
-	sum = (sum & 0xffff) + (sum >> 16);
-	return (uint16_t)~sum;
-}
-
 static void ipv4_header_put(struct wr *w, const struct ip *local, uint8_t *start)
 {
 	wr_u8(w, 0x45);
@@ -89,7 +75,7 @@ static void ipv4_header_put(struct wr *w, const struct ip *local, uint8_t *start
 	wr_u16(w, 0);
 	wr_bytes(w, local->b, 4);
 	wr_bytes(w, local->b, 4);
-	wr_patch_u16(start + 10, sum_end(sum_add(0, start, IPV4_HEADER)));
+	wr_patch_u16(start + 10, inet_checksum(start, IPV4_HEADER, 0));
 }
 
 static void ipv6_header_put(struct wr *w, const struct ip *local)
@@ -131,8 +117,7 @@ size_t bfd_echo_output(struct bfd_echo *e, const struct bfd_session *s, const st
 	wr_bytes(&w, e->nonce, sizeof(e->nonce));
 	assert(!w.bad);
 	if (v6) { /* Only IPv6 requires a UDP checksum (RFC 8200 section 8.1). */
-		uint32_t sum = sum_add(UDP_LEN + PROTO_UDP, out + 8, 32);
-		uint16_t check = sum_end(sum_add(sum, udp, UDP_LEN));
+		uint16_t check = inet_checksum(out + 8, 32 + UDP_LEN, UDP_LEN + PROTO_UDP);
 
 		wr_patch_u16(udp + 6, check ? check : 0xffff);
 	}

@@ -7,17 +7,11 @@
 #include <stdlib.h>
 
 #include "metallb/xalloc.h"
+#include "speaker/net/checksum.h"
 
 uint32_t bgp_router_id_of_name(const char *name)
 {
-	uint32_t crc = 0xFFFFFFFF;
-
-	for (; *name; name++) {
-		crc ^= (uint8_t)*name;
-		for (int i = 0; i < 8; i++)
-			crc = crc >> 1 ^ (crc & 1 ? 0xEDB88320 : 0);
-	}
-	crc = ~crc;
+	uint32_t crc = crc32_ieee(name, strlen(name));
 	uint32_t first = crc & 0xFF;
 
 	/* Some routers still require a unicast address (RFC 4271), although RFC 6286 does not. */

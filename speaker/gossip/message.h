@@ -73,8 +73,6 @@ void gsp_compound(const struct gsp_bytes *parts, size_t n, struct buf *out);
 void gsp_compress(const void *msg, size_t len, struct buf *out);
 /* Decompresses the body of a GSP_COMPRESS message and appends the inner message to `out`. */
 const char *gsp_decompress(struct rd *r, struct buf *out);
-/* Returns the CRC-32 (IEEE 802.3) for the GSP_CRC header. */
-uint32_t gsp_crc32(const void *data, size_t len);
 
 /* Receives one message, starting with its type byte. `msg` is valid only during the call. */
 typedef void (*gsp_on_message)(void *user, const uint8_t *msg, size_t len);

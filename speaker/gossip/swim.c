@@ -9,6 +9,7 @@
 
 #include "metallb/xalloc.h"
 #include "speaker/gossip/swim_private.h"
+#include "speaker/net/checksum.h"
 
 #define OUTPUTS_MAX 65536 /* queue limit; further outputs are dropped */
 
@@ -153,7 +154,7 @@ void swim_send(struct swim *s, const struct ip *addr, uint16_t port, const struc
 		struct wr w = wr_init(head, sizeof(head));
 
 		wr_u8(&w, GSP_CRC);
-		wr_u32(&w, gsp_crc32(best->data, best->len));
+		wr_u32(&w, crc32_ieee(best->data, best->len));
 		buf_add(&plain, head, sizeof(head));
 	}
 	buf_add(&plain, best->data, best->len);

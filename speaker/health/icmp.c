@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "metallb/wire.h"
-#include "speaker/health/tcp.h"
+#include "speaker/net/checksum.h"
 
 #define V4_REQUEST 8
 #define V4_REPLY   0
@@ -19,12 +19,8 @@ void icmp_echo_request(uint8_t family, uint64_t cookie, uint8_t out[ICMP_ECHO_LE
 	wr_u16(&w, 0); /* the checksum; for IPv6 the kernel fills it in */
 	wr_u32(&w, 0); /* identifier and sequence number; replies are matched by cookie */
 	wr_u64(&w, cookie);
-	if (family != IP_V4)
-		return;
-	uint16_t sum = inet_checksum(out, ICMP_ECHO_LEN, 0);
-
-	out[2] = (uint8_t)(sum >> 8);
-	out[3] = (uint8_t)sum;
+	if (family == IP_V4)
+		wr_patch_u16(out + 2, inet_checksum(out, ICMP_ECHO_LEN, 0));
 }
 
 bool icmp_echo_is_reply(uint8_t family, uint64_t cookie, const void *data, size_t len)

@@ -1,17 +1,9 @@
 #include "speaker/health/tcp.h"
 
 #include "metallb/wire.h"
+#include "speaker/net/checksum.h"
 
 enum { ETH_LEN = 14, IPV4_LEN = 20, TCP_LEN = 20, PROTOCOL_TCP = 6, HOP_LIMIT = 16 };
-
-uint16_t inet_checksum(const uint8_t *data, size_t len, uint32_t sum)
-{
-	for (size_t i = 0; i + 1 < len; i += 2)
-		sum += (uint32_t)data[i] << 8 | data[i + 1];
-	while (sum >> 16)
-		sum = (sum & 0xffff) + (sum >> 16);
-	return (uint16_t)~sum;
-}
 
 void tcp_encode(const struct tcp_segment *s, struct l2_frame *out)
 {

@@ -21,10 +21,5 @@ struct tcp_segment {
 
 /* Encodes the TCP segment as an Ethernet frame. The caller sets out->ifindex. */
 void tcp_encode(const struct tcp_segment *s, struct l2_frame *out);
-/*
- * Returns the Internet checksum (RFC 1071) of `data`, starting from the partial sum `sum`. `len`
- * must be even.
- */
-uint16_t inet_checksum(const uint8_t *data, size_t len, uint32_t sum);
 
 #endif

@@ -5,6 +5,7 @@
 #include "speaker/layer2/ndp.h"
 
 #include "metallb/wire.h"
+#include "speaker/net/checksum.h"
 
 enum {
 	IP6_HEADER = 40,
@@ -37,20 +38,11 @@ struct mac ndp_group_mac(const struct ip *group)
 }
 
 /* Sums the pseudo-header and the message, including its checksum field (RFC 4443, section 2.3). */
-static uint16_t icmp6_checksum(const uint8_t src[16], const uint8_t dst[16], const uint8_t *msg,
-			       size_t len)
+static uint16_t icmp6_checksum(const uint8_t *msg, size_t len)
 {
-	uint32_t sum = (uint32_t)len + NEXT_ICMP6;
+	const size_t ips_len = 32; /* The source and destination IP directly precede the message. */
 
-	for (size_t i = 0; i < 16; i += 2)
-		sum += (uint32_t)(src[i] << 8 | src[i + 1]) + (uint32_t)(dst[i] << 8 | dst[i + 1]);
-	for (size_t i = 0; i + 1 < len; i += 2)
-		sum += (uint32_t)(msg[i] << 8 | msg[i + 1]);
-	if (len % 2)
-		sum += (uint32_t)msg[len - 1] << 8;
-	while (sum >> 16)
-		sum = (sum & 0xffff) + (sum >> 16);
-	return (uint16_t)~sum;
+	return inet_checksum(msg - ips_len, ips_len + len, (uint32_t)len + NEXT_ICMP6);
 }
 
 static const char *options_decode(struct ndp_packet *pkt, struct rd *r)
@@ -139,7 +131,7 @@ const char *ndp_decode(struct ndp_packet *pkt, const void *frame, size_t len)
 		return "not neighbor discovery";
 	if (hops != HOP_LIMIT)
 		return "hop limit is not 255";
-	if (icmp6_checksum(src, dst, msg.p, payload) != 0)
+	if (icmp6_checksum(msg.p, payload) != 0)
 		return "bad checksum";
 	p.src = ip_from_v6(src);
 	p.dst = ip_from_v6(dst);
@@ -181,6 +173,6 @@ void ndp_encode(const struct ndp_packet *pkt, uint8_t out[NDP_FRAME_LEN], size_t
 		wr_u8(&w, 1);
 		wr_bytes(&w, pkt->lla.b, MAC_LEN);
 	}
-	wr_patch_u16(sum, icmp6_checksum(pkt->src.b, pkt->dst.b, msg, payload));
+	wr_patch_u16(sum, icmp6_checksum(msg, payload));
 	*len = wr_len(&w);
 }

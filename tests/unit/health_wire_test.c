@@ -5,6 +5,7 @@
 #include "speaker/health/icmp.h"
 #include "speaker/health/tcp.h"
 #include "speaker/health/wire.h"
+#include "speaker/net/checksum.h"
 #include "tests/unit/helpers.h"
 
 /* clang-format off */
