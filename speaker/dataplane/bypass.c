@@ -57,8 +57,7 @@ static void add_hook(struct nft *n, const char *chain, uint32_t hook)
 	nft_add_base_chain(n, chain, "nat", hook, BEFORE_DNAT);
 	nft_rule_begin(n, chain);
 	ruleset_match_lease(n, true);
-	nft_verdict(n, NFT_GOTO, "dispatch");
-	nft_rule_end(n);
+	nft_rule_end_with(n, NFT_GOTO, "dispatch");
 }
 
 /*

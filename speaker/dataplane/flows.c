@@ -124,12 +124,6 @@ static void match_state(struct nft *n, uint32_t states)
 	nft_cmp(n, false, REST, &none, sizeof(none));
 }
 
-static void rule_end(struct nft *n, int32_t code)
-{
-	nft_verdict(n, code, NULL);
-	nft_rule_end(n);
-}
-
 /*
  * Adds rules that return from `chain` if the packet is not for a Service port or the table's lease
  * (see struct table_spec) has expired.
@@ -139,10 +133,10 @@ static void add_returns(struct nft *n, const char *chain)
 	nft_rule_begin(n, chain);
 	load_service(n);
 	nft_lookup(n, SET_SERVICES, false, layout(n)->to, 0);
-	rule_end(n, NFT_RETURN);
+	nft_rule_end_with(n, NFT_RETURN, NULL);
 	nft_rule_begin(n, chain);
 	ruleset_match_lease(n, false);
-	rule_end(n, NFT_RETURN);
+	nft_rule_end_with(n, NFT_RETURN, NULL);
 }
 
 /* ---- sets ---- */
@@ -198,22 +192,20 @@ static void jump_if_marked(struct nft *n, const char *chain)
 {
 	nft_rule_begin(n, chain);
 	mark_match(n, false, MARK_NONE);
-	nft_verdict(n, NFT_JUMP, "marked");
-	nft_rule_end(n);
+	nft_rule_end_with(n, NFT_JUMP, "marked");
 }
 
 static void add_prerouting(struct nft *n)
 {
 	nft_rule_begin(n, "prerouting");
 	nft_match_protocol(n, false, IPPROTO_TCP);
-	rule_end(n, NF_ACCEPT);
+	nft_rule_end_with(n, NF_ACCEPT, NULL);
 
 	jump_if_marked(n, "prerouting");
 
 	nft_rule_begin(n, "prerouting");
 	match_state(n, STATE_NEW | STATE_INVALID | STATE_UNTRACKED);
-	nft_verdict(n, NFT_JUMP, "misdirected");
-	nft_rule_end(n);
+	nft_rule_end_with(n, NFT_JUMP, "misdirected");
 }
 
 /*
@@ -247,16 +239,16 @@ static void add_tunnel_port_filter(struct nft *n, const struct flow_peer *peers,
 	nft_add_base_chain(n, "input", "filter", NF_INET_LOCAL_IN, PRIORITY_AFTER_IPVS);
 	tunnel_rule_begin(n, "input", l->source);
 	nft_lookup(n, SET_TUNNEL_ENDPOINTS, false, ADDRESS, 0);
-	rule_end(n, NF_DROP);
+	nft_rule_end_with(n, NF_DROP, NULL);
 	if (IP_BITS(local->family) == 8 * l->len) {
 		tunnel_rule_begin(n, "input", l->destination);
 		nft_cmp(n, false, ADDRESS, local->b, l->len);
-		rule_end(n, NF_DROP);
+		nft_rule_end_with(n, NF_DROP, NULL);
 	}
 	nft_add_base_chain(n, "forward", "filter", NF_INET_FORWARD, 0);
 	tunnel_rule_begin(n, "forward", l->destination);
 	nft_lookup(n, SET_TUNNEL_ENDPOINTS, true, ADDRESS, 0);
-	rule_end(n, NF_DROP);
+	nft_rule_end_with(n, NF_DROP, NULL);
 }
 
 /* Accepts only marked copies from the VXLAN interface, and VXLAN packets only from peers. */
@@ -268,15 +260,14 @@ static void add_tunnel(struct nft *n, const struct flow_peer *peers, size_t n_pe
 	nft_rule_begin(n, "prerouting");
 	nft_meta(n, NFT_META_IIFNAME, NFT_REG_1);
 	nft_cmp(n, true, NFT_REG_1, device, sizeof(device));
-	nft_verdict(n, NFT_GOTO, "tunnel");
-	nft_rule_end(n);
+	nft_rule_end_with(n, NFT_GOTO, "tunnel");
 
 	nft_rule_begin(n, "tunnel");
 	nft_match_protocol(n, false, IPPROTO_TCP);
-	rule_end(n, NF_DROP);
+	nft_rule_end_with(n, NF_DROP, NULL);
 	jump_if_marked(n, "tunnel");
 	nft_rule_begin(n, "tunnel");
-	rule_end(n, NF_DROP);
+	nft_rule_end_with(n, NF_DROP, NULL);
 	add_tunnel_port_filter(n, peers, n_peers);
 }
 
@@ -289,7 +280,7 @@ static void add_reply(struct nft *n)
 	nft_rule_begin(n, "reply");
 	load_connection(n);
 	nft_lookup(n, "flooded", false, NFT_REG32_00, 0);
-	rule_end(n, NF_DROP);
+	nft_rule_end_with(n, NF_DROP, NULL);
 
 	nft_rule_begin(n, "reply");
 	load_sender(n);
@@ -297,7 +288,7 @@ static void add_reply(struct nft *n)
 	nft_rule_end(n);
 
 	nft_rule_begin(n, "reply");
-	rule_end(n, NF_DROP);
+	nft_rule_end_with(n, NF_DROP, NULL);
 }
 
 static void add_peer(struct nft *n, const char *chain, const struct ip *ip)
@@ -309,7 +300,7 @@ static void add_peer(struct nft *n, const char *chain, const struct ip *ip)
 	nft_dynset(n, "confirmed", NFT_DYNSET_OP_UPDATE, NFT_REG32_00, 0, CONFIRMED_MS);
 	nft_dynset(n, "awaiting-reply", NFT_DYNSET_OP_DELETE, NFT_REG32_00, 0, 0);
 	nft_dynset(n, "flooded", NFT_DYNSET_OP_DELETE, NFT_REG32_00, 0, 0);
-	rule_end(n, NF_DROP);
+	nft_rule_end_with(n, NF_DROP, NULL);
 }
 
 static void add_marked(struct nft *n)
@@ -318,17 +309,16 @@ static void add_marked(struct nft *n)
 	nft_rule_begin(n, "marked");
 	load_sender(n);
 	nft_lookup(n, SET_NODES, false, REST, 0);
-	rule_end(n, NFT_RETURN);
+	nft_rule_end_with(n, NFT_RETURN, NULL);
 
 	nft_rule_begin(n, "marked");
 	mark_match(n, true, MARK_REPLY);
-	nft_verdict(n, NFT_GOTO, "reply");
-	nft_rule_end(n);
+	nft_rule_end_with(n, NFT_GOTO, "reply");
 
 	nft_rule_begin(n, "marked");
 	match_state(n, STATE_NEW | STATE_INVALID | STATE_UNTRACKED);
 	nft_count(n, flow_counter_names[FLOW_UNKNOWN]);
-	rule_end(n, NF_DROP);
+	nft_rule_end_with(n, NF_DROP, NULL);
 
 	/* This node tracks the connection, so restore the client's segment and accept it. */
 	nft_rule_begin(n, "marked");
@@ -338,16 +328,16 @@ static void add_marked(struct nft *n)
 	mark_send_copy(n, MARK_REPLY, ADDRESS);
 	mark_remove(n, MARK_REPLY);
 	nft_count(n, flow_counter_names[FLOW_ACCEPTED]);
-	rule_end(n, NF_ACCEPT);
+	nft_rule_end_with(n, NF_ACCEPT, NULL);
 
 	nft_rule_begin(n, "marked");
 	mark_remove(n, MARK_FORWARD);
 	nft_count(n, flow_counter_names[FLOW_ACCEPTED]);
-	rule_end(n, NF_ACCEPT);
+	nft_rule_end_with(n, NF_ACCEPT, NULL);
 
 	/* Drop the segment if the rules above could not remove its mark. */
 	nft_rule_begin(n, "marked");
-	rule_end(n, NF_DROP);
+	nft_rule_end_with(n, NF_DROP, NULL);
 }
 
 /*
@@ -391,11 +381,11 @@ static void add_misdirected(struct nft *n, const struct dataplane_view *v)
 	nft_rule_begin(n, "misdirected");
 	match_state(n, STATE_UNTRACKED);
 	nft_count(n, flow_counter_names[FLOW_UNTRACKED]);
-	rule_end(n, NFT_RETURN);
+	nft_rule_end_with(n, NFT_RETURN, NULL);
 
 	nft_rule_begin(n, "misdirected");
 	match_flag(n, FLAG_SYN);
-	rule_end(n, NFT_RETURN);
+	nft_rule_end_with(n, NFT_RETURN, NULL);
 	sources_add_rules(n, &nft_families[n->family == NFPROTO_IPV6], "misdirected");
 
 	/* Replacing the rules empties the sets, so all timers start again when resets resume. */
@@ -414,11 +404,10 @@ static void add_misdirected(struct nft *n, const struct dataplane_view *v)
 			await_reply(n, v);
 		mark_send_copy(n, confirmed ? MARK_FORWARD : MARK_QUERY, ADDRESS);
 		nft_count(n, flow_counter_names[FLOW_FORWARDED]);
-		rule_end(n, NF_DROP);
+		nft_rule_end_with(n, NF_DROP, NULL);
 	}
 	nft_rule_begin(n, "misdirected");
-	nft_verdict(n, NFT_GOTO, "flood");
-	nft_rule_end(n);
+	nft_rule_end_with(n, NFT_GOTO, "flood");
 }
 
 /* ---- peers ---- */
@@ -445,13 +434,13 @@ static void add_flood(struct nft *n, const struct dataplane_view *v)
 	nft_payload(n, NFT_PAYLOAD_NETWORK_HEADER, layout(n)->destination, layout(n)->len, ADDRESS);
 	nft_meter_over(n, "flood-rates", ADDRESS, rate, FLOOD_RATE_MS);
 	nft_count(n, flow_counter_names[FLOW_RATE_LIMITED]);
-	rule_end(n, NF_DROP);
+	nft_rule_end_with(n, NF_DROP, NULL);
 
 	rate *= TOTAL_RATE_FACTOR;
 	nft_rule_begin(n, "flood");
 	nft_limit_over(n, rate, rate);
 	nft_count(n, flow_counter_names[FLOW_RATE_LIMITED]);
-	rule_end(n, NF_DROP);
+	nft_rule_end_with(n, NF_DROP, NULL);
 
 	nft_rule_begin(n, "flood");
 	nft_count(n, flow_counter_names[FLOW_FLOODED]);
@@ -468,7 +457,7 @@ static void add_flood(struct nft *n, const struct dataplane_view *v)
 		nft_rule_end(n);
 	}
 	nft_rule_begin(n, "flood");
-	rule_end(n, NF_DROP);
+	nft_rule_end_with(n, NF_DROP, NULL);
 }
 
 /* Reports whether MAC address `k` of peer `i` is a duplicate. The first occurrence wins. */

@@ -520,7 +520,7 @@ void nft_lookup_goto(struct nft *n, const char *map, uint32_t key)
 	nftnl_expr_set_u32(e, NFTNL_EXPR_LOOKUP_DREG, NFT_REG_VERDICT);
 }
 
-void nft_verdict(struct nft *n, int32_t code, const char *chain)
+void nft_rule_end_with(struct nft *n, int32_t code, const char *chain)
 {
 	struct nftnl_expr *e = expression(n, "immediate");
 
@@ -528,4 +528,5 @@ void nft_verdict(struct nft *n, int32_t code, const char *chain)
 	nftnl_expr_set_u32(e, NFTNL_EXPR_IMM_VERDICT, (uint32_t)code);
 	if (chain)
 		nftnl_expr_set_str(e, NFTNL_EXPR_IMM_CHAIN, chain);
+	nft_rule_end(n);
 }

@@ -165,7 +165,7 @@ void nft_tcp_reset(struct nft *n);
 void nft_port_unreachable(struct nft *n);
 /* Goes to the chain that `map` lists for the value of register `key`, if any. */
 void nft_lookup_goto(struct nft *n, const char *map, uint32_t key);
-/* Appends the verdict `code`. `chain` is the target of NFT_JUMP or NFT_GOTO, otherwise NULL. */
-void nft_verdict(struct nft *n, int32_t code, const char *chain);
+/* Ends the rule with the verdict `code`. `chain` is the target of NFT_JUMP or NFT_GOTO, or NULL. */
+void nft_rule_end_with(struct nft *n, int32_t code, const char *chain);
 
 #endif

@@ -23,12 +23,6 @@
 #define SET_VIPS  "vips"
 #define SET_PORTS "ports" /* of VIPs that are node IPs, whose other traffic must keep its path */
 
-static void rule_goto(struct nft *n, const char *chain)
-{
-	nft_verdict(n, NFT_GOTO, chain);
-	nft_rule_end(n);
-}
-
 /* Opens a rule for the connections that have the connection mark. */
 static void tracked_rule_begin(struct nft *n, const char *chain, uint32_t mask)
 {
@@ -49,23 +43,23 @@ static void add_hooks(struct nft *n, const struct nft_family *f, uint32_t mask)
 {
 	nft_add_base_chain(n, "prerouting", "filter", NF_INET_PRE_ROUTING, PRIORITY);
 	tracked_rule_begin(n, "prerouting", mask);
-	rule_goto(n, "tracked");
+	nft_rule_end_with(n, NFT_GOTO, "tracked");
 
 	nft_rule_begin(n, "prerouting");
 	nft_payload(n, NFT_PAYLOAD_NETWORK_HEADER, f->destination, f->len, REG);
 	nft_lookup(n, SET_VIPS, true, REG, 0);
-	rule_goto(n, "arrival");
+	nft_rule_end_with(n, NFT_GOTO, "arrival");
 
 	nft_rule_begin(n, "prerouting");
 	key_load_port(n, f);
 	nft_lookup(n, SET_PORTS, true, REG, 0);
-	rule_goto(n, "arrival");
+	nft_rule_end_with(n, NFT_GOTO, "arrival");
 
 	/* With fwmark_reflect=1, an ICMP error to the pod inherits the mark of the reply. */
 	nft_add_base_chain(n, "output", "route", NF_INET_LOCAL_OUT, PRIORITY);
 	tracked_rule_begin(n, "output", mask);
 	packet_mark_set(n, mask, 0);
-	rule_goto(n, "tracked");
+	nft_rule_end_with(n, NFT_GOTO, "tracked");
 
 	/* The forward hook would be too early, because IPVS routes a reply again there. */
 	nft_add_base_chain(n, "postrouting", "filter", NF_INET_POST_ROUTING, PRIORITY);
@@ -81,7 +75,7 @@ static void track_link(struct nft *n, uint32_t ifindex)
 	nft_rule_begin(n, "arrival");
 	nft_meta(n, NFT_META_IIF, REG);
 	nft_cmp(n, true, REG, &ifindex, sizeof(ifindex));
-	rule_goto(n, "track");
+	nft_rule_end_with(n, NFT_GOTO, "track");
 }
 
 /*
@@ -96,7 +90,7 @@ static void add_arrival(struct nft *n, const struct dataplane_view *v, uint32_t 
 	nft_rule_begin(n, "arrival");
 	nft_fib(n, NFTA_FIB_F_SADDR | NFTA_FIB_F_IIF, NFT_FIB_RESULT_OIF, REG);
 	nft_cmp(n, true, REG, &(uint32_t){0}, sizeof(uint32_t));
-	rule_goto(n, "track");
+	nft_rule_end_with(n, NFT_GOTO, "track");
 
 	nft_rule_begin(n, "track");
 	ruleset_match_lease(n, true);
@@ -133,8 +127,7 @@ static void add_gateway(struct ruleset *rules, struct nft *n, const struct nft_f
 	nft_ct_original_destination(n, REG);
 	nft_lookup(n, set, true, REG, 0);
 	packet_mark_set(n, routes_mask(&v->routing), routes_mark(&v->routing, slot));
-	nft_verdict(n, NF_ACCEPT, NULL);
-	nft_rule_end(n);
+	nft_rule_end_with(n, NF_ACCEPT, NULL);
 
 	for (const struct dataplane_vip *vip = v->vips; vip < v->vips + v->n_vips; vip++) {
 		struct set_key key = key_of_ip(&vip->ip);

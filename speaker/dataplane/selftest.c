@@ -85,12 +85,6 @@ static void rule_begin(struct nft *n, const struct probe *p)
 	nft_cmp(n, true, SCRATCH, ports, sizeof(ports));
 }
 
-static void rule_drop(struct nft *n)
-{
-	nft_verdict(n, NF_DROP, NULL);
-	nft_rule_end(n);
-}
-
 static void table_add(struct nft *n, const struct probe *p, const char *counter)
 {
 	nft_add_table(n);
@@ -100,11 +94,11 @@ static void table_add(struct nft *n, const struct probe *p, const char *counter)
 	rule_begin(n, p);
 	mark_remove(n, MARK_QUERY);
 	nft_count(n, counter);
-	rule_drop(n);
+	nft_rule_end_with(n, NF_DROP, NULL);
 
 	rule_begin(n, p);
 	nft_limit_over(n, COPIES_MAX, COPIES_MAX);
-	rule_drop(n);
+	nft_rule_end_with(n, NF_DROP, NULL);
 
 	rule_begin(n, p);
 	if (n->family == NFPROTO_IPV4)
@@ -112,7 +106,7 @@ static void table_add(struct nft *n, const struct probe *p, const char *counter)
 	else
 		nft_value(n, SCRATCH, &p->address.v6.sin6_addr, sizeof(struct in6_addr));
 	mark_send_copy(n, MARK_QUERY, SCRATCH);
-	rule_drop(n);
+	nft_rule_end_with(n, NF_DROP, NULL);
 }
 
 /* Replaces the tables with one for each open probe. Returns 0 or -errno. */

@@ -38,8 +38,7 @@ static void add_lookup(struct nft *n, const struct nft_family *f, unsigned len)
 	nft_payload(n, NFT_PAYLOAD_NETWORK_HEADER, f->source, f->len, last);
 	nft_bitwise(n, last, network, host, f->len);
 	nft_lookup(n, SET_RANGES, true, REG, 0);
-	nft_verdict(n, NFT_RETURN, NULL);
-	nft_rule_end(n);
+	nft_rule_end_with(n, NFT_RETURN, NULL);
 }
 
 void sources_add_rules(struct nft *n, const struct nft_family *f, const char *chain)
@@ -52,14 +51,12 @@ void sources_add_rules(struct nft *n, const struct nft_family *f, const char *ch
 	for (unsigned len = STEP; len <= 8 * f->len; len += STEP)
 		add_lookup(n, f, len);
 	nft_rule_begin(n, CHAIN);
-	nft_verdict(n, NF_ACCEPT, NULL);
-	nft_rule_end(n);
+	nft_rule_end_with(n, NF_ACCEPT, NULL);
 
 	nft_rule_begin(n, chain);
 	nft_payload(n, NFT_PAYLOAD_NETWORK_HEADER, f->destination, f->len, REG);
 	nft_lookup(n, SET_RESTRICTED, true, REG, 0);
-	nft_verdict(n, NFT_JUMP, CHAIN);
-	nft_rule_end(n);
+	nft_rule_end_with(n, NFT_JUMP, CHAIN);
 }
 
 /* As in kube-proxy, ranges of the other IP family restrict nothing. */

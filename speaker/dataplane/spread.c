@@ -120,12 +120,6 @@ static void match_family(struct nft *n, const struct family *f)
 	nft_cmp(n, true, REG_SCRATCH, ethertype, 2);
 }
 
-static void rule_accept(struct nft *n)
-{
-	nft_verdict(n, NF_ACCEPT, NULL);
-	nft_rule_end(n);
-}
-
 /* ---- chains ---- */
 
 static void add_fragments(struct nft *n)
@@ -137,13 +131,13 @@ static void add_fragments(struct nft *n)
 	nft_payload(n, NET, 6, 2, REG_SCRATCH);
 	nft_bitwise(n, REG_SCRATCH, offset_and_more, none, 2);
 	nft_cmp(n, false, REG_SCRATCH, none, 2);
-	rule_accept(n);
+	nft_rule_end_with(n, NF_ACCEPT, NULL);
 
 	nft_rule_begin(n, "spread");
 	match_family(n, &families[1]);
 	nft_payload(n, NET, 6, 1, REG_SCRATCH);
 	nft_cmp(n, true, REG_SCRATCH, &header, 1);
-	rule_accept(n);
+	nft_rule_end_with(n, NF_ACCEPT, NULL);
 }
 
 /*
@@ -176,12 +170,12 @@ static void add_spread(struct nft *n)
 {
 	nft_rule_begin(n, "spread");
 	ruleset_match_lease(n, false);
-	rule_accept(n);
+	nft_rule_end_with(n, NF_ACCEPT, NULL);
 
 	nft_rule_begin(n, "spread");
 	nft_payload(n, NFT_PAYLOAD_LL_HEADER, 6, MAC_LEN, REG_KEY);
 	nft_lookup(n, SET_NODES, true, REG_KEY, 0);
-	rule_accept(n);
+	nft_rule_end_with(n, NF_ACCEPT, NULL);
 
 	add_fragments(n);
 	for (size_t i = 0; i < ARRAY_SIZE(families); i++) {
@@ -198,8 +192,7 @@ static void add_interfaces(struct nft *n, const struct strs *interfaces)
 		snprintf(chain, sizeof(chain), "in-%s", interfaces->items[i]);
 		nft_add_ingress(n, chain, interfaces->items[i]);
 		nft_rule_begin(n, chain);
-		nft_verdict(n, NFT_GOTO, "spread");
-		nft_rule_end(n);
+		nft_rule_end_with(n, NFT_GOTO, "spread");
 	}
 }
 

@@ -61,14 +61,12 @@ static void add_reject(struct nft *n, const struct nft_family *f)
 	rule_begin(n, f, "prerouting", SET_ANNOUNCED);
 	nft_fib(n, NFTA_FIB_F_DADDR, NFT_FIB_RESULT_ADDRTYPE, REG);
 	nft_cmp(n, false, REG, &local, sizeof(local));
-	nft_verdict(n, NFT_GOTO, "unhandled");
-	nft_rule_end(n);
+	nft_rule_end_with(n, NFT_GOTO, "unhandled");
 
 	nft_rule_begin(n, "unhandled");
 	key_load_port(n, f);
 	nft_lookup(n, SET_PORTS, true, REG, 0);
-	nft_verdict(n, NF_ACCEPT, NULL);
-	nft_rule_end(n);
+	nft_rule_end_with(n, NF_ACCEPT, NULL);
 
 	nft_rule_begin(n, "unhandled");
 	nft_count(n, vip_counter_names[VIP_REJECTED]);
@@ -99,8 +97,7 @@ static void add_rules(struct nft *n, const struct nft_family *f, const struct ip
 	nft_add_base_chain(n, "forward", "filter", NF_INET_FORWARD, AFTER_FILTER);
 	rule_begin(n, f, "forward", SET_ANNOUNCED);
 	nft_count(n, vip_counter_names[VIP_DROPPED]);
-	nft_verdict(n, NF_DROP, NULL);
-	nft_rule_end(n);
+	nft_rule_end_with(n, NF_DROP, NULL);
 }
 
 static void add_members(struct ruleset *rules, const struct dataplane_vip *vip)

@@ -47,8 +47,7 @@ static void table_add(struct nft *n, const struct nft_family *f, uint64_t timeou
 	rule_begin(n, f, false);
 	nft_lookup(n, SET_CLIENTS, false, REG_CLIENT, 0);
 	nft_dup(n, REG_OWNER);
-	nft_verdict(n, NF_DROP, NULL);
-	nft_rule_end(n);
+	nft_rule_end_with(n, NF_DROP, NULL);
 }
 
 int forward_start(struct nfnetlink *nl, const struct ip *vip, const struct ip *to, usec_t duration)
