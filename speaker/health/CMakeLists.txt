@@ -2,5 +2,5 @@ add_library(health_core STATIC checks.c detect.c fsm.c health.c icmp.c link_stat
   session.c tcp.c wire.c)
 target_link_libraries(health_core PUBLIC gossip_core layer2_core links_core PkgConfig::JSONC)
 
-add_library(health_io STATIC checks_io.c echo.c io.c)
+add_library(health_io STATIC checks_io.c io.c)
 target_link_libraries(health_io PUBLIC health_core base_shell kube ev PRIVATE helper_client)

@@ -13,6 +13,7 @@
 #include "metallb/xalloc.h"
 #include "speaker/canary/protocol.h"
 #include "speaker/health/timers.h"
+#include "speaker/helper/sockets.h"
 
 struct connection {
 	struct list in_io;
@@ -97,15 +98,13 @@ static int socket_open(int family)
 {
 	/* Close with RST, which leaves no TIME_WAIT socket and no long-lived conntrack entry. */
 	const struct linger reset = {.l_onoff = 1};
-	int fd = socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0), r;
+	int fd = socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 
 	if (fd < 0)
 		return -errno;
 	if (setsockopt(fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset)) == 0)
 		return fd;
-	r = -errno;
-	close(fd);
-	return r;
+	return socket_fail(fd);
 }
 
 static void connection_open(struct checks_io *io, const struct check_request *request, usec_t now)

@@ -3,7 +3,9 @@
 #include <errno.h>
 #include <ev.h>
 #include <linux/filter.h>
+#include <linux/icmp.h>
 #include <linux/if_packet.h>
+#include <netinet/icmp6.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -12,19 +14,21 @@
 #include "metallb/loop.h"
 #include "metallb/sockaddr.h"
 #include "metallb/xalloc.h"
-#include "speaker/health/echo.h"
+#include "speaker/health/icmp.h"
 #include "speaker/helper/client.h"
+#include "speaker/helper/sockets.h"
 
 #define PACKETS_PER_WAKE 256
+#define ECHOES_PER_WAKE  64
 #define SEND_PRIORITY    6 /* TC_PRIO_INTERACTIVE */
 #define RECEIVE_BUFFER   (2 << 20)
 
 struct health_io {
 	struct ev_loop *loop;
 	struct health_io_config cfg;
-	struct echo *echo;
+	uint64_t cookie; /* of the echo requests */
 	uint16_t port;
-	ev_io udp, ethernet; /* inactive while closed */
+	ev_io udp, ethernet, icmp; /* inactive while closed */
 	ev_timer timer;
 };
 
@@ -34,12 +38,8 @@ static int socket_watch(struct health_io *io, ev_io *w, int fd)
 	int priority = SEND_PRIORITY, size = RECEIVE_BUFFER;
 
 	if (setsockopt(fd, SOL_SOCKET, SO_PRIORITY, &priority, sizeof(priority)) < 0 ||
-	    setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &size, sizeof(size)) < 0) {
-		int r = -errno;
-
-		close(fd);
-		return r;
-	}
+	    setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &size, sizeof(size)) < 0)
+		return socket_fail(fd);
 	ev_io_set(w, fd, EV_READ);
 	w->data = io;
 	ev_io_start(io->loop, w);
@@ -60,6 +60,77 @@ static struct sockaddr_ll packet_address(unsigned ifindex, uint16_t ethertype)
 				    .sll_protocol = htons(ethertype),
 				    .sll_ifindex = (int)ifindex,
 				    .sll_halen = MAC_LEN};
+}
+
+/* ---- pings ---- */
+
+static void on_icmp(struct ev_loop *loop, ev_io *w, int revents)
+{
+	struct health_io *io = w->data;
+
+	(void)loop;
+	(void)revents;
+	for (int i = 0; i < ECHOES_PER_WAKE; i++) {
+		struct sockaddr_storage ss;
+		socklen_t ss_len = sizeof(ss);
+		uint8_t packet[128];
+		ssize_t n = recvfrom(w->fd, packet, sizeof(packet), MSG_DONTWAIT,
+				     (struct sockaddr *)&ss, &ss_len);
+
+		if (n < 0 && errno != EINTR)
+			return;
+		if (n < 0 ||
+		    !icmp_echo_is_reply(io->cfg.addr.family, io->cookie, packet, (size_t)n))
+			continue;
+		struct ip from = sockaddr_to_ip(&ss, NULL);
+
+		health_echo_reply(io->cfg.health, &from, clock_now());
+		io->cfg.on_input(io->cfg.user);
+	}
+}
+
+/* Accepts only echo replies. The kernel otherwise copies every ICMP packet to each raw socket. */
+static int icmp_filter_set(int fd, uint8_t family)
+{
+	struct icmp_filter v4 = {~(1u << ICMP_ECHOREPLY)};
+	struct icmp6_filter v6;
+
+	if (family == IP_V4)
+		return setsockopt(fd, SOL_RAW, ICMP_FILTER, &v4, sizeof(v4));
+	ICMP6_FILTER_SETBLOCKALL(&v6);
+	ICMP6_FILTER_SETPASS(ICMP6_ECHO_REPLY, &v6);
+	return setsockopt(fd, IPPROTO_ICMPV6, ICMP6_FILTER, &v6, sizeof(v6));
+}
+
+/* Opens a raw ICMP or ICMPv6 socket with this node's IP as the source. Returns 0 or -errno. */
+static int icmp_open(struct health_io *io)
+{
+	struct sockaddr_storage ss;
+	socklen_t len = sockaddr_from_ip(&io->cfg.addr, 0, &ss);
+	int fd = helper_open_socket(&(struct socket_spec){SOCKET_ICMP, io->cfg.addr.family});
+
+	if (fd < 0)
+		return fd;
+	if (icmp_filter_set(fd, io->cfg.addr.family) < 0 ||
+	    bind(fd, (struct sockaddr *)&ss, len) < 0)
+		return socket_fail(fd);
+	random_system.fill(random_system.user, &io->cookie, sizeof(io->cookie));
+	ev_io_init(&io->icmp, on_icmp, fd, EV_READ);
+	io->icmp.data = io;
+	ev_io_start(io->loop, &io->icmp);
+	return 0;
+}
+
+/* Sends one echo request. A send error is treated as packet loss. */
+static void echo_send(const struct health_io *io, const struct ip *to)
+{
+	struct sockaddr_storage ss;
+	socklen_t len = sockaddr_from_ip(to, 0, &ss);
+	uint8_t packet[ICMP_ECHO_LEN];
+
+	icmp_echo_request(io->cfg.addr.family, io->cookie, packet);
+	(void)sendto(io->icmp.fd, packet, sizeof(packet), MSG_DONTWAIT, (struct sockaddr *)&ss,
+		     len);
 }
 
 /* ---- heartbeats ---- */
@@ -121,14 +192,6 @@ static void on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 	engine_run(w->data, true);
 }
 
-static void on_echo(void *user, const struct ip *from)
-{
-	struct health_io *io = user;
-
-	health_echo_reply(io->cfg.health, from, clock_now());
-	io->cfg.on_input(io->cfg.user);
-}
-
 static int udp_open(struct health_io *io, const struct sockaddr_storage *addr, socklen_t len)
 {
 	struct sock_filter code[] = {
@@ -143,12 +206,8 @@ static int udp_open(struct health_io *io, const struct sockaddr_storage *addr, s
 	if (fd < 0)
 		return -errno;
 	if (setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter)) < 0 ||
-	    bind(fd, (const struct sockaddr *)addr, len) < 0) {
-		int r = -errno;
-
-		close(fd);
-		return r;
-	}
+	    bind(fd, (const struct sockaddr *)addr, len) < 0)
+		return socket_fail(fd);
 	ev_init(&io->udp, on_heartbeat);
 	return socket_watch(io, &io->udp, fd);
 }
@@ -222,8 +281,8 @@ void health_io_flush(struct health_io *io)
 			frame_send(io, &o);
 		else if (o.type != HEALTH_OUT_ECHO)
 			io->cfg.on_output(io->cfg.user, &o);
-		else if (io->echo)
-			echo_send(io->echo, &o.addr);
+		else if (ev_is_active(&io->icmp))
+			echo_send(io, &o.addr);
 		buf_fini(&o.data);
 	}
 	loop_timer_at(io->loop, &io->timer, health_deadline(io->cfg.health));
@@ -232,14 +291,15 @@ void health_io_flush(struct health_io *io)
 struct health_io *health_io_new(struct ev_loop *loop, const struct health_io_config *cfg)
 {
 	struct health_io *io = xcalloc(1, sizeof(*io));
-	struct err err;
 
 	io->loop = loop;
 	io->cfg = *cfg;
 	io->cfg.ethertype = cfg->ethertype ? cfg->ethertype : HEARTBEAT_ETHERTYPE;
-	if (echo_new(loop, &cfg->addr, on_echo, io, &io->echo, &err) < 0)
+	int r = icmp_open(io);
+
+	if (r < 0)
 		log_error("failed to open ICMP socket, treating restarting peers as down", "error",
-			  err.msg, NULL);
+			  strerror(-r), NULL);
 	ev_timer_init(&io->timer, on_timer, 0., 0.);
 	io->timer.data = io;
 	return io;
@@ -252,7 +312,7 @@ struct health_io *health_io_free(struct health_io *io)
 	ev_timer_stop(io->loop, &io->timer);
 	socket_stop(io, &io->udp);
 	socket_stop(io, &io->ethernet);
-	echo_free(io->echo);
+	socket_stop(io, &io->icmp);
 	free(io);
 	return NULL;
 }

@@ -69,8 +69,7 @@ static const struct sock_filter bfd_echo_v6[] = {
 
 /* ---- sockets ---- */
 
-/* Closes `fd` after a failed system call, and returns that call's -errno. */
-static int fail(int fd)
+int socket_fail(int fd)
 {
 	int r = -errno;
 
@@ -102,7 +101,7 @@ static int packet_open(int type, uint16_t ethertype, unsigned ifindex,
 	if (setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter)) < 0 ||
 	    setsockopt(fd, SOL_SOCKET, SO_LOCK_FILTER, &on, sizeof(on)) < 0 ||
 	    bind(fd, (const struct sockaddr *)&address, sizeof(address)) < 0)
-		return fail(fd);
+		return socket_fail(fd);
 	return fd;
 }
 
@@ -116,7 +115,7 @@ static int ip_open(const struct socket_spec *s, int type, int protocol)
 	if (s->device && *s->device &&
 	    setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, s->device, (socklen_t)strlen(s->device)) <
 		    0)
-		return fail(fd);
+		return socket_fail(fd);
 	return fd;
 }
 
@@ -132,7 +131,7 @@ static int listener_open(const struct socket_spec *s)
 	    (s->family == IP_V6 &&
 	     setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof(on)) < 0) ||
 	    bind(fd, (const struct sockaddr *)&address, len) < 0)
-		return fail(fd);
+		return socket_fail(fd);
 	return fd;
 }
 

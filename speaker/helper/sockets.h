@@ -11,5 +11,7 @@
  * locked filter, so that it receives only its own protocol even if it is bound again.
  */
 int sockets_open(const struct socket_spec *spec);
+/* Closes a socket after a failed call, and returns that call's -errno. */
+int socket_fail(int fd);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * The sockets of the health engine (speaker/health/io.c and echo.c), against the real kernel. The
+ * The sockets of the health engine (speaker/health/io.c), against the real kernel. The
  * test plays the peer, over UDP from a local IP and over Ethernet from the far end of the veth
  * pair. The engine's clock advances only when the test sets it.
  */
@@ -13,7 +13,7 @@
 #include <sys/syscall.h>
 
 #include "metallb/xalloc.h"
-#include "speaker/health/echo.h"
+#include "speaker/health/icmp.h"
 #include "speaker/health/io.h"
 #include "speaker/health/timers.h"
 #include "speaker/net/netlink.h"
@@ -543,35 +543,40 @@ static void test_udp_works_without_raw_sockets(void **state)
 
 /* ---- ICMP echo ---- */
 
-static void on_reply(void *replies, const struct ip *from)
+/* Sends an echo request from the engine's IP, as another program on the node would. */
+static void foreign_ping(const struct family *f, const struct ip *to)
 {
-	assert_true(ip_eq(from, &rig.peer));
-	++*(unsigned *)replies;
+	int fd = socket(f->domain, SOCK_RAW, f == ipv4 ? IPPROTO_ICMP : IPPROTO_ICMPV6);
+	struct sockaddr_storage ss;
+	socklen_t len = sockaddr_from_ip(&rig.own, 0, &ss);
+	uint8_t packet[ICMP_ECHO_LEN];
+
+	assert_int_equal(bind(fd, (struct sockaddr *)&ss, len), 0);
+	icmp_echo_request(to->family, 1, packet);
+	sockaddr_from_ip(to, 0, &ss);
+	assert_int_equal(sendto(fd, packet, sizeof(packet), 0, (struct sockaddr *)&ss, len),
+			 sizeof(packet));
+	close(fd);
 }
 
 static void test_echo_accepts_only_replies_to_its_own_requests(void **state)
 {
 	(void)state;
 	for (const struct family *f = families; f < families + ARRAY_SIZE(families); f++) {
-		struct ip own = ip_of(f->own);
-		unsigned replies = 0, other_replies = 0;
-		struct echo *e, *other;
-		struct err err;
-
-		rig.peer = ip_of(f->peer);
-		assert_int_equal(echo_new(rig.loop, &own, on_reply, &replies, &e, &err), 0);
+		engine_create(f, (struct health_io_config){0});
 		int fd = socket_find(f->domain, SOCK_RAW);
 
-		assert_int_equal(echo_new(rig.loop, &own, on_reply, &other_replies, &other, &err),
-				 0);
-		echo_send(other, &rig.peer);
+		foreign_ping(f, &rig.peer);
 		wait_readable(fd);
-		echo_send(e, &rig.peer);
-		echo_send(e, &rig.peer);
-		run_until(rig.loop, replies >= 2 && other_replies >= 1);
-		assert_true(replies == 2 && other_replies == 1);
-		echo_free(other);
-		echo_free(e);
+		ev_run(rig.loop, EVRUN_NOWAIT);
+		assert_true(recv(fd, NULL, 0, MSG_DONTWAIT) < 0 && rig.inputs == 0);
+		while (rig.pings == 0)
+			advance(POLL_INTERVAL(TIMEOUT));
+		wait_readable(fd);
+		while (peer_state() == NODE_UNKNOWN)
+			advance(POLL_INTERVAL(TIMEOUT));
+		assert_int_equal(peer_state(), NODE_RESTARTING);
+		engine_free();
 	}
 }
 
@@ -580,35 +585,27 @@ static void test_other_icmp_types_do_not_reach_the_socket(void **state)
 {
 	(void)state;
 	for (const struct family *f = families; f < families + ARRAY_SIZE(families); f++) {
-		struct ip own = ip_of(f->own);
 		uint8_t packet[64];
-		struct echo *e;
-		struct err err;
 
-		assert_int_equal(echo_new(rig.loop, &own, on_reply, NULL, &e, &err), 0);
+		engine_create(f, (struct health_io_config){0});
 		int fd = socket_find(f->domain, SOCK_RAW);
 
-		echo_send(e, &own);
+		foreign_ping(f, &rig.own);
 		wait_readable(fd);
 		assert_true(recv(fd, packet, sizeof(packet), 0) > 0);
 		assert_int_equal(f == ipv4 ? packet[20] : packet[0], f == ipv4 ? 0 : 129);
-		echo_free(e);
+		engine_free();
 	}
 }
 
-static void test_echo_errors(void **state)
+static void test_icmp_socket_is_closed_if_bind_fails(void **state)
 {
-	struct ip own = ip_of(ipv4->own), foreign = ip_of(ipv4->absent);
-	struct echo *e = NULL;
-	struct err err;
+	const struct family foreign = {AF_INET, ipv4->absent, ipv4->peer};
 
 	(void)state;
-	assert_int_equal(echo_new(rig.loop, &foreign, on_reply, NULL, &e, &err), -EADDRNOTAVAIL);
-	set_net_raw(false);
-	assert_int_equal(echo_new(rig.loop, &own, on_reply, NULL, &e, &err), -EPERM);
-	assert_string_equal(err.msg, "failed to open the ICMP socket: Operation not permitted");
-	assert_null(e);
-	assert_null(echo_free(e));
+	engine_create(&foreign, (struct health_io_config){0});
+	assert_true(socket_find(AF_INET, SOCK_RAW) < 0);
+	engine_free();
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -628,7 +625,7 @@ int main(void)
 		TEST(test_udp_works_without_raw_sockets),
 		TEST(test_echo_accepts_only_replies_to_its_own_requests),
 		TEST(test_other_icmp_types_do_not_reach_the_socket),
-		TEST(test_echo_errors),
+		TEST(test_icmp_socket_is_closed_if_bind_fails),
 	};
 
 	netns_require();
