@@ -327,33 +327,29 @@ static const char *echo_handle(struct bfd_engine *e, const void *data, size_t le
 	return NULL;
 }
 
-static void drop_count(struct bfd_engine *e, const char *reason)
+/* Counts a dropped packet, unless `reason` is NULL. Returns `reason`. */
+static const char *drop_count(struct bfd_engine *e, const char *reason)
 {
 	size_t i = 0;
 
+	if (!reason)
+		return NULL;
 	while (e->drops[i].reason && strcmp(e->drops[i].reason, reason) != 0)
 		i++;
 	assert(i < BFD_DROPS_MAX - 1); /* The table has room for every drop reason. */
 	e->drops[i].reason = reason;
 	e->drops[i].n++;
+	return reason;
 }
 
 const char *bfd_engine_recv(struct bfd_engine *e, const struct bfd_datagram *d, usec_t now)
 {
-	const char *reason = packet_handle(e, d, now);
-
-	if (reason)
-		drop_count(e, reason);
-	return reason;
+	return drop_count(e, packet_handle(e, d, now));
 }
 
 const char *bfd_engine_recv_echo(struct bfd_engine *e, const void *data, size_t len, usec_t now)
 {
-	const char *reason = echo_handle(e, data, len, now);
-
-	if (reason)
-		drop_count(e, reason);
-	return reason;
+	return drop_count(e, echo_handle(e, data, len, now));
 }
 
 /* ---- time and output ---- */

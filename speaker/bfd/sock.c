@@ -33,19 +33,6 @@ static int address_bind(int fd, int family, uint16_t port)
 	return bind(fd, (struct sockaddr *)&ss, len) < 0 ? -errno : 0;
 }
 
-/* Opens a single-family UDP socket in the VRF. The caller closes *fd, even on failure. */
-static int socket_open(const char *vrf, int family, int *fd)
-{
-	*fd = helper_open_ip_socket(family, SOCK_DGRAM, vrf);
-	if (*fd < 0) {
-		int r = *fd;
-
-		*fd = -1;
-		return r;
-	}
-	return family == AF_INET6 ? option_set(*fd, IPPROTO_IPV6, IPV6_V6ONLY, 1) : 0;
-}
-
 static int ttl_set(int fd, int family)
 {
 	int r;
@@ -120,12 +107,6 @@ static int tx_prepare(int fd, int family)
 		r = i + 1 < SOURCE_PORT_TRIES ? 0 : r;
 	}
 	return r;
-}
-
-static void open_failed(const struct bfd_net *n, int family, int port, int error)
-{
-	log_warn("bfd: cannot open a socket", "family", family == AF_INET6 ? "IPv6" : "IPv4",
-		 "port", log_int(port), "vrf", n->vrf, "error", strerror(-error), NULL);
 }
 
 /* ---- receiving ---- */
@@ -216,49 +197,37 @@ static void on_packets(struct ev_loop *loop, ev_io *w, int revents)
 
 /* ---- opening ---- */
 
-static bool rx_open(struct bfd_rx *rx, int family)
+/*
+ * Opens the receive socket `rx`, or the send socket if `rx` is NULL, and stores it in *out. Does
+ * nothing if the socket is open. Returns false if the caller must retry.
+ */
+static bool socket_open(struct bfd_net *n, int family, struct bfd_rx *rx, int *out)
 {
-	int fd, r;
-
-	if (rx->fd >= 0)
+	if (*out >= 0)
 		return true;
-	r = socket_open(rx->net->vrf, family, &fd);
+	int fd = helper_open_ip_socket(family, SOCK_DGRAM, n->vrf), r = fd < 0 ? fd : 0;
+
+	if (r == 0 && family == AF_INET6)
+		r = option_set(fd, IPPROTO_IPV6, IPV6_V6ONLY, 1);
 	if (r == 0)
-		r = rx_prepare(rx, fd, family);
+		r = rx ? rx_prepare(rx, fd, family) : tx_prepare(fd, family);
 	if (r < 0) {
 		if (fd >= 0)
 			close(fd);
 		if (r == -EAFNOSUPPORT) /* The address family is disabled on this node. */
 			return true;
-		open_failed(rx->net, family, rx->port, r);
+		log_warn("bfd: cannot open a socket", "family",
+			 family == AF_INET6 ? "IPv6" : "IPv4", "port", log_int(rx ? rx->port : 0),
+			 "vrf", n->vrf, "error", strerror(-r), NULL);
 		return false;
 	}
-	rx->fd = fd;
-	ev_io_init(&rx->io, on_packets, fd, EV_READ);
-	ev_set_priority(&rx->io, EV_MAXPRI);
-	ev_io_start(rx->net->bfd->loop, &rx->io);
-	return true;
-}
-
-static bool tx_open(struct bfd_net *n, int family)
-{
-	int *tx = &n->tx[family == AF_INET6], fd, r;
-
-	if (*tx >= 0)
-		return true;
-	r = socket_open(n->vrf, family, &fd);
-	if (r == 0)
-		r = tx_prepare(fd, family);
-	if (r == 0) {
-		*tx = fd;
-		return true;
+	*out = fd;
+	if (rx) {
+		ev_io_init(&rx->io, on_packets, fd, EV_READ);
+		ev_set_priority(&rx->io, EV_MAXPRI);
+		ev_io_start(n->bfd->loop, &rx->io);
 	}
-	if (fd >= 0)
-		close(fd);
-	if (r == -EAFNOSUPPORT)
-		return true;
-	open_failed(n, family, 0, r);
-	return false;
+	return true;
 }
 
 bool bfd_net_open(struct bfd_net *n)
@@ -268,9 +237,9 @@ bool bfd_net_open(struct bfd_net *n)
 
 	n->vrf_index = *n->vrf ? links_find_by_name(n->bfd->links, n->vrf) : 0;
 	for (size_t i = 0; i < BFD_RX_COUNT; i++)
-		complete &= rx_open(&n->rx[i], family[i]);
-	complete &= tx_open(n, AF_INET);
-	complete &= tx_open(n, AF_INET6);
+		complete &= socket_open(n, family[i], &n->rx[i], &n->rx[i].fd);
+	complete &= socket_open(n, AF_INET, NULL, &n->tx[0]);
+	complete &= socket_open(n, AF_INET6, NULL, &n->tx[1]);
 	return complete;
 }
 
