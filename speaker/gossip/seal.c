@@ -182,33 +182,13 @@ const char *gsp_open(const struct gsp_keyring *ring, const void *blob, size_t le
 	return NULL;
 }
 
-const char *gsp_strip_label(struct rd *r, const char *label)
+const char *gsp_reject_label(const void *data, size_t len)
 {
-	struct rd from = *r;
-	const uint8_t *got = (const uint8_t *)"";
-	uint8_t n = 0;
+	struct rd r = rd_init(data, len);
 
-	if (rd_left(r) > 0 && *r->p == GSP_LABEL) {
-		rd_u8(&from);
-		n = rd_u8(&from);
-		got = rd_take(&from, n);
-		if (from.bad || n == 0)
-			return "label header is truncated";
-		*r = from;
-	}
-	if (strlen(label) != n || memcmp(label, got, n) != 0)
-		return n ? "label mismatch" : "no label";
-	return NULL;
-}
+	if (rd_u8(&r) != GSP_LABEL)
+		return NULL;
+	uint8_t n = rd_u8(&r);
 
-void gsp_add_label(const char *label, struct buf *out)
-{
-	size_t n = strlen(label);
-
-	assert(n <= GSP_LABEL_MAX);
-	if (n == 0)
-		return;
-	buf_add_char(out, (char)GSP_LABEL);
-	buf_add_char(out, (char)n);
-	buf_add(out, label, n);
+	return n == 0 || n > rd_left(&r) ? "label header is truncated" : "label mismatch";
 }

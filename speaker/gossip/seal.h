@@ -15,7 +15,6 @@
 
 #define GSP_KEYS_MAX         8
 #define GSP_KEY_MAX          32
-#define GSP_LABEL_MAX        255
 #define GSP_NONCE_LEN        12
 #define GSP_TAG_LEN          16
 #define GSP_SEAL_OVERHEAD_V1 29 /* version, nonce, tag */
@@ -56,9 +55,7 @@ bool gsp_seal(const struct gsp_key *key, unsigned version, const struct random_s
 const char *gsp_open(const struct gsp_keyring *ring, const void *blob, size_t len, const void *aad,
 		     size_t aad_len, struct buf *out, size_t *used);
 
-/* Consumes the label header, if any. Fails unless the label equals `label`, which may be empty. */
-const char *gsp_strip_label(struct rd *r, const char *label);
-/* Appends the label header, or nothing if the label is empty. */
-void gsp_add_label(const char *label, struct buf *out);
+/* Fails if a packet or stream starts with a label header. Like MetalLB, we use no label. */
+const char *gsp_reject_label(const void *data, size_t len);
 
 #endif

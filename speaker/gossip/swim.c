@@ -97,10 +97,7 @@ usec_t swim_random_delay(struct swim *s, usec_t below)
 
 size_t swim_seal_overhead(const struct swim *s)
 {
-	size_t label = strlen(s->cfg.label);
-	size_t n = label ? label + 2 : 0;
-
-	return s->cfg.keyring.n && s->cfg.verify_outgoing ? n + GSP_SEAL_OVERHEAD_V1 : n;
+	return s->cfg.keyring.n && s->cfg.verify_outgoing ? GSP_SEAL_OVERHEAD_V1 : 0;
 }
 
 struct swim_output *swim_add_output(struct swim *s, enum swim_output_type type)
@@ -248,12 +245,11 @@ void swim_recv_packet(struct swim *s, usec_t now, const struct ip *from, uint16_
 	struct incoming in = {s, now, from, port};
 	struct rd r = rd_init(data, len);
 	struct buf plain = {0};
-	const char *reason = gsp_strip_label(&r, s->cfg.label);
+	const char *reason = gsp_reject_label(data, len);
 	size_t key;
 
 	if (!reason && s->cfg.keyring.n) {
-		reason = gsp_open(&s->cfg.keyring, r.p, rd_left(&r), s->cfg.label,
-				  strlen(s->cfg.label), &plain, &key);
+		reason = gsp_open(&s->cfg.keyring, data, len, NULL, 0, &plain, &key);
 		if (!reason) {
 			r = rd_init(plain.data, plain.len);
 			swim_record_key(s, from, key);

@@ -36,11 +36,10 @@ struct swim_config {
 	char name[SWIM_NAME_MAX + 1];
 	struct ip addr; /* bind and advertise address; swim_new() needs a specific one */
 	uint16_t port;  /* bound and advertised */
-	char label[GSP_LABEL_MAX + 1];
 	struct gsp_keyring keyring;
 	uint8_t delegate_vsn[3]; /* delegate protocol version: min, max, current; normally all 0 */
 	usec_t tcp_timeout, probe_interval, probe_timeout, gossip_interval, push_pull_interval,
-		gossip_to_the_dead, dead_node_reclaim;
+		gossip_to_the_dead;
 	unsigned indirect_checks, retransmit_mult, suspicion_mult, suspicion_max_mult,
 		awareness_max, gossip_nodes;
 	size_t udp_buffer; /* maximum packet size in bytes */

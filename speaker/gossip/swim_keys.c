@@ -65,10 +65,8 @@ static void packet_add(struct swim *s, const struct ip *to, uint16_t port,
 
 	o->addr = *to;
 	o->port = port;
-	gsp_add_label(s->cfg.label, &o->data);
 	if (key) {
-		bool ok = gsp_seal(key, 1, s->random, plain->data, plain->len, s->cfg.label,
-				   strlen(s->cfg.label), &o->data);
+		bool ok = gsp_seal(key, 1, s->random, plain->data, plain->len, NULL, 0, &o->data);
 		assert(ok); /* keys were checked when they entered the ring */
 	} else {
 		buf_add(&o->data, plain->data, plain->len);

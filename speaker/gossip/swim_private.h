@@ -126,7 +126,7 @@ void swim_event(struct swim *s, enum swim_output_type type, const char *name);
 /* Queues a SWIM_OUT_DROP event. `reason` must be a static string. */
 void swim_drop(struct swim *s, const char *reason);
 /*
- * Compresses, encrypts, labels and queues a packet. Adds a CRC if the recipient `to` is not NULL
+ * Compresses, encrypts and queues a packet. Adds a CRC if the recipient `to` is not NULL
  * and supports CRCs.
  */
 void swim_send(struct swim *s, const struct ip *addr, uint16_t port, const struct member *to,
@@ -145,7 +145,7 @@ unsigned swim_pmax(const struct member *m);
 uint32_t swim_next_seq(struct swim *s);
 /* Returns a random delay of less than `below` microseconds. */
 usec_t swim_random_delay(struct swim *s, usec_t below);
-/* Returns the bytes that the label and encryption add to a packet. */
+/* Returns the bytes that encryption adds to a packet. */
 size_t swim_seal_overhead(const struct swim *s);
 
 /* swim_keys.c */

@@ -245,15 +245,6 @@ static const char *alive_validate(const struct gsp_msg *m)
 	return NULL;
 }
 
-/* Reports whether a new address may reclaim the name: the member left or has long been dead. */
-static bool can_reclaim_name(const struct swim *s, usec_t now, const struct member *n)
-{
-	if (n->state == GSP_ST_LEFT)
-		return true;
-	return n->state == GSP_ST_DEAD && s->cfg.dead_node_reclaim > 0 &&
-	       now - n->changed > s->cfg.dead_node_reclaim;
-}
-
 /* Applies an alive message and rebroadcasts it. */
 static void alive_accept(struct swim *s, usec_t now, struct member *n, const struct gsp_msg *m)
 {
@@ -308,7 +299,7 @@ void swim_apply_alive(struct swim *s, usec_t now, const struct gsp_msg *m, bool 
 			s->self = n;
 	} else if (!same_bytes(n->addr, n->addr_len, m->addr.p, m->addr.n) ||
 		   n->port != (m->port ? m->port : s->cfg.port)) {
-		reclaims = can_reclaim_name(s, now, n);
+		reclaims = n->state == GSP_ST_LEFT; /* Only then may a new address take the name. */
 		if (!reclaims) {
 			swim_event(s, SWIM_OUT_CONFLICT, n->name);
 			return;

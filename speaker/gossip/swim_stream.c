@@ -13,17 +13,12 @@
 
 /* ---- writing ---- */
 
-/*
- * Compresses `msg` and encrypts it with the key at index `key`, as configured. A reply has no label
- * header, but the label is still part of the authenticated data.
- */
-static void wrap(struct swim *s, const struct buf *msg, bool reply, size_t key, struct buf *out)
+/* Compresses `msg` and encrypts it with the key at index `key`, as configured. */
+static void wrap(struct swim *s, const struct buf *msg, size_t key, struct buf *out)
 {
-	struct buf packed = {0}, sealed = {0}, aad = {0};
+	struct buf packed = {0}, sealed = {0};
 	const struct buf *plain = msg;
 
-	if (!reply)
-		gsp_add_label(s->cfg.label, out);
 	if (s->cfg.compression) {
 		gsp_compress(msg->data, msg->len, &packed);
 		plain = &packed;
@@ -34,10 +29,8 @@ static void wrap(struct swim *s, const struct buf *msg, bool reply, size_t key, 
 
 		wr_u8(&w, GSP_ENCRYPT);
 		wr_u32(&w, (uint32_t)(plain->len + GSP_SEAL_OVERHEAD_V1));
-		buf_add(&aad, head, sizeof(head));
-		buf_add_str(&aad, s->cfg.label);
-		if (gsp_seal(&s->cfg.keyring.keys[key], 1, s->random, plain->data, plain->len,
-			     aad.data, aad.len, &sealed)) {
+		if (gsp_seal(&s->cfg.keyring.keys[key], 1, s->random, plain->data, plain->len, head,
+			     sizeof(head), &sealed)) {
 			buf_add(out, head, sizeof(head));
 			buf_add(out, sealed.data, sealed.len);
 		}
@@ -46,7 +39,6 @@ static void wrap(struct swim *s, const struct buf *msg, bool reply, size_t key, 
 	}
 	buf_fini(&packed);
 	buf_fini(&sealed);
-	buf_fini(&aad);
 }
 
 static void encode_push_pull(const struct swim *s, bool join, struct buf *out)
@@ -71,7 +63,7 @@ static void dial_send(struct swim *s, struct dial *d, const struct buf *msg)
 	d->key = swim_stream_key(s, &d->addr);
 	d->tries++;
 	d->framing = (struct gsp_framing){0};
-	wrap(s, msg, false, d->key, &o->data);
+	wrap(s, msg, d->key, &o->data);
 }
 
 uint32_t swim_dial(struct swim *s, const struct ip *addr, uint16_t port, usec_t deadline,
@@ -137,7 +129,7 @@ void swim_push_pull(struct swim *s, usec_t now)
 
 enum recv_status { RECV_COMPLETE, RECV_PARTIAL, RECV_REJECTED };
 
-/* Strips the label header and checks that the stream's encryption matches the configuration. */
+/* Checks that the stream has no label and that its encryption matches the configuration. */
 static enum recv_status open_stream(const struct swim *s, bool dialer, struct rd *r,
 				    const char **reason)
 {
@@ -146,7 +138,7 @@ static enum recv_status open_stream(const struct swim *s, bool dialer, struct rd
 	if (!dialer) { /* Only requests start with a label header. */
 		if (len == 0 || (*r->p == GSP_LABEL && (len < 2 || len < 2u + r->p[1])))
 			return RECV_PARTIAL;
-		*reason = gsp_strip_label(r, s->cfg.label);
+		*reason = gsp_reject_label(r->p, len);
 		if (*reason)
 			return RECV_REJECTED;
 	}
@@ -161,18 +153,12 @@ static enum recv_status open_stream(const struct swim *s, bool dialer, struct rd
 
 static const char *decrypt(const struct swim *s, struct rd *r, struct buf *plain, size_t *key)
 {
-	struct buf aad = {0};
-
-	buf_add(&aad, r->p, 5);
-	buf_add_str(&aad, s->cfg.label);
-	rd_u8(r);
+	const uint8_t *head = rd_take(r, 1);
 	uint32_t n = rd_u32(r);
-	const char *reason = n > GSP_STREAM_MAX ? "stream message is too long"
-						: gsp_open(&s->cfg.keyring, r->p, n, aad.data,
-							   aad.len, plain, key);
 
-	buf_fini(&aad);
-	return reason;
+	if (n > GSP_STREAM_MAX)
+		return "stream message is too long";
+	return gsp_open(&s->cfg.keyring, r->p, n, head, 5, plain, key);
 }
 
 /* Decompresses `msg` in place if it is a GSP_COMPRESS message. Returns NULL or an error message. */
@@ -391,7 +377,6 @@ enum swim_stream_action swim_stream_accepted(struct swim *s, usec_t now,
 	struct buf msg = {0}, response = {0};
 	const char *reason = NULL;
 	size_t key = 0;
-	struct rd header = rd_init(data, len);
 
 	switch (receive(s, false, framing, data, len, &msg, &key, &reason)) {
 	case RECV_PARTIAL:
@@ -401,15 +386,15 @@ enum swim_stream_action swim_stream_accepted(struct swim *s, usec_t now,
 		break;
 	case RECV_REJECTED:
 		swim_drop(s, reason);
-		/* A stream with another label gets no reply. */
-		if (!gsp_strip_label(&header, s->cfg.label))
+		/* A stream with a label gets no reply. */
+		if (!gsp_reject_label(data, len))
 			gsp_encode(GSP_ERROR, &(struct gsp_msg){.error = swim_text(reason)},
 				   &response);
 		action = SWIM_STREAM_CLOSE;
 		break;
 	}
 	if (response.len > 0)
-		wrap(s, &response, true, key, reply);
+		wrap(s, &response, key, reply);
 	buf_fini(&msg);
 	buf_fini(&response);
 	return action;

@@ -72,7 +72,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	struct rd r = rd_init(data + 1, len - 1);
 	switch (data[0] & 3) {
 	case 0:
-		if (!gsp_strip_label(&r, ""))
+		if (!gsp_reject_label(r.p, rd_left(&r)))
 			gsp_unpack(r.p, rd_left(&r), on_message, NULL);
 		break;
 	case 1:

@@ -2,7 +2,7 @@
  * A bare gossip node for interoperability tests: the engine on real sockets, driven by lines on
  * stdin, reporting JSON lines on stdout.
  *
- *   gossip_node -name N -bind IP [-port P] [-key HEX]... [-label L] [-dvsn MIN,MAX,CUR]
+ *   gossip_node -name N -bind IP [-port P] [-key HEX]... [-dvsn MIN,MAX,CUR]
  *               [-nocompress] [-join IP:PORT]...
  *   commands: members | health | join IP:PORT | ping NAME IP:PORT | leave | quit |
  *             addkey HEX | usekey HEX | rmkey HEX
@@ -218,8 +218,6 @@ static bool option(struct host *h, const char *name, const char *value)
 		return ip_parse(value, &h->cfg.addr);
 	if (strcmp(name, "-port") == 0)
 		return (h->cfg.port = (uint16_t)atoi(value)) != 0;
-	if (strcmp(name, "-label") == 0 && strlen(value) <= GSP_LABEL_MAX)
-		return strcpy(h->cfg.label, value) != NULL;
 	if (strcmp(name, "-dvsn") == 0)
 		return parse_dvsn(value, h->cfg.delegate_vsn);
 	if (strcmp(name, "-key") == 0)

@@ -22,8 +22,7 @@ static struct gsp_keyring ring_of(const char *letters)
 }
 
 /* Returns whether an engine admits a member whose alive message has this key, label and AAD. */
-static bool admits(const char *keys, const char *own_label, char key, const char *label,
-		   const char *aad)
+static bool admits(const char *keys, char key, const char *label, const char *aad)
 {
 	static const uint8_t versions[] = {1, 5, 2, 0, 0, 0};
 	struct ip from = ip_of("192.0.2.2");
@@ -38,12 +37,12 @@ static bool admits(const char *keys, const char *own_label, char key, const char
 	struct swim_member member;
 
 	strcpy(cfg.name, "a");
-	strcpy(cfg.label, own_label);
 	cfg.addr = ip_of("192.0.2.1");
 	cfg.port = 7946;
 	cfg.keyring = ring_of(keys);
 	gsp_encode(GSP_ALIVE, &alive, &plain);
-	gsp_add_label(label, &packet);
+	if (*label)
+		buf_printf(&packet, "%c%c%s", GSP_LABEL, (int)strlen(label), label);
 	if (key == PLAINTEXT)
 		buf_add(&packet, plain.data, plain.len);
 	else
@@ -66,25 +65,21 @@ static void test_only_keys_in_the_ring_are_accepted(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(rings); i++) {
-		assert_int_equal(admits(rings[i], "", PLAINTEXT, "", ""), !*rings[i]);
+		assert_int_equal(admits(rings[i], PLAINTEXT, "", ""), !*rings[i]);
 		for (char key = 'a'; key <= 'c'; key++)
-			assert_int_equal(admits(rings[i], "", key, "", ""),
+			assert_int_equal(admits(rings[i], key, "", ""),
 					 strchr(rings[i], key) != NULL);
 	}
 }
 
-static void test_labels_match_in_full(void **state)
+static void test_labels_are_rejected(void **state)
 {
-	static const char *const labels[] = {"", "x", "xy", "xz"};
-
 	(void)state;
-	for (size_t i = 0; i < ARRAY_SIZE(labels); i++)
-		for (size_t j = 0; j < ARRAY_SIZE(labels); j++) {
-			assert_int_equal(admits("", labels[i], PLAINTEXT, labels[j], ""), i == j);
-			assert_int_equal(admits("a", labels[i], 'a', labels[j], labels[j]), i == j);
-			/* An attacker relabels a message from another cluster with the same key. */
-			assert_int_equal(admits("a", labels[i], 'a', labels[i], labels[j]), i == j);
-		}
+	assert_false(admits("", PLAINTEXT, "x", ""));
+	assert_false(admits("a", 'a', "x", "x"));
+	assert_false(admits("a", 'a', "x", ""));
+	/* An attacker removes the label of a message from another cluster with the same key. */
+	assert_false(admits("a", 'a', "", "x"));
 }
 
 static void test_key_lengths(void **state)
@@ -153,7 +148,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_only_keys_in_the_ring_are_accepted),
-		cmocka_unit_test(test_labels_match_in_full),
+		cmocka_unit_test(test_labels_are_rejected),
 		cmocka_unit_test(test_key_lengths),
 		cmocka_unit_test(test_full_ring),
 		cmocka_unit_test(test_rotation),

@@ -93,6 +93,20 @@ static struct gsp_keyring ring_of(struct json_object *keys)
 	return ring;
 }
 
+/* Consumes the label header of a captured message, which the engine would reject. */
+static const char *strip_label(struct rd *r, const char *label)
+{
+	size_t n = strlen(label);
+
+	assert_int_equal(gsp_reject_label(r->p, rd_left(r)) != NULL, n > 0);
+	if (n == 0)
+		return NULL;
+	const uint8_t *header = rd_take(r, 2 + n);
+
+	return header && header[1] == n && memcmp(header + 2, label, n) == 0 ? NULL
+									     : "another label";
+}
+
 static void check_packet(struct json_object *c, const struct buf *bytes)
 {
 	struct rd r = rd_init(bytes->data, bytes->len);
@@ -100,7 +114,7 @@ static void check_packet(struct json_object *c, const struct buf *bytes)
 	const char *label = text(c, "label");
 	struct seen seen = {.name = text(c, "name")};
 	struct buf plain = {0};
-	const char *why = gsp_strip_label(&r, label);
+	const char *why = strip_label(&r, label);
 
 	if (!why && ring.n)
 		why = gsp_open(&ring, r.p, rd_left(&r), label, strlen(label), &plain, NULL);
@@ -148,7 +162,7 @@ static void check_stream(struct json_object *c, const char *hex, bool dialer)
 	unhex(hex, &bytes);
 	struct rd r = rd_init(bytes.data, bytes.len);
 	if (dialer)
-		why = gsp_strip_label(&r, label);
+		why = strip_label(&r, label);
 	if (!why && ring.n) {
 		buf_add(&aad, r.p, 5);
 		buf_add_str(&aad, label);

@@ -14,12 +14,11 @@ static uint32_t seed = 1;
 static const struct random_source source = {random_fill, &seed};
 
 /* Returns the settings of member "a" or "b", with one key per letter of `keys`. */
-static struct swim_config config(int side, const char *keys, const char *label)
+static struct swim_config config(int side, const char *keys)
 {
 	struct swim_config cfg = swim_config_lan();
 
 	strcpy(cfg.name, side ? "b" : "a");
-	strcpy(cfg.label, label);
 	cfg.addr = ip_of(side ? "192.0.2.2" : "192.0.2.1");
 	cfg.port = PORT;
 	for (; *keys; keys++)
@@ -27,9 +26,9 @@ static struct swim_config config(int side, const char *keys, const char *label)
 	return cfg;
 }
 
-static struct swim *member(int side, const char *keys, const char *label)
+static struct swim *member(int side, const char *keys)
 {
-	struct swim_config cfg = config(side, keys, label);
+	struct swim_config cfg = config(side, keys);
 
 	return swim_new(&cfg, &source, 0);
 }
@@ -98,23 +97,18 @@ static void deliver(struct swim *s, enum gsp_type type, const struct gsp_msg *m)
 
 static void test_streams_are_authenticated(void **state)
 {
-	static const char *const keys[] = {"", "k", "l"}, *const labels[] = {"", "x", "y"};
+	static const char *const keys[] = {"", "k", "l"};
 
 	(void)state;
-	for (unsigned i = 0; i < 81; i++) {
-		const char *our_key = keys[i % 3], *our_label = labels[i / 3 % 3];
-		const char *key = keys[i / 9 % 3], *label = labels[i / 27];
-		struct swim *acceptor = member(0, our_key, our_label),
-			    *dialer = member(0, our_key, our_label);
-		struct swim *stranger = member(1, key, label), *accomplice = member(0, key, label);
+	for (unsigned i = 0; i < 9; i++) {
+		const char *our_key = keys[i % 3], *key = keys[i / 3];
+		struct swim *acceptor = member(0, our_key), *dialer = member(0, our_key);
+		struct swim *stranger = member(1, key), *accomplice = member(0, key);
 
 		join(stranger, acceptor);
-		assert_int_equal(swim_member_is_usable(acceptor, "b"),
-				 key == our_key && label == our_label);
-		/* A reply has no label header, so only encryption binds it to the label. */
+		assert_int_equal(swim_member_is_usable(acceptor, "b"), key == our_key);
 		join_via(accomplice, stranger, dialer);
-		assert_int_equal(swim_member_is_usable(dialer, "b"),
-				 key == our_key && (!*key || label == our_label));
+		assert_int_equal(swim_member_is_usable(dialer, "b"), key == our_key);
 		swim_free(acceptor);
 		swim_free(dialer);
 		swim_free(stranger);
@@ -122,14 +116,32 @@ static void test_streams_are_authenticated(void **state)
 	}
 }
 
+static void test_labeled_stream_gets_no_reply(void **state)
+{
+	_cleanup_(buf_fini) struct buf request = {0}, reply = {0};
+	struct swim *acceptor = member(0, ""), *dialer = member(1, "");
+
+	(void)state;
+	swim_join(dialer, 0, &acceptor->cfg.addr, PORT);
+	struct swim_output o = next_dial(dialer);
+
+	buf_add(&request, (uint8_t[]){GSP_LABEL, 1, 'x'}, 3);
+	buf_add(&request, o.data.data, o.data.len);
+	assert_int_equal(accept_stream(acceptor, &request, 0, &reply), SWIM_STREAM_CLOSE);
+	assert_true(reply.len == 0 && !swim_member_is_usable(acceptor, "b"));
+	buf_fini(&o.data);
+	swim_free(acceptor);
+	swim_free(dialer);
+}
+
 static void test_incompatible_versions(void **state)
 {
 	(void)state;
 	for (int side = 0; side < 2; side++) {
-		struct swim_config cfg = config(1, "", "");
+		struct swim_config cfg = config(1, "");
 
 		memset(cfg.delegate_vsn, 1, sizeof(cfg.delegate_vsn));
-		struct swim *s[] = {member(0, "", ""), swim_new(&cfg, &source, 0)};
+		struct swim *s[] = {member(0, ""), swim_new(&cfg, &source, 0)};
 
 		join(s[side], s[!side]);
 		assert_false(swim_member_is_usable(s[0], "b") || swim_member_is_usable(s[1], "a"));
@@ -148,7 +160,7 @@ static void test_restart(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < 2 * ARRAY_SIZE(records); i++) {
-		struct swim *s[] = {member(0, "", ""), member(1, "", "")};
+		struct swim *s[] = {member(0, ""), member(1, "")};
 		struct gsp_msg m = {
 			.node = swim_text("b"), .incarnation = 7, .from = swim_text("a")};
 		struct swim_member b;
@@ -159,7 +171,7 @@ static void test_restart(void **state)
 		m.from = swim_text(records[i / 2].from);
 		deliver(s[0], records[i / 2].type, &m);
 		swim_free(s[1]);
-		s[1] = member(1, "", "");
+		s[1] = member(1, "");
 		join(s[i % 2], s[!(i % 2)]);
 		join(s[i % 2], s[!(i % 2)]);
 		/* Accusations against the previous process are now stale. */
@@ -176,7 +188,7 @@ static void test_restart(void **state)
 /* A member may restart with another key, and this member may get another ring. */
 static void test_known_keys_are_forgotten(void **state)
 {
-	struct swim *a = member(0, "lk", ""), *b = member(1, "lk", "");
+	struct swim *a = member(0, "lk"), *b = member(1, "lk");
 
 	(void)state;
 	swim_record_key(a, &b->cfg.addr, 1);
@@ -194,7 +206,7 @@ static void test_known_keys_are_forgotten(void **state)
 static void test_pings_name_their_target(void **state)
 {
 	static const char *const names[] = {"b", "c", "bb"};
-	struct swim *b = member(1, "", "");
+	struct swim *b = member(1, "");
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
@@ -221,7 +233,7 @@ static void test_only_the_matching_ack_counts(void **state)
 	(void)state;
 	for (size_t i = 0; i < 2 * ARRAY_SIZE(replies); i++) {
 		_cleanup_(buf_fini) struct buf reply = {0};
-		struct swim *a = member(0, "", "");
+		struct swim *a = member(0, "");
 
 		swim_ping(a, 0, "b", &b, PORT, true);
 		struct swim_output o = next_dial(a);
@@ -241,7 +253,7 @@ static void test_only_the_matching_ack_counts(void **state)
 static void test_limits(void **state)
 {
 	_cleanup_(buf_fini) struct buf reply = {0};
-	struct swim *a = member(0, "", ""), *b = member(1, "", "");
+	struct swim *a = member(0, ""), *b = member(1, "");
 	const struct gsp_msg relay = {.node = swim_text("c"), .target = {a->cfg.addr.b, 4}};
 	struct ip target = b->cfg.addr;
 
@@ -273,6 +285,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_streams_are_authenticated),
+		cmocka_unit_test(test_labeled_stream_gets_no_reply),
 		cmocka_unit_test(test_incompatible_versions),
 		cmocka_unit_test(test_restart),
 		cmocka_unit_test(test_known_keys_are_forgotten),
