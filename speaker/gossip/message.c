@@ -5,6 +5,7 @@
 #include "speaker/gossip/message.h"
 
 #include <assert.h>
+#include <msgpack.h>
 #include <string.h>
 
 #include "metallb/xalloc.h"
@@ -152,7 +153,33 @@ static bool is_empty(const struct gsp_msg *m, const struct field *f)
 	return get_uint(m, f) == 0;
 }
 
-static void add_field(const struct gsp_msg *m, const struct field *f, struct buf *out)
+static int to_buf(void *user, const char *p, size_t n)
+{
+	buf_add(user, p, n);
+	return 0;
+}
+
+/* Packs a byte string in MessagePack's legacy raw format, which all peers accept. */
+static void pack_bytes(msgpack_packer *pk, const void *p, size_t n)
+{
+	msgpack_pack_v4raw(pk, n);
+	msgpack_pack_v4raw_body(pk, p, n);
+}
+
+/* Packs a Go int like go-msgpack v2, which uses the signed formats for values above 127. */
+static void pack_int(msgpack_packer *pk, int64_t v)
+{
+	if (v < 128)
+		msgpack_pack_int64(pk, v);
+	else if (v <= INT16_MAX)
+		msgpack_pack_fix_int16(pk, (int16_t)v);
+	else if (v <= INT32_MAX)
+		msgpack_pack_fix_int32(pk, (int32_t)v);
+	else
+		msgpack_pack_fix_int64(pk, v);
+}
+
+static void add_field(const struct gsp_msg *m, const struct field *f, msgpack_packer *pk)
 {
 	const struct gsp_bytes *b = get_bytes(m, f);
 	int64_t i;
@@ -161,37 +188,42 @@ static void add_field(const struct gsp_msg *m, const struct field *f, struct buf
 	case BYTES:
 	case TEXT:
 		if (!b->p && f->kind == BYTES)
-			mpack_add_nil(out);
+			msgpack_pack_nil(pk);
 		else
-			mpack_add_bytes(out, b->p ? b->p : (const uint8_t *)"", b->n);
+			pack_bytes(pk, b->p ? b->p : (const uint8_t *)"", b->n);
 		break;
 	case INT:
 		memcpy(&i, (const char *)m + f->off, sizeof(i));
-		mpack_add_int(out, i);
+		pack_int(pk, i);
 		break;
 	case BOOL:
-		mpack_add_bool(out, *((const char *)m + f->off) != 0);
+		if (*((const char *)m + f->off))
+			msgpack_pack_true(pk);
+		else
+			msgpack_pack_false(pk);
 		break;
 	case U8:
 	case U16:
 	case U32:
-		mpack_add_uint(out, get_uint(m, f));
+		msgpack_pack_uint64(pk, get_uint(m, f));
 		break;
 	}
 }
 
 static void encode(const struct layout *l, const struct gsp_msg *m, struct buf *out)
 {
+	msgpack_packer pk;
 	uint32_t n = 0;
 
+	msgpack_packer_init(&pk, out, to_buf);
 	for (size_t i = 0; i < l->n; i++)
 		n += !(l->fields[i].omit_empty && is_empty(m, &l->fields[i]));
-	mpack_add_map(out, n);
+	msgpack_pack_map(&pk, n);
 	for (size_t i = 0; i < l->n; i++) {
 		if (l->fields[i].omit_empty && is_empty(m, &l->fields[i]))
 			continue;
-		mpack_add_bytes(out, l->fields[i].name, strlen(l->fields[i].name));
-		add_field(m, &l->fields[i], out);
+		pack_bytes(&pk, l->fields[i].name, strlen(l->fields[i].name));
+		add_field(m, &l->fields[i], &pk);
 	}
 }
 

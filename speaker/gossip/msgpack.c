@@ -1,5 +1,5 @@
 /*
- * Reads and writes memberlist's MessagePack. All lengths are validated before msgpack-c unpacks the
+ * Reads memberlist's MessagePack. All lengths are validated before msgpack-c unpacks the
  * input, so memory use is proportional to the input size. No I/O.
  */
 #include "speaker/gossip/msgpack.h"
@@ -176,9 +176,7 @@ static const char *report(const msgpack_object *key, const msgpack_object *value
 		if (k.type != MPACK_BYTES)
 			return "a key is not a string";
 	}
-	const char *reason = on_pair(user, k.p, k.n, index, &v);
-
-	return reason;
+	return on_pair(user, k.p, k.n, index, &v);
 }
 
 static const char *walk(const msgpack_object *o, mpack_on_pair on_pair, void *user)
@@ -217,81 +215,4 @@ const char *mpack_read_map(struct rd *r, mpack_on_pair on_pair, void *user)
 	msgpack_unpacked_destroy(&u);
 	rd_take(r, len);
 	return reason;
-}
-
-static int to_buf(void *user, const char *p, size_t n)
-{
-	buf_add(user, p, n);
-	return 0;
-}
-
-static msgpack_packer packer(struct buf *out)
-{
-	msgpack_packer pk;
-
-	msgpack_packer_init(&pk, out, to_buf);
-	return pk;
-}
-
-void mpack_add_map(struct buf *out, uint32_t n_pairs)
-{
-	msgpack_packer pk = packer(out);
-
-	msgpack_pack_map(&pk, n_pairs);
-}
-
-void mpack_add_bytes(struct buf *out, const void *p, size_t n)
-{
-	msgpack_packer pk = packer(out);
-
-	msgpack_pack_v4raw(&pk, n);
-	msgpack_pack_v4raw_body(&pk, p, n);
-}
-
-void mpack_add_nil(struct buf *out)
-{
-	msgpack_packer pk = packer(out);
-
-	msgpack_pack_nil(&pk);
-}
-
-void mpack_add_bool(struct buf *out, bool v)
-{
-	msgpack_packer pk = packer(out);
-
-	if (v)
-		msgpack_pack_true(&pk);
-	else
-		msgpack_pack_false(&pk);
-}
-
-void mpack_add_uint(struct buf *out, uint64_t v)
-{
-	msgpack_packer pk = packer(out);
-
-	msgpack_pack_uint64(&pk, v);
-}
-
-void mpack_add_int(struct buf *out, int64_t v)
-{
-	uint8_t raw[9];
-	struct wr w = wr_init(raw, sizeof(raw));
-
-	if (v < 128) {
-		msgpack_packer pk = packer(out);
-
-		msgpack_pack_int64(&pk, v);
-		return;
-	}
-	if (v <= INT16_MAX) {
-		wr_u8(&w, 0xd1);
-		wr_u16(&w, (uint16_t)v);
-	} else if (v <= INT32_MAX) {
-		wr_u8(&w, 0xd2);
-		wr_u32(&w, (uint32_t)v);
-	} else {
-		wr_u8(&w, 0xd3);
-		wr_u64(&w, (uint64_t)v);
-	}
-	buf_add(out, raw, wr_len(&w));
 }

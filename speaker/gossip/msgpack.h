@@ -1,5 +1,5 @@
 /*
- * The subset of MessagePack that memberlist uses: flat maps of integers, booleans and byte strings.
+ * Reads memberlist's subset of MessagePack: flat maps of integers, booleans and byte strings.
  * Input is bounds-checked before it reaches msgpack-c, which allocates memory based on untrusted
  * element counts. No I/O.
  */
@@ -10,7 +10,6 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "metallb/buf.h"
 #include "metallb/wire.h"
 
 #define MPACK_DEPTH_MAX 16
@@ -60,18 +59,5 @@ typedef const char *(*mpack_on_pair)(void *user, const uint8_t *key, size_t key_
  * integers up to 255; for such an array, v->p holds the bytes until the callback returns.
  */
 const char *mpack_read_map(struct rd *r, mpack_on_pair on_pair, void *user);
-
-/* Appends a map header to `out`. The caller then appends `n_pairs` keys and values. */
-void mpack_add_map(struct buf *out, uint32_t n_pairs);
-/* Appends a byte string in MessagePack's legacy raw format, which all peers accept. */
-void mpack_add_bytes(struct buf *out, const void *p, size_t n);
-/* Appends a MessagePack nil to `out`. */
-void mpack_add_nil(struct buf *out);
-/* Appends a boolean to `out`. */
-void mpack_add_bool(struct buf *out, bool v);
-/* Appends an unsigned integer to `out`, in the shortest encoding. */
-void mpack_add_uint(struct buf *out, uint64_t v);
-/* Encodes a Go int like go-msgpack v2, which uses the signed formats for values above 127. */
-void mpack_add_int(struct buf *out, int64_t v);
 
 #endif
