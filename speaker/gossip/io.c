@@ -196,11 +196,7 @@ static void stream_read(struct stream *st)
 
 	if (n < 0 && (errno == EAGAIN || errno == EINTR))
 		return;
-	if (n < 0) {
-		stream_fail(st);
-		return;
-	}
-	if (!stream_reserve(st, (size_t)n)) {
+	if (n < 0 || !stream_reserve(st, (size_t)n)) {
 		stream_fail(st);
 		return;
 	}
@@ -456,15 +452,10 @@ static int advertise_address(const struct ip *bound, struct ip *out)
 	return r;
 }
 
-static void gossip_freep(struct gossip **g)
-{
-	*g = gossip_free(*g);
-}
-
 int gossip_new(struct ev_loop *loop, const struct swim_config *cfg, gossip_output_fn on_output,
 	       void *user, struct gossip **out, struct err *err)
 {
-	_cleanup_(gossip_freep) struct gossip *g = xcalloc(1, sizeof(*g));
+	struct gossip *g = xcalloc(1, sizeof(*g));
 	char addr[IP_STR_MAX];
 	int r;
 
@@ -483,6 +474,7 @@ int gossip_new(struct ev_loop *loop, const struct swim_config *cfg, gossip_outpu
 	if (r < 0) {
 		err_set(err, "gossip: cannot bind %s port %u: %s", ip_format(&cfg->addr, addr),
 			cfg->port, strerror(-r));
+		gossip_free(g);
 		return r;
 	}
 	struct swim_config own = *cfg;
@@ -491,6 +483,7 @@ int gossip_new(struct ev_loop *loop, const struct swim_config *cfg, gossip_outpu
 	if (r < 0) {
 		err_set(err, "gossip: no address to advertise for %s: %s",
 			ip_format(&cfg->addr, addr), strerror(-r));
+		gossip_free(g);
 		return r;
 	}
 	g->swim = swim_new(&own, &random_system, clock_now());
@@ -500,7 +493,6 @@ int gossip_new(struct ev_loop *loop, const struct swim_config *cfg, gossip_outpu
 	ev_io_start(loop, &g->udp_io);
 	ev_io_start(loop, &g->tcp_io);
 	*out = g;
-	g = NULL;
 	return 0;
 }
 

@@ -217,7 +217,7 @@ static void on_message(void *user, const uint8_t *msg, size_t len)
 	}
 	switch (msg[0]) {
 	case GSP_PING:
-		swim_on_ping(s, in->now, in->from, in->port, &m);
+		swim_on_ping(s, in->from, in->port, &m);
 		break;
 	case GSP_INDIRECT_PING:
 		swim_on_indirect_ping(s, in->now, in->from, in->port, &m);

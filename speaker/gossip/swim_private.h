@@ -164,6 +164,7 @@ void swim_seal_and_send(struct swim *s, const struct ip *to, uint16_t port,
 /* swim_state.c */
 /* Returns the member called `name`, or NULL if there is none. */
 struct member *swim_find(const struct swim *s, struct gsp_bytes name);
+bool swim_is_self(const struct swim *s, struct gsp_bytes name);
 /* Applies an alive message to the member list. `own` marks this node's initial announcement. */
 void swim_apply_alive(struct swim *s, usec_t now, const struct gsp_msg *m, bool own);
 /* Applies a message in which the member `from` suspects that `node` has failed. */
@@ -197,8 +198,7 @@ void swim_probe_tick(struct swim *s, usec_t now);
 /* Returns the time at which swim_probe_tick() is next due, or USEC_NEVER. */
 usec_t swim_probe_deadline(const struct swim *s);
 /* Replies to a UDP ping with an ack, unless the ping names another node. */
-void swim_on_ping(struct swim *s, usec_t now, const struct ip *from, uint16_t port,
-		  const struct gsp_msg *m);
+void swim_on_ping(struct swim *s, const struct ip *from, uint16_t port, const struct gsp_msg *m);
 /* Pings the target named in `m` on behalf of the member that sent `m`. */
 void swim_on_indirect_ping(struct swim *s, usec_t now, const struct ip *from, uint16_t port,
 			   const struct gsp_msg *m);

@@ -15,6 +15,15 @@ static void fill_source(const struct swim *s, struct gsp_msg *m)
 	m->source_node = swim_text(s->cfg.name);
 }
 
+static void ping_encode(const struct swim *s, struct gsp_bytes node, uint32_t seq_no,
+			struct buf *out)
+{
+	struct gsp_msg ping = {.node = node, .seq_no = seq_no};
+
+	fill_source(s, &ping);
+	gsp_encode(GSP_PING, &ping, out);
+}
+
 /* Completes the swim_ping() that an ack matches, if any. */
 static void ping_replied(struct swim *s, uint32_t seq_no)
 {
@@ -69,12 +78,10 @@ static struct member *next_target(struct swim *s, usec_t now)
 
 static void send_ping(struct swim *s, const struct member *t, uint32_t seq_no)
 {
-	struct gsp_msg ping = {.node = swim_text(t->name), .seq_no = seq_no};
 	struct ip addr = swim_member_addr(t);
 	struct buf msg = {0}, suspect = {0}, both = {0};
 
-	fill_source(s, &ping);
-	gsp_encode(GSP_PING, &ping, &msg);
+	ping_encode(s, swim_text(t->name), seq_no, &msg);
 	if (t->state == GSP_ST_ALIVE) {
 		swim_send_with_gossip(s, &addr, t->port, &msg);
 	} else {
@@ -144,12 +151,10 @@ static unsigned ping_indirect(struct swim *s, const char *name, const struct ip 
 static uint32_t ping_by_tcp(struct swim *s, const char *name, const struct ip *addr, uint16_t port,
 			    uint32_t seq_no, usec_t deadline)
 {
-	struct gsp_msg ping = {.node = swim_text(name), .seq_no = seq_no};
 	struct dial kind = {.ping = true, .seq_no = seq_no};
 	struct buf msg = {0};
 
-	fill_source(s, &ping);
-	gsp_encode(GSP_PING, &ping, &msg);
+	ping_encode(s, swim_text(name), seq_no, &msg);
 	uint32_t id = swim_dial(s, addr, port, deadline, &kind, &msg);
 
 	buf_fini(&msg);
@@ -274,13 +279,11 @@ void swim_ping(struct swim *s, usec_t now, const char *name, const struct ip *ad
 	       bool indirect)
 {
 	struct ping *p = &s->pings[s->next_ping++ % PINGS_MAX];
-	struct gsp_msg ping = {.node = swim_text(name), .seq_no = swim_next_seq(s)};
 	struct buf msg = {0};
 
 	free(p->name);
-	*p = (struct ping){ping.seq_no, xstrdup(name)};
-	fill_source(s, &ping);
-	gsp_encode(GSP_PING, &ping, &msg);
+	*p = (struct ping){swim_next_seq(s), xstrdup(name)};
+	ping_encode(s, swim_text(name), p->seq_no, &msg);
 	swim_send_with_gossip(s, addr, port, &msg);
 	buf_fini(&msg);
 	if (!indirect)
@@ -320,19 +323,12 @@ static void send_reply(struct swim *s, const struct ip *addr, uint16_t port, enu
 	buf_fini(&msg);
 }
 
-static bool is_our_name(const struct swim *s, struct gsp_bytes name)
-{
-	return name.n == strlen(s->cfg.name) && memcmp(name.p, s->cfg.name, name.n) == 0;
-}
-
-void swim_on_ping(struct swim *s, usec_t now, const struct ip *from, uint16_t port,
-		  const struct gsp_msg *m)
+void swim_on_ping(struct swim *s, const struct ip *from, uint16_t port, const struct gsp_msg *m)
 {
 	struct ip addr;
 	uint16_t to;
 
-	(void)now;
-	if (m->node.n && !is_our_name(s, m->node)) {
+	if (m->node.n && !swim_is_self(s, m->node)) {
 		swim_drop(s, "ping for another node");
 		return;
 	}
@@ -362,11 +358,9 @@ void swim_on_indirect_ping(struct swim *s, usec_t now, const struct ip *from, ui
 			    .deadline = now + s->cfg.probe_timeout};
 	reply_to(m, from, port, &r->addr, &r->port);
 
-	struct gsp_msg ping = {.node = m->node, .seq_no = r->seq_no};
 	struct buf msg = {0};
 
-	fill_source(s, &ping);
-	gsp_encode(GSP_PING, &ping, &msg);
+	ping_encode(s, m->node, r->seq_no, &msg);
 	swim_send_with_gossip(s, &target, m->port ? m->port : s->cfg.port, &msg);
 	buf_fini(&msg);
 }

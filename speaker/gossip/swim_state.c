@@ -14,6 +14,11 @@ struct member *swim_find(const struct swim *s, struct gsp_bytes name)
 	return name.n ? table_find_n(&s->by_name, name.p, name.n) : NULL;
 }
 
+bool swim_is_self(const struct swim *s, struct gsp_bytes name)
+{
+	return name.n == strlen(s->cfg.name) && memcmp(name.p, s->cfg.name, name.n) == 0;
+}
+
 void swim_describe(const struct member *m, struct gsp_msg *out)
 {
 	*out = (struct gsp_msg){
@@ -287,8 +292,7 @@ void swim_apply_alive(struct swim *s, usec_t now, const struct gsp_msg *m, bool 
 		return;
 	}
 	n = swim_find(s, m->node);
-	is_self =
-		strlen(s->cfg.name) == m->node.n && memcmp(s->cfg.name, m->node.p, m->node.n) == 0;
+	is_self = swim_is_self(s, m->node);
 	if (s->leaving && is_self)
 		return;
 	if (!n) {

@@ -341,9 +341,7 @@ static enum swim_stream_action serve_ping(struct swim *s, const struct buf *msg,
 	struct rd r = rd_init(msg->data + 1, msg->len - 1);
 	struct gsp_msg m, ack = {0};
 
-	if (gsp_decode(GSP_PING, &r, &m) ||
-	    (m.node.n &&
-	     (m.node.n != strlen(s->cfg.name) || memcmp(m.node.p, s->cfg.name, m.node.n) != 0))) {
+	if (gsp_decode(GSP_PING, &r, &m) || (m.node.n && !swim_is_self(s, m.node))) {
 		swim_drop(s, "TCP ping for another node");
 		return SWIM_STREAM_CLOSE;
 	}
