@@ -156,6 +156,7 @@ static unsigned step_idle(struct bgp_fsm *f, enum bgp_fsm_event ev, usec_t now)
 	}
 }
 
+/* Handles Connect and Active, which differ only in whether a connection attempt is pending. */
 static unsigned step_connect(struct bgp_fsm *f, enum bgp_fsm_event ev, usec_t now)
 {
 	switch (ev) {
@@ -165,24 +166,9 @@ static unsigned step_connect(struct bgp_fsm *f, enum bgp_fsm_event ev, usec_t no
 	case BGP_EV_STOP:
 		return stop(f, now);
 	case BGP_EV_CONNECT_RETRY_EXPIRES:
+		if (f->state == BGP_ST_ACTIVE)
+			return connect_start(f, now);
 		return BGP_ACT_DROP | connect_start(f, now);
-	case BGP_EV_TCP_UP:
-		return tcp_up(f, now);
-	default:
-		return fail(f, now);
-	}
-}
-
-static unsigned step_active(struct bgp_fsm *f, enum bgp_fsm_event ev, usec_t now)
-{
-	switch (ev) {
-	case BGP_EV_START:
-	case BGP_EV_START_PASSIVE:
-		return 0;
-	case BGP_EV_STOP:
-		return stop(f, now);
-	case BGP_EV_CONNECT_RETRY_EXPIRES:
-		return connect_start(f, now);
 	case BGP_EV_TCP_UP:
 		return tcp_up(f, now);
 	default:
@@ -301,9 +287,8 @@ unsigned bgp_fsm_step(struct bgp_fsm *f, enum bgp_fsm_event ev, const struct bgp
 	case BGP_ST_IDLE:
 		return step_idle(f, ev, now);
 	case BGP_ST_CONNECT:
-		return step_connect(f, ev, now);
 	case BGP_ST_ACTIVE:
-		return step_active(f, ev, now);
+		return step_connect(f, ev, now);
 	case BGP_ST_OPENSENT:
 		return step_opensent(f, ev, in, now);
 	case BGP_ST_OPENCONFIRM:

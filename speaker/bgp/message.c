@@ -224,26 +224,22 @@ enum bgp_frame bgp_frame_decode(const uint8_t *data, size_t n, size_t max, uint8
 	return n < l ? BGP_FRAME_MORE : BGP_FRAME_OK;
 }
 
-static void put_header(struct wr *w, uint8_t type, size_t body)
+void bgp_header_encode(struct wr *w, uint8_t type, size_t body)
 {
-	static const uint8_t marker[BGP_MARKER_LEN] = {
-		0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF,
-		0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF,
-	};
-
-	wr_bytes(w, marker, sizeof(marker));
+	for (size_t i = 0; i < BGP_MARKER_LEN; i++)
+		wr_u8(w, 0xFF);
 	wr_u16(w, (uint16_t)(BGP_HEADER_LEN + body));
 	wr_u8(w, type);
 }
 
 void bgp_keepalive_encode(struct wr *w)
 {
-	put_header(w, BGP_KEEPALIVE, 0);
+	bgp_header_encode(w, BGP_KEEPALIVE, 0);
 }
 
 void bgp_notification_encode(struct wr *w, const struct bgp_error *e)
 {
-	put_header(w, BGP_NOTIFICATION, 2u + e->data_len);
+	bgp_header_encode(w, BGP_NOTIFICATION, 2u + e->data_len);
 	wr_u8(w, e->code);
 	wr_u8(w, e->subcode);
 	wr_bytes(w, e->data, e->data_len);

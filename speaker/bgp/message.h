@@ -57,20 +57,16 @@ enum bgp_update_subcode {
 	BGP_UPD_WELL_KNOWN = 2,
 	BGP_UPD_MISSING = 3,
 	BGP_UPD_FLAGS = 4,
-	BGP_UPD_LENGTH = 5,
 	BGP_UPD_OPTIONAL = 9,
 	BGP_UPD_NETWORK = 10,
-	BGP_UPD_AS_PATH = 11,
 };
 enum bgp_cease_subcode {
-	BGP_CEASE_MAX_PREFIXES = 1,
 	BGP_CEASE_SHUTDOWN = 2,
 	BGP_CEASE_DECONFIGURED = 3,
 	BGP_CEASE_RESET = 4,
 	BGP_CEASE_REJECTED = 5,
 	BGP_CEASE_CONFIG = 6,
 	BGP_CEASE_COLLISION = 7,
-	BGP_CEASE_RESOURCES = 8,
 	BGP_CEASE_HARD_RESET = 9, /* RFC 8538 */
 	BGP_CEASE_BFD_DOWN = 10,  /* RFC 9384 */
 };
@@ -131,6 +127,8 @@ void bgp_open_encode(struct wr *w, const struct bgp_open *o);
 bool bgp_open_decode(const uint8_t *body, size_t len, struct bgp_open *o, struct bgp_error *e)
 	__attribute__((warn_unused_result));
 
+/* Writes the header of a message whose body has `body` bytes. */
+void bgp_header_encode(struct wr *w, uint8_t type, size_t body);
 /* Writes a KEEPALIVE message. */
 void bgp_keepalive_encode(struct wr *w);
 /* Writes a NOTIFICATION message with the code, subcode and data in `e`. */
@@ -144,6 +142,21 @@ void bgp_notification_decode(const uint8_t *body, size_t len, struct bgp_error *
 unsigned bgp_refresh_decode(const uint8_t *body, size_t len);
 
 /* ---- UPDATE ---- */
+
+enum bgp_attr_type {
+	ATTR_ORIGIN = 1,
+	ATTR_AS_PATH = 2,
+	ATTR_NEXT_HOP = 3,
+	ATTR_LOCAL_PREF = 5,
+	ATTR_AGGREGATOR = 7,
+	ATTR_COMMUNITIES = 8,
+	ATTR_MP_REACH = 14,
+	ATTR_MP_UNREACH = 15,
+	ATTR_EXTENDED_COMMUNITIES = 16,
+	ATTR_AS4_PATH = 17,
+	ATTR_LARGE_COMMUNITIES = 32,
+};
+enum bgp_attr_flag { FLAG_OPTIONAL = 0x80, FLAG_TRANSITIVE = 0x40, FLAG_EXTENDED = 0x10 };
 
 /* Session parameters that determine how UPDATEs are encoded. */
 struct bgp_encoding {
@@ -161,7 +174,7 @@ struct bgp_update {
 	struct wr w; /* starts at the header */
 	uint8_t attrs[BGP_MSG_MAX];
 	size_t attrs_len; /* `attrs` follow the NLRI if `multiprotocol`, and otherwise precede it */
-	uint8_t *msg_len, *withdrawn_len, *attrs_at, *mp_len;
+	uint8_t *withdrawn_len, *attrs_at, *mp_len;
 	bool withdraw, multiprotocol;
 };
 /* Starts an announcement in `out`. Returns false if the family has no usable next hop. */

@@ -99,11 +99,7 @@ void bgp_open_encode(struct wr *w, const struct bgp_open *o)
 	uint8_t *start = w->p;
 
 	put_caps(&caps, &o->caps);
-	for (size_t i = 0; i < BGP_MARKER_LEN; i++)
-		wr_u8(w, 0xFF);
-	uint8_t *len = wr_reserve(w, 2);
-
-	wr_u8(w, BGP_OPEN);
+	bgp_header_encode(w, BGP_OPEN, 0);
 	wr_u8(w, BGP_VERSION);
 	wr_u16(w, (uint16_t)(o->asn > 0xFFFF ? BGP_AS_TRANS : o->asn));
 	wr_u16(w, o->hold_s);
@@ -118,7 +114,7 @@ void bgp_open_encode(struct wr *w, const struct bgp_open *o)
 		wr_bytes(w, caps_buf, wr_len(&caps));
 	}
 	if (!w->bad)
-		wr_patch_u16(len, (size_t)(w->p - start));
+		wr_patch_u16(start + BGP_MARKER_LEN, (size_t)(w->p - start));
 }
 
 static void get_gr(struct rd *v, struct bgp_caps *c)

@@ -274,15 +274,8 @@ void bgp_rib_stop(struct bgp_rib *rib)
 {
 	rib->families = rib->eor = 0;
 	for (size_t i = 0; i < rib->n; i++) {
-		struct bgp_entry *e = &rib->entries[i];
-		struct bgp_attr_set *old = e->sent;
-
-		entry_uncount(rib, e);
-		e->sent = NULL;
-		e->force = false;
-		e->tokens = BGP_PACE_BURST;
-		entry_count(rib, e);
-		attr_set_put(rib, old);
+		entry_set_sent(rib, &rib->entries[i], NULL);
+		rib->entries[i].tokens = BGP_PACE_BURST;
 	}
 	compact(rib);
 }

@@ -10,22 +10,7 @@
 
 #include "speaker/bgp/message.h"
 
-enum {
-	ATTR_ORIGIN = 1,
-	ATTR_AS_PATH = 2,
-	ATTR_NEXT_HOP = 3,
-	ATTR_LOCAL_PREF = 5,
-	ATTR_COMMUNITIES = 8,
-	ATTR_MP_REACH = 14,
-	ATTR_MP_UNREACH = 15,
-	ATTR_EXTENDED_COMMUNITIES = 16,
-	ATTR_AS4_PATH = 17,
-	ATTR_LARGE_COMMUNITIES = 32,
-	FLAG_OPTIONAL = 0x80,
-	FLAG_TRANSITIVE = 0x40,
-	FLAG_EXTENDED = 0x10,
-	AS_SEQUENCE = 2,
-};
+#define AS_SEQUENCE 2
 
 static void put_attr(struct wr *w, unsigned flags, uint8_t type, size_t len)
 {
@@ -189,9 +174,7 @@ static void begin(struct bgp_update *u, uint8_t *out)
 	u->attrs_len = 0;
 	u->mp_len = u->attrs_at = NULL;
 	u->withdraw = u->multiprotocol = false;
-	memset(wr_reserve(&u->w, BGP_MARKER_LEN), 0xFF, BGP_MARKER_LEN);
-	u->msg_len = wr_reserve(&u->w, 2);
-	wr_u8(&u->w, BGP_UPDATE);
+	bgp_header_encode(&u->w, BGP_UPDATE, 0);
 	u->withdrawn_len = wr_reserve(&u->w, 2);
 	wr_patch_u16(u->withdrawn_len, 0);
 }
@@ -265,7 +248,7 @@ size_t bgp_update_end(struct bgp_update *u)
 		wr_u16(&u->w, 0);
 	}
 	assert(!u->w.bad);
-	wr_patch_u16(u->msg_len, wr_len(&u->w));
+	wr_patch_u16(u->w.start + BGP_MARKER_LEN, wr_len(&u->w));
 	return wr_len(&u->w);
 }
 

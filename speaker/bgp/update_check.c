@@ -6,20 +6,7 @@
 #include "metallb/xalloc.h"
 #include "speaker/bgp/message.h"
 
-enum {
-	FLAG_OPTIONAL = 0x80,
-	FLAG_TRANSITIVE = 0x40,
-	FLAG_EXTENDED = 0x10,
-	ATTR_ORIGIN = 1,
-	ATTR_AS_PATH = 2,
-	ATTR_NEXT_HOP = 3,
-	ATTR_LOCAL_PREF = 5,
-	ATTR_AGGREGATOR = 7,
-	ATTR_MP_REACH = 14,
-	ATTR_MP_UNREACH = 15,
-	ATTR_AS4_PATH = 17,
-	ATTR_KNOWN = 33, /* table size */
-};
+#define ATTR_KNOWN 33 /* table size */
 
 /*
  * Validation rules for a path attribute. If `mult` is set, the attribute length must be a nonzero
