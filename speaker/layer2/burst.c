@@ -133,14 +133,13 @@ static void round_done(struct responder *r, struct address *addr, usec_t now)
 static void arp_fill(const struct responder_link *link, const struct ip *ip, uint16_t op,
 		     struct l2_frame *out)
 {
-	static const struct mac broadcast = {{0xff, 0xff, 0xff, 0xff, 0xff, 0xff}};
 	struct arp_packet a = {
-		.eth_dst = broadcast,
+		.eth_dst = mac_broadcast,
 		.eth_src = link->mac,
 		.op = op,
 		.sender_mac = link->mac,
 		.sender_ip = *ip,
-		.target_mac = broadcast,
+		.target_mac = mac_broadcast,
 		.target_ip = *ip,
 	};
 

@@ -30,6 +30,8 @@ struct l2_frame {
 	uint8_t data[L2_FRAME_MAX];
 };
 
+static const struct mac mac_broadcast = {{0xff, 0xff, 0xff, 0xff, 0xff, 0xff}};
+
 static inline bool mac_eq(const struct mac *a, const struct mac *b)
 {
 	return memcmp(a->b, b->b, MAC_LEN) == 0;
@@ -37,9 +39,7 @@ static inline bool mac_eq(const struct mac *a, const struct mac *b)
 
 static inline bool mac_is_broadcast(const struct mac *m)
 {
-	static const struct mac broadcast = {{0xff, 0xff, 0xff, 0xff, 0xff, 0xff}};
-
-	return mac_eq(m, &broadcast);
+	return mac_eq(m, &mac_broadcast);
 }
 
 /* Reports whether the MAC address is unicast and nonzero. */

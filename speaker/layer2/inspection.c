@@ -3,8 +3,6 @@
 #include "speaker/health/timers.h"
 #include "speaker/layer2/responder_impl.h"
 
-static const struct mac broadcast = {{0xff, 0xff, 0xff, 0xff, 0xff, 0xff}};
-
 static bool is_for(const struct inspection_test *t, unsigned ifindex, const struct mac *owner)
 {
 	return t->owner.ifindex == ifindex && mac_eq(&t->owner.mac, owner);
@@ -53,7 +51,7 @@ static void probe_build(const struct inspection_test *t, const struct responder_
 		.eth_dst = t->owner.mac,
 		.eth_src = link->mac,
 		.op = ARP_OP_REQUEST,
-		.sender_mac = control ? link->mac : broadcast,
+		.sender_mac = control ? link->mac : mac_broadcast,
 		.sender_ip = {IP_V4},
 		.target_ip = t->ip,
 	};

@@ -16,9 +16,8 @@ const struct responder_link *l2_request_link(const struct responder_link *links,
 static void arp_fill(const struct responder_link *link, const struct ip *from, const struct ip *to,
 		     struct l2_frame *out)
 {
-	static const struct mac broadcast = {{0xff, 0xff, 0xff, 0xff, 0xff, 0xff}};
 	struct arp_packet q = {
-		.eth_dst = broadcast,
+		.eth_dst = mac_broadcast,
 		.eth_src = link->mac,
 		.op = ARP_OP_REQUEST,
 		.sender_mac = link->mac,
