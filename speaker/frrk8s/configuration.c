@@ -37,16 +37,13 @@ static void texts_add(struct texts *t, const char *s)
 	t->items[t->n++] = s;
 }
 
-static void texts_sort_unique(struct texts *t)
+/* Frees `t`, and returns its strings sorted and without duplicates. */
+static struct strs texts_finish(struct texts *t, struct arena *a)
 {
-	size_t n = 0;
+	struct strs sorted = strs_sorted(a, &(struct strs){t->items, t->n});
 
-	if (t->n > 1)
-		qsort(t->items, t->n, sizeof(*t->items), strs_item_cmp);
-	for (size_t i = 0; i < t->n; i++)
-		if (n == 0 || strcmp(t->items[n - 1], t->items[i]) != 0)
-			t->items[n++] = t->items[i];
-	t->n = n;
+	free(t->items);
+	return sorted;
 }
 
 /* ---- optional values: NULL if unset, so that the member is omitted ---- */
@@ -75,9 +72,9 @@ static json_object *optional_duration(int64_t ns)
 	return ns == DURATION_UNSET ? NULL : json_new("%s", duration_format(ns, text));
 }
 
-static json_object *optional_texts(const struct texts *t)
+static json_object *optional_texts(struct strs list)
 {
-	return t->n ? json_strings(&(struct strs){.items = t->items, .n = t->n}) : NULL;
+	return list.n ? json_strings(&list) : NULL;
 }
 
 /* ---- advertisements ---- */
@@ -106,21 +103,21 @@ static json_object *prefixes_with(const struct path *paths, size_t n, uint32_t p
 
 static void add_communities(json_object *out, const struct path *paths, size_t n, struct arena *a)
 {
-	struct texts all = {0};
+	struct texts found = {0};
 	char text[COMMUNITY_STR_MAX];
 
 	for (size_t i = 0; i < n; i++)
 		for (size_t j = 0; j < paths[i].path->attrs.n_communities; j++)
-			texts_add(&all,
+			texts_add(&found,
 				  arena_strdup(
 					  a, community_format(&paths[i].path->attrs.communities[j],
 							      text)));
-	texts_sort_unique(&all);
+	struct strs all = texts_finish(&found, a);
+
 	for (size_t i = 0; i < all.n; i++)
 		json_append(json_child(out, "withCommunity", "[]"),
 			    "{'prefixes':%p, 'community':%s}",
 			    prefixes_with(paths, n, 0, all.items[i]), all.items[i]);
-	free(all.items);
 }
 
 static void add_local_prefs(json_object *out, const struct path *paths, size_t n)
@@ -168,9 +165,7 @@ static json_object *advertise_json(const struct frr_input *in, const struct conf
 	}
 	if (n > 1)
 		qsort(paths, n, sizeof(*paths), strs_item_cmp); /* `text` is the first member. */
-	texts_sort_unique(&own);
-	out = json_new("{'allowed':{'prefixes'?:%p}}", optional_texts(&own));
-	free(own.items);
+	out = json_new("{'allowed':{'prefixes'?:%p}}", optional_texts(texts_finish(&own, a)));
 	add_local_prefs(out, paths, n);
 	add_communities(out, paths, n, a);
 	return out;
@@ -245,17 +240,15 @@ static int neighbor_cmp(const void *pa, const void *pb)
 static json_object *router_json(const struct frr_input *in, const struct neighbor *list, size_t max,
 				struct arena *a, size_t *n)
 {
-	json_object *o, *neighbors = json_new("[]");
+	json_object *neighbors = json_new("[]");
 	const struct config_peer *p = list[0].peer;
 	struct texts all = {0};
 
 	for (*n = 0; *n < max && strcmp(list[*n].router_key, list[0].router_key) == 0; (*n)++)
 		json_append(neighbors, "%p", neighbor_json(in, list[*n].peer, a, &all));
-	texts_sort_unique(&all);
-	o = json_new("{'asn':%u, 'id'?:%p, 'vrf'?:%s, 'neighbors':%p, 'prefixes'?:%p}", p->my_asn,
-		     optional_ip(&p->router_id), p->vrf, neighbors, optional_texts(&all));
-	free(all.items);
-	return o;
+	return json_new("{'asn':%u, 'id'?:%p, 'vrf'?:%s, 'neighbors':%p, 'prefixes'?:%p}",
+			p->my_asn, optional_ip(&p->router_id), p->vrf, neighbors,
+			optional_texts(texts_finish(&all, a)));
 }
 
 static json_object *routers_json(const struct frr_input *in, struct arena *a)

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "metallb/json.h"
+#include "metallb/kube.h"
 #include "metallb/xalloc.h"
 
 static void ref_replace(struct json_object **slot, struct json_object *o)
@@ -11,22 +12,6 @@ static void ref_replace(struct json_object **slot, struct json_object *o)
 
 	*slot = json_object_get(o);
 	json_object_put(old);
-}
-
-static struct json_object *member(struct json_object *o, const char *name)
-{
-	struct json_object *v = NULL;
-
-	if (json_object_is_type(o, json_type_object))
-		json_object_object_get_ex(o, name, &v);
-	return v;
-}
-
-static const char *meta_text(struct json_object *o, const char *name)
-{
-	struct json_object *v = member(member(o, "metadata"), name);
-
-	return json_object_is_type(v, json_type_string) ? json_object_get_string(v) : "";
 }
 
 void frr_sync_fini(struct frr_sync *s)
@@ -56,12 +41,13 @@ enum frr_step frr_sync_next(const struct frr_sync *s)
 	if (!s->has_desired)
 		return FRR_NOTHING;
 	if (!s->desired)
-		return s->observed && !meta_text(s->observed, "deletionTimestamp")[0] ? FRR_DELETE
-										      : FRR_NOTHING;
+		return s->observed && !kube_meta_str(s->observed, "deletionTimestamp")[0]
+			       ? FRR_DELETE
+			       : FRR_NOTHING;
 	if (!s->observed)
 		return FRR_CREATE;
 	if (s->sent && json_object_equal(s->desired, s->sent) &&
-	    json_object_equal(member(s->observed, "spec"), s->stored))
+	    json_object_equal(kube_json_get(s->observed, "spec"), s->stored))
 		return FRR_NOTHING;
 	return FRR_UPDATE;
 }
@@ -69,7 +55,8 @@ enum frr_step frr_sync_next(const struct frr_sync *s)
 /* Builds the metadata, preserving existing labels, annotations and finalizers on update. */
 static struct json_object *metadata_of(const struct frr_sync *s, enum frr_step step)
 {
-	struct json_object *old = step == FRR_UPDATE ? member(s->observed, "metadata") : NULL;
+	struct json_object *old =
+		step == FRR_UPDATE ? kube_json_get(s->observed, "metadata") : NULL;
 	struct json_object *meta = NULL;
 
 	if (!json_object_is_type(old, json_type_object) ||
@@ -91,14 +78,13 @@ struct json_object *frr_sync_body(const struct frr_sync *s, enum frr_step step)
 void frr_sync_done(struct frr_sync *s, struct json_object *sent, struct json_object *response)
 {
 	ref_replace(&s->sent, sent);
-	ref_replace(&s->stored, member(response, "spec"));
+	ref_replace(&s->stored, kube_json_get(response, "spec"));
 }
 
 bool frr_object_is_ours(struct json_object *object)
 {
-	struct json_object *by =
-		member(member(member(object, "metadata"), "annotations"), FRR_WRITER_ANNOTATION);
+	struct json_object *annotations =
+		kube_json_get(kube_json_get(object, "metadata"), "annotations");
 
-	return json_object_is_type(by, json_type_string) &&
-	       strcmp(json_object_get_string(by), FRR_WRITER) == 0;
+	return strcmp(kube_json_str(annotations, FRR_WRITER_ANNOTATION), FRR_WRITER) == 0;
 }
