@@ -32,8 +32,6 @@ static struct remote_key entry_key(const struct bfd_entry *s)
 void bfd_engine_init(struct bfd_engine *e, const struct random_source *random)
 {
 	*e = (struct bfd_engine){.random = random};
-	table_init(&e->by_discr);
-	table_init(&e->by_remote);
 	list_init(&e->ready);
 }
 

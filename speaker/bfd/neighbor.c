@@ -96,7 +96,6 @@ static int events_open(struct bfd *b)
 		return r;
 	}
 	cache->events = sock;
-	table_init(&cache->entries);
 	ev_io_init(&cache->io, on_events, mnl_socket_get_fd(sock), EV_READ);
 	ev_io_start(b->loop, &cache->io);
 	return 0;

@@ -403,7 +403,6 @@ static void listener_add(struct bgp *b, int family, const char *vrf)
 	struct bgp_listener *l = xcalloc(1, sizeof(*l));
 
 	*l = (struct bgp_listener){.bgp = b, .family = family, .fd = fd, .vrf = xstrdup(vrf)};
-	table_init(&l->keys);
 	list_add_tail(&b->listeners, &l->link);
 	ev_timer_init(&l->pause, on_accept_resume, 0., 0.);
 	ev_io_init(&l->io, on_listener, fd, EV_READ);

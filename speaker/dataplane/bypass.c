@@ -420,7 +420,6 @@ static void select_all(struct selection *s, const struct dataplane_view *v)
 	_cleanup_free_ struct candidate *candidates = xcalloc(v->n_vips, sizeof(*candidates));
 	size_t n = 0, total = 0;
 
-	table_init(&s->owners);
 	for (size_t i = 0; i < v->n_vips; i++)
 		n += examine(s, &v->vips[i], &candidates[n]);
 	qsort(candidates, n, sizeof(*candidates), candidate_cmp);

@@ -97,11 +97,10 @@ static void add_range(struct ruleset *rules, const struct ip *vip, const struct 
 void sources_add_members(struct ruleset *rules, const struct nft_family *f,
 			 const struct dataplane_view *v)
 {
-	_cleanup_(
-		table_fini) struct table open; /* set of VIPs that a Service leaves unrestricted */
+	/* set of VIPs that a Service leaves unrestricted */
+	_cleanup_(table_fini) struct table open = {0};
 	struct prefix range;
 
-	table_init(&open);
 	for (size_t i = 0; i < v->n_vips; i++)
 		if (v->vips[i].ip.family == f->ip && admits_everyone(&v->vips[i]))
 			table_set_n(&open, v->vips[i].ip.b, f->len, &open);

@@ -379,11 +379,9 @@ static void add_ports(struct nft *n, const struct dataplane_vip *vip, const stru
 static size_t add_vips(struct nft *n, const struct dataplane_view *v)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
-	_cleanup_(table_fini) struct table groups, ports;
+	_cleanup_(table_fini) struct table groups = {0}, ports = {0};
 	size_t skipped = 0;
 
-	table_init(&groups);
-	table_init(&ports);
 	for (const struct dataplane_vip *vip = v->vips; vip < v->vips + v->n_vips; vip++) {
 		if (!is_spread(vip))
 			continue;

@@ -212,11 +212,10 @@ static void collect_node_ips(const struct cache *cache, struct table *out)
 void view_add_vips(struct dataplane_view *v, const struct cache *cache, const struct table *records,
 		   const struct config *config, struct arena *a)
 {
-	_cleanup_(table_fini) struct table node_ips;
+	_cleanup_(table_fini) struct table node_ips = {0};
 	struct dataplane_vip *vips;
 	size_t max = 0;
 
-	table_init(&node_ips);
 	collect_node_ips(cache, &node_ips);
 	table_for_each (records, e)
 		max += ((const struct record *)e->value)->d.n_ips;

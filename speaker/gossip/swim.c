@@ -329,9 +329,6 @@ struct swim *swim_new(const struct swim_config *cfg, const struct random_source 
 	       cfg->gossip_interval > 0 && cfg->push_pull_interval > 0 && cfg->awareness_max > 0);
 	s->cfg = *cfg;
 	s->random = random;
-	table_init(&s->by_name);
-	table_init(&s->queued_by_name);
-	table_init(&s->peers);
 	list_init(&s->suspects);
 	s->suspects_due = USEC_NEVER;
 	swim_announce_self(s, now);

@@ -50,13 +50,6 @@ static uint64_t ring_hash(const char *name)
 	return x ^ x >> 33;
 }
 
-static void peer_init(struct peer *p, const char *name)
-{
-	p->node.name = xstrdup(name);
-	table_init(&p->links);
-	table_init(&p->records);
-}
-
 static void peer_fini(struct peer *p)
 {
 	records_free(p);
@@ -72,7 +65,7 @@ struct peer *peer_get(struct health *h, const char *name, const struct ip *addr,
 	    strcmp(name, h->self.node.name) == 0)
 		return p;
 	p = xcalloc(1, sizeof(*p));
-	peer_init(p, name);
+	p->node.name = xstrdup(name);
 	p->node.addr = *addr;
 	p->node.since = p->gossip_since = now;
 	p->session.challenge = random_id(h);
@@ -510,13 +503,11 @@ struct health *health_new(const struct health_config *cfg)
 
 	assert(strlen(cfg->name) <= NODE_NAME_MAX);
 	h->cfg = *cfg;
-	peer_init(&h->self, cfg->name);
+	h->self.node.name = xstrdup(cfg->name);
 	h->self.node.state = NODE_STARTING;
 	h->session = random_id(h);
 	h->head = 1; /* gives each new session something to acknowledge */
 	h->heartbeat_at = USEC_NEVER;
-	table_init(&h->peers);
-	table_init(&h->counts);
 	list_init(&h->log);
 	return h;
 }

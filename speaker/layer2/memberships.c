@@ -34,10 +34,7 @@ struct memberships {
 
 struct memberships *memberships_new(void)
 {
-	struct memberships *m = xcalloc(1, sizeof(*m));
-
-	table_init(&m->members);
-	return m;
+	return xcalloc(1, sizeof(struct memberships));
 }
 
 struct memberships *memberships_free(struct memberships *m)

@@ -75,8 +75,6 @@ struct probes *probes_new(const struct random_source *random)
 	struct probes *p = xcalloc(1, sizeof(*p));
 
 	p->random = random;
-	table_init(&p->running);
-	table_init(&p->node_set);
 	return p;
 }
 

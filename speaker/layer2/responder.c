@@ -15,9 +15,6 @@ struct responder *responder_new(const struct responder_options *opt)
 
 	r->opt = *opt;
 	r->probes = probes_new(opt->random);
-	table_init(&r->addresses);
-	table_init(&r->counts);
-	table_init(&r->groups);
 	return r;
 }
 

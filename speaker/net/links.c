@@ -70,7 +70,6 @@ struct links *links_new(links_excluded_fn excluded, void *user)
 
 	l->excluded = excluded;
 	l->user = user;
-	table_init(&l->followed);
 	return l;
 }
 

@@ -168,8 +168,6 @@ void members_set_pods(struct members *m, const struct cache *w, usec_t now)
 	const struct pod *pod;
 
 	tables_clear(m);
-	table_init(&m->pods);
-	table_init(&m->hosts);
 	m->cache = w;
 	for (size_t pos = 0; (pod = kube_store_next(cache_store(w, API_POD), &pos, NULL));) {
 		bool ready = pod->ready && !pod->obj.meta.deleting;
@@ -347,8 +345,6 @@ struct members *members_new(struct health *health, bool await_gossip, bool any_a
 	m->await_gossip = await_gossip;
 	m->rejoin_at = m->join_timeout_at = USEC_NEVER;
 	m->any_address = any_address;
-	table_init(&m->pods);
-	table_init(&m->hosts);
 	health_set_admission(health, admit_all, NULL, 0);
 	return m;
 }

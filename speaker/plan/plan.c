@@ -852,7 +852,6 @@ struct plan *plan_new(const struct plan_spec *spec)
 	p->awaits_canary = spec->await_canary;
 	label_keys_init(&p->label_keys);
 	node_detail_init(&p->detail, !spec->await_gossip || spec->opt->heartbeat_port == 0);
-	table_init(&p->ctx.records);
 	p->sessions = sessions_new(&p->ctx, spec->router);
 	p->bfd = bfd_peers_new(&p->ctx, spec->router);
 	p->statuses = statuses_new(&p->ctx, p->sessions);

@@ -634,7 +634,6 @@ struct services *services_new(struct plan_context *p, const struct services_deps
 
 	s->p = p;
 	s->deps = *deps;
-	table_init(&s->states);
 	return s;
 }
 

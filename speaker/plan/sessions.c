@@ -484,7 +484,6 @@ struct sessions *sessions_new(const struct plan_context *p, struct bgp_router *r
 	s->router = router;
 	s->frrk8s_deleted = true;
 	s->resolve_at = USEC_NEVER;
-	table_init(&s->established);
 	s->weights = weights_new();
 	return s;
 }

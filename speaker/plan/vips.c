@@ -633,8 +633,6 @@ struct vips *vips_new(struct plan_context *p)
 
 	t->p = p;
 	t->conflicts = conflicts_new();
-	table_init(&t->entries);
-	table_init(&t->down_links);
 	return t;
 }
 

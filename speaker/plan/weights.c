@@ -26,7 +26,6 @@ struct weights *weights_new(void)
 {
 	struct weights *w = xcalloc(1, sizeof(*w));
 
-	table_init(&w->paths);
 	w->due = USEC_NEVER;
 	return w;
 }
@@ -35,8 +34,6 @@ struct weights *weights_free(struct weights *w)
 {
 	if (!w)
 		return NULL;
-	table_for_each (&w->paths, e)
-		free(e->value);
 	table_fini(&w->paths);
 	free(w);
 	return NULL;
@@ -59,11 +56,7 @@ uint32_t weights_get(struct weights *w, const char *peer, const struct announce_
 		return 0;
 	_cleanup_free_ char *key = xasprintf("%s %s", prefix_format(&path->prefix, prefix), peer);
 
-	weight = table_find(&w->paths, key);
-	if (!weight) {
-		weight = xcalloc(1, sizeof(*weight));
-		table_set(&w->paths, key, weight);
-	}
+	weight = table_record(&w->paths, key, sizeof(*weight));
 	weight->used = true;
 	if (weight->pods != path->pods && weight->pods &&
 	    now - weight->changed < MIN_CHANGE_INTERVAL) {
@@ -80,7 +73,7 @@ void weights_end(struct weights *w)
 {
 	table_for_each (&w->paths, e)
 		if (!((struct weight *)e->value)->used)
-			free(table_del(&w->paths, e->key));
+			table_del(&w->paths, e->key);
 }
 
 usec_t weights_deadline(const struct weights *w)

@@ -85,10 +85,8 @@ bool down_reporter_update(struct down_reporter *r, usec_t now, usec_t wall)
 	_cleanup_(buf_fini) struct buf text = {0};
 	const struct health_node *peer;
 
-	if (health_state_count(r->health, NODE_DOWN) == 0) {
+	if (health_state_count(r->health, NODE_DOWN) == 0)
 		table_fini(&r->outages);
-		table_init(&r->outages);
-	}
 	/* A node's reporters are its predecessors in the heartbeat ring. */
 	for (size_t pos = 0;
 	     pos < DOWN_REPORTERS_MAX && (peer = health_next_peer(r->health, &pos));)
@@ -175,7 +173,6 @@ struct down_reporter *down_reporter_new(const struct health *health, const struc
 	*r = (struct down_reporter){
 		.health = health, .cache = cache, .ns = ns, .report = xstrdup("")};
 	r->delay = REPORT_DELAY(timeout);
-	table_init(&r->outages);
 	return r;
 }
 

@@ -9,9 +9,8 @@ static json_object *subnets_of(const struct links *links)
 {
 	json_object *list = json_new("[]");
 	struct link_info link;
-	struct table seen;
+	struct table seen = {0};
 
-	table_init(&seen);
 	for (size_t pos = 0; links_info_next(links, &pos, &link);) {
 		char text[PREFIX_STR_MAX];
 		struct prefix subnet;

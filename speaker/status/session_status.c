@@ -42,13 +42,7 @@ struct desired {
 
 static struct peer_state *peer_state_get(struct session_status *s, const char *peer)
 {
-	struct peer_state *n = table_find(&s->peers, peer);
-
-	if (!n) {
-		n = xcalloc(1, sizeof(*n));
-		table_set(&s->peers, peer, n);
-	}
-	return n;
+	return table_record(&s->peers, peer, sizeof(struct peer_state));
 }
 
 static void peer_state_update(struct session_status *s, const struct bgp_peer *peer, usec_t now,
@@ -76,7 +70,6 @@ void session_status_set_peers(struct session_status *s, usec_t now, usec_t wall)
 		if (bgp_router_find(r, e->key))
 			continue;
 		s->spec.enqueue(s->spec.user, e->key);
-		free(e->value);
 		table_del(&s->peers, e->key);
 	}
 }
@@ -332,7 +325,6 @@ struct session_status *session_status_new(const struct session_status_spec *spec
 	struct session_status *s = xcalloc(1, sizeof(*s));
 
 	s->spec = *spec;
-	table_init(&s->peers);
 	return s;
 }
 
@@ -340,8 +332,6 @@ struct session_status *session_status_free(struct session_status *s)
 {
 	if (!s)
 		return NULL;
-	table_for_each (&s->peers, e)
-		free(e->value);
 	table_fini(&s->peers);
 	free(s);
 	return NULL;
