@@ -4,38 +4,13 @@
  */
 #include "speaker/layer2/conflict.h"
 
-#include "metallb/xalloc.h"
-
-struct pair {
-	struct ip ip;
-	struct mac mac;
-	usec_t first, last; /* times of the first and last claim in the current series */
-	usec_t reported_at; /* when the conflict was last reported, or 0 */
-};
-
-struct conflicts {
-	struct pair pairs[CONFLICTS_MAX];
-	size_t n;
-};
-
-struct conflicts *conflicts_new(void)
-{
-	return xcalloc(1, sizeof(struct conflicts));
-}
-
-struct conflicts *conflicts_free(struct conflicts *c)
-{
-	free(c);
-	return NULL;
-}
-
 /* Finds or creates the entry for a claim. */
-static struct pair *pair_get(struct conflicts *c, const struct responder_claim *claim)
+static struct conflict_pair *pair_get(struct conflicts *c, const struct responder_claim *claim)
 {
-	struct pair *oldest = &c->pairs[0];
+	struct conflict_pair *oldest = &c->pairs[0];
 
 	for (size_t i = 0; i < c->n; i++) {
-		struct pair *p = &c->pairs[i];
+		struct conflict_pair *p = &c->pairs[i];
 
 		if (mac_eq(&p->mac, &claim->mac) && ip_eq(&p->ip, &claim->ip))
 			return p;
@@ -44,13 +19,13 @@ static struct pair *pair_get(struct conflicts *c, const struct responder_claim *
 	}
 	if (c->n < CONFLICTS_MAX)
 		oldest = &c->pairs[c->n++];
-	*oldest = (struct pair){claim->ip, claim->mac, claim->when, claim->when, 0};
+	*oldest = (struct conflict_pair){claim->ip, claim->mac, claim->when, claim->when, 0};
 	return oldest;
 }
 
 bool conflicts_add(struct conflicts *c, const struct responder_claim *claim)
 {
-	struct pair *p = pair_get(c, claim);
+	struct conflict_pair *p = pair_get(c, claim);
 
 	if (claim->when - p->last > CONFLICT_EXPIRY)
 		p->first = claim->when;

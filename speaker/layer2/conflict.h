@@ -14,10 +14,19 @@
 #define CONFLICT_EXPIRY          (60 * USEC_PER_SEC) /* A longer gap starts a new series of claims. */
 #define CONFLICT_REPORT_INTERVAL (300 * USEC_PER_SEC)
 
-struct conflicts;
+struct conflict_pair {
+	struct ip ip;
+	struct mac mac;
+	usec_t first, last; /* times of the first and last claim in the current series */
+	usec_t reported_at; /* when the conflict was last reported, or 0 */
+};
 
-struct conflicts *conflicts_new(void);
-struct conflicts *conflicts_free(struct conflicts *c);
+/* Zero-initialize. */
+struct conflicts {
+	struct conflict_pair pairs[CONFLICTS_MAX];
+	size_t n;
+};
+
 /* Records a claim. Returns true if the conflict is confirmed and was not reported recently. */
 bool conflicts_add(struct conflicts *c, const struct responder_claim *claim);
 /* Discards earlier claims to a VIP. Call it when this node becomes the owner. */

@@ -48,7 +48,7 @@ struct plan {
 	struct node_health nodes;
 	struct balance_monitor balance;
 	struct services *services;
-	struct findings *findings;
+	struct findings findings;
 	struct node_detail detail;
 	const struct random_source *random;
 
@@ -113,7 +113,7 @@ static void config_rebuild(struct plan *p)
 	p->updates++;
 	cache_config_objects(p->ctx.cache, a, &objects);
 	config_build(&objects, &options, &cfg, &report);
-	if (findings_update(p->findings, report))
+	if (findings_update(&p->findings, report))
 		p->changes |= PLAN_ERRORS;
 	p->config_stale = report->n_errors + report->n_transient > 0;
 	config_report_free(report);
@@ -725,7 +725,7 @@ struct writer_spec plan_status_spec(struct plan *p)
 
 const char *plan_errors(const struct plan *p)
 {
-	return findings_errors(p->findings);
+	return findings_errors(&p->findings);
 }
 
 struct bfd_session_config *plan_bfd_sessions(struct plan *p, bfd_route_fn *find_route, void *user,
@@ -854,9 +854,8 @@ struct plan *plan_new(const struct plan_spec *spec)
 	node_detail_init(&p->detail, !spec->await_gossip || spec->opt->heartbeat_port == 0);
 	p->sessions = sessions_new(&p->ctx, spec->router);
 	p->bfd = bfd_peers_new(&p->ctx, spec->router);
-	p->statuses = statuses_new(&p->ctx, p->sessions);
-	statuses_set_enqueue(p->statuses, spec->enqueue_status, spec->user);
-	p->findings = findings_new(&p->ctx);
+	p->statuses = statuses_new(&p->ctx, p->sessions, spec->enqueue_status, spec->user);
+	p->findings.p = &p->ctx;
 	p->services = services_new(&p->ctx, &(struct services_deps){p->sessions, p->statuses});
 	return p;
 }
@@ -866,7 +865,7 @@ struct plan *plan_free(struct plan *p)
 	if (!p)
 		return NULL;
 	services_free(p->services);
-	findings_free(p->findings);
+	findings_fini(&p->findings);
 	statuses_free(p->statuses);
 	bfd_peers_free(p->bfd);
 	sessions_free(p->sessions);

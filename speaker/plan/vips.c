@@ -21,7 +21,7 @@ struct vips {
 	struct plan_context *p;
 	struct table entries;    /* struct ip -> struct entry */
 	struct table down_links; /* name of a failed interface -> number of VIPs */
-	struct conflicts *conflicts;
+	struct conflicts conflicts;
 };
 
 struct context {
@@ -244,7 +244,7 @@ static void transition_report(struct vips *t, const struct context *c, enum vip_
 	transition_log(t, vip, from, buf_str(&reason));
 	if (vip->state != VIP_OWNER)
 		return;
-	conflicts_clear(t->conflicts, &vip->ip);
+	conflicts_clear(&t->conflicts, &vip->ip);
 	last_move_set(c);
 }
 
@@ -575,7 +575,7 @@ void vips_announcement(struct vips *t, const struct responder_claim *claim, usec
 	if (e->vip.state == VIP_RELEASING)
 		vips_enqueue(t, &claim->ip);
 	if (e->vip.state != VIP_OWNER || is_cluster_node(t, &claim->mac) ||
-	    !conflicts_add(t->conflicts, claim))
+	    !conflicts_add(&t->conflicts, claim))
 		return;
 	/* This node may never have seen the MAC address of a MetalLB node, but a probe asks for it.
 	 */
@@ -632,7 +632,6 @@ struct vips *vips_new(struct plan_context *p)
 	struct vips *t = xcalloc(1, sizeof(*t));
 
 	t->p = p;
-	t->conflicts = conflicts_new();
 	return t;
 }
 
@@ -644,7 +643,6 @@ struct vips *vips_free(struct vips *t)
 		entry_free(t, e->value);
 	table_fini(&t->entries);
 	table_fini(&t->down_links);
-	conflicts_free(t->conflicts);
 	free(t);
 	return NULL;
 }

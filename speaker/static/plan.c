@@ -227,7 +227,7 @@ void static_plan_announcement(struct static_plan *p, const struct responder_clai
 		return; /* The election settles this; it is not an address conflict. */
 	}
 	responder_defend(p->engines.responder, claim);
-	if (conflicts_add(p->conflicts, claim) || now < v->conflict_until) {
+	if (conflicts_add(&p->conflicts, claim) || now < v->conflict_until) {
 		v->conflict_mac = claim->mac;
 		v->conflict_until = now + CONFLICT_EXPIRY;
 	}
@@ -375,7 +375,6 @@ struct static_plan *static_plan_new(const struct static_engines *engines, const 
 	struct static_plan *p = xcalloc(1, sizeof(*p));
 
 	p->engines = *engines;
-	p->conflicts = conflicts_new();
 	p->health = health_new(&(struct health_config){
 		.name = name,
 		.timeout = STATIC_HEARTBEAT_TIMEOUT,
@@ -402,7 +401,6 @@ struct static_plan *static_plan_free(struct static_plan *p)
 		vip_fini(&p->vips[i].vip);
 	link_monitor_fini(&p->links);
 	health_free(p->health);
-	conflicts_free(p->conflicts);
 	static_config_free(p->cfg);
 	outbox_fini(&p->log);
 	free(p);

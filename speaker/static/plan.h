@@ -11,6 +11,7 @@
 #include "metallb/static_config.h"
 #include "speaker/bgp/router.h"
 #include "speaker/health/link_state.h"
+#include "speaker/layer2/conflict.h"
 #include "speaker/net/links.h"
 #include "speaker/owner/owner.h"
 #include "speaker/static/api_health.h"
@@ -82,7 +83,7 @@ struct static_plan {
 	struct static_vip vips[STATIC_LIST_MAX]; /* in the order of cfg->vips */
 	usec_t bad_key_until[STATIC_LIST_MAX];   /* in the order of cfg->members */
 	struct static_report report;
-	struct conflicts *conflicts;
+	struct conflicts conflicts;
 	struct ip watched;         /* a restarting owner whose API server to check, or IP_NONE */
 	unsigned watched_failures; /* consecutive failed checks of `watched` */
 	bool ready, stopping, routes_changed;

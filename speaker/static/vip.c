@@ -265,7 +265,7 @@ static void takeover_begin(struct static_plan *p, struct static_vip *v, usec_t n
 {
 	const struct health_node *previous = node_find(p, v->vip.previous);
 
-	conflicts_clear(p->conflicts, &v->vip.ip);
+	conflicts_clear(&p->conflicts, &v->vip.ip);
 	if (!previous)
 		return;
 	v->takeovers++;

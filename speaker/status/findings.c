@@ -4,12 +4,6 @@
 
 #include "metallb/xalloc.h"
 
-struct findings {
-	const struct plan_context *p;
-	char *logged; /* all findings, as last logged */
-	char *errors; /* NULL before the first update */
-};
-
 static const char *kind_of(const struct config_finding *f)
 {
 	return f->obj ? api_kind_info(f->obj->kind)->kind : "";
@@ -78,20 +72,8 @@ const char *findings_errors(const struct findings *f)
 	return f->errors ? f->errors : "";
 }
 
-struct findings *findings_new(const struct plan_context *p)
+void findings_fini(struct findings *f)
 {
-	struct findings *f = xcalloc(1, sizeof(*f));
-
-	f->p = p;
-	return f;
-}
-
-struct findings *findings_free(struct findings *f)
-{
-	if (!f)
-		return NULL;
 	free(f->logged);
 	free(f->errors);
-	free(f);
-	return NULL;
 }

@@ -7,10 +7,14 @@
 
 #include "speaker/plan/context.h"
 
-struct findings;
+/* Set `p` and zero the rest. */
+struct findings {
+	const struct plan_context *p;
+	char *logged; /* all findings, as last logged */
+	char *errors; /* NULL before the first update */
+};
 
-struct findings *findings_new(const struct plan_context *p);
-struct findings *findings_free(struct findings *f); /* Accepts and returns NULL. */
+void findings_fini(struct findings *f);
 /* Handles the report of a configuration build. Returns whether findings_errors() changed. */
 bool findings_update(struct findings *f, const struct config_report *report);
 /* Returns the errors, one per line, or "". Borrowed until the next update. */

@@ -344,18 +344,15 @@ struct writer_spec statuses_writer_spec(struct statuses *st)
 	};
 }
 
-void statuses_set_enqueue(struct statuses *st, statuses_enqueue_fn *enqueue, void *user)
-{
-	st->enqueue = enqueue;
-	st->user = user;
-}
-
-struct statuses *statuses_new(const struct plan_context *p, const struct sessions *sessions)
+struct statuses *statuses_new(const struct plan_context *p, const struct sessions *sessions,
+			      statuses_enqueue_fn *enqueue, void *user)
 {
 	struct statuses *st = xcalloc(1, sizeof(*st));
 
 	st->p = p;
 	st->sessions = sessions;
+	st->enqueue = enqueue;
+	st->user = user;
 	if (!p->opt->pod_name[0])
 		outbox_log(p->outbox, LOG_WARN, "no --pod-name: service statuses are not written",
 			   NULL);

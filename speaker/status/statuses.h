@@ -16,14 +16,14 @@
 
 struct statuses;
 
-struct statuses *statuses_new(const struct plan_context *p, const struct sessions *sessions);
+typedef void statuses_enqueue_fn(void *user, const char *key);
+/* `enqueue` enqueues a key in the API writer. */
+struct statuses *statuses_new(const struct plan_context *p, const struct sessions *sessions,
+			      statuses_enqueue_fn *enqueue, void *user);
 struct statuses *statuses_free(struct statuses *st); /* Accepts and returns NULL. */
 
 /* Returns the callbacks and settings for the API writer that writes the status objects. */
 struct writer_spec statuses_writer_spec(struct statuses *st);
-typedef void statuses_enqueue_fn(void *user, const char *key);
-/* Sets the callback that enqueues a key in the API writer. Required before statuses_enqueue(). */
-void statuses_set_enqueue(struct statuses *st, statuses_enqueue_fn *enqueue, void *user);
 
 /*
  * Enqueues a Service after a change to its announcement decision or to one of its status objects.

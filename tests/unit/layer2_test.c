@@ -683,7 +683,7 @@ static void test_groups(void **state)
 
 static void test_conflicts(void **state)
 {
-	struct conflicts *c = conflicts_new();
+	struct conflicts *c = &(struct conflicts){0};
 	struct responder_claim claim = {ip_of("192.0.2.9"), peer_mac, 2, 0};
 
 	(void)state;
@@ -704,7 +704,6 @@ static void test_conflicts(void **state)
 		memcpy(&claim.mac.b[2], &i, sizeof(i));
 		assert_false(conflicts_add(c, &claim));
 	}
-	conflicts_free(c);
 }
 
 static void test_deadlines(void **state)

@@ -69,7 +69,7 @@ static int setup(void **state)
 	lab->cfg = (struct config){.peers = lab->peers, .n_peers = 2, .bgp_extras = ""};
 	lab->sessions = sessions_new(&lab->ctx, NULL);
 	sessions_set_config(lab->sessions, &lab->cfg, 0);
-	lab->statuses = statuses_new(&lab->ctx, lab->sessions);
+	lab->statuses = statuses_new(&lab->ctx, lab->sessions, NULL, NULL);
 	statuses_start(lab->statuses);
 	return 0;
 }
