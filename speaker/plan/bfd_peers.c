@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "metallb/xalloc.h"
+#include "speaker/plan/sessions.h"
 
 /* A BGPPeer's name and the network path that BFD monitors for that peer. */
 struct monitored {
@@ -17,15 +18,6 @@ struct bfd_peers {
 	size_t n_monitored;
 };
 
-static void peer_event(const struct bfd_peers *b, const char *peer, bool up, const char *text)
-{
-	_cleanup_free_ char *key = kube_key(b->p->opt->ns, peer);
-	_cleanup_free_ char *message = xasprintf("node \"%s\": %s", b->p->opt->node_name, text);
-
-	outbox_event(b->p->outbox, API_BGPPEER, key, !up, up ? "BFDSessionUp" : "BFDSessionDown",
-		     message);
-}
-
 static void report_down(struct bfd_peers *b, const char *peer, const struct bfd_event *ev)
 {
 	const char *reason = bfd_reason_format(ev->reason), *diag = bfd_diag_format(ev->diag);
@@ -35,7 +27,7 @@ static void report_down(struct bfd_peers *b, const char *peer, const struct bfd_
 
 	outbox_log(b->p->outbox, LOG_ERROR, "BFD session down", "event", "bfdDown", "peer", peer,
 		   "address", address, "reason", reason, "diagnostic", diag, NULL);
-	peer_event(b, peer, false, text);
+	plan_peer_event(b->p, peer, true, "BFDSessionDown", text);
 }
 
 static void report_up(struct bfd_peers *b, const char *peer, const struct bfd_event *ev)
@@ -46,7 +38,7 @@ static void report_up(struct bfd_peers *b, const char *peer, const struct bfd_ev
 
 	outbox_log(b->p->outbox, LOG_INFO, "BFD session up", "event", "bfdUp", "peer", peer,
 		   "address", address, NULL);
-	peer_event(b, peer, true, text);
+	plan_peer_event(b->p, peer, false, "BFDSessionUp", text);
 }
 
 void bfd_peers_event(struct bfd_peers *b, const struct bfd_event *ev, usec_t now)

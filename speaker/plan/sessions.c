@@ -33,19 +33,19 @@ struct sessions {
 
 /* ---- session events ---- */
 
-static void peer_event(const struct sessions *s, const char *peer, bool warning, const char *reason,
-		       const char *text)
+void plan_peer_event(const struct plan_context *p, const char *peer, bool warning,
+		     const char *reason, const char *text)
 {
-	_cleanup_free_ char *key = kube_key(s->p->opt->ns, peer);
-	_cleanup_free_ char *message = xasprintf("node \"%s\": %s", s->p->opt->node_name, text);
+	_cleanup_free_ char *key = kube_key(p->opt->ns, peer);
+	_cleanup_free_ char *message = xasprintf("node \"%s\": %s", p->opt->node_name, text);
 
-	outbox_event(s->p->outbox, API_BGPPEER, key, warning, reason, message);
+	outbox_event(p->outbox, API_BGPPEER, key, warning, reason, message);
 }
 
 void sessions_failed(struct sessions *s, const char *reason, const char *text)
 {
 	for (size_t i = 0; i < s->n_peers; i++)
-		peer_event(s, s->peers[i]->name, true, reason, text);
+		plan_peer_event(s->p, s->peers[i]->name, true, reason, text);
 }
 
 void sessions_set_frrk8s(struct sessions *s, bool deleted, bool clean)
@@ -96,7 +96,7 @@ void sessions_event(struct sessions *s, const struct bgp_event *ev)
 		advertisements_publish(s);
 		outbox_log(n, LOG_INFO, "BGP session established", "event", "sessionUp", "peer",
 			   ev->peer, NULL);
-		peer_event(s, ev->peer, false, "BGPSessionUp", "BGP session established");
+		plan_peer_event(s->p, ev->peer, false, "BGPSessionUp", "BGP session established");
 		return;
 	case BGP_EVENT_DOWN:
 		table_del(&s->established, ev->peer);
@@ -105,12 +105,12 @@ void sessions_event(struct sessions *s, const struct bgp_event *ev)
 		advertisements_publish(s);
 		outbox_log(n, LOG_ERROR, "BGP session down", "event", "sessionDown", "peer",
 			   ev->peer, "error", ev->text, NULL);
-		peer_event(s, ev->peer, true, "BGPSessionDown", ev->text);
+		plan_peer_event(s->p, ev->peer, true, "BGPSessionDown", ev->text);
 		return;
 	case BGP_EVENT_FAILED:
 		outbox_log(n, LOG_ERROR, "BGP session cannot be established", "peer", ev->peer,
 			   "error", ev->text, NULL);
-		peer_event(s, ev->peer, true, "BGPSessionDown", ev->text);
+		plan_peer_event(s->p, ev->peer, true, "BGPSessionDown", ev->text);
 		return;
 	case BGP_EVENT_NOTICE:
 		outbox_log(n, LOG_WARN, "BGP session warning", "peer", ev->peer, "notice", ev->text,
@@ -127,7 +127,7 @@ void sessions_event(struct sessions *s, const struct bgp_event *ev)
 	case BGP_EVENT_REJECTED:
 		outbox_log(n, LOG_ERROR, "BGP peer configuration rejected", "peer", ev->peer,
 			   "error", ev->text, NULL);
-		peer_event(s, ev->peer, true, "ConfigurationError", ev->text);
+		plan_peer_event(s->p, ev->peer, true, "ConfigurationError", ev->text);
 		return;
 	}
 }
@@ -438,7 +438,7 @@ static void report_not_restored(struct sessions *s, const char *peer)
 	s->missing_reported = true;
 	outbox_log(s->p->outbox, LOG_ERROR, "BGP session not restored after restart", "peer", peer,
 		   "error", text, NULL);
-	peer_event(s, peer, true, "BGPSessionNotRestored", text);
+	plan_peer_event(s->p, peer, true, "BGPSessionNotRestored", text);
 }
 
 bool sessions_are_converged(struct sessions *s, bool timed_out)

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "metallb/xalloc.h"
+#include "speaker/plan/sessions.h"
 
 static const char *kind_of(const struct config_finding *f)
 {
@@ -28,11 +29,9 @@ static bool text_replace(char **text, struct buf *b)
 /* Emits an Event on the BGPPeer that explains why it has no session. */
 static void peer_event_emit(const struct findings *f, const struct config_finding *finding)
 {
-	_cleanup_free_ char *key = kube_key(f->p->opt->ns, finding->obj->meta.name);
-	_cleanup_free_ char *text = xasprintf("node \"%s\": %s: %s", f->p->opt->node_name,
-					      finding->field, finding->message);
+	_cleanup_free_ char *text = xasprintf("%s: %s", finding->field, finding->message);
 
-	outbox_event(f->p->outbox, API_BGPPEER, key, true, "ConfigurationError", text);
+	plan_peer_event(f->p, finding->obj->meta.name, true, "ConfigurationError", text);
 }
 
 static void finding_report(const struct findings *f, const struct config_finding *finding)
