@@ -17,105 +17,93 @@ enum kind { BYTES, TEXT, U8, U16, U32, INT, BOOL };
 
 struct field {
 	const char *name;
+	unsigned position; /* in the Go struct, for messages that are encoded as arrays */
 	enum kind kind;
 	size_t off;
 	bool omit_empty;
 };
 
-#define F(name, kind, member)                                                                      \
+#define F(name, position, kind, member)                                                            \
 	{                                                                                          \
-		name, kind, offsetof(struct gsp_msg, member), false                                \
+		name, position, kind, offsetof(struct gsp_msg, member), false                      \
 	}
-#define OMIT(name, kind, member)                                                                   \
+#define OMIT(name, position, kind, member)                                                         \
 	{                                                                                          \
-		name, kind, offsetof(struct gsp_msg, member), true                                 \
+		name, position, kind, offsetof(struct gsp_msg, member), true                       \
 	}
 
 static const struct field ping_fields[] = {
-	F("Node", TEXT, node),
-	F("SeqNo", U32, seq_no),
-	OMIT("SourceAddr", BYTES, source_addr),
-	OMIT("SourceNode", TEXT, source_node),
-	OMIT("SourcePort", U16, source_port),
+	F("Node", 1, TEXT, node),
+	F("SeqNo", 0, U32, seq_no),
+	OMIT("SourceAddr", 2, BYTES, source_addr),
+	OMIT("SourceNode", 4, TEXT, source_node),
+	OMIT("SourcePort", 3, U16, source_port),
 };
 static const struct field indirect_fields[] = {
-	F("Nack", BOOL, nack),
-	F("Node", TEXT, node),
-	F("Port", U16, port),
-	F("SeqNo", U32, seq_no),
-	OMIT("SourceAddr", BYTES, source_addr),
-	OMIT("SourceNode", TEXT, source_node),
-	OMIT("SourcePort", U16, source_port),
-	F("Target", BYTES, target),
+	F("Nack", 4, BOOL, nack),
+	F("Node", 3, TEXT, node),
+	F("Port", 2, U16, port),
+	F("SeqNo", 0, U32, seq_no),
+	OMIT("SourceAddr", 5, BYTES, source_addr),
+	OMIT("SourceNode", 7, TEXT, source_node),
+	OMIT("SourcePort", 6, U16, source_port),
+	F("Target", 1, BYTES, target),
 };
 static const struct field ack_fields[] = {
-	F("Payload", BYTES, payload),
-	F("SeqNo", U32, seq_no),
+	F("Payload", 1, BYTES, payload),
+	F("SeqNo", 0, U32, seq_no),
 };
-static const struct field nack_fields[] = {F("SeqNo", U32, seq_no)};
+static const struct field nack_fields[] = {F("SeqNo", 0, U32, seq_no)};
 static const struct field suspect_dead_fields[] = {
 	/* suspect, dead */
-	F("From", TEXT, from),
-	F("Incarnation", U32, incarnation),
-	F("Node", TEXT, node),
+	F("From", 2, TEXT, from),
+	F("Incarnation", 0, U32, incarnation),
+	F("Node", 1, TEXT, node),
 };
 static const struct field alive_fields[] = {
-	F("Addr", BYTES, addr), F("Incarnation", U32, incarnation),
-	F("Meta", BYTES, meta), F("Node", TEXT, node),
-	F("Port", U16, port),   F("Vsn", BYTES, vsn),
+	F("Addr", 2, BYTES, addr), F("Incarnation", 0, U32, incarnation),
+	F("Meta", 4, BYTES, meta), F("Node", 1, TEXT, node),
+	F("Port", 3, U16, port),   F("Vsn", 5, BYTES, vsn),
 };
 static const struct field push_pull_fields[] = {
-	F("Join", BOOL, join),
-	F("Nodes", INT, nodes),
-	F("UserStateLen", INT, user_state_len),
+	F("Join", 2, BOOL, join),
+	F("Nodes", 0, INT, nodes),
+	F("UserStateLen", 1, INT, user_state_len),
 };
 static const struct field node_state_fields[] = {
-	F("Addr", BYTES, addr), F("Incarnation", U32, incarnation),
-	F("Meta", BYTES, meta), F("Name", TEXT, name),
-	F("Port", U16, port),   F("State", INT, state),
-	F("Vsn", BYTES, vsn),
+	F("Addr", 1, BYTES, addr), F("Incarnation", 4, U32, incarnation),
+	F("Meta", 3, BYTES, meta), F("Name", 0, TEXT, name),
+	F("Port", 2, U16, port),   F("State", 5, INT, state),
+	F("Vsn", 6, BYTES, vsn),
 };
-static const struct field user_fields[] = {F("UserMsgLen", INT, user_msg_len)};
-static const struct field compress_fields[] = {F("Algo", U8, algo), F("Buf", BYTES, buf)};
-static const struct field error_fields[] = {F("Error", TEXT, error)};
-
-/* Field order of the Go structs, used to decode messages that are encoded as arrays. */
-static const char *const ping_declared[] = {"SeqNo", "Node", "SourceAddr", "SourcePort",
-					    "SourceNode"};
-static const char *const indirect_declared[] = {"SeqNo", "Target",     "Port",       "Node",
-						"Nack",  "SourceAddr", "SourcePort", "SourceNode"};
-static const char *const ack_declared[] = {"SeqNo", "Payload"};
-static const char *const suspect_dead_declared[] = {"Incarnation", "Node", "From"};
-static const char *const alive_declared[] = {"Incarnation", "Node", "Addr", "Port", "Meta", "Vsn"};
-static const char *const push_pull_declared[] = {"Nodes", "UserStateLen", "Join"};
-static const char *const node_state_declared[] = {"Name",        "Addr",  "Port", "Meta",
-						  "Incarnation", "State", "Vsn"};
+static const struct field user_fields[] = {F("UserMsgLen", 0, INT, user_msg_len)};
+static const struct field compress_fields[] = {F("Algo", 0, U8, algo), F("Buf", 1, BYTES, buf)};
+static const struct field error_fields[] = {F("Error", 0, TEXT, error)};
 
 struct layout {
 	const struct field *fields;
 	size_t n;
-	const char *const *declared; /* NULL: as in fields */
 };
 
-#define LAYOUT(f, d)                                                                               \
+#define LAYOUT(f)                                                                                  \
 	{                                                                                          \
-		f, ARRAY_SIZE(f), d                                                                \
+		f, ARRAY_SIZE(f)                                                                   \
 	}
 
 static const struct layout layouts[] = {
-	[GSP_PING] = LAYOUT(ping_fields, ping_declared),
-	[GSP_INDIRECT_PING] = LAYOUT(indirect_fields, indirect_declared),
-	[GSP_ACK] = LAYOUT(ack_fields, ack_declared),
-	[GSP_SUSPECT] = LAYOUT(suspect_dead_fields, suspect_dead_declared),
-	[GSP_ALIVE] = LAYOUT(alive_fields, alive_declared),
-	[GSP_DEAD] = LAYOUT(suspect_dead_fields, suspect_dead_declared),
-	[GSP_PUSH_PULL] = LAYOUT(push_pull_fields, push_pull_declared),
-	[GSP_USER] = LAYOUT(user_fields, NULL),
-	[GSP_COMPRESS] = LAYOUT(compress_fields, NULL),
-	[GSP_NACK] = LAYOUT(nack_fields, NULL),
-	[GSP_ERROR] = LAYOUT(error_fields, NULL),
+	[GSP_PING] = LAYOUT(ping_fields),
+	[GSP_INDIRECT_PING] = LAYOUT(indirect_fields),
+	[GSP_ACK] = LAYOUT(ack_fields),
+	[GSP_SUSPECT] = LAYOUT(suspect_dead_fields),
+	[GSP_ALIVE] = LAYOUT(alive_fields),
+	[GSP_DEAD] = LAYOUT(suspect_dead_fields),
+	[GSP_PUSH_PULL] = LAYOUT(push_pull_fields),
+	[GSP_USER] = LAYOUT(user_fields),
+	[GSP_COMPRESS] = LAYOUT(compress_fields),
+	[GSP_NACK] = LAYOUT(nack_fields),
+	[GSP_ERROR] = LAYOUT(error_fields),
 };
-static const struct layout node_state_layout = LAYOUT(node_state_fields, node_state_declared);
+static const struct layout node_state_layout = LAYOUT(node_state_fields);
 
 static const struct layout *layout_of(enum gsp_type type)
 {
@@ -313,15 +301,10 @@ static const char *set_bytes(struct gsp_msg *m, const struct field *f, const str
 static const struct field *find_field(const struct layout *l, const uint8_t *key, size_t len,
 				      size_t index)
 {
-	if (!key) {
-		if (index >= l->n)
-			return NULL;
-		key = (const uint8_t *)(l->declared ? l->declared[index] : l->fields[index].name);
-		len = strlen((const char *)key);
-	}
-	for (size_t i = 0; i < l->n; i++)
-		if (strlen(l->fields[i].name) == len && memcmp(l->fields[i].name, key, len) == 0)
-			return &l->fields[i];
+	for (const struct field *f = l->fields; f < l->fields + l->n; f++)
+		if (key ? strlen(f->name) == len && memcmp(f->name, key, len) == 0
+			: f->position == index)
+			return f;
 	return NULL;
 }
 
