@@ -43,15 +43,6 @@ struct port {
 
 /* ---- rules ---- */
 
-static void set_mark(struct nft *n, uint32_t value)
-{
-	static const uint32_t other_bits = ~MASQUERADE_MARK;
-
-	nft_meta(n, NFT_META_MARK, REG);
-	nft_bitwise(n, REG, &other_bits, &value, sizeof(value));
-	nft_meta_set(n, NFT_META_MARK, REG);
-}
-
 static void add_hook(struct nft *n, const char *chain, uint32_t hook)
 {
 	nft_add_base_chain(n, chain, "nat", hook, BEFORE_DNAT);
@@ -76,7 +67,7 @@ static void add_masquerade(struct nft *n)
 	nft_ct_original_destination(n, REG);
 	nft_lookup(n, SET_VIPS, true, REG, 0);
 	ruleset_match_lease(n, true);
-	set_mark(n, 0);
+	nft_set_mark(n, MASQUERADE_MARK, 0);
 	nft_masquerade(n);
 	nft_rule_end(n);
 }
@@ -97,7 +88,7 @@ static void add_pick(struct nft *n, const struct nft_family *f, const struct por
 	nft_add_chain(n, chain);
 	nft_rule_begin(n, chain);
 	nft_count(n, bypass_counter_names[0]);
-	set_mark(n, MASQUERADE_MARK);
+	nft_set_mark(n, MASQUERADE_MARK, MASQUERADE_MARK);
 	key_load_port(n, f);
 	nft_random(n, n_targets, REG + PORT_KEY_LEN(f) / 4);
 	nft_lookup(n, map, true, REG, REG);

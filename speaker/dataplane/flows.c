@@ -32,7 +32,6 @@
 
 #define FLAG_FIN 0x01
 #define FLAG_SYN 0x02
-#define FLAG_RST 0x04
 
 /* Conntrack state bits; see the kernel's nft_ct.c. */
 #define STATE_INVALID   1u

@@ -418,12 +418,14 @@ void nft_payload_set(struct nft *n, uint32_t offset, uint32_t len, uint32_t reg)
 	nftnl_expr_set_u32(e, NFTNL_EXPR_PAYLOAD_CSUM_OFFSET, TCP_CHECKSUM);
 }
 
-void nft_meta_set(struct nft *n, enum nft_meta_keys key, uint32_t reg)
+void nft_set_mark(struct nft *n, uint32_t mask, uint32_t mark)
 {
+	nft_meta(n, NFT_META_MARK, NFT_REG32_00);
+	nft_bitwise(n, NFT_REG32_00, &(uint32_t){~mask}, &mark, sizeof(mark));
 	struct nftnl_expr *e = expression(n, "meta");
 
-	nftnl_expr_set_u32(e, NFTNL_EXPR_META_KEY, key);
-	nftnl_expr_set_u32(e, NFTNL_EXPR_META_SREG, reg);
+	nftnl_expr_set_u32(e, NFTNL_EXPR_META_KEY, NFT_META_MARK);
+	nftnl_expr_set_u32(e, NFTNL_EXPR_META_SREG, NFT_REG32_00);
 }
 
 void nft_ct_set(struct nft *n, enum nft_ct_keys key, uint32_t reg)

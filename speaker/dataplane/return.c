@@ -32,13 +32,6 @@ static void tracked_rule_begin(struct nft *n, const char *chain, uint32_t mask)
 	nft_cmp(n, true, REG, &mask, sizeof(mask));
 }
 
-static void packet_mark_set(struct nft *n, uint32_t mask, uint32_t mark)
-{
-	nft_meta(n, NFT_META_MARK, REG);
-	nft_bitwise(n, REG, &(uint32_t){~mask}, &mark, sizeof(mark));
-	nft_meta_set(n, NFT_META_MARK, REG);
-}
-
 static void add_hooks(struct nft *n, const struct nft_family *f, uint32_t mask)
 {
 	nft_add_base_chain(n, "prerouting", "filter", NF_INET_PRE_ROUTING, PRIORITY);
@@ -58,13 +51,13 @@ static void add_hooks(struct nft *n, const struct nft_family *f, uint32_t mask)
 	/* With fwmark_reflect=1, an ICMP error to the pod inherits the mark of the reply. */
 	nft_add_base_chain(n, "output", "route", NF_INET_LOCAL_OUT, PRIORITY);
 	tracked_rule_begin(n, "output", mask);
-	packet_mark_set(n, mask, 0);
+	nft_set_mark(n, mask, 0);
 	nft_rule_end_with(n, NFT_GOTO, "tracked");
 
 	/* The forward hook would be too early, because IPVS routes a reply again there. */
 	nft_add_base_chain(n, "postrouting", "filter", NF_INET_POST_ROUTING, PRIORITY);
 	tracked_rule_begin(n, "postrouting", mask);
-	packet_mark_set(n, mask, 0);
+	nft_set_mark(n, mask, 0);
 	nft_rule_end(n);
 }
 
@@ -126,7 +119,7 @@ static void add_gateway(struct ruleset *rules, struct nft *n, const struct nft_f
 	nft_cmp(n, true, REG, &(uint8_t){IP_CT_DIR_REPLY}, 1);
 	nft_ct_original_destination(n, REG);
 	nft_lookup(n, set, true, REG, 0);
-	packet_mark_set(n, routes_mask(&v->routing), routes_mark(&v->routing, slot));
+	nft_set_mark(n, routes_mask(&v->routing), routes_mark(&v->routing, slot));
 	nft_rule_end_with(n, NF_ACCEPT, NULL);
 
 	for (const struct dataplane_vip *vip = v->vips; vip < v->vips + v->n_vips; vip++) {
