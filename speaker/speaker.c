@@ -96,7 +96,7 @@ static bool bfd_route_find(void *user, const struct config_peer *peer, struct bf
 	links_follow(s->links, peer->interface);
 	links_follow(s->links, peer->vrf);
 	route->ifindex = links_find_by_name(s->links, peer->interface);
-	route->connected = links_is_connected(s->links, &route->remote);
+	route->connected = links_find_subnet(s->links, &route->remote, &(struct prefix){0}) != 0;
 	route->forwarding = bfd_is_forwarding(route->remote.family);
 	return !*peer->interface || route->ifindex != 0;
 }

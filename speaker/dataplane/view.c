@@ -16,26 +16,18 @@
 
 /* ---- nodes ---- */
 
-/* Returns the node's first IP of `family`. If `links` is not NULL, only on-link IPs count. */
+/*
+ * Returns the first IP of `family`, or of any family for IP_NONE. `node` may be NULL. If `links` is
+ * not NULL, only on-link IPs count.
+ */
 static struct ip node_ip(const struct node *node, uint8_t family, const struct links *links)
 {
 	struct ip ip;
 
-	for (size_t i = 0; i < node->addresses.n; i++)
-		if (ip_parse(node->addresses.items[i], &ip) && ip.family == family &&
+	for (size_t i = 0; node && i < node->addresses.n; i++)
+		if (ip_parse(node->addresses.items[i], &ip) &&
+		    (family == IP_NONE || ip.family == family) &&
 		    (!links || links_find_by_subnet(links, &ip)))
-			return ip;
-	return (struct ip){0};
-}
-
-/* Returns this node's first on-link IP, of any family if `family` is IP_NONE. */
-static struct ip own_ip(const struct node *self, uint8_t family, const struct links *links)
-{
-	struct ip ip;
-
-	for (size_t i = 0; self && i < self->addresses.n; i++)
-		if (ip_parse(self->addresses.items[i], &ip) &&
-		    (family == IP_NONE || ip.family == family) && links_find_by_subnet(links, &ip))
 			return ip;
 	return (struct ip){0};
 }
@@ -48,7 +40,7 @@ static void peer_add_tunnel(struct flow_peer *p, const struct node *node, const 
 	bool routed4 = !p->ifindex4 && node_ip(node, IP_V4, NULL).family != IP_NONE;
 	bool routed6 = has_ipv6 && !p->ifindex6 && node_ip(node, IP_V6, NULL).family != IP_NONE;
 
-	if (remote.family == IP_NONE || (!routed4 && !routed6))
+	if (local->family == IP_NONE || remote.family == IP_NONE || (!routed4 && !routed6))
 		return;
 	p->local = *local;
 	p->remote = remote;
@@ -63,7 +55,7 @@ static void add_peers(struct dataplane_view *v, const struct member_list *member
 		      const struct cache *cache, const struct links *links, struct arena *a)
 {
 	struct flow_peer *peers = arena_calloc(a, members->n, sizeof(*peers));
-	struct ip local = own_ip(cache_find(cache, API_NODE, NULL, v->self), IP_NONE, links);
+	struct ip local = node_ip(cache_find(cache, API_NODE, NULL, v->self), IP_NONE, links);
 	bool has_ipv6 = links_have_ipv6(links);
 
 	for (size_t i = 0; i < members->n && v->n_peers < FLOW_PEERS_MAX; i++) {
@@ -113,8 +105,8 @@ void view_add_nodes(struct dataplane_view *v, const struct member_list *members,
 			dead[v->dead.n++] = members->items[i].name;
 	v->dead.items = dead;
 	v->peer_paused = members->paused;
-	v->self4 = own_ip(self, IP_V4, links);
-	v->self6 = own_ip(self, IP_V6, links);
+	v->self4 = node_ip(self, IP_V4, links);
+	v->self6 = node_ip(self, IP_V6, links);
 	add_peers(v, members, cache, links, a);
 }
 

@@ -493,15 +493,6 @@ static bool is_in_subnet(const struct link_address *addr, const struct ip *ip)
 	return prefix_contains(&subnet, ip);
 }
 
-bool links_is_connected(const struct links *l, const struct ip *ip)
-{
-	for (size_t i = 0; i < l->n; i++)
-		for (size_t k = 0; k < l->items[i].n_addrs; k++)
-			if (is_in_subnet(&l->items[i].addrs[k], ip))
-				return true;
-	return false;
-}
-
 unsigned links_find_by_subnet(const struct links *l, const struct ip *ip)
 {
 	for (size_t i = 0; i < l->n; i++)

@@ -108,8 +108,6 @@ const char *links_name(const struct links *l, unsigned ifindex);      /* "" when
 unsigned links_find_by_name(const struct links *l, const char *name); /* 0 when unknown */
 /* Returns the ifindex of an interface, excluded or not, that has the address, or 0. */
 unsigned links_find_by_address(const struct links *l, const struct ip *ip);
-/* Reports whether `ip` is in a subnet of any interface, excluded or not. */
-bool links_is_connected(const struct links *l, const struct ip *ip);
 bool links_has_ipv4(const struct links *l, unsigned ifindex);
 /* Reports whether any interface, including loopback, has an IPv6 address: IPv6 is enabled. */
 bool links_have_ipv6(const struct links *l);

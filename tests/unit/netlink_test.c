@@ -460,8 +460,10 @@ static void test_relevant_excluded_interfaces(void **state)
 	d.name = "eth1";
 	assert_true(device_update(links, &d));
 	assert_true(ip_update(links, NL_ADDR_NEW, 7, "192.0.2.1"));
-	assert_true(links_is_connected(links, &(struct ip){IP_V4, {192, 0, 2, 9}}));
-	assert_false(links_is_connected(links, &(struct ip){IP_V4, {192, 0, 3, 9}}));
+	assert_true(
+		links_find_subnet(links, &(struct ip){IP_V4, {192, 0, 2, 9}}, &(struct prefix){0}));
+	assert_false(
+		links_find_subnet(links, &(struct ip){IP_V4, {192, 0, 3, 9}}, &(struct prefix){0}));
 	d.flags = UP;
 	assert_true(device_update(links, &d));
 	assert_true(ip_update(links, NL_ADDR_DEL, 7, "192.0.2.1"));
