@@ -239,7 +239,7 @@ static void changes_apply(struct speaker *s)
 		own_pod_read(s);
 	if (changes & PLAN_LABELS)
 		cache_watch_set_label_keys(s->watch, plan_label_keys(s->plan));
-	if (plan_needs_handover_note(s->plan))
+	if (sessions_need_handover_note(plan_sessions(s->plan)))
 		handover_read(s->handover);
 }
 
@@ -439,7 +439,7 @@ static void on_frrk8s_problem(void *user, const char *reason, const char *text)
 {
 	struct speaker *s = user;
 
-	plan_frrk8s_failed(s->plan, reason, text);
+	sessions_failed(plan_sessions(s->plan), reason, text);
 	flush(s);
 }
 
@@ -457,7 +457,7 @@ static void on_handover_note(void *user, const struct handover_note *note)
 {
 	struct speaker *s = user;
 
-	plan_set_handover_note(s->plan, note);
+	sessions_set_handover_note(plan_sessions(s->plan), note);
 }
 
 static void on_status(void *user, const char *key)

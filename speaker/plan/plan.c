@@ -610,21 +610,6 @@ void plan_set_frrk8s(struct plan *p, bool deleted, bool clean)
 	sessions_propagate(p);
 }
 
-void plan_frrk8s_failed(struct plan *p, const char *reason, const char *text)
-{
-	sessions_failed(p->sessions, reason, text);
-}
-
-bool plan_needs_handover_note(const struct plan *p)
-{
-	return sessions_need_handover_note(p->sessions);
-}
-
-void plan_set_handover_note(struct plan *p, const struct handover_note *previous)
-{
-	sessions_set_handover_note(p->sessions, previous);
-}
-
 struct members *plan_members(struct plan *p)
 {
 	return p->ctx.members;
@@ -763,7 +748,7 @@ bool plan_spreads(const struct plan *p)
 	return false;
 }
 
-const struct sessions *plan_sessions(const struct plan *p)
+struct sessions *plan_sessions(const struct plan *p)
 {
 	return p->sessions;
 }

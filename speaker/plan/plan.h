@@ -80,15 +80,6 @@ void plan_set_canary(struct plan *p, const struct canary_config *cfg);
 void plan_set_flow_forwarding(struct plan *p, bool enabled);
 /* Records which FRRConfigurations have been deleted. See sessions_set_frrk8s(). */
 void plan_set_frrk8s(struct plan *p, bool deleted, bool clean);
-/* Reports an frr-k8s failure as a warning Event on each of this node's BGPPeers. */
-void plan_frrk8s_failed(struct plan *p, const char *reason, const char *text);
-/*
- * Reports whether readiness depends on the handover note, which lists the BGP sessions that this
- * node's previous speaker had established.
- */
-bool plan_needs_handover_note(const struct plan *p);
-/* Stores a copy of the previous speaker's list of established BGP sessions. */
-void plan_set_handover_note(struct plan *p, const struct handover_note *previous);
 
 /*
  * Runs expired timers, applies configuration changes and reconciles a limited number of queued
@@ -151,7 +142,7 @@ bool plan_spreads(const struct plan *p);
 struct json_object *plan_health_report(const struct plan *p, bool all_peers);
 
 /* Returns the state of this node's BGP peers and routes (borrowed). */
-const struct sessions *plan_sessions(const struct plan *p);
+struct sessions *plan_sessions(const struct plan *p);
 /* Returns the applied decisions (borrowed), as a table from Service key to struct record. */
 const struct table *plan_records(const struct plan *p);
 /*

@@ -802,7 +802,7 @@ static void test_session_not_restored(void **ctx)
 	struct lab *lab = lab_new();
 
 	(void)ctx;
-	plan_set_handover_note(lab->plan, &previous);
+	sessions_set_handover_note(plan_sessions(lab->plan), &previous);
 	put(lab, API_BGPPEER,
 	    "{'metadata':{'namespace':'" NS "','name':'good'},'spec':{'myASN':1,'peerASN':2,"
 	    "'peerAddress':'10.0.0.1'}}");
@@ -824,7 +824,8 @@ static void test_handover_note_is_dropped_when_ready(void **ctx)
 	struct buf note = {0};
 
 	(void)ctx;
-	plan_set_handover_note(lab->plan, &(struct handover_note){0, {names, 1}});
+	sessions_set_handover_note(plan_sessions(lab->plan),
+				   &(struct handover_note){0, {names, 1}});
 	run(lab, 50 * MS);
 	assert_true(plan_is_ready(lab->plan, lab->now + 60 * S));
 	put(lab, API_BGPPEER,
