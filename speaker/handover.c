@@ -5,8 +5,6 @@
  */
 #include "speaker/handover.h"
 
-#include <string.h>
-
 #include "metallb/json.h"
 #include "metallb/writer.h"
 #include "metallb/xalloc.h"

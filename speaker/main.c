@@ -1,7 +1,6 @@
 /*
  * The speaker's entry point: parses flags, starts the components, and runs the event loop.
  */
-#include <errno.h>
 #include <ev.h>
 #include <signal.h>
 #include <stdio.h>

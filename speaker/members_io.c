@@ -1,7 +1,6 @@
 #include "speaker/members_io.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "metallb/file.h"

@@ -1,7 +1,6 @@
 /*
  * Converts a BGPPeer to a session configuration and validates and compares the results. No I/O.
  */
-#include "metallb/xalloc.h"
 #include "speaker/bgp/router.h"
 
 #define CONNECT_DEFAULT_S 30

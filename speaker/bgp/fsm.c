@@ -10,8 +10,6 @@
 
 #include <assert.h>
 
-#include "metallb/xalloc.h"
-
 const char *bgp_state_format(enum bgp_state st)
 {
 	static const char *const names[BGP_ST_COUNT] = {

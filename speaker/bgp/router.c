@@ -3,7 +3,6 @@
  */
 #include "speaker/bgp/router.h"
 
-#include <assert.h>
 #include <stdlib.h>
 
 #include "metallb/xalloc.h"

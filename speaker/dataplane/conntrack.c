@@ -5,7 +5,6 @@
 #include <libmnl/libmnl.h>
 #include <linux/netfilter/nf_conntrack_common.h>
 #include <linux/netfilter/nfnetlink_conntrack.h>
-#include <string.h>
 
 #define HEADERS_LEN (sizeof(struct nlmsghdr) + sizeof(struct nfgenmsg))
 

@@ -134,7 +134,8 @@ void routes_encode(const struct route_entry *e, bool add, struct buf *out)
 
 /* ---- plans ---- */
 
-int routes_find_slot(const struct routes *plan, const struct ip *gateway)
+/* Returns the gateway's slot in a plan, or -1. */
+static int routes_find_slot(const struct routes *plan, const struct ip *gateway)
 {
 	for (int slot = 0; gateway->family != IP_NONE && slot < RETURN_SLOTS; slot++)
 		if (ip_eq(&plan->slots[gateway->family == IP_V6][slot], gateway))

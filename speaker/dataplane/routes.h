@@ -47,8 +47,6 @@ int routes_add_dumped(const struct nlmsghdr *head, void *dump);
  * the slot that it has in `dump`, so that its replies never take another gateway's table.
  */
 struct routes routes_plan(const struct dataplane_view *v, const struct routes *dump);
-/* Returns the gateway's slot in a plan, or -1. */
-int routes_find_slot(const struct routes *plan, const struct ip *gateway);
 bool routes_contain(const struct routes *r, const struct route_entry *e);
 /* Appends the request that adds the entry unless it exists, or deletes it. */
 void routes_encode(const struct route_entry *e, bool add, struct buf *out);

@@ -4,7 +4,6 @@
 
 #include "metallb/json.h"
 #include "metallb/kube.h"
-#include "metallb/xalloc.h"
 
 static void ref_replace(struct json_object **slot, struct json_object *o)
 {

@@ -4,9 +4,7 @@
  */
 #include "speaker/gossip/msgpack.h"
 
-#include <assert.h>
 #include <msgpack.h>
-#include <string.h>
 
 #include "metallb/xalloc.h"
 
@@ -103,7 +101,11 @@ enum mpack_scan_result mpack_scan_resume(struct mpack_cursor *c, const uint8_t *
 	}
 }
 
-size_t mpack_scan(const struct rd *from)
+/*
+ * Returns the encoded length of the element at `r`, including nested elements. Returns 0 if the
+ * element is truncated, is nested too deeply, or uses a reserved format.
+ */
+static size_t mpack_scan(const struct rd *from)
 {
 	struct mpack_cursor c = {0};
 

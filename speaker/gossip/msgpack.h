@@ -23,11 +23,6 @@ struct mpack_cursor {
 enum mpack_scan_result { MPACK_MORE, MPACK_END, MPACK_BAD };
 /* Resumes the scan, given all bytes so far. On MPACK_END, c->at is the element's length. */
 enum mpack_scan_result mpack_scan_resume(struct mpack_cursor *c, const uint8_t *data, size_t len);
-/*
- * Returns the encoded length of the element at `r`, including nested elements. Returns 0 if the
- * element is truncated, is nested too deeply, or uses a reserved format.
- */
-size_t mpack_scan(const struct rd *r);
 
 enum mpack_type {
 	MPACK_NIL,

@@ -89,7 +89,8 @@ uint32_t swim_next_seq(struct swim *s)
 	return ++s->seq_no;
 }
 
-usec_t swim_random_delay(struct swim *s, usec_t below)
+/* Returns a random delay of less than `below` microseconds. */
+static usec_t swim_random_delay(struct swim *s, usec_t below)
 {
 	assert(below > 0);
 	return (usec_t)((double)random_u32(s->random) / 4294967296.0 * (double)below);

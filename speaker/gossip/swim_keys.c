@@ -2,7 +2,6 @@
  * Tracks the keys that each peer address uses, and encrypts packets accordingly. See peer_keys.h.
  */
 #include <assert.h>
-#include <string.h>
 
 #include "metallb/xalloc.h"
 #include "speaker/gossip/swim_private.h"

@@ -143,8 +143,6 @@ struct ip swim_member_addr(const struct member *m);
 unsigned swim_pmax(const struct member *m);
 /* Returns a new sequence number for a ping. */
 uint32_t swim_next_seq(struct swim *s);
-/* Returns a random delay of less than `below` microseconds. */
-usec_t swim_random_delay(struct swim *s, usec_t below);
 /* Returns the bytes that encryption adds to a packet. */
 size_t swim_seal_overhead(const struct swim *s);
 
@@ -162,8 +160,6 @@ void swim_seal_and_send(struct swim *s, const struct ip *to, uint16_t port,
 			const struct buf *plain);
 
 /* swim_state.c */
-/* Returns the member called `name`, or NULL if there is none. */
-struct member *swim_find(const struct swim *s, struct gsp_bytes name);
 bool swim_is_self(const struct swim *s, struct gsp_bytes name);
 /* Applies an alive message to the member list. `own` marks this node's initial announcement. */
 void swim_apply_alive(struct swim *s, usec_t now, const struct gsp_msg *m, bool own);

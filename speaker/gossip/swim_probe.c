@@ -2,7 +2,6 @@
  * Failure detection. Probes one member at a time with a direct ping, then with indirect and TCP
  * pings, and suspects the member if all fail. Also acknowledges pings and relays indirect pings.
  */
-#include <assert.h>
 #include <string.h>
 
 #include "metallb/xalloc.h"

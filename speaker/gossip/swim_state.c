@@ -2,14 +2,14 @@
  * Member state transitions for alive, suspect and dead messages, and suspicion timeouts. Constants
  * and the order of checks match memberlist, because all nodes must converge on the same state.
  */
-#include <assert.h>
 #include <math.h>
 #include <string.h>
 
 #include "metallb/xalloc.h"
 #include "speaker/gossip/swim_private.h"
 
-struct member *swim_find(const struct swim *s, struct gsp_bytes name)
+/* Returns the member called `name`, or NULL if there is none. */
+static struct member *swim_find(const struct swim *s, struct gsp_bytes name)
 {
 	return name.n ? table_find_n(&s->by_name, name.p, name.n) : NULL;
 }

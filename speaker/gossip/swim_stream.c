@@ -6,9 +6,7 @@
  * and the message itself.
  */
 #include <assert.h>
-#include <string.h>
 
-#include "metallb/xalloc.h"
 #include "speaker/gossip/swim_private.h"
 
 /* ---- writing ---- */

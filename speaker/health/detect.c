@@ -3,7 +3,6 @@
  * with heartbeats, gossip pings and ICMP echo requests. If the poll times out, replies to the pings
  * and echo requests show whether only the speaker or the whole node has failed.
  */
-#include "metallb/xalloc.h"
 #include "speaker/health/private.h"
 #include "speaker/layer2/responder.h"
 
@@ -122,7 +121,8 @@ static usec_t background_interval(const struct health *h, const struct peer *p, 
 	return spaced > least ? spaced : least;
 }
 
-void peer_schedule(struct health *h, struct peer *p, usec_t now)
+/* Schedules the next poll of a peer for which no poll is running. */
+static void peer_schedule(struct health *h, struct peer *p, usec_t now)
 {
 	usec_t due = now + background_interval(h, p, now);
 

@@ -1,7 +1,5 @@
 #include "speaker/health/icmp.h"
 
-#include <string.h>
-
 #include "metallb/wire.h"
 #include "speaker/net/checksum.h"
 

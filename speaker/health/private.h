@@ -137,8 +137,6 @@ unsigned peer_unheard_flag(const struct health *h, const struct peer *p);
 
 /* Records a reply from the peer, ends the running poll and schedules the next poll. */
 void peer_replied(struct health *h, struct peer *p, usec_t now);
-/* Schedules the next poll of a peer for which no poll is running. */
-void peer_schedule(struct health *h, struct peer *p, usec_t now);
 /*
  * Polls the peer at the next tick. If `confirmed` is set, other nodes have reported the peer as
  * silent, and the poll times out sooner.
@@ -170,9 +168,6 @@ void session_send(struct health *h, struct peer *p, unsigned flags, bool broadca
 
 /* records.c */
 
-/* Stores a copy of a node's record, or deletes the record if `value` is empty. */
-void records_store(struct health *h, struct peer *p, enum record_type type, const char *key,
-		   struct rd value);
 /*
  * Stores a record from a peer's message. Returns NULL, or a static string with the reason for
  * dropping the record.

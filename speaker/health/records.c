@@ -108,8 +108,9 @@ static size_t record_cost(const char *key, size_t len)
 	return len > 0 ? RECORD_OVERHEAD + strlen(key) + len : 0;
 }
 
-void records_store(struct health *h, struct peer *p, enum record_type type, const char *key,
-		   struct rd value)
+/* Stores a copy of a node's record, or deletes the record if `value` is empty. */
+static void records_store(struct health *h, struct peer *p, enum record_type type, const char *key,
+			  struct rd value)
 {
 	struct table *table = table_of(&p->node, type);
 	struct record_id id;

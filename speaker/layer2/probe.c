@@ -5,8 +5,6 @@
  */
 #include "speaker/layer2/probe.h"
 
-#include <assert.h>
-
 #include "metallb/deadlines.h"
 #include "metallb/table.h"
 #include "metallb/xalloc.h"

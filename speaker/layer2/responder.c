@@ -3,7 +3,6 @@
  */
 #include "speaker/layer2/responder.h"
 
-#include <assert.h>
 #include <string.h>
 
 #include "metallb/xalloc.h"

@@ -9,7 +9,6 @@
 #include <errno.h>
 #include <json-c/json.h>
 #include <pcre2.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "metallb/file.h"

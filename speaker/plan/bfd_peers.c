@@ -1,7 +1,5 @@
 #include "speaker/plan/bfd_peers.h"
 
-#include <string.h>
-
 #include "metallb/xalloc.h"
 #include "speaker/plan/sessions.h"
 

@@ -1,7 +1,5 @@
 #include "speaker/plan/delivery.h"
 
-#include "metallb/xalloc.h"
-
 /* Reports whether `node` reaches the endpoint without the pod network. */
 static bool is_off_pod_network(const struct plan_context *p, const struct endpoint *ep,
 			       const char *node)

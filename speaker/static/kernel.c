@@ -11,7 +11,6 @@
 #include <linux/sock_diag.h>
 
 #include "metallb/sockaddr.h"
-#include "metallb/xalloc.h"
 #include "speaker/dataplane/nfnetlink.h"
 #include "speaker/health/tcp.h"
 #include "speaker/net/netlink_request.h"

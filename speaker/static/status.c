@@ -106,7 +106,8 @@ void static_problems(const struct static_plan *p, const char *config_error, usec
 	}
 }
 
-const char *static_owner(const struct static_vip *v)
+/* Returns the name of the member that serves the VIP, or "". Borrowed until the next input. */
+static const char *static_owner(const struct static_vip *v)
 {
 	bool served = v->advertised || v->vip.state == VIP_PROXY || v->vip.n_claims > 0;
 

@@ -31,7 +31,11 @@ struct balance balance_of(const struct table *records, const char *node)
 	return b;
 }
 
-bool balance_is_skewed(const struct balance *b)
+/*
+ * Reports whether the node owns more than 2 * fair_share + 1 VIPs and a re-election would move at
+ * least one VIP.
+ */
+static bool balance_is_skewed(const struct balance *b)
 {
 	return b->movable > 0 &&
 	       (double)b->owned > 2 * b->fair_share + 1; /* + 1 tolerates small counts */

@@ -15,11 +15,6 @@ struct balance {
 
 /* Counts the VIPs of this node, whose name is `node`, in plan_records(). */
 struct balance balance_of(const struct table *records, const char *node);
-/*
- * Reports whether the node owns more than 2 * fair_share + 1 VIPs and a re-election would move at
- * least one VIP.
- */
-bool balance_is_skewed(const struct balance *b);
 
 struct balance_monitor {
 	usec_t due;

@@ -3,7 +3,6 @@
  * native mode exports four of these metrics, without the vrf label.
  */
 #include <stddef.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "metallb/metrics.h"

@@ -4,7 +4,6 @@
 
 #include "metallb/json.h"
 #include "metallb/kube.h"
-#include "metallb/xalloc.h"
 
 json_object *health_status_item(json_object *o, const char *key, size_t i)
 {

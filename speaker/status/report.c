@@ -1,7 +1,5 @@
 #include "speaker/status/report.h"
 
-#include <string.h>
-
 #include "metallb/json.h"
 #include "metallb/version.h"
 #include "metallb/xalloc.h"
