@@ -39,16 +39,16 @@ def workload(cluster, name, replicas=2):
     cluster.api.create({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": meta, "spec": spec})
 
 
-def service(cluster, name, address=None, app="web"):
-    """Creates a Service in the default namespace. Writes `address` to its status, as MetalLB's controller would."""
+def service(cluster, name, address=None, app="web", namespace="default"):
+    """Creates a Service. Writes `address` to its status, as MetalLB's controller would."""
     spec = {"type": "LoadBalancer", "selector": {"app": app}, "ports": [{"port": 80, "targetPort": 8080}]}
-    meta = {"name": name, "namespace": "default"}
+    meta = {"name": name, "namespace": namespace}
     cluster.api.create({"apiVersion": "v1", "kind": "Service", "metadata": meta, "spec": spec})
     if address:
         status = {"status": {"loadBalancer": {"ingress": [{"ip": address}]}}}
-        cluster.api.patch("Service", name, status, "default", "status")
+        cluster.api.patch("Service", name, status, namespace, "status")
         patch = {"metadata": {"annotations": {"metallb.universe.tf/ip-allocated-from-pool": "old"}}}
-        cluster.api.patch("Service", name, patch, "default")
+        cluster.api.patch("Service", name, patch, namespace)
 
 
 def addresses(cluster, name):

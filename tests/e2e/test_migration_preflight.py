@@ -121,10 +121,10 @@ def test_doctor_lists_what_would_change(old):
     add_endpoint(old, "web")
     expect(old, 0, "ok no Service or BGPPeer would behave differently")
 
-    for name, port in (("a", 81), ("b", 82)):
-        service(old, name, "198.51.100.8")
+    for name, namespace, port in (("a", "default", 81), ("b", "kube-public", 82)):
+        service(old, name, "198.51.100.8", namespace=namespace)
         spec = {"externalTrafficPolicy": "Local", "selector": None, "ports": [{"port": port}]}
-        old.api.patch("Service", name, {"metadata": {"annotations": {"metallb.io/allow-shared-ip": "k"}}, "spec": spec}, "default")
+        old.api.patch("Service", name, {"metadata": {"annotations": {"metallb.io/allow-shared-ip": "k"}}, "spec": spec}, namespace)
     old.kubectl("-n", SYSTEM, "set", "env", "daemonset/speaker", "METALLB_BGP_TYPE=frr")
     old.kubectl("-n", SYSTEM, "create", "configmap", "bgpextras", "--from-literal=extras=router bgp 64512")
     old.api.patch("BGPPeer", "tor", {"spec": {"holdTime": "24h"}}, SYSTEM)
@@ -137,7 +137,7 @@ def test_doctor_lists_what_would_change(old):
            "warning BGPPeer tor: the native backend has different defaults",
            "warning BGPPeer tor: the router ID",
            "warning Service default/a could not share",
-           "warning Service default/b could not share",
+           "warning Service kube-public/b could not share",
            "bad Service default/named would lose 203.0.113.7",
            "warning Service default/web: 198.51.100.7 would not be announced")
 
