@@ -111,6 +111,9 @@ cases:
       <<: *unchecked
       configurationstates: {items: [{status: {health: {node: n1, state: Up, checks: "off"}}}]}
     findings: ["note canary: n1 is not checked: nodeChecks is off"]
+  - id: canary-service-deleted-without-a-resource
+    facts: {<<: *off, metallbs: {items: []}}
+    findings: ["warning canary: n1 is not checked: the canary's Service is missing", "note rollout: there is no MetalLB resource"]
   - id: canary-service-rejected
     facts:
       <<: *off

@@ -113,12 +113,13 @@ static const char *canary_create_failure(const struct facts *f, struct buf *fix)
 }
 
 /* Explains why a speaker has not found the canary's Service, and returns the severity. */
-static enum result explain_off(const struct facts *f, struct buf *why, struct buf *fix)
+static enum result explain_off(const struct checker *d, struct buf *why, struct buf *fix)
 {
+	const struct facts *f = d->f;
 	json_object *metallb = json_find_named(f->results[FACT_METALLBS].value, RENDER_NAME);
 	const char *message = kube_json_str(json_true_condition(metallb, "Available"), "message");
 
-	if (!json_flag(json_at(metallb, "spec", "nodeChecks"), "enabled")) {
+	if (!d->cluster->settings.node_checks) {
 		buf_add_str(why,
 			    "nodeChecks is off, so a node that stops forwarding keeps its VIPs");
 		buf_add_str(
@@ -139,7 +140,7 @@ static enum result explain_unchecked(const struct checker *d, const struct node_
 	const struct facts *f = d->f;
 
 	if (strcmp(node_health_checks(n), "off") == 0)
-		return explain_off(f, why, fix);
+		return explain_off(d, why, fix);
 	if (d->cluster->speakers.n < 2) {
 		buf_add_str(why, "there is no other speaker to run the checks");
 		return NOTE;

@@ -29,6 +29,14 @@ static const char *or_else(const char *value, const char *fallback)
 	return value && *value ? value : fallback;
 }
 
+static bool has_canary(const struct facts *f)
+{
+	json_for_each (f->results[FACT_DAEMONSETS].value, o)
+		if (workload_is_canary(f, o))
+			return true;
+	return false;
+}
+
 struct cluster_settings cluster_settings_read(const struct facts *f, const struct docs *docs,
 					      const struct cli_options *opt)
 {
@@ -56,6 +64,8 @@ struct cluster_settings cluster_settings_read(const struct facts *f, const struc
 			is_set(json_at(pending, "dataPlane", "enabled"), speaker, "data-plane"),
 		.mark_pods_not_ready = is_set(kube_json_get(pending, "markPodsNotReady"), speaker,
 					      "mark-pods-not-ready"),
+		.node_checks = resource ? json_flag(kube_json_get(spec, "nodeChecks"), "enabled")
+					: has_canary(f),
 		.gossip_port = or_else(workload_env(ours, "METALLB_ML_BIND_PORT"), "7946"),
 		.heartbeat_port = or_else(workload_arg(ours, "heartbeat-port"),
 					  speaker_settings[SETTING_HEARTBEAT_PORT].default_value),

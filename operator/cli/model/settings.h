@@ -12,7 +12,7 @@ struct cluster_settings {
 	enum bgp_backend backend;
 	bool ignore_exclude_lb;  /* announce from nodes with ANNOUNCE_EXCLUDE_LABEL */
 	bool secret_passthrough; /* frr-k8s reads the password Secrets itself */
-	bool data_plane, mark_pods_not_ready;
+	bool data_plane, mark_pods_not_ready, node_checks;
 	const char *gossip_port, *heartbeat_port; /* of the running speakers */
 	bool withdraw; /* the speaker DaemonSet has ANNOTATION_WITHDRAW */
 };
