@@ -80,6 +80,15 @@ static bool may_lose(const struct testbed *t, struct json_object *service, unsig
 	       t->s.now - t->in_pool[address] < POOL_PROPAGATION_MAX;
 }
 
+/* Reports whether another Service's status has the IP too, which only an etcd restore can cause. */
+static bool is_duplicate(struct sim *s, struct json_object *svc, unsigned address)
+{
+	for (unsigned k = 0; k < SERVICES; k++)
+		if (service_find(s, k) != svc && address_of(service_find(s, k)) == address)
+			return true;
+	return false;
+}
+
 static void check_write(struct sim *s, enum api_kind kind, struct json_object *old,
 			struct json_object *now)
 {
@@ -96,6 +105,8 @@ static void check_write(struct sim *s, enum api_kind kind, struct json_object *o
 		*displaced |= 1u << before;
 	if (t->restored && s->now - t->restored < RELIST_MAX)
 		return; /* The operator may not have seen the restore yet. */
+	if (before && is_duplicate(s, old, before))
+		before = 0; /* One of the two Services must give the IP up. */
 	if (before && !(t->edited >> index & 1))
 		fail(s, "s%u lost 192.0.2.%u, but neither s%u nor the pool was edited", index,
 		     before, index);
