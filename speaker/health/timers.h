@@ -22,6 +22,8 @@
 #define FAULT_DELAY (5 * USEC_PER_SEC)
 /* between two node checks of the same destination, and between two tests of the cluster link */
 #define CHECK_ROUND (500 * USEC_PER_MSEC)
+/* how long a new speaker waits for its node's first check before it becomes ready */
+#define FIRST_CHECK_WAIT (8 * CHECK_ROUND)
 /* how long a link and its addresses may take to work again after the link has come up */
 #define LINK_SETTLE (2 * USEC_PER_SEC)
 
@@ -31,8 +33,7 @@
 #define RULES_WAIT (1500 * USEC_PER_MSEC)
 /*
  * How long a speaker or its node may take to start. A restarting owner without a proxy keeps its
- * VIPs for this long, a new speaker waits this long for its first node check, and VIPs are spread
- * to a new node only afterward.
+ * VIPs for this long, and VIPs are spread to a new node only afterward.
  */
 #define START_WAIT (5 * USEC_PER_SEC)
 /* how long after a cold start or the hash election a VIP follows better-ranked nodes */

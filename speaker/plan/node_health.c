@@ -187,7 +187,7 @@ bool node_health_awaits_check(struct node_health *n, usec_t now)
 		checks_round(n->p->checks);
 	}
 	node_health_publish(n, now);
-	return checks_faults(n->p->checks) && now - n->peers_known_at < START_WAIT;
+	return checks_faults(n->p->checks) && now - n->peers_known_at < FIRST_CHECK_WAIT;
 }
 
 void node_health_links_changed(struct node_health *n, usec_t now)

@@ -111,7 +111,7 @@ static void speaker_start(struct lab *l, size_t i)
 static void speaker_restart(struct lab *l, size_t i)
 {
 	speaker_start(l, i);
-	run(l, START_WAIT);
+	run(l, FIRST_CHECK_WAIT);
 	l->nodes[i].ready = true;
 	run(l, SEC);
 }
