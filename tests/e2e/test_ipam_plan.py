@@ -182,6 +182,7 @@ def test_a_node_without_a_speaker_is_no_candidate(lab):
     lab.backend("web")
     lab.service("web")
     lab.wait_addresses("web")
+    lab.wait(lambda: why(lab, "web", "-n", lab.namespace).returncode == 0, 30, "the announcement")
     taints = [{"key": "metallb.io/test", "effect": "NoSchedule"}]
     lab.api.create({"apiVersion": "v1", "kind": "Node", "metadata": {"name": "bare"}, "spec": {"taints": taints}})
     try:
