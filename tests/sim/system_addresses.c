@@ -21,6 +21,7 @@
 #define FAULTS               24
 #define CONVERGENCE_MAX      (25 * S) /* the Lease duration plus a margin */
 #define POOL_PROPAGATION_MAX (5 * S)  /* watch latency plus a delayed write */
+#define STALL_MAX            (20 * S) /* of an operator */
 #define RELIST_MAX           (10 * S) /* Time allowed for relisting after an etcd restore. */
 
 struct testbed {
@@ -75,9 +76,15 @@ static struct json_object *service_find(const struct sim *s, unsigned k)
 static bool may_lose(const struct testbed *t, struct json_object *service, unsigned address)
 {
 	unsigned requested = requested_ip(service);
+	usec_t added = t->in_pool[address], sent = added;
 
-	return (requested && requested != address) || !t->in_pool[address] ||
-	       t->s.now - t->in_pool[address] < POOL_PROPAGATION_MAX;
+	/* An operator that was stalled during the edit receives it only afterward. */
+	for (unsigned i = NODES_MAX; i < HOSTS; i++)
+		if (t->s.nodes[i].stalled_until > sent &&
+		    t->s.nodes[i].stalled_until < added + STALL_MAX)
+			sent = t->s.nodes[i].stalled_until;
+	return (requested && requested != address) || !added ||
+	       t->s.now - sent < POOL_PROPAGATION_MAX;
 }
 
 /* Reports whether another Service's status has the IP too, which only an etcd restore can cause. */
@@ -317,7 +324,7 @@ static void operator_fault(struct sim *s)
 		set_api_unreachable(s, i, !n->api_unreachable);
 		break;
 	case 3:
-		process_stall(s, i, 20 * S);
+		process_stall(s, i, STALL_MAX);
 	}
 }
 
