@@ -38,6 +38,8 @@ def test_single_node_with_its_own_ip_as_the_pool(tmp_path):
         admin.follow("getting-started", "Create a Service")
         assert cluster.wait_for(lambda: admin.vip("web"), 30, "the VIP") == ip
         assert admin.wait_for_http(ip).startswith("web-")
+        # The kernel replies for its own IP before the speaker announces it.
+        admin.wait(lambda: cluster.shell("kubectl get servicel2statuses -A -o jsonpath={..status.node}"), "the announcement")
         admin.run("kubectl metallb why web")
 
 
