@@ -117,6 +117,8 @@ def test_documented_example(lab, racks):
         wait_output(lab, command, 0, f"{node1.name}, {node2.name}, session from AS 64701 to AS 64601 at 192.0.2.1",
                     f"{node3.name}, session from AS 64702 to AS 64602 at 198.51.100.1")
 
+    # FRR can restart its BFD session once while BGP comes up, so count the resets from here on.
+    dropped = frr.router.neighbor(frr.source(node1))["connectionsDropped"]
     # A default route that disappears resets nothing, even if the node has a worse one.
     node1.ns.ip("route add default via 192.0.2.99 metric 100", "route del default via 192.0.2.1")
     time.sleep(2)
@@ -125,7 +127,7 @@ def test_documented_example(lab, racks):
     bird.connect(node2)
     bird.wait(prefix, node2, node3)
     frr.wait(prefix, node1)
-    assert frr.router.neighbor(frr.source(node1))["connectionsDropped"] == 0
+    assert frr.router.neighbor(frr.source(node1))["connectionsDropped"] == dropped
 
     # The router deletes the routes of a node without a value, in spite of graceful restart.
     label(lab, node1, {TOR_ASN: None})
