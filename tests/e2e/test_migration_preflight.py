@@ -137,9 +137,9 @@ def test_doctor_lists_what_would_change(old):
            "warning BGPPeer tor: the native backend has different defaults",
            "warning BGPPeer tor: the router ID",
            "warning Service default/a could not share",
-           "warning Service kube-public/b could not share",
            "bad Service default/named would lose 203.0.113.7",
-           "warning Service default/web: 198.51.100.7 would not be announced")
+           "warning Service default/web: 198.51.100.7 would not be announced",
+           "warning Service kube-public/b could not share")
 
 
 def test_the_fixes_of_doctor_carry_over_every_setting(old):
