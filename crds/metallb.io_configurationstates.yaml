@@ -40,6 +40,19 @@ spec:
               errorSummary:
                 description: The validation errors, if the configuration is invalid.
                 type: string
+              unavailableFeatures:
+                description: The enabled data plane features that do not work on a speaker's node.
+                type: array
+                items:
+                  description: One feature and one cause.
+                  type: object
+                  properties:
+                    feature:
+                      description: DataPlane, KeepConnections, SpreadConnections or ReturnGateway.
+                      type: string
+                    message:
+                      description: The cause in readable form.
+                      type: string
               health:
                 description: >-
                   A speaker's view of its own node and of its peers. An unreachable node cannot

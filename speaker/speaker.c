@@ -131,12 +131,12 @@ static void frrk8s_update(struct speaker *s)
 static void state_write(struct speaker *s)
 {
 	_cleanup_(buf_fini) struct buf text = {0};
+	_cleanup_(json_putp) json_object *unavailable = dataplane_problems(s->dataplane);
 
 	buf_add_str(&text, plan_errors(s->plan));
 	if (s->port_errors.len)
 		buf_printf(&text, "%s%s", text.len ? "\n" : "", buf_str(&s->port_errors));
-	dataplane_append_problems(s->dataplane, &text);
-	if (config_state_set(s->state, buf_str(&text), clock_wall()))
+	if (config_state_set(s->state, buf_str(&text), unavailable, clock_wall()))
 		writer_enqueue(s->state_writer, s->state_name);
 }
 

@@ -8,29 +8,34 @@
 
 #include <stdbool.h>
 
+#include "metallb/json.h"
 #include "metallb/writer.h"
 
 struct config_state;
 
 #define CONFIG_STATE_NODE "metallb.io/node-name" /* key of the label that names the node */
 
+enum dataplane_feature {
+	DATAPLANE_FEATURE_BASE,
+	DATAPLANE_FEATURE_KEEP_CONNECTIONS,
+	DATAPLANE_FEATURE_SPREAD_CONNECTIONS,
+	DATAPLANE_FEATURE_RETURN_GATEWAY,
+	DATAPLANE_FEATURE_COUNT
+};
+
+extern const struct dataplane_feature_info {
+	const char *name;   /* in status.unavailableFeatures[].feature */
+	const char *effect; /* what it means that the feature is unavailable, as a sentence */
+} dataplane_features[DATAPLANE_FEATURE_COUNT];
+
 /*
- * The prefix of the line in a speaker's ConfigurationState that explains why the speaker installs
- * no data plane rules.
+ * Appends an item to `unavailable`, a JSON array in the form of status.unavailableFeatures. Does
+ * nothing if `cause` is NULL.
  */
-#define CONFIG_STATE_NO_DATA_PLANE "the data plane is unavailable: "
-/*
- * The prefix of the ConfigurationState line that explains why keepConnections is enabled but not in
- * effect.
- */
-#define CONFIG_STATE_NO_KEEP_CONNECTIONS "connections are not preserved when a VIP moves: "
-/*
- * The prefix of the ConfigurationState line that explains why spreadConnections is enabled but not
- * in effect.
- */
-#define CONFIG_STATE_NO_SPREAD_CONNECTIONS "connections are not spread over nodes: "
-/* The prefix of a ConfigurationState line that explains why a return gateway is not in effect. */
-#define CONFIG_STATE_NO_RETURN_GATEWAY "replies do not use the return gateway: "
+void config_state_add_unavailable(json_object *unavailable, enum dataplane_feature feature,
+				  const char *cause);
+/* Appends the effect and the cause of each item of `unavailable` to `out`, one per line. */
+void config_state_format_unavailable(json_object *unavailable, struct buf *out);
 
 /* The strings are borrowed and must outlive the config_state. */
 struct config_state_spec {
@@ -47,11 +52,13 @@ struct config_state_spec {
 struct config_state *config_state_new(const struct config_state_spec *spec);
 struct config_state *config_state_free(struct config_state *s); /* Accepts and returns NULL. */
 /*
- * Sets the error text, or "" if the configuration is valid. At most 8 KiB are written. `wall` is
- * the wall-clock time. Returns true if the text changed, in which case the caller must pass the
- * ConfigurationState's name to writer_enqueue().
+ * Sets the error text, or "" if the configuration is valid, and the unavailable features (borrowed;
+ * may be NULL). At most 8 KiB of text are written. `wall` is the wall-clock time. Returns true if
+ * either changed, in which case the caller must pass the ConfigurationState's name to
+ * writer_enqueue().
  */
-bool config_state_set(struct config_state *s, const char *errors, usec_t wall);
+bool config_state_set(struct config_state *s, const char *errors, json_object *unavailable,
+		      usec_t wall);
 /*
  * Stores a copy of `json`, a merge patch for status.health. To send the patch, pass the
  * ConfigurationState's name to writer_enqueue() afterward.

@@ -2,18 +2,10 @@
 
 #include <string.h>
 
-#include "metallb/config_state.h"
 #include "metallb/kube_informer.h"
 #include "metallb/xalloc.h"
 
 #define LISTED_NODES_MAX 3
-
-static const char *const prefixes[DATAPLANE_FEATURE_COUNT] = {
-	[DATAPLANE_FEATURE_BASE] = CONFIG_STATE_NO_DATA_PLANE,
-	[DATAPLANE_FEATURE_KEEP_CONNECTIONS] = CONFIG_STATE_NO_KEEP_CONNECTIONS,
-	[DATAPLANE_FEATURE_SPREAD_CONNECTIONS] = CONFIG_STATE_NO_SPREAD_CONNECTIONS,
-	[DATAPLANE_FEATURE_RETURN_GATEWAY] = CONFIG_STATE_NO_RETURN_GATEWAY,
-};
 
 struct dataplane_watch {
 	struct kube_informer *informer; /* stores struct problem */
@@ -38,35 +30,23 @@ static void problem_free(void *value)
 	free(p);
 }
 
-/* Returns a copy of the rest of the line after `prefix`, or NULL if the prefix is absent. */
-static char *find_reason(const char *text, const char *prefix)
-{
-	const char *reason = strstr(text, prefix);
-
-	if (!reason)
-		return NULL;
-	reason += strlen(prefix);
-	return xstrndup(reason, strcspn(reason, "\n"));
-}
-
 /* ConfigurationStates without a data plane problem are not cached. */
 static void *problem_decode(struct json_object *state, struct err *err)
 {
-	const char *text = kube_json_str(kube_json_get(state, "status"), "errorSummary");
-	struct json_object *labels = kube_json_get(kube_json_get(state, "metadata"), "labels");
-	struct problem *p = xcalloc(1, sizeof(*p));
-	bool any = false;
+	json_object *unavailable = json_at(state, "status", "unavailableFeatures");
 
 	err->msg[0] = '\0';
+	if (json_length(unavailable) == 0)
+		return NULL;
+	struct problem *p = xcalloc(1, sizeof(*p));
+
 	for (size_t i = 0; i < DATAPLANE_FEATURE_COUNT; i++) {
-		p->reason[i] = find_reason(text, prefixes[i]);
-		any |= p->reason[i] != NULL;
+		json_object *item = json_find(unavailable, "feature", dataplane_features[i].name);
+
+		p->reason[i] = item ? xstrdup(kube_json_str(item, "message")) : NULL;
 	}
-	p->node = xstrdup(kube_json_str(labels, CONFIG_STATE_NODE));
-	if (any)
-		return p;
-	problem_free(p);
-	return NULL;
+	p->node = xstrdup(kube_json_str(json_at(state, "metadata", "labels"), CONFIG_STATE_NODE));
+	return p;
 }
 
 static char *format_message(const struct kube_store *problems, enum dataplane_feature feature)
@@ -78,8 +58,8 @@ static char *format_message(const struct kube_store *problems, enum dataplane_fe
 	while ((p = kube_store_next(problems, &pos, NULL))) {
 		if (!p->reason[feature] || n++ >= LISTED_NODES_MAX)
 			continue;
-		buf_printf(&out, "%s%s: %s", n > 1 ? "; " : prefixes[feature], p->node,
-			   p->reason[feature]);
+		buf_printf(&out, "%s%s %s: %s", n > 1 ? "" : dataplane_features[feature].effect,
+			   n > 1 ? ";" : ":", p->node, p->reason[feature]);
 	}
 	if (n > LISTED_NODES_MAX)
 		buf_printf(&out, "; and on %zu more nodes", n - LISTED_NODES_MAX);

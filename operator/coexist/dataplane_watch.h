@@ -5,17 +5,10 @@
 #ifndef OPERATOR_COEXIST_DATAPLANE_WATCH_H
 #define OPERATOR_COEXIST_DATAPLANE_WATCH_H
 
+#include "metallb/config_state.h"
 #include "metallb/kube_client.h"
 
 #define DATAPLANE_WATCH_REASON "PrerequisitesNotMet"
-
-enum dataplane_feature {
-	DATAPLANE_FEATURE_BASE,
-	DATAPLANE_FEATURE_KEEP_CONNECTIONS,
-	DATAPLANE_FEATURE_SPREAD_CONNECTIONS,
-	DATAPLANE_FEATURE_RETURN_GATEWAY,
-	DATAPLANE_FEATURE_COUNT
-};
 
 struct dataplane_watch;
 

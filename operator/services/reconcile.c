@@ -239,7 +239,7 @@ static void apply_config(struct reconcile *r, usec_t wall)
 	r->config_dirty = false;
 	bool changed = config_loader_build(r->config_loader, r->ctx.cache, &old);
 
-	if (config_state_set(r->state, config_loader_errors(r->config_loader), wall))
+	if (config_state_set(r->state, config_loader_errors(r->config_loader), NULL, wall))
 		reconcile_enqueue(&r->ctx, RECONCILE_STATE, "controller");
 	/* A pool restored from a backup may have the same spec but a stale status. */
 	pool_status_enqueue(&r->ctx);

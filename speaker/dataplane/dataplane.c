@@ -44,32 +44,31 @@ struct dataplane {
 
 /* ---- problems ---- */
 
-static void append_return_problems(const struct dataplane *d, struct buf *out)
+json_object *dataplane_problems(const struct dataplane *d)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 	struct dataplane_view v = {d->o.opt->node_name};
-	size_t before = out->len;
+	json_object *out = json_new("[]");
 
-	view_add_gateways(&v, plan_config(d->o.plan), d->o.links, a, out);
-	if (v.n_gateways > 0 || out->len > before)
-		features_append_return_problem(&d->features, d->status.routing_problem, out);
-}
-
-void dataplane_append_problems(const struct dataplane *d, struct buf *out)
-{
 	if (d->stalled)
-		buf_printf(out, "%s" CONFIG_STATE_NO_DATA_PLANE HELPER_PROGRAM " does not respond",
-			   out->len > 0 ? "\n" : "");
+		config_state_add_unavailable(out, DATAPLANE_FEATURE_BASE,
+					     HELPER_PROGRAM " does not respond");
 	else
 		features_append_problems(&d->features, plan_spreads(d->o.plan), out);
-	append_return_problems(d, out);
+	size_t before = json_length(out);
+
+	view_add_gateways(&v, plan_config(d->o.plan), d->o.links, a, out);
+	if (v.n_gateways > 0 || json_length(out) > before)
+		features_append_return_problem(&d->features, d->status.routing_problem, out);
+	return out;
 }
 
 static void report(struct dataplane *d)
 {
+	_cleanup_(json_putp) json_object *problems = dataplane_problems(d);
 	struct buf text = {0};
 
-	dataplane_append_problems(d, &text);
+	config_state_format_unavailable(problems, &text);
 	bool changed = strcmp(buf_str(&text), buf_str(&d->reported)) != 0;
 
 	buf_fini(&d->reported);

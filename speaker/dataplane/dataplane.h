@@ -17,7 +17,7 @@ struct dataplane_options {
 	const struct options *opt;
 	struct plan *plan;
 	const struct links *links;
-	void (*on_problem)(void *user); /* the output of dataplane_append_problems() has changed */
+	void (*on_problem)(void *user); /* the result of dataplane_problems() has changed */
 	void *user;
 	int channel; /* to a process that runs dataplane_serve(); unused without --data-plane */
 };
@@ -34,8 +34,8 @@ void dataplane_changed(struct dataplane *d, enum dataplane_input input);
 /* Schedules an update of the nftables rules that depend on objects of `kind`. */
 void dataplane_object_changed(struct dataplane *d, enum api_kind kind);
 
-/* Appends a line for each enabled feature that does not work: CONFIG_STATE_* and the reason. */
-void dataplane_append_problems(const struct dataplane *d, struct buf *out);
+/* Returns a new JSON array of the enabled features that do not work; see config_state.h. */
+json_object *dataplane_problems(const struct dataplane *d);
 /* Reports whether a request to the helper is in flight. */
 bool dataplane_is_busy(const struct dataplane *d);
 /* Updates the metrics. Waits up to 20 ms for current counters, unless the helper is busy. */

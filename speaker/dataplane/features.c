@@ -85,13 +85,7 @@ bool features_are_active(const struct features *f, bool vips_synced)
 	return vips_synced && !base_problem(f);
 }
 
-static void append_line(struct buf *out, const char *prefix, const char *reason)
-{
-	if (reason)
-		buf_printf(out, "%s%s%s", out->len > 0 ? "\n" : "", prefix, reason);
-}
-
-void features_append_problems(const struct features *f, bool spreads, struct buf *out)
+void features_append_problems(const struct features *f, bool spreads, json_object *out)
 {
 	const char *spread = problem(f, FEATURE_SPREAD);
 
@@ -99,18 +93,20 @@ void features_append_problems(const struct features *f, bool spreads, struct buf
 		spread = "too many Services with pods on different nodes; some are served by one "
 			 "node";
 	if (f->enabled)
-		append_line(out, CONFIG_STATE_NO_DATA_PLANE, base_problem(f));
+		config_state_add_unavailable(out, DATAPLANE_FEATURE_BASE, base_problem(f));
 	if (f->keep_connections)
-		append_line(out, CONFIG_STATE_NO_KEEP_CONNECTIONS, problem(f, FEATURE_FLOWS));
+		config_state_add_unavailable(out, DATAPLANE_FEATURE_KEEP_CONNECTIONS,
+					     problem(f, FEATURE_FLOWS));
 	if (spreads)
-		append_line(out, CONFIG_STATE_NO_SPREAD_CONNECTIONS, spread);
+		config_state_add_unavailable(out, DATAPLANE_FEATURE_SPREAD_CONNECTIONS, spread);
 }
 
-void features_append_return_problem(const struct features *f, const char *routing, struct buf *out)
+void features_append_return_problem(const struct features *f, const char *routing, json_object *out)
 {
 	const char *reason = problem(f, FEATURE_RETURN);
 
-	append_line(out, CONFIG_STATE_NO_RETURN_GATEWAY, reason || !*routing ? reason : routing);
+	config_state_add_unavailable(out, DATAPLANE_FEATURE_RETURN_GATEWAY,
+				     reason || !*routing ? reason : routing);
 }
 
 /* ---- inputs ---- */

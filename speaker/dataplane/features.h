@@ -12,7 +12,7 @@
 #ifndef SPEAKER_DATAPLANE_FEATURES_H
 #define SPEAKER_DATAPLANE_FEATURES_H
 
-#include "metallb/buf.h"
+#include "metallb/json.h"
 #include "speaker/dataplane/specs.h"
 #include "speaker/dataplane/view.h"
 
@@ -105,11 +105,12 @@ const char *features_error_text(int error);
 /* Reports whether the VIP and bypass rules work. `vips_synced` is as in features_next(). */
 bool features_are_active(const struct features *f, bool vips_synced);
 /*
- * Appends a line for each enabled feature that does not work: CONFIG_STATE_* and the reason.
+ * Appends an item for each enabled feature that does not work; see config_state_add_unavailable().
  * `spreads` says that an L2Advertisement sets spreadConnections.
  */
-void features_append_problems(const struct features *f, bool spreads, struct buf *out);
+void features_append_problems(const struct features *f, bool spreads, json_object *out);
 /* Does the same for return gateways. `routing` is the `problem` of struct routing. */
-void features_append_return_problem(const struct features *f, const char *routing, struct buf *out);
+void features_append_return_problem(const struct features *f, const char *routing,
+				    json_object *out);
 
 #endif

@@ -151,7 +151,7 @@ static const char *gateway_resolve(struct return_gateway *g, const struct links 
 }
 
 void view_add_gateways(struct dataplane_view *v, const struct config *config,
-		       const struct links *links, struct arena *a, struct buf *problems)
+		       const struct links *links, struct arena *a, json_object *problems)
 {
 	size_t n = config ? 2 * config->n_pools : 0;
 	struct return_gateway *gateways = NULL;
@@ -170,10 +170,10 @@ void view_add_gateways(struct dataplane_view *v, const struct config *config,
 		if (!problem)
 			gateways[v->n_gateways++] = g;
 		else if (problems && config_pool_uses_node(pool, v->self))
-			buf_printf(problems,
-				   "%s" CONFIG_STATE_NO_RETURN_GATEWAY "%s of pool %s is %s",
-				   problems->len > 0 ? "\n" : "", ip_format(&g.ip, text),
-				   pool->name, problem);
+			config_state_add_unavailable(problems, DATAPLANE_FEATURE_RETURN_GATEWAY,
+						     arena_printf(a, "%s of pool %s is %s",
+								  ip_format(&g.ip, text),
+								  pool->name, problem));
 	}
 	v->node_links[0] = links_find_by_subnet(links, &v->self4);
 	v->node_links[1] = links_find_by_subnet(links, &v->self6);

@@ -9,6 +9,7 @@
 #define SPEAKER_DATAPLANE_VIEW_H
 
 #include "metallb/announce.h"
+#include "metallb/json.h"
 #include "metallb/multimap.h"
 #include "speaker/layer2/frame.h"
 #include "speaker/net/netlink_parse.h"
@@ -95,10 +96,10 @@ void view_add_nodes(struct dataplane_view *v, const struct member_list *members,
 void view_add_interfaces(struct dataplane_view *v, const struct links *links, struct arena *a);
 /*
  * Fills in the return gateways; call after view_add_nodes(). `config` may be NULL. Unless
- * `problems` is NULL, appends a line for each gateway that this node needs but cannot use.
+ * `problems` is NULL, appends an item for each gateway that this node needs but cannot use.
  */
 void view_add_gateways(struct dataplane_view *v, const struct config *config,
-		       const struct links *links, struct arena *a, struct buf *problems);
+		       const struct links *links, struct arena *a, json_object *problems);
 /* Fills in the VIPs from plan_records(). Omits those that kube-proxy does not handle. */
 void view_add_vips(struct dataplane_view *v, const struct cache *cache, const struct table *records,
 		   const struct config *config, struct arena *a);

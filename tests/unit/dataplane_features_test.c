@@ -5,7 +5,7 @@
 
 #include <errno.h>
 
-#include "metallb/config_state.h"
+#include "metallb/json.h"
 #include "metallb/xalloc.h"
 #include "tests/unit/helpers.h"
 
@@ -57,10 +57,14 @@ static const char *problems(const struct features *f, bool spreads)
 {
 	static char text[1024];
 	_cleanup_(buf_fini) struct buf b = {0};
+	_cleanup_(json_putp) json_object *list = json_new("[]");
 
-	features_append_problems(f, spreads, &b);
+	features_append_problems(f, spreads, list);
 	if (f->items[FEATURE_RETURN].error)
-		features_append_return_problem(f, "", &b);
+		features_append_return_problem(f, "", list);
+	json_for_each (list, item)
+		buf_printf(&b, "%s%s: %s", b.len > 0 ? "\n" : "", kube_json_str(item, "feature"),
+			   kube_json_str(item, "message"));
 	snprintf(text, sizeof(text), "%s", buf_str(&b));
 	return text;
 }
@@ -172,7 +176,7 @@ static void test_kernel_status(void **state)
 		{{.base = -EPROTONOSUPPORT}, "RRRRR", "older than Linux 5.9"},
 		{{.base = -ENOENT}, "RRRRR", "lacks an nftables module"},
 		{{.base = -ENOMEM}, "RRRRR", " memory"},
-		{{.proxy_problem = "eBPF"}, "RRRRR", CONFIG_STATE_NO_DATA_PLANE "eBPF"},
+		{{.proxy_problem = "eBPF"}, "RRRRR", "DataPlane: eBPF"},
 		{{.flows = -ENOMSG}, "UURRU", "self-test failed"},
 		{{.flows = -EPERM}, "UURRU", "NET_ADMIN"},
 		{{.flows = -EINPROGRESS}, "UU--U", ""},
@@ -215,11 +219,11 @@ static void test_failed_update(void **state)
 		const char *waiting, *retrying, *problems;
 		bool active;
 	} cases[FEATURE_COUNT] = {
-		[FEATURE_BYPASS] = {"-----", "U----", CONFIG_STATE_NO_DATA_PLANE "x", false},
-		[FEATURE_VIPS] = {"-----", "-U---", CONFIG_STATE_NO_DATA_PLANE "x", false},
-		[FEATURE_FLOWS] = {"-----", "--U--", CONFIG_STATE_NO_KEEP_CONNECTIONS "x", true},
-		[FEATURE_SPREAD] = {"-----", "---U-", CONFIG_STATE_NO_SPREAD_CONNECTIONS "x", true},
-		[FEATURE_RETURN] = {"-----", "----U", CONFIG_STATE_NO_RETURN_GATEWAY "x", true},
+		[FEATURE_BYPASS] = {"-----", "U----", "DataPlane: x", false},
+		[FEATURE_VIPS] = {"-----", "-U---", "DataPlane: x", false},
+		[FEATURE_FLOWS] = {"-----", "--U--", "KeepConnections: x", true},
+		[FEATURE_SPREAD] = {"-----", "---U-", "SpreadConnections: x", true},
+		[FEATURE_RETURN] = {"-----", "----U", "ReturnGateway: x", true},
 	};
 
 	(void)state;
@@ -271,8 +275,8 @@ static void test_first_update_fails(void **state)
 	features_set_nodes(&f, &all_alive, true, START);
 	features_updated(&f, FEATURE_FLOWS, xstrdup("x"), START);
 	assert_string_equal(actions(&f, false, START), "UURRU");
-	assert_string_equal(problems(&f, true), CONFIG_STATE_NO_KEEP_CONNECTIONS
-			    "x\n" CONFIG_STATE_NO_SPREAD_CONNECTIONS "x");
+	assert_string_equal(problems(&f, true), "KeepConnections: "
+						"x\nSpreadConnections: x");
 }
 
 static void test_skipped_vips(void **state)
@@ -284,7 +288,7 @@ static void test_skipped_vips(void **state)
 	assert_non_null(strstr(problems(&f, true), "too many Services"));
 	assert_string_equal(problems(&f, false), "");
 	features_updated(&f, FEATURE_SPREAD, xstrdup("x"), START);
-	assert_string_equal(problems(&f, true), CONFIG_STATE_NO_SPREAD_CONNECTIONS "x");
+	assert_string_equal(problems(&f, true), "SpreadConnections: x");
 }
 
 static void test_settings(void **state)
@@ -299,14 +303,16 @@ static void test_settings(void **state)
 	assert_string_equal(problems(&f, false), "");
 
 	features_init(&f, false, true);
-	assert_string_equal(problems(&f, false), CONFIG_STATE_NO_KEEP_CONNECTIONS
+	assert_string_equal(problems(&f, false),
+			    "KeepConnections: "
 			    "spec.dataPlane.enabled of the MetalLB resource is not set");
 
 	features_init(&f, true, false);
 	features_set_nodes(&f, &all_alive, true, START);
 	assert_string_equal(actions(&f, false, START), "UURRU");
 	assert_string_equal(problems(&f, false), "");
-	assert_string_equal(problems(&f, true), CONFIG_STATE_NO_SPREAD_CONNECTIONS
+	assert_string_equal(problems(&f, true),
+			    "SpreadConnections: "
 			    "spec.dataPlane.keepConnections of the MetalLB resource is not set");
 }
 
@@ -327,23 +333,9 @@ static void test_successor(void **state)
 	assert_false(features_have_successor(&set));
 }
 
-/* The operator and the plugin recognize these prefixes, also from speakers of another version. */
-static void test_prefixes_never_change(void **state)
-{
-	(void)state;
-	assert_string_equal(CONFIG_STATE_NO_DATA_PLANE, "the data plane is unavailable: ");
-	assert_string_equal(CONFIG_STATE_NO_KEEP_CONNECTIONS,
-			    "connections are not preserved when a VIP moves: ");
-	assert_string_equal(CONFIG_STATE_NO_SPREAD_CONNECTIONS,
-			    "connections are not spread over nodes: ");
-	assert_string_equal(CONFIG_STATE_NO_RETURN_GATEWAY,
-			    "replies do not use the return gateway: ");
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_prefixes_never_change),
 		cmocka_unit_test(test_inputs),
 		cmocka_unit_test(test_object_kinds),
 		cmocka_unit_test(test_node_changes_and_repair),

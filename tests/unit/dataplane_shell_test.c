@@ -15,7 +15,7 @@
 #include <linux/if.h>
 #include <linux/if_arp.h>
 
-#include "metallb/config_state.h"
+#include "metallb/json.h"
 #include "metallb/loop.h"
 #include "speaker/dataplane/members.h"
 #include "speaker/dataplane/nfnetlink.h"
@@ -277,8 +277,11 @@ static void start_and_sync(void)
 static void expect_problems(const char *start)
 {
 	_cleanup_(buf_fini) struct buf text = {0};
+	_cleanup_(json_putp) json_object *list = dataplane_problems(lab.d);
 
-	dataplane_append_problems(lab.d, &text);
+	json_for_each (list, item)
+		buf_printf(&text, "%s: %s\n", kube_json_str(item, "feature"),
+			   kube_json_str(item, "message"));
 	if (strncmp(buf_str(&text), start, *start ? strlen(start) : 1) != 0)
 		fail_msg("expected \"%s\", got \"%s\"", start, buf_str(&text));
 }
@@ -355,7 +358,7 @@ static void test_disabled(void **state)
 	dataplane_changed(lab.d, DATAPLANE_NODES);
 	assert_false(ev_run(lab.loop, EVRUN_NOWAIT));
 	dataplane_sync_metrics(lab.d);
-	expect_problems(CONFIG_STATE_NO_KEEP_CONNECTIONS);
+	expect_problems("KeepConnections: ");
 	stop();
 	expect_output(TABLES, true, "tables: metallb-vips\n");
 }
@@ -367,7 +370,7 @@ static void test_proxy_disappears(void **state)
 	shell("nft delete table ip kube-proxy");
 	run_after(S);
 	run_after(S);
-	expect_problems(CONFIG_STATE_NO_DATA_PLANE "found no kube-proxy");
+	expect_problems("DataPlane: found no kube-proxy");
 	expect_output(TABLES, true, "tables:\n");
 	expect_metric("\nmetallb_data_plane_active 0");
 	assert_false(advertises_flows());
@@ -391,7 +394,7 @@ static void test_untracked_packets(void **state)
 	wire_send((struct packet){SYN, CLIENT, 1000, VIP, 80});
 	wire_close();
 	run_after(S);
-	expect_problems(CONFIG_STATE_NO_KEEP_CONNECTIONS "packets to Services bypass");
+	expect_problems("KeepConnections: packets to Services bypass");
 	expect_output(TABLES, true, "tables: metallb-vips\n");
 }
 
@@ -402,7 +405,7 @@ static void test_rejected_update(void **state)
 	shared->rejects = true;
 	put(API_SERVICE, SERVICE(81));
 	run_after(0);
-	expect_problems(CONFIG_STATE_NO_KEEP_CONNECTIONS "File exists");
+	expect_problems("KeepConnections: File exists");
 	expect_output("nft list set ip metallb-flows services", true, "192.0.2.1 . 80");
 	assert_true(advertises_flows());
 
@@ -448,7 +451,7 @@ static void test_stalled_helper(void **state)
 	put(API_SERVICE, SERVICE(8081));
 	while (lab.reports == 0)
 		ev_run(lab.loop, EVRUN_ONCE);
-	expect_problems(CONFIG_STATE_NO_DATA_PLANE "metallb-helper does not respond");
+	expect_problems("DataPlane: metallb-helper does not respond");
 
 	assert_int_equal(kill(lab.helper, SIGCONT), 0);
 	finish_pass();
@@ -468,7 +471,7 @@ static void test_routed_peer(void **state)
 	lab.other.forwards_flows = true;
 	shell("ip link add conflict type vxlan id 7948 dstport 7948");
 	run_after(0);
-	expect_problems(CONFIG_STATE_NO_KEEP_CONNECTIONS "failed to create the VXLAN interface");
+	expect_problems("KeepConnections: failed to create the VXLAN interface");
 	expect_output(TABLES, true, "tables: metallb-vips\n");
 
 	shell("ip link delete conflict");

@@ -136,7 +136,7 @@ cases:
   - id: data-plane-unavailable
     facts:
       configurationstates:
-        items: [{metadata: {name: speaker-n1}, status: {errorSummary: "the data plane is unavailable: no kube-proxy"}}]
+        items: [{metadata: {name: speaker-n1}, status: {unavailableFeatures: [{feature: DataPlane, message: no kube-proxy}]}}]
     findings: ["note pod-readiness: requests go to the pods of a dead node for about 50 s, and the data plane is unavailable"]
   - id: kube-proxy-replacement
     facts:

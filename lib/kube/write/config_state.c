@@ -8,7 +8,6 @@
 
 #include "metallb/api.h"
 #include "metallb/clock.h"
-#include "metallb/json.h"
 #include "metallb/name.h"
 #include "metallb/xalloc.h"
 
@@ -20,9 +19,38 @@ struct config_state {
 	usec_t since;  /* wall-clock time of the last change to `errors` */
 	char *pod_uid; /* for the owner reference; "" without a pod, NULL if not known yet */
 	char *health;  /* JSON merge patch for status.health, or NULL */
+	json_object *unavailable; /* status.unavailableFeatures; NULL if empty */
 	bool created, dirty;
 	bool was_deleted;
 };
+
+const struct dataplane_feature_info dataplane_features[] = {
+	[DATAPLANE_FEATURE_BASE] = {"DataPlane", "the data plane is unavailable"},
+	[DATAPLANE_FEATURE_KEEP_CONNECTIONS] = {"KeepConnections",
+						"connections are not preserved when a VIP moves"},
+	[DATAPLANE_FEATURE_SPREAD_CONNECTIONS] = {"SpreadConnections",
+						  "connections are not spread over nodes"},
+	[DATAPLANE_FEATURE_RETURN_GATEWAY] = {"ReturnGateway",
+					      "replies do not use the return gateway"},
+};
+
+void config_state_add_unavailable(json_object *unavailable, enum dataplane_feature feature,
+				  const char *cause)
+{
+	if (cause)
+		json_append(unavailable, "{'feature':%s, 'message':%s}",
+			    dataplane_features[feature].name, cause);
+}
+
+void config_state_format_unavailable(json_object *unavailable, struct buf *out)
+{
+	json_for_each (unavailable, item)
+		for (size_t i = 0; i < DATAPLANE_FEATURE_COUNT; i++)
+			if (json_is(item, "feature", dataplane_features[i].name))
+				buf_printf(out, "%s%s: %s", out->len > 0 ? "\n" : "",
+					   dataplane_features[i].effect,
+					   kube_json_str(item, "message"));
+}
 
 /* Server-side apply creates the object or takes it over from the previous pod. */
 static void create(const struct config_state *s, struct write_request *request)
@@ -61,9 +89,11 @@ static void write_status(struct config_state *s, struct write_request *request)
 	request->verb = WRITER_MERGE_PATCH;
 	request->ref.subresource = "status";
 	json_write(&request->body,
-		   "{'status':{'result':%s, 'errorSummary':%s, 'conditions':[%p], 'health'?:%p}}",
+		   "{'status':{'result':%s, 'errorSummary':%s, 'unavailableFeatures':%p, "
+		   "'conditions':[%p], 'health'?:%p}}",
 		   valid ? "Valid" : "Invalid", valid ? NULL : summary,
-		   api_condition_json(&condition), s->health ? json_verbatim(s->health) : NULL);
+		   json_object_get(s->unavailable), api_condition_json(&condition),
+		   s->health ? json_verbatim(s->health) : NULL);
 	s->dirty = false;
 }
 
@@ -111,12 +141,19 @@ static void done(void *user, const char *key, enum write_verb verb,
 	}
 }
 
-bool config_state_set(struct config_state *s, const char *errors, usec_t wall)
+bool config_state_set(struct config_state *s, const char *errors, json_object *unavailable,
+		      usec_t wall)
 {
-	if (s->errors && strcmp(s->errors, errors) == 0)
+	_cleanup_(buf_fini) struct buf text = {0};
+
+	buf_add_str(&text, errors);
+	config_state_format_unavailable(unavailable, &text);
+	if (s->errors && strcmp(s->errors, buf_str(&text)) == 0)
 		return false;
 	free(s->errors);
-	s->errors = xstrdup(errors);
+	s->errors = xstrdup(buf_str(&text));
+	json_object_put(s->unavailable);
+	s->unavailable = json_length(unavailable) > 0 ? json_object_get(unavailable) : NULL;
 	s->since = wall;
 	s->dirty = true;
 	return true;
@@ -163,6 +200,7 @@ struct config_state *config_state_free(struct config_state *s)
 	free(s->errors);
 	free(s->pod_uid);
 	free(s->health);
+	json_object_put(s->unavailable);
 	free(s);
 	return NULL;
 }

@@ -30,8 +30,8 @@ static bool replaces_kube_proxy(const struct facts *f)
 static const char *data_plane_obstacle(const struct facts *f)
 {
 	json_for_each (f->results[FACT_CONFIG_STATES].value, state)
-		if (strstr(kube_json_str(kube_json_get(state, "status"), "errorSummary"),
-			   CONFIG_STATE_NO_DATA_PLANE))
+		if (json_find(json_at(state, "status", "unavailableFeatures"), "feature",
+			      dataplane_features[DATAPLANE_FEATURE_BASE].name))
 			return "the data plane is unavailable";
 	return replaces_kube_proxy(f) ? "the data plane needs kube-proxy, which has no DaemonSet"
 				      : NULL;

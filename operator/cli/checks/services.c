@@ -4,7 +4,6 @@
  */
 #include <string.h>
 
-#include "metallb/config_state.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/checks/checks_impl.h"
 #include "operator/ipam/request.h"
@@ -395,19 +394,6 @@ void check_sessions(struct checker *d)
 
 /* ---- configuration ---- */
 
-/* Returns whether a line of errorSummary is about the node's data plane, and not a resource. */
-static bool is_data_plane_error(const char *line)
-{
-	static const char *const prefixes[] = {
-		CONFIG_STATE_NO_DATA_PLANE, CONFIG_STATE_NO_KEEP_CONNECTIONS,
-		CONFIG_STATE_NO_RETURN_GATEWAY, CONFIG_STATE_NO_SPREAD_CONNECTIONS};
-
-	for (size_t i = 0; i < ARRAY_SIZE(prefixes); i++)
-		if (strncmp(line, prefixes[i], strlen(prefixes[i])) == 0)
-			return true;
-	return false;
-}
-
 void check_config(struct checker *d)
 {
 	json_object *states = check_require(d, FACT_CONFIG_STATES);
@@ -417,17 +403,15 @@ void check_config(struct checker *d)
 		if (strcmp(json_str_at(o, "status", "result"), "Invalid") != 0)
 			continue;
 		_cleanup_free_ char *errors = xstrdup(json_str_at(o, "status", "errorSummary"));
+		const char *fix =
+			json_at(o, "status", "unavailableFeatures")
+				? "provide or correct what the error names, or turn the feature off"
+				: "correct the resource that the error names";
 		char *rest = errors;
 
-		do {
-			const char *line = strsep(&rest, "\n");
-
-			groups_add(&g, line,
-				   is_data_plane_error(line)
-					   ? "provide what the error names, or turn the feature off"
-					   : "correct the resource that the error names",
-				   kube_meta_str(o, "name"));
-		} while (rest && *rest);
+		do
+			groups_add(&g, strsep(&rest, "\n"), fix, kube_meta_str(o, "name"));
+		while (rest && *rest);
 	}
 	if (states && groups_report(&g, d, BAD, "reports", "report") == 0)
 		check_report(d, OK, NULL, "no configuration errors are reported");

@@ -91,16 +91,18 @@ static void print_health(json_object *state)
 /* Prints the return paths, and the speakers' reports of return gateways that are not in effect. */
 static void print_return_paths(const struct facts *f, json_object *svc)
 {
+	const struct dataplane_feature_info *feature =
+		&dataplane_features[DATAPLANE_FEATURE_RETURN_GATEWAY];
+
 	if (json_count(kube_json_get(svc, "returnPaths")) == 0)
 		return;
 	plan_print_return_paths(svc);
-	json_for_each (f->results[FACT_CONFIG_STATES].value, o) {
-		const char *line = json_str_at(o, "status", "errorSummary");
-
-		for (; (line = strstr(line, CONFIG_STATE_NO_RETURN_GATEWAY)); line++)
-			terminal_printf(stdout, "        %s: %.*s\n", kube_meta_str(o, "name"),
-					(int)strcspn(line, "\n"), line);
-	}
+	json_for_each (f->results[FACT_CONFIG_STATES].value, o)
+		json_for_each (json_at(o, "status", "unavailableFeatures"), item)
+			if (json_is(item, "feature", feature->name))
+				terminal_printf(stdout, "        %s: %s: %s\n",
+						kube_meta_str(o, "name"), feature->effect,
+						kube_json_str(item, "message"));
 }
 
 static const char *summary(json_object *svc, json_object *state)
