@@ -1,5 +1,7 @@
 #include "speaker/plan/delivery.h"
 
+#include "speaker/health/timers.h"
+
 /* Reports whether `node` reaches the endpoint without the pod network. */
 static bool is_off_pod_network(const struct plan_context *p, const struct endpoint *ep,
 			       const char *node)
@@ -146,19 +148,41 @@ bool delivery_should_withdraw(const struct service_vip *v)
 	return working > 0 && (booting || 2 * withdrawn <= total);
 }
 
-bool delivery_is_drained(const struct service_vip *v)
+/* ---- handing BGP routes over under externalTrafficPolicy Local ---- */
+
+static bool has_rules(const struct service_vip *v, const char *node, usec_t margin, usec_t now)
+{
+	const usec_t *at = table_find(v->rules_at, node);
+
+	return !at || now >= *at + margin;
+}
+
+/* Reports whether a healthy peer has had rules for `margin`, and has at least `endpoints`. */
+static bool peer_delivers(const struct service_vip *v, enum announce_endpoints endpoints,
+			  usec_t margin, usec_t now)
 {
 	const struct health_node *peer;
 
-	if (!is_policy_local(v) ||
-	    announce_node_endpoints(v->in, health_self(v->p->health)->name) !=
-		    ANNOUNCE_ENDPOINTS_DRAINING)
-		return false;
 	/* A restarting speaker does not count, because it may never have advertised its new pod. */
 	for (size_t pos = 0; (peer = health_next_peer(v->p->health, &pos));)
 		if (node_is_active(peer->state) && is_next_hop(v, peer) &&
 		    delivery_impairment(v, peer) == IMPAIRED_NOT &&
-		    announce_node_endpoints(v->in, peer->name) == ANNOUNCE_ENDPOINTS_READY)
+		    announce_node_endpoints(v->in, peer->name) >= endpoints &&
+		    has_rules(v, peer->name, margin, now))
 			return true;
 	return false;
+}
+
+bool delivery_is_early(const struct service_vip *v, usec_t now)
+{
+	return !has_rules(v, health_self(v->p->health)->name, 0, now) &&
+	       peer_delivers(v, ANNOUNCE_ENDPOINTS_DRAINING, 0, now);
+}
+
+bool delivery_is_drained(const struct service_vip *v, usec_t now)
+{
+	return is_policy_local(v) &&
+	       announce_node_endpoints(v->in, health_self(v->p->health)->name) ==
+		       ANNOUNCE_ENDPOINTS_DRAINING &&
+	       peer_delivers(v, ANNOUNCE_ENDPOINTS_READY, CLAIM_SKEW, now);
 }

@@ -23,6 +23,7 @@ struct service_state {
 	bool split;
 	size_t n_serving; /* endpoints, as of the last reconciliation */
 	usec_t synced_at; /* when the service proxies will have rules for the VIPs and endpoints */
+	struct table rules_at; /* see struct service_vip */
 };
 
 struct services {
@@ -449,6 +450,37 @@ static void synced_at_update(struct services *s, const char *key, const struct a
 		state->synced_at = now + RULES_WAIT;
 }
 
+/* Updates rules_at, and schedules a reconciliation for the next step of a route's handover. */
+static void rules_at_update(struct services *s, const char *key, const struct announce_service *in,
+			    usec_t now)
+{
+	struct table *rules_at = &state_of(s, key)->rules_at, before = *rules_at;
+	bool local = strcmp(in->svc->external_traffic_policy, "Local") == 0;
+	usec_t fresh = s->p->first_pass_done ? now + RULES_WAIT : 0;
+
+	table_init(rules_at);
+	for (size_t i = 0; local && i < in->n_slices; i++) {
+		slice_for_each (in->slices[i], ep) {
+			if (!announce_endpoint_is_serving(&ep))
+				continue;
+			const usec_t *known = table_find(&before, ep.node_name);
+			usec_t *at = table_record(rules_at, ep.node_name, sizeof(*at));
+
+			*at = known ? *known : fresh;
+			if (now < *at + CLAIM_SKEW)
+				kube_queue_add_after(s->p->services, key,
+						     now < *at ? *at : *at + CLAIM_SKEW);
+		}
+	}
+	table_fini(&before);
+}
+
+static void state_delete(struct services *s, const char *key)
+{
+	table_fini(&state_of(s, key)->rules_at);
+	table_del(&s->states, key);
+}
+
 /*
  * Adds a Service to the election of a shared VIP. Only Services in the same namespace as the VIP's
  * primary Service (the first that was assigned the VIP) can make the VIP move.
@@ -503,18 +535,6 @@ static void vip_elect(struct services *s, const char *key, struct service_vip v,
 	vips_elect(s->p->vips, &v, &request, now);
 }
 
-/* Reports whether a drained node keeps its route for now, while its successor gets ready. */
-static bool route_lingers(struct services *s, const char *key, const struct ip *ip, usec_t now)
-{
-	const struct record *old = table_find(&s->p->records, key);
-	usec_t synced_at = state_of(s, key)->synced_at;
-
-	if (now >= synced_at || !old || !announces(&old->d, ANNOUNCE_BGP, ip))
-		return false;
-	kube_queue_add_after(s->p->services, key, synced_at);
-	return true;
-}
-
 static void routes_withdraw(struct announce_decision *d, size_t ip, enum announce_reason reason,
 			    struct arena *a)
 {
@@ -538,9 +558,12 @@ static void failover_apply(struct services *s, const char *key, const struct ann
 			   struct announce_decision *d, struct arena *a, usec_t now)
 {
 	struct announce_l2_ip *ips = arena_memdup(a, d->l2.ips, d->l2.n_ips * sizeof(*ips));
+	const struct record *old = table_find(&s->p->records, key);
 
 	for (size_t i = 0; i < d->l2.n_ips; i++) {
-		struct service_vip v = {s->p, in, d->pools[i], &ips[i], a};
+		struct service_vip v = {s->p,    in, d->pools[i],
+					&ips[i], a,  &state_of(s, key)->rules_at};
+		bool advertised = old && announces(&old->d, ANNOUNCE_BGP, &d->ips[i]);
 
 		vip_elect(s, key, v, i > 0 ? ips[0].winner : NULL, now);
 		vips_describe(s->p->vips, &ips[i]);
@@ -550,7 +573,8 @@ static void failover_apply(struct services *s, const char *key, const struct ann
 			continue;
 		if (delivery_should_withdraw(&v))
 			routes_withdraw(d, i, ANNOUNCE_NODE_UNHEALTHY, a);
-		else if (delivery_is_drained(&v) && !route_lingers(s, key, &d->ips[i], now))
+		else if (delivery_is_drained(&v, now) ||
+			 (!advertised && delivery_is_early(&v, now)))
 			routes_withdraw(d, i, ANNOUNCE_NO_LOCAL_ENDPOINTS, a);
 	}
 	d->l2.ips = ips;
@@ -569,10 +593,11 @@ void services_reconcile(struct services *s, const char *key, usec_t now)
 
 	vips_sync(s, key, in.svc, &d);
 	if (!exists) {
-		table_del(&s->states, key);
+		state_delete(s, key);
 		apply_deletion(s, key);
 		return;
 	}
+	rules_at_update(s, key, &in, now);
 	if (d.gate == ANNOUNCE_YES) {
 		synced_at_update(s, key, &in, &d, now);
 		failover_apply(s, key, &in, &d, a, now);
@@ -641,6 +666,8 @@ struct services *services_free(struct services *s)
 {
 	if (!s)
 		return NULL;
+	table_for_each (&s->states, e)
+		state_delete(s, e->key);
 	table_fini(&s->states);
 	table_for_each (&s->p->records, e)
 		record_free(e->value);

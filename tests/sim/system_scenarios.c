@@ -56,16 +56,29 @@ static void local_rollouts(struct trial *t)
 	for (unsigned round = 0; round < 6; round++, old = new) {
 		new = (old + 1) % t->s.n;
 		local_pods_set(t, 1u << old, 0);
-		expect_local(t, RULES_WAIT, old, 1u << old);
+		expect_local(t, RULES_WAIT + CLAIM_SKEW, old, 1u << old);
 		local_pods_set(t, 1u << new, 1u << old);
-		expect_local(t, S, old, 1u << old | 1u << new);
-		expect_local(t, S, new, 1u << new);
+		expect_local(t, S, old, 1u << old);
+		expect_local(t, 750 * MS, new, 1u << old | 1u << new);
+		expect_local(t, 500 * MS, new, 1u << new);
 		/* Another new pod must not bring the terminating pod's route back. */
 		unsigned others = ((1u << t->s.n) - 1) & ~(1u << old);
 
 		local_pods_set(t, others, 1u << old);
-		expect_local(t, 500 * MS, new, others);
+		expect_local(t, S, new, 1u << new);
+		expect_local(t, S, new, others);
 	}
+	/* Nodes with new pods do not wait for each other once the old pod has stopped serving. */
+	unsigned others = ((1u << t->s.n) - 1) & ~(1u << old);
+
+	local_pods_set(t, 1u << old, 0);
+	sim_run(&t->s, 3 * S);
+	local_pods_set(t, others, 1u << old);
+	expect_local(t, 500 * MS, old, 1u << old);
+	local_pods_set(t, others, 0);
+	sim_run(&t->s, 300 * MS);
+	if (vip_next_hops(&t->s, &t->services[SVC_LOCAL].vip) != others)
+		fail(&t->s, "a route is withheld although no other node has one");
 	local_pods_set(t, 1u << new, 0);
 	sim_run(&t->s, 2 * S);
 }
