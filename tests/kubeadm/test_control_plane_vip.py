@@ -67,7 +67,7 @@ def test_guide(kubeadm):
 
     admin.follow("getting-started", "Install with the manifest")
     admin.publish_web()
-    output = admin.follow(GUIDE, "Check the VIP")
+    output = admin.follow(GUIDE, "Check the VIP") + admin.run(f"curl http://{first.ip4}:7950/metrics")
     expected = [f"{VIP} on node1\n", f'metallb_static_vip_owner{{ip="{VIP}",node="node1"}} 1',
                 *(f"{node.name}: Up, API server Ready" for node in kubeadm.control_plane)]
     assert all(line in output for line in expected), output
