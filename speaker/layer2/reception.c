@@ -17,6 +17,7 @@ struct link_test {
 	struct neighbor neighbors[NEIGHBORS_MAX]; /* the most recently seen first */
 	size_t n_neighbors;
 	usec_t muted_until; /* 0 if not muted; USEC_NEVER until the link is shown to work */
+	usec_t settled_at;  /* the earliest end of muting, if the link came up without peers */
 	bool unanswered;    /* No host has replied since the last responder_test_link(). */
 };
 
@@ -56,8 +57,12 @@ void reception_link_added(struct responder *r, unsigned ifindex, usec_t now)
 		link->ifindex = ifindex;
 		table_set_n(&t->links, &ifindex, sizeof(ifindex), link);
 	}
-	if (r->peers.lost && link->muted_until != USEC_NEVER)
-		link_mute(t, link, now + r->peers.timeout);
+	if (!r->peers.lost)
+		return;
+	/* The kernel has to resolve the peers' MAC addresses again, and retries once per second. */
+	link->settled_at = now + LINK_SETTLE + r->peers.timeout;
+	if (link->muted_until != USEC_NEVER)
+		link_mute(t, link, link->settled_at);
 }
 
 /* Moves the neighbor to the front of the list. */
@@ -94,6 +99,8 @@ void reception_observe(struct responder *r, const struct link_peer *from, const 
 	/* A late frame suggests that the link has just recovered, and the peers are still alive. */
 	link->muted_until =
 		now + (now - r->reception.started_at <= prompt ? prompt : r->peers.timeout);
+	if (link->muted_until < link->settled_at)
+		link->muted_until = link->settled_at;
 }
 
 /* Silence proves nothing on a link where the only known neighbors are the lost peers. */

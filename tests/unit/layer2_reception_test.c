@@ -1,6 +1,7 @@
 /*
  * Announcements of a node that has lost its peers, and the defense of a VIP against a peer.
  */
+#include "speaker/health/timers.h"
 #include "speaker/layer2/arp.h"
 #include "speaker/layer2/ndp.h"
 #include "speaker/layer2/responder.h"
@@ -182,7 +183,7 @@ static void test_returning_link_waits_for_the_peers(void **state)
 	lose_peers_and_take_vip(lab);
 	run(lab, 3000 * MS);
 	responder_link_set(lab->r, &(struct responder_link){2, "eth", mac_of(102), true}, lab->now);
-	run(lab, RECOVERY);
+	run(lab, LINK_SETTLE + RECOVERY);
 	assert_int_equal(lab->announcements[2], 0);
 	run(lab, MS);
 	assert_int_equal(lab->announcements[2], 2);
@@ -202,6 +203,22 @@ static void test_prompt_reply_delays_nothing(void **state)
 	lose_peers_and_take_vip(lab);
 	run(lab, 10000 * MS);
 	assert_int_equal(lab->requests, 0);
+}
+
+static void test_client_does_not_shorten_the_wait_of_a_returning_link(void **state)
+{
+	struct lab *lab = *state;
+
+	arp_from(lab, CLIENT, ARP_OP_REQUEST);
+	responder_link_del(lab->r, 1);
+	lose_peers_and_take_vip(lab);
+	run(lab, 3000 * MS);
+	responder_link_set(lab->r, &(struct responder_link){1, "eth", mac_of(101), true}, lab->now);
+	assert_int_equal(arp_from(lab, CLIENT, ARP_OP_REQUEST), RESPONDER_MUTED);
+	run(lab, LINK_SETTLE + RECOVERY);
+	assert_int_equal(lab->announcements[1], 0);
+	run(lab, MS);
+	assert_int_equal(lab->announcements[1], 2);
 }
 
 static void test_returning_peer_ends_the_test(void **state)
@@ -314,6 +331,7 @@ int main(void)
 		TEST(test_first_request_after_a_repair_gets_no_reply),
 		TEST(test_node_that_may_be_unable_to_send_needs_a_reply),
 		TEST(test_returning_link_waits_for_the_peers),
+		TEST(test_client_does_not_shorten_the_wait_of_a_returning_link),
 		TEST(test_returning_peer_ends_the_test),
 		TEST(test_peer_is_no_witness),
 		TEST(test_only_the_latest_neighbors_are_probed),
