@@ -160,12 +160,19 @@ static const struct field health_fields[] = {
 };
 static const struct shape health_shape = SHAPE(health_fields, struct configuration_state);
 
+static const struct field unavailable_fields[] = {
+	{"feature", FT_STRING, FF_SKIP},
+	{"message", FT_STRING, FF_SKIP},
+};
+static const struct shape unavailable_shape = SHAPE(unavailable_fields, char);
+
 static const struct field state_status_fields[] = {
 	{"conditions", FT_LIST, FF_LISTMAP, STATE(conditions), .list_key = "type",
 	 .shape = &schema_condition},
 	{"errorSummary", FT_STRING, 0, STATE(error_summary)},
 	{"health", FT_OBJECT, .shape = &health_shape},
 	{"result", FT_STRING, 0, STATE(result), .enums = results},
+	{"unavailableFeatures", FT_LIST, FF_SKIP, .shape = &unavailable_shape},
 };
 static const struct shape state_status = SHAPE(state_status_fields, struct configuration_state);
 static const struct field state_fields[] = {

@@ -403,14 +403,13 @@ void check_config(struct checker *d)
 		if (strcmp(json_str_at(o, "status", "result"), "Invalid") != 0)
 			continue;
 		_cleanup_free_ char *errors = xstrdup(json_str_at(o, "status", "errorSummary"));
-		const char *fix =
-			json_at(o, "status", "unavailableFeatures")
-				? "provide or correct what the error names, or turn the feature off"
-				: "correct the resource that the error names";
 		char *rest = errors;
 
 		do
-			groups_add(&g, strsep(&rest, "\n"), fix, kube_meta_str(o, "name"));
+			groups_add(&g, strsep(&rest, "\n"),
+				   "correct the resource, or provide the prerequisite, that the "
+				   "error names",
+				   kube_meta_str(o, "name"));
 		while (rest && *rest);
 	}
 	if (states && groups_report(&g, d, BAD, "reports", "report") == 0)
