@@ -28,6 +28,9 @@ enum setting_type {
 #define RETURN_PRIORITY_MAX 32764
 #define RETURN_TABLE_MIN    256
 #define RETURN_TABLE_MAX    999999
+/* Five bits that start between these two would overlap kube-proxy's marks, bits 14 and 15. */
+#define RETURN_MARK_BIT_BELOW_PROXY 9
+#define RETURN_MARK_BIT_ABOVE_PROXY 16
 
 /*
  * Columns: ID, resource field, flag, environment variable, default, type, minimum and maximum,

@@ -113,8 +113,9 @@ bool speaker_setting_parse(const struct speaker_setting *s, const char *text, in
 	_cleanup_(buf_fini) struct buf range = {0};
 	bool ok = s->type == SETTING_BOOL   ? bool_parse(text, value)
 		  : s->type == SETTING_PORT ? port_parse(s, text, value)
-		  : is_mark_bit(s)          ? number_parse(text, s->min, 9, value) ||
-					     number_parse(text, 16, s->max, value)
+		  : is_mark_bit(s)
+			  ? number_parse(text, s->min, RETURN_MARK_BIT_BELOW_PROXY, value) ||
+				    number_parse(text, RETURN_MARK_BIT_ABOVE_PROXY, s->max, value)
 		  : s->type == SETTING_NUMBER ? number_parse(text, s->min, s->max, value)
 					      : time_parse(s, text, value);
 

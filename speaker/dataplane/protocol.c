@@ -270,6 +270,8 @@ static void take_gateways(struct rd *r, struct arena *a, struct dataplane_view *
 
 	v->gateways = gateways;
 	v->routing.mark_bit = take_number(r, 0, RETURN_MARK_BIT_MAX);
+	require(r, v->routing.mark_bit <= RETURN_MARK_BIT_BELOW_PROXY ||
+			   v->routing.mark_bit >= RETURN_MARK_BIT_ABOVE_PROXY);
 	v->routing.priority = take_number(r, 1, RETURN_PRIORITY_MAX);
 	v->routing.table = take_number(r, RETURN_TABLE_MIN, RETURN_TABLE_MAX);
 	v->node_links[0] = field_take_u32(r, INT_MAX);

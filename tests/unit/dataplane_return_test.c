@@ -178,10 +178,9 @@ static void test_validation(void **state)
 					     {ip, 33, 2, "eth0", ""},
 					     {ip, 24, 0, "eth0", ""},
 					     {ip, 24, 2, "", ""}};
-	const struct return_routing limits = {27, 32764, 256}, beyond[] = {{28, 1, 256},
-									   {0, 0, 256},
-									   {0, 32765, 256},
-									   {0, 1, 254}};
+	const struct return_routing limits = {27, 32764, 256},
+				    beyond[] = {{28, 1, 256}, {10, 1, 256},    {15, 1, 256},
+						{0, 0, 256},  {0, 32765, 256}, {0, 1, 254}};
 
 	(void)state;
 	assert_true(is_accepted(limits, good));
