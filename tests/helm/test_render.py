@@ -63,10 +63,11 @@ def test_webhook_policy_needs_api_support(version, supported):
     assert (("ValidatingAdmissionPolicy", "metallb-webhook-rules") in render({}, f"--kube-version={version}")) == supported
 
 
-@pytest.mark.parametrize("enabled", [True, False])
+@pytest.mark.parametrize("enabled", [True, False, None])
 def test_role_in_kube_system(enabled):
+    """The value is missing after `helm upgrade --reuse-values` from MetalLB's chart."""
     chart = render({"rbac": {"controlPlaneVIPs": enabled}})
-    assert any(obj["metadata"].get("namespace") == "kube-system" for obj in chart.values()) == enabled
+    assert any(obj["metadata"].get("namespace") == "kube-system" for obj in chart.values()) == (enabled is not False)
 
 
 @pytest.mark.parametrize("image, expected", [
