@@ -14,11 +14,7 @@ struct service_vip {
 	const struct config_pool *pool;
 	struct announce_l2_ip *l2;
 	struct arena *arena;
-	/*
-	 * Under externalTrafficPolicy Local: node with a serving endpoint -> usec_t, the time at
-	 * which its service proxy will have rules for the first such endpoint.
-	 */
-	const struct table *rules_at;
+	const struct table *hops; /* see delivery_update_hops() */
 };
 
 /*
@@ -29,6 +25,13 @@ enum impairment delivery_impairment(const struct service_vip *v, const struct he
 /* Reports whether this node should withdraw the VIP's routes in favor of a healthier node. */
 bool delivery_should_withdraw(const struct service_vip *v);
 /*
+ * Updates `hops`, which tracks the handover of a Service's routes under externalTrafficPolicy
+ * Local. The table starts empty; free it with table_fini(). `rules_at` is when the service proxies
+ * will have applied the endpoints that are new in `in`. Returns when to call again, or USEC_NEVER.
+ */
+usec_t delivery_update_hops(struct table *hops, const struct announce_service *in, usec_t rules_at,
+			    usec_t now);
+/*
  * Reports whether this node should not start to advertise the VIP yet, because another node does
  * and this node's service proxy has had no time to apply its first endpoint. A SYN that arrives
  * during that update can be tracked without NAT, and its retransmissions are then lost too.
@@ -36,8 +39,8 @@ bool delivery_should_withdraw(const struct service_vip *v);
 bool delivery_is_early(const struct service_vip *v, usec_t now);
 /*
  * Reports whether, under externalTrafficPolicy Local, this node has only terminating endpoints
- * while a healthy node has advertised the VIP for a ready one for CLAIM_SKEW.
+ * while a healthy node advertises the VIP for a ready one.
  */
-bool delivery_is_drained(const struct service_vip *v, usec_t now);
+bool delivery_is_drained(const struct service_vip *v);
 
 #endif

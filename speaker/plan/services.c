@@ -21,9 +21,9 @@ struct service_state {
 	 * that the warning is emitted only once.
 	 */
 	bool split;
-	size_t n_serving; /* endpoints, as of the last reconciliation */
-	usec_t synced_at; /* when the service proxies will have rules for the VIPs and endpoints */
-	struct table rules_at; /* see struct service_vip */
+	size_t n_serving;  /* endpoints, as of the last reconciliation */
+	usec_t synced_at;  /* when the service proxies will have rules for the VIPs and endpoints */
+	struct table hops; /* see delivery_update_hops() */
 };
 
 struct services {
@@ -450,34 +450,19 @@ static void synced_at_update(struct services *s, const char *key, const struct a
 		state->synced_at = now + RULES_WAIT;
 }
 
-/* Updates rules_at, and schedules a reconciliation for the next step of a route's handover. */
-static void rules_at_update(struct services *s, const char *key, const struct announce_service *in,
-			    usec_t now)
+static void hops_update(struct services *s, const char *key, const struct announce_service *in,
+			usec_t now)
 {
-	struct table *rules_at = &state_of(s, key)->rules_at, before = *rules_at;
-	bool local = strcmp(in->svc->external_traffic_policy, "Local") == 0;
-	usec_t fresh = s->p->first_pass_done ? now + RULES_WAIT : 0;
+	usec_t rules_at = s->p->first_pass_done ? now + RULES_WAIT : 0;
+	usec_t deadline = delivery_update_hops(&state_of(s, key)->hops, in, rules_at, now);
 
-	table_init(rules_at);
-	for (size_t i = 0; local && i < in->n_slices; i++) {
-		slice_for_each (in->slices[i], ep) {
-			if (!announce_endpoint_is_serving(&ep))
-				continue;
-			const usec_t *known = table_find(&before, ep.node_name);
-			usec_t *at = table_record(rules_at, ep.node_name, sizeof(*at));
-
-			*at = known ? *known : fresh;
-			if (now < *at + CLAIM_SKEW)
-				kube_queue_add_after(s->p->services, key,
-						     now < *at ? *at : *at + CLAIM_SKEW);
-		}
-	}
-	table_fini(&before);
+	if (deadline != USEC_NEVER)
+		kube_queue_add_after(s->p->services, key, deadline);
 }
 
 static void state_delete(struct services *s, const char *key)
 {
-	table_fini(&state_of(s, key)->rules_at);
+	table_fini(&state_of(s, key)->hops);
 	table_del(&s->states, key);
 }
 
@@ -561,8 +546,7 @@ static void failover_apply(struct services *s, const char *key, const struct ann
 	const struct record *old = table_find(&s->p->records, key);
 
 	for (size_t i = 0; i < d->l2.n_ips; i++) {
-		struct service_vip v = {s->p,    in, d->pools[i],
-					&ips[i], a,  &state_of(s, key)->rules_at};
+		struct service_vip v = {s->p, in, d->pools[i], &ips[i], a, &state_of(s, key)->hops};
 		bool advertised = old && announces(&old->d, ANNOUNCE_BGP, &d->ips[i]);
 
 		vip_elect(s, key, v, i > 0 ? ips[0].winner : NULL, now);
@@ -573,8 +557,7 @@ static void failover_apply(struct services *s, const char *key, const struct ann
 			continue;
 		if (delivery_should_withdraw(&v))
 			routes_withdraw(d, i, ANNOUNCE_NODE_UNHEALTHY, a);
-		else if (delivery_is_drained(&v, now) ||
-			 (!advertised && delivery_is_early(&v, now)))
+		else if (delivery_is_drained(&v) || (!advertised && delivery_is_early(&v, now)))
 			routes_withdraw(d, i, ANNOUNCE_NO_LOCAL_ENDPOINTS, a);
 	}
 	d->l2.ips = ips;
@@ -597,7 +580,7 @@ void services_reconcile(struct services *s, const char *key, usec_t now)
 		apply_deletion(s, key);
 		return;
 	}
-	rules_at_update(s, key, &in, now);
+	hops_update(s, key, &in, now);
 	if (d.gate == ANNOUNCE_YES) {
 		synced_at_update(s, key, &in, &d, now);
 		failover_apply(s, key, &in, &d, a, now);

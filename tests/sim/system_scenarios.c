@@ -56,10 +56,10 @@ static void local_rollouts(struct trial *t)
 	for (unsigned round = 0; round < 6; round++, old = new) {
 		new = (old + 1) % t->s.n;
 		local_pods_set(t, 1u << old, 0);
-		expect_local(t, RULES_WAIT + CLAIM_SKEW, old, 1u << old);
+		expect_local(t, 3 * S, old, 1u << old);
 		local_pods_set(t, 1u << new, 1u << old);
 		expect_local(t, S, old, 1u << old);
-		expect_local(t, 750 * MS, new, 1u << old | 1u << new);
+		expect_local(t, 950 * MS, new, 1u << old | 1u << new);
 		expect_local(t, 500 * MS, new, 1u << new);
 		/* Another new pod must not bring the terminating pod's route back. */
 		unsigned others = ((1u << t->s.n) - 1) & ~(1u << old);
@@ -68,6 +68,19 @@ static void local_rollouts(struct trial *t)
 		expect_local(t, S, new, 1u << new);
 		expect_local(t, S, new, others);
 	}
+	/* A second rollout must not bring back the route of the first one's terminating pod. */
+	unsigned next = (old + 1) % t->s.n, last = (old + 2) % t->s.n;
+
+	local_pods_set(t, 1u << old, 0);
+	sim_run(&t->s, 3 * S);
+	local_pods_set(t, 1u << next, 1u << old);
+	expect_local(t, 3 * S, next, 1u << next);
+	if (last != old) {
+		local_pods_set(t, 1u << last, 1u << old | 1u << next);
+		expect_local(t, S, next, 1u << next);
+		expect_local(t, 1500 * MS, last, 1u << last);
+	}
+
 	/* Nodes with new pods do not wait for each other once the old pod has stopped serving. */
 	unsigned others = ((1u << t->s.n) - 1) & ~(1u << old);
 
@@ -76,7 +89,7 @@ static void local_rollouts(struct trial *t)
 	local_pods_set(t, others, 1u << old);
 	expect_local(t, 500 * MS, old, 1u << old);
 	local_pods_set(t, others, 0);
-	sim_run(&t->s, 300 * MS);
+	sim_run(&t->s, 500 * MS);
 	if (vip_next_hops(&t->s, &t->services[SVC_LOCAL].vip) != others)
 		fail(&t->s, "a route is withheld although no other node has one");
 	local_pods_set(t, 1u << new, 0);
@@ -95,7 +108,7 @@ static void local_drain(struct trial *t)
 	local_pods_set(t, 0, 1u << old | 1u << new);
 	expect_local(t, 2 * S, old, 1u << old | 1u << new);
 	local_pods_set(t, 1u << new, 1u << old);
-	expect_local(t, 500 * MS, new, 1u << new);
+	expect_local(t, 2500 * MS, new, 1u << new);
 	node_put(&t->s, new, ",'" ANNOUNCE_EXCLUDE_LABEL "':''", true);
 	sim_run(&t->s, 500 * MS);
 	if (!(vip_next_hops(&t->s, &t->services[SVC_LOCAL].vip) >> old & 1))
