@@ -11,6 +11,7 @@ from tests.cluster import Cluster
 from tests.cluster.images import helper_images, product_image
 from tests.e2e.bare import ROOT, addresses, custom, workload
 from tests.e2e.lab import SYSTEM, install
+from tests.e2e.test_bgp_frrk8s import crd_apply
 from tests.e2e.test_ipam_cli import PROGRAM
 from tests.e2e.test_layer2_moves import EXCLUDE
 from tests.helm import chart
@@ -75,6 +76,43 @@ def service(name, **spec):
             "spec": {"type": "LoadBalancer", "selector": {"app": "web"}, "ports": [{"port": 80, "targetPort": 8080}], **spec}}
 
 
+def assert_backend_is_followed(site):
+    """Only the built-in backend accepts per-node values."""
+    peer = {"apiVersion": "metallb.io/v1beta2", "kind": "BGPPeer", "metadata": {"name": "tor", "namespace": SYSTEM},
+            "spec": {"peerAddressFrom": {"defaultGateway": "IPv4"}, "myASN": 64512, "peerASN": 64513}}
+
+    def accepted():
+        """Returns the plugin's prediction and the webhook's decision."""
+        applied = subprocess.run(["kubectl", "apply", "--dry-run=server", "-f", "-"], input=json.dumps(peer), text=True,
+                                 env=site.cluster.kubectl_env(), capture_output=True, timeout=60, check=False)
+        return site.plugin("plan", "--cluster", "-", stdin=json.dumps(peer)).returncode == 0, applied.returncode == 0
+
+    assert accepted() == (True, True)
+    crd_apply(site.cluster)
+    site.change(f"frrk8s.external=true,frrk8s.namespace={SYSTEM}",
+                {"bgpBackend": "frr-k8s-external", "frrk8sConfig": {"namespace": SYSTEM}}, "frr-k8s")
+    site.cluster.wait_for(lambda: accepted() == (False, False), 60, "both to reject the BGPPeer")
+
+
+# (Helm value, spec of the MetalLB resource, text in the DaemonSets, text that appears in doctor's output or vanishes from it)
+OTHER_SETTINGS = [
+    ("speaker.dataPlane.enabled=true", {"dataPlane": {"enabled": True}}, "--data-plane", "the data plane is disabled"),
+    ("nodeChecks.enabled=true", {"nodeChecks": {"enabled": True}}, "metallb-canary", "nodeChecks is off"),
+    ("markPodsNotReady=true", {"markPodsNotReady": True}, "--mark-pods-not-ready", "markPodsNotReady has no effect"),
+    ("speaker.settings.heartbeatPort=0", {"speakerConfig": {"heartbeatPort": 0}}, "--heartbeat-port=0", None),
+]
+
+
+def assert_other_settings_are_followed(site):
+    for value, spec, flag, text in OTHER_SETTINGS:
+        before = site.plugin("doctor").stdout
+        site.change(value, spec, flag)
+        site.assert_agreement(["classed"], announced=True)
+        if text:
+            site.cluster.wait_for(lambda: (text in site.plugin("doctor").stdout) != (text in before), 60, f"doctor to follow {value}")
+    assert_backend_is_followed(site)
+
+
 def assert_resource_is_ignored(site):
     resource = {"apiVersion": "metallb.io/v1beta1", "kind": "MetalLB", "metadata": {"name": "metallb", "namespace": SYSTEM},
                 "spec": {"loadBalancerClass": "example.org/other"}}
@@ -117,5 +155,6 @@ def test_commands_follow_each_setting(uses_helm):
         cluster.api.create(classed)
         assert cluster.wait_for(lambda: addresses(cluster, "classed"), 60, "an IP") == predicted
         site.assert_agreement(["classed"], announced=True)
+        assert_other_settings_are_followed(site)
         if uses_helm:
             assert_resource_is_ignored(site)
