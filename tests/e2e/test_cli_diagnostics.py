@@ -29,7 +29,7 @@ def installation():
     with cluster:
         manifests = cluster.kubectl("kustomize", ROOT / "config/default")
         cluster.apply(re.sub(rf"{SYSTEM}(?!:)", NAMESPACE, manifests))
-        cluster.wait_for(lambda: sum(map(pod_ready, cluster.pods(NAMESPACE, app="metallb"))) == 8, 2 * TIMEOUT, "all pods Ready")
+        cluster.wait_for(lambda: sum(map(pod_ready, cluster.pods(NAMESPACE, app="metallb"))) == 6, 2 * TIMEOUT, "all pods Ready")
         cluster.wait_for(lambda: "ok    webhook" in cli(cluster, "doctor", "-n", NAMESPACE)[1], TIMEOUT, "the webhook", 1)
         create(cluster, "IPAddressPool", longest("lan"), addresses=[cluster.plan.pool4()])
         create(cluster, "L2Advertisement", longest("lan"), serviceSelectors=[{"matchLabels": {"mode": "l2"}}])
