@@ -44,6 +44,8 @@ def frr(kubeadm):
 def wait_for_bgp(admin, vip):
     workers = {node.bgp_ip4 for node in admin.cluster.nodes[1:]}
     admin.wait(lambda: next_hops(admin, vip) == workers, f"routes to {vip} through all workers")
+    # A request that precedes the rules leaves a conntrack entry without NAT, which breaks a later request from the same port.
+    admin.wait(lambda: all(vip in node.shell("iptables-save -t nat") for node in admin.cluster.nodes[1:]), "kube-proxy's rules")
     assert admin.wait(lambda: admin.cluster.router.curl(vip), f"an HTTP reply from {vip}").startswith("web-")
 
 
