@@ -493,7 +493,8 @@ def test_tunnel_port_in_use(lab, racks):
         node.ns.run(["ip", "link", "delete", TUNNEL])
         blocker.bind(("", 7948))
         for family in ("ip", "ip6"):
-            node.ns.run(["nft", "delete", "table", family, "metallb-flows"])
+            # "add" makes the deletion succeed if the speaker has removed the table already.
+            node.ns.run(["nft", f"add table {family} metallb-flows; delete table {family} metallb-flows"])
         condition = lab.wait(lambda: conditions(lab.cluster).get("KeepConnectionsUnavailable"), 15, "the condition")
         print(condition["message"])
         assert f"{node.name}: failed to create the VXLAN interface {TUNNEL}" in condition["message"]
