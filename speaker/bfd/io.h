@@ -32,7 +32,8 @@ struct bfd_net {
 	char vrf[BFD_VRF_MAX];
 	unsigned vrf_index; /* ifindex of the VRF device when the sockets were bound */
 	bool used;
-	int tx[2]; /* IPv4, IPv6 */
+	bool retrying; /* The last bfd_net_open() failed, and has logged why. */
+	int tx[2];     /* IPv4, IPv6 */
 	struct bfd_rx rx[BFD_RX_COUNT];
 };
 

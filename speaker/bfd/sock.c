@@ -216,9 +216,11 @@ static bool socket_open(struct bfd_net *n, int family, struct bfd_rx *rx, int *o
 			close(fd);
 		if (r == -EAFNOSUPPORT) /* The address family is disabled on this node. */
 			return true;
-		log_warn("bfd: cannot open a socket", "family",
-			 family == AF_INET6 ? "IPv6" : "IPv4", "port", log_int(rx ? rx->port : 0),
-			 "vrf", n->vrf, "error", strerror(-r), NULL);
+		if (!n->retrying)
+			log_warn("bfd: cannot open a socket", "family",
+				 family == AF_INET6 ? "IPv6" : "IPv4", "port",
+				 log_int(rx ? rx->port : 0), "vrf", n->vrf, "error", strerror(-r),
+				 NULL);
 		return false;
 	}
 	*out = fd;
@@ -240,6 +242,7 @@ bool bfd_net_open(struct bfd_net *n)
 		complete &= socket_open(n, family[i], &n->rx[i], &n->rx[i].fd);
 	complete &= socket_open(n, AF_INET, NULL, &n->tx[0]);
 	complete &= socket_open(n, AF_INET6, NULL, &n->tx[1]);
+	n->retrying = !complete;
 	return complete;
 }
 
