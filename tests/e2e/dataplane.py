@@ -15,9 +15,9 @@ from tests.e2e.test_bgp_drain import set_label
 CONNECTIONS, SEND_INTERVAL_S = (1000, 1.0) if os.environ.get("METALLB_SOAK") else (60, 0.1)
 
 
-def peers(node):
+def peers(node, family="ip6"):
     """Returns the nftables rules that duplicate packets of unknown flows to other nodes, one per peer."""
-    text = node.ns.run(["nft", "list", "chain", "ip6", "metallb-flows", "flood"], check=False).stdout
+    text = node.ns.run(["nft", "list", "chain", family, "metallb-flows", "flood"], check=False).stdout
     return [line for line in text.splitlines() if "dup to" in line]
 
 

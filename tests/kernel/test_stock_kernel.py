@@ -93,7 +93,9 @@ def streams(lab, guest, count=8):
 
 def wait_flow_rules(lab, guest):
     native = lab.cluster.nodes[0]
-    guest.wait(lambda: peers(native) and "dup to" in guest.run("nft list chain ip metallb-flows flood || true"), "rules on both nodes")
+    family = "ip6" if guest.plan.ip6 in guest.addresses else "ip"
+    guest.wait(lambda: peers(native, family) and "dup to" in guest.run("nft list chain ip metallb-flows flood || true"),
+               "rules on both nodes")
 
 
 def assert_keeps_connections(lab, guest):
