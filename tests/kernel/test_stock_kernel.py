@@ -3,6 +3,7 @@ on the host's kernel. The guest boots once for all tests.
 """
 
 import contextlib
+import socket
 import subprocess
 import sys
 import time
