@@ -249,7 +249,7 @@ static bool target_round(struct checks *c, struct target *t, const struct health
  */
 static void targets_round(struct checks *c)
 {
-	struct target selected[TARGETS_MAX];
+	struct target selected[TARGETS_MAX] = {0};
 	const struct health_node *node;
 	size_t n = 0, working = 0;
 
