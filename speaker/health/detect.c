@@ -316,7 +316,11 @@ static void kernel_replied(struct health *h, struct peer *p, usec_t now)
 {
 	peer_reached_by_ip(h, p);
 	contact_confirm(h, now);
-	if (lacks_speaker(p))
+	/*
+	 * Gossip acks show that a speaker runs after all. Its heartbeats may merely have been lost,
+	 * so the poll goes on, with retries and fallback paths, until a heartbeat or the timeout.
+	 */
+	if (lacks_speaker(p) && p->gossip_acks < GOSSIP_ACKS_MIN)
 		peer_replied(h, p, now);
 	else if (p->poll.sent > 0)
 		p->poll.kernel_replied = true;
@@ -340,7 +344,7 @@ void health_gossip_ack(struct health *h, const char *name, usec_t now)
 	if (p->node.gossip == GOSSIP_LEFT)
 		return;
 	p->gossip_acks += peer_expects_heartbeats(h, p) ? 1 : GOSSIP_ACKS_MIN;
-	if (p->gossip_acks >= GOSSIP_ACKS_MIN && !node_is_active(p->node.state))
+	if (!peer_expects_heartbeats(h, p) && !node_is_active(p->node.state))
 		peer_event(h, p, NODE_EV_GOSSIP_ALIVE, now);
 	if (p->node.state == NODE_GOSSIP_ONLY)
 		peer_replied(h, p, now);

@@ -67,7 +67,7 @@
 
 /* ---- thresholds ---- */
 
-/* gossip acks without a heartbeat that make a peer GossipOnly; a starting speaker sends fewer */
+/* gossip acks that make a timed-out peer GossipOnly; a starting speaker sends fewer */
 #define GOSSIP_ACKS_MIN 4
 /* heartbeat intervals without an IP packet from any peer that make this node Isolated */
 #define ISOLATED_INTERVALS 4

@@ -34,6 +34,9 @@ endforeach()
 # A Service returns from an etcd backup with its IP, and the pool's status must count it.
 add_test(NAME system_sim_restored_service COMMAND system_sim --operators-only --seed 3119)
 set_tests_properties(system_sim_restored_service PROPERTIES LABELS sim TIMEOUT 240)
+# All speakers restart while packets are lost.
+add_test(NAME system_sim_lossy_restart COMMAND system_sim --seed 3345)
+set_tests_properties(system_sim_lossy_restart PROPERTIES LABELS sim TIMEOUT 240)
 add_test(NAME system_sim_scenarios COMMAND system_sim --scenario all --first 0 --seeds 3)
 set_tests_properties(system_sim_scenarios PROPERTIES LABELS sim TIMEOUT 1800 COST 1000)
 add_test(NAME system_sim_baseline COMMAND system_sim --scenario baseline --first 1 --seeds 100)

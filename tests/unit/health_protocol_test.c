@@ -509,7 +509,8 @@ static void test_gossip_only_peer(void **state)
 	run(440 * MS);
 	A->acks = true; /* three acks before the timeout */
 	assert_after(160 * MS, node(A)->state == NODE_RESTARTING);
-	assert_after(300 * MS, node(A)->state == NODE_GOSSIP_ONLY);
+	/* The next poll gets the fourth ack, and the poll after it times out. */
+	assert_after(900 * MS, node(A)->state == NODE_GOSSIP_ONLY);
 	tallies_reset();
 	run(900 * MS);
 	assert_sent(A, .direct = 3, .echoes = 3, .pings = 3);
@@ -528,19 +529,25 @@ static void test_gossip_only_peer(void **state)
 	assert_int_equal(node(A)->state, NODE_STOPPED);
 }
 
-/* Replies to the peer's gossip pings, and returns how many it takes until the peer is GossipOnly.
- */
+/* Replies to the next gossip ping, and reports whether the peer then becomes GossipOnly. */
+static bool ack_suffices(struct fake *f)
+{
+	tallies_reset();
+	for (usec_t end = rig.now + SEC; f->sent.pings + f->sent.indirect_pings == 0; run(MS))
+		assert_true(rig.now < end);
+	health_gossip_ack(rig.h, f->name, rig.now);
+	for (usec_t end = rig.now + TIMEOUT; rig.now < end && node(f)->state != NODE_GOSSIP_ONLY;)
+		run(MS);
+	return node(f)->state == NODE_GOSSIP_ONLY;
+}
+
+/* Returns how many gossip acks it takes until the peer is GossipOnly. */
 static unsigned acks_needed(struct fake *f)
 {
-	unsigned acks = 0;
+	unsigned acks = 1;
 
-	for (; node(f)->state != NODE_GOSSIP_ONLY && acks < 10; acks++) {
-		tallies_reset();
-		for (usec_t end = rig.now + SEC; f->sent.pings + f->sent.indirect_pings == 0;
-		     run(MS))
-			assert_true(rig.now < end);
-		health_gossip_ack(rig.h, f->name, rig.now);
-	}
+	while (!ack_suffices(f) && acks < 10)
+		acks++;
 	return acks;
 }
 
@@ -553,6 +560,22 @@ static void test_four_gossip_acks_before_the_timeout_suffice(void **state)
 	A->acks = true;
 	assert_after(210 * MS, node(A)->state != NODE_SUSPECT && node(A)->state != NODE_UP);
 	assert_int_equal(node(A)->state, NODE_GOSSIP_ONLY);
+}
+
+/* With packet loss, a few gossip acks without a heartbeat are chance. */
+static void test_lost_heartbeats_of_a_starting_speaker_are_retried(void **state)
+{
+	(void)state;
+	rig_start(2);
+	A->echoes = A->acks = true;
+	status_publish(A, PHASE_NOT_READY, 0, 0);
+	A->replies = false;
+	tallies_reset();
+	while (A->sent.pings + A->sent.indirect_pings <= GOSSIP_ACKS_MIN)
+		run(MS);
+	A->replies = true;
+	run(TIMEOUT / 2);
+	assert_int_equal(node(A)->state, NODE_RESTARTING);
 }
 
 /* Gossip acks show a speaker without heartbeats only if they all come from the same process. */
@@ -1268,6 +1291,7 @@ int main(void)
 		TEST(test_distant_peer),
 		TEST(test_gossip_only_peer),
 		TEST(test_four_gossip_acks_before_the_timeout_suffice),
+		TEST(test_lost_heartbeats_of_a_starting_speaker_are_retried),
 		TEST(test_gossip_acks_are_counted_again_after_a_failure),
 		TEST(test_gossip_acks_are_forgotten_when_the_node_goes_down),
 		TEST(test_interruption_is_reported_once),
