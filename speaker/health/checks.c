@@ -446,8 +446,18 @@ static void family_round(struct checks *c, size_t family)
 	check_start(c, &c->own[family], own, suspected ? CHECK_OWN_CONNECTIONS : 1);
 }
 
+/* Reports whether this node has been attracting traffic since the previous round. */
+static bool is_in_service(const struct checks *c)
+{
+	if (health_self(c->health)->status.phase != PHASE_READY || c->faults & FAULT_NOT_VERIFIED)
+		return false;
+	/* A node in a minority cannot know yet whether other nodes pass their checks. */
+	return !is_enabled(c) || health_quorum(c->health) != QUORUM_MINORITY;
+}
+
 void checks_round(struct checks *c)
 {
+	c->admitted |= is_in_service(c);
 	c->n_requests = c->faults = 0;
 	if (!health_sends_heartbeats(c->health))
 		return;
@@ -458,10 +468,6 @@ void checks_round(struct checks *c)
 			family_round(c, f);
 		canary_publish(c, f);
 	}
-	/* A node in a minority cannot know yet whether other nodes pass their checks. */
-	if (health_self(c->health)->status.phase == PHASE_READY &&
-	    !(c->faults & FAULT_NOT_VERIFIED))
-		c->admitted |= !is_enabled(c) || health_quorum(c->health) != QUORUM_MINORITY;
 }
 
 void checks_configure(struct checks *c, const struct canary_config *cfg)

@@ -399,6 +399,30 @@ static void test_new_node_stays_verified(void **state)
 	lab_finish(l, 0);
 }
 
+/* The node attracts traffic from the moment that it is ready, not from its next round. */
+static void test_node_that_became_ready_while_few_passed_is_not_new(void **state)
+{
+	struct lab *l = lab_new(3, 0);
+
+	(void)state;
+	l->m->nodes[0].off = true;
+	for (size_t i = 0; i < 3; i++)
+		inject(l, i, CANARY_DEAD, DETECTION);
+	speaker_start(l, 0);
+	run(l, DETECTION);
+	l->nodes[0].ready = true;
+	round_run(l, 0);
+	for (usec_t t = 0; t < DETECTION; t += CHECK_ROUND) {
+		for (size_t i = 1; i < 3; i++) {
+			l->nodes[i].faults[CHECKS_V4] = 0;
+			round_run(l, i);
+		}
+		mesh_run(l->m, CHECK_ROUND);
+	}
+	round_run(l, 0);
+	lab_finish(l, 0);
+}
+
 static void test_one_translating_peer_does_not_end_the_proxy_check(void **state)
 {
 	struct lab *l = lab_new(3, 0);
@@ -563,6 +587,7 @@ int main(void)
 		cmocka_unit_test(test_turning_off_ends_faults_and_connections),
 		cmocka_unit_test(test_new_canary_or_node_port_must_be_proven_again),
 		cmocka_unit_test(test_new_node_stays_verified),
+		cmocka_unit_test(test_node_that_became_ready_while_few_passed_is_not_new),
 		cmocka_unit_test(test_one_translating_peer_does_not_end_the_proxy_check),
 		cmocka_unit_test(test_missed_proxy_check_intensifies_the_own_check),
 		cmocka_unit_test(test_golden_records),
