@@ -132,8 +132,8 @@ def test_foreign_architecture_serves_traffic(tmp_path):
     images = {"metallb-c": {"rootfs": str(root), "entrypoint": ["/operator"], "user": 65534}, **helper_images()}
     with Cluster(nodes=2, images=images, faults=False) as cluster:
         cluster.kubectl("apply", "-f", release / "metallb-c.yaml")
-        cluster.kubectl("-n", SYSTEM, "wait", "--for=create", "metallb/metallb", "--timeout=120s")
-        cluster.kubectl("-n", SYSTEM, "wait", "--for=condition=Available", "metallb/metallb", "--timeout=120s")
+        cluster.kubectl("-n", SYSTEM, "wait", "--for=create", "metallb/metallb", "--timeout=120s", timeout=130)
+        cluster.kubectl("-n", SYSTEM, "wait", "--for=condition=Available", "metallb/metallb", "--timeout=120s", timeout=130)
         custom(cluster, "IPAddressPool", "a", {"addresses": [cluster.plan.pool4(32, 16)]})
         custom(cluster, "L2Advertisement", "a", {})
         workload(cluster, "web")
