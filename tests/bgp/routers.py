@@ -7,6 +7,7 @@ ttl_security (hops).
 A route is a dict: next_hops, as_path, local_pref, communities, large.
 """
 
+import contextlib
 import ipaddress
 import json
 import os
@@ -140,6 +141,18 @@ class Frr(Router):
                 f"{name}.out.log",
             )
             wait_for(f"{name}.vty", (self.dir / f"{name}.vty").exists)
+        if self.neighbors:
+            self._prioritize_bgpd()
+
+    def _prioritize_bgpd(self):
+        """Gives bgpd real-time priority where that is permitted, so that it responds as if it had its own machine.
+
+        FRR 8.4 drops a session that is established in the same event loop iteration in which its start timer expires, and deletes the
+        routes that graceful restart retained. The longer bgpd waits for the CPU, the likelier that is.
+        """
+        with contextlib.suppress(PermissionError):
+            for thread in os.listdir(f"/proc/{self.process('bgpd').pid}/task"):
+                os.sched_setscheduler(int(thread), os.SCHED_RR, os.sched_param(1))
 
     def vtysh(self, *commands):
         argv = ["vtysh", "--vty_socket", str(self.dir)]
