@@ -17,6 +17,8 @@
  *  - A POST without Content-Length is assumed to be 100 MiB long, so it is rejected.
  *  - Closing waits indefinitely for unsent data, so the socket is shut down first.
  *  - Clients can trigger a buffer overflow in HTTP/2, so HTTP/2 is never offered.
+ *  - The library leaks the TLS client context that it creates for a listener once a second TLS
+ *    listener exists, so each gets one that we own.
  */
 #include "https.h"
 
@@ -479,6 +481,7 @@ static int serve_start_lws(struct serve *s, const struct serve_options *o)
 		.timeout_secs = LWS_TIMEOUT_S,
 		.timeout_secs_ah_idle = LWS_TIMEOUT_S,
 		.alpn = "http/1.1",
+		.provided_client_ssl_ctx = s->unused_client_ctx,
 		.vhost_name = s->name,
 		/* Keep the UID and GID. The field types differ between library versions. */
 		.gid = (__typeof__(info.gid))-1,
@@ -497,11 +500,12 @@ static int serve_start_lws(struct serve *s, const struct serve_options *o)
 	return s->vhost ? 0 : -EIO;
 }
 
-static void serve_copy_tls(struct serve *s, const struct serve_tls *tls)
+static void serve_init_tls(struct serve *s, const struct serve_tls *tls)
 {
 	if (!tls)
 		return;
 	s->is_tls = true;
+	s->unused_client_ctx = SSL_CTX_new(TLS_client_method());
 	s->tls = *tls;
 	s->tls.ciphers = tls->ciphers ? xstrdup(tls->ciphers) : NULL;
 	s->tls.groups = tls->groups ? xstrdup(tls->groups) : NULL;
@@ -544,7 +548,7 @@ int serve_new(struct ev_loop *loop, const struct serve_options *o, struct serve 
 	s->header_timeout = o->header_timeout ? o->header_timeout : SERVE_HEADER_TIMEOUT;
 	s->body_timeout = o->body_timeout ? o->body_timeout : SERVE_BODY_TIMEOUT;
 	s->reply_timeout = o->reply_timeout ? o->reply_timeout : SERVE_REPLY_TIMEOUT;
-	serve_copy_tls(s, o->tls);
+	serve_init_tls(s, o->tls);
 	list_init(&s->conns);
 	scheduler_init(&s->scheduler);
 	ev_timer_init(&s->sweep, on_sweep, 0., sweep_interval(s));
@@ -586,6 +590,7 @@ struct serve *serve_free(struct serve *s)
 	ev_timer_stop(s->loop, &s->task_timer);
 	assert(s->n_conns == 0 && s->n_requests == 0 && s->n_large == 0);
 	scheduler_fini(&s->scheduler);
+	SSL_CTX_free(s->unused_client_ctx);
 	tls_identity_free(s->identity);
 	serve_tls_fini(&s->tls);
 	free(s->name);

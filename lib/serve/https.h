@@ -24,6 +24,7 @@ struct serve {
 	struct serve_tls tls;
 	bool is_tls, closing;
 	struct tls_identity *identity;
+	SSL_CTX *unused_client_ctx; /* see the workarounds in https.c; NULL without TLS */
 	unsigned max_connections;
 	size_t max_body;
 	usec_t header_timeout, body_timeout, reply_timeout;

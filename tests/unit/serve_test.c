@@ -914,6 +914,19 @@ static void test_free_with_clients(void **state)
 	conn_close(&old_conn);
 }
 
+/* The webhook server has two TLS listeners. LeakSanitizer checks that both are freed completely. */
+static void test_two_tls_listeners(void **state)
+{
+	struct serve *first = start(&(struct serve_options){0}, "");
+	struct serve *second = start(&(struct serve_options){0}, "");
+
+	(void)state;
+	run(first, true, client_http2);
+	serve_free(first);
+	run(second, true, client_http2);
+	serve_free(second);
+}
+
 static void test_port_in_use(void **state)
 {
 	struct serve *s = start(&(struct serve_options){0}, NULL), *t;
@@ -1047,6 +1060,7 @@ int main(void)
 		cmocka_unit_test(test_tls_versions),
 		cmocka_unit_test(test_no_http2),
 		cmocka_unit_test(test_free_with_clients),
+		cmocka_unit_test(test_two_tls_listeners),
 		cmocka_unit_test(test_port_in_use),
 		cmocka_unit_test(test_addresses),
 		cmocka_unit_test(test_tls_parse),
