@@ -4,6 +4,7 @@ import contextlib
 import json
 import os
 import pathlib
+import re
 import shutil
 import signal
 import subprocess
@@ -15,6 +16,7 @@ from .images import PROJECT, product_image, helper_images
 from .plan import Plan
 
 STATE_PREFIX = "metallb-c-cluster-"
+SANITIZER_REPORT = re.compile(r"ERROR: \w+Sanitizer|\S+\.[ch]:\d+:\d+: runtime error")
 
 
 def is_stopped(pid):
@@ -95,6 +97,7 @@ class Cluster:
         # A short directory name keeps the paths of Unix sockets within the kernel's limit of 108 bytes.
         self.state = pathlib.Path(tempfile.mkdtemp(prefix=f"{STATE_PREFIX}{os.getpid()}-"))
         self._undo.append(lambda: shutil.rmtree(self.state))
+        self._undo.append(self._check_sanitizers)
         self.pki = pki.Pki(self.state / "pki")
         self.pki.issue("admin", "admin", groups=["system:masters"])
         self.pki.issue("agents", "node-agents", groups=["system:masters"])
@@ -180,6 +183,12 @@ class Cluster:
             machine.start()
         self.wait_for(lambda: all(map(self.node_ready, self.nodes)), 60, "all nodes Ready")
         self.wait_for(self._default_account_ready, 30, "the default service account")
+
+    def _check_sanitizers(self):
+        """Fails if any container has logged a sanitizer report. A test does not always notice that a container was restarted."""
+        for source, text in self.log("*", "").items():
+            if report := SANITIZER_REPORT.search(text):
+                raise RuntimeError(f"sanitizer report in {source}:\n{text[report.start():][:4000]}")
 
     def close(self):
         """Tears everything down in reverse order, continuing after errors."""

@@ -9,7 +9,7 @@ import signal
 
 from tests.cluster.kube import ApiError
 from tests.e2e.failover_stranger import CompromisedNode, random_record
-from tests.e2e.lab import SYSTEM, wait_installed
+from tests.e2e.lab import wait_installed
 from tests.e2e.test_keep_connections import _keep_connections  # noqa: F401 (a pytest fixture)
 
 RECORDS, WRITES = (16000, 1000) if os.environ.get("METALLB_SOAK") else (3000, 150)
@@ -91,4 +91,3 @@ def test_random_records_and_objects(lab, keep_connections):
     lab.wait_single_owner(vip)
     lab.wait(lambda: cluster.client().curl(vip), 60, "an HTTP reply")
     assert processes() == before
-    assert not [source for source, text in cluster.log(SYSTEM, "").items() if "Sanitizer" in text or "runtime error" in text]

@@ -41,13 +41,13 @@ def _git(*words):
     return _run("git", *words).decode().strip()
 
 
-def _build(name, directory):
+def _build(name, directory, *overrides):
     cache = (build_directory() / "CMakeCache.txt").read_text()
     options = [f"-D{line}" for line in re.findall(r"^(?:CMAKE_BUILD_TYPE|METALLB_SANITIZE|METALLB_WERROR):.*", cache, re.MULTILINE)]
     # With the same options and relative paths, the compiler cache already has the objects of all unchanged files.
     programs = directory / "build" / build_directory().name
     env = {**os.environ, "CCACHE_BASEDIR": str(directory), "CCACHE_NOHASHDIR": "1"}
-    _run("cmake", "-G", "Ninja", "-S", directory, "-B", programs, f"-DMETALLB_RELEASE=0.0.0-{name}", *options, env=env)
+    _run("cmake", "-G", "Ninja", "-S", directory, "-B", programs, f"-DMETALLB_RELEASE=0.0.0-{name}", *options, *overrides, env=env)
     _run("cmake", "--build", programs, "-j", str(os.cpu_count()), "--target", *PROGRAMS, env=env)
     return Version(name, directory, programs)
 
@@ -81,7 +81,8 @@ def previous():
         partial.mkdir(parents=True, exist_ok=True)
         _run("tar", "-x", "-C", partial, input=_run("git", "archive", directory.name))
         partial.rename(directory)
-    return _build("previous", directory)
+    # A sanitizer report would fail the tests, and a released version cannot be fixed.
+    return _build("previous", directory, "-DMETALLB_SANITIZE=OFF")
 
 
 # The stand-in for the next release.
