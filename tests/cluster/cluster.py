@@ -289,11 +289,11 @@ class Cluster:
         selector = ",".join(f"{key}={value}" for key, value in labels.items())
         return self.api.list("Pod", namespace, **({"labelSelector": selector} if selector else {}))
 
-    def containers(self, namespace=None, pod_prefix=""):
-        """Returns the containers of all running nodes, each with its node's name."""
+    def containers(self, namespace=None, pod_prefix="", node_name=None):
+        """Returns the containers of all running nodes or of the named one, each with its node's name. A frozen node does not respond."""
         found = []
         for machine in self.nodes:
-            if machine.agent.alive():
+            if node_name in (None, machine.name) and machine.agent.alive():
                 found += [dict(item, node=machine.name) for item in machine.containers()]
         return [
             item

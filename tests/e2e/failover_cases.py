@@ -22,8 +22,8 @@ POD_NETWORK_FAILED = r"cut off from the pod network \(IPv. pod check, port 7949"
 
 @contextlib.contextmanager
 def power_loss(bed, node, **boot_options):
+    bed.cluster.signal_container(bed.lab.speaker(node.name), signal.SIGSTOP)  # so that the speaker cannot report the carrier loss
     try:
-        bed.cluster.signal_container(bed.lab.speaker(node.name), signal.SIGSTOP)  # so that the speaker cannot report the carrier loss
         with carrier_loss(bed, node):
             node.kill()
             yield

@@ -281,9 +281,7 @@ class Lab:
 
     def speaker(self, node):
         """Returns the running speaker container on the named node, or None."""
-        return next(
-            (i for i in self.cluster.containers(SYSTEM, "speaker-") if i["node"] == node and i["pid"]), None
-        )
+        return next((i for i in self.cluster.containers(SYSTEM, "speaker-", node) if i["pid"]), None)
 
     def speaker_status(self, node):
         """Returns the speaker's /status response."""
