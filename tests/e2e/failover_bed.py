@@ -400,7 +400,10 @@ def wait_stable(running, seconds, when):
         latest = [request.ok for request in load.requests if request.at > start][-count:]
         return sum(latest) == count
 
-    while failing := [path.name for path, load in running.items() if not stable(load)]:
+    def last_error(load):
+        return next((request.error for request in reversed(load.failed())), "too few requests")
+
+    while failing := {path.name: last_error(load) for path, load in running.items() if not stable(load)}:
         assert time.monotonic() < start + RECOVERY_TIMEOUT_S, f"requests fail {when}: {failing}"
         time.sleep(0.1)
 
