@@ -9,7 +9,7 @@ import os
 import pytest
 
 from tests.cluster import Cluster
-from tests.cluster.images import helper_images, product_image, stuck_image
+from tests.cluster.images import PROJECT, build_directory, helper_images, product_image, stuck_image
 from tests.e2e import failover_bed
 from tests.e2e.lab import Lab, install, clean_up
 
@@ -69,6 +69,15 @@ def lab(cluster):
         yield instance
     finally:
         clean_up(cluster, instance)
+
+
+@pytest.fixture(scope="module")
+def unsanitized():
+    """Makes one file use build/release instead of a sanitized build, which has neither the hardening flags nor the sandbox."""
+    with pytest.MonkeyPatch.context() as patch:
+        if "METALLB_SANITIZE:BOOL=ON" in (build_directory() / "CMakeCache.txt").read_text():
+            patch.setenv("METALLB_BUILD", str(PROJECT / "build/release"))
+        yield
 
 
 @pytest.fixture(scope="module")

@@ -3,7 +3,11 @@
 import re
 import subprocess
 
+import pytest
+
 from tests.cluster.images import PROGRAMS, product_image
+
+pytestmark = pytest.mark.usefixtures("unsanitized")
 
 
 def test_programs_are_built_hardened():

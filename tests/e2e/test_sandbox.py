@@ -16,6 +16,8 @@ from tests.e2e.lab import SYSTEM, Lab, install, set_node_checks, wait_installed
 from tests.e2e.static_lab import TIMEOUT, VIPS, StaticLab, connect, get
 from tests.sandbox import NET_ADMIN, NET_RAW, assert_attacks_denied, capabilities, probe_finished, probe_library
 
+pytestmark = pytest.mark.usefixtures("unsanitized")
+
 
 def proc(pid, name):
     return pathlib.Path(f"/proc/{pid}/{name}").read_text()
