@@ -322,6 +322,7 @@ static void evaluate_status(struct speakers *s, const struct setting *set, struc
 
 static const struct setting *setting_of(const struct speakers *s, const char *name)
 {
+	/* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): `s` is never NULL */
 	return kube_store_find_ns(settings_store(s->spec.settings), s->spec.ns, name);
 }
 

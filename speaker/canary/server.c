@@ -185,10 +185,12 @@ struct canary_server *canary_server_new(struct ev_loop *loop, int listener, cons
 
 struct canary_server *canary_server_free(struct canary_server *s)
 {
+	struct list *pos, *tmp;
+
 	if (!s)
 		return NULL;
-	while (s->n_connections > 0)
-		evict_oldest(s);
+	list_for_each_safe (pos, tmp, &s->connections)
+		connection_reset(container_of(pos, struct connection, link));
 	ev_io_stop(s->loop, &s->listener);
 	close(s->listener.fd);
 	free(s);

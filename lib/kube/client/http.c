@@ -637,8 +637,7 @@ static void run_deferred(struct http *h)
 	launch_queued(h);
 	/* A callback may cancel any call, so always restart from the list head. */
 	while (!list_is_empty(&h->done))
-		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): call_complete unlinks what it frees
-		 */
+		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): call_complete() unlinks the call */
 		call_complete(container_of(h->done.next, struct http_call, in_http));
 	pools_sweep(h);
 }
