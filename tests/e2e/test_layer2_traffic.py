@@ -91,6 +91,9 @@ def measure(lab, addresses, what, moves, before=None):
     """Calls each function in `moves` with (owner, monitor) while traffic is running."""
     requests, gaps, overlaps = 0, [], []
     for _ in range(RUNS):
+        # The client reuses its ports. An entry from an earlier run would lead to a dead pod, or make a node drop packets as invalid.
+        for node in lab.cluster.nodes:
+            node.flush_client_conntrack()
         owner = lab.wait_single_owner(addresses[0], 20)
         if before:
             before(owner)
