@@ -149,14 +149,16 @@ void static_status_format(const struct static_plan *p, const struct table *probl
 		    *problem_list = json_new("[]");
 	const struct health_node *self = health_self(p->health), *node = self;
 	char text[IP_STR_MAX];
+	size_t pos = 0;
 
 	for (const struct static_vip *v = p->vips; v < p->vips + p->cfg->n_vips; v++)
 		json_append(vips, "{'ip':%s, 'state':%s, 'owner':%s}", v->text,
 			    vip_state_name(v->vip.state), static_owner(v));
-	for (size_t pos = 0; node; node = health_next_peer(p->health, &pos))
+	do {
 		json_append(members, "{'name':%s, 'address':%s, 'state':%s, 'apiServer':%s}",
 			    node->name, ip_format(&node->addr, text), member_state_name(node),
 			    api_state_name(static_report_of(node).api));
+	} while ((node = health_next_peer(p->health, &pos)));
 	for (size_t i = 0; i < p->engines.router->n_peers; i++)
 		bgp_peer_append(p, p->engines.router->peers[i], peers);
 	table_for_each (problems, e)
