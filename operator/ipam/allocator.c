@@ -380,17 +380,21 @@ bool allocator_check_sharing(const struct allocator *a, const struct alloc_servi
 			     const struct ip *ip, enum alloc_source source, struct err *err)
 {
 	const struct address *addr = find_address(a, ip);
+	const struct allocation *first = NULL;
 	struct list *l;
 
 	if (!addr)
 		return allocator_check_claims(a, svc, ip, source, err);
+	/* The error names the conflict with the lowest key, because the list's order changes. */
 	list_for_each (l, &addr->refs) {
 		const struct allocation *o = container_of(l, struct ip_ref, link)->allocation;
 
-		if (strcmp(o->key, svc->key) != 0 &&
-		    !allocator_check_pair(a, svc, o, ip, source, err))
-			return false;
+		if (strcmp(o->key, svc->key) != 0 && (!first || strcmp(o->key, first->key) < 0) &&
+		    !allocator_check_pair(a, svc, o, ip, source, NULL))
+			first = o;
 	}
+	if (first)
+		return allocator_check_pair(a, svc, first, ip, source, err);
 	return allocator_check_claims(a, svc, ip, source, err);
 }
 

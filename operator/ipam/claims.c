@@ -293,6 +293,12 @@ static bool blocks(const struct allocator *a, const struct ip_claim *claim,
 	return !set->sharing_key || strcmp(set->sharing_key, svc->sharing_key) != 0;
 }
 
+/* Orders claims for messages. The index has no stable order: reconciling a Service changes it. */
+static bool is_named_before(const struct ip_claim_set *a, const struct ip_claim_set *b)
+{
+	return a->kind != b->kind ? a->kind < b->kind : strcmp(a->key, b->key) < 0;
+}
+
 bool allocator_check_claims(const struct allocator *a, const struct alloc_service *svc,
 			    const struct ip *ip, enum alloc_source source, struct err *err)
 {
@@ -304,6 +310,7 @@ bool allocator_check_claims(const struct allocator *a, const struct alloc_servic
 		[CLAIM_CONTROL_PLANE] = "a VIP of",
 	};
 	const struct claimed_ip *c = claimed_find(a, ip);
+	const struct ip_claim_set *first = NULL;
 	char text[IP_STR_MAX];
 	struct list *l;
 
@@ -312,11 +319,12 @@ bool allocator_check_claims(const struct allocator *a, const struct alloc_servic
 	list_for_each (l, &c->claims) {
 		const struct ip_claim *claim = container_of(l, struct ip_claim, link);
 
-		if (blocks(a, claim, svc, source))
-			return err_set(err, "%s is %s %s", ip_format(ip, text),
-				       relation[claim->set->kind], claim->set->key);
+		if ((!first || is_named_before(claim->set, first)) && blocks(a, claim, svc, source))
+			first = claim->set;
 	}
-	return true;
+	if (!first)
+		return true;
+	return err_set(err, "%s is %s %s", ip_format(ip, text), relation[first->kind], first->key);
 }
 
 /* Counts the IPs of the set that are in the range and are not allocated. */

@@ -47,7 +47,8 @@ static const struct test_case {
 	const char *name, *other, *web;
 	/* A substring of the expected patch, or NULL if the ingress list must not be written. */
 	const char *patch;
-	bool conflict; /* whether both Services must report a conflict */
+	bool conflict;     /* whether both Services must report a conflict */
+	const char *first; /* a third Service, which the operator sees before the others */
 } cases[] = {
 	{"NUL in an annotation", OTHER("'a':'\\u0000'", "", HAS(1)), WEB("", "", ""), HAS(2)},
 	{"external IP", OTHER("", EXTERNAL(1), ""), WEB("", "", ""), HAS(2)},
@@ -61,6 +62,14 @@ static const struct test_case {
 	 WEB(BACKUP("192.0.2.1"), "", ""), HAS(2)},
 	{"external IP of a similar namespace", SERVICE("dd", "other", "", EXTERNAL(2), ""),
 	 WEB("", REQUESTS(2), ""), "192.0.2.2 is in spec.externalIPs of dd/other"},
+	/* A message that depended on the order would be rewritten whenever the order changed. */
+	{"two claims of one kind", OTHER("", EXTERNAL(1), ""), WEB("", REQUESTS(1), ""),
+	 "is in spec.externalIPs of e/other", false, SERVICE("f", "first", "", EXTERNAL(1), "")},
+	{"claims of two kinds", OTHER("", ",'loadBalancerClass':'x'", HAS(1)),
+	 WEB("", REQUESTS(1), ""), "is in status.loadBalancer.ingress of e/other", false,
+	 SERVICE("a", "first", "", "", HISTORY("192.0.2.1" HELD, RECENTLY))},
+	{"two owners", OTHER(SHARES, "", HAS(1)), WEB("", REQUESTS(1), ""), "is in use by e/other",
+	 false, SERVICE("f", "first", SHARES, "", HAS(1))},
 	{"own external IP", NULL, WEB("", EXTERNAL(2) REQUESTS(2), ""), HAS(2)},
 	{"shared external IP", OTHER(SHARES, EXTERNAL(2), ""), WEB(SHARES, REQUESTS(2), ""),
 	 HAS(2)},
@@ -194,6 +203,8 @@ static void check(const struct config *cfg, const struct test_case *c)
 	bool conflict = false;
 
 	balancers_set_config(s, cfg, &(struct strs){0});
+	if (c->first)
+		api_object_free(&adopt(s, c->first)->obj);
 	if (c->other)
 		api_object_free(&adopt(s, c->other)->obj);
 	struct service *web = adopt(s, c->web);
