@@ -461,8 +461,9 @@ static bool pass_protect(struct pass *p, const struct alloc_info *before)
 	pass_claim(p, CLAIM_UNCONFIRMED, out->ips.ip, unchanged ? 0 : out->ips.n);
 	if (unchanged)
 		p->s->recheck |= allocator_settle(p->s->alloc, p->requester.key);
+	/* A reservation expires even if the status is left as it is. */
 	if (out->keep_ips)
-		return false;
+		return pass_claim_history(p, &p->status);
 	pass_store_since(p);
 	pass_store_history(p);
 	return pass_claim_history(p, &out->ips);

@@ -221,7 +221,7 @@ static void check(const struct config *cfg, const struct test_case *c)
 	balancers_free(s);
 }
 
-static void test_cases(void **state)
+static int setup(void **state)
 {
 	struct ipaddresspool *pool =
 		decode(API_IPADDRESSPOOL,
@@ -232,13 +232,58 @@ static void test_cases(void **state)
 	struct config_report *report;
 	struct config *cfg;
 
-	(void)state;
 	config_build(&objs, &(struct config_options){0}, &cfg, &report);
-	for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-		check(cfg, &cases[i]);
 	config_report_free(report);
-	config_free(cfg);
 	api_object_free(&pool->obj);
+	*state = cfg;
+	return 0;
+}
+
+static int teardown(void **state)
+{
+	config_free(*state);
+	return 0;
+}
+
+static void test_cases(void **state)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
+		check(*state, &cases[i]);
+}
+
+/* An invalid request freezes a Service's status, but not the reservation of its previous IP. */
+static void test_reservation_of_a_frozen_service_expires(void **state)
+{
+	struct balancers *s = balancers_new("");
+	struct balancers_result result;
+
+	balancers_set_config(s, *state, &(struct strs){0});
+	struct service *other =
+		adopt(s, OTHER("'" ANNOTATION_IPS "':'nonsense'", "",
+			       HAS(1) "," HISTORY("192.0.2.3" HELD "; 192.0.2.1", RECENTLY)));
+	struct service *web = adopt(s, WEB("", REQUESTS(3), ""));
+
+	balancers_reconcile(s, web, NOW, &result);
+	assert_int_equal(result.ips.n, 0);
+	balancers_result_fini(&result);
+
+	balancers_reconcile(s, other, NOW, &result);
+	usec_t expires = result.expires;
+
+	assert_true(result.keep_ips && expires > NOW);
+	balancers_result_fini(&result);
+
+	(void)balancers_take_recheck(s);
+	balancers_reconcile(s, other, expires, &result);
+	assert_true(balancers_take_recheck(s));
+	balancers_result_fini(&result);
+
+	balancers_reconcile(s, web, expires, &result);
+	assert_int_equal(result.ips.n, 1);
+	balancers_result_fini(&result);
+	api_object_free(&web->obj);
+	api_object_free(&other->obj);
+	balancers_free(s);
 }
 
 static void test_nothing_is_cleared_before_the_first_pool(void **state)
@@ -268,9 +313,10 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_cases),
+		cmocka_unit_test(test_reservation_of_a_frozen_service_expires),
 		cmocka_unit_test(test_nothing_is_cleared_before_the_first_pool),
 		cmocka_unit_test(test_services_have_no_size_limit),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, setup, teardown);
 }
