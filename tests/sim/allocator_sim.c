@@ -256,6 +256,30 @@ static void observe(struct sim *w, unsigned i)
 	balancers_observe(w->services, build_service(w, i, a), w->wall);
 }
 
+/*
+ * An IP that the Service has never had and does not request is one for automatic allocation. This
+ * is checked after every write, because one pool edit can move a Service twice: first to a free IP,
+ * and then to a preferred IP that the same edit takes from another Service.
+ */
+static void check_gained(struct sim *w, unsigned i)
+{
+	struct slot *s = &w->slots[i];
+
+	for (size_t k = 0; k < s->ips.n && !s->request[0]; k++) {
+		const struct ip *ip = &s->ips.ip[k];
+		const struct config_pool *p = config_pool_of(w->config, ip);
+		/* A second IP family is added from the pool of the first, as in MetalLB. */
+		bool added = s->ips.n == 2 && s->policy == ALLOC_PREFER_DUAL &&
+			     p == config_pool_of(w->config, &s->ips.ip[1 - k]);
+
+		if (set_has(s->owned, ip))
+			continue;
+		if (!p->auto_assign && !s->pool[0] && !added)
+			fail(w, "s%u got an IP from a pool without autoAssign", i);
+	}
+	set_add(s->owned, &s->ips);
+}
+
 /* Reconciles a Service and stores the result. Returns true if the Service changed. */
 static bool reconcile_slot(struct sim *w, unsigned i)
 {
@@ -271,6 +295,7 @@ static bool reconcile_slot(struct sim *w, unsigned i)
 	s->foreign = r.keep_ips && !r.condition.status;
 	if (changed) {
 		apply(s, &r, w->wall);
+		check_gained(w, i);
 		observe(w, i);
 	}
 	balancers_result_fini(&r);
@@ -672,9 +697,9 @@ static void check_counters(const struct sim *w)
  * A Service keeps its IPs unless it or a pool was edited. A pool edit that still allows the IPs can
  * only return the Service to earlier IPs.
  */
-static void check_retained(struct sim *w, unsigned i, const struct slot *before)
+static void check_retained(const struct sim *w, unsigned i, struct slot *before)
 {
-	struct slot *now = &w->slots[i];
+	const struct slot *now = &w->slots[i];
 	bool kept = true, returned = false;
 
 	if (w->modified[i] || before->foreign || (w->pools_changed && !may_keep(w, before)))
@@ -683,31 +708,11 @@ static void check_retained(struct sim *w, unsigned i, const struct slot *before)
 		kept &= has_address(now, &before->ips.ip[k]);
 	/* One IP suffices, because a PreferDualStack Service then adds the other family. */
 	for (size_t k = 0; k < now->ips.n; k++)
-		returned |= set_has(now->owned, &now->ips.ip[k]) ||
-			    set_has(now->claimed, &now->ips.ip[k]);
+		returned |= set_has(before->owned, &now->ips.ip[k]) ||
+			    set_has(before->claimed, &now->ips.ip[k]);
 	if (!kept && !(w->pools_changed && returned))
 		fail(w, "s%u changed without a reason from \"%s\" (history: %s) to \"%s\"", i,
 		     before->allocated.message, before->history.message, now->allocated.message);
-}
-
-/* An IP that the Service has never had and does not request is one for automatic allocation. */
-static void check_gained(struct sim *w, unsigned i)
-{
-	struct slot *s = &w->slots[i];
-
-	for (size_t k = 0; k < s->ips.n && !s->request[0]; k++) {
-		const struct ip *ip = &s->ips.ip[k];
-		const struct config_pool *p = config_pool_of(w->config, ip);
-		/* A second IP family is added from the pool of the first, as in MetalLB. */
-		bool added = s->ips.n == 2 && s->policy == ALLOC_PREFER_DUAL &&
-			     p == config_pool_of(w->config, &s->ips.ip[1 - k]);
-
-		if (set_has(s->owned, ip))
-			continue;
-		if (!p->auto_assign && !s->pool[0] && !added)
-			fail(w, "s%u got an IP from a pool without autoAssign", i);
-	}
-	set_add(s->owned, &s->ips);
 }
 
 /* Returns whether an IP is in two statuses that another controller wrote. A restart removes one. */
@@ -721,7 +726,7 @@ static bool has_foreign_duplicate(const struct slot slots[N_SLOTS])
 	return false;
 }
 
-static void check_all(struct sim *w, const struct slot before[N_SLOTS])
+static void check_all(const struct sim *w, struct slot before[N_SLOTS])
 {
 	for (unsigned i = 0; i < N_SLOTS; i++) {
 		const struct slot *s = &w->slots[i];
@@ -738,7 +743,6 @@ static void check_all(struct sim *w, const struct slot before[N_SLOTS])
 		    s->allocated.status != (s->ips.n > 0))
 			fail(w, "s%u has %zu IPs and the condition \"%s\"", i, s->ips.n,
 			     s->allocated.message);
-		check_gained(w, i);
 	}
 	check_counters(w);
 	if (strcmp(w->op, "restart") == 0 && !has_foreign_duplicate(before))
