@@ -101,9 +101,10 @@ def test_second_ip_with_a_router_that_connects(node):
     node.daemon()
     node.router.wait_route(node.pods, TIMEOUT)
     with routes_kept(node.router, node.pods):
-        node.ns.ip(f"address add {second}/24 dev {node.cell.interface}")
+        # FRR may connect before it has read all options, so the neighbor is configured before its IP exists.
         lines = (f"neighbor {second} {option}" for option in (f"remote-as {node.cell.my_asn}", "timers connect 1", *options))
         node.router.vtysh("configure terminal", f"router bgp {ASN}", *lines, "address-family ipv4 unicast", f"neighbor {second} activate")
+        node.ns.ip(f"address add {second}/24 dev {node.cell.interface}")
         time.sleep(5)
         node.peer(source=second)
         assert node.router.wait_route(node.cell.prefixes[0], TIMEOUT)["next_hops"] == {second}
