@@ -318,9 +318,9 @@ static const char *session_fix(const struct checker *d, const struct bgp_session
 	if (bgp_session_is_unresolved(o))
 		return "correct the node, or exclude it with spec.nodeSelectors";
 	if (strcmp(o->reason, BGP_REASON_FOREIGN_SESSION) == 0)
-		return "give each node a second IP, add it as a passive neighbor on the router, "
-		       "and select it with spec.sourceAddressFrom; or let the other daemon "
-		       "advertise the VIPs";
+		return "give each node a second IP after adding it to the router as a passive "
+		       "neighbor, and select it with spec.sourceAddressFrom; or let the other "
+		       "daemon advertise the VIPs";
 	if (strcmp(o->reason, BGP_REASON_PREFIX_LIMIT) == 0)
 		return "raise the router's prefix limit for the nodes, and then clear the sessions "
 		       "on the router";
