@@ -198,6 +198,7 @@ static bool start_webhook(struct program *p, struct err *err)
 		.serve_only = is_follower(o),
 		.fail_open = o->webhook_fail_open,
 		.conversion = o->conversion_webhook,
+		.await_configuration = o->await_webhook_configuration,
 		.owner = o->owner,
 		.port = (uint16_t)o->webhook_port,
 		.tls = &p->tls,

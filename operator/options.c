@@ -56,6 +56,8 @@ static const struct flag table[] = {
 	 "garbage collected; default: the Namespace"},
 	{"conversion-webhook", NULL, "true", FLAG_BOOL, AT(conversion_webhook),
 	 "register the webhook that converts between the versions of BGPPeer"},
+	{"await-webhook-configuration", NULL, "false", FLAG_BOOL, AT(await_webhook_configuration),
+	 "give the installer 60 s after startup to create the ValidatingWebhookConfiguration"},
 	{"cert-service-name", NULL, "metallb-webhook-service", FLAG_STRING, AT(cert_service_name),
 	 "name of the webhook Service"},
 	{"cert-dir", NULL, "/tmp/k8s-webhook-server/serving-certs", FLAG_STRING, AT(cert_dir),

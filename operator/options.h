@@ -29,7 +29,7 @@ struct options {
 	const char *pprof; /* accepted for compatibility; there is no Go profiler */
 	enum webhook_mode webhook_mode;
 	const char *webhook_policy_text;
-	bool webhook_fail_open, conversion_webhook;
+	bool webhook_fail_open, conversion_webhook, await_webhook_configuration;
 	const char *owner; /* a ClusterRole; "" = the Namespace */
 	/* The Deployment that serves the webhooks; "" = the operator's own Deployment. */
 	const char *webhook_deployment;

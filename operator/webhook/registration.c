@@ -20,6 +20,11 @@
  * writes.
  */
 #define RESTORE_DELAY (10 * USEC_PER_SEC)
+/*
+ * How long the installer has to create the ValidatingWebhookConfiguration. Helm creates it after
+ * the Deployments, and fails if the operator was faster.
+ */
+#define INSTALLER_TIMEOUT (60 * USEC_PER_SEC)
 
 /* ---- trusted CA bundle ---- */
 
@@ -58,6 +63,9 @@ static bool update_trusted_bundle(struct registration *r, const struct registrat
 
 bool registration_observe(struct registration *r, const struct registration_input *in)
 {
+	if (!r->started_at)
+		r->started_at = in->now;
+	r->configuration_seen |= in->configuration != NULL;
 	r->server_was_ready |= json_int_at(in->server, "status", "readyReplicas") > 0;
 	return update_trusted_bundle(r, in);
 }
@@ -96,6 +104,12 @@ static bool is_scaled_down(struct registration *r, const struct registration_inp
 	else if (r->scaled_down_since == 0)
 		r->scaled_down_since = in->now;
 	return r->scaled_down_since > 0 && in->now - r->scaled_down_since >= UNREGISTER_DELAY;
+}
+
+static bool is_awaiting_installer(const struct registration *r, const struct registration_input *in)
+{
+	return in->options->await_configuration && !r->configuration_seen &&
+	       in->now - r->started_at < INSTALLER_TIMEOUT;
 }
 
 static bool may_write(const struct registration *r, const struct registration_input *in)
@@ -226,7 +240,7 @@ void registration_next(struct registration *r, const struct registration_input *
 	r->unregistering = no_server && is_ours(in->configuration);
 	if (r->unregistering)
 		unregister(r, in, request);
-	if (no_server || r->stopping || !in->ca_bundle)
+	if (no_server || r->stopping || !in->ca_bundle || is_awaiting_installer(r, in))
 		return;
 	if (in->configuration) {
 		r->restore_at = in->now + RESTORE_DELAY;

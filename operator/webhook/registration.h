@@ -40,6 +40,8 @@ struct registration {
 	 */
 	bool unregistering, established;
 	bool server_was_ready;    /* the webhook Deployment has had a ready pod since startup */
+	bool configuration_seen;  /* the configuration has existed since startup */
+	usec_t started_at;        /* time of the first observation */
 	usec_t owner_poll_at;     /* earliest time to fetch the owner again */
 	usec_t scaled_down_since; /* when the webhook Deployment lost its replicas, or 0 */
 	usec_t restore_at;        /* earliest time to create a missing registration */
@@ -58,8 +60,8 @@ struct registration {
 
 void registration_fini(struct registration *r);
 /*
- * Updates `trusted` and `server_was_ready`, on the leader and on standby replicas alike. Returns
- * true if `trusted` changed.
+ * Updates `trusted` and the other observations, on the leader and on standby replicas alike. Call
+ * it before registration_next(). Returns true if `trusted` changed.
  */
 bool registration_observe(struct registration *r, const struct registration_input *in);
 /*

@@ -33,6 +33,8 @@ struct webhook_options {
 	bool fail_open; /* Register every webhook with failurePolicy Ignore. */
 	/* Register the BGPPeer conversion webhook; if false, remove an existing registration. */
 	bool conversion;
+	/* The installer creates the ValidatingWebhookConfiguration, and fails if it exists. */
+	bool await_configuration;
 	/* The ClusterRole that owns the ValidatingWebhookConfiguration, or "" for the Namespace. */
 	const char *owner;
 	uint16_t port;

@@ -182,6 +182,23 @@ def test_install_uninstall_and_install_under_another_name(cluster, tmp_path):
     cluster.kubectl("-n", SYSTEM, "annotate", "ipaddresspool", "pool", "writable=true")
 
 
+@pytest.mark.parametrize("rbac", ["chart", "separate"])
+def test_webhook_configuration_created_last(cluster, rbac):
+    """Helm creates the ValidatingWebhookConfiguration after the Deployments, and fails if it already exists."""
+    kind = "ValidatingWebhookConfiguration"
+    objects = chart.objects(chart.run())
+    if rbac == "separate":
+        objects = [obj for obj in objects if "Role" in obj["kind"]] + chart.objects(chart.run("--set", "rbac.create=false"))
+    (configuration,) = (obj for obj in objects if obj["kind"] == kind)
+    cluster.kubectl("create", "namespace", SYSTEM)
+    others = [obj for obj in objects if obj is not configuration]
+    cluster.kubectl("apply", "--server-side", "-f", "-", stdin=json.dumps({"apiVersion": "v1", "kind": "List", "items": others}))
+    shell(cluster, f"kubectl -n {SYSTEM} wait deployment --all --for=condition=Available --timeout=60s")
+    time.sleep(5)  # Long enough for an operator that does not wait to create the object.
+    cluster.kubectl("create", "-f", "-", stdin=json.dumps(configuration))
+    cluster.wait_for(lambda: is_registered(cluster), 30, "the webhooks to be registered")
+
+
 def assert_reapplying_changes_nothing(cluster, arguments):
     def generations():
         return shell(cluster, f"kubectl -n {SYSTEM} get daemonset,deployment,crd -o jsonpath={{.items[*].metadata.generation}}")

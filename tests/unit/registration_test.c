@@ -329,6 +329,34 @@ static void test_deleted_configuration_is_restored_after_a_delay(void **state)
 	assert_state(f, "Ignore", "Webhook");
 }
 
+static void test_installer_creates_the_configuration(void **state)
+{
+	struct fixture *f = *state;
+
+	f->options.await_configuration = true;
+	run_after(f, 0);
+	run_after(f, 10 * SECOND);
+	assert_int_equal(f->writes, 0);
+	set_object(&f->in.configuration, "{'metadata':{}}");
+	establish(f);
+	/* A deletion does not restart the wait for the installer. */
+	set_object(&f->in.configuration, NULL);
+	run_after(f, 10 * SECOND);
+	assert_state(f, "Ignore", "Webhook");
+}
+
+static void test_installer_never_creates_the_configuration(void **state)
+{
+	struct fixture *f = *state;
+
+	f->options.await_configuration = true;
+	run_after(f, 0);
+	run_after(f, 60 * SECOND - 1);
+	assert_int_equal(f->writes, 0);
+	run_after(f, 1);
+	assert_state(f, "Ignore", "None");
+}
+
 static void assert_owner(const struct fixture *f, const char *kind, const char *uid)
 {
 	struct json_object *owner;
@@ -535,6 +563,8 @@ int main(void)
 		TEST(test_preconditions),
 		TEST(test_former_leader_leaves_the_crd_alone),
 		TEST(test_deleted_configuration_is_restored_after_a_delay),
+		TEST(test_installer_creates_the_configuration),
+		TEST(test_installer_never_creates_the_configuration),
 		TEST(test_restored_only_while_the_owner_exists),
 		TEST(test_match_conditions),
 		TEST(test_api_server_without_match_conditions),

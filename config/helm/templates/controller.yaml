@@ -44,6 +44,7 @@ spec:
             {{- end }}
             {{- /* A conversion webhook is part of the CRD, and would therefore outlive the release. */}}
             - --conversion-webhook=false
+            - --await-webhook-configuration=true
             {{- if .Values.markPodsNotReady }}
             - --mark-pods-not-ready=true
             {{- end }}
