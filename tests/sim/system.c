@@ -164,7 +164,7 @@ static void event_dispatch(struct sim *s, struct event *e)
 	}
 	e->handler(s, e);
 	if (e->incarnation && e->to < NODES_MAX)
-		node_wake(s, e->to);
+		node_received(s, e->to);
 	else if (e->incarnation)
 		operator_wake(s, e->to);
 	event_free(e);

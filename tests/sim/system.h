@@ -70,6 +70,7 @@ struct speaker_sim {
 	struct writer_fsm *status_writer;
 	usec_t keys_at; /* when the speaker next reads the mounted gossip keys */
 	usec_t due;
+	usec_t cpu_time; /* spent in the current event loop iteration */
 	/*
 	 * The speaker watches full Node objects instead of rows in the API server's Table format.
 	 */
@@ -104,6 +105,11 @@ struct host {
 	usec_t started;
 	usec_t stalled_until; /* The process does not run before this time. */
 	usec_t paused_until;  /* The kernel does not run before this time either. */
+	/*
+	 * The speaker gets 1/slowdown of a core, so it stalls after each event loop iteration for
+	 * that multiple of the iteration's CPU time. With 0, its work takes no time.
+	 */
+	unsigned slowdown;
 	bool terminating, deleted;
 	/* At the next speaker start, turn heartbeats on if they were off, and vice versa. */
 	bool switch_version;
@@ -178,6 +184,8 @@ struct sim {
 	void (*check)(struct sim *s); /* Called after every event to check the invariants. */
 	/* Called when a speaker emits an Event. */
 	void (*on_event)(struct sim *s, unsigned node, const struct outbox_item *item);
+	/* Called when a gratuitous ARP of a node reaches the client. */
+	void (*on_announcement)(struct sim *s, unsigned node, const struct ip *vip);
 	/* Called before an object changes. `now` is NULL for a deletion. */
 	void (*on_object_change)(struct sim *s, enum api_kind kind, struct json_object *old,
 				 struct json_object *now);
@@ -327,7 +335,10 @@ void node_pause(struct sim *s, unsigned i, usec_t time);
 void node_terminate(struct sim *s, unsigned i, bool deleted);
 /* Returns whether node i is powered on and has a speaker that is not stalled. */
 bool node_is_running(const struct sim *s, unsigned i);
-void node_wake(struct sim *s, unsigned i); /* Runs the speaker's event loop until idle. */
+/* Runs the speaker's event loop until idle, or for one iteration if the host has a slowdown. */
+void node_wake(struct sim *s, unsigned i);
+/* Lets the speaker of node i react to an event that it has just received. */
+void node_received(struct sim *s, unsigned i);
 /* Returns the node IP of node i: 10.0.0.(i+1). */
 struct ip node_ip(unsigned i);
 /* Event handler that passes a received Ethernet frame to the speaker of node e->to. */

@@ -1,7 +1,7 @@
 /*
  * Failover scenarios, evaluated by what a client can reach. system_failover.c builds the cluster
- * and checks expectations; system_scenarios.c and system_no_move.c inject the faults. Sets of nodes
- * are bit sets.
+ * and checks expectations; system_scenarios.c, system_no_move.c and system_slow.c inject the
+ * faults. Sets of nodes are bit sets.
  *
  * A VIP is served if a new ARP request and the client's ARP cache lead to the same working node,
  * and all BGP next hops work. Every VIP is pinned (must stay on its owner) until a scenario unpins
@@ -72,7 +72,8 @@ struct failover_scenario {
 };
 
 /* The scenarios of each file. An entry without a name ends the array. */
-extern const struct failover_scenario failover_scenarios[], no_move_scenarios[];
+extern const struct failover_scenario failover_scenarios[], no_move_scenarios[],
+	slow_scenarios[];
 
 /* Starts a cluster and runs it until it is idle. Release the result with trial_free(). */
 struct trial *trial_start(const struct failover_scenario *scenario, unsigned seed, bool trace);

@@ -249,6 +249,8 @@ static void client_recv_arp(struct sim *s, unsigned network, const struct arp_pa
 	unsigned sender = arp->sender_mac.b[5] - 1u;
 	char text[IP_STR_MAX];
 
+	if (s->on_announcement && ip_eq(&arp->sender_ip, &arp->target_ip))
+		s->on_announcement(s, sender, &arp->sender_ip);
 	for (size_t k = 0; k < s->n_client; k++) {
 		struct client_entry *entry = &s->client[k];
 

@@ -18,6 +18,11 @@
 #define SIM_HEARTBEAT_PORT 7947
 /* Maximum event loop iterations without the clock advancing. */
 #define ITERATIONS_MAX 1000
+/* The CPU time of a slow speaker's work in microseconds, and its frames per iteration. */
+#define CPU_PER_SERVICE      40
+#define CPU_PER_PACKET       15
+#define CPU_PER_EVENT        5
+#define FRAMES_PER_ITERATION 256
 
 static unsigned node_of(const struct ip *ip)
 {
@@ -282,11 +287,12 @@ static void drain_responder(struct sim *s, unsigned i, struct speaker_sim *p)
 {
 	struct responder_probe result;
 	struct responder_group group;
+	size_t budget = s->nodes[i].slowdown ? FRAMES_PER_ITERATION : SIZE_MAX;
 	struct l2_frame frame;
 
 	while (responder_group_next(p->responder, &group))
 		;
-	while (responder_output(p->responder, s->now, &frame))
+	while (budget-- > 0 && responder_output(p->responder, s->now, &frame))
 		frame_send(s, i, frame.ifindex, frame.data, frame.len);
 	while (responder_probe_next(p->responder, &result))
 		plan_handle_probe(p->plan, &result, s->now);
@@ -386,6 +392,29 @@ static void keys_mount(struct sim *s, unsigned i)
 	p->keys_at = s->now + KEY_POLL_INTERVAL;
 }
 
+/* A slow speaker reads all the events that have queued up before it runs its next iteration. */
+void node_received(struct sim *s, unsigned i)
+{
+	struct speaker_sim *p = s->nodes[i].speaker;
+
+	if (!s->nodes[i].slowdown) {
+		node_wake(s, i);
+		return;
+	}
+	p->cpu_time += CPU_PER_EVENT;
+	p->due = s->now;
+}
+
+/* Stalls a slow speaker for the work that it has done since `before`. */
+static void iteration_charge(struct sim *s, struct host *n, const struct work *before)
+{
+	uint64_t work = (n->work.plans - before->plans) * CPU_PER_SERVICE +
+			(n->work.packets - before->packets) * CPU_PER_PACKET;
+
+	n->stalled_until = s->now + (n->speaker->cpu_time + (usec_t)work) * n->slowdown;
+	n->speaker->cpu_time = 0;
+}
+
 void node_wake(struct sim *s, unsigned i)
 {
 	struct speaker_sim *p = s->nodes[i].speaker;
@@ -393,6 +422,7 @@ void node_wake(struct sim *s, unsigned i)
 	if (!node_is_running(s, i))
 		return;
 	uint64_t updates = plan_stats(p->plan).updates;
+	const struct work before = s->nodes[i].work;
 	unsigned iterations = 0, changes;
 
 	if (p->keys_at <= s->now)
@@ -413,12 +443,16 @@ void node_wake(struct sim *s, unsigned i)
 		more = drain_gossip(s, i, p);
 		more |= drain_health(s, i, p);
 		more |= plan_deadline(p->plan) <= s->now;
+		if (s->nodes[i].slowdown)
+			break;
 	}
 	requests_send(s, i, p);
 	outbox_drain(s, i, p);
 	p->full_nodes = plan_wants_full_nodes(p->plan);
 	s->nodes[i].work.plans += plan_stats(p->plan).updates - updates;
 	s->nodes[i].work.wakeups++;
+	if (s->nodes[i].slowdown)
+		iteration_charge(s, &s->nodes[i], &before);
 	changes = plan_take_changes(p->plan);
 	if (changes & PLAN_LABELS)
 		label_watches_set(s, i, plan_label_keys(p->plan));
