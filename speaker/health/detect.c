@@ -175,6 +175,11 @@ void peer_replied(struct health *h, struct peer *p, usec_t now)
 	peer_schedule(h, p, now);
 }
 
+void peer_await_ack(struct health *h, struct peer *p)
+{
+	timer_set(h, p, p->session.retransmit_at);
+}
+
 void peer_verify(struct health *h, struct peer *p, bool confirmed)
 {
 	usec_t suspect = SUSPECT_AFTER(h->cfg.timeout);
@@ -201,7 +206,7 @@ unsigned peer_unheard_flag(const struct health *h, const struct peer *p)
 	return h->cut_off || p->poll.silence > POLL_AFTER(h->cfg.timeout) ? HEARTBEAT_UNHEARD : 0;
 }
 
-static void poll_send(struct health *h, struct peer *p)
+static void poll_send(struct health *h, struct peer *p, usec_t now)
 {
 	const struct poll *poll = &p->poll;
 	bool expired = poll->silence >= h->cfg.timeout;
@@ -220,7 +225,7 @@ static void poll_send(struct health *h, struct peer *p)
 		session_send(h, p,
 			     HEARTBEAT_REPLY | peer_unheard_flag(h, p) |
 				     (late || poll->sent ? HEARTBEAT_FALLBACK : 0),
-			     escalate);
+			     escalate, now);
 	if (!late && !lacks_speaker(p) && p->node.state != NODE_GOSSIP_ONLY)
 		return;
 	if (p->node.state != NODE_DOWN)
@@ -297,7 +302,7 @@ void peer_timer(struct health *h, struct peer *p, usec_t now)
 		peer_replied(h, p, now);
 		return;
 	}
-	poll_send(h, p);
+	poll_send(h, p, now);
 	poll->sent++;
 	timer_set(h, p,
 		  poll->silence < timeout ? now + step - poll->silence % step

@@ -314,7 +314,7 @@ static void heartbeats_send(struct health *h, usec_t now)
 		ports_check(h, p, now);
 		if (!node_is_active(p->node.state))
 			continue;
-		session_send(h, p, peer_unheard_flag(h, p), false);
+		session_send(h, p, peer_unheard_flag(h, p), false, now);
 		if (p->session.udp_missed > 0)
 			output_add(h, HEALTH_OUT_ECHO)->addr = p->node.addr;
 	}

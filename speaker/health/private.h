@@ -30,6 +30,8 @@ struct session {
 	uint64_t challenge, response;
 	uint64_t applied; /* We have the peer's records up to this sequence number. */
 	uint64_t acked;   /* The peer has our records up to this sequence number. */
+	uint64_t sent;    /* Our last message carried the records up to this sequence number. */
+	usec_t retransmit_at; /* when to repeat that message unless it is acknowledged */
 	bool complete;    /* All records of this session have arrived at least once. */
 	struct gsp_peer_keys keys;
 	struct link_peer link;
@@ -137,6 +139,8 @@ unsigned peer_unheard_flag(const struct health *h, const struct peer *p);
 
 /* Records a reply from the peer, ends the running poll and schedules the next poll. */
 void peer_replied(struct health *h, struct peer *p, usec_t now);
+/* Moves the next poll to the time at which the unacknowledged records are retransmitted. */
+void peer_await_ack(struct health *h, struct peer *p);
 /*
  * Polls the peer at the next tick. If `confirmed` is set, other nodes have reported the peer as
  * silent, and the poll times out sooner.
@@ -164,7 +168,7 @@ bool peer_expects_heartbeats(const struct health *h, const struct peer *p);
  * Queues a heartbeat with the records that the peer has not acknowledged. `flags` are enum
  * heartbeat_flag bits. `broadcast` requests an additional, rate-limited Ethernet broadcast.
  */
-void session_send(struct health *h, struct peer *p, unsigned flags, bool broadcast);
+void session_send(struct health *h, struct peer *p, unsigned flags, bool broadcast, usec_t now);
 
 /* records.c */
 

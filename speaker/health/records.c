@@ -243,7 +243,7 @@ void records_compact(struct health *h)
 	}
 	h->session = random_id(h);
 	for (size_t i = 0; i < h->n_ring; i++)
-		h->ring[i]->session.acked = 0;
+		h->ring[i]->session.acked = h->ring[i]->session.sent = 0;
 }
 
 void health_publish(struct health *h, enum record_type type, const char *key, const void *value,

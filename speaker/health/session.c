@@ -109,33 +109,73 @@ static const struct ip *relay_next(const struct health *h, struct peer *target)
 	return NULL;
 }
 
-void session_send(struct health *h, struct peer *p, unsigned flags, bool broadcast)
+/* Chooses the paths for a message, and sends it. */
+static void message_send(struct health *h, struct peer *p, struct heartbeat *m, bool broadcast)
 {
 	static const struct link_peer all_links;
 	const struct session *s = &p->session;
+	bool late_poll = m->flags & HEARTBEAT_FALLBACK;
 	struct fallback fallback = {0};
-	struct heartbeat m = message_for(h, p, flags);
-	uint8_t records[HEARTBEAT_MAX];
-	struct wr w = wr_init(records, heartbeat_capacity(&m));
 
-	if (s->acked < h->head)
-		m.flags |= HEARTBEAT_REPLY;
 	if (s->udp_missed > 0)
-		m.flags |= HEARTBEAT_FALLBACK;
-	m.base = m.last = s->acked;
-	if (s->id && p->poll.silence < h->cfg.timeout)
-		m.last = records_write(h, m.base, &w);
-	m.records = rd_init(records, wr_len(&w));
-	bool wanted = s->wants_fallback || m.flags & HEARTBEAT_FALLBACK;
+		m->flags |= HEARTBEAT_FALLBACK;
+	bool wanted = s->wants_fallback || m->flags & HEARTBEAT_FALLBACK;
 
 	if (broadcast && h->broadcasts++ < BROADCASTS_MAX)
 		fallback.link = &all_links;
 	else if (wanted && s->link.ifindex)
 		fallback.link = &s->link;
 	/* Every node polls a peer that is down, so the relays get only a few of these polls. */
-	if (wanted && (broadcast || p->node.state != NODE_DOWN || !(flags & HEARTBEAT_FALLBACK)))
+	if (wanted && (broadcast || p->node.state != NODE_DOWN || !late_poll))
 		fallback.relay = relay_next(h, p);
-	transmit(h, p, &m, fallback);
+	transmit(h, p, m, fallback);
+}
+
+void session_send(struct health *h, struct peer *p, unsigned flags, bool broadcast, usec_t now)
+{
+	struct session *s = &p->session;
+	struct heartbeat m = message_for(h, p, flags);
+	uint8_t records[HEARTBEAT_MAX];
+	struct wr w = wr_init(records, heartbeat_capacity(&m));
+
+	if (s->acked < h->head)
+		m.flags |= HEARTBEAT_REPLY;
+	m.base = m.last = s->acked;
+	if (s->id && p->poll.silence < h->cfg.timeout)
+		m.last = records_write(h, m.base, &w);
+	m.records = rd_init(records, wr_len(&w));
+	s->sent = m.last;
+	s->retransmit_at = now + POLL_INTERVAL(h->cfg.timeout);
+	message_send(h, p, &m, broadcast);
+}
+
+/* Sends a reply that carries no records and requests no reply in turn. */
+static void ack_send(struct health *h, struct peer *p)
+{
+	struct heartbeat m = message_for(h, p, 0);
+
+	m.base = m.last = p->session.acked;
+	m.records = rd_init("", 0);
+	message_send(h, p, &m, false);
+}
+
+/*
+ * Continues the exchange after a message. Records are sent when the previous ones are acknowledged,
+ * and repeated only by a timer. Repeating them for a duplicate acknowledgment would double the
+ * traffic with every late reply (RFC 1123, section 4.2.3.1).
+ */
+static void message_answer(struct health *h, struct peer *p, const struct heartbeat *m, usec_t now)
+{
+	const struct session *s = &p->session;
+
+	if (s->acked < h->head && s->acked >= s->sent) {
+		peer_timer(h, p, now);
+		return;
+	}
+	if (s->acked < h->head)
+		peer_await_ack(h, p);
+	if (m->flags & HEARTBEAT_REPLY)
+		ack_send(h, p);
 }
 
 /*
@@ -208,7 +248,7 @@ static void message_accept(struct health *h, struct peer *p, struct heartbeat *m
 	if (m->flags & HEARTBEAT_UNHEARD) {
 		h->unheard = true;
 		/* The link on which the message arrived may be unable to send. */
-		session_send(h, p, HEARTBEAT_REPLY, node_is_active(p->node.state));
+		session_send(h, p, HEARTBEAT_REPLY, node_is_active(p->node.state), now);
 		return;
 	}
 	if (follows_interruption(h, p, now))
@@ -218,10 +258,7 @@ static void message_accept(struct health *h, struct peer *p, struct heartbeat *m
 	h->peer_has_ip |= (m->flags & HEARTBEAT_HAS_IP) != 0;
 	records_apply(h, p, m, now);
 	peer_replied(h, p, now);
-	if (s->acked < h->head)
-		peer_timer(h, p, now);
-	else if (m->flags & HEARTBEAT_REPLY)
-		session_send(h, p, 0, false);
+	message_answer(h, p, m, now);
 	/* Neighbors synchronize their heartbeats, so that a node wakes up once per interval. */
 	if (h->heartbeat_at - now < interval / 4)
 		h->heartbeat_at = now;
