@@ -1,4 +1,4 @@
-add_library(health_core STATIC checks.c detect.c fsm.c health.c icmp.c link_state.c records.c report.c
+add_library(health_core STATIC checks.c detect.c fsm.c health.c icmp.c link_state.c records.c resync.c report.c
   session.c tcp.c wire.c)
 target_link_libraries(health_core PUBLIC gossip_core layer2_core links_core PkgConfig::JSONC)
 

@@ -48,6 +48,8 @@ static void transition(struct health *h, struct peer *p, enum node_event event, 
 	p->node.since = now;
 	if (to == NODE_GOSSIP_ONLY)
 		p->node.joined_at = 0;
+	if (to == NODE_DOWN || to == NODE_GOSSIP_ONLY)
+		resync_peer_done(h, p);
 	if (p != &h->self) {
 		h->n_in_state[from]--;
 		h->n_in_state[to]++;
@@ -133,8 +135,12 @@ static void peer_schedule(struct health *h, struct peer *p, usec_t now)
 {
 	usec_t due = now + background_interval(h, p, now);
 
-	if (node_is_active(p->node.state))
-		due = p->node.watched ? now + POLL_AFTER(h->cfg.timeout) : USEC_NEVER;
+	if (p->resync_requests > 0)
+		due = now + POLL_INTERVAL(h->cfg.timeout);
+	else if (node_is_active(p->node.state) && p->node.watched)
+		due = now + POLL_AFTER(h->cfg.timeout);
+	else if (node_is_active(p->node.state) && !p->node.busy)
+		due = USEC_NEVER; /* Only a poll shows when a busy peer has become idle. */
 	else if (p->node.state == NODE_GOSSIP_ONLY && p->node.gossip == GOSSIP_ALIVE &&
 		 !peer_expects_heartbeats(h, p))
 		due = USEC_NEVER;
@@ -160,8 +166,10 @@ static void polls_restart(struct health *h)
 /* Records that packets pass in both directions between this node and some peer. */
 static void contact_confirm(struct health *h, usec_t now)
 {
-	if (h->cut_off)
+	if (h->cut_off) {
 		polls_restart(h);
+		resync_begin(h, true);
+	}
 	h->heard_at = now;
 	h->unheard = false;
 	connectivity_set(h, &h->cut_off, false);
@@ -298,15 +306,17 @@ void peer_timer(struct health *h, struct peer *p, usec_t now)
 			connectivity_set(h, &h->cut_off, true);
 		peer_event(h, p, NODE_EV_OVERDUE, now);
 	}
+	resync_peer_polled(h, p);
 	if (poll->silence >= timeout && poll_expire(h, p, now)) {
 		peer_replied(h, p, now);
 		return;
 	}
 	poll_send(h, p, now);
 	poll->sent++;
-	timer_set(h, p,
-		  poll->silence < timeout ? now + step - poll->silence % step
-					  : now + background_interval(h, p, now));
+	if (poll->silence < timeout || p->resync_requests > 0)
+		timer_set(h, p, now + step - poll->silence % step);
+	else
+		timer_set(h, p, now + background_interval(h, p, now));
 }
 
 /* ---- replies other than heartbeats ---- */

@@ -110,6 +110,7 @@ static void peer_remove(struct health *h, size_t i)
 	struct peer *p = h->ring[i];
 
 	health_publish_key(h, RECORD_VOTE, p->node.name, false);
+	resync_peer_done(h, p);
 	deadlines_set(&h->timers, &p->timer, USEC_NEVER);
 	table_del(&h->peers, p->node.name);
 	memmove(&h->ring[i], &h->ring[i + 1], (--h->n_ring - i) * sizeof(struct peer *));
@@ -299,13 +300,24 @@ static void ports_check(struct health *h, struct peer *p, usec_t now)
 				 (no_gossip || p->gossip_tcp_only));
 }
 
+void interruption_note(struct health *h)
+{
+	resync_begin(h, false);
+	connectivity_set(h, &h->interrupted, true);
+}
+
+bool heartbeats_are_overdue(const struct health *h, usec_t now)
+{
+	return h->n_watched > 0 && now - h->heartbeat_at >= POLL_AFTER(h->cfg.timeout);
+}
+
 static void heartbeats_send(struct health *h, usec_t now)
 {
 	bool no_ip = h->intervals_without_ip + 1 >= ISOLATED_INTERVALS;
 
 	/* A peer may have taken over during this pause, and may not be alive to say so. */
-	if (h->n_watched > 0 && now - h->heartbeat_at >= POLL_AFTER(h->cfg.timeout))
-		connectivity_set(h, &h->interrupted, true);
+	if (heartbeats_are_overdue(h, now))
+		interruption_note(h);
 	h->heartbeat_at = now + HEARTBEAT_INTERVAL(h->cfg.timeout);
 	h->broadcasts = 0;
 	for (size_t i = 0; i < h->n_watched; i++) {
@@ -384,6 +396,11 @@ void health_set_status(struct health *h, struct node_status status, usec_t now)
 	wr_u16(&w, (uint16_t)status.flags);
 	health_publish(h, RECORD_STATUS, "", value, sizeof(value));
 	peer_apply_status(h, &h->self, now);
+}
+
+void health_set_busy(struct health *h, bool busy)
+{
+	h->busy = busy;
 }
 
 /* ---- queries ---- */

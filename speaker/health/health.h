@@ -79,6 +79,8 @@ struct health_node {
 	struct node_status status;
 	bool returning; /* The node was Down, and has not been Up or lost its speaker since. */
 	bool verified;  /* The node had none of FAULTS_CHECKS when its speaker was last ready. */
+	/* As of its last message, the peer had a backlog of elections or records still to send. */
+	bool busy;
 	enum gossip_state gossip;
 	bool watched;     /* The local speaker monitors the node directly, as a ring neighbor. */
 	bool udp_blocked; /* The node's heartbeats do not arrive over UDP. */
@@ -106,7 +108,7 @@ struct health_observer {
 			  const char *key, struct rd value);
 	/*
 	 * Called when the set of monitored peers, their blocked ports, or the result of
-	 * health_is_isolated() or health_is_cut_off() may have changed.
+	 * health_is_isolated(), health_is_cut_off() or health_is_resyncing() may have changed.
 	 */
 	void (*on_connectivity)(void *user);
 	void *user;
@@ -182,6 +184,15 @@ void health_poll(struct health *h, const char *name, usec_t now);
 
 /* Publishes this node's phase, faults and flags, and updates this node's state accordingly. */
 void health_set_status(struct health *h, struct node_status status, usec_t now);
+/* Sets whether this node has a backlog of elections. Each message reports it; none is sent for it. */
+void health_set_busy(struct health *h, bool busy);
+/*
+ * Starts a resync: an exchange with every peer, in which the peer acknowledges the records that
+ * this node has published so far, and this node receives all of the peer's. A peer that leaves the
+ * requests of a whole timeout unanswered is skipped. The engine also starts a resync by itself
+ * whenever the peers may have declared this node down.
+ */
+void health_resync(struct health *h);
 /* Publishes a record, or deletes it if `len` is 0. Key and value total at most RECORD_MAX bytes. */
 void health_publish(struct health *h, enum record_type type, const char *key, const void *value,
 		    size_t len);
@@ -289,6 +300,11 @@ bool health_is_cut_off(const struct health *h);
  * have declared this node down, or that this node has been paused for that long.
  */
 bool health_take_interruption(struct health *h);
+/*
+ * Reports whether a resync is running or about to start. Until it ends, a peer may own VIPs that
+ * this node takes for its own.
+ */
+bool health_is_resyncing(const struct health *h, usec_t now);
 /* Reports whether a peer has said that it does not hear this node, and none has replied since. */
 bool health_is_unheard(const struct health *h);
 /* Returns the failure detection timeout. */

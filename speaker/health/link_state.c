@@ -376,14 +376,22 @@ static bool find_ipv4(const void *h, const struct mac *mac, struct ip *out)
 	return false;
 }
 
+static bool is_resyncing(const void *user, usec_t now)
+{
+	return health_is_resyncing(user, now);
+}
+
 void link_state_update_responder(const struct health *h, struct responder *r, usec_t now)
 {
-	struct responder_peers peers = {health_is_cut_off(h),
-					health_is_unheard(h),
-					health_timeout(h),
-					is_peer_mac,
-					find_ipv4,
-					h};
+	struct responder_peers peers = {
+		.lost = health_is_cut_off(h),
+		.one_way = health_is_unheard(h),
+		.timeout = health_timeout(h),
+		.is_peer = is_peer_mac,
+		.find_ipv4 = find_ipv4,
+		.is_resyncing = is_resyncing,
+		.user = h,
+	};
 
 	responder_set_peers(r, &peers, now);
 }

@@ -1,6 +1,6 @@
 /*
  * State shared by health.c (members and the ring), detect.c (failure detection), session.c (the
- * message exchange) and records.c (record storage).
+ * message exchange), resync.c (catching up with all peers) and records.c (record storage).
  */
 #ifndef SPEAKER_HEALTH_PRIVATE_H
 #define SPEAKER_HEALTH_PRIVATE_H
@@ -65,6 +65,8 @@ struct peer {
 	 */
 	uint64_t paused_session;
 	usec_t paused_at;
+	/* how many more unanswered requests the resync sends to the peer; 0 if it does not wait */
+	unsigned resync_requests;
 	unsigned gossip_acks; /* gossip ping replies since the peer's last heartbeat */
 	bool listed, no_heartbeats, gossip_tcp_only;
 	struct ip gossip_addr;
@@ -99,6 +101,10 @@ struct health {
 	usec_t heard_at; /* when any peer last replied */
 	bool cut_off, unheard;
 	bool interrupted; /* See health_take_interruption(). */
+	bool busy;        /* See health_set_busy(). */
+
+	uint64_t resync_seq; /* the sequence number that the peers must acknowledge */
+	size_t n_resyncing;  /* peers for which the resync waits */
 
 	struct health_output *outputs;
 	size_t n_outputs, cap_outputs, next_output;
@@ -123,6 +129,11 @@ void peer_set_addr(struct health *h, struct peer *p, const struct ip *addr);
 
 /* Sets a flag that describes connectivity, and notifies the observer if the flag changes. */
 void connectivity_set(struct health *h, bool *flag, bool value);
+
+/* Notes a silence after which a neighbor may have declared this node down. */
+void interruption_note(struct health *h);
+/* Reports whether the periodic heartbeats are so late that this node must have been paused. */
+bool heartbeats_are_overdue(const struct health *h, usec_t now);
 
 /* detect.c */
 
@@ -169,6 +180,20 @@ bool peer_expects_heartbeats(const struct health *h, const struct peer *p);
  * heartbeat_flag bits. `broadcast` requests an additional, rate-limited Ethernet broadcast.
  */
 void session_send(struct health *h, struct peer *p, unsigned flags, bool broadcast, usec_t now);
+
+/* resync.c */
+
+/*
+ * Starts or restarts a resync. Peers that are Down take part only if `doubt_down` is set, because
+ * this node may have been the one that was unreachable.
+ */
+void resync_begin(struct health *h, bool doubt_down);
+/* Handles an accepted message, after its records. `complete` is set if none is outstanding. */
+void resync_peer_replied(struct health *h, struct peer *p, bool complete);
+/* Counts a request to the peer, and stops waiting for the peer after too many without a reply. */
+void resync_peer_polled(struct health *h, struct peer *p);
+/* Stops waiting for the peer. */
+void resync_peer_done(struct health *h, struct peer *p);
 
 /* records.c */
 

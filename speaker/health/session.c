@@ -46,6 +46,8 @@ static struct heartbeat message_for(struct health *h, const struct peer *p, unsi
 		.to_ip = p->node.addr,
 	};
 
+	if (h->busy)
+		m.flags |= HEARTBEAT_BUSY;
 	memcpy(m.from, h->self.node.name, strlen(h->self.node.name));
 	memcpy(m.to, p->node.name, strlen(p->node.name));
 	return m;
@@ -252,11 +254,17 @@ static void message_accept(struct health *h, struct peer *p, struct heartbeat *m
 		return;
 	}
 	if (follows_interruption(h, p, now))
-		connectivity_set(h, &h->interrupted, true);
+		interruption_note(h);
+	/* Without a majority, this node has probably taken VIPs that the peer's side has kept. */
+	if (p->node.state == NODE_DOWN && p->resync_requests == 0 &&
+	    health_quorum(h) != QUORUM_MAJORITY)
+		resync_begin(h, true);
 	peer_set_addr(h, p, &m->from_ip);
 	p->gossip_acks = 0;
 	h->peer_has_ip |= (m->flags & HEARTBEAT_HAS_IP) != 0;
 	records_apply(h, p, m, now);
+	p->node.busy = m->flags & HEARTBEAT_BUSY || s->applied != m->head;
+	resync_peer_replied(h, p, s->applied == m->head);
 	peer_replied(h, p, now);
 	message_answer(h, p, m, now);
 	/* Neighbors synchronize their heartbeats, so that a node wakes up once per interval. */

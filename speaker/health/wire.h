@@ -23,6 +23,7 @@ enum heartbeat_flag {
 	HEARTBEAT_FALLBACK = 2, /* The sender requests copies over Ethernet and through a relay. */
 	HEARTBEAT_HAS_IP = 4,   /* The sender currently reaches a third node over IP. */
 	HEARTBEAT_UNHEARD = 8,  /* The sender has not received the recipient's recent messages. */
+	HEARTBEAT_BUSY = 16,    /* The sender has a backlog of elections, so claims may follow. */
 };
 
 enum record_type {

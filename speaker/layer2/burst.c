@@ -89,11 +89,11 @@ void responder_defend_against_peer(struct responder *r, const struct address_cla
 usec_t responder_deadline(const struct responder *r)
 {
 	const struct deadline *d = deadlines_first(&r->deadlines);
-	const usec_t times[] = {probes_deadline(r->probes), reception_deadline(&r->reception),
+	const usec_t times[] = {probes_deadline(r->probes), reception_deadline(r),
 				inspection_deadline(r)};
-	usec_t first = d ? d->due : USEC_NEVER;
+	usec_t first = d && !r->held ? d->due : USEC_NEVER;
 
-	if (r->sending || r->n_requests > 0)
+	if ((r->sending && !r->held) || r->n_requests > 0)
 		return 0;
 	for (size_t i = 0; i < ARRAY_SIZE(times); i++)
 		if (times[i] < first)
@@ -211,10 +211,13 @@ static bool request_next(struct responder *r, struct l2_frame *out)
 
 bool responder_output(struct responder *r, usec_t now, struct l2_frame *out)
 {
+	r->held = responder_is_held(r, now);
 	reception_tick(r, now);
 	if (request_next(r, out) || inspection_output(r, now, out) ||
 	    probes_output(r->probes, r->links, r->n_links, now, out))
 		return true;
+	if (r->held)
+		return false;
 	for (;;) {
 		if (!r->sending) {
 			struct deadline *d = deadlines_first(&r->deadlines);

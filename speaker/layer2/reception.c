@@ -57,8 +57,12 @@ void reception_link_added(struct responder *r, unsigned ifindex, usec_t now)
 		link->ifindex = ifindex;
 		table_set_n(&t->links, &ifindex, sizeof(ifindex), link);
 	}
-	if (!r->peers.lost)
+	if (!r->peers.lost) {
+		/* The peers' first replies can be handled before the link's notification. */
+		if (responder_is_held(r, now))
+			link_mute(t, link, now);
 		return;
+	}
 	/* The kernel has to resolve the peers' MAC addresses again, and retries once per second. */
 	link->settled_at = now + LINK_SETTLE + r->peers.timeout;
 	if (link->muted_until != USEC_NEVER)
@@ -122,8 +126,8 @@ void reception_peers_changed(struct responder *r, usec_t now)
 
 		if (r->peers.lost && is_testable(&r->peers, link))
 			link_mute(t, link, USEC_NEVER);
-		else if (link->muted_until) /* until the claims of all peers have arrived */
-			link_mute(t, link, now + r->peers.timeout);
+		else if (link->muted_until) /* reception_tick() waits for the peers' claims. */
+			link_mute(t, link, now);
 	}
 	t->tested = r->peers.lost && t->n_muted > 0;
 }
@@ -180,7 +184,7 @@ void reception_tick(struct responder *r, usec_t now)
 {
 	struct reception *t = &r->reception;
 
-	if (reception_deadline(t) > now)
+	if (reception_deadline(r) > now)
 		return;
 	table_for_each (&t->links, e) {
 		struct link_test *test = e->value;
@@ -188,7 +192,7 @@ void reception_tick(struct responder *r, usec_t now)
 
 		if (link && test->muted_until == USEC_NEVER && t->request_at <= now)
 			probes_send(r, link, test);
-		if (!test->muted_until || test->muted_until > now)
+		if (!test->muted_until || test->muted_until > now || r->held)
 			continue;
 		link_mute(t, test, 0);
 		if (link)
@@ -198,17 +202,19 @@ void reception_tick(struct responder *r, usec_t now)
 		t->request_at = now + probe_interval(r, now);
 }
 
-usec_t reception_deadline(const struct reception *t)
+usec_t reception_deadline(const struct responder *r)
 {
+	const struct reception *t = &r->reception;
 	usec_t first = USEC_NEVER;
 
 	if (t->n_muted == 0)
 		return first;
 	table_for_each (&t->links, e) {
 		const struct link_test *link = e->value;
-		usec_t due = link->muted_until == USEC_NEVER ? t->request_at : link->muted_until;
+		bool testing = link->muted_until == USEC_NEVER;
+		usec_t due = testing ? t->request_at : link->muted_until;
 
-		if (link->muted_until && due < first)
+		if (link->muted_until && (testing || !r->held) && due < first)
 			first = due;
 	}
 	return first;

@@ -2,7 +2,8 @@
  * Tests whether this node can still receive on its links after it has lost all its peers. Such a
  * node takes over every VIP. If the node itself has failed, it would attract the clients of the
  * working owners. Each link is therefore muted, for announcements and replies alike, until
- * the link is shown to work and the peers have had time to reply. No I/O.
+ * the link is shown to work and the peers have had time to reply. If they do reply, the link stays
+ * muted until their claims have arrived. No I/O.
  */
 #ifndef SPEAKER_LAYER2_RECEPTION_H
 #define SPEAKER_LAYER2_RECEPTION_H
@@ -32,7 +33,7 @@ void reception_observe(struct responder *r, const struct link_peer *from, const 
 /* Queues the probes that are due, and announces a link's VIPs when it is no longer muted. */
 void reception_tick(struct responder *r, usec_t now);
 /* Returns when to call reception_tick(), or USEC_NEVER. */
-usec_t reception_deadline(const struct reception *t);
+usec_t reception_deadline(const struct responder *r);
 void reception_fini(struct reception *t);
 
 #endif

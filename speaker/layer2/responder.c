@@ -237,6 +237,11 @@ void responder_set_peers(struct responder *r, const struct responder_peers *peer
 		reception_peers_changed(r, now);
 }
 
+bool responder_is_held(const struct responder *r, usec_t now)
+{
+	return r->peers.is_resyncing && r->peers.is_resyncing(r->peers.user, now);
+}
+
 bool responder_probe_next(struct responder *r, struct responder_probe *out)
 {
 	return probes_next(r->probes, out);

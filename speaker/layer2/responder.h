@@ -156,6 +156,11 @@ struct responder_peers {
 	bool (*is_peer)(const void *user, const struct mac *mac);
 	/* Finds an IPv4 address of the peer's interface with this MAC address. */
 	bool (*find_ipv4)(const void *user, const struct mac *mac, struct ip *out);
+	/*
+	 * Reports whether the peers may own VIPs that the responder still has. Meanwhile, no VIP is
+	 * announced and no link is unmuted. Call responder_output() when this ends. May be NULL.
+	 */
+	bool (*is_resyncing)(const void *user, usec_t now);
 	const void *user; /* borrowed for as long as the responder gets input */
 };
 

@@ -50,6 +50,7 @@ struct responder {
 
 	struct probes *probes;
 	struct responder_peers peers;
+	bool held; /* peers.is_resyncing(), as of the last responder_output() */
 	struct reception reception;
 	struct inspection_test tests[INSPECTION_TESTS_MAX];
 
@@ -62,6 +63,8 @@ struct responder {
 
 struct address *responder_find_address(const struct responder *r, const struct ip *ip);
 const struct responder_link *responder_find_link(const struct responder *r, unsigned ifindex);
+/* Reports whether announcements must wait for the peers' claims; see struct responder_peers. */
+bool responder_is_held(const struct responder *r, usec_t now);
 /* Reports whether the VIP may be announced on the link. */
 bool address_allows(const struct address *addr, const struct responder_link *link);
 /* Reports whether the link supports ARP (for IPv4) or NDP (for IPv6). */

@@ -33,6 +33,7 @@ struct fitness {
 	enum impairment impairment;
 	bool in_subnet; /* The node has an IP in a subnet that contains the VIP. */
 	usec_t since;   /* when the node joined; see health_node.joined_at */
+	bool busy;      /* The node is active, and more of its claims may be on their way. */
 };
 
 struct candidate {

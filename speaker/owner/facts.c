@@ -169,11 +169,6 @@ static usec_t overdue_time(const struct update *u)
 	return better < 0 ? USEC_NEVER : earliest + better * CLAIM_SKEW;
 }
 
-usec_t vip_release_end(const struct vip *v)
-{
-	return v->since + CLAIM_WAIT;
-}
-
 /* ---- the facts of each situation ---- */
 
 static unsigned fact_if(bool holds, enum vip_fact fact)
@@ -255,7 +250,7 @@ static struct vip_facts situation_facts(const struct update *u, enum vip_situati
 	case SITUATION_OWNER:
 		return chosen ? none : fact_from(u, move_time(u), FACT_MAY_MOVE);
 	case SITUATION_RELEASING:
-		return fact_from(u, vip_release_end(u->v), FACT_OVERDUE);
+		return fact_from(u, u->v->release_end, FACT_OVERDUE);
 	case SITUATION_ELECTED:
 		break;
 	}

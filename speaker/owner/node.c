@@ -17,6 +17,7 @@ struct fitness vip_assess(const struct health *h, const struct health_node *node
 	struct fitness f = {presence_of(h, node), delivery, link_state_in_subnet(node, ip),
 			    node->joined_at};
 
+	f.busy = f.presence == PRESENCE_ACTIVE && node->busy;
 	/* A silent node would not learn that its VIPs have moved, so its health must not count. */
 	if (f.presence == PRESENCE_SILENT)
 		f.impairment = IMPAIRED_NOT;

@@ -106,21 +106,22 @@ static int strength(enum vip_state state)
 }
 
 /* Reports whether `c` is the claim of a proxy whose owner has returned with a claim of its own. */
-static bool is_relieved(const struct update *u, const struct vip_claim *c)
+static bool is_relieved(const struct vip *v, const char *self, const struct vip_claim *c)
 {
 	if (c->state != VIP_PROXY)
 		return false;
-	for (size_t i = 0; i < u->v->n_claims; i++)
-		if (same(u->v->claims[i].node, c->subject) && is_claiming(u->v->claims[i].state))
+	for (size_t i = 0; i < v->n_claims; i++)
+		if (same(v->claims[i].node, c->subject) && is_claiming(v->claims[i].state))
 			return true;
-	return same(u->in->self, c->subject) && is_claiming(u->v->state);
+	return same(self, c->subject) && is_claiming(v->state);
 }
 
 /* Until it is relieved, a proxy upholds the epoch of the restarting owner against other nodes. */
-static bool beats(const struct update *u, const struct vip_claim *a, const struct vip_claim *b)
+static bool beats(const struct vip *v, const char *self, const struct vip_claim *a,
+		  const struct vip_claim *b)
 {
-	if (is_relieved(u, a) != is_relieved(u, b))
-		return is_relieved(u, b);
+	if (is_relieved(v, self, a) != is_relieved(v, self, b))
+		return is_relieved(v, self, b);
 	if (a->epoch != b->epoch)
 		return a->epoch > b->epoch;
 	if (strength(a->state) != strength(b->state))
@@ -128,21 +129,36 @@ static bool beats(const struct update *u, const struct vip_claim *a, const struc
 	return strcmp(a->node, b->node) < 0;
 }
 
+/* Returns the strongest claim if a peer has it, and otherwise NULL. */
+static const struct vip_claim *winning_claim(const struct vip *v, const char *self)
+{
+	const struct vip_claim own = {(char *)self, v->state, v->epoch, v->elected};
+	const struct vip_claim *top = NULL;
+
+	for (size_t i = 0; i < v->n_claims; i++)
+		if (!top || beats(v, self, &v->claims[i], top))
+			top = &v->claims[i];
+	if (top && v->state != VIP_BACKUP && !beats(v, self, top, &own))
+		return NULL;
+	return top;
+}
+
+bool vip_is_outranked(const struct vip *v, const char *self)
+{
+	return winning_claim(v, self) != NULL;
+}
+
 /* Learns the owner from the peers' claims. Returns the claim of a peer that has the VIP now. */
 static const struct vip_claim *claims_resolve(struct update *u)
 {
-	const struct vip_claim *top = NULL;
 	struct vip *v = u->v;
-	const struct vip_claim own = {(char *)u->in->self, v->state, v->epoch, v->elected};
+	const struct vip_claim *top = winning_claim(v, u->in->self);
 
-	for (size_t i = 0; i < v->n_claims; i++)
-		if (!top || beats(u, &v->claims[i], top))
-			top = &v->claims[i];
-	if (!top && !v->owner && u->in->last_owner) {
+	if (v->n_claims == 0 && !v->owner && u->in->last_owner) {
 		owner_set(u, u->in->last_owner);
 		v->usage = USAGE_FREE;
 	}
-	if (!top || (v->state != VIP_BACKUP && !beats(u, top, &own)))
+	if (!top)
 		return NULL;
 	v->epoch = top->epoch;
 	owner_set(u, top->state == VIP_PROXY ? top->subject : top->node);
@@ -196,6 +212,7 @@ static void enter(const struct update *u, enum vip_state next, const char *elect
 	v->state = next;
 	v->reason = reason;
 	v->since = u->now;
+	v->release_end = u->now + CLAIM_WAIT;
 	v->announced = false;
 }
 
@@ -225,7 +242,7 @@ static void hash_elect(const struct update *u)
 		enter_elected(u, reason);
 	} else if (winner && !u->peer && !v->announced &&
 		   (v->state == VIP_OWNER ||
-		    (v->state == VIP_RELEASING && u->now < vip_release_end(v)))) {
+		    (v->state == VIP_RELEASING && u->now < v->release_end))) {
 		enter(u, VIP_RELEASING, winner, reason);
 	} else {
 		enter(u, VIP_BACKUP, winner, reason);
@@ -238,6 +255,12 @@ static void hash_elect(const struct update *u)
 	v->spread_until = USEC_NEVER;
 }
 
+/* A busy node is late with its claims and replies, so their absence is no evidence against it. */
+static bool is_busy(const struct update *u, const char *node)
+{
+	return node && fitness_of(u, node).busy;
+}
+
 /* Starts, continues or ends the wait for the chosen node's claim. */
 static void claim_wait_update(const struct update *u, enum vip_situation situation)
 {
@@ -246,6 +269,8 @@ static void claim_wait_update(const struct update *u, enum vip_situation situati
 	if (situation != SITUATION_UNCLAIMED || !vip_awaits_claim(u))
 		v->unclaimed_since = 0;
 	else if (!v->unclaimed_since || !same(u->choice.node, v->elected))
+		v->unclaimed_since = u->now;
+	else if (u->now >= v->unclaimed_since + CLAIM_WAIT && is_busy(u, u->choice.node))
 		v->unclaimed_since = u->now;
 }
 
@@ -328,14 +353,16 @@ bool vip_update(struct vip *v, const struct vip_input *in, usec_t now)
 	u.peer = claims_resolve(&u);
 	bool doubt = !in->hash_only && vip_doubts_owner(&u);
 
-	if (!doubt)
+	if (!doubt || (v->reach == REACH_SILENT && is_busy(&u, v->owner)))
 		v->reach = REACH_UNKNOWN;
+	if (v->state == VIP_RELEASING && now >= v->release_end && is_busy(&u, v->elected))
+		v->release_end = now + CLAIM_WAIT;
 	if (in->hash_only)
 		hash_elect(&u);
 	else
 		table_elect(&u);
 	if (v->state == VIP_RELEASING)
-		v->deadline = vip_release_end(v);
+		v->deadline = v->release_end;
 	epoch_revise(&u);
 	bool probe = probe_start(&u, doubt);
 

@@ -65,6 +65,7 @@ struct vip {
 	usec_t probe_at; /* USEC_NEVER while a probe is running */
 
 	usec_t unclaimed_since; /* since when `elected` has been expected to claim the VIP, or 0 */
+	usec_t release_end;     /* when a releasing node stops waiting for its successor */
 	usec_t spread_until;    /* Until then, this node yields to a better-ranked node. */
 
 	uint64_t inputs; /* a hash of the candidates */
@@ -108,6 +109,11 @@ bool vip_update(struct vip *v, const struct vip_input *in, usec_t now);
  * has stopped being a duplicate owner, so that this node must announce the VIP again.
  */
 bool vip_set_claim(struct vip *v, const char *node, struct rd value);
+/*
+ * Reports whether a peer's claim outranks that of this node, `self`. Needs none of the election's
+ * inputs, so the caller can stop replying before it gets to vip_update().
+ */
+bool vip_is_outranked(const struct vip *v, const char *self);
 /* Encodes this node's claim. Returns its length, or 0 if there is none. */
 size_t vip_encode_claim(const struct vip *v, uint8_t out[VIP_CLAIM_MAX]);
 

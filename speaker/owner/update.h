@@ -54,8 +54,6 @@ bool vip_is_silent(const struct update *u, const char *node);
 bool vip_awaits_claim(const struct update *u);
 /* Evaluates the facts that the rows of the situation test. Requires a current unclaimed_since. */
 struct vip_facts vip_facts_of(const struct update *u, enum vip_situation situation);
-/* Returns when a releasing node stops waiting for its successor. */
-usec_t vip_release_end(const struct vip *v);
 /*
  * Reports whether the owner has no IP in the VIP's subnet, and this node is the first healthy
  * candidate that has one and could keep the VIP. The owner may still be on that network through an

@@ -32,6 +32,8 @@ struct plan_context {
 	struct outbox *outbox;
 	usec_t ready_since; /* when this speaker began to elect VIP owners; 0 until then */
 	bool first_pass_done;
+	/* The peers know that this speaker is ready, and it has their claims as of that time. */
+	bool joined;
 	/*
 	 * VIP owners are chosen with MetalLB's hash election; see node_health_use_hash_election().
 	 */

@@ -165,8 +165,8 @@ static void view_invalidate(struct plan *p)
 
 /*
  * Reannounces all VIPs, with jitter, after the set of nodes changes or contact was interrupted,
- * because another node may have announced them in the meantime. A delay lets the claims of
- * peers arrive that have taken over for good.
+ * because another node may have announced them in the meantime. The responder first waits for the
+ * claims of peers that have taken over for good.
  */
 static void reannounce_all(struct plan *p)
 {
@@ -261,6 +261,9 @@ static void first_pass_done(struct plan *p)
 	p->ctx.first_pass_done = true;
 	if (!p->peers_notified)
 		p->nodes.phase = PHASE_READY;
+	node_health_publish(&p->nodes, p->now);
+	health_resync(p->ctx.health);
+	p->due = 0;
 	statuses_start(p->statuses);
 	p->converge_deadline = p->now + BGP_CONVERGE_TIMEOUT;
 }
@@ -423,6 +426,10 @@ void plan_tick(struct plan *p, usec_t now)
 		sessions_tick(p->sessions, now);
 		p->due = now;
 	}
+	if (p->ctx.first_pass_done && !p->ctx.joined && !health_is_resyncing(p->ctx.health, now)) {
+		p->ctx.joined = p->all_dirty = true;
+		p->due = 0;
+	}
 	if (p->nodes.replan) {
 		p->nodes.replan = false;
 		p->all_dirty = true;
@@ -433,6 +440,7 @@ void plan_tick(struct plan *p, usec_t now)
 	p->due = USEC_NEVER;
 	reconcile(p);
 	sessions_propagate(p);
+	health_set_busy(p->ctx.health, !p->ctx.joined || kube_queue_deadline(p->ctx.services) == 0);
 }
 
 usec_t plan_deadline(const struct plan *p)

@@ -127,6 +127,9 @@ static struct fitness assess(void *user, const char *name)
 
 	if (f.presence == PRESENCE_RESTARTING && !may_keep(c, node))
 		f.presence = PRESENCE_NONE;
+	/* The peers ignore the claims of a starting speaker, so it may keep VIPs but take none. */
+	if (f.presence == PRESENCE_ACTIVE && node == health_self(h) && !c->v->p->joined)
+		f.presence = PRESENCE_RESTARTING;
 	return f;
 }
 
@@ -531,6 +534,9 @@ void vips_set_claim(struct vips *t, const struct ip *ip, const char *node, struc
 	struct entry *e = entry_get(t, ip);
 
 	e->reannounce |= vip_set_claim(&e->vip, node, value);
+	/* The election may be far back in the queue, and until then this node would misdirect clients. */
+	if (!t->p->hash_election && vip_is_outranked(&e->vip, t->p->opt->node_name))
+		responder_remove(t->p->responder, ip);
 	vips_enqueue(t, ip);
 	if (e->n_services == 0 && e->vip.n_claims == 0)
 		entry_free(t, e);

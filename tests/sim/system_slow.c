@@ -177,6 +177,7 @@ static void node_excluded(struct trial *t)
 	moves_allow(1u << t->victim, 1);
 	node_put(&t->s, t->victim, ",'" ANNOUNCE_EXCLUDE_LABEL "':''", true);
 	expect_settled(t, all_but_victim(t));
+	node_put(&t->s, t->victim, "", true);
 }
 
 static void speakers_restart(struct sim *s)

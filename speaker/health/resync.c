@@ -1,0 +1,64 @@
+/*
+ * Catches up with all peers after a time in which they may have taken this node's VIPs. A resync
+ * ends on evidence from each peer: its records have arrived, or it has left as many requests
+ * unanswered as it takes to declare it down. No clock ends it, so it is only late if a node is slow.
+ */
+#include "speaker/health/private.h"
+
+#define RESYNC_REQUESTS 12 /* one timeout, at POLL_INTERVAL */
+
+void resync_begin(struct health *h, bool doubt_down)
+{
+	if (!health_sends_heartbeats(h))
+		return;
+	/* A message that acknowledges a new sequence number cannot have been queued before. */
+	h->resync_seq = ++h->head;
+	for (size_t i = 0; i < h->n_ring; i++) {
+		struct peer *p = h->ring[i];
+
+		if (!peer_expects_heartbeats(h, p) || p->node.state == NODE_GOSSIP_ONLY)
+			continue;
+		if (p->node.state == NODE_DOWN && !doubt_down)
+			continue;
+		if (p->resync_requests == 0)
+			h->n_resyncing++;
+		p->resync_requests = RESYNC_REQUESTS;
+		peer_verify(h, p, false);
+	}
+}
+
+void resync_peer_done(struct health *h, struct peer *p)
+{
+	if (p->resync_requests == 0)
+		return;
+	p->resync_requests = 0;
+	h->n_resyncing--;
+	if (h->n_resyncing == 0 && h->cfg.observer.on_connectivity)
+		h->cfg.observer.on_connectivity(h->cfg.observer.user);
+}
+
+void resync_peer_replied(struct health *h, struct peer *p, bool complete)
+{
+	if (complete && p->session.acked >= h->resync_seq)
+		resync_peer_done(h, p);
+	else if (p->resync_requests > 0)
+		p->resync_requests = RESYNC_REQUESTS;
+}
+
+void resync_peer_polled(struct health *h, struct peer *p)
+{
+	if (p->resync_requests > 1)
+		p->resync_requests--;
+	else
+		resync_peer_done(h, p);
+}
+
+void health_resync(struct health *h)
+{
+	resync_begin(h, false);
+}
+
+bool health_is_resyncing(const struct health *h, usec_t now)
+{
+	return h->n_resyncing > 0 || heartbeats_are_overdue(h, now);
+}
