@@ -75,7 +75,8 @@ struct speaker {
 
 	struct plan *plan;
 	ev_timer plan_timer, trim;
-	bool flushing, flush_again;
+	ev_check step; /* never started; see step_request() */
+	bool stepping, step_again;
 };
 
 /* ---- logs, Events and metrics ---- */
@@ -178,7 +179,7 @@ static void port_errors_update(struct speaker *s)
 	state_write(s);
 }
 
-static void flush(struct speaker *s);
+static void step_request(struct speaker *s);
 
 static void on_own_pod(void *user, const struct kube_result *result)
 {
@@ -187,7 +188,7 @@ static void on_own_pod(void *user, const struct kube_result *result)
 	if (!result->ok && result->status != 404)
 		log_warn("failed to read the speaker's pod", "error", result->message, NULL);
 	plan_recv_pod(s->plan, result, clock_now());
-	flush(s);
+	step_request(s);
 }
 
 /* Called only during termination. The client cancels pending requests when the process exits. */
@@ -269,30 +270,19 @@ static void engines_flush(struct speaker *s)
 
 static void schedule(struct speaker *s)
 {
-	loop_timer_at(s->loop, &s->plan_timer, plan_deadline(s->plan));
+	loop_timer_at(s->loop, &s->plan_timer, s->step_again ? 0 : plan_deadline(s->plan));
 }
 
 /*
- * Applies the plan's changes and sends pending packets, logs and Events. Sending can invoke
- * callbacks that call flush() again; such a nested call only makes the outer call repeat its loop.
+ * Requests on_step() at the end of this event loop iteration. If a step is running, requests the
+ * next one for the following iteration, so that the sockets are read in between.
  */
-static void flush(struct speaker *s)
+static void step_request(struct speaker *s)
 {
-	if (s->flushing) {
-		s->flush_again = true;
-		return;
-	}
-	s->flushing = true;
-	do {
-		s->flush_again = false;
-		changes_apply(s);
-		engines_flush(s);
-		port_errors_update(s);
-		plan_set_frrk8s(s->plan, frrk8s_is_deleted(s->frrk8s), frrk8s_is_clean(s->frrk8s));
-		flush_outbox(s);
-	} while (s->flush_again);
-	s->flushing = false;
-	schedule(s);
+	if (s->stepping)
+		s->step_again = true;
+	else
+		ev_feed_event(s->loop, &s->step, EV_CUSTOM);
 }
 
 /*
@@ -305,28 +295,53 @@ static void nodes_detail_set(struct speaker *s)
 			      !s->opt->keep_connections && !plan_wants_full_nodes(s->plan));
 }
 
+/* Applies the plan's changes and sends pending packets, logs and Events. */
+static void outputs_flush(struct speaker *s)
+{
+	changes_apply(s);
+	engines_flush(s);
+	port_errors_update(s);
+	plan_set_frrk8s(s->plan, frrk8s_is_deleted(s->frrk8s), frrk8s_is_clean(s->frrk8s));
+	flush_outbox(s);
+}
+
 /*
- * Runs the plan. After a failover, records two latencies: from failure detection to the election,
- * and from the election to the first announcement.
+ * Runs the plan if it is due, and sends its output. This happens once per event loop iteration and
+ * after all inputs, which bounds the iteration's work however many packets arrive.
+ *
+ * After a failover, records two latencies: from failure detection to the election, and from the
+ * election to the first announcement.
  */
-static void on_plan_timer(struct ev_loop *loop, ev_timer *w, int revents)
+static void on_step(struct ev_loop *loop, ev_check *w, int revents)
 {
 	struct speaker *s = w->data;
-	usec_t failed_at, decided;
 
 	(void)loop;
 	(void)revents;
-	plan_tick(s->plan, clock_now());
-	nodes_detail_set(s);
-	failed_at = plan_take_failover(s->plan);
-	decided = clock_now();
-	flush(s);
+	s->stepping = true;
+	s->step_again = false;
+	if (plan_deadline(s->plan) <= clock_now()) {
+		plan_tick(s->plan, clock_now());
+		nodes_detail_set(s);
+		kube_client_set_replicas(s->client, plan_node_count(s->plan));
+	}
+	usec_t failed_at = plan_take_failover(s->plan), decided = clock_now();
+
+	outputs_flush(s);
 	if (failed_at > 0) {
 		speaker_metrics_add(OUTBOX_FAILOVER, "decide", (double)(decided - failed_at) / 1e6);
 		speaker_metrics_add(OUTBOX_FAILOVER, "announce",
 				    (double)(clock_now() - decided) / 1e6);
 	}
-	kube_client_set_replicas(s->client, plan_node_count(s->plan));
+	s->stepping = false;
+	schedule(s);
+}
+
+static void on_plan_timer(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	(void)loop;
+	(void)revents;
+	step_request(w->data);
 }
 
 /* ---- inputs ---- */
@@ -401,7 +416,7 @@ static void on_links(void *user)
 	if (s->bfd)
 		bfd_links_changed(s->bfd);
 	bfd_update(s);
-	flush(s);
+	step_request(s);
 }
 
 static void on_address_claim(void *user, const struct address_claim *claim)
@@ -409,7 +424,7 @@ static void on_address_claim(void *user, const struct address_claim *claim)
 	struct speaker *s = user;
 
 	plan_handle_address_claim(s->plan, claim, clock_now());
-	flush(s);
+	step_request(s);
 }
 
 static void on_probe(void *user, const struct responder_probe *result)
@@ -417,12 +432,12 @@ static void on_probe(void *user, const struct responder_probe *result)
 	struct speaker *s = user;
 
 	plan_handle_probe(s->plan, result, clock_now());
-	flush(s);
+	step_request(s);
 }
 
 static void on_members(void *user)
 {
-	flush(user);
+	step_request(user);
 }
 
 static void on_proxy_polled(void *user)
@@ -444,7 +459,7 @@ static void on_bgp(void *user, const struct bgp_event *ev)
 	plan_bgp_event(s->plan, ev);
 	if (s->session_status)
 		session_status_event(s->session_status, ev, clock_now(), clock_wall());
-	flush(s);
+	step_request(s);
 }
 
 static void on_bfd(void *user, const struct bfd_event *ev)
@@ -453,7 +468,7 @@ static void on_bfd(void *user, const struct bfd_event *ev)
 
 	plan_bfd_event(s->plan, ev, clock_now());
 	session_status_update(s);
-	flush(s);
+	step_request(s);
 }
 
 static void on_frrk8s_problem(void *user, const char *reason, const char *text)
@@ -463,12 +478,12 @@ static void on_frrk8s_problem(void *user, const char *reason, const char *text)
 	if (text)
 		sessions_failed(plan_sessions(s->plan), reason, text);
 	state_write(s);
-	flush(s);
+	step_request(s);
 }
 
 static void on_frrk8s_deleted(void *user)
 {
-	flush(user);
+	step_request(user);
 }
 
 static void on_dataplane_problem(void *user)
@@ -522,7 +537,7 @@ void speaker_shutdown(struct speaker *s)
 	sessions_format_handover_note(plan_sessions(s->plan), clock_wall(), &note);
 	handover_write(s->handover, buf_str(&note));
 	buf_fini(&note);
-	flush(s);
+	step_request(s);
 }
 
 bool speaker_can_exit(const struct speaker *s)
@@ -749,11 +764,13 @@ bool speaker_new(struct ev_loop *loop, struct kube_client *client, const struct 
 	s->loop = loop;
 	s->client = client;
 	s->opt = opt;
-	s->flushing = true; /* Suppress flush() until all components exist. */
+	s->stepping = true; /* Suppress on_step() until all components exist. */
 	s->own_selector = xasprintf(CACHE_LABEL_NODE "=%s", node_label);
 	s->state_name = name_format(SUBDOMAIN_MAX, DOWN_REPORT_STATE_PREFIX "%s", opt->node_name);
 	ev_timer_init(&s->plan_timer, on_plan_timer, 0., 0.);
-	s->plan_timer.data = s;
+	ev_check_init(&s->step, on_step);
+	ev_set_priority(&s->step, EV_MINPRI);
+	s->plan_timer.data = s->step.data = s;
 	speaker_metrics_init();
 	s->recorder = kube_recorder_new(client, "metallb-speaker", opt->node_name);
 	setup_config_state(s);
@@ -774,8 +791,8 @@ bool speaker_new(struct ev_loop *loop, struct kube_client *client, const struct 
 	nodes_detail_set(s);
 	cache_watch_set_label_keys(s->watch, plan_label_keys(s->plan));
 	trim_start(loop, &s->trim);
-	s->flushing = false;
-	flush(s);
+	s->stepping = false;
+	step_request(s);
 	*out = s;
 	return true;
 }
@@ -784,7 +801,8 @@ struct speaker *speaker_free(struct speaker *s)
 {
 	if (!s)
 		return NULL;
-	s->flushing = true; /* Suppress flush(): engines invoke callbacks as they shut down. */
+	s->stepping = true; /* Suppress on_step(): engines invoke callbacks as they shut down. */
+	ev_clear_pending(s->loop, &s->step);
 	ev_timer_stop(s->loop, &s->plan_timer);
 	ev_timer_stop(s->loop, &s->trim);
 	publisher_free(s->publisher);

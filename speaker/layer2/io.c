@@ -22,7 +22,7 @@
 #include "speaker/layer2/memberships.h"
 
 #define FRAMES_PER_WAKE  64   /* frames received before yielding to the event loop */
-#define FRAMES_PER_FLUSH 256  /* frames sent before yielding to the event loop */
+#define FRAMES_PER_FLUSH 128  /* frames sent before yielding to the event loop */
 #define FRAME_MAX        2048 /* receive buffer size in bytes */
 #define RETRY_S          5.
 #define CLOSE_INTERVAL_S 0.1
@@ -164,16 +164,16 @@ static bool receive_one(struct port_socket *s, usec_t now)
 static void on_frames(struct ev_loop *loop, ev_io *w, int revents)
 {
 	struct port_socket *s = w->data;
+	struct l2_io *io = s->port->io;
 	usec_t now = clock_now();
 
-	(void)loop;
 	(void)revents;
 	for (int i = 0; i < FRAMES_PER_WAKE; i++)
 		if (!receive_one(s, now))
 			break;
 	/* A received frame, such as a probe reply, can make the responder's output due now. */
-	if (responder_deadline(s->port->io->responder) <= now)
-		l2_io_flush(s->port->io);
+	if (responder_deadline(io->responder) <= now)
+		loop_timer_at(loop, &io->timer, now);
 }
 
 /* ---- interfaces ---- */

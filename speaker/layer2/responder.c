@@ -145,7 +145,6 @@ static struct address *address_get(struct responder *r, const struct ip *ip)
 		addr->ip = *ip;
 		addr->counts = counts_get(r, ip);
 		table_set_n(&r->addresses, ip, sizeof(*ip), addr);
-		r->groups_dirty = true;
 	}
 	return addr;
 }
@@ -166,7 +165,7 @@ void responder_set(struct responder *r, const struct responder_entry *entry, use
 		bool before = address_allows(&old, &r->links[i]);
 		bool after = address_allows(addr, &r->links[i]);
 
-		r->groups_dirty |= before != after;
+		r->groups_dirty |= before != after && addr->ip.family == IP_V6;
 		changed |= before != after && link_has_family(&r->links[i], addr->ip.family);
 	}
 	arena_free(old.arena);
@@ -193,8 +192,8 @@ void responder_remove(struct responder *r, const struct ip *ip)
 	if (!addr)
 		return;
 	burst_cancel(r, addr);
+	r->groups_dirty |= addr->ip.family == IP_V6;
 	address_free(addr);
-	r->groups_dirty = true;
 }
 
 /* ---- probes and requests ---- */
