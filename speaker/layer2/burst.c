@@ -188,7 +188,7 @@ static bool round_next(struct responder *r, struct l2_frame *out)
 			ndp_fill(link, &addr->ip, out);
 		out->ifindex = link->ifindex;
 		r->sending_step++;
-		addr->counts->gratuitous++;
+		addr->counts.gratuitous++;
 		return true;
 	}
 	return false;

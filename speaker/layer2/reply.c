@@ -76,8 +76,8 @@ static const struct mac *address_mac(const struct address *addr, const struct re
 static void reply_note(struct responder *r, struct address *addr, const struct link_peer *target,
 		       usec_t now)
 {
-	addr->counts->requests++;
-	addr->counts->responses++;
+	addr->counts.requests++;
+	addr->counts.responses++;
 	if (addr->entry.proxy)
 		inspection_start(r, target, now);
 }

@@ -29,13 +29,10 @@ struct responder *responder_free(struct responder *r)
 		return NULL;
 	table_for_each (&r->addresses, a)
 		address_free(a->value);
-	table_for_each (&r->counts, c)
-		free(c->value);
 	groups_fini(r);
 	probes_free(r->probes);
 	reception_fini(&r->reception);
 	table_fini(&r->addresses);
-	table_fini(&r->counts);
 	deadlines_fini(&r->deadlines);
 	free(r->links);
 	free(r);
@@ -117,23 +114,11 @@ void responder_link_del(struct responder *r, unsigned ifindex)
 
 /* ---- VIPs ---- */
 
-static struct responder_counts *counts_get(struct responder *r, const struct ip *ip)
-{
-	struct responder_counts *c = table_find_n(&r->counts, ip, sizeof(*ip));
-
-	if (!c) {
-		c = xcalloc(1, sizeof(*c));
-		c->ip = *ip;
-		table_set_n(&r->counts, ip, sizeof(*ip), c);
-	}
-	return c;
-}
-
 const struct responder_counts *responder_counts_next(const struct responder *r, size_t *pos)
 {
-	struct table_entry *e = table_next(&r->counts, pos);
+	struct table_entry *e = table_next(&r->addresses, pos);
 
-	return e ? e->value : NULL;
+	return e ? &((const struct address *)e->value)->counts : NULL;
 }
 
 static struct address *address_get(struct responder *r, const struct ip *ip)
@@ -142,8 +127,7 @@ static struct address *address_get(struct responder *r, const struct ip *ip)
 
 	if (!addr) {
 		addr = xcalloc(1, sizeof(*addr));
-		addr->ip = *ip;
-		addr->counts = counts_get(r, ip);
+		addr->ip = addr->counts.ip = *ip;
 		table_set_n(&r->addresses, ip, sizeof(*ip), addr);
 	}
 	return addr;

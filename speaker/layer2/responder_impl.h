@@ -20,7 +20,7 @@ struct address {
 	bool announcing;
 	unsigned rounds_left; /* in the current burst */
 	usec_t defend_from;   /* the earliest time of the next defense */
-	struct responder_counts *counts;
+	struct responder_counts counts;
 };
 
 struct group_member {
@@ -34,7 +34,6 @@ struct responder {
 	struct responder_link *links;
 	size_t n_links, cap_links;
 	struct table addresses; /* struct ip -> struct address */
-	struct table counts;    /* struct ip -> struct responder_counts, never removed */
 	struct deadlines deadlines;
 	uint64_t results[RESPONDER_RESULT_COUNT];
 

@@ -145,6 +145,9 @@ void layer2_metrics_sync(const struct responder *r, uint64_t lost)
 	const struct responder_counts *c;
 	size_t pos = 0;
 
+	metric_clear(requests);
+	metric_clear(responses);
+	metric_clear(gratuitous);
 	while ((c = responder_counts_next(r, &pos))) {
 		char text[IP_STR_MAX];
 		const char *const ip[] = {ip_format(&c->ip, text), NULL};
