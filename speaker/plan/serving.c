@@ -189,7 +189,7 @@ static void wait_extend(struct serving *t, const char *key, struct local_service
 	if (s->wait_end < s->wait_limit)
 		return;
 	s->wait_end = s->wait_limit;
-	outbox_log(t->p->outbox, LOG_WARN,
+	outbox_log_limited(t->p->outbox, LOG_WARN,
 		   "healthCheckNodePort keeps returning 503 despite a ready pod, ending the wait",
 		   "service", key, NULL);
 }

@@ -245,7 +245,7 @@ static void on_done(void *user, const struct http_result *end)
 	if (call->done)
 		call->done(call->user, &result);
 	else if (!result.ok)
-		log_warn("kube: request failed", "error", result.message, NULL);
+		log_limited(LOG_WARN, "kube: request failed", "error", result.message, NULL);
 	json_object_put(body);
 	buf_fini(&message);
 	call_free(call);

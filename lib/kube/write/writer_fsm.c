@@ -16,6 +16,9 @@
  * as a failure.
  */
 #define CONFLICTS_MAX 8u
+/* An outage fails the writes of all keys at once, so only a few failures per period are logged. */
+#define LOGGED_FAILURES_MAX 5u
+#define LOG_PERIOD          (10 * USEC_PER_SEC)
 
 /* The state of a key's in-flight or last request. */
 struct item {
@@ -39,6 +42,8 @@ struct writer_fsm {
 	struct reverts reverts;
 	usec_t backoff;     /* see writer_fsm_take_backoff() */
 	usec_t gated_until; /* when to poll may_write again */
+	usec_t log_period_end;
+	unsigned n_logged; /* failures in that period */
 	const struct kube_resource *unobserved;
 	bool flushing;
 };
@@ -279,6 +284,18 @@ static bool is_conflict(const struct item *item, int status)
 	       (status == 422 && item->id.verb == WRITER_JSON_PATCH);
 }
 
+static bool may_log(struct writer_fsm *w, usec_t now)
+{
+	if (now >= w->log_period_end) {
+		w->log_period_end = now + LOG_PERIOD;
+		w->n_logged = 0;
+	}
+	if (w->n_logged == LOGGED_FAILURES_MAX)
+		return false;
+	w->n_logged++;
+	return true;
+}
+
 static bool on_failure(struct writer_fsm *w, const char *key, struct item *item,
 		       const struct kube_result *result, usec_t now)
 {
@@ -296,6 +313,8 @@ static bool on_failure(struct writer_fsm *w, const char *key, struct item *item,
 		return false;
 	}
 	if (item->logged_error && strcmp(item->logged_error, result->message) == 0)
+		return false;
+	if (!may_log(w, now))
 		return false;
 	free(item->logged_error);
 	item->logged_error = xstrdup(result->message);
