@@ -336,6 +336,7 @@ static void reconcile(struct plan *p)
 	}
 	if (kube_queue_deadline(p->ctx.services) > 0) {
 		sessions_flush(p->sessions, p->now);
+		serving_routes_sent(p->ctx.serving, p->now);
 		if (!p->ctx.first_pass_done)
 			first_pass_done(p);
 	}

@@ -13,6 +13,9 @@ struct local_service {
 	/* The following members are valid only with a ready pod. */
 	usec_t wait_end;   /* when the proxy counts as having the rules; 0 if there was no wait */
 	usec_t wait_limit; /* the latest wait_end */
+	usec_t wait_min;   /* the earliest wait_end unless the port replies with 200 */
+	/* when the route that followed the wait was passed to BGP; 0 until then */
+	usec_t route_sent_at;
 	uint16_t port;     /* the healthCheckNodePort, or 0 */
 	/* This node's IP in the family of each VIP, because kube-proxy syncs them separately. */
 	struct ip targets[2];
@@ -23,6 +26,8 @@ struct serving {
 	struct plan_context *p;
 	struct table services;    /* Service key -> struct local_service */
 	struct kube_queue *polls; /* the keys of the Services that may be waiting */
+	/* the keys of the Services whose new route awaits serving_routes_sent() */
+	struct kube_queue *unsent;
 	usec_t next_poll_at;      /* limits the request rate of all Services together */
 };
 
@@ -93,9 +98,12 @@ static void wait_begin(struct serving *t, const char *key, struct local_service 
 		s->wait_end = 0;
 		return;
 	}
-	s->wait_end = now + RULES_WAIT;
+	s->wait_min = now + RULES_WAIT;
 	s->wait_limit = now + RULES_WAIT_MAX;
+	s->route_sent_at = 0;
 	targets_find(t, s, d);
+	/* A port counts as closed or silent only after a poll, which may be slow to start. */
+	s->wait_end = s->port && s->n_targets > 0 ? s->wait_limit : s->wait_min;
 	kube_queue_add(t->polls, key);
 }
 
@@ -127,6 +135,14 @@ static usec_t route_overlap(const struct serving *t)
 	return t->p->opt->backend == BACKEND_FRR_K8S ? ROUTE_OVERLAP_FRR_K8S : ROUTE_OVERLAP;
 }
 
+/* Returns when the peers may learn that this node is ready, or USEC_NEVER if that is still open. */
+static usec_t ready_time(const struct serving *t, const struct local_service *s, bool advertised)
+{
+	if (!advertised || !s->wait_end)
+		return s->wait_end;
+	return s->route_sent_at ? s->route_sent_at + route_overlap(t) : USEC_NEVER;
+}
+
 void serving_publish(struct serving *t, const char *key, bool advertised, usec_t now)
 {
 	const struct local_service *s = table_find(&t->services, key);
@@ -137,14 +153,31 @@ void serving_publish(struct serving *t, const char *key, bool advertised, usec_t
 	if (advertised && s->has_terminating_pod)
 		level = SERVING_DRAINING;
 	if (s->has_ready_pod) {
-		usec_t due = s->wait_end + (advertised && s->wait_end ? route_overlap(t) : 0);
+		usec_t due = ready_time(t, s, advertised);
 
 		if (now >= due)
 			level = SERVING_READY;
-		else
+		else if (due != USEC_NEVER)
 			kube_queue_add_after(t->p->services, key, due);
+		else if (!is_waiting(s, now))
+			kube_queue_add(t->unsent, key);
 	}
 	level_publish(t, key, level);
+}
+
+void serving_routes_sent(struct serving *t, usec_t now)
+{
+	const char *key;
+
+	while (kube_queue_pop(t->unsent, now, &key)) {
+		struct local_service *s = table_find(&t->services, key);
+
+		if (s && !is_waiting(s, now)) {
+			s->route_sent_at = now;
+			kube_queue_add_after(t->p->services, key, now + route_overlap(t));
+		}
+		kube_queue_done(t->unsent, key);
+	}
 }
 
 void serving_remove(struct serving *t, const char *key)
@@ -183,12 +216,13 @@ bool serving_next_poll(struct serving *t, usec_t now, struct serving_poll *out)
  */
 static void wait_extend(struct serving *t, const char *key, struct local_service *s, usec_t now)
 {
-	if (s->wait_end == s->wait_limit)
-		return;
-	s->wait_end = now + RULES_WAIT;
-	if (s->wait_end < s->wait_limit)
-		return;
 	s->wait_end = s->wait_limit;
+	if (s->wait_min == s->wait_limit)
+		return;
+	s->wait_min = now + RULES_WAIT;
+	if (s->wait_min < s->wait_limit)
+		return;
+	s->wait_min = s->wait_limit;
 	outbox_log_limited(t->p->outbox, LOG_WARN,
 		   "healthCheckNodePort keeps returning 503 despite a ready pod, ending the wait",
 		   "service", key, NULL);
@@ -199,8 +233,12 @@ void serving_poll_finished(struct serving *t, const char *key, int status, usec_
 	struct local_service *s = table_find(&t->services, key);
 
 	if (is_waiting(s, now)) {
-		if (status == HTTP_UNAVAILABLE)
+		if (status == HTTP_UNAVAILABLE) {
 			wait_extend(t, key, s, now);
+		} else if (status != HTTP_OK) {
+			s->wait_end = s->wait_min;
+			kube_queue_add_after(t->p->services, key, s->wait_end);
+		}
 		if (status != HTTP_OK) {
 			kube_queue_add_after(t->polls, key, now + PROXY_POLL_INTERVAL);
 		} else if (++s->n_confirmed < s->n_targets) {
@@ -221,6 +259,7 @@ struct serving *serving_new(struct plan_context *p)
 
 	t->p = p;
 	t->polls = kube_queue_new(0, 0, NULL);
+	t->unsent = kube_queue_new(0, 0, NULL);
 	return t;
 }
 
@@ -229,6 +268,7 @@ struct serving *serving_free(struct serving *t)
 	if (!t)
 		return NULL;
 	kube_queue_free(t->polls);
+	kube_queue_free(t->unsent);
 	table_fini(&t->services);
 	free(t);
 	return NULL;

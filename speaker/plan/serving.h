@@ -39,6 +39,11 @@ bool serving_update(struct serving *t, const char *key, const struct announce_se
  * advertises a BGP route for the Service.
  */
 void serving_publish(struct serving *t, const char *key, bool advertised, usec_t now);
+/*
+ * Notes that BGP has the routes of all Services that were reconciled so far. A node that has waited
+ * for its proxy becomes ready only after its route, so that the routers always have one.
+ */
+void serving_routes_sent(struct serving *t, usec_t now);
 /* Forgets a deleted Service and deletes its record. */
 void serving_remove(struct serving *t, const char *key);
 
