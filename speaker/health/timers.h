@@ -22,8 +22,6 @@
 #define FAULT_DELAY (5 * USEC_PER_SEC)
 /* between two node checks of the same destination, and between two tests of the cluster link */
 #define CHECK_ROUND (500 * USEC_PER_MSEC)
-/* how long a new speaker waits for its node's first check before it becomes ready */
-#define FIRST_CHECK_WAIT (8 * CHECK_ROUND)
 /* how long a link and its addresses may take to work again after the link has come up */
 #define LINK_SETTLE (2 * USEC_PER_SEC)
 
@@ -77,6 +75,8 @@
 #define BLOCKED_MESSAGES 25
 /* the longest absence of a node that is reported as a pause rather than as an outage */
 #define PAUSE_MAX (10 * USEC_PER_SEC)
+/* rounds for which a new speaker waits for its node's first check before it becomes ready */
+#define FIRST_CHECK_ROUNDS 8
 /* rounds without a reply before a peer reports a missed check; also a connection's lifetime */
 #define CHECK_MISSES 2
 /* connections per round of the own check while the peers report misses */

@@ -186,13 +186,14 @@ void node_health_publish(struct node_health *n, usec_t now)
 
 bool node_health_awaits_check(struct node_health *n, usec_t now)
 {
-	if (!n->peers_known_at) {
-		n->peers_known_at = now;
+	if (!n->peers_known) {
+		n->peers_known = true;
+		n->first_rounds_left = FIRST_CHECK_ROUNDS;
 		n->round_at = now + CHECK_ROUND;
 		checks_round(n->p->checks);
 	}
 	node_health_publish(n, now);
-	return checks_faults(n->p->checks) && now - n->peers_known_at < FIRST_CHECK_WAIT;
+	return checks_faults(n->p->checks) && n->first_rounds_left > 0;
 }
 
 void node_health_links_changed(struct node_health *n, usec_t now)
@@ -251,6 +252,8 @@ void node_health_tick(struct node_health *n, usec_t now)
 	link_state_update_responder(n->p->health, n->p->responder, now);
 	if (round) {
 		n->round_at = now + CHECK_ROUND;
+		if (n->first_rounds_left > 0)
+			n->first_rounds_left--;
 		checks_round(n->p->checks);
 		cluster_link_test(n);
 		blocked_proxies_publish(n, now);

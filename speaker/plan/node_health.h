@@ -27,7 +27,9 @@ struct node_health {
 
 	struct link_monitor links;
 	struct return_paths return_paths;
-	usec_t peers_known_at, round_at, watches_worked_at;
+	usec_t round_at, watches_worked_at;
+	bool peers_known;
+	unsigned first_rounds_left; /* See node_health_awaits_check(). */
 	bool status_dirty;
 	bool proxy_blocked;         /* This node publishes a RECORD_PROXY_BLOCKED. */
 	unsigned failed_link_tests; /* consecutive rounds in which no neighbor has replied */
