@@ -452,6 +452,13 @@ static bool watches_fail(void *user)
 	return s->watch && cache_watch_has_error(s->watch);
 }
 
+static bool statuses_fail(void *user)
+{
+	const struct speaker *s = user;
+
+	return cache_watch_kind_has_error(s->watch, API_SERVICEL2STATUS);
+}
+
 static void on_bgp(void *user, const struct bgp_event *ev)
 {
 	struct speaker *s = user;
@@ -721,6 +728,7 @@ static void setup_plan(struct speaker *s)
 		.random = &random_system,
 		.enqueue_status = on_status,
 		.watches_fail = watches_fail,
+		.statuses_fail = statuses_fail,
 		.user = s,
 	};
 	struct frrk8s_options frrk8s = {s->client, s->opt, on_frrk8s_problem, on_frrk8s_deleted, s};

@@ -35,7 +35,7 @@
 #define FAILOVER_MAX         (5 * USEC_PER_SEC)
 #define RETRY_INTERVAL       (20 * USEC_PER_MSEC)
 #define PASSWORDS_TIMEOUT    (1 * USEC_PER_SEC)
-/* How long to wait at startup for the ServiceL2Status list, which names the previous VIP owners. */
+/* How long to retry a failing list of ServiceL2Statuses at startup; see awaits_statuses(). */
 #define STATUSES_TIMEOUT (3 * USEC_PER_SEC)
 #define LABELS_TIMEOUT   (10 * USEC_PER_SEC)
 
@@ -52,6 +52,8 @@ struct plan {
 	struct findings findings;
 	struct node_detail detail;
 	const struct random_source *random;
+	bool (*statuses_fail)(void *user); /* See struct plan_spec. */
+	void *user;
 
 	struct config *cfg; /* NULL until a configuration has been built */
 	struct announce_view *view;
@@ -268,14 +270,23 @@ static void first_pass_done(struct plan *p)
 	p->converge_deadline = p->now + BGP_CONVERGE_TIMEOUT;
 }
 
-/* Reports whether enough is known about peers, previous owners and this node to hold elections. */
-static bool can_elect(struct plan *p)
+/*
+ * Reports whether to keep waiting for the ServiceL2Statuses, which name the previous VIP owners. A
+ * list that is merely slow is awaited, or this node could take the VIPs of peers that start later.
+ */
+static bool awaits_statuses(struct plan *p)
 {
 	if (p->statuses_deadline == 0)
 		p->statuses_deadline = p->now + STATUSES_TIMEOUT;
-	return members_are_synced(p->ctx.members) && !p->awaits_canary &&
-	       (cache_is_listed(p->ctx.cache, API_SERVICEL2STATUS) ||
-		p->now >= p->statuses_deadline) &&
+	if (cache_is_listed(p->ctx.cache, API_SERVICEL2STATUS))
+		return false;
+	return p->now < p->statuses_deadline || (p->statuses_fail && !p->statuses_fail(p->user));
+}
+
+/* Reports whether enough is known about peers, previous owners and this node to hold elections. */
+static bool can_elect(struct plan *p)
+{
+	return !awaits_statuses(p) && members_are_synced(p->ctx.members) && !p->awaits_canary &&
 	       !node_health_awaits_check(&p->nodes, p->now);
 }
 
@@ -887,6 +898,8 @@ struct plan *plan_new(const struct plan_spec *spec)
 	p->ctx.vips = vips_new(&p->ctx);
 	p->ctx.serving = serving_new(&p->ctx);
 	p->random = spec->random;
+	p->statuses_fail = spec->statuses_fail;
+	p->user = spec->user;
 	p->awaits_canary = spec->await_canary;
 	label_keys_init(&p->label_keys);
 	node_detail_init(&p->detail, !spec->await_gossip || spec->opt->heartbeat_port == 0);

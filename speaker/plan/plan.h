@@ -32,6 +32,8 @@ struct plan_spec {
 	void (*enqueue_status)(void *user, const char *key);
 	/* Reports whether a watch of the API server is failing. May be NULL. */
 	bool (*watches_fail)(void *user);
+	/* Reports whether listing the ServiceL2Statuses has failed. NULL counts as a failure. */
+	bool (*statuses_fail)(void *user);
 	void *user;
 };
 

@@ -155,3 +155,11 @@ bool cache_watch_has_error(const struct cache_watch *w)
 			return true;
 	return false;
 }
+
+bool cache_watch_kind_has_error(const struct cache_watch *w, enum api_kind kind)
+{
+	for (size_t i = 0; i < w->n; i++)
+		if (w->watches[i].kind == kind && kube_informer_error(w->watches[i].informer))
+			return true;
+	return false;
+}
