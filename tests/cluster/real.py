@@ -4,6 +4,7 @@ The binaries come from $KUBEBUILDER_ASSETS or else hack/kube-assets; flags follo
 listens inside the control plane's own network namespace, so that fixed ports never collide.
 """
 
+import contextlib
 import os
 import pathlib
 import re
@@ -198,6 +199,17 @@ class RealControlPlane:
         procs.time.sleep(down_s)
         server.start()
         self.wait_ready()
+
+    @contextlib.contextmanager
+    def api_stopped(self):
+        """Kills the API server for the duration of the block, in which etcd can be changed directly."""
+        server = self._processes["kube-apiserver"]
+        server.kill()
+        try:
+            yield
+        finally:
+            server.start()
+            self.wait_ready(240)
 
     def stop_controllers(self):
         """Stops the scheduler and controller manager permanently, so that Nodes without a kubelet stay Ready."""
