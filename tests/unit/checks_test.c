@@ -114,7 +114,7 @@ static void speaker_start(struct lab *l, size_t i)
 static void speaker_restart(struct lab *l, size_t i)
 {
 	speaker_start(l, i);
-	run(l, FIRST_CHECK_WAIT);
+	run(l, FIRST_CHECK_ROUNDS * CHECK_ROUND);
 	l->nodes[i].ready = true;
 	run(l, SEC);
 }
