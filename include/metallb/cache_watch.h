@@ -17,7 +17,8 @@ struct cache_watch *cache_watch_free(struct cache_watch *w); /* Accepts and retu
  * Ignores optional subscriptions, which can fail forever for lack of a CRD or an RBAC permission.
  */
 bool cache_watch_has_error(const struct cache_watch *w);
-/* Reports whether the last list or watch request for the kind has failed, even if it is optional. */
+/* Reports whether the last list or watch request for the kind has failed, even if it is optional.
+ */
 bool cache_watch_kind_has_error(const struct cache_watch *w, enum api_kind kind);
 /*
  * Switches the kind's as_table and no_metadata subscriptions between Table format, the default, and

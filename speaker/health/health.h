@@ -184,7 +184,8 @@ void health_poll(struct health *h, const char *name, usec_t now);
 
 /* Publishes this node's phase, faults and flags, and updates this node's state accordingly. */
 void health_set_status(struct health *h, struct node_status status, usec_t now);
-/* Sets whether this node has a backlog of elections. Each message reports it; none is sent for it. */
+/* Sets whether this node has a backlog of elections. Each message reports it; none is sent for it.
+ */
 void health_set_busy(struct health *h, bool busy);
 /*
  * Starts a resync: an exchange with every peer, in which the peer acknowledges the records that

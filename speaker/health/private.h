@@ -28,11 +28,11 @@ struct session {
 	 * peer's challenge as `response`.
 	 */
 	uint64_t challenge, response;
-	uint64_t applied; /* We have the peer's records up to this sequence number. */
-	uint64_t acked;   /* The peer has our records up to this sequence number. */
-	uint64_t sent;    /* Our last message carried the records up to this sequence number. */
+	uint64_t applied;     /* We have the peer's records up to this sequence number. */
+	uint64_t acked;       /* The peer has our records up to this sequence number. */
+	uint64_t sent;        /* Our last message carried the records up to this sequence number. */
 	usec_t retransmit_at; /* when to repeat that message unless it is acknowledged */
-	bool complete;    /* All records of this session have arrived at least once. */
+	bool complete;        /* All records of this session have arrived at least once. */
 	struct gsp_peer_keys keys;
 	struct link_peer link;
 	bool wants_fallback;

@@ -1,7 +1,8 @@
 /*
  * Catches up with all peers after a time in which they may have taken this node's VIPs. A resync
  * ends on evidence from each peer: its records have arrived, or it has left as many requests
- * unanswered as it takes to declare it down. No clock ends it, so it is only late if a node is slow.
+ * unanswered as it takes to declare it down. No clock ends it, so it is only late if a node is
+ * slow.
  */
 #include "speaker/health/private.h"
 

@@ -241,10 +241,13 @@ static void message_accept(struct health *h, struct peer *p, struct heartbeat *m
 {
 	struct session *s = &p->session;
 	usec_t interval = HEARTBEAT_INTERVAL(h->cfg.timeout);
+	uint64_t acked = m->ack_session == h->session && m->ack <= h->head ? m->ack : 0;
 
 	s->counter = m->counter;
 	s->response = m->challenge;
-	s->acked = m->ack_session == h->session && m->ack <= h->head ? m->ack : 0;
+	if (acked < s->acked)
+		s->sent = acked; /* The peer has lost records, so the transfer starts over. */
+	s->acked = acked;
 	s->wants_fallback = m->flags & HEARTBEAT_FALLBACK;
 	/* A node that can send but not receive has failed, so only its next reply counts. */
 	if (m->flags & HEARTBEAT_UNHEARD) {

@@ -102,7 +102,7 @@ static void groups_flush(struct l2_io *io)
 		if (r == 0)
 			continue;
 		log_limited(LOG_WARN, "layer2: failed to join multicast group, retrying", "ifindex",
-			 log_int(g.ifindex), "error", strerror(-r), NULL);
+			    log_int(g.ifindex), "error", strerror(-r), NULL);
 		ev_timer_again(io->loop, &io->retry);
 	}
 }

@@ -306,7 +306,8 @@ static void invalid_ip_log(const struct services *s, const char *key,
 	for (size_t i = 0; i < ARRAY_SIZE(bad); i++)
 		if (has_reason(d, bad[i]) && !has_reason(old, bad[i]))
 			outbox_log_limited(s->p->outbox, LOG_ERROR, "service cannot be announced",
-				   "service", key, "reason", announce_reason_text(bad[i]), NULL);
+					   "service", key, "reason", announce_reason_text(bad[i]),
+					   NULL);
 }
 
 /*

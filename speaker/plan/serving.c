@@ -16,7 +16,7 @@ struct local_service {
 	usec_t wait_min;   /* the earliest wait_end unless the port replies with 200 */
 	/* when the route that followed the wait was passed to BGP; 0 until then */
 	usec_t route_sent_at;
-	uint16_t port;     /* the healthCheckNodePort, or 0 */
+	uint16_t port; /* the healthCheckNodePort, or 0 */
 	/* This node's IP in the family of each VIP, because kube-proxy syncs them separately. */
 	struct ip targets[2];
 	size_t n_targets, n_confirmed;
@@ -28,7 +28,7 @@ struct serving {
 	struct kube_queue *polls; /* the keys of the Services that may be waiting */
 	/* the keys of the Services whose new route awaits serving_routes_sent() */
 	struct kube_queue *unsent;
-	usec_t next_poll_at;      /* limits the request rate of all Services together */
+	usec_t next_poll_at; /* limits the request rate of all Services together */
 };
 
 enum serving_level serving_level_of(const struct health_node *node, const struct service *svc)
@@ -223,9 +223,10 @@ static void wait_extend(struct serving *t, const char *key, struct local_service
 	if (s->wait_min < s->wait_limit)
 		return;
 	s->wait_min = s->wait_limit;
-	outbox_log_limited(t->p->outbox, LOG_WARN,
-		   "healthCheckNodePort keeps returning 503 despite a ready pod, ending the wait",
-		   "service", key, NULL);
+	outbox_log_limited(
+		t->p->outbox, LOG_WARN,
+		"healthCheckNodePort keeps returning 503 despite a ready pod, ending the wait",
+		"service", key, NULL);
 }
 
 void serving_poll_finished(struct serving *t, const char *key, int status, usec_t now)

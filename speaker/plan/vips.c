@@ -534,7 +534,8 @@ void vips_set_claim(struct vips *t, const struct ip *ip, const char *node, struc
 	struct entry *e = entry_get(t, ip);
 
 	e->reannounce |= vip_set_claim(&e->vip, node, value);
-	/* The election may be far back in the queue, and until then this node would misdirect clients. */
+	/* The election may be far back in the queue, and until then this node would misdirect
+	 * clients. */
 	if (!t->p->hash_election && vip_is_outranked(&e->vip, t->p->opt->node_name))
 		responder_remove(t->p->responder, ip);
 	vips_enqueue(t, ip);

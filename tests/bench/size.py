@@ -44,11 +44,11 @@ class Services:
     def __init__(self, lab):
         self.lab, self.cluster = lab, lab.cluster
         lab.pool("pool", [self.cluster.plan.pool4(count=40000)])
-        lab.l2()
         lab.api.create(self.endpoint_slice("template"))
         lab.service("template", selector=None, allocateLoadBalancerNodePorts=False)
         self.vips = self.cluster.wait_for(lambda: lab.addresses("template"), 60, "the first IP")
         self.template = lab.get("template")
+        lab.l2("template", serviceSelectors=[{"matchExpressions": [{"key": "size", "operator": "DoesNotExist"}]}])
 
     def endpoint_slice(self, name):
         endpoints = [{"addresses": [f"10.244.{i + 1}.100"], "nodeName": node.name, "conditions": {"ready": True}}
@@ -57,17 +57,17 @@ class Services:
         return {"apiVersion": "discovery.k8s.io/v1", "kind": "EndpointSlice", "metadata": meta, "addressType": "IPv4",
                 "ports": [{"name": "", "port": 8080, "protocol": "TCP"}], "endpoints": endpoints}
 
-    def stored_objects(self, number):
+    def stored_objects(self, number, labels):
         """Returns the VIP of a new Service, and {etcd key: object}."""
         name, namespace = f"s{number}", self.lab.namespace
         first = ingress_of(self.template)[0]
         vip, cluster_ip = str(ipaddress.ip_address(first) + number), str(ipaddress.ip_address("10.96.1.0") + number)
         service = json.loads(json.dumps(self.template).replace(first, vip))
-        service["metadata"]["name"] = name
+        service["metadata"].update(name=name, labels=labels)
         del service["metadata"]["resourceVersion"]
         service["spec"].update(clusterIP=cluster_ip, clusterIPs=[cluster_ip])
-        labels = {"ipaddress.kubernetes.io/ip-family": "IPv4", "ipaddress.kubernetes.io/managed-by": "ipallocator.k8s.io"}
-        address = {"apiVersion": "networking.k8s.io/v1", "kind": "IPAddress", "metadata": {"name": cluster_ip, "labels": labels},
+        managed = {"ipaddress.kubernetes.io/ip-family": "IPv4", "ipaddress.kubernetes.io/managed-by": "ipallocator.k8s.io"}
+        address = {"apiVersion": "networking.k8s.io/v1", "kind": "IPAddress", "metadata": {"name": cluster_ip, "labels": managed},
                    "spec": {"parentRef": {"group": "", "resource": "services", "namespace": namespace, "name": name}}}
         return vip, {f"services/specs/{namespace}/{name}": service, f"ipaddresses/{cluster_ip}": address,
                      f"endpointslices/{namespace}/{name}": self.endpoint_slice(name)}
@@ -91,16 +91,23 @@ class Services:
         request = {"key": encode(prefix + "/"), "range_end": encode(prefix + "0"), "count_only": True}
         return int(self.etcd("/v3/kv/range", [request]).get("count", 0))
 
+    def knows_all(self, node):
+        status = self.lab.speaker_status(node)
+        return len(status["services"]) == len(self.vips) and all(peer["state"] == "Up" for peer in status["health"]["peers"])
+
     def grow(self, total):
-        puts = []
+        puts, labels = [], {"size": str(total)}
         while len(self.vips) < total:
-            vip, objects = self.stored_objects(len(self.vips))
+            vip, objects = self.stored_objects(len(self.vips), labels)
             self.vips.append(vip)
             for key, obj in objects.items():
                 obj["metadata"].update(uid=str(uuid.uuid4()), creationTimestamp=self.template["metadata"]["creationTimestamp"])
                 puts.append({"request_put": {"key": encode("/registry/" + key), "value": encode(json.dumps(obj))}})
         with self.cluster.control_plane.api_stopped():
             self.etcd("/v3/kv/txn", [{"success": puts[i : i + ETCD_BATCH]} for i in range(0, len(puts), ETCD_BATCH)])
+        # The first speaker to reconnect would take all new VIPs, so they are advertised only afterward.
+        self.cluster.wait_for(lambda: all(map(self.knows_all, self.cluster.nodes)), 300, "the speakers' caches", 2)
+        self.lab.l2(f"size-{total}", serviceSelectors=[{"matchLabels": labels}])
         self.cluster.wait_for(lambda: self.status_count() >= total, 900, "a ServiceL2Status for each Service", 1)
 
 

@@ -72,8 +72,7 @@ struct failover_scenario {
 };
 
 /* The scenarios of each file. An entry without a name ends the array. */
-extern const struct failover_scenario failover_scenarios[], no_move_scenarios[],
-	slow_scenarios[];
+extern const struct failover_scenario failover_scenarios[], no_move_scenarios[], slow_scenarios[];
 
 /* Starts a cluster and runs it until it is idle. Release the result with trial_free(). */
 struct trial *trial_start(const struct failover_scenario *scenario, unsigned seed, bool trace);

@@ -1023,6 +1023,100 @@ static void test_new_session_over_ethernet_needs_a_published_mac(void **state)
 	}
 }
 
+static void test_records_are_repeated_only_by_timer(void **state)
+{
+	(void)state;
+	rig_start(1);
+	A->replies = false;
+	struct heartbeat late = message_of(A);
+
+	health_publish_key(rig.h, RECORD_BGP, "new", true);
+	run(MS);
+	assert_true(A->last_records > 0);
+	assert_sent(A, .direct = 1);
+	for (int i = 0; i < 10; i++) {
+		late.counter = ++A->counter;
+		deliver(A, &late);
+	}
+	assert_sent(A, 0);
+	late.counter = ++A->counter;
+	late.flags = HEARTBEAT_REPLY;
+	deliver(A, &late);
+	assert_true(A->last_records == 0 && !(A->last.flags & HEARTBEAT_REPLY));
+	assert_after(POLL_INTERVAL(TIMEOUT), A->last_records > 0);
+}
+
+static void test_resync_waits_for_all_records(void **state)
+{
+	(void)state;
+	rig_start(2);
+	B->replies = false;
+	struct heartbeat queued = message_of(B);
+
+	health_resync(rig.h);
+	run(MS);
+	deliver(B, &queued);
+	for (int i = 0; i < 100; i++) {
+		struct heartbeat m = message_of(B);
+
+		assert_true(health_is_resyncing(rig.h, rig.now));
+		m.head++;
+		deliver(B, &m);
+		assert_true(node(B)->busy);
+		run(100 * MS);
+	}
+	speak(B);
+	assert_false(health_is_resyncing(rig.h, rig.now) || node(B)->busy);
+}
+
+static void test_resync_skips_a_silent_peer(void **state)
+{
+	(void)state;
+	for (int kernel_replies = 0; kernel_replies < 2; kernel_replies++) {
+		rig_start(2);
+		B->replies = false;
+		B->echoes = kernel_replies;
+		health_resync(rig.h);
+		run(TIMEOUT / 2);
+		assert_true(health_is_resyncing(rig.h, rig.now));
+		run(TIMEOUT / 2);
+		assert_false(health_is_resyncing(rig.h, rig.now));
+	}
+}
+
+static void test_pause_starts_a_resync(void **state)
+{
+	(void)state;
+	rig_start(2);
+	A->replies = false;
+	rig.now += TIMEOUT;
+	assert_true(health_is_resyncing(rig.h, rig.now));
+	run(MS);
+	assert_true(health_is_resyncing(rig.h, rig.now));
+	A->replies = true;
+	run(2 * POLL_INTERVAL(TIMEOUT));
+	assert_false(health_is_resyncing(rig.h, rig.now));
+}
+
+static void test_busy_peer_is_polled_until_it_is_idle(void **state)
+{
+	(void)state;
+	rig_start(6);
+	assert_false(node(C)->watched);
+	C->flags = HEARTBEAT_BUSY;
+	speak(C);
+	run(SEC);
+	assert_true(node(C)->busy);
+	C->flags = 0;
+	run(SEC);
+	assert_false(node(C)->busy);
+	tallies_reset();
+	health_set_busy(rig.h, true);
+	run(SEC);
+	assert_true(A->last.flags & HEARTBEAT_BUSY);
+	assert_sent(C, 0);
+}
+
 static void test_counters_and_acknowledgments(void **state)
 {
 	(void)state;
@@ -1315,6 +1409,11 @@ int main(void)
 		TEST(test_acknowledgment_for_the_previous_process_does_not_count),
 		TEST(test_sender_and_recipient_must_match),
 		TEST(test_new_session_over_ethernet_needs_a_published_mac),
+		TEST(test_records_are_repeated_only_by_timer),
+		TEST(test_resync_waits_for_all_records),
+		TEST(test_resync_skips_a_silent_peer),
+		TEST(test_pause_starts_a_resync),
+		TEST(test_busy_peer_is_polled_until_it_is_idle),
 		TEST(test_counters_and_acknowledgments),
 		TEST(test_replayed_broadcast_does_not_redirect_frames),
 		TEST(test_relay),

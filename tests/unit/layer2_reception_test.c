@@ -17,6 +17,7 @@ struct lab {
 	struct random_source random;
 	uint32_t seed;
 	usec_t now;
+	bool resyncing;
 	unsigned announcements[3], requests; /* announcements by ifindex */
 };
 
@@ -29,6 +30,12 @@ static bool is_peer(const void *user, const struct mac *mac)
 {
 	(void)user;
 	return mac->b[5] == PEER;
+}
+
+static bool is_resyncing(const void *user, usec_t now)
+{
+	(void)now;
+	return ((const struct lab *)user)->resyncing;
 }
 
 static int setup(void **state)
@@ -115,8 +122,18 @@ static void take_vip(struct lab *lab)
 
 static void peers_set(struct lab *lab, bool lost, bool one_way)
 {
-	responder_set_peers(lab->r, &(struct responder_peers){lost, one_way, RECOVERY, is_peer},
-			    lab->now);
+	struct responder_peers peers = {
+		lost, one_way, RECOVERY, is_peer, .is_resyncing = is_resyncing, .user = lab};
+
+	responder_set_peers(lab->r, &peers, lab->now);
+}
+
+/* Ends the resync, and counts the frames of the next 10 s, except for the first. */
+static void resync_end(struct lab *lab)
+{
+	lab->resyncing = false;
+	assert_true(responder_output(lab->r, lab->now, &(struct l2_frame){0}));
+	run(lab, 10000 * MS);
 }
 
 static void lose_peers_and_take_vip(struct lab *lab)
@@ -228,13 +245,44 @@ static void test_returning_peer_ends_the_test(void **state)
 	arp_from(lab, CLIENT, ARP_OP_REQUEST);
 	lose_peers_and_take_vip(lab);
 	run(lab, 1000 * MS);
+	lab->resyncing = true;
 	peers_set(lab, false, false);
-	run(lab, RECOVERY);
-	peers_set(lab, false, false);
-	assert_int_equal(lab->announcements[1], 0);
-	run(lab, 10000 * MS);
-	assert_int_equal(lab->announcements[1], 2 * RESPONDER_ROUNDS);
+	run(lab, 60000 * MS);
+	assert_int_equal(lab->announcements[1] + lab->announcements[2], 0);
+	assert_int_equal(arp_from(lab, CLIENT, ARP_OP_REQUEST), RESPONDER_MUTED);
+	resync_end(lab);
+	assert_int_equal(lab->announcements[1], 2 * RESPONDER_ROUNDS - 1);
 	assert_true(responder_deadline(lab->r) == USEC_NEVER);
+}
+
+/* The link has been serving clients, and the peers may turn out to own nothing. */
+static void test_resync_delays_announcements_but_not_replies(void **state)
+{
+	struct lab *lab = *state;
+
+	lab->resyncing = true;
+	peers_set(lab, false, false);
+	take_vip(lab);
+	run(lab, 60000 * MS);
+	assert_int_equal(lab->announcements[1], 0);
+	assert_int_equal(arp_from(lab, CLIENT, ARP_OP_REQUEST), RESPONDER_REPLY);
+	resync_end(lab);
+	assert_int_equal(lab->announcements[2], 2 * RESPONDER_ROUNDS);
+}
+
+static void test_link_that_returns_during_a_resync_is_muted(void **state)
+{
+	struct lab *lab = *state;
+
+	responder_link_del(lab->r, 1);
+	lose_peers_and_take_vip(lab);
+	lab->resyncing = true;
+	peers_set(lab, false, false);
+	responder_link_set(lab->r, &(struct responder_link){1, "eth", mac_of(101), true}, lab->now);
+	run(lab, 60000 * MS);
+	assert_int_equal(arp_from(lab, CLIENT, ARP_OP_REQUEST), RESPONDER_MUTED);
+	resync_end(lab);
+	assert_int_equal(arp_from(lab, CLIENT, ARP_OP_REQUEST), RESPONDER_REPLY);
 }
 
 /* The only known neighbor is the peer that has died. */
@@ -333,6 +381,8 @@ int main(void)
 		TEST(test_returning_link_waits_for_the_peers),
 		TEST(test_client_does_not_shorten_the_wait_of_a_returning_link),
 		TEST(test_returning_peer_ends_the_test),
+		TEST(test_resync_delays_announcements_but_not_replies),
+		TEST(test_link_that_returns_during_a_resync_is_muted),
 		TEST(test_peer_is_no_witness),
 		TEST(test_only_the_latest_neighbors_are_probed),
 		TEST(test_receiving_alone_needs_a_passed_test),

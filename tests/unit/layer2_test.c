@@ -264,6 +264,8 @@ static void test_arp_replies(void **state)
 	assert_int_equal(responder_recv_arp(r, 2, "x", 1, 0, &reply), RESPONDER_MALFORMED);
 	assert_int_equal(responder_counts_next(r, &pos)->responses, 2);
 	assert_int_equal(responder_result_count(r, RESPONDER_OTHER_INTERFACE), 2);
+	responder_remove(r, &vip);
+	assert_null(responder_counts_next(r, &(size_t){0}));
 	responder_free(r);
 }
 

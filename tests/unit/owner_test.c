@@ -109,6 +109,9 @@ static struct fitness assess(void *user, const char *name)
 
 	if (c == 'r' || c == 's') {
 		f.presence = c == 'r' ? PRESENCE_RESTARTING : PRESENCE_SILENT;
+	} else if (c == 'b') {
+		f.presence = PRESENCE_ACTIVE;
+		f.busy = true;
 	} else if (c != 'x') {
 		f.presence = PRESENCE_ACTIVE;
 		f.impairment = (enum impairment)(c - '0');
@@ -119,7 +122,7 @@ static struct fitness assess(void *user, const char *name)
 /*
  * Sets one node's view of the election. `ranking` lists the candidates, with preferred ones in
  * uppercase. `health` has one character per node: its enum impairment as a digit, 'r' if it is
- * restarting, 's' if it is silent, or 'x' if it is down.
+ * restarting, 's' if it is silent, 'b' if it is healthy but busy, or 'x' if it is down.
  */
 static void view_set(struct member *n, const char *ranking, const char *health)
 {
@@ -355,6 +358,50 @@ static void test_reelection_applies_only_once(void **state)
 	assert_string_equal(run(lab, 10 * SEC), "-O-");
 	for (size_t i = 0; i < NODES; i++)
 		assert_true(lab->nodes[i].vip.deadline == USEC_NEVER);
+	lab_free(lab);
+}
+
+static void test_release_waits_for_a_busy_successor(void **state)
+{
+	struct lab *lab = lab_owned_by_a();
+
+	(void)state;
+	lab->nodes[B].stalled = true;
+	views_set(lab, "b", "0b0");
+	assert_string_equal(run(lab, 10 * CLAIM_WAIT), "R--");
+	views_set(lab, "b", "000");
+	assert_string_equal(run(lab, CLAIM_WAIT + STEP), "---");
+	lab_free(lab);
+}
+
+static void test_busy_node_is_not_overdue(void **state)
+{
+	struct lab *lab = lab_owned_by_a();
+
+	(void)state;
+	crash(&lab->nodes[A]);
+	lab->nodes[A].stalled = true;
+	views_set(lab, "abc", "b00");
+	assert_string_equal(run(lab, 10 * CLAIM_WAIT), "---");
+	views_set(lab, "abc", "000");
+	assert_string_equal(run(lab, CLAIM_WAIT + STEP), "-O-");
+	assert_int_equal(lab->takeovers, 1);
+	lab_free(lab);
+}
+
+static void test_busy_owner_is_probed_again(void **state)
+{
+	struct lab *lab = lab_owned_by_a();
+	struct member *b = &lab->nodes[B];
+
+	(void)state;
+	b->in_subnet = "b";
+	views_set(lab, "abc", "b00");
+	run(lab, SEC);
+	vip_probe_finished(&b->vip, VIP_PROBE_NO_REPLY, lab->now);
+	b->dirty = true;
+	assert_string_equal(run(lab, PROBE_RETRY + SEC), "O--");
+	assert_int_equal(b->probes, 2);
 	lab_free(lab);
 }
 
@@ -1410,6 +1457,9 @@ int main(void)
 		cmocka_unit_test(test_handover_against_the_successors_ranking),
 		cmocka_unit_test(test_only_a_requested_release_is_never_canceled),
 		cmocka_unit_test(test_reelection_applies_only_once),
+		cmocka_unit_test(test_release_waits_for_a_busy_successor),
+		cmocka_unit_test(test_busy_node_is_not_overdue),
+		cmocka_unit_test(test_busy_owner_is_probed_again),
 		cmocka_unit_test(test_release_times_out),
 		cmocka_unit_test(test_duplicate_owners_after_a_partition),
 		cmocka_unit_test(test_unplugged_owner_yields_to_any_takeover),

@@ -150,7 +150,8 @@ static void test_message_flags(void **state)
 	} cases[] = {{HEARTBEAT_REPLY, "01"},
 		     {HEARTBEAT_FALLBACK, "02"},
 		     {HEARTBEAT_HAS_IP, "04"},
-		     {HEARTBEAT_UNHEARD, "08"}};
+		     {HEARTBEAT_UNHEARD, "08"},
+		     {HEARTBEAT_BUSY, "10"}};
 	const struct gsp_keyring ring = {{{"0123456789abcdef", 16}}, 1};
 	uint32_t seed = 1;
 

@@ -289,6 +289,35 @@ static void test_503_does_not_rely_on_a_peer_without_a_session(void **state)
 	assert_true(has_route(p));
 }
 
+static void test_wait_does_not_end_before_the_first_poll(void **state)
+{
+	struct pair *p = *state;
+
+	rollout_begin(p, 503);
+	for (usec_t time = 0; time < 3 * RULES_WAIT; time += STEP) {
+		mesh_run(p->mesh, STEP);
+		run(p->lab, STEP);
+		assert_false(is_owner(p) || has_route(p));
+	}
+	expect_traffic(p, false, RULES_WAIT);
+}
+
+static void test_route_overlap_starts_with_the_route(void **state)
+{
+	struct pair *p = *state;
+
+	rollout_begin(p, 200);
+	advance(p, STEP);
+	assert_true(p->n_polls == 1 && !has_route(p));
+	mesh_run(p->mesh, 2 * ROUTE_OVERLAP);
+	p->lab->now += 2 * ROUTE_OVERLAP;
+	advance(p, ROUTE_OVERLAP - STEP);
+	assert_true(has_route(p));
+	assert_int_equal(own_level(p), SERVING_NONE);
+	advance(p, PROMPTLY);
+	assert_int_equal(own_level(p), SERVING_READY);
+}
+
 static void test_no_reply_means_the_fixed_wait(void **state)
 {
 	static const int replies[] = {CLOSED, SILENT, 204, 302, 404, 500, 999};
@@ -485,6 +514,8 @@ int main(void)
 		TAKING(test_503_does_not_block_forever),
 		TAKING(test_503_does_not_withhold_the_only_route),
 		TAKING(test_503_does_not_rely_on_a_peer_without_a_session),
+		TAKING(test_wait_does_not_end_before_the_first_poll),
+		TAKING(test_route_overlap_starts_with_the_route),
 		TAKING(test_no_reply_means_the_fixed_wait),
 		TAKING(test_fixed_wait_follows_the_last_503),
 		TAKING(test_both_families_must_have_rules),

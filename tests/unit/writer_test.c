@@ -196,6 +196,30 @@ static unsigned fail_requests(struct writer_fsm *k, unsigned n, int status, usec
 	return reported;
 }
 
+static void test_outage_is_not_reported_for_each_key(void **state)
+{
+	struct fixture w = {.verb = WRITER_MERGE_PATCH};
+	struct writer_fsm *k = start(&w, (struct writer_spec){0});
+	const char *key;
+	char name[16];
+
+	(void)state;
+	for (int i = 0; i < 1000; i++) {
+		snprintf(name, sizeof(name), "key%d", i);
+		writer_fsm_enqueue(k, name, SEC);
+	}
+	/* A failure that was not logged is logged later if it lasts. */
+	for (usec_t now = SEC; now < 30 * SEC; now += 10 * SEC) {
+		unsigned logged = 0;
+
+		while (next_verb(k, now, &key) != WRITER_NONE)
+			if (respond(k, key, 0, now))
+				logged++;
+		assert_int_equal(logged, 5);
+	}
+	writer_fsm_free(k);
+}
+
 static void test_each_failure_is_reported_once(void **state)
 {
 	struct fixture w = {.verb = WRITER_MERGE_PATCH};
@@ -668,6 +692,7 @@ int main(void)
 		cmocka_unit_test(test_rare_reverts_are_not_counted),
 		cmocka_unit_test(test_field_managers),
 		cmocka_unit_test(test_failures),
+		cmocka_unit_test(test_outage_is_not_reported_for_each_key),
 		cmocka_unit_test(test_each_failure_is_reported_once),
 		cmocka_unit_test(test_reason_is_logged_once),
 		cmocka_unit_test(test_reads_do_not_reset_backoff),

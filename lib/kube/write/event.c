@@ -142,8 +142,8 @@ static void on_written(void *user, const struct kube_result *result)
 			  "reason", e->reason, NULL);
 		job_end(j);
 	} else {
-		log_limited(LOG_WARN, "kube: failed to write Event", "object", e->name, "reason", e->reason,
-			 "error", result->message, NULL);
+		log_limited(LOG_WARN, "kube: failed to write Event", "object", e->name, "reason",
+			    e->reason, "error", result->message, NULL);
 		job_end(j);
 	}
 	pump(r);

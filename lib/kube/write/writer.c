@@ -62,8 +62,9 @@ static void on_reverted_object(void *user, const struct kube_result *result)
 			  "other field managers, latest first: %s",
 			  program, managers.len > 0 ? buf_str(&managers) : "none recorded");
 
-	log_limited(LOG_WARN, "write keeps being reverted, backing off", "kind", s->resource->kind, "namespace",
-		 object.ns, "name", object.name, "managers", buf_str(&managers), NULL);
+	log_limited(LOG_WARN, "write keeps being reverted, backing off", "kind", s->resource->kind,
+		    "namespace", object.ns, "name", object.name, "managers", buf_str(&managers),
+		    NULL);
 	if (!w->recorder)
 		w->recorder = kube_recorder_new(w->client, program, NULL);
 	if (*object.name)
