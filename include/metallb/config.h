@@ -162,6 +162,7 @@ struct config {
 	enum bgp_backend backend;
 	const struct config_pool *pools; /* sorted by name */
 	size_t n_pools;
+	struct strs invalid_pools;       /* sorted names of the pools that were left out */
 	const struct config_peer *peers; /* sorted by name */
 	size_t n_peers;
 	const struct config_bfd *bfds; /* sorted by name */
@@ -282,6 +283,19 @@ bool config_pool_uses_node(const struct config_pool *pool, const char *node);
 /* Returns whether the pool's serviceAllocation selects a Service in ns with these labels. */
 bool config_pool_selects(const struct config_pool *pool, const char *ns,
 			 const struct labels *labels);
+/*
+ * Returns whether a Service may keep `ip`, an address of the pool. `requested` is the name of the
+ * pool that the Service requests, or "". spec.avoidAddresses does not revoke an IP.
+ */
+bool config_pool_allows(const struct config_pool *pool, const struct ip *ip, const char *ns,
+			const struct labels *labels, const char *requested);
+/*
+ * Returns whether `ip` is in no valid pool and was allocated from a pool that is now invalid. Its
+ * Service keeps all its IPs until that pool is corrected or deleted. `allocated_from` is the
+ * Service's ip-allocated-from-pool annotation: one pool name, or two separated by a comma.
+ */
+bool config_is_from_invalid_pool(const struct config *cfg, const struct ip *ip,
+				 const char *allocated_from);
 /* Returns a range that overlaps `r` in any pool other than `except`, or NULL. */
 const struct config_span *config_find_overlap(const struct config *cfg, const struct ip_range *r,
 					      const char *except);

@@ -80,6 +80,20 @@ static void emit(struct build *b)
 	build_spans(b);
 }
 
+/* `objs` is the input, which unlike b->objs includes the pools with unsupported values. */
+static void emit_invalid_pools(struct build *b, const struct objects *objs)
+{
+	const char **names = arena_calloc(b->scratch, objs->n_pools, sizeof(*names));
+	size_t n = 0;
+
+	for (size_t i = 0; i < objs->n_pools; i++)
+		if (!config_find_pool(b->cfg, objs->pools[i]->obj.meta.name))
+			names[n++] = objs->pools[i]->obj.meta.name;
+	struct strs sorted = strs_sorted(b->scratch, &(struct strs){names, n});
+
+	b->cfg->invalid_pools = strs_copy(b->arena, &sorted);
+}
+
 static void index_names(struct build *b)
 {
 	for (size_t i = 0; i < b->objs->n_pools; i++)
@@ -137,6 +151,7 @@ void config_build(const struct objects *objs, const struct config_options *opt, 
 	check_local_prefs(&b);
 	check_echo_mode(&b);
 	emit(&b);
+	emit_invalid_pools(&b, objs);
 	build_free(&b);
 	*out = b.cfg;
 	*report = b.report;

@@ -132,7 +132,8 @@ bool config_equal(const struct config *a, const struct config *b)
 {
 	if (a->backend != b->backend || !str_eq(a->bgp_extras, b->bgp_extras) ||
 	    a->n_pools != b->n_pools || a->n_peers != b->n_peers || a->n_bfds != b->n_bfds ||
-	    a->n_l2advs != b->n_l2advs || a->n_bgpadvs != b->n_bgpadvs)
+	    a->n_l2advs != b->n_l2advs || a->n_bgpadvs != b->n_bgpadvs ||
+	    !strs_equal(&a->invalid_pools, &b->invalid_pools))
 		return false;
 	for (size_t i = 0; i < a->n_l2advs; i++)
 		if (!l2adv_eq(a->l2advs[i], b->l2advs[i]))

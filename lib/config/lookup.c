@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "lib/config/build.h"
+#include "metallb/xalloc.h"
 
 static int span_cmp(const void *x, const void *y)
 {
@@ -115,6 +116,27 @@ bool config_pool_selects(const struct config_pool *pool, const char *ns,
 	 * its namespace selectors matched nothing, so no Service qualifies.
 	 */
 	return pool->namespaces.n > 0 || !pool->has_allocation;
+}
+
+bool config_pool_allows(const struct config_pool *pool, const struct ip *ip, const char *ns,
+			const struct labels *labels, const char *requested)
+{
+	return !(pool->avoid_buggy_ips && config_ip_is_buggy(ip)) &&
+	       (!*requested || strcmp(requested, pool->name) == 0) &&
+	       config_pool_selects(pool, ns, labels);
+}
+
+bool config_is_from_invalid_pool(const struct config *cfg, const struct ip *ip,
+				 const char *allocated_from)
+{
+	if (config_pool_of(cfg, ip))
+		return false;
+	_cleanup_free_ char *first = xstrdup(allocated_from);
+	char *second = first;
+
+	strsep(&second, ",");
+	return strs_bsearch(&cfg->invalid_pools, first) ||
+	       (second && strs_bsearch(&cfg->invalid_pools, second));
 }
 
 const struct config_span *config_find_overlap(const struct config *cfg, const struct ip_range *r,

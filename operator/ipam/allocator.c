@@ -293,13 +293,13 @@ bool allocator_pool_selects(const struct pool *p, const struct alloc_service *sv
 	return config_pool_selects(p->cfg, svc->ns, svc->labels);
 }
 
-bool allocator_allows(const struct allocator *a, const struct alloc_service *svc,
+bool allocator_allows(const struct allocator *a, const struct alloc_service *svc, const char *pool,
 		      const struct ip *ip)
 {
 	const struct range_entry *range_entry = allocator_find_range(a, ip);
 
-	return range_entry && !pool_is_buggy(range_entry->pool, ip) &&
-	       allocator_pool_selects(range_entry->pool, svc);
+	return range_entry &&
+	       config_pool_allows(range_entry->pool->cfg, ip, svc->ns, svc->labels, pool);
 }
 
 static bool check_ports(const struct alloc_service *svc, const struct allocation *other,

@@ -149,8 +149,11 @@ bool allocator_is_unsettled(const struct allocator *a, const char *key, const st
 /* Returns whether ip is a candidate for automatic allocation to svc, if the IP is available. */
 bool allocator_may_choose(const struct allocator *a, const struct alloc_service *svc,
 			  const struct alloc_constraints *constraints, const struct ip *ip);
-/* Returns whether the configuration lets svc keep ip, regardless of other Services. */
-bool allocator_allows(const struct allocator *a, const struct alloc_service *svc,
+/*
+ * Returns whether the configuration lets svc keep ip, regardless of other Services. `pool` is the
+ * required pool; "" = any.
+ */
+bool allocator_allows(const struct allocator *a, const struct alloc_service *svc, const char *pool,
 		      const struct ip *ip);
 /* Returns the latest known time at which a Service other than `key` acquired ip, or 0. */
 usec_t allocator_last_acquired(const struct allocator *a, const char *key, const struct ip *ip);

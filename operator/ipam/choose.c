@@ -284,7 +284,7 @@ static bool choose_named(struct allocator *a, const struct alloc_service *svc,
 bool allocator_may_choose(const struct allocator *a, const struct alloc_service *svc,
 			  const struct alloc_constraints *constraints, const struct ip *ip)
 {
-	if (!allocator_allows(a, svc, ip))
+	if (!allocator_allows(a, svc, constraints->pool, ip))
 		return false;
 	const struct pool *p = allocator_find_range(a, ip)->pool;
 	struct ip other;
@@ -293,8 +293,7 @@ bool allocator_may_choose(const struct allocator *a, const struct alloc_service 
 	    (allocator_node_of(a, ip) &&
 	     pool_lowest(&a->unclaimed[p - a->pools], fam_of(ip), &other)))
 		return false;
-	return constraints->pool[0] ? strcmp(p->cfg->name, constraints->pool) == 0
-				    : p->cfg->auto_assign;
+	return constraints->pool[0] || p->cfg->auto_assign;
 }
 
 bool allocator_allocate(struct allocator *a, const struct alloc_service *svc,

@@ -89,28 +89,17 @@ void pass_event_allocated(struct pass *p)
 	}
 }
 
-/*
- * Returns whether the pool annotation names an invalid pool. `pools` is its value: one name, or two
- * separated by a comma.
- */
-static bool names_invalid_pool(const struct pass *p, const char *pools)
-{
-	size_t n = strcspn(pools, ",");
-
-	return table_find_n(&p->s->invalid_pools, pools, n) ||
-	       (pools[n] && table_find(&p->s->invalid_pools, pools + n + 1));
-}
-
 bool pass_has_invalid_pool(const struct pass *p)
 {
 	const struct service *svc = p->svc;
 	const char *pools = labels_get(&svc->obj.meta.annotations, ANNOTATION_FROM_POOL);
 	struct ip ip;
 
-	if (!pools || !names_invalid_pool(p, pools))
+	if (!pools || !p->s->cfg)
 		return false;
 	for (size_t i = 0; i < svc->ingress.n; i++)
-		if (ip_parse(svc->ingress.items[i], &ip) && !allocator_pool_of(p->s->alloc, &ip))
+		if (ip_parse(svc->ingress.items[i], &ip) &&
+		    config_is_from_invalid_pool(p->s->cfg, &ip, pools))
 			return true;
 	return false;
 }

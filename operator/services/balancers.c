@@ -31,7 +31,6 @@ struct balancers *balancers_free(struct balancers *s)
 		free(e->value);
 	}
 	table_fini(&s->pending);
-	table_fini(&s->invalid_pools);
 	free(s);
 	return NULL;
 }
@@ -41,12 +40,9 @@ struct allocator *balancers_allocator(struct balancers *s)
 	return s->alloc;
 }
 
-void balancers_set_config(struct balancers *s, const struct config *cfg,
-			  const struct strs *invalid_pools)
+void balancers_set_config(struct balancers *s, const struct config *cfg)
 {
-	table_fini(&s->invalid_pools);
-	for (size_t i = 0; i < invalid_pools->n; i++)
-		table_set(&s->invalid_pools, invalid_pools->items[i], s);
+	s->cfg = cfg;
 	allocator_set_config(s->alloc, cfg);
 	s->seen_pool |= allocator_n_pools(s->alloc) > 0;
 	s->recheck = true;
@@ -223,18 +219,6 @@ static bool pass_families(struct pass *p)
 	return true;
 }
 
-static bool is_from_pool(const struct pass *p, const char *pool)
-{
-	struct alloc_info b;
-
-	if (!allocator_find(p->s->alloc, p->requester.key, &b))
-		return false;
-	for (size_t i = 0; i < b.ips.n; i++)
-		if (strcmp(b.pool[i], pool) != 0)
-			return false;
-	return true;
-}
-
 /* Confirms or releases the Service's current IPs. Returns false to end the pass. */
 static bool pass_validate_current(struct pass *p)
 {
@@ -244,9 +228,9 @@ static bool pass_validate_current(struct pass *p)
 		return true;
 	if (!allocator_assign(p->s->alloc, &p->requester, &p->current, ALLOC_CURRENT, &err)) {
 		for (size_t i = 0; i < p->current.n; i++)
-			p->duplicate |=
-				allocator_allows(p->s->alloc, &p->requester, &p->current.ip[i]) &&
-				allocator_owner_of(p->s->alloc, &p->current.ip[i]);
+			p->duplicate |= allocator_allows(p->s->alloc, &p->requester, "",
+							 &p->current.ip[i]) &&
+					allocator_owner_of(p->s->alloc, &p->current.ip[i]);
 		if (p->duplicate && pass_allows(p, &p->current))
 			ip_history_remove(&p->history, ip_history_find(&p->history, &p->current));
 		pass_event(p, false, BALANCERS_CLEARED,
@@ -254,7 +238,7 @@ static bool pass_validate_current(struct pass *p)
 		pass_clear(p);
 		return true;
 	}
-	if (p->constraints.pool[0] && !is_from_pool(p, p->constraints.pool)) {
+	if (!pass_allows(p, &p->current)) {
 		pass_clear(p);
 		return true;
 	}

@@ -105,12 +105,10 @@ struct balancers *balancers_free(struct balancers *s);
 /* Returns the IP allocator, which s owns. */
 struct allocator *balancers_allocator(struct balancers *s);
 /*
- * Applies a configuration, which is borrowed until the next call. `invalid_pools` names the pools
- * that were left out as invalid; Services with an IP from such a pool are not modified. The caller
- * must then call balancers_resync().
+ * Applies a configuration, which is borrowed until the next call. Services with an IP from an
+ * invalid pool are not modified. The caller must then call balancers_resync().
  */
-void balancers_set_config(struct balancers *s, const struct config *cfg,
-			  const struct strs *invalid_pools);
+void balancers_set_config(struct balancers *s, const struct config *cfg);
 /*
  * Sorts all Services in place, adopts the IPs in their status and observes them. The caller must
  * then reconcile every Service, in this order.

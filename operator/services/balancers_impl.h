@@ -11,8 +11,8 @@
 struct balancers {
 	const char *lb_class;
 	struct allocator *alloc;
-	struct table pending;       /* key -> struct pending */
-	struct table invalid_pools; /* names of invalid pools */
+	struct table pending;     /* key -> struct pending */
+	const struct config *cfg; /* borrowed; may be NULL */
 	bool recheck;
 	bool seen_pool; /* some configuration so far had a valid pool */
 };

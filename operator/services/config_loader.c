@@ -16,8 +16,6 @@ struct config_loader {
 	struct table
 		last_valid; /* name -> struct ipaddresspool: last valid version of an edited pool */
 	struct config *config;
-	struct strs invalid_pools;
-	struct arena *invalid_pools_arena;
 	struct buf errors;
 	struct revision_wait revision;
 };
@@ -47,7 +45,6 @@ struct config_loader *config_loader_free(struct config_loader *g)
 		arena_free(((struct ipaddresspool *)e->value)->obj.arena);
 	table_fini(&g->last_valid);
 	config_free(g->config);
-	arena_free(g->invalid_pools_arena);
 	buf_fini(&g->errors);
 	free(g);
 	return NULL;
@@ -56,11 +53,6 @@ struct config_loader *config_loader_free(struct config_loader *g)
 const struct config *config_loader_config(const struct config_loader *g)
 {
 	return g->config;
-}
-
-const struct strs *config_loader_invalid_pools(const struct config_loader *g)
-{
-	return &g->invalid_pools;
 }
 
 const char *config_loader_errors(const struct config_loader *g)
@@ -190,24 +182,6 @@ static void store_errors(struct config_loader *g, const struct config_report *re
 			   "error", buf_str(&g->errors), NULL);
 }
 
-/* Stores the pools that were left out of the configuration. Returns true if the list changed. */
-static bool store_invalid_pools(struct config_loader *g, const struct objects *in)
-{
-	struct arena *a = arena_new();
-	const char **names = arena_calloc(a, in->n_pools + 1, sizeof(*names));
-	struct strs invalid_pools = {names, 0};
-
-	for (size_t i = 0; i < in->n_pools; i++)
-		if (!config_find_pool(g->config, in->pools[i]->obj.meta.name))
-			names[invalid_pools.n++] = arena_strdup(a, in->pools[i]->obj.meta.name);
-	bool changed = !strs_equal(&invalid_pools, &g->invalid_pools);
-
-	arena_free(g->invalid_pools_arena);
-	g->invalid_pools_arena = a;
-	g->invalid_pools = invalid_pools;
-	return changed;
-}
-
 static struct config *build(struct config_loader *g, struct objects *in, struct arena *a)
 {
 	struct config_options opt = {.backend = g->backend};
@@ -246,5 +220,5 @@ bool config_loader_build(struct config_loader *g, const struct cache *cache, str
 		config_free(config);
 	else
 		g->config = config;
-	return store_invalid_pools(g, &in) || !same;
+	return !same;
 }

@@ -24,14 +24,12 @@ bool config_loader_changed(struct config_loader *g, const struct api_object *bef
  */
 usec_t config_loader_wait(struct config_loader *g, const struct cache *cache, usec_t now);
 /*
- * Rebuilds the configuration. Returns true if it or the set of invalid pools changed. *old receives
- * the replaced configuration or NULL; the caller frees it once it is no longer in use.
+ * Rebuilds the configuration. Returns true if it changed. *old receives the replaced configuration
+ * or NULL; the caller frees it once it is no longer in use.
  */
 bool config_loader_build(struct config_loader *g, const struct cache *cache, struct config **old);
 /* Returns the current configuration (borrowed), or NULL before the first build. */
 const struct config *config_loader_config(const struct config_loader *g);
-/* Returns the names of invalid pools that have no known valid version. */
-const struct strs *config_loader_invalid_pools(const struct config_loader *g);
 /* Returns the validation errors, one per line, or "". */
 const char *config_loader_errors(const struct config_loader *g);
 

@@ -266,8 +266,7 @@ static void apply_config(struct reconcile *r, usec_t wall)
 	pool_status_enqueue(&r->ctx);
 	if (!changed)
 		return;
-	balancers_set_config(r->ctx.balancers, config_loader_config(r->config_loader),
-			     config_loader_invalid_pools(r->config_loader));
+	balancers_set_config(r->ctx.balancers, config_loader_config(r->config_loader));
 	config_free(old);
 	r->metrics.updates++;
 	log_count(r, "configuration loaded", "pools",

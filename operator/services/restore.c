@@ -23,9 +23,7 @@
 
 static bool is_allowed(const struct pass *p, const struct ip *ip)
 {
-	return allocator_allows(p->s->alloc, &p->requester, ip) &&
-	       (!p->constraints.pool[0] ||
-		strcmp(allocator_pool_of(p->s->alloc, ip), p->constraints.pool) == 0);
+	return allocator_allows(p->s->alloc, &p->requester, p->constraints.pool, ip);
 }
 
 bool pass_allows(const struct pass *p, const struct alloc_ips *ips)

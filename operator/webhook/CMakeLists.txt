@@ -13,4 +13,4 @@ target_link_libraries(registration_core PUBLIC admit_core kube_core)
 add_library(operator_webhook STATIC webhook.c webhook_certs.c webhook_manager.c
   webhook_store.c)
 target_link_libraries(operator_webhook PUBLIC registration_core secret_owner_core operator_certs serve_metrics serve cache kube
-  PRIVATE ev)
+  PRIVATE operator_core ev)

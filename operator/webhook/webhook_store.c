@@ -1,5 +1,5 @@
 /*
- * Caches only the data that admission needs; for a Service, that is its name, labels and IPs.
+ * Caches only the data that admission needs; for a Service, its name, labels, IPs and pools.
  * Password Secrets are not watched: any pod can reach this process, so its service account has no
  * permission to read them.
  */
@@ -11,6 +11,7 @@
 #include "metallb/arena.h"
 #include "metallb/cache_watch.h"
 #include "metallb/xalloc.h"
+#include "operator/ipam/request.h"
 
 #define SERVICE_IPS_MAX 16 /* per Service; further IPs are ignored */
 
@@ -47,12 +48,21 @@ static const char *pack_text(char **at, const char *text)
 	return copy;
 }
 
-/* Copies the Service's name, labels and IPs into a single block of memory. */
-static struct admit_service *pack_service(const struct meta *meta, const struct ip *ips, size_t n)
+/*
+ * Copies what admission needs into a single block of memory. Returns NULL if the IPs are another
+ * load balancer's.
+ */
+static struct admit_service *pack_service(const struct service *svc, const struct ip *ips, size_t n)
 {
+	const struct meta *meta = &svc->obj.meta;
 	const struct labels *from = &meta->labels;
-	size_t size = n * sizeof(*ips) + strlen(meta->namespace) + strlen(meta->name) + 2;
+	const char *requested = request_annotation(svc, ANNOTATION_POOL);
+	const char *allocated = request_annotation(svc, ANNOTATION_FROM_POOL);
+	size_t size = n * sizeof(*ips) + strlen(meta->namespace) + strlen(meta->name) +
+		      strlen(requested) + strlen(allocated) + 4;
 
+	if (!*allocated)
+		return NULL;
 	for (size_t i = 0; i < from->n; i++)
 		size += sizeof(struct kv) + strlen(from->items[i].key) +
 			strlen(from->items[i].value) + 2;
@@ -64,6 +74,8 @@ static struct admit_service *pack_service(const struct meta *meta, const struct 
 	*s = (struct admit_service){.ips = copies, .n_ips = n, .labels = {labels, from->n}};
 	s->namespace = pack_text(&text, meta->namespace);
 	s->name = pack_text(&text, meta->name);
+	s->requested_pool = pack_text(&text, requested);
+	s->allocated_from = pack_text(&text, allocated);
 	for (size_t i = 0; i < from->n; i++) {
 		labels[i].key = pack_text(&text, from->items[i].key);
 		labels[i].value = pack_text(&text, from->items[i].value);
@@ -80,7 +92,7 @@ static void *decode_service(struct json_object *o, struct err *err)
 	if (n == 0)
 		return NULL; /* Services without a load balancer IP are not cached. */
 	struct api_object *obj = api_decode(API_SERVICE, o, err);
-	struct admit_service *s = obj ? pack_service(&obj->meta, ips, n) : NULL;
+	struct admit_service *s = obj ? pack_service((const void *)obj, ips, n) : NULL;
 
 	api_object_free(obj);
 	return s;

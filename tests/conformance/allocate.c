@@ -169,7 +169,6 @@ static const char *load_config(struct run *r, bool rejected)
 	struct config_options opt = {.backend = conf_backend(r->test)};
 	struct config *config;
 	struct err why = {0};
-	struct strs none = {0};
 
 	conf_objects_load(r->store, &objs);
 	/* The allocator sees only pools, communities and namespaces. */
@@ -188,7 +187,7 @@ static const char *load_config(struct run *r, bool rejected)
 	if (ok && *why.msg)
 		r->result->cause = why;
 	if (ok && !rejected && (!r->config || !config_equal(r->config, config))) {
-		balancers_set_config(r->services, config, &none);
+		balancers_set_config(r->services, config);
 		config_free(r->config);
 		r->config = config;
 		resync(r);

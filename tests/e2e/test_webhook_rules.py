@@ -195,3 +195,36 @@ def test_pool_in_use_warns(lab, registered):
     assert code == 0 and "11 Services lose their addresses" in text, text
     code, text = kubectl_try(registered, "delete", "ipaddresspool", "used", "-n", SYSTEM)
     assert code == 0 and "12 Services lose their addresses" in text, text
+
+
+@pytest.mark.full
+def test_warning_names_exactly_the_services_that_lose_their_ips(lab, registered):
+    """An invalid pool takes over the range of a deleted pool."""
+    addresses = [registered.plan.pool4(900, 4)]
+    lab.pool("first", addresses)
+    lab.service("any")
+    lab.service("named", {"metallb.universe.tf/address-pool": "first"})
+    kept = lab.wait_addresses("any")
+    lab.wait_addresses("named")
+    lab.service("foreign", loadBalancerClass="example.org/other")
+    status = {"status": {"loadBalancer": {"ingress": [{"ip": addresses[0].partition("-")[2]}]}}}
+    lab.api.patch("Service", "foreign", status, lab.namespace, "status")
+
+    def named():
+        code, text = kubectl_try(registered, "delete", "ipaddresspool", "first", "-n", SYSTEM, "--dry-run=server")
+        assert code == 0, text
+        return set(re.findall(rf"{lab.namespace}/(\w+)", text))
+
+    lab.wait(lambda: named() == {"any", "named"}, 20, "a warning about both Services")
+    # The webhook admits any update of a terminating object, even an overlap.
+    spec = {"addresses": [registered.plan.pool4(950, 4)], "autoAssign": False}
+    lab.api.create(manifest("IPAddressPool", "second", {"spec": spec}, {"finalizers": ["example.org/test"]}))
+    try:
+        lab.api.delete("IPAddressPool", "second", SYSTEM)
+        lab.api.patch("IPAddressPool", "second", {"spec": {"addresses": addresses}}, SYSTEM)
+        lab.wait(lambda: named() == {"named"}, 20, "a warning about one Service")
+        lab.api.delete("IPAddressPool", "first", SYSTEM)
+        lab.wait(lambda: not lab.addresses("named"), 20, "the Service to lose its IP")
+        assert lab.addresses("any") == kept
+    finally:
+        lab.api.patch("IPAddressPool", "second", {"metadata": {"finalizers": None}}, SYSTEM)

@@ -32,7 +32,7 @@ static const struct admit_snapshot *snapshot(void)
 	static const void *objects[ARRAY_SIZE(texts)];
 	static struct admit_snapshot s;
 	static const struct ip address = {IP_V4, {10, 0, 0, 7}};
-	static const struct admit_service service = {"n", "svc", &address, 1};
+	static const struct admit_service service = {"n", "svc", &address, 1, {0}, "", "a"};
 	static const struct admit_service *const services[] = {&service};
 
 	for (size_t i = 0; i < ARRAY_SIZE(texts) && !objects[i]; i++) {

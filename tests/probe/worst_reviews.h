@@ -90,7 +90,7 @@ static inline void test_cluster_make_services(struct test_cluster *w, size_t n)
 	for (size_t i = 0; i < n; i++) {
 		w->addresses[i] = (struct ip){IP_V4, {10, 0, 0, (uint8_t)i}};
 		w->services[i] = (struct admit_service){
-			"default", xasprintf("s%zu", i), &w->addresses[i], 1, {0}};
+			"default", xasprintf("s%zu", i), &w->addresses[i], 1, {0}, "", "p0"};
 		list[i] = &w->services[i];
 	}
 	w->snapshot.services = list;

@@ -543,7 +543,6 @@ static void op_pools(struct sim *w)
 	struct config_options opt = {.backend = BACKEND_NATIVE};
 	struct config *old = w->config;
 	struct config_report *report;
-	struct strs none = {0};
 
 	w->op = "pools";
 	w->pools_changed = true;
@@ -556,7 +555,7 @@ static void op_pools(struct sim *w)
 	config_report_free(report);
 	for (size_t i = 0; i < objs.n_pools; i++)
 		api_object_free((struct api_object *)(uintptr_t)&pools[i]->obj);
-	balancers_set_config(w->services, w->config, &none);
+	balancers_set_config(w->services, w->config);
 	config_free(old);
 	settle_all(w);
 }
@@ -591,13 +590,11 @@ static void op_nodes(struct sim *w)
  */
 static void op_restart(struct sim *w)
 {
-	struct strs none = {0};
-
 	w->op = "restart";
 	balancers_free(w->services);
 	w->services = balancers_new("");
 	set_nodes(w);
-	balancers_set_config(w->services, w->config, &none);
+	balancers_set_config(w->services, w->config);
 	settle_all(w);
 }
 

@@ -59,8 +59,9 @@ static int setup(void **state)
 	peers[1] = decode(API_BGPPEER, PEER("q", ",\"vrf\":\"red\",\"bfdProfile\":\"g\""));
 	peers[1]->meta.deleting = true;
 	for (size_t i = 0; i < ARRAY_SIZE(services); i++) {
-		services[i] = (struct admit_service){"ns", xasprintf("s%zu", i),
-						     &addresses[i == 13 ? 2 : i % 2], 1};
+		services[i] = (struct admit_service){
+			"ns", xasprintf("s%zu", i), &addresses[i == 13 ? 2 : i % 2], 1, {0}, "",
+			"a"};
 		service_list[i] = &services[i];
 	}
 	snapshot = (struct admit_snapshot){
@@ -238,7 +239,7 @@ static void test_either_ip_is_lost(void **state)
 	(void)state;
 	for (size_t i = 0; i < 2 * ARRAY_SIZE(edits); i++) {
 		const struct admit_service *service =
-			&(struct admit_service){"ns", "dual", ips + i % 2, 2};
+			&(struct admit_service){"ns", "dual", ips + i % 2, 2, {0}, "", "a"};
 		struct api_object *edited =
 			edits[i / 2] ? decode(API_IPADDRESSPOOL, edits[i / 2]) : NULL;
 		struct admit_snapshot s = snapshot;
@@ -252,6 +253,62 @@ static void test_either_ip_is_lost(void **state)
 		admit_result_fini(&v);
 		api_object_free(edited);
 	}
+}
+
+/* Pools x and y overlap in 10.0.0.8/29, so y is invalid while x has those addresses. */
+static void test_warnings_follow_the_allocator(void **state)
+{
+	static const struct {
+		size_t pool;
+		const char *edit; /* NULL: a deletion */
+		const char *requested, *allocated_from;
+		uint8_t host;
+		bool loses;
+	} rows[] = {
+		{0, NULL, "", "x", 9, false}, /* y takes over */
+		{0, NULL, "x", "x", 9, true},
+		{0, NULL, "", "x", 1, true},
+		{0, POOL("x", "\"10.0.0.0/29\""), "", "x", 9, false},
+		{0, POOL("x", "\"10.0.0.0/29\""), "x", "x", 9, true},
+		{0, POOL("x", "\"10.0.0.0/29\""), "x", "x", 1, false},
+		{1, NULL, "x", "x", 9, false},
+		{1, NULL, "y", "y", 9, false}, /* already lost */
+		/* The Service has kept an IP of the invalid pool. */
+		{1, NULL, "", "y", 17, true},
+		{1, NULL, "", "other,y", 17, true},
+		{1, POOL("y", "\"10.0.0.16/29\""), "y", "y", 17, false},
+		{0, POOL("x", "\"10.0.0.0/27\""), "", "y", 17, false},
+		{0, POOL("x", "\"10.0.0.0/27\""), "y", "y", 17, true},
+	};
+	struct api_object *stored[] = {
+		decode(API_IPADDRESSPOOL, POOL("x", "\"10.0.0.0/28\"")),
+		decode(API_IPADDRESSPOOL, POOL("y", "\"10.0.0.8-10.0.0.23\"")),
+	};
+	struct admit_snapshot s = {.ns = "n",
+				   .objs = {.pools = (const void *)stored, .n_pools = 2}};
+
+	(void)state;
+	admit_snapshot_build(&s);
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		const struct ip ip = {IP_V4, {10, 0, 0, rows[i].host}};
+		const struct admit_service *service = &(struct admit_service){
+			"ns", "web", &ip, 1, {0}, rows[i].requested, rows[i].allocated_from};
+		struct api_object *edited =
+			rows[i].edit ? decode(API_IPADDRESSPOOL, rows[i].edit) : NULL;
+		struct admit_result v;
+
+		s.services = &service;
+		s.n_services = 1;
+		admit_object(&s, edited ? ADMIT_UPDATE : ADMIT_DELETE, edited, stored[rows[i].pool],
+			     &v);
+		if (!v.allowed || (v.n_warnings > 0) != rows[i].loses)
+			fail_msg("row %zu: %zu warnings; %s", i, v.n_warnings, buf_str(&v.message));
+		admit_result_fini(&v);
+		api_object_free(edited);
+	}
+	admit_snapshot_fini(&s);
+	api_object_free(stored[0]);
+	api_object_free(stored[1]);
 }
 
 /* A terminating BGPPeer does not hide another one that uses the BFDProfile. */
@@ -649,6 +706,7 @@ int main(void)
 		cmocka_unit_test(test_network_warnings),
 		cmocka_unit_test(test_either_ip_is_lost),
 		cmocka_unit_test(test_either_peer_uses_the_profile),
+		cmocka_unit_test(test_warnings_follow_the_allocator),
 		cmocka_unit_test(test_revisions),
 		cmocka_unit_test(test_bad_bodies),
 		cmocka_unit_test(test_malicious_bodies),

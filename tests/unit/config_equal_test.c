@@ -42,7 +42,18 @@ static struct sample {
 static void sample_init(struct sample *s)
 {
 	*s = (struct sample){
-		.cfg = {.pools = &s->pool, 1, &s->peer, 1, &s->bfd, 1, s->l2s, 1, s->bgps, 1, ""},
+		.cfg = {.pools = &s->pool,
+			1,
+			{0},
+			&s->peer,
+			1,
+			&s->bfd,
+			1,
+			s->l2s,
+			1,
+			s->bgps,
+			1,
+			""},
 		.pool = {"", .ranges = &s->range, 1, &s->avoid, 1, .l2advs = s->l2s, 1, s->bgps, 1},
 		.peer = {"", .dynamic_asn = "", .interface = "",
 			 .node_selectors = {&s->selector, 1}, "", "", "", .bfd_profile = "", ""},
@@ -72,9 +83,9 @@ static void test_config(void **state)
 	(void)state;
 #define T struct config
 	CHECK(&b.cfg, EQUAL, SKIP(arena, "storage"), F(backend), SKIP(pools, "below"), F(n_pools),
-	      SKIP(peers, "below"), F(n_peers), SKIP(bfds, "below"), F(n_bfds),
-	      FIELD_TO(T, l2advs, &l2), F(n_l2advs), FIELD_TO(T, bgpadvs, &bgp), F(n_bgpadvs),
-	      STR(bgp_extras), SKIP(spans, "derived"), SKIP(n_spans, "derived"));
+	      NAMES(invalid_pools), SKIP(peers, "below"), F(n_peers), SKIP(bfds, "below"),
+	      F(n_bfds), FIELD_TO(T, l2advs, &l2), F(n_l2advs), FIELD_TO(T, bgpadvs, &bgp),
+	      F(n_bgpadvs), STR(bgp_extras), SKIP(spans, "derived"), SKIP(n_spans, "derived"));
 #undef T
 #define T struct config_pool
 	CHECK(&b.pool, EQUAL, STR(name), FIELD_TO(T, labels, {label, 1}),

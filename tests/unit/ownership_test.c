@@ -202,7 +202,7 @@ static void check(const struct config *cfg, const struct test_case *c)
 	struct balancers_result result;
 	bool conflict = false;
 
-	balancers_set_config(s, cfg, &(struct strs){0});
+	balancers_set_config(s, cfg);
 	if (c->first)
 		api_object_free(&adopt(s, c->first)->obj);
 	if (c->other)
@@ -257,7 +257,7 @@ static void test_reservation_of_a_frozen_service_expires(void **state)
 	struct balancers *s = balancers_new("");
 	struct balancers_result result;
 
-	balancers_set_config(s, *state, &(struct strs){0});
+	balancers_set_config(s, *state);
 	struct service *other =
 		adopt(s, OTHER("'" ANNOTATION_IPS "':'nonsense'", "",
 			       HAS(1) "," HISTORY("192.0.2.3" HELD "; 192.0.2.1", RECENTLY)));

@@ -237,7 +237,7 @@ static bool gets_ip(const struct protection *p, enum way way, unsigned fam, enum
 	struct alloc_info info = {0};
 	struct ip ip;
 
-	balancers_set_config(s, cfg, &(struct strs){0});
+	balancers_set_config(s, cfg);
 	protect(s, p, &theirs);
 	load(s, service_new(&ours, "d", "web", annotations, spec, ways[way].status), true);
 	(void)allocator_find(balancers_allocator(s), "d/web", &info);

@@ -275,8 +275,7 @@ static void test_pool_status(void **state)
 	(void)state;
 	cache_put(cache, &pool->obj);
 	assert_true(config_loader_build(loader, cache, &(struct config *){NULL}));
-	balancers_set_config(ctx.balancers, config_loader_config(loader),
-			     config_loader_invalid_pools(loader));
+	balancers_set_config(ctx.balancers, config_loader_config(loader));
 	FIELDS_CHECK(pool, fields, pool_status_is_current(&ctx));
 	balancers_free(ctx.balancers);
 	config_loader_free(loader);

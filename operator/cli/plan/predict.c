@@ -55,19 +55,6 @@ static void note_assumptions(struct cluster *s)
 
 /* ---- allocation ---- */
 
-/* Returns the names of invalid pools. Services keep the IPs that they have from these pools. */
-static struct strs invalid_pools(const struct cluster *s)
-{
-	const struct objects *o = &s->lists.objs;
-	const char **names = arena_calloc(s->arena, o->n_pools, sizeof(*names));
-	size_t n = 0;
-
-	for (size_t i = 0; i < o->n_pools; i++)
-		if (!config_find_pool(s->config, o->pools[i]->obj.meta.name))
-			names[n++] = o->pools[i]->obj.meta.name;
-	return (struct strs){names, n};
-}
-
 static void set_node_addresses(const struct cluster *s, struct balancers *b)
 {
 	struct ip *ips = NULL;
@@ -152,11 +139,10 @@ static struct service *as_allocated(struct arena *a, const struct service *svc,
 static void allocate(struct cluster *s, usec_t wall, json_object *list)
 {
 	struct balancers *b = balancers_new(s->settings.lb_class);
-	struct strs invalid = invalid_pools(s);
 
 	set_node_addresses(s, b);
 	balancers_set_vip_pods(b, (const void *)s->lists.items[API_POD], s->lists.n[API_POD]);
-	balancers_set_config(b, s->config, &invalid);
+	balancers_set_config(b, s->config);
 	for (const struct service **svc = resync(s, b, wall); *svc; svc++) {
 		const struct meta *meta = &(*svc)->obj.meta;
 		struct cluster_service *ours = cluster_find_service(s, meta->namespace, meta->name);

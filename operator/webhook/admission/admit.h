@@ -17,12 +17,14 @@
 #define ADMIT_REASON_MAX   4096  /* maximum bytes per reason or warning */
 #define ADMIT_RANGES_MAX   4096u /* maximum ranges per IPAddressPool */
 
-/* The fields of a LoadBalancer Service that admission needs. */
+/* The fields that admission needs of a Service to which the operator has allocated IPs. */
 struct admit_service {
 	const char *namespace, *name;
 	const struct ip *ips;
 	size_t n_ips;
 	struct labels labels;
+	const char *requested_pool; /* the address-pool annotation, or "" */
+	const char *allocated_from; /* the ip-allocated-from-pool annotation */
 };
 
 /* The current cluster state. All fields except `current` and `report` are borrowed. */

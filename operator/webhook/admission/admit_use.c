@@ -16,23 +16,6 @@ static void config_freep(struct config **c)
 	*c = config_free(*c);
 }
 
-/* Builds a configuration from pools and the namespaces that they may select. */
-static struct config *build_pools_of(const struct admit_snapshot *s,
-				     const struct ipaddresspool *const *pools, size_t n)
-{
-	struct objects objs = {.pools = pools,
-			       .n_pools = n,
-			       .namespaces = s->objs.namespaces,
-			       .n_namespaces = s->objs.n_namespaces};
-	struct config_options opt = {.ignore_references = true};
-	struct config_report *report;
-	struct config *cfg;
-
-	config_build(&objs, &opt, &cfg, &report);
-	config_report_free(report);
-	return cfg;
-}
-
 static bool may_revoke(const struct ipaddresspool *object, const struct ipaddresspool *old)
 {
 	return !object || !strs_equal(&object->addresses, &old->addresses) ||
@@ -53,7 +36,16 @@ static struct config *build_updated_pools(const struct admit_snapshot *s,
 			pools[n++] = s->objs.pools[i];
 	if (object)
 		pools[n++] = object;
-	return build_pools_of(s, pools, n);
+	struct objects objs = {.pools = pools,
+			       .n_pools = n,
+			       .namespaces = s->objs.namespaces,
+			       .n_namespaces = s->objs.n_namespaces};
+	struct config_report *report;
+	struct config *cfg;
+
+	config_build(&objs, &(struct config_options){.ignore_references = true}, &cfg, &report);
+	config_report_free(report);
+	return cfg;
 }
 
 static bool is_stored(const struct admit_snapshot *s, const struct meta *old)
@@ -67,20 +59,23 @@ static bool is_stored(const struct admit_snapshot *s, const struct meta *old)
 	return false;
 }
 
-static bool allows(const struct config *cfg, const struct admit_service *svc, const struct ip *ip)
+/* Reports whether the allocator lets the Service keep one of its IPs under `cfg`. */
+static bool keeps(const struct config *cfg, const struct admit_service *svc, const struct ip *ip)
 {
 	const struct config_pool *pool = config_pool_of(cfg, ip);
 
-	return pool && !(pool->avoid_buggy_ips && config_ip_is_buggy(ip)) &&
-	       config_pool_selects(pool, svc->namespace, &svc->labels);
+	for (size_t i = 0; i < svc->n_ips; i++)
+		if (config_is_from_invalid_pool(cfg, &svc->ips[i], svc->allocated_from))
+			return true;
+	return pool &&
+	       config_pool_allows(pool, ip, svc->namespace, &svc->labels, svc->requested_pool);
 }
 
-/* Reports whether the Service has an IP that `before` allows and `after` does not. */
 static bool loses_ip(const struct admit_service *svc, const struct config *before,
 		     const struct config *after)
 {
 	for (size_t i = 0; i < svc->n_ips; i++)
-		if (allows(before, svc, &svc->ips[i]) && !allows(after, svc, &svc->ips[i]))
+		if (keeps(before, svc, &svc->ips[i]) && !keeps(after, svc, &svc->ips[i]))
 			return true;
 	return false;
 }
@@ -88,19 +83,17 @@ static bool loses_ip(const struct admit_service *svc, const struct config *befor
 void admit_warn_pool_use(const struct admit_snapshot *s, const struct ipaddresspool *object,
 			 const struct ipaddresspool *old, struct admit_result *v)
 {
-	_cleanup_(config_freep) struct config *before = NULL;
 	_cleanup_(config_freep) struct config *after = NULL;
 	_cleanup_(buf_fini) struct buf names = {0};
 	size_t n = 0;
 
 	if (!old || s->n_services == 0 || !may_revoke(object, old) || !is_stored(s, &old->obj.meta))
 		return;
-	before = build_pools_of(s, &old, 1);
 	after = build_updated_pools(s, object, old);
 	for (size_t i = 0; i < s->n_services; i++) {
 		const struct admit_service *svc = s->services[i];
 
-		if (!loses_ip(svc, before, after))
+		if (!loses_ip(svc, s->current, after))
 			continue;
 		if (n++ < ADMIT_NAMES_MAX)
 			buf_printf(&names, "%s%s/%s", n > 1 ? ", " : "", svc->namespace, svc->name);
