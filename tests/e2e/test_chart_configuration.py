@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import re
 import shlex
 
 import pytest
@@ -20,6 +21,7 @@ pytestmark = [pytest.mark.full, chart.requires_helm()]
 
 KINDS = "ipaddresspools,l2advertisements,bgpadvertisements,bgppeers,bfdprofiles,communities"
 SERVICES = ("a", "b", "c", "d")
+BAD_PEER = {"bgpPeers": {"tor": {"myASN": 64512, "peerASN": 64513, "peerAddress": "router.lan"}}}  # only the webhook rejects it
 
 
 class Release:
@@ -154,6 +156,64 @@ def test_lifecycle(cluster, helm):  # noqa: F811
     service(cluster, "a")
     cluster.wait_for(lambda: assigned(cluster) == expected, 60, "the same IPs")
     wait_for_http(cluster, ips[:4])
+
+
+def serve_four(cluster, ips):  # noqa: F811
+    """Creates SERVICES, which get the first of `ips`, and waits for the webhooks."""
+    workload(cluster, "web")
+    for name in SERVICES:
+        service(cluster, name)
+        cluster.wait_for(lambda: addresses(cluster, name), 60, "an IP")  # noqa: B023
+    assert assigned(cluster) == [[ip] for ip in ips[:4]]
+    cluster.wait_for(lambda: is_registered(cluster), 60, "the webhooks to be registered")
+
+
+def follow_advice(cluster, error):  # noqa: F811
+    """Runs the command that an error of the chart asks for."""
+    shell(cluster, re.search(r"First: (kubectl .*)", error)[1])
+
+
+@chart.both_helms
+def test_adopted_resources_survive_helm(cluster, helm):  # noqa: F811
+    release, ips = Release(cluster, helm), preassigned_ips(cluster, 4)
+    values, adopted = layer2(lan=ips), ["ipaddresspool/lan", "l2advertisement/lan"]
+    release.apply({}, "--wait")
+    custom(cluster, "IPAddressPool", "lan", values["ipAddressPools"]["lan"])
+    custom(cluster, "L2Advertisement", "lan", values["l2Advertisements"]["lan"])
+    serve_four(cluster, ips)
+
+    with undisturbed(cluster, ips):
+        error = release.error_of(values | BAD_PEER, f"--take-ownership {release.atomic}")
+        # The other way to adopt a resource.
+        cluster.kubectl("-n", SYSTEM, "label", *adopted, "app.kubernetes.io/managed-by=Helm")
+        cluster.kubectl("-n", SYSTEM, "annotate", *adopted, "meta.helm.sh/release-name=metallb", f"meta.helm.sh/release-namespace={SYSTEM}")
+        assert release.error_of(values | BAD_PEER, release.atomic) == error
+        follow_advice(cluster, error)
+        assert "router.lan" in release.error_of(values | BAD_PEER, f"{release.atomic} --cleanup-on-fail")
+        assert release.objects() == adopted
+        release.apply(values | {"bfdProfiles": {"new": {}}})
+        release.run("rollback metallb 1")
+        assert release.objects() == adopted
+        release.apply(values)
+
+    release.run("uninstall metallb --wait")
+    assert release.objects() == adopted
+    # Helm uninstalls a release whose installation fails.
+    unready = values | {"speaker": {"priorityClassName": "missing"}}
+    assert "uninstalled" in release.error_of(unready, f"--take-ownership {release.atomic} --timeout 5s")
+    assert release.objects() == adopted
+
+    release.apply(values, "--wait")
+    cluster.wait_for(lambda: is_registered(cluster), 60, "the webhooks to be registered")
+    cluster.kubectl("-n", SYSTEM, "annotate", *adopted, "helm.sh/resource-policy-")
+    release.apply(values)
+    # A copy has the annotations of a resource that Helm created.
+    original = cluster.get("L2Advertisement", "lan", SYSTEM)
+    meta = {key: original["metadata"][key] for key in ("namespace", "labels", "annotations")}
+    cluster.api.create(original | {"metadata": meta | {"name": "copy"}})
+    assert "annotate l2advertisements.metallb.io/copy helm.sh" in release.error_of(values | {"l2Advertisements": {"copy": {}}})
+    release.run("uninstall metallb --wait")
+    assert release.objects() == ["l2advertisement/copy"]
 
 
 @chart.both_helms

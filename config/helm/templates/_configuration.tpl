@@ -41,6 +41,19 @@ let the API server drop a misspelled field. Removes null fields. Prints nothing.
 {{- range $crd.spec.versions }}{{ if .storage }}{{ toJson . }}{{ end }}{{ end }}
 {{- end }}
 
+{{- /* The cluster's resources for .key, such as ipAddressPools, by name, as JSON. */ -}}
+{{- define "metallb.liveObjects" -}}
+{{- $found := dict }}
+{{- if lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" (print (lower .key) ".metallb.io") }}
+{{- $version := (include "metallb.crdVersion" . | fromJson).name }}
+{{- $kind := get (include "metallb.kinds" . | fromYaml) .key }}
+{{- range dig "items" list (lookup (print "metallb.io/" $version) $kind .root.Release.Namespace "") }}
+{{- $_ := set $found .metadata.name . }}
+{{- end }}
+{{- end }}
+{{- toJson $found }}
+{{- end }}
+
 {{- /* The entries of the values in metallb.kinds, without null entries, as JSON. */ -}}
 {{- define "metallb.configuration" -}}
 {{- $found := dict }}

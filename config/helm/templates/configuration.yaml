@@ -10,9 +10,11 @@ The labels omit the chart's version: a changed label calls the webhook, whose po
 {{- if $configuration.ipAddressPools }}
 {{- include "metallb.addLiveRanges" (dict "root" . "taken" $taken) }}
 {{- end }}
+{{- $unprotected := list }}
 {{- range $key, $entries := $configuration }}
 {{- $kind := get $kinds $key }}
 {{- $version := include "metallb.crdVersion" (dict "root" $ "key" $key) | fromJson }}
+{{- $live := include "metallb.liveObjects" (dict "root" $ "key" $key) | fromJson }}
 {{- range $name, $entry := $entries }}
 {{- $spec := omit $entry "labels" "annotations" }}
 {{- $schema := $version.schema.openAPIV3Schema.properties.spec }}
@@ -31,6 +33,19 @@ The labels omit the chart's version: a changed label calls the webhook, whose po
 {{- /* By default, Argo CD would delete a renamed pool before it creates the new one. */}}
 {{- $annotations := dict "argocd.argoproj.io/sync-options" "PruneLast=true" }}
 {{- include "metallb.overrideStrings" (dict "in" $annotations "by" $entry.annotations) }}
+{{- $_ := set $annotations "metallb.io/rendered-as" $name }}
+{{- /*
+A rollback deletes the objects that the previous revision lacks, unless the live object has a resource policy. An uninstall, which
+also follows a failed installation, reads the policy from the manifest instead. An adopted object needs both.
+Helm's own annotations do not show that Helm created an object: users add them to adopt it, and copy them with it.
+*/}}
+{{- with get $live $name }}
+{{- if eq (dig "metadata" "annotations" "helm.sh/resource-policy" "" .) "keep" }}
+{{- $_ := set $annotations "helm.sh/resource-policy" "keep" }}
+{{- else if not (and (include "metallb.isOwned" (dict "root" $ "live" .)) (eq (dig "metadata" "annotations" "metallb.io/rendered-as" "" .) $name)) }}
+{{- $unprotected = append $unprotected (printf "%s.metallb.io/%s" (lower $key) $name) }}
+{{- end }}
+{{- end }}
 ---
 apiVersion: metallb.io/{{ $version.name }}
 kind: {{ $kind }}
@@ -41,4 +56,7 @@ metadata:
   annotations: {{- set $annotations "metallb.io/revision-count" (len $entries | toString) | toYaml | nindent 4 }}
 spec: {{- toYaml $spec | nindent 2 }}
 {{- end }}
+{{- end }}
+{{- with $unprotected }}
+{{- fail (printf "The values name resources that this release did not create, and a rollback would delete them. First: kubectl -n %s annotate %s helm.sh/resource-policy=keep" $.Release.Namespace (join " " .)) }}
 {{- end }}
