@@ -301,6 +301,8 @@ const struct config_span *config_find_overlap(const struct config *cfg, const st
 					      const char *except);
 /* Reports whether `ip` is an IPv4 address that ends in .0 or .255. */
 bool config_ip_is_buggy(const struct ip *ip);
+/* Parses an entry of spec.addresses. Returns false with the reason in `err`, which may be NULL. */
+bool config_parse_range(const char *text, struct ip_range *r, struct err *err);
 /* Parses a community such as "65000:1" or "large:1:2:3". Returns false if invalid. */
 bool config_parse_community(const char *s, struct community_value *out);
 

@@ -76,7 +76,7 @@ static bool parse_cidr(const char *text, struct ip_range *r, struct err *err)
 	return err_set(err, "\"%.*s\" is neither a CIDR nor an IP range", QUOTE_MAX, text);
 }
 
-static bool parse_entry(const char *text, struct ip_range *r, struct err *err)
+bool config_parse_range(const char *text, struct ip_range *r, struct err *err)
 {
 	return strchr(text, '-') ? parse_range(text, r, err) : parse_cidr(text, r, err);
 }
@@ -93,7 +93,7 @@ static bool build_avoid(struct build *b, struct pool_work *p)
 
 		if (ip_parse(in->items[i], &out[i].first))
 			out[i].last = out[i].first;
-		else if (!parse_entry(in->items[i], &out[i], &err))
+		else if (!config_parse_range(in->items[i], &out[i], &err))
 			return build_reject_strict(b, &p->in->obj, field, "%s", err.msg);
 	}
 	p->out->avoid = out;
@@ -187,7 +187,7 @@ static bool is_accepted_by_metallb(const char *text)
 static bool build_range(struct build *b, struct pool_work *p, const char *text,
 			struct config_range *out, struct err *err)
 {
-	if (!parse_entry(text, &out->range, err))
+	if (!config_parse_range(text, &out->range, err))
 		return false;
 	out->text = copy_str(b->arena, text);
 

@@ -6,7 +6,6 @@
 
 #include <string.h>
 
-#include "metallb/revision.h"
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
 
@@ -17,7 +16,6 @@ struct config_loader {
 		last_valid; /* name -> struct ipaddresspool: last valid version of an edited pool */
 	struct config *config;
 	struct buf errors;
-	struct revision_wait revision;
 };
 
 struct config_loader *config_loader_new(enum bgp_backend backend, struct outbox *outbox)
@@ -73,7 +71,7 @@ static bool pool_changed(struct config_loader *g, const struct api_object *befor
 {
 	if (before && after && before->meta.generation == after->meta.generation &&
 	    before->meta.generation != 0 && strcmp(before->meta.uid, after->meta.uid) == 0)
-		return strcmp(revision_of(before), revision_of(after)) != 0; /* same spec */
+		return false; /* same spec */
 	if (before && after && was_valid(g, before->meta.name)) {
 		arena_ref(before->arena); /* The cache is about to release the object. */
 		table_set(&g->last_valid, before->meta.name, (void *)(uintptr_t)before);
@@ -104,15 +102,6 @@ static void list_inputs(const struct cache *cache, struct arena *a, struct objec
 {
 	cache_config_objects(cache, a, in);
 	in->n_nodes = in->n_peers = 0;
-}
-
-usec_t config_loader_wait(struct config_loader *g, const struct cache *cache, usec_t now)
-{
-	_cleanup_(arena_freep) struct arena *a = arena_new();
-	struct objects in;
-
-	list_inputs(cache, a, &in);
-	return revision_is_pending(&g->revision, &in, now) ? g->revision.deadline : USEC_NEVER;
 }
 
 /* ---- building ---- */

@@ -19,11 +19,6 @@ struct config_loader *config_loader_free(struct config_loader *g); /* Accepts an
 bool config_loader_changed(struct config_loader *g, const struct api_object *before,
 			   const struct api_object *after);
 /*
- * Returns the monotonic time until which a rebuild must wait for the rest of a Helm revision
- * (revision.h), or USEC_NEVER if it can proceed.
- */
-usec_t config_loader_wait(struct config_loader *g, const struct cache *cache, usec_t now);
-/*
  * Rebuilds the configuration. Returns true if it changed. *old receives the replaced configuration
  * or NULL; the caller frees it once it is no longer in use.
  */

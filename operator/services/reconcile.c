@@ -30,7 +30,6 @@ struct reconcile {
 	struct config_state *state;
 	char *settings_error; /* the errors in the MetalLB resource, or NULL */
 	bool adopted, draining, config_dirty, nodes_dirty;
-	usec_t config_due; /* monotonic time of a deferred configuration change, or USEC_NEVER */
 	struct reconcile_metrics metrics;
 };
 
@@ -258,9 +257,9 @@ static void report_errors(struct reconcile *r, usec_t wall)
 static void apply_config(struct reconcile *r, usec_t wall)
 {
 	struct config *old;
-
 	bool changed = config_loader_build(r->config_loader, r->ctx.cache, &old);
 
+	r->config_dirty = false;
 	report_errors(r, wall);
 	/* A pool restored from a backup may have the same spec but a stale status. */
 	pool_status_enqueue(&r->ctx);
@@ -274,22 +273,8 @@ static void apply_config(struct reconcile *r, usec_t wall)
 	resync_all(r, wall);
 }
 
-static void apply_or_defer_config(struct reconcile *r, usec_t now, usec_t wall)
-{
-	bool was_deferred = r->config_due != USEC_NEVER;
-
-	r->config_dirty = false;
-	r->config_due = config_loader_wait(r->config_loader, r->ctx.cache, now);
-	if (r->config_due == USEC_NEVER)
-		apply_config(r, wall);
-	else if (!was_deferred)
-		outbox_log(&r->outbox, LOG_INFO,
-			   "deferring configuration change until the Helm revision is complete",
-			   NULL);
-}
-
 /* Applies pending node and configuration changes. Returns false until all inputs are loaded. */
-static bool prepare(struct reconcile *r, usec_t now, usec_t wall)
+static bool prepare(struct reconcile *r, usec_t wall)
 {
 	if (!cache_is_synced(r->ctx.cache))
 		return false;
@@ -300,8 +285,8 @@ static bool prepare(struct reconcile *r, usec_t now, usec_t wall)
 	}
 	if (r->nodes_dirty)
 		apply_nodes(r);
-	if (r->config_dirty || now >= r->config_due)
-		apply_or_defer_config(r, now, wall);
+	if (r->config_dirty)
+		apply_config(r, wall);
 	return true;
 }
 
@@ -344,14 +329,12 @@ static void next_request(void *user, const char *key, usec_t now, struct write_r
 	struct reconcile *r = user;
 	usec_t wall = r->ctx.wall_offset + now;
 
-	if (r->draining || !prepare(r, now, wall))
+	if (r->draining || !prepare(r, wall))
 		return;
-	if (strcmp(key, PENDING_KEY) == 0) {
+	if (strcmp(key, PENDING_KEY) == 0)
 		retry_pending(r);
-		step->requeue_at = r->config_due;
-	} else {
+	else
 		reconcile_service(r, key, wall, step);
-	}
 }
 
 static void done(void *user, const char *key, enum write_verb verb,
@@ -431,7 +414,6 @@ struct reconcile *reconcile_new(const struct reconcile_spec *spec)
 	};
 
 	r->spec = *spec;
-	r->config_due = USEC_NEVER;
 	r->ctx = (struct reconcile_context){
 		.spec = &r->spec,
 		.balancers = balancers_new(spec->lb_class),

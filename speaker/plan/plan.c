@@ -11,7 +11,6 @@
 
 #include "metallb/json.h"
 #include "metallb/keys.h"
-#include "metallb/revision.h"
 #include "metallb/xalloc.h"
 #include "speaker/health/report.h"
 #include "speaker/plan/changes.h"
@@ -75,7 +74,6 @@ struct plan {
 		labels_deadline;    /* when to stop waiting for Node labels; 0 if not waiting */
 	usec_t passwords_deadline;  /* when to stop waiting for BGP passwords; 0 if not waiting */
 	usec_t failure_detected_at; /* See plan_take_failover(). */
-	struct revision_wait revision;
 	struct termination termination;
 	bool peers_notified; /* of the termination */
 	unsigned changes;
@@ -116,8 +114,6 @@ static void config_rebuild(struct plan *p)
 	struct config *cfg, *old = p->cfg;
 
 	cache_config_objects(p->ctx.cache, a, &objects);
-	if (revision_is_pending(&p->revision, &objects, p->now))
-		return;
 	p->config_dirty = false;
 	p->updates++;
 	config_build(&objects, &options, &cfg, &report);

@@ -1,17 +1,20 @@
 """Pools, advertisements and peers in the values of a Helm release, and the migration from MetalLB by server-side apply."""
 
 import contextlib
+import copy
 import json
 import re
 import shlex
+import subprocess
 
 import pytest
 import yaml
 
 from tests.cluster import traffic
 from tests.e2e.bare import ROOT, addresses, bare, custom, preassigned_ips, service, workload  # noqa: F401
-from tests.e2e.lab import SYSTEM
+from tests.e2e.lab import SYSTEM, pod_ready
 from tests.e2e.test_chart_cluster import all_speakers_metallb_c, cluster, is_registered, shell  # noqa: F401
+from tests.e2e.test_docs_pages import read
 from tests.e2e.test_lifecycle_migration import metallb_objects
 from tests.e2e.test_migration_preflight import documented
 from tests.helm import chart, metallb
@@ -21,6 +24,7 @@ pytestmark = [pytest.mark.full, chart.requires_helm()]
 
 KINDS = "ipaddresspools,l2advertisements,bgpadvertisements,bgppeers,bfdprofiles,communities"
 SERVICES = ("a", "b", "c", "d")
+MOVE = "in the cluster; to move addresses to another pool, first delete that pool"
 BAD_PEER = {"bgpPeers": {"tor": {"myASN": 64512, "peerASN": 64513, "peerAddress": "router.lan"}}}  # only the webhook rejects it
 
 
@@ -44,6 +48,11 @@ class Release:
     def run(self, words):
         return shell(self.cluster, f"{self.helm} {words} -n {SYSTEM}")
 
+    def apply_template(self, values):
+        """Returns a command that applies the values' resources without Helm, and prunes nothing."""
+        return (f"echo {shlex.quote(json.dumps(values))} | {self.helm} template metallb {self.source} -n {SYSTEM} --values - "
+                "--show-only templates/configuration.yaml | kubectl apply -f - 2>&1")
+
     def objects(self):
         """Returns the sorted KIND/NAME of the configuration in the cluster."""
         return sorted(self.cluster.kubectl("-n", SYSTEM, "get", KINDS, "-o", "name").replace(".metallb.io", "").split())
@@ -55,13 +64,12 @@ def layer2(**pools):
             "l2Advertisements": {name: {"ipAddressPools": [name]} for name in pools}}
 
 
-def bgp(name, asn):
-    """Returns values with two peers that must have the same ASN, and objects that refer to each other by `name`."""
-    peer = {"myASN": asn, "peerASN": 64513, "bfdProfile": name}
-    return {"bgpPeers": {"tor1": {**peer, "peerAddress": "192.0.2.1"}, "tor2": {**peer, "peerAddress": "192.0.2.2"}},
+def bgp(name, community):
+    """Returns values with objects that refer to each other by `name`."""
+    return {"bgpPeers": {"tor": {"myASN": 4200000001, "peerASN": 64513, "peerAddress": "192.0.2.1", "bfdProfile": name}},
             "bfdProfiles": {name: {}},
-            "communities": {name: {"communities": [{"name": "local", "value": "65535:65281"}]}},
-            "bgpAdvertisements": {name: {"communities": ["local"], "localPref": asn % 1000}}}
+            "communities": {name: {"communities": [{"name": name, "value": community}]}},
+            "bgpAdvertisements": {"all": {"communities": [name]}}}
 
 
 def wait_for_pools(cluster, *pools):  # noqa: F811
@@ -97,50 +105,92 @@ def undisturbed(cluster, ips):  # noqa: F811
     assert (assigned(cluster), allocations()) == before
 
 
-@chart.both_helms
-def test_lifecycle(cluster, helm):  # noqa: F811
-    release, ips = Release(cluster, helm), preassigned_ips(cluster, 8)
-    first = layer2(lan=ips) | bgp("old", 4200000001)
-    assert 'IPAddressPool lan: spec.addresses[0]: "' in release.error_of(layer2(lan=ips[::-1]))
-    release.apply(first, release.atomic)
-    installed = release.objects()
-    assert len(installed) == 7
+def serve_four(cluster, ips):  # noqa: F811
+    """Creates SERVICES, which get the first of `ips`, and waits for the webhooks."""
     workload(cluster, "web")
     for name in SERVICES:
         service(cluster, name)
         cluster.wait_for(lambda: addresses(cluster, name), 60, "an IP")  # noqa: B023
-    expected = [[ip] for ip in ips[:4]]
-    assert assigned(cluster) == expected
+    assert assigned(cluster) == [[ip] for ip in ips[:4]]
     cluster.wait_for(lambda: is_registered(cluster), 60, "the webhooks to be registered")
 
+
+def restart_pods(cluster):  # noqa: F811
+    """Deletes all pods of the release at once, and waits until their successors run and one operator leads."""
+    def leader():
+        return cluster.get("Lease", "metallb-controller", SYSTEM)["spec"].get("holderIdentity")
+
+    old, old_leader = {pod["metadata"]["name"] for pod in cluster.pods(SYSTEM)}, leader()
+    cluster.kubectl("-n", SYSTEM, "delete", "pods", *old, timeout=120)
+    cluster.wait_for(lambda: sum(map(pod_ready, cluster.pods(SYSTEM))) == len(old), 120, "the new pods")
+    cluster.wait_for(lambda: leader() not in (None, "", old_leader), 60, "a new leader")
+
+
+def helm_findings(cluster):  # noqa: F811
+    """Returns {message: fix} for what `kubectl metallb status` reports about Helm."""
+    report = json.loads(shell(cluster, "kubectl-metallb status -o json || test $? = 1"))
+    return {finding["message"]: finding["fix"] for finding in report["findings"] if "Helm values" in finding["message"]}
+
+
+def remove_leftovers(cluster, kind, *names):  # noqa: F811
+    """Asserts that `status` names exactly these objects, and runs its commands."""
+    findings = helm_findings(cluster)
+    assert sorted(message.partition(" is left over")[0] for message in findings) == [f"{kind} {name}" for name in names]
+    for fix in findings.values():
+        shell(cluster, fix[fix.index("kubectl"):])
+    assert not any(cluster.get(kind, name, SYSTEM) for name in names) and not helm_findings(cluster)
+
+
+@chart.both_helms
+def test_lifecycle(cluster, helm):  # noqa: F811
+    release, ips = Release(cluster, helm), preassigned_ips(cluster, 8)
+    first = layer2(lan=ips) | bgp("old", "65535:1")
+    assert 'IPAddressPool lan: spec.addresses[0]: "' in release.error_of(layer2(lan=ips[::-1]))
+    release.apply(first, release.atomic)
+    installed = release.objects()
+    assert len(installed) == 6
+    serve_four(cluster, ips)
+    expected = assigned(cluster)
+
     with undisturbed(cluster, ips[:4]):
-        release.apply(layer2(renamed=ips) | bgp("new", 4200000002))
-        wait_for_pools(cluster, *["renamed"] * 4)
-        assert release.objects() == [name.replace("old", "new").replace("lan", "renamed") for name in installed]
-        # Helm shrinks the pool before it creates the other half.
-        release.apply(layer2(renamed=ips[:2], upper=ips[2:]), "--wait")
-        wait_for_pools(cluster, "renamed", "renamed", "upper", "upper")
-        assert len(release.objects()) == 4
+        output = release.apply(layer2(lan=ips[:6]) | {"l2Advertisements": {"renamed": {}}} | bgp("new", "65535:2"))
+        assert "lose" not in output and "Community resource" not in output
+        assert release.objects() == [name.replace("old", "new").replace("ment/lan", "ment/renamed") for name in installed]
         release.run("rollback metallb 1")
-        wait_for_pools(cluster, *["lan"] * 4)
         assert release.objects() == installed
 
-        # Only the webhook detects this mistake, after Helm has already shrunk the pool.
-        broken = layer2(lan=ips[:2], upper=ips[2:]) | bgp("old", 4200000001)
+        # Only the webhook detects this mistake.
+        broken = first | layer2(lan=ips[:6], upper=[f"192.0.2.{host}" for host in (8, 9)])
         broken["l2Advertisements"]["upper"]["ipAddressPools"] *= 2
         assert f"L2Advertisement {SYSTEM}/upper: spec.ipAddressPools" in release.error_of(broken, release.atomic)
         assert release.objects() == installed
 
-        # A pool that overlaps one outside the release fails the upgrade before Helm shrinks the other pool.
-        custom(cluster, "IPAddressPool", "other", {"addresses": ["192.0.2.8/32"]})
-        broken = layer2(lan=ips[:2], upper=ips[2:])
-        broken["ipAddressPools"]["upper"]["addresses"].append("192.0.2.8/30")
-        assert 'overlaps "192.0.2.8/32" of IPAddressPool other' in release.error_of(broken)
-        assert cluster.get("IPAddressPool", "lan", SYSTEM)["spec"]["addresses"] == first["ipAddressPools"]["lan"]["addresses"]
-        cluster.api.delete("IPAddressPool", "other", SYSTEM)
+        history = release.run("history metallb")
+        for values in layer2(renamed=ips), layer2(lan=ips[:2], upper=ips[2:]):
+            assert f"of IPAddressPool lan {MOVE}" in release.error_of(values)
+        # A pool that started as a copy has Helm's metadata, but Helm will not delete it.
+        original = cluster.get("IPAddressPool", "lan", SYSTEM)
+        meta = {key: original["metadata"][key] for key in ("namespace", "labels", "annotations")}
+        cluster.api.create(original | {"metadata": meta | {"name": "copy"}, "spec": {"addresses": ["192.0.2.8/32"]}})
+        broken = layer2(lan=ips)
+        broken["ipAddressPools"]["lan"]["addresses"].append("192.0.2.8/30")
+        assert 'overlaps "192.0.2.8/32" of IPAddressPool copy' in release.error_of(broken)
+        cluster.api.delete("IPAddressPool", "copy", SYSTEM)
+        assert release.run("history metallb") == history
+
+    (delete,) = [line for line, _ in read(ROOT / "docs/how-to/helm.md").commands() if " delete ipaddresspools" in line]
+    shell(cluster, delete.replace("local", "lan"))
+    release.apply(first | layer2(lower=ips[:2], upper=ips[2:]))
+    wait_for_pools(cluster, "lower", "lower", "upper", "upper")
+    assert assigned(cluster) == expected
+    with undisturbed(cluster, ips[:4]):
+        assert "overlaps" in shell(cluster, f"! {helm} rollback metallb 1 -n {SYSTEM} 2>&1")
+    shell(cluster, delete.replace("local", "lower upper"))
 
     release.apply(layer2(lan=ips[:2]))
     wait_for_pools(cluster, "lan", "lan", None, None)
+    # Helm compares with the failed rollback, and so forgets the advertisements of the revision before it.
+    remove_leftovers(cluster, "L2Advertisement", "lower", "upper")
     assert release.objects() == ["ipaddresspool/lan", "l2advertisement/lan"]
     release.run("rollback metallb 1")
     cluster.wait_for(lambda: assigned(cluster) == expected, 60, "the previous IPs")
@@ -158,14 +208,66 @@ def test_lifecycle(cluster, helm):  # noqa: F811
     wait_for_http(cluster, ips[:4])
 
 
-def serve_four(cluster, ips):  # noqa: F811
-    """Creates SERVICES, which get the first of `ips`, and waits for the webhooks."""
-    workload(cluster, "web")
-    for name in SERVICES:
-        service(cluster, name)
-        cluster.wait_for(lambda: addresses(cluster, name), 60, "an IP")  # noqa: B023
-    assert assigned(cluster) == [[ip] for ip in ips[:4]]
-    cluster.wait_for(lambda: is_registered(cluster), 60, "the webhooks to be registered")
+@chart.both_helms
+def test_failed_and_interrupted_upgrades(cluster, tmp_path, helm):  # noqa: F811
+    """The values move the pool to a new advertisement, whose name sorts after the existing one."""
+    release, ips = Release(cluster, helm), preassigned_ips(cluster, 4)
+    first = layer2(lan=ips) | bgp("old", "65535:1")
+    moved = first | {"l2Advertisements": {"lan": {"ipAddressPools": ["none"]}, "new": {"ipAddressPools": ["lan"]}}}
+    release.apply(first, "--wait")
+    serve_four(cluster, ips)
+    expected = assigned(cluster)
+
+    with undisturbed(cluster, ips):
+        assert "router.lan" in release.error_of(moved | BAD_PEER)
+        assert list(helm_findings(cluster)) == ["the Helm values are only partly applied"]
+        if helm == "helm3":  # It would not repair custom resources whose values are those of the last good revision.
+            release.run("rollback metallb 1")
+            assert not helm_findings(cluster) and not cluster.get("L2Advertisement", "new", SYSTEM)
+        else:
+            release.apply(first)
+            remove_leftovers(cluster, "L2Advertisement", "new")
+
+        broken = copy.deepcopy(moved) | bgp("new", "65535:2")
+        broken["l2Advertisements"]["new"]["ipAddressPools"] *= 2
+        assert f"L2Advertisement {SYSTEM}/new: spec.ipAddressPools" in release.error_of(broken)
+        assert cluster.get("BGPAdvertisement", "all", SYSTEM)["spec"]["communities"] == ["old"]
+
+        moved["l2Advertisements"] |= {f"m{i}": {"ipAddressPools": ["none"]} for i in range(100)}
+        (tmp_path / "values.json").write_text(json.dumps(moved))
+        argv = [chart.binary(helm), "upgrade", "metallb", chart.CHART, "-n", SYSTEM, "--values", tmp_path / "values.json"]
+        with subprocess.Popen(argv, env=cluster.kubectl_env()) as process:
+            try:
+                cluster.wait_for(lambda: cluster.get("L2Advertisement", "m0", SYSTEM), 120, "the first new advertisement", 0.01)
+            finally:
+                process.kill()
+        assert not cluster.get("L2Advertisement", "new", SYSTEM)
+        wait_for_http(cluster, ips)
+
+    restart_pods(cluster)
+    wait_for_http(cluster, ips)
+    assert assigned(cluster) == expected
+
+
+def test_template_without_pruning(cluster):  # noqa: F811
+    release, ips = Release(cluster, "helm"), preassigned_ips(cluster, 8)
+
+    def values(advertisement, **pools):
+        return layer2(**pools) | {"l2Advertisements": {advertisement: {"ipAddressPools": list(pools)}}}
+
+    release.apply({}, "--wait")
+    shell(cluster, release.apply_template(values("first", lan=ips[:4])))
+    serve_four(cluster, ips)
+    with undisturbed(cluster, ips[:4]):
+        for pools in {"renamed": ips[:4]}, {"lan": ips[:2], "upper": ips[2:4]}:
+            assert f"of IPAddressPool lan {MOVE}" in shell(cluster, f"! {release.apply_template(values('first', **pools))}")
+            assert release.objects() == ["ipaddresspool/lan", "l2advertisement/first"]
+            wait_for_http(cluster, ips[:4])
+        assert not helm_findings(cluster)
+
+    shell(cluster, release.apply_template(values("second", lan=ips[4:])))
+    wait_for_http(cluster, ips[4:])
+    remove_leftovers(cluster, "L2Advertisement", "first")
 
 
 def follow_advice(cluster, error):  # noqa: F811

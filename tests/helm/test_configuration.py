@@ -44,7 +44,8 @@ def test_every_kind(helm):
     assert json.dumps(found["tor"]["spec"], sort_keys=True) == json.dumps(VALUES["bgpPeers"]["tor"], sort_keys=True)
     assert found["lan"]["metadata"]["labels"]["tier"] == "1" and found["wan"]["metadata"]["annotations"]["note"] == "text"
     counts = {name: obj["metadata"]["annotations"]["metallb.io/revision-count"] for name, obj in found.items()}
-    assert counts == dict.fromkeys(found, "1") | {"lan": "2", "wan": "2"}
+    assert counts == dict.fromkeys(found, "7")
+    assert {obj["metadata"]["annotations"]["metallb.io/revision-pools"] for obj in found.values()} == {"lan=192.0.2.0/28 wan=2001:db8::/120"}
 
 
 def test_revision_depends_only_on_the_resources():

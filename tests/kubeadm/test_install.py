@@ -366,12 +366,11 @@ def test_argo_cd_lifecycle(admin, frr, argo):
         admin.follow(GITOPS, "Push a change")
         wait_for_argo_cd(admin)
 
-        values["ipAddressPools"]["renamed"] = values["ipAddressPools"].pop("local")
-        values["l2Advertisements"]["local"]["ipAddressPools"] = ["renamed"]
+        values["l2Advertisements"]["renamed"] = values["l2Advertisements"].pop("local")
         (files / "values.yaml").write_text(yaml.safe_dump(values))
         admin.follow(GITOPS, "Push a change")
         wait_for_argo_cd(admin)
-        assert not admin.cluster.get("IPAddressPool", "local", SYSTEM)
+        assert not admin.cluster.get("L2Advertisement", "local", SYSTEM)
 
     broken = values | {"speaker": {"resources": UNSTARTABLE}}
     (files / "values.yaml").write_text(yaml.safe_dump(broken))

@@ -332,15 +332,18 @@ static void test_either_peer_uses_the_profile(void **state)
 	api_object_free(profile);
 }
 
+/* Decodes an object of the chart. `pools` is its ANNOTATION_REVISION_POOLS. */
 static struct api_object *decode_in_revision(enum api_kind kind, const char *text,
-					     const char *revision)
+					     const char *revision, const char *pools_text)
 {
 	json_object *json = json_tokener_parse(text);
 	struct err err;
 
 	if (*revision)
-		json_set(json_child(json, "metadata", "{}"), "{'labels':{%s:%s}}", LABEL_REVISION,
-			 revision);
+		json_set(json_child(json, "metadata", "{}"),
+			 "{'labels':{%s:%s}, 'annotations':{%s:%s, %s:%s}}", LABEL_REVISION,
+			 revision, ANNOTATION_RENDERED_AS, kube_meta_str(json, "name"),
+			 ANNOTATION_REVISION_POOLS, pools_text);
 	struct api_object *o = api_decode(kind, json, &err);
 
 	json_object_put(json);
@@ -348,28 +351,28 @@ static struct api_object *decode_in_revision(enum api_kind kind, const char *tex
 	return o;
 }
 
-/* A conflict is tolerated, with a warning, only if Helm is about to resolve it. */
+/* A revision excuses no overlap. Helm deletes a BFDProfile before the BGPPeers of its revision. */
 static void test_revisions(void **state)
 {
 	static const struct {
 		const char *stored, *written;
-		bool may_overlap, may_delete_profile;
-	} rows[] = {{"a", "b", true, false},
-		    {"a", "a", false, true},
-		    {"", "a", false, false},
-		    {"a", "", false, false},
-		    {"", "", false, false}};
+		bool may_delete_profile;
+	} rows[] = {{"a", "b", false},
+		    {"a", "a", true},
+		    {"", "a", false},
+		    {"a", "", false},
+		    {"", "", false}};
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
 		struct api_object *o[] = {
 			decode_in_revision(API_IPADDRESSPOOL, POOL("old", "\"10.0.0.0/24\""),
-					   rows[i].stored),
+					   rows[i].stored, ""),
 			decode_in_revision(API_BGPPEER, PEER("p", ",\"bfdProfile\":\"f\""),
-					   rows[i].stored),
+					   rows[i].stored, ""),
 			decode_in_revision(API_IPADDRESSPOOL, POOL("new", "\"10.0.0.0/25\""),
-					   rows[i].written),
-			decode_in_revision(API_BFDPROFILE, BFD("f"), rows[i].written),
+					   rows[i].written, ""),
+			decode_in_revision(API_BFDPROFILE, BFD("f"), rows[i].written, ""),
 		};
 		struct admit_snapshot s = {.ns = "n",
 					   .objs = {.pools = (const void *)&o[0],
@@ -381,10 +384,8 @@ static void test_revisions(void **state)
 
 		admit_snapshot_build(&s);
 		admit_object(&s, ADMIT_CREATE, o[2], NULL, &v);
-		assert_int_equal(v.allowed, rows[i].may_overlap);
-		assert_int_equal(v.n_warnings, v.allowed);
-		assert_non_null(
-			strstr(v.allowed ? v.warnings[0] : buf_str(&v.message), "overlaps"));
+		assert_false(v.allowed);
+		assert_non_null(strstr(buf_str(&v.message), "overlaps"));
 		admit_result_fini(&v);
 		admit_object(&s, ADMIT_DELETE, NULL, o[3], &v);
 		assert_int_equal(v.allowed, rows[i].may_delete_profile);
@@ -393,6 +394,44 @@ static void test_revisions(void **state)
 		admit_snapshot_fini(&s);
 		for (size_t j = 0; j < ARRAY_SIZE(o); j++)
 			api_object_free(o[j]);
+	}
+}
+
+/* The stored pools are a (10.0.0.0/24) and b (10.1.0.0/24). */
+static void test_revision_that_moves_addresses(void **state)
+{
+	static const char adv[] =
+		"{\"apiVersion\":\"metallb.io/v1beta1\",\"kind\":\"L2Advertisement\"," META(
+			"l2") "}";
+	static const struct {
+		const char *stored, *written, *pools;
+		bool allowed;
+	} rows[] = {
+		{"1", "2", "a=10.0.0.0/23 b=10.1.0.0/25 c=10.2.0.0/24", true},
+		{"1", "2", "c=10.2.0.0/24", true},
+		{"1", "2", "c=10.0.0.0/24", false},
+		{"", "2", "c=10.0.0.0/24", false},
+		{"1", "2", "a=10.0.0.0/25 c=10.0.0.255-10.0.1.5", false},
+		{"1", "2", "a=10.0.0.0/24 a=10.1.0.0/24", false},
+		{"1", "2", "c=fd00::/8 c=10.0.0.1 c= =  c", true},
+		{"1", "1", "c=10.0.0.0/24", true}, /* a manual edit */
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		struct api_object *old =
+			decode_in_revision(API_L2ADVERTISEMENT, adv, rows[i].stored, "");
+		struct api_object *object = decode_in_revision(API_L2ADVERTISEMENT, adv,
+							       rows[i].written, rows[i].pools);
+		struct admit_result v;
+
+		admit_object(&snapshot, ADMIT_UPDATE, object, old, &v);
+		if (v.allowed != rows[i].allowed)
+			fail_msg("row %zu: %s", i, buf_str(&v.message));
+		assert_int_equal(v.conflict_only, !v.allowed);
+		admit_result_fini(&v);
+		api_object_free(object);
+		api_object_free(old);
 	}
 }
 
@@ -708,6 +747,7 @@ int main(void)
 		cmocka_unit_test(test_either_peer_uses_the_profile),
 		cmocka_unit_test(test_warnings_follow_the_allocator),
 		cmocka_unit_test(test_revisions),
+		cmocka_unit_test(test_revision_that_moves_addresses),
 		cmocka_unit_test(test_bad_bodies),
 		cmocka_unit_test(test_malicious_bodies),
 		cmocka_unit_test(test_sizes),

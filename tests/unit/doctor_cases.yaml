@@ -661,6 +661,61 @@ cases:
           - {metadata: {name: tor1, namespace: ns}, spec: {enableGracefulRestart: true}}
           - {metadata: {name: tor2, namespace: ns}, spec: {}}
     findings: ["note bgp-sessions: BGPPeer tor2: open connections may be dropped"]
+  - id: helm-leftover-is-newer
+    facts:
+      bfdprofiles:
+        items:
+          - {apiVersion: metallb.io/v1beta1, kind: BFDProfile,
+             metadata: {name: a, namespace: ns, creationTimestamp: "2025-01-01T00:00:00Z", labels: {metallb.io/revision: r1},
+                        annotations: {metallb.io/rendered-as: a, metallb.io/revision-count: "1"}}}
+          - {apiVersion: metallb.io/v1beta1, kind: BFDProfile,
+             metadata: {name: b, namespace: ns, creationTimestamp: "2025-01-02T00:00:00Z", labels: {metallb.io/revision: r2},
+                        annotations: {metallb.io/rendered-as: b, metallb.io/revision-count: "2"}}}
+    findings: ["warning configuration: BFDProfile b is left over"]
+  - id: helm-everything-renamed
+    facts:
+      bfdprofiles:
+        items:
+          - {apiVersion: metallb.io/v1beta1, kind: BFDProfile,
+             metadata: {name: a, namespace: ns, creationTimestamp: "2025-01-01T00:00:00Z", labels: {metallb.io/revision: r1},
+                        annotations: {metallb.io/rendered-as: a, metallb.io/revision-count: "1"}}}
+          - {apiVersion: metallb.io/v1beta1, kind: BFDProfile,
+             metadata: {name: b, namespace: ns, creationTimestamp: "2025-01-02T00:00:00Z", labels: {metallb.io/revision: r2},
+                        annotations: {metallb.io/rendered-as: b, metallb.io/revision-count: "1"}}}
+    findings: ["warning configuration: BFDProfile a is left over"]
+  - id: helm-partly-applied
+    facts:
+      bfdprofiles:
+        items:
+          - {apiVersion: metallb.io/v1beta1, kind: BFDProfile,
+             metadata: {name: a, namespace: ns, creationTimestamp: "2025-01-01T00:00:00Z", labels: {metallb.io/revision: r1},
+                        annotations: {metallb.io/rendered-as: a, metallb.io/revision-count: "2"}}}
+          - {apiVersion: metallb.io/v1beta1, kind: BFDProfile,
+             metadata: {name: b, namespace: ns, creationTimestamp: "2025-01-01T00:00:00Z", labels: {metallb.io/revision: r2},
+                        annotations: {metallb.io/rendered-as: b, metallb.io/revision-count: "2"}}}
+    findings: ["warning configuration: the Helm values are only partly applied"]
+  - id: helm-adoption-rolled-back
+    facts:
+      bfdprofiles:
+        items:
+          - {apiVersion: metallb.io/v1beta1, kind: BFDProfile,
+             metadata: {name: a, namespace: ns, creationTimestamp: "2025-01-01T00:00:00Z", labels: {metallb.io/revision: r1},
+                        annotations: {metallb.io/rendered-as: a, metallb.io/revision-count: "1"}}}
+          - {apiVersion: metallb.io/v1beta1, kind: BFDProfile,
+             metadata: {name: b, namespace: ns, creationTimestamp: "2025-01-02T00:00:00Z", labels: {metallb.io/revision: r2},
+                        annotations: {metallb.io/rendered-as: b, metallb.io/revision-count: "1", helm.sh/resource-policy: keep}}}
+    findings: []
+  - id: helm-copy
+    facts:
+      bfdprofiles:
+        items:
+          - {apiVersion: metallb.io/v1beta1, kind: BFDProfile,
+             metadata: {name: a, namespace: ns, creationTimestamp: "2025-01-01T00:00:00Z", labels: {metallb.io/revision: r2},
+                        annotations: {metallb.io/rendered-as: a, metallb.io/revision-count: "1"}}}
+          - {apiVersion: metallb.io/v1beta1, kind: BFDProfile,
+             metadata: {name: b, namespace: ns, creationTimestamp: "2025-01-02T00:00:00Z", labels: {metallb.io/revision: r1},
+                        annotations: {metallb.io/rendered-as: a, metallb.io/revision-count: "1"}}}
+    findings: []
   - id: invalid
     facts: {configurationstates: {items: [{metadata: {name: controller}, status: {result: Invalid, errorSummary: pool p is bad}}]}}
     findings: ["bad configuration: controller reports: pool p is bad"]

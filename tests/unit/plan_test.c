@@ -2,7 +2,6 @@
  * The speaker's reconciler on one node: from API objects to decisions, Events and API requests.
  */
 #include "metallb/kube_client.h"
-#include "metallb/revision.h"
 #include "speaker/plan/delivery.h"
 #include "speaker/plan/sessions.h"
 #include "speaker/plan/weights.h"
@@ -219,30 +218,6 @@ static void test_readiness_awaits_passwords(void **ctx)
 	    "'data':{'key':''}}");
 	run(lab, 60 * S);
 	assert_true(plan_is_ready(lab->plan, lab->now));
-	lab_free(lab);
-}
-
-#define IN_REVISION(name, revision, spec)                                                          \
-	"{'metadata':{'namespace':'" NS "','name':'" name "','labels':{'" LABEL_REVISION           \
-	"':'" revision "'}},'spec':{" spec "}}"
-
-/* The advertisement names the renamed pool, which overlaps the old one until Helm deletes that. */
-static void test_renamed_pool_stays_announced(void **ctx)
-{
-	struct lab *lab = lab_new();
-
-	(void)ctx;
-	put(lab, API_IPADDRESSPOOL, IN_REVISION("pool", "a", "'addresses':['192.0.2.0/24']"));
-	run(lab, 10 * S);
-	put(lab, API_IPADDRESSPOOL, IN_REVISION("renamed", "b", "'addresses':['192.0.2.0/24']"));
-	put(lab, API_L2ADVERTISEMENT, IN_REVISION("l2", "b", "'ipAddressPools':['renamed']"));
-	run(lab, REVISION_TIMEOUT - S);
-	assert_true(replies_to_arp(lab));
-	run(lab, 10 * S);
-	assert_false(replies_to_arp(lab));
-	cache_remove(lab->cache, API_IPADDRESSPOOL, NS "/pool");
-	run(lab, 10 * S);
-	assert_true(replies_to_arp(lab));
 	lab_free(lab);
 }
 
@@ -987,7 +962,6 @@ int main(void)
 		cmocka_unit_test(test_sharers_without_a_common_node_do_not_spin),
 		cmocka_unit_test(test_reasons_are_complete),
 		cmocka_unit_test(test_readiness_awaits_passwords),
-		cmocka_unit_test(test_renamed_pool_stays_announced),
 		cmocka_unit_test(test_termination_without_successor),
 		cmocka_unit_test(test_termination_without_response),
 		cmocka_unit_test(test_termination_with_slow_response),

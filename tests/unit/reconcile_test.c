@@ -11,7 +11,6 @@
 #include <cmocka.h>
 #include <json-c/json.h>
 
-#include "metallb/revision.h"
 #include "metallb/xalloc.h"
 #include "operator/ipam/request.h"
 #include "operator/services/balancers.h"
@@ -610,125 +609,6 @@ static void test_control_plane_vip_is_reserved(void **ctx)
 	lab_free(lab);
 }
 
-/* ---- Helm revisions ---- */
-
-static void put_helm_pool(struct lab *lab, const char *name, const char *addresses, int generation,
-			  const char *revision, int count)
-{
-	_cleanup_free_ char *text = xasprintf(
-		"{'metadata':{'namespace':'" NS "','name':'%s','generation':%d,'labels':{"
-		"'" LABEL_REVISION "':'%s'},'annotations':{'" ANNOTATION_REVISION_COUNT "':'%d'}},"
-		"'spec':{'addresses':['%s']}}",
-		name, generation, revision, count, addresses);
-
-	put(lab, API_IPADDRESSPOOL, text);
-}
-
-/* Shrinks a pool of revision "a" to the first of two pools of revision "b". */
-static struct lab *lab_splitting(void)
-{
-	struct lab *lab = lab_new();
-
-	put_helm_pool(lab, "pool", "192.0.2.1-192.0.2.2", 1, "a", 1);
-	put_service(lab, "web", IP("192.0.2.2"));
-	mark_synced(lab);
-	run(lab, 100 * MS);
-	expect(&lab->patches, "web: - Allocated; ");
-	put_helm_pool(lab, "pool", "192.0.2.1/32", 2, "b", 2);
-	run(lab, REVISION_TIMEOUT - S);
-	assert_null(strstr(buf_str(&lab->patches), "192.0.2.1"));
-	return lab;
-}
-
-static void test_incomplete_revision_times_out(void **ctx)
-{
-	struct lab *lab = lab_splitting();
-
-	(void)ctx;
-	run(lab, 7 * S); /* includes the wait for the watch to deliver the first write */
-	assert_non_null(strstr(buf_str(&lab->patches), "web: 192.0.2.1 "));
-	/* A revision that stays incomplete does not delay every later change. */
-	put_helm_pool(lab, "pool", "192.0.2.3/32", 3, "b", 2);
-	run(lab, 6 * S);
-	assert_non_null(strstr(buf_str(&lab->patches), "web: 192.0.2.3 "));
-	lab_free(lab);
-}
-
-/* An upgrade failed long ago, or a tool did not prune. The next upgrade splits the pool. */
-static void test_leftover_revision_does_not_end_the_next_wait(void **ctx)
-{
-	struct lab *lab = lab_new();
-
-	(void)ctx;
-	put_helm_pool(lab, "leftover", "198.51.100.0/24", 1, "a", 1);
-	put_helm_pool(lab, "pool", "192.0.2.1-192.0.2.2", 1, "b", 1);
-	put_service(lab, "web", IP("192.0.2.2"));
-	mark_synced(lab);
-	run(lab, 2 * REVISION_TIMEOUT);
-	put_helm_pool(lab, "pool", "192.0.2.1/32", 2, "c", 2);
-	run(lab, REVISION_TIMEOUT - S);
-	put_helm_pool(lab, "upper", "192.0.2.2/32", 1, "c", 2);
-	run(lab, REVISION_TIMEOUT + S);
-	assert_null(strstr(buf_str(&lab->events), "ClearAssignment"));
-	assert_string_equal(allocator_pool_of(reconcile_allocator(lab->reconcile),
-					      &(struct ip){IP_V4, {192, 0, 2, 2}}),
-			    "upper");
-	lab_free(lab);
-}
-
-/* Helm deletes a removed BGPPeer after it has written the pools. */
-static void test_peers_do_not_delay_pools(void **ctx)
-{
-	struct lab *lab = lab_splitting();
-
-	(void)ctx;
-	put(lab, API_BGPPEER,
-	    "{'metadata':{'namespace':'" NS "','name':'tor','labels':{'" LABEL_REVISION "':'a'}},"
-	    "'spec':{'myASN':1,'peerASN':2,'peerAddress':'192.0.2.99'}}");
-	put_helm_pool(lab, "upper", "192.0.2.2/31", 1, "b", 2);
-	run(lab, 100 * MS);
-	cache_remove(lab->cache, API_BGPPEER, NS "/tor");
-	run(lab, 100 * MS);
-	assert_non_null(allocator_pool_of(reconcile_allocator(lab->reconcile),
-					  &(struct ip){IP_V4, {192, 0, 2, 3}}));
-	lab_free(lab);
-}
-
-static void test_incomplete_revision_does_not_delay_startup(void **ctx)
-{
-	struct lab *lab = lab_new();
-
-	(void)ctx;
-	put_helm_pool(lab, "pool", "192.0.2.1/32", 1, "a", 2);
-	put_service(lab, "web", "");
-	mark_synced(lab);
-	run(lab, 100 * MS);
-	expect(&lab->patches, "web: 192.0.2.1 Allocated; ");
-	lab_free(lab);
-}
-
-static void test_split_pool_keeps_ips(void **ctx)
-{
-	struct lab *lab = lab_splitting();
-
-	(void)ctx;
-	put_helm_pool(lab, "upper", "192.0.2.2/32", 1, "b", 2);
-	run(lab, 100 * MS);
-	assert_string_equal(allocator_pool_of(reconcile_allocator(lab->reconcile),
-					      &(struct ip){IP_V4, {192, 0, 2, 2}}),
-			    "upper");
-	assert_null(strstr(buf_str(&lab->events), "ClearAssignment"));
-
-	/* The last write of a revision can change only a label. */
-	put_helm_pool(lab, "pool", "192.0.2.0/31", 3, "c", 2);
-	run(lab, 100 * MS);
-	put_helm_pool(lab, "upper", "192.0.2.2/32", 1, "c", 2);
-	run(lab, 100 * MS);
-	assert_non_null(allocator_pool_of(reconcile_allocator(lab->reconcile),
-					  &(struct ip){IP_V4, {192, 0, 2, 0}}));
-	lab_free(lab);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -737,11 +617,6 @@ int main(void)
 		cmocka_unit_test(test_cost),
 		cmocka_unit_test(test_counters),
 		cmocka_unit_test(test_invalid_pool),
-		cmocka_unit_test(test_incomplete_revision_times_out),
-		cmocka_unit_test(test_incomplete_revision_does_not_delay_startup),
-		cmocka_unit_test(test_leftover_revision_does_not_end_the_next_wait),
-		cmocka_unit_test(test_peers_do_not_delay_pools),
-		cmocka_unit_test(test_split_pool_keeps_ips),
 		cmocka_unit_test(test_adoption_precedes_queued_work),
 		cmocka_unit_test(test_a_draining_leader_stops_allocating),
 		cmocka_unit_test(test_external_ips_change_moves_claim),

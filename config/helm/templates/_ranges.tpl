@@ -87,7 +87,7 @@ An IP is a string of 32 or 128 binary digits, so IPs of one family compare as st
 
 {{- /*
 Fails if a range or gateway of the pool .name with .spec is invalid, or if a range overlaps one of .taken.ranges, to which the
-pool's ranges are added. Prints nothing.
+pool's ranges are added. A pool may overlap only its own version in the cluster. Prints nothing.
 */ -}}
 {{- define "metallb.checkRanges" -}}
 {{- if not .spec.addresses }}
@@ -99,7 +99,11 @@ pool's ranges are added. Prints nothing.
 {{- include "metallb.parseRange" $range }}
 {{- range ternary list $.taken.ranges (hasKey $range "error") }}
 {{- if and (eq (len .first) (len $range.first)) (le .first $range.last) (ge .last $range.first) }}
-{{- $_ := set $range "error" (printf "overlaps %q of IPAddressPool %s" .text .pool) }}
+{{- $error := printf "overlaps %q of IPAddressPool %s" .text .pool }}
+{{- if not .live }}{{ $_ := set $range "error" $error }}
+{{- else if ne .pool $.name }}
+{{- $_ := set $range "error" (print $error " in the cluster; to move addresses to another pool, first delete that pool or remove them from it") }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- with $range.error }}{{ fail (printf "IPAddressPool %s: spec.addresses[%d]: %q %s" $.name $i $text .) }}{{ end }}
@@ -121,16 +125,13 @@ pool's ranges are added. Prints nothing.
 {{- end }}
 {{- end }}
 
-{{- /* Adds the ranges of the cluster's pools that Helm will neither update nor delete to .taken.ranges. Prints nothing. */ -}}
+{{- /* Adds the ranges of the cluster's pools to .taken.ranges. Prints nothing. */ -}}
 {{- define "metallb.addLiveRanges" -}}
-{{- if lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" "ipaddresspools.metallb.io" }}
-{{- range $pool := dig "items" list (lookup "metallb.io/v1beta1" "IPAddressPool" .root.Release.Namespace "") }}
-{{- $isPruned := include "metallb.isPruned" (dict "root" $.root "live" $pool) | eq "true" }}
-{{- range ternary list $pool.spec.addresses (or $isPruned (hasKey $.root.Values.ipAddressPools $pool.metadata.name)) }}
-{{- $range := dict "text" . "pool" $pool.metadata.name }}
+{{- range $name, $pool := include "metallb.liveObjects" (dict "root" .root "key" "ipAddressPools") | fromJson }}
+{{- range $pool.spec.addresses }}
+{{- $range := dict "text" . "pool" $name "live" true }}
 {{- include "metallb.parseRange" $range }}
 {{- if not $range.error }}{{ $_ := set $.taken "ranges" (append $.taken.ranges $range) }}{{ end }}
-{{- end }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -1,5 +1,5 @@
 {{- /*
-The pools, advertisements and peers in the values. include/metallb/revision.h explains the revision label and its count.
+The pools, advertisements and peers in the values. include/metallb/revision.h explains their metadata.
 The labels omit the chart's version: a changed label calls the webhook, whose pods an upgrade is replacing.
 */ -}}
 {{- include "metallb.defaults" . }}
@@ -9,6 +9,12 @@ The labels omit the chart's version: a changed label calls the webhook, whose po
 {{- $taken := dict "ranges" list }}
 {{- if $configuration.ipAddressPools }}
 {{- include "metallb.addLiveRanges" (dict "root" . "taken" $taken) }}
+{{- end }}
+{{- $count := 0 }}
+{{- range $configuration }}{{ $count = add $count (len .) }}{{ end }}
+{{- $pools := list }}
+{{- range $name, $entry := $configuration.ipAddressPools }}
+{{- range $entry.addresses | default list | toStrings }}{{ $pools = append $pools (print $name "=" (nospace .)) }}{{ end }}
 {{- end }}
 {{- $unprotected := list }}
 {{- range $key, $entries := $configuration }}
@@ -30,9 +36,12 @@ The labels omit the chart's version: a changed label calls the webhook, whose po
 {{- end }}
 {{- $labels := include "metallb.selector" $ | fromYaml }}
 {{- include "metallb.overrideStrings" (dict "in" $labels "by" $entry.labels) }}
-{{- /* By default, Argo CD would delete a renamed pool before it creates the new one. */}}
+{{- /* By default, Argo CD would delete a renamed advertisement before it creates the new one. */}}
 {{- $annotations := dict "argocd.argoproj.io/sync-options" "PruneLast=true" }}
 {{- include "metallb.overrideStrings" (dict "in" $annotations "by" $entry.annotations) }}
+{{- $_ := set $labels "metallb.io/revision" $revision }}
+{{- $_ := set $annotations "metallb.io/revision-count" (toString $count) }}
+{{- $_ := set $annotations "metallb.io/revision-pools" (join " " $pools) }}
 {{- $_ := set $annotations "metallb.io/rendered-as" $name }}
 {{- /*
 A rollback deletes the objects that the previous revision lacks, unless the live object has a resource policy. An uninstall, which
@@ -46,15 +55,18 @@ Helm's own annotations do not show that Helm created an object: users add them t
 {{- $unprotected = append $unprotected (printf "%s.metallb.io/%s" (lower $key) $name) }}
 {{- end }}
 {{- end }}
+{{- $metadata := dict "name" $name "namespace" $.Release.Namespace "labels" $labels "annotations" $annotations }}
+{{- $object := dict "apiVersion" (print "metallb.io/" $version.name) "kind" $kind "metadata" $metadata "spec" $spec }}
+{{- /*
+Helm writes these objects in the alphabetical order of their kinds, and stops if it cannot create one. As a List, an existing
+advertisement changes last: after the objects that it refers to, and after the advertisements that take over its pools.
+*/}}
+{{- if and (hasSuffix "Advertisement" $kind) (hasKey $live $name) }}
+{{- $policy := pick $annotations "helm.sh/resource-policy" }}
+{{- $object = dict "apiVersion" "v1" "kind" "List" "metadata" (dict "name" $name "annotations" $policy) "items" (list $object) }}
+{{- end }}
 ---
-apiVersion: metallb.io/{{ $version.name }}
-kind: {{ $kind }}
-metadata:
-  name: {{ quote $name }}
-  namespace: {{ $.Release.Namespace }}
-  labels: {{- set $labels "metallb.io/revision" $revision | toYaml | nindent 4 }}
-  annotations: {{- set $annotations "metallb.io/revision-count" (len $entries | toString) | toYaml | nindent 4 }}
-spec: {{- toYaml $spec | nindent 2 }}
+{{ toYaml $object }}
 {{- end }}
 {{- end }}
 {{- with $unprotected }}

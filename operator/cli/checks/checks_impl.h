@@ -91,6 +91,11 @@ void check_sessions(struct checker *d);
 /* Reports Services that lack an IP or endpoints, are unmanaged, or misuse spec.externalIPs. */
 void check_services(struct checker *d);
 
+/* ---- checks/revisions.c ---- */
+
+/* Reports leftover resources and partly applied Helm values. Part of check_config(). */
+void check_helm_revisions(struct checker *d);
+
 /* ---- checks/announced.c ---- */
 
 /* Reports VIPs that are unannounced, have duplicate owners or conflict with another host. */

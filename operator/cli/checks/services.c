@@ -423,6 +423,7 @@ void check_config(struct checker *d)
 	}
 	if (states)
 		check_pass(d, "no configuration errors are reported");
+	check_helm_revisions(d);
 	for (size_t i = 0; i < report->n_findings; i++) {
 		const struct config_finding *f = &report->findings[i];
 		const char *kind = f->obj ? api_kind_info(f->obj->kind)->kind : NULL;

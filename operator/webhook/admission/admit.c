@@ -9,7 +9,6 @@
 
 #include "metallb/arena.h"
 #include "metallb/json.h"
-#include "metallb/revision.h"
 #include "metallb/xalloc.h"
 #include "operator/webhook/admission/admit_impl.h"
 #include "operator/webhook/admission/review.h"
@@ -78,27 +77,6 @@ static void admit_delete(const struct admit_snapshot *s, const struct api_object
 		admit_check_bfd_use(s, (const void *)old, v);
 }
 
-/*
- * Validates an object of a Helm revision (revision.h) again, without the objects of other
- * revisions, which Helm is about to update or delete. Replaces the denial in `v` with the result.
- */
-static void admit_in_revision(const struct admit_snapshot *s, const struct api_object *object,
-			      struct admit_result *v)
-{
-	_cleanup_(arena_freep) struct arena *a = arena_new();
-	_cleanup_free_ char *conflict = buf_steal(&v->message);
-	struct admit_snapshot upgraded = *s;
-
-	admit_result_fini(v);
-	*v = (struct admit_result){.allowed = true, .code = 200};
-	revision_select(&upgraded.objs, revision_of(object), a);
-	admit_snapshot_build(&upgraded);
-	admit_check_config(&upgraded, object, v);
-	admit_snapshot_fini(&upgraded);
-	if (v->allowed)
-		admit_warn(v, "until the previous revision is replaced: %s", conflict);
-}
-
 void admit_object(const struct admit_snapshot *s, enum admit_operation op,
 		  const struct api_object *object, const struct api_object *old,
 		  struct admit_result *v)
@@ -125,9 +103,9 @@ void admit_object(const struct admit_snapshot *s, enum admit_operation op,
 		admit_check_metallb(s, (const void *)object, op == ADMIT_CREATE, v);
 		return;
 	}
+	if (op == ADMIT_UPDATE && !admit_check_revision(s, object, old, v))
+		return;
 	admit_check_config(s, object, v);
-	if (!v->allowed && v->conflict_only && *revision_of(object))
-		admit_in_revision(s, object, v);
 	if (v->allowed && op == ADMIT_UPDATE && object->kind == API_IPADDRESSPOOL)
 		admit_warn_pool_use(s, (const void *)object, (const void *)old, v);
 }

@@ -27,6 +27,13 @@ void admit_warn_pool_use(const struct admit_snapshot *s, const struct ipaddressp
  */
 void admit_warn_network(const struct admit_snapshot *s, const struct api_object *object,
 			const struct config *cfg, struct admit_result *v);
+/*
+ * Denies an update to a Helm revision (revision.h) that moves addresses from a stored pool to
+ * another pool, and returns false. The new pool would be denied as an overlap, so shrinking the
+ * stored pool or pointing its advertisement at the new one would only take VIPs away.
+ */
+bool admit_check_revision(const struct admit_snapshot *s, const struct api_object *object,
+			  const struct api_object *old, struct admit_result *v);
 /* Denies the deletion of a BFDProfile that a BGPPeer references. */
 void admit_check_bfd_use(const struct admit_snapshot *s, const struct bfdprofile *old,
 			 struct admit_result *v);

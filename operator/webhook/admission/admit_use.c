@@ -98,15 +98,46 @@ void admit_warn_pool_use(const struct admit_snapshot *s, const struct ipaddressp
 		if (n++ < ADMIT_NAMES_MAX)
 			buf_printf(&names, "%s%s/%s", n > 1 ? ", " : "", svc->namespace, svc->name);
 	}
-	/* Helm may write the other half of a split pool next. */
-	bool upgrading = object && strcmp(revision_of(&object->obj), revision_of(&old->obj)) != 0;
-
 	if (n > 0)
-		admit_warn(v, "IPAddressPool %s: %s%zu Service%s lose%s %s address%s: %s%s",
-			   old->obj.meta.name,
-			   upgrading ? "unless another pool takes over the range, " : "", n,
-			   n > 1 ? "s" : "", n > 1 ? "" : "s", n > 1 ? "their" : "its",
-			   n > 1 ? "es" : "", buf_str(&names), n > ADMIT_NAMES_MAX ? ", ..." : "");
+		admit_warn(v, "IPAddressPool %s: %zu Service%s lose%s %s address%s: %s%s",
+			   old->obj.meta.name, n, n > 1 ? "s" : "", n > 1 ? "" : "s",
+			   n > 1 ? "their" : "its", n > 1 ? "es" : "", buf_str(&names),
+			   n > ADMIT_NAMES_MAX ? ", ..." : "");
+}
+
+bool admit_check_revision(const struct admit_snapshot *s, const struct api_object *object,
+			  const struct api_object *old, struct admit_result *v)
+{
+	const char *pools = labels_get(&object->meta.annotations, ANNOTATION_REVISION_POOLS);
+	const char *revision = revision_of(object);
+
+	/* In a manual edit, the annotation can be out of date. */
+	if (!pools || !*revision || strcmp(revision, revision_of(old)) == 0)
+		return true;
+	_cleanup_free_ char *copy = xstrdup(pools);
+
+	for (char *rest = copy; rest;) {
+		char *text = strsep(&rest, " ");
+		const char *name = strsep(&text, "=");
+		struct ip_range range;
+
+		/* An invalid range is denied with its pool. */
+		if (!text || !config_parse_range(text, &range, NULL))
+			continue;
+		const struct config_span *other = config_find_overlap(s->current, &range, name);
+
+		if (!other)
+			continue;
+		v->conflict_only = true;
+		return admit_deny(
+			v, 403,
+			"%s %s/%s: in its Helm values, \"%s\" of IPAddressPool %s overlaps "
+			"\"%s\" of IPAddressPool %s in the cluster; to move addresses to "
+			"another pool, first delete that pool or remove them from it",
+			api_kind_info(object->kind)->kind, object->meta.namespace,
+			object->meta.name, text, name, other->text, other->pool->name);
+	}
+	return true;
 }
 
 /*
