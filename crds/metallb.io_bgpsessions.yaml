@@ -59,9 +59,10 @@ spec:
                 description: >-
                   Why the session is down, if the cause is one of the following. InvalidNodeValue: a
                   per-node value of the BGPPeer is missing or invalid. DuplicatePeer: an older BGPPeer
-                  defines the same session. ForeignSession: another process on the node peers between
-                  the same addresses. PrefixLimit: the router closed the session because it received
-                  too many routes. Later versions may add reasons.
+                  defines the same session. ForeignSession: another BGP daemon on the node peers
+                  between the same addresses; a speaker that finds this reason at its start waits for
+                  that daemon. PrefixLimit: the router closed the session because it received too
+                  many routes. Later versions may add reasons.
                 type: string
               duplicateOf:
                 description: With the reason DuplicatePeer, the name of the BGPPeer that has the session.

@@ -452,11 +452,11 @@ static bool watches_fail(void *user)
 	return s->watch && cache_watch_has_error(s->watch);
 }
 
-static bool statuses_fail(void *user)
+static bool statuses_fail(void *user, enum api_kind kind)
 {
 	const struct speaker *s = user;
 
-	return cache_watch_kind_has_error(s->watch, API_SERVICEL2STATUS);
+	return cache_watch_kind_has_error(s->watch, kind);
 }
 
 static void on_bgp(void *user, const struct bgp_event *ev)
@@ -725,6 +725,7 @@ static void setup_plan(struct speaker *s)
 		.router = s->bgp ? bgp_router(s->bgp) : NULL,
 		.await_gossip = members_io_can_start(s->opt),
 		.await_canary = *s->opt->canary_service != '\0',
+		.await_sessions = has_session_status(s),
 		.random = &random_system,
 		.enqueue_status = on_status,
 		.watches_fail = watches_fail,

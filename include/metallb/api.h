@@ -245,7 +245,7 @@ struct bgp_session_status {
 
 #define BGP_REASON_INVALID_NODE_VALUE "InvalidNodeValue" /* or the value is missing */
 #define BGP_REASON_DUPLICATE_PEER     "DuplicatePeer"    /* An older BGPPeer has this session. */
-#define BGP_REASON_FOREIGN_SESSION    "ForeignSession"   /* Another process has this session. */
+#define BGP_REASON_FOREIGN_SESSION    "ForeignSession"   /* Another daemon has this session. */
 #define BGP_REASON_PREFIX_LIMIT       "PrefixLimit"      /* The router received too many routes. */
 
 #define BGP_BFD_STATE_UP   "Up"

@@ -101,6 +101,8 @@ static int node_cmp(const void *a, const void *b)
 /* Reports whether the speaker makes no attempt to connect, which only the user can change. */
 static bool is_node_error(const struct bgp_session_status *s)
 {
+	if (strcmp(s->state, BGP_SESSION_UNKNOWN) == 0)
+		return false;
 	return bgp_session_is_unresolved(s) || strcmp(s->reason, BGP_REASON_DUPLICATE_PEER) == 0 ||
 	       strcmp(s->reason, BGP_REASON_FOREIGN_SESSION) == 0;
 }
@@ -181,14 +183,17 @@ static void session_next(struct peer_status *p, const char *name, struct write_r
 	}
 	if (table_find(&p->marked, name) || strcmp(s->state, BGP_SESSION_UNKNOWN) == 0)
 		return;
+	/* After a reboot, the speaker reads this reason and waits for the other daemon. */
+	const char *reason = strcmp(s->reason, BGP_REASON_FOREIGN_SESSION) == 0 ? s->reason : NULL;
+
 	step->verb = WRITER_MERGE_PATCH;
 	step->ref = (struct kube_ref){&kube_bgpsessions, p->spec.ns,
 				      arena_strdup(step->arena, name), NULL};
 	json_write(&step->body,
 		   "{'status':{'state':%s, 'lastTransitionTime':%s, 'lastError':%s, "
-		   "'reason':null, 'duplicateOf':null, 'bfdState':null}}",
+		   "'reason':%s, 'duplicateOf':null, 'bfdState':null}}",
 		   BGP_SESSION_UNKNOWN, clock_format_rfc3339(p->spec.wall(), since),
-		   "the node is not Ready: its speaker cannot report the session");
+		   "the node is not Ready: its speaker cannot report the session", reason);
 }
 
 static void next_request(void *user, const char *key, usec_t now, struct write_request *step)

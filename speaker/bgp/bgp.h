@@ -75,6 +75,8 @@ struct bgp_peer_config {
 	/* Why a per-node value is unknown. Such a peer never connects, and reports this error. */
 	const char *unresolved;
 	size_t age_rank; /* Of peers with the same session, the one with the lowest rank runs. */
+	/* Another daemon had the session before this process started. A new peer waits for it. */
+	bool expect_daemon;
 };
 
 /*
@@ -129,7 +131,7 @@ enum bgp_event_type {
 	BGP_EVENT_DOWN,     /* An established session went down; `text` is the reason. */
 	BGP_EVENT_FAILED,   /* A connection attempt failed. Repeats are rate-limited. */
 	BGP_EVENT_NOTICE,   /* a warning, such as a malformed UPDATE or a missing next hop */
-	BGP_EVENT_NEIGHBOR, /* A peer was discovered or lost, or a conflict began or ended. */
+	BGP_EVENT_NEIGHBOR, /* A peer was discovered or lost, or a conflict changed. */
 	BGP_EVENT_DRAINED,  /* The peer's drain has completed. */
 	BGP_EVENT_REJECTED, /* The peer's configuration was rejected; other peers still run. */
 };

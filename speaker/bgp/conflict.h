@@ -4,13 +4,16 @@
  * deletes the first one's routes. The other party is an older BGPPeer, or another process on the
  * node, such as a CNI plugin's BGP daemon. No I/O; conflict_io.c collects the evidence.
  *
- * The states for another process:
+ * Another process only keeps a peer from connecting. It never closes an established session.
  *
- *   NONE ------ two of its connections fail while our session is up ------> YIELDED
- *   YIELDED --- its connections still fail, or BGP_FOREIGN_WAIT passes ---> NONE
- *   any ------- it has an open connection --------------------------------> CONNECTED
- *   CONNECTED - the connection closes ------------------------------------> WAITING
- *   WAITING --- BGP_FOREIGN_WAIT passes ----------------------------------> NONE
+ *   NONE -------- another process has a connection ------------------> UNCONFIRMED
+ *   UNCONFIRMED - the connection closes -----------------------------> NONE
+ *   UNCONFIRMED - it is a BGP session and lasts BGP_FOREIGN_CONFIRM --> CONNECTED
+ *   CONNECTED --- the session closes --------------------------------> WAITING
+ *   WAITING ----- another process has a BGP session -----------------> CONNECTED
+ *   WAITING ----- BGP_FOREIGN_WAIT passes ---------------------------> NONE
+ *
+ * A peer with bgp_peer_config.expect_daemon starts in WAITING.
  */
 #ifndef BGP_CONFLICT_H
 #define BGP_CONFLICT_H
@@ -19,42 +22,48 @@
 
 /* Exceeds the usual restart time (RFC 4724) and ConnectRetryTime (RFC 4271), both 120 s. */
 #define BGP_FOREIGN_WAIT (150 * USEC_PER_SEC)
-/* How long a router may go on rejecting connections after we have closed our session. */
-#define BGP_FOREIGN_SETTLE (10 * USEC_PER_SEC)
 /*
- * A session that ends this soon after the engine started belonged to the speaker that this one
- * replaces, or to frr-k8s, and will not return.
+ * A shorter session will not return: it belonged to a test tool, to the speaker that this one
+ * replaces, or to frr-k8s. A session that a new peer finds counts from the start of the engine.
  */
-#define BGP_PREDECESSOR_TIME (15 * USEC_PER_SEC)
-#define BGP_CONFLICT_RECHECK (2 * USEC_PER_SEC) /* while a conflict lasts */
+#define BGP_FOREIGN_CONFIRM  (15 * USEC_PER_SEC)
+#define BGP_CONFLICT_RECHECK USEC_PER_SEC /* while a conflict lasts */
 
 enum bgp_foreign_state {
 	BGP_FOREIGN_NONE,
-	BGP_FOREIGN_YIELDED,
+	BGP_FOREIGN_UNCONFIRMED,
 	BGP_FOREIGN_CONNECTED,
 	BGP_FOREIGN_WAITING,
 };
 
-/* What is known about other processes. The zero value means nothing. */
+/* What is known about other processes. The zero value means that no check has run. */
 struct bgp_foreign {
 	enum bgp_foreign_state state;
-	usec_t since;         /* when YIELDED or WAITING began */
-	usec_t rejected_at;   /* the last failed connection while our session was up, or 0 */
-	bool yielding_failed; /* The process gets no session even without ours. */
+	bool checked;
+	usec_t since;    /* when UNCONFIRMED or WAITING began */
+	uint64_t cookie; /* the connection that is UNCONFIRMED */
+};
+
+/* Another process's open connection between the addresses of a session. */
+struct bgp_foreign_connection {
+	uint64_t cookie; /* identifies the socket */
+	bool is_session; /* Both ends have continued after their first message, the OPEN. */
 };
 
 struct bgp_peer;
 
 /* Reports whether the peer must neither connect, accept a connection nor run BFD. */
 bool bgp_peer_has_conflict(const struct bgp_peer *p);
+/* Reports whether another BGP daemon has the peer's session, or is expected to return to it. */
+bool bgp_peer_has_daemon(const struct bgp_peer *p);
 /*
  * Applies the result of a check, which is due at p->check_at and before each connection.
- * `duplicate_of` names an older peer with the same session, or is "". `foreign` is whether another
- * process has an open BGP connection between the session's addresses. A new conflict closes the
- * session as for a graceful restart. Its start and its end emit BGP_EVENT_NEIGHBOR.
+ * `duplicate_of` names an older peer with the same session, or is "". A duplicate closes its
+ * session as for a graceful restart. `foreign` is NULL if no other process has a connection, and
+ * is ignored while the session is established. Emits BGP_EVENT_NEIGHBOR if the result of
+ * bgp_peer_has_conflict() or bgp_peer_has_daemon() changes.
  */
-void bgp_peer_checked(struct bgp_peer *p, const char *duplicate_of, bool foreign, usec_t now);
-/* Reports that such a connection of another process has closed, and makes a check due. */
-void bgp_peer_foreign_closed(struct bgp_peer *p, usec_t now);
+void bgp_peer_checked(struct bgp_peer *p, const char *duplicate_of,
+		      const struct bgp_foreign_connection *foreign, usec_t now);
 
 #endif

@@ -2,22 +2,18 @@
  * Finds the other users of each peer's session: older peers, and other processes. See
  * conflict.h. If the kernel cannot list its connections, the peers connect as if there were none.
  */
-#include <errno.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "metallb/xalloc.h"
 #include "speaker/bgp/diag.h"
 #include "speaker/bgp/io.h"
 #include "speaker/helper/client.h"
-
-#define READS 64 /* closed connections per loop iteration */
 
 static void diag_failed(struct bgp *b, int error)
 {
 	unsigned suppressed;
 
-	if (log_limit_ok(&b->conflicts.log, clock_now(), 3600 * USEC_PER_SEC, 1, &suppressed))
+	if (log_limit_ok(&b->diag_log, clock_now(), 3600 * USEC_PER_SEC, 1, &suppressed))
 		log_warn("bgp: cannot detect the sessions of other processes", "error",
 			 strerror(error), "requires", "CONFIG_INET_DIAG", NULL);
 }
@@ -117,9 +113,6 @@ static bool is_own(const struct bgp *b, uint64_t cookie)
 {
 	struct list *pos;
 
-	for (size_t i = 0; i < BGP_CLOSED_MAX; i++)
-		if (b->conflicts.closed[i] == cookie)
-			return true;
 	list_for_each (pos, &b->lingering)
 		if (container_of(pos, struct bgp_sock, link)->cookie == cookie)
 			return true;
@@ -130,12 +123,6 @@ static bool is_own(const struct bgp *b, uint64_t cookie)
 		if (has_cookie(b->router.closing[i], cookie))
 			return true;
 	return false;
-}
-
-void bgp_conflicts_closing(struct bgp *b, const struct bgp_sock *s)
-{
-	if (!s->connecting)
-		b->conflicts.closed[b->conflicts.n_closed++ % BGP_CLOSED_MAX] = s->cookie;
 }
 
 static bool is_foreign(const struct bgp *b, const struct bgp_peer *p,
@@ -160,8 +147,12 @@ struct snapshot {
 	struct diag_list list;
 };
 
-static bool foreign_find(struct bgp *b, const struct bgp_peer *p, struct snapshot *s)
+/* Stores another process's connection in `out`, preferring a session. Returns false if none. */
+static bool foreign_find(struct bgp *b, const struct bgp_peer *p, struct snapshot *s,
+			 struct bgp_foreign_connection *out)
 {
+	bool found = false;
+
 	if (s->port != p->cfg.port) {
 		s->port = p->cfg.port;
 		s->list.n = 0;
@@ -170,28 +161,15 @@ static bool foreign_find(struct bgp *b, const struct bgp_peer *p, struct snapsho
 		if (r < 0)
 			diag_failed(b, -r);
 	}
-	for (size_t i = 0; i < s->list.n; i++)
-		if (is_foreign(b, p, &s->list.items[i]))
-			return true;
-	return false;
-}
+	for (size_t i = 0; i < s->list.n && !(found && out->is_session); i++) {
+		const struct diag_connection *c = &s->list.items[i];
 
-static void on_closed(struct ev_loop *loop, ev_io *w, int revents)
-{
-	struct bgp *b = container_of(w, struct bgp, conflicts.watch);
-	struct diag_list closed = {0};
-
-	(void)loop;
-	(void)revents;
-	/* After a lost report (ENOBUFS), the daemon's next attempt or the next check makes up. */
-	for (int i = 0; i < READS && diag_read(w->fd, &closed) > 0; i++)
-		continue;
-	for (size_t i = 0; i < closed.n; i++)
-		for (size_t k = 0; k < b->router.n_peers; k++)
-			if (is_foreign(b, b->router.peers[k], &closed.items[i]))
-				bgp_peer_foreign_closed(b->router.peers[k], clock_now());
-	free(closed.items);
-	bgp_io_sync(b);
+		if (!is_foreign(b, p, c))
+			continue;
+		*out = (struct bgp_foreign_connection){c->cookie, c->is_session};
+		found = true;
+	}
+	return found;
 }
 
 /* ---- checks ---- */
@@ -211,49 +189,14 @@ usec_t bgp_conflicts_check(struct bgp *b)
 			continue;
 		}
 		const char *older = duplicate_find(b, p, now);
+		struct bgp_foreign_connection foreign;
+		bool found = !p->up && !*older && foreign_find(b, p, &snapshot, &foreign);
 
-		/* If a router keeps both sessions, ours displaces nothing. */
-		bgp_peer_checked(p, older, !p->up && !*older && foreign_find(b, p, &snapshot), now);
+		bgp_peer_checked(p, older, found ? &foreign : NULL, now);
 	}
 	free(snapshot.list.items);
 	for (size_t i = 0; i < b->router.n_peers; i++)
 		if (b->router.peers[i]->check_at < next)
 			next = b->router.peers[i]->check_at;
 	return next;
-}
-
-void bgp_conflicts_free(struct bgp *b)
-{
-	if (!ev_is_active(&b->conflicts.watch))
-		return;
-	ev_io_stop(b->loop, &b->conflicts.watch);
-	close(b->conflicts.watch.fd);
-}
-
-void bgp_conflicts_update(struct bgp *b)
-{
-	_cleanup_free_ uint16_t *ports = xcalloc(b->router.n_peers + 1, sizeof(*ports));
-	size_t n = 0;
-
-	for (size_t i = 0; i < b->router.n_peers; i++) {
-		struct bgp_peer *p = b->router.peers[i];
-		size_t at = 0;
-
-		p->check_at = 0;
-		while (at < n && ports[at] != p->cfg.port)
-			at++;
-		if (at == n)
-			ports[n++] = p->cfg.port;
-	}
-	bgp_conflicts_free(b);
-	if (n == 0)
-		return;
-	int fd = diag_watch_closed(ports, n);
-
-	if (fd < 0) {
-		diag_failed(b, -fd);
-		return;
-	}
-	ev_io_init(&b->conflicts.watch, on_closed, fd, EV_READ);
-	ev_io_start(b->loop, &b->conflicts.watch);
 }

@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <libmnl/libmnl.h>
-#include <linux/filter.h>
 #include <linux/inet_diag.h>
 #include <linux/sock_diag.h>
 #include <linux/tcp.h>
@@ -15,13 +14,14 @@
 #include "metallb/xalloc.h"
 #include "speaker/helper/client.h"
 
-#define MESSAGE_MAX       8192 /* the smallest buffer that holds any part of a dump */
-#define STATE_ESTABLISHED 1    /* TCP_ESTABLISHED, whose header conflicts with linux/tcp.h */
+#define MESSAGE_MAX       8192      /* the smallest buffer that holds any part of a dump */
+#define STATE_ESTABLISHED 1         /* TCP_ESTABLISHED, whose header conflicts with linux/tcp.h */
+#define HANDSHAKE_MIN     (29 + 19) /* the bytes of the shortest OPEN and a KEEPALIVE */
 
 /* ---- replies ---- */
 
-/* Reports whether data was sent after a completed handshake. */
-static bool has_sent_data(const struct nlmsghdr *head)
+/* Returns the socket's statistics, with 0 for those that the message lacks. */
+static struct tcp_info info_of(const struct nlmsghdr *head)
 {
 	const char *end = (const char *)head + head->nlmsg_len;
 	const struct nlattr *a = mnl_nlmsg_get_payload_offset(head, sizeof(struct inet_diag_msg));
@@ -34,7 +34,7 @@ static bool has_sent_data(const struct nlmsghdr *head)
 			memcpy(&info, mnl_attr_get_payload(a),
 			       len < sizeof(info) ? len : sizeof(info));
 	}
-	return info.tcpi_data_segs_out > 0 && info.tcpi_bytes_acked > 0;
+	return info;
 }
 
 static struct ip address_of(const struct inet_diag_msg *m, const void *bytes)
@@ -42,8 +42,13 @@ static struct ip address_of(const struct inet_diag_msg *m, const void *bytes)
 	return m->idiag_family == AF_INET ? ip_from_v4(bytes) : ip_from_v6(bytes);
 }
 
-static void connection_add(const struct inet_diag_msg *m, struct diag_list *out)
+static void connection_add(const struct nlmsghdr *head, struct diag_list *out)
 {
+	const struct inet_diag_msg *m = mnl_nlmsg_get_payload(head);
+	struct tcp_info info = info_of(head);
+
+	if (info.tcpi_bytes_acked < HANDSHAKE_MIN || info.tcpi_bytes_received < HANDSHAKE_MIN)
+		return;
 	ARRAY_GROW(out->items, out->n, out->cap);
 	out->items[out->n++] = (struct diag_connection){
 		.cookie = (uint64_t)m->id.idiag_cookie[1] << 32 | m->id.idiag_cookie[0],
@@ -52,6 +57,7 @@ static void connection_add(const struct inet_diag_msg *m, struct diag_list *out)
 		.local_port = ntohs(m->id.idiag_sport),
 		.remote_port = ntohs(m->id.idiag_dport),
 		.ifindex = m->id.idiag_if,
+		.is_session = info.tcpi_data_segs_in > 1 && info.tcpi_data_segs_out > 1,
 	};
 }
 
@@ -70,15 +76,15 @@ int diag_parse(const void *data, size_t len, struct diag_list *out)
 		}
 		if (mnl_nlmsg_get_payload_len(head) < sizeof(struct inet_diag_msg))
 			return -EBADMSG;
-		if (has_sent_data(head))
-			connection_add(mnl_nlmsg_get_payload(head), out);
+		connection_add(head, out);
 		data = (const char *)data + NLMSG_ALIGN(head->nlmsg_len);
 		len -= NLMSG_ALIGN(head->nlmsg_len);
 	}
 	return 1;
 }
 
-int diag_read(int fd, struct diag_list *out)
+/* Reads one datagram from a sock_diag socket. Returns like diag_parse(). */
+static int diag_read(int fd, struct diag_list *out)
 {
 	_Alignas(struct nlmsghdr) uint8_t data[MESSAGE_MAX];
 	ssize_t n = recv(fd, data, sizeof(data), 0);
@@ -145,54 +151,6 @@ int diag_list_established(uint16_t port, struct diag_list *out)
 
 	if (r == 0)
 		r = dump(fd, AF_INET6, port, out);
-	close(fd);
-	return r;
-}
-
-#define ID_AT(member) (NLMSG_HDRLEN + offsetof(struct inet_diag_msg, id.member))
-
-/* The filter keeps the node's other connections from waking the speaker. */
-static int filter_attach(int fd, const uint16_t *ports, size_t n)
-{
-	const struct sock_filter drop = BPF_STMT(BPF_RET | BPF_K, 0);
-	_cleanup_(buf_fini) struct buf code = {0};
-
-	for (size_t i = 0; i < n; i++) {
-		const struct sock_filter accept_port[] = {
-			BPF_STMT(BPF_LD | BPF_H | BPF_ABS, ID_AT(idiag_sport)),
-			BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, ports[i], 2, 0),
-			BPF_STMT(BPF_LD | BPF_H | BPF_ABS, ID_AT(idiag_dport)),
-			BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, ports[i], 0, 1),
-			BPF_STMT(BPF_RET | BPF_K, MESSAGE_MAX),
-		};
-
-		buf_add(&code, accept_port, sizeof(accept_port));
-	}
-	buf_add(&code, &drop, sizeof(drop));
-	const struct sock_fprog filter = {(unsigned short)(code.len / sizeof(drop)),
-					  (void *)code.data};
-
-	return setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter)) < 0 ? -errno
-											 : 0;
-}
-
-int diag_watch_closed(const uint16_t *ports, size_t n)
-{
-	const struct sockaddr_nl groups = {
-		.nl_family = AF_NETLINK,
-		.nl_groups =
-			1 << (SKNLGRP_INET_TCP_DESTROY - 1) | 1 << (SKNLGRP_INET6_TCP_DESTROY - 1),
-	};
-	int fd = helper_open_socket(&(struct socket_spec){SOCKET_DIAG});
-
-	if (fd < 0)
-		return fd;
-	int r = filter_attach(fd, ports, n);
-
-	if (r == 0 && bind(fd, (const struct sockaddr *)&groups, sizeof(groups)) < 0)
-		r = -errno;
-	if (r == 0)
-		return fd;
 	close(fd);
 	return r;
 }

@@ -80,7 +80,7 @@ struct bgp *bgp_new(struct ev_loop *loop, const struct bgp_options *opt, bgp_eve
 	list_init(&b->discoveries);
 	list_init(&b->lingering);
 	bgp_router_init(&b->router, &random_system, opt->node_name, opt->restarted);
-	b->router.shared.predecessor_until = clock_now() + BGP_PREDECESSOR_TIME;
+	b->router.shared.started_at = clock_now();
 	ev_timer_init(&b->timer, on_timer, 0., 0.);
 	return b;
 }
@@ -118,7 +118,6 @@ struct bgp *bgp_free(struct bgp *b)
 	bgp_wait_closed(b);
 	bgp_listeners_free(b);
 	bgp_discoveries_free(b);
-	bgp_conflicts_free(b);
 	ev_timer_stop(b->loop, &b->timer);
 	bgp_router_fini(&b->router);
 	free(b);
@@ -148,7 +147,8 @@ void bgp_flush(struct bgp *b)
 {
 	if (b->generation != b->router.generation) {
 		b->generation = b->router.generation;
-		bgp_conflicts_update(b);
+		for (size_t i = 0; i < b->router.n_peers; i++)
+			b->router.peers[i]->check_at = 0;
 		bgp_discoveries_update(b);
 		bgp_listeners_update(b);
 	} else if (*b->listen_error.msg && clock_now() >= b->listen_retry_at) {

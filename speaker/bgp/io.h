@@ -22,7 +22,6 @@
 #define BGP_ACCEPT_PAUSE .1 /* seconds to back off after accept() fails */
 #define BGP_LINGER_MAX   64 /* sockets waiting for the peer's FIN */
 #define BGP_LINGER_TIME  2.0
-#define BGP_CLOSED_MAX   256 /* closed sockets that are still recognized as our own */
 #define BGP_BACKLOG      128
 #define BGP_LISTEN_RETRY (5 * USEC_PER_SEC)
 
@@ -67,14 +66,6 @@ struct bgp_discovery {
 	struct bgp_neighbor neighbor;
 };
 
-/* The state of the search for other processes' sessions. */
-struct bgp_conflicts {
-	ev_io watch; /* reports closed connections; active while there are peers */
-	uint64_t closed[BGP_CLOSED_MAX]; /* a ring with the cookies of our last closed sockets */
-	size_t n_closed;
-	struct log_limit log;
-};
-
 struct bgp {
 	struct ev_loop *loop;
 	const struct links *links;
@@ -88,8 +79,7 @@ struct bgp {
 	usec_t listen_retry_at;
 	struct list listeners, discoveries, lingering;
 	size_t n_lingering;
-	struct bgp_conflicts conflicts;
-	struct log_limit rejected_log, accept_log;
+	struct log_limit rejected_log, accept_log, diag_log;
 };
 
 /* Opens, flushes and closes connections as the router requests, and rearms the timer. */
@@ -108,14 +98,8 @@ void bgp_listeners_update(struct bgp *b);
 void bgp_listeners_free(struct bgp *b);
 
 /* ---- conflict_io.c ---- */
-/* Watches the ports of the current peers, and makes a check due for every peer. */
-void bgp_conflicts_update(struct bgp *b);
 /* Checks the peers that are due or about to connect. Returns when the next check is due. */
 usec_t bgp_conflicts_check(struct bgp *b);
-/* Records a socket that is about to be closed, because the kernel reports it only later. */
-void bgp_conflicts_closing(struct bgp *b, const struct bgp_sock *s);
-/* Stops watching for closed connections. */
-void bgp_conflicts_free(struct bgp *b);
 
 /* ---- discover.c ---- */
 /* Starts discovery on interfaces that have an unnumbered peer, and stops it on the others. */

@@ -473,7 +473,7 @@ void bgp_peer_discovered(struct bgp_peer *p, const struct ip *addr, unsigned ifi
 		return;
 	if (p->remote.family != IP_NONE) {
 		cease(p, BGP_CEASE_CONFIG, "the neighbor on the interface changed", false, now);
-		p->foreign = (struct bgp_foreign){0};
+		p->foreign = (struct bgp_foreign){.checked = true};
 	}
 	p->check_at = now;
 	p->remote = *addr;

@@ -55,7 +55,7 @@ struct bgp_shared_state {
 	const struct random_source *random;
 	uint32_t fallback_id; /* CRC of the node's name */
 	bool restarted;
-	usec_t predecessor_until; /* see BGP_PREDECESSOR_TIME */
+	usec_t started_at; /* when the engine started */
 	struct bgp_events events;
 };
 

@@ -44,7 +44,6 @@ void bgp_sock_destroy(struct bgp_sock *s)
 	list_del(&s->link);
 	ev_timer_stop(s->bgp->loop, &s->timer);
 	ev_io_stop(s->bgp->loop, &s->io);
-	bgp_conflicts_closing(s->bgp, s);
 	close(s->fd);
 	buf_fini(&s->unsent);
 	free(s);

@@ -34,7 +34,7 @@
 #define FAILOVER_MAX         (5 * USEC_PER_SEC)
 #define RETRY_INTERVAL       (20 * USEC_PER_MSEC)
 #define PASSWORDS_TIMEOUT    (1 * USEC_PER_SEC)
-/* How long to retry a failing list of ServiceL2Statuses at startup; see awaits_statuses(). */
+/* How long to retry a failing list of status objects at startup; see awaits_statuses(). */
 #define STATUSES_TIMEOUT (3 * USEC_PER_SEC)
 #define LABELS_TIMEOUT   (10 * USEC_PER_SEC)
 
@@ -51,7 +51,7 @@ struct plan {
 	struct findings findings;
 	struct node_detail detail;
 	const struct random_source *random;
-	bool (*statuses_fail)(void *user); /* See struct plan_spec. */
+	bool (*statuses_fail)(void *user, enum api_kind kind); /* See struct plan_spec. */
 	void *user;
 
 	struct config *cfg; /* NULL until a configuration has been built */
@@ -61,6 +61,7 @@ struct plan {
 	bool daemonset_deleted; /* The speaker DaemonSet existed, and is deleted or terminating. */
 	bool ready;             /* latched result of plan_is_ready() */
 	bool awaits_canary;     /* See plan_spec.await_canary. */
+	bool awaits_sessions;   /* See plan_spec.await_sessions. */
 	bool config_stale;
 	bool config_unusable; /* An object has an unsupported value without a fallback. */
 	bool stop_logged;     /* See stops_rollout(). */
@@ -266,17 +267,25 @@ static void first_pass_done(struct plan *p)
 	p->converge_deadline = p->now + BGP_CONVERGE_TIMEOUT;
 }
 
+static bool awaits_list(const struct plan *p, enum api_kind kind)
+{
+	if (cache_is_listed(p->ctx.cache, kind))
+		return false;
+	return p->now < p->statuses_deadline ||
+	       (p->statuses_fail && !p->statuses_fail(p->user, kind));
+}
+
 /*
- * Reports whether to keep waiting for the ServiceL2Statuses, which name the previous VIP owners. A
- * list that is merely slow is awaited, or this node could take the VIPs of peers that start later.
+ * Reports whether to keep waiting for the ServiceL2Statuses, which name the previous VIP owners,
+ * and for the BGPSessions, which name the sessions of other daemons. A list that is merely slow is
+ * awaited, or this node could take the VIPs and sessions of those that start later.
  */
 static bool awaits_statuses(struct plan *p)
 {
 	if (p->statuses_deadline == 0)
 		p->statuses_deadline = p->now + STATUSES_TIMEOUT;
-	if (cache_is_listed(p->ctx.cache, API_SERVICEL2STATUS))
-		return false;
-	return p->now < p->statuses_deadline || (p->statuses_fail && !p->statuses_fail(p->user));
+	return awaits_list(p, API_SERVICEL2STATUS) ||
+	       (p->awaits_sessions && awaits_list(p, API_BGPSESSION));
 }
 
 /* Reports whether enough is known about peers, previous owners and this node to hold elections. */
@@ -897,6 +906,7 @@ struct plan *plan_new(const struct plan_spec *spec)
 	p->statuses_fail = spec->statuses_fail;
 	p->user = spec->user;
 	p->awaits_canary = spec->await_canary;
+	p->awaits_sessions = spec->await_sessions;
 	label_keys_init(&p->label_keys);
 	node_detail_init(&p->detail, !spec->await_gossip || spec->opt->heartbeat_port == 0);
 	p->sessions = sessions_new(&p->ctx, spec->router);

@@ -27,13 +27,14 @@ struct plan_spec {
 	struct bgp_router *router; /* NULL with frr-k8s, or if BGP failed to start */
 	bool await_gossip;         /* Wait for gossip to join before the first election. */
 	bool await_canary;         /* Wait for plan_set_canary() before the first election. */
+	bool await_sessions;       /* The cache lists this node's BGPSessions; wait for them too. */
 	const struct random_source *random;
 	/* Enqueues a key in the API writer that was created from plan_status_spec(). */
 	void (*enqueue_status)(void *user, const char *key);
 	/* Reports whether a watch of the API server is failing. May be NULL. */
 	bool (*watches_fail)(void *user);
-	/* Reports whether listing the ServiceL2Statuses has failed. NULL counts as a failure. */
-	bool (*statuses_fail)(void *user);
+	/* Reports whether listing a kind of status object has failed. NULL counts as a failure. */
+	bool (*statuses_fail)(void *user, enum api_kind kind);
 	void *user;
 };
 

@@ -21,6 +21,7 @@ struct sessions {
 	char *names;       /* the peer names, one per line, to detect changes */
 	enum sessions_mode mode;
 	unsigned changes;
+	bool configured; /* From now on, the BGPSessions are this speaker's own reports. */
 	bool routes_dirty;
 	bool has_extras; /* The unsupported bgpextras ConfigMap has been logged. */
 	bool missing_reported;
@@ -215,6 +216,28 @@ static void local_resolve(struct sessions *s, usec_t now)
 	s->n_local = n;
 }
 
+/*
+ * Reports whether this node's BGPSession says that another daemon had the session with `peer`. A
+ * report about another router does not count. An unnumbered peer has no address to compare yet.
+ */
+static bool had_daemon(const struct sessions *s, const struct bgp_peer_config *peer)
+{
+	const struct kube_store *store = cache_store(s->p->cache, API_BGPSESSION);
+	const struct bgp_session_status *o;
+	struct ip address;
+
+	for (size_t pos = 0; (o = kube_store_next(store, &pos, NULL));) {
+		if (strcmp(o->peer, peer->name) != 0 ||
+		    strcmp(o->reason, BGP_REASON_FOREIGN_SESSION) != 0)
+			continue;
+		if (peer->address.family == IP_NONE ||
+		    (ip_parse_n(o->address, strcspn(o->address, "%"), &address) &&
+		     ip_eq(&address, &peer->address)))
+			return true;
+	}
+	return false;
+}
+
 static void peers_apply(struct sessions *s, usec_t now)
 {
 	_cleanup_free_ struct bgp_peer_config *desired =
@@ -227,7 +250,9 @@ static void peers_apply(struct sessions *s, usec_t now)
 		s->peers[i] = &s->local[i].peer;
 		bgp_peer_config_build(s->peers[i], s->p->opt->backend, &desired[i]);
 		desired[i].unresolved = s->local[i].error.msg;
+		desired[i].expect_daemon = !s->configured && had_daemon(s, &desired[i]);
 	}
+	s->configured = true;
 	if (s->router) {
 		bgp_router_set_peers(s->router, desired, s->n_peers, now);
 		drop_rejected(s);

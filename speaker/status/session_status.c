@@ -133,7 +133,7 @@ static const char *reason_find(const struct bgp_peer *peer)
 		return BGP_REASON_INVALID_NODE_VALUE;
 	if (*peer->duplicate_of)
 		return BGP_REASON_DUPLICATE_PEER;
-	if (peer->foreign.state != BGP_FOREIGN_NONE)
+	if (bgp_peer_has_daemon(peer))
 		return BGP_REASON_FOREIGN_SESSION;
 	return peer->prefix_limit ? BGP_REASON_PREFIX_LIMIT : "";
 }
@@ -255,16 +255,29 @@ static json_object *status_json(const struct session_status *s, const char *peer
 	return o;
 }
 
-static void create(const struct session_status *s, const char *peer, const struct pod *pod,
+/*
+ * Returns the object's owner, or NULL if it is not cached. ForeignSession must outlive the pod,
+ * which a reboot can replace, so that the next speaker waits for the other daemon.
+ */
+static const struct api_object *owner_find(const struct session_status *s,
+					   const struct desired *want)
+{
+	const struct options *opt = s->spec.opt;
+
+	if (strcmp(want->reason, BGP_REASON_FOREIGN_SESSION) == 0)
+		return cache_find(s->spec.cache, API_NODE, NULL, opt->node_name);
+	return cache_find(s->spec.cache, API_POD, opt->ns, opt->pod_name);
+}
+
+/* Builds the create request. Takes ownership of `meta`, which has the owner reference. */
+static void create(const struct session_status *s, const char *peer, json_object *meta,
 		   const struct desired *want, struct write_request *step)
 {
 	const char *node = s->spec.opt->node_name;
 	_cleanup_free_ char *label = name_format(LABEL_NAME_MAX, "%s", node);
 	_cleanup_free_ char *name = name_format(SUBDOMAIN_MAX, "%s-%s-", node, peer);
-	json_object *meta =
-		json_new("{'generateName':%s, 'labels':{%s:%s}}", name, CACHE_LABEL_NODE, label);
 
-	kube_set_owner(meta, "Pod", pod->obj.meta.name, pod->obj.meta.uid);
+	json_set(meta, "{'generateName':%s, 'labels':{%s:%s}}", name, CACHE_LABEL_NODE, label);
 	step->verb = WRITER_CREATE;
 	json_write(&step->body,
 		   "{'apiVersion':'metallb.io/v1beta1', 'kind':'BGPSession', 'metadata':%p, "
@@ -278,26 +291,30 @@ static void write_status(const struct session_status *s, const char *key,
 {
 	struct peer_state *n = table_find(&s->peers, key);
 	struct desired want = desired_status(peer, n, step->arena);
-	const struct pod *pod =
-		cache_find(s->spec.cache, API_POD, s->spec.opt->ns, s->spec.opt->pod_name);
+	const struct api_object *owner = owner_find(s, &want);
 
 	if (status_matches(found, &want)) {
 		n->due = 0;
 		return;
 	}
-	if (!pod) { /* An object without an owner would never be garbage-collected. */
+	if (!owner) { /* An object without an owner would never be garbage-collected. */
 		step->requeue_at = now + RETRY_INTERVAL;
 		return;
 	}
 	if (!is_due(s, n, now, step))
 		return;
+	json_object *meta = json_new("{}");
+
+	kube_set_owner(meta, owner->kind == API_NODE ? "Node" : "Pod", owner->meta.name,
+		       owner->meta.uid);
 	if (!found) {
-		create(s, key, pod, &want, step);
+		create(s, key, meta, &want, step);
 		return;
 	}
 	step->verb = WRITER_MERGE_PATCH;
 	step->ref.name = arena_strdup(step->arena, found->obj.meta.name);
-	json_write(&step->body, "{'status':%p}", status_json(s, key, &want, true));
+	json_write(&step->body, "{'metadata':%p, 'status':%p}", meta,
+		   status_json(s, key, &want, true));
 }
 
 static void next_request(void *user, const char *key, usec_t now, struct write_request *step)

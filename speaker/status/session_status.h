@@ -1,8 +1,8 @@
 /*
- * Maintains a BGPSession object, owned by the speaker pod, for each of this node's sessions. An
- * object is updated when the session's state or error changes. Writes back off while a session
- * flaps, and are jittered so that a router failure does not make all nodes write at once. No I/O;
- * an API writer (writer.h) sends the requests.
+ * Maintains a BGPSession object for each of this node's sessions. Its owner is the speaker pod or,
+ * with the reason ForeignSession, the Node. An object is updated when the session's state or error
+ * changes. Writes back off while a session flaps, and are jittered so that a router failure does
+ * not make all nodes write at once. No I/O; an API writer (writer.h) sends the requests.
  */
 #ifndef SPEAKER_STATUS_SESSION_STATUS_H
 #define SPEAKER_STATUS_SESSION_STATUS_H

@@ -1,14 +1,26 @@
-"""BIRD as another BGP daemon on a node, which advertises a pod network with the timers of Calico's template."""
+"""Other processes on a node that connect to the router: a BGP daemon, and programs that are none."""
 
 import contextlib
+import socket
+import struct
 import threading
+import time
 
 from tests.bgp.probe import wait_for
 from tests.bgp.routers import ASN, Bird
 
+CONFIRM_S = 15  # BGP_FOREIGN_CONFIRM
+WAIT_S = 150  # BGP_FOREIGN_WAIT
+MARKER = b"\xff" * 16
+KEEPALIVE = MARKER + struct.pack("!HB", 19, 4)
+UNFINISHED_OPEN = MARKER + struct.pack("!HB", 1000, 1) + bytes(60)  # The router waits for the rest.
+
 
 class NodeDaemon(Bird):
-    """`neighbor` is the router's address, with "%interface" if it is link-local. `options` are further BGP options."""
+    """BIRD, which advertises a pod network with the timers of Calico's template.
+
+    `neighbor` is the router's address, with "%interface" if it is link-local. `options` are further BGP options.
+    """
 
     def __init__(self, ns, asn, neighbor, prefix, options="", port=179, router_id="10.0.0.102"):
         super().__init__(ns, [], asn=asn)
@@ -32,6 +44,24 @@ class NodeDaemon(Bird):
 
     def established(self):
         return "Established" in self.birdc("show", "protocols", "tor")
+
+
+def open_message(asn):
+    """Returns an OPEN that a router accepts from `asn`, with the capabilities for IPv4, route refresh and 4-octet ASNs."""
+    options = bytes.fromhex("0206010400010001" "02020200" "02064104") + struct.pack("!I", asn)
+    body = struct.pack("!BHH4sB", 4, 23456 if asn > 65535 else asn, 90, bytes([10, 9, 9, 9]), len(options)) + options
+    return MARKER + struct.pack("!HB", 19 + len(body), 1) + body
+
+
+@contextlib.contextmanager
+def connection(ns, router, *segments):
+    """Connects to the router's BGP port like nc, and sends the segments. The router may reject the connection."""
+    with ns.call(lambda: socket.create_connection((router, 179), 10)) as sock:
+        with contextlib.suppress(BrokenPipeError, ConnectionResetError):
+            for segment in segments:
+                sock.sendall(segment)
+                time.sleep(0.2)
+        yield
 
 
 @contextlib.contextmanager

@@ -7,9 +7,9 @@ import time
 import pytest
 import yaml
 
-from tests.bgp.daemon import NodeDaemon, routes_kept
+from tests.bgp.daemon import CONFIRM_S, KEEPALIVE, WAIT_S, NodeDaemon, connection, open_message, routes_kept
 from tests.bgp.routers import ASN, Frr
-from tests.e2e.lab import SYSTEM
+from tests.e2e.lab import SYSTEM, wait_installed
 from tests.e2e.test_bfd_speaker import FRR_PROFILE, PROFILE
 from tests.e2e.test_bgp_racks import label
 from tests.e2e.test_bgp_speaker import MY_ASN, POOL4, global_hops, host_prefix, paths, peer, replace_speaker, serve
@@ -19,7 +19,6 @@ from tests.e2e.test_docs_bgp import PAGE
 
 EXAMPLE = yaml.safe_load(re.search(r"## Run beside another BGP daemon.*?```yaml\n(.*?)```", PAGE, re.DOTALL)[1])
 SOURCE_LABEL = EXAMPLE["spec"]["sourceAddressFrom"]["nodeLabel"]
-PREDECESSOR_S = 15  # BGP_PREDECESSOR_TIME
 TIMEOUT = 60
 
 
@@ -74,7 +73,6 @@ def test_second_daemon_on_every_node(lab, stack):
         wait_sessions(lab, state="Down", reason="ForeignSession")
         replace_speaker(lab.cluster, nodes[0], TIMEOUT)
         assert_reported(lab, 1, "another process", "sourceAddressFrom")
-        time.sleep(PREDECESSOR_S)
         for daemon in daemons:
             daemon.kill()
         time.sleep(5)
@@ -100,6 +98,81 @@ def test_second_daemon_on_every_node(lab, stack):
         wait_sessions(lab, state="Established", reason=None)
     assert [frr.neighbor(ip)["connectionsEstablished"] for ip in first] == [2, 3, 2]
     assert [frr.neighbor(ip)["connectionsEstablished"] for ip in second] == [2, 1, 1]
+
+
+def session_of(lab, node):
+    """Returns the node's BGPSession, or an object with an empty status."""
+    return next((item for item in lab.api.list("BGPSession", SYSTEM) if item["status"]["node"] == node.name), {"status": {}})
+
+
+def wait_session(lab, node, timeout=TIMEOUT, **fields):
+    lab.wait(lambda: all(session_of(lab, node)["status"].get(key) == value for key, value in fields.items()), timeout, f"{fields}")
+
+
+def start_daemon_and_peer(lab, stack, frr, node):
+    daemon = stack.enter_context(contextlib.closing(NodeDaemon(node.ns, MY_ASN, frr.machine.ip4, node.plan.pod_cidr4)))
+    daemon.start()
+    frr.wait_route(node.plan.pod_cidr4, TIMEOUT)
+    peer(lab, frr.machine.ip4)
+    wait_session(lab, node, reason="ForeignSession")
+    return daemon
+
+
+@pytest.mark.parametrize("shutdown", ["power_loss", "pod_replaced"])
+def test_daemon_gets_the_session_after_a_reboot(lab, router, stack, shutdown):  # noqa: F811
+    """After a graceful node shutdown, the DaemonSet replaces the speaker pod."""
+    frr, node = router(families="4", hold=90), lab.cluster.nodes[2]
+    daemon = start_daemon_and_peer(lab, stack, frr, node)
+    with routes_kept(frr, node.plan.pod_cidr4):
+        daemon.kill()
+        if shutdown == "pod_replaced":
+            replace_speaker(lab.cluster, node, TIMEOUT)
+        else:
+            node.kill()
+            try:
+                node.set_not_ready()
+                wait_session(lab, node, state="Unknown")
+            finally:
+                node.start()
+            wait_installed(lab.cluster)
+        wait_session(lab, node, state="Down", reason="ForeignSession")
+        time.sleep(5)
+        daemon.recover()
+        lab.wait(daemon.established, TIMEOUT, "the daemon's session")
+    assert frr.neighbor(node.plan.ip4)["connectionsEstablished"] == 2
+
+
+def test_daemon_that_was_removed_is_forgotten(lab, router, stack):  # noqa: F811
+    frr, node = router(families="4", hold=90), lab.cluster.nodes[2]
+    start_daemon_and_peer(lab, stack, frr, node).kill()
+    replace_speaker(lab.cluster, node, TIMEOUT)
+    wait_session(lab, node, WAIT_S + TIMEOUT, state="Established", reason=None)
+    assert [owner["kind"] for owner in session_of(lab, node)["metadata"]["ownerReferences"]] == ["Pod"]
+
+
+def test_daemon_of_another_router_is_not_awaited(lab, router, stack):  # noqa: F811
+    frr, node = router(families="4", hold=90), lab.cluster.nodes[2]
+    other = router(machine="second-router", families="4", hold=90)
+    start_daemon_and_peer(lab, stack, frr, node).kill()
+    node.kill()
+    try:
+        lab.api.patch("BGPPeer", "tor", {"spec": {"peerAddress": other.machine.ip4}}, SYSTEM)
+    finally:
+        node.start()
+    wait_session(lab, node, state="Established", reason=None)
+    wait_installed(lab.cluster)
+
+
+def test_other_program_is_not_remembered(lab, router):  # noqa: F811
+    frr, node = router(families="4", hold=90), lab.cluster.nodes[2]
+    time.sleep(3)  # FRR rejects connections right after its start.
+    with connection(node.ns, frr.machine.ip4, open_message(MY_ASN) + KEEPALIVE):
+        peer(lab, frr.machine.ip4)
+        time.sleep(CONFIRM_S + 5)
+        status = session_of(lab, node)["status"]
+        assert "another process" in status["lastError"] and "reason" not in status
+    replace_speaker(lab.cluster, node, TIMEOUT)
+    wait_session(lab, node, state="Established", reason=None)
 
 
 def test_duplicate_peer(lab, router, stack):  # noqa: F811

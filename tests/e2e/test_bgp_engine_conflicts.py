@@ -1,18 +1,16 @@
-"""The BGP engine beside BIRD in one namespace, both peering with the same router."""
+"""The BGP engine beside BIRD or another program in one namespace, both connecting to the same router."""
 
 import contextlib
 import re
-import socket
 import time
 
 import pytest
 
-from tests.bgp.daemon import NodeDaemon, routes_kept
+from tests.bgp.daemon import CONFIRM_S, KEEPALIVE, UNFINISHED_OPEN, NodeDaemon, connection, open_message, routes_kept
 from tests.bgp.matrix import Matrix
 from tests.bgp.probe import ROOT, Probe, wait_for
 from tests.bgp.routers import ASN
 
-PREDECESSOR_S = 15  # BGP_PREDECESSOR_TIME
 TIMEOUT = 60
 
 
@@ -20,8 +18,6 @@ class Node:
     def __init__(self, stack, kind, family, passive):
         self.stack = stack
         self.matrix = stack.enter_context(contextlib.closing(Matrix(kind, [("ebgp", family, "plain")])))
-        self.probe.status()
-        self.started = time.monotonic()
         (self.cell,), self.router, self.ns = self.matrix.cells, self.matrix.router, self.matrix.local_ns
         self.pods = "fd00:244::/64" if self.cell.over_v6 else "10.244.1.0/24"
         self.router.neighbors[0].update(active=passive, hold=90)
@@ -31,12 +27,12 @@ class Node:
     def probe(self):
         return self.matrix.probe
 
-    def daemon(self, options="", asn=None):
+    def daemon(self, options=""):
         neighbor = self.cell.remote
         if self.cell.family == "unnumbered":
             listing = self.matrix.remote_ns.run(["ip", "-6", "-br", "address", "show", self.cell.interface]).stdout
             neighbor = f"{listing.split()[2].partition('/')[0]}%{self.cell.interface}"
-        daemon = NodeDaemon(self.ns, asn or self.cell.my_asn, neighbor, self.pods, options)
+        daemon = NodeDaemon(self.ns, self.cell.my_asn, neighbor, self.pods, options)
         self.stack.callback(daemon.close)
         daemon.start()
         return daemon
@@ -47,6 +43,9 @@ class Node:
 
     def status(self):
         return self.probe.status(self.cell.name)
+
+    def assert_no_daemon_was_seen(self):
+        assert not [event for event in self.probe.events if "BGP session with" in event["text"]]
 
     def wait_event(self, kind, text):
         self.probe.wait_event(kind, self.cell.name, text, TIMEOUT)
@@ -70,7 +69,6 @@ def test_daemon_keeps_its_session_across_a_restart(node, kind, family, passive):
     with routes_kept(node.router, node.pods):
         node.peer(graceful_restart=True)
         node.wait_event("failed", "another process on the node has a BGP session")
-        time.sleep(max(0, node.started + PREDECESSOR_S - time.monotonic()))
         daemon.kill()
         node.wait_event("failed", "may be restarting")
         time.sleep(3)
@@ -79,18 +77,15 @@ def test_daemon_keeps_its_session_across_a_restart(node, kind, family, passive):
     assert node.status()["opens_sent"] == 0
 
 
-@pytest.mark.parametrize("graceful", [False, True])
 @pytest.mark.parametrize("kind", ["frr", "bird"])
-def test_daemon_that_starts_later_gets_the_session(node, kind, graceful):
+def test_daemon_that_starts_later_changes_nothing(node, kind):
     node = node(kind)
-    node.peer(graceful_restart=graceful)
+    node.peer()
     node.router.wait_route(node.cell.prefixes[0], TIMEOUT)
-    daemon = node.daemon()
-    node.wait_event("failed", "another process on the node has a BGP session")
-    node.router.wait_route(node.pods, TIMEOUT)
-    with routes_kept(node.router, node.pods):
-        time.sleep(5)
-    assert daemon.established() and node.status()["state"] == "Idle"
+    with routes_kept(node.router, node.cell.prefixes[0]):
+        daemon = node.daemon()
+        time.sleep(20)  # several of the daemon's attempts
+    assert not daemon.established() and (node.status()["state"], node.status()["established"]) == ("Established", 1)
 
 
 def test_second_ip_with_a_router_that_connects(node):
@@ -111,25 +106,53 @@ def test_second_ip_with_a_router_that_connects(node):
     assert node.router.neighbor(node.cell.local)["connectionsEstablished"] == 1
 
 
-def test_misconfigured_daemon_does_not_keep_the_session_down(node):
-    node = node()
+def payloads(asn):
+    """Returns the segments that a port scanner, echo, curl, and programs that replay BGP messages send."""
+    request = b"GET / HTTP/1.1\r\nHost: router:179\r\nUser-Agent: curl\r\nAccept: */*\r\n\r\n"
+    return [[], [b"\n"], [request], [UNFINISHED_OPEN], [open_message(asn)], [open_message(asn), KEEPALIVE]]
+
+
+@pytest.mark.parametrize("kind", ["frr", "bird", "gobgp"])
+def test_other_programs_close_nothing(node, kind):
+    node = node(kind)
     node.peer()
     node.router.wait_route(node.cell.prefixes[0], TIMEOUT)
-    node.daemon(asn=64999)
-    node.wait_event("notice", "also rejects the other process")
-    node.probe.wait_state(node.cell.name, timeout=TIMEOUT)
-    time.sleep(10)
-    assert node.router.route(node.cell.prefixes[0]) and node.status()["established"] == 2
-
-
-def test_port_probes_are_no_daemon(node):
-    node = node()
-    node.peer()
-    node.probe.wait_state(node.cell.name, timeout=TIMEOUT)
-    for _ in range(3):
-        node.ns.call(lambda: socket.create_connection((node.cell.remote, 179), 10)).close()
-        time.sleep(1.5)
+    with routes_kept(node.router, node.cell.prefixes[0]):
+        for segments in payloads(node.cell.my_asn):
+            with connection(node.ns, node.cell.remote, *segments):
+                time.sleep(1.2)
     assert (node.status()["state"], node.status()["established"]) == ("Established", 1)
+
+
+@pytest.mark.parametrize("kind", ["frr", "bird"])
+def test_reconnects_if_the_router_closes_the_session(node, kind):
+    """With graceful restart, the router takes a new connection for a restart of the speaker."""
+    node = node(kind)
+    node.peer(graceful_restart=True)
+    for segments in payloads(node.cell.my_asn):
+        node.probe.wait_state(node.cell.name, timeout=TIMEOUT)
+        with connection(node.ns, node.cell.remote, *segments):
+            time.sleep(3)
+    node.probe.wait_state(node.cell.name, timeout=TIMEOUT)
+    node.router.wait_route(node.cell.prefixes[0], TIMEOUT)
+    assert node.status()["established"] > 1
+    node.assert_no_daemon_was_seen()
+
+
+@pytest.mark.parametrize("kind", ["frr", "bird"])
+@pytest.mark.parametrize("payload", ["unfinished", "replayed"])
+def test_connection_that_is_held_open_causes_no_wait(node, kind, payload):
+    node = node(kind)
+    segments = [UNFINISHED_OPEN, bytes(8)] if payload == "unfinished" else [open_message(node.cell.my_asn) + KEEPALIVE]
+    node.peer()
+    node.probe.wait_state(node.cell.name, timeout=TIMEOUT)  # The router is ready for connections.
+    node.probe.peers()
+    time.sleep(5)
+    with connection(node.ns, node.cell.remote, *segments):
+        node.peer()
+        time.sleep(CONFIRM_S + 3)
+    node.probe.wait_state(node.cell.name, timeout=TIMEOUT)
+    node.assert_no_daemon_was_seen()
 
 
 def test_predecessor_that_still_runs_causes_no_wait(node):

@@ -4,18 +4,26 @@
  */
 #include "tests/unit/bgp_session.h"
 
-static void check(struct session *s, bool foreign)
+static const struct bgp_foreign_connection daemon_session = {1, true}, other_session = {2, true},
+					   no_session = {3, false};
+
+static void check(struct session *s, const struct bgp_foreign_connection *foreign)
 {
 	bgp_peer_checked(s->peer, "", foreign, s->now);
 }
 
-/* Reports a connection of another process that ended before any check saw it. */
-static void rejected_after(struct session *s, usec_t delay)
+static void check_after(struct session *s, usec_t delay,
+			const struct bgp_foreign_connection *foreign)
 {
 	s->now += delay;
-	bgp_peer_foreign_closed(s->peer, s->now);
-	assert_int_equal(s->peer->check_at, s->now);
-	check(s, false);
+	check(s, foreign);
+}
+
+static void daemon_confirm(struct session *s)
+{
+	check(s, &daemon_session);
+	check_after(s, BGP_FOREIGN_CONFIRM, &daemon_session);
+	assert_true(bgp_peer_has_daemon(s->peer));
 }
 
 static bool will_connect(const struct session *s)
@@ -27,19 +35,21 @@ static void test_no_connection_beside_a_foreign_session(void **state)
 {
 	struct session *s = *state;
 
+	s->router.shared.started_at = s->now;
 	configure(s);
 	advance(s, BGP_RETRY_FIRST);
 	assert_true(s->peer->conn[0].want_connect);
-	for (int i = 0; i < 3; i++) {
-		check(s, true);
+	for (usec_t end = s->now + 2 * BGP_FOREIGN_CONFIRM; s->now < end;) {
+		check(s, &daemon_session);
 		assert_false(will_connect(s));
 		assert_int_equal(s->peer->check_at, s->now + BGP_CONFLICT_RECHECK);
 		advance(s, BGP_CONFLICT_RECHECK);
 	}
 	assert_int_equal(bgp_peer_accept(s->peer, &s->local, s->now), -1);
-#define TEXT                                                                                       \
-	"another process on the node has a BGP session with 192.0.2.2 from the same source IP\n"
-	expect_events(s, "failed: " TEXT "neighbor: " TEXT);
+#define TEXT(what)   "another process on the node has " what " 192.0.2.2 from the same source IP\n"
+#define EVENTS(what) "failed: " TEXT(what) "neighbor: " TEXT(what)
+	expect_events(s, EVENTS("a connection to") EVENTS("a BGP session with"));
+#undef EVENTS
 #undef TEXT
 }
 
@@ -48,20 +58,20 @@ static void test_daemon_has_time_to_restart(void **state)
 	struct session *s = *state;
 
 	configure(s);
-	check(s, true);
-	rejected_after(s, SEC);
+	daemon_confirm(s);
+	check_after(s, SEC, NULL);
+	check_after(s, BGP_FOREIGN_WAIT - 1, &other_session);
+	check_after(s, SEC, NULL);
 	usec_t end = s->now + BGP_FOREIGN_WAIT;
 
-	/* Neither failed attempts nor an edit of the peer shorten the wait. */
-	rejected_after(s, 2 * BGP_FOREIGN_SETTLE);
+	/* Neither another program nor an edit of the peer changes the wait. */
+	check_after(s, SEC, &no_session);
 	s->cfg.hold_s = 180;
 	configure(s);
-	s->now = end - 1;
-	check(s, false);
+	check_after(s, end - 1 - s->now, NULL);
 	assert_false(will_connect(s));
 	assert_non_null(strstr(s->peer->last_error, "may be restarting"));
-	s->now = end;
-	check(s, false);
+	check_after(s, 1, NULL);
 	assert_string_equal(s->peer->last_error, "");
 	assert_int_equal(s->peer->check_at, USEC_NEVER);
 	establish(s);
@@ -72,10 +82,10 @@ static void test_another_source_ip_ends_the_wait(void **state)
 	struct session *s = *state;
 
 	configure(s);
-	check(s, true);
+	daemon_confirm(s);
 	s->cfg.source = ip_of("192.0.2.21");
 	configure(s);
-	check(s, false);
+	check(s, NULL);
 	establish(s);
 }
 
@@ -83,93 +93,81 @@ static void test_predecessor_causes_no_wait(void **state)
 {
 	struct session *s = *state;
 
-	s->router.shared.predecessor_until = s->now + BGP_PREDECESSOR_TIME;
+	s->router.shared.started_at = s->now;
 	configure(s);
-	check(s, true);
-	rejected_after(s, BGP_PREDECESSOR_TIME - 1);
+	check(s, &daemon_session);
+	check_after(s, BGP_FOREIGN_CONFIRM - 1, &daemon_session);
+	check_after(s, BGP_CONFLICT_RECHECK, NULL);
 	assert_in_range(bgp_router_deadline(&s->router) - s->now, 0, BGP_RETRY_FIRST);
 }
 
-static void test_stray_connections_change_nothing(void **state)
+static void test_session_that_is_older_than_the_peer(void **state)
 {
 	struct session *s = *state;
 
+	s->now += BGP_FOREIGN_CONFIRM;
+	configure(s);
+	check(s, &daemon_session);
+	assert_false(bgp_peer_has_daemon(s->peer));
+	check_after(s, BGP_CONFLICT_RECHECK, &daemon_session);
+	assert_true(bgp_peer_has_daemon(s->peer));
+}
+
+static void test_other_programs_cause_no_wait(void **state)
+{
+	struct session *s = *state;
+
+	configure(s);
+	check(s, &no_session);
+	check_after(s, BGP_FOREIGN_WAIT, &no_session);
+	for (int i = 0; i < 4; i++) { /* Short sessions do not add up. */
+		const struct bgp_foreign_connection *c = i % 2 ? &daemon_session : &other_session;
+
+		check_after(s, SEC, c);
+		check_after(s, BGP_FOREIGN_CONFIRM - 1, c);
+	}
+	assert_false(will_connect(s) || bgp_peer_has_daemon(s->peer));
+	check_after(s, SEC, NULL);
+	establish(s);
+}
+
+static void test_established_session_is_never_closed(void **state)
+{
+	struct session *s = *state;
+
+	s->cfg.expect_daemon = true;
 	restart_established(s);
-	rejected_after(s, SEC);
-	rejected_after(s, SEC - 1);
-	rejected_after(s, 2 * BGP_FOREIGN_WAIT + 1);
+	for (int i = 0; i < 5; i++)
+		check_after(s, BGP_FOREIGN_CONFIRM, &daemon_session);
 	assert_non_null(s->peer->up);
 	expect_events(s, "");
 }
 
-/* Without our session, something else is the reason for the rejections. */
-static void test_rejections_while_down_change_nothing(void **state)
+static void test_expected_daemon_returns(void **state)
 {
 	struct session *s = *state;
 
+	s->cfg.expect_daemon = true;
 	configure(s);
-	for (int i = 0; i < 5; i++)
-		rejected_after(s, 5 * SEC);
-	assert_true(will_connect(s));
-	assert_false(s->peer->foreign.yielding_failed);
+	check(s, NULL);
+	assert_true(!will_connect(s) && bgp_peer_has_daemon(s->peer));
+	check_after(s, BGP_FOREIGN_WAIT - 1, &daemon_session);
+	assert_int_equal(s->peer->foreign.state, BGP_FOREIGN_CONNECTED);
 }
 
-static void yield(struct session *s, const char *sent)
-{
-	rejected_after(s, SEC);
-	assert_non_null(s->peer->up);
-	rejected_after(s, 5 * SEC);
-	expect_sent(s, 0, sent);
-	assert_false(will_connect(s));
-}
-
-static void test_yields_to_a_daemon_that_retries(void **state)
+static void test_expected_daemon_was_removed(void **state)
 {
 	struct session *s = *state;
 
-	restart_established(s);
-	yield(s, "6/4 close");
-	s->now += BGP_FOREIGN_WAIT;
-	check(s, true);
-	assert_false(will_connect(s));
-
-	/* A graceful restart helper retains the routes, in case the daemon gets no session. */
-	s->cfg.graceful_restart = s->remote.caps.gr = true;
-	restart_established(s);
-	yield(s, "close");
-	s->now += BGP_FOREIGN_WAIT;
-	check(s, false);
-	establish(s);
-}
-
-static void test_yields_if_the_router_closes_both_connections(void **state)
-{
-	struct session *s = *state;
-
+	s->cfg.expect_daemon = true;
 	configure(s);
-	for (int i = 0; i < 2; i++) {
-		establish(s);
-		s->now += 5 * SEC;
-		bgp_peer_disconnected(s->peer, 0, 0, s->now);
-		expect_sent(s, 0, "close");
-		rejected_after(s, USEC_PER_MSEC);
-	}
+	check(s, NULL);
+	check_after(s, BGP_FOREIGN_WAIT - 1, NULL);
 	assert_false(will_connect(s));
-}
-
-static void test_yields_only_once_to_a_misconfigured_daemon(void **state)
-{
-	struct session *s = *state;
-
-	restart_established(s);
-	yield(s, "6/4 close");
-	rejected_after(s, BGP_FOREIGN_SETTLE - 1);
-	assert_false(will_connect(s));
-	rejected_after(s, 1);
+	check_after(s, 1, NULL);
+	check_after(s, 0, NULL);
+	assert_false(bgp_peer_has_daemon(s->peer));
 	establish(s);
-	for (int i = 0; i < 5; i++)
-		rejected_after(s, 5 * SEC);
-	assert_non_null(s->peer->up);
 }
 
 static void test_duplicate(void **state)
@@ -177,11 +175,11 @@ static void test_duplicate(void **state)
 	struct session *s = *state;
 
 	restart_established(s);
-	bgp_peer_checked(s->peer, "old", false, s->now);
+	bgp_peer_checked(s->peer, "old", NULL, s->now);
 	expect_sent(s, 0, "6/4 close");
 	assert_string_equal(s->peer->last_error, "the older BGPPeer old defines the same session");
 	assert_false(will_connect(s));
-	check(s, false);
+	check(s, NULL);
 	establish(s);
 	expect_sent(s, 0, "update update update update");
 }
@@ -222,11 +220,11 @@ int main(void)
 		SESSION_TEST(test_daemon_has_time_to_restart),
 		SESSION_TEST(test_another_source_ip_ends_the_wait),
 		SESSION_TEST(test_predecessor_causes_no_wait),
-		SESSION_TEST(test_stray_connections_change_nothing),
-		SESSION_TEST(test_rejections_while_down_change_nothing),
-		SESSION_TEST(test_yields_to_a_daemon_that_retries),
-		SESSION_TEST(test_yields_if_the_router_closes_both_connections),
-		SESSION_TEST(test_yields_only_once_to_a_misconfigured_daemon),
+		SESSION_TEST(test_session_that_is_older_than_the_peer),
+		SESSION_TEST(test_other_programs_cause_no_wait),
+		SESSION_TEST(test_established_session_is_never_closed),
+		SESSION_TEST(test_expected_daemon_returns),
+		SESSION_TEST(test_expected_daemon_was_removed),
 		SESSION_TEST(test_duplicate),
 		SESSION_TEST(test_reason_for_the_last_session_is_kept),
 	};

@@ -438,13 +438,30 @@ static void test_router_that_stops_reading(void **state)
 	RUN_UNTIL(strstr(buf_str(&events), "send hold timer expired"));
 }
 
-/* Opens a connection to the router like another daemon, and returns the daemon's end. */
-static int foreign_connect(const char *source, int listener, const char *device, const char *data)
+/* Writes `n` segments of `len` bytes, and reads each at the other end. */
+static void transfer(int from, int to, int n, size_t len)
+{
+	char data[64] = {0};
+
+	for (int i = 0; i < n; i++) {
+		assert_int_equal(write(from, data, len), len);
+		RUN_UNTIL(read(to, data, len) == (ssize_t)len);
+	}
+}
+
+struct exchange {
+	int requests, replies;
+	size_t len;
+};
+
+static const struct exchange handshake = {2, 2, 48};
+
+/* Opens a connection to the router like another process, and returns that process's end. */
+static int foreign_connect(const char *source, int listener, const char *device, struct exchange e)
 {
 	int fd = router_socket(source, 0, 64);
 	struct sockaddr_storage ss;
 	socklen_t len = sizeof(ss);
-	char byte;
 
 	assert_int_equal(
 		setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, device, (socklen_t)strlen(device)), 0);
@@ -452,8 +469,8 @@ static int foreign_connect(const char *source, int listener, const char *device,
 	assert_true(connect(fd, (struct sockaddr *)&ss, len) == 0 || errno == EINPROGRESS);
 	int far = router_accept(listener);
 
-	assert_int_equal(write(fd, data, strlen(data)), strlen(data));
-	RUN_UNTIL(!*data || read(far, &byte, 1) == 1);
+	transfer(fd, far, e.requests, e.len);
+	transfer(far, fd, e.replies, e.len);
 	return fd;
 }
 
@@ -463,15 +480,36 @@ static void test_foreign_session(void **state)
 	for (int v6 = 0; v6 < 2; v6++) {
 		start(0, v6);
 		int listener = router_socket(router_ips[v6], ROUTER_PORT, 255);
-		int daemon = foreign_connect(speaker_ips[v6], listener, v6 ? "lo" : "", "x");
+		int daemon = foreign_connect(speaker_ips[v6], listener, v6 ? "lo" : "", handshake);
 
 		configure();
-		assert_int_equal(peer->foreign.state, BGP_FOREIGN_CONNECTED);
-		/* Only the kernel's report of the closed connection can end this conflict. */
-		peer->check_at = USEC_NEVER;
-		bgp->router.shared.predecessor_until = USEC_NEVER;
+		assert_true(bgp_peer_has_conflict(peer));
 		drop(daemon);
 		establish(router_accept(listener));
+	}
+}
+
+static void test_only_a_dialog_is_a_daemon(void **state)
+{
+	static const struct {
+		struct exchange exchange;
+		enum bgp_foreign_state state;
+	} cases[] = {
+		{{0, 1, 48}, BGP_FOREIGN_NONE},        {{2, 0, 48}, BGP_FOREIGN_NONE},
+		{{2, 2, 23}, BGP_FOREIGN_NONE},        {{1, 2, 48}, BGP_FOREIGN_UNCONFIRMED},
+		{{2, 1, 48}, BGP_FOREIGN_UNCONFIRMED}, {{2, 2, 24}, BGP_FOREIGN_CONNECTED},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		start(0, 0);
+		int listener = router_socket(router_ips[0], ROUTER_PORT, 255);
+
+		foreign_connect(speaker_ips[0], listener, "", cases[i].exchange);
+		bgp->router.shared.started_at -= BGP_FOREIGN_CONFIRM;
+		configure();
+		configure(); /* makes the second check due */
+		assert_int_equal(peer->foreign.state, cases[i].state);
 	}
 }
 
@@ -481,10 +519,10 @@ static void test_unrelated_connections(void **state)
 	start(0, 0);
 	int listener = router_socket(router_ips[0], ROUTER_PORT, 255);
 
-	foreign_connect(speaker_ips[0], listener, "", "");
-	foreign_connect("127.0.0.1", listener, "", "x");
-	foreign_connect(speaker_ips[0], router_socket(router_ips[0], 22, 255), "", "x");
-	foreign_connect(speaker_ips[0], router_socket("127.0.0.1", ROUTER_PORT, 255), "", "x");
+	foreign_connect("127.0.0.1", listener, "", handshake);
+	foreign_connect(speaker_ips[0], router_socket(router_ips[0], 22, 255), "", handshake);
+	foreign_connect(speaker_ips[0], router_socket("127.0.0.1", ROUTER_PORT, 255), "",
+			handshake);
 	configure();
 	establish(router_accept(listener));
 	/* The router leaves each old connection open, and the engine recognizes them as its own. */
@@ -494,9 +532,6 @@ static void test_unrelated_connections(void **state)
 		assert_false(bgp_peer_has_conflict(peer));
 		establish(router_accept(listener));
 	}
-	RUN_UNTIL(bgp->n_lingering == 0);
-	ev_invoke(loop, &bgp->conflicts.watch, EV_READ);
-	assert_int_equal(peer->foreign.rejected_at, 0);
 }
 
 /* Both ends of a connection to the node's own address have the addresses of the session. */
@@ -576,6 +611,7 @@ int main(void)
 		IO_TEST(test_unnumbered_peer),
 		IO_TEST(test_router_that_stops_reading),
 		IO_TEST(test_foreign_session),
+		IO_TEST(test_only_a_dialog_is_a_daemon),
 		IO_TEST(test_unrelated_connections),
 		IO_TEST(test_router_on_the_same_node),
 		IO_TEST(test_oldest_of_equal_peers_runs),

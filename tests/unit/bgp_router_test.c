@@ -52,6 +52,7 @@ static void test_changes_that_reset_the_session(void **state)
 		FIELD_IGNORED(CFG, per_node, "selects the NOTIFICATION for a change"),
 		FIELD_TO(CFG, unresolved, "no label"),
 		FIELD_IGNORED(CFG, age_rank, "decides between equal sessions"),
+		FIELD_IGNORED(CFG, expect_daemon, "applies only to a new peer"),
 	};
 
 	s->cfg.password = "secret";

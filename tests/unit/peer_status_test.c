@@ -214,6 +214,32 @@ static void test_node_errors(void **ctx)
 	lab_free(lab);
 }
 
+static void test_foreign_session_survives_a_reboot(void **ctx)
+{
+	struct lab *lab = lab_new();
+
+	(void)ctx;
+	mark_synced(lab);
+	put(lab, API_BGPPEER,
+	    PEER(",'status':{'establishedSessions':1,'totalSessions':2,'nodeErrors':["
+		 "{'node':'node2','reason':'ForeignSession','message':'e2'}]}"));
+	put_down(lab, 2, "ForeignSession");
+	put(lab, API_NODE, NODE("node2", "True"));
+	expect(lab, "");
+	put(lab, API_NODE, NODE("node2", "Unknown"));
+	expect(lab,
+	       "node2-tor/ {\"status\":{\"state\":\"Unknown\","
+	       "\"lastTransitionTime\":\"2026-01-02T03:04:05Z\","
+	       "\"lastError\":\"the node is not Ready: its speaker cannot report the session\","
+	       "\"reason\":\"ForeignSession\",\"duplicateOf\":null,\"bfdState\":null}}\n");
+	put(lab, API_BGPSESSION,
+	    "{'metadata':{'namespace':'" NS "','name':'node2-tor'},'status':{'node':'node2',"
+	    "'peer':'tor','state':'Unknown','reason':'ForeignSession'}}");
+	expect(lab, "tor/status {\"status\":{\"establishedSessions\":1,\"totalSessions\":2,"
+		    "\"nodeErrors\":null}}\n");
+	lab_free(lab);
+}
+
 static void test_node_not_ready(void **ctx)
 {
 	static const char unknown[] =
@@ -251,6 +277,7 @@ int main(void)
 		cmocka_unit_test(test_sessions_are_counted),
 		cmocka_unit_test(test_node_errors),
 		cmocka_unit_test(test_node_not_ready),
+		cmocka_unit_test(test_foreign_session_survives_a_reboot),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -367,15 +367,25 @@ static void test_reasons(void **ctx)
 	run(lab, 60 * S);
 	expect(lab, "\"reason\":\"PrefixLimit\",\"duplicateOf\":null,\"bfdState\":\"Down\"");
 	expect(lab, "\"lastError\":\"too many routes; last attempt: refused\"");
+	p->prefix_limit = false;
+	p->foreign.state = BGP_FOREIGN_UNCONFIRMED;
+	set_session_state(lab, "tor-a", false, "curl");
+	run(lab, 60 * S);
+	assert_string_equal(session(lab, "node1-tor-a-")->reason, "");
+	assert_null(strstr(buf_str(&lab->sent), "\"kind\":\"Node\""));
+	put(lab, API_NODE, "{'metadata':{'name':'node1','uid':'n1'}}");
 	p->foreign.state = BGP_FOREIGN_WAITING;
 	set_session_state(lab, "tor-a", false, "foreign");
 	run(lab, 60 * S);
 	assert_string_equal(session(lab, "node1-tor-a-")->reason, BGP_REASON_FOREIGN_SESSION);
 	assert_string_equal(session(lab, "node1-tor-a-")->last_error, "foreign");
+	expect(lab, "\"kind\":\"Node\",\"name\":\"node1\",\"uid\":\"n1\"");
+	buf_clear(&lab->sent);
 	strcpy(p->duplicate_of, "tor-b");
 	set_session_state(lab, "tor-a", false, "duplicate");
 	run(lab, 60 * S);
 	expect(lab, "\"reason\":\"DuplicatePeer\",\"duplicateOf\":\"tor-b\"");
+	expect(lab, "\"kind\":\"Pod\"");
 	lab_free(lab);
 }
 
