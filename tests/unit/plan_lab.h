@@ -34,7 +34,8 @@ struct lab {
 	struct plan *plan;
 	struct cache *cache;
 	struct writer_fsm *statuses;
-	struct buf events; /* The emitted Events, one "reason object" line each. */
+	struct buf events;  /* The emitted Events, one "reason object" line each. */
+	bool statuses_fail; /* The list of ServiceL2Statuses is failing. */
 	usec_t now;
 };
 
@@ -70,6 +71,11 @@ static inline void on_status(void *user, const char *key)
 	struct lab *lab = user;
 
 	writer_fsm_enqueue(lab->statuses, key, lab->now);
+}
+
+static inline bool statuses_fail(void *user)
+{
+	return ((struct lab *)user)->statuses_fail;
 }
 
 /* Adds an object to the cache. `text` is JSON with single quotes. */
@@ -133,9 +139,9 @@ static inline void link_add(struct lab *lab, unsigned flags)
 
 /*
  * Creates a test cluster with one node, a pool, advertisements for both protocols, and a Service
- * with one endpoint.
+ * with one endpoint. The ServiceL2Statuses are not listed yet.
  */
-static inline struct lab *lab_create(bool password_copies)
+static inline struct lab *lab_start(bool password_copies)
 {
 	static const char *argv[] = {"speaker", "--node-name=node1", "--pod-name=speaker-1",
 				     ("--namespace=" NS)};
@@ -156,6 +162,7 @@ static inline struct lab *lab_create(bool password_copies)
 		.router = &lab->router,
 		.random = &zero_random,
 		.enqueue_status = on_status,
+		.statuses_fail = statuses_fail,
 		.user = lab,
 	});
 	lab->cache = cache_new(
@@ -182,8 +189,15 @@ static inline struct lab *lab_create(bool password_copies)
 	    "{'metadata':{'namespace':'d','name':'web'},'spec':{'type':'LoadBalancer'},'status':{"
 	    "'loadBalancer':{'ingress':[{'ip':'192.0.2.1'}]}}}");
 	cache_set_listed(lab->cache, API_SERVICE);
-	cache_set_listed(lab->cache, API_SERVICEL2STATUS);
 	cache_set_listed(lab->cache, API_SERVICEBGPSTATUS);
+	return lab;
+}
+
+static inline struct lab *lab_create(bool password_copies)
+{
+	struct lab *lab = lab_start(password_copies);
+
+	cache_set_listed(lab->cache, API_SERVICEL2STATUS);
 	return lab;
 }
 

@@ -668,6 +668,26 @@ static void test_statuses(void **ctx)
 }
 
 /* After a split brain, the remaining owner emits the last nodeAssigned Event. */
+/* The ServiceL2Statuses name the previous owners, so a speaker elects without them only if it must.
+ */
+static void test_election_awaits_statuses(void **ctx)
+{
+	(void)ctx;
+	for (int fails = 0; fails <= 1; fails++) {
+		struct lab *lab = lab_start(false);
+
+		run(lab, 60 * S);
+		assert_false(replies_to_arp(lab));
+		if (fails)
+			lab->statuses_fail = true;
+		else
+			cache_set_listed(lab->cache, API_SERVICEL2STATUS);
+		run(lab, 2 * S);
+		assert_true(replies_to_arp(lab));
+		lab_free(lab);
+	}
+}
+
 static void test_duplicate_owner(void **ctx)
 {
 	struct lab *lab = lab_new();
@@ -982,6 +1002,7 @@ int main(void)
 		cmocka_unit_test(test_handover_note_is_dropped_when_ready),
 		cmocka_unit_test(test_extras),
 		cmocka_unit_test(test_statuses),
+		cmocka_unit_test(test_election_awaits_statuses),
 		cmocka_unit_test(test_duplicate_owner),
 		cmocka_unit_test(test_label_keys),
 	};
