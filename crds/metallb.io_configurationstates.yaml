@@ -228,6 +228,37 @@ spec:
                         alternative:
                           description: An interface with carrier that leads to the destination.
                           type: string
+                  vipFaults:
+                    description: >-
+                      The current faults of the layer 2 VIPs for which this node is elected. At
+                      most 100 are listed.
+                    type: array
+                    items:
+                      description: One fault of one VIP.
+                      type: object
+                      properties:
+                        ip:
+                          description: The VIP.
+                          type: string
+                        reason:
+                          description: >-
+                            NoInterface (the node has none of the selected interfaces),
+                            InterfaceDown (the interface cannot carry the VIP), AddressConflict
+                            (another host uses the VIP too) or AddressInUse (the node yields the
+                            VIP to another host).
+                          type: string
+                        message:
+                          description: The cause in readable form.
+                          type: string
+                        interface:
+                          description: The interface, if the fault concerns one.
+                          type: string
+                        macAddress:
+                          description: The MAC address of the other host, if there is one.
+                          type: string
+                  vipFaultsOmitted:
+                    description: The number of faults that vipFaults does not list.
+                    type: integer
               conditions:
                 description: The conditions of the component.
                 type: array

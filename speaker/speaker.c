@@ -240,6 +240,8 @@ static void changes_apply(struct speaker *s)
 		publisher_schedule(s->publisher);
 		dataplane_changed(s->dataplane, DATAPLANE_NODES);
 	}
+	if (changes & PLAN_FAULTS)
+		publisher_schedule(s->publisher);
 	if (changes & PLAN_PEERS)
 		bfd_update(s);
 	if (changes & PLAN_ROUTES && s->opt->backend == BACKEND_FRR_K8S)

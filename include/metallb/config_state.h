@@ -17,6 +17,12 @@ struct config_state;
 /* Precedes the errors in status.errorSummary, which has one error per line. */
 #define CONFIG_STATE_ERROR_PREFIX "configuration error: "
 
+/* The values of status.health.vipFaults[].reason. */
+#define VIP_REASON_ADDRESS_CONFLICT "AddressConflict"
+#define VIP_REASON_ADDRESS_IN_USE   "AddressInUse"
+#define VIP_REASON_INTERFACE_DOWN   "InterfaceDown"
+#define VIP_REASON_NO_INTERFACE     "NoInterface"
+
 enum dataplane_feature {
 	DATAPLANE_FEATURE_BASE,
 	DATAPLANE_FEATURE_KEEP_CONNECTIONS,

@@ -162,6 +162,13 @@ static const struct field link_down_route_fields[] = {
 };
 static const struct shape link_down_route_shape = SHAPE(link_down_route_fields, char);
 
+static const struct field vip_fault_fields[] = {
+	{"ip", FT_STRING, FF_SKIP},         {"reason", FT_STRING, FF_SKIP},
+	{"message", FT_STRING, FF_SKIP},    {"interface", FT_STRING, FF_SKIP},
+	{"macAddress", FT_STRING, FF_SKIP},
+};
+static const struct shape vip_fault_shape = SHAPE(vip_fault_fields, char);
+
 static const struct field checks_fields[] = {
 	{"result", FT_STRING, FF_SKIP},
 	{"message", FT_STRING, FF_SKIP},
@@ -180,6 +187,8 @@ static const struct field health_fields[] = {
 	{"rpFilter", FT_LIST, FF_SKIP, .shape = &rp_filter_shape},
 	{"addressesInPools", FT_LIST, FF_SKIP, .shape = &pool_address_shape},
 	{"linkDownRoutes", FT_LIST, FF_SKIP, .shape = &link_down_route_shape},
+	{"vipFaults", FT_LIST, FF_SKIP, .shape = &vip_fault_shape},
+	{"vipFaultsOmitted", FT_INT, FF_SKIP},
 };
 static const struct shape health_shape = SHAPE(health_fields, struct configuration_state);
 

@@ -15,6 +15,7 @@
 #include "speaker/net/links.h"
 #include "speaker/options.h"
 #include "speaker/plan/members.h"
+#include "speaker/plan/vip_faults.h"
 
 struct plan_context {
 	const struct options *opt;
@@ -29,6 +30,7 @@ struct plan_context {
 	const struct return_paths *return_paths;
 	struct kube_queue *services; /* work queue of Service keys */
 	struct table decisions;      /* Service key -> struct applied_decision */
+	struct vip_faults vip_faults;
 	struct outbox *outbox;
 	usec_t ready_since; /* when this speaker began to elect VIP owners; 0 until then */
 	bool first_pass_done;

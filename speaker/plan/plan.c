@@ -726,7 +726,13 @@ struct json_object *plan_health_report(const struct plan *p, bool all_peers)
 	/* In a merge patch, null deletes the previous message. */
 	json_set(o, "{'checks':{'result':%s, 'message':%s}}", checks,
 		 message.len > 0 ? buf_str(&message) : NULL);
+	vip_faults_report(&p->ctx.vip_faults, VIP_FAULTS_LISTED_MAX, o);
 	return o;
+}
+
+const struct vip_faults *plan_vip_faults(const struct plan *p)
+{
+	return &p->ctx.vip_faults;
 }
 
 /* ---- outputs and queries ---- */
@@ -740,10 +746,11 @@ unsigned plan_take_changes(struct plan *p)
 {
 	unsigned changes = p->changes | (p->ctx.shares_changed ? PLAN_SHARES : 0) |
 			   (p->ctx.decisions_changed ? PLAN_DECISIONS : 0) |
-			   (p->nodes.report_changed ? PLAN_HEALTH : 0);
+			   (p->nodes.report_changed ? PLAN_HEALTH : 0) |
+			   (p->ctx.vip_faults.changed ? PLAN_FAULTS : 0);
 
 	p->changes = 0;
-	p->ctx.decisions_changed = false;
+	p->ctx.decisions_changed = p->ctx.vip_faults.changed = false;
 	p->ctx.shares_changed = p->nodes.report_changed = false;
 	return changes;
 }
@@ -928,6 +935,7 @@ struct plan *plan_free(struct plan *p)
 	sessions_free(p->sessions);
 	serving_free(p->ctx.serving);
 	vips_free(p->ctx.vips);
+	vip_faults_fini(&p->ctx.vip_faults);
 	node_health_fini(&p->nodes);
 	members_free(p->ctx.members);
 	kube_queue_free(p->ctx.services);

@@ -121,6 +121,7 @@ enum plan_change {
 	PLAN_HEALTH = 64,     /* plan_health_report() or a node's state may have changed. */
 	PLAN_DECISIONS = 128, /* plan_decisions() changed. */
 	PLAN_READ_POD = 256,  /* GET this speaker's Pod and call plan_recv_pod(). */
+	PLAN_FAULTS = 512,    /* plan_health_report() changed, but no node's state did. */
 };
 /* Returns and clears the enum plan_change bits. */
 unsigned plan_take_changes(struct plan *p);
@@ -143,8 +144,10 @@ usec_t plan_take_failover(struct plan *p);
 const struct config *plan_config(const struct plan *p);
 /* Reports whether any L2Advertisement sets spreadConnections. */
 bool plan_spreads(const struct plan *p);
-/* Returns health_report() with the additional member "checks". The caller owns the JSON object. */
+/* Returns health_report() with the checks and the VIP faults. The caller owns the JSON object. */
 struct json_object *plan_health_report(const struct plan *p, bool all_peers);
+/* Returns the faults of this node's VIPs (borrowed). */
+const struct vip_faults *plan_vip_faults(const struct plan *p);
 
 /* Returns the state of this node's BGP peers and routes (borrowed). */
 struct sessions *plan_sessions(const struct plan *p);

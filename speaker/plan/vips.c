@@ -6,6 +6,8 @@
 #include "speaker/layer2/conflict.h"
 #include "speaker/owner/node.h"
 
+#define NAMES_MAX 8 /* interfaces that a message lists */
+
 struct entry {
 	struct vip vip;
 	/* Service keys (owned), in the order in which the Services got the VIP */
@@ -347,6 +349,58 @@ static void claim_publish(const struct vips *t, const struct vip *vip, bool effe
 		       effective ? vip_encode_claim(vip, claim) : 0);
 }
 
+/* ---- faults of the owner's interface ---- */
+
+static void explain_no_interface(const struct service_vip *v, struct buf *out)
+{
+	const struct health_node *self = health_self(v->p->health);
+	const char *separator = "; it has ", *name;
+	struct link_state link;
+
+	buf_printf(out, "node \"%s\" has no usable interface", self->name);
+	for (size_t i = 0; i < v->l2->interfaces.n && i < NAMES_MAX; i++)
+		buf_printf(out, "%s%s", i ? " or " : " named ", v->l2->interfaces.items[i]);
+	/* Interfaces without a subnet include those of pods, which change often. */
+	for (size_t pos = 0, n = 0; n < NAMES_MAX && (name = link_state_next(self, &pos, &link));) {
+		if (!link_state_has_subnet(self, name))
+			continue;
+		buf_printf(out, "%s%s", separator, name);
+		separator = ", ";
+		n++;
+	}
+}
+
+/* Returns whether the VIP's faults have changed. `link` is the state of the interface `name`. */
+static bool interface_faults_update(struct vips *t, const struct context *c, enum vip_link link,
+				    const char *name)
+{
+	struct vip_faults *faults = &t->p->vip_faults;
+	const struct vip *vip = &c->e->vip;
+	_cleanup_(buf_fini) struct buf text = {0};
+	bool down = vip->state == VIP_OWNER && link == VIP_LINK_DOWN;
+	bool missing = vip->state == VIP_OWNER && link == VIP_LINK_MISSING;
+	bool changed = false;
+
+	if (down) {
+		buf_printf(&text, "on node \"%s\", ", t->p->opt->node_name);
+		link_state_explain(health_self(t->p->health), name, &text);
+		changed |= vip_faults_set(
+			faults, &vip->ip,
+			&(struct vip_fault){VIP_FAULT_INTERFACE_DOWN, buf_str(&text), name});
+	} else {
+		changed |= vip_faults_clear(faults, &vip->ip, VIP_FAULT_INTERFACE_DOWN);
+	}
+	if (missing) {
+		explain_no_interface(c->v, &text);
+		changed |=
+			vip_faults_set(faults, &vip->ip,
+				       &(struct vip_fault){VIP_FAULT_NO_INTERFACE, buf_str(&text)});
+	} else {
+		changed |= vip_faults_clear(faults, &vip->ip, VIP_FAULT_NO_INTERFACE);
+	}
+	return changed;
+}
+
 /* ---- the election ---- */
 
 static struct vip_input input_of(struct context *c, const struct vip_request *request)
@@ -405,14 +459,15 @@ void vips_elect(struct vips *t, const struct service_vip *v, const struct vip_re
 		transition_report(t, &c, from);
 	else if (from == VIP_OWNER && is_cause_known(&c))
 		last_move_set(&c);
-	if (e->vip.state != from || strcmp(elected, e->vip.elected ? e->vip.elected : "") != 0)
+	enum vip_link link_state = link_of(v, health_self(t->p->health), &link);
+
+	if (interface_faults_update(t, &c, link_state, link) || e->vip.state != from ||
+	    strcmp(elected, e->vip.elected ? e->vip.elected : "") != 0)
 		for (size_t i = 1; i < e->n_services; i++)
 			kube_queue_add(t->p->services, e->services[i]);
 	if (e->vip.deadline != USEC_NEVER)
 		kube_queue_add_after(t->p->services, e->services[0], e->vip.deadline);
-	bool down = link_of(v, health_self(t->p->health), &link) == VIP_LINK_DOWN;
-
-	down_link_set(t, e, down && v->l2->is_candidate ? link : "");
+	down_link_set(t, e, link_state == VIP_LINK_DOWN && v->l2->is_candidate ? link : "");
 }
 
 void vips_describe(const struct vips *t, struct announce_l2_ip *l2)
@@ -518,6 +573,7 @@ void vips_remove_service(struct vips *t, const struct ip *ip, const char *key)
 	responder_remove(t->p->responder, ip);
 	claim_publish(t, &e->vip, false);
 	down_link_set(t, e, "");
+	vip_faults_clear_all(&t->p->vip_faults, ip);
 	if (e->vip.n_claims == 0)
 		entry_free(t, e);
 }

@@ -27,7 +27,7 @@ struct publisher {
 	json_object *rp_findings;
 	ev_timer update, poll;
 	usec_t update_at;
-	struct metric *states, *faults;
+	struct metric *states, *faults, *vip_faults;
 };
 
 /* ---- the kernel's state ---- */
@@ -121,6 +121,13 @@ void publisher_sync_metrics(const struct publisher *p)
 	set_node_metrics(p, p->o.node, report);
 	for (size_t i = 0; (peer = health_status_item(report, "peers", i)); i++)
 		set_node_metrics(p, kube_json_str(peer, "node"), peer);
+	metric_clear(p->vip_faults);
+	vip_faults_report(plan_vip_faults(p->o.plan), SIZE_MAX, report);
+	json_for_each (kube_json_get(report, "vipFaults"), fault)
+		metric_set(
+			p->vip_faults,
+			METRIC_VALUES(kube_json_str(fault, "ip"), kube_json_str(fault, "reason")),
+			1);
 	json_object_put(report);
 }
 
@@ -130,6 +137,7 @@ struct publisher *publisher_new(struct ev_loop *loop, const struct publisher_opt
 {
 	static const char *const state_labels[] = {"target_node", "state", NULL};
 	static const char *const fault_labels[] = {"target_node", "type", NULL};
+	static const char *const vip_labels[] = {"ip", "reason", NULL};
 	struct publisher *p = xcalloc(1, sizeof(*p));
 
 	p->loop = loop;
@@ -141,6 +149,9 @@ struct publisher *publisher_new(struct ev_loop *loop, const struct publisher_opt
 	p->faults = metric_new(METRIC_GAUGE, "metallb_speaker_node_fault",
 			       "1 for each fault of this node and of the peers that it watches",
 			       fault_labels, NULL, 0);
+	p->vip_faults =
+		metric_new(METRIC_GAUGE, "metallb_speaker_vip_fault",
+			   "1 for each fault of a layer 2 VIP on this node", vip_labels, NULL, 0);
 	ev_timer_init(&p->update, on_update, 0., 0.);
 	ev_timer_init(&p->poll, on_poll, POLL_FIRST_S, POLL_INTERVAL_S);
 	p->update.data = p->poll.data = p;

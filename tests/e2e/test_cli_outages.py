@@ -200,7 +200,7 @@ OUTAGES = {
     no_advertisement: (WEB + "no L2Advertisement or BGPAdvertisement selects pool pool",
                        "Fix: create an L2Advertisement with spec.ipAddressPools: [pool]"),
     no_such_node: (WEB + "no advertisement selects both the Service and a node with a Ready speaker", "Fix: check nodeSelectors"),
-    no_such_interface: (WEB + "the last announceFailed Event says: the interfaces specified by",
+    no_such_interface: (WEB, "has no usable interface named eth9; it has eth0",
                         "Fix: correct spec.interfaces of the L2Advertisement"),
     local_policy: (WEB + "externalTrafficPolicy is Local", "Fix: run a pod on such a node"),
     pool_exhausted: ("{ns}/late has no external IP: ", "small", "1 of 1", "Fix: add addresses to the pool"),

@@ -233,7 +233,7 @@ def only_pod_on_a_dead_node(s):
     s.undo.callback(s.owner.heal)
 
 
-@fault("announceFailed", "Fix: correct spec.interfaces")
+@fault("has no usable interface named eth9", "Fix: correct spec.interfaces")
 def no_such_interface(s):
     s.patch("L2Advertisement", "l2", interfaces=["eth9"])
 

@@ -490,6 +490,60 @@ static void test_conflict_beside_metallb(void **ctx)
 
 /* ---- interfaces ---- */
 
+/* Expects that the health report lists this fault of the VIP, or none if `reason` is "". */
+static void expect_vip_fault(struct lab *lab, const char *reason)
+{
+	run(lab, S);
+	_cleanup_(json_putp) json_object *report = plan_health_report(lab->plan, false);
+	json_object *faults = kube_json_get(report, "vipFaults");
+
+	assert_int_equal(json_length(faults), *reason ? 1 : 0);
+	assert_string_equal(kube_json_str(json_find(faults, "ip", "192.0.2.1"), "reason"), reason);
+	assert_true(plan_take_changes(lab->plan) & PLAN_FAULTS);
+}
+
+static void test_vip_fault_lasts_as_long_as_its_cause(void **ctx)
+{
+	struct lab *lab = lab_new();
+
+	(void)ctx;
+	put(lab, API_L2ADVERTISEMENT,
+	    "{'metadata':{'namespace':'" NS "','name':'l2'},'spec':{'interfaces':['eth7']}}");
+	expect_vip_fault(lab, "NoInterface");
+	plan_links_changed(lab->plan, lab->now);
+	run(lab, S);
+	assert_false(plan_take_changes(lab->plan) & PLAN_FAULTS);
+	put(lab, API_L2ADVERTISEMENT, "{'metadata':{'namespace':'" NS "','name':'l2'}}");
+	expect_vip_fault(lab, "");
+	link_add(lab, 0);
+	expect_vip_fault(lab, "InterfaceDown");
+	put(lab, API_SERVICE, "{'metadata':{'namespace':'d','name':'web'},'spec':{" LB "}}");
+	expect_vip_fault(lab, "");
+	lab_free(lab);
+}
+
+static void test_vip_faults_are_bounded(void **ctx)
+{
+	_cleanup_(vip_faults_fini) struct vip_faults faults = {0};
+	_cleanup_(json_putp) json_object *health = json_new("{}");
+	struct vip_fault conflict = {VIP_FAULT_ADDRESS_CONFLICT, "in use", "eth0",
+				     &(struct mac){{2, 0, 0, 0, 0, 0xab}}};
+	struct ip vip = {IP_V4, {192, 0, 2, 0}};
+
+	(void)ctx;
+	for (; vip.b[3] < 3; vip.b[3]++)
+		assert_true(vip_faults_set(&faults, &vip,
+					   &(struct vip_fault){VIP_FAULT_NO_INTERFACE, "none"}));
+	assert_true(vip_faults_set(&faults, &vip, &conflict));
+	assert_false(vip_faults_set(&faults, &vip, &conflict));
+	assert_null(vip_faults_find_blocking(&faults, &vip));
+	vip_faults_report(&faults, 1, health);
+	assert_string_equal(json_object_to_json_string_ext(health, JSON_C_TO_STRING_PLAIN),
+			    "{\"vipFaults\":[{\"ip\":\"192.0.2.3\",\"reason\":\"AddressConflict\","
+			    "\"message\":\"in use\",\"interface\":\"eth0\","
+			    "\"macAddress\":\"02:00:00:00:00:ab\"}],\"vipFaultsOmitted\":3}");
+}
+
 static void test_no_interface(void **ctx)
 {
 	struct lab *lab = lab_new();
@@ -996,6 +1050,8 @@ int main(void)
 		cmocka_unit_test(test_cluster_node_is_no_conflict),
 		cmocka_unit_test(test_conflict_beside_metallb),
 		cmocka_unit_test(test_no_interface),
+		cmocka_unit_test(test_vip_fault_lasts_as_long_as_its_cause),
+		cmocka_unit_test(test_vip_faults_are_bounded),
 		cmocka_unit_test(test_bgp_leaves_a_broken_node),
 		cmocka_unit_test(test_peers),
 		cmocka_unit_test(test_session_not_restored),

@@ -326,6 +326,26 @@ cases:
       servicel2statuses: {items: []}
       pools: {items: [{metadata: {name: p, namespace: ns}, spec: {addresses: [203.0.113.0/28]}}]}
     names: [no valid IPAddressPool contains its address, "Fix: add the address to an IPAddressPool"]
+  - id: owner-lacks-the-interface
+    exit: 1
+    facts:
+      servicel2statuses: {items: []}
+      configurationstates:
+        items: [{status: {health: {node: n1, state: Up, vipFaults: [{ip: 198.51.100.1, reason: NoInterface, message: n1 lacks eth9}]}}}]
+    names: ["a/web (198.51.100.1) is not announced: n1 lacks eth9", "Fix: correct spec.interfaces"]
+  - id: fault-of-another-vip
+    exit: 1
+    facts:
+      servicel2statuses: {items: []}
+      configurationstates:
+        items: [{status: {health: {node: n1, state: Up, vipFaults: [{ip: 198.51.100.10, reason: NoInterface, message: n1 lacks eth9}]}}}]
+    names: ["eligible speakers exist, but none reports announcing it"]
+  - id: too-many-vip-faults
+    exit: 1
+    facts:
+      servicel2statuses: {items: []}
+      configurationstates: {items: [{status: {health: {node: n1, state: Up, vipFaultsOmitted: 3}}}]}
+    names: ["its owner has more VIPs with faults than it can list"]
   - id: address-in-use
     exit: 1
     facts:

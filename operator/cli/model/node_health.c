@@ -132,6 +132,9 @@ static void observe(struct node_health *n, json_object *entry)
 static void merge_report(struct cluster_health *h, struct node_health *author)
 {
 	observe(author, author->report);
+	json_for_each (kube_json_get(author->report, "vipFaults"), fault)
+		multimap_add(&h->vip_faults, kube_json_str(fault, "ip"), fault);
+	h->omits_vip_faults |= kube_json_get(author->report, "vipFaultsOmitted") != NULL;
 	if (is_disconnected(author->report))
 		return;
 	json_for_each (kube_json_get(author->report, "peers"), peer)
@@ -253,6 +256,7 @@ void cluster_health_fini(struct cluster_health *h)
 {
 	table_fini(&h->nodes);
 	table_fini(&h->subnets);
+	multimap_fini(&h->vip_faults);
 }
 
 /* ---- queries ---- */
@@ -263,6 +267,27 @@ const struct node_health *cluster_health_node(const struct cluster_health *h, co
 	const struct node_health *n = table_find(&h->nodes, name);
 
 	return n ? n : &unknown;
+}
+
+json_object *cluster_health_vip_fault(const struct cluster_health *h, const struct strs *vips,
+				      const char *reason)
+{
+	char text[IP_STR_MAX];
+	struct ip ip;
+
+	for (size_t i = 0; i < vips->n; i++) {
+		if (!ip_parse(vips->items[i], &ip))
+			continue;
+		struct multimap_list faults = multimap_find(&h->vip_faults, ip_format(&ip, text));
+
+		for (size_t k = 0; k < faults.n; k++) {
+			json_object *fault = (json_object *)(uintptr_t)faults.items[k];
+
+			if (json_is(fault, "reason", reason))
+				return fault;
+		}
+	}
+	return NULL;
 }
 
 bool node_health_is(const struct node_health *n, const char *state)

@@ -8,6 +8,7 @@
 #define CLI_MODEL_NODE_HEALTH_H
 
 #include "metallb/clock.h"
+#include "metallb/multimap.h"
 #include "metallb/table.h"
 #include "operator/cli/model/facts.h"
 
@@ -30,6 +31,8 @@ struct node_health {
 struct cluster_health {
 	struct table nodes;   /* name -> struct node_health */
 	struct table subnets; /* CIDR -> struct node_health of a node that reports the subnet */
+	struct multimap vip_faults; /* VIP as text -> items of vipFaults in the current reports */
+	bool omits_vip_faults;      /* A report has more faults than it lists. */
 	size_t n_reports, n_replacing, n_starting;
 };
 
@@ -38,6 +41,10 @@ void cluster_health_init(struct cluster_health *h, const struct facts *f);
 void cluster_health_fini(struct cluster_health *h);
 /* Returns the health of the named node. For an unknown node, returns an all-zero entry. */
 const struct node_health *cluster_health_node(const struct cluster_health *h, const char *name);
+
+/* Returns a current fault with this reason (VIP_REASON_*) of one of the VIPs, or NULL. */
+json_object *cluster_health_vip_fault(const struct cluster_health *h, const struct strs *vips,
+				      const char *reason);
 
 /* Returns whether the node is in the named state, such as "Down". */
 bool node_health_is(const struct node_health *n, const char *state);

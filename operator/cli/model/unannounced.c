@@ -3,6 +3,7 @@
  */
 
 #include "metallb/clock.h"
+#include "metallb/config_state.h"
 #include "metallb/keys.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/model/cluster.h"
@@ -191,7 +192,8 @@ static bool explain_unreported(const struct cluster *s, const struct cluster_ser
 			       const struct evaluation *v, struct buf *why, struct buf *fix)
 {
 	json_object *in_use = cluster_latest_event(service, "AnnouncementSuppressed", 0);
-	json_object *failed = cluster_latest_event(service, "announceFailed", 0);
+	json_object *missing = cluster_health_vip_fault(&s->health, &service->svc->ingress,
+							VIP_REASON_NO_INTERFACE);
 
 	if (v->gateway) {
 		buf_printf(why, "%s is the nodes' default gateway", v->gateway);
@@ -199,9 +201,8 @@ static bool explain_unreported(const struct cluster *s, const struct cluster_ser
 	} else if (in_use) {
 		buf_printf(why, "address in use: %s", kube_json_str(in_use, "message"));
 		buf_add_str(fix, "remove the IP from the conflicting host or from the pool");
-	} else if (failed) {
-		buf_printf(why, "the last announceFailed Event says: %s",
-			   kube_json_str(failed, "message"));
+	} else if (missing) {
+		buf_add_str(why, kube_json_str(missing, "message"));
 		buf_add_str(fix, "correct spec.interfaces of the L2Advertisement");
 	} else if (service->n_announcements > 0) {
 		if (cluster_unsent_ip(s, service, why, fix))
@@ -215,6 +216,9 @@ static bool explain_unreported(const struct cluster *s, const struct cluster_ser
 		buf_add_str(why, "its BGPAdvertisements select no BGPPeer that runs on its nodes");
 		buf_add_str(fix, "check spec.peers of the BGPAdvertisement and spec.nodeSelectors "
 				 "of the BGPPeer");
+	} else if (s->health.omits_vip_faults) {
+		buf_add_str(why, "its owner has more VIPs with faults than it can list");
+		buf_add_str(fix, "correct the faults that are reported for the other VIPs");
 	} else if (s->health.n_replacing > 0) {
 		buf_add_str(why, "a speaker pod is being replaced");
 		return false;
