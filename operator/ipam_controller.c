@@ -121,12 +121,16 @@ void ipam_controller_sync_metrics(struct ipam_controller *a)
 {
 	const struct allocator *allocator = reconcile_allocator(a->reconcile);
 	struct reconcile_metrics f = reconcile_metrics(a->reconcile);
+	const char *key;
 
 	metric_add(operator_metrics.updates, NULL, (double)(f.updates - a->exported.updates));
 	metric_add(operator_metrics.update_errors, NULL, (double)(f.errors - a->exported.errors));
 	metric_set(operator_metrics.config_loaded, NULL, f.loaded);
 	metric_set(operator_metrics.config_stale, NULL, f.loaded && f.has_errors);
 	a->exported = f;
+	metric_clear(operator_metrics.pending);
+	for (size_t pos = 0; (key = reconcile_next_pending(a->reconcile, &pos));)
+		metric_set(operator_metrics.pending, METRIC_VALUES(key), 1);
 	operator_metrics_clear_pools();
 	for (size_t i = 0; i < allocator_n_pools(allocator); i++) {
 		struct alloc_counters c;

@@ -15,6 +15,7 @@ static struct metric *pool_gauge(const char *name, const char *help)
 
 void operator_metrics_init(void)
 {
+	static const char *const service_labels[] = {"service", NULL};
 	struct operator_metrics *m = &operator_metrics;
 
 	total[FAM_COUNT] =
@@ -29,6 +30,9 @@ void operator_metrics_init(void)
 				    "IPv4 addresses in use, per pool");
 	in_use[FAM_V6] = pool_gauge("metallb_allocator_ipv6_addresses_in_use_total",
 				    "IPv6 addresses in use, per pool");
+	m->pending = metric_new(METRIC_GAUGE, "metallb_allocator_service_pending",
+				"1 for each Service that has no load balancer IP", service_labels,
+				NULL, 0);
 	m->updates = metric_new(METRIC_COUNTER, "metallb_k8s_client_updates_total",
 				"Kubernetes object updates processed", NULL, NULL, 0);
 	m->update_errors = metric_new(METRIC_COUNTER, "metallb_k8s_client_update_errors_total",

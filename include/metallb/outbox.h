@@ -6,6 +6,7 @@
 #define METALLB_OUTBOX_H
 
 #include "metallb/api.h"
+#include "metallb/clock.h"
 #include "metallb/log.h"
 
 enum outbox_type { OUTBOX_LOG, OUTBOX_EVENT, OUTBOX_METRIC };
@@ -62,6 +63,12 @@ void outbox_add_log(struct outbox *n, enum log_level level, bool rate_limited, c
  */
 void outbox_event(struct outbox *n, enum api_kind kind, const char *object, bool warning,
 		  const char *reason, const char *text);
+/*
+ * Returns how long to wait before repeating a Warning about a lasting fault of the object: 10 to 15
+ * minutes, because Events expire after an hour by default. The result depends on the object's key,
+ * so that a fault of many objects causes no burst of Events.
+ */
+usec_t outbox_repeat_interval(const char *object);
 /* Annotations of Events, which programs read instead of the message. */
 #define EVENT_CAUSE "metallb.io/cause" /* why a VIP moved, or the conflicting host */
 #define EVENT_PREVIOUS_NODE                                                                        \

@@ -129,6 +129,8 @@ void balancers_set_nodes(struct balancers *s, const struct ip *ips, const char *
 			 size_t n);
 /* Reserves the VIPs that these Pods list; see control_plane_reserve(). */
 void balancers_set_vip_pods(struct balancers *s, const struct pod *const *pods, size_t n);
+/* Returns whether svc is a LoadBalancer of our class. */
+bool balancers_manages(const struct balancers *s, const struct service *svc);
 /* Reconciles one Service and updates its allocation. Free *out with balancers_result_fini(). */
 void balancers_reconcile(struct balancers *s, const struct service *svc, usec_t wall,
 			 struct balancers_result *out);

@@ -64,8 +64,6 @@ void pass_explain_invalid_request(struct pass *p);
 struct alloc_ips balancers_allocated_ips(const char *message);
 /* Returns whether ips suit the Service's IP families and policy. */
 bool pass_fits_families(const struct pass *p, const struct alloc_ips *ips);
-/* Returns whether svc is a LoadBalancer of our class. */
-bool balancers_manages(const struct balancers *s, const struct service *svc);
 /* Describes svc to the allocator, without its history. Strings are borrowed or allocated in `a`. */
 struct alloc_service balancers_requester(const struct service *svc, struct arena *a);
 /* Returns the first status condition of this type, or NULL. */

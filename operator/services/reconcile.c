@@ -109,6 +109,7 @@ static void service_changed(struct reconcile *r, const char *key, const struct s
 		return;
 	if (before && (!after || strcmp(before->obj.meta.uid, after->obj.meta.uid) != 0)) {
 		balancers_release(r->ctx.balancers, key);
+		writes_forget(r->writes, key);
 		pool_status_enqueue(&r->ctx);
 		enqueue(r, PENDING_KEY);
 	}
@@ -304,7 +305,8 @@ static void reconcile_service(struct reconcile *r, const char *key, usec_t wall,
 	r->metrics.updates++;
 	r->metrics.errors += result.failed;
 	writes_start(r->writes, key, svc, &result, wall, step);
-	if (result.expires)
+	step->requeue_at = writes_remind(r->writes, key, &result, wall - r->ctx.wall_offset);
+	if (result.expires && result.expires - r->ctx.wall_offset < step->requeue_at)
 		step->requeue_at = result.expires - r->ctx.wall_offset;
 	/* The Service's IPs can change pool usage even if its status is not written. */
 	pool_status_enqueue(&r->ctx);
@@ -391,6 +393,18 @@ struct reconcile_metrics reconcile_metrics(const struct reconcile *r)
 	f.loaded = config_loader_config(r->config_loader) != NULL;
 	f.has_errors = config_loader_errors(r->config_loader)[0] != '\0';
 	return f;
+}
+
+const char *reconcile_next_pending(const struct reconcile *r, size_t *pos)
+{
+	const struct service *svc;
+	const char *key;
+
+	while ((svc = kube_store_next(cache_store(r->ctx.cache, API_SERVICE), pos, &key)))
+		if (balancers_manages(r->ctx.balancers, svc) && svc->ingress.n == 0 &&
+		    !svc->obj.meta.deleting)
+			return key;
+	return NULL;
 }
 
 const struct allocator *reconcile_allocator(const struct reconcile *r)

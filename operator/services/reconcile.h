@@ -71,6 +71,8 @@ struct reconcile_metrics {
 };
 /* Returns the update counts since the reconciler was created, and the configuration's state. */
 struct reconcile_metrics reconcile_metrics(const struct reconcile *r);
+/* Iterates over the keys of our Services without an IP. Set *pos to 0 first; NULL is the end. */
+const char *reconcile_next_pending(const struct reconcile *r, size_t *pos);
 /* Returns the allocator (borrowed), for reading pool counters. */
 const struct allocator *reconcile_allocator(const struct reconcile *r);
 

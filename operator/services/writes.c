@@ -10,6 +10,15 @@
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
 
+/* How long a Service may be without a pool before it gets a Warning, as during an installation. */
+#define REMINDER_GRACE (15 * USEC_PER_SEC)
+
+/* The next Warning for a Service that has no IP. */
+struct reminder {
+	enum balancers_reason reason; /* of the Allocated condition */
+	usec_t due;                   /* monotonic time */
+};
+
 struct write {
 	char *uid;
 	char *allocated; /* message of the event to send on success, or NULL */
@@ -19,6 +28,7 @@ struct write {
 struct writes {
 	const struct reconcile_context *p;
 	struct table in_flight; /* key -> struct write */
+	struct table reminders; /* key -> struct reminder */
 	bool conditions;        /* The API server persists Service conditions. */
 };
 
@@ -54,6 +64,51 @@ static void queue_events(const struct writes *w, const char *key,
 			outbox_log(w->p->outbox, LOG_WARN, "Service reconciled with a warning",
 				   "service", key, "reason", reason, "message", e->message, NULL);
 	}
+}
+
+/* Returns the result's Event that says why the Service gets no IP, or NULL. */
+static const struct balancers_event *failure_event(const struct balancers_result *result)
+{
+	for (size_t i = 0; i < result->n_events; i++)
+		if (result->events[i].reason == BALANCERS_ALLOCATION_FAILED ||
+		    result->events[i].reason == BALANCERS_FEW_CLUSTER_IPS_EVENT)
+			return &result->events[i];
+	return NULL;
+}
+
+usec_t writes_remind(struct writes *w, const char *key, const struct balancers_result *result,
+		     usec_t now)
+{
+	const struct balancers_condition *c = &result->condition;
+	const struct balancers_event *e = failure_event(result);
+
+	if (!c->wanted || c->status || result->keep_condition) {
+		writes_forget(w, key);
+		return USEC_NEVER;
+	}
+	struct reminder *r = table_ensure(&w->reminders, key, sizeof(*r));
+
+	if (e && !e->duplicate) {
+		r->due = now + outbox_repeat_interval(key);
+	} else if (r->reason != c->reason) {
+		r->due = now + REMINDER_GRACE;
+	} else if (now >= r->due) {
+		_cleanup_free_ char *text =
+			e ? xstrdup(e->message)
+			  : xasprintf("Failed to allocate IP for \"%s\": %s", key, c->message);
+
+		outbox_event(w->p->outbox, API_SERVICE, key, true,
+			     balancers_reason_text(e ? e->reason : BALANCERS_ALLOCATION_FAILED),
+			     text);
+		r->due = now + outbox_repeat_interval(key);
+	}
+	r->reason = c->reason;
+	return r->due;
+}
+
+void writes_forget(struct writes *w, const char *key)
+{
+	table_del(&w->reminders, key);
 }
 
 static const char *allocated_message(const struct balancers_result *result)
@@ -151,6 +206,7 @@ struct writes *writes_free(struct writes *w)
 	table_for_each (&w->in_flight, e)
 		write_free(e->value);
 	table_fini(&w->in_flight);
+	table_fini(&w->reminders);
 	free(w);
 	return NULL;
 }

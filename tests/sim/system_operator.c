@@ -62,6 +62,12 @@ static bool is_cache_current(const struct sim *s, const struct cache *cache, enu
 	return n == kube_store_count(store);
 }
 
+static bool has_work(const struct operator_sim *op, usec_t now)
+{
+	/* Later deadlines include the timers that repeat the Warnings of pending Services. */
+	return writer_fsm_deadline(op->writers[RECONCILE_SERVICES]) <= now + 2 * S;
+}
+
 bool operators_are_idle(const struct sim *s)
 {
 	for (size_t i = 0; i < s->n_heap; i++)
@@ -72,8 +78,7 @@ bool operators_are_idle(const struct sim *s)
 
 		if (operator_is_leader(s, i) && !op->sigterm_at && cache_is_synced(op->cache) &&
 		    is_cache_current(s, op->cache, API_SERVICE) &&
-		    is_cache_current(s, op->cache, API_IPADDRESSPOOL) &&
-		    writer_fsm_deadline(op->writers[RECONCILE_SERVICES]) > s->now + DAY / 2)
+		    is_cache_current(s, op->cache, API_IPADDRESSPOOL) && !has_work(op, s->now))
 			return true;
 	}
 	return false;

@@ -309,6 +309,45 @@ static const struct reason_case {
 	{"web: none; ", "", {V4, SERVICE("web", "", "'type':'ClusterIP'", IP("192.0.2.1"))}},
 };
 
+static const char *first_pending(const struct lab *lab)
+{
+	return reconcile_next_pending(lab->reconcile, &(size_t){0});
+}
+
+static void test_warning_repeats_while_pending(void **ctx)
+{
+	static const struct {
+		enum api_kind kind;
+		const char *json;
+	} web = SERVICE("web", "", LB, ""), served = SERVICE("web", "", LB, IP("192.0.2.1")),
+	  foreign = SERVICE("other", "", LB ",'loadBalancerClass':'x/y'", ""),
+	  v6 = POOL("'fd00:1::1/128'"), v4 = V4;
+	struct lab *lab = lab_new();
+
+	(void)ctx;
+	put(lab, foreign.kind, foreign.json);
+	put(lab, web.kind, web.json);
+	mark_synced(lab);
+	run(lab, 14 * S);
+	expect(&lab->events, ""); /* An installation may be about to create the pools. */
+	assert_string_equal(first_pending(lab), "d/web");
+	run(lab, 2 * S);
+	expect(&lab->events, "AllocationFailed; ");
+	run(lab, 900 * S);
+	expect(&lab->events, "AllocationFailed; ");
+	put(lab, v6.kind, v6.json);
+	run(lab, 590 * S);
+	expect(&lab->events, "AllocationFailed; ");
+	run(lab, 320 * S);
+	expect(&lab->events, "AllocationFailed; ");
+	put(lab, v4.kind, v4.json);
+	put(lab, served.kind, served.json);
+	run(lab, 1000 * S);
+	assert_null(strstr(buf_str(&lab->events), "AllocationFailed"));
+	assert_null(first_pending(lab));
+	lab_free(lab);
+}
+
 static void test_reasons(void **ctx)
 {
 	(void)ctx;
@@ -613,6 +652,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_reasons),
+		cmocka_unit_test(test_warning_repeats_while_pending),
 		cmocka_unit_test(test_reasons_are_complete),
 		cmocka_unit_test(test_cost),
 		cmocka_unit_test(test_counters),

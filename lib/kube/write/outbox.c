@@ -2,6 +2,7 @@
 
 #include <stdarg.h>
 
+#include "metallb/hash.h"
 #include "metallb/json.h"
 #include "metallb/xalloc.h"
 
@@ -52,6 +53,11 @@ void outbox_event(struct outbox *n, enum api_kind kind, const char *object, bool
 	item->warning = warning;
 	item->reason = reason;
 	item->text = arena_strdup(n->arena, text);
+}
+
+usec_t outbox_repeat_interval(const char *object)
+{
+	return (usec_t)(600 + hash_text(HASH_START, object) % 300) * USEC_PER_SEC;
 }
 
 void outbox_annotate(struct outbox *n, const char *cause, const char *previous_node)

@@ -16,6 +16,7 @@ spec:
     - port: metricshttps
       path: /metrics
       scheme: https
+      honorLabels: true
       bearerTokenFile: /var/run/secrets/kubernetes.io/serviceaccount/token
       tlsConfig:
         insecureSkipVerify: true
