@@ -486,6 +486,7 @@ static void on_frrk8s_problem(void *user, const char *reason, const char *text)
 
 	if (text)
 		sessions_failed(plan_sessions(s->plan), reason, text);
+	sessions_set_frrk8s_problem(plan_sessions(s->plan), text);
 	state_write(s);
 	step_request(s);
 }

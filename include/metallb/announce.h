@@ -202,6 +202,19 @@ struct announce_bgp {
 	size_t n_routes;
 };
 
+/* The BGPAdvertisements of a pool that select a Service and a node. */
+struct announce_bgp_match {
+	/* ANNOUNCE_YES, or why the advertisements produce no route on that node. */
+	enum announce_reason reason;
+	const struct config_bgpadv **advs;
+	size_t n_advs;
+};
+
+/* Matches the advertisements of `pool`, which may be NULL. The list is allocated in `a`. */
+struct announce_bgp_match announce_bgp_match(const struct service *svc,
+					     const struct config_pool *pool, const char *node,
+					     struct arena *a);
+
 struct announce_decision {
 	/*
 	 * The result of the Service-level checks. Layer 2 and BGP are evaluated only if the result

@@ -71,18 +71,11 @@ static enum announce_reason check_endpoints(const struct announce_view *view,
 	return local ? ANNOUNCE_NO_LOCAL_ENDPOINTS : ANNOUNCE_NO_ENDPOINTS;
 }
 
-/* The result of matching one pool's advertisements against a Service. */
-struct pool_result {
-	enum announce_reason reason;
-	const struct config_bgpadv **advs; /* valid with ANNOUNCE_YES */
-	size_t n;
-};
-
-static struct pool_result pool_evaluate(const struct announce_view *view,
-					const struct announce_service *in,
-					const struct config_pool *pool, struct arena *a)
+struct announce_bgp_match announce_bgp_match(const struct service *svc,
+					     const struct config_pool *pool, const char *node,
+					     struct arena *a)
 {
-	struct pool_result v = {ANNOUNCE_IP_NOT_ALLOWED};
+	struct announce_bgp_match v = {ANNOUNCE_IP_NOT_ALLOWED};
 	size_t n_node = 0;
 
 	if (!pool)
@@ -91,20 +84,31 @@ static struct pool_result pool_evaluate(const struct announce_view *view,
 	for (size_t i = 0; i < pool->n_bgpadvs; i++) {
 		const struct config_bgpadv *adv = pool->bgpadvs[i];
 
-		if (!strs_bsearch(&adv->nodes, view->opt.node))
+		if (!strs_bsearch(&adv->nodes, node))
 			continue;
 		n_node++;
 		if (adv->service_selectors.n == 0 ||
-		    selectors_match_any(&adv->service_selectors, &in->svc->obj.meta.labels))
-			v.advs[v.n++] = adv;
+		    selectors_match_any(&adv->service_selectors, &svc->obj.meta.labels))
+			v.advs[v.n_advs++] = adv;
 	}
 	if (n_node == 0)
 		v.reason = ANNOUNCE_NOT_OWNER;
-	else if (v.n == 0)
+	else if (v.n_advs == 0)
 		v.reason = ANNOUNCE_NO_ADVERTISEMENT;
-	else if (any_conflict(v.advs, v.n, pool_families(pool)))
+	else if (any_conflict(v.advs, v.n_advs, pool_families(pool)))
 		v.reason = ANNOUNCE_CONFLICTING;
 	else
+		v.reason = ANNOUNCE_YES;
+	return v;
+}
+
+static struct announce_bgp_match pool_evaluate(const struct announce_view *view,
+					       const struct announce_service *in,
+					       const struct config_pool *pool, struct arena *a)
+{
+	struct announce_bgp_match v = announce_bgp_match(in->svc, pool, view->opt.node, a);
+
+	if (v.reason == ANNOUNCE_YES)
 		v.reason = view->node_reason;
 	if (v.reason == ANNOUNCE_YES)
 		v.reason = check_endpoints(view, in);
@@ -132,7 +136,7 @@ static uint32_t pods_count(const struct announce_view *view, const struct announ
  * sends traffic to its own pods.
  */
 static void set_pod_counts(const struct announce_view *view, const struct announce_service *in,
-			   const struct pool_result *v, const struct ip *ip, struct arena *a,
+			   const struct announce_bgp_match *v, const struct ip *ip, struct arena *a,
 			   struct announce_route *out)
 {
 	const struct meta *meta = &in->svc->obj.meta;
@@ -141,7 +145,7 @@ static void set_pod_counts(const struct announce_view *view, const struct announ
 
 	if (v->reason != ANNOUNCE_YES || strcmp(in->svc->external_traffic_policy, "Local") != 0)
 		return;
-	for (size_t i = 0; i < v->n; i++) {
+	for (size_t i = 0; i < v->n_advs; i++) {
 		if (!v->advs[i]->link_bandwidth)
 			continue;
 		if (!service) {
@@ -153,12 +157,12 @@ static void set_pod_counts(const struct announce_view *view, const struct announ
 	}
 }
 
-static size_t routes_add(const struct pool_result *v, const struct ip *ip,
+static size_t routes_add(const struct announce_bgp_match *v, const struct ip *ip,
 			 struct announce_route *out)
 {
 	if (v->reason != ANNOUNCE_YES)
 		return 0;
-	for (size_t i = 0; i < v->n; i++) {
+	for (size_t i = 0; i < v->n_advs; i++) {
 		const struct config_bgpadv *adv = v->advs[i];
 		unsigned len =
 			ip->family == IP_V4 ? adv->aggregation_length : adv->aggregation_length_v6;
@@ -170,14 +174,14 @@ static size_t routes_add(const struct pool_result *v, const struct ip *ip,
 			.advertisement = adv->name,
 		};
 	}
-	return v->n;
+	return v->n_advs;
 }
 
 /* Computes the Service's BGP routes. Each VIP uses the advertisements of its own pool. */
 void bgp_decide(const struct announce_view *view, const struct announce_service *in,
 		struct arena *a, struct announce_decision *d)
 {
-	struct pool_result *results = arena_calloc(a, d->n_ips, sizeof(*results));
+	struct announce_bgp_match *results = arena_calloc(a, d->n_ips, sizeof(*results));
 	enum announce_reason *reasons = arena_calloc(a, d->n_ips, sizeof(*reasons));
 	size_t max = 0;
 
@@ -190,9 +194,9 @@ void bgp_decide(const struct announce_view *view, const struct announce_service 
 		enum announce_reason reserved = reserved_reason(view, &d->ips[i]);
 
 		if (results[i].reason == ANNOUNCE_YES && reserved != ANNOUNCE_YES)
-			results[i] = (struct pool_result){.reason = reserved};
+			results[i] = (struct announce_bgp_match){.reason = reserved};
 		reasons[i] = results[i].reason;
-		max += results[i].n;
+		max += results[i].n_advs;
 	}
 	struct announce_route *routes = arena_calloc(a, max, sizeof(*routes));
 

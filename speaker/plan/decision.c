@@ -104,6 +104,15 @@ bool decision_find_ip(const struct announce_decision *d, const struct ip *ip, si
 	return false;
 }
 
+bool decision_is_gateway(const struct announce_decision *d, const struct ip *ip)
+{
+	size_t i;
+
+	return decision_find_ip(d, ip, &i) &&
+	       (announce_reason_of(d, ANNOUNCE_LAYER2, i) == ANNOUNCE_DEFAULT_GATEWAY ||
+		announce_reason_of(d, ANNOUNCE_BGP, i) == ANNOUNCE_DEFAULT_GATEWAY);
+}
+
 static bool node_same(const char *a, const char *b)
 {
 	return a && b ? strcmp(a, b) == 0 : a == b;

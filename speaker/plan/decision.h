@@ -48,6 +48,9 @@ static inline bool decision_is_announceable(const struct announce_decision *d)
  */
 bool decision_find_ip(const struct announce_decision *d, const struct ip *ip, size_t *i);
 
+/* Reports whether the VIP is withheld as this node's default gateway. `d` may be NULL. */
+bool decision_is_gateway(const struct announce_decision *d, const struct ip *ip);
+
 /* Reports whether two decisions have the same VIPs in the same order. */
 bool decision_same_ips(const struct announce_decision *a, const struct announce_decision *b);
 /* Reports whether any VIP spreads connections across nodes. `d` may be NULL. */

@@ -19,6 +19,7 @@
 #include "speaker/plan/node_health.h"
 #include "speaker/plan/services.h"
 #include "speaker/plan/termination.h"
+#include "speaker/plan/unannounced.h"
 #include "speaker/plan/vips.h"
 #include "speaker/status/balance.h"
 #include "speaker/status/findings.h"
@@ -808,6 +809,17 @@ struct sessions *plan_sessions(const struct plan *p)
 const struct table *plan_decisions(const struct plan *p)
 {
 	return &p->ctx.decisions;
+}
+
+bool plan_is_effective(const struct plan *p, const struct announce_decision *d,
+		       enum announce_protocol protocol, size_t i)
+{
+	return services_is_effective(p->services, d, protocol, i);
+}
+
+bool plan_is_reporter(const struct plan *p, const struct ip *vip)
+{
+	return unannounced_is_reporter(&p->ctx, vip);
 }
 
 /*

@@ -154,6 +154,11 @@ struct sessions *plan_sessions(const struct plan *p);
 /* Returns the applied decisions (borrowed), as a table from Service key to struct applied_decision.
  */
 const struct table *plan_decisions(const struct plan *p);
+/* See services_is_effective(). `d` is one of plan_decisions(). */
+bool plan_is_effective(const struct plan *p, const struct announce_decision *d,
+		       enum announce_protocol protocol, size_t i);
+/* Reports whether this is the one node that reports the VIP if no node announces it. */
+bool plan_is_reporter(const struct plan *p, const struct ip *vip);
 /*
  * Reports whether all Services have been planned and the BGP sessions have converged (see
  * sessions_are_converged()). Once true, the result stays true.

@@ -7,6 +7,7 @@
 #include "speaker/plan/changes.h"
 #include "speaker/plan/decision.h"
 #include "speaker/plan/serving.h"
+#include "speaker/plan/unannounced.h"
 #include "speaker/plan/vips.h"
 
 /*
@@ -24,6 +25,9 @@ struct service_state {
 	bool split;
 	bool has_endpoints;        /* as of the last reconciliation */
 	usec_t first_announcement; /* See struct vip_input. */
+	/* By protocol, how many VIPs the log and the nodeAssigned Event have named as announced. */
+	size_t n_reported[2];
+	struct unannounced unannounced;
 };
 
 struct services {
@@ -34,6 +38,21 @@ struct services {
 	size_t n_acquired;
 	bool frozen;
 };
+
+static struct service_state *state_of(struct services *s, const char *key)
+{
+	return table_ensure(&s->states, key, sizeof(struct service_state));
+}
+
+bool services_is_effective(const struct services *s, const struct announce_decision *d,
+			   enum announce_protocol protocol, size_t i)
+{
+	if (announce_reason_of(d, protocol, i) != ANNOUNCE_YES)
+		return false;
+	if (protocol == ANNOUNCE_BGP)
+		return sessions_carry(s->deps.sessions, d, i);
+	return !vip_faults_find_blocking(&s->p->vip_faults, &d->ips[i]);
+}
 
 static void warn(const struct services *s, const char *key, const char *reason, const char *text)
 {
@@ -48,14 +67,14 @@ static const char *const protocol_names[] = {"layer2", "bgp"};
  * Appends the VIPs that this node announces with the protocol, as "a, b". Returns the number of
  * VIPs.
  */
-static size_t announced_list(const struct announce_decision *d, enum announce_protocol protocol,
-			     struct buf *out)
+static size_t announced_list(const struct services *s, const struct announce_decision *d,
+			     enum announce_protocol protocol, struct buf *out)
 {
 	char ip[IP_STR_MAX];
 	size_t n = 0;
 
 	for (size_t i = 0; i < d->n_ips; i++)
-		if (announce_reason_of(d, protocol, i) == ANNOUNCE_YES)
+		if (services_is_effective(s, d, protocol, i))
 			buf_printf(out, "%s%s", n++ ? ", " : "", ip_format(&d->ips[i], ip));
 	return n;
 }
@@ -66,7 +85,8 @@ static void assigned_event_emit(const struct services *s, const char *key,
 				const char *reason)
 {
 	_cleanup_(buf_fini) struct buf ips = {0};
-	bool all = announced_list(d, protocol, &ips) == d->n_ips;
+	size_t n = announced_list(s, d, protocol, &ips);
+	bool all = n == 0 || n == d->n_ips;
 	_cleanup_free_ char *text = xasprintf(
 		"announcing from node \"%s\" with protocol \"%s\"%s%s%s", s->p->opt->node_name,
 		protocol_names[protocol], all ? "" : ": ", all ? "" : buf_str(&ips), reason);
@@ -79,7 +99,7 @@ static void announced_log(const struct services *s, const char *key,
 {
 	_cleanup_(buf_fini) struct buf ips = {0};
 
-	announced_list(d, protocol, &ips);
+	announced_list(s, d, protocol, &ips);
 	outbox_log(s->p->outbox, LOG_INFO, "service announced", "event", "serviceAnnounced",
 		   "service", key, "protocol", protocol_names[protocol], "ips", buf_str(&ips),
 		   NULL);
@@ -137,22 +157,38 @@ static bool announces(const struct announce_decision *d, enum announce_protocol 
 	return decision_find_ip(d, ip, &i) && announce_reason_of(d, protocol, i) == ANNOUNCE_YES;
 }
 
-/* Logs the VIPs that this node starts to announce. Returns whether there are any. */
-static bool report_announced(const struct services *s, const char *key,
-			     const struct announce_decision *old, const struct announce_decision *d,
-			     enum announce_protocol protocol)
+/* Reports whether this node has decided to announce a further VIP. */
+static bool has_gained(const struct announce_decision *old, const struct announce_decision *d,
+		       enum announce_protocol protocol)
 {
-	bool any = false;
-
 	for (size_t i = 0; i < d->n_ips; i++)
-		any |= announce_reason_of(d, protocol, i) == ANNOUNCE_YES &&
-		       !announces(old, protocol, &d->ips[i]);
-	if (!any)
-		return false;
+		if (announce_reason_of(d, protocol, i) == ANNOUNCE_YES &&
+		    !announces(old, protocol, &d->ips[i]))
+			return true;
+	return false;
+}
+
+/*
+ * Reports the VIPs that this node has gained, as soon as an interface or a BGP session carries
+ * them. A link or session that flaps afterward is not reported for each Service again.
+ */
+static void report_announced(struct services *s, const char *key, struct applied_decision *r,
+			     enum announce_protocol protocol, usec_t now)
+{
+	size_t *n_reported = &state_of(s, key)->n_reported[protocol];
+	size_t n = 0;
+
+	for (size_t i = 0; i < r->d.n_ips; i++)
+		if (services_is_effective(s, &r->d, protocol, i))
+			n++;
+	if (n <= *n_reported)
+		return;
+	*n_reported = n;
+	announced_log(s, key, &r->d, protocol);
 	if (protocol == ANNOUNCE_BGP)
-		assigned_event_emit(s, key, d, protocol, "");
-	announced_log(s, key, d, protocol);
-	return true;
+		assigned_event_emit(s, key, &r->d, protocol, "");
+	else
+		assigned_event_schedule(s, key, r, "", now);
 }
 
 /* Returns the reason for withdrawing a VIP. `d` is NULL if the Service was deleted. */
@@ -234,23 +270,18 @@ static void report_missing_interfaces(const struct services *s, const char *key,
 	}
 }
 
-static bool is_gateway(const struct announce_decision *d, const struct ip *ip)
-{
-	size_t i;
-
-	return d && decision_find_ip(d, ip, &i) &&
-	       (announce_reason_of(d, ANNOUNCE_LAYER2, i) == ANNOUNCE_DEFAULT_GATEWAY ||
-		announce_reason_of(d, ANNOUNCE_BGP, i) == ANNOUNCE_DEFAULT_GATEWAY);
-}
-
-/* Emits a warning Event when a VIP turns out to be this node's default gateway. */
+/*
+ * Emits a warning Event when a VIP turns out to be this node's default gateway. Only the first node
+ * of the gateway's subnet does so.
+ */
 static void report_gateways(const struct services *s, const char *key,
 			    const struct announce_decision *old, const struct announce_decision *d)
 {
 	for (size_t i = 0; i < d->n_ips; i++) {
 		char ip[IP_STR_MAX];
 
-		if (!is_gateway(d, &d->ips[i]) || is_gateway(old, &d->ips[i]))
+		if (!decision_is_gateway(d, &d->ips[i]) || decision_is_gateway(old, &d->ips[i]) ||
+		    unannounced_has_earlier_neighbor(s->p, &d->ips[i]))
 			continue;
 		_cleanup_free_ char *text =
 			xasprintf("%s is the default gateway of node \"%s\", which does not "
@@ -264,26 +295,22 @@ static void report_gateways(const struct services *s, const char *key,
 
 /* ---- applying decisions ---- */
 
-/*
- * Reports changes to a Service's layer 2 announcements in the log and in Events. Returns whether
- * this node started to announce a VIP.
- */
-static bool l2_apply(struct services *s, const char *key, const struct announce_decision *old,
+static void l2_apply(struct services *s, const char *key, const struct announce_decision *old,
 		     const struct announce_decision *d)
 {
-	bool gained = report_announced(s, key, old, d, ANNOUNCE_LAYER2);
-
-	s->n_acquired += gained;
+	if (has_gained(old, d, ANNOUNCE_LAYER2)) {
+		state_of(s, key)->n_reported[ANNOUNCE_LAYER2] = 0;
+		s->n_acquired++;
+	}
 	report_missing_interfaces(s, key, old, d);
 	report_withdrawn(s, key, old, d, ANNOUNCE_LAYER2);
-	return gained;
 }
 
 static void bgp_apply(struct services *s, const char *key, const struct announce_decision *old,
 		      const struct announce_decision *d)
 {
-
-	report_announced(s, key, old, d, ANNOUNCE_BGP);
+	if (has_gained(old, d, ANNOUNCE_BGP))
+		state_of(s, key)->n_reported[ANNOUNCE_BGP] = 0;
 	report_withdrawn(s, key, old, d, ANNOUNCE_BGP);
 	if (d->bgp.n_routes > 0 || (old && old->bgp.n_routes > 0))
 		sessions_invalidate_routes(s->deps.sessions);
@@ -348,8 +375,7 @@ static void pending_event_move(struct applied_decision *new, struct applied_deci
 	old->pending_event = NULL;
 }
 
-static void apply(struct services *s, const char *key, const struct announce_decision *d,
-		  usec_t now)
+static void apply(struct services *s, const char *key, const struct announce_decision *d)
 {
 	struct applied_decision *applied = table_find(&s->p->decisions, key);
 	const struct announce_decision *old = applied ? &applied->d : NULL;
@@ -364,8 +390,8 @@ static void apply(struct services *s, const char *key, const struct announce_dec
 	report_gateways(s, key, old, d);
 	s->p->decisions_changed = true;
 	s->p->shares_changed |= decision_has_shares(old) || decision_has_shares(d);
-	bool gained = l2 && l2_apply(s, key, old, d);
-
+	if (l2)
+		l2_apply(s, key, old, d);
 	if (bgp)
 		bgp_apply(s, key, old, d);
 	struct applied_decision *new = applied_decision_new(d);
@@ -373,11 +399,8 @@ static void apply(struct services *s, const char *key, const struct announce_dec
 	if (applied && applied_decision_announces_l2(new)) {
 		new->conflicting_owner = applied->conflicting_owner;
 		applied->conflicting_owner = NULL;
-	}
-	if (gained)
-		assigned_event_schedule(s, key, new, "", now);
-	else if (applied && applied_decision_announces_l2(new))
 		pending_event_move(new, applied);
+	}
 	table_set(&s->p->decisions, key, new);
 	applied_decision_free(applied);
 	statuses_enqueue(s->deps.statuses, key);
@@ -415,11 +438,6 @@ static bool decide(const struct services *s, const char *key, struct arena *a,
 	if (in->svc)
 		announce_decide(s->view, in, a, d);
 	return in->svc != NULL;
-}
-
-static struct service_state *state_of(struct services *s, const char *key)
-{
-	return table_ensure(&s->states, key, sizeof(struct service_state));
 }
 
 static void vips_sync(struct services *s, const char *key, const struct service *svc,
@@ -576,8 +594,14 @@ void services_reconcile(struct services *s, const char *key, usec_t now)
 		failover_apply(s, key, &in, &d, serving, a, now);
 	}
 	serving_publish(s->p->serving, key, d.bgp.reason == ANNOUNCE_YES, now);
-	apply(s, key, &d, now);
-	pending_event_emit(s, key, table_find(&s->p->decisions, key), now);
+	apply(s, key, &d);
+	struct applied_decision *applied = table_find(&s->p->decisions, key);
+	struct unannounced_input report = {s->p, s->deps.sessions, key, &in, &d, a};
+
+	report_announced(s, key, applied, ANNOUNCE_LAYER2, now);
+	report_announced(s, key, applied, ANNOUNCE_BGP, now);
+	pending_event_emit(s, key, applied, now);
+	unannounced_update(&state_of(s, key)->unannounced, &report, now);
 }
 
 void services_updated(struct services *s, const char *key, const struct service *before,

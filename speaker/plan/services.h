@@ -35,6 +35,12 @@ void services_l2_status_added(struct services *s, const char *key, const char *n
  * nodeAssigned Event.
  */
 void services_l2_status_deleted(struct services *s, const char *key, const char *node, usec_t now);
+/*
+ * Reports whether this node has decided to announce VIP number i of `d` with the protocol, and has
+ * a usable interface or an established session for it.
+ */
+bool services_is_effective(const struct services *s, const struct announce_decision *d,
+			   enum announce_protocol protocol, size_t i);
 /* Returns how many Services this node has started to announce in layer 2 since the last call. */
 size_t services_take_acquired(struct services *s);
 /* Starts a new election for the VIPs of a Service if the update requests one. */

@@ -9,6 +9,9 @@
 /* The longest BGP drain during a node shutdown, when the speaker has little time left. */
 #define SHUTDOWN_WAIT (500 * USEC_PER_MSEC)
 
+/* The second byte of a RECORD_BGP: the address families that none of the sessions can carry. */
+enum { UNSENT_V4 = 1, UNSENT_V6 = 2 };
+
 struct sessions {
 	const struct plan_context *p;
 	const struct config *cfg;
@@ -23,9 +26,11 @@ struct sessions {
 	unsigned changes;
 	bool configured; /* From now on, the BGPSessions are this speaker's own reports. */
 	bool routes_dirty;
-	bool has_extras; /* The unsupported bgpextras ConfigMap has been logged. */
+	bool next_hops_dirty; /* The address families that the sessions carry may have changed. */
+	bool has_extras;      /* The unsupported bgpextras ConfigMap has been logged. */
 	bool missing_reported;
 	bool frrk8s_deleted, frrk8s_clean;
+	char *frrk8s_problem;     /* why the FRRConfiguration is not written, or NULL */
 	struct table established; /* names of the peers with an established session */
 	struct weights *weights;
 	struct arena *previous_arena;
@@ -69,6 +74,45 @@ static bool has_session(const struct sessions *s, const struct config_bgpadv *ad
 	return false;
 }
 
+/* Returns why the session with `peer` does not carry routes of the IP's family, or NULL. */
+static const char *obstacle_find(const struct sessions *s, const struct config_peer *peer,
+				 const struct ip *ip)
+{
+	const struct bgp_peer *session = s->router ? bgp_router_find(s->router, peer->name) : NULL;
+	struct bgp_peer_status st;
+
+	if (!config_peer_has_family(peer, ip))
+		return "the session carries only the address family of spec.peerAddress";
+	if (!session)
+		return s->frrk8s_problem;
+	bgp_peer_get_status(session, &st);
+	if (!table_find(&s->established, peer->name))
+		return *st.last_error ? st.last_error : "not connected yet";
+	const char *error = ip->family == IP_V6 ? st.ipv6_error : st.ipv4_error;
+
+	return *error ? error : NULL;
+}
+
+static bool is_carried(const struct sessions *s, const struct announce_route *route)
+{
+	for (size_t i = 0; i < s->n_peers; i++)
+		if (announce_route_is_for(route, s->peers[i]->name) &&
+		    !obstacle_find(s, s->peers[i], &route->prefix.ip))
+			return true;
+	return false;
+}
+
+static void advertisement_publish(const struct sessions *s, const struct config_bgpadv *adv)
+{
+	const struct announce_route v4 = {.prefix.ip.family = IP_V4, .peers = adv->peers};
+	const struct announce_route v6 = {.prefix.ip.family = IP_V6, .peers = adv->peers};
+	const uint8_t value[] = {1, (is_carried(s, &v4) ? 0 : UNSENT_V4) |
+					    (is_carried(s, &v6) ? 0 : UNSENT_V6)};
+
+	if (strlen(adv->name) + sizeof(value) <= RECORD_MAX && has_session(s, adv))
+		health_publish(s->p->health, RECORD_BGP, adv->name, value, sizeof(value));
+}
+
 /*
  * Publishes the BGPAdvertisements for which this node has a BGP session. A degraded node withdraws
  * its routes only if another node can advertise them.
@@ -79,12 +123,25 @@ static void advertisements_publish(const struct sessions *s)
 	for (size_t i = 0; s->cfg && s->mode == SESSIONS_ANNOUNCE && i < s->cfg->n_bgpadvs; i++) {
 		const struct config_bgpadv *adv = s->cfg->bgpadvs[i];
 
-		if (strlen(adv->name) < RECORD_MAX &&
-		    strs_contains(&adv->nodes, s->p->opt->node_name))
-			health_publish_key(s->p->health, RECORD_BGP, adv->name,
-					   has_session(s, adv));
+		if (strs_contains(&adv->nodes, s->p->opt->node_name))
+			advertisement_publish(s, adv);
 	}
 	health_replace_end(s->p->health, RECORD_BGP);
+}
+
+bool sessions_record_carries(struct rd record, const struct ip *ip)
+{
+	if (rd_left(&record) < 2)
+		return true;
+	rd_u8(&record);
+	return !(rd_u8(&record) & (ip->family == IP_V6 ? UNSENT_V6 : UNSENT_V4));
+}
+
+void sessions_set_frrk8s_problem(struct sessions *s, const char *text)
+{
+	free(s->frrk8s_problem);
+	s->frrk8s_problem = text ? xstrdup(text) : NULL;
+	advertisements_publish(s);
 }
 
 void sessions_event(struct sessions *s, const struct bgp_event *ev)
@@ -274,6 +331,7 @@ void sessions_set_config(struct sessions *s, const struct config *cfg, usec_t no
 
 void sessions_node_changed(struct sessions *s)
 {
+	s->next_hops_dirty = true;
 	for (size_t i = 0; i < s->n_local; i++)
 		if (config_peer_is_per_node(s->local[i].spec))
 			s->resolve_at = 0;
@@ -294,6 +352,39 @@ struct strs sessions_peers_of(const struct sessions *s, const struct applied_dec
 		}
 	}
 	return (struct strs){names, n};
+}
+
+bool sessions_carry(const struct sessions *s, const struct announce_decision *d, size_t i)
+{
+	for (size_t k = 0; k < d->bgp.n_routes; k++)
+		if (prefix_contains(&d->bgp.routes[k].prefix, &d->ips[i]) &&
+		    is_carried(s, &d->bgp.routes[k]))
+			return true;
+	return false;
+}
+
+const char *sessions_explain(const struct sessions *s, const struct announce_decision *d, size_t i,
+			     struct arena *a)
+{
+	struct announce_route route = {0};
+
+	for (size_t j = 0; j < d->pools[i]->n_bgpadvs; j++) {
+		route.peers = d->pools[i]->bgpadvs[j]->peers;
+		for (size_t k = 0; k < s->n_peers; k++) {
+			const char *obstacle = obstacle_find(s, s->peers[k], &d->ips[i]);
+
+			if (obstacle && announce_route_is_for(&route, s->peers[k]->name))
+				return arena_printf(a, " (BGPPeer %s on node \"%s\": %s)",
+						    s->peers[k]->name, s->p->opt->node_name,
+						    obstacle);
+		}
+	}
+	return "";
+}
+
+bool sessions_has_valid_peer(const struct sessions *s)
+{
+	return s->cfg && s->cfg->n_peers > 0;
 }
 
 const struct config_peer *const *sessions_peers(const struct sessions *s, size_t *n)
@@ -387,6 +478,9 @@ void sessions_flush(struct sessions *s, usec_t now)
 	const struct announce_route **routes;
 	size_t n;
 
+	if (s->next_hops_dirty)
+		advertisements_publish(s);
+	s->next_hops_dirty = false;
 	if (!s->routes_dirty)
 		return;
 	s->routes_dirty = false;
@@ -528,6 +622,7 @@ struct sessions *sessions_free(struct sessions *s)
 	free(s->local);
 	free(s->peers);
 	free(s->names);
+	free(s->frrk8s_problem);
 	free(s);
 	return NULL;
 }

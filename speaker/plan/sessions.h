@@ -60,6 +60,22 @@ bool sessions_is_draining(const struct sessions *s);
 struct strs sessions_peers_of(const struct sessions *s, const struct applied_decision *r,
 			      struct arena *a);
 
+/*
+ * Reports whether an established session carries a route for VIP number i of `d`. With frr-k8s,
+ * every session counts as established while the FRRConfiguration can be written.
+ */
+bool sessions_carry(const struct sessions *s, const struct announce_decision *d, size_t i);
+/* Reports whether a node's RECORD_BGP includes a session that carries the IP's address family. */
+bool sessions_record_carries(struct rd record, const struct ip *ip);
+/*
+ * Returns " (BGPPeer NAME on node NAME: ERROR)", allocated in `a`, for a session of this node that
+ * fails to carry VIP number i of `d`, or else "". The VIP must have a pool in `d`.
+ */
+const char *sessions_explain(const struct sessions *s, const struct announce_decision *d, size_t i,
+			     struct arena *a);
+/* Reports whether the configuration has a valid BGPPeer for any node. */
+bool sessions_has_valid_peer(const struct sessions *s);
+
 /* ---- readiness ---- */
 
 /*
@@ -93,6 +109,8 @@ unsigned sessions_take_changes(struct sessions *s);
  * previous backend or namespace have been deleted (`clean`).
  */
 void sessions_set_frrk8s(struct sessions *s, bool deleted, bool clean);
+/* Sets why this node's FRRConfiguration cannot be written (copied), or NULL. */
+void sessions_set_frrk8s_problem(struct sessions *s, const char *text);
 /* Emits a warning Event on each of this node's BGPPeers. */
 void sessions_failed(struct sessions *s, const char *reason, const char *text);
 /* Returns this node's peers, borrowed until sessions_set_config() or sessions_tick(). */

@@ -701,6 +701,13 @@ const char *vips_last_move(const struct vips *t, const struct ip *ip, const char
 	return e && e->moved_from ? e->moved_from : "";
 }
 
+const struct vip *vips_find(const struct vips *t, const struct ip *ip)
+{
+	const struct entry *e = entry_find(t, ip);
+
+	return e ? &e->vip : NULL;
+}
+
 const struct vip *vips_next(const struct vips *t, size_t *pos)
 {
 	const struct table_entry *e = table_next(&t->entries, pos);

@@ -63,6 +63,8 @@ void vips_handle_address_claim(struct vips *t, const struct address_claim *claim
 /* Handles the result of a probe that checked whether another host uses a VIP. */
 void vips_probed(struct vips *t, const struct responder_probe *result, usec_t now);
 
+/* Returns the VIP's state machine (borrowed), or NULL if the VIP is unknown. */
+const struct vip *vips_find(const struct vips *t, const struct ip *ip);
 /* Iterates over the state machines of all VIPs. Returns NULL at the end. Set *pos to 0 first. */
 const struct vip *vips_next(const struct vips *t, size_t *pos);
 /* Returns the name of a local link that is down and carries VIPs, or "". */

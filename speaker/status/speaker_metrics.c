@@ -6,6 +6,7 @@
 #include "speaker/status/balance.h"
 
 static struct metric *announced, *announceable, *updates, *update_errors, *loaded, *config_stale;
+static struct metric *blocked, *expected;
 static struct metric *failover, *peers_down;
 static struct metric *requests, *responses, *gratuitous, *dropped, *overruns, *conflicts,
 	*suppressed;
@@ -14,6 +15,7 @@ static struct metric *owned, *fair_share;
 void speaker_metrics_init(void)
 {
 	static const char *const service_labels[] = {"service", "protocol", "node", "ip", NULL};
+	static const char *const vip_labels[] = {"service", "ip", NULL};
 	static const char *const stage_labels[] = {"stage", NULL};
 	static const char *const stages[] = {"detect", "decide", "announce"};
 	static const double failover_buckets[] = {.001, .0025, .005, .01, .025, .05, .1,
@@ -26,6 +28,13 @@ void speaker_metrics_init(void)
 	announceable = metric_new(METRIC_GAUGE, "metallb_speaker_announceable_services",
 				  "Services that have a load balancer IP and a serving endpoint",
 				  NULL, NULL, 0);
+	blocked =
+		metric_new(METRIC_GAUGE, "metallb_speaker_announcement_blocked",
+			   "Announcements without a usable interface or an established BGP session",
+			   service_labels, NULL, 0);
+	expected = metric_new(METRIC_GAUGE, "metallb_speaker_announceable_vip",
+			      "1 on one node for each VIP of a Service that has a serving endpoint",
+			      vip_labels, NULL, 0);
 	updates = metric_new(METRIC_COUNTER, "metallb_k8s_client_updates_total",
 			     "Kubernetes object updates processed", NULL, NULL, 0);
 	update_errors = metric_new(METRIC_COUNTER, "metallb_k8s_client_update_errors_total",
@@ -101,18 +110,26 @@ static void suppressed_export(void *user, const struct ip *ip)
 	metric_set(suppressed, METRIC_VALUES(ip_format(ip, text)), 1);
 }
 
-static void decision_export(const char *service, const struct applied_decision *r, const char *node)
+static void decision_export(const struct plan *plan, const char *service,
+			    const struct announce_decision *d, const char *node)
 {
 	static const char *const protocols[] = {"layer2", "bgp"};
-	char text[IP_STR_MAX];
+	char ip[IP_STR_MAX];
 
-	for (size_t i = 0; i < r->d.n_ips; i++)
-		for (size_t p = 0; p < ARRAY_SIZE(protocols); p++)
-			if (announce_reason_of(&r->d, (enum announce_protocol)p, i) == ANNOUNCE_YES)
-				metric_set(announced,
-					   METRIC_VALUES(service, protocols[p], node,
-							 ip_format(&r->d.ips[i], text)),
-					   1);
+	for (size_t i = 0; i < d->n_ips; i++) {
+		ip_format(&d->ips[i], ip);
+		if (decision_is_announceable(d) && plan_is_reporter(plan, &d->ips[i]))
+			metric_set(expected, METRIC_VALUES(service, ip), 1);
+		for (enum announce_protocol p = 0; p < ARRAY_SIZE(protocols); p++) {
+			const char *const values[] = {service, protocols[p], node, ip, NULL};
+
+			if (announce_reason_of(d, p, i) != ANNOUNCE_YES)
+				continue;
+			metric_set(announced, values, 1);
+			if (!plan_is_effective(plan, d, p, i))
+				metric_set(blocked, values, 1);
+		}
+	}
 }
 
 void speaker_metrics_sync(const struct plan *plan, const char *node)
@@ -122,10 +139,12 @@ void speaker_metrics_sync(const struct plan *plan, const char *node)
 	size_t n = 0;
 
 	metric_clear(announced);
+	metric_clear(blocked);
+	metric_clear(expected);
 	table_for_each (plan_decisions(plan), e) {
 		const struct applied_decision *r = e->value;
 
-		decision_export(e->key, r, node);
+		decision_export(plan, e->key, &r->d, node);
 		n += decision_is_announceable(&r->d);
 	}
 	metric_set(announceable, NULL, (double)n);

@@ -34,7 +34,7 @@ struct lab {
 	struct plan *plan;
 	struct cache *cache;
 	struct writer_fsm *statuses;
-	struct buf events;  /* The emitted Events, one "reason object" line each. */
+	struct buf events;  /* The emitted Events, one "reason object: message" line each. */
 	bool statuses_fail; /* The list of ServiceL2Statuses is failing. */
 	usec_t now;
 };
@@ -73,9 +73,9 @@ static inline void on_status(void *user, const char *key)
 	writer_fsm_enqueue(lab->statuses, key, lab->now);
 }
 
-static inline bool statuses_fail(void *user)
+static inline bool statuses_fail(void *user, enum api_kind kind)
 {
-	return ((struct lab *)user)->statuses_fail;
+	return kind == API_SERVICEL2STATUS && ((struct lab *)user)->statuses_fail;
 }
 
 /* Adds an object to the cache. `text` is JSON with single quotes. */
@@ -111,8 +111,8 @@ static inline void run(struct lab *lab, usec_t time)
 
 		for (size_t i = 0; i < outbox.n; i++)
 			if (outbox.items[i].type == OUTBOX_EVENT)
-				buf_printf(&lab->events, "%s %s\n", outbox.items[i].reason,
-					   outbox.items[i].object);
+				buf_printf(&lab->events, "%s %s: %s\n", outbox.items[i].reason,
+					   outbox.items[i].object, outbox.items[i].text);
 		outbox_fini(&outbox);
 	}
 }
@@ -246,7 +246,7 @@ static inline bool replies_to_arp(struct lab *lab)
  * Makes the lab's node the first node of a mesh of two. Before mesh_free(), set that node's
  * `health` to NULL.
  */
-static inline struct mesh *lab_join_mesh(struct lab *lab)
+static inline struct mesh *lab_join_mesh(struct lab *lab, const char *peer)
 {
 	struct mesh *m = mesh_new(2, 2, 4);
 	struct mesh_node *self = &m->nodes[0];
@@ -258,6 +258,7 @@ static inline struct mesh *lab_join_mesh(struct lab *lab)
 	health_free(self->health);
 	self->health = plan_health(lab->plan);
 	snprintf(self->name, sizeof(self->name), "node1");
+	snprintf(m->nodes[1].name, sizeof(m->nodes[1].name), "%s", peer);
 	health_start(self->health, &self->addr, &self->keys, m->now);
 	run(lab, 10 * MS); /* The plan replaces the members when it first reads the pods. */
 	health_set_members(self->health, &m->members[1], 1, m->now);

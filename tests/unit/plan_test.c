@@ -571,7 +571,7 @@ static enum announce_reason bgp_reason_after_exchange(struct lab *lab, struct me
 static void test_bgp_leaves_a_broken_node(void **ctx)
 {
 	struct lab *lab = lab_new();
-	struct mesh *m = lab_join_mesh(lab);
+	struct mesh *m = lab_join_mesh(lab, "node0");
 	struct mesh_node *self = &m->nodes[0], *peer = &m->nodes[1];
 
 	(void)ctx;

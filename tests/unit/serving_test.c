@@ -162,7 +162,7 @@ static int setup_giving(void **state)
 	    "{'type':'InternalIP','address':'10.0.0.0'},"
 	    "{'type':'InternalIP','address':'fd00::1'}]}}");
 	service_put(p, "Local", HEALTH_PORT, "");
-	p->mesh = lab_join_mesh(p->lab);
+	p->mesh = lab_join_mesh(p->lab, "node0");
 	p->peer = &p->mesh->nodes[1];
 	_cleanup_free_ char *node = xasprintf("{'metadata':{'name':'%s'}}", p->peer->name);
 

@@ -1,0 +1,270 @@
+#include "speaker/plan/unannounced.h"
+
+#include <string.h>
+
+#include "metallb/xalloc.h"
+#include "speaker/health/link_state.h"
+#include "speaker/plan/vips.h"
+
+/*
+ * Why a node does not announce a VIP, ordered by how close the node comes to announcing it. The
+ * Event names the cause of the closest node.
+ */
+enum cause {
+	CAUSE_NOT_SELECTED,
+	CAUSE_NO_LOCAL_ENDPOINT,
+	CAUSE_NO_SPEAKER,
+	CAUSE_EXCLUDED,
+	CAUSE_NO_NETWORK,
+	CAUSE_NODE_IP,
+	CAUSE_GATEWAY,
+	CAUSE_CONFLICTING,
+	CAUSE_NO_PEER,
+	CAUSE_NO_SESSION,
+	CAUSE_FAMILY,
+	CAUSE_NONE, /* The node announces the VIP, or may do so. */
+};
+
+static const char *const cause_texts[CAUSE_NONE] = {
+	[CAUSE_NOT_SELECTED] =
+		"no advertisement selects both the Service and a node with a speaker",
+	[CAUSE_NO_LOCAL_ENDPOINT] =
+		"externalTrafficPolicy is Local, and no eligible node has a ready pod",
+	[CAUSE_NO_SPEAKER] = "its nodes are unreachable or have no ready speaker",
+	[CAUSE_EXCLUDED] = ("its nodes have the label " ANNOUNCE_EXCLUDE_LABEL),
+	[CAUSE_NO_NETWORK] = "its nodes have the NetworkUnavailable condition",
+	[CAUSE_NODE_IP] = "it is the IP of a node that cannot announce it",
+	[CAUSE_GATEWAY] = "it is the nodes' default gateway",
+	[CAUSE_CONFLICTING] = "its BGPAdvertisements give one prefix different localPref values",
+	[CAUSE_NO_PEER] = "only BGPAdvertisements select it, and there is no valid BGPPeer",
+	[CAUSE_NO_SESSION] = "its nodes have no established BGP session for its BGPAdvertisements",
+	[CAUSE_FAMILY] = "no BGP session of its nodes can carry the route",
+};
+
+/* ---- choosing the reporter ---- */
+
+/* Reports whether the node is Down only because this node may be on the wrong side of a partition.
+ */
+static bool may_be_alive(const struct plan_context *p, const struct health_node *node)
+{
+	if (node->state != NODE_DOWN || health_quorum(p->health) == QUORUM_MAJORITY)
+		return false;
+	const struct node *object = cache_find(p->cache, API_NODE, NULL, node->name);
+
+	return object && object->ready;
+}
+
+static bool can_report(const struct plan_context *p, const struct health_node *peer)
+{
+	/* Unless heartbeats are turned off, a speaker without them is MetalLB's. */
+	if (peer->state == NODE_GOSSIP_ONLY)
+		return !health_sends_heartbeats(p->health);
+	if (node_is_active(peer->state))
+		return !(peer->status.faults & FAULT_API);
+	return may_be_alive(p, peer);
+}
+
+/* Returns the next peer that can report and whose name sorts before this node's, or NULL. */
+static const struct health_node *earlier_peer_next(const struct plan_context *p, size_t *pos)
+{
+	const struct health_node *peer;
+
+	while ((peer = health_next_peer(p->health, pos)))
+		if (strcmp(peer->name, p->opt->node_name) < 0 && can_report(p, peer))
+			break;
+	return peer;
+}
+
+bool unannounced_is_reporter(const struct plan_context *p, const struct ip *vip)
+{
+	const struct vip *state = vips_find(p->vips, vip);
+
+	if (p->labels_missing || health_is_outdated(p->health))
+		return false;
+	if (state && state->elected)
+		return strcmp(state->elected, p->opt->node_name) == 0;
+	return !earlier_peer_next(p, &(size_t){0});
+}
+
+bool unannounced_has_earlier_neighbor(const struct plan_context *p, const struct ip *ip)
+{
+	const struct health_node *peer;
+
+	for (size_t pos = 0; (peer = earlier_peer_next(p, &pos));)
+		if (link_state_in_subnet(peer, ip))
+			return true;
+	return false;
+}
+
+/* ---- finding the cause ---- */
+
+/* Checks what both protocols require of a node that an advertisement selects. */
+static enum cause node_cause(const struct unannounced_input *u, const struct health_node *node)
+{
+	const struct plan_context *p = u->p;
+	const struct node *object = cache_find(p->cache, API_NODE, NULL, node->name);
+	bool live = node == health_self(p->health) || node_is_active(node->state) ||
+		    node->state == NODE_RESTARTING || node->state == NODE_GOSSIP_ONLY;
+
+	if (strcmp(u->in->svc->external_traffic_policy, "Local") == 0 &&
+	    announce_node_endpoints(u->in, node->name) == ANNOUNCE_ENDPOINTS_NONE)
+		return CAUSE_NO_LOCAL_ENDPOINT;
+	if (!live && !may_be_alive(p, node))
+		return CAUSE_NO_SPEAKER;
+	if (object && !p->opt->ignore_exclude_lb &&
+	    labels_get(&object->obj.meta.labels, ANNOUNCE_EXCLUDE_LABEL))
+		return CAUSE_EXCLUDED;
+	if ((object && object->network_unavailable) || node->status.flags & FLAG_NO_NETWORK)
+		return CAUSE_NO_NETWORK;
+	return CAUSE_NONE;
+}
+
+/* Like bgp_cause(), for a VIP for which no layer 2 node is elected. */
+static enum cause l2_cause(const struct unannounced_input *u, size_t i,
+			   const struct health_node *node)
+{
+	const struct announce_l2_ip *l2 = &u->d->l2.ips[i];
+
+	if (l2->reason == ANNOUNCE_DEFAULT_GATEWAY)
+		return CAUSE_GATEWAY;
+	if (l2->reason == ANNOUNCE_OTHER_NODE_IP)
+		return CAUSE_NODE_IP;
+	for (size_t k = 0; k < l2->n_advs; k++)
+		if (strs_bsearch(&l2->advs[k]->nodes, node->name))
+			return node_cause(u, node);
+	return CAUSE_NOT_SELECTED;
+}
+
+static enum cause session_cause(const struct health_node *node, const struct announce_bgp_match *m,
+				const struct ip *vip)
+{
+	enum cause cause = CAUSE_NO_SESSION;
+
+	for (size_t k = 0; k < m->n_advs; k++) {
+		struct rd record = health_record(node, RECORD_BGP, m->advs[k]->name);
+
+		if (rd_left(&record) == 0)
+			continue;
+		if (sessions_record_carries(record, vip))
+			return CAUSE_NONE;
+		cause = CAUSE_FAMILY;
+	}
+	return cause;
+}
+
+/* Returns why `node` does not advertise the Service's VIP number i. */
+static enum cause bgp_cause(const struct unannounced_input *u, size_t i,
+			    const struct health_node *node)
+{
+	struct announce_bgp_match m =
+		announce_bgp_match(u->in->svc, u->d->pools[i], node->name, u->arena);
+	const struct ip *vip = &u->d->ips[i];
+	bool own = node == health_self(u->p->health);
+	enum cause cause = m.n_advs > 0 ? node_cause(u, node) : CAUSE_NOT_SELECTED;
+
+	if (cause != CAUSE_NONE)
+		return cause;
+	if (m.reason == ANNOUNCE_CONFLICTING)
+		return CAUSE_CONFLICTING;
+	if (decision_is_gateway(u->d, vip) && (own || link_state_in_subnet(node, vip)))
+		return CAUSE_GATEWAY;
+	if (!sessions_has_valid_peer(u->sessions))
+		return CAUSE_NO_PEER;
+	/* The other states leave the sessions unknown, and routers retain routes during a restart.
+	 */
+	return own || node_is_active(node->state) ? session_cause(node, &m, vip) : CAUSE_NONE;
+}
+
+typedef enum cause cause_fn(const struct unannounced_input *u, size_t i,
+			    const struct health_node *node);
+
+static enum cause closest_cause(const struct unannounced_input *u, size_t i, cause_fn *cause_of)
+{
+	const struct health_node *node = health_self(u->p->health);
+	enum cause closest = CAUSE_NOT_SELECTED;
+
+	for (size_t pos = 0; node && closest != CAUSE_NONE;
+	     node = health_next_peer(u->p->health, &pos)) {
+		enum cause cause = cause_of(u, i, node);
+
+		closest = cause > closest ? cause : closest;
+	}
+	return closest;
+}
+
+/* Returns why this node does not reply for a VIP for which it is elected, or NULL. */
+static const char *owner_fault(const struct plan_context *p, const struct vip *vip)
+{
+	const char *fault = vip_faults_find_blocking(&p->vip_faults, &vip->ip);
+
+	if (!fault && (vip->state == VIP_CONFLICT || vip->state == VIP_PROBING))
+		return "another host uses the address (conflictPolicy: Yield)";
+	return fault;
+}
+
+/* Returns why no node announces VIP number i, or NULL. The text lasts for the reconciliation. */
+static const char *explain(const struct unannounced_input *u, size_t i)
+{
+	const struct config_pool *pool = u->d->pools[i];
+	const struct vip *vip = vips_find(u->p->vips, &u->d->ips[i]);
+	bool elected = vip && vip->elected;
+	const char *fault = elected ? owner_fault(u->p, vip) : NULL;
+
+	if (elected && !fault)
+		return NULL;
+	if (!pool)
+		return "no valid IPAddressPool contains it";
+	if (pool->n_l2advs + pool->n_bgpadvs == 0)
+		return arena_printf(u->arena,
+				    "no valid L2Advertisement or BGPAdvertisement selects pool %s",
+				    pool->name);
+	enum cause bgp = closest_cause(u, i, bgp_cause);
+
+	if (bgp == CAUSE_NONE)
+		return NULL;
+	if (fault)
+		return fault;
+	enum cause l2 = closest_cause(u, i, l2_cause);
+
+	if (l2 == CAUSE_NONE)
+		return NULL;
+	if (l2 > bgp || bgp < CAUSE_NO_SESSION)
+		return cause_texts[l2 > bgp ? l2 : bgp];
+	return arena_printf(u->arena, "%s%s", cause_texts[bgp],
+			    sessions_explain(u->sessions, u->d, i, u->arena));
+}
+
+/* ---- the Event ---- */
+
+void unannounced_update(struct unannounced *u, const struct unannounced_input *input, usec_t now)
+{
+	const struct announce_decision *d = input->d;
+	_cleanup_(buf_fini) struct buf text = {0};
+	char ip[IP_STR_MAX];
+
+	for (size_t i = 0; i < d->n_ips && decision_is_announceable(d); i++) {
+		const char *why =
+			unannounced_is_reporter(input->p, &d->ips[i]) ? explain(input, i) : NULL;
+
+		if (why)
+			buf_printf(&text, "%sno node announces %s: %s", text.len ? "; " : "",
+				   ip_format(&d->ips[i], ip), why);
+	}
+	if (text.len == 0 || announce_count_serving(input->in) == 0) {
+		*u = (struct unannounced){0};
+		return;
+	}
+	uint64_t causes = table_hash(buf_str(&text), text.len);
+
+	if (u->due == 0 || (causes != u->causes && u->due > now + UNANNOUNCED_GRACE))
+		u->due = now + UNANNOUNCED_GRACE;
+	u->causes = causes;
+	if (now >= u->due) {
+		outbox_log(input->p->outbox, LOG_WARN, "service is not announced", "service",
+			   input->key, "reason", buf_str(&text), NULL);
+		outbox_event(input->p->outbox, API_SERVICE, input->key, true, "NotAnnounced",
+			     buf_str(&text));
+		u->due = now + outbox_repeat_interval(input->key);
+	}
+	kube_queue_add_after(input->p->services, input->key, u->due);
+}
