@@ -39,7 +39,7 @@ spec:
             runbook_url: docs/how-to/alerts.md#metallbnodeunhealthy
         # A pool with one address per family pins the IP of one Service. It is meant to be full, so the pool alerts skip it.
         - alert: MetalLBAddressPoolExhausted
-          expr: metallb_allocator_addresses_in_use_total >= on(pool) (metallb_allocator_addresses_total > 1 unless metallb_allocator_ipv4_addresses_total * metallb_allocator_ipv6_addresses_total == 1)
+          expr: metallb_allocator_addresses_in_use_total >= (metallb_allocator_addresses_total > 1 unless metallb_allocator_ipv4_addresses_total * metallb_allocator_ipv6_addresses_total == 1)
           for: 1m
           labels:
             severity: critical
@@ -48,7 +48,7 @@ spec:
             message: 'pool {{ $labels.pool }} has been exhausted for more than 1 minute'
             runbook_url: docs/how-to/alerts.md#metallbaddresspoolexhausted
         - alert: MetalLBAddressPoolUsage75Percent
-          expr: metallb_allocator_addresses_in_use_total / on(pool) (metallb_allocator_addresses_total > 1 unless metallb_allocator_ipv4_addresses_total * metallb_allocator_ipv6_addresses_total == 1) * 100 > 75
+          expr: metallb_allocator_addresses_in_use_total / (metallb_allocator_addresses_total > 1 unless metallb_allocator_ipv4_addresses_total * metallb_allocator_ipv6_addresses_total == 1) * 100 > 75
           labels:
             severity: warning
           annotations:
@@ -56,7 +56,7 @@ spec:
             message: 'more than 75% of the addresses of pool {{ $labels.pool }} are in use'
             runbook_url: docs/how-to/alerts.md#metallbaddresspoolusage
         - alert: MetalLBAddressPoolUsage85Percent
-          expr: metallb_allocator_addresses_in_use_total / on(pool) (metallb_allocator_addresses_total > 1 unless metallb_allocator_ipv4_addresses_total * metallb_allocator_ipv6_addresses_total == 1) * 100 > 85
+          expr: metallb_allocator_addresses_in_use_total / (metallb_allocator_addresses_total > 1 unless metallb_allocator_ipv4_addresses_total * metallb_allocator_ipv6_addresses_total == 1) * 100 > 85
           labels:
             severity: warning
           annotations:
@@ -64,7 +64,7 @@ spec:
             message: 'more than 85% of the addresses of pool {{ $labels.pool }} are in use'
             runbook_url: docs/how-to/alerts.md#metallbaddresspoolusage
         - alert: MetalLBAddressPoolUsage95Percent
-          expr: metallb_allocator_addresses_in_use_total / on(pool) (metallb_allocator_addresses_total > 1 unless metallb_allocator_ipv4_addresses_total * metallb_allocator_ipv6_addresses_total == 1) * 100 > 95
+          expr: metallb_allocator_addresses_in_use_total / (metallb_allocator_addresses_total > 1 unless metallb_allocator_ipv4_addresses_total * metallb_allocator_ipv6_addresses_total == 1) * 100 > 95
           labels:
             severity: warning
           annotations:
@@ -74,9 +74,9 @@ spec:
         # A dual-stack pool can run out of IPv4 addresses while its total usage is near zero.
         - alert: MetalLBAddressFamilyNearlyExhausted
           expr: |
-            label_replace(metallb_allocator_ipv4_addresses_in_use_total / on(pool) (metallb_allocator_ipv4_addresses_total > 1), "family", "IPv4", "", "") > 0.9
+            label_replace(metallb_allocator_ipv4_addresses_in_use_total / (metallb_allocator_ipv4_addresses_total > 1), "family", "IPv4", "", "") > 0.9
             or
-            label_replace(metallb_allocator_ipv6_addresses_in_use_total / on(pool) (metallb_allocator_ipv6_addresses_total > 1), "family", "IPv6", "", "") > 0.9
+            label_replace(metallb_allocator_ipv6_addresses_in_use_total / (metallb_allocator_ipv6_addresses_total > 1), "family", "IPv6", "", "") > 0.9
           for: 1m
           labels:
             severity: warning
@@ -93,14 +93,24 @@ spec:
             summary: A BGP session is down.
             message: 'the BGP session between {{ $labels.pod }} and {{ $labels.peer }} has been down for more than 1 minute'
             runbook_url: docs/how-to/alerts.md#metallbbgpsessiondown
+        - alert: MetalLBServicePending
+          expr: metallb_allocator_service_pending == 1
+          for: 1m
+          labels:
+            severity: critical
+          annotations:
+            summary: A Service has no load balancer IP.
+            message: 'Service {{ $labels.service }} has had no IP for more than 1 minute. kubectl describe service shows the cause'
+            runbook_url: docs/how-to/alerts.md#metallbservicepending
+        # The label `cluster` matters only if one Prometheus has the metrics of several clusters.
         - alert: MetalLBServiceNotAnnounced
-          expr: max(metallb_speaker_announceable_services) - (count(count by (service) (metallb_speaker_announced)) or vector(0)) > 0
+          expr: metallb_speaker_announceable_vip unless on(cluster, ip) (metallb_speaker_announced unless metallb_speaker_announcement_blocked)
           for: 1m
           labels:
             severity: critical
           annotations:
             summary: A Service is not announced by any node.
-            message: '{{ $value }} Services with an IP and ready endpoints have not been announced for more than 1 minute. kubectl metallb status lists them'
+            message: 'no node has announced VIP {{ $labels.ip }} of Service {{ $labels.service }} for more than 1 minute. kubectl describe service shows the cause'
             runbook_url: docs/how-to/alerts.md#metallbservicenotannounced
         - alert: MetalLBNoLeader
           expr: absent(metallb_operator_leader == 1)

@@ -1,35 +1,66 @@
 # Alert tests for `promtool test rules`. test_manifests.py supplies the rules.
 evaluation_interval: 30s
 tests:
-  - name: a Service that no node announces
+  - name: one VIP of a Service moves, and then has no owner
     interval: 30s
     input_series:
-      - {series: 'metallb_speaker_announceable_services{node="n1"}', values: '2x20'}
-      - {series: 'metallb_speaker_announceable_services{node="n2"}', values: '2x20'}
+      - {series: 'metallb_speaker_announceable_vip{service="a/web",ip="192.0.2.1"}', values: '1x20'}
+      - {series: 'metallb_speaker_announceable_vip{service="a/web",ip="2001:db8::1"}', values: '1x20'}
       - {series: 'metallb_speaker_announced{service="a/web",ip="192.0.2.1",node="n1",protocol="layer2"}', values: '1x20'}
-      - {series: 'metallb_speaker_announced{service="a/web",ip="2001:db8::1",node="n2",protocol="layer2"}', values: '1x20'}
-      # the VIP moves between two nodes, then has no owner
-      - {series: 'metallb_speaker_announced{service="a/mail",ip="192.0.2.2",node="n1",protocol="layer2"}', values: '1x4 stale'}
-      - {series: 'metallb_speaker_announced{service="a/mail",ip="192.0.2.2",node="n2",protocol="layer2"}', values: '_x5 1x4 stale'}
+      - {series: 'metallb_speaker_announced{service="a/web",ip="2001:db8::1",node="n1",protocol="layer2"}', values: '1x4 stale'}
+      - {series: 'metallb_speaker_announced{service="a/web",ip="2001:db8::1",node="n2",protocol="layer2"}', values: '_x5 1x4 stale'}
     alert_rule_test:
       - {alertname: MetalLBServiceNotAnnounced, eval_time: 4m}
       - alertname: MetalLBServiceNotAnnounced
         eval_time: 7m
         exp_alerts:
-          - exp_labels: {severity: critical}
+          - exp_labels: {severity: critical, service: a/web, ip: "2001:db8::1"}
             exp_annotations:
-              message: 1 Services with an IP and ready endpoints have not been announced for more than 1 minute. kubectl metallb status lists them
-  - name: no node announces anything
+              message: no node has announced VIP 2001:db8::1 of Service a/web for more than 1 minute. kubectl describe service shows the cause
+  - name: the nodes lose their sessions one after the other, and another cluster has the same VIP
+    interval: 1m
+    input_series:
+      - {series: 'metallb_speaker_announceable_vip{cluster="a",ip="192.0.2.1"}', values: '1x10'}
+      - {series: 'metallb_speaker_announced{cluster="a",ip="192.0.2.1",node="n1"}', values: '1x10'}
+      - {series: 'metallb_speaker_announced{cluster="a",ip="192.0.2.1",node="n2"}', values: '1x10'}
+      - {series: 'metallb_speaker_announced{cluster="b",ip="192.0.2.1",node="n1"}', values: '1x10'}
+      - {series: 'metallb_speaker_announcement_blocked{cluster="a",ip="192.0.2.1",node="n1"}', values: '1x10'}
+      - {series: 'metallb_speaker_announcement_blocked{cluster="a",ip="192.0.2.1",node="n2"}', values: '_x5 1x5'}
+    promql_expr_test:
+      - {expr: 'ALERTS{ip!=""}', eval_time: 4m}
+      - expr: count by (alertname) (ALERTS{ip!="",alertstate="firing"})
+        eval_time: 7m
+        exp_samples: [{labels: '{alertname="MetalLBServiceNotAnnounced"}', value: 1}]
+  - name: short waits of different Services do not add up to an alert
     interval: 30s
     input_series:
-      - {series: 'metallb_speaker_announceable_services{node="n1"}', values: '3x10'}
+      - {series: 'metallb_speaker_announceable_vip{ip="192.0.2.1"}', values: '1 1 stale'}
+      - {series: 'metallb_speaker_announceable_vip{ip="192.0.2.2"}', values: '_ _ 1 1 stale'}
+      - {series: 'metallb_allocator_service_pending{service="a/first"}', values: '1 1 stale'}
+      - {series: 'metallb_allocator_service_pending{service="a/web"}', values: '_ _ 1x10'}
     alert_rule_test:
-      - alertname: MetalLBServiceNotAnnounced
-        eval_time: 2m
+      - {alertname: MetalLBServiceNotAnnounced, eval_time: 90s}
+      - {alertname: MetalLBServicePending, eval_time: 90s}
+      - alertname: MetalLBServicePending
+        eval_time: 3m
         exp_alerts:
-          - exp_labels: {severity: critical}
-            exp_annotations:
-              message: 3 Services with an IP and ready endpoints have not been announced for more than 1 minute. kubectl metallb status lists them
+          - exp_labels: {severity: critical, service: a/web}
+            exp_annotations: {message: Service a/web has had no IP for more than 1 minute. kubectl describe service shows the cause}
+  - name: two clusters have a pool of the same name, and one is full
+    interval: 1m
+    input_series:
+      - {series: 'metallb_allocator_addresses_total{cluster="a",namespace="lb",pool="p"}', values: '10x5'}
+      - {series: 'metallb_allocator_addresses_in_use_total{cluster="a",namespace="lb",pool="p"}', values: '10x5'}
+      - {series: 'metallb_allocator_ipv4_addresses_total{cluster="a",namespace="lb",pool="p"}', values: '10x5'}
+      - {series: 'metallb_allocator_ipv4_addresses_in_use_total{cluster="a",namespace="lb",pool="p"}', values: '10x5'}
+      - {series: 'metallb_allocator_addresses_total{cluster="b",namespace="lb",pool="p"}', values: '10x5'}
+      - {series: 'metallb_allocator_addresses_in_use_total{cluster="b",namespace="lb",pool="p"}', values: '3x5'}
+      - {series: 'metallb_allocator_ipv4_addresses_total{cluster="b",namespace="lb",pool="p"}', values: '10x5'}
+      - {series: 'metallb_allocator_ipv4_addresses_in_use_total{cluster="b",namespace="lb",pool="p"}', values: '3x5'}
+    promql_expr_test:
+      - expr: count by (cluster, namespace, pool) (ALERTS{pool!=""})
+        eval_time: 3m
+        exp_samples: [{labels: '{cluster="a",namespace="lb",pool="p"}', value: 5}]
   - name: a session goes down and comes back
     interval: 30s
     input_series:
