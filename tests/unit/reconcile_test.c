@@ -29,6 +29,7 @@ struct lab {
 	struct writer_fsm *writers[RECONCILE_TARGET_COUNT];
 	struct buf events;         /* Event reasons, in order */
 	struct buf patches;        /* summary of each Service patch */
+	struct buf messages;       /* of the conditions in those patches */
 	struct buf other_requests; /* keys of all other requests */
 	unsigned enqueued;         /* times that a Service was enqueued */
 	bool drops_conditions;
@@ -116,6 +117,7 @@ static void lab_free(struct lab *lab)
 	cache_free(lab->cache);
 	buf_fini(&lab->events);
 	buf_fini(&lab->patches);
+	buf_fini(&lab->messages);
 	buf_fini(&lab->other_requests);
 	free(lab);
 }
@@ -149,6 +151,7 @@ static void record_patch(struct lab *lab, const char *key, struct json_object *p
 	for (size_t i = 0; list && i < json_object_array_length(list); i++) {
 		struct json_object *c = json_object_array_get_idx(list, i);
 
+		buf_add_str(&lab->messages, kube_json_str(c, "message"));
 		if (strcmp(kube_json_str(c, "type"), BALANCERS_SHAREABLE) != 0)
 			buf_printf(&lab->patches, " %s", kube_json_str(c, "reason"));
 	}
@@ -308,6 +311,25 @@ static const struct reason_case {
 	{"", "", {V4, SERVICE("web", "", LB ",'loadBalancerClass':'x/y'", "")}},
 	{"web: none; ", "", {V4, SERVICE("web", "", "'type':'ClusterIP'", IP("192.0.2.1"))}},
 };
+
+/* The golden value of a stored format; see docs/reference/events.md. */
+static void test_allocated_message_of_two_ips(void **ctx)
+{
+	static const struct {
+		enum api_kind kind;
+		const char *json;
+	} pool = POOL("'192.0.2.1/32','2001:db8::1/128'"),
+	  web = SERVICE("web", "", DUAL("RequireDualStack"), "");
+	struct lab *lab = lab_new();
+
+	(void)ctx;
+	put(lab, pool.kind, pool.json);
+	put(lab, web.kind, web.json);
+	mark_synced(lab);
+	run(lab, 100 * MS);
+	expect(&lab->messages, "192.0.2.1 from pool pool, 2001:db8::1 from pool pool");
+	lab_free(lab);
+}
 
 static const char *first_pending(const struct lab *lab)
 {
@@ -652,6 +674,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_reasons),
+		cmocka_unit_test(test_allocated_message_of_two_ips),
 		cmocka_unit_test(test_warning_repeats_while_pending),
 		cmocka_unit_test(test_reasons_are_complete),
 		cmocka_unit_test(test_cost),

@@ -439,7 +439,7 @@ static const char *message_of(int k, const char *type)
 	return kube_json_str(json_find(conditions, "type", type), "message");
 }
 
-/* Other versions of the operator read these messages, so they must not change. */
+/* Golden values of the stored formats in docs/reference/events.md, which other versions read. */
 static void test_conditions_are_readable(void **state)
 {
 	(void)state;
@@ -458,6 +458,21 @@ static void test_conditions_are_readable(void **state)
 			    "1970-01-01T00:00:30Z); 192.0.2.11");
 	step(OWNER, UNSHARE);
 	assert_string_equal(message_of(OWNER, "metallb.io/Shareable"), "");
+}
+
+static void test_stored_formats_of_other_cases(void **state)
+{
+	static const char allocated[] = "192.0.2.1 from pool main;";
+
+	(void)state;
+	edit(OWNER, "{'spec':{'ports':[{'port':80}]}}");
+	step(OWNER, SHARE);
+	assert_string_equal(
+		message_of(OWNER, "metallb.io/Shareable"),
+		"uses TCP/80 with externalTrafficPolicy Cluster and sharing key \"key\"");
+	step(OWNER, ANNOTATE(ANNOTATION_IPS, "'typo'"));
+	assert_memory_equal(message_of(OWNER, "metallb.io/Allocated"), allocated,
+			    strlen(allocated));
 }
 
 /* The Allocated condition quotes an invalid request, and another controller writes that IP. */
@@ -582,6 +597,7 @@ int main(void)
 		cmocka_unit_test_teardown(test_the_first_owner_wins_if_both_sharers_were_edited,
 					  reset),
 		cmocka_unit_test_teardown(test_conditions_are_readable, reset),
+		cmocka_unit_test_teardown(test_stored_formats_of_other_cases, reset),
 		cmocka_unit_test_teardown(test_a_quoted_request_forges_no_allocation, reset),
 		cmocka_unit_test_teardown(test_truncation_hides_no_edit, reset),
 		cmocka_unit_test_teardown(test_a_later_versions_condition_is_kept, reset),
