@@ -42,6 +42,22 @@ spec:
               errorSummary:
                 description: The validation errors, if the configuration is invalid.
                 type: string
+              errors:
+                description: Experimental. The errors of errorSummary, except for unavailableFeatures, with their objects.
+                type: array
+                items:
+                  description: One error.
+                  type: object
+                  properties:
+                    kind:
+                      description: The kind of the invalid object, if the error concerns one.
+                      type: string
+                    name:
+                      description: The name of that object.
+                      type: string
+                    message:
+                      description: The error in readable form.
+                      type: string
               unavailableFeatures:
                 description: Experimental. The enabled data plane features that do not work on a speaker's node.
                 type: array
@@ -89,6 +105,9 @@ spec:
                           description: >-
                             NodeIPLost, Isolated, LinkDown, APIUnreachable, NotVerified,
                             DataPathFailed, PodNetworkUnreachable or Unknown.
+                          type: string
+                        reason:
+                          description: NoLinkLocalAddress for a link that is down only for IPv6 VIPs.
                           type: string
                         message:
                           description: The cause in readable form.
@@ -141,6 +160,9 @@ spec:
                                 description: >-
                                   NodeIPLost, Isolated, LinkDown, APIUnreachable, NotVerified,
                                   DataPathFailed, PodNetworkUnreachable or Unknown.
+                                type: string
+                              reason:
+                                description: NoLinkLocalAddress for a link that is down only for IPv6 VIPs.
                                 type: string
                               message:
                                 description: The cause in readable form.
@@ -228,6 +250,16 @@ spec:
                         alternative:
                           description: An interface with carrier that leads to the destination.
                           type: string
+                  imbalance:
+                    description: Present while the node owns far more layer 2 VIPs than its share.
+                    type: object
+                    properties:
+                      vips:
+                        description: The number of VIPs that the node owns.
+                        type: integer
+                      fairShare:
+                        description: The number that it would own if they were evenly distributed, rounded.
+                        type: integer
                   vipFaults:
                     description: >-
                       The current faults of the layer 2 VIPs for which this node is elected. At

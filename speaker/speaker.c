@@ -52,7 +52,7 @@ struct speaker {
 	struct cache_watch *canary_watch;
 	struct kube_recorder *recorder;
 	struct config_state *state;
-	struct buf port_errors;                /* one line for each port setting that has failed */
+	struct buf port_errors;                /* the port settings that have failed */
 	struct session_status *session_status; /* NULL without `bgp` or --pod-name */
 	struct writer *state_writer, *status_writer, *session_writer;
 	struct handover *handover;
@@ -141,19 +141,20 @@ static void frrk8s_update(struct speaker *s)
 /* Reports configuration, frr-k8s, port and data plane errors in the ConfigurationState. */
 static void state_write(struct speaker *s)
 {
-	_cleanup_(buf_fini) struct buf text = {0};
+	_cleanup_(json_putp) json_object *errors = json_new("[]");
 	_cleanup_(json_putp) json_object *unavailable = dataplane_problems(s->dataplane);
 	const char *unwritten = frrk8s_problem(s->frrk8s);
 	size_t n_peers;
 	const struct config_peer *const *peers = sessions_peers(plan_sessions(s->plan), &n_peers);
 
-	buf_add_str(&text, plan_errors(s->plan));
+	json_for_each (plan_errors(s->plan), error)
+		json_append(errors, "%p", json_object_get(error));
 	for (size_t i = 0; unwritten && i < n_peers; i++)
-		buf_printf(&text, "%sBGPPeer %s: cannot write the FRRConfiguration: %s",
-			   text.len ? "\n" : "", peers[i]->name, unwritten);
+		config_state_add_error(errors, "BGPPeer", peers[i]->name,
+				       "cannot write the FRRConfiguration: %s", unwritten);
 	if (s->port_errors.len)
-		buf_printf(&text, "%s%s", text.len ? "\n" : "", buf_str(&s->port_errors));
-	if (config_state_set(s->state, buf_str(&text), unavailable, clock_wall()))
+		config_state_add_error(errors, "", "", "%s", buf_str(&s->port_errors));
+	if (config_state_set(s->state, errors, unavailable, clock_wall()))
 		writer_enqueue(s->state_writer, s->state_name);
 }
 
@@ -168,7 +169,7 @@ static void port_errors_update(struct speaker *s)
 
 	for (size_t i = 0; i < ARRAY_SIZE(errors); i++)
 		if (*errors[i][1])
-			buf_printf(&text, "%s%s: %s", text.len ? "\n" : "", errors[i][0],
+			buf_printf(&text, "%s%s: %s", text.len ? "; " : "", errors[i][0],
 				   errors[i][1]);
 	if (strcmp(buf_str(&text), buf_str(&s->port_errors)) == 0)
 		return;

@@ -247,6 +247,7 @@ struct bgp_session_status {
 #define BGP_REASON_DUPLICATE_PEER     "DuplicatePeer"    /* An older BGPPeer has this session. */
 #define BGP_REASON_FOREIGN_SESSION    "ForeignSession"   /* Another daemon has this session. */
 #define BGP_REASON_PREFIX_LIMIT       "PrefixLimit"      /* The router received too many routes. */
+#define BGP_REASON_BFD_DOWN           "BFDDown"          /* BFD ended the last session. */
 
 #define BGP_BFD_STATE_UP   "Up"
 #define BGP_BFD_STATE_DOWN "Down"

@@ -14,8 +14,9 @@
 struct config_state;
 
 #define CONFIG_STATE_NODE "metallb.io/node-name" /* key of the label that names the node */
-/* Precedes the errors in status.errorSummary, which has one error per line. */
-#define CONFIG_STATE_ERROR_PREFIX "configuration error: "
+
+/* The value of status.health.faults[].reason. */
+#define FAULT_REASON_NO_LINK_LOCAL "NoLinkLocalAddress"
 
 /* The values of status.health.vipFaults[].reason. */
 #define VIP_REASON_ADDRESS_CONFLICT "AddressConflict"
@@ -35,6 +36,18 @@ extern const struct dataplane_feature_info {
 	const char *name;   /* in status.unavailableFeatures[].feature */
 	const char *effect; /* what it means that the feature is unavailable, as a sentence */
 } dataplane_features[DATAPLANE_FEATURE_COUNT];
+
+/*
+ * Appends an item to `errors`, a JSON array in the form of status.errors. `kind` and `name`
+ * identify the invalid object, and are "" for other errors. `fmt` is a printf format for the
+ * message.
+ */
+void config_state_add_error(json_object *errors, const char *kind, const char *name,
+			    const char *fmt, ...) __attribute__((format(printf, 4, 5)));
+/* Appends one item of status.errors to `out`, as "KIND NAME: MESSAGE" or "MESSAGE". */
+void config_state_format_error(json_object *error, struct buf *out);
+/* Appends each item of `errors`, which may be NULL, to `out`, one per line. */
+void config_state_format_errors(json_object *errors, struct buf *out);
 
 /*
  * Appends an item to `unavailable`, a JSON array in the form of status.unavailableFeatures. Does
@@ -60,12 +73,12 @@ struct config_state_spec {
 struct config_state *config_state_new(const struct config_state_spec *spec);
 struct config_state *config_state_free(struct config_state *s); /* Accepts and returns NULL. */
 /*
- * Sets the error text, or "" if the configuration is valid, and the unavailable features (borrowed;
- * may be NULL). At most 8 KiB of text are written. `wall` is the wall-clock time. Returns true if
+ * Sets the errors and the unavailable features. Both arrays are borrowed, and may be NULL or empty.
+ * About 8 KiB of errors are written at most. `wall` is the wall-clock time. Returns true if
  * either changed, in which case the caller must pass the ConfigurationState's name to
  * writer_enqueue().
  */
-bool config_state_set(struct config_state *s, const char *errors, json_object *unavailable,
+bool config_state_set(struct config_state *s, json_object *errors, json_object *unavailable,
 		      usec_t wall);
 /*
  * Stores a copy of `json`, a merge patch for status.health. To send the patch, pass the

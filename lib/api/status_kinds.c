@@ -124,6 +124,7 @@ static const char *const results[] = {"Valid", "Invalid", "Unknown", NULL};
 
 static const struct field fault_fields[] = {
 	{"type", FT_STRING, FF_SKIP},
+	{"reason", FT_STRING, FF_SKIP},
 	{"message", FT_STRING, FF_SKIP},
 };
 static const struct shape fault_shape = SHAPE(fault_fields, char);
@@ -169,6 +170,12 @@ static const struct field vip_fault_fields[] = {
 };
 static const struct shape vip_fault_shape = SHAPE(vip_fault_fields, char);
 
+static const struct field imbalance_fields[] = {
+	{"vips", FT_INT, FF_SKIP},
+	{"fairShare", FT_INT, FF_SKIP},
+};
+static const struct shape imbalance_shape = SHAPE(imbalance_fields, char);
+
 static const struct field checks_fields[] = {
 	{"result", FT_STRING, FF_SKIP},
 	{"message", FT_STRING, FF_SKIP},
@@ -187,6 +194,7 @@ static const struct field health_fields[] = {
 	{"rpFilter", FT_LIST, FF_SKIP, .shape = &rp_filter_shape},
 	{"addressesInPools", FT_LIST, FF_SKIP, .shape = &pool_address_shape},
 	{"linkDownRoutes", FT_LIST, FF_SKIP, .shape = &link_down_route_shape},
+	{"imbalance", FT_OBJECT, FF_SKIP, .shape = &imbalance_shape},
 	{"vipFaults", FT_LIST, FF_SKIP, .shape = &vip_fault_shape},
 	{"vipFaultsOmitted", FT_INT, FF_SKIP},
 };
@@ -200,10 +208,18 @@ static const struct field unavailable_fields[] = {
 };
 static const struct shape unavailable_shape = SHAPE(unavailable_fields, char);
 
+static const struct field error_fields[] = {
+	{"kind", FT_STRING, FF_SKIP},
+	{"message", FT_STRING, FF_SKIP},
+	{"name", FT_STRING, FF_SKIP},
+};
+static const struct shape error_shape = SHAPE(error_fields, char);
+
 static const struct field state_status_fields[] = {
 	{"conditions", FT_LIST, FF_LISTMAP, STATE(conditions), .list_key = "type",
 	 .shape = &schema_condition},
 	{"errorSummary", FT_STRING, 0, STATE(error_summary)},
+	{"errors", FT_LIST, FF_SKIP, .shape = &error_shape},
 	{"health", FT_OBJECT, .shape = &health_shape},
 	{"result", FT_STRING, 0, STATE(result), .enums = results},
 	{"unavailableFeatures", FT_LIST, FF_SKIP, .shape = &unavailable_shape},

@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "metallb/config_state.h"
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
 
@@ -15,7 +16,7 @@ struct config_loader {
 	struct table
 		last_valid; /* name -> struct ipaddresspool: last valid version of an edited pool */
 	struct config *config;
-	struct buf errors;
+	json_object *errors;
 };
 
 struct config_loader *config_loader_new(enum bgp_backend backend, struct outbox *outbox)
@@ -43,7 +44,7 @@ struct config_loader *config_loader_free(struct config_loader *g)
 		arena_free(((struct ipaddresspool *)e->value)->obj.arena);
 	table_fini(&g->last_valid);
 	config_free(g->config);
-	buf_fini(&g->errors);
+	json_object_put(g->errors);
 	free(g);
 	return NULL;
 }
@@ -53,9 +54,9 @@ const struct config *config_loader_config(const struct config_loader *g)
 	return g->config;
 }
 
-const char *config_loader_errors(const struct config_loader *g)
+json_object *config_loader_errors(const struct config_loader *g)
 {
-	return buf_str(&g->errors);
+	return g->errors;
 }
 
 /* ---- changes ---- */
@@ -151,24 +152,25 @@ static void prune_last_valid(struct config_loader *g, const struct objects *in)
 
 static void store_errors(struct config_loader *g, const struct config_report *report)
 {
-	_cleanup_(buf_fini) struct buf before = g->errors;
+	_cleanup_(json_putp) json_object *before = g->errors;
+	_cleanup_(buf_fini) struct buf text = {0};
 
-	g->errors = (struct buf){0};
+	g->errors = json_new("[]");
 	for (size_t i = 0; i < report->n_findings; i++) {
 		const struct config_finding *f = &report->findings[i];
 
 		if (f->severity != FINDING_ERROR)
 			continue;
-		buf_printf(&g->errors, "%s%s %s: %s%s%s", g->errors.len ? "\n" : "",
-			   f->obj ? api_kind_info(f->obj->kind)->kind : "",
-			   f->obj ? f->obj->meta.name : "configuration", f->field,
-			   f->field[0] ? ": " : "", f->message);
+		config_state_add_error(g->errors, f->obj ? api_kind_info(f->obj->kind)->kind : "",
+				       f->obj ? f->obj->meta.name : "", "%s%s%s", f->field,
+				       f->field[0] ? ": " : "", f->message);
 	}
-	if (g->errors.len && strcmp(buf_str(&before), buf_str(&g->errors)) != 0)
+	config_state_format_errors(g->errors, &text);
+	if (text.len && !json_object_equal(before, g->errors))
 		outbox_log(g->outbox, LOG_ERROR,
 			   "failed to parse the configuration; invalid objects are ignored or keep "
 			   "their last valid version",
-			   "error", buf_str(&g->errors), NULL);
+			   "error", buf_str(&text), NULL);
 }
 
 static struct config *build(struct config_loader *g, struct objects *in, struct arena *a)

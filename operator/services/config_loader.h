@@ -25,7 +25,7 @@ bool config_loader_changed(struct config_loader *g, const struct api_object *bef
 bool config_loader_build(struct config_loader *g, const struct cache *cache, struct config **old);
 /* Returns the current configuration (borrowed), or NULL before the first build. */
 const struct config *config_loader_config(const struct config_loader *g);
-/* Returns the validation errors, one per line, or "". */
-const char *config_loader_errors(const struct config_loader *g);
+/* Returns the last build's errors in the form of status.errors (borrowed), or NULL. */
+struct json_object *config_loader_errors(const struct config_loader *g);
 
 #endif

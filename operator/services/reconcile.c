@@ -246,12 +246,13 @@ static void log_count(struct reconcile *r, const char *text, const char *field, 
 
 static void report_errors(struct reconcile *r, usec_t wall)
 {
-	_cleanup_(buf_fini) struct buf errors = {0};
+	_cleanup_(json_putp) json_object *errors = json_new("[]");
 
-	buf_add_str(&errors, config_loader_errors(r->config_loader));
+	json_for_each (config_loader_errors(r->config_loader), error)
+		json_append(errors, "%p", json_object_get(error));
 	if (r->settings_error)
-		buf_printf(&errors, "%s%s", errors.len ? "\n" : "", r->settings_error);
-	if (config_state_set(r->state, buf_str(&errors), NULL, wall))
+		config_state_add_error(errors, "", "", "%s", r->settings_error);
+	if (config_state_set(r->state, errors, NULL, wall))
 		reconcile_enqueue(&r->ctx, RECONCILE_STATE, "controller");
 }
 
@@ -391,7 +392,7 @@ struct reconcile_metrics reconcile_metrics(const struct reconcile *r)
 	struct reconcile_metrics f = r->metrics;
 
 	f.loaded = config_loader_config(r->config_loader) != NULL;
-	f.has_errors = config_loader_errors(r->config_loader)[0] != '\0';
+	f.has_errors = json_length(config_loader_errors(r->config_loader)) > 0;
 	return f;
 }
 

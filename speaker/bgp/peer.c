@@ -172,7 +172,7 @@ static void session_up(struct bgp_peer *p, struct bgp_conn *c, usec_t now)
 	p->last_transition = now;
 	p->counters.established++;
 	p->last_error[0] = p->down_reason[0] = '\0';
-	p->prefix_limit = false;
+	p->prefix_limit = p->bfd_failed = false;
 	bgp_peer_negotiate(p, c);
 	bgp_rib_start(&p->rib, p->families);
 	bgp_peer_event(p, BGP_EVENT_UP, "established with AS %u, %s to %s", c->peer_open.asn,
@@ -551,6 +551,7 @@ void bgp_peer_bfd(struct bgp_peer *p, bool up, usec_t now)
 	struct bgp_fsm *out = &p->conn[0].fsm;
 
 	if (!up && p->up) {
+		p->bfd_failed = true;
 		bgp_error_set_cease(&e, BGP_CEASE_BFD_DOWN, "BFD session down");
 		if (p->gr_notification)
 			bgp_error_wrap_hard(&e);

@@ -96,6 +96,7 @@ struct bgp_peer {
 	struct bgp_counters counters;
 	char last_error[BGP_TEXT_MAX], last_notification[BGP_TEXT_MAX];
 	char down_reason[BGP_TEXT_MAX]; /* why the last session ended; "" while one is up */
+	bool bfd_failed;                /* BFD ended that session, on either side. */
 	bool prefix_limit;      /* The router ended that session because of its prefix limit. */
 	usec_t report_again_at; /* earliest time to report an unchanged last_error again */
 };

@@ -277,8 +277,10 @@ static void handle_notification(struct bgp_peer *p, struct bgp_conn *c, const ui
 	bgp_error_format(&e, description);
 	snprintf(p->last_notification, sizeof(p->last_notification), "received %.240s",
 		 description);
-	if (c == p->up)
+	if (c == p->up) {
 		p->prefix_limit = bgp_error_is_cease(&e, BGP_CEASE_MAX_PREFIXES);
+		p->bfd_failed = bgp_error_is_cease(&e, BGP_CEASE_BFD_DOWN);
+	}
 	if (e.code == BGP_ERR_OPEN && e.subcode == BGP_OPEN_PEER_AS)
 		snprintf(
 			detail, sizeof(detail),

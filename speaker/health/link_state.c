@@ -53,14 +53,19 @@ static bool subnet_next(const struct health_node *node, size_t *pos, struct subn
 	return false;
 }
 
-void link_state_explain(const struct health_node *node, const char *name, struct buf *out)
+bool link_state_lacks_ndp(const struct health_node *node, const char *name)
 {
 	struct link_state link;
-	bool up = link_state_find(node, name, &link) && link.flags & LINK_UP;
 
+	return link_state_find(node, name, &link) && link.flags & LINK_UP &&
+	       link.flags & LINK_NO_NDP;
+}
+
+void link_state_explain(const struct health_node *node, const char *name, struct buf *out)
+{
 	buf_printf(out, "interface %s %s", name,
-		   up && link.flags & LINK_NO_NDP ? "has no IPv6 link-local address"
-						  : "is down or has no carrier");
+		   link_state_lacks_ndp(node, name) ? "has no IPv6 link-local address"
+						    : "is down or has no carrier");
 }
 
 bool link_state_has_subnet(const struct health_node *node, const char *name)

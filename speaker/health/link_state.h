@@ -56,6 +56,8 @@ const char *link_state_next(const struct health_node *node, size_t *pos, struct 
  * published that interface.
  */
 bool link_state_find(const struct health_node *node, const char *name, struct link_state *out);
+/* Reports whether the node's interface `name` is up, but cannot use NDP. */
+bool link_state_lacks_ndp(const struct health_node *node, const char *name);
 /* Appends why the node's interface `name` has the state VIP_LINK_DOWN. */
 void link_state_explain(const struct health_node *node, const char *name, struct buf *out);
 /* Reports whether the node has published a subnet for its interface `name`. */

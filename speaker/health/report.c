@@ -1,5 +1,6 @@
 #include "speaker/health/report.h"
 
+#include "metallb/config_state.h"
 #include "metallb/json.h"
 #include "metallb/xalloc.h"
 #include "speaker/health/checks.h"
@@ -20,20 +21,28 @@ static const struct fault_info {
 	{~(unsigned)FAULTS_KNOWN, "Unknown", "the node reports a fault from a later version"},
 };
 
+/* Reads the name of the link that the fault concerns. Returns false if there is no such link. */
+static bool fault_link(const struct health_node *node, const struct fault_info *info,
+		       char name[LINK_NAME_MAX])
+{
+	struct link_state link;
+
+	return info->fault == FAULT_LINK &&
+	       wire_take_string(health_record(node, RECORD_STATUS, STATUS_KEY_LINK), name,
+				LINK_NAME_MAX) &&
+	       link_state_find(node, name, &link);
+}
+
 static void fault_explain(const struct health_node *node, const struct fault_info *info,
 			  struct buf *out)
 {
 	char name[LINK_NAME_MAX];
-	struct link_state link;
 	_cleanup_(buf_fini) struct buf checks = {0};
 
-	if (info->fault != FAULT_LINK ||
-	    !wire_take_string(health_record(node, RECORD_STATUS, STATUS_KEY_LINK), name,
-			      sizeof(name)) ||
-	    !link_state_find(node, name, &link))
-		buf_add_str(out, info->message);
-	else
+	if (fault_link(node, info, name))
 		link_state_explain(node, name, out);
+	else
+		buf_add_str(out, info->message);
 	checks_explain(node, info->fault, &checks);
 	if (checks.len > 0)
 		buf_printf(out, " (%s)", buf_str(&checks));
@@ -70,10 +79,13 @@ static void add_state(struct json_object *o, const struct health_node *node)
 		if (!(current_faults(node) & fault_infos[i].fault))
 			continue;
 		_cleanup_(buf_fini) struct buf message = {0};
+		char link[LINK_NAME_MAX];
+		bool lacks_ndp =
+			fault_link(node, &fault_infos[i], link) && link_state_lacks_ndp(node, link);
 
 		fault_explain(node, &fault_infos[i], &message);
-		json_append(faults, "{'type':%s, 'message':%s}", fault_infos[i].type,
-			    buf_str(&message));
+		json_append(faults, "{'type':%s, 'reason'?:%s, 'message':%s}", fault_infos[i].type,
+			    lacks_ndp ? FAULT_REASON_NO_LINK_LOCAL : "", buf_str(&message));
 	}
 }
 

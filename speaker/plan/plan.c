@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "metallb/config_state.h"
 #include "metallb/json.h"
 #include "metallb/keys.h"
 #include "metallb/xalloc.h"
@@ -438,7 +439,8 @@ void plan_tick(struct plan *p, usec_t now)
 	if (health_take_interruption(p->ctx.health))
 		reannounce_all(p);
 	detail_tick(p);
-	balance_tick(&p->balance, &p->ctx, now);
+	if (balance_tick(&p->balance, &p->ctx, now))
+		p->changes |= PLAN_FAULTS;
 	shutdown_step(p);
 	if (sessions_deadline(p->sessions) <= now) {
 		sessions_tick(p->sessions, now);
@@ -727,6 +729,7 @@ struct json_object *plan_health_report(const struct plan *p, bool all_peers)
 	/* In a merge patch, null deletes the previous message. */
 	json_set(o, "{'checks':{'result':%s, 'message':%s}}", checks,
 		 message.len > 0 ? buf_str(&message) : NULL);
+	balance_report(&p->balance, o);
 	vip_faults_report(&p->ctx.vip_faults, VIP_FAULTS_LISTED_MAX, o);
 	return o;
 }
@@ -761,7 +764,7 @@ struct writer_spec plan_status_spec(struct plan *p)
 	return statuses_writer_spec(p->statuses);
 }
 
-const char *plan_errors(const struct plan *p)
+struct json_object *plan_errors(const struct plan *p)
 {
 	return findings_errors(&p->findings);
 }
@@ -837,9 +840,12 @@ static bool stops_rollout(struct plan *p)
 
 	if (!p->config_unusable || !own || !readiness_is_replacing(own, pods, n))
 		return false;
+	_cleanup_(buf_fini) struct buf errors = {0};
+
+	config_state_format_errors(findings_errors(&p->findings), &errors);
 	if (!p->stop_logged)
 		outbox_log(&p->outbox, LOG_ERROR, "staying unready to stop the rollout", "error",
-			   findings_errors(&p->findings), NULL);
+			   buf_str(&errors), NULL);
 	p->stop_logged = true;
 	return true;
 }

@@ -127,8 +127,8 @@ enum plan_change {
 unsigned plan_take_changes(struct plan *p);
 /* Returns the API writer spec for ServiceL2Status and ServiceBGPStatus objects. */
 struct writer_spec plan_status_spec(struct plan *p);
-/* Returns the configuration errors for the ConfigurationState (borrowed), or "". */
-const char *plan_errors(const struct plan *p);
+/* Returns the configuration errors for the ConfigurationState (borrowed), or NULL. */
+struct json_object *plan_errors(const struct plan *p);
 /* Returns the desired BFD sessions in an array of *n elements, which the caller frees. */
 struct bfd_session_config *plan_bfd_sessions(struct plan *p, bfd_route_fn *find_route, void *user,
 					     size_t *n);

@@ -6,8 +6,7 @@
 #include "speaker/plan/decision.h"
 
 #define BALANCE_CHECK_INTERVAL (10 * USEC_PER_SEC)
-#define EVENT_REPEAT_INTERVAL                                                                      \
-	(120 * USEC_PER_SEC) /* `kubectl metallb status` uses only recent Events. */
+#define EVENT_REPEAT_INTERVAL  (120 * USEC_PER_SEC)
 
 struct balance balance_of(const struct table *decisions, const char *node)
 {
@@ -53,23 +52,35 @@ static void event_emit(const struct plan_context *p, const struct balance *b, bo
 		     unbalanced ? "VIPsUnbalanced" : "VIPsBalanced", text);
 }
 
-void balance_tick(struct balance_monitor *w, const struct plan_context *p, usec_t now)
+bool balance_tick(struct balance_monitor *w, const struct plan_context *p, usec_t now)
 {
 	struct balance b;
 	bool unbalanced;
 
 	if (now < w->due)
-		return;
+		return false;
 	w->due = now + BALANCE_CHECK_INTERVAL;
 	b = balance_of(&p->decisions, p->opt->node_name);
 	unbalanced = balance_is_skewed(&b);
 	if (unbalanced !=
 	    w->unbalanced) { /* Wait for a second check, in case the change is transient. */
 		w->unbalanced = unbalanced;
-		return;
+		return false;
 	}
 	if (unbalanced ? now < w->event_at : w->event_at == 0)
-		return;
+		return false;
 	event_emit(p, &b, unbalanced);
 	w->event_at = unbalanced ? now + EVENT_REPEAT_INTERVAL : 0;
+	w->reported = unbalanced ? b : (struct balance){0};
+	return true;
+}
+
+void balance_report(const struct balance_monitor *w, json_object *health)
+{
+	const struct balance *b = &w->reported;
+
+	json_set(health, "{'imbalance':%p}",
+		 b->owned == 0 ? NULL
+			       : json_new("{'vips':%zu, 'fairShare':%zu}", b->owned,
+					  (size_t)(b->fair_share + .5)));
 }

@@ -18,11 +18,17 @@ struct balance balance_of(const struct table *decisions, const char *node);
 
 struct balance_monitor {
 	usec_t due;
-	bool unbalanced; /* the result of the last check */
-	usec_t event_at; /* when to repeat the warning Event; 0 if there is no warning */
+	bool unbalanced;         /* the result of the last check */
+	usec_t event_at;         /* when to repeat the warning Event; 0 if there is no warning */
+	struct balance reported; /* as of the last warning; zeroed if there is none */
 };
 
-/* Emits Events on the speaker pod while the node owns too many VIPs. Call it at w->due. */
-void balance_tick(struct balance_monitor *w, const struct plan_context *p, usec_t now);
+/*
+ * Emits Events on the speaker pod while the node owns too many VIPs. Call it at w->due. Returns
+ * whether balance_report() may have changed.
+ */
+bool balance_tick(struct balance_monitor *w, const struct plan_context *p, usec_t now);
+/* Sets "imbalance" in `health`, to null if the node does not own too many VIPs. */
+void balance_report(const struct balance_monitor *w, json_object *health);
 
 #endif

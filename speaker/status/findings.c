@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "metallb/config_state.h"
 #include "metallb/xalloc.h"
 #include "speaker/plan/sessions.h"
 
@@ -49,30 +50,32 @@ static void finding_report(const struct findings *f, const struct config_finding
 
 bool findings_update(struct findings *f, const struct config_report *report)
 {
-	struct buf all = {0}, errors = {0};
+	_cleanup_(json_putp) json_object *before = f->errors;
+	struct buf all = {0};
 
+	f->errors = json_new("[]");
 	for (size_t i = 0; i < report->n_findings; i++) {
 		const struct config_finding *c = &report->findings[i];
 
 		buf_printf(&all, "%s/%s: %s: %s\n", kind_of(c), name_of(c), c->field, c->message);
 		/* Include unresolved references, because the referring object is not applied. */
 		if (c->severity != FINDING_WARNING)
-			buf_printf(&errors, "%s%s %s: %s: %s", errors.len ? "\n" : "", kind_of(c),
-				   name_of(c), c->field, c->message);
+			config_state_add_error(f->errors, kind_of(c), name_of(c), "%s: %s",
+					       c->field, c->message);
 	}
 	if (text_replace(&f->logged, &all))
 		for (size_t i = 0; i < report->n_findings; i++)
 			finding_report(f, &report->findings[i]);
-	return text_replace(&f->errors, &errors);
+	return !json_object_equal(before, f->errors);
 }
 
-const char *findings_errors(const struct findings *f)
+json_object *findings_errors(const struct findings *f)
 {
-	return f->errors ? f->errors : "";
+	return f->errors;
 }
 
 void findings_fini(struct findings *f)
 {
 	free(f->logged);
-	free(f->errors);
+	json_object_put(f->errors);
 }

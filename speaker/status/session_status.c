@@ -135,6 +135,8 @@ static const char *reason_find(const struct bgp_peer *peer)
 		return BGP_REASON_DUPLICATE_PEER;
 	if (bgp_peer_has_daemon(peer))
 		return BGP_REASON_FOREIGN_SESSION;
+	if (peer->bfd_failed)
+		return BGP_REASON_BFD_DOWN;
 	return peer->prefix_limit ? BGP_REASON_PREFIX_LIMIT : "";
 }
 

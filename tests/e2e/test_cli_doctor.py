@@ -96,7 +96,7 @@ def test_problems_are_reported_and_strict_arp_is_fixed(lab, cluster, proxy_confi
     cluster.api.create(workload("Deployment", "controller", lab.namespace, "quay.io/metallb/controller:v0.14.9"))
     cluster.api.create(workload("DaemonSet", "svclb-web", lab.namespace, "rancher/klipper-lb:v0.4.9"))
     try:
-        lab.wait(lambda: "autoAssign" in str(doctor_findings(cluster)[1]["services"]), 20, "the reason of the pending Service")
+        lab.wait(lambda: doctor_findings(cluster)[1]["services"][0][0] == "bad", 60, "the pending Service")
         status, found = doctor_findings(cluster)
         assert status == 1
         messages = {check: rows[0][1] for check, rows in found.items() if rows[0][0] in ("bad", "warning")}

@@ -587,20 +587,11 @@ cases:
       - "note services: a/s, a/t are not announced: the Service has neither a selector nor a ready endpoint"
 
   # balance
-  - id: unbalanced
+  - id: imbalance-in-an-event
     facts:
-      pods: {items: [{metadata: {name: s1}}, {metadata: {name: s2}}]}
-      events:
-        items:
-          - {reason: VIPsUnbalanced, lastTimestamp: "2025-12-31T23:59:30Z", involvedObject: {name: replaced},
-             message: node n3 has 8 layer 2 addresses; and more}
-          - {reason: VIPsUnbalanced, lastTimestamp: "2025-12-31T23:59:30Z", involvedObject: {name: s1},
-             message: node n1 has 7 layer 2 addresses; and more}
-          - {reason: VIPsUnbalanced, lastTimestamp: "2025-12-31T23:59:30Z", involvedObject: {name: s2},
-             message: node n2 has 9 layer 2 addresses; and more}
-          - {reason: VIPsBalanced, lastTimestamp: "2025-12-31T23:59:40Z", involvedObject: {name: s2},
-             message: node n2 has 3 layer 2 addresses}
-    findings: ["warning layer2-balance: node n1 has 7 layer 2 addresses"]
+      pods: {items: [{metadata: {name: s1}}]}
+      events: {items: [{reason: VIPsUnbalanced, lastTimestamp: "2025-12-31T23:59:30Z", involvedObject: {name: s1}}]}
+    findings: []
 
   # nodes
   - id: node-in-pool
@@ -727,15 +718,14 @@ cases:
             spec: {type: LoadBalancer}
             status: {conditions: [{type: metallb.io/Allocated, status: "False", message: "pool p: 16 of 16 in use"}]}
     findings: ["bad services: a/s has no external IP: pool p: 16 of 16 in use"]
-  - id: pending-by-event
+  - id: pending-with-only-an-event
     facts:
       services: {items: [{metadata: {name: s, namespace: a, uid: u1}, spec: {type: LoadBalancer}}]}
       service-events:
         items:
           - {reason: AllocationFailed, involvedObject: {namespace: a, name: s, uid: u1}, message: no pool}
-          - {reason: Other, involvedObject: {namespace: a, name: s, uid: u1}, message: other}
-          - {involvedObject: {namespace: a, name: s, uid: u2}, message: other}
-    findings: ["bad services: a/s has no external IP: no pool"]
+          - {reason: ChangeReverted, lastTimestamp: "2025-12-31T23:59:30Z", involvedObject: {namespace: a, name: s, uid: u1}}
+    findings: ["bad services: a/s has no external IP: the operator has reported no reason"]
   - id: seven-pending
     facts:
       services:

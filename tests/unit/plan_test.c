@@ -607,7 +607,8 @@ static void test_peers(void **ctx)
 	run(lab, 50 * MS);
 	assert_non_null(bgp_router_find(&lab->router, "good"));
 	assert_null(bgp_router_find(&lab->router, "bad"));
-	assert_non_null(strstr(plan_errors(lab->plan), "spec.holdTime"));
+	assert_non_null(
+		strstr(json_object_to_json_string(plan_errors(lab->plan)), "spec.holdTime"));
 	expect_event(lab, "ConfigurationError " NS "/bad");
 	assert_true(plan_take_changes(lab->plan) & PLAN_PEERS);
 	/* The speaker is not Ready until the session is established or the wait times out. */
@@ -957,7 +958,7 @@ static void test_peer_values_from_the_node(void **ctx)
 		expect_session(lab, cases[i].session);
 		assert_ptr_equal(bgp_router_find(&lab->router, "other"), other);
 	}
-	assert_string_equal(plan_errors(lab->plan), "");
+	assert_int_equal(json_length(plan_errors(lab->plan)), 0);
 	assert_false(
 		strs_contains(plan_label_keys(lab->plan), "my")); /* No watch of other Nodes. */
 	lab_free(lab);

@@ -214,7 +214,7 @@ cases:
       bgpsessions:
         items:
           - metadata: {name: n1-tor-x, namespace: ns}
-            status: {node: n1, peer: tor, state: Down, lastError: the peer sent NOTIFICATION Cease/BFD Down}
+            status: {node: n1, peer: tor, state: Down, reason: BFDDown, lastError: the peer sent NOTIFICATION Cease/BFD Down}
     names: ["Fix: check the path to the router"]
   # BFD still has time to come up on n2.
   - id: bgp-without-bfd
@@ -771,8 +771,9 @@ cases:
         items:
           - *n1-restarting
     names: ["1 Restarting"]
-  - id: rollout-pod-without-a-sandbox
-    exit: 1
+  - id: rollout-pod-with-a-warning-event
+    exit: 0
+    problems: 0
     facts: &no-sandbox
       daemonsets: {items: [{<<: *speakers, status: {desiredNumberScheduled: 2, numberReady: 1}}]}
       pods:
@@ -786,15 +787,19 @@ cases:
         items:
           - &sandbox-event {type: Warning, reason: FailedCreatePodSandBox, involvedObject: {kind: Pod, name: speaker-1},
                             lastTimestamp: "2025-12-31T23:59:44Z", message: container init was OOM-killed}
-          - &mount-event {<<: *sandbox-event, reason: FailedMount, lastTimestamp: "2025-12-31T23:59:43Z", message: no such Secret}
-    names: ["BAD pod speaker-1 on node n1 is not Ready: ContainerCreating: container init was OOM-killed"]
-  - id: rollout-pod-waiting-for-a-volume
-    exit: 0
-    problems: 0
+          - {<<: *sandbox-event, reason: FailedMount, lastTimestamp: "2025-12-31T23:59:43Z", message: no such Secret}
+    names: ["1 Restarting"]
+  - id: rollout-pod-that-stays-without-a-sandbox
+    exit: 1
     facts:
       <<: *no-sandbox
-      events: {items: [*mount-event, {<<: *sandbox-event, involvedObject: {kind: Pod, name: speaker-0}}]}
-    names: ["1 Restarting"]
+      pods:
+        items:
+          - *speaker2
+          - <<: *speaker1
+            metadata: {name: speaker-1, creationTimestamp: "2025-12-31T23:57:00Z"}
+            status: {phase: Pending, containerStatuses: [{state: {waiting: {reason: ContainerCreating}}}]}
+    names: ["BAD pod speaker-1 on node n1 is not Ready: ContainerCreating: container init was OOM-killed"]
   - id: rollout-pod-ready-before-the-report
     exit: 0
     problems: 0
@@ -1001,8 +1006,7 @@ cases:
   - id: owner-has-too-many-vips
     exit: 0
     facts:
-      events:
-        items: [{reason: VIPsUnbalanced, lastTimestamp: "2025-12-31T23:59:30Z", involvedObject: {name: speaker-1}, message: node n1 has 7 layer 2 VIPs}]
+      configurationstates: {items: [{status: {health: {node: n1, state: Up, imbalance: {vips: 7, fairShare: 2}}}}]}
     why: ["warning layer2-balance: node n1 has 7 layer 2 VIPs"]
   - id: dead-link-on-a-bystander
     exit: 0
@@ -1122,8 +1126,8 @@ cases:
     facts:
       configurationstates:
         items:
-          - {metadata: {name: speaker-n1}, status: {result: Invalid, errorSummary: "BGPPeer a: bad\nBGPPeer b: bad"}}
-          - {metadata: {name: speaker-n2}, status: {result: Invalid, errorSummary: "BGPPeer a: bad\nBGPPeer b: bad"}}
+          - {metadata: {name: speaker-n1}, status: {result: Invalid, errors: [{kind: BGPPeer, name: a, message: bad}, {kind: BGPPeer, name: b, message: bad}]}}
+          - {metadata: {name: speaker-n2}, status: {result: Invalid, errors: [{kind: BGPPeer, name: a, message: bad}, {kind: BGPPeer, name: b, message: bad}]}}
     names: ["BAD speaker-n1, speaker-n2 report: BGPPeer a: bad Fix:", "report: BGPPeer b: bad Fix:"]
 
   - id: speaker-has-just-exited
@@ -1322,14 +1326,15 @@ cases:
     exit: 1
     facts:
       configurationstates:
-        items: [{status: {health: {node: n1, state: Degraded, faults: [{type: LinkDown, message: interface eth0 has no IPv6 link-local address}]}}}]
+        items: [{status: {health: {node: n1, state: Degraded, faults: [{type: LinkDown, reason: NoLinkLocalAddress, message: interface eth0 has no IPv6 link-local address}]}}}]
     names: ["Fix: enable IPv6 link-local addressing"]
     why: ["bad node-health: node n1 is Degraded: interface eth0 has no IPv6 link-local address"]
   - id: errors-of-other-objects
     exit: 1
     facts:
       configurationstates:
-        items: [{metadata: {name: controller}, status: {result: Invalid, errorSummary: "configuration error: IPAddressPool q: bad\nBGPPeer b: bad\nIPAddressPool p: bad"}}]
+        items: [{metadata: {name: controller}, status: {result: Invalid, errorSummary: other words,
+                 errors: [{kind: IPAddressPool, name: q, message: bad}, {kind: BGPPeer, name: b, message: bad}, {kind: IPAddressPool, name: p, message: bad}]}}]
     why: ["bad configuration: controller reports: IPAddressPool p: bad"]
   - id: the-owner-reports-errors-of-other-objects
     exit: 1
@@ -1338,7 +1343,7 @@ cases:
         items:
           - metadata: {name: speaker-n1}
             status: {result: Invalid, health: {node: n1, state: Up},
-                     errorSummary: "configuration error: BGPPeer b: bad\nBGPAdvertisement c: bad\ncannot open a socket"}
+                     errors: [{kind: BGPPeer, name: b, message: bad}, {kind: BGPAdvertisement, name: c, message: bad}, {message: cannot open a socket}]}
     why:
       - "warning configuration: speaker-n1 reports: BGPAdvertisement c: bad"
       - "bad configuration: speaker-n1 reports: cannot open a socket"

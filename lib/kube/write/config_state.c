@@ -4,6 +4,7 @@
  */
 #include "metallb/config_state.h"
 
+#include <stdarg.h>
 #include <string.h>
 
 #include "metallb/api.h"
@@ -19,6 +20,7 @@ struct config_state {
 	usec_t since;  /* wall-clock time of the last change to `errors` */
 	char *pod_uid; /* for the owner reference; "" without a pod, NULL if not known yet */
 	char *health;  /* JSON merge patch for status.health, or NULL */
+	json_object *error_list;  /* status.errors; NULL if empty */
 	json_object *unavailable; /* status.unavailableFeatures; NULL if empty */
 	bool created, dirty;
 	bool was_deleted;
@@ -33,6 +35,49 @@ const struct dataplane_feature_info dataplane_features[] = {
 	[DATAPLANE_FEATURE_RETURN_GATEWAY] = {"ReturnGateway",
 					      "replies do not use the return gateway"},
 };
+
+void config_state_add_error(json_object *errors, const char *kind, const char *name,
+			    const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	_cleanup_free_ char *message = xvasprintf(fmt, ap);
+
+	va_end(ap);
+	if (strlen(message) > STATE_ERRORS_MAX)
+		message[STATE_ERRORS_MAX] = '\0';
+	json_append(errors, "{'kind'?:%s, 'name'?:%s, 'message':%s}", kind, name, message);
+}
+
+void config_state_format_error(json_object *error, struct buf *out)
+{
+	if (*kube_json_str(error, "kind"))
+		buf_printf(out, "%s %s: ", kube_json_str(error, "kind"),
+			   kube_json_str(error, "name"));
+	buf_add_str(out, kube_json_str(error, "message"));
+}
+
+void config_state_format_errors(json_object *errors, struct buf *out)
+{
+	json_for_each (errors, error) {
+		buf_add_str(out, out->len > 0 ? "\n" : "");
+		config_state_format_error(error, out);
+	}
+}
+
+/* Returns a new array of the errors that start within STATE_ERRORS_MAX, or NULL if there are none.
+ */
+static json_object *first_errors(json_object *errors)
+{
+	_cleanup_(buf_fini) struct buf text = {0};
+	json_object *list = json_length(errors) > 0 ? json_new("[]") : NULL;
+
+	for (size_t i = 0; i < json_length(errors) && text.len < STATE_ERRORS_MAX; i++)
+		config_state_format_error(
+			json_append(list, "%p", json_object_get(json_item(errors, i))), &text);
+	return list;
+}
 
 void config_state_add_unavailable(json_object *unavailable, enum dataplane_feature feature,
 				  const char *cause)
@@ -76,7 +121,7 @@ static void write_status(struct config_state *s, struct write_request *request)
 {
 	bool valid = !s->errors[0];
 	_cleanup_free_ char *summary =
-		xasprintf(CONFIG_STATE_ERROR_PREFIX "%.*s", (int)STATE_ERRORS_MAX, s->errors);
+		xasprintf("configuration error: %.*s", (int)STATE_ERRORS_MAX, s->errors);
 	struct api_condition condition = {
 		.type = s->spec.condition,
 		.status = valid ? "True" : "False",
@@ -89,11 +134,12 @@ static void write_status(struct config_state *s, struct write_request *request)
 	request->verb = WRITER_MERGE_PATCH;
 	request->ref.subresource = "status";
 	json_write(&request->body,
-		   "{'status':{'result':%s, 'errorSummary':%s, 'unavailableFeatures':%p, "
+		   "{'status':{'result':%s, 'errorSummary':%s, 'errors':%p, "
+		   "'unavailableFeatures':%p, "
 		   "'conditions':[%p], 'health'?:%p}}",
 		   valid ? "Valid" : "Invalid", valid ? NULL : summary,
-		   json_object_get(s->unavailable), api_condition_json(&condition),
-		   s->health ? json_verbatim(s->health) : NULL);
+		   json_object_get(s->error_list), json_object_get(s->unavailable),
+		   api_condition_json(&condition), s->health ? json_verbatim(s->health) : NULL);
 	s->dirty = false;
 }
 
@@ -141,17 +187,19 @@ static void done(void *user, const char *key, enum write_verb verb,
 	}
 }
 
-bool config_state_set(struct config_state *s, const char *errors, json_object *unavailable,
+bool config_state_set(struct config_state *s, json_object *errors, json_object *unavailable,
 		      usec_t wall)
 {
 	_cleanup_(buf_fini) struct buf text = {0};
 
-	buf_add_str(&text, errors);
+	config_state_format_errors(errors, &text);
 	config_state_format_unavailable(unavailable, &text);
 	if (s->errors && strcmp(s->errors, buf_str(&text)) == 0)
 		return false;
 	free(s->errors);
 	s->errors = xstrdup(buf_str(&text));
+	json_object_put(s->error_list);
+	s->error_list = first_errors(errors);
 	json_object_put(s->unavailable);
 	s->unavailable = json_length(unavailable) > 0 ? json_object_get(unavailable) : NULL;
 	s->since = wall;
@@ -200,6 +248,7 @@ struct config_state *config_state_free(struct config_state *s)
 	free(s->errors);
 	free(s->pod_uid);
 	free(s->health);
+	json_object_put(s->error_list);
 	json_object_put(s->unavailable);
 	free(s);
 	return NULL;

@@ -44,9 +44,6 @@ void check_crds(struct checker *d);
 /* Reports the speakers' unavailable features, and the VIPs that lack their return gateway. */
 void check_data_plane_features(struct checker *d);
 
-/* Reports whether a line of a ConfigurationState's errorSummary repeats such a feature. */
-bool check_is_data_plane_error(const char *line);
-
 /* ---- checks/hosts.c ---- */
 
 /* Reports layer 2 VIPs that are configured on an interface of a node other than their owner. */

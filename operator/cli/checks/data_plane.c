@@ -121,11 +121,3 @@ void check_data_plane_features(struct checker *d)
 		json_for_each ((json_object *)e->value, item)
 			report_item(d, e->key, item);
 }
-
-bool check_is_data_plane_error(const char *line)
-{
-	for (enum dataplane_feature f = 0; f < DATAPLANE_FEATURE_COUNT; f++)
-		if (strstr(line, dataplane_features[f].effect))
-			return true;
-	return false;
-}

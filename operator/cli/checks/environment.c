@@ -17,7 +17,6 @@
 #define AHEAD_MAX (5 * USEC_PER_SEC)
 /* Maximum age of a Ready node's Lease, which the kubelet renews every 10 s. */
 #define BEHIND_MAX (60 * USEC_PER_SEC)
-#define EVENT_AGE  (180 * USEC_PER_SEC)
 
 /* ---- kube-proxy ---- */
 
@@ -197,34 +196,21 @@ void check_other_controllers(struct checker *d)
 
 void check_layer2_balance(struct checker *d)
 {
-	_cleanup_(table_fini) struct table latest = {0}; /* pod name -> its latest Event */
-	json_object *events = check_require(d, FACT_EVENTS);
+	if (!check_require(d, FACT_CONFIG_STATES))
+		return;
+	table_for_each (&d->cluster->health.nodes, e) {
+		const struct node_health *n = e->value;
 
-	json_for_each (events, e) {
-		const char *pod = json_str_at(e, "involvedObject", "name");
-
-		if ((json_is(e, "reason", "VIPsUnbalanced") ||
-		     json_is(e, "reason", "VIPsBalanced")) &&
-		    strcmp(kube_json_str(e, "lastTimestamp"),
-			   kube_json_str(table_find(&latest, pod), "lastTimestamp")) >= 0)
-			table_set(&latest, pod, e);
+		if (!n->outdated && kube_json_get(n->report, "imbalance"))
+			check_report_on(
+				d, ABOUT(.node = n->name), WARN,
+				"kubectl metallb rebalance; moving a VIP drops its open "
+				"connections",
+				"node %s has %lld layer 2 VIPs, but its fair share is %lld",
+				n->name, (long long)json_int_at(n->report, "imbalance", "vips"),
+				(long long)json_int_at(n->report, "imbalance", "fairShare"));
 	}
-	/* Speakers repeat the Event while the imbalance lasts. A deleted pod cannot end it. */
-	table_for_each (&latest, e) {
-		json_object *pod = json_find_named(d->f->results[FACT_PODS].value, e->key);
-		usec_t at;
-
-		if (!pod || !json_is(e->value, "reason", "VIPsUnbalanced") ||
-		    !clock_parse_rfc3339(kube_json_str(e->value, "lastTimestamp"), &at) ||
-		    d->f->now - at > EVENT_AGE)
-			continue;
-		check_report_on(
-			d, ABOUT(.node = json_str_at(pod, "spec", "nodeName")), WARN,
-			"kubectl metallb rebalance; moving a VIP drops its open connections", "%s",
-			kube_json_str(e->value, "message"));
-	}
-	if (events)
-		check_pass(d, "no node owns more than twice its share of the VIPs");
+	check_pass(d, "no node owns more than twice its share of the VIPs");
 }
 
 /* ---- nodes ---- */

@@ -140,8 +140,10 @@ static void check_workload(struct checker *d, json_object *o, enum workload_kind
 					       d->f->ns, kube_meta_str(o, "name"));
 	_cleanup_(buf_fini) struct buf fix = {0};
 	const char *failure = workload_create_failure(d->f, o, &fix);
+	bool lacks_pods = have < want && report_pods(d, o, kind) + replacing < want - have;
 
-	if (failure && (have < want || (want == 0 && is_daemonset)))
+	/* The Event only explains a failure that the status shows. */
+	if (failure && (lacks_pods || (want == 0 && is_daemonset)))
 		check_report(d, BAD, buf_str(&fix), "%s pods cannot be created: %s", component,
 			     failure);
 	else if (want == 0 && is_daemonset)
@@ -152,9 +154,8 @@ static void check_workload(struct checker *d, json_object *o, enum workload_kind
 	else if (want == 0)
 		check_report(d, BAD, scale, "the %s has spec.replicas: 0", component);
 	else if (have < want)
-		check_report(d, report_pods(d, o, kind) + replacing < want - have ? BAD : NOTE,
-			     NULL, "%lld of %lld %s pods are Ready", (long long)have,
-			     (long long)want, component);
+		check_report(d, lacks_pods ? BAD : NOTE, NULL, "%lld of %lld %s pods are Ready",
+			     (long long)have, (long long)want, component);
 	else
 		check_report(d, OK, NULL, "%s: %lld of %lld pods are Ready", component,
 			     (long long)have, (long long)want);

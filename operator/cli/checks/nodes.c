@@ -4,13 +4,14 @@
  */
 #include <string.h>
 
+#include "metallb/config_state.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/checks/checks_impl.h"
 #include "operator/install/render.h"
 
 /* ---- node states ---- */
 
-static const char *node_fix(const struct node_health *n, const char *cause)
+static const char *node_fix(const struct node_health *n)
 {
 	static const struct {
 		const char *type, *fix;
@@ -30,7 +31,7 @@ static const char *node_fix(const struct node_health *n, const char *cause)
 		return "check the network between the nodes, and that they use the same gossip key";
 	if (node_health_is(n, "Down"))
 		return "check the node's power and network links";
-	if (strstr(cause, "has no IPv6 link-local address"))
+	if (json_find(kube_json_get(n->observed, "faults"), "reason", FAULT_REASON_NO_LINK_LOCAL))
 		return "enable IPv6 link-local addressing on the interface (netplan: link-local: "
 		       "[ipv6])";
 	if (!node_health_is(n, "Restarting") && !node_health_is(n, "Stopped"))
@@ -53,9 +54,9 @@ static void report_node(struct checker *d, const struct node_health *n)
 			    "; its pods remain endpoints until Kubernetes marks it NotReady");
 	else if (node_health_is(n, "Restarting") && !n->partitioned && !n->replacing)
 		buf_add_str(&cause, "; its speaker pod is not being replaced");
-	struct finding *finding = check_report_on(
-		d, ABOUT(.node = n->name), BAD, node_fix(n, buf_str(&cause)), "node %s is %s: %s",
-		n->name, kube_json_str(n->observed, "state"), buf_str(&cause));
+	struct finding *finding =
+		check_report_on(d, ABOUT(.node = n->name), BAD, node_fix(n), "node %s is %s: %s",
+				n->name, kube_json_str(n->observed, "state"), buf_str(&cause));
 
 	finding->since = kube_json_str(n->observed, "lastTransitionTime");
 }

@@ -1,18 +1,15 @@
 /*
  * Checks Services, BGP sessions and the configuration. No I/O.
  */
-#include <stdio.h>
 #include <string.h>
 
 #include "metallb/config_state.h"
-#include "metallb/writer.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/checks/checks_impl.h"
 #include "operator/cli/validate/notes.h"
 #include "operator/ipam/request.h"
 #include "operator/services/balancers.h"
 
-#define REVERTED_AGE (360 * USEC_PER_SEC) /* The Event is repeated every five minutes. */
 /* Some routers start BFD only after BGP, and the BGPSession is written with a delay. */
 #define BFD_START_TIME (15 * USEC_PER_SEC)
 
@@ -28,29 +25,6 @@
 #define SERVICE(key, is_outage) ABOUT(.service = (key), .label = (key), .outage = (is_outage))
 
 /* ---- pending Services ---- */
-
-/*
- * Returns why the Service has no IP: its Allocated condition, or else the message of an
- * AllocationFailed Event. Before Kubernetes 1.24, only the Event is available.
- */
-static struct api_condition pending_condition(const struct cluster_service *service)
-{
-	const struct service *svc = service->svc;
-	struct api_condition c = {.reason = "", .message = ""};
-
-	for (size_t i = 0; i < svc->n_conditions; i++)
-		if (strcmp(svc->conditions[i].type, SERVICE_CONDITION_ALLOCATED) == 0)
-			return svc->conditions[i];
-	json_for_each (service->events, e) {
-		if (*svc->obj.meta.uid && json_is(e, "reason", "AllocationFailed") &&
-		    strcmp(json_str_at(e, "involvedObject", "uid"), svc->obj.meta.uid) == 0)
-			c.message = kube_json_str(e, "message");
-	}
-	if (*c.message && (*svc->load_balancer_ip || *request_annotation(svc, ANNOTATION_IPS) ||
-			   *request_annotation(svc, ANNOTATION_POOL)))
-		c.reason = "AllocationFailed"; /* The Service's own request may be the cause. */
-	return c;
-}
 
 /* Returns the fix for a cluster without pools. Old tutorials create a ConfigMap instead. */
 static const char *no_pool_fix(const struct facts *f)
@@ -99,8 +73,10 @@ static bool is_request_error(const char *reason)
 
 static void check_pending(struct checker *d, const struct cluster_service *service)
 {
-	struct api_condition c = pending_condition(service);
-	_cleanup_free_ char *fix = xasprintf("kubectl -n %s get pods,lease", d->f->ns);
+	struct api_condition c = cluster_allocated_condition(service->svc);
+	_cleanup_free_ char *fix = xasprintf("kubectl -n %s get pods,lease; if the operator is "
+					     "running, see the Service's Events",
+					     d->f->ns);
 
 	if (*c.message)
 		check_report_on(
@@ -255,8 +231,6 @@ static void check_external_ips(struct checker *d)
 static void check_service(struct checker *d, const struct cluster_service *service)
 {
 	const struct service *svc = service->svc;
-	json_object *reverted =
-		cluster_latest_event(service, WRITER_REVERTED, d->f->now - REVERTED_AGE);
 
 	if (service->state == SERVICE_STATE_PENDING)
 		check_pending(d, service);
@@ -265,11 +239,6 @@ static void check_service(struct checker *d, const struct cluster_service *servi
 	else if (svc->selector.n > 0 && cluster_has_endpoint(service, NULL))
 		for (size_t i = 0; i < svc->n_ports; i++)
 			check_port(d, service, &svc->ports[i]);
-	if (reverted)
-		check_report_on(d, SERVICE(service->key, false), WARN,
-				"make that client ignore the status and the "
-				"annotation " ANNOTATION_FROM_POOL,
-				"{} has a write conflict: %s", kube_json_str(reverted, "message"));
 	for (size_t i = 0; i < svc->obj.meta.annotations.n; i++) {
 		_cleanup_free_ char *typo =
 			notes_check_annotation(svc->obj.meta.annotations.items[i].key);
@@ -329,7 +298,7 @@ static const char *session_fix(const struct checker *d, const struct bgp_session
 			d->cluster->arena,
 			"delete BGPPeer %s or %s, or give them nodeSelectors that do not overlap",
 			o->duplicate_of, o->peer);
-	if (strstr(o->last_error, "BFD"))
+	if (strcmp(o->reason, BGP_REASON_BFD_DOWN) == 0)
 		return "check the path to the router, and that UDP ports 3784 and 4784 pass in "
 		       "both directions";
 	return "compare the BGPPeer with the router's configuration and log";
@@ -387,20 +356,36 @@ static struct about about_object(const char *kind, const char *name, const char 
 	return api_kind_find("metallb.io/v1beta1", kind, &other) ? ABOUT(0) : ABOUT(.node = node);
 }
 
-/* Reports one line of a ConfigurationState's errors, typically "KIND NAME: FIELD: MESSAGE". */
-static void report_config_error(struct checker *d, json_object *state, const char *line)
+static void report_config_error(struct checker *d, json_object *state, json_object *error)
 {
-	char kind[32] = "", name[254] = "";
 	const char *node = kube_json_str(json_at(state, "status", "health"), "node");
-	struct about about = about_object(
-		sscanf(line, "%31s %253[^:]", kind, name) == 2 ? kind : "", name, node);
+	struct about about =
+		about_object(kube_json_str(error, "kind"), kube_json_str(error, "name"), node);
+	_cleanup_(buf_fini) struct buf text = {0};
 
-	if (check_is_data_plane_error(line))
-		return;
+	config_state_format_error(error, &text);
 	about.label = kube_meta_str(state, "name");
 	check_report_on(d, about, BAD,
 			"correct the resource, or provide the prerequisite, that the error names",
-			"{} reports: %s", line);
+			"{} reports: %s", buf_str(&text));
+}
+
+/* Reports a ConfigurationState's errors, except for those of check_data_plane_features(). */
+static void report_config_errors(struct checker *d, json_object *state)
+{
+	json_object *status = kube_json_get(state, "status");
+
+	if (!json_is(status, "result", "Invalid"))
+		return;
+	json_for_each (kube_json_get(status, "errors"), error)
+		report_config_error(d, state, error);
+	if (kube_json_get(status, "errors") || kube_json_get(status, "unavailableFeatures"))
+		return;
+	/* MetalLB writes only the summary. */
+	_cleanup_(json_putp) json_object *error =
+		json_new("{'message':%s}", kube_json_str(status, "errorSummary"));
+
+	report_config_error(d, state, error);
 }
 
 void check_config(struct checker *d)
@@ -408,19 +393,8 @@ void check_config(struct checker *d)
 	json_object *states = check_require(d, FACT_CONFIG_STATES);
 	const struct config_report *report = d->cluster->report;
 
-	json_for_each (states, o) {
-		if (strcmp(json_str_at(o, "status", "result"), "Invalid") != 0)
-			continue;
-		_cleanup_free_ char *errors = xstrdup(json_str_at(o, "status", "errorSummary"));
-		char *rest = errors;
-
-		if (strncmp(rest, CONFIG_STATE_ERROR_PREFIX, strlen(CONFIG_STATE_ERROR_PREFIX)) ==
-		    0)
-			rest += strlen(CONFIG_STATE_ERROR_PREFIX);
-		do
-			report_config_error(d, o, strsep(&rest, "\n"));
-		while (rest && *rest);
-	}
+	json_for_each (states, o)
+		report_config_errors(d, o);
 	if (states)
 		check_pass(d, "no configuration errors are reported");
 	check_helm_revisions(d);

@@ -131,6 +131,14 @@ struct cluster_service *cluster_find_service(const struct cluster *s, const char
 	return table_find(&s->by_key, key);
 }
 
+struct api_condition cluster_allocated_condition(const struct service *svc)
+{
+	for (size_t i = 0; i < svc->n_conditions; i++)
+		if (strcmp(svc->conditions[i].type, SERVICE_CONDITION_ALLOCATED) == 0)
+			return svc->conditions[i];
+	return (struct api_condition){.reason = "", .message = ""};
+}
+
 static void add_slices(struct cluster *s)
 {
 	size_t n;

@@ -103,6 +103,9 @@ struct cluster *cluster_free(struct cluster *s);
 struct cluster_service *cluster_find_service(const struct cluster *s, const char *ns,
 					     const char *name);
 
+/* Returns the Service's Allocated condition, or one with an empty reason and message. */
+struct api_condition cluster_allocated_condition(const struct service *svc);
+
 /* ---- helpers shared by the files in model/ ---- */
 
 /* Returns an array of the *n valid objects of a kind, owned by `s`. */

@@ -173,9 +173,6 @@ static bool starts_normally(const struct facts *f, json_object *pod)
 	if (unscheduled &&
 	    f->now - parse_time(kube_json_str(unscheduled, "lastTransitionTime")) >= REPORT_LAG)
 		return false;
-	/* FailedMount also occurs in a normal start, until the kubelet has cached the Secrets. */
-	if (json_is(pod_creation_warning(f, pod), "reason", "FailedCreatePodSandBox"))
-		return false;
 	json_for_each (json_at(pod, "status", "containerStatuses"), container) {
 		const char *waiting =
 			json_str_at(kube_json_get(container, "state"), "waiting", "reason");

@@ -34,7 +34,7 @@ static json_object *events_of(const struct cluster_service *service)
  * Removes the predicted IPs and announcements of a Service that is still pending, so that they are
  * not mistaken for a real allocation.
  */
-static void mark_pending(json_object *planned)
+static void mark_pending(json_object *planned, const struct service *svc)
 {
 	static const char *const predicted[] = {"addresses", "layer2", "bgp", "unannounced",
 						"returnPaths"};
@@ -43,8 +43,13 @@ static void mark_pending(json_object *planned)
 						"is available; run kubectl metallb status",
 						ips);
 
-	if (!*ips)
-		return; /* the prediction already explains why there is no IP */
+	if (!*ips) {
+		/* The prediction explains why there is no IP, and so may the operator's condition.
+		 */
+		json_set(planned, "{'reasonIsReported':%p}",
+			 json_boolean(*cluster_allocated_condition(svc).message));
+		return;
+	}
 	json_set(planned, "{'reason':%s}", reason);
 	json_object_object_del(planned, "pool");
 	for (size_t i = 0; i < ARRAY_SIZE(predicted); i++)
@@ -62,7 +67,7 @@ json_object *explain_service(struct cluster *s, const char *key)
 	json_object *out = json_object_get(json_item(kube_json_get(plan, "services"), 0));
 
 	if (service->state == SERVICE_STATE_PENDING)
-		mark_pending(out);
+		mark_pending(out, service->svc);
 	cluster_confirm_owners(s, service, out);
 	cluster_confirm_routes(s, service, out);
 	json_set(out, "{'findings':%p, 'reported':%p, 'events':%p}", findings, reported,

@@ -98,8 +98,7 @@ static void print_explanation(const struct facts *f, json_object *svc, const cha
 	print_findings("", findings, "bad warning waiting unknown ok", "\n");
 	terminal_printf(stdout, "    address: %s%s%s\n", *addresses ? addresses : "none",
 			*pool ? " from pool " : "", pool);
-	/* The prediction adds nothing if the operator has given the same reason. */
-	if (!strstr(kube_json_str(json_find(findings, "check", "services"), "message"), reason))
+	if (*reason && !json_flag(svc, "reasonIsReported"))
 		terminal_printf(stdout, "    pending: %s\n", reason);
 	if (*addresses)
 		print_announcements(f, svc, !json_is(state, "state", "announced"));
