@@ -1,75 +1,14 @@
-"""A real Prometheus scrapes the pods that config/monitoring selects and evaluates its alerting rules."""
+"""The shipped alerts stay quiet in a healthy cluster. test_cli_probe.py has the alert for each fault."""
 
-import base64
-import json
-import urllib.parse
+import time
 
 import pytest
-import yaml
 
-from tests.cluster import procs
-from tests.cluster.images import PROJECT
 from tests.e2e.lab import SYSTEM, metrics_pods
-from tests.e2e.test_bgp_speaker import peer, router, wait_sessions  # noqa: F401
+from tests.e2e.prometheus import query  # noqa: F401
+from tests.e2e.test_bgp_speaker import POOL4, peer, router, set_backend, wait_sessions  # noqa: F401
 
-MONITORING = PROJECT / "config/monitoring"
-
-
-def scrape_config(cluster, monitor):
-    """Translates a PodMonitor into a scrape job for the pods that exist now."""
-    spec = monitor["spec"]
-    (endpoint,) = spec["podMetricsEndpoints"]
-    terms = [f"{key}={value}" for key, value in spec["selector"]["matchLabels"].items()]
-    for term in spec["selector"].get("matchExpressions", []):
-        terms.append(f"{term['key']} {term['operator'].lower()} ({','.join(term['values'])})")
-    targets = []
-    (namespace,) = spec.get("namespaceSelector", {"matchNames": [SYSTEM]})["matchNames"]
-    for pod in cluster.api.list("Pod", namespace, labelSelector=",".join(terms)):
-        (port,) = [p["containerPort"] for p in pod["spec"]["containers"][0]["ports"] if p["name"] == endpoint["port"]]
-        targets.append({"targets": [f"{pod['status']['podIP']}:{port}"], "labels": {"pod": pod["metadata"]["name"]}})
-    job = {"job_name": monitor["metadata"]["labels"]["component"], "scheme": endpoint["scheme"], "metrics_path": endpoint["path"],
-           "static_configs": targets}
-    if not (secret := endpoint.get("bearerTokenSecret")):
-        return job
-    data = cluster.wait_for(lambda: cluster.get("Secret", secret["name"], SYSTEM).get("data"), 30, "the metrics token")
-    return {
-        **job,
-        "tls_config": {"insecure_skip_verify": endpoint["tlsConfig"]["insecureSkipVerify"]},
-        "authorization": {"credentials": base64.b64decode(data[secret["key"]]).decode()},
-    }
-
-
-@pytest.fixture
-def query(cluster, tmp_path):
-    """Starts Prometheus. Yields a function that returns the label sets of an instant query's result."""
-    cluster.kubectl("apply", "-f", MONITORING / "reader.yaml")
-    rules = yaml.safe_load((MONITORING / "prometheus_rule.yaml").read_text())["spec"]
-    monitors = yaml.safe_load_all((MONITORING / "pod_monitor.yaml").read_text())
-    config = {
-        "global": {"scrape_interval": "1s", "evaluation_interval": "1s"},
-        "rule_files": ["rules.yaml"],
-        "scrape_configs": [scrape_config(cluster, monitor) for monitor in monitors],
-    }
-    (tmp_path / "rules.yaml").write_text(yaml.safe_dump(rules))
-    (tmp_path / "config.yaml").write_text(yaml.safe_dump(config))
-    argv = ["prometheus", "--config.file=config.yaml", "--storage.tsdb.path=data", "--web.listen-address=127.0.0.1:9090"]
-    server = procs.Process("prometheus", argv, ns=cluster.control, log=tmp_path / "log", cwd=tmp_path).start()
-
-    def get(path, check=True):
-        server.check()
-        return cluster.control.run(["curl", "-sf", "-m", "10", f"http://127.0.0.1:9090/{path}"], check=check).stdout
-
-    def run(expression):
-        reply = json.loads(get("api/v1/query?" + urllib.parse.urlencode({"query": expression})))
-        return [sample["metric"] for sample in reply["data"]["result"]]
-
-    try:
-        cluster.wait_for(lambda: get("-/ready", check=False), 60, "Prometheus ready")
-        yield run
-    finally:
-        server.kill()
-        # Kubernetes deletes the token together with its ServiceAccount.
-        cluster.kubectl("delete", "--ignore-not-found", "-f", MONITORING / "reader.yaml")
+GRACE_S = 15  # before a Warning about a Service without an IP or an announcement
 
 
 def test_alerts_only_on_faults(lab, router, query):  # noqa: F811
@@ -98,3 +37,54 @@ def test_alerts_only_on_faults(lab, router, query):  # noqa: F811
 
     frr.kill()
     lab.wait(lambda: alerts() == {"MetalLBBGPSessionDown"}, 60, "an alert for the BGP sessions")
+
+
+@pytest.mark.full
+def test_normal_operations_report_nothing(lab, router, query):  # noqa: F811
+    cluster, frr = lab.cluster, router()
+
+    def rolled_out():
+        cluster.kubectl("-n", lab.namespace, "rollout", "status", "deployment/web", "--timeout=50s")
+
+    def versions():
+        kinds = [(kind, SYSTEM) for kind in ("ConfigurationState", "ServiceL2Status", "ServiceBGPStatus", "BGPSession")]
+        found = [item for kind in (*kinds, ("Service", lab.namespace)) for item in lab.api.list(*kind)]
+        return {item["metadata"]["uid"]: item["metadata"]["resourceVersion"] for item in found + events()}
+
+    def events():
+        return [event for event in lab.api.list("Event", lab.namespace) if event["source"].get("component", "").startswith("metallb-")]
+
+    peer(lab, frr.machine.ip4, connectTime="1s")
+    lab.pool()
+    lab.pool("routed", [POOL4])
+    lab.l2(ipAddressPools=["pool"])
+    lab.custom("BGPAdvertisement", "routed", {"ipAddressPools": ["routed"]})
+    for pool in "pool", "routed":
+        for policy in "Cluster", "Local":
+            lab.service(f"{pool}-{policy.lower()}", {"metallb.io/address-pool": pool}, selector={"app": "web"}, externalTrafficPolicy=policy)
+    lab.backend("web", replicas=1)
+    lab.wait(lambda: len(query("metallb_speaker_announceable_vip")) == 4, 60, "one series for each VIP")
+
+    cluster.kubectl("-n", lab.namespace, "rollout", "restart", "deployment/web")
+    rolled_out()
+    node = next(pod["spec"]["nodeName"] for pod in cluster.pods(lab.namespace, app="web") if "deletionTimestamp" not in pod["metadata"])
+    try:
+        cluster.kubectl("drain", node, "--pod-selector=app=web")
+        rolled_out()
+    finally:
+        cluster.kubectl("uncordon", node)
+    try:
+        set_backend(cluster, "frr")  # Replaces all speakers.
+    finally:
+        set_backend(cluster, "")
+    wait_sessions(lab, frr)
+    time.sleep(GRACE_S + 2)
+    before = versions()
+    time.sleep(GRACE_S + 2)
+    assert versions() == before, "an idle cluster writes nothing"
+    cluster.kubectl("-n", lab.namespace, "scale", "deployment/web", "--replicas=0")
+    lab.wait(lambda: not query("metallb_speaker_announced"), 60, "the withdrawal")
+    time.sleep(GRACE_S + 2)
+
+    assert [event["message"] for event in events() if event["type"] == "Warning"] == []
+    assert query("ALERTS") == [] and query('max_over_time(ALERTS{alertstate="firing"}[1h])') == []

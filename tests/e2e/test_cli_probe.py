@@ -1,5 +1,6 @@
 """Breaks a working Service in each way that troubleshooting.md lists, and in others. `kubectl metallb why --probe`, run on a
-client outside the cluster, must name the cause or the part of the path in its first lines.
+client outside the cluster, must name the cause or the part of the path in its first lines, whatever the Events say. If metallb-c
+itself does not assign or announce the VIP, an alert must notice that, and `kubectl describe` must name the cause.
 """
 
 import contextlib
@@ -14,6 +15,7 @@ from tests.cluster.api import path_of
 from tests.e2e import test_cli_outages as outages
 from tests.e2e.dataplane import set_data_plane
 from tests.e2e.lab import SYSTEM, set_network, wait_installed
+from tests.e2e.prometheus import lasting_alerts, query  # noqa: F401
 from tests.e2e.test_bfd_speaker import PROFILE, router  # noqa: F401
 from tests.e2e.test_bgp_frrk8s import CRD, crd_apply, set_external, set_internal
 from tests.e2e.test_bgp_speaker import POOL4, peer, set_backend
@@ -25,7 +27,10 @@ FIRST_LINES = 12
 TIMEOUT = 45
 NETWORK = "which leaves the network before the node"
 NODE = "the fault is on the node or in its pods"
+FORGED = ("AllocationFailed", "ChangeReverted", "NotAnnounced", "announceFailed", "AddressConflict", "AnnouncementSuppressed")
 LOCAL = {"externalTrafficPolicy": "Local"}
+PENDING, UNANNOUNCED = "MetalLBServicePending", "MetalLBServiceNotAnnounced"
+NO_SESSION = "no established BGP session"
 DUAL = {"ipFamilyPolicy": "RequireDualStack"}
 
 
@@ -97,17 +102,19 @@ class Fault:
     bgp: bool
     outage: bool  # the client gets no reply
     status: int
+    alert: typing.Optional[str]
+    describe: typing.Optional[str]  # part of a Warning's message
     spec: dict
 
 
 FAULTS = {}
 
 
-def fault(*texts, bgp=False, outage=True, status=1, **spec):
+def fault(*texts, bgp=False, outage=True, status=1, alert=None, describe=None, **spec):
     """Registers a fault, with the texts that the first lines must contain and the fields of the working Service."""
 
     def register(inject):
-        FAULTS[inject.__name__] = Fault(inject, texts, bgp, outage, status, spec)
+        FAULTS[inject.__name__] = Fault(inject, texts, bgp, outage, status, alert, describe, spec)
         return inject
 
     return register
@@ -116,7 +123,7 @@ def fault(*texts, bgp=False, outage=True, status=1, **spec):
 # ---- the Service stays pending ----
 
 
-@fault("has no external IP", "1 of 1", "Fix: add addresses to the pool")
+@fault("has no external IP", "1 of 1", "Fix: add addresses to the pool", alert=PENDING, describe="1 of 1")
 def pool_exhausted(s):
     def take_the_ip():
         s.patch("IPAddressPool", "pool", addresses=[f"{s.vip}/32"])
@@ -126,7 +133,7 @@ def pool_exhausted(s):
     s.recreate(take_the_ip)
 
 
-@fault("in spec.externalIPs of", "Fix: remove the IPs from spec.externalIPs")
+@fault("in spec.externalIPs of", "Fix: remove the IPs from spec.externalIPs", alert=PENDING, describe="in spec.externalIPs of")
 def pool_blocked_by_external_ips(s):
     def block():
         s.patch("IPAddressPool", "pool", addresses=[f"{s.vip}/32"])
@@ -135,25 +142,30 @@ def pool_blocked_by_external_ips(s):
     s.recreate(block)
 
 
-@fault("has no external IP", "namespace not selected")
+@fault("has no external IP", "namespace not selected", alert=PENDING, describe="namespace not selected")
 def pool_for_another_namespace(s):
     s.recreate(lambda: s.patch("IPAddressPool", "pool", serviceAllocation={"namespaces": ["other"]}))
 
 
-@fault("has no external IP", "labels not selected")
+@fault("has no external IP", "labels not selected", alert=PENDING, describe="labels not selected")
 def pool_for_other_labels(s):
     selectors = [{"matchLabels": {"tier": "public"}}]
     s.recreate(lambda: s.patch("IPAddressPool", "pool", serviceAllocation={"serviceSelectors": selectors}))
 
 
-@fault("has no external IP", "autoAssign is false")
+@fault("has no external IP", "autoAssign is false", alert=PENDING, describe="autoAssign is false")
 def no_auto_assign(s):
     s.recreate(lambda: s.patch("IPAddressPool", "pool", autoAssign=False))
 
 
-@fault("has no external IP", "Fix: create an IPAddressPool")
+@fault("has no external IP", "Fix: create an IPAddressPool", alert=PENDING, describe="no valid IPAddressPool")
 def no_pool(s):
     s.recreate(lambda: s.delete("IPAddressPool", "pool"))
+
+
+@fault("has no external IP", "Fix: create an IPAddressPool", alert=PENDING, describe="no valid IPAddressPool")
+def pool_deleted(s):
+    s.delete("IPAddressPool", "pool")
 
 
 @fault("is ignored", "Fix: recreate the Service without spec.loadBalancerClass")
@@ -166,7 +178,7 @@ def class_of_a_gateway(s):
     s.recreate(loadBalancerClass="gateway.nginx.org/nginx-gateway-controller")
 
 
-@fault("has no external IP", "the operator has spec.replicas: 0")
+@fault("has no external IP", "the operator has spec.replicas: 0", alert="MetalLBNoLeader")
 def no_operator(s):
     def stop():
         s.during(outages.operator_down(s.lab))
@@ -184,12 +196,12 @@ def wanted_ip_in_external_ips(s):
 # ---- no node announces the VIP ----
 
 
-@fault("no L2Advertisement or BGPAdvertisement selects pool pool")
+@fault("no L2Advertisement or BGPAdvertisement selects pool pool", alert=UNANNOUNCED, describe="selects pool pool")
 def no_advertisement(s):
     s.delete("L2Advertisement", "l2")
 
 
-@fault("selects pool pool6", **DUAL)
+@fault("selects pool pool6", alert=UNANNOUNCED, describe="selects pool pool6", **DUAL)
 def no_advertisement_for_the_ipv6_pool(s):
     ipv4, ipv6 = s.lab.api.get("IPAddressPool", "pool", SYSTEM)["spec"]["addresses"]
 
@@ -203,7 +215,7 @@ def no_advertisement_for_the_ipv6_pool(s):
     s.lab.wait_single_owner(s.vips[0])
 
 
-@fault("no advertisement selects both the Service and a node")
+@fault("no advertisement selects both the Service and a node", alert=UNANNOUNCED, describe="no advertisement selects both")
 def no_eligible_node(s):
     s.patch("L2Advertisement", "l2", nodeSelectors=[{"matchLabels": {"rack": "9"}}])
 
@@ -213,38 +225,41 @@ def no_endpoint(s):
     s.patch("Service", "web", selector={"app": "wep"})
 
 
-@fault("its nodes have the label", "ignoreExcludeLB")
+@fault("its nodes have the label", "ignoreExcludeLB", alert=UNANNOUNCED, describe="its nodes have the label")
 def all_nodes_excluded(s):
     for node in s.nodes:
         s.lab.api.patch("Node", node.name, {"metadata": {"labels": {outages.EXCLUDE: ""}}})
         s.undo.callback(s.lab.api.patch, "Node", node.name, {"metadata": {"labels": {outages.EXCLUDE: None}}})
 
 
-@fault("its nodes have the NetworkUnavailable condition")
+@fault("its nodes have the NetworkUnavailable condition", alert=UNANNOUNCED, describe="NetworkUnavailable")
 def network_unavailable(s):
     for node in s.nodes:
         set_network(s.lab.cluster, node, False)
         s.undo.callback(set_network, s.lab.cluster, node, True)
 
 
-@fault("BAD node node", "is Down", "Fix: check the node's power", **LOCAL)
+@fault("BAD node node", "is Down", "Fix: check the node's power",
+       alert="MetalLBNodeUnhealthy", describe="its nodes are unreachable", **LOCAL)
 def only_pod_on_a_dead_node(s):
     s.owner.partition()
     s.undo.callback(s.owner.heal)
 
 
-@fault("has no usable interface named eth9", "Fix: correct spec.interfaces")
+@fault("has no usable interface named eth9", "Fix: correct spec.interfaces",
+       alert=UNANNOUNCED, describe="has no usable interface named eth9")
 def no_such_interface(s):
     s.patch("L2Advertisement", "l2", interfaces=["eth9"])
 
 
-@fault("externalTrafficPolicy is Local, and no eligible node has a ready pod", **LOCAL)
+@fault("externalTrafficPolicy is Local, and no eligible node has a ready pod",
+       alert=UNANNOUNCED, describe="externalTrafficPolicy is Local", **LOCAL)
 def no_pod_on_an_eligible_node(s):
     others = {"key": "kubernetes.io/hostname", "operator": "NotIn", "values": [s.owner.name]}
     s.patch("L2Advertisement", "l2", nodeSelectors=[{"matchExpressions": [others]}])
 
 
-@fault("address in use", "Fix: remove the IP from the conflicting host")
+@fault("address in use", "Fix: remove the IP from the conflicting host", alert=UNANNOUNCED, describe="conflictPolicy: Yield")
 def announcement_suppressed(s):
     def occupy():
         s.patch("L2Advertisement", "l2", conflictPolicy="Yield")
@@ -253,14 +268,14 @@ def announcement_suppressed(s):
     s.recreate(occupy)
 
 
-@fault("no speaker is Ready")
+@fault("no speaker is Ready", alert="MetalLBSpeakersDown")
 def no_speaker(s):
     s.undo.callback(wait_installed, s.lab.cluster)
     s.undo.callback(s.patch, "MetalLB", "metallb", nodeSelector=None)
     s.patch("MetalLB", "metallb", nodeSelector={"no-such": "node"})
 
 
-@fault("no speaker is Ready", "Fix: check the image name and the pull secret")
+@fault("no speaker is Ready", "Fix: check the image name and the pull secret", alert="MetalLBSpeakersDown")
 def speaker_image_cannot_be_pulled(s):
     def replace_speakers(image, unmanaged):
         template = {"spec": {"containers": [{"name": "speaker", "image": image}]}}
@@ -316,7 +331,8 @@ def no_strict_arp(s):
     s.during(outages.no_strict_arp(s.lab))
 
 
-@fault("has no IPv6 link-local address", "Fix: enable IPv6 link-local addressing", **LOCAL, **DUAL)
+@fault("has no IPv6 link-local address", "Fix: enable IPv6 link-local addressing",
+       alert=UNANNOUNCED, describe="has no IPv6 link-local address", **LOCAL, **DUAL)
 def no_link_local_address(s):
     s.undo.callback(s.owner.ns.ip, f"address add {s.owner.ns.link_local('eth0')}/64 dev eth0 nodad")
     s.owner.ns.ip("-6 address flush dev eth0 scope link")
@@ -448,17 +464,22 @@ def ebpf_proxy_beside_leftover_rules(s):
 # ---- BGP ----
 
 
-@fault("session down on node1, node2, node3", "connection refused", bgp=True)
+@fault("session down on node1, node2, node3", "connection refused", bgp=True, alert=UNANNOUNCED, describe="connection refused")
 def router_refuses_sessions(s):
     s.filter([s.client], "input", "tcp dport 179 reject with tcp reset")
 
 
-@fault("BGPPeer tor: session down", "password", bgp=True)
+@fault("there is no valid BGPPeer", "Fix: create a BGPPeer", bgp=True, alert=UNANNOUNCED, describe="there is no valid BGPPeer")
+def peer_deleted(s):
+    s.delete("BGPPeer", "tor")
+
+
+@fault("BGPPeer tor: session down", "password", bgp=True, alert=UNANNOUNCED, describe=NO_SESSION)
 def wrong_password(s):
     s.patch("BGPPeer", "tor", password="sesame")
 
 
-@fault("AS mismatch", bgp=True)
+@fault("AS mismatch", bgp=True, alert=UNANNOUNCED, describe="AS mismatch")
 def wrong_peer_asn(s):
     s.patch("BGPPeer", "tor", peerASN=64999)
 
@@ -469,7 +490,8 @@ def router_accepts_no_route(s):
     s.frr.vtysh("clear bgp *")
 
 
-@fault("Maximum Number of Prefixes Reached", "Fix: raise the router's prefix limit", bgp=True)
+@fault("Maximum Number of Prefixes Reached", "Fix: raise the router's prefix limit", bgp=True,
+       alert=UNANNOUNCED, describe=NO_SESSION)
 def prefix_limit(s):
     s.route_config("address-family ipv4 unicast", *(f"neighbor {node.plan.ip4} maximum-prefix 1" for node in s.nodes))
     for name in "second", "third":  # FRR 8.4 accepts one route more than its limit.
@@ -488,23 +510,24 @@ def bfd_packets_dropped(s):
     s.patch("BGPPeer", "tor", bfdProfile="fast")
 
 
-@fault("BAD speaker-node1", "Secret nosuch not found", bgp=True)
+@fault("BAD speaker-node1", "Secret nosuch not found", bgp=True, alert=UNANNOUNCED, describe="there is no valid BGPPeer")
 def missing_password_secret(s):
     s.patch("BGPPeer", "tor", passwordSecret={"name": "nosuch", "namespace": SYSTEM})
 
 
-@fault("BGPAdvertisement bgp is ignored", "Fix: correct that advertisement", bgp=True)
+@fault("BGPAdvertisement bgp is ignored", "Fix: correct that advertisement", bgp=True,
+       alert=UNANNOUNCED, describe="no valid L2Advertisement or BGPAdvertisement")
 def unknown_community(s):
     s.patch("BGPAdvertisement", "bgp", communities=["nosuch"])
 
 
-@fault("install frr-k8s", bgp=True)
+@fault("install frr-k8s", bgp=True, alert=UNANNOUNCED, describe="install frr-k8s")
 def frr_k8s_is_missing(s):
     s.undo.callback(set_backend, s.lab.cluster, "")
     set_backend(s.lab.cluster, "frr-k8s")
 
 
-@fault("cannot write the FRRConfiguration", "no-such-namespace", bgp=True)
+@fault("cannot write the FRRConfiguration", "no-such-namespace", bgp=True, alert=UNANNOUNCED, describe="no-such-namespace")
 def frr_configuration_rejected(s):
     s.undo.callback(s.lab.api.delete, "CustomResourceDefinition", CRD)
     s.undo.callback(set_backend, s.lab.cluster, "")
@@ -523,8 +546,36 @@ def words(text):
     return " ".join(text.split())
 
 
+def check_reports(s, case, query):  # noqa: F811
+    """Checks the columns `alert` and `describe`."""
+
+    def described():
+        lines = s.lab.cluster.kubectl("-n", s.lab.namespace, "describe", "service", "web").splitlines()
+        return any(line.split()[:2] in (["Warning", "NotAnnounced"], ["Warning", "AllocationFailed"]) and case.describe in line for line in lines)
+
+    if case.describe:
+        s.lab.wait(lambda: any(case.describe in event["message"] for event in s.lab.events("web")), TIMEOUT, "the Event")
+        s.lab.cluster.wait_for(described, TIMEOUT, "the cause in kubectl describe", interval=1)
+        assert len({event["source"]["host"] for event in s.lab.events("web", "NotAnnounced")}) <= 1
+    if case.alert:
+        s.lab.cluster.wait_for(lambda: case.alert in lasting_alerts(query), TIMEOUT, case.alert, interval=1)
+    else:
+        s.lab.cluster.wait_for(lambda: not lasting_alerts(query) & {PENDING, UNANNOUNCED}, TIMEOUT, "no alert", interval=1)
+
+
+def forge_events(lab):
+    """Replaces all Events with a Warning of each reason that describes a fault of a Service."""
+    for namespace in lab.namespace, SYSTEM:
+        lab.cluster.kubectl("delete", "--raw", f"/api/v1/namespaces/{namespace}/events")
+    service = {"kind": "Service", "apiVersion": "v1", "namespace": lab.namespace, "name": "web", "uid": lab.get("web")["metadata"]["uid"]}
+    for reason in FORGED:
+        lab.api.create({"apiVersion": "v1", "kind": "Event", "metadata": {"generateName": "forged-", "namespace": lab.namespace},
+                        "involvedObject": service, "type": "Warning", "reason": reason, "message": "forged",
+                        "source": {"component": "metallb-speaker"}, "lastTimestamp": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())})
+
+
 @pytest.mark.parametrize("name", FAULTS)
-def test_fault_is_named(scene, name):
+def test_fault_is_named(scene, query, name):  # noqa: F811
     case = FAULTS[name]
     s = scene(case.bgp, **case.spec)
     case.inject(s)
@@ -543,6 +594,9 @@ def test_fault_is_named(scene, name):
     assert named(), result.stdout + result.stderr
     assert s.has_reply() != case.outage
     print(result.stdout)
+    check_reports(s, case, query)
+    forge_events(s.lab)
+    assert named() and "forged" not in result.stdout, result.stdout + result.stderr
 
 
 def test_healthy_service(scene):
