@@ -1285,16 +1285,26 @@ cases:
     why: ["bad announced: a/web (198.51.100.1) is in no node's subnet", "warning node-addresses: 198.51.100.0/28 of layer 2 pool p"]
   - id: pool-in-no-subnet-on-a-named-interface
     exit: 0
-    facts: {configurationstates: *other-subnet}
-    names: ["WARN 198.51.100.0/28 of layer 2 pool p is in no node's subnet"]
-    why: ["warning node-addresses: 198.51.100.0/28 of layer 2 pool p"]
+    facts:
+      configurationstates: *other-subnet
+      l2advertisements: {items: [{metadata: {name: l2, namespace: ns}, spec: {interfaces: [eth0]}}]}
+    why: []
+  - id: pool-in-no-subnet-that-bgp-announces-too
+    exit: 0
+    facts:
+      <<: *bgp
+      configurationstates: *other-subnet
+      servicel2statuses: *on-all-interfaces
+      l2advertisements: &all-pools {items: [{metadata: {name: l2, namespace: ns}, spec: {}}]}
+      bgpsessions: {items: []}
+    why: ["note bgp-sessions: BGPPeer tor: open connections"]
   - id: pool-in-no-subnet-that-the-probe-reaches
     exit: 0
     facts:
       configurationstates: *other-subnet
       servicel2statuses: *on-all-interfaces
       connections: {service: a/web, ports: [{protocol: TCP, address: 198.51.100.1, port: 80, result: connected, source: 203.0.113.1}]}
-    why: ["warning node-addresses: 198.51.100.0/28 of layer 2 pool p"]
+    why: []
   - id: named-target-port-that-no-pod-has
     exit: 0
     facts:
@@ -1359,6 +1369,15 @@ cases:
   - id: only-pod-on-a-dead-node-whose-speaker-is-not-ready
     exit: 1
     facts: {<<: *only-pod-is-dead, pods: {items: [{<<: *speaker1, status: {phase: Running}}, *speaker2]}}
+    why: *local-without-a-pod
+  - id: only-pod-on-a-node-that-died-while-its-speaker-started
+    exit: 1
+    facts:
+      <<: *only-pod-is-dead
+      pods:
+        items:
+          - {<<: *speaker1, status: {phase: Running, containerStatuses: [{state: {running: {startedAt: "2025-12-31T23:59:00Z"}}}]}}
+          - *speaker2
     why: *local-without-a-pod
   - id: only-pod-on-an-excluded-node
     exit: 1

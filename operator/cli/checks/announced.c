@@ -65,12 +65,8 @@ static void check_off_link(struct checker *d, const struct cluster_service *serv
 	    check_probe_reached(d, vip))
 		return;
 	about.outage = true;
-	check_report_on(
-		d, about, WARN,
-		"use a pool in the nodes' subnet; if the clients or their router have an "
-		"on-link route to the VIP, name the nodes' interface on that network in the "
-		"L2Advertisement's spec.interfaces",
-		"{} is in no node's subnet, so probably no client can reach it");
+	check_report_on(d, about, WARN, FIX_OFF_LINK,
+			"{} is in no node's subnet, so probably no client can reach it");
 }
 
 static void check_subnet(struct checker *d, const struct cluster_service *service, const char *vip,

@@ -11,6 +11,11 @@
 	"apply metallb-c.yaml from the release, or run helm upgrade --install with your values"
 #define FIX_CRDS    "apply metallb-c-crds.yaml from the release"
 #define FIX_MIGRATE "finish the migration by deleting MetalLB's controller and speakers"
+#define FIX_OFF_LINK                                                                               \
+	"use a pool in the nodes' subnet; if the clients or their router have an on-link route "   \
+	"to "                                                                                      \
+	"the VIP, name the nodes' interface on that network in the L2Advertisement's "             \
+	"spec.interfaces"
 
 /* ---- checks/installation.c ---- */
 

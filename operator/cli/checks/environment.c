@@ -249,6 +249,27 @@ static void report_overlaps(struct checker *d, json_object *node)
 	}
 }
 
+/*
+ * Returns whether clients seem to have a route to the pool: its L2Advertisements name interfaces,
+ * BGP announces it too, or the probe has reached one of its VIPs.
+ */
+static bool is_routed(const struct checker *d, const struct config_pool *pool)
+{
+	bool names_interfaces = true;
+	struct ip ip;
+
+	json_for_each (kube_json_get(d->f->results[FACT_PROBE].value, "ports"), port) {
+		const char *vip = kube_json_str(port, "address");
+
+		if (ip_parse(vip, &ip) && config_pool_of(d->cluster->config, &ip) == pool &&
+		    check_probe_reached(d, vip))
+			return true;
+	}
+	for (size_t i = 0; i < pool->n_l2advs; i++)
+		names_interfaces &= !pool->l2advs[i]->all_interfaces;
+	return names_interfaces || pool->n_bgpadvs > 0;
+}
+
 /* Repeats the admission warning, which GitOps tools do not show. */
 static void report_off_link(struct checker *d)
 {
@@ -258,13 +279,10 @@ static void report_off_link(struct checker *d)
 		const struct config_pool *pool = &config->pools[i];
 		int range = config_pool_off_link(pool, &d->cluster->health.subnets);
 
-		if (pool->n_l2advs > 0 && range >= 0)
-			check_report_on(
-				d, ABOUT(.pool = pool->name), WARN,
-				"use addresses from the nodes' subnet, unless the clients or "
-				"their router have an on-link route to the pool",
-				"%s of layer 2 pool %s is in no node's subnet",
-				pool->ranges[range].text, pool->name);
+		if (pool->n_l2advs > 0 && range >= 0 && !is_routed(d, pool))
+			check_report_on(d, ABOUT(.pool = pool->name), WARN, FIX_OFF_LINK,
+					"%s of layer 2 pool %s is in no node's subnet",
+					pool->ranges[range].text, pool->name);
 	}
 }
 

@@ -243,7 +243,7 @@ void cluster_health_init(struct cluster_health *h, const struct facts *f)
 		n->replacing = is_replacing(f, n);
 		n->partitioned = !n->replacing && is_partitioned(h, n);
 		n->failed = has_failed(n);
-		n->starting = pod_is_starting(f, n->pod);
+		n->starting = pod_is_starting(f, n->pod) && !node_health_is(n, "Down");
 		h->n_replacing += n->replacing;
 		h->n_starting += n->starting;
 	}
