@@ -177,7 +177,8 @@ _Static_assert(ARRAY_SIZE(cli_flags) <= CLI_FLAGS_MAX, "raise CLI_FLAGS_MAX");
 static const char exit_status[] =
 	"0: success. 1: validate or plan found errors, plan --before found changes, convert found "
 	"invalid input, status, why or doctor found a problem, "
-	"or wait timed out. 2: the command failed, or status or why could not read the required "
+	"or wait timed out. 2: the command failed, or status, why or doctor could not read the "
+	"required "
 	"resources.";
 
 const struct cli_command *cli_command_find(const char *name)

@@ -40,7 +40,11 @@ def doctor_findings(cluster):
     found = {}
     for item in json.loads(out):
         found.setdefault(item["check"], []).append((item["severity"], item["message"]))
-    assert status == int(any(severity == "bad" for rows in found.values() for severity, _ in rows)), out
+    severities = {severity for rows in found.values() for severity, _ in rows}
+    if "bad" in severities:
+        assert status == 1, out
+    else:
+        assert status == (2 if "unknown" in severities else 0), out
     return status, found
 
 
@@ -135,10 +139,11 @@ def test_checks_without_permission_are_reported_as_skipped(cluster, tmp_path):
     cluster.pki.kubeconfig(config, cluster.plan.api_url(), "guest")
     result = subprocess.run([PROGRAM, "doctor", "--kubeconfig", config, "-o", "json"], capture_output=True, text=True)
     found = json.loads(result.stdout)
-    assert result.returncode == 0 and result.stderr == ""
+    assert result.returncode == 2 and result.stderr == ""
     assert {item["severity"] for item in found} == {"unknown", "note"}
     messages = {item["check"]: item["message"] for item in found}
     assert messages["crds"].startswith("not checked: ") and "customresourcedefinitions" in messages["crds"]
+    assert messages["permissions"].startswith("no permission to read crds, deployments, daemonsets and ")
     notes = [item["message"] for item in found if item["severity"] == "note"]
     assert notes[0].startswith("the current user cannot create ipaddresspools in " + SYSTEM)
 

@@ -259,7 +259,15 @@ cases:
     findings:
       - "unknown metallb: not checked: you may not list deployments"
       - "unknown workloads: not checked: you may not list deployments"
+      - "unknown rbac: not checked: you may not list deployments"
       - "unknown other-controllers: not checked: you may not list deployments"
+      - "unknown announced: not checked: you may not list deployments"
+      - "unknown services: not checked: you may not list deployments"
+      - "unknown canary: not checked: you may not list deployments"
+      - "unknown rollout: not checked: you may not list deployments"
+      - "unknown pod-readiness: not checked: you may not list deployments"
+      - "unknown frr-k8s: not checked: you may not list deployments"
+      - "unknown migration: not checked: you may not list deployments"
 
   - id: rollout-stopped
     facts:
@@ -312,6 +320,17 @@ cases:
     facts:
       lease: {spec: {holderIdentity: controller-1, leaseDurationSeconds: 15, renewTime: "2025-12-31T23:59:00.000000Z"}}
     findings: ["bad leader: the Lease of controller-1 expired 45 s ago"]
+  - id: leader-election-off
+    facts:
+      lease: null
+      deployments:
+        items:
+          - metadata: {name: controller, namespace: ns}
+            spec:
+              replicas: 1
+              template: {spec: {containers: [{command: [/operator], args: [--leader-elect=false], env: [{name: METALLB_POD_NAME}]}]}}
+            status: {readyReplicas: 1}
+    findings: ["note leader: leader election is turned off"]
   - id: no-leader
     facts: {lease: {spec: {holderIdentity: "", leaseDurationSeconds: 1}}}
     findings: ["bad leader: the operator has no leader"]
@@ -386,7 +405,7 @@ cases:
     findings: ["note kube-proxy: there is no kube-proxy ConfigMap"]
   - id: other-content
     facts: {kube-proxy: {data: {config.conf: "kind: Other", kubeconfig: "a: ["}}}
-    findings: ["unknown kube-proxy: not checked: ConfigMap kube-system/kube-proxy contains no KubeProxyConfiguration"]
+    findings: ["note kube-proxy: not checked: ConfigMap kube-system/kube-proxy contains no KubeProxyConfiguration"]
 
   # other load balancers
   - id: metallb-also-installed

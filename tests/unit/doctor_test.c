@@ -17,6 +17,7 @@
 #include "metallb/yaml.h"
 #include "operator/cli/checks/checks.h"
 #include "operator/cli/model/permissions.h"
+#include "operator/cli/output/words.h"
 #include "operator/cli/rebalance/balance.h"
 #include "operator/cli/status/history.h"
 #include "operator/cli/status/status.h"
@@ -94,16 +95,21 @@ static struct facts read_facts(json_object *base, json_object *row)
 	return f;
 }
 
+static void add_doctor_facts(struct facts *f, json_object *row)
+{
+	f->sets = FACTS_DOCTOR | FACTS_CLOCKS;
+	if (!f->results[FACT_CRDS].value)
+		f->results[FACT_CRDS].value = json_object_new_object();
+	f->permissions = json_object_get(kube_json_get(row, "permissions"));
+	f->crds = json_object_get(kube_json_get(row, "wanted"));
+}
+
 static void run_case(json_object *base, json_object *row)
 {
 	struct facts f = read_facts(base, row);
 	bool bad = false;
 
-	f.sets = FACTS_DOCTOR | FACTS_CLOCKS;
-	if (!f.results[FACT_CRDS].value)
-		f.results[FACT_CRDS].value = json_object_new_object();
-	f.permissions = json_object_get(kube_json_get(row, "permissions"));
-	f.crds = json_object_get(kube_json_get(row, "wanted"));
+	add_doctor_facts(&f, row);
 	struct cluster *cluster = cluster_new(&f);
 	json_object *findings = checks_run(cluster, NULL);
 
@@ -178,6 +184,7 @@ static void run_status_case(json_object *base, json_object *row)
 	struct status_style options = {.now = f.now,
 				       .all = json_object_get_boolean(kube_json_get(row, "all"))};
 	struct buf text = {0}, first_lines = {0};
+	int rc = checks_exit(kube_json_get(status, "findings"));
 
 	status_format(status, &options, &text);
 	append_first_lines(buf_str(&text), 5, &first_lines);
@@ -189,8 +196,8 @@ static void run_status_case(json_object *base, json_object *row)
 			fail_msg("%s: not in the first five lines: %s\n%s", id,
 				 json_object_get_string(json_object_array_get_idx(names, i)),
 				 buf_str(&text));
-	if (status_exit(status) != json_object_get_int(kube_json_get(row, "exit")))
-		fail_msg("%s: exit status %d\n%s", id, status_exit(status), buf_str(&text));
+	if (rc != json_object_get_int(kube_json_get(row, "exit")))
+		fail_msg("%s: exit status %d\n%s", id, rc, buf_str(&text));
 	if (problems && count_problems(status) != json_object_get_int(problems))
 		fail_msg("%s: wrong number of problems\n%s", id, buf_str(&text));
 	if (!strstr(buf_str(&text), kube_json_str(row, "contains")))
@@ -311,6 +318,81 @@ static void test_why_lacks_no_finding(void **state)
 		}
 	}
 	assert_true(n > 60);
+}
+
+/* ---- missing data ---- */
+
+/* Returns the findings of `doctor`, or of `status` for a case with an exit status. */
+static json_object *findings_without(json_object *doc, json_object *row, enum fact unreadable)
+{
+	_cleanup_(facts_fini) struct facts f = read_facts(kube_json_get(doc, "base"), row);
+
+	if (!kube_json_get(row, "exit"))
+		add_doctor_facts(&f, row);
+	if (unreadable != FACT_COUNT) {
+		json_object_put(f.results[unreadable].value);
+		free(f.results[unreadable].error);
+		f.results[unreadable] = (struct fact_result){.error = xstrdup("timeout")};
+	}
+	struct cluster *s = cluster_new(&f);
+	json_object *findings = checks_run(s, NULL);
+
+	cluster_free(s);
+	return findings;
+}
+
+static bool has_finding(json_object *findings, const char *check, const char *severity)
+{
+	json_for_each (findings, finding)
+		if (json_is(finding, "check", check) && json_is(finding, "severity", severity))
+			return true;
+	return false;
+}
+
+static void check_without(json_object *doc, json_object *row, json_object *before, enum fact fact)
+{
+	_cleanup_(json_putp) json_object *after = findings_without(doc, row, fact);
+	const char *id = kube_json_str(row, "id"), *label = fact_sources[fact].label;
+
+	if (checks_passed(before) && !checks_passed(after))
+		fail_msg("%s without %s: invented: %s", id, label,
+			 kube_json_str(json_find(after, "severity", "bad"), "message"));
+	json_for_each (before, finding) {
+		const char *check = kube_json_str(finding, "check");
+		const char *severity = kube_json_str(finding, "severity");
+
+		if (!words_contain("bad warning", severity) || has_finding(after, check, severity))
+			continue;
+		if (checks_are_complete(after) || has_finding(after, check, "ok"))
+			fail_msg("%s without %s: hidden: %s", id, label,
+				 kube_json_str(finding, "message"));
+	}
+}
+
+/*
+ * In each case of both tables, a failed request neither turns a problem into a passed check nor
+ * makes a healthy cluster fail. This verifies the facts that the checks declare.
+ */
+static void test_read_error_hides_and_invents_nothing(void **state)
+{
+	static const char *const tables[] = {"status_cases.yaml", "doctor_cases.yaml"};
+	/* Events are information, and the last two facts come with their own errors. */
+	const uint64_t skipped = FACT_BIT(FACT_EVENTS) | FACT_BIT(FACT_SERVICE_EVENTS) |
+				 FACT_BIT(FACT_PROBE) | FACT_BIT(FACT_VIP);
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(tables); i++) {
+		_cleanup_(json_putp) json_object *doc = read_cases(tables[i]);
+
+		json_for_each (kube_json_get(doc, "cases"), row) {
+			_cleanup_(json_putp) json_object *before =
+				findings_without(doc, row, FACT_COUNT);
+
+			for (enum fact fact = 0; fact < FACT_COUNT; fact++)
+				if (!(skipped & FACT_BIT(fact)))
+					check_without(doc, row, before, fact);
+		}
+	}
 }
 
 /* ---- history of VIP moves ---- */
@@ -655,6 +737,7 @@ int main(void)
 		cmocka_unit_test(test_status),
 		cmocka_unit_test(test_status_of_large_cluster),
 		cmocka_unit_test(test_why_lacks_no_finding),
+		cmocka_unit_test(test_read_error_hides_and_invents_nothing),
 		cmocka_unit_test(test_moves),
 		cmocka_unit_test(test_rebalance),
 		cmocka_unit_test(test_rbac_permissions),

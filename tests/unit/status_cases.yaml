@@ -292,7 +292,7 @@ cases:
       l2advertisements: {items: [{metadata: {name: l2, namespace: ns}, spec: {ipAddressPools: [p]}}]}
     why: ["bad announced: a/web (2001:db8::1) is not announced: no L2Advertisement or BGPAdvertisement selects pool p6"]
   - id: advertisements-of-the-second-vip-are-not-readable
-    exit: 0
+    exit: 2
     facts: {<<: *two-pools, bgpadvertisements: forbidden}
   - id: invalid-advertisement
     exit: 1
@@ -1494,11 +1494,21 @@ cases:
             status: {loadBalancer: {ingress: [{ip: 192.0.2.1}]}}
     names: [speakers 2 of 2 Ready]
   - id: some-permissions-missing
-    exit: 0
+    exit: 2
     facts: {deployments: "deployments.apps is forbidden", events: "events is forbidden"}
     names: ["? no permission to read deployments, events", speakers 2 of 2 Ready]
-  - id: pods-not-readable
+  - id: configuration-not-readable
     exit: 1
+    facts: {servicel2statuses: {items: []}, l2advertisements: forbidden}
+    why:
+      - "unknown permissions: no permission to read l2advertisements"
+      - "bad announced: a/web (198.51.100.1) is not announced: the cause is unknown"
+  - id: request-fails
+    exit: 2
+    facts: {configurationstates: timeout}
+    why: ["unknown node-health: not checked: timeout"]
+  - id: pods-not-readable
+    exit: 2
     facts: {pods: "pods is forbidden", servicel2statuses: {items: []}, l2advertisements: {items: []}}
     names: [no L2Advertisement or BGPAdvertisement selects pool p]
   - id: most-permissions-missing

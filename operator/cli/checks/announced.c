@@ -137,7 +137,9 @@ static void check_owners(struct checker *d, const struct cluster_service *servic
 
 		check_report_on(d, about, failure ? BAD : WAIT, buf_str(&fix),
 				"{} is not announced%s: %s", failure ? "" : " yet", buf_str(&why));
-	} else if (cluster_has_duplicate_owner(s, service, &why)) {
+	} else if (!(facts_unread(s->f) & (FACT_BIT(FACT_CONFIG_STATES) | FACT_BIT(FACT_PODS))) &&
+		   cluster_has_duplicate_owner(s, service, &why)) {
+		/* Only the nodes' health shows whether a ServiceL2Status is out of date. */
 		check_report_on(d, about, BAD,
 				"check that these nodes reach each other and the API server",
 				"{} has duplicate owners: %s", buf_str(&why));
@@ -156,9 +158,6 @@ void check_announced(struct checker *d)
 	size_t n = 0;
 	struct ip ip;
 
-	if (!check_require(d, FACT_SERVICES) || !check_require(d, FACT_SLICES) ||
-	    !check_require(d, FACT_L2STATUSES) || !check_require(d, FACT_BGPSTATUSES))
-		return;
 	for (size_t i = 0; i < d->cluster->n_services; i++) {
 		const struct cluster_service *service = &d->cluster->services[i];
 		const struct strs *vips = &service->svc->ingress;

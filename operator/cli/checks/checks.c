@@ -12,70 +12,127 @@ enum {
 	VIP_ONLY = 1 << 1,  /* only the control plane VIP is installed */
 };
 
-static void check_permissions(struct checker *d)
-{
-	for (size_t i = 0; i < FACT_COUNT; i++)
-		if (d->f->results[i].forbidden)
-			check_report_on(d, ABOUT(.label = fact_sources[i].label), UNKNOWN,
-					"ask an administrator for get and list permissions, or use "
-					"another --context",
-					"no permission to read {}");
-}
+#define READS(name) FACT_BIT(FACT_##name)
+#define WORKLOADS   (READS(DEPLOYMENTS) | READS(DAEMONSETS))
+#define SETTINGS    (WORKLOADS | READS(METALLBS))        /* for cluster.settings */
+#define CONFIG      FACT_BITS_CONFIG                     /* for cluster.config */
+#define HEALTH      (READS(CONFIG_STATES) | READS(PODS)) /* for cluster.health */
+/* For the states of cluster.services. */
+#define ANNOUNCEMENTS (READS(SERVICES) | READS(SLICES) | READS(L2STATUSES) | READS(BGPSTATUSES))
 
 /* All checks, ordered so that root causes are reported before their symptoms. */
-static const struct {
+static const struct check {
 	const char *name;
 	void (*run)(struct checker *d);
-	unsigned needs;  /* enum fact_set: facts that not every command requests */
+	uint64_t needs;  /* facts without which the check does not run */
+	uint64_t uses;   /* further facts; after a read error, the check runs but cannot pass */
+	unsigned sets;   /* enum fact_set: facts that not every command requests */
 	unsigned during; /* the situations in which the check also applies */
 } checks[] = {
-	{"permissions", check_permissions, 0, VIP_ONLY},
-	{"control-plane-vip", check_control_plane, 0, VIP_ONLY | PREFLIGHT},
-	{"crds", check_crds, 0, 0},
-	{"metallb", check_metallb, 0, 0},
-	{"node-health", check_node_health, 0, 0},
-	{"workloads", check_workloads, 0, 0},
-	{"leader", check_leader, 0, 0},
-	{"webhook", check_webhook, FACTS_DOCTOR, 0},
-	{"rbac", check_rbac, FACTS_DOCTOR, 0},
-	{"other-controllers", check_other_controllers, 0, 0},
-	{"bgp-sessions", check_sessions, 0, 0},
-	{"announced", check_announced, 0, 0},
-	{"services", check_services, 0, 0},
-	{"kube-proxy", check_kube_proxy, 0, PREFLIGHT},
-	{"speaker-ports", check_ports, 0, 0},
-	{"pauses", check_pauses, 0, 0},
-	{"canary", check_canary, 0, 0},
-	{"rp-filter", check_rp_filter, 0, 0},
-	{"configured-vips", check_configured_vips, 0, 0},
-	{"link-down-routes", check_link_down_routes, 0, 0},
-	{"data-plane", check_data_plane_features, 0, 0},
-	{"node-addresses", check_node_addresses, 0, PREFLIGHT},
-	{"clocks", check_clocks, FACTS_CLOCKS, PREFLIGHT},
-	{"configuration", check_config, 0, 0},
-	{"rollout", check_rollout, 0, 0},
-	{"pod-readiness", check_pod_readiness, FACTS_DOCTOR, 0},
-	{"layer2-balance", check_layer2_balance, 0, 0},
-	{"frr-k8s", check_frr_k8s, FACTS_DOCTOR, 0},
-	{"migration", check_migration, FACTS_DOCTOR, PREFLIGHT},
-	{"probe", check_probe, 0, 0},
+	{"control-plane-vip", check_control_plane,
+	 .uses = READS(VIP_PODS) | READS(SERVICES) | READS(PEERS), .during = VIP_ONLY | PREFLIGHT},
+	{"crds", check_crds, .uses = READS(CRDS)},
+	{"metallb", check_metallb, .needs = WORKLOADS},
+	{"node-health", check_node_health, .needs = HEALTH | READS(NODES)},
+	{"workloads", check_workloads, .needs = WORKLOADS | READS(PODS),
+	 .uses = HEALTH | READS(NODES)},
+	{"leader", check_leader, .uses = READS(LEASE)},
+	{"webhook", check_webhook, .uses = READS(WEBHOOK) | READS(WEBHOOK_PROBE),
+	 .sets = FACTS_DOCTOR},
+	{"rbac", check_rbac, .uses = WORKLOADS, .sets = FACTS_DOCTOR},
+	{"other-controllers", check_other_controllers,
+	 .needs = WORKLOADS | READS(SERVICES) | READS(POOLS), .uses = SETTINGS},
+	{"bgp-sessions", check_sessions, .needs = READS(PEERS) | READS(SESSIONS),
+	 .uses = CONFIG | HEALTH},
+	{"announced", check_announced, .needs = ANNOUNCEMENTS,
+	 .uses = CONFIG | HEALTH | SETTINGS | READS(SESSIONS)},
+	{"services", check_services, .needs = READS(SERVICES),
+	 .uses = READS(SLICES) | READS(POOLS) | SETTINGS},
+	{"kube-proxy", check_kube_proxy, .uses = READS(KUBE_PROXY), .during = PREFLIGHT},
+	{"speaker-ports", check_ports, .needs = HEALTH},
+	{"pauses", check_pauses, .needs = HEALTH},
+	{"canary", check_canary, .needs = HEALTH, .uses = SETTINGS},
+	{"rp-filter", check_rp_filter, .needs = HEALTH},
+	{"configured-vips", check_configured_vips, .needs = HEALTH | ANNOUNCEMENTS | READS(NODES)},
+	{"link-down-routes", check_link_down_routes, .needs = HEALTH, .uses = ANNOUNCEMENTS},
+	{"data-plane", check_data_plane_features, .needs = READS(CONFIG_STATES),
+	 .uses = ANNOUNCEMENTS | READS(POOLS)},
+	{"node-addresses", check_node_addresses, .needs = READS(NODES), .uses = CONFIG | HEALTH,
+	 .during = PREFLIGHT},
+	{"clocks", check_clocks, .needs = READS(NODE_LEASES), .uses = READS(LEASE) | READS(NODES),
+	 .sets = FACTS_CLOCKS, .during = PREFLIGHT},
+	{"configuration", check_config, .needs = READS(CONFIG_STATES), .uses = CONFIG},
+	{"rollout", check_rollout, .needs = WORKLOADS, .uses = SETTINGS},
+	{"pod-readiness", check_pod_readiness, .needs = WORKLOADS, .uses = SETTINGS | HEALTH,
+	 .sets = FACTS_DOCTOR},
+	{"layer2-balance", check_layer2_balance, .needs = HEALTH},
+	{"frr-k8s", check_frr_k8s, .needs = WORKLOADS,
+	 .uses = READS(FRR_CONFIGURATIONS) | READS(NODES), .sets = FACTS_DOCTOR},
+	{"migration", check_migration, .needs = WORKLOADS, .sets = FACTS_DOCTOR,
+	 .during = PREFLIGHT},
+	{"probe", check_probe, .needs = 0},
 };
+
+static bool applies(const struct check *c, const struct facts *f, unsigned situation)
+{
+	return !(c->sets & ~f->sets) && !(situation & ~c->during);
+}
+
+/* Reports the facts in the mask `read` that the user may not read, in one finding. */
+static void report_forbidden(struct checker *d, uint64_t read)
+{
+	d->check = "permissions";
+	for (enum fact fact = 0; fact < FACT_COUNT; fact++) {
+		if (!(read & FACT_BIT(fact)) || !d->f->results[fact].forbidden)
+			continue;
+		check_report_on(d, ABOUT(.label = fact_sources[fact].label), UNKNOWN,
+				"ask an administrator for get and list permissions, or use another "
+				"--context",
+				"no permission to read {}");
+		d->reported |= FACT_BIT(fact);
+	}
+}
+
+static void run_check(struct checker *d, const struct check *c)
+{
+	bool can_run = true;
+
+	d->check = c->name;
+	d->n_problems = 0;
+	d->lacks_data = false;
+	for (enum fact fact = 0; fact < FACT_COUNT; fact++) {
+		const struct fact_result *k = &d->f->results[fact];
+		bool needed = c->needs & FACT_BIT(fact);
+
+		if ((needed && !k->value) || ((c->needs | c->uses) & FACT_BIT(fact) && k->error))
+			check_report_missing(d, fact);
+		if (needed && !k->value)
+			can_run = false;
+	}
+	if (can_run && c->run)
+		c->run(d);
+}
 
 json_object *checks_run(struct cluster *cluster, const char *service)
 {
 	const struct facts *f = cluster->f;
 	struct checker d = {.f = f, .cluster = cluster};
 	unsigned situation = control_plane_is_standalone(f) ? VIP_ONLY : 0;
+	uint64_t read = 0;
 
-	if (f->sets & FACTS_DOCTOR && facts_have_metallb(f) &&
+	if (f->sets & FACTS_DOCTOR && facts_have_metallb(f) && !(facts_unread(f) & WORKLOADS) &&
 	    !workload_find_ours(f, FACT_DEPLOYMENTS) && !workload_find_ours(f, FACT_DAEMONSETS))
 		situation = PREFLIGHT;
-	for (size_t i = 0; i < ARRAY_SIZE(checks); i++) {
-		d.check = checks[i].name;
-		d.n_problems = 0;
-		if (!(checks[i].needs & ~f->sets) && !(situation & ~checks[i].during))
-			checks[i].run(&d);
-	}
+	for (const struct check *c = checks; c < checks + ARRAY_SIZE(checks); c++)
+		if (applies(c, f, situation))
+			read |= c->needs | c->uses;
+	report_forbidden(&d, read);
+	/* These facts might have shown that more than the control plane VIP is installed. */
+	if (situation == VIP_ONLY)
+		run_check(&d, &(struct check){"workloads", .uses = WORKLOADS | READS(POOLS)});
+	for (const struct check *c = checks; c < checks + ARRAY_SIZE(checks); c++)
+		if (applies(c, f, situation))
+			run_check(&d, c);
 	for (struct cluster_service *v = cluster->services;
 	     v < cluster->services + cluster->n_services; v++)
 		v->has_problem =
@@ -89,4 +146,20 @@ json_object *checks_run(struct cluster *cluster, const char *service)
 bool checks_passed(json_object *findings)
 {
 	return !json_find(findings, "severity", "bad");
+}
+
+bool checks_are_complete(json_object *findings)
+{
+	/* The probe is an addition to the checks, and can never test UDP. */
+	json_for_each (findings, finding)
+		if (json_is(finding, "severity", "unknown") && !json_is(finding, "check", "probe"))
+			return false;
+	return true;
+}
+
+int checks_exit(json_object *findings)
+{
+	if (!checks_passed(findings))
+		return 1;
+	return checks_are_complete(findings) ? 0 : 2;
 }

@@ -20,5 +20,9 @@
 json_object *checks_run(struct cluster *cluster, const char *service);
 /* Returns true if none of the findings has the severity "bad". */
 bool checks_passed(json_object *findings);
+/* Returns true if no check has lacked data. What the probe cannot test does not count. */
+bool checks_are_complete(json_object *findings);
+/* Returns the exit status: 1 after a failure, otherwise 2 if a check has lacked data, or 0. */
+int checks_exit(json_object *findings);
 
 #endif

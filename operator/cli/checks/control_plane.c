@@ -59,8 +59,8 @@ static void check_pod(struct checker *d, json_object *report)
 	const char *node = kube_json_str(report, "node");
 
 	if (!view)
-		check_report(d, UNKNOWN, NULL, "no status from %s: %s", node,
-			     kube_json_str(report, "error"));
+		check_report_on(d, ABOUT(.node = node), UNKNOWN, NULL, "no status from %s: %s",
+				node, kube_json_str(report, "error"));
 	json_for_each (kube_json_get(view, "problems"), problem)
 		check_report(d, BAD, FIX_LOGS, "control plane VIP on %s: %s: %s", node,
 			     kube_json_str(problem, "type"), kube_json_str(problem, "message"));

@@ -18,6 +18,8 @@
 /* Maximum age of a Ready node's Lease, which the kubelet renews every 10 s. */
 #define BEHIND_MAX (60 * USEC_PER_SEC)
 
+#define FIX_OTHER_PROXY "if a proxy runs in IPVS mode, enable strictARP in its settings"
+
 /* ---- kube-proxy ---- */
 
 static void report_strict_arp(struct checker *d, const char *pool)
@@ -33,14 +35,14 @@ void check_kube_proxy(struct checker *d)
 	const struct fact_result *map = &d->f->results[FACT_KUBE_PROXY];
 	_cleanup_(buf_fini) struct buf mode = {0};
 
-	if (!map->value && !map->error) {
+	if (map->error)
+		return;
+	if (!map->value) {
 		check_report(
-			d, NOTE, "if a proxy runs in IPVS mode, enable strictARP in its settings",
+			d, NOTE, FIX_OTHER_PROXY,
 			"there is no kube-proxy ConfigMap, as is normal with k3s or an eBPF proxy");
 		return;
 	}
-	if (!check_require(d, FACT_KUBE_PROXY))
-		return;
 	switch (kube_proxy_check(map->value, &mode)) {
 	case KUBE_PROXY_OK:
 		check_pass(d, "%s%s is compatible", mode.len ? "mode " : "the default mode",
@@ -52,8 +54,9 @@ void check_kube_proxy(struct checker *d)
 			if (config->pools[i].n_l2advs > 0)
 				report_strict_arp(d, config->pools[i].name);
 		break;
-	case KUBE_PROXY_UNKNOWN:
-		check_report(d, UNKNOWN, NULL,
+	case KUBE_PROXY_UNKNOWN: /* kube-proxy is configured elsewhere, which no permission changes.
+				  */
+		check_report(d, NOTE, FIX_OTHER_PROXY,
 			     "not checked: ConfigMap " KUBE_PROXY_NS "/" KUBE_PROXY_CONFIG
 			     " contains no KubeProxyConfiguration");
 		break;
@@ -94,8 +97,6 @@ static void report_metallb(struct checker *d, enum fact fact)
 
 void check_metallb(struct checker *d)
 {
-	if (!check_require(d, FACT_DEPLOYMENTS) || !check_require(d, FACT_DAEMONSETS))
-		return;
 	report_metallb(d, FACT_DEPLOYMENTS);
 	report_metallb(d, FACT_DAEMONSETS);
 	check_pass(d, "MetalLB is not running");
@@ -180,9 +181,6 @@ void check_other_controllers(struct checker *d)
 {
 	const char *class = d->cluster->settings.lb_class;
 
-	if (!check_require(d, FACT_DEPLOYMENTS) || !check_require(d, FACT_DAEMONSETS) ||
-	    !check_require(d, FACT_SERVICES) || !check_require(d, FACT_POOLS))
-		return;
 	if (!*class) {
 		report_other_load_balancers(d, FACT_DEPLOYMENTS);
 		report_other_load_balancers(d, FACT_DAEMONSETS);
@@ -196,8 +194,6 @@ void check_other_controllers(struct checker *d)
 
 void check_layer2_balance(struct checker *d)
 {
-	if (!check_require(d, FACT_CONFIG_STATES))
-		return;
 	table_for_each (&d->cluster->health.nodes, e) {
 		const struct node_health *n = e->value;
 
@@ -288,10 +284,8 @@ static void report_off_link(struct checker *d)
 
 void check_node_addresses(struct checker *d)
 {
-	json_object *nodes = check_require(d, FACT_NODES);
+	json_object *nodes = d->f->results[FACT_NODES].value;
 
-	if (!nodes || !check_require(d, FACT_POOLS))
-		return;
 	json_for_each (nodes, node)
 		report_overlaps(d, node);
 	check_pass(d, "no pool overlaps the IPs or pod CIDRs of the %zu nodes", json_count(nodes));
@@ -326,12 +320,10 @@ static void report_clock_skew(struct checker *d, json_object *lease, const char 
 
 void check_clocks(struct checker *d)
 {
-	json_object *leases = check_require(d, FACT_NODE_LEASES);
+	json_object *leases = d->f->results[FACT_NODE_LEASES].value;
 
-	if (!leases || d->f->now == 0) {
-		if (leases)
-			check_report(d, UNKNOWN, NULL,
-				     "not checked: the API server sent no Date header");
+	if (d->f->now == 0) {
+		check_report(d, UNKNOWN, NULL, "not checked: the API server sent no Date header");
 		return;
 	}
 	json_for_each (leases, lease)

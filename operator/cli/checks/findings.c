@@ -18,11 +18,14 @@ struct finding *check_report_on(struct checker *d, struct about about, enum seve
 {
 	va_list ap;
 
+	if (severity == OK && d->lacks_data)
+		return NULL;
 	va_start(ap, fmt);
 	_cleanup_free_ char *message = xvasprintf(fmt, ap);
 
 	va_end(ap);
-	d->n_problems += severity <= WARN;
+	if (severity <= WARN || severity == UNKNOWN)
+		d->n_problems++;
 	ARRAY_GROW(d->findings, d->n_findings, d->cap_findings);
 	d->findings[d->n_findings] = (struct finding){
 		.check = d->check,
@@ -35,16 +38,28 @@ struct finding *check_report_on(struct checker *d, struct about about, enum seve
 	return &d->findings[d->n_findings++];
 }
 
+void check_report_missing(struct checker *d, enum fact fact)
+{
+	const char *error = d->f->results[fact].error;
+	bool repeated =
+		d->f->sets & FACTS_DOCTOR ? d->lacks_data : (d->reported & FACT_BIT(fact)) != 0;
+
+	d->lacks_data = true;
+	d->reported |= FACT_BIT(fact);
+	if (repeated)
+		return;
+	if (error)
+		check_report(d, UNKNOWN, NULL, "not checked: %s", error);
+	else
+		check_report(d, UNKNOWN, NULL, "not checked: %s not found",
+			     fact_sources[fact].label);
+}
+
 json_object *check_require(struct checker *d, enum fact fact)
 {
-	const struct fact_result *k = &d->f->results[fact];
-
-	/* Outside the doctor, the "permissions" check summarizes the forbidden facts. */
-	if (!k->value && (!k->forbidden || d->f->sets & FACTS_DOCTOR))
-		check_report(d, UNKNOWN, NULL, "not checked: %s%s",
-			     k->error ? k->error : fact_sources[fact].label,
-			     k->error ? "" : " not found");
-	return k->value;
+	if (!d->f->results[fact].value)
+		check_report_missing(d, fact);
+	return d->f->results[fact].value;
 }
 
 /* ---- the findings about one Service ---- */
@@ -112,6 +127,8 @@ static enum severity severity_for(const struct finding *f, const char *key,
 
 	if (a->service && strcmp(a->service, key) == 0)
 		return a->outage ? BAD : f->severity;
+	if (named == 0 && f->severity == UNKNOWN)
+		return UNKNOWN;
 	if (related == 0)
 		return f->severity == BAD && !elsewhere ? WARN : HIDDEN;
 	return f->severity == BAD && related < named ? WARN : f->severity;

@@ -43,12 +43,14 @@ struct checker {
 	const char *check;        /* name of the running check */
 	struct finding *findings; /* Their strings are in the cluster's arena. */
 	size_t n_findings, cap_findings;
-	size_t n_problems; /* the running check's findings that are BAD or WARN */
+	size_t n_problems; /* the running check's findings that are BAD, WARN or UNKNOWN */
+	bool lacks_data;   /* The running check lacks a fact, so its OK findings are dropped. */
+	uint64_t reported; /* the missing facts that a finding has named, as FACT_BIT()s */
 };
 
 /*
  * Adds a finding for the running check, and copies all strings. `fix` is the remedy, or NULL. The
- * result is valid until the next call.
+ * result is valid until the next call, or NULL for a dropped finding.
  */
 struct finding *check_report_on(struct checker *d, struct about about, enum severity severity,
 				const char *fix, const char *fmt, ...)
@@ -57,8 +59,12 @@ struct finding *check_report_on(struct checker *d, struct about about, enum seve
 #define check_report(d, ...) check_report_on(d, ABOUT(0), __VA_ARGS__)
 /* Adds an OK finding unless the running check has found a problem. */
 #define check_pass(d, ...) ((d)->n_problems ? NULL : check_report(d, OK, NULL, __VA_ARGS__))
-/* Returns the API object or list. If it is unavailable, adds an UNKNOWN finding and returns NULL.
+/*
+ * Records that the running check lacks a fact. `doctor` gets one UNKNOWN finding per check, and the
+ * other commands one per fact.
  */
+void check_report_missing(struct checker *d, enum fact fact);
+/* Returns a fact that the check needs only sometimes. Reports a missing fact, and returns NULL. */
 json_object *check_require(struct checker *d, enum fact fact);
 
 /* Returns whether any finding is BAD for the Service. */

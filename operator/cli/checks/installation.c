@@ -184,11 +184,12 @@ static char *missing_component_fix(const struct checker *d)
 static void check_component(struct checker *d, enum fact fact, enum workload_kind kind,
 			    const char *component)
 {
-	if (!check_require(d, fact))
-		return;
 	json_object *o = workload_find_ours(d->f, fact);
 	_cleanup_free_ char *fix = missing_component_fix(d);
 
+	/* Only the nodes' health shows whether a speaker pod is being replaced. */
+	if (o && kind == WORKLOAD_OUR_SPEAKER && d->f->results[FACT_CONFIG_STATES].error)
+		return;
 	if (o)
 		check_workload(d, o, kind, component);
 	else
@@ -307,12 +308,16 @@ static char *operator_logs_command(const struct checker *d)
 void check_leader(struct checker *d)
 {
 	_cleanup_free_ char *logs = operator_logs_command(d);
-	json_object *lease = check_require(d, FACT_LEASE);
+	json_object *lease = d->f->results[FACT_LEASE].value;
 	int64_t duration = clamped_int(lease, "spec", "leaseDurationSeconds") * USEC_PER_SEC;
 	_cleanup_free_ char *pod = facts_leader(d->f);
 	usec_t renewed;
 
-	if (!lease)
+	if (!workload_flag(workload_find_ours(d->f, FACT_DEPLOYMENTS), "leader-elect", true)) {
+		check_report(d, NOTE, NULL, "leader election is turned off");
+		return;
+	}
+	if (!check_require(d, FACT_LEASE))
 		return;
 	if (!*pod) {
 		_cleanup_free_ char *fix = xasprintf("kubectl -n %s get pods", d->f->ns);
@@ -396,6 +401,8 @@ void check_rbac(struct checker *d)
 		const char *account = kube_json_str(r, "account");
 		struct about about = {.label = kube_json_str(r, "permission")};
 
+		if (*account && d->lacks_data) /* The workloads name the service accounts. */
+			continue;
 		if (*kube_json_str(r, "problem"))
 			check_report(d, UNKNOWN, NULL, "not checked: %s",
 				     kube_json_str(r, "problem"));

@@ -66,8 +66,6 @@ void check_node_health(struct checker *d)
 	const struct cluster_health *h = &d->cluster->health;
 	size_t n_failed = 0;
 
-	if (!check_require(d, FACT_CONFIG_STATES))
-		return;
 	table_for_each (&h->nodes, e) {
 		const struct node_health *n = e->value;
 

@@ -71,6 +71,15 @@ static bool is_request_error(const char *reason)
 	       !is_reason(reason, BALANCERS_EXTERNAL_IPS);
 }
 
+static enum severity unexplained_severity(const struct checker *d,
+					  const struct cluster_service *service)
+{
+	if (cluster_is_recent(d->cluster, service->svc->obj.meta.created))
+		return WAIT;
+	/* Without the settings, the Service may belong to another load balancer. */
+	return facts_unread(d->f) & FACT_BIT(FACT_METALLBS) ? UNKNOWN : BAD;
+}
+
 static void check_pending(struct checker *d, const struct cluster_service *service)
 {
 	struct api_condition c = cluster_allocated_condition(service->svc);
@@ -83,9 +92,7 @@ static void check_pending(struct checker *d, const struct cluster_service *servi
 			d, SERVICE(service->key, true), is_request_error(c.reason) ? WARN : BAD,
 			pending_fix(d->f, c.reason), "{} has no external IP: %s", c.message);
 	else
-		check_report_on(d, SERVICE(service->key, true),
-				cluster_is_recent(d->cluster, service->svc->obj.meta.created) ? WAIT
-											      : BAD,
+		check_report_on(d, SERVICE(service->key, true), unexplained_severity(d, service),
 				fix, "{} has no external IP: the operator has reported no reason");
 }
 
@@ -251,16 +258,13 @@ static void check_service(struct checker *d, const struct cluster_service *servi
 
 void check_services(struct checker *d)
 {
-	json_object *all = check_require(d, FACT_SERVICES);
-
 	for (size_t i = 0; i < d->cluster->n_services; i++)
 		check_service(d, &d->cluster->services[i]);
-	json_for_each (all, svc)
-		check_class(d, svc);
+	if (d->cluster->settings.lb_class_is_known)
+		json_for_each (d->f->results[FACT_SERVICES].value, svc)
+			check_class(d, svc);
 	check_external_ips(d);
-	if (all)
-		check_pass(d, "all %zu LoadBalancer Services have an external IP",
-			   d->cluster->n_services);
+	check_pass(d, "all %zu LoadBalancer Services have an external IP", d->cluster->n_services);
 }
 
 /* ---- BGP sessions ---- */
@@ -319,8 +323,6 @@ void check_sessions(struct checker *d)
 {
 	const struct cluster *s = d->cluster;
 
-	if (!check_require(d, FACT_PEERS) || !check_require(d, FACT_SESSIONS))
-		return;
 	for (size_t i = 0; i < s->n_sessions; i++) {
 		const struct down_session *down = &s->sessions[i];
 
@@ -332,7 +334,9 @@ void check_sessions(struct checker *d)
 	table_for_each (&s->established, e)
 		check_bfd(d, e->value);
 	report_graceful_restart(d);
-	if (s->n_up > 0)
+	if (s->settings.backend == BACKEND_FRR_K8S && s->config->n_peers > 0)
+		check_report(d, NOTE, NULL, "not checked: frr-k8s runs the sessions");
+	else if (s->n_up > 0)
 		check_pass(d, "all %zu sessions are up", s->n_up);
 	else
 		check_pass(d, "no speaker reports a session that is down (BGPPeers: %zu)",
@@ -390,13 +394,12 @@ static void report_config_errors(struct checker *d, json_object *state)
 
 void check_config(struct checker *d)
 {
-	json_object *states = check_require(d, FACT_CONFIG_STATES);
+	json_object *states = d->f->results[FACT_CONFIG_STATES].value;
 	const struct config_report *report = d->cluster->report;
 
 	json_for_each (states, o)
 		report_config_errors(d, o);
-	if (states)
-		check_pass(d, "no configuration errors are reported");
+	check_pass(d, "no configuration errors are reported");
 	check_helm_revisions(d);
 	for (size_t i = 0; i < report->n_findings; i++) {
 		const struct config_finding *f = &report->findings[i];

@@ -36,7 +36,7 @@ static int run_checks(const struct cli_options *opt, struct kube_client *client)
 		return terminal_fail(err.msg);
 	struct cluster *cluster = cluster_new(&facts);
 	json_object *findings = checks_run(cluster, NULL);
-	bool passed = checks_passed(findings);
+	int rc = checks_exit(findings);
 
 	if (opt->output != OUTPUT_TEXT)
 		cli_print(findings, opt->output);
@@ -45,7 +45,7 @@ static int run_checks(const struct cli_options *opt, struct kube_client *client)
 			print_finding(finding, terminal_has_color());
 	json_object_put(findings);
 	cluster_free(cluster);
-	return !passed;
+	return rc;
 }
 
 /* ---- --fix ---- */

@@ -62,10 +62,7 @@ json_object *control_plane_summary(const struct facts *f)
 
 bool control_plane_is_standalone(const struct facts *f)
 {
-	const struct fact_result *pools = &f->results[FACT_POOLS];
-
 	return json_count(kube_json_get(f->results[FACT_VIP].value, "reports")) > 0 &&
-	       !pools->value && !pools->error && f->results[FACT_DEPLOYMENTS].value &&
-	       f->results[FACT_DAEMONSETS].value && !workload_find_ours(f, FACT_DEPLOYMENTS) &&
+	       !f->results[FACT_POOLS].value && !workload_find_ours(f, FACT_DEPLOYMENTS) &&
 	       !workload_find_ours(f, FACT_DAEMONSETS) && !facts_have_metallb(f);
 }

@@ -42,8 +42,8 @@ const struct fact_source fact_sources[FACT_COUNT] = {
 	[FACT_WEBHOOK_PROBE] = {"probe"},
 	[FACT_PROBE] = {"connections"},
 	[FACT_VIP] = {"control-plane-vip"},
-	[FACT_VIP_PODS] = {"control-plane-vip-pods", FACTS_PLAN, &kube_pods,
-			   CONTROL_PLANE_NAMESPACE, .labels = CONTROL_PLANE_SELECTOR},
+	[FACT_VIP_PODS] = {"control-plane-vip-pods", COMMON, &kube_pods, CONTROL_PLANE_NAMESPACE,
+			   .labels = CONTROL_PLANE_SELECTOR},
 	[FACT_DOWN_REPORT_POLICY] = {"admission-policy", FACTS_DOCTOR,
 				     &kube_admission_policy_bindings, NULL, DOWN_REPORT_POLICY},
 	[FACT_NAMESPACES] = {"namespaces", FACTS_PLAN, &kube_namespaces},
@@ -60,6 +60,16 @@ const struct fact_source fact_sources[FACT_COUNT] = {
 const char *fact_source_ns(const struct fact_source *source, const char *ours)
 {
 	return source->ns && !*source->ns ? ours : source->ns;
+}
+
+uint64_t facts_unread(const struct facts *f)
+{
+	uint64_t mask = 0;
+
+	for (enum fact fact = 0; fact < FACT_COUNT; fact++)
+		if (f->results[fact].error)
+			mask |= FACT_BIT(fact);
+	return mask;
 }
 
 void facts_fini(struct facts *f)

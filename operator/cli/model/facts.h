@@ -50,6 +50,16 @@ enum fact {
 	FACT_COUNT
 };
 
+/* The bit of a fact in a uint64_t mask. */
+#define FACT_BIT(fact) (UINT64_C(1) << (fact))
+_Static_assert(FACT_COUNT <= 64, "the facts no longer fit into a mask");
+
+/* The facts from which the configuration is built. */
+#define FACT_BITS_CONFIG                                                                           \
+	(FACT_BIT(FACT_POOLS) | FACT_BIT(FACT_L2ADVS) | FACT_BIT(FACT_BGPADVS) |                   \
+	 FACT_BIT(FACT_PEERS) | FACT_BIT(FACT_BFDS) | FACT_BIT(FACT_COMMUNITIES) |                 \
+	 FACT_BIT(FACT_NODES))
+
 /* Selects the facts that a command needs. */
 enum fact_set {
 	FACTS_STATUS = 1 << 0,
@@ -97,6 +107,9 @@ struct facts {
 	struct json_object *permissions;
 	struct json_object *crds; /* array of the CRDs embedded in this binary */
 };
+
+/* Returns the mask of the facts with a read error. A 404 is an answer, not an error. */
+uint64_t facts_unread(const struct facts *f);
 
 void facts_fini(struct facts *f);
 

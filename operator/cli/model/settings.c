@@ -72,6 +72,8 @@ struct cluster_settings cluster_settings_read(const struct facts *f, const struc
 		.withdraw = *render_annotation(ours, ANNOTATION_WITHDRAW) != '\0',
 	};
 
+	s.lb_class_is_known = *s.lb_class || !(f->results[FACT_DEPLOYMENTS].error ||
+					       f->results[FACT_METALLBS].error);
 	if (!config_parse_backend(or_else(opt ? opt->backend : NULL, backend), &s.backend))
 		s.backend = BACKEND_NATIVE;
 	return s;

@@ -8,7 +8,8 @@
 #include "operator/cli/cli.h"
 
 struct cluster_settings {
-	const char *lb_class; /* "" selects Services without a class */
+	const char *lb_class;   /* "" selects Services without a class */
+	bool lb_class_is_known; /* false if the class is "" only because of a read error */
 	enum bgp_backend backend;
 	bool ignore_exclude_lb;  /* announce from nodes with ANNOUNCE_EXCLUDE_LABEL */
 	bool secret_passthrough; /* frr-k8s reads the password Secrets itself */

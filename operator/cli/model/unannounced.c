@@ -268,6 +268,11 @@ bool cluster_explain_unannounced(struct cluster *s, const struct cluster_service
 			buf_printf(fix, "kubectl -n %s get pods -l component=speaker", s->f->ns);
 		return true;
 	}
+	if (facts_unread(s->f) & FACT_BITS_CONFIG) {
+		buf_add_str(why,
+			    "the cause is unknown, because the configuration could not be read");
+		return !service->is_new;
+	}
 	/* Do not blame a node that could not serve the Service anyway. */
 	for (size_t i = 0; i < s->speakers.n && n > 0; i++) {
 		const char *node = s->speakers.items[i];

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "metallb/xalloc.h"
+#include "operator/cli/checks/checks.h"
 #include "operator/cli/model/fetch.h"
 #include "operator/cli/model/watch.h"
 #include "operator/cli/output/escape.h"
@@ -29,7 +30,7 @@ static int show(const struct cli_options *opt, const struct facts *facts)
 	struct status_style style = style_of(opt, facts);
 	json_object *status = status_build(facts, NULL);
 	_cleanup_(buf_fini) struct buf text = {0};
-	int rc = status_exit(status);
+	int rc = checks_exit(kube_json_get(status, "findings"));
 
 	if (opt->output == OUTPUT_TEXT) {
 		status_format(status, &style, &text);

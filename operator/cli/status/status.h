@@ -14,8 +14,8 @@
  *                               peers, peersDown}]}]}
  *
  * A Service's state is announced, unannounced, pending (no IP), noReadyPod or unknown. "speakers"
- * and "leader" are null if unknown; "leader" is "" if there is none. "complete" is true if all
- * resources that determine the Services' states were readable.
+ * and "leader" are null if unknown; "leader" is "" if there is none. "complete" is true if no check
+ * has lacked data.
  */
 #ifndef CLI_STATUS_STATUS_H
 #define CLI_STATUS_STATUS_H
@@ -33,8 +33,6 @@ struct move_history;
 struct json_object *status_build(const struct facts *f, struct move_history *moves);
 /* Returns the Service's entry of "services", owned by the caller. Call checks_run() first. */
 struct json_object *status_service(const struct cluster *s, const struct cluster_service *service);
-/* Returns the exit status: 0 if healthy, 1 if there are problems, 2 if the data is incomplete. */
-int status_exit(struct json_object *status);
 
 struct status_style {
 	usec_t now; /* wall-clock time; 0 omits ages */

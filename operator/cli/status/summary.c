@@ -9,22 +9,6 @@
 #include "operator/cli/status/history.h"
 #include "operator/install/render.h"
 
-static bool is_complete(const struct facts *f)
-{
-	static const enum fact needed[] = {FACT_SERVICES,    FACT_SLICES, FACT_L2STATUSES,
-					   FACT_BGPSTATUSES, FACT_PODS,   FACT_CONFIG_STATES};
-
-	if (control_plane_is_standalone(f)) {
-		_cleanup_(json_putp) json_object *summary = control_plane_summary(f);
-
-		return summary != NULL;
-	}
-	for (size_t i = 0; i < ARRAY_SIZE(needed); i++)
-		if (!f->results[needed[i]].value)
-			return false;
-	return true;
-}
-
 /* ---- workloads, pools and sessions ---- */
 
 /*
@@ -255,12 +239,12 @@ json_object *status_build(const struct facts *f, struct move_history *moves)
 {
 	json_object *out = json_new("{}"), *services = json_new("[]");
 	struct cluster *s = cluster_new(f);
-	json_object *copy = NULL;
+	json_object *findings = checks_run(s, NULL), *copy = NULL;
 	json_object *control_plane = control_plane_summary(f);
 	_cleanup_free_ char *leader = facts_leader(f);
 
 	json_set(out, "{'complete':%p, 'findings':%p, 'speakers':%p, 'leader':%p}",
-		 json_boolean(is_complete(f)), checks_run(s, NULL), speakers_json(s),
+		 json_boolean(checks_are_complete(findings)), findings, speakers_json(s),
 		 f->results[FACT_LEASE].error ? NULL : json_new("%s", leader));
 	json_set(out, "{'version':%s, 'pools':%p, 'sessions':%p}", version_of(s), pools_json(s),
 		 sessions_json(s));
@@ -280,11 +264,4 @@ json_object *status_build(const struct facts *f, struct move_history *moves)
 	}
 	cluster_free(s);
 	return out;
-}
-
-int status_exit(json_object *status)
-{
-	if (!checks_passed(kube_json_get(status, "findings")))
-		return 1;
-	return json_flag(status, "complete") ? 0 : 2;
 }

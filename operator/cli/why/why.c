@@ -55,8 +55,10 @@ static const char *summary(json_object *state, json_object *findings)
 		return checks_passed(findings) ? "is not announced yet" : "is not announced";
 	if (!checks_passed(findings))
 		return "is announced, but has a problem";
-	return json_find(findings, "severity", "warning") ? "is announced, but may have a problem"
-							  : "is announced";
+	if (json_find(findings, "severity", "warning"))
+		return "is announced, but may have a problem";
+	return checks_are_complete(findings) ? "is announced"
+					     : "is announced, but was not fully checked";
 }
 
 /* Prints the announcements. Omits a protocol that the cluster does not use, unless `verbose`. */
@@ -168,12 +170,12 @@ int cli_why(const struct cli_options *opt)
 	if (opt->probe && table_find(&s->by_key, key))
 		facts.results[FACT_PROBE].value = probe_service(s, table_find(&s->by_key, key));
 	_cleanup_(json_putp) json_object *svc = explain_service(s, key);
-	int rc = svc ? !checks_passed(kube_json_get(svc, "findings")) : explain_unmanaged(s, key);
+	int rc = svc ? checks_exit(kube_json_get(svc, "findings")) : explain_unmanaged(s, key);
 
 	cluster_free(s);
 	if (svc && opt->output == OUTPUT_TEXT)
 		print_explanation(&facts, svc, key);
 	else if (svc)
 		cli_print(svc, opt->output);
-	return rc == 0 && json_is(kube_json_get(svc, "reported"), "state", "unknown") ? 2 : rc;
+	return rc;
 }
