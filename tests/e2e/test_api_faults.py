@@ -241,6 +241,14 @@ def status_via_proxy(lab, tmp_path):
     cluster.kubectl("delete", "clusterrolebinding", lab.namespace)
 
 
+@pytest.mark.full
+def test_slow_list_does_not_expire_the_lease(lab, status_via_proxy):
+    """The Services arrive later than the operator's Lease lasts."""
+    allocate(lab, "real", 30)
+    status = status_via_proxy("", delay=20)
+    assert [item["severity"] for item in status["findings"] if item["check"] == "leader"] == ["ok"], status["findings"]
+
+
 def test_status_with_broken_lists(lab, status_via_proxy):
     """An interrupted list from the watch cache is repeated with pagination. A partial list never counts as complete."""
     allocate(lab, "real", 30)

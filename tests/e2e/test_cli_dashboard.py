@@ -19,6 +19,7 @@ from tests.browser.chromium import Chromium
 from tests.e2e.test_ipam_cli import PROGRAM
 
 HOSTILE = "<img src=x onerror=alert(1)>"
+LEASE_DURATION_S = 15
 
 
 @contextlib.contextmanager
@@ -162,13 +163,14 @@ def test_access_control(cluster):
 
 
 class Forwarder(socketserver.ThreadingTCPServer):
-    """A TCP proxy for the API server. close() drops all connections."""
+    """A TCP proxy for the API server. close() drops all connections, and nothing is forwarded while `flowing` is clear."""
 
     allow_reuse_address = daemon_threads = True
 
     def __init__(self, port, target):
         super().__init__(("127.0.0.1", port), self.forward)
-        self.target, self.open = target, []
+        self.target, self.open, self.flowing = target, [], threading.Event()
+        self.flowing.set()
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def forward(self, request, *_):
@@ -177,16 +179,17 @@ class Forwarder(socketserver.ThreadingTCPServer):
             threading.Thread(target=self.copy, args=(other, request), daemon=True).start()
             self.copy(request, other)
 
-    @staticmethod
-    def copy(source, to):
+    def copy(self, source, to):
         with contextlib.suppress(OSError):
             while part := source.recv(65536):
+                self.flowing.wait()
                 to.sendall(part)
         for end in (source, to):
             with contextlib.suppress(OSError):
                 end.shutdown(socket.SHUT_RDWR)
 
     def close(self):
+        self.flowing.set()
         self.shutdown()
         self.server_close()
         for end in self.open:
@@ -195,7 +198,9 @@ class Forwarder(socketserver.ThreadingTCPServer):
 
 
 def test_api_server_outage(cluster, tmp_path):
-    """The page keeps the last known state, marks it as stale, and recovers automatically."""
+    """The page keeps the last known state, marks it as stale, and recovers automatically. A silent API server does not
+    make the operator's Lease expire.
+    """
     api = urllib.parse.urlsplit(cluster.plan.api_url())
     proxy = Forwarder(0, (api.hostname, api.port))
     port = proxy.server_address[1]
@@ -213,6 +218,13 @@ def test_api_server_outage(cluster, tmp_path):
             assert "3 of 3 Ready" in browser.run(facts)
             proxy = Forwarder(port, (api.hostname, api.port))
             browser.wait(f"{notice} === ''", timeout=60)
+            proxy.flowing.clear()
+            silent_until = time.monotonic() + LEASE_DURATION_S + 3
+            browser.wait(f"{notice}.includes('the API server does not reply')", timeout=60)
+            time.sleep(max(0, silent_until - time.monotonic()))
+            assert "Lease" not in browser.run("document.getElementById('problems').innerText")
+            proxy.flowing.set()
+            browser.wait(f"{notice} === '' && {facts}.includes('controller-')", timeout=60)
             assert browser.errors == []
     finally:
         proxy.close()

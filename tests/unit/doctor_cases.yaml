@@ -1,6 +1,6 @@
 # Cluster states and the expected output of `kubectl metallb doctor`. Each case overrides inputs of
 # `base`: null removes an input, and a string is the error from reading it. `findings` lists every finding
-# that is not ok, in order, as "severity check: message prefix".
+# that is not ok, in order, as "severity check: message prefix". `delays` gives the seconds after which a reply was sent.
 base:
   deployments:
     items:
@@ -331,6 +331,15 @@ cases:
               template: {spec: {containers: [{command: [/operator], args: [--leader-elect=false], env: [{name: METALLB_POD_NAME}]}]}}
             status: {readyReplicas: 1}
     findings: ["note leader: leader election is turned off"]
+  - id: late-replies
+    delays: {lease: 40, node-leases: 90}
+    facts:
+      lease: {spec: {holderIdentity: c, leaseDurationSeconds: 15, renewTime: "2026-01-01T00:00:39.000000Z"}}
+      node-leases: {items: [{metadata: {name: n1}, spec: {renewTime: "2026-01-01T00:01:29.000000Z"}}]}
+    findings: []
+  - id: lease-expires-before-a-late-reply
+    delays: {lease: 40}
+    findings: ["bad leader: the Lease of controller-1 expired 25 s ago"]
   - id: no-leader
     facts: {lease: {spec: {holderIdentity: "", leaseDurationSeconds: 1}}}
     findings: ["bad leader: the operator has no leader"]

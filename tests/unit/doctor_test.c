@@ -92,6 +92,9 @@ static struct facts read_facts(json_object *base, json_object *row)
 	f.now = now ? json_object_get_int64(now) : at;
 	for (size_t i = 0; i < FACT_COUNT; i++)
 		set_fact(&f.results[i], base, kube_json_get(row, "facts"), fact_sources[i].label);
+	for (size_t i = 0; i < FACT_COUNT; i++)
+		f.results[i].read_at =
+			f.now + json_int_at(row, "delays", fact_sources[i].label) * USEC_PER_SEC;
 	return f;
 }
 

@@ -295,7 +295,8 @@ void check_node_addresses(struct checker *d)
 /* ---- clocks ---- */
 
 /* Detects clock skew from the Lease's renewTime, which the Lease holder sets from its own clock. */
-static void report_clock_skew(struct checker *d, json_object *lease, const char *node)
+static void report_clock_skew(struct checker *d, enum fact fact, json_object *lease,
+			      const char *node)
 {
 	_cleanup_free_ char *subject = node ? xasprintf("node %s", node) : xstrdup("the operator");
 	bool alive = node && json_true_condition(
@@ -304,7 +305,7 @@ static void report_clock_skew(struct checker *d, json_object *lease, const char 
 
 	if (!clock_parse_rfc3339(json_str_at(lease, "spec", "renewTime"), &renewed))
 		return;
-	int64_t ahead = renewed - d->f->now;
+	int64_t ahead = renewed - facts_read_at(d->f, fact);
 
 	if (ahead > AHEAD_MAX)
 		check_report_on(d, ABOUT(.node = node), BAD, "synchronize the clocks (NTP)",
@@ -327,7 +328,7 @@ void check_clocks(struct checker *d)
 		return;
 	}
 	json_for_each (leases, lease)
-		report_clock_skew(d, lease, kube_meta_str(lease, "name"));
-	report_clock_skew(d, d->f->results[FACT_LEASE].value, NULL);
+		report_clock_skew(d, FACT_NODE_LEASES, lease, kube_meta_str(lease, "name"));
+	report_clock_skew(d, FACT_LEASE, d->f->results[FACT_LEASE].value, NULL);
 	check_pass(d, "the clocks of %zu nodes agree with the API server's", json_count(leases));
 }

@@ -311,7 +311,7 @@ void check_leader(struct checker *d)
 	json_object *lease = d->f->results[FACT_LEASE].value;
 	int64_t duration = clamped_int(lease, "spec", "leaseDurationSeconds") * USEC_PER_SEC;
 	_cleanup_free_ char *pod = facts_leader(d->f);
-	usec_t renewed;
+	usec_t renewed, read_at = facts_read_at(d->f, FACT_LEASE);
 
 	if (!workload_flag(workload_find_ours(d->f, FACT_DEPLOYMENTS), "leader-elect", true)) {
 		check_report(d, NOTE, NULL, "leader election is turned off");
@@ -326,13 +326,12 @@ void check_leader(struct checker *d)
 			     "the operator has no leader: IPs are not being allocated");
 		return;
 	}
-	if (!clock_parse_rfc3339(json_str_at(lease, "spec", "renewTime"), &renewed) ||
-	    d->f->now == 0)
+	if (!clock_parse_rfc3339(json_str_at(lease, "spec", "renewTime"), &renewed) || read_at == 0)
 		check_report(d, UNKNOWN, NULL, "not checked: the age of the Lease is unknown");
-	else if (d->f->now - renewed > duration + USEC_PER_SEC)
+	else if (read_at - renewed > duration + USEC_PER_SEC)
 		check_report(d, BAD, logs,
 			     "the Lease of %s expired %lld s ago: IPs are not being allocated", pod,
-			     (long long)((d->f->now - renewed - duration) / USEC_PER_SEC));
+			     (long long)((read_at - renewed - duration) / USEC_PER_SEC));
 	else
 		check_report(d, OK, NULL, "%s is the leader", pod);
 }

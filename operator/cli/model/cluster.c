@@ -205,7 +205,12 @@ static void add_statuses(struct cluster *s, enum api_kind kind)
 
 bool cluster_is_recent(const struct cluster *s, usec_t at)
 {
-	return at > 0 && llabs(s->f->now - at) < MOVE_SLACK;
+	usec_t services = facts_read_at(s->f, FACT_SERVICES),
+	       slices = facts_read_at(s->f, FACT_SLICES);
+	usec_t read_at = services > slices ? services : slices;
+
+	/* A time after the reply comes from a wrong clock. */
+	return at > 0 && at > s->f->now - MOVE_SLACK && at < read_at + MOVE_SLACK;
 }
 
 bool cluster_has_endpoint(const struct cluster_service *service, const char *node)

@@ -1,5 +1,6 @@
 #include "operator/cli/model/facts.h"
 
+#include "metallb/clock.h"
 #include "metallb/down_report.h"
 #include "metallb/passwords.h"
 #include "operator/coexist/kube_proxy.h"
@@ -60,6 +61,17 @@ const struct fact_source fact_sources[FACT_COUNT] = {
 const char *fact_source_ns(const struct fact_source *source, const char *ours)
 {
 	return source->ns && !*source->ns ? ours : source->ns;
+}
+
+int64_t facts_read_at(const struct facts *f, enum fact fact)
+{
+	return f->results[fact].read_at ? f->results[fact].read_at : f->now;
+}
+
+int64_t facts_reply_time(int64_t date)
+{
+	/* The header has whole seconds, so assume the middle of that second. */
+	return date > 0 ? date * USEC_PER_SEC + USEC_PER_SEC / 2 : 0;
 }
 
 uint64_t facts_unread(const struct facts *f)

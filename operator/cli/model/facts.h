@@ -93,12 +93,17 @@ struct fact_result {
 	struct json_object *value; /* NULL if unavailable */
 	char *error;               /* the read error; NULL on success or a 404 */
 	bool forbidden;            /* The error is a 403. */
+	int64_t read_at;           /* like facts.now, for the reply or its first page */
 };
 
 struct facts {
 	const char *ns;
 	unsigned sets; /* the enum fact_set bits that were requested */
-	int64_t now;   /* API server time in microseconds since the epoch; 0 if unknown */
+	/*
+	 * API server time in microseconds since the epoch; 0 if unknown. For a fetch, it is the
+	 * start, so that a slow connection does not make objects look older than they were.
+	 */
+	int64_t now;
 	struct fact_result results[FACT_COUNT];
 	/*
 	 * Results of the RBAC access reviews: [{account, permission, allowed, problem}]. An entry
@@ -108,6 +113,10 @@ struct facts {
 	struct json_object *crds; /* array of the CRDs embedded in this binary */
 };
 
+/* Returns the API server's time when it sent the fact, or f->now if that is not recorded. */
+int64_t facts_read_at(const struct facts *f, enum fact fact);
+/* Converts the Date header of a reply to microseconds. Returns 0 if there was none. */
+int64_t facts_reply_time(int64_t date);
 /* Returns the mask of the facts with a read error. A 404 is an answer, not an error. */
 uint64_t facts_unread(const struct facts *f);
 

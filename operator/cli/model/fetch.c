@@ -74,11 +74,13 @@ static struct request *request_new(struct fetch *g, enum fact fact)
 	return q;
 }
 
-static void record_server_time(struct fetch *g, const struct kube_result *r)
+/* All pages of a list show the state at the time of its first page. */
+static void record_server_time(struct request *q, const struct kube_result *r)
 {
-	/* The Date header has whole seconds, so assume the middle of that second. */
-	if (r->date > 0)
-		g->facts->now = r->date * USEC_PER_SEC + USEC_PER_SEC / 2;
+	struct fact_result *k = &q->g->facts->results[q->fact];
+
+	if (k->read_at == 0)
+		k->read_at = facts_reply_time(r->date);
 }
 
 static void record_error(struct request *q, const struct kube_result *r)
@@ -96,7 +98,7 @@ static void on_object(void *user, const struct kube_result *r)
 {
 	struct request *q = user;
 
-	record_server_time(q->g, r);
+	record_server_time(q, r);
 	if (r->ok)
 		q->g->facts->results[q->fact].value = json_object_get(r->body);
 	else
@@ -130,7 +132,7 @@ static void on_page(void *user, const struct kube_result *r)
 {
 	struct request *q = user;
 
-	record_server_time(q->g, r);
+	record_server_time(q, r);
 	if (r->status == 404 && q->ref.resource == &kube_endpointslices) { /* Kubernetes < 1.21 */
 		q->ref.resource = &kube_endpointslices_v1beta1;
 		fetch_page(q, NULL);
@@ -358,6 +360,7 @@ bool facts_fetch(struct kube_client *client, const char *ns, unsigned sets, stru
 		return err_set(err, "%s",
 			       version->error ? version->error
 					      : "the server is not a Kubernetes API server");
+	facts->now = version->read_at;
 	fetch_sets(&g, sets);
 	if (sets & FACTS_STATUS)
 		facts->results[FACT_VIP].value = vip_poll_once(client);

@@ -15,6 +15,8 @@
 #define TICK            1.
 #define SYNC_TIMEOUT    (5 * USEC_PER_SEC)  /* timeout for the initial lists */
 #define RECONNECT_AFTER (30 * USEC_PER_SEC) /* reload credentials after failing for this long */
+#define LEASE_INTERVAL  (5 * USEC_PER_SEC)
+#define SILENT_AFTER    (10 * USEC_PER_SEC) /* without a reply to the request for the Lease */
 /* To limit CPU usage, the pause after each update is this many times as long as the update. */
 #define PAUSE_FACTOR 4
 
@@ -36,6 +38,9 @@ struct fact_watch {
 	struct facts facts;
 	struct fact_watch_source sources[FACT_COUNT];
 	size_t n_sources;
+	struct kube_call *lease_call; /* NULL unless in flight */
+	usec_t lease_asked_at;
+	bool lease_was_answered, lease_failed; /* `lease_failed`: the last request had no reply */
 	ev_timer debounce, tick;
 	usec_t clock_offset; /* API server clock minus local clock */
 	usec_t started_at, healthy_at, next_update;
@@ -73,8 +78,7 @@ static void on_object(void *user, const char *key, void *before, void *after)
 	(void)before;
 	(void)after;
 	s->changed = true;
-	if (s->fact != FACT_LEASE) /* Lease renewals are too frequent to trigger updates */
-		schedule(s->w);
+	schedule(s->w);
 }
 
 static void on_synced(void *user)
@@ -154,15 +158,59 @@ static void source_read(struct fact_watch_source *s)
 				   : list_of(store);
 }
 
+/* ---- the operator's Lease ---- */
+
+/*
+ * The Lease is polled, because a watch cannot tell an operator that stopped renewing it from an API
+ * server that stopped replying.
+ */
+static void on_lease(void *user, const struct kube_result *r)
+{
+	struct fact_watch *w = user;
+	struct fact_result *k = &w->facts.results[FACT_LEASE];
+
+	w->lease_call = NULL;
+	w->lease_was_answered = true;
+	w->lease_failed = r->status == 0;
+	json_object_put(k->value);
+	free(k->error);
+	*k = (struct fact_result){
+		.value = r->ok ? json_object_get(r->body) : NULL,
+		.error = r->ok || r->status == 404 ? NULL : xstrdup(r->message),
+		.forbidden = r->status == 403,
+		.read_at = facts_reply_time(r->date),
+	};
+	schedule(w);
+}
+
+static void request_lease(struct fact_watch *w)
+{
+	const struct fact_source *source = &fact_sources[FACT_LEASE];
+	struct kube_ref ref = {source->resource, w->facts.ns, source->name, NULL};
+
+	w->lease_asked_at = clock_now();
+	w->lease_call = kube_client_get(w->client, &ref, on_lease, w);
+}
+
+static void poll_lease(struct fact_watch *w)
+{
+	if (clock_now() - w->lease_asked_at < (w->lease_call ? SILENT_AFTER : LEASE_INTERVAL))
+		return;
+	if (w->lease_call) {
+		kube_client_cancel(w->lease_call);
+		on_lease(w, &(struct kube_result){.message = "the API server does not reply"});
+	}
+	request_lease(w);
+}
+
 /* ---- the connection ---- */
 
 static void on_version(void *user, const struct kube_result *r)
 {
 	struct fact_watch *w = user;
 
-	/* The Date header has whole seconds, so assume the middle of that second. */
 	if (r->date > 0)
-		w->clock_offset = r->date * USEC_PER_SEC + USEC_PER_SEC / 2 - clock_wall();
+		w->clock_offset = facts_reply_time(r->date) - clock_wall();
 }
 
 static void disconnect(struct fact_watch *w)
@@ -185,6 +233,7 @@ static bool reconnect(struct fact_watch *w, struct err *err)
 	free(w->server);
 	w->server = xstrdup(kube_client_server(client));
 	kube_client_get_path(client, "/version", on_version, w);
+	request_lease(w);
 	w->vip_poller = vip_poller_new(client, &w->facts.results[FACT_VIP].value);
 	for (size_t i = 0; i < w->n_sources; i++)
 		source_start(&w->sources[i]);
@@ -193,20 +242,20 @@ static bool reconnect(struct fact_watch *w, struct err *err)
 
 /* ---- updates ---- */
 
-/* Returns whether every informer has either synced or failed. */
+/* Returns whether every fact has either arrived or failed. */
 static bool fact_watch_is_complete(const struct fact_watch *w)
 {
 	for (size_t i = 0; i < w->n_sources; i++)
 		if (!kube_informer_is_synced(w->sources[i].informer) &&
 		    !kube_informer_error(w->sources[i].informer))
 			return false;
-	return true;
+	return w->lease_was_answered;
 }
 
 /*
- * Returns an error message if a previously synced informer is failing or if no informer could sync;
- * otherwise NULL. A resource kind that was never readable is not an error as long as other kinds
- * have synced.
+ * Returns an error message if the API server does not reply, if a previously synced informer is
+ * failing or if no informer could sync; otherwise NULL. A resource kind that was never readable is
+ * not an error as long as other kinds have synced.
  */
 static const char *find_problem(const struct fact_watch *w)
 {
@@ -223,7 +272,9 @@ static const char *find_problem(const struct fact_watch *w)
 		else if (error && !first_error)
 			first_error = error;
 	}
-	return first_error && *first_error ? first_error : NULL;
+	if (first_error && *first_error)
+		return first_error;
+	return w->lease_failed ? w->facts.results[FACT_LEASE].error : NULL;
 }
 
 static void update(struct fact_watch *w)
@@ -254,6 +305,7 @@ static void on_tick(struct ev_loop *loop, ev_timer *t, int events)
 {
 	(void)loop;
 	(void)events;
+	poll_lease(t->data);
 	schedule(t->data);
 }
 
@@ -286,9 +338,10 @@ struct fact_watch *fact_watch_new(const struct cli_options *opt, void (*on_chang
 	w->user = user;
 	w->loop = ev_default_loop(0);
 	w->facts.ns = opt->ns;
+	w->facts.results[FACT_LEASE].error = xstrdup("not read yet");
 	w->started_at = clock_now();
 	for (enum fact fact = 0; fact < FACT_COUNT; fact++)
-		if (fact_sources[fact].sets & (FACTS_STATUS | FACTS_PLAN))
+		if (fact != FACT_LEASE && fact_sources[fact].sets & (FACTS_STATUS | FACTS_PLAN))
 			w->sources[w->n_sources++] = (struct fact_watch_source){
 				.w = w, .fact = fact, .source = &fact_sources[fact]};
 	ev_timer_init(&w->debounce, on_debounce, 0., 0.);
