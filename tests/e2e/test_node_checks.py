@@ -2,6 +2,7 @@
 
 import concurrent.futures
 import contextlib
+import json
 import pathlib
 import re
 import signal
@@ -196,8 +197,10 @@ def test_checkers_translate_node_ports(bed):
     try:
         with socket_load_balancer(bed):
             # The pod check works, and the administrator cannot change the translation, so nothing is wrong.
-            bed.wait(lambda: bed.plugin("status", "-o", "json")[1].count("translates NodePorts") == 3, "the end of the proxy checks", 30)
-            for command, expected in ("status", r"^checks +3 passing$"), ("doctor", "3 nodes pass their peers' checks"):
+            bed.wait(lambda: str(json.loads(bed.plugin("status", "-o", "json")[1])["nodes"]).count("translates NodePorts") == 3,
+                     "the end of the proxy checks", 30)
+            for command, expected in (("status", r"^checks +3 passing\n +3 only in part; not checked: IPv4 proxy check"),
+                                      ("doctor", r"^note .* not checked on .*: IPv4 proxy check.*\nok .* 3 nodes pass their peers' checks")):
                 code, output = bed.plugin(command)
                 assert code == 0 and re.search(expected, output, re.M) and not re.search(r"not passing|^WARN.*check", output, re.M), output
             with loads([bed.layer2[0], bed.bfd]) as running:

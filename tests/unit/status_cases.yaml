@@ -417,6 +417,16 @@ cases:
           - status: {health: {node: n2, state: Up, checks: {result: Unknown, message: no reply}, lastTransitionTime: "2025-12-31T23:00:00Z"}}
     names: ["WARN n2 is not checked"]
     contains: "checks    1 passing, 1 not checked\n          1 not passing: no reply"
+  # n2 runs an eBPF proxy, so it cannot check the kube-proxy rules of n1.
+  - id: checks-pass-in-part
+    exit: 0
+    facts:
+      configurationstates:
+        items:
+          - status: {health: {node: n1, state: Up, checks: {result: Passing, message: "IPv4 proxy check"}}}
+          - status: {health: {node: n2, state: Up, checks: {result: Passing}}}
+    contains: "checks    2 passing\n          1 only in part; not checked: IPv4 proxy check\n"
+    why: ["note canary: not checked on n1: IPv4 proxy check"]
   - id: checks-off
     exit: 0
     problems: 0

@@ -132,10 +132,16 @@ void check_canary(struct checker *d)
 	table_for_each (&d->cluster->health.nodes, e) {
 		const char *checks = node_health_checks(e->value);
 		_cleanup_(buf_fini) struct buf why = {0}, fix = {0};
+		const struct node_health *n = e->value;
+		const char *skipped = json_str_at(n->report, "checks", "message");
 		bool off = strcmp(checks, "off") == 0;
 
-		n_passing += strcmp(checks, "passing") == 0;
-		if (off && !d->cluster->settings.node_checks) {
+		if (strcmp(checks, "passing") == 0) {
+			n_passing++;
+			if (*skipped)
+				check_report_on(d, ABOUT(.node = e->key, .label = e->key), NOTE,
+						NULL, "not checked on {}: %s", skipped);
+		} else if (off && !d->cluster->settings.node_checks) {
 			check_report(
 				d, NOTE,
 				"set nodeChecks.enabled in the MetalLB resource or the Helm values",

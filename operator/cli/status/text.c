@@ -176,17 +176,27 @@ static const char *node_checks(json_object *node)
 	return strcmp(checks, "unavailable") == 0 ? "not checked" : checks;
 }
 
-static const char *node_checks_message(json_object *node)
+static const char *node_checks_problem(json_object *node)
 {
 	return strcmp(node_checks(node), "passing") == 0
 		       ? ""
 		       : json_str_at(node, "health", "checksMessage");
 }
 
-/* Appends a line such as "nodes     2 Up, 1 Down". Items with an empty label are not counted.
- * Without a title, the line explains the previous one. */
-static void add_counts(const char *title, json_object *list, const char *(*label)(json_object *),
-		       struct buf *out)
+/* Returns the checks that the peers of a passing node cannot make. */
+static const char *node_checks_skipped(json_object *node)
+{
+	return strcmp(node_checks(node), "passing") == 0
+		       ? json_str_at(node, "health", "checksMessage")
+		       : "";
+}
+
+/*
+ * Appends a line such as "nodes     2 Up, 1 Down", with `prefix` before each label. Items with an
+ * empty label are not counted. Without a title, the line explains the previous one.
+ */
+static void add_counts(const char *title, const char *prefix, json_object *list,
+		       const char *(*label)(json_object *), struct buf *out)
 {
 	_cleanup_(table_fini) struct table seen = {0};
 	_cleanup_(buf_fini) struct buf line = {0};
@@ -200,7 +210,7 @@ static void add_counts(const char *title, json_object *list, const char *(*label
 		for (size_t k = i; k < json_count(list); k++)
 			n += strcmp(label(json_item(list, k)), name) == 0;
 		add_comma(&line);
-		buf_printf(&line, "%zu %s%s", n, *title ? "" : "not passing: ", name);
+		buf_printf(&line, "%zu %s%s", n, prefix, name);
 	}
 	if (line.len == 0)
 		return;
@@ -210,7 +220,8 @@ static void add_counts(const char *title, json_object *list, const char *(*label
 
 static void add_components(json_object *status, const struct status_style *style, struct buf *out)
 {
-	json_object *speakers = kube_json_get(status, "speakers");
+	json_object *speakers = kube_json_get(status, "speakers"),
+		    *nodes = kube_json_get(status, "nodes");
 	const char *leader = kube_json_str(status, "leader");
 
 	if (speakers)
@@ -218,9 +229,10 @@ static void add_components(json_object *status, const struct status_style *style
 			   number(speakers, "total"));
 	else
 		buf_add_str(out, "speakers  unknown\n");
-	add_counts("nodes", kube_json_get(status, "nodes"), node_state, out);
-	add_counts("checks", kube_json_get(status, "nodes"), node_checks, out);
-	add_counts("", kube_json_get(status, "nodes"), node_checks_message, out);
+	add_counts("nodes", "", nodes, node_state, out);
+	add_counts("checks", "", nodes, node_checks, out);
+	add_counts("", "not passing: ", nodes, node_checks_problem, out);
+	add_counts("", "only in part; not checked: ", nodes, node_checks_skipped, out);
 	buf_printf(out, "leader    %s\n",
 		   !kube_json_get(status, "leader") ? "unknown"
 		   : *leader                        ? leader
@@ -506,7 +518,8 @@ static void add_node_table(json_object *nodes, usec_t now, struct buf *out)
 			continue;
 		buf_add_str(&rows[n].cells[0], kube_json_str(node, "name"));
 		buf_add_str(&rows[n].cells[1], node_state(node));
-		buf_add_str(&rows[n].cells[2], node_checks(node));
+		buf_printf(&rows[n].cells[2], "%s%s", node_checks(node),
+			   *node_checks_skipped(node) ? " in part" : "");
 		add_age(json_str_at(node, "health", "since"), now, &rows[n++].cells[3]);
 	}
 	add_rows(rows, n, out);

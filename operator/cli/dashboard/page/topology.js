@@ -100,7 +100,8 @@ function drawNodes(state, services, onQuery) {
     const n = of.get(node.name) ?? 0, [text, kind] = nodeState(node, state.findings), fill = element("i");
     const share = `${n} of ${count(total, `${shared ? "BGP" : "layer 2"} Service`)}`;
     const alsoBgp = !shared && load.bgp.has(node.name) ? `, ${load.bgp.get(node.name)} by BGP` : "";
-    const label = [node.name, text, share + alsoBgp, node.health?.cause, !node.health?.failed && checksText(node.health?.checks)].filter(Boolean).join(": ");
+    const label = [node.name, text, share + alsoBgp, node.health?.cause, !node.health?.failed && checksText(node.health?.checks),
+      node.health?.checks === "passing" && node.health.checksMessage && `not checked: ${node.health.checksMessage}`].filter(Boolean).join(": ");
     if (card.title === label && card.dataset.look === `${most} ${many} ${kind}`) return;
     card.dataset.look = `${most} ${many} ${kind}`;
     card.title = label;
