@@ -241,7 +241,6 @@ def status_via_proxy(lab, tmp_path):
     cluster.kubectl("delete", "clusterrolebinding", lab.namespace)
 
 
-@pytest.mark.full
 def test_slow_list_does_not_expire_the_lease(lab, status_via_proxy):
     """The Services arrive later than the operator's Lease lasts."""
     allocate(lab, "real", 30)

@@ -39,9 +39,11 @@ def wait_sessions(lab, name="tor", **fields):
     return lab.wait(found, TIMEOUT, f"BGPSessions of {name} with {fields}")
 
 
-def assert_reported(lab, status, *texts):
-    for command in (["status"], ["why", f"{lab.namespace}/web"], ["doctor"]):
+def assert_reported(lab, status, *texts, outage=True):
+    """Without an outage, `why` succeeds whatever the exit status of the other commands."""
+    for command in (["status"], ["doctor"]):
         wait_output(lab, command, status, *texts)
+    wait_output(lab, ["why", f"{lab.namespace}/web"], status if outage else 0, *texts)
 
 
 def start_frr(stack, machine, addresses, **neighbor):
@@ -187,7 +189,7 @@ def test_duplicate_peer(lab, router, stack):  # noqa: F811
     spec = {"myASN": MY_ASN, "peerASN": ASN, "peerAddressFrom": {"nodeLabel": "example.com/tor"}}
     lab.custom("BGPPeer", "racks", spec, "v1beta2")
     wait_sessions(lab, "racks", state="Down", reason="DuplicatePeer", duplicateOf="tor")
-    assert_reported(lab, 1, "BGPPeer tor defines the same session", "delete BGPPeer tor or racks")
+    assert_reported(lab, 1, "BGPPeer tor defines the same session", "delete BGPPeer tor or racks", outage=False)
     assert [frr.neighbor(node.plan.ip4)["connectionsEstablished"] for node in nodes] == [1, 1, 1]
     lab.api.delete("BGPPeer", "tor", SYSTEM)
     wait_sessions(lab, "racks", state="Established", reason=None, duplicateOf=None)

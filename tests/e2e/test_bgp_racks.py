@@ -136,8 +136,8 @@ def test_documented_example(lab, racks):
     status = {"establishedSessions": 2, "totalSessions": 3,
               "nodeErrors": [{"node": node1.name, "reason": "InvalidNodeValue", "message": error}]}
     lab.wait(lambda: lab.api.get("BGPPeer", "racks", SYSTEM).get("status") == status, TIMEOUT, "the BGPPeer's status")
-    for command, exit_status in ((why, 1), (["plan", "--cluster"], 0)):
-        wait_output(lab, command, exit_status, f"no session: BGPPeer racks: {error} ({node1.name})")
+    for command in (why, ["plan", "--cluster"]):
+        wait_output(lab, command, 0, f"no session: BGPPeer racks: {error} ({node1.name})")
     wait_output(lab, ["doctor"], 1, f"session down on {node1.name}: {error}")
     label(lab, node1, {TOR_ASN: str(frr.asn)})
     frr.wait(prefix, node1)

@@ -122,10 +122,16 @@ def test_only_objects_with_a_finding_are_red():
     for node in model["nodes"][2:]:
         node["speaker"] = False  # A finding names only node-4.
     model["services"][1]["hasProblem"] = True
+    model["services"][2]["hasWarning"] = True
     with page_with(model) as browser:
         browser.wait("document.querySelectorAll('.service').length === 3")
         red = browser.run("[...document.querySelectorAll('#nodes .out, .service.faulty')].map((card) => card.dataset.key)")
         assert red == ["node-4", "shop/web-1"]
+        color = "(item) => getComputedStyle(item.querySelector('.mark')).backgroundColor"
+        legend = browser.run(f"[...document.querySelectorAll('#legend button')].map((item) => [item.innerText, ({color})(item)])")
+        tiles = browser.run(f"[...document.querySelectorAll('.service')].map({color})")
+        assert [text for text, _ in legend] == ["1 announced", "1 with a warning", "1 failing"]
+        assert len(set(tiles)) == 3 and set(tiles) == {shade for _, shade in legend}
 
 
 def test_html_in_service_data_is_escaped(lab, page):

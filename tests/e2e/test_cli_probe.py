@@ -326,7 +326,7 @@ def pool_in_no_subnet(s):
     s.vip = "203.0.113.0"
 
 
-@fault("mode ipvs without strictARP", outage=False)
+@fault("mode ipvs without strictARP", outage=False, status=0)
 def no_strict_arp(s):
     s.during(outages.no_strict_arp(s.lab))
 
@@ -385,12 +385,12 @@ def silence_without_node_ports(s):
     s.filter([s.client], "output", f"ip daddr {s.vip} drop")
 
 
-@fault("fails between", "Fix: allow TCP and UDP port 7946", outage=False)
+@fault("fails between", "Fix: allow TCP and UDP port 7946", outage=False, status=0)
 def ports_between_nodes_blocked(s):
     s.during(blocked_ports([s.owner], [HEARTBEATS, GOSSIP, GOSSIP_TCP], ["input"]))
 
 
-@fault("split brain", outage=False, **LOCAL)
+@fault("split brain", outage=False, status=0, **LOCAL)
 def all_frames_between_nodes_blocked(s):
     others = [node for node in s.nodes if node is not s.owner]
     s.filter(others, "ingress device eth0", f"ether saddr {s.owner.mac} drop", "netdev")

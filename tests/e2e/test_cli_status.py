@@ -160,9 +160,9 @@ def test_bgp_connection_refused(lab, router):  # noqa: F811
     peer(lab, frr.machine.ip4, connectTime="1s")
     wait_sessions(lab, frr)
     out = wait_status_output(lab, 1, "BAD BGPPeer deaf: session down", f"{lab.namespace}/web {address} 3 nodes to tor ")
-    assert "not announced" not in out
+    assert "not announced" not in out and "(problem)" not in out
     code, out = status(cluster.kubeconfig, "why", f"{lab.namespace}/web")
-    assert code == 1 and "is announced, but has a problem BAD BGPPeer deaf: session down" in out, out
+    assert code == 0 and "is announced, but may have a problem WARN BGPPeer deaf: session down" in out, out
     cluster.api.delete("BGPPeer", "deaf", SYSTEM)
     wait_status_output(lab, 0, f"{lab.namespace}/web {address} 3 nodes to tor")
 

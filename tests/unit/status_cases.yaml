@@ -253,8 +253,8 @@ cases:
       BGP       1 of 3 sessions up
       pool      p: 15 IPv4 and 0 IPv6 addresses free
 
-      SERVICE  ADDRESS       ANNOUNCED BY         SINCE
-      a/web    198.51.100.1  n2 to tor (problem)  10m
+      SERVICE  ADDRESS       ANNOUNCED BY  SINCE
+      a/web    198.51.100.1  n2 to tor     10m
 
       BGPPEER  NODE  SESSION      SINCE
       tor      n1    Down         60s
@@ -1355,7 +1355,7 @@ cases:
       configurationstates:
         items: [{metadata: {name: controller}, status: {result: Invalid, errorSummary: other words,
                  errors: [{kind: IPAddressPool, name: q, message: bad}, {kind: BGPPeer, name: b, message: bad}, {kind: IPAddressPool, name: p, message: bad}]}}]
-    why: ["bad configuration: controller reports: IPAddressPool p: bad"]
+    why: ["warning configuration: controller reports: IPAddressPool p: bad"]
   - id: the-owner-reports-errors-of-other-objects
     exit: 1
     facts:
@@ -1366,7 +1366,7 @@ cases:
                      errors: [{kind: BGPPeer, name: b, message: bad}, {kind: BGPAdvertisement, name: c, message: bad}, {message: cannot open a socket}]}
     why:
       - "warning configuration: speaker-n1 reports: BGPAdvertisement c: bad"
-      - "bad configuration: speaker-n1 reports: cannot open a socket"
+      - "warning configuration: speaker-n1 reports: cannot open a socket"
   - id: only-pod-on-a-dead-node-beside-an-excluded-node
     exit: 1
     facts: &only-pod-is-dead
@@ -1397,6 +1397,65 @@ cases:
       servicel2statuses: {items: []}
       endpointslices: {items: [{<<: *slice, endpoints: [{addresses: [10.0.0.1], nodeName: n2, conditions: {ready: true}}]}]}
     names: ["Fix: kubectl label node n2 "]
+
+  # A Service is red only if its clients fail.
+  - id: one-of-two-sessions-down
+    exit: 1
+    facts: &one-session-down
+      <<: *bgp
+      bgppeers: {items: [&graceful {metadata: {name: tor, namespace: ns}, spec: &graceful-spec {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1, enableGracefulRestart: true}}]}
+      bgpsessions:
+        items:
+          - &n1-session-down {metadata: {name: n1-tor}, status: {node: n1, peer: tor, state: Down, lastError: closed}}
+          - &n2-session-up {metadata: {name: n2-tor}, status: {node: n2, peer: tor, state: Established}}
+    contains: "n2 to tor     10m"
+    why: ["warning bgp-sessions: BGPPeer tor: session down on n1"]
+  - id: faulty-node-without-a-session
+    exit: 1
+    facts:
+      <<: *one-session-down
+      configurationstates: &n1-faulty {items: [{status: {health: {node: n1, state: Degraded, faults: [{type: DataPathFailed, message: x}]}}}]}
+    why: ["warning node-health: node n1 is Degraded", "warning bgp-sessions: "]
+  - id: faulty-node-with-a-session
+    exit: 1
+    facts: {<<: *one-session-down, configurationstates: *n1-faulty, bgpsessions: {items: [*n2-session-up]}}
+    why: ["bad node-health: node n1 is Degraded"]
+  - id: isolated-node-beside-a-healthy-one
+    exit: 1
+    facts:
+      <<: *one-session-down
+      bgpsessions: {items: [*n2-session-up]}
+      configurationstates: {items: [{status: {health: {node: n1, state: Degraded, faults: [{type: Isolated, message: x}]}}}]}
+    why: ["warning node-health: node n1 is Degraded"]
+  - id: only-session-of-one-family-down
+    exit: 1
+    facts:
+      <<: *one-session-down
+      services: {items: [{<<: *web, status: {loadBalancer: {ingress: [{ip: 198.51.100.1}, {ip: "2001:db8::1"}]}}}]}
+      pools: {items: [{<<: *pool, spec: {addresses: [198.51.100.0/28, "2001:db8::/124"]}}]}
+      bgppeers: {items: [*graceful, {metadata: {name: tor6, namespace: ns}, spec: {<<: *graceful-spec, peerAddress: "2001:db8:1::1"}}]}
+      servicebgpstatuses: {items: [{metadata: {name: bgp-2}, status: {node: n2, serviceName: web, serviceNamespace: a, peers: [tor6, tor]}}]}
+      bgpsessions: {items: [*n2-session-up, {metadata: {name: n2-tor6}, status: {node: n2, peer: tor6, state: Down, lastError: closed}}]}
+    why:
+      - "warning bgp-sessions: BGPPeer tor6: session down on n2"
+      - "bad announced: a/web (2001:db8::1) is not announced: no IPv6 route is sent to BGPPeer tor6: closed"
+  - id: all-sessions-down-for-a-vip-in-no-subnet
+    exit: 1
+    facts:
+      <<: *one-session-down
+      configurationstates: *other-subnet
+      servicel2statuses: *on-all-interfaces
+      l2advertisements: *all-pools
+      bgpsessions: {items: [*n1-session-down, {metadata: {name: n2-tor}, status: {node: n2, peer: tor, state: Down, lastError: closed}}]}
+    why: ["warning bgp-sessions: ", "bad announced: a/web (198.51.100.1) is in no node's subnet"]
+  - id: no-strict-arp-with-policy-cluster
+    exit: 1
+    facts: {kube-proxy: &ipvs {data: {config.conf: "kind: KubeProxyConfiguration\nmode: ipvs\n"}}}
+    why: ["warning kube-proxy: mode ipvs without strictARP"]
+  - id: no-strict-arp-with-policy-local
+    exit: 1
+    facts: {kube-proxy: *ipvs, services: {items: [{<<: *web, spec: {type: LoadBalancer, externalTrafficPolicy: Local}}]}}
+    why: ["bad kube-proxy: mode ipvs without strictARP"]
 
   # results of why --probe that the cluster test cannot produce reliably
   - id: probe-one-of-several-pods-fails
@@ -1609,7 +1668,7 @@ cases:
               errorSummary: "configuration error: connections are not preserved when a VIP moves: no CONFIG_NFT_DUP_IPV4"
               unavailableFeatures: [{feature: KeepConnections, message: no CONFIG_NFT_DUP_IPV4}]
     names: ["n1: connections are not preserved when a VIP moves: no CONFIG_NFT_DUP_IPV4", "turn off dataPlane.keepConnections"]
-    why: ["bad data-plane: n1: connections are not preserved"]
+    why: ["warning data-plane: n1: connections are not preserved"]
 
   - id: owner-without-return-gateway
     exit: 1

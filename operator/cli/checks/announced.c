@@ -58,11 +58,13 @@ static void check_off_link(struct checker *d, const struct cluster_service *serv
 	for (size_t i = 0; i < service->n_announcements; i++) {
 		const struct service_status *status = service->announcements[i].status;
 
+		if (service->announcements[i].down)
+			continue;
 		if (status->obj.kind != API_SERVICEL2STATUS || status->interfaces.n > 0)
 			return;
 	}
-	if (service->n_announcements == 0 || table_count(&d->cluster->health.subnets) == 0 ||
-	    check_probe_reached(d, vip))
+	if (service->state != SERVICE_STATE_ANNOUNCED ||
+	    table_count(&d->cluster->health.subnets) == 0 || check_probe_reached(d, vip))
 		return;
 	about.outage = true;
 	check_report_on(d, about, WARN, FIX_OFF_LINK,

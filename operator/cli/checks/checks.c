@@ -113,6 +113,15 @@ static void run_check(struct checker *d, const struct check *c)
 		c->run(d);
 }
 
+static void mark_service(const struct checker *d, struct cluster_service *service)
+{
+	enum severity worst =
+		service->state == SERVICE_STATE_ANNOUNCED ? findings_worst(d, service) : OK;
+
+	service->has_problem = worst == BAD;
+	service->has_warning = worst == WARN;
+}
+
 json_object *checks_run(struct cluster *cluster, const char *service)
 {
 	const struct facts *f = cluster->f;
@@ -133,10 +142,8 @@ json_object *checks_run(struct cluster *cluster, const char *service)
 	for (const struct check *c = checks; c < checks + ARRAY_SIZE(checks); c++)
 		if (applies(c, f, situation))
 			run_check(&d, c);
-	for (struct cluster_service *v = cluster->services;
-	     v < cluster->services + cluster->n_services; v++)
-		v->has_problem =
-			v->state == SERVICE_STATE_ANNOUNCED && findings_fail_service(&d, v);
+	for (size_t i = 0; i < cluster->n_services; i++)
+		mark_service(&d, &cluster->services[i]);
 	json_object *selected = findings_select(&d, service);
 
 	free(d.findings);

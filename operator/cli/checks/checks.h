@@ -15,7 +15,7 @@
  *
  * For the severities, see checks/findings.h. Unless `service` ("namespace/name") is NULL, returns
  * only the findings that concern this Service, each with its severity for that Service. Also
- * sets `has_problem` in the model's Services.
+ * sets `has_problem` and `has_warning` in the model's Services.
  */
 json_object *checks_run(struct cluster *cluster, const char *service);
 /* Returns true if none of the findings has the severity "bad". */

@@ -22,16 +22,27 @@
 
 /* ---- kube-proxy ---- */
 
-static void report_strict_arp(struct checker *d, const char *pool)
+static void report_strict_arp(struct checker *d, const char *service)
 {
 	check_report_on(
-		d, ABOUT(.pool = pool), BAD, "kubectl metallb doctor --fix strict-arp",
+		d, ABOUT(.service = service), BAD, "kubectl metallb doctor --fix strict-arp",
 		"mode ipvs without strictARP: every node replies to ARP requests for every VIP");
+}
+
+/* Returns whether the Service's clients fail if the wrong node replies to their ARP requests. */
+static bool depends_on_owner(const struct cluster_service *service)
+{
+	if (strcmp(service->svc->external_traffic_policy, "Local") != 0)
+		return false;
+	for (size_t i = 0; i < service->n_announcements; i++)
+		if (service->announcements[i].status->obj.kind == API_SERVICEL2STATUS)
+			return true;
+	return false;
 }
 
 void check_kube_proxy(struct checker *d)
 {
-	const struct config *config = d->cluster->config;
+	const struct cluster *s = d->cluster;
 	const struct fact_result *map = &d->f->results[FACT_KUBE_PROXY];
 	_cleanup_(buf_fini) struct buf mode = {0};
 
@@ -50,9 +61,9 @@ void check_kube_proxy(struct checker *d)
 		break;
 	case KUBE_PROXY_NO_STRICT_ARP:
 		report_strict_arp(d, NULL);
-		for (size_t i = 0; i < config->n_pools; i++)
-			if (config->pools[i].n_l2advs > 0)
-				report_strict_arp(d, config->pools[i].name);
+		for (size_t i = 0; i < s->n_services; i++)
+			if (depends_on_owner(&s->services[i]))
+				report_strict_arp(d, s->services[i].key);
 		break;
 	case KUBE_PROXY_UNKNOWN: /* kube-proxy is configured elsewhere, which no permission changes.
 				  */

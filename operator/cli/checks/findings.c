@@ -67,7 +67,8 @@ json_object *check_require(struct checker *d, enum fact fact)
 /* The names of the objects on which a Service depends. */
 struct scope {
 	struct table pools, peers, nodes;
-	bool all_peers;
+	struct table serving; /* the nodes to which the network sends its traffic */
+	bool all_peers, announced;
 };
 
 static void scope_add_pool(struct scope *scope, const struct config_pool *pool)
@@ -79,6 +80,19 @@ static void scope_add_pool(struct scope *scope, const struct config_pool *pool)
 		scope->all_peers |= peers->n == 0;
 		for (size_t k = 0; k < peers->n; k++)
 			table_set(&scope->peers, peers->items[k], scope);
+	}
+}
+
+/* An isolated node cannot delete its status objects, so it counts only if no other node is left. */
+static void scope_add_serving(struct scope *scope, const struct cluster *s,
+			      const struct cluster_service *service, bool outdated)
+{
+	for (size_t i = 0; i < service->n_announcements; i++) {
+		const char *node = service->announcements[i].status->node;
+
+		if (!service->announcements[i].down &&
+		    cluster_health_node(&s->health, node)->outdated == outdated)
+			table_set(&scope->serving, node, scope);
 	}
 }
 
@@ -95,6 +109,10 @@ static void scope_init(struct scope *scope, const struct cluster *s,
 			scope_add_pool(scope, config_pool_of(s->config, &ip));
 	for (size_t i = 0; i < service->n_announcements; i++)
 		table_set(&scope->nodes, service->announcements[i].status->node, scope);
+	scope->announced = service->state == SERVICE_STATE_ANNOUNCED;
+	scope_add_serving(scope, s, service, false);
+	if (table_count(&scope->serving) == 0)
+		scope_add_serving(scope, s, service, true);
 	/* The failure of its pods' nodes may be why no node announces the Service. */
 	for (size_t i = 0; service->state == SERVICE_STATE_UNANNOUNCED && i < service->n_slices;
 	     i++)
@@ -108,11 +126,12 @@ static void scope_fini(struct scope *scope)
 	table_fini(&scope->pools);
 	table_fini(&scope->peers);
 	table_fini(&scope->nodes);
+	table_fini(&scope->serving);
 }
 
 /*
- * Returns the finding's severity for a Service, or HIDDEN if it does not concern that Service. A
- * finding that may only have an effect on the Service is at most a warning.
+ * Returns the finding's severity for a Service, or HIDDEN if it does not concern that Service. BAD
+ * means that its clients fail: a possible effect, or lost redundancy, is at most a warning.
  */
 static enum severity severity_for(const struct finding *f, const char *key,
 				  const struct scope *scope)
@@ -131,19 +150,32 @@ static enum severity severity_for(const struct finding *f, const char *key,
 		return UNKNOWN;
 	if (related == 0)
 		return f->severity == BAD && !elsewhere ? WARN : HIDDEN;
-	return f->severity == BAD && related < named ? WARN : f->severity;
+	if (f->severity != BAD)
+		return f->severity;
+	if (related < named)
+		return WARN;
+	if (!scope->announced)
+		return BAD; /* a likely cause */
+	return a->outage && (!a->node || table_find(&scope->serving, a->node)) ? BAD : WARN;
 }
 
-bool findings_fail_service(const struct checker *d, const struct cluster_service *service)
+enum severity findings_worst(const struct checker *d, const struct cluster_service *service)
 {
 	_cleanup_(scope_fini) struct scope scope = {0};
+	enum severity worst = OK;
 
 	scope_init(&scope, d->cluster, service);
-	for (size_t i = 0; i < d->n_findings; i++)
-		if ((d->findings[i].severity == BAD || d->findings[i].about.outage) &&
-		    severity_for(&d->findings[i], service->key, &scope) == BAD)
-			return true;
-	return false;
+	for (size_t i = 0; i < d->n_findings; i++) {
+		const struct finding *f = &d->findings[i];
+
+		if (f->severity > WARN)
+			continue;
+		enum severity severity = severity_for(f, service->key, &scope);
+
+		if (severity < worst)
+			worst = severity;
+	}
+	return worst;
 }
 
 /* ---- merging ---- */

@@ -26,7 +26,12 @@ struct about {
 	 * list their labels. A following "is", "has" or "reports" then becomes plural.
 	 */
 	const char *label;
-	bool outage; /* `service` does not work, so the finding is BAD for that Service. */
+	/*
+	 * Clients fail. With `service`, the finding is BAD for that Service, whatever its severity.
+	 * Otherwise, a BAD finding stays BAD for the announced Services that use all of the
+	 * objects.
+	 */
+	bool outage;
 };
 #define ABOUT(...) ((struct about){__VA_ARGS__})
 
@@ -67,8 +72,8 @@ void check_report_missing(struct checker *d, enum fact fact);
 /* Returns a fact that the check needs only sometimes. Reports a missing fact, and returns NULL. */
 json_object *check_require(struct checker *d, enum fact fact);
 
-/* Returns whether any finding is BAD for the Service. */
-bool findings_fail_service(const struct checker *d, const struct cluster_service *service);
+/* Returns BAD or WARN if a finding has that severity for the Service, and otherwise OK. */
+enum severity findings_worst(const struct checker *d, const struct cluster_service *service);
 /* Filters and merges the findings; see checks_run(). */
 json_object *findings_select(const struct checker *d, const char *service);
 

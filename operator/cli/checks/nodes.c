@@ -54,9 +54,12 @@ static void report_node(struct checker *d, const struct node_health *n)
 			    "; its pods remain endpoints until Kubernetes marks it NotReady");
 	else if (node_health_is(n, "Restarting") && !n->partitioned && !n->replacing)
 		buf_add_str(&cause, "; its speaker pod is not being replaced");
-	struct finding *finding =
-		check_report_on(d, ABOUT(.node = n->name), BAD, node_fix(n), "node %s is %s: %s",
-				n->name, kube_json_str(n->observed, "state"), buf_str(&cause));
+	/* A silent speaker's VIPs move or get a proxy, but a faulty node drops what it attracts. */
+	bool drops = json_count(kube_json_get(n->observed, "faults")) > 0 ||
+		     node_health_is(n, "Degraded");
+	struct finding *finding = check_report_on(
+		d, ABOUT(.node = n->name, .outage = drops), BAD, node_fix(n), "node %s is %s: %s",
+		n->name, kube_json_str(n->observed, "state"), buf_str(&cause));
 
 	finding->since = kube_json_str(n->observed, "lastTransitionTime");
 }
@@ -261,7 +264,8 @@ static void report_rp_filter(struct checker *d, const char *node, json_object *i
 			  suggested ? "" : " net/ipv4/conf/all/rp_filter=0");
 	const char *pool = kube_json_str(item, "pool");
 
-	check_report_on(d, ABOUT(.pool = pool, .node = node, .label = node), all ? BAD : WARN, fix,
+	check_report_on(d, ABOUT(.pool = pool, .node = node, .label = node, .outage = all),
+			all ? BAD : WARN, fix,
 			"rp_filter=%d on interface %s of {} drops traffic for pool %s %s",
 			json_object_get_int(kube_json_get(item, "value")), interface, pool,
 			rp_filter_cause(item));

@@ -42,6 +42,7 @@ struct cluster_service {
 	size_t n_slices, cap_slices;
 	bool is_new;      /* got its IP, or an EndpointSlice has changed, within MOVE_SLACK */
 	bool has_problem; /* announced, but `why` shows a failure; set by checks_run() */
+	bool has_warning; /* likewise, if the worst finding is a warning */
 };
 
 /* A BGP session that is not up. */
@@ -187,8 +188,8 @@ void cluster_confirm_owners(const struct cluster *s, const struct cluster_servic
 bool cluster_peer_carries(const struct cluster *s, const struct service *svc, const char *peer,
 			  const char *node);
 /*
- * Returns an IP of the Service (borrowed) that is announced only by BGP but whose address family no
- * BGP session carries. Appends the reason to `why` and the remedy to `fix`. Returns NULL if the
+ * Returns an IP of the Service (borrowed) that is announced only by BGP but that no BGP
+ * session carries. Appends the reason to `why` and the remedy to `fix`. Returns NULL if the
  * Service has no such IP.
  */
 const char *cluster_unsent_ip(const struct cluster *s, const struct cluster_service *service,

@@ -59,17 +59,23 @@ static bool explain_unsent(const struct cluster *s, const struct cluster_service
 		if (status->obj.kind == API_SERVICEL2STATUS && pool->n_l2advs > 0)
 			return false;
 		for (size_t k = 0; k < status->peers.n; k++) {
-			peer = status->peers.items[k];
-			found = find_blocker(s, peer, status->node, ip);
-			if (!found.fix)
+			struct blocker b =
+				find_blocker(s, status->peers.items[k], status->node, ip);
+
+			if (!b.why)
 				return false;
+			if (peer && !found.fix) /* A down session is the likelier cause. */
+				continue;
+			found = b;
+			peer = status->peers.items[k];
 		}
 	}
-	if (!peer)
+	/* If no IP is sent because of down sessions, the caller has a shorter explanation. */
+	if (!peer || (!found.fix && service->state != SERVICE_STATE_ANNOUNCED))
 		return false;
 	buf_printf(why, "no %s route is sent to BGPPeer %s: %s",
 		   ip->family == IP_V6 ? "IPv6" : "IPv4", peer, found.why);
-	buf_add_str(fix, found.fix);
+	buf_add_str(fix, found.fix ? found.fix : "bring up the BGP sessions");
 	return true;
 }
 

@@ -9,7 +9,7 @@
  *    nodes: [{name, ready, speaker, health: {state, since, cause, failed, checks}}],
  *    peers: [{name, address, asn, sessions: [{node, up, error}]}],
  *    sessions: [{peer, node, address, vrf, state, lastTransitionTime, lastError}],
- *    services: [{namespace, name, addresses, state, hasProblem,
+ *    services: [{namespace, name, addresses, state, hasProblem, hasWarning,
  *                announcedBy: [{node, protocol, since, checks, interfaces, from, why |
  *                               peers, peersDown}]}]}
  *

@@ -230,6 +230,8 @@ json_object *status_service(const struct cluster *s, const struct cluster_servic
 	json_set(o, "{'announcedBy':%p}", by);
 	if (service->has_problem)
 		json_set(o, "{'hasProblem':true}");
+	if (service->has_warning)
+		json_set(o, "{'hasWarning':true}");
 	return o;
 }
 

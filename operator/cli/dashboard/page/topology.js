@@ -3,13 +3,19 @@ import { age, byId, checksText, count, element, reconcile } from "./dom.js";
 
 const ROWS_MAX = 14, CHIPS_MAX = 90, NODES_MAX = 14, POOLS_MAX = 6;
 const STATES = {
-  announced: "announced", unannounced: "not announced", pending: "pending",
+  announced: "announced", warning: "with a warning", faulty: "failing", unannounced: "not announced", pending: "pending",
   noReadyPod: "without a ready pod", unknown: "unknown",
 };
 let rendered = null; // the data of the last render, from which the links are drawn
 let hovered = null; // key of the Service or name of the node under the pointer
 
 const announcers = (service) => service.announcedBy.filter((by) => by.protocol === "layer2" || by.peers.length > 0);
+// Returns the key in STATES, which divides the announced Services by their worst finding.
+function stateOf(service) {
+  if (service.hasProblem) return "faulty";
+  return service.hasWarning ? "warning" : service.state;
+}
+
 const isLayer2 = (service) => service.announcedBy.some((by) => by.protocol === "layer2");
 
 // ---- search ----
@@ -17,7 +23,7 @@ const isLayer2 = (service) => service.announcedBy.some((by) => by.protocol === "
 function matches(service, query) {
   return query.toLowerCase().split(/\s+/).filter(Boolean).every((word) => {
     if (word.startsWith("node:")) return announcers(service).some((by) => by.node.toLowerCase() === word.slice(5));
-    if (word.startsWith("state:")) return service.state.toLowerCase() === word.slice(6);
+    if (word.startsWith("state:")) return stateOf(service).toLowerCase() === word.slice(6);
     return service.key.toLowerCase().includes(word) || service.addresses.some((address) => address.includes(word)) ||
       announcers(service).some((by) => by.node.toLowerCase().includes(word));
   });
@@ -126,9 +132,8 @@ function updateService(card, service, now) {
   const by = announcerText(service), moved = card.dataset.by !== undefined && card.dataset.by !== by && service.state === "announced";
   const selected = card.classList.contains("selected"), since = announcers(service).map((one) => one.since).sort().pop();
   const atLeast = announcers(service).some((one) => one.since === since && one.sinceOrEarlier) ? ">" : "";
-  card.className = `card service ${service.state}${service.state === "unannounced" ? " bad-text" : ""}${selected ? " selected" : ""}`;
-  const fault = service.hasProblem ? " (problem)" : "";
-  if (fault) card.classList.add("faulty");
+  card.className = `card service ${stateOf(service)}${service.state === "unannounced" ? " bad-text" : ""}${selected ? " selected" : ""}`;
+  const fault = { faulty: " (problem)", warning: " (warning)" }[stateOf(service)] ?? "";
   if (moved || (card.dataset.moved && now - card.dataset.moved < 5000)) card.classList.add("moved");
   if (moved) card.dataset.moved = now;
   card.dataset.by = by;
@@ -158,7 +163,7 @@ function drawServices(state, all, onService) {
 }
 
 function drawLegend(state, services, onQuery) {
-  const counts = Object.entries(STATES).map(([name, text]) => [name, text, services.filter((service) => service.state === name).length]);
+  const counts = Object.entries(STATES).map(([name, text]) => [name, text, services.filter((service) => stateOf(service) === name).length]);
   byId("legend").replaceChildren(...counts.filter(([, , n]) => n > 0).map(([name, text, n]) => {
     const query = `state:${name.toLowerCase()}`, on = state.query === query;
     return element("button", { type: "button", class: name, "aria-pressed": String(on), onclick: () => onQuery(on ? "" : query) },
