@@ -5,6 +5,7 @@ itself does not assign or announce the VIP, an alert must notice that, and `kube
 
 import contextlib
 import dataclasses
+import re
 import time
 import typing
 
@@ -450,7 +451,7 @@ def unusable_return_gateway(s):
     s.patch("IPAddressPool", "pool", returnGateways=["203.0.113.254"])
 
 
-@fault("Cilium's eBPF proxy", outage=False)
+@fault("Cilium's eBPF proxy", outage=False, status=0)
 def ebpf_proxy_beside_leftover_rules(s):
     s.undo.callback(set_data_plane, s.lab.cluster, False)
     set_data_plane(s.lab.cluster, True)
@@ -613,13 +614,31 @@ def test_healthy_service(scene):
     result = s.why("--probe")
     print(result.stdout)
     assert result.returncode == 0 and "BAD" not in result.stdout and "WARN" not in result.stdout, result.stdout
-    assert "and 197 more works; tested only from this machine" in words(result.stdout) and "cannot test UDP" in result.stdout
+    assert "and 197 more works in 3 of 3 attempts; tested only from this machine" in words(result.stdout) and "cannot test UDP" in result.stdout
     assert "this machine is a node, so the network was not tested" in words(s.why("--probe", machine=s.owner).stdout)
 
     # The timeouts of all ports run at the same time; one after another, they would take minutes.
     s.filter(s.nodes, "forward", "tcp dport 8080 drop")
     result = s.why("--probe")
     assert result.returncode == 1 and "and 197 more fails (no reply)" in words(result.stdout) and NODE in words(result.stdout)
+
+
+@pytest.mark.parametrize("bgp", [False, True], ids=["layer2", "bgp"])
+def test_partial_outage(scene, bgp):
+    """One of three nodes drops the traffic to its pod."""
+    s = scene(bgp, **(LOCAL if bgp else {}))
+    s.lab.backend("spread", replicas=3, anti_affinity=True)
+    s.patch("Service", "web", selector={"app": "spread"})
+    s.lab.wait(lambda: len(set(re.findall(r"spread-\S+", " ".join(s.client.curl(s.vip, timeout=1) or "" for _ in range(15))))) == 3,
+               TIMEOUT, "replies from all pods")
+    result = s.why("--probe")
+    assert result.returncode == 0 and "works in 20 of 20 attempts" in words(result.stdout), result.stdout
+    broken = next(node for node in s.nodes if node is not s.owner)
+    s.filter([broken], "forward", "tcp dport 8080 drop")
+    result = s.why("--probe")
+    failed = re.search(r"fails \(no reply\) in (\d+) of 20 attempts", words(result.stdout))
+    assert result.returncode == 1 and failed and int(failed[1]) < 20, result.stdout
+    assert (f"the NodePort on {broken.name}" if bgp else "one of several pods") in words(result.stdout)
 
 
 def test_new_service_is_no_problem(lab):

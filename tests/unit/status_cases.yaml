@@ -1313,7 +1313,7 @@ cases:
     facts:
       configurationstates: *other-subnet
       servicel2statuses: *on-all-interfaces
-      connections: {service: a/web, ports: [{protocol: TCP, address: 198.51.100.1, port: 80, result: connected, source: 203.0.113.1}]}
+      connections: {service: a/web, ports: [{protocol: TCP, address: 198.51.100.1, port: 80, result: connected, connected: 20, source: 203.0.113.1}]}
     why: []
   - id: named-target-port-that-no-pod-has
     exit: 0
@@ -1461,27 +1461,29 @@ cases:
   - id: probe-one-of-several-pods-fails
     exit: 1
     facts:
-      connections:
+      connections: &partial-outage
         service: a/web
-        kubelets: [{address: 192.0.2.1, result: connected}]
+        kubelets: [{address: 192.0.2.1, result: connected, connected: 3}]
         ports:
-          - &failed-port
-            {protocol: TCP, address: 198.51.100.1, port: 80, nodePort: 30080, result: no reply, retries: [{result: connected}],
-             nodePorts: [&works {node: n1, address: 192.0.2.1, result: connected}, {<<: *works, result: no reply}]}
-    why: ["bad probe: connecting to 198.51.100.1:80 fails (no reply), and so does the NodePort on n1"]
-  - id: probe-fails-only-once
+          - {protocol: TCP, address: 198.51.100.1, port: 80, nodePort: 30080, result: no reply, connected: 13, failed: 7,
+             nodePorts: [{node: n1, address: 192.0.2.1, result: no reply, connected: 2, failed: 1}]}
+    why: ["bad probe: connecting to 198.51.100.1:80 fails (no reply) in 7 of 20 attempts: one of several pods"]
+  - id: probe-one-of-several-local-pods-fails
     exit: 1
-    facts: {connections: {service: a/web, ports: [{<<: *failed-port, nodePorts: [*works]}]}}
-    why: ["bad probe: connecting to 198.51.100.1:80 fails (no reply), but not always"]
+    facts: {connections: *partial-outage, services: {items: [{<<: *web, spec: {type: LoadBalancer, externalTrafficPolicy: Local}}]}}
+    why: ["bad probe: connecting to 198.51.100.1:80 fails (no reply) in 7 of 20 attempts, and so does the NodePort on n1"]
   - id: probe-without-a-node-ip-of-the-family
     exit: 1
-    facts: {connections: {service: a/web, ports: [{<<: *failed-port, retries: [], nodePorts: null}]}}
+    facts:
+      connections:
+        service: a/web
+        ports: [&failed-port {protocol: TCP, address: 198.51.100.1, port: 80, nodePort: 30080, result: no reply, failed: 20}]
     names: ["the nodes list no IP of this family"]
   - id: probe-from-outside-the-source-ranges
     exit: 1
     facts:
       services: {items: [{<<: *web, spec: {type: LoadBalancer, loadBalancerSourceRanges: ["2001:db8::/32", " 203.0.113.0/24"]}}]}
-      connections: {service: a/web, ports: [&dropped {<<: *failed-port, source: 192.0.2.9, retries: [], nodePorts: [*works]}]}
+      connections: {service: a/web, ports: [&dropped {<<: *failed-port, source: 192.0.2.9, nodePorts: [{node: n1, result: connected, connected: 3}]}]}
     names: ["spec.loadBalancerSourceRanges does not include 192.0.2.9"]
   - id: probe-from-inside-the-source-ranges
     exit: 1

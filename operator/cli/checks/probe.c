@@ -20,9 +20,15 @@ struct evidence {
 	bool vip_works;       /* another port of the VIP accepts connections */
 };
 
-static bool is_connected(json_object *attempt)
+static int count(json_object *target, const char *outcome)
 {
-	return json_is(attempt, "result", "connected");
+	return json_object_get_int(kube_json_get(target, outcome));
+}
+
+/* Returns whether at least one connection has succeeded. */
+static bool is_connected(json_object *target)
+{
+	return count(target, "connected") > 0;
 }
 
 static bool has_reply(json_object *attempt)
@@ -42,7 +48,7 @@ static struct evidence gather(json_object *report, json_object *port)
 
 		if (is_connected(attempt))
 			e.working = attempt;
-		else if (reachable && kube_json_get(attempt, "result"))
+		if (reachable && count(attempt, "failed") > 0)
 			e.failing = attempt;
 	}
 	json_for_each (kube_json_get(report, "ports"), other)
@@ -99,18 +105,31 @@ static bool is_excluded(const struct service *svc, json_object *attempt)
 	return restricted;
 }
 
+/* Returns why the connections to the NodePorts say nothing about a failed port. */
+static const char *obstacle(json_object *port)
+{
+	if (json_object_get_int(kube_json_get(port, "nodePort")) == 0)
+		return "the port has no NodePort";
+	return kube_json_get(port, "nodePorts")
+		       ? "this machine cannot reach the announcing nodes either"
+		       : "the nodes list no IP of this family";
+}
+
 /* Appends the conclusion to `why`, and the remedy to `fix`. */
 static void conclude(const struct cluster_service *service, json_object *report, json_object *port,
 		     struct buf *why, struct buf *fix)
 {
 	struct evidence e = gather(report, port);
 	bool refused = json_is(port, "result", "refused");
+	bool local = strcmp(service->svc->external_traffic_policy, "Local") == 0;
 
-	if (service->state != SERVICE_STATE_ANNOUNCED) {
-		buf_add_str(why, service->state == SERVICE_STATE_UNKNOWN
-					 ? "; the announcing nodes are unknown"
-					 : ": no node reports announcing it");
-	} else if (!refused && is_excluded(service->svc, port)) {
+	if (service->state != SERVICE_STATE_ANNOUNCED && service->state != SERVICE_STATE_UNKNOWN) {
+		buf_add_str(why, ": no node reports announcing it");
+	} else if (is_connected(port) && !(local && e.failing)) {
+		/* With policy Cluster, a node's NodePort also leads to the other nodes' pods. */
+		buf_add_str(why, ": one of several pods, nodes or network paths is faulty");
+		buf_add_str(fix, "test each pod, and the pod network between the nodes");
+	} else if (!refused && !is_connected(port) && is_excluded(service->svc, port)) {
 		buf_printf(why, ": spec.loadBalancerSourceRanges does not include %s",
 			   kube_json_str(port, "source"));
 		buf_add_str(fix, "add this IP to the ranges, or probe from an allowed client");
@@ -120,11 +139,6 @@ static void conclude(const struct cluster_service *service, json_object *report,
 			   "its pods",
 			   kube_json_str(e.failing, "node"), kube_json_str(e.failing, "result"));
 		buf_add_str(fix, has_reply(e.failing) ? FIX_REFUSED : FIX_SILENT);
-	} else if (json_find(kube_json_get(port, "retries"), "result", "connected")) {
-		buf_add_str(
-			why,
-			", but not always: one of several pods, nodes or network paths is faulty");
-		buf_add_str(fix, "repeat the probe, and test each pod");
 	} else if (e.working && (refused || e.vip_works)) {
 		buf_printf(why, ", but the NodePort on %s works: a firewall or another host %s",
 			   kube_json_str(e.working, "node"),
@@ -142,13 +156,11 @@ static void conclude(const struct cluster_service *service, json_object *report,
 				 "the node or in its pods");
 		buf_add_str(fix, "check that the pods listen on the targetPort, and that no "
 				 "firewall blocks the port");
+	} else if (service->state == SERVICE_STATE_UNKNOWN) {
+		buf_add_str(why, "; the announcing nodes are unknown");
 	} else {
 		buf_printf(why, "; cannot tell the network from the node and its pods, because %s",
-			   json_object_get_int(kube_json_get(port, "nodePort")) == 0
-				   ? "the port has no NodePort"
-			   : kube_json_get(port, "nodePorts")
-				   ? "this machine cannot reach the announcing nodes either"
-				   : "the nodes list no IP of this family");
+			   obstacle(port));
 		if (kube_json_get(port, "nodePorts"))
 			buf_add_str(fix, "check the routes to these nodes and back; ");
 		add_network_fix(service, fix);
@@ -172,6 +184,7 @@ static void report_port(struct checker *d, const struct cluster_service *service
 {
 	const char *address = kube_json_str(port, "address"),
 		   *result = kube_json_str(port, "result");
+	int failed = count(port, "failed"), total = failed + count(port, "connected");
 	bool v6 = strchr(address, ':');
 	_cleanup_free_ char *label = xasprintf("%s%s%s:%d", v6 ? "[" : "", address, v6 ? "]" : "",
 					       json_object_get_int(kube_json_get(port, "port")));
@@ -183,19 +196,24 @@ static void report_port(struct checker *d, const struct cluster_service *service
 				kube_json_str(port, "protocol"));
 	} else if (!*result) {
 		check_report_on(d, about, UNKNOWN, NULL, "cannot open a socket to test {}");
-	} else if (is_connected(port) && is_from_node(d->cluster, port)) {
+	} else if (failed == 0 && is_from_node(d->cluster, port)) {
 		check_report_on(d, about, UNKNOWN, "run the probe on a machine outside the cluster",
-				"connecting to {} works, but this machine is a node, so the "
-				"network was not tested");
-	} else if (is_connected(port)) {
+				"connecting to {} works in %d of %d attempts, but this machine is "
+				"a node, so the "
+				"network was not tested",
+				total, total);
+	} else if (failed == 0) {
 		check_report_on(d, about, OK, NULL,
-				"connecting to {} works; tested only from this machine, without "
-				"sending data");
+				"connecting to {} works in %d of %d attempts; tested only from "
+				"this machine, without "
+				"sending data",
+				total, total);
 	} else {
 		conclude(service, report, port, &why, &fix);
 		check_report_on(d, about, BAD, buf_str(&fix),
-				"connecting to {} fails (%s)%s; tested only from this machine",
-				result, buf_str(&why));
+				"connecting to {} fails (%s) in %d of %d attempts%s; tested only "
+				"from this machine",
+				result, failed, total, buf_str(&why));
 	}
 }
 

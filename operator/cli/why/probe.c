@@ -10,97 +10,138 @@
 #include "metallb/sockaddr.h"
 #include "metallb/xalloc.h"
 
-#define TIMEOUT      (1600 * USEC_PER_MSEC) /* leaves time for one retransmitted SYN */
+#define TIMEOUT (1600 * USEC_PER_MSEC) /* leaves time for one retransmitted SYN */
+/* Between the connections to one port, so that they do not overflow a short listen queue. */
+#define GAP          (25 * USEC_PER_MSEC)
+#define CONNECTIONS  20  /* per port; all succeed in 0.03 % of the probes if a third fail */
+#define BUDGET       400 /* connections that the ports of a large Service share */
 #define NODES_MAX    4
 #define REPEATS      3     /* so that one broken pod among several does not look like the network */
 #define KUBELET_PORT 10250 /* Any reply shows that this machine can reach the node. */
 
 /* ---- connecting ---- */
 
-static void finish(json_object *attempt, struct pollfd *p, int error)
+/* The connections in progress. */
+struct pending {
+	struct pollfd *fds;
+	json_object **targets;
+	size_t n;
+};
+
+static void increment(json_object *target, const char *key)
 {
-	json_set(attempt, "{'result':%s}",
-		 error == 0              ? "connected"
-		 : error == ECONNREFUSED ? "refused"
-		 : error == ETIMEDOUT    ? "no reply"
-					 : strerror(error));
-	close(p->fd);
-	p->fd = -1;
+	json_set(target, "{%s:%d}", key, json_object_get_int(kube_json_get(target, key)) + 1);
 }
 
-static void start(json_object *attempt, struct pollfd *p)
+static const char *result_text(int error)
+{
+	switch (error) {
+	case 0:
+		return "connected";
+	case ECONNREFUSED:
+		return "refused";
+	case ETIMEDOUT:
+		return "no reply";
+	default:
+		return strerror(error);
+	}
+}
+
+/* Counts the outcome of a connection. The first failure remains the target's result. */
+static void finish(json_object *target, int fd, int error)
+{
+	if (!kube_json_get(target, "failed"))
+		json_set(target, "{'result':%s}", result_text(error));
+	increment(target, error ? "failed" : "connected");
+	close(fd);
+}
+
+static void start(struct pending *p, json_object *target)
 {
 	struct sockaddr_storage to, local;
 	char text[IP_STR_MAX];
 	struct ip ip;
 
-	*p = (struct pollfd){.fd = -1, .events = POLLOUT};
-	if (!ip_parse(kube_json_str(attempt, "address"), &ip))
+	if (!ip_parse(kube_json_str(target, "address"), &ip))
 		return;
 	socklen_t len = sockaddr_from_ip(
-		&ip, (uint16_t)json_object_get_int(kube_json_get(attempt, "port")), &to);
+		&ip, (uint16_t)json_object_get_int(kube_json_get(target, "port")), &to);
+	int fd = socket(to.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 
-	p->fd = socket(to.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	if (p->fd < 0)
+	if (fd < 0)
 		return;
-	if (connect(p->fd, (struct sockaddr *)&to, len) < 0 && errno != EINPROGRESS) {
-		finish(attempt, p, errno);
-	} else if (getsockname(p->fd, (struct sockaddr *)&local, &len) == 0) {
+	if (connect(fd, (struct sockaddr *)&to, len) < 0 && errno != EINPROGRESS) {
+		finish(target, fd, errno);
+		return;
+	}
+	if (getsockname(fd, (struct sockaddr *)&local, &len) == 0) {
 		ip = sockaddr_to_ip(&local, NULL);
-		json_set(attempt, "{'source':%s}", ip_format(&ip, text));
+		json_set(target, "{'source':%s}", ip_format(&ip, text));
 	}
+	p->fds[p->n] = (struct pollfd){.fd = fd, .events = POLLOUT};
+	p->targets[p->n++] = target;
 }
 
-/* Makes all attempts at the same time, and stores their results. */
-static void connect_all(json_object *attempts)
+/* Waits for at most `timeout`, and finishes the connections that have a result by then. */
+static void collect(struct pending *p, usec_t timeout)
 {
-	size_t n = json_count(attempts), pending = 0;
-	struct pollfd *fds = xcalloc(n + 1, sizeof(*fds));
-	size_t *index = xcalloc(n + 1, sizeof(*index));
+	if (poll(p->fds, p->n, (int)(timeout / USEC_PER_MSEC) + 1) <= 0)
+		return;
+	for (size_t i = p->n; i-- > 0;) {
+		int error;
+		socklen_t len = sizeof(error);
 
-	for (size_t i = 0; i < n; i++) {
-		start(json_item(attempts, i), &fds[pending]);
-		index[pending] = i;
-		pending += fds[pending].fd >= 0;
-	}
-	for (usec_t end = clock_now() + TIMEOUT; pending > 0;) {
-		usec_t left = end - clock_now();
-
-		if (poll(fds, pending, left > 0 ? (int)(left / USEC_PER_MSEC) + 1 : 0) < 0 &&
-		    left > 0)
+		if (!p->fds[i].revents)
 			continue;
-		for (size_t i = pending; i-- > 0;) {
-			int error = ETIMEDOUT;
-			socklen_t len = sizeof(error);
-
-			if (!fds[i].revents && left > 0)
-				continue;
-			if (fds[i].revents &&
-			    getsockopt(fds[i].fd, SOL_SOCKET, SO_ERROR, &error, &len) < 0)
-				error = errno;
-			finish(json_item(attempts, index[i]), &fds[i], error);
-			fds[i] = fds[--pending];
-			index[i] = index[pending];
-		}
+		if (getsockopt(p->fds[i].fd, SOL_SOCKET, SO_ERROR, &error, &len) < 0)
+			error = errno;
+		finish(p->targets[i], p->fds[i].fd, error);
+		p->fds[i] = p->fds[--p->n];
+		p->targets[i] = p->targets[p->n];
 	}
-	free(fds);
-	free(index);
 }
 
-/* ---- choosing the attempts ---- */
-
-/*
- * Adds an attempt to the list `key` of `owner`, and to the attempts of the next round. `node` is ""
- * for an attempt to reach the VIP.
- */
-static void add_attempt(json_object *round, json_object *owner, const char *key, const char *node,
-			const char *address, int port)
+/* Opens `count` connections to each target, and stores the results in the targets. */
+static void connect_all(json_object *targets, size_t count)
 {
-	json_object *attempt =
-		json_append(json_child(owner, key, "[]"), "{'node'?:%s, 'address':%s, 'port':%d}",
+	size_t total = json_count(targets) * count;
+	struct pending p = {xcalloc(total + 1, sizeof(*p.fds)),
+			    xcalloc(total + 1, sizeof(json_object *)), 0};
+	usec_t left;
+
+	for (size_t i = 0; total > 0 && i < count; i++) {
+		for (usec_t end = clock_now() + GAP; i > 0 && (left = end - clock_now()) > 0;)
+			collect(&p, left);
+		json_for_each (targets, target)
+			start(&p, target);
+	}
+	for (usec_t end = clock_now() + TIMEOUT; p.n > 0 && (left = end - clock_now()) > 0;)
+		collect(&p, left);
+	collect(&p, 0); /* This process may have been paused beyond the timeout. */
+	for (size_t i = 0; i < p.n; i++)
+		finish(p.targets[i], p.fds[i].fd, ETIMEDOUT);
+	free(p.fds);
+	free(p.targets);
+}
+
+static size_t connections_per_port(size_t n_ports)
+{
+	if (n_ports * CONNECTIONS <= BUDGET)
+		return CONNECTIONS;
+	return n_ports * REPEATS <= BUDGET ? BUDGET / n_ports : REPEATS;
+}
+
+/* ---- choosing the targets ---- */
+
+/* Adds a port of a node to the list `key` of `owner`, and to the targets of the next round. */
+static void add_target(json_object *round, json_object *owner, const char *key, const char *node,
+		       const char *address, int port)
+{
+	json_object *target =
+		json_append(json_child(owner, key, "[]"), "{'node':%s, 'address':%s, 'port':%d}",
 			    node, address, port);
 
-	json_append(round, "%p", json_object_get(attempt));
+	json_append(round, "%p", json_object_get(target));
 }
 
 static void add_follow_ups(const struct cluster *s, const struct cluster_service *service,
@@ -110,9 +151,6 @@ static void add_follow_ups(const struct cluster *s, const struct cluster_service
 	const char *vip = kube_json_str(failed, "address");
 	int node_port = json_object_get_int(kube_json_get(failed, "nodePort"));
 
-	for (int i = 0; i < REPEATS; i++)
-		add_attempt(round, failed, "retries", "", vip,
-			    json_object_get_int(kube_json_get(failed, "port")));
 	for (size_t i = 0; i < service->n_announcements && table_count(&seen) < NODES_MAX; i++) {
 		const char *node = service->announcements[i].status->node;
 		const struct node *found = table_find(&s->node_by_name, node);
@@ -126,9 +164,8 @@ static void add_follow_ups(const struct cluster *s, const struct cluster_service
 			continue;
 		ip_format(&ip, address);
 		if (!json_find(kube_json_get(report, "kubelets"), "address", address))
-			add_attempt(round, report, "kubelets", node, address, KUBELET_PORT);
-		for (int k = 0; k < REPEATS; k++)
-			add_attempt(round, failed, "nodePorts", node, address, node_port);
+			add_target(round, report, "kubelets", node, address, KUBELET_PORT);
+		add_target(round, failed, "nodePorts", node, address, node_port);
 	}
 }
 
@@ -142,7 +179,7 @@ json_object *probe_service(const struct cluster *s, const struct cluster_service
 	_cleanup_(json_putp) json_object *first = json_new("[]"), *second = json_new("[]");
 	struct rlimit files;
 
-	/* If the limit stays too low, the remaining attempts have no result. */
+	/* If the limit stays too low, the remaining connections are not counted. */
 	if (getrlimit(RLIMIT_NOFILE, &files) == 0)
 		(void)setrlimit(RLIMIT_NOFILE, &(struct rlimit){files.rlim_max, files.rlim_max});
 	for (size_t i = 0; i < svc->ingress.n; i++) {
@@ -157,11 +194,11 @@ json_object *probe_service(const struct cluster *s, const struct cluster_service
 				json_append(first, "%p", json_object_get(port));
 		}
 	}
-	connect_all(first);
+	connect_all(first, connections_per_port(json_count(first)));
 	json_for_each (first, port)
 		if (!json_is(port, "result", "connected") &&
 		    service->state == SERVICE_STATE_ANNOUNCED)
 			add_follow_ups(s, service, report, port, second);
-	connect_all(second);
+	connect_all(second, REPEATS);
 	return report;
 }

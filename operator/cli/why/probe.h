@@ -7,14 +7,17 @@
 #include "operator/cli/model/cluster.h"
 
 /*
- * Connects once to each TCP port of each VIP, and repeats the failed attempts together with some to
- * the announcing nodes. Blocks for about 3 s at most. Returns FACT_PROBE, owned by the caller:
+ * Opens 20 connections to each TCP port of each VIP, or fewer if there are many ports. After a
+ * failure, also connects to the announcing nodes. Blocks for about 4 s at most. Returns FACT_PROBE,
+ * owned by the caller:
  *
- *   {service, ports: [{protocol, address, port, nodePort, result, source,
- *                      retries: [ATTEMPT], nodePorts: [ATTEMPT]}], kubelets: [ATTEMPT]}
+ *   {service, ports: [{TARGET, protocol, nodePort, nodePorts: [{TARGET, node}]}],
+ *    kubelets: [{TARGET, node}]}
  *
- * An ATTEMPT is {node, address, port, result}. The result is "connected", "refused", or the text of
- * another error. An attempt that could not be made has no result. `source` is the local IP.
+ * TARGET is "address, port, connected, failed, result, source". `connected` and `failed` count the
+ * connections, and are absent if 0. The result is "connected" if none failed, and otherwise the
+ * first error: "refused", "no reply" or another text. It is absent if no socket could be opened.
+ * `source` is the local IP.
  */
 json_object *probe_service(const struct cluster *s, const struct cluster_service *service);
 
