@@ -1574,6 +1574,27 @@ cases:
     why:
       - "unknown permissions: no permission to read l2advertisements"
       - "bad announced: a/web (198.51.100.1) is not announced: the cause is unknown"
+  - id: service-outside-the-sample
+    exit: 2
+    facts: {<<: *one-session-down, bgpsessions: {items: []}, servicebgpstatuses: {truncated: true, items: []}}
+    names: ["? announced: not checked: there are too many ServiceBGPStatuses to read those of a/web"]
+  - id: service-outside-the-sample-has-no-status
+    exit: 1
+    facts: {<<: *one-session-down, bgpsessions: {items: []}, servicebgpstatuses: {truncated: true, completeFor: {a/web: true}, items: []}}
+    names: ["BAD a/web (198.51.100.1) is not announced"]
+  - id: service-in-the-sample
+    exit: 0
+    facts: {<<: *one-session-down, bgpsessions: {items: []}, servicebgpstatuses: {<<: *routes, truncated: true}}
+    why: []
+  - id: second-vip-outside-the-sample
+    exit: 2
+    facts:
+      <<: *one-session-down
+      services: {items: [{<<: *web, status: {loadBalancer: {ingress: [{ip: 198.51.100.1}, {ip: "2001:db8::1"}]}}}]}
+      pools: {items: [{<<: *pool, spec: {addresses: [198.51.100.0/28, "2001:db8::/124"]}}]}
+      bgpsessions: {items: []}
+      servicebgpstatuses: {<<: *routes, truncated: true}
+    why: ["unknown announced: not checked: there are too many"]
   - id: request-fails
     exit: 2
     facts: {configurationstates: timeout}

@@ -164,6 +164,13 @@ void check_announced(struct checker *d)
 		const struct cluster_service *service = &d->cluster->services[i];
 		const struct strs *vips = &service->svc->ingress;
 
+		if (cluster_lacks_statuses(d->cluster, service)) {
+			check_report_on(d, ABOUT(.service = service->key, .label = service->key),
+					UNKNOWN, "kubectl metallb why NAMESPACE/SERVICE",
+					"not checked: there are too many ServiceBGPStatuses to "
+					"read those of {}");
+			continue;
+		}
 		if (service->state != SERVICE_STATE_UNANNOUNCED &&
 		    service->state != SERVICE_STATE_ANNOUNCED)
 			continue;

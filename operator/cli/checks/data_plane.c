@@ -68,6 +68,8 @@ static void check_vip(struct checker *d, const struct cluster_service *service,
 	const struct config_pool *pool = config_pool_of(d->cluster->config, vip);
 	json_object *cause = NULL;
 
+	if (pool && pool->n_bgpadvs > 0 && !cluster_has_bgp_statuses(d->cluster, service))
+		return; /* A node outside the sample may be able to use the gateway. */
 	for (size_t i = 0; pool && i < service->n_announcements; i++) {
 		cause = find_cause(table_find(items, service->announcements[i].status->node), pool,
 				   vip->family == IP_V6);

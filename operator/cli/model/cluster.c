@@ -230,6 +230,23 @@ bool cluster_has_full_list(const struct cluster *s, enum fact fact)
 	return k->value && !json_flag(k->value, "truncated");
 }
 
+bool cluster_has_bgp_statuses(const struct cluster *s, const struct cluster_service *service)
+{
+	return cluster_has_full_list(s, FACT_BGPSTATUSES) ||
+	       json_at(s->f->results[FACT_BGPSTATUSES].value, "completeFor", service->key);
+}
+
+bool cluster_lacks_statuses(const struct cluster *s, const struct cluster_service *service)
+{
+	_cleanup_(buf_fini) struct buf why = {0}, fix = {0};
+
+	if (cluster_has_bgp_statuses(s, service))
+		return false;
+	return service->state == SERVICE_STATE_UNKNOWN ||
+	       (service->state == SERVICE_STATE_ANNOUNCED &&
+		cluster_unsent_ip(s, service, &why, &fix));
+}
+
 static enum service_state evaluate_state(const struct cluster *s,
 					 const struct cluster_service *service)
 {
@@ -240,8 +257,7 @@ static enum service_state evaluate_state(const struct cluster *s,
 		return SERVICE_STATE_PENDING;
 	if (cluster_has_full_list(s, FACT_SLICES) && !cluster_has_endpoint(service, NULL))
 		return SERVICE_STATE_NO_ENDPOINT;
-	return cluster_has_full_list(s, FACT_L2STATUSES) &&
-			       cluster_has_full_list(s, FACT_BGPSTATUSES)
+	return cluster_has_full_list(s, FACT_L2STATUSES) && cluster_has_bgp_statuses(s, service)
 		       ? SERVICE_STATE_UNANNOUNCED
 		       : SERVICE_STATE_UNKNOWN;
 }

@@ -106,6 +106,9 @@ struct cluster_service *cluster_find_service(const struct cluster *s, const char
 
 /* Returns the Service's Allocated condition, or one with an empty reason and message. */
 struct api_condition cluster_allocated_condition(const struct service *svc);
+/* Returns whether only a sample of the Service's status objects is known, and a VIP is not in it.
+ */
+bool cluster_lacks_statuses(const struct cluster *s, const struct cluster_service *service);
 
 /* ---- helpers shared by the files in model/ ---- */
 
@@ -116,6 +119,8 @@ void cluster_load_sessions(struct cluster *s);
 
 /* Returns whether the object list that `fact` identifies was read without truncation. */
 bool cluster_has_full_list(const struct cluster *s, enum fact fact);
+/* Returns whether the model has all ServiceBGPStatuses of the Service, not just a sample. */
+bool cluster_has_bgp_statuses(const struct cluster *s, const struct cluster_service *service);
 /* Returns whether the wall-clock time is so recent that the status objects may lag behind. */
 bool cluster_is_recent(const struct cluster *s, usec_t at);
 /* Returns whether the Service has a serving endpoint on the node, or on any node for NULL. */

@@ -26,10 +26,14 @@ enum fact {
 	FACT_L2ADVS,
 	FACT_BGPADVS,
 	FACT_PEERS,
-	FACT_L2STATUSES,  /* ServiceL2Statuses */
-	FACT_BGPSTATUSES, /* ServiceBGPStatuses; {"truncated": true} when there are too many */
-	FACT_SESSIONS,    /* BGPSessions */
-	FACT_SLICES,      /* EndpointSlices in all namespaces */
+	FACT_L2STATUSES, /* ServiceL2Statuses */
+	/*
+	 * ServiceBGPStatuses. If there are too many, the list is a sample with the further members
+	 * {"truncated": true, "completeFor": {"namespace/name" of a Service: true}}.
+	 */
+	FACT_BGPSTATUSES,
+	FACT_SESSIONS, /* BGPSessions */
+	FACT_SLICES,   /* EndpointSlices in all namespaces */
 	FACT_METALLBS,
 	FACT_CONFIG_STATES, /* ConfigurationStates */
 	FACT_KUBE_PROXY,

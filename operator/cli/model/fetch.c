@@ -8,10 +8,11 @@
 #include <ev.h>
 #include <string.h>
 
+#include "metallb/cache.h"
 #include "metallb/xalloc.h"
 #include "metallb/yaml.h"
 #include "operator/cli/client/credentials.h"
-#include "operator/cli/model/facts.h"
+#include "operator/cli/model/cluster.h"
 #include "operator/cli/model/permissions.h"
 #include "operator/cli/model/workloads.h"
 #include "operator/cli/vip/vip_poller.h"
@@ -21,8 +22,10 @@
 /*
  * Maximum number of ServiceBGPStatus objects to fetch; a cluster has one per Service and node. The
  * objects have random names, so a truncated list still covers nearly all Services.
+ * complete_sample() fetches about as many again for the other Services.
  */
 #define BGP_STATUSES_MAX 10000
+#define NAMES_MAX        50 /* Services per label selector, which keeps the URL below 8 KiB */
 
 static const struct kube_resource access_reviews = {
 	.group = "authorization.k8s.io",
@@ -42,6 +45,12 @@ struct fetch {
 	struct ev_loop *loop;
 	struct facts *facts;
 	size_t n_in_flight;
+	bool truncated; /* a list has stopped at BGP_STATUSES_MAX items */
+};
+
+/* Narrows the list of a fact. A member that is NULL keeps the value of the fact's source. */
+struct query {
+	const char *ns, *labels, *fields;
 };
 
 /* A request in flight, freed by request_finish(). */
@@ -49,6 +58,7 @@ struct request {
 	struct fetch *g;
 	enum fact fact;
 	struct kube_ref ref;
+	char *labels, *fields;    /* the selectors of a list, or NULL */
 	struct json_object *list; /* items received so far; NULL unless listing */
 	struct json_object *permission;
 	bool allow_stale;
@@ -59,6 +69,8 @@ static void request_finish(struct request *q)
 	struct fetch *g = q->g;
 
 	json_object_put(q->list);
+	free(q->labels);
+	free(q->fields);
 	free(q);
 	if (--g->n_in_flight == 0)
 		ev_break(g->loop, EVBREAK_ALL);
@@ -83,13 +95,17 @@ static void record_server_time(struct request *q, const struct kube_result *r)
 		k->read_at = facts_reply_time(r->date);
 }
 
+/* A fact can consist of several lists, and is unavailable if one of them fails. */
 static void record_error(struct request *q, const struct kube_result *r)
 {
 	struct fact_result *k = &q->g->facts->results[q->fact];
 
+	if (r->status == 404 || k->error)
+		return;
+	json_object_put(k->value);
+	k->value = NULL;
 	k->forbidden = r->status == 403;
-	if (r->status != 404)
-		k->error = xstrdup(r->message);
+	k->error = xstrdup(r->message);
 }
 
 /* ---- objects and lists ---- */
@@ -106,6 +122,14 @@ static void on_object(void *user, const struct kube_result *r)
 	request_finish(q);
 }
 
+static void fetch_object(struct fetch *g, enum fact fact, const char *ns, const char *name)
+{
+	struct request *q = request_new(g, fact);
+
+	q->ref = (struct kube_ref){fact_sources[fact].resource, ns, name, NULL};
+	kube_client_get(g->client, &q->ref, on_object, q);
+}
+
 static void on_page(void *user, const struct kube_result *r);
 
 static void on_item(void *user, struct json_object *item)
@@ -119,13 +143,23 @@ static void fetch_page(struct request *q, const char *token)
 {
 	struct kube_list_options opt = {.limit = PAGE_LIMIT,
 					.continue_token = token,
-					.field_selector = fact_sources[q->fact].selector,
-					.label_selector = fact_sources[q->fact].labels,
+					.field_selector = q->fields,
+					.label_selector = q->labels,
 					.allow_stale = q->allow_stale,
 					.on_item = on_item,
 					.protobuf = true};
 
 	kube_client_list(q->g->client, &q->ref, &opt, on_page, q);
+}
+
+static void add_items(struct fact_result *k, struct json_object *items)
+{
+	if (k->error)
+		return;
+	if (!k->value)
+		k->value = json_new("{'items':[]}");
+	json_for_each (items, item)
+		json_append(kube_json_get(k->value, "items"), "%p", json_object_get(item));
 }
 
 static void on_page(void *user, const struct kube_result *r)
@@ -161,10 +195,82 @@ static void on_page(void *user, const struct kube_result *r)
 		fetch_page(q, token);
 		return;
 	}
-	q->g->facts->results[q->fact].value =
-		json_new("{'truncated':%p, 'items':%p}", json_boolean(*token != '\0'),
-			 json_object_get(q->list));
+	q->g->truncated |= *token != '\0';
+	add_items(&q->g->facts->results[q->fact], q->list);
 	request_finish(q);
+}
+
+static char *copy_selector(const char *selector, const char *fallback)
+{
+	const char *text = selector ? selector : fallback;
+
+	return text ? xstrdup(text) : NULL;
+}
+
+/* Starts to add the objects that `query` selects to the fact. query.ns must outlive the request. */
+static void fetch_list(struct fetch *g, enum fact fact, struct query query)
+{
+	const struct fact_source *source = &fact_sources[fact];
+	struct request *q = request_new(g, fact);
+
+	q->ref =
+		(struct kube_ref){.resource = source->resource,
+				  .ns = query.ns ? query.ns : fact_source_ns(source, g->facts->ns)};
+	q->labels = copy_selector(query.labels, source->labels);
+	q->fields = copy_selector(query.fields, source->selector);
+	q->list = json_new("[]");
+	/* The watch cache does not paginate, so it could not stop at BGP_STATUSES_MAX items. */
+	q->allow_stale = (g->facts->sets & FACTS_ALLOW_STALE) && fact != FACT_BGPSTATUSES;
+	fetch_page(q, NULL);
+}
+
+static void wait_for_replies(struct fetch *g)
+{
+	if (g->n_in_flight > 0)
+		ev_run(g->loop, 0);
+}
+
+/* ---- too many ServiceBGPStatuses ---- */
+
+/* Fetches all ServiceBGPStatuses of `n` Services, and records that the list is complete for them.
+ */
+static void fetch_statuses_of(struct fetch *g, const struct cluster_service *const *services,
+			      size_t n)
+{
+	struct fact_result *k = &g->facts->results[FACT_BGPSTATUSES];
+	_cleanup_(buf_fini) struct buf namespaces = {0}, names = {0};
+
+	for (size_t i = 0; i < n; i++) {
+		buf_printf(&namespaces, "%s%s", i ? "," : "", services[i]->svc->obj.meta.namespace);
+		buf_printf(&names, "%s%s", i ? "," : "", services[i]->svc->obj.meta.name);
+	}
+	_cleanup_free_ char *labels =
+		xasprintf(CACHE_LABEL_NAMESPACE " in (%s)," CACHE_LABEL_SERVICE " in (%s)",
+			  buf_str(&namespaces), buf_str(&names));
+
+	g->truncated = false;
+	fetch_list(g, FACT_BGPSTATUSES, (struct query){.labels = labels});
+	wait_for_replies(g);
+	for (size_t i = 0; k->value && !g->truncated && i < n; i++)
+		json_set(json_child(k->value, "completeFor", "{}"), "{%s:true}", services[i]->key);
+}
+
+/* Fetches the ServiceBGPStatuses of the Services whose state the truncated list leaves open. */
+static void complete_sample(struct fetch *g)
+{
+	struct fact_result *k = &g->facts->results[FACT_BGPSTATUSES];
+	struct cluster *s = cluster_new(g->facts);
+	const struct cluster_service **open =
+		arena_calloc(s->arena, s->n_services + 1, sizeof(void *));
+	size_t n = 0;
+
+	for (size_t i = 0; i < s->n_services; i++)
+		if (cluster_lacks_statuses(s, &s->services[i]))
+			open[n++] = &s->services[i];
+	for (size_t i = 0; i < n && k->value && json_count(k->value) < 2 * BGP_STATUSES_MAX;
+	     i += NAMES_MAX)
+		fetch_statuses_of(g, open + i, n - i < NAMES_MAX ? n - i : NAMES_MAX);
+	cluster_free(s);
 }
 
 /* ---- RBAC permissions ---- */
@@ -312,25 +418,12 @@ static void fetch_sets(struct fetch *g, unsigned sets)
 
 		if (!(source->sets & sets))
 			continue;
-		struct request *q = request_new(g, fact);
-
-		q->ref = (struct kube_ref){source->resource, fact_source_ns(source, g->facts->ns),
-					   source->name, NULL};
-		if (source->name) {
-			kube_client_get(g->client, &q->ref, on_object, q);
-		} else {
-			q->list = json_new("[]");
-			/*
-			 * The watch cache does not paginate, so bypass it for the list that must
-			 * stop at BGP_STATUSES_MAX items.
-			 */
-			q->allow_stale =
-				(g->facts->sets & FACTS_ALLOW_STALE) && fact != FACT_BGPSTATUSES;
-			fetch_page(q, NULL);
-		}
+		if (source->name)
+			fetch_object(g, fact, fact_source_ns(source, g->facts->ns), source->name);
+		else
+			fetch_list(g, fact, (struct query){0});
 	}
-	if (g->n_in_flight > 0)
-		ev_run(g->loop, 0);
+	wait_for_replies(g);
 }
 
 static bool parse_crds(struct json_object *list, struct err *err)
@@ -362,6 +455,11 @@ bool facts_fetch(struct kube_client *client, const char *ns, unsigned sets, stru
 					      : "the server is not a Kubernetes API server");
 	facts->now = version->read_at;
 	fetch_sets(&g, sets);
+	if (g.truncated && facts->results[FACT_BGPSTATUSES].value) {
+		json_set(facts->results[FACT_BGPSTATUSES].value, "{'truncated':true}");
+		if (sets & FACTS_STATUS)
+			complete_sample(&g);
+	}
 	if (sets & FACTS_STATUS)
 		facts->results[FACT_VIP].value = vip_poll_once(client);
 	if (!(sets & FACTS_DOCTOR))

@@ -85,7 +85,7 @@ const char *cluster_unsent_ip(const struct cluster *s, const struct cluster_serv
 	const struct strs *ips = &service->svc->ingress;
 	struct ip ip;
 
-	for (size_t i = 0; i < ips->n && cluster_has_full_list(s, FACT_BGPSTATUSES); i++)
+	for (size_t i = 0; i < ips->n; i++)
 		if (ip_parse(ips->items[i], &ip) && explain_unsent(s, service, &ip, why, fix))
 			return ips->items[i];
 	return NULL;
@@ -119,7 +119,7 @@ static bool confirm_route(const struct cluster *s, const struct cluster_service 
 		const char *node = json_object_get_string(json_item(nodes, i));
 		const char *why = find_blocker(s, peer, node, &prefix.ip).why;
 
-		if (!why && cluster_has_full_list(s, FACT_BGPSTATUSES) &&
+		if (!why && cluster_has_bgp_statuses(s, service) &&
 		    !is_reported(service, peer, node))
 			why = "the speaker does not report the route";
 		if (!why) {
