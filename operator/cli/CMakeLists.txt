@@ -30,7 +30,7 @@ target_link_libraries(dashboard_access PUBLIC serve PRIVATE PkgConfig::CRYPTO)
 add_executable(kubectl-metallb
   client/credentials.c client/namespace.c client/request.c
   completion/completion.c convert/convert.c dashboard/dashboard.c doctor/doctor.c input/load.c main.c
-  model/fetch.c model/watch.c options.c output/print.c output/terminal.c plan/plan.c plan/text.c
+  model/fetch.c model/fetch_service.c model/watch.c options.c output/print.c output/terminal.c plan/plan.c plan/text.c
   rebalance/rebalance.c remove/remove.c status/status.c validate/validate.c wait/wait.c why/explain.c
   why/probe.c why/why.c ${CMAKE_CURRENT_BINARY_DIR}/embedded_page.c ${CMAKE_CURRENT_BINARY_DIR}/embedded_rbac.c)
 target_link_libraries(kubectl-metallb PRIVATE cli_vip_core dashboard_access cli_model_core legacy_config_core render_core registration_core admit_core operator_core

@@ -8,10 +8,8 @@ kube-proxy. Prints one JSON object per result.
 """
 
 import argparse
-import base64
 import collections
 import contextlib
-import http.client
 import ipaddress
 import json
 import pathlib
@@ -20,17 +18,16 @@ import socket
 import struct
 import tempfile
 import time
-import uuid
 
 from tests.cluster import Cluster
 from tests.e2e.lab import SYSTEM, Lab, ingress_of, install
+from tests.e2e.stored import encode, etcd, store
 from tests.kubeadm import cgroups
 from tests.results import print_result
 
 OUTAGE_S = 3
 QUIET_S = 8  # without an announcement, after which the speakers count as settled
 CONNECTIONS = 40
-ETCD_BATCH = 100
 ETH_P_ARP = 0x806
 SO_RCVBUFFORCE, SO_TIMESTAMPNS = 33, 35
 REDIRECT = "table ip bench { chain c { type nat hook prerouting priority -120; tcp dport 80 redirect to :8099; }; }"
@@ -72,47 +69,28 @@ class Services:
         return vip, {f"services/specs/{namespace}/{name}": service, f"ipaddresses/{cluster_ip}": address,
                      f"endpointslices/{namespace}/{name}": self.endpoint_slice(name)}
 
-    def etcd(self, path, bodies):
-        """Posts each body to etcd's JSON gateway, and returns the last response."""
-
-        def post():
-            connection = http.client.HTTPConnection("127.0.0.1", 2379)
-            for body in bodies:
-                connection.request("POST", path, json.dumps(body))
-                response = connection.getresponse()
-                text = response.read()
-                assert response.status == 200, text
-            return json.loads(text)
-
-        return self.cluster.control.call(post)
-
     def status_count(self):
         prefix = "/registry/metallb.io/servicel2statuses"
         request = {"key": encode(prefix + "/"), "range_end": encode(prefix + "0"), "count_only": True}
-        return int(self.etcd("/v3/kv/range", [request]).get("count", 0))
+        return int(etcd(self.cluster, "/v3/kv/range", [request]).get("count", 0))
 
     def knows_all(self, node):
         status = self.lab.speaker_status(node)
         return len(status["services"]) == len(self.vips) and all(peer["state"] == "Up" for peer in status["health"]["peers"])
 
     def grow(self, total):
-        puts, labels = [], {"size": str(total)}
+        added, labels = {}, {"size": str(total)}
         while len(self.vips) < total:
             vip, objects = self.stored_objects(len(self.vips), labels)
             self.vips.append(vip)
-            for key, obj in objects.items():
-                obj["metadata"].update(uid=str(uuid.uuid4()), creationTimestamp=self.template["metadata"]["creationTimestamp"])
-                puts.append({"request_put": {"key": encode("/registry/" + key), "value": encode(json.dumps(obj))}})
-        with self.cluster.control_plane.api_stopped():
-            self.etcd("/v3/kv/txn", [{"success": puts[i : i + ETCD_BATCH]} for i in range(0, len(puts), ETCD_BATCH)])
+            for obj in objects.values():
+                obj["metadata"]["creationTimestamp"] = self.template["metadata"]["creationTimestamp"]
+            added.update(objects)
+        store(self.cluster, added)
         # The first speaker to reconnect would take all new VIPs, so they are advertised only afterward.
         self.cluster.wait_for(lambda: all(map(self.knows_all, self.cluster.nodes)), 300, "the speakers' caches", 2)
         self.lab.l2(f"size-{total}", serviceSelectors=[{"matchLabels": labels}])
         self.cluster.wait_for(lambda: self.status_count() >= total, 900, "a ServiceL2Status for each Service", 1)
-
-
-def encode(text):
-    return base64.b64encode(text.encode()).decode()
 
 
 class ArpListener:

@@ -204,12 +204,17 @@ class RealControlPlane:
     def api_stopped(self):
         """Kills the API server for the duration of the block, in which etcd can be changed directly."""
         server = self._processes["kube-apiserver"]
-        server.kill()
+        # Their watches would back off for up to a minute.
+        controllers = [self._processes[name] for name in ("kube-scheduler", "kube-controller-manager") if name in self._processes]
+        for process in *controllers, server:
+            process.kill()
         try:
             yield
         finally:
             server.start()
             self.wait_ready(240)
+            for process in controllers:
+                process.start()
 
     def stop_controllers(self):
         """Stops the scheduler and controller manager permanently, so that Nodes without a kubelet stay Ready."""

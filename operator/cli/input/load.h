@@ -1,5 +1,5 @@
 /*
- * Reads the input of the validate, plan and why commands from files, standard input or a cluster.
+ * Reads the input of the validate and plan commands from files, standard input or a cluster.
  */
 #ifndef CLI_INPUT_LOAD_H
 #define CLI_INPUT_LOAD_H

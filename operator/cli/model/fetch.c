@@ -3,7 +3,7 @@
  * objects, RBAC access reviews, and a dry-run creation of an invalid pool that the webhook must
  * reject.
  */
-#include "operator/cli/model/fetch.h"
+#include "operator/cli/model/fetch_impl.h"
 
 #include <ev.h>
 #include <string.h>
@@ -40,19 +40,6 @@ static const struct kube_resource self_reviews = {
 	.kind = "SelfSubjectAccessReview",
 };
 
-struct fetch {
-	struct kube_client *client;
-	struct ev_loop *loop;
-	struct facts *facts;
-	size_t n_in_flight;
-	bool truncated; /* a list has stopped at BGP_STATUSES_MAX items */
-};
-
-/* Narrows the list of a fact. A member that is NULL keeps the value of the fact's source. */
-struct query {
-	const char *ns, *labels, *fields;
-};
-
 /* A request in flight, freed by request_finish(). */
 struct request {
 	struct fetch *g;
@@ -60,6 +47,9 @@ struct request {
 	struct kube_ref ref;
 	char *labels, *fields;    /* the selectors of a list, or NULL */
 	struct json_object *list; /* items received so far; NULL unless listing */
+	bool has_items;           /* an item has arrived, even if `keep` rejected it */
+	bool (*keep)(const void *user, struct json_object *item);
+	const void *user;
 	struct json_object *permission;
 	bool allow_stale;
 };
@@ -95,7 +85,6 @@ static void record_server_time(struct request *q, const struct kube_result *r)
 		k->read_at = facts_reply_time(r->date);
 }
 
-/* A fact can consist of several lists, and is unavailable if one of them fails. */
 static void record_error(struct request *q, const struct kube_result *r)
 {
 	struct fact_result *k = &q->g->facts->results[q->fact];
@@ -122,7 +111,7 @@ static void on_object(void *user, const struct kube_result *r)
 	request_finish(q);
 }
 
-static void fetch_object(struct fetch *g, enum fact fact, const char *ns, const char *name)
+void fetch_object(struct fetch *g, enum fact fact, const char *ns, const char *name)
 {
 	struct request *q = request_new(g, fact);
 
@@ -136,7 +125,9 @@ static void on_item(void *user, struct json_object *item)
 {
 	struct request *q = user;
 
-	json_append(q->list, "%p", json_object_get(item));
+	q->has_items = true;
+	if (!q->keep || q->keep(q->user, item))
+		json_append(q->list, "%p", json_object_get(item));
 }
 
 static void fetch_page(struct request *q, const char *token)
@@ -176,7 +167,7 @@ static void on_page(void *user, const struct kube_result *r)
 	 * The API server's watch cache does not paginate, so a large list can time out on a slow
 	 * link. Retry with a paginated list.
 	 */
-	if (!r->ok && q->allow_stale && json_count(q->list) > 0) {
+	if (!r->ok && q->allow_stale && q->has_items) {
 		json_object_put(q->list);
 		q->list = json_new("[]");
 		q->allow_stale = false;
@@ -207,8 +198,7 @@ static char *copy_selector(const char *selector, const char *fallback)
 	return text ? xstrdup(text) : NULL;
 }
 
-/* Starts to add the objects that `query` selects to the fact. query.ns must outlive the request. */
-static void fetch_list(struct fetch *g, enum fact fact, struct query query)
+void fetch_list(struct fetch *g, enum fact fact, struct query query)
 {
 	const struct fact_source *source = &fact_sources[fact];
 	struct request *q = request_new(g, fact);
@@ -218,13 +208,16 @@ static void fetch_list(struct fetch *g, enum fact fact, struct query query)
 				  .ns = query.ns ? query.ns : fact_source_ns(source, g->facts->ns)};
 	q->labels = copy_selector(query.labels, source->labels);
 	q->fields = copy_selector(query.fields, source->selector);
+	q->keep = query.keep;
+	q->user = query.user;
 	q->list = json_new("[]");
 	/* The watch cache does not paginate, so it could not stop at BGP_STATUSES_MAX items. */
-	q->allow_stale = (g->facts->sets & FACTS_ALLOW_STALE) && fact != FACT_BGPSTATUSES;
+	q->allow_stale =
+		(query.keep || g->facts->sets & FACTS_ALLOW_STALE) && fact != FACT_BGPSTATUSES;
 	fetch_page(q, NULL);
 }
 
-static void wait_for_replies(struct fetch *g)
+void fetch_wait(struct fetch *g)
 {
 	if (g->n_in_flight > 0)
 		ev_run(g->loop, 0);
@@ -250,7 +243,7 @@ static void fetch_statuses_of(struct fetch *g, const struct cluster_service *con
 
 	g->truncated = false;
 	fetch_list(g, FACT_BGPSTATUSES, (struct query){.labels = labels});
-	wait_for_replies(g);
+	fetch_wait(g);
 	for (size_t i = 0; k->value && !g->truncated && i < n; i++)
 		json_set(json_child(k->value, "completeFor", "{}"), "{%s:true}", services[i]->key);
 }
@@ -410,20 +403,18 @@ static void probe_webhook(struct fetch *g)
 
 /* ---- entry points ---- */
 
-/* Fetches the facts concurrently, and waits for all requests in flight. */
-static void fetch_sets(struct fetch *g, unsigned sets)
+void fetch_sets(struct fetch *g, unsigned sets, uint64_t skipped)
 {
 	for (enum fact fact = 0; fact < FACT_COUNT; fact++) {
 		const struct fact_source *source = &fact_sources[fact];
 
-		if (!(source->sets & sets))
+		if (!(source->sets & sets) || skipped & FACT_BIT(fact))
 			continue;
 		if (source->name)
 			fetch_object(g, fact, fact_source_ns(source, g->facts->ns), source->name);
 		else
 			fetch_list(g, fact, (struct query){0});
 	}
-	wait_for_replies(g);
 }
 
 static bool parse_crds(struct json_object *list, struct err *err)
@@ -439,22 +430,33 @@ static bool parse_crds(struct json_object *list, struct err *err)
 	return true;
 }
 
-bool facts_fetch(struct kube_client *client, const char *ns, unsigned sets, struct facts *facts,
-		 struct err *err)
+bool fetch_begin(struct fetch *g, struct kube_client *client, const char *ns, unsigned sets,
+		 struct facts *facts, struct err *err)
 {
-	struct fetch g = {.client = client, .loop = kube_client_loop(client), .facts = facts};
 	const struct fact_result *version = &facts->results[FACT_VERSION];
 
+	*g = (struct fetch){.client = client, .loop = kube_client_loop(client), .facts = facts};
 	facts->ns = ns;
 	facts->sets = sets;
-	kube_client_get_path(client, "/version", on_object, request_new(&g, FACT_VERSION));
-	ev_run(g.loop, 0);
+	kube_client_get_path(client, "/version", on_object, request_new(g, FACT_VERSION));
+	fetch_wait(g);
 	if (!version->value)
 		return err_set(err, "%s",
 			       version->error ? version->error
 					      : "the server is not a Kubernetes API server");
 	facts->now = version->read_at;
-	fetch_sets(&g, sets);
+	return true;
+}
+
+bool facts_fetch(struct kube_client *client, const char *ns, unsigned sets, struct facts *facts,
+		 struct err *err)
+{
+	struct fetch g;
+
+	if (!fetch_begin(&g, client, ns, sets, facts, err))
+		return false;
+	fetch_sets(&g, sets, 0);
+	fetch_wait(&g);
 	if (g.truncated && facts->results[FACT_BGPSTATUSES].value) {
 		json_set(facts->results[FACT_BGPSTATUSES].value, "{'truncated':true}");
 		if (sets & FACTS_STATUS)
@@ -469,8 +471,11 @@ bool facts_fetch(struct kube_client *client, const char *ns, unsigned sets, stru
 	if (!parse_crds(facts->crds, err) || !review_permissions(&g, err))
 		return false;
 	probe_webhook(&g);
-	fetch_sets(&g, (facts_have_metallb(facts) ? FACTS_MIGRATION : 0) |
-			       (workload_find_frr_k8s(facts) ? FACTS_FRR_K8S : 0));
+	fetch_sets(&g,
+		   (facts_have_metallb(facts) ? FACTS_MIGRATION : 0) |
+			   (workload_find_frr_k8s(facts) ? FACTS_FRR_K8S : 0),
+		   0);
+	fetch_wait(&g);
 	return true;
 }
 

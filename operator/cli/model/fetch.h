@@ -17,5 +17,14 @@ bool facts_fetch(struct kube_client *client, const char *ns, unsigned sets, stru
 		 struct err *err);
 /* Like facts_fetch(), for the cluster that the options select. */
 bool facts_load(const struct cli_options *opt, unsigned sets, struct facts *facts, struct err *err);
+/*
+ * Like facts_load(), for the facts that explain the Service `key` ("namespace/name"). Fails if that
+ * Service cannot be read. It is the last item of FACT_SERVICES, which can thus have both a value
+ * and an error. The other items are the Services that may use its IPs. Only for a pending Service
+ * for which the operator has given no reason, they are all that an allocation depends on, and
+ * FACT_NAMESPACES is read.
+ */
+bool facts_load_service(const struct cli_options *opt, const char *key, struct facts *facts,
+			struct err *err);
 
 #endif

@@ -6,6 +6,7 @@
 #include "operator/cli/checks/checks.h"
 #include "operator/cli/plan/predict.h"
 #include "operator/cli/status/status.h"
+#include "operator/ipam/request.h"
 
 #define EVENTS_MAX 8
 
@@ -34,7 +35,7 @@ static json_object *events_of(const struct cluster_service *service)
  * Removes the predicted IPs and announcements of a Service that is still pending, so that they are
  * not mistaken for a real allocation.
  */
-static void mark_pending(json_object *planned, const struct service *svc)
+static void mark_pending(json_object *planned)
 {
 	static const char *const predicted[] = {"addresses", "layer2", "bgp", "unannounced",
 						"returnPaths"};
@@ -43,17 +44,43 @@ static void mark_pending(json_object *planned, const struct service *svc)
 						"is available; run kubectl metallb status",
 						ips);
 
-	if (!*ips) {
-		/* The prediction explains why there is no IP, and so may the operator's condition.
-		 */
-		json_set(planned, "{'reasonIsReported':%p}",
-			 json_boolean(*cluster_allocated_condition(svc).message));
-		return;
-	}
+	if (!*ips)
+		return; /* the prediction already explains why there is no IP */
 	json_set(planned, "{'reason':%s}", reason);
 	json_object_object_del(planned, "pool");
 	for (size_t i = 0; i < ARRAY_SIZE(predicted); i++)
 		json_set(planned, "{%s:[]}", predicted[i]);
+}
+
+/* Runs the allocator to find out why the Service is pending. */
+static json_object *predict(struct cluster *s, const struct cluster_service *service)
+{
+	_cleanup_(json_putp) json_object *plan = plan_build(s, service, clock_wall());
+	json_object *out = json_object_get(json_item(kube_json_get(plan, "services"), 0));
+
+	mark_pending(out);
+	return out;
+}
+
+/* Describes the Service's actual allocation, and the announcements that follow from it. */
+static json_object *describe(struct cluster *s, const struct cluster_service *service)
+{
+	const struct service *svc = service->svc;
+	struct api_condition allocated = cluster_allocated_condition(svc);
+	json_object *out =
+		json_new("{'namespace':%s, 'name':%s, 'addresses':%p, 'pool'?:%s}",
+			 svc->obj.meta.namespace, svc->obj.meta.name, json_strings(&svc->ingress),
+			 svc->ingress.n > 0 ? request_annotation(svc, ANNOTATION_FROM_POOL) : NULL);
+
+	if (svc->external_ips.n > 0)
+		json_set(out, "{'externalIPs':%p}", json_strings(&svc->external_ips));
+	if (*allocated.reason && svc->ingress.n == 0)
+		json_set(out, "{'reason'?:%s, 'reasonIsReported':true}", allocated.message);
+	if (facts_unread(s->f) & (FACT_BITS_CONFIG | FACT_BIT(FACT_SLICES)))
+		json_set(out, "{'layer2':[], 'layer2Reasons':{}, 'bgp':[], 'bgpReasons':{}}");
+	else
+		plan_announce(s, service, out);
+	return out;
 }
 
 json_object *explain_service(struct cluster *s, const char *key)
@@ -63,11 +90,13 @@ json_object *explain_service(struct cluster *s, const char *key)
 	if (!service)
 		return NULL;
 	json_object *findings = checks_run(s, key), *reported = status_service(s, service);
-	_cleanup_(json_putp) json_object *plan = plan_build(s, service, clock_wall());
-	json_object *out = json_object_get(json_item(kube_json_get(plan, "services"), 0));
+	bool can_predict = s->f->results[FACT_NAMESPACES].value &&
+			   !(facts_unread(s->f) & (FACT_BITS_CONFIG | FACT_BIT(FACT_SERVICES)));
+	bool is_unexplained = service->state == SERVICE_STATE_PENDING &&
+			      !*cluster_allocated_condition(service->svc).reason;
+	json_object *out =
+		is_unexplained && can_predict ? predict(s, service) : describe(s, service);
 
-	if (service->state == SERVICE_STATE_PENDING)
-		mark_pending(out, service->svc);
 	cluster_confirm_owners(s, service, out);
 	cluster_confirm_routes(s, service, out);
 	json_set(out, "{'findings':%p, 'reported':%p, 'events':%p}", findings, reported,

@@ -1,5 +1,5 @@
 /*
- * Explains one Service as JSON: its predicted IPs and announcements (plan/predict.h), the state
+ * Explains one Service as JSON: its IPs and predicted announcements (plan/predict.h), the state
  * that the speakers report ("reported", see status/status.h), its latest Events ("events") and the
  * findings that concern it ("findings", see checks/checks.h).
  */

@@ -1,5 +1,5 @@
 /*
- * `kubectl metallb why`: explains one Service by showing its predicted IPs and announcements next
+ * `kubectl metallb why`: explains one Service by showing its IPs and predicted announcements next
  * to the state that the speakers report.
  */
 #include <stdio.h>
@@ -8,7 +8,7 @@
 #include "metallb/xalloc.h"
 #include "operator/cli/checks/checks.h"
 #include "operator/cli/client/credentials.h"
-#include "operator/cli/input/load.h"
+#include "operator/cli/model/fetch.h"
 #include "operator/cli/output/terminal.h"
 #include "operator/cli/plan/text.h"
 #include "operator/cli/status/status.h"
@@ -89,6 +89,17 @@ static void print_announcements(const struct facts *f, json_object *svc, bool ve
 	plan_print_return_paths(svc);
 }
 
+/* The Events are all that a user without access to the installation's namespace learns from it. */
+static void print_events(json_object *events)
+{
+	if (json_count(events) > 0)
+		terminal_write_trusted("\nRecent Events, newest first:\n");
+	json_for_each (events, e)
+		terminal_printf(stdout, "    %s %s %s: %s\n", kube_json_str(e, "at"),
+				kube_json_str(e, "type"), kube_json_str(e, "reason"),
+				kube_json_str(e, "message"));
+}
+
 static void print_explanation(const struct facts *f, json_object *svc, const char *key)
 {
 	_cleanup_free_ char *addresses = json_join(kube_json_get(svc, "addresses"));
@@ -105,42 +116,52 @@ static void print_explanation(const struct facts *f, json_object *svc, const cha
 	if (*addresses)
 		print_announcements(f, svc, !json_is(state, "state", "announced"));
 	print_findings("\n", findings, "past note", "");
+	if (!checks_are_complete(findings))
+		print_events(kube_json_get(svc, "events"));
 	if (checks_passed(findings) && !f->results[FACT_PROBE].value)
 		terminal_write_trusted("\nThe network and the pods were not tested. Add --probe to "
 				       "connect from here.\n");
+}
+
+/* Returns the Service that facts_load_service() was asked for. */
+static json_object *requested_service(const struct facts *f)
+{
+	json_object *services = f->results[FACT_SERVICES].value;
+
+	return json_item(services, json_count(services) - 1);
 }
 
 /* Prints why this installation does not manage the Service, and returns the exit status. */
 static int explain_unmanaged(struct cluster *s, const char *key)
 {
 	const char *class = s->settings.lb_class;
+	const char *type = json_str_at(requested_service(s->f), "spec", "type");
+	_cleanup_(json_putp) json_object *findings = checks_run(s, key);
 
-	json_for_each (s->f->results[FACT_SERVICES].value, svc) {
-		_cleanup_free_ char *other =
-			kube_key(kube_meta_str(svc, "namespace"), kube_meta_str(svc, "name"));
-		const char *type = json_str_at(svc, "spec", "type");
+	if (strcmp(type, "LoadBalancer") != 0)
+		terminal_printf(
+			stdout,
+			"%s is of type %s: only Services of type LoadBalancer get an external IP\n",
+			key, type);
+	else
+		terminal_printf(
+			stdout, "%s is ignored: this installation manages only Services %s%s\n",
+			key, *class ? "with loadBalancerClass " : "without a loadBalancerClass",
+			class);
+	print_findings("", findings, "bad", "");
+	return 1;
+}
 
-		if (strcmp(other, key) != 0)
-			continue;
-		_cleanup_(json_putp) json_object *findings = checks_run(s, key);
+/* Builds the model. If the installation's class cannot be read, assumes that of the Service. */
+static struct cluster *build_model(const struct cli_options *opt, const struct facts *f)
+{
+	struct cli_options assumed = *opt;
+	struct docs docs;
 
-		if (strcmp(type, "LoadBalancer") != 0)
-			terminal_printf(stdout,
-					"%s is of type %s: only Services of type LoadBalancer get "
-					"an external IP\n",
-					key, type);
-		else
-			terminal_printf(
-				stdout,
-				"%s is ignored: this installation manages only Services %s%s\n",
-				key,
-				*class ? "with loadBalancerClass " : "without a loadBalancerClass",
-				class);
-		print_findings("", findings, "bad", "");
-		return 1;
-	}
-	terminal_printf(stderr, "kubectl-metallb: Service %s not found\n", key);
-	return 2;
+	docs_init(&docs, f);
+	if (!cluster_settings_read(f, &docs, opt).lb_class_is_known)
+		assumed.lb_class = json_str_at(requested_service(f), "spec", "loadBalancerClass");
+	return cluster_build(f, &docs, &assumed);
 }
 
 /* Returns "namespace/name" for the operand, which the caller frees, or NULL with `err` set. */
@@ -157,15 +178,12 @@ static char *service_key(const struct cli_options *opt, struct err *err)
 int cli_why(const struct cli_options *opt)
 {
 	_cleanup_(facts_fini) struct facts facts = {0};
-	struct docs docs;
 	struct err err;
 	_cleanup_free_ char *key = service_key(opt, &err);
 
-	if (!key ||
-	    !facts_load_for_plan(opt, FACTS_STATUS | FACTS_SECRETS | FACTS_CLOCKS, &facts, &err))
+	if (!key || !facts_load_service(opt, key, &facts, &err))
 		return terminal_fail(err.msg);
-	docs_init(&docs, &facts);
-	struct cluster *s = cluster_build(&facts, &docs, opt);
+	struct cluster *s = build_model(opt, &facts);
 
 	if (opt->probe && table_find(&s->by_key, key))
 		facts.results[FACT_PROBE].value = probe_service(s, table_find(&s->by_key, key));

@@ -1,0 +1,159 @@
+/*
+ * Fetches the facts about one Service. Only the list of Services, which is filtered on arrival,
+ * grows with the number of other Services.
+ */
+#include <string.h>
+
+#include "metallb/cache.h"
+#include "metallb/table.h"
+#include "metallb/xalloc.h"
+#include "operator/cli/client/credentials.h"
+#include "operator/cli/model/fetch_impl.h"
+#include "operator/cli/vip/vip_poller.h"
+
+/* The facts that are fetched only in part, or only for a prediction. */
+#define NARROWED                                                                                   \
+	(FACT_BIT(FACT_SERVICES) | FACT_BIT(FACT_SLICES) | FACT_BIT(FACT_SERVICE_EVENTS) |         \
+	 FACT_BIT(FACT_L2STATUSES) | FACT_BIT(FACT_BGPSTATUSES) | FACT_BIT(FACT_DEPLOYMENTS) |     \
+	 FACT_BIT(FACT_DAEMONSETS) | FACT_BIT(FACT_NAMESPACES))
+
+struct target {
+	json_object *service;
+	const char *ns, *name;
+	struct table ips;      /* its load balancer IPs and spec.externalIPs, as text */
+	bool needs_prediction; /* it is pending, and the operator has given no reason */
+};
+
+static json_object *ingress_of(json_object *service)
+{
+	return kube_json_get(json_at(service, "status", "loadBalancer"), "ingress");
+}
+
+static void target_init(struct target *t, json_object *service)
+{
+	*t = (struct target){.service = service,
+			     .ns = kube_meta_str(service, "namespace"),
+			     .name = kube_meta_str(service, "name")};
+	json_for_each (ingress_of(service), entry)
+		if (*kube_json_str(entry, "ip"))
+			table_set(&t->ips, kube_json_str(entry, "ip"), t);
+	json_for_each (json_at(service, "spec", "externalIPs"), ip)
+		if (ip)
+			table_set(&t->ips, json_object_get_string(ip), t);
+	t->needs_prediction = json_is(kube_json_get(service, "spec"), "type", "LoadBalancer") &&
+			      json_count(ingress_of(service)) == 0 &&
+			      !json_find(json_at(service, "status", "conditions"), "type",
+					 SERVICE_CONDITION_ALLOCATED);
+}
+
+static bool shares_ip(const struct target *t, json_object *service)
+{
+	json_for_each (ingress_of(service), entry)
+		if (table_find(&t->ips, kube_json_str(entry, "ip")))
+			return true;
+	return false;
+}
+
+/* Returns whether `service` is another Service that can affect the target's IPs. */
+static bool is_related(const void *user, json_object *service)
+{
+	const struct target *t = user;
+
+	if (strcmp(kube_meta_str(service, "name"), t->name) == 0 &&
+	    strcmp(kube_meta_str(service, "namespace"), t->ns) == 0)
+		return false;
+	if (json_count(json_at(service, "spec", "externalIPs")) > 0 || shares_ip(t, service))
+		return true;
+	return t->needs_prediction &&
+	       (json_is(kube_json_get(service, "spec"), "type", "LoadBalancer") ||
+		json_count(ingress_of(service)) > 0);
+}
+
+static void fetch_slices(struct fetch *g, json_object *service)
+{
+	_cleanup_free_ char *labels =
+		xasprintf("kubernetes.io/service-name=%s", kube_meta_str(service, "name"));
+
+	fetch_list(g, FACT_SLICES,
+		   (struct query){.ns = kube_meta_str(service, "namespace"), .labels = labels});
+}
+
+/* Another load balancer outside these namespaces is no finding about a Service. */
+static void fetch_workloads(struct fetch *g)
+{
+	const char *const namespaces[] = {g->facts->ns, "kube-system", "metallb-system"};
+
+	for (size_t i = 0; i < ARRAY_SIZE(namespaces); i++) {
+		if (i > 0 && strcmp(namespaces[i], g->facts->ns) == 0)
+			continue;
+		fetch_list(g, FACT_DEPLOYMENTS, (struct query){.ns = namespaces[i]});
+		fetch_list(g, FACT_DAEMONSETS, (struct query){.ns = namespaces[i]});
+	}
+}
+
+static void fetch_narrowed(struct fetch *g, const struct target *t)
+{
+	struct fact_result *services = &g->facts->results[FACT_SERVICES];
+	_cleanup_free_ char *statuses =
+		xasprintf(CACHE_LABEL_NAMESPACE "=%s," CACHE_LABEL_SERVICE "=%s", t->ns, t->name);
+	_cleanup_free_ char *events =
+		xasprintf("involvedObject.kind=Service,involvedObject.name=%s", t->name);
+
+	fetch_slices(g, t->service);
+	fetch_list(g, FACT_L2STATUSES, (struct query){.labels = statuses});
+	fetch_list(g, FACT_BGPSTATUSES, (struct query){.labels = statuses});
+	fetch_list(g, FACT_SERVICE_EVENTS, (struct query){.ns = t->ns, .fields = events});
+	fetch_workloads(g);
+	if (t->needs_prediction)
+		fetch_list(g, FACT_NAMESPACES, (struct query){0});
+	if (t->needs_prediction || table_count(&t->ips) > 0)
+		fetch_list(g, FACT_SERVICES, (struct query){.keep = is_related, .user = t});
+	fetch_wait(g);
+	/* The Services that share a VIP elect its owner together. */
+	json_for_each (services->value, other)
+		if (shares_ip(t, other))
+			fetch_slices(g, other);
+	fetch_wait(g);
+	if (!services->value)
+		services->value = json_new("{'items':[]}");
+	json_append(kube_json_get(services->value, "items"), "%p", json_object_get(t->service));
+}
+
+static bool fetch_service(struct fetch *g, const char *key, struct err *err)
+{
+	struct fact_result *services = &g->facts->results[FACT_SERVICES];
+	_cleanup_free_ char *copy = xstrdup(key);
+	const char *ns, *name;
+	struct target t;
+
+	kube_key_split(copy, &ns, &name);
+	if (*ns && *name)
+		fetch_object(g, FACT_SERVICES, ns, name);
+	fetch_wait(g);
+	if (services->error)
+		return err_set(err, "%s", services->error);
+	if (!services->value)
+		return err_set(err, "Service %s not found", key);
+	_cleanup_(json_putp) json_object *service = services->value;
+
+	services->value = NULL;
+	target_init(&t, service);
+	fetch_sets(g, g->facts->sets, NARROWED);
+	fetch_narrowed(g, &t);
+	table_fini(&t.ips);
+	g->facts->results[FACT_VIP].value = vip_poll_once(g->client);
+	return true;
+}
+
+bool facts_load_service(const struct cli_options *opt, const char *key, struct facts *facts,
+			struct err *err)
+{
+	const unsigned sets = FACTS_STATUS | FACTS_PLAN | FACTS_SECRETS | FACTS_CLOCKS;
+	struct kube_client *client = cli_connect(opt, err);
+	struct fetch g;
+	bool ok = client && fetch_begin(&g, client, opt->ns, sets, facts, err) &&
+		  fetch_service(&g, key, err);
+
+	kube_client_free(client);
+	return ok;
+}
