@@ -163,7 +163,8 @@ spec:
             message: '{{ $labels.pod }} has not reached {{ $value }} other speakers by gossip for more than 5 minutes'
             runbook_url: docs/how-to/alerts.md#metallbspeakerunreachable
         - alert: MetalLBAddressConflict
-          expr: increase(metallb_layer2_conflicts_total[10m]) > 0
+          expr: metallb_speaker_vip_fault{reason="AddressConflict"} > 0
+          for: 1m
           labels:
             severity: critical
           annotations:

@@ -14,7 +14,6 @@ enum outbox_type { OUTBOX_LOG, OUTBOX_EVENT, OUTBOX_METRIC };
 /* The metrics that outbox_metric() can update. */
 enum outbox_metric {
 	OUTBOX_PEERS_DOWN, /* nodes found dead; label unused */
-	OUTBOX_CONFLICTS,  /* VIP conflicts; label: the VIP */
 	OUTBOX_FAILOVER,   /* duration of a failover stage in seconds; label: the stage */
 };
 
@@ -70,7 +69,7 @@ void outbox_event(struct outbox *n, enum api_kind kind, const char *object, bool
  */
 usec_t outbox_repeat_interval(const char *object);
 /* Annotations of Events, which programs read instead of the message. */
-#define EVENT_CAUSE "metallb.io/cause" /* why a VIP moved, or the conflicting host */
+#define EVENT_CAUSE "metallb.io/cause" /* why a VIP moved */
 #define EVENT_PREVIOUS_NODE                                                                        \
 	"metallb.io/previous-node" /* on every nodeAssigned Event of layer 2                       \
 				    */

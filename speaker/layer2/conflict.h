@@ -1,35 +1,38 @@
 /*
- * Decides when to report another host's ARP or NDP claim to a VIP as an address conflict. No I/O.
+ * Tracks whether another host uses a VIP that this node announces. No I/O.
  *
- * One claim is not enough, because both nodes briefly claim a VIP while it moves. A conflict is
- * confirmed if the host repeats the claim while this node still owns the VIP.
+ * One ARP or NDP claim is no conflict, because both nodes briefly claim a VIP while it moves. It
+ * only starts a series of rechecks (responder_recheck()). The conflict begins when a recheck finds
+ * a host outside the cluster, and ends when CONFLICT_RECHECKS in a row have found none.
  */
 #ifndef METALLB_LAYER2_CONFLICT_H
 #define METALLB_LAYER2_CONFLICT_H
 
 #include "speaker/layer2/responder.h"
 
-#define CONFLICTS_MAX            1024               /* tracked (VIP, MAC address) pairs */
-#define CONFLICT_CONFIRM         (3 * USEC_PER_SEC) /* Claims must span at least this long. */
-#define CONFLICT_EXPIRY          (60 * USEC_PER_SEC) /* A longer gap starts a new series of claims. */
-#define CONFLICT_REPORT_INTERVAL (300 * USEC_PER_SEC)
+#define CONFLICT_FIRST_RECHECK USEC_PER_SEC /* after a claim */
+#define CONFLICT_INTERVAL      (10 * USEC_PER_SEC)
+#define CONFLICT_RECHECKS      3
 
-struct conflict_pair {
-	struct ip ip;
-	struct mac mac;
-	usec_t first, last; /* times of the first and last claim in the current series */
-	usec_t reported_at; /* when the conflict was last reported, or 0 */
+/* The state of one VIP. Zero it when this node stops announcing the VIP. */
+struct conflict {
+	bool active;
+	uint8_t rechecks_left;
+	struct link_peer host; /* the other host, if `active` is set */
 };
 
-/* Zero-initialize. */
-struct conflicts {
-	struct conflict_pair pairs[CONFLICTS_MAX];
-	size_t n;
-};
-
-/* Records a claim. Returns true if the conflict is confirmed and was not reported recently. */
-bool conflicts_add(struct conflicts *c, const struct address_claim *claim);
-/* Discards earlier claims to a VIP. Call it when this node becomes the owner. */
-void conflicts_clear(struct conflicts *c, const struct ip *ip);
+/* Handles a claim by a host that is not known to be a node. */
+void conflict_claimed(struct conflict *c, struct responder *r, const struct ip *vip, usec_t now);
+/*
+ * Schedules one recheck of a VIP that this node has taken over without a probe, for a time at
+ * which the failover is over.
+ */
+void conflict_taken_over(struct responder *r, const struct ip *vip, usec_t now);
+/*
+ * Handles the result of any probe of the VIP, and schedules the next. `foreign` is whether the
+ * probe found a host that is not a node.
+ */
+void conflict_probed(struct conflict *c, struct responder *r, const struct responder_probe *result,
+		     bool foreign, usec_t now);
 
 #endif

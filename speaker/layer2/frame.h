@@ -6,6 +6,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <string.h>
 
 #define MAC_LEN              6
@@ -31,6 +32,18 @@ struct l2_frame {
 };
 
 static const struct mac mac_broadcast = {{0xff, 0xff, 0xff, 0xff, 0xff, 0xff}};
+
+#define MAC_STR_MAX sizeof("00:00:00:00:00:00")
+
+/* Writes the MAC address in lowercase with colons, and returns `out`. */
+static inline char *mac_format(const struct mac *mac, char out[MAC_STR_MAX])
+{
+	const uint8_t *b = mac->b;
+
+	snprintf(out, MAC_STR_MAX, "%02x:%02x:%02x:%02x:%02x:%02x", b[0], b[1], b[2], b[3], b[4],
+		 b[5]);
+	return out;
+}
 
 static inline bool mac_eq(const struct mac *a, const struct mac *b)
 {

@@ -40,7 +40,8 @@ struct neighbor {
 struct probe {
 	struct task task; /* first member */
 	struct ip ip;
-	usec_t started;
+	bool is_recheck;
+	usec_t started; /* when the first request is due */
 	unsigned n_sent;
 	unsigned *ifindexes;
 	size_t n_ifindexes;
@@ -101,8 +102,8 @@ struct probes *probes_free(struct probes *p)
 	return NULL;
 }
 
-void probes_start(struct probes *p, const struct ip *ip, const unsigned *ifindexes, size_t n,
-		  usec_t now)
+static void probe_add(struct probes *p, const struct ip *ip, const unsigned *ifindexes, size_t n,
+		      bool is_recheck, usec_t at)
 {
 	struct probe *probe;
 
@@ -112,11 +113,40 @@ void probes_start(struct probes *p, const struct ip *ip, const unsigned *ifindex
 	probe->task.is_probe = true;
 	probe->task.rounds_left = PROBE_ROUNDS;
 	probe->ip = *ip;
-	probe->started = now;
+	probe->is_recheck = is_recheck;
+	probe->started = at;
 	probe->ifindexes = n ? xmemdup(ifindexes, n * sizeof(*ifindexes)) : NULL;
 	probe->n_ifindexes = n;
 	table_set_n(&p->running, ip, sizeof(*ip), probe);
-	deadlines_set(&p->deadlines, &probe->task.deadline, now);
+	deadlines_set(&p->deadlines, &probe->task.deadline, at);
+}
+
+void probes_start(struct probes *p, const struct ip *ip, const unsigned *ifindexes, size_t n,
+		  usec_t now)
+{
+	probes_cancel_recheck(p, ip);
+	probe_add(p, ip, ifindexes, n, false, now);
+}
+
+void probes_recheck(struct probes *p, const struct ip *ip, const unsigned *ifindexes, size_t n,
+		    usec_t at)
+{
+	probe_add(p, ip, ifindexes, n, true, at);
+}
+
+bool probes_is_rechecking(const struct probes *p, const struct ip *ip)
+{
+	const struct probe *probe = table_find_n(&p->running, ip, sizeof(*ip));
+
+	return probe && probe->is_recheck && probe->n_sent > 0;
+}
+
+void probes_cancel_recheck(struct probes *p, const struct ip *ip)
+{
+	const struct probe *probe = table_find_n(&p->running, ip, sizeof(*ip));
+
+	if (probe && probe->is_recheck)
+		probe_free(p, table_del_n(&p->running, ip, sizeof(*ip)));
 }
 
 void probes_set_nodes(struct probes *p, const struct ip *nodes, size_t n)
@@ -314,7 +344,8 @@ void probes_observe(struct probes *p, const struct ip *ip, const struct mac *mac
 /*
  * Builds an ARP request or neighbor solicitation for `ip`. Node IPs are solicited from the
  * link-local address, because a probe from :: could make the node's own duplicate address detection
- * fail.
+ * fail. So is a VIP in a recheck, because the reply to a probe from :: goes to all hosts, and would
+ * point their neighbor caches at the other host.
  */
 static void request_build(const struct responder_link *link, const struct ip *ip, bool is_probe,
 			  struct l2_frame *out)
@@ -332,6 +363,7 @@ static void result_add(struct probes *p, const struct probe *probe, bool in_use,
 {
 	ARRAY_GROW(p->results, p->n_results, p->cap_results);
 	p->results[p->n_results++] = (struct responder_probe){.ip = probe->ip,
+							      .is_recheck = probe->is_recheck,
 							      .sent = probe->n_sent >= PROBE_ROUNDS,
 							      .replied = probe->n_claimants > 0,
 							      .in_use = in_use,
@@ -378,7 +410,7 @@ static bool probe_next_request(struct probe *probe, const struct responder_link 
 
 		if (!link)
 			continue;
-		request_build(link, &probe->ip, true, out);
+		request_build(link, &probe->ip, !probe->is_recheck, out);
 		probe->n_sent++;
 		return true;
 	}

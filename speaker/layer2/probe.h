@@ -25,9 +25,17 @@ struct probes;
 struct probes *probes_new(const struct random_source *random);
 struct probes *probes_free(struct probes *p);
 
-/* Starts probing a VIP on the interfaces (copied), unless a probe for it is in progress. */
+/* Starts probing a VIP on the interfaces (copied), unless a probe for it is in progress. Replaces a
+ * recheck. */
 void probes_start(struct probes *p, const struct ip *ip, const unsigned *ifindexes, size_t n,
 		  usec_t now);
+/* Like probes_start(), for responder_recheck(). The first request is sent at the time `at`. */
+void probes_recheck(struct probes *p, const struct ip *ip, const unsigned *ifindexes, size_t n,
+		    usec_t at);
+/* Reports whether a recheck of the VIP has sent a request and has no result yet. */
+bool probes_is_rechecking(const struct probes *p, const struct ip *ip);
+/* Cancels the VIP's recheck, if any, without a result. */
+void probes_cancel_recheck(struct probes *p, const struct ip *ip);
 /* Sets the cluster's node IPs. Copies at most PROBE_NODES_MAX. */
 void probes_set_nodes(struct probes *p, const struct ip *nodes, size_t n);
 /* Reports whether the MAC address was the last one seen for any node IP. */

@@ -45,8 +45,12 @@ static bool mac_is_ours(const struct responder *r, const struct mac *mac)
 }
 
 static enum responder_result claim_add(struct responder *r, struct address *addr,
-				       const struct mac *mac, unsigned ifindex, usec_t now)
+				       const struct mac *mac, unsigned ifindex, bool is_reply,
+				       usec_t now)
 {
+	/* No client sees the reply to a recheck, so there is nothing to defend against. */
+	if (is_reply && probes_is_rechecking(r->probes, &addr->ip))
+		return RESPONDER_CLAIM;
 	if (r->n_claims < RESPONDER_CLAIMS_MAX)
 		r->claims[r->n_claims++] = (struct address_claim){addr->ip, *mac, ifindex, now};
 	return RESPONDER_CLAIM;
@@ -111,6 +115,7 @@ static enum responder_result arp_handle(struct responder *r, const struct respon
 					const struct arp_packet *q, usec_t now,
 					struct l2_frame *reply)
 {
+	bool is_reply = q->op == ARP_OP_REPLY && mac_eq(&q->eth_dst, &link->mac);
 	struct address *addr;
 
 	if (mac_is_ours(r, &q->sender_mac))
@@ -121,9 +126,9 @@ static enum responder_result arp_handle(struct responder *r, const struct respon
 	/* The sender of a gratuitous ARP may be a VIP, which is no witness. */
 	reception_observe(r, &(struct link_peer){link->ifindex, q->sender_mac},
 			  addr || ip_eq(&q->sender_ip, &q->target_ip) ? NULL : &q->sender_ip,
-			  q->op == ARP_OP_REPLY && mac_eq(&q->eth_dst, &link->mac), now);
+			  is_reply, now);
 	if (addr && address_allows(addr, link))
-		return claim_add(r, addr, &q->sender_mac, link->ifindex, now);
+		return claim_add(r, addr, &q->sender_mac, link->ifindex, is_reply, now);
 	if (q->op != ARP_OP_REQUEST)
 		return RESPONDER_NOT_A_REQUEST;
 	if (!mac_is_broadcast(&q->eth_dst) && !mac_eq(&q->eth_dst, &link->mac))
@@ -207,7 +212,7 @@ static enum responder_result ndp_handle(struct responder *r, const struct respon
 			  q->type == NDP_SOLICIT || is_reply ? sender : NULL, is_reply, now);
 	if (q->type != NDP_SOLICIT) {
 		if (on_this_link && q->has_lla)
-			return claim_add(r, addr, &q->lla, link->ifindex, now);
+			return claim_add(r, addr, &q->lla, link->ifindex, is_reply, now);
 		return RESPONDER_NOT_A_REQUEST;
 	}
 	if (!addr)

@@ -176,6 +176,7 @@ void responder_remove(struct responder *r, const struct ip *ip)
 	if (!addr)
 		return;
 	burst_cancel(r, addr);
+	probes_cancel_recheck(r->probes, ip);
 	r->groups_dirty |= addr->ip.family == IP_V6;
 	address_free(addr);
 }
@@ -193,6 +194,20 @@ void responder_probe(struct responder *r, const struct responder_entry *entry, u
 			ifindexes[n++] = r->links[i].ifindex;
 	probes_start(r->probes, &entry->ip, ifindexes, n, now);
 	free(ifindexes);
+}
+
+void responder_recheck(struct responder *r, const struct ip *ip, usec_t at)
+{
+	const struct address *addr = responder_find_address(r, ip);
+	_cleanup_free_ unsigned *ifindexes = xcalloc(r->n_links, sizeof(*ifindexes));
+	size_t n = 0;
+
+	if (!addr)
+		return;
+	for (size_t i = 0; i < r->n_links; i++)
+		if (link_has_family(&r->links[i], ip->family) && address_allows(addr, &r->links[i]))
+			ifindexes[n++] = r->links[i].ifindex;
+	probes_recheck(r->probes, ip, ifindexes, n, at);
 }
 
 void responder_send_request(struct responder *r, const struct responder_request *q)

@@ -186,14 +186,21 @@ const struct link_peer *responder_blocked_next(const struct responder *r, size_t
  * result within a second.
  */
 void responder_probe(struct responder *r, const struct responder_entry *entry, usec_t now);
+/*
+ * Schedules a probe of an announced VIP for the time `at`, unless the VIP has a probe already.
+ * Unlike responder_probe(), it changes no host's neighbor cache, and any claim until then counts as
+ * a reply. responder_probe() and responder_remove() cancel it.
+ */
+void responder_recheck(struct responder *r, const struct ip *ip, usec_t at);
 /* Sets the cluster's node IPs (copied). A reply from a node is not a conflict. */
 void responder_set_nodes(struct responder *r, const struct ip *nodes, size_t n);
 /* Reports whether the MAC address was the last one seen for any of those node IPs. */
 bool responder_is_node_mac(const struct responder *r, const struct mac *mac);
 struct responder_probe {
 	struct ip ip;
-	bool sent;    /* A link was able to send the requests. */
-	bool replied; /* by any host, including cluster nodes and proxy ARP routers */
+	bool is_recheck; /* requested by responder_recheck() */
+	bool sent;       /* A link was able to send the requests. */
+	bool replied;    /* by any host, including cluster nodes and proxy ARP routers */
 	bool in_use;
 	struct mac mac; /* the conflicting host, if `in_use` is set */
 	unsigned ifindex;

@@ -881,14 +881,17 @@ struct plan_stats plan_stats(const struct plan *p)
 				   p->config_stale};
 }
 
-void plan_for_each_conflict(const struct plan *p, void (*callback)(void *user, const struct ip *ip),
-			    void *user)
+bool plan_next_conflict(const struct plan *p, size_t *pos, struct plan_conflict *out)
 {
 	const struct vip *vip;
 
-	for (size_t pos = 0; (vip = vips_next(p->ctx.vips, &pos));)
-		if (vip->state == VIP_CONFLICT)
-			callback(user, &vip->ip);
+	while ((vip = vips_next(p->ctx.vips, pos))) {
+		*out = (struct plan_conflict){vip->ip, vip->state == VIP_CONFLICT,
+					      vips_conflict_count(p->ctx.vips, &vip->ip)};
+		if (out->suppressed || out->count > 0)
+			return true;
+	}
+	return false;
 }
 
 /* ---- lifecycle ---- */

@@ -181,8 +181,12 @@ struct plan_stats {
 
 /* Returns the update counter and the status of the configuration. */
 struct plan_stats plan_stats(const struct plan *p);
-/* Calls `callback` for each VIP that is not announced because another host uses it. */
-void plan_for_each_conflict(const struct plan *p, void (*callback)(void *user, const struct ip *ip),
-			    void *user);
+struct plan_conflict {
+	struct ip ip;
+	bool suppressed; /* The VIP is not announced because another host uses it. */
+	unsigned count;  /* conflicts that began while this node announced the VIP */
+};
+/* Iterates over the VIPs that have or had an address conflict. Set *pos to 0 first. */
+bool plan_next_conflict(const struct plan *p, size_t *pos, struct plan_conflict *out);
 
 #endif

@@ -197,8 +197,8 @@ static const char *owner_fault(const struct plan_context *p, const struct vip *v
 {
 	const char *fault = vip_faults_find_blocking(&p->vip_faults, &vip->ip);
 
-	if (!fault && (vip->state == VIP_CONFLICT || vip->state == VIP_PROBING))
-		return "another host uses the address (conflictPolicy: Yield)";
+	if (!fault && vip->state == VIP_PROBING)
+		return "its owner is checking whether another host uses it (conflictPolicy: Yield)";
 	return fault;
 }
 

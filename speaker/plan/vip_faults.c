@@ -1,7 +1,5 @@
 #include "speaker/plan/vip_faults.h"
 
-#include <stdio.h>
-
 #include "metallb/config_state.h"
 
 static const char *const reason_names[VIP_FAULT_REASON_COUNT] = {
@@ -13,14 +11,10 @@ static const char *const reason_names[VIP_FAULT_REASON_COUNT] = {
 
 static json_object *item_new(const struct ip *vip, const struct vip_fault *fault)
 {
-	char ip[IP_STR_MAX], mac[sizeof("00:00:00:00:00:00")] = "";
+	char ip[IP_STR_MAX], mac[MAC_STR_MAX] = "";
 
-	if (fault->mac) {
-		const uint8_t *b = fault->mac->b;
-
-		snprintf(mac, sizeof(mac), "%02x:%02x:%02x:%02x:%02x:%02x", b[0], b[1], b[2], b[3],
-			 b[4], b[5]);
-	}
+	if (fault->mac)
+		mac_format(fault->mac, mac);
 	return json_new("{'ip':%s, 'reason':%s, 'message':%s, 'interface'?:%s, 'macAddress'?:%s}",
 			ip_format(vip, ip), reason_names[fault->reason], fault->message,
 			fault->interface, mac);

@@ -17,13 +17,15 @@ struct entry {
 	char *moved_from, *move_cause;
 	char down_link[LINK_NAME_MAX];
 	bool reelect, reannounce;
+	struct conflict conflict;
+	unsigned n_conflicts;
+	usec_t report_at; /* when to repeat the report of a conflict, or 0 */
 };
 
 struct vips {
 	struct plan_context *p;
 	struct table entries;    /* struct ip -> struct entry */
 	struct table down_links; /* name of a failed interface -> number of VIPs */
-	struct conflicts conflicts;
 };
 
 struct context {
@@ -254,6 +256,14 @@ static void last_move_set(const struct context *c)
 	c->e->move_cause = buf_steal(&reason);
 }
 
+static void conflict_forget(struct vips *t, struct entry *e)
+{
+	e->conflict = (struct conflict){0};
+	e->report_at = 0;
+	vip_faults_clear(&t->p->vip_faults, &e->vip.ip, VIP_FAULT_ADDRESS_CONFLICT);
+	vip_faults_clear(&t->p->vip_faults, &e->vip.ip, VIP_FAULT_ADDRESS_IN_USE);
+}
+
 static void transition_report(struct vips *t, const struct context *c, enum vip_state from)
 {
 	const struct vip *vip = &c->e->vip;
@@ -264,9 +274,12 @@ static void transition_report(struct vips *t, const struct context *c, enum vip_
 
 	reason_explain(c, previous_owner, &reason);
 	transition_log(t, vip, from, buf_str(&reason));
+	if (vip->state != VIP_CONFLICT)
+		conflict_forget(t, c->e);
 	if (vip->state != VIP_OWNER)
 		return;
-	conflicts_clear(&t->conflicts, &vip->ip);
+	if (from != VIP_PROBING && from != VIP_CONFLICT)
+		conflict_taken_over(t->p->responder, &vip->ip, c->now);
 	last_move_set(c);
 }
 
@@ -573,6 +586,8 @@ void vips_remove_service(struct vips *t, const struct ip *ip, const char *key)
 	responder_remove(t->p->responder, ip);
 	claim_publish(t, &e->vip, false);
 	down_link_set(t, e, "");
+	conflict_forget(t, e);
+	e->n_conflicts = 0;
 	vip_faults_clear_all(&t->p->vip_faults, ip);
 	if (e->vip.n_claims == 0)
 		entry_free(t, e);
@@ -608,42 +623,59 @@ static bool is_cluster_node(const struct vips *t, const struct mac *mac)
 	       responder_is_node_mac(t->p->responder, mac);
 }
 
-static void conflict_report(const struct vips *t, const struct entry *e, const struct mac *mac,
-			    unsigned ifindex)
+/* Reports the other host as a fault of the VIP, and with an Event if the fault is new or old
+ * enough. */
+static void conflict_report(struct vips *t, struct entry *e, const struct link_peer *host,
+			    usec_t now)
 {
-	const char *link = links_name(t->p->links, ifindex);
+	const char *link = links_name(t->p->links, host->ifindex), *node = t->p->opt->node_name;
 	bool suppressed = e->vip.state != VIP_OWNER;
-	const uint8_t *m = mac->b;
-	char ip[IP_STR_MAX];
-	_cleanup_free_ char *host = xasprintf("%02x:%02x:%02x:%02x:%02x:%02x on interface %s", m[0],
-					      m[1], m[2], m[3], m[4], m[5], link);
-	const char *node = t->p->opt->node_name;
+	char ip[IP_STR_MAX], mac[MAC_STR_MAX];
+	_cleanup_free_ char *text = xasprintf(
+		suppressed
+			? "%s on interface %s of node \"%s\" uses the address %s, which is "
+			  "therefore not announced (conflictPolicy: Yield)"
+			: "another host, %s on interface %s of node \"%s\", claims the address %s",
+		mac_format(&host->mac, mac), link, node, ip_format(&e->vip.ip, ip));
 
-	ip_format(&e->vip.ip, ip);
-	_cleanup_free_ char *text =
-		suppressed ? xasprintf("%s of node \"%s\" uses the address %s, which is therefore "
-				       "not announced "
-				       "(conflictPolicy: Yield)",
-				       host, node, ip)
-			   : xasprintf("another host, %s of node \"%s\", claims the address %s",
-				       host, node, ip);
-
-	if (!suppressed)
-		outbox_metric(t->p->outbox, OUTBOX_CONFLICTS, ip, 1);
+	/* Keep the first host, so that claims from changing MAC addresses cause no flood of writes.
+	 */
+	if (now < e->report_at)
+		return;
+	e->report_at = now + outbox_repeat_interval(ip);
+	vip_faults_set(&t->p->vip_faults, &e->vip.ip,
+		       &(struct vip_fault){suppressed ? VIP_FAULT_ADDRESS_IN_USE
+						      : VIP_FAULT_ADDRESS_CONFLICT,
+					   text, link, &host->mac});
 	outbox_log(t->p->outbox, LOG_WARN,
 		   suppressed ? "layer2: address is in use" : "layer2: address conflict", "ip", ip,
 		   "interface", link, "reason", text, NULL);
-	for (size_t i = 0; i < e->n_services; i++) {
+	for (size_t i = 0; i < e->n_services; i++)
 		outbox_event(t->p->outbox, API_SERVICE, e->services[i], true,
 			     suppressed ? "AnnouncementSuppressed" : "AddressConflict", text);
-		outbox_annotate(t->p->outbox, host, "");
+}
+
+static void conflict_update(struct vips *t, struct entry *e, const struct responder_probe *result,
+			    bool foreign, usec_t now)
+{
+	bool was_active = e->conflict.active;
+	char ip[IP_STR_MAX];
+
+	conflict_probed(&e->conflict, t->p->responder, result, foreign, now);
+	if (e->conflict.active && !was_active)
+		e->n_conflicts++;
+	if (e->conflict.active) {
+		conflict_report(t, e, &e->conflict.host, now);
+	} else if (was_active) {
+		conflict_forget(t, e);
+		outbox_log(t->p->outbox, LOG_INFO, "layer2: address conflict ended", "ip",
+			   ip_format(&e->vip.ip, ip), NULL);
 	}
 }
 
 void vips_handle_address_claim(struct vips *t, const struct address_claim *claim, usec_t now)
 {
 	const struct health_node *node = link_state_find_mac(t->p->health, &claim->mac);
-	const char *link = links_name(t->p->links, claim->ifindex);
 	struct entry *e = entry_find(t, &claim->ip);
 
 	if (!e)
@@ -662,17 +694,8 @@ void vips_handle_address_claim(struct vips *t, const struct address_claim *claim
 	vip_announcement_heard(&e->vip);
 	if (e->vip.state == VIP_RELEASING)
 		vips_enqueue(t, &claim->ip);
-	if (e->vip.state != VIP_OWNER || is_cluster_node(t, &claim->mac) ||
-	    !conflicts_add(&t->conflicts, claim))
-		return;
-	/* This node may never have seen the MAC address of a MetalLB node, but a probe asks for it.
-	 */
-	if (health_state_count(t->p->health, NODE_GOSSIP_ONLY) > 0)
-		responder_probe(
-			t->p->responder,
-			&(struct responder_entry){.ip = claim->ip, .interfaces = {&link, 1}}, now);
-	else
-		conflict_report(t, e, &claim->mac, claim->ifindex);
+	if (e->vip.state == VIP_OWNER && !is_cluster_node(t, &claim->mac))
+		conflict_claimed(&e->conflict, t->p->responder, &claim->ip, now);
 }
 
 void vips_probed(struct vips *t, const struct responder_probe *result, usec_t now)
@@ -684,9 +707,14 @@ void vips_probed(struct vips *t, const struct responder_probe *result, usec_t no
 		return;
 	if (outcome == VIP_PROBE_IN_USE && is_cluster_node(t, &result->mac))
 		outcome = VIP_PROBE_REPLY;
-	if (outcome == VIP_PROBE_IN_USE &&
-	    (e->vip.state == VIP_PROBING || e->vip.state == VIP_OWNER))
-		conflict_report(t, e, &result->mac, result->ifindex);
+	bool foreign = outcome == VIP_PROBE_IN_USE;
+
+	if (e->vip.state == VIP_OWNER)
+		conflict_update(t, e, result, foreign, now);
+	if (result->is_recheck)
+		return;
+	if (foreign && (e->vip.state == VIP_PROBING || e->vip.state == VIP_CONFLICT))
+		conflict_report(t, e, &(struct link_peer){result->ifindex, result->mac}, now);
 	vip_probe_finished(&e->vip, outcome, now);
 	vips_enqueue(t, &result->ip);
 }
@@ -706,6 +734,11 @@ const struct vip *vips_find(const struct vips *t, const struct ip *ip)
 	const struct entry *e = entry_find(t, ip);
 
 	return e ? &e->vip : NULL;
+}
+
+unsigned vips_conflict_count(const struct vips *t, const struct ip *ip)
+{
+	return entry_find(t, ip)->n_conflicts;
 }
 
 const struct vip *vips_next(const struct vips *t, size_t *pos)

@@ -65,6 +65,8 @@ void vips_probed(struct vips *t, const struct responder_probe *result, usec_t no
 
 /* Returns the VIP's state machine (borrowed), or NULL if the VIP is unknown. */
 const struct vip *vips_find(const struct vips *t, const struct ip *ip);
+/* Returns how many address conflicts this node has found for a known VIP. */
+unsigned vips_conflict_count(const struct vips *t, const struct ip *ip);
 /* Iterates over the state machines of all VIPs. Returns NULL at the end. Set *pos to 0 first. */
 const struct vip *vips_next(const struct vips *t, size_t *pos);
 /* Returns the name of a local link that is down and carries VIPs, or "". */

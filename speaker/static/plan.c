@@ -227,15 +227,12 @@ void static_plan_handle_address_claim(struct static_plan *p, const struct addres
 		return; /* The election settles this; it is not an address conflict. */
 	}
 	responder_defend(p->engines.responder, claim);
-	if (conflicts_add(&p->conflicts, claim) || now < v->conflict_until) {
-		v->conflict_mac = claim->mac;
-		v->conflict_until = now + CONFLICT_EXPIRY;
-	}
+	conflict_claimed(&v->conflict, p->engines.responder, &claim->ip, now);
 }
 
 /*
- * Even a probe reply from another member is a conflict: that member runs keepalived, or a speaker
- * with a different key.
+ * Before a takeover, even a reply from another member is a conflict: that member runs keepalived,
+ * or a speaker with a different key.
  */
 void static_plan_probed(struct static_plan *p, const struct responder_probe *result, usec_t now)
 {
@@ -243,7 +240,13 @@ void static_plan_probed(struct static_plan *p, const struct responder_probe *res
 
 	if (!v)
 		return;
-	v->conflict_mac = result->mac;
+	if (result->is_recheck) {
+		conflict_probed(&v->conflict, p->engines.responder, result,
+				result->in_use && !link_state_find_mac(p->health, &result->mac),
+				now);
+		return;
+	}
+	v->conflict = (struct conflict){.host = {result->ifindex, result->mac}};
 	vip_probe_finished(&v->vip, vip_probe_result_of(result), now);
 }
 

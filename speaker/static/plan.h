@@ -57,8 +57,7 @@ struct static_vip {
 	usec_t announce_until; /* The previous owner's kernel replies to ARP while it drains. */
 	unsigned tickles, takeovers;
 	struct check_history bgp;
-	struct mac conflict_mac;
-	usec_t conflict_until;
+	struct conflict conflict; /* Its host is also set in the state VIP_CONFLICT. */
 };
 
 /* The settings that all members should share. The values are positions in the wire format. */
@@ -89,7 +88,6 @@ struct static_plan {
 	struct static_vip vips[STATIC_LIST_MAX]; /* in the order of cfg->vips */
 	usec_t bad_key_until[STATIC_LIST_MAX];   /* in the order of cfg->members */
 	struct static_report report;
-	struct conflicts conflicts;
 	struct ip watched;         /* a restarting owner whose API server to check, or IP_NONE */
 	unsigned watched_failures; /* consecutive failed checks of `watched` */
 	bool ready, stopping, routes_changed;

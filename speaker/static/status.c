@@ -45,14 +45,13 @@ static void peer_problems(const struct static_plan *p, const struct health_node 
 			    peer->name, p->cfg->port);
 }
 
-static void vip_problems(const struct static_vip *v, usec_t now, struct table *out)
+static void vip_problems(const struct static_vip *v, struct table *out)
 {
-	const uint8_t *m = v->conflict_mac.b;
+	char mac[MAC_STR_MAX];
 
-	if (v->vip.state == VIP_CONFLICT || now < v->conflict_until)
-		problem_add(out, "AddressConflict",
-			    "VIP %s is in use by %02x:%02x:%02x:%02x:%02x:%02x on interface %s",
-			    v->text, m[0], m[1], m[2], m[3], m[4], m[5], v->link);
+	if (v->vip.state == VIP_CONFLICT || (v->vip.state == VIP_OWNER && v->conflict.active))
+		problem_add(out, "AddressConflict", "VIP %s is in use by %s on interface %s",
+			    v->text, mac_format(&v->conflict.host.mac, mac), v->link);
 	if (v->link_down)
 		problem_add(out, "LinkDown", "interface \"%s\" for VIP %s is missing or down",
 			    v->link, v->text);
@@ -97,7 +96,7 @@ void static_problems(const struct static_plan *p, const char *config_error, usec
 	for (size_t pos = 0; (peer = health_next_peer(p->health, &pos));)
 		peer_problems(p, peer, now, out);
 	for (size_t i = 0; i < p->cfg->n_vips; i++)
-		vip_problems(&p->vips[i], now, out);
+		vip_problems(&p->vips[i], out);
 	for (size_t i = 0; i < p->engines.router->n_peers; i++) {
 		bgp_peer_get_status(p->engines.router->peers[i], &bgp);
 		if (bgp.state != BGP_ST_ESTABLISHED && *bgp.last_error)

@@ -281,7 +281,7 @@ static void takeover_begin(struct static_plan *p, struct static_vip *v, usec_t n
 {
 	const struct health_node *previous = node_find(p, v->vip.previous);
 
-	conflicts_clear(&p->conflicts, &v->vip.ip);
+	v->conflict = (struct conflict){0};
 	if (!previous)
 		return;
 	v->takeovers++;

@@ -91,9 +91,6 @@ void speaker_metrics_add(enum outbox_metric metric, const char *label, double va
 	case OUTBOX_PEERS_DOWN:
 		metric_add(peers_down, NULL, value);
 		return;
-	case OUTBOX_CONFLICTS:
-		metric_add(conflicts, METRIC_VALUES(label), value);
-		return;
 	case OUTBOX_FAILOVER:
 		metric_observe(failover, METRIC_VALUES(label), value);
 		return;
@@ -102,12 +99,20 @@ void speaker_metrics_add(enum outbox_metric metric, const char *label, double va
 
 /* ---- from the plan ---- */
 
-static void suppressed_export(void *user, const struct ip *ip)
+static void conflicts_export(const struct plan *plan)
 {
-	char text[IP_STR_MAX];
+	struct plan_conflict c;
+	char ip[IP_STR_MAX];
 
-	(void)user;
-	metric_set(suppressed, METRIC_VALUES(ip_format(ip, text)), 1);
+	metric_clear(suppressed);
+	metric_clear(conflicts);
+	for (size_t pos = 0; plan_next_conflict(plan, &pos, &c);) {
+		ip_format(&c.ip, ip);
+		if (c.suppressed)
+			metric_set(suppressed, METRIC_VALUES(ip), 1);
+		if (c.count > 0)
+			metric_set(conflicts, METRIC_VALUES(ip), c.count);
+	}
 }
 
 static void decision_export(const struct plan *plan, const char *service,
@@ -148,8 +153,7 @@ void speaker_metrics_sync(const struct plan *plan, const char *node)
 		n += decision_is_announceable(&r->d);
 	}
 	metric_set(announceable, NULL, (double)n);
-	metric_clear(suppressed);
-	plan_for_each_conflict(plan, suppressed_export, NULL);
+	conflicts_export(plan);
 	metric_set(owned, NULL, (double)b.owned);
 	metric_set(fair_share, NULL, b.fair_share);
 	metric_set(updates, NULL, (double)f.updates);

@@ -6,6 +6,8 @@ import select
 import socket
 import time
 
+import pytest
+
 from tests.cluster import traffic
 from tests.e2e.test_layer2_moves import label_node, statuses
 
@@ -93,6 +95,49 @@ def test_warn_policy_announces_and_emits_an_event(lab):
         assert mac in event["message"] and v4 in event["message"] and "interface eth0" in event["message"]
         lab.wait(lambda: set(client.arping(v4)) - {mac}, 5, "an additional ARP reply from a node")
     assert lab.events("web", SUPPRESSED) == []
+
+
+def vip_faults(lab):
+    """Returns the faults that the speakers report, as {(VIP, reason)}."""
+    states = lab.api.list("ConfigurationState", "metallb-system")
+    return {(f["ip"], f["reason"]) for s in states for f in s.get("status", {}).get("health", {}).get("vipFaults", [])}
+
+
+@pytest.mark.full
+def test_conflict_is_reported_while_it_lasts(lab):
+    """A host takes both VIPs later, and announces each once. The new owner also reports the conflict after a move."""
+    other_host = lab.cluster.client("stranger")
+    v4, v6 = first_addresses(lab)
+    assert set(create_service(lab, None, ipFamilyPolicy="RequireDualStack")) == {v4, v6}
+    lab.wait_single_owner(v4, 20)
+    lab.wait_single_owner(v6, 20)
+    owner, both = lab.owner(v4), {(v4, "AddressConflict"), (v6, "AddressConflict")}
+    time.sleep(20)
+    with configured_on(other_host, v4, v6):
+        other_host.ns.call(lambda: announce_once(v4, v6))
+        lab.wait(lambda: vip_faults(lab) == both, 15, "both conflicts")
+        for _ in range(14):
+            time.sleep(5)
+            assert vip_faults(lab) == both
+        label_node(lab, owner.name, "")
+        try:
+            lab.wait(lambda: any(owner.name not in e["message"] for e in lab.events("web", "AddressConflict")), 30, "a new Event")
+            lab.wait(lambda: vip_faults(lab) == both, 30, "both conflicts after the move")
+        finally:
+            label_node(lab, owner.name, None)
+    lab.wait(lambda: not vip_faults(lab), 60, "the end of the conflicts")
+
+
+def announce_once(v4, v6):
+    """Sends one gratuitous ARP and one unsolicited neighbor advertisement."""
+    with socket.socket(socket.AF_PACKET, socket.SOCK_RAW) as sock:
+        sock.bind(("eth0", 0))
+        mac = sock.getsockname()[4]
+        sock.send(traffic.arp_frame(mac, v4, v4))
+    with socket.socket(socket.AF_INET6, socket.SOCK_RAW, socket.IPPROTO_ICMPV6) as sock:
+        sock.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_MULTICAST_HOPS, 255)
+        advertisement = bytes([136, 0, 0, 0, 0x20, 0, 0, 0]) + socket.inet_pton(socket.AF_INET6, v6) + bytes([2, 1]) + mac
+        sock.sendto(advertisement, ("ff02::1", 0, 0, socket.if_nametoindex("eth0")))
 
 
 class ProxyArpRouter(traffic.Worker):

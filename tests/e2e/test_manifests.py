@@ -286,12 +286,11 @@ def test_referenced_metrics_are_exported(accounts, tmp_path):  # noqa: F811
             found |= set(re.findall(r"^# TYPE (\S+)", body, re.MULTILINE))
         return found
 
-    # The conflict counter appears only after an address conflict (test_layer2_conflict.py).
     referenced = referenced_metrics(tmp_path)
     declared = "".join(p.read_text() for d in ("operator", "speaker", "lib") for p in ROOT.glob(f"{d}/**/*.c"))
     assert all(f'"{name}"' in declared for name in referenced)
-    referenced -= {"metallb_layer2_conflicts_total"}
-    referenced -= {"metallb_speaker_node_fault"}  # only while a node has a fault
+    referenced -= {"metallb_speaker_node_fault", "metallb_speaker_vip_fault"}  # only during a fault
+    referenced -= {"metallb_allocator_service_pending", "metallb_speaker_announcement_blocked"}  # test_cli_probe.py has their alerts
     # These features are off in this cluster, so their metrics are checked only against the source.
     referenced = {name for name in referenced if not name.startswith(("metallb_bfd_", "metallb_data_plane_", "metallb_static_"))}
     try:

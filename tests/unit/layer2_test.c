@@ -12,7 +12,6 @@
 #include "metallb/deadlines.h"
 #include "metallb/xalloc.h"
 #include "speaker/layer2/arp.h"
-#include "speaker/layer2/conflict.h"
 #include "speaker/layer2/ndp.h"
 #include "speaker/layer2/responder.h"
 #include "tests/unit/helpers.h"
@@ -683,31 +682,6 @@ static void test_groups(void **state)
 	responder_free(r);
 }
 
-static void test_conflicts(void **state)
-{
-	struct conflicts *c = &(struct conflicts){0};
-	struct address_claim claim = {ip_of("192.0.2.9"), peer_mac, 2, 0};
-
-	(void)state;
-	/* A single ARP claim for the VIP may come from a failover. */
-	assert_false(conflicts_add(c, &claim));
-	claim.when = CONFLICT_CONFIRM - 1;
-	assert_false(conflicts_add(c, &claim));
-	claim.when = CONFLICT_CONFIRM;
-	assert_true(conflicts_add(c, &claim));
-	claim.when += 10;
-	assert_false(conflicts_add(c, &claim)); /* already reported */
-	conflicts_clear(c, &claim.ip);
-	claim.when += CONFLICT_CONFIRM;
-	assert_false(conflicts_add(c, &claim));
-	claim.when += CONFLICT_EXPIRY + 1; /* The claims are too far apart to be a conflict. */
-	assert_false(conflicts_add(c, &claim));
-	for (uint32_t i = 0; i < 3 * CONFLICTS_MAX; i++) {
-		memcpy(&claim.mac.b[2], &i, sizeof(i));
-		assert_false(conflicts_add(c, &claim));
-	}
-}
-
 static void test_deadlines(void **state)
 {
 	struct deadline items[200] = {0};
@@ -752,7 +726,6 @@ int main(void)
 		cmocka_unit_test(test_link_failover_and_named_only),
 		cmocka_unit_test(test_refresh),
 		cmocka_unit_test(test_groups),
-		cmocka_unit_test(test_conflicts),
 		cmocka_unit_test(test_deadlines),
 	};
 

@@ -435,8 +435,63 @@ static void test_conflict(void **ctx)
 	/* A single ARP claim for the VIP is not a conflict. */
 	assert_string_equal(buf_str(&lab->events), "");
 	claim_send(lab, "192.0.2.1");
-	run(lab, 10 * MS);
+	run(lab, S);
 	expect_event(lab, "AddressConflict d/web");
+	lab_free(lab);
+}
+
+static bool has_vip_fault(struct lab *lab, enum vip_fault_reason reason)
+{
+	return table_count(&plan_vip_faults(lab->plan)->by_reason[reason]) > 0;
+}
+
+/* Runs for `time`, while another host replies to each ARP request for the VIP. */
+static void run_with_other_host(struct lab *lab, usec_t time)
+{
+	const struct mac other = {{2, 0, 0, 0, 0, 9}};
+	const struct ip vip = {IP_V4, {192, 0, 2, 1}};
+
+	for (usec_t end = lab->now + time; lab->now < end; run(lab, 10 * MS)) {
+		struct l2_frame frame, unused;
+		struct arp_packet q;
+
+		while (responder_output(lab->responder, lab->now, &frame)) {
+			if (arp_decode(&q, frame.data, frame.len) || q.op != ARP_OP_REQUEST ||
+			    !ip_eq(&q.target_ip, &vip) || ip_eq(&q.sender_ip, &vip))
+				continue;
+			arp_encode(&(struct arp_packet){.eth_dst = q.eth_src,
+							.eth_src = other,
+							.op = ARP_OP_REPLY,
+							.sender_mac = other,
+							.sender_ip = vip,
+							.target_ip = q.sender_ip},
+				   frame.data);
+			responder_recv_arp(lab->responder, 2, frame.data, ARP_FRAME_LEN, lab->now,
+					   &unused);
+		}
+	}
+}
+
+static void test_conflict_is_reported_while_it_lasts(void **ctx)
+{
+	struct lab *lab = lab_new();
+	struct address_claim claim;
+
+	(void)ctx;
+	run(lab, 60 * S);
+	claim_send(lab, "192.0.2.1");
+	for (int i = 0; i < 100; i++) {
+		run_with_other_host(lab, 7 * S);
+		assert_true(has_vip_fault(lab, VIP_FAULT_ADDRESS_CONFLICT));
+	}
+	/* The replies to the rechecks provoke no defense. */
+	assert_false(responder_next_address_claim(lab->responder, &claim));
+	assert_int_equal(decision(lab)->l2.reason, ANNOUNCE_YES);
+	run(lab, 45 * S);
+	assert_false(has_vip_fault(lab, VIP_FAULT_ADDRESS_CONFLICT));
+	/* The rechecks have ended, so only a claim reveals the host again. */
+	run_with_other_host(lab, 30 * S);
+	assert_false(has_vip_fault(lab, VIP_FAULT_ADDRESS_CONFLICT));
 	lab_free(lab);
 }
 
@@ -482,7 +537,7 @@ static void test_conflict_beside_metallb(void **ctx)
 		claim_send(lab, "192.0.2.1");
 		if (is_node)
 			claim_send(lab, "10.0.0.2");
-		run(lab, S);
+		run(lab, 11 * S);
 		assert_int_equal(strstr(buf_str(&lab->events), "AddressConflict") == NULL, is_node);
 		lab_free(lab);
 	}
@@ -493,7 +548,7 @@ static void test_conflict_beside_metallb(void **ctx)
 /* Expects that the health report lists this fault of the VIP, or none if `reason` is "". */
 static void expect_vip_fault(struct lab *lab, const char *reason)
 {
-	run(lab, S);
+	run(lab, 3 * S);
 	_cleanup_(json_putp) json_object *report = plan_health_report(lab->plan, false);
 	json_object *faults = kube_json_get(report, "vipFaults");
 
@@ -515,6 +570,10 @@ static void test_vip_fault_lasts_as_long_as_its_cause(void **ctx)
 	assert_false(plan_take_changes(lab->plan) & PLAN_FAULTS);
 	put(lab, API_L2ADVERTISEMENT, "{'metadata':{'namespace':'" NS "','name':'l2'}}");
 	expect_vip_fault(lab, "");
+	links_apply(lab->links, &(struct nl_event){.type = NL_ADDR_NEW,
+						   .ifindex = 2,
+						   .ip = {IP_V4, {192, 0, 2, 200}},
+						   .prefix = 24});
 	link_add(lab, 0);
 	expect_vip_fault(lab, "InterfaceDown");
 	put(lab, API_SERVICE, "{'metadata':{'namespace':'d','name':'web'},'spec':{" LB "}}");
@@ -1048,6 +1107,7 @@ int main(void)
 		cmocka_unit_test(test_peer_with_the_default_gateway),
 		cmocka_unit_test(test_address_in_use),
 		cmocka_unit_test(test_conflict),
+		cmocka_unit_test(test_conflict_is_reported_while_it_lasts),
 		cmocka_unit_test(test_cluster_node_is_no_conflict),
 		cmocka_unit_test(test_conflict_beside_metallb),
 		cmocka_unit_test(test_no_interface),

@@ -9,6 +9,7 @@
 
 #include "metallb/json.h"
 #include "metallb/xalloc.h"
+#include "speaker/layer2/arp.h"
 #include "speaker/layer2/conflict.h"
 #include "speaker/static/status.h"
 #include "speaker/static/supervisor.h"
@@ -541,13 +542,24 @@ static bool announcements_conflict(struct mac mac)
 {
 	struct static_vip *v = &a->s.plan->vips[0];
 
+	struct arp_packet packet = {.eth_dst = mac_broadcast,
+				    .eth_src = mac,
+				    .op = ARP_OP_REPLY,
+				    .sender_mac = mac,
+				    .sender_ip = v->vip.ip,
+				    .target_ip = v->vip.ip};
+	uint8_t frame[ARP_FRAME_LEN];
+	struct address_claim claim;
+	struct l2_frame reply;
+
+	arp_encode(&packet, frame);
 	for (int i = 0; i < 2; i++) {
-		static_plan_handle_address_claim(
-			a->s.plan, &(struct address_claim){v->vip.ip, mac, 1, mesh->now},
-			mesh->now);
-		run(CONFLICT_CONFIRM + SEC);
+		responder_recv_arp(a->responder, 1, frame, sizeof(frame), mesh->now, &reply);
+		while (responder_next_address_claim(a->responder, &claim))
+			static_plan_handle_address_claim(a->s.plan, &claim, mesh->now);
+		run(4 * SEC);
 	}
-	return mesh->now < v->conflict_until;
+	return v->conflict.active;
 }
 
 static void test_only_other_hosts_conflict(void **state)
@@ -556,6 +568,8 @@ static void test_only_other_hosts_conflict(void **state)
 	cluster_start(2, VIP);
 	assert_false(announcements_conflict((struct mac){{2, 0, 0, 1}}));
 	assert_true(announcements_conflict((struct mac){{2, 0, 0, 99}}));
+	run(60 * SEC);
+	assert_false(a->s.plan->vips[0].conflict.active);
 }
 
 int main(void)

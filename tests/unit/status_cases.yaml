@@ -350,27 +350,25 @@ cases:
     exit: 1
     facts:
       servicel2statuses: {items: []}
-      service-events:
-        items:
-          - {reason: AnnouncementSuppressed, involvedObject: {kind: Service, namespace: a, name: web, uid: u1},
-             lastTimestamp: "2025-12-31T23:58:00Z", message: "02:00:00:00:00:01 on interface eth0 uses the address 198.51.100.1"}
+      configurationstates:
+        items: [{status: {health: {node: n1, state: Up, vipFaults: [{ip: 198.51.100.1, reason: AddressInUse,
+                 message: "02:00:00:00:00:01 on interface eth0 uses the address 198.51.100.1"}]}}}]
     names: ["address in use: 02:00:00:00:00:01 on interface eth0", "Fix: remove the IP from the conflicting host"]
   - id: address-conflict
     exit: 1
     facts:
-      service-events:
-        items:
-          - {reason: AddressConflict, involvedObject: {kind: Service, namespace: a, name: web, uid: u1},
-             lastTimestamp: "2025-12-31T23:58:00Z", metadata: {annotations: {metallb.io/cause: "02:00:00:00:00:01 on interface eth0"}}}
+      configurationstates:
+        items: [{status: {health: {node: n1, state: Up, vipFaults: [{ip: 198.51.100.1, reason: AddressConflict,
+                 macAddress: "02:00:00:00:00:01", interface: eth0}]}}}]
     why: ["bad announced: a/web (198.51.100.1) has an address conflict"]
     names: ["a/web (198.51.100.1) has an address conflict: another host, 02:00:00:00:00:01", "Fix: remove the IP from"]
-  - id: conflict-of-an-hour-ago
+  - id: conflict-only-in-an-event
     exit: 0
     facts:
       service-events:
         items:
           - {reason: AddressConflict, involvedObject: {kind: Service, namespace: a, name: web, uid: u1},
-             lastTimestamp: "2025-12-31T23:05:00Z", message: another host claims the address}
+             lastTimestamp: "2025-12-31T23:59:00Z", message: another host claims the address}
     names: [speakers 2 of 2 Ready]
   - id: vip-is-the-gateway
     exit: 1
@@ -680,7 +678,7 @@ cases:
             status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
               peers: [{node: n1, state: Restarting, lastTransitionTime: "2025-12-31T23:59:40Z", message: only the kernel replies}]}}
     names: ["node n1 is Restarting: only the kernel replies; its speaker pod is not being replaced"]
-    contains: "1  n1 (problem)"
+    contains: "1  n1  "
   - id: deleted-node-leaves-its-pod
     exit: 0
     problems: 0
@@ -1027,16 +1025,6 @@ cases:
           - status: {health: {node: n1, state: Up}}
           - status: {health: {node: n2, state: Up, linkDownRoutes: [{destination: "0.0.0.0/0", interface: eth1, alternative: eth2}]}}
     why: []
-  - id: past-conflict
-    exit: 0
-    problems: 0
-    facts:
-      service-events:
-        items:
-          - {reason: AddressConflict, involvedObject: {namespace: a, name: web}, lastTimestamp: "2025-12-31T23:50:00Z",
-             metadata: {annotations: {metallb.io/cause: "02:00:00:00:00:01 on interface eth0"}}}
-    names: ["speakers 2 of 2"]
-    contains: "PAST a/web (198.51.100.1) had an address conflict"
 
   # addresses
   - id: pool-full
@@ -1567,13 +1555,13 @@ cases:
   - id: some-permissions-missing
     exit: 2
     facts: {deployments: "deployments.apps is forbidden", events: "events is forbidden"}
-    names: ["? no permission to read deployments, events", speakers 2 of 2 Ready]
+    names: ["? no permission to read deployments", speakers 2 of 2 Ready]
   - id: configuration-not-readable
-    exit: 1
+    exit: 2
     facts: {servicel2statuses: {items: []}, l2advertisements: forbidden}
     why:
       - "unknown permissions: no permission to read l2advertisements"
-      - "bad announced: a/web (198.51.100.1) is not announced: the cause is unknown"
+      - "unknown announced: a/web (198.51.100.1) is not announced: the cause is unknown"
   - id: service-outside-the-sample
     exit: 2
     facts: {<<: *one-session-down, bgpsessions: {items: []}, servicebgpstatuses: {truncated: true, items: []}}

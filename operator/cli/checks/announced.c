@@ -1,12 +1,11 @@
 /*
  * Checks that each VIP is announced, by one owner, and on the right subnet. No I/O.
  */
-#include "metallb/outbox.h"
+#include "metallb/config_state.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/checks/checks_impl.h"
 
-#define CONFLICT_AGE (330 * USEC_PER_SEC) /* speakers repeat AddressConflict every 300 s */
-#define HISTORY_AGE  (900 * USEC_PER_SEC)
+#define HEALTH_FACTS (FACT_BIT(FACT_CONFIG_STATES) | FACT_BIT(FACT_PODS))
 
 /* Returns the objects of a finding whose message starts with "namespace/name (VIP)". */
 static struct about about_vip(struct checker *d, const struct cluster_service *service,
@@ -130,28 +129,30 @@ static void check_owners(struct checker *d, const struct cluster_service *servic
 				     : NULL;
 	struct about about =
 		about_vip(d, service, unsent ? unsent : service->svc->ingress.items[0]);
-	json_object *conflict =
-		cluster_latest_event(service, "AddressConflict", s->f->now - HISTORY_AGE);
-	const char *host = kube_json_str(json_at(conflict, "metadata", "annotations"), EVENT_CAUSE);
+	json_object *conflict = cluster_health_vip_fault(&s->health, &service->svc->ingress,
+							 VIP_REASON_ADDRESS_CONFLICT);
 
 	if (unsent || service->state == SERVICE_STATE_UNANNOUNCED) {
 		bool failure = unsent || cluster_explain_unannounced(s, service, &why, &fix);
+		enum severity severity = failure ? BAD : WAIT;
 
-		check_report_on(d, about, failure ? BAD : WAIT, buf_str(&fix),
-				"{} is not announced%s: %s", failure ? "" : " yet", buf_str(&why));
-	} else if (!(facts_unread(s->f) & (FACT_BIT(FACT_CONFIG_STATES) | FACT_BIT(FACT_PODS))) &&
+		/* Without these facts, a speaker that is being replaced looks like an outage. */
+		if (failure && facts_unread(s->f) & (FACT_BITS_CONFIG | HEALTH_FACTS))
+			severity = UNKNOWN;
+		check_report_on(d, about, severity, buf_str(&fix), "{} is not announced%s: %s",
+				failure ? "" : " yet", buf_str(&why));
+	} else if (!(facts_unread(s->f) & HEALTH_FACTS) &&
 		   cluster_has_duplicate_owner(s, service, &why)) {
 		/* Only the nodes' health shows whether a ServiceL2Status is out of date. */
 		check_report_on(d, about, BAD,
 				"check that these nodes reach each other and the API server",
 				"{} has duplicate owners: %s", buf_str(&why));
-	} else if (cluster_latest_event(service, "AddressConflict", s->f->now - CONFLICT_AGE)) {
-		check_report_on(d, about, BAD,
-				"remove the IP from the conflicting host or from the pool",
-				"{} has an address conflict: another host, %s", host);
 	} else if (conflict) {
-		check_report_on(d, about, PAST, NULL,
-				"{} had an address conflict: another host, %s", host);
+		check_report_on(d, about_vip(d, service, kube_json_str(conflict, "ip")), BAD,
+				"remove the IP from the conflicting host or from the pool",
+				"{} has an address conflict: another host, %s on interface %s",
+				kube_json_str(conflict, "macAddress"),
+				kube_json_str(conflict, "interface"));
 	}
 }
 

@@ -239,8 +239,8 @@ static void group_message(const struct group *g, struct buf *out)
 static void group_finish(struct group *g, json_object *list)
 {
 	static const char *const names[] = {
-		[BAD] = "bad",   [WARN] = "warning", [WAIT] = "waiting", [UNKNOWN] = "unknown",
-		[PAST] = "past", [NOTE] = "note",    [OK] = "ok"};
+		[BAD] = "bad",         [WARN] = "warning", [WAIT] = "waiting",
+		[UNKNOWN] = "unknown", [NOTE] = "note",    [OK] = "ok"};
 	_cleanup_(buf_fini) struct buf message = {0};
 
 	group_message(g, &message);

@@ -12,7 +12,6 @@ enum severity {
 	WARN,    /* "warning": needs attention, or is a tenant's mistake */
 	WAIT,    /* "waiting": a normal transition that ends by itself */
 	UNKNOWN, /* "unknown": could not be checked */
-	PAST,    /* "past": a failure that has ended */
 	NOTE,    /* "note": advice */
 	OK,      /* "ok": a passed check */
 	HIDDEN,  /* does not concern the selected Service */

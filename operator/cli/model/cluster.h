@@ -239,8 +239,4 @@ bool cluster_last_move(const struct cluster_service *service, const char *to, us
  */
 void cluster_explain_move(const struct cluster *s, const char *from, struct buf *why);
 
-/* Returns the Service's latest Event with `reason` at or after `since`, or NULL. */
-json_object *cluster_latest_event(const struct cluster_service *service, const char *reason,
-				  usec_t since);
-
 #endif

@@ -121,23 +121,6 @@ static void evaluate_speaker(struct cluster *s, const char *node,
 	}
 }
 
-json_object *cluster_latest_event(const struct cluster_service *service, const char *reason,
-				  usec_t since)
-{
-	json_object *found = NULL;
-
-	json_for_each (service->events, e) {
-		usec_t at;
-
-		if (!json_is(e, "reason", reason) ||
-		    !clock_parse_rfc3339(kube_json_str(e, "lastTimestamp"), &at) || at < since)
-			continue;
-		found = e;
-		since = at;
-	}
-	return found;
-}
-
 static bool all_nodes_are_excluded(const struct cluster *s)
 {
 	for (size_t i = 0; i < s->n_nodes; i++)
@@ -191,7 +174,8 @@ const char *cluster_unannounced_ip(const struct cluster *s, const struct cluster
 static bool explain_unreported(const struct cluster *s, const struct cluster_service *service,
 			       const struct evaluation *v, struct buf *why, struct buf *fix)
 {
-	json_object *in_use = cluster_latest_event(service, "AnnouncementSuppressed", 0);
+	json_object *in_use = cluster_health_vip_fault(&s->health, &service->svc->ingress,
+						       VIP_REASON_ADDRESS_IN_USE);
 	json_object *missing = cluster_health_vip_fault(&s->health, &service->svc->ingress,
 							VIP_REASON_NO_INTERFACE);
 

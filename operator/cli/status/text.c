@@ -52,8 +52,7 @@ static const struct {
 } tags[] = {
 	{"bad", "BAD", "\033[31m"}, {"warning", "WARN", "\033[33m"},
 	{"waiting", "WAIT", ""},    {"unknown", "?", "\033[33m"},
-	{"past", "PAST", ""},       {"note", "note", ""},
-	{"ok", "ok", "\033[32m"},
+	{"note", "note", ""},       {"ok", "ok", "\033[32m"},
 };
 
 /* Appends a "Fix:" line. kubectl commands are not wrapped, so that they can be copied. */
@@ -559,8 +558,5 @@ void status_format(json_object *model, const struct status_style *style, struct 
 		add_node_table(kube_json_get(status, "nodes"), style->now, out);
 		add_session_table(kube_json_get(status, "sessions"), style->now, out);
 	}
-	if (json_find(findings, "severity", "past"))
-		buf_add_char(out, '\n');
-	status_format_findings(findings, "past", style, out);
 	json_object_put(status);
 }

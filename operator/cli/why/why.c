@@ -115,7 +115,7 @@ static void print_explanation(const struct facts *f, json_object *svc, const cha
 		terminal_printf(stdout, "    pending: %s\n", reason);
 	if (*addresses)
 		print_announcements(f, svc, !json_is(state, "state", "announced"));
-	print_findings("\n", findings, "past note", "");
+	print_findings("\n", findings, "note", "");
 	if (!checks_are_complete(findings))
 		print_events(kube_json_get(svc, "events"));
 	if (checks_passed(findings) && !f->results[FACT_PROBE].value)

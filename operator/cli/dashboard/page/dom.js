@@ -47,7 +47,7 @@ export const checksText = (checks) => (["passing", "failing"].includes(checks) ?
 
 export const count = (n, one, many = `${one}s`) => `${n.toLocaleString("en")} ${n === 1 ? one : many}`;
 
-const FINDING_STYLES = { bad: "problem", warning: "problem warning", waiting: "problem past", past: "problem past" };
+const FINDING_STYLES = { bad: "problem", warning: "problem warning", waiting: "problem waiting" };
 
 // Returns a row for each finding that the page shows, worst first.
 export function findingRows(findings) {

@@ -31,7 +31,7 @@ function drawFacts() {
 }
 
 function drawProblems() {
-  const names = { bad: "problem", warning: "warning", waiting: "pending change", past: "past problem" }, notChecked = findingsOf("unknown");
+  const names = { bad: "problem", warning: "warning", waiting: "pending change" }, notChecked = findingsOf("unknown");
   const counts = Object.entries(names).filter(([severity]) => findingsOf(severity).length > 0);
   byId("problems").hidden = byId("problems-count").hidden = counts.length === 0;
   byId("problems-count").textContent = counts.map(([severity, name]) => count(findingsOf(severity).length, name)).join(", ");
