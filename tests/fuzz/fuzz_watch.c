@@ -11,8 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/kube/cache/protobuf.h"
 #include "lib/kube/cache/watch.h"
+#include "lib/kube/client/protobuf.h"
 #include "metallb/xalloc.h"
 
 #define CHECK(cond)                                                                                \

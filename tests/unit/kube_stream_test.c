@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "lib/kube/cache/frame.h"
-#include "lib/kube/cache/page.h"
+#include "lib/kube/client/page.h"
 #include "lib/kube/client/read_batch.h"
 #include "metallb/xalloc.h"
 

@@ -3,7 +3,7 @@
  * protobuf and JSON, at any chunk size. tests/kube/record_protobuf.py records
  * tests/vectors/protobuf.
  */
-#include "lib/kube/cache/protobuf.h"
+#include "lib/kube/client/protobuf.h"
 
 #include <json-c/json.h>
 #include <setjmp.h>

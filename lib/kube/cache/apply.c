@@ -4,8 +4,8 @@
  */
 #include <string.h>
 
-#include "lib/kube/cache/protobuf.h"
 #include "lib/kube/cache/watch_impl.h"
+#include "lib/kube/client/protobuf.h"
 #include "lib/kube/client/status.h"
 #include "metallb/api.h"
 #include "metallb/json.h"

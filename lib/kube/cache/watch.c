@@ -25,9 +25,9 @@
 #include <json-c/json.h>
 #include <string.h>
 
-#include "lib/kube/cache/protobuf.h"
 #include "lib/kube/cache/watch_impl.h"
 #include "lib/kube/client/parse.h"
+#include "lib/kube/client/protobuf.h"
 #include "lib/kube/client/status.h"
 #include "metallb/xalloc.h"
 

@@ -5,8 +5,8 @@
 #define LIB_KUBE_CACHE_WATCH_H
 
 #include "lib/kube/cache/frame.h"
-#include "lib/kube/cache/page.h"
 #include "lib/kube/cache/store.h"
+#include "lib/kube/client/page.h"
 #include "metallb/clock.h"
 #include "metallb/kube_informer.h"
 

@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/kube/cache/protobuf.h"
 #include "lib/kube/cache/watch_impl.h"
+#include "lib/kube/client/protobuf.h"
 #include "metallb/xalloc.h"
 
 static void add_number_query(struct buf *out, const char *name, uint32_t value)

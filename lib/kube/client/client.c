@@ -7,10 +7,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/kube/cache/page.h"
-#include "lib/kube/cache/protobuf.h"
 #include "lib/kube/client/client_impl.h"
+#include "lib/kube/client/page.h"
 #include "lib/kube/client/parse.h"
+#include "lib/kube/client/protobuf.h"
 #include "lib/kube/client/proxy.h"
 #include "lib/kube/client/status.h"
 #include "metallb/http.h"

@@ -4,12 +4,12 @@
  * envelope, and json-c's incremental tokener handles keys and values. JSON items that fail the
  * substring prefilter, as most Services do, are not parsed. No I/O.
  */
-#include "lib/kube/cache/page.h"
+#include "lib/kube/client/page.h"
 
 #include <json-c/json.h>
 #include <string.h>
 
-#include "lib/kube/cache/protobuf.h"
+#include "lib/kube/client/protobuf.h"
 #include "metallb/json.h"
 #include "metallb/xalloc.h"
 

@@ -3,8 +3,8 @@
  * JSON and cheaper to encode and decode. The needed fields are converted to the equivalent JSON
  * object, so the object decoders handle only JSON. No I/O. Private to lib/kube.
  */
-#ifndef LIB_KUBE_CACHE_PROTOBUF_H
-#define LIB_KUBE_CACHE_PROTOBUF_H
+#ifndef LIB_KUBE_CLIENT_PROTOBUF_H
+#define LIB_KUBE_CLIENT_PROTOBUF_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,4 +1,4 @@
-#include "lib/kube/cache/protobuf.h"
+#include "lib/kube/client/protobuf.h"
 
 #include <json-c/json.h>
 #include <string.h>

@@ -1,8 +1,8 @@
 /*
  * Streaming parser for one page of a list response. Private to lib/kube.
  */
-#ifndef LIB_KUBE_CACHE_PAGE_H
-#define LIB_KUBE_CACHE_PAGE_H
+#ifndef LIB_KUBE_CLIENT_PAGE_H
+#define LIB_KUBE_CLIENT_PAGE_H
 
 #include <stdbool.h>
 #include <stddef.h>
