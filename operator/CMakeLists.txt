@@ -7,7 +7,7 @@ target_link_libraries(operator_core PUBLIC config api base)
 add_library(reconcile_core STATIC services/config_loader.c services/pool_status.c services/reconcile.c
   services/writes.c)
 target_link_libraries(reconcile_core PUBLIC operator_core cache_core PkgConfig::JSONC)
-add_library(operator_options STATIC options.c)
+add_library(operator_options STATIC options/options.c)
 target_link_libraries(operator_options PUBLIC base_shell config)
 # Detection of conflicts with kube-proxy and with an existing MetalLB installation.
 add_library(coexist_core STATIC coexist/kube_proxy.c coexist/workload.c)
@@ -22,7 +22,7 @@ add_subdirectory(webhook)
 add_subdirectory(install)
 if(TARGET config AND TARGET serve_metrics)
   # Everything except main().
-  add_library(operator_program STATIC ipam_controller.c leader.c metrics.c settings.c coexist/dataplane_watch.c coexist/proxy_watch.c
+  add_library(operator_program STATIC ipam_controller.c leader.c metrics.c install/settings.c coexist/dataplane_watch.c coexist/proxy_watch.c
     readiness/controller.c
     install/crds.c install/speakers.c install/secrets/passwords.c install/secrets/gossip_secret.c)
   target_link_libraries(operator_program PUBLIC reconcile_core operator_options operator_webhook render_core

@@ -21,10 +21,10 @@
 #include "operator/install/render.h"
 #include "operator/install/secrets/gossip_secret.h"
 #include "operator/install/secrets/passwords.h"
+#include "operator/install/settings.h"
 #include "operator/install/speakers.h"
 #include "operator/ipam_controller.h"
 #include "operator/metrics.h"
-#include "operator/settings.h"
 
 #define LEASE_NAME         "metallb-controller"
 #define WEBHOOK_LEASE_NAME "metallb-webhook" /* with --webhook-mode=onlywebhook */

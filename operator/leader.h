@@ -4,7 +4,7 @@
 #ifndef OPERATOR_LEADER_H
 #define OPERATOR_LEADER_H
 
-#include "operator/options.h"
+#include "operator/options/options.h"
 
 struct leader;
 struct kube_client;

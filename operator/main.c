@@ -21,11 +21,11 @@
 #include "metallb/version.h"
 #include "metallb/xalloc.h"
 #include "operator/install/render.h"
+#include "operator/install/settings.h"
 #include "operator/leader.h"
 #include "operator/metrics.h"
-#include "operator/options.h"
+#include "operator/options/options.h"
 #include "operator/readiness/controller.h"
-#include "operator/settings.h"
 #include "operator/webhook/webhook.h"
 #include "operator/webhook/webhook_manager.h"
 

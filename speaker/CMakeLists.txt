@@ -2,12 +2,12 @@ foreach(dir bgp bfd frrk8s layer2 gossip health owner net plan status dataplane 
   add_subdirectory(${dir})
 endforeach()
 
-add_library(speaker_options STATIC options.c)
+add_library(speaker_options STATIC options/options.c)
 target_link_libraries(speaker_options PUBLIC base_shell config)
 
 # Everything except main().
 add_library(speaker_program STATIC status/bfd_metrics.c status/bgp_metrics.c frrk8s/frrk8s.c handover.c members_io.c serving_io.c
-  status/print_status.c status/report.c status/servers.c speaker.c status/speaker_metrics.c status/publisher.c
+  status/print_status.c status/report.c servers.c speaker.c status/speaker_metrics.c status/publisher.c
   status/tcp_probe.c)
 target_link_libraries(speaker_program PUBLIC bfd bgp exclude frrk8s_core gossip_shell kube health_io helper_client layer2_io
   netlink netlink_request plan_core serve serve_metrics speaker_options dataplane version cache

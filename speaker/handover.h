@@ -7,7 +7,7 @@
 
 #include "metallb/cache.h"
 #include "metallb/kube_client.h"
-#include "speaker/options.h"
+#include "speaker/options/options.h"
 #include "speaker/plan/readiness.h"
 
 struct handover;

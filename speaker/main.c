@@ -16,11 +16,11 @@
 #include "metallb/xalloc.h"
 #include "speaker/helper/client.h"
 #include "speaker/net/exclude.h"
-#include "speaker/options.h"
+#include "speaker/options/options.h"
+#include "speaker/servers.h"
 #include "speaker/speaker.h"
 #include "speaker/static/static.h"
 #include "speaker/status/print_status.h"
-#include "speaker/status/servers.h"
 
 struct process {
 	struct ev_loop *loop;

@@ -10,7 +10,7 @@
 #include "metallb/buf.h"
 #include "metallb/kube_client.h"
 #include "speaker/net/exclude.h"
-#include "speaker/options.h"
+#include "speaker/options/options.h"
 
 struct speaker;
 

@@ -10,7 +10,7 @@
 #include "metallb/writer.h"
 #include "operator/install/render.h"
 #include "operator/install/rollout.h"
-#include "operator/options.h"
+#include "operator/options/options.h"
 
 #define INSTALL_OBJECTS_MAX 16
 #define INSTALL_EXCLUDE     "metallb-excludel2"

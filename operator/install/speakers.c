@@ -15,7 +15,7 @@
 #include "operator/install/crds.h"
 #include "operator/install/install_plan.h"
 #include "operator/install/secrets/passwords.h"
-#include "operator/settings.h"
+#include "operator/install/settings.h"
 
 /* The queue keys of the plans. Other keys are MetalLB resource names, which have no spaces. */
 #define INSTALL_KEY     "speaker installation"

@@ -9,7 +9,7 @@
 #include "metallb/kube_client.h"
 #include "metallb/kube_event.h"
 #include "operator/install/rollout.h"
-#include "operator/options.h"
+#include "operator/options/options.h"
 
 struct crds;
 struct password_sync;

@@ -8,7 +8,7 @@
 
 #include "metallb/kube_client.h"
 #include "speaker/frrk8s/configuration.h"
-#include "speaker/options.h"
+#include "speaker/options/options.h"
 
 struct frrk8s;
 

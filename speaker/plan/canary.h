@@ -6,7 +6,7 @@
 
 #include "metallb/cache.h"
 #include "speaker/health/checks.h"
-#include "speaker/options.h"
+#include "speaker/options/options.h"
 
 /*
  * Returns the addresses of this node's canary, in the IP families of both the Service and the Node.

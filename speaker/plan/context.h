@@ -13,7 +13,7 @@
 #include "speaker/health/checks.h"
 #include "speaker/layer2/responder.h"
 #include "speaker/net/links.h"
-#include "speaker/options.h"
+#include "speaker/options/options.h"
 #include "speaker/plan/members.h"
 #include "speaker/plan/vip_faults.h"
 

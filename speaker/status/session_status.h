@@ -10,7 +10,7 @@
 #include "metallb/cache.h"
 #include "metallb/writer.h"
 #include "speaker/bgp/router.h"
-#include "speaker/options.h"
+#include "speaker/options/options.h"
 
 struct session_status;
 

@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "metallb/xalloc.h"
-#include "operator/options.h"
+#include "operator/options/options.h"
 
 static const char *bgp_type;
 

@@ -12,7 +12,7 @@
 
 #include "metallb/xalloc.h"
 #include "operator/install/render.h"
-#include "speaker/options.h"
+#include "speaker/options/options.h"
 
 static const struct render_env env = {
 	.ns = "ns",

@@ -11,7 +11,7 @@
 
 #include "metallb/xalloc.h"
 #include "speaker/net/exclude.h"
-#include "speaker/options.h"
+#include "speaker/options/options.h"
 #include "speaker/plan/readiness.h"
 
 static const char *no_env(const char *name)

@@ -3,8 +3,8 @@
  * operator's own settings (log level, load balancer class, BGP backend) apply to webhook servers as
  * well as to the leader.
  */
-#ifndef OPERATOR_SETTINGS_H
-#define OPERATOR_SETTINGS_H
+#ifndef OPERATOR_INSTALL_SETTINGS_H
+#define OPERATOR_INSTALL_SETTINGS_H
 
 #include "metallb/api.h"
 #include "metallb/config.h"

@@ -2,8 +2,8 @@
  * The speaker's command-line options. Flags use Go syntax (--x=y, --x y, -x=y), and environment
  * variables supply defaults.
  */
-#ifndef METALLB_SPEAKER_OPTIONS_H
-#define METALLB_SPEAKER_OPTIONS_H
+#ifndef SPEAKER_OPTIONS_OPTIONS_H
+#define SPEAKER_OPTIONS_OPTIONS_H
 
 #include <stdbool.h>
 

@@ -2,7 +2,7 @@
  * Watches MetalLB resources. An unsupported value does not affect the other fields, so the operator
  * keeps its load balancer class, for example.
  */
-#include "operator/settings.h"
+#include "operator/install/settings.h"
 
 #include "metallb/json.h"
 #include "metallb/kube_informer.h"

@@ -2,8 +2,8 @@
  * The operator's flags and environment variables: those of MetalLB's controller, plus options that
  * only metallb-c has.
  */
-#ifndef OPERATOR_OPTIONS_H
-#define OPERATOR_OPTIONS_H
+#ifndef OPERATOR_OPTIONS_OPTIONS_H
+#define OPERATOR_OPTIONS_OPTIONS_H
 
 #include "metallb/buf.h"
 #include "metallb/config.h"

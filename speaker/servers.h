@@ -1,14 +1,14 @@
 /*
  * The speaker's HTTP servers: health and metrics.
  */
-#ifndef SPEAKER_STATUS_SERVERS_H
-#define SPEAKER_STATUS_SERVERS_H
+#ifndef SPEAKER_SERVERS_H
+#define SPEAKER_SERVERS_H
 
 #include <stdbool.h>
 
 #include "metallb/err.h"
 #include "metallb/kube_client.h"
-#include "speaker/options.h"
+#include "speaker/options/options.h"
 #include "speaker/speaker.h"
 
 struct ev_loop;

@@ -1,7 +1,7 @@
 /*
  * Flag definitions and validation of their values. No I/O.
  */
-#include "operator/options.h"
+#include "operator/options/options.h"
 
 #include <string.h>
 

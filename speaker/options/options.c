@@ -1,7 +1,7 @@
 /*
  * The flag table (name, environment variable, default, type, field, help text) and flag validation.
  */
-#include "speaker/options.h"
+#include "speaker/options/options.h"
 
 #include <limits.h>
 #include <stddef.h>

@@ -1,7 +1,7 @@
 /*
  * Serves /healthz, /readyz and /status over HTTP on the loopback address, and /metrics over HTTPS.
  */
-#include "speaker/status/servers.h"
+#include "speaker/servers.h"
 
 #include <string.h>
 
