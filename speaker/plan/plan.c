@@ -14,7 +14,9 @@
 #include "metallb/keys.h"
 #include "metallb/xalloc.h"
 #include "speaker/health/report.h"
+#include "speaker/plan/balance.h"
 #include "speaker/plan/changes.h"
+#include "speaker/plan/findings.h"
 #include "speaker/plan/label_keys.h"
 #include "speaker/plan/node_detail.h"
 #include "speaker/plan/node_health.h"
@@ -22,8 +24,6 @@
 #include "speaker/plan/termination.h"
 #include "speaker/plan/unannounced.h"
 #include "speaker/plan/vips.h"
-#include "speaker/status/balance.h"
-#include "speaker/status/findings.h"
 
 #define SERVICES_PER_TICK             100
 #define REANNOUNCE_JITTER_MAX         (1 * USEC_PER_SEC) /* maximum jitter of reannouncements */

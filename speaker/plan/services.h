@@ -6,7 +6,7 @@
 #define SPEAKER_PLAN_SERVICES_H
 
 #include "speaker/plan/sessions.h"
-#include "speaker/status/statuses.h"
+#include "speaker/plan/statuses.h"
 
 struct services;
 

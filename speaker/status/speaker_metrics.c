@@ -2,8 +2,8 @@
 
 #include "metallb/metrics.h"
 #include "metallb/xalloc.h"
+#include "speaker/plan/balance.h"
 #include "speaker/plan/decision.h"
-#include "speaker/status/balance.h"
 
 static struct metric *announced, *announceable, *updates, *update_errors, *loaded, *config_stale;
 static struct metric *blocked, *expected;

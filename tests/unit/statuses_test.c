@@ -1,7 +1,7 @@
 /*
  * The differences that cause a speaker to rewrite a ServiceL2Status or ServiceBGPStatus.
  */
-#include "speaker/status/statuses.h"
+#include "speaker/plan/statuses.h"
 
 #include <json-c/json.h>
 

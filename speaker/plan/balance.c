@@ -1,4 +1,4 @@
-#include "speaker/status/balance.h"
+#include "speaker/plan/balance.h"
 
 #include <string.h>
 

@@ -1,4 +1,4 @@
-#include "speaker/status/findings.h"
+#include "speaker/plan/findings.h"
 
 #include <string.h>
 

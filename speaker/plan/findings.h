@@ -2,8 +2,8 @@
  * Reports this node's configuration errors and warnings in the log, in Events on BGPPeers, and
  * for the node's ConfigurationState. No I/O.
  */
-#ifndef SPEAKER_STATUS_FINDINGS_H
-#define SPEAKER_STATUS_FINDINGS_H
+#ifndef SPEAKER_PLAN_FINDINGS_H
+#define SPEAKER_PLAN_FINDINGS_H
 
 #include "speaker/plan/context.h"
 

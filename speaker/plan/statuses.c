@@ -1,4 +1,4 @@
-#include "speaker/status/statuses.h"
+#include "speaker/plan/statuses.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -2,8 +2,8 @@
  * Compares the number of layer 2 VIPs that this node owns with its fair share. There is no
  * preemption, so a node that stayed up while others were down can end up with most VIPs. No I/O.
  */
-#ifndef SPEAKER_STATUS_BALANCE_H
-#define SPEAKER_STATUS_BALANCE_H
+#ifndef SPEAKER_PLAN_BALANCE_H
+#define SPEAKER_PLAN_BALANCE_H
 
 #include "speaker/plan/context.h"
 

@@ -7,8 +7,8 @@
  * Service or are conflicting owners. Other nodes delete only their own objects. No I/O; an API
  * writer (writer.h) sends the requests.
  */
-#ifndef SPEAKER_STATUS_STATUSES_H
-#define SPEAKER_STATUS_STATUSES_H
+#ifndef SPEAKER_PLAN_STATUSES_H
+#define SPEAKER_PLAN_STATUSES_H
 
 #include "metallb/writer.h"
 #include "speaker/plan/context.h"
