@@ -3,7 +3,7 @@
 #include "metallb/http.h"
 #include "metallb/list.h"
 #include "metallb/xalloc.h"
-#include "speaker/health/timers.h"
+#include "speaker/net/timers.h"
 
 struct serving_io {
 	struct http *http;

@@ -6,7 +6,7 @@
 
 #include "metallb/arena.h"
 #include "metallb/clock.h"
-#include "speaker/layer2/frame.h"
+#include "speaker/net/frame.h"
 
 struct health;
 

@@ -79,7 +79,7 @@ static void add_peers(struct dataplane_view *v, const struct member_list *member
 
 void view_add_interfaces(struct dataplane_view *v, const struct links *links, struct arena *a)
 {
-	struct responder_link link;
+	struct usable_link link;
 	const char **names;
 	size_t n = 0;
 

@@ -11,7 +11,7 @@
 #include "metallb/announce.h"
 #include "metallb/json.h"
 #include "metallb/multimap.h"
-#include "speaker/layer2/frame.h"
+#include "speaker/net/frame.h"
 #include "speaker/net/return_gateway.h"
 
 #define FLOW_PEERS_MAX 250

@@ -2,7 +2,7 @@
 
 #include "metallb/xalloc.h"
 #include "speaker/canary/protocol.h"
-#include "speaker/health/timers.h"
+#include "speaker/net/timers.h"
 
 #define TARGETS_MAX (2 * HEALTH_NEIGHBORS)
 

@@ -12,8 +12,8 @@
 #include "metallb/sockaddr.h"
 #include "metallb/xalloc.h"
 #include "speaker/canary/protocol.h"
-#include "speaker/health/timers.h"
 #include "speaker/helper/sockets.h"
+#include "speaker/net/timers.h"
 
 struct connection {
 	struct list in_io;

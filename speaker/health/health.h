@@ -13,7 +13,7 @@
 #include "metallb/table.h"
 #include "speaker/health/fsm.h"
 #include "speaker/health/wire.h"
-#include "speaker/layer2/frame.h"
+#include "speaker/net/frame.h"
 
 /* number of live peers that a node monitors on each side of its position in the ring */
 #define HEALTH_NEIGHBORS 2

@@ -254,7 +254,7 @@ static void heartbeat_send(struct health_io *io, const ev_io *w, const struct bu
 static void frame_send(struct health_io *io, const struct health_output *o)
 {
 	struct sockaddr_ll to = packet_address(o->link.ifindex, io->cfg.ethertype);
-	struct responder_link link;
+	struct usable_link link;
 
 	if (o->link.ifindex) {
 		memcpy(to.sll_addr, o->link.mac.b, MAC_LEN);

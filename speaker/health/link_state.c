@@ -2,7 +2,7 @@
 
 #include <stdio.h>
 
-#include "speaker/health/timers.h"
+#include "speaker/net/timers.h"
 
 struct subnet {
 	char link[LINK_NAME_MAX];

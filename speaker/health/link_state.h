@@ -6,6 +6,7 @@
 #define SPEAKER_HEALTH_LINK_STATE_H
 
 #include "speaker/health/health.h"
+#include "speaker/layer2/responder.h"
 #include "speaker/net/links.h"
 
 /* The values are part of the wire format. */

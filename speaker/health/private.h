@@ -9,7 +9,7 @@
 #include "metallb/list.h"
 #include "speaker/gossip/peer_keys.h"
 #include "speaker/health/health.h"
-#include "speaker/health/timers.h"
+#include "speaker/net/timers.h"
 
 struct stored_record {
 	/* entry in health.log, which lists this node's own records by sequence number */

@@ -5,7 +5,7 @@
 #define SPEAKER_HEALTH_TCP_H
 
 #include "metallb/ip.h"
-#include "speaker/layer2/frame.h"
+#include "speaker/net/frame.h"
 
 #define ETHERTYPE_IPV4_VALUE 0x0800
 

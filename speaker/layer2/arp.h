@@ -8,7 +8,7 @@
 #include <stdint.h>
 
 #include "metallb/ip.h"
-#include "speaker/layer2/frame.h"
+#include "speaker/net/frame.h"
 
 #define ARP_OP_REQUEST 1
 #define ARP_OP_REPLY   2

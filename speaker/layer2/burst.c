@@ -26,7 +26,7 @@ void burst_cancel(struct responder *r, struct address *addr)
 		r->sending = NULL;
 }
 
-void burst_link(struct responder *r, const struct responder_link *link, usec_t now)
+void burst_link(struct responder *r, const struct usable_link *link, usec_t now)
 {
 	table_for_each (&r->addresses, e) {
 		struct address *addr = e->value;
@@ -130,7 +130,7 @@ static void round_done(struct responder *r, struct address *addr, usec_t now)
 	r->sending = NULL;
 }
 
-static void arp_fill(const struct responder_link *link, const struct ip *ip, uint16_t op,
+static void arp_fill(const struct usable_link *link, const struct ip *ip, uint16_t op,
 		     struct l2_frame *out)
 {
 	struct arp_packet a = {
@@ -148,7 +148,7 @@ static void arp_fill(const struct responder_link *link, const struct ip *ip, uin
 	arp_encode(&a, out->data);
 }
 
-static void ndp_fill(const struct responder_link *link, const struct ip *ip, struct l2_frame *out)
+static void ndp_fill(const struct usable_link *link, const struct ip *ip, struct l2_frame *out)
 {
 	struct ip all = ndp_all_nodes();
 	struct ndp_packet a = {
@@ -176,7 +176,7 @@ static bool round_next(struct responder *r, struct l2_frame *out)
 	bool v4 = addr->ip.family == IP_V4;
 
 	for (; r->sending_link < r->n_links; r->sending_link++, r->sending_step = 0) {
-		const struct responder_link *link = &r->links[r->sending_link];
+		const struct usable_link *link = &r->links[r->sending_link];
 
 		if (r->sending_step == (v4 ? 2 : 1) || !link_has_family(link, addr->ip.family) ||
 		    !address_allows(addr, link) || responder_is_muted(r, link->ifindex))
@@ -198,7 +198,7 @@ static bool request_next(struct responder *r, struct l2_frame *out)
 {
 	while (r->n_requests > 0) {
 		const struct responder_request *q = &r->requests[--r->n_requests];
-		const struct responder_link *link =
+		const struct usable_link *link =
 			l2_request_link(r->links, r->n_links, q->ifindex, &q->to);
 
 		if (!link)

@@ -1,7 +1,7 @@
 #include "speaker/layer2/inspection.h"
 
-#include "speaker/health/timers.h"
 #include "speaker/layer2/responder_impl.h"
+#include "speaker/net/timers.h"
 
 static bool is_for(const struct inspection_test *t, unsigned ifindex, const struct mac *owner)
 {
@@ -44,7 +44,7 @@ void inspection_observe(struct responder *r, unsigned ifindex, const struct arp_
 	}
 }
 
-static void probe_build(const struct inspection_test *t, const struct responder_link *link,
+static void probe_build(const struct inspection_test *t, const struct usable_link *link,
 			bool control, struct l2_frame *out)
 {
 	struct arp_packet probe = {
@@ -67,7 +67,7 @@ bool inspection_output(struct responder *r, usec_t now, struct l2_frame *out)
 	for (t = r->tests; t < r->tests + INSPECTION_TESTS_MAX; t++) {
 		if (!t->running || t->due > now)
 			continue;
-		const struct responder_link *link = responder_find_link(r, t->owner.ifindex);
+		const struct usable_link *link = responder_find_link(r, t->owner.ifindex);
 
 		if (!link || !link->arp || t->sent == 2 * INSPECTION_ROUNDS) {
 			t->running = false;

@@ -42,7 +42,7 @@ struct port_socket {
 /* The ARP and NDP sockets of one interface. */
 struct port {
 	struct l2_io *io;
-	struct responder_link link;
+	struct usable_link link;
 	struct port_socket arp, ndp;
 	bool seen;
 };
@@ -259,7 +259,7 @@ static void port_sync(struct port *port)
 		socket_close(&port->ndp);
 }
 
-static struct port *port_new(struct l2_io *io, const struct responder_link *link)
+static struct port *port_new(struct l2_io *io, const struct usable_link *link)
 {
 	struct port *port = xcalloc(1, sizeof(*port));
 
@@ -283,7 +283,7 @@ static void port_free(struct port *port)
 
 void l2_io_set_links(struct l2_io *io, const struct links *links)
 {
-	struct responder_link link;
+	struct usable_link link;
 	usec_t now = clock_now();
 
 	for (size_t i = 0; i < io->n_ports; i++)

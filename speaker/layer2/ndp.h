@@ -9,7 +9,7 @@
 #include <stdint.h>
 
 #include "metallb/ip.h"
-#include "speaker/layer2/frame.h"
+#include "speaker/net/frame.h"
 
 #define NDP_SOLICIT   135
 #define NDP_ADVERTISE 136

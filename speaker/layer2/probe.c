@@ -347,7 +347,7 @@ void probes_observe(struct probes *p, const struct ip *ip, const struct mac *mac
  * fail. So is a VIP in a recheck, because the reply to a probe from :: goes to all hosts, and would
  * point their neighbor caches at the other host.
  */
-static void request_build(const struct responder_link *link, const struct ip *ip, bool is_probe,
+static void request_build(const struct usable_link *link, const struct ip *ip, bool is_probe,
 			  struct l2_frame *out)
 {
 	struct ip unspecified = {.family = ip->family};
@@ -401,12 +401,12 @@ static void probe_conclude(struct probes *p, struct probe *probe, usec_t now)
 }
 
 /* Builds the next request of the current round. Returns false when the round is complete. */
-static bool probe_next_request(struct probe *probe, const struct responder_link *links, size_t n,
+static bool probe_next_request(struct probe *probe, const struct usable_link *links, size_t n,
 			       struct l2_frame *out)
 {
 	while (probe->task.at < probe->n_ifindexes) {
 		unsigned ifindex = probe->ifindexes[probe->task.at++];
-		const struct responder_link *link = l2_request_link(links, n, ifindex, &probe->ip);
+		const struct usable_link *link = l2_request_link(links, n, ifindex, &probe->ip);
 
 		if (!link)
 			continue;
@@ -418,14 +418,13 @@ static bool probe_next_request(struct probe *probe, const struct responder_link 
 }
 
 static bool neighbor_next_request(struct probes *p, struct neighbor *s,
-				  const struct responder_link *links, size_t n,
-				  struct l2_frame *out)
+				  const struct usable_link *links, size_t n, struct l2_frame *out)
 {
 	while (s->task.at < TEST_IPS + p->n_nodes) {
 		unsigned at = s->task.at++;
 		const struct ip *ip =
 			at < TEST_IPS ? &s->test_ips[at] : &p->nodes[at - TEST_IPS].ip;
-		const struct responder_link *link = l2_request_link(links, n, s->ifindex, ip);
+		const struct usable_link *link = l2_request_link(links, n, s->ifindex, ip);
 
 		if (!link)
 			continue;
@@ -450,7 +449,7 @@ static usec_t round_finish(struct task *t, usec_t now)
 	return probe->started + PROBE_REPLY_TIMEOUT;
 }
 
-bool probes_output(struct probes *p, const struct responder_link *links, size_t n_links, usec_t now,
+bool probes_output(struct probes *p, const struct usable_link *links, size_t n_links, usec_t now,
 		   struct l2_frame *out)
 {
 	struct deadline *d;

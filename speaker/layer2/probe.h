@@ -47,7 +47,7 @@ void probes_observe(struct probes *p, const struct ip *ip, const struct mac *mac
 		    usec_t now);
 
 /* Builds the next frame to send. Returns false if none is due. */
-bool probes_output(struct probes *p, const struct responder_link *links, size_t n_links, usec_t now,
+bool probes_output(struct probes *p, const struct usable_link *links, size_t n_links, usec_t now,
 		   struct l2_frame *out);
 /* Returns when to call probes_output() next, or USEC_NEVER. */
 usec_t probes_deadline(const struct probes *p);

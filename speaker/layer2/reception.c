@@ -1,8 +1,8 @@
 #include "speaker/layer2/reception.h"
 
 #include "metallb/xalloc.h"
-#include "speaker/health/timers.h"
 #include "speaker/layer2/responder_impl.h"
+#include "speaker/net/timers.h"
 
 #define NEIGHBORS_MAX 4   /* per link */
 #define LINKS_MAX     512 /* above this, links that are gone or down are forgotten */
@@ -145,7 +145,7 @@ bool responder_is_muted(const struct responder *r, unsigned ifindex)
 }
 
 /* Sends probes, which leave the neighbors' caches unchanged (RFC 5227, section 2.1.1). */
-static void probes_send(struct responder *r, const struct responder_link *link,
+static void probes_send(struct responder *r, const struct usable_link *link,
 			const struct link_test *test)
 {
 	for (size_t i = 0; i < test->n_neighbors; i++) {
@@ -158,7 +158,7 @@ static void probes_send(struct responder *r, const struct responder_link *link,
 
 bool responder_test_link(struct responder *r, unsigned ifindex)
 {
-	const struct responder_link *link = responder_find_link(r, ifindex);
+	const struct usable_link *link = responder_find_link(r, ifindex);
 	struct link_test *test = link_find(&r->reception, ifindex);
 
 	if (!link || !is_testable(&r->peers, test))
@@ -188,7 +188,7 @@ void reception_tick(struct responder *r, usec_t now)
 		return;
 	table_for_each (&t->links, e) {
 		struct link_test *test = e->value;
-		const struct responder_link *link = responder_find_link(r, test->ifindex);
+		const struct usable_link *link = responder_find_link(r, test->ifindex);
 
 		if (link && test->muted_until == USEC_NEVER && t->request_at <= now)
 			probes_send(r, link, test);

@@ -66,7 +66,7 @@ bool responder_next_address_claim(struct responder *r, struct address_claim *out
 }
 
 /* Returns the MAC address to reply with on the link, or NULL. */
-static const struct mac *address_mac(const struct address *addr, const struct responder_link *link)
+static const struct mac *address_mac(const struct address *addr, const struct usable_link *link)
 {
 	if (!address_allows(addr, link))
 		return NULL;
@@ -88,7 +88,7 @@ static void reply_note(struct responder *r, struct address *addr, const struct l
 
 /* ---- ARP ---- */
 
-static void arp_reply(const struct responder_link *link, const struct arp_packet *q,
+static void arp_reply(const struct usable_link *link, const struct arp_packet *q,
 		      const struct mac *mac, struct l2_frame *reply)
 {
 	struct arp_packet a = {
@@ -111,7 +111,7 @@ static void arp_reply(const struct responder_link *link, const struct arp_packet
 	arp_encode(&a, reply->data);
 }
 
-static enum responder_result arp_handle(struct responder *r, const struct responder_link *link,
+static enum responder_result arp_handle(struct responder *r, const struct usable_link *link,
 					const struct arp_packet *q, usec_t now,
 					struct l2_frame *reply)
 {
@@ -150,7 +150,7 @@ static enum responder_result arp_handle(struct responder *r, const struct respon
 enum responder_result responder_recv_arp(struct responder *r, unsigned ifindex, const void *frame,
 					 size_t len, usec_t now, struct l2_frame *reply)
 {
-	const struct responder_link *link = responder_find_link(r, ifindex);
+	const struct usable_link *link = responder_find_link(r, ifindex);
 	struct arp_packet q;
 	enum responder_result v;
 
@@ -172,7 +172,7 @@ enum responder_result responder_recv_arp(struct responder *r, unsigned ifindex, 
  * their source, as a host would, because tools such as ndisc6 ignore a reply for a global address
  * that comes from a link-local one.
  */
-static void ndp_reply(const struct responder_link *link, const struct ndp_packet *q,
+static void ndp_reply(const struct usable_link *link, const struct ndp_packet *q,
 		      const struct mac *mac, struct l2_frame *reply)
 {
 	bool probe = ip_is_unspecified(&q->src);
@@ -196,7 +196,7 @@ static void ndp_reply(const struct responder_link *link, const struct ndp_packet
 	reply->len = (uint16_t)n;
 }
 
-static enum responder_result ndp_handle(struct responder *r, const struct responder_link *link,
+static enum responder_result ndp_handle(struct responder *r, const struct usable_link *link,
 					const struct ndp_packet *q, usec_t now,
 					struct l2_frame *reply)
 {
@@ -233,7 +233,7 @@ static enum responder_result ndp_handle(struct responder *r, const struct respon
 enum responder_result responder_recv_ndp(struct responder *r, unsigned ifindex, const void *frame,
 					 size_t len, usec_t now, struct l2_frame *reply)
 {
-	const struct responder_link *link = responder_find_link(r, ifindex);
+	const struct usable_link *link = responder_find_link(r, ifindex);
 	struct ndp_packet q;
 	enum responder_result v;
 

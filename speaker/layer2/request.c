@@ -4,8 +4,8 @@
 #include "speaker/layer2/ndp.h"
 #include "speaker/layer2/responder_impl.h"
 
-const struct responder_link *l2_request_link(const struct responder_link *links, size_t n,
-					     unsigned ifindex, const struct ip *to)
+const struct usable_link *l2_request_link(const struct usable_link *links, size_t n,
+					  unsigned ifindex, const struct ip *to)
 {
 	for (size_t i = 0; i < n; i++)
 		if (links[i].ifindex == ifindex)
@@ -13,7 +13,7 @@ const struct responder_link *l2_request_link(const struct responder_link *links,
 	return NULL;
 }
 
-static void arp_fill(const struct responder_link *link, const struct ip *from, const struct ip *to,
+static void arp_fill(const struct usable_link *link, const struct ip *from, const struct ip *to,
 		     struct l2_frame *out)
 {
 	struct arp_packet q = {
@@ -30,7 +30,7 @@ static void arp_fill(const struct responder_link *link, const struct ip *from, c
 	out->len = ARP_FRAME_LEN;
 }
 
-static void ndp_fill(const struct responder_link *link, const struct ip *from, const struct ip *to,
+static void ndp_fill(const struct usable_link *link, const struct ip *from, const struct ip *to,
 		     struct l2_frame *out)
 {
 	struct ip group = ndp_solicited_node(to);
@@ -51,7 +51,7 @@ static void ndp_fill(const struct responder_link *link, const struct ip *from, c
 	out->len = (uint16_t)n;
 }
 
-void l2_request_build(const struct responder_link *link, const struct ip *from, const struct ip *to,
+void l2_request_build(const struct usable_link *link, const struct ip *from, const struct ip *to,
 		      struct l2_frame *out)
 {
 	out->ifindex = link->ifindex;

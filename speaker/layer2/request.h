@@ -8,13 +8,13 @@
 #include "speaker/layer2/responder.h"
 
 /* Returns the link with this ifindex if it supports the IP family of `to`, or NULL. */
-const struct responder_link *l2_request_link(const struct responder_link *links, size_t n,
-					     unsigned ifindex, const struct ip *to);
+const struct usable_link *l2_request_link(const struct usable_link *links, size_t n,
+					  unsigned ifindex, const struct ip *to);
 /*
  * Builds a request for the MAC address of `to`. `from` is the source IP, which is 0.0.0.0 or :: in
  * a probe. The frame is broadcast, or multicast for IPv6.
  */
-void l2_request_build(const struct responder_link *link, const struct ip *from, const struct ip *to,
+void l2_request_build(const struct usable_link *link, const struct ip *from, const struct ip *to,
 		      struct l2_frame *out);
 
 #endif

@@ -46,7 +46,7 @@ struct address *responder_find_address(const struct responder *r, const struct i
 
 /* ---- interfaces ---- */
 
-const struct responder_link *responder_find_link(const struct responder *r, unsigned ifindex)
+const struct usable_link *responder_find_link(const struct responder *r, unsigned ifindex)
 {
 	for (size_t i = 0; i < r->n_links; i++)
 		if (r->links[i].ifindex == ifindex)
@@ -54,32 +54,32 @@ const struct responder_link *responder_find_link(const struct responder *r, unsi
 	return NULL;
 }
 
-bool link_has_family(const struct responder_link *link, enum ip_family family)
+bool link_has_family(const struct usable_link *link, enum ip_family family)
 {
 	return family == IP_V4 ? link->arp : link->ndp;
 }
 
-static bool names_allow(bool all, const struct strs *names, const struct responder_link *link)
+static bool names_allow(bool all, const struct strs *names, const struct usable_link *link)
 {
 	return strs_contains(names, link->name) || (all && !link->named_only);
 }
 
-bool address_allows(const struct address *addr, const struct responder_link *link)
+bool address_allows(const struct address *addr, const struct usable_link *link)
 {
 	return names_allow(addr->entry.all_interfaces, &addr->entry.interfaces, link);
 }
 
 /* Reports whether neighbors may have missing or stale entries after the link change. */
-static bool link_needs_burst(const struct responder_link *old, const struct responder_link *new)
+static bool link_needs_burst(const struct usable_link *old, const struct usable_link *new)
 {
 	return !mac_eq(&old->mac, &new->mac) || strcmp(old->name, new->name) != 0 ||
 	       old->arp != new->arp || old->ndp != new->ndp || old->named_only != new->named_only ||
 	       old->failover != new->failover;
 }
 
-void responder_link_set(struct responder *r, const struct responder_link *link, usec_t now)
+void responder_link_set(struct responder *r, const struct usable_link *link, usec_t now)
 {
-	struct responder_link *old = NULL;
+	struct usable_link *old = NULL;
 
 	for (size_t i = 0; i < r->n_links; i++)
 		if (r->links[i].ifindex == link->ifindex)

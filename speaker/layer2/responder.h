@@ -15,11 +15,11 @@
 #include "metallb/api.h"
 #include "metallb/clock.h"
 #include "metallb/ip.h"
-#include "speaker/layer2/frame.h"
+#include "speaker/net/frame.h"
+#include "speaker/net/links.h"
 
 struct responder;
 
-#define LINK_NAME_MAX             16
 #define RESPONDER_ROUNDS          5 /* rounds of announcements per burst */
 #define RESPONDER_INTERVAL        (1100 * USEC_PER_MSEC)
 #define RESPONDER_BATCH           (100 * USEC_PER_MSEC) /* Rounds repeat at multiples of this. */
@@ -29,17 +29,6 @@ struct responder;
 #define RESPONDER_PEER_DELAY      (200 * USEC_PER_MSEC)
 
 #define RESPONDER_REQUESTS_MAX 512
-
-/* A usable interface, as returned by links_usable_next(). */
-struct responder_link {
-	unsigned ifindex;
-	char name[LINK_NAME_MAX];
-	struct mac mac;
-	bool arp, ndp;
-	struct ip link_local; /* source IP for NDP; set if `ndp` is true */
-	bool named_only;      /* used only by advertisements that name this interface */
-	unsigned failover;    /* changes whenever the link moves to another switch port */
-};
 
 struct responder_options {
 	usec_t refresh_interval; /* interval of periodic announcements; 0 disables them */
@@ -51,7 +40,7 @@ struct responder *responder_new(const struct responder_options *opt);
 struct responder *responder_free(struct responder *r);
 
 /* Adds or updates a link, and reannounces its VIPs if neighbors may have stale entries. */
-void responder_link_set(struct responder *r, const struct responder_link *link, usec_t now);
+void responder_link_set(struct responder *r, const struct usable_link *link, usec_t now);
 /*
  * Stops replying and announcing on an interface. Reannounces its VIPs on their other interfaces,
  * because neighbors may have learned this one's MAC address.

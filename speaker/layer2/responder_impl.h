@@ -31,7 +31,7 @@ struct group_member {
 
 struct responder {
 	struct responder_options opt;
-	struct responder_link *links;
+	struct usable_link *links;
 	size_t n_links, cap_links;
 	struct table addresses; /* struct ip -> struct address */
 	struct deadlines deadlines;
@@ -61,17 +61,17 @@ struct responder {
 };
 
 struct address *responder_find_address(const struct responder *r, const struct ip *ip);
-const struct responder_link *responder_find_link(const struct responder *r, unsigned ifindex);
+const struct usable_link *responder_find_link(const struct responder *r, unsigned ifindex);
 /* Reports whether announcements must wait for the peers' claims; see struct responder_peers. */
 bool responder_is_held(const struct responder *r, usec_t now);
 /* Reports whether the VIP may be announced on the link. */
-bool address_allows(const struct address *addr, const struct responder_link *link);
+bool address_allows(const struct address *addr, const struct usable_link *link);
 /* Reports whether the link supports ARP (for IPv4) or NDP (for IPv6). */
-bool link_has_family(const struct responder_link *link, enum ip_family family);
+bool link_has_family(const struct usable_link *link, enum ip_family family);
 /* Schedules a burst of announcements that starts no later than `at`. */
 void burst_start(struct responder *r, struct address *addr, usec_t at);
 /* Schedules a burst for every VIP that is announced on the link. */
-void burst_link(struct responder *r, const struct responder_link *link, usec_t now);
+void burst_link(struct responder *r, const struct usable_link *link, usec_t now);
 /* Cancels all scheduled announcements of the VIP. */
 void burst_cancel(struct responder *r, struct address *addr);
 void groups_fini(struct responder *r);

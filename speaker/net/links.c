@@ -35,7 +35,7 @@ struct link_ {
 	struct nl_event info;
 	bool known; /* A link message was received, not only address messages. */
 	bool excluded, seen;
-	unsigned failover; /* see struct responder_link */
+	unsigned failover; /* see struct usable_link */
 	struct link_address *addrs;
 	size_t n_addrs, cap_addrs;
 };
@@ -709,18 +709,18 @@ bool links_address_is_up(const struct links *l, const struct ip *ip)
 	return false;
 }
 
-bool links_usable_next(const struct links *l, size_t *pos, struct responder_link *out)
+bool links_usable_next(const struct links *l, size_t *pos, struct usable_link *out)
 {
 	while (*pos < l->n) {
 		const struct link_ *link = &l->items[(*pos)++];
 
 		if (!link_is_usable(link))
 			continue;
-		*out = (struct responder_link){.ifindex = link->info.ifindex,
-					       .arp = link->info.flags & IFF_BROADCAST,
-					       .link_local = link_local_of(link),
-					       .named_only = link_is_redundant(l, link),
-					       .failover = link->failover};
+		*out = (struct usable_link){.ifindex = link->info.ifindex,
+					    .arp = link->info.flags & IFF_BROADCAST,
+					    .link_local = link_local_of(link),
+					    .named_only = link_is_redundant(l, link),
+					    .failover = link->failover};
 		out->ndp = out->link_local.family == IP_V6;
 		memcpy(out->name, link->info.name, sizeof(out->name));
 		memcpy(out->mac.b, link->info.mac, sizeof(out->mac.b));

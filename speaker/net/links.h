@@ -10,10 +10,23 @@
 
 #include "metallb/api.h"
 #include "metallb/arena.h"
-#include "speaker/layer2/responder.h"
+#include "speaker/net/frame.h"
 #include "speaker/net/netlink_parse.h"
 
+#define LINK_NAME_MAX 16
+
 struct links;
+
+/* A usable interface, as returned by links_usable_next(). */
+struct usable_link {
+	unsigned ifindex;
+	char name[LINK_NAME_MAX];
+	struct mac mac;
+	bool arp, ndp;
+	struct ip link_local; /* source IP for NDP; set if `ndp` is true */
+	bool named_only;      /* used only by advertisements that name this interface */
+	unsigned failover;    /* changes whenever the link moves to another switch port */
+};
 
 /* Reports whether an interface is excluded by name. See exclude.h. */
 typedef bool (*links_excluded_fn)(void *user, const char *name);
@@ -70,7 +83,7 @@ bool links_choose_gateway(const struct links *l, enum ip_family family, const ch
 /* Returns the names of all interfaces that are not excluded, up or down, allocated in `a`. */
 struct strs links_names(const struct links *l, struct arena *a);
 /* Iterates over the interfaces that can currently use ARP or NDP. Set *pos to 0 first. */
-bool links_usable_next(const struct links *l, size_t *pos, struct responder_link *out);
+bool links_usable_next(const struct links *l, size_t *pos, struct usable_link *out);
 /*
  * Iterates over the usable interfaces that have `vip` in a subnet and are not `named_only`. Returns
  * a name, borrowed until the next change, or NULL at the end. Set *pos to 0 first.

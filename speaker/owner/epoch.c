@@ -6,7 +6,7 @@
  * weight of its evidence that the clients are on its side, so that the node that has served them
  * keeps the VIP afterward. docs/design/failover.md has the resulting order.
  */
-#include "speaker/health/timers.h"
+#include "speaker/net/timers.h"
 #include "speaker/owner/update.h"
 
 /* Weights are multiples of this unit, so that they outweigh the handovers on the other side. */

@@ -2,7 +2,7 @@
  * Derives the election's choice and the facts that the table in fsm.c tests. A fact that depends on
  * the clock is computed as the time at which it begins or ends, which also yields the deadline.
  */
-#include "speaker/health/timers.h"
+#include "speaker/net/timers.h"
 #include "speaker/owner/update.h"
 
 /* ---- choosing a node ---- */

@@ -2,7 +2,7 @@
 
 #include "metallb/hash.h"
 #include "metallb/xalloc.h"
-#include "speaker/health/timers.h"
+#include "speaker/net/timers.h"
 #include "speaker/owner/update.h"
 
 static void name_set(char **name, const char *value)

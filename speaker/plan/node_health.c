@@ -2,7 +2,7 @@
 
 #include "metallb/xalloc.h"
 #include "speaker/health/report.h"
-#include "speaker/health/timers.h"
+#include "speaker/net/timers.h"
 #include "speaker/plan/vips.h"
 
 /* ---- observing the health engine ---- */

@@ -3,8 +3,8 @@
 #include <stdio.h>
 
 #include "metallb/xalloc.h"
-#include "speaker/health/timers.h"
 #include "speaker/net/return_gateway.h"
+#include "speaker/net/timers.h"
 
 /* The way to one pool's gateways of one IP family. */
 struct path {

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "metallb/xalloc.h"
-#include "speaker/health/timers.h"
+#include "speaker/net/timers.h"
 #include "speaker/plan/changes.h"
 #include "speaker/plan/decision.h"
 #include "speaker/plan/serving.h"

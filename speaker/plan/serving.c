@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 #include "metallb/xalloc.h"
-#include "speaker/health/timers.h"
+#include "speaker/net/timers.h"
 
 enum { HTTP_OK = 200, HTTP_UNAVAILABLE = 503 };
 

@@ -8,7 +8,7 @@
 #include "metallb/ip.h"
 #include "metallb/json.h"
 #include "metallb/table.h"
-#include "speaker/layer2/frame.h"
+#include "speaker/net/frame.h"
 
 #define VIP_FAULTS_LISTED_MAX 100
 

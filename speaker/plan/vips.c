@@ -2,8 +2,8 @@
 
 #include "metallb/xalloc.h"
 #include "speaker/health/report.h"
-#include "speaker/health/timers.h"
 #include "speaker/layer2/conflict.h"
+#include "speaker/net/timers.h"
 #include "speaker/owner/node.h"
 
 #define NAMES_MAX 8 /* interfaces that a message lists */
@@ -287,7 +287,7 @@ static void proxy_macs_collect(const struct context *c, struct responder_entry *
 {
 	const struct plan_context *p = c->v->p;
 	const struct health_node *owner = health_find(p->health, c->e->vip.elected);
-	struct responder_link link;
+	struct usable_link link;
 	size_t max = 0;
 
 	for (size_t pos = 0; links_usable_next(p->links, &pos, &link);)

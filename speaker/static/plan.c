@@ -3,8 +3,8 @@
 #include "metallb/hash.h"
 #include "metallb/xalloc.h"
 #include "speaker/health/report.h"
-#include "speaker/health/timers.h"
 #include "speaker/layer2/conflict.h"
+#include "speaker/net/timers.h"
 #include "speaker/owner/node.h"
 #include "speaker/static/vip.h"
 

@@ -351,7 +351,7 @@ static void lease_update(struct static_plan *p, struct static_vip *v, bool renew
 /* Returns the ifindex of the VIP's link if it can send ARP or NDP now, and otherwise 0. */
 static unsigned usable_link(const struct static_plan *p, const struct static_vip *v)
 {
-	struct responder_link link;
+	struct usable_link link;
 
 	for (size_t pos = 0; links_usable_next(p->engines.links, &pos, &link);)
 		if (strcmp(link.name, v->link) == 0 &&

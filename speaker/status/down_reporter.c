@@ -3,7 +3,7 @@
 #include "metallb/down_report.h"
 #include "metallb/json.h"
 #include "metallb/xalloc.h"
-#include "speaker/health/timers.h"
+#include "speaker/net/timers.h"
 
 /*
  * Nodes that fail together sent their last heartbeats up to one interval apart. This long after the

@@ -74,7 +74,7 @@ static void sessions_add(const struct report *r, struct json_object *to, usec_t 
 static void interfaces_add(const struct report *r, struct json_object *to)
 {
 	struct json_object *all = json_new("[]");
-	struct responder_link link;
+	struct usable_link link;
 
 	for (size_t pos = 0; links_usable_next(r->links, &pos, &link);)
 		json_append(all, "{'name':%s, 'arp':%p, 'ndp':%p}", link.name,

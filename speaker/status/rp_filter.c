@@ -15,7 +15,7 @@ struct check {
 	const struct kernel_view *kernel;
 	struct ip remote_client;
 	struct table checked; /* interface names */
-	struct responder_link *usable;
+	struct usable_link *usable;
 	size_t n_usable, cap_usable;
 	json_object *findings;
 };
@@ -28,7 +28,7 @@ static json_object *finding_new(const char *interface, const char *pool, int val
 			only_routed ? "RoutedClients" : "AllClients");
 }
 
-static json_object *check_link(const struct check *c, const struct responder_link *link,
+static json_object *check_link(const struct check *c, const struct usable_link *link,
 			       const char *pool, const struct ip *vip)
 {
 	int value = kernel_view_max(c->kernel, link->name, "rp_filter");
@@ -47,7 +47,7 @@ static json_object *check_link(const struct check *c, const struct responder_lin
 			   on_link);
 }
 
-static bool replies_in_subnet(const struct check *c, const struct responder_link *link,
+static bool replies_in_subnet(const struct check *c, const struct usable_link *link,
 			      const struct ip *vip)
 {
 	const char *name;
@@ -68,7 +68,7 @@ static void check_vip(struct check *c, const struct config_l2adv *adv, const cha
 	unsigned subnet_link = links_find_by_subnet(c->links, vip);
 
 	for (size_t i = 0; i < c->n_usable; i++) {
-		const struct responder_link *link = &c->usable[i];
+		const struct usable_link *link = &c->usable[i];
 
 		if (subnet_link && subnet_link != link->ifindex && !replies_in_subnet(c, link, vip))
 			continue;
@@ -124,7 +124,7 @@ json_object *rp_filter_check(const struct config *config, const char *node,
 {
 	struct check c = {node, links, kernel, kernel_view_remote_client(IP_V4),
 			  .findings = json_new("[]")};
-	struct responder_link link;
+	struct usable_link link;
 
 	for (size_t pos = 0; links_usable_next(links, &pos, &link);) {
 		ARRAY_GROW(c.usable, c.n_usable, c.cap_usable);

@@ -11,7 +11,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
-	static const struct responder_link link = {
+	static const struct usable_link link = {
 		.ifindex = 2, .name = "eth0", .mac = {{2, 0, 0, 0, 0, 1}}, .arp = true};
 	static struct responder *r;
 	static struct ip ip;

@@ -15,7 +15,7 @@ static struct ip ip;
 
 static struct responder *responder_make(void)
 {
-	struct responder_link link = {.ifindex = 2, .name = "eth0", .mac = our_mac, .ndp = true};
+	struct usable_link link = {.ifindex = 2, .name = "eth0", .mac = our_mac, .ndp = true};
 	struct responder_entry entry = {.all_interfaces = true};
 	struct responder_options opt = {0};
 	struct responder *r = responder_new(&opt);

@@ -11,7 +11,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
 	struct links *links = links_new(NULL, NULL);
-	struct responder_link link;
+	struct usable_link link;
 	struct nl_event e;
 	const char *reason;
 	size_t left = len;

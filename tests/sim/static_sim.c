@@ -119,7 +119,7 @@ static void carrier_set(struct host *n, bool up)
 				.link_type = ARPHRD_ETHER,
 				.has_mac = true,
 				.flags = IFF_UP | IFF_BROADCAST | (up ? IFF_LOWER_UP : 0)};
-	struct responder_link usable;
+	struct usable_link usable;
 
 	memcpy(link.mac, n->mac.b, MAC_LEN);
 	links_apply(n->links, &link);

@@ -15,7 +15,7 @@
 #include <stdlib.h>
 
 #include "metallb/xalloc.h"
-#include "speaker/health/timers.h"
+#include "speaker/net/timers.h"
 #include "tests/sim/system_faults.h"
 
 #define SAMPLE        (50 * MS)

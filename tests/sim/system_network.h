@@ -11,7 +11,7 @@
 #include "metallb/clock.h"
 #include "metallb/ip.h"
 #include "speaker/health/checks.h"
-#include "speaker/layer2/frame.h"
+#include "speaker/net/frame.h"
 
 #define NODES_MAX     6
 #define NETWORKS_MAX  102

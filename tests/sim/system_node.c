@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "metallb/xalloc.h"
-#include "speaker/health/timers.h"
+#include "speaker/net/timers.h"
 #include "speaker/plan/canary.h"
 #include "speaker/plan/sessions.h"
 #include "tests/sim/system.h"
@@ -199,7 +199,7 @@ static bool drain_gossip(struct sim *s, unsigned i, struct speaker_sim *p)
 static void heartbeat_frame_send(struct sim *s, unsigned i, const struct health_output *o)
 {
 	static const struct mac broadcast = {{0xff, 0xff, 0xff, 0xff, 0xff, 0xff}};
-	struct responder_link link;
+	struct usable_link link;
 
 	for (size_t pos = 0; links_usable_next(s->nodes[i].speaker->links, &pos, &link);) {
 		uint8_t frame[ETHERNET_LEN + HEARTBEAT_MAX];
@@ -508,7 +508,7 @@ static bool watches_fail(void *user)
 static void links_sync(struct sim *s, unsigned i)
 {
 	struct speaker_sim *p = s->nodes[i].speaker;
-	struct responder_link usable;
+	struct usable_link usable;
 	struct nl_event link, address;
 
 	links_dump_begin(p->links);

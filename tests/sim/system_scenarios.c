@@ -4,7 +4,7 @@
  */
 #include "metallb/xalloc.h"
 #include "speaker/dataplane/members.h"
-#include "speaker/health/timers.h"
+#include "speaker/net/timers.h"
 #include "tests/sim/system_failover.h"
 
 #define POWER_GOAL      (650 * MS)

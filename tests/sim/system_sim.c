@@ -20,7 +20,7 @@
 #include <string.h>
 
 #include "metallb/xalloc.h"
-#include "speaker/health/timers.h"
+#include "speaker/net/timers.h"
 #include "tests/sim/system.h"
 
 #define SERVICES        5

@@ -10,7 +10,7 @@
 #include "metallb/xalloc.h"
 #include "speaker/canary/protocol.h"
 #include "speaker/health/checks_io.h"
-#include "speaker/health/timers.h"
+#include "speaker/net/timers.h"
 #include "tests/unit/io_helpers.h"
 
 #define TIMEOUT (CHECK_MISSES * CHECK_ROUND)

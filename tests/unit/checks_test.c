@@ -6,7 +6,7 @@
 #include "metallb/xalloc.h"
 #include "speaker/canary/protocol.h"
 #include "speaker/health/checks.h"
-#include "speaker/health/timers.h"
+#include "speaker/net/timers.h"
 #include "tests/sim/mesh.h"
 #include "tests/unit/golden.h"
 

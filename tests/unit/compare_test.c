@@ -386,7 +386,7 @@ static void test_link_update(void **state)
 }
 
 /* Returns whether the responder sends no announcement after a link update. */
-static bool stays_silent(const struct responder_link *before, const struct responder_link *after)
+static bool stays_silent(const struct usable_link *before, const struct usable_link *after)
 {
 	struct random_source random = {random_fill, &(uint32_t){0}};
 	struct responder *r = responder_new(&(struct responder_options){.random = &random});
@@ -409,18 +409,18 @@ static bool stays_silent(const struct responder_link *before, const struct respo
 
 static void test_responder_link_update(void **state)
 {
-	struct responder_link a = {.ifindex = 2, .name = "eth1", .arp = true, .ndp = true}, b = a;
+	struct usable_link a = {.ifindex = 2, .name = "eth1", .arp = true, .ndp = true}, b = a;
 	const struct field fields[] = {
-		FIELD(struct responder_link, ifindex),
-		FIELD_TO(struct responder_link, name, "eth10"),
-		FIELD(struct responder_link, mac),
-		FIELD(struct responder_link, mac.b[5]),
-		FIELD(struct responder_link, arp),
-		FIELD(struct responder_link, ndp),
-		FIELD_IGNORED(struct responder_link, link_local,
+		FIELD(struct usable_link, ifindex),
+		FIELD_TO(struct usable_link, name, "eth10"),
+		FIELD(struct usable_link, mac),
+		FIELD(struct usable_link, mac.b[5]),
+		FIELD(struct usable_link, arp),
+		FIELD(struct usable_link, ndp),
+		FIELD_IGNORED(struct usable_link, link_local,
 			      "neighbors cache only the MAC address"),
-		FIELD(struct responder_link, named_only),
-		FIELD(struct responder_link, failover),
+		FIELD(struct usable_link, named_only),
+		FIELD(struct usable_link, failover),
 	};
 
 	(void)state;

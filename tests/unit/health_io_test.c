@@ -15,8 +15,8 @@
 #include "metallb/xalloc.h"
 #include "speaker/health/icmp.h"
 #include "speaker/health/io.h"
-#include "speaker/health/timers.h"
 #include "speaker/net/netlink.h"
+#include "speaker/net/timers.h"
 #include "tests/unit/io_helpers.h"
 #include "tests/unit/netns.h"
 

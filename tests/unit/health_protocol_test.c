@@ -4,8 +4,8 @@
 #include "metallb/xalloc.h"
 #include "speaker/health/health.h"
 #include "speaker/health/link_state.h"
-#include "speaker/health/timers.h"
 #include "speaker/layer2/responder.h"
+#include "speaker/net/timers.h"
 #include "tests/unit/helpers.h"
 
 #define MS        USEC_PER_MSEC

@@ -2,7 +2,7 @@
  * The node state machine, failure detection and record replication, on a simulated network.
  */
 #include "metallb/xalloc.h"
-#include "speaker/health/timers.h"
+#include "speaker/net/timers.h"
 #include "tests/sim/mesh.h"
 #include "tests/unit/helpers.h"
 

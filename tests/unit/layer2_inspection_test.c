@@ -1,8 +1,8 @@
 /*
  * The test for switches that drop a proxy's ARP replies.
  */
-#include "speaker/health/timers.h"
 #include "speaker/layer2/inspection.h"
+#include "speaker/net/timers.h"
 #include "tests/unit/helpers.h"
 
 #define MS USEC_PER_MSEC
@@ -34,7 +34,7 @@ static int setup(void **state)
 
 	lab = (struct lab){.random = {random_fill, &lab.seed}, .now = 100 * USEC_PER_SEC};
 	lab.r = responder_new(&(struct responder_options){.random = &lab.random});
-	responder_link_set(lab.r, &(struct responder_link){1, "eth0", own, true}, lab.now);
+	responder_link_set(lab.r, &(struct usable_link){1, "eth0", own, true}, lab.now);
 	responder_set_peers(lab.r, &(struct responder_peers){.find_ipv4 = find_ipv4, .user = &lab},
 			    lab.now);
 	responder_set(lab.r, &entry, lab.now);

@@ -157,12 +157,12 @@ static struct segment segment_new(struct host *hosts, size_t n, const char *cons
 				  size_t n_nodes)
 {
 	struct responder_options opt = {.random = &source};
-	struct responder_link link = {.ifindex = 1,
-				      .name = "eth0",
-				      .mac = own_mac,
-				      .arp = true,
-				      .ndp = true,
-				      .link_local = ip_of("fe80::1")};
+	struct usable_link link = {.ifindex = 1,
+				   .name = "eth0",
+				   .mac = own_mac,
+				   .arp = true,
+				   .ndp = true,
+				   .link_local = ip_of("fe80::1")};
 	struct segment w = {.r = responder_new(&opt), .hosts = hosts, .n_hosts = n};
 	struct ip ips[4];
 

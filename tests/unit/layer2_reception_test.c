@@ -1,10 +1,10 @@
 /*
  * Announcements of a node that has lost its peers, and the defense of a VIP against a peer.
  */
-#include "speaker/health/timers.h"
 #include "speaker/layer2/arp.h"
 #include "speaker/layer2/ndp.h"
 #include "speaker/layer2/responder.h"
+#include "speaker/net/timers.h"
 #include "tests/unit/helpers.h"
 
 #define MS       USEC_PER_MSEC
@@ -45,8 +45,7 @@ static int setup(void **state)
 	lab = (struct lab){.random = {random_fill, &lab.seed}, .now = 100 * USEC_PER_SEC};
 	lab.r = responder_new(&(struct responder_options){.random = &lab.random});
 	for (uint8_t i = 1; i <= 2; i++) {
-		struct responder_link link = {i,    "eth", mac_of(100 + i),
-					      true, true,  ip_of("fe80::1")};
+		struct usable_link link = {i, "eth", mac_of(100 + i), true, true, ip_of("fe80::1")};
 
 		responder_link_set(lab.r, &link, lab.now);
 	}
@@ -199,7 +198,7 @@ static void test_returning_link_waits_for_the_peers(void **state)
 	responder_link_del(lab->r, 2);
 	lose_peers_and_take_vip(lab);
 	run(lab, 3000 * MS);
-	responder_link_set(lab->r, &(struct responder_link){2, "eth", mac_of(102), true}, lab->now);
+	responder_link_set(lab->r, &(struct usable_link){2, "eth", mac_of(102), true}, lab->now);
 	run(lab, LINK_SETTLE + RECOVERY);
 	assert_int_equal(lab->announcements[2], 0);
 	run(lab, MS);
@@ -230,7 +229,7 @@ static void test_client_does_not_shorten_the_wait_of_a_returning_link(void **sta
 	responder_link_del(lab->r, 1);
 	lose_peers_and_take_vip(lab);
 	run(lab, 3000 * MS);
-	responder_link_set(lab->r, &(struct responder_link){1, "eth", mac_of(101), true}, lab->now);
+	responder_link_set(lab->r, &(struct usable_link){1, "eth", mac_of(101), true}, lab->now);
 	assert_int_equal(arp_from(lab, CLIENT, ARP_OP_REQUEST), RESPONDER_MUTED);
 	run(lab, LINK_SETTLE + RECOVERY);
 	assert_int_equal(lab->announcements[1], 0);
@@ -278,7 +277,7 @@ static void test_link_that_returns_during_a_resync_is_muted(void **state)
 	lose_peers_and_take_vip(lab);
 	lab->resyncing = true;
 	peers_set(lab, false, false);
-	responder_link_set(lab->r, &(struct responder_link){1, "eth", mac_of(101), true}, lab->now);
+	responder_link_set(lab->r, &(struct usable_link){1, "eth", mac_of(101), true}, lab->now);
 	run(lab, 60000 * MS);
 	assert_int_equal(arp_from(lab, CLIENT, ARP_OP_REQUEST), RESPONDER_MUTED);
 	resync_end(lab);

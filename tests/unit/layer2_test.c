@@ -180,13 +180,13 @@ static void test_ndp_rules(void **state)
 static struct responder *responder_make(usec_t refresh)
 {
 	struct responder_options opt = {.refresh_interval = refresh, .random = &source};
-	struct responder_link eth0 = {.ifindex = 2,
-				      .name = "eth0",
-				      .mac = our_mac,
-				      .arp = true,
-				      .ndp = true,
-				      .link_local = ip_of("fe80::1")};
-	struct responder_link eth1 = {
+	struct usable_link eth0 = {.ifindex = 2,
+				   .name = "eth0",
+				   .mac = our_mac,
+				   .arp = true,
+				   .ndp = true,
+				   .link_local = ip_of("fe80::1")};
+	struct usable_link eth1 = {
 		.ifindex = 3, .name = "eth1", .mac = {{2, 0, 0, 0, 0, 2}}, .arp = true};
 	struct responder *r = responder_new(&opt);
 
@@ -410,8 +410,7 @@ static bool can_be_made_to_announce(struct responder *r, const struct ip *vip, u
 	responder_burst(r, vip, now);
 	responder_burst_all(r, now, 0);
 	responder_defend(r, &(struct address_claim){*vip, peer_mac, 2, now});
-	responder_link_set(r, &(struct responder_link){.ifindex = 4, .name = "new", .arp = true},
-			   now);
+	responder_link_set(r, &(struct usable_link){.ifindex = 4, .name = "new", .arp = true}, now);
 	return drain(r, now) > 0 || responder_deadline(r) != USEC_NEVER;
 }
 
@@ -553,12 +552,12 @@ static void test_outgoing_requests(void **state)
 static void test_link_changes(void **state)
 {
 	struct responder *r = responder_make(0);
-	struct responder_link eth0 = {.ifindex = 2,
-				      .name = "eth0",
-				      .mac = our_mac,
-				      .arp = true,
-				      .ndp = true,
-				      .link_local = ip_of("fe80::1")};
+	struct usable_link eth0 = {.ifindex = 2,
+				   .name = "eth0",
+				   .mac = our_mac,
+				   .arp = true,
+				   .ndp = true,
+				   .link_local = ip_of("fe80::1")};
 	usec_t now = 100 * USEC_PER_SEC;
 
 	(void)state;
@@ -585,12 +584,12 @@ static void test_losing_a_link_reannounces_on_the_others(void **state)
 	(void)state;
 	for (int change = 0; change < 3; change++) {
 		struct responder *r = responder_make(0);
-		struct responder_link wlan0 = {.ifindex = 9,
-					       .name = "wlan0",
-					       .mac = {{2, 9}},
-					       .arp = true,
-					       .ndp = true,
-					       .link_local = ip_of("fe80::9")};
+		struct usable_link wlan0 = {.ifindex = 9,
+					    .name = "wlan0",
+					    .mac = {{2, 9}},
+					    .arp = true,
+					    .ndp = true,
+					    .link_local = ip_of("fe80::9")};
 		struct l2_frame f;
 
 		responder_link_set(r, &wlan0, 0);
@@ -612,7 +611,7 @@ static void test_losing_a_link_reannounces_on_the_others(void **state)
 static void test_link_failover_and_named_only(void **state)
 {
 	struct responder *r = responder_make(0);
-	struct responder_link shim = {
+	struct usable_link shim = {
 		.ifindex = 4, .name = "shim", .mac = our_mac, .arp = true, .named_only = true};
 	usec_t now = 100 * USEC_PER_SEC;
 
@@ -653,11 +652,11 @@ static void test_refresh(void **state)
 static void test_groups(void **state)
 {
 	struct responder *r = responder_make(0);
-	struct responder_link eth1 = {.ifindex = 3,
-				      .name = "eth1",
-				      .mac = peer_mac,
-				      .ndp = true,
-				      .link_local = ip_of("fe80::2")};
+	struct usable_link eth1 = {.ifindex = 3,
+				   .name = "eth1",
+				   .mac = peer_mac,
+				   .ndp = true,
+				   .link_local = ip_of("fe80::2")};
 	struct ip want = ip_of("ff02::1:ff00:5");
 	struct responder_group g;
 

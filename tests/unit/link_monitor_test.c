@@ -3,7 +3,7 @@
 #include <linux/if_arp.h>
 
 #include "speaker/health/link_state.h"
-#include "speaker/health/timers.h"
+#include "speaker/net/timers.h"
 #include "tests/sim/mesh.h"
 #include "tests/unit/helpers.h"
 

@@ -6,8 +6,8 @@
 #include <linux/if_arp.h>
 
 #include "metallb/xalloc.h"
-#include "speaker/health/timers.h"
 #include "speaker/layer2/arp.h"
+#include "speaker/net/timers.h"
 #include "speaker/owner/node.h"
 #include "tests/sim/mesh.h"
 #include "tests/unit/helpers.h"
@@ -27,8 +27,7 @@ static struct mac mac_of(size_t node, unsigned link)
 static void responder_create(void)
 {
 	responder = responder_new(&(struct responder_options){.random = &m->random});
-	responder_link_set(responder, &(struct responder_link){1, "eth1", mac_of(0, 1), true},
-			   m->now);
+	responder_link_set(responder, &(struct usable_link){1, "eth1", mac_of(0, 1), true}, m->now);
 }
 
 static int setup(void **state)

@@ -74,14 +74,14 @@ static bool section_apply(struct recording *r, const char *title, struct links *
 }
 
 /* Returns the named interface if layer 2 can use it, or a link with ifindex 0. */
-static struct responder_link usable(const struct links *links, const char *name)
+static struct usable_link usable(const struct links *links, const char *name)
 {
-	struct responder_link link;
+	struct usable_link link;
 
 	for (size_t pos = 0; links_usable_next(links, &pos, &link);)
 		if (strcmp(link.name, name) == 0)
 			return link;
-	return (struct responder_link){0};
+	return (struct usable_link){0};
 }
 
 static bool excluded(void *user, const char *name)

@@ -4,7 +4,7 @@
  */
 #include "metallb/file.h"
 #include "metallb/xalloc.h"
-#include "speaker/health/timers.h"
+#include "speaker/net/timers.h"
 #include "speaker/owner/node.h"
 #include "tests/unit/helpers.h"
 

@@ -128,7 +128,7 @@ static inline void link_add(struct lab *lab, unsigned flags)
 		.has_mac = true,
 		.mac = {2, 0, 0, 0, 0, 1},
 	};
-	struct responder_link usable;
+	struct usable_link usable;
 	size_t pos = 0;
 
 	links_apply(lab->links, &link);

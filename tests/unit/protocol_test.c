@@ -10,7 +10,7 @@
 #include "speaker/canary/protocol.h"
 #include "speaker/health/link_state.h"
 #include "speaker/health/report.h"
-#include "speaker/health/timers.h"
+#include "speaker/net/timers.h"
 #include "speaker/owner/node.h"
 #include "tests/sim/mesh.h"
 #include "tests/unit/golden.h"

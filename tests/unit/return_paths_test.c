@@ -4,8 +4,8 @@
 #include <linux/if.h>
 #include <linux/if_arp.h>
 
-#include "speaker/health/timers.h"
 #include "speaker/net/return_gateway.h"
+#include "speaker/net/timers.h"
 #include "speaker/plan/delivery.h"
 #include "tests/sim/mesh.h"
 #include "tests/unit/golden.h"

@@ -5,7 +5,7 @@
 #include "speaker/plan/serving.h"
 
 #include "speaker/health/link_state.h"
-#include "speaker/health/timers.h"
+#include "speaker/net/timers.h"
 #include "speaker/owner/owner.h"
 #include "tests/unit/golden.h"
 #include "tests/unit/plan_lab.h"

@@ -107,7 +107,7 @@ static void host_start(size_t i, const char *settings)
 	static const char *const paths[NODES_MAX] = {"/a", "/b", "/c", "/d"};
 	struct mesh_node *net = &mesh->nodes[i];
 	struct host *h = &hosts[i];
-	struct responder_link usable;
+	struct usable_link usable;
 
 	*h = (struct host){.s = {paths[i], file_get}, .settings = settings, .keys = KEY};
 	h->links = links_new(NULL, NULL);

@@ -1,8 +1,8 @@
 /*
  * Types for MAC addresses and outgoing Ethernet frames.
  */
-#ifndef METALLB_LAYER2_FRAME_H
-#define METALLB_LAYER2_FRAME_H
+#ifndef SPEAKER_NET_FRAME_H
+#define SPEAKER_NET_FRAME_H
 
 #include <stdbool.h>
 #include <stdint.h>

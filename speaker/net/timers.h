@@ -2,8 +2,8 @@
  * All timers and thresholds of failover (docs/design/failover.md). Three more times are settings:
  * heartbeatTimeout (`timeout` below), l2GracefulRestartTime and nodeChecks.timeout.
  */
-#ifndef SPEAKER_HEALTH_TIMERS_H
-#define SPEAKER_HEALTH_TIMERS_H
+#ifndef SPEAKER_NET_TIMERS_H
+#define SPEAKER_NET_TIMERS_H
 
 #include "metallb/clock.h"
 
