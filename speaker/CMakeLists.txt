@@ -1,4 +1,4 @@
-foreach(dir bgp bfd frrk8s layer2 gossip health owner net plan status dataplane static helper canary)
+foreach(dir bgp bfd frrk8s layer2 gossip health owner net plan status dataplane static helper privileged canary)
   add_subdirectory(${dir})
 endforeach()
 
@@ -16,7 +16,7 @@ add_executable(speaker main.c)
 target_link_libraries(speaker PRIVATE speaker_program static_io warnings)
 
 # The speaker runs this program from its own directory. It is the only one that links libnftnl.
-add_executable(metallb-helper helper/main.c)
+add_executable(metallb-helper privileged/main.c)
 target_link_libraries(metallb-helper PRIVATE dataplane_server helper_server version ev warnings)
 target_link_options(metallb-helper PRIVATE -Wl,--as-needed)
 add_dependencies(speaker metallb-helper)

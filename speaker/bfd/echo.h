@@ -12,9 +12,9 @@
 
 #include "metallb/ip.h"
 #include "speaker/bfd/session.h"
+#include "speaker/net/protocols.h"
 
-#define BFD_ECHO_PORT 3785
-#define BFD_ECHO_MAX  72 /* IPv6 and UDP headers plus a 24-byte private payload */
+#define BFD_ECHO_MAX 72 /* IPv6 and UDP headers plus a 24-byte private payload */
 
 struct bfd_echo {
 	bool active, send, ever_received;

@@ -9,14 +9,12 @@
 
 #include "metallb/ip.h"
 #include "speaker/gossip/seal.h"
+#include "speaker/net/protocols.h"
 
-#define HEARTBEAT_MAGIC     0x4d4c4348u /* "MLCH" */
-#define HEARTBEAT_VERSION   1
-#define HEARTBEAT_ETHERTYPE 0x88b5 /* IEEE 802 local experimental EtherType 1 */
-#define STATIC_ETHERTYPE    0x88b6 /* experimental EtherType 2, for the static mode */
-#define HEARTBEAT_MAX       1200   /* bytes; fits the minimum IPv6 MTU */
-#define NODE_NAME_MAX       253
-#define RECORD_MAX          400 /* bytes of key and value; one record always fits a message */
+#define HEARTBEAT_VERSION 1
+#define HEARTBEAT_MAX     1200 /* bytes; fits the minimum IPv6 MTU */
+#define NODE_NAME_MAX     253
+#define RECORD_MAX        400 /* bytes of key and value; one record always fits a message */
 
 enum heartbeat_flag {
 	HEARTBEAT_REPLY = 1,    /* The sender requests an immediate reply. */

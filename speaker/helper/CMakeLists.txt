@@ -7,6 +7,3 @@ target_link_libraries(helper_io PUBLIC helper_core base_shell)
 
 add_library(helper_client STATIC client.c)
 target_link_libraries(helper_client PUBLIC helper_io PRIVATE ev)
-
-add_library(helper_server STATIC server.c)
-target_link_libraries(helper_server PUBLIC helper_io PRIVATE static_kernel)

@@ -11,9 +11,7 @@
 
 #include "metallb/sockaddr.h"
 #include "metallb/xalloc.h"
-#include "speaker/bfd/echo.h"
-#include "speaker/health/wire.h"
-#include "speaker/layer2/ndp.h"
+#include "speaker/net/protocols.h"
 
 #define FLAGS (SOCK_NONBLOCK | SOCK_CLOEXEC)
 

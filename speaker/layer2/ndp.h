@@ -10,9 +10,8 @@
 
 #include "metallb/ip.h"
 #include "speaker/net/frame.h"
+#include "speaker/net/protocols.h"
 
-#define NDP_SOLICIT   135
-#define NDP_ADVERTISE 136
 #define NDP_FRAME_LEN 86 /* Ethernet 14, IPv6 40, message 24, one option 8 */
 
 #define NDP_FLAG_ROUTER    0x80

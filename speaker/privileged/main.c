@@ -14,7 +14,7 @@
 #include "metallb/xalloc.h"
 #include "speaker/dataplane/server.h"
 #include "speaker/helper/channel.h"
-#include "speaker/helper/server.h"
+#include "speaker/privileged/server.h"
 
 static const uint32_t capabilities[HELPER_ROLES] = {
 	[HELPER_ROLE_SOCKETS] = 1u << CAP_NET_RAW | 1u << CAP_NET_BIND_SERVICE,

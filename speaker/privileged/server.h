@@ -1,8 +1,8 @@
 /*
  * The helper's side of request.h.
  */
-#ifndef SPEAKER_HELPER_SERVER_H
-#define SPEAKER_HELPER_SERVER_H
+#ifndef SPEAKER_PRIVILEGED_SERVER_H
+#define SPEAKER_PRIVILEGED_SERVER_H
 
 #include "speaker/helper/request.h"
 

@@ -1,4 +1,4 @@
-#include "speaker/helper/server.h"
+#include "speaker/privileged/server.h"
 
 #include <errno.h>
 #include <unistd.h>
