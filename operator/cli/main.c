@@ -8,8 +8,8 @@
 
 #include "metallb/version.h"
 #include "metallb/xalloc.h"
-#include "operator/cli/cli.h"
-#include "operator/cli/options.h"
+#include "operator/cli/command/cli.h"
+#include "operator/cli/command/options.h"
 #include "operator/cli/output/terminal.h"
 
 static int usage_error(const char *what, const char *arg)

@@ -6,7 +6,7 @@
 #include "metallb/config_state.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/checks/checks_impl.h"
-#include "operator/cli/validate/notes.h"
+#include "operator/cli/plan/notes.h"
 #include "operator/ipam/request.h"
 #include "operator/services/balancers.h"
 

@@ -6,7 +6,7 @@
 #define CLI_CLIENT_CREDENTIALS_H
 
 #include "metallb/kube_client.h"
-#include "operator/cli/cli.h"
+#include "operator/cli/command/cli.h"
 
 /*
  * Creates an API client on the default event loop. Blocks while the kubeconfig's credential plugin,

@@ -6,7 +6,7 @@
 #define CLI_CLIENT_REQUEST_H
 
 #include "metallb/kube_client.h"
-#include "operator/cli/cli.h"
+#include "operator/cli/command/cli.h"
 
 struct api_session {
 	struct kube_client *client;

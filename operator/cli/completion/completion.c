@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "metallb/xalloc.h"
-#include "operator/cli/cli.h"
-#include "operator/cli/options.h"
+#include "operator/cli/command/cli.h"
+#include "operator/cli/command/options.h"
 #include "operator/cli/output/terminal.h"
 
 static const char bash[] =

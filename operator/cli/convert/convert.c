@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "operator/cli/cli.h"
+#include "operator/cli/command/cli.h"
 #include "operator/cli/convert/legacy_config.h"
 #include "operator/cli/input/load.h"
 #include "operator/cli/output/terminal.h"

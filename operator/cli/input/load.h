@@ -4,8 +4,8 @@
 #ifndef CLI_INPUT_LOAD_H
 #define CLI_INPUT_LOAD_H
 
-#include "operator/cli/cli.h"
-#include "operator/cli/input/docs.h"
+#include "operator/cli/command/cli.h"
+#include "operator/cli/model/docs.h"
 
 /*
  * Loads each path: a file, a directory (its .yaml, .yml and .json files, sorted by name), or "-"

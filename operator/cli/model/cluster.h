@@ -9,6 +9,7 @@
 #include "metallb/announce.h"
 #include "metallb/multimap.h"
 #include "metallb/table.h"
+#include "operator/cli/model/docs.h"
 #include "operator/cli/model/facts.h"
 #include "operator/cli/model/node_health.h"
 #include "operator/cli/model/settings.h"

@@ -6,7 +6,7 @@
 #define CLI_MODEL_FETCH_H
 
 #include "metallb/kube_client.h"
-#include "operator/cli/cli.h"
+#include "operator/cli/command/cli.h"
 #include "operator/cli/model/facts.h"
 
 /*

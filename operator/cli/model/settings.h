@@ -5,7 +5,9 @@
 #ifndef CLI_MODEL_SETTINGS_H
 #define CLI_MODEL_SETTINGS_H
 
-#include "operator/cli/cli.h"
+#include "operator/cli/command/cli.h"
+#include "operator/cli/model/docs.h"
+#include "operator/cli/model/facts.h"
 
 struct cluster_settings {
 	const char *lb_class;   /* "" selects Services without a class */

@@ -5,7 +5,7 @@
 #ifndef CLI_MODEL_WATCH_H
 #define CLI_MODEL_WATCH_H
 
-#include "operator/cli/cli.h"
+#include "operator/cli/command/cli.h"
 #include "operator/cli/model/facts.h"
 
 struct fact_watch;

@@ -1,12 +1,11 @@
-/*
- * Prints machine-readable output as JSON or block-style YAML.
- */
+#include "operator/cli/output/print.h"
+
 #include <stdio.h>
 #include <string.h>
 
 #include "metallb/buf.h"
+#include "metallb/json.h"
 #include "metallb/xalloc.h"
-#include "operator/cli/cli.h"
 #include "operator/cli/output/terminal.h"
 
 /* Returns whether `s` is safe as a plain YAML scalar. Other strings use JSON quoting. */

@@ -5,7 +5,7 @@
 #include "operator/cli/plan/predict.h"
 
 #include "metallb/xalloc.h"
-#include "operator/cli/validate/notes.h"
+#include "operator/cli/plan/notes.h"
 #include "operator/services/balancers.h"
 
 /* ---- assumptions for input from files, which may omit Nodes and EndpointSlices ---- */

@@ -9,11 +9,11 @@
 #include "metallb/schema.h"
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
-#include "operator/cli/cli.h"
+#include "operator/cli/command/cli.h"
 #include "operator/cli/input/load.h"
 #include "operator/cli/output/terminal.h"
+#include "operator/cli/plan/notes.h"
 #include "operator/cli/plan/text.h"
-#include "operator/cli/validate/notes.h"
 #include "operator/webhook/admission/admit.h"
 
 struct validate {

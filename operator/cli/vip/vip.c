@@ -7,7 +7,7 @@
 #include "metallb/base64.h"
 #include "metallb/file.h"
 #include "metallb/xalloc.h"
-#include "operator/cli/cli.h"
+#include "operator/cli/command/cli.h"
 #include "operator/cli/output/terminal.h"
 #include "operator/cli/vip/vip_manifest.h"
 

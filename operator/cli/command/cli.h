@@ -2,13 +2,11 @@
  * Options and entry points of the kubectl-metallb commands. Each command returns its exit status: 0
  * for success, 1 if it found a problem or a difference, and 2 if it failed to run.
  */
-#ifndef CLI_CLI_H
-#define CLI_CLI_H
+#ifndef OPERATOR_CLI_COMMAND_CLI_H
+#define OPERATOR_CLI_COMMAND_CLI_H
 
 #include "metallb/config.h"
-#include "operator/cli/input/docs.h"
-
-enum output { OUTPUT_TEXT, OUTPUT_JSON, OUTPUT_YAML };
+#include "operator/cli/output/print.h"
 
 struct cli_options {
 	const char *ns;             /* MetalLB's namespace */
@@ -74,8 +72,5 @@ int cli_why(const struct cli_options *opt);
  * namespaces contain an installation.
  */
 char *cli_find_namespace(const struct cli_options *opt, struct err *err);
-
-/* Prints a JSON value to stdout as JSON or YAML. */
-void cli_print(json_object *v, enum output output);
 
 #endif

@@ -2,8 +2,8 @@
  * Reports invalid configuration, and configuration that is valid but probably a mistake: pools
  * without an advertisement, node IPs in a pool, and unknown annotations.
  */
-#ifndef CLI_VALIDATE_NOTES_H
-#define CLI_VALIDATE_NOTES_H
+#ifndef OPERATOR_CLI_PLAN_NOTES_H
+#define OPERATOR_CLI_PLAN_NOTES_H
 
 #include "operator/cli/model/cluster.h"
 

@@ -2,13 +2,13 @@
  * The tables of commands and flags that drive argument parsing, --help, the man page and shell
  * completion. No I/O.
  */
-#ifndef CLI_OPTIONS_H
-#define CLI_OPTIONS_H
+#ifndef OPERATOR_CLI_COMMAND_OPTIONS_H
+#define OPERATOR_CLI_COMMAND_OPTIONS_H
 
 #include <stddef.h>
 
 #include "metallb/buf.h"
-#include "operator/cli/cli.h"
+#include "operator/cli/command/cli.h"
 
 /* The argument of a flag or command, and its completions. */
 struct cli_value {

@@ -1,4 +1,4 @@
-#include "operator/cli/input/docs.h"
+#include "operator/cli/model/docs.h"
 
 #include <stdarg.h>
 #include <string.h>

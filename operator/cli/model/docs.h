@@ -2,8 +2,8 @@
  * A list of Kubernetes objects from manifests or from a cluster, each with its source location.
  * No I/O; input/load.h reads the files.
  */
-#ifndef CLI_INPUT_DOCS_H
-#define CLI_INPUT_DOCS_H
+#ifndef OPERATOR_CLI_MODEL_DOCS_H
+#define OPERATOR_CLI_MODEL_DOCS_H
 
 #include <json-c/json.h>
 #include <stdbool.h>

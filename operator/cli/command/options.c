@@ -1,4 +1,4 @@
-#include "operator/cli/options.h"
+#include "operator/cli/command/options.h"
 
 #include <stdbool.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-#include "operator/cli/validate/notes.h"
+#include "operator/cli/plan/notes.h"
 
 #include <string.h>
 
