@@ -18,13 +18,16 @@ target_link_libraries(peers_core PUBLIC cache_core)
 # The selection of pods to mark as not ready.
 add_library(readiness_core STATIC readiness/decide.c)
 target_link_libraries(readiness_core PUBLIC cache_core)
+# The owner reference of the operator's Secrets.
+add_library(secret_owner_core STATIC secrets/secret_owner.c)
+target_link_libraries(secret_owner_core PUBLIC kube_core base PkgConfig::JSONC)
 add_subdirectory(webhook)
 add_subdirectory(install)
 if(TARGET config AND TARGET serve_metrics)
   # Everything except main().
   add_library(operator_program STATIC ipam_controller.c leader.c metrics.c install/settings.c coexist/dataplane_watch.c coexist/proxy_watch.c
     readiness/controller.c
-    install/crds.c install/speakers.c install/secrets/passwords.c install/secrets/gossip_secret.c)
+    install/crds.c install/speakers.c secrets/passwords.c secrets/gossip_secret.c)
   target_link_libraries(operator_program PUBLIC reconcile_core operator_options operator_webhook render_core
     peers_core readiness_core coexist_core cache version serve_metrics PkgConfig::JSONC ev)
   add_executable(operator main.c)

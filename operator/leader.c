@@ -19,12 +19,12 @@
 #include "operator/install/crds.h"
 #include "operator/install/install_plan.h"
 #include "operator/install/render.h"
-#include "operator/install/secrets/gossip_secret.h"
-#include "operator/install/secrets/passwords.h"
 #include "operator/install/settings.h"
 #include "operator/install/speakers.h"
 #include "operator/ipam_controller.h"
 #include "operator/metrics.h"
+#include "operator/secrets/gossip_secret.h"
+#include "operator/secrets/passwords.h"
 
 #define LEASE_NAME         "metallb-controller"
 #define WEBHOOK_LEASE_NAME "metallb-webhook" /* with --webhook-mode=onlywebhook */

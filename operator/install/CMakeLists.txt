@@ -11,11 +11,7 @@ file(GLOB crds CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/crds/metallb.io_*.yaml)
 embed(embedded_manifests ${manifests})
 embed(embedded_crds ${crds})
 
-add_library(render_core STATIC secrets/gossip_keys.c render.c render_deployment.c render_live.c rollout.c
+add_library(render_core STATIC ../secrets/gossip_keys.c render.c render_deployment.c render_live.c rollout.c
   crd_plan.c install_plan.c install_cleanup.c
   ${CMAKE_CURRENT_BINARY_DIR}/embedded_manifests.c ${CMAKE_CURRENT_BINARY_DIR}/embedded_crds.c)
 target_link_libraries(render_core PUBLIC admit_core kube_core api yaml base PkgConfig::JSONC)
-
-# The owner reference of the operator's Secrets.
-add_library(secret_owner_core STATIC secrets/secret_owner.c)
-target_link_libraries(secret_owner_core PUBLIC kube_core base PkgConfig::JSONC)

@@ -12,7 +12,7 @@
 #include "metallb/json.h"
 #include "metallb/keys.h"
 #include "metallb/xalloc.h"
-#include "operator/webhook/admission/admit_impl.h"
+#include "operator/webhook/admission/admit.h"
 
 void install_plan_fini(struct install_plan *p)
 {

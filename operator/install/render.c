@@ -16,7 +16,7 @@
 #include "metallb/yaml.h"
 #include "operator/install/manifests/embed.h"
 #include "operator/install/render_impl.h"
-#include "operator/install/secrets/gossip_keys.h"
+#include "operator/secrets/gossip_keys.h"
 
 #define HEARTBEAT_ALTERNATE_PORT 7949 /* 7948 is used by flow forwarding */
 

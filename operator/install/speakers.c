@@ -14,8 +14,8 @@
 #include "metallb/xalloc.h"
 #include "operator/install/crds.h"
 #include "operator/install/install_plan.h"
-#include "operator/install/secrets/passwords.h"
 #include "operator/install/settings.h"
+#include "operator/secrets/passwords.h"
 
 /* The queue keys of the plans. Other keys are MetalLB resource names, which have no spaces. */
 #define INSTALL_KEY     "speaker installation"

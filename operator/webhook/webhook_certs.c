@@ -14,7 +14,7 @@
 #include "metallb/serve_metrics.h"
 #include "metallb/writer.h"
 #include "metallb/xalloc.h"
-#include "operator/install/secrets/secret_owner.h"
+#include "operator/secrets/secret_owner.h"
 #include "operator/webhook/certs.h"
 
 #define RESYNC_INTERVAL (60 * USEC_PER_SEC) /* interval between expiry checks */

@@ -10,7 +10,7 @@
 
 #include "metallb/xalloc.h"
 #include "operator/install/render.h"
-#include "operator/install/secrets/gossip_keys.h"
+#include "operator/secrets/gossip_keys.h"
 
 #define HEAD                                                                                       \
 	"{\"apiVersion\":\"metallb.io/v1beta1\",\"kind\":\"MetalLB\",\"metadata\":{\"name\":\"metallb\",\

@@ -69,6 +69,10 @@ void admit_object(const struct admit_snapshot *s, enum admit_operation op,
 		  const struct api_object *object, const struct api_object *old,
 		  struct admit_result *v);
 
+/* Validates the MetalLB resource beyond its CRD schema, and adds the result to `v`. */
+void admit_check_metallb(const struct admit_snapshot *s, const struct metallb *m, bool create,
+			 struct admit_result *v);
+
 struct admit_outcome {
 	bool allowed;
 	bool conflict_only; /* denied only because of a conflict with other objects */

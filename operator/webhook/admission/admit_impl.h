@@ -37,8 +37,5 @@ bool admit_check_revision(const struct admit_snapshot *s, const struct api_objec
 /* Denies the deletion of a BFDProfile that a BGPPeer references. */
 void admit_check_bfd_use(const struct admit_snapshot *s, const struct bfdprofile *old,
 			 struct admit_result *v);
-/* Validates the MetalLB resource beyond its CRD schema. */
-void admit_check_metallb(const struct admit_snapshot *s, const struct metallb *m, bool create,
-			 struct admit_result *v);
 
 #endif

@@ -1,4 +1,4 @@
-#include "operator/install/secrets/secret_owner.h"
+#include "operator/secrets/secret_owner.h"
 
 #include <string.h>
 

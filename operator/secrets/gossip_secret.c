@@ -3,7 +3,7 @@
  * random bytes as unpadded base64. The Deployment does not own the key ring Secret, which must
  * survive when the Deployment, and with it the gossip Secret, is deleted and re-created.
  */
-#include "operator/install/secrets/gossip_secret.h"
+#include "operator/secrets/gossip_secret.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -16,8 +16,8 @@
 #include "metallb/writer.h"
 #include "metallb/xalloc.h"
 #include "operator/coexist/workload.h"
-#include "operator/install/secrets/gossip_keys.h"
-#include "operator/install/secrets/secret_owner.h"
+#include "operator/secrets/gossip_keys.h"
+#include "operator/secrets/secret_owner.h"
 
 #define KEY_BYTES      16
 #define KEY_TEXT       22                    /* length of the key in unpadded base64 */

@@ -1,4 +1,4 @@
-#include "operator/install/secrets/gossip_keys.h"
+#include "operator/secrets/gossip_keys.h"
 
 #include <json-c/json.h>
 #include <stdio.h>

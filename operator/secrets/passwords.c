@@ -1,7 +1,7 @@
 /*
  * Watches BGPPeers and Secrets and updates the speakers' password Secret without delay.
  */
-#include "operator/install/secrets/passwords.h"
+#include "operator/secrets/passwords.h"
 
 #include <string.h>
 
@@ -9,7 +9,7 @@
 #include "metallb/passwords.h"
 #include "metallb/writer.h"
 #include "metallb/xalloc.h"
-#include "operator/install/secrets/secret_owner.h"
+#include "operator/secrets/secret_owner.h"
 
 struct password_sync {
 	struct password_sync_spec spec;

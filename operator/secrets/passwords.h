@@ -2,8 +2,8 @@
  * Copies the passwords that BGPPeers reference into the Secret that speakers read
  * (metallb/passwords.h). Runs only in the leader.
  */
-#ifndef OPERATOR_PASSWORDS_H
-#define OPERATOR_PASSWORDS_H
+#ifndef OPERATOR_SECRETS_PASSWORDS_H
+#define OPERATOR_SECRETS_PASSWORDS_H
 
 #include <stdbool.h>
 

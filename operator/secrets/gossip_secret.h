@@ -2,8 +2,8 @@
  * Creates the Secret with the speakers' gossip (memberlist) key if it is missing, and maintains the
  * key ring Secret with the keys that speakers may still use (gossip_keys.h).
  */
-#ifndef OPERATOR_INSTALL_SECRETS_GOSSIP_SECRET_H
-#define OPERATOR_INSTALL_SECRETS_GOSSIP_SECRET_H
+#ifndef OPERATOR_SECRETS_GOSSIP_SECRET_H
+#define OPERATOR_SECRETS_GOSSIP_SECRET_H
 
 #include "metallb/kube_client.h"
 

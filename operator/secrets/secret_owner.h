@@ -7,8 +7,8 @@
  * Secret that the operator restores during an uninstallation. The owner's UID is fetched for each
  * creation, because the ClusterRole may have been re-created.
  */
-#ifndef OPERATOR_SECRET_OWNER_H
-#define OPERATOR_SECRET_OWNER_H
+#ifndef OPERATOR_SECRETS_SECRET_OWNER_H
+#define OPERATOR_SECRETS_SECRET_OWNER_H
 
 #include "metallb/writer.h"
 

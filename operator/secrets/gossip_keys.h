@@ -3,8 +3,8 @@
  * current key. Speakers mount it along with the gossip Secret, so that they can still decrypt
  * messages under a previous key after that Secret is rotated or re-created. No I/O.
  */
-#ifndef OPERATOR_GOSSIP_KEYS_H
-#define OPERATOR_GOSSIP_KEYS_H
+#ifndef OPERATOR_SECRETS_GOSSIP_KEYS_H
+#define OPERATOR_SECRETS_GOSSIP_KEYS_H
 
 #include <stdbool.h>
 
