@@ -1,7 +1,7 @@
 /*
  * Cache of bearer token authorization results; see authcache.h.
  */
-#include "authcache.h"
+#include "lib/serve/authcache.h"
 
 #include <openssl/evp.h>
 #include <stdlib.h>

@@ -20,7 +20,7 @@
  *  - The library leaks the TLS client context that it creates for a listener once a second TLS
  *    listener exists, so each gets one that we own.
  */
-#include "https.h"
+#include "lib/serve/https.h"
 
 #include <assert.h>
 #include <errno.h>

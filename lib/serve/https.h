@@ -7,10 +7,10 @@
 #include <ev.h>
 #include <libwebsockets.h>
 
+#include "lib/serve/scheduler.h"
+#include "lib/serve/tls.h"
 #include "metallb/list.h"
 #include "metallb/serve.h"
-#include "scheduler.h"
-#include "tls.h"
 
 struct serve {
 	struct ev_loop *loop;

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "https.h"
+#include "lib/serve/https.h"
 #include "metallb/xalloc.h"
 
 #define DRAIN_MAX    ((size_t)16 << 20)  /* the largest rejected body to drain */

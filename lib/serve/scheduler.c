@@ -2,7 +2,7 @@
  * Schedules the HTTP server's work fairly among source IPs (see scheduler.h). Uses linear scans,
  * because there are only a few hundred connections.
  */
-#include "scheduler.h"
+#include "lib/serve/scheduler.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -5,7 +5,7 @@
  *
  * As in MetalLB's flags, cipher suites are IANA names and curves are IANA group IDs.
  */
-#include "tls.h"
+#include "lib/serve/tls.h"
 
 #include <openssl/err.h>
 #include <openssl/pem.h>
