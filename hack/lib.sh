@@ -28,26 +28,35 @@ usage_error() {
     exit 2
 }
 
-# quietly COMMAND...: shows the command's output only if it fails.
-quietly() {
-    local output
-    if ! output=$("$@" 2>&1); then
-        tail -n 40 <<<"$output" >&2
-        return 1
-    fi
+# show_progress WHAT: consumes its input, and prints WHAT and the latest line to standard error every 15 seconds.
+show_progress() {
+    local start=$SECONDS due=$((SECONDS + 15)) line latest=''
+    # The status of read is above 128 after a timeout.
+    while read -r -t 1 line || [ $? -gt 128 ]; do
+        latest=${line:-$latest}
+        if [ "$SECONDS" -ge "$due" ]; then
+            printf '   %s, %d s%.70s\n' "$1" $((SECONDS - start)) "${latest:+: $latest}" >&2
+            due=$((SECONDS + 15))
+        fi
+    done
 }
 
-# build PRESET [TARGET...]: configures and builds, and shows the log only on failure.
+# quietly WHAT COMMAND...: shows the command's progress, and the end of its output if it fails.
+quietly() {
+    local log status=0
+    log=$(mktemp)
+    "${@:2}" 2>&1 </dev/null | tee "$log" | show_progress "$1" || status=$?
+    [ "$status" -eq 0 ] || tail -n 60 "$log" >&2
+    rm "$log"
+    return "$status"
+}
+
+# build PRESET [TARGET...]: configures and builds.
 build() {
-    local preset=$1 log="$ROOT/build/$1.log"
+    local preset=$1
     shift
-    mkdir -p "$ROOT/build"
-    if ! (cd "$ROOT" && cmake --preset "$preset" -DMETALLB_WERROR=ON &&
-        cmake --build "build/$preset" -j "$JOBS" ${1:+--target "$@"}) >"$log" 2>&1; then
-        tail -n 60 "$log"
-        echo "build: preset $preset failed, see build/$preset.log" >&2
-        return 1
-    fi
+    quietly configuring cmake -S "$ROOT" --preset "$preset" -DMETALLB_WERROR=ON &&
+        quietly compiling cmake --build "$ROOT/build/$preset" -j "$JOBS" ${1:+--target "$@"}
 }
 
 # debian_mirror LABEL DEFAULT: prints the URI from which this machine's apt gets the archive LABEL, or else DEFAULT.

@@ -20,6 +20,7 @@ import shutil
 import subprocess
 import sys
 import tarfile
+import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 TRIPLETS = {"amd64": "x86_64-linux-gnu", "arm64": "aarch64-linux-gnu"}
@@ -27,6 +28,7 @@ IMAGE_PROGRAMS = ("operator/operator", "speaker/speaker", "speaker/metallb-helpe
                   "operator/cli/kubectl-metallb")
 # libwebsockets loads this plugin with dlopen(), so no binary lists it as a dependency.
 PLUGIN = "libwebsockets-evlib_ev.so"
+PROGRESS_INTERVAL_S = 15
 TITLE = "metallb-c"
 DESCRIPTION = "Load balancer for bare-metal Kubernetes clusters, compatible with MetalLB"
 
@@ -58,10 +60,18 @@ RootFs = collections.namedtuple("RootFs", "directory packages names")
 
 
 def run(*words, **options):
-    done = subprocess.run(list(map(str, words)), capture_output=True, text=True, check=False, cwd=ROOT, **options)
-    if done.returncode != 0:
-        sys.exit(f"{words[0]}: exit status {done.returncode}\n{(done.stdout + done.stderr)[-4000:]}")
-    return done.stdout.strip()
+    """Returns a command's output, or exits if the command fails. Reports the progress of a slow command."""
+    start, name = time.monotonic(), pathlib.Path(words[0]).name
+    with subprocess.Popen(list(map(str, words)), stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, cwd=ROOT, **options) as process:
+        while process.returncode is None:
+            try:
+                stdout, stderr = process.communicate(timeout=PROGRESS_INTERVAL_S)
+            except subprocess.TimeoutExpired as partial:
+                latest = (partial.stdout or partial.stderr or b"running").decode(errors="replace").splitlines()[-1]
+                print(f"   {name}, {time.monotonic() - start:.0f} s: {latest.strip():.70}", file=sys.stderr)
+    if process.returncode != 0:
+        sys.exit(f"{words[0]}: exit status {process.returncode}\n{(stdout + stderr)[-4000:]}")
+    return stdout.strip()
 
 
 def host_architecture():
@@ -93,6 +103,7 @@ def compile_programs(arch, release="", static=False):
     if not stamp.exists() or stamp.read_text() != str(root):
         shutil.rmtree(tree, ignore_errors=True)
     programs = IMAGE_PROGRAMS[-1:] if static else IMAGE_PROGRAMS
+    print(f"Compiling {'the static plugin' if static else 'the programs'} for {arch}", file=sys.stderr)
     # ccache makes source paths relative, so that other clones and the static build reuse the objects. These flags map
     # relative and absolute paths to the same __FILE__. Stripping at link time (-s) keeps the paths in the debug
     # information from affecting the build ID.

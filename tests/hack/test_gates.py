@@ -29,11 +29,11 @@ def test_a_skip_fails_only_in_ci(tmp_path, skip, ci):
 
 
 def test_deps_without_dpkg(tmp_path):
-    for name in "cmake gcc ninja pkg-config sort tr".split():
+    for name in "cmake dirname gcc ninja nproc pkg-config sort tr".split():
         (tmp_path / name).symlink_to(shutil.which(name))
 
     def warnings():
-        return subprocess.run([ROOT / "hack/deps", "build"], env={"PATH": tmp_path}, capture_output=True, text=True, check=True).stderr
+        return subprocess.run([ROOT / "hack/deps", "build"], env={"PATH": tmp_path, "HOME": tmp_path}, capture_output=True, text=True, check=True).stderr
 
     assert warnings() == ""
     os.remove(tmp_path / "ninja")

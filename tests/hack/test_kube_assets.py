@@ -21,7 +21,7 @@ OLDEST = ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler",
 DEFAULT = [*OLDEST, "kubeadm", "kubelet", "helm"]
 FULL = [*DEFAULT, "helm3", "actionlint", "argocd"]
 # The only programs in the PATH of hack/kube-assets during the tests, so that it cannot find the host's micromamba.
-UTILITIES = "awk bash chmod curl cut dirname flock gzip ln mkdir nproc realpath rm sed sha256sum sort tail tar touch uname"
+UTILITIES = "awk bash chmod curl cut dirname flock gzip ln mkdir mktemp nproc realpath rm sed sha256sum sort tail tar tee touch uname"
 
 
 def script(command):
