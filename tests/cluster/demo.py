@@ -201,11 +201,11 @@ class Demo:
         print("   Without the data plane, their share of the requests would fail for that long.")
 
 
-def wait_for_interrupt(cluster):
+def wait_for_interrupt(cluster, vip):
     prefix = " ".join(cluster.client().prefix)
     print("\nThe cluster stays up until Ctrl-C. To use it from another terminal:")
     print(f"   export KUBECONFIG={cluster.kubeconfig}")
-    print(f"   kubectl get pods -A; {prefix} curl http://{{ADDRESS}}/", flush=True)
+    print(f"   kubectl get pods -A; {prefix} curl http://{vip}/", flush=True)
     try:
         signal.pause()
     except KeyboardInterrupt:
@@ -236,15 +236,16 @@ def main():
     try:
         with cluster:
             console.done("the nodes are Ready")
+            demo = Demo(cluster, console)
             try:
-                Demo(cluster, console).run()
+                demo.run()
             except (StepFailed, TimeoutError, RuntimeError):
                 for name, text in cluster.log("metallb-system", "").items():
                     print(f"--- last log lines of {name}", *text.splitlines()[-15:], sep="\n", file=sys.stderr)
                 raise
             print(f"\nFinished in {console.total():.1f} s.", flush=True)
-            if not check:
-                wait_for_interrupt(cluster)
+            if not check and sys.stdin.isatty() and sys.stdout.isatty():
+                wait_for_interrupt(cluster, demo.address)
     except (StepFailed, TimeoutError, RuntimeError) as error:
         sys.exit(f"hack/demo: FAILED: {error}")
     except KeyboardInterrupt:
