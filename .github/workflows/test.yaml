@@ -53,6 +53,8 @@ jobs:
           fetch-depth: 0
       - run: git config --global --add safe.directory "$PWD"
       - run: hack/test ${{ inputs.run }}
+      - run: hack/test extended
+        if: ${{ !inputs.run }}
       - run: hack/lint workflows
   dockerfile:
     if: ${{ !inputs.kubernetes }}

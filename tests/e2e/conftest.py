@@ -13,8 +13,8 @@ from tests.cluster.images import PROJECT, build_directory, helper_images, produc
 from tests.e2e import failover_bed
 from tests.e2e.lab import Lab, install, clean_up
 
-# The default run covers the main path of each feature. The other files in this directory get the pytest marker "full".
-DEFAULT_RUN = {
+# The extended run covers the main path of each feature. The other files in this directory get the pytest marker "full".
+EXTENDED_RUN = {
     "test_alerts.py", "test_bgp_speaker.py", "test_cli_output.py", "test_keep_connections.py", "test_docs_pages.py",
     "test_failover.py", "test_ipam_cli.py", "test_ipam_plan.py", "test_ipam_tenants.py", "test_layer2_connections.py",
     "test_layer2_failover.py", "test_cli_convert.py", "test_manifests.py", "test_demo.py", "test_hardening.py",
@@ -43,7 +43,7 @@ def _start_order(item):
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items):
     for item in items:
-        if item.path.parent.name == "e2e" and item.path.name not in DEFAULT_RUN:
+        if item.path.parent.name == "e2e" and item.path.name not in EXTENDED_RUN:
             item.add_marker(pytest.mark.full)
     items.sort(key=_start_order)
 

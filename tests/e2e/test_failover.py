@@ -17,12 +17,12 @@ from tests.e2e.bare import elected
 from tests.e2e.failover_bed import Path, loads, print_outages, wait_stable
 from tests.e2e.lab import SYSTEM
 
-DEFAULT_RUN = "cannot forward", "carrier loss"
+EXTENDED_RUN = "cannot forward", "carrier loss"
 START_GAP_S = 4  # between the starts of two speakers
 
 
 def case(fault):
-    return pytest.param(fault, id=re.sub(r"\W+", "_", fault.name), marks=[] if fault.name in DEFAULT_RUN else pytest.mark.full)
+    return pytest.param(fault, id=re.sub(r"\W+", "_", fault.name), marks=[] if fault.name in EXTENDED_RUN else pytest.mark.full)
 
 
 @pytest.mark.parametrize("fault", map(case, cases.FAULTS))

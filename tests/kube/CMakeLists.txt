@@ -6,5 +6,5 @@ if(METALLB_TESTS)
     COMMAND /usr/bin/python3 -m pytest -q -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR})
   # Start it first, because it mostly waits.
   set_tests_properties(kube_faults PROPERTIES
-    LABELS kube TIMEOUT 300 COST 2000 ENVIRONMENT "KUBE_PROBE=$<TARGET_FILE:kube_probe>")
+    LABELS "kube;slow" TIMEOUT 300 COST 2000 ENVIRONMENT "KUBE_PROBE=$<TARGET_FILE:kube_probe>")
 endif()

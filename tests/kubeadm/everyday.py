@@ -1,6 +1,6 @@
 """The installation and workloads of the everyday suite, which judges ordinary operations by what an outside client sees.
 
-test_everyday_operations.py is part of the default run, and test_everyday_faults.py of the full run.
+test_everyday_operations.py is part of the extended run, and test_everyday_faults.py of the full run.
 """
 
 import contextlib

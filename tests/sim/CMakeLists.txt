@@ -26,10 +26,12 @@ add_executable(system_sim system_sim.c system.c system_addresses.c system_api.c 
   system_failover.c system_kubelet.c system_labels.c system_network.c system_proxy.c system_scenarios.c
   system_baseline.c system_canary.c system_faults.c system_no_move.c system_slow.c system_tenants.c)
 target_link_libraries(system_sim PRIVATE dataplane_view_core plan_core reconcile_core speaker_options warnings PkgConfig::JSONC)
-# The longest tests start first.
-foreach(first 1 61)
-  add_test(NAME system_sim_${first} COMMAND system_sim --first ${first} --seeds 60)
-  set_tests_properties(system_sim_${first} PROPERTIES LABELS sim TIMEOUT 1800 COST 1000)
+add_test(NAME system_sim_1 COMMAND system_sim --first 1 --seeds 10)
+set_tests_properties(system_sim_1 PROPERTIES LABELS sim TIMEOUT 240)
+# The default run leaves out the tests with the label "slow". The longest tests start first.
+foreach(first 11 66)
+  add_test(NAME system_sim_${first} COMMAND system_sim --first ${first} --seeds 55)
+  set_tests_properties(system_sim_${first} PROPERTIES LABELS "sim;slow" TIMEOUT 1800 COST 1000)
 endforeach()
 # A Service returns from an etcd backup with its IP, and the pool's status must count it.
 add_test(NAME system_sim_restored_service COMMAND system_sim --operators-only --seed 3119)
@@ -38,6 +40,6 @@ set_tests_properties(system_sim_restored_service PROPERTIES LABELS sim TIMEOUT 2
 add_test(NAME system_sim_lossy_restart COMMAND system_sim --seed 3345)
 set_tests_properties(system_sim_lossy_restart PROPERTIES LABELS sim TIMEOUT 240)
 add_test(NAME system_sim_scenarios COMMAND system_sim --scenario all --first 0 --seeds 3)
-set_tests_properties(system_sim_scenarios PROPERTIES LABELS sim TIMEOUT 1800 COST 1000)
+set_tests_properties(system_sim_scenarios PROPERTIES LABELS "sim;slow" TIMEOUT 1800 COST 1000)
 add_test(NAME system_sim_baseline COMMAND system_sim --scenario baseline --first 1 --seeds 100)
-set_tests_properties(system_sim_baseline PROPERTIES LABELS sim TIMEOUT 1800 COST 500)
+set_tests_properties(system_sim_baseline PROPERTIES LABELS "sim;slow" TIMEOUT 1800 COST 500)
