@@ -53,6 +53,18 @@ static void backoff_expire(const struct update *u)
 	v->inputs = inputs;
 }
 
+/* ---- spreading: for a while after a cold start, the owner yields to a better-ranked node ---- */
+
+static void spread_start(const struct update *u)
+{
+	u->v->spread_until = u->now + SPREAD_PERIOD;
+}
+
+static void spread_stop(const struct update *u)
+{
+	u->v->spread_until = u->now;
+}
+
 /* ---- claims ---- */
 
 bool vip_set_claim(struct vip *v, const char *node, struct rd value)
@@ -148,27 +160,24 @@ bool vip_is_outranked(const struct vip *v, const char *self)
 	return winning_claim(v, self) != NULL;
 }
 
-/* Learns the owner from the peers' claims. Returns the claim of a peer that has the VIP now. */
-static const struct vip_claim *claims_resolve(struct update *u)
+/* Adopts the owner and the epoch of a peer's winning claim. */
+static void claim_adopt(const struct update *u, const struct vip_claim *claim)
 {
 	struct vip *v = u->v;
-	const struct vip_claim *top = winning_claim(v, u->in->self);
 
-	if (v->n_claims == 0 && !v->owner && u->in->last_owner) {
-		owner_set(u, u->in->last_owner);
+	v->epoch = claim->epoch;
+	if (claim->state == VIP_PROXY) {
+		owner_set(u, claim->subject);
 		v->usage = USAGE_FREE;
+		return;
 	}
-	if (!top)
-		return NULL;
-	v->epoch = top->epoch;
-	owner_set(u, top->state == VIP_PROXY ? top->subject : top->node);
-	if (top->state == VIP_OWNER || top->state == VIP_RELEASING || top->state == VIP_PROXY)
+	owner_set(u, claim->node);
+	if (claim->state == VIP_OWNER || claim->state == VIP_RELEASING)
 		v->usage = USAGE_FREE;
-	u->outranked = true;
-	if (top->state == VIP_PROXY)
-		return NULL;
-	v->spread_until = top->reason == MOVE_SPREAD || top->reason == MOVE_HASH ? USEC_NEVER : 0;
-	return top;
+	if (claim->reason == MOVE_SPREAD || claim->reason == MOVE_HASH)
+		spread_start(u);
+	else
+		spread_stop(u);
 }
 
 /* ---- deciding ---- */
@@ -195,7 +204,7 @@ static void take(const struct update *u)
 
 	epoch_take(u);
 	if (was_owner && !u->peer)
-		v->spread_until = 0; /* A restart is no reason to spread. */
+		spread_stop(u); /* A restart is no reason to spread. */
 	name_set(&v->previous, was_owner ? NULL : v->owner);
 	owner_set(u, u->in->self);
 }
@@ -252,7 +261,6 @@ static void hash_elect(const struct update *u)
 	/* MetalLB speakers publish no claims that would show the VIP to be ours. */
 	if (winner && v->state == VIP_BACKUP && !u->in->yield_on_conflict)
 		v->usage = USAGE_FREE;
-	v->spread_until = USEC_NEVER;
 }
 
 /* A busy node is late with its claims and replies, so their absence is no evidence against it. */
@@ -293,8 +301,6 @@ static void table_elect(struct update *u)
 	enum vip_situation situation = situation_of(u);
 	struct vip *v = u->v;
 
-	if (v->spread_until == USEC_NEVER)
-		v->spread_until = u->now + SPREAD_PERIOD;
 	/* A VIP that loses all candidates while it is being spread gets a fresh election. */
 	if (u->in->election.n_candidates == 0 && u->now < v->spread_until)
 		name_set(&v->owner, NULL);
@@ -342,15 +348,27 @@ static bool probe_start(const struct update *u, bool doubts_owner)
 
 bool vip_update(struct vip *v, const struct vip_input *in, usec_t now)
 {
-	struct update u = {v, in, now};
+	const struct vip_claim *winner = winning_claim(v, in->self);
+	struct update u = {v, in, now, .outranked = winner != NULL};
 
 	if (!v->epoch) {
 		v->epoch = EPOCH_INITIAL;
-		v->spread_until = in->cold_start ? USEC_NEVER : 0;
+		if (in->cold_start)
+			spread_start(&u);
 	}
+	if (v->hash_only && !in->hash_only)
+		spread_start(&u);
+	v->hash_only = in->hash_only;
 	v->deadline = USEC_NEVER;
 	backoff_expire(&u);
-	u.peer = claims_resolve(&u);
+	if (winner) {
+		claim_adopt(&u, winner);
+		if (winner->state != VIP_PROXY)
+			u.peer = winner;
+	} else if (v->n_claims == 0 && !v->owner && in->last_owner) {
+		owner_set(&u, in->last_owner);
+		v->usage = USAGE_FREE;
+	}
 	bool doubt = !in->hash_only && vip_doubts_owner(&u);
 
 	if (!doubt || (v->reach == REACH_SILENT && is_busy(&u, v->owner)))
