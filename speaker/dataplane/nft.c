@@ -72,15 +72,17 @@ void nft_flush(struct nft *n)
 void nft_batch_begin(struct buf *out)
 {
 	union message m;
+	const struct nlmsghdr *header = nftnl_batch_begin(m.bytes, 0);
 
-	buf_add(out, &m, nftnl_batch_begin(m.bytes, 0)->nlmsg_len);
+	buf_add(out, header, header->nlmsg_len);
 }
 
 void nft_batch_end(struct buf *out)
 {
 	union message m;
+	const struct nlmsghdr *header = nftnl_batch_end(m.bytes, 0);
 
-	buf_add(out, &m, nftnl_batch_end(m.bytes, 0)->nlmsg_len);
+	buf_add(out, header, header->nlmsg_len);
 }
 
 static void table_message(struct nft *n, uint16_t type)
