@@ -19,7 +19,7 @@
 /*
  * A rule that matched another program's packet mark would divert that program's traffic. The marks
  * therefore have a signature in bits 8 to 13 that no known program uses, and the slot in bits 0 to
- * 4. tests/unit/dataplane_return_test.c lists the other programs' marks.
+ * 4. tests/unit/speaker/dataplane/dataplane_return_test.c lists the other programs' marks.
  */
 #define RETURN_MARK           0x1700u
 #define RETURN_SIGNATURE_MASK 0x3f00u

@@ -12,7 +12,7 @@
 #include "operator/ipam/request.h"
 #include "operator/services/balancers.h"
 #include "tests/conformance/conformance.h"
-#include "tests/unit/prefix_summarize.h"
+#include "tests/unit/support/prefix_summarize.h"
 
 #define WALL       (1700000000 * USEC_PER_SEC) /* the time of the first step */
 #define ROUNDS_MAX 1000u                       /* maximum number of reconciliations per step */

@@ -7,8 +7,8 @@
 #include "metallb/duration.h"
 #include "metallb/xalloc.h"
 #include "tests/conformance/config_json.h"
-#include "tests/unit/prefix_summarize.h"
-#include "tests/unit/selector_format.h"
+#include "tests/unit/support/prefix_summarize.h"
+#include "tests/unit/support/selector_format.h"
 
 static json_object *text(const char *s)
 {

@@ -76,7 +76,7 @@ def apply(cluster, row, obj):
 
 def written_rows():
     """Yields the create and update cases of webhook_cases.yaml. The extended run includes only one case per combination
-    of kind, version and keys, because tests/unit/admit_cases_test.c already checks every rule.
+    of kind, version and keys, because tests/unit/operator/webhook/admit_cases_test.c already checks every rule.
     """
     seen = set()
     for row in TABLE:

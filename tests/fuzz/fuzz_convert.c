@@ -7,7 +7,7 @@
 #include "metallb/xalloc.h"
 #include "operator/webhook/admission/review.h"
 #include "operator/webhook/convert.h"
-#include "tests/unit/convert_review.h"
+#include "tests/unit/operator/webhook/convert_review.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 

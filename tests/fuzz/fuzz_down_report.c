@@ -5,7 +5,7 @@
 #include "metallb/json.h"
 #include "metallb/xalloc.h"
 #include "operator/readiness/decide.h"
-#include "tests/unit/cache_fill.h"
+#include "tests/unit/support/cache_fill.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 

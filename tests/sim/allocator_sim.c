@@ -21,7 +21,7 @@
 #include "metallb/xalloc.h"
 #include "operator/ipam/request.h"
 #include "operator/services/balancers.h"
-#include "tests/unit/allocator_check.h"
+#include "tests/unit/operator/ipam/allocator_check.h"
 
 #define N_SLOTS        24u
 #define N_POOLS        5u

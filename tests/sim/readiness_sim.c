@@ -14,7 +14,7 @@
 #include "operator/readiness/decide.h"
 #include "speaker/status/down_reporter.h"
 #include "tests/sim/mesh.h"
-#include "tests/unit/cache_fill.h"
+#include "tests/unit/support/cache_fill.h"
 
 #define NODES_MAX      24
 #define STEP           (10 * MS)

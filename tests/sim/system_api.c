@@ -9,7 +9,7 @@
 #include "metallb/kube_client.h"
 #include "metallb/xalloc.h"
 #include "tests/sim/system.h"
-#include "tests/unit/cache_fill.h"
+#include "tests/unit/support/cache_fill.h"
 
 #define TIMEOUT (5 * S) /* A request that does not reach the API server fails after this time. */
 

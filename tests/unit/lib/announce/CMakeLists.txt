@@ -1,0 +1,1 @@
+unit_test(announce_test announce yaml PkgConfig::JSONC)

@@ -1,0 +1,752 @@
+/*
+ * Table-driven tests of the doctor and status commands, rebalancing, RBAC checks, the kube-proxy
+ * strictARP fix, and detection of MetalLB workloads.
+ */
+#include <json-c/json.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "metallb/announce.h"
+#include "metallb/clock.h"
+#include "metallb/kube.h"
+#include "metallb/xalloc.h"
+#include "metallb/yaml.h"
+#include "operator/cli/checks/checks.h"
+#include "operator/cli/model/permissions.h"
+#include "operator/cli/output/words.h"
+#include "operator/cli/rebalance/balance.h"
+#include "operator/cli/status/history.h"
+#include "operator/cli/status/status.h"
+#include "operator/coexist/kube_proxy.h"
+
+static json_object *read_cases(const char *name)
+{
+	struct buf text = {0};
+	struct err err = {0};
+	char chunk[4096];
+	_cleanup_free_ char *path = xasprintf(SOURCE_DIR "/tests/unit/operator/cli/%s", name);
+	FILE *f = fopen(path, "r");
+
+	assert_non_null(f);
+	for (size_t n; (n = fread(chunk, 1, sizeof(chunk), f)) > 0;)
+		buf_add(&text, chunk, n);
+	fclose(f);
+	json_object *doc = yaml_parse_one(buf_str(&text), text.len, &err);
+
+	if (!doc)
+		fail_msg("%s", err.msg);
+	buf_fini(&text);
+	return doc;
+}
+
+/* Sets one input from the test case, falling back to the base cluster. */
+static void set_fact(struct fact_result *k, json_object *base, json_object *facts, const char *name)
+{
+	json_object *v;
+
+	if (!json_object_is_type(facts, json_type_object) ||
+	    !json_object_object_get_ex(facts, name, &v))
+		v = kube_json_get(base, name);
+	if (json_object_is_type(v, json_type_string))
+		k->error = xstrdup(json_object_get_string(v));
+	else
+		k->value = json_object_get(v);
+	k->forbidden = k->error && strstr(k->error, "orbidden");
+}
+
+static void check_findings(json_object *row, const char *key, json_object *findings)
+{
+	json_object *expected = kube_json_get(row, key);
+	size_t n = 0;
+
+	for (size_t i = 0; i < json_object_array_length(findings); i++) {
+		json_object *f = json_object_array_get_idx(findings, i);
+		_cleanup_free_ char *got =
+			xasprintf("%s %s: %s", kube_json_str(f, "severity"),
+				  kube_json_str(f, "check"), kube_json_str(f, "message"));
+
+		if (strncmp(got, "ok ", 3) == 0)
+			continue;
+		json_object *want = json_object_array_get_idx(expected, n++);
+
+		if (!want || strncmp(got, json_object_get_string(want),
+				     strlen(json_object_get_string(want))) != 0)
+			fail_msg("%s: got \"%s\", expected \"%s\"", kube_json_str(row, "id"), got,
+				 want ? json_object_get_string(want) : "nothing more");
+	}
+	if (n != json_object_array_length(expected))
+		fail_msg("%s: only %zu findings", kube_json_str(row, "id"), n);
+}
+
+static struct facts read_facts(json_object *base, json_object *row)
+{
+	struct facts f = {.ns = "ns"};
+	json_object *now = kube_json_get(row, "now");
+	usec_t at;
+
+	assert_true(clock_parse_rfc3339("2026-01-01T00:00:00Z", &at));
+	f.now = now ? json_object_get_int64(now) : at;
+	for (size_t i = 0; i < FACT_COUNT; i++)
+		set_fact(&f.results[i], base, kube_json_get(row, "facts"), fact_sources[i].label);
+	for (size_t i = 0; i < FACT_COUNT; i++)
+		f.results[i].read_at =
+			f.now + json_int_at(row, "delays", fact_sources[i].label) * USEC_PER_SEC;
+	return f;
+}
+
+static void add_doctor_facts(struct facts *f, json_object *row)
+{
+	f->sets = FACTS_DOCTOR | FACTS_CLOCKS;
+	if (!f->results[FACT_CRDS].value)
+		f->results[FACT_CRDS].value = json_object_new_object();
+	f->permissions = json_object_get(kube_json_get(row, "permissions"));
+	f->crds = json_object_get(kube_json_get(row, "wanted"));
+}
+
+static void run_case(json_object *base, json_object *row)
+{
+	struct facts f = read_facts(base, row);
+	bool bad = false;
+
+	add_doctor_facts(&f, row);
+	struct cluster *cluster = cluster_new(&f);
+	json_object *findings = checks_run(cluster, NULL);
+
+	check_findings(row, "findings", findings);
+	for (size_t i = 0; i < json_object_array_length(findings); i++)
+		bad |= strcmp(kube_json_str(json_object_array_get_idx(findings, i), "severity"),
+			      "bad") == 0;
+	assert_int_equal(checks_passed(findings), !bad);
+	cluster_free(cluster);
+	json_object_put(findings);
+	facts_fini(&f);
+}
+
+static void test_cases(void **state)
+{
+	json_object *doc = read_cases("doctor_cases.yaml"), *cases = kube_json_get(doc, "cases");
+
+	(void)state;
+	assert_true(json_object_array_length(cases) > 40);
+	for (size_t i = 0; i < json_object_array_length(cases); i++)
+		run_case(kube_json_get(doc, "base"), json_object_array_get_idx(cases, i));
+	json_object_put(doc);
+}
+
+/* ---- status ---- */
+
+/* Appends the first `n_lines` lines of `text`, collapsing whitespace. */
+static void append_first_lines(const char *text, size_t n_lines, struct buf *out)
+{
+	for (; *text && n_lines > 0; text++) {
+		n_lines -= *text == '\n';
+		if (*text != ' ' && *text != '\n')
+			buf_add_char(out, *text);
+		else if (out->len > 0 && out->data[out->len - 1] != ' ')
+			buf_add_char(out, ' ');
+	}
+}
+
+static void check_width(const char *id, const char *text)
+{
+	for (const char *line = text; *line; line += strcspn(line, "\n") + 1)
+		if (strcspn(line, "\n") > 80 && !strstr(line, "Fix: kubectl"))
+			fail_msg("%s: longer than 80: %.*s", id, (int)strcspn(line, "\n"), line);
+}
+
+static int count_problems(json_object *status)
+{
+	int n = 0;
+
+	json_for_each (kube_json_get(status, "findings"), finding)
+		n += json_is(finding, "severity", "bad");
+	return n;
+}
+
+/* Checks the findings about Service a/web against the case's `why`, if it has one. */
+static void check_why(const struct facts *f, json_object *row)
+{
+	struct cluster *s = cluster_new(f);
+	_cleanup_(json_putp) json_object *findings = checks_run(s, "a/web");
+
+	if (kube_json_get(row, "why"))
+		check_findings(row, "why", findings);
+	cluster_free(s);
+}
+
+static void run_status_case(json_object *base, json_object *row)
+{
+	struct facts f = read_facts(base, row);
+	json_object *status = status_build(&f, NULL), *names = kube_json_get(row, "names");
+	json_object *problems = kube_json_get(row, "problems");
+	const char *id = kube_json_str(row, "id"), *full_text = kube_json_str(row, "text");
+	struct status_style options = {.now = f.now,
+				       .all = json_object_get_boolean(kube_json_get(row, "all"))};
+	struct buf text = {0}, first_lines = {0};
+	int rc = checks_exit(kube_json_get(status, "findings"));
+
+	status_format(status, &options, &text);
+	append_first_lines(buf_str(&text), 5, &first_lines);
+	if (*full_text && strcmp(full_text, buf_str(&text)) != 0)
+		fail_msg("%s: unexpected output\n%s", id, buf_str(&text));
+	for (size_t i = 0; names && i < json_object_array_length(names); i++)
+		if (!strstr(buf_str(&first_lines),
+			    json_object_get_string(json_object_array_get_idx(names, i))))
+			fail_msg("%s: not in the first five lines: %s\n%s", id,
+				 json_object_get_string(json_object_array_get_idx(names, i)),
+				 buf_str(&text));
+	if (rc != json_object_get_int(kube_json_get(row, "exit")))
+		fail_msg("%s: exit status %d\n%s", id, rc, buf_str(&text));
+	if (problems && count_problems(status) != json_object_get_int(problems))
+		fail_msg("%s: wrong number of problems\n%s", id, buf_str(&text));
+	if (!strstr(buf_str(&text), kube_json_str(row, "contains")))
+		fail_msg("%s: lacks \"%s\"\n%s", id, kube_json_str(row, "contains"),
+			 buf_str(&text));
+	check_width(id, buf_str(&text));
+	check_why(&f, row);
+	buf_fini(&text);
+	buf_fini(&first_lines);
+	json_object_put(status);
+	facts_fini(&f);
+}
+
+static void test_status(void **state)
+{
+	json_object *doc = read_cases("status_cases.yaml"), *cases = kube_json_get(doc, "cases");
+
+	(void)state;
+	assert_true(json_object_array_length(cases) > 20);
+	for (size_t i = 0; i < json_object_array_length(cases); i++)
+		run_status_case(kube_json_get(doc, "base"), json_object_array_get_idx(cases, i));
+	json_object_put(doc);
+}
+
+/* ---- why ---- */
+
+/* Returns whether the finding lists the object, or merely mentions it as a word after `prefix`. */
+static bool is_about(json_object *finding, const char *kind, const char *prefix, const char *name)
+{
+	_cleanup_free_ char *phrase = xasprintf(" %s%s", prefix, name);
+	_cleanup_free_ char *message = xasprintf(" %s", kube_json_str(finding, "message"));
+	const char *at = strstr(message, phrase);
+
+	json_for_each (json_at(finding, "objects", kind), item)
+		if (strcmp(json_object_get_string(item), name) == 0)
+			return true;
+	return at && strchr(" ,:;", at[strlen(phrase)]);
+}
+
+static bool concerns(json_object *finding, const struct cluster *s,
+		     const struct cluster_service *service)
+{
+	bool found = is_about(finding, "services", "", service->key);
+	struct ip ip;
+
+	if (json_at(finding, "objects", "services") && !json_at(finding, "objects", "nodes"))
+		return found;
+	for (size_t i = 0; i < service->svc->ingress.n; i++)
+		if (ip_parse(service->svc->ingress.items[i], &ip) && config_pool_of(s->config, &ip))
+			found |= is_about(finding, "pools", "pool ",
+					  config_pool_of(s->config, &ip)->name);
+	for (size_t i = 0; i < service->n_announcements; i++) {
+		const struct service_status *status = service->announcements[i].status;
+
+		found |= is_about(finding, "nodes", "", status->node);
+		for (size_t k = 0; k < status->peers.n; k++)
+			found |= is_about(finding, "peers", "BGPPeer ", status->peers.items[k]);
+	}
+	return found;
+}
+
+/* Returns the number of findings that concern the Service, and fails if `why` lacks one. */
+static size_t check_why_is_complete(struct cluster *s, const struct cluster_service *service,
+				    const char *id)
+{
+	_cleanup_(json_putp) json_object *all = checks_run(s, NULL),
+					 *why = checks_run(s, service->key);
+	size_t n = 0;
+
+	json_for_each (all, finding) {
+		bool shown = false;
+
+		if (json_is(finding, "severity", "ok") || !concerns(finding, s, service))
+			continue;
+		json_for_each (why, other)
+			shown |= json_is(other, "check", kube_json_str(finding, "check")) &&
+				 json_is(other, "fix", kube_json_str(finding, "fix"));
+		if (!shown)
+			fail_msg("%s: why %s lacks: %s", id, service->key,
+				 kube_json_str(finding, "message"));
+		n++;
+	}
+	return n;
+}
+
+/*
+ * In each case of both tables, `why` shows every finding about a Service, its pool, its peers or
+ * its announcing nodes. Where the doctor's cases have no Service, they get an announced one.
+ */
+static void test_why_lacks_no_finding(void **state)
+{
+	static const enum fact borrowed[] = {FACT_SERVICES, FACT_SLICES, FACT_L2STATUSES};
+	_cleanup_(json_putp) json_object *status = read_cases("status_cases.yaml"),
+					 *doctor = read_cases("doctor_cases.yaml");
+	size_t n = 0;
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(borrowed); i++) {
+		const char *label = fact_sources[borrowed[i]].label;
+
+		json_set(kube_json_get(doctor, "base"), "{%s:%p}", label,
+			 json_object_get(json_at(status, "base", label)));
+	}
+	for (int i = 0; i < 2; i++) {
+		json_object *doc = i ? doctor : status;
+
+		json_for_each (kube_json_get(doc, "cases"), row) {
+			_cleanup_(facts_fini) struct facts f =
+				read_facts(kube_json_get(doc, "base"), row);
+
+			f.sets = FACTS_CLOCKS;
+			struct cluster *s = cluster_new(&f);
+
+			for (size_t k = 0; k < s->n_services; k++)
+				n += check_why_is_complete(s, &s->services[k],
+							   kube_json_str(row, "id"));
+			cluster_free(s);
+		}
+	}
+	assert_true(n > 60);
+}
+
+/* ---- missing data ---- */
+
+/* Returns the findings of `doctor`, or of `status` for a case with an exit status. */
+static json_object *findings_without(json_object *doc, json_object *row, enum fact unreadable)
+{
+	_cleanup_(facts_fini) struct facts f = read_facts(kube_json_get(doc, "base"), row);
+
+	if (!kube_json_get(row, "exit"))
+		add_doctor_facts(&f, row);
+	if (unreadable != FACT_COUNT) {
+		json_object_put(f.results[unreadable].value);
+		free(f.results[unreadable].error);
+		f.results[unreadable] = (struct fact_result){.error = xstrdup("timeout")};
+	}
+	struct cluster *s = cluster_new(&f);
+	json_object *findings = checks_run(s, NULL);
+
+	cluster_free(s);
+	return findings;
+}
+
+static bool has_finding(json_object *findings, const char *check, const char *severity)
+{
+	json_for_each (findings, finding)
+		if (json_is(finding, "check", check) && json_is(finding, "severity", severity))
+			return true;
+	return false;
+}
+
+static void check_without(json_object *doc, json_object *row, json_object *before, enum fact fact)
+{
+	_cleanup_(json_putp) json_object *after = findings_without(doc, row, fact);
+	const char *id = kube_json_str(row, "id"), *label = fact_sources[fact].label;
+
+	if (checks_passed(before) && !checks_passed(after))
+		fail_msg("%s without %s: invented: %s", id, label,
+			 kube_json_str(json_find(after, "severity", "bad"), "message"));
+	json_for_each (before, finding) {
+		const char *check = kube_json_str(finding, "check");
+		const char *severity = kube_json_str(finding, "severity");
+
+		if (!words_contain("bad warning", severity) || has_finding(after, check, severity))
+			continue;
+		if (checks_are_complete(after) || has_finding(after, check, "ok"))
+			fail_msg("%s without %s: hidden: %s", id, label,
+				 kube_json_str(finding, "message"));
+	}
+}
+
+/*
+ * In each case of both tables, a failed request neither turns a problem into a passed check nor
+ * makes a healthy cluster fail. This verifies the facts that the checks declare.
+ */
+static void test_read_error_hides_and_invents_nothing(void **state)
+{
+	static const char *const tables[] = {"status_cases.yaml", "doctor_cases.yaml"};
+	/* Events are information, and the last two facts come with their own errors. */
+	const uint64_t skipped = FACT_BIT(FACT_EVENTS) | FACT_BIT(FACT_SERVICE_EVENTS) |
+				 FACT_BIT(FACT_PROBE) | FACT_BIT(FACT_VIP);
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(tables); i++) {
+		_cleanup_(json_putp) json_object *doc = read_cases(tables[i]);
+
+		json_for_each (kube_json_get(doc, "cases"), row) {
+			_cleanup_(json_putp) json_object *before =
+				findings_without(doc, row, FACT_COUNT);
+
+			for (enum fact fact = 0; fact < FACT_COUNT; fact++)
+				if (!(skipped & FACT_BIT(fact)))
+					check_without(doc, row, before, fact);
+		}
+	}
+}
+
+/* ---- history of VIP moves ---- */
+
+/* Sets the node that announces Service a/web, or none if `node` is empty. */
+static void set_owner(struct facts *f, const char *node)
+{
+	_cleanup_free_ char *item = xasprintf(
+		"{\"items\":[{\"metadata\":{\"name\":\"x\",\"namespace\":\"ns\"},\"status\":"
+		"{\"node\":\"%s\",\"serviceName\":\"web\",\"serviceNamespace\":\"a\"}}]}",
+		node);
+	struct fact_result *k = &f->results[FACT_L2STATUSES];
+
+	json_object_put(k->value);
+	k->value = json_tokener_parse(*node ? item : "{\"items\":[]}");
+}
+
+/* Sets a current nodeAssigned Event for Service a/web from the speaker on `node`. */
+static void set_event(struct facts *f, const char *node, const char *from, const char *why)
+{
+	_cleanup_free_ char *item =
+		xasprintf("{'items':[{'reason':'nodeAssigned','source':{'host':'%s'},"
+			  "'involvedObject':{'namespace':'a','name':'web'},"
+			  "'lastTimestamp':'2026-01-01T00:00:00Z','metadata':{'annotations':"
+			  "{'metallb.io/previous-node':'%s','metallb.io/cause':'%s'}}}]}",
+			  node, from, why);
+	struct fact_result *k = &f->results[FACT_SERVICE_EVENTS];
+
+	json_object_put(k->value);
+	k->value = json_tokener_parse(item);
+	assert_non_null(k->value);
+}
+
+/* Checks the number of recorded moves and the text of the last one. */
+static void expect_move(struct facts *f, struct move_history *m, size_t n, const char *text)
+{
+	json_object *status = status_build(f, m), *list = kube_json_get(status, "moves");
+	json_object *last = n ? json_object_array_get_idx(list, n - 1) : NULL;
+	_cleanup_free_ char *got = xasprintf("%s > %s: %s", kube_json_str(last, "from"),
+					     kube_json_str(last, "to"), kube_json_str(last, "why"));
+
+	assert_int_equal(json_object_array_length(list), n);
+	if (n)
+		assert_string_equal(got, text);
+	json_object_put(status);
+}
+
+static void test_moves(void **state)
+{
+	json_object *doc = read_cases("status_cases.yaml");
+	json_object *base = kube_json_get(doc, "base");
+	struct facts f = read_facts(base, NULL);
+	struct move_history *m = move_history_new(), *later;
+	usec_t start_time = f.now;
+
+	(void)state;
+	expect_move(&f, m, 0, "");
+	set_owner(&f, ""); /* A brief gap between two owners is not a move. */
+	expect_move(&f, m, 0, "");
+	set_owner(&f, "n2");
+	expect_move(&f, m, 1, "n1 > n2: ");
+	expect_move(&f, m, 1, "n1 > n2: ");
+	set_owner(&f, "n1");
+	expect_move(&f, m, 2, "n2 > n1: ");
+	set_event(&f, "n1", "n3", "of another move");
+	expect_move(&f, m, 2, "n2 > n1: ");
+	set_event(&f, "n1", "n2", "it did not answer for 602 ms");
+	expect_move(&f, m, 2, "n2 > n1: it did not answer for 602 ms");
+	set_owner(&f, "");
+	expect_move(&f, m, 2, "n2 > n1: it did not answer for 602 ms");
+	f.now = start_time + 2 * USEC_PER_SEC;
+	expect_move(&f, m, 3, "n1 > : eligible speakers exist, but none reports announcing it");
+	expect_move(&f, m, 3, "n1 > : eligible speakers exist, but none reports announcing it");
+	set_owner(&f, "n1");
+	expect_move(&f, m, 4, " > n1: ");
+	/* A dashboard opened later reconstructs the move from the Event. */
+	later = move_history_new();
+	expect_move(&f, later, 1, "n2 > n1: it did not answer for 602 ms");
+	move_history_free(later);
+	move_history_free(m);
+	facts_fini(&f);
+	json_object_put(doc);
+}
+
+#define MANY_SERVICES 1000
+#define MANY_NODES    200
+#define SPEAKER_POD                                                                                \
+	"{'metadata':{'name':'speaker-#'},'spec':{'nodeName':'n#','containers':[{'image':'"        \
+	"i',"                                                                                      \
+	"'command':['/speaker'],'env':[{'name':'METALLB_NODE_NAME'}]}]},"                          \
+	"'status':{'conditions':[{'type':'Ready','status':'True'}]}}"
+#define READY_SLICE                                                                                \
+	"{'metadata':{'name':'web-#-x','namespace':'a','labels':{"                                 \
+	"'kubernetes.io/service-name':'web-#'}},'endpoints':[{'addresses':['10.0.0.1'],"           \
+	"'conditions':{'ready':true}}]}"
+
+static void set_many(struct fact_result *k, const char *item, int n)
+{
+	struct buf list = {0};
+
+	buf_add_str(&list, "{\"items\":[");
+	for (int i = 0; i < n; i++) {
+		buf_add_str(&list, i ? "," : "");
+		for (const char *at = item; *at; at++)
+			if (*at == '#')
+				buf_printf(&list, "%d", i);
+			else
+				buf_add_char(&list, *at == '\'' ? '"' : *at);
+	}
+	buf_add_str(&list, "]}");
+	json_object_put(k->value);
+	k->value = json_tokener_parse(buf_str(&list));
+	assert_non_null(k->value);
+	buf_fini(&list);
+}
+
+/* One root cause is reported once, however many Services it affects. */
+static void test_status_of_large_cluster(void **state)
+{
+	json_object *doc = read_cases("status_cases.yaml");
+	struct facts f = read_facts(kube_json_get(doc, "base"), NULL);
+	struct status_style options = {.now = f.now};
+	struct buf text = {0}, first_lines = {0};
+	size_t lines = 0;
+
+	(void)state;
+	set_many(&f.results[FACT_NODES],
+		 "{'metadata':{'name':'n#','labels':{"
+		 "'node.kubernetes.io/exclude-from-external-load-balancers':''}}}",
+		 MANY_NODES);
+	set_many(&f.results[FACT_PODS], SPEAKER_POD, MANY_NODES);
+	set_many(&f.results[FACT_SERVICES],
+		 "{'metadata':{'name':'web-#','namespace':'a'},'spec':{'type':'LoadBalancer'},"
+		 "'status':{'loadBalancer':{'ingress':[{'ip':'198.51.100.1'}]}}}",
+		 MANY_SERVICES);
+	set_many(&f.results[FACT_SLICES], READY_SLICE, MANY_SERVICES);
+	set_many(&f.results[FACT_L2STATUSES], "", 0);
+	json_object *status = status_build(&f, NULL);
+
+	status_format(status, &options, &text);
+	for (const char *at = buf_str(&text); *at; at++)
+		lines += *at == '\n';
+	assert_true(lines < 15);
+	append_first_lines(buf_str(&text), lines, &first_lines);
+	assert_non_null(
+		strstr(buf_str(&first_lines), "a/web-0 (198.51.100.1), a/web-1 (198.51.100.1), "));
+	assert_non_null(strstr(buf_str(&first_lines), "and 997 more are not announced: its nodes"));
+	assert_non_null(
+		strstr(buf_str(&first_lines), "1000 Services: 0 announced, 1000 not announced"));
+	check_width("many", buf_str(&text));
+	buf_clear(&text);
+	options.all = true;
+	status_format(status, &options, &text);
+	assert_non_null(strstr(buf_str(&text), "\na/web-999  198.51.100.1  NOT ANNOUNCED\n"));
+	buf_fini(&text);
+	buf_fini(&first_lines);
+	json_object_put(status);
+	json_object_put(doc);
+	facts_fini(&f);
+}
+
+/* Returns the number of VIPs that rebalancing moves if node n1 owns all 12. */
+static size_t count_moves(const char *node, const char *advertisement, const char *speakers)
+{
+	_cleanup_(json_putp) json_object *doc = read_cases("status_cases.yaml");
+	_cleanup_(facts_fini) struct facts f = read_facts(kube_json_get(doc, "base"), NULL);
+	struct balance b;
+	size_t moved = 0;
+
+	set_many(&f.results[FACT_NODES], node, 3);
+	set_many(&f.results[FACT_L2ADVS], advertisement, 1);
+	set_many(&f.results[FACT_DAEMONSETS], speakers, 1);
+	set_many(&f.results[FACT_PODS], SPEAKER_POD, 3);
+	set_many(&f.results[FACT_SLICES], READY_SLICE, 12);
+	set_many(&f.results[FACT_SERVICES],
+		 "{'metadata':{'name':'web-#','namespace':'a'},'spec':{'type':'LoadBalancer'},"
+		 "'status':{'loadBalancer':{'ingress':[{'ip':'198.51.100.#'}]}}}",
+		 12);
+	set_many(&f.results[FACT_L2STATUSES],
+		 "{'metadata':{'name':'l2-#'},"
+		 "'status':{'node':'n1','serviceName':'web-#','serviceNamespace':'a'}}",
+		 12);
+	struct cluster *s = cluster_new(&f);
+
+	balance_init(&b, s);
+	for (struct owned_service *next; (next = balance_next(&b)); moved++) {
+		struct announce_decision d;
+
+		cluster_elect(s, next->node, next->service, s->arena, &d);
+		assert_string_not_equal(d.l2.ips[0].winner, "n1");
+		next->node = d.l2.ips[0].winner;
+		next->movable = false;
+	}
+	table_fini(&b.shares);
+	cluster_free(s);
+	return moved;
+}
+
+#define NODE(labels)    "{'metadata':{'name':'n#','labels':{'name':'n#'" labels "}}}"
+#define EXCLUDED_NODE   NODE(",'" ANNOUNCE_EXCLUDE_LABEL "':''")
+#define L2ADV(selector) "{'metadata':{'name':'l2'},'spec':{'nodeSelectors':[" selector "]}}"
+#define SPEAKERS(args)                                                                             \
+	"{'metadata':{'name':'s','namespace':'ns'},'spec':{'template':{'spec':{'containers':[{"    \
+	"'command':['/speaker'],'args':[" args "],'env':[{'name':'METALLB_NODE_NAME'}]}]}}}}"
+
+/* Rebalancing considers the same candidates as the speakers. */
+static void test_rebalance(void **state)
+{
+	size_t moves = count_moves(NODE(""), L2ADV(""), SPEAKERS(""));
+
+	(void)state;
+	assert_in_range(moves, 6, 8);
+	assert_int_equal(count_moves(EXCLUDED_NODE, L2ADV(""), SPEAKERS("")), 0);
+	assert_int_equal(count_moves(EXCLUDED_NODE, L2ADV(""), SPEAKERS("'--ignore-exclude-lb'")),
+			 moves);
+	assert_int_equal(
+		count_moves(NODE(""), L2ADV("{'matchLabels':{'name':'n1'}}"), SPEAKERS("")), 0);
+}
+
+static void test_rbac_permissions(void **state)
+{
+	static const char yaml[] =
+		"kind: Role\nmetadata: {name: r, namespace: metallb-system}\n"
+		"rules:\n- {apiGroups: [''], resources: [pods, pods/log], verbs: [get]}\n"
+		"- {apiGroups: [a.b], resources: [cs], resourceNames: [x, z], verbs: [patch]}\n"
+		"---\nkind: RoleBinding\nmetadata: {name: b, namespace: metallb-system}\n"
+		"roleRef: {kind: Role, name: r}\nsubjects: [{name: one}, {name: two}]\n"
+		"---\nkind: ClusterRole\nmetadata: {name: c}\n"
+		"rules: [{apiGroups: [''], resources: [nodes], verbs: [list]}]\n"
+		"---\nkind: ClusterRoleBinding\nmetadata: {name: c}\n"
+		"roleRef: {kind: ClusterRole, name: c}\nsubjects: [{name: one}]\n";
+	static const char want[] = "one get pods//ns one get pods/log/ns one patch cs//x/ns "
+				   "one patch cs//z/ns two get pods//ns two get pods/log/ns "
+				   "two patch cs//x/ns two patch cs//z/ns one list nodes// ";
+	struct buf got = {0};
+	struct err err = {0};
+	json_object *permissions = permissions_from_rbac(yaml, "ns", NULL, &err);
+
+	(void)state;
+	assert_non_null(permissions);
+	for (size_t i = 0; i < json_object_array_length(permissions); i++) {
+		json_object *r = json_object_array_get_idx(permissions, i);
+		const char *name = kube_json_str(r, "name");
+
+		buf_printf(&got, "%s %s %s/%s/%s%s%s ", kube_json_str(r, "account"),
+			   kube_json_str(r, "verb"), kube_json_str(r, "resource"),
+			   kube_json_str(r, "subresource"), name, *name ? "/" : "",
+			   kube_json_str(r, "namespace"));
+	}
+	assert_string_equal(buf_str(&got), want);
+	json_object_put(permissions);
+	assert_null(permissions_from_rbac("a: [", "ns", NULL, &err));
+	buf_fini(&got);
+}
+
+/* A Helm release uses different object names. */
+static void test_helm_release_names(void **state)
+{
+	static const char deployment[] =
+		"{'metadata':{'name':'lb-controller'},'spec':{'template':{'spec':{"
+		"'serviceAccountName':'lb','containers':[{'env':["
+		"{'name':'METALLB_ML_SECRET_NAME','value':'key'},"
+		"{'name':'METALLB_SPEAKER_SERVICE_ACCOUNT','value':'lb-speaker'}]}]}}}}";
+	static const char yaml[] =
+		"kind: Role\nmetadata: {name: r, namespace: metallb-system}\n"
+		"rules:\n- {apiGroups: [''], resources: [secrets], resourceNames: "
+		"[memberlist-keys], "
+		"verbs: [get]}\n- {apiGroups: [apps], resources: [deployments], "
+		"resourceNames: [controller], verbs: [get]}\n"
+		"---\nkind: RoleBinding\nmetadata: {name: b, namespace: metallb-system}\n"
+		"roleRef: {kind: Role, name: r}\nsubjects: [{name: controller}, {name: other}]\n";
+	static const char *const want[] = {"lb key-keys", "lb lb-controller", "other key-keys",
+					   "other lb-controller"};
+	json_object *live = json_tokener_parse(deployment),
+		    *names = permissions_name_map(live, NULL);
+	struct err err = {0};
+	json_object *permissions = permissions_from_rbac(yaml, "ns", names, &err);
+
+	(void)state;
+	assert_int_equal(json_object_array_length(permissions), ARRAY_SIZE(want));
+	for (size_t i = 0; i < ARRAY_SIZE(want); i++) {
+		json_object *r = json_object_array_get_idx(permissions, i);
+		_cleanup_free_ char *got =
+			xasprintf("%s %s", kube_json_str(r, "account"), kube_json_str(r, "name"));
+
+		assert_string_equal(got, want[i]);
+	}
+	assert_null(permissions_name_map(NULL, NULL));
+	json_object_put(permissions);
+	json_object_put(names);
+	json_object_put(live);
+}
+
+#define KIND "kind: KubeProxyConfiguration\n"
+
+static void test_strict_arp_fix(void **state)
+{
+	static const struct {
+		const char *before, *after; /* after is NULL if the edit must fail */
+	} cases[] = {
+		{KIND "mode: ipvs\nipvs:\n  strictARP: false # why\n  x: 1\n",
+		 KIND "mode: ipvs\nipvs:\n  strictARP: true # why\n  x: 1\n"},
+		{KIND "ipvs: {strictARP: false, x: 1}\n", KIND "ipvs: {strictARP: true, x: 1}\n"},
+		{KIND "ipvs:\n    scheduler: rr # s\nmode: ipvs",
+		 KIND "ipvs:\n    strictARP: true\n    scheduler: rr # s\nmode: ipvs"},
+		{KIND "ipvs: {}\nmode: ipvs\n", KIND "ipvs:\n  strictARP: true\nmode: ipvs\n"},
+		{KIND "ipvs:\nmode: ipvs\n", KIND "ipvs:\n  strictARP: true\nmode: ipvs\n"},
+		{KIND "ipvs: null\n", KIND "ipvs:\n  strictARP: true\n"},
+		{KIND "mode: ipvs", KIND "mode: ipvs\nipvs:\n  strictARP: true\n"},
+		{KIND "mode: ipvs\n", KIND "mode: ipvs\nipvs:\n  strictARP: true\n"},
+		{"{kind: KubeProxyConfiguration, ipvs: {x: 1}}", NULL},
+		{"{\"kind\": \"KubeProxyConfiguration\"}", NULL},
+		{"kind: Other\n", NULL},
+	};
+	struct err err;
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		json_object *map = json_object_new_object(), *data = json_object_new_object();
+		struct buf text = {0};
+		const char *key = NULL;
+
+		json_object_object_add(data, "kubeconfig.conf", json_object_new_string("a: b"));
+		json_object_object_add(data, "conf", json_object_new_string(cases[i].before));
+		json_object_object_add(map, "data", data);
+		bool ok = kube_proxy_set_strict_arp(map, &key, &text, &err);
+
+		assert_int_equal(ok, cases[i].after != NULL);
+		if (ok) {
+			assert_string_equal(key, "conf");
+			assert_string_equal(buf_str(&text), cases[i].after);
+		}
+		buf_fini(&text);
+		json_object_put(map);
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_cases),
+		cmocka_unit_test(test_status),
+		cmocka_unit_test(test_status_of_large_cluster),
+		cmocka_unit_test(test_why_lacks_no_finding),
+		cmocka_unit_test(test_read_error_hides_and_invents_nothing),
+		cmocka_unit_test(test_moves),
+		cmocka_unit_test(test_rebalance),
+		cmocka_unit_test(test_rbac_permissions),
+		cmocka_unit_test(test_helm_release_names),
+		cmocka_unit_test(test_strict_arp_fix),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

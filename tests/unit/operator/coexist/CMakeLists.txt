@@ -1,0 +1,1 @@
+unit_test(workload_test coexist_core)

@@ -1,0 +1,2 @@
+unit_test(allocator_test operator_core)
+unit_test(allocator_limits_test operator_core)

@@ -1,0 +1,1 @@
+unit_test(peer_status_test peers_core PkgConfig::JSONC)

@@ -1,0 +1,1 @@
+unit_test(pod_readiness_test mesh down_reporter_core readiness_core)

@@ -1,0 +1,1 @@
+unit_test(canary_test canary)

@@ -1,0 +1,1 @@
+unit_test(frrk8s_test frrk8s_core yaml)

@@ -1,0 +1,5 @@
+unit_test(layer2_test layer2_core)
+unit_test(layer2_inspection_test layer2_core)
+unit_test(layer2_memberships_test layer2_io)
+unit_test(layer2_probe_test layer2_core)
+unit_test(layer2_reception_test layer2_core)

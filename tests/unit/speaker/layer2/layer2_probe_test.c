@@ -1,0 +1,328 @@
+/*
+ * Address conflict detection before a VIP is first announced. The simulated link has ordinary
+ * hosts, proxy ARP routers and cluster nodes.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+
+#include <cmocka.h>
+
+#include "metallb/xalloc.h"
+#include "speaker/layer2/arp.h"
+#include "speaker/layer2/ndp.h"
+#include "speaker/layer2/responder.h"
+#include "tests/unit/support/helpers.h"
+
+#define MS    USEC_PER_MSEC
+#define START (1000 * USEC_PER_SEC)
+
+static const struct mac own_mac = {{2, 0, 0, 0, 0, 1}};
+
+static uint32_t random_state = 7;
+static const struct random_source source = {random_fill, &random_state};
+
+/* A simulated host and the IPs for which it replies. */
+struct host {
+	struct mac mac;
+	const char *ips[3];
+	bool all;           /* replies with proxy ARP or NDP for every IP */
+	bool all_in_subnet; /* proxies 192.0.2.0/24 and 2001:db8:1::/64 */
+	unsigned n_ignored; /* number of initial requests to ignore */
+};
+
+struct segment {
+	struct responder *r;
+	struct host *hosts;
+	size_t n_hosts;
+	unsigned requests;
+	usec_t first, last;
+};
+
+static bool is_in_subnet(const struct ip *ip)
+{
+	static const uint8_t v4[] = {192, 0, 2}, v6[] = {0x20, 0x01, 0x0d, 0xb8, 0, 1, 0, 0};
+
+	return ip->family == IP_V4 ? memcmp(ip->b, v4, sizeof(v4)) == 0
+				   : memcmp(ip->b, v6, sizeof(v6)) == 0;
+}
+
+static bool host_replies_for(struct host *h, const struct ip *ip)
+{
+	bool replies = h->all || (h->all_in_subnet && is_in_subnet(ip));
+
+	for (size_t i = 0; i < ARRAY_SIZE(h->ips) && h->ips[i]; i++) {
+		struct ip own = ip_of(h->ips[i]);
+
+		replies |= ip_eq(&own, ip);
+	}
+	if (replies && h->n_ignored > 0) {
+		h->n_ignored--;
+		return false;
+	}
+	return replies;
+}
+
+static void send_arp_reply(struct segment *w, const struct arp_packet *q, const struct host *h,
+			   usec_t now)
+{
+	struct arp_packet a = {
+		.eth_dst = q->sender_mac,
+		.eth_src = h->mac,
+		.op = ARP_OP_REPLY,
+		.sender_mac = h->mac,
+		.sender_ip = q->target_ip,
+		.target_mac = q->sender_mac,
+		.target_ip = q->sender_ip,
+	};
+	uint8_t frame[ARP_FRAME_LEN];
+	struct l2_frame reply;
+
+	arp_encode(&a, frame);
+	assert_int_not_equal(responder_recv_arp(w->r, 1, frame, sizeof(frame), now, &reply),
+			     RESPONDER_REPLY);
+}
+
+static void send_ndp_reply(struct segment *w, const struct ndp_packet *q, const struct host *h,
+			   usec_t now)
+{
+	struct ip all = ndp_all_nodes();
+	bool probe = ip_is_unspecified(&q->src);
+	struct ndp_packet a = {
+		.eth_dst = own_mac,
+		.eth_src = h->mac,
+		.src = q->target,
+		.dst = probe ? all : q->src,
+		.type = NDP_ADVERTISE,
+		.flags = NDP_FLAG_OVERRIDE,
+		.target = q->target,
+		.has_lla = true,
+		.lla = h->mac,
+	};
+	uint8_t frame[NDP_FRAME_LEN];
+	struct l2_frame reply;
+	size_t n;
+
+	ndp_encode(&a, frame, &n);
+	assert_int_not_equal(responder_recv_ndp(w->r, 1, frame, n, now, &reply), RESPONDER_REPLY);
+}
+
+/* Delivers an ARP request or neighbor solicitation to all hosts, which reply immediately. */
+static void deliver(struct segment *w, const struct l2_frame *f, usec_t now)
+{
+	struct arp_packet arp;
+	struct ndp_packet ndp;
+	bool v4 = f->ethertype == ETHERTYPE_ARP_VALUE;
+
+	assert_null(v4 ? arp_decode(&arp, f->data, f->len) : ndp_decode(&ndp, f->data, f->len));
+	if (v4) {
+		assert_int_equal(arp.op, ARP_OP_REQUEST);
+		assert_true(ip_is_unspecified(&arp.sender_ip));
+		assert_true(mac_is_broadcast(&arp.eth_dst));
+	}
+	w->first = w->requests++ ? w->first : now;
+	w->last = now;
+	for (size_t i = 0; i < w->n_hosts; i++) {
+		if (!host_replies_for(&w->hosts[i], v4 ? &arp.target_ip : &ndp.target))
+			continue;
+		if (v4)
+			send_arp_reply(w, &arp, &w->hosts[i], now);
+		else
+			send_ndp_reply(w, &ndp, &w->hosts[i], now);
+	}
+}
+
+/* Runs until the probe has a result, for at most one second. */
+static struct responder_probe run(struct segment *w, usec_t start, usec_t *elapsed)
+{
+	struct responder_probe result;
+	struct l2_frame f;
+
+	for (usec_t now = start; now <= start + 1000 * MS; now += MS) {
+		while (responder_deadline(w->r) <= now && responder_output(w->r, now, &f))
+			deliver(w, &f, now);
+		if (responder_probe_next(w->r, &result)) {
+			assert_false(responder_probe_next(w->r, &result));
+			*elapsed = now - start;
+			return result;
+		}
+	}
+	fail_msg("no result within a second");
+	return result;
+}
+
+static struct segment segment_new(struct host *hosts, size_t n, const char *const *nodes,
+				  size_t n_nodes)
+{
+	struct responder_options opt = {.random = &source};
+	struct usable_link link = {.ifindex = 1,
+				   .name = "eth0",
+				   .mac = own_mac,
+				   .arp = true,
+				   .ndp = true,
+				   .link_local = ip_of("fe80::1")};
+	struct segment w = {.r = responder_new(&opt), .hosts = hosts, .n_hosts = n};
+	struct ip ips[4];
+
+	for (size_t i = 0; i < n_nodes; i++)
+		ips[i] = ip_of(nodes[i]);
+	responder_set_nodes(w.r, ips, n_nodes);
+	responder_link_set(w.r, &link, START);
+	return w;
+}
+
+static const char *const nodes[] = {"192.0.2.2", "2001:db8:1::2"};
+
+static void probe(struct segment *w, const char *ip, usec_t now)
+{
+	struct responder_entry entry = {.ip = ip_of(ip), .all_interfaces = true};
+
+	responder_probe(w->r, &entry, now);
+}
+
+static void probe_results(void **state)
+{
+	static const struct {
+		const char *name;
+		struct host hosts[2];
+		int taken_by; /* Index of the host that uses the IP, or -1 if the IP is free. */
+		usec_t at_most;
+	} cases[] = {
+		{"no host", {{.mac = {{0}}}}, -1, 700 * MS},
+		{"a host", {{{{2, 0, 0, 0, 0, 9}}, {"192.0.2.50", "2001:db8:1::50"}}}, 0, 310 * MS},
+		{"a host that receives only the last probe",
+		 {{{{2, 0, 0, 0, 0, 9}}, {"192.0.2.50", "2001:db8:1::50"}, .n_ignored = 2}},
+		 0,
+		 710 * MS},
+		{"a host with another IP",
+		 {{{{2, 0, 0, 0, 0, 9}}, {"192.0.2.51", "2001:db8:1::51"}}},
+		 -1,
+		 700 * MS},
+		{"a proxy for all IPs", {{{{2, 0, 0, 0, 0, 9}}, .all = true}}, -1, 700 * MS},
+		{"a proxy for the subnet",
+		 {{{{2, 0, 0, 0, 0, 9}}, .all_in_subnet = true}},
+		 -1,
+		 700 * MS},
+		{"a host and a proxy",
+		 {{{{2, 0, 0, 0, 0, 8}}, .all = true},
+		  {{{2, 0, 0, 0, 0, 9}}, {"192.0.2.50", "2001:db8:1::50"}}},
+		 1,
+		 310 * MS},
+		{"a node of the cluster, by either of its addresses",
+		 {{{{2, 0, 0, 0, 0, 9}}, {"192.0.2.50", "2001:db8:1::50", "192.0.2.2"}}},
+		 -1,
+		 700 * MS},
+	};
+	static const char *const addresses[] = {"192.0.2.50", "2001:db8:1::50"};
+
+	(void)state;
+	for (size_t i = 0; i < 2 * ARRAY_SIZE(cases); i++) {
+		const char *ip = addresses[i % 2];
+		struct host hosts[2];
+		usec_t elapsed;
+
+		memcpy(hosts, cases[i / 2].hosts, sizeof(hosts));
+		struct segment w = segment_new(hosts, 2, nodes, ARRAY_SIZE(nodes));
+		int by = cases[i / 2].taken_by;
+
+		probe(&w, ip, START);
+		struct responder_probe result = run(&w, START, &elapsed);
+
+		print_message("%s, %s\n", cases[i / 2].name, ip);
+		assert_int_equal(result.in_use, by >= 0);
+		if (by >= 0)
+			assert_true(mac_eq(&result.mac, &hosts[by].mac));
+		assert_in_range(elapsed, 0, cases[i / 2].at_most);
+		assert_int_equal(responder_deadline(w.r), USEC_NEVER);
+		responder_free(w.r);
+	}
+}
+
+/* A proxy ARP router that replies for ten VIPs is classified only once. */
+static void proxy_router_is_classified_once(void **state)
+{
+	struct host router = {.mac = {{2, 0, 0, 0, 0, 9}}, .all = true};
+	struct segment w = segment_new(&router, 1, nodes, ARRAY_SIZE(nodes));
+	struct responder_probe result;
+	struct l2_frame f;
+	unsigned results = 0;
+
+	(void)state;
+	for (unsigned i = 0; i < 10; i++) {
+		char ip[32];
+
+		snprintf(ip, sizeof(ip), "192.0.2.%u", 100 + i);
+		probe(&w, ip, START);
+		probe(&w, ip, START); /* A second probe for the same IP is ignored. */
+	}
+	for (usec_t now = START; now < START + 2000 * MS; now += MS) {
+		while (responder_output(w.r, now, &f))
+			deliver(&w, &f, now);
+		while (responder_probe_next(w.r, &result)) {
+			assert_false(result.in_use);
+			results++;
+		}
+	}
+	assert_int_equal(results, 10);
+	/*
+	 * Three probes per VIP, plus two rounds of requests that test whether the router does proxy
+	 * ARP: for four control IPs and two node IPs.
+	 */
+	assert_int_equal(w.requests, 10 * 3 + 2 * (4 + 2));
+	responder_free(w.r);
+}
+
+/* Three probes are sent 200 ms apart, only on interfaces that would announce the VIP. */
+static void probes_use_selected_interfaces(void **state)
+{
+	struct segment w = segment_new(NULL, 0, NULL, 0);
+	const char *names[] = {"eth7"};
+	struct responder_entry elsewhere = {.ip = ip_of("192.0.2.51"), .interfaces = {names, 1}};
+	struct responder_probe result;
+	struct l2_frame f;
+	usec_t elapsed;
+
+	(void)state;
+	probe(&w, "192.0.2.50", START);
+	result = run(&w, START, &elapsed);
+	assert_false(result.in_use);
+	assert_int_equal(w.requests, 3);
+	assert_int_equal(w.last - w.first, 400 * MS);
+	responder_probe(w.r, &elsewhere, START);
+	assert_false(responder_output(w.r, START + 100 * MS, &f));
+	responder_free(w.r);
+}
+
+/* A flood of replies from spoofed MAC addresses reports a conflict with bounded traffic. */
+static void spoofed_reply_flood(void **state)
+{
+	struct segment w = segment_new(NULL, 0, nodes, ARRAY_SIZE(nodes));
+	struct ip ip = ip_of("192.0.2.50");
+	struct arp_packet q = {.target_ip = ip};
+	usec_t elapsed;
+
+	(void)state;
+	probe(&w, "192.0.2.50", START);
+	for (unsigned i = 0; i < 10000; i++) {
+		struct host h = {.mac = {{2, 1, (uint8_t)(i >> 8), (uint8_t)i, 0, 0}}};
+
+		send_arp_reply(&w, &q, &h, START + 10 * MS);
+	}
+	assert_true(run(&w, START + 10 * MS, &elapsed).in_use);
+	assert_in_range(w.requests, 1, 3 + 4 * 2 * (4 + 2));
+	responder_free(w.r);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(probe_results),
+		cmocka_unit_test(proxy_router_is_classified_once),
+		cmocka_unit_test(probes_use_selected_interfaces),
+		cmocka_unit_test(spoofed_reply_flood),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,2 @@
+unit_test(netlink_test links_core)
+unit_test(gateways_test netns netlink ev)

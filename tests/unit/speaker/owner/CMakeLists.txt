@@ -1,0 +1,1 @@
+unit_test(owner_test owner_core base_shell)

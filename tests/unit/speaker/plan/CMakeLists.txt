@@ -1,0 +1,8 @@
+unit_test(compare_test plan_core health_status_core)
+unit_test(delivery_test mesh plan_core PkgConfig::JSONC)
+unit_test(serving_test mesh plan_core speaker_options PkgConfig::JSONC)
+unit_test(return_paths_test mesh plan_core)
+unit_test(plan_test mesh plan_core speaker_options PkgConfig::JSONC)
+unit_test(unannounced_test mesh plan_core speaker_options PkgConfig::JSONC)
+unit_test(members_test plan_core PkgConfig::JSONC)
+unit_test(statuses_test plan_core PkgConfig::JSONC)

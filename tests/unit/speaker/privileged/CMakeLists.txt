@@ -1,0 +1,2 @@
+unit_test(helper_request_test helper_io dataplane_protocol_core)
+unit_test(packet_filter_test netns helper_io)

@@ -1,0 +1,2 @@
+unit_test(static_test static_core)
+unit_test(static_plan_test mesh static_core)

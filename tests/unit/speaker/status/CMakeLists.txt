@@ -1,0 +1,2 @@
+unit_test(health_status_test health_status_core)
+unit_test(session_status_test plan_core PkgConfig::JSONC)

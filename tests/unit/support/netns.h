@@ -1,0 +1,31 @@
+/*
+ * Private network namespaces for tests against the real kernel. Requires ip(8), nft(8), and root:
+ * in a user namespace, the kernel may reject the rules that modify packets.
+ *
+ * The namespace is a node that forwards packets. Its interface eth0 has the addresses 10.0.0.1/24
+ * and fd00::1/64, and the other end of that veth pair is "wire". Hosts 2, 3 and 254 (the default
+ * gateway) are permanent neighbors. Host N has the MAC address 02:00:00:00:00:N.
+ */
+#ifndef TESTS_UNIT_SUPPORT_NETNS_H
+#define TESTS_UNIT_SUPPORT_NETNS_H
+
+#include <stdbool.h>
+
+/*
+ * Call first. If this machine lacks a privilege, a program or a kernel feature that the data plane
+ * needs, prints the reason and exits with the status that ctest reports as "Skipped".
+ */
+void netns_require(void);
+/* Moves this process to a new namespace. A cmocka setup function. */
+int netns_setup(void **state);
+
+/* Runs a shell command, and fails the test if the command fails. */
+void shell(const char *command);
+/* Fails the test unless the output of a shell command contains (`present`) or lacks `text`. */
+void expect_output(const char *command, bool present, const char *text);
+/* Fails the test unless the metrics contain a series whose line ends in `suffix`. */
+void expect_metric(const char *suffix);
+/* Drops or restores CAP_NET_ADMIN. Shell commands keep the capability. */
+void set_net_admin(bool enabled);
+
+#endif
