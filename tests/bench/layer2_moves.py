@@ -16,8 +16,8 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.bench.layer2_idle import NAMESPACE, make_services, owners
 from tests.cluster import Cluster, traffic
+from tests.e2e.bgp_lab import replace_speaker
 from tests.e2e.lab import ingress_of, install, wait_installed
-from tests.e2e.test_bgp_speaker import replace_speaker
 
 
 def addresses_of(cluster, node, count):

@@ -9,10 +9,10 @@ import tempfile
 from tests.browser.chromium import Chromium
 from tests.cluster import Cluster
 from tests.cluster.images import PROJECT, helper_images, product_image
+from tests.e2e.bgp_lab import peer, wait_sessions
+from tests.e2e.dashboard_server import dashboard
 from tests.e2e.lab import Lab, install
-from tests.e2e.test_bgp_speaker import peer, router, wait_sessions
-from tests.e2e.test_ipam_cli import PROGRAM
-from tests.e2e.test_cli_dashboard import dashboard
+from tests.e2e.plugin import PROGRAM
 
 DOCS = PROJECT / "docs"
 SERVICES = {"shop": ("cart", "search", "web"), "media": ("images", "streams"), "office": ("printers", "wiki")}

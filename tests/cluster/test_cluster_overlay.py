@@ -15,7 +15,7 @@ def _cluster():
         workloads.wait_ready(cluster, "web", 3, timeout=60)
         for node in cluster.nodes:
             for ip in node.plan.ip4, node.plan.ip6:
-                cluster.wait_for(lambda: cluster.client().curl(ip, node_port(cluster)), 60, f"the NodePort on {ip}")  # noqa: B023
+                cluster.wait_for(lambda: cluster.client().curl(ip, node_port(cluster)), 60, f"the NodePort on {ip}")
         yield cluster
 
 

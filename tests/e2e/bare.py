@@ -13,8 +13,8 @@ from tests.gossip.peers import build_mlpeer
 ROOT = pathlib.Path(PROJECT)
 
 
-@pytest.fixture(scope="module")
-def bare():
+@pytest.fixture(name="bare", scope="module")
+def bare_fixture():
     old = {"/speaker": str(ROOT / "tests/e2e/fake_metallb_speaker.py"), "/mlpeer": build_mlpeer()}
     images = {
         "metallb-c": built_image(),

@@ -9,8 +9,8 @@ import struct
 import time
 
 from tests.cluster import traffic
+from tests.e2e.bgp_traffic import set_label
 from tests.e2e.lab import SYSTEM, wait_installed
-from tests.e2e.test_bgp_drain import set_label
 
 CONNECTIONS, SEND_INTERVAL_S = (1000, 1.0) if os.environ.get("METALLB_SOAK") else (60, 0.1)
 

@@ -416,3 +416,13 @@ def outage(load, since):
 
 def print_outages(outages):
     print("outage:", "; ".join(f"{path.name} {seconds:.1f} s" for path, seconds in outages.items()))
+
+
+def restart_speakers(bed):
+    def names():
+        return {pod["metadata"]["name"] for pod in bed.cluster.pods(SYSTEM, component="speaker")}
+
+    old = names()
+    bed.cluster.kubectl("-n", SYSTEM, "rollout", "restart", "daemonset/speaker")
+    bed.wait(lambda: bed.expire_neighbors(1) or not old & names(), "new speakers", 120)
+    wait_installed(bed.cluster)

@@ -11,6 +11,7 @@ import time
 from tests.cluster.images import PROJECT
 from tests.cluster.kube import ApiError
 
+SHARING = "metallb.io/allow-shared-ip"
 SYSTEM = "metallb-system"
 CONFIG_KINDS = (
     "IPAddressPool",
@@ -43,7 +44,7 @@ def wait_installed(cluster, timeout=60):
     nodes = sum(node.agent.alive() for node in cluster.nodes)
     for name in ("webhook-server", "controller"):
         replicas = cluster.get("Deployment", name, SYSTEM)["spec"]["replicas"]
-        cluster.wait_for(lambda: component_ready(cluster, name, replicas), timeout, f"{name} Ready")  # noqa: B023
+        cluster.wait_for(lambda: component_ready(cluster, name, replicas), timeout, f"{name} Ready")
     cluster.wait_for(lambda: component_ready(cluster, "speaker", nodes), timeout, "all speakers Ready")
 
 
@@ -324,7 +325,7 @@ class Lab:
         """
         url = f"http://[{address}]/" if ":" in address else f"http://{address}/"
         for node in self.cluster.nodes:
-            served = lambda: node.ns.run(["curl", "-gsfm1", url], check=False).returncode == 0  # noqa: B023, E731
+            served = lambda: node.ns.run(["curl", "-gsfm1", url], check=False).returncode == 0  # noqa: E731
             self.wait(served, timeout, f"{address} served on {node.name}")
 
     def wait_forwarded(self, address, timeout=30):

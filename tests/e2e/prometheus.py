@@ -38,8 +38,8 @@ def scrape_config(cluster, monitor):
     }
 
 
-@pytest.fixture
-def query(cluster, tmp_path):
+@pytest.fixture(name="query")
+def query_fixture(cluster, tmp_path):
     """Starts Prometheus. Yields a function that returns the label sets of an instant query's result."""
     cluster.kubectl("apply", "-f", MONITORING / "reader.yaml")
     rules = yaml.safe_load((MONITORING / "prometheus_rule.yaml").read_text())["spec"]

@@ -20,7 +20,7 @@ def serve_spread(lab, spread=True):
     vips = lab.wait_addresses("web", 2)
     for address in vips:
         wait_owner(lab, address)
-        lab.wait(lambda: lab.cluster.client().curl(address), 20, f"{address} served")  # noqa: B023
+        lab.wait(lambda: lab.cluster.client().curl(address), 20, f"{address} served")
     return vips
 
 

@@ -13,6 +13,7 @@ import socket
 import ssl
 import threading
 
+import pytest
 import yaml
 
 from tests.cluster.images import build_directory, find_program
@@ -186,3 +187,15 @@ class StaticLab:
             print(f"--- {member.name}\n{member.speaker.tail(40)}")
         self.client.close()
         self.bridge.close()
+
+
+@pytest.fixture(name="net")
+def net_fixture(tmp_path):
+    with contextlib.closing(StaticLab(tmp_path)) as lab:
+        yield lab
+
+
+def open_idle_connections(namespaces, owner):
+    connections = [connect(ns, vip) for ns in namespaces for vip in VIPS]
+    assert {get(connection) for connection in connections} == {owner.name}
+    return connections

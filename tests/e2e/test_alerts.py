@@ -4,14 +4,14 @@ import time
 
 import pytest
 
+from tests.e2e.bgp_lab import POOL4, peer, router_fixture, set_backend, wait_sessions  # noqa: F401
 from tests.e2e.lab import SYSTEM, metrics_pods
-from tests.e2e.prometheus import query  # noqa: F401
-from tests.e2e.test_bgp_speaker import POOL4, peer, router, set_backend, wait_sessions  # noqa: F401
+from tests.e2e.prometheus import query_fixture  # noqa: F401
 
 GRACE_S = 15  # before a Warning about a Service without an IP or an announcement
 
 
-def test_alerts_only_on_faults(lab, router, query):  # noqa: F811
+def test_alerts_only_on_faults(lab, router, query):
     """ALERTS includes pending alerts, so the test does not have to wait for the rules' `for` durations."""
     def alerts():
         return {labels["alertname"] for labels in query("ALERTS")}
@@ -31,7 +31,7 @@ def test_alerts_only_on_faults(lab, router, query):  # noqa: F811
     wait_sessions(lab, frr)
     for metric in ("metallb_bgp_session_up", "metallb_speaker_announced"):
         settled = f"count by (pod) (sum_over_time({metric}[1m]) >= 4)"
-        lab.wait(lambda: len(query(settled)) == len(lab.cluster.nodes), 60, f"four scrapes of {metric}")  # noqa: B023
+        lab.wait(lambda: len(query(settled)) == len(lab.cluster.nodes), 60, f"four scrapes of {metric}")
     assert alerts() == set(), "with a Service on layer 2 and BGP"
     assert len(query("metallb_k8s_client_config_loaded_bool == 1")) == len(lab.cluster.nodes) + 1
 
@@ -40,7 +40,7 @@ def test_alerts_only_on_faults(lab, router, query):  # noqa: F811
 
 
 @pytest.mark.full
-def test_normal_operations_report_nothing(lab, router, query):  # noqa: F811
+def test_normal_operations_report_nothing(lab, router, query):
     cluster, frr = lab.cluster, router()
 
     def rolled_out():

@@ -8,7 +8,7 @@ import pytest
 
 from tests.cluster import traffic
 from tests.e2e.lab import SYSTEM, wait_installed
-from tests.e2e.test_ipam_cli import run
+from tests.e2e.plugin import run
 
 
 @pytest.fixture(autouse=True)

@@ -4,51 +4,12 @@ import os
 import subprocess
 import time
 
-import pytest
-
 from tests.bgp.routers import ASN, Bird, Frr
+from tests.e2e.bfd_lab import FRR_PROFILE, PROFILE, router_fixture  # noqa: F401
+from tests.e2e.bgp_lab import MY_ASN, POOL4, RouteWatch, check_metric, host_prefix, kernel_hops, paths, peer, serve, speakers, state
 from tests.e2e.lab import SYSTEM, pod_ready
-from tests.e2e.test_bgp_speaker import (
-    MY_ASN,
-    POOL4,
-    RouteWatch,
-    check_metric,
-    host_prefix,
-    kernel_hops,
-    paths,
-    peer,
-    serve,
-    speakers,
-    state,
-)
 
 SOAK = bool(os.environ.get("METALLB_SOAK"))
-# The detection time of 0.9 s exceeds the scheduling delays on a machine that runs several clusters.
-PROFILE = {"receiveInterval": 300, "transmitInterval": 300}
-FRR_PROFILE = " profile fast\n  receive-interval 300\n  transmit-interval 300\n !\n"
-
-
-@pytest.fixture
-def router(lab):
-    """Yields a function that starts FRR with bgpd and bfdd on a LAN host."""
-    machine = lab.cluster.client("bfd-router")
-    routers = []
-
-    def start(**neighbor):
-        neighbors = [
-            {"address": n.plan.ip4, "local": machine.ip4, "asn": MY_ASN, "families": "4", "hold": 90,
-             "bfd": "fast", **neighbor}
-            for n in lab.cluster.nodes
-        ]
-        frr = Frr(machine.ns, neighbors, asn=ASN, bfd=FRR_PROFILE)
-        routers.append(frr)
-        frr.machine = machine
-        frr.start()
-        return frr
-
-    yield start
-    for frr in routers:
-        frr.close()
 
 
 def establish(lab, router, neighbor=None, **spec):

@@ -9,13 +9,13 @@ import yaml
 
 from tests.bgp.daemon import CONFIRM_S, KEEPALIVE, WAIT_S, NodeDaemon, connection, open_message, routes_kept
 from tests.bgp.routers import ASN, Frr
+from tests.e2e.bfd_lab import FRR_PROFILE, PROFILE
+from tests.e2e.bgp_lab import (  # noqa: F401
+    MY_ASN, POOL4, global_hops, host_prefix, label, paths, peer, replace_speaker, router_fixture, serve,
+)
+from tests.e2e.documented_routers import PAGE
 from tests.e2e.lab import SYSTEM, wait_installed
-from tests.e2e.test_bfd_speaker import FRR_PROFILE, PROFILE
-from tests.e2e.test_bgp_racks import label
-from tests.e2e.test_bgp_speaker import MY_ASN, POOL4, global_hops, host_prefix, paths, peer, replace_speaker, serve
-from tests.e2e.test_bgp_speaker import router  # noqa: F401
-from tests.e2e.test_cli_diagnostics import wait_output
-from tests.e2e.test_docs_bgp import PAGE
+from tests.e2e.status_output import wait_output
 
 EXAMPLE = yaml.safe_load(re.search(r"## Run beside another BGP daemon.*?```yaml\n(.*?)```", PAGE, re.DOTALL)[1])
 SOURCE_LABEL = EXAMPLE["spec"]["sourceAddressFrom"]["nodeLabel"]
@@ -121,7 +121,7 @@ def start_daemon_and_peer(lab, stack, frr, node):
 
 
 @pytest.mark.parametrize("shutdown", ["power_loss", "pod_replaced"])
-def test_daemon_gets_the_session_after_a_reboot(lab, router, stack, shutdown):  # noqa: F811
+def test_daemon_gets_the_session_after_a_reboot(lab, router, stack, shutdown):
     """After a graceful node shutdown, the DaemonSet replaces the speaker pod."""
     frr, node = router(families="4", hold=90), lab.cluster.nodes[2]
     daemon = start_daemon_and_peer(lab, stack, frr, node)
@@ -144,7 +144,7 @@ def test_daemon_gets_the_session_after_a_reboot(lab, router, stack, shutdown):  
     assert frr.neighbor(node.plan.ip4)["connectionsEstablished"] == 2
 
 
-def test_daemon_that_was_removed_is_forgotten(lab, router, stack):  # noqa: F811
+def test_daemon_that_was_removed_is_forgotten(lab, router, stack):
     frr, node = router(families="4", hold=90), lab.cluster.nodes[2]
     start_daemon_and_peer(lab, stack, frr, node).kill()
     replace_speaker(lab.cluster, node, TIMEOUT)
@@ -152,7 +152,7 @@ def test_daemon_that_was_removed_is_forgotten(lab, router, stack):  # noqa: F811
     assert [owner["kind"] for owner in session_of(lab, node)["metadata"]["ownerReferences"]] == ["Pod"]
 
 
-def test_daemon_of_another_router_is_not_awaited(lab, router, stack):  # noqa: F811
+def test_daemon_of_another_router_is_not_awaited(lab, router, stack):
     frr, node = router(families="4", hold=90), lab.cluster.nodes[2]
     other = router(machine="second-router", families="4", hold=90)
     start_daemon_and_peer(lab, stack, frr, node).kill()
@@ -165,7 +165,7 @@ def test_daemon_of_another_router_is_not_awaited(lab, router, stack):  # noqa: F
     wait_installed(lab.cluster)
 
 
-def test_other_program_is_not_remembered(lab, router):  # noqa: F811
+def test_other_program_is_not_remembered(lab, router):
     frr, node = router(families="4", hold=90), lab.cluster.nodes[2]
     time.sleep(3)  # FRR rejects connections right after its start.
     with connection(node.ns, frr.machine.ip4, open_message(MY_ASN) + KEEPALIVE):
@@ -177,7 +177,7 @@ def test_other_program_is_not_remembered(lab, router):  # noqa: F811
     wait_session(lab, node, state="Established", reason=None)
 
 
-def test_duplicate_peer(lab, router, stack):  # noqa: F811
+def test_duplicate_peer(lab, router, stack):
     """Admission cannot see that a label names the router of another BGPPeer. The younger one sorts first by name."""
     frr, nodes = router(families="4", hold=90), lab.cluster.nodes
     peer(lab, frr.machine.ip4)
@@ -210,7 +210,7 @@ def test_bfd_is_missing_on_the_router(lab, stack):
     assert "BFD is not" not in wait_output(lab, ["status"], 0)
 
 
-def test_prefix_limit(lab, router):  # noqa: F811
+def test_prefix_limit(lab, router):
     frr = router(families="4", hold=90)
 
     def limit(count):

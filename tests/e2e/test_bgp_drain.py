@@ -10,56 +10,12 @@ import time
 import pytest
 
 from tests.cluster.traffic import Load
+from tests.e2e.bgp_lab import ESTABLISHED, router_fixture, state, statuses, wait_sessions  # noqa: F401
+from tests.e2e.bgp_traffic import advertise_service, client_behind, hops, set_label, set_withdraw
 from tests.e2e.lab import SYSTEM, wait_installed
-from tests.e2e.test_bgp_speaker import (  # noqa: F401: `router` is used as a pytest fixture
-    ESTABLISHED,
-    POOL4,
-    host_prefix,
-    kernel_hops,
-    paths,
-    peer,
-    router,
-    serve,
-    state,
-    statuses,
-    wait_sessions,
-)
-
-LABEL = "node.kubernetes.io/exclude-from-external-load-balancers"
-WITHDRAW = "metallb.io/withdraw"
-GSHUT = "graceful-shutdown", "gracefulShutdown", "65535:0"
 
 
-def hops(frr, prefix, shutting_down=False):
-    """Returns the router's next hops for a prefix. With shutting_down, only those with the GRACEFUL_SHUTDOWN community."""
-    found = {}
-    for path in paths(frr, prefix):
-        communities = (path.get("community") or {}).get("list", [])
-        found[path["nexthops"][0]["ip"]] = any(name in communities for name in GSHUT)
-    return {hop for hop, gshut in found.items() if gshut or not shutting_down}
-
-
-def advertise_service(lab, router, **spec):  # noqa: F811
-    """Advertises one Service from all three nodes. Returns the router, the VIP and the prefix."""
-    frr = router(families="4")
-    peer(lab, frr.machine.ip4, connectTime="1s", **spec)
-    (address,) = serve(lab, [POOL4], "SingleStack")
-    wait_sessions(lab, frr)
-    prefix = host_prefix(address)
-    lab.wait(lambda: len(hops(frr, prefix)) == len(kernel_hops(frr, address)) == 3, 10, f"three paths for {prefix}")
-    lab.wait_forwarded(address)
-    return frr, address, prefix
-
-
-def set_label(lab, node, value):
-    lab.api.patch("Node", node.name, {"metadata": {"labels": {LABEL: value}}})
-
-
-def set_withdraw(lab, value):
-    lab.api.patch("DaemonSet", "speaker", {"metadata": {"annotations": {WITHDRAW: value}}}, SYSTEM)
-
-
-def test_exclude_label_drains_the_node(lab, router):  # noqa: F811
+def test_exclude_label_drains_the_node(lab, router):
     """GRACEFUL_SHUTDOWN precedes the withdrawal by several seconds. No request fails and the session stays up."""
     frr, address, prefix = advertise_service(lab, router)
     leaving, remaining = lab.cluster.nodes[0], {node.plan.ip4 for node in lab.cluster.nodes[1:]}
@@ -84,14 +40,6 @@ def test_exclude_label_drains_the_node(lab, router):  # noqa: F811
     assert hops(frr, prefix, True) == set()
 
 
-def client_behind(lab, frr):
-    """Returns a client that reaches the VIPs through the router's BGP routes."""
-    frr.machine.ns.sysctls({"net.ipv4.ip_forward": 1, "net.ipv4.fib_multipath_hash_policy": 1})
-    remote = lab.cluster.client("behind-router")
-    remote.ns.ip(f"route replace {POOL4} via {frr.machine.ip4}")
-    return remote
-
-
 @pytest.fixture
 def withdraw_cleanup(lab):
     """Removes the withdraw annotation after the test."""
@@ -105,7 +53,7 @@ def closed_by_cease(frr, node):
     return frr.received(node.plan.ip4, "Cease/Administrative Shutdown")
 
 
-def test_node_shuts_down(lab, router):  # noqa: F811
+def test_node_shuts_down(lab, router):
     """SIGTERM without pod deletion means node shutdown: routes are withdrawn even with graceful restart enabled."""
     frr, address, prefix = advertise_service(lab, router, enableGracefulRestart=True)
     node = lab.cluster.nodes[0]
@@ -120,7 +68,7 @@ def test_node_shuts_down(lab, router):  # noqa: F811
 
 
 @pytest.mark.parametrize("grace_s", [None, 0], ids=["deleted", "deleted by force"])
-def test_pod_is_replaced(lab, router, grace_s):  # noqa: F811
+def test_pod_is_replaced(lab, router, grace_s):
     """The router keeps the routes until the replacement speaker has connected."""
     frr, _, prefix = advertise_service(lab, router, enableGracefulRestart=True)
     node = lab.cluster.nodes[0]
@@ -136,7 +84,7 @@ def test_pod_is_replaced(lab, router, grace_s):  # noqa: F811
     wait_sessions(lab, frr)
 
 
-def test_termination_with_slow_api_server(lab, router):  # noqa: F811
+def test_termination_with_slow_api_server(lab, router):
     """With a delay of 3 s, a pod replacement moves no VIP and withdraws no route, and a node shutdown still does both."""
     frr, _, prefix = advertise_service(lab, router, enableGracefulRestart=True)
     lab.pool("lan")
@@ -201,7 +149,7 @@ def check_order(lab, pcap):
         assert gshut + 4 < withdraw <= cease < withdraw + 5
 
 
-def test_withdraw_annotation_drains_all_nodes(withdraw_cleanup, router, tmp_path):  # noqa: F811
+def test_withdraw_annotation_drains_all_nodes(withdraw_cleanup, router, tmp_path):
     """With the withdraw annotation, speakers send GRACEFUL_SHUTDOWN, withdraw their routes, send Cease, stop layer 2
     announcements, and delete their status objects. Removing the annotation restores everything.
     """

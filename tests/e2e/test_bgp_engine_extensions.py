@@ -3,7 +3,7 @@
 import pytest
 
 from tests.bgp.probe import wait_for
-from tests.e2e.test_bgp_engine_sessions import lab  # noqa: F401: used as a pytest fixture
+from tests.e2e.bgp_engine import lab_fixture  # noqa: F401
 
 KINDS = ["frr", "bird"]
 
@@ -20,7 +20,7 @@ def distance(cell):
     return 2 if cell.session == "multihop" else 1
 
 
-def start_with_ttl_security(lab, kind, sessions, **options):  # noqa: F811
+def start_with_ttl_security(lab, kind, sessions, **options):
     cells = [(session, family, "plain") for session in sessions for family in ("v4", "v6")]
     matrix, _ = lab(kind, cells, start=False, listen=179)
     for cell, neighbor in zip(matrix.cells, matrix.router.neighbors):
@@ -35,7 +35,7 @@ def dropped_for_ttl(ns):
 
 
 @pytest.mark.parametrize("kind", KINDS)
-def test_as_path_prepend(lab, kind):  # noqa: F811
+def test_as_path_prepend(lab, kind):
     matrix, _ = lab(kind, [("ebgp", "dual", "plain"), ("ibgp", "v4", "plain"), ("ebgp", "v4", "plain")], start=False)
     matrix.cells[2].my_asn = 64512
     matrix.router.neighbors[2].update(old=True, asn=64512)
@@ -52,7 +52,7 @@ def test_as_path_prepend(lab, kind):  # noqa: F811
 
 @pytest.mark.parametrize("kind", KINDS)
 @pytest.mark.parametrize("router_connects", [False, True])
-def test_ttl_security(lab, kind, router_connects):  # noqa: F811
+def test_ttl_security(lab, kind, router_connects):
     matrix = start_with_ttl_security(lab, kind, ("ebgp", "ibgp", "multihop"), active=router_connects)
     # The speaker's own connections fail on a closed port.
     announce(matrix, ttl_security_hops=distance, port=lambda _: 1 if router_connects else 179, ebgp_multihop=lambda _: False)
@@ -62,7 +62,7 @@ def test_ttl_security(lab, kind, router_connects):  # noqa: F811
 
 @pytest.mark.parametrize("kind", KINDS)
 @pytest.mark.parametrize("router_connects", [False, True])
-def test_router_that_is_too_far_away_is_denied(lab, kind, router_connects):  # noqa: F811
+def test_router_that_is_too_far_away_is_denied(lab, kind, router_connects):
     matrix = start_with_ttl_security(lab, kind, ("multihop",), active=router_connects)
     port = 1 if router_connects else 179
     announce(matrix, ttl_security_hops=lambda _: 1, port=lambda _: port)
@@ -80,7 +80,7 @@ def test_router_that_is_too_far_away_is_denied(lab, kind, router_connects):  # n
 
 
 @pytest.mark.parametrize("kind", KINDS)
-def test_router_denies_a_speaker_without_ttl_security(lab, kind):  # noqa: F811
+def test_router_denies_a_speaker_without_ttl_security(lab, kind):
     matrix = start_with_ttl_security(lab, kind, ("ebgp",))
     announce(matrix)
     # The router can read an OPEN that arrives before it accepts the connection, so the state of the failure varies.

@@ -7,29 +7,9 @@ import time
 
 import pytest
 
-from tests.bgp.matrix import PASSWORD, Matrix
+from tests.bgp.matrix import PASSWORD
 from tests.bgp.probe import Probe, wait_for
-
-EBGP = [("ebgp", "v4", "plain")]
-
-
-@pytest.fixture
-def lab(request):
-    """Yields a function that starts a router for a single BGP session. The function returns the test network (a Matrix)
-    and that session's parameters (its only cell).
-    """
-    matrices = []
-
-    def create(kind="frr", cells=EBGP, start=True, **kwargs):
-        matrix = Matrix(kind, cells, **kwargs)
-        matrices.append(matrix)
-        if start:
-            matrix.router.start()
-        return matrix, matrix.cells[0]
-
-    yield create
-    for matrix in matrices:
-        matrix.close()
+from tests.e2e.bgp_engine import lab_fixture  # noqa: F401
 
 
 def establish(matrix, cell, **changes):

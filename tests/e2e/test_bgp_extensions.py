@@ -1,9 +1,9 @@
 """asPathPrepend and ttlSecurityHops, from the resources to the router."""
 
-from tests.e2e.test_bgp_speaker import POOL4, host_prefix, paths, peer, router, wait_sessions  # noqa: F401
+from tests.e2e.bgp_lab import POOL4, host_prefix, paths, peer, router_fixture, wait_sessions  # noqa: F401
 
 
-def test_prepending_over_a_session_with_ttl_security(lab, router):  # noqa: F811
+def test_prepending_over_a_session_with_ttl_security(lab, router):
     frr = router(families="4")
     for neighbor in frr.neighbors:
         frr.vtysh("configure terminal", f"router bgp {frr.asn}", f"neighbor {neighbor['address']} ttl-security hops 1")

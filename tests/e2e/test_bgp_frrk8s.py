@@ -4,46 +4,19 @@ frr-k8s itself does not run. The tests install its CRD, including the defaults, 
 """
 
 import base64
-import pathlib
 
 import pytest
 
-from tests.cluster.kube import ApiError
-from tests.e2e.frrk8s import NodeFrr
-from tests.e2e.lab import SYSTEM
-from tests.e2e.test_bgp_drain import set_withdraw
-from tests.e2e.test_bgp_speaker import (
-    MY_ASN,
-    POOL4,
-    POOL6,
-    host_prefix,
-    paths,
-    peer,
-    router,
-    serve,
-    set_backend,
-    statuses,
+from tests.e2e.bgp_lab import (  # noqa: F401
+    MY_ASN, POOL4, POOL6, host_prefix, paths, peer, router_fixture, serve, set_backend, statuses,
 )
+from tests.e2e.bgp_traffic import set_withdraw
+from tests.e2e.frrk8s import NodeFrr
+from tests.e2e.frrk8s_lab import CRD, KIND, crd_apply, set_external, set_internal
+from tests.e2e.lab import SYSTEM
 
-CRD = "frrconfigurations.frrk8s.metallb.io"
-KIND = "FRRConfiguration"
 OTHER = "frr-k8s-system"
 __all__ = ["router"]  # marks the imported pytest fixture as used
-
-
-def crd_apply(cluster):
-    cluster.kubectl("apply", "-f", pathlib.Path(__file__).with_name("frrconfigurations.yaml"))
-    cluster.wait_for(lambda: is_served(cluster), 20, "the CRD to be served")
-
-
-def is_served(cluster):
-    try:
-        cluster.api.list(KIND)
-    except ApiError as error:
-        if error.status != 404:
-            raise
-        return False
-    return True
 
 
 @pytest.fixture(scope="module")
@@ -277,12 +250,3 @@ def test_external_namespace_and_another_backend(crd_installed, lab, router):
         set_internal(lab.cluster)
         lab.api.delete("Secret", "md5", SYSTEM)
         lab.api.delete("Namespace", OTHER)
-
-
-def set_external(cluster, namespace):
-    spec = {"bgpBackend": "frr-k8s-external", "frrk8sConfig": {"namespace": namespace}}
-    cluster.api.patch("MetalLB", "metallb", {"spec": spec}, SYSTEM)
-
-
-def set_internal(cluster):
-    cluster.api.patch("MetalLB", "metallb", {"spec": {"bgpBackend": None, "frrk8sConfig": None}}, SYSTEM)

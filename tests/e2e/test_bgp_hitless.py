@@ -10,17 +10,9 @@ import time
 
 from tests.bgp.routers import ignore_transient_unreachable
 from tests.cluster.traffic import Load, unserved
+from tests.e2e.bgp_lab import ESTABLISHED, paths, peer, replace_speaker, router_fixture, state, wait_sessions  # noqa: F401
+from tests.e2e.bgp_traffic import advertise_service, client_behind
 from tests.e2e.lab import SYSTEM
-from tests.e2e.test_bgp_drain import advertise_service, client_behind
-from tests.e2e.test_bgp_speaker import (  # noqa: F401: `router` is used as a pytest fixture
-    ESTABLISHED,
-    paths,
-    peer,
-    replace_speaker,
-    router,
-    state,
-    wait_sessions,
-)
 
 SOAK = bool(os.environ.get("METALLB_SOAK"))
 SERVICES = 500 if SOAK else 50
@@ -75,7 +67,7 @@ def toggle_aggregation(lab, frr, prefix):
     lab.wait(lambda: len(paths(frr, prefix)) == 3 and not paths(frr, aggregate), 10, "only the host route")
 
 
-def add_and_remove_router(lab, router, prefix):  # noqa: F811
+def add_and_remove_router(lab, router, prefix):
     other = router(families="4", machine="second-router")
     peer(lab, other.machine.ip4, "second", connectTime="1s")
     lab.wait(lambda: len(paths(other, prefix)) == 3, 20, "three paths at the second router")
@@ -107,7 +99,7 @@ def check(load, phase, since):
     return until
 
 
-def test_changes_are_hitless(lab, router):  # noqa: F811
+def test_changes_are_hitless(lab, router):
     frr, address, prefix = advertise_service(lab, router, enableGracefulRestart=True)
     remote = client_behind(lab, frr)
     assert remote.curl(address)

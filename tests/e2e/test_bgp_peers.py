@@ -5,23 +5,12 @@ import contextlib
 
 import pytest
 
-from tests.e2e.lab import SYSTEM, wait_installed
-from tests.e2e.test_bgp_speaker import (  # noqa: F401
-    ESTABLISHED,
-    host_prefix,
-    paths,
-    peer,
-    peer_events,
-    POOL4,
-    replace_speaker,
-    router,
-    serve,
-    speakers,
-    state,
-    statuses,
-    wait_sessions,
+from tests.e2e.bgp_lab import (  # noqa: F401
+    ESTABLISHED, POOL4, host_prefix, paths, peer, peer_events, replace_speaker, router_fixture, serve, speakers, state,
+    statuses, wait_sessions,
 )
-from tests.e2e.test_lifecycle_resource import WEBHOOK_CONFIGURATION, speakers_rolled_out
+from tests.e2e.lab import SYSTEM, wait_installed
+from tests.e2e.metallb_resource import WEBHOOK_CONFIGURATION, speakers_rolled_out
 
 
 @contextlib.contextmanager
@@ -86,7 +75,7 @@ def drops(frr, lab):
     return [frr.neighbor(node.plan.ip4)["connectionsDropped"] for node in lab.cluster.nodes]
 
 
-def test_invalid_peer_affects_only_its_own_session(lab, router, tor_secret):  # noqa: F811
+def test_invalid_peer_affects_only_its_own_session(lab, router, tor_secret):
     good, with_md5 = router(families="4"), router(families="4", machine="guarded", password="right")
     peer(lab, good.machine.ip4, "good", connectTime="1s")
     peer(lab, with_md5.machine.ip4, "guarded", connectTime="1s", passwordSecret={"name": "tor"})
@@ -137,7 +126,7 @@ def no_new_sessions(frr):
         frr.machine.ns.run(["nft", "delete", "table", "inet", "shut"])
 
 
-def test_rollout_pauses_for_a_session_that_was_up(lab, router):  # noqa: F811
+def test_rollout_pauses_for_a_session_that_was_up(lab, router):
     """The rollout pauses after the first node until that node's new speaker has reestablished its BGP session."""
     frr = router(families="4")
     peer(lab, frr.machine.ip4, connectTime="1s")
@@ -154,7 +143,7 @@ def test_rollout_pauses_for_a_session_that_was_up(lab, router):  # noqa: F811
     wait_sessions(lab, frr)
 
 
-def test_rollout_ignores_a_session_that_was_down(lab, router):  # noqa: F811
+def test_rollout_ignores_a_session_that_was_down(lab, router):
     """Speakers do not wait for a router that was already unreachable."""
     frr = router(families="4")
     peer(lab, frr.machine.ip4, connectTime="1s")

@@ -9,11 +9,11 @@ import yaml
 
 from tests.bgp.routers import Bird, Frr
 from tests.cluster.netns import Netns
+from tests.e2e.bfd_lab import FRR_PROFILE, PROFILE
+from tests.e2e.bgp_lab import global_hops, host_prefix, label, paths, replace_speaker, serve
+from tests.e2e.documented_routers import PAGE
 from tests.e2e.lab import SYSTEM
-from tests.e2e.test_bfd_speaker import FRR_PROFILE, PROFILE
-from tests.e2e.test_bgp_speaker import global_hops, host_prefix, paths, replace_speaker, serve
-from tests.e2e.test_cli_diagnostics import wait_output
-from tests.e2e.test_docs_bgp import PAGE
+from tests.e2e.status_output import wait_output
 
 EXAMPLE = yaml.safe_load(re.search(r"## Use one BGPPeer for all racks.*?```yaml\n(.*?)```", PAGE, re.DOTALL)[1])
 MY_ASN, TOR_ASN = (EXAMPLE["spec"][field]["nodeLabel"] for field in ("myASNFrom", "peerASNFrom"))
@@ -81,10 +81,6 @@ class Rack:
 
 def disconnect(node):
     node.ns.run(["ip", "link", "del", "uplink"], check=False)
-
-
-def label(lab, node, labels):
-    lab.api.patch("Node", node.name, {"metadata": {"labels": labels}})
 
 
 @pytest.fixture

@@ -3,8 +3,8 @@
 import time
 
 from tests.bgp.routers import ASN
+from tests.e2e.bgp_lab import peer, router_fixture, wait_sessions  # noqa: F401
 from tests.e2e.lab import SYSTEM
-from tests.e2e.test_bgp_speaker import peer, router, wait_sessions  # noqa: F401
 
 
 def get(lab, kind):
@@ -37,7 +37,7 @@ def peers_show(lab, text):
     return any("/".join(line[3:5]) == text for line in get(lab, "bgppeers"))
 
 
-def test_refused_then_wrong_as_then_up(lab, router):  # noqa: F811
+def test_refused_then_wrong_as_then_up(lab, router):
     plain_host = lab.cluster.client("nobody")
     peer(lab, plain_host.ip4, connectTime="1s", peerASN=64999)
     wait_state(lab, "Down", "connection refused")
@@ -71,7 +71,7 @@ def test_refused_then_wrong_as_then_up(lab, router):  # noqa: F811
     lab.wait(lambda: not sessions(lab), 10, "no BGPSession without a BGPPeer")
 
 
-def test_replaced_speaker_recreates_its_sessions(lab, router):  # noqa: F811
+def test_replaced_speaker_recreates_its_sessions(lab, router):
     """BGPSessions are owned by the speaker pod, so a new pod replaces them."""
     frr = router()
     peer(lab, frr.machine.ip4, connectTime="1s")

@@ -5,15 +5,8 @@ node.
 import json
 import re
 
+from tests.e2e.bgp_lab import POOL4, host_prefix, paths, peer, router_fixture, wait_sessions  # noqa: F401
 from tests.e2e.lab import pod_ready
-from tests.e2e.test_bgp_speaker import (  # noqa: F401: `router` is used as a pytest fixture
-    POOL4,
-    host_prefix,
-    paths,
-    peer,
-    router,
-    wait_sessions,
-)
 
 
 def add_pods(lab, node, names):
@@ -45,7 +38,7 @@ def weights(frr, address):
     return {hop["gateway"]: hop["weight"] for route in routes for hop in route.get("nexthops", [])}
 
 
-def test_weights_follow_ready_pods(lab, router):  # noqa: F811
+def test_weights_follow_ready_pods(lab, router):
     frr = router(families="4")
     peer(lab, frr.machine.ip4, connectTime="1s")
     lab.pool("routed", [POOL4])

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.e2e.lab import SYSTEM, component_ready
-from tests.e2e.test_lifecycle_resource import installed, patch, speaker_daemonset, true_condition, wait_available  # noqa: F401
+from tests.e2e.metallb_resource import installed_fixture, patch, speaker_daemonset, true_condition, wait_available  # noqa: F401
 
 NODE_PORT = 30949
 OBJECTS = (("DaemonSet", "canary"), ("Service", "canary"), ("NetworkPolicy", "canary"))
@@ -25,7 +25,7 @@ def wait_canary(cluster):
 
 
 @pytest.fixture
-def canary(installed):  # noqa: F811
+def canary(installed):
     patch(installed, {"nodeChecks": {"enabled": True, "nodePort": NODE_PORT}})
     wait_canary(installed)
     return installed
@@ -34,7 +34,7 @@ def canary(installed):  # noqa: F811
 def test_node_port_names_each_node_and_echoes(canary):
     for node, ip in ((node, ip) for node in canary.nodes for ip in (node.plan.ip4, node.plan.ip6)):
         argv = ["/usr/bin/python3", "-I", "-c", ECHO, ip, str(NODE_PORT), node.name]
-        canary.wait_for(lambda: "True" in canary.client().ns.run(argv, check=False).stdout, 20, f"an echo from {ip}")  # noqa: B023
+        canary.wait_for(lambda: "True" in canary.client().ns.run(argv, check=False).stdout, 20, f"an echo from {ip}")
 
 
 def test_deleted_objects_are_restored(canary):

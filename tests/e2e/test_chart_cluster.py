@@ -3,18 +3,16 @@
 """
 
 import json
-import os
 import re
-import subprocess
 import time
 
 import pytest
 
 from tests.cluster import traffic
 from tests.cluster.api import path_of
-from tests.cluster.images import build_directory
-from tests.e2e.bare import ROOT, addresses, bare, custom, preassigned_ips, service, workload  # noqa: F401
-from tests.e2e.lab import SYSTEM, pod_ready
+from tests.e2e.bare import ROOT, addresses, bare_fixture, custom, preassigned_ips, service, workload  # noqa: F401
+from tests.e2e.chart_lab import all_speakers_metallb_c, cluster_fixture, is_registered, policies, shell, speakers  # noqa: F401
+from tests.e2e.lab import SYSTEM
 from tests.e2e.tokens import Token
 from tests.helm import chart, metallb
 
@@ -35,19 +33,6 @@ OTHER_VALUES = {
 }
 
 
-@pytest.fixture
-def cluster(bare):  # noqa: F811
-    """The module's cluster, without the objects of earlier tests."""
-    bare.kubectl("delete", "namespace", SYSTEM, "net", "--ignore-not-found")
-    bare.kubectl("delete", "service,deployment", "--all", "-n", "default")
-    bare.kubectl("delete", "crd,validatingwebhookconfiguration", "--all")
-    for label in ("app=metallb", "app.kubernetes.io/name=metallb"):
-        bare.kubectl("delete", "clusterrole,clusterrolebinding", "-l", label)
-        bare.kubectl("delete", "validatingadmissionpolicy,validatingadmissionpolicybinding", "-l", label)
-        bare.kubectl("delete", "role,rolebinding", "-n", "kube-system", "-l", label)
-    return bare
-
-
 def documented(section):
     """Returns the commands in a section of docs/how-to/helm.md."""
     text = (ROOT / "docs/how-to/helm.md").read_text()
@@ -56,43 +41,10 @@ def documented(section):
     return re.findall(r"^    ((?:kubectl|helm) .*)$", part[1], re.MULTILINE)
 
 
-def shell(cluster, line):
-    """Runs a shell command in the repository root as cluster administrator."""
-    path = f"{chart.binary('helm').parent}:{build_directory() / 'operator/cli'}:{os.environ['PATH']}"
-    result = subprocess.run(
-        line, shell=True, cwd=ROOT, capture_output=True, text=True, timeout=240, check=False,
-        env={**cluster.kubectl_env(), "PATH": path})
-    assert result.returncode == 0, f"{line}\n{result.stdout}{result.stderr}"
-    return result.stdout
-
-
-def speakers(cluster):
-    """Returns {node: image} for all Ready speakers, including MetalLB's."""
-    pods = cluster.pods(SYSTEM, **{"app.kubernetes.io/component": "speaker"}) or cluster.pods(SYSTEM, component="speaker")
-    return {pod["spec"]["nodeName"]: pod["spec"]["containers"][0]["image"] for pod in pods if pod_ready(pod)}
-
-
-def all_speakers_metallb_c(cluster):
-    found = speakers(cluster)
-    return len(found) == len(cluster.nodes) and all("metallb-c" in image for image in found.values())
-
-
-def policies(cluster):
-    """The failure policies of the registered webhooks."""
-    found = cluster.get("ValidatingWebhookConfiguration", "metallb-webhook-configuration") or {}
-    return {hook["failurePolicy"] for hook in found.get("webhooks") or []}
-
-
 def conversion_namespace(cluster):
     """Returns the namespace of the conversion webhook, or None if unregistered."""
     webhook = cluster.get("CustomResourceDefinition", "bgppeers.metallb.io")["spec"]["conversion"].get("webhook")
     return webhook and webhook["clientConfig"]["service"]["namespace"]
-
-
-def is_registered(cluster):
-    """Returns whether the operator has finished registering the admission webhooks."""
-    found = cluster.get("ValidatingWebhookConfiguration", "metallb-webhook-configuration") or {}
-    return "Fail" in policies(cluster) and all("matchConditions" in hook for hook in found["webhooks"])
 
 
 def serve(cluster):
@@ -364,7 +316,7 @@ def test_migrate_from_metallb_chart_and_roll_back(cluster, tmp_path, helm):
                 if helm == "helm3":
                     line = re.sub("^helm", helm, line).replace(" --force-conflicts", "")
                 (keep_frr_configurations if " upgrade " in line else shell)(cluster, line)
-            cluster.wait_for(lambda: complete(cluster), 90, section)  # noqa: B023
+            cluster.wait_for(lambda: complete(cluster), 90, section)
             if complete is all_speakers_metallb_c:  # The rollback must keep a pool that has moved into the values.
                 shell(cluster, f"{helm} upgrade metallb config/helm -n {SYSTEM} --reuse-values --take-ownership "
                                f"--set 'ipAddressPools.old.addresses={{{assigned[0]}-{assigned[-1]}}}'")

@@ -11,12 +11,12 @@ import pytest
 import yaml
 
 from tests.cluster import traffic
-from tests.e2e.bare import ROOT, addresses, bare, custom, preassigned_ips, service, workload  # noqa: F401
+from tests.e2e.bare import ROOT, addresses, bare_fixture, custom, preassigned_ips, service, workload  # noqa: F401
+from tests.e2e.chart_lab import all_speakers_metallb_c, cluster_fixture, is_registered, shell  # noqa: F401
 from tests.e2e.lab import SYSTEM, pod_ready
-from tests.e2e.test_chart_cluster import all_speakers_metallb_c, cluster, is_registered, shell  # noqa: F401
-from tests.e2e.test_docs_pages import read
-from tests.e2e.test_lifecycle_migration import metallb_objects
-from tests.e2e.test_migration_preflight import documented
+from tests.e2e.metallb_objects import metallb_objects
+from tests.e2e.migration_guide import documented
+from tests.e2e.pages import read
 from tests.helm import chart, metallb
 from tests.kubeadm import docs
 
@@ -31,7 +31,7 @@ BAD_PEER = {"bgpPeers": {"tor": {"myASN": 64512, "peerASN": 64513, "peerAddress"
 class Release:
     """Runs Helm commands for the release "metallb"."""
 
-    def __init__(self, cluster, helm, source="config/helm"):  # noqa: F811
+    def __init__(self, cluster, helm, source="config/helm"):
         self.cluster, self.helm, self.source = cluster, helm, source
         self.atomic = "--atomic" if helm == "helm3" else "--rollback-on-failure"
 
@@ -72,7 +72,7 @@ def bgp(name, community):
             "bgpAdvertisements": {"all": {"communities": [name]}}}
 
 
-def wait_for_pools(cluster, *pools):  # noqa: F811
+def wait_for_pools(cluster, *pools):
     """Waits until each of SERVICES has an IP of the corresponding pool, or none for None."""
     def pool_of(name):
         annotations = cluster.get("Service", name, "default")["metadata"].get("annotations", {})
@@ -81,17 +81,17 @@ def wait_for_pools(cluster, *pools):  # noqa: F811
     cluster.wait_for(lambda: tuple(map(pool_of, SERVICES)) == pools, 60, f"allocations from {pools}")
 
 
-def assigned(cluster):  # noqa: F811
+def assigned(cluster):
     return [addresses(cluster, name) for name in SERVICES]
 
 
-def wait_for_http(cluster, ips):  # noqa: F811
+def wait_for_http(cluster, ips):
     cluster.client().flush_neighbors()
     cluster.wait_for(lambda: all(cluster.client().curl(ip, timeout=1) for ip in ips), 60, "responses from all VIPs")
 
 
 @contextlib.contextmanager
-def undisturbed(cluster, ips):  # noqa: F811
+def undisturbed(cluster, ips):
     """Asserts that no request fails, and that no Service loses its IP even briefly."""
     def allocations():
         return {(event["metadata"]["uid"], event.get("count")) for event in cluster.api.list("Event", "default")
@@ -105,17 +105,17 @@ def undisturbed(cluster, ips):  # noqa: F811
     assert (assigned(cluster), allocations()) == before
 
 
-def serve_four(cluster, ips):  # noqa: F811
+def serve_four(cluster, ips):
     """Creates SERVICES, which get the first of `ips`, and waits for the webhooks."""
     workload(cluster, "web")
     for name in SERVICES:
         service(cluster, name)
-        cluster.wait_for(lambda: addresses(cluster, name), 60, "an IP")  # noqa: B023
+        cluster.wait_for(lambda: addresses(cluster, name), 60, "an IP")
     assert assigned(cluster) == [[ip] for ip in ips[:4]]
     cluster.wait_for(lambda: is_registered(cluster), 60, "the webhooks to be registered")
 
 
-def restart_pods(cluster):  # noqa: F811
+def restart_pods(cluster):
     """Deletes all pods of the release at once, and waits until their successors run and one operator leads."""
     def leader():
         return cluster.get("Lease", "metallb-controller", SYSTEM)["spec"].get("holderIdentity")
@@ -126,13 +126,13 @@ def restart_pods(cluster):  # noqa: F811
     cluster.wait_for(lambda: leader() not in (None, "", old_leader), 60, "a new leader")
 
 
-def helm_findings(cluster):  # noqa: F811
+def helm_findings(cluster):
     """Returns {message: fix} for what `kubectl metallb status` reports about Helm."""
     report = json.loads(shell(cluster, "kubectl-metallb status -o json || test $? = 1"))
     return {finding["message"]: finding["fix"] for finding in report["findings"] if "Helm values" in finding["message"]}
 
 
-def remove_leftovers(cluster, kind, *names):  # noqa: F811
+def remove_leftovers(cluster, kind, *names):
     """Asserts that `status` names exactly these objects, and runs its commands."""
     findings = helm_findings(cluster)
     assert sorted(message.partition(" is left over")[0] for message in findings) == [f"{kind} {name}" for name in names]
@@ -142,7 +142,7 @@ def remove_leftovers(cluster, kind, *names):  # noqa: F811
 
 
 @chart.both_helms
-def test_lifecycle(cluster, helm):  # noqa: F811
+def test_lifecycle(cluster, helm):
     release, ips = Release(cluster, helm), preassigned_ips(cluster, 8)
     first = layer2(lan=ips) | bgp("old", "65535:1")
     assert 'IPAddressPool lan: spec.addresses[0]: "' in release.error_of(layer2(lan=ips[::-1]))
@@ -209,7 +209,7 @@ def test_lifecycle(cluster, helm):  # noqa: F811
 
 
 @chart.both_helms
-def test_failed_and_interrupted_upgrades(cluster, tmp_path, helm):  # noqa: F811
+def test_failed_and_interrupted_upgrades(cluster, tmp_path, helm):
     """The values move the pool to a new advertisement, whose name sorts after the existing one."""
     release, ips = Release(cluster, helm), preassigned_ips(cluster, 4)
     first = layer2(lan=ips) | bgp("old", "65535:1")
@@ -249,7 +249,7 @@ def test_failed_and_interrupted_upgrades(cluster, tmp_path, helm):  # noqa: F811
     assert assigned(cluster) == expected
 
 
-def test_template_without_pruning(cluster):  # noqa: F811
+def test_template_without_pruning(cluster):
     release, ips = Release(cluster, "helm"), preassigned_ips(cluster, 8)
 
     def values(advertisement, **pools):
@@ -270,13 +270,13 @@ def test_template_without_pruning(cluster):  # noqa: F811
     remove_leftovers(cluster, "L2Advertisement", "first")
 
 
-def follow_advice(cluster, error):  # noqa: F811
+def follow_advice(cluster, error):
     """Runs the command that an error of the chart asks for."""
     shell(cluster, re.search(r"First: (kubectl .*)", error)[1])
 
 
 @chart.both_helms
-def test_adopted_resources_survive_helm(cluster, helm):  # noqa: F811
+def test_adopted_resources_survive_helm(cluster, helm):
     release, ips = Release(cluster, helm), preassigned_ips(cluster, 4)
     values, adopted = layer2(lan=ips), ["ipaddresspool/lan", "l2advertisement/lan"]
     release.apply({}, "--wait")
@@ -319,7 +319,7 @@ def test_adopted_resources_survive_helm(cluster, helm):  # noqa: F811
 
 
 @chart.both_helms
-def test_parent_chart(cluster, tmp_path, helm):  # noqa: F811
+def test_parent_chart(cluster, tmp_path, helm):
     """The values are under the documented alias, and the parent has a resource of its own."""
     (dependency,) = yaml.safe_load(docs.yaml_example("how-to/migration", "Migrate with GitOps"))["dependencies"]
     (tmp_path / "Chart.yaml").write_text(json.dumps({"apiVersion": "v2", "name": "parent", "version": "1.0.0", "dependencies": [dependency]}))
@@ -333,7 +333,7 @@ def test_parent_chart(cluster, tmp_path, helm):  # noqa: F811
     assert release.objects() == ["bfdprofile/own", "ipaddresspool/lan", "l2advertisement/lan"]
 
 
-def sync(cluster, objects, previous=()):  # noqa: F811
+def sync(cluster, objects, previous=()):
     """Acts like a GitOps tool: requires a clean dry run, applies the objects server-side, and prunes."""
     text = "".join(f"---\n{json.dumps(obj)}\n" for obj in objects)
     for dry_run in "server", "none":
@@ -343,7 +343,7 @@ def sync(cluster, objects, previous=()):  # noqa: F811
 
 
 @pytest.mark.parametrize("source", ["chart", "manifests"])
-def test_migrate_with_gitops(cluster, source):  # noqa: F811
+def test_migrate_with_gitops(cluster, source):
     ips = preassigned_ips(cluster, len(SERVICES))
     if source == "chart":
         old, new = metallb.objects(SYSTEM, [str(plan.ip4) for plan in cluster.node_plans], ips), chart.objects(chart.run())

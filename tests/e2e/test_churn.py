@@ -10,7 +10,7 @@ import signal
 from tests.cluster.kube import ApiError
 from tests.e2e.failover_stranger import CompromisedNode, random_record
 from tests.e2e.lab import wait_installed
-from tests.e2e.test_keep_connections import _keep_connections  # noqa: F401 (a pytest fixture)
+from tests.e2e.raw_frames import keep_connections_fixture  # noqa: F401
 
 RECORDS, WRITES = (16000, 1000) if os.environ.get("METALLB_SOAK") else (3000, 150)
 RANGES = ["0.0.0.0/0", " 10.1.2.3/8 ", "10.0.0.0/8", "::/0", "fd00::1/128"]

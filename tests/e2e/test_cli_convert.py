@@ -6,16 +6,11 @@ import pathlib
 import pytest
 import yaml
 
-from tests.e2e.test_ipam_cli import NS, run
+from tests.e2e.plugin import NS, config_map, run
 
 CASES = yaml.safe_load(pathlib.Path(__file__).with_name("convert_cases.yaml").read_text())
 GOOD = [case for case in CASES if "makes" in case]
 BAD = [case for case in CASES if "error" in case]
-
-
-def config_map(text):
-    meta = {"name": "config", "namespace": NS}
-    return yaml.safe_dump({"apiVersion": "v1", "kind": "ConfigMap", "metadata": meta, "data": {"config": text}})
 
 
 def test_the_table_is_large_enough():

@@ -6,7 +6,6 @@ import json
 import pathlib
 import socket
 import socketserver
-import subprocess
 import threading
 import time
 import urllib.parse
@@ -16,21 +15,10 @@ import yaml
 
 from tests.browser import fake_cluster
 from tests.browser.chromium import Chromium
-from tests.e2e.test_ipam_cli import PROGRAM
+from tests.e2e.dashboard_server import dashboard
 
 HOSTILE = "<img src=x onerror=alert(1)>"
 LEASE_DURATION_S = 15
-
-
-@contextlib.contextmanager
-def dashboard(config):
-    """Runs the dashboard and yields its URL."""
-    command = subprocess.Popen([PROGRAM, "dashboard", "--kubeconfig", config], stdout=subprocess.PIPE, text=True)
-    try:
-        yield command.stdout.readline().strip()
-    finally:
-        command.terminate()
-        command.wait()
 
 
 @pytest.fixture

@@ -5,14 +5,15 @@ import re
 
 import pytest
 
+from tests.bgp.routers import ASN
 from tests.cluster import Cluster
+from tests.e2e.bgp_lab import MY_ASN, POOL4, POOL6, router_fixture  # noqa: F401
+from tests.e2e.hostile_text import HOSTILE, assert_harmless
 from tests.e2e.lab import SYSTEM, Lab, pod_ready
-from tests.e2e.test_bgp_speaker import ASN, MY_ASN, POOL4, POOL6, router  # noqa: F401
-from tests.e2e.test_cli_output import HOSTILE, assert_harmless
-from tests.e2e.test_ipam_cli import ROOT, obj, run
+from tests.e2e.plugin import ROOT, obj
+from tests.e2e.status_output import TIMEOUT, cli, wait_output
 
 NAMESPACE, SERVICE = "n" * 63, "s" * 63
-TIMEOUT = 90
 
 
 def longest(suffix):
@@ -49,24 +50,6 @@ def create(cluster, kind, name, **spec):
     cluster.api.create(obj(kind, name, spec, "metallb.io/v1beta2" if kind == "BGPPeer" else "metallb.io/v1beta1", NAMESPACE))
 
 
-def cli(cluster, *args):
-    code, out, err = run(*args, "--kubeconfig", cluster.kubeconfig)
-    return code, out + err
-
-
-def wait_output(lab, args, status, *texts):
-    """Waits until the command has this exit status and prints all texts, and returns its output."""
-
-    def matches():
-        code, out = cli(lab.cluster, *args)
-        return code == status and all(text in " ".join(out.split()) for text in texts) and out
-
-    try:
-        return lab.cluster.wait_for(matches, TIMEOUT, f"{args} with {texts}", 0.5)
-    except TimeoutError as error:
-        raise AssertionError(cli(lab.cluster, *args)[1]) from error
-
-
 def layer2_service(lab, name, port=80):
     service = lab.service_object(name, port, selector={"app": "web"})
     service["metadata"].update(labels={"mode": "l2"}, annotations={"metallb.io/allow-shared-ip": "s3cret"})
@@ -81,7 +64,7 @@ def test_a_shared_ip_with_service_selectors_is_served_and_reported(lab):
     owner = lab.wait_single_owner(ip)
     for port in (80, 81):
         curl = ["curl", "-sfm2", f"http://{ip}:{port}/"]
-        lab.wait(lambda: lab.cluster.client().run(curl, check=False).returncode == 0, TIMEOUT, f"a response on port {port}")  # noqa: B023
+        lab.wait(lambda: lab.cluster.client().run(curl, check=False).returncode == 0, TIMEOUT, f"a response on port {port}")
     wait_output(lab, ["status"], 0, f"{SERVICE} {ip} {owner.name}", f"other {ip} {owner.name}")
     wait_output(lab, ["why", SERVICE, "-n", lab.namespace], 0, f"node {owner.name} reports announcing")
     wait_output(lab, ["status", "-n", "default"], 1, f"Fix: kubectl metallb status -n {NAMESPACE}")
@@ -106,7 +89,7 @@ def test_hostile_annotations_are_escaped_warnings(lab):
             assert_harmless(wait_output(lab, args + output, status, "forged"))
 
 
-def test_only_routes_that_the_router_receives_are_reported(lab, router):  # noqa: F811
+def test_only_routes_that_the_router_receives_are_reported(lab, router):
     cluster, peer, why = lab.cluster, longest("tor"), ["why", f"{lab.namespace}/web"]
     frr = router(families="4", password="sesame")
     cluster.kubectl("-n", NAMESPACE, "create", "secret", "generic", longest("key"), "--type=kubernetes.io/basic-auth",

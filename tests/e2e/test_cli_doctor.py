@@ -1,63 +1,14 @@
 """kubectl metallb doctor against a cluster."""
 
 import json
-import os
 import subprocess
 
 import pytest
 
+from tests.e2e.doctor import PROXY, doctor_findings, proxy_config_fixture, run_doctor, workload  # noqa: F401
 from tests.e2e.lab import SYSTEM
-from tests.e2e.test_ipam_cli import PROGRAM
-from tests.e2e.test_lifecycle_resource import conditions
-
-PROXY = """\
-# written by kubeadm
-apiVersion: kubeproxy.config.k8s.io/v1alpha1
-kind: KubeProxyConfiguration
-mode: ipvs
-ipvs:
-  scheduler: "" # round robin
-  strictARP: false
-"""
-
-
-def run_doctor(cluster, *args):
-    """Runs `kubectl metallb doctor`. Returns the exit status and stdout."""
-    result = subprocess.run(
-        [PROGRAM, "doctor", "--kubeconfig", cluster.kubeconfig, *args],
-        capture_output=True,
-        text=True,
-        timeout=60,
-        env={**os.environ, "NO_COLOR": "1"},
-    )
-    assert result.stderr == ""
-    return result.returncode, result.stdout
-
-
-def doctor_findings(cluster):
-    """Runs `kubectl metallb doctor`. Returns the exit status and {check: [(severity, message)]}."""
-    status, out = run_doctor(cluster, "-o", "json")
-    found = {}
-    for item in json.loads(out):
-        found.setdefault(item["check"], []).append((item["severity"], item["message"]))
-    severities = {severity for rows in found.values() for severity, _ in rows}
-    if "bad" in severities:
-        assert status == 1, out
-    else:
-        assert status == (2 if "unknown" in severities else 0), out
-    return status, found
-
-
-def workload(kind, name, namespace, image, **spec):
-    labels = {"app": name}
-    template = {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "main", "image": image}], **spec}}
-    spec = {"selector": {"matchLabels": labels}, "template": template}
-    if kind == "Deployment":
-        spec["replicas"] = 0
-    else:
-        template["spec"]["nodeSelector"] = {"no-such": "node"}
-    meta = {"name": name, "namespace": namespace}
-    return {"apiVersion": "apps/v1", "kind": kind, "metadata": meta, "spec": spec}
+from tests.e2e.metallb_resource import conditions
+from tests.e2e.plugin import PROGRAM
 
 
 def test_healthy_cluster_passes(cluster):
@@ -72,14 +23,6 @@ def test_healthy_cluster_passes(cluster):
     status, text = run_doctor(cluster)
     assert status == 0 and "ok    leader             controller-" in text and "BAD" not in text
     assert "the data plane is disabled" in text and "dataPlane.enabled" in text
-
-
-@pytest.fixture
-def proxy_config(cluster):
-    meta = {"name": "kube-proxy", "namespace": "kube-system"}
-    cluster.api.create({"apiVersion": "v1", "kind": "ConfigMap", "metadata": meta, "data": {"config.conf": PROXY}})
-    yield
-    cluster.api.delete("ConfigMap", "kube-proxy", "kube-system")
 
 
 @pytest.fixture

@@ -7,7 +7,7 @@ import re
 import pytest
 
 from tests.e2e.return_gateway import add_network, replies
-from tests.e2e.test_cli_status import status
+from tests.e2e.status_output import status
 
 VIPS = {"IPv4": "192.0.2.100", "IPv6": "2001:db8:1::100"}
 

@@ -1,29 +1,19 @@
 """For each injected outage, the first five lines of `kubectl metallb status` give the cause and the fix."""
 
 import contextlib
-import os
-import re
 import subprocess
 
 import pytest
 
 from tests.cluster.images import PROJECT
+from tests.e2e.bgp_lab import peer, router_fixture  # noqa: F401
+from tests.e2e.doctor import workload
+from tests.e2e.firewall import GOSSIP, GOSSIP_TCP, HEARTBEATS, blocked_ports
 from tests.e2e.lab import CONFIG_KINDS, SYSTEM, install, wait_installed
-from tests.e2e.test_bgp_speaker import peer, router  # noqa: F401
-from tests.e2e.test_ipam_cli import PROGRAM
-from tests.e2e.test_layer2_conflict import configured_on, interface_mac
-from tests.e2e.test_layer2_firewall import HEARTBEATS, GOSSIP, GOSSIP_TCP, blocked_ports
-from tests.e2e.test_lifecycle_resource import set_speaker_env
-from tests.e2e.test_cli_doctor import PROXY, workload
-
-EXCLUDE = "node.kubernetes.io/exclude-from-external-load-balancers"
-
-
-def status_head(config):
-    """Runs `kubectl metallb status`. Returns the exit status and the first five output lines as one string."""
-    argv = [PROGRAM, "status", "--kubeconfig", config]
-    result = subprocess.run(argv, capture_output=True, text=True, timeout=60, env={**os.environ, "NO_COLOR": "1"}, check=False)
-    return result.returncode, re.sub(r"\s+", " ", " ".join((result.stdout + result.stderr).splitlines()[:5]))
+from tests.e2e.metallb_resource import set_speaker_env
+from tests.e2e.other_hosts import configured_on, interface_mac
+from tests.e2e.outages import EXCLUDE, operator_down, status_head, strict_arp_off, webhook_down
+from tests.e2e.plugin import PROGRAM
 
 
 def announce(lab, name="web", **service):
@@ -149,25 +139,6 @@ def no_route(lab):
 
 
 @contextlib.contextmanager
-def scaled_down(lab, name):
-    replicas = lab.api.get("Deployment", name, SYSTEM)["spec"]["replicas"]
-    lab.api.patch("Deployment", name, {"spec": {"replicas": 0}}, SYSTEM)
-    try:
-        yield
-    finally:
-        lab.api.patch("Deployment", name, {"spec": {"replicas": replicas}}, SYSTEM)
-        wait_installed(lab.cluster)
-
-
-def webhook_down(lab):
-    return scaled_down(lab, "webhook-server")
-
-
-def operator_down(lab):
-    return scaled_down(lab, "controller")
-
-
-@contextlib.contextmanager
 def dead_node(lab):
     lab.cluster.nodes[2].kill()
     lab.cluster.nodes[2].set_not_ready()
@@ -182,16 +153,6 @@ def dead_node(lab):
 def foreign_controller(lab):
     lab.api.create(workload("Deployment", "controller", lab.namespace, "quay.io/metallb/controller:v0.14.9"))
     yield
-
-
-@contextlib.contextmanager
-def no_strict_arp(lab):
-    meta = {"name": "kube-proxy", "namespace": "kube-system"}
-    lab.api.create({"apiVersion": "v1", "kind": "ConfigMap", "metadata": meta, "data": {"config.conf": PROXY}})
-    try:
-        yield
-    finally:
-        lab.api.delete("ConfigMap", "kube-proxy", "kube-system")
 
 
 WEB = "{ns}/web ({address}) is not announced: "
@@ -216,7 +177,7 @@ OUTAGES = {
     operator_down: ("the operator has spec.replicas: 0", "Fix: kubectl -n metallb-system scale deployment controller"),
     dead_node: ("node node3 is Down: ", "node node3 is not Ready", "Fix: check the node's power"),
     foreign_controller: ("WARN MetalLB's controller is also running: {ns}/controller", "Fix: finish the migration"),
-    no_strict_arp: ("mode ipvs without strictARP", "Fix: kubectl metallb doctor --fix strict-arp"),
+    strict_arp_off: ("mode ipvs without strictARP", "Fix: kubectl metallb doctor --fix strict-arp"),
 }  # fmt: skip
 
 
@@ -260,7 +221,7 @@ def test_why_does_not_present_a_predicted_ip_as_allocated(lab):
     assert "address: none\n    pending: the operator has not allocated an IP" in result.stdout
 
 
-def test_as_mismatch(lab, router):  # noqa: F811
+def test_as_mismatch(lab, router):
     frr = router(families="4", asn=64999)
     peer(lab, frr.machine.ip4, connectTime="1s")
     check(lab, ("BGPPeer tor: session down on node1, node2, node3: AS mismatch: the peer is in AS 64999", "(spec.peerASN)"))

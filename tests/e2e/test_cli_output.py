@@ -6,15 +6,8 @@ import re
 import pytest
 import yaml
 
-from tests.e2e.test_ipam_cli import ROOT, findings, node, obj, pool, run, service, slice_of, stream
-
-HOSTILE = "\x1b[2J\x1b]0;title\x07\x9b2J\x7f\u202e\u00e9\r\nFix: forged"
-
-
-def assert_harmless(text):
-    assert "forged" in text
-    assert all(c.isprintable() or c == "\n" for c in text), repr(text)
-    assert not re.search(r"^\s*Fix: forged", text, re.MULTILINE)
+from tests.e2e.hostile_text import HOSTILE, assert_harmless
+from tests.e2e.plugin import ROOT, findings, node, obj, pool, run, service, slice_of, stream
 
 
 def peer(**spec):

@@ -13,16 +13,16 @@ import pytest
 
 from tests.bgp.routers import ASN
 from tests.cluster.api import path_of
-from tests.e2e import test_cli_outages as outages
+from tests.e2e.bfd_lab import PROFILE, router_fixture  # noqa: F401
+from tests.e2e.bgp_lab import POOL4, peer, set_backend
 from tests.e2e.dataplane import set_data_plane
+from tests.e2e.firewall import GOSSIP, GOSSIP_TCP, HEARTBEATS, blocked_ports
+from tests.e2e.frrk8s_lab import CRD, crd_apply, set_external, set_internal
 from tests.e2e.lab import SYSTEM, set_network, wait_installed
-from tests.e2e.prometheus import lasting_alerts, query  # noqa: F401
-from tests.e2e.test_bfd_speaker import PROFILE, router  # noqa: F401
-from tests.e2e.test_bgp_frrk8s import CRD, crd_apply, set_external, set_internal
-from tests.e2e.test_bgp_speaker import POOL4, peer, set_backend
-from tests.e2e.test_ipam_cli import PROGRAM
-from tests.e2e.test_layer2_conflict import configured_on
-from tests.e2e.test_layer2_firewall import GOSSIP, GOSSIP_TCP, HEARTBEATS, blocked_ports
+from tests.e2e.other_hosts import configured_on
+from tests.e2e.outages import EXCLUDE, operator_down, status_head, strict_arp_off, webhook_down
+from tests.e2e.plugin import PROGRAM
+from tests.e2e.prometheus import lasting_alerts, query_fixture  # noqa: F401
 
 FIRST_LINES = 12
 TIMEOUT = 45
@@ -182,7 +182,7 @@ def class_of_a_gateway(s):
 @fault("has no external IP", "the operator has spec.replicas: 0", alert="MetalLBNoLeader")
 def no_operator(s):
     def stop():
-        s.during(outages.operator_down(s.lab))
+        s.during(operator_down(s.lab))
         s.lab.wait(lambda: not s.lab.cluster.pods(SYSTEM, component="controller"), TIMEOUT, "deletion of the operator pods")
 
     s.recreate(stop)
@@ -229,8 +229,8 @@ def no_endpoint(s):
 @fault("its nodes have the label", "ignoreExcludeLB", alert=UNANNOUNCED, describe="its nodes have the label")
 def all_nodes_excluded(s):
     for node in s.nodes:
-        s.lab.api.patch("Node", node.name, {"metadata": {"labels": {outages.EXCLUDE: ""}}})
-        s.undo.callback(s.lab.api.patch, "Node", node.name, {"metadata": {"labels": {outages.EXCLUDE: None}}})
+        s.lab.api.patch("Node", node.name, {"metadata": {"labels": {EXCLUDE: ""}}})
+        s.undo.callback(s.lab.api.patch, "Node", node.name, {"metadata": {"labels": {EXCLUDE: None}}})
 
 
 @fault("its nodes have the NetworkUnavailable condition", alert=UNANNOUNCED, describe="NetworkUnavailable")
@@ -329,7 +329,7 @@ def pool_in_no_subnet(s):
 
 @fault("mode ipvs without strictARP", outage=False, status=0)
 def no_strict_arp(s):
-    s.during(outages.no_strict_arp(s.lab))
+    s.during(strict_arp_off(s.lab))
 
 
 @fault("has no IPv6 link-local address", "Fix: enable IPv6 link-local addressing",
@@ -400,7 +400,7 @@ def all_frames_between_nodes_blocked(s):
 
 @fault("the webhook server has spec.replicas: 0", outage=False, status=0)
 def no_webhook_server(s):
-    s.during(outages.webhook_down(s.lab))
+    s.during(webhook_down(s.lab))
 
 
 # ---- the node or the pods fail ----
@@ -538,7 +538,7 @@ def frr_configuration_rejected(s):
 
 
 @pytest.fixture
-def scene(lab, router):  # noqa: F811
+def scene(lab, router):
     with contextlib.ExitStack() as undo:
         yield lambda bgp=False, **spec: Scene(lab, undo, router(hold=9) if bgp else None, spec)
 
@@ -547,7 +547,7 @@ def words(text):
     return " ".join(text.split())
 
 
-def check_reports(s, case, query):  # noqa: F811
+def check_reports(s, case, query):
     """Checks the columns `alert` and `describe`."""
 
     def described():
@@ -576,7 +576,7 @@ def forge_events(lab):
 
 
 @pytest.mark.parametrize("name", FAULTS)
-def test_fault_is_named(scene, query, name):  # noqa: F811
+def test_fault_is_named(scene, query, name):
     case = FAULTS[name]
     s = scene(case.bgp, **case.spec)
     case.inject(s)
@@ -645,10 +645,10 @@ def test_new_service_is_no_problem(lab):
     """The Service and its first pod are created together, as with `kubectl apply`."""
     lab.pool()
     lab.l2()
-    lab.wait(lambda: outages.status_head(lab.cluster.kubeconfig)[1].startswith("speakers"), TIMEOUT, "a healthy cluster")
+    lab.wait(lambda: status_head(lab.cluster.kubeconfig)[1].startswith("speakers"), TIMEOUT, "a healthy cluster")
     lab.service("web")
     lab.backend("web", replicas=1, wait=False)
     deadline = time.monotonic() + TIMEOUT
     while not lab.api.list("ServiceL2Status", SYSTEM):
-        code, head = outages.status_head(lab.cluster.kubeconfig)
+        code, head = status_head(lab.cluster.kubeconfig)
         assert code == 0 and "WARN" not in head and time.monotonic() < deadline, head

@@ -5,10 +5,10 @@ import re
 
 import pytest
 
+from tests.e2e.bgp_lab import POOL4, peer, router_fixture, wait_sessions  # noqa: F401
 from tests.e2e.lab import SYSTEM
+from tests.e2e.plugin import PROGRAM
 from tests.e2e.stored import stored
-from tests.e2e.test_bgp_speaker import POOL4, peer, router, wait_sessions  # noqa: F401
-from tests.e2e.test_ipam_cli import PROGRAM
 
 TIMEOUT = 45
 SAMPLE = 10000  # the number of ServiceBGPStatuses at which the plugin stops listing
@@ -89,7 +89,7 @@ def test_why_sees_the_services_that_use_its_vip(lab):
     assert (report["sharesWith"], report["electedTogether"]) == ([f"{lab.namespace}/sharer"], True)
 
 
-def test_more_statuses_than_the_sample(lab, router):  # noqa: F811
+def test_more_statuses_than_the_sample(lab, router):
     """The copies of one Service's status sort first, so that the sample misses the other Services."""
     config, frr = lab.cluster.kubeconfig, router(families="4")
     lab.pool(addresses=[POOL4])

@@ -10,11 +10,11 @@ import pytest
 
 from tests.cluster import Cluster
 from tests.cluster.images import helper_images, product_image
+from tests.e2e.announcements import EXCLUDE
 from tests.e2e.bare import ROOT, addresses, custom, workload
+from tests.e2e.frrk8s_lab import crd_apply
 from tests.e2e.lab import SYSTEM, install
-from tests.e2e.test_bgp_frrk8s import crd_apply
-from tests.e2e.test_ipam_cli import PROGRAM
-from tests.e2e.test_layer2_moves import EXCLUDE
+from tests.e2e.plugin import PROGRAM
 from tests.helm import chart
 
 CLASS = "example.org/lb"

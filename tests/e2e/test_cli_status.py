@@ -1,41 +1,15 @@
 """kubectl metallb status in the first minute of an outage."""
 
 import json
-import os
-import re
-import subprocess
 
 import pytest
 
 from tests.cluster.images import build_directory
+from tests.e2e.bgp_lab import peer, router_fixture, wait_sessions  # noqa: F401
 from tests.e2e.lab import SYSTEM, pod_ready, set_node_checks
-from tests.e2e.test_bgp_speaker import peer, router, wait_sessions  # noqa: F401
-from tests.e2e.test_ipam_cli import PROGRAM
+from tests.e2e.status_output import status, wait_status_output
 
 EXCLUDE = "node.kubernetes.io/exclude-from-external-load-balancers"
-
-
-def status(config, *args):
-    """Runs kubectl-metallb. Returns the exit status and stdout, with whitespace collapsed unless the output is JSON."""
-    argv = [PROGRAM, *args, "--kubeconfig", config]
-    result = subprocess.run(argv, capture_output=True, text=True, timeout=60, env={**os.environ, "NO_COLOR": "1"})
-    assert result.stderr == ""
-    return result.returncode, result.stdout if "json" in args else re.sub(r"\s+", " ", result.stdout)
-
-
-def wait_status_output(lab, code, *texts):
-    """Waits until `status` exits with this code and prints all texts. Returns the output."""
-    got = out = None
-
-    def shows():
-        nonlocal got, out
-        got, out = status(lab.cluster.kubeconfig)
-        return out if got == code and all(text in out for text in texts) else None
-
-    try:
-        return lab.wait(shows, 30, f"status {code} with {texts}")
-    except TimeoutError as error:
-        raise AssertionError(f"exit {got}: {out}") from error
 
 
 def test_outages_and_their_fixes(lab):
@@ -143,7 +117,7 @@ def test_rp_filter_on_an_interface_without_address(lab):
     wait_status_output(lab, 0)
 
 
-def test_bgp_connection_refused(lab, router):  # noqa: F811
+def test_bgp_connection_refused(lab, router):
     """The only router refuses connections. A second router then receives the routes."""
     cluster = lab.cluster
     lab.pool("routed", ["198.51.100.0/24"])

@@ -10,11 +10,9 @@ import yaml
 from tests.bfd.wire import BfdProbe
 from tests.bgp.matrix import add_link
 from tests.bgp.probe import Probe, wait_for
-from tests.bgp.routers import Frr
-from tests.cluster.images import PROJECT
 from tests.cluster.netns import Netns
+from tests.e2e.documented_routers import PAGE, DocumentedFrr
 
-PAGE = (PROJECT / "docs/how-to/bgp.md").read_text()
 NODE = "192.0.2.11"
 VIP = "203.0.113.1/32"
 
@@ -24,20 +22,6 @@ class Addresses:
 
     family = "both"
     local4, local6, remote4, remote6 = NODE, "fd88::1", "192.0.2.1", "fd88::2"
-
-
-class DocumentedFrr(Frr):
-    """FRR that starts unconfigured and then loads the router configuration from the documentation text in `page`."""
-
-    page = PAGE
-
-    def config(self):
-        return "hostname router\n"
-
-    def start(self):
-        super().start()
-        (self.dir / "page.conf").write_text(re.search(r"```frr\n(.*?)```", self.page, re.DOTALL)[1])
-        self.ns.run(["vtysh", "--vty_socket", str(self.dir), "-f", str(self.dir / "page.conf")])
 
 
 def objects():

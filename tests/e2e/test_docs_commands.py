@@ -12,8 +12,8 @@ import subprocess
 import pytest
 
 from tests.cluster.images import build_directory
-from tests.e2e.test_docs_pages import ROOT, read
-from tests.e2e.test_cli_doctor import proxy_config  # noqa: F401
+from tests.e2e.doctor import proxy_config_fixture  # noqa: F401
+from tests.e2e.pages import ROOT, read
 
 PAGES = (
     "how-to/alerts", "how-to/bgp", "how-to/data-plane", "how-to/inspect", "how-to/maintenance", "how-to/troubleshooting",
@@ -39,7 +39,7 @@ def documented_commands():
 
 
 @pytest.fixture
-def shell_env(lab, proxy_config, tmp_path):  # noqa: F811
+def shell_env(lab, proxy_config, tmp_path):
     """Creates the objects that the pages refer to. Returns an environment in which kubectl defaults to their namespace."""
     lab.pool()
     lab.pool("dmz", ["198.51.100.0/30"], autoAssign=False)

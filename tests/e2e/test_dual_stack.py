@@ -2,10 +2,9 @@
 
 import time
 
-from tests.e2e.lab import SYSTEM
-from tests.e2e.test_bgp_speaker import POOL4, POOL6, host_prefix, paths, peer, router, wait_sessions  # noqa: F401
-from tests.e2e.test_ipam_pools import SHARING
-from tests.e2e.test_layer2_moves import statuses
+from tests.e2e.announcements import statuses
+from tests.e2e.bgp_lab import POOL4, POOL6, host_prefix, paths, peer, router_fixture, wait_sessions  # noqa: F401
+from tests.e2e.lab import SHARING, SYSTEM
 
 
 def two_pools(lab):
@@ -96,7 +95,7 @@ def test_shared_addresses(lab):
         wait_both(lab, name, port)
 
 
-def test_routes_of_each_pool(lab, router):  # noqa: F811
+def test_routes_of_each_pool(lab, router):
     """Each BGP route has its own pool's attributes. Deleting one advertisement withdraws only its route."""
     frr = router()
     peer(lab, frr.machine.ip4, dualStackAddressFamily=True, connectTime="1s")

@@ -4,8 +4,8 @@ import signal
 
 import pytest
 
-from tests.e2e.test_bgp_drain import advertise_service, hops
-from tests.e2e.test_bgp_speaker import host_prefix, router  # noqa: F401: `router` is used as a pytest fixture
+from tests.e2e.bgp_lab import host_prefix, router_fixture  # noqa: F401
+from tests.e2e.bgp_traffic import advertise_service, hops
 
 LOST_WRITES = 1500  # more than the restored cluster makes during the test, so the watches resume from a future version
 
@@ -19,7 +19,7 @@ def _reboot_nodes(lab):
         node.start()
 
 
-def test_restore(lab, router, tmp_path):  # noqa: F811
+def test_restore(lab, router, tmp_path):
     frr, _, kept = advertise_service(lab, router)
 
     def advertise(name):

@@ -12,9 +12,9 @@ from tests.cluster import cni, traffic
 from tests.cluster.cni import rules
 from tests.e2e import failover_cases as cases
 from tests.e2e import failover_stranger as stranger
-from tests.e2e.failover_bed import OBSERVE_S
+from tests.e2e.bgp_lab import speakers_on
+from tests.e2e.failover_bed import OBSERVE_S, restart_speakers
 from tests.e2e.lab import SYSTEM, component_ready, wait_installed
-from tests.e2e.test_bgp_speaker import speakers_on
 
 LOSS_S = 600 if os.environ.get("METALLB_SOAK") else 15
 
@@ -31,16 +31,6 @@ def on_nodes(nodes, change):
         for node in nodes:
             stack.enter_context(change(node))
         yield
-
-
-def restart_speakers(bed):
-    def names():
-        return {pod["metadata"]["name"] for pod in bed.cluster.pods(SYSTEM, component="speaker")}
-
-    old = names()
-    bed.cluster.kubectl("-n", SYSTEM, "rollout", "restart", "daemonset/speaker")
-    bed.wait(lambda: bed.expire_neighbors(1) or not old & names(), "new speakers", 120)
-    wait_installed(bed.cluster)
 
 
 def test_idle_speaker_is_quiet(bed):

@@ -6,8 +6,8 @@ import json
 import pytest
 
 from tests.bgp.routers import Frr
+from tests.e2e.bgp_lab import MY_ASN, POOL6, host_prefix, peer
 from tests.e2e.lab import SYSTEM
-from tests.e2e.test_bgp_speaker import MY_ASN, POOL6, host_prefix, peer
 
 TIMEOUT = 60
 

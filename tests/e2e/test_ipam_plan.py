@@ -1,15 +1,11 @@
 """`kubectl metallb plan --cluster` and `why` agree with the running operator and speakers."""
 
 import json
-import os
-import pathlib
 import subprocess
 
+from tests.e2e.announcements import EXCLUDE
 from tests.e2e.lab import SYSTEM
-from tests.e2e.test_layer2_moves import EXCLUDE
-
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-PROGRAM = pathlib.Path(os.environ.get("METALLB_BUILD", ROOT / "build/release")) / "operator/cli/kubectl-metallb"
+from tests.e2e.plugin import PROGRAM, why
 
 
 def plan(lab, *args, stdin=None):
@@ -135,11 +131,6 @@ def manifests(ready):
         slice_ = obj("discovery.k8s.io/v1", "EndpointSlice", name, "default", meta=meta)
         objects.append({**slice_, "addressType": "IPv4", "endpoints": endpoints})
     return objects
-
-
-def why(lab, *args):
-    command = [PROGRAM, "why", "--kubeconfig", lab.cluster.kubeconfig, *args]
-    return subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
 
 
 def test_why_for_an_announced_service(lab):

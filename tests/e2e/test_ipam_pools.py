@@ -3,9 +3,8 @@
 import concurrent.futures
 import os
 
-from tests.e2e.lab import SYSTEM, in_range, ingress_of
+from tests.e2e.lab import SHARING, SYSTEM, in_range, ingress_of
 
-SHARING = "metallb.io/allow-shared-ip"
 POOL_ANNOTATION = "metallb.io/ip-allocated-from-pool"
 MANY = 500 if os.environ.get("METALLB_SOAK") else 100
 

@@ -6,8 +6,7 @@ import subprocess
 
 from tests.cluster.kube import ApiError
 from tests.e2e.lab import SYSTEM, Lab, ingress_of, wait_installed
-from tests.e2e.test_ipam_cli import PROGRAM
-from tests.e2e.test_ipam_plan import why
+from tests.e2e.plugin import PROGRAM, why
 
 SHARING = "metallb.io/allow-shared-ip"
 # The two long strings approach the size limit for annotations. They are offset by one byte, so that truncation at any

@@ -2,7 +2,7 @@
 
 import time
 
-from tests.e2e.test_ipam_plan import why
+from tests.e2e.plugin import why
 
 FROM_POOL = "metallb.io/ip-allocated-from-pool"
 

@@ -15,30 +15,19 @@ import time
 import pytest
 
 from tests.cluster import traffic
-from tests.e2e.dataplane import CONNECTIONS, counters, move, peers, set_keep_connections, streams, tables, wait_vip_in_rules, wait_owner, wait_rules
+from tests.e2e.bgp_lab import replace_speaker, router_fixture  # noqa: F401
+from tests.e2e.bgp_traffic import advertise_service, client_behind, hops, set_label
+from tests.e2e.dataplane import CONNECTIONS, counters, move, peers, streams, tables, wait_owner, wait_rules, wait_vip_in_rules
+from tests.e2e.flood import FLOOD, mac_bytes
 from tests.e2e.lab import SYSTEM, wait_installed
+from tests.e2e.metallb_resource import conditions
+from tests.e2e.raw_frames import SEND_IP, checksum, frame, keep_connections_fixture  # noqa: F401
 from tests.e2e.spread import Downloads, UdpFlows, pod_nodes, serve_spread, udp_backends, wait_spread
-from tests.e2e.test_bgp_drain import advertise_service, client_behind, hops, set_label
-from tests.e2e.test_bgp_speaker import replace_speaker, router  # noqa: F401 (`router` is a pytest fixture)
-from tests.e2e.test_layer2_flood import FLOOD, mac_bytes
-from tests.e2e.test_lifecycle_resource import conditions
 
 MOVES = 20 if os.environ.get("METALLB_SOAK") else 4
 CONDITIONS = {"DataPlaneUnavailable", "KeepConnectionsUnavailable", "SpreadConnectionsUnavailable"}
 RESET_TIMEOUT_S = 6
 RESETS = "ConnectionResetError", "BrokenPipeError"
-
-
-@pytest.fixture(name="keep_connections", scope="module")
-def _keep_connections(cluster):
-    """Enables keepConnections, and checks that no nftables table exists before or afterward."""
-    assert [tables(node) for node in cluster.nodes] == [[]] * len(cluster.nodes)
-    set_keep_connections(cluster, True)
-    wait_rules(cluster)
-    yield
-    set_keep_connections(cluster, False)
-    for node in cluster.nodes:
-        assert "metallb" not in node.ns.run(["nft", "list", "tables"]).stdout
 
 
 def serve_layer2(lab):
@@ -66,7 +55,7 @@ def assert_survived(what, connections):
     assert not connections.broken, connections.broken
 
 
-def withdraw_route(lab, router, until_ready):  # noqa: F811
+def withdraw_route(lab, router, until_ready):
     """Holds connections open through a three-way ECMP route while one node withdraws and readvertises its path."""
     frr, address, prefix = advertise_service(lab, router)
     leaving = lab.cluster.nodes[0]
@@ -111,7 +100,7 @@ def test_spread_requires_keep_connections(lab):
 
 
 @pytest.mark.full
-def test_route_withdrawal_drops_connections_by_default(lab, router):  # noqa: F811
+def test_route_withdrawal_drops_connections_by_default(lab, router):
     connections = withdraw_route(lab, router, lambda address: None)
     print(f"one of three BGP routes withdrawn and back, without keepConnections: {len(connections.broken)} of {CONNECTIONS} broken")
     assert connections.broken
@@ -221,7 +210,7 @@ def test_unknown_flows_are_reset(lab, addresses):
 
 
 @pytest.mark.full
-def test_route_withdrawn(lab, router, keep_connections):  # noqa: F811
+def test_route_withdrawn(lab, router, keep_connections):
     """The router rehashes the flows from three next hops to the remaining two."""
     connections = withdraw_route(lab, router, lambda address: wait_vip_in_rules(lab, address))
     assert_survived("one of three BGP routes withdrawn and back", connections)
@@ -272,7 +261,7 @@ def test_nodes_behind_a_router(lab, racks):
 
 
 @pytest.mark.full
-def test_route_withdrawn_behind_a_router(lab, racks, router):  # noqa: F811
+def test_route_withdrawn_behind_a_router(lab, racks, router):
     connections = withdraw_route(lab, router, lambda address: wait_vip_in_rules(lab, address))
     assert_survived("nodes behind a router, one of three BGP routes withdrawn and back", connections)
 
@@ -293,17 +282,6 @@ def packet(address, port, mark=0):
     endpoints = socket.inet_aton(source) + socket.inet_aton(address)
     total = checksum(endpoints + struct.pack(">BBH", 0, 6, len(tcp)) + tcp)
     return ip_packet(source, address, 6, tcp[:16] + struct.pack(">H", total) + tcp[18:])
-
-
-def frame(to, source_mac, data):
-    return bytes.fromhex(to.mac.replace(":", "")) + source_mac + b"\x08\x00" + data
-
-
-def checksum(data):
-    total = sum(struct.unpack(f">{len(data) // 2}H", data))
-    while total >> 16:
-        total = (total & 0xFFFF) + (total >> 16)
-    return ~total & 0xFFFF
 
 
 @pytest.mark.full
@@ -327,15 +305,6 @@ def test_flood(lab, addresses):
     assert 0 < counted["flooded"] < 20000
     assert load.failed() == []
     assert_survived("flood", connections)
-
-
-SEND_IP = """
-import socket, sys
-sock = socket.socket(socket.AF_INET, socket.SOCK_RAW, socket.IPPROTO_RAW)
-for line in sys.stdin:
-    data = bytes.fromhex(line)
-    sock.sendto(data, (socket.inet_ntoa(data[16:20]), 0))
-"""
 
 
 def totals(lab):

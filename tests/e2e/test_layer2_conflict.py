@@ -1,7 +1,6 @@
 """Address conflict detection for VIPs: conflictPolicy, proxy ARP, and no probing on takeover."""
 
 import collections
-import contextlib
 import select
 import socket
 import time
@@ -9,21 +8,10 @@ import time
 import pytest
 
 from tests.cluster import traffic
-from tests.e2e.test_layer2_moves import label_node, statuses
+from tests.e2e.announcements import label_node, statuses
+from tests.e2e.other_hosts import configured_on, interface_mac
 
 SUPPRESSED = "AnnouncementSuppressed"
-
-
-@contextlib.contextmanager
-def configured_on(client, *addresses):
-    """Configures the addresses on a host for the duration of the block."""
-    for address in addresses:
-        client.ns.ip(f"-6 addr add {address}/128 dev eth0 nodad" if ":" in address else f"addr add {address}/32 dev eth0")
-    try:
-        yield
-    finally:
-        for address in addresses:
-            client.ns.ip(f"-6 addr del {address}/128 dev eth0" if ":" in address else f"addr del {address}/32 dev eth0")
 
 
 def first_addresses(lab):
@@ -38,16 +26,6 @@ def create_service(lab, policy, **service):
     lab.backend("web", replicas=1)
     lab.service("web", **service)
     return lab.wait_addresses("web", 2 if service.get("ipFamilyPolicy") else 1)
-
-
-def interface_mac(client):
-    return client.ns.call(lambda: _mac_of_eth0())
-
-
-def _mac_of_eth0():
-    with socket.socket(socket.AF_PACKET, socket.SOCK_RAW) as sock:
-        sock.bind(("eth0", 0))
-        return traffic.mac_text(sock.getsockname()[4])
 
 
 def probes(sniffer, address):

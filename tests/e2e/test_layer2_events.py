@@ -3,10 +3,10 @@
 import json
 import time
 
+from tests.e2e.announcements import announce_service, label_node
+from tests.e2e.bgp_lab import replace_speaker
 from tests.e2e.lab import SYSTEM
-from tests.e2e.test_bgp_speaker import replace_speaker
-from tests.e2e.test_ipam_plan import why
-from tests.e2e.test_layer2_moves import announce_service, label_node
+from tests.e2e.plugin import why
 
 
 def moves(lab):

@@ -13,7 +13,8 @@ import time
 import pytest
 
 from tests.cluster import traffic
-from tests.e2e.lab import set_network, wait_installed
+from tests.e2e.lab import set_network
+from tests.e2e.timing import print_percentiles, settle
 
 EXCLUDE = "node.kubernetes.io/exclude-from-external-load-balancers"
 RUNS = 20 if os.environ.get("METALLB_SOAK") else 1
@@ -88,18 +89,6 @@ def _addresses(lab):
     return v4, v6
 
 
-def percentile(values, fraction):
-    values = sorted(values)
-    return values[min(len(values) - 1, int(len(values) * fraction))]
-
-
-def print_percentiles(what, seconds):
-    print(
-        f"{what}: {len(seconds)} run(s), p50 {percentile(seconds, 0.5):.2f} s, "
-        f"p99 {percentile(seconds, 0.99):.2f} s, max {max(seconds):.2f} s"
-    )
-
-
 def measure(lab, addresses, what, fault, restore, bound):
     """Injects and repairs a fault. Checks that both VIPs fail over in time and that duplicate owners are short-lived.
 
@@ -136,16 +125,6 @@ def measure(lab, addresses, what, fault, restore, bound):
         print_percentiles(f"{what}, {family}, duplicate owners after recovery", overlaps[address])
         assert max(overlaps[address]) < MAX_OVERLAP_S
     return sum(gaps.values(), [])
-
-
-def settle(lab, addresses):
-    """Waits until all speakers are Ready and one node owns both VIPs."""
-    wait_installed(lab.cluster)
-    lab.wait(
-        lambda: (owner := lab.owner(addresses[0])) is not None and owner is lab.owner(addresses[1]),
-        30,
-        "one node for both addresses",
-    )
 
 
 def no_repair(_owner):

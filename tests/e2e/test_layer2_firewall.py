@@ -2,23 +2,21 @@
 transitions.
 """
 
-import contextlib
 import os
 import time
 
 import pytest
 
 from tests.cluster import traffic
+from tests.e2e.doctor import doctor_findings
+from tests.e2e.firewall import GOSSIP, GOSSIP_TCP, HEARTBEATS, blocked_ports
 from tests.e2e.lab import SYSTEM
-from tests.e2e.test_lifecycle_resource import set_speaker_env
-from tests.e2e.test_cli_doctor import doctor_findings
+from tests.e2e.metallb_resource import set_speaker_env
 
 SERVICES = 6  # enough for each node to own some VIPs
 MAX_VIOLATION_S = 3
 SLICE_S = 0.2
 GOSSIP_TIMEOUT_S = 12  # long enough for gossip to declare a node dead
-
-HEARTBEATS, GOSSIP, GOSSIP_TCP = "udp dport 7947", "udp dport 7946", "tcp dport 7946"
 
 
 @pytest.fixture(name="addresses")
@@ -32,20 +30,6 @@ def _addresses(lab):
     for address in found:
         lab.wait_single_owner(address)
     return found
-
-
-@contextlib.contextmanager
-def blocked_ports(nodes, ports, hooks):
-    """Drops traffic to the ports on these nodes, in the given nftables hooks (input, output)."""
-    rules = "; ".join(f"{port} drop" for port in ports)
-    table = "".join(f"chain {hook} {{ type filter hook {hook} priority -300; {rules}; }}\n" for hook in hooks)
-    try:
-        for node in nodes:
-            node.ns.run(["nft", "-f", "-"], input=f"table inet firewall {{\n{table}}}\n")
-        yield
-    finally:
-        for node in nodes:
-            node.ns.run(["nft", "delete", "table", "inet", "firewall"], check=False)
 
 
 def longest_violation(replies, since, until):
@@ -69,10 +53,6 @@ def assert_single_owner(probe, seconds, what):
     violations = {address: longest_violation(replies, since, until) for address, replies in probe.replies.items()}
     print(f"{what}: no single owner for {max(violations.values()):.1f} s at most")
     assert max(violations.values()) <= MAX_VIOLATION_S, violations
-
-
-def event_messages(lab, reason):
-    return [e["message"] for e in lab.api.list("Event", SYSTEM) if e["reason"] == reason]
 
 
 def reported_blocked(lab, port):

@@ -6,11 +6,11 @@ import time
 from collections import Counter
 
 from tests.cluster import traffic
-from tests.e2e.test_ipam_cli import PROGRAM
-from tests.e2e.test_layer2_firewall import event_messages
-from tests.e2e.test_layer2_moves import label_node
-from tests.e2e.test_cli_status import wait_status_output
-from tests.e2e.test_metrics import accounts, bearer, scrape  # noqa: F401 (`accounts` is a pytest fixture)
+from tests.e2e.announcements import label_node
+from tests.e2e.firewall import event_messages
+from tests.e2e.plugin import PROGRAM
+from tests.e2e.scraping import accounts_fixture, bearer, scrape  # noqa: F401
+from tests.e2e.status_output import wait_status_output
 
 SERVICES = 12
 
@@ -22,7 +22,7 @@ def vip_metrics(lab, node, auth):
     return [float(re.search(rf"^metallb_layer2_{name} (\S+)$", text, re.M)[1]) for name in ("addresses", "fair_share_addresses")]
 
 
-def test_rebalance(lab, accounts):  # noqa: F811
+def test_rebalance(lab, accounts):
     auth = bearer(accounts, "scraper")
     lab.pool()
     lab.l2()

@@ -10,9 +10,9 @@ import time
 import pytest
 
 from tests.cluster import traffic
+from tests.e2e.announcements import label_node
 from tests.e2e.lab import SYSTEM, wait_installed
-from tests.e2e.test_layer2_failover import settle, print_percentiles
-from tests.e2e.test_layer2_moves import label_node
+from tests.e2e.timing import print_percentiles, settle
 
 RATE = 200
 RUNS = 20 if os.environ.get("METALLB_SOAK") else 1

@@ -8,47 +8,14 @@ import json
 import time
 
 from tests.cluster import traffic
-from tests.e2e.bare import ROOT, addresses, bare, custom, elected, preassigned_ips, service, workload  # noqa: F401
+from tests.e2e.bare import ROOT, addresses, bare_fixture, custom, elected, preassigned_ips, service, workload  # noqa: F401
+from tests.e2e.doctor import doctor_findings
 from tests.e2e.lab import SYSTEM, pod_ready
-from tests.e2e.test_cli_doctor import doctor_findings
-from tests.e2e.test_migration_preflight import carry_over_settings, documented, run_with_release_files
-from tests.helm import metallb
+from tests.e2e.metallb_objects import metallb_objects
+from tests.e2e.migration_guide import carry_over_settings, documented, run_with_release_files
 
-TOLERATION = {"key": "dedicated", "operator": "Exists"}
 SETTLE_S = 40
 KEY_S = 25  # time for a speaker to load a new key, and for gossip to declare a node with the wrong key dead
-
-
-def metallb_objects(cluster, vips):
-    """Yields the objects of MetalLB's manifest, with a toleration and an excluded interface added."""
-    def obj(version, kind, name, **rest):
-        return {"apiVersion": version, "kind": kind, "metadata": {"name": name, "namespace": SYSTEM}, **rest}
-
-    yield from metallb.crds(SYSTEM)
-    for program, kind, role in (
-        ("controller", "Role", "controller"), ("controller", "ClusterRole", "metallb-system:controller"),
-        ("speaker", "Role", "pod-lister"), ("speaker", "ClusterRole", "metallb-system:speaker"),
-    ):
-        yield obj(metallb.RBAC, kind, role, rules=[{"apiGroups": [""], "resources": ["pods"], "verbs": ["list"]}])
-        yield obj(metallb.RBAC, f"{kind}Binding", role, roleRef={"apiGroup": "rbac.authorization.k8s.io", "kind": kind, "name": role},
-                  subjects=[{"kind": "ServiceAccount", "name": program, "namespace": SYSTEM}])
-    yield obj("v1", "Secret", "metallb-webhook-cert")
-    yield obj("v1", "ConfigMap", "metallb-excludel2", data={"excludel2.yaml": "announcedInterfacesToExclude: ['^lo$', '^storage0$']"})
-    yield obj("v1", "Service", "metallb-webhook-service",
-              spec={"ports": [{"port": 443, "targetPort": 9443}], "selector": {"component": "controller"}})
-    yield metallb.webhooks(SYSTEM)
-    for of_chart in metallb.programs(SYSTEM, [str(plan.ip4) for plan in cluster.node_plans], vips):
-        pod = of_chart["spec"]["template"]["spec"]
-        name = pod["serviceAccountName"] = pod["containers"][0]["name"]
-        if name == "speaker":
-            pod.update(tolerations=[TOLERATION], volumes=[{"name": "memberlist", "secret": {"secretName": "memberlist"}}])
-            pod["containers"][0]["env"].append({"name": "METALLB_ML_LABELS", "value": "app=metallb,component=speaker"})
-        else:
-            pod["containers"][0]["env"] = [{"name": "METALLB_ML_SECRET_NAME", "value": "memberlist"}]
-        labels = {"app": "metallb", "component": name}
-        yield obj("v1", "ServiceAccount", name)
-        yield obj("apps/v1", of_chart["kind"], name,
-                  spec={"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod}})
 
 
 def install_metallb(cluster, vips):
@@ -196,7 +163,7 @@ def roll_back(cluster, monitor, files):
     assert cluster.get("ConfigMap", "metallb-excludel2", SYSTEM) and not cluster.kubectl("get", "pdb", "-n", SYSTEM, "-o", "name")
 
 
-def test_migrate_and_roll_back(bare):  # noqa: F811
+def test_migrate_and_roll_back(bare):
     vips = preassigned_ips(bare, 4)
     bare.kubectl("taint", "node", bare.nodes[-1].name, "dedicated=edge:NoSchedule")
     files = install_metallb(bare, vips)

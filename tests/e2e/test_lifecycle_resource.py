@@ -5,64 +5,16 @@ status.
 import json
 import time
 
-import pytest
-
-from tests.cluster.api import path_of
 from tests.cluster.kube import ApiError
-from tests.e2e.lab import SYSTEM, pod_ready, component_ready, wait_installed
-from tests.e2e.test_layer2_moves import announce_service
+from tests.e2e.announcements import announce_service
+from tests.e2e.lab import SYSTEM, component_ready, pod_ready, wait_installed
+from tests.e2e.metallb_resource import (  # noqa: F401
+    WEBHOOK_CONFIGURATION, conditions, installed_fixture, operator_rolled_out, patch, speaker_daemonset, speaker_spec,
+    speakers_rolled_out, true_condition, wait_available,
+)
 from tests.e2e.webhook import kubectl_try
 
-WEBHOOK_CONFIGURATION = "metallb-webhook-configuration"
 CONDITIONS = ["Available", "Upgradeable", "Progressing", "Degraded"]
-
-
-def speaker_daemonset(cluster):
-    return cluster.get("DaemonSet", "speaker", SYSTEM)
-
-
-def speaker_spec(cluster):
-    return speaker_daemonset(cluster)["spec"]["template"]["spec"]
-
-
-def conditions(cluster, name="metallb"):
-    """Returns the conditions of a MetalLB resource by type."""
-    found = ((cluster.get("MetalLB", name, SYSTEM) or {}).get("status") or {}).get("conditions") or []
-    return {item["type"]: item for item in found}
-
-
-def true_condition(cluster, kind, reason=None):
-    """Returns the MetalLB resource's condition of type `kind` if it is True and has the given reason, otherwise None.
-    """
-    found = conditions(cluster).get(kind)
-    return found if found and found["status"] == "True" and reason in (None, found["reason"]) else None
-
-
-def wait_available(cluster, timeout=60):
-    generation = cluster.get("MetalLB", "metallb", SYSTEM)["metadata"]["generation"]
-
-    def available():
-        found = true_condition(cluster, "Available")
-        return found and found["observedGeneration"] == generation
-
-    cluster.wait_for(available, timeout, "the MetalLB resource Available")
-
-
-def patch(cluster, spec):
-    cluster.api.patch("MetalLB", "metallb", {"spec": spec}, SYSTEM)
-
-
-@pytest.fixture
-def installed(cluster):
-    """The shared cluster. Afterward, resets the MetalLB resource's spec and waits until it is Available."""
-    try:
-        yield cluster
-    finally:
-        found = cluster.get("MetalLB", "metallb", SYSTEM)
-        if found and found.get("spec"):
-            patch(cluster, dict.fromkeys(found["spec"]))
-        wait_installed(cluster)
-        wait_available(cluster)
 
 
 def test_default_manifests_install_everything(installed):
@@ -113,32 +65,6 @@ def test_drift_is_reverted(installed):
     installed.wait_for(
         lambda: installed.get("ConfigMap", "metallb-excludel2", SYSTEM)["data"] == data, 5, "the original data"
     )
-
-
-def speakers_rolled_out(cluster):
-    """Returns whether all speakers are up to date and available."""
-    found = speaker_daemonset(cluster)
-    status, nodes = found.get("status") or {}, len(cluster.nodes)
-    return (
-        status.get("observedGeneration") == found["metadata"]["generation"]
-        and status.get("updatedNumberScheduled") == nodes
-        and status.get("numberAvailable") == nodes
-    )
-
-
-def set_speaker_env(cluster, unmanaged, values, wait=True):
-    """Sets environment variables and the unmanaged annotation on the speaker DaemonSet, which triggers a rollout."""
-    env = [{"name": name, "value": value} for name, value in values.items()]
-    template = {"spec": {"containers": [{"name": "speaker", "env": env}]}}
-    cluster.api.request(
-        "PATCH",
-        path_of("DaemonSet", "speaker", SYSTEM),
-        {"metadata": {"annotations": {"metallb.io/unmanaged": unmanaged}}, "spec": {"template": template}},
-        content_type="application/strategic-merge-patch+json",
-    )
-    if wait:
-        cluster.wait_for(lambda: speakers_rolled_out(cluster), 90, "the speaker rollout")
-        wait_installed(cluster)
 
 
 def test_unmanaged_objects_are_not_reconciled(installed):
@@ -211,13 +137,6 @@ def template_of(cluster, key):
 def generations_of(cluster):
     names = (("DaemonSet", "speaker"), ("Deployment", "controller"), ("MetalLB", "metallb"))
     return [cluster.get(kind, name, SYSTEM)["metadata"]["generation"] for kind, name in names]
-
-
-def operator_rolled_out(cluster):
-    found = cluster.get("Deployment", "controller", SYSTEM)
-    status, replicas = found["status"], found["spec"]["replicas"]
-    current = status.get("observedGeneration") == found["metadata"]["generation"]
-    return current and status.get("updatedReplicas") == replicas and component_ready(cluster, "controller", replicas)
 
 
 def test_frrk8s_namespace_from_the_environment(installed):

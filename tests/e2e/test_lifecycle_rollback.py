@@ -8,8 +8,8 @@ import pytest
 from tests.cluster import Cluster
 from tests.cluster.kube import ApiError
 from tests.e2e.lab import SYSTEM, Lab, install, pod_ready, wait_installed
-from tests.e2e.test_ipam_cli import PROGRAM
-from tests.e2e.test_lifecycle_resource import speakers_rolled_out, true_condition
+from tests.e2e.metallb_resource import speakers_rolled_out, true_condition
+from tests.e2e.plugin import PROGRAM
 
 CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 SPEC = "/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties"

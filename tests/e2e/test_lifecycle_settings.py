@@ -3,21 +3,15 @@
 import socket
 
 from tests.cluster.netns import NetnsError
+from tests.e2e.announcements import EXCLUDE, announce_service, label_node
+from tests.e2e.bgp_lab import peer
+from tests.e2e.doctor import doctor_findings
 from tests.e2e.lab import SYSTEM, wait_installed
-from tests.e2e.test_bgp_speaker import peer
-from tests.e2e.test_cli_doctor import doctor_findings
-from tests.e2e.test_layer2_moves import EXCLUDE, announce_service, label_node
-from tests.e2e.test_lifecycle_resource import (  # noqa: F401
-    installed,
-    speakers_rolled_out,
-    patch,
-    speaker_daemonset,
-    speaker_spec,
-)
+from tests.e2e.metallb_resource import installed_fixture, patch, speaker_daemonset, speaker_spec, speakers_rolled_out  # noqa: F401
 from tests.e2e.webhook import kubectl_try
 
 
-def test_ignore_exclude_label(lab, installed):  # noqa: F811
+def test_ignore_exclude_label(lab, installed):
     """kubeadm sets the exclude-from-external-load-balancers label on control plane nodes. With ignoreExcludeLB, such
     nodes still announce VIPs.
     """
@@ -36,7 +30,7 @@ def test_ignore_exclude_label(lab, installed):  # noqa: F811
     assert EXCLUDE not in str(lab.api.list("Node"))
 
 
-def test_settings_work_in_the_sandbox(lab, installed):  # noqa: F811
+def test_settings_work_in_the_sandbox(lab, installed):
     """The speakers run with a value other than the default for each setting. On one node, both ports are in use at
     first, which doctor reports.
     """
@@ -67,12 +61,12 @@ def test_settings_work_in_the_sandbox(lab, installed):  # noqa: F811
         assert f"heartbeatPort: cannot bind {busy.plan.ip4} port 7950: Address already in use" in found
     installed.wait_for(lambda: "already in use" not in errors(), 60, "both ports to be open", interval=2)
     for node in installed.nodes:
-        installed.wait_for(lambda: sends_open(node), 30, f"an OPEN from {node.name}")  # noqa: B023
-        installed.wait_for(lambda: {item["state"] for item in lab.peer_health(node).values()} == {"Up"}, 60, "heartbeats")  # noqa: B023
+        installed.wait_for(lambda: sends_open(node), 30, f"an OPEN from {node.name}")
+        installed.wait_for(lambda: {item["state"] for item in lab.peer_health(node).values()} == {"Up"}, 60, "heartbeats")
     announce_service(lab)
 
 
-def test_invalid_value_is_rejected(installed):  # noqa: F811
+def test_invalid_value_is_rejected(installed):
     """The error names the field and the valid range, and the DaemonSet is unchanged."""
     before = speaker_daemonset(installed)["metadata"]["generation"]
     result = kubectl_try(
@@ -83,7 +77,7 @@ def test_invalid_value_is_rejected(installed):  # noqa: F811
     assert speaker_daemonset(installed)["metadata"]["generation"] == before
 
 
-def test_exclude_interfaces(lab, installed):  # noqa: F811
+def test_exclude_interfaces(lab, installed):
     """A change to the list of excluded interfaces is rolled out to the speakers."""
     patch(installed, {"speakerConfig": {"excludeInterfaces": ["^eth0$"]}})
     installed.wait_for(lambda: "^eth0$" in str(installed.get("ConfigMap", "metallb-excludel2", SYSTEM)["data"]), 10, "the list")

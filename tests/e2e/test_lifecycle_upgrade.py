@@ -12,15 +12,10 @@ import pytest
 
 from tests.bgp.routers import ignore_transient_unreachable
 from tests.cluster import traffic
+from tests.e2e.bgp_lab import kernel_hops, peer, router_fixture, wait_sessions  # noqa: F401
 from tests.e2e.lab import SYSTEM, pod_ready, wait_installed
-from tests.e2e.test_bgp_speaker import kernel_hops, peer, router, wait_sessions  # noqa: F401
-from tests.e2e.test_lifecycle_resource import (
-    conditions,
-    speakers_rolled_out,
-    true_condition,
-    operator_rolled_out,
-    speaker_daemonset,
-    wait_available,
+from tests.e2e.metallb_resource import (
+    conditions, operator_rolled_out, speaker_daemonset, speakers_rolled_out, true_condition, wait_available,
 )
 
 pytestmark = pytest.mark.full
@@ -99,7 +94,7 @@ def monitors(cluster):
 
 
 @pytest.fixture
-def loads(lab, router):  # noqa: F811
+def loads(lab, router):
     """Returns a context manager that sends HTTP traffic, half over layer 2 and half over BGP with graceful restart."""
     frr = router(families="4")
     peer(lab, frr.machine.ip4, enableGracefulRestart=True, connectTime="1s")

@@ -11,9 +11,9 @@ import pytest
 import yaml
 
 from tests.cluster.images import PROJECT
-from tests.e2e.lab import SYSTEM, metrics_pods
-from tests.e2e.test_docs_pages import read
-from tests.e2e.test_metrics import accounts, bearer, scrape  # noqa: F401
+from tests.e2e.lab import metrics_pods
+from tests.e2e.pages import read
+from tests.e2e.scraping import accounts_fixture, bearer, scrape  # noqa: F401
 
 ROOT = pathlib.Path(PROJECT)
 CONFIG = ROOT / "config"
@@ -267,7 +267,7 @@ def referenced_metrics(tmp_path):
     return {re.sub(r"_bucket$", "", name) for name in found}
 
 
-def test_referenced_metrics_are_exported(accounts, tmp_path):  # noqa: F811
+def test_referenced_metrics_are_exported(accounts, tmp_path):
     cluster = accounts.cluster
     auth = bearer(accounts, "scraper")
     # Some series exist only with a pool, an announced Service or a BGP peer.

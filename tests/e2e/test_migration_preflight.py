@@ -4,23 +4,16 @@ MetalLB's workloads and the Service status that it wrote exist in the API server
 """
 
 import json
-import os
-import pathlib
-import re
-import shutil
 import subprocess
-import tempfile
 
 import pytest
 
 from tests.cluster import Cluster
 from tests.e2e.bare import ROOT, addresses, custom, preassigned_ips, service
+from tests.e2e.doctor import doctor_findings, run_doctor, workload
 from tests.e2e.lab import SYSTEM, Lab, wait_installed
-from tests.e2e.test_ipam_cli import PROGRAM, obj, slice_of
-from tests.e2e.test_cli_convert import config_map
-from tests.e2e.test_cli_doctor import doctor_findings, run_doctor, workload
-from tests.kubeadm import docs, release
-from tests.kubeadm.node import run_shell
+from tests.e2e.migration_guide import carry_over_settings, documented, run_with_release_files
+from tests.e2e.plugin import PROGRAM, config_map, obj, slice_of
 
 
 def metallb_workload(kind, name):
@@ -38,36 +31,6 @@ def old():
         speaker["spec"]["template"]["spec"]["nodeSelector"] = {"kubernetes.io/os": "none"}  # creates no pods
         cluster.api.create(speaker)
         yield cluster
-
-
-def documented(heading, *steps):
-    """Returns the commands of a section of the migration guide, or only those of its numbered `steps`."""
-    parts = re.split(r"^\d\. ", docs.section("how-to/migration", heading), flags=re.MULTILINE)
-    text = "".join(parts[step] for step in steps or range(len(parts)))
-    return re.findall(r"^ {4,7}(kubectl .*)$", text, re.MULTILINE)
-
-
-def run_with_release_files(cluster, lines, files=None):
-    """Runs shell commands in a directory that contains only the files of a release and `files`, {name: text}."""
-    env = cluster.kubectl_env()
-    env["PATH"] = f"{PROGRAM.absolute().parent}:{os.environ['PATH']}"
-    assert lines
-    with tempfile.TemporaryDirectory() as directory:
-        shutil.copytree(release.build().directory, directory, dirs_exist_ok=True)
-        for name, text in (files or {}).items():
-            pathlib.Path(directory, name).write_text(text)
-        for line in lines:
-            run_shell([], line, env, cwd=directory)
-
-
-def carry_over_settings(cluster):
-    """Creates the MetalLB resource as documented, and runs the commands that doctor prints. Returns their number."""
-    heading = "Carry over the settings"
-    run_with_release_files(cluster, documented(heading), {"settings.yaml": docs.yaml_example("how-to/migration", heading)})
-    fixes = re.findall(r"Fix: (kubectl -n \S+ patch metallb .*)", run_doctor(cluster)[1])
-    for fix in fixes:
-        run_shell([], fix, cluster.kubectl_env())
-    return len(fixes)
 
 
 def expect(cluster, status, *expected):

@@ -13,9 +13,8 @@ import pytest
 from tests.cluster import cni, procs, traffic
 from tests.cluster.cni import rules
 from tests.e2e import failover_cases as cases
-from tests.e2e.failover_bed import OBSERVE_S, STABLE_S, loads, outage, print_outages, wait_stable
+from tests.e2e.failover_bed import OBSERVE_S, STABLE_S, loads, outage, print_outages, restart_speakers, wait_stable
 from tests.e2e.lab import SYSTEM, component_ready
-from tests.e2e.test_failover_no_move import restart_speakers
 
 CANARY_PORT = 7949
 HOSTILE = ["/usr/bin/python3", "-I", "-c", pathlib.Path(__file__).with_name("failover_hostile.py").read_text()]

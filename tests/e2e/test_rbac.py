@@ -6,8 +6,8 @@ import time
 
 import pytest
 
+from tests.e2e.bgp_lab import peer, router_fixture, set_backend, wait_sessions  # noqa: F401
 from tests.e2e.lab import SYSTEM
-from tests.e2e.test_bgp_speaker import peer, router, set_backend, wait_sessions  # noqa: F401
 from tests.e2e.tokens import Token
 
 COPY, CERTIFICATE, GOSSIP = "metallb-speaker-passwords", "metallb-webhook-cert", "memberlist"
@@ -32,7 +32,7 @@ def session_downs(lab):
     return [line for _, line in lab.log_lines("speaker-") if "BGP session down" in str(line)]
 
 
-def test_passwords_reach_the_speakers(lab, router):  # noqa: F811
+def test_passwords_reach_the_speakers(lab, router):
     """Covers a Secret created after its BGPPeer, and a changed reference. Unreferenced Secrets are not copied."""
     cluster = lab.cluster
     tor = router(families="4", password="open-sesame")

@@ -20,14 +20,14 @@ from tests.bgp.routers import Frr
 from tests.cluster import Cluster, cni, traffic
 from tests.cluster.images import PROJECT
 from tests.cluster.real import no_nftables_mode
-from tests.e2e.webhook import policies
+from tests.e2e.bgp_lab import MY_ASN, peer
 from tests.e2e.dataplane import backends, bypasses, pings, set_data_plane, wait_rules
 from tests.e2e.lab import SYSTEM, Lab, install, wait_installed
+from tests.e2e.metallb_resource import conditions
 from tests.e2e.return_gateway import add_network, download, entries, replies
 from tests.e2e.spread import pod_nodes, remote_buckets
-from tests.e2e.test_bgp_speaker import MY_ASN, peer
-from tests.e2e.test_cli_status import status
-from tests.e2e.test_lifecycle_resource import conditions
+from tests.e2e.status_output import status
+from tests.e2e.webhook import policies
 
 PORTS = [{"name": name.lower(), "protocol": name, "port": 80, "targetPort": 8080} for name in ("TCP", "UDP")]
 ROUTED = ["203.0.113.0/28", "2001:db8:113::/124"]
@@ -50,7 +50,7 @@ def set_gateways(lab, pool, gateways):
 
 def wait_replies(lab, targets):
     for machine, vip in targets:
-        lab.wait(lambda: replies(machine, vip, count=3, timeout=1) == 3, TIMEOUT, f"replies from {vip}")  # noqa: B023
+        lab.wait(lambda: replies(machine, vip, count=3, timeout=1) == 3, TIMEOUT, f"replies from {vip}")
 
 
 def targets(lab, pools=("dmz", "routed")):
@@ -122,7 +122,7 @@ def test_only_with_the_field(lab):
     for pool in lab.vips:
         set_gateways(lab, pool, None)
     for node in lab.cluster.nodes:
-        lab.wait(lambda: not entries(node) and "metallb-return" not in node.ns.run(["nft", "list", "tables"]).stdout,  # noqa: B023
+        lab.wait(lambda: not entries(node) and "metallb-return" not in node.ns.run(["nft", "list", "tables"]).stdout,
                  TIMEOUT, "no rules")
     wait_replies(lab, [(lab.networks["dmz"], vip) for vip in lab.vips["dmz"]])
     assert [replies(client, vip, count=2, timeout=0.3) for client, vip in targets(lab)] == [0] * 8
@@ -136,7 +136,7 @@ def test_traffic(lab):
         download(client, vip)
     for client, vip in targets(lab, ["dmz"]):
         with pytest.raises(ConnectionRefusedError):
-            client.ns.call(lambda: socket.create_connection((vip, 81), 5))  # noqa: B023
+            client.ns.call(lambda: socket.create_connection((vip, 81), 5))
     for network in lab.networks.values():
         counters = network.ns.run(["nstat", "-as"]).stdout
         assert "IpFragFails" in counters and "Icmp6OutPktTooBigs" in counters
@@ -274,7 +274,7 @@ def test_keep_and_spread_connections(lab):
         forget_path_mtus(lab)
     assert not connections.broken
     for vip in lab.vips["dmz"][2:]:
-        lab.wait(lambda: backends(client, vip, count=40) == set(pod_nodes(lab)), TIMEOUT, "replies from all pods")  # noqa: B023
+        lab.wait(lambda: backends(client, vip, count=40) == set(pod_nodes(lab)), TIMEOUT, "replies from all pods")
     move_to(lab, nodes[0])
 
 
@@ -291,7 +291,7 @@ def test_owner_loses_the_gateway(lab):
                 wait_replies(lab, [(dmz.client, vip) for vip in vips])
                 owner.ns.ip(f"address delete {address}")
                 if remaining:
-                    lab.wait(lambda: owner not in [owner_of(lab, vip) for vip in vips], TIMEOUT, "the move")  # noqa: B023
+                    lab.wait(lambda: owner not in [owner_of(lab, vip) for vip in vips], TIMEOUT, "the move")
                     wait_replies(lab, [(dmz.client, vip) for vip in vips])
                     print(f"longest gap: {load.longest_gap():.2f} s")
         wait_failure(lab, "dmz-cluster", "cannot use the return gateway: 192.0.2.254 of pool dmz is not on-link")

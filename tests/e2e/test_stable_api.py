@@ -7,7 +7,7 @@ import subprocess
 import yaml
 
 from tests.cluster.images import build_directory, find_program
-from tests.e2e.test_docs_pages import ROOT
+from tests.e2e.pages import ROOT
 
 LIST = ROOT / "docs/reference/stable-api.txt"
 # Fields of a standard Kubernetes type, whose own fields are not listed.

@@ -13,20 +13,10 @@ import yaml
 from tests.bgp.routers import ASN, Frr
 from tests.cluster.procs import Process, wait_until
 from tests.cluster.real import assets_directory
-from tests.e2e.static_lab import API_PORT, TIMEOUT, UNAUTHORIZED, VIPS, StaticLab, connect, get, new_key, served_by
+from tests.e2e.static_lab import (  # noqa: F401
+    API_PORT, TIMEOUT, UNAUTHORIZED, VIPS, connect, get, net_fixture, new_key, open_idle_connections, served_by,
+)
 from tests.kubeadm import docs
-
-
-@pytest.fixture
-def net(tmp_path):
-    with contextlib.closing(StaticLab(tmp_path)) as lab:
-        yield lab
-
-
-def open_idle_connections(namespaces, owner):
-    connections = [connect(ns, vip) for ns in namespaces for vip in VIPS]
-    assert {get(connection) for connection in connections} == {owner.name}
-    return connections
 
 
 def assert_reset(connections):

@@ -18,8 +18,7 @@ from tests.e2e import versions
 from tests.e2e.dataplane import pings
 from tests.e2e.failover_bed import Bed, connections, dropped, loads
 from tests.e2e.lab import SYSTEM, pod_ready
-from tests.e2e.static_lab import VIPS, get, served_by
-from tests.e2e.test_static_mode import net, open_idle_connections  # noqa: F401 (`net` is a pytest fixture)
+from tests.e2e.static_lab import VIPS, get, net_fixture, open_idle_connections, served_by  # noqa: F401
 from tests.helm import chart
 
 MIXED_S = 60
@@ -228,7 +227,7 @@ def replace_speaker(lab, member, version):
 
 
 @upgrades
-def test_control_plane_vip(net, builds):  # noqa: F811
+def test_control_plane_vip(net, builds):
     old, new = (build() for build in builds)
     for member in net.members:
         use_build(member, old)

@@ -6,7 +6,6 @@ import contextlib
 import datetime
 import json
 import os
-import pathlib
 import signal
 import time
 
@@ -19,11 +18,9 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import NameOID
 
 from tests.cluster import Cluster
-from tests.cluster.images import PROJECT
 from tests.e2e.lab import SYSTEM, component_ready, wait_installed
-from tests.e2e.webhook import CONFIGURATION, ApplyLoop, apply_try, is_registered, kubectl_try, policies, wait_registered
+from tests.e2e.webhook import CONFIGURATION, DEFAULT, ApplyLoop, apply_try, is_registered, kubectl_try, policies, wait_registered
 
-DEFAULT = pathlib.Path(PROJECT, "config", "default")
 SECRET = "metallb-webhook-cert"
 POOL = """
 apiVersion: metallb.io/v1beta1

@@ -1,10 +1,12 @@
 """Helpers for the webhook tests."""
 
+import pathlib
 import subprocess
 import threading
 import time
 
 from tests.cluster.cluster import APPLY
+from tests.cluster.images import PROJECT
 
 CONFIGURATION = "metallb-webhook-configuration"
 
@@ -74,3 +76,6 @@ class ApplyLoop:
         while self.count < until:
             assert time.monotonic() < limit, f"only {self.count} applies in {timeout} s"
             time.sleep(0.05)
+
+
+DEFAULT = pathlib.Path(PROJECT, "config", "default")

@@ -14,8 +14,8 @@ import shlex
 import shutil
 
 from tests.cluster.images import build_directory, find_program
+from tests.e2e.bgp_lab import speakers_on
 from tests.e2e.lab import SYSTEM
-from tests.e2e.test_bgp_speaker import speakers_on
 from tests.kernel.vm import TIMEOUT_S
 
 NICS = 5

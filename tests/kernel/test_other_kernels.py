@@ -12,13 +12,15 @@ import pytest
 from tests.bgp.routers import Frr
 from tests.cluster.images import PROJECT
 from tests.cluster.markers import requires
+from tests.e2e.bgp_lab import MY_ASN, peer
 from tests.e2e.dataplane import pings
 from tests.e2e.lab import SYSTEM
-from tests.e2e.test_bgp_speaker import MY_ASN, peer
 from tests.kernel import debian, vm
-from tests.kernel import test_stock_kernel as stock
+from tests.kernel.checks import (  # noqa: F401
+    BGP_VIP, VLAN_VIP, VRF_VIP, announce_from, assert_keeps_connections, check_vlan, check_vrf, lab_fixture, lan_vips, only,
+    wait_served,
+)
 from tests.kernel.node import NICS, GuestNode
-from tests.kernel.test_stock_kernel import _lab  # noqa: F401
 
 pytestmark = [pytest.mark.full, requires(vm.unavailable)]
 
@@ -38,16 +40,16 @@ def booted(lab, root, options="", image=None):
         print("guest kernel:", machine.run("uname -rm"))
         guest = GuestNode(cluster, machine, ipv6="ipv6.disable=1" not in options)
         guest.join(image)
-        vips = [*lab.addresses("lan"), stock.VLAN_VIP, stock.BGP_VIP, stock.VRF_VIP]
+        vips = [*lab.addresses("lan"), VLAN_VIP, BGP_VIP, VRF_VIP]
         guest.use_static_rules(vips, [item["ip"] for item in pod["status"]["podIPs"]])
         cluster.wait_for(lambda: "initial reconciliation complete" in guest.log(), vm.TIMEOUT_S, "the guest's speaker", interval=1)
         yield guest
 
 
 def assert_data_plane_works(lab, guest):
-    stock.assert_keeps_connections(lab, guest)
-    stock.announce_from(lab, guest, guest)
-    guest.wait(lambda: all(pings(lab.cluster.client(), vip) for vip in stock.lan_vips(lab, guest)), "echo replies")
+    assert_keeps_connections(lab, guest)
+    announce_from(lab, guest, guest)
+    guest.wait(lambda: all(pings(lab.cluster.client(), vip) for vip in lan_vips(lab, guest)), "echo replies")
 
 
 class TestLinux510:
@@ -57,13 +59,13 @@ class TestLinux510:
             yield node
 
     def test_vlan(self, lab, guest):
-        stock.test_vlan(lab, guest)
+        check_vlan(lab, guest)
 
     def test_data_plane(self, lab, guest):
         assert_data_plane_works(lab, guest)
 
     def test_vrf(self, lab, guest):
-        stock.test_vrf(lab, guest)
+        check_vrf(lab, guest)
 
 
 class TestArm64WithoutIpv6:
@@ -79,19 +81,19 @@ class TestArm64WithoutIpv6:
 
     def test_ipv6_vip_moves_to_the_other_node(self, lab, guest):
         native, client = lab.cluster.nodes[0], lab.cluster.client()
-        (vip,) = set(lab.addresses("lan")) - set(stock.lan_vips(lab, guest))
-        stock.announce_from(lab, guest, guest)
+        (vip,) = set(lab.addresses("lan")) - set(lan_vips(lab, guest))
+        announce_from(lab, guest, guest)
         lab.api.patch("L2Advertisement", "lan", {"spec": {"nodeSelectors": None}}, SYSTEM)
-        stock.wait_served(guest, client, vip, native)
+        wait_served(guest, client, vip, native)
 
     def test_bgp(self, lab, guest):
         router = lab.cluster.client("md5")
         neighbor = {"address": guest.plan.ip4, "local": router.ip4, "asn": MY_ASN, "families": "4", "hold": 90, "password": "secret"}
         with contextlib.closing(Frr(router.ns, [neighbor])) as frr:
             frr.start()
-            peer(lab, router.ip4, "md5", password="secret", nodeSelectors=stock.only(guest))
+            peer(lab, router.ip4, "md5", password="secret", nodeSelectors=only(guest))
             lab.custom("BGPAdvertisement", "md5", {"ipAddressPools": ["bgp"]})
-            assert guest.wait(lambda: frr.route(f"{stock.BGP_VIP}/32"), "the route")["next_hops"] == {guest.plan.ip4}
+            assert guest.wait(lambda: frr.route(f"{BGP_VIP}/32"), "the route")["next_hops"] == {guest.plan.ip4}
 
     def test_all_programs_run_with_seccomp(self, lab, guest):
         def reply(port, request):

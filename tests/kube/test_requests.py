@@ -162,7 +162,7 @@ def test_rejected_event_is_logged_unless_namespace_is_terminating(api, probe, mo
 		step = Step(lambda request, response=response: request.respond(403, response), matching=is_event)
 		api.script.append(step)
 		p = probe(api.url, "event", "ns/web", "1")
-		wait_until(lambda: step not in api.script)  # noqa: B023
+		wait_until(lambda: step not in api.script)
 		if logged:
 			p.wait("failed to write Event")
 		else:

@@ -16,7 +16,7 @@ import time
 from tests.cluster import traffic
 from tests.cluster.workloads import ready
 from tests.e2e.dataplane import bypasses, pings
-from tests.e2e.test_docs_bgp import DocumentedFrr
+from tests.e2e.documented_routers import DocumentedFrr
 from tests.results import print_result
 
 from . import docs, release

@@ -13,7 +13,7 @@ from tests.cluster import real, traffic
 from tests.cluster.markers import requires
 from tests.cluster.workloads import ready
 from tests.e2e.dataplane import pings
-from tests.e2e.test_docs_bgp import DocumentedFrr
+from tests.e2e.documented_routers import DocumentedFrr
 
 from . import argocd, docs, images, node_loss, release
 from .admin import L2_VIP, SYSTEM

@@ -19,7 +19,7 @@ from tests.cluster.pki import Pki
 from tests.cluster.procs import wait_until
 from tests.kubeadm.images import ARCH
 from tests.kubeadm.release import Release
-from tests.packaging.test_supply_chain import tool
+from tests.packaging.tools import tool
 
 pytestmark = pytest.mark.full
 

@@ -11,6 +11,7 @@ import pytest
 from tests.cluster.images import PROJECT as ROOT
 from tests.kubeadm.images import ARCH
 from tests.kubeadm.release import build
+from tests.packaging.tools import tool
 
 
 @pytest.fixture(scope="module")
@@ -31,10 +32,6 @@ def linked(release):
             binary = packages[relation["spdxElementId"]]
             found.setdefault(binary["SPDXID"], (binary, []))[1].append(packages[relation["relatedSpdxElement"]])
     return found
-
-
-def tool(name):
-    return subprocess.check_output([ROOT / "hack/kube-assets", name], text=True).strip() + f"/{name}"
 
 
 def test_documents_state_the_license_of_each_binary(release):
