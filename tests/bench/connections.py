@@ -18,11 +18,11 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.cluster import Cluster
-from tests.e2e.dataplane import pings, set_data_plane, set_keep_connections, wait_rules
-from tests.e2e.flood import FLOOD, mac_bytes
+from tests.e2e.data_plane.dataplane import pings, set_data_plane, set_keep_connections, wait_rules
+from tests.e2e.data_plane.raw_frames import SEND_IP, checksum, frame
+from tests.e2e.data_plane.spread import serve_spread, wait_spread
 from tests.e2e.lab import SYSTEM, Lab, install
-from tests.e2e.raw_frames import SEND_IP, checksum, frame
-from tests.e2e.spread import serve_spread, wait_spread
+from tests.e2e.layer2.flood import FLOOD, mac_bytes
 
 
 def datagram(source, target, port):

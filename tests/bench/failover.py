@@ -1,4 +1,4 @@
-"""Measures how long requests fail after each fault of tests/e2e/failover_cases.py, with a resolution of 0.1 s.
+"""Measures how long requests fail after each fault of tests/e2e/failover/cases.py, with a resolution of 0.1 s.
 
 The layer 2 value is the longest outage of several VIPs: IPv4 and IPv6 on two networks, and both traffic policies. The BGP
 router uses BFD. The first rows are power-offs on the kubeadm cluster, with the data plane, with markPodsNotReady and with
@@ -6,9 +6,9 @@ neither: the failed requests within 70 s, the start of the last failed request, 
 The last rows need the data plane.
 """
 
-from tests.e2e import failover_bed
-from tests.e2e.dataplane import set_data_plane
-from tests.e2e.failover_cases import DATA_PLANE_FAULTS, FAULTS
+from tests.e2e.data_plane.dataplane import set_data_plane
+from tests.e2e.failover import testbed
+from tests.e2e.failover.cases import DATA_PLANE_FAULTS, FAULTS
 from tests.kubeadm import node_loss
 from tests.results import print_result
 
@@ -24,7 +24,7 @@ def measure(bed, fault, runs):
 
 
 def measure_faults(faults, data_plane_faults, runs):
-    with failover_bed.create() as bed:
+    with testbed.create() as bed:
         for fault in faults:
             measure(bed, fault, runs)
         set_data_plane(bed.cluster, True)

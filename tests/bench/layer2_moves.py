@@ -16,7 +16,7 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.bench.layer2_idle import NAMESPACE, make_services, owners
 from tests.cluster import Cluster, traffic
-from tests.e2e.bgp_lab import replace_speaker
+from tests.e2e.bgp.bgp_lab import replace_speaker
 from tests.e2e.lab import ingress_of, install, wait_installed
 
 

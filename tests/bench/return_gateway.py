@@ -11,10 +11,10 @@ import statistics
 import time
 
 from tests.cluster import Cluster, traffic
-from tests.e2e.dataplane import set_data_plane
+from tests.e2e.data_plane.dataplane import set_data_plane
+from tests.e2e.data_plane.return_gateway import add_network, entries, replies
+from tests.e2e.data_plane.spread import Downloads
 from tests.e2e.lab import SYSTEM, Lab, install
-from tests.e2e.return_gateway import add_network, entries, replies
-from tests.e2e.spread import Downloads
 
 RUNS, VIP = 15, "192.0.2.100"
 

@@ -6,7 +6,7 @@
 import sys
 
 from tests.bench import failover, operator_bench
-from tests.e2e.failover_cases import DATA_PLANE_FAULTS, FAULTS
+from tests.e2e.failover.cases import DATA_PLANE_FAULTS, FAULTS
 from tests.kubeadm import node_loss
 
 RUNS = 5

@@ -13,8 +13,8 @@ import time
 
 from tests.cluster import Cluster
 from tests.cluster.api import path_of
+from tests.e2e.admission.webhook import DEFAULT, policies, wait_registered
 from tests.e2e.lab import SYSTEM, component_ready
-from tests.e2e.webhook import DEFAULT, policies, wait_registered
 
 
 def create_dry(cluster, number):

@@ -9,10 +9,10 @@ import tempfile
 from tests.browser.chromium import Chromium
 from tests.cluster import Cluster
 from tests.cluster.images import PROJECT, helper_images, product_image
-from tests.e2e.bgp_lab import peer, wait_sessions
-from tests.e2e.dashboard_server import dashboard
+from tests.e2e.bgp.bgp_lab import peer, router_fixture, wait_sessions
+from tests.e2e.cli.dashboard_server import dashboard
+from tests.e2e.cli.plugin import PROGRAM
 from tests.e2e.lab import Lab, install
-from tests.e2e.plugin import PROGRAM
 
 DOCS = PROJECT / "docs"
 SERVICES = {"shop": ("cart", "search", "web"), "media": ("images", "streams"), "office": ("printers", "wiki")}
@@ -82,7 +82,7 @@ def main():
     with Cluster(nodes=3, images=images, faults=False, fake_api=not os.environ.get("KUBEBUILDER_ASSETS")) as cluster:
         install(cluster)
         lab = populate(cluster)
-        start = router.__wrapped__(lab)
+        start = router_fixture.__wrapped__(lab)
         frr = next(start)(families="4")
         peer(lab, frr.machine.ip4)
         wait_sessions(lab, frr)

@@ -10,10 +10,10 @@ import pytest
 
 from tests.cluster import Cluster
 from tests.cluster.images import PROJECT, build_directory, helper_images, product_image, stuck_image
-from tests.e2e import failover_bed
-from tests.e2e.lab import Lab, install, clean_up
+from tests.e2e.failover import testbed
+from tests.e2e.lab import Lab, clean_up, install
 
-# The extended run covers the main path of each feature. The other files in this directory get the pytest marker "full".
+# The extended run covers the main path of each feature. The other files get the pytest marker "full".
 EXTENDED_RUN = {
     "test_alerts.py", "test_bgp_speaker.py", "test_cli_output.py", "test_keep_connections.py", "test_docs_pages.py",
     "test_failover.py", "test_ipam_cli.py", "test_ipam_plan.py", "test_ipam_tenants.py", "test_layer2_connections.py",
@@ -43,7 +43,7 @@ def _start_order(item):
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items):
     for item in items:
-        if item.path.parent.name == "e2e" and item.path.name not in EXTENDED_RUN:
+        if item.path.parent.parent.name == "e2e" and item.path.name not in EXTENDED_RUN:
             item.add_marker(pytest.mark.full)
     items.sort(key=_start_order)
 
@@ -82,8 +82,8 @@ def unsanitized():
 
 @pytest.fixture(scope="module")
 def bed(request):
-    """A cluster for the failover tests of one file; see failover_bed.py."""
-    with failover_bed.create() as instance:
+    """A cluster for the failover tests of one file; see testbed.py."""
+    with testbed.create() as instance:
         yield instance
         if directory := os.environ.get("METALLB_E2E_LOGS"):
             instance.cluster.save_logs(f"{directory}/{request.path.stem}")

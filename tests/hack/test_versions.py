@@ -1,8 +1,8 @@
-"""The sources of the builds that tests/e2e/test_version_skew.py compares."""
+"""The sources of the builds that tests/e2e/install/test_version_skew.py compares."""
 
 import subprocess
 
-from tests.e2e import versions
+from tests.e2e.install import versions
 
 
 def test_the_stand_in_for_the_next_release_still_applies():

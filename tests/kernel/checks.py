@@ -7,8 +7,8 @@ import pytest
 
 from tests.bgp.routers import Frr
 from tests.cluster import Cluster, traffic
-from tests.e2e.bgp_lab import MY_ASN, peer
-from tests.e2e.dataplane import peers, set_keep_connections
+from tests.e2e.bgp.bgp_lab import MY_ASN, peer
+from tests.e2e.data_plane.dataplane import peers, set_keep_connections
 from tests.e2e.lab import SYSTEM, Lab, install
 
 VLAN_VIP, BGP_VIP, VRF_VIP = "192.0.2.100", "198.51.100.1", "203.0.113.100"

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.e2e.dataplane import counters
+from tests.e2e.data_plane.dataplane import counters
 from tests.e2e.lab import SYSTEM
 
 

@@ -14,7 +14,7 @@ import shlex
 import shutil
 
 from tests.cluster.images import build_directory, find_program
-from tests.e2e.bgp_lab import speakers_on
+from tests.e2e.bgp.bgp_lab import speakers_on
 from tests.e2e.lab import SYSTEM
 from tests.kernel.vm import TIMEOUT_S
 

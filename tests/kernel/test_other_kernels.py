@@ -12,8 +12,8 @@ import pytest
 from tests.bgp.routers import Frr
 from tests.cluster.images import PROJECT
 from tests.cluster.markers import requires
-from tests.e2e.bgp_lab import MY_ASN, peer
-from tests.e2e.dataplane import pings
+from tests.e2e.bgp.bgp_lab import MY_ASN, peer
+from tests.e2e.data_plane.dataplane import pings
 from tests.e2e.lab import SYSTEM
 from tests.kernel import debian, vm
 from tests.kernel.checks import (  # noqa: F401

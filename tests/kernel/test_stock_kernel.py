@@ -13,10 +13,10 @@ import pytest
 from tests.cluster import traffic
 from tests.cluster.images import PROJECT
 from tests.cluster.markers import requires
-from tests.e2e.dataplane import backends, pings
+from tests.e2e.data_plane.dataplane import backends, pings
+from tests.e2e.data_plane.return_gateway import client_behind, download, replies
+from tests.e2e.data_plane.spread import UdpFlows, remote_buckets
 from tests.e2e.lab import SYSTEM
-from tests.e2e.return_gateway import client_behind, download, replies
-from tests.e2e.spread import UdpFlows, remote_buckets
 from tests.kernel import debian, vm
 from tests.kernel.checks import (  # noqa: F401
     PORTS, announce_from, assert_keeps_connections, check_vlan, check_vrf, lab_fixture, responders, streams, wait_flow_rules,

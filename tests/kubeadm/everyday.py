@@ -9,7 +9,7 @@ import time
 
 from tests.cluster import traffic
 from tests.cluster.workloads import ready
-from tests.e2e.documented_routers import DocumentedFrr
+from tests.e2e.docs.documented_routers import DocumentedFrr
 
 from . import docs
 from .admin import SYSTEM

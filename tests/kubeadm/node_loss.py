@@ -15,8 +15,8 @@ import time
 
 from tests.cluster import traffic
 from tests.cluster.workloads import ready
-from tests.e2e.dataplane import bypasses, pings
-from tests.e2e.documented_routers import DocumentedFrr
+from tests.e2e.data_plane.dataplane import bypasses, pings
+from tests.e2e.docs.documented_routers import DocumentedFrr
 from tests.results import print_result
 
 from . import docs, release

@@ -12,8 +12,8 @@ from tests import sandbox
 from tests.cluster import real, traffic
 from tests.cluster.markers import requires
 from tests.cluster.workloads import ready
-from tests.e2e.dataplane import pings
-from tests.e2e.documented_routers import DocumentedFrr
+from tests.e2e.data_plane.dataplane import pings
+from tests.e2e.docs.documented_routers import DocumentedFrr
 
 from . import argocd, docs, images, node_loss, release
 from .admin import L2_VIP, SYSTEM

@@ -15,8 +15,9 @@ import pytest
 import yaml
 
 from tests.cluster import Cluster, real
-from tests.cluster.images import PROJECT as ROOT, helper_images
-from tests.e2e.bare import addresses, custom, service, workload
+from tests.cluster.images import PROJECT as ROOT
+from tests.cluster.images import helper_images
+from tests.e2e.install.bare import addresses, custom, service, workload
 from tests.e2e.lab import SYSTEM
 from tests.kubeadm.images import ARCH
 from tests.kubeadm.release import Release, build

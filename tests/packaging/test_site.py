@@ -7,7 +7,7 @@ import urllib.parse
 import pytest
 
 from tests.cluster.images import PROJECT as ROOT
-from tests.e2e.pages import read
+from tests.e2e.docs.pages import read
 
 
 @pytest.fixture(scope="module")

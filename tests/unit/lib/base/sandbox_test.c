@@ -1,6 +1,7 @@
 /*
  * The seccomp filter and the lack of capabilities must stop every attack by themselves, as on a
- * kernel without Landlock and PR_SET_MDWE. tests/e2e/test_sandbox.py covers the real programs.
+ * kernel without Landlock and PR_SET_MDWE. tests/e2e/security/test_sandbox.py covers the real
+ * programs.
  */
 #include <errno.h>
 #include <fcntl.h>

@@ -16,7 +16,7 @@
 #include "operator/webhook/admission/admit.h"
 
 #define NS   "metallb-system"
-#define PATH SOURCE_DIR "/tests/e2e/webhook_cases.yaml"
+#define PATH SOURCE_DIR "/tests/e2e/admission/webhook_cases.yaml"
 
 static const struct {
 	const char *kind, *api_version;

@@ -1,6 +1,7 @@
 /*
  * Tests the netlink messages generated for each change to the data plane's rules.
- * tests/e2e/test_data_plane.py and test_keep_connections.py cover what the rules do in the kernel.
+ * tests/e2e/data_plane/test_data_plane.py and test_keep_connections.py cover what the rules do in
+ * the kernel.
  */
 #include <linux/rtnetlink.h>
 

@@ -1,0 +1,90 @@
+"""AS path prepending and TTL security (RFC 5082) against FRR and BIRD."""
+
+import pytest
+
+from tests.bgp.probe import wait_for
+from tests.e2e.bgp.bgp_engine import lab_fixture  # noqa: F401
+
+KINDS = ["frr", "bird"]
+
+
+def announce(matrix, **settings):
+    """Starts a session for each cell with the native backend. A setting is a function of the cell."""
+    peers = [{**cell.peer(), **{name: value(cell) for name, value in settings.items()}} for cell in matrix.cells]
+    matrix.probe.peers(*peers, backend="native")
+    for cell in matrix.cells:
+        matrix.probe.routes(cell.name, *cell.routes())
+
+
+def distance(cell):
+    return 2 if cell.session == "multihop" else 1
+
+
+def start_with_ttl_security(lab, kind, sessions, **options):
+    cells = [(session, family, "plain") for session in sessions for family in ("v4", "v6")]
+    matrix, _ = lab(kind, cells, start=False, listen=179)
+    for cell, neighbor in zip(matrix.cells, matrix.router.neighbors):
+        neighbor.update(ttl_security=distance(cell), **options)
+    matrix.router.start()
+    return matrix
+
+
+def dropped_for_ttl(ns):
+    names, values = (line.split() for line in ns.run(["cat", "/proc/net/netstat"]).stdout.splitlines()[:2])
+    return int(values[names.index("TCPMinTTLDrop")])
+
+
+@pytest.mark.parametrize("kind", KINDS)
+def test_as_path_prepend(lab, kind):
+    matrix, _ = lab(kind, [("ebgp", "dual", "plain"), ("ibgp", "v4", "plain"), ("ebgp", "v4", "plain")], start=False)
+    matrix.cells[2].my_asn = 64512
+    matrix.router.neighbors[2].update(old=True, asn=64512)
+    matrix.router.start()
+    announce(matrix)
+    for count in (10, 1, 0):
+        for cell in matrix.cells:
+            matrix.probe.routes(cell.name, *({**route, "as_path_prepend": count} for route in cell.routes(150 + count)))
+            path = "" if cell.session == "ibgp" else " ".join([str(cell.my_asn)] * (count + 1))
+            for prefix in cell.prefixes:
+                wait_for(f"{prefix} via {path}", lambda: (matrix.router.route(prefix) or {}).get("as_path") == path, 30)
+    assert [peer["established"] for peer in matrix.probe.status()["peers"]] == [1, 1, 1]
+
+
+@pytest.mark.parametrize("kind", KINDS)
+@pytest.mark.parametrize("router_connects", [False, True])
+def test_ttl_security(lab, kind, router_connects):
+    matrix = start_with_ttl_security(lab, kind, ("ebgp", "ibgp", "multihop"), active=router_connects)
+    # The speaker's own connections fail on a closed port.
+    announce(matrix, ttl_security_hops=distance, port=lambda _: 1 if router_connects else 179, ebgp_multihop=lambda _: False)
+    for cell in matrix.cells:
+        matrix.router.wait_route(cell.prefixes[0], timeout=30)
+
+
+@pytest.mark.parametrize("kind", KINDS)
+@pytest.mark.parametrize("router_connects", [False, True])
+def test_router_that_is_too_far_away_is_denied(lab, kind, router_connects):
+    matrix = start_with_ttl_security(lab, kind, ("multihop",), active=router_connects)
+    port = 1 if router_connects else 179
+    announce(matrix, ttl_security_hops=lambda _: 1, port=lambda _: port)
+    if router_connects:
+        for cell in matrix.cells:
+            wait_for("an attempt of the router", lambda: matrix.probe.status(cell.name)["rejected"], 30)
+    else:
+        for cell in matrix.cells:
+            matrix.probe.wait_event("failed", cell.name, "be within spec.ttlSecurityHops", timeout=30)
+        assert dropped_for_ttl(matrix.local_ns)
+    assert not any(peer["total_received"] for peer in matrix.probe.status()["peers"])
+    announce(matrix, ttl_security_hops=distance, port=lambda _: port)
+    for cell in matrix.cells:
+        matrix.router.wait_route(cell.prefixes[0], timeout=30)
+
+
+@pytest.mark.parametrize("kind", KINDS)
+def test_router_denies_a_speaker_without_ttl_security(lab, kind):
+    matrix = start_with_ttl_security(lab, kind, ("ebgp",))
+    announce(matrix)
+    # The router can read an OPEN that arrives before it accepts the connection, so the state of the failure varies.
+    for cell in matrix.cells:
+        wait_for("a failure", lambda: matrix.probe.status(cell.name)["notifications_received"] or matrix.probe.status(cell.name)["notifications_sent"], 30)
+        assert not matrix.router.route(cell.prefixes[0])
+    assert dropped_for_ttl(matrix.remote_ns)

@@ -1,0 +1,251 @@
+"""The frr-k8s backends: each speaker writes its node's advertisements to an FRRConfiguration.
+
+frr-k8s itself does not run. The tests install its CRD, including the defaults, and configure FRR from the objects.
+"""
+
+import base64
+
+import pytest
+
+from tests.e2e.bgp.bgp_lab import (  # noqa: F401
+    MY_ASN, POOL4, POOL6, host_prefix, paths, peer, router_fixture, serve, set_backend, statuses,
+)
+from tests.e2e.bgp.bgp_traffic import set_withdraw
+from tests.e2e.bgp.frrk8s import NodeFrr
+from tests.e2e.bgp.frrk8s_lab import CRD, KIND, crd_apply, set_external, set_internal
+from tests.e2e.lab import SYSTEM
+
+OTHER = "frr-k8s-system"
+
+
+@pytest.fixture(scope="module")
+def backend(cluster):
+    """Switches the speakers to the frr-k8s backend without installing its CRD."""
+    set_backend(cluster, "frr-k8s")
+    yield cluster
+    set_backend(cluster, "")
+    cluster.api.delete("CustomResourceDefinition", CRD)
+
+
+@pytest.fixture
+def crd_installed(backend):
+    crd_apply(backend)
+    return backend
+
+
+def specs(lab, namespace=SYSTEM):
+    """Returns {node: spec} for all FRRConfigurations."""
+    found = lab.api.list(KIND, namespace)
+    return {item["metadata"]["name"].removeprefix("metallb-"): item["spec"] for item in found}
+
+
+def wait_specs(lab, condition, what, namespace=SYSTEM, timeout=10):
+    """Waits until every node has an FRRConfiguration that satisfies the condition. Returns {node: spec}."""
+
+    def matching():
+        found = specs(lab, namespace)
+        names = {node.name for node in lab.cluster.nodes}
+        return found if set(found) == names and all(map(condition, found.values())) else None
+
+    return lab.wait(matching, timeout, what)
+
+
+def neighbor_of(spec):
+    (bgp_router,) = spec["bgp"]["routers"]
+    (neighbor,) = bgp_router["neighbors"]
+    return neighbor
+
+
+def prefixes_of(spec):
+    return [bgp_router.get("prefixes", []) for bgp_router in spec["bgp"]["routers"]]
+
+
+def expected_spec(node, address, prefixes, neighbor, advertise):
+    """Returns the spec as the API server stores it, with the CRD's defaults."""
+    allowed = {"mode": "filtered", "prefixes": prefixes} if prefixes else {"mode": "filtered"}
+    full_neighbor = {
+        "asn": 65000,
+        "address": address,
+        "port": 179,
+        "passwordSecret": {},
+        "disableMP": False,
+        "dualStackAddressFamily": False,
+        "toAdvertise": {"allowed": allowed, **advertise},
+        "toReceive": {"allowed": {"mode": "filtered"}},
+        **neighbor,
+    }
+    bgp_router = {"asn": MY_ASN, "neighbors": [full_neighbor]}
+    if prefixes:
+        bgp_router["prefixes"] = prefixes
+    return {
+        "bgp": {"routers": [bgp_router]},
+        "raw": {},
+        "nodeSelector": {"matchLabels": {"kubernetes.io/hostname": node}},
+    }
+
+
+def peer_events(lab, reason):
+    found = lab.api.list("Event", SYSTEM)
+    return [e for e in found if e["reason"] == reason and e["involvedObject"].get("kind") == "BGPPeer"]
+
+
+def test_missing_crd_is_reported(backend, lab):
+    """Each node emits an Event on the BGPPeer, and recovers when the CRD is installed."""
+    peer(lab, "192.0.2.1")
+
+    def reported():
+        messages = " ".join(e["message"] for e in peer_events(lab, "FRRConfigurationMissing"))
+        return all(f'node "{node.name}": no BGP session: ' in messages for node in lab.cluster.nodes)
+
+    lab.wait(reported, 20, "an Event from each node")
+    text = lab.cluster.kubectl("describe", "bgppeer", "tor", "-n", SYSTEM)
+    assert "install frr-k8s, or use the native or frr backend" in text
+    lab.wait(lambda: "install frr-k8s, or set spec.bgpBackend" in degraded(lab), 20, "the Degraded condition")
+    lines = [line for _, line in lab.log_lines("speaker-") if isinstance(line, dict)]
+    assert any(line["msg"] == "failed to write FRRConfiguration" for line in lines)
+    crd_apply(lab.cluster)
+    found = wait_specs(lab, neighbor_of, "an object for each node", timeout=50)
+    for node, spec in found.items():
+        assert spec == expected_spec(node, "192.0.2.1", [], {}, {})
+    lab.wait(lambda: degraded(lab) == "", 20, "the Degraded condition to clear")
+
+
+def degraded(lab):
+    """Returns the message of the MetalLB resource's Degraded condition, or "" if it is not degraded."""
+    conditions = lab.api.get("MetalLB", "metallb", SYSTEM).get("status", {}).get("conditions", [])
+    return next((c["message"] for c in conditions if (c["type"], c["status"]) == ("Degraded", "True")), "")
+
+
+def test_one_frrconfiguration_per_node(crd_installed, lab):
+    """Each FRRConfiguration lists its node's prefixes, is restored after drift, and is deleted with the last peer."""
+    peer(lab, "192.0.2.1", dualStackAddressFamily=True, holdTime="90s", connectTime="10s", sourceAddress="192.0.2.9")
+    addresses = serve(lab, communities=["65000:77", "large:65000:1:7"], localPref=150)
+    prefixes = sorted(map(host_prefix, addresses))
+    timers = {"holdTime": "1m30s", "keepaliveTime": "30s", "connectTime": "10s"}
+    fields = {**timers, "dualStackAddressFamily": True, "sourceaddress": "192.0.2.9"}
+    advertise = {
+        "withLocalPref": [{"localPref": 150, "prefixes": prefixes}],
+        "withCommunity": [
+            {"community": "65000:77", "prefixes": prefixes},
+            {"community": "large:65000:1:7", "prefixes": prefixes},
+        ],
+    }
+
+    def check(found):
+        for node, spec in found.items():
+            assert spec == expected_spec(node, "192.0.2.1", prefixes, fields, advertise)
+
+    check(wait_specs(lab, lambda spec: prefixes_of(spec) == [prefixes], "the prefixes in each object"))
+    settled = versions(lab)
+    # Edits to the spec are reverted, and foreign labels are preserved.
+    name = f"metallb-{lab.cluster.nodes[0].name}"
+    lab.cluster.kubectl(
+        *("patch", "frrconfiguration", name, "-n", SYSTEM, "--type=merge", "-p"),
+        '{"metadata": {"labels": {"mine": "yes"}}, "spec": {"raw": {"rawConfig": "log stdout"}, "bgp": {"routers": []}}}',
+    )
+    check(wait_specs(lab, lambda spec: spec["raw"] == {} and prefixes_of(spec) == [prefixes], "the edit reverted"))
+    assert lab.api.get(KIND, name, SYSTEM)["metadata"]["labels"] == {"mine": "yes"}
+    lab.api.delete(KIND, name, SYSTEM)
+    check(wait_specs(lab, lambda spec: prefixes_of(spec) == [prefixes], "the object recreated"))
+    # Unchanged objects were not rewritten.
+    assert {n: v for n, v in versions(lab).items() if n != name} == {n: v for n, v in settled.items() if n != name}
+    # An excluded node keeps its session.
+    last = lab.cluster.nodes[-1].name
+    label = "node.kubernetes.io/exclude-from-external-load-balancers"
+    lab.cluster.kubectl("label", "node", last, f"{label}=yes")
+    try:
+        lab.wait(lambda: prefixes_of(specs(lab)[last]) == [[]], 10, "no prefixes on an excluded node")
+        assert neighbor_of(specs(lab)[last])["address"] == "192.0.2.1"
+    finally:
+        lab.cluster.kubectl("label", "node", last, f"{label}-")
+    lab.api.delete("Service", "web", lab.namespace)
+    wait_specs(lab, lambda spec: prefixes_of(spec) == [[]], "no prefixes without the Service")
+    lab.api.delete("BGPPeer", "tor", SYSTEM)
+    lab.wait(lambda: specs(lab) == {}, 10, "no objects without peers")
+
+
+def versions(lab):
+    found = lab.api.list(KIND, SYSTEM)
+    return {item["metadata"]["name"]: item["metadata"]["resourceVersion"] for item in found}
+
+
+def test_peer_with_node_selector(crd_installed, lab):
+    """Only nodes that have a session get an FRRConfiguration."""
+    chosen = lab.cluster.nodes[1].name
+    selector = {"matchLabels": {"kubernetes.io/hostname": chosen}}
+    peer(lab, "192.0.2.1", nodeSelectors=[selector])
+    lab.wait(lambda: set(specs(lab)) == {chosen}, 10, "an FRRConfiguration for the selected node only")
+
+
+def test_withdraw_annotation_deletes_the_objects(crd_installed, lab):
+    """The FRRConfigurations are deleted before the status objects. Removing the withdraw annotation restores the
+    FRRConfigurations.
+    """
+    peer(lab, "192.0.2.1")
+    serve(lab, [POOL4], "SingleStack")
+    lab.wait(lambda: len(statuses(lab)) == 3, 10, "a ServiceBGPStatus for each node")
+    set_withdraw(lab, "the test wants it")
+    try:
+        lab.wait(lambda: not statuses(lab), 10, "no status")
+        assert specs(lab) == {}
+    finally:
+        set_withdraw(lab, None)
+    wait_specs(lab, lambda spec: len(prefixes_of(spec)[0]) == 1, "the prefixes in each object again")
+
+
+def test_frr_advertises_the_configured_routes(crd_installed, lab, router):
+    """FRR runs on each node, configured from that node's FRRConfiguration. The router receives the expected routes."""
+    tor = router()
+    peer(lab, tor.machine.ip4, dualStackAddressFamily=True, connectTime="1s")
+    addresses = serve(lab, (POOL4, POOL6), communities=["65000:77", "large:65000:1:7"])
+    found = wait_specs(lab, lambda spec: len(prefixes_of(spec)[0]) == 2, "the prefixes in each object")
+    daemons = []
+    try:
+        for number, node in enumerate(lab.cluster.nodes):
+            frr = NodeFrr(node.ns, found[node.name], f"10.0.0.{number + 1}")
+            daemons.append(frr)
+            frr.start()
+        for address in addresses:
+            prefix = host_prefix(address)
+            lab.wait(lambda: len(paths(tor, prefix)) == 3, 20, f"three paths for {prefix}: {daemons[0].logs()}")
+            for path in paths(tor, prefix):
+                assert path["aspath"]["string"] == str(MY_ASN)
+                assert path["community"]["list"] == ["65000:77"]
+                assert path["largeCommunity"]["list"] == ["65000:1:7"]
+    except TimeoutError as error:
+        dumps = [frr.vtysh("show bgp summary", "show running-config") for frr in (tor, *daemons)]
+        raise AssertionError("\n".join([str(error), *dumps])) from None
+    finally:
+        for frr in daemons:
+            frr.close()
+
+
+def test_external_namespace_and_another_backend(crd_installed, lab, router):
+    """Changing the frr-k8s namespace moves the FRRConfigurations. Changing the backend deletes them."""
+    tor = router(families="4", password="open-sesame")  # native speakers need their sessions to become Ready
+    secret = {"name": "md5", "namespace": SYSTEM}
+    data = {"password": base64.b64encode(b"open-sesame").decode()}
+    body = {"apiVersion": "v1", "kind": "Secret", "metadata": secret, "type": "kubernetes.io/basic-auth", "data": data}
+    lab.api.create(body)
+    peer(lab, tor.machine.ip4, passwordSecret={"name": "md5"}, connectTime="1s")
+    try:
+        found = wait_specs(lab, neighbor_of, "objects in the speakers' namespace")
+        assert {neighbor_of(spec)["passwordSecret"]["name"] for spec in found.values()} == {"md5"}
+        set_external(lab.cluster, OTHER)
+        events = lab.wait(lambda: peer_events(lab, "FRRConfigurationRejected"), 60, "an Event for the rejected write")
+        assert f'namespaces "{OTHER}" not found' in events[0]["message"]
+        lab.api.create({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": OTHER}})
+        found = wait_specs(lab, neighbor_of, "objects in the other namespace", OTHER, 60)
+        # frr-k8s cannot read the Secret from another namespace, so the password is inlined.
+        assert {neighbor_of(spec)["password"] for spec in found.values()} == {"open-sesame"}
+        assert all(neighbor_of(spec)["passwordSecret"] == {} for spec in found.values())
+        lab.wait(lambda: specs(lab) == {}, 10, "no objects in the speakers' namespace")
+        for _, line in lab.log_lines("speaker-"):
+            assert "open-sesame" not in str(line)
+        set_internal(lab.cluster)
+        set_backend(lab.cluster, "")
+        lab.wait(lambda: lab.api.list(KIND) == [], 20, "deletion of all FRRConfigurations")
+    finally:
+        set_internal(lab.cluster)
+        lab.api.delete("Secret", "md5", SYSTEM)
+        lab.api.delete("Namespace", OTHER)

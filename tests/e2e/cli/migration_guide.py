@@ -1,0 +1,42 @@
+"""Runs the steps of the migration guide."""
+
+import os
+import pathlib
+import re
+import shutil
+import tempfile
+
+from tests.e2e.cli.doctor import run_doctor
+from tests.e2e.cli.plugin import PROGRAM
+from tests.kubeadm import docs, release
+from tests.kubeadm.node import run_shell
+
+
+def documented(heading, *steps):
+    """Returns the commands of a section of the migration guide, or only those of its numbered `steps`."""
+    parts = re.split(r"^\d\. ", docs.section("how-to/migration", heading), flags=re.MULTILINE)
+    text = "".join(parts[step] for step in steps or range(len(parts)))
+    return re.findall(r"^ {4,7}(kubectl .*)$", text, re.MULTILINE)
+
+
+def run_with_release_files(cluster, lines, files=None):
+    """Runs shell commands in a directory that contains only the files of a release and `files`, {name: text}."""
+    env = cluster.kubectl_env()
+    env["PATH"] = f"{PROGRAM.absolute().parent}:{os.environ['PATH']}"
+    assert lines
+    with tempfile.TemporaryDirectory() as directory:
+        shutil.copytree(release.build().directory, directory, dirs_exist_ok=True)
+        for name, text in (files or {}).items():
+            pathlib.Path(directory, name).write_text(text)
+        for line in lines:
+            run_shell([], line, env, cwd=directory)
+
+
+def carry_over_settings(cluster):
+    """Creates the MetalLB resource as documented, and runs the commands that doctor prints. Returns their number."""
+    heading = "Carry over the settings"
+    run_with_release_files(cluster, documented(heading), {"settings.yaml": docs.yaml_example("how-to/migration", heading)})
+    fixes = re.findall(r"Fix: (kubectl -n \S+ patch metallb .*)", run_doctor(cluster)[1])
+    for fix in fixes:
+        run_shell([], fix, cluster.kubectl_env())
+    return len(fixes)

@@ -1,0 +1,88 @@
+"""The router configuration in docs/how-to/bgp.md, loaded verbatim into FRR, works with the BGP and BFD engines."""
+
+import contextlib
+import re
+import time
+
+import pytest
+import yaml
+
+from tests.bfd.wire import BfdProbe
+from tests.bgp.matrix import add_link
+from tests.bgp.probe import Probe, wait_for
+from tests.cluster.netns import Netns
+from tests.e2e.docs.documented_routers import PAGE, DocumentedFrr
+
+NODE = "192.0.2.11"
+VIP = "203.0.113.1/32"
+
+
+class Addresses:
+    """The IP addresses for the example in bgp.md, in the form that add_link() expects."""
+
+    family = "both"
+    local4, local6, remote4, remote6 = NODE, "fd88::1", "192.0.2.1", "fd88::2"
+
+
+def objects():
+    """Returns the objects of the first YAML example in bgp.md, by kind."""
+    return {obj["kind"]: obj for obj in yaml.safe_load_all(re.search(r"```yaml\n(.*?)```", PAGE, re.DOTALL)[1])}
+
+
+@pytest.fixture
+def router():
+    with contextlib.ExitStack() as stack:
+        node_ns, router_ns = (stack.enter_context(contextlib.closing(Netns.create(f"docs-{name}"))) for name in ("node", "router"))
+        for ns in (node_ns, router_ns):
+            ns.sysctls({"net.ipv6.conf.default.accept_dad": 0})
+        add_link(node_ns, router_ns, "w", Addresses)
+        frr = stack.enter_context(contextlib.closing(DocumentedFrr(router_ns, [{}], bfd=" ")))
+        frr.node_ns = node_ns
+        frr.start()
+        yield frr
+
+
+@contextlib.contextmanager
+def speaker(router):
+    """Runs the engines with the example's settings. Yields the BGP engine once the router has the route and BFD is up.
+
+    The engines stop in the same order as in the speaker: BGP first, which waits for the router, and then BFD.
+    """
+    example = objects()
+    peer, profile = example["BGPPeer"]["spec"], example["BFDProfile"]["spec"]
+    with contextlib.closing(BfdProbe(router.node_ns)) as bfd, contextlib.closing(Probe(router.node_ns)) as bgp:
+        bgp.peers({
+            "name": "tor", "my_asn": peer["myASN"], "peer_asn": peer["peerASN"], "address": peer["peerAddress"],
+            "port": 179, "hold": "90s", "keepalive": "30s", "connect": "1s", "router_id": NODE,
+            "password": example["Secret"]["stringData"]["password"], "graceful_restart": peer["enableGracefulRestart"],
+        })
+        bgp.routes("tor", {"prefix": VIP}, {"prefix": "198.51.100.1/32"})
+        bgp.wait_state("tor")
+        wait_for("a current route", lambda: (route := router.route(VIP)) and not route["stale"])
+        bfd.sessions({"remote": peer["peerAddress"], "tx_ms": profile["transmitInterval"], "rx_ms": profile["receiveInterval"]})
+        wait_for("BFD is up", lambda: router.bfd_session(NODE).get("status") == "up")
+        yield bgp
+
+
+def test_router_accepts_only_the_pool(router):
+    with speaker(router):
+        route = router.route(VIP)
+        assert route["next_hops"] == {NODE} and route["valid"]
+        assert not router.route("198.51.100.1/32")
+
+
+def test_route_survives_a_restart(router):
+    for _ in range(2):
+        with speaker(router) as bgp:
+            bgp.request("shutdown")
+        wait_for("BFD is down", lambda: router.bfd_session(NODE).get("status") != "up")
+        time.sleep(1)  # lets bfdd notify bgpd
+        route = router.route(VIP)
+        assert route and route["stale"]
+
+
+def test_route_of_a_dead_node_is_removed(router):
+    with speaker(router):
+        router.node_ns.ip("address flush dev w")
+        # Without BFD, the route would stay for the hold time and then for the restart time.
+        wait_for("removal of the route", lambda: not router.route(VIP), timeout=30)

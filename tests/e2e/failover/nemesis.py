@@ -1,0 +1,105 @@
+"""Random, overlapping faults for a cluster with the data plane. See testbed.py."""
+
+import contextlib
+import signal
+import time
+
+from tests.cluster import cni
+from tests.e2e.data_plane.dataplane import bypasses
+from tests.e2e.failover import cases
+from tests.e2e.failover.testbed import connections, loads, wait_stable
+from tests.e2e.lab import SYSTEM
+
+
+@contextlib.contextmanager
+def _stopped(send):
+    send(signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        send(signal.SIGCONT)
+
+
+def _hang_speaker(bed, node):
+    speaker = bed.lab.speaker(node.name)
+    return _stopped(lambda number: bed.cluster.signal_container(speaker, number))
+
+
+def _once(action):
+    """Returns a fault that the cluster must repair by itself."""
+    return lambda bed, node: contextlib.nullcontext(action(bed, node))
+
+
+def _deaf_to_peer(bed, node):
+    peer = bed.cluster.nodes[node.plan.index % len(bed.cluster.nodes)]
+    return cases.drops_frames(node, "ingress", f"ether saddr {cni.nft_set(bed.macs(peer))}")
+
+
+# The functions take the bed and a node, and return a context manager.
+FAULTS = {
+    "power loss": cases.power_loss,
+    "cluster link down": lambda bed, node: cases.cluster_link_loss(bed, node, 0),
+    "second link down": cases.carrier_loss,
+    "deaf": lambda _, node: cases.drops_frames(node, "ingress"),
+    "mute": lambda _, node: cases.drops_frames(node, "egress"),
+    "deaf to a peer": _deaf_to_peer,
+    "40% loss": lambda _, node: cases.drops_frames(node, "ingress", "numgen random mod 100 < 40"),
+    "frozen": cases.frozen,
+    "speaker hangs": _hang_speaker,
+    "speaker replaced": _once(lambda bed, node: bed.cluster.api.delete("Pod", bed.lab.speaker(node.name)["pod"], SYSTEM)),
+    "kube-proxy dead": cases.proxy_dead,
+    "cannot forward": cases.cannot_forward,
+    "tunnel blocked": cases.tunnel_blocked,
+    "API server cut off": cases.api_cut,
+    "speaker ports closed": lambda _, node: cni.rules(node.ns, "input", "meta l4proto { tcp, udp } th dport { 7946, 7947 } drop"),
+    "data plane rules deleted": _once(lambda _, node: node.ns.run(["nft", "delete table ip metallb-vips"])),
+}
+
+
+def schedule(rng, nodes):
+    """Yields the faults of each round as [(name, node)]. Every kind occurs before any is repeated."""
+    while True:
+        names = rng.sample(list(FAULTS), len(FAULTS))
+        while names:
+            count = min(len(names), rng.choice((1, 2, 2)))
+            yield [(names.pop(), node) for node in rng.sample(nodes, count)]
+
+
+def run_round(bed, paths, faults, seconds, hang_api):
+    """Injects and repairs the faults, and waits until the cluster has recovered.
+
+    `paths` are in layer 2. Returns the seconds until the recovery, and the connections that entered and ended on nodes
+    without a fault, as {(path name, connection number): why it was dropped, or None}.
+    """
+    faulty = {node.name for _, node in faults}
+    owners = bed.owners(paths)
+    pod_nodes = {item["pod"]: item["node"] for item in bed.cluster.containers(bed.lab.namespace)}
+    with connections([path for path in paths if not owners[path] & faulty] or paths[:1], count=4) as streams:
+        with contextlib.ExitStack() as stack:
+            for name, node in faults:
+                stack.enter_context(FAULTS[name](bed, node))
+                time.sleep(0.4)
+            if hang_api:
+                stack.enter_context(_stopped(lambda number: bed.cluster.control_plane.signal("kube-apiserver", number)))
+            time.sleep(seconds)
+        start = time.monotonic()
+        _wait_recovered(bed, paths)
+        recovery_s = time.monotonic() - start
+    return recovery_s, {
+        (path.name, number): item.broken.get(number)
+        for path, item in streams.items()
+        for number, pod in item.backends.items()
+        if not (owners[path] | {pod_nodes[pod]}) & faulty
+    }
+
+
+def _wait_recovered(bed, paths):
+    def rules_restored(node):
+        return not bypasses(node) and "ip metallb-vips" in node.ns.run(["nft", "list", "tables"]).stdout
+
+    bed.wait_healthy()
+    bed.wait(lambda: all(len(nodes) == 1 for nodes in bed.owners(paths).values()), "one owner for each VIP")
+    bed.wait(lambda: all(map(rules_restored, bed.cluster.nodes)), "the data plane's rules, without a bypass")
+    with loads([*bed.layer2, *bed.everywhere, bed.bfd]) as running:
+        wait_stable(running, 1, "after the repair")
+    bed.assert_healthy()

@@ -1,0 +1,192 @@
+"""Disturbances that must move no VIP, withdraw no route and drop no connection. See testbed.py."""
+
+import contextlib
+import os
+import re
+import signal
+import time
+
+import pytest
+
+from tests.cluster import cni, traffic
+from tests.cluster.cni import rules
+from tests.e2e.bgp.bgp_lab import speakers_on
+from tests.e2e.failover import cases
+from tests.e2e.failover import outside_host as stranger
+from tests.e2e.failover.testbed import OBSERVE_S, restart_speakers
+from tests.e2e.lab import SYSTEM, component_ready, wait_installed
+
+LOSS_S = 600 if os.environ.get("METALLB_SOAK") else 15
+
+
+@pytest.fixture(autouse=True)
+def _reset(bed):
+    bed.reset()
+
+
+@contextlib.contextmanager
+def on_nodes(nodes, change):
+    """Applies the context manager change(node) to the nodes."""
+    with contextlib.ExitStack() as stack:
+        for node in nodes:
+            stack.enter_context(change(node))
+        yield
+
+
+def test_idle_speaker_is_quiet(bed):
+    """Counts what the bystander sends to the other nodes, apart from the pod network's tunnel."""
+    peers = f"ip daddr {cni.nft_set(node.plan.ip4 for node in (bed.owner, bed.worker))}"
+    matches = [f"udp dport {cni.TUNNEL_PORT} accept", f'{peers} counter comment "packets"',
+               f'{peers} tcp flags == syn tcp dport != 7946 counter comment "connections"', 'tcp dport 7949 counter comment "canary"']
+    with rules(bed.bystander.ns, "output", "; ".join(matches)):
+        start = time.monotonic()
+        time.sleep(3)
+        text = bed.bystander.ns.run(["nft", "list", "ruleset", "inet"]).stdout
+        seconds = time.monotonic() - start
+    sent = {name: int(count) for count, name in re.findall(r'packets (\d+) bytes \d+ comment "(\w+)"', text)}
+    print(f"{sent['packets'] / seconds:.1f} packets per second")
+    assert 0 < sent["packets"] <= 30 * seconds and sent["connections"] == sent["canary"] == 0, sent
+
+
+# Faults of the bystander.
+
+
+def test_bystander_is_deaf(bed):
+    """The bystander can send but receives nothing, as with a hung receive queue."""
+    with bed.undisturbed(bed.layer2, faulty=[bed.bystander]):
+        with cases.drops_frames(bed.bystander, "ingress"):
+            time.sleep(OBSERVE_S)
+        time.sleep(2)
+
+
+@pytest.mark.full
+def test_bystander_flaps(bed):
+    """Each cut ends at a different stage of failure detection, first at the switch and then with a carrier loss."""
+    node = bed.bystander
+    with bed.undisturbed(bed.layer2, faulty=[node]):
+        for seconds in 0.7, 1, 2:
+            with cases.cut_off(bed, node):
+                time.sleep(seconds)
+            time.sleep(1.5)
+            with cases.carrier_loss(bed, node), cases.cluster_link_loss(bed, node, 0):
+                time.sleep(seconds)
+            time.sleep(1.5)
+
+
+@pytest.mark.parametrize("hooks", [("ingress", "egress"), pytest.param(("ingress",), marks=pytest.mark.full)], ids=("both_ways", "one_way"))
+def test_bystander_cannot_reach_one_node(bed, hooks):
+    """Both nodes still reach the owner and the routers, so neither may withdraw a route."""
+    macs = cni.nft_set(bed.macs(bed.worker))
+    match = {"ingress": f"ether saddr {macs}", "egress": f"ether daddr {macs}"}
+    with bed.undisturbed([*bed.layer2, bed.graceful_local]), contextlib.ExitStack() as stack:
+        for hook in hooks:
+            stack.enter_context(cases.drops_frames(bed.bystander, hook, match[hook]))
+        time.sleep(OBSERVE_S)
+
+
+@pytest.mark.full
+def test_packet_loss(bed):
+    with bed.undisturbed(), on_nodes(bed.cluster.nodes, lambda node: cases.drops_frames(node, "ingress", "numgen random mod 20 0")):
+        time.sleep(LOSS_S)
+
+
+# The control plane.
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("numbers", [(1,), (1, 2)], ids=("owner", "majority"))
+def test_nodes_lose_api_server_while_services_change(bed, numbers):
+    unrelated = bed.lab.service_object("unrelated", type="ClusterIP")
+    with bed.undisturbed(), on_nodes(map(bed.cluster.node, numbers), lambda node: cases.api_cut(bed, node)):
+        with bed.created(unrelated), bed.service("added"), bed.service("added-bgp", "bgp"):
+            time.sleep(OBSERVE_S + 2)
+
+
+@pytest.mark.full
+def test_api_server_outage(bed):
+    with bed.undisturbed():
+        bed.cluster.restart_api(OBSERVE_S, crash=True)
+        bed.wait_healthy()
+
+
+@pytest.mark.full
+def test_speaker_rollout(bed):
+    with bed.undisturbed():
+        restart_speakers(bed)
+
+
+@pytest.mark.full
+def test_speaker_replaced_while_api_server_is_slow(bed):
+    """The speaker receives SIGTERM three seconds before the API server can tell it that its Pod is being deleted."""
+    with bed.undisturbed(), contextlib.ExitStack() as stack:
+        bed.cluster.faults.set({"match": {"user_agent": "speaker"}, "delay": 3})
+        stack.callback(bed.cluster.faults.clear)
+        cases.delete_pods(bed, "speaker", [bed.owner])
+        bed.wait(lambda: bed.expire_neighbors(1) or component_ready(bed.cluster, "speaker", 3), "the new speaker")
+        assert bed.cluster.faults.state()["applied"][0]
+
+
+@pytest.mark.full
+def test_speaker_replaced_while_its_watches_are_stalled(bed):
+    """The owner's speaker receives SIGTERM, but no watch event for its Pod."""
+    sockets = bed.owner.ns.run(["ss", "-Htnp"]).stdout.splitlines()
+    ports = [line.split()[3].rsplit(":", 1)[1] for line in sockets if '"speaker"' in line]
+    assert ports, sockets
+    with bed.undisturbed():
+        with rules(bed.owner.ns, "input", f"tcp sport {bed.api_ports} tcp dport {cni.nft_set(ports)} drop"):
+            cases.delete_pods(bed, "speaker", [bed.owner])
+        wait_installed(bed.cluster)
+
+
+@pytest.mark.full
+def test_kubelet_restarts(bed):
+    """Simulates a kubelet restart on each node: the speaker Pod is reported as not ready for 2 s. The node agent (our
+    kubelet substitute) is only paused, because its containers would not survive a real restart.
+    """
+    with bed.undisturbed():
+        for node in bed.cluster.nodes:
+            (pod,) = speakers_on(bed.cluster, node)
+            conditions = pod["status"]["conditions"]
+            unready = [{**item, "status": "False"} if item["type"] == "Ready" else item for item in conditions]
+            os.kill(node.agent.pid, signal.SIGSTOP)
+            try:
+                for reported, seconds in (unready, 2), (conditions, 0):
+                    bed.cluster.api.patch("Pod", pod["metadata"]["name"], {"status": {"conditions": reported}}, SYSTEM, "status")
+                    bed.expire_neighbors(seconds)
+            finally:
+                os.kill(node.agent.pid, signal.SIGCONT)
+
+
+# A host with the gossip key.
+
+
+@pytest.mark.full
+def test_strangers_send_records(bed):
+    """Two hosts invent node names, which would make two witnesses, and a third uses the bystander's name."""
+    # The speakers do not reply to strangers, so check the strangers' key and wire format against a real heartbeat.
+    with traffic.Sniffer(bed.owner.ns, protocol=0x0800) as sniffer:
+        heartbeats = bed.wait(lambda: [frame[42:] for _, frame in list(sniffer.frames) if frame[42:].startswith(stranger.MAGIC)], "a heartbeat")
+    assert (stranger.RECIPIENT, bed.owner.name.encode()) in stranger.decode(stranger.gossip_key(bed.cluster), heartbeats[0])[1]
+
+    records = stranger.hostile_records(bed.cluster.nodes, [path.vip for path in bed.layer2])
+    names = "ghost1", "ghost2", bed.bystander.name
+    strangers = {name: stranger.Stranger(bed.cluster, bed.cluster.client(f"stranger-{name}"), name, records) for name in names}
+    with bed.undisturbed(), contextlib.ExitStack() as stack:
+        for item in strangers.values():
+            stack.enter_context(item)
+        time.sleep(OBSERVE_S)
+    assert not {name: item.accepted_by for name, item in strangers.items() if item.accepted_by}
+
+
+# The accepted exception.
+
+
+@pytest.mark.full
+def test_doctor_recognizes_a_pause(bed):
+    """Without keepConnections, a pause of the owner moves its VIPs and drops their connections."""
+    def advises(_code, output):
+        return re.search(rf"^\w+ .*(?=.*{bed.owner.name})(?=.*pause).*(\n.*)?keepConnections", output, re.M)
+
+    with cases.paused(bed, bed.owner):
+        time.sleep(2)
+    bed.wait_plugin("doctor", advises, 30)

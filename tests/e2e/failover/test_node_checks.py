@@ -1,0 +1,213 @@
+"""What must and must not move traffic while nodeChecks is on. cases.py has the faults that the checks detect."""
+
+import concurrent.futures
+import contextlib
+import json
+import pathlib
+import re
+import signal
+import time
+
+import pytest
+
+from tests.cluster import cni, procs, traffic
+from tests.cluster.cni import rules
+from tests.e2e.failover import cases
+from tests.e2e.failover.testbed import OBSERVE_S, STABLE_S, loads, outage, print_outages, restart_speakers, wait_stable
+from tests.e2e.lab import SYSTEM, component_ready
+
+CANARY_PORT = 7949
+HOSTILE = ["/usr/bin/python3", "-I", "-c", pathlib.Path(__file__).with_name("hostile_pod.py").read_text()]
+
+
+@pytest.fixture(autouse=True)
+def _reset(bed):
+    bed.set_checks(True)
+    bed.reset()
+
+
+def hostile_pods(bed, name, *args, node=None):
+    return bed.pods(name, node, image="machine", command=[*HOSTILE, *args], readinessProbe=None)
+
+
+def node_port(bed):
+    return bed.cluster.get("Service", "canary", SYSTEM)["spec"]["ports"][0]["nodePort"]
+
+
+def canary_ips(bed):
+    return [item["ip"] for pod in bed.cluster.pods(SYSTEM, component="canary") for item in pod["status"]["podIPs"]]
+
+
+def wait_not_checked(bed, reason):
+    bed.wait_plugin("status", lambda code, output: code == 0 and "not checked" in output and re.search(reason, output), 30)
+
+
+# Tenants.
+
+
+def test_application_overloaded(bed):
+    """With policy Local, the owner's pod is overloaded while the other nodes' pods are idle."""
+    with hostile_pods(bed, "busy", "overloaded", "15"), bed.service("busy", app="busy", externalTrafficPolicy="Local") as busy:
+        bed.reset([busy])
+        with bed.undisturbed([*bed.layer2, bed.graceful, busy], requests=False), busy.load(rate=40, timeout=3) as peak:
+            time.sleep(OBSERVE_S + 4)
+            bed.assert_healthy()
+        assert peak.failed(), "the application was not overloaded"
+
+
+def test_application_is_filtered_and_scanned(bed):
+    """The owner's pods drop new connections, node3's refuse them, and a client keeps trying a closed port of a VIP."""
+    refuse = "tcp dport 8080 tcp flags == syn reject with tcp reset"
+    with bed.undisturbed(requests=False), rules(bed.worker.ns, "forward", refuse), cni.network_policy(bed.owner):
+        assert not any(path.client.curl(path.vip, timeout=0.5) for path in (bed.layer2[0], bed.local))
+        with traffic.Load(bed.client, [(bed.local.vip, 81)], 10, 0.5):
+            time.sleep(OBSERVE_S)
+        bed.assert_healthy()
+
+
+def test_pod_forges_packets(bed):
+    """A pod with NET_RAW forges segments between the nodes on one side, and a VIP and the canary on the other."""
+    clients = [ip for node in bed.cluster.nodes for ip in (node.plan.ip4, cni.tunnel_ips(node.plan)[0])]
+    servers = [f"{bed.local.vip}:80", f"{bed.owner.plan.ip4}:{node_port(bed)}", *(f"{ip}:{CANARY_PORT}" for ip in canary_ips(bed) if "." in ip)]
+    with bed.undisturbed(), hostile_pods(bed, "forger", "forge", ",".join(clients), ",".join(servers), node=bed.bystander):
+        time.sleep(OBSERVE_S)
+        (forger,) = bed.cluster.containers(bed.lab.namespace, "forger-")
+        assert forger["pid"] and not forger["restarts"], pathlib.Path(forger["log"]).read_text()
+        bed.assert_healthy()
+
+
+def test_direct_server_return(bed):
+    pods = {bed.cluster.node(pod["spec"]["nodeName"]): pod["status"]["podIP"] for pod in bed.cluster.pods(bed.lab.namespace, app="everywhere")}
+    path = bed.everywhere[0]
+    with cni.direct_server_return([path.vip], pods), bed.undisturbed([*bed.layer2, bed.graceful, path]):
+        time.sleep(OBSERVE_S)
+        bed.assert_healthy()
+
+
+# The canary.
+
+
+def test_canary_is_deleted_and_replaced(bed):
+    """The owner's canary is missing for a while. Then all canaries are replaced while the owner's kube-proxy is down."""
+    with bed.undisturbed():
+        with cases.scheduler_paused(bed):
+            cases.delete_pods(bed, "canary", [bed.owner])
+            time.sleep(OBSERVE_S)
+            wait_not_checked(bed, "the canary is starting, missing or overloaded")
+        bed.wait_healthy()
+        with cases.proxy_dead(bed, bed.owner):
+            cases.delete_pods(bed, "canary", bed.cluster.nodes)
+            bed.wait(lambda: component_ready(bed.cluster, "canary", 3), "the new canaries")
+            time.sleep(OBSERVE_S)
+            wait_not_checked(bed, rf"proxy check, port {node_port(bed)}: no peer has had steady replies")
+        bed.wait_healthy()
+
+
+def test_canary_hangs(bed):
+    """The owner's canary gets no CPU time. Its kernel accepts connections, so the pod stays Ready."""
+    (canary,) = (item for item in bed.cluster.containers(SYSTEM, "canary-") if item["node"] == bed.owner.name)
+    with bed.undisturbed():
+        with contextlib.ExitStack() as stack:
+            bed.cluster.signal_container(canary, signal.SIGSTOP)
+            stack.callback(bed.cluster.signal_container, canary, signal.SIGCONT)
+            time.sleep(OBSERVE_S)
+        bed.wait_healthy()
+
+
+def test_canary_is_flooded(bed):
+    argv = [*HOSTILE, "flood", bed.owner.plan.ip4, node_port(bed)]
+    flood = procs.Process("flood", argv, ns=bed.cluster.client("attacker").ns, log=bed.cluster.state / "flood.log")
+    with bed.undisturbed(), contextlib.ExitStack() as stack:
+        stack.callback(flood.start().kill)
+        time.sleep(OBSERVE_S)
+        flood.check()
+
+
+def test_checks_are_turned_off_and_on_during_an_upgrade(bed):
+    with bed.undisturbed():
+        bed.set_checks(False)
+        bed.wait_healthy()
+        bed.cluster.api.patch("MetalLB", "metallb", {"spec": {"nodeChecks": {"enabled": True}}}, SYSTEM)
+        restart_speakers(bed)
+        bed.set_checks(True)
+        bed.wait_healthy()
+
+
+# Firewalls and service proxies.
+
+
+def checks_blocked(_bed, node):
+    """A host firewall forwards the tenants' connections, but none to the canary."""
+    return rules(node.ns, "forward", f"tcp dport {CANARY_PORT} drop")
+
+
+@contextlib.contextmanager
+def at_once(changes):
+    """Enters and exits the context managers in parallel. A node that is blocked long before the others has failed."""
+    with concurrent.futures.ThreadPoolExecutor(len(changes)) as pool:
+        list(pool.map(lambda change: change.__enter__(), changes))
+        try:
+            yield
+        finally:
+            list(pool.map(lambda change: change.__exit__(None, None, None), changes))
+
+
+def test_checks_are_blocked_on_all_nodes(bed):
+    with bed.undisturbed():
+        with at_once([checks_blocked(bed, node) for node in bed.cluster.nodes]):
+            time.sleep(OBSERVE_S)
+            wait_not_checked(bed, "pod check, port 7949: fewer than half")
+        bed.wait_healthy()
+
+
+def test_checks_are_blocked_on_one_node(bed):
+    """The VIPs move once, and stay with their new owners when the node recovers."""
+    with checks_blocked(bed, bed.owner):
+        bed.wait_cause(bed.owner, cases.DATA_PATH_FAILED)
+        bed.wait(lambda: bed.owner not in bed.next_hops(bed.bfd), "the route's removal")
+        moved = bed.owners(bed.layer2)
+        assert all(len(nodes) == 1 and bed.owner.name not in nodes for nodes in moved.values()), moved
+    start = time.monotonic()
+    bed.wait(lambda: bed.owner in bed.next_hops(bed.bfd), "the route's return")
+    print(f"advertised again {time.monotonic() - start:.1f} s after the repair")
+    bed.wait_healthy()
+    assert bed.owners(bed.layer2) == moved
+
+
+@contextlib.contextmanager
+def socket_load_balancer(bed):
+    """As with Cilium, a node's own connection to any node's canary NodePort goes straight to a random canary."""
+    port = node_port(bed)
+    with contextlib.ExitStack() as stack:
+        for family, attribute in ("ip", "ip4"), ("ip6", "ip6"):
+            node_ips = cni.nft_set(getattr(node.plan, attribute) for node in bed.cluster.nodes)
+            backends = [ip for ip in canary_ips(bed) if (":" in ip) == (family == "ip6")]
+            choice = cni.nft_set(f"{number} : {ip}" for number, ip in enumerate(backends))
+            translate = f"{family} daddr {node_ips} tcp dport {port} dnat to numgen random mod {len(backends)} map {choice} : {CANARY_PORT}"
+            # The real translation precedes the choice of a source IP.
+            source = f"meta l4proto tcp oifname {cni.TUNNEL} ct status dnat ct original proto-dst {port} masquerade"
+            for node in bed.cluster.nodes:
+                stack.enter_context(rules(node.ns, "output", translate, family, -110, "nat"))
+                stack.enter_context(rules(node.ns, "postrouting", source, family, 90, "nat"))
+        yield
+
+
+def test_checkers_translate_node_ports(bed):
+    try:
+        with socket_load_balancer(bed):
+            # The pod check works, and the administrator cannot change the translation, so nothing is wrong.
+            bed.wait(lambda: str(json.loads(bed.plugin("status", "-o", "json")[1])["nodes"]).count("translates NodePorts") == 3,
+                     "the end of the proxy checks", 30)
+            for command, expected in (("status", r"^checks +3 passing\n +3 only in part; not checked: IPv4 proxy check"),
+                                      ("doctor", r"^note .* not checked on .*: IPv4 proxy check.*\nok .* 3 nodes pass their peers' checks")):
+                code, output = bed.plugin(command)
+                assert code == 0 and re.search(expected, output, re.M) and not re.search(r"not passing|^WARN.*check", output, re.M), output
+            with loads([bed.layer2[0], bed.bfd]) as running:
+                wait_stable(running, 0.5, "before the fault")
+                start = time.monotonic()
+                with cases.tunnel_blocked(bed, bed.owner):
+                    bed.wait_cause(bed.owner, cases.POD_NETWORK_FAILED)
+                    wait_stable(running, STABLE_S, "after the fault")
+            print_outages({path: outage(load, start) for path, load in running.items()})
+    finally:
+        bed.set_checks(False)  # so that the speakers make proxy checks again

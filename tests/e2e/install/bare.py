@@ -1,0 +1,72 @@
+"""A cluster with the image from hack/image but nothing installed, and the objects of an existing MetalLB installation."""
+
+import hashlib
+import pathlib
+
+import pytest
+
+from tests.cluster import Cluster
+from tests.cluster.images import PROJECT, built_image, helper_images
+from tests.e2e.lab import SYSTEM, ingress_of
+from tests.gossip.peers import build_mlpeer
+
+ROOT = pathlib.Path(PROJECT)
+
+
+@pytest.fixture(name="bare", scope="module")
+def bare_fixture():
+    old = {"/speaker": str(ROOT / "tests/e2e/install/fake_metallb_speaker.py"), "/mlpeer": build_mlpeer()}
+    images = {
+        "metallb-c": built_image(),
+        "speaker": {"files": old, "entrypoint": ["/usr/bin/python3", "-I", "/speaker"]},
+        "controller": {"files": {}, "entrypoint": ["/usr/bin/sleep", "infinity"]},
+        **helper_images(),
+    }
+    with Cluster(nodes=2, images=images, faults=False) as cluster:
+        yield cluster
+
+
+def workload(cluster, name, replicas=2):
+    """Creates a Deployment of HTTP servers in the default namespace."""
+    probe = {"httpGet": {"path": "/healthz", "port": 8080}, "periodSeconds": 1}
+    container = {"name": "backend", "image": "backend", "readinessProbe": probe}
+    template = {
+        "metadata": {"labels": {"app": name}},
+        "spec": {"terminationGracePeriodSeconds": 1, "containers": [container]},
+    }
+    spec = {"replicas": replicas, "selector": {"matchLabels": {"app": name}}, "template": template}
+    meta = {"name": name, "namespace": "default"}
+    cluster.api.create({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": meta, "spec": spec})
+
+
+def service(cluster, name, address=None, app="web", namespace="default"):
+    """Creates a Service. Writes `address` to its status, as MetalLB's controller would."""
+    spec = {"type": "LoadBalancer", "selector": {"app": app}, "ports": [{"port": 80, "targetPort": 8080}]}
+    meta = {"name": name, "namespace": namespace}
+    cluster.api.create({"apiVersion": "v1", "kind": "Service", "metadata": meta, "spec": spec})
+    if address:
+        status = {"status": {"loadBalancer": {"ingress": [{"ip": address}]}}}
+        cluster.api.patch("Service", name, status, namespace, "status")
+        patch = {"metadata": {"annotations": {"metallb.universe.tf/ip-allocated-from-pool": "old"}}}
+        cluster.api.patch("Service", name, patch, namespace)
+
+
+def addresses(cluster, name):
+    return ingress_of(cluster.get("Service", name, "default"))
+
+
+def custom(cluster, kind, name, spec):
+    meta = {"name": name, "namespace": SYSTEM}
+    cluster.api.create({"apiVersion": "metallb.io/v1beta1", "kind": kind, "metadata": meta, "spec": spec})
+
+
+def preassigned_ips(cluster, count):
+    """Returns `count` IPs from the middle of the LAN's range, which an allocator would not pick by coincidence."""
+    base, _, last = cluster.plan.pool4(10, count).partition("-")[0].rpartition(".")
+    return [f"{base}.{int(last) + i}" for i in range(count)]
+
+
+def elected(cluster, address):
+    """Returns the node that wins MetalLB's election for a VIP when all nodes run a speaker."""
+    names = [node.name for node in cluster.nodes]
+    return min(names, key=lambda name: hashlib.sha256(f"{name}#{address}".encode()).digest())

@@ -1,0 +1,57 @@
+"""A cluster for tests that install the Helm chart."""
+
+import os
+import subprocess
+
+import pytest
+
+from tests.cluster.images import build_directory
+from tests.e2e.install.bare import ROOT
+from tests.e2e.lab import SYSTEM, pod_ready
+from tests.helm import chart
+
+
+@pytest.fixture(name="cluster")
+def cluster_fixture(bare):
+    """The module's cluster, without the objects of earlier tests."""
+    bare.kubectl("delete", "namespace", SYSTEM, "net", "--ignore-not-found")
+    bare.kubectl("delete", "service,deployment", "--all", "-n", "default")
+    bare.kubectl("delete", "crd,validatingwebhookconfiguration", "--all")
+    for label in ("app=metallb", "app.kubernetes.io/name=metallb"):
+        bare.kubectl("delete", "clusterrole,clusterrolebinding", "-l", label)
+        bare.kubectl("delete", "validatingadmissionpolicy,validatingadmissionpolicybinding", "-l", label)
+        bare.kubectl("delete", "role,rolebinding", "-n", "kube-system", "-l", label)
+    return bare
+
+
+def shell(cluster, line):
+    """Runs a shell command in the repository root as cluster administrator."""
+    path = f"{chart.binary('helm').parent}:{build_directory() / 'operator/cli'}:{os.environ['PATH']}"
+    result = subprocess.run(
+        line, shell=True, cwd=ROOT, capture_output=True, text=True, timeout=240, check=False,
+        env={**cluster.kubectl_env(), "PATH": path})
+    assert result.returncode == 0, f"{line}\n{result.stdout}{result.stderr}"
+    return result.stdout
+
+
+def speakers(cluster):
+    """Returns {node: image} for all Ready speakers, including MetalLB's."""
+    pods = cluster.pods(SYSTEM, **{"app.kubernetes.io/component": "speaker"}) or cluster.pods(SYSTEM, component="speaker")
+    return {pod["spec"]["nodeName"]: pod["spec"]["containers"][0]["image"] for pod in pods if pod_ready(pod)}
+
+
+def all_speakers_metallb_c(cluster):
+    found = speakers(cluster)
+    return len(found) == len(cluster.nodes) and all("metallb-c" in image for image in found.values())
+
+
+def policies(cluster):
+    """The failure policies of the registered webhooks."""
+    found = cluster.get("ValidatingWebhookConfiguration", "metallb-webhook-configuration") or {}
+    return {hook["failurePolicy"] for hook in found.get("webhooks") or []}
+
+
+def is_registered(cluster):
+    """Returns whether the operator has finished registering the admission webhooks."""
+    found = cluster.get("ValidatingWebhookConfiguration", "metallb-webhook-configuration") or {}
+    return "Fail" in policies(cluster) and all("matchConditions" in hook for hook in found["webhooks"])

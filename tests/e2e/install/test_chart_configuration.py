@@ -1,0 +1,371 @@
+"""Pools, advertisements and peers in the values of a Helm release, and the migration from MetalLB by server-side apply."""
+
+import contextlib
+import copy
+import json
+import re
+import shlex
+import subprocess
+
+import pytest
+import yaml
+
+from tests.cluster import traffic
+from tests.e2e.cli.migration_guide import documented
+from tests.e2e.docs.pages import read
+from tests.e2e.install.bare import ROOT, addresses, bare_fixture, custom, preassigned_ips, service, workload  # noqa: F401
+from tests.e2e.install.chart_lab import all_speakers_metallb_c, cluster_fixture, is_registered, shell  # noqa: F401
+from tests.e2e.install.metallb_objects import metallb_objects
+from tests.e2e.lab import SYSTEM, pod_ready
+from tests.helm import chart, metallb
+from tests.kubeadm import docs
+
+pytestmark = [pytest.mark.full, chart.requires_helm()]
+
+KINDS = "ipaddresspools,l2advertisements,bgpadvertisements,bgppeers,bfdprofiles,communities"
+SERVICES = ("a", "b", "c", "d")
+MOVE = "in the cluster; to move addresses to another pool, first delete that pool"
+BAD_PEER = {"bgpPeers": {"tor": {"myASN": 64512, "peerASN": 64513, "peerAddress": "router.lan"}}}  # only the webhook rejects it
+
+
+class Release:
+    """Runs Helm commands for the release "metallb"."""
+
+    def __init__(self, cluster, helm, source="config/helm"):
+        self.cluster, self.helm, self.source = cluster, helm, source
+        self.atomic = "--atomic" if helm == "helm3" else "--rollback-on-failure"
+
+    def command(self, values, options):
+        return (f"echo {shlex.quote(json.dumps(values))} | "
+                f"{self.helm} upgrade --install metallb {self.source} -n {SYSTEM} --create-namespace --values - {options} 2>&1")
+
+    def apply(self, values, options=""):
+        return shell(self.cluster, self.command(values, options))
+
+    def error_of(self, values, options=""):
+        return shell(self.cluster, f"! {self.command(values, options)}")
+
+    def run(self, words):
+        return shell(self.cluster, f"{self.helm} {words} -n {SYSTEM}")
+
+    def apply_template(self, values):
+        """Returns a command that applies the values' resources without Helm, and prunes nothing."""
+        return (f"echo {shlex.quote(json.dumps(values))} | {self.helm} template metallb {self.source} -n {SYSTEM} --values - "
+                "--show-only templates/configuration.yaml | kubectl apply -f - 2>&1")
+
+    def objects(self):
+        """Returns the sorted KIND/NAME of the configuration in the cluster."""
+        return sorted(self.cluster.kubectl("-n", SYSTEM, "get", KINDS, "-o", "name").replace(".metallb.io", "").split())
+
+
+def layer2(**pools):
+    """Returns values with a pool and an L2Advertisement for each NAME=[IP, ...]."""
+    return {"ipAddressPools": {name: {"addresses": [f"{ips[0]}-{ips[-1]}"]} for name, ips in pools.items()},
+            "l2Advertisements": {name: {"ipAddressPools": [name]} for name in pools}}
+
+
+def bgp(name, community):
+    """Returns values with objects that refer to each other by `name`."""
+    return {"bgpPeers": {"tor": {"myASN": 4200000001, "peerASN": 64513, "peerAddress": "192.0.2.1", "bfdProfile": name}},
+            "bfdProfiles": {name: {}},
+            "communities": {name: {"communities": [{"name": name, "value": community}]}},
+            "bgpAdvertisements": {"all": {"communities": [name]}}}
+
+
+def wait_for_pools(cluster, *pools):
+    """Waits until each of SERVICES has an IP of the corresponding pool, or none for None."""
+    def pool_of(name):
+        annotations = cluster.get("Service", name, "default")["metadata"].get("annotations", {})
+        return annotations.get("metallb.io/ip-allocated-from-pool")
+
+    cluster.wait_for(lambda: tuple(map(pool_of, SERVICES)) == pools, 60, f"allocations from {pools}")
+
+
+def assigned(cluster):
+    return [addresses(cluster, name) for name in SERVICES]
+
+
+def wait_for_http(cluster, ips):
+    cluster.client().flush_neighbors()
+    cluster.wait_for(lambda: all(cluster.client().curl(ip, timeout=1) for ip in ips), 60, "responses from all VIPs")
+
+
+@contextlib.contextmanager
+def undisturbed(cluster, ips):
+    """Asserts that no request fails, and that no Service loses its IP even briefly."""
+    def allocations():
+        return {(event["metadata"]["uid"], event.get("count")) for event in cluster.api.list("Event", "default")
+                if event["reason"] in ("IPAllocated", "ClearAssignment", "AllocationFailed")}
+
+    wait_for_http(cluster, ips)
+    before = assigned(cluster), allocations()
+    with traffic.Load(cluster.client(), [(ip, 80) for ip in ips], 10) as load:
+        yield
+    assert not load.failed()
+    assert (assigned(cluster), allocations()) == before
+
+
+def serve_four(cluster, ips):
+    """Creates SERVICES, which get the first of `ips`, and waits for the webhooks."""
+    workload(cluster, "web")
+    for name in SERVICES:
+        service(cluster, name)
+        cluster.wait_for(lambda: addresses(cluster, name), 60, "an IP")
+    assert assigned(cluster) == [[ip] for ip in ips[:4]]
+    cluster.wait_for(lambda: is_registered(cluster), 60, "the webhooks to be registered")
+
+
+def restart_pods(cluster):
+    """Deletes all pods of the release at once, and waits until their successors run and one operator leads."""
+    def leader():
+        return cluster.get("Lease", "metallb-controller", SYSTEM)["spec"].get("holderIdentity")
+
+    old, old_leader = {pod["metadata"]["name"] for pod in cluster.pods(SYSTEM)}, leader()
+    cluster.kubectl("-n", SYSTEM, "delete", "pods", *old, timeout=120)
+    cluster.wait_for(lambda: sum(map(pod_ready, cluster.pods(SYSTEM))) == len(old), 120, "the new pods")
+    cluster.wait_for(lambda: leader() not in (None, "", old_leader), 60, "a new leader")
+
+
+def helm_findings(cluster):
+    """Returns {message: fix} for what `kubectl metallb status` reports about Helm."""
+    report = json.loads(shell(cluster, "kubectl-metallb status -o json || test $? = 1"))
+    return {finding["message"]: finding["fix"] for finding in report["findings"] if "Helm values" in finding["message"]}
+
+
+def remove_leftovers(cluster, kind, *names):
+    """Asserts that `status` names exactly these objects, and runs its commands."""
+    findings = helm_findings(cluster)
+    assert sorted(message.partition(" is left over")[0] for message in findings) == [f"{kind} {name}" for name in names]
+    for fix in findings.values():
+        shell(cluster, fix[fix.index("kubectl"):])
+    assert not any(cluster.get(kind, name, SYSTEM) for name in names) and not helm_findings(cluster)
+
+
+@chart.both_helms
+def test_lifecycle(cluster, helm):
+    release, ips = Release(cluster, helm), preassigned_ips(cluster, 8)
+    first = layer2(lan=ips) | bgp("old", "65535:1")
+    assert 'IPAddressPool lan: spec.addresses[0]: "' in release.error_of(layer2(lan=ips[::-1]))
+    release.apply(first, release.atomic)
+    installed = release.objects()
+    assert len(installed) == 6
+    serve_four(cluster, ips)
+    expected = assigned(cluster)
+
+    with undisturbed(cluster, ips[:4]):
+        output = release.apply(layer2(lan=ips[:6]) | {"l2Advertisements": {"renamed": {}}} | bgp("new", "65535:2"))
+        assert "lose" not in output and "Community resource" not in output
+        assert release.objects() == [name.replace("old", "new").replace("ment/lan", "ment/renamed") for name in installed]
+        release.run("rollback metallb 1")
+        assert release.objects() == installed
+
+        # Only the webhook detects this mistake.
+        broken = first | layer2(lan=ips[:6], upper=[f"192.0.2.{host}" for host in (8, 9)])
+        broken["l2Advertisements"]["upper"]["ipAddressPools"] *= 2
+        assert f"L2Advertisement {SYSTEM}/upper: spec.ipAddressPools" in release.error_of(broken, release.atomic)
+        assert release.objects() == installed
+
+        history = release.run("history metallb")
+        for values in layer2(renamed=ips), layer2(lan=ips[:2], upper=ips[2:]):
+            assert f"of IPAddressPool lan {MOVE}" in release.error_of(values)
+        # A pool that started as a copy has Helm's metadata, but Helm will not delete it.
+        original = cluster.get("IPAddressPool", "lan", SYSTEM)
+        meta = {key: original["metadata"][key] for key in ("namespace", "labels", "annotations")}
+        cluster.api.create(original | {"metadata": meta | {"name": "copy"}, "spec": {"addresses": ["192.0.2.8/32"]}})
+        broken = layer2(lan=ips)
+        broken["ipAddressPools"]["lan"]["addresses"].append("192.0.2.8/30")
+        assert 'overlaps "192.0.2.8/32" of IPAddressPool copy' in release.error_of(broken)
+        cluster.api.delete("IPAddressPool", "copy", SYSTEM)
+        assert release.run("history metallb") == history
+
+    (delete,) = [line for line, _ in read(ROOT / "docs/how-to/helm.md").commands() if " delete ipaddresspools" in line]
+    shell(cluster, delete.replace("local", "lan"))
+    release.apply(first | layer2(lower=ips[:2], upper=ips[2:]))
+    wait_for_pools(cluster, "lower", "lower", "upper", "upper")
+    assert assigned(cluster) == expected
+    with undisturbed(cluster, ips[:4]):
+        assert "overlaps" in shell(cluster, f"! {helm} rollback metallb 1 -n {SYSTEM} 2>&1")
+    shell(cluster, delete.replace("local", "lower upper"))
+
+    release.apply(layer2(lan=ips[:2]))
+    wait_for_pools(cluster, "lan", "lan", None, None)
+    # Helm compares with the failed rollback, and so forgets the advertisements of the revision before it.
+    remove_leftovers(cluster, "L2Advertisement", "lower", "upper")
+    assert release.objects() == ["ipaddresspool/lan", "l2advertisement/lan"]
+    release.run("rollback metallb 1")
+    cluster.wait_for(lambda: assigned(cluster) == expected, 60, "the previous IPs")
+
+    cluster.api.delete("Service", "a", "default")  # so that a new allocation would give the others different IPs
+    release.run("uninstall metallb --wait")
+    assert not release.objects()
+    cluster.wait_for(lambda: not cluster.pods(SYSTEM), 60, "all pods to be deleted")
+    custom(cluster, "IPAddressPool", "other", {"addresses": [f"{ips[7]}/32"]})
+    assert f'overlaps "{ips[7]}/32" of IPAddressPool other' in release.error_of(first)
+    cluster.api.delete("IPAddressPool", "other", SYSTEM)
+    release.apply(first, "--wait")
+    service(cluster, "a")
+    cluster.wait_for(lambda: assigned(cluster) == expected, 60, "the same IPs")
+    wait_for_http(cluster, ips[:4])
+
+
+@chart.both_helms
+def test_failed_and_interrupted_upgrades(cluster, tmp_path, helm):
+    """The values move the pool to a new advertisement, whose name sorts after the existing one."""
+    release, ips = Release(cluster, helm), preassigned_ips(cluster, 4)
+    first = layer2(lan=ips) | bgp("old", "65535:1")
+    moved = first | {"l2Advertisements": {"lan": {"ipAddressPools": ["none"]}, "new": {"ipAddressPools": ["lan"]}}}
+    release.apply(first, "--wait")
+    serve_four(cluster, ips)
+    expected = assigned(cluster)
+
+    with undisturbed(cluster, ips):
+        assert "router.lan" in release.error_of(moved | BAD_PEER)
+        assert list(helm_findings(cluster)) == ["the Helm values are only partly applied"]
+        if helm == "helm3":  # It would not repair custom resources whose values are those of the last good revision.
+            release.run("rollback metallb 1")
+            assert not helm_findings(cluster) and not cluster.get("L2Advertisement", "new", SYSTEM)
+        else:
+            release.apply(first)
+            remove_leftovers(cluster, "L2Advertisement", "new")
+
+        broken = copy.deepcopy(moved) | bgp("new", "65535:2")
+        broken["l2Advertisements"]["new"]["ipAddressPools"] *= 2
+        assert f"L2Advertisement {SYSTEM}/new: spec.ipAddressPools" in release.error_of(broken)
+        assert cluster.get("BGPAdvertisement", "all", SYSTEM)["spec"]["communities"] == ["old"]
+
+        moved["l2Advertisements"] |= {f"m{i}": {"ipAddressPools": ["none"]} for i in range(100)}
+        (tmp_path / "values.json").write_text(json.dumps(moved))
+        argv = [chart.binary(helm), "upgrade", "metallb", chart.CHART, "-n", SYSTEM, "--values", tmp_path / "values.json"]
+        with subprocess.Popen(argv, env=cluster.kubectl_env()) as process:
+            try:
+                cluster.wait_for(lambda: cluster.get("L2Advertisement", "m0", SYSTEM), 120, "the first new advertisement", 0.01)
+            finally:
+                process.kill()
+        assert not cluster.get("L2Advertisement", "new", SYSTEM)
+        wait_for_http(cluster, ips)
+
+    restart_pods(cluster)
+    wait_for_http(cluster, ips)
+    assert assigned(cluster) == expected
+
+
+def test_template_without_pruning(cluster):
+    release, ips = Release(cluster, "helm"), preassigned_ips(cluster, 8)
+
+    def values(advertisement, **pools):
+        return layer2(**pools) | {"l2Advertisements": {advertisement: {"ipAddressPools": list(pools)}}}
+
+    release.apply({}, "--wait")
+    shell(cluster, release.apply_template(values("first", lan=ips[:4])))
+    serve_four(cluster, ips)
+    with undisturbed(cluster, ips[:4]):
+        for pools in {"renamed": ips[:4]}, {"lan": ips[:2], "upper": ips[2:4]}:
+            assert f"of IPAddressPool lan {MOVE}" in shell(cluster, f"! {release.apply_template(values('first', **pools))}")
+            assert release.objects() == ["ipaddresspool/lan", "l2advertisement/first"]
+            wait_for_http(cluster, ips[:4])
+        assert not helm_findings(cluster)
+
+    shell(cluster, release.apply_template(values("second", lan=ips[4:])))
+    wait_for_http(cluster, ips[4:])
+    remove_leftovers(cluster, "L2Advertisement", "first")
+
+
+def follow_advice(cluster, error):
+    """Runs the command that an error of the chart asks for."""
+    shell(cluster, re.search(r"First: (kubectl .*)", error)[1])
+
+
+@chart.both_helms
+def test_adopted_resources_survive_helm(cluster, helm):
+    release, ips = Release(cluster, helm), preassigned_ips(cluster, 4)
+    values, adopted = layer2(lan=ips), ["ipaddresspool/lan", "l2advertisement/lan"]
+    release.apply({}, "--wait")
+    custom(cluster, "IPAddressPool", "lan", values["ipAddressPools"]["lan"])
+    custom(cluster, "L2Advertisement", "lan", values["l2Advertisements"]["lan"])
+    serve_four(cluster, ips)
+
+    with undisturbed(cluster, ips):
+        error = release.error_of(values | BAD_PEER, f"--take-ownership {release.atomic}")
+        # The other way to adopt a resource.
+        cluster.kubectl("-n", SYSTEM, "label", *adopted, "app.kubernetes.io/managed-by=Helm")
+        cluster.kubectl("-n", SYSTEM, "annotate", *adopted, "meta.helm.sh/release-name=metallb", f"meta.helm.sh/release-namespace={SYSTEM}")
+        assert release.error_of(values | BAD_PEER, release.atomic) == error
+        follow_advice(cluster, error)
+        assert "router.lan" in release.error_of(values | BAD_PEER, f"{release.atomic} --cleanup-on-fail")
+        assert release.objects() == adopted
+        release.apply(values | {"bfdProfiles": {"new": {}}})
+        release.run("rollback metallb 1")
+        assert release.objects() == adopted
+        release.apply(values)
+
+    release.run("uninstall metallb --wait")
+    assert release.objects() == adopted
+    # Helm uninstalls a release whose installation fails.
+    unready = values | {"speaker": {"priorityClassName": "missing"}}
+    assert "uninstalled" in release.error_of(unready, f"--take-ownership {release.atomic} --timeout 5s")
+    assert release.objects() == adopted
+
+    release.apply(values, "--wait")
+    cluster.wait_for(lambda: is_registered(cluster), 60, "the webhooks to be registered")
+    cluster.kubectl("-n", SYSTEM, "annotate", *adopted, "helm.sh/resource-policy-")
+    release.apply(values)
+    # A copy has the annotations of a resource that Helm created.
+    original = cluster.get("L2Advertisement", "lan", SYSTEM)
+    meta = {key: original["metadata"][key] for key in ("namespace", "labels", "annotations")}
+    cluster.api.create(original | {"metadata": meta | {"name": "copy"}})
+    assert "annotate l2advertisements.metallb.io/copy helm.sh" in release.error_of(values | {"l2Advertisements": {"copy": {}}})
+    release.run("uninstall metallb --wait")
+    assert release.objects() == ["l2advertisement/copy"]
+
+
+@chart.both_helms
+def test_parent_chart(cluster, tmp_path, helm):
+    """The values are under the documented alias, and the parent has a resource of its own."""
+    (dependency,) = yaml.safe_load(docs.yaml_example("how-to/migration", "Migrate with GitOps"))["dependencies"]
+    (tmp_path / "Chart.yaml").write_text(json.dumps({"apiVersion": "v2", "name": "parent", "version": "1.0.0", "dependencies": [dependency]}))
+    shell(cluster, f"{helm} package config/helm --destination {tmp_path / 'charts'}")
+    (tmp_path / "templates").mkdir()
+    (tmp_path / "templates/own.yaml").write_text("{apiVersion: metallb.io/v1beta1, kind: BFDProfile, metadata: {name: own}}")
+    release, values = Release(cluster, helm, tmp_path), layer2(lan=preassigned_ips(cluster, 2))
+    assert "ensure CRDs are installed first" in release.error_of({"metallb": values | {"crds": {"enabled": False}}})
+    assert not cluster.api.list("CustomResourceDefinition")
+    release.apply({"metallb": values})
+    assert release.objects() == ["bfdprofile/own", "ipaddresspool/lan", "l2advertisement/lan"]
+
+
+def sync(cluster, objects, previous=()):
+    """Acts like a GitOps tool: requires a clean dry run, applies the objects server-side, and prunes."""
+    text = "".join(f"---\n{json.dumps(obj)}\n" for obj in objects)
+    for dry_run in "server", "none":
+        cluster.kubectl("apply", "--server-side", "--force-conflicts", "--field-manager=gitops", f"--dry-run={dry_run}", "-f", "-", stdin=text)
+    for kind, name in chart.by_name(previous).keys() - chart.by_name(objects).keys():
+        cluster.kubectl("-n", SYSTEM, "delete", kind, name)
+
+
+@pytest.mark.parametrize("source", ["chart", "manifests"])
+def test_migrate_with_gitops(cluster, source):
+    ips = preassigned_ips(cluster, len(SERVICES))
+    if source == "chart":
+        old, new = metallb.objects(SYSTEM, [str(plan.ip4) for plan in cluster.node_plans], ips), chart.objects(chart.run())
+    else:
+        old, new = list(metallb_objects(cluster, ips)), chart.kustomized("default")
+    cluster.kubectl("apply", "-f", ROOT / "config/default/namespace.yaml")
+    sync(cluster, old)
+    metallb.act_as_controller(cluster, SYSTEM, "metallb-" if source == "chart" else "")
+    custom(cluster, "IPAddressPool", "old", {"addresses": [f"{ips[0]}-{ips[-1]}"]})
+    custom(cluster, "L2Advertisement", "old", {})
+    workload(cluster, "web")
+    for name, ip in zip(SERVICES, reversed(ips)):
+        service(cluster, name, ip)
+    wait_for_http(cluster, ips)
+    before = assigned(cluster)
+
+    with pytest.raises(Exception, match="spec.conversion.strategy: Required value"):
+        sync(cluster, new, old)
+    (command,) = documented("Migrate with GitOps")
+    shell(cluster, command)
+    sync(cluster, new, old)
+    cluster.wait_for(lambda: all_speakers_metallb_c(cluster) and is_registered(cluster), 180, "the rollout")
+    sync(cluster, new)
+    wait_for_http(cluster, ips)
+    assert assigned(cluster) == before

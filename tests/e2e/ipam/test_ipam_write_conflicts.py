@@ -1,0 +1,67 @@
+"""Other controllers strip annotations and rewrite statuses."""
+
+import time
+
+from tests.e2e.cli.plugin import why
+
+FROM_POOL = "metallb.io/ip-allocated-from-pool"
+
+
+def fight(lab, seconds, revert):
+    """Calls revert(service) continuously, as a controller would. Returns how often it wrote."""
+    count, end = 0, time.monotonic() + seconds
+    while time.monotonic() < end:
+        count += bool(revert(lab.get("web")))
+        time.sleep(0.02)
+    return count
+
+
+def patch(lab, subresource, body):
+    path = f"/api/v1/namespaces/{lab.namespace}/services/web{subresource}?fieldManager=other-controller"
+    return lab.api.request("PATCH", path, body, content_type="application/merge-patch+json")
+
+
+def test_declaring_the_pool_annotation_ends_the_writes(lab):
+    def strip(service):
+        unknown = set(service["metadata"]["annotations"]) - {FROM_POOL}
+        return unknown and patch(lab, "", {"metadata": {"annotations": dict.fromkeys(unknown)}})
+
+    lab.pool()
+    lab.service("web", {FROM_POOL: "pool"})
+    lab.wait_addresses("web")
+    assert fight(lab, 2, strip) == 1
+
+
+def test_rewritten_status_backs_off_and_names_the_writer(lab):
+    def rewrite(service):
+        ours = service["status"]["loadBalancer"]["ingress"][0]["ip"] != "203.0.113.9"
+        return ours and patch(lab, "/status", {"status": {"loadBalancer": {"ingress": [{"ip": "203.0.113.9"}]}}})
+
+    lab.pool()
+    lab.service("web")
+    ips = lab.wait_addresses("web")
+    assert fight(lab, 6, rewrite) < 10
+    assert "other-controller" in lab.wait_event("web", "ChangeReverted")["message"]
+    assert "other field managers" in why(lab, f"{lab.namespace}/web").stdout
+    lab.wait(lambda: lab.addresses("web") == ips, 30, "the original IP")
+
+
+def test_a_burst_of_edits_is_not_a_conflict(lab):
+    lab.pool(addresses=["10.206.0.0/30"])
+    lab.service("web")
+    for i in range(12):
+        ip = f"10.206.0.{1 + i % 2}"
+        patch(lab, "", {"spec": {"loadBalancerIP": ip}})
+        lab.wait(lambda ip=ip: lab.addresses("web") == [ip], 20, ip)
+    assert not lab.events("web", "ChangeReverted")
+
+
+def test_port_edits_of_a_shareable_service_are_not_a_conflict(lab):
+    lab.pool()
+    lab.service("web", {"metallb.io/allow-shared-ip": "key"})
+    lab.wait_addresses("web")
+    for last in range(81, 89):
+        before = lab.get("web")["status"]
+        patch(lab, "", {"spec": {"ports": [{"name": f"p{port}", "port": port} for port in range(80, last + 1)]}})
+        lab.wait(lambda before=before: lab.get("web")["status"] != before, 20, "the new ports in the status")
+    assert not lab.events("web", "ChangeReverted")

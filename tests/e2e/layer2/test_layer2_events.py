@@ -1,0 +1,76 @@
+"""A Service's Events record each move of its VIP, with the old node, the new node and the reason."""
+
+import json
+import time
+
+from tests.e2e.bgp.bgp_lab import replace_speaker
+from tests.e2e.cli.plugin import why
+from tests.e2e.lab import SYSTEM
+from tests.e2e.layer2.announcements import announce_service, label_node
+
+
+def moves(lab):
+    """Returns the messages of the nodeAssigned Events, in kubectl's order."""
+    events = sorted(lab.events("web", "nodeAssigned"), key=lambda e: (e["lastTimestamp"], int(e["metadata"]["resourceVersion"])))
+    return [e["message"] for e in events]
+
+
+def last_contains(lab, *words):
+    found = moves(lab)
+    return found if found and all(word in found[-1] for word in words) else None
+
+
+def wait_last(lab, timeout, *words):
+    try:
+        return lab.wait(lambda: last_contains(lab, *words), timeout, f"a last event with {words}")
+    except TimeoutError:
+        raise AssertionError(f"{words} not in the last of {moves(lab)}") from None
+
+
+def status_nodes(lab):
+    """Returns the nodes in the ServiceL2Status objects."""
+    return {(item.get("status") or {}).get("node") for item in lab.api.list("ServiceL2Status", SYSTEM)} - {None}
+
+
+def test_move_by_exclude_label_and_reelection(lab):
+    address = announce_service(lab)
+    owner = lab.owner(address)
+    wait_last(lab, 10, f'announcing from node "{owner.name}"')
+    replace_speaker(lab.cluster, owner)  # a recent restart must not be given as the reason
+    lab.wait(lambda: status_nodes(lab) == {owner.name}, 20, "the owner in the status")
+    time.sleep(1)
+    before = len(moves(lab))
+    label_node(lab, owner.name, "")
+    try:
+        found = wait_last(lab, 10, f'moved from node "{owner.name}"', "the node has the label")
+        other = lab.wait_single_owner(address)
+        assert other != owner and f'announcing from node "{other.name}"' in found[-1]
+        assert len(found) == before + 1
+
+        def reported():
+            return json.loads(why(lab, f"{lab.namespace}/web", "-o", "json").stdout)["reported"]["announcedBy"]
+
+        (move,) = lab.wait(lambda: [by for by in reported() if by.get("from") == owner.name], 20, "the move in the plugin")
+        assert "the node has the label" in move["why"]
+    finally:
+        label_node(lab, owner.name, None)
+    lab.reelect("web")
+    found = wait_last(lab, 20, f'announcing from node "{owner.name}"', f'moved from node "{other.name}"')
+    assert len(found) == before + 2
+
+
+def test_rejoining_node_emits_no_event(lab):
+    """The node that took over during the partition keeps the VIP, and its Event remains the latest."""
+    address = announce_service(lab)
+    owner = lab.owner(address)
+    wait_last(lab, 10, f'announcing from node "{owner.name}"')
+    owner.isolate()
+    try:
+        messages = wait_last(lab, 20, f'moved from node "{owner.name}"', "no reply to heartbeats")
+        lab.wait(lambda: status_nodes(lab) - {owner.name}, 10, "the other node in the status")  # rejoining earlier could keep the old owner
+    finally:
+        owner.rejoin()
+    other = lab.wait(lambda: (node := lab.owner(address)) is not owner and node, 20, "the new node as the only owner")
+    time.sleep(5)
+    assert lab.owner(address) is other
+    assert moves(lab) == messages and f'announcing from node "{other.name}"' in messages[-1]

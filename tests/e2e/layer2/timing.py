@@ -1,0 +1,26 @@
+"""Waits for a quiet cluster, and prints failover times."""
+
+
+from tests.e2e.lab import wait_installed
+
+
+def percentile(values, fraction):
+    values = sorted(values)
+    return values[min(len(values) - 1, int(len(values) * fraction))]
+
+
+def print_percentiles(what, seconds):
+    print(
+        f"{what}: {len(seconds)} run(s), p50 {percentile(seconds, 0.5):.2f} s, "
+        f"p99 {percentile(seconds, 0.99):.2f} s, max {max(seconds):.2f} s"
+    )
+
+
+def settle(lab, addresses):
+    """Waits until all speakers are Ready and one node owns both VIPs."""
+    wait_installed(lab.cluster)
+    lab.wait(
+        lambda: (owner := lab.owner(addresses[0])) is not None and owner is lab.owner(addresses[1]),
+        30,
+        "one node for both addresses",
+    )
