@@ -15,190 +15,190 @@ import urllib.parse
 
 
 def make_pki(directory, name="ca"):
-	"""Creates a CA and a server certificate for 127.0.0.1 and kubernetes.default."""
-	def run(*args):
-		subprocess.run(["openssl", *args], cwd=directory, check=True, capture_output=True)
+    """Creates a CA and a server certificate for 127.0.0.1 and kubernetes.default."""
+    def run(*args):
+        subprocess.run(["openssl", *args], cwd=directory, check=True, capture_output=True)
 
-	(directory / "ext").write_text("subjectAltName=IP:127.0.0.1,DNS:kubernetes.default\n")
-	curve = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"]
-	run("req", "-x509", *curve, "-keyout", f"{name}.key", "-out", f"{name}.crt", "-subj", f"/CN={name}", "-days", "2")
-	run("req", *curve, "-keyout", f"{name}-server.key", "-out", f"{name}-server.csr", "-subj", "/CN=server")
-	run("x509", "-req", "-in", f"{name}-server.csr", "-CA", f"{name}.crt", "-CAkey", f"{name}.key", "-CAcreateserial",
-		"-out", f"{name}-server.crt", "-days", "2", "-extfile", "ext")
+    (directory / "ext").write_text("subjectAltName=IP:127.0.0.1,DNS:kubernetes.default\n")
+    curve = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"]
+    run("req", "-x509", *curve, "-keyout", f"{name}.key", "-out", f"{name}.crt", "-subj", f"/CN={name}", "-days", "2")
+    run("req", *curve, "-keyout", f"{name}-server.key", "-out", f"{name}-server.csr", "-subj", "/CN=server")
+    run("x509", "-req", "-in", f"{name}-server.csr", "-CA", f"{name}.crt", "-CAkey", f"{name}.key", "-CAcreateserial",
+        "-out", f"{name}-server.crt", "-days", "2", "-extfile", "ext")
 
 
 def status(code, reason, message):
-	return {"kind": "Status", "apiVersion": "v1", "status": "Failure", "code": code, "reason": reason, "message": message}
+    return {"kind": "Status", "apiVersion": "v1", "status": "Failure", "code": code, "reason": reason, "message": message}
 
 
 class Request(http.server.BaseHTTPRequestHandler):
-	protocol_version = "HTTP/1.1"
+    protocol_version = "HTTP/1.1"
 
-	def log_message(self, *args):
-		pass
+    def log_message(self, *args):
+        pass
 
-	@property
-	def api(self):
-		return self.server.api
+    @property
+    def api(self):
+        return self.server.api
 
-	def respond(self, code, body, **headers):
-		data = body if isinstance(body, bytes) else json.dumps(body).encode()
-		self.send_response(code)
-		for name, value in headers.items():
-			self.send_header(name.replace("_", "-"), value)
-		self.send_header("Content-Length", str(len(data)))
-		self.end_headers()
-		self.wfile.write(data)
+    def respond(self, code, body, **headers):
+        data = body if isinstance(body, bytes) else json.dumps(body).encode()
+        self.send_response(code)
+        for name, value in headers.items():
+            self.send_header(name.replace("_", "-"), value)
+        self.send_header("Content-Length", str(len(data)))
+        self.end_headers()
+        self.wfile.write(data)
 
-	def begin_stream(self):
-		self.send_response(200)
-		self.send_header("Transfer-Encoding", "chunked")
-		self.end_headers()
+    def begin_stream(self):
+        self.send_response(200)
+        self.send_header("Transfer-Encoding", "chunked")
+        self.end_headers()
 
-	def chunk(self, data):
-		self.wfile.write(b"%x\r\n%s\r\n" % (len(data), data))
-		self.wfile.flush()
+    def chunk(self, data):
+        self.wfile.write(b"%x\r\n%s\r\n" % (len(data), data))
+        self.wfile.flush()
 
-	def event(self, kind, item):
-		self.chunk(json.dumps({"type": kind, "object": item}).encode() + b"\n")
+    def event(self, kind, item):
+        self.chunk(json.dumps({"type": kind, "object": item}).encode() + b"\n")
 
-	def cut(self):
-		"""Closes the connection in the middle of the response."""
-		self.close_connection = True
-		self.connection.close()
+    def cut(self):
+        """Closes the connection in the middle of the response."""
+        self.close_connection = True
+        self.connection.close()
 
-	def handle_any(self):
-		url = urllib.parse.urlsplit(self.path)
-		self.url_path = url.path
-		self.query = dict(urllib.parse.parse_qsl(url.query))
-		self.is_watch = "watch" in self.query
-		length = int(self.headers.get("Content-Length", 0))
-		self.body = self.rfile.read(length)
-		self.api.dispatch(self)
+    def handle_any(self):
+        url = urllib.parse.urlsplit(self.path)
+        self.url_path = url.path
+        self.query = dict(urllib.parse.parse_qsl(url.query))
+        self.is_watch = "watch" in self.query
+        length = int(self.headers.get("Content-Length", 0))
+        self.body = self.rfile.read(length)
+        self.api.dispatch(self)
 
-	do_GET = do_POST = do_PUT = do_PATCH = do_DELETE = handle_any
+    do_GET = do_POST = do_PUT = do_PATCH = do_DELETE = handle_any
 
 
 class QuietServer(http.server.ThreadingHTTPServer):
-	daemon_threads = True
-	request_queue_size = 64
+    daemon_threads = True
+    request_queue_size = 64
 
-	def process_request(self, request, client_address):
-		self.api.connections.append(request)
-		super().process_request(request, client_address)
+    def process_request(self, request, client_address):
+        self.api.connections.append(request)
+        super().process_request(request, client_address)
 
-	def handle_error(self, request, client_address):
-		pass  # broken connections are expected
+    def handle_error(self, request, client_address):
+        pass  # broken connections are expected
 
 
 class FakeApi:
-	def __init__(self, pki=None, port=0, version=100):
-		self.objects = {}
-		self.version = version
-		self.script = []
-		self.requests = []  # (time, method, path, query)
-		self.connections = []
-		self.closing = False
-		self.changed = threading.Condition()
-		self.log = []  # watch events: (version, type, object)
-		self.server = QuietServer(("127.0.0.1", port), Request)
-		self.server.api = self
-		self.port = self.server.server_address[1]
-		self.url = f"http://127.0.0.1:{self.port}"
-		if pki:
-			context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-			context.load_cert_chain(f"{pki}-server.crt", f"{pki}-server.key")
-			self.server.socket = context.wrap_socket(self.server.socket, server_side=True, do_handshake_on_connect=False)
-			self.url = f"https://127.0.0.1:{self.port}"
-		self.thread = threading.Thread(target=self.server.serve_forever, kwargs={"poll_interval": 0.05}, daemon=True)
-		self.thread.start()
+    def __init__(self, pki=None, port=0, version=100):
+        self.objects = {}
+        self.version = version
+        self.script = []
+        self.requests = []  # (time, method, path, query)
+        self.connections = []
+        self.closing = False
+        self.changed = threading.Condition()
+        self.log = []  # watch events: (version, type, object)
+        self.server = QuietServer(("127.0.0.1", port), Request)
+        self.server.api = self
+        self.port = self.server.server_address[1]
+        self.url = f"http://127.0.0.1:{self.port}"
+        if pki:
+            context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            context.load_cert_chain(f"{pki}-server.crt", f"{pki}-server.key")
+            self.server.socket = context.wrap_socket(self.server.socket, server_side=True, do_handshake_on_connect=False)
+            self.url = f"https://127.0.0.1:{self.port}"
+        self.thread = threading.Thread(target=self.server.serve_forever, kwargs={"poll_interval": 0.05}, daemon=True)
+        self.thread.start()
 
-	def close(self):
-		with self.changed:
-			self.closing = True
-			self.changed.notify_all()
-		self.server.shutdown()
-		self.server.server_close()
-		for connection in self.connections:
-			with contextlib.suppress(OSError):
-				connection.shutdown(socket.SHUT_RDWR)
+    def close(self):
+        with self.changed:
+            self.closing = True
+            self.changed.notify_all()
+        self.server.shutdown()
+        self.server.server_close()
+        for connection in self.connections:
+            with contextlib.suppress(OSError):
+                connection.shutdown(socket.SHUT_RDWR)
 
-	def put(self, name, **fields):
-		"""Creates or updates an object and emits a watch event."""
-		with self.changed:
-			self.version += 1
-			old = self.objects.get(name)
-			meta = {"namespace": "ns", "name": name, "uid": f"uid-{name}", "resourceVersion": str(self.version)}
-			self.objects[name] = {"metadata": meta, **fields}
-			self.log.append((self.version, "MODIFIED" if old else "ADDED", self.objects[name]))
-			self.changed.notify_all()
+    def put(self, name, **fields):
+        """Creates or updates an object and emits a watch event."""
+        with self.changed:
+            self.version += 1
+            old = self.objects.get(name)
+            meta = {"namespace": "ns", "name": name, "uid": f"uid-{name}", "resourceVersion": str(self.version)}
+            self.objects[name] = {"metadata": meta, **fields}
+            self.log.append((self.version, "MODIFIED" if old else "ADDED", self.objects[name]))
+            self.changed.notify_all()
 
-	def remove(self, name, quietly=False):
-		with self.changed:
-			self.version += 1
-			item = self.objects.pop(name)
-			item = {**item, "metadata": {**item["metadata"], "resourceVersion": str(self.version)}}
-			if not quietly:
-				self.log.append((self.version, "DELETED", item))
-			self.changed.notify_all()
+    def remove(self, name, quietly=False):
+        with self.changed:
+            self.version += 1
+            item = self.objects.pop(name)
+            item = {**item, "metadata": {**item["metadata"], "resourceVersion": str(self.version)}}
+            if not quietly:
+                self.log.append((self.version, "DELETED", item))
+            self.changed.notify_all()
 
-	def dispatch(self, request):
-		with self.changed:
-			self.requests.append((time.monotonic(), request.command, request.url_path, request.query))
-			step = next((s for s in self.script if s.matches(request)), None)
-			if step:
-				self.script.remove(step)
-		if step:
-			step.act(request)
-		elif request.is_watch:
-			self.watch(request)
-		else:
-			self.list(request)
+    def dispatch(self, request):
+        with self.changed:
+            self.requests.append((time.monotonic(), request.command, request.url_path, request.query))
+            step = next((s for s in self.script if s.matches(request)), None)
+            if step:
+                self.script.remove(step)
+        if step:
+            step.act(request)
+        elif request.is_watch:
+            self.watch(request)
+        else:
+            self.list(request)
 
-	def list(self, request):
-		with self.changed:
-			names = sorted(self.objects)
-			items = [self.objects[name] for name in names]
-			version = str(self.version)
-		limit = int(request.query.get("limit", 0)) or len(items) or 1
-		start = int(request.query.get("continue", 0))
-		page = items[start:start + limit]
-		more = str(start + limit) if start + limit < len(items) else ""
-		meta = {"resourceVersion": version, "continue": more}
-		request.respond(200, {"kind": "List", "apiVersion": "v1", "metadata": meta, "items": page})
+    def list(self, request):
+        with self.changed:
+            names = sorted(self.objects)
+            items = [self.objects[name] for name in names]
+            version = str(self.version)
+        limit = int(request.query.get("limit", 0)) or len(items) or 1
+        start = int(request.query.get("continue", 0))
+        page = items[start:start + limit]
+        more = str(start + limit) if start + limit < len(items) else ""
+        meta = {"resourceVersion": version, "continue": more}
+        request.respond(200, {"kind": "List", "apiVersion": "v1", "metadata": meta, "items": page})
 
-	def watch(self, request):
-		"""Streams events until timeoutSeconds has elapsed."""
-		at = int(request.query["resourceVersion"])
-		end = time.monotonic() + int(request.query["timeoutSeconds"])
-		request.begin_stream()
-		while not self.closing:
-			if time.monotonic() >= end:
-				return request.chunk(b"")
-			with self.changed:
-				events = [entry for entry in self.log if entry[0] > at]
-				if not events:
-					self.changed.wait(0.5)
-					continue
-			for version, kind, item in events:
-				request.event(kind, item)
-				at = version
-		request.cut()
+    def watch(self, request):
+        """Streams events until timeoutSeconds has elapsed."""
+        at = int(request.query["resourceVersion"])
+        end = time.monotonic() + int(request.query["timeoutSeconds"])
+        request.begin_stream()
+        while not self.closing:
+            if time.monotonic() >= end:
+                return request.chunk(b"")
+            with self.changed:
+                events = [entry for entry in self.log if entry[0] > at]
+                if not events:
+                    self.changed.wait(0.5)
+                    continue
+            for version, kind, item in events:
+                request.event(kind, item)
+                at = version
+        request.cut()
 
-	def count(self, watch):
-		"""Counts the watches or the lists. A version check, which asks for one item, is not a list."""
-		return sum(("watch" in query) == watch and query.get("limit") != "1" for _, _, _, query in self.requests)
+    def count(self, watch):
+        """Counts the watches or the lists. A version check, which asks for one item, is not a list."""
+        return sum(("watch" in query) == watch and query.get("limit") != "1" for _, _, _, query in self.requests)
 
 
 class Step:
-	"""A one-shot handler for the next list, watch or matching request."""
+    """A one-shot handler for the next list, watch or matching request."""
 
-	def __init__(self, act, watch=False, matching=None):
-		self.act = act
-		self.watch = watch
-		self.matching = matching
+    def __init__(self, act, watch=False, matching=None):
+        self.act = act
+        self.watch = watch
+        self.matching = matching
 
-	def matches(self, request):
-		if self.matching:
-			return self.matching(request)
-		return request.command == "GET" and request.is_watch == self.watch
+    def matches(self, request):
+        if self.matching:
+            return self.matching(request)
+        return request.command == "GET" and request.is_watch == self.watch
