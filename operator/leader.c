@@ -31,7 +31,7 @@
 
 struct leader {
 	struct kube_client *client;
-	const struct options *options;
+	const struct operator_options *options;
 	const char *ns;
 	struct kube_recorder *recorder;
 	struct kube_lease *lease; /* NULL if leader election is disabled */
@@ -160,7 +160,7 @@ static void report_settings_error(const struct leader *l)
 
 static void start_ipam_controller(struct leader *l)
 {
-	const struct options *o = l->options;
+	const struct operator_options *o = l->options;
 
 	free(l->lb_class);
 	l->lb_class = xstrdup(desired_class(l));
@@ -213,7 +213,7 @@ static void start_speakers(struct leader *l)
 
 static void start_secret(struct leader *l)
 {
-	const struct options *o = l->options;
+	const struct operator_options *o = l->options;
 	struct gossip_secret_spec spec = {
 		.client = l->client,
 		.ns = l->ns,
@@ -231,7 +231,7 @@ static void start_secret(struct leader *l)
 static void on_started_leading(void *user)
 {
 	struct leader *l = user;
-	const struct options *o = l->options;
+	const struct operator_options *o = l->options;
 
 	log_info("started leading", NULL);
 	metric_set(operator_metrics.leader, NULL, 1);
@@ -344,7 +344,7 @@ static void on_leader(void *user, const char *identity)
  * Returns the holder identity prefix that is stable across container restarts, or "" if the pod's
  * name or UID is unknown. The name alone could also belong to a pod on an unreachable node.
  */
-static char *make_pod_identity(const struct options *o)
+static char *make_pod_identity(const struct operator_options *o)
 {
 	if (!o->pod_name[0] || !o->pod_uid[0])
 		return xstrdup("");
@@ -352,7 +352,7 @@ static char *make_pod_identity(const struct options *o)
 }
 
 /* Returns a Lease holder identity that is unique even if two processes share a hostname. */
-static char *make_identity(const struct options *o, const char *pod)
+static char *make_identity(const struct operator_options *o, const char *pod)
 {
 	uint32_t a = random_u32(&random_system), b = random_u32(&random_system);
 	char host[256] = "";
@@ -367,7 +367,7 @@ static char *make_identity(const struct options *o, const char *pod)
 struct leader *leader_new(const struct leader_spec *leader, struct err *err)
 {
 	struct leader *l = xcalloc(1, sizeof(*l));
-	const struct options *options = leader->options;
+	const struct operator_options *options = leader->options;
 	_cleanup_free_ char *pod = make_pod_identity(options);
 	_cleanup_free_ char *identity = make_identity(options, pod);
 	struct kube_lease_spec spec = {

@@ -13,7 +13,7 @@ struct settings;
 /* Everything is borrowed. */
 struct leader_spec {
 	struct kube_client *client;
-	const struct options *options;
+	const struct operator_options *options;
 	const char *ns;
 	const struct settings *settings;
 	/* Called when this replica becomes the active leader or stops being it. */

@@ -33,7 +33,7 @@
 #define STOP_DEADLINE 4.
 
 struct program {
-	struct options options;
+	struct operator_options options;
 	struct ev_loop *loop;
 	struct kube_client *client;
 	char *ns;
@@ -153,7 +153,7 @@ static void on_metrics(void *user)
 
 static bool start_metrics(struct program *p, struct err *err)
 {
-	const struct options *o = &p->options;
+	const struct operator_options *o = &p->options;
 	struct serve_metrics_options opt = {
 		.port = (uint16_t)o->port,
 		.tls = &p->tls,
@@ -180,14 +180,14 @@ static bool may_write(void *user)
  * Returns whether this process only serves webhooks and leaves certificate management to the
  * operator's leader.
  */
-static bool is_follower(const struct options *o)
+static bool is_follower(const struct operator_options *o)
 {
 	return o->webhook_mode == WEBHOOK_ONLY && *o->webhook_deployment;
 }
 
 static bool start_webhook(struct program *p, struct err *err)
 {
-	const struct options *o = &p->options;
+	const struct operator_options *o = &p->options;
 	struct webhook_options opt = {
 		.client = p->client,
 		.ns = p->ns,

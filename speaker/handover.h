@@ -15,7 +15,7 @@ struct handover;
 /* All pointers are borrowed. */
 struct handover_options {
 	struct kube_client *client;
-	const struct options *opt;
+	const struct speaker_options *opt;
 	const char *state_name; /* the name of the node's ConfigurationState */
 	void (*on_note)(void *user, const struct handover_note *previous);
 	void *user;

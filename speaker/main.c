@@ -24,7 +24,7 @@
 
 struct process {
 	struct ev_loop *loop;
-	struct options opt;
+	struct speaker_options opt;
 	struct kube_config *kube_config;
 	struct kube_client *client;
 	struct exclude *exclude;
@@ -96,7 +96,7 @@ static const char *env_get(const char *name)
 }
 
 /* Starts the helpers while this process still has the capabilities that they inherit. */
-static bool helpers_start(const struct options *o, struct err *err)
+static bool helpers_start(const struct speaker_options *o, struct err *err)
 {
 	if (*o->static_config)
 		return helper_start(HELPER_ROLE_STATIC, o->log_level_text, o->log_format, err);
@@ -105,7 +105,7 @@ static bool helpers_start(const struct options *o, struct err *err)
 		helper_start(HELPER_ROLE_DATA_PLANE, o->log_level_text, o->log_format, err));
 }
 
-static bool process_prepare(const struct options *o, struct err *err)
+static bool process_prepare(const struct speaker_options *o, struct err *err)
 {
 	uint64_t seed[2];
 

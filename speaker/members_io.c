@@ -37,7 +37,7 @@ struct members_io {
  * speaker can reach peers that still use them. Sets *found if any key file exists, even an empty
  * one.
  */
-static bool keys_read(const struct options *opt, struct gsp_keyring *keys, bool *found,
+static bool keys_read(const struct speaker_options *opt, struct gsp_keyring *keys, bool *found,
 		      struct err *err)
 {
 	*keys = (struct gsp_keyring){0};
@@ -59,7 +59,7 @@ static bool keys_read(const struct options *opt, struct gsp_keyring *keys, bool 
 	return true;
 }
 
-static bool is_configured(const struct options *opt)
+static bool is_configured(const struct speaker_options *opt)
 {
 	return opt->ml_labels[0] && opt->ml_bind_address[0];
 }
@@ -68,7 +68,7 @@ static bool is_configured(const struct options *opt)
  * Reports whether the gossip key file is still missing. The Secret volume is optional, so the key
  * file appears only after the Secret is created.
  */
-static bool key_is_missing(const struct options *opt)
+static bool key_is_missing(const struct speaker_options *opt)
 {
 	struct gsp_keyring keys;
 	struct err err;
@@ -77,12 +77,12 @@ static bool key_is_missing(const struct options *opt)
 	return opt->ml_secret_key_path[0] && keys_read(opt, &keys, &found, &err) && !found;
 }
 
-bool members_io_can_start(const struct options *opt)
+bool members_io_can_start(const struct speaker_options *opt)
 {
 	return is_configured(opt) && !key_is_missing(opt);
 }
 
-static bool settings_read(const struct options *o, struct swim_config *cfg, struct err *err)
+static bool settings_read(const struct speaker_options *o, struct swim_config *cfg, struct err *err)
 {
 	_cleanup_(buf_fini) struct buf settings = {0};
 	int r = file_read(SETTINGS_FILE, FILE_MAX, &settings);
@@ -114,7 +114,7 @@ static bool keys_load(const struct members_io *io, struct err *err)
 
 static bool gossip_config_build(struct members_io *io, struct swim_config *cfg, struct err *err)
 {
-	const struct options *o = io->o.opt;
+	const struct speaker_options *o = io->o.opt;
 
 	if (!settings_read(o, cfg, err) || !keys_load(io, err))
 		return false;
@@ -206,7 +206,7 @@ void members_io_flush(struct members_io *io)
 /* Heartbeats require a key, because anyone could forge an unauthenticated datagram. */
 static void heartbeats_start(struct members_io *io, uint16_t gossip_port)
 {
-	const struct options *opt = io->o.opt;
+	const struct speaker_options *opt = io->o.opt;
 	struct err *err = &io->heartbeat_error;
 
 	err->msg[0] = '\0';

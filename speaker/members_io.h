@@ -12,10 +12,10 @@ struct ev_loop;
 struct members_io;
 
 /* Reports whether gossip is configured and its key, if one is required, is available. */
-bool members_io_can_start(const struct options *opt);
+bool members_io_can_start(const struct speaker_options *opt);
 
 struct members_io_options {
-	const struct options *opt;
+	const struct speaker_options *opt;
 	struct plan *plan;
 	const struct links *links;
 	void (*on_output)(void *user); /* The plan received input and may have output to flush. */

@@ -12,7 +12,7 @@
 struct servers {
 	struct ev_loop *loop;
 	struct kube_client *client;
-	const struct options *opt;
+	const struct speaker_options *opt;
 	struct speaker *speaker;
 	struct serve *health;
 	struct serve_metrics *metrics;
@@ -101,8 +101,9 @@ static bool metrics_start(struct servers *s, struct err *err)
 	return ok;
 }
 
-bool servers_new(struct ev_loop *loop, struct kube_client *client, const struct options *opt,
-		 struct speaker *speaker, struct servers **out, struct err *err)
+bool servers_new(struct ev_loop *loop, struct kube_client *client,
+		 const struct speaker_options *opt, struct speaker *speaker, struct servers **out,
+		 struct err *err)
 {
 	struct servers *s = xcalloc(1, sizeof(*s));
 

@@ -15,8 +15,9 @@ struct ev_loop;
 struct servers;
 
 /* Starts the servers, which borrow all arguments. Returns false and sets `err` on failure. */
-bool servers_new(struct ev_loop *loop, struct kube_client *client, const struct options *opt,
-		 struct speaker *speaker, struct servers **out, struct err *err);
+bool servers_new(struct ev_loop *loop, struct kube_client *client,
+		 const struct speaker_options *opt, struct speaker *speaker, struct servers **out,
+		 struct err *err);
 struct servers *servers_free(struct servers *s);
 
 #endif

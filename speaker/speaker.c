@@ -42,7 +42,7 @@
 struct speaker {
 	struct ev_loop *loop;
 	struct kube_client *client;
-	const struct options *opt;
+	const struct speaker_options *opt;
 	char *own_selector, *state_name;
 
 	struct cache *cache;
@@ -608,7 +608,7 @@ static void setup_session_status(struct speaker *s)
 
 static void setup_cache(struct speaker *s)
 {
-	const struct options *o = s->opt;
+	const struct speaker_options *o = s->opt;
 	const char *ns = o->ns;
 	const struct cache_subscription watches[] = {
 		{API_SERVICE, .field_selector = "spec.type=LoadBalancer",
@@ -768,8 +768,9 @@ static bool setup_network(struct speaker *s, struct err *err)
 	return s->serving && members_io_new(s->loop, &members, &s->members, err);
 }
 
-bool speaker_new(struct ev_loop *loop, struct kube_client *client, const struct options *opt,
-		 const struct exclude *exclude, struct speaker **out, struct err *err)
+bool speaker_new(struct ev_loop *loop, struct kube_client *client,
+		 const struct speaker_options *opt, const struct exclude *exclude,
+		 struct speaker **out, struct err *err)
 {
 	struct speaker *s = xcalloc(1, sizeof(*s));
 	_cleanup_free_ char *node_label = name_format(LABEL_NAME_MAX, "%s", opt->node_name);

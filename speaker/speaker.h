@@ -15,8 +15,9 @@
 struct speaker;
 
 /* Starts the speaker, which borrows all arguments. Returns false and sets `err` on failure. */
-bool speaker_new(struct ev_loop *loop, struct kube_client *client, const struct options *opt,
-		 const struct exclude *exclude, struct speaker **out, struct err *err);
+bool speaker_new(struct ev_loop *loop, struct kube_client *client,
+		 const struct speaker_options *opt, const struct exclude *exclude,
+		 struct speaker **out, struct err *err);
 struct speaker *speaker_free(struct speaker *s);
 /* Starts a graceful shutdown. The node keeps announcing during the handover. */
 void speaker_shutdown(struct speaker *s);

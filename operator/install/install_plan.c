@@ -126,7 +126,7 @@ static void on_pod(struct install_plan *p, const struct kube_result *result, use
 
 static bool fetch_own_pod(struct install_plan *p, struct write_request *step)
 {
-	const struct options *o = p->options;
+	const struct operator_options *o = p->options;
 
 	if (p->image)
 		return false;
@@ -267,7 +267,7 @@ static bool reconcile_webhook_image(struct install_plan *p, struct write_request
 
 bool install_reconcile_deployments(struct install_plan *p, struct write_request *step)
 {
-	const struct options *o = p->options;
+	const struct operator_options *o = p->options;
 	struct render_deployment controller = {p->ns, o->deployment, RENDER_CONTAINER, "", ""};
 	/* The operator's environment also applies to the webhook server. */
 	struct render_deployment webhooks = {
@@ -321,7 +321,7 @@ bool install_reconcile_frr(struct install_plan *p, struct write_request *step,
 
 static struct render_env environment(const struct install_plan *p)
 {
-	const struct options *o = p->options;
+	const struct operator_options *o = p->options;
 
 	return (struct render_env){
 		.ns = p->ns,
@@ -364,7 +364,7 @@ static bool reconcile_all(struct install_plan *p, struct write_request *step)
 	return planned;
 }
 
-char *install_validate(const struct metallb *m, const struct options *options)
+char *install_validate(const struct metallb *m, const struct operator_options *options)
 {
 	struct admit_snapshot snapshot = {
 		.ns = m->obj.meta.namespace,

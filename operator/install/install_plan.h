@@ -39,7 +39,7 @@ struct install_object {
 struct install_plan {
 	/* Inputs, refreshed by the caller before each step. Borrowed. */
 	const char *ns, *version; /* the operator's namespace and version */
-	const struct options *options;
+	const struct operator_options *options;
 	const struct metallb *metallb; /* NULL if the resource does not exist */
 	struct install_object objects[INSTALL_OBJECTS_MAX];
 	size_t n_objects;
@@ -83,7 +83,7 @@ bool install_plan_next(struct install_plan *p, usec_t now, struct write_request 
  * Repeats admission validation, because the resource may have been written without the webhook or
  * admitted by a later version. Returns the errors, which the caller frees, or NULL.
  */
-char *install_validate(const struct metallb *m, const struct options *options);
+char *install_validate(const struct metallb *m, const struct operator_options *options);
 /*
  * Like install_plan_next(), for a second plan that watches only the canary's objects. The plans are
  * separate so that a rejected canary cannot delay the speakers.

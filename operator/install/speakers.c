@@ -85,7 +85,7 @@ static void watch(struct speakers *s, struct part *part, const struct kube_resou
 
 static void watch_all(struct speakers *s)
 {
-	const struct options *o = s->spec.options;
+	const struct operator_options *o = s->spec.options;
 	struct kube_informer_spec pods = {
 		.sources = {{&kube_pods, speaker_pod_decode}},
 		.n_sources = 1,

@@ -19,7 +19,7 @@ struct speakers;
 struct speakers_spec {
 	struct kube_client *client;
 	struct kube_recorder *recorder;
-	const struct options *options;
+	const struct operator_options *options;
 	const char *ns;
 	const struct settings *settings;
 	const struct password_sync *passwords; /* must sync before speakers are deployed */

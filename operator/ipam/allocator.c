@@ -40,7 +40,7 @@ bool alloc_ips_equal(const struct alloc_ips *a, const struct alloc_ips *b)
 	return a->n == b->n;
 }
 
-static struct address *find_address(const struct allocator *a, const struct ip *ip)
+static struct allocated_ip *find_address(const struct allocator *a, const struct ip *ip)
 {
 	return table_find_n(&a->addresses, ip, sizeof(*ip));
 }
@@ -91,7 +91,7 @@ static void sharing_group_del(struct allocator *a, const char *key, const struct
 static void ip_ref_add(struct allocator *a, struct allocation *b, struct ip_ref *u,
 		       const struct ip *ip)
 {
-	struct address *addr = find_address(a, ip);
+	struct allocated_ip *addr = find_address(a, ip);
 
 	if (!addr) {
 		const struct range_entry *range_entry = allocator_find_range(a, ip);
@@ -118,7 +118,7 @@ static void ip_ref_add(struct allocator *a, struct allocation *b, struct ip_ref 
  */
 static void ip_ref_del(struct allocator *a, struct ip_ref *u)
 {
-	struct address *addr = u->address;
+	struct allocated_ip *addr = u->address;
 
 	list_del(&u->link);
 	if (!list_is_empty(&addr->refs))
@@ -256,7 +256,7 @@ void allocator_set_since(struct allocator *a, const char *key, usec_t since)
 
 const char *allocator_owner_of(const struct allocator *a, const struct ip *ip)
 {
-	const struct address *addr = find_address(a, ip);
+	const struct allocated_ip *addr = find_address(a, ip);
 	const char *owner = NULL;
 	struct list *l;
 
@@ -379,7 +379,7 @@ bool allocator_check_pair(const struct allocator *a, const struct alloc_service 
 bool allocator_check_sharing(const struct allocator *a, const struct alloc_service *svc,
 			     const struct ip *ip, enum alloc_source source, struct err *err)
 {
-	const struct address *addr = find_address(a, ip);
+	const struct allocated_ip *addr = find_address(a, ip);
 	const struct allocation *first = NULL;
 	struct list *l;
 

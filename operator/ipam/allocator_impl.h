@@ -12,11 +12,11 @@
 struct ip_ref {
 	struct list link; /* in address.refs */
 	struct allocation *allocation;
-	struct address *address;
+	struct allocated_ip *address;
 };
 
 /* An allocated IP. All Services that share it have the same sharing key and backend key. */
-struct address {
+struct allocated_ip {
 	struct ip ip;
 	struct pool *pool;
 	struct list refs;

@@ -324,7 +324,7 @@ bool allocator_add_family(struct allocator *a, const struct alloc_service *svc,
 	struct alloc_ips ips = {.n = 2};
 
 	assert(b && b->n == 1);
-	struct address *current = b->refs[0].address;
+	struct allocated_ip *current = b->refs[0].address;
 	unsigned missing = 1 - fam_of(&current->ip);
 
 	if (!allocator_next_available(a, current->pool, svc, missing, &ips.ip[missing]))

@@ -217,7 +217,7 @@ bool allocator_is_unsettled(const struct allocator *a, const char *key, const st
 
 usec_t allocator_last_acquired(const struct allocator *a, const char *key, const struct ip *ip)
 {
-	const struct address *addr = table_find_n(&a->addresses, ip, sizeof(*ip));
+	const struct allocated_ip *addr = table_find_n(&a->addresses, ip, sizeof(*ip));
 	const struct claimed_ip *c = claimed_find(a, ip);
 	usec_t last = 0;
 	struct list *l;
@@ -375,7 +375,8 @@ void allocator_rebuild_usage(struct allocator *a)
 		free(e->value);
 	table_fini(&a->claimed);
 	table_for_each (&a->addresses, e)
-		allocator_usage_changed(a, &((const struct address *)e->value)->ip, USAGE_FREE);
+		allocator_usage_changed(a, &((const struct allocated_ip *)e->value)->ip,
+					USAGE_FREE);
 	for (size_t kind = 0; kind < CLAIM_KIND_COUNT; kind++)
 		table_for_each (&a->claims[kind], e)
 			set_index(a, e->value, true);

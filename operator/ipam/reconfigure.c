@@ -123,14 +123,14 @@ static bool is_covered(const struct allocator *a, const struct allocation *b)
 static void remap_allocations(struct allocator *a)
 {
 	table_for_each (&a->addresses, e) {
-		((struct address *)e->value)->pool = NULL;
+		((struct allocated_ip *)e->value)->pool = NULL;
 	}
 	table_for_each (&a->allocations, b) {
 		if (!is_covered(a, b->value))
 			allocator_release(a, b->key);
 	}
 	table_for_each (&a->addresses, e) {
-		struct address *addr = e->value;
+		struct allocated_ip *addr = e->value;
 		const struct range_entry *range_entry = allocator_find_range(a, &addr->ip);
 
 		assert(range_entry);

@@ -8,7 +8,7 @@
 #include "metallb/buf.h"
 #include "metallb/xalloc.h"
 
-#define AT(field) offsetof(struct options, field)
+#define AT(field) offsetof(struct operator_options, field)
 
 static const struct flag table[] = {
 	{"help", NULL, "false", FLAG_BOOL, AT(help), "print this help and exit"},
@@ -104,7 +104,7 @@ static const struct flag table[] = {
 
 static const struct flags flags = {table, ARRAY_SIZE(table), NULL, NULL};
 
-static bool validate_options(struct options *o, struct err *err)
+static bool validate_options(struct operator_options *o, struct err *err)
 {
 	static const char *const modes[] = {"enabled", "disabled", "onlywebhook"};
 	size_t mode = 0;
@@ -136,12 +136,12 @@ static bool validate_options(struct options *o, struct err *err)
 	return true;
 }
 
-bool operator_options_parse(struct options *o, int argc, char **argv, flags_env_fn *env,
+bool operator_options_parse(struct operator_options *o, int argc, char **argv, flags_env_fn *env,
 			    struct err *err)
 {
 	const char *type = env("METALLB_BGP_TYPE");
 
-	*o = (struct options){.bgp_type = type ? type : ""};
+	*o = (struct operator_options){.bgp_type = type ? type : ""};
 	return flags_parse(&flags, o, argc, argv, env, err) && validate_options(o, err);
 }
 

@@ -14,7 +14,7 @@
 enum webhook_mode { WEBHOOK_ENABLED, WEBHOOK_DISABLED, WEBHOOK_ONLY };
 
 /* Strings are borrowed from argv and the environment; "" if unset and without a default. */
-struct options {
+struct operator_options {
 	bool help, version;
 	const char *namespace, *ml_secret_name, *deployment, *pod_name, *pod_uid, *lb_class;
 	const char *kubeconfig, *context;
@@ -44,7 +44,7 @@ struct options {
 };
 
 /* Applies defaults, then the environment, then argv[1..]. Returns false with err if invalid. */
-bool operator_options_parse(struct options *o, int argc, char **argv, flags_env_fn *env,
+bool operator_options_parse(struct operator_options *o, int argc, char **argv, flags_env_fn *env,
 			    struct err *err);
 /* Appends the --help text to out. */
 void operator_options_help(struct buf *out);

@@ -43,7 +43,7 @@ static const struct attr_rule rules[ATTR_KNOWN] = {
 		BGP_UPDATE_WITHDRAW},
 };
 
-struct check {
+struct update_validation {
 	struct bgp_update_info *info;
 	bool as4, ibgp;
 	bool seen[256];
@@ -91,7 +91,7 @@ static bool as_path_is_valid(struct rd v, size_t size)
 }
 
 /* Validates MP_REACH_NLRI (RFC 7606 sections 5.3 and 7.11). Skips unsupported AFIs and SAFIs. */
-static bool mp_reach_is_valid(struct check *c, struct rd v)
+static bool mp_reach_is_valid(struct update_validation *c, struct rd v)
 {
 	uint16_t afi = rd_u16(&v);
 	uint8_t safi = rd_u8(&v), nh_len = rd_u8(&v);
@@ -107,7 +107,7 @@ static bool mp_reach_is_valid(struct check *c, struct rd v)
 	return count_nlri(v, afi == 1 ? 32 : 128, &c->info->n_reach);
 }
 
-static bool mp_unreach_is_valid(struct check *c, struct rd v)
+static bool mp_unreach_is_valid(struct update_validation *c, struct rd v)
 {
 	uint16_t afi = rd_u16(&v);
 	uint8_t safi = rd_u8(&v);
@@ -121,7 +121,8 @@ static bool mp_unreach_is_valid(struct check *c, struct rd v)
 	return count_nlri(v, afi == 1 ? 32 : 128, &c->info->n_withdrawn);
 }
 
-static bool value_is_valid(struct check *c, uint8_t type, const struct attr_rule *rule, struct rd v)
+static bool value_is_valid(struct update_validation *c, uint8_t type, const struct attr_rule *rule,
+			   struct rd v)
 {
 	size_t n = rd_left(&v);
 
@@ -143,7 +144,8 @@ static bool value_is_valid(struct check *c, uint8_t type, const struct attr_rule
 	}
 }
 
-static void check_unknown(struct check *c, uint8_t flags, uint8_t type, const uint8_t *at, size_t n)
+static void check_unknown(struct update_validation *c, uint8_t flags, uint8_t type,
+			  const uint8_t *at, size_t n)
 {
 	if (!(flags & FLAG_OPTIONAL))
 		UPDATE_ERROR(c, BGP_UPDATE_RESET, BGP_UPD_WELL_KNOWN, at, n,
@@ -151,8 +153,8 @@ static void check_unknown(struct check *c, uint8_t flags, uint8_t type, const ui
 }
 
 /* Validates an attribute with value `v`. `at` and `n` span the attribute including its header. */
-static void check_attr(struct check *c, uint8_t flags, uint8_t type, struct rd v, const uint8_t *at,
-		       size_t n)
+static void check_attr(struct update_validation *c, uint8_t flags, uint8_t type, struct rd v,
+		       const uint8_t *at, size_t n)
 {
 	const struct attr_rule *rule = type < ATTR_KNOWN ? &rules[type] : &rules[0];
 
@@ -179,7 +181,7 @@ static void check_attr(struct check *c, uint8_t flags, uint8_t type, struct rd v
 }
 
 /* Validates all attributes, stopping at one that overruns the list (RFC 7606 section 4). */
-static void check_attrs(struct check *c, struct rd r)
+static void check_attrs(struct update_validation *c, struct rd r)
 {
 	while (rd_left(&r) > 0) {
 		const uint8_t *at = r.p;
@@ -197,7 +199,7 @@ static void check_attrs(struct check *c, struct rd r)
 	}
 }
 
-static void check_missing(struct check *c, bool classic)
+static void check_missing(struct update_validation *c, bool classic)
 {
 	static const uint8_t needed[] = {ATTR_ORIGIN, ATTR_AS_PATH, ATTR_NEXT_HOP, ATTR_LOCAL_PREF};
 
@@ -215,7 +217,7 @@ static void check_missing(struct check *c, bool classic)
 void bgp_update_check(const uint8_t *body, size_t len, bool as4, bool ibgp,
 		      struct bgp_update_info *info)
 {
-	struct check c = {.info = info, .as4 = as4, .ibgp = ibgp};
+	struct update_validation c = {.info = info, .as4 = as4, .ibgp = ibgp};
 	struct rd r = rd_init(body, len);
 
 	*info = (struct bgp_update_info){.action = BGP_UPDATE_OK};

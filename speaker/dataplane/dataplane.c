@@ -416,7 +416,7 @@ struct dataplane *dataplane_new(struct ev_loop *loop, const struct dataplane_opt
 
 static bool has_successor(const struct dataplane *d)
 {
-	const struct options *opt = d->o.opt;
+	const struct speaker_options *opt = d->o.opt;
 
 	return features_have_successor(
 		cache_find(plan_cache(d->o.plan), API_DAEMONSET, opt->ns, opt->daemonset));

@@ -14,7 +14,7 @@ struct ev_loop;
 
 /* All pointers are borrowed. */
 struct dataplane_options {
-	const struct options *opt;
+	const struct speaker_options *opt;
 	struct plan *plan;
 	const struct links *links;
 	void (*on_problem)(void *user); /* the result of dataplane_problems() has changed */

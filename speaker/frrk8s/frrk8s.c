@@ -284,7 +284,7 @@ static void informer_start(struct frrk8s *f)
 
 struct frrk8s *frrk8s_new(const struct frrk8s_options *options)
 {
-	const struct options *opt = options->opt;
+	const struct speaker_options *opt = options->opt;
 	struct frrk8s *f = xcalloc(1, sizeof(*f));
 	struct writer_spec writer_spec = {
 		.next = next_request,

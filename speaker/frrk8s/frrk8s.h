@@ -14,7 +14,7 @@ struct frrk8s;
 
 struct frrk8s_options {
 	struct kube_client *client;
-	const struct options *opt;
+	const struct speaker_options *opt;
 	/*
 	 * Reports an Event reason and message if the FRRConfiguration cannot be written. Called
 	 * when the error occurs or changes, and from each frrk8s_set() with peers while it

@@ -42,7 +42,7 @@ const struct check_row check_rows[] = {
 };
 
 /* A series of connections to one destination. */
-struct check {
+struct running_check {
 	struct check_request to; /* IP_NONE if the canary has no such address */
 	unsigned sent, replies;  /* in the current round */
 	unsigned passed, failed; /* consecutive rounds; both are 0 before the first one */
@@ -51,7 +51,7 @@ struct check {
 /* A peer that this node checks. */
 struct target {
 	char *name;
-	struct check checks[CHECKS_FAMILIES][KINDS];
+	struct running_check checks[CHECKS_FAMILIES][KINDS];
 };
 
 /* One check of this node, as its peers see it. */
@@ -77,7 +77,7 @@ struct checks {
 	size_t n_targets;
 	bool translates; /* This node's connections to a peer's NodePort do not reach that peer. */
 
-	struct check own[CHECKS_FAMILIES];
+	struct running_check own[CHECKS_FAMILIES];
 	struct evaluation evaluations[CHECKS_FAMILIES][KINDS];
 	bool admitted; /* This node may have connections, so it is no longer new. */
 	unsigned faults;
@@ -173,7 +173,7 @@ static bool same_destination(const struct check_request *a, const struct check_r
 }
 
 /* Ends a round, which has passed if every connection got a reply. */
-static void check_finish(struct check *k)
+static void check_finish(struct running_check *k)
 {
 	bool passed = k->replies >= k->sent;
 
@@ -185,10 +185,11 @@ static void check_finish(struct check *k)
 }
 
 /* Starts a round of `count` connections. Discards the results for a previous destination. */
-static void check_start(struct checks *c, struct check *k, struct check_request to, unsigned count)
+static void check_start(struct checks *c, struct running_check *k, struct check_request to,
+			unsigned count)
 {
 	if (!same_destination(&k->to, &to))
-		*k = (struct check){.to = to};
+		*k = (struct running_check){.to = to};
 	k->sent = count;
 	for (unsigned i = 0; to.ip.family && i < count; i++) {
 		ARRAY_GROW(c->requests, c->n_requests, c->cap_requests);
@@ -238,7 +239,7 @@ static struct target target_take(struct checks *c, const char *name)
 }
 
 /* Starts the next round of one check of a peer, and returns the result so far. */
-static enum check_result peer_check(struct checks *c, struct check *k,
+static enum check_result peer_check(struct checks *c, struct running_check *k,
 				    const struct health_node *node, size_t family,
 				    enum check_kind kind)
 {

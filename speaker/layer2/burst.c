@@ -12,14 +12,14 @@
 #include "speaker/layer2/request.h"
 #include "speaker/layer2/responder_impl.h"
 
-void burst_start(struct responder *r, struct address *addr, usec_t at)
+void burst_start(struct responder *r, struct responder_vip *addr, usec_t at)
 {
 	addr->rounds_left = RESPONDER_ROUNDS;
 	if (!addr->deadline.pos || addr->deadline.due > at)
 		deadlines_set(&r->deadlines, &addr->deadline, at);
 }
 
-void burst_cancel(struct responder *r, struct address *addr)
+void burst_cancel(struct responder *r, struct responder_vip *addr)
 {
 	deadlines_set(&r->deadlines, &addr->deadline, USEC_NEVER);
 	if (r->sending == addr)
@@ -29,7 +29,7 @@ void burst_cancel(struct responder *r, struct address *addr)
 void burst_link(struct responder *r, const struct usable_link *link, usec_t now)
 {
 	table_for_each (&r->addresses, e) {
-		struct address *addr = e->value;
+		struct responder_vip *addr = e->value;
 
 		if (link_has_family(link, addr->ip.family) && address_allows(addr, link) &&
 		    addr->announcing)
@@ -43,23 +43,23 @@ void responder_burst_all(struct responder *r, usec_t now, usec_t jitter)
 	table_for_each (&r->addresses, e) {
 		usec_t wait = jitter ? random_below(r->opt.random, (uint32_t)jitter) : 0;
 
-		if (((struct address *)e->value)->announcing)
+		if (((struct responder_vip *)e->value)->announcing)
 			burst_start(r, e->value, now + wait);
 	}
 }
 
 void responder_burst(struct responder *r, const struct ip *ip, usec_t now)
 {
-	struct address *addr = responder_find_address(r, ip);
+	struct responder_vip *addr = responder_find_address(r, ip);
 
 	if (addr && addr->announcing)
 		burst_start(r, addr, now);
 }
 
 /* Returns the claimed VIP's entry if it is time to defend the VIP, and otherwise NULL. */
-static struct address *defense_begin(struct responder *r, const struct address_claim *claim)
+static struct responder_vip *defense_begin(struct responder *r, const struct address_claim *claim)
 {
-	struct address *addr = responder_find_address(r, &claim->ip);
+	struct responder_vip *addr = responder_find_address(r, &claim->ip);
 
 	if (!addr || !addr->announcing || addr->rounds_left > 0 || claim->when < addr->defend_from)
 		return NULL; /* A burst in progress already defends the VIP. */
@@ -69,7 +69,7 @@ static struct address *defense_begin(struct responder *r, const struct address_c
 
 void responder_defend(struct responder *r, const struct address_claim *claim)
 {
-	struct address *addr =
+	struct responder_vip *addr =
 		probes_is_node_mac(r->probes, &claim->mac) ? NULL : defense_begin(r, claim);
 
 	if (!addr)
@@ -80,7 +80,7 @@ void responder_defend(struct responder *r, const struct address_claim *claim)
 
 void responder_defend_against_peer(struct responder *r, const struct address_claim *claim)
 {
-	struct address *addr = defense_begin(r, claim);
+	struct responder_vip *addr = defense_begin(r, claim);
 
 	if (addr)
 		burst_start(r, addr, claim->when + RESPONDER_PEER_DELAY);
@@ -111,7 +111,7 @@ static usec_t align_to_batch(usec_t at)
 }
 
 /* Finishes a round and schedules the next. */
-static void round_done(struct responder *r, struct address *addr, usec_t now)
+static void round_done(struct responder *r, struct responder_vip *addr, usec_t now)
 {
 	usec_t next = USEC_NEVER;
 
@@ -172,7 +172,7 @@ static void ndp_fill(const struct usable_link *link, const struct ip *ip, struct
 /* Builds the next frame of the current round. Returns false when the round is complete. */
 static bool round_next(struct responder *r, struct l2_frame *out)
 {
-	struct address *addr = r->sending;
+	struct responder_vip *addr = r->sending;
 	bool v4 = addr->ip.family == IP_V4;
 
 	for (; r->sending_link < r->n_links; r->sending_link++, r->sending_step = 0) {
@@ -224,7 +224,7 @@ bool responder_output(struct responder *r, usec_t now, struct l2_frame *out)
 
 			if (!d || d->due > now)
 				return false;
-			r->sending = (struct address *)d; /* its first member */
+			r->sending = (struct responder_vip *)d; /* its first member */
 			r->sending_link = 0;
 			r->sending_step = 0;
 		}

@@ -46,7 +46,7 @@ static void groups_update(struct responder *r)
 	table_for_each (&r->groups, e)
 		((struct group_member *)e->value)->desired = false;
 	table_for_each (&r->addresses, e) {
-		const struct address *addr = e->value;
+		const struct responder_vip *addr = e->value;
 
 		if (addr->ip.family != IP_V6)
 			continue;

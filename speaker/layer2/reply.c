@@ -44,7 +44,7 @@ static bool mac_is_ours(const struct responder *r, const struct mac *mac)
 	return false;
 }
 
-static enum responder_result claim_add(struct responder *r, struct address *addr,
+static enum responder_result claim_add(struct responder *r, struct responder_vip *addr,
 				       const struct mac *mac, unsigned ifindex, bool is_reply,
 				       usec_t now)
 {
@@ -66,7 +66,8 @@ bool responder_next_address_claim(struct responder *r, struct address_claim *out
 }
 
 /* Returns the MAC address to reply with on the link, or NULL. */
-static const struct mac *address_mac(const struct address *addr, const struct usable_link *link)
+static const struct mac *address_mac(const struct responder_vip *addr,
+				     const struct usable_link *link)
 {
 	if (!address_allows(addr, link))
 		return NULL;
@@ -77,8 +78,8 @@ static const struct mac *address_mac(const struct address *addr, const struct us
 }
 
 /* Accounts for a reply with this link and MAC address. */
-static void reply_note(struct responder *r, struct address *addr, const struct link_peer *target,
-		       usec_t now)
+static void reply_note(struct responder *r, struct responder_vip *addr,
+		       const struct link_peer *target, usec_t now)
 {
 	addr->counts.requests++;
 	addr->counts.responses++;
@@ -116,7 +117,7 @@ static enum responder_result arp_handle(struct responder *r, const struct usable
 					struct l2_frame *reply)
 {
 	bool is_reply = q->op == ARP_OP_REPLY && mac_eq(&q->eth_dst, &link->mac);
-	struct address *addr;
+	struct responder_vip *addr;
 
 	if (mac_is_ours(r, &q->sender_mac))
 		return RESPONDER_OWN;
@@ -200,7 +201,7 @@ static enum responder_result ndp_handle(struct responder *r, const struct usable
 					const struct ndp_packet *q, usec_t now,
 					struct l2_frame *reply)
 {
-	struct address *addr = responder_find_address(r, &q->target);
+	struct responder_vip *addr = responder_find_address(r, &q->target);
 	bool on_this_link = addr && address_allows(addr, link);
 	bool is_reply = q->type == NDP_ADVERTISE && q->flags & NDP_FLAG_SOLICITED;
 	const struct ip *sender = q->type == NDP_SOLICIT ? &q->src : &q->target;

@@ -17,7 +17,7 @@ struct responder *responder_new(const struct responder_options *opt)
 	return r;
 }
 
-static void address_free(struct address *addr)
+static void address_free(struct responder_vip *addr)
 {
 	arena_free(addr->arena);
 	free(addr);
@@ -39,7 +39,7 @@ struct responder *responder_free(struct responder *r)
 	return NULL;
 }
 
-struct address *responder_find_address(const struct responder *r, const struct ip *ip)
+struct responder_vip *responder_find_address(const struct responder *r, const struct ip *ip)
 {
 	return table_find_n(&r->addresses, ip, sizeof(*ip));
 }
@@ -64,7 +64,7 @@ static bool names_allow(bool all, const struct strs *names, const struct usable_
 	return strs_contains(names, link->name) || (all && !link->named_only);
 }
 
-bool address_allows(const struct address *addr, const struct usable_link *link)
+bool address_allows(const struct responder_vip *addr, const struct usable_link *link)
 {
 	return names_allow(addr->entry.all_interfaces, &addr->entry.interfaces, link);
 }
@@ -118,12 +118,12 @@ const struct responder_counts *responder_counts_next(const struct responder *r, 
 {
 	struct table_entry *e = table_next(&r->addresses, pos);
 
-	return e ? &((const struct address *)e->value)->counts : NULL;
+	return e ? &((const struct responder_vip *)e->value)->counts : NULL;
 }
 
-static struct address *address_get(struct responder *r, const struct ip *ip)
+static struct responder_vip *address_get(struct responder *r, const struct ip *ip)
 {
-	struct address *addr = responder_find_address(r, ip);
+	struct responder_vip *addr = responder_find_address(r, ip);
 
 	if (!addr) {
 		addr = xcalloc(1, sizeof(*addr));
@@ -135,7 +135,7 @@ static struct address *address_get(struct responder *r, const struct ip *ip)
 
 void responder_set(struct responder *r, const struct responder_entry *entry, usec_t now)
 {
-	struct address *addr = address_get(r, &entry->ip), old = *addr;
+	struct responder_vip *addr = address_get(r, &entry->ip), old = *addr;
 	struct arena *a = arena_new_sized(entry->interfaces.n * 2 * LINK_NAME_MAX + 1);
 	bool changed = false;
 
@@ -161,7 +161,7 @@ void responder_set(struct responder *r, const struct responder_entry *entry, use
 
 void responder_stop_announcing(struct responder *r, const struct ip *ip)
 {
-	struct address *addr = responder_find_address(r, ip);
+	struct responder_vip *addr = responder_find_address(r, ip);
 
 	if (!addr)
 		return;
@@ -171,7 +171,7 @@ void responder_stop_announcing(struct responder *r, const struct ip *ip)
 
 void responder_remove(struct responder *r, const struct ip *ip)
 {
-	struct address *addr = table_del_n(&r->addresses, ip, sizeof(*ip));
+	struct responder_vip *addr = table_del_n(&r->addresses, ip, sizeof(*ip));
 
 	if (!addr)
 		return;
@@ -198,7 +198,7 @@ void responder_probe(struct responder *r, const struct responder_entry *entry, u
 
 void responder_recheck(struct responder *r, const struct ip *ip, usec_t at)
 {
-	const struct address *addr = responder_find_address(r, ip);
+	const struct responder_vip *addr = responder_find_address(r, ip);
 	_cleanup_free_ unsigned *ifindexes = xcalloc(r->n_links, sizeof(*ifindexes));
 	size_t n = 0;
 

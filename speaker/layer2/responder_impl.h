@@ -12,7 +12,7 @@
 #include "speaker/layer2/reception.h"
 #include "speaker/layer2/responder.h"
 
-struct address {
+struct responder_vip {
 	struct deadline deadline; /* the next announcement; must be the first member */
 	struct ip ip;
 	struct arena *arena; /* backs `entry` */
@@ -33,12 +33,12 @@ struct responder {
 	struct responder_options opt;
 	struct usable_link *links;
 	size_t n_links, cap_links;
-	struct table addresses; /* struct ip -> struct address */
+	struct table addresses; /* struct ip -> struct responder_vip */
 	struct deadlines deadlines;
 	uint64_t results[RESPONDER_RESULT_COUNT];
 
 	/* The VIP being announced, and the position in its round. */
-	struct address *sending;
+	struct responder_vip *sending;
 	size_t sending_link;
 	unsigned sending_step;
 
@@ -60,20 +60,20 @@ struct responder {
 	size_t n_claims;
 };
 
-struct address *responder_find_address(const struct responder *r, const struct ip *ip);
+struct responder_vip *responder_find_address(const struct responder *r, const struct ip *ip);
 const struct usable_link *responder_find_link(const struct responder *r, unsigned ifindex);
 /* Reports whether announcements must wait for the peers' claims; see struct responder_peers. */
 bool responder_is_held(const struct responder *r, usec_t now);
 /* Reports whether the VIP may be announced on the link. */
-bool address_allows(const struct address *addr, const struct usable_link *link);
+bool address_allows(const struct responder_vip *addr, const struct usable_link *link);
 /* Reports whether the link supports ARP (for IPv4) or NDP (for IPv6). */
 bool link_has_family(const struct usable_link *link, enum ip_family family);
 /* Schedules a burst of announcements that starts no later than `at`. */
-void burst_start(struct responder *r, struct address *addr, usec_t at);
+void burst_start(struct responder *r, struct responder_vip *addr, usec_t at);
 /* Schedules a burst for every VIP that is announced on the link. */
 void burst_link(struct responder *r, const struct usable_link *link, usec_t now);
 /* Cancels all scheduled announcements of the VIP. */
-void burst_cancel(struct responder *r, struct address *addr);
+void burst_cancel(struct responder *r, struct responder_vip *addr);
 void groups_fini(struct responder *r);
 
 #endif

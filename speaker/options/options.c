@@ -12,7 +12,7 @@
 #include "metallb/typo.h"
 #include "metallb/xalloc.h"
 
-#define AT(field) offsetof(struct options, field)
+#define AT(field) offsetof(struct speaker_options, field)
 
 /* Settings use the same parser as the fields of the MetalLB resource. */
 #define FLAG_OF_BOOL         FLAG_CUSTOM_BOOL
@@ -105,7 +105,7 @@ static usec_t seconds_parse(const struct speaker_setting *s, const char *text)
 static bool setting_set(void *out, const struct flag *f, const char *value, struct err *err)
 {
 	const struct speaker_setting *s = &speaker_settings[f->tag];
-	struct options *o = out;
+	struct speaker_options *o = out;
 	char *field = (char *)o + f->offset;
 	int64_t v;
 
@@ -130,7 +130,7 @@ static bool setting_set(void *out, const struct flag *f, const char *value, stru
 static bool on_unknown_flag(void *out, const char *arg, const char *name, size_t len,
 			    struct err *err)
 {
-	struct options *o = out;
+	struct speaker_options *o = out;
 
 	for (size_t i = 0; i < ARRAY_SIZE(table); i++)
 		if (typo_of(name, len, table[i].name))
@@ -143,7 +143,7 @@ static bool on_unknown_flag(void *out, const char *arg, const char *name, size_t
 
 static const struct flags flags = {table, ARRAY_SIZE(table), setting_set, on_unknown_flag};
 
-static bool backend_check(struct options *o, struct err *err)
+static bool backend_check(struct speaker_options *o, struct err *err)
 {
 	const char *type = o->bgp_type_text ? o->bgp_type_text : "";
 
@@ -156,7 +156,7 @@ static bool backend_check(struct options *o, struct err *err)
 	return true;
 }
 
-static bool host_check(const struct options *o, struct err *err)
+static bool host_check(const struct speaker_options *o, struct err *err)
 {
 	struct ip ip;
 
@@ -171,7 +171,7 @@ static bool host_check(const struct options *o, struct err *err)
 	return true;
 }
 
-static bool values_check(struct options *o, struct err *err)
+static bool values_check(struct speaker_options *o, struct err *err)
 {
 	if (!log_parse_level(o->log_level_text, &o->log_level))
 		return err_set(err, "--log-level: unknown level \"%s\"", o->log_level_text);
@@ -184,10 +184,10 @@ static bool values_check(struct options *o, struct err *err)
 	return host_check(o, err) && backend_check(o, err);
 }
 
-bool speaker_options_parse(struct options *o, int argc, char **argv, flags_env_fn *env,
+bool speaker_options_parse(struct speaker_options *o, int argc, char **argv, flags_env_fn *env,
 			   struct err *err)
 {
-	*o = (struct options){.bgp_type_text = env("METALLB_BGP_TYPE")};
+	*o = (struct speaker_options){.bgp_type_text = env("METALLB_BGP_TYPE")};
 	if (!flags_parse(&flags, o, argc, argv, env, err))
 		return false;
 	return o->help || o->version || o->print_status || values_check(o, err);

@@ -15,7 +15,7 @@
 #include "metallb/speaker_settings.h"
 
 /* Strings are borrowed from argv or the environment. */
-struct options {
+struct speaker_options {
 	bool help, version, print_status;
 	const char *ns, *node_name, *pod_name, *host, *lb_class;
 	const char *kubeconfig, *context;
@@ -48,7 +48,7 @@ struct options {
 };
 
 /* Parses and validates the options. On failure, returns false with an error that names the flag. */
-bool speaker_options_parse(struct options *o, int argc, char **argv, flags_env_fn *env,
+bool speaker_options_parse(struct speaker_options *o, int argc, char **argv, flags_env_fn *env,
 			   struct err *err);
 /* Appends the --help text to `out`. */
 void speaker_options_help(struct buf *out);

@@ -5,7 +5,7 @@
 #include "metallb/xalloc.h"
 
 /* Returns the IP of this node's canary in the family if the pod is ready, or IP_NONE. */
-static struct ip pod_ip(const struct options *opt, const struct cache *cache, int family)
+static struct ip pod_ip(const struct speaker_options *opt, const struct cache *cache, int family)
 {
 	_cleanup_free_ char *key = kube_key(opt->ns, opt->canary_service);
 	struct multimap_list slices = cache_find_by_service(cache, API_ENDPOINTSLICE, key);
@@ -21,7 +21,7 @@ static struct ip pod_ip(const struct options *opt, const struct cache *cache, in
 	return (struct ip){0};
 }
 
-struct canary_config canary_find(const struct options *opt, const struct cache *services,
+struct canary_config canary_find(const struct speaker_options *opt, const struct cache *services,
 				 const struct cache *cache)
 {
 	const struct service *svc = cache_find(services, API_SERVICE, opt->ns, opt->canary_service);
@@ -42,7 +42,7 @@ struct canary_config canary_find(const struct options *opt, const struct cache *
 	return cfg;
 }
 
-bool canary_depends_on(const struct options *opt, const struct api_object *obj)
+bool canary_depends_on(const struct speaker_options *opt, const struct api_object *obj)
 {
 	const struct endpointslice *slice = (const void *)obj;
 

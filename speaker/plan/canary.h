@@ -12,9 +12,9 @@
  * Returns the addresses of this node's canary, in the IP families of both the Service and the Node.
  * `services` holds the Services of the speaker's namespace; `cache` holds Nodes and EndpointSlices.
  */
-struct canary_config canary_find(const struct options *opt, const struct cache *services,
+struct canary_config canary_find(const struct speaker_options *opt, const struct cache *services,
 				 const struct cache *cache);
 /* Reports whether a change to `obj` in either cache can change the result of canary_find(). */
-bool canary_depends_on(const struct options *opt, const struct api_object *obj);
+bool canary_depends_on(const struct speaker_options *opt, const struct api_object *obj);
 
 #endif

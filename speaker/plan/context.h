@@ -18,7 +18,7 @@
 #include "speaker/plan/vip_faults.h"
 
 struct plan_context {
-	const struct options *opt;
+	const struct speaker_options *opt;
 	const struct cache *cache;
 	struct links *links;
 	struct responder *responder;

@@ -105,7 +105,7 @@ static void sessions_propagate(struct plan *p)
 
 static void config_rebuild(struct plan *p)
 {
-	const struct options *opt = p->ctx.opt;
+	const struct speaker_options *opt = p->ctx.opt;
 	struct config_options options = {
 		.backend = opt->backend,
 		.node = opt->node_name,
@@ -833,7 +833,7 @@ bool plan_is_reporter(const struct plan *p, const struct ip *vip)
 static bool stops_rollout(struct plan *p)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
-	const struct options *opt = p->ctx.opt;
+	const struct speaker_options *opt = p->ctx.opt;
 	const struct pod *own = cache_find(p->ctx.cache, API_POD, opt->ns, opt->pod_name);
 	size_t n;
 	const struct pod *const *pods = cache_list(p->ctx.cache, API_POD, a, &n);
@@ -901,7 +901,7 @@ void plan_set_cache(struct plan *p, const struct cache *cache)
 	p->ctx.cache = cache;
 }
 
-static bool binds_wildcard(const struct options *opt)
+static bool binds_wildcard(const struct speaker_options *opt)
 {
 	struct ip ip;
 

@@ -260,7 +260,7 @@ static const struct service_status *obsolete_find(const struct statuses *st,
 static void create(const struct statuses *st, const struct desired *want,
 		   const struct target *target, usec_t now, struct write_request *step)
 {
-	const struct options *opt = st->p->opt;
+	const struct speaker_options *opt = st->p->opt;
 	const struct pod *pod = cache_find(st->p->cache, API_POD, opt->ns, opt->pod_name);
 	_cleanup_free_ char *label = name_format(LABEL_NAME_MAX, "%s", want->node);
 

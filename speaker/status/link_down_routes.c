@@ -7,7 +7,7 @@
 /* A multipath route hashes the destination. 64 lookups miss one of 8 next hops once in 5,000. */
 #define LOOKUPS 64
 
-struct check {
+struct route_scan {
 	const struct links *links;
 	const struct kernel_view *kernel;
 	struct link_info dead;
@@ -16,7 +16,7 @@ struct check {
 };
 
 /* Reports whether the kernel routes one of the first IPs of `destination` through the dead link. */
-static bool uses_dead_link(const struct check *c, const struct prefix *destination)
+static bool uses_dead_link(const struct route_scan *c, const struct prefix *destination)
 {
 	struct ip first = destination->len ? destination->ip
 					   : kernel_view_remote_client(destination->ip.family);
@@ -30,7 +30,7 @@ static bool uses_dead_link(const struct check *c, const struct prefix *destinati
 	return false;
 }
 
-static void check_destination(const struct check *c, const struct prefix *destination,
+static void check_destination(const struct route_scan *c, const struct prefix *destination,
 			      const char *alternative)
 {
 	char text[PREFIX_STR_MAX];
@@ -42,7 +42,7 @@ static void check_destination(const struct check *c, const struct prefix *destin
 
 /* Returns the name of a working link in the dead link's VRF that is attached to `subnet`, or NULL.
  */
-static const char *find_alternative(const struct check *c, const struct prefix *subnet)
+static const char *find_alternative(const struct route_scan *c, const struct prefix *subnet)
 {
 	struct link_info link;
 	struct prefix other;
@@ -58,7 +58,7 @@ static const char *find_alternative(const struct check *c, const struct prefix *
 	return NULL;
 }
 
-static void check_subnets(const struct check *c)
+static void check_subnets(const struct route_scan *c)
 {
 	_cleanup_(table_fini) struct table checked = {0};
 	char text[PREFIX_STR_MAX];
@@ -73,7 +73,7 @@ static void check_subnets(const struct check *c)
 	}
 }
 
-static void check_default_route(const struct check *c, enum ip_family family)
+static void check_default_route(const struct route_scan *c, enum ip_family family)
 {
 	struct links_gateway working = {0};
 
@@ -85,7 +85,7 @@ static void check_default_route(const struct check *c, enum ip_family family)
 
 json_object *link_down_routes_find(const struct links *links, const struct kernel_view *kernel)
 {
-	struct check c = {links, kernel, .found = json_new("[]")};
+	struct route_scan c = {links, kernel, .found = json_new("[]")};
 
 	for (size_t pos = 0; links_info_next(links, &pos, &c.dead);) {
 		if (c.dead.up)

@@ -9,7 +9,7 @@
 #include "speaker/plan/plan.h"
 
 struct report {
-	const struct options *opt;
+	const struct speaker_options *opt;
 	struct plan *plan;
 	const struct links *links;
 	const struct bgp_router *router; /* or NULL */

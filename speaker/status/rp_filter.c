@@ -9,7 +9,7 @@
 
 enum { RP_OFF, RP_STRICT, RP_LOOSE };
 
-struct check {
+struct rp_filter_scan {
 	const char *node;
 	const struct links *links;
 	const struct kernel_view *kernel;
@@ -28,7 +28,7 @@ static json_object *finding_new(const char *interface, const char *pool, int val
 			only_routed ? "RoutedClients" : "AllClients");
 }
 
-static json_object *check_link(const struct check *c, const struct usable_link *link,
+static json_object *check_link(const struct rp_filter_scan *c, const struct usable_link *link,
 			       const char *pool, const struct ip *vip)
 {
 	int value = kernel_view_max(c->kernel, link->name, "rp_filter");
@@ -47,7 +47,7 @@ static json_object *check_link(const struct check *c, const struct usable_link *
 			   on_link);
 }
 
-static bool replies_in_subnet(const struct check *c, const struct usable_link *link,
+static bool replies_in_subnet(const struct rp_filter_scan *c, const struct usable_link *link,
 			      const struct ip *vip)
 {
 	const char *name;
@@ -62,7 +62,7 @@ static bool replies_in_subnet(const struct check *c, const struct usable_link *l
  * Checks rp_filter on the links that receive the VIP's traffic: the links in the VIP's subnet or,
  * if there are none, the links that the L2Advertisement names.
  */
-static void check_vip(struct check *c, const struct config_l2adv *adv, const char *pool,
+static void check_vip(struct rp_filter_scan *c, const struct config_l2adv *adv, const char *pool,
 		      const struct ip *vip)
 {
 	unsigned subnet_link = links_find_by_subnet(c->links, vip);
@@ -85,7 +85,7 @@ static void check_vip(struct check *c, const struct config_l2adv *adv, const cha
 }
 
 /* The clients behind a return gateway send to the gateway's interface, in layer 2 and BGP mode. */
-static void check_gateway(struct check *c, const struct config_pool *pool)
+static void check_gateway(struct rp_filter_scan *c, const struct config_pool *pool)
 {
 	struct return_gateway g;
 
@@ -105,7 +105,7 @@ static void check_gateway(struct check *c, const struct config_pool *pool)
 					reverse_path ? "AsymmetricRoute" : "NoRoute", true));
 }
 
-static void check_pool(struct check *c, const struct config_pool *pool)
+static void check_pool(struct rp_filter_scan *c, const struct config_pool *pool)
 {
 	if (pool->return_gateways[0].n > 0)
 		check_gateway(c, pool);
@@ -122,8 +122,8 @@ static void check_pool(struct check *c, const struct config_pool *pool)
 json_object *rp_filter_check(const struct config *config, const char *node,
 			     const struct links *links, const struct kernel_view *kernel)
 {
-	struct check c = {node, links, kernel, kernel_view_remote_client(IP_V4),
-			  .findings = json_new("[]")};
+	struct rp_filter_scan c = {node, links, kernel, kernel_view_remote_client(IP_V4),
+				   .findings = json_new("[]")};
 	struct usable_link link;
 
 	for (size_t pos = 0; links_usable_next(links, &pos, &link);) {

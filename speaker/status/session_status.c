@@ -264,7 +264,7 @@ static json_object *status_json(const struct session_status *s, const char *peer
 static const struct api_object *owner_find(const struct session_status *s,
 					   const struct desired *want)
 {
-	const struct options *opt = s->spec.opt;
+	const struct speaker_options *opt = s->spec.opt;
 
 	if (strcmp(want->reason, BGP_REASON_FOREIGN_SESSION) == 0)
 		return cache_find(s->spec.cache, API_NODE, NULL, opt->node_name);

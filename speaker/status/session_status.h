@@ -16,7 +16,7 @@ struct session_status;
 
 /* All pointers are borrowed. */
 struct session_status_spec {
-	const struct options *opt;
+	const struct speaker_options *opt;
 	const struct cache *cache; /* must cache this node's BGPSessions */
 	const struct bgp_router *router;
 	const struct random_source *random;

@@ -90,7 +90,7 @@ struct operator_sim;
 
 struct host {
 	char name[16];
-	struct options opt;
+	struct speaker_options opt;
 	char *args[2];
 	struct speaker_sim *speaker; /* NULL while no speaker is running */
 	struct operator_sim *op;     /* The operator process; set only on operator hosts. */

@@ -578,7 +578,7 @@ static void setup_plan(struct sim *s, struct host *n, struct speaker_sim *p)
 
 static void setup_gossip(struct sim *s, unsigned i, struct speaker_sim *p)
 {
-	const struct options *opt = &s->nodes[i].opt;
+	const struct speaker_options *opt = &s->nodes[i].opt;
 	struct members *m = plan_members(p->plan);
 	struct swim_config gossip = swim_config_lan();
 

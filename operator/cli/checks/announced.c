@@ -18,7 +18,7 @@ static struct about about_vip(struct checker *d, const struct cluster_service *s
 /* The result of searching a node's subnets for an IP, from worst to best. */
 enum match { MATCH_NO_FAMILY, MATCH_OTHER_SUBNETS, MATCH_SUBNET };
 
-static enum match match_subnets(const struct node_health *n, const struct ip *ip)
+static enum match match_subnets(const struct reported_health *n, const struct ip *ip)
 {
 	enum match best = MATCH_NO_FAMILY;
 	struct prefix subnet;
@@ -41,7 +41,7 @@ static const char *find_neighbor(const struct cluster *s, const struct ip *ip)
 
 	table_for_each (&s->health.subnets, e)
 		if (prefix_parse(e->key, &subnet) && prefix_contains(&subnet, ip))
-			return ((const struct node_health *)e->value)->name;
+			return ((const struct reported_health *)e->value)->name;
 	return NULL;
 }
 
@@ -86,7 +86,7 @@ static void check_subnet(struct checker *d, const struct cluster_service *servic
 	}
 	for (size_t i = 0; pool && i < service->n_announcements; i++) {
 		const struct service_status *status = service->announcements[i].status;
-		const struct node_health *n = cluster_health_node(&s->health, status->node);
+		const struct reported_health *n = cluster_health_node(&s->health, status->node);
 
 		routed |= status->peers.n > 0 && !service->announcements[i].down;
 		if (status->obj.kind != API_SERVICEL2STATUS || pool->n_l2advs == 0)

@@ -21,7 +21,7 @@ enum {
 #define ANNOUNCEMENTS (READS(SERVICES) | READS(SLICES) | READS(L2STATUSES) | READS(BGPSTATUSES))
 
 /* All checks, ordered so that root causes are reported before their symptoms. */
-static const struct check {
+static const struct check_spec {
 	const char *name;
 	void (*run)(struct checker *d);
 	uint64_t needs;  /* facts without which the check does not run */
@@ -73,7 +73,7 @@ static const struct check {
 	{"probe", check_probe, .needs = 0},
 };
 
-static bool applies(const struct check *c, const struct facts *f, unsigned situation)
+static bool applies(const struct check_spec *c, const struct facts *f, unsigned situation)
 {
 	return !(c->sets & ~f->sets) && !(situation & ~c->during);
 }
@@ -93,7 +93,7 @@ static void report_forbidden(struct checker *d, uint64_t read)
 	}
 }
 
-static void run_check(struct checker *d, const struct check *c)
+static void run_check(struct checker *d, const struct check_spec *c)
 {
 	bool can_run = true;
 
@@ -132,14 +132,14 @@ json_object *checks_run(struct cluster *cluster, const char *service)
 	if (f->sets & FACTS_DOCTOR && facts_have_metallb(f) && !(facts_unread(f) & WORKLOADS) &&
 	    !workload_find_ours(f, FACT_DEPLOYMENTS) && !workload_find_ours(f, FACT_DAEMONSETS))
 		situation = PREFLIGHT;
-	for (const struct check *c = checks; c < checks + ARRAY_SIZE(checks); c++)
+	for (const struct check_spec *c = checks; c < checks + ARRAY_SIZE(checks); c++)
 		if (applies(c, f, situation))
 			read |= c->needs | c->uses;
 	report_forbidden(&d, read);
 	/* These facts might have shown that more than the control plane VIP is installed. */
 	if (situation == VIP_ONLY)
-		run_check(&d, &(struct check){"workloads", .uses = WORKLOADS | READS(POOLS)});
-	for (const struct check *c = checks; c < checks + ARRAY_SIZE(checks); c++)
+		run_check(&d, &(struct check_spec){"workloads", .uses = WORKLOADS | READS(POOLS)});
+	for (const struct check_spec *c = checks; c < checks + ARRAY_SIZE(checks); c++)
 		if (applies(c, f, situation))
 			run_check(&d, c);
 	for (size_t i = 0; i < cluster->n_services; i++)

@@ -206,7 +206,7 @@ void check_other_controllers(struct checker *d)
 void check_layer2_balance(struct checker *d)
 {
 	table_for_each (&d->cluster->health.nodes, e) {
-		const struct node_health *n = e->value;
+		const struct reported_health *n = e->value;
 
 		if (!n->outdated && kube_json_get(n->report, "imbalance"))
 			check_report_on(

@@ -7,14 +7,14 @@
 #include "operator/cli/checks/checks_impl.h"
 
 /* Returns a list in the node's health report, or NULL if the report is missing or outdated. */
-static json_object *reported(const struct node_health *n, const char *list)
+static json_object *reported(const struct reported_health *n, const char *list)
 {
 	return n->outdated ? NULL : kube_json_get(n->report, list);
 }
 
 /* ---- VIPs that are also configured on a node ---- */
 
-static void report_address(struct checker *d, const struct node_health *n, json_object *item,
+static void report_address(struct checker *d, const struct reported_health *n, json_object *item,
 			   const struct cluster_service *service)
 {
 	const char *vip = kube_json_str(item, "address");
@@ -23,7 +23,7 @@ static void report_address(struct checker *d, const struct node_health *n, json_
 
 	for (size_t i = 0; i < service->n_announcements; i++) {
 		const struct service_status *status = service->announcements[i].status;
-		const struct node_health *owner =
+		const struct reported_health *owner =
 			cluster_health_node(&d->cluster->health, status->node);
 
 		if (status->obj.kind != API_SERVICEL2STATUS)
@@ -56,7 +56,7 @@ static void report_address(struct checker *d, const struct node_health *n, json_
 void check_configured_vips(struct checker *d)
 {
 	table_for_each (&d->cluster->health.nodes, e) {
-		const struct node_health *n = e->value;
+		const struct reported_health *n = e->value;
 
 		json_for_each (reported(n, "addressesInPools"), item) {
 			const char *ip = kube_json_str(item, "address");

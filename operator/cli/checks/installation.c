@@ -60,7 +60,7 @@ static char *pod_fix(const struct checker *d, json_object *pod, const char *reas
 	return xasprintf("kubectl -n %s logs %s", d->f->ns, name);
 }
 
-static const struct node_health *health_of(const struct checker *d, json_object *pod)
+static const struct reported_health *health_of(const struct checker *d, json_object *pod)
 {
 	return cluster_health_node(&d->cluster->health, pod_target_node(pod));
 }
@@ -76,14 +76,14 @@ static bool is_on_unready_node(const struct checker *d, json_object *pod)
 /* Returns whether a failed node, a start or a rolling restart explains why the pod is not Ready. */
 static bool is_explained(const struct checker *d, json_object *pod)
 {
-	const struct node_health *n = health_of(d, pod);
+	const struct reported_health *n = health_of(d, pod);
 
 	if (*kube_meta_str(pod, "deletionTimestamp") &&
 	    (!pod_is_speaker(pod) || json_is(kube_json_get(pod, "status"), "phase", "Succeeded")))
 		return true;
 	return is_on_unready_node(d, pod) || pod_is_starting(d->f, pod) ||
-	       (node_health_is(n, "Down") && n->failed) ||
-	       (pod == n->pod && (n->replacing || node_health_has_finding(n)));
+	       (reported_health_is(n, "Down") && n->failed) ||
+	       (pod == n->pod && (n->replacing || reported_health_has_finding(n)));
 }
 
 /* Reports the NotReady nodes that have metallb-c pods. */
@@ -95,7 +95,7 @@ static void report_nodes(struct checker *d)
 		const char *node = pod_target_node(pod);
 		_cleanup_free_ char *fix = xasprintf("kubectl describe node %s", node);
 
-		if (is_on_unready_node(d, pod) && !node_health_has_finding(health_of(d, pod)) &&
+		if (is_on_unready_node(d, pod) && !reported_health_has_finding(health_of(d, pod)) &&
 		    workload_classify(pod, &image) != WORKLOAD_UNRELATED)
 			check_report_on(d, ABOUT(.node = node, .label = kube_meta_str(pod, "name")),
 					BAD, fix, "node %s is not Ready; affected pods: {}", node);

@@ -11,7 +11,7 @@
 
 /* ---- node states ---- */
 
-static const char *node_fix(const struct node_health *n)
+static const char *node_fix(const struct reported_health *n)
 {
 	static const struct {
 		const char *type, *fix;
@@ -29,34 +29,34 @@ static const char *node_fix(const struct node_health *n)
 
 	if (n->partitioned)
 		return "check the network between the nodes, and that they use the same gossip key";
-	if (node_health_is(n, "Down"))
+	if (reported_health_is(n, "Down"))
 		return "check the node's power and network links";
 	if (json_find(kube_json_get(n->observed, "faults"), "reason", FAULT_REASON_NO_LINK_LOCAL))
 		return "enable IPv6 link-local addressing on the interface (netplan: link-local: "
 		       "[ipv6])";
-	if (!node_health_is(n, "Restarting") && !node_health_is(n, "Stopped"))
+	if (!reported_health_is(n, "Restarting") && !reported_health_is(n, "Stopped"))
 		for (size_t i = 0; i < ARRAY_SIZE(fixes); i++)
-			if (node_health_has_fault(n, fixes[i].type))
+			if (reported_health_has_fault(n, fixes[i].type))
 				return fixes[i].fix;
 	return "check the kubelet, the container runtime and the speaker pod on the node";
 }
 
-static void report_node(struct checker *d, const struct node_health *n)
+static void report_node(struct checker *d, const struct reported_health *n)
 {
 	_cleanup_(buf_fini) struct buf cause = {0};
 
-	node_health_cause(n, &cause);
+	reported_health_cause(n, &cause);
 	if (n->node && !json_true_condition(n->node, "Ready"))
 		buf_printf(&cause, "; node %s is not Ready", n->name);
-	else if (n->node && node_health_is(n, "Down") && !n->partitioned &&
+	else if (n->node && reported_health_is(n, "Down") && !n->partitioned &&
 		 !d->cluster->settings.mark_pods_not_ready)
 		buf_add_str(&cause,
 			    "; its pods remain endpoints until Kubernetes marks it NotReady");
-	else if (node_health_is(n, "Restarting") && !n->partitioned && !n->replacing)
+	else if (reported_health_is(n, "Restarting") && !n->partitioned && !n->replacing)
 		buf_add_str(&cause, "; its speaker pod is not being replaced");
 	/* A silent speaker's VIPs move or get a proxy, but a faulty node drops what it attracts. */
 	bool drops = json_count(kube_json_get(n->observed, "faults")) > 0 ||
-		     node_health_is(n, "Degraded");
+		     reported_health_is(n, "Degraded");
 	struct finding *finding = check_report_on(
 		d, ABOUT(.node = n->name, .outage = drops), BAD, node_fix(n), "node %s is %s: %s",
 		n->name, kube_json_str(n->observed, "state"), buf_str(&cause));
@@ -70,12 +70,12 @@ void check_node_health(struct checker *d)
 	size_t n_failed = 0;
 
 	table_for_each (&h->nodes, e) {
-		const struct node_health *n = e->value;
+		const struct reported_health *n = e->value;
 
 		n_failed += n->failed;
-		if (node_health_has_finding(n))
+		if (reported_health_has_finding(n))
 			report_node(d, n);
-		else if (n->pod && node_health_has_fault(n, "APIUnreachable"))
+		else if (n->pod && reported_health_has_fault(n, "APIUnreachable"))
 			check_report_on(
 				d, ABOUT(.node = n->name), WARN,
 				"check the node's connection to the API server",
@@ -99,7 +99,7 @@ static json_object *find_canary(const struct facts *f, enum fact fact, const cha
 }
 
 /* Explains why a node is not checked, and returns the severity. */
-static enum severity explain_unchecked(const struct checker *d, const struct node_health *n,
+static enum severity explain_unchecked(const struct checker *d, const struct reported_health *n,
 				       struct buf *why, struct buf *fix)
 {
 	const struct facts *f = d->f;
@@ -107,7 +107,7 @@ static enum severity explain_unchecked(const struct checker *d, const struct nod
 	json_object *pod = find_canary(f, FACT_PODS, n->name);
 	const char *message = kube_json_str(json_true_condition(metallb, "Available"), "message");
 
-	if (strcmp(node_health_checks(n), "off") == 0) {
+	if (strcmp(reported_health_checks(n), "off") == 0) {
 		buf_printf(why, "the canary's Service is missing%s%s",
 			   *message ? "; the operator reports: " : "", message);
 		buf_printf(fix, "kubectl -n %s logs -l component=controller --prefix --tail=100",
@@ -133,9 +133,9 @@ void check_canary(struct checker *d)
 	size_t n_passing = 0;
 
 	table_for_each (&d->cluster->health.nodes, e) {
-		const char *checks = node_health_checks(e->value);
+		const char *checks = reported_health_checks(e->value);
 		_cleanup_(buf_fini) struct buf why = {0}, fix = {0};
-		const struct node_health *n = e->value;
+		const struct reported_health *n = e->value;
 		const char *skipped = json_str_at(n->report, "checks", "message");
 		bool off = strcmp(checks, "off") == 0;
 
@@ -163,20 +163,20 @@ void check_canary(struct checker *d)
 
 /* ---- blocked ports ---- */
 
-static bool is_healthy(const struct node_health *n)
+static bool is_healthy(const struct reported_health *n)
 {
 	return n->pod && !n->failed && !n->outdated;
 }
 
 /* Returns whether the entry in `n`'s report has the flag, and both nodes are healthy. */
-static bool is_blocked(const struct checker *d, const struct node_health *n, json_object *entry,
+static bool is_blocked(const struct checker *d, const struct reported_health *n, json_object *entry,
 		       const char *flag)
 {
 	return json_flag(entry, flag) && is_healthy(n) &&
 	       is_healthy(cluster_health_node(&d->cluster->health, kube_json_str(entry, "node")));
 }
 
-static void report_blocked(struct checker *d, const struct node_health *n, json_object *entry,
+static void report_blocked(struct checker *d, const struct reported_health *n, json_object *entry,
 			   const char *what)
 {
 	const char *peer = kube_json_str(entry, "node");
@@ -196,7 +196,7 @@ static void report_blocked(struct checker *d, const struct node_health *n, json_
 void check_ports(struct checker *d)
 {
 	table_for_each (&d->cluster->health.nodes, e) {
-		const struct node_health *n = e->value;
+		const struct reported_health *n = e->value;
 
 		json_for_each (kube_json_get(n->report, "peers"), entry) {
 			if (is_blocked(d, n, entry, "heartbeatPortBlocked"))
@@ -217,7 +217,7 @@ void check_pauses(struct checker *d)
 	int longest_ms = 0;
 
 	table_for_each (&d->cluster->health.nodes, e) {
-		const struct node_health *n = e->value;
+		const struct reported_health *n = e->value;
 		json_object *peers = n->outdated ? NULL : kube_json_get(n->report, "peers");
 
 		json_for_each (peers, entry) {
@@ -274,7 +274,7 @@ static void report_rp_filter(struct checker *d, const char *node, json_object *i
 void check_rp_filter(struct checker *d)
 {
 	table_for_each (&d->cluster->health.nodes, e) {
-		const struct node_health *n = e->value;
+		const struct reported_health *n = e->value;
 
 		json_for_each (n->outdated ? NULL : kube_json_get(n->report, "rpFilter"), item)
 			report_rp_filter(d, n->name, item);

@@ -11,7 +11,7 @@
 #include "metallb/table.h"
 #include "operator/cli/model/docs.h"
 #include "operator/cli/model/facts.h"
-#include "operator/cli/model/node_health.h"
+#include "operator/cli/model/reported_health.h"
 #include "operator/cli/model/settings.h"
 #include "operator/cli/model/workloads.h"
 

@@ -14,14 +14,14 @@ static bool is_layer2(const struct service_status *status)
 
 bool cluster_status_is_live(const struct cluster *s, const struct service_status *status)
 {
-	const struct node_health *n = cluster_health_node(&s->health, status->node);
+	const struct reported_health *n = cluster_health_node(&s->health, status->node);
 
 	if (!n->observed || n->partitioned)
 		return cluster_has_speaker(s, status->node) || n->starting;
 	/* While the speaker restarts, a peer does proxy ARP for the speaker's VIPs. */
-	if (node_health_is(n, "Restarting"))
+	if (reported_health_is(n, "Restarting"))
 		return is_layer2(status) || n->replacing;
-	return !node_health_is(n, "Down") && !node_health_is(n, "Stopped");
+	return !reported_health_is(n, "Down") && !reported_health_is(n, "Stopped");
 }
 
 bool cluster_status_may_be_recreated(const struct cluster *s, const struct cluster_service *service,
@@ -38,7 +38,7 @@ bool cluster_status_may_be_recreated(const struct cluster *s, const struct clust
 static bool is_superseded(const struct cluster *s, const struct cluster_service *service,
 			  const struct service_status *status)
 {
-	const struct node_health *n = cluster_health_node(&s->health, status->node);
+	const struct reported_health *n = cluster_health_node(&s->health, status->node);
 
 	if (!is_layer2(status) || !n->outdated || n->partitioned)
 		return false;

@@ -50,7 +50,7 @@ bool cluster_resolve_peer(const struct cluster *s, const struct config_peer *pee
 bool cluster_reports_sessions(const struct cluster *s, const char *node)
 {
 	return cluster_has_speaker(s, node) &&
-	       !node_health_is_silent(cluster_health_node(&s->health, node));
+	       !reported_health_is_silent(cluster_health_node(&s->health, node));
 }
 
 static int session_cmp(const void *pa, const void *pb)

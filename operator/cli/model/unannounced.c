@@ -86,7 +86,7 @@ static bool has_peer(const struct cluster *s, const struct announce_bgp *bgp, co
 
 static bool is_dead(const struct cluster *s, const char *node)
 {
-	return node_health_is_silent(cluster_health_node(&s->health, node));
+	return reported_health_is_silent(cluster_health_node(&s->health, node));
 }
 
 static void evaluate_speaker(struct cluster *s, const char *node,
@@ -222,7 +222,7 @@ static bool explain_unreported(const struct cluster *s, const struct cluster_ser
 static bool awaits_speaker(const struct cluster *s, const struct cluster_service *service)
 {
 	table_for_each (&s->health.nodes, e) {
-		const struct node_health *n = e->value;
+		const struct reported_health *n = e->value;
 
 		if ((n->starting || n->replacing) && cluster_has_endpoint(service, n->name))
 			return true;
@@ -293,10 +293,10 @@ bool cluster_explain_unannounced(struct cluster *s, const struct cluster_service
 
 void cluster_explain_move(const struct cluster *s, const char *from, struct buf *why)
 {
-	const struct node_health *n = cluster_health_node(&s->health, from);
+	const struct reported_health *n = cluster_health_node(&s->health, from);
 
 	if (n->failed)
-		node_health_cause(n, why);
+		reported_health_cause(n, why);
 	else if (n->name && !cluster_has_speaker(s, from))
 		buf_printf(why, "the speaker on %s is not Ready", from);
 }

@@ -13,7 +13,7 @@
 #include "operator/cli/client/request.h"
 #include "operator/cli/input/load.h"
 #include "operator/cli/output/terminal.h"
-#include "operator/cli/rebalance/balance.h"
+#include "operator/cli/rebalance/rebalance_plan.h"
 
 #define MOVE_TIMEOUT     (5 * USEC_PER_SEC)
 #define POLL_INTERVAL_US 200000
@@ -61,7 +61,7 @@ int cli_rebalance(const struct cli_options *opt)
 {
 	_cleanup_(api_session_fini) struct api_session c = {0};
 	_cleanup_(facts_fini) struct facts facts = {0};
-	struct balance b;
+	struct rebalance_plan b;
 	size_t n = 0;
 
 	if (!api_session_init(&c, opt) || !facts_load_for_plan(opt, 0, &facts, &c.err))
@@ -70,9 +70,9 @@ int cli_rebalance(const struct cli_options *opt)
 		return terminal_fail(facts.results[FACT_L2STATUSES].error);
 	struct cluster *s = cluster_new(&facts);
 
-	balance_init(&b, s);
+	rebalance_plan_init(&b, s);
 	c.ok = true;
-	for (struct owned_service *next; c.ok && (next = balance_next(&b));)
+	for (struct owned_service *next; c.ok && (next = rebalance_plan_next(&b));)
 		n += reelect(&c, s, next);
 	table_fini(&b.shares);
 	cluster_free(s);

@@ -29,9 +29,10 @@ static json_object *speakers_json(const struct cluster *s)
 			 !json_true_condition(pod, "Ready") &&
 			 !*kube_meta_str(pod, "deletionTimestamp");
 	table_for_each (&s->health.nodes, e) {
-		const struct node_health *n = e->value;
+		const struct reported_health *n = e->value;
 
-		if (ready > 0 && node_health_is_silent(n) && json_true_condition(n->pod, "Ready"))
+		if (ready > 0 && reported_health_is_silent(n) &&
+		    json_true_condition(n->pod, "Ready"))
 			ready--;
 	}
 	return json_new("{'ready':%jd, 'total':%jd}", ready, total > desired ? total : desired);
@@ -91,18 +92,18 @@ static json_object *sessions_json(const struct cluster *s)
 
 /* ---- nodes and BGP peers ---- */
 
-static json_object *health_json(const struct node_health *n)
+static json_object *health_json(const struct reported_health *n)
 {
 	const char *message = n->outdated ? "" : json_str_at(n->report, "checks", "message");
 	_cleanup_(buf_fini) struct buf cause = {0};
 
-	if (n->failed || !node_health_is(n, "Up"))
-		node_health_cause(n, &cause);
+	if (n->failed || !reported_health_is(n, "Up"))
+		reported_health_cause(n, &cause);
 	return json_new("{'state':%s, 'since':%s, 'cause':%s, 'failed':%p, 'checks'?:%s,"
 			" 'checksMessage'?:%s}",
 			kube_json_str(n->observed, "state"),
 			kube_json_str(n->observed, "lastTransitionTime"), buf_str(&cause),
-			json_boolean(n->failed), node_health_checks(n), message);
+			json_boolean(n->failed), reported_health_checks(n), message);
 }
 
 static json_object *nodes_json(const struct cluster *s)
@@ -111,7 +112,7 @@ static json_object *nodes_json(const struct cluster *s)
 
 	json_for_each (from, node) {
 		const char *name = kube_meta_str(node, "name");
-		const struct node_health *health = cluster_health_node(&s->health, name);
+		const struct reported_health *health = cluster_health_node(&s->health, name);
 
 		json_append(list, "{'name':%s, 'ready':%p, 'speaker':%p, 'health'?:%p}", name,
 			    json_boolean(json_true_condition(node, "Ready")),
@@ -128,12 +129,12 @@ static json_object *peer_sessions_json(const struct cluster *s, const struct con
 
 	for (size_t i = 0; i < s->n_nodes; i++) {
 		const struct meta *node = &s->nodes[i]->obj.meta;
-		const struct node_health *health = cluster_health_node(&s->health, node->name);
+		const struct reported_health *health = cluster_health_node(&s->health, node->name);
 		const struct down_session *down;
 
 		if (!announce_peer_selects_node(peer, &node->labels))
 			continue;
-		if (health->pod && node_health_is_silent(health))
+		if (health->pod && reported_health_is_silent(health))
 			json_append(list, "{'node':%s, 'up':%p, 'error':%s}", node->name,
 				    json_boolean(false), "the speaker does not reply");
 		if (!cluster_reports_sessions(s, node->name))
@@ -194,7 +195,7 @@ static json_object *announcement_json(const struct cluster *s,
 
 	json_set(o, "{'node':%s, 'protocol':%s, 'checks'?:%s}", status->node,
 		 bgp ? "bgp" : "layer2",
-		 node_health_checks(cluster_health_node(&s->health, status->node)));
+		 reported_health_checks(cluster_health_node(&s->health, status->node)));
 	if (created)
 		json_set(o, "{'since':%s}", clock_format_rfc3339(created, since));
 	if (bgp) {

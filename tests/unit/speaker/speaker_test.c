@@ -29,7 +29,7 @@ static const char *pod_env(const char *name)
 	return strcmp(name, "METALLB_ML_BIND_PORT") == 0 ? "7947" : "";
 }
 
-static bool parse(struct options *o, flags_env_fn *env, struct err *err, const char *a,
+static bool parse(struct speaker_options *o, flags_env_fn *env, struct err *err, const char *a,
 		  const char *b, const char *c)
 {
 	const char *argv[] = {"speaker", a, b, c};
@@ -42,7 +42,7 @@ static bool parse(struct options *o, flags_env_fn *env, struct err *err, const c
 
 static void test_options(void **state)
 {
-	struct options o;
+	struct speaker_options o;
 	struct err err;
 
 	(void)state;
@@ -72,7 +72,7 @@ static void test_options(void **state)
 /* MetalLB's flags and unknown flags do not prevent the speaker from starting. */
 static void test_metallb_and_unknown_options(void **state)
 {
-	struct options o;
+	struct speaker_options o;
 	struct err err;
 
 	(void)state;
@@ -122,7 +122,7 @@ static void test_invalid_options(void **state)
 		{"--frrk8s-secret-passthrough", "--frrk8s-secret-passthrough"},
 	};
 	struct err err = {0};
-	struct options o;
+	struct speaker_options o;
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {

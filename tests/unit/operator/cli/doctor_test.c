@@ -18,7 +18,7 @@
 #include "operator/cli/checks/checks.h"
 #include "operator/cli/model/permissions.h"
 #include "operator/cli/output/words.h"
-#include "operator/cli/rebalance/balance.h"
+#include "operator/cli/rebalance/rebalance_plan.h"
 #include "operator/cli/status/history.h"
 #include "operator/cli/status/status.h"
 #include "operator/coexist/kube_proxy.h"
@@ -562,7 +562,7 @@ static size_t count_moves(const char *node, const char *advertisement, const cha
 {
 	_cleanup_(json_putp) json_object *doc = read_cases("status_cases.yaml");
 	_cleanup_(facts_fini) struct facts f = read_facts(kube_json_get(doc, "base"), NULL);
-	struct balance b;
+	struct rebalance_plan b;
 	size_t moved = 0;
 
 	set_many(&f.results[FACT_NODES], node, 3);
@@ -580,8 +580,8 @@ static size_t count_moves(const char *node, const char *advertisement, const cha
 		 12);
 	struct cluster *s = cluster_new(&f);
 
-	balance_init(&b, s);
-	for (struct owned_service *next; (next = balance_next(&b)); moved++) {
+	rebalance_plan_init(&b, s);
+	for (struct owned_service *next; (next = rebalance_plan_next(&b)); moved++) {
 		struct announce_decision d;
 
 		cluster_elect(s, next->node, next->service, s->arena, &d);

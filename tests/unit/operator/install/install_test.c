@@ -26,7 +26,7 @@
 /* The planner and the fake API server's objects. */
 struct server {
 	struct install_plan p;
-	struct options options;
+	struct operator_options options;
 	struct json_object *live[INSTALL_OBJECTS_MAX];
 	struct metallb *metallb;
 	int version;

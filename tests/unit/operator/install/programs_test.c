@@ -82,7 +82,7 @@ static void test_speaker_accepts_rendered_arguments(void **state)
 	json_object *json = resource();
 	struct err err = {0};
 	struct api_object *o = api_decode(API_METALLB, json, &err);
-	struct options opt;
+	struct speaker_options opt;
 	struct rendered r;
 	char *argv[64] = {"speaker"};
 

@@ -7,7 +7,7 @@
 #include "operator/ipam/allocator_impl.h"
 
 /* Returns whether an allocated IP is linked to its pool and to current allocations. */
-static inline bool address_is_consistent(const struct allocator *a, const struct address *addr)
+static inline bool address_is_consistent(const struct allocator *a, const struct allocated_ip *addr)
 {
 	const struct range_entry *range_entry = allocator_find_range(a, &addr->ip);
 	struct list *l;
@@ -27,7 +27,7 @@ static inline bool allocator_is_consistent(const struct allocator *a)
 	int64_t in_use[FAM_COUNT] = {0}, counted[FAM_COUNT] = {0};
 
 	table_for_each (&a->addresses, e) {
-		const struct address *addr = e->value;
+		const struct allocated_ip *addr = e->value;
 
 		if (!address_is_consistent(a, addr))
 			return false;

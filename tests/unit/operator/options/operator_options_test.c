@@ -40,7 +40,7 @@ static void test_backend(void **state)
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		struct err err = {0};
-		struct options o;
+		struct operator_options o;
 
 		bgp_type = cases[i].type;
 		assert_int_equal(operator_options_parse(&o, 1, argv, env, &err), cases[i].ok);

@@ -38,7 +38,7 @@
 	"port':" #port "}]},'status':{'loadBalancer':{'ingress':[{'ip':'192.0.2.1'}]}}}"
 
 static struct {
-	struct options opt;
+	struct speaker_options opt;
 	struct links *links;
 	struct responder *responder;
 	struct plan *plan;

@@ -68,7 +68,8 @@ static void assert_ip(struct ip actual, const char *expected)
 
 static void test_canary_is_found(void **state)
 {
-	const struct options opt = {.ns = "lb", .node_name = "n1", .canary_service = "canary"};
+	const struct speaker_options opt = {
+		.ns = "lb", .node_name = "n1", .canary_service = "canary"};
 	struct cache *c = cache_empty();
 	struct json_object *slice = slice_new("lb", "canary");
 

@@ -27,7 +27,7 @@
 #define S  USEC_PER_SEC
 
 struct lab {
-	struct options opt;
+	struct speaker_options opt;
 	struct links *links;
 	struct responder *responder;
 	struct bgp_router router;

@@ -15,7 +15,7 @@
 /* The gateways are 10.0.1.254 and 10.0.2.254. Each node starts with 10.0.1.1/24 on eth1. */
 static struct {
 	struct mesh *m;
-	struct options opt;
+	struct speaker_options opt;
 	struct ip gateways[2];
 	const char *names[NODES];
 	struct config_bgpadv adv;

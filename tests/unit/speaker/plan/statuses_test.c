@@ -17,7 +17,7 @@
 
 /* Node n announces the Service d/web on the interfaces a and b, and to the peers a and b. */
 struct lab {
-	struct options opt;
+	struct speaker_options opt;
 	struct outbox outbox;
 	struct cache *cache;
 	struct plan_context ctx;
@@ -52,7 +52,7 @@ static int setup(void **state)
 	static const struct random_source random = {random_fill, &seed};
 	struct lab *lab = *state = xcalloc(1, sizeof(*lab));
 
-	lab->opt = (struct options){.node_name = "n", .pod_name = "p", .ns = "ns"};
+	lab->opt = (struct speaker_options){.node_name = "n", .pod_name = "p", .ns = "ns"};
 	lab->cache =
 		cache_new(&(struct cache_spec){kinds, ARRAY_SIZE(kinds), false, ignore_change});
 	cache_set_listed(lab->cache, API_SERVICEL2STATUS);

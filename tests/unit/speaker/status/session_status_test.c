@@ -22,7 +22,7 @@
 #define WALL (1767323045 * S) /* The wall clock at simulated time 0: 2026-01-02T03:04:05Z. */
 
 struct lab {
-	struct options opt;
+	struct speaker_options opt;
 	struct bgp_router router;
 	struct cache *cache;
 	struct session_status *status;

@@ -1,4 +1,4 @@
-#include "operator/cli/rebalance/balance.h"
+#include "operator/cli/rebalance/rebalance_plan.h"
 
 #include <string.h>
 
@@ -6,8 +6,8 @@
 
 #define EPSILON 1e-6 /* tolerates rounding errors in sums of fractions */
 
-static void add_service(struct balance *b, struct cluster *s, const struct cluster_service *service,
-			const char *owner)
+static void add_service(struct rebalance_plan *b, struct cluster *s,
+			const struct cluster_service *service, const char *owner)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 	struct owned_service *h = &b->services[b->n++];
@@ -26,10 +26,10 @@ static void add_service(struct balance *b, struct cluster *s, const struct clust
 	}
 }
 
-void balance_init(struct balance *b, struct cluster *s)
+void rebalance_plan_init(struct rebalance_plan *b, struct cluster *s)
 {
-	*b = (struct balance){.services =
-				      arena_calloc(s->arena, s->n_services, sizeof(*b->services))};
+	*b = (struct rebalance_plan){
+		.services = arena_calloc(s->arena, s->n_services, sizeof(*b->services))};
 	for (size_t i = 0; i < s->n_services; i++)
 		for (size_t k = 0; k < s->services[i].n_announcements; k++) {
 			const struct service_status *status =
@@ -42,7 +42,7 @@ void balance_init(struct balance *b, struct cluster *s)
 		}
 }
 
-struct owned_service *balance_next(const struct balance *b)
+struct owned_service *rebalance_plan_next(const struct rebalance_plan *b)
 {
 	_cleanup_(table_fini) struct table counts = {0};
 	struct owned_service *next = NULL;

@@ -4,8 +4,8 @@
  * node's report is ignored only if its peers' reports show that the node can no longer update it.
  * No I/O.
  */
-#ifndef CLI_MODEL_NODE_HEALTH_H
-#define CLI_MODEL_NODE_HEALTH_H
+#ifndef CLI_MODEL_REPORTED_HEALTH_H
+#define CLI_MODEL_REPORTED_HEALTH_H
 
 #include "metallb/clock.h"
 #include "metallb/multimap.h"
@@ -13,7 +13,7 @@
 #include "operator/cli/model/facts.h"
 
 /* The merged health of one node. Strings and JSON values are borrowed from struct facts. */
-struct node_health {
+struct reported_health {
 	const char *name;
 	json_object *node, *pod; /* the Node and its speaker pod; either may be NULL */
 	json_object *report;     /* health report of this node's Ready speaker, or NULL */
@@ -29,8 +29,8 @@ struct node_health {
 };
 
 struct cluster_health {
-	struct table nodes;   /* name -> struct node_health */
-	struct table subnets; /* CIDR -> struct node_health of a node that reports the subnet */
+	struct table nodes;   /* name -> struct reported_health */
+	struct table subnets; /* CIDR -> struct reported_health of a node that reports the subnet */
 	struct multimap vip_faults; /* VIP as text -> items of vipFaults in the current reports */
 	bool omits_vip_faults;      /* A report has more faults than it lists. */
 	size_t n_reports, n_replacing, n_starting;
@@ -40,29 +40,29 @@ struct cluster_health {
 void cluster_health_init(struct cluster_health *h, const struct facts *f);
 void cluster_health_fini(struct cluster_health *h);
 /* Returns the health of the named node. For an unknown node, returns an all-zero entry. */
-const struct node_health *cluster_health_node(const struct cluster_health *h, const char *name);
+const struct reported_health *cluster_health_node(const struct cluster_health *h, const char *name);
 
 /* Returns a current fault with this reason (VIP_REASON_*) of one of the VIPs, or NULL. */
 json_object *cluster_health_vip_fault(const struct cluster_health *h, const struct strs *vips,
 				      const char *reason);
 
 /* Returns whether the node is in the named state, such as "Down". */
-bool node_health_is(const struct node_health *n, const char *state);
+bool reported_health_is(const struct reported_health *n, const char *state);
 /* Returns whether the node has the named fault, such as "DataPathFailed". */
-bool node_health_has_fault(const struct node_health *n, const char *type);
+bool reported_health_has_fault(const struct reported_health *n, const char *type);
 /* Returns whether the node's speaker is dead or unreachable, although its pod may be Ready. */
-bool node_health_is_silent(const struct node_health *n);
+bool reported_health_is_silent(const struct reported_health *n);
 /*
  * Returns the result of the peers' checks of the node against the canary: "passing", "failing",
  * "unavailable" or "off". Returns "" if the node has no current report.
  */
-const char *node_health_checks(const struct node_health *n);
+const char *reported_health_checks(const struct reported_health *n);
 /* Appends the cause of the node's current health state to `out`. */
-void node_health_cause(const struct node_health *n, struct buf *out);
+void reported_health_cause(const struct reported_health *n, struct buf *out);
 /*
  * Returns whether the "node-health" check reports the node as failed. Other checks call this
  * function to avoid reporting the same failure again.
  */
-bool node_health_has_finding(const struct node_health *n);
+bool reported_health_has_finding(const struct reported_health *n);
 
 #endif

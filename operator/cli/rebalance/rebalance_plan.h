@@ -1,8 +1,8 @@
 /*
  * Selects the Services to re-elect in order to rebalance layer 2 VIPs across nodes. No I/O.
  */
-#ifndef CLI_REBALANCE_BALANCE_H
-#define CLI_REBALANCE_BALANCE_H
+#ifndef OPERATOR_CLI_REBALANCE_REBALANCE_PLAN_H
+#define OPERATOR_CLI_REBALANCE_REBALANCE_PLAN_H
 
 #include "operator/cli/model/cluster.h"
 
@@ -14,18 +14,18 @@ struct owned_service {
 	bool movable; /* a re-election would choose another node, and has not been tried yet */
 };
 
-struct balance {
+struct rebalance_plan {
 	struct owned_service *services; /* allocated in the model's arena */
 	size_t n;
 	struct table shares; /* node name -> double: its fair share of the VIPs that it can own */
 };
 
 /* Reads the current owners. Free the result with table_fini(&b->shares). */
-void balance_init(struct balance *b, struct cluster *s);
+void rebalance_plan_init(struct rebalance_plan *b, struct cluster *s);
 /*
  * Returns the next movable Service, preferring the node with the most VIPs. Returns NULL if no node
  * with such a Service exceeds its fair share, rounded up.
  */
-struct owned_service *balance_next(const struct balance *b);
+struct owned_service *rebalance_plan_next(const struct rebalance_plan *b);
 
 #endif

@@ -1,4 +1,4 @@
-#include "operator/cli/model/node_health.h"
+#include "operator/cli/model/reported_health.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -49,9 +49,9 @@ static usec_t parse_time(const char *text)
 
 /* ---- collecting nodes and health reports ---- */
 
-static struct node_health *get_node(struct cluster_health *h, const char *name)
+static struct reported_health *get_node(struct cluster_health *h, const char *name)
 {
-	struct node_health *n = table_ensure(&h->nodes, name, sizeof(*n));
+	struct reported_health *n = table_ensure(&h->nodes, name, sizeof(*n));
 
 	n->name = name;
 	return n;
@@ -68,7 +68,7 @@ static void add_nodes(struct cluster_health *h, const struct facts *f)
 	json_for_each (pods, pod) {
 		if (workload_classify(pod, &image) != WORKLOAD_OUR_SPEAKER)
 			continue;
-		struct node_health *n = get_node(h, pod_target_node(pod));
+		struct reported_health *n = get_node(h, pod_target_node(pod));
 
 		/* The pods of a deleted Node stay until they are garbage collected. */
 		if (has_all_nodes && !n->node)
@@ -82,10 +82,10 @@ static void add_nodes(struct cluster_health *h, const struct facts *f)
  * Attaches the ConfigurationState's health report to the node that wrote the report, and returns
  * that node. Returns NULL if the report is missing or the node has no Ready speaker.
  */
-static struct node_health *add_report(struct cluster_health *h, json_object *state)
+static struct reported_health *add_report(struct cluster_health *h, json_object *state)
 {
 	json_object *report = json_at(state, "status", "health");
-	struct node_health *n = table_find(&h->nodes, kube_json_str(report, "node"));
+	struct reported_health *n = table_find(&h->nodes, kube_json_str(report, "node"));
 
 	if (!report || !n || !json_true_condition(n->pod, "Ready"))
 		return NULL;
@@ -108,8 +108,8 @@ static struct node_health *add_report(struct cluster_health *h, json_object *sta
  */
 static int credibility_cmp(const void *pa, const void *pb)
 {
-	const struct node_health *a = *(struct node_health *const *)pa;
-	const struct node_health *b = *(struct node_health *const *)pb;
+	const struct reported_health *a = *(struct reported_health *const *)pa;
+	const struct reported_health *b = *(struct reported_health *const *)pb;
 
 	if (a->n_lost_reports != b->n_lost_reports)
 		return a->n_lost_reports < b->n_lost_reports ? -1 : 1;
@@ -118,7 +118,7 @@ static int credibility_cmp(const void *pa, const void *pb)
 	return strcmp(a->name, b->name);
 }
 
-static void observe(struct node_health *n, json_object *entry)
+static void observe(struct reported_health *n, json_object *entry)
 {
 	usec_t since = parse_time(kube_json_str(entry, "lastTransitionTime"));
 
@@ -129,7 +129,7 @@ static void observe(struct node_health *n, json_object *entry)
 	n->outdated = is_out_of_contact(entry);
 }
 
-static void merge_report(struct cluster_health *h, struct node_health *author)
+static void merge_report(struct cluster_health *h, struct reported_health *author)
 {
 	observe(author, author->report);
 	json_for_each (kube_json_get(author->report, "vipFaults"), fault)
@@ -148,13 +148,13 @@ static void merge_report(struct cluster_health *h, struct node_health *author)
  * node keeps writing to the API server, so this function looks for a report in which the node lost
  * a healthy peer at or after the start of the outage.
  */
-static bool is_partitioned(const struct cluster_health *h, const struct node_health *n)
+static bool is_partitioned(const struct cluster_health *h, const struct reported_health *n)
 {
 	json_object *peers = kube_json_get(n->report, "peers");
 
 	for (size_t i = 0; is_silent(n->observed) && i < json_count(peers); i++) {
 		json_object *peer = json_item(peers, i);
-		const struct node_health *other =
+		const struct reported_health *other =
 			cluster_health_node(h, kube_json_str(peer, "node"));
 		usec_t lost = parse_time(kube_json_str(peer, "lastTransitionTime"));
 
@@ -185,17 +185,17 @@ static bool starts_normally(const struct facts *f, json_object *pod)
 	return true;
 }
 
-static bool is_replacing(const struct facts *f, const struct node_health *n)
+static bool is_replacing(const struct facts *f, const struct reported_health *n)
 {
 	usec_t now = f->now;
 	usec_t created = parse_time(kube_meta_str(n->pod, "creationTimestamp"));
 	usec_t deleted = parse_time(kube_meta_str(n->pod, "deletionTimestamp"));
 
-	if (!n->observed || node_health_is(n, "Down"))
+	if (!n->observed || reported_health_is(n, "Down"))
 		return false;
 	if (!n->pod)
-		return !node_health_is(n, "GossipOnly") &&
-		       (!node_health_is(n, "Stopped") || now - n->since < REPORT_LAG);
+		return !reported_health_is(n, "GossipOnly") &&
+		       (!reported_health_is(n, "Stopped") || now - n->since < REPORT_LAG);
 	if (deleted) /* deletionTimestamp is the end of the termination grace period */
 		return now - deleted < REPORT_LAG;
 	if (now - created > REPLACEMENT_MAX || !starts_normally(f, n->pod))
@@ -207,7 +207,7 @@ static bool is_replacing(const struct facts *f, const struct node_health *n)
 				      : now - n->since < REPORT_LAG;
 }
 
-static bool has_failed(const struct node_health *n)
+static bool has_failed(const struct reported_health *n)
 {
 	if (!n->pod) /* the node was removed, or is not meant to run a speaker */
 		return false;
@@ -217,33 +217,33 @@ static bool has_failed(const struct node_health *n)
 	if (json_count(kube_json_get(n->observed, "faults")) == 1 &&
 	    has_fault(n->observed, "APIUnreachable"))
 		return false;
-	return node_health_is(n, "Degraded") ||
+	return reported_health_is(n, "Degraded") ||
 	       (!n->replacing && json_count(kube_json_get(n->observed, "faults")) > 0);
 }
 
 void cluster_health_init(struct cluster_health *h, const struct facts *f)
 {
 	json_object *states = f->results[FACT_CONFIG_STATES].value;
-	struct node_health **authors =
-		xcalloc(json_count(states) + 1, sizeof(struct node_health *));
+	struct reported_health **authors =
+		xcalloc(json_count(states) + 1, sizeof(struct reported_health *));
 
 	*h = (struct cluster_health){0};
 	add_nodes(h, f);
 	json_for_each (states, state)
 		if ((authors[h->n_reports] = add_report(h, state)))
 			h->n_reports++;
-	qsort(authors, h->n_reports, sizeof(struct node_health *), credibility_cmp);
+	qsort(authors, h->n_reports, sizeof(struct reported_health *), credibility_cmp);
 	for (size_t i = 0; i < h->n_reports; i++)
 		if (!authors[i]->outdated)
 			merge_report(h, authors[i]);
 	free(authors);
 	table_for_each (&h->nodes, e) {
-		struct node_health *n = e->value;
+		struct reported_health *n = e->value;
 
 		n->replacing = is_replacing(f, n);
 		n->partitioned = !n->replacing && is_partitioned(h, n);
 		n->failed = has_failed(n);
-		n->starting = pod_is_starting(f, n->pod) && !node_health_is(n, "Down");
+		n->starting = pod_is_starting(f, n->pod) && !reported_health_is(n, "Down");
 		h->n_replacing += n->replacing;
 		h->n_starting += n->starting;
 	}
@@ -258,10 +258,10 @@ void cluster_health_fini(struct cluster_health *h)
 
 /* ---- queries ---- */
 
-const struct node_health *cluster_health_node(const struct cluster_health *h, const char *name)
+const struct reported_health *cluster_health_node(const struct cluster_health *h, const char *name)
 {
-	static const struct node_health unknown;
-	const struct node_health *n = table_find(&h->nodes, name);
+	static const struct reported_health unknown;
+	const struct reported_health *n = table_find(&h->nodes, name);
 
 	return n ? n : &unknown;
 }
@@ -287,22 +287,22 @@ json_object *cluster_health_vip_fault(const struct cluster_health *h, const stru
 	return NULL;
 }
 
-bool node_health_is(const struct node_health *n, const char *state)
+bool reported_health_is(const struct reported_health *n, const char *state)
 {
 	return has_state(n->observed, state);
 }
 
-bool node_health_has_fault(const struct node_health *n, const char *type)
+bool reported_health_has_fault(const struct reported_health *n, const char *type)
 {
 	return has_fault(n->observed, type);
 }
 
-bool node_health_is_silent(const struct node_health *n)
+bool reported_health_is_silent(const struct reported_health *n)
 {
 	return is_silent(n->observed) && !n->partitioned && !n->replacing;
 }
 
-const char *node_health_checks(const struct node_health *n)
+const char *reported_health_checks(const struct reported_health *n)
 {
 	if (has_fault(n->observed, "DataPathFailed") ||
 	    has_fault(n->observed, "PodNetworkUnreachable"))
@@ -318,7 +318,7 @@ const char *node_health_checks(const struct node_health *n)
 	return *result ? "unavailable" : "";
 }
 
-void node_health_cause(const struct node_health *n, struct buf *out)
+void reported_health_cause(const struct reported_health *n, struct buf *out)
 {
 	/*
 	 * When a peer reports on this node, the "message" field already lists the faults. A node's
@@ -339,11 +339,11 @@ void node_health_cause(const struct node_health *n, struct buf *out)
 			   kube_json_str(fault, "message"));
 }
 
-bool node_health_has_finding(const struct node_health *n)
+bool reported_health_has_finding(const struct reported_health *n)
 {
 	/* If the kubelet knows why the speaker is not running, the pod's status is more precise. */
-	bool pod_explains = is_silent(n->observed) && !node_health_is(n, "Down") && !n->replacing &&
-			    !json_true_condition(n->pod, "Ready") &&
+	bool pod_explains = is_silent(n->observed) && !reported_health_is(n, "Down") &&
+			    !n->replacing && !json_true_condition(n->pod, "Ready") &&
 			    json_true_condition(n->node, "Ready");
 
 	return n->failed && !pod_explains;
