@@ -1,6 +1,6 @@
 # IP allocation. The *_core libraries do no I/O.
 add_library(operator_core STATIC ipam/allocator.c ipam/reconfigure.c ipam/choose.c ipam/claims.c ipam/explain.c
-  ipam/control_plane.c ipam/ip_history.c ipam/pool.c ipam/request.c ipam/runs.c services/balancers.c
+  ipam/control_plane.c ipam/ip_history.c ipam/pool.c ipam/request.c ipam/runs.c services/assigner.c
   services/assign.c services/ownership.c services/patch.c services/restore.c)
 target_link_libraries(operator_core PUBLIC config api base)
 # The reconciler for Service and IPAddressPool status.

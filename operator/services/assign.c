@@ -9,51 +9,51 @@
 #include "metallb/hash.h"
 #include "metallb/xalloc.h"
 #include "operator/ipam/request.h"
-#include "operator/services/balancers_impl.h"
+#include "operator/services/assigner_impl.h"
 
 #define EVENT_TEXT_MAX     900u /* below KUBE_EVENT_MESSAGE_MAX */
 #define CONDITION_TEXT_MAX 16384u
 
-const char *balancers_reason_text(enum balancers_reason reason)
+const char *assigner_reason_text(enum assigner_reason reason)
 {
-	static const char *const text[BALANCERS_REASON_COUNT] = {
-		[BALANCERS_ALLOCATED] = "Allocated",
-		[BALANCERS_PARTIALLY_ALLOCATED] = "PartiallyAllocated",
-		[BALANCERS_IP_ALLOCATED] = "IPAllocated",
-		[BALANCERS_ALLOCATION_FAILED] = "AllocationFailed",
-		[BALANCERS_ADDITIONAL_FAILED] = "AdditionalAssignFailed",
-		[BALANCERS_CLEARED] = "ClearAssignment",
-		[BALANCERS_NODE_IP_ALLOCATED] = "NodeIPAllocated",
-		[BALANCERS_NO_POOLS] = "NoPools",
-		[BALANCERS_NO_CLUSTER_IP] = "NoClusterIP",
-		[BALANCERS_FEW_CLUSTER_IPS] = "NotEnoughClusterIPs",
-		[BALANCERS_FEW_CLUSTER_IPS_EVENT] = "not enough clusterips",
-		[BALANCERS_INVALID_REQUEST] = "InvalidRequest",
-		[BALANCERS_INVALID_REQUEST_EVENT] = "LoadBalancerFailed",
-		[BALANCERS_STATUS_FAMILY] = "nolbIPsIPFamily",
-		[BALANCERS_SERVICE_FAMILY] = "noclusterIPsIPFamily",
-		[BALANCERS_DEPRECATED] = "deprecatedAnnotation",
-		[BALANCERS_DUPLICATE_ALLOCATION] = "DuplicateAllocation",
-		[BALANCERS_NO_MATCHING_POOL] = "NoMatchingPool",
-		[BALANCERS_POOL_EXHAUSTED] = "PoolExhausted",
-		[BALANCERS_EXTERNAL_IPS] = "BlockedByExternalIPs",
-		[BALANCERS_SHARING_CONFLICT] = "SharingConflict",
-		[BALANCERS_IP_IN_USE] = "IPInUse",
+	static const char *const text[ASSIGNER_REASON_COUNT] = {
+		[ASSIGNER_ALLOCATED] = "Allocated",
+		[ASSIGNER_PARTIALLY_ALLOCATED] = "PartiallyAllocated",
+		[ASSIGNER_IP_ALLOCATED] = "IPAllocated",
+		[ASSIGNER_ALLOCATION_FAILED] = "AllocationFailed",
+		[ASSIGNER_ADDITIONAL_FAILED] = "AdditionalAssignFailed",
+		[ASSIGNER_CLEARED] = "ClearAssignment",
+		[ASSIGNER_NODE_IP_ALLOCATED] = "NodeIPAllocated",
+		[ASSIGNER_NO_POOLS] = "NoPools",
+		[ASSIGNER_NO_CLUSTER_IP] = "NoClusterIP",
+		[ASSIGNER_FEW_CLUSTER_IPS] = "NotEnoughClusterIPs",
+		[ASSIGNER_FEW_CLUSTER_IPS_EVENT] = "not enough clusterips",
+		[ASSIGNER_INVALID_REQUEST] = "InvalidRequest",
+		[ASSIGNER_INVALID_REQUEST_EVENT] = "LoadBalancerFailed",
+		[ASSIGNER_STATUS_FAMILY] = "nolbIPsIPFamily",
+		[ASSIGNER_SERVICE_FAMILY] = "noclusterIPsIPFamily",
+		[ASSIGNER_DEPRECATED] = "deprecatedAnnotation",
+		[ASSIGNER_DUPLICATE_ALLOCATION] = "DuplicateAllocation",
+		[ASSIGNER_NO_MATCHING_POOL] = "NoMatchingPool",
+		[ASSIGNER_POOL_EXHAUSTED] = "PoolExhausted",
+		[ASSIGNER_EXTERNAL_IPS] = "BlockedByExternalIPs",
+		[ASSIGNER_SHARING_CONFLICT] = "SharingConflict",
+		[ASSIGNER_IP_IN_USE] = "IPInUse",
 	};
 
 	return text[reason];
 }
 
-void pass_event(struct pass *p, bool warning, enum balancers_reason reason, const char *fmt, ...)
+void pass_event(struct pass *p, bool warning, enum assigner_reason reason, const char *fmt, ...)
 {
 	_cleanup_free_ char *message = NULL;
 	va_list ap;
 
-	assert(p->out->n_events < BALANCERS_EVENTS_MAX);
+	assert(p->out->n_events < ASSIGNER_EVENTS_MAX);
 	va_start(ap, fmt);
 	message = xvasprintf(fmt, ap);
 	va_end(ap);
-	p->out->events[p->out->n_events++] = (struct balancers_event){
+	p->out->events[p->out->n_events++] = (struct assigner_event){
 		.warning = warning,
 		.reason = reason,
 		.message = arena_strdup(p->out->arena, message),
@@ -61,11 +61,11 @@ void pass_event(struct pass *p, bool warning, enum balancers_reason reason, cons
 }
 
 /* The hash is never 0, because 0 marks an unused slot in struct pending. */
-uint64_t pass_event_hash(const struct balancers_event *e)
+uint64_t pass_event_hash(const struct assigner_event *e)
 {
-	uint64_t h = hash_text(hash_text(HASH_START, balancers_reason_text(e->reason)), e->message);
+	uint64_t h = hash_text(hash_text(HASH_START, assigner_reason_text(e->reason)), e->message);
 
-	for (const struct balancers_related *r = e->related; r; r = r->next)
+	for (const struct assigner_related *r = e->related; r; r = r->next)
 		h = hash_text(h, r->message);
 	return h ? h : 1;
 }
@@ -77,12 +77,12 @@ void pass_event_allocated(struct pass *p)
 
 	for (size_t i = 0; i < p->current.n; i++)
 		buf_printf(&text, "%s\"%s\"", i ? " " : "", ip_format(&p->current.ip[i], ip));
-	pass_event(p, false, BALANCERS_IP_ALLOCATED, "Assigned IP [%s]", buf_str(&text));
+	pass_event(p, false, ASSIGNER_IP_ALLOCATED, "Assigned IP [%s]", buf_str(&text));
 	for (size_t i = 0; i < p->current.n; i++) {
 		const char *node = allocator_node_of(p->s->alloc, &p->current.ip[i]);
 
 		if (node)
-			pass_event(p, true, BALANCERS_NODE_IP_ALLOCATED,
+			pass_event(p, true, ASSIGNER_NODE_IP_ALLOCATED,
 				   "%s is an IP of node %s: it cannot fail over, and the Service's "
 				   "ports take precedence over the node's",
 				   ip_format(&p->current.ip[i], ip), node);
@@ -167,13 +167,13 @@ bool pass_assign_ips(struct pass *p, struct err *err)
 /* ---- Event and condition messages ---- */
 
 /* Appends ": " and why allocation failed in each pool, in at most `max` bytes. */
-static enum balancers_reason explain_pools(struct pass *p, size_t max, struct buf *out)
+static enum assigner_reason explain_pools(struct pass *p, size_t max, struct buf *out)
 {
-	static const enum balancers_reason reasons[] = {
-		[ALLOC_UNSUITABLE] = BALANCERS_NO_MATCHING_POOL,
-		[ALLOC_EXHAUSTED] = BALANCERS_POOL_EXHAUSTED,
-		[ALLOC_EXTERNAL_IPS] = BALANCERS_EXTERNAL_IPS,
-		[ALLOC_NOT_SHAREABLE] = BALANCERS_SHARING_CONFLICT,
+	static const enum assigner_reason reasons[] = {
+		[ALLOC_UNSUITABLE] = ASSIGNER_NO_MATCHING_POOL,
+		[ALLOC_EXHAUSTED] = ASSIGNER_POOL_EXHAUSTED,
+		[ALLOC_EXTERNAL_IPS] = ASSIGNER_EXTERNAL_IPS,
+		[ALLOC_NOT_SHAREABLE] = ASSIGNER_SHARING_CONFLICT,
 	};
 	_cleanup_(buf_fini) struct buf pools = {0};
 	enum alloc_obstacle obstacle =
@@ -188,12 +188,12 @@ static enum balancers_reason explain_pools(struct pass *p, size_t max, struct bu
 void pass_explain_failure(struct pass *p, const struct err *err)
 {
 	_cleanup_(buf_fini) struct buf event = {0}, condition = {0};
-	enum balancers_reason reason = BALANCERS_INVALID_REQUEST;
+	enum assigner_reason reason = ASSIGNER_INVALID_REQUEST;
 
 	for (size_t i = 0; i < p->request.n; i++)
 		if (allocator_owner_of(p->s->alloc, &p->request.ip[i]))
-			reason = p->requester.sharing_key[0] ? BALANCERS_SHARING_CONFLICT
-							     : BALANCERS_IP_IN_USE;
+			reason = p->requester.sharing_key[0] ? ASSIGNER_SHARING_CONFLICT
+							     : ASSIGNER_IP_IN_USE;
 	buf_printf(&condition, "%.*s", (int)EVENT_TEXT_MAX / 2, err->msg);
 	buf_printf(&event, "Failed to allocate IP for \"%s\": %s", p->requester.key,
 		   buf_str(&condition));
@@ -202,8 +202,8 @@ void pass_explain_failure(struct pass *p, const struct err *err)
 			      &event);
 		reason = explain_pools(p, CONDITION_TEXT_MAX, &condition);
 	}
-	pass_event(p, true, BALANCERS_ALLOCATION_FAILED, "%s", buf_str(&event));
-	p->out->condition = (struct balancers_condition){
+	pass_event(p, true, ASSIGNER_ALLOCATION_FAILED, "%s", buf_str(&event));
+	p->out->condition = (struct assigner_condition){
 		.wanted = true,
 		.reason = reason,
 		.message = arena_strdup(p->out->arena, buf_str(&condition)),
@@ -224,7 +224,7 @@ static void format_allocation(const struct alloc_info *b, struct buf *out)
 			   b->pool[i]);
 }
 
-struct alloc_ips balancers_allocated_ips(const char *message)
+struct alloc_ips assigner_allocated_ips(const char *message)
 {
 	struct alloc_ips ips = {0};
 	const char *item = message;
@@ -249,10 +249,10 @@ void pass_explain_invalid_request(struct pass *p)
 	format_allocation(&b, &text);
 	buf_printf(&text, "; keeping the current IPs because the new request is invalid: %s",
 		   p->request_error.msg);
-	p->out->condition = (struct balancers_condition){
+	p->out->condition = (struct assigner_condition){
 		.wanted = true,
 		.status = true,
-		.reason = BALANCERS_INVALID_REQUEST,
+		.reason = ASSIGNER_INVALID_REQUEST,
 		.message = arena_strdup(p->out->arena, buf_str(&text)),
 	};
 }
@@ -270,10 +270,10 @@ void pass_explain_allocated(struct pass *p, const struct alloc_info *b)
 		allocator_explain(p->s->alloc, &p->requester, &p->constraints, fam,
 				  CONDITION_TEXT_MAX, &text);
 	}
-	p->out->condition = (struct balancers_condition){
+	p->out->condition = (struct assigner_condition){
 		.wanted = true,
 		.status = true,
-		.reason = p->partial ? BALANCERS_PARTIALLY_ALLOCATED : BALANCERS_ALLOCATED,
+		.reason = p->partial ? ASSIGNER_PARTIALLY_ALLOCATED : ASSIGNER_ALLOCATED,
 		.message = arena_strdup(p->out->arena, buf_str(&text)),
 	};
 }

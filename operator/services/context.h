@@ -7,13 +7,13 @@
 
 #include "metallb/cache.h"
 #include "metallb/outbox.h"
-#include "operator/services/balancers.h"
+#include "operator/services/assigner.h"
 #include "operator/services/reconcile.h"
 
 struct reconcile_context {
 	const struct reconcile_spec *spec;
 	const struct cache *cache;
-	struct balancers *balancers;
+	struct assigner *assigner;
 	struct outbox *outbox;
 	usec_t wall_offset;   /* wall-clock time minus monotonic time */
 	usec_t pool_check_at; /* earliest monotonic time of the next pool status check */

@@ -6,7 +6,7 @@
 
 #include "metallb/xalloc.h"
 #include "operator/ipam/request.h"
-#include "operator/services/balancers_impl.h"
+#include "operator/services/assigner_impl.h"
 
 void pass_claim(struct pass *p, enum alloc_claim kind, const struct ip *ips, size_t n)
 {
@@ -31,7 +31,7 @@ void pass_claim_fields(struct pass *p)
 
 /* ---- status ownership ---- */
 
-/* A longer message of BALANCERS_SHAREABLE is truncated. The API server's limit is 32,768 bytes. */
+/* A longer message of ASSIGNER_SHAREABLE is truncated. The API server's limit is 32,768 bytes. */
 #define SHARING_TEXT_MAX 16384
 
 /* Returns the terms on which the Service may share IPs, or NULL if it has no sharing key. */
@@ -74,20 +74,20 @@ static bool status_lists(const struct service *svc, const struct alloc_ips *ips)
  */
 static bool status_is_ours(const struct service *svc)
 {
-	const struct api_condition *c = balancers_find_condition(svc, SERVICE_CONDITION_ALLOCATED);
+	const struct api_condition *c = assigner_find_condition(svc, SERVICE_CONDITION_ALLOCATED);
 
 	if (c && strcmp(c->status, "True") != 0)
 		return false;
-	struct alloc_ips assigned = balancers_allocated_ips(c ? c->message : "");
+	struct alloc_ips assigned = assigner_allocated_ips(c ? c->message : "");
 
 	if (assigned.n > 0)
 		return status_lists(svc, &assigned);
 	return request_annotation(svc, ANNOTATION_FROM_POOL)[0] != '\0';
 }
 
-usec_t balancers_assigned_at(const struct service *svc)
+usec_t assigner_assigned_at(const struct service *svc)
 {
-	const struct api_condition *c = balancers_find_condition(svc, SERVICE_CONDITION_ALLOCATED);
+	const struct api_condition *c = assigner_find_condition(svc, SERVICE_CONDITION_ALLOCATED);
 
 	return c && svc->ingress.n > 0 && status_is_ours(svc) ? c->last_transition : 0;
 }
@@ -95,17 +95,17 @@ usec_t balancers_assigned_at(const struct service *svc)
 /* Returns whether the Service may have been edited since it last could share its IPs. */
 static bool sharing_changed(const struct service *svc)
 {
-	const struct api_condition *c = balancers_find_condition(svc, BALANCERS_SHAREABLE);
+	const struct api_condition *c = assigner_find_condition(svc, ASSIGNER_SHAREABLE);
 
 	if (!c)
 		return false;
 	_cleanup_(arena_freep) struct arena *a = arena_new();
-	struct alloc_service requester = balancers_requester(svc, a);
+	struct alloc_service requester = assigner_requester(svc, a);
 	const char *terms = sharing_terms(&requester, a);
 
 	/* Truncation could hide an edit. */
 	return !terms || strlen(terms) == SHARING_TEXT_MAX ||
-	       balancers_message_differs(c->message, terms);
+	       assigner_message_differs(c->message, terms);
 }
 
 /* In a conflict, the Service with the lower rank keeps the IP. */
@@ -113,7 +113,7 @@ enum rank { RANK_ASSIGNED, RANK_EDITED, RANK_METALLB, RANK_FOREIGN, RANK_NO_IPS 
 
 static enum rank rank_of(const struct service *svc)
 {
-	if (balancers_assigned_at(svc))
+	if (assigner_assigned_at(svc))
 		return sharing_changed(svc) ? RANK_EDITED : RANK_ASSIGNED;
 	if (svc->ingress.n == 0)
 		return RANK_NO_IPS;
@@ -142,13 +142,13 @@ static int ranked_service_cmp(const void *a, const void *b)
 	return c ? c : strcmp(mx->name, my->name);
 }
 
-void balancers_sort(const struct service **services, size_t n)
+void assigner_sort(const struct service **services, size_t n)
 {
 	_cleanup_free_ struct ranked_service *ranked = xcalloc(n + 1, sizeof(*ranked));
 
 	for (size_t i = 0; i < n; i++)
 		ranked[i] = (struct ranked_service){services[i], rank_of(services[i]),
-						    balancers_assigned_at(services[i])};
+						    assigner_assigned_at(services[i])};
 	qsort(ranked, n, sizeof(*ranked), ranked_service_cmp);
 	for (size_t i = 0; i < n; i++)
 		services[i] = ranked[i].svc;
@@ -156,18 +156,18 @@ void balancers_sort(const struct service **services, size_t n)
 
 void pass_keep_foreign_status(struct pass *p, const struct alloc_info *before)
 {
-	struct balancers_result *out = p->out;
+	struct assigner_result *out = p->out;
 	/* An allocation without a time was only adopted, which does not make the status ours. */
 	bool was_served = before->since && alloc_ips_equal(&before->ips, &p->status);
 	size_t n = 0;
 
 	if (out->keep_ips || out->ips.n > 0 || p->svc->ingress.n == 0 || p->duplicate ||
-	    !balancers_manages(p->s, p->svc) || status_is_ours(p->svc) || was_served)
+	    !assigner_manages(p->s, p->svc) || status_is_ours(p->svc) || was_served)
 		return;
 	out->keep_ips = true;
 	for (size_t i = 0; i < out->n_events; i++)
-		if (out->events[i].reason != BALANCERS_CLEARED &&
-		    out->events[i].reason != BALANCERS_STATUS_FAMILY)
+		if (out->events[i].reason != ASSIGNER_CLEARED &&
+		    out->events[i].reason != ASSIGNER_STATUS_FAMILY)
 			out->events[n++] = out->events[i];
 	out->n_events = n;
 }
@@ -182,7 +182,7 @@ static void report_field(struct pass *p, const char *name, const struct strs *fi
 			 const struct alloc_ips *allocated)
 {
 	struct arena *arena = p->out->arena;
-	const struct balancers_related *first = NULL;
+	const struct assigner_related *first = NULL;
 	struct table seen = {0};
 
 	for (size_t i = field->n; i-- > 0;) {
@@ -196,7 +196,7 @@ static void report_field(struct pass *p, const char *name, const struct strs *fi
 
 		if (!owner || table_set(&seen, ip_format(&ip, text), p))
 			continue;
-		struct balancers_related *r = arena_alloc(arena, sizeof(*r));
+		struct assigner_related *r = arena_alloc(arena, sizeof(*r));
 
 		r->key = arena_strdup(arena, owner);
 		r->message = arena_printf(
@@ -211,7 +211,7 @@ static void report_field(struct pass *p, const char *name, const struct strs *fi
 	table_fini(&seen);
 	if (!first)
 		return;
-	pass_event(p, true, BALANCERS_DUPLICATE_ALLOCATION, "%s%s", first->message,
+	pass_event(p, true, ASSIGNER_DUPLICATE_ALLOCATION, "%s%s", first->message,
 		   n > 1 ? arena_printf(arena, " (and %zu more in this field)", n - 1) : "");
 	p->out->events[p->out->n_events - 1].related = first;
 }

@@ -8,9 +8,9 @@
 #include "metallb/json.h"
 #include "metallb/xalloc.h"
 #include "operator/ipam/request.h"
-#include "operator/services/balancers_impl.h"
+#include "operator/services/assigner_impl.h"
 
-static bool ingress_differs(const struct service *svc, const struct balancers_result *r)
+static bool ingress_differs(const struct service *svc, const struct assigner_result *r)
 {
 	struct ip ip;
 
@@ -30,7 +30,7 @@ static bool annotation_differs(const struct service *svc, const char *key, const
 	return current && wanted ? strcmp(current, wanted) != 0 : current || wanted;
 }
 
-const struct api_condition *balancers_find_condition(const struct service *svc, const char *type)
+const struct api_condition *assigner_find_condition(const struct service *svc, const char *type)
 {
 	for (size_t i = 0; i < svc->n_conditions; i++)
 		if (strcmp(svc->conditions[i].type, type) == 0)
@@ -38,7 +38,7 @@ const struct api_condition *balancers_find_condition(const struct service *svc, 
 	return NULL;
 }
 
-bool balancers_message_differs(const char *stored, const char *wanted)
+bool assigner_message_differs(const char *stored, const char *wanted)
 {
 	_cleanup_(buf_fini) struct buf a = {0}, b = {0};
 
@@ -51,28 +51,28 @@ bool balancers_message_differs(const char *stored, const char *wanted)
  * Returns whether the AllocationHistory condition must be written. The condition is also rewritten
  * when the IPs change, because its lastTransitionTime is the time of the last IP change.
  */
-static bool history_differs(const struct service *svc, const struct balancers_result *r)
+static bool history_differs(const struct service *svc, const struct assigner_result *r)
 {
-	const struct api_condition *current = balancers_find_condition(svc, BALANCERS_HISTORY);
+	const struct api_condition *current = assigner_find_condition(svc, ASSIGNER_HISTORY);
 
 	return r->history && (strcmp(current ? current->message : "", r->history) != 0 ||
 			      (current && ingress_differs(svc, r)));
 }
 
-static bool sharing_differs(const struct service *svc, const struct balancers_result *r)
+static bool sharing_differs(const struct service *svc, const struct assigner_result *r)
 {
-	const struct api_condition *current = balancers_find_condition(svc, BALANCERS_SHAREABLE);
+	const struct api_condition *current = assigner_find_condition(svc, ASSIGNER_SHAREABLE);
 
 	if (current && r->sharing)
-		return balancers_message_differs(current->message, r->sharing);
+		return assigner_message_differs(current->message, r->sharing);
 	return current || r->sharing;
 }
 
-static bool condition_differs(const struct service *svc, const struct balancers_result *r)
+static bool condition_differs(const struct service *svc, const struct assigner_result *r)
 {
 	const struct api_condition *current =
-		balancers_find_condition(svc, SERVICE_CONDITION_ALLOCATED);
-	const struct balancers_condition *desired = &r->condition;
+		assigner_find_condition(svc, SERVICE_CONDITION_ALLOCATED);
+	const struct assigner_condition *desired = &r->condition;
 
 	if (r->keep_condition)
 		return false;
@@ -81,21 +81,21 @@ static bool condition_differs(const struct service *svc, const struct balancers_
 	if (!desired->wanted || !current)
 		return desired->wanted != (current != NULL);
 	return strcmp(current->status, desired->status ? "True" : "False") != 0 ||
-	       strcmp(current->reason, balancers_reason_text(desired->reason)) != 0 ||
-	       balancers_message_differs(current->message, desired->message);
+	       strcmp(current->reason, assigner_reason_text(desired->reason)) != 0 ||
+	       assigner_message_differs(current->message, desired->message);
 }
 
-bool balancers_conditions_differ(const struct service *svc, const struct balancers_result *r)
+bool assigner_conditions_differ(const struct service *svc, const struct assigner_result *r)
 {
 	return r->managed && (condition_differs(svc, r) || history_differs(svc, r));
 }
 
-static json_object *shareable_json(const struct service *svc, const struct balancers_result *r,
+static json_object *shareable_json(const struct service *svc, const struct assigner_result *r,
 				   usec_t wall)
 {
-	const struct api_condition *current = balancers_find_condition(svc, BALANCERS_SHAREABLE);
+	const struct api_condition *current = assigner_find_condition(svc, ASSIGNER_SHAREABLE);
 	struct api_condition c = {
-		.type = BALANCERS_SHAREABLE,
+		.type = ASSIGNER_SHAREABLE,
 		.status = "True",
 		.reason = "SharingKeySet",
 		.message = r->sharing,
@@ -107,25 +107,25 @@ static json_object *shareable_json(const struct service *svc, const struct balan
 }
 
 /* Returns all conditions, including other controllers', because a merge patch replaces lists. */
-static json_object *conditions_json(const struct service *svc, const struct balancers_result *r,
+static json_object *conditions_json(const struct service *svc, const struct assigner_result *r,
 				    usec_t wall)
 {
 	const struct api_condition *current =
-		balancers_find_condition(svc, SERVICE_CONDITION_ALLOCATED);
+		assigner_find_condition(svc, SERVICE_CONDITION_ALLOCATED);
 	const char *status = r->condition.status ? "True" : "False";
 	bool history = history_differs(svc, r);
 	json_object *list = json_new("[]");
 
 	for (size_t i = 0; i < svc->n_conditions; i++) {
 		if (&svc->conditions[i] == current ||
-		    strcmp(svc->conditions[i].type, BALANCERS_SHAREABLE) == 0 ||
-		    (history && strcmp(svc->conditions[i].type, BALANCERS_HISTORY) == 0))
+		    strcmp(svc->conditions[i].type, ASSIGNER_SHAREABLE) == 0 ||
+		    (history && strcmp(svc->conditions[i].type, ASSIGNER_HISTORY) == 0))
 			continue;
 		json_append(list, "%p", api_condition_json(&svc->conditions[i]));
 	}
 	if (history && r->history[0]) {
 		struct api_condition c = {
-			.type = BALANCERS_HISTORY,
+			.type = ASSIGNER_HISTORY,
 			.status = "True",
 			.reason = "ConfigurationChanged",
 			.message = r->history,
@@ -141,7 +141,7 @@ static json_object *conditions_json(const struct service *svc, const struct bala
 		struct api_condition c = {
 			.type = SERVICE_CONDITION_ALLOCATED,
 			.status = status,
-			.reason = balancers_reason_text(r->condition.reason),
+			.reason = assigner_reason_text(r->condition.reason),
 			.message = r->condition.message,
 			.observed_generation = svc->obj.meta.generation,
 			.last_transition = r->condition.since ? r->condition.since : changed,
@@ -178,29 +178,29 @@ static json_object *load_balancer_json(const struct service *svc, const struct a
 	return o;
 }
 
-uint64_t balancers_state_hash(const struct service *svc, const struct balancers_result *r)
+uint64_t assigner_state_hash(const struct service *svc, const struct assigner_result *r)
 {
 	_cleanup_(buf_fini) struct buf state = {0};
 
 	alloc_ips_format(&r->ips, &state);
 	json_write(&state, "[%s, %s, %s, %s, %s]", svc->obj.meta.uid, r->pool,
-		   balancers_reason_text(r->condition.reason), r->condition.message, r->sharing);
+		   assigner_reason_text(r->condition.reason), r->condition.message, r->sharing);
 	/*
 	 * The history grows with each IP that another controller writes, so it would make every
 	 * round of a conflict look like a new state. It counts only if nothing else is written.
 	 */
-	if (!balancers_patch(svc, r, false, 0, NULL) && !condition_differs(svc, r))
+	if (!assigner_patch(svc, r, false, 0, NULL) && !condition_differs(svc, r))
 		json_write(&state, "%s", r->history);
 	return hash_text(HASH_START, buf_str(&state));
 }
 
-bool balancers_patch(const struct service *svc, const struct balancers_result *r, bool conditions,
-		     usec_t wall, struct buf *out)
+bool assigner_patch(const struct service *svc, const struct assigner_result *r, bool conditions,
+		    usec_t wall, struct buf *out)
 {
 	bool ingress = r->managed && !r->keep_ips && ingress_differs(svc, r);
 	bool pool = r->managed && !r->keep_ips &&
 		    annotation_differs(svc, ANNOTATION_FROM_POOL, r->pool);
-	bool condition = conditions && balancers_conditions_differ(svc, r);
+	bool condition = conditions && assigner_conditions_differ(svc, r);
 
 	if (!ingress && !pool && !condition)
 		return false;

@@ -30,7 +30,7 @@ static bool differs(const struct ipaddresspool *pool, const struct alloc_counter
 
 static void check_all_pools(struct reconcile_context *p, usec_t now)
 {
-	const struct allocator *a = balancers_allocator(p->balancers);
+	const struct allocator *a = assigner_allocator(p->assigner);
 
 	for (size_t i = 0; i < allocator_n_pools(a); i++) {
 		struct alloc_counters c;
@@ -48,7 +48,7 @@ static void check_all_pools(struct reconcile_context *p, usec_t now)
 static void next_request(void *user, const char *key, usec_t now, struct write_request *step)
 {
 	struct reconcile_context *p = user;
-	const struct allocator *a = balancers_allocator(p->balancers);
+	const struct allocator *a = assigner_allocator(p->assigner);
 	const struct ipaddresspool *pool = pool_find(p, key);
 	struct alloc_counters c = {0};
 

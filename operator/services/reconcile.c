@@ -108,14 +108,14 @@ static void service_changed(struct reconcile *r, const char *key, const struct s
 	if (!r->adopted)
 		return;
 	if (before && (!after || strcmp(before->obj.meta.uid, after->obj.meta.uid) != 0)) {
-		balancers_release(r->ctx.balancers, key);
+		assigner_release(r->ctx.assigner, key);
 		writes_forget(r->writes, key);
 		pool_status_enqueue(&r->ctx);
 		enqueue(r, PENDING_KEY);
 	}
 	if (!after)
 		return;
-	balancers_observe(r->ctx.balancers, after, wall);
+	assigner_observe(r->ctx.assigner, after, wall);
 	enqueue(r, key);
 }
 
@@ -133,7 +133,7 @@ static void vip_pods_changed(struct reconcile *r)
 
 	while ((pods[n] = kube_store_next(store, &pos, NULL)))
 		n++;
-	balancers_set_vip_pods(r->ctx.balancers, pods, n);
+	assigner_set_vip_pods(r->ctx.assigner, pods, n);
 	pool_status_enqueue(&r->ctx);
 	enqueue(r, PENDING_KEY);
 }
@@ -200,7 +200,7 @@ static void resync_all(struct reconcile *r, usec_t wall)
 
 	while ((services[n] = kube_store_next(store, &pos, NULL)))
 		n++;
-	balancers_resync(r->ctx.balancers, services, n, wall);
+	assigner_resync(r->ctx.assigner, services, n, wall);
 	for (size_t i = 0; i < n; i++) {
 		const struct meta *meta = &services[i]->obj.meta;
 		_cleanup_free_ char *key = kube_key(meta->namespace, meta->name);
@@ -231,7 +231,7 @@ static void apply_nodes(struct reconcile *r)
 			names[n++] = node->obj.meta.name;
 		}
 	}
-	balancers_set_nodes(r->ctx.balancers, ips, names, n);
+	assigner_set_nodes(r->ctx.assigner, ips, names, n);
 	free(ips);
 	free(names);
 }
@@ -267,7 +267,7 @@ static void apply_config(struct reconcile *r, usec_t wall)
 	pool_status_enqueue(&r->ctx);
 	if (!changed)
 		return;
-	balancers_set_config(r->ctx.balancers, config_loader_config(r->config_loader));
+	assigner_set_config(r->ctx.assigner, config_loader_config(r->config_loader));
 	config_free(old);
 	r->metrics.updates++;
 	log_count(r, "configuration loaded", "pools",
@@ -298,11 +298,11 @@ static void reconcile_service(struct reconcile *r, const char *key, usec_t wall,
 			      struct write_request *step)
 {
 	const struct service *svc = kube_store_find(cache_store(r->ctx.cache, API_SERVICE), key);
-	struct balancers_result result;
+	struct assigner_result result;
 
 	if (!svc)
 		return;
-	balancers_reconcile(r->ctx.balancers, svc, wall, &result);
+	assigner_reconcile(r->ctx.assigner, svc, wall, &result);
 	r->metrics.updates++;
 	r->metrics.errors += result.failed;
 	writes_start(r->writes, key, svc, &result, wall, step);
@@ -311,7 +311,7 @@ static void reconcile_service(struct reconcile *r, const char *key, usec_t wall,
 		step->requeue_at = result.expires - r->ctx.wall_offset;
 	/* The Service's IPs can change pool usage even if its status is not written. */
 	pool_status_enqueue(&r->ctx);
-	balancers_result_fini(&result);
+	assigner_result_fini(&result);
 	enqueue(r, PENDING_KEY);
 }
 
@@ -320,10 +320,10 @@ static void retry_pending(struct reconcile *r)
 	const char *key;
 	size_t pos = 0;
 
-	if (!balancers_take_recheck(r->ctx.balancers))
+	if (!assigner_take_recheck(r->ctx.assigner))
 		return;
 	pool_status_enqueue(&r->ctx);
-	while ((key = balancers_next_pending(r->ctx.balancers, &pos)) != NULL)
+	while ((key = assigner_next_pending(r->ctx.assigner, &pos)) != NULL)
 		enqueue(r, key);
 }
 
@@ -402,7 +402,7 @@ const char *reconcile_next_pending(const struct reconcile *r, size_t *pos)
 	const char *key;
 
 	while ((svc = kube_store_next(cache_store(r->ctx.cache, API_SERVICE), pos, &key)))
-		if (balancers_manages(r->ctx.balancers, svc) && svc->ingress.n == 0 &&
+		if (assigner_manages(r->ctx.assigner, svc) && svc->ingress.n == 0 &&
 		    !svc->obj.meta.deleting)
 			return key;
 	return NULL;
@@ -410,7 +410,7 @@ const char *reconcile_next_pending(const struct reconcile *r, size_t *pos)
 
 const struct allocator *reconcile_allocator(const struct reconcile *r)
 {
-	return balancers_allocator(r->ctx.balancers);
+	return assigner_allocator(r->ctx.assigner);
 }
 
 /* ---- lifecycle ---- */
@@ -431,7 +431,7 @@ struct reconcile *reconcile_new(const struct reconcile_spec *spec)
 	r->spec = *spec;
 	r->ctx = (struct reconcile_context){
 		.spec = &r->spec,
-		.balancers = balancers_new(spec->lb_class),
+		.assigner = assigner_new(spec->lb_class),
 		.outbox = &r->outbox,
 	};
 	r->config_loader = config_loader_new(spec->backend, &r->outbox);
@@ -447,8 +447,8 @@ struct reconcile *reconcile_free(struct reconcile *r)
 	config_state_free(r->state);
 	free(r->settings_error);
 	writes_free(r->writes);
-	/* Free `balancers` first, because it borrows the loader's configuration. */
-	balancers_free(r->ctx.balancers);
+	/* Free `assigner` first, because it borrows the loader's configuration. */
+	assigner_free(r->ctx.assigner);
 	config_loader_free(r->config_loader);
 	outbox_fini(&r->outbox);
 	free(r);

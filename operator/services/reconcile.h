@@ -11,7 +11,7 @@
 #include "metallb/cache.h"
 #include "metallb/outbox.h"
 #include "metallb/writer.h"
-#include "operator/services/balancers.h"
+#include "operator/services/assigner.h"
 
 struct reconcile;
 

@@ -13,7 +13,7 @@
  */
 #include "metallb/xalloc.h"
 #include "operator/ipam/request.h"
-#include "operator/services/balancers_impl.h"
+#include "operator/services/assigner_impl.h"
 
 /*
  * Once a Service has had a replacement IP for this long, DNS probably points to it. The Service
@@ -68,10 +68,10 @@ static void add_status_to_history(struct pass *p)
 
 void pass_load_history(struct pass *p)
 {
-	const struct api_condition *c = balancers_find_condition(p->svc, BALANCERS_HISTORY);
+	const struct api_condition *c = assigner_find_condition(p->svc, ASSIGNER_HISTORY);
 	struct ip_history *h = &p->history;
 
-	if (!balancers_manages(p->s, p->svc) || !p->families_known)
+	if (!assigner_manages(p->s, p->svc) || !p->families_known)
 		return;
 	if (c && ip_history_parse(c->message, h) && p->status.n > 0)
 		p->final_at = c->last_transition + REPLACEMENT_FINAL_AFTER;
@@ -175,7 +175,7 @@ static usec_t acquired_at(const struct pass *p, const struct ip *ip)
 
 void pass_store_since(struct pass *p)
 {
-	struct balancers_result *out = p->out;
+	struct assigner_result *out = p->out;
 
 	for (size_t i = 0; i < out->ips.n; i++) {
 		usec_t since = acquired_at(p, &out->ips.ip[i]);

@@ -15,8 +15,8 @@
 
 /* The next Warning for a Service that has no IP. */
 struct reminder {
-	enum balancers_reason reason; /* of the Allocated condition */
-	usec_t due;                   /* monotonic time */
+	enum assigner_reason reason; /* of the Allocated condition */
+	usec_t due;                  /* monotonic time */
 };
 
 struct write {
@@ -41,23 +41,23 @@ static void write_free(struct write *w)
 	free(w);
 }
 
-static bool is_allocated(const struct balancers_event *e)
+static bool is_allocated(const struct assigner_event *e)
 {
-	return e->reason == BALANCERS_IP_ALLOCATED;
+	return e->reason == ASSIGNER_IP_ALLOCATED;
 }
 
 /* Queues all new Events except IPAllocated, which waits for the write to succeed. */
 static void queue_events(const struct writes *w, const char *key,
-			 const struct balancers_result *result)
+			 const struct assigner_result *result)
 {
 	for (size_t i = 0; i < result->n_events; i++) {
-		const struct balancers_event *e = &result->events[i];
-		const char *reason = balancers_reason_text(e->reason);
+		const struct assigner_event *e = &result->events[i];
+		const char *reason = assigner_reason_text(e->reason);
 
 		if (is_allocated(e) || e->duplicate)
 			continue;
 		outbox_event(w->p->outbox, API_SERVICE, key, e->warning, reason, e->message);
-		for (const struct balancers_related *r = e->related; r; r = r->next)
+		for (const struct assigner_related *r = e->related; r; r = r->next)
 			outbox_event(w->p->outbox, API_SERVICE, r->key, e->warning, reason,
 				     r->message);
 		if (e->warning)
@@ -67,20 +67,20 @@ static void queue_events(const struct writes *w, const char *key,
 }
 
 /* Returns the result's Event that says why the Service gets no IP, or NULL. */
-static const struct balancers_event *failure_event(const struct balancers_result *result)
+static const struct assigner_event *failure_event(const struct assigner_result *result)
 {
 	for (size_t i = 0; i < result->n_events; i++)
-		if (result->events[i].reason == BALANCERS_ALLOCATION_FAILED ||
-		    result->events[i].reason == BALANCERS_FEW_CLUSTER_IPS_EVENT)
+		if (result->events[i].reason == ASSIGNER_ALLOCATION_FAILED ||
+		    result->events[i].reason == ASSIGNER_FEW_CLUSTER_IPS_EVENT)
 			return &result->events[i];
 	return NULL;
 }
 
-usec_t writes_remind(struct writes *w, const char *key, const struct balancers_result *result,
+usec_t writes_remind(struct writes *w, const char *key, const struct assigner_result *result,
 		     usec_t now)
 {
-	const struct balancers_condition *c = &result->condition;
-	const struct balancers_event *e = failure_event(result);
+	const struct assigner_condition *c = &result->condition;
+	const struct assigner_event *e = failure_event(result);
 
 	if (!c->wanted || c->status || result->keep_condition) {
 		writes_forget(w, key);
@@ -98,7 +98,7 @@ usec_t writes_remind(struct writes *w, const char *key, const struct balancers_r
 			  : xasprintf("Failed to allocate IP for \"%s\": %s", key, c->message);
 
 		outbox_event(w->p->outbox, API_SERVICE, key, true,
-			     balancers_reason_text(e ? e->reason : BALANCERS_ALLOCATION_FAILED),
+			     assigner_reason_text(e ? e->reason : ASSIGNER_ALLOCATION_FAILED),
 			     text);
 		r->due = now + outbox_repeat_interval(key);
 	}
@@ -111,7 +111,7 @@ void writes_forget(struct writes *w, const char *key)
 	table_del(&w->reminders, key);
 }
 
-static const char *allocated_message(const struct balancers_result *result)
+static const char *allocated_message(const struct assigner_result *result)
 {
 	for (size_t i = 0; i < result->n_events; i++)
 		if (is_allocated(&result->events[i]))
@@ -120,22 +120,22 @@ static const char *allocated_message(const struct balancers_result *result)
 }
 
 void writes_start(struct writes *w, const char *key, const struct service *svc,
-		  const struct balancers_result *result, usec_t wall, struct write_request *step)
+		  const struct assigner_result *result, usec_t wall, struct write_request *step)
 {
 	const char *allocated = allocated_message(result);
 	struct write *write;
 
 	queue_events(w, key, result);
-	if (!balancers_patch(svc, result, w->conditions, wall, &step->body))
+	if (!assigner_patch(svc, result, w->conditions, wall, &step->body))
 		return;
 	write = xcalloc(1, sizeof(*write));
 	write->uid = xstrdup(svc->obj.meta.uid);
 	write->allocated = allocated ? xstrdup(allocated) : NULL;
 	write->condition = w->conditions && result->condition.wanted && !result->keep_condition &&
-			   balancers_conditions_differ(svc, result);
+			   assigner_conditions_differ(svc, result);
 	/* This replaces the previous write if the writer discarded that during a backoff. */
 	write_free(table_set(&w->in_flight, key, write));
-	step->state_hash = balancers_state_hash(svc, result);
+	step->state_hash = assigner_state_hash(svc, result);
 	step->verb = WRITER_MERGE_PATCH;
 	step->ref = (struct kube_ref){&kube_services, svc->obj.meta.namespace, svc->obj.meta.name,
 				      "status"};
@@ -148,7 +148,7 @@ bool writes_find_condition(struct json_object *service)
 	json_object *list = json_at(service, "status", "conditions");
 
 	return json_find(list, "type", SERVICE_CONDITION_ALLOCATED) ||
-	       json_find(list, "type", BALANCERS_HISTORY);
+	       json_find(list, "type", ASSIGNER_HISTORY);
 }
 
 /* Returns false if the Service was deleted or re-created while the write was in flight. */
@@ -173,7 +173,7 @@ static void on_written(struct writes *w, const char *key, const struct write *wr
 	if (!write->allocated || !is_same_service(w, key, write->uid))
 		return;
 	outbox_event(w->p->outbox, API_SERVICE, key, false,
-		     balancers_reason_text(BALANCERS_IP_ALLOCATED), write->allocated);
+		     assigner_reason_text(ASSIGNER_IP_ALLOCATED), write->allocated);
 	outbox_log(w->p->outbox, LOG_INFO, "IPs assigned to Service", "service", key, "event",
 		   write->allocated, NULL);
 }

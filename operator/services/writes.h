@@ -14,13 +14,13 @@ struct writes *writes_new(const struct reconcile_context *p);
 struct writes *writes_free(struct writes *w); /* Accepts and returns NULL. */
 /* Queues the Events of `result` and puts the status patch into `step`, unless svc is up to date. */
 void writes_start(struct writes *w, const char *key, const struct service *svc,
-		  const struct balancers_result *result, usec_t wall, struct write_request *step);
+		  const struct assigner_result *result, usec_t wall, struct write_request *step);
 /*
  * Repeats the Warning of a Service that stays without an IP, so that it does not expire. Call after
  * writes_start(). Returns the monotonic time at which to reconcile the Service again, or
  * USEC_NEVER.
  */
-usec_t writes_remind(struct writes *w, const char *key, const struct balancers_result *result,
+usec_t writes_remind(struct writes *w, const char *key, const struct assigner_result *result,
 		     usec_t now);
 /* Stops repeating the Warning of a deleted Service. */
 void writes_forget(struct writes *w, const char *key);

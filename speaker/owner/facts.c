@@ -69,7 +69,7 @@ struct choice vip_choose(const struct update *u, usec_t *changes_at)
 	return kept;
 }
 
-bool vip_doubts_owner(const struct update *u)
+bool vip_should_probe_owner(const struct update *u)
 {
 	const struct election *e = &u->in->election;
 

@@ -118,7 +118,7 @@ static int strength(enum vip_state state)
 }
 
 /* Reports whether `c` is the claim of a proxy whose owner has returned with a claim of its own. */
-static bool is_relieved(const struct vip *v, const char *self, const struct vip_claim *c)
+static bool is_stale_proxy(const struct vip *v, const char *self, const struct vip_claim *c)
 {
 	if (c->state != VIP_PROXY)
 		return false;
@@ -132,8 +132,8 @@ static bool is_relieved(const struct vip *v, const char *self, const struct vip_
 static bool beats(const struct vip *v, const char *self, const struct vip_claim *a,
 		  const struct vip_claim *b)
 {
-	if (is_relieved(v, self, a) != is_relieved(v, self, b))
-		return is_relieved(v, self, b);
+	if (is_stale_proxy(v, self, a) != is_stale_proxy(v, self, b))
+		return is_stale_proxy(v, self, b);
 	if (a->epoch != b->epoch)
 		return a->epoch > b->epoch;
 	if (strength(a->state) != strength(b->state))
@@ -327,14 +327,14 @@ static void table_elect(struct update *u)
 }
 
 /*
- * Starts or schedules a probe for another host that uses the VIP, or for a doubted owner. Returns
- * true if the probe starts now.
+ * Starts or schedules a probe for another host that uses the VIP, or for an owner that may be
+ * off-link. Returns true if the probe starts now.
  */
-static bool probe_start(const struct update *u, bool doubts_owner)
+static bool probe_start(const struct update *u, bool probe_owner)
 {
 	struct vip *v = u->v;
 	bool needed = is_claiming(v->state) ? v->usage != USAGE_FREE
-					    : doubts_owner && v->reach == REACH_UNKNOWN;
+					    : probe_owner && v->reach == REACH_UNKNOWN;
 
 	if (!needed)
 		return false;
@@ -369,9 +369,9 @@ bool vip_update(struct vip *v, const struct vip_input *in, usec_t now)
 		owner_set(&u, in->last_owner);
 		v->usage = USAGE_FREE;
 	}
-	bool doubt = !in->hash_only && vip_doubts_owner(&u);
+	bool probe_owner = !in->hash_only && vip_should_probe_owner(&u);
 
-	if (!doubt || (v->reach == REACH_SILENT && is_busy(&u, v->owner)))
+	if (!probe_owner || (v->reach == REACH_SILENT && is_busy(&u, v->owner)))
 		v->reach = REACH_UNKNOWN;
 	if (v->state == VIP_RELEASING && now >= v->release_end && is_busy(&u, v->elected))
 		v->release_end = now + CLAIM_WAIT;
@@ -382,7 +382,7 @@ bool vip_update(struct vip *v, const struct vip_input *in, usec_t now)
 	if (v->state == VIP_RELEASING)
 		v->deadline = v->release_end;
 	epoch_revise(&u);
-	bool probe = probe_start(&u, doubt);
+	bool probe = probe_start(&u, probe_owner);
 
 	if (v->state == VIP_OWNER)
 		v->usage = USAGE_FREE;

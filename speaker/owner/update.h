@@ -59,7 +59,7 @@ struct vip_facts vip_facts_of(const struct update *u, enum vip_situation situati
  * candidate that has one and could keep the VIP. The owner may still be on that network through an
  * interface without an IP, so only a probe decides.
  */
-bool vip_doubts_owner(const struct update *u);
+bool vip_should_probe_owner(const struct update *u);
 
 /* ---- epoch.c: which of two owners stays ---- */
 

@@ -10,7 +10,7 @@
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
 #include "operator/ipam/request.h"
-#include "operator/services/balancers.h"
+#include "operator/services/assigner.h"
 #include "tests/conformance/conformance.h"
 #include "tests/unit/support/prefix_summarize.h"
 
@@ -21,7 +21,7 @@ struct run {
 	json_object *test;
 	struct conf_result *result;
 	struct conf_store *store;
-	struct balancers *services;
+	struct assigner *services;
 	struct config *config; /* the applied configuration, or NULL */
 	struct table dirty;    /* work queue of Service keys */
 	struct table events;   /* set of this step's Events, as "SERVICE TYPE REASON" */
@@ -44,13 +44,13 @@ static json_object *find_service(const struct run *r, const char *key)
 	return conf_store_find(r->store, "Service", ns, slash + 1);
 }
 
-static void record_events(struct run *r, const char *key, const struct balancers_result *result)
+static void record_events(struct run *r, const char *key, const struct assigner_result *result)
 {
 	for (size_t i = 0; i < result->n_events; i++) {
-		const struct balancers_event *e = &result->events[i];
+		const struct assigner_event *e = &result->events[i];
 		_cleanup_free_ char *text =
 			xasprintf("%s %s %s", key, e->warning ? "Warning" : "Normal",
-				  balancers_reason_text(e->reason));
+				  assigner_reason_text(e->reason));
 
 		table_set(&r->events, text, r);
 		if (!e->duplicate)
@@ -81,7 +81,7 @@ static void service_changed(struct run *r, const char *key)
 	struct api_object *obj = json ? api_decode(API_SERVICE, json, &err) : NULL;
 
 	if (obj)
-		balancers_observe(r->services, (const struct service *)obj, r->wall);
+		assigner_observe(r->services, (const struct service *)obj, r->wall);
 	api_object_free(obj);
 	table_set(&r->dirty, key, r);
 }
@@ -89,7 +89,7 @@ static void service_changed(struct run *r, const char *key)
 static void reconcile_key(struct run *r, const char *key)
 {
 	json_object *json = find_service(r, key);
-	struct balancers_result result;
+	struct assigner_result result;
 	_cleanup_(buf_fini) struct buf patch = {0};
 	struct err err = {0};
 
@@ -101,13 +101,13 @@ static void reconcile_key(struct run *r, const char *key)
 		conf_mismatch(r->result, "decode", NULL, "%s: %s", r->step, err.msg);
 		return;
 	}
-	balancers_reconcile(r->services, svc, r->wall, &result);
+	assigner_reconcile(r->services, svc, r->wall, &result);
 	record_events(r, key, &result);
-	if (balancers_patch(svc, &result, true, r->wall, &patch)) {
+	if (assigner_patch(svc, &result, true, r->wall, &patch)) {
 		apply_patch(r, svc, buf_str(&patch));
 		service_changed(r, key);
 	}
-	balancers_result_fini(&result);
+	assigner_result_fini(&result);
 	api_object_free(&svc->obj);
 }
 
@@ -121,7 +121,7 @@ static void resync(struct run *r)
 
 	for (size_t i = 0; i < n; i++)
 		services[i] = (const struct service *)list[i];
-	balancers_resync(r->services, services, n, r->wall);
+	assigner_resync(r->services, services, n, r->wall);
 	for (size_t i = 0; i < n; i++) {
 		const struct meta *meta = &services[i]->obj.meta;
 		_cleanup_free_ char *key = xasprintf("%s/%s", meta->namespace, meta->name);
@@ -147,10 +147,10 @@ static void settle(struct run *r)
 			reconcile_key(r, key);
 			continue;
 		}
-		if (!balancers_take_recheck(r->services))
+		if (!assigner_take_recheck(r->services))
 			return;
 		pos = 0;
-		while ((waiting = balancers_next_pending(r->services, &pos)) != NULL)
+		while ((waiting = assigner_next_pending(r->services, &pos)) != NULL)
 			table_set(&r->dirty, waiting, r);
 	}
 	conf_mismatch(r->result, "rest", NULL, "%s: does not converge", r->step);
@@ -187,7 +187,7 @@ static const char *load_config(struct run *r, bool rejected)
 	if (ok && *why.msg)
 		r->result->cause = why;
 	if (ok && !rejected && (!r->config || !config_equal(r->config, config))) {
-		balancers_set_config(r->services, config);
+		assigner_set_config(r->services, config);
 		config_free(r->config);
 		r->config = config;
 		resync(r);
@@ -202,10 +202,10 @@ static const char *load_config(struct run *r, bool rejected)
 
 static void restart(struct run *r)
 {
-	balancers_free(r->services);
+	assigner_free(r->services);
 	config_free(r->config);
 	r->config = NULL;
-	r->services = balancers_new(conf_text(r->test, "input.loadBalancerClass"));
+	r->services = assigner_new(conf_text(r->test, "input.loadBalancerClass"));
 }
 
 /* ---- comparing with MetalLB's results ---- */
@@ -367,7 +367,7 @@ static void compare_pool(struct run *r, const char *name, json_object *want)
 {
 	static const char *const assigned[] = {"assignedIPv4", "assignedIPv6"};
 	static const char *const available[] = {"availableIPv4", "availableIPv6"};
-	const struct allocator *a = balancers_allocator(r->services);
+	const struct allocator *a = assigner_allocator(r->services);
 	struct alloc_counters c = {0};
 
 	for (size_t i = 0; i < allocator_n_pools(a); i++) {
@@ -444,7 +444,7 @@ static void forget_service(struct run *r, json_object *op)
 	_cleanup_free_ char *key =
 		xasprintf("%s/%s", conf_text(op, "namespace"), conf_text(op, "name"));
 
-	balancers_release(r->services, key);
+	assigner_release(r->services, key);
 }
 
 /* Applies an operation (NULL: startup) and enqueues the affected Service. */
@@ -516,7 +516,7 @@ int conformance_allocate(json_object *test, struct conf_result *result)
 	for (size_t i = 0; i <= n_ops && !r.diverged; i++)
 		take_step(&r, i ? json_object_array_get_idx(ops, i - 1) : NULL,
 			  json_object_array_get_idx(steps, i));
-	balancers_free(r.services);
+	assigner_free(r.services);
 	config_free(r.config);
 	conf_store_free(r.store);
 	table_fini(&r.dirty);

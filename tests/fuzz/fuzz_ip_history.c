@@ -5,7 +5,7 @@
 #include <assert.h>
 
 #include "metallb/xalloc.h"
-#include "operator/services/balancers_impl.h"
+#include "operator/services/assigner_impl.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -15,7 +15,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct ip_history first, second;
 
 	buf_add(&input, data, size);
-	(void)balancers_allocated_ips(buf_str(&input));
+	(void)assigner_allocated_ips(buf_str(&input));
 	if (!ip_history_parse(buf_str(&input), &first))
 		return 0;
 	ip_history_format(&first, &text);

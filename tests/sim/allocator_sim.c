@@ -20,7 +20,7 @@
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
 #include "operator/ipam/request.h"
-#include "operator/services/balancers.h"
+#include "operator/services/assigner.h"
 #include "tests/unit/operator/ipam/allocator_check.h"
 
 #define N_SLOTS        24u
@@ -52,7 +52,7 @@ struct slot {
 	char from[24]; /* The annotation that names the pool from which the IPs were allocated. */
 	char last_ips[2 * IP_STR_MAX]; /* ANNOTATION_LAST_IPS */
 	struct condition allocated, history;
-	char shareable[128]; /* the message of BALANCERS_SHAREABLE */
+	char shareable[128]; /* the message of ASSIGNER_SHAREABLE */
 	usec_t expires;      /* when the operator reconciles the Service again; 0 = never */
 	bool foreign; /* The operator kept IPs that another controller wrote, but serves none. */
 	/* The IPs that the Service has had, and those that it has claimed to have had. */
@@ -61,7 +61,7 @@ struct slot {
 
 struct sim {
 	struct slot slots[N_SLOTS];
-	struct balancers *services;
+	struct assigner *services;
 	struct config *config;
 	struct ip node_ips[3];
 	size_t n_node_ips;
@@ -161,10 +161,10 @@ static void build_status(const struct slot *s, struct service *svc, struct arena
 		c[svc->n_conditions++] =
 			build_condition(SERVICE_CONDITION_ALLOCATED, &s->allocated);
 	if (s->history.message[0])
-		c[svc->n_conditions++] = build_condition(BALANCERS_HISTORY, &s->history);
+		c[svc->n_conditions++] = build_condition(ASSIGNER_HISTORY, &s->history);
 	if (s->shareable[0])
 		c[svc->n_conditions++] =
-			(struct api_condition){BALANCERS_SHAREABLE, "True", "", s->shareable};
+			(struct api_condition){ASSIGNER_SHAREABLE, "True", "", s->shareable};
 	svc->conditions = c;
 }
 
@@ -221,17 +221,17 @@ static bool ips_equal(const struct alloc_ips *a, const struct alloc_ips *b)
 	return a->n == b->n && memcmp(a->ip, b->ip, a->n * sizeof(a->ip[0])) == 0;
 }
 
-static void apply_condition(struct condition *c, const struct balancers_condition *r, usec_t wall)
+static void apply_condition(struct condition *c, const struct assigner_condition *r, usec_t wall)
 {
 	if (r->since || c->status != r->status)
 		c->changed = r->since ? r->since : wall;
 	c->status = r->status;
-	c->reason = balancers_reason_text(r->reason);
+	c->reason = assigner_reason_text(r->reason);
 	snprintf(c->message, sizeof(c->message), "%s", r->wanted ? r->message : "");
 }
 
 /* Applies an allocation result to the stored Service. */
-static void apply(struct slot *s, const struct balancers_result *r, usec_t wall)
+static void apply(struct slot *s, const struct assigner_result *r, usec_t wall)
 {
 	if (r->history &&
 	    (strcmp(s->history.message, r->history) != 0 || !ips_equal(&s->ips, &r->ips))) {
@@ -253,7 +253,7 @@ static void observe(struct sim *w, unsigned i)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 
-	balancers_observe(w->services, build_service(w, i, a), w->wall);
+	assigner_observe(w->services, build_service(w, i, a), w->wall);
 }
 
 /*
@@ -286,10 +286,10 @@ static bool reconcile_slot(struct sim *w, unsigned i)
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 	struct service *svc = build_service(w, i, a);
 	struct slot *s = &w->slots[i];
-	struct balancers_result r;
+	struct assigner_result r;
 
-	balancers_reconcile(w->services, svc, w->wall, &r);
-	bool changed = balancers_patch(svc, &r, true, w->wall, NULL);
+	assigner_reconcile(w->services, svc, w->wall, &r);
+	bool changed = assigner_patch(svc, &r, true, w->wall, NULL);
 
 	s->expires = r.expires;
 	s->foreign = r.keep_ips && !r.condition.status;
@@ -298,7 +298,7 @@ static bool reconcile_slot(struct sim *w, unsigned i)
 		check_gained(w, i);
 		observe(w, i);
 	}
-	balancers_result_fini(&r);
+	assigner_result_fini(&r);
 	return changed;
 }
 
@@ -316,11 +316,11 @@ static void settle(struct sim *w, bool dirty[N_SLOTS])
 			}
 		if (any)
 			continue;
-		if (!balancers_take_recheck(w->services))
+		if (!assigner_take_recheck(w->services))
 			return;
 		size_t pos = 0;
 
-		for (const char *key; (key = balancers_next_pending(w->services, &pos)) != NULL;)
+		for (const char *key; (key = assigner_next_pending(w->services, &pos)) != NULL;)
 			dirty[atoi(strchr(key, '/') + 2)] = true;
 	}
 	fail(w, "does not converge");
@@ -346,7 +346,7 @@ static void settle_all(struct sim *w)
 	for (unsigned i = 0; i < N_SLOTS; i++)
 		if (w->slots[i].exists)
 			services[n++] = build_service(w, i, a);
-	balancers_resync(w->services, services, n, w->wall);
+	assigner_resync(w->services, services, n, w->wall);
 	memset(dirty, true, sizeof(dirty));
 	settle(w, dirty);
 }
@@ -426,7 +426,7 @@ static void release(struct sim *w, unsigned i)
 
 	snprintf(key, sizeof(key), "%s/%s", namespaces[w->slots[i].ns], slot_name(i, name));
 	w->modified[i] = true;
-	balancers_release(w->services, key);
+	assigner_release(w->services, key);
 }
 
 static void op_delete(struct sim *w)
@@ -555,7 +555,7 @@ static void op_pools(struct sim *w)
 	config_report_free(report);
 	for (size_t i = 0; i < objs.n_pools; i++)
 		api_object_free((struct api_object *)(uintptr_t)&pools[i]->obj);
-	balancers_set_config(w->services, w->config);
+	assigner_set_config(w->services, w->config);
 	config_free(old);
 	settle_all(w);
 }
@@ -564,7 +564,7 @@ static void set_nodes(struct sim *w)
 {
 	static const char *const names[ARRAY_SIZE(w->node_ips)] = {"n0", "n1", "n2"};
 
-	balancers_set_nodes(w->services, w->node_ips, names, w->n_node_ips);
+	assigner_set_nodes(w->services, w->node_ips, names, w->n_node_ips);
 }
 
 static void op_nodes(struct sim *w)
@@ -591,10 +591,10 @@ static void op_nodes(struct sim *w)
 static void op_restart(struct sim *w)
 {
 	w->op = "restart";
-	balancers_free(w->services);
-	w->services = balancers_new("");
+	assigner_free(w->services);
+	w->services = assigner_new("");
 	set_nodes(w);
-	balancers_set_config(w->services, w->config);
+	assigner_set_config(w->services, w->config);
 	settle_all(w);
 }
 
@@ -662,7 +662,7 @@ static bool may_keep(const struct sim *w, const struct slot *s)
 /* The IPs in use are those in statuses, and at most the IPs in histories besides. */
 static void check_counters(const struct sim *w)
 {
-	const struct allocator *a = balancers_allocator(w->services);
+	const struct allocator *a = assigner_allocator(w->services);
 	uint16_t counted[FAM_COUNT][N_POOLS] = {0};
 	size_t in_use = 0, in_statuses = 0, in_histories = 0;
 
@@ -810,13 +810,13 @@ static void run_seed(uint64_t seed, uint64_t steps)
 	struct sim w = {.seed = seed, .random = seed, .op = "start"};
 
 	w.wall = (usec_t)1700000000 * USEC_PER_SEC;
-	w.services = balancers_new("");
+	w.services = assigner_new("");
 	op_pools(&w);
 	for (w.step = 1; w.step <= steps; w.step++) {
 		take_step(&w, op_wait);
 		take_step(&w, op_random);
 	}
-	balancers_free(w.services);
+	assigner_free(w.services);
 	config_free(w.config);
 }
 

@@ -8,7 +8,7 @@
 #include "operator/cli/checks/checks_impl.h"
 #include "operator/cli/plan/notes.h"
 #include "operator/ipam/request.h"
-#include "operator/services/balancers.h"
+#include "operator/services/assigner.h"
 
 /* Some routers start BFD only after BGP, and the BGPSession is written with a delay. */
 #define BFD_START_TIME (15 * USEC_PER_SEC)
@@ -35,40 +35,40 @@ static const char *no_pool_fix(const struct facts *f)
 	return "create an IPAddressPool; see kubectl explain ipaddresspool.spec";
 }
 
-static bool is_reason(const char *text, enum balancers_reason reason)
+static bool is_reason(const char *text, enum assigner_reason reason)
 {
-	return strcmp(text, balancers_reason_text(reason)) == 0;
+	return strcmp(text, assigner_reason_text(reason)) == 0;
 }
 
 static const char *pending_fix(const struct facts *f, const char *reason)
 {
-	static const char *const fixes[BALANCERS_REASON_COUNT] = {
-		[BALANCERS_NO_MATCHING_POOL] = "correct metallb.io/address-pool or the Service's "
-					       "labels, or make a pool match the Service",
-		[BALANCERS_POOL_EXHAUSTED] =
+	static const char *const fixes[ASSIGNER_REASON_COUNT] = {
+		[ASSIGNER_NO_MATCHING_POOL] = "correct metallb.io/address-pool or the Service's "
+					      "labels, or make a pool match the Service",
+		[ASSIGNER_POOL_EXHAUSTED] =
 			"add addresses to the pool (spec.addresses), or delete unused Services",
-		[BALANCERS_EXTERNAL_IPS] = FIX_EXTERNAL_IPS,
-		[BALANCERS_SHARING_CONFLICT] =
+		[ASSIGNER_EXTERNAL_IPS] = FIX_EXTERNAL_IPS,
+		[ASSIGNER_SHARING_CONFLICT] =
 			"to share an IP, use the same key and externalTrafficPolicy, different "
 			"ports and, with policy Local, the same namespace and selector",
-		[BALANCERS_IP_IN_USE] =
+		[ASSIGNER_IP_IN_USE] =
 			"choose another IP, or enable IP sharing (metallb.io/allow-shared-ip)",
-		[BALANCERS_INVALID_REQUEST] =
+		[ASSIGNER_INVALID_REQUEST] =
 			"correct metallb.io/loadBalancerIPs or spec.loadBalancerIP",
 	};
 
-	for (enum balancers_reason r = 0; r < BALANCERS_REASON_COUNT; r++)
+	for (enum assigner_reason r = 0; r < ASSIGNER_REASON_COUNT; r++)
 		if (fixes[r] && is_reason(reason, r))
 			return fixes[r];
-	return is_reason(reason, BALANCERS_NO_POOLS) ? no_pool_fix(f) : "";
+	return is_reason(reason, ASSIGNER_NO_POOLS) ? no_pool_fix(f) : "";
 }
 
 /* Returns whether the Allocated condition's reason blames the Service's own spec or annotations. */
 static bool is_request_error(const char *reason)
 {
-	return *reason && !is_reason(reason, BALANCERS_NO_POOLS) &&
-	       !is_reason(reason, BALANCERS_POOL_EXHAUSTED) &&
-	       !is_reason(reason, BALANCERS_EXTERNAL_IPS);
+	return *reason && !is_reason(reason, ASSIGNER_NO_POOLS) &&
+	       !is_reason(reason, ASSIGNER_POOL_EXHAUSTED) &&
+	       !is_reason(reason, ASSIGNER_EXTERNAL_IPS);
 }
 
 static enum severity unexplained_severity(const struct checker *d,

@@ -6,7 +6,7 @@
 
 #include "metallb/xalloc.h"
 #include "operator/cli/plan/notes.h"
-#include "operator/services/balancers.h"
+#include "operator/services/assigner.h"
 
 /* ---- assumptions for input from files, which may omit Nodes and EndpointSlices ---- */
 
@@ -55,7 +55,7 @@ static void note_assumptions(struct cluster *s)
 
 /* ---- allocation ---- */
 
-static void set_node_addresses(const struct cluster *s, struct balancers *b)
+static void set_node_addresses(const struct cluster *s, struct assigner *b)
 {
 	struct ip *ips = NULL;
 	const char **names = NULL;
@@ -72,7 +72,7 @@ static void set_node_addresses(const struct cluster *s, struct balancers *b)
 			ips[n] = ip;
 			names[n++] = s->nodes[i]->obj.meta.name;
 		}
-	balancers_set_nodes(b, ips, names, n);
+	assigner_set_nodes(b, ips, names, n);
 	free(ips);
 	free(names);
 }
@@ -81,7 +81,7 @@ static void set_node_addresses(const struct cluster *s, struct balancers *b)
  * Returns the Services in the order in which the operator reconciles them. Services that do not
  * exist yet are assumed to be created after all others, in input order.
  */
-static const struct service **resync(const struct cluster *s, struct balancers *b, usec_t wall)
+static const struct service **resync(const struct cluster *s, struct assigner *b, usec_t wall)
 {
 	size_t n = s->lists.n[API_SERVICE];
 	const struct service **order = arena_calloc(s->arena, n + 1, sizeof(*order));
@@ -94,12 +94,12 @@ static const struct service **resync(const struct cluster *s, struct balancers *
 			svc->obj.meta.created = USEC_NEVER - (usec_t)(n - i);
 		order[i] = svc;
 	}
-	balancers_resync(b, order, n, wall);
+	assigner_resync(b, order, n, wall);
 	return order;
 }
 
 /* Returns why allocation failed: the condition's message, else the last warning Event, else "". */
-static const char *failure(const struct balancers_result *r)
+static const char *failure(const struct assigner_result *r)
 {
 	if (r->condition.wanted && !r->condition.status)
 		return r->condition.message;
@@ -111,7 +111,7 @@ static const char *failure(const struct balancers_result *r)
 
 /* Returns a copy of the Service with its allocated IPs, and describes the allocation in `out`. */
 static struct service *as_allocated(struct arena *a, const struct service *svc,
-				    const struct balancers_result *r, json_object *out)
+				    const struct assigner_result *r, json_object *out)
 {
 	struct service *next = arena_memdup(a, svc, sizeof(*svc));
 	const char **ips = arena_calloc(a, ALLOC_IPS_MAX, sizeof(*ips));
@@ -138,25 +138,25 @@ static struct service *as_allocated(struct arena *a, const struct service *svc,
 /* Allocates the IPs of all Services, and describes s->services[i] in item i of `list`. */
 static void allocate(struct cluster *s, usec_t wall, json_object *list)
 {
-	struct balancers *b = balancers_new(s->settings.lb_class);
+	struct assigner *b = assigner_new(s->settings.lb_class);
 
 	set_node_addresses(s, b);
-	balancers_set_vip_pods(b, (const void *)s->lists.items[API_POD], s->lists.n[API_POD]);
-	balancers_set_config(b, s->config);
+	assigner_set_vip_pods(b, (const void *)s->lists.items[API_POD], s->lists.n[API_POD]);
+	assigner_set_config(b, s->config);
 	for (const struct service **svc = resync(s, b, wall); *svc; svc++) {
 		const struct meta *meta = &(*svc)->obj.meta;
 		struct cluster_service *ours = cluster_find_service(s, meta->namespace, meta->name);
-		struct balancers_result r;
+		struct assigner_result r;
 
-		balancers_reconcile(b, *svc, wall, &r);
+		assigner_reconcile(b, *svc, wall, &r);
 		if (ours) {
 			ours->svc = as_allocated(s->arena, *svc, &r,
 						 json_item(list, (size_t)(ours - s->services)));
-			balancers_observe(b, ours->svc, wall);
+			assigner_observe(b, ours->svc, wall);
 		}
-		balancers_result_fini(&r);
+		assigner_result_fini(&r);
 	}
-	balancers_free(b);
+	assigner_free(b);
 }
 
 json_object *plan_build(struct cluster *s, const struct cluster_service *only, usec_t wall)

@@ -11,7 +11,7 @@
 
 #include "metallb/xalloc.h"
 #include "operator/ipam/request.h"
-#include "operator/services/balancers.h"
+#include "operator/services/assigner.h"
 #include "tests/unit/operator/ipam/allocator_check.h"
 
 #define NOW      (48 * 3600 * USEC_PER_SEC)
@@ -36,7 +36,7 @@
 #define PODS                             LOCAL ",'selector':{'app':'web'}"
 #define DUAL                             ",'clusterIPs':['10.9.0.1','fd00::1'],'ipFamilyPolicy':'PreferDualStack'"
 #define HISTORY(text, time)                                                                        \
-	"'conditions':[{'type':'" BALANCERS_HISTORY "','message':'" text                           \
+	"'conditions':[{'type':'" ASSIGNER_HISTORY "','message':'" text                            \
 	"','lastTransitionTime':'" time "'}]"
 #define HELD        " (from 1970-01-01T01:00:00Z to 1970-01-01T02:00:00Z)"
 #define BACKUP(ips) "'" ANNOTATION_LAST_IPS "':'" ips "'"
@@ -186,11 +186,11 @@ static void *decode(enum api_kind kind, const char *text)
 	return obj;
 }
 
-static struct service *adopt(struct balancers *s, const char *text)
+static struct service *adopt(struct assigner *s, const char *text)
 {
 	struct service *svc = decode(API_SERVICE, text);
 
-	balancers_resync(s, (const struct service *[]){svc}, 1, NOW);
+	assigner_resync(s, (const struct service *[]){svc}, 1, NOW);
 	return svc;
 }
 
@@ -198,27 +198,27 @@ static void check(const struct config *cfg, const struct test_case *c)
 {
 	_cleanup_free_ char *part = double_quoted(c->patch ? c->patch : "'ingress'");
 	_cleanup_(buf_fini) struct buf patch = {0};
-	struct balancers *s = balancers_new("");
-	struct balancers_result result;
+	struct assigner *s = assigner_new("");
+	struct assigner_result result;
 	bool conflict = false;
 
-	balancers_set_config(s, cfg);
+	assigner_set_config(s, cfg);
 	if (c->first)
 		api_object_free(&adopt(s, c->first)->obj);
 	if (c->other)
 		api_object_free(&adopt(s, c->other)->obj);
 	struct service *web = adopt(s, c->web);
 
-	balancers_reconcile(s, web, NOW, &result);
-	(void)balancers_patch(web, &result, true, NOW, &patch);
+	assigner_reconcile(s, web, NOW, &result);
+	(void)assigner_patch(web, &result, true, NOW, &patch);
 	for (size_t i = 0; i < result.n_events; i++)
 		conflict |= result.events[i].related != NULL;
 	if (!strstr(buf_str(&patch), part) != !c->patch || conflict != c->conflict)
 		fail_msg("%s: conflict %d, patch %s", c->name, conflict, buf_str(&patch));
-	assert_true(allocator_is_consistent(balancers_allocator(s)));
-	balancers_result_fini(&result);
+	assert_true(allocator_is_consistent(assigner_allocator(s)));
+	assigner_result_fini(&result);
 	api_object_free(&web->obj);
-	balancers_free(s);
+	assigner_free(s);
 }
 
 static int setup(void **state)
@@ -254,36 +254,36 @@ static void test_cases(void **state)
 /* An invalid request freezes a Service's status, but not the reservation of its previous IP. */
 static void test_reservation_of_a_frozen_service_expires(void **state)
 {
-	struct balancers *s = balancers_new("");
-	struct balancers_result result;
+	struct assigner *s = assigner_new("");
+	struct assigner_result result;
 
-	balancers_set_config(s, *state);
+	assigner_set_config(s, *state);
 	struct service *other =
 		adopt(s, OTHER("'" ANNOTATION_IPS "':'nonsense'", "",
 			       HAS(1) "," HISTORY("192.0.2.3" HELD "; 192.0.2.1", RECENTLY)));
 	struct service *web = adopt(s, WEB("", REQUESTS(3), ""));
 
-	balancers_reconcile(s, web, NOW, &result);
+	assigner_reconcile(s, web, NOW, &result);
 	assert_int_equal(result.ips.n, 0);
-	balancers_result_fini(&result);
+	assigner_result_fini(&result);
 
-	balancers_reconcile(s, other, NOW, &result);
+	assigner_reconcile(s, other, NOW, &result);
 	usec_t expires = result.expires;
 
 	assert_true(result.keep_ips && expires > NOW);
-	balancers_result_fini(&result);
+	assigner_result_fini(&result);
 
-	(void)balancers_take_recheck(s);
-	balancers_reconcile(s, other, expires, &result);
-	assert_true(balancers_take_recheck(s));
-	balancers_result_fini(&result);
+	(void)assigner_take_recheck(s);
+	assigner_reconcile(s, other, expires, &result);
+	assert_true(assigner_take_recheck(s));
+	assigner_result_fini(&result);
 
-	balancers_reconcile(s, web, expires, &result);
+	assigner_reconcile(s, web, expires, &result);
 	assert_int_equal(result.ips.n, 1);
-	balancers_result_fini(&result);
+	assigner_result_fini(&result);
 	api_object_free(&web->obj);
 	api_object_free(&other->obj);
-	balancers_free(s);
+	assigner_free(s);
 }
 
 static void test_nothing_is_cleared_before_the_first_pool(void **state)

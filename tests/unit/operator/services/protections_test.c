@@ -13,7 +13,7 @@
 #include "metallb/xalloc.h"
 #include "operator/ipam/control_plane.h"
 #include "operator/ipam/request.h"
-#include "operator/services/balancers.h"
+#include "operator/services/assigner.h"
 #include "tests/unit/operator/ipam/allocator_check.h"
 
 #define NOW (48 * 3600 * USEC_PER_SEC)
@@ -24,7 +24,7 @@
  */
 #define INGRESS "'loadBalancer':{'ingress':[{'ip':'$1'},{'ip':'$2'}]}"
 #define HISTORY(hour)                                                                              \
-	"'conditions':[{'type':'" BALANCERS_HISTORY "','message':'$L (from 1970-01-01T" hour       \
+	"'conditions':[{'type':'" ASSIGNER_HISTORY "','message':'$L (from 1970-01-01T" hour        \
 	":00:00Z to 1970-01-01T" hour ":30:00Z)','lastTransitionTime':'1970-01-02T23:00:00Z'}]"
 #define DUAL(policy) ",'clusterIPs':['10.9.0.1','fd00::1'],'ipFamilyPolicy':'" policy "'"
 #define KEY(key)     "'" ANNOTATION_SHARING "':'" key "',"
@@ -152,14 +152,14 @@ static struct service *service_new(const struct layout *l, const char *ns, const
 			  status));
 }
 
-static void load(struct balancers *s, struct service *svc, bool reconcile)
+static void load(struct assigner *s, struct service *svc, bool reconcile)
 {
-	struct balancers_result result;
+	struct assigner_result result;
 
-	balancers_resync(s, (const struct service *[]){svc}, 1, NOW);
+	assigner_resync(s, (const struct service *[]){svc}, 1, NOW);
 	if (reconcile) {
-		balancers_reconcile(s, svc, NOW, &result);
-		balancers_result_fini(&result);
+		assigner_reconcile(s, svc, NOW, &result);
+		assigner_result_fini(&result);
 	}
 	api_object_free(&svc->obj);
 }
@@ -197,7 +197,7 @@ static struct config *config_new(const struct protection *p, const struct layout
 	return cfg;
 }
 
-static void protect(struct balancers *s, const struct protection *p, const struct layout *theirs)
+static void protect(struct assigner *s, const struct protection *p, const struct layout *theirs)
 {
 	if (p->other_spec) {
 		_cleanup_free_ char *spec = xasprintf("%s" DUAL("RequireDualStack"), p->other_spec);
@@ -218,7 +218,7 @@ static void protect(struct balancers *s, const struct protection *p, const struc
 				  "','name':'p',"
 				  "'annotations':{'" CONTROL_PLANE_ANNOTATION "':'%s'}}}",
 				  (i == 0) == (theirs->position == FIRST) ? "$L" : "203.0.113.1"));
-	balancers_set_vip_pods(s, (const void *)pods, 2);
+	assigner_set_vip_pods(s, (const void *)pods, 2);
 	api_object_free(&pods[0]->obj);
 	api_object_free(&pods[1]->obj);
 }
@@ -233,16 +233,16 @@ static bool gets_ip(const struct protection *p, enum way way, unsigned fam, enum
 	_cleanup_free_ char *spec = xasprintf("%s%s", or_empty(p->spec),
 					      position == ALONE ? "" : DUAL("PreferDualStack"));
 	struct config *cfg = config_new(p, &ours, &theirs);
-	struct balancers *s = balancers_new("");
+	struct assigner *s = assigner_new("");
 	struct alloc_info info = {0};
 	struct ip ip;
 
-	balancers_set_config(s, cfg);
+	assigner_set_config(s, cfg);
 	protect(s, p, &theirs);
 	load(s, service_new(&ours, "d", "web", annotations, spec, ways[way].status), true);
-	(void)allocator_find(balancers_allocator(s), "d/web", &info);
-	assert_true(allocator_is_consistent(balancers_allocator(s)));
-	balancers_free(s);
+	(void)allocator_find(assigner_allocator(s), "d/web", &info);
+	assert_true(allocator_is_consistent(assigner_allocator(s)));
+	assigner_free(s);
 	config_free(cfg);
 	assert_true(ip_parse(ours.ip, &ip));
 	return alloc_ips_contain(&info.ips, &ip);

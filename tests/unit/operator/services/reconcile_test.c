@@ -13,7 +13,7 @@
 
 #include "metallb/xalloc.h"
 #include "operator/ipam/request.h"
-#include "operator/services/balancers.h"
+#include "operator/services/assigner.h"
 #include "operator/services/reconcile.h"
 #include "tests/unit/support/cache_fill.h"
 
@@ -152,7 +152,7 @@ static void record_patch(struct lab *lab, const char *key, struct json_object *p
 		struct json_object *c = json_object_array_get_idx(list, i);
 
 		buf_add_str(&lab->messages, kube_json_str(c, "message"));
-		if (strcmp(kube_json_str(c, "type"), BALANCERS_SHAREABLE) != 0)
+		if (strcmp(kube_json_str(c, "type"), ASSIGNER_SHAREABLE) != 0)
 			buf_printf(&lab->patches, " %s", kube_json_str(c, "reason"));
 	}
 	buf_add_str(&lab->patches, "; ");
@@ -392,8 +392,8 @@ static void test_reasons(void **ctx)
 static void test_reasons_are_complete(void **ctx)
 {
 	(void)ctx;
-	for (int r = BALANCERS_NO_REASON + 1; r < BALANCERS_REASON_COUNT; r++) {
-		const char *text = balancers_reason_text((enum balancers_reason)r);
+	for (int r = ASSIGNER_NO_REASON + 1; r < ASSIGNER_REASON_COUNT; r++) {
+		const char *text = assigner_reason_text((enum assigner_reason)r);
 		_cleanup_free_ char *word = xasprintf(" %s; ", text);
 		bool has_case = false;
 

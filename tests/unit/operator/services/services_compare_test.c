@@ -6,7 +6,7 @@
 
 #include "metallb/xalloc.h"
 #include "operator/ipam/request.h"
-#include "operator/services/balancers_impl.h"
+#include "operator/services/assigner_impl.h"
 #include "operator/services/config_loader.h"
 #include "operator/services/pool_status.h"
 #include "tests/unit/support/cache_fill.h"
@@ -27,7 +27,7 @@ struct sample {
 	const char *ingress[2];
 	struct api_condition conditions[3];
 	struct service svc;
-	struct balancers_result result;
+	struct assigner_result result;
 };
 
 static void sample_init(struct sample *s)
@@ -36,9 +36,9 @@ static void sample_init(struct sample *s)
 		.annotations = {{ANNOTATION_FROM_POOL, "p"}, {ANNOTATION_LAST_IPS, "192.0.2.9"}},
 		.ingress = {"192.0.2.1", "2001:db8::1"},
 		.conditions = {{SERVICE_CONDITION_ALLOCATED, "True",
-				balancers_reason_text(BALANCERS_ALLOCATED), MESSAGE, 1, 100},
-			       {BALANCERS_HISTORY, "True", "ConfigurationChanged", "h", 1, 100},
-			       {BALANCERS_SHAREABLE, "True", "SharingKeySet", SHARING, 0, 100}},
+				assigner_reason_text(ASSIGNER_ALLOCATED), MESSAGE, 1, 100},
+			       {ASSIGNER_HISTORY, "True", "ConfigurationChanged", "h", 1, 100},
+			       {ASSIGNER_SHAREABLE, "True", "SharingKeySet", SHARING, 0, 100}},
 		.svc = {.obj.meta = {.name = "web", .namespace = "ns", .created = 10},
 			.external_traffic_policy = "Cluster",
 			.ingress = {s->ingress, 2},
@@ -50,7 +50,7 @@ static void sample_init(struct sample *s)
 			   .last_ips = "192.0.2.9",
 			   .history = "h",
 			   .sharing = SHARING,
-			   .condition = {true, true, BALANCERS_ALLOCATED, MESSAGE}},
+			   .condition = {true, true, ASSIGNER_ALLOCATED, MESSAGE}},
 	};
 	assert_true(strcmp(ANNOTATION_FROM_POOL, ANNOTATION_LAST_IPS) < 0); /* Labels are sorted. */
 	s->svc.obj.meta.annotations = (struct labels){s->annotations, 2};
@@ -60,12 +60,12 @@ static void sample_init(struct sample *s)
 
 static bool needs_patch(const struct sample *s)
 {
-	return balancers_patch(&s->svc, &s->result, true, 0, NULL);
+	return assigner_patch(&s->svc, &s->result, true, 0, NULL);
 }
 
 static void test_result(void **state)
 {
-#define T struct balancers_result
+#define T struct assigner_result
 	const struct field fields[] = {
 		FIELD_IGNORED(T, arena, "storage"),
 		FIELD_IGNORED(T, managed, "only suppresses writes"),
@@ -86,7 +86,7 @@ static void test_result(void **state)
 		FIELD_TO(T, sharing, NULL),
 		FIELD(T, condition.wanted),
 		FIELD(T, condition.status),
-		FIELD_TO(T, condition.reason, BALANCERS_INVALID_REQUEST),
+		FIELD_TO(T, condition.reason, ASSIGNER_INVALID_REQUEST),
 		FIELD_TO(T, condition.message, MESSAGE "p"),
 		FIELD_IGNORED(T, condition.since, "written only with another change"),
 		FIELD_IGNORED(T, events, "not part of the status"),
@@ -114,7 +114,7 @@ static void test_stored_status(void **state)
 		FIELD_IGNORED(T, last_transition, "written only with another change"),
 	};
 	const struct field history[] = {
-		FIELD_TO(T, type, BALANCERS_HISTORY "2"),
+		FIELD_TO(T, type, ASSIGNER_HISTORY "2"),
 		FIELD_IGNORED(T, status, "constant"),
 		FIELD_IGNORED(T, reason, "constant"),
 		FIELD_TO(T, message, "hh"),
@@ -157,7 +157,7 @@ static void test_suppressed_writes(void **state)
 	s.result.history = NULL;
 	s.result.keep_ips = true;
 	assert_true(needs_patch(&s));
-	assert_false(balancers_patch(&s.svc, &s.result, false, 0, NULL));
+	assert_false(assigner_patch(&s.svc, &s.result, false, 0, NULL));
 	s.result.keep_condition = true;
 	assert_false(needs_patch(&s));
 	s.result.keep_ips = false;
@@ -174,8 +174,8 @@ static void expect_order(const struct sample *first, const struct sample *second
 	const struct service *sorted[] = {&first->svc, &second->svc};
 	const struct service *reversed[] = {&second->svc, &first->svc};
 
-	balancers_sort(sorted, 2);
-	balancers_sort(reversed, 2);
+	assigner_sort(sorted, 2);
+	assigner_sort(reversed, 2);
 	assert_ptr_equal(sorted[0], &first->svc);
 	assert_ptr_equal(reversed[0], &first->svc);
 }
@@ -270,14 +270,14 @@ static void test_pool_status(void **state)
 	struct outbox outbox = {0};
 	struct config_loader *loader = config_loader_new(BACKEND_NATIVE, &outbox);
 	struct reconcile_context ctx = {&(struct reconcile_spec){.ns = "ns"}, cache,
-					balancers_new("")};
+					assigner_new("")};
 
 	(void)state;
 	cache_put(cache, &pool->obj);
 	assert_true(config_loader_build(loader, cache, &(struct config *){NULL}));
-	balancers_set_config(ctx.balancers, config_loader_config(loader));
+	assigner_set_config(ctx.assigner, config_loader_config(loader));
 	FIELDS_CHECK(pool, fields, pool_status_is_current(&ctx));
-	balancers_free(ctx.balancers);
+	assigner_free(ctx.assigner);
 	config_loader_free(loader);
 	outbox_fini(&outbox);
 	cache_free(cache);

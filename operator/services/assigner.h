@@ -6,90 +6,90 @@
  * The rules are MetalLB's; "Allocation" in docs/compatibility.md lists the differences. No I/O.
  * `wall` parameters are wall-clock time.
  */
-#ifndef OPERATOR_BALANCERS_H
-#define OPERATOR_BALANCERS_H
+#ifndef OPERATOR_SERVICES_ASSIGNER_H
+#define OPERATOR_SERVICES_ASSIGNER_H
 
 #include "metallb/buf.h"
 #include "metallb/clock.h"
 #include "operator/ipam/allocator.h"
 
-struct balancers;
+struct assigner;
 
-#define BALANCERS_EVENTS_MAX 8
+#define ASSIGNER_EVENTS_MAX 8
 /* Type of the Service condition that stores the allocation history; see ip_history.h. */
-#define BALANCERS_HISTORY "metallb.io/AllocationHistory"
+#define ASSIGNER_HISTORY "metallb.io/AllocationHistory"
 /*
  * Type of the condition that lists the terms on which a Service with a sharing key may share its
  * IPs. A restarted operator compares it with the spec to find the Service whose edit caused a
  * conflict. Unlike an annotation, a condition cannot be forged by a tenant.
  */
-#define BALANCERS_SHAREABLE "metallb.io/Shareable"
+#define ASSIGNER_SHAREABLE "metallb.io/Shareable"
 
 /* Event and condition reasons. Users search for these strings, and most match MetalLB's. */
-enum balancers_reason {
-	BALANCERS_NO_REASON,
-	BALANCERS_ALLOCATED,
-	BALANCERS_PARTIALLY_ALLOCATED,
-	BALANCERS_IP_ALLOCATED,
-	BALANCERS_ALLOCATION_FAILED,
-	BALANCERS_ADDITIONAL_FAILED,
-	BALANCERS_CLEARED,
-	BALANCERS_NODE_IP_ALLOCATED,
-	BALANCERS_NO_POOLS,
-	BALANCERS_NO_CLUSTER_IP,
-	BALANCERS_FEW_CLUSTER_IPS,
-	BALANCERS_FEW_CLUSTER_IPS_EVENT,
-	BALANCERS_INVALID_REQUEST,
-	BALANCERS_INVALID_REQUEST_EVENT,
-	BALANCERS_STATUS_FAMILY,
-	BALANCERS_SERVICE_FAMILY,
-	BALANCERS_DEPRECATED,
-	BALANCERS_DUPLICATE_ALLOCATION,
-	BALANCERS_NO_MATCHING_POOL,
-	BALANCERS_POOL_EXHAUSTED,
-	BALANCERS_EXTERNAL_IPS,
-	BALANCERS_SHARING_CONFLICT,
-	BALANCERS_IP_IN_USE,
-	BALANCERS_REASON_COUNT
+enum assigner_reason {
+	ASSIGNER_NO_REASON,
+	ASSIGNER_ALLOCATED,
+	ASSIGNER_PARTIALLY_ALLOCATED,
+	ASSIGNER_IP_ALLOCATED,
+	ASSIGNER_ALLOCATION_FAILED,
+	ASSIGNER_ADDITIONAL_FAILED,
+	ASSIGNER_CLEARED,
+	ASSIGNER_NODE_IP_ALLOCATED,
+	ASSIGNER_NO_POOLS,
+	ASSIGNER_NO_CLUSTER_IP,
+	ASSIGNER_FEW_CLUSTER_IPS,
+	ASSIGNER_FEW_CLUSTER_IPS_EVENT,
+	ASSIGNER_INVALID_REQUEST,
+	ASSIGNER_INVALID_REQUEST_EVENT,
+	ASSIGNER_STATUS_FAMILY,
+	ASSIGNER_SERVICE_FAMILY,
+	ASSIGNER_DEPRECATED,
+	ASSIGNER_DUPLICATE_ALLOCATION,
+	ASSIGNER_NO_MATCHING_POOL,
+	ASSIGNER_POOL_EXHAUSTED,
+	ASSIGNER_EXTERNAL_IPS,
+	ASSIGNER_SHARING_CONFLICT,
+	ASSIGNER_IP_IN_USE,
+	ASSIGNER_REASON_COUNT
 };
-/* Returns the reason string for Events and conditions, or NULL for BALANCERS_NO_REASON. */
-const char *balancers_reason_text(enum balancers_reason reason);
+/* Returns the reason string for Events and conditions, or NULL for ASSIGNER_NO_REASON. */
+const char *assigner_reason_text(enum assigner_reason reason);
 
 /* An additional Event to emit on another Service, such as the other Service in an IP conflict. */
-struct balancers_related {
+struct assigner_related {
 	const char *key, *message;
-	const struct balancers_related *next;
+	const struct assigner_related *next;
 };
 
-struct balancers_event {
+struct assigner_event {
 	bool warning;
 	bool duplicate; /* already emitted by an earlier reconcile */
-	enum balancers_reason reason;
+	enum assigner_reason reason;
 	const char *message;
-	const struct balancers_related *related;
+	const struct assigner_related *related;
 };
 
-struct balancers_condition {
+struct assigner_condition {
 	bool wanted; /* false: the condition must be absent */
 	bool status;
-	enum balancers_reason reason;
+	enum assigner_reason reason;
 	const char *message;
 	usec_t since; /* when the Service got its IPs, stored as lastTransitionTime; 0 = not set */
 };
 
 /* The result of reconciling one Service. */
-struct balancers_result {
+struct assigner_result {
 	struct arena *arena; /* owns the strings */
 	bool managed;        /* false: do not modify the Service */
 	bool keep_ips;       /* leave the IPs and the annotations unchanged */
 	struct alloc_ips ips;
 	const char *pool;     /* value of the pool annotation; NULL = none */
 	const char *last_ips; /* value of ANNOTATION_LAST_IPS; NULL = none */
-	const char *history;  /* message of BALANCERS_HISTORY; "" = none, NULL = unchanged */
+	const char *history;  /* message of ASSIGNER_HISTORY; "" = none, NULL = unchanged */
 	bool keep_condition;  /* leave the Allocated and Shareable conditions unchanged */
-	const char *sharing;  /* message of BALANCERS_SHAREABLE; NULL = none */
-	struct balancers_condition condition;
-	struct balancers_event events[BALANCERS_EVENTS_MAX];
+	const char *sharing;  /* message of ASSIGNER_SHAREABLE; NULL = none */
+	struct assigner_condition condition;
+	struct assigner_event events[ASSIGNER_EVENTS_MAX];
 	size_t n_events;
 	usec_t expires; /* when to reconcile again although nothing changed (wall clock); 0 = never
 			 */
@@ -100,15 +100,15 @@ struct balancers_result {
  * Creates the allocation state, initially without pools. `lb_class` is the borrowed
  * loadBalancerClass to serve; "" selects Services without a class.
  */
-struct balancers *balancers_new(const char *lb_class);
-struct balancers *balancers_free(struct balancers *s);
+struct assigner *assigner_new(const char *lb_class);
+struct assigner *assigner_free(struct assigner *s);
 /* Returns the IP allocator, which s owns. */
-struct allocator *balancers_allocator(struct balancers *s);
+struct allocator *assigner_allocator(struct assigner *s);
 /*
  * Applies a configuration, which is borrowed until the next call. Services with an IP from an
- * invalid pool are not modified. The caller must then call balancers_resync().
+ * invalid pool are not modified. The caller must then call assigner_resync().
  */
-void balancers_set_config(struct balancers *s, const struct config *cfg);
+void assigner_set_config(struct assigner *s, const struct config *cfg);
 /*
  * Sorts all Services in place, adopts the IPs in their status and observes them. The caller must
  * then reconcile every Service, in this order.
@@ -118,44 +118,44 @@ void balancers_set_config(struct balancers *s, const struct config *cfg);
  * MetalLB; IPs from another controller; no IPs. Ties are broken by allocation time, then by
  * creation time, then by namespace and name.
  */
-void balancers_resync(struct balancers *s, const struct service **services, size_t n, usec_t wall);
+void assigner_resync(struct assigner *s, const struct service **services, size_t n, usec_t wall);
 /*
  * Claims the IPs that svc uses or is due to get back, regardless of its type and class. Call this
  * as soon as a Service changes, and reconcile the Service afterward.
  */
-void balancers_observe(struct balancers *s, const struct service *svc, usec_t wall);
+void assigner_observe(struct assigner *s, const struct service *svc, usec_t wall);
 /* Sets the node IPs; see allocator_set_nodes(). */
-void balancers_set_nodes(struct balancers *s, const struct ip *ips, const char *const *names,
-			 size_t n);
+void assigner_set_nodes(struct assigner *s, const struct ip *ips, const char *const *names,
+			size_t n);
 /* Reserves the VIPs that these Pods list; see control_plane_reserve(). */
-void balancers_set_vip_pods(struct balancers *s, const struct pod *const *pods, size_t n);
+void assigner_set_vip_pods(struct assigner *s, const struct pod *const *pods, size_t n);
 /* Returns whether svc is a LoadBalancer of our class. */
-bool balancers_manages(const struct balancers *s, const struct service *svc);
-/* Reconciles one Service and updates its allocation. Free *out with balancers_result_fini(). */
-void balancers_reconcile(struct balancers *s, const struct service *svc, usec_t wall,
-			 struct balancers_result *out);
-void balancers_result_fini(struct balancers_result *r);
+bool assigner_manages(const struct assigner *s, const struct service *svc);
+/* Reconciles one Service and updates its allocation. Free *out with assigner_result_fini(). */
+void assigner_reconcile(struct assigner *s, const struct service *svc, usec_t wall,
+			struct assigner_result *out);
+void assigner_result_fini(struct assigner_result *r);
 /* Releases the IPs and claims of a deleted Service. */
-void balancers_release(struct balancers *s, const char *key);
+void assigner_release(struct assigner *s, const char *key);
 /*
  * Returns whether an IP may have become available since the last call, in which case the caller
  * retries the pending Services.
  */
-bool balancers_take_recheck(struct balancers *s);
+bool assigner_take_recheck(struct assigner *s);
 /*
  * Iterates over the keys of Services whose request is not fully satisfied, longest pending first.
  * Set *pos to 0 first. Returns NULL at the end.
  */
-const char *balancers_next_pending(const struct balancers *s, size_t *pos);
+const char *assigner_next_pending(const struct assigner *s, size_t *pos);
 /* Returns whether applying r to svc changes one of our conditions. */
-bool balancers_conditions_differ(const struct service *svc, const struct balancers_result *r);
+bool assigner_conditions_differ(const struct service *svc, const struct assigner_result *r);
 /* Returns the write_request.state_hash of the patch that applies r to svc. */
-uint64_t balancers_state_hash(const struct service *svc, const struct balancers_result *r);
+uint64_t assigner_state_hash(const struct service *svc, const struct assigner_result *r);
 /*
  * Appends the services/status merge patch that applies r to svc; `out` may be NULL. Returns false
  * if svc is up to date. Set `conditions` to false if the API server drops Service conditions.
  */
-bool balancers_patch(const struct service *svc, const struct balancers_result *r, bool conditions,
-		     usec_t wall, struct buf *out);
+bool assigner_patch(const struct service *svc, const struct assigner_result *r, bool conditions,
+		    usec_t wall, struct buf *out);
 
 #endif

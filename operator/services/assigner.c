@@ -3,7 +3,7 @@
  * IPs, then allocates any missing IPs. Any step can end the pass early. The steps run in the same
  * order as in MetalLB, because the order affects Events and results.
  */
-#include "operator/services/balancers.h"
+#include "operator/services/assigner.h"
 
 #include <assert.h>
 
@@ -11,18 +11,18 @@
 #include "metallb/xalloc.h"
 #include "operator/ipam/control_plane.h"
 #include "operator/ipam/request.h"
-#include "operator/services/balancers_impl.h"
+#include "operator/services/assigner_impl.h"
 
-struct balancers *balancers_new(const char *lb_class)
+struct assigner *assigner_new(const char *lb_class)
 {
-	struct balancers *s = xcalloc(1, sizeof(*s));
+	struct assigner *s = xcalloc(1, sizeof(*s));
 
 	s->lb_class = lb_class;
 	s->alloc = allocator_new();
 	return s;
 }
 
-struct balancers *balancers_free(struct balancers *s)
+struct assigner *assigner_free(struct assigner *s)
 {
 	if (!s)
 		return NULL;
@@ -35,12 +35,12 @@ struct balancers *balancers_free(struct balancers *s)
 	return NULL;
 }
 
-struct allocator *balancers_allocator(struct balancers *s)
+struct allocator *assigner_allocator(struct assigner *s)
 {
 	return s->alloc;
 }
 
-void balancers_set_config(struct balancers *s, const struct config *cfg)
+void assigner_set_config(struct assigner *s, const struct config *cfg)
 {
 	s->cfg = cfg;
 	allocator_set_config(s->alloc, cfg);
@@ -48,19 +48,19 @@ void balancers_set_config(struct balancers *s, const struct config *cfg)
 	s->recheck = true;
 }
 
-void balancers_set_nodes(struct balancers *s, const struct ip *ips, const char *const *names,
-			 size_t n)
+void assigner_set_nodes(struct assigner *s, const struct ip *ips, const char *const *names,
+			size_t n)
 {
 	allocator_set_nodes(s->alloc, ips, names, n);
 	s->recheck = true;
 }
 
-void balancers_set_vip_pods(struct balancers *s, const struct pod *const *pods, size_t n)
+void assigner_set_vip_pods(struct assigner *s, const struct pod *const *pods, size_t n)
 {
 	s->recheck |= control_plane_reserve(s->alloc, pods, n);
 }
 
-bool balancers_take_recheck(struct balancers *s)
+bool assigner_take_recheck(struct assigner *s)
 {
 	bool recheck = s->recheck;
 
@@ -68,26 +68,26 @@ bool balancers_take_recheck(struct balancers *s)
 	return recheck;
 }
 
-const char *balancers_next_pending(const struct balancers *s, size_t *pos)
+const char *assigner_next_pending(const struct assigner *s, size_t *pos)
 {
 	struct table_entry *e = table_next(&s->pending, pos);
 
 	return e ? e->key : NULL;
 }
 
-static bool has_class(const struct balancers *s, const struct service *svc)
+static bool has_class(const struct assigner *s, const struct service *svc)
 {
 	if (!svc->load_balancer_class)
 		return !s->lb_class[0];
 	return s->lb_class[0] && strcmp(svc->load_balancer_class, s->lb_class) == 0;
 }
 
-bool balancers_manages(const struct balancers *s, const struct service *svc)
+bool assigner_manages(const struct assigner *s, const struct service *svc)
 {
 	return strcmp(svc->type, "LoadBalancer") == 0 && has_class(s, svc);
 }
 
-void balancers_release(struct balancers *s, const char *key)
+void assigner_release(struct assigner *s, const char *key)
 {
 	struct alloc_info b;
 
@@ -101,7 +101,7 @@ void balancers_release(struct balancers *s, const char *key)
 	s->recheck = true;
 }
 
-void balancers_result_fini(struct balancers_result *r)
+void assigner_result_fini(struct assigner_result *r)
 {
 	r->arena = arena_free(r->arena);
 }
@@ -115,12 +115,12 @@ static void pass_clear(struct pass *p)
 }
 
 /* Ends the pass and leaves the Service without IPs. */
-static void pass_end_empty(struct pass *p, enum balancers_reason reason, const char *message)
+static void pass_end_empty(struct pass *p, enum assigner_reason reason, const char *message)
 {
 	pass_clear(p);
 	p->out->ips.n = 0;
-	p->out->condition = (struct balancers_condition){
-		.wanted = reason != BALANCERS_NO_REASON,
+	p->out->condition = (struct assigner_condition){
+		.wanted = reason != ASSIGNER_NO_REASON,
 		.reason = reason,
 		.message = message,
 	};
@@ -132,7 +132,7 @@ static bool pass_check_preconditions(struct pass *p)
 	const struct service *svc = p->svc;
 
 	if (strcmp(svc->type, "LoadBalancer") != 0) {
-		pass_end_empty(p, BALANCERS_NO_REASON, NULL);
+		pass_end_empty(p, ASSIGNER_NO_REASON, NULL);
 		return false;
 	}
 	if (pass_has_invalid_pool(p)) {
@@ -140,23 +140,23 @@ static bool pass_check_preconditions(struct pass *p)
 		return false;
 	}
 	if (allocator_n_pools(p->s->alloc) == 0) {
-		pass_end_empty(p, BALANCERS_NO_POOLS, "there is no valid IPAddressPool");
+		pass_end_empty(p, ASSIGNER_NO_POOLS, "there is no valid IPAddressPool");
 		/* During an installation or migration the pools may not have been created yet. */
 		if (!p->s->seen_pool && svc->ingress.n > 0)
 			p->out->keep_ips = p->out->keep_condition = true;
 		return false;
 	}
 	if (svc->cluster_ips.n == 0 && !svc->cluster_ip[0]) {
-		pass_end_empty(p, BALANCERS_NO_CLUSTER_IP, "the Service has no cluster IP");
+		pass_end_empty(p, ASSIGNER_NO_CLUSTER_IP, "the Service has no cluster IP");
 		return false;
 	}
 	if (request_policy(svc) == ALLOC_REQUIRE_DUAL && svc->cluster_ips.n < 2) {
-		pass_event(p, true, BALANCERS_FEW_CLUSTER_IPS_EVENT,
+		pass_event(p, true, ASSIGNER_FEW_CLUSTER_IPS_EVENT,
 			   "ipFamilyPolicy is RequireDualStack, but the Service has only the "
 			   "cluster IP %s",
 			   svc->cluster_ips.n ? svc->cluster_ips.items[0] : svc->cluster_ip);
 		p->out->failed = true;
-		pass_end_empty(p, BALANCERS_FEW_CLUSTER_IPS,
+		pass_end_empty(p, ASSIGNER_FEW_CLUSTER_IPS,
 			       "ipFamilyPolicy is RequireDualStack, but the Service has only one "
 			       "cluster IP");
 		return false;
@@ -206,10 +206,10 @@ static bool pass_families(struct pass *p)
 
 	p->current = p->status;
 	if (!p->status_ok)
-		pass_event(p, true, BALANCERS_STATUS_FAMILY,
+		pass_event(p, true, ASSIGNER_STATUS_FAMILY,
 			   "clearing invalid IPs from the status: %s", p->status_error.msg);
 	if (has_status && !p->families_known) {
-		pass_event(p, true, BALANCERS_SERVICE_FAMILY,
+		pass_event(p, true, ASSIGNER_SERVICE_FAMILY,
 			   "cannot determine the Service's IP families: %s", p->families_error.msg);
 		p->out->failed = p->out->keep_ips = p->out->keep_condition = true;
 		return false;
@@ -233,7 +233,7 @@ static bool pass_validate_current(struct pass *p)
 					allocator_owner_of(p->s->alloc, &p->current.ip[i]);
 		if (p->duplicate && pass_allows(p, &p->current))
 			ip_history_remove(&p->history, ip_history_find(&p->history, &p->current));
-		pass_event(p, false, BALANCERS_CLEARED,
+		pass_event(p, false, ASSIGNER_CLEARED,
 			   "the current IP is no longer allowed, reallocating: %s", err.msg);
 		pass_clear(p);
 		return true;
@@ -243,7 +243,7 @@ static bool pass_validate_current(struct pass *p)
 		return true;
 	}
 	if (!p->request_ok) {
-		pass_event(p, true, BALANCERS_INVALID_REQUEST_EVENT,
+		pass_event(p, true, ASSIGNER_INVALID_REQUEST_EVENT,
 			   "invalid load balancer IP request: %s", p->request_error.msg);
 		p->out->failed = p->out->keep_ips = true;
 		pass_explain_invalid_request(p);
@@ -265,7 +265,7 @@ static void pass_add_family(struct pass *p)
 	if (allocator_add_family(p->s->alloc, &p->requester, &p->current, &err))
 		pass_event_allocated(p);
 	else
-		pass_event(p, false, BALANCERS_ADDITIONAL_FAILED,
+		pass_event(p, false, ASSIGNER_ADDITIONAL_FAILED,
 			   "failed to allocate an IP of the second family: %s", err.msg);
 }
 
@@ -331,7 +331,7 @@ static bool may_unblock_pending(const struct pass *p, const struct alloc_info *b
 
 static void update_pending(struct pass *p, bool awaits_restore)
 {
-	struct balancers *s = p->s;
+	struct assigner *s = p->s;
 	struct pending *w = table_find(&s->pending, p->requester.key);
 
 	if (!p->out->failed && !p->partial && !awaits_restore) {
@@ -356,7 +356,7 @@ static void update_pending(struct pass *p, bool awaits_restore)
 		memcpy(w->emitted, w->next, sizeof(w->emitted));
 }
 
-struct alloc_service balancers_requester(const struct service *svc, struct arena *a)
+struct alloc_service assigner_requester(const struct service *svc, struct arena *a)
 {
 	_cleanup_free_ char *backend_key = request_backend_key(svc);
 
@@ -369,7 +369,7 @@ struct alloc_service balancers_requester(const struct service *svc, struct arena
 		.ports = svc->ports,
 		.n_ports = svc->n_ports,
 		.local = strcmp(svc->external_traffic_policy, "Local") == 0,
-		.since = balancers_assigned_at(svc),
+		.since = assigner_assigned_at(svc),
 	};
 }
 
@@ -381,7 +381,7 @@ static void pass_init(struct pass *p, struct arena *a)
 {
 	const struct service *svc = p->svc;
 
-	p->requester = balancers_requester(svc, a);
+	p->requester = assigner_requester(svc, a);
 	p->requester.history = &p->history;
 	p->constraints.policy = request_policy(svc);
 	p->constraints.v6_first =
@@ -396,21 +396,21 @@ static void pass_init(struct pass *p, struct arena *a)
 }
 
 /* Allocates the IPs in the status to svc if they are allowed and svc has no allocation yet. */
-static void adopt(struct balancers *s, const struct service *svc)
+static void adopt(struct assigner *s, const struct service *svc)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 	struct pass p = {.s = s, .svc = svc};
 	struct alloc_info b;
 
 	pass_init(&p, a);
-	if (allocator_find(s->alloc, p.requester.key, &b) || !balancers_manages(s, svc) ||
+	if (allocator_find(s->alloc, p.requester.key, &b) || !assigner_manages(s, svc) ||
 	    p.status.n == 0)
 		return;
 	/* A failure is reported when the Service is reconciled. */
 	(void)allocator_assign(s->alloc, &p.requester, &p.status, ALLOC_ADOPTED, NULL);
 }
 
-void balancers_observe(struct balancers *s, const struct service *svc, usec_t wall)
+void assigner_observe(struct assigner *s, const struct service *svc, usec_t wall)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 	struct pass p = {.s = s, .svc = svc, .wall = wall};
@@ -420,12 +420,12 @@ void balancers_observe(struct balancers *s, const struct service *svc, usec_t wa
 	(void)pass_claim_history(&p, &p.status);
 }
 
-void balancers_resync(struct balancers *s, const struct service **services, size_t n, usec_t wall)
+void assigner_resync(struct assigner *s, const struct service **services, size_t n, usec_t wall)
 {
-	balancers_sort(services, n);
+	assigner_sort(services, n);
 	for (size_t i = 0; i < n; i++) {
 		adopt(s, services[i]);
-		balancers_observe(s, services[i], wall);
+		assigner_observe(s, services[i], wall);
 	}
 }
 
@@ -435,7 +435,7 @@ void balancers_resync(struct balancers *s, const struct service **services, size
  */
 static bool pass_protect(struct pass *p, const struct alloc_info *before)
 {
-	struct balancers_result *out = p->out;
+	struct assigner_result *out = p->out;
 
 	pass_keep_foreign_status(p, before);
 	pass_report_conflicts(p, &before->ips);
@@ -453,13 +453,13 @@ static bool pass_protect(struct pass *p, const struct alloc_info *before)
 	return pass_claim_history(p, &out->ips);
 }
 
-void balancers_reconcile(struct balancers *s, const struct service *svc, usec_t wall,
-			 struct balancers_result *out)
+void assigner_reconcile(struct assigner *s, const struct service *svc, usec_t wall,
+			struct assigner_result *out)
 {
 	struct pass p = {.s = s, .svc = svc, .out = out, .wall = wall};
 	struct alloc_info before = {0};
 
-	*out = (struct balancers_result){.arena = arena_new()};
+	*out = (struct assigner_result){.arena = arena_new()};
 	pass_init(&p, out->arena);
 	bool had_allocation = allocator_find(s->alloc, p.requester.key, &before);
 
@@ -475,8 +475,8 @@ void balancers_reconcile(struct balancers *s, const struct service *svc, usec_t 
 	}
 	bool awaits_restore = pass_protect(&p, &before);
 
-	if (request_has_deprecated(svc) && balancers_patch(svc, out, false, wall, NULL))
-		pass_event(&p, true, BALANCERS_DEPRECATED,
+	if (request_has_deprecated(svc) && assigner_patch(svc, out, false, wall, NULL))
+		pass_event(&p, true, ASSIGNER_DEPRECATED,
 			   "annotations that start with " DEPRECATED_PREFIX
 			   " are deprecated, use metallb.io/");
 	if (awaits_restore && p.final_at > wall)

@@ -1,14 +1,14 @@
 /*
- * Internals shared by balancers.c and its helpers. A pass is one reconciliation of one Service.
+ * Internals shared by assigner.c and its helpers. A pass is one reconciliation of one Service.
  */
-#ifndef OPERATOR_BALANCERS_IMPL_H
-#define OPERATOR_BALANCERS_IMPL_H
+#ifndef OPERATOR_SERVICES_ASSIGNER_IMPL_H
+#define OPERATOR_SERVICES_ASSIGNER_IMPL_H
 
 #include "metallb/table.h"
 #include "operator/ipam/ip_history.h"
-#include "operator/services/balancers.h"
+#include "operator/services/assigner.h"
 
-struct balancers {
+struct assigner {
 	const char *lb_class;
 	struct allocator *alloc;
 	struct table pending;     /* key -> struct pending */
@@ -19,13 +19,13 @@ struct balancers {
 
 /* Hashes of a pending Service's most recent Events, used to suppress duplicates. */
 struct pending {
-	uint64_t emitted[BALANCERS_EVENTS_MAX], next[BALANCERS_EVENTS_MAX];
+	uint64_t emitted[ASSIGNER_EVENTS_MAX], next[ASSIGNER_EVENTS_MAX];
 };
 
 struct pass {
-	struct balancers *s;
+	struct assigner *s;
 	const struct service *svc;
-	struct balancers_result *out;
+	struct assigner_result *out;
 	usec_t wall;
 	struct alloc_service requester;
 	struct alloc_constraints constraints;
@@ -41,11 +41,11 @@ struct pass {
 	struct err request_error, families_error, status_error;
 };
 
-/* Adds an Event to the result, which holds at most BALANCERS_EVENTS_MAX. */
-void pass_event(struct pass *p, bool warning, enum balancers_reason reason, const char *fmt, ...)
+/* Adds an Event to the result, which holds at most ASSIGNER_EVENTS_MAX. */
+void pass_event(struct pass *p, bool warning, enum assigner_reason reason, const char *fmt, ...)
 	__attribute__((format(printf, 4, 5)));
 /* Hashes an Event's reason and messages for deduplication. */
-uint64_t pass_event_hash(const struct balancers_event *e);
+uint64_t pass_event_hash(const struct assigner_event *e);
 /* Adds the IPAllocated Event for p->current, and a warning for each node IP. */
 void pass_event_allocated(struct pass *p);
 /* Reports whether the IPs in the status came from a pool that exists but is now invalid. */
@@ -61,27 +61,27 @@ void pass_explain_allocated(struct pass *p, const struct alloc_info *b);
 /* Sets the condition of a Service that keeps its IPs because its new request is invalid. */
 void pass_explain_invalid_request(struct pass *p);
 /* Returns the IPs that the message of a true Allocated condition lists. */
-struct alloc_ips balancers_allocated_ips(const char *message);
+struct alloc_ips assigner_allocated_ips(const char *message);
 /* Returns whether ips suit the Service's IP families and policy. */
 bool pass_fits_families(const struct pass *p, const struct alloc_ips *ips);
 /* Describes svc to the allocator, without its history. Strings are borrowed or allocated in `a`. */
-struct alloc_service balancers_requester(const struct service *svc, struct arena *a);
+struct alloc_service assigner_requester(const struct service *svc, struct arena *a);
 /* Returns the first status condition of this type, or NULL. */
-const struct api_condition *balancers_find_condition(const struct service *svc, const char *type);
+const struct api_condition *assigner_find_condition(const struct service *svc, const char *type);
 /*
  * Returns whether two condition messages differ. Compares as JSON: a message may quote invalid or
  * truncated UTF-8, which is stored as U+FFFD.
  */
-bool balancers_message_differs(const char *stored, const char *wanted);
+bool assigner_message_differs(const char *stored, const char *wanted);
 
 /* ---- IP ownership (ownership.c) ---- */
 
 /* Returns when we assigned the IPs in the status (wall clock), or 0 if that is unknown. */
-usec_t balancers_assigned_at(const struct service *svc);
+usec_t assigner_assigned_at(const struct service *svc);
 /* Sets p->out->sharing if the Service has a sharing key, and has or keeps IPs that we assigned. */
 void pass_store_sharing(struct pass *p);
-/* Sorts Services in the order that balancers_resync() describes. */
-void balancers_sort(const struct service **services, size_t n);
+/* Sorts Services in the order that assigner_resync() describes. */
+void assigner_sort(const struct service **services, size_t n);
 /* Calls allocator_claim() and wakes waiting Services if that released an IP. */
 void pass_claim(struct pass *p, enum alloc_claim kind, const struct ip *ips, size_t n);
 /* Claims the IPs in the status and in spec.externalIPs. */
