@@ -20,7 +20,6 @@
 #include "speaker/bgp/bgp.h"
 #include "speaker/dataplane/dataplane.h"
 #include "speaker/frrk8s/frrk8s.h"
-#include "speaker/handover.h"
 #include "speaker/health/checks_io.h"
 #include "speaker/helper/client.h"
 #include "speaker/layer2/io.h"
@@ -29,6 +28,7 @@
 #include "speaker/plan/canary.h"
 #include "speaker/plan/plan.h"
 #include "speaker/plan/sessions.h"
+#include "speaker/restart_note_io.h"
 #include "speaker/serving_io.h"
 #include "speaker/status/down_reporter.h"
 #include "speaker/status/publisher.h"
@@ -55,7 +55,7 @@ struct speaker {
 	struct buf port_errors;                /* the port settings that have failed */
 	struct session_status *session_status; /* NULL without `bgp` or --pod-name */
 	struct writer *state_writer, *status_writer, *session_writer;
-	struct handover *handover;
+	struct restart_note_io *restart_note;
 	struct publisher *publisher;
 	struct down_reporter *down_reporter; /* NULL without --mark-pods-not-ready */
 	struct writer *down_writer;
@@ -257,8 +257,8 @@ static void changes_apply(struct speaker *s)
 		own_pod_read(s);
 	if (changes & PLAN_LABELS)
 		cache_watch_set_label_keys(s->watch, plan_label_keys(s->plan));
-	if (sessions_need_handover_note(plan_sessions(s->plan)))
-		handover_read(s->handover);
+	if (sessions_need_restart_note(plan_sessions(s->plan)))
+		restart_note_io_read(s->restart_note);
 }
 
 static void engines_flush(struct speaker *s)
@@ -502,11 +502,11 @@ static void on_dataplane_problem(void *user)
 	state_write(user);
 }
 
-static void on_handover_note(void *user, const struct handover_note *note)
+static void on_restart_note(void *user, const struct restart_note *note)
 {
 	struct speaker *s = user;
 
-	sessions_set_handover_note(plan_sessions(s->plan), note);
+	sessions_set_restart_note(plan_sessions(s->plan), note);
 }
 
 static void on_status(void *user, const char *key)
@@ -535,7 +535,7 @@ bool speaker_is_ready(struct speaker *s)
 	bool ready = plan_is_ready(s->plan, clock_now());
 
 	if (ready)
-		handover_ready(s->handover);
+		restart_note_io_ready(s->restart_note);
 	flush_outbox(s);
 	return ready;
 }
@@ -545,8 +545,8 @@ void speaker_shutdown(struct speaker *s)
 	struct buf note = {0};
 
 	plan_shutdown(s->plan, clock_now());
-	sessions_format_handover_note(plan_sessions(s->plan), clock_wall(), &note);
-	handover_write(s->handover, buf_str(&note));
+	sessions_format_restart_note(plan_sessions(s->plan), clock_wall(), &note);
+	restart_note_io_write(s->restart_note, buf_str(&note));
 	buf_fini(&note);
 	step_request(s);
 }
@@ -554,7 +554,7 @@ void speaker_shutdown(struct speaker *s)
 bool speaker_can_exit(const struct speaker *s)
 {
 	return clock_now() >= plan_exit_deadline(s->plan) ||
-	       (plan_can_exit(s->plan) && !handover_is_writing(s->handover));
+	       (plan_can_exit(s->plan) && !restart_note_io_is_writing(s->restart_note));
 }
 
 void speaker_report(const struct speaker *s, struct buf *out)
@@ -737,7 +737,8 @@ static void setup_plan(struct speaker *s)
 		.user = s,
 	};
 	struct frrk8s_options frrk8s = {s->client, s->opt, on_frrk8s_problem, on_frrk8s_deleted, s};
-	struct handover_options handover = {s->client, s->opt, s->state_name, on_handover_note, s};
+	struct restart_note_io_options note = {s->client, s->opt, s->state_name, on_restart_note,
+					       s};
 
 	s->plan = plan_new(&plan);
 	setup_cache(s);
@@ -747,8 +748,8 @@ static void setup_plan(struct speaker *s)
 	setup_session_status(s);
 	setup_down_reporter(s);
 	s->frrk8s = frrk8s_new(&frrk8s);
-	handover.cache = s->cache;
-	s->handover = handover_new(&handover);
+	note.cache = s->cache;
+	s->restart_note = restart_note_io_new(&note);
 }
 
 /* Reads the interfaces before gossip makes this speaker visible to its peers. */
@@ -839,7 +840,7 @@ struct speaker *speaker_free(struct speaker *s)
 	flush_outbox(s);
 	netlink_free(s->netlink);
 	frrk8s_free(s->frrk8s);
-	handover_free(s->handover);
+	restart_note_io_free(s->restart_note);
 	writer_free(s->status_writer);
 	writer_free(s->session_writer);
 	tcp_prober_free(s->prober);

@@ -40,7 +40,7 @@ static void foreign_update(struct bgp_peer *p, const struct bgp_foreign_connecti
 /* The text does not name the local address, so that all nodes report the same error. */
 static void conflict_explain(const struct bgp_peer *p, char out[BGP_TEXT_MAX])
 {
-	static const char *const findings[] = {
+	static const char *const states[] = {
 		[BGP_FOREIGN_UNCONFIRMED] = "has a connection to",
 		[BGP_FOREIGN_CONNECTED] = "has a BGP session with",
 		[BGP_FOREIGN_WAITING] = "may be restarting, and recently had a BGP session with",
@@ -53,7 +53,7 @@ static void conflict_explain(const struct bgp_peer *p, char out[BGP_TEXT_MAX])
 	else
 		snprintf(out, BGP_TEXT_MAX,
 			 "another process on the node %s %s from the same source IP",
-			 findings[p->foreign.state], ip_format(&p->remote, remote));
+			 states[p->foreign.state], ip_format(&p->remote, remote));
 }
 
 void bgp_peer_checked(struct bgp_peer *p, const char *duplicate_of,

@@ -58,14 +58,14 @@ struct target {
 struct evaluation {
 	unsigned results[RESULT_COUNT]; /* the number of peers that report each result */
 	unsigned passed, failed;        /* consecutive rounds */
-	unsigned facts;                 /* enum check_fact bits */
+	unsigned observations;          /* enum check_observation bits */
 	bool has_passed, proven;
 };
 
 /* The content of a RECORD_CANARY. */
 struct canary {
 	struct canary_address address;
-	unsigned facts[KINDS];
+	unsigned observations[KINDS];
 };
 
 struct checks {
@@ -90,40 +90,41 @@ static const char *const family_keys[CHECKS_FAMILIES] = {"4", "6"};
 
 /* ---- the decision table ---- */
 
-static bool row_matches(const struct check_row *row, unsigned facts)
+static bool row_matches(const struct check_row *row, unsigned observations)
 {
-	return (facts & row->guard) == row->guard;
+	return (observations & row->guard) == row->guard;
 }
 
 /* Returns the first row that matches. */
-static const struct check_row *row_find(unsigned facts)
+static const struct check_row *row_find(unsigned observations)
 {
 	const struct check_row *row = check_rows;
 
-	while (!row_matches(row, facts))
+	while (!row_matches(row, observations))
 		row++;
 	return row;
 }
 
 /* Returns the row that says whether the check has failed: the first match besides NotVerified. */
-static const struct check_row *failure_row_find(unsigned facts)
+static const struct check_row *failure_row_find(unsigned observations)
 {
 	const struct check_row *row = check_rows;
 
-	while (!row_matches(row, facts) || row->fault == FAULT_NOT_VERIFIED)
+	while (!row_matches(row, observations) || row->fault == FAULT_NOT_VERIFIED)
 		row++;
 	return row;
 }
 
 /* Returns the faults that a check gives a node, which can be both not verified and failed. */
-static unsigned faults_of(unsigned facts, size_t family)
+static unsigned faults_of(unsigned observations, size_t family)
 {
 	static const unsigned family_faults[CHECKS_FAMILIES] = {
 		[CHECKS_V4] = FAULT_NOT_VERIFIED | FAULT_DATA_PATH_V4 | FAULT_POD_NETWORK_V4,
 		[CHECKS_V6] = FAULT_NOT_VERIFIED | FAULT_DATA_PATH_V6 | FAULT_POD_NETWORK_V6,
 	};
 
-	return (row_find(facts)->fault | failure_row_find(facts)->fault) & family_faults[family];
+	return (row_find(observations)->fault | failure_row_find(observations)->fault) &
+	       family_faults[family];
 }
 
 static bool is_enabled(const struct checks *c)
@@ -141,7 +142,7 @@ static struct canary canary_of(const struct health_node *node, size_t family)
 	struct canary canary;
 
 	for (size_t k = 0; k < KINDS; k++)
-		canary.facts[k] = rd_u16(&r) & CHECK_FACTS_KNOWN;
+		canary.observations[k] = rd_u16(&r) & CHECK_OBSERVATIONS_KNOWN;
 	canary.address.node_port = rd_u16(&r);
 	canary.address.node_ip = wire_read_ip(&r, ip_family);
 	canary.address.pod_ip = wire_read_ip(&r, ip_family);
@@ -156,7 +157,7 @@ static void canary_publish(struct checks *c, size_t family)
 
 	if (own->node_port) {
 		for (size_t k = 0; k < KINDS; k++)
-			wr_u16(&w, (uint16_t)c->evaluations[family][k].facts);
+			wr_u16(&w, (uint16_t)c->evaluations[family][k].observations);
 		wr_u16(&w, own->node_port);
 		wire_put_ip(&w, &own->node_ip);
 		if (own->pod_ip.family)
@@ -337,12 +338,12 @@ static bool few_pass(const struct health *h, size_t family, enum check_kind kind
 	size_t total = 0, passing = 0;
 
 	for (size_t pos = 0; (peer = health_next_peer(h, &pos));) {
-		unsigned facts = canary_of(peer, family).facts[kind];
+		unsigned observations = canary_of(peer, family).observations[kind];
 
-		if (!node_is_active(peer->state) || !facts || facts & CHECK_NEW)
+		if (!node_is_active(peer->state) || !observations || observations & CHECK_NEW)
 			continue;
 		total++;
-		passing += (facts & CHECK_PASSES) != 0;
+		passing += (observations & CHECK_PASSES) != 0;
 	}
 	return passing == 0 || 2 * passing < total;
 }
@@ -395,41 +396,43 @@ static void history_add(struct evaluation *e, const struct observation *o, unsig
 	e->proven |= e->passed >= steady;
 }
 
-static unsigned fact_if(bool holds, enum check_fact fact)
+static unsigned observation_if(bool holds, enum check_observation observation)
 {
-	return holds ? fact : 0;
+	return holds ? observation : 0;
 }
 
-/* Returns the facts of this round. The evaluation still holds those of the previous round. */
-static unsigned facts_of(const struct checks *c, size_t family, enum check_kind kind,
-			 const struct observation *o)
+/* Returns the observations of this round. The evaluation still holds those of the previous round.
+ */
+static unsigned observations_of(const struct checks *c, size_t family, enum check_kind kind,
+				const struct observation *o)
 {
 	const struct evaluation *e = &c->evaluations[family][kind];
-	bool had_failed = failure_row_find(e->facts)->fault != 0;
-	bool still_passes = e->facts & CHECK_PASSES && !o->missed && !o->translated;
-	unsigned facts = kind == KIND_PROXY ? CHECK_PROXY : CHECK_POD;
+	bool had_failed = failure_row_find(e->observations)->fault != 0;
+	bool still_passes = e->observations & CHECK_PASSES && !o->missed && !o->translated;
+	unsigned observations = kind == KIND_PROXY ? CHECK_PROXY : CHECK_POD;
 
-	facts |= fact_if(o->translated, CHECK_TRANSLATED);
-	facts |= fact_if(o->skipped, CHECK_SKIPPED);
-	facts |= fact_if(o->few_pass, CHECK_FEW_PASS);
-	facts |= fact_if(!c->admitted && !e->has_passed, CHECK_NEW);
-	facts |= fact_if(c->own[family].passed < c->timeout_rounds, CHECK_OWN_FAILED);
-	facts |= fact_if(e->proven, CHECK_PROVEN);
-	facts |= fact_if(e->failed >= steady_rounds(c), CHECK_FAILED);
-	facts |= fact_if(o->passed, CHECK_REPLYING);
-	facts |= fact_if(o->passed || still_passes, CHECK_PASSES);
-	facts |= fact_if(had_failed && e->passed < steady_rounds(c), CHECK_UNRECOVERED);
-	return facts;
+	observations |= observation_if(o->translated, CHECK_TRANSLATED);
+	observations |= observation_if(o->skipped, CHECK_SKIPPED);
+	observations |= observation_if(o->few_pass, CHECK_FEW_PASS);
+	observations |= observation_if(!c->admitted && !e->has_passed, CHECK_NEW);
+	observations |= observation_if(c->own[family].passed < c->timeout_rounds, CHECK_OWN_FAILED);
+	observations |= observation_if(e->proven, CHECK_PROVEN);
+	observations |= observation_if(e->failed >= steady_rounds(c), CHECK_FAILED);
+	observations |= observation_if(o->passed, CHECK_REPLYING);
+	observations |= observation_if(o->passed || still_passes, CHECK_PASSES);
+	observations |=
+		observation_if(had_failed && e->passed < steady_rounds(c), CHECK_UNRECOVERED);
+	return observations;
 }
 
-/* Updates the facts about one check of this node. */
+/* Updates the observations about one check of this node. */
 static void evaluate(struct checks *c, size_t family, enum check_kind kind)
 {
 	struct evaluation *e = &c->evaluations[family][kind];
 	struct observation o = observe(c, family, kind);
 
 	history_add(e, &o, steady_rounds(c));
-	e->facts = facts_of(c, family, kind, &o);
+	e->observations = observations_of(c, family, kind, &o);
 }
 
 static void family_round(struct checks *c, size_t family)
@@ -440,7 +443,7 @@ static void family_round(struct checks *c, size_t family)
 	check_finish(&c->own[family]);
 	for (enum check_kind k = 0; k < KINDS; k++) {
 		evaluate(c, family, k);
-		c->faults |= faults_of(c->evaluations[family][k].facts, family);
+		c->faults |= faults_of(c->evaluations[family][k].observations, family);
 		suspected |= c->evaluations[family][k].failed > 0;
 	}
 	/* A flooded canary that drops the peers' checks must not pass the own check by chance. */
@@ -480,7 +483,8 @@ void checks_configure(struct checks *c, const struct canary_config *cfg)
 			continue;
 		/* A service proxy that is slow or down has no rules for the new canary. */
 		for (struct evaluation *e = c->evaluations[f]; e < c->evaluations[f] + KINDS; e++)
-			*e = (struct evaluation){.facts = new->node_port ? e->facts : 0};
+			*e = (struct evaluation){.observations =
+							 new->node_port ? e->observations : 0};
 	}
 	c->cfg = *cfg;
 	c->translates &= is_enabled(c);
@@ -514,9 +518,10 @@ void checks_explain(const struct health_node *node, unsigned faults, struct buf 
 	for (enum check_kind k = 0; k < KINDS; k++)
 		for (size_t f = 0; f < CHECKS_FAMILIES; f++) {
 			struct canary canary = canary_of(node, f);
-			const struct check_row *row = faults == FAULT_NOT_VERIFIED
-							      ? row_find(canary.facts[k])
-							      : failure_row_find(canary.facts[k]);
+			const struct check_row *row =
+				faults == FAULT_NOT_VERIFIED
+					? row_find(canary.observations[k])
+					: failure_row_find(canary.observations[k]);
 
 			if (row->fault & faults) {
 				check_describe(&canary, f, k, row, &text);
@@ -540,10 +545,10 @@ static bool own_checks_describe(const struct checks *c, struct buf *problems,
 
 		for (size_t f = 0; f < CHECKS_FAMILIES; f++) {
 			struct canary canary = canary_of(health_self(c->health), f);
-			const struct check_row *row = row_find(canary.facts[k]);
+			const struct check_row *row = row_find(canary.observations[k]);
 
 			/* Each list names a kind of check once, in the first IP family. */
-			if (!canary.facts[k])
+			if (!canary.observations[k])
 				continue;
 			if (!row->reason)
 				any_passes = true;

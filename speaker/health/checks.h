@@ -69,7 +69,7 @@ void checks_explain(const struct health_node *node, unsigned faults, struct buf 
 /* ---- the decision table ---- */
 
 /* What is known about one check of a node in one IP family. Part of the wire format. */
-enum check_fact {
+enum check_observation {
 	CHECK_PROXY = 1,
 	CHECK_POD = 2,
 	CHECK_TRANSLATED = 4,
@@ -85,11 +85,11 @@ enum check_fact {
 	/* The check has caused a failure, and has not passed for the timeout since. */
 	CHECK_UNRECOVERED = 2048,
 
-	CHECK_FACTS_KNOWN = 2 * CHECK_UNRECOVERED - 1,
+	CHECK_OBSERVATIONS_KNOWN = 2 * CHECK_UNRECOVERED - 1,
 };
 
 struct check_row {
-	unsigned guard;     /* enum check_fact bits, all of which must hold */
+	unsigned guard;     /* enum check_observation bits, all of which must hold */
 	unsigned fault;     /* enum node_fault bits, for both IP families */
 	const char *reason; /* NULL if the check is passing */
 	bool inapplicable;  /* The cluster's design rules the check out, which is no defect. */

@@ -1,6 +1,6 @@
 /*
  * The VIP state machine: one instance per VIP on each node. The first row of the table that matches
- * the situation and the facts decides. docs/design/failover.md has the same table.
+ * the situation and the guards decides. docs/design/failover.md has the same table.
  */
 #ifndef SPEAKER_OWNER_FSM_H
 #define SPEAKER_OWNER_FSM_H
@@ -33,36 +33,36 @@ enum vip_situation {
 };
 
 /* The guards of the table are sets of these bits. */
-enum vip_fact {
-	FACT_NO_CANDIDATE = 1 << 0,      /* The election chose no node. */
-	FACT_CHOSEN = 1 << 1,            /* The election chose this node. */
-	FACT_CHOSEN_SILENT = 1 << 2,     /* It chose a peer whose claims do not arrive. */
-	FACT_CHOSEN_RESTARTING = 1 << 3, /* It chose the owner, whose speaker is restarting. */
-	FACT_MAY_MOVE = 1 << 4,          /* The backoff does not delay the move. */
-	FACT_CURRENT = 1 << 5,           /* This node's candidates are not known to be outdated. */
-	FACT_STARTING = 1 << 6,          /* No owner is known; the speaker or VIP is new. */
-	FACT_SUCCESSOR = 1 << 7,         /* The releasing peer names this node. */
-	FACT_OWNER_OFF_NETWORK = 1 << 8, /* The owner did not reply on the VIP's network. */
-	FACT_OVERDUE = 1 << 9,           /* The chosen node has not claimed the VIP in time. */
-	FACT_BEST_PROXY = 1 << 10,       /* This is the healthiest node that could be the proxy. */
-	FACT_PROXYING = 1 << 11,         /* This node is already the proxy for the chosen node. */
-	FACT_PEER_PROXYING = 1 << 12,    /* A peer is a proxy. */
-	FACT_VERIFIED = 1 << 13,         /* No other host uses the VIP, or a node has owned it. */
-	FACT_IN_USE = 1 << 14,           /* The conflict probe found a host outside the cluster. */
-	FACT_YIELDS = 1 << 15,           /* conflictPolicy is Yield. */
-	FACT_OWNER_DOWN = 1 << 16,       /* This node considers the last owner down. */
+enum vip_guard {
+	GUARD_NO_CANDIDATE = 1 << 0,      /* The election chose no node. */
+	GUARD_CHOSEN = 1 << 1,            /* The election chose this node. */
+	GUARD_CHOSEN_SILENT = 1 << 2,     /* It chose a peer whose claims do not arrive. */
+	GUARD_CHOSEN_RESTARTING = 1 << 3, /* It chose the owner, whose speaker is restarting. */
+	GUARD_MAY_MOVE = 1 << 4,          /* The backoff does not delay the move. */
+	GUARD_CURRENT = 1 << 5,           /* This node's candidates are not known to be outdated. */
+	GUARD_STARTING = 1 << 6,          /* No owner is known; the speaker or VIP is new. */
+	GUARD_SUCCESSOR = 1 << 7,         /* The releasing peer names this node. */
+	GUARD_OWNER_OFF_NETWORK = 1 << 8, /* The owner did not reply on the VIP's network. */
+	GUARD_OVERDUE = 1 << 9,           /* The chosen node has not claimed the VIP in time. */
+	GUARD_BEST_PROXY = 1 << 10,       /* This is the healthiest node that could be the proxy. */
+	GUARD_PROXYING = 1 << 11,         /* This node is already the proxy for the chosen node. */
+	GUARD_PEER_PROXYING = 1 << 12,    /* A peer is a proxy. */
+	GUARD_VERIFIED = 1 << 13,         /* No other host uses the VIP, or a node has owned it. */
+	GUARD_IN_USE = 1 << 14,           /* The conflict probe found a host outside the cluster. */
+	GUARD_YIELDS = 1 << 15,           /* conflictPolicy is Yield. */
+	GUARD_OWNER_DOWN = 1 << 16,       /* This node considers the last owner down. */
 };
 
 struct vip_row {
 	enum vip_situation situation;
-	unsigned guard; /* All of these enum vip_fact bits must be set. */
+	unsigned guard; /* All of these enum vip_guard bits must be set. */
 	enum vip_state next;
 	/* MOVE_NONE keeps the reason of the election, or of the peer that releases the VIP. */
 	enum move_reason reason;
 };
 
 /* Returns the first matching row (static). The last row of each situation always matches. */
-const struct vip_row *vip_row_find(enum vip_situation situation, unsigned facts);
+const struct vip_row *vip_row_find(enum vip_situation situation, unsigned guards);
 /* Returns the row with index `i` (static), or NULL after the last row. */
 const struct vip_row *vip_row_at(size_t i);
 /* Returns a static string such as "Owner". */

@@ -227,9 +227,9 @@ static void enter(const struct update *u, enum vip_state next, const char *elect
 
 static void enter_elected(const struct update *u, enum move_reason reason)
 {
-	unsigned facts = vip_facts_of(u, SITUATION_ELECTED).bits;
+	unsigned guards = vip_guards_of(u, SITUATION_ELECTED).bits;
 
-	enter(u, vip_row_find(SITUATION_ELECTED, facts)->next, u->in->self, reason);
+	enter(u, vip_row_find(SITUATION_ELECTED, guards)->next, u->in->self, reason);
 }
 
 /*
@@ -289,11 +289,11 @@ static const struct vip_row *row_select(struct update *u, enum vip_situation sit
 
 	u->choice = vip_choose(u, &choice_changes_at);
 	claim_wait_update(u, situation);
-	struct vip_facts facts = vip_facts_of(u, situation);
+	struct vip_guards guards = vip_guards_of(u, situation);
 
 	deadline_lower(u->v, choice_changes_at);
-	deadline_lower(u->v, facts.changes_at);
-	return vip_row_find(situation, facts.bits);
+	deadline_lower(u->v, guards.changes_at);
+	return vip_row_find(situation, guards.bits);
 }
 
 static void table_elect(struct update *u)

@@ -35,11 +35,11 @@ static inline struct fitness fitness_of(const struct update *u, const char *node
 	return u->in->election.assess(u->in->election.user, node);
 }
 
-/* ---- facts.c: the inputs of the table. None of these functions changes the VIP. ---- */
+/* ---- guards.c: the inputs of the table. None of these functions changes the VIP. ---- */
 
-/* The facts of a situation. */
-struct vip_facts {
-	unsigned bits;     /* enum vip_fact */
+/* The guards of a situation. */
+struct vip_guards {
+	unsigned bits;     /* enum vip_guard */
 	usec_t changes_at; /* when time alone changes a bit, or USEC_NEVER */
 };
 
@@ -52,8 +52,8 @@ struct choice vip_choose(const struct update *u, usec_t *changes_at);
 bool vip_is_silent(const struct update *u, const char *node);
 /* Reports whether this node expects a claim from u->choice, in SITUATION_UNCLAIMED. */
 bool vip_awaits_claim(const struct update *u);
-/* Evaluates the facts that the rows of the situation test. Requires a current unclaimed_since. */
-struct vip_facts vip_facts_of(const struct update *u, enum vip_situation situation);
+/* Evaluates the guards that the rows of the situation test. Requires a current unclaimed_since. */
+struct vip_guards vip_guards_of(const struct update *u, enum vip_situation situation);
 /*
  * Reports whether the owner has no IP in the VIP's subnet, and this node is the first healthy
  * candidate that has one and could keep the VIP. The owner may still be on that network through an

@@ -16,7 +16,7 @@
 #include "speaker/health/report.h"
 #include "speaker/plan/balance.h"
 #include "speaker/plan/changes.h"
-#include "speaker/plan/findings.h"
+#include "speaker/plan/config_errors.h"
 #include "speaker/plan/label_keys.h"
 #include "speaker/plan/node_detail.h"
 #include "speaker/plan/node_health.h"
@@ -50,7 +50,7 @@ struct plan {
 	struct node_health nodes;
 	struct balance_monitor balance;
 	struct services *services;
-	struct findings findings;
+	struct config_errors config_errors;
 	struct node_detail detail;
 	const struct random_source *random;
 	bool (*statuses_fail)(void *user, enum api_kind kind); /* See struct plan_spec. */
@@ -120,7 +120,7 @@ static void config_rebuild(struct plan *p)
 	p->config_dirty = false;
 	p->updates++;
 	config_build(&objects, &options, &cfg, &report);
-	if (findings_update(&p->findings, report))
+	if (config_errors_update(&p->config_errors, report))
 		p->changes |= PLAN_ERRORS;
 	p->config_stale = report->n_errors + report->n_transient > 0;
 	p->config_unusable = report->n_unusable > 0;
@@ -766,7 +766,7 @@ struct writer_spec plan_status_spec(struct plan *p)
 
 struct json_object *plan_errors(const struct plan *p)
 {
-	return findings_errors(&p->findings);
+	return config_errors_list(&p->config_errors);
 }
 
 struct bfd_session_config *plan_bfd_sessions(struct plan *p, bfd_route_fn *find_route, void *user,
@@ -838,11 +838,11 @@ static bool stops_rollout(struct plan *p)
 	size_t n;
 	const struct pod *const *pods = cache_list(p->ctx.cache, API_POD, a, &n);
 
-	if (!p->config_unusable || !own || !readiness_is_replacing(own, pods, n))
+	if (!p->config_unusable || !own || !restart_note_is_replacing(own, pods, n))
 		return false;
 	_cleanup_(buf_fini) struct buf errors = {0};
 
-	config_state_format_errors(findings_errors(&p->findings), &errors);
+	config_state_format_errors(config_errors_list(&p->config_errors), &errors);
 	if (!p->stop_logged)
 		outbox_log(&p->outbox, LOG_ERROR, "staying unready to stop the rollout", "error",
 			   buf_str(&errors), NULL);
@@ -940,7 +940,7 @@ struct plan *plan_new(const struct plan_spec *spec)
 	p->sessions = sessions_new(&p->ctx, spec->router);
 	p->bfd = bfd_peers_new(&p->ctx, spec->router);
 	p->statuses = statuses_new(&p->ctx, p->sessions, spec->enqueue_status, spec->user);
-	p->findings.p = &p->ctx;
+	p->config_errors.p = &p->ctx;
 	p->services = services_new(&p->ctx, &(struct services_deps){p->sessions, p->statuses});
 	return p;
 }
@@ -950,7 +950,7 @@ struct plan *plan_free(struct plan *p)
 	if (!p)
 		return NULL;
 	services_free(p->services);
-	findings_fini(&p->findings);
+	config_errors_fini(&p->config_errors);
 	statuses_free(p->statuses);
 	bfd_peers_free(p->bfd);
 	sessions_free(p->sessions);

@@ -14,7 +14,7 @@
 #include "speaker/health/checks.h"
 #include "speaker/plan/bfd_peers.h"
 #include "speaker/plan/members.h"
-#include "speaker/plan/readiness.h"
+#include "speaker/plan/restart_note.h"
 #include "speaker/plan/serving.h"
 
 struct plan;

@@ -34,7 +34,7 @@ struct sessions {
 	struct table established; /* names of the peers with an established session */
 	struct weights *weights;
 	struct arena *previous_arena;
-	struct handover_note previous;
+	struct restart_note previous;
 };
 
 /* ---- session events ---- */
@@ -515,23 +515,24 @@ void sessions_tick(struct sessions *s, usec_t now)
  * Without gossip, other speakers treat an unready pod as dead, so readiness must not wait for the
  * previous speaker's BGP sessions to be restored.
  */
-bool sessions_need_handover_note(const struct sessions *s)
+bool sessions_need_restart_note(const struct sessions *s)
 {
 	return s->router && s->n_peers > 0 && s->p->opt->ml_labels[0] &&
 	       s->p->opt->ml_bind_address[0];
 }
 
-void sessions_set_handover_note(struct sessions *s, const struct handover_note *previous)
+void sessions_set_restart_note(struct sessions *s, const struct restart_note *previous)
 {
 	arena_free(s->previous_arena);
 	s->previous_arena = arena_new();
-	s->previous = (struct handover_note){previous->at,
-					     strs_copy(s->previous_arena, &previous->peers)};
+	s->previous =
+		(struct restart_note){previous->at, strs_copy(s->previous_arena, &previous->peers)};
 }
 
-static struct readiness_session *states_list(const struct sessions *s, struct arena *a, size_t *n)
+static struct restart_note_session *states_list(const struct sessions *s, struct arena *a,
+						size_t *n)
 {
-	struct readiness_session *list;
+	struct restart_note_session *list;
 	size_t n_peers = s->router ? s->router->n_peers : 0;
 
 	*n = 0;
@@ -542,7 +543,7 @@ static struct readiness_session *states_list(const struct sessions *s, struct ar
 		if (*s->router->peers[i]->duplicate_of)
 			continue; /* The older peer has the session. */
 		bgp_peer_get_status(s->router->peers[i], &st);
-		list[(*n)++] = (struct readiness_session){
+		list[(*n)++] = (struct restart_note_session){
 			.peer = st.name,
 			.up = st.state == BGP_ST_ESTABLISHED,
 			.advertised = st.pending == 0,
@@ -569,25 +570,25 @@ bool sessions_are_converged(struct sessions *s, bool timed_out)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 	size_t n;
-	const struct readiness_session *list = states_list(s, a, &n);
-	const char *missing = readiness_blocking_peer(list, n, &s->previous, timed_out);
+	const struct restart_note_session *list = states_list(s, a, &n);
+	const char *missing = restart_note_blocking_peer(list, n, &s->previous, timed_out);
 
 	if (missing && timed_out)
 		report_not_restored(s, missing);
 	if (missing || (!timed_out && (s->routes_dirty || !s->frrk8s_clean)))
 		return false;
-	s->previous = (struct handover_note){0};
+	s->previous = (struct restart_note){0};
 	return true;
 }
 
-void sessions_format_handover_note(const struct sessions *s, usec_t wall, struct buf *out)
+void sessions_format_restart_note(const struct sessions *s, usec_t wall, struct buf *out)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 	size_t n;
-	const struct readiness_session *list = states_list(s, a, &n);
+	const struct restart_note_session *list = states_list(s, a, &n);
 
 	if (s->mode != SESSIONS_CLOSE) /* With SESSIONS_CLOSE, no replacement speaker will start. */
-		readiness_format(list, n, &s->previous, wall, out);
+		restart_note_format(list, n, &s->previous, wall, out);
 }
 
 unsigned sessions_take_changes(struct sessions *s)

@@ -9,7 +9,7 @@
 #include "speaker/bgp/router.h"
 #include "speaker/plan/context.h"
 #include "speaker/plan/decision.h"
-#include "speaker/plan/readiness.h"
+#include "speaker/plan/restart_note.h"
 
 struct sessions;
 
@@ -79,20 +79,20 @@ bool sessions_has_valid_peer(const struct sessions *s);
 /* ---- readiness ---- */
 
 /*
- * Reports whether readiness depends on the handover note, which lists the BGP sessions that this
+ * Reports whether readiness depends on the restart note, which lists the BGP sessions that this
  * node's previous speaker had established.
  */
-bool sessions_need_handover_note(const struct sessions *s);
-/* Sets the previous speaker's handover note (copied). */
-void sessions_set_handover_note(struct sessions *s, const struct handover_note *previous);
+bool sessions_need_restart_note(const struct sessions *s);
+/* Sets the previous speaker's restart note (copied). */
+void sessions_set_restart_note(struct sessions *s, const struct restart_note *previous);
 /*
  * Reports whether all sessions are established and have advertised their routes. After the startup
- * timeout (`timed_out`), only the sessions in the handover note must be established. A true result
+ * timeout (`timed_out`), only the sessions in the restart note must be established. A true result
  * also discards the note.
  */
 bool sessions_are_converged(struct sessions *s, bool timed_out);
-/* Formats the handover note for the next speaker into `out`. The note may be empty. */
-void sessions_format_handover_note(const struct sessions *s, usec_t wall, struct buf *out);
+/* Formats the restart note for the next speaker into `out`. The note may be empty. */
+void sessions_format_restart_note(const struct sessions *s, usec_t wall, struct buf *out);
 
 /* ---- outputs and frr-k8s ---- */
 

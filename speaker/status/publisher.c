@@ -24,7 +24,7 @@ struct publisher {
 	struct ev_loop *loop;
 	struct publisher_options o;
 	struct health_status status;
-	json_object *rp_findings;
+	json_object *rp_problems;
 	ev_timer update, poll;
 	usec_t update_at;
 	struct metric *states, *faults, *vip_faults;
@@ -75,7 +75,7 @@ static void on_update(struct ev_loop *loop, ev_timer *w, int revents)
 
 	(void)loop;
 	(void)revents;
-	json_set(report, "{'node':%s, 'rpFilter':%p}", p->o.node, json_object_get(p->rp_findings));
+	json_set(report, "{'node':%s, 'rpFilter':%p}", p->o.node, json_object_get(p->rp_problems));
 	json_set(report, "{'addressesInPools':%p, 'linkDownRoutes':%p}",
 		 pool_addresses_find(plan_config(p->o.plan), p->o.links, &kernel),
 		 link_down_routes_find(p->o.links, &kernel));
@@ -96,8 +96,8 @@ static void on_poll(struct ev_loop *loop, ev_timer *w, int revents)
 
 	(void)loop;
 	(void)revents;
-	json_object_put(p->rp_findings);
-	p->rp_findings = rp_filter_check(plan_config(p->o.plan), p->o.node, p->o.links, &kernel);
+	json_object_put(p->rp_problems);
+	p->rp_problems = rp_filter_check(plan_config(p->o.plan), p->o.node, p->o.links, &kernel);
 	publisher_schedule(p);
 }
 
@@ -142,7 +142,7 @@ struct publisher *publisher_new(struct ev_loop *loop, const struct publisher_opt
 
 	p->loop = loop;
 	p->o = *options;
-	p->rp_findings = json_new("[]");
+	p->rp_problems = json_new("[]");
 	p->states = metric_new(METRIC_GAUGE, "metallb_speaker_node_state",
 			       "1 for the state of this node and of each peer that it watches",
 			       state_labels, NULL, 0);
@@ -167,7 +167,7 @@ struct publisher *publisher_free(struct publisher *p)
 	ev_timer_stop(p->loop, &p->update);
 	ev_timer_stop(p->loop, &p->poll);
 	health_status_fini(&p->status);
-	json_object_put(p->rp_findings);
+	json_object_put(p->rp_problems);
 	free(p);
 	return NULL;
 }

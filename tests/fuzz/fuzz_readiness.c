@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "metallb/xalloc.h"
-#include "speaker/plan/readiness.h"
+#include "speaker/plan/restart_note.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
@@ -14,14 +14,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
 	_cleanup_free_ char *text = xstrndup((const char *)data, len);
 	struct arena *a = arena_new();
-	struct handover_note past = readiness_parse(text, 0, a);
-	struct readiness_session *s = arena_calloc(a, past.peers.n, sizeof(*s));
+	struct restart_note past = restart_note_parse(text, 0, a);
+	struct restart_note_session *s = arena_calloc(a, past.peers.n, sizeof(*s));
 	struct buf out = {0};
 
 	for (size_t i = 0; i < past.peers.n; i++)
 		s[i].peer = past.peers.items[i];
-	readiness_format(s, past.peers.n, &past, USEC_NEVER, &out);
-	if (len < 1000 && readiness_parse(buf_str(&out), past.at, a).peers.n != past.peers.n)
+	restart_note_format(s, past.peers.n, &past, USEC_NEVER, &out);
+	if (len < 1000 && restart_note_parse(buf_str(&out), past.at, a).peers.n != past.peers.n)
 		abort();
 	buf_fini(&out);
 	arena_free(a);

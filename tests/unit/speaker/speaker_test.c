@@ -12,7 +12,7 @@
 #include "metallb/xalloc.h"
 #include "speaker/net/exclude.h"
 #include "speaker/options/options.h"
-#include "speaker/plan/readiness.h"
+#include "speaker/plan/restart_note.h"
 
 static const char *no_env(const char *name)
 {
@@ -184,7 +184,7 @@ static void test_exclude(void **state)
 static void test_readiness(void **state)
 {
 	static const struct {
-		struct readiness_session s[3];
+		struct restart_note_session s[3];
 		const char *early, *late;
 	} cases[] = {
 		{{{0}}, NULL, NULL},
@@ -201,7 +201,7 @@ static void test_readiness(void **state)
 		{{{"a", true, true}, {"c", true, true}}, NULL, NULL},
 	};
 	struct arena *a = arena_new();
-	struct handover_note previous = readiness_parse("2026-01-02T03:04:05Z a,b", STOPPED, a);
+	struct restart_note previous = restart_note_parse("2026-01-02T03:04:05Z a,b", STOPPED, a);
 
 	(void)state;
 	assert_int_equal(previous.peers.n, 2);
@@ -212,7 +212,8 @@ static void test_readiness(void **state)
 			n++;
 		for (int late = 0; late < 2; late++) {
 			const char *want = late ? cases[i].late : cases[i].early;
-			const char *got = readiness_blocking_peer(cases[i].s, n, &previous, late);
+			const char *got =
+				restart_note_blocking_peer(cases[i].s, n, &previous, late);
 
 			assert_string_equal(got ? got : "-", want ? want : "-");
 		}
@@ -222,7 +223,7 @@ static void test_readiness(void **state)
 
 static void test_readiness_handover(void **state)
 {
-	static const struct readiness_session sessions[] = {{"a", true, false}, {"b"}, {"c"}};
+	static const struct restart_note_session sessions[] = {{"a", true, false}, {"b"}, {"c"}};
 	static const struct {
 		const char *text;
 		usec_t created; /* seconds from the old pod's shutdown to the new pod's creation */
@@ -238,26 +239,26 @@ static void test_readiness_handover(void **state)
 		{"", 2, 0},
 	};
 	struct arena *a = arena_new();
-	struct handover_note previous = {0};
+	struct restart_note previous = {0};
 	struct buf out = {0};
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-		assert_int_equal(
-			readiness_parse(cases[i].text, STOPPED + cases[i].created * USEC_PER_SEC, a)
-				.peers.n,
-			cases[i].n);
-	readiness_format(sessions + 1, 2, &previous, STOPPED, &out);
+		assert_int_equal(restart_note_parse(cases[i].text,
+						    STOPPED + cases[i].created * USEC_PER_SEC, a)
+					 .peers.n,
+				 cases[i].n);
+	restart_note_format(sessions + 1, 2, &previous, STOPPED, &out);
 	assert_string_equal(buf_str(&out), "");
-	readiness_format(sessions, 3, &previous, STOPPED, &out);
+	restart_note_format(sessions, 3, &previous, STOPPED, &out);
 	assert_string_equal(buf_str(&out), "2026-01-02T03:04:05Z a");
 	/*
 	 * A speaker that stops before it is Ready tells its successor which BGP peers it was still
 	 * waiting for.
 	 */
-	previous = readiness_parse("2026-01-02T03:04:05Z b", STOPPED, a);
+	previous = restart_note_parse("2026-01-02T03:04:05Z b", STOPPED, a);
 	buf_clear(&out);
-	readiness_format(sessions, 3, &previous, STOPPED + 900 * USEC_PER_SEC, &out);
+	restart_note_format(sessions, 3, &previous, STOPPED + 900 * USEC_PER_SEC, &out);
 	assert_string_equal(buf_str(&out), "2026-01-02T03:04:05Z a,b");
 	buf_fini(&out);
 	arena_free(a);

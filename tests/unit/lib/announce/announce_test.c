@@ -299,7 +299,7 @@ static void test_nodes(void **state)
 	static const char *const alive[] = {"node1", "node2", NULL};
 	struct cluster *w = cluster_new(
 		NODE("node1", "") NODE("node2", ", node.kubernetes.io/exclude-from-external-load-"
-						"assigner: x") NODE("node3", "")
+						"balancers: x") NODE("node3", "")
 			POOL L2 BGP SERVICE("s", "", "", "192.168.1.240")
 				SLICE("s", READY("node1")));
 

@@ -7,7 +7,7 @@
 
 #include "lib/api/schema.h"
 #include "metallb/yaml.h"
-#include "speaker/plan/readiness.h"
+#include "speaker/plan/restart_note.h"
 #include "tests/unit/support/cache_fill.h"
 #include "tests/unit/support/helpers.h"
 
@@ -331,15 +331,15 @@ static void test_is_replacing(void **state)
 		};
 		const struct pod *pods[] = {&own, &other};
 
-		if (readiness_is_replacing(&own, pods, 2) != cases[i].expected)
+		if (restart_note_is_replacing(&own, pods, 2) != cases[i].expected)
 			fail_msg("case %zu", i);
 	}
 }
 
-static void test_longer_handover_note(void **state)
+static void test_longer_restart_note(void **state)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
-	struct handover_note note = readiness_parse("1970-01-01T00:00:01Z a,b later,c", 0, a);
+	struct restart_note note = restart_note_parse("1970-01-01T00:00:01Z a,b later,c", 0, a);
 
 	(void)state;
 	assert_int_equal(note.peers.n, 2);
@@ -355,7 +355,7 @@ int main(void)
 		cmocka_unit_test(test_pool_keeps_its_last_valid_addresses),
 		cmocka_unit_test(test_values_beyond_the_schema),
 		cmocka_unit_test(test_is_replacing),
-		cmocka_unit_test(test_longer_handover_note),
+		cmocka_unit_test(test_longer_restart_note),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -165,17 +165,17 @@ static unsigned inject(struct lab *l, size_t node, unsigned faults, usec_t durat
 
 static void row_format(const struct check_row *row, struct buf *out)
 {
-	static const char *const facts[] = {"proxy",    "pod",      "translated", "skipped",
-					    "few pass", "new",      "own failed", "proven",
-					    "failed",   "replying", "passes",     "unrecovered"};
+	static const char *const observations[] = {
+		"proxy",      "pod",    "translated", "skipped",  "few pass", "new",
+		"own failed", "proven", "failed",     "replying", "passes",   "unrecovered"};
 	const char *separator = "| ";
 
-	for (size_t i = 0; i < ARRAY_SIZE(facts); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(observations); i++)
 		if (row->guard >> i & 1) {
-			buf_printf(out, "%s%s", separator, facts[i]);
+			buf_printf(out, "%s%s", separator, observations[i]);
 			separator = ", ";
 		}
-	assert_int_equal(row->guard >> ARRAY_SIZE(facts), 0);
+	assert_int_equal(row->guard >> ARRAY_SIZE(observations), 0);
 	buf_printf(out, "%s | %s | %s |\n", row->guard ? "" : "| otherwise",
 		   row->fault == FAULT_NOT_VERIFIED   ? "NotVerified"
 		   : row->fault == FAULTS_DATA_PATH   ? "DataPathFailed"
@@ -447,10 +447,10 @@ static void test_missed_proxy_check_intensifies_the_own_check(void **state)
 
 /* ---- the wire format; see protocol_test.c ---- */
 
-/* Compares node 0's IPv4 canary record, given the facts of the proxy and pod checks. */
-static void expect_facts(const struct lab *l, const char *facts)
+/* Compares node 0's IPv4 canary record, given the observations of the proxy and pod checks. */
+static void expect_observations(const struct lab *l, const char *observations)
 {
-	_cleanup_free_ char *hex = xasprintf("%s 7530 0a000000 0a010000", facts);
+	_cleanup_free_ char *hex = xasprintf("%s 7530 0a000000 0a010000", observations);
 
 	expect_golden_record(health_self(l->m->nodes[0].health), RECORD_CANARY, "4", 7, hex);
 }
@@ -467,16 +467,16 @@ static void test_golden_records(void **state)
 	struct lab *l = lab_new(3, 0);
 
 	(void)state;
-	expect_facts(l, "0681 0682");
+	expect_observations(l, "0681 0682");
 	expect_results(l, "00 01 01 03 03");
 	inject(l, 0, NO_RULES, DETECTION);
-	expect_facts(l, "0981 0682");
+	expect_observations(l, "0981 0682");
 	expect_results(l, "00 02 01 03 03");
 	inject(l, 0, 0, SEC);
-	expect_facts(l, "0e81 0682");
+	expect_observations(l, "0e81 0682");
 	inject(l, 0, 0, DETECTION);
 	inject(l, 0, CANARY_DEAD, DETECTION);
-	expect_facts(l, "01c1 01c2");
+	expect_observations(l, "01c1 01c2");
 	inject(l, 0, 0, DETECTION);
 	l->nodes[0].ready = false;
 	run(l, SEC);
@@ -485,7 +485,7 @@ static void test_golden_records(void **state)
 	for (size_t i = 0; i < 3; i++)
 		inject(l, i, TRANSLATES, SEC);
 	run(l, SEC);
-	expect_facts(l, "0095 0682");
+	expect_observations(l, "0095 0682");
 	expect_results(l, "00 04 01 03 03");
 	/* There is no result until the first round has ended. */
 	struct canary_config cfg = canary_of_node(2);
@@ -506,7 +506,7 @@ static void test_golden_records_of_a_new_node(void **state)
 	l->m->nodes[0].off = true;
 	run(l, 3 * SEC);
 	speaker_start(l, 0);
-	expect_facts(l, "0071 0072");
+	expect_observations(l, "0071 0072");
 	run(l, DETECTION);
 	expect_golden_record(health_self(l->m->nodes[0].health), RECORD_CANARY, "6", 7,
 			     "0029 002a 7530 fd000000000000000000000000000000 "
@@ -533,7 +533,7 @@ static void test_unknown_result_is_no_result(void **state)
 	(void)state;
 	for (unsigned result = 5; result <= UINT8_MAX; result += result < 16 ? 1 : 16) {
 		run_with_results(l, (uint8_t[]){0, (uint8_t)result, 1, 3, 3, 0xff}, 6);
-		expect_facts(l, "0481 0682");
+		expect_observations(l, "0481 0682");
 	}
 	lab_finish(l, 0);
 }

@@ -26,19 +26,19 @@ static void row_format(const struct vip_row *row, struct buf *out)
 	static const char *const situations[] = {"unclaimed", "peer owns", "peer releasing",
 						 "probing",   "owner",     "releasing",
 						 "elected"};
-	static const char *const facts[] = {
+	static const char *const guards[] = {
 		"no candidate", "chosen",    "chosen silent", "chosen restarting", "may move",
 		"current",      "starting",  "successor",     "owner off network", "overdue",
 		"best proxy",   "proxying",  "peer proxying", "verified",          "in use",
 		"yields",       "owner down"};
 	const char *separator = "";
 
-	assert_int_equal(row->guard >> ARRAY_SIZE(facts), 0);
+	assert_int_equal(row->guard >> ARRAY_SIZE(guards), 0);
 	buf_printf(out, "| %s | %s", situations[row->situation], row->guard ? "" : "otherwise");
-	for (size_t i = 0; i < ARRAY_SIZE(facts); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(guards); i++) {
 		if (!(row->guard & 1u << i))
 			continue;
-		buf_printf(out, "%s%s", separator, facts[i]);
+		buf_printf(out, "%s%s", separator, guards[i]);
 		separator = ", ";
 	}
 	buf_printf(out, " | %s | ",

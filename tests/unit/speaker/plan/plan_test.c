@@ -681,11 +681,11 @@ static void test_peers(void **ctx)
 static void test_session_not_restored(void **ctx)
 {
 	const char *const names[] = {"good"};
-	struct handover_note previous = {0, {names, 1}};
+	struct restart_note previous = {0, {names, 1}};
 	struct lab *lab = lab_new();
 
 	(void)ctx;
-	sessions_set_handover_note(plan_sessions(lab->plan), &previous);
+	sessions_set_restart_note(plan_sessions(lab->plan), &previous);
 	put(lab, API_BGPPEER,
 	    "{'metadata':{'namespace':'" NS "','name':'good'},'spec':{'myASN':1,'peerASN':2,"
 	    "'peerAddress':'10.0.0.1'}}");
@@ -697,25 +697,24 @@ static void test_session_not_restored(void **ctx)
 }
 
 /*
- * Once Ready, a speaker lists its own BGP sessions in the handover note for its successor, and no
+ * Once Ready, a speaker lists its own BGP sessions in the restart note for its successor, and no
  * longer the sessions of its predecessor.
  */
-static void test_handover_note_is_dropped_when_ready(void **ctx)
+static void test_restart_note_is_dropped_when_ready(void **ctx)
 {
 	const char *const names[] = {"good"};
 	struct lab *lab = lab_new();
 	struct buf note = {0};
 
 	(void)ctx;
-	sessions_set_handover_note(plan_sessions(lab->plan),
-				   &(struct handover_note){0, {names, 1}});
+	sessions_set_restart_note(plan_sessions(lab->plan), &(struct restart_note){0, {names, 1}});
 	run(lab, 50 * MS);
 	assert_true(plan_is_ready(lab->plan, lab->now + 60 * S));
 	put(lab, API_BGPPEER,
 	    "{'metadata':{'namespace':'" NS "','name':'good'},'spec':{'myASN':1,'peerASN':2,"
 	    "'peerAddress':'10.0.0.1'}}");
 	run(lab, 50 * MS);
-	sessions_format_handover_note(plan_sessions(lab->plan), 3600 * S, &note);
+	sessions_format_restart_note(plan_sessions(lab->plan), 3600 * S, &note);
 	assert_string_equal(buf_str(&note), "");
 	buf_fini(&note);
 	lab_free(lab);
@@ -1116,7 +1115,7 @@ int main(void)
 		cmocka_unit_test(test_bgp_leaves_a_broken_node),
 		cmocka_unit_test(test_peers),
 		cmocka_unit_test(test_session_not_restored),
-		cmocka_unit_test(test_handover_note_is_dropped_when_ready),
+		cmocka_unit_test(test_restart_note_is_dropped_when_ready),
 		cmocka_unit_test(test_extras),
 		cmocka_unit_test(test_statuses),
 		cmocka_unit_test(test_election_awaits_statuses),

@@ -2,21 +2,21 @@
  * Decides whether the BGP sessions allow a new speaker to become Ready. A session that does not
  * recover after the restart blocks the rolling update; one that was already down does not. No I/O.
  */
-#ifndef SPEAKER_PLAN_READINESS_H
-#define SPEAKER_PLAN_READINESS_H
+#ifndef SPEAKER_PLAN_RESTART_NOTE_H
+#define SPEAKER_PLAN_RESTART_NOTE_H
 
 #include "metallb/api.h"
 #include "metallb/buf.h"
 #include "metallb/clock.h"
 
-struct readiness_session {
+struct restart_note_session {
 	const char *peer;
 	bool up;         /* The BGP session is established. */
 	bool advertised; /* All routes have been advertised. */
 };
 
 /* The BGP sessions that were established when this node's previous speaker shut down. */
-struct handover_note {
+struct restart_note {
 	usec_t at;         /* wall-clock time of the shutdown */
 	struct strs peers; /* peers with an established session at that time */
 };
@@ -25,26 +25,26 @@ struct handover_note {
  * Returns the first peer that blocks readiness, or NULL. After the startup timeout (`timed_out`),
  * only sessions that are down and listed in `previous` block readiness.
  */
-const char *readiness_blocking_peer(const struct readiness_session *s, size_t n,
-				    const struct handover_note *previous, bool timed_out);
+const char *restart_note_blocking_peer(const struct restart_note_session *s, size_t n,
+				       const struct restart_note *previous, bool timed_out);
 
 /*
- * Formats the handover note into the empty buffer `out`. The note lists the established peers and
+ * Formats the restart note into the empty buffer `out`. The note lists the established peers and
  * those in `previous`, and is empty if there are none. If `previous` has peers, its timestamp
  * replaces `wall`.
  */
-void readiness_format(const struct readiness_session *s, size_t n,
-		      const struct handover_note *previous, usec_t wall, struct buf *out);
+void restart_note_format(const struct restart_note_session *s, size_t n,
+			 const struct restart_note *previous, usec_t wall, struct buf *out);
 /*
- * Parses a handover note, allocating in `a`. The result is empty if the note is malformed or was
+ * Parses a restart note, allocating in `a`. The result is empty if the note is malformed or was
  * not written within five minutes of `created`, the creation time of this pod.
  */
-struct handover_note readiness_parse(const char *text, usec_t created, struct arena *a);
+struct restart_note restart_note_parse(const char *text, usec_t created, struct arena *a);
 
 /*
  * Reports whether pod `own` is part of a rollout that has yet to replace a working speaker: one of
  * the `n` pods is Ready, older and of another revision of the DaemonSet.
  */
-bool readiness_is_replacing(const struct pod *own, const struct pod *const *pods, size_t n);
+bool restart_note_is_replacing(const struct pod *own, const struct pod *const *pods, size_t n);
 
 #endif

@@ -1,4 +1,4 @@
-#include "speaker/plan/findings.h"
+#include "speaker/plan/config_errors.h"
 
 #include <string.h>
 
@@ -28,14 +28,14 @@ static bool text_replace(char **text, struct buf *b)
 }
 
 /* Emits an Event on the BGPPeer that explains why it has no session. */
-static void peer_event_emit(const struct findings *f, const struct config_finding *finding)
+static void peer_event_emit(const struct config_errors *f, const struct config_finding *finding)
 {
 	_cleanup_free_ char *text = xasprintf("%s: %s", finding->field, finding->message);
 
 	plan_peer_event(f->p, finding->obj->meta.name, true, PEER_EVENT_INVALID, text);
 }
 
-static void finding_report(const struct findings *f, const struct config_finding *finding)
+static void finding_report(const struct config_errors *f, const struct config_finding *finding)
 {
 	enum log_level level = finding->severity == FINDING_ERROR ? LOG_ERROR : LOG_WARN;
 
@@ -48,7 +48,7 @@ static void finding_report(const struct findings *f, const struct config_finding
 		peer_event_emit(f, finding);
 }
 
-bool findings_update(struct findings *f, const struct config_report *report)
+bool config_errors_update(struct config_errors *f, const struct config_report *report)
 {
 	_cleanup_(json_putp) json_object *before = f->errors;
 	struct buf all = {0};
@@ -69,12 +69,12 @@ bool findings_update(struct findings *f, const struct config_report *report)
 	return !json_object_equal(before, f->errors);
 }
 
-json_object *findings_errors(const struct findings *f)
+json_object *config_errors_list(const struct config_errors *f)
 {
 	return f->errors;
 }
 
-void findings_fini(struct findings *f)
+void config_errors_fini(struct config_errors *f)
 {
 	free(f->logged);
 	json_object_put(f->errors);

@@ -1,6 +1,6 @@
 /*
- * Derives the election's choice and the facts that the table in fsm.c tests. A fact that depends on
- * the clock is computed as the time at which it begins or ends, which also yields the deadline.
+ * Derives the election's choice and the guards that the table in fsm.c tests. A guard that depends
+ * on the clock is computed as the time at which it begins or ends, which also yields the deadline.
  */
 #include "speaker/net/timers.h"
 #include "speaker/owner/update.h"
@@ -86,7 +86,7 @@ bool vip_should_probe_owner(const struct update *u)
 	return false;
 }
 
-/* ---- the times at which facts begin or end; 0 is always past ---- */
+/* ---- the times at which guards begin or end; 0 is always past ---- */
 
 /* Returns when the VIP may leave its owner, for the reason that the election gave. */
 static usec_t move_time(const struct update *u)
@@ -169,19 +169,19 @@ static usec_t overdue_time(const struct update *u)
 	return better < 0 ? USEC_NEVER : earliest + better * CLAIM_SKEW;
 }
 
-/* ---- the facts of each situation ---- */
+/* ---- the guards of each situation ---- */
 
-static unsigned fact_if(bool holds, enum vip_fact fact)
+static unsigned guard_if(bool holds, enum vip_guard guard)
 {
-	return holds ? fact : 0;
+	return holds ? guard : 0;
 }
 
-/* Returns facts in which `fact` holds from the time `begin`. */
-static struct vip_facts fact_from(const struct update *u, usec_t begin, enum vip_fact fact)
+/* Returns guards in which `guard` holds from the time `begin`. */
+static struct vip_guards guard_from(const struct update *u, usec_t begin, enum vip_guard guard)
 {
 	if (u->now >= begin)
-		return (struct vip_facts){fact, USEC_NEVER};
-	return (struct vip_facts){0, begin};
+		return (struct vip_guards){guard, USEC_NEVER};
+	return (struct vip_guards){0, begin};
 }
 
 static bool is_proxying_for_choice(const struct update *u)
@@ -206,67 +206,67 @@ bool vip_awaits_claim(const struct update *u)
 	}
 }
 
-static struct vip_facts unclaimed_facts(const struct update *u)
+static struct vip_guards unclaimed_guards(const struct update *u)
 {
-	unsigned common = fact_if(u->v->n_claims > 0, FACT_PEER_PROXYING) |
-			  fact_if(u->choice.reason == MOVE_OWNER_DOWN, FACT_OWNER_DOWN);
+	unsigned common = guard_if(u->v->n_claims > 0, GUARD_PEER_PROXYING) |
+			  guard_if(u->choice.reason == MOVE_OWNER_DOWN, GUARD_OWNER_DOWN);
 	usec_t start = start_time(u);
 
 	if (u->now < start)
-		return (struct vip_facts){common | FACT_STARTING, start};
+		return (struct vip_guards){common | GUARD_STARTING, start};
 	if (same(u->choice.node, u->in->self))
-		return (struct vip_facts){common, USEC_NEVER};
+		return (struct vip_guards){common, USEC_NEVER};
 	enum presence presence = fitness_of(u, u->choice.node).presence;
-	struct vip_facts facts = fact_from(u, overdue_time(u), FACT_OVERDUE);
+	struct vip_guards guards = guard_from(u, overdue_time(u), GUARD_OVERDUE);
 
-	facts.bits |= common | fact_if(presence == PRESENCE_SILENT, FACT_CHOSEN_SILENT) |
-		      fact_if(presence == PRESENCE_RESTARTING, FACT_CHOSEN_RESTARTING) |
-		      fact_if(u->in->is_proxy, FACT_BEST_PROXY) |
-		      fact_if(is_proxying_for_choice(u), FACT_PROXYING);
-	return facts;
+	guards.bits |= common | guard_if(presence == PRESENCE_SILENT, GUARD_CHOSEN_SILENT) |
+		       guard_if(presence == PRESENCE_RESTARTING, GUARD_CHOSEN_RESTARTING) |
+		       guard_if(u->in->is_proxy, GUARD_BEST_PROXY) |
+		       guard_if(is_proxying_for_choice(u), GUARD_PROXYING);
+	return guards;
 }
 
-/* Returns the facts that only the rows of this situation test. */
-static struct vip_facts situation_facts(const struct update *u, enum vip_situation situation)
+/* Returns the guards that only the rows of this situation test. */
+static struct vip_guards situation_guards(const struct update *u, enum vip_situation situation)
 {
-	struct vip_facts none = {0, USEC_NEVER};
+	struct vip_guards none = {0, USEC_NEVER};
 	bool chosen = same(u->choice.node, u->in->self);
 
 	if (!u->choice.node)
-		return (struct vip_facts){FACT_NO_CANDIDATE, USEC_NEVER};
+		return (struct vip_guards){GUARD_NO_CANDIDATE, USEC_NEVER};
 	switch (situation) {
 	case SITUATION_UNCLAIMED:
-		return unclaimed_facts(u);
+		return unclaimed_guards(u);
 	case SITUATION_PEER_OWNS:
 		if (chosen || u->v->reach == REACH_SILENT)
-			return fact_from(u, move_time(u), FACT_MAY_MOVE);
+			return guard_from(u, move_time(u), GUARD_MAY_MOVE);
 		return none;
 	case SITUATION_PEER_RELEASING:
 		if (same(u->peer->subject, u->in->self) &&
 		    fitness_of(u, u->in->self).presence == PRESENCE_ACTIVE)
-			return (struct vip_facts){FACT_SUCCESSOR, USEC_NEVER};
+			return (struct vip_guards){GUARD_SUCCESSOR, USEC_NEVER};
 		return none;
 	case SITUATION_PROBING:
 	case SITUATION_OWNER:
-		return chosen ? none : fact_from(u, move_time(u), FACT_MAY_MOVE);
+		return chosen ? none : guard_from(u, move_time(u), GUARD_MAY_MOVE);
 	case SITUATION_RELEASING:
-		return fact_from(u, u->v->release_end, FACT_OVERDUE);
+		return guard_from(u, u->v->release_end, GUARD_OVERDUE);
 	case SITUATION_ELECTED:
 		break;
 	}
 	return none;
 }
 
-struct vip_facts vip_facts_of(const struct update *u, enum vip_situation situation)
+struct vip_guards vip_guards_of(const struct update *u, enum vip_situation situation)
 {
-	struct vip_facts facts = situation_facts(u, situation);
+	struct vip_guards guards = situation_guards(u, situation);
 	const struct vip *v = u->v;
 
-	facts.bits |= fact_if(same(u->choice.node, u->in->self), FACT_CHOSEN) |
-		      fact_if(!u->in->stale, FACT_CURRENT) |
-		      fact_if(v->reach == REACH_SILENT, FACT_OWNER_OFF_NETWORK) |
-		      fact_if(u->in->yield_on_conflict, FACT_YIELDS) |
-		      fact_if(v->usage == USAGE_FREE, FACT_VERIFIED) |
-		      fact_if(v->usage == USAGE_TAKEN, FACT_IN_USE);
-	return facts;
+	guards.bits |= guard_if(same(u->choice.node, u->in->self), GUARD_CHOSEN) |
+		       guard_if(!u->in->stale, GUARD_CURRENT) |
+		       guard_if(v->reach == REACH_SILENT, GUARD_OWNER_OFF_NETWORK) |
+		       guard_if(u->in->yield_on_conflict, GUARD_YIELDS) |
+		       guard_if(v->usage == USAGE_FREE, GUARD_VERIFIED) |
+		       guard_if(v->usage == USAGE_TAKEN, GUARD_IN_USE);
+	return guards;
 }

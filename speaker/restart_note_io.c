@@ -1,9 +1,9 @@
 /*
- * The handover note is an annotation on the node's ConfigurationState. That object is normally
+ * The restart note is an annotation on the node's ConfigurationState. That object is normally
  * garbage-collected with the speaker pod, so the Node becomes its owner until the next speaker is
  * Ready and removes the note.
  */
-#include "speaker/handover.h"
+#include "speaker/restart_note_io.h"
 
 #include "metallb/json.h"
 #include "metallb/writer.h"
@@ -14,8 +14,8 @@
 
 enum step { STEP_NONE, STEP_READ, STEP_CLEAR, STEP_WRITE };
 
-struct handover {
-	struct handover_options o;
+struct restart_note_io {
+	struct restart_note_io_options o;
 	struct writer *writer;
 	bool read_requested, found, ready;
 	enum step step; /* the next request */
@@ -23,19 +23,19 @@ struct handover {
 	char *note;     /* the annotation value to write */
 };
 
-static const struct pod *own_pod(const struct handover *h)
+static const struct pod *own_pod(const struct restart_note_io *h)
 {
 	return cache_find(h->o.cache, API_POD, h->o.opt->ns, h->o.opt->pod_name);
 }
 
 /*
- * Builds the patch that reads, clears or writes the handover note. The ConfigurationState is read
+ * Builds the patch that reads, clears or writes the restart note. The ConfigurationState is read
  * with an empty patch, which needs only the RBAC permission to patch. If the new owner is not in
  * the cache, the owner reference is left unchanged so that the object is still garbage-collected.
  */
 static void next_request(void *user, const char *key, usec_t now, struct write_request *step)
 {
-	struct handover *h = user;
+	struct restart_note_io *h = user;
 	const struct pod *pod = own_pod(h);
 	const struct node *node = cache_find(h->o.cache, API_NODE, NULL, h->o.opt->node_name);
 
@@ -57,13 +57,13 @@ static void next_request(void *user, const char *key, usec_t now, struct write_r
 	json_write(&step->body, "{'metadata':%p}", meta);
 }
 
-static void note_read(struct handover *h, struct json_object *state)
+static void note_read(struct restart_note_io *h, struct json_object *state)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 	struct json_object *meta = kube_json_get(state, "metadata");
 	const char *note = kube_json_str(kube_json_get(meta, "annotations"), NOTE_ANNOTATION);
 	const struct pod *pod = own_pod(h);
-	struct handover_note previous = readiness_parse(note, pod ? pod->obj.meta.created : 0, a);
+	struct restart_note previous = restart_note_parse(note, pod ? pod->obj.meta.created : 0, a);
 
 	h->found = *note;
 	if (!h->ready)
@@ -75,7 +75,7 @@ static void note_read(struct handover *h, struct json_object *state)
 static void on_response(void *user, const char *key, enum write_verb verb,
 			const struct kube_result *result)
 {
-	struct handover *h = user;
+	struct restart_note_io *h = user;
 
 	(void)key;
 	(void)verb;
@@ -88,13 +88,13 @@ static void on_response(void *user, const char *key, enum write_verb verb,
 		note_read(h, result->body);
 }
 
-static void step_begin(struct handover *h, enum step step)
+static void step_begin(struct restart_note_io *h, enum step step)
 {
 	h->step = step;
 	writer_enqueue(h->writer, h->o.state_name);
 }
 
-void handover_read(struct handover *h)
+void restart_note_io_read(struct restart_note_io *h)
 {
 	if (h->read_requested)
 		return;
@@ -102,7 +102,7 @@ void handover_read(struct handover *h)
 	step_begin(h, STEP_READ);
 }
 
-void handover_ready(struct handover *h)
+void restart_note_io_ready(struct restart_note_io *h)
 {
 	if (h->ready)
 		return;
@@ -111,10 +111,10 @@ void handover_ready(struct handover *h)
 		step_begin(h, STEP_CLEAR);
 }
 
-void handover_write(struct handover *h, const char *note)
+void restart_note_io_write(struct restart_note_io *h, const char *note)
 {
 	/*
-	 * If this speaker never requested a handover note (without gossip, for example), the next
+	 * If this speaker never requested a restart note (without gossip, for example), the next
 	 * speaker will not need a note either.
 	 */
 	if (!*note || !h->read_requested)
@@ -124,16 +124,16 @@ void handover_write(struct handover *h, const char *note)
 	step_begin(h, STEP_WRITE);
 }
 
-bool handover_is_writing(const struct handover *h)
+bool restart_note_io_is_writing(const struct restart_note_io *h)
 {
 	return h->step == STEP_WRITE;
 }
 
-struct handover *handover_new(const struct handover_options *options)
+struct restart_note_io *restart_note_io_new(const struct restart_note_io_options *options)
 {
-	struct handover *h = xcalloc(1, sizeof(*h));
+	struct restart_note_io *h = xcalloc(1, sizeof(*h));
 	struct writer_spec writer_spec = {
-		.failure_message = "failed to sync the BGP session handover annotation",
+		.failure_message = "failed to sync the restart note annotation",
 		.next = next_request,
 		.done = on_response,
 		.retry_max = RETRY_MAX,
@@ -145,7 +145,7 @@ struct handover *handover_new(const struct handover_options *options)
 	return h;
 }
 
-struct handover *handover_free(struct handover *h)
+struct restart_note_io *restart_note_io_free(struct restart_note_io *h)
 {
 	if (!h)
 		return NULL;

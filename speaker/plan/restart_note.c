@@ -1,9 +1,9 @@
 /*
- * A terminating speaker leaves a handover note for its replacement. The note holds the shutdown
+ * A terminating speaker leaves a restart note for its replacement. The note holds the shutdown
  * time and the BGP peers with established sessions: "2026-01-02T03:04:05Z peer,peer". Words that a
  * later version appends are ignored.
  */
-#include "speaker/plan/readiness.h"
+#include "speaker/plan/restart_note.h"
 
 #include <string.h>
 
@@ -12,8 +12,8 @@
 /* The longest time between a shutdown and the next pod's creation: grace period plus clock skew. */
 #define GAP_MAX (300 * USEC_PER_SEC)
 
-const char *readiness_blocking_peer(const struct readiness_session *s, size_t n,
-				    const struct handover_note *previous, bool timed_out)
+const char *restart_note_blocking_peer(const struct restart_note_session *s, size_t n,
+				       const struct restart_note *previous, bool timed_out)
 {
 	for (size_t i = 0; i < n; i++) {
 		bool blocks = timed_out ? !s[i].up && strs_contains(&previous->peers, s[i].peer)
@@ -25,8 +25,8 @@ const char *readiness_blocking_peer(const struct readiness_session *s, size_t n,
 	return NULL;
 }
 
-void readiness_format(const struct readiness_session *s, size_t n,
-		      const struct handover_note *previous, usec_t wall, struct buf *out)
+void restart_note_format(const struct restart_note_session *s, size_t n,
+			 const struct restart_note *previous, usec_t wall, struct buf *out)
 {
 	char sep = ' ', at[32];
 
@@ -42,15 +42,15 @@ void readiness_format(const struct readiness_session *s, size_t n,
 	}
 }
 
-struct handover_note readiness_parse(const char *text, usec_t created, struct arena *a)
+struct restart_note restart_note_parse(const char *text, usec_t created, struct arena *a)
 {
 	const char *names = strchrnul(text, ' ');
 	const char **peers = arena_calloc(a, strlen(names) / 2 + 1, sizeof(*peers));
-	struct handover_note previous = {.peers.items = peers};
+	struct restart_note previous = {.peers.items = peers};
 
 	if (!clock_parse_rfc3339(arena_strndup(a, text, (size_t)(names - text)), &previous.at) ||
 	    previous.at < created - GAP_MAX || previous.at > created + GAP_MAX)
-		return (struct handover_note){0};
+		return (struct restart_note){0};
 	if (*names)
 		names = arena_strndup(a, names, 1 + strcspn(names + 1, " "));
 	while (*names) {
@@ -70,7 +70,7 @@ static const char *revision_of(const struct pod *pod)
 	return hash ? hash : "";
 }
 
-bool readiness_is_replacing(const struct pod *own, const struct pod *const *pods, size_t n)
+bool restart_note_is_replacing(const struct pod *own, const struct pod *const *pods, size_t n)
 {
 	for (size_t i = 0; i < n; i++)
 		if (pods[i]->ready && !pods[i]->obj.meta.deleting &&
