@@ -67,7 +67,7 @@ static bool admit_all(void *user, const char *name, const struct ip *addr)
 	return true;
 }
 
-/* Finds a gossip member, unless it is a stranger that merely has the key. */
+/* Finds a gossip member, unless it merely has the key and is no speaker. */
 static bool gossip_find(const struct members *m, const char *name, struct swim_member *out)
 {
 	return m->swim && swim_member_find(m->swim, name, out) &&

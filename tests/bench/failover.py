@@ -7,16 +7,16 @@ The last rows need the data plane.
 """
 
 from tests.e2e.data_plane.dataplane import set_data_plane
-from tests.e2e.failover import testbed
+from tests.e2e.failover.testbed import create as create_testbed
 from tests.e2e.failover.cases import DATA_PLANE_FAULTS, FAULTS
 from tests.kubeadm import node_loss
 from tests.results import print_result
 
 
-def measure(bed, fault, runs):
+def measure(testbed, fault, runs):
     results = []
     for _ in range(runs):
-        with bed.suffer(fault) as outages:
+        with testbed.suffer(fault) as outages:
             results.append(outages)
     for mode, routed in ("layer 2", False), ("BGP", True):
         longest = [max(seconds for path, seconds in outages.items() if bool(path.router) == routed) for outages in results]
@@ -24,12 +24,12 @@ def measure(bed, fault, runs):
 
 
 def measure_faults(faults, data_plane_faults, runs):
-    with testbed.create() as bed:
+    with create_testbed() as testbed:
         for fault in faults:
-            measure(bed, fault, runs)
-        set_data_plane(bed.cluster, True)
+            measure(testbed, fault, runs)
+        set_data_plane(testbed.cluster, True)
         for fault in data_plane_faults:
-            measure(bed, fault, runs)
+            measure(testbed, fault, runs)
 
 
 if __name__ == "__main__":

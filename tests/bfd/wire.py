@@ -1,4 +1,4 @@
-"""A test bed that links bfd_probe to a router and injects faults on the link."""
+"""A testbed that links bfd_probe to a router and injects faults on the link."""
 
 import json
 import socket
@@ -33,7 +33,7 @@ class _LinkAddresses:
 
 
 class BfdLab:
-    """A test bed: bfd_probe and the router in two namespaces on the link `w`, and a transit namespace for multihop."""
+    """A testbed: bfd_probe and the router in two namespaces on the link `w`, and a transit namespace for multihop."""
 
     def __init__(self):
         self.local_ns, self.transit_ns, self.remote_ns = (Netns.create(f"bfd-{n}") for n in ("probe", "middle", "router"))

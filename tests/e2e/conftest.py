@@ -10,7 +10,7 @@ import pytest
 
 from tests.cluster import Cluster
 from tests.cluster.images import PROJECT, build_directory, helper_images, product_image, stuck_image
-from tests.e2e.failover import testbed
+from tests.e2e.failover.testbed import create as create_testbed
 from tests.e2e.lab import Lab, clean_up, install
 
 # The extended run covers the main path of each feature. The other files get the pytest marker "full".
@@ -81,9 +81,9 @@ def unsanitized():
 
 
 @pytest.fixture(scope="module")
-def bed(request):
+def testbed(request):
     """A cluster for the failover tests of one file; see testbed.py."""
-    with testbed.create() as instance:
+    with create_testbed() as instance:
         yield instance
         if directory := os.environ.get("METALLB_E2E_LOGS"):
             instance.cluster.save_logs(f"{directory}/{request.path.stem}")
@@ -93,7 +93,7 @@ def bed(request):
 def pytest_runtest_makereport(item, call):
     outcome = yield
     report = outcome.get_result()
-    helper = item.funcargs.get("lab") or item.funcargs.get("bed")
+    helper = item.funcargs.get("lab") or item.funcargs.get("testbed")
     cluster = item.funcargs.get("cluster") or item.funcargs.get("bare") or getattr(helper, "cluster", None)
     if report.failed and cluster is not None and cluster.state is not None:
         for title, text in _diagnostics(cluster):

@@ -109,7 +109,7 @@ def foreign_class(lab):
 @contextlib.contextmanager
 def address_in_use(lab):
     """Another host on the LAN has the VIP."""
-    other_host = lab.cluster.client("stranger")
+    other_host = lab.cluster.client("outsider")
     lab.l2(conflictPolicy="Yield")
     with configured_on(other_host, lab.cluster.plan.pool4().split("-")[0]):
         announce(lab)

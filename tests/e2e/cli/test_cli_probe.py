@@ -264,7 +264,7 @@ def no_pod_on_an_eligible_node(s):
 def announcement_suppressed(s):
     def occupy():
         s.patch("L2Advertisement", "l2", conflictPolicy="Yield")
-        s.during(configured_on(s.lab.cluster.client("stranger"), s.vip))
+        s.during(configured_on(s.lab.cluster.client("outsider"), s.vip))
 
     s.recreate(occupy)
 
@@ -295,7 +295,7 @@ def speaker_image_cannot_be_pulled(s):
 
 @fault("a firewall or another host rejects the connection", "no other host has the VIP")
 def another_host_silently_takes_the_vip(s):
-    s.during(configured_on(s.lab.cluster.client("stranger"), s.vip))
+    s.during(configured_on(s.lab.cluster.client("outsider"), s.vip))
     macs = ", ".join(node.mac for node in s.nodes)
     s.filter([s.client], "input", f"arp saddr ether {{ {macs} }} arp saddr ip {s.vip} drop", "arp")  # The other host wins the race.
 

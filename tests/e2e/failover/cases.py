@@ -21,10 +21,10 @@ POD_NETWORK_FAILED = r"cut off from the pod network \(IPv. pod check, port 7949"
 
 
 @contextlib.contextmanager
-def power_loss(bed, node, **boot_options):
-    bed.cluster.signal_container(bed.lab.speaker(node.name), signal.SIGSTOP)  # so that the speaker cannot report the carrier loss
+def power_loss(testbed, node, **boot_options):
+    testbed.cluster.signal_container(testbed.lab.speaker(node.name), signal.SIGSTOP)  # so that the speaker cannot report the carrier loss
     try:
-        with carrier_loss(bed, node):
+        with carrier_loss(testbed, node):
             node.kill()
             yield
     finally:
@@ -32,12 +32,12 @@ def power_loss(bed, node, **boot_options):
 
 
 @contextlib.contextmanager
-def runtime_dead(bed, node):
+def runtime_dead(testbed, node):
     """The kubelet and all containers die, including kube-proxy. The kernel keeps running."""
     node.agent.kill()
     node.proxy.kill()
     try:
-        bed.expire_neighbors(6)  # a client with a cached MAC address would not notice the fault
+        testbed.expire_neighbors(6)  # a client with a cached MAC address would not notice the fault
         yield
     finally:
         node.start()
@@ -50,7 +50,7 @@ def _delete_proxy_rules(node):
 
 
 @contextlib.contextmanager
-def proxy_dead(_bed, node):
+def proxy_dead(_testbed, node):
     """kube-proxy is down. Its rules remain."""
     node.proxy.kill()
     try:
@@ -60,26 +60,26 @@ def proxy_dead(_bed, node):
 
 
 @contextlib.contextmanager
-def no_proxy_rules(bed, node):
-    with proxy_dead(bed, node):
+def no_proxy_rules(testbed, node):
+    with proxy_dead(testbed, node):
         _delete_proxy_rules(node)
         yield
 
 
-def cannot_forward(_bed, node):
+def cannot_forward(_testbed, node):
     return rules(node.ns, "forward", "drop")
 
 
-def loses_large_packets(_bed, node):
+def loses_large_packets(_testbed, node):
     return rules(node.ns, "forward", "meta length > 1300 drop")
 
 
-def tunnel_blocked(_bed, node):
+def tunnel_blocked(_testbed, node):
     return rules(node.ns, "input", f"udp dport {cni.TUNNEL_PORT} drop")
 
 
-def api_cut(bed, node):
-    return rules(node.ns, "input", f"tcp sport {bed.api_ports} drop")
+def api_cut(testbed, node):
+    return rules(node.ns, "input", f"tcp sport {testbed.api_ports} drop")
 
 
 def drops_frames(node, hook, match=""):
@@ -88,19 +88,19 @@ def drops_frames(node, hook, match=""):
 
 
 @contextlib.contextmanager
-def cut_off(bed, node):
+def cut_off(testbed, node):
     """Both switches block the node's port. The node sees no carrier loss."""
     node.isolate()
-    bed.switch.port_block(bed.ports[node], True)
+    testbed.switch.port_block(testbed.ports[node], True)
     try:
         yield
     finally:
-        bed.switch.port_block(bed.ports[node], False)
+        testbed.switch.port_block(testbed.ports[node], False)
         node.rejoin()
 
 
 @contextlib.contextmanager
-def frozen(_bed, node):
+def frozen(_testbed, node):
     node.freeze()
     try:
         yield
@@ -109,66 +109,66 @@ def frozen(_bed, node):
 
 
 @contextlib.contextmanager
-def paused(bed, node):
+def paused(testbed, node):
     """Like the pause of a virtual machine: no process runs and no frame passes."""
-    with frozen(bed, node), cut_off(bed, node):
+    with frozen(testbed, node), cut_off(testbed, node):
         yield
 
 
-def _assert_attracts_nothing(bed, node):
+def _assert_attracts_nothing(testbed, node):
     """Asserts that a booting node advertises no route."""
-    bed.wait(lambda: node.ns.run(["ss", "-Hlt", "sport = 17472"]).stdout, "the speaker's start")
+    testbed.wait(lambda: node.ns.run(["ss", "-Hlt", "sport = 17472"]).stdout, "the speaker's start")
     for _ in range(OBSERVE_S * 5):
-        assert node not in bed.next_hops(bed.bfd), f"{node.name} advertises a route although it cannot deliver"
+        assert node not in testbed.next_hops(testbed.bfd), f"{node.name} advertises a route although it cannot deliver"
         time.sleep(0.2)
 
 
 @contextlib.contextmanager
-def boot_without_proxy(bed, node):
+def boot_without_proxy(testbed, node):
     node.start(proxy=False)
     try:
-        _assert_attracts_nothing(bed, node)
+        _assert_attracts_nothing(testbed, node)
         yield
     finally:
         node.proxy.start()
-    bed.wait(lambda: node in bed.next_hops(bed.bfd), "the route after kube-proxy's start", 20)
+    testbed.wait(lambda: node in testbed.next_hops(testbed.bfd), "the route after kube-proxy's start", 20)
 
 
 @contextlib.contextmanager
-def boot_without_tunnel(bed, node):
-    with tunnel_blocked(bed, node):
+def boot_without_tunnel(testbed, node):
+    with tunnel_blocked(testbed, node):
         node.start()
-        _assert_attracts_nothing(bed, node)
+        _assert_attracts_nothing(testbed, node)
         yield
-    bed.wait(lambda: node in bed.next_hops(bed.bfd), "the route after the tunnel's repair", 20)
+    testbed.wait(lambda: node in testbed.next_hops(testbed.bfd), "the route after the tunnel's repair", 20)
 
 
 @contextlib.contextmanager
-def carrier_loss(bed, node):
-    bed.switch.port_set(bed.ports[node], False)
+def carrier_loss(testbed, node):
+    testbed.switch.port_set(testbed.ports[node], False)
     try:
         yield
     finally:
-        bed.switch.port_set(bed.ports[node], True)
+        testbed.switch.port_set(testbed.ports[node], True)
 
 
 @contextlib.contextmanager
-def cluster_link_loss(bed, node, observe_s=4):
+def cluster_link_loss(testbed, node, observe_s=4):
     node.partition()
     try:
-        bed.expire_neighbors(observe_s)
+        testbed.expire_neighbors(observe_s)
         yield
     finally:
         node.heal()
 
 
 @contextlib.contextmanager
-def ip_change(bed, node):
+def ip_change(testbed, node):
     old, new = f"{node.plan.ip4}/16 dev eth0", f"{node.plan.ip4}0/16 dev eth0"
     node.ns.sysctls({"net.ipv4.conf.eth0.promote_secondaries": 1})
     node.ns.ip(f"address add {new}", f"address delete {old}")
     try:
-        bed.expire_neighbors(4)
+        testbed.expire_neighbors(4)
         yield
     finally:
         node.ns.ip(f"address add {old}")
@@ -177,109 +177,109 @@ def ip_change(bed, node):
 
 
 @contextlib.contextmanager
-def scheduler_paused(bed):
+def scheduler_paused(testbed):
     """Deleted pods are not replaced, as during a slow image pull."""
-    bed.cluster.control_plane.signal("kube-scheduler", signal.SIGSTOP)
+    testbed.cluster.control_plane.signal("kube-scheduler", signal.SIGSTOP)
     try:
         yield
     finally:
-        bed.cluster.control_plane.signal("kube-scheduler", signal.SIGCONT)
+        testbed.cluster.control_plane.signal("kube-scheduler", signal.SIGCONT)
 
 
-def delete_pods(bed, component, nodes):
+def delete_pods(testbed, component, nodes):
     """Deletes the pods of a MetalLB component on these nodes, and waits until they have terminated."""
     hosts = {node.name for node in nodes}
-    names = [pod["metadata"]["name"] for pod in bed.cluster.pods(SYSTEM, component=component) if pod["spec"].get("nodeName") in hosts]
+    names = [pod["metadata"]["name"] for pod in testbed.cluster.pods(SYSTEM, component=component) if pod["spec"].get("nodeName") in hosts]
     assert len(names) == len(nodes), f"expected one {component} pod on each of {hosts}: {names}"
     for name in names:
-        bed.cluster.api.delete("Pod", name, SYSTEM)
-    bed.wait(lambda: not any(bed.cluster.get("Pod", name, SYSTEM) for name in names), f"termination of {names}")
+        testbed.cluster.api.delete("Pod", name, SYSTEM)
+    testbed.wait(lambda: not any(testbed.cluster.get("Pod", name, SYSTEM) for name in names), f"termination of {names}")
 
 
 @contextlib.contextmanager
-def slow_speaker_restart(bed, node):
-    with scheduler_paused(bed):
-        delete_pods(bed, "speaker", [node])
-        bed.expire_neighbors(1)
+def slow_speaker_restart(testbed, node):
+    with scheduler_paused(testbed):
+        delete_pods(testbed, "speaker", [node])
+        testbed.expire_neighbors(1)
         yield
 
 
-def restart_proxy(bed, node, *args, down_s=0):
+def restart_proxy(testbed, node, *args, down_s=0):
     node.proxy.stop()
-    bed.expire_neighbors(down_s)
+    testbed.expire_neighbors(down_s)
     node.proxy.start(*args)
     curl = ["curl", "-sfm1", "http://127.0.0.1:10256/healthz"]
-    bed.wait(lambda: node.ns.run(curl, check=False).returncode == 0, "a healthy kube-proxy")
+    testbed.wait(lambda: node.ns.run(curl, check=False).returncode == 0, "a healthy kube-proxy")
 
 
 # Preconditions of faults: context managers that may yield additional paths.
 
 
-def no_setup(_bed):
+def no_setup(_testbed):
     return contextlib.nullcontext()
 
 
-def pods_everywhere(bed):
-    return contextlib.nullcontext(bed.everywhere)
+def pods_everywhere(testbed):
+    return contextlib.nullcontext(testbed.everywhere)
 
 
-def no_api_server(bed):
-    return rules(bed.cluster.control, "input", f"iifname eth0 tcp dport {bed.api_ports} reject with tcp reset")
+def no_api_server(testbed):
+    return rules(testbed.cluster.control, "input", f"iifname eth0 tcp dport {testbed.api_ports} reject with tcp reset")
 
 
 @contextlib.contextmanager
-def bystander_off(bed):
-    bed.bystander.kill()
-    bed.wait(lambda: bed.bystander not in bed.next_hops(bed.bfd), "the route's removal")
-    bed.wait_cause(bed.bystander, "down")
+def bystander_off(testbed):
+    testbed.bystander.kill()
+    testbed.wait(lambda: testbed.bystander not in testbed.next_hops(testbed.bfd), "the route's removal")
+    testbed.wait_cause(testbed.bystander, "down")
     yield
 
 
 @contextlib.contextmanager
-def routed_fabric(bed):
+def routed_fabric(testbed):
     """Each node is in its own subnet and reaches the others through a router."""
-    gateway = bed.cluster.client("gateway")
+    gateway = testbed.cluster.client("gateway")
     gateway.ns.sysctls({
         "net.ipv4.ip_forward": 1, "net.ipv6.conf.all.forwarding": 1,
         "net.ipv4.conf.all.send_redirects": 0, "net.ipv4.conf.eth0.send_redirects": 0,
     })
     with contextlib.ExitStack() as stack:
         stack.enter_context(rules(gateway.ns, "output", "icmpv6 type nd-redirect drop"))
-        for node in bed.cluster.nodes:
+        for node in testbed.cluster.nodes:
             node.leave_subnet(gateway)
             stack.callback(node.return_to_subnet)
-        bed.reset()
+        testbed.reset()
         yield
 
 
-def arp_inspection(bed):
+def arp_inspection(testbed):
     """The switch drops ARP packets whose sender MAC address differs from the frame's source, like hypervisor port security."""
-    ports = cni.nft_set(node.port for node in bed.cluster.nodes)
-    macs = ["0x" + node.mac.replace(":", "") for node in bed.cluster.nodes]
+    ports = cni.nft_set(node.port for node in testbed.cluster.nodes)
+    macs = ["0x" + node.mac.replace(":", "") for node in testbed.cluster.nodes]
     text = "; ".join(f"ether type arp @ll,48,48 {mac} @ll,176,48 != {mac} drop" for mac in macs)
-    return rules(bed.cluster.lan.ns, f"ingress devices = {ports}", text, "netdev")
+    return rules(testbed.cluster.lan.ns, f"ingress devices = {ports}", text, "netdev")
 
 
 @contextlib.contextmanager
-def subinterfaces(bed):
+def subinterfaces(testbed):
     """Announces the second network's VIPs on the last of 100 subinterfaces of eth1.
 
     Not every kernel has VLANs, so these are macvlan devices. In source mode they receive nothing, like an idle VLAN.
     """
     modes = ["source"] * 99 + ["bridge"]
-    for node in bed.cluster.nodes:
+    for node in testbed.cluster.nodes:
         node.ns.ip(*(f"link add sub{i} link eth1 group 7 type macvlan mode {mode}" for i, mode in enumerate(modes, 1)))
         # 300 interfaces that start IPv6 at once flood the switch with multicast.
         node.ns.sysctls({f"net.ipv6.conf.sub{i}.disable_ipv6": 1 for i in range(1, 100)})
         node.ns.ip("link set group 7 up")
     try:
-        bed.wait(lambda: not bed.worker.ns.run(["ip", "-6", "address", "show", "tentative"]).stdout, "link-local addresses")
-        bed.advertise("second", interfaces=["sub100"])
-        bed.reset()
+        testbed.wait(lambda: not testbed.worker.ns.run(["ip", "-6", "address", "show", "tentative"]).stdout, "link-local addresses")
+        testbed.advertise("second", interfaces=["sub100"])
+        testbed.reset()
         yield
     finally:
-        bed.advertise("second", interfaces=None)
-        for node in bed.cluster.nodes:
+        testbed.advertise("second", interfaces=None)
+        for node in testbed.cluster.nodes:
             node.ns.ip("link delete group 7")
 
 

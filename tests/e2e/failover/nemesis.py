@@ -20,25 +20,25 @@ def _stopped(send):
         send(signal.SIGCONT)
 
 
-def _hang_speaker(bed, node):
-    speaker = bed.lab.speaker(node.name)
-    return _stopped(lambda number: bed.cluster.signal_container(speaker, number))
+def _hang_speaker(testbed, node):
+    speaker = testbed.lab.speaker(node.name)
+    return _stopped(lambda number: testbed.cluster.signal_container(speaker, number))
 
 
 def _once(action):
     """Returns a fault that the cluster must repair by itself."""
-    return lambda bed, node: contextlib.nullcontext(action(bed, node))
+    return lambda testbed, node: contextlib.nullcontext(action(testbed, node))
 
 
-def _deaf_to_peer(bed, node):
-    peer = bed.cluster.nodes[node.plan.index % len(bed.cluster.nodes)]
-    return cases.drops_frames(node, "ingress", f"ether saddr {cni.nft_set(bed.macs(peer))}")
+def _deaf_to_peer(testbed, node):
+    peer = testbed.cluster.nodes[node.plan.index % len(testbed.cluster.nodes)]
+    return cases.drops_frames(node, "ingress", f"ether saddr {cni.nft_set(testbed.macs(peer))}")
 
 
-# The functions take the bed and a node, and return a context manager.
+# The functions take the testbed and a node, and return a context manager.
 FAULTS = {
     "power loss": cases.power_loss,
-    "cluster link down": lambda bed, node: cases.cluster_link_loss(bed, node, 0),
+    "cluster link down": lambda testbed, node: cases.cluster_link_loss(testbed, node, 0),
     "second link down": cases.carrier_loss,
     "deaf": lambda _, node: cases.drops_frames(node, "ingress"),
     "mute": lambda _, node: cases.drops_frames(node, "egress"),
@@ -46,7 +46,7 @@ FAULTS = {
     "40% loss": lambda _, node: cases.drops_frames(node, "ingress", "numgen random mod 100 < 40"),
     "frozen": cases.frozen,
     "speaker hangs": _hang_speaker,
-    "speaker replaced": _once(lambda bed, node: bed.cluster.api.delete("Pod", bed.lab.speaker(node.name)["pod"], SYSTEM)),
+    "speaker replaced": _once(lambda testbed, node: testbed.cluster.api.delete("Pod", testbed.lab.speaker(node.name)["pod"], SYSTEM)),
     "kube-proxy dead": cases.proxy_dead,
     "cannot forward": cases.cannot_forward,
     "tunnel blocked": cases.tunnel_blocked,
@@ -65,25 +65,25 @@ def schedule(rng, nodes):
             yield [(names.pop(), node) for node in rng.sample(nodes, count)]
 
 
-def run_round(bed, paths, faults, seconds, hang_api):
+def run_round(testbed, paths, faults, seconds, hang_api):
     """Injects and repairs the faults, and waits until the cluster has recovered.
 
     `paths` are in layer 2. Returns the seconds until the recovery, and the connections that entered and ended on nodes
     without a fault, as {(path name, connection number): why it was dropped, or None}.
     """
     faulty = {node.name for _, node in faults}
-    owners = bed.owners(paths)
-    pod_nodes = {item["pod"]: item["node"] for item in bed.cluster.containers(bed.lab.namespace)}
+    owners = testbed.owners(paths)
+    pod_nodes = {item["pod"]: item["node"] for item in testbed.cluster.containers(testbed.lab.namespace)}
     with connections([path for path in paths if not owners[path] & faulty] or paths[:1], count=4) as streams:
         with contextlib.ExitStack() as stack:
             for name, node in faults:
-                stack.enter_context(FAULTS[name](bed, node))
+                stack.enter_context(FAULTS[name](testbed, node))
                 time.sleep(0.4)
             if hang_api:
-                stack.enter_context(_stopped(lambda number: bed.cluster.control_plane.signal("kube-apiserver", number)))
+                stack.enter_context(_stopped(lambda number: testbed.cluster.control_plane.signal("kube-apiserver", number)))
             time.sleep(seconds)
         start = time.monotonic()
-        _wait_recovered(bed, paths)
+        _wait_recovered(testbed, paths)
         recovery_s = time.monotonic() - start
     return recovery_s, {
         (path.name, number): item.broken.get(number)
@@ -93,13 +93,13 @@ def run_round(bed, paths, faults, seconds, hang_api):
     }
 
 
-def _wait_recovered(bed, paths):
+def _wait_recovered(testbed, paths):
     def rules_restored(node):
         return not bypasses(node) and "ip metallb-vips" in node.ns.run(["nft", "list", "tables"]).stdout
 
-    bed.wait_healthy()
-    bed.wait(lambda: all(len(nodes) == 1 for nodes in bed.owners(paths).values()), "one owner for each VIP")
-    bed.wait(lambda: all(map(rules_restored, bed.cluster.nodes)), "the data plane's rules, without a bypass")
-    with loads([*bed.layer2, *bed.everywhere, bed.bfd]) as running:
+    testbed.wait_healthy()
+    testbed.wait(lambda: all(len(nodes) == 1 for nodes in testbed.owners(paths).values()), "one owner for each VIP")
+    testbed.wait(lambda: all(map(rules_restored, testbed.cluster.nodes)), "the data plane's rules, without a bypass")
+    with loads([*testbed.layer2, *testbed.everywhere, testbed.bfd]) as running:
         wait_stable(running, 1, "after the repair")
-    bed.assert_healthy()
+    testbed.assert_healthy()

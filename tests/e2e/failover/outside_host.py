@@ -80,7 +80,7 @@ def random_record(rng, names, vips):
     return _record(kind, key, rng.choice([value] * 6 + [b"", b"", value[: rng.randrange(len(value) + 1)]])[: 400 - len(key)])
 
 
-class Stranger(traffic.Worker):
+class Outsider(traffic.Worker):
     """Sends `records` from `host` to all nodes, under the node name `name`. `accepted_by` has the nodes that acknowledged any."""
 
     def __init__(self, cluster, host, name, records):
@@ -120,7 +120,7 @@ class Stranger(traffic.Worker):
             self._acked[source[0]] = ack
 
 
-class CompromisedNode(Stranger):
+class CompromisedNode(Outsider):
     """Replaces the stopped speaker of `node`, and publishes the records that `generate` returns, one after another.
 
     `applied` counts the records that all other speakers have acknowledged.

@@ -18,50 +18,50 @@ CNI_DELAY_S = 8
 
 
 @pytest.mark.parametrize("fault", cases.DATA_PLANE_FAULTS, ids=lambda fault: re.sub(r"\W+", "_", fault.name))
-def test_recovers(bed, fault):
-    set_data_plane(bed.cluster, True)
-    with bed.suffer(fault) as outages:
+def test_recovers(testbed, fault):
+    set_data_plane(testbed.cluster, True)
+    with testbed.suffer(fault) as outages:
         print_outages(outages)
-        bed.wait_cause(bed.victim(fault), fault.cause)
+        testbed.wait_cause(testbed.victim(fault), fault.cause)
         # The node still reaches its own pods.
-        assert bed.owners([bed.local]) == {bed.local: {bed.owner.name}}
-        assert len(bed.next_hops(bed.graceful_local)) == 3
+        assert testbed.owners([testbed.local]) == {testbed.local: {testbed.owner.name}}
+        assert len(testbed.next_hops(testbed.graceful_local)) == 3
 
 
-def test_quick_reboot(bed):
+def test_quick_reboot(testbed):
     """The node boots before Kubernetes marks it NotReady. Its speaker starts long before its pods, whose old endpoints
     are still ready.
     """
-    set_data_plane(bed.cluster, True)
-    bed.set_checks(True)
-    bed.reset()
-    with loads(bed.everywhere, timeout=2) as running:
+    set_data_plane(testbed.cluster, True)
+    testbed.set_checks(True)
+    testbed.reset()
+    with loads(testbed.everywhere, timeout=2) as running:
         start = time.monotonic()
-        with cases.power_loss(bed, bed.bystander, cni_delay_s=CNI_DELAY_S):
+        with cases.power_loss(testbed, testbed.bystander, cni_delay_s=CNI_DELAY_S):
             wait_stable(running, STABLE_S, "after the power loss")
             booted = time.monotonic()
-        bed.wait_healthy()
+        testbed.wait_healthy()
         wait_stable(running, STABLE_S, "after the reboot")
     print_outages({path: outage(load, start) for path, load in running.items()})
     failed = {path.name: traffic.unserved([request for request in load.requests if request.at > booted]) for path, load in running.items()}
     assert not {name: (len(requests), f"{requests[0].at - booted:.1f} s", requests[0].error) for name, requests in failed.items() if requests}
 
 
-def test_nemesis(bed):
+def test_nemesis(testbed):
     """After every round the cluster recovers completely, and connections that used no faulty node have survived."""
-    set_data_plane(bed.cluster, True)
-    bed.set_checks(True)
-    bed.wait_healthy()
+    set_data_plane(testbed.cluster, True)
+    testbed.set_checks(True)
+    testbed.wait_healthy()
     rng, results = random.Random(NEMESIS_SEED), {}
-    with bed.services(6, app="everywhere", externalTrafficPolicy="Local") as extra:
-        paths = [*bed.layer2, bed.everywhere[0], *extra]
+    with testbed.services(6, app="everywhere", externalTrafficPolicy="Local") as extra:
+        paths = [*testbed.layer2, testbed.everywhere[0], *extra]
         with loads(extra) as running:
             wait_stable(running, 1.5, "on new Services")
-        for number, faults in zip(range(NEMESIS_ROUNDS), nemesis.schedule(rng, bed.cluster.nodes)):
+        for number, faults in zip(range(NEMESIS_ROUNDS), nemesis.schedule(rng, testbed.cluster.nodes)):
             seconds, hang_api = rng.choice((1, 3, 7)), rng.random() < 0.15
             title = f"round {number}: " + " + ".join([*(f"{name} on {node.name}" for name, node in faults), *["API server hangs"] * hang_api])
             print(f"{title} for {seconds} s", end="", flush=True)
-            recovery_s, results[title] = nemesis.run_round(bed, paths, faults, seconds, hang_api)
+            recovery_s, results[title] = nemesis.run_round(testbed, paths, faults, seconds, hang_api)
             resets = sum(map(bool, results[title].values()))
             print(f": recovered in {recovery_s:.0f} s; {resets} of {len(results[title])} connections through healthy nodes dropped")
     assert any(results.values()), "every connection used a faulty node"
@@ -69,16 +69,16 @@ def test_nemesis(bed):
 
 
 @pytest.mark.parametrize("seconds", [1, 5])
-def test_pause_with_keep_connections(bed, seconds):
+def test_pause_with_keep_connections(testbed, seconds):
     """Open connections survive a pause of the owner, while new connections fail over."""
-    set_data_plane(bed.cluster, True, keep_connections=True)
-    wait_rules(bed.cluster)
-    bed.reset()
-    paths = [*bed.layer2, bed.bfd]
+    set_data_plane(testbed.cluster, True, keep_connections=True)
+    wait_rules(testbed.cluster)
+    testbed.reset()
+    paths = [*testbed.layer2, testbed.bfd]
     with connections(paths) as streams, loads(paths) as running:
         wait_stable(running, 0.5, "before the pause")
         start = time.monotonic()
-        with cases.paused(bed, bed.owner):
+        with cases.paused(testbed, testbed.owner):
             time.sleep(seconds)
             end = time.monotonic()
         wait_stable(running, STABLE_S, "after the pause")

@@ -1,4 +1,4 @@
-"""The test bed for failover tests and benchmarks, with default timers. cases.py lists the faults.
+"""The testbed for failover tests and benchmarks, with default timers. cases.py lists the faults.
 
     node1   owns all layer 2 VIPs when a case starts
     node2   the bystander: runs a speaker, but owns no layer 2 VIP
@@ -73,12 +73,12 @@ def _second_ips(host):
 
 @contextlib.contextmanager
 def create():
-    """Starts a three-node cluster with clients and routers, and yields it as a Bed."""
+    """Starts a three-node cluster with clients and routers, and yields it as a FailoverTestbed."""
     with Cluster(nodes=3, overlay=True) as cluster, contextlib.ExitStack() as stack:
-        yield Bed(cluster, stack)
+        yield FailoverTestbed(cluster, stack)
 
 
-class Bed:
+class FailoverTestbed:
     """The cluster and these paths:
 
     layer2           to "web" over IPv4 and IPv6 on both networks, and `local`; none of them depends on the bystander
@@ -418,11 +418,11 @@ def print_outages(outages):
     print("outage:", "; ".join(f"{path.name} {seconds:.1f} s" for path, seconds in outages.items()))
 
 
-def restart_speakers(bed):
+def restart_speakers(testbed):
     def names():
-        return {pod["metadata"]["name"] for pod in bed.cluster.pods(SYSTEM, component="speaker")}
+        return {pod["metadata"]["name"] for pod in testbed.cluster.pods(SYSTEM, component="speaker")}
 
     old = names()
-    bed.cluster.kubectl("-n", SYSTEM, "rollout", "restart", "daemonset/speaker")
-    bed.wait(lambda: bed.expire_neighbors(1) or not old & names(), "new speakers", 120)
-    wait_installed(bed.cluster)
+    testbed.cluster.kubectl("-n", SYSTEM, "rollout", "restart", "daemonset/speaker")
+    testbed.wait(lambda: testbed.expire_neighbors(1) or not old & names(), "new speakers", 120)
+    wait_installed(testbed.cluster)

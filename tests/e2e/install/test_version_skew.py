@@ -15,7 +15,7 @@ from tests.cluster import Cluster, traffic
 from tests.cluster.images import find_program, helper_images, product_image
 from tests.cluster.markers import requires
 from tests.e2e.data_plane.dataplane import pings
-from tests.e2e.failover.testbed import Bed, connections, dropped, loads
+from tests.e2e.failover.testbed import FailoverTestbed, connections, dropped, loads
 from tests.e2e.install import versions
 from tests.e2e.lab import SYSTEM, pod_ready
 from tests.e2e.static_mode.static_lab import VIPS, get, net_fixture, open_idle_connections, served_by  # noqa: F401
@@ -68,7 +68,7 @@ class Helm:
         self._helm("rollback", "metallb")
 
 
-class SkewBed(Bed):
+class SkewTestbed(FailoverTestbed):
     """The failover tests' cluster, which starts with `version`, and one more VIP that the test may move."""
 
     def __init__(self, cluster, stack, installer, version):
@@ -161,41 +161,41 @@ class SkewBed(Bed):
 
 
 @pytest.fixture
-def bed(builds, method):
+def testbed(builds, method):
     old, new = (build() for build in builds)
     images = {version.repository: product_image(version.programs) for version in (old, new)}
     with Cluster(nodes=3, images={**images, **helper_images()}, faults=False, overlay=True) as cluster, contextlib.ExitStack() as stack:
-        yield SkewBed(cluster, stack, method(cluster), old)
+        yield SkewTestbed(cluster, stack, method(cluster), old)
 
 
-def use_additions(bed):
+def use_additions(testbed):
     """Stores the next version's enum value and field in the L2Advertisement "lan", once its CRD has been upgraded."""
     additions = {"conflictPolicy": versions.NEXT_POLICY, versions.NEXT_FIELD: True}
     patch = "-n", SYSTEM, "patch", "l2advertisement/lan", "--type=merge", "-p", json.dumps({"spec": additions})
-    bed.wait(lambda: bed.cluster.kubectl(*patch, "--dry-run=server", check=False), "the next version's CRD")
-    bed.cluster.kubectl(*patch)
-    assert bed.cluster.get("L2Advertisement", "lan", SYSTEM)["spec"].items() >= additions.items()
+    testbed.wait(lambda: testbed.cluster.kubectl(*patch, "--dry-run=server", check=False), "the next version's CRD")
+    testbed.cluster.kubectl(*patch)
+    assert testbed.cluster.get("L2Advertisement", "lan", SYSTEM)["spec"].items() >= additions.items()
 
 
 @upgrades
 @pytest.mark.parametrize("method", [Manifest, pytest.param(Helm, marks=chart.requires_helm())])
-def test_upgrade_and_rollback(bed, builds):
+def test_upgrade_and_rollback(testbed, builds):
     old, new = (build() for build in builds)
     # The hash election would spread these VIPs, so a speaker that misses a claim moves one.
-    bed.reset([bed.graceful])
-    bed.move_to(bed.owner)
-    with bed.undisturbed([*bed.layer2, bed.everywhere[0], bed.graceful, bed.graceful_local]):
-        with bed.rollout(bed.installer.upgrade, new):
+    testbed.reset([testbed.graceful])
+    testbed.move_to(testbed.owner)
+    with testbed.undisturbed([*testbed.layer2, testbed.everywhere[0], testbed.graceful, testbed.graceful_local]):
+        with testbed.rollout(testbed.installer.upgrade, new):
             until = time.monotonic() + MIXED_S
             if new.name == "next":
-                use_additions(bed)
-            bed.assert_versions_cooperate()
+                use_additions(testbed)
+            testbed.assert_versions_cooperate()
             time.sleep(max(0, until - time.monotonic()))
-        with bed.rollout(bed.installer.roll_back, old):
-            bed.assert_versions_cooperate()
-        bed.wait_nodes_pass()
+        with testbed.rollout(testbed.installer.roll_back, old):
+            testbed.assert_versions_cooperate()
+        testbed.wait_nodes_pass()
     if new.name == "next":
-        bed.wait_plugin("status", lambda _, output: all(word in output for word in ("lan", "conflictPolicy", versions.NEXT_POLICY)), 30)
+        testbed.wait_plugin("status", lambda _, output: all(word in output for word in ("lan", "conflictPolicy", versions.NEXT_POLICY)), 30)
 
 
 class ApiRequests(traffic.Worker):

@@ -165,7 +165,7 @@ def test_invalid_arp_frames_are_ignored(lab, web):
 
 def test_foreign_gratuitous_arp(lab, web):
     """The speaker keeps running and replying when another host claims the VIP."""
-    other_host = lab.cluster.client("stranger")
+    other_host = lab.cluster.client("outsider")
     owner = lab.owner(web)
 
     def claim():

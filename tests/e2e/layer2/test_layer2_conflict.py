@@ -41,7 +41,7 @@ def test_yield_policy_does_not_announce_an_ip_in_use(lab):
     """With conflictPolicy Yield, a VIP that another host uses is announced only after that host releases the address.
     IPv4 and IPv6 are handled independently.
     """
-    other_host, client = lab.cluster.client("stranger"), lab.cluster.client()
+    other_host, client = lab.cluster.client("outsider"), lab.cluster.client()
     mac = interface_mac(other_host)
     v4, v6 = first_addresses(lab)
     with configured_on(other_host, v6):
@@ -64,7 +64,7 @@ def test_yield_policy_does_not_announce_an_ip_in_use(lab):
 
 
 def test_warn_policy_announces_and_emits_an_event(lab):
-    other_host, client = lab.cluster.client("stranger"), lab.cluster.client()
+    other_host, client = lab.cluster.client("outsider"), lab.cluster.client()
     mac = interface_mac(other_host)
     (v4, _) = first_addresses(lab)
     with configured_on(other_host, v4):
@@ -84,7 +84,7 @@ def vip_faults(lab):
 @pytest.mark.full
 def test_conflict_is_reported_while_it_lasts(lab):
     """A host takes both VIPs later, and announces each once. The new owner also reports the conflict after a move."""
-    other_host = lab.cluster.client("stranger")
+    other_host = lab.cluster.client("outsider")
     v4, v6 = first_addresses(lab)
     assert set(create_service(lab, None, ipFamilyPolicy="RequireDualStack")) == {v4, v6}
     lab.wait_single_owner(v4, 20)
@@ -203,7 +203,7 @@ def claim(host, address):
 
 def test_claimed_addresses_are_defended(lab):
     """The owner corrects neighbor caches immediately after another host announces the VIP, at most once in 10 s."""
-    client, other_host = lab.cluster.client(), lab.cluster.client("stranger")
+    client, other_host = lab.cluster.client(), lab.cluster.client("outsider")
     foreign = interface_mac(other_host)
     addresses = create_service(lab, None, ipFamilyPolicy="RequireDualStack")
     owners = {address: lab.wait_single_owner(address).mac for address in addresses}

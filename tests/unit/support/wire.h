@@ -9,7 +9,7 @@
 #include <stdint.h>
 
 /* NODE, PEER1, PEER2 and ROUTER are on the link. The other hosts are behind the router. */
-enum host { ROUTER, NODE, PEER1, PEER2, CLIENT, STRANGER, VIP, POD1, POD2, HOSTS };
+enum host { ROUTER, NODE, PEER1, PEER2, CLIENT, OUTSIDER, VIP, POD1, POD2, HOSTS };
 
 enum packet_kind { SYN, SYN_ACK, ACK, RST, UDP, PING, TOO_BIG, UNREACHABLE, FRAGMENT };
 

@@ -339,7 +339,7 @@ static void add_container(struct server *s)
 	struct json_object *list =
 		kube_json_get(kube_json_get(kube_json_get(spec, "template"), "spec"), "containers");
 
-	json_object_array_add(list, parse("{\"name\":\"stranger\"}"));
+	json_object_array_add(list, parse("{\"name\":\"outsider\"}"));
 }
 
 static void edit_unmanaged(struct server *s)

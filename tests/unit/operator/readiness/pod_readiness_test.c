@@ -184,7 +184,7 @@ static void test_reports_that_do_not_count(void **state)
 {
 	static const char *const cases[][2] = {
 		{"speaker-n0", "{'n0':" AT_20 "}"},       /* the node itself */
-		{"speaker-stranger", "{'n0':" AT_20 "}"}, /* no speaker pod */
+		{"speaker-outsider", "{'n0':" AT_20 "}"}, /* no speaker pod */
 		{"speaker_n1", "{'n0':" AT_20 "}"},
 		{"impostorn1", "{'n0':" AT_20 "}"},
 		{"speaker-n2", "{'n0':" AT_20 ", 'n0':" AT_20 "}"},

@@ -92,11 +92,11 @@ static void test_incoming_session(void **state)
 	for (int v6 = 0; v6 < 2; v6++) {
 		start(SPEAKER_PORT, v6);
 		configure();
-		int stranger = router_socket(speaker_ips[v6], 0, 64);
+		int outsider = router_socket(speaker_ips[v6], 0, 64);
 		int fd = router_socket(router_ips[v6], 0, 1);
 
-		assert_true(router_connect(stranger, speaker_ips[v6], 15000));
-		assert_int_equal(router_read(stranger), 0);
+		assert_true(router_connect(outsider, speaker_ips[v6], 15000));
+		assert_int_equal(router_read(outsider), 0);
 		assert_true(router_connect(fd, speaker_ips[v6], 15000));
 		assert_socket(establish(fd), v6, 64, 0);
 		/* The engine rejects connections after a shutdown. */

@@ -146,9 +146,9 @@ static void test_bypass(void **state)
 	EXPECT("SYN node:* > pod1:8080 via router", SYN, CLIENT, 1000, VIP, 80);
 	EXPECT("UDP node:* > pod1:8080 via router", UDP, CLIENT, 1000, VIP, 80);
 	EXPECT("SYN client:1001 > pod2:81 via router", SYN, CLIENT, 1001, VIP, 81);
-	/* The client has the last address of the source range, and the stranger has the next one.
+	/* The client has the last address of the source range, and the outsider has the next one.
 	 */
-	EXPECT("SYN stranger:1000 > pod2:80 via router", SYN, STRANGER, 1000, VIP, 80);
+	EXPECT("SYN outsider:1000 > pod2:80 via router", SYN, OUTSIDER, 1000, VIP, 80);
 	expect_counter(0, 2);
 
 	expire_lease(NULL);
@@ -250,22 +250,22 @@ static void test_path_mtu_errors(void **state)
 	const struct packet reply = {ACK, VIP, 80, CLIENT, 1000},
 			    other_port = {ACK, VIP, 81, CLIENT, 1000},
 			    datagram = {UDP, VIP, 80, CLIENT, 1000};
-	const char *unchanged = "too-big stranger > vip via router",
-		   *copies = "too-big stranger > vip marked via peer1; too-big stranger > vip "
+	const char *unchanged = "too-big outsider > vip via router",
+		   *copies = "too-big outsider > vip marked via peer1; too-big outsider > vip "
 			     "marked via peer2";
 
 	(void)state;
 	install_flows();
-	EXPECT(copies, TOO_BIG, STRANGER, 0, VIP, .inner = &reply);
+	EXPECT(copies, TOO_BIG, OUTSIDER, 0, VIP, .inner = &reply);
 	/* With spreadConnections, a peer passes the error on without a mark. */
-	EXPECT(copies, TOO_BIG, STRANGER, 0, VIP, 0, PEER1, .inner = &reply);
-	EXPECT("", TOO_BIG, STRANGER, 0, VIP, 0, PEER1, 0x8000, &reply);
-	EXPECT(unchanged, TOO_BIG, STRANGER, 0, VIP, .inner = &other_port);
-	EXPECT(unchanged, TOO_BIG, STRANGER, 0, VIP, .inner = &datagram);
+	EXPECT(copies, TOO_BIG, OUTSIDER, 0, VIP, 0, PEER1, .inner = &reply);
+	EXPECT("", TOO_BIG, OUTSIDER, 0, VIP, 0, PEER1, 0x8000, &reply);
+	EXPECT(unchanged, TOO_BIG, OUTSIDER, 0, VIP, .inner = &other_port);
+	EXPECT(unchanged, TOO_BIG, OUTSIDER, 0, VIP, .inner = &datagram);
 
 	EXPECT("SYN client:1000 > vip:80 via router", SYN, CLIENT, 1000, VIP, 80);
-	EXPECT(unchanged, TOO_BIG, STRANGER, 0, VIP, .inner = &reply);
-	EXPECT(unchanged, TOO_BIG, STRANGER, 0, VIP, 0, PEER1, 0x8000, &reply);
+	EXPECT(unchanged, TOO_BIG, OUTSIDER, 0, VIP, .inner = &reply);
+	EXPECT(unchanged, TOO_BIG, OUTSIDER, 0, VIP, 0, PEER1, 0x8000, &reply);
 	expect_counter(FLOW_ACCEPTED, 1);
 	expire_lease(NULL);
 }
@@ -284,7 +284,7 @@ static void test_forged_mark(void **state)
 
 #define RANGES(v4, v6) PORTS(80) ",'loadBalancerSourceRanges':['" v4 "','" v6 "']"
 
-/* The client has the last address of the /29 and the /125, and the stranger has the next one. */
+/* The client has the last address of the /29 and the /125, and the outsider has the next one. */
 static void test_flow_source_ranges(void **state)
 {
 	(void)state;
@@ -292,16 +292,16 @@ static void test_flow_source_ranges(void **state)
 		    PORTS(8080));
 	install(&flows_table, flows_build(&f.view));
 	EXPECT(FLOODED(1000), ACK, CLIENT, 1000, VIP, 80);
-	EXPECT("ACK stranger:1000 > vip:80 via router", ACK, STRANGER, 1000, VIP, 80);
+	EXPECT("ACK outsider:1000 > vip:80 via router", ACK, OUTSIDER, 1000, VIP, 80);
 
 	/* Further Services on the VIP admit other clients, without replacing the table. */
 	fixture_add(&f, wire_address(VIP), RANGES("203.0.113.0/24", "fd07::/16"), PORTS(8080));
 	assert_int_equal(reconciler_apply(&table, flows_build(&f.view), 2), 0);
-	EXPECT("ACK stranger:1001 > vip:80 via router", ACK, STRANGER, 1001, VIP, 80);
+	EXPECT("ACK outsider:1001 > vip:80 via router", ACK, OUTSIDER, 1001, VIP, 80);
 	fixture_add(&f, wire_address(VIP), RANGES("128.0.0.0/1", "2000::/3"), PORTS(8080));
 	assert_int_equal(reconciler_apply(&table, flows_build(&f.view), 3), 0);
 	assert_non_null(
-		strstr(wire_send((struct packet){ACK, STRANGER, 1002, VIP, 80}), "via peer2"));
+		strstr(wire_send((struct packet){ACK, OUTSIDER, 1002, VIP, 80}), "via peer2"));
 	expect_output("nft list ruleset", true, ". 1000 . ");
 }
 
@@ -323,19 +323,19 @@ static void test_tunnel_port_is_not_forwarded(void **state)
 {
 	(void)state;
 	peers[0].local = ip_of(wire_address(NODE));
-	peers[0].remote = ip_of(wire_address(STRANGER));
+	peers[0].remote = ip_of(wire_address(OUTSIDER));
 	install_flows();
-	EXPECT("", UDP, POD1, 1000, STRANGER, TUNNEL_PORT);
-	EXPECT("UDP pod1:1000 > stranger:53 via router", UDP, POD1, 1000, STRANGER, 53);
+	EXPECT("", UDP, POD1, 1000, OUTSIDER, TUNNEL_PORT);
+	EXPECT("UDP pod1:1000 > outsider:53 via router", UDP, POD1, 1000, OUTSIDER, 53);
 	EXPECT("UDP pod1:1000 > client:7948 via router", UDP, POD1, 1000, CLIENT, TUNNEL_PORT);
 
 	/* No socket is open, so an admitted packet causes an ICMP error. */
-	assert_non_null(strstr(wire_send((struct packet){UDP, STRANGER, 1000, NODE, TUNNEL_PORT}),
+	assert_non_null(strstr(wire_send((struct packet){UDP, OUTSIDER, 1000, NODE, TUNNEL_PORT}),
 			       "unreachable"));
 	EXPECT("", UDP, CLIENT, 1000, NODE, TUNNEL_PORT);
 	peers[0].local.b[2]++;
 	install(&flows_table, flows_build(&f.view));
-	EXPECT("", UDP, STRANGER, 1001, NODE, TUNNEL_PORT);
+	EXPECT("", UDP, OUTSIDER, 1001, NODE, TUNNEL_PORT);
 }
 
 /* ---- spreading ---- */
@@ -372,7 +372,7 @@ static int count_first_peer(void)
 
 		assert_int_equal(peer_for((struct packet){ACK, CLIENT, port, VIP, 80}), peer);
 		assert_int_equal(
-			peer_for((struct packet){UNREACHABLE, STRANGER, 0, VIP, .inner = &reply}),
+			peer_for((struct packet){UNREACHABLE, OUTSIDER, 0, VIP, .inner = &reply}),
 			peer);
 		count += peer == 1;
 	}

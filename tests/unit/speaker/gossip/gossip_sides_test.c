@@ -103,15 +103,15 @@ static void test_streams_are_authenticated(void **state)
 	for (unsigned i = 0; i < 9; i++) {
 		const char *our_key = keys[i % 3], *key = keys[i / 3];
 		struct swim *acceptor = member(0, our_key), *dialer = member(0, our_key);
-		struct swim *stranger = member(1, key), *accomplice = member(0, key);
+		struct swim *outsider = member(1, key), *accomplice = member(0, key);
 
-		join(stranger, acceptor);
+		join(outsider, acceptor);
 		assert_int_equal(swim_member_is_usable(acceptor, "b"), key == our_key);
-		join_via(accomplice, stranger, dialer);
+		join_via(accomplice, outsider, dialer);
 		assert_int_equal(swim_member_is_usable(dialer, "b"), key == our_key);
 		swim_free(acceptor);
 		swim_free(dialer);
-		swim_free(stranger);
+		swim_free(outsider);
 		swim_free(accomplice);
 	}
 }

@@ -987,17 +987,17 @@ static bool is_accepted(struct heartbeat m, struct health_source from)
 
 static void test_sender_and_recipient_must_match(void **state)
 {
-	const struct ip stranger = {IP_V4, {10, 0, 2, 0}};
+	const struct ip outsider = {IP_V4, {10, 0, 2, 0}};
 
 	(void)state;
 	rig_start(2);
 	assert_true(is_accepted(message_of(A), (struct health_source){A->addr}));
 	assert_true(is_accepted(message_of(A), (struct health_source){B->addr}));
-	assert_false(is_accepted(message_of(A), (struct health_source){stranger}));
+	assert_false(is_accepted(message_of(A), (struct health_source){outsider}));
 	struct heartbeat m = message_of(A);
 
-	m.from_ip = stranger;
-	assert_false(is_accepted(m, (struct health_source){stranger}));
+	m.from_ip = outsider;
+	assert_false(is_accepted(m, (struct health_source){outsider}));
 	m.from_ip = B->addr;
 	assert_false(is_accepted(m, (struct health_source){B->addr}));
 	m = message_of(A);

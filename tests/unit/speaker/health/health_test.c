@@ -527,7 +527,7 @@ static void test_key_rotation(void **state)
 }
 
 /* Removes node 2 from the member lists of nodes 0 and 1, and starts it with a record. */
-static struct mesh *mesh_with_stranger(void)
+static struct mesh *mesh_with_outsider(void)
 {
 	struct mesh *m = mesh_new(3, 3, 4);
 
@@ -561,9 +561,9 @@ static void test_peer_restarts_with_an_older_key(void **state)
 	mesh_free(m);
 }
 
-static void test_stranger_is_ignored_until_a_peer_lists_it(void **state)
+static void test_outsider_is_ignored_until_a_peer_lists_it(void **state)
 {
-	struct mesh *m = mesh_with_stranger();
+	struct mesh *m = mesh_with_outsider();
 
 	(void)state;
 	mesh_run(m, 2 * SEC);
@@ -582,9 +582,9 @@ static bool admits_all_but(void *user, const char *name, const struct ip *addr)
 	return strcmp(user, name) != 0;
 }
 
-static void test_stricter_admission_removes_a_stranger(void **state)
+static void test_stricter_admission_removes_an_outsider(void **state)
 {
-	struct mesh *m = mesh_with_stranger();
+	struct mesh *m = mesh_with_outsider();
 	struct health *h = m->nodes[0].health;
 
 	(void)state;
@@ -599,27 +599,27 @@ static void test_stricter_admission_removes_a_stranger(void **state)
 	mesh_free(m);
 }
 
-/* The stranger uses the name of node 1, first with its own IP and then with that node's IP. */
-static void test_stranger_cannot_use_the_name_of_a_member(void **state)
+/* The outsider uses the name of node 1, first with its own IP and then with that node's IP. */
+static void test_outsider_cannot_use_the_name_of_a_member(void **state)
 {
 	(void)state;
 	for (int forged_ip = 0; forged_ip <= 1; forged_ip++) {
-		struct mesh *m = mesh_with_stranger();
-		struct mesh_node *real = &m->nodes[1], *stranger = &m->nodes[2];
+		struct mesh *m = mesh_with_outsider();
+		struct mesh_node *real = &m->nodes[1], *outsider = &m->nodes[2];
 
 		health_publish(real->health, RECORD_LINK, "eth0", "\2\0\0\1\0\0\1", MAC_LEN + 1);
 		mesh_run(m, 10 * MS);
-		memcpy(stranger->name, real->name, sizeof(real->name));
+		memcpy(outsider->name, real->name, sizeof(real->name));
 		mesh_restart(m, 2);
-		health_start(stranger->health, forged_ip ? &real->addr : &stranger->addr,
-			     &stranger->keys, m->now);
-		health_publish_key(stranger->health, RECORD_BGP, "a", true);
+		health_start(outsider->health, forged_ip ? &real->addr : &outsider->addr,
+			     &outsider->keys, m->now);
+		health_publish_key(outsider->health, RECORD_BGP, "a", true);
 		for (int i = 0; i < 2000; i++) {
 			mesh_run(m, MS);
 			assert_int_equal(health_count(m->nodes[0].health, RECORD_BGP, "a"), 0);
 		}
 		/* The real node can still restart while its ports are closed. */
-		real->udp_closed = m->nodes[0].udp_closed = stranger->off = true;
+		real->udp_closed = m->nodes[0].udp_closed = outsider->off = true;
 		mesh_restart(m, 1);
 		health_publish_key(real->health, RECORD_BGP, "b", true);
 		mesh_run(m, MESH_TIMEOUT - 100 * MS);
@@ -810,9 +810,9 @@ int main(void)
 		cmocka_unit_test(test_wrong_key_is_rejected),
 		cmocka_unit_test(test_key_rotation),
 		cmocka_unit_test(test_peer_restarts_with_an_older_key),
-		cmocka_unit_test(test_stranger_is_ignored_until_a_peer_lists_it),
-		cmocka_unit_test(test_stricter_admission_removes_a_stranger),
-		cmocka_unit_test(test_stranger_cannot_use_the_name_of_a_member),
+		cmocka_unit_test(test_outsider_is_ignored_until_a_peer_lists_it),
+		cmocka_unit_test(test_stricter_admission_removes_an_outsider),
+		cmocka_unit_test(test_outsider_cannot_use_the_name_of_a_member),
 		cmocka_unit_test(test_record_quota),
 		cmocka_unit_test(test_replication_with_loss_and_compaction),
 		cmocka_unit_test(test_node_is_up_only_with_all_its_records),
