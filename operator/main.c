@@ -103,7 +103,11 @@ static void on_signal(struct ev_loop *loop, ev_signal *w, int events)
 	log_info("shutdown", "signal", strsignal(w->signum), NULL);
 	ev_timer_set(&p->deadline, STOP_DEADLINE + (p->webhook ? WEBHOOK_DRAIN_S : 0.), 0.);
 	ev_timer_start(loop, &p->deadline);
-	p->n_stopping = 1u + (p->leader != NULL) + (p->webhook || p->webhook_manager);
+	p->n_stopping = 1;
+	if (p->leader)
+		p->n_stopping++;
+	if (p->webhook || p->webhook_manager)
+		p->n_stopping++;
 	if (p->webhook)
 		webhook_stop(p->webhook, on_stopped, p);
 	if (p->webhook_manager)

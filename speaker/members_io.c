@@ -320,8 +320,10 @@ void members_io_sync_metrics(const struct members_io *io)
 		metric_set(io->by_state, METRIC_VALUES(names[i]), n[i]);
 	metric_set(io->score, NULL, swim_health_score(s));
 	for (size_t pos = 0; (peer = health_next_peer(plan_health(io->o.plan), &pos));) {
-		all += peer->watched;
-		up += peer->watched && node_is_active(peer->state);
+		if (peer->watched)
+			all++;
+		if (peer->watched && node_is_active(peer->state))
+			up++;
 	}
 	metric_set(io->sessions, METRIC_VALUES("up"), (double)up);
 	metric_set(io->sessions, METRIC_VALUES("down"), (double)(all - up));

@@ -637,7 +637,8 @@ static void setup_cache(struct speaker *s)
 
 	s->cache = cache_new(&(struct cache_spec){
 		.subscriptions = watches,
-		.n_subscriptions = ARRAY_SIZE(watches) - !has_session_status(s),
+		.n_subscriptions =
+			has_session_status(s) ? ARRAY_SIZE(watches) : ARRAY_SIZE(watches) - 1,
 		.has_password_copies = *o->passwords_secret != '\0',
 		.on_change = on_change,
 		.on_synced = on_synced,

@@ -19,6 +19,12 @@
 
 enum ip_family { IP_NONE = 0, IP_V4 = 4, IP_V6 = 6 };
 
+/* Returns the index into an array with one element for IPv4 and one for IPv6. */
+static inline size_t ip_family_index(enum ip_family family)
+{
+	return family == IP_V6 ? 1 : 0;
+}
+
 /* Network byte order; IPv4 uses b[0..3], the rest is zero (so memcmp of whole structs works). */
 struct ip {
 	uint8_t family; /* enum ip_family */

@@ -58,7 +58,8 @@ size_t announce_count_serving(const struct announce_service *in)
 
 	for (size_t i = 0; i < in->n_slices; i++)
 		slice_for_each (in->slices[i], ep)
-			n += announce_endpoint_is_serving(&ep);
+			if (announce_endpoint_is_serving(&ep))
+				n++;
 	return n;
 }
 

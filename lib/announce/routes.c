@@ -127,7 +127,8 @@ static uint32_t pods_count(const struct announce_view *view, const struct announ
 	uint32_t n = 0;
 
 	for (size_t i = 0; i < max; i++)
-		n += strcmp(nodes[i], view->opt.node) == 0;
+		if (strcmp(nodes[i], view->opt.node) == 0)
+			n++;
 	return n > 0 ? n : 1;
 }
 
@@ -230,8 +231,13 @@ static int route_cmp(const void *pa, const void *pb)
 	const struct announce_route *const *a = pa, *const *b = pb;
 	int c = prefix_cmp(&(*a)->prefix, &(*b)->prefix);
 
-	if (c != 0 || !(*a)->service || !(*b)->service)
-		return c ? c : ((*a)->service != NULL) - ((*b)->service != NULL);
+	if (c != 0 || !(*a)->service || !(*b)->service) {
+		if (c != 0)
+			return c;
+		if ((*a)->service)
+			return 1;
+		return (*b)->service ? -1 : 0;
+	}
 	return strcmp((*a)->service, (*b)->service);
 }
 

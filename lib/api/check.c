@@ -140,7 +140,8 @@ static int64_t count_chars(const char *s)
 	int64_t n = 0;
 
 	for (; *s; s++)
-		n += ((unsigned char)*s & 0xc0) != 0x80;
+		if (((unsigned char)*s & 0xc0) != 0x80)
+			n++;
 	return n;
 }
 

@@ -38,7 +38,8 @@ void decode_add_unsupported(struct decoder *d, const char *fallback)
 	size_t n = 0;
 
 	for (const struct api_unsupported *i = d->unsupported; i; i = i->next)
-		n += !i->fallback;
+		if (!i->fallback)
+			n++;
 	if (is_in_status(d) || n == UNSUPPORTED_MAX)
 		return;
 	u = arena_alloc(d->arena, sizeof(*u));

@@ -101,9 +101,14 @@ bool speaker_setting_parse(const struct speaker_setting *s, const char *text, in
 			   struct err *err)
 {
 	_cleanup_(buf_fini) struct buf range = {0};
-	bool ok = s->type == SETTING_BOOL   ? bool_parse(text, value)
-		  : s->type == SETTING_PORT ? port_parse(s, text, value)
-					    : time_parse(s, text, value);
+	bool ok;
+
+	if (s->type == SETTING_BOOL)
+		ok = bool_parse(text, value);
+	else if (s->type == SETTING_PORT)
+		ok = port_parse(s, text, value);
+	else
+		ok = time_parse(s, text, value);
 
 	if (ok)
 		return true;

@@ -65,16 +65,24 @@ static bool parse_magnitude(const char *s, uint64_t *value)
 	if (s[0] == '0' && s[1] != '\0') {
 		char c = (char)tolower((unsigned char)s[1]);
 
-		base = c == 'x' ? 16 : c == 'b' ? 2 : 8;
+		if (c == 'x')
+			base = 16;
+		else if (c == 'b')
+			base = 2;
+		else
+			base = 8;
 		s += c == 'x' || c == 'b' || c == 'o' ? 2 : 1;
 	}
 	if (*s == '\0')
 		return false;
 	*value = 0;
 	for (; *s; s++) {
-		unsigned digit = isdigit((unsigned char)*s)    ? (unsigned)(*s - '0')
-				 : isxdigit((unsigned char)*s) ? (unsigned)((*s | 0x20) - 'a' + 10)
-							       : 99;
+		unsigned digit = 99;
+
+		if (isdigit((unsigned char)*s))
+			digit = (unsigned)(*s - '0');
+		else if (isxdigit((unsigned char)*s))
+			digit = (unsigned)((*s | 0x20) - 'a' + 10);
 
 		if (digit >= base || __builtin_mul_overflow(*value, base, value) ||
 		    __builtin_add_overflow(*value, digit, value))
@@ -106,7 +114,8 @@ static bool is_float(const char *s)
 {
 	size_t whole, fraction = 0;
 
-	s += *s == '-' || *s == '+';
+	if (*s == '-' || *s == '+')
+		s++;
 	whole = strspn(s, "0123456789");
 	s += whole;
 	if (*s == '.') {
@@ -118,7 +127,8 @@ static bool is_float(const char *s)
 		return false;
 	if (*s == 'e' || *s == 'E') {
 		s++;
-		s += *s == '-' || *s == '+';
+		if (*s == '-' || *s == '+')
+			s++;
 		if (!isdigit((unsigned char)*s))
 			return false;
 		s += strspn(s, "0123456789");

@@ -95,7 +95,8 @@ static bool argv_parse(const struct flags *f, void *out, int argc, char **argv, 
 		if (!flag) {
 			if (!handle_unknown(f, out, arg, name, len, err))
 				return false;
-			i += !value && i + 1 < argc && argv[i + 1][0] != '-';
+			if (!value && i + 1 < argc && argv[i + 1][0] != '-')
+				i++;
 			continue;
 		}
 		if (!value && flag_is_bool(flag))

@@ -222,7 +222,9 @@ int ip_cmp(const struct ip *a, const struct ip *b)
 		return a->family < b->family ? -1 : 1;
 	int c = memcmp(a->b, b->b, sizeof(a->b));
 
-	return (c > 0) - (c < 0);
+	if (c == 0)
+		return 0;
+	return c < 0 ? -1 : 1;
 }
 
 int ip_item_cmp(const void *a, const void *b)
@@ -383,7 +385,9 @@ int prefix_cmp(const struct prefix *a, const struct prefix *b)
 {
 	int c = ip_cmp(&a->ip, &b->ip);
 
-	return c ? c : (a->len > b->len) - (a->len < b->len);
+	if (c != 0 || a->len == b->len)
+		return c;
+	return a->len < b->len ? -1 : 1;
 }
 
 struct ip prefix_last(const struct prefix *p)

@@ -174,7 +174,8 @@ static unsigned write_lines(const struct buf *lines, bool *ok)
 	for (const char *p = lines->data, *next; p < end; p = next) {
 		next = (const char *)memchr(p, '\n', (size_t)(end - p)) + 1;
 		*ok = write_line(p, (size_t)(next - p));
-		lost += !*ok;
+		if (!*ok)
+			lost++;
 	}
 	return lost;
 }

@@ -54,7 +54,7 @@ static int landlock_enter(void)
 
 	if (abi < 0)
 		return -errno;
-	unsigned n_rights = abi == 1 ? 13 : abi == 2 ? 14 : 15;
+	unsigned n_rights = abi < 3 ? 12 + (unsigned)abi : 15; /* ABI 2 and 3 each added a right. */
 	const struct {
 		uint64_t fs, net, scoped;
 	} denied = {

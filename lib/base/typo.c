@@ -17,7 +17,7 @@ bool typo_of(const char *word, size_t n, const char *name)
 
 		row[0] = i;
 		for (size_t k = 1; k <= m; k++) {
-			size_t best = diagonal + (word[i - 1] != name[k - 1]);
+			size_t best = word[i - 1] == name[k - 1] ? diagonal : diagonal + 1;
 
 			diagonal = row[k];
 			best = best < row[k] + 1 ? best : row[k] + 1;

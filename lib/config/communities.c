@@ -30,7 +30,8 @@ static size_t count_parts(const char *s)
 	size_t n = 1;
 
 	for (; *s; s++)
-		n += *s == ':';
+		if (*s == ':')
+			n++;
 	return n;
 }
 
@@ -52,7 +53,9 @@ bool config_parse_community(const char *s, struct community_value *out)
 
 		if (!parse_part(s, n, max, &v.v[i]))
 			return false;
-		s += n + (s[n] == ':');
+		s += n;
+		if (*s == ':')
+			s++;
 	}
 	*out = v;
 	return true;

@@ -56,7 +56,7 @@ static int older_first(const void *x, const void *y)
 	const struct meta *a = &p->obj->meta, *b = &q->obj->meta;
 
 	if (p->newest != q->newest)
-		return p->newest - q->newest;
+		return p->newest ? 1 : -1;
 	if (a->created != b->created)
 		return a->created < b->created ? -1 : 1;
 	int c = strcmp(a->name, b->name);

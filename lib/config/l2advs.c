@@ -63,7 +63,8 @@ static void score_nodes(struct build *b, const struct l2advertisement *in,
 					in->preferred[i].weight;
 	}
 	for (size_t j = 0; j < n; j++)
-		m += sums[j] > 0;
+		if (sums[j] > 0)
+			m++;
 	const char **names = arena_calloc(b->arena, m, sizeof(*names));
 	int64_t *scores = arena_calloc(b->arena, m, sizeof(*scores));
 

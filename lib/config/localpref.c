@@ -113,7 +113,10 @@ static const struct adv_work *find_conflict(const struct build *b, struct confli
 static void check_pool(struct build *b, struct conflict_cache *m, struct pool_work *p,
 		       uint8_t *seen, struct adv_work **representatives)
 {
-	enum families f = p->has_v4 && p->has_v6 ? BOTH : p->has_v6 ? ONLY_V6 : ONLY_V4;
+	enum families f = ONLY_V4;
+
+	if (p->has_v6)
+		f = p->has_v4 ? BOTH : ONLY_V6;
 	size_t n = pick_representatives(p, seen, b->n_classes, representatives);
 
 	if (n < 2)

@@ -56,7 +56,8 @@ struct config_gateways config_return_gateways(const struct config *cfg, const st
 {
 	const struct config_pool *pool = config_pool_of(cfg, vip);
 
-	return pool ? pool->return_gateways[vip->family == IP_V6] : (struct config_gateways){0};
+	return pool ? pool->return_gateways[ip_family_index(vip->family)]
+		    : (struct config_gateways){0};
 }
 
 bool config_pool_uses_node(const struct config_pool *pool, const char *node)

@@ -34,7 +34,15 @@ static bool build_source(struct build *b, const struct bgppeer *p, enum peer_val
 	if (has_shared_value)
 		return build_reject_strict(b, &p->obj, field, "cannot be used with spec.%s",
 					   values[v].replaces);
-	if (!!*in->label + !!*in->annotation + !!*gateway != 1)
+	unsigned n_sources = 0;
+
+	if (*in->label)
+		n_sources++;
+	if (*in->annotation)
+		n_sources++;
+	if (*gateway)
+		n_sources++;
+	if (n_sources != 1)
 		return build_reject_strict(
 			b, &p->obj, field,
 			"must have exactly one of %snodeLabel and nodeAnnotation",

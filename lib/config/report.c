@@ -22,8 +22,10 @@ static void add(struct build *b, const struct api_object *obj, const char *field
 		.severity = severity,
 		.metallb = metallb,
 	};
-	b->report->n_errors += severity == FINDING_ERROR;
-	b->report->n_transient += severity == FINDING_TRANSIENT;
+	if (severity == FINDING_ERROR)
+		b->report->n_errors++;
+	if (severity == FINDING_TRANSIENT)
+		b->report->n_transient++;
 }
 
 bool build_reject(struct build *b, const struct api_object *obj, const char *field, const char *fmt,

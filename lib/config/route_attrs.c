@@ -11,7 +11,9 @@
 
 static int number_cmp(uint64_t a, uint64_t b)
 {
-	return (a > b) - (a < b);
+	if (a == b)
+		return 0;
+	return a < b ? -1 : 1;
 }
 
 static uint32_t highest(uint32_t a, uint32_t b)

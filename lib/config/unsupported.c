@@ -58,7 +58,8 @@ static const struct api_object *resolve(struct build *b, const struct api_object
 				    u->fallback ? u->fallback
 						: "cannot apply the object, so a speaker rollout "
 						  "stops until you change the value or upgrade");
-	b->report->n_unusable += applied != obj;
+	if (applied != obj)
+		b->report->n_unusable++;
 	return applied;
 }
 

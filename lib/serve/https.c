@@ -426,11 +426,11 @@ static bool parse_addresses(const char *text, struct ip ips[SERVE_ADDRESSES_MAX]
 	bool all = false;
 
 	*n = 0;
-	for (size_t len; *text; text += len + (text[len] == ',')) {
+	while (*text) {
+		size_t len = strcspn(text, ",");
 		struct ip ip;
 		size_t i = 0;
 
-		len = strcspn(text, ",");
 		if (!ip_parse_n(text, len, &ip))
 			return false;
 		all |= ip_is_unspecified(&ip);
@@ -439,7 +439,11 @@ static bool parse_addresses(const char *text, struct ip ips[SERVE_ADDRESSES_MAX]
 		if (i == SERVE_ADDRESSES_MAX)
 			return false;
 		ips[i] = ip;
-		*n += i == *n;
+		if (i == *n)
+			(*n)++;
+		text += len;
+		if (*text == ',')
+			text++;
 	}
 	if (all)
 		*n = 0;

@@ -41,7 +41,7 @@ static bool list_add(struct buf *list, const char *name)
 {
 	size_t n = strlen(name);
 
-	for (const char *p = buf_str(list); *p; p += strcspn(p, ":"), p += *p == ':')
+	for (const char *p = buf_str(list); *p; p += strcspn(p, ":"), p += strspn(p, ":"))
 		if (strcspn(p, ":") == n && strncmp(p, name, n) == 0)
 			return false;
 	if (list->len > 0)

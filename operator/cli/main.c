@@ -42,7 +42,10 @@ static int parse_values(struct cli_options *opt)
 		return usage_error("invalid port", opt->port_text);
 	if (output && strcmp(output, "json") != 0 && strcmp(output, "yaml") != 0)
 		return usage_error("unknown output format", output);
-	opt->output = !output ? OUTPUT_TEXT : *output == 'j' ? OUTPUT_JSON : OUTPUT_YAML;
+	if (output)
+		opt->output = *output == 'j' ? OUTPUT_JSON : OUTPUT_YAML;
+	else
+		opt->output = OUTPUT_TEXT;
 	if (opt->backend && !config_parse_backend(opt->backend, &(enum bgp_backend){0}))
 		return usage_error("unknown backend in --backend or METALLB_BGP_TYPE",
 				   opt->backend);
@@ -141,7 +144,7 @@ static int parse_and_run(int argc, char **argv)
 	}
 	if (!command)
 		command = cli_command_find("status");
-	opt.paths = argv + optind + (optind < argc);
+	opt.paths = optind < argc ? argv + optind + 1 : argv + optind;
 	opt.n_paths = (size_t)(argv + argc - opt.paths);
 	if (!opt.system_ns && strcmp(command->name, "why") != 0)
 		opt.system_ns = opt.namespace_flag;

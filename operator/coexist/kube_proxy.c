@@ -62,7 +62,8 @@ static const char *line_start(const char *text, size_t line)
 {
 	while (--line > 0 && *text) {
 		text += strcspn(text, "\n");
-		text += *text == '\n';
+		if (*text == '\n')
+			text++;
 	}
 	return text;
 }

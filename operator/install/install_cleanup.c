@@ -148,8 +148,8 @@ static void on_found(struct install_plan *p, const struct kube_result *result, u
 	(void)now;
 	if (result->ok && *render_annotation(live, RENDER_CHECKSUM) && !render_is_unmanaged(live))
 		p->uid = xstrdup(kube_meta_str(live, "uid"));
-	else
-		p->n_monitors_checked += result->ok || result->status == 404;
+	else if (result->ok || result->status == 404)
+		p->n_monitors_checked++;
 }
 
 static void on_removed(struct install_plan *p, const struct kube_result *result, usec_t now)
@@ -157,7 +157,8 @@ static void on_removed(struct install_plan *p, const struct kube_result *result,
 	(void)now;
 	free(p->uid);
 	p->uid = NULL;
-	p->n_monitors_checked += result->ok || result->status == 404;
+	if (result->ok || result->status == 404)
+		p->n_monitors_checked++;
 }
 
 bool install_prune_monitors(struct install_plan *p, struct write_request *step)

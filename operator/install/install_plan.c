@@ -317,6 +317,13 @@ bool install_reconcile_frr(struct install_plan *p, struct write_request *step,
 				   : "revoking speakers' access to FRRConfigurations");
 }
 
+static enum render_monitors monitors_of(const struct operator_options *o)
+{
+	if (o->deploy_podmonitors)
+		return MONITORS_POD;
+	return o->deploy_servicemonitors ? MONITORS_SERVICE : MONITORS_NONE;
+}
+
 /* ---- the complete installation ---- */
 
 static struct render_env environment(const struct install_plan *p)
@@ -342,9 +349,7 @@ static struct render_env environment(const struct install_plan *p)
 		.ml_port = o->ml_bind_port,
 		.network_policy = !o->disable_network_policies,
 		.webhook_pods = *o->webhook_deployment,
-		.monitors = o->deploy_podmonitors       ? MONITORS_POD
-			    : o->deploy_servicemonitors ? MONITORS_SERVICE
-							: MONITORS_NONE,
+		.monitors = monitors_of(o),
 	};
 }
 

@@ -27,7 +27,9 @@ struct json_object *render_at(struct json_object *o, const char *path)
 		_cleanup_free_ char *name = xstrndup(path, n);
 
 		o = json_child(o, name, "{}");
-		path += n + (path[n] == '.');
+		path += n;
+		if (*path == '.')
+			path++;
 	}
 	return o;
 }

@@ -171,7 +171,9 @@ static int port_cmp(const void *a, const void *b)
 {
 	uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
 
-	return (x > y) - (x < y);
+	if (x == y)
+		return 0;
+	return x < y ? -1 : 1;
 }
 
 static uint64_t sharing_hash(const struct allocation *b)
@@ -206,7 +208,14 @@ struct allocation *allocation_new(const struct alloc_service *svc)
 
 static const char *protocol_name(enum svc_protocol p)
 {
-	return p == SVC_TCP ? "TCP" : p == SVC_UDP ? "UDP" : "SCTP";
+	switch (p) {
+	case SVC_TCP:
+		return "TCP";
+	case SVC_UDP:
+		return "UDP";
+	default:
+		return "SCTP";
+	}
 }
 
 /* Appends the sorted ports, with consecutive ports as a range: "TCP/80, UDP/5000-5009". */

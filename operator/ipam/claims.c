@@ -74,7 +74,8 @@ static void index_add(struct allocator *a, struct ip_claim *claim)
 		table_set_n(&a->claimed, &claim->ip, sizeof(claim->ip), c);
 	}
 	list_add_tail(&c->claims, &claim->link);
-	c->n_blocking += claim->set->kind != CLAIM_FORMER;
+	if (claim->set->kind != CLAIM_FORMER)
+		c->n_blocking++;
 }
 
 static void index_del(struct allocator *a, struct ip_claim *claim)
@@ -82,7 +83,8 @@ static void index_del(struct allocator *a, struct ip_claim *claim)
 	struct claimed_ip *c = claimed_find(a, &claim->ip);
 
 	list_del(&claim->link);
-	c->n_blocking -= claim->set->kind != CLAIM_FORMER;
+	if (claim->set->kind != CLAIM_FORMER)
+		c->n_blocking--;
 	if (list_is_empty(&c->claims))
 		free(table_del_n(&a->claimed, &claim->ip, sizeof(claim->ip)));
 }
@@ -336,7 +338,8 @@ static size_t count_unallocated(const struct allocator *a, const struct ip_claim
 	       n = 0;
 
 	for (; lo < set->n && ip_cmp(&set->items[lo].ip, &range->last) <= 0; lo++)
-		n += !table_find_n(&a->addresses, &set->items[lo].ip, sizeof(struct ip));
+		if (!table_find_n(&a->addresses, &set->items[lo].ip, sizeof(struct ip)))
+			n++;
 	return n;
 }
 

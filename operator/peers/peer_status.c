@@ -149,7 +149,8 @@ static void peer_next(const struct peer_status *p, const char *name, struct writ
 		if (strcmp(s->peer, name) != 0)
 			continue;
 		total++;
-		up += strcmp(s->state, BGP_SESSION_ESTABLISHED) == 0;
+		if (strcmp(s->state, BGP_SESSION_ESTABLISHED) == 0)
+			up++;
 		if (is_node_error(s))
 			errors[n_errors++] = s;
 	}

@@ -98,7 +98,8 @@ void readiness_count_reports(struct readiness *r)
 
 		node->kubelet_active &= node->since > 0;
 		node->since = t ? t->latest[last] : 0;
-		n_down += node->since > 0;
+		if (node->since > 0)
+			n_down++;
 	}
 	r->too_many_down = n_down > down_nodes_max(table_count(&tallies));
 }

@@ -19,7 +19,8 @@ static void claim_field(struct pass *p, enum alloc_claim kind, const struct strs
 	size_t n = 0;
 
 	for (size_t i = 0; i < field->n; i++)
-		n += request_parse_legacy_ip(field->items[i], &ips[n]);
+		if (request_parse_legacy_ip(field->items[i], &ips[n]))
+			n++;
 	pass_claim(p, kind, ips, n);
 }
 

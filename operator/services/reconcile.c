@@ -304,7 +304,8 @@ static void reconcile_service(struct reconcile *r, const char *key, usec_t wall,
 		return;
 	assigner_reconcile(r->ctx.assigner, svc, wall, &result);
 	r->metrics.updates++;
-	r->metrics.errors += result.failed;
+	if (result.failed)
+		r->metrics.errors++;
 	writes_start(r->writes, key, svc, &result, wall, step);
 	step->requeue_at = writes_remind(r->writes, key, &result, wall - r->ctx.wall_offset);
 	if (result.expires && result.expires - r->ctx.wall_offset < step->requeue_at)
@@ -346,7 +347,8 @@ static void done(void *user, const char *key, enum write_verb verb,
 	struct reconcile *r = user;
 
 	(void)verb;
-	r->metrics.errors += !writes_done(r->writes, key, response);
+	if (!writes_done(r->writes, key, response))
+		r->metrics.errors++;
 	pool_status_enqueue(&r->ctx);
 }
 

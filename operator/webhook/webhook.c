@@ -127,7 +127,10 @@ static struct review_state *review_state(struct serve_request *r, usec_t now)
 static void end_review(struct webhook *w, struct serve_request *r, int status, bool allowed,
 		       struct buf *out, usec_t since)
 {
-	count(r, status != 200 ? "invalid" : allowed ? "allowed" : "denied", since);
+	if (status == 200)
+		count(r, allowed ? "allowed" : "denied", since);
+	else
+		count(r, "invalid", since);
 	if (!allowed)
 		log_denial(w, r, out);
 	respond(r, status, out);

@@ -61,10 +61,14 @@ static void *decode(struct json_object *o, struct err *err)
 	for (size_t i = 0; i < s->n_items; i++) {
 		const struct secret_item *item = &s->items[i];
 		struct certs *c = &cached_secret->certs;
-		char **to = strcmp(item->key, "ca.crt") == 0    ? &c->ca_crt
-			    : strcmp(item->key, "tls.crt") == 0 ? &c->tls_crt
-			    : strcmp(item->key, "tls.key") == 0 ? &c->tls_key
-								: NULL;
+		char **to = NULL;
+
+		if (strcmp(item->key, "ca.crt") == 0)
+			to = &c->ca_crt;
+		else if (strcmp(item->key, "tls.crt") == 0)
+			to = &c->tls_crt;
+		else if (strcmp(item->key, "tls.key") == 0)
+			to = &c->tls_key;
 
 		c->ca_key_exposed |= strcmp(item->key, "ca.key") == 0 && item->len > 0;
 		if (to && !*to && item->len <= CERTS_PEM_MAX)

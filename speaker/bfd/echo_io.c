@@ -46,7 +46,7 @@ static void on_echo(struct ev_loop *loop, ev_io *w, int revents)
 
 static struct bfd_echo_socket *socket_of(struct bfd *b, enum ip_family family)
 {
-	return &b->echo[family == IP_V6];
+	return &b->echo[ip_family_index(family)];
 }
 
 int bfd_echo_open(struct bfd *b, enum ip_family family)

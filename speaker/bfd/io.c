@@ -31,7 +31,12 @@ static struct bfd_net *net_find(const struct bfd *b, const char *vrf)
 static void packet_send(struct bfd *b, const struct bfd_send *out, usec_t now)
 {
 	const struct bfd_net *net = net_find(b, out->path->vrf);
-	int r = out->echo ? bfd_echo_send(b, out) : net ? bfd_net_send(net, out) : -ENODEV;
+	int r = -ENODEV;
+
+	if (out->echo)
+		r = bfd_echo_send(b, out);
+	else if (net)
+		r = bfd_net_send(net, out);
 	char to[IP_STR_MAX];
 	unsigned suppressed;
 

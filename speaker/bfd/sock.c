@@ -353,7 +353,7 @@ static void destination_set(struct msghdr *m, const struct bfd_path *p, uint16_t
 
 int bfd_net_send(const struct bfd_net *n, const struct bfd_send *out)
 {
-	int fd = n->tx[out->path->remote.family == IP_V6];
+	int fd = n->tx[ip_family_index(out->path->remote.family)];
 	uint8_t data[BFD_PACKET_LEN];
 	_Alignas(struct cmsghdr) char control[CONTROL_MAX] = {0};
 	struct sockaddr_storage to = {0};

@@ -20,7 +20,9 @@ static uint16_t seconds(int64_t ns)
 {
 	int64_t s = ns / 1000000000;
 
-	return (uint16_t)(s < 0 ? 0 : s > UINT16_MAX ? UINT16_MAX : s);
+	if (s < 0)
+		return 0;
+	return s > UINT16_MAX ? UINT16_MAX : (uint16_t)s;
 }
 
 static void set_timers(const struct config_peer *peer, const struct defaults *d,
@@ -85,7 +87,10 @@ void bgp_peer_config_build(const struct config_peer *peer, enum bgp_backend back
 	 */
 	bool same_as = config_peer_is_internal(peer) || peer->peer_asn == peer->my_asn;
 
-	out->ttl = same_as ? d->ttl_ibgp : peer->ebgp_multihop ? d->ttl_multihop : d->ttl_ebgp;
+	if (same_as)
+		out->ttl = d->ttl_ibgp;
+	else
+		out->ttl = peer->ebgp_multihop ? d->ttl_multihop : d->ttl_ebgp;
 	/* Both sides send the maximum TTL, and each router in between subtracts 1 (RFC 5082). */
 	if (peer->ttl_security_hops) {
 		out->ttl = BGP_TTL_MAX;

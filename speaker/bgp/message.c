@@ -276,5 +276,7 @@ unsigned bgp_refresh_decode(const uint8_t *body, size_t len)
 
 	if (r.bad || subtype != 0 || safi != 1)
 		return 0;
-	return afi == 1 ? BGP_FAMILY_V4 : afi == 2 ? BGP_FAMILY_V6 : 0;
+	if (afi == 1)
+		return BGP_FAMILY_V4;
+	return afi == 2 ? BGP_FAMILY_V6 : 0;
 }

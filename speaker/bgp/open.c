@@ -27,7 +27,9 @@ static unsigned family_of(uint16_t afi, uint8_t safi)
 {
 	if (safi != SAFI_UNICAST)
 		return 0;
-	return afi == 1 ? BGP_FAMILY_V4 : afi == 2 ? BGP_FAMILY_V6 : 0;
+	if (afi == 1)
+		return BGP_FAMILY_V4;
+	return afi == 2 ? BGP_FAMILY_V6 : 0;
 }
 
 static void put_family(struct wr *w, unsigned family)

@@ -183,7 +183,10 @@ void bgp_peer_step(struct bgp_peer *p, struct bgp_conn *c, enum bgp_fsm_event ev
 		   const struct bgp_fsm_input *in, const char *detail, usec_t now)
 {
 	unsigned acts = bgp_fsm_step(&c->fsm, ev, in, now);
-	const char *reason = detail ? detail : acts & BGP_ACT_NOTIFY ? c->fsm.notify.detail : NULL;
+	const char *reason = detail;
+
+	if (!reason && acts & BGP_ACT_NOTIFY)
+		reason = c->fsm.notify.detail;
 
 	if (acts & BGP_ACT_DOWN)
 		session_down(p, reason ? reason : "closed", now);
@@ -571,7 +574,7 @@ static const char *family_error(const struct bgp_peer *p, unsigned family)
 		return "";
 	if (!(p->families & family))
 		return "the router did not negotiate this address family";
-	if (p->enc.next_hop[family == BGP_FAMILY_V6].family == IP_NONE)
+	if (p->enc.next_hop[family == BGP_FAMILY_V6 ? 1 : 0].family == IP_NONE)
 		return "the node's interface has no address of this family to use as the next hop";
 	return "";
 }

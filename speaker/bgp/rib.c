@@ -93,8 +93,10 @@ static void entry_uncount(struct bgp_rib *rib, const struct bgp_entry *e)
 {
 	size_t f = family_index(&e->prefix);
 
-	rib->n_sent -= e->sent != NULL;
-	rib->n_want -= e->want != NULL;
+	if (e->sent)
+		rib->n_sent--;
+	if (e->want)
+		rib->n_want--;
 	if (!is_dirty(e))
 		return;
 	rib->n_dirty[f]--;
@@ -106,8 +108,10 @@ static void entry_count(struct bgp_rib *rib, const struct bgp_entry *e)
 {
 	size_t f = family_index(&e->prefix), at = (size_t)(e - rib->entries);
 
-	rib->n_sent += e->sent != NULL;
-	rib->n_want += e->want != NULL;
+	if (e->sent)
+		rib->n_sent++;
+	if (e->want)
+		rib->n_want++;
 	if (!is_dirty(e))
 		return;
 	rib->n_dirty[f]++;
@@ -202,7 +206,9 @@ static int route_ptr_cmp(const void *a, const void *b)
 	const struct bgp_route *y = *(const struct bgp_route *const *)b;
 	int c = prefix_cmp(&x->prefix, &y->prefix);
 
-	return c ? c : x < y ? -1 : x > y;
+	if (c != 0 || x == y)
+		return c;
+	return x < y ? -1 : 1;
 }
 
 /* Adds an entry for every new prefix in `sorted` by merging into a new array. */
@@ -212,12 +218,18 @@ static void merge_entries(struct bgp_rib *rib, const struct bgp_route *const *so
 	size_t i = 0, k = 0, m = 0;
 
 	while (i < rib->n || k < n) {
-		int c = i == rib->n ? 1
-			: k == n    ? -1
-				    : prefix_cmp(&rib->entries[i].prefix, &sorted[k]->prefix);
+		int c;
+
+		if (i == rib->n)
+			c = 1;
+		else if (k == n)
+			c = -1;
+		else
+			c = prefix_cmp(&rib->entries[i].prefix, &sorted[k]->prefix);
 
 		out[m++] = c <= 0 ? rib->entries[i] : entry_make(&sorted[k]->prefix);
-		i += c <= 0;
+		if (c <= 0)
+			i++;
 		while (c >= 0 && k < n && prefix_cmp(&out[m - 1].prefix, &sorted[k]->prefix) == 0)
 			k++;
 	}
@@ -325,7 +337,8 @@ static void consume_token(struct bgp_rib *rib, struct bgp_entry *e, usec_t now)
 	if (is_paced(e)) {
 		if (e->tokens == BGP_PACE_BURST)
 			e->refilled = now;
-		e->tokens = (uint8_t)(e->tokens - (e->tokens > 0));
+		if (e->tokens > 0)
+			e->tokens--;
 	}
 	entry_set_sent(rib, e, e->want);
 }

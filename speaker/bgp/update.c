@@ -82,7 +82,8 @@ static void put_communities(struct wr *w, const struct route_attrs *a, bool gshu
 			gshut = false; /* The route already has this community. */
 		n++;
 	}
-	n += gshut;
+	if (gshut)
+		n++;
 	if (n == 0)
 		return;
 	put_attr(w, FLAG_OPTIONAL | FLAG_TRANSITIVE, ATTR_COMMUNITIES, n * 4);
@@ -124,7 +125,8 @@ static void put_large_communities(struct wr *w, const struct route_attrs *a)
 	size_t n = 0;
 
 	for (size_t i = 0; i < a->n_communities; i++)
-		n += a->communities[i].large;
+		if (a->communities[i].large)
+			n++;
 	if (n == 0)
 		return;
 	put_attr(w, FLAG_OPTIONAL | FLAG_TRANSITIVE, ATTR_LARGE_COMMUNITIES, n * 12);
@@ -184,7 +186,7 @@ bool bgp_update_begin(struct bgp_update *u, uint8_t out[BGP_MSG_MAX],
 		      enum ip_family family)
 {
 	const struct ip none = {0};
-	struct ip nh = enc->next_hop[family == IP_V6];
+	struct ip nh = enc->next_hop[ip_family_index(family)];
 	struct wr a = wr_init(u->attrs, sizeof(u->attrs));
 
 	if (nh.family == IP_NONE)

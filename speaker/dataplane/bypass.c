@@ -412,7 +412,8 @@ static void select_all(struct selection *s, const struct dataplane_view *v)
 	size_t n = 0, total = 0;
 
 	for (size_t i = 0; i < v->n_vips; i++)
-		n += examine(s, &v->vips[i], &candidates[n]);
+		if (examine(s, &v->vips[i], &candidates[n]))
+			n++;
 	qsort(candidates, n, sizeof(*candidates), candidate_cmp);
 	for (const struct candidate *c = candidates; c < candidates + n; c++) {
 		total += c->cost;

@@ -407,7 +407,7 @@ static void add_misdirected(struct nft *n, const struct dataplane_view *v)
 	nft_rule_begin(n, "misdirected");
 	match_flag(n, FLAG_SYN);
 	nft_rule_end_with(n, NFT_RETURN, NULL);
-	sources_add_rules(n, &nft_families[n->family == NFPROTO_IPV6], "misdirected");
+	sources_add_rules(n, &nft_families[n->family == NFPROTO_IPV6 ? 1 : 0], "misdirected");
 
 	/* Replacing the rules empties the sets, so all timers start again when resets resume. */
 	if (!v->peer_paused) {
@@ -449,7 +449,8 @@ static uint32_t flood_rate(const struct nft *n, const struct dataplane_view *v)
 	uint32_t reachable = 0, rate;
 
 	for (size_t i = 0; i < v->n_peers; i++)
-		reachable += is_reachable(n, &v->peers[i]);
+		if (is_reachable(n, &v->peers[i]))
+			reachable++;
 	rate = COPY_RATE_MAX / (reachable ? reachable : 1);
 	return rate > FLOOD_RATE_MAX ? FLOOD_RATE_MAX : rate;
 }

@@ -138,7 +138,7 @@ void routes_encode(const struct route_entry *e, bool add, struct buf *out)
 static int routes_find_slot(const struct routes *plan, const struct ip *gateway)
 {
 	for (int slot = 0; gateway->family != IP_NONE && slot < RETURN_SLOTS; slot++)
-		if (ip_eq(&plan->slots[gateway->family == IP_V6][slot], gateway))
+		if (ip_eq(&plan->slots[ip_family_index(gateway->family)][slot], gateway))
 			return slot;
 	return -1;
 }
@@ -147,7 +147,7 @@ static void slot_assign(struct routes *plan, const struct dataplane_view *v,
 			const struct return_gateway *g, uint32_t slot)
 {
 	const struct prefix any = {{g->ip.family}};
-	struct ip *owner = &plan->slots[g->ip.family == IP_V6][slot];
+	struct ip *owner = &plan->slots[ip_family_index(g->ip.family)][slot];
 	struct route_entry rule = {RETURN_TABLE + slot, RETURN_PRIORITY + 1, RETURN_MARK + slot,
 				   RETURN_MARK_MASK,    .is_rule = true,     .to = any};
 

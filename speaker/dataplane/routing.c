@@ -15,7 +15,9 @@ static int entry_send(const struct route_entry *e, bool add)
 	routes_encode(e, add, &request);
 	int r = rtnetlink_send(&request);
 
-	return (add ? r == -EEXIST : r == -ENOENT || r == -ESRCH) ? 0 : r;
+	if (add)
+		return r == -EEXIST ? 0 : r;
+	return r == -ENOENT || r == -ESRCH ? 0 : r;
 }
 
 static int dump_read(uint16_t type, struct routes *dump)
@@ -41,12 +43,12 @@ void routing_repair(struct routing *r)
 		const struct route_entry *e = &r->plan.entries[i];
 		int result = entry_send(e, true);
 
+		const char *route = e->to.len ? "route" : "route via ";
+
 		if (result < 0)
 			snprintf(r->problem, sizeof(r->problem), "failed to add a %s%s: %s",
-				 e->is_rule  ? "routing rule"
-				 : e->to.len ? "route"
-					     : "route via ",
-				 ip_format(&e->via, ip), strerror(-result));
+				 e->is_rule ? "routing rule" : route, ip_format(&e->via, ip),
+				 strerror(-result));
 	}
 }
 

@@ -76,7 +76,7 @@ static const struct family families[] = {
 
 static const struct family *family_of(const struct ip *ip)
 {
-	return &families[ip->family == IP_V6];
+	return &families[ip_family_index(ip->family)];
 }
 
 /* ---- sets ---- */
@@ -387,7 +387,8 @@ static size_t add_vips(struct nft *n, const struct dataplane_view *v)
 			continue;
 		const struct group *g = group_get(n, v, vip, &groups, a);
 
-		skipped += !g;
+		if (!g)
+			skipped++;
 		if (g)
 			add_ports(n, vip, g, &ports);
 	}

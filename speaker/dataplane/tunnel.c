@@ -38,7 +38,7 @@ struct mac tunnel_mac(const char *node)
 
 struct ip tunnel_address(enum ip_family family, size_t number)
 {
-	struct ip ip = networks[family == IP_V6].ip;
+	struct ip ip = networks[ip_family_index(family)].ip;
 
 	ip.b[IP_BITS(family) / 8 - 1] = (uint8_t)(number + 1);
 	return ip;

@@ -69,6 +69,18 @@ static void on_state(void *user, const char *error)
 		problem_set(f, NULL, NULL);
 }
 
+static const char *verb_name(enum write_verb verb)
+{
+	switch (verb) {
+	case WRITER_CREATE:
+		return "create";
+	case WRITER_UPDATE:
+		return "update";
+	default:
+		return "delete";
+	}
+}
+
 /* ---- the FRRConfiguration ---- */
 
 static void on_written(struct frrk8s *f, enum write_verb verb, const struct kube_result *result)
@@ -79,11 +91,8 @@ static void on_written(struct frrk8s *f, enum write_verb verb, const struct kube
 	f->in_flight = NULL;
 	if (result->ok || deleted) {
 		frr_sync_done(&f->sync, in_flight, verb == WRITER_DELETE ? NULL : result->body);
-		log_info("FRRConfiguration written", "step",
-			 verb == WRITER_CREATE   ? "create"
-			 : verb == WRITER_UPDATE ? "update"
-						 : "delete",
-			 "name", f->name, "namespace", f->ns, NULL);
+		log_info("FRRConfiguration written", "step", verb_name(verb), "name", f->name,
+			 "namespace", f->ns, NULL);
 		problem_set(f, NULL, NULL);
 	} else if (result->status == 409 || (verb == WRITER_UPDATE && result->status == 404)) {
 		log_debug("FRRConfiguration was modified concurrently", "name", f->name, NULL);

@@ -64,7 +64,8 @@ static void stream_close(struct stream *st)
 	ev_io_stop(g->loop, &st->io);
 	ev_timer_stop(g->loop, &st->timer);
 	list_del(&st->link);
-	g->n_accepted -= !st->outgoing;
+	if (!st->outgoing)
+		g->n_accepted--;
 	g->stream_bytes -= st->in.len;
 	close(st->fd);
 	buf_fini(&st->in);
@@ -123,7 +124,8 @@ static unsigned count_replying(const struct gossip *g)
 	list_for_each (pos, &g->streams) {
 		const struct stream *st = container_of(pos, struct stream, link);
 
-		n += !st->outgoing && st->writing;
+		if (!st->outgoing && st->writing)
+			n++;
 	}
 	return n;
 }
@@ -242,7 +244,8 @@ static struct stream *stream_new(struct gossip *g, int fd, bool outgoing, usec_t
 	ev_io_start(g->loop, &st->io);
 	ev_timer_start(g->loop, &st->timer);
 	list_add_tail(&g->streams, &st->link);
-	g->n_accepted += !outgoing;
+	if (!outgoing)
+		g->n_accepted++;
 	return st;
 }
 

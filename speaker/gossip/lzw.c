@@ -197,7 +197,7 @@ const char *lzw_decompress(const void *data, size_t len, size_t max, struct buf 
 		const uint8_t *p = expand(d, known ? code : last);
 		size_t n = (size_t)(d->scratch + sizeof(d->scratch) - p);
 
-		if (out->len - start + n + self > max)
+		if (out->len - start + (self ? n + 1 : n) > max)
 			return "decompressed message is too large";
 		buf_add(out, p, n);
 		if (self)

@@ -205,7 +205,8 @@ static void encode(const struct layout *l, const struct gsp_msg *m, struct buf *
 
 	msgpack_packer_init(&pk, out, to_buf);
 	for (size_t i = 0; i < l->n; i++)
-		n += !(l->fields[i].omit_empty && is_empty(m, &l->fields[i]));
+		if (!(l->fields[i].omit_empty && is_empty(m, &l->fields[i])))
+			n++;
 	msgpack_pack_map(&pk, n);
 	for (size_t i = 0; i < l->n; i++) {
 		if (l->fields[i].omit_empty && is_empty(m, &l->fields[i]))

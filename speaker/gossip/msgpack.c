@@ -16,7 +16,14 @@ struct shape {
 
 static uint64_t read_len(struct rd *r, unsigned bytes)
 {
-	return bytes == 1 ? rd_u8(r) : bytes == 2 ? rd_u16(r) : rd_u32(r);
+	switch (bytes) {
+	case 1:
+		return rd_u8(r);
+	case 2:
+		return rd_u16(r);
+	default:
+		return rd_u32(r);
+	}
 }
 
 static struct shape shape_of(struct rd *r)

@@ -37,7 +37,10 @@ size_t gsp_peer_next_keys(struct gsp_peer_keys *p, const struct gsp_keyring *rin
 		p->left--;
 		return n;
 	}
-	p->wait = p->wait == 0 ? 1 : p->wait < OFFER_WAIT_MAX ? 2 * p->wait : OFFER_WAIT_MAX;
+	if (p->wait == 0)
+		p->wait = 1;
+	else
+		p->wait = p->wait < OFFER_WAIT_MAX ? 2 * p->wait : OFFER_WAIT_MAX;
 	p->left = p->wait;
 	keys[n++] = &ring->keys[0];
 	return n;

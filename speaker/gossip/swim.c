@@ -379,7 +379,8 @@ bool swim_has_left(const struct swim *s)
 	if (!s->leaving)
 		return false;
 	for (size_t i = 0; i < s->n_members; i++)
-		others += s->members[i] != s->self && s->members[i]->state <= GSP_ST_SUSPECT;
+		if (s->members[i] != s->self && s->members[i]->state <= GSP_ST_SUSPECT)
+			others++;
 	return others == 0 || !swim_is_queued(s, s->cfg.name);
 }
 

@@ -139,7 +139,8 @@ static unsigned ping_indirect(struct swim *s, const char *name, const struct ip 
 		struct buf msg = {0};
 
 		fill_source(s, &m);
-		nacks += m.nack;
+		if (m.nack)
+			nacks++;
 		gsp_encode(GSP_INDIRECT_PING, &m, &msg);
 		swim_send_with_gossip(s, &to, relays[i]->port, &msg);
 		buf_fini(&msg);

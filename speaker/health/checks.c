@@ -210,8 +210,10 @@ void checks_replied(struct checks *c, const struct check_request *request, const
 {
 	size_t family = request->ip.family == IP_V4 ? CHECKS_V4 : CHECKS_V6;
 
-	if (same_destination(request, &c->own[family].to))
-		c->own[family].replies += strcmp(node, health_self(c->health)->name) == 0;
+	if (same_destination(request, &c->own[family].to)) {
+		if (strcmp(node, health_self(c->health)->name) == 0)
+			c->own[family].replies++;
+	}
 	for (struct target *t = c->targets; t < c->targets + c->n_targets; t++)
 		for (size_t k = 0; k < KINDS; k++) {
 			if (!same_destination(request, &t->checks[family][k].to))
@@ -290,7 +292,8 @@ static void targets_round(struct checks *c)
 		if (!active && node->state != NODE_RESTARTING && node->state != NODE_STARTING)
 			continue;
 		selected[n] = target_take(c, node->name);
-		working += target_round(c, &selected[n++], node) && active;
+		if (target_round(c, &selected[n++], node) && active)
+			working++;
 	}
 	for (struct target *t = c->targets; t < c->targets + c->n_targets; t++) {
 		if (t->name)
@@ -343,7 +346,8 @@ static bool few_pass(const struct health *h, size_t family, enum check_kind kind
 		if (!node_is_active(peer->state) || !observations || observations & CHECK_NEW)
 			continue;
 		total++;
-		passing += (observations & CHECK_PASSES) != 0;
+		if ((observations & CHECK_PASSES) != 0)
+			passing++;
 	}
 	return passing == 0 || 2 * passing < total;
 }

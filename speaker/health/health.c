@@ -219,7 +219,8 @@ static size_t ring_reach(const struct health *h, bool forward)
 	for (unsigned found = 0; found < HEALTH_NEIGHBORS && n < h->n_ring; n++) {
 		enum node_state state = h->ring[forward ? n : h->n_ring - 1 - n]->node.state;
 
-		found += state == NODE_UP || state == NODE_DEGRADED || state == NODE_UNKNOWN;
+		if (state == NODE_UP || state == NODE_DEGRADED || state == NODE_UNKNOWN)
+			found++;
 	}
 	return n;
 }
@@ -440,8 +441,9 @@ enum quorum health_quorum(const struct health *h)
 	for (size_t i = 0; i < h->n_ring; i++) {
 		const struct peer *p = h->ring[i];
 
-		reached += p->node.state != NODE_DOWN && p->node.state != NODE_UNKNOWN &&
-			   (p->poll.sent < 3 || p->poll.kernel_replied);
+		if (p->node.state != NODE_DOWN && p->node.state != NODE_UNKNOWN &&
+		    (p->poll.sent < 3 || p->poll.kernel_replied))
+			reached++;
 	}
 	if (2 * reached == total)
 		return QUORUM_HALF;

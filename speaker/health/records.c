@@ -98,7 +98,8 @@ static void notify(struct health *h, struct peer *p, const char *id, bool existe
 
 static void record_unlink(struct health *h, struct stored_record *r)
 {
-	h->n_tombstones -= r->len == 0;
+	if (r->len == 0)
+		h->n_tombstones--;
 	list_del(&r->in_log);
 	free(r);
 }
@@ -138,7 +139,8 @@ static void records_store(struct health *h, struct peer *p, enum record_type typ
 	}
 	if (own) {
 		r->seq = ++h->head;
-		h->n_tombstones += len == 0;
+		if (len == 0)
+			h->n_tombstones++;
 		list_add_tail(&h->log, &r->in_log);
 	}
 	if (own || node_is_active(p->node.state))

@@ -296,7 +296,8 @@ static void session_recv(struct health *h, struct peer *p, struct heartbeat *m,
 		s->udp_missed = 0;
 	if (m->counter == s->counter)
 		return; /* the same message over another path or with another key */
-	s->udp_missed += path.link || path.relay;
+	if (path.link || path.relay)
+		s->udp_missed++;
 	if (path.link) {
 		s->link = *path.link;
 		s->ip_missed++;

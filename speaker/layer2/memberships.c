@@ -118,7 +118,8 @@ size_t memberships_retry(struct memberships *m)
 	size_t pending = 0;
 
 	table_for_each (&m->members, e)
-		pending += member_join(m, e->value) < 0;
+		if (member_join(m, e->value) < 0)
+			pending++;
 	return pending;
 }
 

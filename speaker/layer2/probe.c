@@ -206,7 +206,7 @@ static void test_ips_choose(struct probes *p, const struct ip *ip, struct ip out
 		p->random->fill(p->random->user, far, 8);
 		memcpy(far, far_v6, sizeof(far_v6));
 	} else {
-		memcpy(far, far_v4[memcmp(far, far_v4[0], 3) == 0], 3);
+		memcpy(far, memcmp(far, far_v4[0], 3) == 0 ? far_v4[1] : far_v4[0], 3);
 	}
 }
 
@@ -270,7 +270,8 @@ static bool is_proxy_arp(const struct neighbor *s)
 	unsigned near = 0;
 
 	for (size_t i = 0; i < NEARBY_IPS; i++)
-		near += s->replied[i];
+		if (s->replied[i])
+			near++;
 	/*
 	 * A host may really own a nearby IPv4 address, so require replies for all nearby test IPs.
 	 */
@@ -279,7 +280,10 @@ static bool is_proxy_arp(const struct neighbor *s)
 
 static void neighbor_classify(struct probes *p, struct neighbor *s, usec_t now)
 {
-	s->kind = s->is_node ? NODE : is_proxy_arp(s) ? ROUTER : HOST;
+	if (s->is_node)
+		s->kind = NODE;
+	else
+		s->kind = is_proxy_arp(s) ? ROUTER : HOST;
 	s->classified_at = now;
 	deadlines_set(&p->deadlines, &s->task.deadline, USEC_NEVER);
 	if (s->kind != HOST)

@@ -28,8 +28,10 @@ static struct link_test *link_find(const struct reception *t, unsigned ifindex)
 
 static void link_mute(struct reception *t, struct link_test *link, usec_t until)
 {
-	t->n_muted -= link->muted_until != 0;
-	t->n_muted += until != 0;
+	if (link->muted_until != 0)
+		t->n_muted--;
+	if (until != 0)
+		t->n_muted++;
 	link->muted_until = until;
 }
 

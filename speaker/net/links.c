@@ -581,7 +581,13 @@ static int segment_rank(const struct link_ *link)
 		v4 |= ip->family == IP_V4;
 		v6 |= ip->family == IP_V6 && !ip_is_link_local(ip);
 	}
-	return 2 * (v4 + v6) + !link->info.shares_segment;
+	int rank = link->info.shares_segment ? 0 : 1;
+
+	if (v4)
+		rank += 2;
+	if (v6)
+		rank += 2;
+	return rank;
 }
 
 /*
@@ -678,9 +684,16 @@ static int address_rank(const struct link_address *addr)
 {
 	if (!addr->usable || ip_is_link_local(&addr->ip) || is_loopback(&addr->ip))
 		return 0;
+	int rank = 1;
+
+	if (!(addr->flags & IFA_F_DEPRECATED))
+		rank += 4;
+	if (!(addr->flags & IFA_F_TEMPORARY))
+		rank += 2;
 	/* An address without a subnet is often another program's VIP, which can move away. */
-	return 1 + 4 * !(addr->flags & IFA_F_DEPRECATED) + 2 * !(addr->flags & IFA_F_TEMPORARY) +
-	       (addr->prefix < IP_BITS(addr->ip.family));
+	if (addr->prefix < IP_BITS(addr->ip.family))
+		rank++;
+	return rank;
 }
 
 struct ip links_best_address(const struct links *l, unsigned ifindex, enum ip_family family)

@@ -47,9 +47,12 @@ static void dump_request(struct netlink *nl, uint16_t type)
 	head->nlmsg_type = type;
 	head->nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
 	head->nlmsg_seq = ++nl->seq;
-	mnl_nlmsg_put_extra_header(head, type == RTM_GETLINK   ? sizeof(struct ifinfomsg)
-					 : type == RTM_GETADDR ? sizeof(struct ifaddrmsg)
-							       : sizeof(struct rtmsg));
+	if (type == RTM_GETLINK)
+		mnl_nlmsg_put_extra_header(head, sizeof(struct ifinfomsg));
+	else if (type == RTM_GETADDR)
+		mnl_nlmsg_put_extra_header(head, sizeof(struct ifaddrmsg));
+	else
+		mnl_nlmsg_put_extra_header(head, sizeof(struct rtmsg));
 	if (mnl_socket_sendto(nl->sock, head, head->nlmsg_len) < 0) {
 		log_error("netlink: failed to request interface dump", "error", strerror(errno),
 			  NULL);

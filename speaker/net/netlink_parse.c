@@ -167,6 +167,18 @@ static void next_hops_parse(const uint8_t *p, size_t len, int family, struct nl_
 	}
 }
 
+static int preference_of(uint8_t encoded)
+{
+	switch (encoded) {
+	case ICMPV6_ROUTER_PREF_HIGH:
+		return 1;
+	case ICMPV6_ROUTER_PREF_LOW:
+		return -1;
+	default:
+		return 0;
+	}
+}
+
 static const char *route_parse(const uint8_t *p, size_t len, struct nl_event *e)
 {
 	struct rtmsg info;
@@ -193,8 +205,7 @@ static const char *route_parse(const uint8_t *p, size_t len, struct nl_event *e)
 		else if (a.type == RTA_PRIORITY)
 			e->metric = attr_u32(&a);
 		else if (a.type == RTA_PREF && a.len == 1)
-			e->preference = (*a.data == ICMPV6_ROUTER_PREF_HIGH) -
-					(*a.data == ICMPV6_ROUTER_PREF_LOW);
+			e->preference = preference_of(*a.data);
 		else if (a.type == RTA_MULTIPATH)
 			next_hops_parse(a.data, a.len, info.rtm_family, e);
 	}

@@ -160,7 +160,7 @@ static bool host_check(const struct speaker_options *o, struct err *err)
 {
 	struct ip ip;
 
-	for (const char *s = o->host; *s; s += *s == ',') {
+	for (const char *s = o->host; *s; s = *s == ',' ? s + 1 : s) {
 		size_t n = strcspn(s, ",");
 
 		if (!ip_parse_n(s, n, &ip))

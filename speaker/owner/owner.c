@@ -30,7 +30,8 @@ static void owner_set(const struct update *u, const char *owner)
 		return;
 	if (v->owner) {
 		v->backoff_until = u->now + (MOVE_BACKOFF << v->moves);
-		v->moves += v->moves < MOVES_MAX;
+		if (v->moves < MOVES_MAX)
+			v->moves++;
 	}
 	v->reach = REACH_UNKNOWN;
 	name_set(&v->owner, owner);
@@ -112,9 +113,19 @@ size_t vip_encode_claim(const struct vip *v, uint8_t out[VIP_CLAIM_MAX])
 	return wr_len(&w);
 }
 
-static int strength(enum vip_state state)
+/* How a claim ranks against the others, from weakest to strongest. */
+enum strength { STRENGTH_PROXY, STRENGTH_RELEASING, STRENGTH_OWNER };
+
+static enum strength strength(enum vip_state state)
 {
-	return state == VIP_PROXY ? 0 : state == VIP_RELEASING ? 1 : 2;
+	switch (state) {
+	case VIP_PROXY:
+		return STRENGTH_PROXY;
+	case VIP_RELEASING:
+		return STRENGTH_RELEASING;
+	default:
+		return STRENGTH_OWNER;
+	}
 }
 
 /* Reports whether `c` is the claim of a proxy whose owner has returned with a claim of its own. */
@@ -243,8 +254,12 @@ static void hash_elect(const struct update *u)
 	const char *winner = e->n_candidates > 0 ? e->candidates[0].node : NULL;
 	enum move_reason reason = elect(e, v->owner).reason;
 
-	if (winner && reason != MOVE_OWNER_DOWN && reason != MOVE_OWNER_INELIGIBLE)
-		reason = !v->owner ? MOVE_UNOWNED : same(winner, v->owner) ? MOVE_NONE : MOVE_HASH;
+	if (winner && reason != MOVE_OWNER_DOWN && reason != MOVE_OWNER_INELIGIBLE) {
+		if (!v->owner)
+			reason = MOVE_UNOWNED;
+		else
+			reason = same(winner, v->owner) ? MOVE_NONE : MOVE_HASH;
+	}
 	if (same(winner, u->in->self)) {
 		if (!is_claiming(v->state))
 			take(u);

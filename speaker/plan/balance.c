@@ -24,7 +24,8 @@ struct balance balance_of(const struct table *decisions, const char *node)
 			if (strcmp(ip->winner, node) != 0)
 				continue;
 			b.owned++;
-			b.movable += ip->best && strcmp(ip->best, node) != 0;
+			if (ip->best && strcmp(ip->best, node) != 0)
+				b.movable++;
 		}
 	}
 	return b;

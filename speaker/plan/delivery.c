@@ -51,8 +51,8 @@ static struct selection selection_of(const struct service_vip *v, const char *no
 			s.total++;
 			if (is_off_pod_network(v->p, &ep, node))
 				s.direct++;
-			else
-				s.cut_off += host && is_cut_off(v, host);
+			else if (host && is_cut_off(v, host))
+				s.cut_off++;
 		}
 	}
 	return s;
@@ -169,9 +169,8 @@ bool delivery_should_withdraw(const struct service_vip *v)
 		total++;
 		if (delivery_impairment(v, peer) != IMPAIRED_FORWARDING)
 			working++;
-		else
-			withdrawn +=
-				node_is_active(peer->state) && strcmp(peer->name, self->name) < 0;
+		else if (node_is_active(peer->state) && strcmp(peer->name, self->name) < 0)
+			withdrawn++;
 	}
 	/* The floor guards against wrong checks, but a missing gateway is certain. */
 	return working > 0 && (booting || lacks_gateway(v, self) || 2 * withdrawn <= total);

@@ -174,8 +174,10 @@ void members_set_pods(struct members *m, const struct cache *w, usec_t now)
 		struct pod_ips *ips = table_ensure(&m->hosts, pod->node_name, sizeof(*ips));
 		struct ip ip;
 
-		if (ips->n < POD_IPS_MAX)
-			ips->n += ip_parse(pod->pod_ip, &ips->items[ips->n]);
+		if (ips->n < POD_IPS_MAX) {
+			if (ip_parse(pod->pod_ip, &ips->items[ips->n]))
+				ips->n++;
+		}
 		if (!ip_parse(pod->pod_ip, &ip) || ip_eq(&ip, &m->own_ip) ||
 		    strcmp(pod->node_name, health_self(m->health)->name) == 0)
 			continue;

@@ -189,7 +189,8 @@ static void node_ips_set(struct plan *p, const struct objects *objects)
 	for (size_t i = 0; i < objects->n_nodes; i++) {
 		for (size_t j = 0; j < objects->nodes[i]->addresses.n; j++) {
 			ARRAY_GROW(ips, n, cap);
-			n += ip_parse(objects->nodes[i]->addresses.items[j], &ips[n]);
+			if (ip_parse(objects->nodes[i]->addresses.items[j], &ips[n]))
+				n++;
 		}
 	}
 	responder_set_nodes(p->ctx.responder, ips, n);
@@ -230,12 +231,15 @@ static void view_rebuild(struct plan *p)
 	services_set_view(p->services, view);
 	announce_view_free(old);
 	node_ips_set(p, &objects);
-	sessions_set_mode(p->sessions,
-			  p->termination.cause == TERMINATION_SHUTDOWN ? SESSIONS_SHUTDOWN
-			  : p->withdraw                                ? SESSIONS_CLOSE
-			  : announce_view_is_excluded(view)            ? SESSIONS_WITHDRAW
-								       : SESSIONS_ANNOUNCE,
-			  p->now);
+	enum sessions_mode mode = SESSIONS_ANNOUNCE;
+
+	if (p->termination.cause == TERMINATION_SHUTDOWN)
+		mode = SESSIONS_SHUTDOWN;
+	else if (p->withdraw)
+		mode = SESSIONS_CLOSE;
+	else if (announce_view_is_excluded(view))
+		mode = SESSIONS_WITHDRAW;
+	sessions_set_mode(p->sessions, mode, p->now);
 }
 
 /* ---- the reconcile loop ---- */

@@ -268,9 +268,12 @@ static void transition_report(struct vips *t, const struct context *c, enum vip_
 {
 	const struct vip *vip = &c->e->vip;
 	_cleanup_(buf_fini) struct buf reason = {0};
-	const char *previous_owner = vip->state == VIP_RELEASING ? t->p->opt->node_name
-				     : vip->state == VIP_OWNER   ? vip->previous
-								 : NULL;
+	const char *previous_owner = NULL;
+
+	if (vip->state == VIP_RELEASING)
+		previous_owner = t->p->opt->node_name;
+	else if (vip->state == VIP_OWNER)
+		previous_owner = vip->previous;
 
 	reason_explain(c, previous_owner, &reason);
 	transition_log(t, vip, from, buf_str(&reason));

@@ -52,7 +52,7 @@ static void table_add(struct nft *n, const struct nft_family *f, uint64_t timeou
 
 int forward_start(struct nfnetlink *nl, const struct ip *vip, const struct ip *to, usec_t duration)
 {
-	const struct nft_family *f = &nft_families[vip->family == IP_V6];
+	const struct nft_family *f = &nft_families[ip_family_index(vip->family)];
 	_cleanup_(buf_fini) struct buf batch = {0};
 	struct nft n = {&batch, TABLE, f->nfproto};
 	uint64_t ms = (uint64_t)(duration / USEC_PER_MSEC);

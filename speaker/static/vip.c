@@ -302,9 +302,12 @@ static void takeover_begin(struct static_plan *p, struct static_vip *v, usec_t n
 /* Explains the VIP's last state change. The caller frees the text. */
 static char *reason_explain(const struct static_plan *p, const struct vip *vip)
 {
-	const struct health_node *from = vip->state == VIP_RELEASING ? health_self(p->health)
-					 : vip->previous             ? node_find(p, vip->previous)
-								     : NULL;
+	const struct health_node *from = NULL;
+
+	if (vip->state == VIP_RELEASING)
+		from = health_self(p->health);
+	else if (vip->previous)
+		from = node_find(p, vip->previous);
 	enum api_state api = from ? static_report_of(from).api : APISERVER_READY;
 
 	if (vip->reason == MOVE_OWNER_IMPAIRED && api_state_impairment(api) >= IMPAIRED_FORWARDING)

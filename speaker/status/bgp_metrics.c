@@ -50,8 +50,12 @@ static void families_init(void)
 static void peer_export(const struct bgp_peer_status *st)
 {
 	char address[IP_STR_MAX];
-	const char *host =
-		st->address.family != IP_NONE ? ip_format(&st->address, address) : *st->interface ? st->interface : st->name;
+	const char *host = st->name;
+
+	if (st->address.family != IP_NONE)
+		host = ip_format(&st->address, address);
+	else if (*st->interface)
+		host = st->interface;
 	_cleanup_free_ char *peer = xasprintf("%s:%u", host, st->port);
 	const char *vrf = st->vrf && st->vrf[0] ? st->vrf : "default";
 	const char *const labels[] = {peer, vrf, NULL};

@@ -74,8 +74,9 @@ static bool has_too_many_silent_peers(const struct health *h)
 	size_t n = 0;
 
 	for (size_t pos = 0; (peer = health_next_peer(h, &pos));)
-		n += peer->state == NODE_DOWN || peer->state == NODE_SUSPECT ||
-		     (node_is_active(peer->state) && health_count(h, RECORD_VOTE, peer->name) > 0);
+		if (peer->state == NODE_DOWN || peer->state == NODE_SUSPECT ||
+		    (node_is_active(peer->state) && health_count(h, RECORD_VOTE, peer->name) > 0))
+			n++;
 	return n > down_nodes_max(health_peer_count(h) + 1);
 }
 

@@ -149,15 +149,14 @@ static struct desired desired_status(const struct bgp_peer *peer, const struct p
 		[BGP_BFD_UP] = BGP_BFD_STATE_UP,
 	};
 	const char *error = error_find(peer, n, a);
+	const char *not_established = *error ? BGP_SESSION_DOWN : BGP_SESSION_CONNECTING;
 	struct bgp_peer_status st;
 
 	bgp_peer_get_status(peer, &st);
 	return (struct desired){
 		.address = *peer->cfg.unresolved ? "" : address_format(&st, a),
 		.vrf = st.vrf,
-		.state = st.state == BGP_ST_ESTABLISHED ? BGP_SESSION_ESTABLISHED
-			 : error[0]                     ? BGP_SESSION_DOWN
-							: BGP_SESSION_CONNECTING,
+		.state = st.state == BGP_ST_ESTABLISHED ? BGP_SESSION_ESTABLISHED : not_established,
 		.reason = reason_find(peer),
 		.duplicate_of = peer->duplicate_of,
 		.bfd_state = bfd_states[peer->bfd],
@@ -345,9 +344,9 @@ static const char *observed_version(void *user, const char *key)
 {
 	const struct bgp_session_status *extra, *found = object_find(user, key, &extra);
 
-	return extra   ? extra->obj.meta.resource_version
-	       : found ? found->obj.meta.resource_version
-		       : "";
+	if (extra)
+		return extra->obj.meta.resource_version;
+	return found ? found->obj.meta.resource_version : "";
 }
 
 struct writer_spec session_status_writer_spec(struct session_status *s)

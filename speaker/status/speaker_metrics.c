@@ -150,7 +150,8 @@ void speaker_metrics_sync(const struct plan *plan, const char *node)
 		const struct applied_decision *r = e->value;
 
 		decision_export(plan, e->key, &r->d, node);
-		n += decision_is_announceable(&r->d);
+		if (decision_is_announceable(&r->d))
+			n++;
 	}
 	metric_set(announceable, NULL, (double)n);
 	conflicts_export(plan);

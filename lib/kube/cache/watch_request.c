@@ -21,8 +21,10 @@ static void add_field_selectors(struct kube_watch *w)
 	const char *all = w->spec.field_selector, *own = w->spec.sources[w->source].field_selector;
 	_cleanup_free_ char *both = all && own ? xasprintf("%s,%s", all, own) : NULL;
 
-	if (all || own)
-		kube_path_query(&w->path, "fieldSelector", both ? both : all ? all : own);
+	if (both)
+		kube_path_query(&w->path, "fieldSelector", both);
+	else if (all || own)
+		kube_path_query(&w->path, "fieldSelector", all ? all : own);
 }
 
 const char *kube_watch_accept(const struct kube_watch *w)

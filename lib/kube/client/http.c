@@ -473,7 +473,8 @@ static void call_detach(struct http_call *c)
 	if (c->pool) {
 		curl_multi_remove_handle(c->pool->multi, c->easy);
 		c->pool->n_calls--;
-		c->http->n_in_flight -= !c->req.on_data;
+		if (!c->req.on_data)
+			c->http->n_in_flight--;
 		c->pool = NULL;
 	}
 	easy_release(c->http, c->easy, kind_of(c));
@@ -538,7 +539,8 @@ static void call_launch(struct http_call *c)
 	}
 	c->pool = p;
 	p->n_calls++;
-	h->n_in_flight += !c->req.on_data;
+	if (!c->req.on_data)
+		h->n_in_flight++;
 	call_move(c, CALL_STARTED);
 }
 

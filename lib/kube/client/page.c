@@ -355,7 +355,8 @@ bool kube_page_recv(struct kube_page *p, const void *data, size_t len, kube_item
 		}
 		if (!step(p, d[at], &consumed, err))
 			return false;
-		at += consumed;
+		if (consumed)
+			at++;
 	}
 	return true;
 }

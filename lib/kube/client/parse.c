@@ -52,7 +52,8 @@ struct json_object *kube_json_parse_with(struct json_tokener *t, const char *tex
 		text += n;
 		if (managed)
 			text += kube_json_scan(&scan, text, (size_t)(end - text), &ends);
-		text -= ends; /* leave the closing bracket for the tokener */
+		if (ends)
+			text--; /* leave the closing bracket for the tokener */
 	} while (managed && json_tokener_get_error(t) == json_tokener_continue);
 	if (parsed != end) {
 		json_object_put(value);

@@ -40,7 +40,8 @@ static bool is_loopback(const struct endpoint *e)
 
 static bool domain_covers(const char *domain, const char *host)
 {
-	domain += strncmp(domain, "*.", 2) == 0;
+	if (strncmp(domain, "*.", 2) == 0)
+		domain++;
 	size_t len = strlen(domain), host_len = strlen(host);
 
 	if (len == 0 || len > host_len || strcasecmp(host + host_len - len, domain) != 0)

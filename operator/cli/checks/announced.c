@@ -179,7 +179,8 @@ void check_announced(struct checker *d)
 		for (size_t k = 0; k < vips->n; k++)
 			if (ip_parse(vips->items[k], &ip))
 				check_subnet(d, service, vips->items[k], &ip);
-		n += service->state == SERVICE_STATE_ANNOUNCED;
+		if (service->state == SERVICE_STATE_ANNOUNCED)
+			n++;
 	}
 	check_pass(d, "%zu Services are announced", n);
 }

@@ -137,22 +137,23 @@ static enum severity severity_for(const struct finding *f, const char *key,
 				  const struct scope *scope)
 {
 	const struct about *a = &f->about;
-	int named = !!a->service + !!a->pool + !!a->peer + !!a->node;
-	int related = (a->pool && table_find(&scope->pools, a->pool)) +
-		      (a->peer && (scope->all_peers || table_find(&scope->peers, a->peer))) +
-		      (a->node && table_find(&scope->nodes, a->node));
+	bool pool_related = a->pool && table_find(&scope->pools, a->pool);
+	bool peer_related = a->peer && (scope->all_peers || table_find(&scope->peers, a->peer));
+	bool node_related = a->node && table_find(&scope->nodes, a->node);
+	bool all_related = !a->service && (!a->pool || pool_related) &&
+			   (!a->peer || peer_related) && (!a->node || node_related);
 	/* Any pool could serve a Service that has no announcement to tell us its pool. */
 	bool elsewhere = a->service || a->peer || (a->pool && table_count(&scope->nodes) > 0);
 
 	if (a->service && strcmp(a->service, key) == 0)
 		return a->outage ? BAD : f->severity;
-	if (named == 0 && f->severity == UNKNOWN)
+	if (!a->service && !a->pool && !a->peer && !a->node && f->severity == UNKNOWN)
 		return UNKNOWN;
-	if (related == 0)
+	if (!pool_related && !peer_related && !node_related)
 		return f->severity == BAD && !elsewhere ? WARN : HIDDEN;
 	if (f->severity != BAD)
 		return f->severity;
-	if (related < named)
+	if (!all_related)
 		return WARN;
 	if (!scope->announced)
 		return BAD; /* a likely cause */

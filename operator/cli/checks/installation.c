@@ -18,7 +18,9 @@ static int64_t clamped_int(json_object *o, const char *outer, const char *inner)
 {
 	int64_t v = json_int_at(o, outer, inner);
 
-	return v < 0 ? 0 : v > INT32_MAX ? INT32_MAX : v;
+	if (v < 0)
+		return 0;
+	return v > INT32_MAX ? INT32_MAX : v;
 }
 
 /* ---- workloads ---- */
@@ -405,9 +407,10 @@ void check_rbac(struct checker *d)
 		if (*kube_json_str(r, "problem"))
 			check_report(d, UNKNOWN, NULL, "not checked: %s",
 				     kube_json_str(r, "problem"));
-		else if (json_flag(r, "allowed"))
-			n_reviewed += *account != '\0';
-		else if (*account)
+		else if (json_flag(r, "allowed")) {
+			if (*account != '\0')
+				n_reviewed++;
+		} else if (*account)
 			check_report_on(d, about, BAD, FIX_INSTALL, "%s cannot {}", account);
 		else
 			check_report_on(d, about, NOTE, NULL, "the current user cannot {}");

@@ -112,7 +112,8 @@ static bool same_ips(const struct strs *current, json_object *planned)
 
 	for (size_t i = 0; i < current->n; i++)
 		json_for_each (planned, item)
-			matches += strcmp(current->items[i], json_object_get_string(item)) == 0;
+			if (strcmp(current->items[i], json_object_get_string(item)) == 0)
+				matches++;
 	return matches == current->n && matches == json_count(planned);
 }
 

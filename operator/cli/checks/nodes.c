@@ -72,7 +72,8 @@ void check_node_health(struct checker *d)
 	table_for_each (&h->nodes, e) {
 		const struct reported_health *n = e->value;
 
-		n_failed += n->failed;
+		if (n->failed)
+			n_failed++;
 		if (reported_health_has_finding(n))
 			report_node(d, n);
 		else if (n->pod && reported_health_has_fault(n, "APIUnreachable"))

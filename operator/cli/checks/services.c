@@ -166,12 +166,15 @@ static void report_no_endpoint(struct checker *d, const struct cluster_service *
 	for (size_t i = 0; i < selector->n; i++)
 		buf_printf(&fix, "%s%s=%s", i ? "," : "", selector->items[i].key,
 			   selector->items[i].value);
+	const char *cause = "spec.selector matches no running pod";
+
+	if (selector->n == 0)
+		cause = "the Service has neither a selector nor a ready endpoint";
+	else if (n > 0)
+		cause = "none of its pods is ready";
 	/* Scaling a workload to zero is normal for the cluster. */
 	check_report_on(d, SERVICE(service->key, true), NOTE, buf_str(&fix),
-			"{} is not announced: %s",
-			selector->n == 0 ? "the Service has neither a selector nor a ready endpoint"
-			: n              ? "none of its pods is ready"
-					 : "spec.selector matches no running pod");
+			"{} is not announced: %s", cause);
 }
 
 /* An EndpointSlice lacks a port if the targetPort is a name that its pods do not declare. */

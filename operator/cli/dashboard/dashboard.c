@@ -111,9 +111,11 @@ static const char *content_type(const char *file)
 {
 	const char *dot = strrchr(file, '.');
 
-	return strcmp(dot, ".css") == 0  ? "text/css; charset=utf-8"
-	       : strcmp(dot, ".js") == 0 ? "text/javascript; charset=utf-8"
-					 : "text/html; charset=utf-8";
+	if (strcmp(dot, ".css") == 0)
+		return "text/css; charset=utf-8";
+	if (strcmp(dot, ".js") == 0)
+		return "text/javascript; charset=utf-8";
+	return "text/html; charset=utf-8";
 }
 
 static void reply_why(struct dashboard *d, struct serve_request *r)

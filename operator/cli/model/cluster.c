@@ -287,7 +287,8 @@ struct cluster *cluster_build(const struct facts *f, struct docs *docs,
 	for (size_t i = 0; i < s->n_services; i++) {
 		cluster_drop_superseded(s, &s->services[i]);
 		s->services[i].state = evaluate_state(s, &s->services[i]);
-		s->n_unannounced += s->services[i].state == SERVICE_STATE_UNANNOUNCED;
+		if (s->services[i].state == SERVICE_STATE_UNANNOUNCED)
+			s->n_unannounced++;
 	}
 	return s;
 }

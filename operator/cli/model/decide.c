@@ -67,8 +67,9 @@ static int precedence_cmp(const void *pa, const void *pb)
 	const struct cluster_service *a = *(void *const *)pa, *b = *(void *const *)pb;
 	usec_t at_a = announce_assigned_at(a->svc), at_b = announce_assigned_at(b->svc);
 
-	return announce_precedes(at_b, b->key, at_a, a->key) -
-	       announce_precedes(at_a, a->key, at_b, b->key);
+	if (announce_precedes(at_a, a->key, at_b, b->key))
+		return -1;
+	return announce_precedes(at_b, b->key, at_a, a->key) ? 1 : 0;
 }
 
 struct multimap_list cluster_sharers(struct cluster *s, const char *ip)

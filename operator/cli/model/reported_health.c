@@ -244,8 +244,10 @@ void cluster_health_init(struct cluster_health *h, const struct facts *f)
 		n->partitioned = !n->replacing && is_partitioned(h, n);
 		n->failed = has_failed(n);
 		n->starting = pod_is_starting(f, n->pod) && !reported_health_is(n, "Down");
-		h->n_replacing += n->replacing;
-		h->n_starting += n->starting;
+		if (n->replacing)
+			h->n_replacing++;
+		if (n->starting)
+			h->n_starting++;
 	}
 }
 

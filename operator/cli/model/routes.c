@@ -19,7 +19,10 @@ static struct blocker find_blocker(const struct cluster *s, const char *peer, co
 	const struct bgp_session_status *up = table_find(&s->established, key);
 	const struct down_session *down = up ? NULL : cluster_find_down_session(s, peer, node);
 	const struct config_peer *config = config_find_peer(s->config, peer);
-	const char *error = !up ? "" : ip->family == IP_V6 ? up->ipv6_error : up->ipv4_error;
+	const char *error = "";
+
+	if (up)
+		error = ip->family == IP_V6 ? up->ipv6_error : up->ipv4_error;
 	struct config_peer resolved;
 
 	if (config && cluster_resolve_peer(s, config, node, &resolved, NULL) &&

@@ -82,9 +82,10 @@ void cluster_load_sessions(struct cluster *s)
 		    !cluster_reports_sessions(s, o->node))
 			continue;
 		table_set(&s->reported, key, (void *)(uintptr_t)o);
-		if (strcmp(o->state, BGP_SESSION_ESTABLISHED) == 0)
-			s->n_up += !table_set(&s->established, key, (void *)(uintptr_t)o);
-		else
+		if (strcmp(o->state, BGP_SESSION_ESTABLISHED) == 0) {
+			if (!table_set(&s->established, key, (void *)(uintptr_t)o))
+				s->n_up++;
+		} else
 			session_add(s, o);
 	}
 	if (s->n_sessions > 1)

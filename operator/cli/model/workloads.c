@@ -53,9 +53,10 @@ const char *args_next(json_object *args, size_t *pos, const char **value)
 
 		if (!arg || *arg != '-')
 			continue;
-		*value = strchr(arg, '=')       ? strchr(arg, '=') + 1
-			 : next && *next != '-' ? next
-						: "true";
+		if (strchr(arg, '='))
+			*value = strchr(arg, '=') + 1;
+		else
+			*value = next && *next != '-' ? next : "true";
 		return arg + strspn(arg, "-");
 	}
 	return NULL;

@@ -100,7 +100,9 @@ static void print_lines(const char *text)
 		size_t len = strcspn(text, "\n");
 
 		terminal_printf(stdout, "%.*s\n", (int)len, text);
-		text += len + (text[len] == '\n');
+		text += len;
+		if (*text == '\n')
+			text++;
 	}
 }
 

@@ -19,7 +19,7 @@ void terminal_printf(FILE *to, const char *fmt, ...)
 	_cleanup_free_ char *text = xvasprintf(fmt, ap);
 
 	va_end(ap);
-	escape_text(text, strlen(text) - ends_line, &safe);
+	escape_text(text, ends_line ? strlen(text) - 1 : strlen(text), &safe);
 	fprintf(to, "%s%s", buf_str(&safe), ends_line ? "\n" : "");
 }
 

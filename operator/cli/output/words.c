@@ -6,7 +6,7 @@
 
 bool words_contain(const char *words, const char *word)
 {
-	for (size_t n; *words; words += n + (words[n] == ' ')) {
+	for (size_t n; *words; words += n + strspn(words + n, " ")) {
 		n = strcspn(words, " ");
 		if (n == strlen(word) && strncmp(words, word, n) == 0)
 			return true;

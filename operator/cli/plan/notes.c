@@ -44,7 +44,8 @@ static void note_pools(struct cluster *s)
 	for (size_t i = 0; i < s->docs.n; i++) {
 		if (!is_unadvertised(s, &s->docs.items[i]))
 			continue;
-		more += first != NULL;
+		if (first)
+			more++;
 		first = first ? first : &s->docs.items[i];
 	}
 	if (more > 0)

@@ -73,7 +73,8 @@ int cli_rebalance(const struct cli_options *opt)
 	rebalance_plan_init(&b, s);
 	c.ok = true;
 	for (struct owned_service *next; c.ok && (next = rebalance_plan_next(&b));)
-		n += reelect(&c, s, next);
+		if (reelect(&c, s, next))
+			n++;
 	table_fini(&b.shares);
 	cluster_free(s);
 	if (!c.ok)

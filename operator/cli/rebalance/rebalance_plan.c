@@ -18,7 +18,8 @@ static void add_service(struct rebalance_plan *b, struct cluster *s,
 	for (size_t i = 0; i < d.l2.n_ips; i++) {
 		const struct announce_l2_ip *ip = &d.l2.ips[i];
 
-		h->n_vips += ip->winner != NULL;
+		if (ip->winner)
+			h->n_vips++;
 		h->movable |= ip->winner && strcmp(ip->winner, owner) != 0;
 		for (size_t k = 0; k < ip->n_candidates; k++)
 			*(double *)table_ensure(&b->shares, ip->candidates[k].node,

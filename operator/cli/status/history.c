@@ -130,11 +130,10 @@ static void load_from_events(struct move_history *m, const struct cluster *s)
 		    (!has_reason && from && strcmp(from, node) == 0) ||
 		    !clock_parse_rfc3339(kube_json_str(e, "lastTimestamp"), &at))
 			continue;
-		record_move(m, at, &involved,
-			    has_reason ? move.from
-			    : from     ? from
-				       : "",
-			    node, has_reason ? move.why : "");
+		if (has_reason)
+			record_move(m, at, &involved, move.from, node, move.why);
+		else
+			record_move(m, at, &involved, from ? from : "", node, "");
 		table_set(&last, key, (void *)(uintptr_t)node);
 	}
 	json_object_put(list);

@@ -65,7 +65,9 @@ static void screen_draw(const struct buf *text)
 		_cleanup_free_ char *cleared = xasprintf("%.*s\033[K\n", (int)len, line);
 
 		terminal_write_trusted(cleared);
-		line += len + (line[len] == '\n');
+		line += len;
+		if (*line == '\n')
+			line++;
 	}
 	terminal_write_trusted("\033[J");
 	fflush(stdout);

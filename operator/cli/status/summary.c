@@ -25,9 +25,9 @@ static json_object *speakers_json(const struct cluster *s)
 		return NULL;
 	/* Kubernetes taints a dead node, which then no longer counts as desired. */
 	json_for_each (s->f->results[FACT_PODS].value, pod)
-		total += total < INT64_MAX && pod_is_speaker(pod) &&
-			 !json_true_condition(pod, "Ready") &&
-			 !*kube_meta_str(pod, "deletionTimestamp");
+		if (total < INT64_MAX && pod_is_speaker(pod) &&
+		    !json_true_condition(pod, "Ready") && !*kube_meta_str(pod, "deletionTimestamp"))
+			total++;
 	table_for_each (&s->health.nodes, e) {
 		const struct reported_health *n = e->value;
 

@@ -158,7 +158,8 @@ static void add_sessions(json_object *list, struct buf *out)
 	size_t n = json_count(list), up = 0;
 
 	for (size_t i = 0; i < n; i++)
-		up += json_is(json_item(list, i), "state", "Established");
+		if (json_is(json_item(list, i), "state", "Established"))
+			up++;
 	if (n > 0)
 		buf_printf(out, "BGP       %zu of %zu sessions up\n", up, n);
 }
@@ -207,7 +208,8 @@ static void add_counts(const char *title, const char *prefix, json_object *list,
 		if (!*name || table_set(&seen, name, &seen))
 			continue;
 		for (size_t k = i; k < json_count(list); k++)
-			n += strcmp(label(json_item(list, k)), name) == 0;
+			if (strcmp(label(json_item(list, k)), name) == 0)
+				n++;
 		add_comma(&line);
 		buf_printf(&line, "%zu %s%s", n, prefix, name);
 	}
@@ -232,10 +234,9 @@ static void add_components(json_object *status, const struct status_style *style
 	add_counts("checks", "", nodes, node_checks, out);
 	add_counts("", "not passing: ", nodes, node_checks_problem, out);
 	add_counts("", "only in part; not checked: ", nodes, node_checks_skipped, out);
-	buf_printf(out, "leader    %s\n",
-		   !kube_json_get(status, "leader") ? "unknown"
-		   : *leader                        ? leader
-						    : "none");
+	if (!*leader)
+		leader = kube_json_get(status, "leader") ? "none" : "unknown";
+	buf_printf(out, "leader    %s\n", leader);
 	if (*kube_json_str(status, "version"))
 		buf_printf(out, "version   %s\n", kube_json_str(status, "version"));
 	add_sessions(kube_json_get(status, "sessions"), out);
@@ -345,10 +346,10 @@ static void make_row(json_object *service, usec_t now, struct row *r)
 	describe_move(service, now, &r->move);
 	if (strcmp(state, "announced") == 0)
 		describe_announcers(service, now, &r->cells[2], &r->cells[3]);
+	else if (strcmp(state, "unannounced") == 0)
+		buf_add_str(&r->cells[2], "NOT ANNOUNCED");
 	else
-		buf_add_str(&r->cells[2], strcmp(state, "unannounced") == 0 ? "NOT ANNOUNCED"
-					  : strcmp(state, "pending") == 0   ? "PENDING"
-									    : "unknown");
+		buf_add_str(&r->cells[2], strcmp(state, "pending") == 0 ? "PENDING" : "unknown");
 }
 
 static void row_fini(struct row *r)
@@ -447,7 +448,8 @@ static size_t count(json_object *services, const char *state)
 	size_t n = 0;
 
 	json_for_each (services, service)
-		n += has_state(service, state);
+		if (has_state(service, state))
+			n++;
 	return n;
 }
 

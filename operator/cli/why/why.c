@@ -23,10 +23,10 @@ static void print_statuses(const char *protocol, json_object *list, const char *
 			continue;
 		_cleanup_free_ char *names = json_join(kube_json_get(o, field));
 
+		const char *preposition = strcmp(field, "peers") == 0 ? " to " : " on ";
+
 		terminal_printf(stdout, "    %s: node %s reports announcing%s%s\n", protocol,
-				kube_json_str(o, "node"),
-				*names ? (strcmp(field, "peers") == 0 ? " to " : " on ") : "",
-				names);
+				kube_json_str(o, "node"), *names ? preposition : "", names);
 	}
 }
 

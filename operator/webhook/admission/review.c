@@ -28,7 +28,8 @@ size_t review_skip(const char *s, size_t len, size_t i)
 		switch (s[i]) {
 		case '"':
 			for (i++; i < len && s[i] != '"'; i++)
-				i += s[i] == '\\';
+				if (s[i] == '\\')
+					i++;
 			break;
 		case '{':
 		case '[':
