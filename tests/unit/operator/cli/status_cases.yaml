@@ -1398,6 +1398,24 @@ cases:
           - &n2-session-up {metadata: {name: n2-tor}, status: {node: n2, peer: tor, state: Established}}
     contains: "n2 to tor     10m"
     why: ["warning bgp-sessions: BGPPeer tor: session down on n1"]
+  - id: first-of-two-advertisements-has-all-peers
+    exit: 1
+    facts:
+      <<: *one-session-down
+      bgpsessions: {items: [{metadata: {name: n3-tor}, status: {node: n3, peer: tor, state: Down, lastError: closed}}]}
+      pods: {items: [*speaker1, *speaker2, {<<: *speaker2, metadata: {name: speaker-3}, spec: {nodeName: n3, containers: *speaker-containers}}]}
+      bgpadvertisements:
+        items: [{metadata: {name: a, namespace: ns}, spec: {}}, {metadata: {name: b, namespace: ns}, spec: {peers: [other]}}]
+    why: ["warning bgp-sessions: BGPPeer tor: session down on n3"]
+  - id: second-of-two-advertisements-names-the-peer
+    exit: 1
+    facts:
+      <<: *one-session-down
+      bgpsessions: {items: [{metadata: {name: n3-tor}, status: {node: n3, peer: tor, state: Down, lastError: closed}}]}
+      pods: {items: [*speaker1, *speaker2, {<<: *speaker2, metadata: {name: speaker-3}, spec: {nodeName: n3, containers: *speaker-containers}}]}
+      bgpadvertisements:
+        items: [{metadata: {name: a, namespace: ns}, spec: {peers: [other]}}, {metadata: {name: b, namespace: ns}, spec: {peers: [tor]}}]
+    why: ["warning bgp-sessions: BGPPeer tor: session down on n3"]
   - id: faulty-node-without-a-session
     exit: 1
     facts:

@@ -364,6 +364,25 @@ static void test_both_families_must_have_rules(void **state)
 	expect_traffic(p, true, 0);
 }
 
+/* The terminating pod keeps the Service's state, of which a second wait must inherit nothing. */
+static void test_second_wait_starts_afresh(void **state)
+{
+	struct pair *p = *state;
+
+	rollout_begin(p, 200);
+	advance(p, ROUTE_OVERLAP + PROMPTLY);
+	assert_int_equal(own_level(p), SERVING_READY);
+	pods_set(p, TERMINATING, TERMINATING);
+	advance(p, S);
+	p->status = 503;
+	pods_set(p, READY | TERMINATING, TERMINATING);
+	advance(p, RULES_WAIT + S);
+	assert_int_equal(own_level(p), SERVING_DRAINING);
+	p->status = 200;
+	advance(p, PROXY_POLL_INTERVAL + ROUTE_OVERLAP + PROMPTLY);
+	assert_int_equal(own_level(p), SERVING_READY);
+}
+
 static void test_every_first_pod_waits(void **state)
 {
 	struct pair *p = *state;
@@ -519,6 +538,7 @@ int main(void)
 		TAKING(test_no_reply_means_the_fixed_wait),
 		TAKING(test_fixed_wait_follows_the_last_503),
 		TAKING(test_both_families_must_have_rules),
+		TAKING(test_second_wait_starts_afresh),
 		TAKING(test_every_first_pod_waits),
 		TAKING(test_spreading_waits_for_the_rules),
 		GIVING(test_terminating_pod_serves_until_the_peer_is_ready),
