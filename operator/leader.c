@@ -375,6 +375,7 @@ struct leader *leader_new(const struct leader_spec *leader, struct err *err)
 		.name = options->webhook_mode == WEBHOOK_ONLY ? WEBHOOK_LEASE_NAME : LEASE_NAME,
 		.identity = identity,
 		.predecessor_prefix = pod,
+		.owner = options->owner,
 		.watch = true,
 		.on_started = on_started_leading,
 		.on_stopped = on_stopped_leading,

@@ -26,6 +26,11 @@ struct kube_lease_spec {
 	 */
 	const char *predecessor_prefix;
 	/*
+	 * A ClusterRole that owns the Lease if this process creates it, or NULL. Without its
+	 * permissions, a leader can no longer release the Lease, which would delay its successor.
+	 */
+	const char *owner;
+	/*
 	 * The lease duration, renew deadline and retry period; 0 selects the default. Requires
 	 * duration > renew > 1.2 * retry, with duration in whole seconds.
 	 */

@@ -52,7 +52,7 @@ static const struct flag table[] = {
 	 "Deployment that serves the webhooks with --webhook-mode=onlywebhook, while the operator "
 	 "manages their certificate and registration; default: this process does both"},
 	{"owner", NULL, "", FLAG_STRING, AT(owner),
-	 "ClusterRole with which the ValidatingWebhookConfiguration and the operator's Secrets are "
+	 "ClusterRole with which the ValidatingWebhookConfiguration, the Lease and the Secrets are "
 	 "garbage collected; default: the Namespace"},
 	{"conversion-webhook", NULL, "true", FLAG_BOOL, AT(conversion_webhook),
 	 "register the webhook that converts between the versions of BGPPeer"},

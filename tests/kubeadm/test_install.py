@@ -113,7 +113,7 @@ def configuration_objects(admin):
 
 def assert_chart_removed(admin, configuration=()):
     """Asserts that only the documented objects and `configuration` (KIND/NAME) outlive the garbage collection."""
-    kept = {"lease.coordination.k8s.io/metallb-controller", *configuration}
+    kept = set(configuration)
 
     def is_removed():
         left = {name for name in admin.cluster_scoped_objects() if not name.startswith(("customresourcedefinition.", "namespace/"))}

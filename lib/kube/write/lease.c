@@ -11,6 +11,7 @@
 
 #include "lib/kube/client/client_impl.h"
 #include "lib/kube/write/elect.h"
+#include "metallb/json.h"
 #include "metallb/kube_informer.h"
 #include "metallb/log.h"
 #include "metallb/loop.h"
@@ -19,7 +20,8 @@
 struct kube_lease {
 	struct kube_client *client;
 	struct kube_elect *elect;
-	struct kube_lease_spec spec; /* ns and name are copies */
+	struct kube_lease_spec spec; /* ns, name and owner are copies */
+	json_object *new_lease;      /* waits for the UID of its owner */
 	struct kube_call *call;
 	struct kube_informer *informer; /* NULL unless spec.watch is set */
 	ev_timer timer;
@@ -54,12 +56,40 @@ static void on_response(void *user, const struct kube_result *r)
 	flush(l);
 }
 
+/* An owner that cannot be read must not prevent the election. */
+static void on_owner(void *user, const struct kube_result *r)
+{
+	struct kube_lease *l = user;
+	struct kube_ref ref = {.resource = &kube_leases, .ns = l->spec.ns, .name = l->spec.name};
+
+	if (r->ok)
+		json_set(kube_json_get(l->new_lease, "metadata"),
+			 "{'ownerReferences':[{'apiVersion':'rbac.authorization.k8s.io/v1', "
+			 "'kind':'ClusterRole', 'name':%s, 'uid':%s}]}",
+			 l->spec.owner, kube_meta_str(r->body, "uid"));
+	else
+		log_error_once(l, r->message);
+	l->call = kube_client_create(l->client, &ref, json_object_to_json_string(l->new_lease),
+				     on_response, l);
+}
+
+static void create_with_owner(struct kube_lease *l, const char *body)
+{
+	struct kube_ref ref = {.resource = &kube_clusterroles, .name = l->spec.owner};
+
+	json_object_put(l->new_lease);
+	l->new_lease = json_tokener_parse(body);
+	l->call = kube_client_get(l->client, &ref, on_owner, l);
+}
+
 static void send_request(struct kube_lease *l, enum kube_elect_action action, const char *body)
 {
 	struct kube_ref ref = {.resource = &kube_leases, .ns = l->spec.ns, .name = l->spec.name};
 
 	if (action == KUBE_ELECT_GET)
 		l->call = kube_client_get(l->client, &ref, on_response, l);
+	else if (action == KUBE_ELECT_CREATE && *l->spec.owner)
+		create_with_owner(l, body);
 	else if (action == KUBE_ELECT_CREATE)
 		l->call = kube_client_create(l->client, &ref, body, on_response, l);
 	else
@@ -182,6 +212,7 @@ struct kube_lease *kube_lease_new(struct kube_client *c, const struct kube_lease
 	l->spec = *spec;
 	l->spec.ns = xstrdup(spec->ns);
 	l->spec.name = xstrdup(spec->name);
+	l->spec.owner = xstrdup(spec->owner ? spec->owner : "");
 	l->spec.identity = l->spec.predecessor_prefix = NULL;
 	l->notified_holder = xstrdup("");
 	ev_timer_init(&l->timer, on_timer, 0., 0.);
@@ -210,6 +241,8 @@ struct kube_lease *kube_lease_free(struct kube_lease *l)
 	kube_elect_free(l->elect);
 	free((void *)(uintptr_t)l->spec.ns);
 	free((void *)(uintptr_t)l->spec.name);
+	free((void *)(uintptr_t)l->spec.owner);
+	json_object_put(l->new_lease);
 	free(l->notified_holder);
 	free(l->last_error);
 	free(l);
