@@ -150,5 +150,7 @@ void check_frr_k8s(struct checker *d);
  * Part of check_migration().
  */
 void check_lost_settings(struct checker *d);
+/* Returns whether Helm manages the workload, which may be NULL. */
+bool check_is_from_chart(json_object *workload);
 
 #endif

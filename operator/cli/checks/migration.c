@@ -227,6 +227,21 @@ static bool has_facts(struct checker *d)
 	return true;
 }
 
+static bool has_bundled_frr_k8s(const struct facts *f, json_object *speaker)
+{
+	const char *release = json_str_at(kube_json_get(speaker, "metadata"), "labels",
+					  "app.kubernetes.io/instance");
+
+	json_for_each (f->results[FACT_DAEMONSETS].value, o) {
+		json_object *labels = json_at(o, "metadata", "labels");
+
+		if (json_is(labels, "app.kubernetes.io/name", "frr-k8s") &&
+		    json_is(labels, "app.kubernetes.io/instance", release))
+			return true;
+	}
+	return false;
+}
+
 void check_migration(struct checker *d)
 {
 	const struct facts *f = d->f;
@@ -238,6 +253,12 @@ void check_migration(struct checker *d)
 		return;
 	if (!config_parse_backend(workload_env(speaker, "METALLB_BGP_TYPE"), &m.old_backend))
 		m.old_backend = BACKEND_NATIVE;
+	/* The chart ignores the MetalLB resource, and replaces FRR with the frr backend. */
+	if (check_is_from_chart(speaker))
+		m.new_backend = m.old_backend == BACKEND_NATIVE ? BACKEND_NATIVE : BACKEND_FRR;
+	if (check_is_from_chart(speaker) && m.old_backend == BACKEND_FRR_K8S &&
+	    !has_bundled_frr_k8s(f, speaker))
+		m.new_backend = BACKEND_FRR_K8S;
 	docs_init(&m.docs, f);
 	m.docs.has_pod_list = false; /* check_lost_settings() covers where the speakers run. */
 	check_lost_settings(d);

@@ -443,14 +443,37 @@ static void check_gossip(const struct source *s)
 			     s->name, image);
 }
 
-static bool source_init(struct source *s, enum fact fact)
+bool check_is_from_chart(json_object *workload)
+{
+	return json_is(json_at(workload, "metadata", "labels"), "app.kubernetes.io/managed-by",
+		       "Helm");
+}
+
+static void source_init(struct source *s, enum fact fact)
 {
 	s->workload = workload_find_metallb(s->d->f, fact);
 	s->template = json_at(s->workload, "spec", "template");
 	s->pod = kube_json_get(s->template, "spec");
-	/* Our chart accepts the same values, and warns about those that it does not use. */
-	return s->workload && !json_is(json_at(s->workload, "metadata", "labels"),
-				       "app.kubernetes.io/managed-by", "Helm");
+}
+
+/* Our chart accepts the same values and warns about unused ones, but cannot see old defaults. */
+static void check_chart_defaults(const struct source *s)
+{
+	const char *flag, *value;
+
+	json_for_each (kube_json_get(s->pod, "containers"), container)
+		for (size_t pos = 0;
+		     (flag = args_next(kube_json_get(container, "args"), &pos, &value));)
+			if (strncmp(flag, "port=", strlen("port=")) == 0 &&
+			    strcmp(value, "7472") == 0)
+				check_report(s->d, WARN,
+					     "scrape with a token, as the chart's ServiceMonitors "
+					     "do; see "
+					     "the metrics reference",
+					     "%s: its metrics would move from HTTP on port 7472 to "
+					     "HTTPS on "
+					     "port 9120",
+					     s->name);
 }
 
 void check_lost_settings(struct checker *d)
@@ -461,14 +484,20 @@ void check_lost_settings(struct checker *d)
 	struct source controller = {d, "MetalLB's controller", "controllerConfig",
 				    "controllerNodeSelector", "controllerTolerations"};
 
-	if (source_init(&speaker, FACT_DAEMONSETS)) {
+	source_init(&speaker, FACT_DAEMONSETS);
+	source_init(&controller, FACT_DEPLOYMENTS);
+	if (check_is_from_chart(speaker.workload)) {
+		check_chart_defaults(&speaker);
+	} else if (speaker.workload) {
 		check_pod(&speaker);
 		check_control_plane_nodes(&speaker);
 		check_excluded_interfaces(&speaker);
 		check_frr_k8s_backend(&speaker);
 	}
 	check_gossip(&speaker);
-	if (source_init(&controller, FACT_DEPLOYMENTS))
+	if (check_is_from_chart(controller.workload))
+		check_chart_defaults(&controller);
+	else if (controller.workload)
 		check_pod(&controller);
 	json_for_each (json_at(speaker.workload, "metadata", "ownerReferences"), owner)
 		check_report(d, WARN, "delete that operator's Deployment before you migrate",

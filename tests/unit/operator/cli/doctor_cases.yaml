@@ -529,7 +529,21 @@ cases:
       deployments: {items: []}
       daemonsets:
         items: [{metadata: {name: metallb-speaker, namespace: ns, labels: {app.kubernetes.io/managed-by: Helm}}, spec: *customized}]
-    findings: ["warning migration: MetalLB's speaker: quay.io/metallb/speaker:v0.13.12 is older than v0.14.2"]
+    findings:
+      - "warning migration: MetalLB's speaker: its metrics would move"
+      - "warning migration: MetalLB's speaker: quay.io/metallb/speaker:v0.13.12 is older than v0.14.2"
+  - id: migration-with-helm-moves-the-metrics-and-keeps-the-defaults-of-frr
+    facts:
+      deployments: {items: []}
+      daemonsets:
+        items:
+          - metadata: {name: metallb-speaker, namespace: ns, labels: {app.kubernetes.io/managed-by: Helm, app.kubernetes.io/instance: lb}}
+            spec: {template: {spec: {containers: [{image: "metallb/speaker:v0.15.3", args: [--port=7472], env: [{name: METALLB_BGP_TYPE, value: frr-k8s}]}]}}}
+          - metadata: {name: frr-k8s, namespace: ns, labels: {app.kubernetes.io/name: frr-k8s, app.kubernetes.io/instance: lb}}
+      bgppeers: {items: [{apiVersion: metallb.io/v1beta2, kind: BGPPeer, metadata: {name: tor, namespace: ns}, spec: {myASN: 1, peerASN: 2, peerAddress: 192.0.2.1}}]}
+    findings:
+      - "warning migration: MetalLB's speaker: its metrics would move from HTTP on port 7472 to HTTPS on port 9120"
+      - "warning migration: BGPPeer tor: the router ID would be"
   - id: migration-would-add-nodes-and-exclude-interfaces
     facts:
       deployments: {items: []}
