@@ -19,8 +19,8 @@ SOURCES = ("speaker", "operator", "lib", "include", "crds", "config", "hack")
 PROGRAMS = ("speaker", "operator", "kubectl-metallb")
 UNTESTED = "not tested here"  # required in sections about other projects that the tests do not run
 FOREIGN_COMMANDS = ("k3s", "calicoctl", "cilium")
-HELM_FLAGS = {"atomic", "force-conflicts", "include-crds", "no-hooks", "rollback-on-failure", "set", "skip-crds", "take-ownership",
-              "values", "wait"}
+HELM_FLAGS = {"atomic", "force-conflicts", "include-crds", "no-hooks", "rollback-on-failure", "server-side", "set", "skip-crds",
+              "take-ownership", "values", "wait"}
 DOCKER_FLAGS = {"entrypoint", "rm", "user"}
 KUBERNETES_GROUPS = ("", "apps", "batch", "kubeadm.k8s.io", "kustomize.config.k8s.io", "rbac.authorization.k8s.io")
 # Service and Node fields that the pages mention.
@@ -161,7 +161,7 @@ def names(page):
         for name in re.findall(r"\bMETALLB_[A-Z0-9_]+", code):
             if name not in words():
                 yield f"no program reads {name}"
-        for name in re.findall(r"metallb\.io/[\w-]*\w", code):
+        for name in re.findall(r"(?<!s\.)metallb\.io/[\w-]*\w", code):
             if name not in source():
                 yield f"unknown annotation {name}"
         for name, star in re.findall(r"\b(metallb_[a-z0-9_]+)(\*?)", code):

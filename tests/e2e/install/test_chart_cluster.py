@@ -2,6 +2,7 @@
 `kubectl apply`, and deletion without Helm. tests/kubeadm covers upgrades and rollbacks under a real kubelet.
 """
 
+import difflib
 import json
 import re
 import time
@@ -38,7 +39,7 @@ OTHER_VALUES = {
 def documented(section):
     """Returns the commands in a section of docs/how-to/helm.md."""
     text = (ROOT / "docs/how-to/helm.md").read_text()
-    part = re.search(rf"^## {section}\n(.*?)(?=^## |\Z)", text, re.MULTILINE | re.DOTALL)
+    part = re.search(rf"^##+ {section}\n(.*?)(?=^##|\Z)", text, re.MULTILINE | re.DOTALL)
     assert part, section
     return re.findall(r"^    ((?:kubectl|helm) .*)$", part[1], re.MULTILINE)
 
@@ -304,28 +305,73 @@ def keep_frr_configurations(cluster, upgrade):
     cluster.kubectl("delete", "crd", "frrconfigurations.frrk8s.metallb.io")
 
 
-@chart.both_helms
-def test_migrate_from_metallb_chart_and_roll_back(cluster, tmp_path, helm):
+def for_helm(helm, line):
+    """Adapts a documented command to Helm 3, as the guide says."""
+    return re.sub(r"(^|\| )helm", rf"\1{helm}", line).replace(" --server-side=false", "") if helm == "helm3" else line
+
+
+def assert_only_metallbs_fields(cluster, original):
+    def lines(daemonset):
+        for container in daemonset["spec"]["template"]["spec"]["containers"]:
+            for port in container["ports"]:
+                port.pop("name", None)  # A client-side patch confuses the TCP and UDP ports of one number.
+        return json.dumps(daemonset["spec"]["template"], indent=1).splitlines()
+
+    before, after = lines(original), lines(cluster.get("DaemonSet", "metallb-speaker", SYSTEM))
+    assert before == after, "\n".join(difflib.unified_diff(before, after))
+
+
+@chart.requires_helm("helm3")
+@pytest.mark.parametrize("installer, helm", [("helm", "helm"), ("helm3", "helm3"), ("helm3", "helm")])
+def test_recover_from_a_failed_rollback(cluster, tmp_path, installer, helm):
+    """A quota fails the rollback halfway, after the operator has been deleted."""
     assigned = preassigned_ips(cluster, SERVICES)
-    install_metallb(cluster, tmp_path, assigned, helm)
+    install_metallb(cluster, tmp_path, assigned, installer)
+    original = cluster.get("DaemonSet", "metallb-speaker", SYSTEM)
+    shell(cluster, for_helm(helm, documented("Migrate from MetalLB's chart")[0]))
+    cluster.wait_for(lambda: all_speakers_metallb_c(cluster), 90, "the migration")
+    *prepare, rollback = (for_helm(helm, line) for line in documented("Roll back to MetalLB's chart"))
+    for line in prepare:
+        shell(cluster, line)
+    cluster.kubectl("-n", SYSTEM, "create", "quota", "none", "--hard=count/deployments.apps=0")
+    assert "quota" in shell(cluster, f"! {rollback} 2>&1")
+    cluster.kubectl("-n", SYSTEM, "delete", "quota", "none")
+
+    shell(cluster, for_helm(helm, documented("Recover from a failed rollback")[0]))
+    cluster.wait_for(lambda: all_speakers_metallb_c(cluster) and is_registered(cluster), 120, "metallb-c")
+    cluster.api.delete("Service", "old-0", "default")
+    service(cluster, "new", None, "old")
+    cluster.wait_for(lambda: addresses(cluster, "new") == assigned[:1], 60, "an IP for a new Service")
+    for line in (*prepare, rollback):
+        shell(cluster, line)
+    cluster.wait_for(lambda: all_speakers_upstream(cluster), 120, "MetalLB's speakers")
+    assert_only_metallbs_fields(cluster, original)
+
+
+@chart.requires_helm("helm3")
+@pytest.mark.parametrize("installer, helm", [("helm", "helm"), ("helm3", "helm3"), ("helm3", "helm")])
+def test_migrate_from_metallb_chart_and_roll_back(cluster, tmp_path, installer, helm):
+    assigned = preassigned_ips(cluster, SERVICES)
+    install_metallb(cluster, tmp_path, assigned, installer)
+    original = cluster.get("DaemonSet", "metallb-speaker", SYSTEM)
     before, client = preserved_state(cluster), cluster.client()
     cluster.wait_for(lambda: all(client.curl(address, timeout=1) for address in assigned), 60, "responses from all VIPs")
     targets = [(address, 80) for address in assigned]
     with traffic.ArpProbe(client, assigned[:4], 0.05) as probe, traffic.Load(client, targets, 25, 3, retry_reset=True) as load:
-        assert_unsafe_upgrades_fail(cluster, before, helm)
+        assert_unsafe_upgrades_fail(cluster, before, installer)
         for section, complete in (("Migrate from MetalLB's chart", all_speakers_metallb_c), ("Roll back to MetalLB's chart", all_speakers_upstream)):
             for line in documented(section):
-                if helm == "helm3":
-                    line = re.sub("^helm", helm, line).replace(" --force-conflicts", "")
-                (keep_frr_configurations if " upgrade " in line else shell)(cluster, line)
+                (keep_frr_configurations if " upgrade " in line else shell)(cluster, for_helm(helm, line))
             cluster.wait_for(lambda: complete(cluster), 90, section)
             if complete is all_speakers_metallb_c:  # The rollback must keep a pool that has moved into the values.
+                cluster.kubectl("-n", SYSTEM, "annotate", "ipaddresspool", "old", "helm.sh/resource-policy=keep")
                 shell(cluster, f"{helm} upgrade metallb config/helm -n {SYSTEM} --reuse-values --take-ownership "
                                f"--set 'ipAddressPools.old.addresses={{{assigned[0]}-{assigned[-1]}}}'")
             time.sleep(2)
             assert preserved_state(cluster) == before
             assert [addresses(cluster, f"old-{i}") for i in range(SERVICES)] == [[address] for address in assigned]
             assert not load.failed(), (section, load.failed()[:5])
+    assert_only_metallbs_fields(cluster, original)
     gaps = [probe.longest_gap(address) for address in assigned[:4]]
     print(f"{len(load.requests)} requests, none failed, {load.resets} retried; longest gap in ARP replies: {max(gaps):.2f} s")
     assert max(gaps) < ARP_GAP_S

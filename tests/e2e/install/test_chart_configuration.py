@@ -14,7 +14,7 @@ from tests.cluster import traffic
 from tests.e2e.cli.migration_guide import documented
 from tests.e2e.docs.pages import read
 from tests.e2e.install.bare import ROOT, addresses, bare_fixture, custom, preassigned_ips, service, workload  # noqa: F401
-from tests.e2e.install.chart_lab import all_speakers_metallb_c, cluster_fixture, is_registered, shell  # noqa: F401
+from tests.e2e.install.chart_lab import all_speakers_metallb_c, cluster_fixture, is_registered, shell, speakers  # noqa: F401
 from tests.e2e.install.metallb_objects import metallb_objects
 from tests.e2e.lab import SYSTEM, pod_ready
 from tests.helm import chart, metallb
@@ -339,7 +339,7 @@ def sync(cluster, objects, previous=()):
     for dry_run in "server", "none":
         cluster.kubectl("apply", "--server-side", "--force-conflicts", "--field-manager=gitops", f"--dry-run={dry_run}", "-f", "-", stdin=text)
     for kind, name in chart.by_name(previous).keys() - chart.by_name(objects).keys():
-        cluster.kubectl("-n", SYSTEM, "delete", kind, name)
+        cluster.kubectl("-n", SYSTEM, "delete", kind, name, "--ignore-not-found")
 
 
 @pytest.mark.parametrize("source", ["chart", "manifests"])
@@ -349,6 +349,7 @@ def test_migrate_with_gitops(cluster, source):
         old, new = metallb.objects(SYSTEM, [str(plan.ip4) for plan in cluster.node_plans], ips), chart.objects(chart.run())
     else:
         old, new = list(metallb_objects(cluster, ips)), chart.kustomized("default")
+        old += [obj for obj in new if obj["kind"] == "Namespace"]
     cluster.kubectl("apply", "-f", ROOT / "config/default/namespace.yaml")
     sync(cluster, old)
     metallb.act_as_controller(cluster, SYSTEM, "metallb-" if source == "chart" else "")
@@ -369,3 +370,16 @@ def test_migrate_with_gitops(cluster, source):
     sync(cluster, new)
     wait_for_http(cluster, ips)
     assert assigned(cluster) == before
+
+    if source == "chart":
+        steps = [line for line in docs.commands("how-to/helm", "Roll back to MetalLB's chart") if line.startswith("kubectl")]
+    else:
+        steps = documented("Roll back to MetalLB", 1)
+    for target, previous, image in (new, old, "metallb-c"), (old, new, "metallb/speaker"):  # first the recovery from a failure
+        for line in steps:
+            shell(cluster, line)
+        sync(cluster, target, previous)
+        cluster.wait_for(lambda: [image in found for found in speakers(cluster).values()] == [True] * len(cluster.nodes)
+                         and (target is old or is_registered(cluster)), 180, f"speakers from {image}")
+        wait_for_http(cluster, ips)
+        assert assigned(cluster) == before
