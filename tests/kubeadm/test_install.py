@@ -241,6 +241,50 @@ def test_helm_lifecycle(admin, frr, helm):
     wait_for_bgp(admin, bgp_vip)
 
 
+@pytest.mark.full
+def test_guides_in_order(admin):
+    """Follows getting started, Services, Gateway API, production and the upgrade with Helm 4, and then reinstalls."""
+    def apply_example(heading, vip):
+        admin.cluster.apply(docs.yaml_example("how-to/services", heading))
+        admin.wait(lambda: admin.vip("web") == vip, f"the VIP {vip}")
+        admin.wait_for_http(vip)
+
+    shutil.copy(admin.release.image_archive, admin.cluster.nodes[0].disk / "var/image.tar")
+    admin.cluster.nodes[0].shell("ctr -n kind images import --all-platforms --digests /var/image.tar")  # as `kind load` does
+    admin.follow("getting-started", "Install with Helm")
+    admin.create_web()
+    admin.follow("getting-started", "Enable the data plane with Helm")
+
+    apply_example("Request a specific IP", "192.168.1.241")
+    apply_example("Share an IP between Services", "192.168.1.242")
+    admin.wait(lambda: admin.vip("mail") == "192.168.1.242", "the shared IP")
+    admin.follow("how-to/services", "Create a dual-stack Service")
+    apply_example("Create a dual-stack Service", L2_VIP)
+
+    # A Gateway controller copies these annotations to its Service.
+    gateway = yaml.safe_load(docs.yaml_example("how-to/gateway-api", "Give a Gateway a fixed address"))
+    annotations = gateway["spec"]["infrastructure"]["annotations"]
+    admin.cluster.apply({"apiVersion": "v1", "kind": "Service", "metadata": {"name": "gateway", "annotations": annotations},
+                         "spec": {"type": "LoadBalancer", "selector": {"app": "web"}, "ports": [{"port": 80}]}})
+    admin.wait_for_http("192.168.1.241")
+
+    admin.follow("how-to/production", "Prepare for production")
+    first = admin.release
+    admin.use_release(release.SECOND)
+    admin.follow("how-to/upgrade", "Upgrade with Helm")
+    wait_for_helm(admin, admin.release)
+    admin.follow("how-to/upgrade", "Roll back with Helm")
+    wait_for_helm(admin, first)
+    for vip in L2_VIP, "192.168.1.241":
+        admin.wait_for_http(vip)
+
+    admin.follow("how-to/upgrade", "Uninstall with Helm")
+    admin.follow("getting-started", "Install with Helm")
+    lease = admin.cluster.get("Lease", "metallb-controller", SYSTEM)
+    assert lease["spec"].get("leaseTransitions", 0) == 0, "the new operator had to take over the old Lease"
+    admin.wait_for_http(L2_VIP)
+
+
 def kill_leader(admin):
     holder = admin.cluster.get("Lease", "metallb-controller", SYSTEM)["spec"]["holderIdentity"]
     (pod,) = [pod for pod in admin.cluster.pods(SYSTEM) if holder.startswith(pod["metadata"]["name"])]
