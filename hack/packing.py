@@ -359,19 +359,16 @@ def add_index(archive, manifests):
                         "manifests": manifests}, "index.v1+json")
 
 
-def save_image(images, build, name, path, only=None, pinned=False):
+def save_image(images, build, name, path, pinned=False):
     """Writes `images` ({architecture: RootFs}) as the archive `path` and returns the digest of the whole image.
 
-    `name` is NAME:TAG. `only` keeps the layers of just that architecture, without changing the digest. `pinned` adds
-    the name NAME@DIGEST: containerd resolves a pod's digest reference only to an image that was imported by that name.
+    `name` is NAME:TAG. `pinned` adds the name NAME@DIGEST: containerd resolves a pod's digest reference only to an
+    image that was imported by that name.
     """
     archive = Archive()
-    added = {arch: add_image(archive if only in (None, arch) else Archive(), arch, root, build)
-            for arch, root in sorted(images.items())}
-    manifests = [manifest for manifest, _ in added.values()]
-    top = add_index(archive, manifests) if len(added) > 1 else manifests[0]
-    tagged, docker = added[only or next(iter(added))] if only or len(added) == 1 else (top, None)
-    names = {name: tagged}
+    added = [add_image(archive, arch, root, build) for arch, root in sorted(images.items())]
+    top, docker = added[0] if len(added) == 1 else (add_index(archive, [manifest for manifest, _ in added]), None)
+    names = {name: top}
     if pinned:
         names[f"{name.rpartition(':')[0]}@{top['digest']}"] = top
     archive.save(path, names, docker and {**docker, "RepoTags": [name]})
