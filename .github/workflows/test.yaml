@@ -65,3 +65,14 @@ jobs:
       - run: docker build -f hack/Dockerfile -t metallb-c:latest .
       - run: docker run --rm metallb-c:latest --version
       - run: docker build -f hack/Dockerfile --target plugin --output . . && ./kubectl-metallb --version
+  kind:
+    if: ${{ !inputs.kubernetes }}
+    runs-on: ubuntu-latest # has Docker, kind and Helm
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
+      - name: Follow "Try it with kind"
+        run: |
+          sed -n '/^## Try it with kind/,/^## Special cases/s/^    //p' docs/getting-started.md >"$RUNNER_TEMP/kind.sh"
+          grep -q '^kind create' "$RUNNER_TEMP/kind.sh"
+          bash -ex "$RUNNER_TEMP/kind.sh"
