@@ -17,7 +17,7 @@ jobs:
       contents: write
       packages: write
       id-token: write # for keyless signing
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     container: debian:13
     env:
       GH_TOKEN: ${{ github.token }}

@@ -10,7 +10,7 @@ permissions:
   packages: read
 jobs:
   scan:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 15
     env:
       GH_TOKEN: ${{ github.token }}
@@ -24,14 +24,15 @@ jobs:
       - run: hack/kube-assets trivy >>"$GITHUB_PATH"
       - name: Find the latest release, or else the newest release candidate
         run: |
-          tag=$(gh release list --exclude-drafts --json tagName,isLatest --jq '(map(select(.isLatest)) + .)[0].tagName')
+          tag=$(gh release list --exclude-drafts --json tagName,isLatest --jq '(map(select(.isLatest)) + .)[0].tagName // ""')
           echo "TAG=$tag" >>"$GITHUB_ENV"
       - name: Scan the image
+        if: ${{ env.TAG }} # empty until the first release
         run: |
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
           trivy image --scanners vuln "ghcr.io/${GITHUB_REPOSITORY,,}:${TAG#v}"
       - name: Scan the SBOM, which also covers the static plugin
-        if: ${{ !cancelled() }}
+        if: ${{ !cancelled() && env.TAG }}
         run: |
           gh release download "$TAG" --pattern '*.spdx.json' --output sbom.json
           trivy sbom sbom.json

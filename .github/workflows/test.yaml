@@ -23,7 +23,7 @@ jobs:
   debian:
     name: Demo and unit tests on Debian ${{ matrix.release }}
     if: ${{ !inputs.kubernetes }}
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 30
     strategy:
       fail-fast: false
@@ -40,7 +40,7 @@ jobs:
       - run: hack/prove
         if: matrix.release == 13
   test:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: ${{ inputs.run == 'full' && 300 || 60 }}
     container:
       image: debian:12
@@ -58,7 +58,7 @@ jobs:
       - run: hack/lint workflows
   dockerfile:
     if: ${{ !inputs.kubernetes }}
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
@@ -67,7 +67,7 @@ jobs:
       - run: docker build -f hack/Dockerfile --target plugin --output . . && ./kubectl-metallb --version
   kind:
     if: ${{ !inputs.kubernetes }}
-    runs-on: ubuntu-latest # has Docker, kind and Helm
+    runs-on: ubuntu-24.04 # has Docker, kind and Helm
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
