@@ -22,7 +22,7 @@ jobs:
     env:
       GH_TOKEN: ${{ github.token }}
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl gh git skopeo
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl gh git python3 skopeo
       - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
         with:
           persist-credentials: false
