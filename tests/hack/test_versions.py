@@ -22,13 +22,15 @@ def test_previous_release(tmp_path, monkeypatch):
     git("init")
     monkeypatch.setattr(versions, "PROJECT", tmp_path)
     monkeypatch.setattr(versions, "PINNED_COMMIT", commit("pinned"))
-    commit("v0.9.0-rc.1")
-    first = commit("v0.9.0")
+    candidate = commit("v0.9.0-rc.1")
     assert versions.previous_commit() == versions.PINNED_COMMIT
+    monkeypatch.setattr(versions, "PINNED_COMMIT", "0" * 40)
+    assert "neither an earlier tag" in versions.history_missing()
+    first = commit("v0.9.0")
+    assert versions.previous_commit() == candidate
     second = commit("v0.10.0")
     assert versions.previous_commit() == first
     commit("v0.11.0-rc.1")
-    commit("v0.11.0")
     assert versions.previous_commit() == second
 
     assert versions.history_missing() is None

@@ -59,17 +59,25 @@ def current():
 # The previous release.
 
 
+def _previous_revision():
+    """Returns the newest tag before HEAD, which may be a release candidate, or else PINNED_COMMIT."""
+    tags = _git("-c", "versionsort.suffix=-", "tag", "--list", "v[0-9]*", "--merged", "HEAD", "--no-contains", "HEAD",
+                "--sort=-version:refname").split()
+    return f"{tags[0] if tags else PINNED_COMMIT}^{{commit}}"
+
+
 def history_missing():
+    if not (PROJECT / ".git").exists():
+        return "a source archive lacks the previous release; use a clone"
     if _git("rev-parse", "--is-shallow-repository") == "true":
         return "a shallow clone lacks the previous release; run `git fetch --unshallow --tags`"
+    if subprocess.run(["git", "cat-file", "-e", _previous_revision()], cwd=PROJECT, capture_output=True, check=False).returncode:
+        return "the history has neither an earlier tag nor PINNED_COMMIT; tag a release candidate"
     return None
 
 
 def previous_commit():
-    """Returns the commit of the newest release before HEAD. Release candidates do not count."""
-    tags = _git("tag", "--list", "--merged", "HEAD", "--no-contains", "HEAD", "--sort=-version:refname").split()
-    releases = [tag for tag in tags if re.fullmatch(r"v\d+\.\d+\.\d+", tag)]
-    return _git("rev-parse", "--verify", f"{releases[0] if releases else PINNED_COMMIT}^{{commit}}")
+    return _git("rev-parse", "--verify", _previous_revision())
 
 
 @functools.cache
