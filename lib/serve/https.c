@@ -16,9 +16,14 @@
  *  - Pausing reads also blocks writes, so reading resumes before the response is sent.
  *  - A POST without Content-Length is assumed to be 100 MiB long, so it is rejected.
  *  - Closing waits indefinitely for unsent data, so the socket is shut down first.
- *  - Clients can trigger a buffer overflow in HTTP/2, so HTTP/2 is never offered.
  *  - The library leaks the TLS client context that it creates for a listener once a second TLS
  *    listener exists, so each gets one that we own.
+ *
+ * HTTP/2 is never negotiated. Its header decoder writes past the header buffer (CVE-2026-19773) in
+ * 4.1.6, in 4.3.5, and presumably in every version before upstream's commit 82415186 of July 2026.
+ * Debian has the fix in 4.1.6-3+deb12u1 and in 4.3.5-1+deb13u3, which the image uses. In
+ * tests/unit/lib/serve/serve_test.c, test_no_http2() shows that neither ALPN nor an upgrade to h2c
+ * reaches that decoder.
  */
 #include "lib/serve/https.h"
 

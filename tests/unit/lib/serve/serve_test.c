@@ -872,7 +872,19 @@ static void test_tls_versions(void **state)
 	serve_free(s);
 }
 
-/* HTTP/2 is never negotiated, because it triggers a buffer overrun in libwebsockets 4.1. */
+static void client_h2c(struct client *c)
+{
+	static const char request[] = "GET /who HTTP/1.1\r\nConnection: Upgrade, HTTP2-Settings\r\n"
+				      "Upgrade: h2c\r\nHTTP2-Settings: AAMAAABk\r\n\r\n";
+	struct client_conn l;
+
+	conn_open(&l, serve_port(c->s), true);
+	CHECK(c, conn_connect(&l) && conn_send(&l, request, strlen(request)));
+	CHECK(c, conn_is_closed(&l));
+	conn_close(&l);
+}
+
+/* HTTP/2 is never negotiated; lib/serve/https.c says why. */
 static void client_http2(struct client *c)
 {
 	static const unsigned char protocols[][12] = {"\x02h2\x08http/1.1", "\x02h2"};
@@ -901,6 +913,7 @@ static void test_no_http2(void **state)
 
 	(void)state;
 	run(s, true, client_http2);
+	run(s, true, client_h2c);
 	serve_free(s);
 }
 
