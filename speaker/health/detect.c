@@ -334,8 +334,13 @@ static void kernel_replied(struct health *h, struct peer *p, usec_t now)
 	/*
 	 * Gossip acks show that a speaker runs after all. Its heartbeats may merely have been lost,
 	 * so the poll goes on, with retries and fallback paths, until a heartbeat or the timeout.
+	 * It also goes on for a speaker that has just stopped, which waits for its successors'
+	 * claims.
 	 */
-	if (lacks_speaker(p) && p->gossip_acks < GOSSIP_ACKS_MIN)
+	bool awaits_records = p->node.status.phase == PHASE_SHUTDOWN &&
+			      p->session.acked < h->head && now - p->node.since < h->cfg.timeout;
+
+	if (lacks_speaker(p) && p->gossip_acks < GOSSIP_ACKS_MIN && !awaits_records)
 		peer_replied(h, p, now);
 	else if (p->poll.sent > 0)
 		p->poll.kernel_replied = true;
