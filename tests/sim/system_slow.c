@@ -196,7 +196,8 @@ static void all_speakers_crash(struct trial *t)
 	expect_settled(t, ~0u);
 }
 
-/* Without ServiceL2Statuses, a VIP goes to the first speaker that is ready, and is then spread. */
+/* Without ServiceL2Statuses, a VIP goes to the first speaker that is ready. It is then spread to
+ * each better-ranked speaker that becomes ready more than START_WAIT later. */
 static void cold_start(struct trial *t)
 {
 	static const char prefix[] = "ServiceL2Status ";
@@ -211,7 +212,7 @@ static void cold_start(struct trial *t)
 			api_del(s, API_SERVICEL2STATUS, id + strlen(prefix));
 	}
 	for (unsigned k = 0; k < BULK_VIPS; k++)
-		bulk[k] = (struct bulk_vip){NODES_MAX, 2};
+		bulk[k] = (struct bulk_vip){NODES_MAX, s->n};
 	expect_settled(t, ~0u);
 }
 
