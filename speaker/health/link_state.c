@@ -386,6 +386,13 @@ static bool is_resyncing(const void *user, usec_t now)
 	return health_is_resyncing(user, now);
 }
 
+static bool is_busy(const void *user, const struct mac *mac)
+{
+	const struct health_node *peer = link_state_find_mac(user, mac);
+
+	return peer && peer->busy && node_is_active(peer->state);
+}
+
 void link_state_update_responder(const struct health *h, struct responder *r, usec_t now)
 {
 	struct responder_peers peers = {
@@ -395,6 +402,7 @@ void link_state_update_responder(const struct health *h, struct responder *r, us
 		.is_peer = is_peer_mac,
 		.find_ipv4 = find_ipv4,
 		.is_resyncing = is_resyncing,
+		.is_busy = is_busy,
 		.user = h,
 	};
 

@@ -15,6 +15,7 @@
 void burst_start(struct responder *r, struct responder_vip *addr, usec_t at)
 {
 	addr->rounds_left = RESPONDER_ROUNDS;
+	addr->is_contested = false;
 	if (!addr->deadline.pos || addr->deadline.due > at)
 		deadlines_set(&r->deadlines, &addr->deadline, at);
 }
@@ -82,8 +83,11 @@ void responder_defend_against_peer(struct responder *r, const struct address_cla
 {
 	struct responder_vip *addr = defense_begin(r, claim);
 
-	if (addr)
-		burst_start(r, addr, claim->when + RESPONDER_PEER_DELAY);
+	if (!addr)
+		return;
+	burst_start(r, addr, claim->when + RESPONDER_PEER_DELAY);
+	addr->is_contested = true;
+	addr->contender = claim->mac;
 }
 
 usec_t responder_deadline(const struct responder *r)
@@ -209,6 +213,16 @@ static bool request_next(struct responder *r, struct l2_frame *out)
 	return false;
 }
 
+/* A busy peer's claim may be on its way, and a defense would then take the VIP from its owner. */
+static bool defense_postpone(struct responder *r, struct responder_vip *addr, usec_t now)
+{
+	addr->is_contested = addr->is_contested && r->peers.is_busy &&
+			     r->peers.is_busy(r->peers.user, &addr->contender);
+	if (addr->is_contested)
+		deadlines_set(&r->deadlines, &addr->deadline, now + RESPONDER_PEER_DELAY);
+	return addr->is_contested;
+}
+
 bool responder_output(struct responder *r, usec_t now, struct l2_frame *out)
 {
 	r->held = responder_is_held(r, now);
@@ -224,7 +238,10 @@ bool responder_output(struct responder *r, usec_t now, struct l2_frame *out)
 
 			if (!d || d->due > now)
 				return false;
-			r->sending = (struct responder_vip *)d; /* its first member */
+			if (defense_postpone(r, (struct responder_vip *)d,
+					     now)) /* its first member */
+				continue;
+			r->sending = (struct responder_vip *)d;
 			r->sending_link = 0;
 			r->sending_step = 0;
 		}

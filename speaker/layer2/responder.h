@@ -131,8 +131,8 @@ bool responder_next_address_claim(struct responder *r, struct address_claim *out
 void responder_defend(struct responder *r, const struct address_claim *claim);
 /*
  * Defends a VIP against a peer's announcement with a burst, which outlasts the peer's own. The
- * burst starts after RESPONDER_PEER_DELAY, so that the caller can remove the VIP first if the
- * peer's takeover is valid. Limited like responder_defend().
+ * burst starts after RESPONDER_PEER_DELAY and not while the peer is busy, so that the caller can
+ * remove the VIP first if the peer's takeover is valid. Limited like responder_defend().
  */
 void responder_defend_against_peer(struct responder *r, const struct address_claim *claim);
 
@@ -150,6 +150,9 @@ struct responder_peers {
 	 * announced and no link is unmuted. Call responder_output() when this ends. May be NULL.
 	 */
 	bool (*is_resyncing)(const void *user, usec_t now);
+	/* Reports whether claims of the live peer with this MAC address are outstanding. May be
+	 * NULL. */
+	bool (*is_busy)(const void *user, const struct mac *mac);
 	const void *user; /* borrowed for as long as the responder gets input */
 };
 

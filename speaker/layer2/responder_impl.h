@@ -20,6 +20,8 @@ struct responder_vip {
 	bool announcing;
 	unsigned rounds_left; /* in the current burst */
 	usec_t defend_from;   /* the earliest time of the next defense */
+	bool is_contested;    /* The burst is a defense against `contender`, and has not begun. */
+	struct mac contender;
 	struct responder_counts counts;
 };
 

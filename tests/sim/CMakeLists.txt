@@ -43,3 +43,8 @@ add_test(NAME system_sim_scenarios COMMAND system_sim --scenario all --first 0 -
 set_tests_properties(system_sim_scenarios PROPERTIES LABELS "sim;slow" TIMEOUT 1800 COST 1000)
 add_test(NAME system_sim_baseline COMMAND system_sim --scenario baseline --first 1 --seeds 100)
 set_tests_properties(system_sim_baseline PROPERTIES LABELS "sim;slow" TIMEOUT 1800 COST 500)
+# A speaker shuts down, and its successor's claim is lost.
+add_test(NAME system_sim_lost_claim COMMAND system_sim --seed 362)
+# A slow owner hears its successor's announcement before the claim.
+add_test(NAME system_sim_late_claim COMMAND system_sim --scenario slow-node-excluded --seed 2)
+set_tests_properties(system_sim_lost_claim system_sim_late_claim PROPERTIES LABELS "sim;slow" TIMEOUT 240)
