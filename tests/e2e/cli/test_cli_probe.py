@@ -627,6 +627,8 @@ def test_healthy_service(scene):
 def test_partial_outage(scene, bgp):
     """One of three nodes drops the traffic to its pod."""
     s = scene(bgp, **(LOCAL if bgp else {}))
+    if bgp:
+        s.client.ns.sysctls({"net.ipv4.fib_multipath_hash_fields": 0x37, "net.ipv4.fib_multipath_hash_policy": 3})  # ECMP by 5-tuple
     s.lab.backend("spread", replicas=3, anti_affinity=True)
     s.patch("Service", "web", selector={"app": "spread"})
     s.lab.wait(lambda: len(set(re.findall(r"spread-\S+", " ".join(s.client.curl(s.vip, timeout=1) or "" for _ in range(15))))) == 3,
