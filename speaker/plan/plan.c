@@ -59,7 +59,8 @@ struct plan {
 	struct config *cfg; /* NULL until a configuration has been built */
 	struct announce_view *view;
 	bool pods_dirty, config_dirty, view_dirty, all_dirty;
-	bool withdraw;          /* The speaker DaemonSet has ANNOTATION_WITHDRAW. */
+	bool nodes_changed; /* Reannounce the VIPs that this node still owns after the elections. */
+	bool withdraw;      /* The speaker DaemonSet has ANNOTATION_WITHDRAW. */
 	bool daemonset_deleted; /* The speaker DaemonSet existed, and is deleted or terminating. */
 	bool ready;             /* latched result of plan_is_ready() */
 	bool awaits_canary;     /* See plan_spec.await_canary. */
@@ -224,7 +225,7 @@ static void view_rebuild(struct plan *p)
 	p->n_nodes = objects.n_nodes;
 	view = announce_view_new(&p->policy, &input);
 	if (old && !announce_view_same_nodes(old, view))
-		reannounce_all(p);
+		p->nodes_changed = true;
 	if (!old || !announce_view_equal(old, view))
 		p->all_dirty = true;
 	p->view = view;
@@ -359,6 +360,9 @@ static void reconcile(struct plan *p)
 	if (kube_queue_deadline(p->ctx.services) > 0) {
 		sessions_flush(p->sessions, p->now);
 		serving_routes_sent(p->ctx.serving, p->now);
+		if (p->nodes_changed)
+			reannounce_all(p);
+		p->nodes_changed = false;
 		if (!p->ctx.first_pass_done)
 			first_pass_done(p);
 	}

@@ -45,6 +45,6 @@ add_test(NAME system_sim_baseline COMMAND system_sim --scenario baseline --first
 set_tests_properties(system_sim_baseline PROPERTIES LABELS "sim;slow" TIMEOUT 1800 COST 500)
 # A speaker shuts down, and its successor's claim is lost.
 add_test(NAME system_sim_lost_claim COMMAND system_sim --seed 362)
-# A slow owner hears its successor's announcement before the claim.
-add_test(NAME system_sim_late_claim COMMAND system_sim --scenario slow-node-excluded --seed 2)
+# A slow owner must not announce a VIP that its successor has already taken.
+add_test(NAME system_sim_late_claim COMMAND system_sim --scenario slow-node-excluded --first 1 --seeds 2)
 set_tests_properties(system_sim_lost_claim system_sim_late_claim PROPERTIES LABELS "sim;slow" TIMEOUT 240)
