@@ -824,7 +824,8 @@ static usec_t random_faults_run(unsigned seed, bool trace)
 					    : rand_between(s, 2 * S, 15 * S));
 	}
 	repair_all(t);
-	sim_run(s, QUIET);
+	/* A node that has just booted gets its VIPs START_WAIT after it has become healthy. */
+	sim_run(s, QUIET + START_WAIT);
 	for (unsigned k = 0; k < SERVICES; k++) {
 		if (!t->exists[k])
 			continue;
