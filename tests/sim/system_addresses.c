@@ -96,6 +96,14 @@ static bool is_duplicate(struct sim *s, struct json_object *svc, unsigned addres
 	return false;
 }
 
+/* The edit of a pending Service still counts: it may get another IP until its own is released. */
+static void edits_expire(struct testbed *t)
+{
+	for (unsigned k = 0; k < SERVICES; k++)
+		if (address_of(service_find(&t->s, k)))
+			t->edited &= ~(1u << k);
+}
+
 static void check_write(struct sim *s, enum api_kind kind, struct json_object *old,
 			struct json_object *now)
 {
@@ -334,7 +342,7 @@ static void fault(struct testbed *t)
 	unsigned what = rand_below(s, 11);
 
 	if (operators_are_idle(s))
-		t->edited = 0;
+		edits_expire(t);
 	if (what < 3)
 		operator_fault(s);
 	else if (what == 10)
@@ -383,7 +391,7 @@ static void settle(struct testbed *t, usec_t since)
 			fail(&t->s, "%s", why.len ? buf_str(&why) : "the operator is not idle");
 		sim_run(&t->s, 100 * MS);
 	}
-	t->edited = 0;
+	edits_expire(t);
 	buf_fini(&why);
 }
 
