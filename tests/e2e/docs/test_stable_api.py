@@ -115,7 +115,7 @@ def product():
     """Returns {section: set of entries} with at least the product's stable names."""
     found = {name: {entry for item in fields.items() for entry in field_entries(*item)} for name, fields in versions().items()}
     for program in "operator", "speaker":
-        found[program] = help_entries(program) | {f"${name}" for name in literals(f"{program}/options.c") if name.isupper()}
+        found[program] = help_entries(program) | {f"${name}" for name in literals(f"{program}/options/options.c") if name.isupper()}
     # Code that only reads a name, or uses the same word for something else, must not hide a change.
     operator = ("operator", "!operator/cli", "!operator/webhook")
     everywhere = " ".join(literals(*operator, "speaker", "lib/kube", "include"))
