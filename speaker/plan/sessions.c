@@ -387,6 +387,16 @@ bool sessions_has_valid_peer(const struct sessions *s)
 	return s->cfg && s->cfg->n_peers > 0;
 }
 
+bool sessions_has_named_peer(const struct sessions *s, const struct announce_bgp_match *m)
+{
+	for (size_t i = 0; s->cfg && i < s->cfg->n_peers; i++)
+		for (size_t k = 0; k < m->n_advs; k++)
+			if (m->advs[k]->peers.n == 0 ||
+			    strs_contains(&m->advs[k]->peers, s->cfg->peers[i].name))
+				return true;
+	return false;
+}
+
 const struct config_peer *const *sessions_peers(const struct sessions *s, size_t *n)
 {
 	*n = s->n_peers;

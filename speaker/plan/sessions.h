@@ -75,6 +75,8 @@ const char *sessions_explain(const struct sessions *s, const struct announce_dec
 			     struct arena *a);
 /* Reports whether the configuration has a valid BGPPeer for any node. */
 bool sessions_has_valid_peer(const struct sessions *s);
+/* Reports whether one of the matching BGPAdvertisements is meant for such a BGPPeer. */
+bool sessions_has_named_peer(const struct sessions *s, const struct announce_bgp_match *m);
 
 /* ---- readiness ---- */
 

@@ -20,6 +20,7 @@ enum cause {
 	CAUSE_GATEWAY,
 	CAUSE_CONFLICTING,
 	CAUSE_NO_PEER,
+	CAUSE_OTHER_PEERS,
 	CAUSE_NO_SESSION,
 	CAUSE_FAMILY,
 	CAUSE_NONE, /* The node announces the VIP, or may do so. */
@@ -36,7 +37,10 @@ static const char *const cause_texts[CAUSE_NONE] = {
 	[CAUSE_NODE_IP] = "it is the IP of a node that cannot announce it",
 	[CAUSE_GATEWAY] = "it is the nodes' default gateway",
 	[CAUSE_CONFLICTING] = "its BGPAdvertisements give one prefix different localPref values",
-	[CAUSE_NO_PEER] = "only BGPAdvertisements select it, and there is no valid BGPPeer",
+	[CAUSE_NO_PEER] = "only BGPAdvertisements select it, and there is no valid BGPPeer whose "
+			  "nodeSelectors match a node",
+	[CAUSE_OTHER_PEERS] =
+		"spec.peers of its BGPAdvertisements names no valid BGPPeer that selects a node",
 	[CAUSE_NO_SESSION] = "its nodes have no established BGP session for its BGPAdvertisements",
 	[CAUSE_FAMILY] = "no BGP session of its nodes can carry the route",
 };
@@ -170,6 +174,8 @@ static enum cause bgp_cause(const struct unannounced_input *u, size_t i,
 		return CAUSE_GATEWAY;
 	if (!sessions_has_valid_peer(u->sessions))
 		return CAUSE_NO_PEER;
+	if (!sessions_has_named_peer(u->sessions, &m))
+		return CAUSE_OTHER_PEERS;
 	/* The other states leave the sessions unknown, and routers retain routes during a restart.
 	 */
 	return own || node_is_active(node->state) ? session_cause(node, &m, vip) : CAUSE_NONE;

@@ -44,7 +44,7 @@ static void test_causes(void **ctx)
 		struct {
 			enum api_kind kind;
 			const char *json;
-		} objects[2];
+		} objects[3];
 	} cases[] = {
 		{NULL},
 		{"node \"node1\" has no usable interface named eth7",
@@ -62,6 +62,10 @@ static void test_causes(void **ctx)
 		   "{'metadata':{'name':'node1','labels':{'" ANNOUNCE_EXCLUDE_LABEL "':''}}}"}}},
 		{"only BGPAdvertisements select it, and there is no valid BGPPeer",
 		 {{API_L2ADVERTISEMENT, CONFIG("l2", NOWHERE)}}},
+		{"spec.peers of its BGPAdvertisements names no valid BGPPeer",
+		 {{API_L2ADVERTISEMENT, CONFIG("l2", NOWHERE)},
+		  {API_BGPPEER, PEER("10.0.0.254")},
+		  {API_BGPADVERTISEMENT, CONFIG("bgp", "'peers':['typo']")}}},
 		{"its nodes have no established BGP session for its BGPAdvertisements (BGPPeer tor "
 		 "on",
 		 {{API_L2ADVERTISEMENT, CONFIG("l2", NOWHERE)}, {API_BGPPEER, PEER("10.0.0.254")}}},
@@ -76,7 +80,7 @@ static void test_causes(void **ctx)
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		struct lab *lab = lab_new();
 
-		for (size_t k = 0; k < 2 && cases[i].objects[k].json; k++)
+		for (size_t k = 0; k < 3 && cases[i].objects[k].json; k++)
 			put(lab, cases[i].objects[k].kind, cases[i].objects[k].json);
 		run(lab, UNANNOUNCED_GRACE - S);
 		assert_int_equal(count_events(lab, "nodeAssigned"), i == 0 ? 1 : 0);
