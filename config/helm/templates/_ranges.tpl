@@ -87,7 +87,7 @@ An IP is a string of 32 or 128 binary digits, so IPs of one family compare as st
 
 {{- /*
 Fails if a range or gateway of the pool .name with .spec is invalid, or if a range overlaps one of .taken.ranges, to which the
-pool's ranges are added. A pool may overlap only its own version in the cluster. Prints nothing.
+pool's ranges are added. If a new range overlaps another pool in the cluster, sets .taken.move to the error instead. Prints nothing.
 */ -}}
 {{- define "metallb.checkRanges" -}}
 {{- if not .spec.addresses }}
@@ -101,8 +101,9 @@ pool's ranges are added. A pool may overlap only its own version in the cluster.
 {{- if and (eq (len .first) (len $range.first)) (le .first $range.last) (ge .last $range.first) }}
 {{- $error := printf "overlaps %q of IPAddressPool %s" .text .pool }}
 {{- if not .live }}{{ $_ := set $range "error" $error }}
-{{- else if ne .pool $.name }}
-{{- $_ := set $range "error" (print $error " in the cluster; to move addresses to another pool, first delete that pool or remove them from it") }}
+{{- else if and (ne .pool $.name) (not (has $text $.stored)) }}
+{{- $advice := "in the cluster; to move addresses to another pool, first delete that pool or remove them from it" }}
+{{- $_ := set $.taken "move" (get $.taken "move" | default (printf "IPAddressPool %s: spec.addresses[%d]: %q %s %s" $.name $i $text $error $advice)) }}
 {{- end }}
 {{- end }}
 {{- end }}

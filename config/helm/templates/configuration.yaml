@@ -26,7 +26,7 @@ The labels omit the chart's version: a changed label calls the webhook, whose po
 {{- $schema := $version.schema.openAPIV3Schema.properties.spec }}
 {{- include "metallb.checkFields" (dict "value" $spec "schema" $schema "path" (printf "%s %s: spec" $kind $name)) }}
 {{- if eq $kind "IPAddressPool" }}
-{{- include "metallb.checkRanges" (dict "name" $name "spec" $spec "taken" $taken) }}
+{{- include "metallb.checkRanges" (dict "name" $name "spec" $spec "taken" $taken "stored" (dig $name "spec" "addresses" list $live)) }}
 {{- with $spec.serviceAllocation }}
 {{- $path := printf "IPAddressPool %s: spec.serviceAllocation." $name }}
 {{- include "metallb.checkUnique" (dict "path" (print $path "namespaces") "items" .namespaces) }}
@@ -72,3 +72,5 @@ advertisement changes last: after the objects that it refers to, and after the a
 {{- with $unprotected }}
 {{- fail (printf "The values name resources that this release did not create, and a rollback would delete them. First: kubectl -n %s annotate %s helm.sh/resource-policy=keep" $.Release.Namespace (join " " .)) }}
 {{- end }}
+{{- /* This error comes last, because its fix interrupts traffic until the next attempt succeeds. */}}
+{{- with get $taken "move" }}{{ fail . }}{{ end }}

@@ -168,6 +168,9 @@ def test_lifecycle(cluster, helm):
         history = release.run("history metallb")
         for values in layer2(renamed=ips), layer2(lan=ips[:2], upper=ips[2:]):
             assert f"of IPAddressPool lan {MOVE}" in release.error_of(values)
+        two_mistakes = layer2(renamed=ips)
+        two_mistakes["l2Advertisements"]["renamed"]["interface"] = ["eth0"]
+        assert MOVE not in release.error_of(two_mistakes)
         # A pool that started as a copy has Helm's metadata, but Helm will not delete it.
         original = cluster.get("IPAddressPool", "lan", SYSTEM)
         meta = {key: original["metadata"][key] for key in ("namespace", "labels", "annotations")}
