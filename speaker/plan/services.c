@@ -363,9 +363,11 @@ void services_l2_status_deleted(struct services *s, const char *key, const char 
 		return;
 	free(r->conflicting_owner);
 	r->conflicting_owner = NULL;
-	if (r->pending_event) /* An Event is already pending. */
-		return;
-	assigned_event_schedule(s, key, r, node, now);
+	/* A pending Event is postponed, so that it follows the other node's own delayed Event. */
+	if (r->pending_event)
+		r->event_at = now + ASSIGNED_EVENT_DELAY;
+	else
+		assigned_event_schedule(s, key, r, node, now);
 }
 
 static void pending_event_move(struct applied_decision *new, struct applied_decision *old)
