@@ -43,6 +43,11 @@ void epoch_take(const struct update *u)
 		epoch_add(v, 1);
 		return;
 	}
+	/* An owner that has given the VIP up may have a successor whose claim is still on its way.
+	 */
+	if (same(u->choice.node, u->in->self) && v->owner &&
+	    fitness_of(u, v->owner).presence == PRESENCE_ACTIVE)
+		return;
 	epoch_add(v, takeover_weights[u->in->quorum]);
 	v->provisional = u->in->quorum == QUORUM_HALF;
 }

@@ -537,6 +537,26 @@ static void test_only_a_takeover_by_a_half_is_confirmed_and_only_once(void **sta
 	}
 }
 
+/* C misses A's release, and learns that A's claim is gone before B's claim arrives. */
+static void test_successor_outranks_a_node_that_missed_the_handover(void **state)
+{
+	struct lab *lab = lab_owned_by_a();
+	struct member *c = &lab->nodes[C];
+
+	(void)state;
+	c->stalled = true;
+	views_set(lab, "b", "000");
+	assert_string_equal(run(lab, SOON), "-O-");
+	vip_set_claim(&c->vip, "b", rd_init("", 0));
+	c->received[B].len = 0;
+	views_set(lab, "cb", "000");
+	vip_update(&c->vip, &c->in, lab->now);
+	assert_int_equal(c->vip.state, VIP_OWNER);
+	c->stalled = false;
+	assert_string_equal(run(lab, SOON), "-O-");
+	lab_free(lab);
+}
+
 /* Neither half reaches the API server. Only the links of one may be known to work. */
 static void test_half_that_receives_keeps_the_vip(void **state)
 {
@@ -1465,6 +1485,7 @@ int main(void)
 		cmocka_unit_test(test_unplugged_owner_yields_to_any_takeover),
 		cmocka_unit_test(test_epoch_is_lowered_once_for_each_loss_of_the_link),
 		cmocka_unit_test(test_only_a_takeover_by_a_half_is_confirmed_and_only_once),
+		cmocka_unit_test(test_successor_outranks_a_node_that_missed_the_handover),
 		cmocka_unit_test(test_half_that_receives_keeps_the_vip),
 		cmocka_unit_test(test_relieved_proxy_does_not_shield_a_duplicate_owner),
 		cmocka_unit_test(test_release_outranks_an_older_owner),
