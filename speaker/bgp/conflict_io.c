@@ -161,13 +161,15 @@ static bool foreign_find(struct bgp *b, const struct bgp_peer *p, struct snapsho
 		if (r < 0)
 			diag_failed(b, -r);
 	}
-	for (size_t i = 0; i < s->list.n && !(found && out->is_session); i++) {
+	for (size_t i = 0; i < s->list.n; i++) {
 		const struct diag_connection *c = &s->list.items[i];
 
 		if (!is_foreign(b, p, c))
 			continue;
 		*out = (struct bgp_foreign_connection){c->cookie, c->is_session};
 		found = true;
+		if (c->is_session)
+			break;
 	}
 	return found;
 }
