@@ -21,12 +21,15 @@ static void foreign_update(struct bgp_peer *p, const struct bgp_foreign_connecti
 
 	if (daemon && c && c->is_session) {
 		f->state = BGP_FOREIGN_CONNECTED;
-	} else if (daemon && f->state != BGP_FOREIGN_WAITING) {
+		return;
+	}
+	if (daemon && f->state != BGP_FOREIGN_WAITING) {
 		f->state = BGP_FOREIGN_WAITING;
 		f->since = now;
-	} else if (daemon && now - f->since < BGP_FOREIGN_WAIT) {
+	}
+	if (daemon && now - f->since < BGP_FOREIGN_WAIT)
 		return;
-	} else if (!c) {
+	if (!c) {
 		f->state = BGP_FOREIGN_NONE;
 	} else if (f->state != BGP_FOREIGN_UNCONFIRMED || f->cookie != c->cookie) {
 		f->state = BGP_FOREIGN_UNCONFIRMED;

@@ -130,6 +130,14 @@ static usec_t background_interval(const struct health *h, const struct peer *p, 
 	return spaced > least ? spaced : least;
 }
 
+static bool needs_background_poll(const struct health *h, const struct peer *p)
+{
+	if (node_is_active(p->node.state))
+		return p->node.busy; /* Only a poll shows when a busy peer has become idle. */
+	return p->node.state != NODE_GOSSIP_ONLY || p->node.gossip != GOSSIP_ALIVE ||
+	       peer_expects_heartbeats(h, p);
+}
+
 /* Schedules the next poll of a peer for which no poll is running. */
 static void peer_schedule(struct health *h, struct peer *p, usec_t now)
 {
@@ -139,10 +147,7 @@ static void peer_schedule(struct health *h, struct peer *p, usec_t now)
 		due = now + POLL_INTERVAL(h->cfg.timeout);
 	else if (node_is_active(p->node.state) && p->node.watched)
 		due = now + POLL_AFTER(h->cfg.timeout);
-	else if (node_is_active(p->node.state) && !p->node.busy)
-		due = USEC_NEVER; /* Only a poll shows when a busy peer has become idle. */
-	else if (p->node.state == NODE_GOSSIP_ONLY && p->node.gossip == GOSSIP_ALIVE &&
-		 !peer_expects_heartbeats(h, p))
+	else if (!needs_background_poll(h, p))
 		due = USEC_NEVER;
 	timer_set(h, p, due);
 }

@@ -289,11 +289,13 @@ static void claim_wait_update(const struct update *u, enum vip_situation situati
 {
 	struct vip *v = u->v;
 
-	if (situation != SITUATION_UNCLAIMED || !vip_awaits_claim(u))
+	if (situation != SITUATION_UNCLAIMED || !vip_awaits_claim(u)) {
 		v->unclaimed_since = 0;
-	else if (!v->unclaimed_since || !same(u->choice.node, v->elected))
-		v->unclaimed_since = u->now;
-	else if (u->now >= v->unclaimed_since + CLAIM_WAIT && is_busy(u, u->choice.node))
+		return;
+	}
+	bool begins = !v->unclaimed_since || !same(u->choice.node, v->elected);
+
+	if (begins || (u->now >= v->unclaimed_since + CLAIM_WAIT && is_busy(u, u->choice.node)))
 		v->unclaimed_since = u->now;
 }
 
