@@ -26,11 +26,17 @@ def test_demo_exits_without_a_terminal():
 def test_demo_waits_in_a_terminal():
     """The last hint is a command that reaches the Service."""
     reader, terminal = pty.openpty()
-    with open(reader, encoding="utf-8") as output, subprocess.Popen(COMMAND, cwd=PROJECT, env=ENVIRONMENT, stdin=terminal, stdout=terminal) as demo:
+    # A test run that was started in the background ignores SIGINT, and the demo would inherit that.
+    command = ["env", "--default-signal=INT", *COMMAND]
+    with open(reader, encoding="utf-8") as output, subprocess.Popen(command, cwd=PROJECT, env=ENVIRONMENT, stdin=terminal, stdout=terminal) as demo:
         os.close(terminal)
         try:
             hint = next(line for line in output if "kubectl get pods -A" in line)
             assert "web-" in subprocess.check_output(re.search("; (.*)", hint)[1].split(), text=True, timeout=30)
         finally:
             demo.send_signal(signal.SIGINT)
+            try:
+                demo.wait(60)
+            finally:
+                demo.terminate()
     assert demo.returncode == 0
