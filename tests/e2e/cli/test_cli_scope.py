@@ -99,7 +99,7 @@ def test_more_statuses_than_the_sample(lab, router):
     lab.backend("web", replicas=1)
     for name in "web", "missed":
         lab.service(name, selector={"app": "web"})
-    lab.wait(lambda: len(lab.api.list("ServiceBGPStatus", SYSTEM)) == 6, TIMEOUT, "the statuses")
+    lab.wait(lambda: sum("status" in item for item in lab.api.list("ServiceBGPStatus", SYSTEM)) == 6, TIMEOUT, "the statuses")
     template = next(item for item in lab.api.list("ServiceBGPStatus", SYSTEM) if item["status"]["serviceName"] == "web")
     prefix = f"metallb.io/servicebgpstatuses/{SYSTEM}/a-"
     labels = {**template["metadata"]["labels"], "metallb.io/node": "other"}
