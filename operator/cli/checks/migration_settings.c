@@ -418,17 +418,18 @@ static void check_frr_k8s_backend(const struct source *s)
 			     "frr-k8s would keep running, but the new speakers would not use it");
 }
 
-/* Reports whether the image's tag is a version before 0.14.2, which changed the gossip cipher. */
-static bool has_old_cipher(const char *image)
+/* Reports whether the image's tag is a version before 0.MINOR.PATCH. */
+static bool is_older(const char *image, long minor, long patch)
 {
 	const char *tag = strstr(image, ":v0.") ? strstr(image, ":v0.") : strstr(image, ":0.");
 	char *end;
 
 	if (!tag)
 		return false;
-	long minor = strtol(strchr(tag, '.') + 1, &end, 10);
+	long found = strtol(strchr(tag, '.') + 1, &end, 10);
 
-	return minor < 14 || (minor == 14 && *end == '.' && strtol(end + 1, NULL, 10) < 2);
+	return found < minor ||
+	       (found == minor && *end == '.' && strtol(end + 1, NULL, 10) < patch);
 }
 
 /* Reports speakers that would not agree with ours on the owners of VIPs during the rollout. */
@@ -436,8 +437,9 @@ static void check_gossip(const struct source *s)
 {
 	const char *image;
 
+	/* MetalLB 0.14.2 changed the gossip cipher. */
 	if (workload_classify(s->workload, &image) == WORKLOAD_METALLB_SPEAKER &&
-	    has_old_cipher(image))
+	    is_older(image, 14, 2))
 		check_report(s->d, WARN, FIX_ALL_AT_ONCE,
 			     "%s: %s is older than v0.14.2 and cannot gossip with the new speakers",
 			     s->name, image);
@@ -459,21 +461,16 @@ static void source_init(struct source *s, enum fact fact)
 /* Our chart accepts the same values and warns about unused ones, but cannot see old defaults. */
 static void check_chart_defaults(const struct source *s)
 {
-	const char *flag, *value;
+	const char *image;
 
-	json_for_each (kube_json_get(s->pod, "containers"), container)
-		for (size_t pos = 0;
-		     (flag = args_next(kube_json_get(container, "args"), &pos, &value));)
-			if (strncmp(flag, "port=", strlen("port=")) == 0 &&
-			    strcmp(value, "7472") == 0)
-				check_report(s->d, WARN,
-					     "scrape with a token, as the chart's ServiceMonitors "
-					     "do; see "
-					     "the metrics reference",
-					     "%s: its metrics would move from HTTP on port 7472 to "
-					     "HTTPS on "
-					     "port 9120",
-					     s->name);
+	workload_classify(s->workload, &image);
+	if (is_older(image, 16, 0))
+		check_report(s->d, WARN,
+			     "scrape with a token, as the chart's ServiceMonitors do; see the "
+			     "metrics reference",
+			     "%s: its metrics would move from HTTP to HTTPS, and from port 7472 to "
+			     "9120 unless prometheus.metricsPort is set",
+			     s->name);
 }
 
 void check_lost_settings(struct checker *d)

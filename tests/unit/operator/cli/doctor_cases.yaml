@@ -538,12 +538,20 @@ cases:
       daemonsets:
         items:
           - metadata: {name: metallb-speaker, namespace: ns, labels: {app.kubernetes.io/managed-by: Helm, app.kubernetes.io/instance: lb}}
-            spec: {template: {spec: {containers: [{image: "metallb/speaker:v0.15.3", args: [--port=7472], env: [{name: METALLB_BGP_TYPE, value: frr-k8s}]}]}}}
+            spec: {template: {spec: {containers: [{image: "metallb/speaker:v0.15.3", args: [--port=8080], env: [{name: METALLB_BGP_TYPE, value: frr-k8s}]}]}}}
           - metadata: {name: frr-k8s, namespace: ns, labels: {app.kubernetes.io/name: frr-k8s, app.kubernetes.io/instance: lb}}
       bgppeers: {items: [{apiVersion: metallb.io/v1beta2, kind: BGPPeer, metadata: {name: tor, namespace: ns}, spec: {myASN: 1, peerASN: 2, peerAddress: 192.0.2.1}}]}
     findings:
-      - "warning migration: MetalLB's speaker: its metrics would move from HTTP on port 7472 to HTTPS on port 9120"
+      - "warning migration: MetalLB's speaker: its metrics would move from HTTP to HTTPS, and from port 7472 to 9120"
       - "warning migration: BGPPeer tor: the router ID would be"
+  - id: migration-with-helm-keeps-metrics-that-already-use-https
+    facts:
+      deployments: {items: []}
+      daemonsets:
+        items:
+          - metadata: {name: metallb-speaker, namespace: ns, labels: {app.kubernetes.io/managed-by: Helm}}
+            spec: {template: {spec: {containers: [{image: "metallb/speaker:v0.16.1", args: [--port=7472]}]}}}
+    findings: []
   - id: migration-would-add-nodes-and-exclude-interfaces
     facts:
       deployments: {items: []}
