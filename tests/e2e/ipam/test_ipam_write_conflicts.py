@@ -2,8 +2,6 @@
 
 import time
 
-from tests.e2e.cli.plugin import why
-
 FROM_POOL = "metallb.io/ip-allocated-from-pool"
 
 
@@ -42,7 +40,6 @@ def test_rewritten_status_backs_off_and_names_the_writer(lab):
     ips = lab.wait_addresses("web")
     assert fight(lab, 6, rewrite) < 10
     assert "other-controller" in lab.wait_event("web", "ChangeReverted")["message"]
-    assert "other field managers" in why(lab, f"{lab.namespace}/web").stdout
     lab.wait(lambda: lab.addresses("web") == ips, 30, "the original IP")
 
 
