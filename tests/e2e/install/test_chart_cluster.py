@@ -310,6 +310,13 @@ def for_helm(helm, line):
     return re.sub(r"(^|\| )helm", rf"\1{helm}", line).replace(" --server-side=false", "") if helm == "helm3" else line
 
 
+def adopt_pool(cluster, helm, assigned):
+    """Moves MetalLB's pool into the values, which makes a new revision."""
+    cluster.kubectl("-n", SYSTEM, "annotate", "ipaddresspool", "old", "helm.sh/resource-policy=keep")
+    shell(cluster, f"{helm} upgrade metallb config/helm -n {SYSTEM} --reuse-values --take-ownership "
+                   f"--set 'ipAddressPools.old.addresses={{{assigned[0]}-{assigned[-1]}}}'")
+
+
 def assert_only_metallbs_fields(cluster, original):
     def lines(daemonset):
         for container in daemonset["spec"]["template"]["spec"]["containers"]:
@@ -330,6 +337,7 @@ def test_recover_from_a_failed_rollback(cluster, tmp_path, installer, helm):
     original = cluster.get("DaemonSet", "metallb-speaker", SYSTEM)
     shell(cluster, for_helm(helm, documented("Migrate from MetalLB's chart")[0]))
     cluster.wait_for(lambda: all_speakers_metallb_c(cluster), 90, "the migration")
+    adopt_pool(cluster, helm, assigned)
     *prepare, rollback = (for_helm(helm, line) for line in documented("Roll back to MetalLB's chart"))
     for line in prepare:
         shell(cluster, line)
@@ -337,7 +345,7 @@ def test_recover_from_a_failed_rollback(cluster, tmp_path, installer, helm):
     assert "quota" in shell(cluster, f"! {rollback} 2>&1")
     cluster.kubectl("-n", SYSTEM, "delete", "quota", "none")
 
-    shell(cluster, for_helm(helm, documented("Recover from a failed rollback")[0]))
+    shell(cluster, for_helm(helm, documented("Recover from a failed rollback")[0].replace("--revision 2", "--revision 3")))
     cluster.wait_for(lambda: all_speakers_metallb_c(cluster) and is_registered(cluster), 120, "metallb-c")
     cluster.api.delete("Service", "old-0", "default")
     service(cluster, "new", None, "old")
@@ -364,9 +372,7 @@ def test_migrate_from_metallb_chart_and_roll_back(cluster, tmp_path, installer, 
                 (keep_frr_configurations if " upgrade " in line else shell)(cluster, for_helm(helm, line))
             cluster.wait_for(lambda: complete(cluster), 90, section)
             if complete is all_speakers_metallb_c:  # The rollback must keep a pool that has moved into the values.
-                cluster.kubectl("-n", SYSTEM, "annotate", "ipaddresspool", "old", "helm.sh/resource-policy=keep")
-                shell(cluster, f"{helm} upgrade metallb config/helm -n {SYSTEM} --reuse-values --take-ownership "
-                               f"--set 'ipAddressPools.old.addresses={{{assigned[0]}-{assigned[-1]}}}'")
+                adopt_pool(cluster, helm, assigned)
             time.sleep(2)
             assert preserved_state(cluster) == before
             assert [addresses(cluster, f"old-{i}") for i in range(SERVICES)] == [[address] for address in assigned]
