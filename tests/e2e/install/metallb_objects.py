@@ -1,7 +1,10 @@
-"""Lists the objects of a MetalLB installation."""
+"""Lists the objects of a MetalLB installation, and installs them."""
 
+import json
 
-from tests.e2e.lab import SYSTEM
+from tests.e2e.cli.migration_guide import run_with_release_files
+from tests.e2e.install.bare import ROOT, custom, service, workload
+from tests.e2e.lab import SYSTEM, pod_ready
 from tests.helm import metallb
 
 TOLERATION = {"key": "dedicated", "operator": "Exists"}
@@ -37,3 +40,27 @@ def metallb_objects(cluster, vips):
         yield obj("v1", "ServiceAccount", name)
         yield obj("apps/v1", of_chart["kind"], name,
                   spec={"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod}})
+
+
+def install_metallb(cluster, vips):
+    """Installs MetalLB with a pool and one Service per VIP. Returns its manifest as {file name: text}."""
+    files = {"metallb-native.yaml": "".join(f"---\n{json.dumps(item)}\n" for item in metallb_objects(cluster, vips))}
+    cluster.kubectl("apply", "-f", ROOT / "config/default/namespace.yaml")
+    run_with_release_files(cluster, ["kubectl apply -f metallb-native.yaml", "kubectl wait --for=condition=Established crd --all"], files)
+    # MetalLB's controller creates the Secret with this owner, so the Secret is deleted with the Deployment.
+    uid = cluster.get("Deployment", "controller", SYSTEM)["metadata"]["uid"]
+    owner = {"apiVersion": "apps/v1", "kind": "Deployment", "name": "controller", "uid": uid}
+    meta = {"name": "memberlist", "namespace": SYSTEM, "ownerReferences": [owner]}
+    cluster.api.create({"apiVersion": "v1", "kind": "Secret", "metadata": meta, "stringData": {"secretkey": "MetalLB's key"}})
+    custom(cluster, "IPAddressPool", "old", {"addresses": [f"{vips[0]}-{vips[-1]}", cluster.plan.pool4(32, 16)]})
+    custom(cluster, "L2Advertisement", "old", {})
+    workload(cluster, "web")
+    for i, address in enumerate(vips):
+        service(cluster, f"old-{i}", address)
+    return files
+
+
+def speakers(cluster, image):
+    """Returns {node: pod name} for the Ready speakers whose image name contains `image`."""
+    pods = [pod for pod in cluster.pods(SYSTEM, component="speaker") if pod_ready(pod)]
+    return {pod["spec"]["nodeName"]: pod["metadata"]["name"] for pod in pods if image in pod["spec"]["containers"][0]["image"]}

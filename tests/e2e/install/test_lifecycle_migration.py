@@ -10,30 +10,12 @@ import time
 from tests.cluster import traffic
 from tests.e2e.cli.doctor import doctor_findings
 from tests.e2e.cli.migration_guide import carry_over_settings, documented, run_with_release_files
-from tests.e2e.install.bare import ROOT, addresses, bare_fixture, custom, elected, preassigned_ips, service, workload  # noqa: F401
-from tests.e2e.install.metallb_objects import metallb_objects
-from tests.e2e.lab import SYSTEM, pod_ready
+from tests.e2e.install.bare import addresses, bare_fixture, elected, preassigned_ips, service  # noqa: F401
+from tests.e2e.install.metallb_objects import install_metallb, speakers
+from tests.e2e.lab import SYSTEM
 
 SETTLE_S = 40
 KEY_S = 25  # time for a speaker to load a new key, and for gossip to declare a node with the wrong key dead
-
-
-def install_metallb(cluster, vips):
-    """Installs MetalLB with a pool and one Service per VIP. Returns its manifest as {file name: text}."""
-    files = {"metallb-native.yaml": "".join(f"---\n{json.dumps(item)}\n" for item in metallb_objects(cluster, vips))}
-    cluster.kubectl("apply", "-f", ROOT / "config/default/namespace.yaml")
-    run_with_release_files(cluster, ["kubectl apply -f metallb-native.yaml", "kubectl wait --for=condition=Established crd --all"], files)
-    # MetalLB's controller creates the Secret with this owner, so the Secret is deleted with the Deployment.
-    uid = cluster.get("Deployment", "controller", SYSTEM)["metadata"]["uid"]
-    owner = {"apiVersion": "apps/v1", "kind": "Deployment", "name": "controller", "uid": uid}
-    meta = {"name": "memberlist", "namespace": SYSTEM, "ownerReferences": [owner]}
-    cluster.api.create({"apiVersion": "v1", "kind": "Secret", "metadata": meta, "stringData": {"secretkey": "MetalLB's key"}})
-    custom(cluster, "IPAddressPool", "old", {"addresses": [f"{vips[0]}-{vips[-1]}", cluster.plan.pool4(32, 16)]})
-    custom(cluster, "L2Advertisement", "old", {})
-    workload(cluster, "web")
-    for i, address in enumerate(vips):
-        service(cluster, f"old-{i}", address)
-    return files
 
 
 class OwnerMonitor:
@@ -83,12 +65,6 @@ class OwnerMonitor:
                 assert found in (self.expected[address], set()), (step, address, found, self.expected[address])
                 assert time.monotonic() - last[address] < 1, (step, address, "no reply")
             time.sleep(0.05)
-
-
-def speakers(cluster, image):
-    """Returns {node: pod name} for the Ready speakers whose image name contains `image`."""
-    pods = [pod for pod in cluster.pods(SYSTEM, component="speaker") if pod_ready(pod)]
-    return {pod["spec"]["nodeName"]: pod["metadata"]["name"] for pod in pods if image in pod["spec"]["containers"][0]["image"]}
 
 
 def bindings(cluster):
