@@ -113,11 +113,11 @@ static bool resolve_value(struct config_peer *p, enum peer_value v, const struct
 {
 	const struct config_node_key *from = &p->from[v];
 	const char *field = values[v].field, *kind = from->annotation ? "annotation" : "label";
-	const char *text =
-		node ? labels_get(from->annotation ? &node->annotations : &node->labels, from->key)
-		     : NULL;
+	const char *text = NULL;
 	struct config_peer_error fault;
 
+	if (node)
+		text = labels_get(from->annotation ? &node->annotations : &node->labels, from->key);
 	if (!text)
 		return err_set(err, "%s: the Node has no %s %s", field, kind, from->key);
 	int n = quotable_length(text);

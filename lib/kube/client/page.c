@@ -258,9 +258,9 @@ static bool consume_field(const struct consume_context *t, const struct pb_field
 
 	if (f->number > 2)
 		return true;
-	value = f->is_bytes ? pb_message_parse(f->number == 1 ? &pb_list_meta : p->message, f->body,
-					       f->value)
-			    : NULL;
+	if (!f->is_bytes)
+		return false;
+	value = pb_message_parse(f->number == 1 ? &pb_list_meta : p->message, f->body, f->value);
 	if (!value)
 		return false;
 	if (f->number == 1) {

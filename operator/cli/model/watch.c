@@ -142,9 +142,9 @@ static void source_read(struct fact_watch_source *s)
 			return;
 		free(k->error);
 		k->forbidden = kube_informer_is_forbidden(s->informer);
-		k->error = kube_informer_is_not_served(s->informer)
-				   ? NULL
-				   : xstrdup(error ? error : "not synced yet");
+		k->error = NULL;
+		if (!kube_informer_is_not_served(s->informer))
+			k->error = xstrdup(error ? error : "not synced yet");
 		return;
 	}
 	if (!s->changed)
