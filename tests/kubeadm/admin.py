@@ -109,7 +109,7 @@ class Admin:
         self.run(f"kubectl -n {SYSTEM} delete deployments --all")
         self.wait(lambda: not self.cluster.pods(SYSTEM, component="controller"), "deletion of the operator")
         self.run(f"kubectl -n {SYSTEM} delete deployments,daemonsets,jobs,pods --all --wait=false")
-        self.run("kubectl delete deployments,services -l app")
+        self.run("kubectl delete deployments -l app; kubectl delete services --field-selector metadata.name!=kubernetes")
         self.wait(lambda: not self.cluster.pods(SYSTEM) and not self.cluster.pods("default"), "deletion of the pods")
         if self.cluster.get("MetalLB", "metallb", SYSTEM):
             self.cluster.api.patch("MetalLB", "metallb", {"metadata": {"finalizers": None}}, SYSTEM)
