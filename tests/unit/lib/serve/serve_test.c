@@ -983,17 +983,20 @@ static void test_addresses(void **state)
 		{"127.0.0.1 ", -EINVAL, false},
 		{"127.0.0.1,127.0.0.2,127.0.0.3,127.0.0.4,127.0.0.5", -EINVAL, false},
 	};
+	uint16_t port = 0; /* The first case gets a port that is free on all addresses. */
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		struct serve_options o = {.name = "test", .addresses = cases[i].addresses};
+		struct serve_options o = {
+			.name = "test", .addresses = cases[i].addresses, .port = port};
 		struct serve *s;
 
 		assert_int_equal(serve_new(loop, &o, &s), cases[i].error);
 		if (cases[i].error)
 			continue;
-		assert_true(accepts_connections("127.0.0.1", serve_port(s)));
-		assert_int_equal(accepts_connections("127.0.0.9", serve_port(s)), cases[i].others);
+		port = serve_port(s);
+		assert_true(accepts_connections("127.0.0.1", port));
+		assert_int_equal(accepts_connections("127.0.0.9", port), cases[i].others);
 		serve_free(s);
 	}
 }
