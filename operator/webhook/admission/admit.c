@@ -103,7 +103,7 @@ void admit_object(const struct admit_snapshot *s, enum admit_operation op,
 		admit_check_metallb(s, (const void *)object, op == ADMIT_CREATE, v);
 		return;
 	}
-	if (op == ADMIT_UPDATE && !admit_check_revision(s, object, old, v))
+	if (op == ADMIT_UPDATE && old && !admit_check_revision(s, object, old, v))
 		return;
 	admit_check_config(s, object, v);
 	if (v->allowed && op == ADMIT_UPDATE && object->kind == API_IPADDRESSPOOL)
