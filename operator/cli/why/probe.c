@@ -154,7 +154,7 @@ static void add_follow_ups(const struct cluster *s, const struct cluster_service
 	for (size_t i = 0; i < service->n_announcements && table_count(&seen) < NODES_MAX; i++) {
 		const char *node = service->announcements[i].status->node;
 		const struct node *found = table_find(&s->node_by_name, node);
-		enum ip_family family = strchr(vip, ':') ? IP_V6 : IP_V4;
+		int family = strchr(vip, ':') ? IP_V6 : IP_V4;
 		struct ip ip = found ? strs_first_ip(&found->addresses, family) : (struct ip){0};
 		char address[IP_STR_MAX];
 
