@@ -9,6 +9,7 @@ import time
 
 import pytest
 
+from tests.bgp.capture import capture
 from tests.cluster.traffic import Load
 from tests.e2e.bgp.bgp_lab import ESTABLISHED, router_fixture, state, statuses, wait_sessions  # noqa: F401
 from tests.e2e.bgp.bgp_traffic import advertise_service, client_behind, hops, set_label, set_withdraw
@@ -115,20 +116,6 @@ def test_termination_with_slow_api_server(lab, router):
     wait_sessions(lab, frr)
 
 
-def capture(ns, path):
-    process = subprocess.Popen(
-        ns.prefix() + ["tshark", "-q", "-i", "eth0", "-w", path, "tcp port 179"],
-        stdout=subprocess.DEVNULL,
-        stderr=subprocess.PIPE,
-        text=True,
-    )
-    for line in process.stderr:
-        if "Capturing on" in line:
-            break
-    time.sleep(1)
-    return process
-
-
 def first_frame(pcap, source, match):
     """Returns the capture time, in seconds, of the first matching frame from `source`."""
     out = subprocess.run(
@@ -163,7 +150,7 @@ def test_withdraw_annotation_drains_all_nodes(withdraw_cleanup, router, tmp_path
     kinds = "ServiceL2Status", "ServiceBGPStatus"
     lab.wait(lambda: [len(lab.api.list(kind, SYSTEM)) for kind in kinds] == [1, 3], 10, "statuses")
     pcap = str(tmp_path / "mark.pcapng")
-    tshark = capture(frr.machine.ns, pcap)
+    tshark = capture(frr.machine.ns, "eth0", pcap)
     try:
         set_withdraw(lab, "the test wants it")
         lab.wait(lambda: len(hops(frr, prefix, True)) == 3, 4, "GRACEFUL_SHUTDOWN")

@@ -7,6 +7,7 @@ import time
 
 import pytest
 
+from tests.bgp.capture import capture
 from tests.bgp.matrix import PASSWORD
 from tests.bgp.probe import Probe, wait_for
 from tests.e2e.bgp.bgp_engine import lab_fixture  # noqa: F401
@@ -79,20 +80,6 @@ def test_busy_router_receives_cease(lab):
     matrix.probe.request("shutdown", reason="upgrade of the speaker")
     bgpd.send_signal(signal.SIGCONT)
     wait_for("Cease", lambda: matrix.router.received(cell.local, "Cease/Administrative Reset"))
-
-
-def capture(ns, interface, path):
-    process = subprocess.Popen(
-        ns.prefix() + ["tshark", "-q", "-i", interface, "-w", path, "tcp port 179"],
-        stdout=subprocess.DEVNULL,
-        stderr=subprocess.PIPE,
-        text=True,
-    )
-    for line in process.stderr:
-        if "Capturing on" in line:
-            break
-    time.sleep(1)
-    return process
 
 
 def frames(pcap, match):
