@@ -1,12 +1,14 @@
 """A synchronous API client for tests, much faster than kubectl."""
 
 import http.client
+import itertools
 import json
 import ssl
 import threading
+import time
 from urllib.parse import urlencode
 
-from .kube import ApiError
+from .kube import ApiError, retry_delay
 
 # kind -> (group and version, plural, namespaced)
 KINDS = {
@@ -75,23 +77,30 @@ class Api:
             )
         return self._local.connection
 
-    def request(self, method, path, body=None, params=None, content_type="application/json"):
-        """Returns the decoded response or raises ApiError. Reconnects once if the connection was closed."""
-        target = path + ("?" + urlencode(params) if params else "")
-        data = None if body is None else json.dumps(body)
-        headers = {"Content-Type": content_type} if data is not None else {}
+    def _exchange(self, method, target, data, headers):
+        """Returns the response and its body. Reconnects once if the connection was closed."""
         for attempt in (1, 2):
             connection = self._connection()
             try:
                 connection.request(method, target, data, headers)
                 response = connection.getresponse()
-                text = response.read().decode()
-                break
+                return response, response.read().decode()
             except (http.client.HTTPException, OSError):
                 connection.close()
                 self._local.connection = None
                 if attempt == 2:
                     raise
+
+    def request(self, method, path, body=None, params=None, content_type="application/json"):
+        """Returns the decoded response or raises ApiError. Honors Retry-After."""
+        target = path + ("?" + urlencode(params) if params else "")
+        data = None if body is None else json.dumps(body)
+        headers = {"Content-Type": content_type} if data is not None else {}
+        for retries in itertools.count():
+            response, text = self._exchange(method, target, data, headers)
+            if (delay := retry_delay(response.status, response.headers, retries)) is None:
+                break
+            time.sleep(delay)
         if response.status >= 300:
             raise ApiError(response.status, text)
         return json.loads(text) if text else {}

@@ -1,6 +1,7 @@
 """A minimal asyncio Kubernetes client for the node agent: requests and informers."""
 
 import asyncio
+import itertools
 import json
 import logging
 import ssl
@@ -11,6 +12,8 @@ LOG = logging.getLogger("kube")
 MERGE_PATCH = "application/merge-patch+json"
 # Server-side timeout, after which the watch is restarted.
 WATCH_SECONDS = 300
+# client-go's limit.
+MAX_RETRIES = 10
 
 
 class ApiError(Exception):
@@ -19,6 +22,15 @@ class ApiError(Exception):
     def __init__(self, status, text):
         super().__init__(f"{status}: {text[:300]}")
         self.status = status
+
+
+def retry_delay(status, headers, retries):
+    """Returns the seconds after which to repeat a request that was repeated `retries` times, or None if the response is final.
+
+    Like client-go, honors Retry-After on 429 and 5xx. The API server answers so while it fills a watch cache.
+    """
+    seconds = headers.get("Retry-After", "")
+    return int(seconds) if (status == 429 or status >= 500) and seconds.isdecimal() and retries < MAX_RETRIES else None
 
 
 def object_key(obj):
@@ -48,13 +60,17 @@ class Client:
         data = None if body is None else json.dumps(body)
         headers = {"Content-Type": content_type} if data is not None else {}
         timeout = aiohttp.ClientTimeout(total=10)
-        async with self._session.request(
-            method, self.server + path, data=data, headers=headers, params=params, timeout=timeout
-        ) as response:
-            text = await response.text()
-            if response.status >= 300:
-                raise ApiError(response.status, text)
-            return json.loads(text) if text else {}
+        for retries in itertools.count():
+            async with self._session.request(
+                method, self.server + path, data=data, headers=headers, params=params, timeout=timeout
+            ) as response:
+                text = await response.text()
+            if (delay := retry_delay(response.status, response.headers, retries)) is None:
+                break
+            await asyncio.sleep(delay)
+        if response.status >= 300:
+            raise ApiError(response.status, text)
+        return json.loads(text) if text else {}
 
     async def get(self, path, params=None):
         return await self.request("GET", path, params=params)

@@ -1,11 +1,14 @@
 """API requests with the ServiceAccount tokens of the running components."""
 
 import http.client
+import itertools
 import json
 import ssl
+import time
 from urllib.parse import urlencode
 
 from tests.cluster.api import path_of
+from tests.cluster.kube import retry_delay
 from tests.e2e.lab import SYSTEM
 
 TOKEN = "/var/run/secrets/kubernetes.io/serviceaccount/token"
@@ -35,10 +38,13 @@ class Token:
         headers = {"Authorization": f"Bearer {self.text}", "Content-Type": content_type}
         data = None if body is None else json.dumps(body)
         try:
-            connection.request(method, f"{path}?{urlencode(params)}", data, headers)
-            response = connection.getresponse()
-            text = response.read()
-            return response.status, json.loads(text) if text.startswith(b"{") else {}
+            for retries in itertools.count():
+                connection.request(method, f"{path}?{urlencode(params)}", data, headers)
+                response = connection.getresponse()
+                text = response.read()
+                if (delay := retry_delay(response.status, response.headers, retries)) is None:
+                    return response.status, json.loads(text) if text.startswith(b"{") else {}
+                time.sleep(delay)
         finally:
             connection.close()
 
