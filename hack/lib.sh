@@ -67,6 +67,28 @@ debian_mirror() {
     echo "${uri:-$2}"
 }
 
+# private_apt DIRECTORY SUITE ARG...: runs apt-get in DIRECTORY, on one Debian release and with its own package lists.
+# It needs no root and leaves the system's apt state unchanged. apt verifies downloads against Debian's signed index.
+private_apt() (
+    cd "$1" || exit
+    if [ ! -e apt.conf ]; then
+        mkdir -p lists/partial archives/partial
+        : >status
+        printf "%s [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] %s $2 main\n" \
+            deb "$(debian_mirror Debian http://deb.debian.org/debian)" >sources.list
+        cat >apt.conf <<EOF
+Dir::Etc { sourcelist "$PWD/sources.list"; sourceparts "-"; preferences "-"; preferencesparts "-"; };
+Dir::State { lists "$PWD/lists"; status "$PWD/status"; };
+Dir::Cache "$PWD";
+APT { Sandbox::User "root"; Default-Release ""; Install-Recommends "false"; };
+Acquire { Languages "none"; Retries "3"; };
+#clear APT::Architectures;
+#clear APT::Update;
+EOF
+    fi
+    apt-get -qq -c apt.conf "${@:3}"
+)
+
 heading() {
     printf '\n== %s (%s)\n' "$1" "$(date +%T)"
 }

@@ -154,9 +154,10 @@ def test_micromamba_failure_falls_back_to_downloads(assets, tmp_path):
 
 def test_debian_is_the_last_fallback(assets, tmp_path):
     assert sources(assets("--oldest")) == dict.fromkeys(OLDEST, "debian")
-    shutil.rmtree(tmp_path / "site")
+    for site in ("dl.k8s.io", "get.helm.sh"):
+        shutil.rmtree(tmp_path / "site" / site)
     result = assets()
-    assert sources(result) == dict.fromkeys(OLDEST, "debian")
+    assert sources(result) == {**dict.fromkeys(OLDEST, "debian"), "etcd": "release"}
     assert "helm is unavailable" in result.stderr
 
 
