@@ -96,6 +96,8 @@ def clean_up(cluster, lab):
     cluster.wait_for(lambda: not cluster.api.list("Service", lab.namespace), 20, "deletion of the test's Services")
     for node in cluster.nodes:
         node.flush_client_conntrack()  # the next test reuses the IPs and ports
+    for client in cluster.clients.values():
+        client.flush_neighbors()  # a node would serve a client that still has its MAC address for a reused VIP
     wait_installed(cluster)
 
 

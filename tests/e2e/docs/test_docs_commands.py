@@ -27,6 +27,7 @@ TESTED_ELSEWHERE = (
     "kubectl get frrconfigurations",  # needs the CRD; see test_bgp_frrk8s.py
     "kubectl -n metallb-system exec",  # the node agent has no exec; see test_cli_status.py
     "kubectl -n metallb-system rollout restart",  # has no dry run; see test_lifecycle_resource.py
+    "kubectl -n metallb-system rollout undo",  # needs an earlier revision; see test_return_gateway.py
 )
 
 
