@@ -57,6 +57,7 @@ spec:
             - name: METALLB_NAMESPACE
               valueFrom:
                 fieldRef:
+                  apiVersion: v1
                   fieldPath: metadata.namespace
             # The operator manages the certificate and registers the webhooks.
             - name: METALLB_WEBHOOK_DEPLOYMENT

@@ -39,6 +39,7 @@ spec:
             - name: NODE_NAME
               valueFrom:
                 fieldRef:
+                  apiVersion: v1
                   fieldPath: spec.nodeName
           resources:
             {{- with .Values.nodeChecks.resources | default $s.resources }}

@@ -83,18 +83,22 @@ spec:
             - name: METALLB_NAMESPACE
               valueFrom:
                 fieldRef:
+                  apiVersion: v1
                   fieldPath: metadata.namespace
             - name: METALLB_NODE_NAME
               valueFrom:
                 fieldRef:
+                  apiVersion: v1
                   fieldPath: spec.nodeName
             - name: METALLB_POD_NAME
               valueFrom:
                 fieldRef:
+                  apiVersion: v1
                   fieldPath: metadata.name
             - name: METALLB_HOST
               valueFrom:
                 fieldRef:
+                  apiVersion: v1
                   fieldPath: status.podIPs
             {{- if $s.memberlist.enabled }}
             - name: METALLB_ML_BIND_ADDR
@@ -103,6 +107,7 @@ spec:
               {{- else }}
               valueFrom:
                 fieldRef:
+                  apiVersion: v1
                   fieldPath: status.podIP
               {{- end }}
             {{- end }}

@@ -58,6 +58,7 @@ spec:
             - name: METALLB_NAMESPACE
               valueFrom:
                 fieldRef:
+                  apiVersion: v1
                   fieldPath: metadata.namespace
             - name: METALLB_WEBHOOK_DEPLOYMENT
               value: {{ $name }}

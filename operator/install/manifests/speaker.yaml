@@ -52,22 +52,27 @@ spec:
             - name: METALLB_NAMESPACE
               valueFrom:
                 fieldRef:
+                  apiVersion: v1
                   fieldPath: metadata.namespace
             - name: METALLB_NODE_NAME
               valueFrom:
                 fieldRef:
+                  apiVersion: v1
                   fieldPath: spec.nodeName
             - name: METALLB_POD_NAME
               valueFrom:
                 fieldRef:
+                  apiVersion: v1
                   fieldPath: metadata.name
             - name: METALLB_HOST
               valueFrom:
                 fieldRef:
+                  apiVersion: v1
                   fieldPath: status.podIPs
             - name: METALLB_ML_BIND_ADDR
               valueFrom:
                 fieldRef:
+                  apiVersion: v1
                   fieldPath: status.podIP
             - name: METALLB_ML_LABELS
               value: app=metallb,component=speaker

@@ -70,6 +70,11 @@ def test_rendered_manifest_equals_the_default_overlay(cluster, tmp_path):
     cluster.kubectl("apply", "--dry-run=server", "-f", file)
 
 
+def test_switch_to_server_side_apply(lab):
+    """The cluster was installed with client-side apply."""
+    lab.cluster.kubectl("apply", "--server-side", "--dry-run=server", "-k", CONFIG / "default")
+
+
 # ---- RBAC ----
 
 VERBS = {
