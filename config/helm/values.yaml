@@ -185,17 +185,31 @@ prometheus:
     additionalLabels: {}
     annotations: {}
     extraAlerts: []
+    # Every alert has `enabled`, and `labels` that override its own. excludePools is a regular expression.
     staleConfig: {enabled: true, labels: {}}
     configNotLoaded: {enabled: true, labels: {}}
     addressPoolExhausted: {enabled: true, labels: {}, excludePools: ""}
     addressPoolUsage:
       enabled: true
+      labels: {}
       excludePools: ""
       thresholds:
         - {percent: 75, labels: {severity: warning}}
         - {percent: 85, labels: {severity: warning}}
         - {percent: 95, labels: {severity: critical}}
     bgpSessionDown: {enabled: true, labels: {}}
+    # Also requires addressPoolUsage.enabled, and skips the pools that the other two pool alerts exclude.
+    addressFamilyNearlyExhausted: {enabled: true, labels: {}, excludePools: ""}
+    servicePending: {enabled: true, labels: {}}
+    serviceNotAnnounced: {enabled: true, labels: {}}
+    addressConflict: {enabled: true, labels: {}}
+    noLeader: {enabled: true, labels: {}}
+    nodeUnhealthy: {enabled: true, labels: {}}
+    speakersDown: {enabled: true, labels: {}}
+    speakerScrapeFailed: {enabled: true, labels: {}}
+    speakerUnreachable: {enabled: true, labels: {}}
+    controlPlaneVIPDown: {enabled: true, labels: {}}
+    controlPlaneVIPProblem: {enabled: true, labels: {}}
   # Older names of the same keys under tls.
   controllerMetricsTLSSecret: ""
   speakerMetricsTLSSecret: ""

@@ -1,4 +1,8 @@
 # Alerts that also exist in MetalLB have the same names. hack/release --source makes each runbook_url absolute.
+#
+# An alert about a Service, VIP, pool or node is grouped by that subject, because the pod that reports it can change. The
+# label `cluster` matters only if one Prometheus has the metrics of several clusters. keep_firing_for (Prometheus 2.42)
+# bridges the gap in the series while a pod restarts, and lasts until MetalLBSpeakersDown or MetalLBNoLeader fires.
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
@@ -29,8 +33,9 @@ spec:
             message: '{{ $labels.job }} on {{ $labels.pod }} has not loaded a configuration for more than 1 minute'
             runbook_url: docs/how-to/alerts.md#metallbconfignotloaded
         - alert: MetalLBNodeUnhealthy
-          expr: count by (target_node) (metallb_speaker_node_state{state=~"Down|Restarting|Stopped"} or metallb_speaker_node_fault)
+          expr: group by (cluster, namespace, job, target_node) (metallb_speaker_node_state{state=~"Down|Restarting|Stopped"} or metallb_speaker_node_fault)
           for: 3m
+          keep_firing_for: 3m
           labels:
             severity: warning
           annotations:
@@ -39,8 +44,12 @@ spec:
             runbook_url: docs/how-to/alerts.md#metallbnodeunhealthy
         # A pool with one address per family pins the IP of one Service. It is meant to be full, so the pool alerts skip it.
         - alert: MetalLBAddressPoolExhausted
-          expr: metallb_allocator_addresses_in_use_total >= (metallb_allocator_addresses_total > 1 unless metallb_allocator_ipv4_addresses_total * metallb_allocator_ipv6_addresses_total == 1)
+          expr: |
+            max by (cluster, namespace, job, pool) (
+              metallb_allocator_addresses_in_use_total >= (metallb_allocator_addresses_total > 1 unless metallb_allocator_ipv4_addresses_total * metallb_allocator_ipv6_addresses_total == 1)
+            )
           for: 1m
+          keep_firing_for: 3m
           labels:
             severity: critical
           annotations:
@@ -48,7 +57,11 @@ spec:
             message: 'pool {{ $labels.pool }} has been exhausted for more than 1 minute'
             runbook_url: docs/how-to/alerts.md#metallbaddresspoolexhausted
         - alert: MetalLBAddressPoolUsage75Percent
-          expr: metallb_allocator_addresses_in_use_total / (metallb_allocator_addresses_total > 1 unless metallb_allocator_ipv4_addresses_total * metallb_allocator_ipv6_addresses_total == 1) * 100 > 75
+          expr: |
+            max by (cluster, namespace, job, pool) (
+              metallb_allocator_addresses_in_use_total / (metallb_allocator_addresses_total > 1 unless metallb_allocator_ipv4_addresses_total * metallb_allocator_ipv6_addresses_total == 1)
+            ) * 100 > 75
+          keep_firing_for: 3m
           labels:
             severity: warning
           annotations:
@@ -56,7 +69,11 @@ spec:
             message: 'more than 75% of the addresses of pool {{ $labels.pool }} are in use'
             runbook_url: docs/how-to/alerts.md#metallbaddresspoolusage
         - alert: MetalLBAddressPoolUsage85Percent
-          expr: metallb_allocator_addresses_in_use_total / (metallb_allocator_addresses_total > 1 unless metallb_allocator_ipv4_addresses_total * metallb_allocator_ipv6_addresses_total == 1) * 100 > 85
+          expr: |
+            max by (cluster, namespace, job, pool) (
+              metallb_allocator_addresses_in_use_total / (metallb_allocator_addresses_total > 1 unless metallb_allocator_ipv4_addresses_total * metallb_allocator_ipv6_addresses_total == 1)
+            ) * 100 > 85
+          keep_firing_for: 3m
           labels:
             severity: warning
           annotations:
@@ -64,7 +81,11 @@ spec:
             message: 'more than 85% of the addresses of pool {{ $labels.pool }} are in use'
             runbook_url: docs/how-to/alerts.md#metallbaddresspoolusage
         - alert: MetalLBAddressPoolUsage95Percent
-          expr: metallb_allocator_addresses_in_use_total / (metallb_allocator_addresses_total > 1 unless metallb_allocator_ipv4_addresses_total * metallb_allocator_ipv6_addresses_total == 1) * 100 > 95
+          expr: |
+            max by (cluster, namespace, job, pool) (
+              metallb_allocator_addresses_in_use_total / (metallb_allocator_addresses_total > 1 unless metallb_allocator_ipv4_addresses_total * metallb_allocator_ipv6_addresses_total == 1)
+            ) * 100 > 95
+          keep_firing_for: 3m
           labels:
             severity: warning
           annotations:
@@ -74,19 +95,24 @@ spec:
         # A dual-stack pool can run out of IPv4 addresses while its total usage is near zero.
         - alert: MetalLBAddressFamilyNearlyExhausted
           expr: |
-            label_replace(metallb_allocator_ipv4_addresses_in_use_total / (metallb_allocator_ipv4_addresses_total > 1), "family", "IPv4", "", "") > 0.9
-            or
-            label_replace(metallb_allocator_ipv6_addresses_in_use_total / (metallb_allocator_ipv6_addresses_total > 1), "family", "IPv6", "", "") > 0.9
+            max by (cluster, namespace, job, pool, family) (
+              label_replace(metallb_allocator_ipv4_addresses_in_use_total / (metallb_allocator_ipv4_addresses_total > 1), "family", "IPv4", "", "")
+              or
+              label_replace(metallb_allocator_ipv6_addresses_in_use_total / (metallb_allocator_ipv6_addresses_total > 1), "family", "IPv6", "", "")
+            ) > 0.9
           for: 1m
+          keep_firing_for: 3m
           labels:
             severity: warning
           annotations:
             summary: An address pool is running out of IPv4 or IPv6 addresses.
             message: 'more than 90% of the {{ $labels.family }} addresses of pool {{ $labels.pool }} are in use'
             runbook_url: docs/how-to/alerts.md#metallbaddressfamilynearlyexhausted
+        # As in MetalLB, the label `pod` names the speaker. After a restart, the alerts of the old and the new pod overlap.
         - alert: MetalLBBGPSessionDown
           expr: metallb_bgp_session_up == 0
           for: 1m
+          keep_firing_for: 3m
           labels:
             severity: critical
           annotations:
@@ -94,18 +120,21 @@ spec:
             message: 'the BGP session between {{ $labels.pod }} and {{ $labels.peer }} has been down for more than 1 minute'
             runbook_url: docs/how-to/alerts.md#metallbbgpsessiondown
         - alert: MetalLBServicePending
-          expr: metallb_allocator_service_pending == 1
+          expr: group by (cluster, namespace, job, service) (metallb_allocator_service_pending == 1)
           for: 1m
+          keep_firing_for: 3m
           labels:
-            severity: critical
+            severity: warning
           annotations:
             summary: A Service has no load balancer IP.
             message: 'Service {{ $labels.service }} has had no IP for more than 1 minute. kubectl describe service shows the cause'
             runbook_url: docs/how-to/alerts.md#metallbservicepending
-        # The label `cluster` matters only if one Prometheus has the metrics of several clusters.
         - alert: MetalLBServiceNotAnnounced
-          expr: metallb_speaker_announceable_vip unless on(cluster, ip) (metallb_speaker_announced unless metallb_speaker_announcement_blocked)
+          expr: |
+            group by (cluster, namespace, job, service, ip) (metallb_speaker_announceable_vip)
+            unless on(cluster, ip) (metallb_speaker_announced unless metallb_speaker_announcement_blocked)
           for: 1m
+          keep_firing_for: 3m
           labels:
             severity: critical
           annotations:
@@ -130,6 +159,19 @@ spec:
             summary: All speakers are down.
             message: 'no speaker has been scraped for more than 2 minutes; VIPs may not be announced'
             runbook_url: docs/how-to/alerts.md#metallbspeakersdown
+        # Each VIP has one reporter, so a speaker that is not scraped can hide an outage. The job's name depends on the
+        # installation, but every PodMonitor and ServiceMonitor adds the names of the container and the port. Speakers use
+        # the host network, so `instance` identifies the node.
+        - alert: MetalLBSpeakerScrapeFailed
+          expr: max by (cluster, namespace, job, instance) (up{container="speaker", endpoint="metricshttps"}) == 0
+          for: 3m
+          keep_firing_for: 3m
+          labels:
+            severity: warning
+          annotations:
+            summary: Prometheus cannot scrape a speaker.
+            message: 'scrapes of the speaker at {{ $labels.instance }} have failed for more than 3 minutes; other alerts may be missing'
+            runbook_url: docs/how-to/alerts.md#metallbspeakerscrapefailed
         # The first term covers the VIPs of the running members, and those that had an owner recently, because service
         # discovery can drop the members. The second term covers members that have been down for longer.
         - alert: MetalLBControlPlaneVIPDown
@@ -154,20 +196,22 @@ spec:
             message: '{{ $labels.instance }} has reported {{ $labels.type }} for more than 5 minutes'
             runbook_url: docs/how-to/alerts.md#metallbcontrolplanevipproblem
         - alert: MetalLBSpeakerUnreachable
-          expr: metallb_memberlist_members{state=~"suspect|dead"} > 0
+          expr: sum by (cluster, namespace, job, instance) (metallb_memberlist_members{state=~"suspect|dead"}) > 0
           for: 5m
+          keep_firing_for: 3m
           labels:
             severity: warning
           annotations:
             summary: Speakers cannot reach each other.
-            message: '{{ $labels.pod }} has not reached {{ $value }} other speakers by gossip for more than 5 minutes'
+            message: 'the speaker at {{ $labels.instance }} has not reached {{ $value }} other speakers by gossip for more than 5 minutes'
             runbook_url: docs/how-to/alerts.md#metallbspeakerunreachable
         - alert: MetalLBAddressConflict
-          expr: metallb_speaker_vip_fault{reason="AddressConflict"} > 0
+          expr: group by (cluster, namespace, job, ip) (metallb_speaker_vip_fault{reason="AddressConflict"} > 0)
           for: 1m
+          keep_firing_for: 3m
           labels:
             severity: critical
           annotations:
             summary: Another host uses a VIP.
-            message: '{{ $labels.pod }} detected another host using VIP {{ $labels.ip }}'
+            message: 'another host has used VIP {{ $labels.ip }} for more than 1 minute'
             runbook_url: docs/how-to/alerts.md#metallbaddressconflict

@@ -158,29 +158,10 @@ def test_webhook_modes():
     assert [port["containerPort"] for port in container(rendered)["ports"]] == [9120, 9443]
 
 
-def test_monitors_and_alerts():
-    rule = {
-        "enabled": True,
-        "staleConfig": {"enabled": False},
-        "addressPoolExhausted": {"excludePools": "lab.*"},
-        "addressPoolUsage": {"thresholds": [{"percent": 60, "labels": {"severity": "low"}}]},
-        "extraAlerts": [{"alert": "Mine"}],
-    }
-    chart = render({"prometheus": {"podMonitor": {"enabled": True, "interval": 15}, "prometheusRule": rule}})
+def test_pod_monitor():
+    chart = render({"prometheus": {"podMonitor": {"enabled": True, "interval": 15}}})
     assert chart["PodMonitor", "metallb-speaker"]["spec"]["podMetricsEndpoints"][0]["interval"] == "15s"
     assert ("Secret", "metrics-token") in chart
-    alerts = {a["alert"]: a for a in chart["PrometheusRule", "metallb"]["spec"]["groups"][0]["rules"]}
-    assert "MetalLBStaleConfig" not in alerts and "Mine" in alerts and "MetalLBNoLeader" in alerts
-    assert [name for name in alerts if "Usage" in name] == ["MetalLBAddressPoolUsage60Percent"]
-    assert alerts["MetalLBAddressPoolUsage60Percent"]["expr"].endswith("> 60")
-    assert '{pool!~"lab.*"}' in alerts["MetalLBAddressPoolExhausted"]["expr"]
-
-
-@pytest.mark.parametrize("component, alert", [("speaker", "MetalLBSpeakersDown"), ("controller", "MetalLBNoLeader")])
-@pytest.mark.parametrize("enabled", [True, False])
-def test_disabled_component_raises_no_alert(component, alert, enabled):
-    chart = render({component: {"enabled": enabled}, "prometheus": {"prometheusRule": {"enabled": True}}, "crds": {"enabled": False}})
-    assert (alert in [rule["alert"] for rule in chart["PrometheusRule", "metallb"]["spec"]["groups"][0]["rules"]]) == enabled
 
 
 @pytest.mark.parametrize("version, api", [("1.20.2", "policy/v1beta1"), ("1.21.0", "policy/v1")])

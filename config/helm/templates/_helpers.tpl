@@ -104,7 +104,15 @@ another chart. A missing boolean is false, as in MetalLB's chart. Every template
 {{- $values := index $.Values $section }}
 {{- if and (kindIs "map" $values) (kindIs "invalid" (index $values $key)) }}{{ $_ := set $values $key true }}{{ end }}
 {{- end }}
-{{- include "metallb.fill" (dict "values" .Values "defaults" (.Files.Get "files/defaults.yaml" | fromYaml)) }}
+{{- $defaults := .Files.Get "files/defaults.yaml" | fromYaml }}
+{{- /* So does an alert that MetalLB's values lack, if only its labels are set. */}}
+{{- range $key, $values := (.Values.prometheus | default dict).prometheusRule | default dict }}
+{{- $default := index $defaults.prometheus.prometheusRule $key }}
+{{- if and (kindIs "map" $values) (kindIs "map" $default) }}
+{{- if and $default.enabled (kindIs "invalid" $values.enabled) }}{{ $_ := set $values "enabled" true }}{{ end }}
+{{- end }}
+{{- end }}
+{{- include "metallb.fill" (dict "values" .Values "defaults" $defaults) }}
 {{- end }}
 
 {{- define "metallb.fill" -}}

@@ -12,7 +12,7 @@ metadata: {{- include "metallb.monitorMetadata" (dict "root" . "name" $full "own
 spec:
   groups:
     - name: {{ $group.name }}
-      rules: {{- include "metallb.alerts" (dict "rule" $p.prometheusRule "alerts" $group.rules "values" .Values) | nindent 8 }}
+      rules: {{- include "metallb.alerts" (dict "alerts" $group.rules "values" .Values) | nindent 8 }}
 {{- end }}
 
 {{- if $monitored }}

@@ -213,6 +213,9 @@ def test_webhook_server_is_read_only():
 
 # ---- monitoring ----
 
+METALLB_ALERTS = {"MetalLBStaleConfig", "MetalLBConfigNotLoaded", "MetalLBAddressPoolExhausted", "MetalLBBGPSessionDown",
+                  *(f"MetalLBAddressPoolUsage{n}Percent" for n in (75, 85, 95))}
+
 
 def rule_file(tmp_path):
     (rule,) = [o for o in kustomize(CONFIG / "monitoring") if o["kind"] == "PrometheusRule"]
@@ -225,9 +228,13 @@ def test_alert_rules_are_valid(tmp_path):
     path, rules = rule_file(tmp_path)
     result = subprocess.run(["promtool", "check", "rules", path], capture_output=True, text=True, check=False)
     assert result.returncode == 0, result.stdout + result.stderr
-    upstream = {"MetalLBStaleConfig", "MetalLBConfigNotLoaded", "MetalLBAddressPoolExhausted", "MetalLBBGPSessionDown"}
-    upstream |= {f"MetalLBAddressPoolUsage{n}Percent" for n in (75, 85, 95)}
-    assert upstream <= {r["alert"] for r in rules}
+    assert METALLB_ALERTS <= {r["alert"] for r in rules}
+
+
+def test_migration_guide_lists_the_added_alerts(tmp_path):
+    rows = re.findall(r"^\| `(critical|warning)` \|(.*)", read(ROOT / "docs/how-to/migration.md").text, re.MULTILINE)
+    listed = {name: severity for severity, names in rows for name in re.findall(r"\w+", names)}
+    assert listed == {r["alert"]: r["labels"]["severity"] for r in rule_file(tmp_path)[1] if r["alert"] not in METALLB_ALERTS}
 
 
 def test_alerts_have_a_summary_and_a_runbook(tmp_path):

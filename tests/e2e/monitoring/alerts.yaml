@@ -44,7 +44,7 @@ tests:
       - alertname: MetalLBServicePending
         eval_time: 3m
         exp_alerts:
-          - exp_labels: {severity: critical, service: a/web}
+          - exp_labels: {severity: warning, service: a/web}
             exp_annotations: {message: Service a/web has had no IP for more than 1 minute. kubectl describe service shows the cause}
   - name: two clusters have a pool of the same name, and one is full
     interval: 1m
@@ -64,7 +64,7 @@ tests:
   - name: a session goes down and comes back
     interval: 30s
     input_series:
-      - {series: 'metallb_bgp_session_up{pod="speaker-a",peer="192.0.2.9:179"}', values: '1x3 0x5 1x5'}
+      - {series: 'metallb_bgp_session_up{pod="speaker-a",peer="192.0.2.9:179"}', values: '1x3 0x5 1x10'}
       - {series: 'metallb_bgp_session_up{pod="speaker-b",peer="192.0.2.9:179"}', values: '1x3 0 1x9'}
     alert_rule_test:
       - {alertname: MetalLBBGPSessionDown, eval_time: 1m}
@@ -73,7 +73,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, pod: speaker-a, peer: "192.0.2.9:179"}
             exp_annotations: {message: "the BGP session between speaker-a and 192.0.2.9:179 has been down for more than 1 minute"}
-      - {alertname: MetalLBBGPSessionDown, eval_time: 6m}
+      - {alertname: MetalLBBGPSessionDown, eval_time: 8m30s}
   - name: a pool of both families runs out of IPv4
     interval: 30s
     input_series:
@@ -210,3 +210,77 @@ tests:
         eval_time: 5m
         exp_samples:
           - {labels: '{pool="two"}', value: 5}
+  - name: faults last while the pods that report them are replaced, which takes from 5m to 7m30s, and end at 13m
+    interval: 30s
+    input_series:
+      - {series: 'metallb_speaker_announceable_vip{service="a/web",ip="192.0.2.1",pod="old",instance="a:9120",nodename="a"}', values: '1x9 stale'}
+      - {series: 'metallb_speaker_announceable_vip{service="a/web",ip="192.0.2.1",pod="new",instance="b:9120",nodename="b"}', values: '_x15 1x10 stale'}
+      - {series: 'metallb_allocator_service_pending{service="a/db",pod="old",instance="a:9120",nodename="a"}', values: '1x9 stale'}
+      - {series: 'metallb_allocator_service_pending{service="a/db",pod="new",instance="b:9120",nodename="b"}', values: '_x15 1x10 stale'}
+      - {series: 'metallb_speaker_vip_fault{ip="192.0.2.2",reason="AddressConflict",pod="old",instance="a:9120",nodename="a"}', values: '1x9 stale'}
+      - {series: 'metallb_speaker_vip_fault{ip="192.0.2.2",reason="AddressConflict",pod="new",instance="b:9120",nodename="b"}', values: '_x15 1x10 stale'}
+      - {series: 'metallb_speaker_node_state{target_node="c",state="Down",pod="old",instance="a:9120",nodename="a"}', values: '1x9 stale'}
+      - {series: 'metallb_speaker_node_state{target_node="c",state="Down",pod="new",instance="b:9120",nodename="b"}', values: '_x15 1x10 stale'}
+      - {series: 'metallb_allocator_addresses_total{pool="p",pod="old",instance="a:9120",nodename="a"}', values: '4x9 stale'}
+      - {series: 'metallb_allocator_addresses_total{pool="p",pod="new",instance="b:9120",nodename="b"}', values: '_x15 4x10 stale'}
+      - {series: 'metallb_allocator_addresses_in_use_total{pool="p",pod="old",instance="a:9120",nodename="a"}', values: '4x9 stale'}
+      - {series: 'metallb_allocator_addresses_in_use_total{pool="p",pod="new",instance="b:9120",nodename="b"}', values: '_x15 4x10 stale'}
+      - {series: 'metallb_allocator_ipv4_addresses_total{pool="p",pod="old",instance="a:9120",nodename="a"}', values: '4x9 stale'}
+      - {series: 'metallb_allocator_ipv4_addresses_total{pool="p",pod="new",instance="b:9120",nodename="b"}', values: '_x15 4x10 stale'}
+      - {series: 'metallb_allocator_ipv4_addresses_in_use_total{pool="p",pod="old",instance="a:9120",nodename="a"}', values: '4x9 stale'}
+      - {series: 'metallb_allocator_ipv4_addresses_in_use_total{pool="p",pod="new",instance="b:9120",nodename="b"}', values: '_x15 4x10 stale'}
+      - {series: 'metallb_operator_leader', values: '1x40'}
+      - {series: 'metallb_speaker_announceable_services', values: '1x40'}
+    promql_expr_test:
+      # The same alerts fire in each of the 19 evaluations from 4m to 13m.
+      - expr: count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[9m15s]) == 19)
+        eval_time: 13m
+        exp_samples:
+          - {labels: '{alertname="MetalLBServiceNotAnnounced"}', value: 1}
+          - {labels: '{alertname="MetalLBServicePending"}', value: 1}
+          - {labels: '{alertname="MetalLBAddressConflict"}', value: 1}
+          - {labels: '{alertname="MetalLBNodeUnhealthy"}', value: 1}
+          - {labels: '{alertname="MetalLBAddressPoolExhausted"}', value: 1}
+          - {labels: '{alertname="MetalLBAddressPoolUsage75Percent"}', value: 1}
+          - {labels: '{alertname="MetalLBAddressPoolUsage85Percent"}', value: 1}
+          - {labels: '{alertname="MetalLBAddressPoolUsage95Percent"}', value: 1}
+          - {labels: '{alertname="MetalLBAddressFamilyNearlyExhausted"}', value: 1}
+      - {expr: ALERTS, eval_time: 16m30s}
+  - name: a session stays down while its speaker is replaced
+    interval: 30s
+    input_series:
+      - {series: 'metallb_bgp_session_up{pod="old",peer="192.0.2.9:179"}', values: '0x9 stale'}
+      - {series: 'metallb_bgp_session_up{pod="new",peer="192.0.2.9:179"}', values: '_x13 0x20'}
+    promql_expr_test:
+      - expr: count_over_time(group(ALERTS{alertname="MetalLBBGPSessionDown",alertstate="firing"})[9m15s:30s])
+        eval_time: 13m
+        exp_samples: [{labels: '{}', value: 19}]
+  - name: a speaker cannot be scraped, also after its replacement; another is replaced normally
+    interval: 30s
+    input_series:
+      - {series: 'up{job="metallb",container="speaker",endpoint="metricshttps",instance="a:9120",pod="a1"}', values: '0x9 stale'}
+      - {series: 'up{job="metallb",container="speaker",endpoint="metricshttps",instance="a:9120",pod="a2"}', values: '_x12 0x10'}
+      - {series: 'up{job="metallb",container="speaker",endpoint="metricshttps",instance="b:9120",pod="b1"}', values: '1x4 0x20'}
+      - {series: 'up{job="metallb",container="speaker",endpoint="metricshttps",instance="b:9120",pod="b2"}', values: '_x6 0x3 1x20'}
+      - {series: 'up{job="metallb",container="controller",endpoint="metricshttps",instance="c:9120"}', values: '0x20'}
+      - {series: 'up{job="speaker",container="speaker",endpoint="http",instance="another-application"}', values: '0x20'}
+    alert_rule_test:
+      - &not_scraped
+        alertname: MetalLBSpeakerScrapeFailed
+        eval_time: 5m30s
+        exp_alerts:
+          - exp_labels: {severity: warning, job: metallb, instance: "a:9120"}
+            exp_annotations: {message: "scrapes of the speaker at a:9120 have failed for more than 3 minutes; other alerts may be missing"}
+      - {<<: *not_scraped, eval_time: 8m30s}
+  - name: a speaker suspects another, declares it dead, and is replaced
+    interval: 1m
+    input_series:
+      - {series: 'metallb_memberlist_members{instance="a:9120",pod="old",state="suspect"}', values: '1x2 0x3 stale'}
+      - {series: 'metallb_memberlist_members{instance="a:9120",pod="old",state="dead"}', values: '0x2 1x3 stale'}
+      - {series: 'metallb_memberlist_members{instance="a:9120",pod="new",state="dead"}', values: '_x8 1x5'}
+    alert_rule_test:
+      - alertname: MetalLBSpeakerUnreachable
+        eval_time: 9m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: "a:9120"}
+            exp_annotations: {message: "the speaker at a:9120 has not reached 1 other speakers by gossip for more than 5 minutes"}

@@ -15,7 +15,7 @@ MONITORING = PROJECT / "config/monitoring"
 
 
 def scrape_config(cluster, monitor):
-    """Translates a PodMonitor into a scrape job for the pods that exist now."""
+    """Translates a PodMonitor into a scrape job for the pods that exist now, with the Prometheus Operator's labels."""
     spec = monitor["spec"]
     (endpoint,) = spec["podMetricsEndpoints"]
     terms = [f"{key}={value}" for key, value in spec["selector"]["matchLabels"].items()]
@@ -24,8 +24,10 @@ def scrape_config(cluster, monitor):
     targets = []
     (namespace,) = spec.get("namespaceSelector", {"matchNames": [SYSTEM]})["matchNames"]
     for pod in cluster.api.list("Pod", namespace, labelSelector=",".join(terms)):
-        (port,) = [p["containerPort"] for p in pod["spec"]["containers"][0]["ports"] if p["name"] == endpoint["port"]]
-        targets.append({"targets": [f"{pod['status']['podIP']}:{port}"], "labels": {"pod": pod["metadata"]["name"]}})
+        container = pod["spec"]["containers"][0]
+        (port,) = [p["containerPort"] for p in container["ports"] if p["name"] == endpoint["port"]]
+        labels = {"namespace": namespace, "pod": pod["metadata"]["name"], "container": container["name"], "endpoint": endpoint["port"]}
+        targets.append({"targets": [f"{pod['status']['podIP']}:{port}"], "labels": labels})
     job = {"job_name": monitor["metadata"]["labels"]["component"], "scheme": endpoint["scheme"], "metrics_path": endpoint["path"],
            "static_configs": targets}
     if not (secret := endpoint.get("bearerTokenSecret")):
