@@ -123,6 +123,14 @@ static enum cause node_cause(const struct unannounced_input *u, const struct hea
 	return CAUSE_NONE;
 }
 
+static bool l2_selects(const struct announce_l2_ip *l2, const char *node)
+{
+	for (size_t k = 0; k < l2->n_advs; k++)
+		if (strs_bsearch(&l2->advs[k]->nodes, node))
+			return true;
+	return false;
+}
+
 /* Like bgp_cause(), for a VIP for which no layer 2 node is elected. */
 static enum cause l2_cause(const struct unannounced_input *u, size_t i,
 			   const struct health_node *node)
@@ -133,10 +141,7 @@ static enum cause l2_cause(const struct unannounced_input *u, size_t i,
 		return CAUSE_GATEWAY;
 	if (l2->reason == ANNOUNCE_OTHER_NODE_IP)
 		return CAUSE_NODE_IP;
-	for (size_t k = 0; k < l2->n_advs; k++)
-		if (strs_bsearch(&l2->advs[k]->nodes, node->name))
-			return node_cause(u, node);
-	return CAUSE_NOT_SELECTED;
+	return l2_selects(l2, node->name) ? node_cause(u, node) : CAUSE_NOT_SELECTED;
 }
 
 static enum cause session_cause(const struct health_node *node, const struct announce_bgp_match *m,
@@ -198,6 +203,36 @@ static enum cause closest_cause(const struct unannounced_input *u, size_t i, cau
 	return closest;
 }
 
+static bool is_selected(const struct unannounced_input *u, size_t i, const char *node)
+{
+	return l2_selects(&u->d->l2.ips[i], node) ||
+	       announce_bgp_match(u->in->svc, u->d->pools[i], node, u->arena).n_advs > 0;
+}
+
+/*
+ * Returns the first node by name that has a pod of the Service and an advertisement for VIP number
+ * i, but no speaker. Returns NULL if there is none, or if the traffic policy is not Local.
+ */
+static const char *node_without_speaker(const struct unannounced_input *u, size_t i)
+{
+	const char *first = NULL;
+
+	if (strcmp(u->in->svc->external_traffic_policy, "Local") != 0)
+		return NULL;
+	for (size_t k = 0; k < u->in->n_slices; k++) {
+		slice_for_each (u->in->slices[k], ep) {
+			const struct health_node *node = health_find(u->p->health, ep.node_name);
+
+			if (announce_endpoint_is_serving(&ep) &&
+			    (!node || node->state == NODE_STOPPED) &&
+			    (!first || strcmp(ep.node_name, first) < 0) &&
+			    is_selected(u, i, ep.node_name))
+				first = ep.node_name;
+		}
+	}
+	return first;
+}
+
 /* Returns why this node does not reply for a VIP for which it is elected, or NULL. */
 static const char *owner_fault(const struct plan_context *p, const struct vip *vip)
 {
@@ -234,8 +269,18 @@ static const char *explain(const struct unannounced_input *u, size_t i)
 
 	if (l2 == CAUSE_NONE)
 		return NULL;
+	enum cause closest = l2 > bgp ? l2 : bgp;
+	const char *node = closest <= CAUSE_NO_SPEAKER ? node_without_speaker(u, i) : NULL;
+
+	if (node)
+		return arena_printf(
+			u->arena,
+			"externalTrafficPolicy is Local, and node %s has a ready pod but "
+			"no running speaker; check the speakers' pods, node selector and "
+			"tolerations",
+			node);
 	if (l2 > bgp || bgp < CAUSE_NO_SESSION)
-		return cause_texts[l2 > bgp ? l2 : bgp];
+		return cause_texts[closest];
 	return arena_printf(u->arena, "%s%s", cause_texts[bgp],
 			    sessions_explain(u->sessions, u->d, i, u->arena));
 }

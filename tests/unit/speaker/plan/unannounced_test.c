@@ -91,6 +91,40 @@ static void test_causes(void **ctx)
 	}
 }
 
+static void test_pod_on_a_node_without_a_speaker(void **ctx)
+{
+	static const char *const missing =
+		"externalTrafficPolicy is Local, and node node2 has a ready pod but no running";
+	const struct {
+		const char *l2, *bgp, *cause;
+	} cases[] = {
+		{CONFIG("l2", ""), CONFIG("bgp", NOWHERE), missing},
+		{CONFIG("l2", NOWHERE), CONFIG("bgp", ""), missing},
+		/* A speaker on node2 would not help. */
+		{CONFIG("l2", NOWHERE), CONFIG("bgp", NOWHERE), "no advertisement selects both"},
+	};
+
+	(void)ctx;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct lab *lab = lab_new();
+
+		put(lab, API_NODE, "{'metadata':{'name':'node2'}}");
+		put(lab, API_L2ADVERTISEMENT, cases[i].l2);
+		put(lab, API_BGPADVERTISEMENT, cases[i].bgp);
+		put(lab, API_ENDPOINTSLICE,
+		    "{'metadata':{'namespace':'d','name':'web-1','labels':{'kubernetes.io/"
+		    "service-name':'web'}},'addressType':'IPv4','endpoints':[{'addresses':["
+		    "'10.1.0.1'],'nodeName':'node2'}]}");
+		put(lab, API_SERVICE,
+		    "{'metadata':{'namespace':'d','name':'web'},'spec':{'type':'LoadBalancer',"
+		    "'externalTrafficPolicy':'Local'},'status':{'loadBalancer':{'ingress':[{'ip':"
+		    "'192.0.2.1'}]}}}");
+		run(lab, PAST_GRACE);
+		expect_warning(lab, cases[i].cause);
+		lab_free(lab);
+	}
+}
+
 static void test_warning_follows_its_cause(void **ctx)
 {
 	struct lab *lab = lab_new();
@@ -208,6 +242,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_causes),
+		cmocka_unit_test(test_pod_on_a_node_without_a_speaker),
 		cmocka_unit_test(test_warning_follows_its_cause),
 		cmocka_unit_test(test_bgp_is_announced_once_a_session_carries_it),
 		cmocka_unit_test(test_sessions_of_a_peer),
