@@ -4,6 +4,7 @@ import contextlib
 import http.client
 import json
 import pathlib
+import re
 import socket
 import socketserver
 import threading
@@ -103,6 +104,25 @@ def test_long_node_names_are_not_truncated():
         assert "of 4 layer 2 Services" in browser.run("document.querySelector('#nodes .card').innerText")
         assert browser.run("""[...document.querySelectorAll('.service .by, #moves span, #nodes b')]
                               .filter((cell) => cell.scrollWidth > cell.clientWidth).map((cell) => cell.innerText)""") == []
+
+
+@pytest.mark.parametrize("dark", [False, True])
+def test_a_failure_stands_out_among_warnings_without_color(dark):
+    def luminance(color):
+        channels = [(int(value) / 255) ** 2.2 for value in re.findall(r"\d+", color)]
+        return sum(weight * channel for weight, channel in zip((0.2126, 0.7152, 0.0722), channels))
+
+    model = fake_cluster.model(3, 201)
+    for i, service in enumerate(model["services"]):
+        service.update(state="announced", hasWarning=True, hasProblem=i == 100)
+    with page_with(model) as browser:
+        browser.wait("document.querySelectorAll('.service').length === 201")
+        browser.run(f"document.documentElement.dataset.theme = '{'dark' if dark else 'light'}'")
+        fills, symbols = zip(*browser.run("""['faulty', 'warning'].map((state) => document.querySelector(`.service.${state} .mark`))
+            .map((mark) => [getComputedStyle(mark).backgroundColor, getComputedStyle(mark, '::before').content])"""))
+    low, high = sorted(map(luminance, fills))
+    assert (high + 0.05) / (low + 0.05) >= 3, "WCAG's minimum contrast for graphics"
+    assert symbols == ('"!"', "none")
 
 
 def test_only_objects_with_a_finding_are_red():
