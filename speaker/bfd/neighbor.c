@@ -74,11 +74,13 @@ static void on_events(struct ev_loop *loop, ev_io *w, int revents)
 	for (int i = 0; i < READS_PER_WAKE; i++) {
 		ssize_t n = mnl_socket_recvfrom(b->neighbors.events, buf, sizeof(buf));
 
-		if (n < 0 && errno != EAGAIN)
-			bfd_neighbors_close(b); /* Notifications were lost, so start over. */
-		if (n < 0)
+		if (n < 0 && errno == EAGAIN)
 			return;
-		mnl_cb_run(buf, (size_t)n, 0, 0, message_apply, &b->neighbors);
+		if (n < 0 ||
+		    netlink_datagram_parse(buf, (size_t)n, message_apply, &b->neighbors) < 0) {
+			bfd_neighbors_close(b); /* Notifications were lost, so start over. */
+			return;
+		}
 	}
 }
 

@@ -15,34 +15,6 @@
 #define DATAGRAM_MAX ((size_t)64 << 10)
 #define REQUEST_MAX  256
 
-/*
- * Checks that each netlink message fits in the buffer. libmnl's own check does not reject lengths
- * above INT_MAX.
- */
-static bool lengths_fit(const uint8_t *p, size_t len)
-{
-	struct nlmsghdr head;
-
-	for (size_t step; len >= sizeof(head); p += step, len -= step) {
-		memcpy(&head, p, sizeof(head));
-		if (head.nlmsg_len < sizeof(head) || head.nlmsg_len > len)
-			return false;
-		step = (head.nlmsg_len + 3u) & ~3u;
-		if (step > len)
-			return true;
-	}
-	return true;
-}
-
-int nfnetlink_parse(const void *data, size_t len, nfnetlink_fn *each, void *user)
-{
-	if (!lengths_fit(data, len))
-		return -EBADMSG;
-	int r = mnl_cb_run(data, len, 0, 0, each, user);
-
-	return r == MNL_CB_ERROR ? -errno : r;
-}
-
 void nfnetlink_close(struct nfnetlink *nl)
 {
 	if (nl->socket)
@@ -64,14 +36,14 @@ static int transmit(struct nfnetlink *nl, int bus, const void *request, size_t l
 	return mnl_socket_sendto(nl->socket, request, len) < 0 ? -errno : 0;
 }
 
-int nfnetlink_receive(struct nfnetlink *nl, nfnetlink_fn *each, void *user)
+int nfnetlink_receive(struct nfnetlink *nl, netlink_message_fn *each, void *user)
 {
 	_cleanup_free_ uint8_t *data = xmalloc(DATAGRAM_MAX);
 	ssize_t n = mnl_socket_recvfrom(nl->socket, data, DATAGRAM_MAX);
 
 	if (n < 0)
 		return errno == EAGAIN ? -ENODATA : -errno;
-	return nfnetlink_parse(data, (size_t)n, each, user);
+	return netlink_datagram_parse(data, (size_t)n, each, user);
 }
 
 /*
@@ -79,7 +51,7 @@ int nfnetlink_receive(struct nfnetlink *nl, nfnetlink_fn *each, void *user)
  * calls, so an empty receive queue means that all replies have been read.
  */
 static int exchange(struct nfnetlink *nl, int bus, const void *request, size_t len,
-		    nfnetlink_fn *each, void *user)
+		    netlink_message_fn *each, void *user)
 {
 	int r = transmit(nl, bus, request, len);
 
@@ -110,7 +82,7 @@ int rtnetlink_send(const struct buf *requests)
 	return exchange(&nl, NETLINK_ROUTE, requests->data, requests->len, NULL, NULL);
 }
 
-int netlink_exchange(int bus, const struct nlmsghdr *request, nfnetlink_fn *each, void *user)
+int netlink_exchange(int bus, const struct nlmsghdr *request, netlink_message_fn *each, void *user)
 {
 	_cleanup_(nfnetlink_close) struct nfnetlink nl = {0};
 

@@ -8,8 +8,7 @@
 #include <stdbool.h>
 
 #include "metallb/buf.h"
-
-struct nlmsghdr;
+#include "speaker/net/netlink_datagram.h"
 
 /*
  * A netlink socket that opens on first use; zero-initialize the struct. Keep the socket open: after
@@ -42,19 +41,15 @@ int nfnetlink_check_conntrack(struct nfnetlink *nl);
 /* Starts a dump for nfnetlink_receive(). Returns the file descriptor to poll, or -errno. */
 int nfnetlink_dump_conntrack(struct nfnetlink *nl);
 
-/* Callback for each message of a netlink datagram. Must return MNL_CB_OK. */
-typedef int nfnetlink_fn(const struct nlmsghdr *message, void *user);
 /*
  * Reads one datagram and passes its messages to `each`, which may be NULL. Returns 1 if more
  * datagrams follow, 0 at the end of a dump, or -errno (-ENODATA: nothing is queued).
  */
-int nfnetlink_receive(struct nfnetlink *nl, nfnetlink_fn *each, void *user);
-/* Like nfnetlink_receive(), for a datagram in `data`, aligned as an nlmsghdr. */
-int nfnetlink_parse(const void *data, size_t len, nfnetlink_fn *each, void *user);
-/* An nfnetlink_fn that adds a counter message to `user`, a struct nfnetlink_totals. */
+int nfnetlink_receive(struct nfnetlink *nl, netlink_message_fn *each, void *user);
+/* A netlink_message_fn that adds a counter message to `user`, a struct nfnetlink_totals. */
 int nfnetlink_add_counter(const struct nlmsghdr *head, void *user);
 
 /* Sends one request on a temporary socket of any netlink bus, and passes the replies to `each`. */
-int netlink_exchange(int bus, const struct nlmsghdr *request, nfnetlink_fn *each, void *user);
+int netlink_exchange(int bus, const struct nlmsghdr *request, netlink_message_fn *each, void *user);
 
 #endif

@@ -50,7 +50,7 @@ struct routes {
 };
 void routes_fini(struct routes *r);
 
-/* An nfnetlink_fn that records a dumped rule or route in `dump`, a struct routes. */
+/* A netlink_message_fn that records a dumped rule or route in `dump`, a struct routes. */
 int routes_add_dumped(const struct nlmsghdr *head, void *dump);
 /*
  * Returns the entries for the view's gateways, in the order in which to add them. A gateway keeps

@@ -5,8 +5,11 @@ target_link_libraries(links_core PUBLIC base api)
 add_library(netlink STATIC netlink.c)
 target_link_libraries(netlink PUBLIC links_core base_shell ev PRIVATE PkgConfig::MNL)
 
+add_library(netlink_datagram STATIC netlink_datagram.c)
+target_link_libraries(netlink_datagram PRIVATE PkgConfig::MNL warnings)
+
 add_library(netlink_request STATIC netlink_request.c)
-target_link_libraries(netlink_request PUBLIC links_core PRIVATE PkgConfig::MNL)
+target_link_libraries(netlink_request PUBLIC links_core netlink_datagram PRIVATE PkgConfig::MNL)
 
 # Interfaces excluded by name; the only user of PCRE2.
 add_library(exclude STATIC exclude.c)

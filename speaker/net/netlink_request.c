@@ -10,7 +10,7 @@
 #include <sys/time.h>
 
 static int transact(struct mnl_socket *sock, const struct nlmsghdr *request,
-		    netlink_reply_fn *on_reply, void *user)
+		    netlink_message_fn *on_reply, void *user)
 {
 	_Alignas(struct nlmsghdr) uint8_t buf[NETLINK_MESSAGE_MAX];
 	struct timeval limit = {.tv_sec = 1};
@@ -24,12 +24,12 @@ static int transact(struct mnl_socket *sock, const struct nlmsghdr *request,
 	do {
 		ssize_t n = mnl_socket_recvfrom(sock, buf, sizeof(buf));
 
-		r = n < 0 ? MNL_CB_ERROR : mnl_cb_run(buf, (size_t)n, 0, 0, on_reply, user);
-	} while (r == MNL_CB_OK);
-	return r == MNL_CB_ERROR ? -errno : 0;
+		r = n < 0 ? -errno : netlink_datagram_parse(buf, (size_t)n, on_reply, user);
+	} while (r > 0);
+	return r;
 }
 
-int netlink_request(const struct nlmsghdr *request, netlink_reply_fn *on_reply, void *user)
+int netlink_request(const struct nlmsghdr *request, netlink_message_fn *on_reply, void *user)
 {
 	struct mnl_socket *sock = mnl_socket_open2(NETLINK_ROUTE, SOCK_CLOEXEC);
 

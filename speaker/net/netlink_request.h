@@ -4,20 +4,18 @@
 #ifndef SPEAKER_NET_NETLINK_REQUEST_H
 #define SPEAKER_NET_NETLINK_REQUEST_H
 
+#include "speaker/net/netlink_datagram.h"
 #include "speaker/net/netlink_parse.h"
 
 #define LOOPBACK_IFINDEX    1
 #define NETLINK_REQUEST_MAX 128
 #define NETLINK_MESSAGE_MAX 8192 /* the smallest buffer that holds any part of a dump */
 
-struct nlmsghdr;
-typedef int netlink_reply_fn(const struct nlmsghdr *reply, void *user);
-
 /*
  * Sends a request, and passes each reply to `on_reply` until that returns MNL_CB_STOP or the dump
  * ends. Returns 0 or -errno.
  */
-int netlink_request(const struct nlmsghdr *request, netlink_reply_fn *on_reply, void *user);
+int netlink_request(const struct nlmsghdr *request, netlink_message_fn *on_reply, void *user);
 
 /*
  * Looks up the route to `to`. `from` is the source IP or has the family IP_NONE, and `oif` is the

@@ -52,7 +52,7 @@ struct scan {
 };
 
 static int diag_send(uint16_t type, uint8_t family, const struct inet_diag_sockid *id,
-		     nfnetlink_fn *each, void *user)
+		     netlink_message_fn *each, void *user)
 {
 	struct kernel_request buf = {0};
 	struct nlmsghdr *head = mnl_nlmsg_put_header(buf.data);

@@ -26,7 +26,7 @@ static void parse_conntrack(const uint8_t *data, size_t len)
 
 	table_init(&stale);
 	table_set_n(&stale, key, sizeof(key), &stale);
-	nfnetlink_parse(data, len, on_entry, &stale);
+	netlink_datagram_parse(data, len, on_entry, &stale);
 	table_fini(&stale);
 }
 
@@ -39,10 +39,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	struct nfnetlink_totals totals = {names, 2, packets, 0};
 	struct routes dump = {0};
 
-	nfnetlink_parse(data, len, routes_add_dumped, &dump);
+	netlink_datagram_parse(data, len, routes_add_dumped, &dump);
 	routes_fini(&dump);
 	parse_conntrack(data, len);
-	nfnetlink_parse(data, len, nfnetlink_add_counter, &totals);
+	netlink_datagram_parse(data, len, nfnetlink_add_counter, &totals);
 	if (totals.found > len / 16 || (totals.found == 0 && (packets[0] || packets[1])))
 		abort();
 	return 0;

@@ -204,10 +204,10 @@ static void test_message_lengths(void **state)
 		size_t len;
 		int messages; /* -1: malformed */
 	} cases[] = {
-		{16, 16, 0, 0},   {16, 16, 15, 0},  {16, 16, 16, 1},          {16, 16, 32, 2},
-		{17, 16, 17, 1},  {17, 16, 36, 2},  {20, 16, 36, 2},          {15, 16, 32, -1},
-		{17, 16, 16, -1}, {16, 17, 32, -1}, {17, 15, 36, -1},         {20, 17, 36, -1},
-		{19, 17, 36, -1}, {16, 0, 32, -1},  {16, UINT32_MAX, 32, -1},
+		{16, 16, 0, 0},   {16, 16, 15, 0},  {16, 16, 16, 1},  {16, 16, 32, 2},
+		{17, 16, 17, -1}, {17, 16, 20, 1},  {17, 16, 36, 2},  {20, 16, 36, 2},
+		{15, 16, 32, -1}, {17, 16, 16, -1}, {16, 17, 32, -1}, {17, 15, 36, -1},
+		{20, 17, 36, -1}, {19, 17, 36, -1}, {16, 0, 32, -1},  {16, UINT32_MAX, 32, -1},
 	};
 
 	(void)state;
@@ -220,7 +220,7 @@ static void test_message_lengths(void **state)
 		memcpy(data + NLMSG_ALIGN(cases[i].first),
 		       &(struct nlmsghdr){cases[i].second, NLMSG_MIN_TYPE},
 		       sizeof(struct nlmsghdr));
-		int r = nfnetlink_parse(data, cases[i].len, count_message, &messages);
+		int r = netlink_datagram_parse(data, cases[i].len, count_message, &messages);
 
 		if ((r == -EBADMSG ? -1 : messages) != cases[i].messages)
 			fail_msg("case %zu: result %d after %d messages", i, r, messages);
