@@ -10,6 +10,7 @@ FROM ${BASE} AS build
 WORKDIR /src
 # The packages and libraries change less often than the sources, so they get their own layer.
 COPY hack/deps hack/lib.sh hack/sysroot hack/
+COPY hack/no-services hack/no-services
 RUN hack/deps image && hack/sysroot "$(dpkg --print-architecture)"
 COPY . .
 # Only the root file system is used, so the timestamp of hack/image's archive does not matter.

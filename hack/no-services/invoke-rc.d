@@ -1,0 +1,4 @@
+#!/bin/sh
+# While hack/deps runs apt, this directory comes first in the PATH of the packages' maintainer scripts.
+# No service is started, stopped or restarted.
+exit 0
