@@ -89,6 +89,21 @@ EOF
     apt-get -qq -c apt.conf "${@:3}"
 )
 
+# debian_program PACKAGE PROGRAM: prints the path of PROGRAM from a package of Debian 13, which it unpacks in the cache
+# instead of installing it. For Go programs, which also run on Debian 12.
+debian_program() (
+    local path=$CACHE/debian-programs/$2 unpacked
+    if [ ! -x "$path" ]; then
+        command -v apt-get >/dev/null && mkdir -p "${path%/*}" && unpacked=$(mktemp -d "$path.XXXXXX") || exit
+        trap 'rm -rf "$unpacked"' EXIT
+        echo "Unpacking $2 from Debian 13's package in ${path%/*}" >&2
+        quietly "reading Debian's package list" private_apt "$unpacked" trixie update --error-on=any &&
+            quietly "downloading $1" private_apt "$unpacked" trixie download "$1" &&
+            dpkg-deb -x "$unpacked/$1"_*.deb "$unpacked/root" && mv "$unpacked/root/usr/bin/$2" "$path" || exit
+    fi
+    echo "$path"
+)
+
 heading() {
     printf '\n== %s (%s)\n' "$1" "$(date +%T)"
 }
