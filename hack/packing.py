@@ -74,6 +74,18 @@ def run(*words, **options):
     return stdout.strip()
 
 
+def install_packages(name):
+    """Installs a package set of hack/deps, whose list of packages reaches the terminal."""
+    if status := subprocess.call([ROOT / "hack/deps", name]):
+        sys.exit(status)
+
+
+def require_empty(directory):
+    """Exits unless an output directory is missing or empty, because its files may be the user's."""
+    if directory.exists() and (not directory.is_dir() or any(directory.iterdir())):
+        sys.exit(f"{sys.argv[0]}: {directory} is not an empty directory; remove it or choose another")
+
+
 def host_architecture():
     return {"x86_64": "amd64", "aarch64": "arm64"}[platform.machine()]
 

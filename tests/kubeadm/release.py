@@ -9,6 +9,7 @@ import hashlib
 import json
 import os
 import pathlib
+import shutil
 import subprocess
 import tarfile
 
@@ -61,6 +62,7 @@ def build(version=FIRST):
         fingerprint = _fingerprint()
         if not (out.exists() and stamp.exists() and stamp.read_text() == fingerprint):
             stamp.unlink(missing_ok=True)
+            shutil.rmtree(out, ignore_errors=True)
             subprocess.run([PROJECT / "hack/release", version, "--arch", ARCH, "--uncommitted", "--no-debian-sources",
                             "--out", out, "--source", "https://example.org/metallb-c"],
                            stdout=subprocess.DEVNULL, check=True)
