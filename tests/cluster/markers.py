@@ -6,8 +6,14 @@
 A test whose requirement is not met is listed as not run, with the reason. If the variable CI is set, it fails.
 """
 
+import os
+
 import pytest
 
 
 def requires(check):
     return pytest.mark.requires.with_args(check)
+
+
+# For tests that need root for something other than a network namespace; see Netns.create().
+requires_root = requires(lambda: None if os.geteuid() == 0 else "requires root")

@@ -8,6 +8,8 @@ import ctypes
 import os
 import subprocess
 import threading
+import unittest
+from errno import EPERM
 
 from . import procs
 
@@ -53,8 +55,13 @@ class Netns:
 
     @classmethod
     def create(cls, name):
+        """Without the permission to create a namespace, the calling test is listed as not run."""
+
         def body():
-            _check(_libc.unshare(CLONE_NEWNET), f"unshare(CLONE_NEWNET) for {name}")
+            result = _libc.unshare(CLONE_NEWNET)
+            if result != 0 and ctypes.get_errno() == EPERM:
+                raise unittest.SkipTest("network namespaces require root")
+            _check(result, f"unshare(CLONE_NEWNET) for {name}")
             return os.open("/proc/thread-self/ns/net", os.O_RDONLY | os.O_CLOEXEC)
 
         ns = cls(name, _in_thread(body))

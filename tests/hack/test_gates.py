@@ -1,4 +1,4 @@
-"""Skipped tests in CI, and hack/deps on a system without dpkg."""
+"""Skipped tests in CI, and what the scripts do to a user's system."""
 
 import os
 import pathlib
@@ -7,6 +7,8 @@ import subprocess
 import sys
 
 import pytest
+
+from tests.cluster.markers import requires_root
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 SKIPS = {
@@ -40,3 +42,28 @@ def test_deps_without_dpkg(tmp_path):
     assert warnings() == "hack/deps: warning: missing ninja (Debian package ninja-build)\n"
     os.remove(tmp_path / "gcc")
     assert "missing yaml.h (Debian package libyaml-dev)" in warnings()
+
+
+@pytest.mark.parametrize("command", [["hack/release", "0.1.0", "--uncommitted", "--out"], ["hack/site"]], ids=["release", "site"])
+def test_an_output_directory_keeps_its_files(tmp_path, command):
+    (tmp_path / "notes.txt").write_text("mine")
+    result = subprocess.run([*command, tmp_path], cwd=ROOT, capture_output=True, text=True, check=False)
+    assert result.returncode != 0 and "is not an empty directory" in result.stderr, result.stderr
+    assert os.listdir(tmp_path) == ["notes.txt"]
+
+
+@requires_root
+def test_deps_installs_nothing_if_apt_would_remove_a_package(tmp_path):
+    (tmp_path / "dpkg-query").write_text("#!/bin/sh\n")
+    (tmp_path / "apt-get").write_text(f"""#!/bin/sh
+case $* in
+--simulate*) echo 'Remv libcurl4-gnutls-dev [7.88.1]' ;;
+*install*) touch {tmp_path}/installed ;;
+esac
+""")
+    for fake in tmp_path.iterdir():
+        fake.chmod(0o755)
+    result = subprocess.run([ROOT / "hack/deps", "build"], env={**os.environ, "PATH": f"{tmp_path}:{os.environ['PATH']}"},
+                            capture_output=True, text=True, check=False)
+    assert result.returncode != 0 and "conflicting packages: libcurl4-gnutls-dev" in result.stderr, result.stderr
+    assert not (tmp_path / "installed").exists()

@@ -8,6 +8,7 @@ import subprocess
 import pytest
 
 from tests.cluster.images import PROGRAMS, PROJECT
+from tests.cluster.markers import requires_root
 
 
 def run(*argv):
@@ -28,6 +29,7 @@ def buildah(tmp_path):
 
 
 @pytest.mark.full
+@requires_root
 def test_dockerfile(buildah, tmp_path):
     base = buildah("from", "scratch")
     buildah("add", base, run("hack/debian-base", "13"), "/")

@@ -9,8 +9,9 @@ import pytest
 import yaml
 
 from tests.cluster.images import PROJECT
+from tests.cluster.markers import requires_root
 
-pytestmark = pytest.mark.full
+pytestmark = [pytest.mark.full, requires_root]
 
 VERSION = "0.1.0"
 ENVIRONMENT = f"""
