@@ -35,7 +35,7 @@ static void start(usec_t timeout)
 	server = canary_server_new(loop, fd, "node1", timeout);
 }
 
-static int stop(void **state)
+static int teardown(void **state)
 {
 	(void)state;
 	server = canary_server_free(server);
@@ -145,10 +145,10 @@ static void test_evicts_the_oldest_connection(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_teardown(test_echoes_up_to_the_limit, stop),
-		cmocka_unit_test_teardown(test_closes_after_the_client, stop),
-		cmocka_unit_test_teardown(test_resets_an_idle_connection, stop),
-		cmocka_unit_test_teardown(test_evicts_the_oldest_connection, stop),
+		cmocka_unit_test_teardown(test_echoes_up_to_the_limit, teardown),
+		cmocka_unit_test_teardown(test_closes_after_the_client, teardown),
+		cmocka_unit_test_teardown(test_resets_an_idle_connection, teardown),
+		cmocka_unit_test_teardown(test_evicts_the_oldest_connection, teardown),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

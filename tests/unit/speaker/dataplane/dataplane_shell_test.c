@@ -185,7 +185,7 @@ static int setup(void **state)
 	return 0;
 }
 
-static void stop(void)
+static void stop_helper(void)
 {
 	int status;
 
@@ -201,7 +201,7 @@ static void stop(void)
 static int teardown(void **state)
 {
 	(void)state;
-	stop();
+	stop_helper();
 	plan_free(lab.plan);
 	cache_free(lab.cache);
 	responder_free(lab.responder);
@@ -324,7 +324,7 @@ static void test_lifecycle(void **state)
 	expect_output("nft list chains", true, "before-ipvs");
 
 	shell("ip link add " TUNNEL_NAME " type vxlan id 1 dstport 1");
-	stop();
+	stop_helper();
 	expect_output(TABLES, true, "tables:\n");
 	expect_output("ip link", false, TUNNEL_NAME);
 	assert_false(ev_run(lab.loop, EVRUN_NOWAIT));
@@ -336,7 +336,7 @@ static void test_successor(void **state)
 	put(API_DAEMONSET, "{'metadata':{'namespace':'" NS "','name':'speaker',"
 			   "'annotations':{'metallb.io/data-plane':'true'}}}");
 	start_and_sync();
-	stop();
+	stop_helper();
 	expect_output(TABLES, true, "tables: metallb-flows metallb-vips\n");
 
 	lab.opt.keep_connections = false;
@@ -359,7 +359,7 @@ static void test_disabled(void **state)
 	assert_false(ev_run(lab.loop, EVRUN_NOWAIT));
 	dataplane_sync_metrics(lab.d);
 	expect_problems("KeepConnections: ");
-	stop();
+	stop_helper();
 	expect_output(TABLES, true, "tables: metallb-vips\n");
 }
 
