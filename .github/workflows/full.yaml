@@ -1,4 +1,4 @@
-# Runs every test on the main branch each night, with the default and the newest Kubernetes version.
+# Runs every test on the main branch each night, with the default and the newest Kubernetes version, and fuzzes.
 name: full
 on:
   schedule:
@@ -16,3 +16,21 @@ jobs:
     with:
       run: full
       kubernetes: latest
+  fuzz:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    container: debian:12
+    steps:
+      - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
+      # Each night continues from the inputs of the previous one. An input that crashed fails every run until it is fixed.
+      - uses: actions/cache/restore@5a3ec84eff668545956fd18022155c47e93e2684 # v4.2.3
+        with:
+          path: build/fuzz/found
+          key: fuzz-corpus-${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: fuzz-corpus-
+      - run: hack/test fuzz --seconds 300
+      - uses: actions/cache/save@5a3ec84eff668545956fd18022155c47e93e2684 # v4.2.3
+        if: ${{ !cancelled() }}
+        with:
+          path: build/fuzz/found
+          key: fuzz-corpus-${{ github.run_id }}-${{ github.run_attempt }}
