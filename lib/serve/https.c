@@ -503,6 +503,10 @@ static int serve_start_lws(struct serve *s, const struct serve_options *o)
 		ev_prepare_start(s->loop, &s->prepare);
 	lws_set_log_level(LLL_ERR | LLL_WARN, on_lws_log);
 	s->lws = lws_create_context(&info);
+	if (!s->lws && !o->no_plugin)
+		log_error("serve: failed to start libwebsockets; check that its libev plugin is "
+			  "installed",
+			  "plugin", "libwebsockets-evlib_ev.so", NULL);
 	if (!s->lws)
 		return -EIO;
 	s->vhost = lws_create_vhost(s->lws, &info);
