@@ -2,7 +2,10 @@ add_library(mesh STATIC sim/mesh.c)
 target_link_libraries(mesh PUBLIC health_core PRIVATE warnings)
 
 if(METALLB_TESTS)
-  pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
+  pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka>=1.1.5)
+  if(CMOCKA_VERSION VERSION_GREATER_EQUAL 2) # It deprecates assertions whose replacements 1.1 lacks.
+    target_compile_options(PkgConfig::CMOCKA INTERFACE -Wno-deprecated-declarations)
+  endif()
 
   add_library(leak_check OBJECT unit/support/leak_check.c)
   target_link_libraries(leak_check PRIVATE warnings PkgConfig::CMOCKA)
