@@ -102,8 +102,7 @@ struct health_observer {
 			      usec_t now);
 	/*
 	 * Called when a record of this node or of an active peer changes. An empty value means that
-	 * the record was deleted or that the peer is no longer active. A record that a peer created
-	 * and deleted between two messages is reported only as deleted.
+	 * the record was deleted or that the peer is no longer active.
 	 */
 	void (*on_record)(void *user, const struct health_node *node, enum record_type type,
 			  const char *key, struct rd value);

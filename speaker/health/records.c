@@ -121,7 +121,7 @@ static void records_store(struct health *h, struct peer *p, enum record_type typ
 
 	if (r)
 		r->obsolete = false;
-	if (r ? r->len == len && memcmp(r->value, value.p, len) == 0 : len == 0 && own)
+	if (r ? r->len == len && memcmp(r->value, value.p, len) == 0 : len == 0)
 		return;
 	p->record_bytes += record_cost(key, len);
 	p->record_bytes -= record_cost(key, r ? r->len : 0);

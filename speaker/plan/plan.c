@@ -167,14 +167,14 @@ static void view_invalidate(struct plan *p)
 
 /*
  * Reannounces all VIPs, with jitter, after the set of nodes changes or contact was interrupted,
- * because another node may have announced them in the meantime. The responder first waits for the
- * claims of peers that have taken over for good.
+ * because another node may have announced them in the meantime. The responder holds the
+ * announcements during a resync, which brings the claims of peers that have taken over for good.
  */
 static void reannounce_all(struct plan *p)
 {
 	usec_t jitter = (usec_t)table_count(&p->ctx.decisions) * REANNOUNCE_JITTER_PER_SERVICE;
 
-	responder_burst_all(p->ctx.responder, p->now + RESPONDER_PEER_DELAY,
+	responder_burst_all(p->ctx.responder, p->now,
 			    jitter < REANNOUNCE_JITTER_MAX ? jitter : REANNOUNCE_JITTER_MAX);
 }
 

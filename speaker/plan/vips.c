@@ -606,12 +606,8 @@ struct strs vips_services(const struct vips *t, const struct ip *ip)
 void vips_set_claim(struct vips *t, const struct ip *ip, const char *node, struct rd value)
 {
 	struct entry *e = entry_get(t, ip);
-	size_t n_claims = e->vip.n_claims;
 
 	e->reannounce |= vip_set_claim(&e->vip, node, value);
-	/* The peer may have announced the VIP under a claim that ended before it was sent. */
-	if (e->vip.state == VIP_OWNER && rd_left(&value) == 0 && e->vip.n_claims == n_claims)
-		e->reannounce = true;
 	/* The election may be far back in the queue, and until then this node would misdirect
 	 * clients. */
 	if (!t->p->hash_election && vip_is_outranked(&e->vip, t->p->opt->node_name))

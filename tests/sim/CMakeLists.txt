@@ -47,7 +47,4 @@ set_tests_properties(system_sim_baseline PROPERTIES LABELS "sim;slow" TIMEOUT 18
 add_test(NAME system_sim_lost_claim COMMAND system_sim --seed 362)
 # A slow owner must not announce a VIP that its successor has already taken.
 add_test(NAME system_sim_late_claim COMMAND system_sim --scenario slow-node-excluded --first 1 --seeds 2)
-# A duplicate owner withdraws its claim before it has sent it.
-add_test(NAME system_sim_unsent_claim COMMAND system_sim --scenario baseline --seed 344)
-set_tests_properties(system_sim_lost_claim system_sim_late_claim system_sim_unsent_claim
-  PROPERTIES LABELS "sim;slow" TIMEOUT 240)
+set_tests_properties(system_sim_lost_claim system_sim_late_claim PROPERTIES LABELS "sim;slow" TIMEOUT 240)

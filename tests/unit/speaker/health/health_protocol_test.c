@@ -1226,7 +1226,7 @@ static void test_observer_sees_the_records_of_active_peers(void **state)
 	publish(A, RECORD_BGP, "none", "", 0); /* created and deleted between two messages */
 	publish(A, RECORD_SUBNET, "a", "\1", 1);
 	assert_int_equal(health_count(rig.h, RECORD_BGP, "none"), 0);
-	assert_true(rig.added == 3 && rig.removed == 1 &&
+	assert_true(rig.added == 3 && rig.removed == 0 &&
 		    health_count(rig.h, RECORD_BGP, "a") == 1);
 	tallies_reset();
 	status_publish(A, PHASE_READY, 0, FLAG_NO_NETWORK);
