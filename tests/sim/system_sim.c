@@ -62,7 +62,7 @@ struct testbed {
 	unsigned n_cut, n_peers, n_invalid_peers;
 	bool filtered, partitioned, was_cut;
 	usec_t sample_interval, next_sample;
-	usec_t last_fault, last_total_crash;
+	usec_t last_fault;
 	/* Since when each VIP has had no owner or several; 0 while it has exactly one. */
 	usec_t violated_since[ADDRESSES];
 	usec_t longest;
@@ -723,12 +723,10 @@ static void restart_fault(struct testbed *t)
 	struct sim *s = &t->s;
 
 	t->last_fault = s->now;
-	/* Without a proxy, an owner keeps its VIPs only if it returns within START_WAIT. */
-	if (rand_below(s, 4) || s->now - t->last_total_crash < 2 * START_WAIT) {
+	if (rand_below(s, 4)) {
 		speaker_fault(t, rand_below(s, s->n));
 		return;
 	}
-	t->last_total_crash = s->now;
 	for (unsigned i = 0; i < s->n; i++)
 		if (node_is_running(s, i))
 			node_crash(s, i);
