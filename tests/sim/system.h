@@ -11,6 +11,7 @@
 
 #include "metallb/list.h"
 #include "metallb/writer.h"
+#include "speaker/net/timers.h"
 #include "speaker/plan/decision.h"
 #include "speaker/plan/plan.h"
 #include "tests/sim/system_network.h"
@@ -24,6 +25,9 @@
 #define S  (USEC_PER_SEC)
 
 #define NODE_GRACE_PERIOD (50 * S) /* The default of kube-controller-manager. */
+
+/* How long after becoming ready a speaker may leave a VIP to an owner that it has never heard. */
+#define OWNER_WAIT_MAX (START_WAIT + S)
 
 #define WATCH_DELAY_MAX (400 * MS) /* without sim.api_latency */
 #define PROXY_LAG_MAX   (10 * S)   /* after proxies_slow_down() */

@@ -11,7 +11,6 @@
 #define LINK_GOAL       S
 #define DEAF_GOAL       S
 #define DATA_PATH_GOAL  (5 * S)
-#define POWER_CUT_GOAL  (10 * S)
 #define PAIR_GOAL       (6 * S)
 #define RETURN_GOAL     (5 * S)
 #define INSPECTION_GOAL (10 * S)
@@ -547,7 +546,6 @@ static void cold_start(struct trial *t)
 static void power_cut(struct trial *t)
 {
 	struct sim *s = &t->s;
-	unsigned incarnation = s->nodes[t->victim].incarnation;
 
 	pods_spread(t);
 	trial_unpin(t);
@@ -563,8 +561,9 @@ static void power_cut(struct trial *t)
 		kubelet_set_dead(s, i, true);
 		proxy_stop(s, i);
 	}
-	speaker_await(t, t->victim, incarnation);
-	trial_observe(t, POWER_CUT_GOAL);
+	for (usec_t end = s->now + 30 * S; !node_has_planned(s, t->victim) && s->now < end;)
+		trial_observe(t, 100 * MS);
+	trial_observe(t, OWNER_WAIT_MAX);
 	expect_served(t, rand_between(s, 10 * S, PAST_NOTREADY));
 	/* Each of the other speakers starts before its node's proxy rules exist. */
 	for (unsigned i = 0; i < s->n; i++) {

@@ -63,6 +63,9 @@ struct testbed {
 	bool filtered, partitioned, was_cut;
 	usec_t sample_interval, next_sample;
 	usec_t last_fault;
+	/* When a speaker last became ready, and the last process of each node that did. */
+	usec_t last_ready;
+	unsigned ready_incarnation[NODES_MAX];
 	/* Since when each VIP has had no owner or several; 0 while it has exactly one. */
 	usec_t violated_since[ADDRESSES];
 	usec_t longest;
@@ -201,15 +204,24 @@ static void starts_check(struct sim *s)
 	}
 }
 
-static usec_t violation_max(const struct testbed *t, unsigned a)
+static void readiness_track(struct testbed *t)
 {
-	usec_t max = (t->mixed ? 8 : 1) * VIOLATION_MAX;
+	for (unsigned i = 0; i < t->s.n; i++) {
+		if (t->ready_incarnation[i] == t->s.nodes[i].incarnation ||
+		    !node_has_planned(&t->s, i))
+			continue;
+		t->ready_incarnation[i] = t->s.nodes[i].incarnation;
+		t->last_ready = t->s.now;
+	}
+}
 
+/* Reports whether VIP `a` may still have no owner or several, `duration` after the last fault. */
+static bool is_tolerated(const struct testbed *t, unsigned a, usec_t duration)
+{
+	if (duration <= (t->mixed ? 8 : 1) * VIOLATION_MAX)
+		return true;
 	/* A new speaker waits for an owner that it has never heard, instead of replying for it. */
-	for (unsigned i = 0; i < t->s.n; i++)
-		if (t->s.now - t->s.nodes[i].started < max + START_WAIT && !all_owners(&t->s, a))
-			return max + START_WAIT;
-	return max;
+	return !t->mixed && t->s.now - t->last_ready <= OWNER_WAIT_MAX && !all_owners(&t->s, a);
 }
 
 static void check(struct sim *s)
@@ -220,6 +232,7 @@ static void check(struct sim *s)
 		return;
 	t->next_sample = s->now + t->sample_interval;
 	starts_check(s);
+	readiness_track(t);
 	for (unsigned a = 0; a < ADDRESSES; a++) {
 		if (t->restarts_only)
 			moves_check(t, a);
@@ -234,7 +247,7 @@ static void check(struct sim *s)
 
 		if (s->now - since > t->longest)
 			t->longest = s->now - since;
-		if (s->now - since <= violation_max(t, a))
+		if (is_tolerated(t, a, s->now - since))
 			continue;
 		log_owners(s, a);
 		fail(s, "%.1f s without exactly one owner for address %u of s%u",
@@ -787,6 +800,8 @@ static void testbed_start(struct testbed *t)
 	for (unsigned i = 0; i < s->n; i++)
 		node_start(s, i);
 	sim_run(s, START);
+	readiness_track(t);
+	t->last_ready = 0;
 	t->last_fault = s->now;
 	s->check = check;
 }
