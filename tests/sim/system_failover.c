@@ -58,14 +58,21 @@ static void on_node_readiness(struct sim *s, unsigned node)
 			trial_put_endpoints(t, k);
 }
 
-unsigned hash_winner(const struct sim *s, const struct ip *vip)
+unsigned hash_winner_among(const struct sim *s, const struct ip *vip, unsigned nodes)
 {
 	struct announce_candidate candidates[NODES_MAX] = {0};
+	size_t n = 0;
 
 	for (unsigned i = 0; i < s->n; i++)
-		candidates[i].node = s->nodes[i].name;
-	announce_elect_rank(candidates, s->n, vip);
+		if (nodes >> i & 1)
+			candidates[n++].node = s->nodes[i].name;
+	announce_elect_rank(candidates, n, vip);
 	return (unsigned)atoi(candidates[0].node + strlen("node"));
+}
+
+unsigned hash_winner(const struct sim *s, const struct ip *vip)
+{
+	return hash_winner_among(s, vip, ~0u);
 }
 
 /* Changes the VIPs so that each node is the hash winner of at least one. */

@@ -121,5 +121,7 @@ void application_down(struct trial *t);
 unsigned bypassed_by(const struct trial *t, unsigned i);
 /* Returns the node that wins MetalLB's election for a VIP among all nodes. */
 unsigned hash_winner(const struct sim *s, const struct ip *vip);
+/* The same among a nonempty set of nodes. */
+unsigned hash_winner_among(const struct sim *s, const struct ip *vip, unsigned nodes);
 
 #endif

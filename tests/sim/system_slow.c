@@ -14,6 +14,7 @@
 static struct bulk_vip {
 	unsigned node;       /* the last one to announce the VIP */
 	unsigned moves_left; /* before the scenario fails */
+	bool spreading;      /* Moves to a better-ranked node do not count. */
 } bulk[BULK_VIPS];
 
 static struct ip bulk_ip(unsigned k)
@@ -31,9 +32,11 @@ static void on_announcement(struct sim *s, unsigned node, const struct ip *vip)
 
 	if (v->node == node)
 		return;
-	if (v->moves_left == 0)
+	bool spreads = v->spreading && v->node != NODES_MAX &&
+		       hash_winner_among(s, vip, 1u << node | 1u << v->node) == node;
+
+	if (!spreads && v->moves_left-- == 0)
 		fail(s, "node%u takes %s from node%u", node, ip_format(vip, text), v->node);
-	v->moves_left--;
 	v->node = node;
 }
 
@@ -196,8 +199,10 @@ static void all_speakers_crash(struct trial *t)
 	expect_settled(t, ~0u);
 }
 
-/* Without ServiceL2Statuses, a VIP goes to the first speaker that is ready. It is then spread to
- * each better-ranked speaker that becomes ready more than START_WAIT later. */
+/*
+ * Without ServiceL2Statuses, a VIP goes to the first speaker that is ready. Each later move must
+ * reach a better-ranked node.
+ */
 static void cold_start(struct trial *t)
 {
 	static const char prefix[] = "ServiceL2Status ";
@@ -212,7 +217,7 @@ static void cold_start(struct trial *t)
 			api_del(s, API_SERVICEL2STATUS, id + strlen(prefix));
 	}
 	for (unsigned k = 0; k < BULK_VIPS; k++)
-		bulk[k] = (struct bulk_vip){NODES_MAX, s->n};
+		bulk[k] = (struct bulk_vip){NODES_MAX, 1, .spreading = true};
 	expect_settled(t, ~0u);
 }
 
