@@ -793,7 +793,8 @@ spec:
                   l2GracefulRestartTime:
                     description: >-
                       Maximum time that a node retains its layer 2 VIPs, by proxy ARP from a
-                      peer, while its speaker restarts; 0 fails over immediately. Default: 120s.
+                      peer, while its speaker restarts; a crashed speaker must also be running
+                      again within 5 s; 0 fails over immediately. Default: 120s.
                     type: string
                   heartbeatPort:
                     description: >-

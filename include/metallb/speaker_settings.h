@@ -41,7 +41,7 @@ enum setting_type {
 	X(IGNORE_EXCLUDE, "ignoreExcludeLB", "ignore-exclude-lb", NULL, "false", BOOL, 0, 0,           \
 	  ignore_exclude_lb, "announce even from nodes with the label node.kubernetes.io/exclude-from-external-load-balancers") \
 	X(GRACEFUL_RESTART, "l2GracefulRestartTime", "l2-graceful-restart-time", NULL, "120s", TIME, 1000, 600000,                    \
-	  graceful_restart_time, "maximum time that a node retains its layer 2 VIPs, by proxy ARP from a peer, while its speaker restarts; 0 fails over immediately") \
+	  graceful_restart_time, "maximum time that a node retains its layer 2 VIPs, by proxy ARP from a peer, while its speaker restarts; a crashed speaker must also be running again within 5 s; 0 fails over immediately") \
 	X(HEARTBEAT_PORT, "heartbeatPort", "heartbeat-port", "METALLB_HEARTBEAT_PORT", "7947", PORT, 0, 0,     \
 	  heartbeat_port, "UDP port for heartbeats, which must be the same on all nodes; 0 leaves failure detection to gossip") \
 	X(HEARTBEAT_TIMEOUT, "heartbeatTimeout", "heartbeat-timeout", NULL, "600ms", NONZERO_TIME, 60, 100000, \

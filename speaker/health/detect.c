@@ -89,8 +89,12 @@ void peer_apply_status(struct health *h, struct peer *p, usec_t now)
 	/* A speaker in a phase from a later version stays active, so that its claims hold. */
 	if (status->phase > PHASE_SHUTDOWN)
 		status->phase = PHASE_READY;
-	if (status->phase == PHASE_READY)
+	if (status->phase == PHASE_READY) {
 		p->node.verified = !(status->faults & FAULTS_CHECKS);
+		p->ready_session = p->session.id;
+	} else if (p->ready_session == p->session.id) {
+		p->ready_session = 0;
+	}
 	if (!p->node.joined_at && status->phase == PHASE_READY &&
 	    !(status->faults & FAULT_NOT_VERIFIED))
 		p->node.joined_at = now;
@@ -105,12 +109,29 @@ void peer_apply_status(struct health *h, struct peer *p, usec_t now)
 
 /* ---- scheduling ---- */
 
+/*
+ * Returns when a peer's time in NODE_RESTARTING ends. A speaker that vanished without notice may
+ * have taken the node's pods and proxy rules with it, and only a successor's heartbeats show
+ * otherwise. During a resync, this node may have yet to read those.
+ */
+static usec_t grace_end(const struct health *h, const struct peer *p)
+{
+	usec_t since = p->node.since, end = since + h->cfg.restart_grace;
+
+	if (!h->cfg.crash_grace || !p->ready_session || !p->unanswered_since ||
+	    p->resync_requests > 0)
+		return end;
+	/* A successor that starts in time may be heard only at the next poll. */
+	usec_t silent_since = p->unanswered_since + POLL_AFTER(h->cfg.timeout);
+	usec_t crash_end = (silent_since > since ? silent_since : since) + h->cfg.crash_grace;
+
+	return crash_end < end ? crash_end : end;
+}
+
 static void timer_set(struct health *h, struct peer *p, usec_t due)
 {
-	usec_t grace_end = p->node.since + h->cfg.restart_grace;
-
-	if (p->node.state == NODE_RESTARTING && grace_end < due)
-		due = grace_end;
+	if (p->node.state == NODE_RESTARTING && grace_end(h, p) < due)
+		due = grace_end(h, p);
 	deadlines_set(&h->timers, &p->timer, h->self.node.addr.family ? due : USEC_NEVER);
 }
 
@@ -300,7 +321,7 @@ void peer_timer(struct health *h, struct peer *p, usec_t now)
 	struct poll *poll = &p->poll;
 	usec_t timeout = h->cfg.timeout, step = POLL_INTERVAL(timeout);
 
-	if (now - p->node.since >= h->cfg.restart_grace)
+	if (now >= grace_end(h, p))
 		peer_event(h, p, NODE_EV_GRACE_EXPIRED, now);
 	if (poll->sent == 0 && poll->silence == 0)
 		poll->silence = initial_silence(h, p, now);
@@ -318,6 +339,8 @@ void peer_timer(struct health *h, struct peer *p, usec_t now)
 	}
 	poll_send(h, p, now);
 	poll->sent++;
+	if (!p->unanswered_since)
+		p->unanswered_since = now;
 	if (poll->silence < timeout || p->resync_requests > 0)
 		timer_set(h, p, now + step - poll->silence % step);
 	else

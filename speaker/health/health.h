@@ -120,6 +120,11 @@ struct health_config {
 	usec_t restart_grace; /* how long a peer may stay in NODE_RESTARTING */
 	const struct random_source *random;
 	struct health_observer observer;
+	/*
+	 * How long such a peer may also be silent if its last ready speaker did not announce the
+	 * restart. 0 sets no such limit.
+	 */
+	usec_t crash_grace;
 };
 
 struct health;

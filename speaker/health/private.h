@@ -61,6 +61,9 @@ struct peer {
 	struct deadline timer;
 	uint64_t ring_position;
 	usec_t watched_since, gossip_since;
+	/* The session of the peer's last ready speaker, or 0 if that has announced a restart. */
+	uint64_t ready_session;
+	usec_t unanswered_since; /* the first request since the peer's last heartbeat, or 0 */
 	/* If the peer is Down and may be paused: its last session, and the time of its last reply.
 	 */
 	uint64_t paused_session;

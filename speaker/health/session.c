@@ -264,6 +264,7 @@ static void message_accept(struct health *h, struct peer *p, struct heartbeat *m
 		resync_begin(h, true);
 	peer_set_addr(h, p, &m->from_ip);
 	p->gossip_acks = 0;
+	p->unanswered_since = 0;
 	h->peer_has_ip |= (m->flags & HEARTBEAT_HAS_IP) != 0;
 	records_apply(h, p, m, now);
 	p->node.busy = m->flags & HEARTBEAT_BUSY || s->applied != m->head;

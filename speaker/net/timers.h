@@ -39,8 +39,9 @@
 #define ROUTE_OVERLAP         (100 * USEC_PER_MSEC)
 #define ROUTE_OVERLAP_FRR_K8S (500 * USEC_PER_MSEC)
 /*
- * How long a speaker or its node may take to start. A restarting owner without a proxy keeps its
- * VIPs for this long, and VIPs are spread to a new node only afterward.
+ * How long a speaker or its node may take to start. An owner without a speaker keeps its VIPs for
+ * this long if it has no proxy or announced no restart, and VIPs are spread to a new node only
+ * afterward.
  */
 #define START_WAIT (5 * USEC_PER_SEC)
 /* how long after a cold start or the hash election a VIP follows better-ranked nodes */

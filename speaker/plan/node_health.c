@@ -334,6 +334,7 @@ void node_health_init(struct node_health *n, struct plan_context *p,
 		.restart_grace = p->opt->graceful_restart_time,
 		.random = random,
 		.observer = {on_transition, on_record, on_connectivity, n},
+		.crash_grace = START_WAIT,
 	};
 
 	p->health = health_new(&cfg);

@@ -134,6 +134,10 @@ class Node:
     def kill(self):
         """Simulates a power loss: drops the link, kills all processes and clears kernel state."""
         self.cluster.lan.port_set(self.port, False)
+        self.kill_containers()
+
+    def kill_containers(self):
+        """Kills all processes, and removes the proxy rules and pod links, as k3s-killall.sh does. The kernel keeps replying."""
         for container in self.containers():
             self._signal(container["pid"], signal.SIGKILL)
         for process in self._processes:

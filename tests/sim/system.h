@@ -115,6 +115,12 @@ struct host {
 	 */
 	unsigned slowdown;
 	bool terminating, deleted;
+	usec_t present_at; /* when a speaker last ran that was old enough to have been heard */
+	/*
+	 * No speaker ran for more than START_WAIT without a SIGTERM before, and none has been ready
+	 * since. The node may therefore lose its layer 2 VIPs.
+	 */
+	bool lapsed;
 	/* At the next speaker start, turn heartbeats on if they were off, and vice versa. */
 	bool switch_version;
 	usec_t start_at; /* When the process restarts; USEC_NEVER while it is running. */
@@ -310,6 +316,11 @@ void slice_put(struct sim *s, const char *ns, unsigned k, unsigned nodes, unsign
  * reports no status and starts no speaker.
  */
 void kubelet_set_dead(struct sim *s, unsigned i, bool dead);
+/*
+ * Kills the kubelet and all containers of node i and deletes its kube-proxy rules, as
+ * k3s-killall.sh does. The kernel keeps running.
+ */
+void node_kill_containers(struct sim *s, unsigned i);
 /*
  * Restores an etcd backup without bumping the revision, and empties `b`. The kubelets and
  * controllers then report the current state of the nodes again. Requires s->on_node_readiness.

@@ -7,6 +7,7 @@
  * whenever it considers the node alive. Every node therefore has traffic to lose in the baseline.
  *
  * 1. If the default takes traffic from a node that is delivering it, the baseline does so too.
+ *    A node with host.lapsed is exempt, because gossip only sometimes waits longer than 5 s.
  * 2. The default's longest outage of a VIP is no longer than the baseline's or than RECOVERY_MAX.
  *
  * Each seed also runs overlapping faults on the default cluster, which must then recover fully.
@@ -99,6 +100,8 @@ static unsigned delivering_update(struct observer *o, enum protocol protocol, un
 		if (delivers)
 			o->delivered_at[protocol][k][i] = s->now;
 		else if (s->now - o->delivered_at[protocol][k][i] >= SHORT_PAUSE)
+			o->failed_at[protocol][k][i] = s->now;
+		if (protocol == LAYER2 && s->nodes[i].lapsed)
 			o->failed_at[protocol][k][i] = s->now;
 		if (s->now - o->failed_at[protocol][k][i] > EVIDENCE_AGE)
 			nodes |= 1u << i;

@@ -38,6 +38,14 @@ static void runtime_dead(struct trial *t, const struct fault_target *target, boo
 		node_crash(&t->s, target->node);
 }
 
+static void containers_killed(struct trial *t, const struct fault_target *target, bool on)
+{
+	if (on)
+		node_kill_containers(&t->s, target->node);
+	else
+		node_repair(&t->s, target->node);
+}
+
 static void power_loss(struct trial *t, const struct fault_target *target, bool on)
 {
 	node_power(&t->s, target->node, !on);
@@ -232,6 +240,7 @@ const struct fault faults[] = {
 	{"speaker-replaced", speaker_replaced},
 	{"speaker-stall", speaker_stall},
 	{"runtime-dead", runtime_dead},
+	{"containers-killed", containers_killed},
 	{"power-loss", power_loss},
 	{"short-pause", short_pause},
 	{"long-pause", long_pause},

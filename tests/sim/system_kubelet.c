@@ -105,6 +105,18 @@ static void lifecycle_tick(struct sim *s, unsigned i)
 	s->on_node_readiness(s, i);
 }
 
+static void presence_tick(struct sim *s, unsigned i)
+{
+	struct host *n = &s->nodes[i];
+
+	if (!node_is_running(s, i))
+		n->lapsed |= !n->terminating && s->now - n->present_at > START_WAIT;
+	else if (s->now - n->started >= n->opt.heartbeat_timeout)
+		n->present_at = s->now;
+	if (n->lapsed && node_has_planned(s, i))
+		n->lapsed = false;
+}
+
 void nodes_tick(struct sim *s)
 {
 	for (unsigned i = 0; i < s->n; i++) {
@@ -118,6 +130,7 @@ void nodes_tick(struct sim *s)
 			canary_tick(s, i);
 		proxy_tick(s, i);
 		secret_tick(s, i);
+		presence_tick(s, i);
 		if (!n->off && !n->kubelet_dead && n->start_at <= s->now &&
 		    n->paused_until <= s->now)
 			node_start(s, i);
@@ -203,6 +216,16 @@ void kubelet_set_dead(struct sim *s, unsigned i, bool dead)
 	if (s->nodes[i].kubelet_dead != dead)
 		sim_log(s, "node%u: the kubelet %s", i, dead ? "stops" : "starts");
 	s->nodes[i].kubelet_dead = dead;
+}
+
+void node_kill_containers(struct sim *s, unsigned i)
+{
+	kubelet_set_dead(s, i, true);
+	node_crash(s, i);
+	proxy_stop(s, i);
+	proxy_flush(s, i);
+	canary_replace(s, i, USEC_NEVER);
+	s->nodes[i].pod_network = PODS_LOCAL_ONLY;
 }
 
 void cluster_restore(struct sim *s, struct backup *b)

@@ -14,6 +14,7 @@
 #define PAIR_GOAL       (6 * S)
 #define RETURN_GOAL     (5 * S)
 #define INSPECTION_GOAL (10 * S)
+#define KILL_GOAL       (6 * S)
 
 /* from the rules for a first local pod to the end of the move */
 #define LOCAL_HANDOVER_GOAL (200 * MS)
@@ -299,13 +300,70 @@ static void runtime_stop(struct trial *t)
 static void runtime_dead(struct trial *t)
 {
 	runtime_stop(t);
-	expect_recovery(t, LINK_GOAL, PAST_RESTART);
+	expect_recovery(t, LINK_GOAL, PAST_NOTREADY);
 }
 
 static void runtime_dead_no_api(struct trial *t)
 {
 	api_server_stop(t);
 	runtime_dead(t);
+}
+
+static void containers_killed(struct trial *t)
+{
+	node_kill_containers(&t->s, t->victim);
+	expect_recovery(t, KILL_GOAL, BRIEFLY);
+	trial_pin(t);
+}
+
+/* The victim's speaker crashes. Its successor replies, but cannot become ready. */
+static void successor_stuck(struct trial *t)
+{
+	api_set_unreachable(&t->s, t->victim, true);
+	node_crash(&t->s, t->victim);
+	t->s.nodes[t->victim].start_at = t->s.now + rand_between(&t->s, 0, START_WAIT);
+	trial_observe(t, S);
+	expect_served(t, BRIEFLY);
+}
+
+static void containers_killed_during_start(struct trial *t)
+{
+	successor_stuck(t);
+	containers_killed(t);
+}
+
+/* The victim's speaker announces a restart, and its successor does not start. */
+static void successor_missing(struct trial *t)
+{
+	node_terminate(&t->s, t->victim, true);
+	kubelet_set_dead(&t->s, t->victim, true);
+}
+
+static void successor_never_starts(struct trial *t)
+{
+	successor_missing(t);
+	expect_served(t, S);
+	api_server_stop(t); /* Otherwise, the Node would become NotReady first. */
+	expect_served(t, PAST_RESTART - BRIEFLY);
+	expect_recovery(t, BRIEFLY, 0);
+	if (trial_owner(t, SVC_MAIN) == t->victim)
+		fail(&t->s, "node%u keeps the VIP after its graceful restart time", t->victim);
+}
+
+/* Neither a slow image pull nor a new version that crashes moves a VIP during an upgrade. */
+static void upgrade_stalls(struct trial *t)
+{
+	struct sim *s = &t->s;
+
+	successor_missing(t);
+	expect_served(t, BRIEFLY);
+	api_set_unreachable(s, t->victim, true);
+	node_start(s, t->victim);
+	expect_served(t, S);
+	node_crash(s, t->victim);
+	expect_served(t, BRIEFLY);
+	node_repair(s, t->victim);
+	speaker_await(t, t->victim, s->nodes[t->victim].incarnation);
 }
 
 /* Fails unless the summary of node i's checks has this result and contains `text`. */
@@ -629,7 +687,7 @@ static void only_node_returns(struct trial *t)
 static void arp_inspection(struct trial *t)
 {
 	t->s.arp_inspection = true;
-	runtime_stop(t);
+	successor_missing(t);
 	expect_recovery(t, INSPECTION_GOAL, BRIEFLY);
 }
 
@@ -886,7 +944,7 @@ static void application_and_runtime_down(struct trial *t)
 {
 	application_down(t);
 	runtime_stop(t);
-	trial_observe(t, 15 * S);
+	expect_recovery(t, KILL_GOAL, BRIEFLY);
 }
 
 static void annotation_without_proxy(struct trial *t)
@@ -898,12 +956,12 @@ static void annotation_without_proxy(struct trial *t)
 }
 
 /*
- * The owner's container runtime stops and all other speakers are replaced, so no running speaker
- * has received the owner's MAC address.
+ * The owner's next speaker does not start and all other speakers are replaced, so no running
+ * speaker has received the owner's MAC address.
  */
 static void runtime_dead_during_upgrade(struct trial *t)
 {
-	runtime_stop(t);
+	successor_missing(t);
 	for (unsigned k = 1; k < t->s.n; k++) {
 		unsigned i = (t->victim + k) % t->s.n;
 
@@ -925,6 +983,10 @@ const struct failover_scenario failover_scenarios[] = {
 	{"long-pauses", long_pauses, .every = 3},
 	{"runtime-dead", runtime_dead},
 	{"runtime-dead-no-api", runtime_dead_no_api},
+	{"containers-killed", containers_killed},
+	{"containers-killed-during-start", containers_killed_during_start},
+	{"successor-missing", successor_never_starts},
+	{"upgrade-stalls", upgrade_stalls},
 	{"no-forwarding", no_forwarding, .checks = CHECKS_ON},
 	{"pod-network-remote", pod_network_remote, .min_nodes = 3, .checks = CHECKS_ON},
 	{"no-forwarding-off-subnet", no_forwarding, .networks = 1, .off_subnet = true,

@@ -179,6 +179,9 @@ static bool has_single_owner(const struct testbed *t, unsigned a)
 static void moves_check(struct testbed *t, unsigned a)
 {
 	t->owners[a] |= vip_owners(&t->s, 0, number_of(a));
+	for (unsigned i = 0; i < t->s.n; i++)
+		if (t->s.nodes[i].lapsed)
+			t->owners[a] &= ~(1u << i);
 	if (t->owners[a] & (t->owners[a] - 1))
 		fail(&t->s, "address %u of s%u has moved", a / SERVICES, service_of(a));
 }

@@ -50,6 +50,15 @@ def _delete_proxy_rules(node):
 
 
 @contextlib.contextmanager
+def containers_killed(_testbed, node):
+    node.kill_containers()
+    try:
+        yield
+    finally:
+        node.start()
+
+
+@contextlib.contextmanager
 def proxy_dead(_testbed, node):
     """kube-proxy is down. Its rules remain."""
     node.proxy.kill()
@@ -291,7 +300,6 @@ class Fault:
     setup: Callable = no_setup
     on_bystander: bool = False  # inject on node2, not on the VIP owner; layer 2 VIPs and connections must be unaffected
     checks: bool = False  # whether nodeChecks is on
-    local_fails: bool = False  # the VIP with policy Local stays with its dead pod until Kubernetes notices; see compatibility.md
 
 
 FAULTS = [
@@ -302,8 +310,9 @@ FAULTS = [
     Fault("bystander boots without kube-proxy", boot_without_proxy, NOT_VERIFIED.format("proxy"), bystander_off, on_bystander=True, checks=True),
     Fault("bystander boots without the tunnel", boot_without_tunnel, NOT_VERIFIED.format("pod"), bystander_off, on_bystander=True, checks=True),
     Fault("power loss", power_loss, "down"),
-    Fault("runtime dead", runtime_dead, "speaker", local_fails=True),
-    Fault("runtime dead, no API server", runtime_dead, None, no_api_server, local_fails=True),
+    Fault("runtime dead", runtime_dead, "speaker"),
+    Fault("runtime dead, no API server", runtime_dead, None, no_api_server),
+    Fault("containers killed", containers_killed, "speaker"),
     Fault("carrier loss", carrier_loss, "eth1"),
     Fault("carrier loss, 100 subinterfaces", carrier_loss, "sub100", subinterfaces),
     Fault("speaker restart, ARP inspection", slow_speaker_restart, None, arp_inspection),

@@ -346,8 +346,6 @@ class FailoverTestbed:
         self.reset()
         with fault.setup(self) as extra, contextlib.ExitStack() as repair:
             paths = [*self.layer2, self.bfd, *(extra or [])]
-            if fault.local_fails:
-                paths.remove(self.local)
             with contextlib.ExitStack() as stack:
                 if fault.on_bystander:
                     stack.enter_context(self.undisturbed(self.layer2, faulty=[self.bystander], requests=False))

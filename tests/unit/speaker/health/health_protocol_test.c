@@ -8,11 +8,12 @@
 #include "speaker/net/timers.h"
 #include "tests/unit/support/helpers.h"
 
-#define MS        USEC_PER_MSEC
-#define SEC       USEC_PER_SEC
-#define TIMEOUT   (600 * MS)
-#define GRACE     (2020 * MS)
-#define PEERS_MAX 80
+#define MS          USEC_PER_MSEC
+#define SEC         USEC_PER_SEC
+#define TIMEOUT     (600 * MS)
+#define GRACE       (2020 * MS)
+#define CRASH_GRACE (1010 * MS)
+#define PEERS_MAX   80
 
 enum path { DIRECT, ETHERNET, RELAYED };
 
@@ -246,8 +247,12 @@ static void rig_create(size_t n)
 
 	health_free(rig.h);
 	rig = (struct rig){.n = n, .now = 100 * SEC, .seed = rig.next_seed};
-	rig.h = health_new(&(struct health_config){
-		"self", TIMEOUT, GRACE, &rng, {on_transition, on_record, on_connectivity}});
+	rig.h = health_new(&(struct health_config){"self",
+						   TIMEOUT,
+						   GRACE,
+						   &rng,
+						   {on_transition, on_record, on_connectivity},
+						   CRASH_GRACE});
 	for (uint8_t i = 0; i < n; i++) {
 		snprintf(names[i], sizeof(names[i]), "p%u", i);
 		rig.members[i] = (struct health_member){names[i]};
@@ -372,7 +377,60 @@ static void test_quorum_drops_before_the_timeout(void **state)
 	assert_int_equal(health_quorum(rig.h), QUORUM_HALF);
 }
 
-static void test_restart_grace(void **state)
+/* Replaces the peer's speaker with one that replies and is not ready. */
+static void successor_start(struct fake *f)
+{
+	f->session++;
+	f->counter = f->head = 0;
+	f->replies = true;
+	status_publish(f, PHASE_NOT_READY, 0, 0);
+}
+
+static void test_announced_restart_gets_the_full_grace_period(void **state)
+{
+	(void)state;
+	for (int successor_crashes = 0; successor_crashes < 2; successor_crashes++) {
+		rig_start(2);
+		status_publish(A, PHASE_NOT_READY, 0, 0);
+		if (successor_crashes)
+			successor_start(A);
+		A->replies = false;
+		A->echoes = true;
+		assert_after(GRACE, node(A)->state == NODE_STOPPED);
+	}
+}
+
+static void test_successor_extends_the_grace_period_while_it_replies(void **state)
+{
+	(void)state;
+	rig_start(2);
+	A->replies = false;
+	A->echoes = true;
+	run(TIMEOUT + CRASH_GRACE - MS);
+	successor_start(A);
+	assert_after(GRACE - CRASH_GRACE + MS, node(A)->state == NODE_STARTING);
+
+	rig_start(2);
+	successor_start(A);
+	run(MS);
+	A->replies = false;
+	A->echoes = true;
+	assert_after(TIMEOUT + CRASH_GRACE, node(A)->state == NODE_STOPPED);
+}
+
+/* The successor's heartbeats may be waiting in the socket. */
+static void test_crash_grace_does_not_end_during_an_own_pause(void **state)
+{
+	(void)state;
+	rig_start(2);
+	A->replies = false;
+	A->echoes = true;
+	run(TIMEOUT);
+	rig.now += CRASH_GRACE;
+	assert_after(TIMEOUT - POLL_INTERVAL(TIMEOUT) + MS, node(A)->state == NODE_STOPPED);
+}
+
+static void test_crash_grace(void **state)
 {
 	(void)state;
 	rig_start(2);
@@ -380,7 +438,7 @@ static void test_restart_grace(void **state)
 	A->echoes = true;
 	assert_after(TIMEOUT, node(A)->state == NODE_RESTARTING);
 	assert_int_equal(health_count(rig.h, RECORD_VOTE, A->name), 1);
-	assert_after(GRACE, node(A)->state == NODE_STOPPED);
+	assert_after(CRASH_GRACE, node(A)->state == NODE_STOPPED);
 	tallies_reset();
 	run(900 * MS);
 	assert_sent(A, .direct = 3, .echoes = 3, .pings = 3);
@@ -1377,7 +1435,10 @@ int main(void)
 		TEST(test_poll_escalates),
 		TEST(test_cut_off),
 		TEST(test_quorum_drops_before_the_timeout),
-		TEST(test_restart_grace),
+		TEST(test_announced_restart_gets_the_full_grace_period),
+		TEST(test_successor_extends_the_grace_period_while_it_replies),
+		TEST(test_crash_grace_does_not_end_during_an_own_pause),
+		TEST(test_crash_grace),
 		TEST(test_unknown_peer_times_out),
 		TEST(test_large_cluster_limits_its_bursts),
 		TEST(test_minority_keeps_polling_while_it_announces),
