@@ -171,11 +171,12 @@ static void add_slices(struct cluster *s)
 static void add_events(struct cluster *s)
 {
 	json_for_each (s->f->results[FACT_SERVICE_EVENTS].value, event) {
+		const char *ns = json_str_at(event, "involvedObject", "namespace");
 		struct cluster_service *service =
-			cluster_find_service(s, json_str_at(event, "involvedObject", "namespace"),
-					     json_str_at(event, "involvedObject", "name"));
+			cluster_find_service(s, ns, json_str_at(event, "involvedObject", "name"));
 
-		if (!service)
+		/* The API server lets a tenant's Event refer to an object in another namespace. */
+		if (!service || strcmp(kube_meta_str(event, "namespace"), ns) != 0)
 			continue;
 		if (!service->events)
 			service->events = json_new("[]");

@@ -21,7 +21,7 @@ enum fact {
 	FACT_NODES,
 	FACT_SERVICES,       /* in all namespaces */
 	FACT_EVENTS,         /* in our namespace */
-	FACT_SERVICE_EVENTS, /* Events about Services, in all namespaces */
+	FACT_SERVICE_EVENTS, /* in all namespaces; read them from cluster_service.events */
 	FACT_POOLS,
 	FACT_L2ADVS,
 	FACT_BGPADVS,

@@ -101,12 +101,12 @@ static int by_time(const void *a, const void *b)
 
 static json_object *assignments(const struct cluster *s)
 {
-	json_object *events = s->f->results[FACT_SERVICE_EVENTS].value, *list = json_new("[]");
+	json_object *list = json_new("[]");
 
-	json_for_each (events, e) {
-		if (event_is_l2_assignment(e))
-			json_append(list, "%p", json_object_get(e));
-	}
+	for (size_t i = 0; i < s->n_services; i++)
+		json_for_each (s->services[i].events, e)
+			if (event_is_l2_assignment(e))
+				json_append(list, "%p", json_object_get(e));
 	json_object_array_sort(list, by_time);
 	return list;
 }
@@ -126,8 +126,7 @@ static void load_from_events(struct move_history *m, const struct cluster *s)
 		bool has_reason = event_get_move(e, &move);
 		usec_t at;
 
-		if (!table_find(&s->by_key, key) ||
-		    (!has_reason && from && strcmp(from, node) == 0) ||
+		if ((!has_reason && from && strcmp(from, node) == 0) ||
 		    !clock_parse_rfc3339(kube_json_str(e, "lastTimestamp"), &at))
 			continue;
 		if (has_reason)

@@ -416,12 +416,12 @@ static void set_owner(struct facts *f, const char *node)
 /* Sets a current nodeAssigned Event for Service a/web from the speaker on `node`. */
 static void set_event(struct facts *f, const char *node, const char *from, const char *why)
 {
-	_cleanup_free_ char *item =
-		xasprintf("{'items':[{'reason':'nodeAssigned','source':{'host':'%s'},"
-			  "'involvedObject':{'namespace':'a','name':'web'},"
-			  "'lastTimestamp':'2026-01-01T00:00:00Z','metadata':{'annotations':"
-			  "{'metallb.io/previous-node':'%s','metallb.io/cause':'%s'}}}]}",
-			  node, from, why);
+	_cleanup_free_ char *item = xasprintf(
+		"{'items':[{'reason':'nodeAssigned','source':{'host':'%s'},"
+		"'involvedObject':{'namespace':'a','name':'web'},"
+		"'lastTimestamp':'2026-01-01T00:00:00Z','metadata':{'namespace':'a','annotations':"
+		"{'metallb.io/previous-node':'%s','metallb.io/cause':'%s'}}}]}",
+		node, from, why);
 	struct fact_result *k = &f->results[FACT_SERVICE_EVENTS];
 
 	json_object_put(k->value);
@@ -474,6 +474,12 @@ static void test_moves(void **state)
 	/* A dashboard opened later reconstructs the move from the Event. */
 	later = move_history_new();
 	expect_move(&f, later, 1, "n2 > n1: it did not answer for 602 ms");
+	move_history_free(later);
+	/* Not so from an Event in another namespace. */
+	json_set(kube_json_get(json_item(f.results[FACT_SERVICE_EVENTS].value, 0), "metadata"),
+		 "{'namespace':'tenant'}");
+	later = move_history_new();
+	expect_move(&f, later, 0, "");
 	move_history_free(later);
 	move_history_free(m);
 	facts_fini(&f);

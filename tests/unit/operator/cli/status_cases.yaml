@@ -115,10 +115,13 @@ cases:
         items:
           - {reason: nodeAssigned, source: {host: n1}, involvedObject: {kind: Service, namespace: a, name: web},
              lastTimestamp: "2025-12-31T23:59:01Z",
-             metadata: {annotations: {metallb.io/previous-node: n2, metallb.io/cause: it did not answer for 602 ms}}}
+             metadata: {namespace: a, annotations: {metallb.io/previous-node: n2, metallb.io/cause: it did not answer for 602 ms}}}
           - {reason: nodeAssigned, source: {host: n1}, involvedObject: {kind: Service, namespace: a, name: web},
              lastTimestamp: "2025-12-31T22:00:00Z",
-             metadata: {annotations: {metallb.io/previous-node: n3, metallb.io/cause: both announced it}}}
+             metadata: {namespace: a, annotations: {metallb.io/previous-node: n3, metallb.io/cause: both announced it}}}
+          - {reason: nodeAssigned, source: {host: n1}, involvedObject: {kind: Service, namespace: a, name: web},
+             lastTimestamp: "2025-12-31T23:59:30Z",
+             metadata: {namespace: tenant, annotations: {metallb.io/previous-node: n9, metallb.io/cause: forged}}}
     text: |
       speakers  2 of 2 Ready
       leader    controller-1
