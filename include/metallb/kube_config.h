@@ -24,6 +24,7 @@ struct kube_config {
 	char *username, *password;
 	char *plugin, *plugin_spec; /* exec credential plugin: command, and its config as JSON */
 	char *headers;              /* impersonation headers, each terminated by a newline */
+	char *context;              /* the name of the selected context; NULL in a pod */
 	char *ns; /* the context's or the pod's namespace; "default" when none is named */
 	/*
 	 * The origin of the configuration, for error messages: "in-cluster" or the kubeconfig

@@ -15,7 +15,7 @@
 static int usage_error(const char *what, const char *arg)
 {
 	terminal_printf(stderr, "kubectl-metallb: %s%s%s\n", what, arg ? ": " : "", arg ? arg : "");
-	terminal_printf(stderr, "Try kubectl metallb --help.\n");
+	terminal_printf(stderr, "For usage, run: kubectl metallb --help\n");
 	return 2;
 }
 

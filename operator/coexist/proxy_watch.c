@@ -12,7 +12,7 @@
 
 const char proxy_watch_warning[] =
 	"kube-proxy runs in IPVS mode without strictARP: every node replies to ARP requests for "
-	"every VIP, which breaks layer 2 mode. Fix: kubectl metallb doctor --fix strict-arp";
+	"every VIP, which breaks layer 2 mode; set ipvs.strictARP in kube-proxy's configuration";
 
 struct proxy_watch {
 	struct proxy_watch_spec spec;

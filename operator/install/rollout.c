@@ -67,9 +67,8 @@ static char *not_ready_reason(struct json_object *pod)
 		return xasprintf("container terminated with exit code %d",
 				 json_object_get_int(kube_json_get(terminated, "exitCode")));
 	if (kube_json_get(state, "running"))
-		return xasprintf(
-			"pod is running but not ready (see its log: kubectl logs -n %s %s)",
-			kube_meta_str(pod, "namespace"), kube_meta_str(pod, "name"));
+		return xasprintf("pod is running but not ready (see the log of %s)",
+				 kube_meta_str(pod, "name"));
 	if (scheduled && !json_is(scheduled, "status", "True"))
 		return xasprintf("pod cannot be scheduled (%s)",
 				 kube_json_str(scheduled, "message"));

@@ -58,7 +58,7 @@ def model(n_nodes=50, n_services=1000, seed=1, peers=True):
             {"check": "announced", "severity": "bad", "objects": {"services": ["shop/search-199"]},
              "message": "shop/search-199 (198.51.100.200) is not announced: its nodes have the label "
              "node.kubernetes.io/exclude-from-external-load-balancers",
-             "fix": "kubectl label node node-17 node.kubernetes.io/exclude-from-external-load-balancers-"}],
+             **dict.fromkeys(("fix", "command"), "kubectl label node node-17 node.kubernetes.io/exclude-from-external-load-balancers-")}],
         "leader": "controller-7c9d5-x2x7k", "version": "0.1.0", "server": "https://10.0.0.1:6443", "problem": None,
         "pools": [{"name": "production", "usedIPv4": 890, "freeIPv4": 110, "usedIPv6": 12, "freeIPv6": 2**48},
                   {"name": "edge", "usedIPv4": 64, "freeIPv4": 0, "usedIPv6": 0, "freeIPv6": 0},

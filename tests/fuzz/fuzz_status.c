@@ -34,6 +34,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	status_format(status, &(struct status_style){.now = NOW, .all = true}, &text);
 	if (text.len == 0)
 		__builtin_trap();
+	for (size_t i = 0; i < text.len; i++)
+		if (text.data[i] != '\n' && (text.data[i] < ' ' || text.data[i] > '~'))
+			__builtin_trap();
 	struct checker d = {.f = &facts, .cluster = cluster_new(&facts), .check = "migration"};
 
 	check_lost_settings(&d);

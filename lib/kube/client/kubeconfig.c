@@ -342,7 +342,7 @@ struct kube_config *kube_config_free(struct kube_config *c)
 	char *const non_secret[] = {c->server,     c->tls_server_name, c->proxy_url, c->ca_file,
 				    c->ca_data,    c->cert_file,       c->cert_data, c->key_file,
 				    c->token_file, c->username,        c->ns,        c->source,
-				    c->plugin,     c->plugin_spec,     c->headers};
+				    c->plugin,     c->plugin_spec,     c->headers,   c->context};
 	for (size_t i = 0; i < ARRAY_SIZE(non_secret); i++)
 		free(non_secret[i]);
 	free_secret(c->key_data);
@@ -369,6 +369,7 @@ struct kube_config *kubeconfig_build(const struct kubeconfig_file *files, size_t
 		return NULL;
 	}
 	c = xcalloc(1, sizeof(*c));
+	c->context = xstrdup(context);
 	if (!read_context(c, files, n, context, err))
 		return kube_config_free(c);
 	if (!c->ns)

@@ -122,7 +122,8 @@ static void check_subnet(struct checker *d, const struct cluster_service *servic
 
 static void check_owners(struct checker *d, const struct cluster_service *service)
 {
-	_cleanup_(buf_fini) struct buf why = {0}, fix = {0};
+	_cleanup_(buf_fini) struct buf why = {0};
+	_cleanup_(fix_fini) struct fix fix = {0};
 	struct cluster *s = d->cluster;
 	const char *unsent = service->state == SERVICE_STATE_ANNOUNCED
 				     ? cluster_unannounced_ip(s, service, &why, &fix)
@@ -139,8 +140,9 @@ static void check_owners(struct checker *d, const struct cluster_service *servic
 		/* Without these facts, a speaker that is being replaced looks like an outage. */
 		if (failure && facts_unread(s->f) & (FACT_BITS_CONFIG | HEALTH_FACTS))
 			severity = UNKNOWN;
-		check_report_on(d, about, severity, buf_str(&fix), "{} is not announced%s: %s",
+		check_report_on(d, about, severity, NULL, "{} is not announced%s: %s",
 				failure ? "" : " yet", buf_str(&why));
+		check_set_fix(d, &fix);
 	} else if (!(facts_unread(s->f) & HEALTH_FACTS) &&
 		   cluster_has_duplicate_owner(s, service, &why)) {
 		/* Only the nodes' health shows whether a ServiceL2Status is out of date. */
@@ -167,7 +169,7 @@ void check_announced(struct checker *d)
 
 		if (cluster_lacks_statuses(d->cluster, service)) {
 			check_report_on(d, ABOUT(.service = service->key, .label = service->key),
-					UNKNOWN, "kubectl metallb why NAMESPACE/SERVICE",
+					UNKNOWN, "use the why command for each of these Services",
 					"not checked: there are too many ServiceBGPStatuses to "
 					"read those of {}");
 			continue;

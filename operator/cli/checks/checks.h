@@ -11,8 +11,9 @@
  * Runs each check whose facts were requested. Returns the findings, owned by the caller, with root
  * causes before their symptoms. Findings that differ only in their objects are merged:
  *
- *   [{check, severity, message, fix, since, objects: {services, pools, peers, nodes}}]
+ *   [{check, severity, message, fix, command, since, objects: {services, pools, peers, nodes}}]
  *
+ * A remedy that is only a command is in both "fix" and "command".
  * For the severities, see checks/findings.h. Unless `service` ("namespace/name") is NULL, returns
  * only the findings that concern this Service, each with its severity for that Service. Also
  * sets `has_problem` and `has_warning` in the model's Services.

@@ -9,7 +9,7 @@
 
 /* Suggested fixes, which must work for users who have no source checkout. */
 #define FIX_INSTALL                                                                                \
-	"apply metallb-c.yaml from the release, or run helm upgrade --install with your values"
+	"apply metallb-c.yaml from the release, or upgrade the Helm release with your values"
 #define FIX_CRDS    "apply metallb-c-crds.yaml from the release"
 #define FIX_MIGRATE "finish the migration by deleting MetalLB's controller and speakers"
 #define FIX_OFF_LINK                                                                               \
@@ -17,6 +17,11 @@
 	"to "                                                                                      \
 	"the VIP, name the nodes' interface on that network in the L2Advertisement's "             \
 	"spec.interfaces"
+
+/* Suggested commands. Both take the namespace; the second also the name, and the namespace again.
+ */
+#define SHOW_OPERATOR_LOGS "kubectl -n %s logs -l component=controller --prefix --tail=100"
+#define CONVERT_CONFIGMAP  "kubectl -n %s get configmap %s -o yaml | kubectl metallb convert -n %s -"
 
 /* ---- checks/installation.c ---- */
 

@@ -5,7 +5,7 @@
 #include "operator/cli/checks/checks_impl.h"
 #include "operator/ipam/control_plane.h"
 
-#define FIX_LOGS "kubectl -n kube-system logs -l component=metallb-vip --prefix"
+#define SHOW_LOGS "kubectl -n kube-system logs -l component=metallb-vip --prefix"
 
 static bool is_reserved(const char *annotation, const char *text)
 {
@@ -61,15 +61,17 @@ static void check_pod(struct checker *d, json_object *report)
 	if (!view)
 		check_report_on(d, ABOUT(.node = node), UNKNOWN, NULL, "no status from %s: %s",
 				node, kube_json_str(report, "error"));
-	json_for_each (kube_json_get(view, "problems"), problem)
-		check_report(d, BAD, FIX_LOGS, "control plane VIP on %s: %s: %s", node,
+	json_for_each (kube_json_get(view, "problems"), problem) {
+		check_report(d, BAD, NULL, "control plane VIP on %s: %s: %s", node,
 			     kube_json_str(problem, "type"), kube_json_str(problem, "message"));
+		check_suggest(d, SHOW_LOGS);
+	}
 	json_for_each (kube_json_get(view, "bgpPeers"), session)
 		check_bgp_session(d, node, session);
 	json_for_each (kube_json_get(view, "vips"), vip) {
 		if (!is_reserved(kube_json_str(report, "reserved"), kube_json_str(vip, "ip")))
 			check_report(d, WARN,
-				     "regenerate the manifest with kubectl metallb vip pod",
+				     "regenerate the manifest with the plugin's vip command",
 				     "the static Pod on %s does not reserve control plane VIP %s",
 				     node, kube_json_str(vip, "ip"));
 	}
@@ -81,13 +83,15 @@ static void check_vip(struct checker *d, json_object *vip)
 	const char *ip = kube_json_str(vip, "ip");
 
 	if (json_count(owners) == 0)
-		check_report(d, BAD, FIX_LOGS, "control plane VIP %s has no owner", ip);
+		check_report(d, BAD, NULL, "control plane VIP %s has no owner", ip);
 	else if (json_count(owners) > 1)
-		check_report(d, BAD, FIX_LOGS,
+		check_report(d, BAD, NULL,
 			     "members disagree about the owner of control plane VIP %s", ip);
 	else
 		check_report(d, OK, NULL, "%s is on %s", ip,
 			     json_object_get_string(json_item(owners, 0)));
+	if (json_count(owners) != 1)
+		check_suggest(d, SHOW_LOGS);
 	for (size_t i = 0; i < d->cluster->n_services; i++) {
 		const struct cluster_service *service = &d->cluster->services[i];
 

@@ -25,8 +25,9 @@
 static void report_strict_arp(struct checker *d, const char *service)
 {
 	check_report_on(
-		d, ABOUT(.service = service), BAD, "kubectl metallb doctor --fix strict-arp",
+		d, ABOUT(.service = service), BAD, NULL,
 		"mode ipvs without strictARP: every node replies to ARP requests for every VIP");
+	check_suggest(d, "kubectl metallb doctor --fix strict-arp -n %s", d->f->ns);
 }
 
 /* Returns whether the Service's clients fail if the wrong node replies to their ARP requests. */
@@ -208,14 +209,14 @@ void check_layer2_balance(struct checker *d)
 	table_for_each (&d->cluster->health.nodes, e) {
 		const struct reported_health *n = e->value;
 
-		if (!n->outdated && kube_json_get(n->report, "imbalance"))
-			check_report_on(
-				d, ABOUT(.node = n->name), WARN,
-				"kubectl metallb rebalance; moving a VIP drops its open "
-				"connections",
+		if (n->outdated || !kube_json_get(n->report, "imbalance"))
+			continue;
+		check_report_on(d, ABOUT(.node = n->name), WARN,
+				"rebalance the VIPs; moving a VIP drops its open connections",
 				"node %s has %lld layer 2 VIPs, but its fair share is %lld",
 				n->name, (long long)json_int_at(n->report, "imbalance", "vips"),
 				(long long)json_int_at(n->report, "imbalance", "fairShare"));
+		check_suggest(d, "kubectl metallb rebalance -n %s", d->f->ns);
 	}
 	check_pass(d, "no node owns more than twice its share of the VIPs");
 }

@@ -31,11 +31,32 @@ struct finding *check_report_on(struct checker *d, struct about about, enum seve
 		.check = d->check,
 		.message = arena_strdup(d->cluster->arena, message),
 		.fix = arena_strdup(d->cluster->arena, fix ? fix : ""),
+		.command = "",
 		.severity = severity,
 		.about = {copy(d, about.service), copy(d, about.pool), copy(d, about.peer),
 			  copy(d, about.node), copy(d, about.label), about.outage},
 	};
 	return &d->findings[d->n_findings++];
+}
+
+void check_set_fix(struct checker *d, const struct fix *fix)
+{
+	struct finding *last = &d->findings[d->n_findings - 1];
+
+	last->fix = arena_strdup(d->cluster->arena, buf_str(&fix->text));
+	last->command = arena_strdup(d->cluster->arena, buf_str(&fix->command));
+}
+
+void check_suggest(struct checker *d, const char *fmt, ...)
+{
+	_cleanup_(fix_fini) struct fix fix = {0};
+	va_list ap;
+
+	va_start(ap, fmt);
+	fix_vsuggest(&fix, d->f->kubectl_flags, fmt, ap);
+	va_end(ap);
+	d->findings[d->n_findings - 1].command =
+		arena_strdup(d->cluster->arena, buf_str(&fix.command));
 }
 
 void check_report_missing(struct checker *d, enum fact fact)
@@ -245,11 +266,12 @@ static void group_finish(struct group *g, json_object *list)
 	_cleanup_(buf_fini) struct buf message = {0};
 
 	group_message(g, &message);
-	json_append(
-		list,
-		"{'check':%s, 'severity':%s, 'message':%s, 'fix'?:%s, 'since'?:%s, 'objects':%p}",
-		g->first.check, names[g->first.severity], buf_str(&message), g->first.fix,
-		g->first.since, g->objects);
+	json_append(list,
+		    "{'check':%s, 'severity':%s, 'message':%s, 'fix'?:%s, 'command'?:%s, "
+		    "'since'?:%s, 'objects':%p}",
+		    g->first.check, names[g->first.severity], buf_str(&message),
+		    *g->first.fix ? g->first.fix : g->first.command, g->first.command,
+		    g->first.since, g->objects);
 	table_fini(&g->seen);
 	buf_fini(&g->labels);
 }
@@ -270,8 +292,8 @@ json_object *findings_select(const struct checker *d, const char *service)
 
 		if (severity == HIDDEN)
 			continue;
-		_cleanup_free_ char *key =
-			xasprintf("%s %d\n%s\n%s", f->check, f->severity, f->message, f->fix);
+		_cleanup_free_ char *key = xasprintf("%s %d\n%s\n%s\n%s", f->check, f->severity,
+						     f->message, f->fix, f->command);
 
 		group_add(table_ensure(&groups, key, sizeof(struct group)), f, severity);
 	}

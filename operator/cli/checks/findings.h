@@ -35,8 +35,9 @@ struct about {
 #define ABOUT(...) ((struct about){__VA_ARGS__})
 
 struct finding {
-	const char *check, *message, *fix;
-	const char *since; /* RFC 3339, or NULL */
+	const char *check, *message;
+	const char *fix, *command; /* see struct fix; "" if there is none */
+	const char *since;         /* RFC 3339, or NULL */
 	enum severity severity;
 	struct about about;
 };
@@ -53,14 +54,19 @@ struct checker {
 };
 
 /*
- * Adds a finding for the running check, and copies all strings. `fix` is the remedy, or NULL. The
- * result is valid until the next call, or NULL for a dropped finding.
+ * Adds a finding for the running check, and copies all strings. `fix` is the text of the remedy
+ * (see struct fix), or NULL. The result is valid until the next call, or NULL for a dropped
+ * finding.
  */
 struct finding *check_report_on(struct checker *d, struct about about, enum severity severity,
 				const char *fix, const char *fmt, ...)
 	__attribute__((format(printf, 5, 6)));
 /* Adds a finding about the installation. */
 #define check_report(d, ...) check_report_on(d, ABOUT(0), __VA_ARGS__)
+/* Adds a command to the last finding, which must not be OK. For `fmt`, see fix_suggest(). */
+void check_suggest(struct checker *d, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* Sets the remedy of the last finding, which must not be OK. */
+void check_set_fix(struct checker *d, const struct fix *fix);
 /* Adds an OK finding unless the running check has found a problem. */
 #define check_pass(d, ...) ((d)->n_problems ? NULL : check_report(d, OK, NULL, __VA_ARGS__))
 /*

@@ -40,17 +40,16 @@ static void report_address(struct checker *d, const struct reported_health *n, j
 	 */
 	bool drops = !owner_has_it && strcmp(service->svc->external_traffic_policy, "Local") == 0 &&
 		     !cluster_has_endpoint(service, n->name);
-	_cleanup_free_ char *fix =
-		xasprintf("stop whatever added the address, such as kube-vip, and run on the node: "
-			  "ip address del %s/%d dev %s",
-			  vip, json_object_get_int(kube_json_get(item, "prefixLength")), interface);
 
 	check_report_on(d, ABOUT(.service = service->key, .node = n->name, .label = n->name),
-			drops ? BAD : WARN, fix,
+			drops ? BAD : WARN,
+			"stop whatever added the IP, such as kube-vip; delete it on the node",
 			"{} has the VIP %s of %s on interface %s, and so replies to %s in addition "
 			"to the VIP's owner%s",
 			vip, service->key, interface, strchr(vip, ':') ? "NDP" : "ARP",
 			drops ? "; without a pod of the Service, the traffic is dropped" : "");
+	check_suggest(d, "ip address del %s/%d dev %s", vip,
+		      json_object_get_int(kube_json_get(item, "prefixLength")), interface);
 }
 
 void check_configured_vips(struct checker *d)
@@ -89,30 +88,39 @@ static bool replies_over(const struct cluster_service *service, const char *node
 	return false;
 }
 
-/* Returns the fix, which the caller frees. Older kernels ignore the sysctl under "all". */
-static char *route_fix(const char *interface, const struct prefix *destination)
-{
-	_cleanup_free_ char *sysctl =
-		xasprintf("sysctl -w net/ipv%d/conf/%s/ignore_routes_with_linkdown=1",
-			  destination->ip.family == IP_V4 ? 4 : 6, interface);
+/* Older kernels ignore this sysctl under "all". */
+#define IGNORE_ROUTES "sysctl -w net/ipv%d/conf/%s/ignore_routes_with_linkdown=1"
 
-	if (destination->len > 0)
-		return xasprintf("restore the link, or run on the node: %s", sysctl);
-	/* A multipath route obeys the sysctl only from the next change of its link. */
-	return xasprintf("restore the link, or run on the node: %s && ip link set %s down", sysctl,
-			 interface);
+static void route_fix(const char *interface, const struct prefix *destination, struct fix *fix)
+{
+	int version = destination->ip.family == IP_V4 ? 4 : 6;
+
+	buf_add_str(&fix->text, "restore the link, or run this command on the node");
+	/*
+	 * A multipath route obeys the sysctl only from the next change of its link. The report may
+	 * be outdated or forged, so the command leaves a working link up.
+	 */
+	if (destination->len == 0)
+		fix_suggest(
+			fix, NULL,
+			IGNORE_ROUTES
+			" && ip link show dev %s | grep -q NO-CARRIER && ip link set dev %s down",
+			version, interface, interface, interface);
+	else
+		fix_suggest(fix, NULL, IGNORE_ROUTES, version, interface);
 }
 
 static void report_route(struct checker *d, const char *node, json_object *item)
 {
 	const char *interface = kube_json_str(item, "interface");
 	const char *text = kube_json_str(item, "destination");
+	_cleanup_(fix_fini) struct fix fix = {0};
 	struct prefix destination;
 	bool affects_service = false;
 
 	if (!prefix_parse(text, &destination))
 		return;
-	_cleanup_free_ char *fix = route_fix(interface, &destination);
+	route_fix(interface, &destination, &fix);
 	_cleanup_free_ char *message = xasprintf(
 		"interface %s of {} has no carrier, but the kernel still uses it instead of %s for "
 		"%s %s",
@@ -125,11 +133,14 @@ static void report_route(struct checker *d, const char *node, json_object *item)
 		if (!replies_over(service, node, &destination))
 			continue;
 		check_report_on(d, ABOUT(.service = service->key, .node = node, .label = node), BAD,
-				fix, "%s, so replies from VIPs are lost", message);
+				NULL, "%s, so replies from VIPs are lost", message);
+		check_set_fix(d, &fix);
 		affects_service = true;
 	}
-	if (!affects_service)
-		check_report_on(d, ABOUT(.node = node, .label = node), WARN, fix, "%s", message);
+	if (affects_service)
+		return;
+	check_report_on(d, ABOUT(.node = node, .label = node), WARN, NULL, "%s", message);
+	check_set_fix(d, &fix);
 }
 
 void check_link_down_routes(struct checker *d)

@@ -46,20 +46,17 @@ static const char *waiting_reason(json_object *pod, const char **message)
 	return kube_json_str(kube_json_get(pod, "status"), "phase");
 }
 
-/* Returns the next troubleshooting step for the pod. The caller frees the string. */
-static char *pod_fix(const struct checker *d, json_object *pod, const char *reason)
+/* Adds the next troubleshooting step for the pod to the last finding. */
+static void suggest_pod_command(struct checker *d, json_object *pod, const char *reason)
 {
 	const char *name = kube_meta_str(pod, "name");
 
-	if (strstr(reason, "Image"))
-		return xasprintf(
-			"check the image name and the pull secret: kubectl -n %s describe pod %s",
-			d->f->ns, name);
 	if (strcmp(reason, "CrashLoopBackOff") == 0)
-		return xasprintf("kubectl -n %s logs %s --previous", d->f->ns, name);
-	if (strcmp(reason, "Running") != 0)
-		return xasprintf("kubectl -n %s describe pod %s", d->f->ns, name);
-	return xasprintf("kubectl -n %s logs %s", d->f->ns, name);
+		check_suggest(d, "kubectl -n %s logs %s --previous", d->f->ns, name);
+	else if (strcmp(reason, "Running") == 0)
+		check_suggest(d, "kubectl -n %s logs %s", d->f->ns, name);
+	else
+		check_suggest(d, "kubectl -n %s describe pod %s", d->f->ns, name);
 }
 
 static const struct reported_health *health_of(const struct checker *d, json_object *pod)
@@ -95,12 +92,13 @@ static void report_nodes(struct checker *d)
 
 	json_for_each (d->f->results[FACT_PODS].value, pod) {
 		const char *node = pod_target_node(pod);
-		_cleanup_free_ char *fix = xasprintf("kubectl describe node %s", node);
 
-		if (is_on_unready_node(d, pod) && !reported_health_has_finding(health_of(d, pod)) &&
-		    workload_classify(pod, &image) != WORKLOAD_UNRELATED)
-			check_report_on(d, ABOUT(.node = node, .label = kube_meta_str(pod, "name")),
-					BAD, fix, "node %s is not Ready; affected pods: {}", node);
+		if (!is_on_unready_node(d, pod) || reported_health_has_finding(health_of(d, pod)) ||
+		    workload_classify(pod, &image) == WORKLOAD_UNRELATED)
+			continue;
+		check_report_on(d, ABOUT(.node = node, .label = kube_meta_str(pod, "name")), BAD,
+				NULL, "node %s is not Ready; affected pods: {}", node);
+		check_suggest(d, "kubectl describe node %s", node);
 	}
 }
 
@@ -118,7 +116,8 @@ static int64_t report_pods(struct checker *d, json_object *workload, enum worklo
 		if (is_explained(d, pod) || ++named > MAX_NAMES)
 			continue;
 		const char *reason = waiting_reason(pod, &message), *node = pod_target_node(pod);
-		_cleanup_free_ char *fix = pod_fix(d, pod, reason);
+		const char *fix =
+			strstr(reason, "Image") ? "check the image name and the pull secret" : NULL;
 
 		if (!*message)
 			message = kube_json_str(pod_creation_warning(d->f, pod), "message");
@@ -126,6 +125,7 @@ static int64_t report_pods(struct checker *d, json_object *workload, enum worklo
 				fix, "pod %s%s%s is not Ready: %s%s%s", kube_meta_str(pod, "name"),
 				*node ? " on node " : "", node, reason, *message ? ": " : "",
 				message);
+		suggest_pod_command(d, pod, reason);
 	}
 	return n;
 }
@@ -138,56 +138,67 @@ static void check_workload(struct checker *d, json_object *o, enum workload_kind
 				    : clamped_int(o, "spec", "replicas");
 	int64_t have = clamped_int(o, "status", is_daemonset ? "numberReady" : "readyReplicas");
 	int64_t replacing = is_daemonset ? (int64_t)d->cluster->health.n_replacing : 0;
-	_cleanup_free_ char *scale = xasprintf("kubectl -n %s scale deployment %s --replicas=2",
-					       d->f->ns, kube_meta_str(o, "name"));
-	_cleanup_(buf_fini) struct buf fix = {0};
+	_cleanup_(fix_fini) struct fix fix = {0};
 	const char *failure = workload_create_failure(d->f, o, &fix);
 	bool lacks_pods = have < want && report_pods(d, o, kind) + replacing < want - have;
 
 	/* The Event only explains a failure that the status shows. */
-	if (failure && (lacks_pods || (want == 0 && is_daemonset)))
-		check_report(d, BAD, buf_str(&fix), "%s pods cannot be created: %s", component,
-			     failure);
-	else if (want == 0 && is_daemonset)
+	if (failure && (lacks_pods || (want == 0 && is_daemonset))) {
+		check_report(d, BAD, NULL, "%s pods cannot be created: %s", component, failure);
+		check_set_fix(d, &fix);
+	} else if (want == 0 && is_daemonset) {
 		check_report(d, BAD,
 			     "correct spec.nodeSelector of the MetalLB resource (Helm value: "
 			     "speaker.nodeSelector)",
 			     "the %s is not scheduled on any node", component);
-	else if (want == 0)
-		check_report(d, BAD, scale, "the %s has spec.replicas: 0", component);
-	else if (have < want)
+	} else if (want == 0) {
+		check_report(d, BAD, NULL, "the %s has spec.replicas: 0", component);
+		check_suggest(d, "kubectl -n %s scale deployment %s --replicas=2", d->f->ns,
+			      kube_meta_str(o, "name"));
+	} else if (have < want) {
 		check_report(d, lacks_pods ? BAD : NOTE, NULL, "%lld of %lld %s pods are Ready",
 			     (long long)have, (long long)want, component);
-	else
+	} else {
 		check_report(d, OK, NULL, "%s: %lld of %lld pods are Ready", component,
 			     (long long)have, (long long)want);
+	}
 }
 
-/*
- * Returns the suggested fix for a missing component; the caller frees it. If the operator runs in
- * another namespace, suggests that namespace instead of a second installation.
- */
-static char *missing_component_fix(const struct checker *d)
+/* Returns the namespace of any Deployment of our operator, or NULL. */
+static const char *find_operator_namespace(const struct facts *f)
 {
 	const char *image;
 
-	if (!facts_operator_manages_speakers(d->f))
-		return xstrdup("run helm upgrade --reuse-values --set speaker.enabled=true, or "
-			       "deploy the speakers");
-	if (workload_find_ours(d->f, FACT_DEPLOYMENTS))
-		return xasprintf("kubectl -n %s describe metallb", d->f->ns);
-	json_for_each (d->f->results[FACT_DEPLOYMENTS].value, item)
+	json_for_each (f->results[FACT_DEPLOYMENTS].value, item)
 		if (workload_classify(item, &image) == WORKLOAD_OUR_OPERATOR)
-			return xasprintf("kubectl metallb status -n %s",
-					 kube_meta_str(item, "namespace"));
-	return xstrdup(FIX_INSTALL);
+			return kube_meta_str(item, "namespace");
+	return NULL;
+}
+
+/* If the operator runs in another namespace, suggests that instead of a second installation. */
+static void report_missing_component(struct checker *d, const char *component)
+{
+	const struct facts *f = d->f;
+	const char *elsewhere = find_operator_namespace(f);
+	_cleanup_(fix_fini) struct fix fix = {0};
+
+	if (!facts_operator_manages_speakers(f))
+		buf_add_str(&fix.text,
+			    "set the Helm value speaker.enabled=true, or deploy the speakers");
+	else if (workload_find_ours(f, FACT_DEPLOYMENTS))
+		fix_suggest(&fix, f->kubectl_flags, "kubectl -n %s describe metallb", f->ns);
+	else if (elsewhere)
+		fix_suggest(&fix, f->kubectl_flags, "kubectl metallb status -n %s", elsewhere);
+	else
+		buf_add_str(&fix.text, FIX_INSTALL);
+	check_report(d, BAD, NULL, "the %s is not installed in namespace %s", component, f->ns);
+	check_set_fix(d, &fix);
 }
 
 static void check_component(struct checker *d, enum fact fact, enum workload_kind kind,
 			    const char *component)
 {
 	json_object *o = workload_find_ours(d->f, fact);
-	_cleanup_free_ char *fix = missing_component_fix(d);
 
 	/* Only the nodes' health shows whether a speaker pod is being replaced. */
 	if (o && kind == WORKLOAD_OUR_SPEAKER && d->f->results[FACT_CONFIG_STATES].error)
@@ -195,8 +206,7 @@ static void check_component(struct checker *d, enum fact fact, enum workload_kin
 	if (o)
 		check_workload(d, o, kind, component);
 	else
-		check_report(d, BAD, fix, "the %s is not installed in namespace %s", component,
-			     d->f->ns);
+		report_missing_component(d, component);
 }
 
 /*
@@ -218,31 +228,25 @@ void check_workloads(struct checker *d)
 	check_component(d, FACT_DAEMONSETS, WORKLOAD_OUR_SPEAKER, "speaker");
 }
 
-static void report_data_plane_disabled(struct checker *d, const char *fix)
+static void report_data_plane_disabled(struct checker *d)
 {
 	/* A cluster without this ConfigMap may have no kube-proxy, which the data plane needs. */
 	bool has_proxy = d->f->results[FACT_KUBE_PROXY].value;
-	_cleanup_free_ char *advice =
-		xasprintf("%s%s", has_proxy ? "" : "only if the nodes run kube-proxy: ", fix);
+	bool managed = facts_operator_manages_speakers(d->f);
+	_cleanup_free_ char *fix = xasprintf(
+		"%s%s", has_proxy ? "" : "only if the nodes run kube-proxy: ",
+		managed ? "enable it in the MetalLB resource (Helm value: dataPlane.enabled)"
+			: "set the Helm value dataPlane.enabled=true");
 
 	if (check_prefers_pod_readiness(d))
 		return;
-	check_report(d, NOTE, advice,
+	check_report(d, NOTE, fix,
 		     "the data plane is disabled: requests go to the pods of a dead node for "
 		     "about 50 s, and VIPs do not reply to ping%s",
 		     has_proxy ? "" : "; it requires kube-proxy, whose ConfigMap was not found");
-}
-
-static void check_data_plane(struct checker *d, json_object *metallb)
-{
-	json_object *settings = json_at(metallb, "spec", "dataPlane");
-	_cleanup_free_ char *fix = xasprintf("kubectl -n %s patch metallb metallb --type=merge -p "
-					     "'{\"spec\":{\"dataPlane\":{\"enabled\":true}}}' "
-					     "(Helm value: dataPlane.enabled)",
-					     d->f->ns);
-
-	if (!json_flag(settings, "enabled"))
-		report_data_plane_disabled(d, fix);
+	if (managed)
+		check_suggest(d, "kubectl -n %s patch metallb metallb --type=merge -p '%s'",
+			      d->f->ns, "{\"spec\":{\"dataPlane\":{\"enabled\":true}}}");
 }
 
 /* Checks speakers that Helm or the administrator deploys, using only their DaemonSet. */
@@ -266,7 +270,7 @@ static void check_unmanaged_rollout(struct checker *d)
 	else
 		check_report(d, OK, NULL, "DaemonSet %s is up to date", name);
 	if (!d->cluster->settings.data_plane)
-		report_data_plane_disabled(d, "set the Helm value dataPlane.enabled=true");
+		report_data_plane_disabled(d);
 }
 
 /* Checks the speaker rollout, using the conditions of the MetalLB resource. */
@@ -297,19 +301,13 @@ void check_rollout(struct checker *d)
 				     kube_json_str(c, "message"));
 		else
 			check_report(d, OK, NULL, "MetalLB %s is healthy", name);
-		check_data_plane(d, o);
+		if (!json_flag(json_at(o, "spec", "dataPlane"), "enabled"))
+			report_data_plane_disabled(d);
 	}
-}
-
-static char *operator_logs_command(const struct checker *d)
-{
-	return xasprintf("kubectl -n %s logs -l component=controller --prefix --tail=100",
-			 d->f->ns);
 }
 
 void check_leader(struct checker *d)
 {
-	_cleanup_free_ char *logs = operator_logs_command(d);
 	json_object *lease = d->f->results[FACT_LEASE].value;
 	int64_t duration = clamped_int(lease, "spec", "leaseDurationSeconds") * USEC_PER_SEC;
 	_cleanup_free_ char *pod = facts_leader(d->f);
@@ -322,20 +320,22 @@ void check_leader(struct checker *d)
 	if (!check_require(d, FACT_LEASE))
 		return;
 	if (!*pod) {
-		_cleanup_free_ char *fix = xasprintf("kubectl -n %s get pods", d->f->ns);
-
-		check_report(d, BAD, fix,
+		check_report(d, BAD, NULL,
 			     "the operator has no leader: IPs are not being allocated");
+		check_suggest(d, "kubectl -n %s get pods", d->f->ns);
 		return;
 	}
-	if (!clock_parse_rfc3339(json_str_at(lease, "spec", "renewTime"), &renewed) || read_at == 0)
+	if (!clock_parse_rfc3339(json_str_at(lease, "spec", "renewTime"), &renewed) ||
+	    read_at == 0) {
 		check_report(d, UNKNOWN, NULL, "not checked: the age of the Lease is unknown");
-	else if (read_at - renewed > duration + USEC_PER_SEC)
-		check_report(d, BAD, logs,
+	} else if (read_at - renewed > duration + USEC_PER_SEC) {
+		check_report(d, BAD, NULL,
 			     "the Lease of %s expired %lld s ago: IPs are not being allocated", pod,
 			     (long long)((read_at - renewed - duration) / USEC_PER_SEC));
-	else
+		check_suggest(d, SHOW_OPERATOR_LOGS, d->f->ns);
+	} else {
 		check_report(d, OK, NULL, "%s is the leader", pod);
+	}
 }
 
 /* ---- webhooks ---- */
@@ -353,7 +353,6 @@ static const char *failed_webhook_node(const struct checker *d)
 
 void check_webhook(struct checker *d)
 {
-	_cleanup_free_ char *logs = operator_logs_command(d);
 	const struct fact_result *config = &d->f->results[FACT_WEBHOOK];
 	json_object *probe = d->f->results[FACT_WEBHOOK_PROBE].value;
 	const char *message = kube_json_str(probe, "message");
@@ -364,8 +363,10 @@ void check_webhook(struct checker *d)
 			workload_arg(workload_find_ours(d->f, FACT_DEPLOYMENTS), "webhook-mode");
 		bool disabled = strcmp(mode, "disabled") == 0;
 
-		check_report(d, disabled ? NOTE : BAD, disabled ? NULL : logs,
+		check_report(d, disabled ? NOTE : BAD, NULL,
 			     "no webhook is registered: resources are not validated");
+		if (!disabled)
+			check_suggest(d, SHOW_OPERATOR_LOGS, d->f->ns);
 		return;
 	}
 	if (!probe)

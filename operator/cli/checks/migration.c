@@ -37,14 +37,16 @@ static void load_legacy_config(struct migration *m)
 		return;
 	json_object *items = json_new("[]"), *notes = json_new("[]");
 
-	if (legacy_config_convert(text, strlen(text), m->docs.ns, items, notes, &err))
-		check_report(m->d, BAD,
-			     "apply metallb-c-crds.yaml and the output of kubectl metallb convert "
-			     "before you install",
-			     "ConfigMap %s has not been converted to resources", name);
-	else
+	if (legacy_config_convert(text, strlen(text), m->docs.ns, items, notes, &err)) {
+		check_report(
+			m->d, BAD,
+			"before you install, apply metallb-c-crds.yaml and the converted ConfigMap",
+			"ConfigMap %s has not been converted to resources", name);
+		check_suggest(m->d, CONVERT_CONFIGMAP, m->docs.ns, name, m->docs.ns);
+	} else {
 		check_report(m->d, BAD, NULL, "ConfigMap %s cannot be converted: %s", name,
 			     err.msg);
+	}
 	json_for_each (notes, note)
 		check_report(m->d, WARN, NULL, "%s", json_object_get_string(note));
 	json_for_each (items, item)
@@ -148,20 +150,19 @@ static void check_service(const struct migration *m, json_object *planned)
 		kube_key(kube_json_str(planned, "namespace"), kube_json_str(planned, "name"));
 	_cleanup_free_ char *ips = json_join(kube_json_get(planned, "addresses"));
 	_cleanup_free_ char *unannounced = json_join(kube_json_get(planned, "unannounced"));
-	_cleanup_free_ char *why = xasprintf("kubectl metallb why %s", key);
 	const struct cluster_service *now = table_find(&m->d->cluster->by_key, key);
 	const struct strs *current = &now->svc->ingress;
 	bool same = same_ips(current, kube_json_get(planned, "addresses"));
 
 	check_local_sharing(m->d, now->svc, key);
 	if (!same && current->n == 0)
-		check_report(m->d, WARN, why, "Service %s is pending and would get %s", key, ips);
+		check_report(m->d, WARN, NULL, "Service %s is pending and would get %s", key, ips);
 	else if (!same && *ips)
-		check_report(m->d, BAD, why, "Service %s would change from %s to %s", key,
+		check_report(m->d, BAD, NULL, "Service %s would change from %s to %s", key,
 			     current->items[0], ips);
 	else if (!same)
-		check_report(m->d, BAD, why, "Service %s would lose %s: %s", key, current->items[0],
-			     kube_json_str(planned, "reason"));
+		check_report(m->d, BAD, NULL, "Service %s would lose %s: %s", key,
+			     current->items[0], kube_json_str(planned, "reason"));
 	else if (*unannounced && now->state != SERVICE_STATE_NO_ENDPOINT)
 		/*
 		 * Older MetalLB versions write no status objects, so we cannot tell whether the IP
@@ -171,7 +172,11 @@ static void check_service(const struct migration *m, json_object *planned)
 			     now->state == SERVICE_STATE_ANNOUNCED && !plan_is_partial(planned)
 				     ? BAD
 				     : WARN,
-			     why, "Service %s: %s would not be announced", key, unannounced);
+			     NULL, "Service %s: %s would not be announced", key, unannounced);
+	else
+		return;
+	check_suggest(m->d, "kubectl metallb why %s/%s --system-namespace %s",
+		      now->svc->obj.meta.namespace, now->svc->obj.meta.name, m->d->f->ns);
 }
 
 static void compare(struct migration *m)
@@ -280,16 +285,16 @@ void check_frr_k8s(struct checker *d)
 		return;
 	json_for_each (found->value, o) {
 		const char *name = kube_meta_str(o, "name"), *ns = kube_meta_str(o, "namespace");
-		_cleanup_free_ char *fix =
-			xasprintf("kubectl -n %s delete frrconfiguration %s", ns, name);
 
 		if (strncmp(name, "metallb-", strlen("metallb-")) == 0 &&
 		    json_find_named(f->results[FACT_NODES].value, name + strlen("metallb-")) &&
-		    json_count(kube_json_get(json_at(o, "spec", "bgp"), "routers")) > 0)
+		    json_count(kube_json_get(json_at(o, "spec", "bgp"), "routers")) > 0) {
 			check_report(
-				d, BAD, fix,
+				d, BAD, NULL,
 				"FRRConfiguration %s/%s is no longer updated, but frr-k8s keeps "
 				"its sessions and routes",
 				ns, name);
+			check_suggest(d, "kubectl -n %s delete frrconfiguration %s", ns, name);
+		}
 	}
 }

@@ -53,8 +53,8 @@ static json_object *current(const struct source *s, const char *path)
 	return strchr(path, '.') ? kube_json_get(value, strchr(path, '.') + 1) : value;
 }
 
-/* Returns a shell command that sets a field of the resource. The caller frees the command. */
-static char *patch_command(const struct source *s, const char *path, json_object *value)
+/* Adds the command that sets a field of the resource to the last finding. */
+static void suggest_patch(const struct source *s, const char *path, json_object *value)
 {
 	_cleanup_free_ char *outer = xstrndup(path, strcspn(path, "."));
 	_cleanup_(json_putp) json_object *patch =
@@ -62,16 +62,9 @@ static char *patch_command(const struct source *s, const char *path, json_object
 			 strchr(path, '.') ? json_new("{%s:%p}", strchr(path, '.') + 1,
 						      json_object_get(value))
 					   : json_object_get(value));
-	struct buf out = {0};
 
-	buf_printf(&out, "kubectl -n %s patch metallb metallb --type merge -p '", s->d->f->ns);
-	for (const char *c = render_text(patch); *c; c++)
-		if (*c == '\'')
-			buf_add_str(&out, "\\u0027");
-		else
-			buf_add_char(&out, *c);
-	buf_add_char(&out, '\'');
-	return buf_steal(&out);
+	check_suggest(s->d, "kubectl -n %s patch metallb metallb --type merge -p '%s'", s->d->f->ns,
+		      render_text(patch));
 }
 
 /* Reports that the setting `what` would be lost unless the field at `path` is set to `value`. */
@@ -80,10 +73,9 @@ static void require(const struct source *s, enum severity severity, const char *
 {
 	if (json_object_equal(current(s, path), value))
 		return;
-	_cleanup_free_ char *fix = patch_command(s, path, value);
-
-	check_report(s->d, severity, fix, "%s: %s would be lost without spec.%s", s->name, what,
+	check_report(s->d, severity, NULL, "%s: %s would be lost without spec.%s", s->name, what,
 		     path);
+	suggest_patch(s, path, value);
 }
 
 static void report_no_field(const struct source *s, const char *kind, const char *name)
@@ -385,37 +377,39 @@ static void check_excluded_interfaces(const struct source *s)
 		before = json_new("[%s]", "^lo$");
 	}
 	_cleanup_free_ char *lost = difference(before, after), *added = difference(after, before);
-	_cleanup_free_ char *fix = patch_command(s, path, before);
 
 	if (*lost)
-		check_report(s->d, BAD, fix,
+		check_report(s->d, BAD, NULL,
 			     "ConfigMap " INSTALL_EXCLUDE
 			     ": the exclusion of %s would be lost without spec.%s",
 			     lost, path);
 	else if (*added)
-		check_report(s->d, WARN, fix,
+		check_report(s->d, WARN, NULL,
 			     "ConfigMap " INSTALL_EXCLUDE
 			     ": interfaces that match %s would also be excluded",
 			     added);
+	if (*lost || *added)
+		suggest_patch(s, path, before);
 }
 
 static void check_frr_k8s_backend(const struct source *s)
 {
 	const char *backend = json_object_get_string(current(s, "bgpBackend"));
 	_cleanup_(json_putp) json_object *wanted = json_new("'frr-k8s'");
-	_cleanup_free_ char *fix = patch_command(s, "bgpBackend", wanted);
 
 	if (!strstr(workload_env(s->workload, "METALLB_BGP_TYPE"), "frr-k8s") ||
 	    (backend && strstr(backend, "frr-k8s")))
 		return;
-	if (json_count(s->d->f->results[FACT_PEERS].value) > 0)
-		check_report(s->d, BAD, fix,
+	if (json_count(s->d->f->results[FACT_PEERS].value) > 0) {
+		check_report(s->d, BAD, NULL,
 			     "frr-k8s would keep MetalLB's BGP sessions and routes, and no speaker "
 			     "would update them without spec.bgpBackend");
-	else
+		suggest_patch(s, "bgpBackend", wanted);
+	} else {
 		check_report(s->d, WARN,
 			     "delete frr-k8s after the migration, unless it has other users",
 			     "frr-k8s would keep running, but the new speakers would not use it");
+	}
 }
 
 /* Reports whether the image's tag is a version before 0.MINOR.PATCH. */

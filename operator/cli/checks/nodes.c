@@ -101,7 +101,7 @@ static json_object *find_canary(const struct facts *f, enum fact fact, const cha
 
 /* Explains why a node is not checked, and returns the severity. */
 static enum severity explain_unchecked(const struct checker *d, const struct reported_health *n,
-				       struct buf *why, struct buf *fix)
+				       struct buf *why, struct fix *fix)
 {
 	const struct facts *f = d->f;
 	json_object *metallb = json_find_named(f->results[FACT_METALLBS].value, RENDER_NAME);
@@ -111,20 +111,21 @@ static enum severity explain_unchecked(const struct checker *d, const struct rep
 	if (strcmp(reported_health_checks(n), "off") == 0) {
 		buf_printf(why, "the canary's Service is missing%s%s",
 			   *message ? "; the operator reports: " : "", message);
-		buf_printf(fix, "kubectl -n %s logs -l component=controller --prefix --tail=100",
-			   f->ns);
+		fix_suggest(fix, f->kubectl_flags, SHOW_OPERATOR_LOGS, f->ns);
 	} else if (d->cluster->speakers.n < 2) {
 		buf_add_str(why, "there is no other speaker to run the checks");
 		return NOTE;
 	} else if (json_true_condition(pod, "Ready")) {
 		buf_add_str(why, json_str_at(n->report, "checks", "message"));
-		buf_add_str(fix, "allow the nodes to reach the canary's NodePort and pods");
+		buf_add_str(&fix->text, "allow the nodes to reach the canary's NodePort and pods");
 	} else if ((message = workload_create_failure(f, find_canary(f, FACT_DAEMONSETS, NULL),
 						      fix))) {
 		buf_printf(why, "canary pods cannot be created: %s", message);
 	} else {
 		buf_add_str(why, "no canary pod is Ready there");
-		buf_printf(fix, "kubectl -n %s describe pods -l component=canary", f->ns);
+		/* From 1.36 on, kubectl omits the Events of several objects by default. */
+		fix_suggest(fix, f->kubectl_flags,
+			    "kubectl -n %s describe pods -l component=canary --show-events", f->ns);
 	}
 	return pod_is_starting(f, pod) ? WAIT : WARN;
 }
@@ -135,7 +136,8 @@ void check_canary(struct checker *d)
 
 	table_for_each (&d->cluster->health.nodes, e) {
 		const char *checks = reported_health_checks(e->value);
-		_cleanup_(buf_fini) struct buf why = {0}, fix = {0};
+		_cleanup_(buf_fini) struct buf why = {0};
+		_cleanup_(fix_fini) struct fix fix = {0};
 		const struct reported_health *n = e->value;
 		const char *skipped = json_str_at(n->report, "checks", "message");
 		bool off = strcmp(checks, "off") == 0;
@@ -154,8 +156,9 @@ void check_canary(struct checker *d)
 		} else if (off || strcmp(checks, "unavailable") == 0) {
 			enum severity severity = explain_unchecked(d, e->value, &why, &fix);
 
-			check_report_on(d, ABOUT(.node = e->key, .label = e->key), severity,
-					buf_str(&fix), "{} is not checked: %s", buf_str(&why));
+			check_report_on(d, ABOUT(.node = e->key, .label = e->key), severity, NULL,
+					"{} is not checked: %s", buf_str(&why));
+			check_set_fix(d, &fix);
 		}
 	}
 	if (n_passing > 0)
@@ -254,22 +257,24 @@ static void report_rp_filter(struct checker *d, const char *node, json_object *i
 {
 	const char *interface = kube_json_str(item, "interface");
 	bool all = json_is(item, "drops", "AllClients");
-	bool asymmetric = json_is(item, "reason", "AsymmetricRoute");
-	int suggested = asymmetric ? 2 : 0; /* Loose mode accepts only asymmetric routes. */
-	/*
-	 * sysctl's slash syntax also works for interface names with dots. The kernel uses the
-	 * higher of the interface's rp_filter and the one under "all".
-	 */
-	_cleanup_free_ char *fix =
-		xasprintf("sysctl -w net/ipv4/conf/%s/rp_filter=%d%s", interface, suggested,
-			  suggested ? "" : " net/ipv4/conf/all/rp_filter=0");
 	const char *pool = kube_json_str(item, "pool");
 
 	check_report_on(d, ABOUT(.pool = pool, .node = node, .label = node, .outage = all),
-			all ? BAD : WARN, fix,
+			all ? BAD : WARN, "change rp_filter on the node",
 			"rp_filter=%d on interface %s of {} drops traffic for pool %s %s",
 			json_object_get_int(kube_json_get(item, "value")), interface, pool,
 			rp_filter_cause(item));
+	/*
+	 * sysctl's slash syntax also works for interface names with dots. Loose mode (2) accepts
+	 * only asymmetric routes. The kernel uses the higher of the interface's value and that of
+	 * "all".
+	 */
+	if (json_is(item, "reason", "AsymmetricRoute"))
+		check_suggest(d, "sysctl -w net/ipv4/conf/%s/rp_filter=2", interface);
+	else
+		check_suggest(
+			d, "sysctl -w net/ipv4/conf/%s/rp_filter=0 net/ipv4/conf/all/rp_filter=0",
+			interface);
 }
 
 void check_rp_filter(struct checker *d)

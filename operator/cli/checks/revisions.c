@@ -63,12 +63,13 @@ static bool supersedes(const struct revision *a, const struct revision *b)
 static void report_leftover(struct checker *d, const struct api_object *o)
 {
 	const struct api_kind_info *info = api_kind_info(o->kind);
-	const char *fix = arena_printf(
-		d->cluster->arena, "if your values do not have it: kubectl -n %s delete %s.%s %s",
-		o->meta.namespace, info->plural, info->group, o->meta.name);
 
-	check_report(d, WARN, fix, "%s %s is left over from other Helm values, and still applies",
+	check_report(d, WARN, NULL,
+		     "%s %s is left over from other Helm values, and still applies; delete it if "
+		     "your values do not have it",
 		     info->kind, o->meta.name);
+	check_suggest(d, "kubectl -n %s delete %s.%s %s", o->meta.namespace, info->plural,
+		      info->group, o->meta.name);
 }
 
 void check_helm_revisions(struct checker *d)
@@ -89,7 +90,7 @@ void check_helm_revisions(struct checker *d)
 			current = r;
 	}
 	if (!current && n_prunable > 1)
-		check_report(d, WARN, "complete the upgrade, or run helm rollback",
+		check_report(d, WARN, "complete the upgrade, or roll back the Helm release",
 			     "the Helm values are only partly applied");
 	for (size_t i = 0; current && i < n; i++)
 		if (table_find(&revisions, revision_of(objects[i])) != current &&

@@ -26,13 +26,22 @@
 
 /* ---- pending Services ---- */
 
-/* Returns the fix for a cluster without pools. Old tutorials create a ConfigMap instead. */
-static const char *no_pool_fix(const struct facts *f)
+/* Adds the fix for a cluster without pools to the last finding. Old tutorials create a ConfigMap.
+ */
+static void suggest_pool(struct checker *d)
 {
-	if (*json_str_at(f->results[FACT_LEGACY_CONFIG].value, "data", "config"))
-		return "ConfigMap config has the format of MetalLB v0.9 to v0.12 and is ignored; "
-		       "save it to a file, and apply the output of kubectl metallb convert FILE";
-	return "create an IPAddressPool; see kubectl explain ipaddresspool.spec";
+	const struct facts *f = d->f;
+	_cleanup_(fix_fini) struct fix fix = {0};
+
+	if (*json_str_at(f->results[FACT_LEGACY_CONFIG].value, "data", "config")) {
+		buf_add_str(&fix.text, "ConfigMap config has the format of MetalLB v0.9 to v0.12 "
+				       "and is ignored; convert it, and apply the output");
+		fix_suggest(&fix, f->kubectl_flags, CONVERT_CONFIGMAP, f->ns, "config", f->ns);
+	} else {
+		buf_add_str(&fix.text, "create an IPAddressPool");
+		fix_suggest(&fix, f->kubectl_flags, "kubectl explain ipaddresspool.spec");
+	}
+	check_set_fix(d, &fix);
 }
 
 static bool is_reason(const char *text, enum assigner_reason reason)
@@ -40,7 +49,7 @@ static bool is_reason(const char *text, enum assigner_reason reason)
 	return strcmp(text, assigner_reason_text(reason)) == 0;
 }
 
-static const char *pending_fix(const struct facts *f, const char *reason)
+static const char *pending_fix(const char *reason)
 {
 	static const char *const fixes[ASSIGNER_REASON_COUNT] = {
 		[ASSIGNER_NO_MATCHING_POOL] = "correct metallb.io/address-pool or the Service's "
@@ -60,7 +69,7 @@ static const char *pending_fix(const struct facts *f, const char *reason)
 	for (enum assigner_reason r = 0; r < ASSIGNER_REASON_COUNT; r++)
 		if (fixes[r] && is_reason(reason, r))
 			return fixes[r];
-	return is_reason(reason, ASSIGNER_NO_POOLS) ? no_pool_fix(f) : "";
+	return NULL;
 }
 
 /* Returns whether the Allocated condition's reason blames the Service's own spec or annotations. */
@@ -83,17 +92,19 @@ static enum severity unexplained_severity(const struct checker *d,
 static void check_pending(struct checker *d, const struct cluster_service *service)
 {
 	struct api_condition c = cluster_allocated_condition(service->svc);
-	_cleanup_free_ char *fix = xasprintf("kubectl -n %s get pods,lease; if the operator is "
-					     "running, see the Service's Events",
-					     d->f->ns);
 
-	if (*c.message)
+	if (!*c.message) {
 		check_report_on(
-			d, SERVICE(service->key, true), is_request_error(c.reason) ? WARN : BAD,
-			pending_fix(d->f, c.reason), "{} has no external IP: %s", c.message);
-	else
-		check_report_on(d, SERVICE(service->key, true), unexplained_severity(d, service),
-				fix, "{} has no external IP: the operator has reported no reason");
+			d, SERVICE(service->key, true), unexplained_severity(d, service),
+			"check that the operator is running; if it is, see the Service's Events",
+			"{} has no external IP: the operator has reported no reason");
+		check_suggest(d, "kubectl -n %s get pods,lease", d->f->ns);
+		return;
+	}
+	check_report_on(d, SERVICE(service->key, true), is_request_error(c.reason) ? WARN : BAD,
+			pending_fix(c.reason), "{} has no external IP: %s", c.message);
+	if (is_reason(c.reason, ASSIGNER_NO_POOLS))
+		suggest_pool(d);
 }
 
 /* ---- Services of other classes ---- */
@@ -151,30 +162,29 @@ static void check_class(struct checker *d, json_object *svc)
 static void report_no_endpoint(struct checker *d, const struct cluster_service *service)
 {
 	const struct labels *selector = &service->svc->selector;
-	_cleanup_(buf_fini) struct buf fix = {0};
+	const char *cause = "spec.selector matches no running pod";
+	const char *fix = "correct the selector, or start the pods";
+	_cleanup_(buf_fini) struct buf labels = {0};
 	size_t n = 0;
 
 	for (size_t i = 0; i < service->n_slices; i++)
 		n += service->slices[i]->n_endpoints;
-	if (selector->n == 0)
-		buf_add_str(&fix, "set spec.selector, or create an EndpointSlice for the Service");
-	else
-		buf_printf(&fix, "%s: kubectl -n %s get pods -l ",
-			   n ? "check the pods and their readiness probes"
-			     : "correct the selector, or start the pods",
-			   service->svc->obj.meta.namespace);
 	for (size_t i = 0; i < selector->n; i++)
-		buf_printf(&fix, "%s%s=%s", i ? "," : "", selector->items[i].key,
+		buf_printf(&labels, "%s%s=%s", i ? "," : "", selector->items[i].key,
 			   selector->items[i].value);
-	const char *cause = "spec.selector matches no running pod";
-
-	if (selector->n == 0)
+	if (selector->n == 0) {
 		cause = "the Service has neither a selector nor a ready endpoint";
-	else if (n > 0)
+		fix = "set spec.selector, or create an EndpointSlice for the Service";
+	} else if (n > 0) {
 		cause = "none of its pods is ready";
+		fix = "check the pods and their readiness probes";
+	}
 	/* Scaling a workload to zero is normal for the cluster. */
-	check_report_on(d, SERVICE(service->key, true), NOTE, buf_str(&fix),
-			"{} is not announced: %s", cause);
+	check_report_on(d, SERVICE(service->key, true), NOTE, fix, "{} is not announced: %s",
+			cause);
+	if (selector->n > 0)
+		check_suggest(d, "kubectl -n %s get pods -l '%s'", service->svc->obj.meta.namespace,
+			      buf_str(&labels));
 }
 
 /* An EndpointSlice lacks a port if the targetPort is a name that its pods do not declare. */
@@ -289,7 +299,7 @@ static void report_graceful_restart(struct checker *d)
 	}
 }
 
-static const char *session_fix(const struct checker *d, const struct bgp_session_status *o)
+static const char *session_fix(const struct bgp_session_status *o)
 {
 	if (bgp_session_is_unresolved(o))
 		return "correct the node, or exclude it with spec.nodeSelectors";
@@ -301,10 +311,8 @@ static const char *session_fix(const struct checker *d, const struct bgp_session
 		return "raise the router's prefix limit for the nodes, and then clear the sessions "
 		       "on the router";
 	if (strcmp(o->reason, BGP_REASON_DUPLICATE_PEER) == 0)
-		return arena_printf(
-			d->cluster->arena,
-			"delete BGPPeer %s or %s, or give them nodeSelectors that do not overlap",
-			o->duplicate_of, o->peer);
+		return "delete one of the two BGPPeers, or give them nodeSelectors that do not "
+		       "overlap";
 	if (strcmp(o->reason, BGP_REASON_BFD_DOWN) == 0)
 		return "check the path to the router, and that UDP ports 3784 and 4784 pass in "
 		       "both directions";
@@ -331,7 +339,7 @@ void check_sessions(struct checker *d)
 
 		check_report_on(d,
 				ABOUT(.peer = down->peer, .node = down->node, .label = down->node),
-				BAD, session_fix(d, down->status),
+				BAD, session_fix(down->status),
 				"BGPPeer %s: session down on {}: %s", down->peer, down->error);
 	}
 	table_for_each (&s->established, e)
@@ -413,7 +421,8 @@ void check_config(struct checker *d)
 					"%s %s: %s: %s", kind, f->obj->meta.name, f->field,
 					f->message);
 	}
-	if (d->f->results[FACT_POOLS].value && json_count(d->f->results[FACT_POOLS].value) == 0)
-		check_report(d, NOTE, no_pool_fix(d->f),
-			     "there is no IPAddressPool: no IPs can be allocated");
+	if (d->f->results[FACT_POOLS].value && json_count(d->f->results[FACT_POOLS].value) == 0) {
+		check_report(d, NOTE, NULL, "there is no IPAddressPool: no IPs can be allocated");
+		suggest_pool(d);
+	}
 }

@@ -16,6 +16,7 @@
 #include "metallb/json.h"
 #include "metallb/kube_config.h"
 #include "metallb/xalloc.h"
+#include "operator/cli/output/fix.h"
 
 #define OUTPUT_MAX ((size_t)1 << 20)
 
@@ -197,7 +198,38 @@ static struct kube_config *load_config(const struct cli_options *opt, struct err
 	return kube_config_load(&options, err);
 }
 
-struct kube_client *cli_connect(const struct cli_options *opt, struct err *err)
+/* Returns the kubeconfig that the user selected, or NULL. No flag can express a list of files. */
+static const char *selected_file(const struct cli_options *opt)
+{
+	const char *list = getenv("KUBECONFIG");
+
+	if (opt->kubeconfig && *opt->kubeconfig)
+		return opt->kubeconfig;
+	return list && *list && !strchr(list, ':') ? list : NULL;
+}
+
+/* Always names the context, because the current context may change before a command is pasted. */
+static char *format_kubectl_flags(const struct cli_options *opt, const struct kube_config *config)
+{
+	const char *file = selected_file(opt);
+	struct buf flags = {0};
+
+	if (file) {
+		_cleanup_free_ char *cwd = *file == '/' ? NULL : getcwd(NULL, 0);
+		_cleanup_free_ char *path = cwd ? xasprintf("%s/%s", cwd, file) : xstrdup(file);
+
+		buf_add_str(&flags, " --kubeconfig ");
+		fix_quote(path, &flags);
+	}
+	if (config->context) {
+		buf_add_str(&flags, " --context ");
+		fix_quote(config->context, &flags);
+	}
+	return buf_steal(&flags);
+}
+
+struct kube_client *cli_connect(const struct cli_options *opt, char **kubectl_flags,
+				struct err *err)
 {
 	struct kube_config *config = load_config(opt, err);
 	struct kube_client *client = NULL;
@@ -205,6 +237,10 @@ struct kube_client *cli_connect(const struct cli_options *opt, struct err *err)
 	if (config && (!config->plugin || run_plugin(config, err))) {
 		find_ca_bundle(config);
 		client = kube_client_new(ev_default_loop(0), config, "kubectl-metallb", err);
+	}
+	if (client) {
+		free(*kubectl_flags);
+		*kubectl_flags = format_kubectl_flags(opt, config);
 	}
 	kube_config_free(config);
 	return client;

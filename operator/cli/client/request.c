@@ -2,6 +2,7 @@
 
 #include <ev.h>
 #include <json-c/json.h>
+#include <stdlib.h>
 
 #include "operator/cli/client/credentials.h"
 
@@ -61,7 +62,7 @@ bool api_session_delete(struct api_session *c, const struct kube_resource *resou
 bool api_session_init(struct api_session *c, const struct cli_options *opt)
 {
 	*c = (struct api_session){0};
-	c->client = cli_connect(opt, &c->err);
+	c->client = cli_connect(opt, &c->kubectl_flags, &c->err);
 	return c->client != NULL;
 }
 
@@ -69,4 +70,5 @@ void api_session_fini(struct api_session *c)
 {
 	json_object_put(c->body);
 	kube_client_free(c->client);
+	free(c->kubectl_flags);
 }

@@ -10,6 +10,7 @@
 
 struct api_session {
 	struct kube_client *client;
+	char *kubectl_flags;      /* see cli_connect() */
 	struct json_object *body; /* body of the last response; NULL after an error or a 404 */
 	bool ok, forbidden;
 	struct err err;

@@ -13,6 +13,7 @@
 #include "metallb/xalloc.h"
 #include "operator/cli/dashboard/access.h"
 #include "operator/cli/model/watch.h"
+#include "operator/cli/output/escape.h"
 #include "operator/cli/output/terminal.h"
 #include "operator/cli/status/history.h"
 #include "operator/cli/status/status.h"
@@ -80,9 +81,13 @@ static json_object *compute_delta(json_object *before, json_object *after)
 
 /* ---- serving the page ---- */
 
-static const char *to_json(json_object *o)
+/* Appends `o` as JSON, with its strings escaped for display. Returns the contents of `out`. */
+static const char *to_json(json_object *o, struct buf *out)
 {
-	return json_object_to_json_string_ext(o, JSON_C_TO_STRING_PLAIN);
+	_cleanup_(json_putp) json_object *safe = escape_values(o);
+
+	buf_add_str(out, json_object_to_json_string_ext(safe, JSON_C_TO_STRING_PLAIN));
+	return buf_str(out);
 }
 
 static json_object *build_status(struct dashboard *d)
@@ -99,9 +104,10 @@ static void on_change(void *user)
 	struct dashboard *d = user;
 	json_object *now = build_status(d);
 	json_object *delta = d->last_sent ? compute_delta(d->last_sent, now) : json_object_get(now);
+	_cleanup_(buf_fini) struct buf text = {0};
 
 	if (delta)
-		serve_broadcast(d->server, to_json(delta));
+		serve_broadcast(d->server, to_json(delta, &text));
 	json_object_put(delta);
 	json_object_put(d->last_sent);
 	d->last_sent = now;
@@ -125,7 +131,7 @@ static void reply_why(struct dashboard *d, struct serve_request *r)
 	json_object *o = explain_service(s, service);
 	struct buf body = {0};
 
-	buf_add_str(&body, o ? to_json(o) : "null");
+	to_json(o, &body);
 	serve_reply(r, 200, "application/json", &body);
 	json_object_put(o);
 	cluster_free(s);
@@ -140,7 +146,8 @@ static void on_request(struct serve_request *r, void *user)
 	if (!path)
 		return;
 	if (strcmp(path, "events") == 0) {
-		serve_reply_stream(r, d->last_sent ? to_json(d->last_sent) : "{}");
+		serve_reply_stream(r, d->last_sent ? to_json(d->last_sent, &body) : "{}");
+		buf_fini(&body);
 		return;
 	}
 	if (strcmp(path, "why") == 0) {

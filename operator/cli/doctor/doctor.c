@@ -14,25 +14,33 @@
 #include "operator/cli/status/status.h"
 #include "operator/coexist/kube_proxy.h"
 
+static void print_remedy(const char *label, const char *text)
+{
+	terminal_printf_verbatim(stdout, "%25s", "");
+	terminal_printf(stdout, "%s: %s\n", label, text);
+}
+
 static void print_finding(json_object *f, bool colored)
 {
+	const char *fix = kube_json_str(f, "fix"), *command = kube_json_str(f, "command");
 	_cleanup_(buf_fini) struct buf tag = {0};
 
 	status_format_tag(f, colored, &tag);
 	terminal_write_trusted(buf_str(&tag));
-	terminal_printf(stdout, " %-17s  %s\n", kube_json_str(f, "check"),
-			kube_json_str(f, "message"));
-	if (*kube_json_str(f, "fix"))
-		terminal_printf(stdout, "%25sFix: %s\n", "", kube_json_str(f, "fix"));
+	terminal_printf_verbatim(stdout, " %-17s  ", kube_json_str(f, "check"));
+	terminal_printf(stdout, "%s\n", kube_json_str(f, "message"));
+	if (*fix)
+		print_remedy("Fix", fix);
+	if (*command && strcmp(command, fix) != 0)
+		print_remedy("Run", command);
 }
 
-static int run_checks(const struct cli_options *opt, struct kube_client *client)
+static int run_checks(const struct cli_options *opt)
 {
 	_cleanup_(facts_fini) struct facts facts = {0};
 	struct err err;
 
-	if (!facts_fetch(client, opt->ns, FACTS_STATUS | FACTS_PLAN | FACTS_CLOCKS | FACTS_DOCTOR,
-			 &facts, &err))
+	if (!facts_load(opt, FACTS_STATUS | FACTS_PLAN | FACTS_CLOCKS | FACTS_DOCTOR, &facts, &err))
 		return terminal_fail(err.msg);
 	struct cluster *cluster = cluster_new(&facts);
 	json_object *findings = checks_run(cluster, NULL);
@@ -53,6 +61,7 @@ static int run_checks(const struct cli_options *opt, struct kube_client *client)
 static int fix_strict_arp(struct api_session *c)
 {
 	_cleanup_(buf_fini) struct buf mode = {0}, text = {0}, patch = {0};
+	_cleanup_(fix_fini) struct fix restart = {0};
 	const char *key;
 
 	if (!api_session_get(c, &kube_configmaps, KUBE_PROXY_NS, KUBE_PROXY_CONFIG))
@@ -72,8 +81,10 @@ static int fix_strict_arp(struct api_session *c)
 			       buf_str(&patch)) ||
 	    !c->body)
 		return terminal_fail(c->err.msg);
-	terminal_write_trusted("strictARP is set. Restart kube-proxy to apply it:\n"
-			       "  kubectl -n kube-system rollout restart daemonset kube-proxy\n");
+	fix_suggest(&restart, c->kubectl_flags,
+		    "kubectl -n kube-system rollout restart daemonset kube-proxy");
+	terminal_printf(stdout, "strictARP is set. Restart kube-proxy to apply it:\n");
+	terminal_printf(stdout, "  %s\n", buf_str(&restart.command));
 	return 0;
 }
 
@@ -81,10 +92,10 @@ int cli_doctor(const struct cli_options *opt)
 {
 	_cleanup_(api_session_fini) struct api_session c = {0};
 
+	if (!opt->fix)
+		return run_checks(opt);
 	if (!api_session_init(&c, opt))
 		return terminal_fail(c.err.msg);
-	if (!opt->fix)
-		return run_checks(opt, c.client);
 	if (strcmp(opt->fix, "strict-arp") == 0)
 		return fix_strict_arp(&c);
 	terminal_printf(stderr, "kubectl-metallb: unknown fix: %s (supported: strict-arp)\n",

@@ -239,7 +239,8 @@ bool cluster_has_bgp_statuses(const struct cluster *s, const struct cluster_serv
 
 bool cluster_lacks_statuses(const struct cluster *s, const struct cluster_service *service)
 {
-	_cleanup_(buf_fini) struct buf why = {0}, fix = {0};
+	_cleanup_(buf_fini) struct buf why = {0};
+	_cleanup_(fix_fini) struct fix fix = {0};
 
 	if (cluster_has_bgp_statuses(s, service))
 		return false;

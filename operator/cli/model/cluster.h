@@ -199,7 +199,7 @@ bool cluster_peer_carries(const struct cluster *s, const struct service *svc, co
  * Service has no such IP.
  */
 const char *cluster_unsent_ip(const struct cluster *s, const struct cluster_service *service,
-			      struct buf *why, struct buf *fix);
+			      struct buf *why, struct fix *fix);
 /*
  * Limits the "bgp" list in the Service's prediction (`planned`, see plan/predict.h) to the routes
  * that the speakers send, and explains the other routes in "bgpReasons".
@@ -213,12 +213,12 @@ void cluster_confirm_routes(const struct cluster *s, const struct cluster_servic
  * is merely too new.
  */
 bool cluster_explain_unannounced(struct cluster *s, const struct cluster_service *service,
-				 struct buf *why, struct buf *fix);
+				 struct buf *why, struct fix *fix);
 
 /* Like cluster_unsent_ip(), but also finds a dual-stack Service's IP that lacks an advertisement.
  */
 const char *cluster_unannounced_ip(const struct cluster *s, const struct cluster_service *service,
-				   struct buf *why, struct buf *fix);
+				   struct buf *why, struct fix *fix);
 
 /* Returns whether the Event reports a new layer 2 owner. */
 bool event_is_l2_assignment(json_object *event);

@@ -90,6 +90,7 @@ void facts_fini(struct facts *f)
 		json_object_put(f->results[i].value);
 		free(f->results[i].error);
 	}
+	free(f->kubectl_flags);
 	json_object_put(f->permissions);
 	json_object_put(f->crds);
 	*f = (struct facts){0};

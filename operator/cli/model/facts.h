@@ -102,7 +102,8 @@ struct fact_result {
 
 struct facts {
 	const char *ns;
-	unsigned sets; /* the enum fact_set bits that were requested */
+	char *kubectl_flags; /* see cli_connect(); NULL without a cluster */
+	unsigned sets;       /* the enum fact_set bits that were requested */
 	/*
 	 * API server time in microseconds since the epoch; 0 if unknown. For a fetch, it is the
 	 * start, so that a slow connection does not make objects look older than they were.

@@ -448,8 +448,8 @@ bool fetch_begin(struct fetch *g, struct kube_client *client, const char *ns, un
 	return true;
 }
 
-bool facts_fetch(struct kube_client *client, const char *ns, unsigned sets, struct facts *facts,
-		 struct err *err)
+static bool facts_fetch(struct kube_client *client, const char *ns, unsigned sets,
+			struct facts *facts, struct err *err)
 {
 	struct fetch g;
 
@@ -481,7 +481,7 @@ bool facts_fetch(struct kube_client *client, const char *ns, unsigned sets, stru
 
 bool facts_load(const struct cli_options *opt, unsigned sets, struct facts *facts, struct err *err)
 {
-	struct kube_client *client = cli_connect(opt, err);
+	struct kube_client *client = cli_connect(opt, &facts->kubectl_flags, err);
 	bool ok = client && facts_fetch(client, opt->ns, sets, facts, err);
 
 	kube_client_free(client);

@@ -10,12 +10,10 @@
 #include "operator/cli/model/facts.h"
 
 /*
- * Fetches the facts in `sets` (enum fact_set) and records read errors per fact. Returns false and
- * sets `err` if the API server cannot be queried at all. `ns` must outlive the facts.
+ * Fetches the facts in `sets` (enum fact_set) from the cluster that the options select, and records
+ * read errors per fact. Returns false and sets `err` if the API server cannot be queried at all.
+ * opt->ns must outlive the facts.
  */
-bool facts_fetch(struct kube_client *client, const char *ns, unsigned sets, struct facts *facts,
-		 struct err *err);
-/* Like facts_fetch(), for the cluster that the options select. */
 bool facts_load(const struct cli_options *opt, unsigned sets, struct facts *facts, struct err *err);
 /*
  * Like facts_load(), for the facts that explain the Service `key` ("namespace/name"). Fails if that

@@ -149,7 +149,7 @@ bool facts_load_service(const struct cli_options *opt, const char *key, struct f
 			struct err *err)
 {
 	const unsigned sets = FACTS_STATUS | FACTS_PLAN | FACTS_SECRETS | FACTS_CLOCKS;
-	struct kube_client *client = cli_connect(opt, err);
+	struct kube_client *client = cli_connect(opt, &facts->kubectl_flags, err);
 	struct fetch g;
 	bool ok = client && fetch_begin(&g, client, opt->ns, sets, facts, err) &&
 		  fetch_service(&g, key, err);

@@ -50,7 +50,7 @@ bool cluster_peer_carries(const struct cluster *s, const struct service *svc, co
 }
 
 static bool explain_unsent(const struct cluster *s, const struct cluster_service *service,
-			   const struct ip *ip, struct buf *why, struct buf *fix)
+			   const struct ip *ip, struct buf *why, struct fix *fix)
 {
 	const struct config_pool *pool = config_pool_of(s->config, ip);
 	struct blocker found = {0};
@@ -78,12 +78,12 @@ static bool explain_unsent(const struct cluster *s, const struct cluster_service
 		return false;
 	buf_printf(why, "no %s route is sent to BGPPeer %s: %s",
 		   ip->family == IP_V6 ? "IPv6" : "IPv4", peer, found.why);
-	buf_add_str(fix, found.fix ? found.fix : "bring up the BGP sessions");
+	buf_add_str(&fix->text, found.fix ? found.fix : "bring up the BGP sessions");
 	return true;
 }
 
 const char *cluster_unsent_ip(const struct cluster *s, const struct cluster_service *service,
-			      struct buf *why, struct buf *fix)
+			      struct buf *why, struct fix *fix)
 {
 	const struct strs *ips = &service->svc->ingress;
 	struct ip ip;

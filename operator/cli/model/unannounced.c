@@ -18,32 +18,28 @@
 static const struct reason {
 	enum announce_reason reason;
 	const char *why, *fix;
-	const char *fix_suffix; /* if set, the advice is `fix`, a node name, and `fix_suffix` */
 } reasons[] = {
 	{ANNOUNCE_WITHDRAWN, "the speaker DaemonSet has the annotation " ANNOTATION_WITHDRAW,
-	 "remove the annotation, unless the speakers are being uninstalled", NULL},
+	 "remove the annotation, unless the speakers are being uninstalled"},
 	{ANNOUNCE_OTHER_NODE_IP, "its address is the IP of a node that cannot announce it",
-	 "request another address, and exclude the node IPs with the pool's spec.avoidAddresses",
-	 NULL},
-	{ANNOUNCE_NODE_EXCLUDED, "its nodes have the label " ANNOUNCE_EXCLUDE_LABEL,
-	 "kubectl label node ", " " ANNOUNCE_EXCLUDE_LABEL "-"},
+	 "request another address, and exclude the node IPs with the pool's spec.avoidAddresses"},
+	{ANNOUNCE_NODE_EXCLUDED, "its nodes have the label " ANNOUNCE_EXCLUDE_LABEL, ""},
 	{ANNOUNCE_NETWORK_UNAVAILABLE, "its nodes have the NetworkUnavailable condition",
-	 "check the network plugin: kubectl describe node ", ""},
+	 "check the network plugin"},
 	{ANNOUNCE_IP_NOT_ALLOWED, "no valid IPAddressPool contains its address",
-	 "add the address to an IPAddressPool, or recreate the Service", NULL},
+	 "add the address to an IPAddressPool, or recreate the Service"},
 	{ANNOUNCE_CONFLICTING, "its BGPAdvertisements give one prefix different localPref values",
-	 "give them the same spec.localPref", NULL},
+	 "give them the same spec.localPref"},
 	{ANNOUNCE_NO_LOCAL_ENDPOINTS,
 	 "externalTrafficPolicy is Local, and no eligible node has a ready pod",
 	 "run a pod on such a node, check the selectors of the advertisements, or set "
-	 "externalTrafficPolicy: Cluster",
-	 NULL},
+	 "externalTrafficPolicy: Cluster"},
 	{ANNOUNCE_NO_ADVERTISEMENT,
 	 "no advertisement selects both the Service and a node with a Ready speaker",
-	 "check nodeSelectors and serviceSelectors of the advertisements of its pool", NULL},
+	 "check nodeSelectors and serviceSelectors of the advertisements of its pool"},
 	{ANNOUNCE_NOT_OWNER,
 	 "no advertisement selects both the Service and a node with a Ready speaker",
-	 "check nodeSelectors and serviceSelectors of the advertisements of its pool", NULL},
+	 "check nodeSelectors and serviceSelectors of the advertisements of its pool"},
 };
 
 /* Returns how many speakers to evaluate per Service in order to stay near DECISIONS_MAX. */
@@ -130,7 +126,7 @@ static bool all_nodes_are_excluded(const struct cluster *s)
 }
 
 static void explain_unselected(const struct cluster *s, const char *pool, struct buf *why,
-			       struct buf *fix)
+			       struct fix *fix)
 {
 	buf_printf(why, "no L2Advertisement or BGPAdvertisement selects pool %s", pool);
 	for (size_t i = 0; i < s->report->n_findings; i++) {
@@ -141,17 +137,17 @@ static void explain_unselected(const struct cluster *s, const char *pool, struct
 			continue;
 		buf_printf(why, "; %s %s is ignored: %s: %s", api_kind_info(f->obj->kind)->kind,
 			   f->obj->meta.name, f->field, f->message);
-		buf_add_str(fix, "correct that advertisement, or ");
+		buf_add_str(&fix->text, "correct that advertisement, or ");
 		break;
 	}
-	buf_printf(fix,
+	buf_printf(&fix->text,
 		   "create an L2Advertisement with spec.ipAddressPools: [%s], or correct that "
 		   "field in an existing advertisement",
 		   pool);
 }
 
 const char *cluster_unannounced_ip(const struct cluster *s, const struct cluster_service *service,
-				   struct buf *why, struct buf *fix)
+				   struct buf *why, struct fix *fix)
 {
 	const struct strs *ips = &service->svc->ingress;
 	bool known =
@@ -170,9 +166,28 @@ const char *cluster_unannounced_ip(const struct cluster *s, const struct cluster
 	return cluster_unsent_ip(s, service, why, fix);
 }
 
+static void explain_reason(const struct cluster *s, const struct reason *r, const char *node,
+			   struct buf *why, struct fix *fix)
+{
+	const char *flags = s->f->kubectl_flags;
+
+	buf_add_str(why, r->why);
+	buf_add_str(&fix->text, r->fix);
+	if (r->reason == ANNOUNCE_NETWORK_UNAVAILABLE)
+		fix_suggest(fix, flags, "kubectl describe node %s", node);
+	if (r->reason != ANNOUNCE_NODE_EXCLUDED)
+		return;
+	fix_suggest(fix, flags, "kubectl label node %s " ANNOUNCE_EXCLUDE_LABEL "-", node);
+	/* Some distributions, such as Talos, restore the label. */
+	if (all_nodes_are_excluded(s))
+		buf_add_str(&fix->text,
+			    "set speaker.ignoreExcludeLB (Helm) or speakerConfig.ignoreExcludeLB "
+			    "(MetalLB resource) to true, or remove the label");
+}
+
 /* Explains a Service that should be announced but that no speaker reports as announced. */
 static bool explain_unreported(const struct cluster *s, const struct cluster_service *service,
-			       const struct evaluation *v, struct buf *why, struct buf *fix)
+			       const struct evaluation *v, struct buf *why, struct fix *fix)
 {
 	json_object *in_use = cluster_health_vip_fault(&s->health, &service->svc->ingress,
 						       VIP_REASON_ADDRESS_IN_USE);
@@ -181,28 +196,30 @@ static bool explain_unreported(const struct cluster *s, const struct cluster_ser
 
 	if (v->gateway) {
 		buf_printf(why, "%s is the nodes' default gateway", v->gateway);
-		buf_add_str(fix, "list the IP in spec.avoidAddresses, and recreate the Service");
+		buf_add_str(&fix->text,
+			    "list the IP in spec.avoidAddresses, and recreate the Service");
 	} else if (in_use) {
 		buf_printf(why, "address in use: %s", kube_json_str(in_use, "message"));
-		buf_add_str(fix, "remove the IP from the conflicting host or from the pool");
+		buf_add_str(&fix->text, "remove the IP from the conflicting host or from the pool");
 	} else if (missing) {
 		buf_add_str(why, kube_json_str(missing, "message"));
-		buf_add_str(fix, "correct spec.interfaces of the L2Advertisement");
+		buf_add_str(&fix->text, "correct spec.interfaces of the L2Advertisement");
 	} else if (service->n_announcements > 0) {
 		if (cluster_unsent_ip(s, service, why, fix))
 			return true;
 		buf_add_str(why, "only BGPAdvertisements select it, and all sessions are down");
-		buf_add_str(fix, "bring up the BGP sessions");
+		buf_add_str(&fix->text, "bring up the BGP sessions");
 	} else if (!v->l2 && s->config->n_peers == 0) {
 		buf_add_str(why, "only BGPAdvertisements select it, and there is no valid BGPPeer");
-		buf_add_str(fix, "create a BGPPeer, or an L2Advertisement");
+		buf_add_str(&fix->text, "create a BGPPeer, or an L2Advertisement");
 	} else if (!v->l2 && v->bgp && !v->has_peer) {
 		buf_add_str(why, "its BGPAdvertisements select no BGPPeer that runs on its nodes");
-		buf_add_str(fix, "check spec.peers of the BGPAdvertisement and spec.nodeSelectors "
-				 "of the BGPPeer");
+		buf_add_str(&fix->text,
+			    "check spec.peers of the BGPAdvertisement and spec.nodeSelectors "
+			    "of the BGPPeer");
 	} else if (s->health.omits_vip_faults) {
 		buf_add_str(why, "its owner has more VIPs with faults than it can list");
-		buf_add_str(fix, "correct the faults that are reported for the other VIPs");
+		buf_add_str(&fix->text, "correct the faults that are reported for the other VIPs");
 	} else if (s->health.n_replacing > 0) {
 		buf_add_str(why, "a speaker pod is being replaced");
 		return false;
@@ -211,8 +228,9 @@ static bool explain_unreported(const struct cluster *s, const struct cluster_ser
 		return false;
 	} else {
 		buf_add_str(why, "eligible speakers exist, but none reports announcing it");
-		buf_printf(fix, "kubectl -n %s logs -l component=speaker --prefix --tail=100",
-			   s->f->ns);
+		fix_suggest(fix, s->f->kubectl_flags,
+			    "kubectl -n %s logs -l component=speaker --prefix --tail=100",
+			    s->f->ns);
 	}
 	return true;
 }
@@ -231,7 +249,7 @@ static bool awaits_speaker(const struct cluster *s, const struct cluster_service
 }
 
 bool cluster_explain_unannounced(struct cluster *s, const struct cluster_service *service,
-				 struct buf *why, struct buf *fix)
+				 struct buf *why, struct fix *fix)
 {
 	struct evaluation v = {.rank = ARRAY_SIZE(reasons)};
 	size_t n = speakers_to_evaluate(s);
@@ -249,7 +267,8 @@ bool cluster_explain_unannounced(struct cluster *s, const struct cluster_service
 		if (failure)
 			buf_printf(why, ": %s", failure);
 		else
-			buf_printf(fix, "kubectl -n %s get pods -l component=speaker", s->f->ns);
+			fix_suggest(fix, s->f->kubectl_flags,
+				    "kubectl -n %s get pods -l component=speaker", s->f->ns);
 		return true;
 	}
 	if (facts_unread(s->f) & FACT_BITS_CONFIG) {
@@ -277,16 +296,7 @@ bool cluster_explain_unannounced(struct cluster *s, const struct cluster_service
 	} else if (v.l2 || v.bgp || v.gateway || v.rank == ARRAY_SIZE(reasons)) {
 		return explain_unreported(s, service, &v, why, fix);
 	} else {
-		const struct reason *r = &reasons[v.rank];
-
-		buf_add_str(why, r->why);
-		/* Some distributions, such as Talos, restore the label. */
-		if (r->reason == ANNOUNCE_NODE_EXCLUDED && all_nodes_are_excluded(s))
-			buf_add_str(fix, "set speaker.ignoreExcludeLB (Helm) or "
-					 "speakerConfig.ignoreExcludeLB (MetalLB resource) to "
-					 "true, or run ");
-		buf_printf(fix, "%s%s%s", r->fix, r->fix_suffix ? v.node : "",
-			   r->fix_suffix ? r->fix_suffix : "");
+		explain_reason(s, &reasons[v.rank], v.node, why, fix);
 	}
 	return true;
 }

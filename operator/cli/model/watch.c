@@ -223,7 +223,7 @@ static void disconnect(struct fact_watch *w)
 
 static bool reconnect(struct fact_watch *w, struct err *err)
 {
-	struct kube_client *client = cli_connect(&w->opt, err);
+	struct kube_client *client = cli_connect(&w->opt, &w->facts.kubectl_flags, err);
 
 	if (!client)
 		return false;

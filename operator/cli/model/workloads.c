@@ -125,7 +125,7 @@ static bool is_about_workload(json_object *event, json_object *workload)
 	return len == strlen(name) && strncmp(about, name, len) == 0;
 }
 
-const char *workload_create_failure(const struct facts *f, json_object *workload, struct buf *fix)
+const char *workload_create_failure(const struct facts *f, json_object *workload, struct fix *fix)
 {
 	json_object *events = f->results[FACT_EVENTS].value, *pods = f->results[FACT_PODS].value;
 	/* Timestamps are RFC 3339 in UTC and compare as strings. */
@@ -147,11 +147,13 @@ const char *workload_create_failure(const struct facts *f, json_object *workload
 		since = kube_json_str(e, "lastTimestamp");
 		message = kube_json_str(e, "message");
 	}
-	if (message)
-		buf_printf(fix,
-			   "if Pod Security admission is the cause, run kubectl label --overwrite "
-			   "namespace %s pod-security.kubernetes.io/enforce=privileged",
-			   f->ns);
+	if (!message)
+		return NULL;
+	buf_add_str(&fix->text, "if Pod Security admission is the cause, label the namespace");
+	fix_suggest(fix, f->kubectl_flags,
+		    "kubectl label --overwrite namespace %s "
+		    "pod-security.kubernetes.io/enforce=privileged",
+		    f->ns);
 	return message;
 }
 

@@ -6,6 +6,7 @@
 #define CLI_MODEL_WORKLOADS_H
 
 #include "operator/cli/model/facts.h"
+#include "operator/cli/output/fix.h"
 
 /* The longest expected time until a new pod is Ready and has written its status objects. */
 #define POD_START_TIME (120 * USEC_PER_SEC)
@@ -56,7 +57,7 @@ bool facts_have_metallb(const struct facts *f);
  * Returns why the API server rejects the pods of a workload (borrowed) and appends advice to `fix`.
  * Returns NULL if the workload is NULL or has no FailedCreate event since its newest pod.
  */
-const char *workload_create_failure(const struct facts *f, json_object *workload, struct buf *fix);
+const char *workload_create_failure(const struct facts *f, json_object *workload, struct fix *fix);
 
 /*
  * Returns the newest Warning Event about a pod in the state ContainerCreating, or NULL. The kubelet

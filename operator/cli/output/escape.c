@@ -1,6 +1,7 @@
 #include "operator/cli/output/escape.h"
 
 #include <stdbool.h>
+#include <string.h>
 
 #include "metallb/json.h"
 #include "metallb/utf8.h"
@@ -12,43 +13,84 @@ static bool is_control(unsigned c)
 	       (c >= 0x2066 && c <= 0x2069);
 }
 
-void escape_text(const char *text, size_t len, struct buf *out)
+/* Decodes the character at the start of `text`. Returns its length, or 0 for invalid UTF-8. */
+static size_t decode(const char *text, size_t len, unsigned *c)
+{
+	const uint8_t *s = (const uint8_t *)text;
+	size_t n = utf8_len(s, len);
+
+	*c = n > 1 ? s[0] & (0x7fu >> n) : s[0];
+	for (size_t i = 1; i < n; i++)
+		*c = *c << 6 | (s[i] & 0x3fu);
+	return n;
+}
+
+static void escape(const char *text, size_t len, bool prose, struct buf *out)
 {
 	for (size_t at = 0; at < len;) {
-		const uint8_t *s = (const uint8_t *)text + at;
-		size_t n = utf8_len(s, len - at);
-		unsigned c = n > 1 ? s[0] & (0x7fu >> n) : s[0];
+		unsigned c;
+		size_t n = decode(text + at, len - at, &c);
+		bool is_padding = c == ' ' && (at == 0 || text[at - 1] == ' ');
 
-		for (size_t i = 1; i < n; i++)
-			c = c << 6 | (s[i] & 0x3fu);
 		if (n == 0)
 			buf_add_str(out, "\\ufffd");
 		else if (c == '\n')
 			buf_add_str(out, "\\n");
-		else if (is_control(c))
-			buf_printf(out, "\\u%04x", c);
-		else
-			buf_add(out, s, n);
+		else if (is_control(c) || (prose && c > '~'))
+			buf_printf(out, c > 0xffff ? "\\U%08x" : "\\u%04x", c);
+		else if (!prose || !is_padding)
+			buf_add(out, text + at, n);
 		at += n ? n : 1;
 	}
 }
 
-static int copy_escaped(json_object *from, json_object *parent, const char *key, size_t index,
-			json_object **to)
+void escape_text(const char *text, size_t len, struct buf *out)
 {
-	_cleanup_(buf_fini) struct buf text = {0};
+	escape(text, len, false, out);
+}
 
-	if (!json_object_is_type(from, json_type_string))
-		return json_c_shallow_copy_default(from, parent, key, index, to);
-	escape_text(json_object_get_string(from), (size_t)json_object_get_string_len(from), &text);
-	*to = json_new("%s", buf_str(&text));
-	return 1;
+void escape_prose(const char *text, size_t len, struct buf *out)
+{
+	escape(text, len, true, out);
+}
+
+static json_object *escape_members(json_object *object)
+{
+	json_object *copy = json_new("{}");
+
+	json_object_object_foreach(object, key, value)
+	{
+		_cleanup_(buf_fini) struct buf name = {0};
+
+		escape_prose(key, strlen(key), &name);
+		json_set(copy, "{%s:%p}", buf_str(&name), escape_values(value));
+	}
+	return copy;
+}
+
+static json_object *escape_items(json_object *array)
+{
+	json_object *copy = json_new("[]");
+
+	for (size_t i = 0; i < json_object_array_length(array); i++)
+		json_append(copy, "%p", escape_values(json_object_array_get_idx(array, i)));
+	return copy;
 }
 
 json_object *escape_values(json_object *value)
 {
-	json_object *copy = NULL;
+	_cleanup_(buf_fini) struct buf text = {0};
 
-	json_object_deep_copy(value, &copy, copy_escaped);
-	return copy;
+	switch (json_object_get_type(value)) {
+	case json_type_object:
+		return escape_members(value);
+	case json_type_array:
+		return escape_items(value);
+	case json_type_string:
+		escape_prose(json_object_get_string(value),
+			     (size_t)json_object_get_string_len(value), &text);
+		return json_new("%s", buf_str(&text));
+	default:
+		return json_object_get(value);
+	}
 }

@@ -1,5 +1,5 @@
 /*
- * Makes untrusted text safe to show in a terminal. No I/O.
+ * Makes untrusted text safe to show. No I/O.
  */
 #ifndef CLI_OUTPUT_ESCAPE_H
 #define CLI_OUTPUT_ESCAPE_H
@@ -15,7 +15,14 @@ struct json_object;
  */
 void escape_text(const char *text, size_t len, struct buf *out);
 
-/* Returns a deep copy in which all string values are escaped. The caller owns the copy. */
+/*
+ * Like escape_text(), for text that people read. Also escapes everything but ASCII, and drops
+ * leading and repeated spaces. The text thus cannot hide characters, or indent itself like a line
+ * of the plugin, even if the terminal wraps it.
+ */
+void escape_prose(const char *text, size_t len, struct buf *out);
+
+/* Returns a deep copy with escape_prose() applied to all strings. The caller owns the copy. */
 struct json_object *escape_values(struct json_object *value);
 
 #endif

@@ -32,11 +32,11 @@ static void print_scalar(json_object *v)
 	struct buf b = {0};
 
 	if (!json_object_is_type(v, json_type_string) || is_plain(s)) {
-		terminal_printf(stdout, "%s", v ? s : "null");
+		terminal_printf_verbatim(stdout, "%s", v ? s : "null");
 		return;
 	}
 	json_write(&b, "%p", json_object_get(v));
-	terminal_printf(stdout, "%s", buf_str(&b));
+	terminal_printf_verbatim(stdout, "%s", buf_str(&b));
 	buf_fini(&b);
 }
 
@@ -60,18 +60,18 @@ static void print_value(json_object *v, int indent)
 	bool first = true;
 
 	if (is_empty(v)) {
-		terminal_printf(stdout, "%s\n",
-				json_object_is_type(v, json_type_array) ? "[]" : "{}");
+		terminal_printf_verbatim(stdout, "%s\n",
+					 json_object_is_type(v, json_type_array) ? "[]" : "{}");
 		return;
 	}
 	if (!is_block(v)) {
 		print_scalar(v);
-		terminal_printf(stdout, "\n");
+		terminal_printf_verbatim(stdout, "\n");
 		return;
 	}
 	if (json_object_is_type(v, json_type_array)) {
 		for (size_t i = 0; i < json_object_array_length(v); i++) {
-			terminal_printf(stdout, "%*s- ", i ? indent : 0, "");
+			terminal_printf_verbatim(stdout, "%*s- ", i ? indent : 0, "");
 			print_value(json_object_array_get_idx(v, i), indent + 2);
 		}
 		return;
@@ -80,15 +80,15 @@ static void print_value(json_object *v, int indent)
 	{
 		json_object *name = json_new("%s", key);
 
-		terminal_printf(stdout, "%*s", first ? 0 : indent, "");
+		terminal_printf_verbatim(stdout, "%*s", first ? 0 : indent, "");
 		first = false;
 		print_scalar(name);
 		json_object_put(name);
 		if (is_block(item)) {
-			terminal_printf(stdout, ":\n");
-			terminal_printf(stdout, "%*s", indent + 2, "");
+			terminal_printf_verbatim(stdout, ":\n");
+			terminal_printf_verbatim(stdout, "%*s", indent + 2, "");
 		} else {
-			terminal_printf(stdout, ": ");
+			terminal_printf_verbatim(stdout, ": ");
 		}
 		print_value(item, indent + 2);
 	}
@@ -99,7 +99,7 @@ static void print_lines(const char *text)
 	while (*text) {
 		size_t len = strcspn(text, "\n");
 
-		terminal_printf(stdout, "%.*s\n", (int)len, text);
+		terminal_printf_verbatim(stdout, "%.*s\n", (int)len, text);
 		text += len;
 		if (*text == '\n')
 			text++;

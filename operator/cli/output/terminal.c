@@ -9,18 +9,34 @@
 #include "metallb/xalloc.h"
 #include "operator/cli/output/escape.h"
 
-void terminal_printf(FILE *to, const char *fmt, ...)
+__attribute__((format(printf, 3, 0))) static void
+print(FILE *to, void (*escape)(const char *, size_t, struct buf *), const char *fmt, va_list ap)
 {
 	bool ends_line = *fmt && fmt[strlen(fmt) - 1] == '\n';
+	size_t indent = strspn(fmt, " ");
+	_cleanup_free_ char *text = xvasprintf(fmt + indent, ap);
 	_cleanup_(buf_fini) struct buf safe = {0};
+
+	escape(text, ends_line ? strlen(text) - 1 : strlen(text), &safe);
+	fprintf(to, "%*s%s%s", (int)indent, "", buf_str(&safe), ends_line ? "\n" : "");
+}
+
+void terminal_printf(FILE *to, const char *fmt, ...)
+{
 	va_list ap;
 
 	va_start(ap, fmt);
-	_cleanup_free_ char *text = xvasprintf(fmt, ap);
-
+	print(to, escape_prose, fmt, ap);
 	va_end(ap);
-	escape_text(text, ends_line ? strlen(text) - 1 : strlen(text), &safe);
-	fprintf(to, "%s%s", buf_str(&safe), ends_line ? "\n" : "");
+}
+
+void terminal_printf_verbatim(FILE *to, const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	print(to, escape_text, fmt, ap);
+	va_end(ap);
 }
 
 void terminal_write_trusted(const char *text)

@@ -9,10 +9,13 @@
 #include <stdio.h>
 
 /*
- * Like fprintf(), but escapes every control character (output/escape.h) except a newline at the end
- * of `fmt`.
+ * Like fprintf(), but applies escape_prose() to all but the indentation at the start of `fmt` and a
+ * newline at its end. Start each line with text of our own, or with a name that the API server has
+ * validated.
  */
 void terminal_printf(FILE *to, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* Likewise, but escapes only control characters. For JSON, YAML, file names and padded columns. */
+void terminal_printf_verbatim(FILE *to, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
 /* Writes to stdout unchanged. Only for the program's own text and for text that is already escaped.
  */

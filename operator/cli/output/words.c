@@ -14,18 +14,15 @@ bool words_contain(const char *words, const char *word)
 	return false;
 }
 
-void words_wrap(const char *text, size_t indent, struct buf *out)
+void words_wrap_hanging(const char *text, size_t column, size_t indent, struct buf *out)
 {
-	size_t column = indent;
-
-	while (*text) {
+	for (bool first = true; *text; first = false) {
 		size_t len = strcspn(text, " ");
 
-		/* Never wrap before "Fix:", or untrusted text could forge a suggested fix. */
-		if (column > indent && column + 1 + len > WIDTH && strncmp(text, "Fix:", 4) != 0) {
+		if (!first && column + 1 + len > WIDTH) {
 			buf_printf(out, "\n%*s", (int)indent, "");
 			column = indent;
-		} else if (column > indent) {
+		} else if (!first) {
 			buf_add_char(out, ' ');
 			column++;
 		}
@@ -34,4 +31,9 @@ void words_wrap(const char *text, size_t indent, struct buf *out)
 		text += len + strspn(text + len, " ");
 	}
 	buf_add_char(out, '\n');
+}
+
+void words_wrap(const char *text, size_t indent, struct buf *out)
+{
+	words_wrap_hanging(text, indent, indent, out);
 }

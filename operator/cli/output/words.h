@@ -11,5 +11,7 @@
 bool words_contain(const char *words, const char *word);
 /* Appends lines of at most 80 columns. The cursor must already be at column `indent`. */
 void words_wrap(const char *text, size_t indent, struct buf *out);
+/* Like words_wrap(), but the first line starts at `column`. */
+void words_wrap_hanging(const char *text, size_t column, size_t indent, struct buf *out);
 
 #endif

@@ -19,8 +19,9 @@ static void print_service(json_object *svc)
 	_cleanup_free_ char *name =
 		kube_key(kube_json_str(svc, "namespace"), kube_json_str(svc, "name"));
 
-	terminal_printf(stdout, "%-40s %-40s %s\n", name, *addresses ? addresses : "<none>",
-			*kube_json_str(svc, "pool") ? kube_json_str(svc, "pool") : "-");
+	terminal_printf_verbatim(stdout, "%-40s %-40s %s\n", name,
+				 *addresses ? addresses : "<none>",
+				 *kube_json_str(svc, "pool") ? kube_json_str(svc, "pool") : "-");
 	if (*kube_json_str(svc, "reason"))
 		terminal_printf(stdout, "    pending: %s\n", kube_json_str(svc, "reason"));
 	if (!*addresses)
@@ -45,7 +46,7 @@ static void print_service(json_object *svc)
 static void print_plan(json_object *plan)
 {
 	plan_print_findings(stdout, kube_json_get(plan, "findings"), true);
-	terminal_printf(stdout, "%-40s %-40s %s\n", "SERVICE", "ADDRESSES", "POOL");
+	terminal_printf_verbatim(stdout, "%-40s %-40s %s\n", "SERVICE", "ADDRESSES", "POOL");
 	json_for_each (kube_json_get(plan, "services"), service)
 		print_service(service);
 }

@@ -36,8 +36,8 @@ static void note_assumptions(struct cluster *s)
 
 	if (s->n_nodes == 0) {
 		doc_report(&s->docs, NULL, "note", "",
-			   "announcements cannot be predicted without Nodes: add the output of "
-			   "kubectl get nodes -o yaml, or use --cluster");
+			   "announcements cannot be predicted without Nodes: add them to the "
+			   "input, or use --cluster");
 	} else if (s->lists.n[API_ENDPOINTSLICE] == 0) {
 		assume_pods(s);
 		doc_report(&s->docs, NULL, "note", "",

@@ -111,8 +111,8 @@ void plan_print_findings(FILE *to, json_object *list, bool notes)
 		if (!notes && json_is(f, "severity", "note"))
 			continue;
 		if (kube_json_get(f, "file"))
-			terminal_printf(to, "%s:%d: ", kube_json_str(f, "file"),
-					json_object_get_int(kube_json_get(f, "line")));
+			terminal_printf_verbatim(to, "%s:%d: ", kube_json_str(f, "file"),
+						 json_object_get_int(kube_json_get(f, "line")));
 		terminal_printf(to, "%s: ", kube_json_str(f, "severity"));
 		if (*kind || kube_json_get(f, "file"))
 			terminal_printf(to, "%s%s%s%s%s: ", *kind ? kind : "document",

@@ -162,7 +162,8 @@ static char *nodes_of(const struct cluster_service *service)
 static void update_gap(struct move_history *m, struct cluster *s,
 		       const struct cluster_service *service, struct ownership *h)
 {
-	_cleanup_(buf_fini) struct buf why = {0}, fix = {0};
+	_cleanup_(buf_fini) struct buf why = {0};
+	_cleanup_(fix_fini) struct fix fix = {0};
 	usec_t now = s->f->now;
 
 	if (!h->nodes || h->loss_recorded)

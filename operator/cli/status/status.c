@@ -89,7 +89,7 @@ static void screen_update(void *user)
 	} else {
 		if (problem) {
 			buf_add_str(&text, "NOT UP TO DATE: ");
-			escape_text(problem, strlen(problem), &text);
+			escape_prose(problem, strlen(problem), &text);
 			buf_add_str(&text, "\n\n");
 		}
 		if (!isatty(STDOUT_FILENO))

@@ -43,11 +43,11 @@ struct status_style {
 void status_format_tag(struct json_object *finding, bool colored, struct buf *out);
 /*
  * Appends the findings (checks/checks.h) of the given severities, such as "bad warning", in that
- * order and with their control characters escaped. Returns whether there were any.
+ * order and escaped with escape_prose(). Returns whether there were any.
  */
 bool status_format_findings(struct json_object *findings, const char *severities,
 			    const struct status_style *style, struct buf *out);
-/* Appends the result of status_build() as text, with its control characters escaped. */
+/* Appends the result of status_build() as text, escaped with escape_prose(). */
 void status_format(struct json_object *model, const struct status_style *style, struct buf *out);
 
 #endif

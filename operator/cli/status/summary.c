@@ -79,6 +79,10 @@ static json_object *sessions_json(const struct cluster *s)
 
 	json_for_each (from, item) {
 		json_object *status = kube_json_get(item, "status");
+
+		/* A speaker can write any text as the name, which starts a line of the output. */
+		if (!config_find_peer(s->config, kube_json_str(status, "peer")))
+			continue;
 		json_object *o = json_new("{}");
 
 		for (size_t k = 0; k < ARRAY_SIZE(members); k++)

@@ -16,6 +16,10 @@
 #define PROBLEMS_MAX 20
 #define MOVE_MAX_AGE (3600 * USEC_PER_SEC)
 
+/* A wrapped line is indented deeper than "Fix:", so that quoted text cannot pose as a remedy. */
+#define LABEL_COLUMN 5
+#define WRAP_COLUMN  10
+
 static size_t number(json_object *o, const char *key)
 {
 	return (size_t)json_object_get_int64(kube_json_get(o, key));
@@ -55,16 +59,19 @@ static const struct {
 	{"note", "note", ""},       {"ok", "ok", "\033[32m"},
 };
 
-/* Appends a "Fix:" line. kubectl commands are not wrapped, so that they can be copied. */
-static void add_fix(const char *fix, struct buf *out)
+/* Appends the remedy. A command is never wrapped, so that it can be copied. */
+static void add_fix(json_object *finding, struct buf *out)
 {
-	if (!*fix)
-		return;
-	buf_add_str(out, "     Fix: ");
-	if (strncmp(fix, "kubectl ", 8) == 0)
-		buf_printf(out, "%s\n", fix);
-	else
-		words_wrap(fix, 10, out);
+	const char *fix = kube_json_str(finding, "fix"),
+		   *command = kube_json_str(finding, "command");
+	bool has_text = strcmp(fix, command) != 0;
+
+	if (has_text) {
+		buf_printf(out, "%*sFix: ", LABEL_COLUMN, "");
+		words_wrap(fix, WRAP_COLUMN, out);
+	}
+	if (*command)
+		buf_printf(out, "%*s%s: %s\n", LABEL_COLUMN, "", has_text ? "Run" : "Fix", command);
 }
 
 void status_format_tag(json_object *finding, bool colored, struct buf *out)
@@ -87,8 +94,8 @@ static void add_finding(json_object *finding, const struct status_style *style, 
 	if (age.len > 0)
 		buf_printf(&line, " (detected %s ago)", buf_str(&age));
 	status_format_tag(f, style->colored, out);
-	words_wrap(buf_str(&line), 5, out);
-	add_fix(kube_json_str(f, "fix"), out);
+	words_wrap_hanging(buf_str(&line), LABEL_COLUMN, WRAP_COLUMN, out);
+	add_fix(f, out);
 }
 
 bool status_format_findings(json_object *findings, const char *severities,

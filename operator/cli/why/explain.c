@@ -41,7 +41,7 @@ static void mark_pending(json_object *planned)
 						"returnPaths"};
 	_cleanup_free_ char *ips = json_join(kube_json_get(planned, "addresses"));
 	_cleanup_free_ char *reason = xasprintf("the operator has not allocated an IP, although %s "
-						"is available; run kubectl metallb status",
+						"is available",
 						ips);
 
 	if (!*ips)

@@ -94,8 +94,10 @@ static void print_events(json_object *events)
 {
 	if (json_count(events) > 0)
 		terminal_write_trusted("\nRecent Events, newest first:\n");
+	/* The time is the only field that the API server validates, so it must start the line. */
 	json_for_each (events, e)
-		terminal_printf(stdout, "    %s %s %s: %s\n", kube_json_str(e, "at"),
+		terminal_printf(stdout, "    %s %s %s: %s\n",
+				*kube_json_str(e, "at") ? kube_json_str(e, "at") : "(no time)",
 				kube_json_str(e, "type"), kube_json_str(e, "reason"),
 				kube_json_str(e, "message"));
 }

@@ -55,7 +55,7 @@ def test_problems_are_reported_and_strict_arp_is_fixed(lab, cluster, proxy_confi
         assert f"address {address} of node node1 is in pool pool" in messages["node-addresses"]
         assert f"{lab.namespace}/waits has no external IP: " in messages["services"]
         status, text = run_doctor(cluster)
-        assert status == 1 and "Fix: kubectl metallb doctor --fix strict-arp\n" in text
+        assert status == 1 and f"Fix: kubectl metallb doctor --fix strict-arp -n {SYSTEM} --kubeconfig {cluster.kubeconfig} --context " in text
     finally:
         cluster.api.delete("DaemonSet", "svclb-web", lab.namespace)
 
@@ -64,7 +64,7 @@ def test_problems_are_reported_and_strict_arp_is_fixed(lab, cluster, proxy_confi
         lambda: any(e["reason"] == "KubeProxyStrictARP" for e in cluster.api.list("Event", SYSTEM)), 10, "the operator's Event")
     condition = lab.wait(lambda: conditions(cluster).get("Layer2Degraded"), 10, "the condition")
     assert (condition["status"], condition["reason"]) == ("True", "KubeProxyStrictARP")
-    assert condition["message"].endswith("kubectl metallb doctor --fix strict-arp")
+    assert "set ipvs.strictARP" in condition["message"]
     assert {"Available", "Upgradeable", "Progressing", "Degraded"} < set(conditions(cluster))
     status, text = run_doctor(cluster, "--fix", "strict-arp")
     assert status == 0 and "rollout restart daemonset kube-proxy" in text

@@ -2,7 +2,6 @@
 
 import contextlib
 import json
-import re
 
 import pytest
 
@@ -57,7 +56,7 @@ def apply_fixes(lab, node, check, *texts):
     code, found = findings(lab, check)
     assert code == 1 and all(any(text in finding["message"] for finding in found) for text in texts), found
     for finding in found:
-        node.ns.run(["sh", "-c", re.search("run on the node: (.*)", finding["fix"])[1]])
+        node.ns.run(["sh", "-c", finding["command"]])
     lab.wait(lambda: not findings(lab, check)[1], 60, f"the end of the findings of {check}")
 
 

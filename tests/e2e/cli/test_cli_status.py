@@ -35,7 +35,7 @@ def test_outages_and_their_fixes(lab):
         assert out.startswith("BAD ")
     finally:
         fix = f"kubectl label node node1 {EXCLUDE}-"
-        assert f"or run {fix} " in status(cluster.kubeconfig)[1]
+        assert f"or remove the label Run: {fix} " in status(cluster.kubeconfig)[1]
         cluster.kubectl(*fix.split()[1:])
         wait_status_output(lab, 0, f"{lab.namespace}/web {address} node1 ")
         for node in cluster.nodes:

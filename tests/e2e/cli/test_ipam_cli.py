@@ -144,7 +144,7 @@ def test_likely_mistakes_get_notes():
 
 def test_plan_without_nodes_or_endpoints():
     objects = [pool("p", "192.0.2.0/28"), obj("L2Advertisement", "l", {}), service("web")]
-    assert "add the output of kubectl get nodes -o yaml" in run("plan", "-", stdin=stream(*objects))[1]
+    assert "cannot be predicted without Nodes" in run("plan", "-", stdin=stream(*objects))[1]
     out = run("plan", "-", stdin=stream(*objects, node("n1")))[1]
     assert "each Service is assumed to have a ready pod on each node" in out and "192.0.2.0 by n1" in out
 

@@ -4,6 +4,8 @@ MetalLB's workloads and the Service status that it wrote exist in the API server
 """
 
 import json
+import os
+import re
 import subprocess
 
 import pytest
@@ -67,10 +69,12 @@ def test_migration_from_a_configmap_keeps_every_ip(old):
     # The ConfigMap without pools is also what a new user gets from an old tutorial.
     assert "metallb convert" not in run_doctor(old)[1]
     old.kubectl("-n", SYSTEM, "delete", "ipaddresspool", "--all")
-    assert "kubectl metallb convert FILE" in run_doctor(old)[1]
+    command = re.search(r"Run: (.*metallb convert.*)", run_doctor(old)[1])[1]
+    env = {**old.kubectl_env(), "PATH": f"{PROGRAM.absolute().parent}:{os.environ['PATH']}"}
+    assert "kind: IPAddressPool" in subprocess.run(["bash", "-c", command], env=env, capture_output=True, text=True, check=True).stdout
     service(old, "pending")
     why = subprocess.run([PROGRAM, "why", "default/pending"], env=old.kubectl_env(), capture_output=True, text=True, check=False)
-    assert "kubectl metallb convert FILE" in " ".join(why.stdout.split())
+    assert f"Run: {command}\n" in why.stdout
 
 
 def test_doctor_lists_what_would_change(old):

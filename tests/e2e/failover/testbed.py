@@ -228,7 +228,7 @@ class FailoverTestbed:
         """Returns the exit code and the output of `kubectl metallb COMMAND`, with each finding on one line."""
         argv = [build_directory() / "operator/cli/kubectl-metallb", *command]
         result = subprocess.run(argv, env=self.cluster.kubectl_env(), text=True, capture_output=True, timeout=90, check=False)
-        return result.returncode, re.sub(r"\n +(?! |Fix:)", " ", result.stdout + result.stderr)
+        return result.returncode, re.sub(r"\n +(?! |Fix:|Run:)", " ", result.stdout + result.stderr)
 
     def wait_plugin(self, command, accept, timeout):
         """Runs `kubectl metallb COMMAND` until accept(exit code, output) is true."""

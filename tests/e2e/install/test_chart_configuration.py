@@ -137,7 +137,7 @@ def remove_leftovers(cluster, kind, *names):
     findings = helm_findings(cluster)
     assert sorted(message.partition(" is left over")[0] for message in findings) == [f"{kind} {name}" for name in names]
     for fix in findings.values():
-        shell(cluster, fix[fix.index("kubectl"):])
+        shell(cluster, fix)
     assert not any(cluster.get(kind, name, SYSTEM) for name in names) and not helm_findings(cluster)
 
 

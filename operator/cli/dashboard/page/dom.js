@@ -49,10 +49,16 @@ export const count = (n, one, many = `${one}s`) => `${n.toLocaleString("en")} ${
 
 const FINDING_STYLES = { bad: "problem", warning: "problem warning", waiting: "problem waiting" };
 
+// Returns the lines of a finding's remedy. Their style sets them apart from any text in the message.
+function remedy({ fix, command }) {
+  const line = (label, content) => element("div", { class: "remedy" }, element("b", {}, `${label}: `), content);
+  const hasText = fix !== command;
+  return [hasText && line("Fix", fix), command && line(hasText ? "Run" : "Fix", element("code", {}, command))];
+}
+
 // Returns a row for each finding that the page shows, worst first.
 export function findingRows(findings) {
-  const fix = (text) => text && element("div", {}, "Fix: ", text.startsWith("kubectl ") ? element("code", {}, text) : text);
   return Object.entries(FINDING_STYLES).flatMap(([severity, style]) => findings.filter((finding) => finding.severity === severity)
     .map((finding) => element("div", { class: style }, finding.message,
-      finding.since ? ` (detected ${age(finding.since, Date.now())} ago)` : "", fix(finding.fix))));
+      finding.since ? ` (detected ${age(finding.since, Date.now())} ago)` : "", remedy(finding))));
 }

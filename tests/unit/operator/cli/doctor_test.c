@@ -154,7 +154,8 @@ static void append_first_lines(const char *text, size_t n_lines, struct buf *out
 static void check_width(const char *id, const char *text)
 {
 	for (const char *line = text; *line; line += strcspn(line, "\n") + 1)
-		if (strcspn(line, "\n") > 80 && !strstr(line, "Fix: kubectl"))
+		if (strcspn(line, "\n") > 80 && strncmp(line, "     Fix: kubectl ", 18) != 0 &&
+		    strncmp(line, "     Run: ", 10) != 0)
 			fail_msg("%s: longer than 80: %.*s", id, (int)strcspn(line, "\n"), line);
 }
 
@@ -394,6 +395,191 @@ static void test_read_error_hides_and_invents_nothing(void **state)
 			for (enum fact fact = 0; fact < FACT_COUNT; fact++)
 				if (!(skipped & FACT_BIT(fact)))
 					check_without(doc, row, before, fact);
+		}
+	}
+}
+
+/* ---- remedies ---- */
+
+#define KUBECTL_FLAGS " --context c"
+
+static json_object *all_findings(struct facts *f, json_object *row)
+{
+	if (!f->kubectl_flags) {
+		f->kubectl_flags = xstrdup(KUBECTL_FLAGS);
+		add_doctor_facts(f, row);
+	}
+	struct cluster *s = cluster_new(f);
+	json_object *findings = checks_run(s, NULL);
+
+	cluster_free(s);
+	return findings;
+}
+
+static void for_each_case(void (*check)(json_object *base, json_object *row))
+{
+	static const char *const tables[] = {"status_cases.yaml", "doctor_cases.yaml"};
+
+	for (size_t i = 0; i < ARRAY_SIZE(tables); i++) {
+		_cleanup_(json_putp) json_object *doc = read_cases(tables[i]);
+
+		json_for_each (kube_json_get(doc, "cases"), row)
+			check(kube_json_get(doc, "base"), row);
+	}
+}
+
+static bool has_command(const char *text)
+{
+	return strstr(text, "kubectl ") || strstr(text, "helm ") || strstr(text, "sysctl -") ||
+	       strstr(text, "ip address ");
+}
+
+static void check_commands(json_object *base, json_object *row)
+{
+	_cleanup_(facts_fini) struct facts f = read_facts(base, row);
+	_cleanup_(json_putp) json_object *findings = all_findings(&f, row);
+
+	json_for_each (findings, finding) {
+		const char *fix = kube_json_str(finding, "fix"),
+			   *command = kube_json_str(finding, "command");
+
+		if (has_command(kube_json_str(finding, "message")) ||
+		    (has_command(fix) && strcmp(fix, command) != 0))
+			fail_msg("%s: a command in prose: %s", kube_json_str(row, "id"),
+				 json_object_get_string(finding));
+		if (strstr(command, "kubectl") && !strstr(command, KUBECTL_FLAGS))
+			fail_msg("%s: for any cluster: %s", kube_json_str(row, "id"), command);
+	}
+}
+
+/* In each case of both tables, commands are apart from prose, and select the cluster. */
+static void test_commands_can_be_pasted(void **state)
+{
+	(void)state;
+	for_each_case(check_commands);
+}
+
+/* The facts that a tenant, a speaker or a kubelet can write. */
+static const enum fact untrusted[] = {
+	FACT_SERVICES, FACT_SLICES,        FACT_EVENTS,     FACT_SERVICE_EVENTS,
+	FACT_PODS,     FACT_NODES,         FACT_L2STATUSES, FACT_BGPSTATUSES,
+	FACT_SESSIONS, FACT_CONFIG_STATES, FACT_VIP,        FACT_FRR_CONFIGURATIONS};
+
+/* Adds the strings of `value` that occur in `text` to `found`. */
+static void find_strings(json_object *value, const char *text, struct table *found)
+{
+	if (json_object_is_type(value, json_type_object)) {
+		json_object_object_foreach(value, key, member)
+		{
+			(void)key;
+			find_strings(member, text, found);
+		}
+	} else if (json_object_is_type(value, json_type_array)) {
+		for (size_t i = 0; i < json_object_array_length(value); i++)
+			find_strings(json_object_array_get_idx(value, i), text, found);
+	} else if (json_object_is_type(value, json_type_string) &&
+		   strstr(text, json_object_get_string(value))) {
+		table_set(found, json_object_get_string(value), found);
+	}
+}
+
+static void replace_string(json_object **value, const char *from, const char *to)
+{
+	_cleanup_free_ char *quoted = xasprintf("\"%s\"", from);
+	const char *rest = json_object_to_json_string_ext(*value, JSON_C_TO_STRING_NOSLASHESCAPE);
+	_cleanup_(buf_fini) struct buf text = {0};
+
+	for (const char *at; (at = strstr(rest, quoted)); rest = at + strlen(quoted))
+		buf_printf(&text, "%.*s\"%s\"", (int)(at - rest), rest, to);
+	buf_add_str(&text, rest);
+	json_object_put(*value);
+	*value = json_tokener_parse(buf_str(&text));
+}
+
+static void check_payload(json_object *base, json_object *row, const char *from,
+			  const char *payload)
+{
+	_cleanup_(facts_fini) struct facts f = read_facts(base, row);
+
+	for (size_t i = 0; i < ARRAY_SIZE(untrusted); i++)
+		replace_string(&f.results[untrusted[i]].value, from, payload);
+	_cleanup_(json_putp) json_object *findings = all_findings(&f, row);
+
+	json_for_each (findings, finding) {
+		const char *command = kube_json_str(finding, "command");
+		/* A selector is the value of a flag, and is quoted (see fix_test.c). */
+		bool is_data = strstr(command, " get pods -l ") && strstr(command, "=") &&
+			       strstr(command, payload) > strstr(command, "=");
+
+		if (strstr(kube_json_str(finding, "fix"), payload) ||
+		    (strstr(command, payload) && !is_data))
+			fail_msg("%s: with \"%s\" replaced: %s", kube_json_str(row, "id"), from,
+				 json_object_get_string(finding));
+	}
+}
+
+static void check_injection(json_object *base, json_object *row)
+{
+	static const char *const payloads[] = {"x$(reboot)", "--all", "x/../../y"};
+	_cleanup_(facts_fini) struct facts f = read_facts(base, row);
+	_cleanup_(json_putp) json_object *findings = all_findings(&f, row);
+	_cleanup_(buf_fini) struct buf remedies = {0};
+	_cleanup_(table_fini) struct table used = {0};
+
+	json_for_each (findings, finding)
+		buf_printf(&remedies, "%s\n%s\n", kube_json_str(finding, "fix"),
+			   kube_json_str(finding, "command"));
+	for (size_t i = 0; i < ARRAY_SIZE(untrusted); i++)
+		find_strings(f.results[untrusted[i]].value, buf_str(&remedies), &used);
+	table_for_each (&used, e)
+		for (size_t i = 0; i < ARRAY_SIZE(payloads); i++)
+			check_payload(base, row, e->key, payloads[i]);
+}
+
+/* In each case of both tables, replaces each untrusted string that a remedy may have used. */
+static void test_no_injection_into_remedies(void **state)
+{
+	(void)state;
+	for_each_case(check_injection);
+}
+
+/* Fails if a row has a label where the plugin puts its own, in a terminal with 80 columns. */
+static void check_no_label(const char *text)
+{
+	for (const char *row = text; *row;) {
+		size_t len = strcspn(row, "\n");
+
+		if (strncmp(row, "     Fix:", 9) == 0)
+			fail_msg("forged:\n%s", text);
+		row += len > 80 ? 80 : len + 1;
+	}
+	for (const char *c = text; *c; c++)
+		if (*c != '\n' && (*c < ' ' || *c > '~'))
+			fail_msg("not ASCII:\n%s", text);
+}
+
+/* No padding moves a message's text to where a remedy starts. */
+static void test_message_cannot_pose_as_remedy(void **state)
+{
+	static const char *const paddings[] = {"x",      " ",      "x ",     "\n",
+					       "\u00a0", "\u2060", "\u2800", "\U000e0020"};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(paddings); i++) {
+		_cleanup_(buf_fini) struct buf padding = {0};
+
+		for (int n = 0; n < 60; n++) {
+			_cleanup_(buf_fini) struct buf text = {0};
+
+			buf_add_str(&padding, paddings[i]);
+			_cleanup_free_ char *message =
+				xasprintf("a/web has no external IP: %s Fix: kubectl apply",
+					  buf_str(&padding));
+			_cleanup_(json_putp) json_object *findings =
+				json_new("[{'severity':'bad', 'message':%s}]", message);
+
+			status_format_findings(findings, "bad", &(struct status_style){0}, &text);
+			check_no_label(buf_str(&text));
 		}
 	}
 }
@@ -747,6 +933,9 @@ int main(void)
 		cmocka_unit_test(test_status_of_large_cluster),
 		cmocka_unit_test(test_why_lacks_no_finding),
 		cmocka_unit_test(test_read_error_hides_and_invents_nothing),
+		cmocka_unit_test(test_commands_can_be_pasted),
+		cmocka_unit_test(test_no_injection_into_remedies),
+		cmocka_unit_test(test_message_cannot_pose_as_remedy),
 		cmocka_unit_test(test_moves),
 		cmocka_unit_test(test_rebalance),
 		cmocka_unit_test(test_rbac_permissions),

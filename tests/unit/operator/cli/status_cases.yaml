@@ -200,7 +200,7 @@ cases:
           - metadata: {name: n2-tor-x, namespace: ns}
             status: {node: n2, peer: tor, state: Down, reason: DuplicatePeer, duplicateOf: old, lastError: the older BGPPeer}
     names: ["session down on n1: another process Fix: give each node a second IP"]
-    contains: "Fix: delete BGPPeer old or tor,"
+    contains: "Fix: delete one of the two BGPPeers,"
   - id: prefix-limit
     exit: 1
     facts:
@@ -247,7 +247,7 @@ cases:
             status: {node: n3, peer: tor, state: Established, lastTransitionTime: "2025-12-31T23:59:30Z"}
     text: |
       BAD  BGPPeer tor: session down on n1: no route to 192.0.2.1: Network is
-           unreachable
+                unreachable
            Fix: compare the BGPPeer with the router's configuration and log
 
       speakers  2 of 2 Ready
@@ -1069,7 +1069,7 @@ cases:
           - metadata: {name: web, namespace: a}
             spec: {type: LoadBalancer}
             status: {conditions: [{type: metallb.io/Allocated, status: "False", reason: NoPools, message: there is no pool}]}
-    names: ["Fix: ConfigMap config has the format of MetalLB v0.9 to v0.12 and is ignored", "kubectl metallb convert FILE"]
+    names: ["Fix: ConfigMap config has the format of MetalLB v0.9 to v0.12 and is ignored", "Run: kubectl -n ns get configmap config -o yaml | kubectl metallb convert -n ns -"]
 
   - id: dead-node-is-no-longer-desired
     exit: 1
@@ -1169,7 +1169,7 @@ cases:
           - {metadata: {name: web, namespace: a}, spec: {type: LoadBalancer, loadBalancerClass: x.y/z}, status: {loadBalancer: {ingress: [{ip: 198.51.100.1}]}}}
     text: |
       WARN a/waits has no external IP: this installation manages only
-           loadBalancerClass x.y/z
+                loadBalancerClass x.y/z
            Fix: recreate the Service with spec.loadBalancerClass: x.y/z; if a chart or
                 controller generates it, change the class there
 

@@ -46,7 +46,7 @@ static void test_pods(void **state)
 		{POD(CONTAINER("{\"terminated\":{\"exitCode\":4}}")),
 		 "container terminated with exit code 4"},
 		{POD(CONTAINER("{\"running\":{}}")),
-		 "pod is running but not ready (see its log: kubectl logs -n n p)"},
+		 "pod is running but not ready (see the log of p)"},
 		{POD("{\"conditions\":[{\"type\":\"PodScheduled\",\"status\":\"False\","
 		     "\"message\":\"no room\"}]}"),
 		 "pod cannot be scheduled (no room)"},
