@@ -29,7 +29,7 @@ class Admin:
         self.release = release.build(version)
         self.directory = shutil.copytree(self.release.directory, self.home / version, dirs_exist_ok=True)
         self.release.extract_cli(self.bin)
-        (line,) = docs.commands("getting-started", "Import the image")
+        (line,) = docs.commands("how-to/installation", "Provide the image")
         in_parallel(lambda node: node.shell(line, {"VERSION": version}, cwd=self.directory), self.cluster.nodes)
 
     def use_helm3(self):
@@ -41,6 +41,7 @@ class Admin:
             line = line.replace("--rollback-on-failure", "--atomic")  # as docs/how-to/upgrade.md says for Helm 3
         print(f"{time.strftime('%T')} $ {line}")
         env = {"VERSION": self.release.version, "RELEASE": str(self.directory),
+               "CHART": str(self.directory / f"metallb-c-{self.release.version}.tgz"),
                "PATH": f"{self.bin}:{self.cluster.environment()['PATH']}"}
         return self.cluster.shell(line, env, cwd=self.clone or self.directory)
 

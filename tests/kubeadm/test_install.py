@@ -149,8 +149,7 @@ def assert_broken_speaker_reported(admin):
 
 
 def test_getting_started_with_helm(admin):
-    extract, version = docs.commands("getting-started", "Install the kubectl plugin")
-    assert [extract, version] == docs.commands("how-to/installation", "Install the kubectl plugin")
+    extract, version = docs.commands("how-to/installation", "Install the kubectl plugin")
     (admin.bin / "kubectl-metallb").unlink()
     admin.run(extract.replace("/usr/local/bin", str(admin.bin)).replace("amd64", images.ARCH))
     assert release.FIRST in admin.run(version)

@@ -110,10 +110,10 @@ def test_image(runner):
 
 
 def test_chart(runner):
-    helm, chart = tool("helm"), (f"oci://{runner.image}/charts/metallb-c", "--version", VERSION)
-    assert f"{runner.image}:{VERSION}@{runner.release.digest}" in runner.run(helm, "template", *chart)
-    assert "helm install" in runner.run(helm, "show", "readme", *chart)
-    assert yaml.safe_load(runner.run(helm, "show", "chart", *chart))["annotations"]["artifacthub.io/prerelease"] == "true"
+    helm, chart = tool("helm"), f"oci://{runner.image}/charts/metallb-c:{VERSION}"  # CHART in the guides
+    assert f"{runner.image}:{VERSION}@{runner.release.digest}" in runner.run(helm, "template", chart)
+    assert "helm install" in runner.run(helm, "show", "readme", chart)
+    assert yaml.safe_load(runner.run(helm, "show", "chart", chart))["annotations"]["artifacthub.io/prerelease"] == "true"
 
 
 def test_signatures(runner, tmp_path):

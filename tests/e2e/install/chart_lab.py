@@ -25,11 +25,11 @@ def cluster_fixture(bare):
 
 
 def shell(cluster, line):
-    """Runs a shell command in the repository root as cluster administrator."""
+    """Runs a shell command in the repository root as cluster administrator, with the CHART of the guides."""
     path = f"{chart.binary('helm').parent}:{build_directory() / 'operator/cli'}:{os.environ['PATH']}"
     result = subprocess.run(
         line, shell=True, cwd=ROOT, capture_output=True, text=True, timeout=240, check=False,
-        env={**cluster.kubectl_env(), "PATH": path})
+        env={**cluster.kubectl_env(), "PATH": path, "CHART": str(chart.CHART)})
     assert result.returncode == 0, f"{line}\n{result.stdout}{result.stderr}"
     return result.stdout
 

@@ -18,6 +18,7 @@ from tests.e2e.install.chart_lab import (  # noqa: F401
 from tests.e2e.lab import SYSTEM
 from tests.e2e.security.tokens import Token
 from tests.helm import chart, metallb
+from tests.kubeadm import docs
 
 pytestmark = [pytest.mark.full, chart.requires_helm()]
 
@@ -37,11 +38,7 @@ OTHER_VALUES = {
 
 
 def documented(section):
-    """Returns the commands in a section of docs/how-to/helm.md."""
-    text = (ROOT / "docs/how-to/helm.md").read_text()
-    part = re.search(rf"^##+ {section}\n(.*?)(?=^##|\Z)", text, re.MULTILINE | re.DOTALL)
-    assert part, section
-    return re.findall(r"^    ((?:kubectl|helm) .*)$", part[1], re.MULTILINE)
+    return docs.commands("how-to/helm", section)
 
 
 def conversion_namespace(cluster):
@@ -68,7 +65,7 @@ def assert_upgrade_fails_with_the_cause(cluster):
     cause = "no PriorityClass with name missing"
     cluster.wait_for(lambda: cause in shell(cluster, "! timeout 5 kubectl-metallb wait 2>&1"), 120, cause)
     assert len(speakers(cluster)) == len(cluster.nodes) - 1
-    shell(cluster, f"helm rollback metallb -n {SYSTEM} --wait")
+    shell(cluster, *docs.commands("how-to/upgrade", "Roll back with Helm"))
     assert all_speakers_metallb_c(cluster)
 
 
@@ -113,12 +110,12 @@ def test_install_uninstall_and_install_under_another_name(cluster, tmp_path):
     found = serve(cluster)
     cluster.wait_for(lambda: policies(cluster), 60, "the webhooks to be registered")
     assert policies(cluster) == {"Ignore"}
-    shell(cluster, documented("Upgrade")[0] + " --set crds.validationFailurePolicy=Fail,rbac.controlPlaneVIPs=false")
+    shell(cluster, docs.commands("how-to/upgrade", "Upgrade with Helm")[0] + " --set crds.validationFailurePolicy=Fail,rbac.controlPlaneVIPs=false")
     cluster.wait_for(lambda: "Fail" in policies(cluster), 60, "the new failure policy")
     shell(cluster, "kubectl metallb doctor")
     assert_upgrade_fails_with_the_cause(cluster)
 
-    shell(cluster, documented("Uninstall")[0])
+    shell(cluster, docs.commands("how-to/upgrade", "Uninstall with Helm")[0])
     cluster.wait_for(lambda: not cluster.pods(SYSTEM), 60, "all pods to be deleted")
     cluster.wait_for(lambda: not cluster.api.list("ServiceL2Status", SYSTEM), 60, "the status objects to be deleted")
     assert not policies(cluster) and not conversion_namespace(cluster)
