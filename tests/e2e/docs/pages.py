@@ -11,7 +11,7 @@ ROOT = pathlib.Path(PROJECT)
 
 class Page:
     """A parsed Markdown page. `prose` holds the lines outside code blocks, and `spans` the inline code. `blocks` holds
-    (language, lines, prose of the enclosing section) for each code block.
+    (language, lines, prose of the enclosing section) for each code block. An indented block has the language "sh".
     """
 
     def __init__(self, path, text):
@@ -28,7 +28,7 @@ class Page:
             elif line.startswith("    ") and (code is not None or not self.prose[-1]):
                 if code is None:
                     code = []
-                    self.blocks.append(("", code, section))
+                    self.blocks.append(("sh", code, section))
                 code.append(line)
             else:
                 code = code if not line else None
