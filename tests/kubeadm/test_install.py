@@ -37,10 +37,6 @@ def frr(kubeadm):
     """FRR on the router, configured as in docs/how-to/bgp.md."""
     with contextlib.closing(DocumentedFrr(kubeadm.router.ns, [{}], bfd=" ")) as router:
         router.start()
-        # A broken speaker stays away for the whole graceful restart time, which FRR 8.4 survives only for listed neighbors.
-        neighbors = [f"neighbor {node.bgp_ip4} peer-group KUBERNETES" for node in kubeadm.nodes]
-        router.vtysh("configure terminal", "router bgp 64513", "neighbor KUBERNETES passive", *neighbors)
-        assert neighbors[0] in router.vtysh("show running-config")
         yield router
     kubeadm.router.ns.ip("nexthop flush", "route flush proto bgp")
 

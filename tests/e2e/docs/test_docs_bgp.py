@@ -12,6 +12,7 @@ from tests.bgp.matrix import add_link
 from tests.bgp.probe import Probe, wait_for
 from tests.cluster.netns import Netns
 from tests.e2e.docs.documented_routers import PAGE, DocumentedFrr
+from tests.kubeadm import docs
 
 NODE = "192.0.2.11"
 VIP = "203.0.113.1/32"
@@ -43,7 +44,7 @@ def router():
 
 
 @contextlib.contextmanager
-def speaker(router):
+def speaker(router, **settings):
     """Runs the engines with the example's settings. Yields the BGP engine once the router has the route and BFD is up.
 
     The engines stop in the same order as in the speaker: BGP first, which waits for the router, and then BFD.
@@ -55,6 +56,7 @@ def speaker(router):
             "name": "tor", "my_asn": peer["myASN"], "peer_asn": peer["peerASN"], "address": peer["peerAddress"],
             "port": 179, "hold": "90s", "keepalive": "30s", "connect": "1s", "router_id": NODE,
             "password": example["Secret"]["stringData"]["password"], "graceful_restart": peer["enableGracefulRestart"],
+            **settings,
         })
         bgp.routes("tor", {"prefix": VIP}, {"prefix": "198.51.100.1/32"})
         bgp.wait_state("tor")
@@ -86,3 +88,31 @@ def test_route_of_a_dead_node_is_removed(router):
         router.node_ns.ip("address flush dev w")
         # Without BFD, the route would stay for the hold time and then for the restart time.
         wait_for("removal of the route", lambda: not router.route(VIP), timeout=30)
+
+
+def test_router_survives_the_restart_time_of_a_node_without_routes(router):
+    """With `bgp listen range` instead of a list of neighbors, bgpd 8.4.4 crashes."""
+    with speaker(router, restart=2) as bgp:
+        bgp.routes("tor")
+        router.wait_no_route(VIP)
+        bgp.request("shutdown")
+    time.sleep(5)
+    assert router.process("bgpd").poll() is None
+    with speaker(router):
+        assert router.route(VIP)["valid"]
+
+
+def test_missing_import_policy_is_added(router):
+    """Follows docs/how-to/troubleshooting.md."""
+    section = docs.section("how-to/troubleshooting", "The BGP session is up, but the VIP is unreachable")
+    (policy,) = re.findall(r"neighbor .* in$", PAGE, re.MULTILINE)
+    family = "configure terminal", "router bgp 64513", "address-family ipv4 unicast"
+    with speaker(router) as bgp:
+        router.vtysh(*family, f"no {policy}")
+        bgp.routes("tor", {"prefix": "203.0.113.2/32"})
+        router.wait_no_route(VIP)
+        assert re.search(r"`(\(\w+\))` in the summary", section)[1] in router.vtysh("show bgp summary")
+        assert not router.route("203.0.113.2/32")
+        router.vtysh(*family, policy)
+        router.vtysh(re.search(r"`(clear .*?)`", section)[1])
+        assert router.wait_route("203.0.113.2/32")["valid"]
