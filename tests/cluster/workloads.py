@@ -104,3 +104,9 @@ def remove(cluster, *names):
     cluster.wait_for(
         lambda: not any(cluster.pods("default", app=name) for name in names), 30, f"deletion of the pods of {names}"
     )
+
+
+def wait_established(cluster, *crds):
+    """Waits for the CRDs that kubectl's arguments `crds` select. kubectl cannot wait for a condition until a CRD has one."""
+    for condition in "jsonpath={.status.acceptedNames.listKind}", "condition=Established":
+        cluster.kubectl("wait", f"--for={condition}", *crds)

@@ -8,6 +8,7 @@ import json
 
 import yaml
 
+from tests.cluster.workloads import wait_established
 from tests.helm.chart import ROOT
 
 RBAC = "rbac.authorization.k8s.io/v1"
@@ -118,7 +119,7 @@ def act_as_controller(cluster, ns, prefix):
     owner["uid"] = cluster.get("Deployment", owner["name"], ns)["metadata"]["uid"]
     meta = {"name": f"{prefix}memberlist", "namespace": ns, "ownerReferences": [owner]}
     cluster.api.create({"apiVersion": "v1", "kind": "Secret", "metadata": meta, "stringData": {"secretkey": "a key"}})
-    cluster.kubectl("wait", "--for=condition=Established", "crd", "--all")
+    wait_established(cluster, "crd", "--all")
     bundle = base64.b64encode(cluster.pki.path("ca.crt").read_bytes()).decode()
     for name, path in (("crd/bgppeers.metallb.io", "/spec/conversion/webhook"),
                        ("validatingwebhookconfiguration/metallb-webhook-configuration", "/webhooks/0")):

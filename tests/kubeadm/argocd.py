@@ -9,6 +9,7 @@ import contextlib
 import shutil
 
 from tests.cluster import procs, real
+from tests.cluster.workloads import wait_established
 
 NAMESPACE = "argocd"
 REDIS, REPO_SERVER = "127.0.0.1:6379", "127.0.0.1:8081"
@@ -40,7 +41,7 @@ def _install(cluster):
                   {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": NAMESPACE}},
                   {"apiVersion": "v1", "kind": "ConfigMap", "metadata": meta("argocd-cm")},
                   {"apiVersion": "v1", "kind": "Secret", "metadata": meta("argocd-secret"), "stringData": {"server.secretkey": "key"}})
-    cluster.kubectl("wait", "--for=condition=Established", "crd/applications.argoproj.io", "crd/appprojects.argoproj.io")
+    wait_established(cluster, "crd/applications.argoproj.io", "crd/appprojects.argoproj.io")
     cluster.apply({"apiVersion": "argoproj.io/v1alpha1", "kind": "AppProject", "metadata": meta("default"),
                    "spec": {"sourceRepos": ["*"], "destinations": [{"server": "*", "namespace": "*"}],
                             "clusterResourceWhitelist": [{"group": "*", "kind": "*"}]}})

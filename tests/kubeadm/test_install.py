@@ -11,7 +11,7 @@ import yaml
 from tests import sandbox
 from tests.cluster import real, traffic
 from tests.cluster.markers import requires
-from tests.cluster.workloads import ready
+from tests.cluster.workloads import ready, wait_established
 from tests.e2e.data_plane.dataplane import pings
 from tests.e2e.docs.documented_routers import DocumentedFrr
 
@@ -354,7 +354,8 @@ def assert_reinstall_adopts_existing_objects(admin):
     """Installs over what MetalLB would leave behind: CRDs, a pool, the memberlist key, and a Service with a VIP."""
     vip = "192.168.1.242"  # not the address that a new allocation would pick
     admin.run(f"kubectl delete service routed; kubectl create namespace {SYSTEM}")
-    admin.run("kubectl apply -f metallb-c-crds.yaml; kubectl wait --for=condition=Established -f metallb-c-crds.yaml")
+    admin.run("kubectl apply -f metallb-c-crds.yaml")
+    wait_established(admin.cluster, "crd", "--all")
     admin.run("kubectl apply -f pool.yaml")
     admin.run(f"kubectl -n {SYSTEM} create secret generic memberlist --from-literal=secretkey='a key that MetalLB created'")
     admin.cluster.api.patch("Service", "web", {"status": {"loadBalancer": {"ingress": [{"ip": vip}]}}}, "default", "status")

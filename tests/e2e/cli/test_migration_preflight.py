@@ -11,6 +11,7 @@ import subprocess
 import pytest
 
 from tests.cluster import Cluster
+from tests.cluster.workloads import wait_established
 from tests.e2e.cli.doctor import doctor_findings, run_doctor, workload
 from tests.e2e.cli.migration_guide import carry_over_settings, documented, run_with_release_files
 from tests.e2e.cli.plugin import PROGRAM, config_map, obj, slice_of
@@ -79,7 +80,7 @@ def test_migration_from_a_configmap_keeps_every_ip(old):
 
 def test_doctor_lists_what_would_change(old):
     old.kubectl("apply", "-k", ROOT / "crds")
-    old.kubectl("wait", "--for=condition=Established", "crd", "--all")
+    wait_established(old, "crd", "--all")
     custom(old, "IPAddressPool", "old", {"addresses": ["198.51.100.0/24"], "autoAssign": False})
     custom(old, "BGPAdvertisement", "all", {})
     peer = {"myASN": 64512, "peerASN": 64513, "peerAddress": "192.0.2.1"}
@@ -129,7 +130,7 @@ def test_the_fixes_of_doctor_carry_over_every_setting(old):
     old.kubectl("-n", SYSTEM, "create", "configmap", "metallb-excludel2",
                 "--from-literal=excludel2.yaml=announcedInterfacesToExclude: ['^storage0$']")
     old.kubectl("apply", "-k", ROOT / "crds")
-    old.kubectl("wait", "--for=condition=Established", "crd", "--all")
+    wait_established(old, "crd", "--all")
     peer = {"myASN": 64512, "peerASN": 64513, "peerAddress": "192.0.2.1"}
     old.api.create(obj("BGPPeer", "tor", peer, "metallb.io/v1beta2"))
 

@@ -2,6 +2,7 @@
 
 import json
 
+from tests.cluster.workloads import wait_established
 from tests.e2e.cli.migration_guide import run_with_release_files
 from tests.e2e.install.bare import ROOT, custom, service, workload
 from tests.e2e.lab import SYSTEM, pod_ready
@@ -46,7 +47,8 @@ def install_metallb(cluster, vips):
     """Installs MetalLB with a pool and one Service per VIP. Returns its manifest as {file name: text}."""
     files = {"metallb-native.yaml": "".join(f"---\n{json.dumps(item)}\n" for item in metallb_objects(cluster, vips))}
     cluster.kubectl("apply", "-f", ROOT / "config/default/namespace.yaml")
-    run_with_release_files(cluster, ["kubectl apply -f metallb-native.yaml", "kubectl wait --for=condition=Established crd --all"], files)
+    run_with_release_files(cluster, ["kubectl apply -f metallb-native.yaml"], files)
+    wait_established(cluster, "crd", "--all")
     # MetalLB's controller creates the Secret with this owner, so the Secret is deleted with the Deployment.
     uid = cluster.get("Deployment", "controller", SYSTEM)["metadata"]["uid"]
     owner = {"apiVersion": "apps/v1", "kind": "Deployment", "name": "controller", "uid": uid}
