@@ -21,6 +21,12 @@ def commands(page, heading):
     return found
 
 
+def steps(page, heading):
+    """Returns {number: commands} for the numbered steps of a section. The commands before the first step have number 0."""
+    parts = re.split(r"^\d\. ", re.sub(r"```.*?```", "", section(page, heading), flags=re.DOTALL), flags=re.MULTILINE)
+    return {number: re.findall(r"^ {4,7}(\S.*)", part, re.MULTILINE) for number, part in enumerate(parts)}
+
+
 def yaml_example(page, heading):
     """Returns a section's first YAML block."""
     return re.search(r"```yaml\n(.*?)```", section(page, heading), re.DOTALL)[1]

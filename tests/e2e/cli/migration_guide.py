@@ -14,9 +14,8 @@ from tests.kubeadm.node import run_shell
 
 def documented(heading, *steps):
     """Returns the commands of a section of the migration guide, or only those of its numbered `steps`."""
-    parts = re.split(r"^\d\. ", docs.section("how-to/migration", heading), flags=re.MULTILINE)
-    text = "".join(parts[step] for step in steps or range(len(parts)))
-    return re.findall(r"^ {4,7}(kubectl .*)$", text, re.MULTILINE)
+    found = docs.steps("how-to/migration", heading)
+    return [line for step in steps or found for line in found[step] if line.startswith("kubectl ")]
 
 
 def run_with_release_files(cluster, lines, files=None):
