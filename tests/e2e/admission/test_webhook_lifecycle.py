@@ -6,6 +6,7 @@ import contextlib
 import datetime
 import json
 import os
+import shlex
 import signal
 import time
 
@@ -22,6 +23,7 @@ from tests.e2e.admission.webhook import (
     CONFIGURATION, DEFAULT, ApplyLoop, apply_try, is_registered, kubectl_try, policies, wait_registered,
 )
 from tests.e2e.lab import SYSTEM, component_ready, wait_installed
+from tests.kubeadm import docs
 
 SECRET = "metallb-webhook-cert"
 POOL = """
@@ -305,8 +307,8 @@ def check_orphaned_conversion(cluster):
     cluster.kubectl("get", "bgppeers.v1beta2.metallb.io", "left", "-n", SYSTEM)
     code, text = kubectl_try(cluster, "get", "bgppeers.v1beta1.metallb.io", "left", "-n", SYSTEM)
     assert code != 0 and "conversion webhook" in text
-    patch = '{"spec":{"conversion":{"strategy":"None","webhook":null}}}'
-    cluster.kubectl("patch", "crd", "bgppeers.metallb.io", "--type=merge", "-p", patch)
+    (patch,) = docs.commands("how-to/troubleshooting", "Reading a BGPPeer fails after uninstallation")
+    cluster.kubectl(*shlex.split(patch)[1:])
     reading = ("get", "bgppeers.v1beta1.metallb.io", "left", "-n", SYSTEM)
     cluster.wait_for(lambda: kubectl_try(cluster, *reading)[0] == 0, 20, "the old version readable")
     cluster.kubectl("delete", "bgppeers.v1beta2.metallb.io", "left", "-n", SYSTEM)

@@ -23,7 +23,8 @@ WRITES = r"kubectl (?:-n \S+ )?(?:apply|annotate|create|delete|expose|label|patc
 TESTED_ELSEWHERE = (
     "kubectl metallb dashboard",  # does not exit; see test_cli_dashboard.py
     "kubectl metallb rebalance",  # test_layer2_rebalance.py
-    "kubectl metallb remove", "kubectl metallb wait",  # test_chart_cluster.py
+    "kubectl metallb remove",  # test_docs_recovery.py
+    "kubectl metallb wait",  # test_chart_cluster.py
     "kubectl get frrconfigurations",  # needs the CRD; see test_bgp_frrk8s.py
     "kubectl -n metallb-system exec",  # the node agent has no exec; see test_cli_status.py
     "kubectl -n metallb-system rollout restart",  # has no dry run; see test_lifecycle_resource.py

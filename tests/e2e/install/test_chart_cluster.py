@@ -125,7 +125,9 @@ def test_install_uninstall_and_install_under_another_name(cluster, tmp_path):
     crd, field = "ipaddresspools.metallb.io", "/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/avoidAddresses"
     cluster.kubectl("patch", "crd", crd, "--type=json", "-p", json.dumps([{"op": "remove", "path": field}]))
     (tmp_path / "values.yaml").write_text(json.dumps(OTHER_VALUES))
-    shell(cluster, f"helm install lb config/helm -n net --create-namespace --skip-crds --wait -f {tmp_path / 'values.yaml'}")
+    install = f"helm install lb config/helm -n net --create-namespace --wait -f {tmp_path / 'values.yaml'}"
+    assert "failed to install CRD" in shell(cluster, f"! {install} 2>&1")
+    shell(cluster, f"{install} --skip-crds")
     cluster.wait_for(lambda: is_registered(cluster), 60, "the webhooks to be registered")
     cluster.wait_for(lambda: '"avoidAddresses":' in json.dumps(cluster.get("CustomResourceDefinition", crd)["spec"]), 60, "the CRD upgrade")
     shell(cluster, "helm uninstall lb -n net")
@@ -314,6 +316,28 @@ def adopt_pool(cluster, helm, assigned):
                    f"--set 'ipAddressPools.old.addresses={{{assigned[0]}-{assigned[-1]}}}'")
 
 
+def add_peer_with_password(cluster):
+    """Creates a BGPPeer that selects no node, and waits until the operator has copied its password."""
+    cluster.kubectl("-n", SYSTEM, "create", "secret", "generic", "tor", "--type=kubernetes.io/basic-auth", "--from-literal=password=a")
+    spec = {"myASN": 1, "peerASN": 2, "peerAddress": "192.0.2.1", "passwordSecret": {"name": "tor"},
+            "nodeSelectors": [{"matchLabels": {"no": "node"}}]}
+    cluster.apply({"apiVersion": "metallb.io/v1beta2", "kind": "BGPPeer", "metadata": {"name": "tor", "namespace": SYSTEM}, "spec": spec})
+    cluster.wait_for(lambda: cluster.get("Secret", "metallb-speaker-passwords", SYSTEM), 60, "the copy of the password")
+
+
+def finish_rollback(cluster):
+    """Asserts that the documented command leaves only the Secrets of MetalLB and the user, which MetalLB's speakers start with."""
+    def secrets():
+        return {item["metadata"]["name"] for item in cluster.api.list("Secret", SYSTEM) if not item["type"].startswith("helm.sh/")}
+
+    kept = {"metallb-memberlist", "metallb-webhook-cert", "tor"}
+    assert secrets() - kept == {"metallb-memberlist-keys", "metallb-speaker-passwords"}
+    shell(cluster, *documented("Finish the rollback"))
+    assert secrets() == kept
+    cluster.kubectl("-n", SYSTEM, "delete", "pods", "-l", "app.kubernetes.io/component=speaker")
+    cluster.wait_for(lambda: all_speakers_upstream(cluster), 60, "new speakers of MetalLB")
+
+
 def assert_only_metallbs_fields(cluster, original):
     def lines(daemonset):
         for container in daemonset["spec"]["template"]["spec"]["containers"]:
@@ -347,10 +371,12 @@ def test_recover_from_a_failed_rollback(cluster, tmp_path, installer, helm):
     cluster.api.delete("Service", "old-0", "default")
     service(cluster, "new", None, "old")
     cluster.wait_for(lambda: addresses(cluster, "new") == assigned[:1], 60, "an IP for a new Service")
+    add_peer_with_password(cluster)
     for line in (*prepare, rollback):
         shell(cluster, line)
     cluster.wait_for(lambda: all_speakers_upstream(cluster), 120, "MetalLB's speakers")
     assert_only_metallbs_fields(cluster, original)
+    finish_rollback(cluster)
 
 
 @chart.requires_helm("helm3")

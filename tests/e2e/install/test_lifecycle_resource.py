@@ -11,7 +11,7 @@ from tests.e2e.install.metallb_resource import (  # noqa: F401
     WEBHOOK_CONFIGURATION, conditions, installed_fixture, operator_rolled_out, patch, speaker_daemonset, speaker_spec,
     speakers_rolled_out, true_condition, wait_available,
 )
-from tests.e2e.lab import SYSTEM, component_ready, pod_ready, wait_installed
+from tests.e2e.lab import SYSTEM, component_ready, install, pod_ready, wait_installed
 from tests.e2e.layer2.announcements import announce_service
 
 CONDITIONS = ["Available", "Upgradeable", "Progressing", "Degraded"]
@@ -222,7 +222,7 @@ def test_missing_permission_is_reported(installed):
         events = installed.api.list("Event", SYSTEM)
         assert any(item["reason"] == "Forbidden" and item["type"] == "Warning" for item in events)
     finally:
-        installed.api.patch("Role", "speaker-management", {"rules": role["rules"]}, SYSTEM)
+        install(installed)  # reapplies the manifest, as the message says
     installed.wait_for(lambda: template_of(installed, "test"), 40, "the override to be applied")
 
 

@@ -9,6 +9,8 @@ import pytest
 
 from tests.cluster import traffic
 from tests.e2e.lab import SYSTEM, wait_installed
+from tests.kubeadm import docs
+from tests.kubeadm.node import run_shell
 
 SOAK = os.environ.get("METALLB_SOAK") == "1"
 DELAYS_S = (0, 10, 20) if SOAK else (0, 4, 8)  # the kubelet's Secret update delay, per node
@@ -102,6 +104,23 @@ def test_key_changed_while_a_speaker_restarts(lab, addresses):
     restart_speaker(lab, last)
     lab.wait(lambda: connected(lab, last), 20, "gossip and heartbeats with the others")
     new_key(lab)
+
+
+def test_compromised_key_is_revoked(lab, addresses):
+    """Follows docs/how-to/maintenance.md."""
+    rotate, *revoke = docs.commands("how-to/maintenance", "Rotate the gossip key")
+
+    def keys():
+        return set(((lab.api.get("Secret", "memberlist-keys", SYSTEM) or {}).get("data") or {}).values())
+
+    old = lab.api.get("Secret", "memberlist", SYSTEM)["data"]["secretkey"]
+    assert_stable_owners(lab, addresses, lambda: run_shell([], rotate, lab.cluster.kubectl_env()))
+    assert old in keys()
+    for line in *revoke, f"kubectl -n {SYSTEM} rollout status daemonset speaker --timeout=3m":
+        run_shell([], line, lab.cluster.kubectl_env())
+    assert old not in keys()
+    lab.wait(lambda: all(connected(lab, node) for node in lab.cluster.nodes), 20, "gossip and heartbeats with the new key")
+    assert all(lab.wait_single_owner(address) for address in addresses)
 
 
 def test_secret_deleted_and_recreated(lab, addresses):
