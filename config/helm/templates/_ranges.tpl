@@ -102,7 +102,7 @@ pool's ranges are added. If a new range overlaps another pool in the cluster, se
 {{- $error := printf "overlaps %q of IPAddressPool %s" .text .pool }}
 {{- if not .live }}{{ $_ := set $range "error" $error }}
 {{- else if and (ne .pool $.name) (not (has $text $.stored)) }}
-{{- $advice := "in the cluster; to move addresses to another pool, first delete that pool or remove them from it" }}
+{{- $advice := "in the cluster; to move addresses to another pool, follow the steps in docs/how-to/pools.md" }}
 {{- $_ := set $.taken "move" (get $.taken "move" | default (printf "IPAddressPool %s: spec.addresses[%d]: %q %s %s" $.name $i $text $error $advice)) }}
 {{- end }}
 {{- end }}

@@ -133,7 +133,7 @@ bool admit_check_revision(const struct admit_snapshot *s, const struct api_objec
 			v, 403,
 			"%s %s/%s: in its Helm values, \"%s\" of IPAddressPool %s overlaps "
 			"\"%s\" of IPAddressPool %s in the cluster; to move addresses to "
-			"another pool, first delete that pool or remove them from it",
+			"another pool, follow the steps in docs/how-to/pools.md",
 			api_kind_info(object->kind)->kind, object->meta.namespace,
 			object->meta.name, text, name, other->text, other->pool->name);
 	}

@@ -10,11 +10,10 @@ import subprocess
 import pytest
 import yaml
 
-from tests.cluster import traffic
+from tests.cluster import cni, traffic
 from tests.e2e.cli.migration_guide import documented
-from tests.e2e.docs.pages import read
 from tests.e2e.install.bare import ROOT, addresses, bare_fixture, custom, preassigned_ips, service, workload  # noqa: F401
-from tests.e2e.install.chart_lab import all_speakers_metallb_c, cluster_fixture, is_registered, shell, speakers  # noqa: F401
+from tests.e2e.install.chart_lab import all_speakers_metallb_c, cluster_fixture, is_registered, policies, shell, speakers  # noqa: F401
 from tests.e2e.install.metallb_objects import metallb_objects
 from tests.e2e.lab import SYSTEM, pod_ready
 from tests.helm import chart, metallb
@@ -24,7 +23,8 @@ pytestmark = [pytest.mark.full, chart.requires_helm()]
 
 KINDS = "ipaddresspools,l2advertisements,bgpadvertisements,bgppeers,bfdprofiles,communities"
 SERVICES = ("a", "b", "c", "d")
-MOVE = "in the cluster; to move addresses to another pool, first delete that pool"
+MOVE = "in the cluster; to move addresses to another pool, follow the steps in docs/how-to/pools.md"
+MOVE_GUIDE = "how-to/pools", "Rename, split or merge pools"
 BAD_PEER = {"bgpPeers": {"tor": {"myASN": 64512, "peerASN": 64513, "peerAddress": "router.lan"}}}  # only the webhook rejects it
 
 
@@ -90,19 +90,20 @@ def wait_for_http(cluster, ips):
     cluster.wait_for(lambda: all(cluster.client().curl(ip, timeout=1) for ip in ips), 60, "responses from all VIPs")
 
 
+def allocations(cluster):
+    return {(event["metadata"]["uid"], event.get("count")) for event in cluster.api.list("Event", "default")
+            if event["reason"] in ("IPAllocated", "ClearAssignment", "AllocationFailed")}
+
+
 @contextlib.contextmanager
 def undisturbed(cluster, ips):
     """Asserts that no request fails, and that no Service loses its IP even briefly."""
-    def allocations():
-        return {(event["metadata"]["uid"], event.get("count")) for event in cluster.api.list("Event", "default")
-                if event["reason"] in ("IPAllocated", "ClearAssignment", "AllocationFailed")}
-
     wait_for_http(cluster, ips)
-    before = assigned(cluster), allocations()
+    before = assigned(cluster), allocations(cluster)
     with traffic.Load(cluster.client(), [(ip, 80) for ip in ips], 10) as load:
         yield
     assert not load.failed()
-    assert (assigned(cluster), allocations()) == before
+    assert (assigned(cluster), allocations(cluster)) == before
 
 
 def serve_four(cluster, ips):
@@ -124,6 +125,11 @@ def restart_pods(cluster):
     cluster.kubectl("-n", SYSTEM, "delete", "pods", *old, timeout=120)
     cluster.wait_for(lambda: sum(map(pod_ready, cluster.pods(SYSTEM))) == len(old), 120, "the new pods")
     cluster.wait_for(lambda: leader() not in (None, "", old_leader), 60, "a new leader")
+
+
+def set_value(release, assignment):
+    (line,) = docs.commands("how-to/helm", "Change a value")
+    shell(release.cluster, re.sub("^helm (.*) --set .*", rf"{release.helm} \1 --set {assignment}", line))
 
 
 def helm_findings(cluster):
@@ -181,14 +187,13 @@ def test_lifecycle(cluster, helm):
         cluster.api.delete("IPAddressPool", "copy", SYSTEM)
         assert release.run("history metallb") == history
 
-    (delete,) = [line for line, _ in read(ROOT / "docs/how-to/helm.md").commands() if " delete ipaddresspools" in line]
-    shell(cluster, delete.replace("local", "lan"))
+    cluster.api.delete("IPAddressPool", "lan", SYSTEM)
     release.apply(first | layer2(lower=ips[:2], upper=ips[2:]))
     wait_for_pools(cluster, "lower", "lower", "upper", "upper")
     assert assigned(cluster) == expected
     with undisturbed(cluster, ips[:4]):
         assert "overlaps" in shell(cluster, f"! {helm} rollback metallb 1 -n {SYSTEM} 2>&1")
-    shell(cluster, delete.replace("local", "lower upper"))
+    cluster.kubectl("-n", SYSTEM, "delete", "ipaddresspool", "lower", "upper")
 
     release.apply(layer2(lan=ips[:2]))
     wait_for_pools(cluster, "lan", "lan", None, None)
@@ -250,6 +255,131 @@ def test_failed_and_interrupted_upgrades(cluster, tmp_path, helm):
     restart_pods(cluster)
     wait_for_http(cluster, ips)
     assert assigned(cluster) == expected
+
+
+def advertised(pools, *names):
+    """Returns values with `pools`, {name: [IP, ...]}, and one advertisement that selects them and `names`."""
+    return layer2(**pools) | {"l2Advertisements": {"all": {"ipAddressPools": sorted({*pools, *names})}}}
+
+
+def plan_keeps_ips(cluster, command):
+    planned = json.loads(shell(cluster, f"{command} -o json"))["services"]
+    return [item["addresses"] for item in planned] == assigned(cluster)
+
+
+def serve_four_beside_a_pool(cluster, ips):
+    """Like serve_four(), but also creates a pool to which the Services could fall back."""
+    serve_four(cluster, ips)
+    custom(cluster, "IPAddressPool", "public", {"addresses": ["192.0.2.8/29"]})
+
+
+def test_move_addresses_with_kubectl(cluster, tmp_path):
+    """Renames, splits and merges pools as documented. No request fails."""
+    steps, ips = docs.steps(*MOVE_GUIDE), preassigned_ips(cluster, 4)
+
+    def objects(kind, entries):
+        return [{"apiVersion": "metallb.io/v1beta1", "kind": kind, "metadata": {"name": name, "namespace": SYSTEM}, "spec": spec}
+                for name, spec in entries.items()]
+
+    def advertise(*names):
+        cluster.apply(*objects("L2Advertisement", advertised({}, *names)["l2Advertisements"]))
+
+    def replace_pools(pools, deleted):
+        items = objects("IPAddressPool", layer2(**pools)["ipAddressPools"])
+        (tmp_path / "pools.yaml").write_text(yaml.safe_dump_all(items))
+        shell(cluster, f"cd {tmp_path} && {steps[3][0].replace('local', deleted)}")
+
+    shell(cluster, "kubectl apply -k config/default && kubectl metallb wait")
+    old = {"local": ips}
+    cluster.apply(*objects("IPAddressPool", layer2(**old)["ipAddressPools"]))
+    advertise(*old)
+    serve_four_beside_a_pool(cluster, ips)
+    with undisturbed(cluster, ips):
+        for new in {"lan": ips}, {"lower": ips[:2], "upper": ips[2:]}, {"local": ips}:
+            advertise(*old, *new)
+            for line in steps[2]:
+                shell(cluster, line)
+            replace_pools(new, " ".join(old))
+            assert plan_keeps_ips(cluster, *steps[4])
+            shell(cluster, *steps[5])
+            wait_for_pools(cluster, *(name for name, members in new.items() for _ in members))
+            cluster.wait_for(lambda: is_registered(cluster), 60, "the webhooks to be registered")
+            advertise(*new)
+            old = new
+
+    # Step 4 shows a wrong range before it costs a Service its IP.
+    for line in steps[2]:
+        shell(cluster, line)
+    replace_pools({"lan": ips[:3]}, "local")
+    assert not plan_keeps_ips(cluster, *steps[4])
+
+
+@chart.both_helms
+def test_move_addresses_with_helm(cluster, tmp_path, helm):
+    """Renames a pool as documented, with an upgrade that fails, and renames it back after a rejected rollback."""
+    steps, release, ips = docs.steps(*MOVE_GUIDE), Release(cluster, helm), preassigned_ips(cluster, 4)
+    _, delete, upgrade = steps[3]
+    upgrade = f"cd {tmp_path} && {helm}{upgrade.removeprefix('helm')} 2>&1"
+
+    def rename(old, new, fail):
+        release.apply(advertised({old: ips}, new), release.atomic)
+        set_value(release, "controller.replicas=0")
+        shell(cluster, steps[2][1])
+        (tmp_path / "values.yaml").write_text(json.dumps(advertised({new: ips}, old)))
+        assert MOVE in shell(cluster, f"! ({upgrade})")
+        wait_for_http(cluster, ips)
+        shell(cluster, delete.replace("local", old))
+        if fail:
+            cluster.kubectl("-n", SYSTEM, "create", "quota", "none", "--hard=count/ipaddresspools.metallb.io=0")
+            cluster.wait_for(lambda: cluster.get("ResourceQuota", "none", SYSTEM).get("status"), 30, "the quota's status")
+            assert "quota" in shell(cluster, f"! ({upgrade})")
+            cluster.kubectl("-n", SYSTEM, "delete", "quota", "none")
+        shell(cluster, upgrade)
+        assert plan_keeps_ips(cluster, *steps[4])
+        set_value(release, "controller.replicas=2")
+        wait_for_pools(cluster, *[new] * len(SERVICES))
+        cluster.wait_for(lambda: is_registered(cluster), 60, "the webhooks to be registered")
+        release.apply(advertised({new: ips}), release.atomic)
+        wait_for_http(cluster, ips)
+        assert (assigned(cluster), allocations(cluster)) == before and not helm_findings(cluster)
+
+    release.apply(advertised({"local": ips}), "--wait")
+    serve_four_beside_a_pool(cluster, ips)
+    wait_for_http(cluster, ips)
+    before = assigned(cluster), allocations(cluster)
+    rename("local", "lan", fail=True)
+    assert "overlaps" in shell(cluster, f"! {helm} rollback metallb 1 -n {SYSTEM} 2>&1")
+    rename("lan", "local", fail=False)
+
+
+@chart.both_helms
+def test_recover_without_the_pod_network(cluster, helm):
+    """The advice for Helm in docs/how-to/troubleshooting.md, while the webhook is registered but unreachable."""
+    release, values = Release(cluster, helm), layer2(lan=preassigned_ips(cluster, 2))
+    (ignore,) = re.findall(r"With Helm, set `(.*?)`", docs.section("how-to/troubleshooting", 'Writes fail with "failed calling webhook"'))
+
+    def wait_for_listeners(count):
+        cluster.wait_for(lambda: sum(":1790 " in node.ns.run(["ss", "-ltn"]).stdout for node in cluster.nodes) == count
+                         and all_speakers_metallb_c(cluster), 120, f"{count} speakers with the setting")
+
+    release.apply(values, "--wait")
+    set_value(release, "speaker.settings.bgpListenPort=1790")
+    wait_for_listeners(len(cluster.nodes))
+    cluster.wait_for(lambda: is_registered(cluster), 60, "the webhooks to be registered")
+    edit = f"kubectl -n {SYSTEM} patch ipaddresspool lan --type=merge -p '{json.dumps({'spec': {'autoAssign': False}})}' 2>&1"
+    with contextlib.ExitStack() as stack:
+        for node in cluster.nodes:
+            stack.enter_context(cni.rules(node.ns, "prerouting", 'iifname "pod*" drop', "inet", -400))
+        assert "failed calling webhook" in shell(cluster, f"! {edit}")
+        release.run("rollback metallb")
+        wait_for_listeners(0)
+    with contextlib.ExitStack() as stack:
+        for node in cluster.nodes:
+            stack.enter_context(cni.rules(node.ns, "prerouting", "tcp dport 9443 drop", "inet", -400))
+        assert "failed calling webhook" in shell(cluster, f"! {edit}")
+        set_value(release, ignore)
+        cluster.wait_for(lambda: policies(cluster) == {"Ignore"}, 120, "the new failure policy")
+        shell(cluster, edit)
 
 
 def test_template_without_pruning(cluster):
