@@ -459,7 +459,7 @@ static bool statuses_fail(void *user, enum api_kind kind)
 {
 	const struct speaker *s = user;
 
-	return cache_watch_kind_has_error(s->watch, kind);
+	return cache_watch_has_failed(s->watch, kind);
 }
 
 static void on_bgp(void *user, const struct bgp_event *ev)

@@ -17,9 +17,10 @@ struct cache_watch *cache_watch_free(struct cache_watch *w); /* Accepts and retu
  * Ignores optional subscriptions, which can fail forever for lack of a CRD or an RBAC permission.
  */
 bool cache_watch_has_error(const struct cache_watch *w);
-/* Reports whether the last list or watch request for the kind has failed, even if it is optional.
- */
-bool cache_watch_kind_has_error(const struct cache_watch *w, enum api_kind kind);
+/* Returns the error of a list that keeps the cache from syncing (borrowed), or NULL. */
+const char *cache_watch_list_error(const struct cache_watch *w);
+/* Reports whether kube_informer_has_failed() for the kind, even if the kind is optional. */
+bool cache_watch_has_failed(const struct cache_watch *w, enum api_kind kind);
 /*
  * Switches the kind's as_table and no_metadata subscriptions between Table format, the default, and
  * full objects. Affects only future updates.

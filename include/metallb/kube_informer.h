@@ -133,6 +133,12 @@ void kube_informer_relist(struct kube_informer *i);
 const struct kube_store *kube_informer_store(const struct kube_informer *i);
 /* Reports whether the first list has completed. */
 bool kube_informer_is_synced(const struct kube_informer *i);
+/*
+ * Reports whether the last request has failed, even if allow_missing hides the error. A request
+ * that hangs or is throttled (429) fails after 30 s. A list whose pages are arriving has not
+ * failed, although kube_informer_error() keeps an earlier error until the list is complete.
+ */
+bool kube_informer_has_failed(const struct kube_informer *i);
 /* Returns the current list or watch error, or NULL. */
 const char *kube_informer_error(const struct kube_informer *i);
 /* Reports whether that error is a 403. */

@@ -89,8 +89,8 @@ def test_retry_after_is_honored(api, probe):
     busy = status(429, "TooManyRequests", "slow down")
     api.script.append(Step(lambda r: r.respond(429, busy, Retry_After="2")))
     p = probe(api.url, "watch", "services")
-    p.wait("state list services: 429 Too Many Requests: slow down")
-    p.wait("state ok")
+    p.wait("synced")
+    assert not [line for line in p.seen if line.startswith("state")], "429 is no failure"
     assert api.requests[1][0] - api.requests[0][0] >= 2
 
 

@@ -156,10 +156,19 @@ bool cache_watch_has_error(const struct cache_watch *w)
 	return false;
 }
 
-bool cache_watch_kind_has_error(const struct cache_watch *w, enum api_kind kind)
+const char *cache_watch_list_error(const struct cache_watch *w)
 {
 	for (size_t i = 0; i < w->n; i++)
-		if (w->watches[i].kind == kind && kube_informer_error(w->watches[i].informer))
+		if (!cache_subscription_is_optional(w->cache, i) && !w->watches[i].listed &&
+		    kube_informer_error(w->watches[i].informer))
+			return kube_informer_error(w->watches[i].informer);
+	return NULL;
+}
+
+bool cache_watch_has_failed(const struct cache_watch *w, enum api_kind kind)
+{
+	for (size_t i = 0; i < w->n; i++)
+		if (w->watches[i].kind == kind && kube_informer_has_failed(w->watches[i].informer))
 			return true;
 	return false;
 }

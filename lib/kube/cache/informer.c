@@ -255,6 +255,11 @@ bool kube_informer_is_synced(const struct kube_informer *i)
 	return kube_watch_is_synced(i->watch);
 }
 
+bool kube_informer_has_failed(const struct kube_informer *i)
+{
+	return kube_watch_has_failed(i->watch);
+}
+
 bool kube_informer_is_forbidden(const struct kube_informer *i)
 {
 	return kube_watch_is_forbidden(i->watch);

@@ -11,6 +11,9 @@
  * exponential backoff with jitter and honor Retry-After. An event or a long-lived watch resets the
  * backoff.
  *
+ * 429 is the server's way of being slow: it also sends that status while its watch cache fills
+ * after a start. A throttled request therefore fails no sooner than one that gets no response.
+ *
  * A watch that is silent for longer than the bookmark interval is either idle or dead. To find out,
  * a short probe watch starts from the same resourceVersion. If the probe ends cleanly without
  * events, nothing was missed. A probe is also sent when one of our writes does not appear in the
@@ -46,6 +49,7 @@ struct kube_watch *kube_watch_new(const struct kube_informer_spec *spec,
 	w->must_list = true;
 	w->continuity = KUBE_CONTINUITY_INIT;
 	w->backoff_max = KUBE_BACKOFF_MAX;
+	w->throttle_deadline = USEC_NEVER;
 	w->tokener = json_tokener_new_ex(KUBE_JSON_DEPTH_MAX);
 	if (!w->tokener)
 		abort();
@@ -166,6 +170,18 @@ static struct json_object *error_parse(const struct buf *body)
 						   : kube_json_parse(buf_str(body), body->len);
 }
 
+/* Reports whether the server has throttled the request, and it can still succeed in time. */
+static bool is_merely_throttled(struct kube_watch *w, usec_t now)
+{
+	if (w->status != 429) {
+		w->throttle_deadline = USEC_NEVER;
+		return false;
+	}
+	if (w->throttle_deadline == USEC_NEVER)
+		w->throttle_deadline = now + KUBE_LIST_IDLE_TIMEOUT;
+	return now + w->retry_after < w->throttle_deadline;
+}
+
 /* Reports a failed request or invalid response and backs off. */
 static void fail(struct kube_watch *w, usec_t now, const char *error)
 {
@@ -174,8 +190,8 @@ static void fail(struct kube_watch *w, usec_t now, const char *error)
 	const char *cause = w->abort_reason.msg[0] ? w->abort_reason.msg : error;
 	struct json_object *body = error_parse(&w->error_body);
 	struct buf text = {0};
-	usec_t delay;
 
+	w->failed = !is_merely_throttled(w, now);
 	kube_failure_format(
 		&(struct kube_failure){
 			.verb = stream ? "watch" : "list",
@@ -189,19 +205,17 @@ static void fail(struct kube_watch *w, usec_t now, const char *error)
 		&text);
 	json_object_put(body);
 	/* A single watch disconnect is routine; warn only if it repeats. */
-	if ((was_connected && w->failures == 0) || is_allowed_missing(w))
+	if ((was_connected && w->failures == 0) || !w->failed || is_allowed_missing(w))
 		kube_watch_log(w, KUBE_WATCH_DEBUG, "", buf_str(&text));
 	else
 		set_error(w, buf_str(&text));
 	buf_fini(&text);
-	delay = backoff(w, was_connected);
-	if (w->retry_after > 0)
-		delay += w->retry_after < KUBE_RETRY_AFTER_MAX ? w->retry_after
-							       : KUBE_RETRY_AFTER_MAX;
 	if (w->status == 0 || w->status >= 500)
 		kube_continuity_break(&w->continuity, KUBE_GAP_OUTAGE);
+	usec_t due = now + w->retry_after + backoff(w, was_connected);
+
 	w->failures++;
-	wait_until(w, now + delay);
+	wait_until(w, !w->failed && w->throttle_deadline < due ? w->throttle_deadline : due);
 	w->forbidden = w->status == 403;
 	if (w->forbidden && w->spec.on_forbidden)
 		w->spec.on_forbidden(w->spec.user);
@@ -237,6 +251,7 @@ static void not_served(struct kube_watch *w, usec_t now)
 		kube_api_version(w->spec.sources[i].resource, &text);
 	}
 	restart_list(w);
+	w->failed = true;
 	w->not_served = w->not_served ? w->not_served * 2 : KUBE_NOT_SERVED_BASE;
 	if (w->not_served > KUBE_NOT_SERVED_MAX)
 		w->not_served = KUBE_NOT_SERVED_MAX;
@@ -255,6 +270,7 @@ static void list_page_done(struct kube_watch *w, usec_t now)
 		fail(w, now, err.msg);
 		return;
 	}
+	w->failed = false;
 	free(w->continue_token);
 	w->continue_token = NULL;
 	if (w->page.continue_token && w->page.continue_token[0]) {
@@ -366,10 +382,13 @@ void kube_watch_recv_head(struct kube_watch *w, usec_t now, int status, usec_t r
 {
 	assert(w->state != KUBE_WATCH_WAIT && w->sent);
 	w->status = status;
-	w->retry_after = retry_after;
+	w->retry_after = retry_after < KUBE_RETRY_AFTER_MAX ? retry_after : KUBE_RETRY_AFTER_MAX;
 	w->last_byte = w->started_at = now;
+	if (status != 429)
+		w->throttle_deadline = USEC_NEVER;
 	if (w->state != KUBE_WATCH_STREAM || status != 200)
 		return;
+	w->failed = false;
 	kube_continuity_resume(&w->continuity, now, w->replicas, w->hooks.random);
 	set_error(w, NULL);
 }
@@ -644,6 +663,11 @@ const struct kube_store *kube_watch_store(const struct kube_watch *w)
 bool kube_watch_is_synced(const struct kube_watch *w)
 {
 	return w->synced;
+}
+
+bool kube_watch_has_failed(const struct kube_watch *w)
+{
+	return w->failed;
 }
 
 bool kube_watch_is_forbidden(const struct kube_watch *w)

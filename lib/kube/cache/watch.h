@@ -18,7 +18,7 @@
 #define KUBE_RETRY_AFTER_MAX       (300 * USEC_PER_SEC)
 #define KUBE_NOT_SERVED_BASE       (1 * USEC_PER_SEC) /* initial backoff for a missing CRD */
 #define KUBE_NOT_SERVED_MAX        (30 * USEC_PER_SEC)
-#define KUBE_LIST_IDLE_TIMEOUT     (30 * USEC_PER_SEC) /* idle timeout for lists and headers */
+#define KUBE_LIST_IDLE_TIMEOUT     (30 * USEC_PER_SEC) /* for lists, headers and throttling */
 /*
  * How long a watch may be silent before a probe (a second, short watch) checks for missed events.
  * Longer than the interval between the API server's bookmark events.
@@ -127,6 +127,8 @@ const struct kube_store *kube_watch_store(const struct kube_watch *w);
 bool kube_watch_is_synced(const struct kube_watch *w);
 /* Returns the current list or watch error, or NULL. */
 const char *kube_watch_error(const struct kube_watch *w);
+/* See kube_informer_has_failed(). */
+bool kube_watch_has_failed(const struct kube_watch *w);
 bool kube_watch_is_forbidden(const struct kube_watch *w);
 /* Reports whether the API server serves none of the resources in spec.sources. */
 bool kube_watch_is_not_served(const struct kube_watch *w);

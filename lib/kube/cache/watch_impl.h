@@ -58,6 +58,9 @@ struct kube_watch {
 	usec_t not_served; /* the backoff while the kind is not served, otherwise 0 */
 	char *error;       /* NULL when healthy */
 	bool forbidden;    /* The last failure was a 403. */
+	bool failed;       /* See kube_informer_has_failed(). */
+	/* when an unbroken series of 429 responses becomes a failure, or USEC_NEVER */
+	usec_t throttle_deadline;
 };
 
 /* Sets w->path for the next list, watch or probe request. */

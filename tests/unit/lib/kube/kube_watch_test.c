@@ -252,11 +252,11 @@ static void test_relist_preserves_cache(void **state)
 	advance(&b);
 	assert_request(&b, "limit=500");
 	assert_int_equal(kube_store_count(kube_watch_store(b.w)), 2);
-	respond(&b, 429, "");
+	respond(&b, 403, "");
 	assert_int_equal(kube_store_count(kube_watch_store(b.w)), 2);
 	advance(&b);
 	assert_request(&b, "limit=500");
-	assert_log(&b, "[list services: 429 Too Many Requests] ");
+	assert_log(&b, "[list services: 403 Forbidden] ");
 	respond(&b, 200,
 		LIST("30", OBJ("a", "3", "x") "," OBJ("b", "29", "bad") "," OBJ("n", "28", "x")));
 	assert_log(&b, "!d/b: spec.v: bad +d/n [ok] ");
@@ -387,6 +387,79 @@ static void test_retry_after(void **state)
 	kube_watch_recv_end(b.w, b.now, NULL);
 	assert_true(delay(&b) < KUBE_RETRY_AFTER_MAX + SEC);
 	fixture_fini(&b);
+}
+
+/* Throttles every request until one fails. Returns how long that took. */
+static usec_t throttle_until_failure(struct fixture *b, usec_t retry_after)
+{
+	usec_t start = b->now;
+
+	for (;;) {
+		assert_request(b, "/api/v1/services");
+		kube_watch_recv_head(b->w, b->now, 429, retry_after);
+		kube_watch_recv_end(b->w, b->now, NULL);
+		assert_true(delay(b) >= retry_after && b->now - start < 100 * SEC);
+		if (kube_watch_has_failed(b->w))
+			return b->now - start;
+		assert_log(b, "");
+		advance(b);
+	}
+}
+
+static void test_throttling_fails_only_after_the_timeout(void **state)
+{
+	static const struct {
+		usec_t retry_after, fails_after;
+	} cases[] = {
+		{0, KUBE_LIST_IDLE_TIMEOUT},
+		{SEC, KUBE_LIST_IDLE_TIMEOUT},
+		{60 * SEC, 0}, /* No retry can be in time. */
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct fixture b;
+
+		fixture_init(&b, services, 1);
+		advance(&b);
+		assert_int_equal(throttle_until_failure(&b, cases[i].retry_after),
+				 cases[i].fails_after);
+		assert_log(&b, "[list services: 429 Too Many Requests] ");
+		advance(&b);
+		assert_int_equal(throttle_until_failure(&b, cases[i].retry_after), 0);
+		advance(&b);
+		assert_request(&b, "limit=500");
+		respond(&b, 200, LIST("10", ""));
+		assert_log(&b, "[ok] synced ");
+		assert_int_equal(throttle_until_failure(&b, cases[i].retry_after),
+				 cases[i].fails_after);
+		assert_log(&b, "[watch services: 429 Too Many Requests] ");
+		fixture_fini(&b);
+	}
+}
+
+/* After a power cut, the client starts first, and the server is slow when it follows. */
+static void test_slow_list_after_an_outage_has_not_failed(void **state)
+{
+	static const int statuses[] = {200, 429};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(statuses); i++) {
+		struct fixture b;
+
+		fixture_init(&b, services, 1);
+		advance(&b);
+		assert_request(&b, "limit=500");
+		kube_watch_recv_end(b.w, b.now, "refused");
+		assert_true(kube_watch_has_failed(b.w));
+		advance(&b);
+		assert_request(&b, "limit=500");
+		respond(&b, statuses[i],
+			"{\"metadata\":{\"resourceVersion\":\"9\",\"continue\":\"c\"},\"items\":[]"
+			"}");
+		assert_false(kube_watch_has_failed(b.w) || kube_watch_is_synced(b.w));
+		fixture_fini(&b);
+	}
 }
 
 /* Waits until the idle watch is probed with a second, short watch request. */
@@ -904,6 +977,8 @@ int main(void)
 		cmocka_unit_test(test_backoff),
 		cmocka_unit_test(test_disconnect_backoff_is_capped),
 		cmocka_unit_test(test_retry_after),
+		cmocka_unit_test(test_throttling_fails_only_after_the_timeout),
+		cmocka_unit_test(test_slow_list_after_an_outage_has_not_failed),
 		cmocka_unit_test(test_idle_watch_stays_open),
 		cmocka_unit_test(test_stalled_watch_reconnects),
 		cmocka_unit_test(test_idle_watch_expires),
