@@ -62,6 +62,11 @@ const char *kube_client_server(const struct kube_client *c); /* base URL */
  * scales with this number to avoid a thundering herd after an outage.
  */
 void kube_client_set_replicas(struct kube_client *c, size_t n);
+/*
+ * Makes the client repeat a request that gets status 429 with Retry-After, within
+ * KUBE_REQUEST_TIMEOUT. For programs that have no retries of their own.
+ */
+void kube_client_honor_retry_after(struct kube_client *c);
 
 /*
  * The functions below each start one request and copy its JSON body, if any. If `done` is NULL, the

@@ -114,6 +114,7 @@ static int get(const char *path)
 {
 	int code = 1;
 
+	kube_client_honor_retry_after(client);
 	kube_client_get_path(client, path, on_response, &code);
 	ev_run(loop, 0);
 	return code;

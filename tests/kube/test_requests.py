@@ -18,6 +18,16 @@ def test_get_not_found(api, probe):
     assert probe(api.url, "get", "/x").end(1) == ["failed 404 get: 404 Not Found: no such thing"]
 
 
+def test_throttled_get_is_repeated_within_its_timeout(api, probe):
+    def throttle(seconds):
+        return Step(lambda r: r.respond(429, status(429, "TooManyRequests", "slow down"), Retry_After=seconds))
+    api.script.append(throttle("1"))
+    assert probe(api.url, "get", "/version").end() == ["ok 200"]
+    assert api.requests[1][0] - api.requests[0][0] >= 1
+    api.script.append(throttle("30"))
+    assert probe(api.url, "get", "/version").end(1) == ["failed 429 get: 429 Too Many Requests: slow down"]
+
+
 def test_no_server(probe):
     lines = probe("http://127.0.0.1:1", "get", "/x").end(1)
     assert lines[0].startswith("failed 0 get: ") and "onnect" in lines[0]

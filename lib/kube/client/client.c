@@ -1,6 +1,6 @@
 /*
  * Builds API requests and parses their responses. http.c is the transport. Callers handle retries
- * and backoff (kube_queue.h).
+ * and backoff (kube_queue.h), unless they use kube_client_honor_retry_after().
  */
 #include "metallb/kube_client.h"
 
@@ -17,6 +17,7 @@
 #include "metallb/json.h"
 #include "metallb/list.h"
 #include "metallb/log.h"
+#include "metallb/loop.h"
 #include "metallb/metrics.h"
 #include "metallb/version.h"
 #include "metallb/xalloc.h"
@@ -27,6 +28,7 @@ struct kube_client {
 	char *server, *host, *program;
 	struct list calls, informers;
 	size_t replicas;
+	bool honors_retry_after;
 };
 
 #define ERROR_BODY_MAX ((size_t)64 << 10) /* bytes kept of a streamed list's error response */
@@ -43,7 +45,11 @@ struct list_stream {
 struct kube_call {
 	struct list in_client;
 	struct kube_client *client;
-	struct http_call *http;
+	struct http_call *http;      /* NULL while `retry` runs */
+	struct http_request request; /* `url` and `body` point to the next two fields. */
+	char *url, *body;
+	ev_timer retry;
+	usec_t deadline;           /* for all attempts */
 	const char *verb, *method; /* string literals; not freed */
 	const struct kube_resource *resource;
 	char *ns, *name; /* identifies the object in error messages; may be NULL */
@@ -109,6 +115,11 @@ struct kube_client *kube_client_new(struct ev_loop *loop, const struct kube_conf
 static void call_free(struct kube_call *call)
 {
 	list_del(&call->in_client);
+	ev_timer_stop(call->client->loop, &call->retry);
+	free(call->url);
+	if (call->body)
+		explicit_bzero(call->body, call->request.body_len); /* may contain a Secret */
+	free(call->body);
 	if (call->stream) {
 		kube_page_fini(&call->stream->page);
 		buf_fini(&call->stream->error_body);
@@ -161,6 +172,11 @@ struct list *kube_client_informers(struct kube_client *c)
 void kube_client_set_replicas(struct kube_client *c, size_t n)
 {
 	c->replicas = n;
+}
+
+void kube_client_honor_retry_after(struct kube_client *c)
+{
+	c->honors_retry_after = true;
 }
 
 size_t kube_client_replicas(const struct kube_client *c)
@@ -218,6 +234,31 @@ static struct json_object *parse_body(const struct http_result *end)
 						      : kube_json_parse(end->body, end->body_len);
 }
 
+static void on_retry(struct ev_loop *loop, ev_timer *t, int revents)
+{
+	struct kube_call *call = t->data;
+
+	(void)loop;
+	(void)revents;
+	if (call->stream)
+		buf_clear(&call->stream->error_body);
+	call->http = http_start(call->client->http, &call->request);
+}
+
+/* Schedules another attempt if the server has asked for one in time. Returns whether it did. */
+static bool retry_schedule(struct kube_call *call, const struct http_result *end)
+{
+	usec_t due = clock_now() + end->retry_after;
+
+	if (!call->client->honors_retry_after || end->status != 429 || end->retry_after == 0 ||
+	    due >= call->deadline)
+		return false;
+	call->http = NULL;
+	call->request.total_timeout = call->deadline - due;
+	loop_timer_at(call->client->loop, &call->retry, due);
+	return true;
+}
+
 static void on_done(void *user, const struct http_result *end)
 {
 	struct kube_call *call = user;
@@ -225,6 +266,8 @@ static void on_done(void *user, const struct http_result *end)
 	struct buf message = {0};
 
 	kube_client_count_request(call->client, call->method, end->error ? 0 : end->status);
+	if (retry_schedule(call, end))
+		return;
 	if (!end->error && end->body_len > 0)
 		body = parse_body(end);
 	format_error(call, end, body, &message);
@@ -299,7 +342,6 @@ struct request {
 static struct kube_call *start(struct kube_client *c, const struct request *r)
 {
 	struct kube_call *call = xcalloc(1, sizeof(*call));
-	_cleanup_free_ char *url = kube_client_url(c, r->path);
 
 	call->client = c;
 	call->verb = r->verb;
@@ -314,24 +356,30 @@ static struct kube_call *start(struct kube_client *c, const struct request *r)
 		call->name = r->ref->name ? xstrdup(r->ref->name) : NULL;
 	}
 	list_add_tail(&c->calls, &call->in_client);
-	call->http = http_start(c->http, &(struct http_request){
-						 .method = r->method,
-						 .url = url,
-						 .content_type = r->content_type,
-						 .accept = r->any_body ? "*/*" : r->accept,
-						 .body = r->body,
-						 .body_len = r->body ? strlen(r->body) : 0,
-						 .total_timeout = KUBE_REQUEST_TIMEOUT,
-						 .large_reply = strcmp(r->verb, "list") == 0,
-						 /* A write backlog must not delay Lease renewal. */
-						 .urgent = call->resource == &kube_leases,
-						 /* Events are not time-critical. */
-						 .low_priority = call->resource == &kube_events,
-						 .on_head = r->stream ? on_stream_head : NULL,
-						 .on_data = r->stream ? on_stream_data : NULL,
-						 .on_done = r->stream ? on_stream_done : on_done,
-						 .user = call,
-					 });
+	call->url = kube_client_url(c, r->path);
+	call->body = r->body ? xstrdup(r->body) : NULL;
+	call->deadline = clock_now() + KUBE_REQUEST_TIMEOUT;
+	ev_init(&call->retry, on_retry);
+	call->retry.data = call;
+	call->request = (struct http_request){
+		.method = r->method,
+		.url = call->url,
+		.content_type = r->content_type,
+		.accept = r->any_body ? "*/*" : r->accept,
+		.body = call->body,
+		.body_len = r->body ? strlen(r->body) : 0,
+		.total_timeout = KUBE_REQUEST_TIMEOUT,
+		.large_reply = strcmp(r->verb, "list") == 0,
+		/* A write backlog must not delay Lease renewal. */
+		.urgent = call->resource == &kube_leases,
+		/* Events are not time-critical. */
+		.low_priority = call->resource == &kube_events,
+		.on_head = r->stream ? on_stream_head : NULL,
+		.on_data = r->stream ? on_stream_data : NULL,
+		.on_done = r->stream ? on_stream_done : on_done,
+		.user = call,
+	};
+	call->http = http_start(c->http, &call->request);
 	return call;
 }
 

@@ -239,6 +239,7 @@ struct kube_client *cli_connect(const struct cli_options *opt, char **kubectl_fl
 		client = kube_client_new(ev_default_loop(0), config, "kubectl-metallb", err);
 	}
 	if (client) {
+		kube_client_honor_retry_after(client);
 		free(*kubectl_flags);
 		*kubectl_flags = format_kubectl_flags(opt, config);
 	}

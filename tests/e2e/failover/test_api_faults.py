@@ -248,6 +248,12 @@ def test_slow_list_does_not_expire_the_lease(lab, status_via_proxy):
     assert [item["severity"] for item in status["findings"] if item["check"] == "leader"] == ["ok"], status["findings"]
 
 
+def test_status_waits_for_a_throttled_list(lab, status_via_proxy):
+    allocate(lab, "real", 30)
+    status = status_via_proxy("", count=2, respond={"status": 429, "retry_after": 1})
+    assert status["complete"] and [service["name"] for service in status["services"]] == ["real"]
+
+
 def test_status_with_broken_lists(lab, status_via_proxy):
     """An interrupted list from the watch cache is repeated with pagination. A partial list never counts as complete."""
     allocate(lab, "real", 30)
