@@ -332,7 +332,7 @@ void peer_timer(struct health *h, struct peer *p, usec_t now)
 			connectivity_set(h, &h->cut_off, true);
 		peer_event(h, p, NODE_EV_OVERDUE, now);
 	}
-	resync_peer_polled(h, p);
+	resync_peer_polled(h, p, now);
 	if (poll->silence >= timeout && poll_expire(h, p, now)) {
 		peer_replied(h, p, now);
 		return;

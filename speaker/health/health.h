@@ -194,8 +194,8 @@ void health_set_status(struct health *h, struct node_status status, usec_t now);
 void health_set_busy(struct health *h, bool busy);
 /*
  * Starts a resync: an exchange with every peer, in which the peer acknowledges the records that
- * this node has published so far, and this node receives all of the peer's. A peer that leaves the
- * requests of a whole timeout unanswered is skipped. The engine also starts a resync by itself
+ * this node has published so far, and this node receives all of the peer's. A peer is skipped if
+ * the requests of a whole timeout bring no progress. The engine also starts a resync by itself
  * whenever the peers may have declared this node down.
  */
 void health_resync(struct health *h);

@@ -68,8 +68,10 @@ struct peer {
 	 */
 	uint64_t paused_session;
 	usec_t paused_at;
-	/* how many more unanswered requests the resync sends to the peer; 0 if it does not wait */
+	/* how many more requests the resync sends without progress; 0 if it does not wait */
 	unsigned resync_requests;
+	/* A peer that replies gets a request per round trip, which counts only from this time. */
+	usec_t resync_counts_at;
 	unsigned gossip_acks; /* gossip ping replies since the peer's last heartbeat */
 	bool listed, no_heartbeats, gossip_tcp_only;
 	struct ip gossip_addr;
@@ -191,10 +193,14 @@ void session_send(struct health *h, struct peer *p, unsigned flags, bool broadca
  * this node may have been the one that was unreachable.
  */
 void resync_begin(struct health *h, bool doubt_down);
-/* Handles an accepted message, after its records. `complete` is set if none is outstanding. */
-void resync_peer_replied(struct health *h, struct peer *p, bool complete);
-/* Counts a request to the peer, and stops waiting for the peer after too many without a reply. */
-void resync_peer_polled(struct health *h, struct peer *p);
+/*
+ * Handles an accepted message, after its records. `complete` is set if none is outstanding. Only
+ * progress renews the wait: a path with a wrong MTU carries acknowledgments, but no records.
+ */
+void resync_peer_replied(struct health *h, struct peer *p, const struct session *before,
+			 bool complete, usec_t now);
+/* Counts a request to the peer, and stops waiting for the peer after too many without progress. */
+void resync_peer_polled(struct health *h, struct peer *p, usec_t now);
 /* Stops waiting for the peer. */
 void resync_peer_done(struct health *h, struct peer *p);
 

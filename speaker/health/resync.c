@@ -1,8 +1,8 @@
 /*
  * Catches up with all peers after a time in which they may have taken this node's VIPs. A resync
- * ends on evidence from each peer: its records have arrived, or it has left as many requests
- * unanswered as it takes to declare it down. No clock ends it, so it is only late if a node is
- * slow.
+ * ends on evidence from each peer: its records have arrived, or the transfer has not advanced for
+ * as many requests as it takes to declare a peer down. No clock ends it, so it is only late if a
+ * node is slow.
  */
 #include "speaker/health/private.h"
 
@@ -24,6 +24,7 @@ void resync_begin(struct health *h, bool doubt_down)
 		if (p->resync_requests == 0)
 			h->n_resyncing++;
 		p->resync_requests = RESYNC_REQUESTS;
+		p->resync_counts_at = 0;
 		peer_verify(h, p, false);
 	}
 }
@@ -38,20 +39,34 @@ void resync_peer_done(struct health *h, struct peer *p)
 		h->cfg.observer.on_connectivity(h->cfg.observer.user);
 }
 
-void resync_peer_replied(struct health *h, struct peer *p, bool complete)
+static void request_count(struct health *h, struct peer *p, usec_t now)
 {
-	if (complete && p->session.acked >= h->resync_seq)
-		resync_peer_done(h, p);
-	else if (p->resync_requests > 0)
-		p->resync_requests = RESYNC_REQUESTS;
-}
-
-void resync_peer_polled(struct health *h, struct peer *p)
-{
+	p->resync_counts_at = now + POLL_INTERVAL(h->cfg.timeout);
 	if (p->resync_requests > 1)
 		p->resync_requests--;
 	else
 		resync_peer_done(h, p);
+}
+
+void resync_peer_replied(struct health *h, struct peer *p, const struct session *before,
+			 bool complete, usec_t now)
+{
+	const struct session *s = &p->session;
+	bool receiving = !complete && s->applied > before->applied;
+	bool sending = before->acked < h->resync_seq && s->acked > before->acked;
+
+	if (complete && s->acked >= h->resync_seq)
+		resync_peer_done(h, p);
+	else if ((receiving || sending) && p->resync_requests > 0)
+		p->resync_requests = RESYNC_REQUESTS;
+	else if (now >= p->resync_counts_at)
+		request_count(h, p, now);
+}
+
+void resync_peer_polled(struct health *h, struct peer *p, usec_t now)
+{
+	if (p->poll.sent > 0 || now >= p->resync_counts_at)
+		request_count(h, p, now);
 }
 
 void health_resync(struct health *h)

@@ -242,6 +242,7 @@ static void message_accept(struct health *h, struct peer *p, struct heartbeat *m
 	struct session *s = &p->session;
 	usec_t interval = HEARTBEAT_INTERVAL(h->cfg.timeout);
 	uint64_t acked = m->ack_session == h->session && m->ack <= h->head ? m->ack : 0;
+	const struct session before = *s;
 
 	s->counter = m->counter;
 	s->response = m->challenge;
@@ -268,7 +269,7 @@ static void message_accept(struct health *h, struct peer *p, struct heartbeat *m
 	h->peer_has_ip |= (m->flags & HEARTBEAT_HAS_IP) != 0;
 	records_apply(h, p, m, now);
 	p->node.busy = m->flags & HEARTBEAT_BUSY || s->applied != m->head;
-	resync_peer_replied(h, p, s->applied == m->head);
+	resync_peer_replied(h, p, &before, s->applied == m->head, now);
 	peer_replied(h, p, now);
 	message_answer(h, p, m, now);
 	/* Neighbors synchronize their heartbeats, so that a node wakes up once per interval. */

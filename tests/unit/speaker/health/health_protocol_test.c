@@ -1118,13 +1118,53 @@ static void test_resync_waits_for_all_records(void **state)
 		struct heartbeat m = message_of(B);
 
 		assert_true(health_is_resyncing(rig.h, rig.now));
-		m.head++;
+		m.last = ++B->head;
+		m.head = m.last + 1;
 		deliver(B, &m);
 		assert_true(node(B)->busy);
 		run(100 * MS);
 	}
 	speak(B);
 	assert_false(health_is_resyncing(rig.h, rig.now) || node(B)->busy);
+}
+
+/* Small messages pass, but those with records are lost in one direction. */
+static void test_resync_skips_a_peer_without_progress(void **state)
+{
+	static const struct {
+		bool loses_own;  /* this node's records instead of the peer's */
+		bool publishes;  /* Small records keep passing in the other direction. */
+		usec_t interval; /* between the peer's messages */
+	} cases[] = {
+		{false, false, 100 * MS}, {false, false, 10 * MS}, {false, true, 10 * MS},
+		{true, false, 100 * MS},  {true, false, 10 * MS},  {true, true, 10 * MS},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		rig_start(2);
+		B->replies = false;
+		uint64_t acked = message_of(B).ack;
+		usec_t start = rig.now;
+
+		health_resync(rig.h);
+		while (health_is_resyncing(rig.h, rig.now) && rig.now - start < 2 * TIMEOUT) {
+			struct heartbeat m = message_of(B);
+
+			if (cases[i].loses_own)
+				m.ack = acked;
+			else
+				m.head++;
+			if (cases[i].publishes && cases[i].loses_own)
+				m.last = m.head = ++B->head;
+			deliver(B, &m);
+			if (cases[i].publishes && !cases[i].loses_own)
+				health_publish(rig.h, RECORD_SERVING, "key", &rig.now,
+					       sizeof(rig.now));
+			run(cases[i].interval);
+		}
+		assert_in_range(rig.now - start, 3 * TIMEOUT / 4, 3 * TIMEOUT / 2);
+	}
 }
 
 static void test_resync_skips_a_silent_peer(void **state)
@@ -1473,6 +1513,7 @@ int main(void)
 		TEST(test_new_session_over_ethernet_needs_a_published_mac),
 		TEST(test_records_are_repeated_only_by_timer),
 		TEST(test_resync_waits_for_all_records),
+		TEST(test_resync_skips_a_peer_without_progress),
 		TEST(test_resync_skips_a_silent_peer),
 		TEST(test_pause_starts_a_resync),
 		TEST(test_busy_peer_is_polled_until_it_is_idle),
