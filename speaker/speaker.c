@@ -455,11 +455,11 @@ static bool watches_fail(void *user)
 	return s->watch && cache_watch_has_error(s->watch);
 }
 
-static bool statuses_fail(void *user, enum api_kind kind)
+static bool list_failed(void *user, enum api_kind kind)
 {
 	const struct speaker *s = user;
 
-	return cache_watch_has_failed(s->watch, kind);
+	return cache_watch_has_failed(kind == API_SERVICE ? s->canary_watch : s->watch, kind);
 }
 
 static void on_bgp(void *user, const struct bgp_event *ev)
@@ -632,7 +632,7 @@ static void setup_cache(struct speaker *s)
 		{API_CONFIGURATIONSTATE, ns, .only = s->state_name, .optional = true,
 		 .allow_missing = true},
 		/* Must be last, because n_subscriptions may omit it. */
-		{API_BGPSESSION, ns, s->own_selector, .optional = true, .allow_missing = true},
+		{API_BGPSESSION, ns, s->own_selector, .optional = true},
 	};
 
 	s->cache = cache_new(&(struct cache_spec){
@@ -734,7 +734,7 @@ static void setup_plan(struct speaker *s)
 		.random = &random_system,
 		.enqueue_status = on_status,
 		.watches_fail = watches_fail,
-		.statuses_fail = statuses_fail,
+		.list_failed = list_failed,
 		.user = s,
 	};
 	struct frrk8s_options frrk8s = {s->client, s->opt, on_frrk8s_problem, on_frrk8s_deleted, s};

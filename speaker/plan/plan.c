@@ -36,9 +36,9 @@
 #define FAILOVER_MAX         (5 * USEC_PER_SEC)
 #define RETRY_INTERVAL       (20 * USEC_PER_MSEC)
 #define PASSWORDS_TIMEOUT    (1 * USEC_PER_SEC)
-/* How long to retry a failing list of status objects at startup; see awaits_statuses(). */
-#define STATUSES_TIMEOUT (3 * USEC_PER_SEC)
-#define LABELS_TIMEOUT   (10 * USEC_PER_SEC)
+/* How long to retry a failing list at startup; see awaits_hints(). */
+#define HINTS_TIMEOUT  (3 * USEC_PER_SEC)
+#define LABELS_TIMEOUT (10 * USEC_PER_SEC)
 
 struct plan {
 	struct plan_context ctx;
@@ -53,7 +53,7 @@ struct plan {
 	struct config_errors config_errors;
 	struct node_detail detail;
 	const struct random_source *random;
-	bool (*statuses_fail)(void *user, enum api_kind kind); /* See struct plan_spec. */
+	bool (*list_failed)(void *user, enum api_kind kind); /* See struct plan_spec. */
 	void *user;
 
 	struct config *cfg; /* NULL until a configuration has been built */
@@ -74,8 +74,8 @@ struct plan {
 	 * when to stop waiting for BGP sessions that were already down before this speaker started
 	 */
 	usec_t converge_deadline;
-	usec_t statuses_deadline,
-		labels_deadline;    /* when to stop waiting for Node labels; 0 if not waiting */
+	usec_t hints_deadline;      /* when to stop waiting for failing lists; 0 before the sync */
+	usec_t labels_deadline;     /* when to stop waiting for Node labels; 0 if not waiting */
 	usec_t passwords_deadline;  /* when to stop waiting for BGP passwords; 0 if not waiting */
 	usec_t failure_detected_at; /* See plan_take_failover(). */
 	struct termination termination;
@@ -274,31 +274,35 @@ static void first_pass_done(struct plan *p)
 	p->converge_deadline = p->now + BGP_CONVERGE_TIMEOUT;
 }
 
+static bool list_may_arrive(const struct plan *p, enum api_kind kind)
+{
+	return p->now < p->hints_deadline || (p->list_failed && !p->list_failed(p->user, kind));
+}
+
 static bool awaits_list(const struct plan *p, enum api_kind kind)
 {
-	if (cache_is_listed(p->ctx.cache, kind))
-		return false;
-	return p->now < p->statuses_deadline ||
-	       (p->statuses_fail && !p->statuses_fail(p->user, kind));
+	return !cache_is_listed(p->ctx.cache, kind) && list_may_arrive(p, kind);
 }
 
 /*
  * Reports whether to keep waiting for the ServiceL2Statuses, which name the previous VIP owners,
- * and for the BGPSessions, which name the sessions of other daemons. A list that is merely slow is
- * awaited, or this node could take the VIPs and sessions of those that start later.
+ * the BGPSessions, which name the sessions of other daemons, or the canary's Service. A list that
+ * is merely slow is awaited, or this node could take the VIPs and sessions of those that start
+ * later. The speaker goes on without a list that has failed, and the informer logs the warning.
  */
-static bool awaits_statuses(struct plan *p)
+static bool awaits_hints(struct plan *p)
 {
-	if (p->statuses_deadline == 0)
-		p->statuses_deadline = p->now + STATUSES_TIMEOUT;
+	if (p->hints_deadline == 0)
+		p->hints_deadline = p->now + HINTS_TIMEOUT;
 	return awaits_list(p, API_SERVICEL2STATUS) ||
-	       (p->awaits_sessions && awaits_list(p, API_BGPSESSION));
+	       (p->awaits_sessions && awaits_list(p, API_BGPSESSION)) ||
+	       (p->awaits_canary && list_may_arrive(p, API_SERVICE));
 }
 
 /* Reports whether enough is known about peers, previous owners and this node to hold elections. */
 static bool can_elect(struct plan *p)
 {
-	return !awaits_statuses(p) && members_are_synced(p->ctx.members) && !p->awaits_canary &&
+	return !awaits_hints(p) && members_are_synced(p->ctx.members) &&
 	       !node_health_awaits_check(&p->nodes, p->now);
 }
 
@@ -939,7 +943,7 @@ struct plan *plan_new(const struct plan_spec *spec)
 	p->ctx.vips = vips_new(&p->ctx);
 	p->ctx.serving = serving_new(&p->ctx);
 	p->random = spec->random;
-	p->statuses_fail = spec->statuses_fail;
+	p->list_failed = spec->list_failed;
 	p->user = spec->user;
 	p->awaits_canary = spec->await_canary;
 	p->awaits_sessions = spec->await_sessions;

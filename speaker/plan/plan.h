@@ -33,8 +33,11 @@ struct plan_spec {
 	void (*enqueue_status)(void *user, const char *key);
 	/* Reports whether a watch of the API server is failing. May be NULL. */
 	bool (*watches_fail)(void *user);
-	/* Reports whether listing a kind of status object has failed. NULL counts as a failure. */
-	bool (*statuses_fail)(void *user, enum api_kind kind);
+	/*
+	 * Reports whether the list of an optional kind has failed. API_SERVICE stands for the
+	 * canary's Service. NULL counts as a failure.
+	 */
+	bool (*list_failed)(void *user, enum api_kind kind);
 	void *user;
 };
 

@@ -162,7 +162,7 @@ static inline struct lab *lab_start(bool password_copies)
 		.router = &lab->router,
 		.random = &zero_random,
 		.enqueue_status = on_status,
-		.statuses_fail = statuses_fail,
+		.list_failed = statuses_fail,
 		.user = lab,
 	});
 	lab->cache = cache_new(
