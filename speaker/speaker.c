@@ -356,6 +356,7 @@ static void canary_update(struct speaker *s)
 	struct canary_config cfg = canary_find(s->opt, s->canary_cache, s->cache);
 
 	plan_set_canary(s->plan, &cfg);
+	schedule(s);
 }
 
 static void on_canary_synced(void *user)
@@ -403,6 +404,14 @@ static void on_synced(void *user)
 
 	canary_update(s);
 	plan_synced(s->plan);
+	schedule(s);
+}
+
+static void on_listed(void *user, enum api_kind kind)
+{
+	struct speaker *s = user;
+
+	plan_listed(s->plan, kind);
 	schedule(s);
 }
 
@@ -642,6 +651,7 @@ static void setup_cache(struct speaker *s)
 		.has_password_copies = *o->passwords_secret != '\0',
 		.on_change = on_change,
 		.on_synced = on_synced,
+		.on_listed = on_listed,
 		.user = s,
 	});
 	plan_set_cache(s->plan, s->cache);

@@ -67,7 +67,7 @@ struct cache_spec {
 	/* Called when all required kinds have been listed. */
 	void (*on_synced)(void *user);
 	void *user;
-	/* Called when a kind has been listed. May be NULL. */
+	/* Called when a kind, or for API_NODE also a label key, has been listed. May be NULL. */
 	void (*on_listed)(void *user, enum api_kind kind);
 };
 

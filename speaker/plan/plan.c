@@ -34,7 +34,6 @@
  */
 #define BGP_CONVERGE_TIMEOUT (10 * USEC_PER_SEC)
 #define FAILOVER_MAX         (5 * USEC_PER_SEC)
-#define RETRY_INTERVAL       (20 * USEC_PER_MSEC)
 #define PASSWORDS_TIMEOUT    (1 * USEC_PER_SEC)
 /* How long to retry a failing list at startup; see awaits_hints(). */
 #define HINTS_TIMEOUT  (3 * USEC_PER_SEC)
@@ -86,6 +85,14 @@ struct plan {
 	size_t n_nodes;
 };
 
+/* Reports whether `deadline` is still ahead. If so, schedules an iteration for that time. */
+static bool waits_until(struct plan *p, usec_t deadline)
+{
+	if (p->now < deadline && deadline < p->due)
+		p->due = deadline;
+	return p->now < deadline;
+}
+
 /* ---- configuration ---- */
 
 /* Propagates BGP session changes to the plan's outputs and to the Service status objects. */
@@ -97,11 +104,8 @@ static void sessions_propagate(struct plan *p)
 		p->changes |= PLAN_PEERS;
 	if (changes & SESSIONS_NEW_ROUTES)
 		p->changes |= PLAN_ROUTES;
-	if (changes & SESSIONS_DRAINED)
+	if (changes & (SESSIONS_DRAINED | SESSIONS_NEW_NAMES))
 		statuses_enqueue_all(p->statuses);
-	if (changes & SESSIONS_NEW_NAMES)
-		table_for_each (&p->ctx.decisions, e)
-			statuses_enqueue(p->statuses, e->key);
 }
 
 static void config_rebuild(struct plan *p)
@@ -154,7 +158,7 @@ static bool awaits_passwords(struct plan *p)
 	}
 	if (p->passwords_deadline == 0)
 		p->passwords_deadline = p->now + PASSWORDS_TIMEOUT;
-	return p->now < p->passwords_deadline;
+	return waits_until(p, p->passwords_deadline);
 }
 
 /* ---- the view: the configuration combined with the eligible nodes ---- */
@@ -270,16 +274,17 @@ static void first_pass_done(struct plan *p)
 	node_health_publish(&p->nodes, p->now);
 	health_resync(p->ctx.health);
 	p->due = 0;
-	statuses_start(p->statuses);
+	statuses_enqueue_all(p->statuses);
 	p->converge_deadline = p->now + BGP_CONVERGE_TIMEOUT;
 }
 
-static bool list_may_arrive(const struct plan *p, enum api_kind kind)
+static bool list_may_arrive(struct plan *p, enum api_kind kind)
 {
-	return p->now < p->hints_deadline || (p->list_failed && !p->list_failed(p->user, kind));
+	return waits_until(p, p->hints_deadline) ||
+	       (p->list_failed && !p->list_failed(p->user, kind));
 }
 
-static bool awaits_list(const struct plan *p, enum api_kind kind)
+static bool awaits_list(struct plan *p, enum api_kind kind)
 {
 	return !cache_is_listed(p->ctx.cache, kind) && list_may_arrive(p, kind);
 }
@@ -323,7 +328,7 @@ static bool awaits_labels(struct plan *p)
 	}
 	if (p->labels_deadline == 0)
 		p->labels_deadline = p->now + LABELS_TIMEOUT;
-	if (p->now >= p->labels_deadline && !p->ctx.labels_missing) {
+	if (!waits_until(p, p->labels_deadline) && !p->ctx.labels_missing) {
 		outbox_log(&p->outbox, LOG_WARN,
 			   "timed out listing Node labels, continuing without them", NULL);
 		p->ctx.labels_missing = true;
@@ -341,10 +346,8 @@ static void reconcile(struct plan *p)
 	}
 	bool labels_pending = awaits_labels(p);
 
-	if (!p->cfg && (!can_elect(p) || labels_pending)) {
-		p->due = p->now + RETRY_INTERVAL;
+	if (!p->cfg && (!can_elect(p) || labels_pending))
 		return;
-	}
 	if (!p->cfg)
 		p->ctx.ready_since = p->now;
 	node_health_publish(&p->nodes, p->now);
@@ -371,8 +374,6 @@ static void reconcile(struct plan *p)
 			first_pass_done(p);
 	}
 	node_health_publish(&p->nodes, p->now);
-	if (p->config_dirty || p->ctx.labels_missing)
-		p->due = p->now + RETRY_INTERVAL;
 }
 
 /* Withdraws all announcements, or resumes them if `reason` is NULL. */
@@ -467,7 +468,8 @@ void plan_tick(struct plan *p, usec_t now)
 		p->all_dirty = true;
 		view_invalidate(p);
 	}
-	if (p->due > now && !(p->view && kube_queue_deadline(p->ctx.services) <= now))
+	/* Until the first election, any of the steps above may have ended the wait for it. */
+	if (p->cfg && p->due > now && !(p->view && kube_queue_deadline(p->ctx.services) <= now))
 		return;
 	p->due = USEC_NEVER;
 	reconcile(p);
@@ -586,6 +588,9 @@ static bool handle_change(struct plan *p, enum api_kind kind, const char *key, c
 		p->all_dirty |= after && !((const struct node *)after)->ready;
 		return true;
 	case API_POD:
+		if (!before && strcmp(((const struct api_object *)after)->meta.name,
+				      p->ctx.opt->pod_name) == 0)
+			statuses_enqueue_all(p->statuses);
 		if (!changes_affect_pod(before, after))
 			return false;
 		p->pods_dirty = p->view_dirty = true;
@@ -613,6 +618,13 @@ bool plan_changed(struct plan *p, enum api_kind kind, const char *key, const voi
 	if (changed)
 		p->due = 0;
 	return changed;
+}
+
+void plan_listed(struct plan *p, enum api_kind kind)
+{
+	if (kind == API_SERVICEL2STATUS || kind == API_SERVICEBGPSTATUS)
+		statuses_enqueue_all(p->statuses);
+	p->due = 0;
 }
 
 void plan_synced(struct plan *p)
@@ -715,6 +727,8 @@ struct checks *plan_checks(const struct plan *p)
 void plan_set_canary(struct plan *p, const struct canary_config *cfg)
 {
 	checks_configure(p->ctx.checks, cfg);
+	if (p->awaits_canary)
+		p->due = 0;
 	p->awaits_canary = false;
 	p->nodes.report_changed = true;
 }

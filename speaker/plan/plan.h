@@ -57,6 +57,8 @@ void plan_set_cache(struct plan *p, const struct cache *cache);
  */
 bool plan_changed(struct plan *p, enum api_kind kind, const char *key, const void *before,
 		  const void *after, usec_t now);
+/* Resumes the work that has waited for a list. See cache_spec.on_listed. */
+void plan_listed(struct plan *p, enum api_kind kind);
 /* Starts planning once the cache has synced. */
 void plan_synced(struct plan *p);
 

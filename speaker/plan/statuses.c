@@ -8,9 +8,7 @@
 #include "metallb/xalloc.h"
 #include "speaker/plan/decision.h"
 
-#define DEBOUNCE               (100 * USEC_PER_MSEC) /* debounces writes */
-#define STARTUP_RETRY_INTERVAL (100 * USEC_PER_MSEC)
-#define RETRY_INTERVAL         (2 * USEC_PER_SEC) /* retry interval while the cache is incomplete */
+#define DEBOUNCE (100 * USEC_PER_MSEC) /* debounces writes */
 #define CONFLICT_RECHECK_INTERVAL                                                                  \
 	(10 * USEC_PER_SEC) /* between checks of a conflicting owner's pod */
 
@@ -30,7 +28,6 @@ struct statuses {
 	const struct sessions *sessions;
 	statuses_enqueue_fn *enqueue;
 	void *user;
-	bool started;
 	char version[24];
 };
 
@@ -45,6 +42,9 @@ struct desired {
 
 static void proto_enqueue(struct statuses *st, const struct proto *proto, const char *service)
 {
+	/* Existing objects are kept until all Services have been planned. */
+	if (!st->p->first_pass_done || !cache_is_listed(st->p->cache, proto->kind))
+		return;
 	_cleanup_free_ char *key = xasprintf("%s %s", proto->prefix, service);
 
 	st->enqueue(st->user, key);
@@ -58,6 +58,8 @@ void statuses_enqueue(struct statuses *st, const char *service)
 
 void statuses_enqueue_all(struct statuses *st)
 {
+	table_for_each (&st->p->decisions, e)
+		statuses_enqueue(st, e->key);
 	for (size_t i = 0; i < ARRAY_SIZE(protos); i++) {
 		const struct kube_store *store = cache_store(st->p->cache, protos[i].kind);
 		const struct api_object *obj;
@@ -106,11 +108,6 @@ struct strs statuses_l2_nodes(const struct statuses *st, const char *service, st
 		if ((names[n] = statuses_node_of(list.items[i])))
 			n++;
 	return (struct strs){names, n};
-}
-
-void statuses_start(struct statuses *st)
-{
-	st->started = true;
 }
 
 /* ---- desired state ---- */
@@ -258,16 +255,14 @@ static const struct service_status *obsolete_find(const struct statuses *st,
 }
 
 static void create(const struct statuses *st, const struct desired *want,
-		   const struct target *target, usec_t now, struct write_request *step)
+		   const struct target *target, struct write_request *step)
 {
 	const struct speaker_options *opt = st->p->opt;
 	const struct pod *pod = cache_find(st->p->cache, API_POD, opt->ns, opt->pod_name);
 	_cleanup_free_ char *label = name_format(LABEL_NAME_MAX, "%s", want->node);
 
-	if (!pod) { /* An object without an owner would never be garbage-collected. */
-		step->requeue_at = now + RETRY_INTERVAL;
+	if (!pod) /* An object without an owner would never be garbage-collected. */
 		return;
-	}
 	json_object *meta = json_new("{'generateName':%s, 'labels':{%s:%s, %s:%s, %s:%s}}",
 				     arena_printf(step->arena, "%s-", target->proto->prefix),
 				     CACHE_LABEL_NODE, label, CACHE_LABEL_SERVICE, target->name,
@@ -290,10 +285,6 @@ static void next_request(void *user, const char *key, usec_t now, struct write_r
 	const struct applied_decision *applied = table_find(&st->p->decisions, target.service);
 	const struct service_status *found, *extra;
 
-	if (!st->started || !cache_is_listed(st->p->cache, target.proto->kind)) {
-		step->requeue_at = now + (st->started ? RETRY_INTERVAL : STARTUP_RETRY_INTERVAL);
-		return;
-	}
 	if (!target.proto->is_layer2 && !want.node && sessions_is_draining(st->sessions))
 		return; /* The key is enqueued again when the drain is complete. */
 	extra = obsolete_find(st, &target, &want, &found);
@@ -306,7 +297,7 @@ static void next_request(void *user, const char *key, usec_t now, struct write_r
 		step->ref.name = arena_strdup(step->arena, extra->obj.meta.name);
 		step->uid = arena_strdup(step->arena, extra->obj.meta.uid);
 	} else if (want.node && !found) {
-		create(st, &want, &target, now, step);
+		create(st, &want, &target, step);
 	} else if (want.node && !status_matches(found, &want, &target)) {
 		step->verb = WRITER_MERGE_PATCH;
 		step->ref.name = arena_strdup(step->arena, found->obj.meta.name);

@@ -29,9 +29,10 @@ struct writer_spec statuses_writer_spec(struct statuses *st);
  * Enqueues a Service after a change to its announcement decision or to one of its status objects.
  */
 void statuses_enqueue(struct statuses *st, const char *service);
-/* Enables writes once all Services have been planned. Until then, existing objects are kept. */
-void statuses_start(struct statuses *st);
-/* Enqueues all Services that have status objects. */
+/*
+ * Enqueues all Services that have a decision or a status object. Writes need the first pass, the
+ * list of their kind and this speaker's Pod, so call this function when one of these arrives.
+ */
 void statuses_enqueue_all(struct statuses *st);
 
 /*

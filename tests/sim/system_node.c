@@ -490,6 +490,11 @@ static void on_synced(void *user)
 	plan_synced(((struct speaker_sim *)user)->plan);
 }
 
+static void on_listed(void *user, enum api_kind kind)
+{
+	plan_listed(((struct speaker_sim *)user)->plan, kind);
+}
+
 static void on_status(void *user, const char *key)
 {
 	struct speaker_sim *p = user;
@@ -563,7 +568,8 @@ static void setup_plan(struct sim *s, struct host *n, struct speaker_sim *p)
 		{API_SERVICEL2STATUS, .optional = true},
 		{API_SERVICEBGPSTATUS, .optional = true},
 	};
-	struct cache_spec cache = {wants, ARRAY_SIZE(wants), false, on_change, on_synced, p};
+	struct cache_spec cache = {wants, ARRAY_SIZE(wants), false, on_change, on_synced,
+				   p,     on_listed};
 
 	p->plan = plan_new(&plan);
 	p->cache = cache_new(&cache);

@@ -322,6 +322,8 @@ void cache_labels_listed(struct cache *c, size_t i)
 {
 	c->labels.listed[i] = true;
 	labels_refresh_all(c);
+	if (c->spec.on_listed)
+		c->spec.on_listed(c->spec.user, API_NODE);
 }
 
 void cache_labels_remove(struct cache *c, size_t i)

@@ -66,6 +66,11 @@ static inline void on_synced(void *user)
 	plan_synced(((struct lab *)user)->plan);
 }
 
+static inline void on_listed(void *user, enum api_kind kind)
+{
+	plan_listed(((struct lab *)user)->plan, kind);
+}
+
 static inline void on_status(void *user, const char *key)
 {
 	struct lab *lab = user;
@@ -165,8 +170,8 @@ static inline struct lab *lab_start(bool password_copies)
 		.list_failed = statuses_fail,
 		.user = lab,
 	});
-	lab->cache = cache_new(
-		&(struct cache_spec){subscriptions, 1, password_copies, on_change, on_synced, lab});
+	lab->cache = cache_new(&(struct cache_spec){subscriptions, 1, password_copies, on_change,
+						    on_synced, lab, on_listed});
 	plan_set_cache(lab->plan, lab->cache);
 	struct writer_spec statuses = plan_status_spec(lab->plan);
 

@@ -2,6 +2,7 @@
  * The speaker's reconciler on one node: from API objects to decisions, Events and API requests.
  */
 #include "metallb/kube_client.h"
+#include "speaker/net/timers.h"
 #include "speaker/plan/delivery.h"
 #include "speaker/plan/sessions.h"
 #include "speaker/plan/weights.h"
@@ -780,7 +781,6 @@ static void test_statuses(void **ctx)
 	lab_free(lab);
 }
 
-/* After a split brain, the remaining owner emits the last nodeAssigned Event. */
 /* The ServiceL2Statuses name the previous owners, so a speaker elects without them only if it must.
  */
 static void test_election_awaits_statuses(void **ctx)
@@ -801,6 +801,52 @@ static void test_election_awaits_statuses(void **ctx)
 	}
 }
 
+/* Asserts that only the round of the node checks wakes the speaker. */
+static void assert_idle(struct lab *lab)
+{
+	unsigned wakeups = 0;
+
+	run(lab, 20 * S);
+	assert_false(next_step(lab, WRITER_CREATE, "\"generateName\":\"l2-\""));
+	assert_true(writer_fsm_deadline(lab->statuses) == USEC_NEVER);
+	for (usec_t end = lab->now + 10 * S; (lab->now = plan_deadline(lab->plan)) < end;) {
+		plan_tick(lab->plan, lab->now);
+		assert_true(++wakeups <= 10 * S / CHECK_ROUND + 1);
+	}
+}
+
+static void test_waiting_speaker_does_not_poll(void **ctx)
+{
+	(void)ctx;
+	for (int fails = 0; fails <= 1; fails++) {
+		struct lab *lab = lab_start(false);
+
+		lab->statuses_fail = fails;
+		put(lab, API_SERVICEL2STATUS, STATUS("l2-1", "node1", ""));
+		assert_idle(lab);
+		cache_remove(lab->cache, API_SERVICEL2STATUS, NS "/l2-1");
+		assert_idle(lab);
+		cache_set_listed(lab->cache, API_SERVICEL2STATUS);
+		assert_true(plan_deadline(lab->plan) == 0);
+		run(lab, 2 * S);
+		assert_true(next_step(lab, WRITER_CREATE, "\"generateName\":\"l2-\""));
+		lab_free(lab);
+	}
+}
+
+static void test_status_awaits_the_own_pod(void **ctx)
+{
+	struct lab *lab = lab_new();
+
+	(void)ctx;
+	cache_remove(lab->cache, API_POD, NS "/speaker-1");
+	assert_idle(lab);
+	put(lab, API_POD, POD_RUNNING);
+	assert_true(next_step(lab, WRITER_CREATE, "\"generateName\":\"l2-\""));
+	lab_free(lab);
+}
+
+/* After a split brain, the remaining owner emits the last nodeAssigned Event. */
 static void test_duplicate_owner(void **ctx)
 {
 	struct lab *lab = lab_new();
@@ -1119,6 +1165,8 @@ int main(void)
 		cmocka_unit_test(test_extras),
 		cmocka_unit_test(test_statuses),
 		cmocka_unit_test(test_election_awaits_statuses),
+		cmocka_unit_test(test_waiting_speaker_does_not_poll),
+		cmocka_unit_test(test_status_awaits_the_own_pod),
 		cmocka_unit_test(test_duplicate_owner),
 		cmocka_unit_test(test_label_keys),
 	};

@@ -70,7 +70,6 @@ static int setup(void **state)
 	lab->sessions = sessions_new(&lab->ctx, NULL);
 	sessions_set_config(lab->sessions, &lab->cfg, 0);
 	lab->statuses = statuses_new(&lab->ctx, lab->sessions, NULL, NULL);
-	statuses_start(lab->statuses);
 	return 0;
 }
 
