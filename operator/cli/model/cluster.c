@@ -321,6 +321,7 @@ struct cluster *cluster_free(struct cluster *s)
 	table_fini(&s->established);
 	table_fini(&s->reported);
 	table_fini(&s->down);
+	table_fini(&s->peer_errors);
 	table_fini(&s->node_by_name);
 	config_report_free(s->report);
 	config_free(s->config);

@@ -82,9 +82,10 @@ struct cluster {
 	struct table established; /* "PEER NODE" -> struct bgp_session_status */
 	struct table reported;    /* like `established`, for sessions in any state */
 	struct table down;        /* "PEER NODE" -> struct down_session */
-	/* Built on demand by model/decide.c. */
-	struct table views;      /* node name -> struct announce_view */
-	struct multimap sharers; /* IP as text -> struct cluster_service, oldest first */
+	struct table peer_errors; /* "PEER NODE" -> the speaker's item of status.errors */
+				  /* Built on demand by model/decide.c. */
+	struct table views;       /* node name -> struct announce_view */
+	struct multimap sharers;  /* IP as text -> struct cluster_service, oldest first */
 	bool has_sharers;
 };
 
@@ -115,7 +116,7 @@ bool cluster_lacks_statuses(const struct cluster *s, const struct cluster_servic
 
 /* Returns an array of the *n valid objects of a kind, owned by `s`. */
 const void *cluster_list(const struct cluster *s, enum api_kind kind, size_t *n);
-/* Loads the BGP session states into s->sessions, s->down, s->established and s->n_up. */
+/* Loads the BGP session states into the members from s->sessions to s->peer_errors. */
 void cluster_load_sessions(struct cluster *s);
 
 /* Returns whether the object list that `fact` identifies was read without truncation. */

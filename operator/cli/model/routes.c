@@ -19,6 +19,8 @@ static struct blocker find_blocker(const struct cluster *s, const char *peer, co
 	const struct bgp_session_status *up = table_find(&s->established, key);
 	const struct down_session *down = up ? NULL : cluster_find_down_session(s, peer, node);
 	const struct config_peer *config = config_find_peer(s->config, peer);
+	bool has_frr_k8s = s->settings.backend == BACKEND_FRR_K8S;
+	json_object *unwritten = has_frr_k8s ? table_find(&s->peer_errors, key) : NULL;
 	const char *error = "";
 
 	if (up)
@@ -35,6 +37,12 @@ static struct blocker find_blocker(const struct cluster *s, const char *peer, co
 		return (struct blocker){
 			error,
 			"enable the address family on the router and on the nodes' interfaces"};
+	/* With frr-k8s, there is no BGPSession, but a speaker reports a failed write for each peer.
+	 */
+	if (unwritten)
+		return (struct blocker){
+			kube_json_str(unwritten, "message"),
+			"correct that error; until then, frr-k8s has only its earlier routes"};
 	return (struct blocker){down ? down->error : NULL, NULL};
 }
 

@@ -1,5 +1,5 @@
 /*
- * Reads BGP session states from BGPSession objects.
+ * Reads BGP session states from BGPSession objects, and the speakers' errors about BGPPeers.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -69,11 +69,29 @@ static void session_add(struct cluster *s, const struct bgp_session_status *o)
 		o->peer, o->node, *o->last_error ? o->last_error : "not connected yet", o};
 }
 
+static void load_peer_errors(struct cluster *s)
+{
+	json_for_each (s->f->results[FACT_CONFIG_STATES].value, state) {
+		json_object *status = kube_json_get(state, "status");
+		const char *node = json_str_at(status, "health", "node");
+
+		json_for_each (kube_json_get(status, "errors"), error) {
+			if (!json_is(error, "kind", "BGPPeer"))
+				continue;
+			_cleanup_free_ char *key =
+				xasprintf("%s %s", kube_json_str(error, "name"), node);
+
+			table_set(&s->peer_errors, key, error);
+		}
+	}
+}
+
 void cluster_load_sessions(struct cluster *s)
 {
 	size_t n;
 	const struct bgp_session_status *const *all = cluster_list(s, API_BGPSESSION, &n);
 
+	load_peer_errors(s);
 	for (size_t i = 0; i < n; i++) {
 		const struct bgp_session_status *o = all[i];
 		_cleanup_free_ char *key = xasprintf("%s %s", o->peer, o->node);

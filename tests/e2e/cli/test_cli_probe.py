@@ -595,6 +595,8 @@ def test_fault_is_named(scene, query, name):
     assert named(), result.stdout + result.stderr
     assert s.has_reply() != case.outage
     print(result.stdout)
+    if case.alert == UNANNOUNCED:
+        s.lab.wait(lambda: s.why().returncode == 1, TIMEOUT, "the failure without the probe")
     check_reports(s, case, query)
     forge_events(s.lab)
     assert named() and "forged" not in result.stdout, result.stdout + result.stderr

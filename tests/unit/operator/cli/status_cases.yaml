@@ -1680,6 +1680,32 @@ cases:
       pools: {items: [{<<: *pool, spec: {addresses: ["2001:db8::/120"]}}]}
       services: {items: [{<<: *web, status: {loadBalancer: {ingress: [{ip: "2001:db8::1"}]}}}]}
     names: ["a/web (2001:db8::1) is not announced: no IPv6 route is sent to BGPPeer tor", "Fix: set spec.dualStackAddressFamily"]
+  - id: no-node-can-write-its-frrconfiguration
+    exit: 1
+    facts: &unwritten
+      <<: *bgp
+      bgpsessions: {items: []}
+      daemonsets:
+        items:
+          - <<: *speakers
+            spec: {template: {spec: {containers: [{command: [/speaker], env: [{name: METALLB_NODE_NAME}, {name: METALLB_BGP_TYPE, value: frr-k8s}]}]}}}
+      configurationstates:
+        items:
+          - &unwritten1
+            metadata: {name: speaker-n1}
+            status: {result: Invalid, health: {node: n1, state: Up}, errors: &write-errors [{kind: BGPPeer, name: tor, message: rejected}]}
+          - metadata: {name: speaker-n2}
+            status: {result: Invalid, health: {node: n2, state: Up}, errors: *write-errors}
+    contains: NOT ANNOUNCED
+    why:
+      - note bgp-sessions
+      - "bad announced: a/web (198.51.100.1) is not announced: no IPv4 route is sent to BGPPeer tor: rejected"
+      - bad configuration
+  - id: one-node-cannot-write-its-frrconfiguration
+    exit: 1
+    facts: {<<: *unwritten, configurationstates: {items: [*unwritten1]}}
+    contains: n2 to tor
+    why: [note bgp-sessions, warning configuration]
   - id: advertisement-names-no-peer
     exit: 1
     facts:
