@@ -38,6 +38,7 @@ rbac:
 
 crds:
   # Uninstalling keeps the CRDs, and with them the pools and peers that are not in the values.
+  # The operator upgrades the CRDs even if this is false. If you manage them separately, use metallb-c-crds.yaml.
   enabled: true
   # Ignore: the API server accepts writes when the webhook is unreachable.
   validationFailurePolicy: Fail

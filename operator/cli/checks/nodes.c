@@ -64,11 +64,41 @@ static void report_node(struct checker *d, const struct reported_health *n)
 	finding->since = kube_json_str(n->observed, "lastTransitionTime");
 }
 
+static bool has_ready_speaker(const struct cluster_health *h)
+{
+	table_for_each (&h->nodes, e)
+		if (json_true_condition(((const struct reported_health *)e->value)->pod, "Ready"))
+			return true;
+	return false;
+}
+
+/* Reports a CRD, such as MetalLB's, with which the API server drops the speakers' reports. */
+static void check_health_is_stored(struct checker *d)
+{
+	const struct fact_result *crd = &d->f->results[FACT_STATE_CRD];
+	const struct cluster_health *h = &d->cluster->health;
+	json_object *version =
+		json_find(json_at(crd->value, "spec", "versions"), "name", "v1beta1");
+	json_object *status =
+		json_at(json_at(version, "schema", "openAPIV3Schema"), "properties", "status");
+
+	if (crd->value && !json_at(status, "properties", "health")) {
+		check_report(d, UNKNOWN, FIX_CRDS,
+			     "cannot see the health of the nodes: the installed CRD of "
+			     "ConfigurationState prunes status.health");
+		d->lacks_data = true;
+	} else if (crd->error && h->n_reports == 0 && has_ready_speaker(h)) {
+		/* A report would prove that the CRD is right, so few users need to read it. */
+		check_report_missing(d, FACT_STATE_CRD);
+	}
+}
+
 void check_node_health(struct checker *d)
 {
 	const struct cluster_health *h = &d->cluster->health;
 	size_t n_failed = 0;
 
+	check_health_is_stored(d);
 	table_for_each (&h->nodes, e) {
 		const struct reported_health *n = e->value;
 

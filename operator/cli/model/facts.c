@@ -16,6 +16,8 @@ static const struct kube_resource frr_configurations = {
 const struct fact_source fact_sources[FACT_COUNT] = {
 	[FACT_VERSION] = {"version"},
 	[FACT_CRDS] = {"crds", FACTS_DOCTOR, &kube_crds},
+	[FACT_STATE_CRD] = {"configurationstate-crd", FACTS_STATUS, &kube_crds, NULL,
+			    "configurationstates.metallb.io"},
 	[FACT_DEPLOYMENTS] = {"deployments", COMMON, &kube_deployments},
 	[FACT_DAEMONSETS] = {"daemonsets", COMMON, &kube_daemonsets},
 	[FACT_PODS] = {"pods", COMMON, &kube_pods, OURS},

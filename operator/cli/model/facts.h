@@ -13,6 +13,7 @@
 enum fact {
 	FACT_VERSION,     /* the API server's version */
 	FACT_CRDS,        /* all CustomResourceDefinitions */
+	FACT_STATE_CRD,   /* the CRD of ConfigurationState */
 	FACT_DEPLOYMENTS, /* in all namespaces */
 	FACT_DAEMONSETS,  /* in all namespaces */
 	FACT_PODS,        /* in our namespace */

@@ -1,15 +1,18 @@
 """For each injected outage, the first five lines of `kubectl metallb status` give the cause and the fix."""
 
 import contextlib
+import json
 import subprocess
 
 import pytest
+import yaml
 
 from tests.cluster.images import PROJECT
 from tests.e2e.bgp.bgp_lab import peer, router_fixture  # noqa: F401
 from tests.e2e.cli.doctor import workload
 from tests.e2e.cli.outages import EXCLUDE, operator_down, status_head, strict_arp_off, webhook_down
-from tests.e2e.cli.plugin import PROGRAM
+from tests.e2e.cli.plugin import PROGRAM, ROOT
+from tests.e2e.cli.status_output import wait_output
 from tests.e2e.install.metallb_resource import set_speaker_env
 from tests.e2e.lab import CONFIG_KINDS, SYSTEM, install, wait_installed
 from tests.e2e.layer2.firewall import GOSSIP, GOSSIP_TCP, HEARTBEATS, blocked_ports
@@ -272,3 +275,19 @@ def test_without_a_crd(lab):
         install(cluster)
     assert "L2Advertisement" in CONFIG_KINDS
     lab.wait(lambda: status_head(cluster.kubeconfig)[0] == 0, 30, "a healthy cluster")
+
+
+def test_crd_that_prunes_the_node_health(lab):
+    path = "/spec/versions/0/schema/openAPIV3Schema/properties/status/properties/health"
+    crd = yaml.safe_load((ROOT / "crds/metallb.io_configurationstates.yaml").read_text())
+    schema = crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]["status"]["properties"]["health"]
+
+    def patch(**operation):
+        lab.cluster.kubectl("patch", "crd", crd["metadata"]["name"], "--type=json", "-p", json.dumps([{"path": path, **operation}]))
+
+    patch(op="remove")
+    try:
+        wait_output(lab, ["status"], 2, "? cannot see the health of the nodes", "Fix: apply metallb-c-crds.yaml")
+    finally:
+        patch(op="add", value=schema)
+    wait_output(lab, ["status"], 0, "nodes 3 Up")

@@ -78,6 +78,23 @@ cases:
       SERVICE  ADDRESS       ANNOUNCED BY  SINCE
       a/web    198.51.100.1  n1            10m
 
+  - id: crd-prunes-the-health-reports
+    exit: 2
+    facts:
+      configurationstate-crd:
+        spec: {versions: [{name: v1beta1, schema: {openAPIV3Schema: {properties: {status: {properties: {result: {}}}}}}}]}
+    names: ["? cannot see the health of the nodes", "Fix: apply metallb-c-crds.yaml"]
+    why: [unknown node-health]
+  - id: no-health-reports-and-unreadable-crd
+    exit: 2
+    facts: {configurationstate-crd: forbidden}
+    names: ["? node-health: not checked: forbidden"]
+  - id: health-report-and-unreadable-crd
+    exit: 0
+    facts:
+      configurationstate-crd: forbidden
+      configurationstates: {items: [{metadata: {name: speaker-n1}, status: {health: {node: n1, state: Up}}}]}
+
   # The upgrade recreated the ServiceL2Status, so its age says nothing about the last move.
   - id: speakers-upgraded
     exit: 0
