@@ -23,10 +23,10 @@ HELM_FLAGS = {"atomic", "force-conflicts", "include-crds", "no-hooks", "rollback
               "take-ownership", "values", "wait"}
 DOCKER_FLAGS = {"entrypoint", "rm", "user"}
 KUBERNETES_GROUPS = ("", "apps", "batch", "kubeadm.k8s.io", "kustomize.config.k8s.io", "rbac.authorization.k8s.io")
-# Service and Node fields that the pages mention.
+# Service, Node and kuberc fields that the pages mention.
 KUBERNETES_FIELDS = {
     "ipMode", "spec.loadBalancerClass", "spec.loadBalancerIP", "spec.ipFamilyPolicy", "spec.externalTrafficPolicy", "spec.type",
-    "spec.loadBalancerSourceRanges", "spec.selector", "spec.externalIPs", "status.addresses", "status.conditions",
+    "spec.loadBalancerSourceRanges", "spec.selector", "spec.externalIPs", "status.addresses", "status.conditions", "credentialPluginPolicy",
 }
 
 
