@@ -115,7 +115,7 @@ struct host {
 	 */
 	unsigned slowdown;
 	bool terminating, deleted;
-	usec_t present_at; /* when a speaker last ran that was old enough to have been heard */
+	usec_t present_at; /* when a speaker last ran that its peers can have heard */
 	/*
 	 * No speaker ran for more than START_WAIT without a SIGTERM before, and none has been ready
 	 * since. The node may therefore lose its layer 2 VIPs.

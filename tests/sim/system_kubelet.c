@@ -105,13 +105,24 @@ static void lifecycle_tick(struct sim *s, unsigned i)
 	s->on_node_readiness(s, i);
 }
 
+/* A new speaker needs a round trip with each peer, for which both must be running. */
+static bool has_been_heard(const struct sim *s, const struct host *n)
+{
+	if (n->present_at > n->started)
+		return true;
+	for (unsigned i = 0; i < s->n; i++)
+		if (s->nodes[i].speaker && !node_is_running(s, i))
+			return false;
+	return s->now - n->started >= n->opt.heartbeat_timeout;
+}
+
 static void presence_tick(struct sim *s, unsigned i)
 {
 	struct host *n = &s->nodes[i];
 
 	if (!node_is_running(s, i))
 		n->lapsed |= !n->terminating && s->now - n->present_at > START_WAIT;
-	else if (s->now - n->started >= n->opt.heartbeat_timeout)
+	else if (has_been_heard(s, n))
 		n->present_at = s->now;
 	if (n->lapsed && node_has_planned(s, i))
 		n->lapsed = false;
