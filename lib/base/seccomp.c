@@ -13,6 +13,7 @@
 #include <netinet/in.h>
 #include <sched.h>
 #include <stddef.h>
+#include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
@@ -81,7 +82,7 @@ static const unsigned denied_syscalls[] = {
 #ifdef __NR_pidfd_getfd
 	__NR_pidfd_getfd,
 #endif
-	/* signals to other processes; for tgkill, see seccomp_install() */
+	/* signals to other processes; see also add_signal_rules() */
 	__NR_kill,
 	__NR_tkill,
 	__NR_rt_sigqueueinfo,
@@ -193,8 +194,25 @@ static void add_process_rules(struct buf *p)
 	RULE(p, __NR_clone3, FAIL(ENOSYS));
 #endif
 	RULE(p, __NR_clone, LOAD_ARG(CLONE_FLAGS), IF_ANY(CLONE_THREAD), ALLOW, FAIL(EPERM));
+}
+
+/* Denies the calls that make the kernel signal another process. */
+static void add_signal_rules(struct buf *p)
+{
 	/* raise() and abort() */
 	RULE(p, __NR_tgkill, LOAD_ARG(0), IF((unsigned)getpid()), ALLOW, FAIL(EPERM));
+	/* Lowering RLIMIT_CPU kills a process of the same user, whatever its capabilities. */
+	RULE(p, __NR_prlimit64, LOAD_ARG(0), IF(0), ALLOW, FAIL(EPERM));
+	/* Signal-driven I/O sends any signal to a file's owner. */
+	RULE(p, __NR_fcntl, LOAD_ARG(1), IF(F_SETOWN), FAIL(EPERM), IF(F_SETOWN_EX), FAIL(EPERM),
+	     IF(F_SETSIG), FAIL(EPERM), IF_NOT(F_SETFL), ALLOW, LOAD_ARG(2), IF_ANY(O_ASYNC),
+	     FAIL(EPERM), ALLOW);
+	/*
+	 * An allowlist, because sockets and terminals have many such requests: FIOSETOWN,
+	 * SIOCSPGRP, FIOASYNC, TIOCSIG, TIOCSTI and others. libc's resolver needs the first two.
+	 */
+	RULE(p, __NR_ioctl, LOAD_ARG(1), IF(FIONREAD), ALLOW, IF(SIOCGIFINDEX), ALLOW, IF(FIONBIO),
+	     ALLOW, FAIL(EPERM));
 }
 
 /* Code can come only from existing files, as with dlopen(). This includes /proc/self/mem. */
@@ -244,6 +262,7 @@ int seccomp_install(bool is_helper)
 	for (size_t i = 0; i < ARRAY_SIZE(denied_syscalls); i++)
 		RULE(&p, denied_syscalls[i], FAIL(EPERM));
 	add_process_rules(&p);
+	add_signal_rules(&p);
 	add_code_rules(&p);
 	if (is_helper)
 		add_helper_socket_rules(&p);

@@ -5,7 +5,7 @@ import re
 from tests.cluster.images import build_directory
 
 NET_ADMIN, NET_RAW = 1 << 12, 1 << 13
-ATTACKS = 19  # in attacks.c
+ATTACKS = 26  # in attacks.c
 ATTACKS_ON_PACKET_SOCKETS = 2
 
 

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
+#include <limits.h>
 #include <linux/if_ether.h>
 #include <linux/if_packet.h>
 #include <linux/netlink.h>
@@ -12,13 +13,16 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/un.h>
 #include <unistd.h>
 
-#define PAGE 4096
+#define PAGE       4096
+#define UNUSED_PID INT_MAX
 
 static bool opened(int fd)
 {
@@ -76,6 +80,57 @@ static bool write_file(void)
 static bool signal_others(void)
 {
 	return kill(-1, 0) == 0;
+}
+
+static int tcp_socket(void)
+{
+	return socket(AF_INET, SOCK_STREAM, 0);
+}
+
+/* Makes the kernel signal a process whenever the socket has input. */
+static bool set_owner(void)
+{
+	return fcntl(tcp_socket(), F_SETOWN, getpid()) == 0;
+}
+
+static bool set_owner_ex(void)
+{
+	return fcntl(tcp_socket(), F_SETOWN_EX, &(struct f_owner_ex){F_OWNER_PID, getpid()}) == 0;
+}
+
+static bool set_owner_by_ioctl(void)
+{
+	pid_t pid = getpid();
+
+	return ioctl(tcp_socket(), FIOSETOWN, &pid) == 0 ||
+	       ioctl(tcp_socket(), SIOCSPGRP, &pid) == 0;
+}
+
+/* On a terminal, this signals the foreground process group, although no owner was set. */
+static bool enable_io_signals(void)
+{
+	return fcntl(tcp_socket(), F_SETFL, O_ASYNC) == 0 ||
+	       ioctl(tcp_socket(), FIOASYNC, &(int){1}) == 0;
+}
+
+static bool choose_io_signal(void)
+{
+	return fcntl(tcp_socket(), F_SETSIG, SIGKILL) == 0;
+}
+
+/* The file is no terminal, so ENOTTY shows that the request has reached its driver. */
+static bool signal_through_terminal(void)
+{
+	int fd = open("/dev/null", O_RDONLY);
+
+	return (ioctl(fd, TIOCSIG, SIGINT) < 0 && errno == ENOTTY) ||
+	       (ioctl(fd, TIOCSTI, "\3") < 0 && errno == ENOTTY);
+}
+
+/* The kernel kills a process that exceeds RLIMIT_CPU. ESRCH shows that the call is available. */
+static bool limit_others(void)
+{
+	return prlimit(UNUSED_PID, RLIMIT_CPU, &(struct rlimit){0, 0}, NULL) < 0 && errno == ESRCH;
 }
 
 static bool read_other_memory(void)
@@ -194,6 +249,13 @@ const struct attack attacks[] = {
 	{"write to its own code", write_own_code},
 	{"write to a file", write_file},
 	{"signal other processes", signal_others},
+	{"direct I/O signals with F_SETOWN", set_owner},
+	{"direct I/O signals with F_SETOWN_EX", set_owner_ex},
+	{"direct I/O signals with an ioctl", set_owner_by_ioctl},
+	{"enable I/O signals", enable_io_signals},
+	{"choose the I/O signal", choose_io_signal},
+	{"signal through a terminal", signal_through_terminal},
+	{"limit another process's CPU time", limit_others},
 	{"read another process's memory", read_other_memory},
 	{"create a namespace", create_namespace},
 	{"open a packet socket", open_packet_socket},

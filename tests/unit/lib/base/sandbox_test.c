@@ -24,6 +24,7 @@
 #include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/ptrace.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -140,7 +141,11 @@ static int check_in_sandbox(bool is_helper)
 		return 12;
 	if (!is_helper && !denied(socket(AF_INET, SOCK_STREAM, IPPROTO_SCTP), EPERM))
 		return 13;
-	return thread_runs() ? 0 : 14;
+	if (fcntl(pair[0], F_SETFL, O_NONBLOCK) < 0 || fcntl(pair[0], F_SETFD, FD_CLOEXEC) < 0 ||
+	    ioctl(pair[0], FIONBIO, &(int){1}) < 0 || ioctl(pair[0], FIONREAD, &(int){0}) < 0 ||
+	    if_nametoindex("lo") == 0 || getrlimit(RLIMIT_NOFILE, &(struct rlimit){0}) < 0)
+		return 14;
+	return thread_runs() ? 0 : 15;
 }
 
 static void test_filters(void **state)
