@@ -99,6 +99,44 @@ struct announce_service {
 	size_t n_slices;
 };
 
+enum announce_endpoints {
+	ANNOUNCE_ENDPOINTS_NONE,
+	ANNOUNCE_ENDPOINTS_DRAINING, /* They still serve, but all of them are terminating. */
+	ANNOUNCE_ENDPOINTS_READY,
+};
+
+/* A Service's serving endpoints on one node. */
+struct announce_host {
+	const char *node;
+	enum announce_endpoints best;      /* the state of the best endpoint */
+	bool has_terminating, has_address; /* true of at least one endpoint */
+	uint32_t n_serving;
+	uint32_t n_host_network;         /* those that have an IP of the node */
+	uint32_t n_ready_v4, n_ready_v6; /* those that are ready and have an address */
+};
+
+/*
+ * A Service's serving endpoints, counted by node. Read these counts instead of the EndpointSlices,
+ * whose size is up to a tenant.
+ */
+struct announce_counts {
+	size_t n_serving;      /* including those on nodes that the view does not know */
+	size_t n_without_node; /* those that name no node */
+	bool has_address;      /* true of at least one endpoint */
+	/* The nodes of the view that have a serving endpoint, in no particular order. */
+	struct announce_host *hosts;
+	size_t n_hosts;
+	/* Private: for each node of the view, 0 or its position in `hosts`, starting at 1. */
+	const struct announce_view *view;
+	uint32_t *positions;
+};
+
+/* Counts the endpoints in one pass. The result points into `a` and the view. */
+const struct announce_counts *announce_count(const struct announce_view *view,
+					     const struct announce_service *in, struct arena *a);
+/* Returns the endpoints on a node. All members are zero if there are none. */
+const struct announce_host *announce_host_of(const struct announce_counts *c, const char *node);
+
 /* Refines the announce_reason of a layer 2 VIP. */
 enum announce_detail {
 	ANNOUNCE_DETAIL_NONE,
@@ -225,6 +263,7 @@ struct announce_decision {
 	size_t n_ips;
 	/* The pool of each VIP. An entry is NULL if no pool contains that VIP. */
 	const struct config_pool *const *pools;
+	const struct announce_counts *counts; /* NULL without VIPs, and in copies of the decision */
 	struct announce_l2 l2;
 	struct announce_bgp bgp;
 };
@@ -280,16 +319,6 @@ struct announce_candidate {
 /* Fills in the hashes and sorts the candidates by descending score, then ascending hash. */
 void announce_elect_rank(struct announce_candidate *candidates, size_t n, const struct ip *ip);
 
-enum announce_endpoints {
-	ANNOUNCE_ENDPOINTS_NONE,
-	ANNOUNCE_ENDPOINTS_DRAINING, /* They still serve, but all of them are terminating. */
-	ANNOUNCE_ENDPOINTS_READY,
-};
-/* Returns the state of the Service's best endpoint on the node. */
-enum announce_endpoints announce_node_endpoints(const struct announce_service *in,
-						const char *node);
-/* Returns the number of the Service's serving endpoints. */
-size_t announce_count_serving(const struct announce_service *in);
 /* Reports whether the endpoint can take traffic: ready is unset or true, or serving is true. */
 bool announce_endpoint_is_serving(const struct endpoint *ep);
 

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "lib/announce/view.h"
+#include "metallb/xalloc.h"
 
 const char *announce_reason_text(enum announce_reason reason)
 {
@@ -78,20 +79,44 @@ static enum announce_reason node_ineligible_reason(const struct announce_view *v
 	return ANNOUNCE_YES;
 }
 
-static void collect_eligible_nodes(struct announce_view *view, const struct node_index *nodes,
-				   const struct strs *speakers)
+static struct view_node view_node_new(const char *name, const struct node *node, struct arena *a)
 {
-	struct arena *a = view->arena;
-	size_t max = speakers ? speakers->n : nodes->n, n = 0;
-	const char **names = arena_calloc(a, max, sizeof(*names));
+	size_t max = node ? node->addresses.n : 0, n = 0;
+	struct ip *ips = arena_calloc(a, max, sizeof(*ips));
 
-	for (size_t i = 0; i < max; i++) {
-		const char *name = speakers ? speakers->items[i] : nodes->items[i]->obj.meta.name;
+	for (size_t i = 0; i < max; i++)
+		n += ip_parse(node->addresses.items[i], &ips[n]);
+	return (struct view_node){arena_strdup(a, name), ips, n};
+}
 
-		if (node_ineligible_reason(view, node_find(nodes, name)) == ANNOUNCE_YES)
-			names[n++] = arena_strdup(a, name);
+/* Fills in view->nodes and view->eligible. Without `speakers`, every Node has a speaker. */
+static void collect_nodes(struct announce_view *view, const struct node_index *nodes,
+			  const struct strs *speakers)
+{
+	_cleanup_(arena_freep) struct arena *scratch = arena_new();
+	struct strs live = speakers ? strs_sorted(scratch, speakers) : (struct strs){0};
+	const char **names = arena_calloc(scratch, nodes->n + live.n + 1, sizeof(*names));
+	size_t n = 0;
+
+	for (size_t i = 0; i < nodes->n; i++)
+		names[n++] = nodes->items[i]->obj.meta.name;
+	for (size_t i = 0; i < live.n; i++)
+		names[n++] = live.items[i];
+	names[n++] = view->opt.node;
+	struct strs all = strs_sorted(scratch, &(struct strs){names, n});
+	const char **eligible = arena_calloc(view->arena, all.n, sizeof(*eligible));
+
+	view->nodes = arena_calloc(view->arena, all.n, sizeof(*view->nodes));
+	view->n_nodes = all.n;
+	view->eligible.items = eligible;
+	for (size_t i = 0; i < all.n; i++) {
+		const struct node *node = node_find(nodes, all.items[i]);
+		bool has_speaker = speakers ? strs_bsearch(&live, all.items[i]) : node != NULL;
+
+		view->nodes[i] = view_node_new(all.items[i], node, view->arena);
+		if (has_speaker && node_ineligible_reason(view, node) == ANNOUNCE_YES)
+			eligible[view->eligible.n++] = view->nodes[i].name;
 	}
-	view->eligible = strs_sorted(a, &(struct strs){names, n});
 }
 
 struct announce_view *announce_view_new(const struct announce_options *opt,
@@ -116,7 +141,7 @@ struct announce_view *announce_view_new(const struct announce_options *opt,
 	for (size_t i = 0; i < inputs->interfaces.n; i++)
 		names[i] = arena_strdup(a, inputs->interfaces.items[i]);
 	view->interfaces = strs_sorted(a, &(struct strs){names, inputs->interfaces.n});
-	collect_eligible_nodes(view, &nodes, inputs->speakers);
+	collect_nodes(view, &nodes, inputs->speakers);
 	reserved_collect(view, inputs);
 	return view;
 }
@@ -143,31 +168,6 @@ bool announce_view_same_nodes(const struct announce_view *a, const struct announ
 bool announce_view_is_excluded(const struct announce_view *view)
 {
 	return view->node_reason == ANNOUNCE_NODE_EXCLUDED;
-}
-
-/* ---- endpoints ---- */
-
-const char **announce_ready_nodes(const struct announce_service *in, const struct ip *ip,
-				  struct arena *a, size_t *n)
-{
-	const char *other = ip->family == IP_V6 ? "IPv4" : "IPv6";
-	const char **nodes;
-	size_t max = 0;
-
-	for (size_t i = 0; i < in->n_slices; i++)
-		max += in->slices[i]->n_endpoints;
-	nodes = arena_calloc(a, max, sizeof(*nodes));
-	*n = 0;
-	for (size_t i = 0; i < in->n_slices; i++) {
-		const struct endpointslice *slice = in->slices[i];
-
-		if (strcmp(slice->address_type, other) == 0)
-			continue;
-		slice_for_each (slice, ep)
-			if (ep.has_address && ep.ready != TRI_FALSE && ep.node_name[0])
-				nodes[(*n)++] = ep.node_name;
-	}
-	return nodes;
 }
 
 /* ---- deciding whether to announce a Service ---- */
@@ -225,6 +225,8 @@ void announce_decide(const struct announce_view *view, const struct announce_ser
 {
 	*out = (struct announce_decision){0};
 	out->gate = check_service(view, in->svc, a, out);
+	if (out->n_ips > 0)
+		out->counts = announce_count(view, in, a);
 	if (out->gate != ANNOUNCE_YES) {
 		out->l2.reason = out->bgp.reason = out->gate;
 		return;

@@ -4,7 +4,6 @@
  * from several pools, which MetalLB does not announce, gets a single owner if some node is eligible
  * for all of the pools, and otherwise one owner per pool.
  */
-#include <stdlib.h>
 #include <string.h>
 
 #include "lib/announce/view.h"
@@ -34,35 +33,6 @@ static struct matched_advs matching_collect(const struct config_pool *pool,
 	return m;
 }
 
-static enum announce_endpoints endpoint_state(const struct endpoint *ep)
-{
-	if (!announce_endpoint_is_serving(ep))
-		return ANNOUNCE_ENDPOINTS_NONE;
-	return ep->terminating == TRI_TRUE ? ANNOUNCE_ENDPOINTS_DRAINING : ANNOUNCE_ENDPOINTS_READY;
-}
-
-enum announce_endpoints announce_node_endpoints(const struct announce_service *in, const char *node)
-{
-	enum announce_endpoints best = ANNOUNCE_ENDPOINTS_NONE;
-
-	for (size_t i = 0; i < in->n_slices; i++)
-		slice_for_each (in->slices[i], ep)
-			if (endpoint_state(&ep) > best && strcmp(ep.node_name, node) == 0)
-				best = endpoint_state(&ep);
-	return best;
-}
-
-size_t announce_count_serving(const struct announce_service *in)
-{
-	size_t n = 0;
-
-	for (size_t i = 0; i < in->n_slices; i++)
-		slice_for_each (in->slices[i], ep)
-			if (announce_endpoint_is_serving(&ep))
-				n++;
-	return n;
-}
-
 static bool matching_has_node(const struct matched_advs *m, const char *node)
 {
 	for (size_t i = 0; i < m->n; i++)
@@ -82,47 +52,30 @@ static int64_t matching_score(const struct matched_advs *m, const char *node)
 	return sum;
 }
 
-/* Returns the sorted nodes that have an endpoint in the state `least` or a better one. */
-static struct strs nodes_with(const struct announce_service *in, enum announce_endpoints least,
-			      struct arena *a)
-{
-	const char **names;
-	size_t max = 0, n = 0;
-
-	for (size_t i = 0; i < in->n_slices; i++)
-		max += in->slices[i]->n_endpoints;
-	names = arena_calloc(a, max, sizeof(*names));
-	for (size_t i = 0; i < in->n_slices; i++)
-		slice_for_each (in->slices[i], ep)
-			if (ep.node_name[0] && endpoint_state(&ep) >= least)
-				names[n++] = ep.node_name;
-	return strs_sorted(a, &(struct strs){names, n});
-}
-
 /*
  * With externalTrafficPolicy Local, a node whose pods are all terminating ranks last. It remains a
  * candidate, because the nodes with ready pods may be unable to take the VIP.
  */
 static struct announce_candidate *candidates_collect(const struct announce_view *view,
 						     const struct announce_service *in,
+						     const struct announce_counts *counts,
 						     const struct matched_advs *m, struct arena *a,
 						     size_t *n)
 {
 	bool local = strcmp(in->svc->external_traffic_policy, "Local") == 0;
-	struct strs serving =
-		local ? nodes_with(in, ANNOUNCE_ENDPOINTS_DRAINING, a) : (struct strs){0};
-	struct strs ready = local ? nodes_with(in, ANNOUNCE_ENDPOINTS_READY, a) : (struct strs){0};
 	struct announce_candidate *out = arena_calloc(a, view->eligible.n, sizeof(*out));
 
 	*n = 0;
 	for (size_t i = 0; i < view->eligible.n; i++) {
 		const char *node = view->eligible.items[i];
+		enum announce_endpoints state =
+			local ? announce_host_of(counts, node)->best : ANNOUNCE_ENDPOINTS_READY;
 
-		if (!matching_has_node(m, node) || (local && !strs_bsearch(&serving, node)))
+		if (state == ANNOUNCE_ENDPOINTS_NONE || !matching_has_node(m, node))
 			continue;
 		int64_t score = matching_score(m, node);
 
-		if (local && !view->hash_election && !strs_bsearch(&ready, node))
+		if (state == ANNOUNCE_ENDPOINTS_DRAINING && !view->hash_election)
 			score -= DRAINING_PENALTY;
 		out[(*n)++] = (struct announce_candidate){.node = node, .score = score};
 	}
@@ -169,7 +122,7 @@ static struct pool_groups pool_groups_collect(const struct announce_view *view,
 		p->pool = d->pools[i];
 		p->first = &d->ips[i];
 		p->m = matching_collect(p->pool, in->svc, a);
-		p->candidates = candidates_collect(view, in, &p->m, a, &p->n);
+		p->candidates = candidates_collect(view, in, d->counts, &p->m, a, &p->n);
 	}
 	return pool_groups;
 }
@@ -339,30 +292,19 @@ static bool any_spreads(const struct matched_advs *m)
 	return false;
 }
 
-static bool is_eligible(const struct announce_view *view, const struct matched_advs *m,
-			const char *node)
-{
-	return strs_bsearch(&view->eligible, node) && matching_has_node(m, node);
-}
-
 /* Counts the ready pods on each eligible node, regardless of which node owns the VIP. */
-static void shares_collect(const struct announce_view *view, const struct announce_service *in,
+static void shares_collect(const struct announce_view *view, const struct announce_counts *counts,
 			   const struct matched_advs *m, struct arena *a,
 			   struct announce_l2_ip *out)
 {
-	size_t n;
-	const char **nodes = announce_ready_nodes(in, &out->ip, a, &n);
-	struct announce_share *shares = arena_calloc(a, n, sizeof(*shares));
+	struct announce_share *shares = arena_calloc(a, counts->n_hosts, sizeof(*shares));
 
-	if (n > 1)
-		qsort(nodes, n, sizeof(*nodes), strs_item_cmp);
-	for (size_t i = 0; i < n; i++) {
-		struct announce_share *last = out->n_shares ? &shares[out->n_shares - 1] : NULL;
+	for (size_t i = 0; i < view->eligible.n; i++) {
+		const char *node = view->eligible.items[i];
+		uint32_t pods = host_ready_pods(announce_host_of(counts, node), &out->ip);
 
-		if (last && strcmp(last->node, nodes[i]) == 0)
-			last->pods++;
-		else if (is_eligible(view, m, nodes[i]))
-			shares[out->n_shares++] = (struct announce_share){nodes[i], 1};
+		if (pods > 0 && matching_has_node(m, node))
+			shares[out->n_shares++] = (struct announce_share){node, pods};
 	}
 	out->shares = shares;
 }
@@ -413,7 +355,7 @@ static void pool_groups_evaluate(const struct announce_view *view,
 		ips[i].ip = d->ips[i];
 		ips[i].n_shares = 0;
 		if (p && local && any_spreads(&p->m))
-			shares_collect(view, in, &p->m, a, &ips[i]);
+			shares_collect(view, d->counts, &p->m, a, &ips[i]);
 	}
 	for (size_t i = 0; i < d->n_ips; i++)
 		reserved_apply(view, a, &ips[i]);
@@ -445,7 +387,7 @@ static void set_no_endpoints(struct arena *a, struct announce_decision *d)
 void l2_decide(const struct announce_view *view, const struct announce_service *in, struct arena *a,
 	       struct announce_decision *d)
 {
-	if (announce_count_serving(in) == 0) {
+	if (d->counts->n_serving == 0) {
 		set_no_endpoints(a, d);
 		return;
 	}

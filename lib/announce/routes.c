@@ -59,16 +59,13 @@ static bool any_conflict(const struct config_bgpadv *const *advs, size_t n, stru
 }
 
 static enum announce_reason check_endpoints(const struct announce_view *view,
-					    const struct announce_service *in)
+					    const struct announce_service *in,
+					    const struct announce_counts *counts)
 {
-	bool local = strcmp(in->svc->external_traffic_policy, "Local") == 0;
-
-	for (size_t i = 0; i < in->n_slices; i++)
-		slice_for_each (in->slices[i], ep)
-			if (ep.has_address && announce_endpoint_is_serving(&ep) &&
-			    (!local || strcmp(ep.node_name, view->opt.node) == 0))
-				return ANNOUNCE_YES;
-	return local ? ANNOUNCE_NO_LOCAL_ENDPOINTS : ANNOUNCE_NO_ENDPOINTS;
+	if (strcmp(in->svc->external_traffic_policy, "Local") != 0)
+		return counts->has_address ? ANNOUNCE_YES : ANNOUNCE_NO_ENDPOINTS;
+	return announce_host_of(counts, view->opt.node)->has_address ? ANNOUNCE_YES
+								     : ANNOUNCE_NO_LOCAL_ENDPOINTS;
 }
 
 struct announce_bgp_match announce_bgp_match(const struct service *svc,
@@ -104,6 +101,7 @@ struct announce_bgp_match announce_bgp_match(const struct service *svc,
 
 static struct announce_bgp_match pool_evaluate(const struct announce_view *view,
 					       const struct announce_service *in,
+					       const struct announce_counts *counts,
 					       const struct config_pool *pool, struct arena *a)
 {
 	struct announce_bgp_match v = announce_bgp_match(in->svc, pool, view->opt.node, a);
@@ -111,7 +109,7 @@ static struct announce_bgp_match pool_evaluate(const struct announce_view *view,
 	if (v.reason == ANNOUNCE_YES)
 		v.reason = view->node_reason;
 	if (v.reason == ANNOUNCE_YES)
-		v.reason = check_endpoints(view, in);
+		v.reason = check_endpoints(view, in, counts);
 	return v;
 }
 
@@ -119,16 +117,11 @@ static struct announce_bgp_match pool_evaluate(const struct announce_view *view,
  * Counts the Service's ready pods on this node. Returns at least 1, so that an advertised route
  * never has a link bandwidth of 0.
  */
-static uint32_t pods_count(const struct announce_view *view, const struct announce_service *in,
-			   const struct ip *ip, struct arena *a)
+static uint32_t pods_count(const struct announce_view *view, const struct announce_counts *counts,
+			   const struct ip *ip)
 {
-	size_t max;
-	const char *const *nodes = announce_ready_nodes(in, ip, a, &max);
-	uint32_t n = 0;
+	uint32_t n = host_ready_pods(announce_host_of(counts, view->opt.node), ip);
 
-	for (size_t i = 0; i < max; i++)
-		if (strcmp(nodes[i], view->opt.node) == 0)
-			n++;
 	return n > 0 ? n : 1;
 }
 
@@ -136,23 +129,19 @@ static uint32_t pods_count(const struct announce_view *view, const struct announ
  * Sets the pod counts for linkBandwidth. Applies only to externalTrafficPolicy Local, where a node
  * sends traffic to its own pods.
  */
-static void set_pod_counts(const struct announce_view *view, const struct announce_service *in,
-			   const struct announce_bgp_match *v, const struct ip *ip, struct arena *a,
-			   struct announce_route *out)
+static void set_pod_counts(const struct announce_service *in, const struct announce_bgp_match *v,
+			   uint32_t pods, struct arena *a, struct announce_route *out)
 {
 	const struct meta *meta = &in->svc->obj.meta;
 	const char *service = NULL;
-	uint32_t pods = 0;
 
 	if (v->reason != ANNOUNCE_YES || strcmp(in->svc->external_traffic_policy, "Local") != 0)
 		return;
 	for (size_t i = 0; i < v->n_advs; i++) {
 		if (!v->advs[i]->link_bandwidth)
 			continue;
-		if (!service) {
+		if (!service)
 			service = arena_printf(a, "%s/%s", meta->namespace, meta->name);
-			pods = pods_count(view, in, ip, a);
-		}
 		out[i].service = service;
 		out[i].pods = pods;
 	}
@@ -189,7 +178,7 @@ void bgp_decide(const struct announce_view *view, const struct announce_service 
 	for (size_t i = 0; i < d->n_ips; i++) {
 		results[i] = i > 0 && d->pools[i] == d->pools[i - 1]
 				     ? results[i - 1]
-				     : pool_evaluate(view, in, d->pools[i], a);
+				     : pool_evaluate(view, in, d->counts, d->pools[i], a);
 	}
 	for (size_t i = 0; i < d->n_ips; i++) {
 		enum announce_reason reserved = reserved_reason(view, &d->ips[i]);
@@ -205,7 +194,7 @@ void bgp_decide(const struct announce_view *view, const struct announce_service 
 		struct announce_route *out = &routes[d->bgp.n_routes];
 
 		d->bgp.n_routes += routes_add(&results[i], &d->ips[i], out);
-		set_pod_counts(view, in, &results[i], &d->ips[i], a, out);
+		set_pod_counts(in, &results[i], pods_count(view, d->counts, &d->ips[i]), a, out);
 	}
 	d->bgp.routes = routes;
 	d->bgp.reasons = reasons;

@@ -12,10 +12,18 @@ struct node_ip {
 	const char *node;
 };
 
+struct view_node {
+	const char *name;
+	const struct ip *ips;
+	size_t n_ips;
+};
+
 struct announce_view {
 	struct arena *arena;
 	struct announce_options opt;
 	const struct config *cfg;
+	struct view_node *nodes; /* the Nodes, the speakers' nodes and this node, sorted by name */
+	size_t n_nodes;
 	struct strs eligible;   /* eligible nodes with a live speaker, sorted */
 	struct strs interfaces; /* this node's interface names, sorted */
 	bool withdraw, hash_election;
@@ -39,21 +47,21 @@ bool reserved_for_other_node(const struct announce_view *view, const struct ip *
  */
 enum announce_reason reserved_reason(const struct announce_view *view, const struct ip *ip);
 
-/*
- * Returns the node name of each ready endpoint in the IP family of `ip`, so names can repeat. The
- * array is allocated in `a`; the names are borrowed from the EndpointSlices.
- */
-const char **announce_ready_nodes(const struct announce_service *in, const struct ip *ip,
-				  struct arena *a, size_t *n);
+/* Returns the number of the node's ready endpoints in the IP family of `ip`. */
+static inline uint32_t host_ready_pods(const struct announce_host *host, const struct ip *ip)
+{
+	return ip->family == IP_V6 ? host->n_ready_v6 : host->n_ready_v4;
+}
 
 /*
- * Decides the Service's layer 2 announcements: fills in d->l2 from d->ips and d->pools, allocating
- * in `a`.
+ * Decides the Service's layer 2 announcements: fills in d->l2 from d->ips, d->pools and d->counts,
+ * allocating in `a`.
  */
 void l2_decide(const struct announce_view *view, const struct announce_service *in, struct arena *a,
 	       struct announce_decision *d);
 /*
- * Computes the Service's BGP routes: fills in d->bgp from d->ips and d->pools, allocating in `a`.
+ * Computes the Service's BGP routes: fills in d->bgp from d->ips, d->pools and d->counts,
+ * allocating in `a`.
  */
 void bgp_decide(const struct announce_view *view, const struct announce_service *in,
 		struct arena *a, struct announce_decision *d);

@@ -4,19 +4,6 @@
 #include "speaker/plan/return_paths.h"
 #include "speaker/plan/serving.h"
 
-/* Reports whether `node` reaches the endpoint without the pod network. */
-static bool is_off_pod_network(const struct plan_context *p, const struct endpoint *ep,
-			       const char *node)
-{
-	char text[IP_STR_MAX];
-
-	if (!*ep->node_name || strcmp(ep->node_name, node) == 0)
-		return true;
-	const struct node *host = cache_find(p->cache, API_NODE, NULL, ep->node_name);
-
-	return host && strs_contains(&host->addresses, ip_format(&ep->address, text));
-}
-
 static bool is_cut_off(const struct service_vip *v, const struct health_node *node)
 {
 	return node->status.faults &
@@ -37,23 +24,22 @@ struct selection {
 
 static struct selection selection_of(const struct service_vip *v, const char *node)
 {
-	struct selection s = {0};
+	const struct announce_counts *c = v->counts;
+	struct selection s = {.total = c->n_serving, .direct = c->n_without_node};
 
 	if (is_policy_local(v))
 		return (struct selection){.total = 1, .direct = 1};
-	for (size_t i = 0; i < v->in->n_slices; i++) {
-		slice_for_each (v->in->slices[i], ep) {
-			const struct health_node *host = health_find(v->p->health, ep.node_name);
+	for (const struct announce_host *h = c->hosts; h < c->hosts + c->n_hosts; h++) {
+		const struct health_node *host = health_find(v->p->health, h->node);
+		size_t direct = strcmp(h->node, node) == 0 ? h->n_serving : h->n_host_network;
 
-			if (!announce_endpoint_is_serving(&ep) ||
-			    (host && host->state == NODE_DOWN))
-				continue;
-			s.total++;
-			if (is_off_pod_network(v->p, &ep, node))
-				s.direct++;
-			else if (host && is_cut_off(v, host))
-				s.cut_off++;
+		if (host && host->state == NODE_DOWN) {
+			s.total -= h->n_serving;
+			continue;
 		}
+		s.direct += direct;
+		if (host && is_cut_off(v, host))
+			s.cut_off += h->n_serving - direct;
 	}
 	return s;
 }
@@ -79,7 +65,7 @@ static bool has_backend(const struct service_vip *v, const char *node)
 {
 	if (!is_policy_local(v))
 		return v->l2->detail != ANNOUNCE_DETAIL_NO_ENDPOINTS;
-	return announce_node_endpoints(v->in, node) != ANNOUNCE_ENDPOINTS_NONE;
+	return announce_host_of(v->counts, node)->best != ANNOUNCE_ENDPOINTS_NONE;
 }
 
 bool delivery_has_no_gateway(const struct service_vip *v, const struct health_node *node)
@@ -191,7 +177,7 @@ static bool serves_at(const struct service_vip *v, const struct health_node *pee
 		least == SERVING_READY ? ANNOUNCE_ENDPOINTS_READY : ANNOUNCE_ENDPOINTS_DRAINING;
 
 	return serving_level_of(peer, v->in->svc) >= least &&
-	       announce_node_endpoints(v->in, peer->name) >= needed;
+	       announce_host_of(v->counts, peer->name)->best >= needed;
 }
 
 /* Reports whether a healthy peer advertises the VIP and serves it at the level `least` or better.
@@ -214,7 +200,7 @@ bool delivery_should_defer(const struct service_vip *v, bool advertised)
 		return false;
 	if (!advertised)
 		return has_serving_peer(v, SERVING_DRAINING);
-	return announce_node_endpoints(v->in, health_self(v->p->health)->name) ==
+	return announce_host_of(v->counts, health_self(v->p->health)->name)->best ==
 		       ANNOUNCE_ENDPOINTS_DRAINING &&
 	       has_serving_peer(v, SERVING_READY);
 }

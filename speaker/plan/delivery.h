@@ -14,6 +14,7 @@ struct service_vip {
 	const struct config_pool *pool;
 	struct announce_l2_ip *l2;
 	struct arena *arena;
+	const struct announce_counts *counts; /* of the endpoints of `in` */
 };
 
 /*

@@ -460,14 +460,13 @@ static void vips_sync(struct services *s, const char *key, const struct service 
  * wait is fixed, because no proxy reports when it has the rule for a VIP.
  */
 static void first_announcement_update(struct services *s, const char *key,
-				      const struct announce_service *in,
 				      const struct announce_decision *d, usec_t now)
 {
 	const struct applied_decision *old = table_find(&s->p->decisions, key);
 	struct service_state *state = state_of(s, key);
 	bool was_announceable = old && decision_same_ips(&old->d, d) && state->has_endpoints;
 
-	state->has_endpoints = announce_count_serving(in) > 0;
+	state->has_endpoints = d->counts->n_serving > 0;
 	if (s->p->first_pass_done && state->has_endpoints && !was_announceable)
 		state->first_announcement = now + RULES_WAIT;
 }
@@ -496,6 +495,7 @@ static void sharer_add(struct services *s, const char *key, struct service_vip *
 		v->l2->n_candidates = 0;
 	if (v->l2->n_candidates == 0 && other->n_candidates > 0) {
 		v->in = in;
+		v->counts = d.counts;
 	}
 	bool narrow = !s->p->hash_election &&
 		      strcmp(in->svc->obj.meta.namespace, v->in->svc->obj.meta.namespace) == 0;
@@ -552,7 +552,7 @@ static void failover_apply(struct services *s, const char *key, const struct ann
 	const struct applied_decision *old = table_find(&s->p->decisions, key);
 
 	for (size_t i = 0; i < d->l2.n_ips; i++) {
-		struct service_vip v = {s->p, in, d->pools[i], &ips[i], a};
+		struct service_vip v = {s->p, in, d->pools[i], &ips[i], a, d->counts};
 		/* At startup, the routers may still have the route of the previous speaker. */
 		bool advertised = !s->p->first_pass_done ||
 				  (old && announces(&old->d, ANNOUNCE_BGP, &d->ips[i]));
@@ -592,7 +592,7 @@ void services_reconcile(struct services *s, const char *key, usec_t now)
 	bool serving = serving_update(s->p->serving, key, &in, &d, now);
 
 	if (d.gate == ANNOUNCE_YES) {
-		first_announcement_update(s, key, &in, &d, now);
+		first_announcement_update(s, key, &d, now);
 		failover_apply(s, key, &in, &d, serving, a, now);
 	}
 	serving_publish(s->p->serving, key, d.bgp.reason == ANNOUNCE_YES, now);

@@ -57,21 +57,6 @@ static bool is_waiting(const struct local_service *s, usec_t now)
 	return s && s->has_ready_pod && now < s->wait_end;
 }
 
-static void pods_read(struct local_service *s, const struct announce_service *in, const char *node)
-{
-	s->has_ready_pod = s->has_terminating_pod = false;
-	for (size_t i = 0; i < in->n_slices; i++) {
-		slice_for_each (in->slices[i], ep) {
-			if (!announce_endpoint_is_serving(&ep) || strcmp(ep.node_name, node) != 0)
-				continue;
-			if (ep.terminating == TRI_TRUE)
-				s->has_terminating_pod = true;
-			else
-				s->has_ready_pod = true;
-		}
-	}
-}
-
 /* Uses node IPs rather than loopback, on which kube-proxy's nftables mode does not listen. */
 static void targets_find(const struct serving *t, struct local_service *s,
 			 const struct announce_decision *d)
@@ -113,14 +98,16 @@ bool serving_update(struct serving *t, const char *key, const struct announce_se
 	const char *node = t->p->opt->node_name;
 
 	if (d->gate != ANNOUNCE_YES || strcmp(in->svc->external_traffic_policy, "Local") != 0 ||
-	    announce_node_endpoints(in, node) == ANNOUNCE_ENDPOINTS_NONE) {
+	    announce_host_of(d->counts, node)->best == ANNOUNCE_ENDPOINTS_NONE) {
 		serving_remove(t, key);
 		return false;
 	}
 	struct local_service *s = table_ensure(&t->services, key, sizeof(*s));
+	const struct announce_host *host = announce_host_of(d->counts, node);
 	bool had_ready_pod = s->has_ready_pod;
 
-	pods_read(s, in, node);
+	s->has_ready_pod = host->best == ANNOUNCE_ENDPOINTS_READY;
+	s->has_terminating_pod = host->has_terminating;
 	s->port = in->svc->health_check_node_port;
 	if (s->has_ready_pod && !had_ready_pod)
 		wait_begin(t, key, s, d, now);

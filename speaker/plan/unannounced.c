@@ -111,7 +111,7 @@ static enum cause node_cause(const struct unannounced_input *u, const struct hea
 		    node->state == NODE_RESTARTING || node->state == NODE_GOSSIP_ONLY;
 
 	if (strcmp(u->in->svc->external_traffic_policy, "Local") == 0 &&
-	    announce_node_endpoints(u->in, node->name) == ANNOUNCE_ENDPOINTS_NONE)
+	    announce_host_of(u->d->counts, node->name)->best == ANNOUNCE_ENDPOINTS_NONE)
 		return CAUSE_NO_LOCAL_ENDPOINT;
 	if (!live && !may_be_alive(p, node))
 		return CAUSE_NO_SPEAKER;
@@ -301,7 +301,7 @@ void unannounced_update(struct unannounced *u, const struct unannounced_input *i
 			buf_printf(&text, "%sno node announces %s: %s", text.len ? "; " : "",
 				   ip_format(&d->ips[i], ip), why);
 	}
-	if (text.len == 0 || announce_count_serving(input->in) == 0) {
+	if (text.len == 0 || d->counts->n_serving == 0) {
 		*u = (struct unannounced){0};
 		return;
 	}

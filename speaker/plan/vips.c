@@ -194,7 +194,7 @@ static const char *ineligible_text(const struct service_vip *v, const struct hea
 	if (node->state == NODE_RESTARTING && !object->ready)
 		return "the node has no speaker and is NotReady";
 	if (strcmp(v->in->svc->external_traffic_policy, "Local") == 0 &&
-	    announce_node_endpoints(v->in, node->name) != ANNOUNCE_ENDPOINTS_READY)
+	    announce_host_of(v->counts, node->name)->best != ANNOUNCE_ENDPOINTS_READY)
 		return "the node has no ready endpoint";
 	return NULL;
 }

@@ -241,6 +241,7 @@ static void test_record_decision(void **state)
 		FIELD_TO(struct announce_decision, ips, second),
 		FIELD_TO(struct announce_decision, n_ips, 1),
 		FIELD_IGNORED(struct announce_decision, pools, "points into the configuration"),
+		FIELD_IGNORED(struct announce_decision, counts, "an input of the other fields"),
 		FIELD(struct announce_decision, l2.reason),
 		FIELD_SKIPPED(struct announce_decision, l2.ips, "see test_record_l2()"),
 		FIELD_TO(struct announce_decision, l2.n_ips, 1),

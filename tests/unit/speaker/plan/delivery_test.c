@@ -142,8 +142,17 @@ static bool withdraws(const struct lab *l, size_t node)
 	const struct service svc = {.external_traffic_policy = l->policy};
 	const struct announce_service in = {.svc = &svc, .slices = &l->slice, .n_slices = 1};
 	struct announce_l2_ip l2 = {.ip = ip_of(l->vip)};
+	_cleanup_(arena_freep) struct arena *a = arena_new();
+	struct announce_inputs inputs = {.speakers = &adv.nodes};
 
-	return delivery_should_withdraw(&(struct service_vip){&p, &in, &pool, &l2});
+	inputs.nodes = cache_list(l->cache, API_NODE, a, &inputs.n_nodes);
+	struct announce_view *view =
+		announce_view_new(&(struct announce_options){.node = l->names[node]}, &inputs);
+	bool result = delivery_should_withdraw(
+		&(struct service_vip){&p, &in, &pool, &l2, a, announce_count(view, &in, a)});
+
+	announce_view_free(view);
+	return result;
 }
 
 static void test_at_most_half_of_the_next_hops_withdraw(void **state)

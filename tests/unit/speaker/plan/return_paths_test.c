@@ -109,11 +109,12 @@ static const char *outcome(const char *vip)
 	static char text[NODES + 1];
 	const struct service svc = {.external_traffic_policy = "Cluster"};
 	const struct announce_service in = {.svc = &svc};
+	const struct announce_counts none = {0};
 	struct announce_l2_ip l2 = {.ip = ip_of(vip)};
 
 	for (size_t i = 0; i < NODES; i++) {
-		const struct service_vip own = {&lab.p[i], &in, &lab.pool, &l2},
-					 observed = {&lab.p[2], &in, &lab.pool, &l2};
+		const struct service_vip own = {&lab.p[i], &in, &lab.pool, &l2, NULL, &none},
+					 observed = {&lab.p[2], &in, &lab.pool, &l2, NULL, &none};
 		bool impaired = delivery_impairment(&observed, mesh_view(lab.m, 2, i)) ==
 				IMPAIRED_FORWARDING;
 
