@@ -34,22 +34,24 @@ static void put_ports(struct buf *out, const struct service_port *ports, size_t 
 	}
 }
 
-static void put_slice(struct buf *out, const struct endpointslice *slice)
+/* Names only the dead nodes, because a tenant can give each endpoint a name of 253 bytes. */
+static void put_slice(struct buf *out, const struct endpointslice *slice, const struct strs *dead)
 {
 	field_put_string(out, slice->address_type);
 	put_ports(out, slice->ports, slice->n_ports);
 	field_put_u32(out, slice->n_endpoints);
 	slice_for_each (slice, ep) {
-		field_put_string(out, ep.node_name);
+		field_put_string(out, strs_bsearch(dead, ep.node_name) ? ep.node_name : "");
 		field_put_u8(out, ep.ready);
 		field_put_ip(out, &ep.address);
 	}
 }
 
-static void put_vip(struct buf *out, const struct dataplane_vip *vip, bool with_slices)
+/* Omits the EndpointSlices if `dead` is NULL. */
+static void put_vip(struct buf *out, const struct dataplane_vip *vip, const struct strs *dead)
 {
 	const struct service *s = vip->service;
-	size_t n_slices = with_slices ? vip->slices.n : 0;
+	size_t n_slices = dead ? vip->slices.n : 0;
 
 	field_put_ip(out, &vip->ip);
 	field_put_u8(out, vip->announced);
@@ -66,7 +68,7 @@ static void put_vip(struct buf *out, const struct dataplane_vip *vip, bool with_
 	}
 	field_put_u32(out, n_slices);
 	for (size_t i = 0; i < n_slices; i++)
-		put_slice(out, vip->slices.items[i]);
+		put_slice(out, vip->slices.items[i], dead);
 }
 
 static void put_peer(struct buf *out, const struct flow_peer *p)
@@ -130,7 +132,7 @@ void dataplane_request_encode(const struct dataplane_request *request, struct bu
 		put_peer(out, &v->peers[i]);
 	field_put_u32(out, v->n_vips);
 	for (size_t i = 0; i < v->n_vips; i++)
-		put_vip(out, &v->vips[i], with_slices);
+		put_vip(out, &v->vips[i], with_slices ? &v->dead : NULL);
 	put_gateways(out, v);
 }
 

@@ -145,10 +145,34 @@ static void test_colliding_objects(void **state)
 		reconciler_fini(&tables[id]);
 }
 
+static size_t request_size(const char *node)
+{
+	static const char *const dead[] = {"dead"};
+	_cleanup_(fixture_fini) struct fixture f = {.view = {"a", .dead = {dead, 1}}};
+	_cleanup_free_ char *slice =
+		xasprintf("'endpoints':[{'addresses':['10.1.0.1'],'nodeName':'%s'}]", node);
+	_cleanup_(buf_fini) struct buf data = {0};
+
+	fixture_add(&f, "192.0.2.1", "'ports':[{'port':80}]", slice);
+	dataplane_request_encode(&(struct dataplane_request){DATAPLANE_APPLY,
+							     .actions = {FEATURE_UPDATE},
+							     .view = f.view},
+				 &data);
+	return data.len;
+}
+
+/* The speaker encodes the request in its event loop. */
+static void test_node_names_do_not_inflate_the_request(void **state)
+{
+	(void)state;
+	assert_int_equal(request_size("a-name-that-the-tenant-chose"), request_size("b"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(test_colliding_objects, netns_setup),
+		cmocka_unit_test(test_node_names_do_not_inflate_the_request),
 	};
 
 	netns_require();
