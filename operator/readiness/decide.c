@@ -160,46 +160,58 @@ void *readiness_decode_service(struct json_object *json, struct err *err)
 	return NULL;
 }
 
-static bool has_port(const struct endpointslice *slice, const char *name)
+/*
+ * Reports whether the slice has a ready endpoint. Endpoints on r->nodes do not count, because an
+ * EndpointSlice may not show a marked pod yet.
+ */
+static bool has_other_endpoint(const struct readiness *r, const struct endpointslice *slice)
 {
-	for (size_t i = 0; i < slice->n_ports; i++)
-		if (strcmp(slice->ports[i].name, name) == 0)
+	slice_for_each (slice, ep)
+		if (ep.ready != TRI_FALSE && !table_find(&r->nodes, ep.node_name))
 			return true;
 	return false;
 }
 
-/*
- * Reports whether one of the slices has a ready endpoint of this IP family and port (NULL for any).
- * Endpoints on r->nodes do not count, because an EndpointSlice may not show a marked pod yet.
- */
-static bool has_other_endpoint(const struct readiness *r, struct multimap_list slices,
-			       const char *family, const char *port)
+/* Identifies port i of the slice's Service and IP family, or any port if i is slice->n_ports. */
+static char *port_key(const struct endpointslice *slice, size_t i)
 {
-	for (size_t i = 0; i < slices.n; i++) {
-		const struct endpointslice *slice = slices.items[i];
+	return xasprintf("%s/%s/%s/%s", slice->obj.meta.namespace, slice->service_name,
+			 slice->address_type, i < slice->n_ports ? slice->ports[i].name : "*");
+}
 
-		if (strcmp(slice->address_type, family) != 0 || (port && !has_port(slice, port)))
+/* Fills `served` with the port_key() of each port that has an endpoint on another node. */
+static void find_served_ports(const struct readiness *r, struct table *served)
+{
+	const struct kube_store *slices = cache_store(r->cache, API_ENDPOINTSLICE);
+	const struct endpointslice *slice;
+
+	for (size_t pos = 0; (slice = kube_store_next(slices, &pos, NULL));) {
+		if (!has_other_endpoint(r, slice))
 			continue;
-		slice_for_each (slice, ep)
-			if (ep.ready != TRI_FALSE && !table_find(&r->nodes, ep.node_name))
-				return true;
+		for (size_t i = 0; i <= slice->n_ports; i++) {
+			_cleanup_free_ char *key = port_key(slice, i);
+
+			table_set(served, key, served);
+		}
 	}
-	return false;
 }
 
 /* Reports whether all clients of the slice's Service can use endpoints on other nodes. */
-static bool is_replaceable(const struct readiness *r, const struct endpointslice *slice)
+static bool is_replaceable(const struct readiness *r, const struct table *served,
+			   const struct endpointslice *slice)
 {
-	_cleanup_free_ char *key = kube_key(slice->obj.meta.namespace, slice->service_name);
-	const struct service *service = kube_store_find(cache_store(r->cache, API_SERVICE), key);
-	struct multimap_list slices = cache_find_by_service(r->cache, API_ENDPOINTSLICE, key);
+	const struct service *service =
+		cache_find(r->cache, API_SERVICE, slice->obj.meta.namespace, slice->service_name);
 
 	if (service && endpoints_are_distinct(service))
 		return false;
-	for (size_t i = 0; i < slice->n_ports; i++)
-		if (!has_other_endpoint(r, slices, slice->address_type, slice->ports[i].name))
+	for (size_t i = 0; i <= slice->n_ports; i++) {
+		_cleanup_free_ char *key = port_key(slice, i);
+
+		if (!table_find(served, key))
 			return false;
-	return has_other_endpoint(r, slices, slice->address_type, NULL);
+	}
+	return true;
 }
 
 enum use { USE_REPLACEABLE = 1, USE_ESSENTIAL = 2 };
@@ -215,8 +227,10 @@ static char *endpoint_key(const char *ns, const char *node, const struct ip *ip)
 static void find_uses(const struct readiness *r, struct table *uses)
 {
 	const struct kube_store *slices = cache_store(r->cache, API_ENDPOINTSLICE);
+	_cleanup_(table_fini) struct table served = {0};
 	const struct endpointslice *slice;
 
+	find_served_ports(r, &served);
 	for (size_t pos = 0; (slice = kube_store_next(slices, &pos, NULL));) {
 		unsigned use = 0;
 
@@ -228,7 +242,8 @@ static void find_uses(const struct readiness *r, struct table *uses)
 				endpoint_key(slice->obj.meta.namespace, ep.node_name, &ep.address);
 
 			if (!use)
-				use = is_replaceable(r, slice) ? USE_REPLACEABLE : USE_ESSENTIAL;
+				use = is_replaceable(r, &served, slice) ? USE_REPLACEABLE
+									: USE_ESSENTIAL;
 			*(unsigned *)table_ensure(uses, key, sizeof(use)) |= use;
 		}
 	}

@@ -334,6 +334,36 @@ static void test_every_ip_and_port_needs_another_endpoint(void **state)
 }
 
 /* A tenant's EndpointSlices count neither for nor against the pods of other namespaces. */
+static size_t n_reads;
+
+bool __real_slice_read(struct endpoint *ep);
+bool __wrap_slice_read(struct endpoint *ep);
+
+bool __wrap_slice_read(struct endpoint *ep)
+{
+	n_reads++;
+	return __real_slice_read(ep);
+}
+
+/* A tenant's EndpointSlices must not stall the operator, which also allocates IPs. */
+static void test_work_is_linear_in_the_endpoints(void **state)
+{
+	enum { SLICES = 200 };
+	struct fixture f;
+
+	(void)state;
+	fixture_init_down(&f);
+	for (int i = 0; i < SLICES; i++) {
+		_cleanup_free_ char *ip = xasprintf("10.0.9.%d", i);
+
+		put_slice(&f, "large", "n0", ip, true, HTTP);
+	}
+	n_reads = 0;
+	assert_int_equal(decide(&f), 1);
+	assert_in_range(n_reads, SLICES, 5 * SLICES);
+	fixture_fini(&f);
+}
+
 static void test_other_namespace(void **state)
 {
 	static const char slice[] =
@@ -526,6 +556,7 @@ int main(void)
 		cmocka_unit_test(test_last_endpoint),
 		cmocka_unit_test(test_only_interchangeable_endpoints),
 		cmocka_unit_test(test_every_ip_and_port_needs_another_endpoint),
+		cmocka_unit_test(test_work_is_linear_in_the_endpoints),
 		cmocka_unit_test(test_other_namespace),
 		cmocka_unit_test(test_missing_evidence),
 		cmocka_unit_test(test_lease),
