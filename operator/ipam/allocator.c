@@ -431,6 +431,12 @@ static bool check_address(const struct allocator *a, const struct alloc_service 
 	return allocator_check_sharing(a, svc, ip, source, err);
 }
 
+bool allocator_denies(const struct allocator *a, const struct alloc_service *svc,
+		      const struct ip *ip)
+{
+	return allocator_find_range(a, ip) && !check_address(a, svc, ip, ALLOC_ADOPTED, NULL);
+}
+
 bool allocator_assign(struct allocator *a, const struct alloc_service *svc,
 		      const struct alloc_ips *ips, enum alloc_source source, struct err *err)
 {

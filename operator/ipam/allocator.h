@@ -155,6 +155,12 @@ bool allocator_may_choose(const struct allocator *a, const struct alloc_service 
  */
 bool allocator_allows(const struct allocator *a, const struct alloc_service *svc, const char *pool,
 		      const struct ip *ip);
+/*
+ * Returns whether ip is in a pool, and that pool or the Services that ip is allocated to do not let
+ * svc keep it.
+ */
+bool allocator_denies(const struct allocator *a, const struct alloc_service *svc,
+		      const struct ip *ip);
 /* Returns the latest known time at which a Service other than `key` acquired ip, or 0. */
 usec_t allocator_last_acquired(const struct allocator *a, const char *key, const struct ip *ip);
 /* Records when the Service `key` got its IPs (wall clock). The Service must have an allocation. */

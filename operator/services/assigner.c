@@ -135,7 +135,7 @@ static bool pass_check_preconditions(struct pass *p)
 		pass_end_empty(p, ASSIGNER_NO_REASON, NULL);
 		return false;
 	}
-	if (pass_has_invalid_pool(p)) {
+	if (pass_has_invalid_pool(p) && !pass_denies(p, &p->status)) {
 		p->out->keep_ips = p->out->keep_condition = true;
 		return false;
 	}
@@ -196,19 +196,42 @@ bool pass_fits_families(const struct pass *p, const struct alloc_ips *ips)
 	return want[FAM_V4] && want[FAM_V6] && request_policy(p->svc) == ALLOC_PREFER_DUAL;
 }
 
+/* Allocates p->current, or clears it if the pools or other Services no longer allow it. */
+static void pass_confirm_current(struct pass *p)
+{
+	struct err err = {0};
+
+	if (p->current.n == 0)
+		return;
+	if (!allocator_assign(p->s->alloc, &p->requester, &p->current, ALLOC_CURRENT, &err)) {
+		for (size_t i = 0; i < p->current.n; i++)
+			p->duplicate |= allocator_allows(p->s->alloc, &p->requester, "",
+							 &p->current.ip[i]) &&
+					allocator_owner_of(p->s->alloc, &p->current.ip[i]);
+		if (p->duplicate && pass_allows(p, &p->current))
+			ip_history_remove(&p->history, ip_history_find(&p->history, &p->current));
+		pass_event(p, false, ASSIGNER_CLEARED,
+			   "the current IP is no longer allowed, reallocating: %s", err.msg);
+		pass_clear(p);
+	} else if (!pass_allows(p, &p->current)) {
+		pass_clear(p);
+	}
+}
+
 /*
  * Sets p->current to the IPs in the Service's status if they match the Service's IP families.
  * Returns false to stop reconciling the Service.
  */
 static bool pass_families(struct pass *p)
 {
-	bool has_status = !p->status_ok || p->status.n > 0;
-
 	p->current = p->status;
 	if (!p->status_ok)
 		pass_event(p, true, ASSIGNER_STATUS_FAMILY,
 			   "clearing invalid IPs from the status: %s", p->status_error.msg);
-	if (has_status && !p->families_known) {
+	/* A tenant can add a cluster IP that does not parse, such as one with leading zeros. */
+	if (!p->families_known)
+		pass_confirm_current(p);
+	if (!p->families_known && (!p->status_ok || p->current.n > 0)) {
 		pass_event(p, true, ASSIGNER_SERVICE_FAMILY,
 			   "cannot determine the Service's IP families: %s", p->families_error.msg);
 		p->out->failed = p->out->keep_ips = p->out->keep_condition = true;
@@ -222,26 +245,9 @@ static bool pass_families(struct pass *p)
 /* Confirms or releases the Service's current IPs. Returns false to end the pass. */
 static bool pass_validate_current(struct pass *p)
 {
-	struct err err = {0};
-
+	pass_confirm_current(p);
 	if (p->current.n == 0)
 		return true;
-	if (!allocator_assign(p->s->alloc, &p->requester, &p->current, ALLOC_CURRENT, &err)) {
-		for (size_t i = 0; i < p->current.n; i++)
-			p->duplicate |= allocator_allows(p->s->alloc, &p->requester, "",
-							 &p->current.ip[i]) &&
-					allocator_owner_of(p->s->alloc, &p->current.ip[i]);
-		if (p->duplicate && pass_allows(p, &p->current))
-			ip_history_remove(&p->history, ip_history_find(&p->history, &p->current));
-		pass_event(p, false, ASSIGNER_CLEARED,
-			   "the current IP is no longer allowed, reallocating: %s", err.msg);
-		pass_clear(p);
-		return true;
-	}
-	if (!pass_allows(p, &p->current)) {
-		pass_clear(p);
-		return true;
-	}
 	if (!p->request_ok) {
 		pass_event(p, true, ASSIGNER_INVALID_REQUEST_EVENT,
 			   "invalid load balancer IP request: %s", p->request_error.msg);

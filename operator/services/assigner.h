@@ -157,5 +157,12 @@ uint64_t assigner_state_hash(const struct service *svc, const struct assigner_re
  */
 bool assigner_patch(const struct service *svc, const struct assigner_result *r, bool conditions,
 		    usec_t wall, struct buf *out);
+/*
+ * Appends to `out` the services/status JSON patch (RFC 6902) that only removes the IPs that r takes
+ * from svc, and lists those in `ips`. Returns false if there are none. The patch adds nothing to
+ * the Service, and its only preconditions are the UID and those IPs.
+ */
+bool assigner_removal_patch(const struct service *svc, const struct assigner_result *r,
+			    struct buf *ips, struct buf *out);
 
 #endif

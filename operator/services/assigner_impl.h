@@ -102,6 +102,11 @@ void pass_report_conflicts(struct pass *p, const struct alloc_ips *allocated);
 /* Returns whether the pools, and the pool annotation, allow the Service all of these IPs. */
 bool pass_allows(const struct pass *p, const struct alloc_ips *ips);
 /*
+ * Returns whether allocator_denies() one of these IPs. Speakers announce such an IP, so it must
+ * leave the status even where the status is otherwise left unchanged.
+ */
+bool pass_denies(const struct pass *p, const struct alloc_ips *ips);
+/*
  * Loads the Service's allocation history into p->history. Adds the IPs in the status if the pools
  * or the Service's spec no longer allow them. Without IPs or a history, uses ANNOTATION_LAST_IPS.
  */

@@ -52,8 +52,8 @@ void pass_store_sharing(struct pass *p)
 		p->out->sharing = sharing_terms(&p->requester, p->out->arena);
 }
 
-/* Returns whether the status lists exactly these IPs, apart from entries without an IP. */
-static bool status_lists(const struct service *svc, const struct alloc_ips *ips)
+/* Returns whether the status lists some or all of these IPs, and no other IP. */
+static bool status_is_among(const struct service *svc, const struct alloc_ips *ips)
 {
 	struct alloc_ips status = {0};
 	struct ip ip;
@@ -61,11 +61,11 @@ static bool status_lists(const struct service *svc, const struct alloc_ips *ips)
 	for (size_t i = 0; i < svc->ingress.n; i++) {
 		if (!ip_parse(svc->ingress.items[i], &ip))
 			continue;
-		if (status.n == ALLOC_IPS_MAX || alloc_ips_contain(&status, &ip))
+		if (!alloc_ips_contain(ips, &ip) || alloc_ips_contain(&status, &ip))
 			return false;
 		status.ip[status.n++] = ip;
 	}
-	return alloc_ips_equal(&status, ips);
+	return status.n > 0;
 }
 
 /*
@@ -82,7 +82,7 @@ static bool status_is_ours(const struct service *svc)
 	struct alloc_ips assigned = assigner_allocated_ips(c ? c->message : "");
 
 	if (assigned.n > 0)
-		return status_lists(svc, &assigned);
+		return status_is_among(svc, &assigned);
 	return request_annotation(svc, ANNOTATION_FROM_POOL)[0] != '\0';
 }
 
@@ -163,7 +163,8 @@ void pass_keep_foreign_status(struct pass *p, const struct alloc_info *before)
 	size_t n = 0;
 
 	if (out->keep_ips || out->ips.n > 0 || p->svc->ingress.n == 0 || p->duplicate ||
-	    !assigner_manages(p->s, p->svc) || status_is_ours(p->svc) || was_served)
+	    !assigner_manages(p->s, p->svc) || status_is_ours(p->svc) || was_served ||
+	    pass_denies(p, &p->status))
 		return;
 	out->keep_ips = true;
 	for (size_t i = 0; i < out->n_events; i++)

@@ -1,8 +1,10 @@
 /*
  * Builds the merge patch (RFC 7386) that brings a Service's status subresource to the desired
  * state. The patch includes the resourceVersion, so the API server rejects it after a concurrent
- * change.
+ * change. Also builds the JSON patch that only removes IPs.
  */
+#include <stdio.h>
+
 #include "metallb/buf.h"
 #include "metallb/hash.h"
 #include "metallb/json.h"
@@ -218,5 +220,31 @@ bool assigner_patch(const struct service *svc, const struct assigner_result *r, 
 	json_write(out, "{'metadata':%p, 'status':{'loadBalancer'?:%p, 'conditions'?:%p}}",
 		   metadata, ingress ? load_balancer_json(svc, &r->ips) : NULL,
 		   condition ? conditions_json(svc, r, wall) : NULL);
+	return true;
+}
+
+bool assigner_removal_patch(const struct service *svc, const struct assigner_result *r,
+			    struct buf *ips, struct buf *out)
+{
+	_cleanup_(json_putp) json_object *ops =
+		json_new("[{'op':'test', 'path':'/metadata/uid', 'value':%s}]", svc->obj.meta.uid);
+
+	/* Removing an entry renumbers those after it. */
+	for (size_t i = svc->ingress.n; r->managed && !r->keep_ips && i-- > 0;) {
+		const char *text = svc->ingress.items[i];
+		char entry[64], field[sizeof(entry) + sizeof("/ip")];
+		struct ip ip;
+
+		if (!ip_parse(text, &ip) || alloc_ips_contain(&r->ips, &ip))
+			continue;
+		snprintf(entry, sizeof(entry), "/status/loadBalancer/ingress/%zu", i);
+		snprintf(field, sizeof(field), "%s/ip", entry);
+		json_append(ops, "{'op':'test', 'path':%s, 'value':%s}", field, text);
+		json_append(ops, "{'op':'remove', 'path':%s}", entry);
+		buf_printf(ips, "%s%s", ips->len ? ", " : "", text);
+	}
+	if (json_length(ops) == 1)
+		return false;
+	json_write(out, "%p", json_object_get(ops));
 	return true;
 }

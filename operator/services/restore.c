@@ -1,7 +1,8 @@
 /*
  * Gives a Service back the IPs that it lost when a pool or the Service was edited. The allocation
  * history is stored in a status condition. One write both removes an IP and adds it to the history,
- * so a crash cannot lose the IP. Unlike an annotation, the condition cannot be forged by a tenant.
+ * so a crash cannot lose the IP; see add_removed_to_history() for the exception. Unlike an
+ * annotation, the condition cannot be forged by a tenant.
  *
  * A Service that has an IP changes it only because the Service or a pool was edited. To guarantee
  * this, the history forgets each preferred entry that is allowed but taken. The remaining entries
@@ -32,6 +33,14 @@ bool pass_allows(const struct pass *p, const struct alloc_ips *ips)
 		if (!is_allowed(p, &ips->ip[i]))
 			return false;
 	return true;
+}
+
+bool pass_denies(const struct pass *p, const struct alloc_ips *ips)
+{
+	for (size_t i = 0; i < ips->n; i++)
+		if (allocator_denies(p->s->alloc, &p->requester, &ips->ip[i]))
+			return true;
+	return false;
 }
 
 static bool matches_spec(const struct pass *p, const struct alloc_ips *ips)
@@ -66,6 +75,31 @@ static void add_status_to_history(struct pass *p)
 		       (struct ip_tenure){p->requester.since ? p->requester.since : now, now});
 }
 
+/*
+ * Adds the IPs that assigner_removal_patch() has taken from the status, and that the Allocated
+ * condition still lists. Their tenure ends at once: a Service must not rank higher because its
+ * history could not be written.
+ */
+static void add_removed_to_history(struct pass *p)
+{
+	const struct api_condition *c =
+		assigner_find_condition(p->svc, SERVICE_CONDITION_ALLOCATED);
+
+	if (!c || strcmp(c->status, "True") != 0)
+		return;
+	struct alloc_ips assigned = assigner_allocated_ips(c->message);
+
+	if (p->status.n >= assigned.n ||
+	    (p->status.n > 0 && !alloc_ips_contain(&assigned, &p->status.ip[0])))
+		return;
+	/* IPs that were lost in a conflict with another Service do not enter the history. */
+	if (pass_allows(p, &assigned) && pass_denies(p, &assigned))
+		return;
+	ip_history_set(&p->history, &assigned,
+		       (struct ip_tenure){c->last_transition, c->last_transition});
+	add_status_to_history(p);
+}
+
 void pass_load_history(struct pass *p)
 {
 	const struct api_condition *c = assigner_find_condition(p->svc, ASSIGNER_HISTORY);
@@ -77,6 +111,7 @@ void pass_load_history(struct pass *p)
 		p->final_at = c->last_transition + REPLACEMENT_FINAL_AFTER;
 	if (p->final_at && p->wall >= p->final_at)
 		ip_history_promote(h, ip_history_find(h, &p->status), 0);
+	add_removed_to_history(p);
 	if (!pass_allows(p, &p->status) || !matches_spec(p, &p->status) ||
 	    ip_history_find(h, &p->status) < h->n)
 		add_status_to_history(p);

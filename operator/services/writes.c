@@ -1,6 +1,10 @@
 /*
  * Builds Service status writes. Each write is a merge patch with the Service's resourceVersion as a
  * precondition.
+ *
+ * A tenant can make all those writes fail, by filling its Service up to a size limit or by editing
+ * it all the time. After repeated failures, the IPs that the Service must lose are therefore
+ * removed with a separate patch, which neither can stop.
  */
 #include "operator/services/writes.h"
 
@@ -12,6 +16,8 @@
 
 /* How long a Service may be without a pool before it gets a Warning, as during an installation. */
 #define REMINDER_GRACE (15 * USEC_PER_SEC)
+/* Failed writes before IPs are removed separately. A conflict or two are normal. */
+#define FAILURES_TOLERATED 3u
 
 /* The next Warning for a Service that has no IP. */
 struct reminder {
@@ -22,6 +28,7 @@ struct reminder {
 struct write {
 	char *uid;
 	char *allocated; /* message of the event to send on success, or NULL */
+	char *removed;   /* the IPs of a patch that only removes them, or NULL */
 	bool condition;  /* the patch sets the Allocated condition */
 };
 
@@ -29,7 +36,12 @@ struct writes {
 	const struct reconcile_context *p;
 	struct table in_flight; /* key -> struct write */
 	struct table reminders; /* key -> struct reminder */
-	bool conditions;        /* The API server persists Service conditions. */
+	/*
+	 * key -> unsigned: the failures since the last complete write. The count outlasts the need
+	 * for a write, because a tenant can take back an edit before each retry.
+	 */
+	struct table failures;
+	bool conditions; /* The API server persists Service conditions. */
 };
 
 static void write_free(struct write *w)
@@ -38,6 +50,7 @@ static void write_free(struct write *w)
 		return;
 	free(w->uid);
 	free(w->allocated);
+	free(w->removed);
 	free(w);
 }
 
@@ -83,7 +96,7 @@ usec_t writes_remind(struct writes *w, const char *key, const struct assigner_re
 	const struct assigner_event *e = failure_event(result);
 
 	if (!c->wanted || c->status || result->keep_condition) {
-		writes_forget(w, key);
+		table_del(&w->reminders, key);
 		return USEC_NEVER;
 	}
 	struct reminder *r = table_ensure(&w->reminders, key, sizeof(*r));
@@ -109,6 +122,7 @@ usec_t writes_remind(struct writes *w, const char *key, const struct assigner_re
 void writes_forget(struct writes *w, const char *key)
 {
 	table_del(&w->reminders, key);
+	table_del(&w->failures, key);
 }
 
 static const char *allocated_message(const struct assigner_result *result)
@@ -119,24 +133,56 @@ static const char *allocated_message(const struct assigner_result *result)
 	return NULL;
 }
 
-void writes_start(struct writes *w, const char *key, const struct service *svc,
-		  const struct assigner_result *result, usec_t wall, struct write_request *step)
+/* Puts the patch that only removes IPs into `step`. Returns NULL if no such patch is due. */
+static struct write *removal_start(const struct writes *w, const char *key,
+				   const struct service *svc, const struct assigner_result *result,
+				   struct write_request *step)
+{
+	const unsigned *failures = table_find(&w->failures, key);
+	struct buf ips = {0};
+
+	if (!failures || *failures < FAILURES_TOLERATED ||
+	    !assigner_removal_patch(svc, result, &ips, &step->body))
+		return NULL;
+	struct write *write = xcalloc(1, sizeof(*write));
+
+	write->removed = buf_steal(&ips);
+	step->verb = WRITER_JSON_PATCH;
+	return write;
+}
+
+/* Puts the complete patch into `step`. Returns NULL if the Service is up to date. */
+static struct write *update_start(const struct writes *w, const struct service *svc,
+				  const struct assigner_result *result, usec_t wall,
+				  struct write_request *step)
 {
 	const char *allocated = allocated_message(result);
-	struct write *write;
 
-	queue_events(w, key, result);
 	if (!assigner_patch(svc, result, w->conditions, wall, &step->body))
-		return;
-	write = xcalloc(1, sizeof(*write));
-	write->uid = xstrdup(svc->obj.meta.uid);
+		return NULL;
+	struct write *write = xcalloc(1, sizeof(*write));
+
 	write->allocated = allocated ? xstrdup(allocated) : NULL;
 	write->condition = w->conditions && result->condition.wanted && !result->keep_condition &&
 			   assigner_conditions_differ(svc, result);
-	/* This replaces the previous write if the writer discarded that during a backoff. */
-	write_free(table_set(&w->in_flight, key, write));
 	step->state_hash = assigner_state_hash(svc, result);
 	step->verb = WRITER_MERGE_PATCH;
+	return write;
+}
+
+void writes_start(struct writes *w, const char *key, const struct service *svc,
+		  const struct assigner_result *result, usec_t wall, struct write_request *step)
+{
+	struct write *write = removal_start(w, key, svc, result, step);
+
+	queue_events(w, key, result);
+	if (!write)
+		write = update_start(w, svc, result, wall, step);
+	if (!write)
+		return;
+	write->uid = xstrdup(svc->obj.meta.uid);
+	/* This replaces the previous write if the writer discarded that during a backoff. */
+	write_free(table_set(&w->in_flight, key, write));
 	step->ref = (struct kube_ref){&kube_services, svc->obj.meta.namespace, svc->obj.meta.name,
 				      "status"};
 }
@@ -162,6 +208,13 @@ static bool is_same_service(const struct writes *w, const char *key, const char 
 static void on_written(struct writes *w, const char *key, const struct write *write,
 		       const struct kube_result *response)
 {
+	if (write->removed) {
+		outbox_log(w->p->outbox, LOG_WARN,
+			   "Service status updates keep failing, removed only the IPs", "service",
+			   key, "ips", write->removed, NULL);
+		return;
+	}
+	table_del(&w->failures, key);
 	if (write->condition && response->body && !writes_find_condition(response->body) &&
 	    w->conditions) {
 		outbox_log(w->p->outbox, LOG_WARN,
@@ -178,12 +231,28 @@ static void on_written(struct writes *w, const char *key, const struct write *wr
 		   write->allocated, NULL);
 }
 
+static void on_failed(struct writes *w, const char *key, const struct write *write,
+		      const struct kube_result *response)
+{
+	if (response->status == 404 || !is_same_service(w, key, write->uid))
+		return;
+	++*(unsigned *)table_ensure(&w->failures, key, sizeof(unsigned));
+	if (!write->removed || response->status == 0)
+		return;
+	_cleanup_free_ char *text = xasprintf("failed to remove %s from the status: %s",
+					      write->removed, response->message);
+
+	outbox_event(w->p->outbox, API_SERVICE, key, true, "IPRemovalFailed", text);
+}
+
 bool writes_done(struct writes *w, const char *key, const struct kube_result *response)
 {
 	struct write *write = table_del(&w->in_flight, key);
 
 	if (response->ok)
 		on_written(w, key, write, response);
+	else
+		on_failed(w, key, write, response);
 	write_free(write);
 	return response->ok || response->status == 404 || response->status == 409;
 }
@@ -207,6 +276,7 @@ struct writes *writes_free(struct writes *w)
 		write_free(e->value);
 	table_fini(&w->in_flight);
 	table_fini(&w->reminders);
+	table_fini(&w->failures);
 	free(w);
 	return NULL;
 }

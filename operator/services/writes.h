@@ -22,7 +22,7 @@ void writes_start(struct writes *w, const char *key, const struct service *svc,
  */
 usec_t writes_remind(struct writes *w, const char *key, const struct assigner_result *result,
 		     usec_t now);
-/* Stops repeating the Warning of a deleted Service. */
+/* Forgets the repeated Warning and the failed writes of a deleted Service. */
 void writes_forget(struct writes *w, const char *key);
 /* Handles the response to a write. Returns false on any error other than 404 or 409. */
 bool writes_done(struct writes *w, const char *key, const struct kube_result *response);

@@ -10,6 +10,7 @@
 #include "metallb/xalloc.h"
 #include "tests/sim/system.h"
 #include "tests/unit/support/cache_fill.h"
+#include "tests/unit/support/json_patch.h"
 
 #define TIMEOUT (5 * S) /* A request that does not reach the API server fails after this time. */
 
@@ -402,6 +403,18 @@ static bool is_outdated(const struct call *c, struct json_object *old)
 	return *from && strcmp(from, kube_meta_str(old, "resourceVersion")) != 0;
 }
 
+static void json_patch_execute(struct sim *s, struct call *c, struct json_object *old)
+{
+	struct json_object *patched = json_patched(old, c->body);
+
+	if (!patched) {
+		respond_error(c, 422, "test failed");
+		return;
+	}
+	api_put(s, c->kind, patched);
+	respond_ok(c, patched);
+}
+
 static void execute(struct sim *s, struct call *c)
 {
 	_cleanup_free_ char *key = kube_key(c->ns, c->name ? c->name : "");
@@ -420,6 +433,8 @@ static void execute(struct sim *s, struct call *c)
 	} else if (c->verb == WRITER_DELETE) {
 		respond_ok(c, old);
 		api_del(s, c->kind, key);
+	} else if (c->verb == WRITER_JSON_PATCH) {
+		json_patch_execute(s, c, old);
 	} else if (is_outdated(c, old)) {
 		respond_error(c, 409, "conflict");
 	} else {

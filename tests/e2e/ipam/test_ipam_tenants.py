@@ -4,6 +4,8 @@ import copy
 import itertools
 import subprocess
 
+import pytest
+
 from tests.cluster.kube import ApiError
 from tests.e2e.cli.plugin import PROGRAM, why
 from tests.e2e.lab import SYSTEM, Lab, ingress_of, wait_installed
@@ -224,3 +226,46 @@ def test_tenant_cannot_divert_a_shared_ip(lab):
     finally:
         for name in ("guess", "switch"):
             lab.api.delete("Service", name, tenant.namespace)
+
+
+def fill_annotations(lab, name):
+    """Replaces the operator's annotations with a filler that reaches the limit of 256 KiB."""
+    old = lab.get(name)["metadata"]["annotations"]
+    kept = {key: value for key, value in old.items() if "allocated" not in key}
+    filler = "x" * ((256 << 10) - len("filler") - sum(len(key) + len(value) for key, value in kept.items()))
+    lab.api.patch("Service", name, {"metadata": {"annotations": {**dict.fromkeys(old), **kept, "filler": filler}}}, lab.namespace)
+
+
+def fill_object(lab, name):
+    """Pads a source range until etcd accepts no further byte, even after the API server has dropped managedFields."""
+    fits, too_large = 1 << 20, 2 << 20
+    while too_large - fits > 1:
+        size = (fits + too_large) // 2
+        try:
+            lab.api.patch("Service", name, {"spec": {"loadBalancerSourceRanges": ["0.0.0.0/0".ljust(size)]}}, lab.namespace)
+            fits = size
+        except ApiError as error:
+            assert "too large" in str(error) or "larger than max" in str(error), error
+            too_large = size
+
+
+@pytest.mark.parametrize("fill", [fill_annotations, fill_object])
+def test_a_full_service_loses_its_ips(lab, fill):
+    """First one IP family goes, and then the pool is given to another namespace while the leader changes."""
+    plan, heir = lab.cluster.plan, Lab(lab.cluster)
+    lab.pool(addresses=[plan.pool4(0, 1), plan.pool6()], serviceAllocation={"namespaces": [lab.namespace]})
+    lab.service("full", ipFamilyPolicy="PreferDualStack")
+    ip, _ = lab.wait_addresses("full", 2, 60)
+    heir.service("heir")
+    try:
+        fill(lab, "full")
+        lab.api.patch("IPAddressPool", "pool", {"spec": {"addresses": [plan.pool4(0, 1)]}}, SYSTEM)
+        lab.wait(lambda: lab.addresses("full") == [ip], 60, "the IPv6 address removed")
+        fill(lab, "full")
+        lab.cluster.kubectl("-n", SYSTEM, "delete", "pod", "-l", "component=controller", "--wait=false")
+        lab.api.patch("IPAddressPool", "pool", {"spec": {"serviceAllocation": {"namespaces": [heir.namespace]}}}, SYSTEM)
+        assert heir.wait_addresses("heir", timeout=90) == [ip]
+        assert lab.addresses("full") == []
+        wait_installed(lab.cluster, 180)
+    finally:
+        lab.api.delete("Service", "heir", heir.namespace)
