@@ -122,6 +122,46 @@ def test_permissions(chart):
     assert {(entry[0], entry[3]) for entry in permissions(external) - permissions(chart)} == {("metallb-speaker", "frrconfigurations")}
 
 
+def without_implied_reads(entries):
+    return {entry for entry in entries if entry[3] or (*entry[:3], True) not in entries}
+
+
+def documented_permissions(*conditions):
+    """Returns {(ServiceAccount, namespace, resource, writes)} from the rows of the RBAC table that apply."""
+    entries = set()
+    for line in (ROOT / "docs/concepts/security.md").read_text().splitlines():
+        cells = [cell.strip().replace("`", "") if i < 3 else cell for i, cell in enumerate(line.split("|")[1:-1])]
+        if len(cells) == 5 and cells[1] in ("always", *conditions):
+            entries |= {(NAMES[cells[0]], None if cells[2] == "cluster" else cells[2], resource + star, writes)
+                        for writes in (False, True) for resource, star in re.findall(r"`([^`]+)`(?:\\(\*))?", cells[3 + writes])}
+    return without_implied_reads(entries)
+
+
+def summarize(granted):
+    """Converts the result of permissions() to that of documented_permissions()."""
+    entries = set()
+    for account, namespace, group, resource, name, verb in granted:
+        writes = verb not in ("get", "list", "watch")
+        text = group if group == "metallb.io" and not writes else resource + ("" if name == "*" else "*")
+        entries.add((account, namespace, text, writes))
+    return without_implied_reads(entries)
+
+
+@pytest.mark.parametrize("values, conditions", [
+    ({}, []),
+    ({"markPodsNotReady": True}, ["with markPodsNotReady"]),
+    ({"frrk8s": {"external": True, "namespace": "frr"}, "crds": {"enabled": False}}, ["with frr-k8s"]),
+])
+def test_documented_permissions_of_the_chart(values, conditions):
+    assert summarize(permissions(render(values))) == documented_permissions("with Helm", *conditions)
+
+
+@pytest.mark.parametrize("parts, conditions", [([], []), (["mark-pods-not-ready"], ["with markPodsNotReady"])])
+def test_documented_permissions_of_the_manifests(parts, conditions):
+    found = by_name([obj for part in ("default", *parts) for obj in kustomized(part)])
+    assert summarize(permissions(found)) == documented_permissions("with the manifests", *conditions)
+
+
 def test_no_service_account_can_write_workloads_or_rbac(chart):
     writes = {(group, resource) for _, _, group, resource, _, verb in permissions(chart) if verb not in ("get", "list", "watch")}
     assert ("", "services/status") in writes
