@@ -14,8 +14,6 @@
 #include "operator/webhook/webhook_certs.h"
 #include "operator/webhook/webhook_rules.h"
 
-#define SYNC_POLL_INTERVAL (1 * USEC_PER_SEC)
-
 enum { WATCH_CONFIGURATION, WATCH_CRD, WATCH_SERVER, WATCH_COUNT };
 
 struct webhook_manager {
@@ -99,10 +97,8 @@ static void next_request(void *user, const char *key, usec_t now, struct write_r
 		registration_next_crd(&k->state, &in, request);
 		return;
 	}
-	if (!is_synced(k)) {
-		request->requeue_at = now + SYNC_POLL_INTERVAL;
-		return;
-	}
+	if (!is_synced(k))
+		return; /* Each informer enqueues the key when it has synced. */
 	if (registration_observe(&k->state, &in))
 		webhook_certs_enqueue(k->certs);
 	registration_next(&k->state, &in, request);
