@@ -8,6 +8,7 @@
 #include "speaker/health/private.h"
 
 #define BROADCASTS_MAX 16 /* per heartbeat interval */
+#define STALLED_MAX    12 /* messages without progress that a new peer may send */
 
 static void drop(struct health *h, const char *reason)
 {
@@ -268,6 +269,11 @@ static void message_accept(struct health *h, struct peer *p, struct heartbeat *m
 	p->unanswered_since = 0;
 	h->peer_has_ip |= (m->flags & HEARTBEAT_HAS_IP) != 0;
 	records_apply(h, p, m, now);
+	s->stalled = s->applied > before.applied ? 0 : s->stalled + 1;
+	/* A starting speaker waits for every Unknown peer, also for one whose records never arrive.
+	 */
+	if (p->node.state == NODE_UNKNOWN && s->stalled >= STALLED_MAX)
+		peer_event(h, p, NODE_EV_SPEAKER_TIMEOUT, now);
 	p->node.busy = m->flags & HEARTBEAT_BUSY || s->applied != m->head;
 	resync_peer_replied(h, p, &before, s->applied == m->head, now);
 	peer_replied(h, p, now);

@@ -1167,6 +1167,24 @@ static void test_resync_skips_a_peer_without_progress(void **state)
 	}
 }
 
+static void test_new_peer_stays_unknown_only_while_its_records_arrive(void **state)
+{
+	(void)state;
+	for (int advances = 0; advances < 2; advances++) {
+		rig_create(2);
+		run(MS);
+		for (int i = 0; i < 20; i++) {
+			struct heartbeat m = message_of(A);
+
+			m.last = A->head += (uint64_t)advances;
+			m.head = m.last + 1;
+			deliver(A, &m);
+			run(100 * MS);
+		}
+		assert_int_equal(node(A)->state == NODE_UNKNOWN, advances);
+	}
+}
+
 static void test_resync_skips_a_silent_peer(void **state)
 {
 	(void)state;
@@ -1514,6 +1532,7 @@ int main(void)
 		TEST(test_records_are_repeated_only_by_timer),
 		TEST(test_resync_waits_for_all_records),
 		TEST(test_resync_skips_a_peer_without_progress),
+		TEST(test_new_peer_stays_unknown_only_while_its_records_arrive),
 		TEST(test_resync_skips_a_silent_peer),
 		TEST(test_pause_starts_a_resync),
 		TEST(test_busy_peer_is_polled_until_it_is_idle),
