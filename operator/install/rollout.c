@@ -155,10 +155,12 @@ void rollout_read(struct json_object *daemonset, struct rollout *out)
 	};
 }
 
-bool rollout_equal(const struct rollout *a, const struct rollout *b)
+bool rollout_has_advanced(const struct rollout *last, const struct rollout *r)
 {
-	return a->exists == b->exists && a->observed == b->observed && a->desired == b->desired &&
-	       a->updated == b->updated && a->ready == b->ready && a->available == b->available;
+	return rollout_is_done(last) || r->exists != last->exists ||
+	       r->observed != last->observed || r->desired != last->desired ||
+	       r->updated != last->updated || r->ready > last->ready ||
+	       r->available > last->available;
 }
 
 bool rollout_is_done(const struct rollout *r)

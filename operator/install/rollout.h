@@ -36,7 +36,11 @@ struct rollout {
 bool daemonset_uses_frrk8s(struct json_object *daemonset);
 /* Reads the status of a DaemonSet, which may be NULL. */
 void rollout_read(struct json_object *daemonset, struct rollout *out);
-bool rollout_equal(const struct rollout *a, const struct rollout *b);
+/*
+ * Reports whether a rollout has begun or advanced since `last`, its state at the last progress. A
+ * pod that loses and regains its readiness is no progress.
+ */
+bool rollout_has_advanced(const struct rollout *last, const struct rollout *r);
 /* Reports whether all desired pods are updated, ready and available. */
 bool rollout_is_done(const struct rollout *r);
 

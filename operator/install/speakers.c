@@ -40,6 +40,7 @@ struct speakers {
 	struct kube_informer *frr_crd; /* detects whether the frr-k8s CRD exists */
 	struct writer *writer;         /* keys: those of the plans, and MetalLB resource names */
 	usec_t progress_at;            /* when the rollout last made progress */
+	struct rollout progress;       /* the rollout's state at that time */
 	usec_t status_at;              /* earliest time of the next status write */
 	char *last_event_reason;       /* the reason of the last event */
 };
@@ -210,8 +211,10 @@ static void refresh_rollout(struct speakers *s, usec_t now)
 	struct rollout r;
 
 	rollout_read(install_live(&s->main.plan, &kube_daemonsets, RENDER_SPEAKER), &r);
-	if (!s->progress_at || rollout_is_done(&r) || !rollout_equal(&r, &s->main.plan.rollout))
+	if (!s->progress_at || rollout_has_advanced(&s->progress, &r)) {
 		s->progress_at = now;
+		s->progress = r;
+	}
 	s->main.plan.rollout = r;
 	s->main.plan.stalled = !rollout_is_done(&r) && now >= stall_time(s);
 }

@@ -14,7 +14,6 @@
 #include "operator/install/manifests/embed.h"
 #include "operator/install/render.h"
 #include "operator/install/rollout.h"
-#include "tests/unit/support/fields.h"
 
 /* ---- pods ---- */
 
@@ -403,18 +402,28 @@ static void test_embedded_crds(void **state)
 	}
 }
 
-/* Any difference counts as progress and restarts the progress deadline. */
-static void test_rollout_equal(void **state)
+static void test_rollout_has_advanced(void **state)
 {
-	struct rollout a = {true, true, 3, 3, 3, 3}, b = a;
-	const struct field fields[] = {
-		FIELD(struct rollout, exists),  FIELD(struct rollout, observed),
-		FIELD(struct rollout, desired), FIELD(struct rollout, updated),
-		FIELD(struct rollout, ready),   FIELD(struct rollout, available),
+	static const struct {
+		struct rollout last, rollout;
+		bool advanced;
+	} cases[] = {
+		{{true, true, 3, 2, 2, 1}, {true, true, 3, 2, 2, 1}, false},
+		{{true, true, 3, 2, 2, 1}, {true, true, 3, 2, 1, 0}, false},
+		{{true, true, 3, 2, 2, 1}, {true, true, 3, 2, 3, 1}, true},
+		{{true, true, 3, 2, 2, 1}, {true, true, 3, 2, 2, 2}, true},
+		{{true, true, 3, 2, 2, 1}, {true, true, 3, 3, 1, 1}, true},
+		{{true, true, 3, 2, 2, 1}, {true, true, 3, 0, 2, 1}, true},
+		{{true, true, 3, 2, 2, 1}, {true, true, 2, 2, 1, 1}, true},
+		{{true, true, 3, 2, 2, 1}, {true, false, 3, 2, 2, 1}, true},
+		{{false, false, 0, 0, 0, 0}, {true, false, 0, 0, 0, 0}, true},
+		{{true, true, 3, 3, 3, 3}, {true, true, 3, 3, 2, 2}, true},
 	};
 
 	(void)state;
-	FIELDS_CHECK(&b, fields, rollout_equal(&a, &b));
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
+		assert_int_equal(rollout_has_advanced(&cases[i].last, &cases[i].rollout),
+				 cases[i].advanced);
 }
 
 static void test_rollout_is_done(void **state)
@@ -439,7 +448,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_pods),
 		cmocka_unit_test(test_pod_node),
-		cmocka_unit_test(test_rollout_equal),
+		cmocka_unit_test(test_rollout_has_advanced),
 		cmocka_unit_test(test_rollout_is_done),
 		cmocka_unit_test(test_status),
 		cmocka_unit_test(test_conditions),
