@@ -61,6 +61,14 @@ struct choice vip_choose(const struct update *u, usec_t *changes_at)
 		return (struct choice){fresh.node, MOVE_REQUESTED};
 	if (kept.reason != MOVE_NONE)
 		return kept;
+	/* The successor may already own the VIP, so only its own failure calls the move off. */
+	if (v->state == VIP_RELEASING && v->reason == MOVE_SPREAD) {
+		struct choice successor = elect(e, v->elected);
+
+		if (successor.reason == MOVE_NONE &&
+		    fitness_of(u, successor.node).presence == PRESENCE_ACTIVE)
+			return (struct choice){successor.node, MOVE_SPREAD};
+	}
 	usec_t spread_at = spread_time(u, fresh.node);
 
 	if (u->now >= spread_at)

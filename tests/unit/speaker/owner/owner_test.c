@@ -1041,6 +1041,22 @@ static void test_spreading_follows_the_nodes_as_they_start(void **state)
 	lab_free(lab);
 }
 
+/* The successor may have announced the VIP before its claim arrives. */
+static void test_better_node_does_not_call_off_a_spreading_move(void **state)
+{
+	(void)state;
+	for (int fails = 0; fails <= 1; fails++) {
+		struct lab *lab = lab_cold_started_by_c();
+
+		starts(lab, B, "bc", "x00");
+		lab->nodes[B].stalled = true;
+		assert_string_equal(run(lab, START_WAIT + SOON), "--R");
+		starts(lab, A, "abc", fails ? "0x0" : "000");
+		assert_string_equal(run(lab, SOON), fails ? "--O" : "--R");
+		lab_free(lab);
+	}
+}
+
 static void test_spreading_is_limited(void **state)
 {
 	enum {
@@ -1516,6 +1532,7 @@ int main(void)
 		cmocka_unit_test(test_wait_for_a_claim_restarts_with_each_chosen_node),
 		cmocka_unit_test(test_restarted_owner_gets_time_to_resume),
 		cmocka_unit_test(test_spreading_follows_the_nodes_as_they_start),
+		cmocka_unit_test(test_better_node_does_not_call_off_a_spreading_move),
 		cmocka_unit_test(test_spreading_is_limited),
 		cmocka_unit_test(test_spreading_outlasts_a_lack_of_endpoints),
 		cmocka_unit_test(test_failover_ends_the_spreading),
