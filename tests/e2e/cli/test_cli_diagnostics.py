@@ -2,6 +2,7 @@
 
 import dataclasses
 import re
+import shlex
 
 import pytest
 
@@ -127,5 +128,5 @@ def test_pod_security_is_diagnosed_and_the_advice_works(lab):
     lab.cluster.kubectl("-n", NAMESPACE, "delete", "pods", "-l", "component=speaker", "--wait=false")
     for args in (["why", f"{lab.namespace}/web"], ["doctor"], ["status"]):
         out = wait_output(lab, args, 1, "PodSecurity")
-    lab.cluster.kubectl(*re.search(r"run\s+kubectl\s+(label\s[^=]*=privileged)", out)[1].split())
+    lab.cluster.kubectl(*shlex.split(re.search("Run: kubectl (label .*)", out)[1]))
     wait_output(lab, ["status"], 0, "speakers 2 of 2 Ready")
