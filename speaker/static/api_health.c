@@ -2,8 +2,10 @@
 
 /* The time from the first success until the server is Ready. */
 #define API_RECOVERY_TIME (2 * USEC_PER_SEC)
-/* How long a result of the etcd check must last. */
-#define ETCD_SETTLE_TIME (5 * USEC_PER_SEC)
+/* How long the etcd check must fail: from one timeout to the next. */
+#define ETCD_FAILURE_TIME (3 * USEC_PER_SEC)
+/* How long it must succeed. The owner may be the last to reconnect after an outage of etcd. */
+#define ETCD_RECOVERY_TIME (5 * USEC_PER_SEC)
 
 static const struct {
 	const char *name;
@@ -50,8 +52,10 @@ void api_health_add_etcd(struct api_health *a, enum readyz_result result, usec_t
 	 * While the check without etcd also fails, a failure of the etcd check says nothing about
 	 * etcd.
 	 */
-	if (result == READYZ_OK || (result == READYZ_FAILED && !a->server.failing))
-		check_history_add(&a->etcd, result == READYZ_OK, ETCD_SETTLE_TIME, now);
+	if (result == READYZ_FAILED && !a->server.failing)
+		check_history_add(&a->etcd, false, ETCD_FAILURE_TIME, now);
+	else if (result == READYZ_OK)
+		check_history_add(&a->etcd, true, ETCD_RECOVERY_TIME, now);
 	else if (result == READYZ_UNAUTHORIZED)
 		a->etcd = (struct check_history){0};
 }

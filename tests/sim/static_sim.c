@@ -47,6 +47,7 @@ struct sim {
 	struct host nodes[NODES];
 	const char *scenario;
 	unsigned seed;
+	usec_t etcd_check_time; /* how long an etcd check takes to fail */
 	int arp_cache; /* index of the node to which the client sends traffic for the VIP */
 	unsigned moves;
 	/*
@@ -208,11 +209,14 @@ static void check_run(struct sim *s, struct host *n, int type, usec_t now)
 	if (now < r->due || (type == CHECK_OWNER && !n->plan->watched.family))
 		return;
 	enum server server = (type == CHECK_OWNER ? &s->nodes[n->plan->watched.b[3]] : n)->server;
+	usec_t end = now + (etcd ? s->etcd_check_time : API_CHECK_TIMEOUT);
 
-	if (etcd && server == SERVING && now >= n->etcd_from && now < n->etcd_until)
+	if (etcd && server == SERVING && now >= n->etcd_from && now < n->etcd_until) {
 		server = HUNG;
+		end = n->etcd_until < end ? n->etcd_until : end;
+	}
 	if (server == HUNG && !r->timing_out) {
-		*r = (struct request){now + (etcd ? 2 * SEC : API_CHECK_TIMEOUT), true};
+		*r = (struct request){end, true};
 		return;
 	}
 	*r = (struct request){now + (etcd ? ETCD_CHECK_INTERVAL : API_CHECK_INTERVAL)};
@@ -398,10 +402,49 @@ static void etcd_paused(struct sim *s)
 	CHECK(is_undisturbed(s) && s->nodes[A].plan->report.api == APISERVER_READY);
 }
 
+/*
+ * Stalls etcd on all members at once, until the API servers are Ready again. The owner's next etcd
+ * check begins after `phase`, and the other members' just before and half an interval later.
+ */
+static void etcd_stall(struct sim *s, usec_t duration, usec_t phase)
+{
+	const usec_t offsets[NODES] = {0, ETCD_CHECK_INTERVAL - MS, ETCD_CHECK_INTERVAL / 2};
+	usec_t now = s->mesh->now;
+
+	for (int i = 0; i < NODES; i++) {
+		s->nodes[i].etcd_from = now;
+		s->nodes[i].etcd_until = now + duration;
+		s->nodes[i].checks[CHECK_ETCD].due =
+			now + (phase + offsets[i]) % ETCD_CHECK_INTERVAL;
+	}
+	sim_run(s, duration + 6010 * MS);
+	CHECK(is_undisturbed(s));
+	for (int i = 0; i < NODES; i++)
+		CHECK(s->nodes[i].plan->report.api == APISERVER_READY);
+}
+
+/*
+ * A stall of 4 s fails one check on each member, and the longer stall makes only some members
+ * NotReady. A check fails after 2 s if the API server tests etcd once instead of twice.
+ */
+static void etcd_stalls(struct sim *s)
+{
+	for (usec_t phase = 0; phase < ETCD_CHECK_INTERVAL; phase += 111 * MS) {
+		for (s->etcd_check_time = 2 * SEC; s->etcd_check_time <= ETCD_CHECK_TIMEOUT;
+		     s->etcd_check_time += SEC) {
+			etcd_stall(s, 4 * SEC, phase);
+			etcd_stall(s, 2 * s->etcd_check_time + 1500 * MS, phase);
+		}
+	}
+}
+
+/* The next check begins within 1 s, and two checks that fail after 3 s each are 1 s apart. */
 static void etcd_lost_by_owner(struct sim *s)
 {
 	s->nodes[A].etcd_until = USEC_NEVER;
-	sim_run(s, 9010 * MS);
+	sim_run(s, 6990 * MS);
+	CHECK(is_undisturbed(s));
+	sim_run(s, 1020 * MS);
 	CHECK(s->arp_cache == B);
 }
 
@@ -573,6 +616,7 @@ static void scenario_run(const char *name, void (*scenario)(struct sim *s), unsi
 		struct sim s = {.mesh = mesh_new(NODES, NODES, 1), .scenario = name, .seed = seed};
 
 		s.mesh->seed = seed;
+		s.etcd_check_time = ETCD_CHECK_TIMEOUT;
 		for (int i = 0; i < NODES; i++) {
 			struct mesh_node *net = &s.mesh->nodes[i];
 
@@ -602,6 +646,7 @@ int main(int argc, char **argv)
 	SCENARIO(server_hung, seeds);
 	SCENARIO(server_shutdown, seeds);
 	SCENARIO(etcd_paused, seeds);
+	SCENARIO(etcd_stalls, 1); /* It sets the phases itself. */
 	SCENARIO(etcd_lost_by_owner, seeds);
 	SCENARIO(speaker_restarts, seeds);
 	SCENARIO(speaker_killed, seeds);

@@ -131,9 +131,9 @@ static void test_api_server_states(void **state)
 		{"orooorr", "RUUURUD"},
 		{"ofoffooo", "RUUUNUUR"},
 		{"ossr", "RSSD"},
-		{"oeeeeeeoooooo", "RUUUUUNUUUUUR"},
+		{"oeeeeeeoooooo", "RUUUNNNUUUUUR"},
 		{"aaffaaarr", "AAUNUUAUD"},
-		{"oeeeeeeaa", "RUUUUUNAA"},
+		{"oeeeeeeaa", "RUUUNNNAA"},
 	};
 
 	(void)state;
