@@ -45,13 +45,20 @@ static void peer_problems(const struct static_plan *p, const struct health_node 
 			    peer->name, p->cfg->port);
 }
 
-static void vip_problems(const struct static_vip *v, struct table *out)
+static void vip_problems(const struct links *links, const struct static_vip *v, struct table *out)
 {
+	unsigned ifindex = links_find_by_address(links, &v->vip.ip);
 	char mac[MAC_STR_MAX];
 
 	if (v->vip.state == VIP_CONFLICT || (v->vip.state == VIP_OWNER && v->conflict.active))
 		problem_add(out, "AddressConflict", "VIP %s is in use by %s on interface %s",
 			    v->text, mac_format(&v->conflict.host.mac, mac), v->link);
+	/* The kernel keeps replying for an interface address when the VIP moves away. */
+	if (ifindex)
+		problem_add(out, "AddressConflict",
+			    "VIP %s is also an address of interface %s; stop whatever added the "
+			    "address, such as kube-vip or keepalived, and then delete the address",
+			    v->text, links_name(links, ifindex));
 	if (v->link_down)
 		problem_add(out, "LinkDown", "interface \"%s\" for VIP %s is missing or down",
 			    v->link, v->text);
@@ -96,7 +103,7 @@ void static_problems(const struct static_plan *p, const char *config_error, usec
 	for (size_t pos = 0; (peer = health_next_peer(p->health, &pos));)
 		peer_problems(p, peer, now, out);
 	for (size_t i = 0; i < p->cfg->n_vips; i++)
-		vip_problems(&p->vips[i], out);
+		vip_problems(p->engines.links, &p->vips[i], out);
 	for (size_t i = 0; i < p->engines.router->n_peers; i++) {
 		bgp_peer_get_status(p->engines.router->peers[i], &bgp);
 		if (bgp.state != BGP_ST_ESTABLISHED && *bgp.last_error)

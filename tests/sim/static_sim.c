@@ -572,6 +572,22 @@ static void wrong_key(struct sim *s)
 	}
 }
 
+/* Another program configures the VIP on an interface, first of the owner and then of a backup. */
+static void vip_on_interface(struct sim *s)
+{
+	struct nl_event event = {.ifindex = 1, .ip = vip, .prefix = 32};
+
+	for (int i = A; i <= B; i++) {
+		for (int present = 1; present >= 0; present--) {
+			event.type = present ? NL_ADDR_NEW : NL_ADDR_DEL;
+			links_apply(s->nodes[i].links, &event);
+			static_plan_links_changed(s->nodes[i].plan, s->mesh->now);
+			sim_run(s, 2 * SEC);
+			CHECK(is_undisturbed(s) && has_problem(s, i, "AddressConflict") == present);
+		}
+	}
+}
+
 static void different_members(struct sim *s)
 {
 	s->nodes[B].n_listed = 2; /* B's member list omits the VIP's owner. */
@@ -658,6 +674,7 @@ int main(int argc, char **argv)
 	SCENARIO(sole_survivor, seeds);
 	SCENARIO(hostile_network, seeds);
 	SCENARIO(wrong_key, seeds);
+	SCENARIO(vip_on_interface, seeds);
 	SCENARIO(different_members, seeds);
 	SCENARIO(random_faults, 5 * seeds);
 	return 0;
