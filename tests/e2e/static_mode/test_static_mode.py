@@ -234,6 +234,9 @@ def test_credentials_with_a_real_api_server(net, tmp_path):
     def localize(text):
         return text.replace("/etc/metallb-vip", str(files))
 
+    def issue(commands):
+        subprocess.run(["bash", "-ec", localize(commands)], check=True, env={**os.environ, "CA": str(tmp_path / "ca")})
+
     def wait_state(state):
         wait_until(lambda: cp1.status("members", "apiServer") == [state], 5 * TIMEOUT, state)
 
@@ -245,8 +248,9 @@ def test_credentials_with_a_real_api_server(net, tmp_path):
 
         net.configure(**yaml.safe_load(localize(docs.yaml_example(*guide))))
         cp1.wait_problem(f"failed to use the credentials in healthCheck: cannot read {files}")
-        for command in docs.commands(*guide):
-            subprocess.run(localize(command), shell=True, check=True, env={**os.environ, "CA": str(tmp_path / "ca")})
+        issue("\n".join(docs.commands(*guide)).replace("-days 365", "-days 0"))
+        cp1.wait_problem("the API server rejects the credentials in healthCheck")  # The certificate has expired.
+        issue("\n".join(docs.commands(*guide)))
         wait_state("Ready")
         cp1.wait_status("problems", "type", [])
 
