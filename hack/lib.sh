@@ -74,10 +74,10 @@ private_apt() (
     if [ ! -e apt.conf ]; then
         mkdir -p lists/partial archives/partial
         : >status
-        printf "%s [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] %s $2 main\n" \
-            deb "$(debian_mirror Debian http://deb.debian.org/debian)" >sources.list
+        archive="[signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $(debian_mirror Debian http://deb.debian.org/debian) $2 main"
+        printf '%s\n' "deb $archive" "deb-src $archive" >sources.list
         cat >apt.conf <<EOF
-Dir::Etc { sourcelist "$PWD/sources.list"; sourceparts "-"; preferences "-"; preferencesparts "-"; };
+Dir::Etc { sourcelist "$PWD/sources.list"; sourceparts "/dev/null"; preferences "/dev/null"; preferencesparts "/dev/null"; };
 Dir::State { lists "$PWD/lists"; status "$PWD/status"; };
 Dir::Cache "$PWD";
 APT { Sandbox::User "root"; Default-Release ""; Install-Recommends "false"; };

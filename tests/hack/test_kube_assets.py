@@ -1,4 +1,4 @@
-"""hack/kube-assets: the order of sources, and release downloads from a local HTTP server."""
+"""hack/kube-assets: the order of sources, versions and checksums, with release downloads from a local HTTP server."""
 
 import functools
 import hashlib
@@ -15,7 +15,9 @@ import threading
 import pytest
 
 HACK = pathlib.Path(__file__).resolve().parents[2] / "hack"
-VERSIONS = dict(re.findall(r"\[(\w+)\]=(\d+\.\d+\.\d+)", (HACK / "kube-assets").read_text()))
+SCRIPT = (HACK / "kube-assets").read_text()
+VERSIONS = dict(re.findall(r"\[(\w+)\]=(\d+\.\d+\.\d+)", SCRIPT))
+STORED_CHECKSUM = re.compile(r"\[(\w+)-([\d.]+)-(\w+)\]=[0-9a-f]{64}\n")
 ARCH = {"x86_64": "amd64", "aarch64": "arm64"}[platform.machine()]
 OLDEST = ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kube-proxy", "kubectl"]
 DEFAULT = [*OLDEST, "kubeadm", "kubelet", "helm"]
@@ -67,12 +69,15 @@ def publish(site):
 
 @pytest.fixture
 def assets(tmp_path):
-    """Yields a function that runs a copy of hack/kube-assets against a local mirror, which serves tmp_path/site."""
+    """Yields a function that runs a copy of hack/kube-assets against a local mirror, which serves tmp_path/site.
+
+    The copy has no stored checksums, because those are the real programs'.
+    """
     publish(tmp_path / "site")
-    for name in ("kube-assets", "lib.sh"):
-        write(tmp_path / "hack" / name, (HACK / name).read_bytes())
+    write(tmp_path / "hack/lib.sh", (HACK / "lib.sh").read_bytes())
+    write(tmp_path / "hack/kube-assets", STORED_CHECKSUM.sub("", SCRIPT).encode())
     write(tmp_path / "hack/kube-from-debian", script(f"echo {tmp_path}/debian"))
-    for name in OLDEST:
+    for name in OLDEST[1:]:
         write(tmp_path / "debian" / name, script(f"echo debian {name}"))
     (tmp_path / "bin").mkdir()
     for name in UTILITIES.split():
@@ -118,6 +123,30 @@ def test_bad_checksum_is_fatal_and_not_cached(assets, tmp_path, pattern):
     assert sources(assets()) == dict.fromkeys(DEFAULT, "release")
 
 
+@pytest.mark.parametrize("program", ["etcd", "helm", "helm3", "actionlint", "kubectl"])
+def test_stored_checksum_overrides_the_published_one(assets, tmp_path, program):
+    """A compromised download site publishes matching checksums."""
+    write(tmp_path / "hack/kube-assets", SCRIPT.encode())
+    result = assets(program)
+    assert (result.returncode, result.stdout) == (1, "")
+    assert "checksum mismatch" in result.stderr
+
+
+def test_stored_checksum_needs_no_published_one(assets, tmp_path):
+    archive = next((tmp_path / "site").rglob("helm-v4*.gz"))
+    archive.with_name(f"{archive.name}.sha256sum").unlink()
+    entry = f"[helm-{VERSIONS['helm']}-{ARCH}]="
+    write(tmp_path / "hack/kube-assets", re.sub(re.escape(entry) + r"\w+", entry + hashlib.sha256(archive.read_bytes()).hexdigest(), SCRIPT).encode())
+    assert sources(assets("helm")) == {"helm": "release"}
+
+
+def test_stored_checksums_follow_the_versions():
+    programs = ["actionlint", "cosign", "etcd", "helm", "helm3", "kubeadm", "kubectl", "kubelet", "trivy"]
+    assert set(STORED_CHECKSUM.findall(SCRIPT)) >= {
+        (name, VERSIONS.get(name, VERSIONS["kubernetes"]), arch) for name in programs for arch in ("amd64", "arm64")
+    }
+
+
 def test_download_without_checksum_is_not_used(assets, tmp_path):
     next((tmp_path / "site").rglob("actionlint_*_checksums.txt")).unlink()
     result = assets("actionlint")
@@ -152,13 +181,36 @@ def test_micromamba_failure_falls_back_to_downloads(assets, tmp_path):
     assert "no such package" in result.stderr
 
 
-def test_debian_is_the_last_fallback(assets, tmp_path):
-    assert sources(assets("--oldest")) == dict.fromkeys(OLDEST, "debian")
+def test_conda_gets_the_same_versions(assets, tmp_path):
+    write(tmp_path / "bin/micromamba", script(f'echo "$@" >>{tmp_path}/calls; exit 1'))
+    assert sources(assets("--full")) == dict.fromkeys(FULL, "release")
+    packages = [word for line in (tmp_path / "calls").read_text().splitlines() for word in line.partition("conda-forge")[2].split()]
+    assert {package.partition("=")[2] for package in packages} == {
+        VERSIONS[name] for name in ("kubernetes", "helm", "helm3", "actionlint", "argocd")
+    }
+
+
+def test_oldest(assets, tmp_path):
+    for name in DEFAULT:
+        write(tmp_path / "given" / name, script(f"echo given {name}"))
+    assert sources(assets("--oldest")) == {**dict.fromkeys(OLDEST, "debian"), "etcd": "release"}
+    assert sources(assets("--oldest", KUBEBUILDER_ASSETS=tmp_path / "given")) == {**dict.fromkeys(OLDEST, "debian"), "etcd": "given"}
+
+
+@pytest.mark.parametrize("args", [[], ["--minimal"]])
+def test_debian_is_the_last_fallback(assets, tmp_path, args):
     for site in ("dl.k8s.io", "get.helm.sh"):
         shutil.rmtree(tmp_path / "site" / site)
-    result = assets()
+    result = assets(*args)
     assert sources(result) == {**dict.fromkeys(OLDEST, "debian"), "etcd": "release"}
-    assert "helm is unavailable" in result.stderr
+    assert result.stderr.count("using Debian's Kubernetes 1.20 instead") == 1
+    assert ("helm is unavailable" in result.stderr) == (not args)
+
+
+def test_versions_are_those_that_the_programs_report(assets, tmp_path):
+    write(tmp_path / "given/etcd", script("echo etcd Version: 3.4.16; echo Go Version: go1.16.4"))
+    write(tmp_path / "given/kube-apiserver", script("echo Kubernetes v1.31.0"))
+    assert assets("--versions", tmp_path / "given").stdout == "kube-apiserver 1.31.0, etcd 3.4.16\n"
 
 
 @pytest.mark.parametrize("site", ["dl.k8s.io", "get.helm.sh"])
