@@ -198,6 +198,8 @@ class Frr(Router):
 
 
 class Bird(Router):
+    install_routes = False  # True: the router's kernel forwards along the IPv4 routes, with ECMP
+
     def protocol(self, i, n):
         lines = [f"protocol bgp p{i} {{", f"  local {n['local'] if n['address'] else ''} as {self.asn};"]
         if n["address"]:
@@ -231,6 +233,7 @@ class Bird(Router):
         (self.dir / "bird.conf").write_text(
             "router id 10.0.0.101;\nprotocol device { scan time 1; }\n"
             "protocol direct { ipv4; ipv6; }\n"
+            + ("protocol kernel { merge paths; ipv4 { export where source = RTS_BGP; }; }\n" if self.install_routes else "")
             + (f"protocol bfd {{ {self.bfd} }}\n" if self.bfd else "")
             + (f"protocol radv {{ {radv} }}\n" if radv else "")
             + "\n".join(self.protocol(i, n) for i, n in enumerate(self.neighbors))

@@ -4,6 +4,8 @@ Prints each step with its commands and duration.
 """
 
 import argparse
+import contextlib
+import json
 import os
 import pathlib
 import shlex
@@ -11,48 +13,21 @@ import signal
 import sys
 import time
 
-from . import Cluster, traffic
-from .images import PROJECT
-from .workloads import ready
+import yaml
 
+from tests.bgp.routers import ASN, Bird
+from tests.e2e.lab import SYSTEM, Lab, component_ready, ingress_of, wait_installed
+
+from . import Cluster, traffic, workloads
+from .images import PROJECT, build_directory, find_program
+from .real import assets_directory
+
+MY_ASN = 64512
+ROUTED = "198.51.100.0/24"
+ROUTED_VIP = "198.51.100.10"
+NEW_IMAGE = "metallb-c:next"
 DATA_PLANE = '{"spec":{"dataPlane":{"enabled":true}}}'
-
-POOL = """\
-apiVersion: metallb.io/v1beta1
-kind: IPAddressPool
-metadata: {{name: demo, namespace: metallb-system}}
-spec:
-  addresses:
-  - {addresses}
----
-apiVersion: metallb.io/v1beta1
-kind: L2Advertisement
-metadata: {{name: demo, namespace: metallb-system}}
-"""
-
-WEB = """\
-apiVersion: apps/v1
-kind: Deployment
-metadata: {name: web}
-spec:
-  replicas: 3
-  selector: {matchLabels: {app: web}}
-  template:
-    metadata: {labels: {app: web}}
-    spec:
-      containers:
-      - name: web
-        image: backend
-        readinessProbe: {httpGet: {path: /healthz, port: 8080}, periodSeconds: 1}
----
-apiVersion: v1
-kind: Service
-metadata: {name: web}
-spec:
-  type: LoadBalancer
-  selector: {app: web}
-  ports: [{port: 80, targetPort: 8080}]
-"""
+EXPOSE = ("expose", "deployment", "web", "--type=LoadBalancer", "--port=80", "--target-port=8080")
 
 
 class StepFailed(Exception):
@@ -60,7 +35,7 @@ class StepFailed(Exception):
 
 
 class Console:
-    """Prints steps, commands and durations."""
+    """Prints steps, commands and results."""
 
     def __init__(self):
         self._began = self._last = time.monotonic()
@@ -73,139 +48,225 @@ class Console:
         self._last = time.monotonic()
         print(f"\n{self._on}{self._number}. {text}{self._off}", flush=True)
 
-    def done(self, text):
-        now = time.monotonic()
-        print(f"   {text} ({now - self._last:.2f} s)", flush=True)
-
     @staticmethod
-    def command(line, output=""):
-        print(f"   $ {line}")
-        for row in output.splitlines():
-            print(f"     {row}")
-        sys.stdout.flush()
+    def note(text):
+        print(f"   {text}", flush=True)
+
+    def done(self, text):
+        self.note(f"{text} ({time.monotonic() - self._last:.1f} s)")
+
+    def command(self, line, output=""):
+        self.note(f"$ {line}")
+        for row in filter(str.strip, output.splitlines()):
+            self.note(f"  {row.rstrip()}")
 
     def total(self):
         return time.monotonic() - self._began
 
 
+def resource(kind, name, **spec):
+    version = "v1beta2" if kind == "BGPPeer" else "v1beta1"
+    return {"apiVersion": f"metallb.io/{version}", "kind": kind, "metadata": {"name": name, "namespace": SYSTEM}, "spec": spec}
+
+
+def summary(obj):
+    """Returns an object's kind, name and spec on one line."""
+    spec = yaml.safe_dump(obj["spec"], default_flow_style=True, sort_keys=False, width=1000)
+    return f"{obj['kind']} {obj['metadata']['name']} {spec}"
+
+
 class Demo:
-    """The demo steps in order. Each raises StepFailed or TimeoutError on failure."""
+    """The demo steps in order. Each raises StepFailed, RuntimeError or TimeoutError on failure."""
 
     def __init__(self, cluster, console):
         self.cluster = cluster
         self.console = console
-        self.address = None
+        self.lab = Lab(cluster)
+        self.client = cluster.client()
+        self.gateway = cluster.client("router")
+        neighbors = [
+            {"address": node.plan.ip4, "local": self.gateway.ip4, "asn": MY_ASN, "families": "4", "bfd": ""} for node in cluster.nodes
+        ]
+        self.router = Bird(self.gateway.ns, neighbors, bfd='interface "*" { interval 300 ms; multiplier 3; };')
+        self.router.install_routes = True
+        self.vips = {}  # by Service name
 
-    def kubectl(self, *args, stdin=None):
-        output = self.cluster.kubectl(*args, stdin=stdin)
-        self.console.command("kubectl " + shlex.join(map(str, args)), output)
-        return output
+    def close(self):
+        self.router.close()
 
     def run(self):
         self.install()
-        self.enable_data_plane()
-        self.configure()
-        self.serve()
-        owner = self.send_requests()
-        self.fail_over(owner)
+        self.deny_pool()
+        self.serve_by_arp()
+        self.serve_by_bgp()
+        self.upgrade()
+        self.diagnose(self.power_off())
+
+    def kubectl(self, *args):
+        self.cluster.kubectl(*args)
+        self.console.command("kubectl " + shlex.join(args))
+
+    def apply(self, *objects):
+        self.console.command("kubectl apply -f -", "".join(map(summary, objects)))
+        self.cluster.apply(*objects)
+
+    def wait_speakers(self, is_updated):
+        """Waits until every node has a Ready speaker whose container satisfies is_updated()."""
+        def updated():
+            pods = self.cluster.pods(SYSTEM, component="speaker")
+            return all(is_updated(pod["spec"]["containers"][0]) for pod in pods) and component_ready(
+                self.cluster, "speaker", len(self.cluster.nodes))
+
+        self.cluster.wait_for(updated, 180, "the updated speakers", interval=0.2)
 
     def install(self):
-        self.console.step("Install metallb-c from config/default")
-        output = self.cluster.kubectl("apply", "-k", pathlib.Path(PROJECT, "config", "default"))
-        self.console.command("kubectl apply -k config/default", f"{len(output.splitlines())} objects")
-        self.cluster.wait_for(lambda: self.cluster.get("DaemonSet", "speaker", "metallb-system"), 60, "the speaker DaemonSet")
-        for workload in ("deployment/controller", "daemonset/speaker"):
-            self.cluster.kubectl("-n", "metallb-system", "rollout", "status", workload, "--timeout=60s", timeout=70)
-        self.kubectl("-n", "metallb-system", "get", "pods", "-o", "wide")
-        self.console.done("operator and speakers are ready")
+        self.console.step("Install metallb-c with its optional data plane, and three web servers")
+        self.cluster.kubectl("apply", "-k", PROJECT / "config/default")
+        self.console.command("kubectl apply -k config/default")
+        web = workloads.deployment("web")
+        one_per_node = {"topologyKey": "kubernetes.io/hostname", "labelSelector": web["spec"]["selector"]}
+        web["spec"]["template"]["spec"]["affinity"] = {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [one_per_node]}}
+        self.cluster.api.create(web)
+        self.cluster.wait_for(lambda: self.cluster.get("MetalLB", "metallb", SYSTEM), 60, "the MetalLB resource")
+        wait_installed(self.cluster)
+        self.kubectl("-n", SYSTEM, "patch", "metallb", "metallb", "--type=merge", "-p", DATA_PLANE)
+        self.wait_speakers(lambda container: "--data-plane=true" in container["args"])
+        workloads.wait_ready(self.cluster, "web", 3, timeout=60)
+        self.console.done("The operator, a speaker on each node and the Deployment web are ready.")
 
-    def enable_data_plane(self):
-        self.console.step("Enable the data plane, which bypasses the pods on dead nodes")
-        self.kubectl("-n", "metallb-system", "patch", "metallb", "metallb", "--type=merge", "-p", DATA_PLANE)
+    def deny_pool(self):
+        self.console.step("A pool with a mistake is denied")
+        try:
+            self.apply(resource("IPAddressPool", "typo", addresses=["192.0.2.20-192.0.2.10"]))
+        except RuntimeError as error:
+            _, denied, reason = str(error).partition("denied the request: ")
+            if not denied:
+                raise
+            self.console.note(f"  denied: {reason}")
+        else:
+            raise StepFailed("the bad pool was accepted")
 
-        def updated():
-            pods = filter(ready, self.cluster.pods("metallb-system", component="speaker"))
-            return sum("--data-plane=true" in pod["spec"]["containers"][0]["args"] for pod in pods) == len(self.cluster.nodes)
+    def expose(self, name, *flags):
+        """Creates a Service for the web servers, and waits until every node forwards its VIP."""
+        self.kubectl(*EXPOSE, f"--name={name}", *flags)
+        (vip,) = self.cluster.wait_for(lambda: ingress_of(self.cluster.get("Service", name, "default")), 30, f"the IP of {name}")
+        self.vips[name] = vip
+        self.lab.wait_forwarded(vip)
+        return vip
 
-        self.cluster.wait_for(updated, 90, "the updated speakers")
-        self.console.done("the operator has replaced the speakers")
+    def curl(self, vip):
+        text = self.cluster.wait_for(lambda: self.client.curl(vip, timeout=1), 30, f"an HTTP response from {vip}")
+        self.console.command(f"curl http://{vip}/", text)
 
-    def configure(self):
-        addresses = self.cluster.plan.pool4()
-        self.console.step(f"Create the address pool {addresses} and advertise it in layer 2 mode")
-        manifest = POOL.format(addresses=addresses)
-        self.console.command("kubectl apply -f -", manifest)
-        self.cluster.kubectl("apply", "-f", "-", stdin=manifest)
+    def owner(self):
+        """Returns the node that replies to ARP for the layer 2 VIP."""
+        macs = set(self.client.arping(self.vips["web-arp"]))
+        if len(macs) != 1:
+            raise StepFailed(f"expected one node to reply to ARP, got {sorted(macs)}")
+        return self.cluster.node_of_mac(macs.pop())
 
-    def serve(self):
-        self.console.step("Deploy three web servers behind a Service of type LoadBalancer")
-        self.console.command("kubectl apply -f -", WEB)
-        self.cluster.kubectl("apply", "-f", "-", stdin=WEB)
-        start = time.monotonic()
-        self.address = self.cluster.wait_for(self._external_ip, 10, "an external IP for Service web")
-        self.console.done(f"the Service got its external IP {time.monotonic() - start:.3f} s after it was created")
-        self.cluster.kubectl("rollout", "status", "deployment/web", "--timeout=60s", timeout=70)
-        self.kubectl("get", "service", "web")
+    def serve_by_arp(self):
+        self.console.step("Reach a Service by ARP")
+        self.apply(
+            resource("IPAddressPool", "lan", addresses=[self.cluster.plan.pool4(10, 10)]),
+            resource("L2Advertisement", "lan", ipAddressPools=["lan"]),
+        )
+        vip = self.expose("web-arp")
+        self.curl(vip)
+        self.console.done(f"{self.owner().name} replies to ARP for {vip}.")
 
-    def _external_ip(self):
-        service = self.cluster.get("Service", "web", "default")
-        ingress = (service["status"].get("loadBalancer") or {}).get("ingress") or [{}]
-        return ingress[0].get("ip")
+    def next_hops(self):
+        """Returns the nodes through which the router's kernel forwards the routed VIP."""
+        routes = json.loads(self.gateway.run(["ip", "-json", "route", "show", ROUTED_VIP]).stdout or "[]")
+        gateways = {hop.get("gateway") for route in routes for hop in route.get("nexthops", [route])}
+        return [node for node in self.cluster.nodes if node.plan.ip4 in gateways]
 
-    def send_requests(self):
-        self.console.step(f"Reach {self.address} from a client on the same network")
-        client = self.cluster.client()
-        self.cluster.wait_for(lambda: client.curl(self.address, timeout=1), 15, "an HTTP response")
-        arping = client.run(["arping", "-c", "2", "-W", "0.2", "-I", "eth0", self.address], check=False).stdout
-        self.console.command(f"arping -c 2 {self.address}", arping)
-        macs = set(client.arping(self.address))
-        owner = self.cluster.node_of_mac(macs.pop()) if len(macs) == 1 else None
-        if owner is None:
-            raise StepFailed(f"expected exactly one node to reply to ARP for {self.address}")
-        for _ in range(3):
-            text = client.curl(self.address)
-            if not text:
-                raise StepFailed(f"no HTTP response from {self.address}")
-            self.console.command(f"curl http://{self.address}/", text)
-        self.console.done(f"{owner.name} announces the IP")
-        return owner
+    def wait_sessions(self):
+        """Waits until the router has a BGP session, a BFD session and a route for each node."""
+        def converged():
+            nodes = self.cluster.nodes
+            return (
+                self.router.birdc("show", "protocols").count("Established") == len(nodes)
+                and all(self.router.bfd_session(node.plan.ip4).get("status") == "up" for node in nodes)
+                and self.next_hops() == nodes
+            )
 
-    def fail_over(self, owner):
-        self.console.step(f"Power off {owner.name}")
-        client, mac = self.cluster.client(), owner.mac
-        load = traffic.Load(client, [(self.address, 80)], rate=20, timeout=5)
-        with load, traffic.ArpProbe(client, [self.address]) as probe:
+        self.cluster.wait_for(converged, 60, "BGP, BFD and a route for each node", interval=0.2)
+
+    def serve_by_bgp(self):
+        self.console.step("Reach a Service by BGP, through a router that runs BIRD")
+        self.gateway.ns.sysctls({"net.ipv4.ip_forward": 1})
+        self.client.ns.ip(f"route add {ROUTED} via {self.gateway.ip4}")
+        self.router.start()
+        peer = {"myASN": MY_ASN, "peerASN": ASN, "peerAddress": self.gateway.ip4, "bfdProfile": "fast", "enableGracefulRestart": True}
+        self.apply(
+            resource("IPAddressPool", "routed", addresses=[ROUTED]),
+            resource("BGPAdvertisement", "routed", ipAddressPools=["routed"]),
+            resource("BFDProfile", "fast", receiveInterval=300, transmitInterval=300),
+            resource("BGPPeer", "bird", **peer),
+        )
+        vip = self.expose("web-bgp", f"--load-balancer-ip={ROUTED_VIP}")
+        self.wait_sessions()
+        self.curl(vip)
+        self.console.done(f"The router has a route to {vip} through each of the three nodes.")
+
+    @contextlib.contextmanager
+    def requests(self):
+        """Sends 20 requests per second to each Service during the block, and then prints the results. Yields the Loads."""
+        with contextlib.ExitStack() as stack:
+            loads = {name: stack.enter_context(traffic.Load(self.client, [(vip, 80)], rate=20)) for name, vip in self.vips.items()}
             time.sleep(1)
+            yield loads.values()
+        for name, load in loads.items():
+            slowest = max(request.seconds for request in load.requests if request.ok)
+            self.console.note(f"{name}: {len(load.requests)} requests, {len(load.failed())} failed, the slowest took {slowest:.2f} s")
+
+    def upgrade(self):
+        self.console.step("Upgrade under traffic (to the same build with another tag)")
+        with self.requests() as loads:
+            self.kubectl("-n", SYSTEM, "set", "image", "deployment/controller", f"controller={NEW_IMAGE}")
+            self.wait_speakers(lambda container: container["image"] == NEW_IMAGE)
+            self.wait_sessions()
+        if failed := [request for load in loads for request in load.failed()]:
+            raise StepFailed(f"requests failed during the upgrade: {failed[0].error}")
+        self.console.done("The operator has replaced the speakers, one node at a time.")
+
+    def power_off(self):
+        """Powers off the owner of the layer 2 VIP, and returns that node."""
+        owner, vip = self.owner(), self.vips["web-arp"]
+        mac = owner.mac
+        self.console.step(f"{owner.name} loses power")
+        with self.requests() as loads, traffic.ArpProbe(self.client, [vip]) as probe:
             died = time.monotonic()
             owner.kill()
-            failed_over = self.cluster.wait_for(
-                lambda: probe.first_reply_after(self.address, died, other_than=mac), 30, "an ARP reply from another node"
-            )
+            self.cluster.wait_for(lambda: owner not in self.next_hops(), 30, f"the router to remove the route through {owner.name}")
+            rerouted = time.monotonic()
+            replied = self.cluster.wait_for(lambda: probe.first_reply_after(vip, died, other_than=mac), 30, "an ARP reply from another node")
             time.sleep(3)
-        successor = self.cluster.node_of_mac(probe.replies[self.address][-1][1])
-        print(f"   another node replies to ARP {failed_over - died:.2f} s after the power-off", flush=True)
-        self.report(load, died, owner)
-        self.console.done(f"{successor.name} now announces {self.address}")
-
-    def report(self, load, died, node):
-        """Prints the requests around the power-off, by the second in which they started."""
-        print("   second   requests   failed   slowest")
-        for second in range(-1, 4):
-            if started := [request for request in load.requests if second <= request.at - died < second + 1]:
-                failed, slowest = sum(not request.ok for request in started), max(request.seconds for request in started)
-                print(f"   {second:>+6} {len(started):>10} {failed:>8} {slowest:>7.2f} s")
-        if any(request.at > died + 1 for request in load.failed()):
+            self.console.note(f"{self.owner().name} replies to ARP after {replied - died:.2f} s, "
+                              f"and the router removes its route through {owner.name} after {rerouted - died:.2f} s.")
+        if any(request.at > max(replied, rerouted) + 1 for load in loads for request in load.failed()):
             raise StepFailed("requests failed after the failover")
-        listed = [pod for pod in self.cluster.pods("default", app="web") if pod["spec"]["nodeName"] == node.name and ready(pod)]
-        print(f"   Kubernetes still lists {len(listed)} web pod(s) on {node.name} as ready: its node grace period is 50 s.")
-        print("   Without the data plane, their share of the requests would fail for that long.")
+        self.console.done("The data plane bypasses the dead node's pod, which Kubernetes lists as ready for about 50 s.")
+        return owner
+
+    def diagnose(self, dead):
+        self.console.step("Ask the kubectl plugin what is wrong")
+        # The exit status is 1, because the plugin finds a problem.
+        output = self.cluster.kubectl("metallb", "status", check=False)
+        self.console.command("kubectl metallb status", output)
+        if not any(line.startswith("BAD") and dead.name in line for line in output.splitlines()):
+            raise StepFailed(f"the plugin does not report {dead.name}")
 
 
-def wait_for_interrupt(cluster, vip):
-    prefix = " ".join(cluster.client().prefix)
-    print("\nThe cluster stays up until Ctrl-C. To use it from another terminal:")
-    print(f"   export KUBECONFIG={cluster.kubeconfig}")
-    print(f"   kubectl get pods -A; {prefix} curl http://{vip}/", flush=True)
+def wait_for_interrupt(demo):
+    """Prints a command that opens a shell on the client, and waits for Ctrl-C."""
+    enter = ["nsenter", f"--net={demo.client.ns.path}"]
+    if pathlib.Path("/proc/self/uid_map").read_text().split()[2] == "1":
+        enter += [f"--user=/proc/{os.getpid()}/ns/user", "--preserve-credentials"]
+    path = ":".join(os.environ["PATH"].split(":")[:2])
+    print("\nThe cluster stays up until Ctrl-C. For a shell on the client, with kubectl and the plugin, run in another terminal:")
+    print(f"   {shlex.join(enter)} env KUBECONFIG={demo.cluster.kubeconfig} PATH={shlex.quote(path)}:$PATH bash", flush=True)
     try:
         signal.pause()
     except KeyboardInterrupt:
@@ -230,22 +291,23 @@ def main():
     parser.add_argument("--check", action="store_true", help="do not wait at the end")
     check = parser.parse_args().check
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    plugin = find_program(build_directory(), "kubectl-metallb")
+    os.environ["PATH"] = f"{plugin.parent}:{assets_directory()}:{os.environ['PATH']}"
     console = Console()
-    console.step("Start a cluster: three nodes and a client, each a network namespace")
-    cluster = Cluster(nodes=3, faults=False, fake_api=not os.environ.get("KUBEBUILDER_ASSETS"))
+    console.step("Start a cluster: three nodes, a client and a router, each a network namespace")
+    cluster = Cluster(nodes=3, faults=False)
     try:
-        with cluster:
-            console.done("the nodes are Ready")
-            demo = Demo(cluster, console)
+        with cluster, contextlib.closing(Demo(cluster, console)) as demo:
+            console.done("The control plane and kube-proxy are real; a small agent stands in for the kubelet.")
             try:
                 demo.run()
             except (StepFailed, TimeoutError, RuntimeError):
-                for name, text in cluster.log("metallb-system", "").items():
+                for name, text in cluster.log(SYSTEM, "").items():
                     print(f"--- last log lines of {name}", *text.splitlines()[-15:], sep="\n", file=sys.stderr)
                 raise
             print(f"\nFinished in {console.total():.1f} s.", flush=True)
             if not check and sys.stdin.isatty() and sys.stdout.isatty():
-                wait_for_interrupt(cluster, demo.address)
+                wait_for_interrupt(demo)
     except (StepFailed, TimeoutError, RuntimeError) as error:
         sys.exit(f"hack/demo: FAILED: {error}")
     except KeyboardInterrupt:

@@ -1,8 +1,7 @@
-"""hack/demo works with its bundled API server."""
+"""The steps of hack/demo, as root and in a user namespace."""
 
 import os
 import pty
-import re
 import signal
 import subprocess
 import sys
@@ -12,27 +11,32 @@ import pytest
 from tests.cluster.images import PROJECT
 
 COMMAND = [sys.executable, "-m", "tests.cluster.demo"]
-ENVIRONMENT = {name: value for name, value in os.environ.items() if name != "KUBEBUILDER_ASSETS"}
+# Like an unprivileged user's, this namespace has one user ID and no capability outside.
+USER_NAMESPACE = ["unshare", "--user", "--map-root-user", "--net", "--mount"]
 
 
 def test_demo_exits_without_a_terminal():
-    result = subprocess.run(COMMAND, cwd=PROJECT, env=ENVIRONMENT, capture_output=True, text=True, timeout=180, check=False)
+    result = subprocess.run(COMMAND, cwd=PROJECT, capture_output=True, text=True, timeout=400, check=False)
     assert result.returncode == 0, result.stdout + result.stderr
-    assert "another node replies to ARP" in result.stdout
-    assert "Kubernetes still lists 1 web pod" in result.stdout
+    for text in ("denied: ", ".64.10.", "through each of the three nodes", "$ kubectl metallb status", " 0 failed", "replies to ARP after"):
+        assert text in result.stdout
+    assert len(result.stdout.splitlines()) <= 75
 
 
 @pytest.mark.full
-def test_demo_waits_in_a_terminal():
-    """The last hint is a command that reaches the Service."""
+@pytest.mark.parametrize("prefix", [[], USER_NAMESPACE], ids=["root", "user-namespace"])
+def test_demo_waits_in_a_terminal(prefix):
+    """The last hint opens a shell in which the plugin works and the Services respond."""
     reader, terminal = pty.openpty()
     # A test run that was started in the background ignores SIGINT, and the demo would inherit that.
-    command = ["env", "--default-signal=INT", *COMMAND]
-    with open(reader, encoding="utf-8") as output, subprocess.Popen(command, cwd=PROJECT, env=ENVIRONMENT, stdin=terminal, stdout=terminal) as demo:
+    command = ["env", "--default-signal=INT", *prefix, *COMMAND]
+    with open(reader, encoding="utf-8") as output, subprocess.Popen(command, cwd=PROJECT, stdin=terminal, stdout=terminal) as demo:
         os.close(terminal)
         try:
-            hint = next(line for line in output if "kubectl get pods -A" in line)
-            assert "web-" in subprocess.check_output(re.search("; (.*)", hint)[1].split(), text=True, timeout=30)
+            hint = next(line for line in output if "nsenter" in line)
+            commands = "kubectl metallb why web-bgp; curl -sS -m 10 http://198.51.100.10/"
+            shell = subprocess.run(["bash", "-c", hint], input=commands, capture_output=True, text=True, timeout=60, check=False)
+            assert shell.returncode == 0 and "default/web-bgp" in shell.stdout, shell
         finally:
             demo.send_signal(signal.SIGINT)
             try:
