@@ -1,7 +1,6 @@
 """Generates the documentation's screenshots. Run by hack/screenshots."""
 
 import html
-import os
 import pathlib
 import subprocess
 import tempfile
@@ -79,7 +78,7 @@ def capture_status(cluster, path):
 
 def main():
     images = {"metallb-c": product_image(), **helper_images()}
-    with Cluster(nodes=3, images=images, faults=False, fake_api=not os.environ.get("KUBEBUILDER_ASSETS")) as cluster:
+    with Cluster(nodes=3, images=images, faults=False) as cluster:
         install(cluster)
         lab = populate(cluster)
         start = router_fixture.__wrapped__(lab)

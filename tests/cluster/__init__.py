@@ -10,11 +10,10 @@
 
 Needs root (or a user namespace with network and mount namespaces of its own) and leaves nothing behind.
 
-Cluster(nodes, images, faults, node_labels, fake_api, proxy_mode, overlay)
+Cluster(nodes, images, faults, node_labels, proxy_mode, overlay)
   images       image name -> files (images.py); default: metallb-c from $METALLB_BUILD or build/*,
                backend (an HTTP server), machine (this machine's /usr; the Pod names the command)
   faults       Pods reach the API server through the fault proxy: cluster.faults (faults.py)
-  fake_api     True: use hack/demo's in-memory API server and service proxy instead of Kubernetes
   proxy_mode   kube-proxy's mode: iptables or nftables; default: $METALLB_PROXY_MODE, or else iptables
   overlay      True: the pod network is a VXLAN overlay with masquerading (cni.py); by default it is routed
 

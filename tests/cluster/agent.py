@@ -2,8 +2,8 @@
 
     python3 -m tests.cluster.agent CONFIG.json
 
-It runs the node's pods, renews the Lease, updates the Node status, serves container logs on the kubelet port, and
-proxies Services if there is no kube-proxy. Its containers exit with it. A Unix socket lists them with their PIDs.
+It runs the node's pods, renews the Lease, updates the Node status and serves container logs on the kubelet port.
+Its containers exit with it. A Unix socket lists them with their PIDs.
 """
 
 import asyncio
@@ -19,7 +19,7 @@ import time
 import aiohttp
 from aiohttp import web
 
-from . import kube, podnet, proxy, volumes
+from . import kube, podnet, volumes
 from .container import timestamp
 from .pod import Pod
 
@@ -316,10 +316,6 @@ class Agent:
             asyncio.get_running_loop().call_later(config["cni_delay_s"], self.network_ready.set)
             await self._register()
             self._make_informers()
-            if config["proxy"]:
-                service_proxy = proxy.ServiceProxy(self.client, self.node)
-                self._all_informers += service_proxy.informers
-                asyncio.create_task(service_proxy.run())
             await self._start_servers()
             self._start_informers()
             asyncio.create_task(self._renew_tokens())

@@ -11,7 +11,7 @@ import subprocess
 import sys
 import tempfile
 
-from . import api, builtin, client, cni, netns, node, pki, procs, real
+from . import api, client, cni, netns, node, pki, procs, real
 from .images import PROJECT, product_image, helper_images
 from .plan import Plan
 
@@ -60,13 +60,9 @@ class Faults:
 class Cluster:
     """A lightweight Kubernetes cluster in network namespaces. tests/cluster/__init__.py describes the parameters."""
 
-    def __init__(
-        self, nodes=3, images=None, faults=True, node_labels=None, fake_api=False, proxy_mode=real.PROXY_MODE,
-        overlay=False
-    ):
+    def __init__(self, nodes=3, images=None, faults=True, node_labels=None, proxy_mode=real.PROXY_MODE, overlay=False):
         self.overlay = overlay
         self.proxy_mode = proxy_mode
-        self.fake_api = fake_api
         self.node_count = nodes
         self.images = images if images is not None else {"metallb-c": product_image(), **helper_images()}
         self.with_faults = faults
@@ -131,8 +127,7 @@ class Cluster:
         )
 
     def _start_control_plane(self):
-        kind = builtin.BuiltinControlPlane if self.fake_api else real.RealControlPlane
-        self.control_plane = kind(self.plan, self.state, self.pki)
+        self.control_plane = real.RealControlPlane(self.plan, self.state, self.pki)
         self._undo.append(self.control_plane.stop)
         self.kubeconfig = self.state / "kubeconfig"
         self.pki.kubeconfig(self.kubeconfig, self.plan.api_url(), "admin")
@@ -246,10 +241,8 @@ class Cluster:
 
     @property
     def kubectl_path(self):
-        """The path of kubectl: $KUBECTL if set, else the kubectl among the control plane's binaries. With the fake API
-        server, the fallback is the kubectl in PATH.
-        """
-        return os.environ.get("KUBECTL") or (shutil.which("kubectl") if self.fake_api else str(self.control_plane.assets / "kubectl"))
+        """The path of kubectl: $KUBECTL if set, else the kubectl among the control plane's binaries."""
+        return os.environ.get("KUBECTL") or str(self.control_plane.assets / "kubectl")
 
     def kubectl_env(self):
         cache = {"KUBECACHEDIR": str(self.state / "kubectl-cache"), "HOME": str(self.state)}

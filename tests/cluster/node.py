@@ -64,9 +64,8 @@ class Node:
             log=self.state / "agent.log",
             cwd=PROJECT,
         )
-        # The kube-proxy process, or None if the node agent proxies Services itself.
         self.proxy = cluster.control_plane.node_proxy(self)
-        self._processes = [process for process in (self.agent, self.proxy) if process]
+        self._processes = [self.agent, self.proxy]
 
     def _set_sysctls(self):
         """Sets the node's sysctls. Must run before interfaces are created, so that they inherit the defaults."""
@@ -113,7 +112,6 @@ class Node:
             "api_port": cluster.pod_api_port,
             "images": cluster.images,
             "pod_mtu": cni.TUNNEL_MTU if cluster.overlay else 1500,
-            "proxy": self.proxy is None,
             "version": "v%d.%d.0" % cluster.control_plane.version,
             "boot_id": str(uuid.uuid4()),
         }
@@ -267,6 +265,5 @@ class Node:
         if self.agent.alive():
             self.thaw()
             self.agent.stop(grace=3)
-        if self.proxy:
-            self.proxy.kill()
+        self.proxy.kill()
         self.ns.close()

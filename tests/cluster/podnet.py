@@ -1,6 +1,6 @@
 """Pod networking: a namespace, a routed point-to-point link and addresses per pod.
 
-There is no bridge, so pod traffic passes the node's conntrack and service proxy in both directions.
+There is no bridge, so pod traffic passes the node's conntrack and kube-proxy rules in both directions.
 """
 
 import ipaddress
