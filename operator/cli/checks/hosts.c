@@ -95,7 +95,7 @@ static void route_fix(const char *interface, const struct prefix *destination, s
 {
 	int version = destination->ip.family == IP_V4 ? 4 : 6;
 
-	buf_add_str(&fix->text, "restore the link, or run this command on the node");
+	buf_add_str(&fix->text, "restore the link, or change a sysctl on the node");
 	/*
 	 * A multipath route obeys the sysctl only from the next change of its link. The report may
 	 * be outdated or forged, so the command leaves a working link up.
