@@ -107,6 +107,11 @@ void ipam_controller_set_settings_error(struct ipam_controller *a, const char *t
 	reconcile_set_settings_error(a->reconcile, text);
 }
 
+const char *ipam_controller_list_error(const struct ipam_controller *a)
+{
+	return cache_watch_list_error(a->watch);
+}
+
 /* ---- shutdown ---- */
 
 void ipam_controller_drain(struct ipam_controller *a, void (*done)(void *user), void *user)
@@ -152,8 +157,7 @@ static size_t collect_watched_kinds(const struct ipam_controller *a, struct cach
 	 * allocation.
 	 */
 	out[n++] = (struct cache_subscription){API_BGPPEER, a->spec.ns, .optional = true};
-	out[n++] = (struct cache_subscription){API_BGPSESSION, a->spec.ns, .optional = true,
-					       .allow_missing = true};
+	out[n++] = (struct cache_subscription){API_BGPSESSION, a->spec.ns, .optional = true};
 	return n + reconcile_watched_kinds(a->reconcile, &out[n]);
 }
 

@@ -36,6 +36,8 @@ ipam_controller_free(struct ipam_controller *a); /* Accepts and returns NULL. */
 void ipam_controller_drain(struct ipam_controller *a, void (*done)(void *user), void *user);
 /* See reconcile_set_settings_error(). */
 void ipam_controller_set_settings_error(struct ipam_controller *a, const char *text);
+/* Returns the error of a list that keeps the allocation from starting (borrowed), or NULL. */
+const char *ipam_controller_list_error(const struct ipam_controller *a);
 /* Updates the reconciler and pool metrics. */
 void ipam_controller_sync_metrics(struct ipam_controller *a);
 

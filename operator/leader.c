@@ -429,6 +429,11 @@ void leader_stop(struct leader *l, void (*done)(void *user), void *user)
 		on_flushed(l);
 }
 
+const char *leader_list_error(const struct leader *l)
+{
+	return l->ipam_controller ? ipam_controller_list_error(l->ipam_controller) : NULL;
+}
+
 void leader_sync_metrics(const struct leader *l)
 {
 	if (l->ipam_controller)

@@ -33,6 +33,8 @@ void leader_settings_changed(struct leader *l);
 void leader_stop(struct leader *l, void (*done)(void *user), void *user);
 /* Updates the allocation metrics before a scrape. */
 void leader_sync_metrics(const struct leader *l);
+/* See ipam_controller_list_error(). Returns NULL for a standby. */
+const char *leader_list_error(const struct leader *l);
 /* Reports whether this replica is the leader and its Lease has not expired. */
 bool leader_may_write(const struct leader *l);
 
