@@ -638,8 +638,7 @@ static void setup_cache(struct speaker *s)
 		{API_DAEMONSET, ns, .only = o->daemonset, .optional = true},
 		{API_SERVICEL2STATUS, ns, .optional = true},
 		{API_SERVICEBGPSTATUS, ns, s->own_selector, .optional = true},
-		{API_CONFIGURATIONSTATE, ns, .only = s->state_name, .optional = true,
-		 .allow_missing = true},
+		{API_CONFIGURATIONSTATE, ns, .only = s->state_name, .optional = true},
 		/* Must be last, because n_subscriptions may omit it. */
 		{API_BGPSESSION, ns, s->own_selector, .optional = true},
 	};

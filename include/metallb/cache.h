@@ -46,7 +46,6 @@ struct cache_subscription {
 	const char *const *prefilter;
 	bool optional;           /* not required for the cache to be synced */
 	bool empty_if_forbidden; /* A 403 response counts as an empty first list, with a warning. */
-	bool allow_missing;      /* as in kube_informer_spec */
 	uint32_t page_size;      /* as in kube_informer_spec */
 };
 /* A kube_decode_fn that keeps only Services of type LoadBalancer. */

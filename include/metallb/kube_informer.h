@@ -81,7 +81,6 @@ struct kube_informer_spec {
 	const char *ns;                              /* NULL = all */
 	const char *label_selector, *field_selector; /* or NULL */
 	const char *name;   /* the only object to watch, or NULL; replaces field_selector */
-	bool allow_missing; /* do not warn about 403 or 404 */
 	uint32_t page_size; /* list page size; 0 means 500 */
 	void (*free_value)(void *value);
 	/*
@@ -134,9 +133,9 @@ const struct kube_store *kube_informer_store(const struct kube_informer *i);
 /* Reports whether the first list has completed. */
 bool kube_informer_is_synced(const struct kube_informer *i);
 /*
- * Reports whether the last request has failed, even if allow_missing hides the error. A request
- * that hangs or is throttled (429) fails after 30 s. A list whose pages are arriving has not
- * failed, although kube_informer_error() keeps an earlier error until the list is complete.
+ * Reports whether the last request has failed. A request that hangs or is throttled (429) fails
+ * after 30 s. A list whose pages are arriving has not failed, although kube_informer_error() keeps
+ * an earlier error until the list is complete.
  */
 bool kube_informer_has_failed(const struct kube_informer *i);
 /* Returns the current list or watch error, or NULL. */

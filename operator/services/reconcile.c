@@ -83,8 +83,7 @@ size_t reconcile_watched_kinds(const struct reconcile *r,
 		{API_NAMESPACE},
 		{API_POD, CONTROL_PLANE_NAMESPACE, CONTROL_PLANE_SELECTOR,
 		 .empty_if_forbidden = true},
-		{API_CONFIGURATIONSTATE, r->spec.ns, .only = "controller", .optional = true,
-		 .allow_missing = true},
+		{API_CONFIGURATIONSTATE, r->spec.ns, .only = "controller", .optional = true},
 		/*
 		 * Allocation waits for the full list, so large pages save time. Services come last
 		 * because libcurl starts the most recently added request first.

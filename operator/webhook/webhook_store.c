@@ -135,7 +135,7 @@ struct webhook_store *webhook_store_new(struct kube_client *client, const char *
 		{.kind = API_COMMUNITY, .ns = ns},
 		{.kind = API_NODE, .as_table = true},
 		{.kind = API_NAMESPACE},
-		{.kind = API_CONFIGURATIONSTATE, .ns = ns, .optional = true, .allow_missing = true},
+		{.kind = API_CONFIGURATIONSTATE, .ns = ns, .optional = true},
 	};
 	struct cache_spec cache = {
 		.subscriptions = kinds,

@@ -77,15 +77,6 @@ struct kube_watch *kube_watch_free(struct kube_watch *w)
 	return NULL;
 }
 
-/*
- * Reports whether the request failed with a 403 or 404 that allow_missing tolerates. An older
- * installation may lack the CRD or the RBAC permission to read it.
- */
-static bool is_allowed_missing(const struct kube_watch *w)
-{
-	return w->spec.allow_missing && (w->status == 403 || w->status == 404);
-}
-
 /* Sets the reported error, or clears it for NULL. Logs and runs the callbacks on a change. */
 static void set_error(struct kube_watch *w, const char *error)
 {
@@ -205,7 +196,7 @@ static void fail(struct kube_watch *w, usec_t now, const char *error)
 		&text);
 	json_object_put(body);
 	/* A single watch disconnect is routine; warn only if it repeats. */
-	if ((was_connected && w->failures == 0) || !w->failed || is_allowed_missing(w))
+	if ((was_connected && w->failures == 0) || !w->failed)
 		kube_watch_log(w, KUBE_WATCH_DEBUG, "", buf_str(&text));
 	else
 		set_error(w, buf_str(&text));
@@ -255,8 +246,7 @@ static void not_served(struct kube_watch *w, usec_t now)
 	w->not_served = w->not_served ? w->not_served * 2 : KUBE_NOT_SERVED_BASE;
 	if (w->not_served > KUBE_NOT_SERVED_MAX)
 		w->not_served = KUBE_NOT_SERVED_MAX;
-	if (!is_allowed_missing(w))
-		set_error(w, buf_str(&text));
+	set_error(w, buf_str(&text));
 	buf_fini(&text);
 	wait_until(w, now + w->not_served / 2 +
 			      random_below(w->hooks.random, (uint32_t)w->not_served));
