@@ -1,10 +1,11 @@
 """Measures what three speakers with thousands of layer 2 VIPs do after a fault, with and without a CPU limit.
 
-    python3 -m tests.bench.size [--runs N] [VIPS[:MILLICORES]...]
+    hack/bench size [-- [--runs N] [FAULT:VIPS[:MILLICORES]...]]
 
-Each run starts a new cluster, grows it to each size in turn, and takes one node's carrier away for 3 s. Without a CPU
-limit, it first kills all speakers at once. The Services are written straight to etcd, and a NAT rule replaces
-kube-proxy. Prints one JSON object per result.
+Each run starts a new cluster and grows it to each size in turn. The fault "carrier" takes one node's carrier away for
+3 s, and "kill" kills all speakers at once. A repeated argument gives another sample from the same cluster, which suits
+only "kill", because a carrier loss leaves a node without VIPs. The Services are written straight to etcd, and a NAT
+rule replaces kube-proxy. Prints one JSON object per result.
 """
 
 import argparse
@@ -12,6 +13,7 @@ import collections
 import contextlib
 import ipaddress
 import json
+import os
 import pathlib
 import random
 import socket
@@ -98,6 +100,7 @@ class ArpListener:
 
     def __init__(self, cluster):
         self.client = cluster.client()
+        self._recorded = None
         self.names = {node.mac: node.name for node in cluster.nodes}
         self.socket = self.client.ns.call(lambda: socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(ETH_P_ARP)))
         self.socket.setsockopt(socket.SOL_SOCKET, SO_RCVBUFFORCE, 800 << 20)
@@ -116,7 +119,19 @@ class ArpListener:
                 seconds, nanoseconds = struct.unpack("qq", ancillary[0][2])
                 if node := self.names.get(data[22:28].hex(":")):
                     frames.append(Frame(seconds + nanoseconds / 1e9, socket.inet_ntoa(data[28:32]), node, data[28:32] == data[38:42]))
+        if self._recorded is not None:
+            self._recorded += frames
         return frames
+
+    @contextlib.contextmanager
+    def recording(self):
+        """Yields a list that collects all frames that are read during the block."""
+        self.read()
+        self._recorded = []
+        try:
+            yield self._recorded
+        finally:
+            self._recorded = None
 
     def owners(self, vips):
         """Sends ARP requests, and returns {VIP: the names of the nodes that reply}."""
@@ -140,6 +155,11 @@ class ArpListener:
         return {vip: min(nodes) for vip, nodes in found.items()} if all(len(nodes) == 1 for nodes in found.values()) else None
 
 
+def leave_cgroup(group, target):
+    for pid in (group / "cgroup.procs").read_text().split():
+        (target / "cgroup.procs").write_text(pid)
+
+
 @contextlib.contextmanager
 def cpu_limit(pids, millicores):
     """Moves each process into a cgroup with this limit, or none for 0. A high weight keeps the control plane and other
@@ -159,7 +179,7 @@ def cpu_limit(pids, millicores):
                 if (group / name).exists():
                     (group / name).write_text(str(value))
             (group / "cgroup.procs").write_text(str(pid))
-            undo.callback((before / "cgroup.procs").write_text, str(pid))
+            undo.callback(leave_cgroup, group, before)
         yield
 
 
@@ -219,23 +239,65 @@ def carrier_loss(lab, arp, vips, millicores):
             ("last takeover", "s"): max(taken_at.values())}
 
 
-def all_killed(lab, arp, vips):
+def cpu_seconds(pid):
+    fields = pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(") ")[2].split()
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+
+def owned_since(frames, owners):
+    """Returns the time by which every VIP's final owner had announced it or replied, after the last frame of any other node."""
+    since = {}
+    for frame in frames:
+        if owners.get(frame.vip) == frame.node:
+            since.setdefault(frame.vip, frame.time)
+        else:
+            since.pop(frame.vip, None)
+    return max(since[vip] for vip in owners)
+
+
+def all_killed(lab, arp, vips, millicores):
     """Returns the results of killing all speakers at once."""
     cluster = lab.cluster
     before, old = cluster.wait_for(lambda: arp.sole_owners(vips), 120, "one owner for each VIP", 1), speakers(lab)
-    for item in old:
-        cluster.signal_container(item)
-    cluster.wait_for(lambda: any(new and new["pid"] != item["pid"] for new, item in zip(speakers(lab), old)), 120, "a new speaker")
-    start = time.monotonic()
-    after = cluster.wait_for(lambda: arp.sole_owners(vips), 300, "one owner for each VIP", 0.5)
-    seconds = time.monotonic() - start
-    time.sleep(max(0, 45 - seconds))  # A failing liveness probe kills a container after 40 s.
+    servers = {name: cluster.control_plane.pid(name) for name in ("kube-apiserver", "etcd")}
+    killed, limited = {item["pid"] for item in old}, set()
+
+    def limit_new_speakers():
+        """Returns the running speakers that have started since the kill."""
+        new = [item for item in speakers(lab) if item and item["pid"] not in killed]
+        for pid in {item["pid"] for item in new} - limited:
+            limited.add(pid)
+            undo.enter_context(cpu_limit([pid], millicores))
+        return new
+
+    def owners():
+        """Asks for a sample first, because requests for all VIPs cost the speakers CPU time."""
+        return len(limit_new_speakers()) == len(old) and arp.sole_owners(vips[:: len(vips) // 100 or 1]) and arp.sole_owners(vips)
+
+    with contextlib.ExitStack() as undo:
+        for item in old:
+            cluster.signal_container(item)
+        cluster.wait_for(limit_new_speakers, 120, "a new speaker", 0.02)
+        start, frames = time.time(), undo.enter_context(arp.recording())
+        used = {name: cpu_seconds(pid) for name, pid in servers.items()}
+        after = cluster.wait_for(owners, 300, "one owner for each VIP", 0.02)
+        cpu = {"the busiest speaker": max(cpu_seconds(item["pid"]) for item in limit_new_speakers())}
+        cpu.update({name: cpu_seconds(pid) - used[name] for name, pid in servers.items()})
+        seconds = owned_since(frames, after) - start
+        # A failing liveness probe kills a container after 40 s.
+        time.sleep(max(QUIET_S, start + 45 - time.time() if millicores else 0))
+    new = cluster.wait_for(lambda: all(found := speakers(lab)) and found, 120, "all speakers")
     return {("one owner for each VIP", "s"): seconds,
+            **{(f"CPU time of {name}", "s"): value for name, value in cpu.items()},
             ("VIPs moved", "VIPs"): sum(before[vip] != after[vip] for vip in vips),
-            ("further restarts", "restarts"): sum(new["restarts"] - item["restarts"] - 1 for new, item in zip(speakers(lab), old))}
+            ("further restarts", "restarts"): sum(now["restarts"] - item["restarts"] - 1 for now, item in zip(new, old))}
 
 
-def run(sizes):
+FAULTS = {"kill": ("all speakers killed", all_killed), "carrier": ("carrier loss", carrier_loss)}
+DEFAULT = ["carrier:1000:100", "carrier:4000:100", "kill:10000", "kill:10000:100", "carrier:10000"]
+
+
+def run(steps):
     """Yields (metric, unit, value) for each result of one cluster."""
     with Cluster(nodes=3, faults=False) as cluster:
         install(cluster)
@@ -248,32 +310,32 @@ def run(sizes):
         # Otherwise, each announced VIP would take an entry in the kernel's neighbor table.
         cluster.client().ns.sysctls({"net.ipv4.conf.eth0.arp_accept": 0})
         with contextlib.closing(ArpListener(cluster)) as arp:
-            for count, millicores in sizes:
-                services.grow(count)
-                title = f"{count} VIPs, {f'{millicores}m' if millicores else 'no'} CPU limit"
-                for name in ("speaker", "controller"):
-                    pids = [item["pid"] for item in cluster.containers(SYSTEM, name) if item["pid"]]
-                    yield f"{count} VIPs: anonymous memory of the largest {name}", "MiB", max(map(anonymous_mib, pids))
-                if not millicores:
-                    for (metric, unit), value in all_killed(lab, arp, services.vips).items():
-                        yield f"{title}, all speakers killed: {metric}", unit, value
-                for (metric, unit), value in carrier_loss(lab, arp, services.vips, millicores).items():
-                    yield f"{title}, carrier loss: {metric}", unit, value
+            for fault, count, millicores in steps:
+                if count > len(services.vips):
+                    services.grow(count)
+                    for name in ("speaker", "controller"):
+                        pids = [item["pid"] for item in cluster.containers(SYSTEM, name) if item["pid"]]
+                        yield f"{count} VIPs: anonymous memory of the largest {name}", "MiB", max(map(anonymous_mib, pids))
+                title, measure = FAULTS[fault]
+                for (metric, unit), value in measure(lab, arp, services.vips, millicores).items():
+                    yield f"{count} VIPs, {f'{millicores}m' if millicores else 'no'} CPU limit, {title}: {metric}", unit, value
 
 
-def parse_size(text):
-    count, _, millicores = text.partition(":")
-    return int(count), int(millicores or 0)
+def parse_step(text):
+    fault, count, millicores, *_ = *text.split(":"), 0
+    if fault not in FAULTS:
+        raise ValueError(text)
+    return fault, int(count), int(millicores)
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--runs", type=int, default=3)
-    parser.add_argument("sizes", nargs="*", type=parse_size, default=[(1000, 100), (4000, 100), (10000, 0)])
+    parser.add_argument("steps", nargs="*", type=parse_step, default=list(map(parse_step, DEFAULT)))
     options = parser.parse_args()
     results = collections.defaultdict(list)
     for _ in range(options.runs):
-        for metric, unit, value in run(sorted(options.sizes)):
+        for metric, unit, value in run(sorted(options.steps, key=lambda step: step[1])):
             print(f"{metric}: {value:.4g} {unit}", flush=True)
             results[metric, unit].append(value)
     for (metric, unit), values in results.items():

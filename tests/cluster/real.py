@@ -221,6 +221,9 @@ class RealControlPlane:
         for name in ("kube-scheduler", "kube-controller-manager"):
             self._processes.pop(name).kill()
 
+    def pid(self, name):
+        return self._processes[name].pid
+
     def signal(self, name, number):
         """Sends a signal to a component, such as kube-controller-manager."""
         self._processes[name].signal(number)
