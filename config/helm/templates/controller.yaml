@@ -11,6 +11,10 @@ metadata:
   name: {{ $full }}-controller
   namespace: {{ .Release.Namespace }}
   labels: {{- include "metallb.workloadLabels" $pod | nindent 4 }}
+  {{- if not .Values.speaker.enabled }}
+  annotations:
+    metallb.io/allocation-only: "true"
+  {{- end }}
 spec:
   replicas: {{ int $c.replicas }}
   revisionHistoryLimit: 3

@@ -5,7 +5,8 @@
 #include "metallb/xalloc.h"
 #include "operator/cli/checks/checks_impl.h"
 
-#define HEALTH_FACTS (FACT_BIT(FACT_CONFIG_STATES) | FACT_BIT(FACT_PODS))
+#define HEALTH_FACTS   (FACT_BIT(FACT_CONFIG_STATES) | FACT_BIT(FACT_PODS))
+#define WORKLOAD_FACTS (FACT_BIT(FACT_DEPLOYMENTS) | FACT_BIT(FACT_DAEMONSETS))
 
 /* Returns the objects of a finding whose message starts with "namespace/name (VIP)". */
 static struct about about_vip(struct checker *d, const struct cluster_service *service,
@@ -139,6 +140,9 @@ static void check_owners(struct checker *d, const struct cluster_service *servic
 
 		/* Without these facts, a speaker that is being replaced looks like an outage. */
 		if (failure && facts_unread(s->f) & (FACT_BITS_CONFIG | HEALTH_FACTS))
+			severity = UNKNOWN;
+		/* Only the workloads show whether the speakers are missing on purpose. */
+		if (failure && s->speakers.n == 0 && facts_unread(s->f) & WORKLOAD_FACTS)
 			severity = UNKNOWN;
 		check_report_on(d, about, severity, NULL, "{} is not announced%s: %s",
 				failure ? "" : " yet", buf_str(&why));

@@ -8,8 +8,9 @@
 
 /* Situations in which only some checks apply. */
 enum {
-	PREFLIGHT = 1 << 0, /* doctor, while only MetalLB is installed */
-	VIP_ONLY = 1 << 1,  /* only the control plane VIP is installed */
+	PREFLIGHT = 1 << 0,   /* doctor, while only MetalLB is installed */
+	VIP_ONLY = 1 << 1,    /* only the control plane VIP is installed */
+	NO_SPEAKERS = 1 << 2, /* cluster.settings.allocation_only */
 };
 
 #define READS(name) FACT_BIT(FACT_##name)
@@ -30,24 +31,26 @@ static const struct check_spec {
 	unsigned during; /* the situations in which the check also applies */
 } checks[] = {
 	{"control-plane-vip", check_control_plane,
-	 .uses = READS(VIP_PODS) | READS(SERVICES) | READS(PEERS), .during = VIP_ONLY | PREFLIGHT},
-	{"crds", check_crds, .uses = READS(CRDS)},
-	{"metallb", check_metallb, .needs = WORKLOADS},
+	 .uses = READS(VIP_PODS) | READS(SERVICES) | READS(PEERS),
+	 .during = VIP_ONLY | PREFLIGHT | NO_SPEAKERS},
+	{"crds", check_crds, .uses = READS(CRDS), .during = NO_SPEAKERS},
+	{"metallb", check_metallb, .needs = WORKLOADS, .during = NO_SPEAKERS},
 	{"node-health", check_node_health, .needs = HEALTH | READS(NODES)},
 	{"workloads", check_workloads, .needs = WORKLOADS | READS(PODS),
-	 .uses = HEALTH | READS(NODES)},
-	{"leader", check_leader, .uses = READS(LEASE)},
+	 .uses = HEALTH | READS(NODES), .during = NO_SPEAKERS},
+	{"leader", check_leader, .uses = READS(LEASE), .during = NO_SPEAKERS},
 	{"webhook", check_webhook, .uses = READS(WEBHOOK) | READS(WEBHOOK_PROBE),
-	 .sets = FACTS_DOCTOR},
-	{"rbac", check_rbac, .uses = WORKLOADS, .sets = FACTS_DOCTOR},
+	 .sets = FACTS_DOCTOR, .during = NO_SPEAKERS},
+	{"rbac", check_rbac, .uses = WORKLOADS, .sets = FACTS_DOCTOR, .during = NO_SPEAKERS},
 	{"other-controllers", check_other_controllers,
-	 .needs = WORKLOADS | READS(SERVICES) | READS(POOLS), .uses = SETTINGS},
+	 .needs = WORKLOADS | READS(SERVICES) | READS(POOLS), .uses = SETTINGS,
+	 .during = NO_SPEAKERS},
 	{"bgp-sessions", check_sessions, .needs = READS(PEERS) | READS(SESSIONS),
 	 .uses = CONFIG | HEALTH},
 	{"announced", check_announced, .needs = ANNOUNCEMENTS,
 	 .uses = CONFIG | HEALTH | SETTINGS | READS(SESSIONS)},
 	{"services", check_services, .needs = READS(SERVICES),
-	 .uses = READS(SLICES) | READS(POOLS) | SETTINGS},
+	 .uses = READS(SLICES) | READS(POOLS) | SETTINGS, .during = NO_SPEAKERS},
 	{"kube-proxy", check_kube_proxy, .uses = READS(KUBE_PROXY), .during = PREFLIGHT},
 	{"speaker-ports", check_ports, .needs = HEALTH},
 	{"pauses", check_pauses, .needs = HEALTH},
@@ -58,19 +61,20 @@ static const struct check_spec {
 	{"data-plane", check_data_plane_features, .needs = READS(CONFIG_STATES),
 	 .uses = ANNOUNCEMENTS | READS(POOLS)},
 	{"node-addresses", check_node_addresses, .needs = READS(NODES), .uses = CONFIG | HEALTH,
-	 .during = PREFLIGHT},
+	 .during = PREFLIGHT | NO_SPEAKERS},
 	{"clocks", check_clocks, .needs = READS(NODE_LEASES), .uses = READS(LEASE) | READS(NODES),
-	 .sets = FACTS_CLOCKS, .during = PREFLIGHT},
-	{"configuration", check_config, .needs = READS(CONFIG_STATES), .uses = CONFIG},
-	{"rollout", check_rollout, .needs = WORKLOADS, .uses = SETTINGS},
+	 .sets = FACTS_CLOCKS, .during = PREFLIGHT | NO_SPEAKERS},
+	{"configuration", check_config, .needs = READS(CONFIG_STATES), .uses = CONFIG,
+	 .during = NO_SPEAKERS},
+	{"rollout", check_rollout, .needs = WORKLOADS, .uses = SETTINGS, .during = NO_SPEAKERS},
 	{"pod-readiness", check_pod_readiness, .needs = WORKLOADS, .uses = SETTINGS | HEALTH,
 	 .sets = FACTS_DOCTOR},
 	{"layer2-balance", check_layer2_balance, .needs = HEALTH},
 	{"frr-k8s", check_frr_k8s, .needs = WORKLOADS,
 	 .uses = READS(FRR_CONFIGURATIONS) | READS(NODES), .sets = FACTS_DOCTOR},
 	{"migration", check_migration, .needs = WORKLOADS, .sets = FACTS_DOCTOR,
-	 .during = PREFLIGHT},
-	{"probe", check_probe, .needs = 0},
+	 .during = PREFLIGHT | NO_SPEAKERS},
+	{"probe", check_probe, .needs = 0, .during = NO_SPEAKERS},
 };
 
 static bool applies(const struct check_spec *c, const struct facts *f, unsigned situation)
@@ -115,8 +119,7 @@ static void run_check(struct checker *d, const struct check_spec *c)
 
 static void mark_service(const struct checker *d, struct cluster_service *service)
 {
-	enum severity worst =
-		service->state == SERVICE_STATE_ANNOUNCED ? findings_worst(d, service) : OK;
+	enum severity worst = cluster_is_served(service) ? findings_worst(d, service) : OK;
 
 	service->has_problem = worst == BAD;
 	service->has_warning = worst == WARN;
@@ -132,6 +135,8 @@ json_object *checks_run(struct cluster *cluster, const char *service)
 	if (f->sets & FACTS_DOCTOR && facts_have_metallb(f) && !(facts_unread(f) & WORKLOADS) &&
 	    !workload_find_ours(f, FACT_DEPLOYMENTS) && !workload_find_ours(f, FACT_DAEMONSETS))
 		situation = PREFLIGHT;
+	if (cluster->settings.allocation_only)
+		situation = NO_SPEAKERS;
 	for (const struct check_spec *c = checks; c < checks + ARRAY_SIZE(checks); c++)
 		if (applies(c, f, situation))
 			read |= c->needs | c->uses;

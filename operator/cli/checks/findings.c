@@ -130,7 +130,7 @@ static void scope_init(struct scope *scope, const struct cluster *s,
 			scope_add_pool(scope, config_pool_of(s->config, &ip));
 	for (size_t i = 0; i < service->n_announcements; i++)
 		table_set(&scope->nodes, service->announcements[i].status->node, scope);
-	scope->announced = service->state == SERVICE_STATE_ANNOUNCED;
+	scope->announced = cluster_is_served(service);
 	scope_add_serving(scope, s, service, false);
 	if (table_count(&scope->serving) == 0)
 		scope_add_serving(scope, s, service, true);

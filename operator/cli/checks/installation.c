@@ -225,7 +225,11 @@ void check_workloads(struct checker *d)
 	report_nodes(d);
 	check_component(d, FACT_DEPLOYMENTS, WORKLOAD_OUR_OPERATOR, "operator");
 	check_webhook_server(d);
-	check_component(d, FACT_DAEMONSETS, WORKLOAD_OUR_SPEAKER, "speaker");
+	if (d->cluster->settings.allocation_only)
+		check_report(d, NOTE, NULL,
+			     "the speakers are disabled: another program must announce the VIPs");
+	else
+		check_component(d, FACT_DAEMONSETS, WORKLOAD_OUR_SPEAKER, "speaker");
 }
 
 static void report_data_plane_disabled(struct checker *d)
@@ -285,7 +289,7 @@ void check_rollout(struct checker *d)
 	list = check_require(d, FACT_METALLBS);
 	if (!list)
 		return;
-	if (json_count(list) == 0)
+	if (json_count(list) == 0 && !d->cluster->settings.allocation_only)
 		check_report(d, NOTE,
 			     "create a MetalLB resource (metallb.io/v1beta1) named metallb in the "
 			     "operator's namespace",

@@ -123,7 +123,7 @@ static void conclude(const struct cluster_service *service, json_object *report,
 	bool refused = json_is(port, "result", "refused");
 	bool local = strcmp(service->svc->external_traffic_policy, "Local") == 0;
 
-	if (service->state != SERVICE_STATE_ANNOUNCED && service->state != SERVICE_STATE_UNKNOWN) {
+	if (!cluster_is_served(service) && service->state != SERVICE_STATE_UNKNOWN) {
 		buf_add_str(why, ": no node reports announcing it");
 	} else if (is_connected(port) && !(local && e.failing)) {
 		/* With policy Cluster, a node's NodePort also leads to the other nodes' pods. */
@@ -156,6 +156,9 @@ static void conclude(const struct cluster_service *service, json_object *report,
 				 "the node or in its pods");
 		buf_add_str(fix, "check that the pods listen on the targetPort, and that no "
 				 "firewall blocks the port");
+	} else if (service->state == SERVICE_STATE_ALLOCATED) {
+		buf_add_str(fix, "check that the CNI plugin or another program announces the VIP, "
+				 "and that the router has the route; then check the pods");
 	} else if (service->state == SERVICE_STATE_UNKNOWN) {
 		buf_add_str(why, "; the announcing nodes are unknown");
 	} else {

@@ -214,6 +214,12 @@ bool cluster_is_recent(const struct cluster *s, usec_t at)
 	return at > 0 && at > s->f->now - MOVE_SLACK && at < read_at + MOVE_SLACK;
 }
 
+bool cluster_is_served(const struct cluster_service *service)
+{
+	return service->state == SERVICE_STATE_ANNOUNCED ||
+	       service->state == SERVICE_STATE_ALLOCATED;
+}
+
 bool cluster_has_endpoint(const struct cluster_service *service, const char *node)
 {
 	for (size_t i = 0; i < service->n_slices; i++)
@@ -259,6 +265,8 @@ static enum service_state evaluate_state(const struct cluster *s,
 		return SERVICE_STATE_PENDING;
 	if (cluster_has_full_list(s, FACT_SLICES) && !cluster_has_endpoint(service, NULL))
 		return SERVICE_STATE_NO_ENDPOINT;
+	if (s->settings.allocation_only)
+		return SERVICE_STATE_ALLOCATED;
 	return cluster_has_full_list(s, FACT_L2STATUSES) && cluster_has_bgp_statuses(s, service)
 		       ? SERVICE_STATE_UNANNOUNCED
 		       : SERVICE_STATE_UNKNOWN;

@@ -20,6 +20,7 @@ enum service_state {
 	SERVICE_STATE_PENDING, /* no load balancer IP yet */
 	SERVICE_STATE_UNANNOUNCED,
 	SERVICE_STATE_NO_ENDPOINT, /* not announced because no endpoint is ready */
+	SERVICE_STATE_ALLOCATED,   /* has an IP, which another program must announce */
 	SERVICE_STATE_UNKNOWN,     /* the status objects could not be read completely */
 };
 
@@ -125,6 +126,8 @@ bool cluster_has_full_list(const struct cluster *s, enum fact fact);
 bool cluster_has_bgp_statuses(const struct cluster *s, const struct cluster_service *service);
 /* Returns whether the wall-clock time is so recent that the status objects may lag behind. */
 bool cluster_is_recent(const struct cluster *s, usec_t at);
+/* Returns whether the Service is announced, or left to another program to announce. */
+bool cluster_is_served(const struct cluster_service *service);
 /* Returns whether the Service has a serving endpoint on the node, or on any node for NULL. */
 bool cluster_has_endpoint(const struct cluster_service *service, const char *node);
 /* Returns whether the node has a Ready speaker, or true if the pods could not be read. */

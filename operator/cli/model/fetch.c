@@ -347,6 +347,15 @@ static void review_user_permissions(struct fetch *g)
 		}
 }
 
+/* Returns whether the installation uses the permissions in a file of config/rbac. */
+static bool is_rbac_needed(const struct facts *f, const char *file)
+{
+	if (strcmp(file, "speaker.yaml") == 0)
+		return workload_find_ours(f, FACT_DAEMONSETS) ||
+		       !workload_is_allocation_only(workload_find_ours(f, FACT_DEPLOYMENTS));
+	return strcmp(file, "speaker_management.yaml") != 0 || facts_operator_manages_speakers(f);
+}
+
 static bool review_permissions(struct fetch *g, struct err *err)
 {
 	struct json_object *names =
@@ -355,8 +364,7 @@ static bool review_permissions(struct fetch *g, struct err *err)
 	_cleanup_(buf_fini) struct buf yaml = {0};
 
 	for (size_t i = 0; i < embedded_rbac_n; i++)
-		if (facts_operator_manages_speakers(g->facts) ||
-		    strcmp(embedded_rbac[i].name, "speaker_management.yaml") != 0)
+		if (is_rbac_needed(g->facts, embedded_rbac[i].name))
 			buf_printf(&yaml, "%s\n---\n", embedded_rbac[i].text);
 	struct json_object *permissions =
 		permissions_from_rbac(buf_str(&yaml), g->facts->ns, names, err);

@@ -70,6 +70,8 @@ struct cluster_settings cluster_settings_read(const struct facts *f, const struc
 		.heartbeat_port = or_else(workload_arg(ours, "heartbeat-port"),
 					  speaker_settings[SETTING_HEARTBEAT_PORT].default_value),
 		.withdraw = *render_annotation(ours, ANNOTATION_WITHDRAW) != '\0',
+		.allocation_only = workload_is_allocation_only(controller) &&
+				   f->results[FACT_DAEMONSETS].value && !speaker,
 	};
 
 	s.lb_class_is_known = *s.lb_class || !(f->results[FACT_DEPLOYMENTS].error ||

@@ -18,6 +18,8 @@ struct cluster_settings {
 	bool data_plane, mark_pods_not_ready, node_checks;
 	const char *gossip_port, *heartbeat_port; /* of the running speakers */
 	bool withdraw; /* the speaker DaemonSet has ANNOTATION_WITHDRAW */
+	/* The operator has ANNOTATION_ALLOCATION_ONLY, and there is no speaker DaemonSet. */
+	bool allocation_only;
 };
 
 /*

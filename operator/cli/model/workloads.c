@@ -188,6 +188,11 @@ bool workload_is_canary(const struct facts *f, json_object *o)
 	       strcmp(workload_component(o), "canary") == 0;
 }
 
+bool workload_is_allocation_only(json_object *o)
+{
+	return json_is(json_at(o, "metadata", "annotations"), ANNOTATION_ALLOCATION_ONLY, "true");
+}
+
 char *facts_leader(const struct facts *f)
 {
 	const char *holder = json_str_at(f->results[FACT_LEASE].value, "spec", "holderIdentity");

@@ -8,6 +8,12 @@
 #include "operator/cli/model/facts.h"
 #include "operator/cli/output/fix.h"
 
+/*
+ * The administrator sets this annotation of the operator's Deployment to "true" to declare that no
+ * speakers run on purpose. Without it, missing speakers are a failure.
+ */
+#define ANNOTATION_ALLOCATION_ONLY "metallb.io/allocation-only"
+
 /* The longest expected time until a new pod is Ready and has written its status objects. */
 #define POD_START_TIME (120 * USEC_PER_SEC)
 
@@ -19,6 +25,8 @@ json_object *workload_find_ours(const struct facts *f, enum fact fact);
 bool workload_is_webhook_server(const struct facts *f, json_object *o);
 /* Returns whether `o` is the canary's DaemonSet, or one of its pods. */
 bool workload_is_canary(const struct facts *f, json_object *o);
+/* Returns whether the Deployment (may be NULL) has ANNOTATION_ALLOCATION_ONLY. */
+bool workload_is_allocation_only(json_object *o);
 /* Returns the component label of a pod or of a workload's pod template, or "". */
 const char *workload_component(json_object *o);
 

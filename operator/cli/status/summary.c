@@ -222,6 +222,7 @@ json_object *status_service(const struct cluster *s, const struct cluster_servic
 		[SERVICE_STATE_PENDING] = "pending",
 		[SERVICE_STATE_UNANNOUNCED] = "unannounced",
 		[SERVICE_STATE_NO_ENDPOINT] = "noReadyPod",
+		[SERVICE_STATE_ALLOCATED] = "allocated",
 		[SERVICE_STATE_UNKNOWN] = "unknown",
 	};
 	json_object *o = json_new("{}"), *by = json_new("[]");
@@ -259,6 +260,8 @@ json_object *status_build(const struct facts *f, struct move_history *moves)
 		json_append(services, "%p", status_service(s, &s->services[i]));
 	json_set(out, "{'services':%p, 'nodes':%p, 'peers':%p}", services, nodes_json(s),
 		 bgp_peers_json(s));
+	if (s->settings.allocation_only)
+		json_set(out, "{'allocationOnly':true}");
 	if (control_plane_is_standalone(f))
 		json_set(out, "{'controlPlaneOnly':true}");
 	if (control_plane)

@@ -235,6 +235,8 @@ static void add_components(json_object *status, const struct status_style *style
 	if (speakers)
 		buf_printf(out, "speakers  %zu of %zu Ready\n", number(speakers, "ready"),
 			   number(speakers, "total"));
+	else if (json_flag(status, "allocationOnly"))
+		buf_add_str(out, "speakers  disabled; another program must announce the VIPs\n");
 	else
 		buf_add_str(out, "speakers  unknown\n");
 	add_counts("nodes", "", nodes, node_state, out);
@@ -353,6 +355,8 @@ static void make_row(json_object *service, usec_t now, struct row *r)
 	describe_move(service, now, &r->move);
 	if (strcmp(state, "announced") == 0)
 		describe_announcers(service, now, &r->cells[2], &r->cells[3]);
+	else if (strcmp(state, "allocated") == 0)
+		buf_add_str(&r->cells[2], "another program");
 	else if (strcmp(state, "unannounced") == 0)
 		buf_add_str(&r->cells[2], "NOT ANNOUNCED");
 	else
@@ -442,9 +446,10 @@ static void add_table(json_object *services, usec_t now, struct buf *out)
 	for (int announced = 0; announced < 2; announced++)
 		for (size_t i = 0; i + 1 < max; i++) {
 			json_object *service = json_item(services, i);
+			bool served =
+				has_state(service, "announced") || has_state(service, "allocated");
 
-			if (!has_state(service, "noReadyPod") &&
-			    has_state(service, "announced") == announced)
+			if (!has_state(service, "noReadyPod") && served == announced)
 				make_row(service, now, &rows[n++]);
 		}
 	add_rows(rows, n, out);
@@ -485,6 +490,9 @@ static void add_services(json_object *services, const struct status_style *style
 
 	if (n <= SERVICES_MAX || style->all)
 		add_table(services, style->now, out);
+	else if (count(services, "allocated") > 0)
+		buf_printf(out, "\n%zu Services: %zu pending (--all)\n", n,
+			   count(services, "pending"));
 	else
 		buf_printf(
 			out,

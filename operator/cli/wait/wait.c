@@ -8,11 +8,14 @@
 
 #include "metallb/xalloc.h"
 #include "operator/cli/client/request.h"
+#include "operator/cli/model/workloads.h"
 #include "operator/cli/output/terminal.h"
 #include "operator/install/render.h"
 #include "operator/install/rollout.h"
 
 #define PROGRESS_DEADLINE (300 * USEC_PER_SEC)
+
+static const struct kube_list_options speakers = {.label_selector = RENDER_SELECTOR};
 
 /* Appends the latest reason why the DaemonSet could not create a pod, such as Pod Security. */
 static bool add_create_failure(struct api_session *c, const char *ns, const char *uid,
@@ -56,8 +59,6 @@ static bool add_conditions(struct api_session *c, const char *ns, struct buf *ou
 static bool poll_rollout(struct api_session *c, const char *ns, struct rollout *r,
 			 struct buf *state)
 {
-	static const struct kube_list_options speakers = {.label_selector = RENDER_SELECTOR};
-
 	if (!api_session_list(c, &kube_daemonsets, ns, &speakers))
 		return false;
 	struct json_object *live = json_item(c->body, 0);
@@ -70,6 +71,18 @@ static bool poll_rollout(struct api_session *c, const char *ns, struct rollout *
 				     : "waiting for the DaemonSet to be created");
 	return add_conditions(c, ns, state) &&
 	       (!r->exists || add_create_failure(c, ns, uid, state));
+}
+
+/* Returns whether the speakers are missing on purpose. Returns false if an API request fails. */
+static bool is_allocation_only(struct api_session *c, const char *ns)
+{
+	if (!api_session_list(c, &kube_daemonsets, ns, &speakers) || json_count(c->body) > 0 ||
+	    !api_session_list(c, &kube_deployments, ns, &(struct kube_list_options){0}))
+		return false;
+	json_for_each (c->body, deployment)
+		if (workload_is_allocation_only(deployment))
+			return true;
+	return false;
 }
 
 /*
@@ -104,11 +117,17 @@ static bool wait_ready(struct api_session *c, const char *ns)
 int cli_wait(const struct cli_options *opt)
 {
 	struct api_session c;
-	int status = !api_session_init(&c, opt) ? 2 : !wait_ready(&c, opt->ns);
+	int status = 0;
 
-	if (status == 0)
+	if (!api_session_init(&c, opt))
+		status = 2;
+	else if (is_allocation_only(&c, opt->ns))
+		terminal_printf(stdout, "the speakers are disabled in %s\n", opt->ns);
+	else if (wait_ready(&c, opt->ns))
 		terminal_printf(stdout, "all speakers in %s are up to date and ready\n", opt->ns);
 	else
+		status = 1;
+	if (status != 0)
 		terminal_fail(c.err.msg);
 	api_session_fini(&c);
 	return status;

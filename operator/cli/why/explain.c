@@ -76,7 +76,8 @@ static json_object *describe(struct cluster *s, const struct cluster_service *se
 		json_set(out, "{'externalIPs':%p}", json_strings(&svc->external_ips));
 	if (*allocated.reason && svc->ingress.n == 0)
 		json_set(out, "{'reason'?:%s, 'reasonIsReported':true}", allocated.message);
-	if (facts_unread(s->f) & (FACT_BITS_CONFIG | FACT_BIT(FACT_SLICES)))
+	if (s->settings.allocation_only ||
+	    facts_unread(s->f) & (FACT_BITS_CONFIG | FACT_BIT(FACT_SLICES)))
 		json_set(out, "{'layer2':[], 'layer2Reasons':{}, 'bgp':[], 'bgpReasons':{}}");
 	else
 		plan_announce(s, service, out);

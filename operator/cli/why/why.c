@@ -51,6 +51,8 @@ static const char *summary(json_object *state, json_object *findings)
 		return "has no external IP";
 	if (json_is(state, "state", "unknown"))
 		return "has an unknown state: the speakers' reports are unavailable";
+	if (json_is(state, "state", "allocated"))
+		return "has a VIP that another program must announce: the speakers are disabled";
 	if (!json_is(state, "state", "announced"))
 		return checks_passed(findings) ? "is not announced yet" : "is not announced";
 	if (!checks_passed(findings))

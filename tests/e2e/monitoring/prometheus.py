@@ -1,6 +1,7 @@
 """A real Prometheus scrapes the pods that config/monitoring selects and evaluates its alerting rules."""
 
 import base64
+import contextlib
 import json
 import urllib.parse
 
@@ -28,8 +29,8 @@ def scrape_config(cluster, monitor):
         (port,) = [p["containerPort"] for p in container["ports"] if p["name"] == endpoint["port"]]
         labels = {"namespace": namespace, "pod": pod["metadata"]["name"], "container": container["name"], "endpoint": endpoint["port"]}
         targets.append({"targets": [f"{pod['status']['podIP']}:{port}"], "labels": labels})
-    job = {"job_name": monitor["metadata"]["labels"]["component"], "scheme": endpoint["scheme"], "metrics_path": endpoint["path"],
-           "static_configs": targets}
+    name = monitor["metadata"]["labels"].get("component", monitor["metadata"]["name"])
+    job = {"job_name": name, "scheme": endpoint["scheme"], "metrics_path": endpoint["path"], "static_configs": targets}
     if not (secret := endpoint.get("bearerTokenSecret")):
         return job
     data = cluster.wait_for(lambda: cluster.get("Secret", secret["name"], SYSTEM).get("data"), 30, "the metrics token")
@@ -40,12 +41,22 @@ def scrape_config(cluster, monitor):
     }
 
 
+def shipped():
+    """Returns the spec of the PrometheusRule and the PodMonitors of config/monitoring."""
+    rules = yaml.safe_load((MONITORING / "prometheus_rule.yaml").read_text())["spec"]
+    return rules, list(yaml.safe_load_all((MONITORING / "pod_monitor.yaml").read_text()))
+
+
 @pytest.fixture(name="query")
 def query_fixture(cluster, tmp_path):
+    with prometheus(cluster, tmp_path, *shipped()) as query:
+        yield query
+
+
+@contextlib.contextmanager
+def prometheus(cluster, tmp_path, rules, monitors):
     """Starts Prometheus. Yields a function that returns the label sets of an instant query's result."""
     cluster.kubectl("apply", "-f", MONITORING / "reader.yaml")
-    rules = yaml.safe_load((MONITORING / "prometheus_rule.yaml").read_text())["spec"]
-    monitors = yaml.safe_load_all((MONITORING / "pod_monitor.yaml").read_text())
     config = {
         "global": {"scrape_interval": "1s", "evaluation_interval": "1s"},
         "rule_files": ["rules.yaml"],

@@ -46,6 +46,7 @@ function body(key, why) {
   const announced = reported?.announcedBy ?? [];
   return [
     element("p", {}, addresses.length ? `${addresses.join(", ")}${pool ? ` from pool ${pool}` : ""}` : "no external IP"),
+    reported?.state === "allocated" && note("The speakers are disabled, so another program must announce the VIP."),
     findingRows(findings),
     section("Announced by", announced.slice(0, 8).map(reportedLine),
       announced.length > 8 ? [line(`and ${announced.length - 8} more nodes`)] : []),

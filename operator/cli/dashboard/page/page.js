@@ -22,7 +22,7 @@ function drawFacts() {
   const { speakers, leader, version, server } = state;
   const facts = [
     ["Cluster", server?.replace(/^https?:\/\//, "")],
-    ["Speakers", state.known && (speakers ? `${speakers.ready} of ${speakers.total} Ready` : "unknown")],
+    ["Speakers", state.known && (speakers ? `${speakers.ready} of ${speakers.total} Ready` : state.allocationOnly ? "disabled" : "unknown")],
     ["Leader", state.known && (leader === null ? "unknown" : leader || "none")],
     ["Version", version],
   ];

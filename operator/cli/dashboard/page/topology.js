@@ -3,7 +3,7 @@ import { age, byId, checksText, count, element, reconcile } from "./dom.js";
 
 const ROWS_MAX = 14, CHIPS_MAX = 90, NODES_MAX = 14, POOLS_MAX = 6;
 const STATES = {
-  announced: "announced", warning: "with a warning", faulty: "failing", unannounced: "not announced", pending: "pending",
+  announced: "announced", allocated: "left to another program", warning: "with a warning", faulty: "failing", unannounced: "not announced", pending: "pending",
   noReadyPod: "without a ready pod", unknown: "unknown",
 };
 let rendered = null; // the data of the last render, from which the links are drawn
@@ -33,7 +33,7 @@ function matches(service, query) {
 
 function drawNetwork(state, services) {
   const layer2 = services.filter(isLayer2).length, peers = state.peers ?? [];
-  const lan = layer2 > 0 || peers.length === 0 ? [{ name: "", count: layer2 }] : [];
+  const lan = layer2 > 0 || (peers.length === 0 && !state.allocationOnly) ? [{ name: "", count: layer2 }] : [];
   reconcile(byId("network"), [...lan, ...peers], (peer) => peer.name, () => element("div", { class: "card" }), (card, peer) => {
     if (!peer.name) {
       card.replaceChildren(element("div", { class: "title" }, element("b", {}, "Local network")),

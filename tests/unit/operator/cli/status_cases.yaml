@@ -340,6 +340,49 @@ cases:
             spec: {type: LoadBalancer, externalTrafficPolicy: Local}
             status: {loadBalancer: {ingress: [{ip: 198.51.100.1}]}}
     names: [externalTrafficPolicy is Local, "Fix: run a pod on such a node"]
+  - id: allocation-only
+    exit: 0
+    why: []
+    facts: &allocation-only
+      deployments:
+        items:
+          - metadata: {name: controller, namespace: ns, annotations: {metallb.io/allocation-only: "true"}}
+            spec:
+              replicas: 2
+              template: {spec: {containers: [{image: metallb-c, command: [/operator], env: [{name: METALLB_POD_NAME}]}]}}
+            status: {readyReplicas: 2}
+      daemonsets: {items: []}
+      metallbs: {items: []}
+      pods: {items: []}
+      servicel2statuses: {items: []}
+      l2advertisements: {items: []}
+    text: |
+      speakers  disabled; another program must announce the VIPs
+      leader    controller-1
+      pool      p: 15 IPv4 and 0 IPv6 addresses free
+
+      SERVICE  ADDRESS       ANNOUNCED BY     SINCE
+      a/web    198.51.100.1  another program
+  - id: allocation-only-and-the-probe-fails
+    exit: 1
+    facts:
+      <<: *allocation-only
+      connections: {service: a/web, ports: [{protocol: TCP, address: 198.51.100.1, port: 80, result: no reply, failed: 20}]}
+    names: ["Fix: check that the CNI plugin or another program announces the VIP"]
+  - id: allocation-only-but-speakers-are-requested
+    exit: 1
+    facts:
+      <<: *allocation-only
+      metallbs: {items: [{metadata: {name: metallb}, status: {conditions: [{type: Degraded, status: "True", message: no DaemonSet}]}}]}
+    names: [MetalLB metallb is Degraded]
+  - id: allocation-only-but-speakers-run
+    exit: 1
+    facts: {<<: *allocation-only, daemonsets: {items: [*speakers]}, pods: {items: [*speaker1, *speaker2]}}
+    names: [no L2Advertisement or BGPAdvertisement selects pool p]
+  - id: speakers-deleted-without-the-annotation
+    exit: 1
+    facts: {daemonsets: {items: []}, metallbs: {items: []}, pods: {items: []}, servicel2statuses: {items: []}, l2advertisements: {items: []}}
+    names: [the speaker is not installed]
   - id: address-in-no-pool
     exit: 1
     facts:
