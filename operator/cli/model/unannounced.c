@@ -248,6 +248,19 @@ static bool awaits_speaker(const struct cluster *s, const struct cluster_service
 	return false;
 }
 
+/* Returns a live node that has one of the Service's pods but no Ready speaker, or NULL. */
+static const char *node_without_speaker(const struct cluster *s,
+					const struct cluster_service *service)
+{
+	for (size_t i = 0; i < service->n_slices; i++)
+		slice_for_each (service->slices[i], ep)
+			if (announce_endpoint_is_serving(&ep) &&
+			    table_find(&s->node_by_name, ep.node_name) &&
+			    !cluster_has_speaker(s, ep.node_name) && !is_dead(s, ep.node_name))
+				return ep.node_name;
+	return NULL;
+}
+
 bool cluster_explain_unannounced(struct cluster *s, const struct cluster_service *service,
 				 struct buf *why, struct fix *fix)
 {
@@ -291,10 +304,19 @@ bool cluster_explain_unannounced(struct cluster *s, const struct cluster_service
 	}
 	if (local)
 		record_reason(&v, ANNOUNCE_NO_LOCAL_ENDPOINTS, NULL);
+	const char *uncovered = node_without_speaker(s, service);
+
 	if (v.unselected) {
 		explain_unselected(s, v.pool, why, fix);
 	} else if (v.l2 || v.bgp || v.gateway || v.rank == ARRAY_SIZE(reasons)) {
 		return explain_unreported(s, service, &v, why, fix);
+	} else if (reasons[v.rank].reason == ANNOUNCE_NO_LOCAL_ENDPOINTS && uncovered) {
+		buf_printf(why,
+			   "externalTrafficPolicy is Local, and node %s has a ready pod but no "
+			   "Ready speaker",
+			   uncovered);
+		buf_add_str(&fix->text, "run a pod on a node with a speaker, or check the "
+					"speakers' pods, node selector and tolerations");
 	} else {
 		explain_reason(s, &reasons[v.rank], v.node, why, fix);
 	}

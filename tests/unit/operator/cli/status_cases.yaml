@@ -339,7 +339,15 @@ cases:
           - metadata: {name: web, namespace: a}
             spec: {type: LoadBalancer, externalTrafficPolicy: Local}
             status: {loadBalancer: {ingress: [{ip: 198.51.100.1}]}}
-    names: [externalTrafficPolicy is Local, "Fix: run a pod on such a node"]
+    names: ["node n1 has a ready pod but no Ready speaker", "Fix: run a pod on a node with a speaker", tolerations]
+  - id: traffic-policy-local-and-another-node-is-selected
+    exit: 1
+    facts:
+      servicel2statuses: {items: []}
+      services: {items: [{<<: *web, spec: {type: LoadBalancer, externalTrafficPolicy: Local}}]}
+      nodes: {items: [*n1, {<<: *n2, metadata: {name: n2, labels: {edge: "yes"}}}]}
+      l2advertisements: {items: [{metadata: {name: l2, namespace: ns}, spec: {nodeSelectors: [{matchLabels: {edge: "yes"}}]}}]}
+    names: [no eligible node has a ready pod, "Fix: run a pod on such a node"]
   - id: allocation-only
     exit: 0
     why: []
