@@ -51,11 +51,11 @@ quietly() {
     return "$status"
 }
 
-# build PRESET [TARGET...]: configures and builds.
+# build PRESET [TARGET...]: configures and builds. Warnings are errors only in CI, because other compilers and libraries have others.
 build() {
     local preset=$1
     shift
-    quietly configuring cmake -S "$ROOT" --preset "$preset" -DMETALLB_WERROR=ON &&
+    quietly configuring cmake -S "$ROOT" --preset "$preset" -DMETALLB_WERROR="${CI:+ON}" &&
         quietly compiling cmake --build "$ROOT/build/$preset" -j "$JOBS" ${1:+--target "$@"}
 }
 

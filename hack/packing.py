@@ -124,7 +124,8 @@ def compile_programs(arch, release="", static=False):
     link = f"-s -B{root}/usr/lib/{TRIPLETS[arch]} -Wl,-Map=%"
     run("cmake", "-G", "Ninja", "-S", ROOT, "-B", tree, f"-DCMAKE_TOOLCHAIN_FILE={root}/toolchain.cmake",
         "-DCMAKE_BUILD_TYPE=Release", f"-DCMAKE_C_FLAGS={flags}", f"-DCMAKE_EXE_LINKER_FLAGS={link}",
-        "-DMETALLB_WERROR=ON", f"-DMETALLB_STATIC={'ON' if static else 'OFF'}", f"-DMETALLB_RELEASE={release}")
+        f"-DMETALLB_WERROR={'ON' if os.environ.get('CI') else ''}", f"-DMETALLB_STATIC={'ON' if static else 'OFF'}",
+        f"-DMETALLB_RELEASE={release}")
     run("cmake", "--build", tree, "-j", os.cpu_count(), "--target", *[pathlib.Path(name).name for name in programs],
         env={**os.environ, "CCACHE_BASEDIR": str(ROOT), "CCACHE_NOHASHDIR": "1"})
     stamp.write_text(str(root))
