@@ -241,8 +241,8 @@ class Cluster:
 
     @property
     def kubectl_path(self):
-        """The path of kubectl: $KUBECTL if set, else the kubectl among the control plane's binaries."""
-        return os.environ.get("KUBECTL") or str(self.control_plane.assets / "kubectl")
+        """The path of the kubectl among the control plane's binaries."""
+        return str(self.control_plane.assets / "kubectl")
 
     def kubectl_env(self):
         cache = {"KUBECACHEDIR": str(self.state / "kubectl-cache"), "HOME": str(self.state)}
