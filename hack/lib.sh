@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 # Paths and helper functions for the scripts in hack/.
 # shellcheck shell=bash
 set -euo pipefail
@@ -24,7 +25,7 @@ fail_in_ci() {
 
 # Prints the script's header comment and exits with status 2.
 usage_error() {
-    sed -n '1d; /^#/!q; s/^# \{0,1\}//p' "$ROOT/hack/${0##*/}" >&2
+    sed -n '1,2d; /^#/!q; s/^# \{0,1\}//p' "$ROOT/hack/${0##*/}" >&2
     exit 2
 }
 

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """For hack/release: what each binary links, the resulting licenses, the SBOM and the sources that must be shipped."""
 
 import collections

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Shared by hack/image and hack/release: cross-compilation, root file systems and OCI archives.
 
 Timestamps, file owners and ordering are fixed, so that builds are reproducible.

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 # IP allocation. The *_core libraries do no I/O.
 add_library(operator_core STATIC ipam/allocator.c ipam/reconfigure.c ipam/choose.c ipam/claims.c ipam/explain.c
   ipam/control_plane.c ipam/ip_history.c ipam/pool.c ipam/request.c ipam/runs.c services/assigner.c

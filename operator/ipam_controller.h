@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The I/O layer of the Service reconciler (services/reconcile.h): runs its watches, sends its
  * writes and emits its Events and logs. Runs only in the leader. BGP peer status

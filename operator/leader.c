@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * While this replica holds the Lease metallb-controller, it reconciles Services, the speaker
  * DaemonSet and the Secrets. A new leader lists all objects again, so that it sees its

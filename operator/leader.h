@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Leader election: acquires the Lease and runs the leader-only controllers while holding it.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The operator's entry point: flags, event loop, signals and component setup. See leader.c for IP
  * allocation and webhook.c for admission and conversion.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /* Registers the operator's Prometheus metrics and updates the per-pool gauges. */
 #include "operator/metrics.h"
 

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 foreach(dir bgp bfd frrk8s layer2 gossip health owner net plan status dataplane static helper privileged canary)
   add_subdirectory(${dir})
 endforeach()

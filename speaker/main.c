@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The speaker's entry point: parses flags, starts the components, and runs the event loop.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Runs gossip and heartbeats on their sockets, loads their settings and keys from mounted files,
  * and exports their metrics. The membership logic is in plan/members.c.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The restart note is an annotation on the node's ConfigurationState. That object is normally
  * garbage-collected with the speaker pod, so the Node becomes its owner until the next speaker is

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Passes a note to the next speaker on this node that lists the BGP sessions established at
  * shutdown. The new speaker's readiness depends on these sessions (plan/restart_note.h).

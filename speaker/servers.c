@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Serves /healthz, /readyz and /status over HTTP on the loopback address, and /metrics over HTTPS.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The speaker's HTTP servers: health and metrics.
  */

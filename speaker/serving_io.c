@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 #include "speaker/serving_io.h"
 
 #include "metallb/http.h"

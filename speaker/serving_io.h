@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Sends the polls of speaker/plan/serving.h to the service proxy on this node, with HTTP. Only the
  * status code of a reply is used.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Passes each input to the plan (the speaker's decision logic), then flushes the packets of the
  * protocol engines (ARP/NDP, gossip, heartbeats, BGP) and the plan's logs and Events. All decisions

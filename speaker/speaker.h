@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Connects the plan (the speaker's decision logic, plan/plan.h) to the API server, the kernel and
  * the other speakers. While the API server is unreachable, the speaker continues from its cache.

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 add_library(mesh STATIC sim/mesh.c)
 target_link_libraries(mesh PUBLIC health_core PRIVATE warnings)
 

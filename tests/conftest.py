@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Test selection and reporting for all pytest suites. The markers are described in tests/cluster/markers.py."""
 
 import os

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The output format of hack/bench."""
 
 import json

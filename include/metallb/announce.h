@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Decides which node announces each VIP and with which attributes, or why a VIP is not announced.
  * Used by the speaker and by `kubectl metallb plan`. No I/O.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Kubernetes and metallb.io objects as C structs, limited to the fields that this project reads.
  * lib/api decodes them from JSON with one field table per kind. Each object is immutable and has

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Arena allocator: many small allocations that are freed together. Not thread-safe. Memory is
  * zeroed and, except for strings, aligned for any type. Aborts on failure (see xalloc.h).

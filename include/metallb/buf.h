@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A growable, NUL-terminated byte buffer. A zeroed struct is an empty buffer.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The cluster cache: decoded objects by kind and key. The cache is filled by informers
  * (cache_watch.h) or directly by the caller. Readers work the same way in

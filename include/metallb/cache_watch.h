@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Keeps the cluster cache in sync with the API server, with one informer per subscription.
  */

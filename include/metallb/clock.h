@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Clocks, timestamps and random sources. Times are in microseconds. Only I/O code reads the clock;
  * state machines take the monotonic time as a parameter.

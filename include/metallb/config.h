@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Validates the configuration resources and compiles them into one immutable structure and a list
  * of findings. Shared by the operator, the speaker, the webhook and the CLI. No I/O.

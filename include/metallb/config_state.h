@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Maintains a component's ConfigurationState (metallb.io/v1beta1), which reports configuration
  * errors. The component's pod owns the ConfigurationState, which is therefore garbage-collected

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Decides which versions of a configuration object are worth retaining for objects.last_supported.
  */

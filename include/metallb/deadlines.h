@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * An intrusive min-heap of deadlines. The heap does not own its elements. No I/O.
  */

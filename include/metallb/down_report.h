@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Down reports, with which speakers notify the operator of dead nodes if markPodsNotReady is set.
  * See docs/design/pod-readiness.md.

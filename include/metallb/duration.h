@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Durations in Go's syntax, as Kubernetes and MetalLB write them: "90s", "1m30s", "1.5h", "250ms",
  * "0". No I/O.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Human-readable errors that name the object and the field. A function of the form `bool f(...,
  * struct err *err)` returns false on failure and sets err->msg. err may be NULL.

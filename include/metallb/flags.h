@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Table-driven command-line parser with Go's syntax: -x, --x, --x=value, --x value. A boolean takes
  * a value only after '='. Environment variables override the defaults. No I/O.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Unkeyed 64-bit FNV-1a, stable across processes. Collisions are easy to construct, so use the
  * keyed hash in table.h for untrusted input. No I/O.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Asynchronous HTTP client on libcurl, with HTTP/2 multiplexing, connection reuse and TLS
  * verification.

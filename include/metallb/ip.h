@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Parsing, formatting and arithmetic for IPv4 and IPv6 addresses, prefixes and ranges. No I/O.
  *

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Builds JSON from templates, and reads the JSON of API objects. No I/O.
  *

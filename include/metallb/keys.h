@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The labels, annotations and other names that more than one module uses. A key that belongs to one
  * module is defined in that module.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Resource definitions and object references for the Kubernetes API client. See also:
  *

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Asynchronous requests to the API server. Each callback runs exactly once, from the event loop,
  * unless the call is canceled or the client is freed. There is no client-side rate limit; the

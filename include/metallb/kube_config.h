@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Loads the API server address and credentials from a kubeconfig or the pod's service account.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Records Kubernetes Events. Like client-go, the recorder counts duplicates, aggregates similar
  * Events and rate-limits per object. Delivery is best effort: a write is retried a few times, then

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Keeps a store in sync with one kind on the API server and reports each change. The informer lists
  * in pages, watches, resumes with backoff, and relists after 410 Gone. Cached objects survive all

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A deduplicating work queue with per-key exponential backoff. A key is not popped again while it
  * is being processed. No I/O; the caller supplies the time and the random source.

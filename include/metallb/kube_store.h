@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Stores the decoded objects of one kind by key. The store owns its values. No I/O.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Syntax of label keys, label values and DNS subdomains, as apimachinery checks them. No I/O.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Structured logging to stdout, as MetalLB-compatible JSON lines (ts, level, caller, msg, then
  * fields) or as plain text. Values are escaped, length-limited strings. Only I/O code logs; state

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A process-wide metrics registry in Prometheus text format 0.0.4. Series are created on first use.
  * For I/O code only. Not thread-safe.

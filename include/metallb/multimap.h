@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A hash table with multiple unordered values per key. Copies keys and borrows values. No I/O.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Derives label values and object names from Kubernetes names of any length. No I/O.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * An ordered outbox of log lines, Events and metric updates. Code that must not perform I/O appends
  * items to the outbox, and the caller emits the items with outbox_flush().

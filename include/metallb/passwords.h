@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Distributes BGP passwords to the speakers. The operator copies the Secrets that BGPPeers
  * reference into one well-known Secret, so speakers need RBAC permission for only that Secret. No

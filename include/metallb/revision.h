@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The metadata that the Helm chart puts on the configuration resources in its values. No I/O.
  *

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The BGP path attributes of a route. A BGPAdvertisement defines them, and every layer up to the
  * UPDATE encoder passes this struct on without looking inside. No I/O.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Confines the process at startup (docs/design/privilege-separation.md). Call before creating
  * threads. The process exits if it cannot drop its capabilities. Other failures are logged.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Validates a metallb.io object offline as the API server would: metadata, structural schema and
  * cross-field rules. MetalLB's CRDs express those rules in CEL; metallb-c's CRDs rely on this code.

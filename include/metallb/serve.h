@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * HTTP server on libwebsockets: HTTPS for webhooks and metrics, plain HTTP for health probes and
  * the dashboard.

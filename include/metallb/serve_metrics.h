@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Serves GET /metrics over HTTPS. Bearer tokens are authenticated with a TokenReview and authorized
  * with a SubjectAccessReview (non-resource URL /metrics, verb get). Results are cached briefly.

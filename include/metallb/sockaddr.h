@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Converts between struct ip and struct sockaddr. No I/O.
  */

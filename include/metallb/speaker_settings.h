@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The speaker settings in the MetalLB resource. This table defines the speaker's flags and help,
  * the resource fields, admission validation, and the values that the operator passes to speakers.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Parses the configuration file and the key file of the speaker's static mode. No I/O.
  * See docs/design/static-mode.md.

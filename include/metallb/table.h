@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A hash table from byte strings to pointers. Copies keys and borrows values. Iteration follows
  * insertion order, so it is deterministic. The hash is keyed to resist hash flooding. No I/O.

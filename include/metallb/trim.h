@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Calls malloc_trim() periodically to return freed heap memory to the kernel. Without this call,
  * glibc releases memory only from the end of the heap, so memory usage would stay high after a

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Fuzzy matching for "did you mean" suggestions. No I/O.
  */

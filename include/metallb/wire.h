@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Bounds-checked reader and writer for big-endian wire data. Both borrow their buffer. No I/O.
  *

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The API writer: reconciles objects toward their desired state. The caller identifies each object
  * by a key, and next() provides the next request based on the cached state. The writer sends the

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Generates ECDSA P-256 keys, CAs and serving certificates with OpenSSL. The caller frees all
  * results. `now_s` is in Unix seconds. Aborts if OpenSSL fails, for example when out of memory.

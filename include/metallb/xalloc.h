@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Allocators that abort when out of memory. Callers must check untrusted sizes against a limit
  * first.

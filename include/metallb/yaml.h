@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Parses YAML into JSON values as kubectl does (sigs.k8s.io/yaml): core scalars with YAML 1.1
  * booleans, exact 64-bit integers, quoted scalars as strings, and merge keys. Rejects duplicate

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Counts a Service's endpoints by node. A tenant decides how many endpoints there are and which
  * nodes they name, so this is the only pass over them, and it stores nothing for an unknown node.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Decides whether this node announces a Service. The checks common to both protocols (class, type,
  * IPs, pools) run first, then layer 2 (l2.c) and BGP (routes.c). Also builds the view, the cluster

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The hash election that picks the layer 2 owner of a VIP. The election is stateless, gives the
  * same result on every node, and matches MetalLB's byte for byte.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Decides whether this node announces a Service's VIPs in layer 2, and on which interfaces. As in
  * MetalLB, VIPs from the same pool share one election, keyed by the first VIP. A Service with VIPs

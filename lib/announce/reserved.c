@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Recognizes VIPs that belong to the infrastructure. Announcing the default gateway or another
  * node's IP would cut off that router or node.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Decides which BGP routes this node advertises for a Service, and merges the routes of all
  * Services into the paths for each peer.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Internal to lib/announce: the state shared by all Services' decisions, and the per-protocol
  * steps.

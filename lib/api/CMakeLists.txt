@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 # Parses YAML into JSON values; the only user of libyaml.
 add_library(yaml STATIC yaml.c yaml_scalar.c)
 target_link_libraries(yaml PUBLIC base PkgConfig::JSONC PRIVATE PkgConfig::YAML m)

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Validates a JSON value against its kind's schema table and collects all errors, as the API server
  * does on a write. Null fields count as absent, because the API server prunes them.

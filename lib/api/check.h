@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Internal state and helpers of schema validation (api_schema_check()).
  */

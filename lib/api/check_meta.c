@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Validates object metadata (name, namespace, labels, annotations) as apimachinery does.
  */

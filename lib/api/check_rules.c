@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Validation rules that a field's schema cannot express. MetalLB's CRDs use CEL for these rules.
  * Our CRDs avoid CEL to support older API servers, so the admission webhook enforces such rules.

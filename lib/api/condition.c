@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Formats a status.conditions entry as JSON. No I/O.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Schema tables of the core kinds: Service, Node, Namespace, Pod, Secret and ConfigMap. The tables
  * list only the fields in use and are lenient, because the API server has validated the objects.

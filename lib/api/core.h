@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Schema tables of the built-in Kubernetes kinds that are shared between files.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Decodes a JSON value into a struct according to its kind's schema table. Sizes are bounded by
  * API_*_MAX in api.h, and recursion by the depth of the tables. Unknown fields are ignored.

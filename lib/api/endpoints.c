@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Decodes EndpointSlices of discovery.k8s.io/v1 and v1beta1, which has the node name in topology.
  *

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The table of supported kinds, and api_decode(), which decodes each object into its own arena.
  * Metadata is decoded first so that later errors can name the object.

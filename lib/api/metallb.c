@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Schema tables of the metallb.io configuration kinds. A test checks that the tables match the CRDs
  * in crds/.

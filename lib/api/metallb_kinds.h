@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Schema tables of the metallb.io kinds that are shared between files.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Schema table of the MetalLB resource. Fields that are only passed through to a pod template
  * (affinity, tolerations, resources) are stored as JSON text.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Regular expressions, using PCRE2. Only built-in schema patterns are matched against input;
  * user-supplied patterns are only checked for syntax.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Structural schemas of the pod template fields that the MetalLB resource passes through: affinity,
  * tolerations and resources. These fields are validated but never decoded.

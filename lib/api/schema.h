@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Schema tables ("shapes") that describe the JSON of each kind. Each row gives a field's type,
  * bounds, default, and offset in the decoded struct. The tables drive decoding (decode.c)

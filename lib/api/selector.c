@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Label selectors with apimachinery's semantics: matching, validation (LabelSelectorAsSelector),
  * and the canonical string form (labels.Selector). Also validates label keys and values.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Schema tables of the status kinds (ServiceL2Status, ServiceBGPStatus, BGPSession and
  * ConfigurationState), and of metav1.Condition as the CRDs define it.

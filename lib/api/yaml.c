@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Parses YAML into JSON values with libyaml's event parser; yaml_scalar.c resolves the scalars.
  * Aliases expand to copies that count against YAML_NODES_MAX, which limits "billion laughs"

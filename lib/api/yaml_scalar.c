@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Resolves YAML scalars as kubectl's Go YAML library does: YAML 1.1 booleans, "~", floats, and
  * integers in base 2, 8, 10 or 16 with optional "_" separators. Everything else is a string,

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Resolves YAML scalars to JSON values. Private to lib/api/yaml.c and its test.
  */

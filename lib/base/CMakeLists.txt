@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 # "base" has the shared utilities that do no I/O. "base_shell" has those that use clocks, stdout
 # or process state. State machines link only "base".
 add_library(base STATIC arena.c base64.c buf.c clock_text.c deadlines.c duration.c err.c flags.c hash.c ip.c json.c multimap.c

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * An arena is a chain of blocks that double in size up to a limit. Large allocations get a
  * dedicated block. Aligned allocations fill a block from the front, and strings from the back. No

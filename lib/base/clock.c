@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The parts of clock.h that call the kernel: clocks and the random source.
  */

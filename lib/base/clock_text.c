@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Formats and parses RFC 3339 timestamps. No I/O.
  */

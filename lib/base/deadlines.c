@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A binary heap. Elements store their index, so they can be rescheduled or removed in O(log n).
  */

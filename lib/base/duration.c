@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Parses and formats durations in Go's syntax. Uses 128-bit arithmetic to avoid overflow while
  * parsing. No I/O.

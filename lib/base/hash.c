@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 #include "metallb/hash.h"
 
 uint64_t hash_text(uint64_t hash, const char *text)

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Parses, formats and compares IP addresses, prefixes and ranges. The text form follows Go's
  * net.ParseIP and net.IP.String. No I/O.

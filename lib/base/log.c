@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Logs to stdout with one write() per line, so that lines from different processes do not
  * interleave.

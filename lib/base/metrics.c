@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The global metrics registry and the Prometheus text format 0.0.4. Series are keyed by their
  * NUL-separated label values.

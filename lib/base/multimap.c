@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Most keys have one value, which is stored directly in the table. Multiple values are stored in a
  * list whose pointer is tagged in the low bit, so values must be at least 2-byte aligned.

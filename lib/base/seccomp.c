@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A seccomp filter on top of the container runtime's profile. A denylist is used because future
  * library versions may need new system calls.

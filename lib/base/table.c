@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A hash table. Entries are stored in insertion order, with an open-addressing index. Deleted
  * entries leave tombstones until the next rebuild. The hash is keyed, so tenants cannot choose

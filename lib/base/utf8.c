@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 #include "metallb/utf8.h"
 
 size_t utf8_len(const uint8_t *s, size_t n)

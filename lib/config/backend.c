@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Parses the BGP backend names used in METALLB_BGP_TYPE and the MetalLB resource.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Validates BFDProfiles, and rejects BGPPeers that use BFD echo mode and would receive IPv6 routes.
  */

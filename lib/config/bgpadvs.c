@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Validates BGPAdvertisements and resolves their attributes, nodes, peers and pools. Rejects an
  * advertisement whose aggregate prefixes would be wider than a selected pool's prefixes.

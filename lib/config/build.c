@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Runs the steps of config_build(). Each step validates the objects of one kind and records why it
  * rejects any of them. Later steps see only the accepted objects.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Internals of config_build(): the working state that its steps share, and one function per step.
  */

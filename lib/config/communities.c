@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Parses BGP communities (RFC 1997) and large communities (RFC 8092), and resolves the aliases that
  * Community objects define.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Copies data into the configuration's arena, and sorts objects for processing. The oldest object
  * comes first, so that it wins any conflict.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Compares two configurations field by field. A pool's advertisements are compared only by name,
  * because their contents are compared separately.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Validates L2Advertisements and resolves their nodes, interfaces, node preferences and pools.
  * Equivalent advertisements are deduplicated per pool unless they have preferredNodeSelectors.

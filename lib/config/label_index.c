@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Evaluates label selectors by combining bitmaps of the objects that have each label. The cost is
  * linear in the size of the selectors: one lookup per value and one bitmap pass per requirement.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Detects localPref conflicts. Two advertisements that produce the same route for the same peer on
  * the same node must have the same localPref. Otherwise, the newer one is rejected.

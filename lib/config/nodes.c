@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Evaluates node selectors and caches the result for each selector list. Equal results share a
  * sorted name list and an ID, so later checks compare IDs or bitmaps instead of names.

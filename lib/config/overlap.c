@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Detects overlapping ranges within and between pools. All ranges are sorted once. Each pool,
  * oldest first, is then checked against the pools accepted so far. Accepted ranges are disjoint, so

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Copies the BGP passwords into the single Secret that speakers read. Each entry is named after its
  * source Secret and contains that Secret's type, then a newline and the password if there is one.

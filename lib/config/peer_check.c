@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Validates a BGP peer's session parameters. The admission webhook, config_build() and the BGP
  * engine share this check so that they accept the same peers.

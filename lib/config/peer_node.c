@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The BGPPeer values that each node takes from a label or an annotation of its own Node.
  */

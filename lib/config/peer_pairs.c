@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Checks peers that share a node. frr-k8s requires one router ID and, per VRF, one local ASN and
  * one session per neighbor. With the built-in BGP implementation, each speaker runs the oldest of

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Validates BGPPeers and resolves their addresses, timers, passwords and references.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Validates IPAddressPools, resolves serviceAllocation, and matches advertisements to pools.
  */

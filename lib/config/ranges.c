@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Parses the CIDRs and IP ranges in spec.addresses and spec.avoidAddresses, and
  * spec.returnGateways.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Compares, copies, merges and formats route attributes. See route_attrs.h.
  */

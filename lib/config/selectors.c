@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Validates selectors and name lists. Like MetalLB, rejects duplicate values in an expression,
  * duplicate expressions in a selector, and duplicate selectors or names in a list.

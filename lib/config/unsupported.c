@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Reports the stored values that this version does not support (struct api_unsupported), and
  * removes the objects that cannot be applied without them from the input of the other steps.

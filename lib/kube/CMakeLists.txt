@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 # API client state machines and parsers. No I/O.
 add_library(kube_core STATIC
   cache/apply.c cache/continuity.c write/config_state.c write/correlate.c write/elect.c cache/frame.c write/writer_fsm.c client/kube.c client/kubeconfig.c client/read_batch.c client/page.c client/parse.c client/proxy.c client/protobuf.c write/queue.c write/reverts.c client/status.c cache/store.c cache/watch.c cache/watch_request.c)

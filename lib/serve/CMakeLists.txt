@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 # HTTP servers; nothing else links libwebsockets. Its libev plugin (package libwebsockets-evlib-ev)
 # is loaded at run time.
 add_library(serve_scheduler STATIC scheduler.c)

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Caches authorization results by the SHA-256 of the bearer token. Stores no tokens. No I/O.
  */

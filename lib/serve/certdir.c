@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Reloads certificates from a mounted Secret. The content is polled every ten seconds, because the
  * kubelet updates the volume by swapping a directory symlink rather than writing to the files.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Listeners, connections and timeouts, with libwebsockets running on our event loop. request.c
  * handles requests.

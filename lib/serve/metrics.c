@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The metrics endpoint. Sends the reviews that metrics_auth.h asks for to the API server.
  */

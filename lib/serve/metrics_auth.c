@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 #include "lib/serve/metrics_auth.h"
 
 #include <string.h>

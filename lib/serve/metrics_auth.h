@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Decides who may read /metrics. The API server authenticates the bearer token with a TokenReview,
  * then authorizes its user with a SubjectAccessReview. No I/O.

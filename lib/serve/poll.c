@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Runs libwebsockets without its libev plugin (serve_options.no_plugin). libev watches each
  * connection and, on activity, runs one nonblocking iteration of the library's own poll() loop. The

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Handles a request's headers, body and response. https.c owns and closes the connection.
  *

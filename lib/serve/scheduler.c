@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Schedules the HTTP server's work fairly among source IPs (see scheduler.h). Uses linear scans,
  * because there are only a few hundred connections.

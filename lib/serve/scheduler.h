@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A fair scheduler that protects the event loop from overload and abusive clients. The source IP
  * that has recently used the least time goes first. Work is followed by an equally long pause,

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Server-side TLS with OpenSSL: flag parsing and certificate rotation. Each handshake uses the
  * current certificate. Session resumption is disabled, so new connections never rely on an old

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Generates X.509 v3 certificates (RFC 5280): the webhook CA and serving certificate, and the
  * self-signed metrics certificate.

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 # The version and commit are read on every build so that they are never stale. A change only relinks
 # the targets that use this library.
 set(METALLB_RELEASE "" CACHE STRING "Version of a release; empty: a development build")

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 # The *_core libraries do no I/O, so unit tests and fuzz targets can link them.
 
 # Converts the ConfigMap of MetalLB v0.9 to v0.12.

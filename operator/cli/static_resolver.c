@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /* Name resolution in the statically linked kubectl-metallb. */
 #include <nss.h>
 #include <stdio.h>

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 #include "operator/coexist/dataplane_watch.h"
 
 #include <string.h>

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Reports the nodes on which an enabled data plane feature does not work, and why. The source is
  * the speakers' ConfigurationStates.

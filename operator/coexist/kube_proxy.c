@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The ConfigMap holds a KubeProxyConfiguration as YAML under an arbitrary key. The YAML is edited
  * as text to preserve comments, then parsed again to verify that nothing else changed.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Checks and edits kube-proxy's strictARP setting. In IPVS mode, every node binds every VIP to an
  * interface and, without strictARP, replies to ARP requests for it, which breaks layer 2 mode. The

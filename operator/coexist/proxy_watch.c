@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Watches the ConfigMap kube-system/kube-proxy and evaluates it with kube_proxy.c.
  */

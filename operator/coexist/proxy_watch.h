@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Warns when kube-proxy runs in IPVS mode without strictARP, which breaks layer 2 mode.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Recognizes MetalLB's workloads. Matches the image name first (quay.io/metallb/controller,
  * bitnami/metallb-speaker and their mirrors). Any other image, such as openshift4/metallb-rhel9,

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Distinguishes MetalLB's workloads from ours by container image and command, since names, labels
  * and environment can be identical. No I/O.

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 # Renders the speaker DaemonSet and related objects from the MetalLB resource and embedded manifests.
 function(embed symbol)
   set(out ${CMAKE_CURRENT_BINARY_DIR}/${symbol}.c)

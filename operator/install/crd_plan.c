@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Plans the upgrade of a CRD. The upgrade replaces spec.names and spec.versions, and preserves
  * unknown fields and values, conversion settings, stored versions and metadata added by other

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Decides whether and how to upgrade a live CRD to the embedded version. No I/O.
  */

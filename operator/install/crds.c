@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Fetches each CRD, then creates it or upgrades it (crd_plan.c) with its resourceVersion as a
  * precondition. Requests run one at a time. Failures are reported and retried.

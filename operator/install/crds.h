@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Installs or upgrades the embedded CRDs, once each time a replica becomes the active leader.
  */

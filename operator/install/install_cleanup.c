@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Handles a missing MetalLB resource. On first install, the default resource is created, so that
  * applying config/default is sufficient. Later, a missing resource means uninstall: the speakers

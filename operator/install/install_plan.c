@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Plans the API requests ("steps") that install and update the speakers. Steps run one at a time in
  * dependency order, each planned from the result of the previous step. Updates of rendered objects

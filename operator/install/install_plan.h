@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Plans the next API request that moves the speaker DaemonSet and related objects toward the state
  * specified by the MetalLB resource. The inputs are the cached objects, monotonic time and the

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Renders the speaker DaemonSet and related objects: starts from the defaults in manifests/ and
  * applies the MetalLB resource and the operator's options. As in the MetalLB Operator, node

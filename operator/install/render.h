@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Renders the speaker DaemonSet and related objects from the MetalLB resource and the operator's
  * options, and compares them with the live objects. No I/O.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Renders overrides for the operator's own Deployments. The administrator manages these, so only
  * the fields specified in the MetalLB resource are set, and their original values are saved for

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Detects and reverts drift between rendered and live objects. No I/O.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Turns the state of the speaker DaemonSet and its pods into actionable status messages. No I/O.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Evaluates the speaker DaemonSet and its pods to determine whether a rollout is complete,
  * progressing or stalled, and why. Builds the conditions of the MetalLB resource. No I/O.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Watches MetalLB resources. An unsupported value does not affect the other fields, so the operator
  * keeps its load balancer class, for example.

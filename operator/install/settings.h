@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Watches the MetalLB resources in the operator's namespace. Runs in every replica, because the
  * operator's own settings (log level, load balancer class, BGP backend) apply to webhook servers as

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The I/O layer of install_plan.c: watches the managed objects and requests the next step after
  * every change. Updates the status of MetalLB resources, including misnamed ones, at most once per

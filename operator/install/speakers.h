@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The controller for the MetalLB resource. It applies the speaker DaemonSet and related objects,
  * reverts drift, handles rollouts and removal, and writes the resource's status. Runs

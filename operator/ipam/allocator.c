@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Stores allocations, indexed by Service, by IP and by sharing key, and enforces the sharing rules.
  * Pool selection is in choose.c and failure messages are in explain.c.

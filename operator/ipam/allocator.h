@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Allocates load balancer IPs from pools to Services. The rules are MetalLB's; "Allocation" in
  * docs/compatibility.md lists the differences.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Selects the pool and IPs for a Service. Pools pinned to the Service's namespace or labels by
  * serviceAllocation are tried first, by priority, then unrestricted pools, by name. Within a pool,

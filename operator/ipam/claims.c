@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * IP claims: IPs that a Service uses or has used without having them allocated. Claims are stored
  * per Service and kind. Only claims inside a pool are indexed by IP.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Keeps the control plane's VIPs from being allocated to Services. No I/O.
  *

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Explains why a Service is pending, with one reason per pool, sorted by pool name.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 #include "operator/ipam/ip_history.h"
 
 #include <string.h>

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The allocation history of a Service that lost its IPs to a change of the pools or of its own
  * request: every set of IPs that the Service has had, in order of preference. Because the Service

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Finds free IPs in a pool. IPs in use are stored as runs of consecutive addresses (runs.h), and
  * each run is extended over any excluded IPs that follow it (x.y.z.0, x.y.z.255, avoidAddresses,

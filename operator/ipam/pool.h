@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Tracks the used, excluded and free IPs of one pool. Memory use grows with the number of IPs in
  * use, not with the pool size. Allocation policy is in allocator.h. No I/O.

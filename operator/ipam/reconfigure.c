@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Applies a new configuration or new node IPs to the allocator: rebuilds the pools and their
  * indexes, and retains the allocations that are still within a pool.

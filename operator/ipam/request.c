@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Annotations and spec fields of a Service, read as MetalLB reads them.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Parses a Service's requested IPs, pool, IP families and sharing key from its spec and
  * annotations. Accepts both the metallb.io/ prefix and the deprecated metallb.universe.tf/. No I/O.

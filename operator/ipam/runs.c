@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Runs are stored in a treap (a randomized binary search tree) keyed by their first IP, so the
  * expected depth is O(log n) for any insertion order. Runs are never adjacent and never overlap.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A set of IPs stored as sorted runs of consecutive addresses. A full /8 is a single run, and
  * finding the lowest IP outside the set takes O(log runs). No I/O.

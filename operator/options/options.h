@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The operator's flags and environment variables: those of MetalLB's controller, plus options that
  * only metallb-c has.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Computes status updates for BGPPeers and BGPSessions. The work queue keys are "peer NAME" for a
  * BGPPeer and "session NAME" for a BGPSession.

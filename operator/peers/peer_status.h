@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Aggregates the speakers' BGPSessions into the BGPPeer's status: the numbers of established and
  * of all sessions, and the nodes that do not connect. Also sets the

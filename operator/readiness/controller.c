@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Connects the decisions of decide.c to the API server. A node's pods and Lease are watched only
  * from the time at which it is reported down.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Marks the pods of dead nodes as not ready (markPodsNotReady). Runs in every operator replica,
  * because the leader may be on the dead node. Each write is conditional on the pod's

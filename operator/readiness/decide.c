@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 #include "operator/readiness/decide.h"
 
 #include "metallb/down_report.h"

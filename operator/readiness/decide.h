@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Decides which pods of dead nodes to mark as not ready. See docs/design/pod-readiness.md.
  * No I/O. Times are on the wall clock.

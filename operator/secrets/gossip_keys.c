@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 #include "operator/secrets/gossip_keys.h"
 
 #include <json-c/json.h>

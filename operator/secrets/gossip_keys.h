@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The key ring Secret lists the gossip keys that speakers may still use, newest first; key1 is the
  * current key. Speakers mount it along with the gossip Secret, so that they can still decrypt

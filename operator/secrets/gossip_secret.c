@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The gossip Secret is owned by the operator's Deployment. Its only entry, secretkey, holds 16
  * random bytes as unpadded base64. The Deployment does not own the key ring Secret, which must

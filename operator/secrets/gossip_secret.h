@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Creates the Secret with the speakers' gossip (memberlist) key if it is missing, and maintains the
  * key ring Secret with the keys that speakers may still use (gossip_keys.h).

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Watches BGPPeers and Secrets and updates the speakers' password Secret without delay.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Copies the passwords that BGPPeers reference into the Secret that speakers read
  * (metallb/passwords.h). Runs only in the leader.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 #include "operator/secrets/secret_owner.h"
 
 #include <string.h>

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Makes a ClusterRole the owner of the Secrets that the operator creates, so that they are garbage
  * collected when an installation is removed but its namespace remains, as with the Helm chart.

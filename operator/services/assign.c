@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The second half of reconciling a Service: allocates IPs and reports the result in Events and in
  * the Allocated condition.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Reconciles one Service at a time. Each reconciliation (a "pass") validates the Service's current
  * IPs, then allocates any missing IPs. Any step can end the pass early. The steps run in the same

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Computes the desired status of LoadBalancer Services: allocates IPs and returns them with the
  * pool annotation, conditions and Events. Level-triggered: reconciling the same object again yields

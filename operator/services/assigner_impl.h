@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Internals shared by assigner.c and its helpers. A pass is one reconciliation of one Service.
  */

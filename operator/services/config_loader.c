@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * An invalid pool is replaced by its last valid version, if this process has seen one since it
  * became the leader.

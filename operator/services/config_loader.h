@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Builds and validates the operator's configuration from the cached pools, communities and
  * namespaces. Retains the last valid version of each pool, so that an invalid edit does not revoke

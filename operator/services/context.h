@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * State shared by the reconciler's components. All pointers are borrowed and outlive the
  * components.

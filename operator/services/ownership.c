@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Handles the IPs listed in a Service, regardless of who wrote them: claims them, reports
  * conflicts, and decides whether this operator may remove them.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Builds the merge patch (RFC 7386) that brings a Service's status subresource to the desired
  * state. The patch includes the resourceVersion, so the API server rejects it after a concurrent

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Reports the assigned and available IP counts in IPAddressPool.status and corrects changes by
  * other writers. Updates are batched and written at most every two seconds. No I/O.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Decides which Services to reconcile and when. After the initial sync and each configuration
  * change, all Services are adopted and enqueued, starting with those that have IPs. Otherwise a

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The Service reconciler: allocates load balancer IPs and computes the resulting API writes,
  * Events, log entries and metrics from cache updates. Runs only in the leader. No I/O.

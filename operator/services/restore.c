@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Gives a Service back the IPs that it lost when a pool or the Service was edited. The allocation
  * history is stored in a status condition. One write both removes an IP and adds it to the history,

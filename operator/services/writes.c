@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Builds Service status writes. Each write is a merge patch with the Service's resourceVersion as a
  * precondition.

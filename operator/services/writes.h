@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Builds Service status writes and queues the related Events. IPAllocated is emitted only after the
  * API server has accepted the write. No I/O.

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 # The admission and conversion webhooks and their certificates.
 add_library(operator_certs STATIC certs.c)
 target_link_libraries(operator_certs PUBLIC x509 base PkgConfig::CRYPTO)

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Generates and validates the webhook certificates with OpenSSL (X.509 v3, RFC 5280). See certs.h
  * for the rotation rules. User-provided certificates bypass this module.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Webhook certificates: a self-signed CA and a serving certificate, both ECDSA P-256. Plans their
  * rotation so that the API server trusts every replica's certificate at all times.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The conversion webhook for BGPPeer v1beta1 and v1beta2. No I/O.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * See json_superset.h. The API server treats lists of named entries (containers, env, volumes,
  * webhooks) as maps. All other lists are compared as atomic lists. No I/O.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Compares a live object with its desired state. This is a subset test, because the API server adds
  * defaults and other controllers add their own fields. No I/O.

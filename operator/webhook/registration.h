@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Decides how to register the webhooks with the API server. No I/O.
  *

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The webhook server: request handlers, metrics and shutdown. See webhook.h.
  *

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The admission and conversion webhooks. Every replica serves them over HTTPS. The leader also
  * reconciles the certificates, the ValidatingWebhookConfiguration, and the BGPPeer CRD's conversion

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The I/O around certs.c: watches the Secret, loads its certificate into the server and, on the
  * leader, writes the next rotation step. Deleting or corrupting the Secret does not affect clients:

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Loads this replica's serving certificate from the Secret that all replicas share. The leader also
  * creates, rotates and repairs the certificates in that Secret.

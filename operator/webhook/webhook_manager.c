@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Connects the decisions in registration.c to the watches, the writer and certificate rotation. The
  * leader reconciles the ValidatingWebhookConfiguration and the BGPPeer CRD's conversion settings.

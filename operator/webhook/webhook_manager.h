@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Manages the webhook certificates and registration; only the leader writes them. Runs either in
  * the webhook server or in a separate process, so that the server needs fewer RBAC permissions.

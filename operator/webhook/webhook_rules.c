@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The webhook table and its registration (admissionregistration.k8s.io/v1,
  * apiextensions.k8s.io/v1). Names and paths match MetalLB's, so this configuration replaces an

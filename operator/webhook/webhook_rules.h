@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The webhooks' names, paths and rules, and the JSON that registers them with the API server. No
  * I/O.

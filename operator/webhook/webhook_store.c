@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Caches only the data that admission needs; for a Service, its name, labels, IPs and pools.
  * Password Secrets are not watched: any pod can reach this process, so its service account has no

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 add_library(bfd_core STATIC config.c echo.c engine.c packet.c session.c)
 target_link_libraries(bfd_core PUBLIC base config)
 

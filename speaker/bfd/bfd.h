@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Public interface of the BFD engine: takes the paths to monitor and reports their state.
  *

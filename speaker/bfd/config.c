@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Converts a BGPPeer and its BFDProfile to a session configuration: applies FRR's defaults and
  * selects single-hop or multihop. No I/O.

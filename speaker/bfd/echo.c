@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Builds echo packets and detects their loss. See echo.h. The payload consists of a version,
  * length, discriminator, sequence number and nonce.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The echo function of one session (RFC 5880 sections 6.4, 6.8.8 and 6.8.9; RFC 5881 section 4).
  * This node sends self-addressed packets for UDP port 3785 to the peer, whose forwarding plane

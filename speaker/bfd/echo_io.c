@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Packet sockets for the echo function. UDP sockets do not work here: the kernel would deliver
  * self-addressed packets locally and drop the returning ones. A BPF filter passes only echo

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Manages the BFD sessions; see engine.h. A removed session stays in the tables while it sends
  * AdminDown, and is reused if its path is configured again.

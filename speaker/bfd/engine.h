@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Manages all BFD sessions of this node: demultiplexes packets (RFC 5880 section 6.8.6, RFC 5881
  * sections 3 to 5, RFC 5883), schedules transmission, reports state changes, and takes removed

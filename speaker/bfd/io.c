@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Runs the BFD engine on the event loop: implements bfd.h, with one timer for all sessions.
  */

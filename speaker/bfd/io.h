@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Internals of the BFD I/O layer, shared by io.c, sock.c, echo_io.c and neighbor.c. Functions of
  * type int return 0 or -errno.

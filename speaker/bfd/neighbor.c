@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Caches entries of the kernel's neighbor table. A lookup waits for the RTNL lock, so each peer is
  * looked up once and then updated from the kernel's notifications.

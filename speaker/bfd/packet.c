@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The BFD control packet codec (RFC 5880 section 4.1), with the initial checks of section 6.8.6 in
  * their specified order. Authenticated packets are rejected later, by the session. No I/O.

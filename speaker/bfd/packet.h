@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Encodes and decodes BFD control packets (RFC 5880 section 4.1). No I/O. Authentication sections
  * are neither written nor parsed; only the A bit is decoded.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The BFD session state machine: RFC 5880 sections 6.8.1 (variables), 6.8.2 and 6.8.3 (timers),
  * 6.8.4 (detection), 6.8.6 (reception), 6.8.7 (transmission) and 6.8.16 (AdminDown). No I/O.

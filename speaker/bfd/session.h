@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The state machine of one BFD session in asynchronous mode (RFC 5880 section 6.8). No I/O. After
  * any input, drain bfd_session_output(), and call bfd_session_tick() at bfd_session_deadline().

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * UDP sockets for BFD. Each VRF has one receive socket per family and port, and one send socket per
  * family. A packet's local address, interface and received TTL are passed as ancillary data.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Public interface of the BGP engine: takes peers and routes, and reports session states and
  * errors.

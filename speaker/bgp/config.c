@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Converts a BGPPeer to a session configuration and validates and compares the results. No I/O.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Decides whether a peer must leave its session to someone else. A router accepts one session per
  * pair of addresses, and takes a second connection for a restart of the first (RFC 4724), which

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Finds the other users of each peer's session: older peers, and other processes. See
  * conflict.h. If the kernel cannot list its connections, the peers connect as if there were none.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Reads the node's TCP connections with sock_diag(7), which needs no capability. Unlike
  * /proc/net/tcp, it filters in the kernel, names the bound device, and counts the data.

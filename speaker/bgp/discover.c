@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * ICMPv6 sockets for discovering unnumbered peers, one per interface. See ra.h.
  */

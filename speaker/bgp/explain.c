@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Queues session events, and explains why a connection failed, with troubleshooting hints. No I/O.
  */

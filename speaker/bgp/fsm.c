@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The BGP state machine (RFC 4271 section 8.2.2), with one function per state. The unit tests cover
  * every combination of state and event. Deliberate deviations:

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The finite state machine of one BGP connection (RFC 4271 section 8). No I/O.
  *

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Runs the BGP engine on the event loop: implements bgp.h, with one timer for all deadlines.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Internals of the BGP I/O layer, shared by io.c and the files named below.
  */

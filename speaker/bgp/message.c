@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Message framing, the KEEPALIVE, NOTIFICATION and ROUTE-REFRESH codecs (RFC 4271 section 4, RFC
  * 2918, RFC 9003), and NOTIFICATION formatting. No I/O.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The OPEN codec: capabilities (RFC 5492), extended optional parameters (9072), multiprotocol
  * (4760), extended next hop (8950), four-octet AS (6793), graceful restart (4724, 8538),

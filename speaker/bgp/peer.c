@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Manages a peer's connections: FSM actions, stream buffers, session setup and teardown (drain,
  * shutdown, BFD). Message handling is in session.c.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * One BGP peer: connection FSMs, message handling, collision detection (RFC 4271 section 6.8),
  * capabilities, graceful restart, draining and the Adj-RIB-Out. No I/O.

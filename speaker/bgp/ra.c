@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Discovers unnumbered BGP neighbors through router advertisements. See ra.h.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Discovers unnumbered BGP neighbors through IPv6 router advertisements (RFC 4861 sections 4.1, 4.2
  * and 6.1), as FRR does. No I/O.

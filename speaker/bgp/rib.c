@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The Adj-RIB-Out: generates UPDATEs from the desired and advertised routes. See rib.h.
  */

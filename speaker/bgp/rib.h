@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The Adj-RIB-Out of one peer: the desired and the advertised state of each prefix. No I/O.
  *

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Manages all BGP peers and applies configuration changes with minimal session resets. No I/O.
  */

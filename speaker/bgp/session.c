@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Sends and validates OPENs, negotiates capabilities, and maps messages to FSM events. See peer.h.
  */

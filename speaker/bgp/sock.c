@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * TCP sockets for BGP: connect, listen, read, write, and a lingering close that lets the final
  * NOTIFICATION arrive. Contains no protocol logic.

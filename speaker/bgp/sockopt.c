@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Socket options for BGP: TCP MD5 (RFC 2385), TTL security (RFC 5082), and binding to an interface
  * or VRF. Also looks up local addresses.

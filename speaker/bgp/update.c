@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Encodes UPDATEs (RFC 4271 sections 4.3 and 5, RFC 4760, RFC 8950, RFC 1997, RFC 8092, RFC 6793,
  * draft-ietf-idr-link-bandwidth). No I/O.

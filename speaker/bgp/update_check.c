@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Validates received UPDATEs without storing any routes, and selects the error handling action and
  * NOTIFICATION. Follows RFC 4271 section 6.3 as revised by RFC 7606, and RFC 8092 and RFC 6793 for

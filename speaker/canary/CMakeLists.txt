@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 # The target of the speakers' node checks. It shares no code with the speaker.
 add_library(canary STATIC server.c)
 target_link_libraries(canary PUBLIC base ev)

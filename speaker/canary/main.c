@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * metallb-canary: the unprivileged pod on each node that the speakers check the node against.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The canary's protocol. On each TCP connection, the canary sends the name of its node, padded with
  * NUL bytes to CANARY_NAME_SIZE, and then echoes what it receives.

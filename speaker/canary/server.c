@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * See server.h. Connections have no buffers in user space: the send buffer holds a complete echo.
  */

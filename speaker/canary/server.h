@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The canary's TCP echo server. It never parses what it receives. Anyone who
  * can reach its NodePort can connect, so the size, duration and number of connections are bounded.

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 # What the speaker and metallb-helper share: the tables' names and the messages. No I/O.
 add_library(dataplane_protocol_core STATIC expressions.c protocol.c specs.c tunnel.c)
 target_link_libraries(dataplane_protocol_core PUBLIC base api helper_core PRIVATE PkgConfig::MNL warnings)

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Weighted rendezvous hashing: for each bucket, every node draws a number between 0 and 1, and the
  * smallest -ln(number) / pods wins. A node's numbers are a permutation of evenly spaced values,

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The hash table for spreadConnections. A hash of the client's IP and port selects a bucket, and
  * each node owns buckets in proportion to its pods. The table depends only on node names and pod

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Steers new connections around endpoints on dead nodes, by DNAT ahead of kube-proxy. No I/O.
  *

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Selects the conntrack entries that pin a client to a dead endpoint. No I/O.
  */

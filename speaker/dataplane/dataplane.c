@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * At most one request to the helper is in flight. A pass (features.h) spans up to three requests:
  * DATAPLANE_POLL, DATAPLANE_APPLY, and another DATAPLANE_APPLY that removes tables after an error.

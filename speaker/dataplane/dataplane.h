@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Decides on the nftables rules of the speaker (docs/design/dataplane.md), and has metallb-helper
  * install them without waiting for it. Without --data-plane this module only reports enabled

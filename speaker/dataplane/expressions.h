@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The nftables expressions that a kernel can be built without. No I/O.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Decides when each nftables table is built, kept or removed, and which problems are reported. The
  * shell (dataplane.c) executes these decisions. No I/O. Times are monotonic.

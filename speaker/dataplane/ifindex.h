@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Looks up an interface in the kernel, for code that cannot wait for the link table to be updated.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The mark that distinguishes a forwarded copy of a TCP segment from the original, as nftables
  * expressions. No I/O.

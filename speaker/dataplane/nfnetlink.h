@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Netlink requests to nf_tables and conntrack. No call waits for a reply, because the kernel
  * processes requests synchronously. Unless noted, functions return 0 or -errno.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A compact notation for libnftnl: each call appends an nf_tables netlink message to a buffer, or
  * an expression to the open rule. The same calls always produce the same bytes. No I/O; allocation

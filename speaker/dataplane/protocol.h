@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The messages between the data plane in the speaker (dataplane.c) and its helper (server.c). The
  * helper replies to each request with a struct dataplane_status. It does not trust the speaker, and

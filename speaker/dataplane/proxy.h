@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Detects this node's service proxy from its interfaces and rules. Cheap enough to poll.
  */

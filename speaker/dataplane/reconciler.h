@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Keeps one nftables table equal to a ruleset: applies changes atomically, renews the lease,
  * restores a deleted table and reads the counters. A table of an earlier speaker stays untouched

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Marks the replies that a routing rule (routes.h) sends to a return gateway. Chains:
  *

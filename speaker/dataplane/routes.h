@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The routing rules and routes of the return gateways (docs/design/dataplane.md), and their
  * rtnetlink(7) messages. No I/O.

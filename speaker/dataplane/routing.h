@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Keeps the kernel's routing rules and routes for the return gateways equal to a plan (routes.h).
  * Entries of an earlier speaker stay untouched until the first routing_apply().

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 #include "speaker/dataplane/ruleset.h"
 
 #include <assert.h>

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The desired content of one nftables table as a value, and the messages that turn one such value
  * into another. NULL stands for "no table". No I/O.

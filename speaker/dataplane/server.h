@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The data plane's side in metallb-helper: turns the requests of protocol.h into nftables tables,
  * the VXLAN interface and conntrack deletions.

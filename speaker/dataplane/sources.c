@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The chain "sources" looks up VIP . first IP . last IP of the source's enclosing prefix, once per
  * prefix length. To need fewer lookups, ranges are split into prefixes whose length is a multiple

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Restricts a table's rules to the clients in loadBalancerSourceRanges. The ranges are set members,
  * so that a Service cannot cause the table to be replaced. No I/O.

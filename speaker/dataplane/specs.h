@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The names, leases and counters of the nftables tables, which both the speaker and its helper use.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Spreads connections across nodes (docs/design/dataplane.md). Chains:
  *

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Deletes the conntrack entries that point to dead endpoints (conntrack.h). Reads one datagram per
  * iteration of the event loop, so that a large table does not delay heartbeats.

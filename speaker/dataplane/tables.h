@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Builds the nftables tables that depend only on struct dataplane_view; see also bypass.h. Each
  * function returns a ruleset that the caller owns, or NULL if no rules are needed. No I/O.

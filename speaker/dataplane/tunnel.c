@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The VXLAN interface (TUNNEL_NAME) has no global address, because other programs could mistake
  * such an address for the node IP. Over IPv4, oversized outer packets are fragmented. IPv6 routers

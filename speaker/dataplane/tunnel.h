@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Builds the rtnetlink(7) requests for the VXLAN device that carries forwarded segments to nodes in
  * other subnets. Each peer has a MAC address and next hop IPs on the VXLAN device, as on a LAN.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The input from which all rules are computed: VIPs, nodes and interfaces. A view lives in an arena
  * and borrows from the plan, so it is valid only until the next event. No I/O.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Handles the traffic to a VIP that kube-proxy ignores. The NAT chains run after kube-proxy's and
  * see only the first packet of a connection that kube-proxy did not translate.

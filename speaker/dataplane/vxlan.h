@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Keeps the VXLAN interface (tunnel.h) equal to what a view needs. The interface of an earlier
  * speaker stays untouched until the first vxlan_apply() or vxlan_delete().

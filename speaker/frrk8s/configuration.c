@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Builds one router per (ASN, router ID, VRF), with its neighbors and their advertisements. No
  * received routes are accepted unless another FRRConfiguration for the node allows them; frr-k8s

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Renders a node's peers and routes as an FRRConfiguration (frrk8s.metallb.io/v1beta1). Fields,
  * grouping and order match MetalLB, so either implementation can adopt the other's object

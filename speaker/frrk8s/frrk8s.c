@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Sends the API requests for the FRRConfiguration. speaker/frrk8s/sync.c selects the next request.
  */

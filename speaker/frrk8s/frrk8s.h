@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The frr-k8s backend. Writes this node's peers and routes to an FRRConfiguration, from which
  * frr-k8s configures FRR, and reverts external edits. With any other backend, the module only

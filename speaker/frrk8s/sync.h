@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Reconciles one FRRConfiguration: determines the next API request from the desired spec, the
  * observed object and the last write. No I/O. Functions take their own references to JSON

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 # The name of msgpack-c varies between Debian releases.
 find_library(MSGPACK_LIBRARY NAMES msgpackc msgpack-c REQUIRED)
 find_path(MSGPACK_INCLUDE msgpack.h REQUIRED)

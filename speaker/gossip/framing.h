@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Finds the end of a memberlist message on a TCP stream. Parsing is incremental, so it takes linear
  * time however the stream is segmented. No I/O.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Runs the membership engine (swim.h) on the event loop, with UDP and TCP on the same port. Owns
  * the sockets and timers and contains no protocol logic.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Sockets and timers of the gossip engine: one UDP socket, one TCP listener, and the incoming and
  * outgoing connections. Every input is followed by gossip_flush().

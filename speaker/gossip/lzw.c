@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * LZW compression; see lzw.h. Codes must widen and the table must be cleared at exactly the same
  * points as in memberlist. No I/O.

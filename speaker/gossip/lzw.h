@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The LZW variant of memberlist's compress message (algorithm 0): LSB-first packing, 8-bit
  * literals, codes of up to 12 bits, clear code 256 and end code 257. No I/O.

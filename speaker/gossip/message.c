@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The memberlist message codec. One table per message type drives encoding and decoding, and lists
  * the fields by wire name in wire order (alphabetical). No I/O.

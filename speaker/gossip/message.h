@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Encodes and decodes memberlist messages and their compound, compress and CRC wrappers. Encryption
  * and labels are in seal.h. No I/O.

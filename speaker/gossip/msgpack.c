@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Reads memberlist's MessagePack. All lengths are validated before msgpack-c unpacks the
  * input, so memory use is proportional to the input size. No I/O.

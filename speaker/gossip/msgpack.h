@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Reads memberlist's subset of MessagePack: flat maps of integers, booleans and byte strings.
  * Input is bounds-checked before it reaches msgpack-c, which allocates memory based on untrusted

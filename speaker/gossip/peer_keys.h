@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Selects the encryption key for each peer during key rotation. No I/O.
  *

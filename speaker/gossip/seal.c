@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * AES-GCM encryption using libcrypto, the key ring, and label headers. No I/O.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * memberlist's encryption (AES-GCM), key ring and labels. No I/O; nonces come from the caller's
  * random source. Functions of type `const char *` return NULL on success or a static error message.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Parses config.json from the ConfigMap metallb-memberlist-config. Every setting is required.
  * MetalLB requires only the durations and silently defaults the rest to 0 or false, which yields a

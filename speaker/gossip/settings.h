@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Parses the optional memberlist settings: config.json in the ConfigMap metallb-memberlist-config.
  * No I/O.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The core of the membership engine: defaults, lifecycle, timers, packets and the output queue.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Cluster membership and failure detection using SWIM with the Lifeguard extensions,
  * wire-compatible with hashicorp/memberlist.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Tracks the keys that each peer address uses, and encrypts packets accordingly. See peer_keys.h.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Failure detection. Probes one member at a time with a direct ping, then with indirect and TCP
  * pings, and suspects the member if all fail. Also acknowledges pings and relays indirect pings.

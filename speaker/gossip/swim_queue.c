@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The broadcast queue, its retransmit limit, and the selection of gossip targets.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Member state transitions for alive, suspect and dead messages, and suspicion timeouts. Constants
  * and the order of checks match memberlist, because all nodes must converge on the same state.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Gossip over TCP: push/pull (full state synchronization) and TCP pings.
  *

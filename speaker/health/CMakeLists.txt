@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 add_library(health_core STATIC checks.c detect.c fsm.c health.c icmp.c link_state.c records.c resync.c report.c
   session.c tcp.c wire.c)
 target_link_libraries(health_core PUBLIC gossip_core layer2_core links_core PkgConfig::JSONC)

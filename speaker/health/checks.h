@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The node checks. A check is a TCP connection to a canary, an echo server that runs in a pod on
  * each node. Each speaker checks its successors in the heartbeat ring and publishes the results. It

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Detects peer failures and raises the events of the node state machine. A silent peer is polled
  * with heartbeats, gossip pings and ICMP echo requests. If the poll times out, replies to the pings

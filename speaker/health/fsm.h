@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The node state machine: one instance per peer. See docs/design/failover.md.
  */

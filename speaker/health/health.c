@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Maintains the set of peers and sends periodic heartbeats. Nodes form a ring, ordered by the hash
  * of their names, and each node monitors its neighbors in the ring.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The health engine tracks the state of every node and replicates each speaker's records (status,
  * links, VIP claims, check results) to its peers. Nodes form a ring, ordered by the hash of their

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Builds ICMP (RFC 792) and ICMPv6 (RFC 4443) echo requests for raw sockets and matches their
  * replies, to test whether a node's kernel is alive. No I/O.

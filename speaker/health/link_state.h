@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Publishes the state of this node's links (network interfaces) to its peers, and evaluates the
  * links that any node has published. No I/O.

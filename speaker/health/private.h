@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * State shared by health.c (members and the ring), detect.c (failure detection), session.c (the
  * message exchange), resync.c (catching up with all peers) and records.c (record storage).

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Stores each node's records. This node's own records also form a log in the order of their last
  * change, from which each peer receives what it has not acknowledged.

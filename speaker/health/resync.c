@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Catches up with all peers after a time in which they may have taken this node's VIPs. A resync
  * ends on evidence from each peer: its records have arrived, or the transfer has not advanced for

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The message exchange with one peer: replay protection, record transfer and the choice of paths.
  * Messages go directly over UDP. While that fails, copies also go over Ethernet and through a third

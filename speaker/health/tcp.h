@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Encodes Ethernet frames with an empty TCP segment (RFC 9293, section 3.1).
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Encodes and decodes heartbeat messages. docs/design/heartbeats.md specifies the format.
  *

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 # The requests of the speaker to metallb-helper. No I/O.
 add_library(helper_core STATIC request.c)
 target_link_libraries(helper_core PUBLIC base)

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Messages on the Unix stream socket between the speaker and a helper. A request is a 32-bit length
  * and a body. A reply is a C value in host format, because both programs come from one build.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The speaker's side of privilege separation (docs/design/privilege-separation.md): starts the
  * helper processes and sends them requests. The state is process-wide.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The speaker's requests to metallb-helper for sockets and for the static mode; for the data plane,
  * see dataplane/protocol.h. The helper does not trust the speaker. No I/O.

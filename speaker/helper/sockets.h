@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Opens the sockets that need NET_RAW or NET_BIND_SERVICE, or that the speaker's sandbox denies.
  */

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 # The ARP and NDP responder. No I/O.
 add_library(layer2_core STATIC reply.c arp.c burst.c conflict.c groups.c inspection.c ndp.c probe.c reception.c request.c responder.c)
 target_link_libraries(layer2_core PUBLIC base api)

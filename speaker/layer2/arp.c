@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The decoder accepts only Ethernet and IPv4 address lengths, so all fields have fixed offsets. It
  * skips up to two VLAN tags, although the kernel normally strips them. The socket filter has

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Encodes and decodes ARP frames for IPv4 over Ethernet (RFC 826). No I/O.
  */

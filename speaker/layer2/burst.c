@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Sends gratuitous ARP and unsolicited neighbor advertisements: a burst of rounds when a VIP moves
  * to this node or to an interface, and a periodic round because MAC tables and neighbor caches

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 #include "speaker/layer2/conflict.h"
 
 #include "metallb/table.h"

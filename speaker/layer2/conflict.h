@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Tracks whether another host uses a VIP that this node announces. No I/O.
  *

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Tracks the solicited-node multicast groups (RFC 4291, section 2.7.1) to join: one for each IPv6
  * VIP on each interface that announces it. The set is recomputed when VIPs or interfaces change,

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 #include "speaker/layer2/inspection.h"
 
 #include "speaker/layer2/responder_impl.h"

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Tests whether proxy ARP works on a link. A proxy's reply carries the owner's MAC address in a
  * frame from this node, and switches that inspect ARP drop such frames.

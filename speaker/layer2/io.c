@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Opens two packet sockets per interface, for ARP and for NDP. Unlike an ICMPv6 socket, a packet
  * socket also receives solicitations that are unicast to the VIP. Replies are sent immediately on

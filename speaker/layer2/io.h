@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The I/O layer of the ARP and NDP responder: packet sockets, multicast memberships and timers.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * net.core.optmem_max limits the memberships per socket, so they are spread over multiple sockets.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Joins large numbers of IPv6 multicast groups. Each membership makes the kernel send the MLD
  * reports that switches with MLD snooping require.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The decoder rejects a hop limit other than 255 (the packet crossed a router), a bad checksum, a
  * multicast target and zero-length options. IPv6 extension headers are not supported.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Encodes and decodes neighbor solicitations and advertisements (RFC 4861, sections 4.3, 4.4 and 7)
  * as complete Ethernet frames, including the IPv6 header and checksum. No I/O.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Schedules two kinds of tasks: a probe for each VIP, and the classification of each device
  * (neighbor) that replies. All probes share the classification, so a proxy ARP router that replies

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Detects whether another host uses a VIP, with ARP probes (RFC 5227, section 2.1.1) or IPv6
  * duplicate address detection (RFC 4862, section 5.4). No I/O.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Tests whether this node can still receive on its links after it has lost all its peers. Such a
  * node takes over every VIP. If the node itself has failed, it would attract the clients of the

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Replies to ARP requests (RFC 826) and neighbor solicitations (RFC 4861, sections 7.2.3 and 7.2.4)
  * without allocating memory. A frame in which another host claims one of this node's VIPs gets no

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 #include "speaker/layer2/request.h"
 
 #include "speaker/layer2/arp.h"

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Builds ARP requests (RFC 826) and neighbor solicitations (RFC 4861, section 4.3), including
  * conflict probes (RFC 5227, section 2.1.1; RFC 4862, section 5.4.2). No I/O.

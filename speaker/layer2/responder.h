@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The ARP and NDP responder. Tracks this node's VIPs and their interfaces, replies to ARP requests
  * and neighbor solicitations, and sends gratuitous ARP and unsolicited neighbor advertisements.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The responder's private state, shared by responder.c (VIPs and links), reply.c (replies),
  * burst.c (unsolicited announcements) and groups.c (multicast groups).

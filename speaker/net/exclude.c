@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * MetalLB's patterns use Go's RE2 syntax, with which PCRE2 is compatible enough for interface
  * names. PCRE2 does not guarantee linear time, so a pattern that exceeds MATCH_LIMIT does not

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Excludes interfaces from layer 2 by name, using the regular expressions listed under
  * announcedInterfacesToExclude in /etc/metallb/excludel2.yaml.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * As in MetalLB, an interface is usable if it is up, not excluded by name, not NOARP, and not a
  * bridge port or bond member (the master is used instead). ARP requires a broadcast interface but

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Tracks this node's interfaces, addresses and default gateways from netlink events, and selects
  * the interfaces that layer 2 can use. No I/O.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Subscribes to changes first, and then dumps the links, addresses and routes. If the kernel drops
  * messages (ENOBUFS) or interrupts a dump, the dump is repeated, and entries missing from it are

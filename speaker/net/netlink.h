@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Watches the links, addresses and default gateways of this network namespace over netlink.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 #include "speaker/net/netlink_datagram.h"
 
 #include <errno.h>

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Splits a netlink datagram into messages for libmnl's parsers. Use this instead of mnl_cb_run(),
  * which trusts the lengths in the datagram.

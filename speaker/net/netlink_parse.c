@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Netlink messages and attributes are in host byte order and aligned to four bytes. An invalid
  * length stops parsing, because the start of the next item is then unknown.

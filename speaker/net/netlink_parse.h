@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Parses rtnetlink(7) messages about links, addresses and routes. No I/O.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Each request uses a new socket, so it receives nothing but its replies.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Synchronous rtnetlink requests. Each blocks for at most one second.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The protocol numbers that both a protocol engine and the packet filter of its socket need.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Selects the return gateway that this node uses for a pool. No I/O.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * All timers and thresholds of failover (docs/design/failover.md). Three more times are settings:
  * heartbeatTimeout (`timeout` below), l2GracefulRestartTime and nodeChecks.timeout.

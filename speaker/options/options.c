@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The flag table (name, environment variable, default, type, field, help text) and flag validation.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The speaker's command-line options. Flags use Go syntax (--x=y, --x y, -x=y), and environment
  * variables supply defaults.

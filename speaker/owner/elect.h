@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Chooses the node that should own a VIP, from ranked candidates, their health and the current
  * owner. Stateless.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * When two nodes claim a VIP, the claim with the higher epoch wins.
  *

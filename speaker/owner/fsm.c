@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 #include "speaker/owner/fsm.h"
 
 #include "metallb/xalloc.h"

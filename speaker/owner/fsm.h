@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The VIP state machine: one instance per VIP on each node. The first row of the table that matches
  * the situation and the guards decides. docs/design/failover.md has the same table.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Derives the election's choice and the guards that the table in fsm.c tests. A guard that depends
  * on the clock is computed as the time at which it begins or ends, which also yields the deadline.

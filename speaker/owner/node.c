@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 #include "speaker/owner/node.h"
 
 static enum presence presence_of(const struct health *h, const struct health_node *node)

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Connects the VIP state machine to the health engine and the ARP and NDP responder, in the same
  * way for Services and for the static mode. No I/O.

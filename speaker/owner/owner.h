@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Runs the state machine of one VIP: combines the election with the claims that peers publish. It
  * does no I/O and uses no Kubernetes types. See docs/design/failover.md.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Internal to speaker/owner: the working state of one vip_update(), and its steps.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Compares the number of layer 2 VIPs that this node owns with its fair share. There is no
  * preemption, so a node that stayed up while others were down can end up with most VIPs. No I/O.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 #include "speaker/plan/bfd_peers.h"
 
 #include "metallb/xalloc.h"

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Configures BFD for the BGP peers that have a bfdProfile, and passes BFD state changes to their
  * BGP sessions (RFC 5882, section 4; RFC 9384). Peers on the same path share a BFD session, which

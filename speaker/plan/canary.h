@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Finds the canary's Service and pod among the cached API objects. No I/O.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 #include "speaker/plan/config_errors.h"
 
 #include <string.h>

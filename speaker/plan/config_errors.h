@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Reports this node's configuration errors and warnings in the log, in Events on BGPPeers, and
  * for the node's ConfigurationState. No I/O.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The state that the modules in speaker/plan share. struct plan owns this state and outlives the
  * modules.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Copies and compares struct announce_decision, which describes how this node announces a Service.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The last applied decision for a Service, stored as a deep copy for comparison with the next
  * decision. No I/O.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Evaluates whether a node can deliver a VIP's traffic, for layer 2 and BGP. No I/O.
  */

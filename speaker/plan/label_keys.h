@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Determines which labels of other Nodes the speaker needs: the load balancer exclusion label and
  * the keys in L2Advertisement node selectors. BGPPeers and BGPAdvertisements need only this node's

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A BGPPeer with this node's values: those from its Node object, and its default gateway. No I/O.
  */

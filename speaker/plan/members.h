@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Discovers peers from the speaker pods and from gossip, and passes them to the health engine.
  * Gossip members and heartbeats count only if they come from the node of a speaker pod.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 #include "speaker/plan/node_detail.h"
 
 void node_detail_init(struct node_detail *d, bool full)

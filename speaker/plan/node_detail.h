@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Decides whether to watch other Nodes as full objects or in the API server's smaller Table format,
  * which omits conditions. A node with the NetworkUnavailable condition must not announce. Speakers

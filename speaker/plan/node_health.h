@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Connects the health engine to the speaker's decision logic (plan.h): publishes this node's
  * status, logs transitions, and determines what has to be planned again when a node changes. No

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Implements the speaker's decision loop. Input functions mark state as dirty. Each iteration of
  * plan_tick() rebuilds the configuration and the view (struct announce_view: the configuration

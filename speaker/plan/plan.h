@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The speaker's decision logic. From Kubernetes objects, node health and links, the plan determines
  * what this node announces, drives the engines (responder, BGP, gossip, health), and queues logs

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A terminating speaker leaves a restart note for its replacement. The note holds the shutdown
  * time and the BGP peers with established sessions: "2026-01-02T03:04:05Z peer,peer". Words that a

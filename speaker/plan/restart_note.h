@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Decides whether the BGP sessions allow a new speaker to become Ready. A session that does not
  * recover after the restart blocks the rolling update; one that was already down does not. No I/O.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Tells the peers for which pools this node cannot send replies through a return gateway, so that
  * the traffic of those pools goes to other nodes (delivery.h). No I/O. Times are monotonic.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Reconciles one Service at a time: decides which of its VIPs this node announces and why, and
  * applies the changes to the responder, BGP sessions, status objects, log and Events. No I/O.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Tracks whether this node can deliver the traffic of a Service with externalTrafficPolicy Local,
  * and publishes the result to the other speakers as a RECORD_SERVING. Layer 2 elections, BGP routes

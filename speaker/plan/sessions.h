@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The BGP part of the plan. Selects this node's peers and the routes to advertise to each, and
  * reports session changes in the log and in Events on the BGPPeer. No I/O.

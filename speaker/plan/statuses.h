@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Maintains a ServiceL2Status or ServiceBGPStatus for each Service that this node announces. The
  * objects are in the speaker's namespace and are owned by its pod. During a graceful restart, the

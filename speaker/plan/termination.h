@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Determines whether a termination signal means a pod replacement or a node shutdown. No I/O.
  *

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Emits the Warning Event NotAnnounced, with the cause, for as long as a Service has a serving
  * endpoint and no node announces its VIP. No I/O.

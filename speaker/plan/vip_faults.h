@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The lasting faults of this node's layer 2 VIPs, as reported in status.health.vipFaults and in the
  * metric metallb_speaker_vip_fault. A VIP has at most one fault per reason. No I/O.

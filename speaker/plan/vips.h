@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The table of VIPs. Maps Services to VIP state machines, and applies each state to the ARP and NDP
  * responder and to the ownership claims that this node publishes to its peers. Of the Services that

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Computes the link bandwidth to advertise for each prefix (linkBandwidth in a BGPAdvertisement).
  * The value is proportional to the number of pods, and changes are rate-limited so that a rollout

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * metallb-helper performs the speaker's privileged operations
  * (docs/design/privilege-separation.md). The speaker runs it as `metallb-helper ROLE LOG_LEVEL

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 # The static mode: a VIP for the API server. static_core does no I/O.
 add_library(static_core STATIC api_health.c kernel_rules.c plan.c readyz_check.c status.c supervisor.c vip.c)
 target_link_libraries(static_core PUBLIC bgp_core layer2_core owner_core static_config cache_core

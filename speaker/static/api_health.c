@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 #include "speaker/static/api_health.h"
 
 /* The time from the first success until the server is Ready. */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Derives the state of an API server from the results of its /readyz checks. No I/O.
  *

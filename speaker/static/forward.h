@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * nftables rules that let requests in flight finish on a VIP's previous owner. Functions return 0
  * or -errno.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Makes a VIP local to this node, and lists and resets its TCP connections. Runs in the helper,
  * with NET_ADMIN and NET_RAW. Functions of type int return 0 or -errno.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The netlink requests that make a VIP local, and the rule that selects its sockets. No I/O.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Connects the static configuration and the API server's health to the node and VIP state machines,
  * and applies their states to the responder, BGP and the kernel. See docs/design/static-mode.md.

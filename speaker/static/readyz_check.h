@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The requests of a /readyz poller and the meaning of their results. No I/O.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Serves the static mode's /healthz, /readyz, /status and /metrics. They are read-only and use
  * plain HTTP, because there may be no API server to authenticate clients.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Owns the sockets, timers and files of the static mode. static_core makes all decisions.
  */

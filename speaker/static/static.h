@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The speaker's static mode: serves a VIP for the Kubernetes API server from a configuration file.
  * See docs/design/static-mode.md.

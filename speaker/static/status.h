@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Describes the static plan for /status, metrics and logs. No I/O.
  */

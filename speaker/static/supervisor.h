@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Manages the life of the static plan: loads and reloads its files, logs its problems, and decides
  * when the process may exit. No I/O.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The part of the static plan that handles one VIP. Only plan.c uses it. No I/O.
  */

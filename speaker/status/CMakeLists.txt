@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 # The content and timing of the published health report. No I/O.
 add_library(health_status_core STATIC health_status.c link_down_routes.c networks.c pool_addresses.c rp_filter.c)
 target_link_libraries(health_status_core PUBLIC config kube_core links_core PkgConfig::JSONC)

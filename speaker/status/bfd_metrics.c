@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * BFD session metrics, collected on each scrape. The names match MetalLB's FRR mode, except for
  * three additions: the last diagnostic, the detection time and dropped packets.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * BGP session metrics, collected on each scrape. The names match MetalLB's FRR mode. MetalLB's
  * native mode exports four of these metrics, without the vrf label.

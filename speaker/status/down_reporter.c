@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 #include "speaker/status/down_reporter.h"
 
 #include "metallb/down_report.h"

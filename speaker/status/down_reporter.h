@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Maintains this speaker's down report (metallb/down_report.h). No I/O.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Turns the speaker's health report into status.health of its ConfigurationState, and decides when
  * to write it. crds/metallb.io_configurationstates.yaml describes the fields. No I/O.

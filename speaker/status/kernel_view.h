@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The kernel's state that the link table does not hold, for logic that does no I/O.
  */

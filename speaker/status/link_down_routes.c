@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 #include "speaker/status/link_down_routes.h"
 
 #include "metallb/json.h"

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Finds the subnets and default routes that the kernel reaches through a link without carrier,
  * although another link leads there. Linux does so unless ignore_routes_with_linkdown is set.

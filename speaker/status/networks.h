@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Reports the node's subnets and default gateways, against which admission checks pools. No I/O.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Finds the IPs of layer 2 pools that are configured on this node, as other load balancers leave
  * them. The kernel replies to ARP and NDP for such an IP, whichever node owns the VIP. No I/O.

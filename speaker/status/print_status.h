@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Implements --print-status, which makes the loopback-only /status endpoint available through
  * kubectl exec to users who cannot log in to the node.

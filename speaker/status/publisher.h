@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Publishes the speaker's health report in its ConfigurationState and as metrics.
  */

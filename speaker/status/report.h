@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Formats the response to GET /status: what this node announces and why, for troubleshooting.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Finds layer 2 interfaces on which reverse path filtering (RFC 3704) would drop traffic for IPv4
  * VIPs. Follows __fib_validate_source() in Linux, without policy routing. No I/O.

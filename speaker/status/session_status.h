@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Maintains a BGPSession object for each of this node's sessions. Its owner is the speaker pod or,
  * with the reason ForeignSession, the Node. An object is updated when the session's state or error

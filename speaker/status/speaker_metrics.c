@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 #include "speaker/status/speaker_metrics.h"
 
 #include "metallb/metrics.h"

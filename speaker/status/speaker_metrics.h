@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The speaker's Prometheus metrics. Names and labels match or extend MetalLB's. The sync functions
  * collect most values from the engines and the plan on each scrape.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 #include "speaker/status/tcp_probe.h"
 
 #include <errno.h>

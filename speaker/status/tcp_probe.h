@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Checks whether a host's kernel is alive by opening a TCP connection, which works where ICMP is
  * blocked. No data is exchanged.

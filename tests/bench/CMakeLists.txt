@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 # Programs that hack/bench runs: each prints one JSON object per metric. bench(NAME LIB...)
 function(bench name)
   add_executable(${name} ${name}.c)

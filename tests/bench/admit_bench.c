@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Measures the CPU time of the worst-case admission reviews (tests/probe/worst_reviews.h) with
  * 1,000 pools, and of the longest step of a maximum-size BGPPeer conversion. Prints one JSON object

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Measures allocation and release in a /16 and a /8 at several utilization levels, and 10^6
  * consecutive allocations. Prints one JSON object per metric.

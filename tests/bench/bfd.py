@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
 """Measures BFD detection time and the cost of many sessions.
 
 usage: tests/bench/bfd.py [--cuts N] [--sessions N] [--seconds S]

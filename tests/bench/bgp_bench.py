@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Measures BGP convergence after Service creation, a speaker restart and session establishment.
 
     python3 -m tests.bench.bgp_bench [--services N] [--singles N] [--routes N] [--runs N]

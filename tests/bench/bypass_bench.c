@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Measures how long it takes to compute the rules that bypass a dead node's endpoints for 2,000
  * Services, and to commit the rules to the kernel. Runs in its own network namespace and requires

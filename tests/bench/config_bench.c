@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Measures the time and memory of config_build() for 1,000 pools, 1,000 advertisements of each kind
  * and 5,000 nodes. Prints one JSON object per metric.

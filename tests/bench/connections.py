@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
 """Measures the per-packet cost of the data plane.
 
 usage: tests/bench/connections.py [--seconds S] [--runs N]

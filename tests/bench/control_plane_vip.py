@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Compares the control plane VIP with keepalived on a kubeadm cluster.
 
 Three VIPs front the same three API servers and start on the same node, so all contenders face each fault together.

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Measures how long requests fail after each fault of tests/e2e/failover/cases.py, with a resolution of 0.1 s.
 
 The layer 2 value is the longest outage of several VIPs: IPv4 and IPv6 on two networks, and both traffic policies. The BGP

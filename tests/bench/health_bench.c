@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Measures the packets and the CPU time of one node's health engine, when idle and when a node
  * loses power. System calls are not included. Prints one JSON object per metric.

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
 """Measures the resource usage of an idle speaker that announces many Services in layer 2 mode.
 
 usage: tests/bench/layer2_idle.py [--services N] [--seconds S] [--json FILE]

@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
 """Measures ARP outages and duplicate replies during failover with many Services.
 
 usage: tests/bench/layer2_moves.py [--services N] [--watched N]

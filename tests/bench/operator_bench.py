@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Measures the operator's IP allocation latency and resource usage on a control plane without nodes.
 
     python3 -m tests.bench.operator_bench [--services N] [--singles N] [--runs N]

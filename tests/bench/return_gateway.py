@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
 """Measures the cost of a return gateway, and the failover time with one.
 
 A client behind a firewall downloads from a Service for a second at a time. Its replies alternately take a static route,

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Measures API traffic, resource usage and latency of one operator and three speakers in a large cluster.
 
     python3 -m tests.bench.scale [--nodes N] [--services N] [--balancers N] [--endpoints N] [--rolled N]

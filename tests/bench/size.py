@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Measures what three speakers with thousands of layer 2 VIPs do after a fault, with and without a CPU limit.
 
     hack/bench size [-- [--runs N] [FAULT:VIPS[:MILLICORES]...]]

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Measures the rows of docs/benchmarks.md, five times each.
 
     python3 -m tests.bench.summary [power] [faults] [resources]

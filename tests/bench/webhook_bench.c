@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Measures the latency and throughput of validating an IPAddressPool against 1,000 others over 1,
  * 32 and 256 persistent HTTPS connections, and memory growth after 20,000 reviews (10^6 with

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Measures webhook latency: a dry-run create of an IPAddressPool with and without the webhooks.
 
     python3 -m tests.bench.webhook_bench [--creates N] [--runs N]

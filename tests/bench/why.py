@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Measures `kubectl metallb why` beside many unrelated Services, each with an EndpointSlice.
 
     python3 -m tests.bench.why [--runs N] [SERVICES]

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A standalone BFD engine for tests against real routers. Reads one JSON command per line from
  * stdin and writes one reply line to stdout, interleaved with events that carry monotonic

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Records the BFD packets of FRR and BIRD over a session's lifecycle into tests/vectors/bfd/*.hex.
 
 usage: python3 -m tests.bfd.record [DIRECTORY]

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """A testbed that links bfd_probe to a router and injects faults on the link."""
 
 import json

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Captures BGP traffic with tshark."""
 
 import subprocess

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Other processes on a node that connect to the router: a BGP daemon, and programs that are none."""
 
 import contextlib

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """One router with a session of every type, each on its own link.
 
 A cell is (session, family, auth). session is ibgp, ebgp or multihop. family is v4, v6, dual (both families over an IPv4

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """A wrapper around the bgp_probe process: commands, replies and events."""
 
 import json

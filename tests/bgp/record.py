@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Records routers' BGP messages into tests/vectors/bgp/*.hex: python3 -m tests.bgp.record [DIRECTORY]
 
 Each router runs in a namespace, peers with this program and advertises one prefix per family. The first session ends

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """FRR, BIRD, GoBGP and ExaBGP as routers in a namespace, behind a common interface.
 
 A neighbor is a dict: name, address (the speaker's; "" if unnumbered), interface, asn (the speaker's), local (the

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """A minimal, scriptable BGP peer for fault injection: floods, slow writes, disconnects and silence.
 
 It listens or connects in its namespace and passes each connection to handler(socket, rogue). `well_behaved` is the

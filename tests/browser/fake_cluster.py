@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Serves the dashboard with synthetic data: python3 -m tests.browser.fake_cluster [NODES SERVICES]."""
 
 import http.server

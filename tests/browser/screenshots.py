@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Generates the documentation's screenshots. Run by hack/screenshots."""
 
 import html

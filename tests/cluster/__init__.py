@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """A lightweight Kubernetes cluster on one machine, for tests, benchmarks and the demo.
 
     from tests.cluster import Cluster

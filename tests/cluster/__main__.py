@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """python3 -m tests.cluster [--nodes N]: runs a cluster for manual testing until Ctrl-C."""
 
 import argparse

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The node agent, a substitute for the kubelet. Runs in the node's network namespace.
 
     python3 -m tests.cluster.agent CONFIG.json

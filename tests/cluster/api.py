@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """A synchronous API client for tests, much faster than kubectl."""
 
 import http.client

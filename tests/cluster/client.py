@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """A host on the LAN that is not a node, such as a client or router."""
 
 import re

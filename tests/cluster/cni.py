@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The data paths of CNI plugins, built with iproute2 and nftables.
 
 Each function reproduces the part of a plugin that decides where a packet and its reply travel, and which source IP a

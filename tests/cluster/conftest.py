@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """A cluster without MetalLB, for the test harness's own tests."""
 
 import os

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """One container of a pod: process, restarts, probes and status."""
 
 import asyncio

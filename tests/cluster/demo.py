@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The implementation of hack/demo: python3 -m tests.cluster.demo [--check]
 
 Prints each step with its commands and duration.

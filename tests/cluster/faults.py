@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """A fault injection proxy between the pods and the API server.
 
     python3 -m tests.cluster.faults CONFIG.json

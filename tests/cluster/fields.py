@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Resolves a container's environment and arguments: fieldRef, key references and $(NAME)."""
 
 import re

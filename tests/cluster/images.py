@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The test cluster's container images, which are sets of host files.
 
 An image is {"files": {container path: host path}, "entrypoint", "cmd", "env", "user"}. Containers also see the host's

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """A minimal asyncio Kubernetes client for the node agent: requests and informers."""
 
 import asyncio

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Sets up a container and executes its program: python3 -I -S launch.py SPEC.json FD
 
 FD is the write end of a pipe. It is closed on exec, or receives the error message.

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Markers that select tests. tests/conftest.py applies them.
 
     @pytest.mark.full        runs only in `hack/test full`, or when named on the command line

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Network namespaces, links between them, and commands inside them.
 
 Namespaces are anonymous and held by a file descriptor, so the kernel removes them and their links when the last user

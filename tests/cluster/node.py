@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """A cluster node: its namespace, LAN port, agent and fault injection."""
 
 import dataclasses

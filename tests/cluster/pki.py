@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """A certificate authority and kubeconfig files, generated per cluster.
 
 Keys are ECDSA P-256, and certificates are valid for a week.

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The address and port plan of a cluster.
 
 The LAN is a random IPv4 /16 and IPv6 /64, because the host namespace is attached to it and several clusters may run at

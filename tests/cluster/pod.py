@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """One pod on a node: network, volumes, containers, status and termination."""
 
 import asyncio

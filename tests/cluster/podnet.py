@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Pod networking: a namespace, a routed point-to-point link and addresses per pod.
 
 There is no bridge, so pod traffic passes the node's conntrack and kube-proxy rules in both directions.

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Liveness, readiness and startup probes of one container."""
 
 import asyncio

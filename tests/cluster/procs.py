@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Long-lived child processes: started inside a namespace, logged to a file, never outliving us.
 
 Each child gets PR_SET_PDEATHSIG, so that even kill -9 of this process leaves none behind. The kernel ties

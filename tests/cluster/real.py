@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The real control plane: etcd, kube-apiserver, kube-controller-manager, kube-scheduler; and each node's kube-proxy.
 
 The binaries come from $KUBEBUILDER_ASSETS or else hack/kube-assets; flags follow the version they report. Everything

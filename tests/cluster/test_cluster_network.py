@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Services reach their backends, wherever the connection enters and wherever the backend runs."""
 
 import time

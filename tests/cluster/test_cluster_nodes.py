@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Node and API server faults have the same effects as in a real cluster."""
 
 import time

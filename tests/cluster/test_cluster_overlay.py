@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The data paths of cni.py, with an unprivileged pod on every node."""
 
 import pytest

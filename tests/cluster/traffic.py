@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Traffic generators and probes: threads that run in a network namespace and record results.
 
 Each is a context manager whose results can be read during or after the block. Times are time.monotonic() seconds.

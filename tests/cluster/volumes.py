@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The volumes of a Pod, as directories that its containers bind-mount.
 
 Secrets, ConfigMaps, tokens and the downward API are written the way a kubelet does: into a new directory,

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Object builders and wait helpers for the test harness's own tests."""
 
 

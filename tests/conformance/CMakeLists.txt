@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 # Replays cases recorded from MetalLB, in every preset: conformance PART FILE.jsonl
 add_executable(conformance main.c compare.c config.c config_json.c store.c)
 target_link_libraries(conformance PRIVATE admit_core config api warnings)

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Replays the "allocate" conformance cases. Runs a case's operations through the operator's
  * allocation logic, as shipped. After each operation has

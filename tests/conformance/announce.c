@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The "announce" part. After each operation, builds every node's configuration and evaluates every
  * Service as a speaker would. Compares configuration validity, L2 interfaces, BGP peers, session

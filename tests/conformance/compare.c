@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Shared helpers for reading JSON, recording mismatches and order-insensitive comparison.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The "config" part. Applies a case's objects one by one through schema validation and admission,
  * then builds the whole configuration.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Replays cases recorded from MetalLB against our implementation. Each line of a file is one case:
  * {"id", "rule", "note", "mode", "input", "expected"}. A part (config, allocate, announce) runs the

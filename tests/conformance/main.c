@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * conformance {config|allocate|announce} FILE.jsonl [--verbose] [--id ID] [--exceptions FILE]
  *

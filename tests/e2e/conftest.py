@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Fixtures: one cluster per session, and one namespace per test that is cleaned up afterward.
 
 METALLB_BUILD selects the build directory; the default is the most recent build (hack/test uses build/release).

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Helpers for end-to-end tests: installation, and a per-test namespace with its objects."""
 
 import contextlib

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Writes many objects straight to etcd, which is far faster than creating them through the API server."""
 
 import base64

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 # One line per target: fuzz_target(fuzz_NAME LIB...); seeds in corpus/NAME/
 
 # Targets whose input is JSON link this mutator. Only libFuzzer calls it.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Fuzzes admission reviews against a few existing objects. Status 200 must come with a valid JSON
  * response, and a denial with a message.

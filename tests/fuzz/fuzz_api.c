@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Fuzzes object decoding, schema validation and selector formatting. A decoder must return either
  * an error that names the kind or a named object that survives a round trip. Each input is decoded

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Fuzzes the ARP responder. A reply must be unicast and map the announced IP to the node's MAC
  * address.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Fuzzes the BFD engine. Each record is a flags byte (source, delay, whether to insert our
  * discriminator, whether to loop back echoes) and a 24-byte packet. Output must be bounded, up and

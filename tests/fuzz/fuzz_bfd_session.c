@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Fuzzes a BFD session. Each record is a delay byte (in 10 ms) and a 24-byte packet. Output must be
  * bounded, and the session may be Up only while it receives packets.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Fuzzes the BGP decoders. Framing errors must be encodable as NOTIFICATIONs, and a decoded OPEN
  * must survive a round trip.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Fuzzes a BGP peer with a sequence of messages, connects, disconnects, timer ticks and route
  * changes. Its buffers must stay bounded.

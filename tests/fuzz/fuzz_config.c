@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Fuzzes config_build() with a JSON list of objects. Every object must be accepted or have a
  * finding, and no two ranges may overlap.

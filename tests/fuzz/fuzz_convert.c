@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Fuzzes the conversion webhook. Status 200 must come with a complete JSON response.
  */

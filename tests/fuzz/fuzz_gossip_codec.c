@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Fuzzes the gossip codec. Memory must be bounded, and decoded messages must survive a round trip.
  * The first byte selects a packet, a push/pull body, LZW data or ciphertext.

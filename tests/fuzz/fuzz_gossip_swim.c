@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Fuzzes the SWIM engine with packets, streams and timer ticks. The local member must stay alive
  * until it leaves, state must be bounded, and the deadline must not move backward.

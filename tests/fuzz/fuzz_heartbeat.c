@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Fuzzes heartbeat handling. The input is a sequence of steps: a flags byte, a delay byte, a 16-bit
  * length and the plaintext of a heartbeat. A heartbeat that decodes is encrypted and sent to a

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Fuzzes the requests that metallb-helper accepts from the speaker, and the rule builders that
  * consume them. Every input goes to both decoders.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Fuzzes lib/serve and libwebsockets' HTTP parser through a loopback connection. The byte 0xfe
  * splits the input into separate writes. Handlers must get only requests within the limits, and no

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Fuzzes the decoder of ICMP echo replies. No packet may be a reply to two different senders.
  */

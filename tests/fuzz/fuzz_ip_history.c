@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Fuzzes the parsers of the messages in a Service's conditions. A parsed history must survive a
  * round trip.

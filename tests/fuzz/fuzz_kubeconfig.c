@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Fuzzes the YAML, kubeconfig and NO_PROXY parsers. Parsed values must be serializable. An accepted
  * kubeconfig must have a server, a namespace and at most one source for each certificate.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Fuzzes the converter for the configuration of MetalLB v0.9 to v0.12. The converter must return an
  * error, or resources with a kind, a valid unique name and the requested namespace.

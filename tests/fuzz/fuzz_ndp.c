@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Fuzzes the NDP responder, with and without a corrected checksum. A reply must map the announced
  * IP to the node's MAC address.

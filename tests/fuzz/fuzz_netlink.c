@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Fuzzes the netlink parser. Parsing must terminate, and all usable links must be valid.
  */

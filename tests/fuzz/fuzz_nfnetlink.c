@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Fuzzes the parsers for dumps of nftables counters, conntrack entries, routing rules and routes.
  */

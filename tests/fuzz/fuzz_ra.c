@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Fuzzes the discovery of unnumbered BGP neighbors. Each record is a flags byte (source, hop limit,
  * delay), a length byte and an ICMPv6 message. Only an on-link router may become the neighbor.

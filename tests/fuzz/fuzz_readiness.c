@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Fuzzes the readiness state saved by a previous speaker. The list of BGP peers must survive a
  * round trip.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /* Fuzzes the parsers for the static mode's configuration file and key file. */
 #include "metallb/static_config.h"
 #include "metallb/xalloc.h"

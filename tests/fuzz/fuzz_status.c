@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Fuzzes the API responses that `kubectl metallb status` reads: the status must be printable. The
  * input is a JSON object with one member per fact, such as {"nodes": {"items": [...]}}. Also

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Fuzzes the list/watch state machine. Steps are separated by 0xff: 'H' response headers (the next
  * byte selects the status), 'B' body chunk, 'E' clean end, 'C' connection loss, 'A' probe response,

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A libFuzzer mutator that keeps JSON valid, so that inputs get past the parser and reach our code.
  * It removes, replaces, repeats and edits values, and grafts values from other inputs. An input may

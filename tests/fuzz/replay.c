@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Replays the files of the directories given as arguments through a fuzz target, so that the
  * corpus is checked by every test build, with any compiler. An empty or missing directory fails:

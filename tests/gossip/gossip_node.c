@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A bare gossip node for interoperability tests: the engine on real sockets, driven by lines on
  * stdin, reporting JSON lines on stdout.

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Gossip peers in one network namespace: this project's implementation, Go memberlist (mlpeer) and Serf.
 
 Each is a process that prints JSON lines and binds a loopback address.

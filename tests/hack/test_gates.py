@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Skipped tests in CI, and what the scripts do to a user's system."""
 
 import os

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """hack/kube-assets: the order of sources, versions and checksums, with release downloads from a local HTTP server."""
 
 import functools

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The sources of the builds that tests/e2e/install/test_version_skew.py compares."""
 
 import subprocess

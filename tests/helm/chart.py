@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Renders the chart with Helm, without a cluster."""
 
 import functools

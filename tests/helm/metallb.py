@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Generates a stand-in for MetalLB's Helm chart, with the same object names, labels, selectors and owners.
 
 The stand-in's speakers run tests/e2e/install/fake_metallb_speaker.py, and its controller does nothing.

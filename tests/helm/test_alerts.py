@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The chart's alerts. tests/e2e/monitoring/alerts.yaml tests when each rule fires."""
 
 import shutil

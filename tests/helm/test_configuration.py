@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Renders the custom resources in the values, and compares the chart's checks with those of the webhook."""
 
 import json

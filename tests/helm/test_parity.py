@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The chart with default values installs the same workloads and RBAC permissions as the manifests."""
 
 import fnmatch

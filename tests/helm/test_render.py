@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Renders the chart without a cluster: the effects of values."""
 
 import shutil

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The chart accepts values files written for MetalLB's chart. Every value either takes effect or causes a warning in
 the notes that Helm prints after an installation.
 """

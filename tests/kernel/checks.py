@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The cluster and the checks that the tests of all kernels share."""
 
 import contextlib

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Adds the logs of both nodes to the report of a failed test."""
 
 import pytest

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Debian's kernels, and a root file system for a foreign guest. The packages are unpacked once in build/kernel, and not
 installed.
 """

@@ -1,4 +1,5 @@
 #!/busybox sh
+# SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=dash
 # The virtual machine's init; see vm.py. SHARE comes from the kernel command line.
 set -eu

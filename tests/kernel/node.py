@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The virtual machine as a second node of a lightweight cluster.
 
 Emulation is slow, so the guest runs only the speaker and kube-proxy, and this module does the kubelet's part.

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The second node of one cluster boots an old kernel, and then an arm64 kernel without IPv6. Each boot costs time, so
 the guests run few tests and no kube-proxy.
 """

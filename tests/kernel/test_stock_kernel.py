@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Sends client traffic through a cluster of two nodes: a virtual machine with Debian's kernel (the guest), and a node
 on the host's kernel. The guest boots once for all tests.
 """

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """A QEMU virtual machine that boots a Debian kernel and runs shell commands. An amd64 guest uses the host's programs."""
 
 import contextlib

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 # The API client against a server that misbehaves: kube_probe is driven by pytest.
 if(METALLB_TESTS)
   add_executable(kube_probe kube_probe.c)

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Fixtures: the fake API server and the kube_probe process."""
 import os
 import queue

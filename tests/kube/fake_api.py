@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """A scriptable API server for one kind: lists, watches without bookmarks, and fault injection.
 
 `objects` holds the objects. `script` is a list of Steps: the first one that matches a request handles it and is

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Drives the API client from the command line, for the fault tests: prints one line per
  * callback until SIGTERM or the end of stdin.

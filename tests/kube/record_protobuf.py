@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
 """Records a real API server's JSON and protobuf encodings of the same objects.
 
 usage: tests/kube/record_protobuf.py    (KUBEBUILDER_ASSETS selects the version)

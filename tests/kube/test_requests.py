@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Single requests, credentials, Events and leases against the fake server."""
 import base64
 import json

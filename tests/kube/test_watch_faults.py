@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """List and watch under API server faults: cached objects are preserved, and the watch recovers."""
 import pathlib
 import threading

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """An idle watch on a server without bookmarks. Runs last, because the watch idles during the other tests."""
 import time
 

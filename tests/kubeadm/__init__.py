@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """A kubeadm cluster in Linux namespaces, with real kubelet, containerd, runc and kube-proxy, and default timers.
 
     from tests.kubeadm.cluster import KubeadmCluster

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Starts a kubeadm cluster, runs a command or a shell on its client machine, and removes the cluster afterwards.
 
 kubectl and helm are set up. `node1 COMMAND`, `node2 COMMAND`, ... and `router COMMAND` run a command on that machine.

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """A cluster administrator who has the files of a release and follows the documentation."""
 
 import shutil

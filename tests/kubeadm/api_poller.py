@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Polls the API server through a VIP and records what a client sees."""
 
 import concurrent.futures

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Argo CD's application controller and repo server, with Redis and a Git repository, on the cluster's client machine.
 
 The programs run outside the cluster, which has no registry and no DNS, and use the administrator's credentials. Argo CD's

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The cgroups of a cluster, on cgroup v1 (also hybrid, and with co-mounted controllers) and on cgroup v2."""
 
 import errno

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """python3 -m tests.kubeadm.cleanup STATE CGROUP...: removes a cluster's files and cgroups when standard input closes.
 
 As a separate process, it also cleans up after a test runner that was killed. The nodes and their network namespaces

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The kubeadm cluster as a context manager. The package's docstring has an overview."""
 
 import base64

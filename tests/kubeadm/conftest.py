@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """One kubeadm cluster per test module. Each test starts without an installation.
 
 A module that sets KEEP_CLUSTER passes its cluster on to the next module, which saves starting one.

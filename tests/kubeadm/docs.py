@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Extracts commands and examples from docs/, so that the tests run what readers see."""
 
 import re

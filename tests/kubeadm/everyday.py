@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The installation and workloads of the everyday suite, which judges ordinary operations by what an outside client sees.
 
 test_everyday_operations.py is part of the extended run, and test_everyday_faults.py of the full run.

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """A highly available kubeadm cluster, built with the commands of the control plane VIP guide.
 
 node1 to node3 are the control plane, with leader election. Further nodes are workers. etcd has its own machine.

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Container images assembled from programs on this machine, because the cluster has no registry.
 
 Besides Kubernetes' own images, every node has:

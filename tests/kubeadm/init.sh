@@ -1,4 +1,5 @@
 #!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
 # PID 1 of a node: mounts the node's file systems and keeps its daemons running. node.py starts it in new namespaces.
 #
 # usage: init.sh INDEX DISK ASSETS HIERARCHY...

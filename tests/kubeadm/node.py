@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """A node of the kubeadm cluster: namespaces, cgroups, and a disk that survives a power cycle."""
 
 import os

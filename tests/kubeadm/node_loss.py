@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Powers off nodes under load, with default timers, a pod on every node and externalTrafficPolicy: Cluster.
 
 test_install.py asserts on the results. `python3 -m tests.kubeadm.node_loss` prints them for hack/bench.

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The releases that the tests install. `python3 -m tests.kubeadm.release` builds them ahead of time.
 
 They are built from the working tree by hack/release, and differ in the version that is compiled into the programs.

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """find_hierarchies() locates a process's cgroups on cgroup v2, on hybrid hosts and in Docker."""
 
 import pytest

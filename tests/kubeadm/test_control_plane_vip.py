@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Follows the control plane VIP guide from `kubeadm init` to a Service, an upgrade and the loss of the VIP's owner."""
 
 import json

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Everyday faults and maintenance, on a dual-stack cluster with default timers. See everyday.py.
 
 The tests share one installation. Those that change a setting come after those that need the defaults.

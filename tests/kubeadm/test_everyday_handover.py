@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Rollouts and drains with policy Local, in layer 2 and BGP, with a prompt and with a slow kube-proxy. See everyday.py.
 
 Every case moves the traffic to the other worker and back, so it covers both directions of the hash ranking.

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Everyday operations cost no request, with a default installation and default timers. See everyday.py."""
 
 import time

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Installs, upgrades, rolls back and removes the output of hack/release with the documented commands."""
 
 import contextlib

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """markPodsNotReady with the data plane off and default timers."""
 
 import contextlib

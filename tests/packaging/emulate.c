@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Runs an arm64 binary under QEMU: invoked as /operator, it executes /operator.arm64. The binary
  * stays in the same directory, so that the speaker finds metallb-helper.

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """hack/Dockerfile builds a working image and a static plugin. The base image comes from debootstrap, so no registry is needed."""
 
 import json

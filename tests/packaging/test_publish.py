@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Runs the steps of the release workflow for a release candidate, against a registry and a Git repository on this machine.
 
 Only GitHub can run the rest: the signatures use a key instead of the workflow's identity, and `gh` only records its arguments.

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The release files that hack/release builds are consistent and reproducible. tests/kubeadm tests their installation.
 
 The full run also builds the image for the other architecture and runs it under QEMU, which does not support seccomp.

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Rehearses the job "release" up to its first upload, in a minimal Debian 13 with only what the job installs.
 
 test_publish.py runs the uploads.

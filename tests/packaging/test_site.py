@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """hack/site builds the documentation site in MkDocs's strict mode."""
 
 import re

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The licenses, notices, sources and SBOM of a release."""
 
 import json

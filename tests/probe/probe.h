@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Helpers for the test programs bgp_probe and bfd_probe, which read one JSON command per line from
  * stdin and write one reply line to stdout.

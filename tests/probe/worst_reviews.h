@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Generates worst-case AdmissionReviews, and cluster objects to validate them against, for the
  * webhook's operation-count test and benchmark. Each review has a list that grows until the

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * CBMC harnesses, which hack/prove runs: no packet of at most PACKET_MAX bytes makes a decoder
  * access memory out of bounds, use an invalid pointer or overflow a signed integer.

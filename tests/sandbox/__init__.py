@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Runs attack code inside the real programs, with probe.c in LD_PRELOAD."""
 
 import re

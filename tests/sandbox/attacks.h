@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * What code that has taken over a confined process would try. The attacks do no harm if they
  * succeed, except that "execute a program" replaces the process with `/proc/self/exe --version`.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * With LD_PRELOAD, runs the attacks inside a real program when it enters its event loop, and
  * prints one line for each. The program then continues.

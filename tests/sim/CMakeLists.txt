@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 add_executable(gossip_sim gossip_sim.c)
 target_link_libraries(gossip_sim PRIVATE gossip_core warnings)
 add_test(NAME gossip_sim COMMAND gossip_sim)

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Property test of IP allocation. Random operations create, update and delete Services, edit their
  * status, restore them from a backup, change pools and node IPs, and restart the operator. After

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Deterministic simulation of two BFD engines with a single-hop and a multihop session, with and
  * without echo. Faults: loss, delay, reordering, duplication, one-way and two-way link failures,

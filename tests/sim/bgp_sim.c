@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Deterministic simulation of two BGP routers over fake TCP, with random segmentation, delays,
  * refused and reset connections, collisions, drains and route changes.

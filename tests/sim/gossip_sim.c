@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Deterministic simulation of SWIM membership with partitions, packet loss, crashes, leaves and
  * rejoins. Every view must converge within the protocol's bounds.

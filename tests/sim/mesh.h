@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Health engines on a simulated network with a latency of 1 ms. Nodes are numbered by their
  * position in the heartbeat ring. Inject a fault by setting a field. Gossip reports every node as

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Simulates markPodsNotReady under partitions and other faults: the real health engines, down
  * reporters and decisions, with models of the API server, the kubelets and the EndpointSlice

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Runs three static-mode speakers with their real engines on the simulated mesh, with models of the
  * API servers, etcd, the VIP's address lifetime in the kernel (the lease) and a client's ARP cache.

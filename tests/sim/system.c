@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /* The event loop, random numbers and logging of the system simulation. */
 #include "tests/sim/system.h"
 

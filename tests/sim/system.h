@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A deterministic simulation of a cluster in one process. The speakers and operators run their real
  * logic. The API server is reduced to objects, delayed watches and merge patches. Kubelets mount

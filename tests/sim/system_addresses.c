@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * IP allocation while operators crash, stall, hand over and lose the API server, and their writes
  * are delayed or lost. Meanwhile users edit Services and pools and restore etcd. Invariants:

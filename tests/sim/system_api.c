@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The API server: versioned objects, requests, and watches with a latency per kind and node.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Compares the default settings with the baseline, which is heartbeatPort 0 and therefore MetalLB's
  * algorithm. Each seed runs a single fault on two clusters that differ only in that setting.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The canary's pods and Service, and the connections that speakers make to them. Speakers and
  * kube-proxy learn about the pods from an EndpointSlice, which lags behind the pods.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Failover scenarios, evaluated by what a client can reach. system_failover.c builds the cluster
  * and checks expectations; system_scenarios.c, system_no_move.c and system_slow.c inject the

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Faults for random schedules. No fault depends on a speaker's decisions, so a schedule has the
  * same effect on clusters with different settings.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Kubelets, and the controllers that react when a kubelet stops reporting.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /* Simulates a speaker's Node watches, one per label key, like lib/kube/cache/cache_watch.c. */
 #include "lib/kube/cache/store.h"
 #include "tests/sim/system.h"

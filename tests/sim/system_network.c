@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Ethernet segments, the replies of node kernels, and the client's view of a VIP.
  */

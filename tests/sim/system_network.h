@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The data path of the system simulation: Ethernet segments, node kernels, kube-proxy, pods and a
  * client. IPv4 only. Sets of nodes are bit sets. Nothing here calls a speaker's engines.

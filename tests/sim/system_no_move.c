@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Scenarios in which no VIP may move, no BGP route may be withdrawn and no connection may break.
  */

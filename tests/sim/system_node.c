@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Connects one speaker's engines to the simulated network in place of sockets. No other file of the
  * simulation drives the engines.

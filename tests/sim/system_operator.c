@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Two operators that run the real leader election and reconciler against the simulated API server.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * kube-proxy and the pod network. Each node forwards traffic according to its own snapshot of the
  * Services and EndpointSlices. A pod exists while the API server lists it in the slice

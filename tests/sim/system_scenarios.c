@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The failover scenarios and their target failover times. After each scenario the cluster must
  * become idle, both with the fault and after its repair.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Injects random, overlapping faults into a cluster: speaker crashes, stalls and restarts, power
  * loss, partitions, blocked ports, API server outages, gossip key rotation, invalid objects, and

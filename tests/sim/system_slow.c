@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Scenarios with speakers that are short of CPU, and with so many VIPs that their claims need many
  * messages. Nothing has to happen in time, but no VIP may move more often than the fault requires.

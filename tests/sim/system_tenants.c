@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Random pool edits and hostile Services while the operators crash and hand over. Invariants:
  * 1. No Service is assigned an IP that another Service has, unless the two may share it.

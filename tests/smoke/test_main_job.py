@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """What a new user does first: install, configure, reach a Service, lose a node and upgrade."""
 
 import json

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 # The directories mirror the source. Each lists its tests as unit_test(NAME LIB...).
 
 # For tests against the real kernel, in private network namespaces.

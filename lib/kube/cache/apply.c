@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Applies list items and watch events to the store and runs the callbacks. An object that fails to
  * decode is logged and keeps its cached value. No I/O.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The cluster cache: one store per kind, an index by Service, and the sync state.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 #include "metallb/cache_watch.h"
 
 #include "metallb/xalloc.h"

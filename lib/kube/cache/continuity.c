@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 #include "lib/kube/cache/continuity.h"
 
 #include <stdint.h>

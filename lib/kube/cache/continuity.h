@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Decides when a resumed watch must be replaced by a list. No I/O. Private to lib/kube.
  *

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Splits a watch stream into lines of one JSON event each, up to KUBE_LINE_MAX bytes. A line within
  * a single chunk is not copied. No I/O.

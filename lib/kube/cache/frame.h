@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Splits a watch stream into lines. Private to lib/kube.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Drives the list and watch state machine (watch.c) with HTTP requests, a timer and logging.
  *

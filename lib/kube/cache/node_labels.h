@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Supplies labels for Nodes that the cache watches without metadata. One extra watch per label key
  * fetches the Nodes that have the key. All other Nodes appear unlabeled, which is equivalent for

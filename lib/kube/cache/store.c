@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Each entry holds a value, a hash of UID and resourceVersion to detect changes, and the number of
  * the last list that contained the object, to detect deletions. No I/O.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Store updates, with mark and sweep to detect deletions during a relist. Private to lib/kube.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The list and watch state machine for one kind (Kubernetes API concepts: "Efficient detection of
  * changes", "Retrieving large result sets in chunks"). It consumes response data and time and

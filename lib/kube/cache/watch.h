@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The list and watch state machine, driven by informer.c. Private to lib/kube.
  */

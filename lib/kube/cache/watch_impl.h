@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Internals of the list and watch state machine, shared by watch.c, watch_request.c and apply.c.
  */

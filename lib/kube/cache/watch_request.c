@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Builds the list, watch and probe requests of the state machine in watch.c. No I/O.
  */

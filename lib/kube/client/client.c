@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Builds API requests and parses their responses. http.c is the transport. Callers handle retries
  * and backoff (kube_queue.h), unless they use kube_client_honor_retry_after().

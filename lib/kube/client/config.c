@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Locates and loads the client configuration with the usual precedence for controllers:
  * --kubeconfig, $KUBECONFIG, in-cluster, ~/.kube/config.

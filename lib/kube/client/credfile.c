@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Detects changes to credential files. The kubelet replaces these files by renaming, so the inode
  * is compared in addition to the modification time and size.

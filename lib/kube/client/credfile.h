@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Detects rotation of token and certificate files. Private to lib/kube.
  */

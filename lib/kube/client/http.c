@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * HTTP client on libcurl's multi interface, with libev watching its sockets and timers.
  *

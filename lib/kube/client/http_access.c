@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 #include "lib/kube/client/http_access.h"
 
 #include <string.h>

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /* How the HTTP client reaches its server: the proxy, TLS and credentials. Private to http.c. */
 #ifndef LIB_KUBE_CLIENT_HTTP_ACCESS_H
 #define LIB_KUBE_CLIENT_HTTP_ACCESS_H

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Defines the API resources, and builds request paths and cache keys. No I/O.
  */

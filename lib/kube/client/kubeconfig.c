@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Resolves clusters, users and contexts across kubeconfig files (v1 Config) as kubectl does. No
  * I/O; referenced files are not opened.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Interprets parsed kubeconfig files. No I/O. Private to lib/kube.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Streaming parser for JSON and protobuf lists. Each item is parsed, delivered and freed before the
  * next, so a list of any length needs memory for only one object. A small state machine handles the

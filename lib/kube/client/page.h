@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Streaming parser for one page of a list response. Private to lib/kube.
  */

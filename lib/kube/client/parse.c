@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 #include "lib/kube/client/parse.h"
 
 #include <json-c/json.h>

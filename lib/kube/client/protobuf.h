@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Decodes Services, EndpointSlices and Nodes from protobuf, which is one to two thirds the size of
  * JSON and cheaper to encode and decode. The needed fields are converted to the equivalent JSON

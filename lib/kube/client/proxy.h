@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Selects the proxy for an API server from the environment, by the rules that kubectl follows (Go's
  * net/http.ProxyFromEnvironment). libcurl's own rules differ. No I/O. Private to lib/kube.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 #include "lib/kube/client/read_batch.h"
 
 void read_batch_count(struct read_batch *p, usec_t now)

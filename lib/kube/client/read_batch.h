@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Adaptive read batching for busy watch streams. A wakeup costs more than processing a chunk, so at
  * high rates sockets are read only once per READ_BATCH_INTERVAL. Batching stops when batches get

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Formats a failed request as one line with the verb, the resource and the truncated server
  * message. No I/O.

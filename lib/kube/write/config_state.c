@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Writes a ConfigurationState in three steps: get the pod's UID, apply the object, patch its
  * status.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Deduplicates, aggregates and rate-limits Events for event.c. Private to lib/kube.
  */

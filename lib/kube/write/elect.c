@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Lease-based leader election with client-go's record and rules. No I/O.
  *

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The leader election state machine, driven by lease.c. Private to lib/kube.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Writes the Events from correlate.c. Occurrences during an in-flight write are coalesced into the
  * next write, so a burst of duplicates costs two requests.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Drives the leader election state machine (elect.c) with a client and a timer, and runs the
  * callbacks.

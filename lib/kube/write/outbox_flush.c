@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Emits the log lines, Events and metrics of an outbox (outbox.h).
  */

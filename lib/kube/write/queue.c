@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A key is ready (in a FIFO list), delayed (in a heap by due time) or active (being processed). An
  * active key can also be delayed or dirty (added again during processing). An idle key without

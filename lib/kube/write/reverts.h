@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Detects writes that another client keeps reverting, and computes the backoff. Private to
  * lib/kube. No I/O.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Drives the API writer's state machine (writer_fsm.c) with a client and a timer.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The API writer's state machine: a work queue plus the state of each key's last request. No I/O.
  */

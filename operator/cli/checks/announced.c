@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Checks that each VIP is announced, by one owner, and on the right subnet. No I/O.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Runs the checks on the cluster model (model/cluster.h). Their findings are the only source of
  * problems: a command selects and formats findings, and derives its exit status from them. No I/O.

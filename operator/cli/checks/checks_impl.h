@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The individual checks. A finding must name its objects (struct about), or `why` cannot select it.
  * The table in checks/checks.c must list the facts that each check reads.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /* Checks the control plane VIP. Reports nothing if the cluster has no control plane VIP. */
 
 #include "operator/cli/model/control_plane.h"

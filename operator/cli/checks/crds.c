@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Checks that the installed CRDs have every field that this release of metallb-c defines. No I/O.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Reports the data plane features that the speakers cannot provide. No I/O.
  */

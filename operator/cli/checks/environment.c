@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Checks the cluster environment: kube-proxy, MetalLB and other load balancers, VIP distribution,
  * node IPs and clock skew. No I/O.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The list of findings that the checks fill, and its filter. No I/O.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Reports the faults that the speakers find in their nodes' addresses and routes. No I/O.
  */

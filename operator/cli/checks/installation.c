@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Checks the installation itself: workloads, leader election,
  * webhooks, RBAC permissions and configuration. No I/O.

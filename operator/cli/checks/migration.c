@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Predicts the IP allocations and announcements for MetalLB's configuration (plan/predict.h) and
  * compares them with the cluster's current state. Also checks for the differences in

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Finds the settings of MetalLB's workloads that a migration with manifests would lose. Everything
  * that MetalLB's own manifests do not contain is reported, unless the MetalLB resource already has

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Checks that are based on the speakers' health reports: node states, node checks, blocked ports
  * and reverse path filtering. No I/O.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Concludes from the results of `why --probe` (why/probe.h) which part of the path fails. No I/O.
  */

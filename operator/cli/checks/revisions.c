@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Finds what a Helm upgrade leaves behind if it fails or is not pruned. No I/O.
  *

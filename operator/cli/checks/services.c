@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Checks Services, BGP sessions and the configuration. No I/O.
  */

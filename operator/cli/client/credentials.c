@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * An exec credential plugin (client.authentication.k8s.io) prints a token or a client certificate.
  * The plugin runs once per cli_connect(); long-running commands reconnect to renew credentials.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Connects to the cluster of a kubeconfig, using its exec credential plugin and the system's CA
  * bundle.

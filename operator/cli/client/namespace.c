@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Finds the namespace of the installation, or that of MetalLB before a migration. Any tenant can
  * create a Deployment that looks like ours, so sources that only an administrator can write are

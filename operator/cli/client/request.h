@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Blocking Kubernetes API requests. On failure, the functions return false and set c->err. A 404
  * response counts as success.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Options and entry points of the kubectl-metallb commands. Each command returns its exit status: 0
  * for success, 1 if it found a problem or a difference, and 2 if it failed to run.

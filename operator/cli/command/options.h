@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The tables of commands and flags that drive argument parsing, --help, the man page and shell
  * completion. No I/O.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Shell completion scripts. The scripts get their suggestions from `kubectl-metallb __complete`, so
  * an installed script stays correct when commands or flags change.

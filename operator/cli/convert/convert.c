@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * `kubectl metallb convert`: converts the ConfigMap of MetalLB v0.9 to v0.12 to custom resources.
  * Reads every input ConfigMap that has a `config` key. Writes manifests to stdout and notes to

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Tables map each legacy key to its type and its new field. Scalars are read as literal strings, so
  * that a password such as 0123 is preserved. Unknown keys are rejected, as in MetalLB.

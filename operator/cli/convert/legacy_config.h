@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Converts the legacy configuration of MetalLB v0.9 to v0.12 (the `config` key of a ConfigMap) to
  * custom resources. No I/O.

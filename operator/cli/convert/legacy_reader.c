@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Reads values of the legacy configuration. On error, parses the text again to find the line.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A table-driven reader for the legacy configuration, private to convert/legacy_config.c. Tracks
  * the current YAML path so that errors name the line and key. A reader cannot be used after an

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Access control for the dashboard. The server listens on loopback only, the path must start with a
  * secret token, the Host header must name the loopback interface (to prevent DNS rebinding), and

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * `kubectl metallb dashboard`: serves a live status page on the loopback interface.
  *

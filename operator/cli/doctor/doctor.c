@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * `kubectl metallb doctor`: diagnoses problems in a cluster and suggests fixes.
  */

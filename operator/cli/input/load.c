@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Reads manifests of up to YAML_TEXT_MAX bytes per file. A syntax error aborts loading, because the
  * rest of the stream cannot be parsed reliably.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Reads the input of the validate and plan commands from files, standard input or a cluster.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The cluster model that all commands share. It decodes and indexes the raw API responses
  * (model/facts.h) and any manifests, runs the speakers' decisions with the installation's settings,

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Merges the status that each control plane node (member) reports for the control plane VIP. No
  * I/O.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Runs the speakers' decision logic (metallb/announce.h) on the cluster model. No I/O.
  */

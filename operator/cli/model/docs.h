@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A list of Kubernetes objects from manifests or from a cluster, each with its source location.
  * No I/O; input/load.h reads the files.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Facts are the raw API responses from which the cluster model (model/cluster.h) is built. They
  * come from one fetch (model/fetch.h) or from watches (model/watch.h).

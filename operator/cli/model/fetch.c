@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Reads the cluster's state (model/facts.h) with concurrent API requests: paginated lists, single
  * objects, RBAC access reviews, and a dry-run creation of an invalid pool that the webhook must

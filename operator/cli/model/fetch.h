@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Fetches facts, the raw API responses defined in model/facts.h. The functions block. Call
  * facts_fini() even on failure.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The requests that model/fetch.c and model/fetch_service.c share.
  */

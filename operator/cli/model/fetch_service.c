@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Fetches the facts about one Service. Only the list of Services, which is filtered on arrival,
  * grows with the number of other Services.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Finds a Service's previous layer 2 owner and the reason for the move in the speakers'
  * nodeAssigned Events.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Determines which nodes really announce a Service, from status objects and node health. No I/O.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Lists the RBAC permissions that config/rbac grants, for SubjectAccessReviews. No I/O.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Merges the speakers' health reports (status.health of their ConfigurationStates) into one state
  * per node. Speakers write a report only when it changes, so an old report can still be current. A

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Determines which routes reach a router. A ServiceBGPStatus lists the peers that the
  * advertisements select; the session must also be established and carry the address family. No I/O.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Reads BGP session states from BGPSession objects, and the speakers' errors about BGPPeers.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The effective settings of an installation, whether they come from Helm values or from the MetalLB
  * resource. Every command takes them from cluster.settings. No I/O.

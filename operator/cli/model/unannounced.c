@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Explains why no node announces a VIP by replaying each speaker's decision. No I/O.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Keeps a copy of the cluster's API objects (the facts of model/facts.h) up to date with watches.
  * While the API server is unreachable, the last known objects remain available.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Looks up our workloads and MetalLB's, their flags, and their pod creation failures. Results are
  * borrowed from the facts unless noted otherwise. No I/O.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 #include "operator/cli/output/escape.h"
 
 #include <stdbool.h>

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The remedy for a problem: advice, and a command that can be pasted into bash or zsh. Every
  * command that the plugin suggests is built here, because its values may come from tenants and

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Prints machine-readable output as JSON or block-style YAML.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * All output of kubectl-metallb goes through these functions, because annotations, conditions and
  * Events are written by tenants and may contain control characters.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Predicts which nodes announce each Service by running the speaker's decision logic for each node.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Reports invalid configuration, and configuration that is valid but probably a mistake: pools
  * without an advertisement, node IPs in a pool, and unknown annotations.

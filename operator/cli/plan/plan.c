@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * `kubectl metallb plan`: prints the predicted IP allocations and announcements. With --before DIR,
  * prints how they differ from the prediction for the manifests in DIR.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Predicts IP allocations and announcements by running the operator's and the speaker's own logic
  * on a set of objects.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Predicts the IP allocations and announcements for the cluster model. This "plan" is a JSON value:
  *

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Formats predicted IP allocations and announcements (plan/predict.h) as text. The plan_print_*()
  * functions write to stdout.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * `kubectl metallb rebalance`: rebalances layer 2 VIPs. Speakers do not preempt, so one node may
  * own most VIPs after a rolling reboot. This command annotates the Services of overloaded nodes one

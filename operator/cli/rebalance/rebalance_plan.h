@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Selects the Services to re-elect in order to rebalance layer 2 VIPs across nodes. No I/O.
  */

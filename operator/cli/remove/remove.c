@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * `kubectl metallb remove`: prepares for uninstallation. Deletes the MetalLB resource, so that the
  * operator removes the speakers, and scales the webhook server to zero, so that the operator

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Keeps a history of layer 2 owner changes and BGP session transitions by comparing successive
  * snapshots of the cluster. Earlier owner changes, and the reasons, come from the speakers' Events.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * `kubectl metallb status`: prints an overview of the cluster for triage, once or continuously.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Summarizes the facts of a cluster as JSON for `kubectl metallb status`, and formats that summary
  * as text. No I/O.

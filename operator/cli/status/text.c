@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Formats the status for an 80-column terminal: problems, a summary of components, then Services.
  */

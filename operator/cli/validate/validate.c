@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * `kubectl metallb validate`: runs CRD schema validation and the admission webhook's checks
  * offline, on each object in the order in which kubectl would apply it. Also reports references

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * `kubectl metallb vip`: prints the key, the static Pod or the systemd unit of a control plane VIP.
  * Needs no cluster.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 #include "operator/cli/vip/vip_manifest.h"
 
 #include <string.h>

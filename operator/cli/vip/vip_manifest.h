@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Generates the static Pod and the systemd unit that run the speaker for a control plane VIP,
  * configured from a file (--static-config). No I/O.

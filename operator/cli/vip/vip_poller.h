@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Reads /status from each static speaker, through the API server's proxy to its mirror Pod:
  *

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * `kubectl metallb wait`: waits until every speaker is up to date and ready, and prints what the
  * rollout is waiting for.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Explains one Service as JSON: its IPs and predicted announcements (plan/predict.h), the state
  * that the speakers report ("reported", see status/status.h), its latest Events ("events") and the

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Opens TCP connections from this machine to a Service. It sends no data.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * `kubectl metallb why`: explains one Service by showing its IPs and predicted announcements next
  * to the state that the speakers report.

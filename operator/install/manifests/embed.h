@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Files embedded in the binaries at build time: base manifests, CRDs, RBAC rules and dashboard
  * assets.

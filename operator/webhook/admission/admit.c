@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Decodes an AdmissionReview, runs the checks, and encodes the response. See admit.h.
  *

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Admission control: decides whether an object may be created, updated or deleted, given the other
  * objects in the cluster. The configuration rules come from config_build(). No I/O.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Validates an object by building the configuration that would result from storing it. For an
  * IPAddressPool, the other pools are omitted: pools can conflict only by overlapping, which is

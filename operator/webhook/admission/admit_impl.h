@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Internal to admission: the individual checks and the helpers that collect their results.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Validation rules for the MetalLB resource that its CRD schema cannot express.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Compares pools with the nodes' network. The results are only warnings: MetalLB accepts such
  * pools, and a router can have an on-link route to a pool outside the nodes' subnets.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Checks for pools in use by Services and BFD profiles in use by peers.
  *

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * See review.h. Parsing uses json-c with a depth limit and UTF-8 validation. If a key is
  * duplicated, the last value wins, as in the API server.

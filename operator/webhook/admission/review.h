@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Code shared by AdmissionReview and ConversionReview: parses untrusted request bodies and writes
  * the response envelope. No I/O.

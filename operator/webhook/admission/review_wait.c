@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Delays admission requests while the cache catches up. See review_wait.h.
  */

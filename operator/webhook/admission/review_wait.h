@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Briefly delays admission requests to compensate for cache lag. No I/O. Times are monotonic.
  *

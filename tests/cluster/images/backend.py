@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
 """A small HTTP backend that reports its hostname and the client's address. Also echoes UDP on the same port.
 
 GET /          "HOSTNAME CLIENT-ADDRESS CLIENT-PORT"

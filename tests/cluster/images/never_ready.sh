@@ -1,4 +1,5 @@
 #!/bin/sh
+# SPDX-License-Identifier: Apache-2.0
 # Simulates a speaker that starts but never becomes ready.
 trap 'exit 0' TERM INT
 echo "never ready"

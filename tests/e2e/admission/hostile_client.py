@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Floods the webhook with the most expensive admission and conversion requests that it accepts. Runs in a pod.
 
     hostile_client.py SECONDS CONNECTIONS ADDRESS...

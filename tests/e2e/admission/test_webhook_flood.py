@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Any pod can reach the webhook port. A flood from one pod must not affect other clients."""
 
 import json

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Installing, updating and removing the webhooks never makes an API request fail."""
 
 import base64

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The admission rules, tested with kubectl: each invalid manifest in webhook_cases.yaml is rejected with its message,
 and its valid counterpart is accepted.
 """

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """A router and profiles for tests of BFD."""
 
 

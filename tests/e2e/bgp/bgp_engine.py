@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The fixture for tests of the standalone BGP engine."""
 
 

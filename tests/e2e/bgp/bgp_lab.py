@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """A router beside the test cluster, and helpers that configure and observe BGP."""
 
 import ipaddress

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Sends client traffic to VIPs that are advertised by BGP."""
 
 

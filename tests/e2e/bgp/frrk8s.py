@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """A substitute for frr-k8s on one node: FRR, configured from the spec of an FRRConfiguration.
 
 This module implements the documented meaning of the fields that select prefixes, neighbors and path attributes. All

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Switches the speakers to and from frr-k8s."""
 
 import pathlib

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The BFD engine against FRR's bfdd and BIRD: session establishment, stability and failure detection."""
 
 import time

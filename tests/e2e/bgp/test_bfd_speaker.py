@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """BFD configured with a BFDProfile and a BGPPeer, as the router sees it."""
 
 import os

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """BGP sessions that something else claims or limits, and what the BGPSession and the plugin say about them."""
 
 import contextlib

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Draining BGP routes with the exclude-from-external-load-balancers label on a node, or with the metallb.io/withdraw
 annotation on the speaker DaemonSet.
 """

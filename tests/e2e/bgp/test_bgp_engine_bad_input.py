@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """A misbehaving peer must not delay route updates to a healthy peer."""
 
 import os

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The BGP engine beside BIRD or another program in one namespace, both connecting to the same router."""
 
 import contextlib

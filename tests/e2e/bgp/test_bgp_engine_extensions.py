@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """AS path prepending and TTL security (RFC 5082) against FRR and BIRD."""
 
 import pytest

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Interoperability of the BGP engine with FRR, BIRD, GoBGP and ExaBGP, for all session types at once.
 
 Each router runs in its own network namespace, with one neighbor per cell (a combination of session type, address family

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Session lifecycle in the BGP engine: restarts, drains, misconfiguration and dead peers."""
 
 import json

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """asPathPrepend and ttlSecurityHops, from the resources to the router."""
 
 from tests.e2e.bgp.bgp_lab import POOL4, host_prefix, paths, peer, router_fixture, wait_sessions  # noqa: F401

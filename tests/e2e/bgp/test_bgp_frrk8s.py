@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The frr-k8s backends: each speaker writes its node's advertisements to an FRRConfiguration.
 
 frr-k8s itself does not run. The tests install its CRD, including the defaults, and configure FRR from the objects.

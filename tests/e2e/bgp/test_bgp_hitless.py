@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """HTTP traffic through a router during configuration changes: no request fails and no session is reset.
 
 A few requests that find no route at all are tolerated. The changes are Service churn (50 Services;

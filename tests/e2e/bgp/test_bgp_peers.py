@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """One invalid or unreachable BGPPeer must not affect other sessions, restarts or rollouts."""
 
 import base64

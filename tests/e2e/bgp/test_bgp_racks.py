@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """One BGPPeer for two racks, whose routers are FRR and BIRD. The nodes keep the LAN as their management network."""
 
 import contextlib

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """BGP as a router on the LAN sees it: sessions, routes, traffic and error reporting."""
 
 import time

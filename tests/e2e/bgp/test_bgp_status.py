@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """BGP session state in `kubectl get bgpsessions` and `kubectl get bgppeers`."""
 
 import time

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """linkBandwidth: the router weights the ECMP paths of a Service with externalTrafficPolicy Local by ready pods per
 node.
 """

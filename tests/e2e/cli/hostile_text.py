@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Text that tries to control a terminal, and the check that it was escaped."""
 
 import re

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Causes outages in the test cluster."""
 
 import contextlib

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """`kubectl metallb convert`, which turns MetalLB's legacy ConfigMap into custom resources."""
 
 import json

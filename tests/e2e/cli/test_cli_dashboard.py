@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """kubectl metallb dashboard in a real browser, against a running cluster."""
 
 import contextlib

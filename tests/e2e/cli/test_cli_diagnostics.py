@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Diagnostics on an installation whose namespace, nodes and other objects have names of the maximum length."""
 
 import dataclasses

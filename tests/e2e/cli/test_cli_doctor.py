@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """kubectl metallb doctor against a cluster."""
 
 import json

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Faults in a node's addresses and routes: the plugin names each one, and its fix restores the traffic."""
 
 import contextlib

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """kubectl-metallb on a user's machine: shell completion, man page, credential plugins and the static binary."""
 
 import base64

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """For each injected outage, the first five lines of `kubectl metallb status` give the cause and the fix."""
 
 import contextlib

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Output of kubectl-metallb for unusual input. No cluster is needed."""
 
 import json

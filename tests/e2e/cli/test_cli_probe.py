@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Breaks a working Service in each way that troubleshooting.md lists, and in others. `kubectl metallb why --probe`, run on a
 client outside the cluster, must name the cause or the part of the path in its first lines, whatever the Events say. If metallb-c
 itself does not assign or announce the VIP, an alert must notice that, and `kubectl describe` must name the cause.

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The plugin's remedies can be pasted, act on the right cluster, and cannot be forged by a tenant or a speaker."""
 
 import json

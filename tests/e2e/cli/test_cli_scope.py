@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """What the plugin reads, and what it concludes if it cannot read everything."""
 
 import json

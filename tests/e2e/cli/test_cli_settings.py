@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Changes in turn each setting that affects allocation or announcement, with Helm and with the manifest, and compares the
 plugin's commands with what the cluster does.
 """

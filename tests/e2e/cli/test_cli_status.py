@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """kubectl metallb status in the first minute of an outage."""
 
 import json

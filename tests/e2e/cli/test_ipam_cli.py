@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """kubectl-metallb validate and plan on manifest files. No cluster is needed.
 
 METALLB_BUILD selects the build directory, build/release by default.

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """`kubectl metallb plan --cluster` and `why` agree with the running operator and speakers."""
 
 import json

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """`kubectl metallb doctor` on a cluster that still has MetalLB, and the documented migration from v0.9.
 
 MetalLB's workloads and the Service status that it wrote exist in the API server, but its pods do not run.

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Enables keepConnections, and builds the frames that test it."""
 
 import struct

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Helpers for tests of return gateways: a client behind a stateful firewall, whose link has a small MTU."""
 
 import contextlib

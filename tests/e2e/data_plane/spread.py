@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Helpers for tests of spreadConnections, which distributes the connections to one VIP over all nodes."""
 
 import select

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The data plane replies to pings to VIPs, rejects unused ports and steers traffic away from pods on dead nodes (the
 bypass).
 

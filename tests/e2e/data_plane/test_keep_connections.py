@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """spec.dataPlane.keepConnections: open connections survive when their VIP moves to another node.
 
 Also covers spreadConnections of the L2Advertisement, which requires keepConnections.

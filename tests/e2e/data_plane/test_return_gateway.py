@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Replies leave through a pool's return gateway. The nodes' default route leads to a host that forwards nothing.
 
 The pool "dmz" is the example in docs/how-to/host-networks.md, in layer 2 mode. The pool "routed" has another gateway,

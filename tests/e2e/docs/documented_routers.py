@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Routers that run the configurations from the BGP guide."""
 
 import re

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Runs the numbered steps of a guide as a reader pastes them."""
 
 import re

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The steps of hack/demo, as root and in a user namespace."""
 
 import os

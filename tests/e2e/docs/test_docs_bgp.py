@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The router configuration in docs/how-to/bgp.md, loaded verbatim into FRR, works with the BGP and BFD engines."""
 
 import contextlib

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Runs the kubectl commands in docs/ on a cluster that has the objects they refer to.
 
 Writes use --dry-run=server. Multi-step procedures are covered by tests/kubeadm, test_lifecycle_migration.py and

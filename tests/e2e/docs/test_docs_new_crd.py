@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The migration guide's commands wait for a CRD that is so new that it has no conditions.
 
 A real API server stays in that state for only milliseconds, so a stub holds it until kubectl watches the CRD.

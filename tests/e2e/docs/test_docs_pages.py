@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Checks that everything that README.md, docs/ and .github/ refer to exists in the programs or the source.
 
 Covers links, anchors, manifests, flags, fields, environment variables, annotations, Events, metrics and paths.

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Follows the guides' advice for a failed installation with the manifest, each time from the failed state."""
 
 import json

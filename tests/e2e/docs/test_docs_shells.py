@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The command blocks of the guides mean the same when they are pasted into Bash and into zsh."""
 
 import re

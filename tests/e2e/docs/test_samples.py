@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The manifests in config/samples, against a real API server."""
 
 import pathlib

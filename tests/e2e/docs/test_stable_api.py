@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Compares docs/reference/stable-api.txt with the product, so that no stable name is removed or renamed."""
 
 import functools

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The faults that a cluster must recover from. See testbed.py."""
 
 import contextlib

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Programs that misbehave, for the failover tests. They run in pods and client namespaces until they are killed.
 
     overloaded RATE                      an HTTP server that accepts RATE connections per second

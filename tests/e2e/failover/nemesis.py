@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Random, overlapping faults for a cluster with the data plane. See testbed.py."""
 
 import contextlib

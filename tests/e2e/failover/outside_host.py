@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Attackers that have the gossip key. They send heartbeats in the wire format of docs/design/heartbeats.md."""
 
 import base64

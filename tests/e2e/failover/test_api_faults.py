@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The operator and the speakers keep running during API server faults and catch up afterward."""
 
 import json

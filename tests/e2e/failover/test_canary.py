@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The canary's lifecycle under the operator. test_node_checks.py covers its effect on traffic."""
 
 import pytest

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Random input from a compromised node and from a tenant, with all data plane features on.
 
 The soak run uses the build with ASan and UBSan, where a memory error ends the process.

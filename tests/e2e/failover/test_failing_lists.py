@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Whichever list fails, a program names the kind in a warning, and either serves the VIPs or is not ready.
 
 A throttled or hanging list costs 30 s, so all cases of a program run at once. Each is a process in its own network

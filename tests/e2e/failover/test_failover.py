@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Recovery from faults, and where VIPs end up, as clients see it.
 
 The simulation checks exact time bounds. These tests print the measured times, and `hack/bench failover` reports the outages.

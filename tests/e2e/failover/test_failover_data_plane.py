@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Failover with the data plane, as clients see it. See testbed.py."""
 
 import os

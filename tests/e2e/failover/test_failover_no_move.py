@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Disturbances that must move no VIP, withdraw no route and drop no connection. See testbed.py."""
 
 import contextlib

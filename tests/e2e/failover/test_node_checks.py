@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """What must and must not move traffic while nodeChecks is on. cases.py has the faults that the checks detect."""
 
 import concurrent.futures

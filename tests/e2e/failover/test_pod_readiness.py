@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """markPodsNotReady on a real API server: the permission, its admission policies, and the authentication of reports.
 
 tests/kubeadm/test_pod_readiness.py covers the loss of a node.

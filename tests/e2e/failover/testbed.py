@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The testbed for failover tests and benchmarks, with default timers. cases.py lists the faults.
 
     node1   owns all layer 2 VIPs when a case starts

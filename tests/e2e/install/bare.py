@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """A cluster with the image from hack/image but nothing installed, and the objects of an existing MetalLB installation."""
 
 import hashlib

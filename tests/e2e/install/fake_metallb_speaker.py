@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """A fake MetalLB speaker for migration tests: Go memberlist (mlpeer) and an ARP responder.
 
 The fake gossips with MetalLB's key and replies for each VIP in $ADDRESSES for which its node wins MetalLB's election.

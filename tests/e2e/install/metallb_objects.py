@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Lists the objects of a MetalLB installation, and installs them."""
 
 import json

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Edits the MetalLB resource, and waits for the rollout."""
 
 

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The operator runs without speakers, and a static route stands in for the CNI plugin that advertises the VIPs."""
 
 import pytest

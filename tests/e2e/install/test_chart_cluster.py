@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Installation on the lightweight cluster: the commands of docs/how-to/helm.md, migration from MetalLB's chart under load, repeated
 `kubectl apply`, and deletion without Helm. tests/kubeadm covers upgrades and rollbacks under a real kubelet.
 """

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Pools, advertisements and peers in the values of a Helm release, and the migration from MetalLB by server-side apply."""
 
 import contextlib

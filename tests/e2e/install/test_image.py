@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The contents and format of the image that hack/image builds."""
 
 import json

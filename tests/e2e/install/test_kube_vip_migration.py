@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Runs the commands of docs/how-to/kube-vip.md, there and back, while a client sends requests.
 
 kube-vip does not run. Its workloads are idle pods, and the test does its work: it writes the annotation, the field, the

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Operator leader election with a terminated, frozen or partitioned leader: takeover is prompt and only one replica
 writes.
 

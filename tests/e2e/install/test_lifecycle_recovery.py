@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """What docs/how-to/migration.md says to do when a step of the rollback to MetalLB fails."""
 
 from tests.cluster import workloads

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The MetalLB resource: how the operator creates, reconciles and deletes the objects that it manages, and reports
 status.
 """

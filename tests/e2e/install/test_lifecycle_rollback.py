@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Stored values that only a later version knows, as after a rollback."""
 
 import subprocess

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Speaker settings in the MetalLB resource."""
 
 import socket

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """A stalled speaker rollout under traffic, and the Prometheus PodMonitors and ServiceMonitors that the operator
 manages.
 

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """config/: the overlays apply, all RBAC permissions are used, and alerts and the dashboard refer to existing metrics."""
 
 import collections

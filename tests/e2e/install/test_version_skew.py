@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Upgrades between different builds, a minute with mixed versions, and rollbacks: no request fails, no connection is
 reset and no VIP moves. versions.py provides the builds.
 

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The builds that test_version_skew.py runs together: the previous release, this tree, and a stand-in for the next release.
 
 The first and the last are built in build/versions with the options of the build under test.

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Pools that contain the default gateway or node IPs, or that lie outside the nodes' subnets."""
 
 import json

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Dual-stack Services with IPs from two pools. Each IP is announced according to its own pool's advertisements."""
 
 import time

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """After etcd is restored from a backup, the operator and the speakers follow the restored state without a restart."""
 
 import signal

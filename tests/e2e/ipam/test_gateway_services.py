@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Services shaped like those of Gateway API controllers, with the annotation from the guide. The controllers do not run."""
 
 import pytest

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """IP allocation with pool edits, IP sharing and pool pinning, and the pool status."""
 
 import concurrent.futures

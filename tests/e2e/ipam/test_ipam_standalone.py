@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The operator as a standalone process, outside a pod and without webhooks."""
 
 import json

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """A Service keeps its IP and its traffic despite other tenants, other controllers and configuration mistakes."""
 
 import copy

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Other controllers strip annotations and rewrite statuses."""
 
 import time

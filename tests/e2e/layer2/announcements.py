@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Announces a Service in layer 2, and moves it."""
 
 

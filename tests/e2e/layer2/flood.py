@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Floods the network with ARP requests."""
 
 import socket

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Configures VIPs on hosts outside the cluster."""
 
 import contextlib

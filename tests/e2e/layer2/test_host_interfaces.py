@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Nodes whose interfaces and addresses are not the simple case, or change at runtime."""
 
 import contextlib

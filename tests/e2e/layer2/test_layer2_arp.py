@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """ARP behavior: exactly one node replies for a VIP, and another node takes over when the owner fails."""
 
 import socket

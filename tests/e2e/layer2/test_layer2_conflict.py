@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Address conflict detection for VIPs: conflictPolicy, proxy ARP, and no probing on takeover."""
 
 import collections

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Open connections to layer 2 VIPs survive speaker restarts and the return of a node.
 
 The tests use 60 connections, or 1,000 with METALLB_SOAK.

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """A Service's Events record each move of its VIP, with the old node, the new node and the reason."""
 
 import json

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Layer 2 failover time for IPv4 and IPv6.
 
 Each run measures from the fault to the new owner's first gratuitous ARP and unsolicited neighbor advertisement.

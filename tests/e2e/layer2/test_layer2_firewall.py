@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Firewalls between the speakers: whichever ports are blocked, each VIP has exactly one owner, apart from brief
 transitions.
 """

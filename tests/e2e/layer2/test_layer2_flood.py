@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Under a flood of ARP requests and neighbor solicitations, the speaker keeps replying, counts the packets and does not
 use more memory.
 """

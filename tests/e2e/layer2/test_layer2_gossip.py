@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Interoperability of the gossip engine with Go memberlist and Serf, over real sockets."""
 
 import contextlib

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Gossip key rotation: each VIP keeps a single owner while the new key reaches the nodes at different times."""
 
 import base64

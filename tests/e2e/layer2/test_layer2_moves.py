@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Planned moves of layer 2 VIPs leave no gap in ARP replies, and placement follows the traffic policy and the
 advertisement.
 """

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Without preemption, one node can end up with most layer 2 VIPs. The imbalance is reported, and fixed on request."""
 
 import re

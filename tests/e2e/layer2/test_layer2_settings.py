@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The speakers' gossip settings from the ConfigMap metallb-memberlist-config."""
 
 import json

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """No request fails, at 200 new connections per second, during planned moves of layer 2 VIPs.
 
 METALLB_SOAK runs each case 20 times instead of once.

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Waits for a quiet cluster, and prints failover times."""
 
 

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """A real Prometheus scrapes the pods that config/monitoring selects and evaluates its alerting rules."""
 
 import base64

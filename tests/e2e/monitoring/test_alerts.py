@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The shipped alerts stay quiet in a healthy cluster. test_cli_probe.py has the alert for each fault."""
 
 import time

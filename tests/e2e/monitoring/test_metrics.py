@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The metrics endpoint: HTTPS, authorization through the API server, and the Prometheus exposition format."""
 
 import subprocess

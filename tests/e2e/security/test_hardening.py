@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The hardening flags that the programs are built with. tests/kubeadm checks the running processes."""
 
 import re

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Least privilege: each component's ServiceAccount token can read and write only what the component needs."""
 
 import base64

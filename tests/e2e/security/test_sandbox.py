@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Privilege separation and the sandbox, in a cluster and in static mode."""
 
 import contextlib

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """API requests with the ServiceAccount tokens of the running components."""
 
 import http.client

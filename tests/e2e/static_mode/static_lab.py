@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """Three speakers in static mode and a client on one bridge, without a cluster.
 
 The API servers are stubs that fail on demand. tests/kubeadm runs the static mode with real ones.

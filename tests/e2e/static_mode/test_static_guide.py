@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The procedures of the control plane VIP guide that start from a failure or from another VIP program."""
 
 import json

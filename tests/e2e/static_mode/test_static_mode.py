@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The static mode on a real kernel. tests/sim/static_sim.c checks the elections and their timing."""
 
 import contextlib

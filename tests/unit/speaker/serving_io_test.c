@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * speaker/serving_io.c: polls of a healthCheckNodePort on the loopback interface. The test plays
  * the service proxy, or whatever else listens on that port.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Tests for comparison and copy functions that change each field of a struct in turn.
  *

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Compares heartbeat records with golden bytes. Other versions send and expect these bytes, so a
  * change that needs different ones is incompatible. See docs/design/heartbeats.md.

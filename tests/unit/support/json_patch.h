@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The part of JSON Patch (RFC 6902) that the operator sends for Services, for models of the API
  * server.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Turns off the leak check of a test program in which a test has failed. A failed assertion skips
  * the test's cleanup, and the resulting reports would bury its message.

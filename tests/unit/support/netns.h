@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Private network namespaces for tests against the real kernel. Requires ip(8), nft(8), and root:
  * in a user namespace, the kernel may reject the rules that modify packets.

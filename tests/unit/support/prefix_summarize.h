@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Splits IP ranges into CIDR prefixes, which is how MetalLB represents them.
  */

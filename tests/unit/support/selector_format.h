@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Formats label selectors as Kubernetes does, for comparison with expected text.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Sends packets to the node of netns.h, and describes the packets that the node sends in response.
  * Hosts have names, so that a test reads the same for IPv4 and IPv6.

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 // The side panel that explains one Service, like `kubectl metallb why`.
 import { byId, checksText, element, findingRows } from "./dom.js";
 

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 // DOM helpers. Strings are inserted as text nodes, so cluster data is never parsed as HTML.
 
 export function element(tag, attributes = {}, ...children) {

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 // The timeline of owner changes and BGP session transitions, newest first.
 import { byId, element, reconcile } from "./dom.js";
 

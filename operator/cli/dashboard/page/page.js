@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 // Receives the cluster status as server-sent events and renders it on every change.
 import { byId, count, element, findingRows } from "./dom.js";
 import { draw, drawLinks, nextService } from "./topology.js";

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 // The topology view: routers, the local network, nodes, Services and the links between them.
 import { age, byId, checksText, count, element, reconcile } from "./dom.js";
 

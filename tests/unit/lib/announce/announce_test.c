@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * lib/announce: election test vectors, decision reasons, shared IPs and per-peer routes.
  */

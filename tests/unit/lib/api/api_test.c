@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Decoders of every kind: values, defaults, required fields, bounds and error messages.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Enforces "Add a CRD field" in CONTRIBUTING.md. Edits each field of each configuration resource
  * in turn, with the values in crd_fields.yaml, and follows the edit through the programs.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Checks in both directions that the schema tables in lib/api match the CRDs in crds/.
  */

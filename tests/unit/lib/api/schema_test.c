@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * API server schema validation: types, bounds, enums, patterns, metadata, cross-field and
  * transition rules, and unknown fields.

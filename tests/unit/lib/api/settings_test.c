@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Speaker settings: parsing, and consistency of the settings table with the CRD and the
  * documentation.

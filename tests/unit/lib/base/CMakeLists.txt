@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 unit_test(base_test base_shell)
 unit_test(json_test base)
 unit_test(log_test base_shell PkgConfig::JSONC)

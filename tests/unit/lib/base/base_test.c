@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * lib/base: readers, addresses, durations, tables, arenas, buffers, metrics.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * JSON templates: placeholders, optional members, escaping and malformed templates.
  */

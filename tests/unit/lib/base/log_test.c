@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Tests the log writer thread in child processes: stalled readers on each type of stdout, and
  * flushing on exit or crash.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Validates the output of metrics_format() with `promtool check metrics`.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Every rule of the seccomp filter, and every layer of the sandbox by itself. An attack, as in
  * sandbox_test.c, fails as long as any one layer stops it.

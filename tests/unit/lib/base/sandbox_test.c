@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The seccomp filter and the lack of capabilities must stop every attack by themselves, as on a
  * kernel without Landlock and PR_SET_MDWE. tests/e2e/security/test_sandbox.py covers the real

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * YAML to JSON conversion: kubectl-compatible scalars, documents, anchors, merge keys and errors.
  */

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 unit_test(config_equal_test announce bfd_core)
 unit_test(config_test config)
 unit_test(config_cases_test config base_shell yaml PkgConfig::JSONC)

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Runs the cases in tests/unit/lib/config/config_cases/. Each case has these keys:
  *

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Changes each field that the comparisons of configurations, route attributes, announcement views
  * and BFD sessions must see.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Compares the indexed algorithms of config_build() with their definitions on generated input, and
  * tests the lookups and the limits that the decoder would enforce first.

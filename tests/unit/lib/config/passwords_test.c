@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * BGP password copying: which Secrets are copied for the speakers, and that the copy yields the
  * same configuration as the originals.

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 unit_test(kube_test kube_core)
 unit_test(kube_stream_test kube_core)
 unit_test(kube_queue_test kube_core)

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The cache's watch requests and responses for full objects and for the Table format. The Table
  * rows are shortened captures from kube-apiserver 1.20.

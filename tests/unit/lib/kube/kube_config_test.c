@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Precedence of client configuration sources, and reloading of credential files.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The copies that the API client and the cache keep. They must be complete and outlive the
  * original.

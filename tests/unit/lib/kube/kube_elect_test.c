@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Leader election with a fake Lease, competing candidates and lost responses.
  */

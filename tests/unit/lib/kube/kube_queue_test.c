@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The work queue: deduplication, delays, backoff and keys in progress.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Streaming parsers for watch events and list pages, fed in chunks of every size.
  */

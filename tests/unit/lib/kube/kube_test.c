@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * API paths, object keys, JSON accessors and error formatting.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The list/watch state machine: every request outcome, with a fake clock.
  */

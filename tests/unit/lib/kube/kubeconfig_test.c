@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * kubeconfig files: contexts, merging, file and inline credentials, and errors.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Prints the decoded fields of a Service, EndpointSlice or Node, so that tests can compare objects
  * as text.

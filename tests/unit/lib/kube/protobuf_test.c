@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Services, EndpointSlices and Nodes captured from real API servers must decode identically from
  * protobuf and JSON, at any chunk size. tests/kube/record_protobuf.py records

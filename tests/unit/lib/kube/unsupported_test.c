@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Stored values that a later version has added, as after a rollback: decoding, the report, the
  * cache's last supported version, and the decision to stop a rollout.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The API writer's state machine, with a fake clock, scripted responses and a lagging watch.
  */

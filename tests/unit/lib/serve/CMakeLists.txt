@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 unit_test(serve_scheduler_test serve_scheduler)
 unit_test(serve_test serve PkgConfig::SSL PkgConfig::CRYPTO ev)
 unit_test(serve_metrics_test serve_metrics PkgConfig::SSL PkgConfig::CRYPTO ev)

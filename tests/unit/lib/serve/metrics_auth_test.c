@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Access control for /metrics: bearer tokens, the API server's reviews, and the cache of results.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The metrics endpoint renews its self-signed certificate at runtime.
  */

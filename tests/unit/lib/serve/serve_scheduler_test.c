@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The HTTP server's fair scheduler: ordering between source IPs, and its CPU budget.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Tests the HTTP server, with and without TLS, from a raw socket client in a separate thread.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Each TLS setting reaches the handshake, and each file of a certificate directory is reloaded when
  * it changes.

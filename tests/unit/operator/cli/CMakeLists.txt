@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 unit_test(doctor_test cli_model_core)
 unit_test(fix_test cli_model_core)
 unit_test(dashboard_access_test dashboard_access ev)

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The control plane VIP in kubectl-metallb: generated manifests and status.
  */

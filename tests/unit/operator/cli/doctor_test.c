@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Table-driven tests of the doctor and status commands, rebalancing, RBAC checks, the kube-proxy
  * strictARP fix, and detection of MetalLB workloads.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Recognizing MetalLB's workloads, and deciding whether its controller is active.
  */

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 unit_test(render_test render_core)
 unit_test(rollout_test render_core)
 unit_test(install_test render_core operator_options)

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The installation planner against a fake API server: installing, uninstalling, and the corrective
  * step for each kind of drift.

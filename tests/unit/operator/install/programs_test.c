@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Links the operator and the speaker into one binary, and checks that the speaker accepts every
  * argument that the operator renders from a MetalLB resource.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Manifest rendering from the MetalLB resource and the environment, and drift detection.
  */

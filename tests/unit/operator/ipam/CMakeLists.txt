@@ -1,2 +1,3 @@
+# SPDX-License-Identifier: Apache-2.0
 unit_test(allocator_test operator_core)
 unit_test(allocator_limits_test operator_core)

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /* A consistency check of the allocator's internal state, for unit tests and simulations. */
 #ifndef TESTS_UNIT_OPERATOR_IPAM_ALLOCATOR_CHECK_H
 #define TESTS_UNIT_OPERATOR_IPAM_ALLOCATOR_CHECK_H

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * IP allocation: range sets, pool selection, sharing and requested IPs.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The status of BGPPeers, and the BGPSessions of nodes that are not Ready.
  */

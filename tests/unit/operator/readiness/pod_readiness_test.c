@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Tests of markPodsNotReady: the speakers' down reports and the operator's decisions.
  */

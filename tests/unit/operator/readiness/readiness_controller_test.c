@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * operator/readiness/controller.c: what the shell tells the decisions, and when it writes. The test
  * replaces the watches, the writer and decide.c, which pod_readiness_test.c covers.

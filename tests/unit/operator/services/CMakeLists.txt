@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 unit_test(ownership_test operator_core PkgConfig::JSONC)
 unit_test(protections_test operator_core PkgConfig::JSONC)
 unit_test(tenants_test reconcile_core PkgConfig::JSONC)

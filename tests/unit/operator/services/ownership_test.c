@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Checks the status patches for Services with claimed, foreign, duplicate, shared and restored IPs.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Checks every rule that protects an IP against every way of getting an IP, for both IP families,
  * and with the protected IP alone, first and second in each list.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The operator's reconciler: from API objects to IPs, conditions, Events and API requests.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A tenant loses an IP although it makes the operator's writes to its Service fail. The reconciler
  * runs against a model of the API server that stores the tenant's and a victim's Service.

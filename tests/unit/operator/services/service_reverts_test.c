@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Which writes to a Service count as reverted. The reconciler runs against an API server that
  * stores one Service, which users and other controllers also change.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The comparisons of operator/services, field by field: which differences cause a write or a
  * reload, and the order in which Services keep a contested IP.

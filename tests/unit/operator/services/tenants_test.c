@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Scripted IP conflicts between Services of different namespaces. The operator restarts
  * before every step, so the outcome can depend only on what is stored in the Services.

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 unit_test(certs_test operator_certs)
 unit_test(review_wait_test admit_core)
 unit_test(registration_test registration_core)

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Runs admission against the cases of the end-to-end test. Each invalid object must be denied with
  * the expected message, and its valid counterpart must be allowed.

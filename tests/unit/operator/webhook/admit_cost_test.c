@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Worst-case cost of an admission review, counted in executed basic blocks of instrumented
  * libraries. The cost must be linear in the object size and must not multiply with the cluster

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * AdmissionReview handling, warnings about objects in use, and preexisting errors.
  * admit_cases_test.c covers the validation rules.

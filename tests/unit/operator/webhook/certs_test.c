@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Webhook certificates: staged renewal, repair of a modified Secret, and the CA bundle during
  * rotation.

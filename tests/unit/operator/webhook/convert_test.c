@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * BGPPeer conversion between v1beta1 and v1beta2, including lossless round trips.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The stages of the webhook registration, run against a minimal model of the API server.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Admission reviews wait, for a bounded time, until the cache reflects relevant writes.
  */

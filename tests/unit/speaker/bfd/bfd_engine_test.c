@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The BFD engine: drop reasons, demultiplexing, AdminDown on removal, profiles and echo.
  */

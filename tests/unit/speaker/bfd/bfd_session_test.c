@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * BFD packet validation, state transitions, poll sequences, detection time and rate limits.
  */

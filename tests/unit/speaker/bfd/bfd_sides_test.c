@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Two BFD engines: a restart of either side, and spoofed packets to either side.
  */

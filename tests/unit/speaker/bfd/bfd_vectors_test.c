@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Replays sessions captured from FRR 8.4 and BIRD 2.0 (tests/vectors/bfd, recorded by
  * tests/bfd/record.py). Each packet must decode as it does in tshark and re-encode identically.

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 unit_test(bgp_fsm_test bgp_core)
 unit_test(bgp_encode_test bgp_core)
 unit_test(bgp_session_test bgp_core)

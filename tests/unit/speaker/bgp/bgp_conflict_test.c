@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * When a peer leaves its session to another process or an older peer. The test plays the I/O layer;
  * bgp_io_test.c covers how the evidence is collected.

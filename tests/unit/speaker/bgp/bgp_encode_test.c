@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The exact bytes of the BGP messages that the speaker sends, and the limits of each codec.
  */

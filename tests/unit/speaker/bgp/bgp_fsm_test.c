@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The BGP state machine: every transition and its actions, hold time negotiation and reconnect
  * backoff.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Helpers for the BGP unit tests: hexadecimal messages and a random source without jitter.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The network, the engine and the router's sockets for bgp_io_test.c.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The BGP engine with real sockets, in a network namespace of its own. The test plays the router.
  * Skipped if the namespace cannot be created.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Error handling for BGP headers and OPEN (RFC 4271, section 6), UPDATE (RFC 7606) and router
  * advertisements (RFC 4861, section 6.1). Also covers NOTIFICATION formatting and each backend's

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Black-box tests of one BGP peer: draining, shutdown, fragmented messages and NOTIFICATION floods.
  * The test acts as both the remote router and the I/O layer, and records sent messages as a text

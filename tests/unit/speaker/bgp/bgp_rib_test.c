@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Adj-RIB-Out: incremental updates, packing, pacing of attribute changes, and consistency with the
  * peer's view.

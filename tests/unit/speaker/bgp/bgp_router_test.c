@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The set of BGP peers: how a BGPPeer becomes a session, which changes reset it, and lookups.
  */

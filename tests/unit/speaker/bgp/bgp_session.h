@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A BGP router with one peer, for tests that act as both the remote router and the I/O layer.
  */

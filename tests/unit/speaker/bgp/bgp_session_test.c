@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * One BGP session: OPEN checks, negotiation, collisions, received messages, BFD and error reports.
  */

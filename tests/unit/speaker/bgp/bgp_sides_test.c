@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * BGP's defenses on connections that either side initiated, and across a restart of the router.
  */

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 unit_test(dataplane_test dataplane_core)
 unit_test(dataplane_features_test dataplane_view_core)
 unit_test(dataplane_members_test dataplane_view_core mesh)

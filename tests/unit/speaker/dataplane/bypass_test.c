@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Tests the rules that steer traffic away from endpoints on dead nodes: which ports, endpoints and
  * conntrack entries are selected, and for how long.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Tests when the data plane builds, keeps or removes each table, and which problems it reports.
  */

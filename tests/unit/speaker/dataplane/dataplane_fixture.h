@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Builds Services, EndpointSlices and VIPs for tests of the data plane's rules.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Tests the parts of the data plane that talk to the kernel: the reconciler, the self-test, the
  * VXLAN interface and the detection of the service proxy.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Tests which nodes the data plane bypasses and forwards flows to, on a mesh of health engines.
  */

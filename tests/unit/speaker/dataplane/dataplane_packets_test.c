@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Sends packets through the data plane's rules in the real kernel. Each test runs for IPv4 and
  * IPv6.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Return gateways in the real kernel: which path replies take, which routing rules and routes
  * change, and which requests the helper rejects. peer1 and peer2 act as the gateways.

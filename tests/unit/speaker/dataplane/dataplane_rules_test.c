@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Compares the data plane's nftables rules with the reviewed listings in tests/vectors/dataplane.
  * After a deliberate change, review the new listing that the failing test writes, and copy it

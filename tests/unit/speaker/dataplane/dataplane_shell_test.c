@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Runs the whole data plane with a real plan against the real kernel, with the helper's side in a
  * child process. The test controls the clock and the state of the other node.

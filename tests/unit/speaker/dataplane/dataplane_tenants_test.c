@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * No combination of tenants' objects may fail a transaction that all Services share. The objects
  * are drawn from few values, so that their IPs, ports, source ranges and endpoints collide.

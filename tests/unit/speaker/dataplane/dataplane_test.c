@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Tests the netlink messages generated for each change to the data plane's rules.
  * tests/e2e/data_plane/test_data_plane.py and test_keep_connections.py cover what the rules do in

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Tests how the data plane derives its peers and VIPs from Nodes, interfaces and the plan.
  */

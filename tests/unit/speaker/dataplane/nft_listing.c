@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 #include "tests/unit/speaker/dataplane/nft_listing.h"
 
 #include "tests/unit/speaker/dataplane/nft_values.h"

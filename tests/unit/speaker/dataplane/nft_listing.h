@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Lists nf_tables messages as text, in a notation close to that of nft(8). The output of nft itself
  * differs between versions, and getting it requires privileges.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Summarizes an nf_tables batch and validates all of its length fields.
  */

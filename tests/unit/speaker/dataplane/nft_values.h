@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Private to nft_listing.c: the state of a listing, and the text of netlink attributes and
  * constants.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Connection spreading: assignment of hash buckets to nodes, and the resulting nftables updates.
  * The end-to-end tests cover the rules' behavior in the kernel.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The frr-k8s backend: rendering peers and routes as an FRRConfiguration, and reconciling that
  * object.

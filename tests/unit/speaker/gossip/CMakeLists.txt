@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 unit_test(gossip_codec_test gossip_core PkgConfig::JSONC PkgConfig::CRYPTO)
 unit_test(gossip_hostile_test gossip_core)
 unit_test(gossip_queue_test gossip_core)

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Which gossip messages are accepted: key rings of every size, labels, and plaintext.
  */

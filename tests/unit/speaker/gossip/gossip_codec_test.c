@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Tests the gossip codec against packets, streams and values captured from two releases of Go
  * memberlist. Every capture must decrypt, decode and re-encode to the same bytes.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Hostile gossip input: truncated and corrupted packets, replays, decompression bombs, floods of
  * forged members, and clock jumps.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Key selection during rotation: for unknown peers, for peers with the old or the new key, and over
  * TCP, where a rejected stream is retried with another key.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Compares the broadcast queue with a reference model: ordering, size budget, replacement and
  * retransmit limit.

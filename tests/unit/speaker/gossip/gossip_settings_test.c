@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Parsing of the memberlist settings file. An invalid file changes nothing, and the error names the
  * field.

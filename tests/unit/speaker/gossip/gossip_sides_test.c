@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Gossip's defenses on the dialing and the accepting side of a stream, and across a restart of
  * either member.

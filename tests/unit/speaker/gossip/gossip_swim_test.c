@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * SWIM membership: alive, suspect, dead and refute rules, timeout formulas checked against
  * memberlist, protocol versions, leaving, and forged or oversized messages.

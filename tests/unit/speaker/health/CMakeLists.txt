@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 unit_test(health_test mesh)
 unit_test(link_monitor_test mesh)
 unit_test(link_state_test mesh owner_core)

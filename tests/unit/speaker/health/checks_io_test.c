@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * speaker/health/checks_io.c: the TCP connections of the node checks, on the loopback interface.
  * The test queues the requests and plays the canary.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * speaker/health/checks.c: the decision table, IP families and witnesses. system_sim has the
  * scenarios that involve clients.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The sockets of the health engine (speaker/health/io.c), against the real kernel. The
  * test plays the peer, over UDP from a local IP and over Ethernet from the far end of the veth

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The messages, timers and callbacks of one health engine, whose peers are scripted.
  */

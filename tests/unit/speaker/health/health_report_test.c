@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /* speaker/health/report.c: what logs and status say about a node. */
 #include "metallb/json.h"
 #include "metallb/kube.h"

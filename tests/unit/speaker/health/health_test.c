@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The node state machine, failure detection and record replication, on a simulated network.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The packet formats of speaker/health: heartbeats, TCP probes and ICMP echo.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /* What peers learn from a node's link monitor. */
 #include <linux/if.h>
 #include <linux/if_arp.h>

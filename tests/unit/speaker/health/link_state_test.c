@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * speaker/health/link_state.c and speaker/owner/node.c: what the published links and the state of a
  * node mean for a VIP and for the responder. Node 0 is the observer.

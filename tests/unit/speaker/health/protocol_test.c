@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Pins what different versions exchange: the specification's tables, golden records, and the
  * handling of values from later versions. health_wire_test.c has the golden messages around the

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 unit_test(layer2_test layer2_core)
 unit_test(layer2_inspection_test layer2_core)
 unit_test(layer2_memberships_test layer2_io)

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Retries of multicast joins. The interface does not exist, so every join fails and sends nothing.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Address conflict detection before a VIP is first announced. The simulated link has ordinary
  * hosts, proxy ARP routers and cluster nodes.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Announcements of a node that has lost its peers, and the defense of a VIP against a peer.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Layer 2: ARP and NDP codecs, replies, gratuitous announcements and multicast groups.
  */

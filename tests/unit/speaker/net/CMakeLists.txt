@@ -1,2 +1,3 @@
+# SPDX-License-Identifier: Apache-2.0
 unit_test(netlink_test links_core)
 unit_test(gateways_test netns netlink ev)

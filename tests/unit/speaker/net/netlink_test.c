@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Feeds netlink messages captured on Linux 6 (tests/vectors/netlink) to the parser and link table.
  */

@@ -1,1 +1,2 @@
+# SPDX-License-Identifier: Apache-2.0
 unit_test(owner_test owner_core base_shell)

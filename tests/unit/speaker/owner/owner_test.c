@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The election and the VIP state machine. Three nodes exchange claims, and each has its own view of
  * the candidates and their health.

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 unit_test(compare_test plan_core health_status_core)
 unit_test(delivery_test mesh plan_core PkgConfig::JSONC)
 unit_test(serving_test mesh plan_core speaker_options PkgConfig::JSONC)

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The comparison and copy functions of the base types and the speaker's plan, field by field.
  */

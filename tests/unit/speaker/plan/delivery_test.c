@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /* speaker/plan: where the canary is found, and which traffic a node's faults take from it. */
 #include "speaker/plan/delivery.h"
 

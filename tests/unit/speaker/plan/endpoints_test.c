@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A tenant decides how many endpoints its Service has, and the plan shares its event loop with ARP
  * and BFD. So reconciling a Service reads each endpoint once, however many nodes there are.

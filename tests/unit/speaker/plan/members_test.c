@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Which senders of gossip and heartbeats count as speakers.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A speaker's plan on the node "node1", with its cache, responder and BGP router.
  */

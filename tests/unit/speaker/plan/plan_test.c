@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The speaker's reconciler on one node: from API objects to decisions, Events and API requests.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /* speaker/plan: which traffic a node loses if it cannot use a pool's return gateway. */
 #include "speaker/plan/return_paths.h"
 

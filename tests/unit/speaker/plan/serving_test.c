@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The handover under externalTrafficPolicy Local, in layer 2 and BGP. "node1" runs a real plan, and
  * the tests publish the records of its only peer.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The differences that cause a speaker to rewrite a ServiceL2Status or ServiceBGPStatus.
  */

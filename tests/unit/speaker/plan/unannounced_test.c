@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * What a speaker reports about a VIP that is not announced, and when it must stay silent.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Which frames the helper's ARP and NDP sockets receive from the real kernel. tests/kernel covers
  * VLAN interfaces, which not every kernel has.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The static mode's supervisor and plan in clusters of one to four members: reloading, the VIP's
  * lease, stopping, quorum, and the reported status. tests/sim/static_sim.c covers failover.

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The static mode's file parsers, API server checks and netlink requests.
  */

@@ -1,3 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
 /*
  * speaker/status: when the health report is written, and which host settings it flags.
  */
