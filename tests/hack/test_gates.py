@@ -68,3 +68,13 @@ esac
                             capture_output=True, text=True, check=False)
     assert result.returncode != 0 and "conflicting packages: libcurl4-gnutls-dev" in result.stderr, result.stderr
     assert not (tmp_path / "installed").exists()
+
+
+@pytest.mark.parametrize("step", ["--checks", "--getting-started"])
+def test_the_steps_of_test_debian_do_not_run_on_the_host(tmp_path, step):
+    """They install packages and commit the working tree. The empty PATH keeps a regression from doing so."""
+    for name in "bash dirname nproc".split():
+        (tmp_path / name).symlink_to(shutil.which(name))
+    result = subprocess.run([ROOT / "hack/test-debian", step], env={"PATH": tmp_path, "HOME": tmp_path}, cwd=tmp_path,
+                            capture_output=True, text=True, check=False)
+    assert result.returncode != 0 and "runs only inside the temporary system" in result.stderr, result.stderr
