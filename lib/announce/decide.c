@@ -154,11 +154,28 @@ struct announce_view *announce_view_free(struct announce_view *view)
 	return NULL;
 }
 
+static bool nodes_equal(const struct announce_view *a, const struct announce_view *b)
+{
+	if (a->n_nodes != b->n_nodes)
+		return false;
+	for (size_t i = 0; i < a->n_nodes; i++) {
+		const struct view_node *x = &a->nodes[i], *y = &b->nodes[i];
+
+		if (strcmp(x->name, y->name) != 0 || x->n_ips != y->n_ips)
+			return false;
+		for (size_t j = 0; j < x->n_ips; j++)
+			if (!ip_eq(&x->ips[j], &y->ips[j]))
+				return false;
+	}
+	return true;
+}
+
 bool announce_view_equal(const struct announce_view *a, const struct announce_view *b)
 {
 	return a->cfg == b->cfg && a->withdraw == b->withdraw && a->node_reason == b->node_reason &&
 	       a->hash_election == b->hash_election && strs_equal(&a->eligible, &b->eligible) &&
-	       strs_equal(&a->interfaces, &b->interfaces) && reserved_equal(a, b);
+	       strs_equal(&a->interfaces, &b->interfaces) && nodes_equal(a, b) &&
+	       reserved_equal(a, b);
 }
 
 bool announce_view_same_nodes(const struct announce_view *a, const struct announce_view *b)

@@ -182,24 +182,35 @@ static void test_view_and_bfd(void **state)
 {
 	struct node_ip node_ips[] = {{ip_of("192.0.2.1"), "a"}, {ip_of("192.0.2.1"), "b"}};
 	struct ip gateways[] = {ip_of("192.0.2.1"), ip_of("192.0.2.2")};
-	const struct announce_view base = {
-		.node_ips = node_ips, .gateways = gateways, .n_node_ips = 1, .n_gateways = 1};
+	struct view_node node = {"a", gateways, 1}, nodes[] = {node, {"b"}};
+	const struct announce_view base = {.nodes = &node,
+					   .n_nodes = 1,
+					   .node_ips = node_ips,
+					   .gateways = gateways,
+					   .n_node_ips = 1,
+					   .n_gateways = 1};
 	struct announce_view view = base;
 	struct bfd_path path = {0};
 	struct bfd_params params = {0};
 
 	(void)state;
+	view.nodes = nodes;
+#define T struct view_node
+	CHECK(&nodes[0], announce_view_equal(&view, &base), STR(name),
+	      FIELD_TO(T, ips, gateways + 1), FIELD_TO(T, n_ips, 2));
+#undef T
 #define T struct announce_view
 	CHECK(&view, announce_view_equal(&view, &base), SKIP(arena, "storage"),
-	      SKIP(opt, "constant"), FIELD_TO(T, cfg, &a.cfg), NAMES(eligible), NAMES(interfaces),
-	      F(withdraw), F(hash_election), F(node_reason), FIELD_TO(T, node_ips, node_ips + 1),
+	      SKIP(opt, "constant"), FIELD_TO(T, cfg, &a.cfg), SKIP(nodes, "above"),
+	      FIELD_TO(T, n_nodes, 2), NAMES(eligible), NAMES(interfaces), F(withdraw),
+	      F(hash_election), F(node_reason), FIELD_TO(T, node_ips, node_ips + 1),
 	      FIELD_TO(T, gateways, gateways + 1), FIELD_TO(T, n_node_ips, 2),
 	      FIELD_TO(T, n_gateways, 2));
 #define OTHER(member) FIELD_IGNORED(T, member, "does not affect which nodes are eligible")
 	CHECK(&view, announce_view_same_nodes(&view, &base), OTHER(arena), OTHER(opt), OTHER(cfg),
-	      NAMES(eligible), OTHER(interfaces), OTHER(withdraw), OTHER(hash_election),
-	      OTHER(node_reason), OTHER(node_ips), OTHER(gateways), OTHER(n_node_ips),
-	      OTHER(n_gateways));
+	      OTHER(nodes), OTHER(n_nodes), NAMES(eligible), OTHER(interfaces), OTHER(withdraw),
+	      OTHER(hash_election), OTHER(node_reason), OTHER(node_ips), OTHER(gateways),
+	      OTHER(n_node_ips), OTHER(n_gateways));
 #undef T
 #define T struct bfd_path
 	CHECK(&path, bfd_path_eq(&path, &(T){0}), IP(remote), IP(local), F(ifindex), F(vrf),
