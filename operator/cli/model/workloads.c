@@ -126,6 +126,26 @@ static bool is_about_workload(json_object *event, json_object *workload)
 	return len == strlen(name) && strncmp(about, name, len) == 0;
 }
 
+/*
+ * A tenant can imitate our workloads and their Events in its own namespace, but cannot create
+ * metallb.io resources. Without one of those, the advice would give the tenant privileged pods.
+ */
+static void suggest_pod_security(const struct facts *f, struct fix *fix)
+{
+	if (json_count(f->results[FACT_METALLBS].value) == 0 &&
+	    json_count(f->results[FACT_CONFIG_STATES].value) == 0) {
+		buf_add_str(&fix->text,
+			    "check that an administrator installed this workload; found no MetalLB "
+			    "resource or ConfigurationState in its namespace");
+		return;
+	}
+	buf_add_str(&fix->text, "if Pod Security admission is the cause, label the namespace");
+	fix_suggest(fix, f->kubectl_flags,
+		    "kubectl label --overwrite namespace %s "
+		    "pod-security.kubernetes.io/enforce=privileged",
+		    f->ns);
+}
+
 const char *workload_create_failure(const struct facts *f, json_object *workload, struct fix *fix)
 {
 	json_object *events = f->results[FACT_EVENTS].value, *pods = f->results[FACT_PODS].value;
@@ -148,13 +168,8 @@ const char *workload_create_failure(const struct facts *f, json_object *workload
 		since = kube_json_str(e, "lastTimestamp");
 		message = kube_json_str(e, "message");
 	}
-	if (!message)
-		return NULL;
-	buf_add_str(&fix->text, "if Pod Security admission is the cause, label the namespace");
-	fix_suggest(fix, f->kubectl_flags,
-		    "kubectl label --overwrite namespace %s "
-		    "pod-security.kubernetes.io/enforce=privileged",
-		    f->ns);
+	if (message)
+		suggest_pod_security(f, fix);
 	return message;
 }
 

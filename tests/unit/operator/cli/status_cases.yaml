@@ -1695,6 +1695,10 @@ cases:
           - {reason: FailedCreate, involvedObject: {kind: DaemonSet, name: speaker}, lastTimestamp: "2025-12-31T23:50:00Z",
              message: 'Error creating: pods "speaker-x" is forbidden: violates PodSecurity "baseline:latest": host namespaces'}
     names: ["BAD speaker pods cannot be created: Error creating", "kubectl label --overwrite namespace ns pod-security"]
+  - id: no-privileges-for-a-tenant-that-imitates-the-installation
+    exit: 1
+    facts: {<<: *rejected, metallbs: null, configurationstates: null}
+    names: ["Fix: check that an administrator installed"]
   - id: pod-created-after-the-rejection
     exit: 1
     facts:
