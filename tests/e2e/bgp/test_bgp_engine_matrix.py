@@ -13,6 +13,9 @@ import pytest
 from tests.bgp.matrix import Matrix, cells_of
 from tests.bgp.probe import wait_for
 from tests.bgp.routers import ROUTERS
+from tests.cluster.markers import requires_root
+
+pytestmark = requires_root
 
 
 @pytest.fixture(scope="module")

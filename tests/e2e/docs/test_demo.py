@@ -10,12 +10,14 @@ import sys
 import pytest
 
 from tests.cluster.images import PROJECT
+from tests.cluster.markers import requires_root
 
 COMMAND = [sys.executable, "-m", "tests.cluster.demo"]
 # Like an unprivileged user's, this namespace has one user ID and no capability outside.
 USER_NAMESPACE = ["unshare", "--user", "--map-root-user", "--net", "--mount"]
 
 
+@requires_root
 def test_demo_exits_without_a_terminal():
     result = subprocess.run(COMMAND, cwd=PROJECT, capture_output=True, text=True, timeout=400, check=False)
     assert result.returncode == 0, result.stdout + result.stderr
@@ -25,7 +27,7 @@ def test_demo_exits_without_a_terminal():
 
 
 @pytest.mark.full
-@pytest.mark.parametrize("prefix", [[], USER_NAMESPACE], ids=["root", "user-namespace"])
+@pytest.mark.parametrize("prefix", [pytest.param([], marks=requires_root), USER_NAMESPACE], ids=["root", "user-namespace"])
 def test_demo_waits_in_a_terminal(prefix):
     """The last hint opens a shell in which the plugin works and the Services respond."""
     reader, terminal = pty.openpty()

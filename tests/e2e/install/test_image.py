@@ -11,6 +11,7 @@ import subprocess
 import pytest
 
 from tests.cluster.images import PROJECT, built_image
+from tests.cluster.markers import requires_root
 from tests.kubeadm import release
 
 ROOT = pathlib.Path(PROJECT)
@@ -30,6 +31,7 @@ def rootfs():
     return pathlib.Path(built_image()["rootfs"])
 
 
+@requires_root
 def test_contents(rootfs):
     assert 1 << 20 < (ROOT / "build/image.tar").stat().st_size < MAX_SIZE
     names = {str(path.relative_to(rootfs)) for path in rootfs.rglob("*")}
@@ -61,6 +63,7 @@ def test_packages_have_version_and_license(rootfs):
 
 
 @pytest.mark.full
+@requires_root
 @pytest.mark.parametrize("source", [
     "docker-archive:{development}", "oci-archive:{development}",
     "docker-archive:{release.image_archive}", "oci-archive:{release.image_archive}:metallb-c:{release.version}",

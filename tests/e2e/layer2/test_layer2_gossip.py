@@ -11,7 +11,10 @@ import time
 
 import pytest
 
+from tests.cluster.markers import requires_root
 from tests.gossip.peers import Net
+
+pytestmark = requires_root
 
 KEY = "000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f"
 KEY2 = "101112131415161718191a1b1c1d1e1f000102030405060708090a0b0c0d0e0f"
