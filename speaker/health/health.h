@@ -312,6 +312,8 @@ bool health_take_interruption(struct health *h);
  * this node takes for its own.
  */
 bool health_is_resyncing(const struct health *h, usec_t now);
+/* Reports whether a resync waits for a peer that is Down, and so may yet find that peer alive. */
+bool health_is_rejoining(const struct health *h);
 /* Reports whether a peer has said that it does not hear this node, and none has replied since. */
 bool health_is_unheard(const struct health *h);
 /* Returns the failure detection timeout. */

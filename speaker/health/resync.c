@@ -79,3 +79,11 @@ bool health_is_resyncing(const struct health *h, usec_t now)
 {
 	return h->n_resyncing > 0 || heartbeats_are_overdue(h, now);
 }
+
+bool health_is_rejoining(const struct health *h)
+{
+	for (size_t i = 0; h->n_resyncing > 0 && i < h->n_ring; i++)
+		if (h->ring[i]->resync_requests > 0 && h->ring[i]->node.state == NODE_DOWN)
+			return true;
+	return false;
+}

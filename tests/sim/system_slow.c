@@ -123,6 +123,26 @@ static void port_returns(struct trial *t)
 	node_returns(t, NIC_BLACK_HOLE);
 }
 
+/*
+ * The victim returns while it is still taking over, and reaches a majority before the last peer's
+ * claims have arrived.
+ */
+static void returns_during_takeover(struct trial *t)
+{
+	struct sim *s = &t->s;
+	unsigned late = (t->victim + 1) % s->n;
+
+	bulk_create(t);
+	for (unsigned i = 0; i < s->n; i++)
+		s->nodes[i].slowdown = i == t->victim ? SLOWDOWN_MAX : 0;
+	moves_allow(1u << t->victim, 1);
+	cluster_nic_set(s, t->victim, NIC_BLACK_HOLE);
+	sim_run(s, S);
+	cluster_nic_set(s, t->victim, NIC_UP);
+	node_pause(s, late, 250 * MS);
+	expect_settled(t, ~0u);
+}
+
 /* A paused node wakes up as the owner of VIPs that have moved. */
 static void paused_node_returns(struct trial *t)
 {
@@ -227,6 +247,7 @@ static void cold_start(struct trial *t)
 const struct failover_scenario slow_scenarios[] = {
 	{"slow-carrier-returns", carrier_returns, SLOW, .min_nodes = 3},
 	{"slow-port-returns", port_returns, SLOW, .min_nodes = 3},
+	{"slow-return-during-takeover", returns_during_takeover, SLOW, .min_nodes = 3},
 	{"slow-paused-node-returns", paused_node_returns, SLOW, .min_nodes = 3},
 	{"slow-minority-returns", minority_returns, SLOW, .min_nodes = 5},
 	{"slow-peers-die-during-return", peers_die_during_return, SLOW, .min_nodes = 3},
