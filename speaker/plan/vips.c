@@ -435,8 +435,8 @@ static struct vip_input input_of(struct context *c, const struct vip_request *re
 		.is_proxy = is_proxy(c),
 		.cold_start = !p->first_pass_done || c->now - p->ready_since < START_WAIT,
 		/* The peers return one by one, so a majority is no evidence against the rest. */
-		.quorum = health_is_rejoining(p->health) ? QUORUM_MINORITY
-							 : health_quorum(p->health),
+		.quorum =
+			health_is_rejoining(p->health) ? QUORUM_MINORITY : health_quorum(p->health),
 		.receives_alone = responder_receives_alone(p->responder),
 		.ready_since = p->ready_since,
 		.first_announcement = request->first_announcement,
