@@ -3,6 +3,8 @@
 # An alert about a Service, VIP, pool or node is grouped by that subject, because the pod that reports it can change. The
 # label `cluster` matters only if one Prometheus has the metrics of several clusters. keep_firing_for (Prometheus 2.42)
 # bridges the gap in the series while a pod restarts, and lasts until MetalLBSpeakersDown or MetalLBNoLeader fires.
+# As in MetalLB, the alerts about the configuration and BGP sessions have the label `pod`. After a restart, the alerts of
+# the old and the new pod overlap.
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
@@ -17,6 +19,7 @@ spec:
         - alert: MetalLBStaleConfig
           expr: metallb_k8s_client_config_stale_bool == 1
           for: 1m
+          keep_firing_for: 3m
           labels:
             severity: warning
           annotations:
@@ -26,6 +29,7 @@ spec:
         - alert: MetalLBConfigNotLoaded
           expr: metallb_k8s_client_config_loaded_bool == 0
           for: 1m
+          keep_firing_for: 3m
           labels:
             severity: warning
           annotations:
@@ -108,7 +112,6 @@ spec:
             summary: An address pool is running out of IPv4 or IPv6 addresses.
             message: 'more than 90% of the {{ $labels.family }} addresses of pool {{ $labels.pool }} are in use'
             runbook_url: docs/how-to/alerts.md#metallbaddressfamilynearlyexhausted
-        # As in MetalLB, the label `pod` names the speaker. After a restart, the alerts of the old and the new pod overlap.
         - alert: MetalLBBGPSessionDown
           expr: metallb_bgp_session_up == 0
           for: 1m

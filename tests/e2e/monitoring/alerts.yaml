@@ -246,15 +246,22 @@ tests:
           - {labels: '{alertname="MetalLBAddressPoolUsage95Percent"}', value: 1}
           - {labels: '{alertname="MetalLBAddressFamilyNearlyExhausted"}', value: 1}
       - {expr: ALERTS, eval_time: 16m30s}
-  - name: a session stays down while its speaker is replaced
+  - name: the faults of a speaker last while it is replaced
     interval: 30s
     input_series:
       - {series: 'metallb_bgp_session_up{pod="old",peer="192.0.2.9:179"}', values: '0x9 stale'}
       - {series: 'metallb_bgp_session_up{pod="new",peer="192.0.2.9:179"}', values: '_x13 0x20'}
+      - {series: 'metallb_k8s_client_config_stale_bool{pod="old"}', values: '1x9 stale'}
+      - {series: 'metallb_k8s_client_config_stale_bool{pod="new"}', values: '_x13 1x20'}
+      - {series: 'metallb_k8s_client_config_loaded_bool{pod="old"}', values: '0x9 stale'}
+      - {series: 'metallb_k8s_client_config_loaded_bool{pod="new"}', values: '_x13 0x20'}
     promql_expr_test:
-      - expr: count_over_time(group(ALERTS{alertname="MetalLBBGPSessionDown",alertstate="firing"})[9m15s:30s])
+      - expr: count_over_time(group by (alertname) (ALERTS{pod!="",alertstate="firing"})[9m15s:30s])
         eval_time: 13m
-        exp_samples: [{labels: '{}', value: 19}]
+        exp_samples:
+          - {labels: '{alertname="MetalLBBGPSessionDown"}', value: 19}
+          - {labels: '{alertname="MetalLBStaleConfig"}', value: 19}
+          - {labels: '{alertname="MetalLBConfigNotLoaded"}', value: 19}
   - name: a speaker cannot be scraped, also after its replacement; another is replaced normally
     interval: 30s
     input_series:
