@@ -286,8 +286,8 @@ static void report_gateways(const struct services *s, const char *key,
 			continue;
 		_cleanup_free_ char *text =
 			xasprintf("%s is the default gateway of node \"%s\", which does not "
-				  "announce it; add it "
-				  "to the pool's spec.avoidAddresses",
+				  "announce it; add it to the pool's spec.avoidAddresses, and "
+				  "recreate the Service",
 				  ip_format(&d->ips[i], ip), s->p->opt->node_name);
 
 		warn(s, key, "GatewayIPAllocated", text);

@@ -156,7 +156,8 @@ static void check_owners(struct checker *d, const struct cluster_service *servic
 				"{} has duplicate owners: %s", buf_str(&why));
 	} else if (conflict) {
 		check_report_on(d, about_vip(d, service, kube_json_str(conflict, "ip")), BAD,
-				"remove the IP from the conflicting host or from the pool",
+				"remove the IP from the conflicting host or from the pool's "
+				"spec.addresses",
 				"{} has an address conflict: another host, %s on interface %s",
 				kube_json_str(conflict, "macAddress"),
 				kube_json_str(conflict, "interface"));

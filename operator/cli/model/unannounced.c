@@ -201,7 +201,8 @@ static bool explain_unreported(const struct cluster *s, const struct cluster_ser
 			    "list the IP in spec.avoidAddresses, and recreate the Service");
 	} else if (in_use) {
 		buf_printf(why, "address in use: %s", kube_json_str(in_use, "message"));
-		buf_add_str(&fix->text, "remove the IP from the conflicting host or from the pool");
+		buf_add_str(&fix->text, "remove the IP from the conflicting host or from the "
+					"pool's spec.addresses");
 	} else if (missing) {
 		buf_add_str(why, kube_json_str(missing, "message"));
 		buf_add_str(&fix->text, "correct spec.interfaces of the L2Advertisement");

@@ -2,6 +2,7 @@
 """Breaks a working Service in each way that troubleshooting.md lists, and in others. `kubectl metallb why --probe`, run on a
 client outside the cluster, must name the cause or the part of the path in its first lines, whatever the Events say. If metallb-c
 itself does not assign or announce the VIP, an alert must notice that, and `kubectl describe` must name the cause.
+If the guides give a fix, the fix must make the Service reachable again.
 """
 
 import contextlib
@@ -113,7 +114,10 @@ FAULTS = {}
 
 
 def fault(*texts, bgp=False, outage=True, status=1, alert=None, describe=None, **spec):
-    """Registers a fault, with the texts that the first lines must contain and the fields of the working Service."""
+    """Registers a fault, with the texts that the first lines must contain and the fields of the working Service.
+
+    The decorated function injects the fault. It can return a function that applies the fix from the guides.
+    """
 
     def register(inject):
         FAULTS[inject.__name__] = Fault(inject, texts, bgp, outage, status, alert, describe, spec)
@@ -133,6 +137,7 @@ def pool_exhausted(s):
         s.lab.wait_addresses("other")
 
     s.recreate(take_the_ip)
+    return lambda: s.patch("IPAddressPool", "pool", addresses=[s.lab.cluster.plan.pool4()])
 
 
 @fault("in spec.externalIPs of", "Fix: remove the IPs from spec.externalIPs", alert=PENDING, describe="in spec.externalIPs of")
@@ -142,6 +147,7 @@ def pool_blocked_by_external_ips(s):
         s.lab.service("other", type="ClusterIP", externalIPs=[s.vip])
 
     s.recreate(block)
+    return lambda: s.patch("Service", "other", externalIPs=None)
 
 
 @fault("has no external IP", "namespace not selected", alert=PENDING, describe="namespace not selected")
@@ -158,11 +164,13 @@ def pool_for_other_labels(s):
 @fault("has no external IP", "autoAssign is false", alert=PENDING, describe="autoAssign is false")
 def no_auto_assign(s):
     s.recreate(lambda: s.patch("IPAddressPool", "pool", autoAssign=False))
+    return lambda: s.lab.api.patch("Service", "web", {"metadata": {"annotations": {"metallb.io/address-pool": "pool"}}}, s.lab.namespace)
 
 
 @fault("has no external IP", "Fix: create an IPAddressPool", alert=PENDING, describe="no valid IPAddressPool")
 def no_pool(s):
     s.recreate(lambda: s.delete("IPAddressPool", "pool"))
+    return s.lab.pool
 
 
 @fault("has no external IP", "Fix: create an IPAddressPool", alert=PENDING, describe="no valid IPAddressPool")
@@ -173,6 +181,7 @@ def pool_deleted(s):
 @fault("is ignored", "Fix: recreate the Service without spec.loadBalancerClass")
 def another_class(s):
     s.recreate(loadBalancerClass="example.org/lb")
+    return s.recreate
 
 
 @fault("is ignored", "replace the Gateway's spec.addresses")
@@ -252,6 +261,7 @@ def only_pod_on_a_dead_node(s):
        alert=UNANNOUNCED, describe="has no usable interface named eth9")
 def no_such_interface(s):
     s.patch("L2Advertisement", "l2", interfaces=["eth9"])
+    return lambda: s.patch("L2Advertisement", "l2", interfaces=["eth0"])
 
 
 @fault("externalTrafficPolicy is Local, and no eligible node has a ready pod",
@@ -268,6 +278,7 @@ def announcement_suppressed(s):
         s.during(configured_on(s.lab.cluster.client("outsider"), s.vip))
 
     s.recreate(occupy)
+    return s.undo.close
 
 
 @fault("no speaker is Ready", alert="MetalLBSpeakersDown")
@@ -301,9 +312,10 @@ def another_host_silently_takes_the_vip(s):
     s.filter([s.client], "input", f"arp saddr ether {{ {macs} }} arp saddr ip {s.vip} drop", "arp")  # The other host wins the race.
 
 
-@fault("has an address conflict: another host")
+@fault("has an address conflict: another host", "or from the pool's spec.addresses")
 def another_host_had_the_vip_first(s):
     s.recreate(lambda: another_host_silently_takes_the_vip(s))
+    return lambda: s.patch("IPAddressPool", "pool", addresses=[s.lab.cluster.plan.pool4(1, 63)])
 
 
 @fault("has the VIP", "on interface eth0", "ip address del", **LOCAL)
@@ -527,6 +539,7 @@ def unknown_community(s):
 def frr_k8s_is_missing(s):
     s.undo.callback(set_backend, s.lab.cluster, "")
     set_backend(s.lab.cluster, "frr-k8s")
+    return lambda: set_backend(s.lab.cluster, "native")
 
 
 @fault("cannot write the FRRConfiguration", "no-such-namespace", bgp=True, alert=UNANNOUNCED, describe="no-such-namespace")
@@ -580,7 +593,7 @@ def forge_events(lab):
 def test_fault_is_named(scene, query, name):
     case = FAULTS[name]
     s = scene(case.bgp, **case.spec)
-    case.inject(s)
+    fix = case.inject(s)
     if case.outage:
         s.lab.wait(lambda: not s.has_reply(), TIMEOUT, "the outage")
     result = None
@@ -601,6 +614,11 @@ def test_fault_is_named(scene, query, name):
     check_reports(s, case, query)
     forge_events(s.lab)
     assert named() and "forged" not in result.stdout, result.stdout + result.stderr
+    if fix:
+        fix()
+        s.lab.cluster.wait_for(lambda: s.why("--probe").returncode == 0, TIMEOUT, "a working Service after the fix", interval=1)
+        (s.vip,) = s.lab.addresses("web")
+        assert s.has_reply()
 
 
 def test_healthy_service(scene):

@@ -25,10 +25,17 @@ def test_default_gateway_is_not_announced(lab):
         lab.pool(addresses=[f"{router.ip4}/32"])
         lab.l2()
         lab.service("web")
-        lab.wait_event("web", "GatewayIPAllocated")
+        assert "spec.avoidAddresses, and recreate the Service" in lab.wait_event("web", "GatewayIPAllocated")["message"]
         macs = set(cluster.client().arping(router.ip4))
         assert len(macs) == 1 and not cluster.node_of_mac(macs.pop())
         assert not lab.events("web", "nodeAssigned")
+
+        spec = {"addresses": [f"{router.ip4}/32", cluster.plan.pool4()], "avoidAddresses": [router.ip4]}
+        lab.api.patch("IPAddressPool", "pool", {"spec": spec}, SYSTEM)
+        lab.wait(lambda: lab.api.get("IPAddressPool", "pool", SYSTEM)["status"]["availableIPv4"], 20, "the new addresses")
+        lab.api.delete("Service", "web", lab.namespace)
+        lab.service("web")
+        lab.wait_single_owner(*lab.wait_addresses("web"))
     finally:
         lab.api.delete("Service", "web", lab.namespace)
         for node in cluster.nodes:
