@@ -80,6 +80,17 @@ def test_sessions_come_up(lab, kind):
         assert "administratively" in diagnostic or "admin" in diagnostic, diagnostic
 
 
+def test_lower_minimum_ttl_for_bird(lab):
+    """Follows docs/how-to/troubleshooting.md."""
+    lab.add_multihop()
+    lab.bird(BIRD_FAST + bird_peer("4", multihop=True))
+    lab.probe.sessions(multihop())
+    wait_for("a dropped packet", lambda: lab.probe.status()["drops"].get("hop limit below the minimum"))
+    assert lab.probe.status(MULTIHOP_REMOTE["4"])["state"] == "down"
+    lab.probe.sessions(multihop(min_ttl=63))
+    lab.probe.wait_state(MULTIHOP_REMOTE["4"])
+
+
 def events(lab, kind):
     return [e for e in lab.probe.events if e["event"] == kind]
 

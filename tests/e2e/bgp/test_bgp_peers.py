@@ -144,6 +144,25 @@ def test_rollout_pauses_for_a_session_that_was_up(lab, router):
     wait_sessions(lab, frr)
 
 
+def test_rollout_resumes_without_the_peer(lab, router):
+    """Follows docs/how-to/troubleshooting.md. The BGPPeer stops selecting the first node, and is deleted at the second."""
+    frr = router(families="4")
+    peer(lab, frr.machine.ip4, "gone", connectTime="1s")
+    wait_sessions(lab, frr)
+
+    def blocked():
+        return {node.name for node in lab.cluster.nodes if peer_events(lab, "gone", "blocks the rollout", node.name)}
+
+    with no_new_sessions(frr):
+        restart_all(lab.cluster)
+        (first,) = lab.wait(blocked, 60, "a stalled rollout")
+        others = {"key": "kubernetes.io/hostname", "operator": "NotIn", "values": [first]}
+        lab.api.patch("BGPPeer", "gone", {"spec": {"nodeSelectors": [{"matchExpressions": [others]}]}}, SYSTEM)
+        lab.wait(lambda: len(blocked()) == 2, 60, "a stall at the next node")
+        lab.api.delete("BGPPeer", "gone", SYSTEM)
+        lab.wait(lambda: speakers_rolled_out(lab.cluster), 60, "completion of the rollout")
+
+
 def test_rollout_ignores_a_session_that_was_down(lab, router):
     """Speakers do not wait for a router that was already unreachable."""
     frr = router(families="4")

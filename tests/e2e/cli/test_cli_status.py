@@ -9,6 +9,7 @@ from tests.cluster.images import build_directory
 from tests.e2e.bgp.bgp_lab import peer, router_fixture, wait_sessions  # noqa: F401
 from tests.e2e.cli.status_output import status, wait_status_output
 from tests.e2e.lab import SYSTEM, pod_ready, set_node_checks
+from tests.kubeadm import docs
 
 EXCLUDE = "node.kubernetes.io/exclude-from-external-load-balancers"
 
@@ -113,9 +114,11 @@ def test_rp_filter_on_an_interface_without_address(lab):
         lab.pool(addresses=["198.51.100.0/28"])
         lab.l2(interfaces=["dmz0"])
         wait_status_output(lab, 1, f"BAD rp_filter=2 on interface dmz0 of {node.name} ")
+        (fix,) = docs.commands("how-to/host-networks", "Route the replies")
+        node.ns.run(fix.replace("bond0.100", "dmz0").split())
+        wait_status_output(lab, 0)
     finally:
         node.ns.run(["ip", "link", "del", "dmz0"])
-    wait_status_output(lab, 0)
 
 
 def test_bgp_connection_refused(lab, router):

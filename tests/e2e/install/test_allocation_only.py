@@ -7,9 +7,10 @@ from tests.e2e.cli.plugin import PROGRAM
 from tests.e2e.docs.pages import ROOT, read
 from tests.e2e.install.bare import addresses, bare_fixture, custom, service, workload  # noqa: F401
 from tests.e2e.install.chart_lab import cluster_fixture, is_registered, shell  # noqa: F401
-from tests.e2e.lab import SYSTEM, install
+from tests.e2e.lab import SYSTEM, install, wait_installed
 from tests.e2e.monitoring.prometheus import prometheus, shipped
 from tests.helm import chart
+from tests.kubeadm import docs
 
 pytestmark = [pytest.mark.full, chart.requires_helm()]
 
@@ -72,3 +73,6 @@ def test_allocation_without_speakers(cluster, tmp_path, installer):
     assert "another program announces the VIP" in plugin(1, "why", "default/web", "--probe")
     shell(cluster, f"kubectl -n {SYSTEM} annotate deployment --all metallb.io/allocation-only-")
     assert "the speaker is not installed" in plugin(1, "status")
+    if installer is with_manifest:
+        cluster.apply(docs.yaml_example("how-to/migration", "Carry over the settings"))
+        wait_installed(cluster)

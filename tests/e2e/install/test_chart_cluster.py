@@ -9,6 +9,7 @@ import re
 import time
 
 import pytest
+import yaml
 
 from tests.cluster import traffic
 from tests.cluster.api import path_of
@@ -135,6 +136,29 @@ def test_install_uninstall_and_install_under_another_name(cluster, tmp_path):
     cluster.wait_for(lambda: not cluster.pods("net"), 60, "all pods to be deleted")
     assert not cluster.api.list("ValidatingWebhookConfiguration")
     cluster.kubectl("-n", SYSTEM, "annotate", "ipaddresspool", "pool", "writable=true")
+
+
+@chart.both_helms
+def test_recover_from_an_old_crd_that_rejects_peers(cluster, helm):
+    """A low maximum stands in for the schema that Kubernetes 1.36 rejects. A quota delays the operator, which would repair it."""
+    old = yaml.safe_load((ROOT / "crds/metallb.io_bgppeers.yaml").read_text())
+    for version in old["spec"]["versions"]:
+        fields = version["schema"]["openAPIV3Schema"]["properties"]["spec"]["properties"]
+        fields["myASN"]["maximum"] = 1
+        del fields["ttlSecurityHops"]
+    cluster.apply(old)
+    *prepare, install, _ = documented("Install")
+    for line in prepare:
+        shell(cluster, line)
+    cluster.kubectl("-n", SYSTEM, "create", "quota", "none", "--hard=pods=0")
+    peers = {"tor": {"myASN": 64512, "peerASN": 64513, "peerAddress": "192.0.2.1"}}
+    install = f"{helm}{install.removeprefix('helm')} --skip-crds --set-json 'bgpPeers={json.dumps(peers)}'"
+    assert "spec.myASN" in shell(cluster, f"! {install} 2>&1")
+    cluster.kubectl("-n", SYSTEM, "delete", "quota", "none")
+    cluster.wait_for(lambda: '"ttlSecurityHops":' in json.dumps(cluster.get("CustomResourceDefinition", old["metadata"]["name"])["spec"]),
+                     60, "the CRD upgrade")
+    shell(cluster, install.replace(" install ", " upgrade "))
+    assert cluster.get("BGPPeer", "tor", SYSTEM)
 
 
 @pytest.mark.parametrize("rbac", ["chart", "separate"])

@@ -181,6 +181,8 @@ def test_foreign_ips_and_duplicates(lab):
     lab.service("claimant", type="ClusterIP", externalIPs=[ip_at(lab, 4)])
     output = " ".join(why(lab, f"{lab.namespace}/shop").stdout.split())
     assert f"IP conflict: the load balancer IP is also in spec.externalIPs of {lab.namespace}/claimant" in output
+    lab.api.patch("Service", "claimant", {"spec": {"externalIPs": None}}, lab.namespace)
+    assert "IP conflict" not in why(lab, f"{lab.namespace}/shop").stdout and lab.addresses("shop") == [ip_at(lab, 4)]
 
 
 def test_status_watch_notices_a_change_of_external_ips(lab, tmp_path):
