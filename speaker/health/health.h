@@ -80,7 +80,7 @@ struct health_node {
 	struct node_status status;
 	bool returning; /* The node was Down, and has not been Up or lost its speaker since. */
 	bool verified;  /* The node had none of FAULTS_CHECKS when its speaker was last ready. */
-	/* As of its last message, the peer had a backlog of elections or records still to send. */
+	/* As of its last message, the peer had a backlog of elections or records on their way. */
 	bool busy;
 	enum gossip_state gossip;
 	bool watched;     /* The local speaker monitors the node directly, as a ring neighbor. */

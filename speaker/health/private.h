@@ -40,7 +40,8 @@ struct session {
 	size_t relay; /* position in health.watched of the next relay */
 	/* consecutive messages that did not arrive directly over UDP, and not over IP at all */
 	unsigned udp_missed, ip_missed;
-	unsigned stalled; /* consecutive messages that have not advanced `applied` */
+	unsigned stalled;       /* consecutive retransmissions of the peer that have not arrived */
+	usec_t stall_counts_at; /* when the next one is due */
 };
 
 /* A series of requests that ends with a reply or a timeout. */

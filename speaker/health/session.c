@@ -9,7 +9,7 @@
 #include "speaker/health/private.h"
 
 #define BROADCASTS_MAX 16 /* per heartbeat interval */
-#define STALLED_MAX    12 /* messages without progress that a new peer may send */
+#define STALLED_MAX    12 /* one timeout, at POLL_INTERVAL */
 
 static void drop(struct health *h, const char *reason)
 {
@@ -239,6 +239,20 @@ static bool follows_interruption(const struct health *h, const struct peer *p, u
 	       now - p->node.last_reply >= h->cfg.timeout - HEARTBEAT_INTERVAL(h->cfg.timeout);
 }
 
+/*
+ * Counts the messages without progress, but only one per retransmission of the peer: any number of
+ * acknowledgments can arrive between a lost message and its repetition.
+ */
+static void stall_track(const struct health *h, struct session *s, bool progress, usec_t now)
+{
+	if (progress) {
+		s->stalled = 0;
+	} else if (now >= s->stall_counts_at) {
+		s->stalled++;
+		s->stall_counts_at = now + POLL_INTERVAL(h->cfg.timeout);
+	}
+}
+
 static void message_accept(struct health *h, struct peer *p, struct heartbeat *m, usec_t now)
 {
 	struct session *s = &p->session;
@@ -270,12 +284,13 @@ static void message_accept(struct health *h, struct peer *p, struct heartbeat *m
 	p->unanswered_since = 0;
 	h->peer_has_ip |= (m->flags & HEARTBEAT_HAS_IP) != 0;
 	records_apply(h, p, m, now);
-	s->stalled = s->applied > before.applied ? 0 : s->stalled + 1;
-	/* A starting speaker waits for every Unknown peer, also for one whose records never arrive.
-	 */
-	if (p->node.state == NODE_UNKNOWN && s->stalled >= STALLED_MAX)
+	stall_track(h, s, s->applied == m->head || s->applied > before.applied, now);
+	/* Elections wait for an Unknown or busy peer, so its records must keep arriving. */
+	bool stalled = s->stalled >= STALLED_MAX;
+
+	if (p->node.state == NODE_UNKNOWN && stalled)
 		peer_event(h, p, NODE_EV_SPEAKER_TIMEOUT, now);
-	p->node.busy = m->flags & HEARTBEAT_BUSY || s->applied != m->head;
+	p->node.busy = m->flags & HEARTBEAT_BUSY || (s->applied != m->head && !stalled);
 	resync_peer_replied(h, p, &before, s->applied == m->head, now);
 	peer_replied(h, p, now);
 	message_answer(h, p, m, now);

@@ -1215,6 +1215,38 @@ static void test_pause_starts_a_resync(void **state)
 	assert_false(health_is_resyncing(rig.h, rig.now));
 }
 
+/* The peer has more records to send, but only its small messages arrive. */
+static void test_peer_is_busy_only_while_its_records_arrive(void **state)
+{
+	static const struct {
+		bool advances;
+		usec_t interval, duration;
+		bool busy;
+	} cases[] = {
+		{true, 100 * MS, 3 * TIMEOUT, true},
+		{false, 100 * MS, 3 * TIMEOUT, false},
+		{false, MS, 2 * TIMEOUT, false},
+		{false, MS, TIMEOUT / 2, true}, /* A retransmission may yet arrive. */
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		rig_start(2);
+		run(10 * SEC);
+		A->replies = false;
+		for (usec_t end = rig.now + cases[i].duration; rig.now < end;) {
+			struct heartbeat m = message_of(A);
+
+			m.last = A->head += cases[i].advances;
+			m.head = m.last + 1;
+			deliver(A, &m);
+			run(cases[i].interval);
+		}
+		assert_int_equal(node(A)->state, NODE_UP);
+		assert_int_equal(node(A)->busy, cases[i].busy);
+	}
+}
+
 static void test_busy_peer_is_polled_until_it_is_idle(void **state)
 {
 	(void)state;
@@ -1536,6 +1568,7 @@ int main(void)
 		TEST(test_new_peer_stays_unknown_only_while_its_records_arrive),
 		TEST(test_resync_skips_a_silent_peer),
 		TEST(test_pause_starts_a_resync),
+		TEST(test_peer_is_busy_only_while_its_records_arrive),
 		TEST(test_busy_peer_is_polled_until_it_is_idle),
 		TEST(test_counters_and_acknowledgments),
 		TEST(test_replayed_broadcast_does_not_redirect_frames),
