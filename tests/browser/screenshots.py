@@ -51,7 +51,7 @@ def populate(cluster):
 
 
 def capture_dashboard(cluster, lab, path):
-    cards = "document.querySelectorAll('.service.announced').length"
+    cards = "document.querySelectorAll('.service:is(.announced, .warning)').length"
     with dashboard(cluster.kubeconfig) as url, Chromium(width=1440, height=900) as browser:
         browser.open(url)
         browser.wait(f"{cards} === 7")
