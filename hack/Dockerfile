@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 # Builds the contents of hack/image's container image on any host. From the top of the source tree:
 #
 #     docker build -f hack/Dockerfile -t metallb-c:latest .

@@ -1,3 +1,4 @@
+{{- /* SPDX-License-Identifier: Apache-2.0 */ -}}
 {{- /*
 The alerts of config/monitoring (.alerts) with the values of prometheus.prometheusRule applied, as a YAML list. The key
 of an alert's values is its name without "MetalLB", ignoring case.

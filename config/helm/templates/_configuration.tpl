@@ -1,3 +1,4 @@
+{{- /* SPDX-License-Identifier: Apache-2.0 */ -}}
 {{- /* The values that hold custom resources, and the kind of each. */ -}}
 {{- define "metallb.kinds" -}}
 bfdProfiles: BFDProfile

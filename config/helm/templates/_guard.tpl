@@ -1,3 +1,4 @@
+{{- /* SPDX-License-Identifier: Apache-2.0 */ -}}
 {{- /* "true" if the live object belongs to this release. */ -}}
 {{- define "metallb.isOwned" -}}
 {{- if and (eq (dig "metadata" "annotations" "meta.helm.sh/release-name" "" .live) .root.Release.Name)

@@ -1,3 +1,4 @@
+{{- /* SPDX-License-Identifier: Apache-2.0 */ -}}
 {{- /* The names are those of MetalLB's chart, so that an upgrade from it changes its Deployment in place. */ -}}
 {{- define "metallb.name" -}}
 {{- default "metallb" .Values.nameOverride | trunc 63 | trimSuffix "-" }}

@@ -1,3 +1,4 @@
+{{- /* SPDX-License-Identifier: Apache-2.0 */ -}}
 {{- /* Metadata with .name, the chart's labels, .labels, and the additionalLabels and annotations of .own. */ -}}
 {{- define "metallb.monitorMetadata" -}}
 {{- $labels := merge (include "metallb.labels" .root | fromYaml) (.labels | default dict) }}

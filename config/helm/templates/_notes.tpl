@@ -1,3 +1,4 @@
+{{- /* SPDX-License-Identifier: Apache-2.0 */ -}}
 {{- /* Advice for unused values, by a regular expression on the path. */ -}}
 {{- define "metallb.hints" -}}
 '^(controller|speaker)\.image\.': all components share one image, set by image.repository and image.tag

@@ -1,3 +1,4 @@
+{{- /* SPDX-License-Identifier: Apache-2.0 */ -}}
 {{- /*
 The parts that the workloads have in common. Each template takes a dictionary:
   root:      the chart's context

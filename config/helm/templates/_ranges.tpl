@@ -1,3 +1,4 @@
+{{- /* SPDX-License-Identifier: Apache-2.0 */ -}}
 {{- /*
 Validates the IP ranges of pools as lib/config/ranges.c does, because no webhook runs during the first installation.
 An IP is a string of 32 or 128 binary digits, so IPs of one family compare as strings.

@@ -1,3 +1,4 @@
+{{- /* SPDX-License-Identifier: Apache-2.0 */ -}}
 {{- /* Validates label selectors as lib/config/selectors.c does. Each template fails with the field .path, or prints nothing. */ -}}
 
 {{- /* Fails if the list .items has an item twice. */ -}}

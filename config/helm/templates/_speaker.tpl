@@ -1,3 +1,4 @@
+{{- /* SPDX-License-Identifier: Apache-2.0 */ -}}
 {{- /* The speaker's flag for each key of speaker.settings. */ -}}
 {{- define "metallb.settingFlags" -}}
 bgpGracefulShutdownTime: bgp-graceful-shutdown-time
