@@ -435,6 +435,11 @@ const char *leader_list_error(const struct leader *l)
 	return l->ipam_controller ? ipam_controller_list_error(l->ipam_controller) : NULL;
 }
 
+bool leader_cannot_install(const struct leader *l)
+{
+	return l->speakers && speakers_cannot_list(l->speakers);
+}
+
 void leader_sync_metrics(const struct leader *l)
 {
 	if (l->ipam_controller)

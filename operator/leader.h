@@ -36,6 +36,8 @@ void leader_stop(struct leader *l, void (*done)(void *user), void *user);
 void leader_sync_metrics(const struct leader *l);
 /* See ipam_controller_list_error(). Returns NULL for a standby. */
 const char *leader_list_error(const struct leader *l);
+/* See speakers_cannot_list(). Returns false for a standby, and if Helm manages the speakers. */
+bool leader_cannot_install(const struct leader *l);
 /* Reports whether this replica is the leader and its Lease has not expired. */
 bool leader_may_write(const struct leader *l);
 

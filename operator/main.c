@@ -68,6 +68,9 @@ static void on_readyz(struct serve_request *r, void *user)
 		serve_reply_text(r, 503, "stopping\n");
 	else if (p->leader && leader_list_error(p->leader))
 		serve_reply_text(r, 503, "cannot list a kind that IP allocation needs\n");
+	else if (p->leader && !p->webhook && leader_cannot_install(p->leader))
+		/* A replica that serves the webhooks stays ready, since lists may need them. */
+		serve_reply_text(r, 503, "cannot list a kind that installing the speakers needs\n");
 	else if (p->webhook && !webhook_is_ready(p->webhook))
 		serve_reply_text(r, 503, "the webhooks are not ready\n");
 	else if (p->webhook_manager && !webhook_manager_server_was_ready(p->webhook_manager))

@@ -141,6 +141,8 @@ bool kube_informer_is_synced(const struct kube_informer *i);
 bool kube_informer_has_failed(const struct kube_informer *i);
 /* Returns the current list or watch error, or NULL. */
 const char *kube_informer_error(const struct kube_informer *i);
+/* Reports whether that error keeps the first list from completing. */
+bool kube_informer_cannot_sync(const struct kube_informer *i);
 /* Reports whether that error is a 403. */
 bool kube_informer_is_forbidden(const struct kube_informer *i);
 /* Reports whether the server serves none of the sources, usually because a CRD is missing. */

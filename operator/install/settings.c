@@ -72,6 +72,11 @@ bool settings_are_synced(const struct settings *s)
 	return kube_informer_is_synced(s->informer);
 }
 
+bool settings_cannot_list(const struct settings *s)
+{
+	return kube_informer_cannot_sync(s->informer);
+}
+
 const struct kube_store *settings_store(const struct settings *s)
 {
 	return kube_informer_store(s->informer);

@@ -30,6 +30,8 @@ struct settings *settings_new(struct kube_client *client, const char *ns, bool i
 struct settings *settings_free(struct settings *s);
 /* Reports whether the initial list has completed. */
 bool settings_are_synced(const struct settings *s);
+/* Reports whether the initial list keeps failing. */
+bool settings_cannot_list(const struct settings *s);
 /* Returns the informer's store, whose values are struct setting. */
 const struct kube_store *settings_store(const struct settings *s);
 /* Returns the active resource, which is named "metallb", or NULL if it does not exist. */

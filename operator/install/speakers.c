@@ -176,21 +176,30 @@ static bool has_passwords(struct speakers *s)
 	return false;
 }
 
-/*
- * Returns whether the required informers have synced. The PodMonitor and ServiceMonitor CRDs may be
- * missing, which must not block other objects.
- */
+/* The PodMonitor and ServiceMonitor CRDs may be missing, which must not block other objects. */
+static bool is_required(const struct install_object *o)
+{
+	return o->resource != &render_pod_monitors && o->resource != &render_service_monitors;
+}
+
+bool speakers_cannot_list(const struct speakers *s)
+{
+	for (size_t i = 0; i < s->main.plan.n_objects; i++)
+		if (is_required(&s->main.plan.objects[i]) &&
+		    kube_informer_cannot_sync(s->main.informers[i]))
+			return true;
+	return kube_informer_cannot_sync(s->pods) || settings_cannot_list(s->spec.settings) ||
+	       password_sync_cannot_list(s->spec.passwords);
+}
+
+/* Returns whether the required informers have synced. */
 static bool is_synced(struct speakers *s)
 {
 	const char *missing;
 
-	for (size_t i = 0; i < s->main.plan.n_objects; i++) {
-		const struct kube_resource *r = s->main.plan.objects[i].resource;
-
-		if (r != &render_pod_monitors && r != &render_service_monitors &&
-		    !check_synced(s, s->main.informers[i]))
+	for (size_t i = 0; i < s->main.plan.n_objects; i++)
+		if (is_required(&s->main.plan.objects[i]) && !check_synced(s, s->main.informers[i]))
 			return false;
-	}
 	if (!check_synced(s, s->pods) || !has_passwords(s))
 		return false;
 	missing = install_missing_rbac(

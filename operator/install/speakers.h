@@ -37,5 +37,7 @@ struct speakers *speakers_new(const struct speakers_spec *spec);
 struct speakers *speakers_free(struct speakers *s);
 /* Schedules a reconciliation. Call this when the settings, CRDs or extra conditions change. */
 void speakers_enqueue(struct speakers *s);
+/* Reports whether a failed list keeps the controller from installing or updating the speakers. */
+bool speakers_cannot_list(const struct speakers *s);
 
 #endif

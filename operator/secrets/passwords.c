@@ -195,6 +195,11 @@ bool password_sync_is_done(const struct password_sync *k)
 	return k->done;
 }
 
+bool password_sync_cannot_list(const struct password_sync *k)
+{
+	return kube_informer_cannot_sync(k->peers) || kube_informer_cannot_sync(k->secrets);
+}
+
 bool password_sync_is_forbidden(const struct password_sync *k)
 {
 	return k->forbidden || kube_informer_is_forbidden(k->peers) ||

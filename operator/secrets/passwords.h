@@ -25,6 +25,8 @@ struct password_sync *password_sync_new(const struct password_sync_spec *spec);
 struct password_sync *password_sync_free(struct password_sync *k);
 /* Reports whether the speakers' Secret has been synced. */
 bool password_sync_is_done(const struct password_sync *k);
+/* Reports whether the initial list of BGPPeers or Secrets keeps failing. */
+bool password_sync_cannot_list(const struct password_sync *k);
 /* Returns the last watch or write error (borrowed), or "". */
 const char *password_sync_error(const struct password_sync *k);
 /* Reports whether that error is a 403. */

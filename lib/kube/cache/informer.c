@@ -271,6 +271,11 @@ const char *kube_informer_error(const struct kube_informer *i)
 	return kube_watch_error(i->watch);
 }
 
+bool kube_informer_cannot_sync(const struct kube_informer *i)
+{
+	return !kube_informer_is_synced(i) && kube_informer_error(i);
+}
+
 bool kube_informer_is_not_served(const struct kube_informer *i)
 {
 	return kube_watch_is_not_served(i->watch);

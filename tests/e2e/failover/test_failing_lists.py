@@ -34,6 +34,9 @@ REQUIRED = set(FAULTS)
 OPTIONAL = set()
 CONFIGURATION = dict.fromkeys(
     ["ipaddresspools", "l2advertisements", "bgpadvertisements", "bgppeers", "bfdprofiles", "communities"], REQUIRED)
+# The operator needs these lists only to install the speakers and the webhooks, so it still allocates IPs without them.
+INSTALLATION = [f"{SYSTEM}/configmaps", f"{SYSTEM}/pods", "metallbs", "bgppeers", "secrets", "deployments", "daemonsets",
+                "networkpolicies", "serviceaccounts", "clusterrolebindings", "customresourcedefinitions", "validatingwebhookconfigurations"]
 
 # Every list of each program. A key is a resource, or a pattern for the end of a path and its query. The first match counts.
 # None marks the lists that the same program's first table covers.
@@ -51,11 +54,10 @@ LISTS = {
         "kube-system/pods": REQUIRED - {"forbidden"},  # They name the control plane's VIP.
         "v1/services": REQUIRED,
         **dict.fromkeys(["nodes", "namespaces", "ipaddresspools", "communities"], REQUIRED),
-        **dict.fromkeys("""
-            metallbs bgppeers bgpsessions configurationstates secrets configmaps pods services endpointslices
-            deployments daemonsets networkpolicies serviceaccounts clusterrolebindings customresourcedefinitions
-            validatingwebhookconfigurations validatingadmissionpolicybindings podmonitors
-        """.split(), OPTIONAL),
+        r"\w+\?fieldSelector=metadata.name=canary": OPTIONAL,
+        **dict.fromkeys(INSTALLATION, REQUIRED),
+        **dict.fromkeys(["bgpsessions", "configurationstates", "configmaps", "endpointslices", "validatingadmissionpolicybindings",
+                         "podmonitors"], OPTIONAL),
     },
     "operator with a Lease and ServiceMonitors": {"leases": OPTIONAL, "servicemonitors": OPTIONAL, ".*": None},
     "webhook server": {
@@ -77,7 +79,7 @@ class Case:
     def __init__(self, program, row, fault, number):
         self.program, self.row, self.fault = program, row, fault
         self.link, self.ip, self.peer_ip = f"case{number}", f"10.0.{number}.2", f"10.0.{number}.1"
-        self.lists, self.failed_resource, self.allocated = set(), None, False
+        self.lists, self.failed_resource, self.allocated, self.installed = set(), None, False, False
         self.ns = self.process = self.arp = None
 
     def start(self, stack, proxy, argv, directory):
@@ -124,11 +126,14 @@ class Case:
             return "the program does not list this"
         if self.row and not self.has_warned():
             return "no warning names the kind"
-        if self.row and self.fault in LISTS[self.program][self.row]:
+        unready = self.row and self.fault in LISTS[self.program][self.row]
+        if self.program.startswith("operator") and (not unready or self.row in INSTALLATION) and not self.allocated:
+            return "no IP is allocated"
+        if unready:
             return None if self.is_ready() is False else "it is ready"
-        if self.program.startswith("operator"):
-            return None if self.allocated else "no IP is allocated"
-        if self.program != "webhook server" and not self.replies_to_arp(vip):
+        if self.program == "operator" and not self.installed:
+            return "the speakers are not installed"
+        if self.program.startswith("speaker") and not self.replies_to_arp(vip):
             return "no ARP reply"
         return None if self.program == "speaker with frr-k8s" or self.is_ready() else "it is not ready"
 
@@ -170,6 +175,7 @@ class Proxy:
         if request.method != "GET":
             body = await request.text()
             case.allocated |= request.path.endswith("/services/pending/status") and '"ip"' in body
+            case.installed |= request.path.endswith("/daemonsets/speaker") and CLASS in body
             obj = json.loads(body) if body.startswith("{") else {}
             obj.setdefault("metadata", {})["resourceVersion"] = "1"
             return web.json_response(obj)
@@ -197,7 +203,7 @@ def command(program, lab, directory):
     speaker = [find_program(build_directory(), "speaker"), f"--lb-class={CLASS}", f"--node-name={lab.cluster.nodes[0].name}",
                "--pod-name=alone", "--ml-labels=app=alone", f"--ml-secret-key-path={directory}", "--canary-service=canary"]
     operator = [find_program(build_directory(), "operator"), "--webhook-deployment=webhook-server"]
-    leader = [*operator, f"--lb-class={CLASS}", "--deployment=controller", "--pod-name=alone", "--ml-secret-name=memberlist"]
+    leader = [*operator, f"--lb-class={CLASS}", "--deployment=controller", "--speaker-image=speaker", "--ml-secret-name=memberlist"]
     return {
         "speaker": speaker,
         "speaker with frr-k8s": ["env", "METALLB_BGP_TYPE=frr-k8s", *speaker],
