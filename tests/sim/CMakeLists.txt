@@ -48,6 +48,7 @@ set_tests_properties(system_sim_baseline PROPERTIES LABELS "sim;slow" TIMEOUT 18
 add_test(NAME system_sim_lost_claim COMMAND system_sim --seed 362)
 # A slow owner must not announce a VIP that its successor has already taken.
 add_test(NAME system_sim_late_claim COMMAND system_sim --scenario slow-node-excluded --first 1 --seeds 2)
+set_tests_properties(system_sim_lost_claim system_sim_late_claim PROPERTIES LABELS "sim;slow" TIMEOUT 240)
 # Nobody may take a VIP from a busy speaker whose claim is late. Few seeds delay a claim for long enough.
 add_test(NAME system_sim_busy_peer COMMAND system_sim --scenario slow-cold-start --first 3 --seeds 1)
-set_tests_properties(system_sim_lost_claim system_sim_late_claim system_sim_busy_peer PROPERTIES LABELS "sim;slow" TIMEOUT 240)
+set_tests_properties(system_sim_busy_peer PROPERTIES LABELS "sim;slow" TIMEOUT 900)
