@@ -6,6 +6,7 @@ Also covers spreadConnections of the L2Advertisement, which requires keepConnect
 
 import collections
 import contextlib
+import errno
 import json
 import os
 import socket
@@ -462,8 +463,18 @@ def test_tunnel_port_in_use(lab, racks):
     """
     node = lab.cluster.nodes[0]
     with node.ns.call(lambda: socket.socket(socket.AF_INET, socket.SOCK_DGRAM)) as blocker:
-        node.ns.run(["ip", "link", "delete", TUNNEL])
-        blocker.bind(("", 7948))
+        def take_port():
+            """Returns False if the speaker has recreated the interface first."""
+            node.ns.run(["ip", "link", "delete", TUNNEL], check=False)
+            try:
+                blocker.bind(("", 7948))
+            except OSError as error:
+                if error.errno != errno.EADDRINUSE:
+                    raise
+                return False
+            return True
+
+        lab.wait(take_port, 15, "the VXLAN port")
         for family in ("ip", "ip6"):
             # "add" makes the deletion succeed if the speaker has removed the table already.
             node.ns.run(["nft", f"add table {family} metallb-flows; delete table {family} metallb-flows"])
