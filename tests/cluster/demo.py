@@ -228,8 +228,9 @@ class Demo:
             self.kubectl("-n", SYSTEM, "set", "image", "deployment/controller", f"controller={NEW_IMAGE}")
             self.wait_speakers(lambda container: container["image"] == NEW_IMAGE)
             self.wait_sessions()
-        if failed := [request for load in loads for request in load.failed()]:
-            raise StepFailed(f"requests failed during the upgrade: {failed[0].error}")
+        for name, load in zip(self.vips, loads):
+            if failed := load.failed():
+                raise StepFailed(f"{len(failed)} requests to {name} failed during the upgrade: {failed[0].error}")
         self.console.done("The operator has replaced the speakers, one node at a time.")
 
     def power_off(self):
