@@ -190,7 +190,7 @@ def test_duplicate_peer(lab, router, stack):
     spec = {"myASN": MY_ASN, "peerASN": ASN, "peerAddressFrom": {"nodeLabel": "example.com/tor"}}
     lab.custom("BGPPeer", "racks", spec, "v1beta2")
     wait_sessions(lab, "racks", state="Down", reason="DuplicatePeer", duplicateOf="tor")
-    assert_reported(lab, 1, "BGPPeer tor defines the same session", "delete BGPPeer tor or racks", outage=False)
+    assert_reported(lab, 1, "BGPPeer tor defines the same session", "delete one of the two BGPPeers", outage=False)
     assert [frr.neighbor(node.plan.ip4)["connectionsEstablished"] for node in nodes] == [1, 1, 1]
     lab.api.delete("BGPPeer", "tor", SYSTEM)
     wait_sessions(lab, "racks", state="Established", reason=None, duplicateOf=None)
