@@ -85,10 +85,8 @@ class Demo:
         self.lab = Lab(cluster)
         self.client = cluster.client()
         self.gateway = cluster.client("router")
-        neighbors = [
-            {"address": node.plan.ip4, "local": self.gateway.ip4, "asn": MY_ASN, "families": "4", "bfd": ""} for node in cluster.nodes
-        ]
-        self.router = Bird(self.gateway.ns, neighbors, bfd='interface "*" { interval 300 ms; multiplier 3; };')
+        neighbors = [{"address": node.plan.ip4, "local": self.gateway.ip4, "asn": MY_ASN, "families": "4"} for node in cluster.nodes]
+        self.router = Bird(self.gateway.ns, neighbors)
         self.router.install_routes = True
         self.vips = {}  # by Service name
 
@@ -183,27 +181,23 @@ class Demo:
         return [node for node in self.cluster.nodes if node.plan.ip4 in gateways]
 
     def wait_sessions(self):
-        """Waits until the router has a BGP session, a BFD session and a route for each node."""
+        """Waits until the router has a BGP session and a route for each node."""
         def converged():
             nodes = self.cluster.nodes
-            return (
-                self.router.birdc("show", "protocols").count("Established") == len(nodes)
-                and all(self.router.bfd_session(node.plan.ip4).get("status") == "up" for node in nodes)
-                and self.next_hops() == nodes
-            )
+            return self.router.birdc("show", "protocols").count("Established") == len(nodes) and self.next_hops() == nodes
 
-        self.cluster.wait_for(converged, 60, "BGP, BFD and a route for each node", interval=0.2)
+        self.cluster.wait_for(converged, 60, "a BGP session and a route for each node", interval=0.2)
 
     def serve_by_bgp(self):
         self.console.step("Reach a Service by BGP, through a router that runs BIRD")
         self.gateway.ns.sysctls({"net.ipv4.ip_forward": 1})
         self.client.ns.ip(f"route add {ROUTED} via {self.gateway.ip4}")
         self.router.start()
-        peer = {"myASN": MY_ASN, "peerASN": ASN, "peerAddress": self.gateway.ip4, "bfdProfile": "fast", "enableGracefulRestart": True}
+        # A short hold time replaces BFD, with which BIRD 2.0 removes the routes of a restarting speaker.
+        peer = {"myASN": MY_ASN, "peerASN": ASN, "peerAddress": self.gateway.ip4, "holdTime": "3s", "enableGracefulRestart": True}
         self.apply(
             resource("IPAddressPool", "routed", addresses=[ROUTED]),
             resource("BGPAdvertisement", "routed", ipAddressPools=["routed"]),
-            resource("BFDProfile", "fast", receiveInterval=300, transmitInterval=300),
             resource("BGPPeer", "bird", **peer),
         )
         vip = self.expose("web-bgp", f"--load-balancer-ip={ROUTED_VIP}")
@@ -224,14 +218,16 @@ class Demo:
 
     def upgrade(self):
         self.console.step("Upgrade under traffic (to the same build with another tag)")
-        with self.requests() as loads:
+        with self.requests() as loads, traffic.RouteMonitor(self.gateway, [ROUTED_VIP]) as routes:
             self.kubectl("-n", SYSTEM, "set", "image", "deployment/controller", f"controller={NEW_IMAGE}")
             self.wait_speakers(lambda container: container["image"] == NEW_IMAGE)
             self.wait_sessions()
+        if any(len(hops) < len(self.cluster.nodes) for hops in routes.seen[ROUTED_VIP]):
+            raise StepFailed(f"the router removed a route to {ROUTED_VIP} during the upgrade")
         for name, load in zip(self.vips, loads):
             if failed := load.failed():
                 raise StepFailed(f"{len(failed)} requests to {name} failed during the upgrade: {failed[0].error}")
-        self.console.done("The operator has replaced the speakers, one node at a time.")
+        self.console.done("The operator has replaced the speakers, one node at a time, and the router has kept every route.")
 
     def power_off(self):
         """Powers off the owner of the layer 2 VIP, and returns that node."""
