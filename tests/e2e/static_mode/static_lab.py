@@ -152,6 +152,8 @@ class StaticLab:
 
     def add_host(self, name, number):
         ns = Netns.create(name)
+        # A speaker cannot own an IPv6 VIP while its link-local address is tentative.
+        ns.sysctls({"net.ipv6.conf.default.accept_dad": 0})
         return ns, self.bridge.plug(ns, addresses=[f"192.0.2.{number}/24", f"2001:db8::{number}/64"])
 
     def configure(self, **fields):
