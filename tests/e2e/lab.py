@@ -75,6 +75,18 @@ def set_network(cluster, node, available):
     cluster.api.request("PATCH", path, body, content_type="application/strategic-merge-patch+json")
 
 
+def repeat_write(write):
+    """Returns write()'s result. Repeats the call for up to 30 s while the API server cannot reach a webhook replica."""
+    start = time.monotonic()
+    while True:
+        try:
+            return write()
+        except ApiError as error:
+            if "failed calling webhook" not in str(error) or time.monotonic() > start + 30:
+                raise
+        time.sleep(0.1)
+
+
 def clean_up(cluster, lab):
     """Clears injected faults, starts stopped nodes, and deletes the configuration and the test's Services and
     workloads.
@@ -107,7 +119,7 @@ def _delete(cluster, kind, name):
     still holds another, already deleted object that refers to `name`.
     """
     try:
-        cluster.api.delete(kind, name, SYSTEM)
+        repeat_write(lambda: cluster.api.delete(kind, name, SYSTEM))
     except ApiError as error:
         if error.status != 403:
             raise
@@ -136,18 +148,9 @@ class Lab:
     # Configuration.
 
     def custom(self, kind, name, spec, version="v1beta1"):
-        """Creates a metallb.io resource. Retries while the API server calls a webhook replica on a node that an earlier
-        test stopped.
-        """
+        """Creates a metallb.io resource, even if an earlier test has just stopped the node of a webhook replica."""
         obj = {"apiVersion": f"metallb.io/{version}", "kind": kind, "metadata": {"name": name, "namespace": SYSTEM}}
-        start = time.monotonic()
-        while True:
-            try:
-                return self.api.create({**obj, "spec": spec})
-            except ApiError as error:
-                if "failed calling webhook" not in str(error) or time.monotonic() > start + 30:
-                    raise
-            time.sleep(0.1)
+        return repeat_write(lambda: self.api.create({**obj, "spec": spec}))
 
     def pool(self, name="pool", addresses=None, **spec):
         """Creates an IPAddressPool, by default with 64 IPv4 and 64 IPv6 addresses on the LAN."""

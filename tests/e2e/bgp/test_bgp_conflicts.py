@@ -16,7 +16,7 @@ from tests.e2e.bgp.bgp_lab import (  # noqa: F401
 )
 from tests.e2e.cli.status_output import wait_output
 from tests.e2e.docs.documented_routers import PAGE
-from tests.e2e.lab import SYSTEM, wait_installed
+from tests.e2e.lab import SYSTEM, repeat_write, wait_installed
 
 EXAMPLE = yaml.safe_load(re.search(r"## Run beside another BGP daemon.*?```yaml\n(.*?)```", PAGE, re.DOTALL)[1])
 SOURCE_LABEL = EXAMPLE["spec"]["sourceAddressFrom"]["nodeLabel"]
@@ -159,7 +159,8 @@ def test_daemon_of_another_router_is_not_awaited(lab, router, stack):
     start_daemon_and_peer(lab, stack, frr, node).kill()
     node.kill()
     try:
-        lab.api.patch("BGPPeer", "tor", {"spec": {"peerAddress": other.machine.ip4}}, SYSTEM)
+        node.set_not_ready()
+        repeat_write(lambda: lab.api.patch("BGPPeer", "tor", {"spec": {"peerAddress": other.machine.ip4}}, SYSTEM))
     finally:
         node.start()
     wait_session(lab, node, state="Established", reason=None)
