@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Follows the guides' advice for a failed installation with the manifest, each time from the failed state."""
+"""Follows the guides' advice for failures of an installation with the manifest, each time from the failed state."""
 
+import contextlib
 import json
 import os
 import re
@@ -9,8 +10,9 @@ import pytest
 
 from tests.cluster import Cluster, cni, real
 from tests.cluster.images import build_directory
+from tests.cluster.kube import ApiError
 from tests.e2e.admission.webhook import DEFAULT, policies, wait_registered
-from tests.e2e.lab import SYSTEM, install, wait_installed
+from tests.e2e.lab import SYSTEM, Lab, install, repeat_write, wait_installed
 from tests.kubeadm import docs
 from tests.kubeadm.node import run_shell
 
@@ -35,6 +37,78 @@ def test_webhook_port_is_blocked(scratch):
         run(scratch, *docs.commands("how-to/troubleshooting", 'Writes fail with "failed calling webhook"'))
         scratch.wait_for(lambda: set(policies(scratch)) == {"Ignore"}, 120, "the new failure policy")
         scratch.apply(pool)
+
+
+def test_write_after_a_node_failure():
+    with Cluster(nodes=2) as cluster:
+        install(cluster)
+        wait_registered(cluster)
+        Lab(cluster).pool()
+        node = cluster.nodes[0]
+        assert len({pod["spec"]["nodeName"] for pod in cluster.pods(SYSTEM, component="webhook-server")}) == 2
+
+        def write(addresses):
+            return cluster.api.patch("IPAddressPool", "pool", {"spec": {"addresses": [addresses]}}, SYSTEM)
+
+        node.kill()
+        with pytest.raises(ApiError, match="failed calling webhook"):
+            for number in range(100):  # The API server chooses a replica at random.
+                write(f"192.0.2.{number}/32")
+        node.set_not_ready()
+        assert repeat_write(lambda: write("192.0.2.0/24"))["spec"]["addresses"] == ["192.0.2.0/24"]
+
+
+def test_invalid_pool(scratch):
+    """The pool was created while the webhook was not registered."""
+    lab = Lab(scratch)
+
+    def create_pool():
+        with contextlib.suppress(ApiError):  # The API server has not yet noticed the deletion.
+            return lab.pool(addresses=["192.0.2.20-192.0.2.10"])
+
+    def names_the_field():
+        (command,) = docs.commands("how-to/alerts", "MetalLBStaleConfig")
+        return "spec.addresses[0]" in run(scratch, command)
+
+    scratch.api.delete("ValidatingWebhookConfiguration", "metallb-webhook-configuration")
+    lab.wait(create_pool, 10, "the invalid pool")
+    lab.service("web")
+    lab.wait(lambda: any("there is no valid IPAddressPool" in event["message"] for event in lab.events("web")), 60, "the Event")
+    lab.wait(names_the_field, 60, "the configuration error")
+    wait_registered(scratch)
+    scratch.api.patch("IPAddressPool", "pool", {"spec": {"addresses": ["192.0.2.10-192.0.2.20"]}}, SYSTEM)
+    assert lab.wait_addresses("web") == ["192.0.2.10"]
+    lab.wait(lambda: not names_the_field(), 60, "a valid configuration")
+
+
+def test_class_separates_two_load_balancers(scratch):
+    """The other load balancer serves Services without a class. The test writes their status in its place."""
+    lab, lb_class = Lab(scratch), "example.com/metallb"
+
+    def why(name):
+        return run(scratch, f"kubectl metallb why {name} -n {lab.namespace} || true")
+
+    lab.pool(autoAssign=False)
+    lab.l2()
+    for name in "ours", "theirs":
+        lab.backend(name, replicas=1)
+    pool = {"metallb.io/address-pool": "pool"}
+    lab.service("ours", pool)
+    lab.service("theirs")
+    scratch.api.patch("Service", "theirs", {"status": {"loadBalancer": {"ingress": [{"ip": "203.0.113.9"}]}}}, lab.namespace, "status")
+    (vip,) = lab.wait_addresses("ours")
+    lab.wait_single_owner(vip)
+    assert "is not announced" in why("theirs")
+
+    scratch.api.patch("MetalLB", "metallb", {"spec": {"loadBalancerClass": lb_class}}, SYSTEM)
+    lab.wait(lambda: "is ignored" in why("theirs") and not lab.owner(vip), 120, "the new class")
+    assert lab.addresses("ours") == [vip]
+    scratch.kubectl("-n", lab.namespace, "delete", "service", "ours")
+    lab.service("ours", pool, loadBalancerClass=lb_class)
+    (vip,) = lab.wait_addresses("ours", timeout=120)
+    lab.wait_served(vip)
+    lab.wait(lambda: scratch.client().curl(vip, timeout=1), 120, "a response")
+    assert lab.addresses("theirs") == ["203.0.113.9"]
 
 
 def test_uninstall_without_the_operator(scratch):
