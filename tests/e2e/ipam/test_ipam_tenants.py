@@ -182,6 +182,11 @@ def test_foreign_ips_and_duplicates(lab):
     output = " ".join(why(lab, f"{lab.namespace}/shop").stdout.split())
     assert f"IP conflict: the load balancer IP is also in spec.externalIPs of {lab.namespace}/claimant" in output
     lab.api.patch("Service", "claimant", {"spec": {"externalIPs": None}}, lab.namespace)
+    assert "IP conflict" not in why(lab, f"{lab.namespace}/shop").stdout
+    set_ingress(lab, "classed", ip=ip_at(lab, 4))
+    lab.wait(lambda: any(f"{lab.namespace}/classed" in event["message"] for event in lab.events("shop", "DuplicateAllocation")), 60, "the Event")
+    set_ingress(lab, "classed", ip=ip_at(lab, 1))
+    assert create(lab, "next") == ip_at(lab, 5)
     assert "IP conflict" not in why(lab, f"{lab.namespace}/shop").stdout and lab.addresses("shop") == [ip_at(lab, 4)]
 
 
