@@ -6,7 +6,6 @@ Prints each step with its commands and duration.
 
 import argparse
 import contextlib
-import json
 import os
 import pathlib
 import shlex
@@ -176,8 +175,7 @@ class Demo:
 
     def next_hops(self):
         """Returns the nodes through which the router's kernel forwards the routed VIP."""
-        routes = json.loads(self.gateway.run(["ip", "-json", "route", "show", ROUTED_VIP]).stdout or "[]")
-        gateways = {hop.get("gateway") for route in routes for hop in route.get("nexthops", [route])}
+        gateways = traffic.next_hops(self.gateway, ROUTED_VIP)
         return [node for node in self.cluster.nodes if node.plan.ip4 in gateways]
 
     def wait_sessions(self):

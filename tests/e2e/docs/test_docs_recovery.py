@@ -12,6 +12,7 @@ from tests.cluster import Cluster, cni, real
 from tests.cluster.images import build_directory
 from tests.cluster.kube import ApiError
 from tests.e2e.admission.webhook import DEFAULT, policies, wait_registered
+from tests.e2e.cli.plugin import why
 from tests.e2e.lab import SYSTEM, Lab, install, repeat_write, wait_installed
 from tests.kubeadm import docs
 from tests.kubeadm.node import run_shell
@@ -84,10 +85,7 @@ def test_invalid_pool(scratch):
 def test_class_separates_two_load_balancers(scratch):
     """The other load balancer serves Services without a class. The test writes their status in its place."""
     lab, lb_class = Lab(scratch), "example.com/metallb"
-
-    def why(name):
-        return run(scratch, f"kubectl metallb why {name} -n {lab.namespace} || true")
-
+    theirs = f"{lab.namespace}/theirs"
     lab.pool(autoAssign=False)
     lab.l2()
     for name in "ours", "theirs":
@@ -98,10 +96,10 @@ def test_class_separates_two_load_balancers(scratch):
     scratch.api.patch("Service", "theirs", {"status": {"loadBalancer": {"ingress": [{"ip": "203.0.113.9"}]}}}, lab.namespace, "status")
     (vip,) = lab.wait_addresses("ours")
     lab.wait_single_owner(vip)
-    assert "is not announced" in why("theirs")
+    assert "is not announced" in why(lab, theirs).stdout
 
     scratch.api.patch("MetalLB", "metallb", {"spec": {"loadBalancerClass": lb_class}}, SYSTEM)
-    lab.wait(lambda: "is ignored" in why("theirs") and not lab.owner(vip), 120, "the new class")
+    lab.wait(lambda: "is ignored" in why(lab, theirs).stdout and not lab.owner(vip), 120, "the new class")
     assert lab.addresses("ours") == [vip]
     scratch.kubectl("-n", lab.namespace, "delete", "service", "ours")
     lab.service("ours", pool, loadBalancerClass=lb_class)
