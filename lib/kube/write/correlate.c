@@ -53,6 +53,7 @@ struct recorded { /* deduplication */
 
 struct kube_correlate {
 	struct lru buckets, groups, recorded;
+	const struct random_source *random;
 	unsigned serial;
 };
 
@@ -145,10 +146,11 @@ static void recorded_trim(struct kube_correlate *k)
 	}
 }
 
-struct kube_correlate *kube_correlate_new(void)
+struct kube_correlate *kube_correlate_new(const struct random_source *random)
 {
 	struct kube_correlate *k = xcalloc(1, sizeof(*k));
 
+	k->random = random;
 	lru_init(&k->buckets);
 	lru_init(&k->groups);
 	lru_init(&k->recorded);
@@ -242,14 +244,16 @@ static struct recorded *record_new(struct kube_correlate *k, usec_t wall, uint64
 {
 	struct recorded *s = xcalloc(1, sizeof(*s));
 	/*
-	 * As in client-go, the Event's name ends in a timestamp in nanoseconds. The serial number
-	 * distinguishes Events from the same microsecond.
+	 * As in client-go, the Event's name contains a timestamp in nanoseconds, so the API server
+	 * lists an object's Events in order. The serial number orders those from one microsecond.
+	 * The random suffix keeps the name unique across processes, which event.c relies on.
 	 */
 	unsigned long long stamp = (unsigned long long)wall * 1000 + k->serial++ % 1000;
 
 	recorded_trim(k);
 	lru_add(&k->recorded, &s->node, key);
-	s->event.event_name = name_format(SUBDOMAIN_MAX, "%s.%llx", object->name, stamp);
+	s->event.event_name = name_format(SUBDOMAIN_MAX, "%s.%llx%08x", object->name, stamp,
+					  random_u32(k->random));
 	s->event.first = wall;
 	return s;
 }

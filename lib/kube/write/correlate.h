@@ -33,7 +33,8 @@ struct kube_event {
 	bool busy;        /* A write is pending, which prevents eviction. */
 };
 
-struct kube_correlate *kube_correlate_new(void);
+/* `random` supplies the suffixes of the Event names and must outlive the correlator. */
+struct kube_correlate *kube_correlate_new(const struct random_source *random);
 struct kube_correlate *kube_correlate_free(struct kube_correlate *k);
 /*
  * Records an occurrence and returns its Event, or NULL if rate-limited. The correlator owns the

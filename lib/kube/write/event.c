@@ -205,7 +205,7 @@ struct kube_recorder *kube_recorder_new(struct kube_client *c, const char *compo
 	struct kube_recorder *r = xcalloc(1, sizeof(*r));
 
 	r->client = c;
-	r->correlate = kube_correlate_new();
+	r->correlate = kube_correlate_new(&random_system);
 	r->component = xstrdup(component);
 	r->host = xstrdup(host ? host : "");
 	list_init(&r->waiting);

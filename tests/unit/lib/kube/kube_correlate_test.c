@@ -15,6 +15,16 @@
 
 #define SEC USEC_PER_SEC
 
+static void fill(void *user, void *buf, size_t n)
+{
+	static uint8_t next;
+
+	(void)user;
+	memset(buf, next++, n);
+}
+
+static const struct random_source counting = {fill, NULL};
+
 static struct kube_event *emit(struct kube_correlate *k, usec_t now, const char *name,
 			       const char *reason, const char *message)
 {
@@ -26,7 +36,7 @@ static struct kube_event *emit(struct kube_correlate *k, usec_t now, const char 
 
 static void test_duplicates_are_counted(void **state)
 {
-	struct kube_correlate *k = kube_correlate_new();
+	struct kube_correlate *k = kube_correlate_new(&counting);
 	struct kube_event *first = emit(k, 0, "a", "R", "m"), *again;
 
 	(void)state;
@@ -43,9 +53,22 @@ static void test_duplicates_are_counted(void **state)
 	kube_correlate_free(k);
 }
 
+/* Speakers that act on the same deadline can record an Event in the same microsecond. */
+static void test_names_differ_between_recorders(void **state)
+{
+	struct kube_correlate *one = kube_correlate_new(&counting);
+	struct kube_correlate *two = kube_correlate_new(&counting);
+
+	(void)state;
+	assert_string_not_equal(emit(one, 0, "a", "R", "m")->event_name,
+				emit(two, 0, "a", "R", "m")->event_name);
+	kube_correlate_free(one);
+	kube_correlate_free(two);
+}
+
 static void test_similar_are_combined(void **state)
 {
-	struct kube_correlate *k = kube_correlate_new();
+	struct kube_correlate *k = kube_correlate_new(&counting);
 	struct kube_event *e = NULL, *combined = NULL;
 	char message[32];
 
@@ -70,7 +93,7 @@ static void test_similar_are_combined(void **state)
 
 static void test_rate_limit(void **state)
 {
-	struct kube_correlate *k = kube_correlate_new();
+	struct kube_correlate *k = kube_correlate_new(&counting);
 
 	(void)state;
 	for (int i = 0; i < KUBE_EVENT_BURST; i++)
@@ -89,7 +112,7 @@ static void test_rate_limit(void **state)
 
 static void test_memory_is_bounded(void **state)
 {
-	struct kube_correlate *k = kube_correlate_new();
+	struct kube_correlate *k = kube_correlate_new(&counting);
 	struct kube_event *busy = emit(k, 0, "busy", "R", "m");
 	char name[32];
 
@@ -109,7 +132,7 @@ static void test_memory_is_bounded(void **state)
 
 static void test_long_message_is_truncated(void **state)
 {
-	struct kube_correlate *k = kube_correlate_new();
+	struct kube_correlate *k = kube_correlate_new(&counting);
 	char text[KUBE_EVENT_MESSAGE_MAX + 10] = {0};
 	struct kube_event *e;
 
@@ -125,6 +148,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_duplicates_are_counted),
+		cmocka_unit_test(test_names_differ_between_recorders),
 		cmocka_unit_test(test_similar_are_combined),
 		cmocka_unit_test(test_rate_limit),
 		cmocka_unit_test(test_memory_is_bounded),
