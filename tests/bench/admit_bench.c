@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Measures the CPU time of the worst-case admission reviews (tests/probe/worst_reviews.h) with
- * 1,000 pools, and of the longest step of a maximum-size BGPPeer conversion. Prints one JSON object
- * per metric. An optional argument selects reviews by a substring of their name.
+ * Measures the CPU time of the worst-case admission reviews (tests/support/probe/worst_reviews.h)
+ * with 1,000 pools, and of the longest step of a maximum-size BGPPeer conversion. Prints one JSON
+ * object per metric. An optional argument selects reviews by a substring of their name.
  */
 #include <time.h>
 
 #include "metallb/serve.h"
 #include "operator/webhook/convert.h"
-#include "tests/probe/worst_reviews.h"
+#include "tests/support/probe/worst_reviews.h"
 
 #define RUNS 5
 

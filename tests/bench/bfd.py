@@ -21,8 +21,8 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.bench.layer2_idle import rss_mb
-from tests.bfd.wire import BfdLab
-from tests.bgp.probe import ROOT, wait_for
+from tests.support.bfd.wire import BfdLab
+from tests.support.bgp.probe import ROOT, wait_for
 
 INTERVALS_MS = (50, 100, 300)
 

@@ -21,15 +21,15 @@ import time
 
 from tests.bench.operator_bench import HZ, Operator, delete_services, make_services, service
 from tests.bench.scale import post_slice, slices_path
-from tests.bgp import wire
-from tests.bgp.probe import Probe, wait_for
-from tests.bgp.routers import ASN, Frr
 from tests.cluster import Cluster, procs
 from tests.cluster.images import PROJECT, find_program
 from tests.cluster.netns import Netns
 from tests.cluster.traffic import Sniffer
 from tests.e2e.lab import SYSTEM, ingress_of
 from tests.results import print_result
+from tests.support.bgp import wire
+from tests.support.bgp.probe import Probe, wait_for
+from tests.support.bgp.routers import ASN, Frr
 
 BUILD = pathlib.Path(os.environ.get("METALLB_BUILD", pathlib.Path(PROJECT, "build", "release")))
 MY_ASN = 64512

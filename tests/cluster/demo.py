@@ -15,8 +15,8 @@ import time
 
 import yaml
 
-from tests.bgp.routers import ASN, Bird
 from tests.e2e.lab import SYSTEM, Lab, component_ready, ingress_of, wait_installed
+from tests.support.bgp.routers import ASN, Bird
 
 from . import Cluster, traffic, workloads
 from .images import PROJECT, build_directory, find_program

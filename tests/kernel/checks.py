@@ -6,11 +6,11 @@ import time
 
 import pytest
 
-from tests.bgp.routers import Frr
 from tests.cluster import Cluster, traffic
 from tests.e2e.bgp.bgp_lab import MY_ASN, peer
 from tests.e2e.data_plane.dataplane import peers, set_keep_connections
 from tests.e2e.lab import SYSTEM, Lab, install
+from tests.support.bgp.routers import Frr
 
 VLAN_VIP, BGP_VIP, VRF_VIP = "192.0.2.100", "198.51.100.1", "203.0.113.100"
 PORTS = [{"name": name.lower(), "protocol": name, "port": 80, "targetPort": 8080} for name in ("TCP", "UDP")]

@@ -10,7 +10,6 @@ import sys
 
 import pytest
 
-from tests.bgp.routers import Frr
 from tests.cluster.images import PROJECT
 from tests.cluster.markers import requires
 from tests.e2e.bgp.bgp_lab import MY_ASN, peer
@@ -22,6 +21,7 @@ from tests.kernel.checks import (  # noqa: F401
     wait_served,
 )
 from tests.kernel.node import NICS, GuestNode
+from tests.support.bgp.routers import Frr
 
 pytestmark = [pytest.mark.full, requires(vm.unavailable)]
 

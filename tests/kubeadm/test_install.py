@@ -9,12 +9,12 @@ import shutil
 import pytest
 import yaml
 
-from tests import sandbox
 from tests.cluster import real, traffic
 from tests.cluster.markers import requires
 from tests.cluster.workloads import ready, wait_established
 from tests.e2e.data_plane.dataplane import pings
 from tests.e2e.docs.documented_routers import DocumentedFrr
+from tests.support import sandbox
 
 from . import argocd, docs, images, node_loss, release
 from .admin import L2_VIP, SYSTEM

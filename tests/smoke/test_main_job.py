@@ -5,10 +5,10 @@ import json
 
 import pytest
 
-from tests.bgp.routers import ASN, Frr
 from tests.cluster import Cluster
 from tests.cluster.kube import ApiError
 from tests.e2e.lab import SYSTEM, Lab, clean_up, install, pod_ready
+from tests.support.bgp.routers import ASN, Frr
 
 MY_ASN = 64512
 ROUTED = "198.51.100.0/24"

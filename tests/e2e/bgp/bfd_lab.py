@@ -4,8 +4,8 @@
 
 import pytest
 
-from tests.bgp.routers import ASN, Frr
 from tests.e2e.bgp.bgp_lab import MY_ASN
+from tests.support.bgp.routers import ASN, Frr
 
 # The detection time of 0.9 s exceeds the scheduling delays on a machine that runs several clusters.
 PROFILE = {"receiveInterval": 300, "transmitInterval": 300}

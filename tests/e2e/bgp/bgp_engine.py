@@ -4,7 +4,7 @@
 
 import pytest
 
-from tests.bgp.matrix import Matrix
+from tests.support.bgp.matrix import Matrix
 
 EBGP = [("ebgp", "v4", "plain")]
 

@@ -7,9 +7,9 @@ import threading
 
 import pytest
 
-from tests.bgp.routers import ASN, Frr
 from tests.e2e.lab import SYSTEM, pod_ready
 from tests.e2e.monitoring.scraping import READER, bearer, scrape
+from tests.support.bgp.routers import ASN, Frr
 
 MY_ASN = 4200000001
 POOL4, POOL6 = "198.51.100.0/24", "2001:db8:77::/120"

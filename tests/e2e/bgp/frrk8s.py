@@ -5,7 +5,7 @@ This module implements the documented meaning of the fields that select prefixes
 inbound routes are denied.
 """
 
-from tests.bgp.routers import Frr
+from tests.support.bgp.routers import Frr
 
 FAMILIES = (("ip", "ipv4", "."), ("ipv6", "ipv6", ":"))
 

@@ -5,8 +5,8 @@ import time
 
 import pytest
 
-from tests.bfd.wire import LOCAL, MULTIHOP_LOCAL, MULTIHOP_REMOTE, REMOTE, BfdLab
-from tests.bgp.probe import wait_for
+from tests.support.bfd.wire import LOCAL, MULTIHOP_LOCAL, MULTIHOP_REMOTE, REMOTE, BfdLab
+from tests.support.bgp.probe import wait_for
 
 FAST = {"tx_ms": 100, "rx_ms": 100}
 EXPIRED = "control detection time expired"

@@ -5,12 +5,12 @@ import os
 import subprocess
 import time
 
-from tests.bgp.routers import ASN, Bird, Frr
 from tests.e2e.bgp.bfd_lab import FRR_PROFILE, PROFILE, router_fixture  # noqa: F401
 from tests.e2e.bgp.bgp_lab import (
     MY_ASN, POOL4, RouteWatch, check_metric, host_prefix, kernel_hops, paths, peer, serve, speakers, state,
 )
 from tests.e2e.lab import SYSTEM, pod_ready
+from tests.support.bgp.routers import ASN, Bird, Frr
 
 SOAK = bool(os.environ.get("METALLB_SOAK"))
 

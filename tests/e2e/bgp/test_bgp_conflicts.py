@@ -8,8 +8,6 @@ import time
 import pytest
 import yaml
 
-from tests.bgp.daemon import CONFIRM_S, KEEPALIVE, WAIT_S, NodeDaemon, connection, open_message, routes_kept
-from tests.bgp.routers import ASN, Frr
 from tests.e2e.bgp.bfd_lab import FRR_PROFILE, PROFILE
 from tests.e2e.bgp.bgp_lab import (  # noqa: F401
     MY_ASN, POOL4, global_hops, host_prefix, label, paths, peer, replace_speaker, router_fixture, serve,
@@ -17,6 +15,8 @@ from tests.e2e.bgp.bgp_lab import (  # noqa: F401
 from tests.e2e.cli.status_output import wait_output
 from tests.e2e.docs.documented_routers import PAGE
 from tests.e2e.lab import SYSTEM, repeat_write, wait_installed
+from tests.support.bgp.daemon import CONFIRM_S, KEEPALIVE, WAIT_S, NodeDaemon, connection, open_message, routes_kept
+from tests.support.bgp.routers import ASN, Frr
 
 EXAMPLE = yaml.safe_load(re.search(r"## Run beside another BGP daemon.*?```yaml\n(.*?)```", PAGE, re.DOTALL)[1])
 SOURCE_LABEL = EXAMPLE["spec"]["sourceAddressFrom"]["nodeLabel"]

@@ -10,11 +10,11 @@ import time
 
 import pytest
 
-from tests.bgp.capture import capture
 from tests.cluster.traffic import Load
 from tests.e2e.bgp.bgp_lab import ESTABLISHED, router_fixture, state, statuses, wait_sessions  # noqa: F401
 from tests.e2e.bgp.bgp_traffic import advertise_service, client_behind, hops, set_label, set_withdraw
 from tests.e2e.lab import SYSTEM, wait_installed
+from tests.support.bgp.capture import capture
 
 
 def test_exclude_label_drains_the_node(lab, router):

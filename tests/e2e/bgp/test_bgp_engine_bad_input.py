@@ -9,9 +9,9 @@ import time
 
 import pytest
 
-from tests.bgp import wire
-from tests.bgp.probe import Probe, wait_for
 from tests.cluster.netns import Netns
+from tests.support.bgp import wire
+from tests.support.bgp.probe import Probe, wait_for
 
 SOAK = bool(os.environ.get("METALLB_SOAK"))
 ROUTES = 1_000_000 if SOAK else 100_000

@@ -7,10 +7,10 @@ import time
 
 import pytest
 
-from tests.bgp.daemon import CONFIRM_S, KEEPALIVE, UNFINISHED_OPEN, NodeDaemon, connection, open_message, routes_kept
-from tests.bgp.matrix import Matrix
-from tests.bgp.probe import ROOT, Probe, wait_for
-from tests.bgp.routers import ASN
+from tests.support.bgp.daemon import CONFIRM_S, KEEPALIVE, UNFINISHED_OPEN, NodeDaemon, connection, open_message, routes_kept
+from tests.support.bgp.matrix import Matrix
+from tests.support.bgp.probe import ROOT, Probe, wait_for
+from tests.support.bgp.routers import ASN
 
 TIMEOUT = 60
 

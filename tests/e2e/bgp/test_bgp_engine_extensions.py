@@ -3,8 +3,8 @@
 
 import pytest
 
-from tests.bgp.probe import wait_for
 from tests.e2e.bgp.bgp_engine import lab_fixture  # noqa: F401
+from tests.support.bgp.probe import wait_for
 
 KINDS = ["frr", "bird"]
 

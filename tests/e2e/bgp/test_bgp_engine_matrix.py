@@ -10,10 +10,10 @@ import threading
 
 import pytest
 
-from tests.bgp.matrix import Matrix, cells_of
-from tests.bgp.probe import wait_for
-from tests.bgp.routers import ROUTERS
 from tests.cluster.markers import requires_root
+from tests.support.bgp.matrix import Matrix, cells_of
+from tests.support.bgp.probe import wait_for
+from tests.support.bgp.routers import ROUTERS
 
 pytestmark = requires_root
 

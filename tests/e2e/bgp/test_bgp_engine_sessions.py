@@ -8,10 +8,10 @@ import time
 
 import pytest
 
-from tests.bgp.capture import capture
-from tests.bgp.matrix import PASSWORD
-from tests.bgp.probe import Probe, wait_for
 from tests.e2e.bgp.bgp_engine import lab_fixture  # noqa: F401
+from tests.support.bgp.capture import capture
+from tests.support.bgp.matrix import PASSWORD
+from tests.support.bgp.probe import Probe, wait_for
 
 
 def establish(matrix, cell, **changes):

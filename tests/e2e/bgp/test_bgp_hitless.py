@@ -9,11 +9,11 @@ each speaker.
 import os
 import time
 
-from tests.bgp.routers import ignore_transient_unreachable
 from tests.cluster.traffic import Load, unserved
 from tests.e2e.bgp.bgp_lab import ESTABLISHED, paths, peer, replace_speaker, router_fixture, state, wait_sessions  # noqa: F401
 from tests.e2e.bgp.bgp_traffic import advertise_service, client_behind
 from tests.e2e.lab import SYSTEM
+from tests.support.bgp.routers import ignore_transient_unreachable
 
 SOAK = bool(os.environ.get("METALLB_SOAK"))
 SERVICES = 500 if SOAK else 50

@@ -8,13 +8,13 @@ import time
 import pytest
 import yaml
 
-from tests.bgp.routers import Bird, Frr
 from tests.cluster.netns import Netns
 from tests.e2e.bgp.bfd_lab import FRR_PROFILE, PROFILE
 from tests.e2e.bgp.bgp_lab import global_hops, host_prefix, label, paths, replace_speaker, serve
 from tests.e2e.cli.status_output import wait_output
 from tests.e2e.docs.documented_routers import PAGE
 from tests.e2e.lab import SYSTEM
+from tests.support.bgp.routers import Bird, Frr
 
 EXAMPLE = yaml.safe_load(re.search(r"## Use one BGPPeer for all racks.*?```yaml\n(.*?)```", PAGE, re.DOTALL)[1])
 MY_ASN, TOR_ASN = (EXAMPLE["spec"][field]["nodeLabel"] for field in ("myASNFrom", "peerASNFrom"))

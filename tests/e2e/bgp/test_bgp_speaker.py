@@ -5,12 +5,12 @@ import time
 
 import pytest
 
-from tests.bgp.routers import ASN
 from tests.e2e.bgp.bgp_lab import (  # noqa: F401
     ESTABLISHED, MY_ASN, POOL4, POOL6, RouteWatch, check_metric, global_hops, host_prefix, kernel_hops, paths, peer,
     peer_events, replace_speaker, router_fixture, serve, set_backend, state, statuses, wait_sessions,
 )
 from tests.e2e.lab import SYSTEM
+from tests.support.bgp.routers import ASN
 
 
 @pytest.fixture(scope="module")

@@ -3,9 +3,9 @@
 
 import time
 
-from tests.bgp.routers import ASN
 from tests.e2e.bgp.bgp_lab import peer, router_fixture, wait_sessions  # noqa: F401
 from tests.e2e.lab import SYSTEM
+from tests.support.bgp.routers import ASN
 
 
 def get(lab, kind):

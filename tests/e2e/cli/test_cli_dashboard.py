@@ -15,9 +15,9 @@ import urllib.parse
 import pytest
 import yaml
 
-from tests.browser import fake_cluster
-from tests.browser.chromium import Chromium
 from tests.e2e.cli.dashboard_server import dashboard
+from tests.support.browser import fake_cluster
+from tests.support.browser.chromium import Chromium
 
 HOSTILE = "<img src=x onerror=alert(1)>"
 LEASE_DURATION_S = 15

@@ -7,13 +7,13 @@ import shlex
 
 import pytest
 
-from tests.bgp.routers import ASN
 from tests.cluster import Cluster
 from tests.e2e.bgp.bgp_lab import MY_ASN, POOL4, POOL6, router_fixture  # noqa: F401
 from tests.e2e.cli.hostile_text import HOSTILE, assert_harmless
 from tests.e2e.cli.plugin import ROOT, obj
 from tests.e2e.cli.status_output import TIMEOUT, cli, wait_output
 from tests.e2e.lab import SYSTEM, Lab, pod_ready
+from tests.support.bgp.routers import ASN
 
 NAMESPACE, SERVICE = "n" * 63, "s" * 63
 

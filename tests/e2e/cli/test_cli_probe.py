@@ -13,7 +13,6 @@ import typing
 
 import pytest
 
-from tests.bgp.routers import ASN
 from tests.cluster.api import path_of
 from tests.e2e.bgp.bfd_lab import PROFILE, router_fixture  # noqa: F401
 from tests.e2e.bgp.bgp_lab import POOL4, peer, set_backend
@@ -25,6 +24,7 @@ from tests.e2e.lab import SYSTEM, set_network, wait_installed
 from tests.e2e.layer2.firewall import GOSSIP, GOSSIP_TCP, HEARTBEATS, blocked_ports
 from tests.e2e.layer2.other_hosts import configured_on
 from tests.e2e.monitoring.prometheus import lasting_alerts, query_fixture  # noqa: F401
+from tests.support.bgp.routers import ASN
 
 FIRST_LINES = 12
 TIMEOUT = 45

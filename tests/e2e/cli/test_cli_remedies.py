@@ -10,12 +10,12 @@ import time
 
 import pytest
 
-from tests.browser.chromium import Chromium
 from tests.cluster.markers import requires
 from tests.e2e.cli.dashboard_server import dashboard
 from tests.e2e.cli.plugin import PROGRAM
 from tests.e2e.cli.status_output import cli, wait_output
 from tests.e2e.lab import SYSTEM, Lab
+from tests.support.browser.chromium import Chromium
 
 EXCLUDE = "node.kubernetes.io/exclude-from-external-load-balancers"
 CONTEXT = "=it's  [prod]*"

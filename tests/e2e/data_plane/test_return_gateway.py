@@ -17,7 +17,6 @@ import types
 import pytest
 import yaml
 
-from tests.bgp.routers import Frr
 from tests.cluster import Cluster, cni, traffic
 from tests.cluster.images import PROJECT
 from tests.cluster.real import no_nftables_mode
@@ -29,6 +28,7 @@ from tests.e2e.data_plane.return_gateway import add_network, download, entries, 
 from tests.e2e.data_plane.spread import pod_nodes, remote_buckets
 from tests.e2e.install.metallb_resource import conditions
 from tests.e2e.lab import SYSTEM, Lab, install, wait_installed
+from tests.support.bgp.routers import Frr
 
 PORTS = [{"name": name.lower(), "protocol": name, "port": 80, "targetPort": 8080} for name in ("TCP", "UDP")]
 ROUTED = ["203.0.113.0/28", "2001:db8:113::/124"]

@@ -3,8 +3,8 @@
 
 import re
 
-from tests.bgp.routers import Frr
 from tests.cluster.images import PROJECT
+from tests.support.bgp.routers import Frr
 
 PAGE = (PROJECT / "docs/how-to/bgp.md").read_text()
 

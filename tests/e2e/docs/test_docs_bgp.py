@@ -8,12 +8,12 @@ import time
 import pytest
 import yaml
 
-from tests.bfd.wire import BfdProbe
-from tests.bgp.matrix import add_link
-from tests.bgp.probe import Probe, wait_for
 from tests.cluster.netns import Netns
 from tests.e2e.docs.documented_routers import PAGE, DocumentedFrr
 from tests.kubeadm import docs
+from tests.support.bfd.wire import BfdProbe
+from tests.support.bgp.matrix import add_link
+from tests.support.bgp.probe import Probe, wait_for
 
 NODE = "192.0.2.11"
 VIP = "203.0.113.1/32"

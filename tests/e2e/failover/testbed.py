@@ -17,11 +17,11 @@ import re
 import subprocess
 import time
 
-from tests.bgp.routers import ASN, Frr
 from tests.cluster import Cluster, cni, netns, traffic, workloads
 from tests.cluster.client import Client
 from tests.cluster.images import build_directory
 from tests.e2e.lab import SYSTEM, Lab, install, pod_ready, set_node_checks, wait_installed
+from tests.support.bgp.routers import ASN, Frr
 
 SPEAKER_ASN = 64999
 BGP_POOL = "198.51.100.0/24"

@@ -9,7 +9,7 @@ import pytest
 from tests.cluster import Cluster
 from tests.cluster.images import PROJECT, built_image, helper_images
 from tests.e2e.lab import SYSTEM, ingress_of
-from tests.gossip.peers import build_mlpeer
+from tests.support.gossip.peers import build_mlpeer
 
 ROOT = pathlib.Path(PROJECT)
 

@@ -11,13 +11,13 @@ import time
 
 import pytest
 
-from tests.bgp.routers import ignore_transient_unreachable
 from tests.cluster import traffic
 from tests.e2e.bgp.bgp_lab import kernel_hops, peer, router_fixture, wait_sessions  # noqa: F401
 from tests.e2e.install.metallb_resource import (
     conditions, operator_rolled_out, speaker_daemonset, speakers_rolled_out, true_condition, wait_available,
 )
 from tests.e2e.lab import SYSTEM, pod_ready, wait_installed
+from tests.support.bgp.routers import ignore_transient_unreachable
 
 pytestmark = pytest.mark.full
 SOAK = os.environ.get("METALLB_SOAK") == "1"

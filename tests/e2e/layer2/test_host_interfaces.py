@@ -6,9 +6,9 @@ import json
 
 import pytest
 
-from tests.bgp.routers import Frr
 from tests.e2e.bgp.bgp_lab import MY_ASN, POOL6, host_prefix, peer
 from tests.e2e.lab import SYSTEM
+from tests.support.bgp.routers import Frr
 
 TIMEOUT = 60
 

@@ -12,7 +12,7 @@ import time
 import pytest
 
 from tests.cluster.markers import requires_root
-from tests.gossip.peers import Net
+from tests.support.gossip.peers import Net
 
 pytestmark = requires_root
 

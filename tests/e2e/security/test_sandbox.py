@@ -15,7 +15,7 @@ from tests.cluster.procs import wait_until
 from tests.e2e.data_plane.dataplane import pings, set_data_plane
 from tests.e2e.lab import SYSTEM, Lab, install, set_node_checks, wait_installed
 from tests.e2e.static_mode.static_lab import TIMEOUT, VIPS, StaticLab, connect, get
-from tests.sandbox import NET_ADMIN, NET_RAW, assert_attacks_denied, capabilities, probe_finished, probe_library
+from tests.support.sandbox import NET_ADMIN, NET_RAW, assert_attacks_denied, capabilities, probe_finished, probe_library
 
 pytestmark = pytest.mark.usefixtures("unsanitized")
 

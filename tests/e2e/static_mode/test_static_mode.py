@@ -11,13 +11,13 @@ import time
 import pytest
 import yaml
 
-from tests.bgp.routers import ASN, Frr
 from tests.cluster.procs import Process, wait_until
 from tests.cluster.real import assets_directory
 from tests.e2e.static_mode.static_lab import (  # noqa: F401
     API_PORT, TIMEOUT, UNAUTHORIZED, VIPS, connect, get, net_fixture, new_key, open_idle_connections, served_by,
 )
 from tests.kubeadm import docs
+from tests.support.bgp.routers import ASN, Frr
 
 
 def assert_reset(connections):

@@ -35,7 +35,7 @@
 
 #include "lib/base/seccomp.h"
 #include "speaker/helper/sockets.h"
-#include "tests/sandbox/attacks.h"
+#include "tests/support/sandbox/attacks.h"
 
 enum { SUCCEEDED, FAILED, BROKEN }; /* exit statuses */
 

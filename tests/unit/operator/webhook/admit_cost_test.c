@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "tests/probe/worst_reviews.h"
+#include "tests/support/probe/worst_reviews.h"
 
 #define SMALL 100 /* pools in the cluster */
 #define LARGE 400

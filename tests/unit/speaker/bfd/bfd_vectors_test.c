@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Replays sessions captured from FRR 8.4 and BIRD 2.0 (tests/vectors/bfd, recorded by
- * tests/bfd/record.py). Each packet must decode as it does in tshark and re-encode identically.
- * Each capture must bring a session up and down.
+ * tests/support/bfd/record.py). Each packet must decode as it does in tshark and re-encode
+ * identically. Each capture must bring a session up and down.
  */
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Frames and decodes messages captured from FRR 8.4, BIRD 2.0, GoBGP 3.10 and ExaBGP 4.2
- * (tests/vectors/bgp, recorded by tests/bgp/record.py).
+ * (tests/vectors/bgp, recorded by tests/support/bgp/record.py).
  */
 #include <setjmp.h>
 #include <stdarg.h>

@@ -3,8 +3,8 @@
  * Helpers for the test programs bgp_probe and bfd_probe, which read one JSON command per line from
  * stdin and write one reply line to stdout.
  */
-#ifndef TESTS_PROBE_H
-#define TESTS_PROBE_H
+#ifndef TESTS_SUPPORT_PROBE_H
+#define TESTS_SUPPORT_PROBE_H
 
 #include <json.h>
 #include <stdbool.h>

@@ -15,7 +15,7 @@
 #include "metallb/xalloc.h"
 #include "speaker/bfd/bfd.h"
 #include "speaker/net/netlink.h"
-#include "tests/probe/probe.h"
+#include "tests/support/probe/probe.h"
 
 struct probe {
 	struct ev_loop *loop;

@@ -10,12 +10,12 @@ import threading
 
 from tests.cluster import procs
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+ROOT = pathlib.Path(__file__).resolve().parents[3]
 
 
 def probe_path(program):
     build = os.environ.get("METALLB_PROBE_BUILD", str(ROOT / "build" / "dev"))
-    return os.path.join(build, "tests", program)
+    return os.path.join(build, "tests", "support", program)
 
 
 def wait_for(what, check, timeout=15, every=0.05):

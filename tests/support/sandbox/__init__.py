@@ -11,7 +11,7 @@ ATTACKS_ON_PACKET_SOCKETS = 2
 
 
 def probe_library():
-    return build_directory() / "tests/sandbox/libsandbox_probe.so"
+    return build_directory() / "tests/support/sandbox/libsandbox_probe.so"
 
 
 def probe_finished(log):

@@ -6,13 +6,13 @@ import pathlib
 import subprocess
 import tempfile
 
-from tests.browser.chromium import Chromium
 from tests.cluster import Cluster
 from tests.cluster.images import PROJECT, helper_images, product_image
 from tests.e2e.bgp.bgp_lab import peer, router_fixture, wait_sessions
 from tests.e2e.cli.dashboard_server import dashboard
 from tests.e2e.cli.plugin import PROGRAM
 from tests.e2e.lab import Lab, install
+from tests.support.browser.chromium import Chromium
 
 DOCS = PROJECT / "docs"
 SERVICES = {"shop": ("cart", "search", "web"), "media": ("images", "streams"), "office": ("printers", "wiki")}

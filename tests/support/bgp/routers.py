@@ -18,7 +18,7 @@ import signal
 import subprocess
 import tempfile
 
-from tests.bgp.probe import wait_for
+from tests.support.bgp.probe import wait_for
 
 ASN = 65000
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Records the BFD packets of FRR and BIRD over a session's lifecycle into tests/vectors/bfd/*.hex.
 
-usage: python3 -m tests.bfd.record [DIRECTORY]
+usage: python3 -m tests.support.bfd.record [DIRECTORY]
 
 Each packet follows a comment with its fields as decoded by tshark. Duplicates are dropped.
 """
@@ -12,8 +12,8 @@ import subprocess
 import sys
 import time
 
-from tests.bfd.wire import LOCAL, REMOTE, BfdLab
-from tests.bgp.probe import ROOT, wait_for
+from tests.support.bfd.wire import LOCAL, REMOTE, BfdLab
+from tests.support.bgp.probe import ROOT, wait_for
 
 STATES = {0: "admin-down", 1: "down", 2: "init", 3: "up"}
 FIELDS = [

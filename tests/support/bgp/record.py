@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Records routers' BGP messages into tests/vectors/bgp/*.hex: python3 -m tests.bgp.record [DIRECTORY]
+"""Records routers' BGP messages into tests/vectors/bgp/*.hex: python3 -m tests.support.bgp.record [DIRECTORY]
 
 Each router runs in a namespace, peers with this program and advertises one prefix per family. The first session ends
 with a message of an unknown type; the second uses a wrong ASN. Each output line is one message, preceded by a comment
@@ -12,9 +12,9 @@ import struct
 import sys
 import time
 
-from tests.bgp.probe import ROOT
-from tests.bgp.routers import Bird, Exabgp, Frr, Gobgp
 from tests.cluster.netns import Netns
+from tests.support.bgp.probe import ROOT
+from tests.support.bgp.routers import Bird, Exabgp, Frr, Gobgp
 
 MY_ASN, WRONG_ASN = 64512, 64999
 LOCAL, REMOTE = "192.0.2.1", "192.0.2.2"

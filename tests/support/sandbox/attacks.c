@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tests/sandbox/attacks.h"
+#include "tests/support/sandbox/attacks.h"
 
 #include <errno.h>
 #include <fcntl.h>

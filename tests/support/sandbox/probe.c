@@ -10,7 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "tests/sandbox/attacks.h"
+#include "tests/support/sandbox/attacks.h"
 
 static void attack(void)
 {

@@ -21,7 +21,7 @@
 #include "speaker/bgp/bgp.h"
 #include "speaker/bgp/router.h"
 #include "speaker/net/netlink.h"
-#include "tests/probe/probe.h"
+#include "tests/support/probe/probe.h"
 
 #define PEERS_MAX       64
 #define COMMUNITIES_MAX 300

@@ -7,8 +7,8 @@ import struct
 import threading
 import time
 
-from tests.bgp.probe import wait_for
-from tests.bgp.routers import ASN, Bird
+from tests.support.bgp.probe import wait_for
+from tests.support.bgp.routers import ASN, Bird
 
 CONFIRM_S = 15  # BGP_FOREIGN_CONFIRM
 WAIT_S = 150  # BGP_FOREIGN_WAIT

@@ -8,9 +8,9 @@ router advertisements).
 
 import itertools
 
-from tests.bgp.probe import Probe
-from tests.bgp.routers import ASN, ROUTERS
 from tests.cluster.netns import Netns
+from tests.support.bgp.probe import Probe
+from tests.support.bgp.routers import ASN, ROUTERS
 
 PASSWORD = "secret-of-the-wire"
 NUMBERED = list(

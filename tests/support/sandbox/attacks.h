@@ -3,8 +3,8 @@
  * What code that has taken over a confined process would try. The attacks do no harm if they
  * succeed, except that "execute a program" replaces the process with `/proc/self/exe --version`.
  */
-#ifndef TESTS_SANDBOX_ATTACKS_H
-#define TESTS_SANDBOX_ATTACKS_H
+#ifndef TESTS_SUPPORT_SANDBOX_ATTACKS_H
+#define TESTS_SUPPORT_SANDBOX_ATTACKS_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Serves the dashboard with synthetic data: python3 -m tests.browser.fake_cluster [NODES SERVICES]."""
+"""Serves the dashboard with synthetic data: python3 -m tests.support.browser.fake_cluster [NODES SERVICES]."""
 
 import http.server
 import json
@@ -9,7 +9,7 @@ import sys
 import threading
 import time
 
-PAGE = pathlib.Path(__file__).parents[2] / "operator" / "cli" / "dashboard" / "page"
+PAGE = pathlib.Path(__file__).parents[3] / "operator" / "cli" / "dashboard" / "page"
 TYPES = {".html": "text/html", ".css": "text/css", ".js": "text/javascript"}
 NAMESPACES = ("default", "shop", "payments", "identity", "media", "analytics", "edge", "platform-monitoring")
 WORDS = ("api", "web", "cart", "search", "queue", "cache", "login", "images", "mail", "proxy", "metrics", "ledger")

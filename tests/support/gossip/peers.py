@@ -14,7 +14,7 @@ import threading
 import time
 
 HERE = pathlib.Path(__file__).resolve().parent
-ROOT = HERE.parents[1]
+ROOT = HERE.parents[2]
 
 
 def cache_dir():
@@ -37,7 +37,7 @@ def build_mlpeer():
 
 def native_node():
     build = pathlib.Path(os.environ.get("METALLB_DEV_BUILD", ROOT / "build" / "dev"))
-    path = build / "tests" / "gossip" / "gossip_node"
+    path = build / "tests/support/gossip/gossip_node"
     assert path.exists(), f"{path} is missing: build the dev preset first"
     return str(path)
 

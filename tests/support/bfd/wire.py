@@ -5,10 +5,10 @@ import json
 import socket
 import struct
 
-from tests.bgp.matrix import add_link
-from tests.bgp.probe import Probe, wait_for
-from tests.bgp.routers import Bird, Frr
 from tests.cluster.netns import Netns
+from tests.support.bgp.matrix import add_link
+from tests.support.bgp.probe import Probe, wait_for
+from tests.support.bgp.routers import Bird, Frr
 
 LOCAL = {"4": "10.88.0.1", "6": "fd88::1"}
 REMOTE = {"4": "10.88.0.2", "6": "fd88::2"}
@@ -27,7 +27,7 @@ class BfdProbe(Probe):
 
 
 class _LinkAddresses:
-    """Link addresses in the form that tests.bgp.matrix.add_link() expects."""
+    """Link addresses in the form that tests.support.bgp.matrix.add_link() expects."""
 
     family = "both"
     local4, local6, remote4, remote6 = LOCAL["4"], LOCAL["6"], REMOTE["4"], REMOTE["6"]
