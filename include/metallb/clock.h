@@ -43,6 +43,8 @@ static inline uint32_t random_below(const struct random_source *r, uint32_t n)
 
 /* Formats a time as RFC 3339 in UTC, such as "2026-01-02T03:04:05Z". Returns buf. */
 char *clock_format_rfc3339(usec_t wall, char buf[32]);
+/* Like clock_format_rfc3339(), but with milliseconds. */
+char *clock_format_rfc3339_milli(usec_t wall, char buf[40]);
 /* Like clock_format_rfc3339(), but with microseconds (Kubernetes MicroTime). */
 char *clock_format_rfc3339_micro(usec_t wall, char buf[40]);
 /* Parses an RFC 3339 time, including fractions and numeric offsets. Returns false if invalid. */

@@ -37,6 +37,15 @@ char *clock_format_rfc3339(usec_t wall, char buf[32])
 	return strcat(buf, "Z");
 }
 
+char *clock_format_rfc3339_milli(usec_t wall, char buf[40])
+{
+	int micro = format_date(wall, buf, 31);
+	size_t n = strlen(buf);
+
+	snprintf(buf + n, 40 - n, ".%03dZ", micro / 1000);
+	return buf;
+}
+
 char *clock_format_rfc3339_micro(usec_t wall, char buf[40])
 {
 	int micro = format_date(wall, buf, 31);

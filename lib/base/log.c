@@ -100,10 +100,10 @@ static void begin_line(struct buf *b, enum log_level level, const char *file, in
 		       const char *msg)
 {
 	const char *base = strrchr(file, '/');
-	char ts[32], caller[128];
+	char ts[40], caller[128];
 
 	snprintf(caller, sizeof(caller), "%s:%d", base ? base + 1 : file, line);
-	clock_format_rfc3339(clock_wall(), ts);
+	clock_format_rfc3339_milli(clock_wall(), ts);
 	if (as_text) {
 		buf_printf(b, "%s %-5s %s", ts, level_names[level], msg);
 	} else {

@@ -56,7 +56,7 @@ def assert_stable_owners(lab, addresses, change, restarting=None):
     node whose speaker stops or starts.
     """
     owners = {address: lab.wait_single_owner(address) for address in addresses}
-    since = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + 1))
+    since = time.strftime("%Y-%m-%dT%H:%M:%S.000Z", time.gmtime(time.time() + 1))
     with traffic.ArpProbe(lab.cluster.client(), addresses, interval=0.05) as probe:
         time.sleep(1.5)
         change()

@@ -4,6 +4,7 @@
  * flushing on exit or crash.
  */
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <json-c/json.h>
 #include <poll.h>
 #include <setjmp.h>
@@ -254,6 +255,22 @@ static void test_flush_on_exit_and_crash(void **state)
 	}
 }
 
+static void test_timestamps_have_milliseconds(void **state)
+{
+	struct buf log = {0};
+	int fds[2], result_fd;
+
+	(void)state;
+	open_pipe(fds);
+	pid_t pid = run(log_and_exit, fds, &result_fd);
+
+	read_all(fds[0], &log);
+	assert_int_equal(status_of(pid), 0);
+	assert_int_equal(fnmatch("{\"ts\":\"??????????T??:??:??.???Z\",*", buf_str(&log), 0), 0);
+	buf_fini(&log);
+	close(result_fd);
+}
+
 /* A stalled reader must not prevent the process from exiting. */
 static void test_exit_with_stalled_reader(void **state)
 {
@@ -342,6 +359,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_stalled_reader),
 		cmocka_unit_test(test_flush_on_exit_and_crash),
+		cmocka_unit_test(test_timestamps_have_milliseconds),
 		cmocka_unit_test(test_exit_with_stalled_reader),
 		cmocka_unit_test(test_full_disk),
 		cmocka_unit_test(test_rate_limit),
