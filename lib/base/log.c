@@ -221,18 +221,22 @@ static void wait_written(void)
 
 /*
  * Flushes the log on a fatal signal, then raises the signal again. SA_RESETHAND has restored the
- * default action, so the signal kills the process.
+ * default action, so the signal kills the process. A container's PID 1 is immune to its own
+ * signals, and exits with the status that the container runtime reports for that signal.
  */
 static void on_fatal(int sig)
 {
 	wait_written();
 	(void)raise(sig);
+	_exit(128 + sig);
 }
 
 static void watch_fatal_signals(void)
 {
 	static const int signals[] = {SIGABRT, SIGSEGV, SIGBUS, SIGILL, SIGFPE};
-	struct sigaction action = {.sa_handler = on_fatal, .sa_flags = (int)SA_RESETHAND}, old;
+	struct sigaction action = {.sa_handler = on_fatal,
+				   .sa_flags = (int)(SA_RESETHAND | SA_NODEFER)};
+	struct sigaction old;
 
 	for (size_t i = 0; i < ARRAY_SIZE(signals); i++)
 		/* Do not replace an existing signal handler, such as a sanitizer's. */
