@@ -180,7 +180,7 @@ int main(int argc, char **argv)
 	else
 		log_error("failed to start", "error", err.msg, NULL);
 	components_stop(&p);
-	helper_stop(p.loop);
+	ok = helper_stop(p.loop) && ok;
 	ev_timer_stop(p.loop, &p.shutdown_poll);
 	ev_signal_stop(p.loop, &p.term);
 	ev_signal_stop(p.loop, &p.interrupt);

@@ -92,7 +92,7 @@ static void output_flush(struct dataplane *d)
 			 MSG_DONTWAIT | MSG_NOSIGNAL);
 
 	if (n < 0 && errno != EAGAIN && errno != EINTR)
-		helper_lost();
+		helper_lost(d->o.channel);
 	d->n_sent += n > 0 ? (size_t)n : 0;
 	if (d->n_sent < d->output.len) {
 		ev_io_start(d->loop, &d->writable);
@@ -124,7 +124,7 @@ static void reply_receive(struct dataplane *d)
 		output_flush(d);
 	}
 	if (!channel_receive(d->o.channel, &d->status, sizeof(d->status), NULL))
-		helper_lost();
+		helper_lost(d->o.channel);
 	ev_io_stop(d->loop, &d->readable);
 	d->busy = d->stalled = false;
 }

@@ -80,18 +80,43 @@ bool helper_start(enum helper_role role, const char *log_level, const char *log_
 	       err_set(err, "%s exited during startup", path);
 }
 
-void helper_lost(void)
+/* Logs how a helper has ended. `status` is from waitpid(2). */
+static void log_exit(int status)
 {
-	log_error(HELPER_PROGRAM " has exited, stopping", NULL);
+	if (WIFSIGNALED(status))
+		log_error(HELPER_PROGRAM " has exited, stopping", "signal",
+			  strsignal(WTERMSIG(status)), NULL);
+	else
+		log_error(HELPER_PROGRAM " has exited, stopping", "status",
+			  log_int(WEXITSTATUS(status)), NULL);
+}
+
+/* Closes the channel, upon which the helper exits, and returns its status from waitpid(2). */
+static int reap(struct helper *h)
+{
+	int status = h->exited.rstatus; /* in case the event loop has reaped the helper */
+
+	close(h->channel);
+	while (waitpid(h->pid, &status, 0) < 0 && errno == EINTR)
+		continue;
+	h->pid = 0;
+	return status;
+}
+
+void helper_lost(int channel)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(helpers); i++)
+		if (helpers[i]->pid && helpers[i]->channel == channel)
+			log_exit(reap(helpers[i]));
 	exit(1);
 }
 
 static void on_exited(struct ev_loop *loop, ev_child *w, int revents)
 {
 	(void)loop;
-	(void)w;
 	(void)revents;
-	helper_lost();
+	log_exit(w->rstatus);
+	exit(1);
 }
 
 void helper_watch(struct ev_loop *loop)
@@ -104,24 +129,29 @@ void helper_watch(struct ev_loop *loop)
 		ev_child_init(&h->exited, on_exited, h->pid, 0);
 		ev_child_start(loop, &h->exited);
 		/* The helper may have exited before the loop installed its SIGCHLD handler. */
-		if (waitpid(h->pid, NULL, WNOHANG) != 0)
-			helper_lost();
+		if (waitpid(h->pid, &h->exited.rstatus, WNOHANG) != 0)
+			helper_lost(h->channel);
 	}
 }
 
-void helper_stop(struct ev_loop *loop)
+bool helper_stop(struct ev_loop *loop)
 {
+	bool ok = true;
+
 	for (size_t i = 0; i < ARRAY_SIZE(helpers); i++) {
 		struct helper *h = helpers[i];
 
 		if (!h->pid)
 			continue;
 		ev_child_stop(loop, &h->exited);
-		close(h->channel);
-		while (waitpid(h->pid, NULL, 0) < 0 && errno == EINTR)
-			continue;
-		h->pid = 0;
+		int status = reap(h);
+
+		if (status != 0) {
+			log_exit(status);
+			ok = false;
+		}
 	}
+	return ok;
 }
 
 int helper_data_plane_channel(void)
@@ -140,7 +170,7 @@ static void request_send(const struct helper_request *request)
 	helper_request_encode(request, &message);
 	channel_request_end(&message);
 	if (!channel_send(calls.channel, message.data, message.len, -1))
-		helper_lost();
+		helper_lost(calls.channel);
 }
 
 static int call(const struct helper_request *request, int *fd)
@@ -150,7 +180,7 @@ static int call(const struct helper_request *request, int *fd)
 	assert(helper_op_has_reply(request->op));
 	request_send(request);
 	if (!channel_receive(calls.channel, &result, sizeof(result), fd))
-		helper_lost();
+		helper_lost(calls.channel);
 	return result;
 }
 
@@ -165,7 +195,7 @@ int helper_call_list(const struct helper_request *request, void *items, size_t s
 
 	assert(n <= (int)max);
 	if (n > 0 && !channel_receive(calls.channel, items, (size_t)n * size, NULL))
-		helper_lost();
+		helper_lost(calls.channel);
 	return n;
 }
 

@@ -18,15 +18,19 @@ struct ev_loop;
  */
 bool helper_start(enum helper_role role, const char *log_level, const char *log_format,
 		  struct err *err);
-/* Calls helper_lost() as soon as a helper exits. `loop` must be libev's default loop. */
+/* Exits like helper_lost() as soon as a helper exits. `loop` must be libev's default loop. */
 void helper_watch(struct ev_loop *loop);
-/* Closes the channels, and waits until the helpers have finished their requests and exited. */
-void helper_stop(struct ev_loop *loop);
 /*
- * Logs that a helper is gone and exits at once. A confined speaker cannot start another helper, so
- * it must be restarted. As after a crash, it withdraws nothing.
+ * Closes the channels, and waits until the helpers have finished their requests and exited. Logs
+ * an error and returns false if a helper has crashed.
  */
-_Noreturn void helper_lost(void);
+bool helper_stop(struct ev_loop *loop);
+/*
+ * Handles the failure of `channel`: logs its helper's signal or exit status, and exits. A confined
+ * speaker cannot start another helper, so it must be restarted. As after a crash, it withdraws
+ * nothing.
+ */
+_Noreturn void helper_lost(int channel);
 
 /* Returns the borrowed channel to the data plane's helper, or -1 if there is none. */
 int helper_data_plane_channel(void);

@@ -329,8 +329,6 @@ static void daemon_fini(struct daemon *d)
 	links_free(d->links);
 	for (size_t i = 0; i < ARRAY_SIZE(d->signals); i++)
 		ev_signal_stop(d->loop, &d->signals[i]);
-	helper_stop(d->loop);
-	ev_loop_destroy(d->loop);
 }
 
 int static_main(const char *config_path, const char *node_name, const char *hosts)
@@ -361,5 +359,7 @@ int static_main(const char *config_path, const char *node_name, const char *host
 		log_error("failed to start", "error", err.msg, NULL);
 	}
 	daemon_fini(&d);
+	ok = helper_stop(d.loop) && ok;
+	ev_loop_destroy(d.loop);
 	return ok ? 0 : 1;
 }
