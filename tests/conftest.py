@@ -3,13 +3,19 @@
 
 import os
 import signal
+import subprocess
 
 import pytest
+
+from tests.support import crashes, evidence
+
+RECORDING = pytest.StashKey()
 
 
 def pytest_configure(config):
     config.addinivalue_line("markers", "full: runs only in `hack/test full`")
     config.addinivalue_line("markers", "requires(check): check() returns why this machine cannot run the test, or None")
+    subprocess.Popen = crashes.WatchedPopen
     # Like Ctrl-C, SIGTERM tears the clusters down and reports the failures so far.
     signal.signal(signal.SIGTERM, lambda *_: pytest.exit("terminated by SIGTERM", pytest.ExitCode.INTERRUPTED))
 
@@ -28,9 +34,32 @@ def _fail_if_skipped(report):
         report.longrepr = f"every test must run in CI: {report.longrepr[2].removeprefix('Skipped: ')}"
 
 
+def _fail_if_crashed(item, report):
+    """A crash is reported first, because it probably explains any other failure."""
+    try:
+        crashes.check()
+    except crashes.Crash:
+        if report.failed:
+            report.sections.append(("the test's own failure", report.longreprtext))
+        report.outcome = "failed"
+        report.longrepr = item.repr_failure(pytest.ExceptionInfo.from_current())
+
+
 @pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_makereport():
-    _fail_if_skipped((yield).get_result())
+def pytest_runtest_protocol(item):
+    with evidence.Recording(f"{item.path.stem}-{item.nodeid.partition('::')[2]}") as item.config.stash[RECORDING]:
+        yield
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_makereport(item):
+    report = (yield).get_result()
+    _fail_if_crashed(item, report)
+    if report.failed:
+        recording = item.config.stash[RECORDING]
+        recording.keep("\n\n".join([item.nodeid, report.longreprtext, *(f"--- {title}\n{text}" for title, text in report.sections)]))
+        report.evidence = str(recording.directory)
+    _fail_if_skipped(report)
 
 
 @pytest.hookimpl(hookwrapper=True)
@@ -41,3 +70,6 @@ def pytest_make_collect_report():
 def pytest_terminal_summary(terminalreporter):
     for report in terminalreporter.stats.get("skipped", []):
         terminalreporter.write_line(f"not run: {report.nodeid}: {report.longrepr[2].removeprefix('Skipped: ')}")
+    failed = terminalreporter.getreports("failed") + terminalreporter.getreports("error")
+    for test, directory in {report.nodeid: report.evidence for report in failed if hasattr(report, "evidence")}.items():
+        terminalreporter.write_line(f"logs of {test}: {directory}")

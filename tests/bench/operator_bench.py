@@ -15,9 +15,7 @@ import json
 import os
 import pathlib
 import ssl
-import subprocess
 import sys
-import tempfile
 import threading
 import time
 
@@ -92,25 +90,21 @@ class Operator:
 
     def __init__(self, cluster, kubeconfig=None, flags=(), env=()):
         build = os.environ.get("METALLB_BUILD", pathlib.Path(PROJECT, "build", "release"))
-        self.log = tempfile.TemporaryFile()
         argv = [find_program(build, "operator"), f"--kubeconfig={kubeconfig or cluster.kubeconfig}", f"--namespace={SYSTEM}"]
         argv += ["--port=0", "--health-probe-port=0", "--webhook-mode=disabled", *flags]
-        env = procs.environment({**os.environ, **dict(env)})
-        self.process = subprocess.Popen(argv, stdout=self.log, stderr=subprocess.STDOUT, env=env)
+        log = cluster.state / f"operator-{time.monotonic_ns()}.log"
+        self.process = procs.Process("operator", argv, log=log, env={**os.environ, **dict(env)}).start()
 
     def __enter__(self):
         return self
 
     def __exit__(self, kind, *exc):
-        self.process.terminate()
-        self.process.wait(10)
+        self.process.stop(10)
         if kind:
-            print(self.log_text()[-20000:], file=sys.stderr)
-        self.log.close()
+            print(self.process.tail(100), file=sys.stderr)
 
     def log_text(self):
-        self.log.seek(0)
-        return self.log.read().decode()
+        return self.process.log.read_text()
 
     def cpu_s(self):
         fields = pathlib.Path(f"/proc/{self.process.pid}/stat").read_text().rsplit(")", 1)[1].split()
@@ -194,7 +188,6 @@ def bench_killed(cluster, watcher, runs):
             make_services(cluster, [f"before{number}"])
             watcher.wait([f"before{number}"])
             operator.process.kill()
-            operator.process.wait()
         make_services(cluster, [f"after{number}"])
         start = time.monotonic()
         with Operator(cluster, env=pod):

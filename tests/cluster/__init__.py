@@ -10,6 +10,7 @@
         print(cluster.client().curl(address))
 
 Needs root (or a user namespace with network and mount namespaces of its own) and leaves nothing behind.
+Closing a cluster raises an error if one of our programs has crashed (tests/support/crashes.py).
 
 Cluster(nodes, images, faults, node_labels, proxy_mode, overlay)
   images       image name -> files (images.py); default: metallb-c from $METALLB_BUILD or build/*,
@@ -21,7 +22,7 @@ Cluster(nodes, images, faults, node_labels, proxy_mode, overlay)
 The binaries come from $KUBEBUILDER_ASSETS or hack/kube-assets (real.py).
 
 Methods: kubectl apply get wait_for · api (api.py: request get list create patch delete) · node client ·
-  pods containers signal_container log save_logs · restart_api · faults.set/clear/cut/state
+  pods containers signal_container log · restart_api · faults.set/clear/cut/state
 Addresses: cluster.plan.pool4(first, count) and pool6 give ranges of the LAN for Services (plan.py).
 Nodes (node.py): kill start set_not_ready partition heal freeze thaw containers mac ns; ns.run(argv) runs in its namespace.
 Clients (client.py): run curl arping ndisc neighbor flush_neighbors; created on demand by name.

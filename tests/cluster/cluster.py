@@ -5,23 +5,19 @@ import contextlib
 import json
 import os
 import pathlib
-import re
 import shutil
 import signal
 import subprocess
 import sys
 import tempfile
 
+from tests.support import crashes, evidence
+
 from . import api, client, cni, netns, node, pki, procs, real
 from .images import PROJECT, product_image, helper_images
 from .plan import Plan
 
 STATE_PREFIX = "metallb-c-cluster-"
-SANITIZER_REPORT = re.compile(r"ERROR: \w+Sanitizer|\S+\.[ch]:\d+:\d+: runtime error")
-
-
-def is_stopped(pid):
-    return pathlib.Path("/proc", str(pid), "stat").read_text().rpartition(") ")[2].startswith("T")
 
 
 def remove_stale_states():
@@ -95,6 +91,11 @@ class Cluster:
         self.state = pathlib.Path(tempfile.mkdtemp(prefix=f"{STATE_PREFIX}{os.getpid()}-"))
         self._undo.append(lambda: shutil.rmtree(self.state))
         self._undo.append(self._check_sanitizers)
+        self._undo.append(crashes.check)
+        watched = contextlib.ExitStack()
+        self._undo.append(watched.close)
+        watched.enter_context(evidence.logs(self.state, "*.log", "nodes/*/*.log", "nodes/*/logs/*/*.log"))
+        watched.enter_context(crashes.watch_journals(self.state, "nodes/*"))
         self.pki = pki.Pki(self.state / "pki")
         self.pki.issue("admin", "admin", groups=["system:masters"])
         self.pki.issue("agents", "node-agents", groups=["system:masters"])
@@ -181,9 +182,9 @@ class Cluster:
         self.wait_for(self._default_account_ready, 30, "the default service account")
 
     def _check_sanitizers(self):
-        """Fails if any container has logged a sanitizer report. A test does not always notice that a container was restarted."""
+        """Fails if any container has logged a sanitizer report. No exit status shows the report of a helper whose speaker was killed."""
         for source, text in self.log("*", "").items():
-            if report := SANITIZER_REPORT.search(text):
+            if report := crashes.SANITIZER_REPORT.search(text):
                 raise RuntimeError(f"sanitizer report in {source}:\n{text[report.start():][:4000]}")
 
     def close(self):
@@ -296,7 +297,9 @@ class Cluster:
         ]
 
     def signal_container(self, item, number=signal.SIGKILL):
-        """Signals a container's main process. `item` is an entry of containers()."""
+        """Signals a container's main process. `item` is an entry of containers(). Only SIGKILL and SIGTERM may end the process."""
+        if number in (signal.SIGKILL, signal.SIGTERM):
+            crashes.expect(item["pid"], *crashes.STOPPED)
         os.kill(item["pid"], number)
 
     @contextlib.contextmanager
@@ -307,7 +310,7 @@ class Cluster:
             for pid in readers:
                 os.kill(pid, signal.SIGSTOP)
             # A reader that has not stopped yet would drain the pipe again.
-            self.wait_for(lambda: all(map(is_stopped, readers)), 5, "the log readers to stop")
+            self.wait_for(lambda: all(map(procs.is_stopped, readers)), 5, "the log readers to stop")
             for item in items:
                 pipe = os.open(f"/proc/{item['pid']}/fd/1", os.O_WRONLY | os.O_NONBLOCK)
                 with contextlib.suppress(BlockingIOError):
@@ -358,12 +361,3 @@ class Cluster:
                 pod = path.parent.name.split("_", 1)[1]
                 logs[f"{machine.name}/{pod}/{path.stem}"] = path.read_text(errors="replace")
         return logs
-
-    def save_logs(self, directory):
-        """Copies all logs into a directory that outlives the cluster."""
-        directory = pathlib.Path(directory)
-        directory.mkdir(parents=True, exist_ok=True)
-        for path in self.state.rglob("*.log"):
-            target = directory / path.relative_to(self.state)
-            target.parent.mkdir(parents=True, exist_ok=True)
-            shutil.copyfile(path, target)

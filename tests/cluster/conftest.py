@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """A cluster without MetalLB, for the test harness's own tests."""
 
-import os
-
 import pytest
 
 from tests.cluster import Cluster
@@ -12,8 +10,4 @@ from tests.cluster.images import helper_images
 @pytest.fixture(scope="package")
 def cluster():
     with Cluster(nodes=3, images=helper_images()) as instance:
-        try:
-            yield instance
-        finally:
-            if os.environ.get("METALLB_CLUSTER_LOGS"):
-                instance.save_logs(os.environ["METALLB_CLUSTER_LOGS"])
+        yield instance

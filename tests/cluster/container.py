@@ -2,6 +2,7 @@
 """One container of a pod: process, restarts, probes and status."""
 
 import asyncio
+import contextlib
 import datetime
 import json
 import logging
@@ -10,6 +11,8 @@ import pathlib
 import signal
 import sys
 import time
+
+from tests.support import crashes, evidence
 
 from . import fields, probes, procs
 
@@ -58,6 +61,8 @@ class Container:
         self.log_reader = None
         self._process = None
         self._stopping = False
+        self._failed_probe = ""
+        self._suspended = False  # by a test, which therefore expects the probes to fail
         self._probe_tasks = []
         self._task = None
         self._ended = asyncio.Event()
@@ -94,7 +99,7 @@ class Container:
                 self._set_state("waiting", reason="ErrImagePull", message=str(error))
                 await asyncio.sleep(2)
                 continue
-            code = await self._supervise()
+            code = await self._supervise(spec["argv"][0])
             if self._stopping or not self._should_restart(code):
                 return
             if time.monotonic() - start > BACKOFF_RESET_S:
@@ -205,10 +210,11 @@ class Container:
     def log_path(self):
         return self.owner.log_directory / f"{self.name}.log"
 
-    async def _supervise(self):
+    async def _supervise(self, program):
         """Runs the probes until the process exits, and returns the container's exit code."""
         start = timestamp()
         self._ended.clear()
+        self._failed_probe, self._suspended = "", False
         self._start_probes()
         code = await self._process.wait()
         for task in self._probe_tasks:
@@ -216,14 +222,24 @@ class Container:
         self._signal_group(signal.SIGKILL)
         self.pid = None
         self.ready = self.started = False
-        await self._flush_log()
-        details = {"exitCode": code if code >= 0 else 128 - code, "startedAt": start, "finishedAt": timestamp()}
+        requested = self._stopping or self._suspended
+        try:
+            await self._flush_log()
+        finally:  # stop() cancels this task
+            if crashes.is_daemon(program):
+                self._journal(program, crashes.status_of(code), requested)
+        details = {"exitCode": crashes.status_of(code), "startedAt": start, "finishedAt": timestamp()}
         details["reason"] = "Completed" if code == 0 else "Error"
         if code < 0:
             details["signal"] = -code
         self._set_state("terminated", **details)
         self._ended.set()
         return details["exitCode"]
+
+    def _journal(self, program, status, requested):
+        agent, pod = self.owner.agent, self.owner.pod["metadata"]["name"]
+        name = f"{os.path.basename(program)} in pod {pod} on {agent.node['name']}"
+        crashes.Exit(name, status, str(self._process.pid), pod, requested, self._failed_probe, evidence.tail(self.log_path())).append_to(agent.state)
 
     def _start_probes(self):
         prober = probes.Prober(self.spec, self.owner.pod_ip(), self.owner.agent.session, self.run_inside)
@@ -263,6 +279,9 @@ class Container:
 
     def _unhealthy(self, kind, reason):
         LOG.warning("%s/%s: %s probe failed: %s; restarting it", self.owner.name, self.name, kind, reason)
+        self._failed_probe = f"after its {kind.lower()} probe failed: {reason}"
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # already exited
+            self._suspended |= procs.is_stopped(self.pid)
         asyncio.create_task(self._terminate(self.owner.grace()))
 
     async def run_inside(self, argv):

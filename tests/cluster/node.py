@@ -11,6 +11,8 @@ import socket
 import sys
 import uuid
 
+from tests.support import crashes
+
 from . import cni, netns, procs
 from .images import PROJECT
 
@@ -138,6 +140,7 @@ class Node:
     def kill_containers(self):
         """Kills all processes, and removes the proxy rules and pod links, as k3s-killall.sh does. The kernel keeps replying."""
         for container in self.containers():
+            crashes.expect(container["pid"], crashes.KILLED)
             self._signal(container["pid"], signal.SIGKILL)
         for process in self._processes:
             process.kill()
@@ -265,6 +268,6 @@ class Node:
     def stop(self):
         if self.agent.alive():
             self.thaw()
-            self.agent.stop(grace=3)
+        self.agent.stop(grace=3)
         self.proxy.kill()
         self.ns.close()

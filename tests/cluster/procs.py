@@ -5,11 +5,14 @@ Each child gets PR_SET_PDEATHSIG, so that even kill -9 of this process leaves no
 that signal to the *thread* that forked: start processes from a thread that lives as long as they should.
 """
 
+import contextlib
 import os
 import pathlib
 import signal
 import subprocess
 import time
+
+from tests.support import crashes, evidence
 
 
 class ProcessError(RuntimeError):
@@ -26,7 +29,10 @@ def setpriv_prefix():
 
 
 class Process:
-    """A child that can be stopped, crashed, frozen and started again with the same arguments."""
+    """A child that can be stopped, crashed, frozen and started again with the same arguments.
+
+    Its log is kept if a test fails. If it is one of our programs, only stop() and kill() may end it.
+    """
 
     def __init__(self, name, argv, ns=None, log=None, env=None, cwd=None):
         self.name = name
@@ -36,12 +42,15 @@ class Process:
         self.env = env
         self.cwd = cwd
         self._popen = None
+        self._watched = contextlib.ExitStack()
+        self._stopping = self._must_report = False
 
     @property
     def pid(self):
         return self._popen.pid
 
     def start(self, *extra_args):
+        self._watched.close()
         # nsenter and setpriv call exec, so the PID is the program's.
         argv = (self.ns.prefix() if self.ns else []) + setpriv_prefix() + self.argv + list(extra_args)
         output = open(self.log, "ab") if self.log else subprocess.DEVNULL
@@ -58,7 +67,19 @@ class Process:
         finally:
             if self.log:
                 output.close()
+        self._stopping, self._must_report = False, any(map(crashes.is_daemon, self.argv))
+        if self.log:
+            self._watched.enter_context(evidence.logs(self.log.parent, self.log.name))
+        self._watched.enter_context(crashes.watch(self._report_exit))
         return self
+
+    def _report_exit(self):
+        if self._must_report and not self.alive():
+            self._must_report = False
+            program = os.path.basename(next(filter(crashes.is_daemon, self.argv)))
+            name = program if program == self.name else f"{program} of {self.name}"
+            status = crashes.status_of(self._popen.returncode)
+            crashes.report(crashes.Exit(name, status, str(self.pid), requested=self._stopping, log=self.tail(200)))
 
     def alive(self):
         return self._popen is not None and self._popen.poll() is None
@@ -72,9 +93,7 @@ class Process:
     def tail(self, lines=20):
         if not self.log or not self.log.exists():
             return ""
-        with open(self.log, "rb") as file:
-            file.seek(max(0, os.fstat(file.fileno()).st_size - 16384))
-            return "\n".join(file.read().decode(errors="replace").splitlines()[-lines:])
+        return "\n".join(evidence.tail(self.log).splitlines()[-lines:])
 
     def signal(self, number):
         """Signals the process group."""
@@ -83,19 +102,25 @@ class Process:
 
     def stop(self, grace=5.0):
         """Sends SIGTERM, then SIGKILL after `grace` seconds."""
-        if not self.alive():
-            return
-        self.signal(signal.SIGCONT)
-        self.signal(signal.SIGTERM)
-        try:
-            self._popen.wait(grace)
-        except subprocess.TimeoutExpired:
-            self.kill()
+        if self.alive():
+            self._stopping = True
+            self.signal(signal.SIGCONT)
+            self.signal(signal.SIGTERM)
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                self._popen.wait(grace)
+        self.kill()
 
     def kill(self):
         if self.alive():
+            self._stopping = True
             self.signal(signal.SIGKILL)
             self._popen.wait()
+        self._watched.close()
+
+
+def is_stopped(pid):
+    """Returns whether SIGSTOP has suspended the process."""
+    return pathlib.Path("/proc", str(pid), "stat").read_text().rpartition(") ")[2].startswith("T")
 
 
 def wait_until(condition, timeout, what, interval=0.05):

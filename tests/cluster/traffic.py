@@ -14,6 +14,8 @@ import struct
 import threading
 import time
 
+from tests.support import evidence
+
 ETH_P_ALL, ETH_P_ARP, ETH_P_IPV6 = 0x0003, 0x0806, 0x86DD
 ICMP6, SOLICIT, ADVERTISE = 58, 135, 136
 TARGET_MAC = 2  # the Target Link-Layer Address option
@@ -55,7 +57,12 @@ class Worker:
         """Called by body() when its setup is complete."""
         self._ready.set()
 
+    def observations(self):
+        """Returns [(time, text)] for the file traffic.log of a failed test."""
+        return []
+
     def __enter__(self):
+        evidence.observe(self._ns.name, self.observations)
         self._thread.start()
         self._ready.wait(10)
         return self
@@ -165,6 +172,10 @@ class Load(Worker):
             raise ValueError(f"no 200: {head[:60]!r}")
         return text.decode().split(" ")[0]
 
+    def observations(self):
+        targets = " or ".join(address for address, _ in self._targets[:4])
+        return [(item.at, f"request to {targets}, {item.seconds:.3f} s: {item.backend or 'FAILED ' + item.error}") for item in list(self.requests)]
+
     def failed(self):
         return [request for request in self.requests if not request.ok]
 
@@ -215,6 +226,10 @@ class Streams(Worker):
         """Waits until every connection has exchanged data for another VERIFY_S seconds or is broken; returns `broken`."""
         self._wait_echoes(time.monotonic() + self.VERIFY_S)
         return self.broken
+
+    def observations(self):
+        return [(at, f"connection to {self._targets[number % len(self._targets)][0]} FAILED: {reason}")
+                for number, (at, reason) in list(self.broken.items())]
 
     def _wait_echoes(self, since):
         def pending():
@@ -276,6 +291,7 @@ class RouteMonitor(Worker):
         super().__init__(router.ns)
         self._router = router
         self.seen = {address: [] for address in addresses}
+        self._times = []
 
     def body(self):
         with socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, socket.NETLINK_ROUTE) as sock:
@@ -288,7 +304,11 @@ class RouteMonitor(Worker):
                         sock.recv(65536)
                     self._record()
 
+    def observations(self):
+        return [(at, f"route to {address} via {sorted(hops)}") for address, seen in self.seen.items() for at, hops in zip(self._times, seen)]
+
     def _record(self):
+        self._times.append(time.monotonic())
         for address, seen in self.seen.items():
             seen.append(next_hops(self._router, address))
 
@@ -353,6 +373,9 @@ class Sniffer(Worker):
                     frame = sock.recv(65536)
                     self.frames.append((time.monotonic(), frame))
 
+    def observations(self):
+        return [(at, f"frame on {self._ifname}: {parse_arp(frame, at) or frame[:128].hex()}") for at, frame in list(self.frames)]
+
     def arp(self, address=None):
         """Returns the captured ARP frames. If `address` is given, returns only the frames with that sender IP."""
         parsed = (parse_arp(frame, at) for at, frame in list(self.frames))
@@ -402,6 +425,9 @@ class NeighborProbe(Worker):
             seen = self.parse_reply(sock.recv(2048), at)
             if seen and seen[0] in self.replies:
                 self.replies[seen[0]].append((at, seen[1]))
+
+    def observations(self):
+        return [(at, f"{address} is at {mac}") for address, replies in self.replies.items() for at, mac in list(replies)]
 
     def owner(self, address, within=0.2):
         """Returns the set of MAC addresses that replied in the last `within` seconds."""

@@ -2,10 +2,7 @@
 """Fixtures: one cluster per session, and one namespace per test that is cleaned up afterward.
 
 METALLB_BUILD selects the build directory; the default is the most recent build (hack/test uses build/release).
-METALLB_E2E_LOGS names a directory for all logs. Without it, logs are shown only for failed tests.
 """
-
-import os
 
 import pytest
 
@@ -54,12 +51,8 @@ def cluster():
     """A three-node cluster with config/default installed and all pods Ready."""
     images = {"metallb-c": product_image(), "metallb-c-stuck": stuck_image(), **helper_images()}
     with Cluster(nodes=3, images=images) as instance:
-        try:
-            install(instance)
-            yield instance
-        finally:
-            if os.environ.get("METALLB_E2E_LOGS"):
-                instance.save_logs(os.environ["METALLB_E2E_LOGS"])
+        install(instance)
+        yield instance
 
 
 @pytest.fixture
@@ -82,12 +75,10 @@ def unsanitized():
 
 
 @pytest.fixture(scope="module")
-def testbed(request):
+def testbed():
     """A cluster for the failover tests of one file; see testbed.py."""
     with create_testbed() as instance:
         yield instance
-        if directory := os.environ.get("METALLB_E2E_LOGS"):
-            instance.cluster.save_logs(f"{directory}/{request.path.stem}")
 
 
 @pytest.hookimpl(hookwrapper=True)
@@ -96,16 +87,12 @@ def pytest_runtest_makereport(item, call):
     report = outcome.get_result()
     helper = item.funcargs.get("lab") or item.funcargs.get("testbed")
     cluster = item.funcargs.get("cluster") or item.funcargs.get("bare") or getattr(helper, "cluster", None)
-    if report.failed and cluster is not None and cluster.state is not None:
+    if report.failed and cluster is not None and cluster.state is not None and cluster.state.exists():
         for title, text in _diagnostics(cluster):
             report.sections.append((title, text))
 
 
 def _diagnostics(cluster):
-    """Yields the report sections for a failed test: objects, Events and log tails."""
+    """Yields the report sections for a failed test: objects and Events."""
     yield "cluster", cluster.kubectl("get", "all,events", "-A", "-o", "wide", check=False)
     yield "configuration", cluster.kubectl("get", "ipaddresspools,l2advertisements", "-A", "-o", "yaml", check=False)
-    for name, text in cluster.log("metallb-system", "").items():
-        yield f"log of {name}", "\n".join(text.splitlines()[-60:])
-    for node in cluster.nodes:
-        yield f"agent of {node.name}", node.agent.tail(20)

@@ -26,7 +26,7 @@ def test_a_skip_fails_only_in_ci(tmp_path, skip, ci):
     (tmp_path / "test_skips.py").write_text(f"import pytest\n{SKIPS[skip]}\n")
     (tmp_path / "test_passes.py").write_text("def test_b(): pass\n")
     result = subprocess.run([sys.executable, "-m", "pytest", "-q"], cwd=tmp_path, capture_output=True, text=True, check=False,
-                            env={"CI": ci, "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"})
+                            env={"CI": ci, "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "PYTHONPATH": ROOT})
     assert "no cluster" in result.stdout
     assert (result.returncode != 0) == bool(ci), result.stdout
 

@@ -18,6 +18,7 @@ from tests.cluster.images import build_directory, find_program
 from tests.e2e.bgp.bgp_lab import speakers_on
 from tests.e2e.lab import SYSTEM
 from tests.kernel.vm import TIMEOUT_S
+from tests.support import crashes
 
 NICS = 5
 READY = [{"type": "Ready", "status": "True"}]
@@ -32,7 +33,7 @@ class GuestNode:
         self.name = self.plan.name
         self.addresses = [self.plan.ip4, self.plan.ip6] if ipv6 else [self.plan.ip4]
         self.mac = f"{cluster.plan.mac_prefix}:ff:01"
-        self.state = cluster.state / "guest"
+        self.state = cluster.state / "nodes/guest"
         self._proxy_mode = self._proxy_pid = None
         self._chroot, self._env, self.speaker_pid = [], [], None
 
@@ -134,8 +135,11 @@ class GuestNode:
         return (self.state / f"{name}.log").read_text()
 
     def _spawn(self, name, argv):
-        """Starts a background process and returns its pid in the guest."""
-        return int(self.run(f"{shlex.join(map(str, argv))} >{self.state}/{name}.log 2>&1 & echo $!"))
+        """Starts a background process and returns its pid in the guest. The exit of one of our programs goes to the exit journal."""
+        journal = self.state / crashes.JOURNAL if crashes.is_daemon(name) else "/dev/null"
+        entry = shlex.quote(f'{{"name": "{name} in the virtual machine", "status": %d}}\\n')
+        start = f"{shlex.join(map(str, argv))} >{self.state}/{name}.log 2>&1 & echo $!"
+        return int(self.run(f"echo $( (set +e; {start}; exec >/dev/null 2>&1; wait $!; printf {entry} $? >>{journal}) & )"))
 
     def use_proxy(self, mode):
         """Restarts kube-proxy in this mode if necessary, and waits until it has programmed both IP families."""

@@ -13,6 +13,8 @@ import subprocess
 import sys
 import time
 
+from tests.support import evidence
+
 from .cluster import KubeadmCluster, unavailable
 
 
@@ -41,7 +43,7 @@ def main():
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(128 + signal.SIGTERM))
     print("Starting the cluster...", file=sys.stderr)
     began = time.monotonic()
-    with KubeadmCluster(options.nodes) as cluster:
+    with evidence.Recording("kubeadm"), KubeadmCluster(options.nodes) as cluster:
         for archive in options.image:
             cluster.import_image(archive)
         print(f"Kubernetes {cluster.version} is ready after {time.monotonic() - began:.0f} s.", file=sys.stderr)

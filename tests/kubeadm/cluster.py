@@ -21,6 +21,7 @@ import yaml
 from tests.cluster import api, client, netns, procs, real
 from tests.cluster.images import PROJECT
 from tests.cluster.workloads import ready
+from tests.support import crashes, evidence
 
 from . import cgroups, images
 from .node import Node, run_shell
@@ -91,12 +92,8 @@ class KubeadmCluster:
     def __enter__(self):
         with self._undo:
             self._create_state()
-            try:
-                self._start_machines()
-                self._start_kubernetes()
-            except Exception as error:
-                error.add_note("\n".join(f"--- {name}\n{text}" for name, text in self.logs()))
-                raise
+            self._start_machines()
+            self._start_kubernetes()
             self._undo = self._undo.pop_all()
         return self
 
@@ -122,6 +119,15 @@ class KubeadmCluster:
         # On tmpfs, fsync takes no time, and containerd's overlay mounts work even if /tmp is an overlay itself.
         subprocess.run(["mount", "-t", "tmpfs", "-o", "mode=0700", "tmpfs", self.state], check=True)
         cgroups.create(self.cgroups)
+        self._undo.callback(self._check_journals)
+        self._undo.enter_context(evidence.logs(self.state, "node*/var/log/*.log", "node*/var/log/*/*/*/*.log*"))
+        self._undo.enter_context(crashes.watch_journals(self.state, "node*/var/log"))
+
+    def _check_journals(self):
+        crashes.check()
+        for path in self.state.glob("node*/var/log/journal-errors.log"):
+            if "Traceback" in (text := path.read_text()):
+                raise procs.ProcessError(f"{path}: crashes may have gone unnoticed:\n{text}")
 
     def _start_machines(self):
         self.lan = netns.Bridge("lan", "02:4b:00:00")
@@ -221,11 +227,3 @@ class KubeadmCluster:
     @staticmethod
     def wait_for(condition, timeout, what, interval=0.25):
         return procs.wait_until(condition, timeout, what, interval)
-
-    def logs(self, lines=25):
-        """Yields (path, last lines) for the log of every daemon and container."""
-        for pattern in ("node*/init.log", "node*/var/log/*.log", "node*/var/log/pods/*/*/*.log"):
-            for path in sorted(self.state.glob(pattern)):
-                with contextlib.suppress(FileNotFoundError):  # The kubelet deletes the logs of deleted pods.
-                    text = path.read_text(errors="replace")
-                    yield str(path.relative_to(self.state)), "\n".join(text.splitlines()[-lines:])

@@ -47,4 +47,3 @@ def pytest_runtest_makereport(item):
         except CommandError as error:
             objects = str(error)
         report.sections.append(("cluster", objects))
-        report.sections += [(name, text) for name, text in cluster.logs() if SYSTEM in name or "kubelet" in name]

@@ -16,11 +16,13 @@ mount_disk() {
     local dir name
     mkdir -p "$disk"/var/{bin,lib,log,tmp}
     ln -sfn /run "$disk/var/run"
-    # The mounts below may hide the assets.
+    # The mounts below may hide the assets and the project.
     for name in etcd kubeadm kubelet; do
         touch "$disk/var/bin/$name"
         mount --bind "$assets/$name" "$disk/var/bin/$name"
     done
+    mkdir -p "$disk/var/project"
+    mount --bind -o ro "$(dirname "$0")/../.." "$disk/var/project"
     for dir in etc usr opt; do
         mkdir -p "$disk"/{upper,work}/"$dir"
         mount -t overlay overlay -o "lowerdir=/$dir,upperdir=$disk/upper/$dir,workdir=$disk/work/$dir" "/$dir"
@@ -109,6 +111,7 @@ configure
 supervise containerd &
 if [ -n "${RUN_ETCD-}" ]; then supervise etcd --data-dir /var/lib/etcd & fi
 until [ -S /run/containerd/containerd.sock ]; do sleep 0.2; done
+PYTHONPATH=/var/project /usr/bin/python3 -B -P /var/project/tests/kubeadm/journal.py >>/var/log/journal-errors.log 2>&1 &
 touch /var/booted
 until [ -s /var/lib/kubelet/config.yaml ]; do sleep 0.5; done
 supervise kubelet --config /var/lib/kubelet/config.yaml --kubeconfig /etc/kubernetes/kubelet.conf \

@@ -14,7 +14,7 @@ from tests.cluster.markers import requires
 from tests.cluster.workloads import ready, wait_established
 from tests.e2e.data_plane.dataplane import pings
 from tests.e2e.docs.documented_routers import DocumentedFrr
-from tests.support import sandbox
+from tests.support import crashes, sandbox
 
 from . import argocd, docs, images, node_loss, release
 from .admin import L2_VIP, SYSTEM
@@ -289,6 +289,7 @@ def kill_leader(admin):
     holder = admin.cluster.get("Lease", "metallb-controller", SYSTEM)["spec"]["holderIdentity"]
     (pod,) = [pod for pod in admin.cluster.pods(SYSTEM) if holder.startswith(pod["metadata"]["name"])]
     node, pid = admin.cluster.process_of(pod)
+    crashes.expect(f"{node.name}/{pid}", crashes.KILLED)
     node.shell(f"kill -KILL {pid}")
 
 

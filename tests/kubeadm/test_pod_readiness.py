@@ -10,6 +10,7 @@ import pytest
 from tests.cluster import traffic
 from tests.cluster.markers import requires
 from tests.cluster.workloads import ready
+from tests.support import crashes
 
 from . import node_loss
 from .admin import L2_VIP, SYSTEM, Admin
@@ -65,6 +66,7 @@ def test_speaker_fails_while_icmp_is_blocked(kubeadm, installed, signal, closed_
         return [kubeadm.kubectl("-n", SYSTEM, "logs", name).count("not reporting a node as down") for name in peers]
 
     before, marked = vetoes(), times_marked(kubeadm, pod)
+    crashes.expect(f"{victim.name}/{pid}", crashes.KILLED)
     with firewall(victim, closed_port):
         victim.shell(f"kill -STOP $(pidof kubelet); kill -{signal} {pid}")  # The kubelet must not restart the speaker.
         admin.wait(lambda: all(map(operator.gt, vetoes(), before)), "replies to the TCP probes")
@@ -87,6 +89,7 @@ def test_node_wrongly_declared_dead(kubeadm, installed):
             # A Lease renewal right after the report would prevent the mistake.
             lease = kubeadm.get("Lease", victim.name, "kube-node-lease")
             admin.wait(lambda: kubeadm.get("Lease", victim.name, "kube-node-lease") != lease, "a Lease renewal")
+            crashes.expect(f"{victim.name}/{pid}", *crashes.STOPPED)  # if it fails its liveness probe
             victim.shell(f"kill -STOP {pid}")
             stopped = time.monotonic()
             kubeadm.wait_for(lambda: times_marked(kubeadm, pod), 9, "the Event")

@@ -26,9 +26,6 @@ def cluster():
 def lab(cluster):
     instance = Lab(cluster)
     yield instance
-    # A sanitizer report ends the program, and the node restarts it.
-    for source, text in cluster.log(SYSTEM, "").items():
-        assert "Sanitizer" not in text and "runtime error" not in text, f"{source}:\n{text[-4000:]}"
     clean_up(cluster, instance)
 
 

@@ -18,6 +18,7 @@ from tests.e2e.install.metallb_resource import set_speaker_env
 from tests.e2e.lab import CONFIG_KINDS, SYSTEM, install, wait_installed
 from tests.e2e.layer2.firewall import GOSSIP, GOSSIP_TCP, HEARTBEATS, blocked_ports
 from tests.e2e.layer2.other_hosts import configured_on, interface_mac
+from tests.support import crashes
 
 
 def announce(lab, name="web", **service):
@@ -237,6 +238,9 @@ def test_speaker_crash_loop(lab):
     try:
         check(lab, ("pod speaker-", "is not Ready: CrashLoopBackOff", "Fix: kubectl -n metallb-system logs speaker-", "--previous"))
     finally:
+        for pod in lab.cluster.pods(SYSTEM, component="speaker"):
+            if {"name": "METALLB_HEARTBEAT_PORT", "value": "none"} in pod["spec"]["containers"][0]["env"]:
+                crashes.expect(pod["metadata"]["name"], 1)
         set_speaker_env(lab.cluster, None, {"METALLB_HEARTBEAT_PORT": "7947"})
 
 

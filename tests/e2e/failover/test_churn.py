@@ -84,8 +84,8 @@ def test_random_records_and_objects(lab, keep_connections):
         with CompromisedNode(cluster, compromised, lambda: random_record(record_rng, names, vips)) as attacker:
             cluster.wait_for(send_enough, 600, "the records and writes", interval=0.03)
     finally:
-        if (lab.speaker(compromised.name) or {}).get("pid") == stopped:  # unless it has failed its liveness probe
-            os.kill(stopped, signal.SIGKILL)
+        if (speaker := lab.speaker(compromised.name)) and speaker["pid"] == stopped:  # unless it has failed its liveness probe
+            cluster.signal_container(speaker)
         cluster.kubectl("-n", lab.namespace, "delete", "endpointslices", "-l", "app=tenant")
     lab.wait(lambda: (lab.speaker(compromised.name) or {}).get("pid", stopped) != stopped, 120, "a new speaker")
     wait_installed(cluster)

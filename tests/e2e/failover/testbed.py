@@ -21,6 +21,7 @@ from tests.cluster import Cluster, cni, netns, traffic, workloads
 from tests.cluster.client import Client
 from tests.cluster.images import build_directory
 from tests.e2e.lab import SYSTEM, Lab, install, pod_ready, set_node_checks, wait_installed
+from tests.support import evidence
 from tests.support.bgp.routers import ASN, Frr
 
 SPEAKER_ASN = 64999
@@ -66,6 +67,10 @@ class _NdpClaims(traffic.NdpProbe):
 
 def _only(node):
     return {"kubernetes.io/hostname": node.name}
+
+
+def _frame_times(nodes):
+    return {name: f"{len(times)} frames from {evidence.when(times[0])} to {evidence.when(times[-1])}" for name, times in nodes.items()}
 
 
 def _second_ips(host):
@@ -257,8 +262,8 @@ class FailoverTestbed:
 
     @contextlib.contextmanager
     def _watch_owners(self, paths):
-        """Yields a dict that is filled on exit: for each layer 2 path, the names of the nodes whose MAC address was
-        announced or was in an ARP or NDP reply.
+        """Yields a dict that is filled on exit: for each layer 2 path, {node name: times of the announcements and of the
+        ARP or NDP replies with that node's MAC address}.
         """
         names = {mac: node.name for node in self.cluster.nodes for mac in self.macs(node)}
         paths = [path for path in paths if not path.router]
@@ -268,13 +273,16 @@ class FailoverTestbed:
                 vips = {path.vip for path in paths if (path.client, ":" in path.vip) == (client, ipv6)}
                 observed.update(stack.enter_context((_NdpClaims if ipv6 else _ArpClaims)(client, vips, interval=0.1)).replies)
             yield owners
-        owners.update({path: {names.get(mac, mac) for _, mac in observed[path.vip]} for path in paths})
+        for path in paths:
+            owners[path] = {}
+            for at, mac in observed[path.vip]:
+                owners[path].setdefault(names.get(mac, mac), []).append(at)
 
     def owners(self, paths):
         """Returns {layer 2 path: names of the nodes that reply for its VIP}."""
         with self._watch_owners(paths) as owners:
             time.sleep(0.3)
-        return owners
+        return {path: set(nodes) for path, nodes in owners.items()}
 
     def wait_nodes_pass(self):
         summary = rf"^nodes +3 Up\nchecks +3 {'passing' if self.checks else 'off'}$"
@@ -331,10 +339,11 @@ class FailoverTestbed:
                 failure = error  # harm to clients is reported first
         healthy = [node for node in self.cluster.nodes if node not in faulty]
         harm = {
-            "moved": {path.name: nodes for path, nodes in owners.items() if nodes != {self.owner.name}},
+            "moved": {path.name: _frame_times(nodes) for path, nodes in owners.items() if set(nodes) != {self.owner.name}},
             "withdrawn": {(vip, node.name) for vip, seen in routes.seen.items() for ips in seen for node in healthy if node.plan.ip4 not in ips},
             "dropped connections": dropped(streams),
-            "failed requests": {path.name: (len(load.failed()), load.failed()[0].error) for path, load in running.items() if load.failed()},
+            "failed requests": {path.name: (len(failed), failed[0].error, evidence.when(failed[0].at))
+                                for path, load in running.items() if (failed := load.failed())},
         }
         assert not any(harm.values()), "\n".join(f"{kind}: {found}" for kind, found in harm.items() if found)
         if failure:
@@ -387,8 +396,9 @@ def connections(paths, count=10):
 
 
 def dropped(streams):
-    """Returns {path name: (number of broken connections, one of the reasons)} for the result of connections()."""
-    return {path.name: (len(item.broken), min(item.broken.values())[1]) for path, item in streams.items() if item.broken}
+    """Returns {path name: (number of broken connections, the first one's reason, its time)} for the result of connections()."""
+    first = {path: min(item.broken.values()) for path, item in streams.items() if item.broken}
+    return {path.name: (len(streams[path].broken), reason, evidence.when(at)) for path, (at, reason) in first.items()}
 
 
 def wait_stable(running, seconds, when):

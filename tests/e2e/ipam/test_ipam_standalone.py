@@ -89,7 +89,7 @@ def check_without_conditions(cluster, operator):
 
 def test_pools_that_overlap(control, operator):
     """If overlapping pools bypass admission, the older one is used and the newer one is reported as invalid."""
-    assert operator.process.poll() is None
+    operator.process.check()
     check_overlap(control)
 
 
@@ -118,7 +118,7 @@ def test_stalled_watch_is_restarted(control, operator):
     """A watch stays open but delivers nothing, as on Kubernetes 1.20.2. The operator reconnects when the watch misses
     one of its own writes.
     """
-    assert operator.process.poll() is None
+    operator.process.check()
     pool(control, "10.208.0.0/30")
     control.api.create(service("first"))
 
@@ -136,7 +136,7 @@ def test_restored_etcd(control, operator, tmp_path):
     delivered the first assignment.
     """
     check_restored(control, tmp_path / "backup")
-    assert operator.process.poll() is None
+    operator.process.check()
 
 
 def check_restored(cluster, backup):

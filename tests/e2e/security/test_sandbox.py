@@ -15,6 +15,7 @@ from tests.cluster.procs import wait_until
 from tests.e2e.data_plane.dataplane import pings, set_data_plane
 from tests.e2e.lab import SYSTEM, Lab, install, set_node_checks, wait_installed
 from tests.e2e.static_mode.static_lab import TIMEOUT, VIPS, StaticLab, connect, get
+from tests.support import crashes
 from tests.support.sandbox import NET_ADMIN, NET_RAW, assert_attacks_denied, capabilities, probe_finished, probe_library
 
 pytestmark = pytest.mark.usefixtures("unsanitized")
@@ -86,6 +87,7 @@ def test_speaker_restarts_when_a_helper_dies(lab, role):
     lab.wait(lambda: pings(client, lab.vip), TIMEOUT, "an echo reply")
     speaker = lab.speaker(owner.name)["pid"]
     processes = helpers(speaker)
+    crashes.expect(speaker, 1)
     os.kill(processes[role], signal.SIGKILL)
     lab.wait(lambda: all(map(has_exited, [speaker, *processes.values()])), TIMEOUT, "the speaker to exit")
     assert "metallb-vips" in owner.ns.run(["nft", "list", "tables"]).stdout
@@ -118,6 +120,7 @@ def test_static_mode_keeps_connections_when_a_process_dies(net, victim):
     net.wait_served(cp1)
     connections = [connect(net.client, vip) for vip in VIPS]
     processes = {"speaker": cp1.speaker.pid, **helpers(cp1.speaker.pid)}
+    crashes.expect(cp1.speaker.pid, crashes.KILLED if victim == "speaker" else 1)
     os.kill(processes[victim], signal.SIGKILL)
     wait_until(lambda: all(map(has_exited, processes.values())), TIMEOUT, "both processes to exit")
     cp2.wait_status("vips", "state", ["Proxy", "Proxy"])

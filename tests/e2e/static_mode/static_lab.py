@@ -187,7 +187,6 @@ class StaticLab:
             member.speaker.kill()
             member.stop_api()
             member.ns.close()
-            print(f"--- {member.name}\n{member.speaker.tail(40)}")
         self.client.close()
         self.bridge.close()
 

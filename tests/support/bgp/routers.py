@@ -18,6 +18,7 @@ import signal
 import subprocess
 import tempfile
 
+from tests.support import evidence
 from tests.support.bgp.probe import wait_for
 
 ASN = 65000
@@ -30,6 +31,8 @@ class Router:
         self.bfd = bfd  # BFD configuration text; "" disables BFD
         self.asn = asn
         self.dir = pathlib.Path(tempfile.mkdtemp(prefix="bgp-router-"))
+        self._evidence = contextlib.ExitStack()
+        self._evidence.enter_context(evidence.logs(self.dir, "*.log", "*.conf"))
         self.processes = []
 
     def spawn(self, argv, log, **kwargs):
@@ -54,6 +57,7 @@ class Router:
 
     def close(self):
         self.kill()
+        self._evidence.close()
         shutil.rmtree(self.dir, ignore_errors=True)
 
     def wait_route(self, prefix, timeout=15):
@@ -133,7 +137,7 @@ class Frr(Router):
         shutil.chown(self.dir, "frr", "frr")  # the daemons drop root and write here
         common = ["--vty_socket", str(self.dir), "-z", str(self.dir / "zserv")]
         for name, text in configs.items():
-            (self.dir / f"{name}.conf").write_text(text)
+            (self.dir / f"{name}.conf").write_text(f"log timestamp precision 3\n{text}")
             self.spawn(
                 [f"/usr/lib/frr/{name}", "-f", str(self.dir / f"{name}.conf"), "-i", str(self.dir / f"{name}.pid")]
                 + common
