@@ -12,8 +12,6 @@
 #include "metallb/xalloc.h"
 #include "tests/unit/support/helpers.h"
 
-#define EXIT_SKIPPED 77
-
 #define CREATE_NODE                                                                                \
 	"cd /proc/sys/net; echo 1 >ipv4/ip_forward; echo 1 >ipv6/conf/all/forwarding\n"            \
 	"echo 0 >ipv6/conf/default/accept_dad; echo 0 >ipv4/conf/all/rp_filter\n"                  \
@@ -103,8 +101,7 @@ void netns_require(void)
 	_cleanup_(buf_fini) struct buf reason = {0};
 
 	if (unshare(CLONE_NEWNET) < 0)
-		buf_printf(&reason, "creating a network namespace requires root: %s",
-			   strerror(errno));
+		buf_printf(&reason, "cannot create a network namespace: %s", strerror(errno));
 	else if (run(CREATE_NODE CHECK_KERNEL, &reason))
 		return;
 	printf("not run: %s: %s\n", program_invocation_short_name, buf_str(&reason));

@@ -12,6 +12,8 @@
 
 #include <stdbool.h>
 
+#define EXIT_SKIPPED 77 /* the exit status of a test program that cannot run on this machine */
+
 /*
  * Call first. If this machine lacks a privilege, a program or a kernel feature that the data plane
  * needs, prints the reason and exits with the status that ctest reports as "Skipped".

@@ -44,7 +44,6 @@ static const char veth[] = "PATH=$PATH:/usr/sbin:/sbin ip -batch - <<END\n"
 			   "link set far up\n"
 			   "END";
 
-static bool has_namespace;
 static struct ev_loop *loop;
 static struct links *links;
 static struct netlink *netlink;
@@ -124,8 +123,6 @@ static inline void start(uint16_t listen_port, int v6)
 	while (n_fds > 0)
 		close(fds[--n_fds]);
 	buf_clear(&events);
-	if (!has_namespace)
-		skip();
 	bgp = bgp_new(loop, &(struct bgp_options){"node", listen_port, .links = links}, on_event,
 		      &events);
 	cfg = (struct bgp_peer_config){.name = "p",
