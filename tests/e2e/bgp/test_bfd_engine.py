@@ -221,6 +221,9 @@ def test_changed_profile_keeps_the_session(lab, kind):
 def test_passive(lab, side):
     """The passive end sends nothing until it receives a packet."""
     lab.frr(frr_peer(LOCAL["4"], *(["passive-mode"] if side == "remote" else ["shutdown"])))
+    if side == "remote":
+        # FRR 8.4 stays in Init if a packet arrives before zebra has reported the interface. Only then does bfdd open the session's socket.
+        wait_for("bfdd's socket", lambda: lab.remote_ns.run(["ss", "-Hnau", "sport >= 49152"]).stdout)
     lab.probe.sessions(single_hop(passive=side == "local"))
     if side == "local":
         time.sleep(1.5)
