@@ -48,13 +48,28 @@ def assert_upgrade_is_hitless(cluster, owner):
     assert poller.requests and (poller.errors, poller.moves) == ([], 0)
 
 
+def wait_for_mirror_pod(cluster, node):
+    """The plugin reaches a member through its mirror pod, which the kubelet updates some time after it starts the speaker."""
+    def is_current(pod):
+        return (pod["spec"].get("nodeName") == node.name and pod["status"].get("podIP")
+                and cluster.admin.release.version in pod["spec"]["containers"][0]["image"])
+
+    cluster.admin.wait(lambda: any(map(is_current, cluster.pods("kube-system"))), f"the mirror pod on {node.name}")
+
+
+def reports_down(cluster, reporter, node):
+    return any((member["name"], member["state"]) == (node.name, "Down") for member in (cluster.member_status(reporter) or {}).get("members", []))
+
+
 def assert_failover(cluster, owner):
     admin = cluster.admin
+    wait_for_mirror_pod(cluster, owner)
     owner.power_off()
     successor = admin.wait(cluster.owner, "a new owner")
     admin.wait(lambda: all(cluster.api_ready(VIP, source=node) for node in cluster.nodes if node is not owner),
                "replies to all remaining nodes")
     admin.run("kubectl create configmap written-after-failover")
+    admin.wait(lambda: all(reports_down(cluster, node, owner) for node in cluster.control_plane if node is not owner), f"{owner.name} to be Down")
     status = admin.run("kubectl metallb status || [ $? = 1 ]")
     assert f"{VIP} on {successor.name}\n" in status and f"{owner.name}: Down" in status, status
     owner.power_on()
@@ -68,6 +83,8 @@ def test_guide(kubeadm):
 
     admin.follow("getting-started", "Install with the manifest")
     admin.publish_web()
+    for node in kubeadm.control_plane:
+        wait_for_mirror_pod(kubeadm, node)
     output = admin.follow(GUIDE, "Check the VIP") + admin.run(f"curl http://{first.ip4}:7950/metrics")
     expected = [f"{VIP} on node1\n", f'metallb_static_vip_owner{{ip="{VIP}",node="node1"}} 1',
                 *(f"{node.name}: Up, API server Ready" for node in kubeadm.control_plane)]
