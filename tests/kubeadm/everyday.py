@@ -81,7 +81,7 @@ def wait_for_ingress(admin, *nodes):
     admin.wait(lambda: sorted((pod["spec"].get("nodeName", ""), ready(pod)) for pod in cluster.pods("default", app="ingress"))
                == [(node.name, True) for node in nodes], "the ingress pods")
     admin.wait(lambda: next_hops(admin, INGRESS_BGP) == {node.bgp_ip4 for node in nodes}, "the routes of the ingress")
-    admin.wait(lambda: all(node.has_proxy_rule(INGRESS_BGP) for node in nodes), "kube-proxy's rules")
+    admin.wait(lambda: all(node.has_proxy_rule(vip) for node in nodes for vip in (INGRESS_L2, INGRESS_BGP)), "kube-proxy's rules")
     admin.wait(lambda: cluster.client().curl(INGRESS_L2) and cluster.router.curl(INGRESS_BGP), "replies from the ingress")
 
 

@@ -12,6 +12,7 @@ import pytest
 
 from tests.cluster import traffic
 from tests.cluster.markers import requires
+from tests.support import evidence
 
 from . import everyday, images
 from .admin import Admin
@@ -80,24 +81,27 @@ def move(admin, action, old, new, replicas, hook):
     """Runs `action`, which moves all pods from the node `old` to `new`. Returns the requests that must not have failed.
 
     Without a hook, requests fail until the pods on `old` are terminating and `new` has its rules. An outside client
-    observes the latter on a NodePort, where a SYN that precedes the rules is dropped.
+    observes the latter on a NodePort, where a SYN that precedes the rules is dropped. Each Service has its own EndpointSlice,
+    so kube-proxy can program the two in different syncs, a second apart.
     """
     cluster = admin.cluster
-    node_port = cluster.get("Service", "ingress", "default")["spec"]["ports"][0]["nodePort"]
-    rules = traffic.Load(cluster.client(), [(new.ip4, node_port)], rate=50, timeout=0.5)
+    node_ports = [cluster.get("Service", name, "default")["spec"]["ports"][0]["nodePort"] for name in ("ingress", "ingress-routed")]
     with concurrent.futures.ThreadPoolExecutor() as pool, everyday.requests(everyday.ingress_paths(cluster)) as loads:
-        with contextlib.nullcontext() if hook else rules:
+        with contextlib.ExitStack() as stack:
+            probes = [stack.enter_context(traffic.Load(cluster.client(), [(new.ip4, port)], rate=50, timeout=0.5))
+                      for port in node_ports if not hook]
             done = pool.submit(action)
             cluster.wait_for(lambda: is_leaving(cluster, old), 120, "the old pods to terminate", interval=0.02)
             leaving = time.monotonic()
             done.result()
             everyday.wait_for_ingress(admin, *[new] * replicas)
+            admin.wait(lambda: all(any(request.ok for request in probe.requests) for probe in probes), "replies on the NodePorts")
     if hook:
         return [request for load in loads for request in traffic.unserved(load.requests)]
-    possible = max(leaving, min(request.at for request in rules.requests if request.ok))
-    print(f"{old.name} to {new.name}: failed requests, in seconds after the move became possible:",
-          [[round(request.at - possible, 2) for request in load.failed()] for load in loads])
-    return [request for load in loads for request in everyday.failures(load, possible + TOLERANCE)]
+    possible = {load: max(leaving, min(request.at for request in probe.requests if request.ok)) for load, probe in zip(loads, probes)}
+    print(f"{old.name} to {new.name}: the moves became possible at", *map(evidence.when, possible.values()))
+    print("failed requests, in seconds after that:", [[round(request.at - at, 2) for request in load.failed()] for load, at in possible.items()])
+    return [request for load, at in possible.items() for request in everyday.failures(load, at + TOLERANCE)]
 
 
 @CASES
