@@ -4,6 +4,7 @@
 #include <ev.h>
 #include <string.h>
 
+#include "metallb/http.h"
 #include "metallb/kube_client.h"
 #include "metallb/kube_informer.h"
 #include "metallb/log.h"
@@ -17,7 +18,11 @@
 #define SYNC_TIMEOUT    (5 * USEC_PER_SEC)  /* timeout for the initial lists */
 #define RECONNECT_AFTER (30 * USEC_PER_SEC) /* reload credentials after failing for this long */
 #define LEASE_INTERVAL  (5 * USEC_PER_SEC)
-#define SILENT_AFTER    (10 * USEC_PER_SEC) /* without a reply to the request for the Lease */
+/*
+ * Without a reply to the request for the Lease. Shorter than the connect timeout, so that the error
+ * does not depend on whether the request needs a new connection.
+ */
+#define SILENT_AFTER (HTTP_CONNECT_TIMEOUT - 3 * USEC_PER_SEC)
 /* To limit CPU usage, the pause after each update is this many times as long as the update. */
 #define PAUSE_FACTOR 4
 

@@ -235,8 +235,7 @@ def test_api_server_outage(cluster, tmp_path):
             browser.wait(f"{notice} === ''", timeout=60)
             proxy.flowing.clear()
             silent_until = time.monotonic() + LEASE_DURATION_S + 3
-            # A request that needs a new connection fails in the TLS handshake instead.
-            browser.wait(f"/the API server does not reply|SSL connection timeout/.test({notice})", timeout=60)
+            browser.wait(f"{notice}.includes('the API server does not reply')", timeout=60)
             time.sleep(max(0, silent_until - time.monotonic()))
             assert "Lease" not in browser.run("document.getElementById('problems').innerText")
             proxy.flowing.set()
