@@ -25,7 +25,7 @@ TOLERANCE = 0.3  # seconds for which requests may fail after the traffic could h
 SLOW = 3  # seconds that are added to each sync of a slow kube-proxy
 # Seconds of the preStop hook. It must outlast the start of the next pod and two syncs of kube-proxy, because no load
 # balancer helps a pod that exits sooner.
-CASES = pytest.mark.parametrize(("hook", "delay"), [(5, 0), (5 + 3 * SLOW, SLOW), (0, 0)], ids=["hook", "hook-slow_proxy", "no_hook"])
+CASES = pytest.mark.parametrize(("hook", "delay"), [(5, 0), (10, SLOW), (0, 0)], ids=["hook", "hook-slow_proxy", "no_hook"])
 ONE_PER_NODE = {"topologySpreadConstraints": [{
     "maxSkew": 1, "topologyKey": "kubernetes.io/hostname", "whenUnsatisfiable": "DoNotSchedule", "nodeTaintsPolicy": "Honor",
     "labelSelector": {"matchLabels": {"app": "ingress"}}, "matchLabelKeys": ["pod-template-hash"]}]}

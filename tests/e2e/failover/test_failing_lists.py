@@ -250,6 +250,6 @@ def test_no_list_causes_a_silent_wait(lab, vip, program, tmp_path):
         for case in cases:
             case.start(stack, proxy, argv, tmp_path)
         with contextlib.suppress(TimeoutError):
-            lab.cluster.wait_for(all_are_right, 180, "all cases", 1)
+            lab.cluster.wait_for(all_are_right, 60, "all cases", 1)
     assert not [target for target in cases[0].lists if not row_of(program, target)], "LISTS lacks these lists"
     assert not problems, "\n".join(f"{case.row}, {case.fault}: {text}; see {case.process.log}" for case, text in problems.items())
