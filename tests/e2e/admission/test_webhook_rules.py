@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The admission rules, tested with kubectl: each invalid manifest in webhook_cases.yaml is rejected with its message,
-and its valid counterpart is accepted.
+"""Admission through the API server, with kubectl.
+
+tests/unit/operator/webhook/admit_cases_test.c checks every rule of webhook_cases.yaml. A sample of those cases shows here that
+each kind and operation reaches the webhook.
 """
 
 import json
@@ -75,19 +77,16 @@ def apply(cluster, row, obj):
     return apply_try(cluster, json.dumps(obj), *(["--dry-run=server"] if row.get("dryRun") else []))
 
 
-def written_rows():
-    """Yields the create and update cases of webhook_cases.yaml. The extended run includes only one case per combination
-    of kind, version and keys, because tests/unit/operator/webhook/admit_cases_test.c already checks every rule.
-    """
-    seen = set()
+def sample_rows():
+    """Returns the first case of each kind and version that the webhook denies, of an update, and of a schema error."""
+    sample = {}
     for row in TABLE:
         if not row.get("delete"):
-            shape = (row["kind"], row.get("version"), frozenset(row))
-            yield pytest.param(row, id=row["id"], marks=[pytest.mark.full] if shape in seen else [])
-            seen.add(shape)
+            sample.setdefault("schema" if row.get("schema") else "update" if "old" in row else (row["kind"], row.get("version")), row)
+    return sample.values()
 
 
-@pytest.mark.parametrize("row", written_rows())
+@pytest.mark.parametrize("row", sample_rows(), ids=lambda row: row["id"])
 def test_create_or_update(registered, cleanup, row):
     create(registered, cleanup, given_objects(row))
     if "old" in row:

@@ -1,6 +1,6 @@
 # One case per admission rule: a manifest that must be rejected, and a valid counterpart that must be accepted.
-# Used by the end-to-end test (kubectl against the webhook), by a unit test of admission alone, and by the
-# test of "kubectl-metallb validate".
+# A unit test of admission and the test of "kubectl-metallb validate" run all cases. test_webhook_rules.py runs
+# a sample on a cluster.
 #
 #   id       the object's name, unless badMeta or goodMeta overrides it
 #   bad      spec of the invalid object         good     spec of the valid object

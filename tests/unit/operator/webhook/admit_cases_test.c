@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Runs admission against the cases of the end-to-end test. Each invalid object must be denied with
+ * Runs admission against the cases of webhook_cases.yaml. Each invalid object must be denied with
  * the expected message, and its valid counterpart must be allowed.
  */
 #include <json-c/json.h>
