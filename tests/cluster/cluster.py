@@ -57,14 +57,14 @@ class Faults:
 class Cluster:
     """A lightweight Kubernetes cluster in network namespaces. tests/cluster/__init__.py describes the parameters."""
 
-    def __init__(self, nodes=3, images=None, faults=True, node_labels=None, proxy_mode=real.PROXY_MODE, overlay=False):
+    def __init__(self, nodes=3, images=None, faults=True, node_labels=None, proxy_mode=real.PROXY_MODE, overlay=False, plan=None):
         self.overlay = overlay
         self.proxy_mode = proxy_mode
         self.node_count = nodes
         self.images = images if images is not None else {"metallb-c": product_image(), **helper_images()}
         self.with_faults = faults
         self.node_labels = node_labels or {}
-        self.plan = Plan()
+        self.plan = plan or Plan()
         self.node_plans = [self.plan.node(index) for index in range(1, nodes + 1)]
         self.nodes = []
         self.clients = {}
@@ -86,6 +86,15 @@ class Cluster:
         self.close()
 
     def start(self):
+        self._create_state()
+        self._start_lan()
+        self._start_api(self.control)
+        self.control_plane.start_controllers(self.control)
+        if self.with_faults:
+            self._start_faults()
+        self._start_nodes()
+
+    def _create_state(self):
         remove_stale_states()
         # A short directory name keeps the paths of Unix sockets within the kernel's limit of 108 bytes.
         self.state = pathlib.Path(tempfile.mkdtemp(prefix=f"{STATE_PREFIX}{os.getpid()}-"))
@@ -100,11 +109,6 @@ class Cluster:
         self.pki.issue("admin", "admin", groups=["system:masters"])
         self.pki.issue("agents", "node-agents", groups=["system:masters"])
         self.pki.issue("kubelets", "kubelets", hosts=[plan.ip4 for plan in self.node_plans])
-        self._start_lan()
-        self._start_control_plane()
-        if self.with_faults:
-            self._start_faults()
-        self._start_nodes()
 
     def _start_lan(self):
         self.lan = netns.Bridge("lan", self.plan.mac_prefix)
@@ -128,12 +132,12 @@ class Cluster:
             *(f"-6 route replace {plan.pod_cidr6} via {(gateway or plan).ip6}" for plan in others),
         )
 
-    def _start_control_plane(self):
+    def _start_api(self, ns, *flags):
         self.control_plane = real.RealControlPlane(self.plan, self.state, self.pki)
         self._undo.append(self.control_plane.stop)
         self.kubeconfig = self.state / "kubeconfig"
         self.pki.kubeconfig(self.kubeconfig, self.plan.api_url(), "admin")
-        self.control_plane.start(self.control)
+        self.control_plane.start_api(ns, *flags)
         self.api = api.Api(self.plan.control4, self.plan.api_port, self.pki)
 
     def _start_faults(self):

@@ -15,11 +15,14 @@ import time
 
 import yaml
 
-from tests.e2e.lab import SYSTEM, Lab, component_ready, ingress_of, wait_installed
+from tests.e2e.lab import SYSTEM, Lab, component_ready, ingress_of, wait_admission, wait_installed
+from tests.support import evidence
 from tests.support.bgp.routers import ASN, Bird
 
-from . import Cluster, traffic, workloads
+from . import Cluster, netns, traffic, workloads
 from .images import PROJECT, build_directory, find_program
+from .kube import ApiError
+from .loopback import LoopbackCluster
 from .real import assets_directory
 
 MY_ASN = 64512
@@ -75,12 +78,67 @@ def summary(obj):
     return f"{obj['kind']} {obj['metadata']['name']} {spec}"
 
 
-class Demo:
-    """The demo steps in order. Each raises StepFailed, RuntimeError or TimeoutError on failure."""
+class Steps:
+    """What both demos share. Each step raises StepFailed, RuntimeError or TimeoutError on failure."""
 
     def __init__(self, cluster, console):
         self.cluster = cluster
         self.console = console
+
+    def kubectl(self, *args):
+        self.cluster.kubectl(*args)
+        self.console.command("kubectl " + shlex.join(args))
+
+    def apply(self, *objects):
+        self.console.command("kubectl apply -f -", "".join(map(summary, objects)))
+        self.cluster.apply(*objects)
+
+    def deny_pool(self):
+        self.console.step("A pool with a mistake is denied")
+        try:
+            self.apply(resource("IPAddressPool", "typo", addresses=["192.0.2.20-192.0.2.10"]))
+        except RuntimeError as error:
+            _, denied, reason = str(error).partition("denied the request: ")
+            if not denied:
+                raise
+            self.console.note(f"  denied: {reason}")
+        else:
+            raise StepFailed("the bad pool was accepted")
+
+    def wait_vip(self, name):
+        (vip,) = self.cluster.wait_for(lambda: ingress_of(self.cluster.get("Service", name, "default")), 30, f"the IP of {name}")
+        return vip
+
+
+class LoopbackDemo(Steps):
+    """The steps that need no network namespace."""
+
+    def run(self):
+        self.deny_pool()
+        self.advertise(self.allocate())
+
+    def allocate(self):
+        self.console.step("A Service gets an IP")
+        self.apply(resource("IPAddressPool", "routed", addresses=[f"{ROUTED_VIP}-198.51.100.19"]))
+        self.cluster.create_service("web")
+        vip = self.wait_vip("web")
+        self.console.command("kubectl get service web", self.cluster.kubectl("get", "service", "web"))
+        self.console.done(f"The operator has assigned {vip} to the new Service.")
+        return vip
+
+    def advertise(self, vip):
+        self.console.step("BIRD learns the route by BGP")
+        self.apply(resource("BGPAdvertisement", "routed", ipAddressPools=["routed"]), resource("BGPPeer", "bird", **self.cluster.peer))
+        route = self.cluster.wait_for(lambda: self.cluster.route(vip), 60, f"a route to {vip}")
+        self.console.command(f"birdc show route {vip}/32 all | grep -F BGP.", route)
+        self.console.done(f"The speaker advertises {vip}.")
+
+
+class Demo(Steps):
+    """All steps, on three nodes."""
+
+    def __init__(self, cluster, console):
+        super().__init__(cluster, console)
         self.lab = Lab(cluster)
         self.client = cluster.client()
         self.gateway = cluster.client("router")
@@ -99,14 +157,6 @@ class Demo:
         self.serve_by_bgp()
         self.upgrade()
         self.diagnose(self.power_off())
-
-    def kubectl(self, *args):
-        self.cluster.kubectl(*args)
-        self.console.command("kubectl " + shlex.join(args))
-
-    def apply(self, *objects):
-        self.console.command("kubectl apply -f -", "".join(map(summary, objects)))
-        self.cluster.apply(*objects)
 
     def wait_speakers(self, is_updated):
         """Waits until every node has a Ready speaker whose container satisfies is_updated()."""
@@ -130,25 +180,13 @@ class Demo:
         self.kubectl("-n", SYSTEM, "patch", "metallb", "metallb", "--type=merge", "-p", DATA_PLANE)
         self.wait_speakers(lambda container: "--data-plane=true" in container["args"])
         workloads.wait_ready(self.cluster, "web", 3, timeout=60)
+        wait_admission(self.cluster)
         self.console.done("The operator, a speaker on each node and the Deployment web are ready.")
-
-    def deny_pool(self):
-        self.console.step("A pool with a mistake is denied")
-        try:
-            self.apply(resource("IPAddressPool", "typo", addresses=["192.0.2.20-192.0.2.10"]))
-        except RuntimeError as error:
-            _, denied, reason = str(error).partition("denied the request: ")
-            if not denied:
-                raise
-            self.console.note(f"  denied: {reason}")
-        else:
-            raise StepFailed("the bad pool was accepted")
 
     def expose(self, name, *flags):
         """Creates a Service for the web servers, and waits until every node forwards its VIP."""
         self.kubectl(*EXPOSE, f"--name={name}", *flags)
-        (vip,) = self.cluster.wait_for(lambda: ingress_of(self.cluster.get("Service", name, "default")), 30, f"the IP of {name}")
-        self.vips[name] = vip
+        vip = self.vips[name] = self.wait_vip(name)
         self.lab.wait_forwarded(vip)
         return vip
 
@@ -282,29 +320,41 @@ def leftovers(state):
     return found
 
 
+def run_on_loopback(console):
+    """Returns the stopped cluster."""
+    print("\nNo network namespace can be set up here, so this is the short demo, on the loopback interface.")
+    console.step("Start etcd, the API server, the operator, a speaker and the BIRD router")
+    with LoopbackCluster() as cluster:
+        console.done("All five are the real programs.")
+        LoopbackDemo(cluster, console).run()
+    print(f"\nFinished in {console.total():.1f} s. Left out: HTTP requests by ARP and BGP, an upgrade under traffic, a node failure and its diagnosis.")
+    print("Those steps need network namespaces: start the container with --privileged or, outside a container, use sudo.")
+    return cluster
+
+
+def run_in_namespaces(console, wait):
+    """Returns the stopped cluster."""
+    console.step("Start a cluster: three nodes, a client and a router, each a network namespace")
+    with Cluster(nodes=3, faults=False) as cluster, contextlib.closing(Demo(cluster, console)) as demo:
+        console.done("The control plane and kube-proxy are real; a small agent stands in for the kubelet.")
+        demo.run()
+        print(f"\nFinished in {console.total():.1f} s.", flush=True)
+        if wait:
+            wait_for_interrupt(demo)
+    return cluster
+
+
 def main():
     parser = argparse.ArgumentParser(prog="hack/demo")
     parser.add_argument("--check", action="store_true", help="do not wait at the end")
-    check = parser.parse_args().check
+    wait = not parser.parse_args().check and sys.stdin.isatty() and sys.stdout.isatty()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     plugin = find_program(build_directory(), "kubectl-metallb")
     os.environ["PATH"] = f"{plugin.parent}:{assets_directory()}:{os.environ['PATH']}"
-    console = Console()
-    console.step("Start a cluster: three nodes, a client and a router, each a network namespace")
-    cluster = Cluster(nodes=3, faults=False)
     try:
-        with cluster, contextlib.closing(Demo(cluster, console)) as demo:
-            console.done("The control plane and kube-proxy are real; a small agent stands in for the kubelet.")
-            try:
-                demo.run()
-            except (StepFailed, TimeoutError, RuntimeError):
-                for name, text in cluster.log(SYSTEM, "").items():
-                    print(f"--- last log lines of {name}", *text.splitlines()[-15:], sep="\n", file=sys.stderr)
-                raise
-            print(f"\nFinished in {console.total():.1f} s.", flush=True)
-            if not check and sys.stdin.isatty() and sys.stdout.isatty():
-                wait_for_interrupt(demo)
-    except (StepFailed, TimeoutError, RuntimeError) as error:
+        with evidence.Recording("demo"):
+            cluster = run_on_loopback(Console()) if netns.is_unavailable() else run_in_namespaces(Console(), wait)
+    except (StepFailed, OSError, RuntimeError, AssertionError, ApiError) as error:
         sys.exit(f"hack/demo: FAILED: {error}")
     except KeyboardInterrupt:
         sys.exit(130)

@@ -15,12 +15,18 @@ from errno import EPERM
 from . import procs
 
 CLONE_NEWNET = 0x40000000
+REQUIREMENT = "network namespaces require root and, in a container, --privileged"
 
 _libc = ctypes.CDLL(None, use_errno=True)
 
 
 class NetnsError(RuntimeError):
     """A namespace operation failed. The message has the command and its error."""
+
+
+def is_unavailable():
+    """Returns whether `isolated` in hack/lib.sh has found that network namespaces cannot be created or configured."""
+    return "METALLB_NO_NAMESPACES" in os.environ
 
 
 def _check(result, what):
@@ -59,9 +65,11 @@ class Netns:
         """Without the permission to create a namespace, the calling test is listed as not run."""
 
         def body():
+            if is_unavailable():
+                raise unittest.SkipTest(REQUIREMENT)
             result = _libc.unshare(CLONE_NEWNET)
             if result != 0 and ctypes.get_errno() == EPERM:
-                raise unittest.SkipTest("network namespaces require root")
+                raise unittest.SkipTest(REQUIREMENT)
             _check(result, f"unshare(CLONE_NEWNET) for {name}")
             return os.open("/proc/thread-self/ns/net", os.O_RDONLY | os.O_CLOEXEC)
 

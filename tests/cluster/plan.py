@@ -28,7 +28,9 @@ class NodePlan:
 class Plan:
     """The IP addresses and ports of one cluster. The LAN's prefixes derive from `tag`, a random 16-bit value."""
 
+    api_bind_address = "::"
     api_port = 6443
+    etcd_port, etcd_peer_port = 2379, 2380
     proxy_port = 6444
     kubelet_port = 10250
     pod_cidr4 = "10.244.0.0/16"

@@ -55,6 +55,20 @@ def install(cluster):
     wait_installed(cluster)
 
 
+def wait_admission(cluster):
+    """Waits until the API server calls the webhook, which is registered only after its pods are Ready."""
+    pool = {"apiVersion": "metallb.io/v1beta1", "kind": "IPAddressPool", "metadata": {"name": "empty"}, "spec": {"addresses": []}}
+
+    def is_denied():
+        try:
+            cluster.api.request("POST", f"/apis/metallb.io/v1beta1/namespaces/{SYSTEM}/ipaddresspools?dryRun=All", pool)
+        except ApiError as error:
+            return "the pool has no addresses" in str(error)
+        return False
+
+    cluster.wait_for(is_denied, 60, "the admission webhook")
+
+
 def set_node_checks(cluster, enabled):
     """Sets spec.nodeChecks of the MetalLB resource, and waits until the canaries are Ready or deleted."""
     cluster.api.patch("MetalLB", "metallb", {"spec": {"nodeChecks": {"enabled": True} if enabled else None}}, SYSTEM)

@@ -45,6 +45,20 @@ def test_deps_without_dpkg(tmp_path):
     assert "missing yaml.h (Debian package libyaml-dev)" in warnings()
 
 
+@pytest.mark.parametrize("script", ["hack/demo", "hack/test"])
+@pytest.mark.parametrize("system", ["Darwin", "Linux"])
+def test_an_unsupported_system_gets_one_sentence(tmp_path, script, system):
+    """Neither system has apt or a compiler."""
+    for name in "bash dirname sort tr".split():
+        (tmp_path / name).symlink_to(shutil.which(name))
+    (tmp_path / "uname").write_text(f'#!/bin/sh\nif [ "$1" = -m ]; then echo x86_64; else echo {system}; fi\n')
+    (tmp_path / "uname").chmod(0o755)
+    result = subprocess.run([ROOT / script], env={"PATH": tmp_path, "HOME": tmp_path}, capture_output=True, text=True, check=False)
+    sentence, command = result.stderr.splitlines()
+    assert (result.returncode, result.stdout) == (1, "")
+    assert sentence.endswith("use a container:") and command.split()[:2] == ["docker", "run"] and command.endswith(script)
+
+
 @pytest.mark.parametrize("command", [["hack/release", "0.1.0", "--uncommitted", "--out"], ["hack/site"]], ids=["release", "site"])
 def test_an_output_directory_keeps_its_files(tmp_path, command):
     (tmp_path / "notes.txt").write_text("mine")

@@ -1,14 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """What a new user does first: install, configure, reach a Service, lose a node and upgrade."""
 
-import json
-
 import pytest
 
-from tests.cluster import Cluster
+from tests.cluster import Cluster, traffic
 from tests.cluster.kube import ApiError
-from tests.e2e.lab import SYSTEM, Lab, clean_up, install, pod_ready
-from tests.support.bgp.routers import ASN, Frr
+from tests.e2e.lab import SYSTEM, Lab, clean_up, install, pod_ready, wait_admission
+from tests.support.bgp.routers import ASN, Bird
 
 MY_ASN = 64512
 ROUTED = "198.51.100.0/24"
@@ -19,6 +17,7 @@ NEW_IMAGE = "metallb-c:next"
 def cluster():
     with Cluster(nodes=3, faults=False) as instance:
         install(instance)
+        wait_admission(instance)
         yield instance
 
 
@@ -57,19 +56,15 @@ def test_a_service_is_reached_by_arp(lab):
 def test_a_service_is_reached_by_bgp(lab):
     machine = lab.cluster.client("router")
     neighbors = [{"address": node.plan.ip4, "local": machine.ip4, "asn": MY_ASN, "families": "4"} for node in lab.cluster.nodes]
-    router = Frr(machine.ns, neighbors, asn=ASN)
+    router = Bird(machine.ns, neighbors)
+    router.install_routes = True
     try:
         router.start()
         lab.custom("BGPPeer", "router", {"myASN": MY_ASN, "peerASN": ASN, "peerAddress": machine.ip4}, "v1beta2")
         lab.pool("routed", [ROUTED])
         lab.custom("BGPAdvertisement", "routed", {})
         vip = serve(lab)
-
-        def next_hops():
-            routes = json.loads(machine.run(["ip", "-json", "route", "show", vip]).stdout or "[]")
-            return {hop["gateway"] for route in routes for hop in route.get("nexthops", [route])}
-
-        lab.wait(lambda: next_hops() == {node.plan.ip4 for node in lab.cluster.nodes}, 60, "a route through each node")
+        lab.wait(lambda: traffic.next_hops(machine, vip) == {node.plan.ip4 for node in lab.cluster.nodes}, 60, "a route through each node")
         lab.wait_forwarded(vip)
         assert machine.curl(vip)
     finally:

@@ -26,6 +26,19 @@ def test_demo_exits_without_a_terminal():
     assert len(result.stdout.splitlines()) <= 75
 
 
+@requires_root
+def test_demo_on_loopback():
+    """Root without capabilities, behind a proxy, with a VPN route and without IPv6."""
+    setup = "ip link set lo up; ip route add 10.0.0.0/8 dev lo; echo 1 >/proc/sys/net/ipv6/conf/all/disable_ipv6"
+    command = ["unshare", "--net", "sh", "-ec", f'{setup}; exec setpriv --bounding-set=-all "$@"', "sh",
+               "bash", "-c", '. hack/lib.sh; isolated "$@"', "bash", *COMMAND]
+    result = subprocess.run(command, cwd=PROJECT, env={**os.environ, "https_proxy": "http://127.0.0.1:9"}, capture_output=True, text=True,
+                            timeout=400, check=False)
+    assert result.returncode == 0, result.stdout + result.stderr
+    for text in ("denied: ", "LoadBalancer", "BGP.as_path: 64512", "Left out: ", "--privileged"):
+        assert text in result.stdout
+
+
 @pytest.mark.full
 @pytest.mark.parametrize("prefix", [pytest.param([], marks=requires_root), USER_NAMESPACE], ids=["root", "user-namespace"])
 def test_demo_waits_in_a_terminal(prefix):
