@@ -10,10 +10,12 @@ import pytest
 from tests.support import crashes, evidence
 
 RECORDING = pytest.StashKey()
+NOT_RUN = 77  # the exit status if all tests were skipped
 
 
 def pytest_configure(config):
     config.addinivalue_line("markers", "full: runs only in `hack/test full`")
+    config.addinivalue_line("markers", "cpu_hog: keeps a core busy, so the full run starts nothing beside it")
     config.addinivalue_line("markers", "requires(check): check() returns why this machine cannot run the test, or None")
     subprocess.Popen = crashes.WatchedPopen
     # Like Ctrl-C, SIGTERM tears the clusters down and reports the failures so far.
@@ -65,6 +67,12 @@ def pytest_runtest_makereport(item):
 @pytest.hookimpl(hookwrapper=True)
 def pytest_make_collect_report():
     _fail_if_skipped((yield).get_result())
+
+
+def pytest_sessionfinish(session):
+    reporter = session.config.pluginmanager.get_plugin("terminalreporter")
+    if session.exitstatus == pytest.ExitCode.OK and reporter and reporter.getreports("skipped") and not reporter.getreports("passed"):
+        session.exitstatus = NOT_RUN
 
 
 def pytest_terminal_summary(terminalreporter):

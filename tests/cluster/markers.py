@@ -2,6 +2,7 @@
 """Markers that select tests. tests/conftest.py applies them.
 
     @pytest.mark.full        runs only in `hack/test full`, or when named on the command line
+    @pytest.mark.cpu_hog     in tests/e2e: keeps a core busy, so it runs alone, and only in the full run
     @requires(check)         check() returns None, or the reason why this machine cannot run the test
 
 A test whose requirement is not met is listed as not run, with the reason. If the variable CI is set, it fails.

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Skipped tests in CI, and what the scripts do to a user's system."""
+"""Skipped tests, the recorded results, and what the scripts do to a user's system."""
 
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -29,6 +30,32 @@ def test_a_skip_fails_only_in_ci(tmp_path, skip, ci):
                             env={"CI": ci, "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "PYTHONPATH": ROOT})
     assert "no cluster" in result.stdout
     assert (result.returncode != 0) == bool(ci), result.stdout
+
+
+def test_the_summary_hides_no_result(tmp_path):
+    """Runs a part with one test three times: the test cannot run, then fails, and then passes."""
+    project = tmp_path / "project"
+    for name in "hack/test", "hack/lib.sh", "tests/conftest.py", "tests/support/crashes.py", "tests/support/evidence.py":
+        (project / name).parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(ROOT / name, project / name)
+    for name in "deps", "kube-assets", "cmake":
+        (project / "hack" / name).symlink_to(shutil.which("true"))
+    (project / "tests/helm").mkdir()
+
+    def hack_test(*args):
+        env = {"PATH": f"{project}/hack:{os.environ['PATH']}", "HOME": tmp_path, "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
+        result = subprocess.run([project / "hack/test", *args], env=env, capture_output=True, text=True, check=False)
+        return result.returncode, re.findall(r"^chart +(not run|\w+)", result.stdout, re.MULTILINE), result.stdout + result.stderr
+
+    for body, status, word in ("pytest.skip('no cluster')", 0, "not run"), ("assert False", 1, "FAILED"), ("pass", 0, "passed"):
+        (project / "tests/helm/test_it.py").write_text(f"import pytest\ndef test_a(): {body}\n")
+        assert hack_test("chart")[:2] == (status, [word])
+    hack_test("chart", "-k", "test_a")  # A selection of tests does not count as a run of the part.
+    status, results, output = hack_test("summary")
+    assert (status, results) == (1, ["not run", "FAILED", "passed"])
+    assert "FAILED tests/helm/test_it.py::test_a" in output and "not run: lint unit conformance smoke e2e" in output
+    (failure,) = project.glob("build/test/*/logs/*/*")
+    assert "assert False" in failure.read_text()
 
 
 def test_deps_without_dpkg(tmp_path):

@@ -6,6 +6,8 @@ import pathlib
 import statistics
 import time
 
+import pytest
+
 from tests.cluster.images import PROJECT
 from tests.e2e.admission.webhook import apply_try, wait_registered
 from tests.e2e.lab import SYSTEM
@@ -41,6 +43,7 @@ def webhook_addresses(cluster):
     return sorted({address for endpoint in serving for address in endpoint["addresses"]})
 
 
+@pytest.mark.cpu_hog
 def test_flood_of_reviews(lab):
     """40 connections per replica send expensive reviews. Admission, leader election and allocation keep working."""
     wait_registered(lab.cluster)

@@ -5,6 +5,8 @@ import os
 import subprocess
 import time
 
+import pytest
+
 from tests.e2e.bgp.bfd_lab import FRR_PROFILE, PROFILE, router_fixture  # noqa: F401
 from tests.e2e.bgp.bgp_lab import (
     MY_ASN, POOL4, RouteWatch, check_metric, host_prefix, kernel_hops, paths, peer, serve, speakers, state,
@@ -203,6 +205,7 @@ def test_restart_keeps_the_routes(lab, router):
     assert all(len(hops) == 3 for hops in watch.seen)
 
 
+@pytest.mark.cpu_hog
 def test_no_false_alarm_under_load(lab, router):
     """No session goes down under full CPU load and Service churn (METALLB_SOAK: 1,000 Services in 10 minutes)."""
     frr, _ = establish(lab, router)

@@ -141,6 +141,7 @@ def test_notification_flood_on_inbound_connections(lab, good):
     assert status["notifications_received"] < 10 + 2 * (FLOOD_S + ROUTE_TIMEOUT_S) < bad.connections
 
 
+@pytest.mark.cpu_hog
 def test_syn_flood(lab):
     """A good router can still connect during a SYN flood from spoofed addresses."""
     add_bad_peer(lab)

@@ -229,6 +229,7 @@ def vip_fixture(lab):
 
 
 @pytest.mark.parametrize("program", LISTS)
+@pytest.mark.cpu_hog
 def test_no_list_causes_a_silent_wait(lab, vip, program, tmp_path):
     faults = [(row, fault) for row, unready in LISTS[program].items() if unready is not None for fault in FAULTS]
     cases = [Case(program, row, fault, number) for number, (row, fault) in enumerate([(None, None), *faults])]

@@ -115,6 +115,7 @@ def test_canary_hangs(testbed):
         testbed.wait_healthy()
 
 
+@pytest.mark.cpu_hog
 def test_canary_is_flooded(testbed):
     argv = [*HOSTILE, "flood", testbed.owner.plan.ip4, node_port(testbed)]
     flood = procs.Process("flood", argv, ns=testbed.cluster.client("attacker").ns, log=testbed.cluster.state / "flood.log")

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """The builds that test_version_skew.py runs together: the previous release, this tree, and a stand-in for the next release.
 
-The first and the last are built in build/versions with the options of the build under test.
+The first and the last are built in build/versions with the options of the build under test. hack/test builds them before
+any test starts, by running this module, and then sets METALLB_VERSIONS_BUILT.
 """
 
 import dataclasses
@@ -133,6 +134,8 @@ def next_edits():
 @functools.cache
 def following():
     directory = DIRECTORY / "next"
+    if os.environ.get("METALLB_VERSIONS_BUILT"):
+        return _build("next", directory)
     shutil.rmtree(directory, ignore_errors=True)
     for name in _git("ls-files", "-z", "--cached", "--others", "--exclude-standard").split("\0"):
         if name and os.path.lexists(PROJECT / name):
@@ -141,3 +144,9 @@ def following():
     for name, text in next_edits().items():
         (directory / name).write_text(text)
     return _build("next", directory)
+
+
+if __name__ == "__main__":
+    following()
+    if not history_missing():
+        previous()

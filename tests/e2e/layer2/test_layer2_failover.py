@@ -151,6 +151,7 @@ def failures(lab):
     return lab.node_transitions("Down", "Restarting", "Stopped")
 
 
+@pytest.mark.cpu_hog
 def test_cpu_load_causes_no_failover(lab, addresses):
     """With all cores busy (for 10 minutes with METALLB_SOAK), no node is declared dead and the owner does not change."""
     owner = lab.wait_single_owner(addresses[0], 20)

@@ -41,6 +41,7 @@ def counters(accounts, node):
 
 
 @pytest.mark.parametrize("target", ["vips", "other-ips"])
+@pytest.mark.cpu_hog
 def test_flood(accounts, target):
     lab = accounts
     lab.pool()
