@@ -17,7 +17,7 @@ EXTENDED_RUN = {
     "test_failover.py", "test_ipam_cli.py", "test_ipam_plan.py", "test_ipam_tenants.py", "test_layer2_connections.py",
     "test_layer2_failover.py", "test_cli_convert.py", "test_manifests.py", "test_demo.py", "test_hardening.py",
     "test_rbac.py", "test_cli_status.py", "test_ipam_allocation.py", "test_dual_stack.py", "test_data_plane.py",
-    "test_samples.py", "test_layer2_arp.py", "test_webhook_rules.py",
+    "test_samples.py", "test_layer2_arp.py", "test_webhook_rules.py", "test_crash_detection.py",
     "test_static_mode.py", "test_failover_no_move.py", "test_sandbox.py", "test_stable_api.py", "test_docs_shells.py",
 }
 # Files that take more than a minute, longest first. They start early, so that the workers finish together.
