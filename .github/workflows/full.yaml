@@ -1,4 +1,4 @@
-# Runs every test on the main branch each night, with the default and the newest Kubernetes version, and fuzzes.
+# Runs each part of the full run on the main branch every night, repeats the cluster tests with the newest Kubernetes, and fuzzes.
 name: full
 on:
   schedule:
@@ -8,15 +8,23 @@ permissions:
   contents: read
 jobs:
   test:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [lint, unit, conformance, smoke, chart, e2e, kubeadm, nftables, kernel, oldest, packaging, debian, fuzz]
     uses: ./.github/workflows/test.yaml
     with:
-      run: full
+      part: ${{ matrix.part }}
   newest-kubernetes:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [smoke, e2e, kubeadm, nftables, kernel]
     uses: ./.github/workflows/test.yaml
     with:
-      run: full
+      part: ${{ matrix.part }}
       kubernetes: latest
-  fuzz:
+  long-fuzzing:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container: debian:12
@@ -34,3 +42,8 @@ jobs:
         with:
           path: build/fuzz/found
           key: fuzz-corpus-${{ github.run_id }}-${{ github.run_attempt }}
+      - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
+        if: ${{ failure() }}
+        with:
+          name: long-fuzzing-${{ github.run_attempt }}
+          path: build/test

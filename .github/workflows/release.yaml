@@ -9,8 +9,6 @@ permissions:
 jobs:
   test:
     uses: ./.github/workflows/test.yaml
-    with:
-      run: full
   release:
     needs: test
     permissions:

@@ -1,4 +1,4 @@
-# Tests pull requests and the main branch. full.yaml and release.yaml call this workflow for the full run.
+# Tests pull requests, the main branch and releases. full.yaml calls this workflow for each part of the full run.
 name: test
 on:
   pull_request:
@@ -6,10 +6,10 @@ on:
     branches: [main]
   workflow_call:
     inputs:
-      run:
-        description: The argument of hack/test
+      part:
+        description: One part of hack/test, instead of what pull requests run
         type: string
-        required: true
+        default: ""
       kubernetes:
         description: The Kubernetes version, such as 1.35.0 or latest, if not the default of hack/kube-assets
         type: string
@@ -20,28 +20,9 @@ env:
   CI: "true" # A test that cannot run fails.
   METALLB_KUBERNETES: ${{ inputs.kubernetes }}
 jobs:
-  debian:
-    name: Demo and unit tests on Debian ${{ matrix.release }}
-    if: ${{ !inputs.kubernetes }}
-    runs-on: ubuntu-24.04
-    timeout-minutes: 30
-    strategy:
-      fail-fast: false
-      matrix:
-        release: [12, 13]
-    container:
-      image: debian:${{ matrix.release }}
-      # The demo creates network and mount namespaces.
-      options: --privileged --init
-    steps:
-      - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
-      - run: hack/demo --check
-      - run: hack/test unit
-      - run: hack/prove
-        if: matrix.release == 13
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ inputs.run == 'full' && 300 || 60 }}
+    timeout-minutes: ${{ inputs.part && 150 || 60 }}
     container:
       image: debian:12
       # The kubeadm cluster needs cgroups, kernel modules and a file system other than overlayfs.
@@ -52,12 +33,18 @@ jobs:
         with:
           fetch-depth: 0
       - run: git config --global --add safe.directory "$PWD"
-      - run: hack/test ${{ inputs.run }}
-      - run: hack/test extended
-        if: ${{ !inputs.run }}
-      - run: hack/lint workflows
+      - run: hack/demo --check && .ci/run && hack/lint workflows
+        if: ${{ !inputs.part }}
+      - run: hack/test ${{ inputs.part }}
+        if: ${{ inputs.part }}
+      - name: Upload the results, and the logs of failed tests
+        if: ${{ always() }}
+        uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
+        with:
+          name: test-${{ inputs.kubernetes || 'default' }}-${{ inputs.part || 'gate' }}-${{ github.run_attempt }}
+          path: build/test
   dockerfile:
-    if: ${{ !inputs.kubernetes }}
+    if: ${{ !inputs.part }}
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
@@ -66,7 +53,7 @@ jobs:
       - run: docker run --rm metallb-c:latest --version
       - run: docker build -f hack/Dockerfile --target plugin --output . . && ./kubectl-metallb --version
   kind:
-    if: ${{ !inputs.kubernetes }}
+    if: ${{ !inputs.part }}
     runs-on: ubuntu-24.04 # has Docker, kind and Helm
     timeout-minutes: 30
     steps:

@@ -9,6 +9,7 @@ import subprocess
 import sys
 
 import pytest
+import yaml
 
 from tests.cluster.markers import requires_root
 
@@ -56,6 +57,11 @@ def test_the_summary_hides_no_result(tmp_path):
     assert "FAILED tests/helm/test_it.py::test_a" in output and "not run: lint unit conformance smoke e2e" in output
     (failure,) = project.glob("build/test/*/logs/*/*")
     assert "assert False" in failure.read_text()
+
+
+def test_the_nightly_run_has_a_job_for_each_part():
+    jobs = yaml.safe_load((ROOT / ".github/workflows/full.yaml").read_text())["jobs"]
+    assert jobs["test"]["strategy"]["matrix"]["part"] == re.search(r"full_run=\((.*)\)", (ROOT / "hack/test").read_text())[1].split()
 
 
 def test_deps_without_dpkg(tmp_path):
