@@ -102,7 +102,7 @@ static bool path_is_up(const struct bfd_peers *b, const struct bfd_path *path)
 	return false;
 }
 
-struct bfd_session_config *bfd_peers_build(struct bfd_peers *b, const struct config *cfg,
+struct bfd_session_config *bfd_peers_build(struct bfd_peers *b,
 					   const struct config_peer *const *peers, size_t n_peers,
 					   bfd_route_fn *route, void *user, size_t *n)
 {
@@ -118,7 +118,7 @@ struct bfd_session_config *bfd_peers_build(struct bfd_peers *b, const struct con
 			continue;
 		session->bfd = *peer->bfd_profile ? BGP_BFD_DOWN : BGP_BFD_UNUSED;
 		if (!*peer->bfd_profile ||
-		    !session_build(session, cfg, peer, route, user, &out[*n]))
+		    !session_build(session, b->p->cfg, peer, route, user, &out[*n]))
 			continue;
 		bool up = path_is_up(b, &out[*n].path);
 

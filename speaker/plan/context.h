@@ -21,6 +21,7 @@
 struct plan_context {
 	const struct speaker_options *opt;
 	const struct cache *cache;
+	const struct config *cfg; /* NULL until a configuration has been built */
 	struct links *links;
 	struct responder *responder;
 	struct members *members;

@@ -41,8 +41,8 @@ static void on_transition(void *user, const struct health_node *node, enum node_
 static bool link_matters(const struct node_health *n, const struct health_node *node,
 			 const char *name)
 {
-	for (size_t i = 0; n->cfg && i < n->cfg->n_l2advs; i++)
-		if (strs_contains(&n->cfg->l2advs[i]->interfaces, name))
+	for (size_t i = 0; n->p->cfg && i < n->p->cfg->n_l2advs; i++)
+		if (strs_contains(&n->p->cfg->l2advs[i]->interfaces, name))
 			return true;
 	return link_state_has_subnet(node, name) ||
 	       link_state_has_subnet(health_self(n->p->health), name);
@@ -200,7 +200,7 @@ bool node_health_awaits_check(struct node_health *n, usec_t now)
 void node_health_links_changed(struct node_health *n, usec_t now)
 {
 	link_monitor_publish(&n->links, now);
-	return_paths_publish(&n->return_paths, n->p, n->cfg, now);
+	return_paths_publish(&n->return_paths, n->p, now);
 	n->status_dirty = true;
 }
 
@@ -262,7 +262,7 @@ void node_health_tick(struct node_health *n, usec_t now)
 	if (n->links.due <= now)
 		node_health_links_changed(n, now);
 	if (n->return_paths.due <= now)
-		return_paths_publish(&n->return_paths, n->p, n->cfg, now);
+		return_paths_publish(&n->return_paths, n->p, now);
 	if (round || n->status_dirty)
 		node_health_publish(n, now);
 }

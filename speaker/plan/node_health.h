@@ -13,7 +13,6 @@
 
 struct node_health {
 	struct plan_context *p;
-	const struct config *cfg;         /* NULL before the first configuration */
 	bool (*watches_fail)(void *user); /* See struct plan_spec. */
 	void *user;
 

@@ -56,7 +56,6 @@ struct plan {
 	bool (*list_failed)(void *user, enum api_kind kind); /* See struct plan_spec. */
 	void *user;
 
-	struct config *cfg; /* NULL until a configuration has been built */
 	struct announce_view *view;
 	bool pods_dirty, config_dirty, view_dirty, all_dirty;
 	bool nodes_changed; /* Reannounce the VIPs that this node still owns after the elections. */
@@ -120,7 +119,7 @@ static void config_rebuild(struct plan *p)
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 	struct config_report *report;
 	struct objects objects;
-	struct config *cfg, *old = p->cfg;
+	struct config *cfg, *old = (struct config *)p->ctx.cfg;
 
 	cache_config_objects(p->ctx.cache, a, &objects);
 	p->config_dirty = false;
@@ -133,14 +132,14 @@ static void config_rebuild(struct plan *p)
 	config_report_free(report);
 	if (old && config_equal(old, cfg)) {
 		config_free(cfg);
-		sessions_set_config(p->sessions, old, p->now); /* Node labels may have changed. */
+		sessions_config_changed(p->sessions, p->now); /* Node labels may have changed. */
 		return;
 	}
-	p->nodes.cfg = p->cfg = cfg;
-	return_paths_publish(&p->nodes.return_paths, &p->ctx, cfg, p->now);
+	p->ctx.cfg = cfg;
+	return_paths_publish(&p->nodes.return_paths, &p->ctx, p->now);
 	/* Refresh the reported errors, because this node may not support the new configuration. */
 	p->changes |= PLAN_ERRORS;
-	sessions_set_config(p->sessions, cfg, p->now);
+	sessions_config_changed(p->sessions, p->now);
 	p->view = announce_view_free(p->view); /* The view points into the old configuration. */
 	p->view_dirty = p->all_dirty = true;
 	config_free(old);
@@ -153,7 +152,7 @@ static void config_rebuild(struct plan *p)
  */
 static bool awaits_passwords(struct plan *p)
 {
-	if (!p->cfg || !cache_awaits_passwords(p->ctx.cache)) {
+	if (!p->ctx.cfg || !cache_awaits_passwords(p->ctx.cache)) {
 		p->passwords_deadline = 0;
 		return false;
 	}
@@ -215,7 +214,7 @@ static void view_rebuild(struct plan *p)
 	node_detail_update(&p->detail, !node_health_without_status(ctx->health), p->now);
 	cache_config_objects(ctx->cache, a, &objects);
 	struct announce_inputs input = {
-		.cfg = p->cfg,
+		.cfg = p->ctx.cfg,
 		.nodes = objects.nodes,
 		.n_nodes = objects.n_nodes,
 		.speakers = &speakers,
@@ -347,9 +346,9 @@ static void reconcile(struct plan *p)
 	}
 	bool labels_pending = awaits_labels(p);
 
-	if (!p->cfg && (!can_elect(p) || labels_pending))
+	if (!p->ctx.cfg && (!can_elect(p) || labels_pending))
 		return;
-	if (!p->cfg)
+	if (!p->ctx.cfg)
 		p->ctx.ready_since = p->now;
 	node_health_publish(&p->nodes, p->now);
 	if (p->config_dirty && !labels_pending && !awaits_passwords(p))
@@ -470,7 +469,7 @@ void plan_tick(struct plan *p, usec_t now)
 		view_invalidate(p);
 	}
 	/* Until the first election, any of the steps above may have ended the wait for it. */
-	if (p->cfg && p->due > now && !(p->view && kube_queue_deadline(p->ctx.services) <= now))
+	if (p->ctx.cfg && p->due > now && !(p->view && kube_queue_deadline(p->ctx.services) <= now))
 		return;
 	p->due = USEC_NEVER;
 	reconcile(p);
@@ -802,7 +801,7 @@ struct bfd_session_config *plan_bfd_sessions(struct plan *p, bfd_route_fn *find_
 	size_t n_peers;
 	const struct config_peer *const *peers = sessions_peers(p->sessions, &n_peers);
 
-	return bfd_peers_build(p->bfd, p->cfg, peers, n_peers, find_route, user, n);
+	return bfd_peers_build(p->bfd, peers, n_peers, find_route, user, n);
 }
 
 usec_t plan_take_failover(struct plan *p)
@@ -820,13 +819,13 @@ const struct cache *plan_cache(const struct plan *p)
 
 const struct config *plan_config(const struct plan *p)
 {
-	return p->cfg;
+	return p->ctx.cfg;
 }
 
 bool plan_spreads(const struct plan *p)
 {
-	for (size_t i = 0; p->cfg && i < p->cfg->n_l2advs; i++)
-		if (p->cfg->l2advs[i]->spread_connections)
+	for (size_t i = 0; p->ctx.cfg && i < p->ctx.cfg->n_l2advs; i++)
+		if (p->ctx.cfg->l2advs[i]->spread_connections)
 			return true;
 	return false;
 }
@@ -904,7 +903,7 @@ size_t plan_node_count(const struct plan *p)
 
 struct plan_stats plan_stats(const struct plan *p)
 {
-	return (struct plan_stats){p->updates, p->ctx.first_pass_done, p->cfg != NULL,
+	return (struct plan_stats){p->updates, p->ctx.first_pass_done, p->ctx.cfg != NULL,
 				   p->config_stale};
 }
 
@@ -988,7 +987,7 @@ struct plan *plan_free(struct plan *p)
 	members_free(p->ctx.members);
 	kube_queue_free(p->ctx.services);
 	announce_view_free(p->view);
-	config_free(p->cfg);
+	config_free((struct config *)p->ctx.cfg);
 	outbox_fini(&p->outbox);
 	label_keys_fini(&p->label_keys);
 	free(p);

@@ -44,10 +44,10 @@ static usec_t path_update(struct path *path, const struct path *old, bool no_rul
 	return at;
 }
 
-void return_paths_publish(struct return_paths *r, const struct plan_context *p,
-			  const struct config *cfg, usec_t now)
+void return_paths_publish(struct return_paths *r, const struct plan_context *p, usec_t now)
 {
 	_cleanup_(table_fini) struct table before = r->paths;
+	const struct config *cfg = p->cfg;
 	size_t n_pools = cfg && p->opt->data_plane ? cfg->n_pools : 0;
 	char key[RECORD_MAX];
 

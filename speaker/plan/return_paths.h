@@ -23,11 +23,10 @@ struct return_paths {
 /*
  * Publishes a RECORD_NO_GATEWAY for each pool and IP family that has return gateways of which this
  * node can use none. A short interruption is not published. Without the data plane, the gateways
- * have no effect and nothing is published. Call at r->due, and when `cfg` (which may be NULL), the
+ * have no effect and nothing is published. Call at r->due, and when the configuration, the
  * links or r->no_rules have changed.
  */
-void return_paths_publish(struct return_paths *r, const struct plan_context *p,
-			  const struct config *cfg, usec_t now);
+void return_paths_publish(struct return_paths *r, const struct plan_context *p, usec_t now);
 /* Call when the state of a node has changed. */
 void return_paths_node_changed(struct return_paths *r, const struct health_node *node);
 void return_paths_fini(struct return_paths *r);

@@ -15,7 +15,6 @@ enum { UNSENT_V4 = 1, UNSENT_V6 = 2 };
 
 struct sessions {
 	const struct plan_context *p;
-	const struct config *cfg;
 	struct bgp_router *router;
 	struct local_peer *local; /* the peers that select this node, sorted by name */
 	size_t n_local;
@@ -121,8 +120,9 @@ static void advertisement_publish(const struct sessions *s, const struct config_
 static void advertisements_publish(const struct sessions *s)
 {
 	health_replace_begin(s->p->health, RECORD_BGP);
-	for (size_t i = 0; s->cfg && s->mode == SESSIONS_ANNOUNCE && i < s->cfg->n_bgpadvs; i++) {
-		const struct config_bgpadv *adv = s->cfg->bgpadvs[i];
+	for (size_t i = 0; s->p->cfg && s->mode == SESSIONS_ANNOUNCE && i < s->p->cfg->n_bgpadvs;
+	     i++) {
+		const struct config_bgpadv *adv = s->p->cfg->bgpadvs[i];
 
 		if (strs_contains(&adv->nodes, s->p->opt->node_name))
 			advertisement_publish(s, adv);
@@ -201,7 +201,7 @@ static void extras_reject(struct sessions *s)
 {
 	static const char text[] =
 		"ConfigMap bgpextras is ignored: raw FRR configuration is not supported";
-	bool has = s->cfg->bgp_extras[0] != '\0';
+	bool has = s->p->cfg->bgp_extras[0] != '\0';
 
 	if (has && !s->has_extras)
 		outbox_log(s->p->outbox, LOG_ERROR, "ignoring raw FRR configuration", "error", text,
@@ -248,17 +248,17 @@ static const struct local_peer *local_find(const struct sessions *s, const char 
 	return NULL;
 }
 
-/* Replaces s->local with the peers of s->cfg that select this node. */
+/* Replaces s->local with the configured peers that select this node. */
 static void local_resolve(struct sessions *s, usec_t now)
 {
 	const struct node *self = cache_find(s->p->cache, API_NODE, NULL, s->p->opt->node_name);
 	struct local_peer_inputs in = {self ? &self->obj.meta : NULL, s->p->links};
-	struct local_peer *local = xcalloc(s->cfg->n_peers + 1, sizeof(*local));
+	struct local_peer *local = xcalloc(s->p->cfg->n_peers + 1, sizeof(*local));
 	size_t n = 0;
 
 	s->resolve_at = USEC_NEVER;
-	for (size_t i = 0; i < s->cfg->n_peers; i++) {
-		const struct config_peer *spec = &s->cfg->peers[i];
+	for (size_t i = 0; i < s->p->cfg->n_peers; i++) {
+		const struct config_peer *spec = &s->p->cfg->peers[i];
 
 		if (!announce_peer_selects_node(spec, self ? &self->obj.meta.labels : NULL))
 			continue;
@@ -299,7 +299,7 @@ static bool had_daemon(const struct sessions *s, const struct bgp_peer_config *p
 static void peers_apply(struct sessions *s, usec_t now)
 {
 	_cleanup_free_ struct bgp_peer_config *desired =
-		xcalloc(s->cfg->n_peers + 1, sizeof(*desired));
+		xcalloc(s->p->cfg->n_peers + 1, sizeof(*desired));
 
 	local_resolve(s, now);
 	s->n_peers = s->n_local;
@@ -323,9 +323,8 @@ static void peers_apply(struct sessions *s, usec_t now)
 		s->changes |= SESSIONS_DRAINED; /* The last draining peer may have been removed. */
 }
 
-void sessions_set_config(struct sessions *s, const struct config *cfg, usec_t now)
+void sessions_config_changed(struct sessions *s, usec_t now)
 {
-	s->cfg = cfg;
 	peers_apply(s, now);
 	extras_reject(s);
 }
@@ -385,15 +384,15 @@ const char *sessions_explain(const struct sessions *s, const struct announce_dec
 
 bool sessions_has_valid_peer(const struct sessions *s)
 {
-	return s->cfg && s->cfg->n_peers > 0;
+	return s->p->cfg && s->p->cfg->n_peers > 0;
 }
 
 bool sessions_has_named_peer(const struct sessions *s, const struct announce_bgp_match *m)
 {
-	for (size_t i = 0; s->cfg && i < s->cfg->n_peers; i++)
+	for (size_t i = 0; s->p->cfg && i < s->p->cfg->n_peers; i++)
 		for (size_t k = 0; k < m->n_advs; k++)
 			if (m->advs[k]->peers.n == 0 ||
-			    strs_contains(&m->advs[k]->peers, s->cfg->peers[i].name))
+			    strs_contains(&m->advs[k]->peers, s->p->cfg->peers[i].name))
 				return true;
 	return false;
 }

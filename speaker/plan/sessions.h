@@ -21,9 +21,10 @@ struct sessions *sessions_new(const struct plan_context *p, struct bgp_router *r
 struct sessions *sessions_free(struct sessions *s); /* Accepts and returns NULL. */
 
 /*
- * Applies a change to the configuration or this node's labels. Borrows `cfg` until the next call.
+ * Applies a change to the configuration or this node's labels. Call before the previous
+ * configuration is freed.
  */
-void sessions_set_config(struct sessions *s, const struct config *cfg, usec_t now);
+void sessions_config_changed(struct sessions *s, usec_t now);
 /* Reports a change to this node's annotations or interfaces, which per-node values depend on. */
 void sessions_node_changed(struct sessions *s);
 /* Makes the next sessions_flush() recompute the routes. */
@@ -116,7 +117,7 @@ void sessions_set_frrk8s(struct sessions *s, bool deleted, bool clean);
 void sessions_set_frrk8s_problem(struct sessions *s, const char *text);
 /* Emits a warning Event on each of this node's BGPPeers. */
 void sessions_failed(struct sessions *s, const char *reason, const char *text);
-/* Returns this node's peers, borrowed until sessions_set_config() or sessions_tick(). */
+/* Returns this node's peers, borrowed until sessions_config_changed() or sessions_tick(). */
 const struct config_peer *const *sessions_peers(const struct sessions *s, size_t *n);
 /*
  * Returns the routes of all Services. The array is allocated in `a`, and the routes are borrowed.

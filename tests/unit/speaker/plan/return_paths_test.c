@@ -49,7 +49,7 @@ static void set_address(size_t node, uint8_t link, const char *ip, bool present)
 
 static void publish(size_t node)
 {
-	return_paths_publish(&lab.paths[node], &lab.p[node], &lab.cfg, lab.m->now);
+	return_paths_publish(&lab.paths[node], &lab.p[node], lab.m->now);
 }
 
 /* Reports a change to every node, and then runs only the timers. */
@@ -73,9 +73,9 @@ static int setup(void **state)
 	lab.gateways[1] = ip_of("10.0.2.254");
 	for (size_t i = 0; i < NODES; i++) {
 		lab.names[i] = lab.m->nodes[i].name;
-		lab.p[i] = (struct plan_context){&lab.opt, .links = links_new(NULL, NULL),
-						 .health = lab.m->nodes[i].health,
-						 .return_paths = &lab.paths[i]};
+		lab.p[i] = (struct plan_context){
+			&lab.opt, .cfg = &lab.cfg, .links = links_new(NULL, NULL),
+			.health = lab.m->nodes[i].health, .return_paths = &lab.paths[i]};
 		health_publish_key(lab.p[i].health, RECORD_BGP, "bgp", true);
 		set_carrier(i, 1, true);
 		set_carrier(i, 2, true);

@@ -59,7 +59,7 @@ static int setup(void **state)
 	cache_set_listed(lab->cache, API_SERVICEL2STATUS);
 	cache_set_listed(lab->cache, API_SERVICEBGPSTATUS);
 	lab->ctx = (struct plan_context){
-		&lab->opt, lab->cache,
+		&lab->opt, lab->cache, &lab->cfg,
 		.health = health_new(&(struct health_config){"n", .random = &random}),
 		.outbox = &lab->outbox};
 	table_set(&lab->ctx.decisions, "d/web", &applied);
@@ -69,7 +69,7 @@ static int setup(void **state)
 					     .password = "", .bfd_profile = "", .vrf = ""};
 	lab->cfg = (struct config){.peers = lab->peers, .n_peers = 2, .bgp_extras = ""};
 	lab->sessions = sessions_new(&lab->ctx, NULL);
-	sessions_set_config(lab->sessions, &lab->cfg, 0);
+	sessions_config_changed(lab->sessions, 0);
 	lab->statuses = statuses_new(&lab->ctx, lab->sessions, NULL, NULL);
 	return 0;
 }
@@ -157,7 +157,7 @@ static void test_peer_names(void **state)
 		lab->peers[0].name = steps[i].first;
 		lab->peers[1].name = steps[i].second;
 		lab->cfg.n_peers = steps[i].second ? 2 : steps[i].first ? 1 : 0;
-		sessions_set_config(lab->sessions, &lab->cfg, 0);
+		sessions_config_changed(lab->sessions, 0);
 		bool changed = sessions_take_changes(lab->sessions) & SESSIONS_NEW_NAMES;
 
 		if (changed != steps[i].changed)
