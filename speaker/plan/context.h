@@ -18,6 +18,20 @@
 #include "speaker/plan/members.h"
 #include "speaker/plan/vip_faults.h"
 
+enum plan_change {
+	PLAN_PEERS = 1,       /* The BGP peers or plan_bfd_sessions() may have changed. */
+	PLAN_ROUTES = 2,      /* The peers or routes for frr-k8s may have changed. */
+	PLAN_ERRORS = 4,      /* plan_errors() may have changed. */
+	PLAN_NODES = 8,       /* Other Nodes must be listed again. */
+	PLAN_LABELS = 16,     /* plan_label_keys() changed. */
+	PLAN_SHARES = 32,     /* The nodes used by spreadConnections may have changed. */
+	PLAN_HEALTH = 64,     /* plan_health_report() or a node's state may have changed. */
+	PLAN_DECISIONS = 128, /* plan_decisions() changed. */
+	PLAN_READ_POD = 256,  /* GET this speaker's Pod and call plan_recv_pod(). */
+	PLAN_FAULTS = 512,    /* plan_health_report() changed, but no node's state did. */
+	PLAN_STATUSES = 1024, /* Any ServiceBGPStatus may be outdated. Handled within the plan. */
+};
+
 struct plan_context {
 	const struct speaker_options *opt;
 	const struct cache *cache;
@@ -43,9 +57,7 @@ struct plan_context {
 	 */
 	bool hash_election;
 	bool labels_missing; /* The configuration was built without the labels of other Nodes. */
-	/* The set of nodes that serve a Service with spreadConnections may have changed. */
-	bool shares_changed;
-	bool decisions_changed;
+	unsigned changes;    /* pending enum plan_change bits; see plan_take_changes() */
 };
 
 #endif

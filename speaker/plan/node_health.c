@@ -31,7 +31,8 @@ static void on_transition(void *user, const struct health_node *node, enum node_
 	return_paths_node_changed(&n->return_paths, node);
 	members_node_changed(n->p->members, node, now);
 	n->replan |= !node_is_active(from) || !node_is_active(node->state);
-	n->report_changed = n->status_dirty = true;
+	n->status_dirty = true;
+	n->p->changes |= PLAN_HEALTH;
 }
 
 /*
@@ -71,12 +72,14 @@ static void on_record(void *user, const struct health_node *node, enum record_ty
 		n->replan |= link_matters(n, node, key);
 		return;
 	case RECORD_CANARY: /* See checks_explain(). */
-		n->report_changed |= own || node->status.faults & FAULTS_CHECKS;
+		if (own || node->status.faults & FAULTS_CHECKS)
+			n->p->changes |= PLAN_HEALTH;
 		return;
 	case RECORD_STATUS:
 	case RECORD_SUBNET:
 	case RECORD_BGP:
-		n->replan = n->report_changed = n->status_dirty = true;
+		n->replan = n->status_dirty = true;
+		n->p->changes |= PLAN_HEALTH;
 		return;
 	case RECORD_CHECK:
 	case RECORD_VOTE:
@@ -93,7 +96,8 @@ static void on_connectivity(void *user)
 {
 	struct node_health *n = user;
 
-	n->report_changed = n->status_dirty = true;
+	n->status_dirty = true;
+	n->p->changes |= PLAN_HEALTH;
 }
 
 /* ---- this node's status ---- */

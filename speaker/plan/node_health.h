@@ -21,9 +21,8 @@ struct node_health {
 	bool flow_forwarding;
 
 	/* Output fields, which the caller clears after handling them. */
-	bool replan;         /* The result of any election may have changed. */
-	bool report_changed; /* health_report() may have changed. */
-	usec_t failed_at;    /* when a peer last failed */
+	bool replan;      /* The result of any election may have changed. */
+	usec_t failed_at; /* when a peer last failed */
 
 	struct link_monitor links;
 	struct return_paths return_paths;

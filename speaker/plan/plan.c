@@ -79,7 +79,6 @@ struct plan {
 	usec_t failure_detected_at; /* See plan_take_failover(). */
 	struct termination termination;
 	bool peers_notified; /* of the termination */
-	unsigned changes;
 	struct label_keys label_keys;
 	uint64_t updates;
 	size_t n_nodes;
@@ -95,17 +94,12 @@ static bool waits_until(struct plan *p, usec_t deadline)
 
 /* ---- configuration ---- */
 
-/* Propagates BGP session changes to the plan's outputs and to the Service status objects. */
+/* Propagates BGP session changes to the Service status objects. */
 static void sessions_propagate(struct plan *p)
 {
-	unsigned changes = sessions_take_changes(p->sessions);
-
-	if (changes & SESSIONS_NEW_PEERS)
-		p->changes |= PLAN_PEERS;
-	if (changes & SESSIONS_NEW_ROUTES)
-		p->changes |= PLAN_ROUTES;
-	if (changes & (SESSIONS_DRAINED | SESSIONS_NEW_NAMES))
+	if (p->ctx.changes & PLAN_STATUSES)
 		statuses_enqueue_all(p->statuses);
+	p->ctx.changes &= ~(unsigned)PLAN_STATUSES;
 }
 
 static void config_rebuild(struct plan *p)
@@ -126,7 +120,7 @@ static void config_rebuild(struct plan *p)
 	p->updates++;
 	config_build(&objects, &options, &cfg, &report);
 	if (config_errors_update(&p->config_errors, report))
-		p->changes |= PLAN_ERRORS;
+		p->ctx.changes |= PLAN_ERRORS;
 	p->config_stale = report->n_errors + report->n_transient > 0;
 	p->config_unusable = report->n_unusable > 0;
 	config_report_free(report);
@@ -138,7 +132,7 @@ static void config_rebuild(struct plan *p)
 	p->ctx.cfg = cfg;
 	return_paths_publish(&p->nodes.return_paths, &p->ctx, p->now);
 	/* Refresh the reported errors, because this node may not support the new configuration. */
-	p->changes |= PLAN_ERRORS;
+	p->ctx.changes |= PLAN_ERRORS;
 	sessions_config_changed(p->sessions, p->now);
 	p->view = announce_view_free(p->view); /* The view points into the old configuration. */
 	p->view_dirty = p->all_dirty = true;
@@ -318,7 +312,7 @@ static bool can_elect(struct plan *p)
 static bool awaits_labels(struct plan *p)
 {
 	if (p->config_dirty && label_keys_update(&p->label_keys, p->ctx.cache))
-		p->changes |= PLAN_LABELS;
+		p->ctx.changes |= PLAN_LABELS;
 	if (label_keys_are_cached(&p->label_keys, p->ctx.cache)) {
 		p->config_dirty |= p->ctx.labels_missing;
 		p->all_dirty |= p->ctx.labels_missing;
@@ -408,7 +402,7 @@ static void shutdown_step(struct plan *p)
 		sessions_set_mode(p->sessions, SESSIONS_CLOSE, p->now);
 	}
 	if (termination_tick(&p->termination, &p->ctx, p->now))
-		p->changes |= PLAN_READ_POD;
+		p->ctx.changes |= PLAN_READ_POD;
 	enum termination_cause cause = p->termination.cause;
 	bool can_restart = can_restart_gracefully(p);
 
@@ -431,7 +425,7 @@ static void detail_tick(struct plan *p)
 	unsigned changes = node_detail_tick(&p->detail, p->n_nodes, p->random, p->now);
 
 	if (changes & NODE_DETAIL_LIST)
-		p->changes |= PLAN_NODES;
+		p->ctx.changes |= PLAN_NODES;
 	if (!(changes & NODE_DETAIL_CHANGED))
 		return;
 	const char *node = node_health_without_status(p->ctx.health);
@@ -453,7 +447,7 @@ void plan_tick(struct plan *p, usec_t now)
 		reannounce_all(p);
 	detail_tick(p);
 	if (balance_tick(&p->balance, &p->ctx, now))
-		p->changes |= PLAN_FAULTS;
+		p->ctx.changes |= PLAN_FAULTS;
 	shutdown_step(p);
 	if (sessions_deadline(p->sessions) <= now) {
 		sessions_tick(p->sessions, now);
@@ -655,8 +649,6 @@ void plan_handle_probe(struct plan *p, const struct responder_probe *result, use
 void plan_bgp_event(struct plan *p, const struct bgp_event *ev)
 {
 	sessions_event(p->sessions, ev);
-	if (ev->type == BGP_EVENT_NEIGHBOR)
-		p->changes |= PLAN_PEERS;
 	sessions_propagate(p);
 }
 
@@ -730,7 +722,7 @@ void plan_set_canary(struct plan *p, const struct canary_config *cfg)
 	if (p->awaits_canary)
 		p->due = 0;
 	p->awaits_canary = false;
-	p->nodes.report_changed = true;
+	p->ctx.changes |= PLAN_HEALTH;
 }
 
 void plan_set_flow_forwarding(struct plan *p, bool enabled)
@@ -774,14 +766,9 @@ struct outbox plan_take_outbox(struct plan *p)
 
 unsigned plan_take_changes(struct plan *p)
 {
-	unsigned changes = p->changes | (p->ctx.shares_changed ? PLAN_SHARES : 0) |
-			   (p->ctx.decisions_changed ? PLAN_DECISIONS : 0) |
-			   (p->nodes.report_changed ? PLAN_HEALTH : 0) |
-			   (p->ctx.vip_faults.changed ? PLAN_FAULTS : 0);
+	unsigned changes = p->ctx.changes;
 
-	p->changes = 0;
-	p->ctx.decisions_changed = p->ctx.vip_faults.changed = false;
-	p->ctx.shares_changed = p->nodes.report_changed = false;
+	p->ctx.changes = 0;
 	return changes;
 }
 

@@ -117,18 +117,6 @@ usec_t plan_exit_deadline(const struct plan *p);
 
 /* Returns the pending logs, Events and metric updates. The caller takes ownership. */
 struct outbox plan_take_outbox(struct plan *p);
-enum plan_change {
-	PLAN_PEERS = 1,       /* The BGP peers or plan_bfd_sessions() may have changed. */
-	PLAN_ROUTES = 2,      /* The peers or routes for frr-k8s may have changed. */
-	PLAN_ERRORS = 4,      /* plan_errors() may have changed. */
-	PLAN_NODES = 8,       /* Other Nodes must be listed again. */
-	PLAN_LABELS = 16,     /* plan_label_keys() changed. */
-	PLAN_SHARES = 32,     /* The nodes used by spreadConnections may have changed. */
-	PLAN_HEALTH = 64,     /* plan_health_report() or a node's state may have changed. */
-	PLAN_DECISIONS = 128, /* plan_decisions() changed. */
-	PLAN_READ_POD = 256,  /* GET this speaker's Pod and call plan_recv_pod(). */
-	PLAN_FAULTS = 512,    /* plan_health_report() changed, but no node's state did. */
-};
 /* Returns and clears the enum plan_change bits. */
 unsigned plan_take_changes(struct plan *p);
 /* Returns the API writer spec for ServiceL2Status and ServiceBGPStatus objects. */

@@ -391,8 +391,9 @@ static void apply(struct services *s, const char *key, const struct announce_dec
 		return;
 	invalid_ip_log(s, key, old, d);
 	report_gateways(s, key, old, d);
-	s->p->decisions_changed = true;
-	s->p->shares_changed |= decision_has_shares(old) || decision_has_shares(d);
+	s->p->changes |= PLAN_DECISIONS;
+	if (decision_has_shares(old) || decision_has_shares(d))
+		s->p->changes |= PLAN_SHARES;
 	if (l2)
 		l2_apply(s, key, old, d);
 	if (bgp)
@@ -415,8 +416,9 @@ static void apply_deletion(struct services *s, const char *key)
 
 	if (!old)
 		return;
-	s->p->decisions_changed = true;
-	s->p->shares_changed |= decision_has_shares(&old->d);
+	s->p->changes |= PLAN_DECISIONS;
+	if (decision_has_shares(&old->d))
+		s->p->changes |= PLAN_SHARES;
 	report_withdrawn(s, key, &old->d, NULL, ANNOUNCE_LAYER2);
 	if (report_withdrawn(s, key, &old->d, NULL, ANNOUNCE_BGP))
 		sessions_invalidate_routes(s->deps.sessions);

@@ -14,7 +14,7 @@
 enum { UNSENT_V4 = 1, UNSENT_V6 = 2 };
 
 struct sessions {
-	const struct plan_context *p;
+	struct plan_context *p;
 	struct bgp_router *router;
 	struct local_peer *local; /* the peers that select this node, sorted by name */
 	size_t n_local;
@@ -23,7 +23,6 @@ struct sessions {
 	usec_t resolve_at; /* when to resolve the per-node values again, or USEC_NEVER */
 	char *names;       /* the peer names, one per line, to detect changes */
 	enum sessions_mode mode;
-	unsigned changes;
 	bool configured; /* From now on, the BGPSessions are this speaker's own reports. */
 	bool routes_dirty;
 	bool next_hops_dirty; /* The address families that the sessions carry may have changed. */
@@ -57,7 +56,7 @@ void sessions_failed(struct sessions *s, const char *reason, const char *text)
 void sessions_set_frrk8s(struct sessions *s, bool deleted, bool clean)
 {
 	if (deleted && !s->frrk8s_deleted && s->mode == SESSIONS_CLOSE)
-		s->changes |= SESSIONS_DRAINED;
+		s->p->changes |= PLAN_STATUSES;
 	s->frrk8s_deleted = deleted;
 	s->frrk8s_clean = clean;
 }
@@ -176,12 +175,13 @@ void sessions_event(struct sessions *s, const struct bgp_event *ev)
 			   NULL);
 		return;
 	case BGP_EVENT_NEIGHBOR:
-		return; /* The caller updates the BFD sessions. */
+		s->p->changes |= PLAN_PEERS;
+		return;
 	case BGP_EVENT_DRAINED:
 		outbox_log(n, LOG_INFO, "BGP routes withdrawn", "event", "sessionDrained", "peer",
 			   ev->peer, "reason", ev->text, NULL);
 		if (!sessions_is_draining(s))
-			s->changes |= SESSIONS_DRAINED;
+			s->p->changes |= PLAN_STATUSES;
 		return;
 	case BGP_EVENT_REJECTED:
 		outbox_log(n, LOG_ERROR, "BGP peer configuration rejected", "peer", ev->peer,
@@ -235,7 +235,7 @@ static void names_compare(struct sessions *s)
 	char *text = buf_steal(&names);
 
 	if (strcmp(text, s->names ? s->names : "") != 0)
-		s->changes |= SESSIONS_NEW_NAMES;
+		s->p->changes |= PLAN_STATUSES;
 	free(s->names);
 	s->names = text;
 }
@@ -318,9 +318,9 @@ static void peers_apply(struct sessions *s, usec_t now)
 	names_compare(s);
 	advertisements_publish(s);
 	s->routes_dirty = true;
-	s->changes |= SESSIONS_NEW_PEERS;
+	s->p->changes |= PLAN_PEERS;
 	if (s->mode != SESSIONS_ANNOUNCE && !sessions_is_draining(s))
-		s->changes |= SESSIONS_DRAINED; /* The last draining peer may have been removed. */
+		s->p->changes |= PLAN_STATUSES; /* The last draining peer may have been removed. */
 }
 
 void sessions_config_changed(struct sessions *s, usec_t now)
@@ -494,7 +494,7 @@ void sessions_flush(struct sessions *s, usec_t now)
 	if (!s->routes_dirty)
 		return;
 	s->routes_dirty = false;
-	s->changes |= SESSIONS_NEW_ROUTES;
+	s->p->changes |= PLAN_ROUTES;
 	if (!s->router)
 		return;
 	a = arena_new();
@@ -601,17 +601,9 @@ void sessions_format_restart_note(const struct sessions *s, usec_t wall, struct 
 		restart_note_format(list, n, &s->previous, wall, out);
 }
 
-unsigned sessions_take_changes(struct sessions *s)
-{
-	unsigned changes = s->changes;
-
-	s->changes = 0;
-	return changes;
-}
-
 /* ---- lifecycle ---- */
 
-struct sessions *sessions_new(const struct plan_context *p, struct bgp_router *router)
+struct sessions *sessions_new(struct plan_context *p, struct bgp_router *router)
 {
 	struct sessions *s = xcalloc(1, sizeof(*s));
 

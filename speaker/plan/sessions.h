@@ -17,7 +17,7 @@ struct sessions;
 /*
  * Creates the BGP planning state, borrowing the pointers. `router` is NULL with frr-k8s.
  */
-struct sessions *sessions_new(const struct plan_context *p, struct bgp_router *router);
+struct sessions *sessions_new(struct plan_context *p, struct bgp_router *router);
 struct sessions *sessions_free(struct sessions *s); /* Accepts and returns NULL. */
 
 /*
@@ -100,14 +100,6 @@ void sessions_format_restart_note(const struct sessions *s, usec_t wall, struct 
 
 /* ---- outputs and frr-k8s ---- */
 
-enum sessions_change {
-	SESSIONS_NEW_PEERS = 1,  /* The peers were reconfigured. */
-	SESSIONS_NEW_NAMES = 2,  /* The peer names for ServiceBGPStatus changed. */
-	SESSIONS_NEW_ROUTES = 4, /* The peers or routes for frr-k8s may have changed. */
-	SESSIONS_DRAINED = 8,    /* The drain is complete, so status objects can be deleted. */
-};
-/* Returns and clears the enum sessions_change bits. */
-unsigned sessions_take_changes(struct sessions *s);
 /*
  * Records whether this node's FRRConfiguration has been deleted (`deleted`), and whether those of a
  * previous backend or namespace have been deleted (`clean`).

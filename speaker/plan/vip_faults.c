@@ -28,7 +28,6 @@ bool vip_faults_set(struct vip_faults *f, const struct ip *vip, const struct vip
 	bool differs = !json_object_equal(old, item);
 
 	json_object_put(old);
-	f->changed |= differs;
 	return differs;
 }
 
@@ -39,14 +38,7 @@ bool vip_faults_clear(struct vip_faults *f, const struct ip *vip, enum vip_fault
 	if (!old)
 		return false;
 	json_object_put(old);
-	f->changed = true;
 	return true;
-}
-
-void vip_faults_clear_all(struct vip_faults *f, const struct ip *vip)
-{
-	for (enum vip_fault_reason r = 0; r < VIP_FAULT_REASON_COUNT; r++)
-		vip_faults_clear(f, vip, r);
 }
 
 const char *vip_faults_find_blocking(const struct vip_faults *f, const struct ip *vip)

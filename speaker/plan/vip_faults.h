@@ -32,7 +32,6 @@ struct vip_fault {
 /* A zeroed struct has no faults. */
 struct vip_faults {
 	struct table by_reason[VIP_FAULT_REASON_COUNT]; /* struct ip -> item of the status list */
-	bool changed; /* Set by each change, and reset by the user. */
 };
 
 /* Adds a copy of the fault, or replaces the VIP's fault of that reason. Returns whether it differs.
@@ -40,8 +39,6 @@ struct vip_faults {
 bool vip_faults_set(struct vip_faults *f, const struct ip *vip, const struct vip_fault *fault);
 /* Removes the VIP's fault of that reason. Returns whether there was one. */
 bool vip_faults_clear(struct vip_faults *f, const struct ip *vip, enum vip_fault_reason reason);
-/* Removes all faults of the VIP. */
-void vip_faults_clear_all(struct vip_faults *f, const struct ip *vip);
 /*
  * Returns the message of a fault that keeps this node from replying for the VIP, or NULL. The
  * message is borrowed until the next change.

@@ -76,6 +76,22 @@ static void down_link_set(struct vips *t, struct entry *e, const char *name)
 	memcpy(e->down_link, name, strlen(name) + 1);
 }
 
+static bool fault_set(struct vips *t, const struct ip *ip, const struct vip_fault *fault)
+{
+	if (!vip_faults_set(&t->p->vip_faults, ip, fault))
+		return false;
+	t->p->changes |= PLAN_FAULTS;
+	return true;
+}
+
+static bool fault_clear(struct vips *t, const struct ip *ip, enum vip_fault_reason reason)
+{
+	if (!vip_faults_clear(&t->p->vip_faults, ip, reason))
+		return false;
+	t->p->changes |= PLAN_FAULTS;
+	return true;
+}
+
 /* ---- assessing whether a node can own a VIP ---- */
 
 static enum vip_link link_of(const struct service_vip *v, const struct health_node *node,
@@ -261,8 +277,8 @@ static void conflict_forget(struct vips *t, struct entry *e)
 {
 	e->conflict = (struct conflict){0};
 	e->report_at = 0;
-	vip_faults_clear(&t->p->vip_faults, &e->vip.ip, VIP_FAULT_ADDRESS_CONFLICT);
-	vip_faults_clear(&t->p->vip_faults, &e->vip.ip, VIP_FAULT_ADDRESS_IN_USE);
+	fault_clear(t, &e->vip.ip, VIP_FAULT_ADDRESS_CONFLICT);
+	fault_clear(t, &e->vip.ip, VIP_FAULT_ADDRESS_IN_USE);
 }
 
 static void transition_report(struct vips *t, const struct context *c, enum vip_state from)
@@ -391,7 +407,6 @@ static void explain_no_interface(const struct service_vip *v, struct buf *out)
 static bool interface_faults_update(struct vips *t, const struct context *c, enum vip_link link,
 				    const char *name)
 {
-	struct vip_faults *faults = &t->p->vip_faults;
 	const struct vip *vip = &c->e->vip;
 	_cleanup_(buf_fini) struct buf text = {0};
 	bool down = vip->state == VIP_OWNER && link == VIP_LINK_DOWN;
@@ -401,19 +416,18 @@ static bool interface_faults_update(struct vips *t, const struct context *c, enu
 	if (down) {
 		buf_printf(&text, "on node \"%s\", ", t->p->opt->node_name);
 		link_state_explain(health_self(t->p->health), name, &text);
-		changed |= vip_faults_set(
-			faults, &vip->ip,
+		changed |= fault_set(
+			t, &vip->ip,
 			&(struct vip_fault){VIP_FAULT_INTERFACE_DOWN, buf_str(&text), name});
 	} else {
-		changed |= vip_faults_clear(faults, &vip->ip, VIP_FAULT_INTERFACE_DOWN);
+		changed |= fault_clear(t, &vip->ip, VIP_FAULT_INTERFACE_DOWN);
 	}
 	if (missing) {
 		explain_no_interface(c->v, &text);
-		changed |=
-			vip_faults_set(faults, &vip->ip,
-				       &(struct vip_fault){VIP_FAULT_NO_INTERFACE, buf_str(&text)});
+		changed |= fault_set(t, &vip->ip,
+				     &(struct vip_fault){VIP_FAULT_NO_INTERFACE, buf_str(&text)});
 	} else {
-		changed |= vip_faults_clear(faults, &vip->ip, VIP_FAULT_NO_INTERFACE);
+		changed |= fault_clear(t, &vip->ip, VIP_FAULT_NO_INTERFACE);
 	}
 	return changed;
 }
@@ -594,7 +608,8 @@ void vips_remove_service(struct vips *t, const struct ip *ip, const char *key)
 	down_link_set(t, e, "");
 	conflict_forget(t, e);
 	e->n_conflicts = 0;
-	vip_faults_clear_all(&t->p->vip_faults, ip);
+	for (enum vip_fault_reason r = 0; r < VIP_FAULT_REASON_COUNT; r++)
+		fault_clear(t, ip, r);
 	if (e->vip.n_claims == 0)
 		entry_free(t, e);
 }
@@ -649,10 +664,10 @@ static void conflict_report(struct vips *t, struct entry *e, const struct link_p
 	if (now < e->report_at)
 		return;
 	e->report_at = now + outbox_repeat_interval(ip);
-	vip_faults_set(&t->p->vip_faults, &e->vip.ip,
-		       &(struct vip_fault){suppressed ? VIP_FAULT_ADDRESS_IN_USE
-						      : VIP_FAULT_ADDRESS_CONFLICT,
-					   text, link, &host->mac});
+	fault_set(t, &e->vip.ip,
+		  &(struct vip_fault){suppressed ? VIP_FAULT_ADDRESS_IN_USE
+						 : VIP_FAULT_ADDRESS_CONFLICT,
+				      text, link, &host->mac});
 	outbox_log(t->p->outbox, LOG_WARN,
 		   suppressed ? "layer2: address is in use" : "layer2: address conflict", "ip", ip,
 		   "interface", link, "reason", text, NULL);

@@ -152,13 +152,14 @@ static void test_peer_names(void **state)
 	};
 	struct lab *lab = *state;
 
-	assert_true(sessions_take_changes(lab->sessions) & SESSIONS_NEW_NAMES);
+	assert_true(lab->ctx.changes & PLAN_STATUSES);
 	for (size_t i = 0; i < ARRAY_SIZE(steps); i++) {
 		lab->peers[0].name = steps[i].first;
 		lab->peers[1].name = steps[i].second;
 		lab->cfg.n_peers = steps[i].second ? 2 : steps[i].first ? 1 : 0;
+		lab->ctx.changes = 0;
 		sessions_config_changed(lab->sessions, 0);
-		bool changed = sessions_take_changes(lab->sessions) & SESSIONS_NEW_NAMES;
+		bool changed = lab->ctx.changes & PLAN_STATUSES;
 
 		if (changed != steps[i].changed)
 			fail_msg("step %zu", i);
