@@ -109,7 +109,7 @@ static bool keys_load(const struct members_io *io, struct err *err)
 		return true;
 	if (!keys_read(io->o.opt, &keys, &found, err))
 		return false;
-	members_set_keys(plan_members(io->o.plan), &keys, clock_now());
+	members_set_keys(plan_context(io->o.plan)->members, &keys, clock_now());
 	return true;
 }
 
@@ -132,7 +132,7 @@ static bool gossip_config_build(struct members_io *io, struct swim_config *cfg, 
 		cfg->port = (uint16_t)port;
 	}
 	io->gossip_port = cfg->port = cfg->port ? cfg->port : SWIM_PORT_DEFAULT;
-	cfg->keyring = *members_keyring(plan_members(io->o.plan));
+	cfg->keyring = *members_keyring(plan_context(io->o.plan)->members);
 	if (!o->ml_secret_key_path[0])
 		log_warn("no --ml-secret-key-path: gossip is not encrypted", NULL);
 	else if (cfg->keyring.n == 0)
@@ -153,7 +153,7 @@ static void on_gossip(void *user, const struct swim_output *o)
 		metric_add(io->gossip_dropped, METRIC_VALUES(o->reason), 1);
 		return;
 	}
-	members_gossip_output(plan_members(io->o.plan), o, clock_now());
+	members_gossip_output(plan_context(io->o.plan)->members, o, clock_now());
 	io->o.on_output(io->o.user);
 }
 
@@ -174,7 +174,7 @@ static void on_health_output(void *user, const struct health_output *o)
 	if (o->type == HEALTH_OUT_DROP)
 		drop_count(io, o->reason);
 	else
-		members_ping(plan_members(io->o.plan), o, clock_now());
+		members_ping(plan_context(io->o.plan)->members, o, clock_now());
 }
 
 static void on_health_input(void *user)
@@ -211,12 +211,12 @@ static void heartbeats_start(struct members_io *io, uint16_t gossip_port)
 	struct err *err = &io->heartbeat_error;
 
 	err->msg[0] = '\0';
-	if (opt->heartbeat_port == 0 || members_keyring(plan_members(io->o.plan))->n == 0)
+	if (opt->heartbeat_port == 0 || members_keyring(plan_context(io->o.plan)->members)->n == 0)
 		return;
 	if (opt->heartbeat_port == gossip_port)
 		(void)err_set(err, "%u is the gossip port; use another port", gossip_port);
 	else if (health_io_listen(io->health, (uint16_t)opt->heartbeat_port, err))
-		members_enable_heartbeats(plan_members(io->o.plan), clock_now());
+		members_enable_heartbeats(plan_context(io->o.plan)->members, clock_now());
 }
 
 static bool gossip_start(struct members_io *io, struct err *err)
@@ -231,15 +231,15 @@ static bool gossip_start(struct members_io *io, struct err *err)
 	if (swim_member_find(gossip_swim(io->gossip), cfg.name, &self))
 		cfg.addr = self.addr;
 	io->health = health_io_new(io->loop, &(struct health_io_config){
-						     .health = plan_health(io->o.plan),
+						     .health = plan_context(io->o.plan)->health,
 						     .links = io->o.links,
 						     .addr = cfg.addr,
 						     .on_output = on_health_output,
 						     .on_input = on_health_input,
 						     .user = io,
 					     });
-	members_start(plan_members(io->o.plan), gossip_swim(io->gossip), &cfg.addr, cfg.port,
-		      clock_now());
+	members_start(plan_context(io->o.plan)->members, gossip_swim(io->gossip), &cfg.addr,
+		      cfg.port, clock_now());
 	heartbeats_start(io, cfg.port);
 	return true;
 }
@@ -256,7 +256,7 @@ static void keys_refresh(struct members_io *io)
 
 	if (!keys_load(io, &err))
 		log_error("gossip: failed to read the key", "error", err.msg, NULL);
-	heartbeats_start(io, members_port(plan_members(io->o.plan)));
+	heartbeats_start(io, members_port(plan_context(io->o.plan)->members));
 }
 
 static void on_keys(struct ev_loop *loop, ev_timer *w, int revents)
@@ -320,7 +320,7 @@ void members_io_sync_metrics(const struct members_io *io)
 	for (size_t i = 0; i < ARRAY_SIZE(names); i++)
 		metric_set(io->by_state, METRIC_VALUES(names[i]), n[i]);
 	metric_set(io->score, NULL, swim_health_score(s));
-	for (size_t pos = 0; (peer = health_next_peer(plan_health(io->o.plan), &pos));) {
+	for (size_t pos = 0; (peer = health_next_peer(plan_context(io->o.plan)->health, &pos));) {
 		if (peer->watched)
 			all++;
 		if (peer->watched && node_is_active(peer->state))

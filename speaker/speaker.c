@@ -116,7 +116,7 @@ static void bfd_update(struct speaker *s)
 	struct bfd_session_config *list;
 	size_t n;
 
-	if (!s->bfd || !plan_config(s->plan))
+	if (!s->bfd || !plan_context(s->plan)->cfg)
 		return;
 	bgp_flush(s->bgp); /* Finds the conflicts of new peers before they send BFD packets. */
 	list = plan_bfd_sessions(s->plan, bfd_route_find, s, &n);
@@ -128,7 +128,7 @@ static void bfd_update(struct speaker *s)
 static void frrk8s_update(struct speaker *s)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
-	const struct sessions *sessions = plan_sessions(s->plan);
+	const struct sessions *sessions = plan_context(s->plan)->sessions;
 	size_t n_peers, n_routes;
 	const struct config_peer *const *peers = sessions_peers(sessions, &n_peers);
 	const struct announce_route **routes = sessions_routes(sessions, a, &n_routes);
@@ -136,7 +136,7 @@ static void frrk8s_update(struct speaker *s)
 	if (sessions_get_mode(sessions) == SESSIONS_CLOSE)
 		n_peers = 0;
 	frrk8s_set(s->frrk8s, cache_find(s->cache, API_NODE, NULL, s->opt->node_name),
-		   plan_config(s->plan), peers, n_peers, routes, n_routes);
+		   plan_context(s->plan)->cfg, peers, n_peers, routes, n_routes);
 }
 
 /* Reports configuration, frr-k8s, port and data plane errors in the ConfigurationState. */
@@ -146,9 +146,10 @@ static void state_write(struct speaker *s)
 	_cleanup_(json_putp) json_object *unavailable = dataplane_problems(s->dataplane);
 	const char *unwritten = frrk8s_problem(s->frrk8s);
 	size_t n_peers;
-	const struct config_peer *const *peers = sessions_peers(plan_sessions(s->plan), &n_peers);
+	const struct config_peer *const *peers =
+		sessions_peers(plan_context(s->plan)->sessions, &n_peers);
 
-	json_for_each (plan_errors(s->plan), error)
+	json_for_each (plan_context(s->plan)->config_errors->errors, error)
 		json_append(errors, "%p", json_object_get(error));
 	for (size_t i = 0; unwritten && i < n_peers; i++)
 		config_state_add_error(errors, "BGPPeer", peers[i]->name,
@@ -257,8 +258,8 @@ static void changes_apply(struct speaker *s)
 	if (changes & PLAN_READ_POD)
 		own_pod_read(s);
 	if (changes & PLAN_LABELS)
-		cache_watch_set_label_keys(s->watch, plan_label_keys(s->plan));
-	if (sessions_need_restart_note(plan_sessions(s->plan)))
+		cache_watch_set_label_keys(s->watch, &plan_context(s->plan)->label_keys.keys);
+	if (sessions_need_restart_note(plan_context(s->plan)->sessions))
 		restart_note_io_read(s->restart_note);
 }
 
@@ -296,7 +297,7 @@ static void step_request(struct speaker *s)
 static void nodes_detail_set(struct speaker *s)
 {
 	cache_watch_set_table(s->watch, API_NODE,
-			      !s->opt->keep_connections && !plan_wants_full_nodes(s->plan));
+			      !s->opt->keep_connections && !plan_context(s->plan)->detail.full);
 }
 
 /* Applies the plan's changes and sends pending packets, logs and Events. */
@@ -327,7 +328,7 @@ static void on_step(struct ev_loop *loop, ev_check *w, int revents)
 	if (plan_deadline(s->plan) <= clock_now()) {
 		plan_tick(s->plan, clock_now());
 		nodes_detail_set(s);
-		kube_client_set_replicas(s->client, plan_node_count(s->plan));
+		kube_client_set_replicas(s->client, plan_context(s->plan)->n_nodes);
 	}
 	usec_t failed_at = plan_take_failover(s->plan), decided = clock_now();
 
@@ -496,8 +497,8 @@ static void on_frrk8s_problem(void *user, const char *reason, const char *text)
 	struct speaker *s = user;
 
 	if (text)
-		sessions_failed(plan_sessions(s->plan), reason, text);
-	sessions_set_frrk8s_problem(plan_sessions(s->plan), text);
+		sessions_failed(plan_context(s->plan)->sessions, reason, text);
+	sessions_set_frrk8s_problem(plan_context(s->plan)->sessions, text);
 	state_write(s);
 	step_request(s);
 }
@@ -516,7 +517,7 @@ static void on_restart_note(void *user, const struct restart_note *note)
 {
 	struct speaker *s = user;
 
-	sessions_set_restart_note(plan_sessions(s->plan), note);
+	sessions_set_restart_note(plan_context(s->plan)->sessions, note);
 }
 
 static void on_status(void *user, const char *key)
@@ -555,7 +556,7 @@ void speaker_shutdown(struct speaker *s)
 	struct buf note = {0};
 
 	plan_shutdown(s->plan, clock_now());
-	sessions_format_restart_note(plan_sessions(s->plan), clock_wall(), &note);
+	sessions_format_restart_note(plan_context(s->plan)->sessions, clock_wall(), &note);
 	restart_note_io_write(s->restart_note, buf_str(&note));
 	buf_fini(&note);
 	step_request(s);
@@ -697,7 +698,7 @@ static void setup_down_reporter(struct speaker *s)
 {
 	if (!s->opt->mark_pods_not_ready)
 		return;
-	s->down_reporter = down_reporter_new(plan_health(s->plan), s->cache, s->opt->ns,
+	s->down_reporter = down_reporter_new(plan_context(s->plan)->health, s->cache, s->opt->ns,
 					     s->opt->heartbeat_timeout);
 	struct writer_spec writer_spec = down_reporter_writer_spec(s->down_reporter);
 
@@ -753,7 +754,7 @@ static void setup_plan(struct speaker *s)
 
 	s->plan = plan_new(&plan);
 	setup_cache(s);
-	struct writer_spec statuses = plan_status_spec(s->plan);
+	struct writer_spec statuses = statuses_writer_spec(plan_context(s->plan)->statuses);
 
 	s->status_writer = writer_new(s->client, &statuses);
 	setup_session_status(s);
@@ -775,8 +776,9 @@ static bool setup_network(struct speaker *s, struct err *err)
 		log_info("IPv6 is disabled on this node, using only IPv4", NULL);
 	l2_io_set_links(s->l2, s->links);
 	plan_links_changed(s->plan, clock_now());
-	s->checks = checks_io_new(s->loop, plan_checks(s->plan));
-	s->serving = serving_io_new(s->loop, plan_serving(s->plan), on_proxy_polled, s, err);
+	s->checks = checks_io_new(s->loop, plan_context(s->plan)->checks);
+	s->serving =
+		serving_io_new(s->loop, plan_context(s->plan)->serving, on_proxy_polled, s, err);
 	return s->serving && members_io_new(s->loop, &members, &s->members, err);
 }
 
@@ -815,7 +817,7 @@ bool speaker_new(struct ev_loop *loop, struct kube_client *client,
 	s->watch = cache_watch_new(client, s->cache);
 	setup_canary_cache(s);
 	nodes_detail_set(s);
-	cache_watch_set_label_keys(s->watch, plan_label_keys(s->plan));
+	cache_watch_set_label_keys(s->watch, &plan_context(s->plan)->label_keys.keys);
 	trim_start(loop, &s->trim);
 	s->stepping = false;
 	step_request(s);

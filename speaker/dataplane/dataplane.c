@@ -59,7 +59,7 @@ json_object *dataplane_problems(const struct dataplane *d)
 		features_append_problems(&d->features, plan_spreads(d->o.plan), out);
 	size_t before = json_length(out);
 
-	view_add_gateways(&v, plan_config(d->o.plan), d->o.links, a, out);
+	view_add_gateways(&v, plan_context(d->o.plan)->cfg, d->o.links, a, out);
 	if (v.n_gateways > 0 || json_length(out) > before)
 		features_append_return_problem(&d->features, d->status.routing_problem, out);
 	return out;
@@ -183,21 +183,21 @@ static bool remove_failed(struct dataplane *d, usec_t now)
 /* Sends the tables' updates to the helper. Returns false if the tables are up to date. */
 static bool reconcile(struct dataplane *d, usec_t now)
 {
-	struct plan *plan = d->o.plan;
+	const struct plan_context *ctx = plan_context(d->o.plan);
 
-	if (!plan_stats(plan).first_pass_done)
+	if (!ctx->first_pass_done)
 		return false;
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 	struct dataplane_request q = {DATAPLANE_APPLY, .view = {d->o.opt->node_name, d->status.ipvs,
 								d->o.opt->heartbeat_timeout}};
-	const struct member_list members = member_list_read(plan_health(plan), a, now);
+	const struct member_list members = member_list_read(ctx->health, a, now);
 
-	view_add_nodes(&q.view, &members, plan_cache(plan), d->o.links, a);
-	if (plan_spreads(plan))
+	view_add_nodes(&q.view, &members, ctx->cache, d->o.links, a);
+	if (plan_spreads(d->o.plan))
 		view_add_interfaces(&q.view, d->o.links, a);
-	view_add_gateways(&q.view, plan_config(plan), d->o.links, a, NULL);
+	view_add_gateways(&q.view, ctx->cfg, d->o.links, a, NULL);
 	features_set_nodes(&d->features, &q.view,
-			   members.complete && members_are_synced(plan_members(plan)), now);
+			   members.complete && members_are_synced(ctx->members), now);
 	if (now >= d->status.bypass_deadline)
 		features_invalidate(&d->features, FEATURE_BYPASS);
 	if (d->status.vxlan_is_missing)
@@ -211,8 +211,7 @@ static bool reconcile(struct dataplane *d, usec_t now)
 	if (!any)
 		return false;
 	if (dataplane_request_has_view(&q))
-		view_add_vips(&q.view, plan_cache(plan), plan_decisions(plan), plan_config(plan),
-			      a);
+		view_add_vips(&q.view, ctx->cache, &ctx->decisions, ctx->cfg, a);
 	request_send(d, &q);
 	return true;
 }
@@ -227,7 +226,7 @@ static void record_poll(struct dataplane *d, usec_t now)
 		.untracked = s->tables[FEATURE_FLOWS].totals[FLOW_UNTRACKED] > 0,
 		.missing_expressions = s->missing_expressions,
 		.proxy_replaced = s->proxy_replaced,
-		.translates = checks_translates(plan_checks(d->o.plan)),
+		.translates = checks_translates(plan_context(d->o.plan)->checks),
 	};
 
 	features_set_kernel(&d->features, &status, now);
@@ -420,7 +419,7 @@ static bool has_successor(const struct dataplane *d)
 	const struct speaker_options *opt = d->o.opt;
 
 	return features_have_successor(
-		cache_find(plan_cache(d->o.plan), API_DAEMONSET, opt->ns, opt->daemonset));
+		cache_find(plan_context(d->o.plan)->cache, API_DAEMONSET, opt->ns, opt->daemonset));
 }
 
 static void tables_remove(struct dataplane *d)

@@ -86,7 +86,7 @@ void view_add_interfaces(struct dataplane_view *v, const struct links *links, st
  */
 void view_add_gateways(struct dataplane_view *v, const struct config *config,
 		       const struct links *links, struct arena *a, json_object *problems);
-/* Fills in the VIPs from plan_decisions(). Omits those that kube-proxy does not handle. */
+/* Fills in the VIPs from the plan's decisions. Omits those that kube-proxy does not handle. */
 void view_add_vips(struct dataplane_view *v, const struct cache *cache,
 		   const struct table *decisions, const struct config *config, struct arena *a);
 /* Returns a hash of everything but the VIPs, to detect changes. */

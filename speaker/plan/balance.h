@@ -14,7 +14,7 @@ struct balance {
 	double fair_share;
 };
 
-/* Counts the VIPs of this node, whose name is `node`, in plan_decisions(). */
+/* Counts the VIPs of this node, whose name is `node`, in the plan's decisions. */
 struct balance balance_of(const struct table *decisions, const char *node);
 
 struct balance_monitor {

@@ -102,10 +102,11 @@ static bool path_is_up(const struct bfd_peers *b, const struct bfd_path *path)
 	return false;
 }
 
-struct bfd_session_config *bfd_peers_build(struct bfd_peers *b,
-					   const struct config_peer *const *peers, size_t n_peers,
-					   bfd_route_fn *route, void *user, size_t *n)
+struct bfd_session_config *bfd_peers_build(struct bfd_peers *b, bfd_route_fn *route, void *user,
+					   size_t *n)
 {
+	size_t n_peers;
+	const struct config_peer *const *peers = sessions_peers(b->p->sessions, &n_peers);
 	struct bfd_session_config *out = xcalloc(n_peers + 1, sizeof(*out));
 	struct monitored *monitored = xcalloc(n_peers + 1, sizeof(*monitored));
 

@@ -26,9 +26,8 @@ typedef bool bfd_route_fn(void *user, const struct config_peer *peer, struct bfd
  * Returns the desired BFD sessions in an array of *n elements, which the caller frees. Peers whose
  * address has not been discovered yet, or that have a conflict, are omitted.
  */
-struct bfd_session_config *bfd_peers_build(struct bfd_peers *b,
-					   const struct config_peer *const *peers, size_t n_peers,
-					   bfd_route_fn *route, void *user, size_t *n);
+struct bfd_session_config *bfd_peers_build(struct bfd_peers *b, bfd_route_fn *route, void *user,
+					   size_t *n);
 /* Reports a BFD state change and passes it to the BGP sessions on that path. */
 void bfd_peers_event(struct bfd_peers *b, const struct bfd_event *ev, usec_t now);
 

@@ -70,11 +70,6 @@ bool config_errors_update(struct config_errors *f, const struct config_report *r
 	return !json_object_equal(before, f->errors);
 }
 
-json_object *config_errors_list(const struct config_errors *f)
-{
-	return f->errors;
-}
-
 void config_errors_fini(struct config_errors *f)
 {
 	free(f->logged);

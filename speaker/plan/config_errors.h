@@ -12,13 +12,11 @@
 struct config_errors {
 	const struct plan_context *p;
 	char *logged;        /* all findings, as last logged */
-	json_object *errors; /* NULL before the first update */
+	json_object *errors; /* in the form of status.errors; NULL before the first update */
 };
 
 void config_errors_fini(struct config_errors *f);
-/* Handles the report of a configuration build. Returns whether config_errors_list() changed. */
+/* Handles the report of a configuration build. Returns whether `errors` changed. */
 bool config_errors_update(struct config_errors *f, const struct config_report *report);
-/* Returns the errors in the form of status.errors, or NULL. Borrowed until the next update. */
-json_object *config_errors_list(const struct config_errors *f);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The state that the modules in speaker/plan share. struct plan owns this state and outlives the
- * modules.
+ * modules. The rest of the speaker reads it through plan_context().
  */
 #ifndef SPEAKER_PLAN_CONTEXT_H
 #define SPEAKER_PLAN_CONTEXT_H
@@ -15,18 +15,20 @@
 #include "speaker/layer2/responder.h"
 #include "speaker/net/links.h"
 #include "speaker/options/options.h"
+#include "speaker/plan/label_keys.h"
 #include "speaker/plan/members.h"
+#include "speaker/plan/node_detail.h"
 #include "speaker/plan/vip_faults.h"
 
 enum plan_change {
 	PLAN_PEERS = 1,       /* The BGP peers or plan_bfd_sessions() may have changed. */
 	PLAN_ROUTES = 2,      /* The peers or routes for frr-k8s may have changed. */
-	PLAN_ERRORS = 4,      /* plan_errors() may have changed. */
+	PLAN_ERRORS = 4,      /* `config_errors` may have changed. */
 	PLAN_NODES = 8,       /* Other Nodes must be listed again. */
-	PLAN_LABELS = 16,     /* plan_label_keys() changed. */
+	PLAN_LABELS = 16,     /* `label_keys` changed. */
 	PLAN_SHARES = 32,     /* The nodes used by spreadConnections may have changed. */
 	PLAN_HEALTH = 64,     /* plan_health_report() or a node's state may have changed. */
-	PLAN_DECISIONS = 128, /* plan_decisions() changed. */
+	PLAN_DECISIONS = 128, /* `decisions` changed. */
 	PLAN_READ_POD = 256,  /* GET this speaker's Pod and call plan_recv_pod(). */
 	PLAN_FAULTS = 512,    /* plan_health_report() changed, but no node's state did. */
 	PLAN_STATUSES = 1024, /* Any ServiceBGPStatus may be outdated. Handled within the plan. */
@@ -42,11 +44,17 @@ struct plan_context {
 	struct health *health;
 	struct checks *checks;
 	struct vips *vips;
-	struct serving *serving;
+	struct serving *serving; /* Send its polls after each plan_tick(). */
+	struct sessions *sessions;
+	struct statuses *statuses;
+	const struct config_errors *config_errors;
 	const struct return_paths *return_paths;
 	struct kube_queue *services; /* work queue of Service keys */
 	struct table decisions;      /* Service key -> struct applied_decision */
 	struct vip_faults vip_faults;
+	struct label_keys label_keys;
+	struct node_detail detail;
+	size_t n_nodes; /* cached Nodes, as of the last computation of the eligible nodes */
 	struct outbox *outbox;
 	usec_t ready_since; /* when this speaker began to elect VIP owners; 0 until then */
 	bool first_pass_done;

@@ -17,13 +17,9 @@
 #include "speaker/health/report.h"
 #include "speaker/plan/balance.h"
 #include "speaker/plan/changes.h"
-#include "speaker/plan/config_errors.h"
-#include "speaker/plan/label_keys.h"
-#include "speaker/plan/node_detail.h"
 #include "speaker/plan/node_health.h"
 #include "speaker/plan/services.h"
 #include "speaker/plan/termination.h"
-#include "speaker/plan/unannounced.h"
 #include "speaker/plan/vips.h"
 
 #define SERVICES_PER_TICK             100
@@ -44,14 +40,11 @@ struct plan {
 	struct plan_context ctx;
 	struct outbox outbox;
 	struct announce_options policy;
-	struct sessions *sessions;
 	struct bfd_peers *bfd;
-	struct statuses *statuses;
 	struct node_health nodes;
 	struct balance_monitor balance;
 	struct services *services;
 	struct config_errors config_errors;
-	struct node_detail detail;
 	const struct random_source *random;
 	bool (*list_failed)(void *user, enum api_kind kind); /* See struct plan_spec. */
 	void *user;
@@ -79,9 +72,7 @@ struct plan {
 	usec_t failure_detected_at; /* See plan_take_failover(). */
 	struct termination termination;
 	bool peers_notified; /* of the termination */
-	struct label_keys label_keys;
 	uint64_t updates;
-	size_t n_nodes;
 };
 
 /* Reports whether `deadline` is still ahead. If so, schedules an iteration for that time. */
@@ -98,7 +89,7 @@ static bool waits_until(struct plan *p, usec_t deadline)
 static void sessions_propagate(struct plan *p)
 {
 	if (p->ctx.changes & PLAN_STATUSES)
-		statuses_enqueue_all(p->statuses);
+		statuses_enqueue_all(p->ctx.statuses);
 	p->ctx.changes &= ~(unsigned)PLAN_STATUSES;
 }
 
@@ -126,14 +117,15 @@ static void config_rebuild(struct plan *p)
 	config_report_free(report);
 	if (old && config_equal(old, cfg)) {
 		config_free(cfg);
-		sessions_config_changed(p->sessions, p->now); /* Node labels may have changed. */
+		sessions_config_changed(p->ctx.sessions,
+					p->now); /* Node labels may have changed. */
 		return;
 	}
 	p->ctx.cfg = cfg;
 	return_paths_publish(&p->nodes.return_paths, &p->ctx, p->now);
 	/* Refresh the reported errors, because this node may not support the new configuration. */
 	p->ctx.changes |= PLAN_ERRORS;
-	sessions_config_changed(p->sessions, p->now);
+	sessions_config_changed(p->ctx.sessions, p->now);
 	p->view = announce_view_free(p->view); /* The view points into the old configuration. */
 	p->view_dirty = p->all_dirty = true;
 	config_free(old);
@@ -205,7 +197,7 @@ static void view_rebuild(struct plan *p)
 
 	p->ctx.hash_election = node_health_use_hash_election(ctx);
 	speakers = node_health_eligible(&p->nodes, a);
-	node_detail_update(&p->detail, !node_health_without_status(ctx->health), p->now);
+	node_detail_update(&p->ctx.detail, !node_health_without_status(ctx->health), p->now);
 	cache_config_objects(ctx->cache, a, &objects);
 	struct announce_inputs input = {
 		.cfg = p->ctx.cfg,
@@ -220,7 +212,7 @@ static void view_rebuild(struct plan *p)
 	input.pods = cache_list(ctx->cache, API_POD, a, &input.n_pods);
 	input.gateways = links_gateways(ctx->links, &input.n_gateways);
 	p->view_dirty = false;
-	p->n_nodes = objects.n_nodes;
+	p->ctx.n_nodes = objects.n_nodes;
 	view = announce_view_new(&p->policy, &input);
 	if (old && !announce_view_same_nodes(old, view))
 		p->nodes_changed = true;
@@ -238,7 +230,7 @@ static void view_rebuild(struct plan *p)
 		mode = SESSIONS_CLOSE;
 	else if (announce_view_is_excluded(view))
 		mode = SESSIONS_WITHDRAW;
-	sessions_set_mode(p->sessions, mode, p->now);
+	sessions_set_mode(p->ctx.sessions, mode, p->now);
 }
 
 /* ---- the reconcile loop ---- */
@@ -268,7 +260,7 @@ static void first_pass_done(struct plan *p)
 	node_health_publish(&p->nodes, p->now);
 	health_resync(p->ctx.health);
 	p->due = 0;
-	statuses_enqueue_all(p->statuses);
+	statuses_enqueue_all(p->ctx.statuses);
 	p->converge_deadline = p->now + BGP_CONVERGE_TIMEOUT;
 }
 
@@ -311,9 +303,9 @@ static bool can_elect(struct plan *p)
  */
 static bool awaits_labels(struct plan *p)
 {
-	if (p->config_dirty && label_keys_update(&p->label_keys, p->ctx.cache))
+	if (p->config_dirty && label_keys_update(&p->ctx.label_keys, p->ctx.cache))
 		p->ctx.changes |= PLAN_LABELS;
-	if (label_keys_are_cached(&p->label_keys, p->ctx.cache)) {
+	if (label_keys_are_cached(&p->ctx.label_keys, p->ctx.cache)) {
 		p->config_dirty |= p->ctx.labels_missing;
 		p->all_dirty |= p->ctx.labels_missing;
 		p->ctx.labels_missing = false;
@@ -359,7 +351,7 @@ static void reconcile(struct plan *p)
 		p->nodes.failed_at = 0;
 	}
 	if (kube_queue_deadline(p->ctx.services) > 0) {
-		sessions_flush(p->sessions, p->now);
+		sessions_flush(p->ctx.sessions, p->now);
 		serving_routes_sent(p->ctx.serving, p->now);
 		if (p->nodes_changed)
 			reannounce_all(p);
@@ -399,7 +391,7 @@ static void shutdown_step(struct plan *p)
 	/* No speaker will replace this one, so routers must not retain its routes. */
 	if (p->daemonset_deleted && !p->withdraw && p->termination.cause != TERMINATION_SHUTDOWN) {
 		set_withdraw(p, "the DaemonSet was deleted");
-		sessions_set_mode(p->sessions, SESSIONS_CLOSE, p->now);
+		sessions_set_mode(p->ctx.sessions, SESSIONS_CLOSE, p->now);
 	}
 	if (termination_tick(&p->termination, &p->ctx, p->now))
 		p->ctx.changes |= PLAN_READ_POD;
@@ -417,12 +409,12 @@ static void shutdown_step(struct plan *p)
 		members_leave(p->ctx.members, p->now);
 	}
 	if (cause == TERMINATION_SHUTDOWN)
-		sessions_set_mode(p->sessions, SESSIONS_SHUTDOWN, p->now);
+		sessions_set_mode(p->ctx.sessions, SESSIONS_SHUTDOWN, p->now);
 }
 
 static void detail_tick(struct plan *p)
 {
-	unsigned changes = node_detail_tick(&p->detail, p->n_nodes, p->random, p->now);
+	unsigned changes = node_detail_tick(&p->ctx.detail, p->ctx.n_nodes, p->random, p->now);
 
 	if (changes & NODE_DETAIL_LIST)
 		p->ctx.changes |= PLAN_NODES;
@@ -430,7 +422,7 @@ static void detail_tick(struct plan *p)
 		return;
 	const char *node = node_health_without_status(p->ctx.health);
 
-	if (p->detail.full)
+	if (p->ctx.detail.full)
 		outbox_log(&p->outbox, LOG_INFO, "watching full Node objects", "reason",
 			   "a speaker does not publish its NetworkUnavailable condition", "node",
 			   node ? node : "", NULL);
@@ -449,8 +441,8 @@ void plan_tick(struct plan *p, usec_t now)
 	if (balance_tick(&p->balance, &p->ctx, now))
 		p->ctx.changes |= PLAN_FAULTS;
 	shutdown_step(p);
-	if (sessions_deadline(p->sessions) <= now) {
-		sessions_tick(p->sessions, now);
+	if (sessions_deadline(p->ctx.sessions) <= now) {
+		sessions_tick(p->ctx.sessions, now);
 		p->due = now;
 	}
 	if (p->ctx.first_pass_done && !p->ctx.joined && !health_is_resyncing(p->ctx.health, now)) {
@@ -477,10 +469,10 @@ usec_t plan_deadline(const struct plan *p)
 		p->due,
 		members_deadline(p->ctx.members),
 		node_health_deadline(&p->nodes),
-		node_detail_deadline(&p->detail),
+		node_detail_deadline(&p->ctx.detail),
 		p->balance.due,
 		serving_poll_deadline(p->ctx.serving),
-		sessions_deadline(p->sessions),
+		sessions_deadline(p->ctx.sessions),
 		termination_deadline(&p->termination),
 		p->view ? kube_queue_deadline(p->ctx.services) : USEC_NEVER,
 	};
@@ -546,7 +538,7 @@ static bool status_changed(struct plan *p, const struct api_object *before,
 
 		if (!service)
 			continue;
-		statuses_enqueue(p->statuses, service);
+		statuses_enqueue(p->ctx.statuses, service);
 		if (l2 && !before)
 			services_l2_status_added(p->services, service, statuses_node_of(after));
 		else if (l2 && !after)
@@ -575,7 +567,7 @@ static bool handle_change(struct plan *p, enum api_kind kind, const char *key, c
 		return enqueue_services_of(p, before, after);
 	case API_NODE:
 		if (strcmp(key, p->ctx.opt->node_name) == 0)
-			sessions_node_changed(p->sessions);
+			sessions_node_changed(p->ctx.sessions);
 		if (!changes_affect_node(before, after))
 			return false;
 		p->config_dirty = p->view_dirty = true;
@@ -584,7 +576,7 @@ static bool handle_change(struct plan *p, enum api_kind kind, const char *key, c
 	case API_POD:
 		if (!before && strcmp(((const struct api_object *)after)->meta.name,
 				      p->ctx.opt->pod_name) == 0)
-			statuses_enqueue_all(p->statuses);
+			statuses_enqueue_all(p->ctx.statuses);
 		if (!changes_affect_pod(before, after))
 			return false;
 		p->pods_dirty = p->view_dirty = true;
@@ -617,7 +609,7 @@ bool plan_changed(struct plan *p, enum api_kind kind, const char *key, const voi
 void plan_listed(struct plan *p, enum api_kind kind)
 {
 	if (kind == API_SERVICEL2STATUS || kind == API_SERVICEBGPSTATUS)
-		statuses_enqueue_all(p->statuses);
+		statuses_enqueue_all(p->ctx.statuses);
 	p->due = 0;
 }
 
@@ -632,7 +624,7 @@ void plan_links_changed(struct plan *p, usec_t now)
 {
 	p->now = now;
 	node_health_links_changed(&p->nodes, now);
-	sessions_node_changed(p->sessions);
+	sessions_node_changed(p->ctx.sessions);
 	view_invalidate(p);
 }
 
@@ -648,7 +640,7 @@ void plan_handle_probe(struct plan *p, const struct responder_probe *result, use
 
 void plan_bgp_event(struct plan *p, const struct bgp_event *ev)
 {
-	sessions_event(p->sessions, ev);
+	sessions_event(p->ctx.sessions, ev);
 	sessions_propagate(p);
 }
 
@@ -659,18 +651,8 @@ void plan_bfd_event(struct plan *p, const struct bfd_event *ev, usec_t now)
 
 void plan_set_frrk8s(struct plan *p, bool deleted, bool clean)
 {
-	sessions_set_frrk8s(p->sessions, deleted, clean);
+	sessions_set_frrk8s(p->ctx.sessions, deleted, clean);
 	sessions_propagate(p);
-}
-
-struct members *plan_members(struct plan *p)
-{
-	return p->ctx.members;
-}
-
-struct serving *plan_serving(struct plan *p)
-{
-	return p->ctx.serving;
 }
 
 void plan_shutdown(struct plan *p, usec_t now)
@@ -689,7 +671,7 @@ void plan_recv_pod(struct plan *p, const struct kube_result *result, usec_t now)
 
 usec_t plan_exit_deadline(const struct plan *p)
 {
-	return termination_exit_deadline(&p->termination, sessions_is_draining(p->sessions));
+	return termination_exit_deadline(&p->termination, sessions_is_draining(p->ctx.sessions));
 }
 
 bool plan_can_exit(const struct plan *p)
@@ -701,20 +683,10 @@ bool plan_can_exit(const struct plan *p)
 		if (vip->state == VIP_OWNER || vip->state == VIP_RELEASING)
 			return false;
 	return p->termination.cause != TERMINATION_UNKNOWN && members_has_left(p->ctx.members) &&
-	       !sessions_is_draining(p->sessions);
+	       !sessions_is_draining(p->ctx.sessions);
 }
 
 /* ---- health ---- */
-
-struct health *plan_health(const struct plan *p)
-{
-	return p->ctx.health;
-}
-
-struct checks *plan_checks(const struct plan *p)
-{
-	return p->ctx.checks;
-}
 
 void plan_set_canary(struct plan *p, const struct canary_config *cfg)
 {
@@ -752,11 +724,6 @@ struct json_object *plan_health_report(const struct plan *p, bool all_peers)
 	return o;
 }
 
-const struct vip_faults *plan_vip_faults(const struct plan *p)
-{
-	return &p->ctx.vip_faults;
-}
-
 /* ---- outputs and queries ---- */
 
 struct outbox plan_take_outbox(struct plan *p)
@@ -772,23 +739,10 @@ unsigned plan_take_changes(struct plan *p)
 	return changes;
 }
 
-struct writer_spec plan_status_spec(struct plan *p)
-{
-	return statuses_writer_spec(p->statuses);
-}
-
-struct json_object *plan_errors(const struct plan *p)
-{
-	return config_errors_list(&p->config_errors);
-}
-
 struct bfd_session_config *plan_bfd_sessions(struct plan *p, bfd_route_fn *find_route, void *user,
 					     size_t *n)
 {
-	size_t n_peers;
-	const struct config_peer *const *peers = sessions_peers(p->sessions, &n_peers);
-
-	return bfd_peers_build(p->bfd, peers, n_peers, find_route, user, n);
+	return bfd_peers_build(p->bfd, find_route, user, n);
 }
 
 usec_t plan_take_failover(struct plan *p)
@@ -799,14 +753,9 @@ usec_t plan_take_failover(struct plan *p)
 	return at > 0 && p->now - at < FAILOVER_MAX ? at : 0;
 }
 
-const struct cache *plan_cache(const struct plan *p)
+const struct plan_context *plan_context(const struct plan *p)
 {
-	return p->ctx.cache;
-}
-
-const struct config *plan_config(const struct plan *p)
-{
-	return p->ctx.cfg;
+	return &p->ctx;
 }
 
 bool plan_spreads(const struct plan *p)
@@ -815,27 +764,6 @@ bool plan_spreads(const struct plan *p)
 		if (p->ctx.cfg->l2advs[i]->spread_connections)
 			return true;
 	return false;
-}
-
-struct sessions *plan_sessions(const struct plan *p)
-{
-	return p->sessions;
-}
-
-const struct table *plan_decisions(const struct plan *p)
-{
-	return &p->ctx.decisions;
-}
-
-bool plan_is_effective(const struct plan *p, const struct announce_decision *d,
-		       enum announce_protocol protocol, size_t i)
-{
-	return services_is_effective(p->services, d, protocol, i);
-}
-
-bool plan_is_reporter(const struct plan *p, const struct ip *vip)
-{
-	return unannounced_is_reporter(&p->ctx, vip);
 }
 
 /*
@@ -855,7 +783,7 @@ static bool stops_rollout(struct plan *p)
 		return false;
 	_cleanup_(buf_fini) struct buf errors = {0};
 
-	config_state_format_errors(config_errors_list(&p->config_errors), &errors);
+	config_state_format_errors(p->config_errors.errors, &errors);
 	if (!p->stop_logged)
 		outbox_log(&p->outbox, LOG_ERROR, "staying unready to stop the rollout", "error",
 			   buf_str(&errors), NULL);
@@ -869,23 +797,8 @@ bool plan_is_ready(struct plan *p, usec_t now)
 	 */
 	if (p->ctx.first_pass_done && !p->ready && !cache_awaits_passwords(p->ctx.cache) &&
 	    !stops_rollout(p))
-		p->ready = sessions_are_converged(p->sessions, now >= p->converge_deadline);
+		p->ready = sessions_are_converged(p->ctx.sessions, now >= p->converge_deadline);
 	return p->ready;
-}
-
-bool plan_wants_full_nodes(const struct plan *p)
-{
-	return p->detail.full;
-}
-
-const struct strs *plan_label_keys(const struct plan *p)
-{
-	return &p->label_keys.keys;
-}
-
-size_t plan_node_count(const struct plan *p)
-{
-	return p->n_nodes;
 }
 
 struct plan_stats plan_stats(const struct plan *p)
@@ -934,6 +847,7 @@ struct plan *plan_new(const struct plan_spec *spec)
 		.links = spec->links,
 		.responder = spec->responder,
 		.services = kube_queue_new(0, 0, spec->random),
+		.config_errors = &p->config_errors,
 		.outbox = &p->outbox,
 	};
 	node_health_init(&p->nodes, &p->ctx, spec->random);
@@ -948,13 +862,13 @@ struct plan *plan_new(const struct plan_spec *spec)
 	p->user = spec->user;
 	p->awaits_canary = spec->await_canary;
 	p->awaits_sessions = spec->await_sessions;
-	label_keys_init(&p->label_keys);
-	node_detail_init(&p->detail, !spec->await_gossip || spec->opt->heartbeat_port == 0);
-	p->sessions = sessions_new(&p->ctx, spec->router);
+	label_keys_init(&p->ctx.label_keys);
+	node_detail_init(&p->ctx.detail, !spec->await_gossip || spec->opt->heartbeat_port == 0);
+	p->ctx.sessions = sessions_new(&p->ctx, spec->router);
 	p->bfd = bfd_peers_new(&p->ctx, spec->router);
-	p->statuses = statuses_new(&p->ctx, p->sessions, spec->enqueue_status, spec->user);
+	p->ctx.statuses = statuses_new(&p->ctx, spec->enqueue_status, spec->user);
 	p->config_errors.p = &p->ctx;
-	p->services = services_new(&p->ctx, &(struct services_deps){p->sessions, p->statuses});
+	p->services = services_new(&p->ctx);
 	return p;
 }
 
@@ -964,9 +878,9 @@ struct plan *plan_free(struct plan *p)
 		return NULL;
 	services_free(p->services);
 	config_errors_fini(&p->config_errors);
-	statuses_free(p->statuses);
+	statuses_free(p->ctx.statuses);
 	bfd_peers_free(p->bfd);
-	sessions_free(p->sessions);
+	sessions_free(p->ctx.sessions);
 	serving_free(p->ctx.serving);
 	vips_free(p->ctx.vips);
 	vip_faults_fini(&p->ctx.vip_faults);
@@ -976,7 +890,7 @@ struct plan *plan_free(struct plan *p)
 	announce_view_free(p->view);
 	config_free((struct config *)p->ctx.cfg);
 	outbox_fini(&p->outbox);
-	label_keys_fini(&p->label_keys);
+	label_keys_fini(&p->ctx.label_keys);
 	free(p);
 	return NULL;
 }

@@ -14,9 +14,11 @@
 #include "metallb/writer.h"
 #include "speaker/health/checks.h"
 #include "speaker/plan/bfd_peers.h"
+#include "speaker/plan/config_errors.h"
 #include "speaker/plan/members.h"
 #include "speaker/plan/restart_note.h"
 #include "speaker/plan/serving.h"
+#include "speaker/plan/statuses.h"
 
 struct plan;
 
@@ -30,7 +32,7 @@ struct plan_spec {
 	bool await_canary;         /* Wait for plan_set_canary() before the first election. */
 	bool await_sessions;       /* The cache lists this node's BGPSessions; wait for them too. */
 	const struct random_source *random;
-	/* Enqueues a key in the API writer that was created from plan_status_spec(). */
+	/* Enqueues a key in the API writer that was created from statuses_writer_spec(). */
 	void (*enqueue_status)(void *user, const char *key);
 	/* Reports whether a watch of the API server is failing. May be NULL. */
 	bool (*watches_fail)(void *user);
@@ -48,8 +50,6 @@ struct plan *plan_free(struct plan *p); /* Accepts and returns NULL. */
 
 /* ---- inputs ---- */
 
-/* Returns the cache of Kubernetes objects (borrowed). */
-const struct cache *plan_cache(const struct plan *p);
 /* Sets the cache of Kubernetes objects (borrowed). Call before any other input function. */
 void plan_set_cache(struct plan *p, const struct cache *cache);
 /*
@@ -75,14 +75,6 @@ void plan_handle_probe(struct plan *p, const struct responder_probe *result, use
 void plan_bgp_event(struct plan *p, const struct bgp_event *ev);
 /* Passes a BFD state change to the affected BGP sessions. */
 void plan_bfd_event(struct plan *p, const struct bfd_event *ev, usec_t now);
-/* Returns the peer discovery state (borrowed). */
-struct members *plan_members(struct plan *p);
-/* Returns the tracker of local pods (borrowed). Send its polls after each plan_tick(). */
-struct serving *plan_serving(struct plan *p);
-/* Returns the node health engine (borrowed). */
-struct health *plan_health(const struct plan *p);
-/* Returns the checks of other nodes (borrowed). */
-struct checks *plan_checks(const struct plan *p);
 /* Sets the canary's addresses (copied). */
 void plan_set_canary(struct plan *p, const struct canary_config *cfg);
 /*
@@ -119,10 +111,6 @@ usec_t plan_exit_deadline(const struct plan *p);
 struct outbox plan_take_outbox(struct plan *p);
 /* Returns and clears the enum plan_change bits. */
 unsigned plan_take_changes(struct plan *p);
-/* Returns the API writer spec for ServiceL2Status and ServiceBGPStatus objects. */
-struct writer_spec plan_status_spec(struct plan *p);
-/* Returns the configuration errors for the ConfigurationState (borrowed), or NULL. */
-struct json_object *plan_errors(const struct plan *p);
 /* Returns the desired BFD sessions in an array of *n elements, which the caller frees. */
 struct bfd_session_config *plan_bfd_sessions(struct plan *p, bfd_route_fn *find_route, void *user,
 					     size_t *n);
@@ -134,37 +122,21 @@ usec_t plan_take_failover(struct plan *p);
 
 /* ---- queries ---- */
 
-/* Returns the current configuration (borrowed), or NULL if none has been built yet. */
-const struct config *plan_config(const struct plan *p);
+/*
+ * Returns the plan's state and modules, borrowed for the life of the plan. The next plan_tick() may
+ * replace the configuration and the decisions.
+ */
+const struct plan_context *plan_context(const struct plan *p);
 /* Reports whether any L2Advertisement sets spreadConnections. */
 bool plan_spreads(const struct plan *p);
 /* Returns health_report() with the checks and the VIP faults. The caller owns the JSON object. */
 struct json_object *plan_health_report(const struct plan *p, bool all_peers);
-/* Returns the faults of this node's VIPs (borrowed). */
-const struct vip_faults *plan_vip_faults(const struct plan *p);
 
-/* Returns the state of this node's BGP peers and routes (borrowed). */
-struct sessions *plan_sessions(const struct plan *p);
-/* Returns the applied decisions (borrowed), as a table from Service key to struct applied_decision.
- */
-const struct table *plan_decisions(const struct plan *p);
-/* See services_is_effective(). `d` is one of plan_decisions(). */
-bool plan_is_effective(const struct plan *p, const struct announce_decision *d,
-		       enum announce_protocol protocol, size_t i);
-/* Reports whether this is the one node that reports the VIP if no node announces it. */
-bool plan_is_reporter(const struct plan *p, const struct ip *vip);
 /*
  * Reports whether all Services have been planned and the BGP sessions have converged (see
  * sessions_are_converged()). Once true, the result stays true.
  */
 bool plan_is_ready(struct plan *p, usec_t now);
-/* Reports whether other Nodes must be watched as full objects instead of in table format. */
-bool plan_wants_full_nodes(const struct plan *p);
-/* Returns the keys of the labels that are needed from other Nodes (borrowed). */
-const struct strs *plan_label_keys(const struct plan *p);
-
-/* Returns the number of Nodes that were cached when the eligible nodes were last computed. */
-size_t plan_node_count(const struct plan *p);
 
 struct plan_stats {
 	uint64_t updates;     /* configuration builds plus Service reconciliations */

@@ -33,7 +33,6 @@ struct service_state {
 
 struct services {
 	struct plan_context *p;
-	struct services_deps deps;
 	const struct announce_view *view;
 	struct table states; /* Service key -> per-Service state */
 	size_t n_acquired;
@@ -45,14 +44,14 @@ static struct service_state *state_of(struct services *s, const char *key)
 	return table_ensure(&s->states, key, sizeof(struct service_state));
 }
 
-bool services_is_effective(const struct services *s, const struct announce_decision *d,
+bool services_is_effective(const struct plan_context *p, const struct announce_decision *d,
 			   enum announce_protocol protocol, size_t i)
 {
 	if (announce_reason_of(d, protocol, i) != ANNOUNCE_YES)
 		return false;
 	if (protocol == ANNOUNCE_BGP)
-		return sessions_carry(s->deps.sessions, d, i);
-	return !vip_faults_find_blocking(&s->p->vip_faults, &d->ips[i]);
+		return sessions_carry(p->sessions, d, i);
+	return !vip_faults_find_blocking(&p->vip_faults, &d->ips[i]);
 }
 
 static void warn(const struct services *s, const char *key, const char *reason, const char *text)
@@ -75,7 +74,7 @@ static size_t announced_list(const struct services *s, const struct announce_dec
 	size_t n = 0;
 
 	for (size_t i = 0; i < d->n_ips; i++)
-		if (services_is_effective(s, d, protocol, i))
+		if (services_is_effective(s->p, d, protocol, i))
 			buf_printf(out, "%s%s", n++ ? ", " : "", ip_format(&d->ips[i], ip));
 	return n;
 }
@@ -180,7 +179,7 @@ static void report_announced(struct services *s, const char *key, struct applied
 	size_t n = 0;
 
 	for (size_t i = 0; i < r->d.n_ips; i++)
-		if (services_is_effective(s, &r->d, protocol, i))
+		if (services_is_effective(s->p, &r->d, protocol, i))
 			n++;
 	if (n <= *n_reported)
 		return;
@@ -314,7 +313,7 @@ static void bgp_apply(struct services *s, const char *key, const struct announce
 		state_of(s, key)->n_reported[ANNOUNCE_BGP] = 0;
 	report_withdrawn(s, key, old, d, ANNOUNCE_BGP);
 	if (d->bgp.n_routes > 0 || (old && old->bgp.n_routes > 0))
-		sessions_invalidate_routes(s->deps.sessions);
+		sessions_invalidate_routes(s->p->sessions);
 }
 
 static bool has_reason(const struct announce_decision *d, enum announce_reason reason)
@@ -407,7 +406,7 @@ static void apply(struct services *s, const char *key, const struct announce_dec
 	}
 	table_set(&s->p->decisions, key, new);
 	applied_decision_free(applied);
-	statuses_enqueue(s->deps.statuses, key);
+	statuses_enqueue(s->p->statuses, key);
 }
 
 static void apply_deletion(struct services *s, const char *key)
@@ -421,8 +420,8 @@ static void apply_deletion(struct services *s, const char *key)
 		s->p->changes |= PLAN_SHARES;
 	report_withdrawn(s, key, &old->d, NULL, ANNOUNCE_LAYER2);
 	if (report_withdrawn(s, key, &old->d, NULL, ANNOUNCE_BGP))
-		sessions_invalidate_routes(s->deps.sessions);
-	statuses_enqueue(s->deps.statuses, key);
+		sessions_invalidate_routes(s->p->sessions);
+	statuses_enqueue(s->p->statuses, key);
 	applied_decision_free(old);
 }
 
@@ -515,7 +514,7 @@ static void vip_elect(struct services *s, const char *key, struct service_vip v,
 		      usec_t now)
 {
 	struct strs sharers = vips_services(s->p->vips, &v.l2->ip);
-	struct vip_request request = {follow, statuses_l2_nodes(s->deps.statuses, key, v.arena),
+	struct vip_request request = {follow, statuses_l2_nodes(s->p->statuses, key, v.arena),
 				      state_of(s, key)->first_announcement};
 	struct announce_l2_ip shared = *v.l2;
 
@@ -601,7 +600,7 @@ void services_reconcile(struct services *s, const char *key, usec_t now)
 	serving_publish(s->p->serving, key, d.bgp.reason == ANNOUNCE_YES, now);
 	apply(s, key, &d);
 	struct applied_decision *applied = table_find(&s->p->decisions, key);
-	struct unannounced_input report = {s->p, s->deps.sessions, key, &in, &d, a};
+	struct unannounced_input report = {s->p, key, &in, &d, a};
 
 	report_announced(s, key, applied, ANNOUNCE_LAYER2, now);
 	report_announced(s, key, applied, ANNOUNCE_BGP, now);
@@ -656,12 +655,11 @@ void services_freeze(struct services *s)
 
 /* ---- lifecycle ---- */
 
-struct services *services_new(struct plan_context *p, const struct services_deps *deps)
+struct services *services_new(struct plan_context *p)
 {
 	struct services *s = xcalloc(1, sizeof(*s));
 
 	s->p = p;
-	s->deps = *deps;
 	return s;
 }
 

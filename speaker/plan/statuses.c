@@ -26,7 +26,6 @@ static const struct proto protos[] = {
 
 struct statuses {
 	const struct plan_context *p;
-	const struct sessions *sessions;
 	statuses_enqueue_fn *enqueue;
 	void *user;
 	char version[24];
@@ -155,7 +154,7 @@ static struct desired desired_status(const struct statuses *st, const struct pro
 	if (proto->is_layer2)
 		return desired_l2_status(r, st->p->opt->node_name, a);
 	if (applied_decision_announces_bgp(r))
-		want.list = sessions_peers_of(st->sessions, r, a);
+		want.list = sessions_peers_of(st->p->sessions, r, a);
 	want.node = want.list.n > 0 ? st->p->opt->node_name : NULL;
 	return want;
 }
@@ -286,7 +285,7 @@ static void next_request(void *user, const char *key, usec_t now, struct write_r
 	const struct applied_decision *applied = table_find(&st->p->decisions, target.service);
 	const struct service_status *found, *extra;
 
-	if (!target.proto->is_layer2 && !want.node && sessions_is_draining(st->sessions))
+	if (!target.proto->is_layer2 && !want.node && sessions_is_draining(st->p->sessions))
 		return; /* The key is enqueued again when the drain is complete. */
 	extra = obsolete_find(st, &target, &want, &found);
 	if (applied && applied->conflicting_owner && target.proto->is_layer2)
@@ -337,13 +336,12 @@ struct writer_spec statuses_writer_spec(struct statuses *st)
 	};
 }
 
-struct statuses *statuses_new(const struct plan_context *p, const struct sessions *sessions,
-			      statuses_enqueue_fn *enqueue, void *user)
+struct statuses *statuses_new(const struct plan_context *p, statuses_enqueue_fn *enqueue,
+			      void *user)
 {
 	struct statuses *st = xcalloc(1, sizeof(*st));
 
 	st->p = p;
-	st->sessions = sessions;
 	st->enqueue = enqueue;
 	st->user = user;
 	if (!p->opt->pod_name[0])

@@ -19,8 +19,8 @@ struct statuses;
 
 typedef void statuses_enqueue_fn(void *user, const char *key);
 /* `enqueue` enqueues a key in the API writer. */
-struct statuses *statuses_new(const struct plan_context *p, const struct sessions *sessions,
-			      statuses_enqueue_fn *enqueue, void *user);
+struct statuses *statuses_new(const struct plan_context *p, statuses_enqueue_fn *enqueue,
+			      void *user);
 struct statuses *statuses_free(struct statuses *st); /* Accepts and returns NULL. */
 
 /* Returns the callbacks and settings for the API writer that writes the status objects. */

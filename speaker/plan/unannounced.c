@@ -178,9 +178,9 @@ static enum cause bgp_cause(const struct unannounced_input *u, size_t i,
 		return CAUSE_CONFLICTING;
 	if (decision_is_gateway(u->d, vip) && (own || link_state_in_subnet(node, vip)))
 		return CAUSE_GATEWAY;
-	if (!sessions_has_valid_peer(u->sessions))
+	if (!sessions_has_valid_peer(u->p->sessions))
 		return CAUSE_NO_PEER;
-	if (!sessions_has_named_peer(u->sessions, &m))
+	if (!sessions_has_named_peer(u->p->sessions, &m))
 		return CAUSE_OTHER_PEERS;
 	/* The other states leave the sessions unknown, and routers retain routes during a restart.
 	 */
@@ -283,7 +283,7 @@ static const char *explain(const struct unannounced_input *u, size_t i)
 	if (l2 > bgp || bgp < CAUSE_NO_SESSION)
 		return cause_texts[closest];
 	return arena_printf(u->arena, "%s%s", cause_texts[bgp],
-			    sessions_explain(u->sessions, u->d, i, u->arena));
+			    sessions_explain(u->p->sessions, u->d, i, u->arena));
 }
 
 /* ---- the Event ---- */

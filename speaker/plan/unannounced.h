@@ -25,7 +25,6 @@ struct unannounced {
 /* One Service as it is being reconciled. All pointers are borrowed. */
 struct unannounced_input {
 	const struct plan_context *p;
-	const struct sessions *sessions;
 	const char *key; /* "namespace/name" */
 	const struct announce_service *in;
 	const struct announce_decision *d; /* with its pools and advertisements */

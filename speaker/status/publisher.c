@@ -78,7 +78,7 @@ static void on_update(struct ev_loop *loop, ev_timer *w, int revents)
 	(void)revents;
 	json_set(report, "{'node':%s, 'rpFilter':%p}", p->o.node, json_object_get(p->rp_problems));
 	json_set(report, "{'addressesInPools':%p, 'linkDownRoutes':%p}",
-		 pool_addresses_find(plan_config(p->o.plan), p->o.links, &kernel),
+		 pool_addresses_find(plan_context(p->o.plan)->cfg, p->o.links, &kernel),
 		 link_down_routes_find(p->o.links, &kernel));
 	networks_report(p->o.links, report);
 	if (health_status_update(&p->status, report, clock_wall())) {
@@ -98,7 +98,8 @@ static void on_poll(struct ev_loop *loop, ev_timer *w, int revents)
 	(void)loop;
 	(void)revents;
 	json_object_put(p->rp_problems);
-	p->rp_problems = rp_filter_check(plan_config(p->o.plan), p->o.node, p->o.links, &kernel);
+	p->rp_problems =
+		rp_filter_check(plan_context(p->o.plan)->cfg, p->o.node, p->o.links, &kernel);
 	publisher_schedule(p);
 }
 
@@ -123,7 +124,7 @@ void publisher_sync_metrics(const struct publisher *p)
 	for (size_t i = 0; (peer = health_status_item(report, "peers", i)); i++)
 		set_node_metrics(p, kube_json_str(peer, "node"), peer);
 	metric_clear(p->vip_faults);
-	vip_faults_report(plan_vip_faults(p->o.plan), SIZE_MAX, report);
+	vip_faults_report(&plan_context(p->o.plan)->vip_faults, SIZE_MAX, report);
 	json_for_each (kube_json_get(report, "vipFaults"), fault)
 		metric_set(
 			p->vip_faults,

@@ -87,7 +87,7 @@ static void services_add(const struct report *r, struct json_object *to)
 {
 	struct json_object *all = json_child(to, "services", "[]");
 
-	table_for_each (plan_decisions(r->plan), e) {
+	table_for_each (&plan_context(r->plan)->decisions, e) {
 		const struct announce_decision *d = &((const struct applied_decision *)e->value)->d;
 		_cleanup_(buf_fini) struct buf layer2 = {0}, bgp = {0};
 		struct json_object *ips = json_new("[]");

@@ -5,6 +5,8 @@
 #include "metallb/xalloc.h"
 #include "speaker/plan/balance.h"
 #include "speaker/plan/decision.h"
+#include "speaker/plan/services.h"
+#include "speaker/plan/unannounced.h"
 
 static struct metric *announced, *announceable, *updates, *update_errors, *loaded, *config_stale;
 static struct metric *blocked, *expected;
@@ -116,7 +118,7 @@ static void conflicts_export(const struct plan *plan)
 	}
 }
 
-static void decision_export(const struct plan *plan, const char *service,
+static void decision_export(const struct plan_context *ctx, const char *service,
 			    const struct announce_decision *d, const char *node)
 {
 	static const char *const protocols[] = {"layer2", "bgp"};
@@ -124,7 +126,7 @@ static void decision_export(const struct plan *plan, const char *service,
 
 	for (size_t i = 0; i < d->n_ips; i++) {
 		ip_format(&d->ips[i], ip);
-		if (decision_is_announceable(d) && plan_is_reporter(plan, &d->ips[i]))
+		if (decision_is_announceable(d) && unannounced_is_reporter(ctx, &d->ips[i]))
 			metric_set(expected, METRIC_VALUES(service, ip), 1);
 		for (enum announce_protocol p = 0; p < ARRAY_SIZE(protocols); p++) {
 			const char *const values[] = {service, protocols[p], node, ip, NULL};
@@ -132,7 +134,7 @@ static void decision_export(const struct plan *plan, const char *service,
 			if (announce_reason_of(d, p, i) != ANNOUNCE_YES)
 				continue;
 			metric_set(announced, values, 1);
-			if (!plan_is_effective(plan, d, p, i))
+			if (!services_is_effective(ctx, d, p, i))
 				metric_set(blocked, values, 1);
 		}
 	}
@@ -140,17 +142,18 @@ static void decision_export(const struct plan *plan, const char *service,
 
 void speaker_metrics_sync(const struct plan *plan, const char *node)
 {
+	const struct plan_context *ctx = plan_context(plan);
 	struct plan_stats f = plan_stats(plan);
-	struct balance b = balance_of(plan_decisions(plan), node);
+	struct balance b = balance_of(&ctx->decisions, node);
 	size_t n = 0;
 
 	metric_clear(announced);
 	metric_clear(blocked);
 	metric_clear(expected);
-	table_for_each (plan_decisions(plan), e) {
+	table_for_each (&ctx->decisions, e) {
 		const struct applied_decision *r = e->value;
 
-		decision_export(plan, e->key, &r->d, node);
+		decision_export(ctx, e->key, &r->d, node);
 		if (decision_is_announceable(&r->d))
 			n++;
 	}

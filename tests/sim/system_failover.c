@@ -311,7 +311,7 @@ unsigned bypassed_by(const struct trial *t, unsigned i)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 	struct member_list list =
-		member_list_read(plan_health(t->s.nodes[i].speaker->plan), a, t->s.now);
+		member_list_read(plan_context(t->s.nodes[i].speaker->plan)->health, a, t->s.now);
 	unsigned nodes = 0;
 
 	for (size_t k = 0; k < list.n; k++)

@@ -45,13 +45,14 @@ bool node_has_route(const struct sim *s, unsigned i, const struct ip *vip)
 {
 	const struct plan *plan = s->nodes[i].speaker->plan;
 
-	table_for_each (plan_decisions(plan), e) {
+	table_for_each (&plan_context(plan)->decisions, e) {
 		const struct announce_bgp *bgp =
 			&((const struct applied_decision *)e->value)->d.bgp;
 
 		for (size_t k = 0; k < bgp->n_routes; k++)
 			if (ip_eq(&bgp->routes[k].prefix.ip, vip))
-				return sessions_get_mode(plan_sessions(plan)) == SESSIONS_ANNOUNCE;
+				return sessions_get_mode(plan_context(plan)->sessions) ==
+				       SESSIONS_ANNOUNCE;
 	}
 	return false;
 }
@@ -69,7 +70,7 @@ static void datagram_arrives(struct sim *s, struct event *e)
 	struct ip from = node_ip(e->from);
 
 	if (e->port == HEARTBEAT_UDP)
-		health_recv(plan_health(p->plan), e->data.data, e->data.len,
+		health_recv(plan_context(p->plan)->health, e->data.data, e->data.len,
 			    &(struct health_source){from}, s->now);
 	else
 		swim_recv_packet(p->swim, s->now, &from, PORT, e->data.data, e->data.len);
@@ -147,7 +148,7 @@ static void echo_arrives(struct sim *s, struct event *e)
 {
 	struct ip from = node_ip(e->from);
 
-	health_echo_reply(plan_health(s->nodes[e->to].speaker->plan), &from, s->now);
+	health_echo_reply(plan_context(s->nodes[e->to].speaker->plan)->health, &from, s->now);
 }
 
 bool node_recv_arp(const struct sim *s, unsigned i, unsigned ifindex, const void *frame, size_t len,
@@ -167,7 +168,7 @@ void node_frame_arrives(struct sim *s, struct event *e)
 		struct health_source from = {.link.ifindex = e->ifindex};
 
 		memcpy(from.link.mac.b, e->data.data + MAC_LEN, MAC_LEN);
-		health_recv(plan_health(p->plan), e->data.data + ETHERNET_LEN,
+		health_recv(plan_context(p->plan)->health, e->data.data + ETHERNET_LEN,
 			    e->data.len - ETHERNET_LEN, &from, s->now);
 	}
 	if (e->ethertype != ETHERTYPE_ARP_VALUE)
@@ -191,7 +192,7 @@ static bool drain_gossip(struct sim *s, unsigned i, struct speaker_sim *p)
 		else if (o.type == SWIM_OUT_DIAL)
 			dial(s, i, &o);
 		else
-			members_gossip_output(plan_members(p->plan), &o, s->now);
+			members_gossip_output(plan_context(p->plan)->members, &o, s->now);
 		buf_fini(&o.data);
 	}
 	return any;
@@ -218,7 +219,7 @@ static void heartbeat_frame_send(struct sim *s, unsigned i, const struct health_
 
 static bool drain_health(struct sim *s, unsigned i, struct speaker_sim *p)
 {
-	struct health *h = plan_health(p->plan);
+	struct health *h = plan_context(p->plan)->health;
 	struct health_output o;
 	bool any = health_deadline(h) <= s->now;
 
@@ -232,7 +233,7 @@ static bool drain_health(struct sim *s, unsigned i, struct speaker_sim *p)
 		else if (o.type == HEALTH_OUT_FRAME)
 			heartbeat_frame_send(s, i, &o);
 		else if (o.type == HEALTH_OUT_PING)
-			members_ping(plan_members(p->plan), &o, s->now);
+			members_ping(plan_context(p->plan)->members, &o, s->now);
 		else if (o.type == HEALTH_OUT_ECHO && to < s->n && nodes_connected(s, i, to) &&
 			 rand_below(s, 100) >= 2 * s->loss)
 			packet_add(s, to, i, 2 * delay(s), echo_arrives);
@@ -243,7 +244,7 @@ static bool drain_health(struct sim *s, unsigned i, struct speaker_sim *p)
 
 static void check_passes(struct sim *s, struct event *e)
 {
-	checks_replied(plan_checks(s->nodes[e->to].speaker->plan), &e->check,
+	checks_replied(plan_context(s->nodes[e->to].speaker->plan)->checks, &e->check,
 		       s->nodes[e->replier].name);
 }
 
@@ -252,7 +253,7 @@ static void drain_checks(struct sim *s, unsigned i, struct speaker_sim *p)
 	struct check_request request;
 	unsigned replier;
 
-	while (checks_next_request(plan_checks(p->plan), &request)) {
+	while (checks_next_request(plan_context(p->plan)->checks, &request)) {
 		s->nodes[i].work.packets++;
 		if (!canary_connect(s, i, &request, &replier))
 			continue;
@@ -265,8 +266,8 @@ static void drain_checks(struct sim *s, unsigned i, struct speaker_sim *p)
 
 static void proxy_poll_ends(struct sim *s, struct event *e)
 {
-	serving_poll_finished(plan_serving(s->nodes[e->to].speaker->plan), buf_str(&e->data),
-			      (int)e->id, s->now);
+	serving_poll_finished(plan_context(s->nodes[e->to].speaker->plan)->serving,
+			      buf_str(&e->data), (int)e->id, s->now);
 }
 
 static void drain_proxy_polls(struct sim *s, unsigned i, struct speaker_sim *p)
@@ -274,7 +275,7 @@ static void drain_proxy_polls(struct sim *s, unsigned i, struct speaker_sim *p)
 	bool filtered = s->nodes[i].proxy.health_ports_filtered;
 	struct serving_poll poll;
 
-	while (serving_next_poll(plan_serving(p->plan), s->now, &poll)) {
+	while (serving_next_poll(plan_context(p->plan)->serving, s->now, &poll)) {
 		struct event *e =
 			packet_add(s, i, i, filtered ? PROXY_POLL_TIMEOUT : MS, proxy_poll_ends);
 
@@ -370,7 +371,7 @@ static usec_t deadline(const struct speaker_sim *p)
 	const usec_t times[] = {
 		plan_deadline(p->plan),
 		swim_deadline(p->swim),
-		health_deadline(plan_health(p->plan)),
+		health_deadline(plan_context(p->plan)->health),
 		responder_deadline(p->responder),
 		bgp_router_deadline(&p->router),
 		writer_fsm_deadline(p->status_writer),
@@ -389,7 +390,7 @@ static void keys_mount(struct sim *s, unsigned i)
 {
 	struct speaker_sim *p = s->nodes[i].speaker;
 
-	members_set_keys(plan_members(p->plan), &s->nodes[i].mounted, s->now);
+	members_set_keys(plan_context(p->plan)->members, &s->nodes[i].mounted, s->now);
 	p->keys_at = s->now + KEY_POLL_INTERVAL;
 }
 
@@ -449,14 +450,14 @@ void node_wake(struct sim *s, unsigned i)
 	}
 	requests_send(s, i, p);
 	outbox_drain(s, i, p);
-	p->full_nodes = plan_wants_full_nodes(p->plan);
+	p->full_nodes = plan_context(p->plan)->detail.full;
 	s->nodes[i].work.plans += plan_stats(p->plan).updates - updates;
 	s->nodes[i].work.wakeups++;
 	if (s->nodes[i].slowdown)
 		iteration_charge(s, &s->nodes[i], &before);
 	changes = plan_take_changes(p->plan);
 	if (changes & PLAN_LABELS)
-		label_watches_set(s, i, plan_label_keys(p->plan));
+		label_watches_set(s, i, &plan_context(p->plan)->label_keys.keys);
 	if (changes & PLAN_NODES)
 		api_relist_nodes(s, i);
 	if (changes & PLAN_READ_POD)
@@ -578,7 +579,7 @@ static void setup_plan(struct sim *s, struct host *n, struct speaker_sim *p)
 	/* BGP sessions are not simulated: a configured peer counts as established. */
 	plan_bgp_event(p->plan, &(struct bgp_event){.type = BGP_EVENT_UP, .peer = "router"});
 	plan_set_frrk8s(p->plan, true, true);
-	struct writer_spec statuses = plan_status_spec(p->plan);
+	struct writer_spec statuses = statuses_writer_spec(plan_context(p->plan)->statuses);
 
 	p->status_writer = writer_fsm_new(&statuses, &s->random);
 }
@@ -586,7 +587,7 @@ static void setup_plan(struct sim *s, struct host *n, struct speaker_sim *p)
 static void setup_gossip(struct sim *s, unsigned i, struct speaker_sim *p)
 {
 	const struct speaker_options *opt = &s->nodes[i].opt;
-	struct members *m = plan_members(p->plan);
+	struct members *m = plan_context(p->plan)->members;
 	struct swim_config gossip = swim_config_lan();
 
 	keys_mount(s, i);
@@ -636,7 +637,7 @@ void node_start(struct sim *s, unsigned i)
 	bgp_router_init(&p->router, &s->random, n->name, true);
 	setup_plan(s, n, p);
 	links_sync(s, i);
-	label_watches_set(s, i, plan_label_keys(p->plan));
+	label_watches_set(s, i, &plan_context(p->plan)->label_keys.keys);
 	setup_gossip(s, i, p);
 	if (!n->api_unreachable)
 		api_list(s, i);

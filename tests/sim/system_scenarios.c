@@ -249,7 +249,7 @@ static void expect_diagnosis(struct trial *t, unsigned faults)
 	struct sim *s = &t->s;
 
 	for (unsigned i = 0; i < s->n; i++) {
-		const struct health *h = plan_health(s->nodes[i].speaker->plan);
+		const struct health *h = plan_context(s->nodes[i].speaker->plan)->health;
 
 		for (unsigned j = 0; j < s->n; j++) {
 			unsigned found = health_find(h, s->nodes[j].name)->status.faults;
@@ -371,7 +371,8 @@ static void upgrade_stalls(struct trial *t)
 static void expect_summary(struct trial *t, unsigned i, const char *result, const char *text)
 {
 	_cleanup_(buf_fini) struct buf message = {0};
-	const char *found = checks_summary(plan_checks(t->s.nodes[i].speaker->plan), &message);
+	const char *found =
+		checks_summary(plan_context(t->s.nodes[i].speaker->plan)->checks, &message);
 
 	if (strcmp(found, result) != 0 || !strstr(buf_str(&message), text))
 		fail(&t->s, "the checks of node%u are %s: %s", i, found, buf_str(&message));
@@ -490,7 +491,7 @@ static void api_cut(struct trial *t)
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 
 	for (unsigned i = 0; i < t->s.n; i++)
-		if (member_list_read(plan_health(t->s.nodes[i].speaker->plan), a, t->s.now)
+		if (member_list_read(plan_context(t->s.nodes[i].speaker->plan)->health, a, t->s.now)
 			    .isolated != (i == t->victim))
 			fail(&t->s, "node%u: only losing the API server must disable the bypass",
 			     i);
@@ -802,7 +803,7 @@ static void heartbeats_blocked(struct trial *t)
 	trial_observe(t, 4 * S);
 	expect_served(t, BRIEFLY);
 	for (unsigned i = 0; i < s->n; i++)
-		if (health_self(plan_health(s->nodes[i].speaker->plan))->status.flags &
+		if (health_self(plan_context(s->nodes[i].speaker->plan)->health)->status.flags &
 		    FLAG_HASH_ELECTION)
 			fail(s, "node%u switched the cluster to the hash election", i);
 }

@@ -139,7 +139,8 @@ static void log_owners(struct sim *s, unsigned a)
 	for (unsigned i = 0; i < s->n; i++) {
 		const struct applied_decision *r =
 			s->nodes[i].speaker
-				? table_find(plan_decisions(s->nodes[i].speaker->plan), key)
+				? table_find(&plan_context(s->nodes[i].speaker->plan)->decisions,
+					     key)
 				: NULL;
 
 		if (!r || !decision_find_ip(&r->d, &ip, &j) || j >= r->d.l2.n_ips) {
@@ -308,7 +309,8 @@ static void reason_check(struct sim *s, unsigned k)
 	for (unsigned i = 0; i < s->n; i++) {
 		const struct applied_decision *r =
 			s->nodes[i].speaker
-				? table_find(plan_decisions(s->nodes[i].speaker->plan), key)
+				? table_find(&plan_context(s->nodes[i].speaker->plan)->decisions,
+					     key)
 				: NULL;
 
 		for (unsigned j = 0; r && j < r->d.l2.n_ips; j++) {

@@ -290,7 +290,7 @@ static void expect_problems(const char *start)
 static bool advertises_flows(void)
 {
 	tick_plan();
-	return health_self(plan_health(lab.plan))->status.flags & FLAG_FLOW_FORWARDING;
+	return health_self(plan_context(lab.plan)->health)->status.flags & FLAG_FLOW_FORWARDING;
 }
 
 static void test_lifecycle(void **state)

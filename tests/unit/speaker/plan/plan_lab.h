@@ -174,7 +174,7 @@ static inline struct lab *lab_start(bool password_copies)
 	lab->cache = cache_new(&(struct cache_spec){subscriptions, 1, password_copies, on_change,
 						    on_synced, lab, on_listed});
 	plan_set_cache(lab->plan, lab->cache);
-	struct writer_spec statuses = plan_status_spec(lab->plan);
+	struct writer_spec statuses = statuses_writer_spec(plan_context(lab->plan)->statuses);
 
 	lab->statuses = writer_fsm_new(&statuses, NULL);
 	link_add(lab, IFF_LOWER_UP);
@@ -226,7 +226,7 @@ static inline void lab_free(struct lab *lab)
 
 static inline const struct announce_decision *decision(const struct lab *lab)
 {
-	const struct applied_decision *r = table_find(plan_decisions(lab->plan), "d/web");
+	const struct applied_decision *r = table_find(&plan_context(lab->plan)->decisions, "d/web");
 
 	return r ? &r->d : NULL;
 }
@@ -262,7 +262,7 @@ static inline struct mesh *lab_join_mesh(struct lab *lab, const char *peer)
 		    &(struct nl_event){
 			    .type = NL_ADDR_NEW, .ifindex = 2, .ip = self->addr, .prefix = 8});
 	health_free(self->health);
-	self->health = plan_health(lab->plan);
+	self->health = plan_context(lab->plan)->health;
 	snprintf(self->name, sizeof(self->name), "node1");
 	snprintf(m->nodes[1].name, sizeof(m->nodes[1].name), "%s", peer);
 	health_start(self->health, &self->addr, &self->keys, m->now);

@@ -257,7 +257,7 @@ static void pod_respond(struct lab *lab, int status, const char *body)
 
 static void assert_undecided(struct lab *lab)
 {
-	assert_int_equal(sessions_get_mode(plan_sessions(lab->plan)), SESSIONS_ANNOUNCE);
+	assert_int_equal(sessions_get_mode(plan_context(lab->plan)->sessions), SESSIONS_ANNOUNCE);
 	assert_false(plan_can_exit(lab->plan));
 	assert_true(plan_exit_deadline(lab->plan) == USEC_NEVER);
 }
@@ -266,7 +266,7 @@ static void assert_exits(struct lab *lab, enum sessions_mode mode)
 {
 	assert_true(plan_exit_deadline(lab->plan) != USEC_NEVER);
 	run(lab, S);
-	assert_int_equal(sessions_get_mode(plan_sessions(lab->plan)), mode);
+	assert_int_equal(sessions_get_mode(plan_context(lab->plan)->sessions), mode);
 	assert_true(plan_can_exit(lab->plan));
 	lab_free(lab);
 }
@@ -373,11 +373,12 @@ static void test_termination_without_successor(void **ctx)
 			put(lab, API_DAEMONSET, DAEMONSET(""));
 		run(lab, S);
 		/* An orphaned pod keeps announcing. */
-		assert_int_equal(sessions_get_mode(plan_sessions(lab->plan)), SESSIONS_ANNOUNCE);
+		assert_int_equal(sessions_get_mode(plan_context(lab->plan)->sessions),
+				 SESSIONS_ANNOUNCE);
 		put(lab, API_POD, POD_DELETED);
 		plan_shutdown(lab->plan, lab->now);
 		run(lab, 10 * S);
-		assert_int_equal(sessions_get_mode(plan_sessions(lab->plan)),
+		assert_int_equal(sessions_get_mode(plan_context(lab->plan)->sessions),
 				 last ? SESSIONS_CLOSE : SESSIONS_ANNOUNCE);
 		assert_true(plan_can_exit(lab->plan));
 		lab_free(lab);
@@ -444,7 +445,7 @@ static void test_conflict(void **ctx)
 
 static bool has_vip_fault(struct lab *lab, enum vip_fault_reason reason)
 {
-	return table_count(&plan_vip_faults(lab->plan)->by_reason[reason]) > 0;
+	return table_count(&plan_context(lab->plan)->vip_faults.by_reason[reason]) > 0;
 }
 
 /* Runs for `time`, while another host replies to each ARP request for the VIP. */
@@ -533,7 +534,7 @@ static void test_conflict_beside_metallb(void **ctx)
 		buf_clear(&lab->events);
 		claim_send(lab, "192.0.2.1");
 		run(lab, 4 * S);
-		health_set_members(plan_health(lab->plan), &peer, 1, lab->now);
+		health_set_members(plan_context(lab->plan)->health, &peer, 1, lab->now);
 		claim_send(lab, "192.0.2.1");
 		run(lab, 10 * MS);
 		claim_send(lab, "192.0.2.1");
@@ -669,7 +670,8 @@ static void test_peers(void **ctx)
 	assert_non_null(bgp_router_find(&lab->router, "good"));
 	assert_null(bgp_router_find(&lab->router, "bad"));
 	assert_non_null(
-		strstr(json_object_to_json_string(plan_errors(lab->plan)), "spec.holdTime"));
+		strstr(json_object_to_json_string(plan_context(lab->plan)->config_errors->errors),
+		       "spec.holdTime"));
 	expect_event(lab, "ConfigurationError " NS "/bad");
 	assert_true(plan_take_changes(lab->plan) & PLAN_PEERS);
 	/* The speaker is not Ready until the session is established or the wait times out. */
@@ -687,7 +689,7 @@ static void test_session_not_restored(void **ctx)
 	struct lab *lab = lab_new();
 
 	(void)ctx;
-	sessions_set_restart_note(plan_sessions(lab->plan), &previous);
+	sessions_set_restart_note(plan_context(lab->plan)->sessions, &previous);
 	put(lab, API_BGPPEER,
 	    "{'metadata':{'namespace':'" NS "','name':'good'},'spec':{'myASN':1,'peerASN':2,"
 	    "'peerAddress':'10.0.0.1'}}");
@@ -709,14 +711,15 @@ static void test_restart_note_is_dropped_when_ready(void **ctx)
 	struct buf note = {0};
 
 	(void)ctx;
-	sessions_set_restart_note(plan_sessions(lab->plan), &(struct restart_note){0, {names, 1}});
+	sessions_set_restart_note(plan_context(lab->plan)->sessions,
+				  &(struct restart_note){0, {names, 1}});
 	run(lab, 50 * MS);
 	assert_true(plan_is_ready(lab->plan, lab->now + 60 * S));
 	put(lab, API_BGPPEER,
 	    "{'metadata':{'namespace':'" NS "','name':'good'},'spec':{'myASN':1,'peerASN':2,"
 	    "'peerAddress':'10.0.0.1'}}");
 	run(lab, 50 * MS);
-	sessions_format_restart_note(plan_sessions(lab->plan), 3600 * S, &note);
+	sessions_format_restart_note(plan_context(lab->plan)->sessions, 3600 * S, &note);
 	assert_string_equal(buf_str(&note), "");
 	buf_fini(&note);
 	lab_free(lab);
@@ -885,7 +888,7 @@ static void test_duplicate_owner(void **ctx)
 static void test_label_keys(void **ctx)
 {
 	struct lab *lab = lab_new();
-	const struct strs *keys = plan_label_keys(lab->plan);
+	const struct strs *keys = &plan_context(lab->plan)->label_keys.keys;
 
 	(void)ctx;
 	run(lab, S);
@@ -1063,9 +1066,9 @@ static void test_peer_values_from_the_node(void **ctx)
 		expect_session(lab, cases[i].session);
 		assert_ptr_equal(bgp_router_find(&lab->router, "other"), other);
 	}
-	assert_int_equal(json_length(plan_errors(lab->plan)), 0);
-	assert_false(
-		strs_contains(plan_label_keys(lab->plan), "my")); /* No watch of other Nodes. */
+	assert_int_equal(json_length(plan_context(lab->plan)->config_errors->errors), 0);
+	assert_false(strs_contains(&plan_context(lab->plan)->label_keys.keys,
+				   "my")); /* No watch of other Nodes. */
 	lab_free(lab);
 }
 

@@ -31,7 +31,7 @@ struct pair {
 
 static void polls_reply(struct pair *p)
 {
-	struct serving *serving = plan_serving(p->lab->plan);
+	struct serving *serving = plan_context(p->lab->plan)->serving;
 	usec_t now = p->lab->now;
 	struct serving_poll poll;
 	char ip[IP_STR_MAX];
@@ -137,7 +137,8 @@ static bool has_route(const struct pair *p)
 
 static bool is_owner(const struct pair *p)
 {
-	return applied_decision_announces_l2(table_find(plan_decisions(p->lab->plan), "d/web"));
+	return applied_decision_announces_l2(
+		table_find(&plan_context(p->lab->plan)->decisions, "d/web"));
 }
 
 /* Runs for `time`, during which node1 must have both the VIP and a route, or neither. */
@@ -216,7 +217,7 @@ static void expect_no_polls(struct pair *p)
 	p->n_polls = 0;
 	advance(p, 2 * RULES_WAIT_MAX);
 	assert_int_equal(p->n_polls, 0);
-	assert_int_equal(serving_poll_deadline(plan_serving(p->lab->plan)), USEC_NEVER);
+	assert_int_equal(serving_poll_deadline(plan_context(p->lab->plan)->serving), USEC_NEVER);
 }
 
 /* ---- the node that takes the traffic ---- */

@@ -24,7 +24,6 @@ struct lab {
 	struct plan_context ctx;
 	struct config_peer peers[2];
 	struct config cfg;
-	struct sessions *sessions;
 	struct statuses *statuses;
 };
 
@@ -68,9 +67,9 @@ static int setup(void **state)
 			(struct config_peer){i ? "b" : "a",  .dynamic_asn = "", .interface = "",
 					     .password = "", .bfd_profile = "", .vrf = ""};
 	lab->cfg = (struct config){.peers = lab->peers, .n_peers = 2, .bgp_extras = ""};
-	lab->sessions = sessions_new(&lab->ctx, NULL);
-	sessions_config_changed(lab->sessions, 0);
-	lab->statuses = statuses_new(&lab->ctx, lab->sessions, NULL, NULL);
+	lab->ctx.sessions = sessions_new(&lab->ctx, NULL);
+	sessions_config_changed(lab->ctx.sessions, 0);
+	lab->statuses = statuses_new(&lab->ctx, NULL, NULL);
 	return 0;
 }
 
@@ -79,7 +78,7 @@ static int teardown(void **state)
 	struct lab *lab = *state;
 
 	statuses_free(lab->statuses);
-	sessions_free(lab->sessions);
+	sessions_free(lab->ctx.sessions);
 	table_fini(&lab->ctx.decisions);
 	health_free(lab->ctx.health);
 	cache_free(lab->cache);
@@ -158,7 +157,7 @@ static void test_peer_names(void **state)
 		lab->peers[1].name = steps[i].second;
 		lab->cfg.n_peers = steps[i].second ? 2 : steps[i].first ? 1 : 0;
 		lab->ctx.changes = 0;
-		sessions_config_changed(lab->sessions, 0);
+		sessions_config_changed(lab->ctx.sessions, 0);
 		bool changed = lab->ctx.changes & PLAN_STATUSES;
 
 		if (changed != steps[i].changed)

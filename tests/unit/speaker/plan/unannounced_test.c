@@ -2,6 +2,7 @@
 /*
  * What a speaker reports about a VIP that is not announced, and when it must stay silent.
  */
+#include "speaker/plan/services.h"
 #include "speaker/plan/unannounced.h"
 
 #include "tests/unit/speaker/plan/plan_lab.h"
@@ -157,17 +158,20 @@ static void test_bgp_is_announced_once_a_session_carries_it(void **ctx)
 	session_report(lab, BGP_EVENT_UP);
 	run(lab, PAST_GRACE);
 	assert_int_equal(count_events(lab, "nodeAssigned"), 0);
-	assert_false(plan_is_effective(lab->plan, decision(lab), ANNOUNCE_BGP, 0));
+	assert_false(
+		services_is_effective(plan_context(lab->plan), decision(lab), ANNOUNCE_BGP, 0));
 	expect_warning(lab, "no BGP session of its nodes can carry the route");
 	session_report(lab, BGP_EVENT_DOWN);
 	put(lab, API_BGPPEER, PEER("10.0.0.254"));
 	for (int flap = 0; flap < 4; flap++) {
 		session_report(lab, BGP_EVENT_DOWN);
 		run(lab, UNANNOUNCED_GRACE / 2);
-		assert_false(plan_is_effective(lab->plan, decision(lab), ANNOUNCE_BGP, 0));
+		assert_false(services_is_effective(plan_context(lab->plan), decision(lab),
+						   ANNOUNCE_BGP, 0));
 		session_report(lab, BGP_EVENT_UP);
 		run(lab, S);
-		assert_true(plan_is_effective(lab->plan, decision(lab), ANNOUNCE_BGP, 0));
+		assert_true(services_is_effective(plan_context(lab->plan), decision(lab),
+						  ANNOUNCE_BGP, 0));
 	}
 	assert_int_equal(count_events(lab, "nodeAssigned"), 1);
 	expect_warning(lab, NULL);
@@ -227,7 +231,7 @@ static void test_only_the_first_live_node_reports(void **ctx)
 	/* Of two nodes, this one cannot tell which is cut off until Kubernetes decides. */
 	m->nodes[1].off = true;
 	run_with_peer(lab, m, PAST_GRACE);
-	assert_int_equal(health_find(plan_health(lab->plan), "node0")->state, NODE_DOWN);
+	assert_int_equal(health_find(plan_context(lab->plan)->health, "node0")->state, NODE_DOWN);
 	expect_warning(lab, NULL);
 	put(lab, API_NODE,
 	    "{'metadata':{'name':'node0'},'status':{'conditions':[{'type':'Ready','status':'"
