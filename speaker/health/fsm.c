@@ -36,23 +36,6 @@ enum node_state node_next_state(enum node_state state, enum node_event event)
 	return state;
 }
 
-const char *node_state_name(enum node_state state)
-{
-	static const char *const names[NODE_STATE_COUNT] = {
-		[NODE_UNKNOWN] = "Unknown",
-		[NODE_STARTING] = "Starting",
-		[NODE_UP] = "Up",
-		[NODE_DEGRADED] = "Degraded",
-		[NODE_SUSPECT] = "Suspect",
-		[NODE_RESTARTING] = "Restarting",
-		[NODE_STOPPED] = "Stopped",
-		[NODE_DOWN] = "Down",
-		[NODE_GOSSIP_ONLY] = "GossipOnly",
-	};
-
-	return names[state];
-}
-
 const char *node_event_text(enum node_event event)
 {
 	static const char *const texts[NODE_EVENT_COUNT] = {

@@ -7,19 +7,7 @@
 
 #include <stdbool.h>
 
-enum node_state {
-	NODE_UNKNOWN,  /* Discovered, but not contacted yet. */
-	NODE_STARTING, /* The speaker replies but is not ready. The node owns no VIP. */
-	NODE_UP,
-	NODE_DEGRADED, /* The speaker is ready, but the node has a fault. */
-	NODE_SUSPECT,  /* Heartbeats are overdue. The node still takes part in elections. */
-	/* No speaker is ready, but the node replies to pings and keeps its VIPs. */
-	NODE_RESTARTING,
-	NODE_STOPPED,     /* No speaker runs. The node replies to pings but owns no VIP. */
-	NODE_DOWN,        /* The node replies to neither heartbeats nor pings. */
-	NODE_GOSSIP_ONLY, /* A live speaker without heartbeats, such as MetalLB's. */
-	NODE_STATE_COUNT
-};
+#include "metallb/health_report.h"
 
 enum node_event {
 	NODE_EV_HEALTHY,
@@ -41,8 +29,6 @@ enum node_event {
  */
 enum node_state node_next_state(enum node_state state, enum node_event event);
 
-/* Returns the name of the state as a static string, such as "Up". */
-const char *node_state_name(enum node_state state);
 /* Describes the event with a static string, such as "heartbeats are overdue". */
 const char *node_event_text(enum node_event event);
 

@@ -22,29 +22,11 @@
 /* memory for one peer's records, in bytes; enough for the claims of about 50,000 VIPs */
 #define HEALTH_PEER_QUOTA ((size_t)8 << 20)
 
-/* The next three enums are part of the wire format. A peer may send values that they lack. */
+/* The next two enums are part of the wire format. A peer may send values that they lack. */
 enum node_phase {
 	PHASE_NOT_READY = 0,
 	PHASE_READY = 1,
 	PHASE_SHUTDOWN = 2,
-};
-
-enum node_fault {
-	FAULT_NODE_IP = 1,
-	FAULT_ISOLATED = 2,
-	FAULT_LINK = 4,
-	FAULT_API = 8,           /* The speaker's watches have been failing for FAULT_DELAY. */
-	FAULT_NOT_VERIFIED = 16, /* The node has booted and has not passed a check yet. */
-	FAULT_POD_NETWORK_V4 = 32,
-	FAULT_POD_NETWORK_V6 = 64,
-	FAULT_DATA_PATH_V4 = 128,
-	FAULT_DATA_PATH_V6 = 256,
-
-	FAULTS_CLUSTER_NETWORK = FAULT_NODE_IP | FAULT_ISOLATED,
-	FAULTS_POD_NETWORK = FAULT_POD_NETWORK_V4 | FAULT_POD_NETWORK_V6,
-	FAULTS_DATA_PATH = FAULT_DATA_PATH_V4 | FAULT_DATA_PATH_V6,
-	FAULTS_CHECKS = FAULT_NOT_VERIFIED | FAULTS_POD_NETWORK | FAULTS_DATA_PATH,
-	FAULTS_KNOWN = FAULTS_CLUSTER_NETWORK | FAULT_LINK | FAULT_API | FAULTS_CHECKS,
 };
 
 enum node_flag {

@@ -9,17 +9,16 @@
 
 static const struct fault_info {
 	unsigned fault; /* enum node_fault bits */
-	const char *type, *message;
+	const char *message;
 } fault_infos[] = {
-	{FAULT_NODE_IP, "NodeIPLost", "the node IP was removed or its link is down"},
-	{FAULT_ISOLATED, "Isolated", "no other node is reachable over the cluster network"},
-	{FAULT_LINK, "LinkDown", "a link that carries VIPs is down"},
-	{FAULT_API, "APIUnreachable", "the speaker's watches of the API server are failing"},
-	{FAULT_NOT_VERIFIED, "NotVerified",
-	 "the node has not passed a data path check since it started"},
-	{FAULTS_POD_NETWORK, "PodNetworkUnreachable", "the node is cut off from the pod network"},
-	{FAULTS_DATA_PATH, "DataPathFailed", "the data path has failed"},
-	{~(unsigned)FAULTS_KNOWN, "Unknown", "the node reports a fault from a later version"},
+	{FAULT_NODE_IP, "the node IP was removed or its link is down"},
+	{FAULT_ISOLATED, "no other node is reachable over the cluster network"},
+	{FAULT_LINK, "a link that carries VIPs is down"},
+	{FAULT_API, "the speaker's watches of the API server are failing"},
+	{FAULT_NOT_VERIFIED, "the node has not passed a data path check since it started"},
+	{FAULTS_POD_NETWORK, "the node is cut off from the pod network"},
+	{FAULTS_DATA_PATH, "the data path has failed"},
+	{FAULTS_UNRECOGNIZED, "the node reports a fault from a later version"},
 };
 
 /* Reads the name of the link that the fault concerns. Returns false if there is no such link. */
@@ -85,7 +84,8 @@ static void add_state(struct json_object *o, const struct health_node *node)
 			fault_link(node, &fault_infos[i], link) && link_state_lacks_ndp(node, link);
 
 		fault_explain(node, &fault_infos[i], &message);
-		json_append(faults, "{'type':%s, 'reason'?:%s, 'message':%s}", fault_infos[i].type,
+		json_append(faults, "{'type':%s, 'reason'?:%s, 'message':%s}",
+			    node_fault_name(fault_infos[i].fault),
 			    lacks_ndp ? FAULT_REASON_NO_LINK_LOCAL : "", buf_str(&message));
 	}
 }

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "metallb/health_report.h"
 #include "metallb/json.h"
 #include "metallb/kube.h"
 
@@ -67,7 +68,7 @@ static void set_peer_transitions(json_object *report, json_object *published, us
 		 * Keep the published entry while a peer is Suspect. That state ends within the
 		 * detection timeout, and packet loss must not cause API writes.
 		 */
-		if (old && strcmp(kube_json_str(peer, "state"), "Suspect") == 0) {
+		if (old && health_entry_decode(peer).state == NODE_SUSPECT) {
 			json_object_array_put_idx(kube_json_get(report, "peers"), i,
 						  json_object_get(old));
 			continue;

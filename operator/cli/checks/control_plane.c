@@ -114,7 +114,8 @@ void check_control_plane(struct checker *d)
 	json_for_each (kube_json_get(summary, "vips"), vip)
 		check_vip(d, vip);
 	json_for_each (kube_json_get(summary, "members"), member)
-		if (!json_is(member, "state", "Up") || !json_is(member, "apiServer", "Ready"))
+		if (health_entry_decode(member).state != NODE_UP ||
+		    !json_is(member, "apiServer", "Ready"))
 			check_report(d, WARN, NULL,
 				     "control plane member %s is %s, and its API server is %s",
 				     kube_json_str(member, "name"), kube_json_str(member, "state"),

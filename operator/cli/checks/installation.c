@@ -82,7 +82,7 @@ static bool is_explained(const struct checker *d, json_object *pod)
 	    (!pod_is_speaker(pod) || json_is(kube_json_get(pod, "status"), "phase", "Succeeded")))
 		return true;
 	return is_on_unready_node(d, pod) || pod_is_starting(d->f, pod) ||
-	       (reported_health_is(n, "Down") && n->failed) ||
+	       (n->entry.state == NODE_DOWN && n->failed) ||
 	       (pod == n->pod && (n->replacing || reported_health_has_finding(n)));
 }
 

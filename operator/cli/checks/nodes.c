@@ -15,29 +15,30 @@
 static const char *node_fix(const struct reported_health *n)
 {
 	static const struct {
-		const char *type, *fix;
+		unsigned faults;
+		const char *fix;
 	} fixes[] = {
-		{"NodeIPLost", "restore the node IP, or restart the kubelet and the speaker pod"},
-		{"Isolated", "check the node's link to the cluster network"},
-		{"LinkDown", "check the interface, its cable and its switch port"},
-		{"DataPathFailed",
+		{FAULT_NODE_IP, "restore the node IP, or restart the kubelet and the speaker pod"},
+		{FAULT_ISOLATED, "check the node's link to the cluster network"},
+		{FAULT_LINK, "check the interface, its cable and its switch port"},
+		{FAULTS_DATA_PATH,
 		 "check IP forwarding, the firewall, kube-proxy and the CNI on the node"},
-		{"PodNetworkUnreachable",
+		{FAULTS_POD_NETWORK,
 		 "check the CNI plugin on the node, and that firewalls allow its tunnel"},
-		{"NotVerified",
+		{FAULT_NOT_VERIFIED,
 		 "check kube-proxy, the CNI plugin, the firewall and the canary on the node"},
 	};
 
 	if (n->partitioned)
 		return "check the network between the nodes, and that they use the same gossip key";
-	if (reported_health_is(n, "Down"))
+	if (n->entry.state == NODE_DOWN)
 		return "check the node's power and network links";
 	if (json_find(kube_json_get(n->observed, "faults"), "reason", FAULT_REASON_NO_LINK_LOCAL))
 		return "enable IPv6 link-local addressing on the interface (netplan: link-local: "
 		       "[ipv6])";
-	if (!reported_health_is(n, "Restarting") && !reported_health_is(n, "Stopped"))
+	if (n->entry.state != NODE_RESTARTING && n->entry.state != NODE_STOPPED)
 		for (size_t i = 0; i < ARRAY_SIZE(fixes); i++)
-			if (reported_health_has_fault(n, fixes[i].type))
+			if (n->entry.faults & fixes[i].faults)
 				return fixes[i].fix;
 	return "check the kubelet, the container runtime and the speaker pod on the node";
 }
@@ -49,15 +50,14 @@ static void report_node(struct checker *d, const struct reported_health *n)
 	reported_health_cause(n, &cause);
 	if (n->node && !json_true_condition(n->node, "Ready"))
 		buf_printf(&cause, "; node %s is not Ready", n->name);
-	else if (n->node && reported_health_is(n, "Down") && !n->partitioned &&
+	else if (n->node && n->entry.state == NODE_DOWN && !n->partitioned &&
 		 !d->cluster->settings.mark_pods_not_ready)
 		buf_add_str(&cause,
 			    "; its pods remain endpoints until Kubernetes marks it NotReady");
-	else if (reported_health_is(n, "Restarting") && !n->partitioned && !n->replacing)
+	else if (n->entry.state == NODE_RESTARTING && !n->partitioned && !n->replacing)
 		buf_add_str(&cause, "; its speaker pod is not being replaced");
 	/* A silent speaker's VIPs move or get a proxy, but a faulty node drops what it attracts. */
-	bool drops = json_count(kube_json_get(n->observed, "faults")) > 0 ||
-		     reported_health_is(n, "Degraded");
+	bool drops = n->entry.faults || n->entry.state == NODE_DEGRADED;
 	struct finding *finding = check_report_on(
 		d, ABOUT(.node = n->name, .outage = drops), BAD, node_fix(n), "node %s is %s: %s",
 		n->name, kube_json_str(n->observed, "state"), buf_str(&cause));
@@ -107,7 +107,7 @@ void check_node_health(struct checker *d)
 			n_failed++;
 		if (reported_health_has_finding(n))
 			report_node(d, n);
-		else if (n->pod && reported_health_has_fault(n, "APIUnreachable"))
+		else if (n->pod && n->entry.faults & FAULT_API)
 			check_report_on(
 				d, ABOUT(.node = n->name), WARN,
 				"check the node's connection to the API server",

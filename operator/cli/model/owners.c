@@ -20,9 +20,9 @@ bool cluster_status_is_live(const struct cluster *s, const struct service_status
 	if (!n->observed || n->partitioned)
 		return cluster_has_speaker(s, status->node) || n->starting;
 	/* While the speaker restarts, a peer does proxy ARP for the speaker's VIPs. */
-	if (reported_health_is(n, "Restarting"))
+	if (n->entry.state == NODE_RESTARTING)
 		return is_layer2(status) || n->replacing;
-	return !reported_health_is(n, "Down") && !reported_health_is(n, "Stopped");
+	return n->entry.state != NODE_DOWN && n->entry.state != NODE_STOPPED;
 }
 
 bool cluster_status_may_be_recreated(const struct cluster *s, const struct cluster_service *service,

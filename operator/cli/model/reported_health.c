@@ -12,33 +12,20 @@
 #define REPLACEMENT_MAX (120 * USEC_PER_SEC) /* the speakers' default graceful restart time */
 #define REPORT_LAG      (5 * USEC_PER_SEC)   /* maximum lag between reports of the same event */
 
-static bool has_state(json_object *entry, const char *state)
+static bool is_silent(struct health_entry entry)
 {
-	return json_is(entry, "state", state);
+	return entry.state == NODE_DOWN || entry.state == NODE_STOPPED ||
+	       entry.state == NODE_RESTARTING;
 }
 
-static bool has_fault(json_object *entry, const char *type)
+static bool is_disconnected(struct health_entry entry)
 {
-	json_for_each (kube_json_get(entry, "faults"), fault)
-		if (json_is(fault, "type", type))
-			return true;
-	return false;
+	return entry.faults & FAULTS_CLUSTER_NETWORK;
 }
 
-static bool is_silent(json_object *entry)
+static bool is_out_of_contact(struct health_entry entry)
 {
-	return has_state(entry, "Down") || has_state(entry, "Stopped") ||
-	       has_state(entry, "Restarting");
-}
-
-static bool is_disconnected(json_object *entry)
-{
-	return has_fault(entry, "Isolated") || has_fault(entry, "NodeIPLost");
-}
-
-static bool is_out_of_contact(json_object *entry)
-{
-	return is_silent(entry) || is_disconnected(entry) || has_fault(entry, "APIUnreachable");
+	return is_silent(entry) || is_disconnected(entry) || entry.faults & FAULT_API;
 }
 
 static usec_t parse_time(const char *text)
@@ -96,7 +83,7 @@ static struct reported_health *add_report(struct cluster_health *h, json_object 
 			table_set(&h->subnets, json_object_get_string(item), n);
 	n->version = strtoull(kube_meta_str(state, "resourceVersion"), NULL, 10);
 	json_for_each (kube_json_get(report, "peers"), peer)
-		if (is_out_of_contact(peer))
+		if (is_out_of_contact(health_entry_decode(peer)))
 			get_node(h, kube_json_str(peer, "node"))->n_lost_reports++;
 	return n;
 }
@@ -119,13 +106,15 @@ static int credibility_cmp(const void *pa, const void *pb)
 	return strcmp(a->name, b->name);
 }
 
-static void observe(struct reported_health *n, json_object *entry)
+static void observe(struct reported_health *n, json_object *observed)
 {
-	usec_t since = parse_time(kube_json_str(entry, "lastTransitionTime"));
+	struct health_entry entry = health_entry_decode(observed);
+	usec_t since = parse_time(kube_json_str(observed, "lastTransitionTime"));
 
-	if (has_state(entry, "Unknown") || (n->observed && since <= n->since))
+	if (entry.state == NODE_UNKNOWN || (n->observed && since <= n->since))
 		return;
-	n->observed = entry;
+	n->observed = observed;
+	n->entry = entry;
 	n->since = since;
 	n->outdated = is_out_of_contact(entry);
 }
@@ -136,7 +125,7 @@ static void merge_report(struct cluster_health *h, struct reported_health *autho
 	json_for_each (kube_json_get(author->report, "vipFaults"), fault)
 		multimap_add(&h->vip_faults, kube_json_str(fault, "ip"), fault);
 	h->omits_vip_faults |= kube_json_get(author->report, "vipFaultsOmitted") != NULL;
-	if (is_disconnected(author->report))
+	if (is_disconnected(health_entry_decode(author->report)))
 		return;
 	json_for_each (kube_json_get(author->report, "peers"), peer)
 		observe(get_node(h, kube_json_str(peer, "node")), peer);
@@ -153,13 +142,13 @@ static bool is_partitioned(const struct cluster_health *h, const struct reported
 {
 	json_object *peers = kube_json_get(n->report, "peers");
 
-	for (size_t i = 0; is_silent(n->observed) && i < json_count(peers); i++) {
+	for (size_t i = 0; is_silent(n->entry) && i < json_count(peers); i++) {
 		json_object *peer = json_item(peers, i);
 		const struct reported_health *other =
 			cluster_health_node(h, kube_json_str(peer, "node"));
 		usec_t lost = parse_time(kube_json_str(peer, "lastTransitionTime"));
 
-		if (is_silent(peer) && other->report && !other->outdated &&
+		if (is_silent(health_entry_decode(peer)) && other->report && !other->outdated &&
 		    lost > n->since - REPORT_LAG && lost > other->since)
 			return true;
 	}
@@ -192,11 +181,11 @@ static bool is_replacing(const struct facts *f, const struct reported_health *n)
 	usec_t created = parse_time(kube_meta_str(n->pod, "creationTimestamp"));
 	usec_t deleted = parse_time(kube_meta_str(n->pod, "deletionTimestamp"));
 
-	if (!n->observed || reported_health_is(n, "Down"))
+	if (!n->observed || n->entry.state == NODE_DOWN)
 		return false;
 	if (!n->pod)
-		return !reported_health_is(n, "GossipOnly") &&
-		       (!reported_health_is(n, "Stopped") || now - n->since < REPORT_LAG);
+		return n->entry.state != NODE_GOSSIP_ONLY &&
+		       (n->entry.state != NODE_STOPPED || now - n->since < REPORT_LAG);
 	if (deleted) /* deletionTimestamp is the end of the termination grace period */
 		return now - deleted < REPORT_LAG;
 	if (now - created > REPLACEMENT_MAX || !starts_normally(f, n->pod))
@@ -204,22 +193,20 @@ static bool is_replacing(const struct facts *f, const struct reported_health *n)
 	if (!json_true_condition(n->pod, "Ready"))
 		return true;
 	/* The new pod is Ready, but the peers' reports or the DaemonSet's status may lag behind. */
-	return is_silent(n->observed) ? n->since <= created + USEC_PER_SEC
-				      : now - n->since < REPORT_LAG;
+	return is_silent(n->entry) ? n->since <= created + USEC_PER_SEC
+				   : now - n->since < REPORT_LAG;
 }
 
 static bool has_failed(const struct reported_health *n)
 {
 	if (!n->pod) /* the node was removed, or is not meant to run a speaker */
 		return false;
-	if (is_silent(n->observed))
+	if (is_silent(n->entry))
 		return !n->replacing;
 	/* Losing the API server is only a warning: the node still delivers traffic. */
-	if (json_count(kube_json_get(n->observed, "faults")) == 1 &&
-	    has_fault(n->observed, "APIUnreachable"))
+	if (n->entry.faults == FAULT_API)
 		return false;
-	return reported_health_is(n, "Degraded") ||
-	       (!n->replacing && json_count(kube_json_get(n->observed, "faults")) > 0);
+	return n->entry.state == NODE_DEGRADED || (!n->replacing && n->entry.faults);
 }
 
 void cluster_health_init(struct cluster_health *h, const struct facts *f)
@@ -244,7 +231,7 @@ void cluster_health_init(struct cluster_health *h, const struct facts *f)
 		n->replacing = is_replacing(f, n);
 		n->partitioned = !n->replacing && is_partitioned(h, n);
 		n->failed = has_failed(n);
-		n->starting = pod_is_starting(f, n->pod) && !reported_health_is(n, "Down");
+		n->starting = pod_is_starting(f, n->pod) && n->entry.state != NODE_DOWN;
 		if (n->replacing)
 			h->n_replacing++;
 		if (n->starting)
@@ -290,25 +277,14 @@ json_object *cluster_health_vip_fault(const struct cluster_health *h, const stru
 	return NULL;
 }
 
-bool reported_health_is(const struct reported_health *n, const char *state)
-{
-	return has_state(n->observed, state);
-}
-
-bool reported_health_has_fault(const struct reported_health *n, const char *type)
-{
-	return has_fault(n->observed, type);
-}
-
 bool reported_health_is_silent(const struct reported_health *n)
 {
-	return is_silent(n->observed) && !n->partitioned && !n->replacing;
+	return is_silent(n->entry) && !n->partitioned && !n->replacing;
 }
 
 const char *reported_health_checks(const struct reported_health *n)
 {
-	if (has_fault(n->observed, "DataPathFailed") ||
-	    has_fault(n->observed, "PodNetworkUnreachable"))
+	if (n->entry.faults & (FAULTS_DATA_PATH | FAULTS_POD_NETWORK))
 		return "failing";
 	const char *result = n->outdated ? "" : json_str_at(n->report, "checks", "result");
 
@@ -345,8 +321,8 @@ void reported_health_cause(const struct reported_health *n, struct buf *out)
 bool reported_health_has_finding(const struct reported_health *n)
 {
 	/* If the kubelet knows why the speaker is not running, the pod's status is more precise. */
-	bool pod_explains = is_silent(n->observed) && !reported_health_is(n, "Down") &&
-			    !n->replacing && !json_true_condition(n->pod, "Ready") &&
+	bool pod_explains = is_silent(n->entry) && n->entry.state != NODE_DOWN && !n->replacing &&
+			    !json_true_condition(n->pod, "Ready") &&
 			    json_true_condition(n->node, "Ready");
 
 	return n->failed && !pod_explains;

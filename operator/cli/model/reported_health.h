@@ -9,6 +9,7 @@
 #define CLI_MODEL_REPORTED_HEALTH_H
 
 #include "metallb/clock.h"
+#include "metallb/health_report.h"
 #include "metallb/multimap.h"
 #include "metallb/table.h"
 #include "operator/cli/model/facts.h"
@@ -16,16 +17,17 @@
 /* The merged health of one node. Strings and JSON values are borrowed from struct facts. */
 struct reported_health {
 	const char *name;
-	json_object *node, *pod; /* the Node and its speaker pod; either may be NULL */
-	json_object *report;     /* health report of this node's Ready speaker, or NULL */
-	json_object *observed;   /* the newest valid {state, message, faults, since}, or NULL */
-	usec_t since;            /* wall-clock time when the `observed` state began */
-	uint64_t version;        /* resourceVersion of `report` */
-	size_t n_lost_reports;   /* number of peers that report this node as out of contact */
-	bool outdated;           /* the node's report and status objects are unreliable */
-	bool partitioned;        /* Down for its peers, but still writing to the API server */
-	bool replacing;          /* its speaker pod is being replaced normally */
-	bool starting;           /* its speaker runs, but the readiness probe is pending */
+	json_object *node, *pod;   /* the Node and its speaker pod; either may be NULL */
+	json_object *report;       /* health report of this node's Ready speaker, or NULL */
+	json_object *observed;     /* the newest valid {state, message, faults, since}, or NULL */
+	struct health_entry entry; /* decoded from `observed`; NODE_UNKNOWN without it */
+	usec_t since;              /* wall-clock time when the `observed` state began */
+	uint64_t version;          /* resourceVersion of `report` */
+	size_t n_lost_reports;     /* number of peers that report this node as out of contact */
+	bool outdated;             /* the node's report and status objects are unreliable */
+	bool partitioned;          /* Down for its peers, but still writing to the API server */
+	bool replacing;            /* its speaker pod is being replaced normally */
+	bool starting;             /* its speaker runs, but the readiness probe is pending */
 	bool failed;
 };
 
@@ -47,10 +49,6 @@ const struct reported_health *cluster_health_node(const struct cluster_health *h
 json_object *cluster_health_vip_fault(const struct cluster_health *h, const struct strs *vips,
 				      const char *reason);
 
-/* Returns whether the node is in the named state, such as "Down". */
-bool reported_health_is(const struct reported_health *n, const char *state);
-/* Returns whether the node has the named fault, such as "DataPathFailed". */
-bool reported_health_has_fault(const struct reported_health *n, const char *type);
 /* Returns whether the node's speaker is dead or unreachable, although its pod may be Ready. */
 bool reported_health_is_silent(const struct reported_health *n);
 /*

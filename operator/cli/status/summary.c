@@ -102,7 +102,7 @@ static json_object *health_json(const struct reported_health *n)
 	const char *message = n->outdated ? "" : json_str_at(n->report, "checks", "message");
 	_cleanup_(buf_fini) struct buf cause = {0};
 
-	if (n->failed || !reported_health_is(n, "Up"))
+	if (n->failed || n->entry.state != NODE_UP)
 		reported_health_cause(n, &cause);
 	return json_new("{'state':%s, 'since':%s, 'cause':%s, 'failed':%p, 'checks'?:%s,"
 			" 'checksMessage'?:%s}",

@@ -93,14 +93,22 @@ static void expect_table(const char *path, const char *rows)
 static void test_specification_has_every_number(void **state)
 {
 	static const char *const enums[][2] = {
-		{"health/wire.h", "heartbeat_flag"},      {"health/wire.c", "tlv_type"},
-		{"health/wire.h", "record_type"},         {"health/wire.h", "vote"},
-		{"health/health.h", "node_phase"},        {"health/health.h", "node_fault"},
-		{"health/health.h", "node_flag"},         {"health/link_state.h", "link_flag"},
-		{"health/checks.h", "check_observation"}, {"health/checks.c", "check_result"},
-		{"health/checks.c", "target_flag"},       {"owner/fsm.h", "vip_state"},
-		{"owner/elect.h", "move_reason"},         {"owner/elect.h", "impairment"},
-		{"static/api_health.h", "api_state"},     {"static/plan.h", "shared_setting"},
+		{"health/wire.h", "heartbeat_flag"},
+		{"health/wire.c", "tlv_type"},
+		{"health/wire.h", "record_type"},
+		{"health/wire.h", "vote"},
+		{"health/health.h", "node_phase"},
+		{"../include/metallb/health_report.h", "node_fault"},
+		{"health/health.h", "node_flag"},
+		{"health/link_state.h", "link_flag"},
+		{"health/checks.h", "check_observation"},
+		{"health/checks.c", "check_result"},
+		{"health/checks.c", "target_flag"},
+		{"owner/fsm.h", "vip_state"},
+		{"owner/elect.h", "move_reason"},
+		{"owner/elect.h", "impairment"},
+		{"static/api_health.h", "api_state"},
+		{"static/plan.h", "shared_setting"},
 		{"plan/serving.h", "serving_level"},
 	};
 
