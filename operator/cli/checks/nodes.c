@@ -29,6 +29,8 @@ static const char *node_fix(const struct reported_health *n)
 		 "check kube-proxy, the CNI plugin, the firewall and the canary on the node"},
 	};
 
+	if (n->entry.state == NODE_UNRECOGNIZED)
+		return "upgrade the plugin to the version of the speakers";
 	if (n->partitioned)
 		return "check the network between the nodes, and that they use the same gossip key";
 	if (n->entry.state == NODE_DOWN)

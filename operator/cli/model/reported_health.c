@@ -201,6 +201,8 @@ static bool has_failed(const struct reported_health *n)
 {
 	if (!n->pod) /* the node was removed, or is not meant to run a speaker */
 		return false;
+	if (n->entry.state == NODE_UNRECOGNIZED)
+		return true;
 	if (is_silent(n->entry))
 		return !n->replacing;
 	/* Losing the API server is only a warning: the node still delivers traffic. */
@@ -316,6 +318,9 @@ void reported_health_cause(const struct reported_health *n, struct buf *out)
 	json_for_each (faults, fault)
 		buf_printf(out, "%s%s", out->len > start ? "; " : "",
 			   kube_json_str(fault, "message"));
+	if (n->entry.state == NODE_UNRECOGNIZED)
+		buf_printf(out, "%sthis plugin does not know the state",
+			   out->len > start ? "; " : "");
 }
 
 bool reported_health_has_finding(const struct reported_health *n)

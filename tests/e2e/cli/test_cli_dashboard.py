@@ -126,6 +126,14 @@ def test_a_failure_stands_out_among_warnings_without_color(dark):
     assert symbols == ('"!"', "none")
 
 
+def test_unknown_node_state_is_shown():
+    model = fake_cluster.model(4, 3)
+    model["nodes"][0]["health"] = {"state": "Fenced", "failed": False}
+    with page_with(model) as browser:
+        browser.wait("document.querySelectorAll('.service').length === 3")
+        assert browser.run("[...document.querySelectorAll('#nodes .state.warn')].map((label) => label.textContent)") == ["Fenced"]
+
+
 def test_only_objects_with_a_finding_are_red():
     model = fake_cluster.model(4, 3)
     for node in model["nodes"][2:]:

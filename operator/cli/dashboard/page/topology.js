@@ -83,12 +83,15 @@ function loads(services) {
   return load;
 }
 
+// The states that `failed` and `speaker` account for. Any other is shown, also one from a later version.
+const EXPLAINED_STATES = ["Up", "Degraded", "Suspect", "Stopped", "Down", "GossipOnly"];
+
 // Returns a node's label and its style. A node without a speaker is only at fault if a finding says so.
 function nodeState(node, findings) {
   const style = findings.some((finding) => finding.severity === "bad" && finding.objects.nodes?.includes(node.name)) ? "bad" : "";
   if (node.health?.failed) return [node.health.state, "bad"];
   if (!node.ready) return ["not Ready", style];
-  if (["Starting", "Restarting"].includes(node.health?.state)) return [node.health.state, "warn"];
+  if (node.health && !EXPLAINED_STATES.includes(node.health.state)) return [node.health.state, "warn"];
   return node.speaker ? ["", ""] : ["no speaker", style];
 }
 

@@ -681,6 +681,40 @@ cases:
                        faults: [{type: APIUnreachable, message: stale}, {type: PodNetworkUnreachable, message: no pod network}]}]}}
     names: ["node n1 is Degraded: stale; no pod network", "Fix: check the CNI plugin"]
     contains: "checks    1 failing"
+  - id: state-of-a-later-version
+    exit: 1
+    problems: 1
+    facts:
+      configurationstates:
+        items:
+          - *n1-healthy
+          - metadata: {resourceVersion: "10"}
+            status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
+              peers: [{node: n1, lastTransitionTime: "2025-12-31T23:59:40Z", state: Fenced}]}}
+    names: ["node n1 is Fenced: this plugin does not know the state", "Fix: upgrade the plugin"]
+  - id: later-state-with-a-stale-cache
+    exit: 1
+    problems: 1
+    facts:
+      configurationstates:
+        items:
+          - *n1-healthy
+          - metadata: {resourceVersion: "10"}
+            status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
+              peers: [{node: n1, lastTransitionTime: "2025-12-31T23:59:40Z", state: Fenced, faults: [{type: APIUnreachable, message: stale}]}]}}
+    names: ["node n1 is Fenced: stale; this plugin"]
+  - id: fault-of-a-later-version
+    exit: 1
+    problems: 1
+    facts:
+      configurationstates:
+        items:
+          - *n1-healthy
+          - metadata: {resourceVersion: "10"}
+            status: {health: {node: n2, state: Up, lastTransitionTime: "2025-12-31T23:00:00Z",
+              peers: [{node: n1, lastTransitionTime: "2025-12-31T23:59:40Z", state: Up,
+                       faults: [{type: APIUnreachable, message: stale}, {type: Overheated, message: too hot}]}]}}
+    names: ["node n1 is Up: stale; too hot"]
   - id: node-ip-lost
     exit: 1
     problems: 1
