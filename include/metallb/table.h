@@ -51,6 +51,11 @@ const struct table_entry *table_find_entry(const struct table *t, const char *ke
 void *table_del(struct table *t, const char *key);
 /* Like table_del(), for a binary key of `len` bytes. */
 void *table_del_n(struct table *t, const void *key, size_t len);
+/*
+ * Drops the slots of removed keys if they outnumber the entries, because iteration visits them too.
+ * Takes amortized constant time. Do not call while iterating.
+ */
+void table_compact(struct table *t);
 static inline size_t table_count(const struct table *t)
 {
 	return t->n_live;

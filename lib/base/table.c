@@ -216,6 +216,12 @@ void *table_del(struct table *t, const char *key)
 	return table_del_n(t, key, strlen(key));
 }
 
+void table_compact(struct table *t)
+{
+	if (t->n_entries > 2 * t->n_live)
+		rebuild(t);
+}
+
 struct table_entry *table_next(const struct table *t, size_t *pos)
 {
 	while (*pos < t->n_entries) {

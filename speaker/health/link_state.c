@@ -257,6 +257,8 @@ static enum vip_link best_of(const struct health_node *node, const struct ip *vi
 			continue;
 		best = state_of(link.flags, vip);
 		*best_name = name;
+		if (best == VIP_LINK_UP)
+			break;
 	}
 	return best;
 }

@@ -55,10 +55,19 @@ struct poll {
 	bool kernel_replied, ping_pending;
 };
 
+/* Each election scans links and subnets, so they are stored apart from the many other records. */
+enum record_table {
+	RECORD_TABLE_LINKS,
+	RECORD_TABLE_SUBNETS,
+	RECORD_TABLE_OTHER,
+	RECORD_TABLE_DELETED, /* the tombstones of all types; empty for peers */
+	RECORD_TABLE_COUNT
+};
+
 struct peer {
 	struct health_node node;
-	struct table links, records; /* id -> struct stored_record */
-	size_t record_bytes;         /* counts against HEALTH_PEER_QUOTA */
+	struct table records[RECORD_TABLE_COUNT]; /* id -> struct stored_record */
+	size_t record_bytes;                      /* counts against HEALTH_PEER_QUOTA */
 	struct session session;
 	struct poll poll;
 	struct deadline timer;
@@ -99,7 +108,6 @@ struct health {
 	 * sending.
 	 */
 	uint64_t head, announced;
-	size_t n_tombstones;
 	struct table counts; /* record id -> number of publishers */
 
 	usec_t heartbeat_at;

@@ -30,15 +30,13 @@ static uint8_t type_of(const struct stored_record *r)
 	return (uint8_t)r->id[0];
 }
 
-/*
- * Returns the table that stores records of this type. Link records are scanned for each VIP, so
- * they are stored apart from the many claims.
- */
 static struct table *table_of(const struct health_node *node, enum record_type type)
 {
 	struct peer *p = container_of(node, struct peer, node);
 
-	return type == RECORD_LINK || type == RECORD_SUBNET ? &p->links : &p->records;
+	if (type == RECORD_LINK)
+		return &p->records[RECORD_TABLE_LINKS];
+	return &p->records[type == RECORD_SUBNET ? RECORD_TABLE_SUBNETS : RECORD_TABLE_OTHER];
 }
 
 struct rd health_record(const struct health_node *node, enum record_type type, const char *key)
@@ -58,7 +56,7 @@ const char *health_next_record(const struct health_node *node, enum record_type 
 	for (struct table_entry *e; (e = table_next(table_of(node, type), pos));) {
 		const struct stored_record *r = e->value;
 
-		if (type_of(r) != type || r->len == 0)
+		if (type_of(r) != type)
 			continue;
 		*value = rd_init(r->value, r->len);
 		return r->id + 1;
@@ -97,10 +95,10 @@ static void notify(struct health *h, struct peer *p, const char *id, bool existe
 	h->cfg.observer.on_record(h->cfg.observer.user, &p->node, type, id + 1, value);
 }
 
-static void record_unlink(struct health *h, struct stored_record *r)
+static void record_free(struct stored_record *r)
 {
-	if (r->len == 0)
-		h->n_tombstones--;
+	if (!r)
+		return;
 	list_del(&r->in_log);
 	free(r);
 }
@@ -115,10 +113,11 @@ static void records_store(struct health *h, struct peer *p, enum record_type typ
 			  struct rd value)
 {
 	struct table *table = table_of(&p->node, type);
+	struct table *tombstones = &p->records[RECORD_TABLE_DELETED];
 	struct record_id id;
 	struct stored_record *r = table_find(table, id_format(&id, type, key));
 	size_t len = rd_left(&value);
-	bool own = p == &h->self, existed = r && r->len > 0;
+	bool own = p == &h->self, existed = r != NULL;
 
 	if (r)
 		r->obsolete = false;
@@ -126,11 +125,12 @@ static void records_store(struct health *h, struct peer *p, enum record_type typ
 		return;
 	p->record_bytes += record_cost(key, len);
 	p->record_bytes -= record_cost(key, r ? r->len : 0);
-	if (r)
-		record_unlink(h, r);
-	if (len == 0 && !own) {
+	record_free(r ? r : table_del(tombstones, id.text));
+	if (len == 0) {
 		table_del(table, id.text);
-	} else {
+		table = tombstones;
+	}
+	if (len > 0 || own) {
 		r = xcalloc(1, sizeof(*r) + len);
 		r->len = (uint16_t)len;
 		memcpy(r->value, value.p, len);
@@ -140,12 +140,17 @@ static void records_store(struct health *h, struct peer *p, enum record_type typ
 	}
 	if (own) {
 		r->seq = ++h->head;
-		if (len == 0)
-			h->n_tombstones++;
 		list_add_tail(&h->log, &r->in_log);
 	}
 	if (own || node_is_active(p->node.state))
 		notify(h, p, id.text, existed, value);
+}
+
+/* Keeps a past burst of interfaces from slowing elections. */
+static void links_compact(struct peer *p)
+{
+	table_compact(&p->records[RECORD_TABLE_LINKS]);
+	table_compact(&p->records[RECORD_TABLE_SUBNETS]);
 }
 
 const char *records_accept(struct health *h, struct peer *p, const struct wire_record *r)
@@ -161,21 +166,25 @@ const char *records_accept(struct health *h, struct peer *p, const struct wire_r
 	if (!is_status && after > before && p->record_bytes + after - before > HEALTH_PEER_QUOTA)
 		return "record quota exceeded";
 	records_store(h, p, r->type, r->key, r->value);
+	links_compact(p);
 	return NULL;
 }
 
-/* Iterates over both tables of a peer; pos[] starts as zeros. */
-static struct stored_record *next_stored(const struct peer *p, size_t pos[2])
+/* Iterates over a node's records, without tombstones; pos[] starts as zeros. */
+static struct stored_record *next_stored(const struct peer *p, size_t pos[RECORD_TABLE_COUNT])
 {
-	struct table_entry *e = table_next(&p->links, &pos[0]);
+	for (enum record_table i = 0; i < RECORD_TABLE_DELETED; i++) {
+		struct table_entry *e = table_next(&p->records[i], &pos[i]);
 
-	e = e ? e : table_next(&p->records, &pos[1]);
-	return e ? e->value : NULL;
+		if (e)
+			return e->value;
+	}
+	return NULL;
 }
 
 void records_mark(struct peer *p, enum record_type type)
 {
-	size_t pos[2] = {0};
+	size_t pos[RECORD_TABLE_COUNT] = {0};
 
 	for (struct stored_record *r; (r = next_stored(p, pos));)
 		r->obsolete |= !type || type_of(r) == type;
@@ -183,16 +192,17 @@ void records_mark(struct peer *p, enum record_type type)
 
 void records_sweep(struct health *h, struct peer *p, enum record_type type)
 {
-	size_t pos[2] = {0};
+	size_t pos[RECORD_TABLE_COUNT] = {0};
 
 	for (struct stored_record *r; (r = next_stored(p, pos));)
 		if (r->obsolete && (!type || type_of(r) == type))
 			records_store(h, p, type_of(r), r->id + 1, rd_init("", 0));
+	links_compact(p);
 }
 
 void records_set_visible(struct health *h, struct peer *p, bool visible)
 {
-	size_t pos[2] = {0};
+	size_t pos[RECORD_TABLE_COUNT] = {0};
 
 	for (struct stored_record *r; (r = next_stored(p, pos));)
 		notify(h, p, r->id, !visible, rd_init(r->value, visible ? r->len : 0));
@@ -200,12 +210,11 @@ void records_set_visible(struct health *h, struct peer *p, bool visible)
 
 void records_free(struct peer *p)
 {
-	size_t pos[2] = {0};
-
-	for (struct stored_record *r; (r = next_stored(p, pos));)
-		free(r);
-	table_fini(&p->links);
-	table_fini(&p->records);
+	for (enum record_table i = 0; i < RECORD_TABLE_COUNT; i++) {
+		table_for_each (&p->records[i], e)
+			free(e->value);
+		table_fini(&p->records[i]);
+	}
 }
 
 static struct stored_record *in_log(const struct list *item)
@@ -234,16 +243,13 @@ uint64_t records_write(const struct health *h, uint64_t base, struct wr *w)
  */
 void records_compact(struct health *h)
 {
-	size_t pos[2] = {0};
+	struct table *tombstones = &h->self.records[RECORD_TABLE_DELETED];
 
-	if (h->n_tombstones < TOMBSTONES_MAX)
+	if (table_count(tombstones) < TOMBSTONES_MAX)
 		return;
-	for (struct stored_record *r; (r = next_stored(&h->self, pos));) {
-		if (r->len > 0)
-			continue;
-		table_del(table_of(&h->self.node, type_of(r)), r->id);
-		record_unlink(h, r);
-	}
+	table_for_each (tombstones, e)
+		record_free(e->value);
+	table_fini(tombstones);
 	h->session = random_id(h);
 	for (size_t i = 0; i < h->n_ring; i++)
 		h->ring[i]->session.acked = h->ring[i]->session.sent = 0;
@@ -254,6 +260,7 @@ void health_publish(struct health *h, enum record_type type, const char *key, co
 {
 	assert(strlen(key) + len <= RECORD_MAX);
 	records_store(h, &h->self, type, key, rd_init(len ? value : "", len));
+	links_compact(&h->self);
 }
 
 void health_publish_key(struct health *h, enum record_type type, const char *key, bool present)
