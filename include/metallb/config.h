@@ -281,6 +281,8 @@ int config_pool_off_link(const struct config_pool *pool, const struct table *sub
 struct config_gateways config_return_gateways(const struct config *cfg, const struct ip *vip);
 /* Reports whether an advertisement of the pool selects the node. */
 bool config_pool_uses_node(const struct config_pool *pool, const char *node);
+/* Reports whether an L2Advertisement lists the interface in spec.interfaces. */
+bool config_names_interface(const struct config *cfg, const char *name);
 /* Returns whether the pool's serviceAllocation selects a Service in ns with these labels. */
 bool config_pool_selects(const struct config_pool *pool, const char *ns,
 			 const struct labels *labels);

@@ -128,6 +128,7 @@ struct announce_view *announce_view_new(const struct announce_options *opt,
 	struct node_index nodes = {arena_calloc(a, inputs->n_nodes, sizeof(*nodes.items)),
 				   inputs->n_nodes};
 	const char **names = arena_calloc(a, inputs->interfaces.n, sizeof(*names));
+	size_t n_names = 0;
 
 	view->arena = a;
 	view->opt = *opt;
@@ -140,8 +141,9 @@ struct announce_view *announce_view_new(const struct announce_options *opt,
 		qsort(nodes.items, nodes.n, sizeof(*nodes.items), api_object_name_cmp);
 	view->node_reason = node_ineligible_reason(view, node_find(&nodes, opt->node));
 	for (size_t i = 0; i < inputs->interfaces.n; i++)
-		names[i] = arena_strdup(a, inputs->interfaces.items[i]);
-	view->interfaces = strs_sorted(a, &(struct strs){names, inputs->interfaces.n});
+		if (inputs->cfg && config_names_interface(inputs->cfg, inputs->interfaces.items[i]))
+			names[n_names++] = arena_strdup(a, inputs->interfaces.items[i]);
+	view->interfaces = strs_sorted(a, &(struct strs){names, n_names});
 	collect_nodes(view, &nodes, inputs->speakers);
 	reserved_collect(view, inputs);
 	return view;

@@ -26,7 +26,7 @@ struct announce_view {
 	struct view_node *nodes; /* the Nodes, the speakers' nodes and this node, sorted by name */
 	size_t n_nodes;
 	struct strs eligible;   /* eligible nodes with a live speaker, sorted */
-	struct strs interfaces; /* this node's interface names, sorted */
+	struct strs interfaces; /* the local ones that an L2Advertisement names, sorted */
 	bool withdraw, hash_election;
 	enum announce_reason node_reason; /* why this node is ineligible, or ANNOUNCE_YES */
 	/* Only the node IPs and default gateways that are in a pool. */

@@ -72,6 +72,14 @@ bool config_pool_uses_node(const struct config_pool *pool, const char *node)
 	return false;
 }
 
+bool config_names_interface(const struct config *cfg, const char *name)
+{
+	for (size_t i = 0; i < cfg->n_l2advs; i++)
+		if (strs_contains(&cfg->l2advs[i]->interfaces, name))
+			return true;
+	return false;
+}
+
 bool config_can_allocate(const struct config *cfg, const struct ip *ip)
 {
 	const struct config_pool *pool = config_pool_of(cfg, ip);

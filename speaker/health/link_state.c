@@ -54,6 +54,14 @@ static bool subnet_next(const struct health_node *node, size_t *pos, struct subn
 	return false;
 }
 
+bool link_state_parse_subnet_key(const char *key, char name[LINK_NAME_MAX], struct prefix *subnet)
+{
+	size_t len = strcspn(key, " ");
+
+	return key[len] && wire_take_string(rd_init(key, len), name, LINK_NAME_MAX) &&
+	       prefix_parse(key + len + 1, subnet);
+}
+
 bool link_state_lacks_ndp(const struct health_node *node, const char *name)
 {
 	struct link_state link;
@@ -237,9 +245,9 @@ static bool is_allowed(const struct strs *allowed, const char *name)
 	return !allowed || strs_contains(allowed, name);
 }
 
-static enum vip_link state_of(unsigned flags, const struct ip *vip)
+static enum vip_link state_of(unsigned flags, enum ip_family family)
 {
-	if (!(flags & LINK_UP) || (flags & LINK_NO_NDP && vip->family == IP_V6))
+	if (!(flags & LINK_UP) || (flags & LINK_NO_NDP && family == IP_V6))
 		return VIP_LINK_DOWN;
 	return flags & LINK_RECOVERING ? VIP_LINK_UNCERTAIN : VIP_LINK_UP;
 }
@@ -253,9 +261,9 @@ static enum vip_link best_of(const struct health_node *node, const struct ip *vi
 	const char *name;
 
 	for (size_t pos = 0; (name = link_state_next(node, &pos, &link));) {
-		if (state_of(link.flags, vip) >= best || !is_allowed(names, name))
+		if (state_of(link.flags, vip->family) >= best || !is_allowed(names, name))
 			continue;
-		best = state_of(link.flags, vip);
+		best = state_of(link.flags, vip->family);
 		*best_name = name;
 		if (best == VIP_LINK_UP)
 			break;
@@ -287,6 +295,18 @@ static enum vip_link best_in_subnet(const struct health_node *node,
 		}
 	}
 	return best;
+}
+
+bool link_state_has_other_up(const struct health_node *node, const char *name,
+			     enum ip_family family)
+{
+	struct link_state link;
+	const char *other;
+
+	for (size_t pos = 0; (other = link_state_next(node, &pos, &link));)
+		if (state_of(link.flags, family) == VIP_LINK_UP && strcmp(other, name) != 0)
+			return true;
+	return false;
 }
 
 bool link_state_in_subnet(const struct health_node *node, const struct ip *vip)

@@ -64,6 +64,11 @@ bool link_state_lacks_ndp(const struct health_node *node, const char *name);
 void link_state_explain(const struct health_node *node, const char *name, struct buf *out);
 /* Reports whether the node has published a subnet for its interface `name`. */
 bool link_state_has_subnet(const struct health_node *node, const char *name);
+/* Splits the key of a RECORD_SUBNET into interface and prefix. Returns false if it is malformed. */
+bool link_state_parse_subnet_key(const char *key, char name[LINK_NAME_MAX], struct prefix *subnet);
+/* Reports whether the node has an interface besides `name` that is VIP_LINK_UP for the family. */
+bool link_state_has_other_up(const struct health_node *node, const char *name,
+			     enum ip_family family);
 /* Reports whether the node has published a subnet that contains `vip`. */
 bool link_state_in_subnet(const struct health_node *node, const struct ip *vip);
 

@@ -51,3 +51,14 @@ void local_peer_resolve(const struct config_peer *spec, const struct local_peer_
 	else if (ip_is_link_local(&out->gateway.ip))
 		out->peer.interface = out->gateway.interface;
 }
+
+bool local_peer_may_switch(const struct local_peer *l, const struct links *links)
+{
+	const struct config_peer *spec = l->spec;
+	struct links_gateway best = l->gateway;
+
+	if (spec->gateway_family == IP_NONE)
+		return false;
+	return l->switch_at != USEC_NEVER ||
+	       links_choose_gateway(links, spec->gateway_family, spec->interface, spec->vrf, &best);
+}

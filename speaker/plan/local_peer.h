@@ -33,5 +33,7 @@ struct local_peer_inputs {
  */
 void local_peer_resolve(const struct config_peer *spec, const struct local_peer_inputs *in,
 			usec_t now, struct local_peer *out);
+/* Reports whether `links` has a better gateway for the peer, or a change of gateway is pending. */
+bool local_peer_may_switch(const struct local_peer *l, const struct links *links);
 
 #endif

@@ -4,6 +4,7 @@
 #include "metallb/xalloc.h"
 #include "speaker/health/report.h"
 #include "speaker/net/timers.h"
+#include "speaker/plan/link_filter.h"
 #include "speaker/plan/vips.h"
 
 /* ---- observing the health engine ---- */
@@ -35,20 +36,6 @@ static void on_transition(void *user, const struct health_node *node, enum node_
 	n->p->changes |= PLAN_HEALTH;
 }
 
-/*
- * Reports whether a link can affect elections: an L2Advertisement names it, or it has a subnet. The
- * test excludes pod interfaces, which change frequently.
- */
-static bool link_matters(const struct node_health *n, const struct health_node *node,
-			 const char *name)
-{
-	for (size_t i = 0; n->p->cfg && i < n->p->cfg->n_l2advs; i++)
-		if (strs_contains(&n->p->cfg->l2advs[i]->interfaces, name))
-			return true;
-	return link_state_has_subnet(node, name) ||
-	       link_state_has_subnet(health_self(n->p->health), name);
-}
-
 static void on_record(void *user, const struct health_node *node, enum record_type type,
 		      const char *key, struct rd value)
 {
@@ -69,14 +56,17 @@ static void on_record(void *user, const struct health_node *node, enum record_ty
 		kube_queue_add(n->p->services, key);
 		return;
 	case RECORD_LINK:
-		n->replan |= link_matters(n, node, key);
+		n->replan |= link_filter_link_matters(n->p, node, key);
+		return;
+	case RECORD_SUBNET:
+		n->replan |= link_filter_subnet_matters(n->p, node, key);
+		n->p->changes |= PLAN_HEALTH;
 		return;
 	case RECORD_CANARY: /* See checks_explain(). */
 		if (own || node->status.faults & FAULTS_CHECKS)
 			n->p->changes |= PLAN_HEALTH;
 		return;
 	case RECORD_STATUS:
-	case RECORD_SUBNET:
 	case RECORD_BGP:
 		n->replan = n->status_dirty = true;
 		n->p->changes |= PLAN_HEALTH;

@@ -624,7 +624,7 @@ void plan_links_changed(struct plan *p, usec_t now)
 {
 	p->now = now;
 	node_health_links_changed(&p->nodes, now);
-	sessions_node_changed(p->ctx.sessions);
+	sessions_links_changed(p->ctx.sessions);
 	view_invalidate(p);
 }
 

@@ -64,7 +64,8 @@ void plan_listed(struct plan *p, enum api_kind kind);
 void plan_synced(struct plan *p);
 
 /*
- * Publishes a change in this node's interfaces or IP addresses to peers, and schedules replanning.
+ * Publishes a change in this node's interfaces or IP addresses to peers. Replans the Services only
+ * if the change can affect a VIP.
  */
 void plan_links_changed(struct plan *p, usec_t now);
 /* Handles another host's ARP or NDP announcement of a VIP. */

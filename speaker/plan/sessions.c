@@ -337,6 +337,14 @@ void sessions_node_changed(struct sessions *s)
 			s->resolve_at = 0;
 }
 
+void sessions_links_changed(struct sessions *s)
+{
+	s->next_hops_dirty = true;
+	for (size_t i = 0; i < s->n_local; i++)
+		if (local_peer_may_switch(&s->local[i], s->p->links))
+			s->resolve_at = 0;
+}
+
 struct strs sessions_peers_of(const struct sessions *s, const struct applied_decision *r,
 			      struct arena *a)
 {

@@ -25,8 +25,10 @@ struct sessions *sessions_free(struct sessions *s); /* Accepts and returns NULL.
  * configuration is freed.
  */
 void sessions_config_changed(struct sessions *s, usec_t now);
-/* Reports a change to this node's annotations or interfaces, which per-node values depend on. */
+/* Reports a change to this node's annotations, which per-node values depend on. */
 void sessions_node_changed(struct sessions *s);
+/* Reports a change to this node's interfaces, addresses or default gateways. */
+void sessions_links_changed(struct sessions *s);
 /* Makes the next sessions_flush() recompute the routes. */
 void sessions_invalidate_routes(struct sessions *s);
 enum sessions_mode {

@@ -41,14 +41,6 @@ static void put_slice(struct lab *lab, int number)
 	put(lab, API_ENDPOINTSLICE, buf_str(&text));
 }
 
-static void run_with_peer(struct lab *lab, struct mesh *m, usec_t time)
-{
-	for (usec_t end = lab->now + time; lab->now < end;) {
-		mesh_run(m, 10 * MS);
-		run(lab, 10 * MS);
-	}
-}
-
 static void check(const char *policy, unsigned peer_faults)
 {
 	_cleanup_free_ char *service = xasprintf(

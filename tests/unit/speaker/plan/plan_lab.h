@@ -272,4 +272,12 @@ static inline struct mesh *lab_join_mesh(struct lab *lab, const char *peer)
 	return m;
 }
 
+static inline void run_with_peer(struct lab *lab, struct mesh *m, usec_t time)
+{
+	for (usec_t end = lab->now + time; lab->now < end;) {
+		mesh_run(m, 10 * MS);
+		run(lab, 10 * MS);
+	}
+}
+
 #endif

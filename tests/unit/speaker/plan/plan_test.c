@@ -502,13 +502,13 @@ static void test_conflict_is_reported_while_it_lasts(void **ctx)
 static void test_cluster_node_is_no_conflict(void **ctx)
 {
 	struct lab *lab = lab_new();
-	struct ip node_ip;
 
 	(void)ctx;
+	put(lab, API_NODE,
+	    "{'metadata':{'name':'node2'},'status':{'addresses':["
+	    "{'type':'InternalIP','address':'192.0.2.209'}]}}");
 	run(lab, 3 * S);
 	buf_clear(&lab->events);
-	ip_parse("192.0.2.209", &node_ip);
-	responder_set_nodes(lab->responder, &node_ip, 1);
 	claim_send(lab, "192.0.2.209");
 	for (int i = 0; i < 3; i++) {
 		claim_send(lab, "192.0.2.1");

@@ -178,14 +178,6 @@ static void test_bgp_is_announced_once_a_session_carries_it(void **ctx)
 	lab_free(lab);
 }
 
-static void run_with_peer(struct lab *lab, struct mesh *m, usec_t time)
-{
-	for (usec_t end = lab->now + time; lab->now < end;) {
-		mesh_run(m, 10 * MS);
-		run(lab, 10 * MS);
-	}
-}
-
 /* This node has no session. Only the peer's heartbeats show whether the VIP is announced. */
 static void test_sessions_of_a_peer(void **ctx)
 {
