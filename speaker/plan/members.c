@@ -213,8 +213,8 @@ void members_gossip_output(struct members *m, const struct swim_output *o, usec_
 		return;
 	case SWIM_OUT_JOINED:
 		if (o->reason)
-			outbox_log(m->outbox, LOG_WARN, "gossip: failed to join", "address",
-				   ip_format(&o->addr, text), "error", o->reason, NULL);
+			outbox_log_limited(m->outbox, LOG_WARN, "gossip: failed to join", "address",
+					   ip_format(&o->addr, text), "error", o->reason, NULL);
 		else
 			join_finished(m, "push/pull");
 		return;

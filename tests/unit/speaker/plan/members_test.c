@@ -181,9 +181,26 @@ static void test_wildcard_bind_address_checks_only_the_name(void **state)
 	lab_fini(&lab);
 }
 
+static void test_failed_joins_are_rate_limited(void **state)
+{
+	struct swim_output failure = {
+		.type = SWIM_OUT_JOINED, .addr = ip_of("10.0.0.2"), .reason = "timeout"};
+	struct lab lab;
+
+	(void)state;
+	lab_init(&lab, false);
+	size_t before = lab.outbox.n;
+
+	members_gossip_output(lab.members, &failure, NOW);
+	assert_int_equal(lab.outbox.n, before + 1);
+	assert_true(lab.outbox.items[before].rate_limited);
+	lab_fini(&lab);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_failed_joins_are_rate_limited),
 		cmocka_unit_test(test_gossip_members_need_a_speaker_pod),
 		cmocka_unit_test(test_peer_outlives_its_pod),
 		cmocka_unit_test(test_node_ip_counts_before_the_pod_has_an_ip),
