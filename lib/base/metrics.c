@@ -6,6 +6,7 @@
 #include "metallb/metrics.h"
 
 #include <assert.h>
+#include <dirent.h>
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
@@ -193,6 +194,25 @@ static void format_histogram(struct buf *out, const struct metric *m, const stru
 	add_number(out, (double)s->count);
 }
 
+/* Omits the metric if /proc cannot be read, as Prometheus's client library does. */
+static void format_open_fds(struct buf *out)
+{
+	DIR *dir = opendir("/proc/self/fd");
+	size_t n = 0;
+
+	if (!dir)
+		return;
+	for (const struct dirent *entry; (entry = readdir(dir));)
+		if (entry->d_name[0] != '.')
+			n++;
+	closedir(dir);
+	buf_printf(out,
+		   "# HELP process_open_fds Number of open file descriptors.\n"
+		   "# TYPE process_open_fds gauge\n"
+		   "process_open_fds %zu\n",
+		   n - 1); /* without the descriptor of `dir` */
+}
+
 static void format_process(struct buf *out)
 {
 	struct rusage ru;
@@ -223,6 +243,7 @@ static void format_process(struct buf *out)
 		   "# TYPE process_resident_memory_bytes gauge\n"
 		   "process_resident_memory_bytes %lld\n",
 		   (long long)pages * sysconf(_SC_PAGESIZE));
+	format_open_fds(out);
 	buf_printf(out,
 		   "# HELP metallb_log_lines_dropped_total Log lines dropped because stdout was "
 		   "blocked.\n"

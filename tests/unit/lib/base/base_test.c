@@ -493,6 +493,29 @@ static void test_metrics(void **state)
 	metrics_reset();
 }
 
+static long open_fds_scrape(void)
+{
+	_cleanup_(buf_fini) struct buf out = {0};
+
+	metrics_format(&out);
+	const char *line = strstr(buf_str(&out), "\nprocess_open_fds ");
+
+	assert_non_null(line);
+	return strtol(strchr(line, ' '), NULL, 10);
+}
+
+static void test_open_fds_metric(void **state)
+{
+	long before = open_fds_scrape();
+	FILE *file = fopen("/dev/null", "re");
+
+	(void)state;
+	assert_non_null(file);
+	assert_int_equal(open_fds_scrape(), before + 1);
+	fclose(file);
+	assert_int_equal(open_fds_scrape(), before);
+}
+
 /* ---- base64 ---- */
 
 /* Test vectors from RFC 4648, section 10. `text` is NULL for invalid input. */
@@ -539,14 +562,23 @@ static void test_base64(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_base64),     cmocka_unit_test(test_wire),
-		cmocka_unit_test(test_ip_text),    cmocka_unit_test(test_prefix),
-		cmocka_unit_test(test_summarize),  cmocka_unit_test(test_duration),
-		cmocka_unit_test(test_table),      cmocka_unit_test(test_table_records),
-		cmocka_unit_test(test_table_hash), cmocka_unit_test(test_multimap),
-		cmocka_unit_test(test_arena),      cmocka_unit_test(test_json_string),
-		cmocka_unit_test(test_err),        cmocka_unit_test(test_rfc3339),
-		cmocka_unit_test(test_log_limit),  cmocka_unit_test(test_metrics),
+		cmocka_unit_test(test_open_fds_metric),
+		cmocka_unit_test(test_base64),
+		cmocka_unit_test(test_wire),
+		cmocka_unit_test(test_ip_text),
+		cmocka_unit_test(test_prefix),
+		cmocka_unit_test(test_summarize),
+		cmocka_unit_test(test_duration),
+		cmocka_unit_test(test_table),
+		cmocka_unit_test(test_table_records),
+		cmocka_unit_test(test_table_hash),
+		cmocka_unit_test(test_multimap),
+		cmocka_unit_test(test_arena),
+		cmocka_unit_test(test_json_string),
+		cmocka_unit_test(test_err),
+		cmocka_unit_test(test_rfc3339),
+		cmocka_unit_test(test_log_limit),
+		cmocka_unit_test(test_metrics),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
