@@ -119,7 +119,7 @@ def clean_up(cluster, lab):
             cluster.api.delete(kind, obj["metadata"]["name"], lab.namespace)
     for kind in CONFIG_KINDS:
         for obj in _list_if_served(cluster, kind):
-            cluster.wait_for(lambda: _delete(cluster, kind, obj["metadata"]["name"]), 10, f"{kind} deleted")
+            cluster.wait_for(lambda: try_delete(cluster, kind, obj["metadata"]["name"]), 10, f"{kind} deleted")
     cluster.wait_for(lambda: not cluster.api.list("Service", lab.namespace), 20, "deletion of the test's Services")
     for node in cluster.nodes:
         node.flush_client_conntrack()  # the next test reuses the IPs and ports
@@ -128,7 +128,7 @@ def clean_up(cluster, lab):
     wait_installed(cluster)
 
 
-def _delete(cluster, kind, name):
+def try_delete(cluster, kind, name):
     """Deletes an object. Returns False if the webhook denies the deletion, which can happen while the webhook's cache
     still holds another, already deleted object that refers to `name`.
     """
