@@ -30,12 +30,8 @@ static const struct part {
 	int (*run)(json_object *test, struct conf_result *r);
 } parts[] = {
 	{"config", conformance_config},
-#ifdef HAVE_ALLOCATE
 	{"allocate", conformance_allocate},
-#endif
-#ifdef HAVE_ANNOUNCE
 	{"announce", conformance_announce},
-#endif
 };
 
 /*
