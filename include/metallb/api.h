@@ -437,7 +437,6 @@ struct configmap {
  */
 #define API_STRING_MAX (2u << 20) /* bytes of one string */
 #define API_LIST_MAX   100000u    /* elements of one list */
-#define API_DEPTH_MAX  64u
 
 /*
  * Decodes an object of `kind`, ignoring unknown fields. Free the result with api_object_free(). On

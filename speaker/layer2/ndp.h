@@ -15,7 +15,6 @@
 
 #define NDP_FRAME_LEN 86 /* Ethernet 14, IPv6 40, message 24, one option 8 */
 
-#define NDP_FLAG_ROUTER    0x80
 #define NDP_FLAG_SOLICITED 0x40
 #define NDP_FLAG_OVERRIDE  0x20
 

@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/kube/client/parse.h"
 #include "metallb/xalloc.h"
 #include "tests/conformance/conformance.h"
 
@@ -152,7 +153,7 @@ static void run_case(const struct options *opt, const struct part *part, json_ob
 
 static json_object *parse_line(const char *line, size_t len)
 {
-	json_tokener *tok = json_tokener_new_ex(API_DEPTH_MAX);
+	json_tokener *tok = json_tokener_new_ex(KUBE_JSON_DEPTH_MAX);
 	json_object *json = NULL;
 
 	if (len <= INT32_MAX)

@@ -7,6 +7,7 @@
 #include <stdint.h>
 #include <string.h>
 
+#include "lib/kube/client/parse.h"
 #include "metallb/config.h"
 #include "metallb/xalloc.h"
 
@@ -83,7 +84,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 
 	if (len > 1 << 20)
 		return 0;
-	json_tokener *tok = json_tokener_new_ex(API_DEPTH_MAX);
+	json_tokener *tok = json_tokener_new_ex(KUBE_JSON_DEPTH_MAX);
 	json_object *json = json_tokener_parse_ex(tok, (const char *)data, (int)len);
 
 	json_tokener_free(tok);
