@@ -117,9 +117,6 @@ uint16_t serve_port(const struct serve *s);
 bool serve_set_certificate(struct serve *s, const char *cert_pem, size_t cert_len,
 			   const char *key_pem, size_t key_len, struct err *err);
 bool serve_has_certificate(const struct serve *s);
-size_t serve_active_requests(const struct serve *s); /* number of requests in progress */
-/* Returns the number of open client connections. */
-size_t serve_connections(const struct serve *s);
 
 /* Returns the path without the query string. */
 const char *serve_request_path(const struct serve_request *r);

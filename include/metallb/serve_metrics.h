@@ -31,8 +31,6 @@ struct serve_metrics_options {
 bool serve_metrics_new(struct ev_loop *loop, const struct serve_metrics_options *options,
 		       struct serve_metrics **out, struct err *err);
 struct serve_metrics *serve_metrics_free(struct serve_metrics *m);
-/* Returns the TCP port on which the server listens. */
-uint16_t serve_metrics_port(const struct serve_metrics *m);
 
 /*
  * Loads tls.crt and tls.key from `dir` into the server and polls them for changes. An unusable

@@ -633,13 +633,3 @@ bool serve_has_certificate(const struct serve *s)
 {
 	return s->identity != NULL;
 }
-
-size_t serve_active_requests(const struct serve *s)
-{
-	return s->n_requests;
-}
-
-size_t serve_connections(const struct serve *s)
-{
-	return s->n_conns;
-}

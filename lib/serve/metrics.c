@@ -224,8 +224,3 @@ struct serve_metrics *serve_metrics_free(struct serve_metrics *m)
 	free(m);
 	return NULL;
 }
-
-uint16_t serve_metrics_port(const struct serve_metrics *m)
-{
-	return serve_port(m->serve);
-}

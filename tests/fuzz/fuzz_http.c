@@ -13,6 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "lib/serve/https.h"
 #include "metallb/log.h"
 #include "metallb/serve.h"
 #include "metallb/xalloc.h"
@@ -111,7 +112,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	}
 	serve_broadcast(server, "second");
 	close(fd);
-	while (serve_connections(server) > 0) /* A leaked connection makes the fuzzer time out. */
+	while (server->n_conns > 0) /* A leaked connection makes the fuzzer time out. */
 		ev_run(EV_DEFAULT, EVRUN_ONCE);
 	return 0;
 }

@@ -72,6 +72,25 @@ static void on_client_done(struct ev_loop *l, struct ev_async *a, int events)
 	ev_break(l, EVBREAK_ALL);
 }
 
+/* Returns the port of this process's only listening socket. */
+static uint16_t listening_port(void)
+{
+	for (int fd = 0; fd < FD_SETSIZE; fd++) {
+		struct sockaddr_in addr = {0};
+		int listens = 0;
+
+		if (getsockopt(fd, SOL_SOCKET, SO_ACCEPTCONN, &listens,
+			       &(socklen_t){sizeof(listens)}) < 0 ||
+		    !listens)
+			continue;
+		assert_int_equal(
+			getsockname(fd, (struct sockaddr *)&addr, &(socklen_t){sizeof(addr)}), 0);
+		return ntohs(addr.sin_port);
+	}
+	fail_msg("no socket listens");
+	return 0;
+}
+
 static void test_certificate_is_renewed(void **state)
 {
 	struct serve_tls tls = {0};
@@ -86,7 +105,7 @@ static void test_certificate_is_renewed(void **state)
 		.addresses = "127.0.0.1", .tls = &tls, .renew = RENEW};
 
 	assert_true(serve_metrics_new(loop, &options, &m, &err));
-	c.port = serve_metrics_port(m);
+	c.port = listening_port();
 	assert_int_equal(pthread_create(&thread, NULL, client_main, &c), 0);
 	ev_run(loop, 0);
 	pthread_join(thread, NULL);

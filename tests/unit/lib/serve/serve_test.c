@@ -18,6 +18,7 @@
 
 #include <cmocka.h>
 
+#include "lib/serve/https.h"
 #include "metallb/serve.h"
 #include "metallb/xalloc.h"
 
@@ -528,9 +529,9 @@ static void client_no_read(struct client *c)
 	setsockopt(l.fd, SOL_SOCKET, SO_RCVBUF, &small, sizeof(small));
 	for (int i = 0; i < 8; i++)
 		conn_send(&l, get, strlen(get));
-	for (int i = 0; i < 100 && serve_connections(c->s) > 0; i++)
+	for (int i = 0; i < 100 && c->s->n_conns > 0; i++)
 		usleep(20000);
-	CHECK(c, serve_connections(c->s) == 0);
+	CHECK(c, c->s->n_conns == 0);
 	conn_close(&l);
 }
 
@@ -551,11 +552,11 @@ static void client_keeps_sending(struct client *c)
 	conn_open(&l, serve_port(c->s), false);
 	setsockopt(l.fd, SOL_SOCKET, SO_RCVBUF, &small, sizeof(small));
 	CHECK(c, conn_send(&l, head, strlen(head)) && conn_send(&l, body, SERVE_BODY_MAX + 1));
-	for (int i = 0; i < 250 && serve_connections(c->s) > 0; i++) {
+	for (int i = 0; i < 250 && c->s->n_conns > 0; i++) {
 		conn_send(&l, "x", 1); /* Fails after the server has closed the connection. */
 		usleep(20000);
 	}
-	CHECK(c, serve_connections(c->s) == 0);
+	CHECK(c, c->s->n_conns == 0);
 	conn_close(&l);
 }
 
@@ -573,7 +574,7 @@ static void client_flood(struct client *c)
 	CHECK(c, conn_send(&l, get, strlen(get)));
 	conn_read_response(&l, &in);
 	CHECK(c, response_status(&in) == 200);
-	CHECK(c, serve_connections(c->s) <= 8);
+	CHECK(c, c->s->n_conns <= 8);
 	conn_close(&l);
 	for (size_t i = 0; i < ARRAY_SIZE(held); i++)
 		conn_close(&held[i]);
@@ -606,9 +607,9 @@ static void client_garbage(struct client *c)
 	conn_read_response(&l, &in);
 	CHECK(c, response_status(&in) == 200);
 	conn_close(&l);
-	for (int i = 0; i < 100 && serve_connections(c->s) > 0; i++)
+	for (int i = 0; i < 100 && c->s->n_conns > 0; i++)
 		usleep(20000);
-	CHECK(c, serve_connections(c->s) == 0);
+	CHECK(c, c->s->n_conns == 0);
 }
 
 static bool conn_is_silent(struct client_conn *l)
@@ -632,7 +633,7 @@ static void client_busy(struct client *c)
 		if (conn_connect(&held[i]))
 			conn_send(&held[i], again, strlen(again));
 	}
-	while (serve_active_requests(c->s) < 8)
+	while (c->s->n_requests < 8)
 		usleep(1000);
 	conn_open_from(&l, 2, serve_port(c->s), c->tls);
 	CHECK(c, conn_connect(&l));
@@ -690,12 +691,12 @@ static void client_large(struct client *c)
 	conn_close(&second);
 	conn_close(&small);
 	conn_close(&other);
-	while (serve_connections(c->s) > 0)
+	while (c->s->n_conns > 0)
 		usleep(1000);
 	/* After an aborted upload, the same IP can upload another large body. */
 	conn_open(&first, serve_port(c->s), c->tls);
 	CHECK(c, conn_connect(&first) && conn_send(&first, head, strlen(head)));
-	while (serve_active_requests(c->s) == 0)
+	while (c->s->n_requests == 0)
 		usleep(1000);
 	conn_open(&second, serve_port(c->s), c->tls);
 	CHECK(c, conn_connect(&second) && conn_send(&second, head, strlen(head)) &&
@@ -721,9 +722,9 @@ static void client_disconnects(struct client *c)
 		conn_close(&l);
 	}
 	usleep(20000); /* Wait for the last connection to be accepted. */
-	for (int i = 0; i < 100 && serve_connections(c->s) > 0; i++)
+	for (int i = 0; i < 100 && c->s->n_conns > 0; i++)
 		usleep(10000);
-	CHECK(c, serve_connections(c->s) == 0);
+	CHECK(c, c->s->n_conns == 0);
 }
 
 static void peer_name(struct client_conn *l, char name[64])
@@ -802,7 +803,7 @@ static void run_scenarios(const char *tls)
 		to_wake = s;
 		print_message("%s\n", scenarios[i].name);
 		run(s, tls != NULL, scenarios[i].run);
-		assert_int_equal(serve_active_requests(s), 0);
+		assert_int_equal(s->n_requests, 0);
 		serve_free(s);
 	}
 }

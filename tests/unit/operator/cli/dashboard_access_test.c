@@ -12,6 +12,7 @@
 
 #include <cmocka.h>
 
+#include "lib/serve/https.h"
 #include "metallb/sockaddr.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/dashboard/access.h"
@@ -176,7 +177,7 @@ static void streams_events_until_disconnect(void **state)
 	receive(fd, "data: last\n\n");
 	assert_int_equal(response.len, strlen(large) + strlen("data: \n\ndata: last\n\n"));
 	close(fd);
-	while (serve_connections(server) > 0)
+	while (server->n_conns > 0)
 		ev_run(EV_DEFAULT, EVRUN_ONCE);
 }
 
