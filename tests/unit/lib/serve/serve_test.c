@@ -483,14 +483,12 @@ static bool conn_is_closed(struct client_conn *l)
 	return false;
 }
 
-/*
- * Slowloris attacks on the headers, the TLS ClientHello and the body. A slow body gets status 408.
- */
-static void client_slow(struct client *c)
+#define SLOW_HEAD "POST /echo HTTP/1.1\r\nHost: a\r\n" JSON "Content-Length: 99\r\n"
+
+/* Slowloris attacks on the headers and the TLS ClientHello. */
+static void client_slow_head(struct client *c)
 {
-	static const char head[] =
-		"POST /echo HTTP/1.1\r\nHost: a\r\n" JSON "Content-Length: 99\r\n";
-	_cleanup_(buf_fini) struct buf in = {0};
+	static const char head[] = SLOW_HEAD;
 	struct client_conn l;
 
 	conn_open(&l, serve_port(c->s), false);
@@ -505,11 +503,17 @@ static void client_slow(struct client *c)
 	}
 	CHECK(c, conn_is_closed(&l));
 	conn_close(&l);
+}
+
+static void client_slow_body(struct client *c)
+{
+	static const char start[] = SLOW_HEAD "\r\n{";
+	_cleanup_(buf_fini) struct buf in = {0};
+	struct client_conn l;
 
 	conn_open(&l, serve_port(c->s), c->tls);
 	CHECK(c, conn_connect(&l));
-	CHECK(c, conn_send(&l, head, strlen(head)));
-	CHECK(c, conn_send(&l, "\r\n{", 3));
+	CHECK(c, conn_send(&l, start, strlen(start)));
 	for (int i = 0; i < 40 && conn_send(&l, " ", 1); i++)
 		usleep(10000);
 	conn_read_response(&l, &in);
@@ -787,7 +791,8 @@ static const struct {
 	{"pipeline", client_pipeline, {0}},
 	{"limits", client_limits, {0}},
 	{"big", client_big, {0}},
-	{"slow", client_slow, {.header_timeout = SHORT, .body_timeout = SHORT}},
+	{"slow head", client_slow_head, {.header_timeout = SHORT}},
+	{"slow body", client_slow_body, {.body_timeout = SHORT}},
 	{"flood", client_flood, {.max_connections = 8}},
 	{"noise", client_garbage, {0}},
 	{"impatient", client_disconnects, {0}},
