@@ -6,7 +6,7 @@
  * flight. Failures are retried with exponential backoff and honor Retry-After. 404, 409, and 422
  * for a JSON patch count as conflicts, which are logged only if they persist.
  *
- * If another client keeps reverting a write, the writer backs off and emits a WRITER_REVERTED
+ * In a write loop with another client, the writer backs off and emits a WRITER_REVERTED
  * Event. A write counts as reverted if next() soon asks for the same desired state again, although
  * the cache has caught up with the write.
  *

@@ -17,7 +17,6 @@ struct last_write {
 	struct write_id id;
 	uint64_t uid;     /* a hash of the object's UID, or 0 if the response had none */
 	char version[24]; /* the resourceVersion that the write produced */
-	unsigned reverts; /* how often in a row this write was reverted */
 };
 
 /* The writes that lead to a key's current desired state. */
@@ -25,6 +24,9 @@ struct history {
 	struct last_write *writes;
 	size_t n;
 	usec_t backoff_end; /* the time of the last write, plus its backoff */
+	usec_t backoff;     /* of the last reverted write */
+	usec_t empty_at;    /* when the bucket will have drained */
+	bool deferred;      /* A request is waiting for backoff_end. */
 };
 
 struct write_id write_id_of(const struct write_request *request)
@@ -89,10 +91,8 @@ void reverts_set_desired(struct reverts *r, const char *key, const struct write_
 {
 	struct history *h = table_find(&r->keys, key);
 
-	if (h && is_new_state(h, id)) {
-		h->n = 0;
-		h->backoff_end = 0;
-	}
+	if (h && is_new_state(h, id))
+		*h = (struct history){.writes = h->writes};
 }
 
 static struct last_write *add_target(struct history *h, const struct write_id *id)
@@ -133,18 +133,24 @@ static bool was_reverted(const struct last_write *last, const struct write_outco
 	       !kube_version_is_rewound(cached, last->version);
 }
 
-static usec_t backoff_after(unsigned reverts)
+static usec_t next_backoff(usec_t previous)
 {
-	usec_t backoff = REVERTS_BACKOFF;
+	if (previous == 0)
+		return REVERTS_BACKOFF;
+	return 2 * previous < REVERTS_BACKOFF_MAX ? 2 * previous : REVERTS_BACKOFF_MAX;
+}
 
-	if (reverts <= REVERTS_TOLERATED)
-		return 0;
-	for (unsigned i = REVERTS_TOLERATED + 1; i < reverts; i++) {
-		backoff *= 2;
-		if (backoff >= REVERTS_BACKOFF_MAX)
-			return REVERTS_BACKOFF_MAX;
+/* Adds a revert to the bucket. Returns the backoff if the bucket overflows, or 0. */
+static usec_t add_revert(struct history *h, usec_t now)
+{
+	h->empty_at = (h->empty_at > now ? h->empty_at : now) + REVERTS_INTERVAL;
+	if (h->empty_at > now + REVERTS_WINDOW) {
+		h->empty_at = now + REVERTS_WINDOW;
+		h->backoff = next_backoff(h->backoff);
+	} else {
+		h->backoff = 0;
 	}
-	return backoff;
+	return h->backoff;
 }
 
 usec_t reverts_add(struct reverts *r, const char *key, const struct write_outcome *write,
@@ -159,27 +165,30 @@ usec_t reverts_add(struct reverts *r, const char *key, const struct write_outcom
 	if (is_expired(h, now))
 		h->n = 0;
 	struct last_write *last = find_target(h, &write->id);
+	usec_t backoff = 0;
 
 	if (!last)
 		last = add_target(h, &write->id);
 	else if (was_reverted(last, write))
-		last->reverts++;
-	else
-		last->reverts = 0;
+		backoff = add_revert(h, now);
 	last->uid = uid_hash(write->object);
 	snprintf(last->version, sizeof(last->version), "%s",
 		 kube_meta_str(write->object, "resourceVersion"));
-	usec_t backoff = backoff_after(last->reverts);
-
+	h->deferred = false;
 	h->backoff_end = now + backoff;
 	return backoff;
 }
 
-usec_t reverts_backoff_end(const struct reverts *r, const char *key)
+usec_t reverts_defer(struct reverts *r, const char *key, usec_t now)
 {
-	const struct history *h = table_find(&r->keys, key);
+	struct history *h = table_find(&r->keys, key);
 
-	return h ? h->backoff_end : 0;
+	if (!h || now >= h->backoff_end)
+		return 0;
+	if (!h->deferred)
+		h->empty_at += h->backoff_end - now;
+	h->deferred = true;
+	return h->backoff_end;
 }
 
 /* ---- the other client ---- */

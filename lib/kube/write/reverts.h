@@ -5,6 +5,12 @@
  *
  * A write counts as reverted when it has to be repeated although the desired state is the same and
  * the cache has caught up with it. Any new desired state for the key starts a new count.
+ *
+ * Not every series of reverts is a write loop. A client may overwrite the object after events of
+ * its own, as k3s's ServiceLB does throughout a rollout, and a backoff would leave the wrong value
+ * in place. Reverts therefore fill a leaky bucket, which drains while our write is in effect. Only
+ * an overflow causes a backoff. At any timing of the reverts, a key's sustained rate is at most one
+ * repeated write per REVERTS_INTERVAL.
  */
 #ifndef LIB_KUBE_WRITE_REVERTS_H
 #define LIB_KUBE_WRITE_REVERTS_H
@@ -12,9 +18,10 @@
 #include "metallb/table.h"
 #include "metallb/writer.h"
 
-#define REVERTS_TOLERATED   3u                  /* reverts before the first backoff */
-#define REVERTS_WINDOW      (15 * USEC_PER_SEC) /* A later revert starts a new count. */
-#define REVERTS_BACKOFF     USEC_PER_SEC        /* doubles with each further revert */
+#define REVERTS_INTERVAL    (500 * USEC_PER_MSEC) /* the time in which one revert drains */
+#define REVERTS_BURST       60                    /* the bucket's capacity, in reverts */
+#define REVERTS_WINDOW      (REVERTS_BURST * REVERTS_INTERVAL) /* the same as a time */
+#define REVERTS_BACKOFF     USEC_PER_SEC /* doubles with each consecutive overflow */
 #define REVERTS_BACKOFF_MAX (30 * USEC_PER_SEC)
 
 /* Identifies a write. Two requests with the same target and state are the same write. */
@@ -44,8 +51,11 @@ void reverts_set_desired(struct reverts *r, const char *key, const struct write_
 /* Adds a successful write. Returns the backoff that it starts for the key, or 0. */
 usec_t reverts_add(struct reverts *r, const char *key, const struct write_outcome *write,
 		   usec_t now);
-/* Returns when the key's backoff ends. The time is not in the future if the key has none. */
-usec_t reverts_backoff_end(const struct reverts *r, const char *key);
+/*
+ * Call this when the key needs a request. Returns when the key's backoff ends, or 0 if it has none.
+ * The bucket does not drain while the request waits.
+ */
+usec_t reverts_defer(struct reverts *r, const char *key, usec_t now);
 void reverts_fini(struct reverts *r);
 /*
  * Appends the field managers of the object in a one-item list, latest first, except those of

@@ -111,9 +111,9 @@ static bool is_unobserved(const struct writer_fsm *w, const char *key, const str
 static usec_t deferred_until(struct writer_fsm *w, const char *key, const struct item *item,
 			     usec_t now)
 {
-	usec_t backoff_end = reverts_backoff_end(&w->reverts, key);
+	usec_t backoff_end = w->spec.may_discard ? 0 : reverts_defer(&w->reverts, key, now);
 
-	if (now < backoff_end && !w->spec.may_discard)
+	if (backoff_end > 0)
 		return backoff_end;
 	if (!item)
 		return 0;
@@ -211,8 +211,8 @@ static bool reconcile_key(struct writer_fsm *w, const char *key, usec_t now,
 
 	if (!is_read(id.verb))
 		reverts_set_desired(&w->reverts, key, &id);
-	until = reverts_backoff_end(&w->reverts, key);
-	if (now < until) { /* only with spec.may_discard */
+	until = reverts_defer(&w->reverts, key, now);
+	if (until > 0) { /* only with spec.may_discard */
 		kube_queue_add_after(w->queue, key, until);
 		return false;
 	}

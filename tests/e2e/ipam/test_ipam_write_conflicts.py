@@ -4,6 +4,7 @@
 import time
 
 FROM_POOL = "metallb.io/ip-allocated-from-pool"
+EDITS = 100  # more than the burst of reverts that the writer tolerates
 
 
 def fight(lab, seconds, revert):
@@ -39,15 +40,27 @@ def test_rewritten_status_backs_off_and_names_the_writer(lab):
     lab.pool()
     lab.service("web")
     ips = lab.wait_addresses("web")
+    lab.wait(lambda: fight(lab, 1, rewrite) and lab.events("web", "ChangeReverted"), 60, "the backoff")
     assert fight(lab, 6, rewrite) < 10
     assert "other-controller" in lab.wait_event("web", "ChangeReverted")["message"]
     lab.wait(lambda: lab.addresses("web") == ips, 30, "the original IP")
 
 
+def test_status_overwritten_during_a_rollout_is_not_a_conflict(lab):
+    """k3s's ServiceLB clears the status after each change of an EndpointSlice."""
+    lab.pool()
+    lab.service("web")
+    ips = lab.wait_addresses("web")
+    for _ in range(40):
+        patch(lab, "/status", {"status": {"loadBalancer": {"ingress": None}}})
+        assert lab.wait_addresses("web") == ips
+        assert not lab.events("web", "ChangeReverted")
+
+
 def test_a_burst_of_edits_is_not_a_conflict(lab):
     lab.pool(addresses=["10.206.0.0/30"])
     lab.service("web")
-    for i in range(12):
+    for i in range(EDITS):
         ip = f"10.206.0.{1 + i % 2}"
         patch(lab, "", {"spec": {"loadBalancerIP": ip}})
         lab.wait(lambda ip=ip: lab.addresses("web") == [ip], 20, ip)
@@ -58,7 +71,7 @@ def test_port_edits_of_a_shareable_service_are_not_a_conflict(lab):
     lab.pool()
     lab.service("web", {"metallb.io/allow-shared-ip": "key"})
     lab.wait_addresses("web")
-    for last in range(81, 89):
+    for last in range(81, 81 + EDITS):
         before = lab.get("web")["status"]
         patch(lab, "", {"spec": {"ports": [{"name": f"p{port}", "port": port} for port in range(80, last + 1)]}})
         lab.wait(lambda before=before: lab.get("web")["status"] != before, 20, "the new ports in the status")

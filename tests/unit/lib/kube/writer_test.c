@@ -610,14 +610,14 @@ static void test_reverted_writes_back_off(void **state)
 	unsigned backoffs;
 
 	(void)state;
-	/* Five writes, and then one each after 1, 2, 4, 8 and 16 s. */
-	assert_int_equal(count_writes(reverted_patch, 100 * MS, &backoffs), 10);
+	/* The bucket overflows with the 76th write. One more follows after 1, 2, 4, 8 and 16 s. */
+	assert_int_equal(count_writes(reverted_patch, 100 * MS, &backoffs), 81);
 	assert_int_equal(backoffs, 6);
-	assert_int_equal(count_writes(deleted_object, 100 * MS, &backoffs), 10);
-	assert_int_equal(count_writes(deleted_applied_object, 100 * MS, &backoffs), 10);
-	assert_int_equal(count_writes(recreated_object, 100 * MS, &backoffs), 10);
-	assert_in_range(count_writes(two_objects, 100 * MS, &backoffs), 10, 20);
-	assert_in_range(count_writes(two_verbs, 100 * MS, &backoffs), 10, 20);
+	assert_int_equal(count_writes(deleted_object, 100 * MS, &backoffs), 81);
+	assert_int_equal(count_writes(deleted_applied_object, 100 * MS, &backoffs), 81);
+	assert_int_equal(count_writes(recreated_object, 100 * MS, &backoffs), 81);
+	assert_int_equal(count_writes(two_objects, 100 * MS, &backoffs), 82);
+	assert_int_equal(count_writes(two_verbs, 100 * MS, &backoffs), 82);
 }
 
 static void test_legitimate_writes_are_not_delayed(void **state)

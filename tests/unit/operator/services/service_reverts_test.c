@@ -184,7 +184,7 @@ static void test_toggling_is_not_a_conflict(void **state)
 		struct fixture f;
 
 		fixture_init(&f);
-		for (int round = 0; round < 20; round++) {
+		for (int round = 0; round < 200; round++) {
 			edit(&f, toggles[i][round % 2]);
 			if (!tick(&f) || f.backoffs > 0)
 				fail_msg("%s: delayed in round %d", toggles[i][0], round);
@@ -212,14 +212,82 @@ static void test_a_conflict_is_damped(void **state)
 
 		fixture_init(&f);
 		fight(&f, reverts[i]);
-		/* Five writes, and then one each after 1, 2, 4, 8 and 16 s. */
-		if (f.writes != 10)
+		/* 76 writes until the first backoff, and then one each after 1, 2, 4, 8 and 16 s.
+		 */
+		if (f.writes != 81)
 			fail_msg("%s: %u writes", reverts[i], f.writes);
 		/* The write is repeated when the backoff ends. */
-		for (int k = 0; k < 20; k++)
+		for (int k = 0; k < 100; k++)
 			tick(&f);
-		assert_int_equal(f.writes, 11);
+		assert_int_equal(f.writes, 82);
 		assert_string_equal(ip_of_service(&f), "192.0.2.1");
+		fixture_fini(&f);
+	}
+}
+
+/*
+ * Clears the status `changes` times, every `period` ticks, as k3s's ServiceLB does during a
+ * rollout. Returns the number of ticks after which the Service had no IP.
+ */
+static unsigned roll_out(struct fixture *f, unsigned changes, unsigned period)
+{
+	unsigned outage = 0;
+
+	for (unsigned i = 0; i < changes * period; i++) {
+		if (i % period == 0)
+			edit(f, INGRESS("null"));
+		tick(f);
+		outage += *ip_of_service(f) == '\0';
+	}
+	return outage;
+}
+
+static void test_a_rollout_is_not_a_write_loop(void **state)
+{
+	struct fixture f;
+
+	(void)state;
+	fixture_init(&f);
+	assert_int_equal(roll_out(&f, 12, 15), 0);
+	assert_int_equal(roll_out(&f, 1000, 5), 0);
+	for (int batch = 0; batch < 20; batch++)
+		assert_int_equal(roll_out(&f, 25, 1) + roll_out(&f, 1, 110), 0);
+	assert_int_equal(roll_out(&f, 70, 1), 0);
+	fixture_fini(&f);
+}
+
+/* A burst that is mistaken for a loop must not delay the writes for the rest of the rollout. */
+static void test_the_backoff_ends_when_reverts_slow_down(void **state)
+{
+	struct fixture f;
+
+	(void)state;
+	fixture_init(&f);
+	assert_true(roll_out(&f, 100, 1) > 0);
+	roll_out(&f, 10, 15);
+	assert_int_equal(roll_out(&f, 100, 15), 0);
+	fixture_fini(&f);
+}
+
+static void test_a_loop_is_bounded_at_any_pace(void **state)
+{
+	static const struct {
+		unsigned delay, stall; /* ticks until the revert, and until every 50th revert */
+		unsigned writes_max;   /* in ten minutes */
+	} loops[] = {{0, 0, 100}, {3, 3, 320}, {4, 4, 1260}, {0, 20, 150}, {0, 200, 1260}};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(loops); i++) {
+		struct fixture f;
+
+		fixture_init(&f);
+		for (unsigned t = 0, due = 0; t < 6000; t++) {
+			if (tick(&f))
+				due = t + (f.writes % 50 ? loops[i].delay : loops[i].stall);
+			if (t == due)
+				edit(&f, INGRESS("null"));
+		}
+		assert_in_range(f.writes, 20, loops[i].writes_max);
 		fixture_fini(&f);
 	}
 }
@@ -247,6 +315,9 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_toggling_is_not_a_conflict),
 		cmocka_unit_test(test_a_conflict_is_damped),
+		cmocka_unit_test(test_a_rollout_is_not_a_write_loop),
+		cmocka_unit_test(test_the_backoff_ends_when_reverts_slow_down),
+		cmocka_unit_test(test_a_loop_is_bounded_at_any_pace),
 		cmocka_unit_test(test_a_backoff_does_not_delay_an_edit),
 	};
 
