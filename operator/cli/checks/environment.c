@@ -115,6 +115,32 @@ void check_metallb(struct checker *d)
 	check_pass(d, "MetalLB is not running");
 }
 
+static bool runs_image(json_object *workload, const char *name)
+{
+	json_for_each (workload_containers(workload), item)
+		if (strstr(kube_json_str(item, "image"), name))
+			return true;
+	return false;
+}
+
+/* ServiceLB is part of the k3s server, and creates a DaemonSet for each of its Services. */
+static void report_servicelb(struct checker *d)
+{
+	json_object *found = NULL;
+
+	json_for_each (d->f->results[FACT_DAEMONSETS].value, o)
+		if (runs_image(o, "klipper-lb") &&
+		    (!found || workload_severity(d, o) < workload_severity(d, found)))
+			found = o;
+	if (found)
+		check_report(d, workload_severity(d, found),
+			     "set disable: [servicelb] in /etc/rancher/k3s/config.yaml on each "
+			     "server, and restart k3s",
+			     "k3s ServiceLB (%s/%s) overwrites the status of LoadBalancer Services "
+			     "of any class",
+			     kube_meta_str(found, "namespace"), kube_meta_str(found, "name"));
+}
+
 /*
  * Returns the product name if the workload's image is that of another load balancer that manages
  * Services without a loadBalancerClass. Otherwise, returns NULL.
@@ -124,15 +150,15 @@ static const char *load_balancer_name(json_object *workload)
 	static const struct {
 		const char *image, *product;
 	} known[] = {
-		{"klipper-lb", "k3s ServiceLB"}, {"purelb/allocator", "PureLB"},
-		{"openelb", "OpenELB"},          {"kube-vip-cloud-provider", "kube-vip"},
+		{"purelb/allocator", "PureLB"},
+		{"openelb", "OpenELB"},
+		{"kube-vip-cloud-provider", "kube-vip"},
 		{"kube-loxilb", "LoxiLB"},
 	};
 
-	json_for_each (workload_containers(workload), item)
-		for (size_t i = 0; i < ARRAY_SIZE(known); i++)
-			if (strstr(kube_json_str(item, "image"), known[i].image))
-				return known[i].product;
+	for (size_t i = 0; i < ARRAY_SIZE(known); i++)
+		if (runs_image(workload, known[i].image))
+			return known[i].product;
 	return NULL;
 }
 
@@ -194,6 +220,7 @@ void check_other_controllers(struct checker *d)
 {
 	const char *class = d->cluster->settings.lb_class;
 
+	report_servicelb(d);
 	if (!*class) {
 		report_other_load_balancers(d, FACT_DEPLOYMENTS);
 		report_other_load_balancers(d, FACT_DAEMONSETS);

@@ -57,6 +57,7 @@ def test_problems_are_reported_and_strict_arp_is_fixed(lab, cluster, proxy_confi
         assert f"{lab.namespace}/waits has no external IP: " in messages["services"]
         status, text = run_doctor(cluster)
         assert status == 1 and f"Fix: kubectl metallb doctor --fix strict-arp -n {SYSTEM} --kubeconfig {cluster.kubeconfig} --context " in text
+        assert "Fix: set disable: [servicelb] in" in text
     finally:
         cluster.api.delete("DaemonSet", "svclb-web", lab.namespace)
 

@@ -603,6 +603,16 @@ cases:
           - metadata: {name: x, namespace: tenant}
             spec: {template: {spec: {containers: [{image: openelb}]}}}
     findings: ["bad other-controllers: k3s ServiceLB (kube-system/svclb-web)", "warning other-controllers: OpenELB (tenant/x)"]
+  - id: servicelb-is-reported-once-despite-a-class
+    facts:
+      metallbs: {items: [{metadata: {name: metallb}, spec: {loadBalancerClass: x.y/z, dataPlane: {enabled: true}}}]}
+      daemonsets:
+        items:
+          - *speaker
+          - {metadata: {name: svclb-a, namespace: a}, spec: &svclb {template: {spec: {containers: [{image: rancher/klipper-lb}]}}}}
+          - {metadata: {name: svclb-b, namespace: kube-system}, spec: *svclb}
+          - {metadata: {name: svclb-c, namespace: kube-system}, spec: *svclb}
+    findings: ["bad other-controllers: k3s ServiceLB (kube-system/svclb-b) overwrites the status"]
   - id: load-balancer-class-avoids-conflicts
     facts:
       deployments:
