@@ -59,7 +59,7 @@ rules:
     verbs: [list, watch]
   - apiGroups: [networking.k8s.io]
     resources: [networkpolicies]
-    resourceNames: [controller]
+    resourceNames: [controller, metallb-webhook-server]
     verbs: [create, delete, list, patch, watch]
   - apiGroups: [""]
     resources: [configmaps]

@@ -73,10 +73,11 @@ static bool remove_daemonset(struct install_plan *p, usec_t now, struct write_re
 			       : "timed out waiting for announcements to be withdrawn, deleting");
 }
 
-static bool is_managed(const struct install_object *o)
+bool install_delete(struct install_plan *p, struct write_request *step,
+		    const struct install_object *o)
 {
 	return o->resource != &kube_deployments && *render_annotation(o->live, RENDER_CHECKSUM) &&
-	       !render_is_unmanaged(o->live);
+	       !install_is_unmanaged(o) && remove_object(p, step, o->resource, o->name, "deleting");
 }
 
 static bool is_rendered(const struct install_object *o, const struct rendered *r)
@@ -93,8 +94,9 @@ bool install_prune(struct install_plan *p, struct write_request *step,
 	for (size_t i = 0; i < p->n_objects; i++) {
 		const struct install_object *o = &p->objects[i];
 
-		if (is_managed(o) && !is_rendered(o, wanted) &&
-		    remove_object(p, step, o->resource, o->name, "deleting"))
+		if (strcmp(o->name, INSTALL_WEBHOOK_POLICY) == 0)
+			continue; /* not rendered from the MetalLB resource */
+		if (!is_rendered(o, wanted) && install_delete(p, step, o))
 			return true;
 	}
 	return false;

@@ -53,6 +53,25 @@ struct json_object *install_live(struct install_plan *p, const struct kube_resou
 	return o ? o->live : NULL;
 }
 
+/*
+ * Reports whether the live INSTALL_POLICY (may be NULL) is the administrator's. MetalLB's optional
+ * policy has the same name, and may be all that lets the operator reach the API server. The
+ * operator's own version has no egress rules.
+ */
+static bool is_foreign_policy(struct json_object *live)
+{
+	return live &&
+	       (!*render_annotation(live, RENDER_CHECKSUM) || json_at(live, "spec", "egress"));
+}
+
+bool install_is_unmanaged(const struct install_object *o)
+{
+	bool is_policy =
+		o->resource == &kube_networkpolicies && strcmp(o->name, INSTALL_POLICY) == 0;
+
+	return render_is_unmanaged(o->live) || (is_policy && is_foreign_policy(o->live));
+}
+
 static const char *image_in(struct json_object *pod_spec, const char *container)
 {
 	json_object *list = kube_json_get(pod_spec, "containers");
@@ -197,7 +216,7 @@ static bool reconcile_object(struct install_plan *p, struct write_request *step,
 	struct install_object *o = find(p, desired->resource, desired->name);
 	enum render_drift drift;
 
-	if (!o || !o->synced || render_is_unmanaged(o->live))
+	if (!o || !o->synced || install_is_unmanaged(o))
 		return false;
 	drift = render_compare(desired, o->live);
 	if (drift == DRIFT_NONE || (drift == DRIFT_FIELDS && is_as_applied(o, desired->checksum)))
@@ -208,6 +227,24 @@ static bool reconcile_object(struct install_plan *p, struct write_request *step,
 	step->state_hash = hash_text(HASH_START, desired->checksum);
 	return install_step(p, step, WRITER_JSON_PATCH, o->resource, o->name,
 			    "reverting manual additions");
+}
+
+/*
+ * MetalLB serves the webhooks in its controller, so a policy that was written for MetalLB does not
+ * select the webhook server. Like those pods, their policy does not depend on the MetalLB resource.
+ */
+static bool reconcile_webhook_policy(struct install_plan *p, struct write_request *step)
+{
+	struct json_object *source = install_live(p, &kube_networkpolicies, INSTALL_POLICY);
+	const struct install_object *o = find(p, &kube_networkpolicies, INSTALL_WEBHOOK_POLICY);
+	_cleanup_(rendered_fini) struct rendered r = {0};
+
+	if (!o)
+		return false;
+	if (p->options->disable_network_policies || !is_foreign_policy(source))
+		return install_delete(p, step, o);
+	render_webhook_policy(source, p->ns, &r);
+	return reconcile_object(p, step, &r.items[0]);
 }
 
 /* ---- the operator's Deployments ---- */
@@ -404,6 +441,8 @@ static bool cancel_removal(struct install_plan *p, struct write_request *step)
 bool install_plan_next(struct install_plan *p, usec_t now, struct write_request *step)
 {
 	validate_resource(p);
+	if (reconcile_webhook_policy(p, step)) /* Later steps may need the webhooks. */
+		return true;
 	if (!p->metallb)
 		return install_handle_missing_resource(p, now, step);
 	p->withdraw_at = 0;

@@ -16,6 +16,9 @@
 #define INSTALL_OBJECTS_MAX 16
 #define INSTALL_EXCLUDE     "metallb-excludel2"
 #define INSTALL_FRR         "metallb-system:speaker-frr-k8s" /* ClusterRoleBinding */
+/* NetworkPolicies */
+#define INSTALL_POLICY         "controller"
+#define INSTALL_WEBHOOK_POLICY "metallb-webhook-server"
 /*
  * Annotation on the operator's Deployment that shows that a MetalLB resource has existed. If the
  * resource is missing and the annotation is set, the operator removes the speakers instead of
@@ -118,6 +121,11 @@ bool install_step(struct install_plan *p, struct write_request *step, enum write
 bool install_annotate(struct install_plan *p, struct write_request *step,
 		      const struct kube_resource *resource, const char *name, const char *key,
 		      const char *value);
+/* Reports whether the object belongs to the administrator, and must not be changed or deleted. */
+bool install_is_unmanaged(const struct install_object *o);
+/* Deletes a watched object if the operator has created it. */
+bool install_delete(struct install_plan *p, struct write_request *step,
+		    const struct install_object *o);
 /* Reconciles the overrides on the operator's own Deployments, and the webhook server's image. */
 bool install_reconcile_deployments(struct install_plan *p, struct write_request *step);
 /*

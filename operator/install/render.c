@@ -488,6 +488,25 @@ void render_canary(const struct metallb *m, const struct render_env *env, struct
 	add(out, &kube_services, env->ns, owner, canary_service(m));
 }
 
+void render_webhook_policy(struct json_object *source, const char *ns, struct rendered *out)
+{
+	struct json_object *o = render_manifest("webhook_network_policy.yaml");
+	struct json_object *egress = json_at(source, "spec", "egress");
+
+	/* The API server also stores egress rules that policyTypes leaves without effect. */
+	json_for_each (json_at(source, "spec", "policyTypes"), type)
+		if (egress && type && strcmp(json_object_get_string(type), "Egress") == 0)
+			json_set(render_at(o, "spec"),
+				 "{'policyTypes':['Ingress', 'Egress'], 'egress':%p}",
+				 json_object_get(egress));
+	json_set(render_at(o, "metadata"),
+		 "{'ownerReferences':[{'apiVersion':'networking.k8s.io/v1', 'kind':'NetworkPolicy',"
+		 " 'name':%s, 'uid':%s}]}",
+		 kube_meta_str(source, "name"), kube_meta_str(source, "uid"));
+	out->n = 0;
+	add(out, &kube_networkpolicies, ns, NULL, o);
+}
+
 void rendered_fini(struct rendered *r)
 {
 	while (r->n > 0)

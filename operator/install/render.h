@@ -81,6 +81,11 @@ void render_installation(const struct metallb *m, const struct render_env *env,
 			 struct rendered *out);
 /* Renders the canary's objects, or none if nodeChecks is disabled. Free with rendered_fini(). */
 void render_canary(const struct metallb *m, const struct render_env *env, struct rendered *out);
+/*
+ * Renders the webhook server's NetworkPolicy with the egress rules of the live policy `source`
+ * (borrowed), which also becomes its owner. Free with rendered_fini().
+ */
+void render_webhook_policy(struct json_object *source, const char *ns, struct rendered *out);
 void rendered_fini(struct rendered *r);
 
 /* One of the operator's own Deployments. */

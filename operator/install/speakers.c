@@ -109,9 +109,11 @@ static void watch_all(struct speakers *s)
 	watch(s, &s->main, &kube_deployments, o->deployment);
 	watch(s, &s->main, &kube_daemonsets, RENDER_SPEAKER);
 	watch(s, &s->main, &kube_configmaps, INSTALL_EXCLUDE);
-	watch(s, &s->main, &kube_networkpolicies, "controller");
-	if (*o->webhook_deployment)
+	watch(s, &s->main, &kube_networkpolicies, INSTALL_POLICY);
+	if (*o->webhook_deployment) {
 		watch(s, &s->main, &kube_deployments, o->webhook_deployment);
+		watch(s, &s->main, &kube_networkpolicies, INSTALL_WEBHOOK_POLICY);
+	}
 	watch(s, &s->main, &kube_serviceaccounts, o->speaker_service_account);
 	watch(s, &s->main, &kube_clusterrolebindings, INSTALL_FRR);
 	if (o->deploy_podmonitors) {

@@ -226,6 +226,7 @@ static void start(struct server *s)
 	install_plan_add(&s->p, &kube_daemonsets, RENDER_SPEAKER);
 	install_plan_add(&s->p, &kube_configmaps, INSTALL_EXCLUDE);
 	install_plan_add(&s->p, &kube_networkpolicies, "controller");
+	install_plan_add(&s->p, &kube_networkpolicies, "metallb-webhook-server");
 	install_plan_add(&s->p, &kube_serviceaccounts, "node-speaker");
 	install_plan_add(&s->p, &kube_clusterrolebindings, INSTALL_FRR);
 	put(s, &kube_deployments, "controller", "{\"spec\":{\"replicas\":2}}");
@@ -439,12 +440,69 @@ static void test_repeated_corrections_have_one_state(void **state)
 	}
 }
 
+#define EGRESS(port) "{'spec':{'policyTypes':['Egress'],'egress':[{'ports':[{'port':" #port "}]}]}}"
+
+/* Writes the administrator's policy, and checks that it remains and that its egress is copied. */
+static void check_egress_is_copied(struct server *s, const char *text)
+{
+	struct json_object **source = slot(s, &kube_networkpolicies, "controller");
+	struct json_object **copy = slot(s, &kube_networkpolicies, "metallb-webhook-server");
+
+	put(s, &kube_networkpolicies, "controller", text);
+	_cleanup_free_ char *written = xstrdup(render_text(*source));
+
+	settle(s);
+	assert_string_equal(render_text(*source), written);
+	assert_true(json_object_equal(json_at(*copy, "spec", "egress"),
+				      json_at(*source, "spec", "egress")));
+}
+
+static void test_policy_of_the_administrator(void **state)
+{
+	/* The policy is applied before or after the installation. */
+	void (*const setups[])(struct server * s) = {start, install};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(setups); i++) {
+		struct server s;
+
+		setups[i](&s);
+		assert_null(*slot(&s, &kube_networkpolicies, "metallb-webhook-server"));
+		check_egress_is_copied(&s, EGRESS(6443));
+		check_egress_is_copied(&s, EGRESS(443));
+		set_metallb(&s, NULL);
+		check_egress_is_copied(&s, EGRESS(443));
+		disable_policies(&s);
+		settle(&s);
+		assert_null(*slot(&s, &kube_networkpolicies, "metallb-webhook-server"));
+		assert_non_null(*slot(&s, &kube_networkpolicies, "controller"));
+		finish(&s);
+	}
+}
+
+static void test_inactive_egress_rules_are_not_copied(void **state)
+{
+	struct server s;
+
+	(void)state;
+	start(&s);
+	put(&s, &kube_networkpolicies, "controller",
+	    "{'spec':{'policyTypes':['Ingress'],'egress':[{}]}}");
+	settle(&s);
+	struct json_object *copy = *slot(&s, &kube_networkpolicies, "metallb-webhook-server");
+
+	assert_string_equal(render_text(json_at(copy, "spec", "policyTypes")), "[\"Ingress\"]");
+	finish(&s);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_install_and_uninstall),
 		cmocka_unit_test(test_withdraws_first),
 		cmocka_unit_test(test_drift_correction),
+		cmocka_unit_test(test_policy_of_the_administrator),
+		cmocka_unit_test(test_inactive_egress_rules_are_not_copied),
 		cmocka_unit_test(test_repeated_corrections_have_one_state),
 	};
 
