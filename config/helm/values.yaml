@@ -52,8 +52,12 @@ tls:
   speakerMetricsTLSSecret: ""
 
 networkpolicies:
-  # Restrict ingress to the operator and the webhook server to the metrics and webhook ports.
-  enabled: true
+  # Unset: restrict ingress to the operator and the webhook server to the metrics and webhook ports.
+  # true: also allow their egress to apiPort, and to no other port. false: create no policy for them.
+  enabled: null
+  # The port of the API server's endpoints.
+  apiPort: 6443
+  # Deny all other ingress in the namespace and, if enabled is true, all other egress.
   defaultDeny: false
 
 # FRR is never installed. The built-in BGP implementation uses FRR's defaults, unless frrk8s.enabled or

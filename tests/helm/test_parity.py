@@ -45,6 +45,8 @@ DIFFERENCES = [
     ("DaemonSet canary", "spec.template.spec.nodeSelector.*", "copied from the speaker by the operator"),
     ("DaemonSet canary", "spec.template.spec.priorityClassName", "copied from the speaker by the operator"),
     ("DaemonSet canary", "spec.template.spec.tolerations.*", "copied from the speaker by the operator"),
+    ("NetworkPolicy controller", "spec.podSelector.matchLabels.*", "the labels of the Deployments' selectors"),
+    ("NetworkPolicy controller", "spec.podSelector.matchExpressions.0.key", "the labels of the Deployments' selectors"),
     ("Service canary", "spec.selector.*", "the labels of the DaemonSet's selector"),
 ]
 

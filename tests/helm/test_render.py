@@ -197,3 +197,17 @@ def test_names_match_metallb_chart():
 def test_invalid_values_are_rejected(values, message):
     with pytest.raises(ChartError, match=message):
         render(values)
+
+
+def network_policies(**values):
+    found = render({"networkpolicies": values, "nodeChecks": {"enabled": True}, "crds": {"enabled": False}})
+    return {name: item["spec"] for (kind, name), item in found.items() if kind == "NetworkPolicy"}
+
+
+def test_network_policies_cover_egress_only_on_request():
+    assert not network_policies(enabled=False)
+    assert {name: spec["policyTypes"] for name, spec in network_policies().items()} == {"controller": ["Ingress"], "canary": ["Ingress"]}
+    assert network_policies(defaultDeny=True)["default-deny"]["policyTypes"] == ["Ingress"]
+    found = network_policies(enabled=True, defaultDeny=True, apiPort=443)
+    assert found["controller"]["egress"] == [{"ports": [{"port": 443, "protocol": "TCP"}]}]
+    assert found["controller"]["policyTypes"] == found["default-deny"]["policyTypes"] == ["Ingress", "Egress"]

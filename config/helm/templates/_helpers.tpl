@@ -79,6 +79,11 @@ subjects:
 {{- .Values.speaker.secretName | default (printf "%s-memberlist" (include "metallb.fullname" .)) }}
 {{- end }}
 
+{{- /* "true" if networkpolicies.enabled is true or unset. */ -}}
+{{- define "metallb.hasNetworkPolicies" -}}
+{{- if or .Values.networkpolicies.enabled (kindIs "invalid" .Values.networkpolicies.enabled) }}true{{ end }}
+{{- end }}
+
 {{- /* The BGP backend; see frrk8s in values.yaml. */ -}}
 {{- define "metallb.backend" -}}
 {{- $k8s := .Values.frrk8s | default dict }}

@@ -9,7 +9,6 @@
 '^speaker\.(frr|reloader|initContainers|startupProbe|bgpDebounceTimeout)': there are no FRR containers
 '^speaker\.settings\.(ignoreExcludeLB|wanConfig)$': set it directly under speaker
 '^frr-k8s$': frr-k8s is not bundled; see frrk8s.external
-'^networkpolicies\.apiPort$': the policy does not restrict egress
 '^prometheus\.(rbacProxy|secureMetricsPort)$': metrics are served over HTTPS on prometheus.metricsPort
 '^existingConfigMap$': convert the ConfigMap with kubectl metallb convert
 {{- end }}
@@ -40,6 +39,9 @@
 {{- if $enabled }}
   {{ $path }}: FRR is not installed; the built-in BGP implementation uses FRR's defaults
 {{- end }}
+{{- end }}
+{{- if and (not $v.networkpolicies.enabled) (ne (toString $v.networkpolicies.apiPort) (toString $known.networkpolicies.apiPort)) }}
+  networkpolicies.apiPort: unused unless networkpolicies.enabled is true
 {{- end }}
 {{- if and $v.frrk8s.namespace (not $v.frrk8s.external) }}
   frrk8s.namespace: without frrk8s.external, only allows the speakers to delete their FRRConfigurations

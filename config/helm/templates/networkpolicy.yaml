@@ -1,5 +1,6 @@
 {{- include "metallb.defaults" . }}
-{{- if .Values.networkpolicies.enabled }}
+{{- $egress := .Values.networkpolicies.enabled }}
+{{- if include "metallb.hasNetworkPolicies" . }}
 # Restricts ingress to the operator and webhook pods to the metrics and webhook ports.
 # NetworkPolicies do not apply to speakers, which use the host network.
 apiVersion: networking.k8s.io/v1
@@ -12,11 +13,17 @@ metadata:
     component: controller
 spec:
   podSelector:
-    matchLabels:
-      app: metallb
+    # These labels also select MetalLB's controller, until an upgrade has replaced it.
+    matchLabels: {{- include "metallb.selector" . | nindent 6 }}
     matchExpressions:
-      - {key: component, operator: In, values: [controller, webhook-server]}
-  policyTypes: [Ingress]
+      - {key: app.kubernetes.io/component, operator: In, values: [controller, webhook-server]}
+  policyTypes: [Ingress{{ if $egress }}, Egress{{ end }}]
+  {{- if $egress }}
+  egress:
+    - ports:
+        - port: {{ .Values.networkpolicies.apiPort }}
+          protocol: TCP
+  {{- end }}
   ingress:
     - ports:
         - port: metricshttps
@@ -34,5 +41,5 @@ metadata:
   labels: {{- include "metallb.labels" . | nindent 4 }}
 spec:
   podSelector: {}
-  policyTypes: [Ingress]
+  policyTypes: [Ingress{{ if $egress }}, Egress{{ end }}]
 {{- end }}
