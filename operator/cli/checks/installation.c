@@ -14,6 +14,8 @@
 
 #define MAX_NAMES 5 /* maximum number of items listed by name */
 
+#define FIX_EGRESS "check that NetworkPolicies let the pod reach the API server"
+
 /* Clamps an int32 API field to 0..INT32_MAX, because API responses are untrusted. */
 static int64_t clamped_int(json_object *o, const char *outer, const char *inner)
 {
@@ -120,6 +122,8 @@ static int64_t report_pods(struct checker *d, json_object *workload, enum worklo
 		const char *fix =
 			strstr(reason, "Image") ? "check the image name and the pull secret" : NULL;
 
+		if (kind != WORKLOAD_OUR_SPEAKER && strcmp(reason, "Running") == 0)
+			fix = FIX_EGRESS;
 		if (!*message)
 			message = kube_json_str(pod_creation_warning(d->f, pod), "message");
 		check_report_on(d, ABOUT(.node = kind == WORKLOAD_OUR_SPEAKER ? node : NULL), BAD,
@@ -315,7 +319,7 @@ void check_leader(struct checker *d)
 {
 	json_object *lease = d->f->results[FACT_LEASE].value;
 	int64_t duration = clamped_int(lease, "spec", "leaseDurationSeconds") * USEC_PER_SEC;
-	_cleanup_free_ char *pod = facts_leader(d->f);
+	_cleanup_free_ char *pod = lease_holder_pod(d->f->results[FACT_LEASE].value);
 	usec_t renewed, read_at = facts_read_at(d->f, FACT_LEASE);
 
 	if (!workload_flag(workload_find_ours(d->f, FACT_DEPLOYMENTS), "leader-elect", true)) {
@@ -334,7 +338,7 @@ void check_leader(struct checker *d)
 	    read_at == 0) {
 		check_report(d, UNKNOWN, NULL, "not checked: the age of the Lease is unknown");
 	} else if (read_at - renewed > duration + USEC_PER_SEC) {
-		check_report(d, BAD, NULL,
+		check_report(d, BAD, FIX_EGRESS,
 			     "the Lease of %s expired %lld s ago: IPs are not being allocated", pod,
 			     (long long)((read_at - renewed - duration) / USEC_PER_SEC));
 		check_suggest(d, SHOW_OPERATOR_LOGS, d->f->ns);

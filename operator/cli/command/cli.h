@@ -61,7 +61,7 @@ int cli_status(const struct cli_options *opt);
 /* Prints the key, static Pod or systemd unit for a control plane VIP. */
 int cli_vip(const struct cli_options *opt);
 
-/* Waits until all speakers are up to date and ready. */
+/* Waits until all speakers are up to date and ready, and an operator can allocate IPs. */
 int cli_wait(const struct cli_options *opt);
 
 /* Explains which nodes announce a Service and why the other nodes do not. */

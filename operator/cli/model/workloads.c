@@ -209,9 +209,9 @@ bool workload_is_allocation_only(json_object *o)
 	return json_is(json_at(o, "metadata", "annotations"), ANNOTATION_ALLOCATION_ONLY, "true");
 }
 
-char *facts_leader(const struct facts *f)
+char *lease_holder_pod(json_object *lease)
 {
-	const char *holder = json_str_at(f->results[FACT_LEASE].value, "spec", "holderIdentity");
+	const char *holder = json_str_at(lease, "spec", "holderIdentity");
 
 	return xstrndup(holder, strcspn(holder, "_")); /* holder is <pod>_<UID>_<random> */
 }

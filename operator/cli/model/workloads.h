@@ -37,10 +37,10 @@ bool pod_is_starting(const struct facts *f, json_object *pod);
 /* Returns whether the pod has the label component=speaker. */
 bool pod_is_speaker(json_object *pod);
 /*
- * Returns the name of the pod that holds the operator's Lease, or "" if no pod does. The caller
- * frees the string.
+ * Returns the name of the pod that holds the operator's Lease (may be NULL), or "" if no pod does.
+ * The caller frees the string.
  */
-char *facts_leader(const struct facts *f);
+char *lease_holder_pod(json_object *lease);
 /*
  * Iterates over the flags in a container's "args" or "command". Returns "NAME" or "NAME=VALUE", or
  * NULL at the end. Sets *value to VALUE for --NAME=VALUE and --NAME VALUE, and otherwise to "true".

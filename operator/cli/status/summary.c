@@ -250,7 +250,7 @@ json_object *status_build(const struct facts *f, struct move_history *moves)
 	struct cluster *s = cluster_new(f);
 	json_object *findings = checks_run(s, NULL), *copy = NULL;
 	json_object *control_plane = control_plane_summary(f);
-	_cleanup_free_ char *leader = facts_leader(f);
+	_cleanup_free_ char *leader = lease_holder_pod(f->results[FACT_LEASE].value);
 
 	json_set(out, "{'complete':%p, 'findings':%p, 'speakers':%p, 'leader':%p}",
 		 json_boolean(checks_are_complete(findings)), findings, speakers_json(s),

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * `kubectl metallb wait`: waits until every speaker is up to date and ready, and prints what the
- * rollout is waiting for.
+ * `kubectl metallb wait`: waits until every speaker is up to date and ready and an operator can
+ * allocate IPs, and prints what it is waiting for.
  */
 #include <stdio.h>
 #include <string.h>
@@ -11,12 +11,15 @@
 #include "operator/cli/client/request.h"
 #include "operator/cli/model/workloads.h"
 #include "operator/cli/output/terminal.h"
+#include "operator/coexist/workload.h"
 #include "operator/install/render.h"
 #include "operator/install/rollout.h"
 
 #define PROGRESS_DEADLINE (300 * USEC_PER_SEC)
 
 static const struct kube_list_options speakers = {.label_selector = RENDER_SELECTOR};
+
+/* ---- the speakers ---- */
 
 /* Appends the latest reason why the DaemonSet could not create a pod, such as Pod Security. */
 static bool add_create_failure(struct api_session *c, const char *ns, const char *uid,
@@ -86,23 +89,80 @@ static bool is_allocation_only(struct api_session *c, const char *ns)
 	return false;
 }
 
+/* ---- the operator ---- */
+
 /*
- * Waits for the speaker rollout to complete. Returns false after PROGRESS_DEADLINE without
- * progress. Failed API requests are printed and retried, because the API server may be restarting.
+ * Returns the name of the leader's pod if it has renewed the Lease since the previous call, and
+ * otherwise "". Returns NULL if the API request fails. The caller frees the result and *renew_time,
+ * which starts as NULL. An unexpired Lease would not suffice, because it outlasts its holder.
  */
-static bool wait_ready(struct api_session *c, const char *ns)
+static char *poll_leader(struct api_session *c, const char *ns, char **renew_time)
+{
+	if (!api_session_get(c, &kube_leases, ns, fact_sources[FACT_LEASE].name) && !c->ok)
+		return NULL;
+	_cleanup_free_ char *previous = *renew_time;
+
+	*renew_time = xstrdup(json_str_at(c->body, "spec", "renewTime"));
+	return previous && strcmp(previous, *renew_time) != 0 ? lease_holder_pod(c->body)
+							      : xstrdup("");
+}
+
+/* Returns whether the Deployment runs a ready operator that needs no Lease. */
+static bool allocates_without_lease(json_object *deployment)
+{
+	const char *image;
+
+	return workload_classify(deployment, &image) == WORKLOAD_OUR_OPERATOR &&
+	       !workload_flag(deployment, "leader-elect", true) &&
+	       json_int_at(deployment, "status", "readyReplicas") > 0;
+}
+
+/* Appends to `state` unless an operator can allocate IPs. Returns false if an API request fails. */
+static bool poll_operator(struct api_session *c, const char *ns, char **renew_time,
+			  struct buf *state)
+{
+	if (!api_session_list(c, &kube_deployments, ns, &(struct kube_list_options){0}))
+		return false;
+	json_for_each (c->body, deployment)
+		if (allocates_without_lease(deployment))
+			return true;
+	_cleanup_free_ char *leader = poll_leader(c, ns, renew_time);
+
+	if (!leader || (*leader && !api_session_get(c, &kube_pods, ns, leader)))
+		return false;
+	if (!*leader || !json_true_condition(c->body, "Ready"))
+		buf_add_str(state, "waiting for a ready operator pod to renew the leader Lease");
+	return true;
+}
+
+/* ---- the command ---- */
+
+/*
+ * Waits for the speaker rollout, if there are speakers, and then for the operator. Returns false
+ * after PROGRESS_DEADLINE without progress. Failed API requests are printed and retried, because
+ * the API server may be restarting.
+ */
+static bool wait_ready(struct api_session *c, const char *ns, bool has_speakers)
 {
 	usec_t deadline = clock_now() + PROGRESS_DEADLINE;
 	_cleanup_free_ char *printed = xstrdup("");
+	_cleanup_free_ char *renew_time = NULL;
 	int64_t updated = 0;
 
 	for (; clock_now() < deadline; sleep(1)) {
 		_cleanup_(buf_fini) struct buf state = {0};
 		struct rollout r = {.updated = updated};
+		bool ok = !has_speakers || poll_rollout(c, ns, &r, &state);
 
-		if (!poll_rollout(c, ns, &r, &state))
+		if (ok && state.len == 0) {
+			ok = poll_operator(c, ns, &renew_time, &state);
+		} else { /* Only a renewal after the rollout counts. */
+			free(renew_time);
+			renew_time = NULL;
+		}
+		if (!ok)
 			buf_printf(&state, "%s%s", state.len ? "; " : "", c->err.msg);
-		if (rollout_is_done(&r))
+		else if (state.len == 0)
 			return true;
 		if (r.updated != updated)
 			deadline = clock_now() + PROGRESS_DEADLINE;
@@ -112,24 +172,24 @@ static bool wait_ready(struct api_session *c, const char *ns)
 		free(printed);
 		printed = buf_steal(&state);
 	}
-	return err_set(&c->err, "the speaker rollout made no progress for 5 minutes");
+	return err_set(&c->err, "no progress for 5 minutes; kubectl metallb doctor may show why");
 }
 
 int cli_wait(const struct cli_options *opt)
 {
-	struct api_session c;
-	int status = 0;
+	_cleanup_(api_session_fini) struct api_session c = {0};
 
 	if (!api_session_init(&c, opt))
-		status = 2;
-	else if (is_allocation_only(&c, opt->ns))
-		terminal_printf(stdout, "the speakers are disabled in %s\n", opt->ns);
-	else if (wait_ready(&c, opt->ns))
+		return terminal_fail(c.err.msg);
+	bool has_speakers = !is_allocation_only(&c, opt->ns);
+
+	if (!wait_ready(&c, opt->ns, has_speakers)) {
+		terminal_fail(c.err.msg);
+		return 1;
+	}
+	if (has_speakers)
 		terminal_printf(stdout, "all speakers in %s are up to date and ready\n", opt->ns);
 	else
-		status = 1;
-	if (status != 0)
-		terminal_fail(c.err.msg);
-	api_session_fini(&c);
-	return status;
+		terminal_printf(stdout, "the speakers are disabled in %s\n", opt->ns);
+	return 0;
 }
