@@ -26,7 +26,7 @@ LONG = [f"test_{name}.py" for name in """
     long_uptime return_gateway chart_cluster keep_connections api_faults webhook_lifecycle layer2_keys layer2_firewall
     bgp_engine_conflicts bgp_conflicts layer2_connections lifecycle_settings bgp_frrk8s lifecycle_migration cli_diagnostics
     layer2_failover ipam_tenants layer2_gossip cli_outages lifecycle_resource bfd_speaker bgp_peers bgp_drain
-    migration_preflight bfd_engine layer2_traffic bgp_speaker layer2_arp data_plane demo
+    migration_preflight network_policies bfd_engine layer2_traffic bgp_speaker layer2_arp data_plane demo
 """.split()]
 
 
