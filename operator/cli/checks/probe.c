@@ -13,6 +13,9 @@
 #define FIX_SILENT                                                                                 \
 	"check NetworkPolicies, and the node's firewall, IP forwarding, service proxy and CNI "    \
 	"plugin; if NodePorts are blocked on purpose, also check the network"
+#define FIX_STALLED                                                                                \
+	"exempt the pool from the router's state check, or give the nodes their own subnet; if "   \
+	"the routing is symmetric, check that the pods accept connections"
 
 /* What the attempts after a failed connection to one port of a VIP have shown. */
 struct evidence {
@@ -126,6 +129,9 @@ static void conclude(const struct cluster_service *service, json_object *report,
 
 	if (!cluster_is_served(service) && service->state != SERVICE_STATE_UNKNOWN) {
 		buf_add_str(why, ": no node reports announcing it");
+	} else if (json_is(port, "result", "no reply after the handshake")) {
+		buf_add_str(why, ": probably asymmetric routing through a stateful firewall");
+		buf_add_str(fix, FIX_STALLED);
 	} else if (is_connected(port) && !(local && e.failing)) {
 		/* With policy Cluster, a node's NodePort also leads to the other nodes' pods. */
 		buf_add_str(why, ": one of several pods, nodes or network paths is faulty");
@@ -206,6 +212,10 @@ static void report_port(struct checker *d, const struct cluster_service *service
 				"a node, so the "
 				"network was not tested",
 				total, total);
+	} else if (failed == 0 && count(port, "reset") > 0) {
+		check_report_on(d, about, UNKNOWN, "send a request with the application's client",
+				"connections to {} are reset after the handshake: either the "
+				"application resets empty connections, or a firewall rejects them");
 	} else if (failed == 0) {
 		check_report_on(d, about, OK, NULL,
 				"connecting to {} works in %d of %d attempts; tested only from "

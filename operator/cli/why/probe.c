@@ -2,8 +2,10 @@
 #include "operator/cli/why/probe.h"
 
 #include <errno.h>
+#include <linux/sockios.h>
 #include <poll.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -11,7 +13,7 @@
 #include "metallb/sockaddr.h"
 #include "metallb/xalloc.h"
 
-#define TIMEOUT (1600 * USEC_PER_MSEC) /* leaves time for one retransmitted SYN */
+#define TIMEOUT (1600 * USEC_PER_MSEC) /* for the SYN or FIN, and a retransmission */
 /* Between the connections to one port, so that they do not overflow a short listen queue. */
 #define GAP          (25 * USEC_PER_MSEC)
 #define CONNECTIONS  20  /* per port; all succeed in 0.03 % of the probes if a third fail */
@@ -22,10 +24,16 @@
 
 /* ---- connecting ---- */
 
+struct connection {
+	int fd;
+	json_object *target;
+	usec_t deadline;
+	bool sent_fin;
+};
+
 /* The connections in progress. */
 struct pending {
-	struct pollfd *fds;
-	json_object **targets;
+	struct connection *items;
 	size_t n;
 };
 
@@ -34,11 +42,9 @@ static void increment(json_object *target, const char *key)
 	json_set(target, "{%s:%d}", key, json_object_get_int(kube_json_get(target, key)) + 1);
 }
 
-static const char *result_text(int error)
+static const char *error_text(int error)
 {
 	switch (error) {
-	case 0:
-		return "connected";
 	case ECONNREFUSED:
 		return "refused";
 	case ETIMEDOUT:
@@ -49,11 +55,11 @@ static const char *result_text(int error)
 }
 
 /* Counts the outcome of a connection. The first failure remains the target's result. */
-static void finish(json_object *target, int fd, int error)
+static void finish(json_object *target, int fd, const char *result)
 {
 	if (!kube_json_get(target, "failed"))
-		json_set(target, "{'result':%s}", result_text(error));
-	increment(target, error ? "failed" : "connected");
+		json_set(target, "{'result':%s}", result);
+	increment(target, strcmp(result, "connected") == 0 ? "connected" : "failed");
 	close(fd);
 }
 
@@ -72,57 +78,97 @@ static void start(struct pending *p, json_object *target)
 	if (fd < 0)
 		return;
 	if (connect(fd, (struct sockaddr *)&to, len) < 0 && errno != EINPROGRESS) {
-		finish(target, fd, errno);
+		finish(target, fd, error_text(errno));
 		return;
 	}
 	if (getsockname(fd, (struct sockaddr *)&local, &len) == 0) {
 		ip = sockaddr_to_ip(&local, NULL);
 		json_set(target, "{'source':%s}", ip_format(&ip, text));
 	}
-	p->fds[p->n] = (struct pollfd){.fd = fd, .events = POLLOUT};
-	p->targets[p->n++] = target;
+	p->items[p->n++] = (struct connection){fd, target, clock_now() + TIMEOUT, false};
 }
 
-/* Waits for at most `timeout`, and finishes the connections that have a result by then. */
-static void collect(struct pending *p, usec_t timeout)
+static bool is_fin_acknowledged(const struct connection *c)
 {
-	if (poll(p->fds, p->n, (int)(timeout / USEC_PER_MSEC) + 1) <= 0)
-		return;
-	for (size_t i = p->n; i-- > 0;) {
-		int error;
-		socklen_t len = sizeof(error);
+	int unacknowledged;
 
-		if (!p->fds[i].revents)
+	return c->sent_fin && ioctl(c->fd, SIOCOUTQ, &unacknowledged) == 0 && unacknowledged == 0;
+}
+
+/* Returns the result of a connection whose socket has an error. */
+static const char *handle_error(const struct connection *c)
+{
+	int error;
+	socklen_t len = sizeof(error);
+	char byte;
+
+	if (getsockopt(c->fd, SOL_SOCKET, SO_ERROR, &error, &len) < 0)
+		error = errno;
+	if (error != ECONNRESET && error != EPIPE) /* EPIPE is a reset after the server's FIN. */
+		return error_text(error);
+	/* Healthy servers reset empty connections too. Without data, the sender is unknown. */
+	if (error == ECONNRESET && recv(c->fd, &byte, 1, 0) <= 0)
+		increment(c->target, "reset");
+	return "connected";
+}
+
+/*
+ * Returns the connection's result, or NULL if it has none yet. A SYN-ACK is not enough, because a
+ * stateful firewall that does not see the replies passes the SYN and drops the rest. The server's
+ * kernel acknowledges a FIN, whatever the application does.
+ */
+static const char *advance(struct connection *c)
+{
+	bool expired = clock_now() >= c->deadline; /* first, because this process may be paused */
+	struct pollfd state = {.fd = c->fd, .events = POLLOUT};
+
+	if (is_fin_acknowledged(c))
+		return "connected";
+	if (poll(&state, 1, 0) < 0)
+		return error_text(errno);
+	if (state.revents & POLLERR)
+		return handle_error(c);
+	if (!c->sent_fin && state.revents & POLLOUT) {
+		if (shutdown(c->fd, SHUT_WR) < 0) /* A reset has just arrived. */
+			return handle_error(c);
+		c->sent_fin = true;
+		c->deadline = clock_now() + TIMEOUT;
+		return NULL;
+	}
+	if (!expired)
+		return NULL;
+	return c->sent_fin ? "no reply after the handshake" : "no reply";
+}
+
+/* Finishes the connections that have a result. */
+static void collect(struct pending *p)
+{
+	for (size_t i = p->n; i-- > 0;) {
+		struct connection *c = &p->items[i];
+		const char *result = advance(c);
+
+		if (!result)
 			continue;
-		if (getsockopt(p->fds[i].fd, SOL_SOCKET, SO_ERROR, &error, &len) < 0)
-			error = errno;
-		finish(p->targets[i], p->fds[i].fd, error);
-		p->fds[i] = p->fds[--p->n];
-		p->targets[i] = p->targets[p->n];
+		finish(c->target, c->fd, result);
+		*c = p->items[--p->n];
 	}
 }
 
 /* Opens `count` connections to each target, and stores the results in the targets. */
 static void connect_all(json_object *targets, size_t count)
 {
-	size_t total = json_count(targets) * count;
-	struct pending p = {xcalloc(total + 1, sizeof(*p.fds)),
-			    xcalloc(total + 1, sizeof(json_object *)), 0};
-	usec_t left;
+	if (json_count(targets) == 0)
+		return;
+	struct pending p = {xcalloc(json_count(targets) * count, sizeof(*p.items)), 0};
 
-	for (size_t i = 0; total > 0 && i < count; i++) {
-		for (usec_t end = clock_now() + GAP; i > 0 && (left = end - clock_now()) > 0;)
-			collect(&p, left);
-		json_for_each (targets, target)
-			start(&p, target);
+	for (size_t i = 0; i < count || p.n > 0; i++) {
+		if (i < count)
+			json_for_each (targets, target)
+				start(&p, target);
+		usleep(GAP); /* poll() has no event for an acknowledged FIN. */
+		collect(&p);
 	}
-	for (usec_t end = clock_now() + TIMEOUT; p.n > 0 && (left = end - clock_now()) > 0;)
-		collect(&p, left);
-	collect(&p, 0); /* This process may have been paused beyond the timeout. */
-	for (size_t i = 0; i < p.n; i++)
-		finish(p.targets[i], p.fds[i].fd, ETIMEDOUT);
-	free(p.fds);
-	free(p.targets);
+	free(p.items);
 }
 
 static size_t connections_per_port(size_t n_ports)

@@ -9,16 +9,18 @@
 
 /*
  * Opens 20 connections to each TCP port of each VIP, or fewer if there are many ports. After a
- * failure, also connects to the announcing nodes. Blocks for about 4 s at most. Returns FACT_PROBE,
+ * failure, also connects to the announcing nodes. Blocks for about 7 s at most. Returns FACT_PROBE,
  * owned by the caller:
  *
  *   {service, ports: [{TARGET, protocol, nodePort, nodePorts: [{TARGET, node}]}],
  *    kubelets: [{TARGET, node}]}
  *
- * TARGET is "address, port, connected, failed, result, source". `connected` and `failed` count the
- * connections, and are absent if 0. The result is "connected" if none failed, and otherwise the
- * first error: "refused", "no reply" or another text. It is absent if no socket could be opened.
- * `source` is the local IP.
+ * TARGET is "address, port, connected, reset, failed, result, source". `connected` counts the
+ * connections whose FIN was acknowledged or that were reset after the handshake, `reset` those of
+ * them that got only the reset, and `failed` all others. A count of 0 is absent. The result is
+ * "connected" if none failed, and otherwise the first error: "refused", "no reply", "no reply after
+ * the handshake" or another text. It is absent if no socket could be opened. `source` is the local
+ * IP.
  */
 json_object *probe_service(const struct cluster *s, const struct cluster_service *service);
 

@@ -8,12 +8,16 @@ If the guides give a fix, the fix must make the Service reachable again.
 import contextlib
 import dataclasses
 import re
+import socket
+import struct
+import threading
 import time
 import typing
 
 import pytest
 
 from tests.cluster.api import path_of
+from tests.cluster.cni import rules
 from tests.e2e.bgp.bfd_lab import PROFILE, router_fixture  # noqa: F401
 from tests.e2e.bgp.bgp_lab import POOL4, peer, set_backend
 from tests.e2e.bgp.frrk8s_lab import CRD, crd_apply, set_external, set_internal
@@ -662,6 +666,70 @@ def test_partial_outage(scene, bgp):
     failed = re.search(r"fails \(no reply\) in (\d+) of 20 attempts", words(result.stdout))
     assert result.returncode == 1 and failed and int(failed[1]) < 20, result.stdout
     assert (f"the NodePort on {broken.name}" if bgp else "one of several pods") in words(result.stdout)
+
+
+def test_stateful_router(scene):
+    """The client is in the nodes' subnet and reaches the VIPs through a router, which the replies bypass."""
+    s = scene(**DUAL)
+    router = s.lab.cluster.client("outsider")
+    for name in "net.ipv4.ip_forward", "net.ipv6.conf.all.forwarding":
+        s.sysctl(router, name, 1, 0)
+    s.filter([s.client], "input", "icmp type redirect drop; icmpv6 type nd-redirect drop")
+    for vip, gateway in zip(s.vips, (router.ip4, router.ip6)):
+        s.client.ns.ip(f"route add {vip} via {gateway}")
+        s.undo.callback(s.client.ns.ip, f"route del {vip}")
+    s.lab.wait(lambda: all(s.client.curl(vip, timeout=1) for vip in s.vips), TIMEOUT, "replies through the router")
+    for action, status, text in (("accept", 0, "works in 20 of 20"),
+                                 ("drop", 1, "fails (no reply after the handshake) in 20 of 20 attempts: probably asymmetric"),
+                                 ("reject with tcp reset", 0, "are reset after the handshake")):
+        with rules(router.ns, "forward", f"meta l4proto tcp ct state invalid {action}"):
+            assert [bool(s.client.curl(vip, timeout=1)) for vip in s.vips] == [action == "accept"] * 2
+            result = s.why("--probe")
+        assert result.returncode == status and f"{s.vips[0]}:80, [{s.vips[1]}]:80 {text}" in words(result.stdout), result.stdout
+
+
+@contextlib.contextmanager
+def server(ns, *steps):
+    """Listens on port 80, and calls each of `steps` with each connection. Connections stay open unless a step closes them."""
+
+    def serve():
+        with contextlib.ExitStack() as connections, contextlib.suppress(OSError):  # raised by the listener's shutdown
+            while True:
+                connection = connections.enter_context(listener.accept()[0])
+                for step in steps:
+                    step(connection)
+
+    with ns.call(lambda: socket.create_server(("::", 80), family=socket.AF_INET6, dualstack_ipv6=True)) as listener:
+        thread = threading.Thread(target=serve)
+        thread.start()
+        try:
+            yield
+        finally:
+            listener.shutdown(socket.SHUT_RDWR)
+            thread.join()
+
+
+def test_server_behavior_is_not_a_failure(scene):
+    def greet(connection):
+        connection.send(b"220 ready\r\n")
+
+    def read(connection):
+        connection.recv(1)
+
+    def reset(connection):
+        connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+        connection.close()
+
+    s = scene(**DUAL)
+    host, close = s.lab.cluster.client("outsider"), socket.socket.close
+    redirect = f"ip daddr {s.vips[0]} dnat ip to {host.ip4}; ip6 daddr {s.vips[1]} dnat ip6 to {host.ip6}"
+    s.during(rules(s.client.ns, "output", redirect, kind="nat"))
+    for steps in (), (close,), (greet,), (greet, close), (greet, reset), (reset,), (read, reset):
+        with server(host.ns, *steps):
+            result = s.why("--probe")
+        assert result.returncode == 0, (steps, result.stdout)
+        if greet in steps or reset not in steps:
+            assert f"{s.vips[0]}:80, [{s.vips[1]}]:80 works in 20 of 20" in words(result.stdout), (steps, result.stdout)
 
 
 def test_new_service_is_no_problem(lab):
