@@ -12,6 +12,7 @@
 #include "operator/cli/command/cli.h"
 #include "operator/cli/command/options.h"
 #include "operator/cli/output/terminal.h"
+#include "operator/cli/output/words.h"
 
 static int usage_error(const char *what, const char *arg)
 {
@@ -76,6 +77,10 @@ static int run(const struct cli_options *opt, const struct cli_command *command)
 		return usage_error("unexpected operand", opt->paths[command->max]);
 	if (strcmp(command->name, "validate") == 0 && (opt->cluster || opt->before))
 		return usage_error("validate does not support --cluster or --before", NULL);
+	if (opt->output != OUTPUT_TEXT && !words_contain(CLI_OUTPUT_COMMANDS, command->name))
+		return usage_error("this command does not support --output", command->name);
+	if (opt->output != OUTPUT_TEXT && opt->fix)
+		return usage_error("--fix does not support --output", NULL);
 	return command->needs_cluster || opt->cluster ? run_in_cluster(opt, command->run)
 						      : command->run(opt);
 }

@@ -127,7 +127,7 @@ const struct cli_flag cli_flags[] = {
 	 "output",
 	 AT(output_text),
 	 {"FORMAT", "json yaml"},
-	 "",
+	 CLI_OUTPUT_COMMANDS,
 	 "print json or yaml instead of text"},
 	{0,
 	 "before",

@@ -36,6 +36,8 @@ struct cli_command {
 };
 
 #define CLI_FLAGS_MAX 32
+/* The commands that support --output. */
+#define CLI_OUTPUT_COMMANDS "status validate plan why doctor convert"
 
 extern const struct cli_flag cli_flags[];
 extern const size_t cli_n_flags;

@@ -86,6 +86,8 @@ static void screen_update(void *user)
 	if (s->opt->output != OUTPUT_TEXT) { /* one JSON document per line */
 		const char *json = json_object_to_json_string_ext(status, JSON_C_TO_STRING_PLAIN);
 
+		if (s->opt->output == OUTPUT_YAML) /* JSON is valid YAML. */
+			buf_add_str(&text, "--- ");
 		escape_text(json, strlen(json), &text);
 	} else {
 		if (problem) {

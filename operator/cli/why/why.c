@@ -136,24 +136,36 @@ static json_object *requested_service(const struct facts *f)
 	return json_item(services, json_count(services) - 1);
 }
 
-/* Prints why this installation does not manage the Service, and returns the exit status. */
-static int explain_unmanaged(struct cluster *s, const char *key)
+/* Returns why this installation does not manage the Service. The caller frees the text. */
+static char *unmanaged_reason(const struct cluster *s, const char *key)
 {
 	const char *class = s->settings.lb_class;
 	const char *type = json_str_at(requested_service(s->f), "spec", "type");
-	_cleanup_(json_putp) json_object *findings = checks_run(s, key);
 
 	if (strcmp(type, "LoadBalancer") != 0)
-		terminal_printf(
-			stdout,
-			"%s is of type %s: only Services of type LoadBalancer get an external IP\n",
+		return xasprintf(
+			"%s is of type %s: only Services of type LoadBalancer get an external IP",
 			key, type);
-	else
-		terminal_printf(
-			stdout, "%s is ignored: this installation manages only Services %s%s\n",
-			key, *class ? "with loadBalancerClass " : "without a loadBalancerClass",
-			class);
-	print_findings("", findings, "bad", "");
+	return xasprintf("%s is ignored: this installation manages only Services %s%s", key,
+			 *class ? "with loadBalancerClass " : "without a loadBalancerClass", class);
+}
+
+/* Prints the report about an unmanaged Service, and returns the exit status. */
+static int explain_unmanaged(struct cluster *s, const char *key, enum output output)
+{
+	json_object *service = requested_service(s->f), *findings = checks_run(s, key);
+	_cleanup_free_ char *reason = unmanaged_reason(s, key);
+	_cleanup_(json_putp) json_object *report =
+		json_new("{'namespace':%s, 'name':%s, 'ignored':true, 'reason':%s, 'findings':%p}",
+			 kube_meta_str(service, "namespace"), kube_meta_str(service, "name"),
+			 reason, findings);
+
+	if (output == OUTPUT_TEXT) {
+		terminal_printf(stdout, "%s\n", reason);
+		print_findings("", findings, "bad", "");
+	} else {
+		cli_print(report, output);
+	}
 	return 1;
 }
 
@@ -193,7 +205,8 @@ int cli_why(const struct cli_options *opt)
 	if (opt->probe && table_find(&s->by_key, key))
 		facts.results[FACT_PROBE].value = probe_service(s, table_find(&s->by_key, key));
 	_cleanup_(json_putp) json_object *svc = explain_service(s, key);
-	int rc = svc ? checks_exit(kube_json_get(svc, "findings")) : explain_unmanaged(s, key);
+	int rc = svc ? checks_exit(kube_json_get(svc, "findings"))
+		     : explain_unmanaged(s, key, opt->output);
 
 	cluster_free(s);
 	if (svc && opt->output == OUTPUT_TEXT)

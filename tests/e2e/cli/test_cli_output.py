@@ -61,6 +61,8 @@ def test_plan_lists_only_the_address_families_of_a_session(dual_stack):
     (("wait", "--kubeconfig", "/nonexistent"), "/nonexistent"),
     (("completion", "--cluster"), "missing operand"),
     (("why", "--cluster"), "missing operand"),
+    *(((*command.split(), "-o", "json", "--kubeconfig", "/nonexistent"), "does not support --output")
+      for command in ("wait", "remove", "rebalance", "dashboard", "vip key", "completion bash", "doctor --fix strict-arp")),
 ])
 def test_invalid_arguments_are_explained(args, error):
     status, _, err = run(*args)
