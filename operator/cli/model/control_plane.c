@@ -64,6 +64,7 @@ json_object *control_plane_summary(const struct facts *f)
 bool control_plane_is_standalone(const struct facts *f)
 {
 	return json_count(kube_json_get(f->results[FACT_VIP].value, "reports")) > 0 &&
-	       !f->results[FACT_POOLS].value && !workload_find_ours(f, FACT_DEPLOYMENTS) &&
+	       json_count(f->results[FACT_POOLS].value) == 0 &&
+	       !workload_find_ours(f, FACT_DEPLOYMENTS) &&
 	       !workload_find_ours(f, FACT_DAEMONSETS) && !facts_have_metallb(f);
 }

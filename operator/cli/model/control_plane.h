@@ -16,7 +16,8 @@ json_object *control_plane_summary(const struct facts *f);
 
 /*
  * Reports whether the cluster has a control plane VIP and certainly no other part of metallb-c or
- * MetalLB: no operator, no speaker DaemonSet and no CRD for pools.
+ * MetalLB: no operator, no speaker DaemonSet and no pool. CRDs do not count, because `helm
+ * uninstall` keeps them.
  */
 bool control_plane_is_standalone(const struct facts *f);
 

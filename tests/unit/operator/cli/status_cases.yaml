@@ -1206,9 +1206,14 @@ cases:
     text: |
       Services  no load balancer is installed, only the control plane VIP
       API VIP   10.0.0.1 on n1
+  - id: control-plane-vip-after-helm-uninstall
+    exit: 0
+    problems: 0
+    facts: {<<: *only-vip, pools: {items: []}, services: {items: [*web]}}
+    contains: only the control plane VIP
   - id: control-plane-vip-and-a-deleted-operator
     exit: 1
-    facts: {<<: *only-vip, pools: {items: []}}
+    facts: {<<: *only-vip, pools: {items: [*pool]}}
     contains: the operator is not installed
 
   - id: unserved-class
