@@ -9,7 +9,12 @@
 #include "metallb/xalloc.h"
 #include "operator/cli/checks/checks_impl.h"
 #include "operator/cli/convert/legacy_config.h"
+#include "operator/cli/output/words.h"
 #include "operator/cli/plan/predict.h"
+#include "operator/coexist/workload.h"
+#include "operator/install/rollout.h"
+
+#define IMAGE_ARCHITECTURES "amd64 arm64"
 
 struct migration {
 	struct checker *d;
@@ -214,6 +219,40 @@ static void check_class(struct checker *d)
 				kube_meta_str(o, "namespace"), kube_meta_str(o, "name"), class);
 }
 
+static bool runs_metallb(const struct facts *f, const char *node)
+{
+	const char *image;
+
+	json_for_each (f->results[FACT_PODS].value, pod) {
+		if (strcmp(pod_target_node(pod), node) != 0)
+			continue;
+		enum workload_kind kind = workload_classify(pod, &image);
+
+		if (kind == WORKLOAD_METALLB_SPEAKER || kind == WORKLOAD_METALLB_CONTROLLER)
+			return true;
+	}
+	return false;
+}
+
+/* A node without a pod of MetalLB gets a warning, because the operator might be scheduled there. */
+static void check_architectures(struct checker *d)
+{
+	json_for_each (d->f->results[FACT_NODES].value, node) {
+		const char *name = kube_meta_str(node, "name");
+		const char *arch =
+			kube_json_str(json_at(node, "metadata", "labels"), "kubernetes.io/arch");
+
+		if (*arch && !words_contain(IMAGE_ARCHITECTURES, arch))
+			check_report_on(
+				d, ABOUT(.node = name, .label = name),
+				runs_metallb(d->f, name) ? BAD : WARN,
+				"before you migrate, restrict MetalLB's speakers and controller to "
+				"amd64 or arm64 nodes with node selectors",
+				"{} has the architecture %s, for which metallb-c has no image",
+				arch);
+	}
+}
+
 /*
  * Returns whether the resources that the migration check needs could be read. A missing CRD is
  * normal for an older MetalLB, but a failed request would distort the result.
@@ -267,6 +306,7 @@ void check_migration(struct checker *d)
 		m.new_backend = BACKEND_FRR_K8S;
 	docs_init(&m.docs, f);
 	m.docs.has_pod_list = false; /* check_lost_settings() covers where the speakers run. */
+	check_architectures(d);
 	check_lost_settings(d);
 	load_legacy_config(&m);
 	compare(&m);

@@ -452,6 +452,27 @@ cases:
             status: {loadBalancer: {ingress: [{ip: 203.0.113.7}]}}
     findings:
       - "bad migration: Service shop/web would change from 203.0.113.7 to 198.51.100."
+  - id: migration-of-nodes-without-an-image
+    facts:
+      deployments: {items: []}
+      daemonsets:
+        items:
+          - metadata: {name: speaker, namespace: ns}
+            spec: {template: {spec: {containers: &metallb-speaker [{image: "quay.io/metallb/speaker:v0.14.9"}]}}}
+      pods:
+        items:
+          - {metadata: {name: s1}, spec: {nodeName: pi1, containers: *metallb-speaker}}
+          - {metadata: {name: s2}, spec: {nodeName: pi2, containers: *metallb-speaker}}
+      nodes:
+        items:
+          - metadata: {name: n1, labels: {kubernetes.io/arch: amd64}}
+          - metadata: {name: n2, labels: {kubernetes.io/arch: arm64}}
+          - metadata: {name: pi1, labels: {kubernetes.io/arch: arm}}
+          - metadata: {name: pi2, labels: {kubernetes.io/arch: arm}}
+          - metadata: {name: z, labels: {kubernetes.io/arch: s390x}}
+    findings:
+      - "bad migration: pi1, pi2 have the architecture arm, for which metallb-c has no image"
+      - "warning migration: z has the architecture s390x"
   - id: migration-of-unchanged-manifests
     facts:
       deployments: {items: []}
