@@ -147,8 +147,23 @@ def test_only_objects_with_a_finding_are_red():
         color = "(item) => getComputedStyle(item.querySelector('.mark')).backgroundColor"
         legend = browser.run(f"[...document.querySelectorAll('#legend button')].map((item) => [item.innerText, ({color})(item)])")
         tiles = browser.run(f"[...document.querySelectorAll('.service')].map({color})")
-        assert [text for text, _ in legend] == ["1 announced", "1 with a warning", "1 failing"]
+        assert [text for text, _ in legend] == ["1 announced", "1 at risk", "1 failing"]
         assert len(set(tiles)) == 3 and set(tiles) == {shade for _, shade in legend}
+
+
+def test_services_at_risk_are_counted_alike_and_do_not_label_their_nodes():
+    model = fake_cluster.model(3, 4)
+    model["findings"] = [{"check": "services", "severity": severity, "message": "text", "objects": {}} for severity in ("bad", "warning")]
+    for i, service in enumerate(model["services"]):
+        service.update(state="announced", hasProblem=i == 0, hasWarning=i > 0)
+    with page_with(model) as browser:
+        def texts(selector):
+            return browser.run(f"[...document.querySelectorAll('{selector}')].map((item) => item.innerText)")
+
+        browser.wait("document.querySelectorAll('.service').length === 4")
+        assert texts("#problems-count, #legend .warning") == ["1 problem, 1 warning; 3 Services at risk", "3 at risk"]
+        assert sum("(at risk)" in text for text in texts(".service")) == 3
+        assert not any("(" in text for text in texts(".service .by"))
 
 
 def test_html_in_service_data_is_escaped(lab, page):

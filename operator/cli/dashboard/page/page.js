@@ -35,7 +35,10 @@ function drawProblems() {
   const names = { bad: "problem", warning: "warning", waiting: "pending change" }, notChecked = findingsOf("unknown");
   const counts = Object.entries(names).filter(([severity]) => findingsOf(severity).length > 0);
   byId("problems").hidden = byId("problems-count").hidden = counts.length === 0;
-  byId("problems-count").textContent = counts.map(([severity, name]) => count(findingsOf(severity).length, name)).join(", ");
+  // One finding of any severity can put many Services at risk.
+  const atRisk = [...state.services.values()].filter((service) => service.hasWarning).length;
+  byId("problems-count").textContent = counts.map(([severity, name]) => count(findingsOf(severity).length, name)).join(", ") +
+    (atRisk > 0 ? `; ${count(atRisk, "Service")} at risk` : "");
   byId("problems").replaceChildren(...findingRows(state.findings));
   const lines = [
     state.disconnected && "Disconnected from kubectl metallb dashboard. Showing the last known state.",

@@ -4,7 +4,7 @@ import { age, byId, checksText, count, element, reconcile } from "./dom.js";
 
 const ROWS_MAX = 14, CHIPS_MAX = 90, NODES_MAX = 14, POOLS_MAX = 6;
 const STATES = {
-  announced: "announced", allocated: "left to another program", warning: "with a warning", faulty: "failing", unannounced: "not announced", pending: "pending",
+  announced: "announced", allocated: "left to another program", warning: "at risk", faulty: "failing", unannounced: "not announced", pending: "pending",
   noReadyPod: "without a ready pod", unknown: "unknown",
 };
 let rendered = null; // the data of the last render, from which the links are drawn
@@ -137,15 +137,15 @@ function updateService(card, service, now) {
   const selected = card.classList.contains("selected"), since = announcers(service).map((one) => one.since).sort().pop();
   const atLeast = announcers(service).some((one) => one.since === since && one.sinceOrEarlier) ? ">" : "";
   card.className = `card service ${stateOf(service)}${service.state === "unannounced" ? " bad-text" : ""}${selected ? " selected" : ""}`;
-  const fault = { faulty: " (problem)", warning: " (warning)" }[stateOf(service)] ?? "";
+  const fault = { faulty: " (problem)", warning: " (at risk)" }[stateOf(service)] ?? "";
   if (moved || (card.dataset.moved && now - card.dataset.moved < 5000)) card.classList.add("moved");
   if (moved) card.dataset.moved = now;
   card.dataset.by = by;
-  card.title = `${service.key}\n${service.addresses.join(", ") || "no external IP"}\n${by}${fault}`;
+  card.title = `${service.key}${fault}\n${service.addresses.join(", ") || "no external IP"}\n${by}`;
   card.setAttribute("aria-label", card.title.replaceAll("\n", ", "));
   card.replaceChildren(element("i", { class: "mark" }),
-    element("span", {}, element("span", { class: "ns more" }, `${service.namespace}/`), service.name),
-    element("span", { class: "more" }, service.addresses.join(", ")), element("span", { class: "by more" }, by, fault),
+    element("span", {}, element("span", { class: "ns more" }, `${service.namespace}/`), service.name, element("span", { class: "more" }, fault)),
+    element("span", { class: "more" }, service.addresses.join(", ")), element("span", { class: "by more" }, by),
     element("span", { class: "age more" }, since ? atLeast + age(since, now) : ""));
 }
 
