@@ -416,7 +416,8 @@ static bool is_busy(const void *user, const struct mac *mac)
 	return peer && peer->busy && node_is_active(peer->state);
 }
 
-void link_state_update_responder(const struct health *h, struct responder *r, usec_t now)
+void link_state_update_responder(const struct health *h, struct responder *r, struct outbox *log,
+				 usec_t now)
 {
 	struct responder_peers peers = {
 		.lost = health_is_cut_off(h),
@@ -427,6 +428,7 @@ void link_state_update_responder(const struct health *h, struct responder *r, us
 		.is_resyncing = is_resyncing,
 		.is_busy = is_busy,
 		.user = h,
+		.log = log,
 	};
 
 	responder_set_peers(r, &peers, now);

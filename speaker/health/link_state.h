@@ -95,7 +95,11 @@ bool link_state_has_mac(const struct health_node *node, const struct mac *mac);
 /* Returns the peer that published a MAC address, or NULL. */
 const struct health_node *link_state_find_mac(const struct health *h, const struct mac *mac);
 
-/* Tells the responder whether this node has lost all its peers. Call before electing owners. */
-void link_state_update_responder(const struct health *h, struct responder *r, usec_t now);
+/*
+ * Passes the state of the peers to the responder, which borrows `h` and `log`. Call before electing
+ * owners.
+ */
+void link_state_update_responder(const struct health *h, struct responder *r, struct outbox *log,
+				 usec_t now);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "speaker/layer2/reception.h"
 
+#include "metallb/outbox.h"
 #include "metallb/xalloc.h"
 #include "speaker/layer2/responder_impl.h"
 #include "speaker/net/timers.h"
@@ -15,6 +16,7 @@ struct neighbor {
 
 struct link_test {
 	unsigned ifindex;
+	char name[LINK_NAME_MAX];
 	struct neighbor neighbors[NEIGHBORS_MAX]; /* the most recently seen first */
 	size_t n_neighbors;
 	usec_t muted_until; /* 0 if not muted; USEC_NEVER until the link is shown to work */
@@ -27,12 +29,17 @@ static struct link_test *link_find(const struct reception *t, unsigned ifindex)
 	return table_find_n(&t->links, &ifindex, sizeof(ifindex));
 }
 
-static void link_mute(struct reception *t, struct link_test *link, usec_t until)
+static void link_mute(struct responder *r, struct link_test *link, usec_t until)
 {
-	if (link->muted_until != 0)
-		t->n_muted--;
-	if (until != 0)
-		t->n_muted++;
+	if (until && !link->muted_until) {
+		r->reception.n_muted++;
+		outbox_log(r->peers.log, LOG_INFO, "layer2: interface muted", "interface",
+			   link->name, NULL);
+	} else if (!until && link->muted_until) {
+		r->reception.n_muted--;
+		outbox_log(r->peers.log, LOG_INFO, "layer2: interface unmuted", "interface",
+			   link->name, NULL);
+	}
 	link->muted_until = until;
 }
 
@@ -43,13 +50,14 @@ static void links_prune(struct responder *r)
 
 		if (responder_find_link(r, link->ifindex))
 			continue;
-		link_mute(&r->reception, link, 0);
+		link_mute(r, link, 0);
 		free(table_del_n(&r->reception.links, &link->ifindex, sizeof(link->ifindex)));
 	}
 }
 
-void reception_link_added(struct responder *r, unsigned ifindex, usec_t now)
+void reception_link_added(struct responder *r, const struct usable_link *added, usec_t now)
 {
+	unsigned ifindex = added->ifindex;
 	struct reception *t = &r->reception;
 	struct link_test *link = link_find(t, ifindex);
 
@@ -60,16 +68,17 @@ void reception_link_added(struct responder *r, unsigned ifindex, usec_t now)
 		link->ifindex = ifindex;
 		table_set_n(&t->links, &ifindex, sizeof(ifindex), link);
 	}
+	memcpy(link->name, added->name, sizeof(link->name));
 	if (!r->peers.lost) {
 		/* The peers' first replies can be handled before the link's notification. */
 		if (responder_is_held(r, now))
-			link_mute(t, link, now);
+			link_mute(r, link, now);
 		return;
 	}
 	/* The kernel has to resolve the peers' MAC addresses again, and retries once per second. */
 	link->settled_at = now + LINK_SETTLE + r->peers.timeout;
 	if (link->muted_until != USEC_NEVER)
-		link_mute(t, link, link->settled_at);
+		link_mute(r, link, link->settled_at);
 }
 
 /* Moves the neighbor to the front of the list. */
@@ -123,14 +132,18 @@ void reception_peers_changed(struct responder *r, usec_t now)
 {
 	struct reception *t = &r->reception;
 
+	if (r->peers.lost)
+		outbox_log(r->peers.log, LOG_WARN, "lost contact with all peers", NULL);
+	else
+		outbox_log(r->peers.log, LOG_INFO, "contact with peers restored", NULL);
 	t->started_at = t->request_at = now;
 	table_for_each (&t->links, e) {
 		struct link_test *link = e->value;
 
 		if (r->peers.lost && is_testable(&r->peers, link))
-			link_mute(t, link, USEC_NEVER);
+			link_mute(r, link, USEC_NEVER);
 		else if (link->muted_until) /* reception_tick() waits for the peers' claims. */
-			link_mute(t, link, now);
+			link_mute(r, link, now);
 	}
 	t->tested = r->peers.lost && t->n_muted > 0;
 }
@@ -197,7 +210,7 @@ void reception_tick(struct responder *r, usec_t now)
 			probes_send(r, link, test);
 		if (!test->muted_until || test->muted_until > now || r->held)
 			continue;
-		link_mute(t, test, 0);
+		link_mute(r, test, 0);
 		if (link)
 			burst_link(r, link, now);
 	}

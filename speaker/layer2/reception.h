@@ -24,7 +24,7 @@ struct reception {
 /* Starts the test if responder.peers says that the peers are lost, and otherwise ends it. */
 void reception_peers_changed(struct responder *r, usec_t now);
 /* Notes that a link has become usable. Peers that were lost without it may be reachable again. */
-void reception_link_added(struct responder *r, unsigned ifindex, usec_t now);
+void reception_link_added(struct responder *r, const struct usable_link *added, usec_t now);
 /*
  * Notes a frame from another host. `ip` is the host's own IP, or NULL if the frame does not tell.
  * `is_reply` is set if the frame replies to a request of this node.

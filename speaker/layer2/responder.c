@@ -93,7 +93,7 @@ void responder_link_set(struct responder *r, const struct usable_link *link, use
 		ARRAY_GROW(r->links, r->n_links, r->cap_links);
 		old = &r->links[r->n_links++];
 		old->ifindex = link->ifindex;
-		reception_link_added(r, link->ifindex, now);
+		reception_link_added(r, link, now);
 	}
 	*old = *link;
 	r->groups_dirty = true;

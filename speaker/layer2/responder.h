@@ -19,6 +19,7 @@
 #include "speaker/net/frame.h"
 #include "speaker/net/links.h"
 
+struct outbox;
 struct responder;
 
 #define RESPONDER_ROUNDS          5 /* rounds of announcements per burst */
@@ -154,7 +155,8 @@ struct responder_peers {
 	/* Reports whether claims of the live peer with this MAC address are outstanding. May be
 	 * NULL. */
 	bool (*is_busy)(const void *user, const struct mac *mac);
-	const void *user; /* borrowed for as long as the responder gets input */
+	const void *user;   /* borrowed for as long as the responder gets input */
+	struct outbox *log; /* for changes of `lost` and of muting; borrowed like `user` */
 };
 
 /* Updates the state of the peers (copied). Losing them mutes the links; see reception.h. */

@@ -244,7 +244,7 @@ void node_health_tick(struct node_health *n, usec_t now)
 {
 	bool round = n->round_at <= now;
 
-	link_state_update_responder(n->p->health, n->p->responder, now);
+	link_state_update_responder(n->p->health, n->p->responder, n->p->outbox, now);
 	if (round) {
 		n->round_at = now + CHECK_ROUND;
 		if (n->first_rounds_left > 0)

@@ -149,7 +149,7 @@ usec_t static_plan_run(struct static_plan *p, usec_t now)
 		p->renew_at = now + STATIC_RENEW_INTERVAL;
 	if (now >= p->links.due)
 		link_monitor_publish(&p->links, now);
-	link_state_update_responder(p->health, p->engines.responder, now);
+	link_state_update_responder(p->health, p->engines.responder, &p->log, now);
 	report_publish(p);
 	if (!p->ready) {
 		p->ready = p->report.api != APISERVER_UNKNOWN &&

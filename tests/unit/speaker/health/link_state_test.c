@@ -6,6 +6,7 @@
 #include <linux/if.h>
 #include <linux/if_arp.h>
 
+#include "metallb/outbox.h"
 #include "metallb/xalloc.h"
 #include "speaker/layer2/arp.h"
 #include "speaker/net/timers.h"
@@ -19,6 +20,7 @@ enum { DOWN = 0, UP = LINK_UP, RECOVERING = LINK_UP | LINK_RECOVERING };
 
 static struct mesh *m;
 static struct responder *responder;
+static struct outbox outbox;
 
 static struct mac mac_of(size_t node, unsigned link)
 {
@@ -43,6 +45,7 @@ static int teardown(void **state)
 {
 	(void)state;
 	responder_free(responder);
+	outbox_fini(&outbox);
 	mesh_free(m);
 	return 0;
 }
@@ -499,11 +502,11 @@ static void test_responder_is_muted_when_all_peers_are_lost(void **state)
 
 	(void)state;
 	request(&other); /* The link has a host that can be probed. */
-	link_state_update_responder(m->nodes[0].health, responder, m->now);
+	link_state_update_responder(m->nodes[0].health, responder, &outbox, m->now);
 	assert_false(responder_is_muted(responder, 1));
 	m->nodes[0].deaf = true;
 	mesh_run(m, SEC);
-	link_state_update_responder(m->nodes[0].health, responder, m->now);
+	link_state_update_responder(m->nodes[0].health, responder, &outbox, m->now);
 	assert_true(responder_is_muted(responder, 1));
 }
 
@@ -526,7 +529,7 @@ static void test_proxy_probes_the_owners_ip_on_the_same_link(void **state)
 
 		responder_free(responder);
 		responder_create();
-		link_state_update_responder(m->nodes[0].health, responder, m->now);
+		link_state_update_responder(m->nodes[0].health, responder, &outbox, m->now);
 		entry.proxy_macs = &owner;
 		responder_set(responder, &entry, m->now);
 		assert_int_equal(request(&entry.ip), RESPONDER_REPLY);

@@ -2,6 +2,7 @@
 /*
  * Announcements of a node that has lost its peers, and the defense of a VIP against a peer.
  */
+#include "metallb/outbox.h"
 #include "speaker/layer2/arp.h"
 #include "speaker/layer2/ndp.h"
 #include "speaker/layer2/responder.h"
@@ -19,6 +20,7 @@ struct lab {
 	uint32_t seed;
 	usec_t now;
 	bool resyncing;
+	struct outbox log;
 	unsigned announcements[3], requests; /* announcements by ifindex */
 };
 
@@ -57,6 +59,7 @@ static int setup(void **state)
 static int teardown(void **state)
 {
 	responder_free(((struct lab *)*state)->r);
+	outbox_fini(&((struct lab *)*state)->log);
 	return 0;
 }
 
@@ -123,7 +126,8 @@ static void take_vip(struct lab *lab)
 static void peers_set(struct lab *lab, bool lost, bool one_way)
 {
 	struct responder_peers peers = {
-		lost, one_way, RECOVERY, is_peer, .is_resyncing = is_resyncing, .user = lab};
+		lost,        one_way,         RECOVERY, is_peer, .is_resyncing = is_resyncing,
+		.user = lab, .log = &lab->log};
 
 	responder_set_peers(lab->r, &peers, lab->now);
 }
@@ -369,6 +373,27 @@ static void test_link_passes_its_test_only_with_a_reply(void **state)
 	assert_false(responder_is_muted(lab->r, 1));
 }
 
+static void test_each_change_is_logged_once(void **state)
+{
+	struct lab *lab = *state;
+
+	arp_from(lab, CLIENT, ARP_OP_REQUEST);
+	peers_set(lab, true, false);
+	peers_set(lab, true, true);
+	lab->resyncing = true;
+	peers_set(lab, false, false);
+	take_vip(lab);
+	run(lab, 1000 * MS);
+	assert_int_equal(lab->log.n, 3);
+	resync_end(lab);
+	assert_int_equal(lab->log.n, 4);
+	assert_string_equal(lab->log.items[0].text, "lost contact with all peers");
+	assert_string_equal(lab->log.items[1].text, "layer2: interface muted");
+	assert_string_equal(lab->log.items[1].pairs[1], "eth");
+	assert_string_equal(lab->log.items[2].text, "contact with peers restored");
+	assert_string_equal(lab->log.items[3].text, "layer2: interface unmuted");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -388,6 +413,7 @@ int main(void)
 		TEST(test_receiving_alone_needs_a_passed_test),
 		TEST(test_link_passes_its_test_only_with_a_reply),
 		TEST(test_defense_against_a_peer),
+		TEST(test_each_change_is_logged_once),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
