@@ -49,6 +49,7 @@ struct observer {
 	unsigned next_hops[SVC_COUNT];
 	usec_t served_at[SVC_COUNT];
 	unsigned unconfirmed; /* Services whose VIP may return to its previous owner. */
+	unsigned lapsed;      /* Nodes with host.lapsed at the previous sample. */
 	unsigned samples;
 };
 
@@ -123,6 +124,16 @@ static void traffic_lost(struct observer *o, enum protocol protocol, unsigned k,
 		     __builtin_ctz(worse), k, protocol == BGP ? "BGP route" : "VIP");
 }
 
+/* With node checks, a node that returns after a lapse advertises only once verified. */
+static bool returns_unverified(const struct observer *o, unsigned i)
+{
+	const struct sim *s = &o->t->s;
+
+	return o->lapsed >> i & 1 && node_has_planned(s, i) &&
+	       health_self(plan_context(s->nodes[i].speaker->plan)->health)->status.faults &
+		       FAULT_NOT_VERIFIED;
+}
+
 /* Returns the nodes that have withdrawn the route of Service k since the last call. */
 static unsigned routes_withdrawn(struct observer *o, unsigned k)
 {
@@ -131,6 +142,8 @@ static unsigned routes_withdrawn(struct observer *o, unsigned k)
 
 	/* Graceful restart keeps the routes until the next speaker has reconciled every Service. */
 	for (unsigned i = 0; i < s->n; i++) {
+		if (returns_unverified(o, i))
+			before &= ~(1u << i);
 		if (node_has_planned(s, i) || s->nodes[i].off)
 			o->next_hops[k] &= ~(1u << i);
 		if (node_has_planned(s, i) && node_has_route(s, i, &o->t->services[k].vip))
@@ -171,6 +184,9 @@ static void sample(struct observer *o)
 		if (o->samples % RESOLVE_EVERY == 0)
 			vip_resolve(&o->t->s, 0, &entry->vip);
 	}
+	o->lapsed = 0;
+	for (unsigned i = 0; i < o->t->s.n; i++)
+		o->lapsed |= (unsigned)o->t->s.nodes[i].lapsed << i;
 	o->samples++;
 }
 
