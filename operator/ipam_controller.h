@@ -9,6 +9,9 @@
 
 #include "operator/services/reconcile.h"
 
+/* Seconds that a terminating operator has to write its allocations and release the Lease. */
+#define IPAM_DRAIN_S 4
+
 struct ipam_controller;
 struct kube_recorder;
 

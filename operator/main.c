@@ -23,15 +23,13 @@
 #include "metallb/xalloc.h"
 #include "operator/install/render.h"
 #include "operator/install/settings.h"
+#include "operator/ipam_controller.h"
 #include "operator/leader.h"
 #include "operator/metrics.h"
 #include "operator/options/options.h"
 #include "operator/readiness/controller.h"
 #include "operator/webhook/webhook.h"
 #include "operator/webhook/webhook_manager.h"
-
-/* Seconds allowed for a graceful shutdown. A process that serves webhooks adds WEBHOOK_DRAIN_S. */
-#define STOP_DEADLINE 4.
 
 struct program {
 	struct operator_options options;
@@ -107,7 +105,7 @@ static void on_signal(struct ev_loop *loop, ev_signal *w, int events)
 	if (ev_is_active(&p->deadline))
 		return;
 	log_info("shutdown", "signal", strsignal(w->signum), NULL);
-	ev_timer_set(&p->deadline, STOP_DEADLINE + (p->webhook ? WEBHOOK_DRAIN_S : 0.), 0.);
+	ev_timer_set(&p->deadline, IPAM_DRAIN_S + (p->webhook ? WEBHOOK_DRAIN_S : 0.), 0.);
 	ev_timer_start(loop, &p->deadline);
 	p->n_stopping = 1;
 	if (p->leader)

@@ -13,10 +13,9 @@
 #include "speaker/gossip/settings.h"
 #include "speaker/health/io.h"
 
-#define SETTINGS_FILE         "/etc/metallb/memberlist/config.json"
-#define FILE_MAX              ((size_t)1 << 20)
-#define KEY_RELOAD_INTERVAL_S 15. /* seconds between reads of the mounted Secret */
-#define KEY_RETRY_INTERVAL_S  1.  /* seconds between reads while the key is missing */
+#define SETTINGS_FILE        "/etc/metallb/memberlist/config.json"
+#define FILE_MAX             ((size_t)1 << 20)
+#define KEY_RETRY_INTERVAL_S 1. /* seconds between reads while the key is missing */
 
 struct members_io {
 	struct ev_loop *loop;

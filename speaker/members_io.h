@@ -9,6 +9,8 @@
 #include "metallb/err.h"
 #include "speaker/plan/plan.h"
 
+#define KEY_RELOAD_INTERVAL_S 15 /* seconds between reads of the mounted Secret */
+
 struct ev_loop;
 struct members_io;
 

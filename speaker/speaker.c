@@ -10,11 +10,9 @@
 
 #include "metallb/cache_watch.h"
 #include "metallb/config_state.h"
-#include "metallb/down_report.h"
 #include "metallb/kube_event.h"
 #include "metallb/log.h"
 #include "metallb/loop.h"
-#include "metallb/name.h"
 #include "metallb/trim.h"
 #include "metallb/xalloc.h"
 #include "speaker/bfd/bfd.h"
@@ -29,6 +27,7 @@
 #include "speaker/plan/canary.h"
 #include "speaker/plan/plan.h"
 #include "speaker/plan/sessions.h"
+#include "speaker/plan/subscriptions.h"
 #include "speaker/restart_note_io.h"
 #include "speaker/serving_io.h"
 #include "speaker/status/down_reporter.h"
@@ -44,7 +43,7 @@ struct speaker {
 	struct ev_loop *loop;
 	struct kube_client *client;
 	const struct speaker_options *opt;
-	char *own_selector, *state_name;
+	struct subscriptions watched;
 
 	struct cache *cache;
 	struct cache_watch *watch;
@@ -157,7 +156,7 @@ static void state_write(struct speaker *s)
 	if (s->port_errors.len)
 		config_state_add_error(errors, "", "", "%s", buf_str(&s->port_errors));
 	if (config_state_set(s->state, errors, unavailable, clock_wall()))
-		writer_enqueue(s->state_writer, s->state_name);
+		writer_enqueue(s->state_writer, s->watched.state_name);
 }
 
 /* Logs and reports a change in the settings whose ports cannot be opened. */
@@ -209,7 +208,7 @@ static void down_report_update(struct speaker *s)
 	struct ip ip;
 
 	if (down_reporter_update(s->down_reporter, clock_now(), clock_wall()))
-		writer_enqueue(s->down_writer, s->state_name);
+		writer_enqueue(s->down_writer, s->watched.state_name);
 	while (down_reporter_next_probe(s->down_reporter, &ip))
 		for (size_t i = 0; i < ARRAY_SIZE(ports); i++) {
 			int r = tcp_prober_start(s->prober, &ip, ports[i]);
@@ -383,10 +382,10 @@ static void on_change(void *user, enum api_kind kind, const char *key, void *bef
 
 	if (kind == API_CONFIGURATIONSTATE) {
 		if (s->down_writer)
-			writer_enqueue(s->down_writer, s->state_name);
+			writer_enqueue(s->down_writer, s->watched.state_name);
 		if (!after) {
 			config_state_deleted(s->state);
-			writer_enqueue(s->state_writer, s->state_name);
+			writer_enqueue(s->state_writer, s->watched.state_name);
 		}
 		return;
 	}
@@ -541,6 +540,11 @@ static bool link_excluded(void *user, const char *name)
 
 /* ---- queries and shutdown ---- */
 
+static struct bgp_router *router_of(const struct speaker *s)
+{
+	return s->bgp ? bgp_router(s->bgp) : NULL;
+}
+
 bool speaker_is_ready(struct speaker *s)
 {
 	bool ready = plan_is_ready(s->plan, clock_now());
@@ -574,7 +578,7 @@ void speaker_report(const struct speaker *s, struct buf *out)
 		.opt = s->opt,
 		.plan = s->plan,
 		.links = s->links,
-		.router = s->bgp ? bgp_router(s->bgp) : NULL,
+		.router = router_of(s),
 		.bfd = s->bfd,
 	};
 
@@ -588,17 +592,12 @@ void speaker_sync_metrics(const struct speaker *s)
 	members_io_sync_metrics(s->members);
 	publisher_sync_metrics(s->publisher);
 	dataplane_sync_metrics(s->dataplane);
-	bgp_metrics_sync(s->bgp ? bgp_router(s->bgp) : NULL);
+	bgp_metrics_sync(router_of(s));
 	if (s->bfd)
 		bfd_metrics_sync(s->bfd, s->links);
 }
 
 /* ---- lifecycle ---- */
-
-static bool has_session_status(const struct speaker *s)
-{
-	return s->bgp && s->opt->pod_name[0];
-}
 
 static void setup_session_status(struct speaker *s)
 {
@@ -608,7 +607,7 @@ static void setup_session_status(struct speaker *s)
 					   .enqueue = on_session,
 					   .user = s};
 
-	if (!has_session_status(s))
+	if (!subscriptions_have_bgp_sessions(s->opt, router_of(s)))
 		return;
 	spec.router = bgp_router(s->bgp);
 	s->session_status = session_status_new(&spec);
@@ -619,59 +618,21 @@ static void setup_session_status(struct speaker *s)
 
 static void setup_cache(struct speaker *s)
 {
-	const struct speaker_options *o = s->opt;
-	const char *ns = o->ns;
-	const struct cache_subscription watches[] = {
-		{API_SERVICE, .field_selector = "spec.type=LoadBalancer",
-		 .decode = cache_decode_load_balancer, .prefilter = cache_load_balancer_prefilter},
-		{API_ENDPOINTSLICE, .label_selector = "!service.kubernetes.io/headless"},
-		{API_NODE, .only = o->node_name},
-		{API_NODE, .except = o->node_name, .no_metadata = true},
-		{API_POD, ns, o->ml_labels[0] ? o->ml_labels : "app=metallb,component=speaker"},
-		{API_IPADDRESSPOOL, ns},
-		{API_L2ADVERTISEMENT, ns},
-		{API_BGPADVERTISEMENT, ns},
-		{API_BGPPEER, ns},
-		{API_BFDPROFILE, ns},
-		{API_COMMUNITY, ns},
-		{API_SECRET, ns, .only = *o->passwords_secret ? o->passwords_secret : NULL},
-		{API_CONFIGMAP, ns, .only = "bgpextras"},
-		/* MetalLB's manifests grant no RBAC permission to read the DaemonSet. */
-		{API_DAEMONSET, ns, .only = o->daemonset, .optional = true},
-		{API_SERVICEL2STATUS, ns, .optional = true},
-		{API_SERVICEBGPSTATUS, ns, s->own_selector, .optional = true},
-		{API_CONFIGURATIONSTATE, ns, .only = s->state_name, .optional = true},
-		/* Must be last, because n_subscriptions may omit it. */
-		{API_BGPSESSION, ns, s->own_selector, .optional = true},
-	};
+	struct cache_spec callbacks = {
+		.on_change = on_change, .on_synced = on_synced, .on_listed = on_listed, .user = s};
 
-	s->cache = cache_new(&(struct cache_spec){
-		.subscriptions = watches,
-		.n_subscriptions =
-			has_session_status(s) ? ARRAY_SIZE(watches) : ARRAY_SIZE(watches) - 1,
-		.has_password_copies = *o->passwords_secret != '\0',
-		.on_change = on_change,
-		.on_synced = on_synced,
-		.on_listed = on_listed,
-		.user = s,
-	});
+	s->cache = subscriptions_new_cache(&s->watched, router_of(s), callbacks);
 	plan_set_cache(s->plan, s->cache);
 }
 
 static void setup_canary_cache(struct speaker *s)
 {
-	const struct cache_subscription services = {API_SERVICE, s->opt->ns,
-						    .field_selector = "spec.type=NodePort"};
+	struct cache_spec callbacks = {
+		.on_change = on_canary_change, .on_synced = on_canary_synced, .user = s};
 
-	if (!*s->opt->canary_service)
+	if (!subscriptions_have_canary(s->opt))
 		return;
-	s->canary_cache = cache_new(&(struct cache_spec){
-		.subscriptions = &services,
-		.n_subscriptions = 1,
-		.on_change = on_canary_change,
-		.on_synced = on_canary_synced,
-		.user = s,
-	});
+	s->canary_cache = subscriptions_new_canary_cache(&s->watched, callbacks);
 	s->canary_watch = cache_watch_new(s->client, s->canary_cache);
 }
 
@@ -679,7 +640,7 @@ static void setup_config_state(struct speaker *s)
 {
 	struct config_state_spec spec = {
 		.ns = s->opt->ns,
-		.name = s->state_name,
+		.name = s->watched.state_name,
 		.pod_name = s->opt->pod_name,
 		.component = "speaker",
 		.node = s->opt->node_name,
@@ -738,10 +699,8 @@ static void setup_plan(struct speaker *s)
 		.opt = s->opt,
 		.links = s->links,
 		.responder = s->responder,
-		.router = s->bgp ? bgp_router(s->bgp) : NULL,
+		.router = router_of(s),
 		.await_gossip = members_io_can_start(s->opt),
-		.await_canary = *s->opt->canary_service != '\0',
-		.await_sessions = has_session_status(s),
 		.random = &random_system,
 		.enqueue_status = on_status,
 		.watches_fail = watches_fail,
@@ -749,8 +708,8 @@ static void setup_plan(struct speaker *s)
 		.user = s,
 	};
 	struct frrk8s_options frrk8s = {s->client, s->opt, on_frrk8s_problem, on_frrk8s_deleted, s};
-	struct restart_note_io_options note = {s->client, s->opt, s->state_name, on_restart_note,
-					       s};
+	struct restart_note_io_options note = {s->client, s->opt, s->watched.state_name,
+					       on_restart_note, s};
 
 	s->plan = plan_new(&plan);
 	setup_cache(s);
@@ -787,14 +746,12 @@ bool speaker_new(struct ev_loop *loop, struct kube_client *client,
 		 struct speaker **out, struct err *err)
 {
 	struct speaker *s = xcalloc(1, sizeof(*s));
-	_cleanup_free_ char *node_label = name_format(LABEL_NAME_MAX, "%s", opt->node_name);
 
 	s->loop = loop;
 	s->client = client;
 	s->opt = opt;
 	s->stepping = true; /* Suppress on_step() until all components exist. */
-	s->own_selector = xasprintf(CACHE_LABEL_NODE "=%s", node_label);
-	s->state_name = name_format(SUBDOMAIN_MAX, DOWN_REPORT_STATE_PREFIX "%s", opt->node_name);
+	subscriptions_init(&s->watched, opt);
 	ev_timer_init(&s->plan_timer, on_plan_timer, 0., 0.);
 	ev_check_init(&s->step, on_step);
 	ev_set_priority(&s->step, EV_MINPRI);
@@ -813,7 +770,7 @@ bool speaker_new(struct ev_loop *loop, struct kube_client *client,
 	}
 	s->publisher = publisher_new(
 		loop, &(struct publisher_options){opt->node_name, s->plan, s->links, s->state,
-						  s->state_writer, s->state_name});
+						  s->state_writer, s->watched.state_name});
 	s->watch = cache_watch_new(client, s->cache);
 	setup_canary_cache(s);
 	nodes_detail_set(s);
@@ -871,8 +828,7 @@ struct speaker *speaker_free(struct speaker *s)
 	responder_free(s->responder);
 	kube_recorder_free(s->recorder);
 	buf_fini(&s->port_errors);
-	free(s->own_selector);
-	free(s->state_name);
+	subscriptions_fini(&s->watched);
 	free(s);
 	return NULL;
 }

@@ -25,6 +25,8 @@ struct http_call;
 /* Low-priority requests stay queued while at least this many requests are in flight. */
 #define HTTP_LOW_PRIORITY_MAX 8
 #define HTTP_CONNECT_TIMEOUT  (10 * USEC_PER_SEC)
+/* After http_fail_fast(), a connection fails if the peer is silent for this long. */
+#define HTTP_FAIL_FAST_TIMEOUT (4 * USEC_PER_SEC)
 
 /* Strings are copied, and NULL means unset. Files are reloaded when they change. */
 struct http_options {

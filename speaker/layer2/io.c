@@ -23,7 +23,6 @@
 #include "speaker/layer2/memberships.h"
 
 #define FRAMES_PER_WAKE  64   /* frames received before yielding to the event loop */
-#define FRAMES_PER_FLUSH 128  /* frames sent before yielding to the event loop */
 #define FRAME_MAX        2048 /* receive buffer size in bytes */
 #define RETRY_S          5.
 #define CLOSE_INTERVAL_S 0.1
@@ -115,7 +114,8 @@ void l2_io_flush(struct l2_io *io)
 	usec_t now = clock_now();
 
 	groups_flush(io);
-	for (int i = 0; i < FRAMES_PER_FLUSH && responder_output(io->responder, now, &frame); i++)
+	for (int i = 0; i < L2_FRAMES_PER_FLUSH && responder_output(io->responder, now, &frame);
+	     i++)
 		frame_send(io, &frame);
 	while (responder_probe_next(io->responder, &result))
 		io->cb.on_probe(io->cb.user, &result);

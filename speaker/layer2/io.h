@@ -8,6 +8,8 @@
 #include "speaker/layer2/responder.h"
 #include "speaker/net/links.h"
 
+#define L2_FRAMES_PER_FLUSH 128 /* frames sent before yielding to the event loop */
+
 struct ev_loop;
 struct l2_io;
 

@@ -19,6 +19,7 @@
 #include "speaker/plan/changes.h"
 #include "speaker/plan/node_health.h"
 #include "speaker/plan/services.h"
+#include "speaker/plan/subscriptions.h"
 #include "speaker/plan/termination.h"
 #include "speaker/plan/vips.h"
 
@@ -55,8 +56,8 @@ struct plan {
 	bool withdraw;      /* The speaker DaemonSet has ANNOTATION_WITHDRAW. */
 	bool daemonset_deleted; /* The speaker DaemonSet existed, and is deleted or terminating. */
 	bool ready;             /* latched result of plan_is_ready() */
-	bool awaits_canary;     /* See plan_spec.await_canary. */
-	bool awaits_sessions;   /* See plan_spec.await_sessions. */
+	bool awaits_canary;     /* plan_set_canary() is still to be called. */
+	bool awaits_sessions;   /* The cache lists this node's BGPSessions. */
 	bool config_stale;
 	bool config_unusable; /* An object has an unsupported value without a fallback. */
 	bool stop_logged;     /* See stops_rollout(). */
@@ -860,8 +861,8 @@ struct plan *plan_new(const struct plan_spec *spec)
 	p->random = spec->random;
 	p->list_failed = spec->list_failed;
 	p->user = spec->user;
-	p->awaits_canary = spec->await_canary;
-	p->awaits_sessions = spec->await_sessions;
+	p->awaits_canary = subscriptions_have_canary(spec->opt);
+	p->awaits_sessions = subscriptions_have_bgp_sessions(spec->opt, spec->router);
 	label_keys_init(&p->ctx.label_keys);
 	node_detail_init(&p->ctx.detail, !spec->await_gossip || spec->opt->heartbeat_port == 0);
 	p->ctx.sessions = sessions_new(&p->ctx, spec->router);

@@ -29,8 +29,6 @@ struct plan_spec {
 	struct responder *responder;
 	struct bgp_router *router; /* NULL with frr-k8s, or if BGP failed to start */
 	bool await_gossip;         /* Wait for gossip to join before the first election. */
-	bool await_canary;         /* Wait for plan_set_canary() before the first election. */
-	bool await_sessions;       /* The cache lists this node's BGPSessions; wait for them too. */
 	const struct random_source *random;
 	/* Enqueues a key in the API writer that was created from statuses_writer_spec(). */
 	void (*enqueue_status)(void *user, const char *key);
@@ -76,7 +74,7 @@ void plan_handle_probe(struct plan *p, const struct responder_probe *result, use
 void plan_bgp_event(struct plan *p, const struct bgp_event *ev);
 /* Passes a BFD state change to the affected BGP sessions. */
 void plan_bfd_event(struct plan *p, const struct bfd_event *ev, usec_t now);
-/* Sets the canary's addresses (copied). */
+/* Sets the canary's addresses (copied). With a canary, the first election waits for this. */
 void plan_set_canary(struct plan *p, const struct canary_config *cfg);
 /*
  * Sets whether this node has installed the rules for flow forwarding, which passes misdirected

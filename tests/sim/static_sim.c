@@ -172,7 +172,8 @@ static void speaker_start(struct sim *s, int i)
 
 	speaker_kill(s, i);
 	n->links = links_new(NULL, NULL);
-	n->responder = responder_new(&(struct responder_options){.random = &s->mesh->random});
+	n->responder =
+		responder_new(&(struct responder_options){RESPONDER_REFRESH, &s->mesh->random});
 	bgp_router_init(&n->router, &s->mesh->random, name, true);
 	carrier_set(n, true);
 	struct static_engines engines = {

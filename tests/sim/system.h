@@ -15,6 +15,7 @@
 #include "speaker/net/timers.h"
 #include "speaker/plan/decision.h"
 #include "speaker/plan/plan.h"
+#include "speaker/plan/subscriptions.h"
 #include "tests/sim/system_network.h"
 
 #define OPERATORS 2 /* In sim.nodes, the operators' hosts come after the speakers' nodes. */
@@ -65,7 +66,8 @@ struct event {
 /* A speaker's process. */
 struct speaker_sim {
 	struct sim *sim;
-	struct cache *cache;
+	struct subscriptions watched;
+	struct cache *cache, *canary_cache;
 	struct links *links;
 	struct responder *responder;
 	struct bgp_router router;
@@ -251,6 +253,8 @@ void api_putf(struct sim *s, enum api_kind kind, const char *fmt, ...)
 void api_del(struct sim *s, enum api_kind kind, const char *key);
 /* Returns a borrowed reference to a stored object, or NULL if the object does not exist. */
 struct json_object *api_get(const struct sim *s, enum api_kind kind, const char *key);
+/* Reports whether a subscription of the cache selects and keeps the object. */
+bool api_is_watched(const struct cache *cache, enum api_kind kind, struct json_object *json);
 /* Sends the initial list of every kind to a new process. */
 void api_list(struct sim *s, unsigned node);
 /* Lists all objects again after a process has reconnected. */

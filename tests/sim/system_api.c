@@ -63,26 +63,86 @@ static void reduce_to_row(const struct host *n, const struct event *e, struct ap
 	((struct node *)(void *)obj)->network_unavailable = false;
 }
 
+/* Evaluates a label selector of the form "key=value" or "!key". NULL selects everything. */
+static bool labels_match(const char *selector, struct json_object *json)
+{
+	if (!selector)
+		return true;
+	struct json_object *labels = kube_json_get(kube_json_get(json, "metadata"), "labels");
+	const char *equals = strchr(selector, '=');
+
+	if (selector[0] == '!')
+		return !kube_json_get(labels, selector + 1);
+	assert(equals && !strchr(selector, ','));
+	_cleanup_free_ char *key = xasprintf("%.*s", (int)(equals - selector), selector);
+
+	return strcmp(kube_json_str(labels, key), equals + 1) == 0;
+}
+
+/*
+ * Decodes the object as the cache's informer would, or returns NULL if the cache does not keep it.
+ * Field selectors are not evaluated.
+ */
+static struct api_object *watched_decode(const struct cache *cache, enum api_kind kind,
+					 struct json_object *json, struct err *err)
+{
+	struct kube_informer_spec spec;
+	enum api_kind subscribed;
+
+	for (size_t i = 0; cache_informer_spec(cache, i, &subscribed, &spec); i++)
+		if (subscribed == kind &&
+		    (!spec.ns || strcmp(spec.ns, kube_meta_str(json, "namespace")) == 0) &&
+		    labels_match(spec.label_selector, json))
+			return spec.sources[0].decode(json, err);
+	return NULL;
+}
+
+bool api_is_watched(const struct cache *cache, enum api_kind kind, struct json_object *json)
+{
+	struct api_object *obj = watched_decode(cache, kind, json, &(struct err){0});
+	bool watched = obj != NULL;
+
+	api_object_free(obj);
+	return watched;
+}
+
+static void change_apply(struct sim *s, struct cache *cache, const struct event *e)
+{
+	struct err err = {0};
+	struct api_object *obj = e->json ? watched_decode(cache, e->kind, e->json, &err) : NULL;
+
+	if (obj) {
+		reduce_to_row(&s->nodes[e->to], e, obj);
+		cache_put(cache, obj);
+	} else if (err.msg[0]) {
+		sim_log(s, "node%u failed to decode %s: %s", e->to, e->key, err.msg);
+	} else {
+		cache_remove(cache, e->kind, e->key);
+	}
+}
+
+static void canary_list_arrives(struct sim *s, struct event *e)
+{
+	cache_set_listed(s->nodes[e->to].speaker->canary_cache, API_SERVICE);
+}
+
 static void change_arrives(struct sim *s, struct event *e)
 {
-	struct cache *w = cache_of(&s->nodes[e->to]);
-	struct err err = {0};
+	const struct host *n = &s->nodes[e->to];
 
-	if (e->term != s->nodes[e->to].term || e->id != s->nodes[e->to].watch)
+	if (e->term != n->term || e->id != n->watch)
 		return;
-	if (!e->key) {
-		cache_set_listed(w, e->kind);
-	} else if (!e->json) {
-		cache_remove(w, e->kind, e->key);
-	} else {
-		struct api_object *obj = api_decode(e->kind, e->json, &err);
-
-		if (obj) {
-			reduce_to_row(&s->nodes[e->to], e, obj);
-			cache_put(w, obj);
-		} else
-			sim_log(s, "node%u failed to decode %s: %s", e->to, e->key, err.msg);
-	}
+	if (e->key)
+		change_apply(s, cache_of(n), e);
+	else
+		cache_set_listed(cache_of(n), e->kind);
+	if (!n->speaker || e->kind != API_SERVICE)
+		return;
+	/* The canary's Service has its own list, which can complete after all the others. */
+	if (e->key)
+		change_apply(s, n->speaker->canary_cache, e);
+	else
+		packet_add(s, e->to, e->to, watch_delay(s) - s->api_latency, canary_list_arrives);
 }
 
 usec_t watch_delay(struct sim *s)
@@ -151,23 +211,32 @@ void api_relist_nodes(struct sim *s, unsigned i)
 		kind_list(s, i, API_NODE);
 }
 
-/* Discards undelivered watch events and resyncs the cache. */
-void api_relist(struct sim *s, unsigned i)
+/* Sends a deletion for each cached object that no longer exists. */
+static void deletions_send(struct sim *s, unsigned i, const struct cache *cache)
 {
-	const struct cache *w = cache_of(&s->nodes[i]);
-
-	s->nodes[i].watch++;
-	label_watches_notify(s, i);
-	for (int k = 0; w && k < API_KIND_COUNT; k++) {
-		const struct kube_store *store = cache_store(w, (enum api_kind)k);
+	for (int k = 0; k < API_KIND_COUNT; k++) {
+		const struct kube_store *store = cache_store(cache, (enum api_kind)k);
 		const char *key;
 
 		for (size_t pos = 0; kube_store_next(store, &pos, &key);)
 			if (!api_get(s, (enum api_kind)k, key))
 				change_send(s, i, (enum api_kind)k, key, NULL);
 	}
-	if (w)
-		api_list(s, i);
+}
+
+/* Discards undelivered watch events and resyncs the cache. */
+void api_relist(struct sim *s, unsigned i)
+{
+	struct host *n = &s->nodes[i];
+
+	n->watch++;
+	label_watches_notify(s, i);
+	if (!cache_of(n))
+		return;
+	deletions_send(s, i, cache_of(n));
+	if (n->speaker)
+		deletions_send(s, i, n->speaker->canary_cache);
+	api_list(s, i);
 }
 
 void api_set_unreachable(struct sim *s, unsigned i, bool cut)

@@ -12,7 +12,8 @@ void speaker_pod_put(struct sim *s, unsigned i)
 	char text[IP_STR_MAX];
 
 	api_putf(s, API_POD,
-		 "{'metadata':{'namespace':'" NS "','name':'speaker-%u','uid':'pod%u'%s},'spec':{"
+		 "{'metadata':{'namespace':'" NS "','name':'speaker-%u','uid':'pod%u',"
+		 "'labels':{'app':'metallb'}%s},'spec':{"
 		 "'terminationGracePeriodSeconds':30,"
 		 "'nodeName':'%s','containers':[{'name':'speaker','ports':[{'name':'%s',"
 		 "'containerPort':7947}]}]},'status':{'podIP':'%s','conditions':[{'type':'Ready',"

@@ -6,24 +6,23 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "metallb/http.h"
 #include "metallb/xalloc.h"
+#include "speaker/layer2/io.h"
+#include "speaker/members_io.h"
 #include "speaker/net/timers.h"
 #include "speaker/plan/canary.h"
 #include "speaker/plan/sessions.h"
 #include "tests/sim/system.h"
 
-#define KEY_POLL_INTERVAL  (15 * S)
-#define WATCH_TIMEOUT      (25 * S)
 #define ETHERNET_LEN       14
-#define PORT               7946
 #define SIM_HEARTBEAT_PORT 7947
 /* Maximum event loop iterations without the clock advancing. */
 #define ITERATIONS_MAX 1000
-/* The CPU time of a slow speaker's work in microseconds, and its frames per iteration. */
-#define CPU_PER_SERVICE      40
-#define CPU_PER_PACKET       15
-#define CPU_PER_EVENT        5
-#define FRAMES_PER_ITERATION 256
+/* The CPU time of a slow speaker's work in microseconds. */
+#define CPU_PER_SERVICE 40
+#define CPU_PER_PACKET  15
+#define CPU_PER_EVENT   5
 
 static unsigned node_of(const struct ip *ip)
 {
@@ -73,7 +72,8 @@ static void datagram_arrives(struct sim *s, struct event *e)
 		health_recv(plan_context(p->plan)->health, e->data.data, e->data.len,
 			    &(struct health_source){from}, s->now);
 	else
-		swim_recv_packet(p->swim, s->now, &from, PORT, e->data.data, e->data.len);
+		swim_recv_packet(p->swim, s->now, &from, SWIM_PORT_DEFAULT, e->data.data,
+				 e->data.len);
 }
 
 static void datagram_send(struct sim *s, enum port port, unsigned from, const struct ip *addr,
@@ -289,7 +289,7 @@ static void drain_responder(struct sim *s, unsigned i, struct speaker_sim *p)
 {
 	struct responder_probe result;
 	struct responder_group group;
-	size_t budget = s->nodes[i].slowdown ? FRAMES_PER_ITERATION : SIZE_MAX;
+	size_t budget = L2_FRAMES_PER_FLUSH;
 	struct l2_frame frame;
 
 	while (responder_group_next(p->responder, &group))
@@ -391,7 +391,7 @@ static void keys_mount(struct sim *s, unsigned i)
 	struct speaker_sim *p = s->nodes[i].speaker;
 
 	members_set_keys(plan_context(p->plan)->members, &s->nodes[i].mounted, s->now);
-	p->keys_at = s->now + KEY_POLL_INTERVAL;
+	p->keys_at = s->now + KEY_RELOAD_INTERVAL_S * S;
 }
 
 /* A slow speaker reads all the events that have queued up before it runs its next iteration. */
@@ -470,19 +470,33 @@ void node_wake(struct sim *s, unsigned i)
 
 /* ---- the speaker process ---- */
 
-static void canary_update(struct speaker_sim *p)
+static void canary_update(void *user)
 {
-	struct canary_config canary = canary_find(&p->host->opt, p->cache, p->cache);
+	struct speaker_sim *p = user;
+
+	if (!cache_is_synced(p->canary_cache) || !cache_is_synced(p->cache))
+		return;
+	struct canary_config canary = canary_find(&p->host->opt, p->canary_cache, p->cache);
 
 	plan_set_canary(p->plan, &canary);
+}
+
+static void on_canary_change(void *user, enum api_kind kind, const char *key, void *before,
+			     void *after)
+{
+	struct speaker_sim *p = user;
+
+	(void)kind;
+	(void)key;
+	if (canary_depends_on(&p->host->opt, after ? after : before))
+		canary_update(p);
 }
 
 static void on_change(void *user, enum api_kind kind, const char *key, void *before, void *after)
 {
 	struct speaker_sim *p = user;
 
-	if (cache_is_synced(p->cache) && canary_depends_on(&p->host->opt, after ? after : before))
-		canary_update(p);
+	on_canary_change(p, kind, key, before, after);
 	plan_changed(p->plan, kind, key, before, after, p->sim->now);
 }
 
@@ -509,7 +523,14 @@ static bool watches_fail(void *user)
 {
 	const struct speaker_sim *p = user;
 
-	return p->host->api_unreachable && p->sim->now - p->host->api_lost_at >= WATCH_TIMEOUT;
+	return p->host->api_unreachable &&
+	       p->sim->now - p->host->api_lost_at >= HTTP_FAIL_FAST_TIMEOUT;
+}
+
+static bool list_failed(void *user, enum api_kind kind)
+{
+	(void)kind;
+	return watches_fail(user);
 }
 
 static void links_sync(struct sim *s, unsigned i)
@@ -550,31 +571,18 @@ static void setup_plan(struct sim *s, struct host *n, struct speaker_sim *p)
 		.random = &s->random,
 		.enqueue_status = on_status,
 		.watches_fail = watches_fail,
+		.list_failed = list_failed,
 		.user = p,
 	};
-	const struct cache_subscription wants[] = {
-		{API_SERVICE},
-		{API_ENDPOINTSLICE},
-		{API_NODE, .only = n->name},
-		{API_NODE, .except = n->name, .no_metadata = true},
-		{API_POD},
-		{API_IPADDRESSPOOL},
-		{API_L2ADVERTISEMENT},
-		{API_BGPADVERTISEMENT},
-		{API_BGPPEER},
-		{API_BFDPROFILE},
-		{API_COMMUNITY},
-		{API_SECRET},
-		{API_CONFIGMAP},
-		{API_DAEMONSET, .optional = true},
-		{API_SERVICEL2STATUS, .optional = true},
-		{API_SERVICEBGPSTATUS, .optional = true},
-	};
-	struct cache_spec cache = {wants, ARRAY_SIZE(wants), false, on_change, on_synced,
-				   p,     on_listed};
+	struct cache_spec callbacks = {
+		.on_change = on_change, .on_synced = on_synced, .on_listed = on_listed, .user = p};
+	struct cache_spec canary_callbacks = {
+		.on_change = on_canary_change, .on_synced = canary_update, .user = p};
 
 	p->plan = plan_new(&plan);
-	p->cache = cache_new(&cache);
+	subscriptions_init(&p->watched, &n->opt);
+	p->cache = subscriptions_new_cache(&p->watched, &p->router, callbacks);
+	p->canary_cache = subscriptions_new_canary_cache(&p->watched, canary_callbacks);
 	plan_set_cache(p->plan, p->cache);
 	/* BGP sessions are not simulated: a configured peer counts as established. */
 	plan_bgp_event(p->plan, &(struct bgp_event){.type = BGP_EVENT_UP, .peer = "router"});
@@ -593,11 +601,10 @@ static void setup_gossip(struct sim *s, unsigned i, struct speaker_sim *p)
 	keys_mount(s, i);
 	strcpy(gossip.name, opt->node_name);
 	gossip.addr = node_ip(i);
-	gossip.port = PORT;
-	gossip.compression = false;
+	gossip.compression = false; /* only to save CPU time */
 	gossip.keyring = *members_keyring(m);
 	p->swim = swim_new(&gossip, &s->random, s->now);
-	members_start(m, p->swim, &gossip.addr, PORT, s->now);
+	members_start(m, p->swim, &gossip.addr, SWIM_PORT_DEFAULT, s->now);
 	if (opt->heartbeat_port)
 		members_enable_heartbeats(m, s->now);
 }
@@ -679,6 +686,8 @@ void node_crash(struct sim *s, unsigned i)
 	writer_fsm_free(p->status_writer);
 	plan_free(p->plan);
 	cache_free(p->cache);
+	cache_free(p->canary_cache);
+	subscriptions_fini(&p->watched);
 	bgp_router_fini(&p->router);
 	swim_free(p->swim);
 	links_free(p->links);

@@ -7,12 +7,11 @@
 #include "lib/kube/write/elect.h"
 #include "metallb/kube_lease.h"
 #include "metallb/xalloc.h"
-#include "operator/services/reconcile.h"
+#include "operator/ipam_controller.h"
 #include "tests/sim/system.h"
 
-#define DAY (24 * 3600 * S) /* initial wall clock time */
-/* Time limit for a graceful shutdown; STOP_DEADLINE in operator/main.c. */
-#define STOP_MAX (4 * S)
+#define DAY      (24 * 3600 * S) /* initial wall clock time */
+#define STOP_MAX (IPAM_DRAIN_S * S)
 
 struct operator_sim {
 	struct sim *sim;
@@ -55,6 +54,8 @@ static bool is_cache_current(const struct sim *s, const struct cache *cache, enu
 			continue;
 		const struct api_object *cached = kube_store_find(store, e->key + strlen(prefix));
 
+		if (!cached && !api_is_watched(cache, kind, e->value))
+			continue;
 		if (!cached || strcmp(cached->meta.resource_version,
 				      kube_meta_str(e->value, "resourceVersion")) != 0)
 			return false;

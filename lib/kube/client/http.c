@@ -46,7 +46,7 @@ static const struct liveness patient = {15, 5, 25000, 25000};
  * A Service keeps a dead API server as an endpoint for a while. A new attempt can reach another
  * server, but a retransmitted SYN cannot.
  */
-static const struct liveness fail_fast = {2, 1, 4000, 1000};
+static const struct liveness fail_fast = {2, 1, HTTP_FAIL_FAST_TIMEOUT / USEC_PER_MSEC, 1000};
 
 /* enough for HTTP/1.1 requests plus streams */
 #define CONNECTIONS_CACHED (2 * HTTP_IN_FLIGHT_MAX)

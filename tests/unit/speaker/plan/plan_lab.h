@@ -196,6 +196,7 @@ static inline struct lab *lab_start(bool password_copies)
 	    "'loadBalancer':{'ingress':[{'ip':'192.0.2.1'}]}}}");
 	cache_set_listed(lab->cache, API_SERVICE);
 	cache_set_listed(lab->cache, API_SERVICEBGPSTATUS);
+	cache_set_listed(lab->cache, API_BGPSESSION);
 	return lab;
 }
 
