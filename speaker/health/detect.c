@@ -190,22 +190,40 @@ static void polls_restart(struct health *h)
 	}
 }
 
-/* Records that packets pass in both directions between this node and some peer. */
+void health_link_returned(struct health *h, usec_t now)
+{
+	h->resolved_at = now + NEIGHBOR_RETRY;
+}
+
+void contact_acknowledged(struct health *h, usec_t now)
+{
+	h->acked_at = now;
+	h->unheard = false;
+}
+
+/* Records a packet from a peer that has not reported this node as unheard. */
 static void contact_confirm(struct health *h, usec_t now)
 {
 	if (h->cut_off) {
+		/* A switch port can start to forward without a change of the carrier. */
+		if (now - h->heard_at > h->cfg.timeout)
+			health_link_returned(h, now);
 		polls_restart(h);
 		resync_begin(h, true);
 	}
 	h->heard_at = now;
-	h->unheard = false;
 	connectivity_set(h, &h->cut_off, false);
+}
+
+static void poll_end(struct peer *p, usec_t now)
+{
+	p->poll = (struct poll){.ping_pending = p->poll.ping_pending};
+	p->node.last_reply = now;
 }
 
 void peer_replied(struct health *h, struct peer *p, usec_t now)
 {
-	p->poll = (struct poll){.ping_pending = p->poll.ping_pending};
-	p->node.last_reply = now;
+	poll_end(p, now);
 	contact_confirm(h, now);
 	peer_schedule(h, p, now);
 }
@@ -317,6 +335,52 @@ static bool poll_expire(struct health *h, struct peer *p, usec_t now)
 	return p->poll.kernel_replied;
 }
 
+static bool poll_is_overdue(const struct health *h, const struct poll *poll)
+{
+	return poll->sent > 0 && poll->silence >= SUSPECT_AFTER(h->cfg.timeout);
+}
+
+/* Asks the other neighbors for a reply. Their kernels send one even while their speakers stall. */
+static void contact_solicit(struct health *h, usec_t now)
+{
+	usec_t step = POLL_INTERVAL(h->cfg.timeout);
+
+	if (h->cut_off || now - h->acked_at < step || now - h->solicited_at < step)
+		return;
+	h->solicited_at = now;
+	for (size_t i = 0; i < h->n_watched; i++) {
+		struct peer *p = h->watched[i];
+
+		if (p->node.state == NODE_DOWN || !peer_expects_heartbeats(h, p) ||
+		    p->poll.silence > POLL_AFTER(h->cfg.timeout))
+			continue;
+		output_add(h, HEALTH_OUT_ECHO)->addr = p->node.addr;
+		peer_verify(h, p, false);
+	}
+}
+
+/*
+ * Checks, before each request of a poll, whether this node is the one that has failed. The time of
+ * the last contact usually shows that first, but a packet that waited in the socket during a stall
+ * looks newer than it is. So the poll also counts its own requests, and cannot time out unnoticed.
+ */
+static void contact_check(struct health *h, struct peer *p, usec_t now)
+{
+	struct poll *poll = &p->poll;
+	usec_t timeout = h->cfg.timeout;
+	bool silent = now - h->heard_at > POLL_AFTER(timeout) + POLL_INTERVAL(timeout);
+
+	if (h->acked_at >= poll->sent_at)
+		poll->without_contact = 0;
+	if (poll->without_contact >= CUT_OFF_REQUESTS || (silent && poll_is_overdue(h, poll)))
+		connectivity_set(h, &h->cut_off, true);
+	if (poll->silence > POLL_AFTER(timeout) && poll->silence < timeout &&
+	    p->node.state != NODE_DOWN && peer_expects_heartbeats(h, p)) {
+		poll->without_contact++;
+		contact_solicit(h, now);
+	}
+}
+
 void peer_timer(struct health *h, struct peer *p, usec_t now)
 {
 	struct poll *poll = &p->poll;
@@ -326,20 +390,22 @@ void peer_timer(struct health *h, struct peer *p, usec_t now)
 		peer_event(h, p, NODE_EV_GRACE_EXPIRED, now);
 	if (poll->sent == 0 && poll->silence == 0)
 		poll->silence = initial_silence(h, p, now);
-	if (poll->sent > 0)
+	/* The last requests of a poll must not be lost in the kernel's neighbor queue. */
+	if (poll->sent > 0 && (now >= h->resolved_at || poll->silence <= SUSPECT_AFTER(timeout)))
 		poll->silence += step - poll->silence % step;
-	if (poll->sent > 0 && poll->silence >= SUSPECT_AFTER(timeout)) {
-		if (now - h->heard_at > POLL_AFTER(timeout) + step)
-			connectivity_set(h, &h->cut_off, true);
+	contact_check(h, p, now);
+	if (poll_is_overdue(h, poll))
 		peer_event(h, p, NODE_EV_OVERDUE, now);
-	}
 	resync_peer_polled(h, p, now);
 	if (poll->silence >= timeout && poll_expire(h, p, now)) {
-		peer_replied(h, p, now);
+		/* This is no contact: the replies may predate the loss of this node's link. */
+		poll_end(p, now);
+		peer_schedule(h, p, now);
 		return;
 	}
 	poll_send(h, p, now);
 	poll->sent++;
+	poll->sent_at = now;
 	if (!p->unanswered_since)
 		p->unanswered_since = now;
 	if (poll->silence < timeout || p->resync_requests > 0)
@@ -359,6 +425,7 @@ void peer_reached_by_ip(struct health *h, struct peer *p)
 static void kernel_replied(struct health *h, struct peer *p, usec_t now)
 {
 	peer_reached_by_ip(h, p);
+	contact_acknowledged(h, now);
 	contact_confirm(h, now);
 	/*
 	 * Gossip acks show that a speaker runs after all. Its heartbeats may merely have been lost,

@@ -439,7 +439,7 @@ enum quorum health_quorum(const struct health *h)
 {
 	size_t reached = 1, total = h->n_ring + 1;
 
-	for (size_t i = 0; i < h->n_ring; i++) {
+	for (size_t i = 0; i < h->n_ring && !health_is_cut_off(h); i++) {
 		const struct peer *p = h->ring[i];
 
 		if (p->node.state != NODE_DOWN && p->node.state != NODE_UNKNOWN &&

@@ -169,6 +169,11 @@ void health_gossip_ack(struct health *h, const char *name, usec_t now);
  * unauthenticated traffic, such as ARP, suggests that the peer's state has changed.
  */
 void health_poll(struct health *h, const char *name, usec_t now);
+/*
+ * Notes that the link with the node IP works again. The kernel resolves the peers one by one, so
+ * for NEIGHBOR_RETRY, no poll times out and no resync skips a peer.
+ */
+void health_link_returned(struct health *h, usec_t now);
 
 /* Publishes this node's phase, faults and flags, and updates this node's state accordingly. */
 void health_set_status(struct health *h, struct node_status status, usec_t now);
@@ -280,7 +285,7 @@ bool health_is_isolated(const struct health *h);
  */
 bool health_is_split_pair(const struct health *h);
 /*
- * Reports whether all peers have stopped replying on every path. Becomes true shortly before the
+ * Reports whether all peers have stopped replying on every path. Becomes true no later than the
  * first of them is declared Down.
  */
 bool health_is_cut_off(const struct health *h);

@@ -225,8 +225,11 @@ unsigned link_monitor_faults(struct link_monitor *m, usec_t now)
 {
 	const struct ip *addr = &health_self(m->health)->addr;
 	unsigned faults = health_is_isolated(m->health) ? FAULT_ISOLATED : 0;
+	bool up = !addr->family || links_address_is_up(m->links, addr);
 
-	condition_set(&m->node_ip, !addr->family || links_address_is_up(m->links, addr), now);
+	if (up && !m->node_ip.holds && m->node_ip.since)
+		health_link_returned(m->health, now);
+	condition_set(&m->node_ip, up, now);
 	if (!m->node_ip.holds &&
 	    !is_recent(m, &m->node_ip, SUSPECT_AFTER(health_timeout(m->health)), now))
 		faults |= FAULT_NODE_IP;

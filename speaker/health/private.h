@@ -52,6 +52,8 @@ struct poll {
 	 * the clock, so that a stall of this process does not count against the peer.
 	 */
 	usec_t silence;
+	usec_t sent_at;           /* of the last request */
+	unsigned without_contact; /* late requests since health.acked_at */
 	bool kernel_replied, ping_pending;
 };
 
@@ -114,7 +116,10 @@ struct health {
 	unsigned broadcasts; /* Ethernet broadcasts attempted in this heartbeat interval */
 	unsigned intervals_without_ip;
 	bool peer_has_ip, isolated;
-	usec_t heard_at; /* when any peer last replied */
+	usec_t heard_at;     /* when any peer last replied */
+	usec_t acked_at;     /* when a reply last showed that this node is heard too */
+	usec_t resolved_at;  /* See health_link_returned(). */
+	usec_t solicited_at; /* when the neighbors were last asked to confirm the contact */
 	bool cut_off, unheard;
 	bool interrupted; /* See health_take_interruption(). */
 	bool busy;        /* See health_set_busy(). */
@@ -164,6 +169,8 @@ void peer_apply_status(struct health *h, struct peer *p, usec_t now);
 /* Returns HEARTBEAT_UNHEARD if the replies of this peer, or of all peers, are late; otherwise 0. */
 unsigned peer_unheard_flag(const struct health *h, const struct peer *p);
 
+/* Records that a peer or its kernel has received a recent packet of this node. */
+void contact_acknowledged(struct health *h, usec_t now);
 /* Records a reply from the peer, ends the running poll and schedules the next poll. */
 void peer_replied(struct health *h, struct peer *p, usec_t now);
 /* Moves the next poll to the time at which the unacknowledged records are retransmitted. */

@@ -43,6 +43,8 @@ void resync_peer_done(struct health *h, struct peer *p)
 static void request_count(struct health *h, struct peer *p, usec_t now)
 {
 	p->resync_counts_at = now + POLL_INTERVAL(h->cfg.timeout);
+	if (now < h->resolved_at)
+		return;
 	if (p->resync_requests > 1)
 		p->resync_requests--;
 	else

@@ -273,6 +273,9 @@ static void message_accept(struct health *h, struct peer *p, struct heartbeat *m
 		session_send(h, p, HEARTBEAT_REPLY, node_is_active(p->node.state), now);
 		return;
 	}
+	/* A peer that stalls is slow to set that flag, but its acknowledgments stop at once. */
+	if (acked == h->head || acked > before.acked)
+		contact_acknowledged(h, now);
 	if (follows_interruption(h, p, now))
 		interruption_note(h);
 	/* Without a majority, this node has probably taken VIPs that the peer's side has kept. */

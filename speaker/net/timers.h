@@ -6,6 +6,8 @@
 #ifndef SPEAKER_NET_TIMERS_H
 #define SPEAKER_NET_TIMERS_H
 
+#include <assert.h>
+
 #include "metallb/clock.h"
 
 /* ---- failure detection ---- */
@@ -23,8 +25,14 @@
 #define FAULT_DELAY (5 * USEC_PER_SEC)
 /* between two node checks of the same destination, and between two tests of the cluster link */
 #define CHECK_ROUND (500 * USEC_PER_MSEC)
+/* between the kernel's attempts to resolve a peer's MAC address (the default retrans_time_ms) */
+#define NEIGHBOR_RETRY (1 * USEC_PER_SEC)
 /* how long a link and its addresses may take to work again after the link has come up */
 #define LINK_SETTLE (2 * USEC_PER_SEC)
+/* how long a link stays muted after a prompt reply to its test; see speaker/layer2/reception.h */
+#define UNMUTE_AFTER(timeout) (2 * POLL_INTERVAL(timeout))
+/* Such waits advance in steps, so that a stall of the process does not shorten them. */
+#define UNMUTE_STEP(timeout) (POLL_INTERVAL(timeout) / 2)
 
 /* ---- VIPs ---- */
 
@@ -67,6 +75,8 @@
 
 /* ---- thresholds ---- */
 
+/* late requests of a poll, without a reply from any peer, after which this node is cut off */
+#define CUT_OFF_REQUESTS 3
 /* gossip acks that make a timed-out peer GossipOnly; a starting speaker sends fewer */
 #define GOSSIP_ACKS_MIN 4
 /* heartbeat intervals without an IP packet from any peer that make this node Isolated */
@@ -90,5 +100,24 @@
 /* rounds of a test for ARP inspection, and the control replies that make it conclusive */
 #define INSPECTION_ROUNDS      5
 #define INSPECTION_REPLIES_MIN 3
+
+/* ---- required orders ---- */
+
+/* The timers that depend on the timeout are proportional to it, so one value checks them all. */
+#define ANY_TIMEOUT (600 * USEC_PER_MSEC)
+
+static_assert(SUSPECT_AFTER(ANY_TIMEOUT) + CUT_OFF_REQUESTS * POLL_INTERVAL(ANY_TIMEOUT) <=
+		      ANY_TIMEOUT,
+	      "even the shortest poll must find that this node is cut off before it times out");
+static_assert(POLL_INTERVAL(ANY_TIMEOUT) + 2 * UNMUTE_STEP(ANY_TIMEOUT) <=
+		      UNMUTE_AFTER(ANY_TIMEOUT),
+	      "a link must stay muted until a request has been sent and its reply has been read");
+static_assert(SUSPECT_AFTER(ANY_TIMEOUT) + UNMUTE_AFTER(ANY_TIMEOUT) < ANY_TIMEOUT,
+	      "the test of a working link must not delay a failover");
+static_assert(NEIGHBOR_RETRY < LINK_SETTLE,
+	      "a returning link must stay muted until the kernel has resolved the peers");
+static_assert(HEARTBEAT_INTERVAL(ANY_TIMEOUT) + ANY_TIMEOUT / 2 + POLL_INTERVAL(ANY_TIMEOUT) <
+		      ANY_TIMEOUT,
+	      "a poll must outlast an interruption of half the timeout");
 
 #endif

@@ -366,6 +366,96 @@ static void test_cut_off(void **state)
 	assert_false(health_is_cut_off(rig.h));
 }
 
+static void assert_cut_off_at_timeout_of(const struct fake *f)
+{
+	while (node(f)->state != NODE_DOWN)
+		run(MS);
+	assert_true(health_is_cut_off(rig.h));
+	assert_int_equal(health_quorum(rig.h), QUORUM_MINORITY);
+}
+
+/* B's speaker is stalled, and its kernel replies to one ping before this node loses its link. */
+static void test_old_echo_reply_is_no_contact(void **state)
+{
+	(void)state;
+	rig_start(2);
+	B->replies = false;
+	B->echoes = true;
+	run(360 * MS);
+	A->replies = B->echoes = false;
+	assert_cut_off_at_timeout_of(A);
+}
+
+/* This node stalls, loses its link, and then reads B's last heartbeat. A is Up or Restarting. */
+static void test_queued_heartbeat_is_no_contact(void **state)
+{
+	(void)state;
+	for (int restarting = 0; restarting <= 1; restarting++) {
+		for (usec_t stall = 0; stall < 2 * TIMEOUT; stall += 40 * MS) {
+			rig_start(2);
+			status_publish(A, restarting ? PHASE_NOT_READY : PHASE_READY, 0, 0);
+			run(MS);
+			A->replies = B->replies = false;
+			rig.now += stall;
+			speak(B);
+			assert_cut_off_at_timeout_of(A);
+		}
+	}
+}
+
+/* This node cannot send, and B is too slow to have noticed. */
+static void test_heartbeat_without_acknowledgment_is_no_contact(void **state)
+{
+	(void)state;
+	rig_start(2);
+	struct heartbeat m = message_of(B);
+
+	A->replies = B->replies = false;
+	run(TIMEOUT - 80 * MS);
+	deliver(B, &m);
+	assert_cut_off_at_timeout_of(A);
+}
+
+/* B's speaker stalls, or ICMP is blocked, while A dies. */
+static void test_either_reply_of_a_survivor_is_contact(void **state)
+{
+	(void)state;
+	for (int stalls = 0; stalls <= 1; stalls++) {
+		rig_start(2);
+		A->replies = false;
+		run(TIMEOUT / 2);
+		speak(B);
+		B->replies = !stalls;
+		B->echoes = stalls;
+		assert_after(TIMEOUT / 2, node(A)->state == NODE_DOWN);
+		assert_int_equal(health_quorum(rig.h), QUORUM_MAJORITY);
+	}
+}
+
+/* After an outage, the kernel resolves B at once, and A only at its next attempt or never. */
+static void test_resync_outlasts_neighbor_resolution(void **state)
+{
+	(void)state;
+	rig_start(2);
+	A->replies = B->replies = false;
+	run(2 * SEC);
+	B->replies = true;
+	speak(B);
+	run(SEC + TIMEOUT / 2);
+	assert_true(health_is_rejoining(rig.h));
+	run(TIMEOUT / 2);
+	assert_false(health_is_resyncing(rig.h, rig.now));
+}
+
+static void test_poll_outlasts_neighbor_resolution(void **state)
+{
+	(void)state;
+	rig_start(2);
+	A->replies = false;
+	health_link_returned(rig.h, rig.now);
+	assert_after(SEC + POLL_INTERVAL(TIMEOUT), node(A)->state == NODE_DOWN);
+}
+
 static void test_quorum_drops_before_the_timeout(void **state)
 {
 	(void)state;
@@ -1525,6 +1615,12 @@ int main(void)
 		TEST(test_idle_heartbeats),
 		TEST(test_poll_escalates),
 		TEST(test_cut_off),
+		TEST(test_old_echo_reply_is_no_contact),
+		TEST(test_queued_heartbeat_is_no_contact),
+		TEST(test_heartbeat_without_acknowledgment_is_no_contact),
+		TEST(test_either_reply_of_a_survivor_is_contact),
+		TEST(test_resync_outlasts_neighbor_resolution),
+		TEST(test_poll_outlasts_neighbor_resolution),
 		TEST(test_quorum_drops_before_the_timeout),
 		TEST(test_announced_restart_gets_the_full_grace_period),
 		TEST(test_successor_extends_the_grace_period_while_it_replies),
