@@ -19,9 +19,11 @@ struct link_test {
 	char name[LINK_NAME_MAX];
 	struct neighbor neighbors[NEIGHBORS_MAX]; /* the most recently seen first */
 	size_t n_neighbors;
-	usec_t muted_until; /* 0 if not muted; USEC_NEVER until the link is shown to work */
-	usec_t settled_at;  /* the earliest end of muting, if the link came up without peers */
-	bool unanswered;    /* No host has replied since the last responder_test_link(). */
+	/* 0 if not muted; USEC_NEVER until the link is shown to work; then the end of a step */
+	usec_t muted_until;
+	usec_t wait_left;  /* after that step */
+	usec_t settled_at; /* LINK_SETTLE after the link last returned, or 0 */
+	bool unanswered;   /* No host has replied since the last responder_test_link(). */
 };
 
 static struct link_test *link_find(const struct reception *t, unsigned ifindex)
@@ -41,6 +43,32 @@ static void link_mute(struct responder *r, struct link_test *link, usec_t until)
 			   link->name, NULL);
 	}
 	link->muted_until = until;
+	link->wait_left = 0;
+}
+
+/* Mutes the link for `wait`. The peers are polled only while the process runs, so stalls do not
+ * count. */
+static void link_wait(struct responder *r, struct link_test *link, usec_t wait, usec_t now)
+{
+	usec_t step = wait < UNMUTE_STEP(r->peers.timeout) ? wait : UNMUTE_STEP(r->peers.timeout);
+
+	link_mute(r, link, now + step);
+	link->wait_left = wait - step;
+}
+
+/* Returns how long live peers may take to reply over a link that has just begun to work. */
+static usec_t reply_wait(const struct responder *r, const struct link_test *link, usec_t now)
+{
+	usec_t timeout = r->peers.timeout, outage = now - r->reception.started_at;
+
+	/*
+	 * After a carrier loss or a long outage, the kernel has to resolve the peers again. It can
+	 * begin only now, because a switch port may forward long after its carrier has returned.
+	 */
+	if (link->settled_at > r->reception.started_at || outage > LINK_SETTLE)
+		return LINK_SETTLE + timeout;
+	/* A late frame suggests that the link has just recovered, and the peers are still alive. */
+	return outage > UNMUTE_AFTER(timeout) ? timeout : UNMUTE_AFTER(timeout);
 }
 
 static void links_prune(struct responder *r)
@@ -60,6 +88,7 @@ void reception_link_added(struct responder *r, const struct usable_link *added, 
 	unsigned ifindex = added->ifindex;
 	struct reception *t = &r->reception;
 	struct link_test *link = link_find(t, ifindex);
+	bool returns = link || r->peers.lost;
 
 	if (!link) {
 		if (table_count(&t->links) >= LINKS_MAX)
@@ -69,16 +98,16 @@ void reception_link_added(struct responder *r, const struct usable_link *added, 
 		table_set_n(&t->links, &ifindex, sizeof(ifindex), link);
 	}
 	memcpy(link->name, added->name, sizeof(link->name));
+	if (returns)
+		link->settled_at = now + LINK_SETTLE;
 	if (!r->peers.lost) {
 		/* The peers' first replies can be handled before the link's notification. */
 		if (responder_is_held(r, now))
 			link_mute(r, link, now);
 		return;
 	}
-	/* The kernel has to resolve the peers' MAC addresses again, and retries once per second. */
-	link->settled_at = now + LINK_SETTLE + r->peers.timeout;
 	if (link->muted_until != USEC_NEVER)
-		link_mute(r, link, link->settled_at);
+		link_wait(r, link, reply_wait(r, link, now), now);
 }
 
 /* Moves the neighbor to the front of the list. */
@@ -100,8 +129,6 @@ void reception_observe(struct responder *r, const struct link_peer *from, const 
 		       bool is_reply, usec_t now)
 {
 	struct link_test *link = link_find(&r->reception, from->ifindex);
-	/* The peers time out this long after they count as lost. */
-	usec_t prompt = 2 * POLL_INTERVAL(r->peers.timeout);
 
 	if (ip && !ip_is_unspecified(ip) && !probes_is_node_ip(r->probes, ip))
 		neighbor_add(link, (struct neighbor){*ip, from->mac});
@@ -112,11 +139,7 @@ void reception_observe(struct responder *r, const struct link_peer *from, const 
 	 */
 	if (link->muted_until != USEC_NEVER || (r->peers.one_way && !is_reply))
 		return;
-	/* A late frame suggests that the link has just recovered, and the peers are still alive. */
-	link->muted_until =
-		now + (now - r->reception.started_at <= prompt ? prompt : r->peers.timeout);
-	if (link->muted_until < link->settled_at)
-		link->muted_until = link->settled_at;
+	link_wait(r, link, reply_wait(r, link, now), now);
 }
 
 /* Silence proves nothing on a link where the only known neighbors are the lost peers. */
@@ -137,15 +160,19 @@ void reception_peers_changed(struct responder *r, usec_t now)
 	else
 		outbox_log(r->peers.log, LOG_INFO, "contact with peers restored", NULL);
 	t->started_at = t->request_at = now;
+	t->tested = false;
 	table_for_each (&t->links, e) {
 		struct link_test *link = e->value;
+		bool tested = r->peers.lost && is_testable(&r->peers, link);
 
-		if (r->peers.lost && is_testable(&r->peers, link))
+		t->tested |= tested;
+		if (tested)
 			link_mute(r, link, USEC_NEVER);
+		else if (r->peers.lost && now < link->settled_at)
+			link_wait(r, link, reply_wait(r, link, now), now);
 		else if (link->muted_until) /* reception_tick() waits for the peers' claims. */
 			link_mute(r, link, now);
 	}
-	t->tested = r->peers.lost && t->n_muted > 0;
 }
 
 bool responder_receives_alone(const struct responder *r)
@@ -210,6 +237,10 @@ void reception_tick(struct responder *r, usec_t now)
 			probes_send(r, link, test);
 		if (!test->muted_until || test->muted_until > now || r->held)
 			continue;
+		if (test->wait_left > 0) {
+			link_wait(r, test, test->wait_left, now);
+			continue;
+		}
 		link_mute(r, test, 0);
 		if (link)
 			burst_link(r, link, now);

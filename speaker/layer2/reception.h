@@ -4,7 +4,8 @@
  * node takes over every VIP. If the node itself has failed, it would attract the clients of the
  * working owners. Each link is therefore muted, for announcements and replies alike, until
  * the link is shown to work and the peers have had time to reply. If they do reply, the link stays
- * muted until their claims have arrived. No I/O.
+ * muted until their claims have arrived.
+ * Stalls of the process do not count toward these waits. No I/O.
  */
 #ifndef SPEAKER_LAYER2_RECEPTION_H
 #define SPEAKER_LAYER2_RECEPTION_H

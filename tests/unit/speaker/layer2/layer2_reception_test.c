@@ -169,7 +169,7 @@ static void test_first_request_after_a_repair_gets_no_reply(void **state)
 	responder_set(lab->r, &(struct responder_entry){ip_of("2001:db8::200"), true}, lab->now);
 	run(lab, 3000 * MS);
 	assert_int_equal(arp_from(lab, CLIENT, ARP_OP_REQUEST), RESPONDER_MUTED);
-	run(lab, RECOVERY);
+	run(lab, LINK_SETTLE + RECOVERY);
 	assert_int_equal(lab->announcements[1], 0);
 	assert_int_equal(ndp_from_client(lab, NDP_SOLICIT, 0), RESPONDER_MUTED);
 	/* No peer has returned, so the request counts although no neighbor replied to a probe. */
@@ -190,7 +190,7 @@ static void test_node_that_may_be_unable_to_send_needs_a_reply(void **state)
 	run(lab, 3000 * MS);
 	assert_true(responder_is_muted(lab->r, 1));
 	ndp_from_client(lab, NDP_ADVERTISE, NDP_FLAG_SOLICITED);
-	run(lab, RECOVERY);
+	run(lab, LINK_SETTLE + RECOVERY);
 	assert_true(responder_is_muted(lab->r, 1));
 	run(lab, MS);
 	assert_false(responder_is_muted(lab->r, 1));
@@ -240,6 +240,60 @@ static void test_client_does_not_shorten_the_wait_of_a_returning_link(void **sta
 	assert_int_equal(lab->announcements[1], 0);
 	run(lab, MS);
 	assert_int_equal(lab->announcements[1], 2);
+}
+
+static void carrier_flap(struct lab *lab, uint8_t ifindex)
+{
+	responder_link_del(lab->r, ifindex);
+	responder_link_set(lab->r,
+			   &(struct usable_link){ifindex, "eth", mac_of(100 + ifindex), true},
+			   lab->now);
+}
+
+static void assert_muted_for(struct lab *lab, unsigned ifindex, usec_t duration)
+{
+	run(lab, duration);
+	assert_int_equal(lab->announcements[ifindex], 0);
+	run(lab, MS);
+	assert_int_equal(lab->announcements[ifindex], 2);
+}
+
+static void test_wait_begins_when_the_port_forwards(void **state)
+{
+	struct lab *lab = *state;
+
+	arp_from(lab, CLIENT, ARP_OP_REQUEST);
+	lose_peers_and_take_vip(lab);
+	carrier_flap(lab, 1);
+	run(lab, LINK_SETTLE - MS);
+	arp_from(lab, CLIENT, ARP_OP_REQUEST);
+	assert_muted_for(lab, 1, LINK_SETTLE + RECOVERY);
+}
+
+static void test_link_that_returns_before_the_peers_are_lost_waits_too(void **state)
+{
+	struct lab *lab = *state;
+
+	arp_from(lab, CLIENT, ARP_OP_REQUEST);
+	carrier_flap(lab, 1);
+	carrier_flap(lab, 2);
+	run(lab, 100 * MS);
+	lose_peers_and_take_vip(lab);
+	arp_from(lab, CLIENT, ARP_OP_REPLY);
+	assert_true(responder_is_muted(lab->r, 2));
+	assert_muted_for(lab, 1, LINK_SETTLE + RECOVERY);
+}
+
+static void test_stall_does_not_end_the_wait(void **state)
+{
+	struct lab *lab = *state;
+
+	arp_from(lab, CLIENT, ARP_OP_REQUEST);
+	lose_peers_and_take_vip(lab);
+	run(lab, 1000 * MS);
+	arp_from(lab, CLIENT, ARP_OP_REPLY);
+	lab->now += 10 * RECOVERY;
+	assert_muted_for(lab, 1, RECOVERY - RECOVERY / 24);
 }
 
 static void test_returning_peer_ends_the_test(void **state)
@@ -405,6 +459,9 @@ int main(void)
 		TEST(test_node_that_may_be_unable_to_send_needs_a_reply),
 		TEST(test_returning_link_waits_for_the_peers),
 		TEST(test_client_does_not_shorten_the_wait_of_a_returning_link),
+		TEST(test_wait_begins_when_the_port_forwards),
+		TEST(test_link_that_returns_before_the_peers_are_lost_waits_too),
+		TEST(test_stall_does_not_end_the_wait),
 		TEST(test_returning_peer_ends_the_test),
 		TEST(test_resync_delays_announcements_but_not_replies),
 		TEST(test_link_that_returns_during_a_resync_is_muted),
