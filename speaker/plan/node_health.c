@@ -245,6 +245,11 @@ void node_health_tick(struct node_health *n, usec_t now)
 	bool round = n->round_at <= now;
 
 	link_state_update_responder(n->p->health, n->p->responder, n->p->outbox, now);
+	bool alone = responder_receives_alone(n->p->responder);
+
+	/* The epochs depend on the test of the links, which can end after the peers' timeout. */
+	n->replan |= alone && !n->receives_alone && health_state_count(n->p->health, NODE_DOWN) > 0;
+	n->receives_alone = alone;
 	if (round) {
 		n->round_at = now + CHECK_ROUND;
 		if (n->first_rounds_left > 0)

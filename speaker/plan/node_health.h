@@ -30,6 +30,7 @@ struct node_health {
 	bool peers_known;
 	unsigned first_rounds_left; /* See node_health_awaits_check(). */
 	bool status_dirty;
+	bool receives_alone;        /* responder_receives_alone(), as of the last tick */
 	bool proxy_blocked;         /* This node publishes a RECORD_PROXY_BLOCKED. */
 	unsigned failed_link_tests; /* consecutive rounds in which no neighbor has replied */
 	unsigned faults;            /* the enum node_fault bits that were last logged */

@@ -434,6 +434,14 @@ static bool interface_faults_update(struct vips *t, const struct context *c, enu
 
 /* ---- the election ---- */
 
+static bool is_muted(const struct service_vip *v)
+{
+	const char *link;
+
+	link_of(v, health_self(v->p->health), &link);
+	return responder_is_muted(v->p->responder, links_find_by_name(v->p->links, link));
+}
+
 static struct vip_input input_of(struct context *c, const struct vip_request *request)
 {
 	const struct plan_context *p = c->v->p;
@@ -470,6 +478,9 @@ static struct vip_input input_of(struct context *c, const struct vip_request *re
 		if (!p->first_pass_done && (!in.last_owner || !own))
 			in.last_owner = node;
 	}
+	/* A muted node has served no client, even if it reaches the API server. */
+	if (in.confirmed && health_state_count(p->health, NODE_DOWN) > 0 && is_muted(c->v))
+		in.confirmed = false;
 	return in;
 }
 
