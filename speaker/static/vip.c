@@ -364,6 +364,16 @@ static unsigned usable_link(const struct static_plan *p, const struct static_vip
 	return 0;
 }
 
+/* A link without carrier counts too, because a peer can time out before that loss is published. */
+static bool is_muted(const struct static_plan *p, const struct static_vip *v)
+{
+	unsigned ifindex = usable_link(p, v);
+
+	if (ifindex)
+		return responder_is_muted(p->engines.responder, ifindex);
+	return *v->link && health_is_cut_off(p->health);
+}
+
 /*
  * Reports whether a former owner may still have the VIP's local route. While the former owner's
  * speaker is not running, that node's kernel replies to ARP until that route expires.
@@ -409,7 +419,7 @@ usec_t static_vip_run(struct static_plan *p, struct static_vip *v, bool renew, u
 	if (!p->ready)
 		return USEC_NEVER;
 	/* The kernel replies to ARP for a leased VIP even while the responder is muted. */
-	bool muted = responder_is_muted(p->engines.responder, usable_link(p, v));
+	bool muted = is_muted(p, v);
 	bool unplugged = v->link_down || ((recovering || muted) && !v->advertised);
 	/* An unplugged node must not elect itself, or it would attract clients when it returns. */
 	struct context c = {p, v, unplugged && health_state_count(p->health, NODE_DOWN) > 0};

@@ -13,6 +13,7 @@
 
 #include "metallb/xalloc.h"
 #include "speaker/layer2/arp.h"
+#include "speaker/net/timers.h"
 #include "speaker/static/status.h"
 #include "tests/sim/mesh.h"
 
@@ -300,7 +301,7 @@ static void sim_run(struct sim *s, usec_t duration)
 		unsigned leases = 0;
 
 		for (struct host *n = s->nodes; n < s->nodes + NODES; n++) {
-			if (n->plan)
+			if (!n->net->stalled && n->plan)
 				speaker_run(s, n, s->mesh->now);
 			leases += !n->net->partition && is_local(n, &vip);
 		}
@@ -528,6 +529,67 @@ static void one_way_bystander(struct sim *s)
 	}
 }
 
+/* Runs until B has timed out the owner. B's kernel must not reply for the VIP. */
+static void owner_timeout_await(struct sim *s)
+{
+	while (health_find(s->nodes[B].plan->health, "a")->state != NODE_DOWN)
+		sim_run(s, MS);
+	sim_run(s, 2 * MS);
+	CHECK(!is_local(&s->nodes[B], &vip));
+}
+
+/* In some phases of the heartbeats, the owner times out before B publishes its link's loss. */
+static void bystander_unplugged(struct sim *s)
+{
+	for (usec_t phase = 0; phase < HEARTBEAT_INTERVAL(STATIC_HEARTBEAT_TIMEOUT);
+	     phase += 45 * MS) {
+		const struct health_node *owner = health_find(s->nodes[B].plan->health, "a");
+
+		while (s->mesh->now - owner->last_reply != phase + MS)
+			sim_run(s, MS);
+		carrier_set(&s->nodes[B], false);
+		owner_timeout_await(s);
+		carrier_set(&s->nodes[B], true);
+		sim_run(s, 3 * SEC);
+		CHECK(is_undisturbed(s));
+	}
+}
+
+/* C's speaker stalls, and its kernel replies to one ping before B is cut off. */
+static void bystander_cut_off_during_stall(struct sim *s)
+{
+	const struct health_node *third = health_find(s->nodes[B].plan->health, "c");
+
+	s->nodes[C].net->stalled = true;
+	while (s->mesh->now - third->last_reply < 360 * MS)
+		sim_run(s, MS);
+	s->nodes[B].net->partition = 1;
+	s->nodes[C].net->stalled = false;
+	owner_timeout_await(s);
+	s->nodes[B].net->partition = 0;
+	sim_run(s, 3 * SEC);
+	CHECK(is_undisturbed(s));
+}
+
+/* B's switch port forwards long after the carrier, and B's kernel then has to resolve the peers. */
+static void bystander_port_forwards_late(struct sim *s)
+{
+	struct host *b = &s->nodes[B];
+
+	b->net->no_ethernet = b->net->no_ip = true;
+	carrier_set(b, false);
+	sim_run(s, SEC);
+	carrier_set(b, true);
+	b->net->partition = 1;
+	sim_run(s, 3 * SEC + random_time(s, SEC));
+	b->net->partition = 0;
+	client_send(b, ARP_OP_REQUEST, s->mesh->now);
+	sim_run(s, NEIGHBOR_RETRY);
+	b->net->no_ip = false;
+	sim_run(s, 3 * SEC);
+	CHECK(is_undisturbed(s));
+}
+
 static void deaf_owner(struct sim *s)
 {
 	s->nodes[A].net->deaf = true;
@@ -672,6 +734,9 @@ int main(int argc, char **argv)
 	SCENARIO(unplugged, seeds);
 	SCENARIO(partition, seeds);
 	SCENARIO(one_way_bystander, seeds);
+	SCENARIO(bystander_unplugged, 1);
+	SCENARIO(bystander_cut_off_during_stall, seeds);
+	SCENARIO(bystander_port_forwards_late, seeds);
 	SCENARIO(deaf_owner, seeds);
 	SCENARIO(sole_survivor, seeds);
 	SCENARIO(hostile_network, seeds);
