@@ -31,6 +31,12 @@
 /* How long after becoming ready a speaker may leave a VIP to an owner that it has never heard. */
 #define OWNER_WAIT_MAX (START_WAIT + S)
 
+/*
+ * The longest pause of a node that must not move a VIP. Peers have heard nothing for up to a
+ * heartbeat interval before the pause, and poll the node again within a poll interval after it.
+ */
+#define SHORT_PAUSE (300 * MS)
+
 #define WATCH_DELAY_MAX (400 * MS) /* without sim.api_latency */
 #define PROXY_LAG_MAX   (10 * S)   /* after proxies_slow_down() */
 
@@ -140,6 +146,11 @@ struct host {
 	usec_t lease_renewed;
 	/* data path state */
 	enum nic_state nics[NETWORKS_MAX];
+	/* For eth0 and eth1: when the switch port starts to forward, or 0 if it is not waiting. */
+	usec_t forwards_at[2];
+	usec_t failed_at; /* when eth0 last stopped working */
+	/* When the kernel can next send an ARP request for each peer; 0 if the peer is resolved. */
+	usec_t resolves_at[NODES_MAX];
 	bool ip_lost;
 	enum pod_network pod_network;
 	struct sim_proxy proxy;
@@ -175,6 +186,9 @@ struct sim {
 	unsigned version;
 	unsigned n_networks;
 	unsigned unnumbered; /* Nodes that have no subnet on any network but network 0. */
+	/* How long a switch port stays blocked after its carrier returns, as with STP or LACP. */
+	usec_t forward_delay;
+	unsigned stalling; /* Nodes whose speakers often stall for up to SHORT_PAUSE. */
 	bool strict_arp;
 	bool arp_inspection;   /* The switches validate the sender MAC address of ARP packets. */
 	usec_t api_latency;    /* Added to the speakers' watch events, lists and reads. */
@@ -416,6 +430,8 @@ void tenants_run(unsigned seed, bool trace);
 /* Compares the default settings with MetalLB's algorithm under random faults (system_baseline.c).
  */
 void baseline_run(unsigned first, unsigned seeds, bool trace);
+/* Runs the scenario "link-flaps" with one seed (system_flaps.c). */
+void flaps_run(unsigned seed, bool trace);
 /*
  * Runs the failover scenario `name` with `seeds` seeds, starting at seed `first`. The name "all"
  * runs every scenario, and "list" prints the scenario names. Returns false for an unknown name.

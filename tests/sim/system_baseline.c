@@ -304,7 +304,12 @@ static struct harm cluster_run(unsigned seed, bool trace, bool heartbeats, unsig
 	sample(&o);
 	trial_unpin(o.t);
 	o.t->may_withdraw = ~0u;
+	if (n > 1) {
+		o.t->s.stalling = rand_below(&o.t->s, 1u << o.t->s.n);
+		o.t->s.forward_delay = rand_below(&o.t->s, 2) ? rand_between(&o.t->s, 0, 5 * S) : 0;
+	}
 	schedule_run(&o, n);
+	o.t->s.stalling = 0;
 	if (heartbeats)
 		trial_repair(o.t);
 	trial_free(o.t);

@@ -461,6 +461,7 @@ bool failover_run(const char *name, unsigned first, unsigned seeds, bool trace)
 	bool found = table_run(failover_scenarios, name, first, seeds, trace);
 
 	found |= table_run(no_move_scenarios, name, first, seeds, trace);
+	found |= table_run(flap_scenarios, name, first, seeds, trace);
 	found |= table_run(slow_scenarios, name, first, seeds, trace);
 	if (!found)
 		fprintf(stderr, "unknown scenario \"%s\"; try --scenario list\n", name);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Failover scenarios, evaluated by what a client can reach. system_failover.c builds the cluster
- * and checks expectations; system_scenarios.c, system_no_move.c and system_slow.c inject the
- * faults. Sets of nodes are bit sets.
+ * and checks expectations; system_scenarios.c, system_no_move.c, system_flaps.c and system_slow.c
+ * inject the faults. Sets of nodes are bit sets.
  *
  * A VIP is served if a new ARP request and the client's ARP cache lead to the same working node,
  * and all BGP next hops work. Every VIP is pinned (must stay on its owner) until a scenario unpins
@@ -16,11 +16,6 @@
 
 #define BRIEFLY       (15 * S)
 #define PAST_NOTREADY (NODE_GRACE_PERIOD + 10 * S)
-/*
- * The longest pause of a node that must not move a VIP. Peers have heard nothing for up to a
- * heartbeat interval before the pause, and poll the node again within a poll interval after it.
- */
-#define SHORT_PAUSE (300 * MS)
 
 /*
  * The test Services. The VIPs of SVC_OTHER and SVC_TENANT are on network 0; the other VIPs are on
@@ -73,7 +68,8 @@ struct failover_scenario {
 };
 
 /* The scenarios of each file. An entry without a name ends the array. */
-extern const struct failover_scenario failover_scenarios[], no_move_scenarios[], slow_scenarios[];
+extern const struct failover_scenario failover_scenarios[], no_move_scenarios[], slow_scenarios[],
+	flap_scenarios[];
 
 /* Starts a cluster and runs it until it is idle. Release the result with trial_free(). */
 struct trial *trial_start(const struct failover_scenario *scenario, unsigned seed, bool trace);

@@ -5,6 +5,8 @@
 #include "metallb/xalloc.h"
 #include "tests/sim/system.h"
 
+#define RUN_MIN (50 * MS) /* between two short stalls, so that they do not add up to a long one */
+
 void speaker_pod_put(struct sim *s, unsigned i)
 {
 	const struct host *n = &s->nodes[i];
@@ -149,6 +151,9 @@ void nodes_tick(struct sim *s)
 			node_start(s, i);
 		if (n->speaker && n->speaker->due <= s->now)
 			node_wake(s, i);
+		if (s->stalling >> i & 1 && s->now - n->stalled_until > RUN_MIN &&
+		    rand_below(s, 4 * s->n) == 0)
+			process_stall(s, i, SHORT_PAUSE);
 	}
 }
 

@@ -14,6 +14,8 @@
 #define CLIENT_HOST 250
 /* Apart from its node IP, the addresses of node i have the last octet NODE_HOSTS + i. */
 #define NODE_HOSTS 211
+/* A neighbor entry that is being verified fails after three unanswered probes. */
+#define NEIGHBOR_FAILS_AFTER (3 * NEIGHBOR_RETRY)
 
 static void transmit(struct sim *s, unsigned from, unsigned network, const uint8_t *data,
 		     size_t len);
@@ -104,6 +106,47 @@ void nic_describe(const struct sim *s, unsigned i, unsigned network, struct nl_e
 		address->prefix = 32;
 }
 
+bool neighbor_resolve(struct sim *s, unsigned from, unsigned to)
+{
+	usec_t *at = &s->nodes[from].resolves_at[to];
+
+	if (*at == 0 || *at > s->now)
+		return *at == 0;
+	if (nodes_connected(s, from, to))
+		*at = s->nodes[to].resolves_at[from] = 0;
+	else
+		*at = s->now + NEIGHBOR_RETRY;
+	return *at == 0;
+}
+
+/*
+ * Updates the neighbor caches before eth0 of node i enters `state`. A carrier loss flushes the
+ * node's cache, and any long outage makes some entries fail on both sides.
+ */
+static void neighbors_update(struct sim *s, unsigned i, enum nic_state state)
+{
+	struct host *n = &s->nodes[i];
+
+	if (n->nics[0] == NIC_UP)
+		n->failed_at = s->now;
+	bool expired = s->now - n->failed_at > NEIGHBOR_FAILS_AFTER;
+
+	for (unsigned k = 0; k < s->n; k++) {
+		if (!nic_has_carrier(state))
+			n->resolves_at[k] = s->now;
+		else if (expired && !n->resolves_at[k] && rand_below(s, 2))
+			n->resolves_at[k] = s->now + rand_between(s, 0, NEIGHBOR_RETRY);
+		if (expired && rand_below(s, 2))
+			s->nodes[k].resolves_at[i] = s->now + rand_between(s, 0, NEIGHBOR_RETRY);
+	}
+}
+
+static void port_forwards(struct sim *s, struct event *e)
+{
+	if (s->nodes[e->to].forwards_at[e->id] == s->now)
+		(e->id == 0 ? cluster_nic_set : second_nic_set)(s, e->to, NIC_UP);
+}
+
 static void nics_set(struct sim *s, unsigned i, unsigned first, unsigned end, enum nic_state state)
 {
 	static const char *const text[] = {"is up",   "has no carrier", "is black-holed",
@@ -112,6 +155,17 @@ static void nics_set(struct sim *s, unsigned i, unsigned first, unsigned end, en
 
 	if (first == end || nics[first] == state)
 		return;
+	s->nodes[i].forwards_at[first] = 0;
+	if (state == NIC_UP && !nic_has_carrier(nics[first]) && s->forward_delay) {
+		struct event *e = event_add(s, s->now + s->forward_delay, port_forwards);
+
+		e->to = i;
+		e->id = first;
+		s->nodes[i].forwards_at[first] = e->at;
+		state = NIC_BLACK_HOLE;
+	}
+	if (first == 0)
+		neighbors_update(s, i, state);
 	sim_log(s, "node%u: eth%u %s", i, first, text[state]);
 	if (!nic_has_carrier(nics[first]) || !nic_has_carrier(state))
 		packet_add(s, i, i, MS, node_links_changed);
@@ -122,7 +176,7 @@ static void nics_set(struct sim *s, unsigned i, unsigned first, unsigned end, en
 void cluster_nic_set(struct sim *s, unsigned i, enum nic_state state)
 {
 	nics_set(s, i, 0, 1, state);
-	api_set_unreachable(s, i, state != NIC_UP);
+	api_set_unreachable(s, i, s->nodes[i].nics[0] != NIC_UP);
 }
 
 void second_nic_set(struct sim *s, unsigned i, enum nic_state state)
@@ -210,21 +264,39 @@ static bool passes_inspection(const struct sim *s, const struct arp_packet *arp)
 	return !s->arp_inspection || mac_eq(&arp->eth_src, &arp->sender_mac);
 }
 
+static void request_encode(unsigned network, const struct ip *vip, uint8_t frame[ARP_FRAME_LEN])
+{
+	struct arp_packet request = {
+		.eth_dst = mac_broadcast,
+		.eth_src = nic_mac(CLIENT_HOST, network),
+		.op = ARP_OP_REQUEST,
+		.sender_mac = nic_mac(CLIENT_HOST, network),
+		.sender_ip = network_ip(network, CLIENT_HOST),
+		.target_ip = *vip,
+	};
+
+	arp_encode(&request, frame);
+}
+
+void client_broadcast(struct sim *s, const struct ip *vip)
+{
+	unsigned network = network_of(s, vip);
+	uint8_t frame[ARP_FRAME_LEN];
+
+	request_encode(network, vip, frame);
+	for (unsigned i = 0; i < s->n; i++)
+		if (s->nodes[i].partition == 0 && nic_receives(s, i, network))
+			frame_deliver(s, i, i, network, frame, sizeof(frame));
+}
+
 unsigned vip_resolve(const struct sim *s, unsigned side, const struct ip *vip)
 {
 	unsigned network = network_of(s, vip), nodes = 0;
-	struct arp_packet reply, request = {
-					 .eth_dst = {{0xff, 0xff, 0xff, 0xff, 0xff, 0xff}},
-					 .eth_src = nic_mac(CLIENT_HOST, network),
-					 .op = ARP_OP_REQUEST,
-					 .sender_mac = nic_mac(CLIENT_HOST, network),
-					 .sender_ip = network_ip(network, CLIENT_HOST),
-					 .target_ip = *vip,
-				 };
+	struct arp_packet reply;
 	uint8_t frame[ARP_FRAME_LEN];
 	struct l2_frame out;
 
-	arp_encode(&request, frame);
+	request_encode(network, vip, frame);
 	for (unsigned i = 0; i < s->n; i++)
 		if (s->nodes[i].partition == side && node_is_running(s, i) &&
 		    nic_works(s, i, network) &&
@@ -250,7 +322,8 @@ static void client_recv_arp(struct sim *s, unsigned network, const struct arp_pa
 	unsigned sender = arp->sender_mac.b[5] - 1u;
 	char text[IP_STR_MAX];
 
-	if (s->on_announcement && ip_eq(&arp->sender_ip, &arp->target_ip))
+	if (s->on_announcement && ip_eq(&arp->sender_ip, &arp->target_ip) &&
+	    network_of(s, &arp->sender_ip) == network)
 		s->on_announcement(s, sender, &arp->sender_ip);
 	for (size_t k = 0; k < s->n_client; k++) {
 		struct client_entry *entry = &s->client[k];

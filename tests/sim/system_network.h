@@ -71,6 +71,11 @@ bool packets_pass(const struct sim *s, unsigned from, unsigned to);
 /* Returns whether IP packets pass between the node IPs of a and b in both directions. */
 bool nodes_connected(const struct sim *s, unsigned a, unsigned b);
 /*
+ * Reports whether the kernel of node `from` knows the MAC address of node `to`. If it does not, it
+ * sends an ARP request, but at most one per NEIGHBOR_RETRY.
+ */
+bool neighbor_resolve(struct sim *s, unsigned from, unsigned to);
+/*
  * Sends a copy of an Ethernet frame of any EtherType, header included, subject to packet loss.
  * Kernels reply to ARP; speakers receive every frame in node_frame_arrives().
  */
@@ -80,6 +85,9 @@ void frame_send(struct sim *s, unsigned from, unsigned ifindex, const void *data
  * the nodes whose MAC addresses appear in the replies.
  */
 unsigned vip_resolve(const struct sim *s, unsigned side, const struct ip *vip);
+/* Broadcasts an ARP request for `vip`. Unlike that of vip_resolve(), it waits for a stalled
+ * speaker. */
+void client_broadcast(struct sim *s, const struct ip *vip);
 /*
  * Returns the client's ARP cache entry for a VIP, creating it if needed. The client is in network
  * partition 0.

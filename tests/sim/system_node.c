@@ -76,22 +76,57 @@ static void datagram_arrives(struct sim *s, struct event *e)
 				 e->data.len);
 }
 
+/*
+ * Runs the handler of an IP packet when the packet leaves its node: now, or at the kernel's next
+ * ARP request. The packet is lost if that request fails too. Takes ownership of its data.
+ */
+static void ip_send(struct sim *s, struct event packet)
+{
+	if (neighbor_resolve(s, packet.from, packet.to)) {
+		packet.handler(s, &packet);
+		buf_fini(&packet.data);
+		return;
+	}
+	struct event *e =
+		event_add(s, s->nodes[packet.from].resolves_at[packet.to], packet.handler);
+
+	e->from = packet.from;
+	e->to = packet.to;
+	e->port = packet.port;
+	e->data = packet.data;
+}
+
+static bool is_delivered(struct sim *s, const struct event *e)
+{
+	return neighbor_resolve(s, e->from, e->to) && packets_pass(s, e->from, e->to) &&
+	       rand_below(s, 100) >= s->loss;
+}
+
+static void datagram_leaves(struct sim *s, struct event *e)
+{
+	if (!is_delivered(s, e) || s->closed[e->port][e->from][e->to] ||
+	    (e->port == HEARTBEAT_UDP && s->nodes[e->to].opt.heartbeat_port == 0))
+		return;
+	struct event *arrival = packet_add(s, e->from, e->to, delay(s), datagram_arrives);
+
+	if (!arrival)
+		return;
+	arrival->port = e->port;
+	arrival->data = e->data;
+	e->data = (struct buf){0};
+}
+
 static void datagram_send(struct sim *s, enum port port, unsigned from, const struct ip *addr,
 			  struct buf *data)
 {
-	unsigned to = node_of(addr);
-	struct event *e;
-
 	s->nodes[from].work.packets++;
-	if (to >= s->n || !packets_pass(s, from, to) || s->closed[port][from][to] ||
-	    rand_below(s, 100) < s->loss ||
-	    (port == HEARTBEAT_UDP && s->nodes[to].opt.heartbeat_port == 0))
+	if (node_of(addr) >= s->n)
 		return;
-	e = packet_add(s, from, to, delay(s), datagram_arrives);
-	if (!e)
-		return;
-	e->port = port;
-	e->data = *data;
+	ip_send(s, (struct event){.handler = datagram_leaves,
+				  .from = from,
+				  .to = node_of(addr),
+				  .port = port,
+				  .data = *data});
 	*data = (struct buf){0};
 }
 
@@ -132,7 +167,8 @@ static void dial(struct sim *s, unsigned from, struct swim_output *o)
 	struct event *e = packet_add(s, from, from, o->deadline - s->now, stream_ends);
 
 	e->id = o->id;
-	if (to >= s->n || !nodes_connected(s, from, to) || s->closed[GOSSIP_TCP][from][to])
+	if (to >= s->n || !nodes_connected(s, from, to) || s->closed[GOSSIP_TCP][from][to] ||
+	    !neighbor_resolve(s, from, to) || !neighbor_resolve(s, to, from))
 		return;
 	if (!s->nodes[to].speaker) {
 		packet_add(s, to, from, delay(s), stream_ends)->id = o->id;
@@ -149,6 +185,19 @@ static void echo_arrives(struct sim *s, struct event *e)
 	struct ip from = node_ip(e->from);
 
 	health_echo_reply(plan_context(s->nodes[e->to].speaker->plan)->health, &from, s->now);
+}
+
+static void echo_reply_leaves(struct sim *s, struct event *e)
+{
+	if (is_delivered(s, e))
+		packet_add(s, e->from, e->to, 2 * delay(s), echo_arrives);
+}
+
+static void echo_request_leaves(struct sim *s, struct event *e)
+{
+	if (is_delivered(s, e))
+		ip_send(s,
+			(struct event){.handler = echo_reply_leaves, .from = e->to, .to = e->from});
 }
 
 bool node_recv_arp(const struct sim *s, unsigned i, unsigned ifindex, const void *frame, size_t len,
@@ -234,9 +283,9 @@ static bool drain_health(struct sim *s, unsigned i, struct speaker_sim *p)
 			heartbeat_frame_send(s, i, &o);
 		else if (o.type == HEALTH_OUT_PING)
 			members_ping(plan_context(p->plan)->members, &o, s->now);
-		else if (o.type == HEALTH_OUT_ECHO && to < s->n && nodes_connected(s, i, to) &&
-			 rand_below(s, 100) >= 2 * s->loss)
-			packet_add(s, to, i, 2 * delay(s), echo_arrives);
+		else if (o.type == HEALTH_OUT_ECHO && to < s->n)
+			ip_send(s, (struct event){
+					   .handler = echo_request_leaves, .from = i, .to = to});
 		buf_fini(&o.data);
 	}
 	return any;
@@ -394,12 +443,12 @@ static void keys_mount(struct sim *s, unsigned i)
 	p->keys_at = s->now + KEY_RELOAD_INTERVAL_S * S;
 }
 
-/* A slow speaker reads all the events that have queued up before it runs its next iteration. */
+/* A slow or stalled speaker reads all the events that have queued up before its next iteration. */
 void node_received(struct sim *s, unsigned i)
 {
 	struct speaker_sim *p = s->nodes[i].speaker;
 
-	if (!s->nodes[i].slowdown) {
+	if (!s->nodes[i].slowdown && s->nodes[i].stalled_until < s->now) {
 		node_wake(s, i);
 		return;
 	}
@@ -651,6 +700,12 @@ void node_start(struct sim *s, unsigned i)
 	node_wake(s, i);
 }
 
+/* After a stall, the responder's timer can run before any socket is read. */
+static void responder_timer_fires(struct sim *s, struct event *e)
+{
+	drain_responder(s, e->to, s->nodes[e->to].speaker);
+}
+
 void process_stall(struct sim *s, unsigned i, usec_t at_most)
 {
 	struct host *n = &s->nodes[i];
@@ -660,6 +715,8 @@ void process_stall(struct sim *s, unsigned i, usec_t at_most)
 	if (until < n->stalled_until)
 		return;
 	n->stalled_until = until;
+	if (n->speaker && rand_below(s, 2))
+		packet_add(s, i, i, until - s->now, responder_timer_fires);
 	sim_log(s, "%s: the process stalls for %.2f s", n->name, (double)(until - s->now) / 1e6);
 }
 

@@ -764,33 +764,6 @@ static void deaf_owner(struct trial *t)
 	trial_unpin(t);
 }
 
-/*
- * A node loses its peers in various ways and for various times. It takes over all VIPs, but the
- * client's ARP cache must never point to it for a VIP that another node owns.
- */
-static void flapping_bystander(struct trial *t)
-{
-	static const enum nic_state states[] = {NIC_DEAF, NIC_MUTE, NIC_BLACK_HOLE, NIC_NO_CARRIER};
-	struct sim *s = &t->s;
-	unsigned owner = t->victim;
-	const struct ip *vip = &t->services[SVC_MAIN].vip;
-
-	t->victim = rand_member(s, all_but_victim(t));
-	trial_unpin(t);
-	for (unsigned round = 0; round < 2 * ARRAY_SIZE(states); round++) {
-		cluster_nic_set(s, t->victim, states[round / 2]);
-		sim_run(s, rand_between(s, 300 * MS, round % 2 ? 2 * S : 8 * S));
-		node_repair(s, t->victim);
-		if (vip_resolve(s, 0, vip) & ~(1u << owner))
-			fail(s, "node%u replied to ARP after its repair", t->victim);
-		sim_run(s, 6 * S);
-		if (client_entry(s, vip)->history & ~(1u << owner) ||
-		    trial_owner(t, SVC_MAIN) != owner)
-			fail(s, "node%u drew the client away from node%u", t->victim, owner);
-	}
-	t->may_withdraw = ~0u;
-}
-
 /* Without any heartbeats, gossip and the ranking keep one owner per VIP. */
 static void heartbeats_blocked(struct trial *t)
 {
@@ -1022,7 +995,6 @@ const struct failover_scenario failover_scenarios[] = {
 	{"peer-ip-change", peer_ip_change},
 	{"isolation-heals", isolation_heals, .networks = 1, .min_nodes = 3},
 	{"deaf-owner", deaf_owner, .networks = 1},
-	{"flapping-bystander", flapping_bystander, .networks = 1},
 	{"heartbeats-blocked", heartbeats_blocked},
 	{"labels-throttled", labels_throttled, .networks = 1},
 	{"labels-awaited", labels_awaited},

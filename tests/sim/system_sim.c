@@ -9,7 +9,8 @@
  * 4. A new speaker starts announcing promptly once it reaches the API server.
  *
  * While faults overlap, the owner need not be the best node; it must deliver once they have ended.
- * Single faults have tighter bounds; see `single_faults`.
+ * Single faults have tighter bounds; see `single_faults`. Neither they nor the link faults of
+ * system_flaps.c may make any node announce a healthy owner's VIP. Each seed runs one of the two.
  *
  * Usage: system_sim [--seeds N] [--first SEED] [--seed SEED] [--trace] [MODE]
  * --speakers-only skips the simulations of the operator, and --operators-only skips the others.
@@ -46,7 +47,8 @@ struct testbed {
 	bool restarts_only;   /* Speakers only restart or stall, so no VIP may move. */
 	/* If restarts_only is set: a bitmask of all nodes that have owned each VIP. */
 	unsigned owners[ADDRESSES];
-	bool partial; /* The run includes partial node failures. */
+	unsigned healthy_owners[ADDRESSES]; /* Each VIP's owner, unless it gets the single fault. */
+	bool partial;                       /* The run includes partial node failures. */
 	bool excluded[NODES_MAX];
 	bool exists[SERVICES];
 	/*
@@ -910,6 +912,19 @@ static const struct single_fault {
 };
 static usec_t single_worst[ARRAY_SIZE(single_faults)];
 
+static void announcement_check(struct sim *s, unsigned i, const struct ip *vip)
+{
+	const struct testbed *t = container_of(s, struct testbed, s);
+
+	for (unsigned a = 0; a < ADDRESSES; a++) {
+		struct ip ip = address(number_of(a));
+
+		if (ip_eq(vip, &ip) && t->healthy_owners[a] & ~(1u << i))
+			fail(s, "node%u announces s%u, which has a healthy owner", i,
+			     service_of(a));
+	}
+}
+
 static void single_run(unsigned seed, bool trace)
 {
 	unsigned what = seed % ARRAY_SIZE(single_faults);
@@ -919,15 +934,18 @@ static void single_run(unsigned seed, bool trace)
 
 	s->n = 3 + rand_below(s, NODES_MAX - 2);
 	s->reliable_api = true;
-	t->sample_interval = MS;
 	t->restart_grace = f->restart_grace;
 	testbed_start(t);
 	sim_run(s, rand_between(s, 5 * S, 6 * S));
-	t->longest = 0;
+	t->sample_interval = MS;
+	t->longest = t->next_sample = 0;
 	t->last_fault = s->now;
 	unsigned i = rand_below(s, s->n);
 
 	sim_log(s, "node%u: %s", i, f->name);
+	for (unsigned a = 0; a < ADDRESSES; a++)
+		t->healthy_owners[a] = all_owners(s, a) & ~(1u << i);
+	s->on_announcement = announcement_check;
 	f->inject(t, i);
 	sim_run(s, 15 * S);
 	if (t->longest > f->max_outage)
@@ -980,7 +998,10 @@ int main(int argc, char **argv)
 		usec_t t = random_faults_run(first + i, trace);
 
 		longest = t > longest ? t : longest;
-		single_run(first + i, trace);
+		if ((first + i) / ARRAY_SIZE(single_faults) % 2)
+			flaps_run(first + i, trace);
+		else
+			single_run(first + i, trace);
 	}
 	printf("%u seeds, %u faults each: never more than %.2f s without exactly one owner\n",
 	       seeds, FAULTS, (double)longest / 1e6);

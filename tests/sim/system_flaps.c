@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A node loses its links in various ways and for various times, while speakers stall. It takes over
+ * every VIP, but must neither announce nor reply for one that has a healthy owner.
+ */
+#include "metallb/xalloc.h"
+#include "tests/sim/system_failover.h"
+
+#define CUTS 4
+#define STEP (10 * MS)
+
+static void announcement_check(struct sim *s, unsigned i, const struct ip *vip)
+{
+	const struct trial *t = container_of(s, struct trial, s);
+
+	for (unsigned k = 0; k < SVC_COUNT; k++)
+		if (ip_eq(vip, &t->services[k].vip) && t->services[k].pinned & ~(1u << i))
+			fail(s, "node%u attracts the clients of s%u from node%d; victim node%u", i,
+			     k, __builtin_ctz(t->services[k].pinned), t->victim);
+}
+
+static void replies_check(struct trial *t, const struct ip *vip)
+{
+	for (unsigned nodes = vip_resolve(&t->s, 0, vip); nodes; nodes &= nodes - 1)
+		announcement_check(&t->s, (unsigned)__builtin_ctz(nodes), vip);
+}
+
+/* Runs while clients send ARP requests. */
+static void clients_run(struct trial *t, usec_t time)
+{
+	struct sim *s = &t->s;
+
+	for (; time > 0; time -= STEP) {
+		const struct ip *vip = &t->services[rand_below(s, SVC_COUNT)].vip;
+
+		sim_run(s, time < STEP ? time : STEP);
+		if (rand_below(s, 10) == 0)
+			client_broadcast(s, vip);
+		if (rand_below(s, 4) == 0)
+			replies_check(t, vip);
+	}
+}
+
+static void links_set(struct trial *t, enum nic_state state)
+{
+	cluster_nic_set(&t->s, t->victim, state);
+	second_nic_set(&t->s, t->victim, state);
+}
+
+static void cut_run(struct trial *t)
+{
+	static const enum nic_state states[] = {NIC_DEAF, NIC_MUTE, NIC_BLACK_HOLE, NIC_NO_CARRIER,
+						NIC_NO_CARRIER};
+	struct sim *s = &t->s;
+	const struct health *health = plan_context(s->nodes[t->victim].speaker->plan)->health;
+
+	s->forward_delay = rand_below(s, 3) ? 0 : rand_between(s, 0, 4 * S);
+	links_set(t, states[rand_below(s, ARRAY_SIZE(states))]);
+	/* The most dangerous cut ends just after the victim has timed out its first peer. */
+	if (rand_below(s, 2))
+		for (usec_t end = s->now + 3 * S;
+		     s->now < end && !health_state_count(health, NODE_DOWN);)
+			clients_run(t, STEP);
+	else
+		clients_run(t, rand_between(s, 100 * MS, rand_below(s, 4) ? S : 8 * S));
+	links_set(t, NIC_UP);
+	while (!nic_works(s, t->victim, 0))
+		clients_run(t, STEP);
+	replies_check(t, &t->services[SVC_MAIN].vip);
+	clients_run(t, rand_between(s, 2 * S, 3 * S));
+}
+
+static void link_flaps(struct trial *t)
+{
+	struct sim *s = &t->s;
+
+	t->victim = rand_member(s, all_but_victim(t));
+	t->may_withdraw = ~0u;
+	s->drops_heartbeat_frames = rand_below(s, 2);
+	s->stalling = rand_below(s, 2) ? ~0u : rand_below(s, 1u << s->n);
+	for (unsigned k = 0; k < SVC_COUNT; k++)
+		t->services[k].pinned &= all_but_victim(t);
+	sim_log(s, "stalling nodes %#x, Ethernet heartbeats %d", s->stalling,
+		!s->drops_heartbeat_frames);
+	s->on_announcement = announcement_check;
+	for (unsigned cut = 0; cut < CUTS; cut++)
+		cut_run(t);
+	s->stalling = 0;
+	sim_run(s, 3 * S);
+	expect_served(t, 0);
+}
+
+const struct failover_scenario flap_scenarios[] = {
+	{"link-flaps", link_flaps, .checks = CHECKS_OFF},
+	{NULL},
+};
+
+void flaps_run(unsigned seed, bool trace)
+{
+	struct trial *t = trial_start(&flap_scenarios[0], seed, trace);
+
+	link_flaps(t);
+	trial_free(t);
+}
