@@ -176,7 +176,7 @@ spec:
                         longestPauseMilliseconds:
                           description: >-
                             The longest pause in which the node lost its VIPs and their
-                            connections, since this speaker started.
+                            connections. It is removed 24 hours after the last pause.
                           type: integer
                           format: int64
                   subnets:

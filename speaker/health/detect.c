@@ -25,8 +25,11 @@ static void pause_track(const struct health *h, struct peer *p, usec_t now)
 	usec_t duration = now - p->paused_at;
 
 	if (node_is_active(p->node.state) && p->paused_session == p->session.id &&
-	    duration <= PAUSE_MAX && duration > p->node.longest_pause)
-		p->node.longest_pause = duration;
+	    duration <= PAUSE_MAX && !h->link_failed) {
+		if (duration > p->node.longest_pause || now >= p->pause_expires_at)
+			p->node.longest_pause = duration;
+		p->pause_expires_at = now + PAUSE_TTL;
+	}
 	/* A node in a minority has more likely lost the network itself. */
 	bool counts = p->node.state == NODE_DOWN && health_quorum(h) != QUORUM_MINORITY &&
 		      !(p->node.status.flags & FLAG_FLOW_FORWARDING) &&

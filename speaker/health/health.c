@@ -302,6 +302,15 @@ static void ports_check(struct health *h, struct peer *p, usec_t now)
 				 (no_gossip || p->gossip_tcp_only));
 }
 
+static void pause_expire(struct health *h, struct peer *p, usec_t now)
+{
+	if (!p->node.longest_pause || now < p->pause_expires_at)
+		return;
+	p->node.longest_pause = 0;
+	if (h->cfg.observer.on_connectivity)
+		h->cfg.observer.on_connectivity(h->cfg.observer.user);
+}
+
 void interruption_note(struct health *h)
 {
 	resync_begin(h, false);
@@ -326,6 +335,7 @@ static void heartbeats_send(struct health *h, usec_t now)
 		struct peer *p = h->watched[i];
 
 		ports_check(h, p, now);
+		pause_expire(h, p, now);
 		if (!node_is_active(p->node.state))
 			continue;
 		session_send(h, p, peer_unheard_flag(h, p), false, now);
@@ -398,6 +408,11 @@ void health_set_status(struct health *h, struct node_status status, usec_t now)
 	wr_u16(&w, (uint16_t)status.flags);
 	health_publish(h, RECORD_STATUS, "", value, sizeof(value));
 	peer_apply_status(h, &h->self, now);
+}
+
+void health_set_link_failed(struct health *h, bool failed)
+{
+	h->link_failed = failed;
 }
 
 void health_set_busy(struct health *h, bool busy)

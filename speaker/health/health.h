@@ -71,7 +71,8 @@ struct health_node {
 	/*
 	 * The longest time for which the node was unreachable and Down before its speaker returned
 	 * without a restart, or 0. Counts only pauses that dropped connections: the node claimed
-	 * VIPs and did not forward flows.
+	 * VIPs and did not forward flows. For a ring neighbor, it expires PAUSE_TTL after the last
+	 * pause.
 	 */
 	usec_t longest_pause;
 };
@@ -90,7 +91,7 @@ struct health_observer {
 	void (*on_record)(void *user, const struct health_node *node, enum record_type type,
 			  const char *key, struct rd value);
 	/*
-	 * Called when the set of monitored peers, their blocked ports, or the result of
+	 * Called when the set of monitored peers, their blocked ports or pauses, or the result of
 	 * health_is_isolated(), health_is_cut_off() or health_is_resyncing() may have changed.
 	 */
 	void (*on_connectivity)(void *user);
@@ -177,6 +178,8 @@ void health_link_returned(struct health *h, usec_t now);
 
 /* Publishes this node's phase, faults and flags, and updates this node's state accordingly. */
 void health_set_status(struct health *h, struct node_status status, usec_t now);
+/* Sets whether this node's own link explains its peers' absence, which is then not their pause. */
+void health_set_link_failed(struct health *h, bool failed);
 /* Sets whether this node has a backlog of elections. Each message reports it; none is sent for it.
  */
 void health_set_busy(struct health *h, bool busy);

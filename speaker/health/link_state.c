@@ -236,6 +236,16 @@ unsigned link_monitor_faults(struct link_monitor *m, usec_t now)
 	return faults;
 }
 
+void link_monitor_check_reception(const struct link_monitor *m, const struct responder *r)
+{
+	if (health_state_count(m->health, NODE_DOWN) == 0)
+		return;
+	const struct ip *addr = &health_self(m->health)->addr;
+	bool muted = responder_is_muted(r, links_find_by_address(m->links, addr));
+
+	health_set_link_failed(m->health, muted || !links_address_is_up(m->links, addr));
+}
+
 void link_monitor_fini(struct link_monitor *m)
 {
 	table_fini(&m->conditions);

@@ -49,6 +49,11 @@ struct link_monitor {
 void link_monitor_publish(struct link_monitor *m, usec_t now);
 /* Returns this node's FAULTS_CLUSTER_NETWORK bits. May make m->due earlier. */
 unsigned link_monitor_faults(struct link_monitor *m, usec_t now);
+/*
+ * Tells the health engine whether the link with the node IP is down or muted. Call after
+ * link_state_update_responder().
+ */
+void link_monitor_check_reception(const struct link_monitor *m, const struct responder *r);
 void link_monitor_fini(struct link_monitor *m);
 
 /* Iterates over a node's links. Returns the borrowed name, or NULL at the end. */

@@ -82,6 +82,7 @@ struct peer {
 	 */
 	uint64_t paused_session;
 	usec_t paused_at;
+	usec_t pause_expires_at; /* when node.longest_pause is cleared */
 	/* how many more requests the resync sends without progress; 0 if it does not wait */
 	unsigned resync_requests;
 	/* A peer that replies gets a request per round trip, which counts only from this time. */
@@ -122,6 +123,7 @@ struct health {
 	usec_t solicited_at; /* when the neighbors were last asked to confirm the contact */
 	bool cut_off, unheard;
 	bool interrupted; /* See health_take_interruption(). */
+	bool link_failed; /* See health_set_link_failed(). */
 	bool busy;        /* See health_set_busy(). */
 
 	uint64_t resync_seq; /* the sequence number that the peers must acknowledge */

@@ -87,6 +87,8 @@
 #define BLOCKED_MESSAGES 25
 /* the longest absence of a node that is reported as a pause rather than as an outage */
 #define PAUSE_MAX (10 * USEC_PER_SEC)
+/* how long after a node's last pause its pauses are reported */
+#define PAUSE_TTL (24 * (3600 * USEC_PER_SEC))
 /* rounds for which a new speaker waits for its node's first check before it becomes ready */
 #define FIRST_CHECK_ROUNDS 8
 /* rounds without a reply before a peer reports a missed check; also a connection's lifetime */

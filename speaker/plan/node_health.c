@@ -245,6 +245,7 @@ void node_health_tick(struct node_health *n, usec_t now)
 	bool round = n->round_at <= now;
 
 	link_state_update_responder(n->p->health, n->p->responder, n->p->outbox, now);
+	link_monitor_check_reception(&n->links, n->p->responder);
 	bool alone = responder_receives_alone(n->p->responder);
 
 	/* The epochs depend on the test of the links, which can end after the peers' timeout. */

@@ -150,6 +150,7 @@ usec_t static_plan_run(struct static_plan *p, usec_t now)
 	if (now >= p->links.due)
 		link_monitor_publish(&p->links, now);
 	link_state_update_responder(p->health, p->engines.responder, &p->log, now);
+	link_monitor_check_reception(&p->links, p->engines.responder);
 	report_publish(p);
 	if (!p->ready) {
 		p->ready = p->report.api != APISERVER_UNKNOWN &&

@@ -90,8 +90,32 @@ static void link_flaps(struct trial *t)
 	expect_served(t, 0);
 }
 
+/* Even with two nodes, only the one that lost its links is reported to have paused. */
+static void pause_reported(struct trial *t)
+{
+	struct sim *s = &t->s;
+	const struct host *victim = &s->nodes[t->victim], *peer = &s->nodes[(t->victim + 1) % s->n];
+
+	trial_unpin(t);
+	t->may_withdraw = ~0u;
+	for (int carrier = 0; carrier <= 1; carrier++) {
+		links_set(t, carrier ? NIC_BLACK_HOLE : NIC_NO_CARRIER);
+		sim_run(s, rand_between(s, 2 * S, 8 * S));
+		links_set(t, NIC_UP);
+		sim_run(s, 5 * S);
+		if (health_find(plan_context(victim->speaker->plan)->health, peer->name)
+			    ->longest_pause)
+			fail(s, "%s reports its own outage as a pause of %s", victim->name,
+			     peer->name);
+		if (!health_find(plan_context(peer->speaker->plan)->health, victim->name)
+			     ->longest_pause)
+			fail(s, "%s reports no pause of %s", peer->name, victim->name);
+	}
+}
+
 const struct failover_scenario flap_scenarios[] = {
 	{"link-flaps", link_flaps, .checks = CHECKS_OFF},
+	{"pause-reported", pause_reported, .all_nodes_own = true},
 	{NULL},
 };
 

@@ -994,6 +994,24 @@ static void test_longest_pause(void **state)
 	}
 }
 
+static void test_pause_expires(void **state)
+{
+	(void)state;
+	rig_start(2);
+	publish(A, RECORD_CLAIM, "vip", "\1", 1);
+	A->replies = false;
+	run(2 * SEC);
+	A->replies = true;
+	speak(A);
+	rig.now += PAUSE_TTL - 2 * SEC;
+	run(SEC);
+	assert_int_equal(node(A)->longest_pause, 2 * SEC);
+	tallies_reset();
+	run(2 * SEC);
+	assert_int_equal(node(A)->longest_pause, 0);
+	assert_int_equal(rig.connectivity, 1);
+}
+
 /* A poll that ends with a reply from the kernel or from gossip sends nothing more. */
 static void test_confirmed_timeout_ends_the_poll(void **state)
 {
@@ -1651,6 +1669,7 @@ int main(void)
 		TEST(test_impaired_peers_still_count),
 		TEST(test_vote_triggers_a_poll),
 		TEST(test_longest_pause),
+		TEST(test_pause_expires),
 		TEST(test_confirmed_timeout_ends_the_poll),
 		TEST(test_new_session_must_echo_the_challenge),
 		TEST(test_replay_after_the_peer_restarts),
