@@ -70,19 +70,36 @@ static void cut_run(struct trial *t)
 	clients_run(t, rand_between(s, 2 * S, 3 * S));
 }
 
+/* Chooses a victim other than the owner of SVC_MAIN. Only the victim's VIPs may move. */
+static void bystander_choose(struct trial *t)
+{
+	t->victim = rand_member(&t->s, all_but_victim(t));
+	t->may_withdraw = ~0u;
+	for (unsigned k = 0; k < SVC_COUNT; k++)
+		t->services[k].pinned &= all_but_victim(t);
+	t->s.on_announcement = announcement_check;
+}
+
+/* The victim reaches the API server before its peers, which must not confirm its takeover. */
+static void api_returns_first(struct trial *t)
+{
+	bystander_choose(t);
+	links_set(t, NIC_BLACK_HOLE);
+	api_set_unreachable(&t->s, t->victim, false);
+	clients_run(t, CLAIM_WAIT);
+	links_set(t, NIC_UP);
+	clients_run(t, 3 * S);
+}
+
 static void link_flaps(struct trial *t)
 {
 	struct sim *s = &t->s;
 
-	t->victim = rand_member(s, all_but_victim(t));
-	t->may_withdraw = ~0u;
+	bystander_choose(t);
 	s->drops_heartbeat_frames = rand_below(s, 2);
 	s->stalling = rand_below(s, 2) ? ~0u : rand_below(s, 1u << s->n);
-	for (unsigned k = 0; k < SVC_COUNT; k++)
-		t->services[k].pinned &= all_but_victim(t);
 	sim_log(s, "stalling nodes %#x, Ethernet heartbeats %d", s->stalling,
 		!s->drops_heartbeat_frames);
-	s->on_announcement = announcement_check;
 	for (unsigned cut = 0; cut < CUTS; cut++)
 		cut_run(t);
 	s->stalling = 0;
@@ -116,6 +133,7 @@ static void pause_reported(struct trial *t)
 const struct failover_scenario flap_scenarios[] = {
 	{"link-flaps", link_flaps, .checks = CHECKS_OFF},
 	{"pause-reported", pause_reported, .all_nodes_own = true},
+	{"api-returns-first", api_returns_first},
 	{NULL},
 };
 
