@@ -11,7 +11,7 @@ void conflict_claimed(struct conflict *c, struct responder *r, const struct ip *
 
 void conflict_taken_over(struct responder *r, const struct ip *vip, usec_t now)
 {
-	/* A node can take over thousands of VIPs at once, so spread their probes. */
+	/* A node can take over thousands of VIPs at once, so stagger their probes. */
 	usec_t jitter = (usec_t)(table_hash(vip->b, sizeof(vip->b)) % CONFLICT_INTERVAL);
 
 	responder_recheck(r, vip, now + CONFLICT_INTERVAL / 2 + jitter);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * net.core.optmem_max limits the memberships per socket, so they are spread over multiple sockets.
+ * net.core.optmem_max limits the memberships per socket, so they are divided among several sockets.
  */
 #include "speaker/layer2/memberships.h"
 

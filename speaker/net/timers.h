@@ -49,12 +49,12 @@
 #define ROUTE_OVERLAP_FRR_K8S (500 * USEC_PER_MSEC)
 /*
  * How long a speaker or its node may take to start. An owner without a speaker keeps its VIPs for
- * this long if it has no proxy or announced no restart, and VIPs are spread to a new node only
+ * this long if it has no proxy or announced no restart, and a new node preempts an owner only
  * afterward.
  */
 #define START_WAIT (5 * USEC_PER_SEC)
 /* how long after a cold start or the hash election a VIP follows better-ranked nodes */
-#define SPREAD_PERIOD (300 * USEC_PER_SEC)
+#define PREEMPTION_PERIOD (300 * USEC_PER_SEC)
 /*
  * How long a node waits for a step of a handover: for the claim of the chosen node or of its
  * successor, or for the API server to confirm a takeover or report its cause.

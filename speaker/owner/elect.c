@@ -81,7 +81,7 @@ const char *move_reason_text(enum move_reason reason)
 		[MOVE_PREFERRED] = "another node has a higher preference",
 		[MOVE_REQUESTED] = "a re-election was requested",
 		[MOVE_HASH] = "the hash election chose another node",
-		[MOVE_SPREAD] = "the VIPs are being spread after a start",
+		[MOVE_PREEMPTION] = "a better-ranked node preempts the owner after a start",
 		[MOVE_NO_HEARTBEATS] = "the owner and the first candidate exchange no heartbeats",
 		[MOVE_OWNER_OFF_NETWORK] = "the owner does not reply on the VIP's network",
 		[MOVE_UNCLAIMED] = "the elected node did not claim the VIP",

@@ -9,13 +9,14 @@
 /* ---- choosing a node ---- */
 
 /*
- * Returns when to spread the VIP to `node`, or USEC_NEVER. That node must be the one that would
+ * Returns when `node` preempts this owner, or USEC_NEVER. That node must be the one that would
  * have won if both had started together, and needs time for its service proxy and pod network to
- * start too. A later change, such as a new endpoint or a restart, is no reason to spread.
+ * start too. A later change, such as a new endpoint or a restart, is no reason to preempt.
  */
-static usec_t spread_time(const struct update *u, const char *node)
+static usec_t preemption_time(const struct update *u, const char *node)
 {
-	if (!is_claiming(u->v->state) || u->now >= u->v->spread_until || same(node, u->in->self))
+	if (!is_claiming(u->v->state) || u->now >= u->v->preemption_until ||
+	    same(node, u->in->self))
 		return USEC_NEVER;
 	struct fitness own = fitness_of(u, u->in->self), other = fitness_of(u, node);
 	usec_t due = (own.since > other.since ? own.since : other.since) + START_WAIT;
@@ -63,18 +64,18 @@ struct choice vip_choose(const struct update *u, usec_t *changes_at)
 	if (kept.reason != MOVE_NONE)
 		return kept;
 	/* The successor may already own the VIP, so only its own failure calls the move off. */
-	if (v->state == VIP_RELEASING && v->reason == MOVE_SPREAD) {
+	if (v->state == VIP_RELEASING && v->reason == MOVE_PREEMPTION) {
 		struct choice successor = elect(e, v->elected);
 
 		if (successor.reason == MOVE_NONE &&
 		    fitness_of(u, successor.node).presence == PRESENCE_ACTIVE)
-			return (struct choice){successor.node, MOVE_SPREAD};
+			return (struct choice){successor.node, MOVE_PREEMPTION};
 	}
-	usec_t spread_at = spread_time(u, fresh.node);
+	usec_t preemption_at = preemption_time(u, fresh.node);
 
-	if (u->now >= spread_at)
-		return (struct choice){fresh.node, MOVE_SPREAD};
-	*changes_at = spread_at;
+	if (u->now >= preemption_at)
+		return (struct choice){fresh.node, MOVE_PREEMPTION};
+	*changes_at = preemption_at;
 	return kept;
 }
 

@@ -55,16 +55,16 @@ static void backoff_expire(const struct update *u)
 	v->inputs = inputs;
 }
 
-/* ---- spreading: for a while after a cold start, the owner yields to a better-ranked node ---- */
+/* ---- preemption: shortly after a cold start, the owner yields to a better-ranked node ---- */
 
-static void spread_start(const struct update *u)
+static void preemption_start(const struct update *u)
 {
-	u->v->spread_until = u->now + SPREAD_PERIOD;
+	u->v->preemption_until = u->now + PREEMPTION_PERIOD;
 }
 
-static void spread_stop(const struct update *u)
+static void preemption_stop(const struct update *u)
 {
-	u->v->spread_until = u->now;
+	u->v->preemption_until = u->now;
 }
 
 /* ---- claims ---- */
@@ -186,10 +186,10 @@ static void claim_adopt(const struct update *u, const struct vip_claim *claim)
 	owner_set(u, claim->node);
 	if (claim->state == VIP_OWNER || claim->state == VIP_RELEASING)
 		v->usage = USAGE_FREE;
-	if (claim->reason == MOVE_SPREAD || claim->reason == MOVE_HASH)
-		spread_start(u);
+	if (claim->reason == MOVE_PREEMPTION || claim->reason == MOVE_HASH)
+		preemption_start(u);
 	else
-		spread_stop(u);
+		preemption_stop(u);
 }
 
 /* ---- deciding ---- */
@@ -216,7 +216,7 @@ static void take(const struct update *u)
 
 	epoch_take(u);
 	if (was_owner && !u->peer)
-		spread_stop(u); /* A restart is no reason to spread. */
+		preemption_stop(u); /* A restart is no reason to preempt. */
 	name_set(&v->previous, was_owner ? NULL : v->owner);
 	owner_set(u, u->in->self);
 }
@@ -319,8 +319,8 @@ static void table_elect(struct update *u)
 	enum vip_situation situation = situation_of(u);
 	struct vip *v = u->v;
 
-	/* A VIP that loses all candidates while it is being spread gets a fresh election. */
-	if (u->in->election.n_candidates == 0 && u->now < v->spread_until)
+	/* A VIP that loses all candidates during the preemption period gets a fresh election. */
+	if (u->in->election.n_candidates == 0 && u->now < v->preemption_until)
 		name_set(&v->owner, NULL);
 	const struct vip_row *row = row_select(u, situation);
 	struct choice c = u->choice;
@@ -372,10 +372,10 @@ bool vip_update(struct vip *v, const struct vip_input *in, usec_t now)
 	if (!v->epoch) {
 		v->epoch = EPOCH_INITIAL;
 		if (in->cold_start)
-			spread_start(&u);
+			preemption_start(&u);
 	}
 	if (v->hash_only && !in->hash_only)
-		spread_start(&u);
+		preemption_start(&u);
 	v->hash_only = in->hash_only;
 	v->deadline = USEC_NEVER;
 	backoff_expire(&u);

@@ -65,10 +65,10 @@ struct vip {
 	enum vip_reach reach;
 	usec_t probe_at; /* USEC_NEVER while a probe is running */
 
-	usec_t unclaimed_since; /* since when `elected` has been expected to claim the VIP, or 0 */
-	usec_t release_end;     /* when a releasing node stops waiting for its successor */
-	usec_t spread_until;    /* Until then, this node yields to a better-ranked node. */
-	bool hash_only;         /* The previous update used MetalLB's election. */
+	usec_t unclaimed_since;  /* since when `elected` has been expected to claim the VIP, or 0 */
+	usec_t release_end;      /* when a releasing node stops waiting for its successor */
+	usec_t preemption_until; /* Until then, this node yields to a better-ranked node. */
+	bool hash_only;          /* The previous update used MetalLB's election. */
 
 	uint64_t inputs; /* a hash of the candidates */
 	unsigned moves;  /* recent changes of the owner while the candidates stayed the same */

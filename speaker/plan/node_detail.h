@@ -29,7 +29,7 @@
 #define NODE_DETAIL_TABLE_AFTER (60 * USEC_PER_SEC)
 /*
  * Multiplied by the square of the node count, gives the period in microseconds over which the
- * speakers spread their Node list requests. Limits the combined traffic to about 200 MB/s.
+ * speakers stagger their Node list requests. Limits the combined traffic to about 200 MB/s.
  */
 #define NODE_DETAIL_LIST_JITTER 80
 /*

@@ -321,8 +321,8 @@ void node_power(struct sim *s, unsigned i, bool on);
 void nodes_tick(struct sim *s); /* Runs the work that is due on each node. */
 /* Returns the time at which nodes_tick() must next run. */
 usec_t nodes_deadline(const struct sim *s);
-/* Makes each kubelet mount the changed gossip Secret at a random time within `spread`. */
-void secret_change(struct sim *s, usec_t spread);
+/* Makes each kubelet mount the changed gossip Secret at a random time within `jitter`. */
+void secret_change(struct sim *s, usec_t jitter);
 /* Writes the Pod object of the speaker on node i. */
 void speaker_pod_put(struct sim *s, unsigned i);
 /*

@@ -273,7 +273,7 @@ void api_server_stop(struct trial *t)
 		api_set_unreachable(&t->s, i, true);
 }
 
-void pods_spread(struct trial *t)
+void pods_distribute(struct trial *t)
 {
 	for (unsigned k = 0; k < SVC_COUNT; k++) {
 		t->services[k].pods = (1u << t->s.n) - 1;

@@ -63,10 +63,10 @@ static void secret_tick(struct sim *s, unsigned i)
 	sim_log(s, "node%u: the kubelet has mounted the gossip Secret", i);
 }
 
-void secret_change(struct sim *s, usec_t spread)
+void secret_change(struct sim *s, usec_t jitter)
 {
 	for (unsigned i = 0; i < s->n; i++)
-		s->nodes[i].mount_at = s->now + rand_between(s, 0, spread);
+		s->nodes[i].mount_at = s->now + rand_between(s, 0, jitter);
 }
 
 static bool kubelet_reports(const struct host *n)

@@ -34,7 +34,7 @@ static void broken_pair(struct trial *t)
 	struct sim *s = &t->s;
 	unsigned a = rand_below(s, s->n), b = rand_member(s, ((1u << s->n) - 1) & ~(1u << a));
 
-	pods_spread(t);
+	pods_distribute(t);
 	sim_log(s, "node%u cannot reach node%u", a, b);
 	s->cut[a][b] = true;
 	s->cut[b][a] = rand_below(s, 2);

@@ -423,7 +423,7 @@ static void pod_network_remote(struct trial *t)
 /* The owner still reaches its local pod, so it keeps the Service with policy Local. */
 static void pod_network_partial(struct trial *t)
 {
-	pods_spread(t);
+	pods_distribute(t);
 	t->s.nodes[t->victim].pod_network = PODS_LOCAL_ONLY;
 	expect_recovery(t, DATA_PATH_GOAL, 0);
 	if (trial_owner(t, SVC_MAIN) == t->victim)
@@ -607,7 +607,7 @@ static void power_cut(struct trial *t)
 {
 	struct sim *s = &t->s;
 
-	pods_spread(t);
+	pods_distribute(t);
 	trial_unpin(t);
 	t->may_withdraw = ~0u;
 	for (unsigned i = 0; i < s->n; i++)
@@ -669,7 +669,7 @@ static void only_node_returns(struct trial *t)
 {
 	struct sim *s = &t->s;
 
-	pods_spread(t);
+	pods_distribute(t);
 	trial_unpin(t);
 	t->may_withdraw = 1u << t->victim;
 	for (unsigned i = 0; i < s->n; i++)
@@ -713,7 +713,7 @@ static void peer_black_hole(struct trial *t)
 /* With two nodes, no third one can tell which is isolated. Gossip needs some time to give up. */
 static void black_hole_in_a_pair(struct trial *t)
 {
-	pods_spread(t);
+	pods_distribute(t);
 	t->victim = trial_owner(t, SVC_OTHER);
 	cluster_nic_set(&t->s, t->victim, NIC_BLACK_HOLE);
 	expect_recovery(t, PAIR_GOAL, PAST_NOTREADY);
@@ -758,7 +758,7 @@ static void isolation_heals(struct trial *t)
 
 static void deaf_owner(struct trial *t)
 {
-	pods_spread(t);
+	pods_distribute(t);
 	cluster_nic_set(&t->s, t->victim, NIC_DEAF);
 	expect_recovery(t, DEAF_GOAL, BRIEFLY);
 	trial_unpin(t);
@@ -868,7 +868,7 @@ static void pod_network_most(struct trial *t)
 
 	trial_unpin(t);
 	t->may_withdraw = ~(1u << healthy);
-	pods_spread(t);
+	pods_distribute(t);
 	for (unsigned i = 0; i < s->n; i++) {
 		if (i == healthy)
 			continue;
@@ -889,7 +889,7 @@ static void second_failure(struct trial *t)
 	struct sim *s = &t->s;
 	unsigned first = t->victim;
 
-	pods_spread(t);
+	pods_distribute(t);
 	s->nodes[first].pod_network = PODS_NOT_FORWARDED;
 	expect_recovery(t, DATA_PATH_GOAL, 0);
 	t->victim = trial_owner(t, SVC_MAIN);
@@ -906,7 +906,7 @@ static void second_failure(struct trial *t)
 
 static void pod_network_during_upgrade(struct trial *t)
 {
-	pods_spread(t);
+	pods_distribute(t);
 	t->s.nodes[t->victim].pod_network = PODS_NOT_FORWARDED;
 	expect_recovery(t, DATA_PATH_GOAL, 5 * S);
 	for (unsigned i = 0; i < t->s.n; i++) {

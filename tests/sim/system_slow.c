@@ -15,7 +15,7 @@
 static struct bulk_vip {
 	unsigned node;       /* the last one to announce the VIP */
 	unsigned moves_left; /* before the scenario fails */
-	bool spreading;      /* Moves to a better-ranked node do not count. */
+	bool preemptible;    /* Moves to a better-ranked node do not count. */
 } bulk[BULK_VIPS];
 
 static struct ip bulk_ip(unsigned k)
@@ -33,10 +33,10 @@ static void on_announcement(struct sim *s, unsigned node, const struct ip *vip)
 
 	if (v->node == node)
 		return;
-	bool spreads = v->spreading && v->node != NODES_MAX &&
-		       hash_winner_among(s, vip, 1u << node | 1u << v->node) == node;
+	bool preempted = v->preemptible && v->node != NODES_MAX &&
+			 hash_winner_among(s, vip, 1u << node | 1u << v->node) == node;
 
-	if (!spreads && v->moves_left-- == 0)
+	if (!preempted && v->moves_left-- == 0)
 		fail(s, "node%u takes %s from node%u", node, ip_format(vip, text), v->node);
 	v->node = node;
 }
@@ -171,7 +171,7 @@ static void peers_die_during_return(struct trial *t)
 {
 	struct sim *s = &t->s;
 
-	pods_spread(t);
+	pods_distribute(t);
 	bulk_create(t);
 	moves_allow(1u << t->victim, 1);
 	cluster_nic_set(s, t->victim, NIC_NO_CARRIER);
@@ -238,7 +238,7 @@ static void cold_start(struct trial *t)
 			api_del(s, API_SERVICEL2STATUS, id + strlen(prefix));
 	}
 	for (unsigned k = 0; k < BULK_VIPS; k++)
-		bulk[k] = (struct bulk_vip){NODES_MAX, 1, .spreading = true};
+		bulk[k] = (struct bulk_vip){NODES_MAX, 1, .preemptible = true};
 	expect_settled(t, ~0u);
 }
 

@@ -12,9 +12,9 @@ void kube_continuity_break(struct kube_continuity *c, enum kube_gap gap)
 
 static usec_t jitter(const struct random_source *random, size_t replicas, usec_t per_replica)
 {
-	uint32_t spread_ms = (uint32_t)(replicas * (size_t)(per_replica / USEC_PER_MSEC));
+	uint32_t max_ms = (uint32_t)(replicas * (size_t)(per_replica / USEC_PER_MSEC));
 
-	return spread_ms > 0 ? (usec_t)random_below(random, spread_ms) * USEC_PER_MSEC : 0;
+	return max_ms > 0 ? (usec_t)random_below(random, max_ms) * USEC_PER_MSEC : 0;
 }
 
 void kube_continuity_resume(struct kube_continuity *c, usec_t now, size_t replicas,
@@ -25,9 +25,9 @@ void kube_continuity_resume(struct kube_continuity *c, usec_t now, size_t replic
 	if (c->gap == KUBE_GAP_NONE)
 		return;
 	if (c->gap == KUBE_GAP_OUTAGE)
-		due += jitter(random, replicas, KUBE_OUTAGE_SPREAD);
+		due += jitter(random, replicas, KUBE_OUTAGE_JITTER);
 	else
-		due += KUBE_INTERRUPTION_DELAY + jitter(random, replicas, KUBE_INTERRUPTION_SPREAD);
+		due += KUBE_INTERRUPTION_DELAY + jitter(random, replicas, KUBE_INTERRUPTION_JITTER);
 	/*
 	 * Only an outage advances a scheduled relist. Otherwise, a proxy that cuts the watch every
 	 * minute would keep drawing delays until one is short.

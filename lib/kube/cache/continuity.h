@@ -24,9 +24,9 @@
 
 #include "metallb/clock.h"
 
-/* Relists are spread over these times multiplied by the number of replicas. */
-#define KUBE_OUTAGE_SPREAD       (100 * USEC_PER_MSEC)
-#define KUBE_INTERRUPTION_SPREAD (3 * USEC_PER_SEC)
+/* Relists are staggered over these times multiplied by the number of replicas. */
+#define KUBE_OUTAGE_JITTER       (100 * USEC_PER_MSEC)
+#define KUBE_INTERRUPTION_JITTER (3 * USEC_PER_SEC)
 #define KUBE_INTERRUPTION_DELAY  (300 * USEC_PER_SEC) /* the minimum time until the relist */
 /* How long a resumed watch may be silent before the version check. */
 #define KUBE_VERSION_CHECK_DELAY (1 * USEC_PER_SEC)

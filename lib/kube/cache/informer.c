@@ -55,8 +55,8 @@ static void timer_set(struct kube_informer *i)
 static void wake_other_informers(struct kube_informer *i)
 {
 	struct list *all = kube_client_informers(i->client), *pos;
-	usec_t spread = scale_by_replicas(i, JITTER_PER_REPLICA, JITTER_LIMIT);
-	usec_t due = clock_now() + random_below(&random_system, (uint32_t)spread);
+	usec_t jitter_max = scale_by_replicas(i, JITTER_PER_REPLICA, JITTER_LIMIT);
+	usec_t due = clock_now() + random_below(&random_system, (uint32_t)jitter_max);
 
 	list_for_each (pos, all)
 		if (kube_watch_is_connected(

@@ -93,7 +93,7 @@ void kube_watch_recv_probe(struct kube_watch *w, usec_t now,
 void kube_watch_probe(struct kube_watch *w, usec_t now);
 /* Sets the maximum backoff, before jitter. */
 void kube_watch_set_backoff_max(struct kube_watch *w, usec_t max);
-/* Sets the number of replicas over which relists are spread (continuity.h). */
+/* Sets the number of replicas over which relists are staggered (continuity.h). */
 void kube_watch_set_replicas(struct kube_watch *w, size_t n);
 /*
  * Resets the backoff and schedules the retry no later than `due`. Does not apply if the API server

@@ -20,7 +20,7 @@ from tests.helm import chart
 
 CLASS = "example.org/lb"
 SERVICES = 8
-SPREAD_S = 10  # how long after a speaker's start it may hand VIPs to a better-ranked node
+PREEMPTION_S = 10  # how long after a speaker's start it may hand VIPs to a better-ranked node
 
 
 class Installation:
@@ -144,7 +144,7 @@ def test_commands_follow_each_setting(uses_helm):
         site.assert_agreement(names, announced=False)
 
         site.change("speaker.ignoreExcludeLB=true", {"speakerConfig": {"ignoreExcludeLB": True}}, "--ignore-exclude-lb")
-        time.sleep(SPREAD_S)
+        time.sleep(PREEMPTION_S)
         for selectors in [{"matchLabels": {"kubernetes.io/hostname": "node1"}}], None:
             cluster.api.patch("L2Advertisement", "l2", {"spec": {"nodeSelectors": selectors}}, SYSTEM)
             cluster.wait_for(lambda: all(site.owners(name) == ["node1"] for name in names), 60, "all VIPs on node1")

@@ -90,8 +90,8 @@ def first_rollout(testbed):
 
 @pytest.mark.full
 @pytest.mark.parametrize("start", [cold_start, first_rollout])
-def test_staggered_start_spreads_vips_by_hash(testbed, start):
-    def wait_spread(when):
+def test_staggered_start_distributes_vips_by_hash(testbed, start):
+    def wait_distributed(when):
         expected = {path: {elected(testbed.cluster, path.vip)} for path in paths}
         with contextlib.suppress(TimeoutError):
             testbed.wait(lambda: testbed.owners(paths) == expected, "the hash distribution", 30)
@@ -99,10 +99,10 @@ def test_staggered_start_spreads_vips_by_hash(testbed, start):
 
     testbed.wait_healthy()
     with testbed.services(12) as paths:
-        wait_spread("new Services")
+        wait_distributed("new Services")
         start(testbed)
         testbed.wait_healthy()
-        wait_spread("after the start")
+        wait_distributed("after the start")
 
 
 @pytest.mark.full

@@ -182,7 +182,7 @@ def use_additions(testbed):
 @pytest.mark.parametrize("method", [Manifest, pytest.param(Helm, marks=chart.requires_helm())])
 def test_upgrade_and_rollback(testbed, builds):
     old, new = (build() for build in builds)
-    # The hash election would spread these VIPs, so a speaker that misses a claim moves one.
+    # The hash election would distribute these VIPs, so a speaker that misses a claim moves one.
     testbed.reset([testbed.graceful])
     testbed.move_to(testbed.owner)
     with testbed.undisturbed([*testbed.layer2, testbed.everywhere[0], testbed.graceful, testbed.graceful_local]):

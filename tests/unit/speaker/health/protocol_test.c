@@ -299,7 +299,7 @@ static void test_claim_records(void **state)
 		[MOVE_OWNER_RESTARTING] = "06",
 		[MOVE_PREFERRED] = "07",
 		[MOVE_REQUESTED] = "08",
-		[MOVE_SPREAD] = "09",
+		[MOVE_PREEMPTION] = "09",
 		[MOVE_HASH] = "0a",
 		[MOVE_NO_HEARTBEATS] = "0b",
 		[MOVE_UNCLAIMED] = "0c",

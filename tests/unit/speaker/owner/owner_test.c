@@ -1024,7 +1024,7 @@ static void test_restarted_owner_gets_time_to_resume(void **state)
 	lab_free(lab);
 }
 
-static void test_spreading_follows_the_nodes_as_they_start(void **state)
+static void test_preemption_follows_the_nodes_as_they_start(void **state)
 {
 	struct lab *lab = lab_cold_started_by_c();
 
@@ -1034,8 +1034,8 @@ static void test_spreading_follows_the_nodes_as_they_start(void **state)
 	starts(lab, B, "bc", "x00");
 	assert_string_equal(run(lab, START_WAIT - STEP), "--O");
 	assert_string_equal(run(lab, STEP + SOON), "-O-");
-	assert_int_equal(lab->nodes[B].vip.reason, MOVE_SPREAD);
-	run(lab, SPREAD_PERIOD - START_WAIT - SEC);
+	assert_int_equal(lab->nodes[B].vip.reason, MOVE_PREEMPTION);
+	run(lab, PREEMPTION_PERIOD - START_WAIT - SEC);
 	starts(lab, A, "abc", "000");
 	assert_string_equal(run(lab, START_WAIT + SOON), "O--");
 	assert_int_equal(lab->outage, 0);
@@ -1043,7 +1043,7 @@ static void test_spreading_follows_the_nodes_as_they_start(void **state)
 }
 
 /* The successor may have announced the VIP before its claim arrives. */
-static void test_better_node_does_not_call_off_a_spreading_move(void **state)
+static void test_better_node_does_not_call_off_a_preemption(void **state)
 {
 	(void)state;
 	for (int fails = 0; fails <= 1; fails++) {
@@ -1058,10 +1058,10 @@ static void test_better_node_does_not_call_off_a_spreading_move(void **state)
 	}
 }
 
-static void test_spreading_is_limited(void **state)
+static void test_preemption_is_limited(void **state)
 {
 	enum {
-		SPREADS,
+		PREEMPTS,
 		TOO_LATE,
 		NEW_ENDPOINT,
 		AT_RISK,
@@ -1081,24 +1081,24 @@ static void test_spreading_is_limited(void **state)
 			c->in.last_owner = "c";
 			c->dirty = true;
 		}
-		run(lab, i == TOO_LATE ? SPREAD_PERIOD - SOON : SEC);
+		run(lab, i == TOO_LATE ? PREEMPTION_PERIOD - SOON : SEC);
 		starts(lab, A, "ac", i == AT_RISK ? "1x1" : i == OWNER_AT_RISK ? "0x1" : "0x0");
 		c->since[A] -= i == NEW_ENDPOINT ? 2 * START_WAIT : 2 * START_WAIT - 1;
 		c->since[C] = c->since[A];
 		c->in_subnet = i == OFF_SUBNET ? "c" : "ac";
-		assert_string_equal(run(lab, SOON), i == SPREADS ? "O--" : "--O");
+		assert_string_equal(run(lab, SOON), i == PREEMPTS ? "O--" : "--O");
 		lab_free(lab);
 	}
 }
 
 /* In a cold start, a Service's pods restart too, and may return long after the last speaker. */
-static void test_spreading_outlasts_a_lack_of_endpoints(void **state)
+static void test_preemption_outlasts_a_lack_of_endpoints(void **state)
 {
 	(void)state;
 	for (int late = 0; late <= 1; late++) {
 		struct lab *lab = lab_cold_started_by_c();
 
-		run(lab, late ? SPREAD_PERIOD : SEC);
+		run(lab, late ? PREEMPTION_PERIOD : SEC);
 		starts(lab, A, "", "0x0");
 		assert_string_equal(run(lab, 3 * START_WAIT), "---");
 		views_set(lab, "ac", "0x0");
@@ -1107,7 +1107,7 @@ static void test_spreading_outlasts_a_lack_of_endpoints(void **state)
 	}
 }
 
-static void test_failover_ends_the_spreading(void **state)
+static void test_failover_ends_the_preemption(void **state)
 {
 	struct lab *lab = lab_cold_started_by_c();
 
@@ -1124,7 +1124,7 @@ static void test_failover_ends_the_spreading(void **state)
 }
 
 /* The last speaker without heartbeats leaves before its replacement is ready. */
-static void test_vips_are_spread_after_the_hash_election(void **state)
+static void test_preemption_after_the_hash_election(void **state)
 {
 	struct lab *lab = lab_owned_by_a();
 
@@ -1132,7 +1132,7 @@ static void test_vips_are_spread_after_the_hash_election(void **state)
 	for (size_t i = 0; i < NODES; i++)
 		lab->nodes[i].in.hash_only = true;
 	views_set(lab, "abc", "000");
-	assert_string_equal(run(lab, 2 * SPREAD_PERIOD), "O--");
+	assert_string_equal(run(lab, 2 * PREEMPTION_PERIOD), "O--");
 	crash(&lab->nodes[A]);
 	views_set(lab, "cb", "x00");
 	assert_string_equal(run(lab, SOON), "--O");
@@ -1532,12 +1532,12 @@ int main(void)
 		cmocka_unit_test(test_unclaimed_vip_is_not_taken_by_an_ineligible_node),
 		cmocka_unit_test(test_wait_for_a_claim_restarts_with_each_chosen_node),
 		cmocka_unit_test(test_restarted_owner_gets_time_to_resume),
-		cmocka_unit_test(test_spreading_follows_the_nodes_as_they_start),
-		cmocka_unit_test(test_better_node_does_not_call_off_a_spreading_move),
-		cmocka_unit_test(test_spreading_is_limited),
-		cmocka_unit_test(test_spreading_outlasts_a_lack_of_endpoints),
-		cmocka_unit_test(test_failover_ends_the_spreading),
-		cmocka_unit_test(test_vips_are_spread_after_the_hash_election),
+		cmocka_unit_test(test_preemption_follows_the_nodes_as_they_start),
+		cmocka_unit_test(test_better_node_does_not_call_off_a_preemption),
+		cmocka_unit_test(test_preemption_is_limited),
+		cmocka_unit_test(test_preemption_outlasts_a_lack_of_endpoints),
+		cmocka_unit_test(test_failover_ends_the_preemption),
+		cmocka_unit_test(test_preemption_after_the_hash_election),
 		cmocka_unit_test(test_owner_without_an_ip_in_the_subnet_is_probed),
 		cmocka_unit_test(test_owner_is_not_probed_without_a_better_node),
 		cmocka_unit_test(test_probe_of_a_restarting_owner_is_no_evidence),
