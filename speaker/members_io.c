@@ -27,7 +27,7 @@ struct members_io {
 	ev_timer keys;
 	struct log_limit drops;
 	struct metric *gossip_dropped, *by_state, *score;
-	struct metric *dropped, *sessions;
+	struct metric *dropped, *peers;
 };
 
 /* ---- files ---- */
@@ -293,8 +293,8 @@ static void metrics_init(struct members_io *io)
 			       NULL, 0);
 	io->dropped = metric_new(METRIC_COUNTER, "metallb_heartbeat_dropped_total",
 				 "Heartbeat packets dropped, by reason", reason, NULL, 0);
-	io->sessions = metric_new(METRIC_GAUGE, "metallb_heartbeat_peers",
-				  "Peers monitored with heartbeats, by state", state, NULL, 0);
+	io->peers = metric_new(METRIC_GAUGE, "metallb_heartbeat_peers",
+			       "Peers monitored with heartbeats, by state", state, NULL, 0);
 }
 
 void members_io_sync_metrics(const struct members_io *io)
@@ -325,8 +325,8 @@ void members_io_sync_metrics(const struct members_io *io)
 		if (peer->watched && node_is_active(peer->state))
 			up++;
 	}
-	metric_set(io->sessions, METRIC_VALUES("up"), (double)up);
-	metric_set(io->sessions, METRIC_VALUES("down"), (double)(all - up));
+	metric_set(io->peers, METRIC_VALUES("up"), (double)up);
+	metric_set(io->peers, METRIC_VALUES("down"), (double)(all - up));
 }
 
 /* ---- lifecycle ---- */

@@ -24,7 +24,7 @@ static void pause_track(const struct health *h, struct peer *p, usec_t now)
 {
 	usec_t duration = now - p->paused_at;
 
-	if (node_is_active(p->node.state) && p->paused_session == p->session.id &&
+	if (node_is_active(p->node.state) && p->paused_association == p->association.id &&
 	    duration <= PAUSE_MAX && !h->link_failed) {
 		if (duration > p->node.longest_pause || now >= p->pause_expires_at)
 			p->node.longest_pause = duration;
@@ -35,7 +35,7 @@ static void pause_track(const struct health *h, struct peer *p, usec_t now)
 		      !(p->node.status.flags & FLAG_FLOW_FORWARDING) &&
 		      health_next_record(&p->node, RECORD_CLAIM, &(size_t){0}, &(struct rd){0});
 
-	p->paused_session = counts ? p->session.id : 0;
+	p->paused_association = counts ? p->association.id : 0;
 	p->paused_at = p->node.last_reply;
 }
 
@@ -95,9 +95,9 @@ void peer_apply_status(struct health *h, struct peer *p, usec_t now)
 		status->phase = PHASE_READY;
 	if (status->phase == PHASE_READY) {
 		p->node.verified = !(status->faults & FAULTS_CHECKS);
-		p->ready_session = p->session.id;
-	} else if (p->ready_session == p->session.id) {
-		p->ready_session = 0;
+		p->ready_association = p->association.id;
+	} else if (p->ready_association == p->association.id) {
+		p->ready_association = 0;
 	}
 	if (!p->node.joined_at && status->phase == PHASE_READY &&
 	    !(status->faults & FAULT_NOT_VERIFIED))
@@ -122,7 +122,7 @@ static usec_t grace_end(const struct health *h, const struct peer *p)
 {
 	usec_t since = p->node.since, end = since + h->cfg.restart_grace;
 
-	if (!h->cfg.crash_grace || !p->ready_session || !p->unanswered_since ||
+	if (!h->cfg.crash_grace || !p->ready_association || !p->unanswered_since ||
 	    p->resync_requests > 0)
 		return end;
 	/* A successor that starts in time may be heard only at the next poll. */
@@ -233,7 +233,7 @@ void peer_replied(struct health *h, struct peer *p, usec_t now)
 
 void peer_await_ack(struct health *h, struct peer *p)
 {
-	timer_set(h, p, p->session.retransmit_at);
+	timer_set(h, p, p->association.retransmit_at);
 }
 
 void peer_verify(struct health *h, struct peer *p, bool confirmed)
@@ -276,12 +276,12 @@ static void poll_send(struct health *h, struct peer *p, usec_t now)
 			(p->node.watched || health_count(h, RECORD_VOTE, p->node.name) == 0);
 
 	if (late)
-		p->session.keys = (struct gsp_peer_keys){0};
-	if (health_sends_heartbeats(h) && (p->session.id || !p->no_heartbeats))
-		session_send(h, p,
-			     HEARTBEAT_REPLY | peer_unheard_flag(h, p) |
-				     (late || poll->sent ? HEARTBEAT_FALLBACK : 0),
-			     escalate, now);
+		p->association.keys = (struct gsp_peer_keys){0};
+	if (health_sends_heartbeats(h) && (p->association.id || !p->no_heartbeats))
+		association_send(h, p,
+				 HEARTBEAT_REPLY | peer_unheard_flag(h, p) |
+					 (late || poll->sent ? HEARTBEAT_FALLBACK : 0),
+				 escalate, now);
 	if (!late && !lacks_speaker(p) && p->node.state != NODE_GOSSIP_ONLY)
 		return;
 	if (p->node.state != NODE_DOWN)
@@ -422,7 +422,7 @@ void peer_timer(struct health *h, struct peer *p, usec_t now)
 void peer_reached_by_ip(struct health *h, struct peer *p)
 {
 	h->intervals_without_ip = 0;
-	p->session.ip_missed = 0;
+	p->association.ip_missed = 0;
 }
 
 static void kernel_replied(struct health *h, struct peer *p, usec_t now)
@@ -437,7 +437,8 @@ static void kernel_replied(struct health *h, struct peer *p, usec_t now)
 	 * claims.
 	 */
 	bool awaits_records = p->node.status.phase == PHASE_SHUTDOWN &&
-			      p->session.acked < h->head && now - p->node.since < h->cfg.timeout;
+			      p->association.acked < h->head &&
+			      now - p->node.since < h->cfg.timeout;
 
 	if (lacks_speaker(p) && p->gossip_acks < GOSSIP_ACKS_MIN && !awaits_records)
 		peer_replied(h, p, now);

@@ -69,7 +69,7 @@ struct peer *peer_get(struct health *h, const char *name, const struct ip *addr,
 	p->node.name = xstrdup(name);
 	p->node.addr = *addr;
 	p->node.since = p->gossip_since = now;
-	p->session.challenge = random_id(h);
+	p->association.challenge = random_id(h);
 	p->ring_position = ring_hash(name) - ring_hash(h->self.node.name);
 	table_set(&h->peers, name, p);
 	h->ring = xreallocarray(h->ring, ++h->n_ring, sizeof(struct peer *));
@@ -290,7 +290,7 @@ static void ports_check(struct health *h, struct peer *p, usec_t now)
 		p->gossip_since = now;
 	bool active = node_is_active(node->state), settled = now - node->since >= FAULT_DELAY;
 	bool no_gossip = node->gossip != GOSSIP_ALIVE && now - p->gossip_since >= FAULT_DELAY;
-	bool no_udp = active ? p->session.udp_missed >= BLOCKED_MESSAGES
+	bool no_udp = active ? p->association.udp_missed >= BLOCKED_MESSAGES
 			     : node->state == NODE_GOSSIP_ONLY && settled &&
 				       peer_expects_heartbeats(h, p);
 	bool explained =
@@ -338,8 +338,8 @@ static void heartbeats_send(struct health *h, usec_t now)
 		pause_expire(h, p, now);
 		if (!node_is_active(p->node.state))
 			continue;
-		session_send(h, p, peer_unheard_flag(h, p), false, now);
-		if (p->session.udp_missed > 0)
+		association_send(h, p, peer_unheard_flag(h, p), false, now);
+		if (p->association.udp_missed > 0)
 			output_add(h, HEALTH_OUT_ECHO)->addr = p->node.addr;
 	}
 	connectivity_set(h, &h->isolated, no_ip && (h->isolated || h->peer_has_ip));
@@ -357,7 +357,7 @@ static void records_announce(struct health *h)
 	for (size_t i = 0; i < h->n_ring; i++) {
 		struct peer *p = h->ring[i];
 
-		if (p->session.id && p->session.acked < h->head && p->poll.sent == 0)
+		if (p->association.id && p->association.acked < h->head && p->poll.sent == 0)
 			peer_verify(h, p, false);
 	}
 }
@@ -393,7 +393,7 @@ void health_start(struct health *h, const struct ip *addr, const struct gsp_keyr
 	h->keys = *keys;
 	h->heartbeat_at = keys->n > 0 ? now : USEC_NEVER;
 	for (size_t i = 0; i < h->n_ring; i++) {
-		h->ring[i]->session.keys = (struct gsp_peer_keys){0};
+		h->ring[i]->association.keys = (struct gsp_peer_keys){0};
 		peer_verify(h, h->ring[i], false);
 	}
 }
@@ -485,7 +485,7 @@ bool health_is_split_pair(const struct health *h)
 
 		if (p->node.state == NODE_UP || p->node.state == NODE_DEGRADED)
 			return p->node.gossip != GOSSIP_ALIVE &&
-			       (p->session.ip_missed > 0 || p->session.wants_fallback);
+			       (p->association.ip_missed > 0 || p->association.wants_fallback);
 	}
 	return false;
 }
@@ -526,7 +526,7 @@ bool health_is_flushed(const struct health *h)
 		const struct peer *p = h->ring[i];
 
 		if ((p->node.state == NODE_UP || p->node.state == NODE_DEGRADED) &&
-		    p->session.acked < h->head)
+		    p->association.acked < h->head)
 			return false;
 	}
 	return true;
@@ -540,8 +540,8 @@ struct health *health_new(const struct health_config *cfg)
 	h->cfg = *cfg;
 	h->self.node.name = xstrdup(cfg->name);
 	h->self.node.state = NODE_STARTING;
-	h->session = random_id(h);
-	h->head = 1; /* gives each new session something to acknowledge */
+	h->association = random_id(h);
+	h->head = 1; /* gives each new association something to acknowledge */
 	h->heartbeat_at = USEC_NEVER;
 	list_init(&h->log);
 	return h;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * State shared by health.c (members and the ring), detect.c (failure detection), session.c (the
+ * State shared by health.c (members and the ring), detect.c (failure detection), association.c (the
  * message exchange), resync.c (catching up with all peers) and records.c (record storage).
  */
 #ifndef SPEAKER_HEALTH_PRIVATE_H
@@ -22,18 +22,18 @@ struct stored_record {
 	uint8_t value[];
 };
 
-struct session {
-	uint64_t id, counter; /* session ID and counter of the peer's last accepted message */
+struct association {
+	uint64_t id, counter; /* association ID and counter of the peer's last accepted message */
 	/*
-	 * Replay protection: a new session of the peer must echo `challenge`. This node echoes the
-	 * peer's challenge as `response`.
+	 * Replay protection: a new association of the peer must echo `challenge`. This node echoes
+	 * the peer's challenge as `response`.
 	 */
 	uint64_t challenge, response;
 	uint64_t applied;     /* We have the peer's records up to this sequence number. */
 	uint64_t acked;       /* The peer has our records up to this sequence number. */
 	uint64_t sent;        /* Our last message carried the records up to this sequence number. */
 	usec_t retransmit_at; /* when to repeat that message unless it is acknowledged */
-	bool complete;        /* All records of this session have arrived at least once. */
+	bool complete;        /* All records of this association have arrived at least once. */
 	struct gsp_peer_keys keys;
 	struct link_peer link;
 	bool wants_fallback;
@@ -70,17 +70,19 @@ struct peer {
 	struct health_node node;
 	struct table records[RECORD_TABLE_COUNT]; /* id -> struct stored_record */
 	size_t record_bytes;                      /* counts against HEALTH_PEER_QUOTA */
-	struct session session;
+	struct association association;
 	struct poll poll;
 	struct deadline timer;
 	uint64_t ring_position;
 	usec_t watched_since, gossip_since;
-	/* The session of the peer's last ready speaker, or 0 if that has announced a restart. */
-	uint64_t ready_session;
-	usec_t unanswered_since; /* the first request since the peer's last heartbeat, or 0 */
-	/* If the peer is Down and may be paused: its last session, and the time of its last reply.
+	/* The association of the peer's last ready speaker, or 0 if that has announced a restart.
 	 */
-	uint64_t paused_session;
+	uint64_t ready_association;
+	usec_t unanswered_since; /* the first request since the peer's last heartbeat, or 0 */
+	/* If the peer is Down and may be paused: its last association, and the time of its last
+	 * reply.
+	 */
+	uint64_t paused_association;
 	usec_t paused_at;
 	usec_t pause_expires_at; /* when node.longest_pause is cleared */
 	/* how many more requests the resync sends without progress; 0 if it does not wait */
@@ -104,7 +106,7 @@ struct health {
 	health_admission_fn *admits;
 	void *admits_user;
 
-	uint64_t session, counter;
+	uint64_t association, counter;
 	struct list log;
 	/*
 	 * Sequence numbers of this node's newest record and of the newest record scheduled for
@@ -198,13 +200,13 @@ void peer_reached_by_ip(struct health *h, struct peer *p);
 /* Reports whether heartbeats are enabled on this node and the peer is presumed to send them too. */
 bool peer_expects_heartbeats(const struct health *h, const struct peer *p);
 
-/* session.c */
+/* association.c */
 
 /*
  * Queues a heartbeat with the records that the peer has not acknowledged. `flags` are enum
  * heartbeat_flag bits. `broadcast` requests an additional, rate-limited Ethernet broadcast.
  */
-void session_send(struct health *h, struct peer *p, unsigned flags, bool broadcast, usec_t now);
+void association_send(struct health *h, struct peer *p, unsigned flags, bool broadcast, usec_t now);
 
 /* resync.c */
 
@@ -217,7 +219,7 @@ void resync_begin(struct health *h, bool doubt_down);
  * Handles an accepted message, after its records. `complete` is set if none is outstanding. Only
  * progress renews the wait: a path with a wrong MTU carries acknowledgments, but no records.
  */
-void resync_peer_replied(struct health *h, struct peer *p, const struct session *before,
+void resync_peer_replied(struct health *h, struct peer *p, const struct association *before,
 			 bool complete, usec_t now);
 /* Counts a request to the peer, and stops waiting for the peer after too many without progress. */
 void resync_peer_polled(struct health *h, struct peer *p, usec_t now);

@@ -239,7 +239,7 @@ uint64_t records_write(const struct health *h, uint64_t base, struct wr *w)
 
 /*
  * Frees the markers of deleted records (tombstones) once TOMBSTONES_MAX have accumulated, and
- * starts a new session so that peers fetch all records again.
+ * starts a new association so that peers fetch all records again.
  */
 void records_compact(struct health *h)
 {
@@ -250,9 +250,9 @@ void records_compact(struct health *h)
 	table_for_each (tombstones, e)
 		record_free(e->value);
 	table_fini(tombstones);
-	h->session = random_id(h);
+	h->association = random_id(h);
 	for (size_t i = 0; i < h->n_ring; i++)
-		h->ring[i]->session.acked = h->ring[i]->session.sent = 0;
+		h->ring[i]->association.acked = h->ring[i]->association.sent = 0;
 }
 
 void health_publish(struct health *h, enum record_type type, const char *key, const void *value,

@@ -51,10 +51,10 @@ static void request_count(struct health *h, struct peer *p, usec_t now)
 		resync_peer_done(h, p);
 }
 
-void resync_peer_replied(struct health *h, struct peer *p, const struct session *before,
+void resync_peer_replied(struct health *h, struct peer *p, const struct association *before,
 			 bool complete, usec_t now)
 {
-	const struct session *s = &p->session;
+	const struct association *s = &p->association;
 	bool receiving = !complete && s->applied > before->applied;
 	bool sending = before->acked < h->resync_seq && s->acked > before->acked;
 

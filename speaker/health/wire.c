@@ -19,7 +19,7 @@ enum { TLV_HEADER = 3, FIXED_LEN = 1 + 9 * 8 };
 
 #define SEAL_VERSION 1 /* without padding */
 
-/* The cleartext header: magic, version, the sender's session and the generation of its key. */
+/* The cleartext header: magic, version, the sender's association and the generation of its key. */
 enum { PREAMBLE_LEN = 4 + 1 + 8 + 4 };
 /* A key encrypts 2^24 messages. NIST SP 800-38D, section 8.3, allows 2^32 with random nonces. */
 #define GENERATION_SHIFT 24
@@ -28,8 +28,8 @@ enum { PREAMBLE_LEN = 4 + 1 + 8 + 4 };
  * Derives the key for the messages with this preamble: the one-step key derivation function of NIST
  * SP 800-56C, section 4.1, with SHA-256.
  */
-static bool session_key_derive(const struct gsp_key *shared, const uint8_t *preamble,
-			       struct gsp_key *out)
+static bool association_key_derive(const struct gsp_key *shared, const uint8_t *preamble,
+				   struct gsp_key *out)
 {
 	static EVP_MD *sha256; /* Fetching the algorithm takes longer than hashing. */
 	uint8_t input[4 + GSP_KEY_MAX + PREAMBLE_LEN];
@@ -118,8 +118,9 @@ bool heartbeat_put_record(struct wr *w, uint8_t type, const char *key, struct rd
 bool heartbeat_encode(const struct heartbeat *m, const struct gsp_key *key,
 		      const struct random_source *random, struct buf *out)
 {
-	const uint64_t fixed[] = {m->session, m->counter, m->challenge, m->response, m->ack_session,
-				  m->ack,     m->base,    m->last,      m->head};
+	const uint64_t fixed[] = {
+		m->association, m->counter, m->challenge, m->response, m->ack_association,
+		m->ack,         m->base,    m->last,      m->head};
 	uint8_t plain[HEARTBEAT_MAX - PREAMBLE_LEN - GSP_SEAL_OVERHEAD_V1];
 	uint8_t preamble[PREAMBLE_LEN];
 	struct wr w = wr_init(plain, sizeof(plain)), head = wr_init(preamble, sizeof(preamble));
@@ -127,7 +128,7 @@ bool heartbeat_encode(const struct heartbeat *m, const struct gsp_key *key,
 
 	wr_u32(&head, HEARTBEAT_MAGIC);
 	wr_u8(&head, HEARTBEAT_VERSION);
-	wr_u64(&head, m->session);
+	wr_u64(&head, m->association);
 	wr_u32(&head, (uint32_t)(m->counter >> GENERATION_SHIFT));
 	wr_u8(&w, m->flags);
 	for (size_t i = 0; i < ARRAY_SIZE(fixed); i++)
@@ -140,7 +141,7 @@ bool heartbeat_encode(const struct heartbeat *m, const struct gsp_key *key,
 		wr_bytes(&w, m->records.p, rd_left(&m->records));
 	assert(!w.bad);
 	buf_add(out, preamble, PREAMBLE_LEN);
-	return session_key_derive(key, preamble, &derived) &&
+	return association_key_derive(key, preamble, &derived) &&
 	       gsp_seal(&derived, SEAL_VERSION, random, plain, wr_len(&w), preamble, PREAMBLE_LEN,
 			out);
 }
@@ -160,7 +161,7 @@ const char *heartbeat_decrypt(const void *data, size_t len, const struct gsp_key
 	if (!rd_take(&r, PREAMBLE_LEN - 4) || rd_left(&r) == 0 || *r.p != SEAL_VERSION)
 		return "unsupported version";
 	for (size_t i = 0; i < ring->n; i++)
-		if (!session_key_derive(&ring->keys[i], data, &derived.keys[i]))
+		if (!association_key_derive(&ring->keys[i], data, &derived.keys[i]))
 			return "key derivation failed";
 	return gsp_open(&derived, r.p, rd_left(&r), data, PREAMBLE_LEN, plain, key);
 }
@@ -225,9 +226,9 @@ static bool take_tlv(struct heartbeat *m, uint8_t type, struct rd value)
 
 bool heartbeat_decode(const void *plain, size_t len, struct heartbeat *m)
 {
-	uint64_t *const fixed[] = {&m->session,  &m->counter,     &m->challenge,
-				   &m->response, &m->ack_session, &m->ack,
-				   &m->base,     &m->last,        &m->head};
+	uint64_t *const fixed[] = {
+		&m->association, &m->counter, &m->challenge, &m->response, &m->ack_association,
+		&m->ack,         &m->base,    &m->last,      &m->head};
 	struct rd r = rd_init(plain, len), value;
 	uint8_t type;
 
@@ -238,6 +239,6 @@ bool heartbeat_decode(const void *plain, size_t len, struct heartbeat *m)
 	while (next_tlv(&r, &type, &value))
 		if (!take_tlv(m, type, value))
 			return false;
-	return !r.bad && m->session && m->from[0] && m->to[0] && m->from_ip.family &&
+	return !r.bad && m->association && m->from[0] && m->to[0] && m->from_ip.family &&
 	       m->to_ip.family && m->base <= m->last && m->last <= m->head;
 }

@@ -53,9 +53,9 @@ enum vote {
 
 struct heartbeat {
 	uint8_t flags;
-	uint64_t session, counter, challenge, response;
-	uint64_t ack_session, ack; /* The sender has the receiver's records up to `ack`. */
-	uint64_t base, last, head; /* The message has the records after `base` up to `last`. */
+	uint64_t association, counter, challenge, response;
+	uint64_t ack_association, ack; /* The sender has the receiver's records up to `ack`. */
+	uint64_t base, last, head;     /* The message has the records after `base` up to `last`. */
 	char from[NODE_NAME_MAX + 1], to[NODE_NAME_MAX + 1];
 	struct ip from_ip, to_ip;
 	struct rd records; /* the records in type-length-value encoding; borrowed */
@@ -81,7 +81,7 @@ bool heartbeat_put_record(struct wr *w, uint8_t type, const char *key, struct rd
 bool heartbeat_next_record(struct rd *records, struct wire_record *out);
 
 /*
- * Appends the message to `out`, encrypted with a key that is derived from `key` and m->session.
+ * Appends the message to `out`, encrypted with a key that is derived from `key` and m->association.
  * Returns false if encryption fails.
  */
 bool heartbeat_encode(const struct heartbeat *m, const struct gsp_key *key,

@@ -16,7 +16,8 @@
 #define STEPS_MAX 16
 
 enum step_flag {
-	STEP_NEW_SESSION = 1,  /* Keep the message's session, and answer the challenge for it. */
+	STEP_NEW_ASSOCIATION =
+		1, /* Keep the message's association, and answer the challenge for it. */
 	STEP_OWN_COUNTERS = 2, /* Keep the message's counter and record positions. */
 	STEP_ETHERNET = 4,
 	STEP_ECHO_REPLY = 8,
@@ -66,15 +67,15 @@ static void address(struct mesh *m, struct heartbeat *message, uint8_t flags)
 	memcpy(message->to, to->name, sizeof(to->name));
 	message->from_ip = from->addr;
 	message->to_ip = to->addr;
-	if (flags & STEP_NEW_SESSION)
-		message->response = peer->session.challenge;
+	if (flags & STEP_NEW_ASSOCIATION)
+		message->response = peer->association.challenge;
 	else
-		message->session = peer->session.id;
+		message->association = peer->association.id;
 	if (flags & STEP_OWN_COUNTERS)
 		return;
-	message->counter = peer->session.counter + 1;
+	message->counter = peer->association.counter + 1;
 	message->base = 0;
-	message->last = message->head = peer->session.applied + 1;
+	message->last = message->head = peer->association.applied + 1;
 }
 
 /* Delivers the message from node 1 to node 0. */

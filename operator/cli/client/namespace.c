@@ -17,12 +17,12 @@
  * the number of such namespaces. Searches only the namespace `scope`, or all namespaces if `scope`
  * is NULL.
  */
-static size_t find_controllers(struct api_session *c, const char *scope, struct buf *names)
+static size_t find_controllers(struct api_client *c, const char *scope, struct buf *names)
 {
 	const char *image, *last = "";
 	size_t n = 0;
 
-	if (!api_session_list(c, &kube_deployments, scope, NULL))
+	if (!api_client_list(c, &kube_deployments, scope, NULL))
 		return 0;
 	json_for_each (c->body, o) {
 		enum workload_kind kind = workload_classify(o, &image);
@@ -37,12 +37,12 @@ static size_t find_controllers(struct api_session *c, const char *scope, struct 
 	return n;
 }
 
-static bool find_webhook(struct api_session *c, struct buf *name)
+static bool find_webhook(struct api_client *c, struct buf *name)
 {
 	const struct kube_list_options ours = {.field_selector =
 						       "metadata.name=" WEBHOOK_CONFIGURATION};
 
-	if (!api_session_list(c, &kube_validating_webhooks, NULL, &ours))
+	if (!api_client_list(c, &kube_validating_webhooks, NULL, &ours))
 		return false;
 	json_object *hooks = kube_json_get(json_item(c->body, 0), "webhooks");
 
@@ -52,7 +52,7 @@ static bool find_webhook(struct api_session *c, struct buf *name)
 	return name->len > 0;
 }
 
-static size_t find_candidates(struct api_session *c, const struct cli_options *opt,
+static size_t find_candidates(struct api_client *c, const struct cli_options *opt,
 			      struct buf *names)
 {
 	size_t n = find_controllers(c, opt->ns, names);
@@ -70,10 +70,10 @@ static size_t find_candidates(struct api_session *c, const struct cli_options *o
 char *cli_find_namespace(const struct cli_options *opt, struct err *err)
 {
 	_cleanup_(buf_fini) struct buf names = {0};
-	struct api_session c;
-	size_t n = api_session_init(&c, opt) ? find_candidates(&c, opt, &names) : 0;
+	struct api_client c;
+	size_t n = api_client_init(&c, opt) ? find_candidates(&c, opt, &names) : 0;
 
-	api_session_fini(&c);
+	api_client_fini(&c);
 	if (n <= 1)
 		return xstrdup(n ? buf_str(&names) : opt->ns);
 	(void)err_set(err,

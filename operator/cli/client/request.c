@@ -9,7 +9,7 @@
 
 static void on_response(void *user, const struct kube_result *r)
 {
-	struct api_session *c = user;
+	struct api_client *c = user;
 
 	json_object_put(c->body);
 	c->body = r->ok ? json_object_get(r->body) : NULL;
@@ -20,14 +20,14 @@ static void on_response(void *user, const struct kube_result *r)
 	ev_break(kube_client_loop(c->client), EVBREAK_ALL);
 }
 
-static bool wait_for_response(struct api_session *c)
+static bool wait_for_response(struct api_client *c)
 {
 	ev_run(kube_client_loop(c->client), 0);
 	return c->ok;
 }
 
-bool api_session_list(struct api_session *c, const struct kube_resource *resource, const char *ns,
-		      const struct kube_list_options *options)
+bool api_client_list(struct api_client *c, const struct kube_resource *resource, const char *ns,
+		     const struct kube_list_options *options)
 {
 	struct kube_ref ref = {resource, resource->namespaced ? ns : NULL, NULL, NULL};
 
@@ -35,15 +35,15 @@ bool api_session_list(struct api_session *c, const struct kube_resource *resourc
 	return wait_for_response(c);
 }
 
-bool api_session_get(struct api_session *c, const struct kube_resource *resource, const char *ns,
-		     const char *name)
+bool api_client_get(struct api_client *c, const struct kube_resource *resource, const char *ns,
+		    const char *name)
 {
 	kube_client_get(c->client, &(struct kube_ref){resource, ns, name, NULL}, on_response, c);
 	return wait_for_response(c) && c->body;
 }
 
-bool api_session_patch(struct api_session *c, const struct kube_resource *resource, const char *ns,
-		       const char *name, const char *body)
+bool api_client_patch(struct api_client *c, const struct kube_resource *resource, const char *ns,
+		      const char *name, const char *body)
 {
 	struct kube_ref ref = {resource, resource->namespaced ? ns : NULL, name, NULL};
 
@@ -51,8 +51,8 @@ bool api_session_patch(struct api_session *c, const struct kube_resource *resour
 	return wait_for_response(c);
 }
 
-bool api_session_delete(struct api_session *c, const struct kube_resource *resource, const char *ns,
-			const char *name)
+bool api_client_delete(struct api_client *c, const struct kube_resource *resource, const char *ns,
+		       const char *name)
 {
 	struct kube_ref ref = {resource, resource->namespaced ? ns : NULL, name, NULL};
 
@@ -60,14 +60,14 @@ bool api_session_delete(struct api_session *c, const struct kube_resource *resou
 	return wait_for_response(c);
 }
 
-bool api_session_init(struct api_session *c, const struct cli_options *opt)
+bool api_client_init(struct api_client *c, const struct cli_options *opt)
 {
-	*c = (struct api_session){0};
+	*c = (struct api_client){0};
 	c->client = cli_connect(opt, &c->kubectl_flags, &c->err);
 	return c->client != NULL;
 }
 
-void api_session_fini(struct api_session *c)
+void api_client_fini(struct api_client *c)
 {
 	json_object_put(c->body);
 	kube_client_free(c->client);

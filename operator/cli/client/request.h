@@ -9,7 +9,7 @@
 #include "metallb/kube_client.h"
 #include "operator/cli/command/cli.h"
 
-struct api_session {
+struct api_client {
 	struct kube_client *client;
 	char *kubectl_flags;      /* see cli_connect() */
 	struct json_object *body; /* body of the last response; NULL after an error or a 404 */
@@ -17,27 +17,27 @@ struct api_session {
 	struct err err;
 };
 
-/* Creates a client from the kubeconfig. Call api_session_fini() even on failure. */
-bool api_session_init(struct api_session *c, const struct cli_options *opt);
+/* Creates a client from the kubeconfig. Call api_client_fini() even on failure. */
+bool api_client_init(struct api_client *c, const struct cli_options *opt);
 
 /* Frees the client and the last response. */
-void api_session_fini(struct api_session *c);
+void api_client_fini(struct api_client *c);
 
 /*
  * Lists objects into c->body. `ns` is NULL for all namespaces, and is ignored for cluster-scoped
  * resources.
  */
-bool api_session_list(struct api_session *c, const struct kube_resource *resource, const char *ns,
-		      const struct kube_list_options *options);
+bool api_client_list(struct api_client *c, const struct kube_resource *resource, const char *ns,
+		     const struct kube_list_options *options);
 /* Reads one object into c->body. Unlike the other functions, fails on a 404. */
-bool api_session_get(struct api_session *c, const struct kube_resource *resource, const char *ns,
-		     const char *name);
+bool api_client_get(struct api_client *c, const struct kube_resource *resource, const char *ns,
+		    const char *name);
 /* Applies a JSON merge patch (RFC 7386). */
-bool api_session_patch(struct api_session *c, const struct kube_resource *resource, const char *ns,
-		       const char *name, const char *body);
+bool api_client_patch(struct api_client *c, const struct kube_resource *resource, const char *ns,
+		      const char *name, const char *body);
 
 /* Deletes an object. Also succeeds if the object does not exist. */
-bool api_session_delete(struct api_session *c, const struct kube_resource *resource, const char *ns,
-			const char *name);
+bool api_client_delete(struct api_client *c, const struct kube_resource *resource, const char *ns,
+		       const char *name);
 
 #endif

@@ -59,13 +59,13 @@ static int run_checks(const struct cli_options *opt)
 
 /* ---- --fix ---- */
 
-static int fix_strict_arp(struct api_session *c)
+static int fix_strict_arp(struct api_client *c)
 {
 	_cleanup_(buf_fini) struct buf mode = {0}, text = {0}, patch = {0};
 	_cleanup_(fix_fini) struct fix restart = {0};
 	const char *key;
 
-	if (!api_session_get(c, &kube_configmaps, KUBE_PROXY_NS, KUBE_PROXY_CONFIG))
+	if (!api_client_get(c, &kube_configmaps, KUBE_PROXY_NS, KUBE_PROXY_CONFIG))
 		return terminal_fail(c->err.msg);
 	if (kube_proxy_check(c->body, &mode) != KUBE_PROXY_NO_STRICT_ARP) {
 		terminal_printf(
@@ -78,8 +78,8 @@ static int fix_strict_arp(struct api_session *c)
 	/* The resourceVersion prevents overwriting a concurrent update. */
 	json_write(&patch, "{'data':{%s:%s}, 'metadata':{'resourceVersion':%s}}", key,
 		   buf_str(&text), kube_meta_str(c->body, "resourceVersion"));
-	if (!api_session_patch(c, &kube_configmaps, KUBE_PROXY_NS, KUBE_PROXY_CONFIG,
-			       buf_str(&patch)) ||
+	if (!api_client_patch(c, &kube_configmaps, KUBE_PROXY_NS, KUBE_PROXY_CONFIG,
+			      buf_str(&patch)) ||
 	    !c->body)
 		return terminal_fail(c->err.msg);
 	fix_suggest(&restart, c->kubectl_flags,
@@ -91,11 +91,11 @@ static int fix_strict_arp(struct api_session *c)
 
 int cli_doctor(const struct cli_options *opt)
 {
-	_cleanup_(api_session_fini) struct api_session c = {0};
+	_cleanup_(api_client_fini) struct api_client c = {0};
 
 	if (!opt->fix)
 		return run_checks(opt);
-	if (!api_session_init(&c, opt))
+	if (!api_client_init(&c, opt))
 		return terminal_fail(c.err.msg);
 	if (strcmp(opt->fix, "strict-arp") == 0)
 		return fix_strict_arp(&c);

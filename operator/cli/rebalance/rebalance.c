@@ -20,20 +20,20 @@
 #define POLL_INTERVAL_US 200000
 
 /* Returns the Service's current owner, or "" if there is none or the request fails. */
-static const char *current_owner(struct api_session *c, const char *ns, const struct meta *service)
+static const char *current_owner(struct api_client *c, const char *ns, const struct meta *service)
 {
 	_cleanup_free_ char *selector =
 		xasprintf(CACHE_LABEL_NAMESPACE "=%s," CACHE_LABEL_SERVICE "=%s",
 			  service->namespace, service->name);
 
-	if (!api_session_list(c, &kube_servicel2statuses, ns,
-			      &(struct kube_list_options){.label_selector = selector}))
+	if (!api_client_list(c, &kube_servicel2statuses, ns,
+			     &(struct kube_list_options){.label_selector = selector}))
 		return "";
 	return json_str_at(json_item(c->body, 0), "status", "node");
 }
 
 /* Requests a re-election, and waits for a new owner. Returns whether the Service moved. */
-static bool reelect(struct api_session *c, const struct cluster *s, struct owned_service *h)
+static bool reelect(struct api_client *c, const struct cluster *s, struct owned_service *h)
 {
 	const struct meta *meta = &h->service->svc->obj.meta;
 	usec_t end = clock_now() + MOVE_TIMEOUT;
@@ -43,7 +43,7 @@ static bool reelect(struct api_session *c, const struct cluster *s, struct owned
 	json_write(&body, "{'metadata':{'annotations':{%s:%s}}}", ANNOTATION_REELECT,
 		   clock_format_rfc3339(clock_wall(), time));
 	h->movable = false;
-	if (!api_session_patch(c, &kube_services, meta->namespace, meta->name, buf_str(&body)))
+	if (!api_client_patch(c, &kube_services, meta->namespace, meta->name, buf_str(&body)))
 		return false;
 	while (clock_now() < end) {
 		usleep(POLL_INTERVAL_US);
@@ -60,12 +60,12 @@ static bool reelect(struct api_session *c, const struct cluster *s, struct owned
 
 int cli_rebalance(const struct cli_options *opt)
 {
-	_cleanup_(api_session_fini) struct api_session c = {0};
+	_cleanup_(api_client_fini) struct api_client c = {0};
 	_cleanup_(facts_fini) struct facts facts = {0};
 	struct rebalance_plan b;
 	size_t n = 0;
 
-	if (!api_session_init(&c, opt) || !facts_load_for_plan(opt, 0, &facts, &c.err))
+	if (!api_client_init(&c, opt) || !facts_load_for_plan(opt, 0, &facts, &c.err))
 		return terminal_fail(c.err.msg);
 	if (facts.results[FACT_L2STATUSES].error)
 		return terminal_fail(facts.results[FACT_L2STATUSES].error);

@@ -18,19 +18,19 @@
 #define POLL_INTERVAL_US 500000
 
 /* Scales the standalone webhook server Deployments to zero. */
-static bool stop_webhooks(struct api_session *c, const char *ns)
+static bool stop_webhooks(struct api_client *c, const char *ns)
 {
 	static const struct kube_list_options servers = {
 		.label_selector = "app=metallb,component=" RENDER_WEBHOOKS};
 	_cleanup_(buf_fini) struct buf patch = {0};
 	struct json_object *found, *item;
-	bool ok = api_session_list(c, &kube_deployments, ns, &servers);
+	bool ok = api_client_list(c, &kube_deployments, ns, &servers);
 
 	json_write(&patch, "{'spec':{'replicas':0}}");
 	found = json_object_get(c->body);
 	for (size_t i = 0; ok && (item = json_item(found, i)); i++)
-		ok = api_session_patch(c, &kube_deployments, ns, kube_meta_str(item, "name"),
-				       buf_str(&patch));
+		ok = api_client_patch(c, &kube_deployments, ns, kube_meta_str(item, "name"),
+				      buf_str(&patch));
 	json_object_put(found);
 	return ok;
 }
@@ -40,25 +40,25 @@ static bool stop_webhooks(struct api_session *c, const char *ns)
  * names, so our DaemonSet is recognized by the operator's checksum annotation, and our webhook
  * configuration by its owner reference.
  */
-static bool find_remaining(struct api_session *c, const char *ns, struct buf *speakers,
+static bool find_remaining(struct api_client *c, const char *ns, struct buf *speakers,
 			   bool *webhooks)
 {
 	static const struct kube_list_options daemonset = {.label_selector = RENDER_SELECTOR};
 	static const struct kube_list_options registration = {
 		.field_selector = "metadata.name=" WEBHOOK_CONFIGURATION};
 
-	if (!api_session_list(c, &kube_daemonsets, ns, &daemonset))
+	if (!api_client_list(c, &kube_daemonsets, ns, &daemonset))
 		return false;
 	buf_clear(speakers);
 	if (*render_annotation(json_item(c->body, 0), RENDER_CHECKSUM))
 		buf_add_str(speakers, kube_meta_str(json_item(c->body, 0), "name"));
-	if (!api_session_list(c, &kube_validating_webhooks, ns, &registration))
+	if (!api_client_list(c, &kube_validating_webhooks, ns, &registration))
 		return false;
 	*webhooks = json_at(json_item(c->body, 0), "metadata", "ownerReferences");
 	return true;
 }
 
-static bool delete_remaining(struct api_session *c, const char *ns, const char *speakers,
+static bool delete_remaining(struct api_client *c, const char *ns, const char *speakers,
 			     bool webhooks)
 {
 	_cleanup_(buf_fini) struct buf patch = {0};
@@ -69,19 +69,19 @@ static bool delete_remaining(struct api_session *c, const char *ns, const char *
 			"deleting:%s%s%s\n",
 			*speakers ? " DaemonSet " : "", speakers,
 			webhooks ? " ValidatingWebhookConfiguration " WEBHOOK_CONFIGURATION : "");
-	return (!*speakers || api_session_delete(c, &kube_daemonsets, ns, speakers)) &&
+	return (!*speakers || api_client_delete(c, &kube_daemonsets, ns, speakers)) &&
 	       (!webhooks ||
-		(api_session_patch(c, &kube_crds, ns, WEBHOOK_CRD, buf_str(&patch)) &&
-		 api_session_delete(c, &kube_validating_webhooks, ns, WEBHOOK_CONFIGURATION)));
+		(api_client_patch(c, &kube_crds, ns, WEBHOOK_CRD, buf_str(&patch)) &&
+		 api_client_delete(c, &kube_validating_webhooks, ns, WEBHOOK_CONFIGURATION)));
 }
 
-static bool remove_all(struct api_session *c, const char *ns)
+static bool remove_all(struct api_client *c, const char *ns)
 {
 	usec_t end = clock_now() + REMOVE_TIMEOUT;
 	_cleanup_(buf_fini) struct buf speakers = {0}; /* name of the DaemonSet */
 	bool webhooks;
 
-	if (!api_session_delete(c, &kube_metallbs, ns, RENDER_NAME) || !stop_webhooks(c, ns))
+	if (!api_client_delete(c, &kube_metallbs, ns, RENDER_NAME) || !stop_webhooks(c, ns))
 		return false;
 	while (find_remaining(c, ns, &speakers, &webhooks)) {
 		if (speakers.len == 0 && !webhooks)
@@ -95,8 +95,8 @@ static bool remove_all(struct api_session *c, const char *ns)
 
 int cli_remove(const struct cli_options *opt)
 {
-	struct api_session c;
-	bool ok = api_session_init(&c, opt) && remove_all(&c, opt->ns);
+	struct api_client c;
+	bool ok = api_client_init(&c, opt) && remove_all(&c, opt->ns);
 
 	if (ok)
 		terminal_printf(
@@ -105,6 +105,6 @@ int cli_remove(const struct cli_options *opt)
 			opt->ns);
 	else
 		terminal_fail(c.err.msg);
-	api_session_fini(&c);
+	api_client_fini(&c);
 	return ok ? 0 : 2;
 }

@@ -22,14 +22,14 @@ static const struct kube_list_options speakers = {.label_selector = RENDER_SELEC
 /* ---- the speakers ---- */
 
 /* Appends the latest reason why the DaemonSet could not create a pod, such as Pod Security. */
-static bool add_create_failure(struct api_session *c, const char *ns, const char *uid,
+static bool add_create_failure(struct api_client *c, const char *ns, const char *uid,
 			       struct buf *out)
 {
 	_cleanup_free_ char *selector = xasprintf("reason=FailedCreate,involvedObject.uid=%s", uid);
 	struct json_object *event, *latest = NULL;
 
-	if (!api_session_list(c, &kube_events, ns,
-			      &(struct kube_list_options){.field_selector = selector}))
+	if (!api_client_list(c, &kube_events, ns,
+			     &(struct kube_list_options){.field_selector = selector}))
 		return false;
 	for (size_t i = 0; (event = json_item(c->body, i)); i++)
 		latest = event;
@@ -39,13 +39,13 @@ static bool add_create_failure(struct api_session *c, const char *ns, const char
 }
 
 /* Appends the messages of the true conditions of the MetalLB resource, if there is one. */
-static bool add_conditions(struct api_session *c, const char *ns, struct buf *out)
+static bool add_conditions(struct api_client *c, const char *ns, struct buf *out)
 {
 	static const struct kube_list_options named = {.field_selector =
 							       "metadata.name=" RENDER_NAME};
 	struct json_object *list;
 
-	if (!api_session_list(c, &kube_metallbs, ns, &named))
+	if (!api_client_list(c, &kube_metallbs, ns, &named))
 		return false;
 	list = json_at(json_item(c->body, 0), "status", "conditions");
 	json_for_each (list, condition) {
@@ -60,10 +60,9 @@ static bool add_conditions(struct api_session *c, const char *ns, struct buf *ou
  * the rollout is incomplete, appends what it is waiting for to `state`. Returns false if an API
  * request fails.
  */
-static bool poll_rollout(struct api_session *c, const char *ns, struct rollout *r,
-			 struct buf *state)
+static bool poll_rollout(struct api_client *c, const char *ns, struct rollout *r, struct buf *state)
 {
-	if (!api_session_list(c, &kube_daemonsets, ns, &speakers))
+	if (!api_client_list(c, &kube_daemonsets, ns, &speakers))
 		return false;
 	struct json_object *live = json_item(c->body, 0);
 	_cleanup_free_ char *uid = xstrdup(kube_meta_str(live, "uid"));
@@ -78,10 +77,10 @@ static bool poll_rollout(struct api_session *c, const char *ns, struct rollout *
 }
 
 /* Returns whether the speakers are missing on purpose. Returns false if an API request fails. */
-static bool is_allocation_only(struct api_session *c, const char *ns)
+static bool is_allocation_only(struct api_client *c, const char *ns)
 {
-	if (!api_session_list(c, &kube_daemonsets, ns, &speakers) || json_count(c->body) > 0 ||
-	    !api_session_list(c, &kube_deployments, ns, &(struct kube_list_options){0}))
+	if (!api_client_list(c, &kube_daemonsets, ns, &speakers) || json_count(c->body) > 0 ||
+	    !api_client_list(c, &kube_deployments, ns, &(struct kube_list_options){0}))
 		return false;
 	json_for_each (c->body, deployment)
 		if (workload_is_allocation_only(deployment))
@@ -96,9 +95,9 @@ static bool is_allocation_only(struct api_session *c, const char *ns)
  * otherwise "". Returns NULL if the API request fails. The caller frees the result and *renew_time,
  * which starts as NULL. An unexpired Lease would not suffice, because it outlasts its holder.
  */
-static char *poll_leader(struct api_session *c, const char *ns, char **renew_time)
+static char *poll_leader(struct api_client *c, const char *ns, char **renew_time)
 {
-	if (!api_session_get(c, &kube_leases, ns, fact_sources[FACT_LEASE].name) && !c->ok)
+	if (!api_client_get(c, &kube_leases, ns, fact_sources[FACT_LEASE].name) && !c->ok)
 		return NULL;
 	_cleanup_free_ char *previous = *renew_time;
 
@@ -118,17 +117,17 @@ static bool allocates_without_lease(json_object *deployment)
 }
 
 /* Appends to `state` unless an operator can allocate IPs. Returns false if an API request fails. */
-static bool poll_operator(struct api_session *c, const char *ns, char **renew_time,
+static bool poll_operator(struct api_client *c, const char *ns, char **renew_time,
 			  struct buf *state)
 {
-	if (!api_session_list(c, &kube_deployments, ns, &(struct kube_list_options){0}))
+	if (!api_client_list(c, &kube_deployments, ns, &(struct kube_list_options){0}))
 		return false;
 	json_for_each (c->body, deployment)
 		if (allocates_without_lease(deployment))
 			return true;
 	_cleanup_free_ char *leader = poll_leader(c, ns, renew_time);
 
-	if (!leader || (*leader && !api_session_get(c, &kube_pods, ns, leader)))
+	if (!leader || (*leader && !api_client_get(c, &kube_pods, ns, leader)))
 		return false;
 	if (!*leader || !json_true_condition(c->body, "Ready"))
 		buf_add_str(state, "waiting for a ready operator pod to renew the leader Lease");
@@ -142,7 +141,7 @@ static bool poll_operator(struct api_session *c, const char *ns, char **renew_ti
  * after PROGRESS_DEADLINE without progress. Failed API requests are printed and retried, because
  * the API server may be restarting.
  */
-static bool wait_ready(struct api_session *c, const char *ns, bool has_speakers)
+static bool wait_ready(struct api_client *c, const char *ns, bool has_speakers)
 {
 	usec_t deadline = clock_now() + PROGRESS_DEADLINE;
 	_cleanup_free_ char *printed = xstrdup("");
@@ -177,9 +176,9 @@ static bool wait_ready(struct api_session *c, const char *ns, bool has_speakers)
 
 int cli_wait(const struct cli_options *opt)
 {
-	_cleanup_(api_session_fini) struct api_session c = {0};
+	_cleanup_(api_client_fini) struct api_client c = {0};
 
-	if (!api_session_init(&c, opt))
+	if (!api_client_init(&c, opt))
 		return terminal_fail(c.err.msg);
 	bool has_speakers = !is_allocation_only(&c, opt->ns);
 

@@ -15,8 +15,8 @@ from tests.e2e.lab import SYSTEM
 
 PORT = 7947
 MAGIC = b"MLCH\1"
-PREAMBLE = struct.Struct("!5sQI")  # magic and version, session, key generation
-HEADER = struct.Struct("!B9Q")  # flags, session, counter, challenge, response, ack_session, ack, base, last, head
+PREAMBLE = struct.Struct("!5sQI")  # magic and version, association, key generation
+HEADER = struct.Struct("!B9Q")  # flags, association, counter, challenge, response, ack_association, ack, base, last, head
 REPLY_REQUESTED, REACHES_PEER = 1, 4
 SENDER, RECIPIENT, SENDER_IP, RECIPIENT_IP, RECORD = 1, 2, 3, 4, 6
 STATUS, LINK, SUBNET, CLAIM, BGP, VOTE, CANARY, CHECK = range(1, 9)
@@ -88,7 +88,7 @@ class Outsider(traffic.Worker):
         super().__init__(host.ns)
         self._key, self._ip, self._name, self._records = gossip_key(cluster), host.ip4, name, records
         self._nodes = {node.plan.ip4: node.name for node in cluster.nodes if node.name != name}
-        self._session, self._counter = int.from_bytes(os.urandom(8), "big") | 1, 0
+        self._association, self._counter = int.from_bytes(os.urandom(8), "big") | 1, 0
         self._challenges, self._acked = dict.fromkeys(self._nodes, 0), dict.fromkeys(self._nodes, 0)
         self._base = 0  # the number of records that precede self._records
         self.accepted_by = set()
@@ -106,17 +106,17 @@ class Outsider(traffic.Worker):
     def _encode(self, ip):
         self._counter += 1
         nonce = os.urandom(12)
-        plain = HEADER.pack(REPLY_REQUESTED | REACHES_PEER, self._session, self._counter, 1, self._challenges[ip], 0, 0,
+        plain = HEADER.pack(REPLY_REQUESTED | REACHES_PEER, self._association, self._counter, 1, self._challenges[ip], 0, 0,
                             self._base, self._base + len(self._records), self._base + len(self._records))
         plain += _tlv(SENDER, self._name.encode()) + _tlv(RECIPIENT, self._nodes[ip].encode())
         plain += _tlv(SENDER_IP, socket.inet_aton(self._ip)) + _tlv(RECIPIENT_IP, socket.inet_aton(ip))
-        preamble = PREAMBLE.pack(MAGIC, self._session, 0)
+        preamble = PREAMBLE.pack(MAGIC, self._association, 0)
         return preamble + b"\1" + nonce + _cipher(self._key, preamble).encrypt(nonce, plain + b"".join(self._records), preamble)
 
     def _receive(self, message, source):
-        (_, _, _, challenge, _, ack_session, ack, *_), _ = decode(self._key, message)
+        (_, _, _, challenge, _, ack_association, ack, *_), _ = decode(self._key, message)
         self._challenges[source[0]] = challenge
-        if ack_session == self._session and ack:
+        if ack_association == self._association and ack:
             self.accepted_by.add(self._nodes[source[0]])
             self._acked[source[0]] = ack
 

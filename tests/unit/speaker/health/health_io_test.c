@@ -292,10 +292,10 @@ static struct buf message_encode(enum node_phase phase, const struct gsp_key *ke
 	struct wr w = wr_init(records, sizeof(records));
 	uint64_t n = ++rig.counter;
 	struct heartbeat m = {HEARTBEAT_REPLY,
-			      .session = 1,
+			      .association = 1,
 			      .counter = n,
 			      .response = rig.last.challenge,
-			      .ack_session = rig.last.session,
+			      .ack_association = rig.last.association,
 			      .ack = rig.last.head,
 			      .last = n,
 			      .head = n,

@@ -29,7 +29,7 @@ struct fake {
 	bool replies, echoes, acks; /* to heartbeats, ICMP echo requests and gossip pings */
 	enum path path;
 	unsigned flags;
-	uint64_t session, counter, head;
+	uint64_t association, counter, head;
 	struct heartbeat last;      /* the last message to this peer, without its records */
 	size_t last_records;        /* their size in bytes */
 	struct link_peer last_link; /* the destination of the last frame */
@@ -105,11 +105,11 @@ static struct heartbeat message_of(struct fake *f)
 {
 	struct heartbeat m = {
 		.flags = (uint8_t)f->flags,
-		.session = f->session,
+		.association = f->association,
 		.counter = ++f->counter,
 		.challenge = 77,
 		.response = f->last.challenge,
-		.ack_session = f->last.session,
+		.ack_association = f->last.association,
 		.ack = f->last.last,
 		.base = f->head,
 		.last = f->head,
@@ -262,7 +262,7 @@ static void rig_create(size_t n)
 	for (size_t pos = 0, i = 0; (peer = health_next_peer(rig.h, &pos)); i++) {
 		struct fake *f = &rig.peers[i];
 
-		*f = (struct fake){.addr = {IP_V4, {10, 0, 0, (uint8_t)i}}, .session = 1};
+		*f = (struct fake){.addr = {IP_V4, {10, 0, 0, (uint8_t)i}}, .association = 1};
 		snprintf(f->name, sizeof(f->name), "%s", peer->name);
 		rig.members[i] = (struct health_member){f->name, f->addr, GOSSIP_ALIVE};
 	}
@@ -471,7 +471,7 @@ static void test_quorum_drops_before_the_timeout(void **state)
 /* Replaces the peer's speaker with one that replies and is not ready. */
 static void successor_start(struct fake *f)
 {
-	f->session++;
+	f->association++;
 	f->counter = f->head = 0;
 	f->replies = true;
 	status_publish(f, PHASE_NOT_READY, 0, 0);
@@ -1028,33 +1028,34 @@ static void test_confirmed_timeout_ends_the_poll(void **state)
 	}
 }
 
-/* ---- sessions ---- */
+/* ---- associations ---- */
 
-static void test_new_session_must_echo_the_challenge(void **state)
+static void test_new_association_must_echo_the_challenge(void **state)
 {
 	(void)state;
 	for (enum path path = DIRECT; path <= RELAYED; path++) {
 		rig_start(2);
 		publish(A, RECORD_BGP, "old", "\1", 1);
 		A->path = path;
-		A->session = 2;
+		A->association = 2;
 		A->head = A->counter = 0;
 		A->last = (struct heartbeat){0};
 		speak(A);
-		assert_true(A->last.ack_session == 1 && A->last.flags & HEARTBEAT_REPLY);
+		assert_true(A->last.ack_association == 1 && A->last.flags & HEARTBEAT_REPLY);
 		assert_int_equal(!(A->last.flags & HEARTBEAT_FALLBACK), path == DIRECT);
 		assert_sent(A, .direct = 1, .relayed = path == RELAYED, .frames = path == ETHERNET);
 		assert_int_equal(health_count(rig.h, RECORD_BGP, "old"), 1);
 		status_publish(A, PHASE_READY, 0, 0);
-		assert_true(A->last.ack_session == 2 && A->last.ack == 1 && A->last_records > 0);
+		assert_true(A->last.ack_association == 2 && A->last.ack == 1 &&
+			    A->last_records > 0);
 		assert_int_equal(health_count(rig.h, RECORD_BGP, "old"), 0);
 	}
 }
 
-/* Starts a new session of A. Returns the message that echoes the challenge. */
+/* Starts a new association of A. Returns the message that echoes the challenge. */
 static struct heartbeat peer_restart(void)
 {
-	A->session++;
+	A->association++;
 	A->head = A->counter = 0;
 	A->last = (struct heartbeat){0};
 	speak(A);
@@ -1078,9 +1079,9 @@ static void test_replay_after_the_peer_restarts(void **state)
 		for (size_t i = 0; i < ARRAY_SIZE(recorded); i++) {
 			recorded[i].challenge = 99;
 			deliver(A, &recorded[i]);
-			assert_true(A->last.ack_session == A->session);
+			assert_true(A->last.ack_association == A->association);
 			assert_int_equal(health_count(rig.h, RECORD_BGP, "new"), 1);
-			/* The current session still gets the response to its own challenge. */
+			/* The current association still gets the response to its own challenge. */
 			A->replies = false;
 			run(TIMEOUT / 2);
 			assert_int_equal(A->last.response, 77);
@@ -1089,7 +1090,7 @@ static void test_replay_after_the_peer_restarts(void **state)
 	}
 }
 
-/* Replaces the engine with a new process. A and its session remain. */
+/* Replaces the engine with a new process. A and its association remain. */
 static void self_restart(void)
 {
 	const struct fake before = *A;
@@ -1114,7 +1115,7 @@ static void test_replay_after_this_node_restarts(void **state)
 		A->path = path;
 		for (size_t i = 0; i < ARRAY_SIZE(recorded); i++) {
 			deliver(A, &recorded[i]);
-			assert_true(A->last.ack_session == 0 && node(A)->last_reply != rig.now);
+			assert_true(A->last.ack_association == 0 && node(A)->last_reply != rig.now);
 		}
 		speak(A);
 		assert_true(node(A)->last_reply == rig.now);
@@ -1131,10 +1132,10 @@ static void test_acknowledgment_for_the_previous_process_does_not_count(void **s
 	A->replies = false;
 	A->flags = HEARTBEAT_REPLY;
 	run(MS);
-	assert_true(A->last.session != before.session);
+	assert_true(A->last.association != before.association);
 	struct heartbeat m = message_of(A);
 
-	m.ack_session = before.session;
+	m.ack_association = before.association;
 	m.ack = A->last.head;
 	deliver(A, &m);
 	assert_true(A->last.base == 0 && A->last_records > 0);
@@ -1175,7 +1176,7 @@ static void test_sender_and_recipient_must_match(void **state)
 	assert_false(is_accepted(m, (struct health_source){A->addr}));
 }
 
-static void test_new_session_over_ethernet_needs_a_published_mac(void **state)
+static void test_new_association_over_ethernet_needs_a_published_mac(void **state)
 {
 	(void)state;
 	for (uint8_t mac = 1; mac <= 3; mac++) {
@@ -1185,7 +1186,7 @@ static void test_new_session_over_ethernet_needs_a_published_mac(void **state)
 		publish(A, RECORD_LINK, "eth0", (uint8_t[]){2, 0, 0, 0, 0, 1, LINK_UP}, 7);
 		publish(A, RECORD_LINK, "eth1", (uint8_t[]){2, 0, 0, 0, 0, 2, LINK_UP}, 7);
 		assert_true(is_accepted(message_of(A), from));
-		A->session++;
+		A->association++;
 		assert_int_equal(is_accepted(message_of(A), from), mac <= 2);
 	}
 }
@@ -1410,10 +1411,12 @@ static void test_counters_and_acknowledgments(void **state)
 }
 
 /* Delivers a frame that peer A has broadcast for peer B, from a MAC address that ends in `mac`. */
-static void overhear(uint64_t session, uint64_t counter, uint8_t mac)
+static void overhear(uint64_t association, uint64_t counter, uint8_t mac)
 {
-	struct heartbeat m = {
-		.session = session, .counter = counter, .from_ip = A->addr, .to_ip = B->addr};
+	struct heartbeat m = {.association = association,
+			      .counter = counter,
+			      .from_ip = A->addr,
+			      .to_ip = B->addr};
 	_cleanup_(buf_fini) struct buf data = {0};
 
 	memcpy(m.from, A->name, sizeof(A->name));
@@ -1427,7 +1430,7 @@ static void overhear(uint64_t session, uint64_t counter, uint8_t mac)
 static void test_replayed_broadcast_does_not_redirect_frames(void **state)
 {
 	static const struct {
-		uint64_t session, counter_offset;
+		uint64_t association, counter_offset;
 		uint8_t mac, used;
 	} frames[] = {{9, 0, 11, 11}, {1, 1, 12, 12}, {1, 0, 13, 12}, {9, 1, 14, 12}};
 
@@ -1435,7 +1438,8 @@ static void test_replayed_broadcast_does_not_redirect_frames(void **state)
 	rig_start(2);
 	A->flags = HEARTBEAT_REPLY | HEARTBEAT_FALLBACK;
 	for (size_t i = 0; i < ARRAY_SIZE(frames); i++) {
-		overhear(frames[i].session, A->counter + frames[i].counter_offset, frames[i].mac);
+		overhear(frames[i].association, A->counter + frames[i].counter_offset,
+			 frames[i].mac);
 		speak(A);
 		assert_int_equal(A->last_link.mac.b[5], frames[i].used);
 	}
@@ -1505,7 +1509,7 @@ static void test_own_records(void **state)
 	(void)state;
 	rig_start(1);
 	const struct health_node *self = health_self(rig.h);
-	uint64_t session = A->last.session;
+	uint64_t association = A->last.association;
 
 	memset(key, 'k', RECORD_MAX - 1);
 	health_publish_key(rig.h, RECORD_BGP, key, true);
@@ -1519,19 +1523,19 @@ static void test_own_records(void **state)
 	assert_non_null(health_next_record(self, RECORD_BGP, &(size_t){0}, &(struct rd){0}));
 	health_replace_end(rig.h, RECORD_BGP);
 	assert_null(health_next_record(self, RECORD_BGP, &(size_t){0}, &(struct rd){0}));
-	/* The 4,096th deletion marker starts a new session without the markers. */
+	/* The 4,096th deletion marker starts a new association without the markers. */
 	for (unsigned i = 2; i <= 4096; i++) {
 		snprintf(key, sizeof(key), "%u", i);
 		health_publish_key(rig.h, RECORD_BGP, "again", i % 2 == 0);
 		health_publish_key(rig.h, RECORD_BGP, key, true);
 		if (i == 4096) {
 			run(MS);
-			assert_true(A->last.session == session);
+			assert_true(A->last.association == association);
 		}
 		health_publish_key(rig.h, RECORD_BGP, key, false);
 	}
 	run(MS);
-	assert_true(A->last.session != session && A->last.base == 0 &&
+	assert_true(A->last.association != association && A->last.base == 0 &&
 		    A->last.last == A->last.head);
 	assert_int_equal(health_count(rig.h, RECORD_BGP, "again"), 1);
 	assert_int_equal(*health_record(self, RECORD_BGP, "again").p, 1);
@@ -1671,12 +1675,12 @@ int main(void)
 		TEST(test_longest_pause),
 		TEST(test_pause_expires),
 		TEST(test_confirmed_timeout_ends_the_poll),
-		TEST(test_new_session_must_echo_the_challenge),
+		TEST(test_new_association_must_echo_the_challenge),
 		TEST(test_replay_after_the_peer_restarts),
 		TEST(test_replay_after_this_node_restarts),
 		TEST(test_acknowledgment_for_the_previous_process_does_not_count),
 		TEST(test_sender_and_recipient_must_match),
-		TEST(test_new_session_over_ethernet_needs_a_published_mac),
+		TEST(test_new_association_over_ethernet_needs_a_published_mac),
 		TEST(test_records_are_repeated_only_by_timer),
 		TEST(test_resync_waits_for_all_records),
 		TEST(test_resync_skips_a_peer_without_progress),

@@ -29,8 +29,8 @@ static void test_heartbeat_layout(void **state)
 
 	(void)state;
 	assert_true(heartbeat_decode(message, sizeof(message), &m));
-	assert_true(m.flags == HEARTBEAT_REPLY && m.session == 1 && m.counter == 2);
-	assert_true(m.challenge == 3 && m.response == 4 && m.ack_session == 5 && m.ack == 6);
+	assert_true(m.flags == HEARTBEAT_REPLY && m.association == 1 && m.counter == 2);
+	assert_true(m.challenge == 3 && m.response == 4 && m.ack_association == 5 && m.ack == 6);
 	assert_true(m.base == 7 && m.last == 8 && m.head == 9);
 	assert_true(m.from[0] == 'a' && m.to[0] == 'b' && m.to_ip.b[3] == 2);
 	assert_true(heartbeat_next_record(&m.records, &r));
@@ -59,11 +59,11 @@ static void test_encrypted_heartbeat_matches_the_specification(void **state)
 {
 	const struct heartbeat m = {
 		.flags = HEARTBEAT_FALLBACK | HEARTBEAT_UNHEARD,
-		.session = 0x0102030405060708,
+		.association = 0x0102030405060708,
 		.counter = (5 << 24) + 9,
 		.challenge = 3,
 		.response = 4,
-		.ack_session = 5,
+		.ack_association = 5,
 		.ack = 6,
 		.base = 7,
 		.last = 8,
@@ -153,7 +153,7 @@ static void test_reasons_for_dropping_a_message(void **state)
 static void test_malformed_heartbeats(void **state)
 {
 	static const uint8_t patches[][2] = {
-		{8, 0},    /* session ID 0 */
+		{8, 0},    /* association ID 0 */
 		{56, 9},   /* sequence number `base` exceeds `last` */
 		{72, 7},   /* sequence number `last` exceeds `head` */
 		{73, 99},  /* no sender */
@@ -235,10 +235,10 @@ static void test_largest_heartbeat_is_fully_authenticated(void **state)
 }
 
 /* With equal nonces, equal keys would give the same ciphertext for the first eight bytes. */
-static void test_keys_differ_by_session_and_generation(void **state)
+static void test_keys_differ_by_association_and_generation(void **state)
 {
 	static const struct {
-		uint64_t session, counter;
+		uint64_t association, counter;
 		bool same_key;
 	} cases[] = {{1, 1, true}, {1, (1 << 24) - 1, true}, {1, 1 << 24, false}, {2, 1, false}};
 	const struct gsp_keyring ring = {{{"0123456789abcdef", 16}}, 1};
@@ -246,7 +246,7 @@ static void test_keys_differ_by_session_and_generation(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		struct heartbeat m = {.session = cases[i].session,
+		struct heartbeat m = {.association = cases[i].association,
 				      .counter = cases[i].counter,
 				      .from_ip = ip_of("10.0.0.1"),
 				      .to_ip = ip_of("10.0.0.2")};
@@ -395,7 +395,7 @@ int main(void)
 		cmocka_unit_test(test_malformed_heartbeats),
 		cmocka_unit_test(test_field_limits),
 		cmocka_unit_test(test_largest_heartbeat_is_fully_authenticated),
-		cmocka_unit_test(test_keys_differ_by_session_and_generation),
+		cmocka_unit_test(test_keys_differ_by_association_and_generation),
 		cmocka_unit_test(test_cipher_version_cannot_be_changed),
 		cmocka_unit_test(test_tcp_checksums),
 		cmocka_unit_test(test_checksum_carries),

@@ -25,8 +25,9 @@ static bool reaches_third_node(const struct health *h, const struct peer *recipi
 	for (size_t i = 0; h->intervals_without_ip < 2 && i < h->n_watched; i++) {
 		const struct peer *p = h->watched[i];
 
-		if (p != recipient && p->session.ip_missed == 0 && p->node.state != NODE_UNKNOWN &&
-		    p->node.state != NODE_SUSPECT && p->node.state != NODE_DOWN)
+		if (p != recipient && p->association.ip_missed == 0 &&
+		    p->node.state != NODE_UNKNOWN && p->node.state != NODE_SUSPECT &&
+		    p->node.state != NODE_DOWN)
 			return true;
 	}
 	return false;
@@ -34,14 +35,14 @@ static bool reaches_third_node(const struct health *h, const struct peer *recipi
 
 static struct heartbeat message_for(struct health *h, const struct peer *p, unsigned flags)
 {
-	const struct session *s = &p->session;
+	const struct association *s = &p->association;
 	struct heartbeat m = {
 		.flags = (uint8_t)(flags | (reaches_third_node(h, p) ? HEARTBEAT_HAS_IP : 0)),
-		.session = h->session,
+		.association = h->association,
 		.counter = ++h->counter,
 		.challenge = s->challenge,
 		.response = s->response,
-		.ack_session = s->id,
+		.ack_association = s->id,
 		.ack = s->applied,
 		.head = h->head,
 		.from_ip = h->self.node.addr,
@@ -76,7 +77,7 @@ static void transmit(struct health *h, struct peer *p, const struct heartbeat *m
 		     struct fallback fallback)
 {
 	const struct gsp_key *keys[GSP_KEYS_MAX];
-	size_t n = gsp_peer_next_keys(&p->session.keys, &h->keys, keys);
+	size_t n = gsp_peer_next_keys(&p->association.keys, &h->keys, keys);
 
 	for (size_t i = 0; i < n; i++) {
 		_cleanup_(buf_fini) struct buf data = {0};
@@ -104,9 +105,9 @@ static void transmit(struct health *h, struct peer *p, const struct heartbeat *m
 static const struct ip *relay_next(const struct health *h, struct peer *target)
 {
 	for (size_t i = 0; i < h->n_watched; i++) {
-		const struct peer *p = h->watched[target->session.relay++ % h->n_watched];
+		const struct peer *p = h->watched[target->association.relay++ % h->n_watched];
 
-		if (p != target && p->session.udp_missed == 0 &&
+		if (p != target && p->association.udp_missed == 0 &&
 		    (p->node.state == NODE_UP || p->node.state == NODE_DEGRADED))
 			return &p->node.addr;
 	}
@@ -117,7 +118,7 @@ static const struct ip *relay_next(const struct health *h, struct peer *target)
 static void message_send(struct health *h, struct peer *p, struct heartbeat *m, bool broadcast)
 {
 	static const struct link_peer all_links;
-	const struct session *s = &p->session;
+	const struct association *s = &p->association;
 	bool late_poll = m->flags & HEARTBEAT_FALLBACK;
 	struct fallback fallback = {0};
 
@@ -135,9 +136,9 @@ static void message_send(struct health *h, struct peer *p, struct heartbeat *m, 
 	transmit(h, p, m, fallback);
 }
 
-void session_send(struct health *h, struct peer *p, unsigned flags, bool broadcast, usec_t now)
+void association_send(struct health *h, struct peer *p, unsigned flags, bool broadcast, usec_t now)
 {
-	struct session *s = &p->session;
+	struct association *s = &p->association;
 	struct heartbeat m = message_for(h, p, flags);
 	uint8_t records[HEARTBEAT_MAX];
 	struct wr w = wr_init(records, heartbeat_capacity(&m));
@@ -158,7 +159,7 @@ static void ack_send(struct health *h, struct peer *p)
 {
 	struct heartbeat m = message_for(h, p, 0);
 
-	m.base = m.last = p->session.acked;
+	m.base = m.last = p->association.acked;
 	m.records = rd_init("", 0);
 	message_send(h, p, &m, false);
 }
@@ -170,7 +171,7 @@ static void ack_send(struct health *h, struct peer *p)
  */
 static void message_answer(struct health *h, struct peer *p, const struct heartbeat *m, usec_t now)
 {
-	const struct session *s = &p->session;
+	const struct association *s = &p->association;
 
 	if (s->acked < h->head && s->acked >= s->sent) {
 		peer_timer(h, p, now);
@@ -183,8 +184,8 @@ static void message_answer(struct health *h, struct peer *p, const struct heartb
 }
 
 /*
- * Replies to an unknown session over the path that the request took. The request may be a replay,
- * so the session stays unchanged.
+ * Replies to an unknown association over the path that the request took. The request may be a
+ * replay, so the association stays unchanged.
  */
 static void challenge_send(struct health *h, struct peer *p, const struct heartbeat *request,
 			   struct fallback path)
@@ -197,18 +198,18 @@ static void challenge_send(struct health *h, struct peer *p, const struct heartb
 	transmit(h, p, &m, path);
 }
 
-static void session_begin(struct health *h, struct peer *p, uint64_t id)
+static void association_begin(struct health *h, struct peer *p, uint64_t id)
 {
-	struct session *s = &p->session;
+	struct association *s = &p->association;
 
-	*s = (struct session){
+	*s = (struct association){
 		.id = id, .challenge = random_id(h), .keys = s->keys, .link = s->link};
 	records_mark(p, 0);
 }
 
 static void records_apply(struct health *h, struct peer *p, struct heartbeat *m, usec_t now)
 {
-	struct session *s = &p->session;
+	struct association *s = &p->association;
 	struct wire_record r;
 
 	if (m->base <= s->applied && m->last > s->applied) {
@@ -243,7 +244,7 @@ static bool follows_interruption(const struct health *h, const struct peer *p, u
  * Counts the messages without progress, but only one per retransmission of the peer: any number of
  * acknowledgments can arrive between a lost message and its repetition.
  */
-static void stall_track(const struct health *h, struct session *s, bool progress, usec_t now)
+static void stall_track(const struct health *h, struct association *s, bool progress, usec_t now)
 {
 	if (progress) {
 		s->stalled = 0;
@@ -255,10 +256,10 @@ static void stall_track(const struct health *h, struct session *s, bool progress
 
 static void message_accept(struct health *h, struct peer *p, struct heartbeat *m, usec_t now)
 {
-	struct session *s = &p->session;
+	struct association *s = &p->association;
 	usec_t interval = HEARTBEAT_INTERVAL(h->cfg.timeout);
-	uint64_t acked = m->ack_session == h->session && m->ack <= h->head ? m->ack : 0;
-	const struct session before = *s;
+	uint64_t acked = m->ack_association == h->association && m->ack <= h->head ? m->ack : 0;
+	const struct association before = *s;
 
 	s->counter = m->counter;
 	s->response = m->challenge;
@@ -270,7 +271,7 @@ static void message_accept(struct health *h, struct peer *p, struct heartbeat *m
 	if (m->flags & HEARTBEAT_UNHEARD) {
 		h->unheard = true;
 		/* The link on which the message arrived may be unable to send. */
-		session_send(h, p, HEARTBEAT_REPLY, node_is_active(p->node.state), now);
+		association_send(h, p, HEARTBEAT_REPLY, node_is_active(p->node.state), now);
 		return;
 	}
 	/* A peer that stalls is slow to set that flag, but its acknowledgments stop at once. */
@@ -302,17 +303,17 @@ static void message_accept(struct health *h, struct peer *p, struct heartbeat *m
 		h->heartbeat_at = now;
 }
 
-static void session_recv(struct health *h, struct peer *p, struct heartbeat *m,
-			 struct fallback path, usec_t now)
+static void association_recv(struct health *h, struct peer *p, struct heartbeat *m,
+			     struct fallback path, usec_t now)
 {
-	struct session *s = &p->session;
+	struct association *s = &p->association;
 
-	if (m->session != s->id && m->response != s->challenge) {
+	if (m->association != s->id && m->response != s->challenge) {
 		challenge_send(h, p, m, path);
 		return;
 	}
-	if (m->session != s->id)
-		session_begin(h, p, m->session);
+	if (m->association != s->id)
+		association_begin(h, p, m->association);
 	if (m->counter < s->counter) {
 		drop(h, "replayed or reordered");
 		return;
@@ -351,8 +352,8 @@ static void relay(struct health *h, const struct heartbeat *m, const struct ip *
 
 /*
  * Reports whether a message can have come from the node that it names. A datagram must come from
- * that node or through a peer. A frame that starts a new session must come from a MAC address that
- * the node has published, unless those records may be outdated.
+ * that node or through a peer. A frame that starts a new association must come from a MAC address
+ * that the node has published, unless those records may be outdated.
  */
 static bool source_matches(const struct health *h, const struct heartbeat *m,
 			   const struct health_source *from)
@@ -360,7 +361,8 @@ static bool source_matches(const struct health *h, const struct heartbeat *m,
 	const struct peer *p = table_find(&h->peers, m->from);
 
 	if (from->link.ifindex)
-		return !p || !node_is_active(p->node.state) || m->session == p->session.id ||
+		return !p || !node_is_active(p->node.state) ||
+		       m->association == p->association.id ||
 		       !link_state_next(&p->node, &(size_t){0}, &(struct link_state){0}) ||
 		       link_state_has_mac(&p->node, &from->link.mac);
 	if (ip_eq(&from->addr, &m->from_ip))
@@ -394,19 +396,19 @@ bool health_recv(struct health *h, const void *data, size_t len, const struct he
 
 	/* A broadcast to another node still shows how to reach the sender without broadcasting. */
 	if (p && link &&
-	    (!p->session.link.ifindex ||
-	     (m.session == p->session.id && m.counter > p->session.counter)))
-		p->session.link = *link;
+	    (!p->association.link.ifindex ||
+	     (m.association == p->association.id && m.counter > p->association.counter)))
+		p->association.link = *link;
 	if (!p || !for_us) {
 		if (!link)
 			relay(h, &m, &from->addr, data, len);
 		return true;
 	}
-	if (m.session != p->session.id)
-		p->session.keys = (struct gsp_peer_keys){0};
-	gsp_peer_used(&p->session.keys, key);
+	if (m.association != p->association.id)
+		p->association.keys = (struct gsp_peer_keys){0};
+	gsp_peer_used(&p->association.keys, key);
 	bool relayed = !link && !ip_eq(&from->addr, &m.from_ip);
 
-	session_recv(h, p, &m, (struct fallback){link, relayed ? &from->addr : NULL}, now);
+	association_recv(h, p, &m, (struct fallback){link, relayed ? &from->addr : NULL}, now);
 	return true;
 }
