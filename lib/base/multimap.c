@@ -11,19 +11,19 @@
 
 #define IS_LIST ((uintptr_t)1)
 
-struct values {
+struct value_list {
 	const void **items;
 	size_t n, cap;
 };
 
-static struct values *list_of(const void *slot)
+static struct value_list *list_of(const void *slot)
 {
 	uintptr_t bits = (uintptr_t)slot;
 
-	return bits & IS_LIST ? (struct values *)(bits & ~IS_LIST) : NULL;
+	return bits & IS_LIST ? (struct value_list *)(bits & ~IS_LIST) : NULL;
 }
 
-static void values_free(struct values *v)
+static void values_free(struct value_list *v)
 {
 	if (!v)
 		return;
@@ -31,7 +31,7 @@ static void values_free(struct values *v)
 	free(v);
 }
 
-static void values_add(struct values *v, const void *value)
+static void values_add(struct value_list *v, const void *value)
 {
 	ARRAY_GROW(v->items, v->n, v->cap);
 	v->items[v->n++] = value;
@@ -47,7 +47,7 @@ void multimap_fini(struct multimap *m)
 void multimap_add(struct multimap *m, const char *key, const void *value)
 {
 	void *slot = table_find(&m->keys, key);
-	struct values *v = list_of(slot);
+	struct value_list *v = list_of(slot);
 
 	assert(!list_of(value));
 	if (!slot) {
@@ -65,7 +65,7 @@ void multimap_add(struct multimap *m, const char *key, const void *value)
 void multimap_del(struct multimap *m, const char *key, const void *value)
 {
 	void *slot = table_find(&m->keys, key);
-	struct values *v = list_of(slot);
+	struct value_list *v = list_of(slot);
 
 	assert(slot);
 	for (size_t i = 0; v && i < v->n; i++) {
@@ -83,7 +83,7 @@ void multimap_del(struct multimap *m, const char *key, const void *value)
 struct multimap_list multimap_find(const struct multimap *m, const char *key)
 {
 	const struct table_entry *e = table_find_entry(&m->keys, key);
-	const struct values *v = e ? list_of(e->value) : NULL;
+	const struct value_list *v = e ? list_of(e->value) : NULL;
 
 	if (v)
 		return (struct multimap_list){v->items, v->n};

@@ -68,13 +68,13 @@ void build_bfds(struct build *b)
 }
 
 /* Returns a pool with IPv6 addresses that is advertised to the peer, or NULL. */
-static const struct pool_work *v6_pool_of(const struct build *b, const char *peer)
+static const struct pool_build *v6_pool_of(const struct build *b, const char *peer)
 {
 	for (size_t i = 0; i < b->n_pools; i++) {
-		const struct pool_work *p = &b->pools[i];
+		const struct pool_build *p = &b->pools[i];
 
 		for (size_t j = 0; p->has_v6 && j < p->n_bgpadvs; j++) {
-			const struct adv_work *adv = p->bgpadvs[j];
+			const struct bgpadv_build *adv = p->bgpadvs[j];
 
 			if (!adv->rejected &&
 			    (adv->peers.n == 0 || strs_bsearch(&adv->peers, peer)))
@@ -87,12 +87,12 @@ static const struct pool_work *v6_pool_of(const struct build *b, const char *pee
 void check_echo_mode(struct build *b)
 {
 	for (size_t i = 0; i < b->n_peers; i++) {
-		struct peer_work *p = &b->peers[i];
+		struct peer_build *p = &b->peers[i];
 		const struct bfdprofile *bfd = table_find(&b->bfd_names, p->in->bfd_profile);
 
 		if (p->rejected || !bfd || !bfd->echo_mode)
 			continue;
-		const struct pool_work *pool = v6_pool_of(b, p->in->obj.meta.name);
+		const struct pool_build *pool = v6_pool_of(b, p->in->obj.meta.name);
 
 		if (!pool)
 			continue;

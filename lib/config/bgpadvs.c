@@ -51,7 +51,7 @@ static bool check_adv(struct build *b, const struct bgpadvertisement *in)
  * Returns the equivalence class for the localPref check. Members of a class never conflict with
  * each other, and all conflict with the same other advertisements.
  */
-static size_t class_of(struct table *classes, const struct adv_work *w)
+static size_t class_of(struct table *classes, const struct bgpadv_build *w)
 {
 	struct buf key = {0};
 
@@ -61,14 +61,14 @@ static size_t class_of(struct table *classes, const struct adv_work *w)
 	return class_find(classes, &key, &w->peers);
 }
 
-struct selection {
-	struct pool_work **pools;
+struct pool_selection {
+	struct pool_build **pools;
 	size_t n, cap;
 };
 
-static void add_pool(struct build *b, struct pool_work *p, void *user)
+static void add_pool(struct build *b, struct pool_build *p, void *user)
 {
-	struct selection *s = user;
+	struct pool_selection *s = user;
 
 	(void)b;
 	ARRAY_GROW(s->pools, s->n, s->cap);
@@ -76,7 +76,7 @@ static void add_pool(struct build *b, struct pool_work *p, void *user)
 }
 
 static bool check_pool(struct build *b, const struct bgpadvertisement *in,
-		       const struct pool_work *p)
+		       const struct pool_build *p)
 {
 	if (p->has_v4 && (unsigned)in->aggregation_length < p->min_len_v4)
 		return build_reject(b, &in->obj, "spec.aggregationLength",
@@ -131,10 +131,10 @@ static void warn_attributes(struct build *b, const struct bgpadvertisement *in)
 			   "advertisement; use spec.localPref instead");
 }
 
-static bool build_adv(struct build *b, struct adv_work *w)
+static bool build_adv(struct build *b, struct bgpadv_build *w)
 {
 	const struct bgpadvertisement *in = w->in;
-	struct selection s = {0};
+	struct pool_selection s = {0};
 	bool ok = true;
 
 	w->out = arena_alloc(b->arena, sizeof(*w->out));
@@ -157,7 +157,7 @@ static bool build_adv(struct build *b, struct adv_work *w)
 	for (size_t i = 0; i < s.n && ok; i++)
 		ok = check_pool(b, in, s.pools[i]);
 	for (size_t i = 0; i < s.n && ok; i++) {
-		struct pool_work *p = s.pools[i];
+		struct pool_build *p = s.pools[i];
 
 		ARRAY_GROW(p->bgpadvs, p->n_bgpadvs, p->cap_bgpadvs);
 		p->bgpadvs[p->n_bgpadvs++] = w;
@@ -178,9 +178,9 @@ void build_bgpadvs(struct build *b)
 
 	b->advs = arena_calloc(b->scratch, n, sizeof(*b->advs));
 	for (size_t i = 0; i < n; i++) {
-		struct adv_work *w = &b->advs[b->n_advs];
+		struct bgpadv_build *w = &b->advs[b->n_advs];
 
-		*w = (struct adv_work){.in = (const void *)order[i]};
+		*w = (struct bgpadv_build){.in = (const void *)order[i]};
 		if (!nodes_select_local(b, &w->in->node_selectors) || !check_adv(b, w->in) ||
 		    !build_adv(b, w))
 			continue;

@@ -36,7 +36,7 @@ static void emit_peers(struct build *b)
 }
 
 /* Returns the valid advertisements in `list`, sorted by name. */
-static const struct config_bgpadv **emit_advs(struct build *b, struct adv_work *const *list,
+static const struct config_bgpadv **emit_advs(struct build *b, struct bgpadv_build *const *list,
 					      size_t n, size_t *n_out)
 {
 	const struct config_bgpadv **out = arena_calloc(b->arena, n, sizeof(*out));
@@ -56,7 +56,7 @@ static void emit_pools(struct build *b)
 	struct config_pool *out = arena_calloc(b->arena, b->n_pools, sizeof(*out));
 
 	for (size_t i = 0; i < b->n_pools; i++) {
-		struct pool_work *p = &b->pools[i];
+		struct pool_build *p = &b->pools[i];
 
 		out[i] = *p->out;
 		out[i].l2advs = arena_memdup(b->arena, p->l2advs, p->n_l2advs * sizeof(*p->l2advs));
@@ -71,7 +71,7 @@ static void emit_pools(struct build *b)
 
 static void emit(struct build *b)
 {
-	struct adv_work **all = arena_calloc(b->scratch, b->n_advs, sizeof(*all));
+	struct bgpadv_build **all = arena_calloc(b->scratch, b->n_advs, sizeof(*all));
 
 	for (size_t i = 0; i < b->n_advs; i++)
 		all[i] = &b->advs[i];

@@ -33,7 +33,7 @@ struct node_cache {
 };
 
 /* Build state of a BGPAdvertisement, including the values that the conflict checks compare. */
-struct adv_work {
+struct bgpadv_build {
 	const struct bgpadvertisement *in;
 	struct config_bgpadv *out;
 	const struct node_set *nodes;
@@ -43,7 +43,7 @@ struct adv_work {
 	bool rejected;
 };
 
-struct pool_work {
+struct pool_build {
 	const struct ipaddresspool *in;
 	struct config_pool *out;
 	bool has_v4, has_v6;
@@ -55,11 +55,11 @@ struct pool_work {
 	const char *min_len_v4_entry, *min_len_v6_entry;
 	const struct config_l2adv **l2advs;
 	size_t n_l2advs, cap_l2advs;
-	struct adv_work **bgpadvs;
+	struct bgpadv_build **bgpadvs;
 	size_t n_bgpadvs, cap_bgpadvs;
 };
 
-struct peer_work {
+struct peer_build {
 	const struct bgppeer *in;
 	const struct node_set *nodes;
 	struct config_peer *out;
@@ -83,11 +83,11 @@ struct build {
 	/* Names of all pools and peers, even rejected ones. Empty with ignore_references. */
 	struct table known_pools, known_peers;
 	struct label_index pool_labels, namespace_labels;
-	struct pool_work *pools; /* valid pools; sorted by name after build_pools() */
+	struct pool_build *pools; /* valid pools; sorted by name after build_pools() */
 	size_t n_pools;
-	struct peer_work *peers;
+	struct peer_build *peers;
 	size_t n_peers;
-	struct adv_work *advs; /* oldest first */
+	struct bgpadv_build *advs; /* oldest first */
 	size_t n_advs, n_classes;
 };
 
@@ -198,7 +198,7 @@ void check_peer_pairs(struct build *b);
 /* Validates the IPAddressPools and fills b->pools (pools.c). */
 void build_pools(struct build *b);
 /* Parses a pool's address lists. Returns false if the pool is rejected (ranges.c). */
-bool build_ranges(struct build *b, struct pool_work *p);
+bool build_ranges(struct build *b, struct pool_build *p);
 /* Rejects pools that overlap themselves or an older pool (overlap.c). */
 void check_overlaps(struct build *b);
 /* Validates the L2Advertisements and attaches each to the pools it selects (l2advs.c). */
@@ -209,7 +209,7 @@ void build_l2advs(struct build *b);
  */
 void pools_select(struct build *b, const struct api_object *obj, const struct strs *names,
 		  const struct selectors *selectors,
-		  void (*fn)(struct build *b, struct pool_work *p, void *user), void *user);
+		  void (*fn)(struct build *b, struct pool_build *p, void *user), void *user);
 /* Validates the BGPAdvertisements and attaches each to the pools it selects (bgpadvs.c). */
 void build_bgpadvs(struct build *b);
 /* Rejects BGPAdvertisements whose localPref conflicts with an older one (localpref.c). */

@@ -46,14 +46,14 @@ struct selectors copy_selectors(struct arena *a, const struct selectors *s)
 	return (struct selectors){items, s->n};
 }
 
-struct ordered {
+struct ordered_object {
 	const struct api_object *obj;
 	bool newest;
 };
 
 static int older_first(const void *x, const void *y)
 {
-	const struct ordered *p = x, *q = y;
+	const struct ordered_object *p = x, *q = y;
 	const struct meta *a = &p->obj->meta, *b = &q->obj->meta;
 
 	if (p->newest != q->newest)
@@ -68,11 +68,11 @@ static int older_first(const void *x, const void *y)
 const struct api_object **build_sort_by_age(struct build *b, const void *list, size_t n)
 {
 	const struct api_object *const *in = list;
-	struct ordered *order = arena_calloc(b->scratch, n, sizeof(*order));
+	struct ordered_object *order = arena_calloc(b->scratch, n, sizeof(*order));
 	const struct api_object **out = arena_calloc(b->scratch, n, sizeof(*out));
 
 	for (size_t i = 0; i < n; i++)
-		order[i] = (struct ordered){in[i], in[i] == b->opt->newest};
+		order[i] = (struct ordered_object){in[i], in[i] == b->opt->newest};
 	if (n > 1)
 		qsort(order, n, sizeof(*order), older_first);
 	for (size_t i = 0; i < n; i++)

@@ -10,7 +10,7 @@
 #include "metallb/buf.h"
 #include "metallb/xalloc.h"
 
-struct l2_work {
+struct l2adv_build {
 	struct config_l2adv *out;
 	size_t class; /* equivalence class; starts at 1 */
 };
@@ -93,15 +93,15 @@ static size_t class_of(struct build *b, struct table *classes, const struct l2ad
 }
 
 /* Context for add_to_pool(), which skips pools that already have an equivalent advertisement. */
-struct select {
-	const struct l2_work *adv;
+struct l2adv_selection {
+	const struct l2adv_build *adv;
 	/* The (pool index, class) pairs added so far. */
 	struct table *seen;
 };
 
-static void add_to_pool(struct build *b, struct pool_work *p, void *user)
+static void add_to_pool(struct build *b, struct pool_build *p, void *user)
 {
-	struct select *s = user;
+	struct l2adv_selection *s = user;
 	size_t key[2] = {(size_t)(p - b->pools), s->adv->class};
 
 	if (table_set_n(s->seen, key, sizeof(key), p))
@@ -110,8 +110,8 @@ static void add_to_pool(struct build *b, struct pool_work *p, void *user)
 	p->l2advs[p->n_l2advs++] = s->adv->out;
 }
 
-static struct l2_work build_l2adv(struct build *b, struct table *classes,
-				  const struct l2advertisement *in)
+static struct l2adv_build build_l2adv(struct build *b, struct table *classes,
+				      const struct l2advertisement *in)
 {
 	const struct node_set *nodes = nodes_select(b, &in->node_selectors);
 	struct config_l2adv *out = arena_alloc(b->arena, sizeof(*out));
@@ -126,7 +126,7 @@ static struct l2_work build_l2adv(struct build *b, struct table *classes,
 		.spread_connections = in->spread_connections,
 	};
 	score_nodes(b, in, nodes, out);
-	return (struct l2_work){out, class_of(b, classes, in, nodes)};
+	return (struct l2adv_build){out, class_of(b, classes, in, nodes)};
 }
 
 void build_l2advs(struct build *b)
@@ -144,8 +144,8 @@ void build_l2advs(struct build *b)
 
 		if (!check_l2adv(b, in))
 			continue;
-		struct l2_work w = build_l2adv(b, &classes, in);
-		struct select s = {&w, &seen};
+		struct l2adv_build w = build_l2adv(b, &classes, in);
+		struct l2adv_selection s = {&w, &seen};
 
 		all[m++] = w.out;
 		pools_select(b, &in->obj, &in->pools, &in->pool_selectors, add_to_pool, &s);

@@ -23,7 +23,7 @@ struct conflict_cache {
 	size_t n;
 };
 
-static bool peers_intersect(const struct adv_work *x, const struct adv_work *y)
+static bool peers_intersect(const struct bgpadv_build *x, const struct bgpadv_build *y)
 {
 	if (x->peers.n > y->peers.n)
 		return peers_intersect(y, x);
@@ -39,15 +39,15 @@ static bool peers_intersect(const struct adv_work *x, const struct adv_work *y)
  * Reports whether two advertisements select a common node. If no Nodes are known, as with local
  * manifests, returns true if either advertisement has no nodeSelectors.
  */
-static bool nodes_intersect(const struct build *b, const struct adv_work *x,
-			    const struct adv_work *y)
+static bool nodes_intersect(const struct build *b, const struct bgpadv_build *x,
+			    const struct bgpadv_build *y)
 {
 	if (b->nodes.n_nodes == 0)
 		return x->in->node_selectors.n == 0 || y->in->node_selectors.n == 0;
 	return node_sets_intersect(b, x->nodes, y->nodes);
 }
 
-static bool same_route(const struct adv_work *x, const struct adv_work *y, enum families f)
+static bool same_route(const struct bgpadv_build *x, const struct bgpadv_build *y, enum families f)
 {
 	bool v4 = x->out->aggregation_length == y->out->aggregation_length;
 	bool v6 = x->out->aggregation_length_v6 == y->out->aggregation_length_v6;
@@ -57,8 +57,8 @@ static bool same_route(const struct adv_work *x, const struct adv_work *y, enum 
 	return f == ONLY_V6 ? v6 : v4 || v6;
 }
 
-static bool conflict(const struct build *b, const struct adv_work *x, const struct adv_work *y,
-		     enum families f)
+static bool conflict(const struct build *b, const struct bgpadv_build *x,
+		     const struct bgpadv_build *y, enum families f)
 {
 	return x->out->attrs.local_pref != y->out->attrs.local_pref &&
 	       x->in->service_selectors.n == 0 && y->in->service_selectors.n == 0 &&
@@ -66,7 +66,8 @@ static bool conflict(const struct build *b, const struct adv_work *x, const stru
 }
 
 static bool conflict_cached(const struct build *b, struct conflict_cache *m,
-			    const struct adv_work *x, const struct adv_work *y, enum families f)
+			    const struct bgpadv_build *x, const struct bgpadv_build *y,
+			    enum families f)
 {
 	if (x->class == y->class)
 		return false;
@@ -83,8 +84,8 @@ static bool conflict_cached(const struct build *b, struct conflict_cache *m,
  * Stores in `out` the pool's oldest valid advertisement from each class of equivalent
  * advertisements. Returns the number stored.
  */
-static size_t pick_representatives(const struct pool_work *p, uint8_t *seen, size_t n_classes,
-				   struct adv_work **out)
+static size_t pick_representatives(const struct pool_build *p, uint8_t *seen, size_t n_classes,
+				   struct bgpadv_build **out)
 {
 	size_t n = 0;
 
@@ -101,9 +102,9 @@ static size_t pick_representatives(const struct pool_work *p, uint8_t *seen, siz
  * Returns an advertisement in `older` that predates `adv` and has a conflicting localPref, or NULL.
  * Comparing pointers compares ages, because b->advs is sorted by age.
  */
-static const struct adv_work *find_conflict(const struct build *b, struct conflict_cache *m,
-					    struct adv_work *const *older, size_t n,
-					    const struct adv_work *adv, enum families f)
+static const struct bgpadv_build *find_conflict(const struct build *b, struct conflict_cache *m,
+						struct bgpadv_build *const *older, size_t n,
+						const struct bgpadv_build *adv, enum families f)
 {
 	for (size_t i = 0; i < n && older[i] < adv; i++)
 		if (!older[i]->rejected && conflict_cached(b, m, older[i], adv, f))
@@ -111,8 +112,8 @@ static const struct adv_work *find_conflict(const struct build *b, struct confli
 	return NULL;
 }
 
-static void check_pool(struct build *b, struct conflict_cache *m, struct pool_work *p,
-		       uint8_t *seen, struct adv_work **representatives)
+static void check_pool(struct build *b, struct conflict_cache *m, struct pool_build *p,
+		       uint8_t *seen, struct bgpadv_build **representatives)
 {
 	enum families f = ONLY_V4;
 
@@ -123,8 +124,8 @@ static void check_pool(struct build *b, struct conflict_cache *m, struct pool_wo
 	if (n < 2)
 		return;
 	for (size_t i = 0; i < p->n_bgpadvs; i++) {
-		struct adv_work *adv = p->bgpadvs[i];
-		const struct adv_work *other =
+		struct bgpadv_build *adv = p->bgpadvs[i];
+		const struct bgpadv_build *other =
 			adv->rejected ? NULL : find_conflict(b, m, representatives, n, adv, f);
 
 		if (!other)
@@ -144,7 +145,7 @@ void check_local_prefs(struct build *b)
 {
 	struct conflict_cache m = {.n = b->n_classes};
 	uint8_t *seen = arena_alloc(b->scratch, b->n_classes + 1);
-	struct adv_work **representatives =
+	struct bgpadv_build **representatives =
 		arena_calloc(b->scratch, b->n_advs, sizeof(*representatives));
 
 	if (b->n_classes < 2)

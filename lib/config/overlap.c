@@ -14,15 +14,15 @@
 
 struct span {
 	struct ip first, last;
-	struct pool_work *pool;
+	struct pool_build *pool;
 	const struct config_range *range;
 };
 
-struct accepted {
+struct accepted_spans {
 	uint64_t *level[LEVELS];
 };
 
-static void accepted_add(struct accepted *k, size_t i)
+static void accepted_add(struct accepted_spans *k, size_t i)
 {
 	for (int l = 0; l < LEVELS; l++, i /= 64)
 		k->level[l][i / 64] |= UINT64_C(1) << (i % 64);
@@ -37,7 +37,7 @@ static size_t highest(uint64_t word)
  * Returns the highest index below i that belongs to an accepted range, or SIZE_MAX if there is
  * none.
  */
-static size_t accepted_below(const struct accepted *k, size_t i)
+static size_t accepted_below(const struct accepted_spans *k, size_t i)
 {
 	for (int l = 0; l < LEVELS; l++, i /= 64) {
 		uint64_t below = i % 64 ? k->level[l][i / 64] << (64 - i % 64) >> (64 - i % 64) : 0;
@@ -53,7 +53,8 @@ static size_t accepted_below(const struct accepted *k, size_t i)
 }
 
 static const struct span *find_overlap(const struct span *spans, size_t n,
-				       const struct accepted *accepted, const struct ip_range *r)
+				       const struct accepted_spans *accepted,
+				       const struct ip_range *r)
 {
 	size_t i = accepted_below(accepted, ip_upper_bound(spans, n, sizeof(*spans),
 							   offsetof(struct span, first), &r->last));
@@ -61,11 +62,11 @@ static const struct span *find_overlap(const struct span *spans, size_t n,
 	return i != SIZE_MAX && ip_cmp(&spans[i].last, &r->first) >= 0 ? &spans[i] : NULL;
 }
 
-struct work {
+struct overlap_search {
 	struct span *spans;
 	size_t n;
 	size_t *span_index; /* each range's index in `spans`, in pool order */
-	struct accepted accepted;
+	struct accepted_spans accepted;
 };
 
 static int span_cmp(const void *x, const void *y)
@@ -76,7 +77,7 @@ static int span_cmp(const void *x, const void *y)
 }
 
 /* Collects and sorts the ranges of all pools, and allocates the bitmaps. */
-static void work_init(struct build *b, struct work *w)
+static void work_init(struct build *b, struct overlap_search *w)
 {
 	size_t n = 0, size;
 
@@ -100,7 +101,7 @@ static void work_init(struct build *b, struct work *w)
 	}
 }
 
-static void index_spans(struct build *b, struct work *w)
+static void index_spans(struct build *b, struct overlap_search *w)
 {
 	size_t *start = arena_calloc(b->scratch, b->n_pools, sizeof(*start)), n = 0;
 
@@ -116,7 +117,7 @@ static void index_spans(struct build *b, struct work *w)
 	}
 }
 
-static bool reject(struct build *b, const struct pool_work *p, size_t i, const struct span *other)
+static bool reject(struct build *b, const struct pool_build *p, size_t i, const struct span *other)
 {
 	const char *field = arena_printf(b->scratch, "spec.addresses[%zu]", i);
 
@@ -129,7 +130,7 @@ static bool reject(struct build *b, const struct pool_work *p, size_t i, const s
 }
 
 /* Checks a pool's ranges against the older pools, then against each other. */
-static bool check_pool(struct build *b, const struct work *w, const struct pool_work *p,
+static bool check_pool(struct build *b, const struct overlap_search *w, const struct pool_build *p,
 		       const size_t *span_index)
 {
 	size_t n = p->out->n_ranges;
@@ -156,13 +157,13 @@ static bool check_pool(struct build *b, const struct work *w, const struct pool_
 
 void check_overlaps(struct build *b)
 {
-	struct work w = {0};
+	struct overlap_search w = {0};
 	size_t n = 0, start = 0;
 
 	work_init(b, &w);
 	index_spans(b, &w);
 	/* b->pools is compacted below, so point the spans at a stable copy. */
-	struct pool_work *old = arena_memdup(b->scratch, b->pools, b->n_pools * sizeof(*old));
+	struct pool_build *old = arena_memdup(b->scratch, b->pools, b->n_pools * sizeof(*old));
 
 	for (size_t i = 0; i < w.n; i++)
 		w.spans[i].pool = &old[w.spans[i].pool - b->pools];

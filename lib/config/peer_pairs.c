@@ -13,7 +13,8 @@ static const char *neighbor(const struct bgppeer *p)
 	return *p->peer_address ? p->peer_address : p->interface;
 }
 
-static bool share_node(const struct build *b, const struct peer_work *x, const struct peer_work *y)
+static bool share_node(const struct build *b, const struct peer_build *x,
+		       const struct peer_build *y)
 {
 	return b->nodes.n_nodes == 0 || node_sets_intersect(b, x->nodes, y->nodes);
 }
@@ -56,15 +57,16 @@ static bool is_same_session(const struct config_peer *a, const struct config_pee
 }
 
 /* Unlike share_node(), requires proof: two selectors may be disjoint if no node is known. */
-static bool surely_share_node(const struct build *b, const struct peer_work *x,
-			      const struct peer_work *y)
+static bool surely_share_node(const struct build *b, const struct peer_build *x,
+			      const struct peer_build *y)
 {
 	if (b->nodes.n_nodes == 0)
 		return x->in->node_selectors.n == 0 || y->in->node_selectors.n == 0;
 	return node_sets_intersect(b, x->nodes, y->nodes);
 }
 
-static bool check_duplicate(struct build *b, const struct peer_work *old, const struct peer_work *p)
+static bool check_duplicate(struct build *b, const struct peer_build *old,
+			    const struct peer_build *p)
 {
 	if (&p->in->obj != b->opt->newest || !is_same_session(old->out, p->out) ||
 	    !surely_share_node(b, old, p))
@@ -76,7 +78,7 @@ static bool check_duplicate(struct build *b, const struct peer_work *old, const 
 				   old->in->obj.meta.name);
 }
 
-static bool check_against(struct build *b, const struct peer_work *old, const struct peer_work *p)
+static bool check_against(struct build *b, const struct peer_build *old, const struct peer_build *p)
 {
 	if (b->opt->backend != BACKEND_FRR_K8S)
 		return check_duplicate(b, old, p);

@@ -167,7 +167,7 @@ void build_peers(struct build *b)
 			continue;
 		out[i].age_rank = b->n_peers;
 		table_set(&b->peer_names, p->obj.meta.name, &out[i]);
-		b->peers[b->n_peers++] = (struct peer_work){
+		b->peers[b->n_peers++] = (struct peer_build){
 			.in = p,
 			.nodes = nodes_select(b, &p->node_selectors),
 			.out = &out[i],

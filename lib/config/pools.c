@@ -50,7 +50,7 @@ static bool build_allocation(struct build *b, const struct ipaddresspool *p,
 	return true;
 }
 
-static bool build_pool(struct build *b, struct pool_work *w)
+static bool build_pool(struct build *b, struct pool_build *w)
 {
 	const struct ipaddresspool *p = w->in;
 
@@ -72,7 +72,7 @@ static bool build_pool(struct build *b, struct pool_work *w)
 
 static int by_name(const void *x, const void *y)
 {
-	const struct pool_work *a = x, *b = y;
+	const struct pool_build *a = x, *b = y;
 
 	return strcmp(a->out->name, b->out->name);
 }
@@ -96,13 +96,13 @@ void build_pools(struct build *b)
 	b->pools = arena_calloc(b->scratch, n, sizeof(*b->pools));
 	index_namespaces(b);
 	for (size_t i = 0; i < n; i++) {
-		struct pool_work w = {.in = (const void *)order[i], .out = &out[i]};
+		struct pool_build w = {.in = (const void *)order[i], .out = &out[i]};
 		const struct api_object *previous = build_last_supported(b, order[i]);
 		bool valid = build_pool(b, &w);
 
 		/* Skipping the pool would withdraw its VIPs. */
 		if (!valid && previous && previous != order[i]) {
-			w = (struct pool_work){.in = (const void *)previous, .out = &out[i]};
+			w = (struct pool_build){.in = (const void *)previous, .out = &out[i]};
 			valid = build_pool(b, &w);
 		}
 		if (!valid)
@@ -126,14 +126,14 @@ void build_pools(struct build *b)
 
 void pools_select(struct build *b, const struct api_object *obj, const struct strs *names,
 		  const struct selectors *selectors,
-		  void (*fn)(struct build *b, struct pool_work *p, void *user), void *user)
+		  void (*fn)(struct build *b, struct pool_build *p, void *user), void *user)
 {
 	bool all = names->n == 0 && selectors->n == 0;
 	struct strs sorted = strs_sorted(b->scratch, names);
 	uint64_t *bits = arena_calloc(b->scratch, b->pool_labels.n_words, sizeof(*bits));
 
 	for (size_t i = 0; i < sorted.n; i++) {
-		struct pool_work *p = table_find(&b->pool_names, sorted.items[i]);
+		struct pool_build *p = table_find(&b->pool_names, sorted.items[i]);
 
 		if (p)
 			fn(b, p, user);
@@ -145,7 +145,7 @@ void pools_select(struct build *b, const struct api_object *obj, const struct st
 	if (all || selectors->n > 0)
 		label_index_match(b, &b->pool_labels, selectors, bits);
 	for (size_t i = 0; i < b->n_pools; i++) {
-		struct pool_work *p = &b->pools[i];
+		struct pool_build *p = &b->pools[i];
 
 		if ((bits[i / 64] >> (i % 64) & 1) && !strs_bsearch(&sorted, p->out->name))
 			fn(b, p, user);

@@ -83,7 +83,7 @@ bool config_parse_range(const char *text, struct ip_range *r, struct err *err)
 }
 
 /* Parses spec.avoidAddresses, which accepts single IPs as well as CIDRs and ranges. */
-static bool build_avoid(struct build *b, struct pool_work *p)
+static bool build_avoid(struct build *b, struct pool_build *p)
 {
 	const struct strs *in = &p->in->avoid_addresses;
 	struct ip_range *out = arena_calloc(b->arena, in->n, sizeof(*out));
@@ -115,7 +115,7 @@ static bool can_allocate(const struct config_pool *pool, const struct ip *ip)
 }
 
 /* Parses an entry of spec.returnGateways. Returns NULL, or what is wrong with the entry. */
-static const char *gateway_parse(const struct pool_work *p, const char *text, struct ip *ip)
+static const char *gateway_parse(const struct pool_build *p, const char *text, struct ip *ip)
 {
 	if (!ip_parse(text, ip))
 		return "is not an IP address";
@@ -129,7 +129,7 @@ static const char *gateway_parse(const struct pool_work *p, const char *text, st
 	return NULL;
 }
 
-static bool build_gateways(struct build *b, struct pool_work *p)
+static bool build_gateways(struct build *b, struct pool_build *p)
 {
 	const struct strs *texts = &p->in->return_gateways;
 	struct ip *ips[2] = {0}, ip;
@@ -185,7 +185,7 @@ static bool is_accepted_by_metallb(const char *text)
 	       ip_parse_n(text, (size_t)(strchr(text, '/') - text), &first);
 }
 
-static bool build_range(struct build *b, struct pool_work *p, const char *text,
+static bool build_range(struct build *b, struct pool_build *p, const char *text,
 			struct config_range *out, struct err *err)
 {
 	if (!config_parse_range(text, &out->range, err))
@@ -205,7 +205,7 @@ static bool build_range(struct build *b, struct pool_work *p, const char *text,
 }
 
 /* Warns about valid entries that are probably mistakes: a /0, or a CIDR with host bits set. */
-static void warn_range(struct build *b, const struct pool_work *p, const char *field,
+static void warn_range(struct build *b, const struct pool_build *p, const char *field,
 		       const struct config_range *r)
 {
 	const char *slash = strchr(r->text, '/');
@@ -222,7 +222,7 @@ static void warn_range(struct build *b, const struct pool_work *p, const char *f
 			   r->text, prefix_format(&widest, buf));
 }
 
-bool build_ranges(struct build *b, struct pool_work *p)
+bool build_ranges(struct build *b, struct pool_build *p)
 {
 	const struct strs *in = &p->in->addresses;
 	struct config_range *out = arena_calloc(b->arena, in->n, sizeof(*out));

@@ -80,7 +80,7 @@ bool install_delete(struct install_plan *p, struct write_request *step,
 	       !install_is_unmanaged(o) && remove_object(p, step, o->resource, o->name, "deleting");
 }
 
-static bool is_rendered(const struct install_object *o, const struct rendered *r)
+static bool is_rendered(const struct install_object *o, const struct rendered_objects *r)
 {
 	for (size_t i = 0; i < r->n; i++)
 		if (r->items[i].resource == o->resource && strcmp(r->items[i].name, o->name) == 0)
@@ -89,7 +89,7 @@ static bool is_rendered(const struct install_object *o, const struct rendered *r
 }
 
 bool install_prune(struct install_plan *p, struct write_request *step,
-		   const struct rendered *wanted)
+		   const struct rendered_objects *wanted)
 {
 	for (size_t i = 0; i < p->n_objects; i++) {
 		const struct install_object *o = &p->objects[i];
@@ -117,7 +117,7 @@ bool install_handle_missing_resource(struct install_plan *p, usec_t now, struct 
 	}
 	if (*render_annotation(ds, RENDER_CHECKSUM) && !render_is_unmanaged(ds))
 		return remove_daemonset(p, now, step);
-	return install_prune(p, step, &(struct rendered){0}) ||
+	return install_prune(p, step, &(struct rendered_objects){0}) ||
 	       install_reconcile_frr(p, step, NULL) || install_prune_monitors(p, step) ||
 	       install_reconcile_deployments(p, step);
 }

@@ -237,7 +237,7 @@ static bool reconcile_webhook_policy(struct install_plan *p, struct write_reques
 {
 	struct json_object *source = install_live(p, &kube_networkpolicies, INSTALL_POLICY);
 	const struct install_object *o = find(p, &kube_networkpolicies, INSTALL_WEBHOOK_POLICY);
-	_cleanup_(rendered_fini) struct rendered r = {0};
+	_cleanup_(rendered_fini) struct rendered_objects r = {0};
 
 	if (!o)
 		return false;
@@ -394,7 +394,7 @@ static struct render_env environment(const struct install_plan *p)
 static bool reconcile_all(struct install_plan *p, struct write_request *step)
 {
 	struct render_env env = environment(p);
-	struct rendered r;
+	struct rendered_objects r;
 	bool planned = false;
 
 	render_installation(p->metallb, &env, &r);
@@ -456,7 +456,7 @@ bool install_plan_next(struct install_plan *p, usec_t now, struct write_request 
 static bool reconcile_canary(struct install_plan *p, struct write_request *step)
 {
 	struct render_env env = environment(p);
-	struct rendered r;
+	struct rendered_objects r;
 	bool planned;
 
 	render_canary(p->metallb, &env, &r);
@@ -471,7 +471,7 @@ bool install_plan_next_canary(struct install_plan *p, struct write_request *step
 {
 	validate_resource(p);
 	if (!p->metallb)
-		return install_prune(p, step, &(struct rendered){0});
+		return install_prune(p, step, &(struct rendered_objects){0});
 	return fetch_own_pod(p, step) ||
 	       (!p->invalid && p->crds_attempted && reconcile_canary(p, step));
 }

@@ -142,7 +142,7 @@ bool install_handle_missing_resource(struct install_plan *p, usec_t now,
 				     struct write_request *step);
 /* Deletes the watched objects that the operator has created and that are not in `wanted`. */
 bool install_prune(struct install_plan *p, struct write_request *step,
-		   const struct rendered *wanted);
+		   const struct rendered_objects *wanted);
 /* Deletes Prometheus monitoring objects that the current settings no longer enable. */
 bool install_prune_monitors(struct install_plan *p, struct write_request *step);
 

@@ -54,7 +54,7 @@ struct json_object *render_manifest(const char *file)
 	struct err err;
 
 	for (size_t i = 0; i < embedded_manifests_n; i++) {
-		const struct embedded *e = &embedded_manifests[i];
+		const struct embedded_file *e = &embedded_manifests[i];
 
 		if (strcmp(e->name, file) == 0)
 			return yaml_parse_one(e->text, e->len, &err);
@@ -418,7 +418,7 @@ static void set_owner(struct json_object *o, const struct meta *metallb)
  * Adds a rendered object to `out`. `owner` is NULL for the speakers: the garbage collector would
  * otherwise delete them before they have withdrawn their announcements.
  */
-static void add(struct rendered *out, const struct kube_resource *resource, const char *ns,
+static void add(struct rendered_objects *out, const struct kube_resource *resource, const char *ns,
 		const struct meta *owner, struct json_object *json)
 {
 	struct render_object *item = &out->items[out->n++];
@@ -432,7 +432,7 @@ static void add(struct rendered *out, const struct kube_resource *resource, cons
 	item->name = kube_meta_str(json, "name");
 }
 
-static void add_monitors(struct rendered *out, enum render_monitors which, const char *ns,
+static void add_monitors(struct rendered_objects *out, enum render_monitors which, const char *ns,
 			 const struct meta *owner, int64_t port)
 {
 	static const char *const names[] = {"controller", "speaker"};
@@ -458,7 +458,7 @@ static void add_monitors(struct rendered *out, enum render_monitors which, const
 }
 
 void render_installation(const struct metallb *m, const struct render_env *env,
-			 struct rendered *out)
+			 struct rendered_objects *out)
 {
 	const struct meta *owner = &m->obj.meta;
 
@@ -474,7 +474,8 @@ void render_installation(const struct metallb *m, const struct render_env *env,
 	add(out, &kube_daemonsets, env->ns, NULL, speaker(m, env));
 }
 
-void render_canary(const struct metallb *m, const struct render_env *env, struct rendered *out)
+void render_canary(const struct metallb *m, const struct render_env *env,
+		   struct rendered_objects *out)
 {
 	const struct meta *owner = &m->obj.meta;
 
@@ -488,7 +489,7 @@ void render_canary(const struct metallb *m, const struct render_env *env, struct
 	add(out, &kube_services, env->ns, owner, canary_service(m));
 }
 
-void render_webhook_policy(struct json_object *source, const char *ns, struct rendered *out)
+void render_webhook_policy(struct json_object *source, const char *ns, struct rendered_objects *out)
 {
 	struct json_object *o = render_manifest("webhook_network_policy.yaml");
 	struct json_object *egress = json_at(source, "spec", "egress");
@@ -507,7 +508,7 @@ void render_webhook_policy(struct json_object *source, const char *ns, struct re
 	add(out, &kube_networkpolicies, ns, NULL, o);
 }
 
-void rendered_fini(struct rendered *r)
+void rendered_fini(struct rendered_objects *r)
 {
 	while (r->n > 0)
 		json_object_put(r->items[--r->n].json);

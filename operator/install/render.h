@@ -64,7 +64,7 @@ struct render_object {
 	char checksum[24];
 };
 
-struct rendered {
+struct rendered_objects {
 	struct render_object items[RENDER_OBJECTS_MAX]; /* in creation order */
 	size_t n;
 };
@@ -78,15 +78,17 @@ const char *render_backend(const struct metallb *m, const char *fallback);
 
 /* Renders all objects but the canary's, with the DaemonSet last. Free with rendered_fini(). */
 void render_installation(const struct metallb *m, const struct render_env *env,
-			 struct rendered *out);
+			 struct rendered_objects *out);
 /* Renders the canary's objects, or none if nodeChecks is disabled. Free with rendered_fini(). */
-void render_canary(const struct metallb *m, const struct render_env *env, struct rendered *out);
+void render_canary(const struct metallb *m, const struct render_env *env,
+		   struct rendered_objects *out);
 /*
  * Renders the webhook server's NetworkPolicy with the egress rules of the live policy `source`
  * (borrowed), which also becomes its owner. Free with rendered_fini().
  */
-void render_webhook_policy(struct json_object *source, const char *ns, struct rendered *out);
-void rendered_fini(struct rendered *r);
+void render_webhook_policy(struct json_object *source, const char *ns,
+			   struct rendered_objects *out);
+void rendered_fini(struct rendered_objects *r);
 
 /* One of the operator's own Deployments. */
 struct render_deployment {

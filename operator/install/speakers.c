@@ -26,7 +26,7 @@
 #define RETRY_MAX       (30 * USEC_PER_SEC)
 
 /* A plan with its watches. Each part has its own queue key, and thus its own retry backoff. */
-struct part {
+struct install_part {
 	struct install_plan plan;
 	struct kube_informer *informers[INSTALL_OBJECTS_MAX]; /* parallel to plan.objects */
 	char *failure;  /* the error of the last step, or NULL */
@@ -35,8 +35,8 @@ struct part {
 
 struct speakers {
 	struct speakers_spec spec;
-	struct part main;              /* everything except the canary */
-	struct part canary;            /* Its failures are only a note in the status. */
+	struct install_part main;      /* everything except the canary */
+	struct install_part canary;    /* Its failures are only a note in the status. */
 	struct kube_informer *pods;    /* stores struct speaker_pod */
 	struct kube_informer *frr_crd; /* detects whether the frr-k8s CRD exists */
 	struct writer *writer;         /* keys: those of the plans, and MetalLB resource names */
@@ -67,8 +67,8 @@ static void on_cache_event(void *user)
 
 /* ---- watches ---- */
 
-static void watch(struct speakers *s, struct part *part, const struct kube_resource *resource,
-		  const char *name)
+static void watch(struct speakers *s, struct install_part *part,
+		  const struct kube_resource *resource, const char *name)
 {
 	size_t i = part->plan.n_objects;
 	struct kube_informer_spec spec = {
@@ -136,7 +136,7 @@ static void watch_all(struct speakers *s)
 }
 
 /* Stores the error of a part, or clears the error if `text` is NULL. */
-static void set_failure(struct part *part, const char *text)
+static void set_failure(struct install_part *part, const char *text)
 {
 	part->forbidden = false;
 	free(part->failure);
@@ -231,7 +231,7 @@ static void refresh_rollout(struct speakers *s, usec_t now)
 	s->main.plan.stalled = !rollout_is_done(&r) && now >= stall_time(s);
 }
 
-static void refresh_objects(struct speakers *s, struct part *part)
+static void refresh_objects(struct speakers *s, struct install_part *part)
 {
 	const struct setting *set = settings_find(s->spec.settings);
 
@@ -400,7 +400,7 @@ static void next_canary_step(struct speakers *s, struct write_request *step)
 }
 
 /* Returns the part that has this queue key, or NULL for the name of a MetalLB resource. */
-static struct part *part_of(struct speakers *s, const char *key)
+static struct install_part *part_of(struct speakers *s, const char *key)
 {
 	if (strcmp(key, INSTALL_KEY) == 0)
 		return &s->main;
@@ -426,7 +426,7 @@ static void next_request(void *user, const char *key, usec_t now, struct write_r
 static void done(void *user, const char *key, enum write_verb verb,
 		 const struct kube_result *result)
 {
-	struct part *part = part_of(user, key);
+	struct install_part *part = part_of(user, key);
 
 	if (!part)
 		return;
@@ -441,7 +441,7 @@ static void done(void *user, const char *key, enum write_verb verb,
 static const char *version(void *user, const char *key)
 {
 	struct speakers *s = user;
-	struct part *part = part_of(s, key);
+	struct install_part *part = part_of(s, key);
 	const struct setting *set;
 
 	if (part) {
@@ -478,7 +478,7 @@ struct speakers *speakers_new(const struct speakers_spec *spec)
 	return s;
 }
 
-static void part_fini(struct part *part)
+static void part_fini(struct install_part *part)
 {
 	for (size_t i = 0; i < part->plan.n_objects; i++)
 		kube_informer_free(part->informers[i]);

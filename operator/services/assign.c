@@ -45,7 +45,8 @@ const char *assigner_reason_text(enum assigner_reason reason)
 	return text[reason];
 }
 
-void pass_event(struct pass *p, bool warning, enum assigner_reason reason, const char *fmt, ...)
+void pass_event(struct assigner_pass *p, bool warning, enum assigner_reason reason, const char *fmt,
+		...)
 {
 	_cleanup_free_ char *message = NULL;
 	va_list ap;
@@ -61,7 +62,7 @@ void pass_event(struct pass *p, bool warning, enum assigner_reason reason, const
 	};
 }
 
-/* The hash is never 0, because 0 marks an unused slot in struct pending. */
+/* The hash is never 0, because 0 marks an unused slot in struct pending_events. */
 uint64_t pass_event_hash(const struct assigner_event *e)
 {
 	uint64_t h = hash_text(hash_text(HASH_START, assigner_reason_text(e->reason)), e->message);
@@ -71,7 +72,7 @@ uint64_t pass_event_hash(const struct assigner_event *e)
 	return h ? h : 1;
 }
 
-void pass_event_allocated(struct pass *p)
+void pass_event_allocated(struct assigner_pass *p)
 {
 	_cleanup_(buf_fini) struct buf text = {0};
 	char ip[IP_STR_MAX];
@@ -90,7 +91,7 @@ void pass_event_allocated(struct pass *p)
 	}
 }
 
-bool pass_has_invalid_pool(const struct pass *p)
+bool pass_has_invalid_pool(const struct assigner_pass *p)
 {
 	const struct service *svc = p->svc;
 	const char *pools = labels_get(&svc->obj.meta.annotations, ANNOTATION_FROM_POOL);
@@ -119,7 +120,7 @@ void pass_sort_as_text(struct alloc_ips *ips)
 
 /* ---- allocation ---- */
 
-static bool assign_requested(struct pass *p, struct err *err)
+static bool assign_requested(struct assigner_pass *p, struct err *err)
 {
 	bool fam[FAM_COUNT];
 
@@ -145,7 +146,7 @@ static bool assign_requested(struct pass *p, struct err *err)
 	return true;
 }
 
-bool pass_assign_ips(struct pass *p, struct err *err)
+bool pass_assign_ips(struct assigner_pass *p, struct err *err)
 {
 	if (!p->request_ok)
 		return err_set(err, "%s", p->request_error.msg);
@@ -168,7 +169,7 @@ bool pass_assign_ips(struct pass *p, struct err *err)
 /* ---- Event and condition messages ---- */
 
 /* Appends ": " and why allocation failed in each pool, in at most `max` bytes. */
-static enum assigner_reason explain_pools(struct pass *p, size_t max, struct buf *out)
+static enum assigner_reason explain_pools(struct assigner_pass *p, size_t max, struct buf *out)
 {
 	static const enum assigner_reason reasons[] = {
 		[ALLOC_UNSUITABLE] = ASSIGNER_NO_MATCHING_POOL,
@@ -186,7 +187,7 @@ static enum assigner_reason explain_pools(struct pass *p, size_t max, struct buf
 	return reasons[obstacle];
 }
 
-void pass_explain_failure(struct pass *p, const struct err *err)
+void pass_explain_failure(struct assigner_pass *p, const struct err *err)
 {
 	_cleanup_(buf_fini) struct buf event = {0}, condition = {0};
 	enum assigner_reason reason = ASSIGNER_INVALID_REQUEST;
@@ -240,7 +241,7 @@ struct alloc_ips assigner_allocated_ips(const char *message)
 	return ips;
 }
 
-void pass_explain_invalid_request(struct pass *p)
+void pass_explain_invalid_request(struct assigner_pass *p)
 {
 	_cleanup_(buf_fini) struct buf text = {0};
 	struct alloc_info b;
@@ -258,7 +259,7 @@ void pass_explain_invalid_request(struct pass *p)
 	};
 }
 
-void pass_explain_allocated(struct pass *p, const struct alloc_info *b)
+void pass_explain_allocated(struct assigner_pass *p, const struct alloc_info *b)
 {
 	_cleanup_(buf_fini) struct buf text = {0};
 

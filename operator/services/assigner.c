@@ -109,14 +109,15 @@ void assigner_result_fini(struct assigner_result *r)
 
 /* ---- steps of reconciling one Service ---- */
 
-static void pass_clear(struct pass *p)
+static void pass_clear(struct assigner_pass *p)
 {
 	allocator_release(p->s->alloc, p->requester.key);
 	p->current = (struct alloc_ips){0};
 }
 
 /* Ends the pass and leaves the Service without IPs. */
-static void pass_end_empty(struct pass *p, enum assigner_reason reason, const char *message)
+static void pass_end_empty(struct assigner_pass *p, enum assigner_reason reason,
+			   const char *message)
 {
 	pass_clear(p);
 	p->out->ips.n = 0;
@@ -128,7 +129,7 @@ static void pass_end_empty(struct pass *p, enum assigner_reason reason, const ch
 }
 
 /* Checks MetalLB's preconditions for allocation. Returns false to end the pass. */
-static bool pass_check_preconditions(struct pass *p)
+static bool pass_check_preconditions(struct assigner_pass *p)
 {
 	const struct service *svc = p->svc;
 
@@ -185,7 +186,7 @@ static bool read_status(const struct service *svc, struct alloc_ips *out, struct
 	return out->n == 0 || request_families_of(out, fam, err);
 }
 
-bool pass_fits_families(const struct pass *p, const struct alloc_ips *ips)
+bool pass_fits_families(const struct assigner_pass *p, const struct alloc_ips *ips)
 {
 	const bool *want = p->constraints.fam;
 	bool have[FAM_COUNT];
@@ -198,7 +199,7 @@ bool pass_fits_families(const struct pass *p, const struct alloc_ips *ips)
 }
 
 /* Allocates p->current, or clears it if the pools or other Services no longer allow it. */
-static void pass_confirm_current(struct pass *p)
+static void pass_confirm_current(struct assigner_pass *p)
 {
 	struct err err = {0};
 
@@ -223,7 +224,7 @@ static void pass_confirm_current(struct pass *p)
  * Sets p->current to the IPs in the Service's status if they match the Service's IP families.
  * Returns false to stop reconciling the Service.
  */
-static bool pass_families(struct pass *p)
+static bool pass_families(struct assigner_pass *p)
 {
 	p->current = p->status;
 	if (!p->status_ok)
@@ -244,7 +245,7 @@ static bool pass_families(struct pass *p)
 }
 
 /* Confirms or releases the Service's current IPs. Returns false to end the pass. */
-static bool pass_validate_current(struct pass *p)
+static bool pass_validate_current(struct assigner_pass *p)
 {
 	pass_confirm_current(p);
 	if (p->current.n == 0)
@@ -262,7 +263,7 @@ static bool pass_validate_current(struct pass *p)
 }
 
 /* Adds the missing IP family to a PreferDualStack Service, from the pool of its existing IP. */
-static void pass_add_family(struct pass *p)
+static void pass_add_family(struct assigner_pass *p)
 {
 	struct err err = {0};
 
@@ -277,7 +278,7 @@ static void pass_add_family(struct pass *p)
 }
 
 /* Fills in the result for a Service that has IPs. */
-static void pass_end_allocated(struct pass *p)
+static void pass_end_allocated(struct assigner_pass *p)
 {
 	bool dual = p->constraints.fam[FAM_V4] && p->constraints.fam[FAM_V6];
 	struct alloc_info b;
@@ -295,7 +296,7 @@ static void pass_end_allocated(struct pass *p)
 	pass_explain_allocated(p, &b);
 }
 
-static void pass_allocate(struct pass *p)
+static void pass_allocate(struct assigner_pass *p)
 {
 	struct err err = {0};
 
@@ -307,7 +308,7 @@ static void pass_allocate(struct pass *p)
 	pass_end_allocated(p);
 }
 
-static void pass_run(struct pass *p)
+static void pass_run(struct assigner_pass *p)
 {
 	if (!pass_check_preconditions(p) || !pass_families(p) || !pass_validate_current(p))
 		return;
@@ -322,7 +323,7 @@ static void pass_run(struct pass *p)
  * Reports whether a pending Service may now get an IP, because the reconciled Service released an
  * IP or changed the terms on which it shares one.
  */
-static bool may_unblock_pending(const struct pass *p, const struct alloc_info *before)
+static bool may_unblock_pending(const struct assigner_pass *p, const struct alloc_info *before)
 {
 	struct alloc_info after = {0};
 
@@ -336,10 +337,10 @@ static bool may_unblock_pending(const struct pass *p, const struct alloc_info *b
 	return false;
 }
 
-static void update_pending(struct pass *p, bool awaits_restore)
+static void update_pending(struct assigner_pass *p, bool awaits_restore)
 {
 	struct assigner *s = p->s;
-	struct pending *w = table_find(&s->pending, p->requester.key);
+	struct pending_events *w = table_find(&s->pending, p->requester.key);
 
 	if (!p->out->failed && !p->partial && !awaits_restore) {
 		free(table_del(&s->pending, p->requester.key));
@@ -384,7 +385,7 @@ struct alloc_service assigner_requester(const struct service *svc, struct arena 
  * Parses the Service's request, status and allocation history into p. The strings of p->requester
  * are allocated in `a`.
  */
-static void pass_init(struct pass *p, struct arena *a)
+static void pass_init(struct assigner_pass *p, struct arena *a)
 {
 	const struct service *svc = p->svc;
 
@@ -406,7 +407,7 @@ static void pass_init(struct pass *p, struct arena *a)
 static void adopt(struct assigner *s, const struct service *svc)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
-	struct pass p = {.s = s, .svc = svc};
+	struct assigner_pass p = {.s = s, .svc = svc};
 	struct alloc_info b;
 
 	pass_init(&p, a);
@@ -420,7 +421,7 @@ static void adopt(struct assigner *s, const struct service *svc)
 void assigner_observe(struct assigner *s, const struct service *svc, usec_t wall)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
-	struct pass p = {.s = s, .svc = svc, .wall = wall};
+	struct assigner_pass p = {.s = s, .svc = svc, .wall = wall};
 
 	pass_init(&p, a);
 	pass_claim_fields(&p);
@@ -440,7 +441,7 @@ void assigner_resync(struct assigner *s, const struct service **services, size_t
  * Keeps another controller's status, reports IP conflicts, and updates the Service's claims and
  * history. Returns true if the Service is waiting to get a previous IP back.
  */
-static bool pass_protect(struct pass *p, const struct alloc_info *before)
+static bool pass_protect(struct assigner_pass *p, const struct alloc_info *before)
 {
 	struct assigner_result *out = p->out;
 
@@ -463,7 +464,7 @@ static bool pass_protect(struct pass *p, const struct alloc_info *before)
 void assigner_reconcile(struct assigner *s, const struct service *svc, usec_t wall,
 			struct assigner_result *out)
 {
-	struct pass p = {.s = s, .svc = svc, .out = out, .wall = wall};
+	struct assigner_pass p = {.s = s, .svc = svc, .out = out, .wall = wall};
 	struct alloc_info before = {0};
 
 	*out = (struct assigner_result){.arena = arena_new()};

@@ -12,18 +12,18 @@
 struct assigner {
 	const char *lb_class;
 	struct allocator *alloc;
-	struct table pending;     /* key -> struct pending */
+	struct table pending;     /* key -> struct pending_events */
 	const struct config *cfg; /* borrowed; may be NULL */
 	bool recheck;
 	bool seen_pool; /* some configuration so far had a valid pool */
 };
 
 /* Hashes of a pending Service's most recent Events, used to suppress duplicates. */
-struct pending {
+struct pending_events {
 	uint64_t emitted[ASSIGNER_EVENTS_MAX], next[ASSIGNER_EVENTS_MAX];
 };
 
-struct pass {
+struct assigner_pass {
 	struct assigner *s;
 	const struct service *svc;
 	struct assigner_result *out;
@@ -43,28 +43,28 @@ struct pass {
 };
 
 /* Adds an Event to the result, which holds at most ASSIGNER_EVENTS_MAX. */
-void pass_event(struct pass *p, bool warning, enum assigner_reason reason, const char *fmt, ...)
-	__attribute__((format(printf, 4, 5)));
+void pass_event(struct assigner_pass *p, bool warning, enum assigner_reason reason, const char *fmt,
+		...) __attribute__((format(printf, 4, 5)));
 /* Hashes an Event's reason and messages for deduplication. */
 uint64_t pass_event_hash(const struct assigner_event *e);
 /* Adds the IPAllocated Event for p->current, and a warning for each node IP. */
-void pass_event_allocated(struct pass *p);
+void pass_event_allocated(struct assigner_pass *p);
 /* Reports whether the IPs in the status came from a pool that exists but is now invalid. */
-bool pass_has_invalid_pool(const struct pass *p);
+bool pass_has_invalid_pool(const struct assigner_pass *p);
 /* Sorts a pair of IPs as strings, the order in which the status lists requested IPs. */
 void pass_sort_as_text(struct alloc_ips *ips);
 /* Allocates the requested IPs, or any if none are requested. Sets p->current, or err on failure. */
-bool pass_assign_ips(struct pass *p, struct err *err);
+bool pass_assign_ips(struct assigner_pass *p, struct err *err);
 /* Adds the AllocationFailed Event and condition to the result. */
-void pass_explain_failure(struct pass *p, const struct err *err);
+void pass_explain_failure(struct assigner_pass *p, const struct err *err);
 /* Sets the condition that lists each IP with its pool and explains a missing IP family. */
-void pass_explain_allocated(struct pass *p, const struct alloc_info *b);
+void pass_explain_allocated(struct assigner_pass *p, const struct alloc_info *b);
 /* Sets the condition of a Service that keeps its IPs because its new request is invalid. */
-void pass_explain_invalid_request(struct pass *p);
+void pass_explain_invalid_request(struct assigner_pass *p);
 /* Returns the IPs that the message of a true Allocated condition lists. */
 struct alloc_ips assigner_allocated_ips(const char *message);
 /* Returns whether ips suit the Service's IP families and policy. */
-bool pass_fits_families(const struct pass *p, const struct alloc_ips *ips);
+bool pass_fits_families(const struct assigner_pass *p, const struct alloc_ips *ips);
 /* Describes svc to the allocator, without its history. Strings are borrowed or allocated in `a`. */
 struct alloc_service assigner_requester(const struct service *svc, struct arena *a);
 /* Returns the first status condition of this type, or NULL. */
@@ -80,54 +80,54 @@ bool assigner_message_differs(const char *stored, const char *wanted);
 /* Returns when we assigned the IPs in the status (wall clock), or 0 if that is unknown. */
 usec_t assigner_assigned_at(const struct service *svc);
 /* Sets p->out->sharing if the Service has a sharing key, and has or keeps IPs that we assigned. */
-void pass_store_sharing(struct pass *p);
+void pass_store_sharing(struct assigner_pass *p);
 /* Sorts Services in the order that assigner_resync() describes. */
 void assigner_sort(const struct service **services, size_t n);
 /* Calls allocator_claim() and wakes waiting Services if that released an IP. */
-void pass_claim(struct pass *p, enum alloc_claim kind, const struct ip *ips, size_t n);
+void pass_claim(struct assigner_pass *p, enum alloc_claim kind, const struct ip *ips, size_t n);
 /* Claims the IPs in the status and in spec.externalIPs. */
-void pass_claim_fields(struct pass *p);
+void pass_claim_fields(struct assigner_pass *p);
 /*
  * Keeps the Service's status IPs if another controller wrote them and the result would erase them.
  * `before` is the Service's allocation before this reconcile.
  */
-void pass_keep_foreign_status(struct pass *p, const struct alloc_info *before);
+void pass_keep_foreign_status(struct assigner_pass *p, const struct alloc_info *before);
 /*
  * If p->svc lists an IP that is allocated to another Service, emits a DuplicateAllocation Event on
  * both Services. `allocated` holds the IPs allocated to p->svc before this reconcile.
  */
-void pass_report_conflicts(struct pass *p, const struct alloc_ips *allocated);
+void pass_report_conflicts(struct assigner_pass *p, const struct alloc_ips *allocated);
 
 /* ---- restore.c ---- */
 
 /* Returns whether the pools, and the pool annotation, allow the Service all of these IPs. */
-bool pass_allows(const struct pass *p, const struct alloc_ips *ips);
+bool pass_allows(const struct assigner_pass *p, const struct alloc_ips *ips);
 /*
  * Returns whether allocator_denies() one of these IPs. Speakers announce such an IP, so it must
  * leave the status even where the status is otherwise left unchanged.
  */
-bool pass_denies(const struct pass *p, const struct alloc_ips *ips);
+bool pass_denies(const struct assigner_pass *p, const struct alloc_ips *ips);
 /*
  * Loads the Service's allocation history into p->history. Adds the IPs in the status if the pools
  * or the Service's spec no longer allow them. Without IPs or a history, uses ANNOTATION_LAST_IPS.
  */
-void pass_load_history(struct pass *p);
+void pass_load_history(struct assigner_pass *p);
 /*
  * Claims the IPs in the Service's allocation history. Returns true if the history has allowed IPs
  * that the Service prefers over `current`.
  */
-bool pass_claim_history(struct pass *p, const struct alloc_ips *current);
+bool pass_claim_history(struct assigner_pass *p, const struct alloc_ips *current);
 /*
  * Allocates the first available IPs in the allocation history that are preferred over p->current.
  * Returns false if there are none.
  */
-bool pass_restore(struct pass *p);
+bool pass_restore(struct assigner_pass *p);
 /*
  * Sets p->out->condition.since to when the Service acquired its IPs. Call this before
  * pass_store_history().
  */
-void pass_store_since(struct pass *p);
+void pass_store_since(struct assigner_pass *p);
 /* Adds the resulting IPs to the history and sets p->out->history and p->out->last_ips. */
-void pass_store_history(struct pass *p);
+void pass_store_history(struct assigner_pass *p);
 
 #endif

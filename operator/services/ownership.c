@@ -9,12 +9,12 @@
 #include "operator/ipam/request.h"
 #include "operator/services/assigner_impl.h"
 
-void pass_claim(struct pass *p, enum alloc_claim kind, const struct ip *ips, size_t n)
+void pass_claim(struct assigner_pass *p, enum alloc_claim kind, const struct ip *ips, size_t n)
 {
 	p->s->recheck |= allocator_claim(p->s->alloc, &p->requester, kind, ips, n);
 }
 
-static void claim_field(struct pass *p, enum alloc_claim kind, const struct strs *field)
+static void claim_field(struct assigner_pass *p, enum alloc_claim kind, const struct strs *field)
 {
 	_cleanup_free_ struct ip *ips = xcalloc(field->n + 1, sizeof(*ips));
 	size_t n = 0;
@@ -25,7 +25,7 @@ static void claim_field(struct pass *p, enum alloc_claim kind, const struct strs
 	pass_claim(p, kind, ips, n);
 }
 
-void pass_claim_fields(struct pass *p)
+void pass_claim_fields(struct assigner_pass *p)
 {
 	claim_field(p, CLAIM_STATUS, &p->svc->ingress);
 	claim_field(p, CLAIM_EXTERNAL, &p->svc->external_ips);
@@ -47,7 +47,7 @@ static const char *sharing_terms(const struct alloc_service *requester, struct a
 	return arena_printf(a, "%.*s", SHARING_TEXT_MAX, buf_str(&text));
 }
 
-void pass_store_sharing(struct pass *p)
+void pass_store_sharing(struct assigner_pass *p)
 {
 	if (p->out->condition.status)
 		p->out->sharing = sharing_terms(&p->requester, p->out->arena);
@@ -156,7 +156,7 @@ void assigner_sort(const struct service **services, size_t n)
 		services[i] = ranked[i].svc;
 }
 
-void pass_keep_foreign_status(struct pass *p, const struct alloc_info *before)
+void pass_keep_foreign_status(struct assigner_pass *p, const struct alloc_info *before)
 {
 	struct assigner_result *out = p->out;
 	/* An allocation without a time was only adopted, which does not make the status ours. */
@@ -181,7 +181,7 @@ void pass_keep_foreign_status(struct pass *p, const struct alloc_info *before)
  * Reports the IPs in `field` that are allocated to other Services. Emits one Event per IP on the
  * Service that owns it, and one summary Event on the Service that lists the IPs.
  */
-static void report_field(struct pass *p, const char *name, const struct strs *field,
+static void report_field(struct assigner_pass *p, const char *name, const struct strs *field,
 			 const struct alloc_ips *allocated)
 {
 	struct arena *arena = p->out->arena;
@@ -219,7 +219,7 @@ static void report_field(struct pass *p, const char *name, const struct strs *fi
 	p->out->events[p->out->n_events - 1].related = first;
 }
 
-void pass_report_conflicts(struct pass *p, const struct alloc_ips *allocated)
+void pass_report_conflicts(struct assigner_pass *p, const struct alloc_ips *allocated)
 {
 	report_field(p, "status.loadBalancer.ingress", &p->svc->ingress, allocated);
 	report_field(p, "spec.externalIPs", &p->svc->external_ips, allocated);

@@ -27,7 +27,7 @@ struct reconcile {
 	struct reconcile_context ctx;
 	struct outbox outbox;
 	struct config_loader *config_loader;
-	struct writes *writes;
+	struct status_writes *writes;
 	struct config_state *state;
 	char *settings_error; /* the errors in the MetalLB resource, or NULL */
 	bool adopted, draining, config_dirty, nodes_dirty;

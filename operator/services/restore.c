@@ -23,12 +23,12 @@
  */
 #define REPLACEMENT_FINAL_AFTER (24 * 3600 * USEC_PER_SEC)
 
-static bool is_allowed(const struct pass *p, const struct ip *ip)
+static bool is_allowed(const struct assigner_pass *p, const struct ip *ip)
 {
 	return allocator_allows(p->s->alloc, &p->requester, p->constraints.pool, ip);
 }
 
-bool pass_allows(const struct pass *p, const struct alloc_ips *ips)
+bool pass_allows(const struct assigner_pass *p, const struct alloc_ips *ips)
 {
 	for (size_t i = 0; i < ips->n; i++)
 		if (!is_allowed(p, &ips->ip[i]))
@@ -36,7 +36,7 @@ bool pass_allows(const struct pass *p, const struct alloc_ips *ips)
 	return true;
 }
 
-bool pass_denies(const struct pass *p, const struct alloc_ips *ips)
+bool pass_denies(const struct assigner_pass *p, const struct alloc_ips *ips)
 {
 	for (size_t i = 0; i < ips->n; i++)
 		if (allocator_denies(p->s->alloc, &p->requester, &ips->ip[i]))
@@ -44,7 +44,7 @@ bool pass_denies(const struct pass *p, const struct alloc_ips *ips)
 	return false;
 }
 
-static bool matches_spec(const struct pass *p, const struct alloc_ips *ips)
+static bool matches_spec(const struct assigner_pass *p, const struct alloc_ips *ips)
 {
 	return pass_fits_families(p, ips) &&
 	       (p->request.n == 0 || alloc_ips_equal(ips, &p->request));
@@ -55,7 +55,7 @@ static bool matches_spec(const struct pass *p, const struct alloc_ips *ips)
  * ip-allocated-from-pool annotation. A tenant can edit both annotations, so the result must affect
  * only the order of this Service's own allocation history.
  */
-static bool requests_other_pool(const struct pass *p)
+static bool requests_other_pool(const struct assigner_pass *p)
 {
 	const char *current = request_annotation(p->svc, ANNOTATION_FROM_POOL);
 
@@ -63,12 +63,12 @@ static bool requests_other_pool(const struct pass *p)
 }
 
 /* Returns the wall-clock time rounded down to a whole second, the precision of stored times. */
-static usec_t current_second(const struct pass *p)
+static usec_t current_second(const struct assigner_pass *p)
 {
 	return p->wall - p->wall % USEC_PER_SEC;
 }
 
-static void add_status_to_history(struct pass *p)
+static void add_status_to_history(struct assigner_pass *p)
 {
 	usec_t now = current_second(p);
 
@@ -81,7 +81,7 @@ static void add_status_to_history(struct pass *p)
  * condition still lists. Their tenure ends at once: a Service must not rank higher because its
  * history could not be written.
  */
-static void add_removed_to_history(struct pass *p)
+static void add_removed_to_history(struct assigner_pass *p)
 {
 	const struct api_condition *c =
 		assigner_find_condition(p->svc, SERVICE_CONDITION_ALLOCATED);
@@ -101,7 +101,7 @@ static void add_removed_to_history(struct pass *p)
 	add_status_to_history(p);
 }
 
-void pass_load_history(struct pass *p)
+void pass_load_history(struct assigner_pass *p)
 {
 	const struct api_condition *c = assigner_find_condition(p->svc, ASSIGNER_HISTORY);
 	struct ip_history *h = &p->history;
@@ -126,12 +126,12 @@ void pass_load_history(struct pass *p)
 	}
 }
 
-static bool is_verified(const struct pass *p, size_t entry)
+static bool is_verified(const struct assigner_pass *p, size_t entry)
 {
 	return ip_tenure_is_known(p->history.tenures[entry]);
 }
 
-bool pass_claim_history(struct pass *p, const struct alloc_ips *current)
+bool pass_claim_history(struct assigner_pass *p, const struct alloc_ips *current)
 {
 	const struct ip_history *h = &p->history;
 	struct ip reserved[IP_HISTORY_MAX * ALLOC_IPS_MAX], former[ARRAY_SIZE(reserved)];
@@ -155,7 +155,7 @@ bool pass_claim_history(struct pass *p, const struct alloc_ips *current)
 }
 
 /* Allocates `ips`, which are all or part of a history entry. */
-static bool try_restore(struct pass *p, const struct alloc_ips *ips, bool verified)
+static bool try_restore(struct assigner_pass *p, const struct alloc_ips *ips, bool verified)
 {
 	struct allocator *a = p->s->alloc;
 
@@ -171,7 +171,7 @@ static bool try_restore(struct pass *p, const struct alloc_ips *ips, bool verifi
 	return true;
 }
 
-bool pass_restore(struct pass *p)
+bool pass_restore(struct assigner_pass *p)
 {
 	const struct ip_history *h = &p->history;
 	size_t n_preferred = ip_history_find(h, &p->current);
@@ -192,7 +192,7 @@ bool pass_restore(struct pass *p)
  * Returns when the Service acquired ip. A restored IP keeps its original time, unless another
  * Service acquired the IP in between.
  */
-static usec_t acquired_at(const struct pass *p, const struct ip *ip)
+static usec_t acquired_at(const struct assigner_pass *p, const struct ip *ip)
 {
 	if (p->requester.since && alloc_ips_contain(&p->status, ip))
 		return p->requester.since;
@@ -209,7 +209,7 @@ static usec_t acquired_at(const struct pass *p, const struct ip *ip)
 	return other >= now ? now + USEC_PER_SEC : now;
 }
 
-void pass_store_since(struct pass *p)
+void pass_store_since(struct assigner_pass *p)
 {
 	struct assigner_result *out = p->out;
 
@@ -224,7 +224,7 @@ void pass_store_since(struct pass *p)
 }
 
 /* Returns whether one of these IPs is allocated to another Service and not shared with this one. */
-static bool is_taken(const struct pass *p, const struct alloc_ips *ips)
+static bool is_taken(const struct assigner_pass *p, const struct alloc_ips *ips)
 {
 	for (size_t i = 0; i < ips->n; i++)
 		if (allocator_owner_of(p->s->alloc, &ips->ip[i]) &&
@@ -234,7 +234,7 @@ static bool is_taken(const struct pass *p, const struct alloc_ips *ips)
 }
 
 /* Returns whether the edit that allows these IPs again may also be moving their current owner. */
-static bool may_be_vacated(const struct pass *p, const struct alloc_ips *ips)
+static bool may_be_vacated(const struct assigner_pass *p, const struct alloc_ips *ips)
 {
 	for (size_t i = 0; i < ips->n; i++)
 		if (allocator_is_unsettled(p->s->alloc, p->requester.key, &ips->ip[i]))
@@ -243,7 +243,7 @@ static bool may_be_vacated(const struct pass *p, const struct alloc_ips *ips)
 }
 
 /* Returns whether the Service has lost a preferred history entry for good. */
-static bool is_forfeited(const struct pass *p, size_t entry)
+static bool is_forfeited(const struct assigner_pass *p, size_t entry)
 {
 	const struct alloc_ips *ips = &p->history.entries[entry];
 	bool was_tried = p->out->ips.n > 0 && pass_allows(p, ips);
@@ -257,7 +257,7 @@ static bool is_forfeited(const struct pass *p, size_t entry)
  * Returns the IPs to restore from a backup, or NULL: the Service's IPs or, if it has none, its
  * first history entry that no other Service has.
  */
-static const char *backup_text(const struct pass *p)
+static const char *backup_text(const struct assigner_pass *p)
 {
 	_cleanup_(buf_fini) struct buf text = {0};
 
@@ -268,7 +268,7 @@ static const char *backup_text(const struct pass *p)
 	return text.len > 0 ? arena_strdup(p->out->arena, buf_str(&text)) : NULL;
 }
 
-void pass_store_history(struct pass *p)
+void pass_store_history(struct assigner_pass *p)
 {
 	_cleanup_(buf_fini) struct buf text = {0};
 	const struct alloc_ips *ips = &p->out->ips;

@@ -26,16 +26,16 @@ struct reminder {
 	usec_t due;                  /* monotonic time */
 };
 
-struct write {
+struct status_write {
 	char *uid;
 	char *allocated; /* message of the event to send on success, or NULL */
 	char *removed;   /* the IPs of a patch that only removes them, or NULL */
 	bool condition;  /* the patch sets the Allocated condition */
 };
 
-struct writes {
+struct status_writes {
 	const struct reconcile_context *p;
-	struct table in_flight; /* key -> struct write */
+	struct table in_flight; /* key -> struct status_write */
 	struct table reminders; /* key -> struct reminder */
 	/*
 	 * key -> unsigned: the failures since the last complete write. The count outlasts the need
@@ -45,7 +45,7 @@ struct writes {
 	bool conditions; /* The API server persists Service conditions. */
 };
 
-static void write_free(struct write *w)
+static void write_free(struct status_write *w)
 {
 	if (!w)
 		return;
@@ -61,7 +61,7 @@ static bool is_allocated(const struct assigner_event *e)
 }
 
 /* Queues all new Events except IPAllocated, which waits for the write to succeed. */
-static void queue_events(const struct writes *w, const char *key,
+static void queue_events(const struct status_writes *w, const char *key,
 			 const struct assigner_result *result)
 {
 	for (size_t i = 0; i < result->n_events; i++) {
@@ -90,7 +90,7 @@ static const struct assigner_event *failure_event(const struct assigner_result *
 	return NULL;
 }
 
-usec_t writes_remind(struct writes *w, const char *key, const struct assigner_result *result,
+usec_t writes_remind(struct status_writes *w, const char *key, const struct assigner_result *result,
 		     usec_t now)
 {
 	const struct assigner_condition *c = &result->condition;
@@ -120,7 +120,7 @@ usec_t writes_remind(struct writes *w, const char *key, const struct assigner_re
 	return r->due;
 }
 
-void writes_forget(struct writes *w, const char *key)
+void writes_forget(struct status_writes *w, const char *key)
 {
 	table_del(&w->reminders, key);
 	table_del(&w->failures, key);
@@ -135,9 +135,10 @@ static const char *allocated_message(const struct assigner_result *result)
 }
 
 /* Puts the patch that only removes IPs into `step`. Returns NULL if no such patch is due. */
-static struct write *removal_start(const struct writes *w, const char *key,
-				   const struct service *svc, const struct assigner_result *result,
-				   struct write_request *step)
+static struct status_write *removal_start(const struct status_writes *w, const char *key,
+					  const struct service *svc,
+					  const struct assigner_result *result,
+					  struct write_request *step)
 {
 	const unsigned *failures = table_find(&w->failures, key);
 	struct buf ips = {0};
@@ -145,7 +146,7 @@ static struct write *removal_start(const struct writes *w, const char *key,
 	if (!failures || *failures < FAILURES_TOLERATED ||
 	    !assigner_removal_patch(svc, result, &ips, &step->body))
 		return NULL;
-	struct write *write = xcalloc(1, sizeof(*write));
+	struct status_write *write = xcalloc(1, sizeof(*write));
 
 	write->removed = buf_steal(&ips);
 	step->verb = WRITER_JSON_PATCH;
@@ -153,15 +154,15 @@ static struct write *removal_start(const struct writes *w, const char *key,
 }
 
 /* Puts the complete patch into `step`. Returns NULL if the Service is up to date. */
-static struct write *update_start(const struct writes *w, const struct service *svc,
-				  const struct assigner_result *result, usec_t wall,
-				  struct write_request *step)
+static struct status_write *update_start(const struct status_writes *w, const struct service *svc,
+					 const struct assigner_result *result, usec_t wall,
+					 struct write_request *step)
 {
 	const char *allocated = allocated_message(result);
 
 	if (!assigner_patch(svc, result, w->conditions, wall, &step->body))
 		return NULL;
-	struct write *write = xcalloc(1, sizeof(*write));
+	struct status_write *write = xcalloc(1, sizeof(*write));
 
 	write->allocated = allocated ? xstrdup(allocated) : NULL;
 	write->condition = w->conditions && result->condition.wanted && !result->keep_condition &&
@@ -171,10 +172,10 @@ static struct write *update_start(const struct writes *w, const struct service *
 	return write;
 }
 
-void writes_start(struct writes *w, const char *key, const struct service *svc,
+void writes_start(struct status_writes *w, const char *key, const struct service *svc,
 		  const struct assigner_result *result, usec_t wall, struct write_request *step)
 {
-	struct write *write = removal_start(w, key, svc, result, step);
+	struct status_write *write = removal_start(w, key, svc, result, step);
 
 	queue_events(w, key, result);
 	if (!write)
@@ -199,14 +200,14 @@ bool writes_find_condition(struct json_object *service)
 }
 
 /* Returns false if the Service was deleted or re-created while the write was in flight. */
-static bool is_same_service(const struct writes *w, const char *key, const char *uid)
+static bool is_same_service(const struct status_writes *w, const char *key, const char *uid)
 {
 	const struct service *svc = kube_store_find(cache_store(w->p->cache, API_SERVICE), key);
 
 	return svc && strcmp(svc->obj.meta.uid, uid) == 0;
 }
 
-static void on_written(struct writes *w, const char *key, const struct write *write,
+static void on_written(struct status_writes *w, const char *key, const struct status_write *write,
 		       const struct kube_result *response)
 {
 	if (write->removed) {
@@ -232,7 +233,7 @@ static void on_written(struct writes *w, const char *key, const struct write *wr
 		   write->allocated, NULL);
 }
 
-static void on_failed(struct writes *w, const char *key, const struct write *write,
+static void on_failed(struct status_writes *w, const char *key, const struct status_write *write,
 		      const struct kube_result *response)
 {
 	if (response->status == 404 || !is_same_service(w, key, write->uid))
@@ -246,9 +247,9 @@ static void on_failed(struct writes *w, const char *key, const struct write *wri
 	outbox_event(w->p->outbox, API_SERVICE, key, true, "IPRemovalFailed", text);
 }
 
-bool writes_done(struct writes *w, const char *key, const struct kube_result *response)
+bool writes_done(struct status_writes *w, const char *key, const struct kube_result *response)
 {
-	struct write *write = table_del(&w->in_flight, key);
+	struct status_write *write = table_del(&w->in_flight, key);
 
 	if (response->ok)
 		on_written(w, key, write, response);
@@ -260,16 +261,16 @@ bool writes_done(struct writes *w, const char *key, const struct kube_result *re
 
 /* ---- lifecycle ---- */
 
-struct writes *writes_new(const struct reconcile_context *p)
+struct status_writes *writes_new(const struct reconcile_context *p)
 {
-	struct writes *w = xcalloc(1, sizeof(*w));
+	struct status_writes *w = xcalloc(1, sizeof(*w));
 
 	w->p = p;
 	w->conditions = true;
 	return w;
 }
 
-struct writes *writes_free(struct writes *w)
+struct status_writes *writes_free(struct status_writes *w)
 {
 	if (!w)
 		return NULL;

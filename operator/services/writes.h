@@ -8,25 +8,25 @@
 
 #include "operator/services/context.h"
 
-struct writes;
+struct status_writes;
 
 /* Creates the tracker of in-flight Service status writes. p is borrowed. */
-struct writes *writes_new(const struct reconcile_context *p);
-struct writes *writes_free(struct writes *w); /* Accepts and returns NULL. */
+struct status_writes *writes_new(const struct reconcile_context *p);
+struct status_writes *writes_free(struct status_writes *w); /* Accepts and returns NULL. */
 /* Queues the Events of `result` and puts the status patch into `step`, unless svc is up to date. */
-void writes_start(struct writes *w, const char *key, const struct service *svc,
+void writes_start(struct status_writes *w, const char *key, const struct service *svc,
 		  const struct assigner_result *result, usec_t wall, struct write_request *step);
 /*
  * Repeats the Warning of a Service that stays without an IP, so that it does not expire. Call after
  * writes_start(). Returns the monotonic time at which to reconcile the Service again, or
  * USEC_NEVER.
  */
-usec_t writes_remind(struct writes *w, const char *key, const struct assigner_result *result,
+usec_t writes_remind(struct status_writes *w, const char *key, const struct assigner_result *result,
 		     usec_t now);
 /* Forgets the repeated Warning and the failed writes of a deleted Service. */
-void writes_forget(struct writes *w, const char *key);
+void writes_forget(struct status_writes *w, const char *key);
 /* Handles the response to a write. Returns false on any error other than 404 or 409. */
-bool writes_done(struct writes *w, const char *key, const struct kube_result *response);
+bool writes_done(struct status_writes *w, const char *key, const struct kube_result *response);
 
 /* Reports whether the Service has the Allocated or AllocationHistory condition. */
 bool writes_find_condition(struct json_object *service);

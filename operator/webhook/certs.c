@@ -156,7 +156,7 @@ static bool has_names(X509 *x, const struct certs_spec *spec)
 /* ---- rotation ---- */
 
 /* The current certificates and keys, parsed. */
-struct state {
+struct cert_state {
 	struct bundle cas; /* the first is the signing CA if ca_key is set */
 	struct bundle trusted;
 	EVP_PKEY *ca_key; /* NULL if no CA can sign */
@@ -165,7 +165,7 @@ struct state {
 	size_t signer; /* index in `cas` of the issuer of `tls` */
 };
 
-static void state_fini(struct state *s)
+static void state_fini(struct cert_state *s)
 {
 	bundle_fini(&s->cas);
 	bundle_fini(&s->trusted);
@@ -174,7 +174,7 @@ static void state_fini(struct state *s)
 	EVP_PKEY_free(s->tls_key);
 }
 
-static bool read_serving(struct state *s, const struct certs *c, const struct certs_spec *spec,
+static bool read_serving(struct cert_state *s, const struct certs *c, const struct certs_spec *spec,
 			 struct err *err)
 {
 	struct bundle chain;
@@ -207,12 +207,12 @@ static bool read_serving(struct state *s, const struct certs *c, const struct ce
 	return true;
 }
 
-static bool must_sign(const struct state *s, int64_t now)
+static bool must_sign(const struct cert_state *s, int64_t now)
 {
 	return !s->tls || s->signer != 0 || !is_valid_at(s->tls, now + CERTS_RENEW_DAYS * DAY_S);
 }
 
-static bool read_ca(struct state *s, const struct certs *c, int64_t now, struct err *err)
+static bool read_ca(struct cert_state *s, const struct certs *c, int64_t now, struct err *err)
 {
 	_cleanup_(pkey_freep) EVP_PKEY *key = read_key(c->ca_key);
 
@@ -234,7 +234,7 @@ static bool read_ca(struct state *s, const struct certs *c, int64_t now, struct 
 	return true;
 }
 
-static void issue(struct state *s, const struct certs_spec *spec, struct certs *next)
+static void issue(struct cert_state *s, const struct certs_spec *spec, struct certs *next)
 {
 	_cleanup_(pkey_freep) EVP_PKEY *key = x509_generate_key();
 	_cleanup_(x509_freep) X509 *x =
@@ -252,7 +252,7 @@ static void keep_serving(const struct certs *actual, struct certs *next)
 }
 
 /* Creates a CA and puts it first in the bundle, followed by the old CAs that are still valid. */
-static void replace_ca(struct state *s, const struct certs_spec *spec)
+static void replace_ca(struct cert_state *s, const struct certs_spec *spec)
 {
 	struct bundle all = {0};
 	EVP_PKEY *key = x509_generate_key();
@@ -274,14 +274,14 @@ static void replace_ca(struct state *s, const struct certs_spec *spec)
 	s->ca_key = key;
 }
 
-static void write_ca(const struct state *s, struct certs *next)
+static void write_ca(const struct cert_state *s, struct certs *next)
 {
 	next->ca_crt = x509_write(s->cas.items, s->cas.n);
 	next->ca_key = s->ca_key ? x509_write_key(s->ca_key) : NULL;
 }
 
 /* Reports whether the serving certificate was issued more than CERTS_OVERLAP_S ago. */
-static bool overlap_has_ended(const struct state *s, int64_t now)
+static bool overlap_has_ended(const struct cert_state *s, int64_t now)
 {
 	time_t t = (time_t)(now - CERTS_OVERLAP_S - X509_BACKDATE_S);
 
@@ -292,8 +292,8 @@ static bool overlap_has_ended(const struct state *s, int64_t now)
  * Computes the next rotation step when both the CA and the serving certificate are valid. s->ca_key
  * is set whenever must_sign() is true.
  */
-static bool rotate_valid(struct state *s, const struct certs *actual, const struct certs_spec *spec,
-			 struct certs *next, struct err *reason)
+static bool rotate_valid(struct cert_state *s, const struct certs *actual,
+			 const struct certs_spec *spec, struct certs *next, struct err *reason)
 {
 	if (s->signer != 0) {
 		/* Second step of a CA rotation. */
@@ -324,7 +324,7 @@ static bool rotate_valid(struct state *s, const struct certs *actual, const stru
 bool certs_next(const struct certs *actual, const char *trusted, const struct certs_spec *spec,
 		struct certs *next, struct err *reason)
 {
-	_cleanup_(state_fini) struct state s = {0};
+	_cleanup_(state_fini) struct cert_state s = {0};
 	struct err ca_error = {0}, tls_error = {0};
 	struct certs out = {0};
 	bool ca_ok, tls_ok;
@@ -355,7 +355,7 @@ bool certs_next(const struct certs *actual, const char *trusted, const struct ce
 
 bool certs_check_serving(const struct certs *c, const struct certs_spec *spec, struct err *err)
 {
-	_cleanup_(state_fini) struct state s = {0};
+	_cleanup_(state_fini) struct cert_state s = {0};
 
 	bundle_init(&s.cas, c->ca_crt);
 	return read_serving(&s, c, spec, err);

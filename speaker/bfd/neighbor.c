@@ -19,13 +19,13 @@
 
 #define READS_PER_WAKE 64
 
-struct key {
+struct neighbor_key {
 	uint8_t ip[16];
 	uint32_t ifindex, ip_len;
 };
 
 struct neighbor {
-	struct key key;
+	struct neighbor_key key;
 	uint8_t mac[MAC_LEN];
 	bool resolved;
 };
@@ -119,7 +119,7 @@ void bfd_neighbors_close(struct bfd *b)
 }
 
 /* Adds an entry with the kernel's current state. Returns 0 or -errno. */
-static int entry_add(struct bfd_neighbors *cache, const struct key *key)
+static int entry_add(struct bfd_neighbors *cache, const struct neighbor_key *key)
 {
 	_Alignas(struct nlmsghdr) uint8_t buf[NETLINK_REQUEST_MAX] = {0};
 	struct nlmsghdr *head = mnl_nlmsg_put_header(buf);
@@ -141,7 +141,7 @@ static int entry_add(struct bfd_neighbors *cache, const struct key *key)
 int bfd_neighbor(struct bfd *b, const struct ip *ip, unsigned ifindex, uint8_t mac[MAC_LEN])
 {
 	struct bfd_neighbors *cache = &b->neighbors;
-	struct key key = {.ifindex = ifindex, .ip_len = IP_BITS(ip->family) / 8};
+	struct neighbor_key key = {.ifindex = ifindex, .ip_len = IP_BITS(ip->family) / 8};
 	int r = cache->events ? 0 : events_open(b);
 
 	memcpy(key.ip, ip->b, key.ip_len);

@@ -8,14 +8,14 @@
 #define RESTART_DEFAULT_S 120
 
 /* A MetalLB backend's defaults for values that the BGPPeer does not set. */
-struct defaults {
+struct backend_defaults {
 	uint16_t hold_s, keepalive_s;
 	uint32_t local_pref;
 	uint8_t ttl_ebgp, ttl_multihop, ttl_ibgp; /* 0: the kernel's default */
 };
 
-static const struct defaults defaults_native = {90, 30, 0, 0, 0, 0};
-static const struct defaults defaults_frr = {180, 60, 100, 1, 255, 255};
+static const struct backend_defaults defaults_native = {90, 30, 0, 0, 0, 0};
+static const struct backend_defaults defaults_frr = {180, 60, 100, 1, 255, 255};
 
 static uint16_t seconds(int64_t ns)
 {
@@ -26,7 +26,7 @@ static uint16_t seconds(int64_t ns)
 	return s > UINT16_MAX ? UINT16_MAX : (uint16_t)s;
 }
 
-static void set_timers(const struct config_peer *peer, const struct defaults *d,
+static void set_timers(const struct config_peer *peer, const struct backend_defaults *d,
 		       struct bgp_peer_config *out)
 {
 	out->hold_s = peer->hold_ns == DURATION_UNSET ? d->hold_s : seconds(peer->hold_ns);
@@ -54,7 +54,8 @@ static unsigned families_of(const struct config_peer *peer)
 void bgp_peer_config_build(const struct config_peer *peer, enum bgp_backend backend,
 			   struct bgp_peer_config *out)
 {
-	const struct defaults *d = backend == BACKEND_NATIVE ? &defaults_native : &defaults_frr;
+	const struct backend_defaults *d =
+		backend == BACKEND_NATIVE ? &defaults_native : &defaults_frr;
 	const uint8_t *id = peer->router_id.b;
 
 	*out = (struct bgp_peer_config){

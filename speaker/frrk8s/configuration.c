@@ -27,19 +27,19 @@ struct path {
 	const struct announce_path *path;
 };
 
-struct texts {
+struct text_list {
 	const char **items;
 	size_t n, cap;
 };
 
-static void texts_add(struct texts *t, const char *s)
+static void texts_add(struct text_list *t, const char *s)
 {
 	ARRAY_GROW(t->items, t->n, t->cap);
 	t->items[t->n++] = s;
 }
 
 /* Frees `t`, and returns its strings sorted and without duplicates. */
-static struct strs texts_finish(struct texts *t, struct arena *a)
+static struct strs texts_finish(struct text_list *t, struct arena *a)
 {
 	struct strs sorted = strs_sorted(a, &(struct strs){t->items, t->n});
 
@@ -104,7 +104,7 @@ static json_object *prefixes_with(const struct path *paths, size_t n, uint32_t p
 
 static void add_communities(json_object *out, const struct path *paths, size_t n, struct arena *a)
 {
-	struct texts found = {0};
+	struct text_list found = {0};
 	char text[COMMUNITY_STR_MAX];
 
 	for (size_t i = 0; i < n; i++)
@@ -153,14 +153,14 @@ static int path_cmp(const void *x, const void *y)
 
 /* Builds a neighbor's toAdvertise field and adds its prefixes to `all`. */
 static json_object *advertise_json(const struct frr_input *in, const struct config_peer *peer,
-				   struct arena *a, struct texts *all)
+				   struct arena *a, struct text_list *all)
 {
 	json_object *out;
 	size_t n_found, n = 0;
 	const struct announce_path *found =
 		announce_paths_build(in->routes, in->n_routes, peer->name, a, &n_found);
 	struct path *paths = arena_calloc(a, n_found, sizeof(*paths));
-	struct texts own = {0};
+	struct text_list own = {0};
 	char text[PREFIX_STR_MAX];
 
 	for (size_t i = 0; i < n_found; i++) {
@@ -191,7 +191,7 @@ static void add_password(json_object *o, const struct config_peer *p, bool pass_
 }
 
 static json_object *neighbor_json(const struct frr_input *in, const struct config_peer *p,
-				  struct arena *a, struct texts *all)
+				  struct arena *a, struct text_list *all)
 {
 	json_object *o =
 		json_new("{'asn'?:%p, 'dynamicASN'?:%s, 'localASN'?:%p}", optional_asn(p->peer_asn),
@@ -250,7 +250,7 @@ static json_object *router_json(const struct frr_input *in, const struct neighbo
 {
 	json_object *neighbors = json_new("[]");
 	const struct config_peer *p = list[0].peer;
-	struct texts all = {0};
+	struct text_list all = {0};
 
 	for (*n = 0; *n < max && strcmp(list[*n].router_key, list[0].router_key) == 0; (*n)++)
 		json_append(neighbors, "%p", neighbor_json(in, list[*n].peer, a, &all));

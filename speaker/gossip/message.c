@@ -228,7 +228,7 @@ void gsp_encode_node_state(const struct gsp_msg *m, struct buf *out)
 	encode(&node_state_layout, m, out);
 }
 
-struct decoding {
+struct message_decoder {
 	const struct layout *layout;
 	struct gsp_msg *m;
 	const uint8_t *input, *end; /* Decoded byte strings must point into this range. */
@@ -281,7 +281,7 @@ static const char *set_bool(struct gsp_msg *m, const struct field *f, const stru
 
 /* Sets a byte string field. The legacy array encoding is accepted for up to 16 bytes. */
 static const char *set_bytes(struct gsp_msg *m, const struct field *f, const struct mpack_value *v,
-			     const struct decoding *d)
+			     const struct message_decoder *d)
 {
 	struct gsp_bytes b = {0};
 
@@ -313,7 +313,7 @@ static const struct field *find_field(const struct layout *l, const uint8_t *key
 static const char *on_pair(void *user, const uint8_t *key, size_t key_len, size_t index,
 			   const struct mpack_value *v)
 {
-	struct decoding *d = user;
+	struct message_decoder *d = user;
 	const struct field *f = find_field(d->layout, key, key_len, index);
 
 	if (!f)
@@ -333,7 +333,7 @@ static const char *on_pair(void *user, const uint8_t *key, size_t key_len, size_
 
 static const char *decode(const struct layout *l, struct rd *r, struct gsp_msg *m)
 {
-	struct decoding d = {.layout = l, .m = m, .input = r->p, .end = r->end};
+	struct message_decoder d = {.layout = l, .m = m, .input = r->p, .end = r->end};
 
 	*m = (struct gsp_msg){0};
 	return mpack_read_map(r, on_pair, &d);
@@ -387,15 +387,16 @@ const char *gsp_decompress(struct rd *r, struct buf *out)
 	return lzw_decompress(m.buf.p, m.buf.n, GSP_PLAIN_MAX, out);
 }
 
-struct unpacking {
+struct packet_unpacker {
 	gsp_on_message on_message;
 	void *user;
 	size_t budget; /* decompressed bytes still allowed for the whole packet */
 };
 
-static const char *unpack(struct unpacking *u, const uint8_t *msg, size_t len, unsigned depth);
+static const char *unpack(struct packet_unpacker *u, const uint8_t *msg, size_t len,
+			  unsigned depth);
 
-static const char *unpack_compound(struct unpacking *u, struct rd *r, unsigned depth)
+static const char *unpack_compound(struct packet_unpacker *u, struct rd *r, unsigned depth)
 {
 	uint8_t count = rd_u8(r);
 	struct rd lengths = rd_sub(r, 2 * (size_t)count);
@@ -416,7 +417,7 @@ static const char *unpack_compound(struct unpacking *u, struct rd *r, unsigned d
 	return NULL;
 }
 
-static const char *unpack(struct unpacking *u, const uint8_t *msg, size_t len, unsigned depth)
+static const char *unpack(struct packet_unpacker *u, const uint8_t *msg, size_t len, unsigned depth)
 {
 	struct rd r = rd_init(msg, len);
 	struct buf plain = {0};
@@ -447,7 +448,7 @@ static const char *unpack(struct unpacking *u, const uint8_t *msg, size_t len, u
 
 const char *gsp_unpack(const uint8_t *packet, size_t len, gsp_on_message on_message, void *user)
 {
-	struct unpacking u = {on_message, user, GSP_PLAIN_MAX};
+	struct packet_unpacker u = {on_message, user, GSP_PLAIN_MAX};
 
 	if (len >= 5 && packet[0] == GSP_CRC) {
 		struct rd r = rd_init(packet + 1, 4);

@@ -184,7 +184,7 @@ void swim_send_with_gossip(struct swim *s, const struct ip *addr, uint16_t port,
 
 /* ---- incoming packets ---- */
 
-struct incoming {
+struct incoming_packet {
 	struct swim *s;
 	usec_t now;
 	const struct ip *from;
@@ -193,7 +193,7 @@ struct incoming {
 
 static void on_message(void *user, const uint8_t *msg, size_t len)
 {
-	struct incoming *in = user;
+	struct incoming_packet *in = user;
 	struct swim *s = in->s;
 	struct rd r = rd_init(msg + 1, len - 1);
 	const char *reason;
@@ -244,7 +244,7 @@ static void on_message(void *user, const uint8_t *msg, size_t len)
 void swim_recv_packet(struct swim *s, usec_t now, const struct ip *from, uint16_t port,
 		      const void *data, size_t len)
 {
-	struct incoming in = {s, now, from, port};
+	struct incoming_packet in = {s, now, from, port};
 	struct rd r = rd_init(data, len);
 	struct buf plain = {0};
 	const char *reason = gsp_reject_label(data, len);

@@ -3,21 +3,21 @@
 
 #include <string.h>
 
-struct best {
+struct best_candidate {
 	const struct candidate *candidate;
 	enum impairment impairment;
 };
 
-static struct best best_active(const struct election *e)
+static struct best_candidate best_active(const struct election *e)
 {
-	struct best best = {0};
+	struct best_candidate best = {0};
 
 	for (size_t i = 0; i < e->n_candidates && (!best.candidate || best.impairment); i++) {
 		struct fitness f = e->assess(e->user, e->candidates[i].node);
 
 		if (f.presence == PRESENCE_ACTIVE &&
 		    (!best.candidate || f.impairment < best.impairment))
-			best = (struct best){&e->candidates[i], f.impairment};
+			best = (struct best_candidate){&e->candidates[i], f.impairment};
 	}
 	return best;
 }
@@ -26,7 +26,7 @@ static struct best best_active(const struct election *e)
  * Decides whether `node` keeps the VIP. Returns `node` if so, and otherwise the best candidate and
  * the reason for the move.
  */
-static struct choice defend(const struct election *e, const char *node, struct best best)
+static struct choice defend(const struct election *e, const char *node, struct best_candidate best)
 {
 	struct choice lost = {best.candidate ? best.candidate->node : NULL, MOVE_UNOWNED};
 	const struct candidate *c = NULL;
@@ -54,7 +54,7 @@ static struct choice defend(const struct election *e, const char *node, struct b
 
 struct choice elect(const struct election *e, const char *owner)
 {
-	struct best best = best_active(e);
+	struct best_candidate best = best_active(e);
 	struct choice choice = defend(e, owner, best);
 
 	if (!choice.node)

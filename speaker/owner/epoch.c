@@ -32,7 +32,7 @@ static void epoch_add(struct vip *v, int weight)
 	v->epoch += (uint64_t)weight; /* A negative weight wraps around, and so subtracts. */
 }
 
-void epoch_take(const struct update *u)
+void epoch_take(const struct owner_update *u)
 {
 	struct vip *v = u->v;
 	bool was_owner = same(v->owner, u->in->self);
@@ -54,7 +54,7 @@ void epoch_take(const struct update *u)
 }
 
 /* Returns the weight of the current state of an owner's links, if it sees no other claim. */
-static int link_weight(const struct update *u)
+static int link_weight(const struct owner_update *u)
 {
 	if (u->v->state != VIP_OWNER || u->v->n_claims > 0 || u->in->hash_only)
 		return 0;
@@ -63,7 +63,7 @@ static int link_weight(const struct update *u)
 	return u->in->receives_alone ? WEIGHT_RECEIVING : 0;
 }
 
-void epoch_revise(const struct update *u)
+void epoch_revise(const struct owner_update *u)
 {
 	struct vip *v = u->v;
 	int weight = link_weight(u);

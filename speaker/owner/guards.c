@@ -13,7 +13,7 @@
  * have won if both had started together, and needs time for its service proxy and pod network to
  * start too. A later change, such as a new endpoint or a restart, is no reason to preempt.
  */
-static usec_t preemption_time(const struct update *u, const char *node)
+static usec_t preemption_time(const struct owner_update *u, const char *node)
 {
 	if (!is_claiming(u->v->state) || u->now >= u->v->preemption_until ||
 	    same(node, u->in->self))
@@ -29,7 +29,7 @@ static usec_t preemption_time(const struct update *u, const char *node)
 }
 
 /* Returns the best-ranked candidate whose speaker is alive, or NULL. */
-static const char *first_running(const struct update *u)
+static const char *first_running(const struct owner_update *u)
 {
 	const struct election *e = &u->in->election;
 
@@ -39,12 +39,12 @@ static const char *first_running(const struct update *u)
 	return NULL;
 }
 
-bool vip_is_silent(const struct update *u, const char *node)
+bool vip_is_silent(const struct owner_update *u, const char *node)
 {
 	return node && fitness_of(u, node).presence == PRESENCE_SILENT;
 }
 
-struct choice vip_choose(const struct update *u, usec_t *changes_at)
+struct choice vip_choose(const struct owner_update *u, usec_t *changes_at)
 {
 	const struct election *e = &u->in->election;
 	const struct vip *v = u->v;
@@ -79,7 +79,7 @@ struct choice vip_choose(const struct update *u, usec_t *changes_at)
 	return kept;
 }
 
-bool vip_should_probe_owner(const struct update *u)
+bool vip_should_probe_owner(const struct owner_update *u)
 {
 	const struct election *e = &u->in->election;
 
@@ -99,7 +99,7 @@ bool vip_should_probe_owner(const struct update *u)
 /* ---- the times at which guards begin or end; 0 is always past ---- */
 
 /* Returns when the VIP may leave its owner, for the reason that the election gave. */
-static usec_t move_time(const struct update *u)
+static usec_t move_time(const struct owner_update *u)
 {
 	const struct vip *v = u->v;
 
@@ -120,7 +120,7 @@ static usec_t move_time(const struct update *u)
  * Returns when a VIP without a known owner may be taken. A connection that precedes the proxy's
  * rules gets a conntrack entry without DNAT, and a new speaker first listens for an owner's claim.
  */
-static usec_t start_time(const struct update *u)
+static usec_t start_time(const struct owner_update *u)
 {
 	usec_t listened = u->in->ready_since + CLAIM_SKEW;
 
@@ -135,7 +135,7 @@ static usec_t start_time(const struct update *u)
  * Returns the number of active candidates, besides the chosen one, that are healthier than this
  * node, or as healthy and ranked higher. Returns -1 if this node is not a candidate.
  */
-static int count_better_candidates(const struct update *u)
+static int count_better_candidates(const struct owner_update *u)
 {
 	const struct election *e = &u->in->election;
 	enum impairment own = fitness_of(u, u->in->self).impairment;
@@ -159,7 +159,7 @@ static int count_better_candidates(const struct update *u)
  * Returns when this node stops waiting for the chosen node's claim, or USEC_NEVER. Lower-ranked
  * candidates wait longer (compare Skew_Time in RFC 5798).
  */
-static usec_t overdue_time(const struct update *u)
+static usec_t overdue_time(const struct owner_update *u)
 {
 	struct fitness own = fitness_of(u, u->in->self);
 	usec_t earliest = u->v->unclaimed_since + CLAIM_WAIT;
@@ -187,19 +187,20 @@ static unsigned guard_if(bool holds, enum vip_guard guard)
 }
 
 /* Returns guards in which `guard` holds from the time `begin`. */
-static struct vip_guards guard_from(const struct update *u, usec_t begin, enum vip_guard guard)
+static struct vip_guards guard_from(const struct owner_update *u, usec_t begin,
+				    enum vip_guard guard)
 {
 	if (u->now >= begin)
 		return (struct vip_guards){guard, USEC_NEVER};
 	return (struct vip_guards){0, begin};
 }
 
-static bool is_proxying_for_choice(const struct update *u)
+static bool is_proxying_for_choice(const struct owner_update *u)
 {
 	return u->v->state == VIP_PROXY && same(u->choice.node, u->v->elected);
 }
 
-bool vip_awaits_claim(const struct update *u)
+bool vip_awaits_claim(const struct owner_update *u)
 {
 	if (!u->choice.node || same(u->choice.node, u->in->self) || u->now < start_time(u))
 		return false;
@@ -216,7 +217,7 @@ bool vip_awaits_claim(const struct update *u)
 	}
 }
 
-static struct vip_guards unclaimed_guards(const struct update *u)
+static struct vip_guards unclaimed_guards(const struct owner_update *u)
 {
 	unsigned common = guard_if(u->v->n_claims > 0, GUARD_PEER_PROXYING) |
 			  guard_if(u->choice.reason == MOVE_OWNER_DOWN, GUARD_OWNER_DOWN);
@@ -237,7 +238,8 @@ static struct vip_guards unclaimed_guards(const struct update *u)
 }
 
 /* Returns the guards that only the rows of this situation test. */
-static struct vip_guards situation_guards(const struct update *u, enum vip_situation situation)
+static struct vip_guards situation_guards(const struct owner_update *u,
+					  enum vip_situation situation)
 {
 	struct vip_guards none = {0, USEC_NEVER};
 	bool chosen = same(u->choice.node, u->in->self);
@@ -267,7 +269,7 @@ static struct vip_guards situation_guards(const struct update *u, enum vip_situa
 	return none;
 }
 
-struct vip_guards vip_guards_of(const struct update *u, enum vip_situation situation)
+struct vip_guards vip_guards_of(const struct owner_update *u, enum vip_situation situation)
 {
 	struct vip_guards guards = situation_guards(u, situation);
 	const struct vip *v = u->v;

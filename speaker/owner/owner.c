@@ -23,7 +23,7 @@ static void deadline_lower(struct vip *v, usec_t due)
 
 /* ---- backoff: neither flapping faults nor disagreeing nodes may keep a VIP moving ---- */
 
-static void owner_set(const struct update *u, const char *owner)
+static void owner_set(const struct owner_update *u, const char *owner)
 {
 	struct vip *v = u->v;
 
@@ -38,7 +38,7 @@ static void owner_set(const struct update *u, const char *owner)
 	name_set(&v->owner, owner);
 }
 
-static void backoff_expire(const struct update *u)
+static void backoff_expire(const struct owner_update *u)
 {
 	const struct election *e = &u->in->election;
 	struct vip *v = u->v;
@@ -57,12 +57,12 @@ static void backoff_expire(const struct update *u)
 
 /* ---- preemption: shortly after a cold start, the owner yields to a better-ranked node ---- */
 
-static void preemption_start(const struct update *u)
+static void preemption_start(const struct owner_update *u)
 {
 	u->v->preemption_until = u->now + PREEMPTION_PERIOD;
 }
 
-static void preemption_stop(const struct update *u)
+static void preemption_stop(const struct owner_update *u)
 {
 	u->v->preemption_until = u->now;
 }
@@ -173,7 +173,7 @@ bool vip_is_outranked(const struct vip *v, const char *self)
 }
 
 /* Adopts the owner and the epoch of a peer's winning claim. */
-static void claim_adopt(const struct update *u, const struct vip_claim *claim)
+static void claim_adopt(const struct owner_update *u, const struct vip_claim *claim)
 {
 	struct vip *v = u->v;
 
@@ -194,7 +194,7 @@ static void claim_adopt(const struct update *u, const struct vip_claim *claim)
 
 /* ---- deciding ---- */
 
-static enum vip_situation situation_of(const struct update *u)
+static enum vip_situation situation_of(const struct owner_update *u)
 {
 	if (u->peer)
 		return u->peer->state == VIP_RELEASING ? SITUATION_PEER_RELEASING
@@ -209,7 +209,7 @@ static enum vip_situation situation_of(const struct update *u)
 }
 
 /* Makes this node the owner. */
-static void take(const struct update *u)
+static void take(const struct owner_update *u)
 {
 	struct vip *v = u->v;
 	bool was_owner = same(v->owner, u->in->self);
@@ -222,7 +222,7 @@ static void take(const struct update *u)
 }
 
 /* Enters the state `next`. `elected` is the node that has the VIP or is about to, or NULL. */
-static void enter(const struct update *u, enum vip_state next, const char *elected,
+static void enter(const struct owner_update *u, enum vip_state next, const char *elected,
 		  enum move_reason reason)
 {
 	struct vip *v = u->v;
@@ -237,7 +237,7 @@ static void enter(const struct update *u, enum vip_state next, const char *elect
 	v->announced = false;
 }
 
-static void enter_elected(const struct update *u, enum move_reason reason)
+static void enter_elected(const struct owner_update *u, enum move_reason reason)
 {
 	unsigned guards = vip_guards_of(u, SITUATION_ELECTED).bits;
 
@@ -248,7 +248,7 @@ static void enter_elected(const struct update *u, enum move_reason reason)
  * MetalLB's election: the first candidate owns the VIP, regardless of health and current
  * ownership. The previous owner replies until the winner claims or announces the VIP.
  */
-static void hash_elect(const struct update *u)
+static void hash_elect(const struct owner_update *u)
 {
 	const struct election *e = &u->in->election;
 	struct vip *v = u->v;
@@ -280,13 +280,13 @@ static void hash_elect(const struct update *u)
 }
 
 /* A busy node is late with its claims and replies, so their absence is no evidence against it. */
-static bool is_busy(const struct update *u, const char *node)
+static bool is_busy(const struct owner_update *u, const char *node)
 {
 	return node && fitness_of(u, node).busy;
 }
 
 /* Starts, continues or ends the wait for the chosen node's claim. */
-static void claim_wait_update(const struct update *u, enum vip_situation situation)
+static void claim_wait_update(const struct owner_update *u, enum vip_situation situation)
 {
 	struct vip *v = u->v;
 
@@ -301,7 +301,7 @@ static void claim_wait_update(const struct update *u, enum vip_situation situati
 }
 
 /* Holds the election, and returns the row of the table that applies. */
-static const struct vip_row *row_select(struct update *u, enum vip_situation situation)
+static const struct vip_row *row_select(struct owner_update *u, enum vip_situation situation)
 {
 	usec_t choice_changes_at;
 
@@ -314,7 +314,7 @@ static const struct vip_row *row_select(struct update *u, enum vip_situation sit
 	return vip_row_find(situation, guards.bits);
 }
 
-static void table_elect(struct update *u)
+static void table_elect(struct owner_update *u)
 {
 	enum vip_situation situation = situation_of(u);
 	struct vip *v = u->v;
@@ -348,7 +348,7 @@ static void table_elect(struct update *u)
  * Starts or schedules a probe for another host that uses the VIP, or for an owner that may be
  * off-link. Returns true if the probe starts now.
  */
-static bool probe_start(const struct update *u, bool probe_owner)
+static bool probe_start(const struct owner_update *u, bool probe_owner)
 {
 	struct vip *v = u->v;
 	bool needed = is_claiming(v->state) ? v->usage != USAGE_FREE
@@ -367,7 +367,7 @@ static bool probe_start(const struct update *u, bool probe_owner)
 bool vip_update(struct vip *v, const struct vip_input *in, usec_t now)
 {
 	const struct vip_claim *winner = winning_claim(v, in->self);
-	struct update u = {v, in, now, .outranked = winner != NULL};
+	struct owner_update u = {v, in, now, .outranked = winner != NULL};
 
 	if (!v->epoch) {
 		v->epoch = EPOCH_INITIAL;

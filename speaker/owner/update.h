@@ -9,7 +9,7 @@
 
 #include "speaker/owner/owner.h"
 
-struct update {
+struct owner_update {
 	struct vip *v;
 	const struct vip_input *in;
 	usec_t now;
@@ -31,7 +31,7 @@ static inline bool is_claiming(enum vip_state state)
 }
 
 /* Returns the health of a node, as the caller of vip_update() sees it. */
-static inline struct fitness fitness_of(const struct update *u, const char *node)
+static inline struct fitness fitness_of(const struct owner_update *u, const char *node)
 {
 	return u->in->election.assess(u->in->election.user, node);
 }
@@ -48,27 +48,27 @@ struct vip_guards {
  * Returns the node that should own the VIP. Sets *changes_at to when time alone changes the result,
  * or USEC_NEVER.
  */
-struct choice vip_choose(const struct update *u, usec_t *changes_at);
+struct choice vip_choose(const struct owner_update *u, usec_t *changes_at);
 /* Reports whether `node`, which may be NULL, is alive but its claims do not arrive. */
-bool vip_is_silent(const struct update *u, const char *node);
+bool vip_is_silent(const struct owner_update *u, const char *node);
 /* Reports whether this node expects a claim from u->choice, in SITUATION_UNCLAIMED. */
-bool vip_awaits_claim(const struct update *u);
+bool vip_awaits_claim(const struct owner_update *u);
 /* Evaluates the guards that the rows of the situation test. Requires a current unclaimed_since. */
-struct vip_guards vip_guards_of(const struct update *u, enum vip_situation situation);
+struct vip_guards vip_guards_of(const struct owner_update *u, enum vip_situation situation);
 /*
  * Reports whether the owner has no IP in the VIP's subnet, and this node is the first healthy
  * candidate that has one and could keep the VIP. The owner may still be on that network through an
  * interface without an IP, so only a probe decides.
  */
-bool vip_should_probe_owner(const struct update *u);
+bool vip_should_probe_owner(const struct owner_update *u);
 
 /* ---- epoch.c: which of two owners stays ---- */
 
 #define EPOCH_INITIAL ((uint64_t)1 << 62) /* leaves room in both directions */
 
 /* Adjusts the epoch when this node takes the VIP. Call before changing v->owner. */
-void epoch_take(const struct update *u);
+void epoch_take(const struct owner_update *u);
 /* Adjusts the epoch for evidence that has arrived since. Call at the end of each update. */
-void epoch_revise(const struct update *u);
+void epoch_revise(const struct owner_update *u);
 
 #endif

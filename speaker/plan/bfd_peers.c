@@ -5,7 +5,7 @@
 #include "speaker/plan/sessions.h"
 
 /* A BGPPeer's name and the network path that BFD monitors for that peer. */
-struct monitored {
+struct monitored_peer {
 	char *peer;
 	struct bfd_path path;
 	bool up;
@@ -14,7 +14,7 @@ struct monitored {
 struct bfd_peers {
 	const struct plan_context *p;
 	struct bgp_router *router;
-	struct monitored *monitored;
+	struct monitored_peer *monitored;
 	size_t n_monitored;
 };
 
@@ -108,7 +108,7 @@ struct bfd_session_config *bfd_peers_build(struct bfd_peers *b, bfd_route_fn *ro
 	size_t n_peers;
 	const struct config_peer *const *peers = sessions_peers(b->p->sessions, &n_peers);
 	struct bfd_session_config *out = xcalloc(n_peers + 1, sizeof(*out));
-	struct monitored *monitored = xcalloc(n_peers + 1, sizeof(*monitored));
+	struct monitored_peer *monitored = xcalloc(n_peers + 1, sizeof(*monitored));
 
 	*n = 0;
 	for (size_t i = 0; i < n_peers; i++) {
@@ -125,7 +125,7 @@ struct bfd_session_config *bfd_peers_build(struct bfd_peers *b, bfd_route_fn *ro
 
 		if (up)
 			session->bfd = BGP_BFD_UP;
-		monitored[*n] = (struct monitored){xstrdup(peer->name), out[*n].path, up};
+		monitored[*n] = (struct monitored_peer){xstrdup(peer->name), out[*n].path, up};
 		++*n;
 	}
 	monitored_clear(b);

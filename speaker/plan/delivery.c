@@ -17,19 +17,19 @@ static bool is_policy_local(const struct service_vip *v)
 }
 
 /* The serving endpoints that a node selects for a Service, except those on nodes that are down. */
-struct selection {
+struct endpoint_selection {
 	size_t total;
 	size_t direct;  /* that the node reaches without the pod network */
 	size_t cut_off; /* the other endpoints on nodes that are cut off from the pod network */
 };
 
-static struct selection selection_of(const struct service_vip *v, const char *node)
+static struct endpoint_selection selection_of(const struct service_vip *v, const char *node)
 {
 	const struct announce_counts *c = v->counts;
-	struct selection s = {.total = c->n_serving, .direct = c->n_without_node};
+	struct endpoint_selection s = {.total = c->n_serving, .direct = c->n_without_node};
 
 	if (is_policy_local(v))
-		return (struct selection){.total = 1, .direct = 1};
+		return (struct endpoint_selection){.total = 1, .direct = 1};
 	for (const struct announce_host *h = c->hosts; h < c->hosts + c->n_hosts; h++) {
 		const struct health_node *host = health_find(v->p->health, h->node);
 		size_t direct = strcmp(h->node, node) == 0 ? h->n_serving : h->n_host_network;
@@ -53,7 +53,7 @@ static bool lacks_pod_network(const struct service_vip *v, const struct health_n
 	if (health_self(h)->state == NODE_UP && health_state_count(h, NODE_DEGRADED) == 0 &&
 	    !is_cut_off(v, node))
 		return false;
-	struct selection s = selection_of(v, node->name);
+	struct endpoint_selection s = selection_of(v, node->name);
 
 	return is_cut_off(v, node) ? 2 * s.direct <= s.total : s.total > 0 && s.cut_off == s.total;
 }

@@ -13,13 +13,13 @@
 #define CONFLICT_RECHECK_INTERVAL                                                                  \
 	(10 * USEC_PER_SEC) /* between checks of a conflicting owner's pod */
 
-struct proto {
+struct status_protocol {
 	const char *prefix; /* of keys and of generated names */
 	enum api_kind kind;
 	bool is_layer2; /* Only elected nodes should have a status object. */
 };
 
-static const struct proto protos[] = {
+static const struct status_protocol protos[] = {
 	{"l2", API_SERVICEL2STATUS, true},
 	{"bgp", API_SERVICEBGPSTATUS, false},
 };
@@ -35,12 +35,13 @@ struct statuses {
  * The desired status, for this node or for a restarting VIP owner on whose behalf this node replies
  * to ARP and NDP.
  */
-struct desired {
+struct desired_status {
 	const char *node; /* NULL if no object should exist */
 	struct strs list; /* interface or peer names */
 };
 
-static void proto_enqueue(struct statuses *st, const struct proto *proto, const char *service)
+static void proto_enqueue(struct statuses *st, const struct status_protocol *proto,
+			  const char *service)
 {
 	/* Existing objects are kept until all Services have been planned. */
 	if (!st->p->first_pass_done || !cache_is_listed(st->p->cache, proto->kind))
@@ -116,10 +117,10 @@ struct strs statuses_l2_nodes(const struct statuses *st, const char *service, st
  * Collects the interfaces of the VIPs that this node replies for. An empty list means all
  * interfaces.
  */
-static struct desired desired_l2_status(const struct applied_decision *r, const char *own,
-					struct arena *a)
+static struct desired_status desired_l2_status(const struct applied_decision *r, const char *own,
+					       struct arena *a)
 {
-	struct desired want = {0};
+	struct desired_status want = {0};
 	const char **names;
 	size_t max = 0;
 	bool all = false, replies = false;
@@ -145,11 +146,12 @@ static struct desired desired_l2_status(const struct applied_decision *r, const 
 	return want;
 }
 
-static struct desired desired_status(const struct statuses *st, const struct proto *proto,
-				     const char *service, struct arena *a)
+static struct desired_status desired_status(const struct statuses *st,
+					    const struct status_protocol *proto,
+					    const char *service, struct arena *a)
 {
 	const struct applied_decision *r = table_find(&st->p->decisions, service);
-	struct desired want = {0};
+	struct desired_status want = {0};
 
 	if (proto->is_layer2)
 		return desired_l2_status(r, st->p->opt->node_name, a);
@@ -160,22 +162,22 @@ static struct desired desired_status(const struct statuses *st, const struct pro
 }
 
 /* A parsed queue key: the protocol and the Service. */
-struct target {
-	const struct proto *proto;
+struct status_target {
+	const struct status_protocol *proto;
 	const char *service, *ns, *name;
 };
 
-static struct target key_split(const char *key, struct arena *a)
+static struct status_target key_split(const char *key, struct arena *a)
 {
 	size_t i = strncmp(key, protos[0].prefix, strlen(protos[0].prefix)) == 0 ? 0 : 1;
-	struct target target = {.proto = &protos[i], .service = strchr(key, ' ') + 1};
+	struct status_target target = {.proto = &protos[i], .service = strchr(key, ' ') + 1};
 
 	kube_key_split(arena_strdup(a, target.service), &target.ns, &target.name);
 	return target;
 }
 
-static bool status_matches(const struct service_status *s, const struct desired *want,
-			   const struct target *target)
+static bool status_matches(const struct service_status *s, const struct desired_status *want,
+			   const struct status_target *target)
 {
 	const struct strs *current = target->proto->is_layer2 ? &s->interfaces : &s->peers;
 
@@ -190,7 +192,8 @@ static bool status_matches(const struct service_status *s, const struct desired 
 
 /* ---- requests ---- */
 
-static json_object *status_json(const struct desired *want, const struct target *target)
+static json_object *status_json(const struct desired_status *want,
+				const struct status_target *target)
 {
 	json_object *o = json_new("{'node':%s, 'serviceName':%s, 'serviceNamespace':%s}",
 				  want->node, target->name, target->ns);
@@ -225,8 +228,8 @@ static bool is_conflicting_owner(const struct statuses *st, const struct applied
 
 /* Returns a duplicate or obsolete object to delete, or NULL. Sets *found to the object to keep. */
 static const struct service_status *obsolete_find(const struct statuses *st,
-						  const struct target *target,
-						  const struct desired *want,
+						  const struct status_target *target,
+						  const struct desired_status *want,
 						  const struct service_status **found)
 {
 	const char *own = st->p->opt->node_name;
@@ -254,8 +257,8 @@ static const struct service_status *obsolete_find(const struct statuses *st,
 	return NULL;
 }
 
-static void create(const struct statuses *st, const struct desired *want,
-		   const struct target *target, struct write_request *step)
+static void create(const struct statuses *st, const struct desired_status *want,
+		   const struct status_target *target, struct write_request *step)
 {
 	const struct speaker_options *opt = st->p->opt;
 	const struct pod *pod = cache_find(st->p->cache, API_POD, opt->ns, opt->pod_name);
@@ -280,8 +283,8 @@ static void create(const struct statuses *st, const struct desired *want,
 static void next_request(void *user, const char *key, usec_t now, struct write_request *step)
 {
 	const struct statuses *st = user;
-	struct target target = key_split(key, step->arena);
-	struct desired want = desired_status(st, target.proto, target.service, step->arena);
+	struct status_target target = key_split(key, step->arena);
+	struct desired_status want = desired_status(st, target.proto, target.service, step->arena);
 	const struct applied_decision *applied = table_find(&st->p->decisions, target.service);
 	const struct service_status *found, *extra;
 
@@ -311,7 +314,7 @@ static const char *version(void *user, const char *key)
 {
 	struct statuses *st = user;
 	_cleanup_(arena_freep) struct arena *a = arena_new();
-	struct target target = key_split(key, a);
+	struct status_target target = key_split(key, a);
 	struct multimap_list list =
 		cache_find_by_service(st->p->cache, target.proto->kind, target.service);
 	uint64_t sum = list.n;

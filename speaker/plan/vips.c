@@ -9,7 +9,7 @@
 
 #define NAMES_MAX 8 /* interfaces that a message lists */
 
-struct entry {
+struct vip_entry {
 	struct vip vip;
 	/* Service keys (owned), in the order in which the Services got the VIP */
 	const char **services;
@@ -25,24 +25,24 @@ struct entry {
 
 struct vips {
 	struct plan_context *p;
-	struct table entries;    /* struct ip -> struct entry */
+	struct table entries;    /* struct ip -> struct vip_entry */
 	struct table down_links; /* name of a failed interface -> number of VIPs */
 };
 
-struct context {
+struct election_context {
 	const struct service_vip *v;
-	struct entry *e;
+	struct vip_entry *e;
 	usec_t now;
 };
 
-static struct entry *entry_find(const struct vips *t, const struct ip *ip)
+static struct vip_entry *entry_find(const struct vips *t, const struct ip *ip)
 {
 	return table_find_n(&t->entries, ip, sizeof(*ip));
 }
 
-static struct entry *entry_get(struct vips *t, const struct ip *ip)
+static struct vip_entry *entry_get(struct vips *t, const struct ip *ip)
 {
-	struct entry *e = entry_find(t, ip);
+	struct vip_entry *e = entry_find(t, ip);
 
 	if (!e) {
 		e = xcalloc(1, sizeof(*e));
@@ -52,7 +52,7 @@ static struct entry *entry_get(struct vips *t, const struct ip *ip)
 	return e;
 }
 
-static void entry_free(struct vips *t, struct entry *e)
+static void entry_free(struct vips *t, struct vip_entry *e)
 {
 	table_del_n(&t->entries, &e->vip.ip, sizeof(e->vip.ip));
 	vip_fini(&e->vip);
@@ -65,7 +65,7 @@ static void entry_free(struct vips *t, struct entry *e)
 	free(e);
 }
 
-static void down_link_set(struct vips *t, struct entry *e, const char *name)
+static void down_link_set(struct vips *t, struct vip_entry *e, const char *name)
 {
 	if (strcmp(name, e->down_link) == 0)
 		return;
@@ -118,7 +118,7 @@ static bool can_proxy(const struct service_vip *v, const struct health_node *own
  * the speaker: the kernel of a booting node replies just like that of a restarting one. Without a
  * proxy, the speaker gets START_WAIT to appear, in case all speakers have restarted together.
  */
-static bool may_keep(const struct context *c, const struct health_node *node)
+static bool may_keep(const struct election_context *c, const struct health_node *node)
 {
 	const struct plan_context *p = c->v->p;
 	usec_t end = (node->since > p->ready_since ? node->since : p->ready_since) + START_WAIT;
@@ -134,7 +134,7 @@ static bool may_keep(const struct context *c, const struct health_node *node)
 
 static struct fitness assess(void *user, const char *name)
 {
-	const struct context *c = user;
+	const struct election_context *c = user;
 	const struct health *h = c->v->p->health;
 	const struct health_node *node = health_find(h, name);
 	const char *link_name;
@@ -160,7 +160,7 @@ static struct fitness assess(void *user, const char *name)
  */
 static struct fitness assess_candidate(void *user, const char *name)
 {
-	const struct context *c = user;
+	const struct election_context *c = user;
 	struct fitness f = assess(user, name);
 
 	if (f.presence == PRESENCE_ACTIVE && !f.impairment && c->e->vip.owner &&
@@ -174,7 +174,7 @@ static struct fitness assess_candidate(void *user, const char *name)
  * that the VIP's L2Advertisements select acts as the proxy, even if that node has no local
  * endpoint.
  */
-static bool is_proxy(struct context *c)
+static bool is_proxy(struct election_context *c)
 {
 	const struct announce_l2_ip *l2 = c->v->l2;
 	enum impairment least = IMPAIRED_DOWN;
@@ -220,7 +220,7 @@ static const char *ineligible_text(const struct service_vip *v, const struct hea
  * Appends the reason for the VIP's last state change to `out`. `from` is the node that lost the
  * VIP, or NULL.
  */
-static void reason_explain(const struct context *c, const char *from, struct buf *out)
+static void reason_explain(const struct election_context *c, const char *from, struct buf *out)
 {
 	const struct health *h = c->v->p->health;
 	const struct health_node *node = from ? health_find(h, from) : NULL;
@@ -249,7 +249,7 @@ static void transition_log(const struct vips *t, const struct vip *vip, enum vip
 }
 
 /* An owner's release can arrive before the API server reports why that node is ineligible. */
-static bool is_cause_known(const struct context *c)
+static bool is_cause_known(const struct election_context *c)
 {
 	const struct vip *vip = &c->e->vip;
 
@@ -261,7 +261,7 @@ static bool is_cause_known(const struct context *c)
 	return node && ineligible_text(c->v, node);
 }
 
-static void last_move_set(const struct context *c)
+static void last_move_set(const struct election_context *c)
 {
 	const char *from = c->e->vip.previous;
 	_cleanup_(buf_fini) struct buf reason = {0};
@@ -273,7 +273,7 @@ static void last_move_set(const struct context *c)
 	c->e->move_cause = buf_steal(&reason);
 }
 
-static void conflict_forget(struct vips *t, struct entry *e)
+static void conflict_forget(struct vips *t, struct vip_entry *e)
 {
 	e->conflict = (struct conflict){0};
 	e->report_at = 0;
@@ -281,7 +281,7 @@ static void conflict_forget(struct vips *t, struct entry *e)
 	fault_clear(t, &e->vip.ip, VIP_FAULT_ADDRESS_IN_USE);
 }
 
-static void transition_report(struct vips *t, const struct context *c, enum vip_state from)
+static void transition_report(struct vips *t, const struct election_context *c, enum vip_state from)
 {
 	const struct vip *vip = &c->e->vip;
 	_cleanup_(buf_fini) struct buf reason = {0};
@@ -303,7 +303,7 @@ static void transition_report(struct vips *t, const struct context *c, enum vip_
 	last_move_set(c);
 }
 
-static void proxy_macs_collect(const struct context *c, struct responder_entry *out)
+static void proxy_macs_collect(const struct election_context *c, struct responder_entry *out)
 {
 	const struct plan_context *p = c->v->p;
 	const struct health_node *owner = health_find(p->health, c->e->vip.elected);
@@ -324,7 +324,7 @@ static void proxy_macs_collect(const struct context *c, struct responder_entry *
  * Replaces "all interfaces" with those in the VIP's subnet, if there are any. Another NIC on the
  * same switch would reply too, and attract traffic that rp_filter or a firewall then drops.
  */
-static void interfaces_narrow(const struct context *c, struct responder_entry *entry)
+static void interfaces_narrow(const struct election_context *c, struct responder_entry *entry)
 {
 	const struct links *links = c->v->p->links;
 	size_t n = 0;
@@ -343,7 +343,7 @@ static void interfaces_narrow(const struct context *c, struct responder_entry *e
 	entry->all_interfaces = false;
 }
 
-static void responder_update(const struct context *c, bool probe)
+static void responder_update(const struct election_context *c, bool probe)
 {
 	struct responder *r = c->v->p->responder;
 	const struct vip *vip = &c->e->vip;
@@ -404,8 +404,8 @@ static void explain_no_interface(const struct service_vip *v, struct buf *out)
 }
 
 /* Returns whether the VIP's faults have changed. `link` is the state of the interface `name`. */
-static bool interface_faults_update(struct vips *t, const struct context *c, enum vip_link link,
-				    const char *name)
+static bool interface_faults_update(struct vips *t, const struct election_context *c,
+				    enum vip_link link, const char *name)
 {
 	const struct vip *vip = &c->e->vip;
 	_cleanup_(buf_fini) struct buf text = {0};
@@ -442,7 +442,7 @@ static bool is_muted(const struct service_vip *v)
 	return responder_is_muted(v->p->responder, links_find_by_name(v->p->links, link));
 }
 
-static struct vip_input input_of(struct context *c, const struct vip_request *request)
+static struct vip_input input_of(struct election_context *c, const struct vip_request *request)
 {
 	const struct plan_context *p = c->v->p;
 	const struct announce_l2_ip *l2 = c->v->l2;
@@ -487,8 +487,8 @@ static struct vip_input input_of(struct context *c, const struct vip_request *re
 void vips_elect(struct vips *t, const struct service_vip *v, const struct vip_request *request,
 		usec_t now)
 {
-	struct entry *e = entry_find(t, &v->l2->ip);
-	struct context c = {v, e, now};
+	struct vip_entry *e = entry_find(t, &v->l2->ip);
+	struct election_context c = {v, e, now};
 	struct vip_input in = input_of(&c, request);
 	_cleanup_free_ char *elected = xstrdup(e->vip.elected ? e->vip.elected : "");
 	enum vip_state from = e->vip.state;
@@ -531,7 +531,7 @@ void vips_filter_shares(const struct vips *t, const struct service_vip *v, usec_
 {
 	struct announce_share *proven = arena_calloc(v->arena, v->l2->n_shares, sizeof(*proven));
 	struct announce_share *healthy = arena_calloc(v->arena, v->l2->n_shares, sizeof(*healthy));
-	struct context c = {v, entry_find(t, &v->l2->ip), now};
+	struct election_context c = {v, entry_find(t, &v->l2->ip), now};
 	size_t n_proven = 0, n_healthy = 0;
 
 	for (size_t i = 0; i < v->l2->n_shares; i++) {
@@ -554,7 +554,7 @@ void vips_filter_shares(const struct vips *t, const struct service_vip *v, usec_
 
 void vips_enqueue(struct vips *t, const struct ip *ip)
 {
-	const struct entry *e = entry_find(t, ip);
+	const struct vip_entry *e = entry_find(t, ip);
 
 	if (e && e->n_services > 0)
 		kube_queue_add(t->p->services, e->services[0]);
@@ -566,7 +566,7 @@ void vips_reelect(struct vips *t, const struct ip *ip)
 	vips_enqueue(t, ip);
 }
 
-static void service_unlist(struct entry *e, const char *key)
+static void service_unlist(struct vip_entry *e, const char *key)
 {
 	size_t n = 0;
 
@@ -583,7 +583,7 @@ static void service_unlist(struct entry *e, const char *key)
 
 void vips_add_service(struct vips *t, const struct ip *ip, const char *key, usec_t assigned)
 {
-	struct entry *e = entry_get(t, ip);
+	struct vip_entry *e = entry_get(t, ip);
 
 	service_unlist(e, key);
 	size_t i = e->n_services++;
@@ -601,7 +601,7 @@ void vips_add_service(struct vips *t, const struct ip *ip, const char *key, usec
 
 void vips_remove_service(struct vips *t, const struct ip *ip, const char *key)
 {
-	struct entry *e = entry_find(t, ip);
+	struct vip_entry *e = entry_find(t, ip);
 
 	if (!e)
 		return;
@@ -627,14 +627,14 @@ void vips_remove_service(struct vips *t, const struct ip *ip, const char *key)
 
 struct strs vips_services(const struct vips *t, const struct ip *ip)
 {
-	const struct entry *e = entry_find(t, ip);
+	const struct vip_entry *e = entry_find(t, ip);
 
 	return (struct strs){e->services, e->n_services};
 }
 
 void vips_set_claim(struct vips *t, const struct ip *ip, const char *node, struct rd value)
 {
-	struct entry *e = entry_get(t, ip);
+	struct vip_entry *e = entry_get(t, ip);
 
 	e->reannounce |= vip_set_claim(&e->vip, node, value);
 	/* The election may be far back in the queue, and until then this node would misdirect
@@ -657,7 +657,7 @@ static bool is_cluster_node(const struct vips *t, const struct mac *mac)
 
 /* Reports the other host as a fault of the VIP, and with an Event if the fault is new or old
  * enough. */
-static void conflict_report(struct vips *t, struct entry *e, const struct link_peer *host,
+static void conflict_report(struct vips *t, struct vip_entry *e, const struct link_peer *host,
 			    usec_t now)
 {
 	const char *link = links_name(t->p->links, host->ifindex), *node = t->p->opt->node_name;
@@ -687,8 +687,8 @@ static void conflict_report(struct vips *t, struct entry *e, const struct link_p
 			     suppressed ? "AnnouncementSuppressed" : "AddressConflict", text);
 }
 
-static void conflict_update(struct vips *t, struct entry *e, const struct responder_probe *result,
-			    bool foreign, usec_t now)
+static void conflict_update(struct vips *t, struct vip_entry *e,
+			    const struct responder_probe *result, bool foreign, usec_t now)
 {
 	bool was_active = e->conflict.active;
 	char ip[IP_STR_MAX];
@@ -708,7 +708,7 @@ static void conflict_update(struct vips *t, struct entry *e, const struct respon
 void vips_handle_address_claim(struct vips *t, const struct address_claim *claim, usec_t now)
 {
 	const struct health_node *node = link_state_find_mac(t->p->health, &claim->mac);
-	struct entry *e = entry_find(t, &claim->ip);
+	struct vip_entry *e = entry_find(t, &claim->ip);
 
 	if (!e)
 		return;
@@ -732,7 +732,7 @@ void vips_handle_address_claim(struct vips *t, const struct address_claim *claim
 
 void vips_probed(struct vips *t, const struct responder_probe *result, usec_t now)
 {
-	struct entry *e = entry_find(t, &result->ip);
+	struct vip_entry *e = entry_find(t, &result->ip);
 	enum vip_probe_result outcome = vip_probe_result_of(result);
 
 	if (!e)
@@ -755,7 +755,7 @@ void vips_probed(struct vips *t, const struct responder_probe *result, usec_t no
 
 const char *vips_last_move(const struct vips *t, const struct ip *ip, const char **cause)
 {
-	const struct entry *e = entry_find(t, ip);
+	const struct vip_entry *e = entry_find(t, ip);
 
 	*cause = e && e->moved_from ? e->move_cause : "";
 	return e && e->moved_from ? e->moved_from : "";
@@ -763,7 +763,7 @@ const char *vips_last_move(const struct vips *t, const struct ip *ip, const char
 
 const struct vip *vips_find(const struct vips *t, const struct ip *ip)
 {
-	const struct entry *e = entry_find(t, ip);
+	const struct vip_entry *e = entry_find(t, ip);
 
 	return e ? &e->vip : NULL;
 }
@@ -777,7 +777,7 @@ const struct vip *vips_next(const struct vips *t, size_t *pos)
 {
 	const struct table_entry *e = table_next(&t->entries, pos);
 
-	return e ? &((const struct entry *)e->value)->vip : NULL;
+	return e ? &((const struct vip_entry *)e->value)->vip : NULL;
 }
 
 const char *vips_down_link(const struct vips *t)

@@ -16,7 +16,7 @@
 #define DRAIN_MARGIN     (2 * USEC_PER_SEC) /* how long announcements continue after a drain */
 #define WATCHED_FAILURES 2 /* failed checks after which a restarting owner loses the VIP */
 
-struct context {
+struct election_context {
 	struct static_plan *p;
 	struct static_vip *v;
 	bool offline; /* This node has lost the VIP's link and at least one peer. */
@@ -125,7 +125,7 @@ static bool is_api_outage_shared(const struct static_plan *p)
 
 static struct fitness assess(void *user, const char *name)
 {
-	const struct context *c = user;
+	const struct election_context *c = user;
 	const struct health_node *node = node_find(c->p, name);
 
 	if (!node || (node == health_self(c->p->health) && c->offline))
@@ -146,7 +146,7 @@ static struct fitness assess(void *user, const char *name)
 }
 
 /* Writes the VIP's candidates to `out`, ranked by name, and returns their count. */
-static size_t candidates_list(struct context *c, struct candidate *out)
+static size_t candidates_list(struct election_context *c, struct candidate *out)
 {
 	const struct health_node *node = health_self(c->p->health);
 	size_t n = 0, i;
@@ -201,7 +201,7 @@ static void claims_read(struct static_plan *p, struct static_vip *v, usec_t now)
 		vip_reset(&v->vip);
 }
 
-static void election_run(struct context *c, usec_t now)
+static void election_run(struct election_context *c, usec_t now)
 {
 	struct static_plan *p = c->p;
 	struct static_vip *v = c->v;
@@ -422,7 +422,8 @@ usec_t static_vip_run(struct static_plan *p, struct static_vip *v, bool renew, u
 	bool muted = is_muted(p, v);
 	bool unplugged = v->link_down || ((recovering || muted) && !v->advertised);
 	/* An unplugged node must not elect itself, or it would attract clients when it returns. */
-	struct context c = {p, v, unplugged && health_state_count(p->health, NODE_DOWN) > 0};
+	struct election_context c = {p, v,
+				     unplugged && health_state_count(p->health, NODE_DOWN) > 0};
 
 	election_run(&c, now);
 	if (v->vip.state != from)

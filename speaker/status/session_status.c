@@ -34,7 +34,7 @@ struct session_status {
 };
 
 /* The desired status of a BGPSession. */
-struct desired {
+struct desired_status {
 	/* "" if unset */
 	const char *address, *vrf, *state, *reason, *duplicate_of, *bfd_state;
 	const char *last_error, *ipv4_error, *ipv6_error;
@@ -141,8 +141,8 @@ static const char *reason_find(const struct bgp_peer *peer)
 	return peer->prefix_limit ? BGP_REASON_PREFIX_LIMIT : "";
 }
 
-static struct desired desired_status(const struct bgp_peer *peer, const struct peer_state *n,
-				     struct arena *a)
+static struct desired_status desired_status(const struct bgp_peer *peer, const struct peer_state *n,
+					    struct arena *a)
 {
 	static const char *const bfd_states[] = {
 		[BGP_BFD_UNUSED] = "",
@@ -154,7 +154,7 @@ static struct desired desired_status(const struct bgp_peer *peer, const struct p
 	struct bgp_peer_status st;
 
 	bgp_peer_get_status(peer, &st);
-	return (struct desired){
+	return (struct desired_status){
 		.address = *peer->cfg.unresolved ? "" : address_format(&st, a),
 		.vrf = st.vrf,
 		.state = st.state == BGP_ST_ESTABLISHED ? BGP_SESSION_ESTABLISHED : not_established,
@@ -168,7 +168,8 @@ static struct desired desired_status(const struct bgp_peer *peer, const struct p
 	};
 }
 
-static bool status_matches(const struct bgp_session_status *current, const struct desired *want)
+static bool status_matches(const struct bgp_session_status *current,
+			   const struct desired_status *want)
 {
 	return current && strcmp(current->state, want->state) == 0 &&
 	       current->since == want->since && strcmp(current->reason, want->reason) == 0 &&
@@ -236,7 +237,7 @@ static bool is_due(const struct session_status *s, struct peer_state *n, usec_t 
  * or, in a merge patch, set to null to remove the field.
  */
 static json_object *status_json(const struct session_status *s, const char *peer,
-				const struct desired *want, bool patch)
+				const struct desired_status *want, bool patch)
 {
 	const struct {
 		const char *name, *text;
@@ -262,7 +263,7 @@ static json_object *status_json(const struct session_status *s, const char *peer
  * which a reboot can replace, so that the next speaker waits for the other daemon.
  */
 static const struct api_object *owner_find(const struct session_status *s,
-					   const struct desired *want)
+					   const struct desired_status *want)
 {
 	const struct speaker_options *opt = s->spec.opt;
 
@@ -273,7 +274,7 @@ static const struct api_object *owner_find(const struct session_status *s,
 
 /* Builds the create request. Takes ownership of `meta`, which has the owner reference. */
 static void create(const struct session_status *s, const char *peer, json_object *meta,
-		   const struct desired *want, struct write_request *step)
+		   const struct desired_status *want, struct write_request *step)
 {
 	const char *node = s->spec.opt->node_name;
 	_cleanup_free_ char *label = name_format(LABEL_NAME_MAX, "%s", node);
@@ -292,7 +293,7 @@ static void write_status(const struct session_status *s, const char *key,
 			 usec_t now, struct write_request *step)
 {
 	struct peer_state *n = table_find(&s->peers, key);
-	struct desired want = desired_status(peer, n, step->arena);
+	struct desired_status want = desired_status(peer, n, step->arena);
 	const struct api_object *owner = owner_find(s, &want);
 
 	if (status_matches(found, &want)) {

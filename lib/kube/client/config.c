@@ -17,13 +17,13 @@
 
 #define ACCOUNT_DIR "/var/run/secrets/kubernetes.io/serviceaccount"
 
-struct files {
+struct kubeconfig_files {
 	struct kubeconfig_file items[KUBECONFIG_FILES_MAX];
 	char *paths[KUBECONFIG_FILES_MAX];
 	size_t n;
 };
 
-static void files_fini(struct files *f)
+static void files_fini(struct kubeconfig_files *f)
 {
 	for (size_t i = 0; i < f->n; i++) {
 		json_object_put(f->items[i].object);
@@ -32,7 +32,7 @@ static void files_fini(struct files *f)
 }
 
 /* Reads and parses one file. With allow_missing, a missing file is skipped. */
-static bool files_add(struct files *f, const char *path, size_t len, bool allow_missing,
+static bool files_add(struct kubeconfig_files *f, const char *path, size_t len, bool allow_missing,
 		      struct err *err)
 {
 	_cleanup_free_ char *name = xstrndup(path, len);
@@ -61,7 +61,7 @@ static bool files_add(struct files *f, const char *path, size_t len, bool allow_
 	return true;
 }
 
-static bool files_add_list(struct files *f, const char *list, struct err *err)
+static bool files_add_list(struct kubeconfig_files *f, const char *list, struct err *err)
 {
 	for (;;) {
 		size_t len = strcspn(list, ":");
@@ -77,7 +77,7 @@ static bool files_add_list(struct files *f, const char *list, struct err *err)
 static struct kube_config *load_files(const char *list, bool single, const char *context,
 				      struct err *err)
 {
-	struct files files = {.n = 0};
+	struct kubeconfig_files files = {.n = 0};
 	struct kube_config *c = NULL;
 	bool ok = single ? files_add(&files, list, strlen(list), false, err)
 			 : files_add_list(&files, list, err);

@@ -46,7 +46,7 @@ struct group { /* aggregation */
 	size_t n_messages;
 };
 
-struct recorded { /* deduplication */
+struct recorded_event { /* deduplication */
 	struct node node;
 	struct kube_event event;
 };
@@ -117,16 +117,17 @@ void kube_event_release(struct kube_event *e)
 	free_strings(e);
 }
 
-static void recorded_free(struct kube_correlate *k, struct recorded *s)
+static void recorded_free(struct kube_correlate *k, struct recorded_event *s)
 {
 	free_strings(&s->event);
 	free(s->event.event_name);
 	node_free(&k->recorded, &s->node);
 }
 
-static struct recorded *recorded_of(struct list *lru_link)
+static struct recorded_event *recorded_of(struct list *lru_link)
 {
-	return container_of(container_of(lru_link, struct node, lru_link), struct recorded, node);
+	return container_of(container_of(lru_link, struct node, lru_link), struct recorded_event,
+			    node);
 }
 
 /* If the cache is full, evicts the least recently used Event without a pending write. */
@@ -137,7 +138,7 @@ static void recorded_trim(struct kube_correlate *k)
 	if (table_count(&k->recorded.by_key) < KUBE_EVENT_CACHE_MAX)
 		return;
 	list_for_each_safe (pos, tmp, &k->recorded.lru_link) {
-		struct recorded *s = recorded_of(pos);
+		struct recorded_event *s = recorded_of(pos);
 
 		if (s->event.busy)
 			continue;
@@ -239,10 +240,10 @@ static char *truncate_message(const char *prefix, const char *message)
 	return text;
 }
 
-static struct recorded *record_new(struct kube_correlate *k, usec_t wall, uint64_t key,
-				   const struct kube_event_object *object)
+static struct recorded_event *record_new(struct kube_correlate *k, usec_t wall, uint64_t key,
+					 const struct kube_event_object *object)
 {
-	struct recorded *s = xcalloc(1, sizeof(*s));
+	struct recorded_event *s = xcalloc(1, sizeof(*s));
 	/*
 	 * As in client-go, the Event's name contains a timestamp in nanoseconds, so the API server
 	 * lists an object's Events in order. The serial number orders those from one microsecond.
@@ -275,7 +276,7 @@ struct kube_event *kube_correlate_add(struct kube_correlate *k, usec_t now, usec
 	bool combined = is_combined(k, now, hash_of(similar), message);
 	uint64_t key = hash_of(combined ? similar : same);
 	struct kube_event *e;
-	struct recorded *s;
+	struct recorded_event *s;
 
 	if (!take_token(k, now, hash_of(involved)))
 		return NULL;

@@ -10,8 +10,8 @@
 #define WORKLOAD_FACTS (FACT_BIT(FACT_DEPLOYMENTS) | FACT_BIT(FACT_DAEMONSETS))
 
 /* Returns the objects of a finding whose message starts with "namespace/name (VIP)". */
-static struct about about_vip(struct checker *d, const struct cluster_service *service,
-			      const char *vip)
+static struct finding_subject about_vip(struct checker *d, const struct cluster_service *service,
+					const char *vip)
 {
 	return ABOUT(.service = service->key,
 		     .label = arena_printf(d->cluster->arena, "%s (%s)", service->key, vip));
@@ -54,7 +54,7 @@ static const char *find_neighbor(const struct cluster *s, const struct ip *ip)
 static void check_off_link(struct checker *d, const struct cluster_service *service,
 			   const char *vip)
 {
-	struct about about = about_vip(d, service, vip);
+	struct finding_subject about = about_vip(d, service, vip);
 
 	for (size_t i = 0; i < service->n_announcements; i++) {
 		const struct service_status *status = service->announcements[i].status;
@@ -130,7 +130,7 @@ static void check_owners(struct checker *d, const struct cluster_service *servic
 	const char *unsent = service->state == SERVICE_STATE_ANNOUNCED
 				     ? cluster_unannounced_ip(s, service, &why, &fix)
 				     : NULL;
-	struct about about =
+	struct finding_subject about =
 		about_vip(d, service, unsent ? unsent : service->svc->ingress.items[0]);
 	json_object *conflict = cluster_health_vip_fault(&s->health, &service->svc->ingress,
 							 VIP_REASON_ADDRESS_CONFLICT);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The individual checks. A finding must name its objects (struct about), or `why` cannot select it.
- * The table in checks/checks.c must list the facts that each check reads.
+ * The individual checks. A finding must name its objects (struct finding_subject), or `why` cannot
+ * select it. The table in checks/checks.c must list the facts that each check reads.
  */
 #ifndef CLI_CHECKS_CHECKS_IMPL_H
 #define CLI_CHECKS_CHECKS_IMPL_H

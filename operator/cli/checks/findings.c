@@ -14,8 +14,8 @@ static const char *copy(struct checker *d, const char *text)
 	return text && *text ? arena_strdup(d->cluster->arena, text) : NULL;
 }
 
-struct finding *check_report_on(struct checker *d, struct about about, enum severity severity,
-				const char *fix, const char *fmt, ...)
+struct finding *check_report_on(struct checker *d, struct finding_subject about,
+				enum severity severity, const char *fix, const char *fmt, ...)
 {
 	va_list ap;
 
@@ -158,7 +158,7 @@ static void scope_fini(struct scope *scope)
 static enum severity severity_for(const struct finding *f, const char *key,
 				  const struct scope *scope)
 {
-	const struct about *a = &f->about;
+	const struct finding_subject *a = &f->about;
 	bool pool_related = a->pool && table_find(&scope->pools, a->pool);
 	bool peer_related = a->peer && (scope->all_peers || table_find(&scope->peers, a->peer));
 	bool node_related = a->node && table_find(&scope->nodes, a->node);

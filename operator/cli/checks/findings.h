@@ -19,7 +19,7 @@ enum severity {
 };
 
 /* The objects of a finding, by name. A finding without any is about the installation. */
-struct about {
+struct finding_subject {
 	const char *service, *pool, *peer, *node;
 	/*
 	 * Replaces "{}" in the message. Findings that differ only in this struct are merged, and
@@ -33,14 +33,14 @@ struct about {
 	 */
 	bool outage;
 };
-#define ABOUT(...) ((struct about){__VA_ARGS__})
+#define ABOUT(...) ((struct finding_subject){__VA_ARGS__})
 
 struct finding {
 	const char *check, *message;
 	const char *fix, *command; /* see struct fix; "" if there is none */
 	const char *since;         /* RFC 3339, or NULL */
 	enum severity severity;
-	struct about about;
+	struct finding_subject about;
 };
 
 struct checker {
@@ -59,8 +59,8 @@ struct checker {
  * (see struct fix), or NULL. The result is valid until the next call, or NULL for a dropped
  * finding.
  */
-struct finding *check_report_on(struct checker *d, struct about about, enum severity severity,
-				const char *fix, const char *fmt, ...)
+struct finding *check_report_on(struct checker *d, struct finding_subject about,
+				enum severity severity, const char *fix, const char *fmt, ...)
 	__attribute__((format(printf, 5, 6)));
 /* Adds a finding about the installation. */
 #define check_report(d, ...) check_report_on(d, ABOUT(0), __VA_ARGS__)

@@ -410,7 +410,7 @@ void check_rbac(struct checker *d)
 
 	json_for_each (d->f->permissions, r) {
 		const char *account = kube_json_str(r, "account");
-		struct about about = {.label = kube_json_str(r, "permission")};
+		struct finding_subject about = {.label = kube_json_str(r, "permission")};
 
 		if (*account && d->lacks_data) /* The workloads name the service accounts. */
 			continue;

@@ -198,7 +198,7 @@ static void report_port(struct checker *d, const struct cluster_service *service
 	bool v6 = strchr(address, ':');
 	_cleanup_free_ char *label = xasprintf("%s%s%s:%d", v6 ? "[" : "", address, v6 ? "]" : "",
 					       json_object_get_int(kube_json_get(port, "port")));
-	struct about about = {.service = service->key, .label = label};
+	struct finding_subject about = {.service = service->key, .label = label};
 	_cleanup_(buf_fini) struct buf why = {0}, fix = {0};
 
 	if (!json_is(port, "protocol", "TCP")) {

@@ -361,7 +361,7 @@ void check_sessions(struct checker *d)
  * Returns the object of a configuration error, or else the node that reports the error. An invalid
  * advertisement or profile may concern any Service.
  */
-static struct about about_object(const char *kind, const char *name, const char *node)
+static struct finding_subject about_object(const char *kind, const char *name, const char *node)
 {
 	enum api_kind other;
 
@@ -375,7 +375,7 @@ static struct about about_object(const char *kind, const char *name, const char 
 static void report_config_error(struct checker *d, json_object *state, json_object *error)
 {
 	const char *node = kube_json_str(json_at(state, "status", "health"), "node");
-	struct about about =
+	struct finding_subject about =
 		about_object(kube_json_str(error, "kind"), kube_json_str(error, "name"), node);
 	_cleanup_(buf_fini) struct buf text = {0};
 

@@ -19,8 +19,9 @@
 #include "metallb/yaml.h"
 #include "operator/cli/convert/legacy_reader.h"
 
-struct conv {
-	struct legacy_reader reader; /* must be first: callbacks cast it to struct conv */
+struct legacy_conversion {
+	struct legacy_reader
+		reader; /* must be first: callbacks cast it to struct legacy_conversion */
 	const char *ns;
 	json_object *items, *notes;
 	struct table pools;      /* old name -> new name (owned) */
@@ -31,9 +32,10 @@ struct conv {
 	size_t n_peers;
 };
 
-static void note(struct conv *c, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+static void note(struct legacy_conversion *c, const char *fmt, ...)
+	__attribute__((format(printf, 2, 3)));
 
-static void note(struct conv *c, const char *fmt, ...)
+static void note(struct legacy_conversion *c, const char *fmt, ...)
 {
 	va_list ap;
 
@@ -70,7 +72,7 @@ static char *sanitize_name(const char *old)
  * Reserves and returns a name that is unique for `kind`: `wanted`, with a numeric suffix if needed.
  * The caller frees the name.
  */
-static char *new_name(struct conv *c, const char *kind, const char *wanted)
+static char *new_name(struct legacy_conversion *c, const char *kind, const char *wanted)
 {
 	for (unsigned i = 1;; i++) {
 		char *name =
@@ -89,7 +91,7 @@ static char *new_name(struct conv *c, const char *kind, const char *wanted)
  * Returns the resource name for a legacy entry and records it in `names`. Returns NULL if the old
  * name is missing or a duplicate.
  */
-static const char *assign_name(struct conv *c, const char *kind, struct table *names,
+static const char *assign_name(struct legacy_conversion *c, const char *kind, struct table *names,
 			       json_object *in)
 {
 	const char *old = kube_json_str(in, "name");
@@ -119,14 +121,16 @@ static const char *assign_name(struct conv *c, const char *kind, struct table *n
 }
 
 /* Appends a new object without a spec to c->items and returns it. */
-static json_object *add_object(struct conv *c, const char *api, const char *kind, const char *name)
+static json_object *add_object(struct legacy_conversion *c, const char *api, const char *kind,
+			       const char *name)
 {
 	return json_append(c->items,
 			   "{'apiVersion':%s, 'kind':%s, 'metadata':{'name':%s, 'namespace':%s}}",
 			   api, kind, name, c->ns);
 }
 
-static json_object *add_spec(struct conv *c, const char *api, const char *kind, const char *name)
+static json_object *add_spec(struct legacy_conversion *c, const char *api, const char *kind,
+			     const char *name)
 {
 	return json_child(add_object(c, api, kind, name), "spec", "{}");
 }
@@ -138,7 +142,7 @@ static json_object *add_spec(struct conv *c, const char *api, const char *kind, 
 
 static bool convert_bfd(struct legacy_reader *w, json_object *in, void *user)
 {
-	struct conv *c = (struct conv *)w;
+	struct legacy_conversion *c = (struct legacy_conversion *)w;
 	static const struct legacy_field fields[] = {
 		{"name", LEGACY_CUSTOM, NULL, 0},
 		{"receive-interval", LEGACY_NUMBER, "receiveInterval", UINT32_MAX},
@@ -160,7 +164,7 @@ static bool convert_bfd(struct legacy_reader *w, json_object *in, void *user)
 	       legacy_read_fields(&c->reader, fields, in, add_spec(c, V1, "BFDProfile", name));
 }
 
-static bool convert_communities(struct conv *c, json_object *root)
+static bool convert_communities(struct legacy_conversion *c, json_object *root)
 {
 	size_t outer = legacy_enter_key(&c->reader, "bgp-communities");
 	struct community_value v;
@@ -193,7 +197,7 @@ static bool convert_communities(struct conv *c, json_object *root)
 /* ---- address-pools ---- */
 
 /* Checks that each item is a defined alias or a literal community. */
-static bool check_communities(struct conv *c, json_object *list)
+static bool check_communities(struct legacy_conversion *c, json_object *list)
 {
 	size_t outer = legacy_enter_key(&c->reader, "communities");
 	struct community_value v;
@@ -213,7 +217,7 @@ static bool check_communities(struct conv *c, json_object *list)
 }
 
 /* Adds a BGPAdvertisement for the pool and returns its spec. */
-static json_object *add_bgpadv(struct conv *c, const char *pool)
+static json_object *add_bgpadv(struct legacy_conversion *c, const char *pool)
 {
 	_cleanup_free_ char *name = new_name(c, "BGPAdvertisement", pool);
 	json_object *spec = add_spec(c, V1, "BGPAdvertisement", name);
@@ -224,7 +228,7 @@ static json_object *add_bgpadv(struct conv *c, const char *pool)
 
 static bool convert_bgpadv(struct legacy_reader *w, json_object *in, void *user)
 {
-	struct conv *c = (struct conv *)w;
+	struct legacy_conversion *c = (struct legacy_conversion *)w;
 	static const struct legacy_field fields[] = {
 		{"aggregation-length", LEGACY_NUMBER, "aggregationLength", 32},
 		{"aggregation-length-v6", LEGACY_NUMBER, "aggregationLengthV6", 128},
@@ -238,7 +242,7 @@ static bool convert_bgpadv(struct legacy_reader *w, json_object *in, void *user)
 	       check_communities(c, kube_json_get(spec, "communities"));
 }
 
-static bool convert_protocol(struct conv *c, json_object *in, char *pool)
+static bool convert_protocol(struct legacy_conversion *c, json_object *in, char *pool)
 {
 	const char *protocol = kube_json_str(in, "protocol");
 	json_object *adverts = kube_json_get(in, "bgp-advertisements");
@@ -278,7 +282,7 @@ static const struct legacy_field pool_fields[] = {
 
 static bool convert_pool(struct legacy_reader *w, json_object *in, void *user)
 {
-	struct conv *c = (struct conv *)w;
+	struct legacy_conversion *c = (struct legacy_conversion *)w;
 
 	(void)user;
 	if (!json_object_is_type(in, json_type_object))
@@ -297,7 +301,7 @@ static bool convert_pool(struct legacy_reader *w, json_object *in, void *user)
 /* Creates a pool's advertisements. Runs after all pools have been converted. */
 static bool convert_advertisements(struct legacy_reader *w, json_object *in, void *user)
 {
-	struct conv *c = (struct conv *)w;
+	struct legacy_conversion *c = (struct legacy_conversion *)w;
 
 	(void)user;
 	return convert_protocol(c, in, table_find(&c->pools, kube_json_str(in, "name")));
@@ -307,7 +311,7 @@ static bool convert_advertisements(struct legacy_reader *w, json_object *in, voi
 
 static bool convert_requirement(struct legacy_reader *w, json_object *in, void *user)
 {
-	struct conv *c = (struct conv *)w;
+	struct legacy_conversion *c = (struct legacy_conversion *)w;
 	static const struct legacy_field fields[] = {
 		{"key", LEGACY_STRING, "key", 0},
 		{"operator", LEGACY_STRING, "operator", 0},
@@ -323,7 +327,7 @@ static bool convert_requirement(struct legacy_reader *w, json_object *in, void *
 	return true;
 }
 
-static bool convert_labels(struct conv *c, json_object *in, json_object *out)
+static bool convert_labels(struct legacy_conversion *c, json_object *in, json_object *out)
 {
 	size_t outer = legacy_enter_key(&c->reader, "match-labels");
 	json_object *labels = kube_json_get(in, "match-labels");
@@ -349,7 +353,7 @@ static bool convert_labels(struct conv *c, json_object *in, json_object *out)
 
 static bool convert_selector(struct legacy_reader *w, json_object *in, void *user)
 {
-	struct conv *c = (struct conv *)w;
+	struct legacy_conversion *c = (struct legacy_conversion *)w;
 	static const struct legacy_field fields[] = {
 		{"match-labels", LEGACY_CUSTOM, NULL, 0},
 		{"match-expressions", LEGACY_CUSTOM, NULL, 0},
@@ -369,7 +373,7 @@ static bool convert_selector(struct legacy_reader *w, json_object *in, void *use
 	return true;
 }
 
-static void add_password(struct conv *c, const char *peer, json_object *spec)
+static void add_password(struct legacy_conversion *c, const char *peer, json_object *spec)
 {
 	_cleanup_free_ char *wanted = xasprintf("%s-password", peer);
 	_cleanup_free_ char *name = new_name(c, "Secret", wanted);
@@ -382,7 +386,7 @@ static void add_password(struct conv *c, const char *peer, json_object *spec)
 }
 
 /* Checks a peer's required fields and resolves its BFD profile reference. */
-static bool check_peer(struct conv *c, json_object *spec)
+static bool check_peer(struct legacy_conversion *c, json_object *spec)
 {
 	static const char *const needed[][2] = {
 		{"myASN", "my-asn"}, {"peerASN", "peer-asn"}, {"peerAddress", "peer-address"}};
@@ -423,7 +427,7 @@ static const struct legacy_field peer_fields[] = {
 
 static bool convert_peer(struct legacy_reader *w, json_object *in, void *user)
 {
-	struct conv *c = (struct conv *)w;
+	struct legacy_conversion *c = (struct legacy_conversion *)w;
 	json_object *spec = json_new("{}");
 	_cleanup_free_ char *name = xasprintf("peer-%zu", ++c->n_peers);
 
@@ -452,7 +456,7 @@ bad:
 
 /* ---- top-level keys of the configuration ---- */
 
-static bool convert_root(struct conv *c, json_object *root)
+static bool convert_root(struct legacy_conversion *c, json_object *root)
 {
 	static const struct legacy_field fields[] = {
 		{"peers", LEGACY_CUSTOM, NULL, 0},
@@ -487,10 +491,10 @@ static void free_names(struct table *names)
 bool legacy_config_convert(const char *text, size_t len, const char *ns, json_object *items,
 			   json_object *notes, struct err *err)
 {
-	struct conv c = {.reader = {.text = text, .len = len, .err = err},
-			 .ns = ns,
-			 .items = items,
-			 .notes = notes};
+	struct legacy_conversion c = {.reader = {.text = text, .len = len, .err = err},
+				      .ns = ns,
+				      .items = items,
+				      .notes = notes};
 	json_object *root = NULL;
 
 	if (len > LEGACY_CONFIG_MAX)

@@ -156,7 +156,7 @@ static void on_request(struct serve_request *r, void *user)
 		return;
 	}
 	for (size_t i = 0; i < embedded_page_n; i++) {
-		const struct embedded *f = &embedded_page[i];
+		const struct embedded_file *f = &embedded_page[i];
 
 		if (strcmp(*path ? path : "page.html", f->name) != 0)
 			continue;

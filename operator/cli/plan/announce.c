@@ -201,11 +201,12 @@ static void keep_owners(const struct cluster_service *service, const char *node,
 
 /* ---- predicting one Service's announcements on all nodes ---- */
 
-struct reasons {
+struct protocol_reasons {
 	json_object *l2, *bgp;
 };
 
-static void add_reasons(const struct announce_decision *d, const char *node, struct reasons *r)
+static void add_reasons(const struct announce_decision *d, const char *node,
+			struct protocol_reasons *r)
 {
 	json_object *const to[] = {[ANNOUNCE_LAYER2] = r->l2, [ANNOUNCE_BGP] = r->bgp};
 	struct buf why = {0};
@@ -257,7 +258,7 @@ void plan_announce(struct cluster *s, const struct cluster_service *service, jso
 	static const char no_speaker[] = "the node has no Ready speaker";
 	_cleanup_(json_putp) json_object *others = sharers_json(s, service);
 	json_object *l2 = json_new("[]"), *bgp = json_new("[]");
-	struct reasons reasons = {json_new("{}"), json_new("{}")};
+	struct protocol_reasons reasons = {json_new("{}"), json_new("{}")};
 	const struct strs *ingress = &service->svc->ingress;
 	bool has_common_node = true,
 	     *announced = arena_calloc(s->arena, ingress->n, sizeof(*announced));

@@ -32,7 +32,7 @@ struct connection {
 };
 
 /* The connections in progress. */
-struct pending {
+struct pending_probes {
 	struct connection *items;
 	size_t n;
 };
@@ -63,7 +63,7 @@ static void finish(json_object *target, int fd, const char *result)
 	close(fd);
 }
 
-static void start(struct pending *p, json_object *target)
+static void start(struct pending_probes *p, json_object *target)
 {
 	struct sockaddr_storage to, local;
 	char text[IP_STR_MAX];
@@ -141,7 +141,7 @@ static const char *advance(struct connection *c)
 }
 
 /* Finishes the connections that have a result. */
-static void collect(struct pending *p)
+static void collect(struct pending_probes *p)
 {
 	for (size_t i = p->n; i-- > 0;) {
 		struct connection *c = &p->items[i];
@@ -159,7 +159,7 @@ static void connect_all(json_object *targets, size_t count)
 {
 	if (json_count(targets) == 0)
 		return;
-	struct pending p = {xcalloc(json_count(targets) * count, sizeof(*p.items)), 0};
+	struct pending_probes p = {xcalloc(json_count(targets) * count, sizeof(*p.items)), 0};
 
 	for (size_t i = 0; i < count || p.n > 0; i++) {
 		if (i < count)

@@ -52,12 +52,12 @@ static struct list_of list_of(struct objects *o, enum api_kind kind)
 }
 
 /* The snapshot's objects with one object added or replaced. */
-struct proposed {
+struct proposed_objects {
 	struct objects objs;
 	const void **items; /* the modified list; owned */
 };
 
-static void proposed_init(struct proposed *proposed, const struct objects *current,
+static void proposed_init(struct proposed_objects *proposed, const struct objects *current,
 			  const struct api_object *object)
 {
 	proposed->objs = *current;
@@ -79,7 +79,7 @@ static void proposed_init(struct proposed *proposed, const struct objects *curre
 	*list.n = n;
 }
 
-static void proposed_fini(struct proposed *proposed)
+static void proposed_fini(struct proposed_objects *proposed)
 {
 	free(proposed->items);
 }
@@ -139,7 +139,7 @@ static void add_finding(struct admit_result *v, const char *prefix, const struct
 static bool is_invalid_in_isolation(const struct admit_snapshot *s, const struct api_object *object)
 {
 	struct objects none = {.bgp_extras = ""};
-	_cleanup_(proposed_fini) struct proposed proposed = {0};
+	_cleanup_(proposed_fini) struct proposed_objects proposed = {0};
 
 	proposed_init(&proposed, &none, object);
 	_cleanup_(report_freep) struct config_report *report =
@@ -239,7 +239,7 @@ void admit_check_config(const struct admit_snapshot *s, const struct api_object 
 {
 	_cleanup_(report_freep) struct config_report *report = NULL;
 	_cleanup_(config_freep) struct config *cfg = NULL;
-	_cleanup_(proposed_fini) struct proposed proposed = {0};
+	_cleanup_(proposed_fini) struct proposed_objects proposed = {0};
 
 	if (!check_size(object, v))
 		return;

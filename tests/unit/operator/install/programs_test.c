@@ -61,7 +61,7 @@ static json_object *resource(void)
 	return o;
 }
 
-static json_object *speaker_container(const struct rendered *r)
+static json_object *speaker_container(const struct rendered_objects *r)
 {
 	static const char *const path[] = {"spec", "template", "spec", "containers"};
 	json_object *o = r->items[r->n - 1].json;
@@ -84,7 +84,7 @@ static void test_speaker_accepts_rendered_arguments(void **state)
 	struct err err = {0};
 	struct api_object *o = api_decode(API_METALLB, json, &err);
 	struct speaker_options opt;
-	struct rendered r;
+	struct rendered_objects r;
 	char *argv[64] = {"speaker"};
 
 	(void)state;

@@ -120,7 +120,7 @@ static void test_ports(void **state)
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		struct metallb *m = resource(cases[i].spec);
 		struct render_env env = default_env;
-		struct rendered r;
+		struct rendered_objects r;
 
 		env.ml_port = cases[i].gossip;
 		env.metrics_port = cases[i].metrics;
@@ -226,7 +226,7 @@ static void test_speaker(void **state)
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		struct metallb *m = resource(cases[i].spec);
-		struct rendered r;
+		struct rendered_objects r;
 
 		render_installation(m, &default_env, &r);
 		json_object *ds = r.items[r.n - 1].json;
@@ -250,7 +250,7 @@ static void test_interfaces(void **state)
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(specs); i++) {
 		struct metallb *m = resource(specs[i]);
-		struct rendered r;
+		struct rendered_objects r;
 
 		render_installation(m, &default_env, &r);
 		const char *text = lookup(r.items[0].json, "data/excludel2.yaml");
@@ -297,7 +297,7 @@ static void test_environment(void **state)
 	};
 	struct render_env env = default_env;
 	struct metallb *m = resource("{}");
-	struct rendered r;
+	struct rendered_objects r;
 
 	(void)state;
 	env.metrics_port = 7777;
@@ -330,7 +330,7 @@ static void test_canary(void **state)
 		"\"speakerConfig\":{\"affinity\":{\"nodeAffinity\":{}},\"runtimeClassName\":\"r\","
 		"\"resources\":{\"requests\":{\"memory\":\"1Gi\"}}}}");
 	struct render_env env = default_env;
-	struct rendered speakers, r;
+	struct rendered_objects speakers, r;
 	json_object *spec, *speaker_spec;
 
 	(void)state;
@@ -389,7 +389,7 @@ static void test_objects(void **state)
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		struct render_env env = default_env;
-		struct rendered r;
+		struct rendered_objects r;
 
 		env.network_policy = cases[i].policy;
 		env.monitors = cases[i].monitors;
@@ -467,7 +467,7 @@ static void test_drift(void **state)
 		 DRIFT_EXTRA_ENTRIES},
 	};
 	struct metallb *m = resource("{}");
-	struct rendered r;
+	struct rendered_objects r;
 
 	(void)state;
 	render_installation(m, &default_env, &r);
@@ -483,7 +483,7 @@ static void test_drift(void **state)
 		json_object_put(live);
 	}
 	/* The checksum is deterministic and depends on the MetalLB resource. */
-	struct rendered again;
+	struct rendered_objects again;
 	struct metallb *other = resource("{\"logLevel\":\"debug\"}");
 
 	render_installation(m, &default_env, &again);
@@ -503,7 +503,7 @@ static void test_replace(void **state)
 	_cleanup_(buf_fini) struct buf text = {0};
 	json_object *live = json_tokener_parse("{\"metadata\":{\"resourceVersion\":\"7\"}}");
 	json_object *patch;
-	struct rendered r;
+	struct rendered_objects r;
 
 	(void)state;
 	render_installation(m, &default_env, &r);

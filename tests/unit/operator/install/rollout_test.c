@@ -391,7 +391,7 @@ static void test_embedded_crds(void **state)
 	(void)state;
 	assert_true(embedded_crds_n >= 10);
 	for (size_t i = 0; i < embedded_crds_n; i++) {
-		const struct embedded *e = &embedded_crds[i];
+		const struct embedded_file *e = &embedded_crds[i];
 		struct err err = {0};
 		json_object *o = yaml_parse_one(e->text, e->len, &err), *update = NULL;
 
