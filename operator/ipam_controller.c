@@ -31,9 +31,9 @@ struct ipam_controller {
 
 static void on_flush_outbox(struct ev_loop *loop, ev_prepare *w, int revents)
 {
-	struct ipam_controller *a = w->data;
-	struct outbox_sink sink = {a->cache, a->spec.recorder, a->spec.pod_name, NULL};
-	struct outbox outbox = reconcile_take_outbox(a->reconcile);
+	struct ipam_controller *ctl = w->data;
+	struct outbox_sink sink = {ctl->cache, ctl->spec.recorder, ctl->spec.pod_name, NULL};
+	struct outbox outbox = reconcile_take_outbox(ctl->reconcile);
 
 	(void)loop;
 	(void)revents;
@@ -44,20 +44,20 @@ static void on_flush_outbox(struct ev_loop *loop, ev_prepare *w, int revents)
 
 static void on_relist_timer(struct ev_loop *loop, ev_timer *w, int revents)
 {
-	const struct ipam_controller *a = w->data;
+	const struct ipam_controller *ctl = w->data;
 
 	(void)revents;
 	ev_timer_stop(loop, w);
-	cache_watch_set_table(a->watch, API_NODE, false);
-	cache_watch_relist(a->watch, API_NODE);
+	cache_watch_set_table(ctl->watch, API_NODE, false);
+	cache_watch_relist(ctl->watch, API_NODE);
 }
 
-static void schedule_node_relist(struct ipam_controller *a, double seconds)
+static void schedule_node_relist(struct ipam_controller *ctl, double seconds)
 {
-	if (ev_is_active(&a->relist_timer))
+	if (ev_is_active(&ctl->relist_timer))
 		return;
-	ev_timer_set(&a->relist_timer, seconds, 0.);
-	ev_timer_start(kube_client_loop(a->spec.client), &a->relist_timer);
+	ev_timer_set(&ctl->relist_timer, seconds, 0.);
+	ev_timer_start(kube_client_loop(ctl->spec.client), &ctl->relist_timer);
 }
 
 /* A Node that is new, or whose IPs a Table row replaced, may have IPs that the watch omits. */
@@ -69,73 +69,73 @@ static bool node_ips_may_be_incomplete(const struct node *before, const struct n
 
 static void on_change(void *user, enum api_kind kind, const char *key, void *before, void *after)
 {
-	struct ipam_controller *a = user;
+	struct ipam_controller *ctl = user;
 
-	if (kind == API_NODE && cache_is_synced(a->cache) &&
+	if (kind == API_NODE && cache_is_synced(ctl->cache) &&
 	    node_ips_may_be_incomplete(before, after))
 		schedule_node_relist(
-			a, RELIST_DELAY_PER_NODE *
-				   (double)kube_store_count(cache_store(a->cache, API_NODE)));
-	peer_status_changed(a->peers, kind, key, before, after);
-	reconcile_changed(a->reconcile, kind, key, before, after, clock_now(), clock_wall());
+			ctl, RELIST_DELAY_PER_NODE *
+				     (double)kube_store_count(cache_store(ctl->cache, API_NODE)));
+	peer_status_changed(ctl->peers, kind, key, before, after);
+	reconcile_changed(ctl->reconcile, kind, key, before, after, clock_now(), clock_wall());
 }
 
 static void on_synced(void *user)
 {
-	struct ipam_controller *a = user;
+	struct ipam_controller *ctl = user;
 
-	reconcile_synced(a->reconcile, clock_now(), clock_wall());
-	schedule_node_relist(a, 0.);
+	reconcile_synced(ctl->reconcile, clock_now(), clock_wall());
+	schedule_node_relist(ctl, 0.);
 }
 
 static void on_listed(void *user, enum api_kind kind)
 {
-	const struct ipam_controller *a = user;
+	const struct ipam_controller *ctl = user;
 
 	(void)kind;
-	peer_status_listed(a->peers);
+	peer_status_listed(ctl->peers);
 }
 
 static void on_enqueue(void *user, enum reconcile_target target, const char *key)
 {
-	struct ipam_controller *a = user;
+	struct ipam_controller *ctl = user;
 
-	writer_enqueue(a->writers[target], key);
+	writer_enqueue(ctl->writers[target], key);
 }
 
-void ipam_controller_set_settings_error(struct ipam_controller *a, const char *text)
+void ipam_controller_set_settings_error(struct ipam_controller *ctl, const char *text)
 {
-	reconcile_set_settings_error(a->reconcile, text);
+	reconcile_set_settings_error(ctl->reconcile, text);
 }
 
-const char *ipam_controller_list_error(const struct ipam_controller *a)
+const char *ipam_controller_list_error(const struct ipam_controller *ctl)
 {
-	return cache_watch_list_error(a->watch);
+	return cache_watch_list_error(ctl->watch);
 }
 
 /* ---- shutdown ---- */
 
-void ipam_controller_drain(struct ipam_controller *a, void (*done)(void *user), void *user)
+void ipam_controller_drain(struct ipam_controller *ctl, void (*done)(void *user), void *user)
 {
-	reconcile_drain(a->reconcile);
-	writer_flush(a->writers[RECONCILE_SERVICES], done, user);
+	reconcile_drain(ctl->reconcile);
+	writer_flush(ctl->writers[RECONCILE_SERVICES], done, user);
 }
 
 /* ---- metrics ---- */
 
-void ipam_controller_sync_metrics(struct ipam_controller *a)
+void ipam_controller_sync_metrics(struct ipam_controller *ctl)
 {
-	const struct allocator *allocator = reconcile_allocator(a->reconcile);
-	struct reconcile_metrics f = reconcile_metrics(a->reconcile);
+	const struct allocator *allocator = reconcile_allocator(ctl->reconcile);
+	struct reconcile_metrics m = reconcile_metrics(ctl->reconcile);
 	const char *key;
 
-	metric_add(operator_metrics.updates, NULL, (double)(f.updates - a->exported.updates));
-	metric_add(operator_metrics.update_errors, NULL, (double)(f.errors - a->exported.errors));
-	metric_set(operator_metrics.config_loaded, NULL, f.loaded);
-	metric_set(operator_metrics.config_stale, NULL, f.loaded && f.has_errors);
-	a->exported = f;
+	metric_add(operator_metrics.updates, NULL, (double)(m.updates - ctl->exported.updates));
+	metric_add(operator_metrics.update_errors, NULL, (double)(m.errors - ctl->exported.errors));
+	metric_set(operator_metrics.config_loaded, NULL, m.loaded);
+	metric_set(operator_metrics.config_stale, NULL, m.loaded && m.has_errors);
+	ctl->exported = m;
 	metric_clear(operator_metrics.pending);
-	for (size_t pos = 0; (key = reconcile_next_pending(a->reconcile, &pos));)
+	for (size_t pos = 0; (key = reconcile_next_pending(ctl->reconcile, &pos));)
 		metric_set(operator_metrics.pending, METRIC_VALUES(key), 1);
 	operator_metrics_clear_pools();
 	for (size_t i = 0; i < allocator_n_pools(allocator); i++) {
@@ -149,7 +149,8 @@ void ipam_controller_sync_metrics(struct ipam_controller *a)
 /* ---- lifecycle ---- */
 
 /* Collects the kinds to cache and returns their number. */
-static size_t collect_watched_kinds(const struct ipam_controller *a, struct cache_subscription *out)
+static size_t collect_watched_kinds(const struct ipam_controller *ctl,
+				    struct cache_subscription *out)
 {
 	size_t n = 0;
 
@@ -157,100 +158,100 @@ static size_t collect_watched_kinds(const struct ipam_controller *a, struct cach
 	 * These kinds are optional for the cache sync, so that BGPPeer status does not delay IP
 	 * allocation.
 	 */
-	out[n++] = (struct cache_subscription){API_BGPPEER, a->spec.ns, .optional = true};
-	out[n++] = (struct cache_subscription){API_BGPSESSION, a->spec.ns, .optional = true};
-	return n + reconcile_watched_kinds(a->reconcile, &out[n]);
+	out[n++] = (struct cache_subscription){API_BGPPEER, ctl->spec.ns, .optional = true};
+	out[n++] = (struct cache_subscription){API_BGPSESSION, ctl->spec.ns, .optional = true};
+	return n + reconcile_watched_kinds(ctl->reconcile, &out[n]);
 }
 
-static void start_cache(struct ipam_controller *a)
+static void start_cache(struct ipam_controller *ctl)
 {
 	struct cache_subscription wants[WATCHED_KINDS_MAX];
 	struct cache_spec spec = {
 		.subscriptions = wants,
-		.n_subscriptions = collect_watched_kinds(a, wants),
+		.n_subscriptions = collect_watched_kinds(ctl, wants),
 		.on_change = on_change,
 		.on_synced = on_synced,
-		.user = a,
+		.user = ctl,
 		.on_listed = on_listed,
 	};
 
-	a->cache = cache_new(&spec);
-	reconcile_set_cache(a->reconcile, a->cache);
-	peer_status_set_cache(a->peers, a->cache);
-	a->watch = cache_watch_new(a->spec.client, a->cache);
+	ctl->cache = cache_new(&spec);
+	reconcile_set_cache(ctl->reconcile, ctl->cache);
+	peer_status_set_cache(ctl->peers, ctl->cache);
+	ctl->watch = cache_watch_new(ctl->spec.client, ctl->cache);
 }
 
 static void enqueue_peer(void *user, const char *key)
 {
-	const struct ipam_controller *a = user;
+	const struct ipam_controller *ctl = user;
 
-	writer_enqueue(a->peer_writer, key);
+	writer_enqueue(ctl->peer_writer, key);
 }
 
-static void start_peer_status(struct ipam_controller *a)
+static void start_peer_status(struct ipam_controller *ctl)
 {
-	a->peers = peer_status_new(
-		&(struct peer_status_spec){a->spec.ns, clock_wall, enqueue_peer, a});
-	struct writer_spec spec = peer_status_writer_spec(a->peers);
+	ctl->peers = peer_status_new(
+		&(struct peer_status_spec){ctl->spec.ns, clock_wall, enqueue_peer, ctl});
+	struct writer_spec spec = peer_status_writer_spec(ctl->peers);
 
-	spec.may_write = a->spec.may_write;
-	spec.may_write_user = a->spec.user;
-	a->peer_writer = writer_new(a->spec.client, &spec);
+	spec.may_write = ctl->spec.may_write;
+	spec.may_write_user = ctl->spec.user;
+	ctl->peer_writer = writer_new(ctl->spec.client, &spec);
 }
 
 struct ipam_controller *ipam_controller_new(const struct ipam_controller_spec *spec)
 {
-	struct ipam_controller *a = xcalloc(1, sizeof(*a));
+	struct ipam_controller *ctl = xcalloc(1, sizeof(*ctl));
 	struct reconcile_spec reconcile = {
 		.ns = spec->ns,
 		.backend = spec->backend,
 		.pod_name = spec->pod_name,
 		.lb_class = spec->lb_class,
 		.enqueue = on_enqueue,
-		.user = a,
+		.user = ctl,
 	};
 
-	a->spec = *spec;
-	a->reconcile = reconcile_new(&reconcile);
+	ctl->spec = *spec;
+	ctl->reconcile = reconcile_new(&reconcile);
 	for (unsigned i = 0; i < RECONCILE_TARGET_COUNT; i++) {
 		struct writer_spec writer_spec =
-			reconcile_writer_spec(a->reconcile, (enum reconcile_target)i);
+			reconcile_writer_spec(ctl->reconcile, (enum reconcile_target)i);
 
 		writer_spec.may_write = spec->may_write;
 		writer_spec.may_write_user = spec->user;
-		a->writers[i] = writer_new(spec->client, &writer_spec);
+		ctl->writers[i] = writer_new(spec->client, &writer_spec);
 	}
-	start_peer_status(a);
-	ev_timer_init(&a->relist_timer, on_relist_timer, 0., 0.);
-	a->relist_timer.data = a;
-	start_cache(a);
-	ev_prepare_init(&a->flush_outbox, on_flush_outbox);
-	a->flush_outbox.data = a;
-	ev_prepare_start(kube_client_loop(spec->client), &a->flush_outbox);
-	return a;
+	start_peer_status(ctl);
+	ev_timer_init(&ctl->relist_timer, on_relist_timer, 0., 0.);
+	ctl->relist_timer.data = ctl;
+	start_cache(ctl);
+	ev_prepare_init(&ctl->flush_outbox, on_flush_outbox);
+	ctl->flush_outbox.data = ctl;
+	ev_prepare_start(kube_client_loop(spec->client), &ctl->flush_outbox);
+	return ctl;
 }
 
-struct ipam_controller *ipam_controller_free(struct ipam_controller *a)
+struct ipam_controller *ipam_controller_free(struct ipam_controller *ctl)
 {
 	struct ev_loop *loop;
 
-	if (!a)
+	if (!ctl)
 		return NULL;
-	loop = kube_client_loop(a->spec.client);
-	on_flush_outbox(loop, &a->flush_outbox, 0);
-	ev_prepare_stop(loop, &a->flush_outbox);
-	ev_timer_stop(loop, &a->relist_timer);
-	ipam_controller_sync_metrics(a);
+	loop = kube_client_loop(ctl->spec.client);
+	on_flush_outbox(loop, &ctl->flush_outbox, 0);
+	ev_prepare_stop(loop, &ctl->flush_outbox);
+	ev_timer_stop(loop, &ctl->relist_timer);
+	ipam_controller_sync_metrics(ctl);
 	operator_metrics_clear_pools();
 	metric_clear(operator_metrics.config_loaded);
 	metric_clear(operator_metrics.config_stale);
-	cache_watch_free(a->watch);
+	cache_watch_free(ctl->watch);
 	for (unsigned i = 0; i < RECONCILE_TARGET_COUNT; i++)
-		writer_free(a->writers[i]);
-	writer_free(a->peer_writer);
-	peer_status_free(a->peers);
-	reconcile_free(a->reconcile);
-	cache_free(a->cache);
-	free(a);
+		writer_free(ctl->writers[i]);
+	writer_free(ctl->peer_writer);
+	peer_status_free(ctl->peers);
+	reconcile_free(ctl->reconcile);
+	cache_free(ctl->cache);
+	free(ctl);
 	return NULL;
 }

@@ -31,18 +31,18 @@ struct ipam_controller_spec {
 struct ipam_controller *ipam_controller_new(const struct ipam_controller_spec *spec);
 /* Frees the controller and cancels in-flight requests, which the API server may still apply. */
 struct ipam_controller *
-ipam_controller_free(struct ipam_controller *a); /* Accepts and returns NULL. */
+ipam_controller_free(struct ipam_controller *ctl); /* Accepts and returns NULL. */
 /*
  * Stops allocating and flushes Service status. Calls done() once, possibly synchronously, when
  * those writes have completed. Hold the Lease until then, or the next leader could allocate an IP
  * that an in-flight write assigns.
  */
-void ipam_controller_drain(struct ipam_controller *a, void (*done)(void *user), void *user);
+void ipam_controller_drain(struct ipam_controller *ctl, void (*done)(void *user), void *user);
 /* See reconcile_set_settings_error(). */
-void ipam_controller_set_settings_error(struct ipam_controller *a, const char *text);
+void ipam_controller_set_settings_error(struct ipam_controller *ctl, const char *text);
 /* Returns the error of a list that keeps the allocation from starting (borrowed), or NULL. */
-const char *ipam_controller_list_error(const struct ipam_controller *a);
+const char *ipam_controller_list_error(const struct ipam_controller *ctl);
 /* Updates the reconciler and pool metrics. */
-void ipam_controller_sync_metrics(struct ipam_controller *a);
+void ipam_controller_sync_metrics(struct ipam_controller *ctl);
 
 #endif

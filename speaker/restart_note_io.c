@@ -24,9 +24,9 @@ struct restart_note_io {
 	char *note;     /* the annotation value to write */
 };
 
-static const struct pod *own_pod(const struct restart_note_io *h)
+static const struct pod *own_pod(const struct restart_note_io *io)
 {
-	return cache_find(h->o.cache, API_POD, h->o.opt->ns, h->o.opt->pod_name);
+	return cache_find(io->o.cache, API_POD, io->o.opt->ns, io->o.opt->pod_name);
 }
 
 /*
@@ -36,122 +36,122 @@ static const struct pod *own_pod(const struct restart_note_io *h)
  */
 static void next_request(void *user, const char *key, usec_t now, struct write_request *step)
 {
-	struct restart_note_io *h = user;
-	const struct pod *pod = own_pod(h);
-	const struct node *node = cache_find(h->o.cache, API_NODE, NULL, h->o.opt->node_name);
+	struct restart_note_io *io = user;
+	const struct pod *pod = own_pod(io);
+	const struct node *node = cache_find(io->o.cache, API_NODE, NULL, io->o.opt->node_name);
 
 	(void)now;
-	if (h->step == STEP_NONE)
+	if (io->step == STEP_NONE)
 		return;
-	h->sent = h->step;
+	io->sent = io->step;
 	step->verb = WRITER_MERGE_PATCH;
-	step->ref = (struct kube_ref){&kube_configurationstates, h->o.opt->ns, key, NULL};
+	step->ref = (struct kube_ref){&kube_configurationstates, io->o.opt->ns, key, NULL};
 	json_object *meta = json_new("{'annotations':{}}");
 
-	if (h->step == STEP_CLEAR && pod)
+	if (io->step == STEP_CLEAR && pod)
 		kube_set_owner(meta, "Pod", pod->obj.meta.name, pod->obj.meta.uid);
-	if (h->step == STEP_WRITE && node)
+	if (io->step == STEP_WRITE && node)
 		kube_set_owner(meta, "Node", node->obj.meta.name, node->obj.meta.uid);
-	if (h->step != STEP_READ)
+	if (io->step != STEP_READ)
 		json_set(meta, "{'annotations':{%s:%s}}", NOTE_ANNOTATION,
-			 h->step == STEP_WRITE ? h->note : NULL);
+			 io->step == STEP_WRITE ? io->note : NULL);
 	json_write(&step->body, "{'metadata':%p}", meta);
 }
 
-static void note_read(struct restart_note_io *h, struct json_object *state)
+static void note_read(struct restart_note_io *io, struct json_object *state)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 	struct json_object *meta = kube_json_get(state, "metadata");
 	const char *note = kube_json_str(kube_json_get(meta, "annotations"), NOTE_ANNOTATION);
-	const struct pod *pod = own_pod(h);
+	const struct pod *pod = own_pod(io);
 	struct restart_note previous = restart_note_parse(note, pod ? pod->obj.meta.created : 0, a);
 
-	h->found = *note;
-	if (!h->ready)
-		h->o.on_note(h->o.user, &previous);
-	else if (h->found && h->step == STEP_NONE)
-		h->step = STEP_CLEAR;
+	io->found = *note;
+	if (!io->ready)
+		io->o.on_note(io->o.user, &previous);
+	else if (io->found && io->step == STEP_NONE)
+		io->step = STEP_CLEAR;
 }
 
 static void on_response(void *user, const char *key, enum write_verb verb,
 			const struct kube_result *result)
 {
-	struct restart_note_io *h = user;
+	struct restart_note_io *io = user;
 
 	(void)key;
 	(void)verb;
 	/* Retry on failure, except for the write during shutdown, when there is no time. */
-	if (!result->ok && result->status != 404 && h->sent != STEP_WRITE)
+	if (!result->ok && result->status != 404 && io->sent != STEP_WRITE)
 		return;
-	if (h->step == h->sent)
-		h->step = STEP_NONE;
-	if (h->sent == STEP_READ && result->ok)
-		note_read(h, result->body);
+	if (io->step == io->sent)
+		io->step = STEP_NONE;
+	if (io->sent == STEP_READ && result->ok)
+		note_read(io, result->body);
 }
 
-static void step_begin(struct restart_note_io *h, enum step step)
+static void step_begin(struct restart_note_io *io, enum step step)
 {
-	h->step = step;
-	writer_enqueue(h->writer, h->o.state_name);
+	io->step = step;
+	writer_enqueue(io->writer, io->o.state_name);
 }
 
-void restart_note_io_read(struct restart_note_io *h)
+void restart_note_io_read(struct restart_note_io *io)
 {
-	if (h->read_requested)
+	if (io->read_requested)
 		return;
-	h->read_requested = true;
-	step_begin(h, STEP_READ);
+	io->read_requested = true;
+	step_begin(io, STEP_READ);
 }
 
-void restart_note_io_ready(struct restart_note_io *h)
+void restart_note_io_ready(struct restart_note_io *io)
 {
-	if (h->ready)
+	if (io->ready)
 		return;
-	h->ready = true;
-	if (h->found)
-		step_begin(h, STEP_CLEAR);
+	io->ready = true;
+	if (io->found)
+		step_begin(io, STEP_CLEAR);
 }
 
-void restart_note_io_write(struct restart_note_io *h, const char *note)
+void restart_note_io_write(struct restart_note_io *io, const char *note)
 {
 	/*
 	 * If this speaker never requested a restart note (without gossip, for example), the next
 	 * speaker will not need a note either.
 	 */
-	if (!*note || !h->read_requested)
+	if (!*note || !io->read_requested)
 		return;
-	free(h->note);
-	h->note = xstrdup(note);
-	step_begin(h, STEP_WRITE);
+	free(io->note);
+	io->note = xstrdup(note);
+	step_begin(io, STEP_WRITE);
 }
 
-bool restart_note_io_is_writing(const struct restart_note_io *h)
+bool restart_note_io_is_writing(const struct restart_note_io *io)
 {
-	return h->step == STEP_WRITE;
+	return io->step == STEP_WRITE;
 }
 
 struct restart_note_io *restart_note_io_new(const struct restart_note_io_options *options)
 {
-	struct restart_note_io *h = xcalloc(1, sizeof(*h));
+	struct restart_note_io *io = xcalloc(1, sizeof(*io));
 	struct writer_spec writer_spec = {
 		.failure_message = "failed to sync the restart note annotation",
 		.next = next_request,
 		.done = on_response,
 		.retry_max = RETRY_MAX,
-		.user = h,
+		.user = io,
 	};
 
-	h->o = *options;
-	h->writer = writer_new(options->client, &writer_spec);
-	return h;
+	io->o = *options;
+	io->writer = writer_new(options->client, &writer_spec);
+	return io;
 }
 
-struct restart_note_io *restart_note_io_free(struct restart_note_io *h)
+struct restart_note_io *restart_note_io_free(struct restart_note_io *io)
 {
-	if (!h)
+	if (!io)
 		return NULL;
-	writer_free(h->writer);
-	free(h->note);
-	free(h);
+	writer_free(io->writer);
+	free(io->note);
+	free(io);
 	return NULL;
 }

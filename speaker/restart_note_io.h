@@ -26,15 +26,15 @@ struct restart_note_io_options {
 /* Creates the reader and writer of the restart note. Sends no request yet. */
 struct restart_note_io *restart_note_io_new(const struct restart_note_io_options *options);
 struct restart_note_io *
-restart_note_io_free(struct restart_note_io *h); /* Accepts and returns NULL. */
+restart_note_io_free(struct restart_note_io *io); /* Accepts and returns NULL. */
 /* Requests the previous speaker's note, which is passed to on_note. Later calls do nothing. */
-void restart_note_io_read(struct restart_note_io *h);
+void restart_note_io_read(struct restart_note_io *io);
 /* Deletes the previous speaker's note once this speaker is Ready. Later calls do nothing. */
-void restart_note_io_ready(struct restart_note_io *h);
+void restart_note_io_ready(struct restart_note_io *io);
 /* Writes the note (copied). Does nothing if it is empty or restart_note_io_read() was never called.
  */
-void restart_note_io_write(struct restart_note_io *h, const char *note);
+void restart_note_io_write(struct restart_note_io *io, const char *note);
 /* Reports whether the API request from restart_note_io_write() is still pending. */
-bool restart_note_io_is_writing(const struct restart_note_io *h);
+bool restart_note_io_is_writing(const struct restart_note_io *io);
 
 #endif

@@ -19,10 +19,10 @@ struct deadlines {
 	size_t n, cap;
 };
 
-void deadlines_fini(struct deadlines *h);
+void deadlines_fini(struct deadlines *heap);
 /* Schedules or reschedules `d` for `due`. If `due` is USEC_NEVER, removes `d` from the heap. */
-void deadlines_set(struct deadlines *h, struct deadline *d, usec_t due);
+void deadlines_set(struct deadlines *heap, struct deadline *d, usec_t due);
 /* Returns the earliest deadline, or NULL. */
-struct deadline *deadlines_first(const struct deadlines *h);
+struct deadline *deadlines_first(const struct deadlines *heap);
 
 #endif

@@ -49,19 +49,19 @@ struct outbox {
 /*
  * Queues a log line. Use the outbox_log() or outbox_log_limited() macro instead of a direct call.
  */
-void outbox_add_log(struct outbox *n, enum log_level level, bool rate_limited, const char *file,
+void outbox_add_log(struct outbox *box, enum log_level level, bool rate_limited, const char *file,
 		    int line, const char *msg, ...) __attribute__((sentinel));
 /* Queues a log line, as for log_write(). The message is borrowed; up to 8 pairs are copied. */
-#define outbox_log(n, level, ...)                                                                  \
-	outbox_add_log((n), (level), false, __FILE__, __LINE__, __VA_ARGS__)
-#define outbox_log_limited(n, level, ...)                                                          \
-	outbox_add_log((n), (level), true, __FILE__, __LINE__, __VA_ARGS__)
+#define outbox_log(box, level, ...)                                                                \
+	outbox_add_log((box), (level), false, __FILE__, __LINE__, __VA_ARGS__)
+#define outbox_log_limited(box, level, ...)                                                        \
+	outbox_add_log((box), (level), true, __FILE__, __LINE__, __VA_ARGS__)
 
 /*
  * Queues an Event, which is dropped if its object is not cached when it is emitted. All strings
  * except `reason` are copied.
  */
-void outbox_event(struct outbox *n, enum api_kind kind, const char *object, bool warning,
+void outbox_event(struct outbox *box, enum api_kind kind, const char *object, bool warning,
 		  const char *reason, const char *text);
 /*
  * Returns how long to wait before repeating a Warning about a lasting fault of the object: 10 to 15
@@ -75,16 +75,16 @@ usec_t outbox_repeat_interval(const char *object);
 	"metallb.io/previous-node" /* on every nodeAssigned Event of layer 2                       \
 				    */
 /* Sets those annotations on the Event that was queued last. The strings are copied. */
-void outbox_annotate(struct outbox *n, const char *cause, const char *previous_node);
+void outbox_annotate(struct outbox *box, const char *cause, const char *previous_node);
 /* Queues a metric update. The label is copied. */
-void outbox_metric(struct outbox *n, enum outbox_metric metric, const char *label, double value);
+void outbox_metric(struct outbox *box, enum outbox_metric metric, const char *label, double value);
 /*
- * Moves all items from `n` to a new outbox. Release the returned outbox with outbox_fini() or
+ * Moves all items from `box` to a new outbox. Release the returned outbox with outbox_fini() or
  * outbox_flush().
  */
-struct outbox outbox_take(struct outbox *n);
+struct outbox outbox_take(struct outbox *box);
 /* Frees all items without emitting them. */
-void outbox_fini(struct outbox *n);
+void outbox_fini(struct outbox *box);
 
 /* ---- output ---- */
 
@@ -103,6 +103,6 @@ struct outbox_sink {
 };
 
 /* Emits and frees all items. */
-void outbox_flush(struct outbox *n, const struct outbox_sink *t);
+void outbox_flush(struct outbox *box, const struct outbox_sink *sink);
 
 #endif

@@ -73,12 +73,12 @@ struct announce_bgp_match announce_bgp_match(const struct service *svc,
 					     const struct config_pool *pool, const char *node,
 					     struct arena *a)
 {
-	struct announce_bgp_match v = {ANNOUNCE_IP_NOT_ALLOWED};
+	struct announce_bgp_match m = {ANNOUNCE_IP_NOT_ALLOWED};
 	size_t n_node = 0;
 
 	if (!pool)
-		return v;
-	v.advs = arena_calloc(a, pool->n_bgpadvs, sizeof(struct config_bgpadv *));
+		return m;
+	m.advs = arena_calloc(a, pool->n_bgpadvs, sizeof(struct config_bgpadv *));
 	for (size_t i = 0; i < pool->n_bgpadvs; i++) {
 		const struct config_bgpadv *adv = pool->bgpadvs[i];
 
@@ -87,17 +87,17 @@ struct announce_bgp_match announce_bgp_match(const struct service *svc,
 		n_node++;
 		if (adv->service_selectors.n == 0 ||
 		    selectors_match_any(&adv->service_selectors, &svc->obj.meta.labels))
-			v.advs[v.n_advs++] = adv;
+			m.advs[m.n_advs++] = adv;
 	}
 	if (n_node == 0)
-		v.reason = ANNOUNCE_NOT_OWNER;
-	else if (v.n_advs == 0)
-		v.reason = ANNOUNCE_NO_ADVERTISEMENT;
-	else if (any_conflict(v.advs, v.n_advs, pool_families(pool)))
-		v.reason = ANNOUNCE_CONFLICTING;
+		m.reason = ANNOUNCE_NOT_OWNER;
+	else if (m.n_advs == 0)
+		m.reason = ANNOUNCE_NO_ADVERTISEMENT;
+	else if (any_conflict(m.advs, m.n_advs, pool_families(pool)))
+		m.reason = ANNOUNCE_CONFLICTING;
 	else
-		v.reason = ANNOUNCE_YES;
-	return v;
+		m.reason = ANNOUNCE_YES;
+	return m;
 }
 
 static struct announce_bgp_match pool_evaluate(const struct announce_view *view,
@@ -105,13 +105,13 @@ static struct announce_bgp_match pool_evaluate(const struct announce_view *view,
 					       const struct announce_counts *counts,
 					       const struct config_pool *pool, struct arena *a)
 {
-	struct announce_bgp_match v = announce_bgp_match(in->svc, pool, view->opt.node, a);
+	struct announce_bgp_match m = announce_bgp_match(in->svc, pool, view->opt.node, a);
 
-	if (v.reason == ANNOUNCE_YES)
-		v.reason = view->node_reason;
-	if (v.reason == ANNOUNCE_YES)
-		v.reason = check_endpoints(view, in, counts);
-	return v;
+	if (m.reason == ANNOUNCE_YES)
+		m.reason = view->node_reason;
+	if (m.reason == ANNOUNCE_YES)
+		m.reason = check_endpoints(view, in, counts);
+	return m;
 }
 
 /*
@@ -130,16 +130,16 @@ static uint32_t pods_count(const struct announce_view *view, const struct announ
  * Sets the pod counts for linkBandwidth. Applies only to externalTrafficPolicy Local, where a node
  * sends traffic to its own pods.
  */
-static void set_pod_counts(const struct announce_service *in, const struct announce_bgp_match *v,
+static void set_pod_counts(const struct announce_service *in, const struct announce_bgp_match *m,
 			   uint32_t pods, struct arena *a, struct announce_route *out)
 {
 	const struct meta *meta = &in->svc->obj.meta;
 	const char *service = NULL;
 
-	if (v->reason != ANNOUNCE_YES || strcmp(in->svc->external_traffic_policy, "Local") != 0)
+	if (m->reason != ANNOUNCE_YES || strcmp(in->svc->external_traffic_policy, "Local") != 0)
 		return;
-	for (size_t i = 0; i < v->n_advs; i++) {
-		if (!v->advs[i]->link_bandwidth)
+	for (size_t i = 0; i < m->n_advs; i++) {
+		if (!m->advs[i]->link_bandwidth)
 			continue;
 		if (!service)
 			service = arena_printf(a, "%s/%s", meta->namespace, meta->name);
@@ -148,13 +148,13 @@ static void set_pod_counts(const struct announce_service *in, const struct annou
 	}
 }
 
-static size_t routes_add(const struct announce_bgp_match *v, const struct ip *ip,
+static size_t routes_add(const struct announce_bgp_match *m, const struct ip *ip,
 			 struct announce_route *out)
 {
-	if (v->reason != ANNOUNCE_YES)
+	if (m->reason != ANNOUNCE_YES)
 		return 0;
-	for (size_t i = 0; i < v->n_advs; i++) {
-		const struct config_bgpadv *adv = v->advs[i];
+	for (size_t i = 0; i < m->n_advs; i++) {
+		const struct config_bgpadv *adv = m->advs[i];
 		unsigned len =
 			ip->family == IP_V4 ? adv->aggregation_length : adv->aggregation_length_v6;
 
@@ -165,7 +165,7 @@ static size_t routes_add(const struct announce_bgp_match *v, const struct ip *ip
 			.advertisement = adv->name,
 		};
 	}
-	return v->n_advs;
+	return m->n_advs;
 }
 
 /* Computes the Service's BGP routes. Each VIP uses the advertisements of its own pool. */

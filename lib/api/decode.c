@@ -38,8 +38,8 @@ void decode_add_unsupported(struct decoder *d, const char *fallback)
 	struct api_unsupported *u;
 	size_t n = 0;
 
-	for (const struct api_unsupported *i = d->unsupported; i; i = i->next)
-		if (!i->fallback)
+	for (const struct api_unsupported *item = d->unsupported; item; item = item->next)
+		if (!item->fallback)
 			n++;
 	if (is_in_status(d) || n == UNSUPPORTED_MAX)
 		return;

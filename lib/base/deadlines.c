@@ -6,71 +6,71 @@
 
 #include "metallb/xalloc.h"
 
-void deadlines_fini(struct deadlines *h)
+void deadlines_fini(struct deadlines *heap)
 {
-	free(h->items);
-	*h = (struct deadlines){0};
+	free(heap->items);
+	*heap = (struct deadlines){0};
 }
 
-static void place(struct deadlines *h, size_t i, struct deadline *d)
+static void place(struct deadlines *heap, size_t i, struct deadline *d)
 {
-	h->items[i] = d;
+	heap->items[i] = d;
 	d->pos = i + 1;
 }
 
-static void sift_up(struct deadlines *h, size_t i, struct deadline *d)
+static void sift_up(struct deadlines *heap, size_t i, struct deadline *d)
 {
-	while (i > 0 && h->items[(i - 1) / 2]->due > d->due) {
-		place(h, i, h->items[(i - 1) / 2]);
+	while (i > 0 && heap->items[(i - 1) / 2]->due > d->due) {
+		place(heap, i, heap->items[(i - 1) / 2]);
 		i = (i - 1) / 2;
 	}
-	place(h, i, d);
+	place(heap, i, d);
 }
 
-static void sift_down(struct deadlines *h, size_t i, struct deadline *d)
+static void sift_down(struct deadlines *heap, size_t i, struct deadline *d)
 {
 	for (;;) {
 		size_t child = 2 * i + 1;
 
-		if (child >= h->n)
+		if (child >= heap->n)
 			break;
-		if (child + 1 < h->n && h->items[child + 1]->due < h->items[child]->due)
+		if (child + 1 < heap->n && heap->items[child + 1]->due < heap->items[child]->due)
 			child++;
-		if (h->items[child]->due >= d->due)
+		if (heap->items[child]->due >= d->due)
 			break;
-		place(h, i, h->items[child]);
+		place(heap, i, heap->items[child]);
 		i = child;
 	}
-	place(h, i, d);
+	place(heap, i, d);
 }
 
-static void heap_remove(struct deadlines *h, struct deadline *d)
+static void heap_remove(struct deadlines *heap, struct deadline *d)
 {
 	size_t i = d->pos - 1;
-	struct deadline *last = h->items[--h->n];
+	struct deadline *last = heap->items[--heap->n];
 
 	d->pos = 0;
 	if (last == d)
 		return;
-	if (i > 0 && h->items[(i - 1) / 2]->due > last->due)
-		sift_up(h, i, last);
+	if (i > 0 && heap->items[(i - 1) / 2]->due > last->due)
+		sift_up(heap, i, last);
 	else
-		sift_down(h, i, last);
+		sift_down(heap, i, last);
 }
 
-void deadlines_set(struct deadlines *h, struct deadline *d, usec_t due)
+void deadlines_set(struct deadlines *heap, struct deadline *d, usec_t due)
 {
 	if (d->pos)
-		heap_remove(h, d);
+		heap_remove(heap, d);
 	d->due = due;
 	if (due == USEC_NEVER)
 		return;
-	ARRAY_GROW(h->items, h->n, h->cap);
-	h->n++;
-	sift_up(h, h->n - 1, d);
+	ARRAY_GROW(heap->items, heap->n, heap->cap);
+	heap->n++;
+	sift_up(heap, heap->n - 1, d);
 }
 
-struct deadline *deadlines_first(const struct deadlines *h)
+struct deadline *deadlines_first(const struct deadlines *heap)
 {
-	return h->n > 0 ? h->items[0] : NULL;
+	return heap->n > 0 ? heap->items[0] : NULL;
 }

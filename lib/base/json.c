@@ -17,59 +17,59 @@ struct parser {
 };
 
 /* Skips spaces, and then `token` if it comes next. Returns whether it did. */
-static bool take(struct parser *t, const char *token)
+static bool take(struct parser *ps, const char *token)
 {
-	t->at += strspn(t->at, " ");
-	if (strncmp(t->at, token, strlen(token)) != 0)
+	ps->at += strspn(ps->at, " ");
+	if (strncmp(ps->at, token, strlen(token)) != 0)
 		return false;
-	t->at += strlen(token);
+	ps->at += strlen(token);
 	return true;
 }
 
-static void expect(struct parser *t, const char *token)
+static void expect(struct parser *ps, const char *token)
 {
-	bool found = take(t, token);
+	bool found = take(ps, token);
 
 	assert(found);
 }
 
 /* Parses a quoted string, which the caller frees. */
-static char *parse_quoted(struct parser *t)
+static char *parse_quoted(struct parser *ps)
 {
-	expect(t, "'");
-	size_t len = strcspn(t->at, "'%");
-	char *text = xstrndup(t->at, len);
+	expect(ps, "'");
+	size_t len = strcspn(ps->at, "'%");
+	char *text = xstrndup(ps->at, len);
 
-	t->at += len;
-	expect(t, "'");
+	ps->at += len;
+	expect(ps, "'");
 	return text;
 }
 
 /* Parses a placeholder after its '%', and consumes its argument. */
-static json_object *parse_placeholder(struct parser *t)
+static json_object *parse_placeholder(struct parser *ps)
 {
-	if (take(t, "s")) {
-		const char *text = va_arg(t->args, const char *);
+	if (take(ps, "s")) {
+		const char *text = va_arg(ps->args, const char *);
 
 		return text ? json_object_new_string(text) : NULL;
 	}
-	if (take(t, "d"))
-		return json_object_new_int64(va_arg(t->args, int));
-	if (take(t, "u"))
-		return json_object_new_int64(va_arg(t->args, unsigned));
-	if (take(t, "jd"))
-		return json_object_new_int64(va_arg(t->args, intmax_t));
-	if (take(t, "ju"))
-		return json_object_new_uint64(va_arg(t->args, uintmax_t));
-	if (take(t, "zu"))
-		return json_object_new_uint64(va_arg(t->args, size_t));
-	if (take(t, "f"))
-		return json_object_new_double(va_arg(t->args, double));
-	expect(t, "p");
-	return va_arg(t->args, json_object *);
+	if (take(ps, "d"))
+		return json_object_new_int64(va_arg(ps->args, int));
+	if (take(ps, "u"))
+		return json_object_new_int64(va_arg(ps->args, unsigned));
+	if (take(ps, "jd"))
+		return json_object_new_int64(va_arg(ps->args, intmax_t));
+	if (take(ps, "ju"))
+		return json_object_new_uint64(va_arg(ps->args, uintmax_t));
+	if (take(ps, "zu"))
+		return json_object_new_uint64(va_arg(ps->args, size_t));
+	if (take(ps, "f"))
+		return json_object_new_double(va_arg(ps->args, double));
+	expect(ps, "p");
+	return va_arg(ps->args, json_object *);
 }
 
-static json_object *parse_value(struct parser *t);
+static json_object *parse_value(struct parser *ps);
 
 static bool is_blank(json_object *value)
 {
@@ -77,14 +77,14 @@ static bool is_blank(json_object *value)
 			  json_object_get_string_len(value) == 0);
 }
 
-static void parse_member(struct parser *t, json_object *object)
+static void parse_member(struct parser *ps, json_object *object)
 {
 	_cleanup_free_ char *key =
-		take(t, "%s") ? xstrdup(va_arg(t->args, const char *)) : parse_quoted(t);
-	bool optional = take(t, "?");
+		take(ps, "%s") ? xstrdup(va_arg(ps->args, const char *)) : parse_quoted(ps);
+	bool optional = take(ps, "?");
 
-	expect(t, ":");
-	json_object *value = parse_value(t);
+	expect(ps, ":");
+	json_object *value = parse_value(ps);
 
 	if (optional && is_blank(value))
 		json_object_put(value);
@@ -93,97 +93,97 @@ static void parse_member(struct parser *t, json_object *object)
 }
 
 /* Parses an object after its '{', and adds the members to `object`, which it returns. */
-static json_object *parse_object(struct parser *t, json_object *object)
+static json_object *parse_object(struct parser *ps, json_object *object)
 {
-	if (take(t, "}"))
+	if (take(ps, "}"))
 		return object;
 	do
-		parse_member(t, object);
-	while (take(t, ","));
-	expect(t, "}");
+		parse_member(ps, object);
+	while (take(ps, ","));
+	expect(ps, "}");
 	return object;
 }
 
 /* Parses an array after its '['. */
-static json_object *parse_array(struct parser *t)
+static json_object *parse_array(struct parser *ps)
 {
 	json_object *array = json_object_new_array();
 
-	if (take(t, "]"))
+	if (take(ps, "]"))
 		return array;
 	do
-		json_object_array_add(array, parse_value(t));
-	while (take(t, ","));
-	expect(t, "]");
+		json_object_array_add(array, parse_value(ps));
+	while (take(ps, ","));
+	expect(ps, "]");
 	return array;
 }
 
-static json_object *parse_value(struct parser *t)
+static json_object *parse_value(struct parser *ps)
 {
 	char *end;
 
-	if (take(t, "%"))
-		return parse_placeholder(t);
-	if (take(t, "{"))
-		return parse_object(t, json_object_new_object());
-	if (take(t, "["))
-		return parse_array(t);
-	if (take(t, "null"))
+	if (take(ps, "%"))
+		return parse_placeholder(ps);
+	if (take(ps, "{"))
+		return parse_object(ps, json_object_new_object());
+	if (take(ps, "["))
+		return parse_array(ps);
+	if (take(ps, "null"))
 		return NULL;
-	if (take(t, "true"))
+	if (take(ps, "true"))
 		return json_boolean(true);
-	if (take(t, "false"))
+	if (take(ps, "false"))
 		return json_boolean(false);
-	if (*t->at == '\'') {
-		_cleanup_free_ char *text = parse_quoted(t);
+	if (*ps->at == '\'') {
+		_cleanup_free_ char *text = parse_quoted(ps);
 
 		return json_object_new_string(text);
 	}
-	long long number = strtoll(t->at, &end, 10);
+	long long number = strtoll(ps->at, &end, 10);
 
-	assert(end > t->at);
-	t->at = end;
+	assert(end > ps->at);
+	ps->at = end;
 	return json_object_new_int64(number);
 }
 
-static json_object *parse_template(struct parser *t)
+static json_object *parse_template(struct parser *ps)
 {
-	json_object *value = parse_value(t);
+	json_object *value = parse_value(ps);
 
-	assert(*t->at == '\0');
+	assert(*ps->at == '\0');
 	return value;
 }
 
 json_object *json_new(const char *fmt, ...)
 {
-	struct parser t = {.at = fmt};
+	struct parser ps = {.at = fmt};
 
-	va_start(t.args, fmt);
-	json_object *value = parse_template(&t);
+	va_start(ps.args, fmt);
+	json_object *value = parse_template(&ps);
 
-	va_end(t.args);
+	va_end(ps.args);
 	return value;
 }
 
 void json_set(json_object *object, const char *fmt, ...)
 {
-	struct parser t = {.at = fmt};
+	struct parser ps = {.at = fmt};
 
-	va_start(t.args, fmt);
-	expect(&t, "{");
-	parse_object(&t, object);
-	assert(*t.at == '\0');
-	va_end(t.args);
+	va_start(ps.args, fmt);
+	expect(&ps, "{");
+	parse_object(&ps, object);
+	assert(*ps.at == '\0');
+	va_end(ps.args);
 }
 
 json_object *json_append(json_object *array, const char *fmt, ...)
 {
-	struct parser t = {.at = fmt};
+	struct parser ps = {.at = fmt};
 
-	va_start(t.args, fmt);
-	json_object *value = parse_template(&t);
+	va_start(ps.args, fmt);
+	json_object *value = parse_template(&ps);
 
-	va_end(t.args);
+	va_end(ps.args);
 	json_object_array_add(array, value);
 	return value;
 }
@@ -238,12 +238,12 @@ static void format_value(struct buf *out, json_object *value)
 
 void json_write(struct buf *out, const char *fmt, ...)
 {
-	struct parser t = {.at = fmt};
+	struct parser ps = {.at = fmt};
 
-	va_start(t.args, fmt);
-	json_object *value = parse_template(&t);
+	va_start(ps.args, fmt);
+	json_object *value = parse_template(&ps);
 
-	va_end(t.args);
+	va_end(ps.args);
 	format_value(out, value);
 	json_object_put(value);
 }

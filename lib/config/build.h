@@ -150,11 +150,11 @@ size_t class_find(struct table *classes, struct buf *key, const struct strs *lis
 /* ---- labels (label_index.c) ---- */
 
 /* Initializes an index over n objects. `labels` is borrowed until label_index_fini(). */
-void label_index_init(struct label_index *x, const struct labels *const *labels, size_t n);
+void label_index_init(struct label_index *idx, const struct labels *const *labels, size_t n);
 /* Frees the memory that the label index owns. */
-void label_index_fini(struct label_index *x);
+void label_index_fini(struct label_index *idx);
 /* Sets the bit of each object that matches any selector. An empty list matches all objects. */
-void label_index_match(struct build *b, struct label_index *x, const struct selectors *s,
+void label_index_match(struct build *b, struct label_index *idx, const struct selectors *s,
 		       uint64_t *bits);
 
 /* ---- nodes (nodes.c) ---- */

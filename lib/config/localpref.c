@@ -65,15 +65,15 @@ static bool conflict(const struct build *b, const struct bgpadv_build *x,
 	       same_route(x, y, f) && peers_intersect(x, y) && nodes_intersect(b, x, y);
 }
 
-static bool conflict_cached(const struct build *b, struct conflict_cache *m,
+static bool conflict_cached(const struct build *b, struct conflict_cache *cache,
 			    const struct bgpadv_build *x, const struct bgpadv_build *y,
 			    enum families f)
 {
 	if (x->class == y->class)
 		return false;
-	if (!m->pairs[f])
+	if (!cache->pairs[f])
 		return conflict(b, x, y, f);
-	uint8_t *cached_result = &m->pairs[f][(x->class - 1) * m->n + y->class - 1];
+	uint8_t *cached_result = &cache->pairs[f][(x->class - 1) * cache->n + y->class - 1];
 
 	if (*cached_result == UNKNOWN)
 		*cached_result = conflict(b, x, y, f) ? CONFLICT : NO_CONFLICT;
@@ -102,17 +102,17 @@ static size_t pick_representatives(const struct pool_build *p, uint8_t *seen, si
  * Returns an advertisement in `older` that predates `adv` and has a conflicting localPref, or NULL.
  * Comparing pointers compares ages, because b->advs is sorted by age.
  */
-static const struct bgpadv_build *find_conflict(const struct build *b, struct conflict_cache *m,
+static const struct bgpadv_build *find_conflict(const struct build *b, struct conflict_cache *cache,
 						struct bgpadv_build *const *older, size_t n,
 						const struct bgpadv_build *adv, enum families f)
 {
 	for (size_t i = 0; i < n && older[i] < adv; i++)
-		if (!older[i]->rejected && conflict_cached(b, m, older[i], adv, f))
+		if (!older[i]->rejected && conflict_cached(b, cache, older[i], adv, f))
 			return older[i];
 	return NULL;
 }
 
-static void check_pool(struct build *b, struct conflict_cache *m, struct pool_build *p,
+static void check_pool(struct build *b, struct conflict_cache *cache, struct pool_build *p,
 		       uint8_t *seen, struct bgpadv_build **representatives)
 {
 	enum families f = ONLY_V4;
@@ -126,7 +126,7 @@ static void check_pool(struct build *b, struct conflict_cache *m, struct pool_bu
 	for (size_t i = 0; i < p->n_bgpadvs; i++) {
 		struct bgpadv_build *adv = p->bgpadvs[i];
 		const struct bgpadv_build *other =
-			adv->rejected ? NULL : find_conflict(b, m, representatives, n, adv, f);
+			adv->rejected ? NULL : find_conflict(b, cache, representatives, n, adv, f);
 
 		if (!other)
 			continue;
@@ -143,17 +143,17 @@ static void check_pool(struct build *b, struct conflict_cache *m, struct pool_bu
 
 void check_local_prefs(struct build *b)
 {
-	struct conflict_cache m = {.n = b->n_classes};
+	struct conflict_cache cache = {.n = b->n_classes};
 	uint8_t *seen = arena_alloc(b->scratch, b->n_classes + 1);
 	struct bgpadv_build **representatives =
 		arena_calloc(b->scratch, b->n_advs, sizeof(*representatives));
 
 	if (b->n_classes < 2)
 		return;
-	for (int f = 0; f < FAMILIES_COUNT && m.n <= CLASSES_MAX; f++)
-		m.pairs[f] = xcalloc(m.n * m.n, 1);
+	for (int f = 0; f < FAMILIES_COUNT && cache.n <= CLASSES_MAX; f++)
+		cache.pairs[f] = xcalloc(cache.n * cache.n, 1);
 	for (size_t i = 0; i < b->n_pools; i++)
-		check_pool(b, &m, &b->pools[i], seen, representatives);
+		check_pool(b, &cache, &b->pools[i], seen, representatives);
 	for (int f = 0; f < FAMILIES_COUNT; f++)
-		free(m.pairs[f]);
+		free(cache.pairs[f]);
 }

@@ -69,16 +69,16 @@ static void respond(struct serve_metrics *m, struct serve_request *r, int status
 	}
 }
 
-static void review_free(struct review *a)
+static void review_free(struct review *review)
 {
-	list_del(&a->link);
-	free(a);
+	list_del(&review->link);
+	free(review);
 }
 
-static void review_end(struct review *a, int status)
+static void review_end(struct review *review, int status)
 {
-	respond(a->metrics, a->request, status);
-	review_free(a);
+	respond(review->metrics, review->request, status);
+	review_free(review);
 }
 
 /* Returns the API server's reply, or logs `failure` and returns NULL. */
@@ -92,26 +92,27 @@ static struct json_object *reply_of(const struct kube_result *result, const char
 
 static void on_access(void *user, const struct kube_result *result)
 {
-	struct review *a = user;
+	struct review *review = user;
 	struct json_object *reply = reply_of(result, "metrics: SubjectAccessReview failed");
 
-	review_end(a,
-		   metrics_auth_access_reviewed(&a->metrics->auth, &a->token, reply, clock_now()));
+	review_end(review, metrics_auth_access_reviewed(&review->metrics->auth, &review->token,
+							reply, clock_now()));
 }
 
 static void on_token(void *user, const struct kube_result *result)
 {
 	_cleanup_(buf_fini) struct buf body = {0};
-	struct review *a = user;
+	struct review *review = user;
 	struct kube_ref ref = {.resource = &accessreviews};
 	struct json_object *reply = reply_of(result, "metrics: TokenReview failed");
-	int status = metrics_auth_token_reviewed(&a->metrics->auth, &a->token, reply, clock_now(),
-						 &body);
+	int status = metrics_auth_token_reviewed(&review->metrics->auth, &review->token, reply,
+						 clock_now(), &body);
 
 	if (status == METRICS_AUTH_PENDING)
-		a->call = kube_client_create(a->metrics->kube, &ref, buf_str(&body), on_access, a);
+		review->call = kube_client_create(review->metrics->kube, &ref, buf_str(&body),
+						  on_access, review);
 	else
-		review_end(a, status);
+		review_end(review, status);
 }
 
 static void on_metrics(struct serve_request *r, void *user)
@@ -127,11 +128,11 @@ static void on_metrics(struct serve_request *r, void *user)
 		respond(m, r, status);
 		return;
 	}
-	struct review *a = xcalloc(1, sizeof(*a));
+	struct review *review = xcalloc(1, sizeof(*review));
 
-	*a = (struct review){.metrics = m, .request = r, .token = token};
-	list_add_tail(&m->reviews, &a->link);
-	a->call = kube_client_create(m->kube, &ref, buf_str(&body), on_token, a);
+	*review = (struct review){.metrics = m, .request = r, .token = token};
+	list_add_tail(&m->reviews, &review->link);
+	review->call = kube_client_create(m->kube, &ref, buf_str(&body), on_token, review);
 	explicit_bzero(body.data, body.len);
 }
 
@@ -215,11 +216,11 @@ struct serve_metrics *serve_metrics_free(struct serve_metrics *m)
 	serve_certdir_free(m->certdir);
 	serve_free(m->serve);
 	list_for_each_safe (pos, tmp, &m->reviews) {
-		struct review *a = container_of(pos, struct review, link);
+		struct review *review = container_of(pos, struct review, link);
 
-		kube_client_cancel(a->call);
-		serve_reply_text(a->request, 503, "");
-		review_free(a);
+		kube_client_cancel(review->call);
+		serve_reply_text(review->request, 503, "");
+		review_free(review);
 	}
 	free(m);
 	return NULL;

@@ -10,11 +10,11 @@
 
 #include "metallb/xalloc.h"
 
-void scheduler_init(struct scheduler *t)
+void scheduler_init(struct scheduler *sched)
 {
-	*t = (struct scheduler){0};
-	list_init(&t->sources);
-	list_init(&t->waiting);
+	*sched = (struct scheduler){0};
+	list_init(&sched->sources);
+	list_init(&sched->waiting);
 }
 
 static void source_free(struct task_source *s)
@@ -23,12 +23,12 @@ static void source_free(struct task_source *s)
 	free(s);
 }
 
-void scheduler_fini(struct scheduler *t)
+void scheduler_fini(struct scheduler *sched)
 {
 	struct list *pos, *tmp;
 
-	assert(list_is_empty(&t->waiting));
-	list_for_each_safe (pos, tmp, &t->sources) {
+	assert(list_is_empty(&sched->waiting));
+	list_for_each_safe (pos, tmp, &sched->sources) {
 		struct task_source *s = container_of(pos, struct task_source, link);
 
 		assert(s->refcount == 0);
@@ -36,12 +36,12 @@ void scheduler_fini(struct scheduler *t)
 	}
 }
 
-struct task_source *scheduler_source_get(struct scheduler *t, const struct ip *ip, usec_t now)
+struct task_source *scheduler_source_get(struct scheduler *sched, const struct ip *ip, usec_t now)
 {
 	struct task_source *found = NULL;
 	struct list *pos, *tmp;
 
-	list_for_each_safe (pos, tmp, &t->sources) {
+	list_for_each_safe (pos, tmp, &sched->sources) {
 		struct task_source *s = container_of(pos, struct task_source, link);
 
 		if (ip_eq(&s->ip, ip))
@@ -52,7 +52,7 @@ struct task_source *scheduler_source_get(struct scheduler *t, const struct ip *i
 	if (!found) {
 		found = xcalloc(1, sizeof(*found));
 		found->ip = *ip;
-		list_add_tail(&t->sources, &found->link);
+		list_add_tail(&sched->sources, &found->link);
 	}
 	found->refcount++;
 	return found;
@@ -64,12 +64,12 @@ void scheduler_source_put(struct task_source *source)
 	source->refcount--; /* The source is kept until penalty_until has passed. */
 }
 
-struct task_source *scheduler_busiest_source(struct scheduler *t, struct task_source *requester)
+struct task_source *scheduler_busiest_source(struct scheduler *sched, struct task_source *requester)
 {
 	struct task_source *busiest = requester;
 	struct list *pos;
 
-	list_for_each (pos, &t->sources) {
+	list_for_each (pos, &sched->sources) {
 		struct task_source *s = container_of(pos, struct task_source, link);
 
 		if (s->refcount > busiest->refcount)
@@ -78,12 +78,12 @@ struct task_source *scheduler_busiest_source(struct scheduler *t, struct task_so
 	return busiest;
 }
 
-void scheduler_add(struct scheduler *t, struct task *task, struct task_source *source,
+void scheduler_add(struct scheduler *sched, struct task *task, struct task_source *source,
 		   usec_t not_before)
 {
 	task->source = source;
 	task->not_before = not_before;
-	list_add_tail(&t->waiting, &task->link);
+	list_add_tail(&sched->waiting, &task->link);
 }
 
 void scheduler_del(struct task *task)
@@ -92,15 +92,15 @@ void scheduler_del(struct task *task)
 		list_del(&task->link);
 }
 
-struct task *scheduler_next(struct scheduler *t, usec_t now)
+struct task *scheduler_next(struct scheduler *sched, usec_t now)
 {
 	struct task *next = NULL;
 	usec_t lowest = 0;
 	struct list *pos;
 
-	if (t->pause_until > now + SCHEDULER_SLICE)
+	if (sched->pause_until > now + SCHEDULER_SLICE)
 		return NULL;
-	list_for_each (pos, &t->waiting) {
+	list_for_each (pos, &sched->waiting) {
 		struct task *task = container_of(pos, struct task, link);
 		usec_t penalty =
 			task->source->penalty_until > now ? task->source->penalty_until : now;
@@ -122,26 +122,28 @@ void scheduler_penalize(struct task_source *source, usec_t since, usec_t duratio
 	source->penalty_until += duration;
 }
 
-void scheduler_charge(struct scheduler *t, struct task_source *source, usec_t now, usec_t elapsed)
+void scheduler_charge(struct scheduler *sched, struct task_source *source, usec_t now,
+		      usec_t elapsed)
 {
 	usec_t started_at = now - elapsed;
 
 	scheduler_penalize(source, started_at, SCHEDULER_PENALTY_FACTOR * elapsed);
-	if (t->pause_until < started_at)
-		t->pause_until = started_at;
-	t->pause_until += 2 * elapsed;
+	if (sched->pause_until < started_at)
+		sched->pause_until = started_at;
+	sched->pause_until += 2 * elapsed;
 }
 
-usec_t scheduler_deadline(const struct scheduler *t)
+usec_t scheduler_deadline(const struct scheduler *sched)
 {
 	usec_t first = USEC_NEVER;
 	struct list *pos;
 
-	list_for_each (pos, &t->waiting) {
+	list_for_each (pos, &sched->waiting) {
 		const struct task *task = container_of(pos, struct task, link);
 
 		if (task->not_before < first)
 			first = task->not_before;
 	}
-	return first < t->pause_until - SCHEDULER_SLICE ? t->pause_until - SCHEDULER_SLICE : first;
+	return first < sched->pause_until - SCHEDULER_SLICE ? sched->pause_until - SCHEDULER_SLICE
+							    : first;
 }

@@ -47,36 +47,38 @@ struct scheduler {
 	usec_t pause_until;           /* when the accumulated pauses end */
 };
 
-void scheduler_init(struct scheduler *t);
+void scheduler_init(struct scheduler *sched);
 /* Frees all sources. No task may be queued, and no source may still be referenced. */
-void scheduler_fini(struct scheduler *t);
+void scheduler_fini(struct scheduler *sched);
 
 /* Returns a reference to the source for `ip`. Release the reference with scheduler_source_put(). */
-struct task_source *scheduler_source_get(struct scheduler *t, const struct ip *ip, usec_t now);
+struct task_source *scheduler_source_get(struct scheduler *sched, const struct ip *ip, usec_t now);
 
 /* Releases a reference that scheduler_source_get() returned. */
 void scheduler_source_put(struct task_source *source);
 /* Returns the source IP with the most references (open connections). `requester` wins a tie. */
-struct task_source *scheduler_busiest_source(struct scheduler *t, struct task_source *requester);
+struct task_source *scheduler_busiest_source(struct scheduler *sched,
+					     struct task_source *requester);
 
 /* Queues `task` (borrowed) to run on behalf of `source`, no earlier than `not_before`. */
-void scheduler_add(struct scheduler *t, struct task *task, struct task_source *source,
+void scheduler_add(struct scheduler *sched, struct task *task, struct task_source *source,
 		   usec_t not_before);
 /* Removes the task from the queue. Does nothing if the task is not queued. */
 void scheduler_del(struct task *task);
 /* Dequeues the next task. Returns NULL if none may run now. */
-struct task *scheduler_next(struct scheduler *t, usec_t now);
+struct task *scheduler_next(struct scheduler *sched, usec_t now);
 /*
  * Accounts for a task that ran for `elapsed` microseconds and ended at `now`: lowers the priority
  * of the task's source IP and extends the scheduler's pause.
  */
-void scheduler_charge(struct scheduler *t, struct task_source *source, usec_t now, usec_t elapsed);
+void scheduler_charge(struct scheduler *sched, struct task_source *source, usec_t now,
+		      usec_t elapsed);
 /*
  * Lowers the priority of a source IP that held a shared resource for `duration` microseconds,
  * starting at `since`.
  */
 void scheduler_penalize(struct task_source *source, usec_t since, usec_t duration);
 /* Returns when the next task may run, or USEC_NEVER if the queue is empty. */
-usec_t scheduler_deadline(const struct scheduler *t);
+usec_t scheduler_deadline(const struct scheduler *sched);
 
 #endif

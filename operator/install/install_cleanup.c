@@ -138,10 +138,10 @@ static const struct monitor_object {
 	{&kube_services, "webhook-monitor-service"},
 };
 
-static bool is_wanted(const struct install_plan *p, const struct monitor_object *l)
+static bool is_wanted(const struct install_plan *p, const struct monitor_object *obj)
 {
-	return l->resource == &render_pod_monitors ? p->options->deploy_podmonitors
-						   : p->options->deploy_servicemonitors;
+	return obj->resource == &render_pod_monitors ? p->options->deploy_podmonitors
+						     : p->options->deploy_servicemonitors;
 }
 
 static void on_found(struct install_plan *p, const struct kube_result *result, usec_t now)
@@ -166,19 +166,19 @@ static void on_removed(struct install_plan *p, const struct kube_result *result,
 
 bool install_prune_monitors(struct install_plan *p, struct write_request *step)
 {
-	const struct monitor_object *l = &monitor_objects[p->n_monitors_checked];
+	const struct monitor_object *obj = &monitor_objects[p->n_monitors_checked];
 
-	while (p->n_monitors_checked < ARRAY_SIZE(monitor_objects) && is_wanted(p, l))
-		l = &monitor_objects[++p->n_monitors_checked];
+	while (p->n_monitors_checked < ARRAY_SIZE(monitor_objects) && is_wanted(p, obj))
+		obj = &monitor_objects[++p->n_monitors_checked];
 	if (p->n_monitors_checked == ARRAY_SIZE(monitor_objects))
 		return false;
 	if (p->uid) {
-		install_step(p, step, WRITER_DELETE, l->resource, l->name,
+		install_step(p, step, WRITER_DELETE, obj->resource, obj->name,
 			     "deleting unused monitoring object");
 		step->uid = p->uid;
 		p->on_response = on_removed;
 	} else {
-		install_step(p, step, WRITER_LIST, l->resource, l->name, NULL);
+		install_step(p, step, WRITER_LIST, obj->resource, obj->name, NULL);
 		p->on_response = on_found;
 	}
 	return true;

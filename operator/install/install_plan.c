@@ -413,12 +413,12 @@ char *install_validate(const struct metallb *m, const struct operator_options *o
 		.ns = m->obj.meta.namespace,
 		.frrk8s_namespace_known = *options->frrk8s_namespace,
 	};
-	struct admit_result v = {.allowed = true};
+	struct admit_result res = {.allowed = true};
 	char *errors;
 
-	admit_check_metallb(&snapshot, m, false, &v);
-	errors = v.allowed ? NULL : xstrdup(buf_str(&v.message));
-	admit_result_fini(&v);
+	admit_check_metallb(&snapshot, m, false, &res);
+	errors = res.allowed ? NULL : xstrdup(buf_str(&res.message));
+	admit_result_fini(&res);
 	return errors;
 }
 

@@ -172,12 +172,12 @@ bool rollout_is_done(const struct rollout *r)
 
 /* ---- installation state ---- */
 
-static void add_pods(const struct install_observed *f, struct buf *out)
+static void add_pods(const struct install_observed *obs, struct buf *out)
 {
 	size_t n = 0;
 
-	for (size_t i = 0; i < f->n_pods; i++) {
-		const struct speaker_pod *p = f->pods[i];
+	for (size_t i = 0; i < obs->n_pods; i++) {
+		const struct speaker_pod *p = obs->pods[i];
 
 		if (p->ready || n++ >= LISTED_NODES_MAX)
 			continue;
@@ -188,9 +188,9 @@ static void add_pods(const struct install_observed *f, struct buf *out)
 		buf_printf(out, "; and on %zu more nodes", n - LISTED_NODES_MAX);
 }
 
-static void add_progress(const struct install_observed *f, struct buf *out)
+static void add_progress(const struct install_observed *obs, struct buf *out)
 {
-	const struct rollout *r = &f->rollout;
+	const struct rollout *r = &obs->rollout;
 
 	if (!r->exists)
 		buf_add_str(out, "creating the speaker DaemonSet");
@@ -198,65 +198,65 @@ static void add_progress(const struct install_observed *f, struct buf *out)
 		buf_printf(out,
 			   "%" PRId64 " of %" PRId64 " nodes have speaker %s, %" PRId64
 			   " of %" PRId64 " speakers are ready",
-			   r->updated, r->desired, f->image, r->ready, r->desired);
-	add_pods(f, out);
+			   r->updated, r->desired, obs->image, r->ready, r->desired);
+	add_pods(obs, out);
 }
 
-static void degrade(struct install_status *v, const char *reason)
+static void degrade(struct install_status *st, const char *reason)
 {
-	v->state = INSTALL_DEGRADED;
-	v->reason = reason;
+	st->state = INSTALL_DEGRADED;
+	st->reason = reason;
 }
 
-static void evaluate_rollout(const struct install_observed *f, struct install_status *v)
+static void evaluate_rollout(const struct install_observed *obs, struct install_status *st)
 {
-	bool done = rollout_is_done(&f->rollout);
+	bool done = rollout_is_done(&obs->rollout);
 
-	if (done && f->frr_missing) {
-		degrade(v, "FRRConfigurationMissing");
-		buf_add_str(&v->message,
+	if (done && obs->frr_missing) {
+		degrade(st, "FRRConfigurationMissing");
+		buf_add_str(&st->message,
 			    "BGP sessions cannot start: the cluster has no FRRConfiguration CRD "
 			    "(frrk8s.metallb.io/v1beta1); install frr-k8s, or set spec.bgpBackend "
 			    "to native or frr");
 		return;
 	}
 	if (done) {
-		v->state = INSTALL_AVAILABLE;
-		v->reason = "Available";
-		buf_printf(&v->message, "speaker %s is ready on %" PRId64 " nodes", f->image,
-			   f->rollout.desired);
+		st->state = INSTALL_AVAILABLE;
+		st->reason = "Available";
+		buf_printf(&st->message, "speaker %s is ready on %" PRId64 " nodes", obs->image,
+			   obs->rollout.desired);
 		return;
 	}
-	v->state = f->stalled ? INSTALL_DEGRADED : INSTALL_PROGRESSING;
-	v->reason = f->stalled ? "RolloutStalled" : "Progressing";
-	add_progress(f, &v->message);
-	if (f->stalled)
-		buf_add_str(&v->message, "; the rollout to the remaining nodes is blocked");
+	st->state = obs->stalled ? INSTALL_DEGRADED : INSTALL_PROGRESSING;
+	st->reason = obs->stalled ? "RolloutStalled" : "Progressing";
+	add_progress(obs, &st->message);
+	if (obs->stalled)
+		buf_add_str(&st->message, "; the rollout to the remaining nodes is blocked");
 }
 
-void install_evaluate(const struct install_observed *f, struct install_status *v)
+void install_evaluate(const struct install_observed *obs, struct install_status *st)
 {
-	*v = (struct install_status){0};
-	if (f->wrong_name) {
-		degrade(v, "IncorrectMetalLBResourceName");
-		buf_printf(&v->message,
+	*st = (struct install_status){0};
+	if (obs->wrong_name) {
+		degrade(st, "IncorrectMetalLBResourceName");
+		buf_printf(&st->message,
 			   "Incorrect MetalLB resource name: %s; the name must be metallb",
-			   f->wrong_name);
-	} else if (*f->invalid) {
-		degrade(v, "InvalidSpec");
-		buf_printf(&v->message, "%s; the running speakers are unchanged", f->invalid);
-	} else if (*f->failure) {
-		degrade(v, f->forbidden ? "Forbidden" : "FailedToSyncMetalLBResources");
-		buf_add_str(&v->message, f->failure);
-		if (f->forbidden)
-			buf_add_str(&v->message,
+			   obs->wrong_name);
+	} else if (*obs->invalid) {
+		degrade(st, "InvalidSpec");
+		buf_printf(&st->message, "%s; the running speakers are unchanged", obs->invalid);
+	} else if (*obs->failure) {
+		degrade(st, obs->forbidden ? "Forbidden" : "FailedToSyncMetalLBResources");
+		buf_add_str(&st->message, obs->failure);
+		if (obs->forbidden)
+			buf_add_str(&st->message,
 				    "; the operator's ServiceAccount needs this RBAC permission: "
 				    "reapply metallb-c.yaml");
 	} else {
-		evaluate_rollout(f, v);
+		evaluate_rollout(obs, st);
 	}
-	if (*f->note)
-		buf_printf(&v->message, "; %s", f->note);
+	if (*obs->note)
+		buf_printf(&st->message, "; %s", obs->note);
 }
 
 /* ---- conditions ---- */
@@ -303,7 +303,7 @@ static bool add_extra_conditions(const struct metallb *m,
 	return differs;
 }
 
-bool install_patch(const struct metallb *m, const struct install_status *v,
+bool install_patch(const struct metallb *m, const struct install_status *st,
 		   const struct install_extra_conditions *extra_conditions, usec_t wall,
 		   struct buf *out)
 {
@@ -312,13 +312,13 @@ bool install_patch(const struct metallb *m, const struct install_status *v,
 		bool active, has_details;
 		const char *default_message; /* Kubernetes 1.20 rejects an empty message. */
 	} list[] = {
-		{"Available", v->state == INSTALL_AVAILABLE, v->state == INSTALL_AVAILABLE,
+		{"Available", st->state == INSTALL_AVAILABLE, st->state == INSTALL_AVAILABLE,
 		 "see the Progressing and Degraded conditions"},
-		{"Upgradeable", v->state == INSTALL_AVAILABLE, v->state == INSTALL_DEGRADED,
-		 v->state == INSTALL_AVAILABLE ? "ready to upgrade" : "a rollout is in progress"},
-		{"Progressing", v->state == INSTALL_PROGRESSING, v->state == INSTALL_PROGRESSING,
+		{"Upgradeable", st->state == INSTALL_AVAILABLE, st->state == INSTALL_DEGRADED,
+		 st->state == INSTALL_AVAILABLE ? "ready to upgrade" : "a rollout is in progress"},
+		{"Progressing", st->state == INSTALL_PROGRESSING, st->state == INSTALL_PROGRESSING,
 		 "no rollout is progressing"},
-		{"Degraded", v->state == INSTALL_DEGRADED, v->state == INSTALL_DEGRADED,
+		{"Degraded", st->state == INSTALL_DEGRADED, st->state == INSTALL_DEGRADED,
 		 "no failures detected"},
 	};
 	bool differs = m->n_conditions != ARRAY_SIZE(list) + extra_conditions->n;
@@ -328,8 +328,8 @@ bool install_patch(const struct metallb *m, const struct install_status *v,
 		struct api_condition c = {
 			.type = list[i].type,
 			.status = list[i].active ? "True" : "False",
-			.reason = list[i].has_details ? v->reason : list[i].type,
-			.message = list[i].has_details ? buf_str(&v->message)
+			.reason = list[i].has_details ? st->reason : list[i].type,
+			.message = list[i].has_details ? buf_str(&st->message)
 						       : list[i].default_message,
 		};
 

@@ -68,7 +68,7 @@ struct install_status {
 };
 
 /* Evaluates the state of the installation. The caller frees out->message with buf_fini(). */
-void install_evaluate(const struct install_observed *f, struct install_status *out);
+void install_evaluate(const struct install_observed *obs, struct install_status *out);
 
 /* Extra conditions that are present, and True, only while their cause persists. */
 #define INSTALL_LAYER2_DEGRADED      "Layer2Degraded"
@@ -90,7 +90,7 @@ struct install_extra_conditions {
  * and the extra conditions. Returns false if the status is up to date. lastTransitionTime is set to
  * `wall` only when a condition's status changes.
  */
-bool install_patch(const struct metallb *m, const struct install_status *v,
+bool install_patch(const struct metallb *m, const struct install_status *st,
 		   const struct install_extra_conditions *extra_conditions, usec_t wall,
 		   struct buf *out);
 

@@ -264,7 +264,7 @@ static void refresh_inputs(struct speakers *s, const struct speaker_pod ***pods,
 /* ---- status ---- */
 
 static void emit_status_event(struct speakers *s, const struct metallb *m,
-			      const struct install_status *v)
+			      const struct install_status *st)
 {
 	struct kube_event_object object = {
 		.resource = &kube_metallbs,
@@ -273,13 +273,13 @@ static void emit_status_event(struct speakers *s, const struct metallb *m,
 		.uid = m->obj.meta.uid,
 	};
 
-	if (s->last_event_reason && strcmp(s->last_event_reason, v->reason) == 0)
+	if (s->last_event_reason && strcmp(s->last_event_reason, st->reason) == 0)
 		return;
 	free(s->last_event_reason);
-	s->last_event_reason = xstrdup(v->reason);
+	s->last_event_reason = xstrdup(st->reason);
 	kube_recorder_event(s->spec.recorder, &object,
-			    v->state == INSTALL_DEGRADED ? "Warning" : "Normal", v->reason,
-			    buf_str(&v->message));
+			    st->state == INSTALL_DEGRADED ? "Warning" : "Normal", st->reason,
+			    buf_str(&st->message));
 }
 
 /* Returns the reason why the canary cannot be installed (borrowed), or NULL. */
@@ -311,7 +311,8 @@ static bool lacks_frr(const struct speakers *s, const struct metallb *m)
 	       kube_store_count(kube_informer_store(s->frr_crd)) == 0;
 }
 
-static void evaluate_status(struct speakers *s, const struct setting *set, struct install_status *v)
+static void evaluate_status(struct speakers *s, const struct setting *set,
+			    struct install_status *st)
 {
 	struct install_plan *p = &s->main.plan;
 	const char *failure = s->main.failure ? s->main.failure : "";
@@ -331,8 +332,8 @@ static void evaluate_status(struct speakers *s, const struct setting *set, struc
 			.frr_missing = lacks_frr(s, set->metallb),
 			.note = text,
 		},
-		v);
-	emit_status_event(s, set->metallb, v);
+		st);
+	emit_status_event(s, set->metallb, st);
 }
 
 static const struct setting *setting_of(const struct speakers *s, const char *name)
@@ -346,18 +347,18 @@ static void next_status(struct speakers *s, const char *name, usec_t now,
 {
 	const struct setting *set = setting_of(s, name);
 	struct install_extra_conditions extra_conditions = {0};
-	struct install_status v;
+	struct install_status st;
 
 	if (!set)
 		return;
 	if (set == settings_find(s->spec.settings)) {
 		s->spec.extra_conditions(s->spec.user, &extra_conditions);
-		evaluate_status(s, set, &v);
+		evaluate_status(s, set, &st);
 	} else {
 		install_evaluate(&(struct install_observed){.wrong_name = set->name, .note = ""},
-				 &v);
+				 &st);
 	}
-	if (install_patch(set->metallb, &v, &extra_conditions, clock_wall(), &step->body)) {
+	if (install_patch(set->metallb, &st, &extra_conditions, clock_wall(), &step->body)) {
 		if (now < s->status_at) {
 			step->requeue_at = s->status_at;
 		} else {
@@ -366,7 +367,7 @@ static void next_status(struct speakers *s, const char *name, usec_t now,
 			step->ref = (struct kube_ref){&kube_metallbs, s->spec.ns, name, "status"};
 		}
 	}
-	buf_fini(&v.message);
+	buf_fini(&st.message);
 }
 
 /* ---- reconciliation ---- */

@@ -89,7 +89,7 @@ static void sharing_group_del(struct allocator *a, const char *key, const struct
 
 /* ---- allocations ---- */
 
-static void ip_ref_add(struct allocator *a, struct allocation *b, struct ip_ref *u,
+static void ip_ref_add(struct allocator *a, struct allocation *b, struct ip_ref *ref,
 		       const struct ip *ip)
 {
 	struct allocated_ip *addr = find_address(a, ip);
@@ -108,24 +108,24 @@ static void ip_ref_add(struct allocator *a, struct allocation *b, struct ip_ref 
 		if (b->sharing_key[0])
 			sharing_group_add(a, b->sharing_key, ip);
 	}
-	u->allocation = b;
-	u->address = addr;
-	list_add_tail(&addr->refs, &u->link);
+	ref->allocation = b;
+	ref->address = addr;
+	list_add_tail(&addr->refs, &ref->link);
 }
 
 /*
  * Removes an allocation's reference to an IP, and frees the IP if no other Service shares it. While
  * a new configuration is being applied, addr->pool is NULL and pool usage is not updated.
  */
-static void ip_ref_del(struct allocator *a, struct ip_ref *u)
+static void ip_ref_del(struct allocator *a, struct ip_ref *ref)
 {
-	struct allocated_ip *addr = u->address;
+	struct allocated_ip *addr = ref->address;
 
-	list_del(&u->link);
+	list_del(&ref->link);
 	if (!list_is_empty(&addr->refs))
 		return;
-	if (u->allocation->sharing_key[0])
-		sharing_group_del(a, u->allocation->sharing_key, &addr->ip);
+	if (ref->allocation->sharing_key[0])
+		sharing_group_del(a, ref->allocation->sharing_key, &addr->ip);
 	table_del_n(&a->addresses, &addr->ip, sizeof(addr->ip));
 	if (addr->pool)
 		allocator_usage_changed(a, &addr->ip, USAGE_IN_USE);

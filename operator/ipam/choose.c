@@ -169,49 +169,49 @@ static bool is_dual(const struct alloc_constraints *constraints)
 
 /* Searches one pool. Returns true if it provides all requested families. */
 static bool search_pool(struct allocator *a, struct pool *p, const struct alloc_service *svc,
-			const struct alloc_constraints *constraints, struct search_result *f)
+			const struct alloc_constraints *constraints, struct search_result *res)
 {
 	bool got[FAM_COUNT] = {false};
 	struct ip ip[FAM_COUNT];
 
-	f->ips.n = 0;
+	res->ips.n = 0;
 	for (unsigned fam = 0; fam < FAM_COUNT; fam++) {
 		got[fam] =
 			constraints->fam[fam] && allocator_next_available(a, p, svc, fam, &ip[fam]);
 		if (!got[fam])
 			continue;
-		f->ips.ip[f->ips.n++] = ip[fam];
-		if (!f->has[fam]) {
-			f->has[fam] = true;
-			f->first[fam] = ip[fam];
+		res->ips.ip[res->ips.n++] = ip[fam];
+		if (!res->has[fam]) {
+			res->has[fam] = true;
+			res->first[fam] = ip[fam];
 		}
 	}
-	f->complete = f->ips.n == (is_dual(constraints) ? 2u : 1u);
-	return f->complete;
+	res->complete = res->ips.n == (is_dual(constraints) ? 2u : 1u);
+	return res->complete;
 }
 
 static void search(struct allocator *a, struct candidates c, const struct alloc_service *svc,
-		   const struct alloc_constraints *constraints, struct search_result *f)
+		   const struct alloc_constraints *constraints, struct search_result *res)
 {
 	struct pool *p;
 
-	*f = (struct search_result){0};
+	*res = (struct search_result){0};
 	while ((p = candidates_next(&c, svc)) != NULL)
-		if (search_pool(a, p, svc, constraints, f))
+		if (search_pool(a, p, svc, constraints, res))
 			return;
 }
 
 /* Falls back to a single IP, preferring the Service's primary family. */
-static bool pick_partial(const struct search_result *f, const struct alloc_constraints *constraints,
-			 struct alloc_ips *out)
+static bool pick_partial(const struct search_result *res,
+			 const struct alloc_constraints *constraints, struct alloc_ips *out)
 {
 	unsigned primary = constraints->v6_first ? FAM_V6 : FAM_V4;
 
 	for (unsigned i = 0; i < FAM_COUNT; i++) {
 		unsigned fam = i == 0 ? primary : 1 - primary;
 
-		if (f->has[fam]) {
-			*out = (struct alloc_ips){.ip = {f->first[fam]}, .n = 1};
+		if (res->has[fam]) {
+			*out = (struct alloc_ips){.ip = {res->first[fam]}, .n = 1};
 			return true;
 		}
 	}
@@ -227,11 +227,11 @@ static bool pick_two(const struct search_result *pinned, const struct search_res
 {
 	out->n = 0;
 	for (unsigned fam = 0; fam < FAM_COUNT; fam++) {
-		const struct search_result *f = pinned->has[fam] ? pinned : generic;
+		const struct search_result *res = pinned->has[fam] ? pinned : generic;
 
-		if (!f->has[fam])
+		if (!res->has[fam])
 			return false;
-		out->ip[out->n++] = f->first[fam];
+		out->ip[out->n++] = res->first[fam];
 	}
 	return true;
 }
@@ -265,19 +265,19 @@ static bool choose_named(struct allocator *a, const struct alloc_service *svc,
 			 struct err *err)
 {
 	struct pool *p = find_pool(a, constraints->pool);
-	struct search_result f = {0};
+	struct search_result res = {0};
 
 	if (!p)
 		return err_set(err, "pool %s does not exist", constraints->pool);
 	if (!allocator_pool_selects(p, svc))
 		return err_set(err, "pool %s: its serviceAllocation does not select the Service",
 			       constraints->pool);
-	if (search_pool(a, p, svc, constraints, &f)) {
-		*out = f.ips;
+	if (search_pool(a, p, svc, constraints, &res)) {
+		*out = res.ips;
 		return true;
 	}
 	if (is_dual(constraints) && constraints->policy == ALLOC_PREFER_DUAL &&
-	    pick_partial(&f, constraints, out))
+	    pick_partial(&res, constraints, out))
 		return true;
 	return err_set(err, "no available IPs in pool %s", constraints->pool);
 }

@@ -45,17 +45,17 @@ struct gossip_secret {
 	bool unused;      /* No speaker uses the previous keys. */
 };
 
-static const struct cached_secret *find(const struct gossip_secret *m, const char *name)
+static const struct cached_secret *find(const struct gossip_secret *gs, const char *name)
 {
 	const struct kube_informer *informer =
-		strcmp(name, m->keys_name) == 0 ? m->keys : m->gossip;
+		strcmp(name, gs->keys_name) == 0 ? gs->keys : gs->gossip;
 
-	return kube_store_find_ns(kube_informer_store(informer), m->spec.ns, name);
+	return kube_store_find_ns(kube_informer_store(informer), gs->spec.ns, name);
 }
 
 /* ---- the gossip Secret ---- */
 
-static void create(struct gossip_secret *m, struct write_request *step)
+static void create(struct gossip_secret *gs, struct write_request *step)
 {
 	_cleanup_(buf_fini) struct buf text = {0};
 	struct json_object *owners = NULL;
@@ -64,48 +64,49 @@ static void create(struct gossip_secret *m, struct write_request *step)
 	random_system.fill(random_system.user, key, sizeof(key));
 	base64_encode(&text, key, sizeof(key));
 	step->verb = WRITER_CREATE_NAMED;
-	if (m->owner)
+	if (gs->owner)
 		owners = json_new(
 			"[{'apiVersion':'apps/v1', 'kind':'Deployment', 'name':%s, 'uid':%s}]",
-			m->spec.deployment, m->owner);
+			gs->spec.deployment, gs->owner);
 	json_write(&step->body,
 		   "{'apiVersion':'v1', 'kind':'Secret',"
 		   " 'metadata':{'name':%s, 'ownerReferences'?:%p}, 'data':{'secretkey':%p}}",
-		   m->spec.name, owners, json_base64(text.data, KEY_TEXT));
+		   gs->spec.name, owners, json_base64(text.data, KEY_TEXT));
 	explicit_bzero(key, sizeof(key));
 	explicit_bzero(text.data, text.len);
 }
 
-static void next_gossip(struct gossip_secret *m, usec_t now, struct write_request *step)
+static void next_gossip(struct gossip_secret *gs, usec_t now, struct write_request *step)
 {
-	if (find(m, m->spec.name)) {
-		m->create_at = USEC_NEVER;
+	if (find(gs, gs->spec.name)) {
+		gs->create_at = USEC_NEVER;
 		return;
 	}
-	if (m->create_at == USEC_NEVER)
-		m->create_at = now + RECREATE_DELAY;
-	if (now < m->create_at) {
-		step->requeue_at = m->create_at;
-	} else if (*m->spec.deployment && !m->owner) {
+	if (gs->create_at == USEC_NEVER)
+		gs->create_at = now + RECREATE_DELAY;
+	if (now < gs->create_at) {
+		step->requeue_at = gs->create_at;
+	} else if (*gs->spec.deployment && !gs->owner) {
 		step->verb = WRITER_GET;
 		step->ref.resource = &kube_deployments;
-		step->ref.name = m->spec.deployment;
+		step->ref.name = gs->spec.deployment;
 	} else {
-		create(m, step);
+		create(gs, step);
 	}
 }
 
 /* ---- the key ring Secret ---- */
 
-static void next_keys(struct gossip_secret *m, usec_t now, struct write_request *step)
+static void next_keys(struct gossip_secret *gs, usec_t now, struct write_request *step)
 {
 	static const struct gossip_keys none;
-	const struct cached_secret *current = find(m, m->spec.name), *ring = find(m, m->keys_name);
+	const struct cached_secret *current = find(gs, gs->spec.name),
+				   *ring = find(gs, gs->keys_name);
 	struct json_object *data;
-	bool prune = m->unused;
+	bool prune = gs->unused;
 
-	m->unused = false;
-	if (!current || (!ring && secret_owner_fetch(&m->keys_owner, step)))
+	gs->unused = false;
+	if (!current || (!ring && secret_owner_fetch(&gs->keys_owner, step)))
 		return;
 	data = gossip_keys_patch(ring ? &ring->keys : &none, &current->keys, prune);
 	if (data) {
@@ -116,19 +117,19 @@ static void next_keys(struct gossip_secret *m, usec_t now, struct write_request 
 		json_write(
 			&step->body,
 			"{'apiVersion':'v1', 'kind':'Secret', 'metadata':{'name':%s}, 'data':%p}",
-			m->keys_name, data);
-		secret_owner_add(&m->keys_owner, &step->body);
-		m->prune_at = 0;
+			gs->keys_name, data);
+		secret_owner_add(&gs->keys_owner, &step->body);
+		gs->prune_at = 0;
 	} else if (!ring || ring->keys.n < 2) {
-		m->prune_at = 0;
-	} else if (m->prune_at > 0 && now >= m->prune_at) {
+		gs->prune_at = 0;
+	} else if (gs->prune_at > 0 && now >= gs->prune_at) {
 		step->verb = WRITER_LIST;
-		step->ref = (struct kube_ref){.resource = &kube_pods, .ns = m->spec.ns};
-		m->prune_at = now + PRUNE_INTERVAL;
+		step->ref = (struct kube_ref){.resource = &kube_pods, .ns = gs->spec.ns};
+		gs->prune_at = now + PRUNE_INTERVAL;
 	} else {
-		if (m->prune_at == 0)
-			m->prune_at = now + KEY_RETENTION;
-		step->requeue_at = m->prune_at;
+		if (gs->prune_at == 0)
+			gs->prune_at = now + KEY_RETENTION;
+		step->requeue_at = gs->prune_at;
 	}
 }
 
@@ -136,36 +137,36 @@ static void next_keys(struct gossip_secret *m, usec_t now, struct write_request 
 
 static void next_request(void *user, const char *key, usec_t now, struct write_request *step)
 {
-	struct gossip_secret *m = user;
+	struct gossip_secret *gs = user;
 
-	if (!kube_informer_is_synced(m->gossip) || !kube_informer_is_synced(m->keys))
+	if (!kube_informer_is_synced(gs->gossip) || !kube_informer_is_synced(gs->keys))
 		return;
-	step->ref = (struct kube_ref){&kube_secrets, m->spec.ns, key, NULL};
-	if (strcmp(key, m->keys_name) == 0)
-		next_keys(m, now, step);
+	step->ref = (struct kube_ref){&kube_secrets, gs->spec.ns, key, NULL};
+	if (strcmp(key, gs->keys_name) == 0)
+		next_keys(gs, now, step);
 	else
-		next_gossip(m, now, step);
+		next_gossip(gs, now, step);
 }
 
 static void done(void *user, const char *key, enum write_verb verb,
 		 const struct kube_result *result)
 {
-	struct gossip_secret *m = user;
+	struct gossip_secret *gs = user;
 
 	if (verb == WRITER_LIST) {
 		/* MetalLB's speakers use the key that they started with for as long as they run. */
-		m->unused = result->ok && !pods_include_metallb_speaker(result->body);
-	} else if (verb == WRITER_GET && strcmp(key, m->keys_name) == 0) {
-		secret_owner_fetched(&m->keys_owner, result);
+		gs->unused = result->ok && !pods_include_metallb_speaker(result->body);
+	} else if (verb == WRITER_GET && strcmp(key, gs->keys_name) == 0) {
+		secret_owner_fetched(&gs->keys_owner, result);
 	} else if (verb == WRITER_GET) {
 		/* Without its Deployment, the operator is being uninstalled. */
 		if (result->ok)
-			m->owner = xstrdup(kube_meta_str(result->body, "uid"));
+			gs->owner = xstrdup(kube_meta_str(result->body, "uid"));
 	} else if (verb == WRITER_CREATE_NAMED) {
 		if (result->ok)
 			log_info("gossip Secret created", "secret", key, NULL);
-		free(m->owner); /* The Deployment may be re-created with a new UID. */
-		m->owner = NULL;
+		free(gs->owner); /* The Deployment may be re-created with a new UID. */
+		gs->owner = NULL;
 	}
 }
 
@@ -178,10 +179,10 @@ static const char *version(void *user, const char *key)
 
 static void on_cache_event(void *user)
 {
-	struct gossip_secret *m = user;
+	struct gossip_secret *gs = user;
 
-	writer_enqueue(m->writer, m->spec.name);
-	writer_enqueue(m->writer, m->keys_name);
+	writer_enqueue(gs->writer, gs->spec.name);
+	writer_enqueue(gs->writer, gs->keys_name);
 }
 
 static void *cached_secret_new(struct json_object *o, struct gossip_keys keys)
@@ -205,53 +206,54 @@ static void *decode_ring(struct json_object *o, struct err *err)
 	return cached_secret_new(o, gossip_keys_ring(o));
 }
 
-static struct kube_informer *watch(struct gossip_secret *m, const char *name, kube_decode_fn decode)
+static struct kube_informer *watch(struct gossip_secret *gs, const char *name,
+				   kube_decode_fn decode)
 {
 	struct kube_informer_spec spec = {
 		.sources = {{&kube_secrets, decode}},
 		.n_sources = 1,
-		.ns = m->spec.ns,
+		.ns = gs->spec.ns,
 		.name = name,
 		.free_value = free,
 		.on_any = on_cache_event,
-		.user = m,
+		.user = gs,
 	};
 
-	return kube_informer_new(m->spec.client, &spec);
+	return kube_informer_new(gs->spec.client, &spec);
 }
 
 struct gossip_secret *gossip_secret_new(const struct gossip_secret_spec *spec)
 {
-	struct gossip_secret *m = xcalloc(1, sizeof(*m));
+	struct gossip_secret *gs = xcalloc(1, sizeof(*gs));
 	struct writer_spec writer_spec = {
 		.failure_message = "failed to reconcile gossip Secrets",
 		.next = next_request,
 		.done = done,
 		.version = version,
-		.user = m,
+		.user = gs,
 		.may_write = spec->may_write,
 		.may_write_user = spec->user,
 	};
 
-	m->spec = *spec;
-	m->keys_owner.name = spec->keys_owner;
-	m->keys_name = xasprintf("%s" GOSSIP_KEYS_SUFFIX, spec->name);
-	m->writer = writer_new(spec->client, &writer_spec);
-	m->gossip = watch(m, spec->name, decode_current);
-	m->keys = watch(m, m->keys_name, decode_ring);
-	return m;
+	gs->spec = *spec;
+	gs->keys_owner.name = spec->keys_owner;
+	gs->keys_name = xasprintf("%s" GOSSIP_KEYS_SUFFIX, spec->name);
+	gs->writer = writer_new(spec->client, &writer_spec);
+	gs->gossip = watch(gs, spec->name, decode_current);
+	gs->keys = watch(gs, gs->keys_name, decode_ring);
+	return gs;
 }
 
-struct gossip_secret *gossip_secret_free(struct gossip_secret *m)
+struct gossip_secret *gossip_secret_free(struct gossip_secret *gs)
 {
-	if (!m)
+	if (!gs)
 		return NULL;
-	writer_free(m->writer);
-	kube_informer_free(m->gossip);
-	kube_informer_free(m->keys);
-	free(m->keys_name);
-	secret_owner_fini(&m->keys_owner);
-	free(m->owner);
-	free(m);
+	writer_free(gs->writer);
+	kube_informer_free(gs->gossip);
+	kube_informer_free(gs->keys);
+	free(gs->keys_name);
+	secret_owner_fini(&gs->keys_owner);
+	free(gs->owner);
+	free(gs);
 	return NULL;
 }

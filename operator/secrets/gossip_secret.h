@@ -22,6 +22,6 @@ struct gossip_secret_spec {
 
 /* Starts watching and reconciling the gossip Secret and the key ring Secret. */
 struct gossip_secret *gossip_secret_new(const struct gossip_secret_spec *spec);
-struct gossip_secret *gossip_secret_free(struct gossip_secret *m);
+struct gossip_secret *gossip_secret_free(struct gossip_secret *gs);
 
 #endif

@@ -48,15 +48,15 @@ static void *decode_secret(struct json_object *o, struct err *err)
 	return s;
 }
 
-static void set_state(struct password_sync *k, const char *error, bool done)
+static void set_state(struct password_sync *ps, const char *error, bool done)
 {
-	bool changed = done != k->done || !error != !k->error;
+	bool changed = done != ps->done || !error != !ps->error;
 
-	free(k->error);
-	k->error = error ? xstrdup(error) : NULL;
-	k->done = done;
+	free(ps->error);
+	ps->error = error ? xstrdup(error) : NULL;
+	ps->done = done;
 	if (changed)
-		k->spec.on_change(k->spec.user);
+		ps->spec.on_change(ps->spec.user);
 }
 
 static const void **list_of(const struct kube_informer *informer, size_t *n)
@@ -71,52 +71,52 @@ static const void **list_of(const struct kube_informer *informer, size_t *n)
 	return list;
 }
 
-static bool make_patch(const struct password_sync *k, const struct secret *copy, struct buf *out)
+static bool make_patch(const struct password_sync *ps, const struct secret *copy, struct buf *out)
 {
 	struct objects objs = {0};
-	_cleanup_free_ const void **peers = list_of(k->peers, &objs.n_peers);
-	_cleanup_free_ const void **secrets = list_of(k->secrets, &objs.n_secrets);
+	_cleanup_free_ const void **peers = list_of(ps->peers, &objs.n_peers);
+	_cleanup_free_ const void **secrets = list_of(ps->secrets, &objs.n_secrets);
 
 	objs.peers = (const void *)peers;
 	objs.secrets = (const void *)secrets;
 	return passwords_patch(&objs, copy, out);
 }
 
-static const struct secret *find_speaker_secret(const struct password_sync *k)
+static const struct secret *find_speaker_secret(const struct password_sync *ps)
 {
-	return kube_store_find_ns(kube_informer_store(k->secrets), k->spec.ns, PASSWORDS_SECRET);
+	return kube_store_find_ns(kube_informer_store(ps->secrets), ps->spec.ns, PASSWORDS_SECRET);
 }
 
 static void next_request(void *user, const char *key, usec_t now, struct write_request *step)
 {
-	struct password_sync *k = user;
+	struct password_sync *ps = user;
 
 	(void)now;
-	if (!kube_informer_is_synced(k->peers) || !kube_informer_is_synced(k->secrets))
+	if (!kube_informer_is_synced(ps->peers) || !kube_informer_is_synced(ps->secrets))
 		return;
-	if (!make_patch(k, find_speaker_secret(k), &step->body)) {
-		set_state(k, NULL, true);
+	if (!make_patch(ps, find_speaker_secret(ps), &step->body)) {
+		set_state(ps, NULL, true);
 		return;
 	}
-	if (!find_speaker_secret(k) && secret_owner_fetch(&k->owner, step))
+	if (!find_speaker_secret(ps) && secret_owner_fetch(&ps->owner, step))
 		return;
-	secret_owner_add(&k->owner, &step->body);
+	secret_owner_add(&ps->owner, &step->body);
 	step->log_message = "syncing BGP passwords to the speakers' Secret";
-	step->verb = find_speaker_secret(k) ? WRITER_MERGE_PATCH : WRITER_CREATE_NAMED;
-	step->ref = (struct kube_ref){&kube_secrets, k->spec.ns, key, NULL};
+	step->verb = find_speaker_secret(ps) ? WRITER_MERGE_PATCH : WRITER_CREATE_NAMED;
+	step->ref = (struct kube_ref){&kube_secrets, ps->spec.ns, key, NULL};
 }
 
 static void done(void *user, const char *key, enum write_verb verb,
 		 const struct kube_result *result)
 {
-	struct password_sync *k = user;
+	struct password_sync *ps = user;
 
 	(void)key;
 	if (verb == WRITER_GET)
-		secret_owner_fetched(&k->owner, result);
-	k->forbidden = result->status == 403;
+		secret_owner_fetched(&ps->owner, result);
+	ps->forbidden = result->status == 403;
 	if (!result->ok)
-		set_state(k, result->message, false);
+		set_state(ps, result->message, false);
 }
 
 static const char *version(void *user, const char *key)
@@ -134,79 +134,79 @@ static void on_cache_event(void *user)
 
 static void on_state(void *user, const char *error)
 {
-	struct password_sync *k = user;
+	struct password_sync *ps = user;
 
 	if (error)
-		set_state(k, error, k->done);
+		set_state(ps, error, ps->done);
 }
 
-static struct kube_informer *watch(struct password_sync *k, const struct kube_resource *resource,
+static struct kube_informer *watch(struct password_sync *ps, const struct kube_resource *resource,
 				   kube_decode_fn decode)
 {
 	struct kube_informer_spec spec = {
 		.sources = {{resource, decode}},
 		.n_sources = 1,
-		.ns = k->spec.ns,
+		.ns = ps->spec.ns,
 		.free_value = kube_free_object,
 		.on_state = on_state,
 		.on_any = on_cache_event,
-		.user = k,
+		.user = ps,
 	};
 
-	return kube_informer_new(k->spec.client, &spec);
+	return kube_informer_new(ps->spec.client, &spec);
 }
 
 struct password_sync *password_sync_new(const struct password_sync_spec *spec)
 {
-	struct password_sync *k = xcalloc(1, sizeof(*k));
+	struct password_sync *ps = xcalloc(1, sizeof(*ps));
 	struct writer_spec writer_spec = {
 		.failure_message = "failed to sync BGP passwords to the speakers' Secret",
 		.next = next_request,
 		.done = done,
 		.version = version,
-		.user = k,
+		.user = ps,
 		.may_write = spec->may_write,
 		.may_write_user = spec->user,
 	};
 
-	k->spec = *spec;
-	k->owner.name = spec->owner;
-	k->writer = writer_new(spec->client, &writer_spec);
-	k->peers = watch(k, &kube_bgppeers, decode_peer);
-	k->secrets = watch(k, &kube_secrets, decode_secret);
-	return k;
+	ps->spec = *spec;
+	ps->owner.name = spec->owner;
+	ps->writer = writer_new(spec->client, &writer_spec);
+	ps->peers = watch(ps, &kube_bgppeers, decode_peer);
+	ps->secrets = watch(ps, &kube_secrets, decode_secret);
+	return ps;
 }
 
-struct password_sync *password_sync_free(struct password_sync *k)
+struct password_sync *password_sync_free(struct password_sync *ps)
 {
-	if (!k)
+	if (!ps)
 		return NULL;
-	writer_free(k->writer);
-	kube_informer_free(k->peers);
-	kube_informer_free(k->secrets);
-	secret_owner_fini(&k->owner);
-	free(k->error);
-	free(k);
+	writer_free(ps->writer);
+	kube_informer_free(ps->peers);
+	kube_informer_free(ps->secrets);
+	secret_owner_fini(&ps->owner);
+	free(ps->error);
+	free(ps);
 	return NULL;
 }
 
-bool password_sync_is_done(const struct password_sync *k)
+bool password_sync_is_done(const struct password_sync *ps)
 {
-	return k->done;
+	return ps->done;
 }
 
-bool password_sync_cannot_list(const struct password_sync *k)
+bool password_sync_cannot_list(const struct password_sync *ps)
 {
-	return kube_informer_cannot_sync(k->peers) || kube_informer_cannot_sync(k->secrets);
+	return kube_informer_cannot_sync(ps->peers) || kube_informer_cannot_sync(ps->secrets);
 }
 
-bool password_sync_is_forbidden(const struct password_sync *k)
+bool password_sync_is_forbidden(const struct password_sync *ps)
 {
-	return k->forbidden || kube_informer_is_forbidden(k->peers) ||
-	       kube_informer_is_forbidden(k->secrets);
+	return ps->forbidden || kube_informer_is_forbidden(ps->peers) ||
+	       kube_informer_is_forbidden(ps->secrets);
 }
 
-const char *password_sync_error(const struct password_sync *k)
+const char *password_sync_error(const struct password_sync *ps)
 {
-	return k->error ? k->error : "";
+	return ps->error ? ps->error : "";
 }

@@ -22,14 +22,14 @@ struct password_sync_spec {
 
 /* Starts watching BGPPeers and Secrets. Everything that spec points to is borrowed. */
 struct password_sync *password_sync_new(const struct password_sync_spec *spec);
-struct password_sync *password_sync_free(struct password_sync *k);
+struct password_sync *password_sync_free(struct password_sync *ps);
 /* Reports whether the speakers' Secret has been synced. */
-bool password_sync_is_done(const struct password_sync *k);
+bool password_sync_is_done(const struct password_sync *ps);
 /* Reports whether the initial list of BGPPeers or Secrets keeps failing. */
-bool password_sync_cannot_list(const struct password_sync *k);
+bool password_sync_cannot_list(const struct password_sync *ps);
 /* Returns the last watch or write error (borrowed), or "". */
-const char *password_sync_error(const struct password_sync *k);
+const char *password_sync_error(const struct password_sync *ps);
 /* Reports whether that error is a 403. */
-bool password_sync_is_forbidden(const struct password_sync *k);
+bool password_sync_is_forbidden(const struct password_sync *ps);
 
 #endif

@@ -81,7 +81,7 @@ void pass_event_allocated(struct assigner_pass *p)
 		buf_printf(&text, "%s\"%s\"", i ? " " : "", ip_format(&p->current.ip[i], ip));
 	pass_event(p, false, ASSIGNER_IP_ALLOCATED, "Assigned IP [%s]", buf_str(&text));
 	for (size_t i = 0; i < p->current.n; i++) {
-		const char *node = allocator_node_of(p->s->alloc, &p->current.ip[i]);
+		const char *node = allocator_node_of(p->as->alloc, &p->current.ip[i]);
 
 		if (node)
 			pass_event(p, true, ASSIGNER_NODE_IP_ALLOCATED,
@@ -97,11 +97,11 @@ bool pass_has_invalid_pool(const struct assigner_pass *p)
 	const char *pools = labels_get(&svc->obj.meta.annotations, ANNOTATION_FROM_POOL);
 	struct ip ip;
 
-	if (!pools || !p->s->cfg)
+	if (!pools || !p->as->cfg)
 		return false;
 	for (size_t i = 0; i < svc->ingress.n; i++)
 		if (ip_parse(svc->ingress.items[i], &ip) &&
-		    config_is_from_invalid_pool(p->s->cfg, &ip, pools))
+		    config_is_from_invalid_pool(p->as->cfg, &ip, pools))
 			return true;
 	return false;
 }
@@ -132,7 +132,7 @@ static bool assign_requested(struct assigner_pass *p, struct err *err)
 				       ? "IPv4 and IPv6"
 				       : fam_name(p->constraints.fam[FAM_V6]));
 	for (size_t i = 0; i < p->request.n && p->constraints.pool[0]; i++) {
-		const char *pool = allocator_pool_of(p->s->alloc, &p->request.ip[i]);
+		const char *pool = allocator_pool_of(p->as->alloc, &p->request.ip[i]);
 
 		if (pool && strcmp(pool, p->constraints.pool) != 0)
 			return err_set(err,
@@ -140,7 +140,7 @@ static bool assign_requested(struct assigner_pass *p, struct err *err)
 				       "pool %s",
 				       pool, ANNOTATION_POOL, p->constraints.pool);
 	}
-	if (!allocator_assign(p->s->alloc, &p->requester, &p->request, ALLOC_REQUESTED, err))
+	if (!allocator_assign(p->as->alloc, &p->requester, &p->request, ALLOC_REQUESTED, err))
 		return false;
 	p->current = p->request;
 	return true;
@@ -160,7 +160,7 @@ bool pass_assign_ips(struct assigner_pass *p, struct err *err)
 	}
 	p->pools_searched = !(p->constraints.fam[FAM_V4] && p->constraints.fam[FAM_V6] &&
 			      p->constraints.policy == ALLOC_SINGLE);
-	if (!allocator_allocate(p->s->alloc, &p->requester, &p->constraints, &p->current, err))
+	if (!allocator_allocate(p->as->alloc, &p->requester, &p->constraints, &p->current, err))
 		return false;
 	pass_event_allocated(p);
 	return true;
@@ -179,7 +179,7 @@ static enum assigner_reason explain_pools(struct assigner_pass *p, size_t max, s
 	};
 	_cleanup_(buf_fini) struct buf pools = {0};
 	enum alloc_obstacle obstacle =
-		allocator_explain(p->s->alloc, &p->requester, &p->constraints, p->constraints.fam,
+		allocator_explain(p->as->alloc, &p->requester, &p->constraints, p->constraints.fam,
 				  max > 2 ? max - 2 : 0, &pools);
 
 	if (pools.len > 0)
@@ -193,7 +193,7 @@ void pass_explain_failure(struct assigner_pass *p, const struct err *err)
 	enum assigner_reason reason = ASSIGNER_INVALID_REQUEST;
 
 	for (size_t i = 0; i < p->request.n; i++)
-		if (allocator_owner_of(p->s->alloc, &p->request.ip[i]))
+		if (allocator_owner_of(p->as->alloc, &p->request.ip[i]))
 			reason = p->requester.sharing_key[0] ? ASSIGNER_SHARING_CONFLICT
 							     : ASSIGNER_IP_IN_USE;
 	buf_printf(&condition, "%.*s", (int)EVENT_TEXT_MAX / 2, err->msg);
@@ -246,7 +246,7 @@ void pass_explain_invalid_request(struct assigner_pass *p)
 	_cleanup_(buf_fini) struct buf text = {0};
 	struct alloc_info b;
 
-	if (!allocator_find(p->s->alloc, p->requester.key, &b))
+	if (!allocator_find(p->as->alloc, p->requester.key, &b))
 		assert(0 && "a Service with IPs must have an allocation");
 	format_allocation(&b, &text);
 	buf_printf(&text, "; keeping the current IPs because the new request is invalid: %s",
@@ -269,7 +269,7 @@ void pass_explain_allocated(struct assigner_pass *p, const struct alloc_info *b)
 		bool fam[FAM_COUNT] = {missing == FAM_V4, missing == FAM_V6};
 
 		buf_printf(&text, "; no %s address: ", fam_name(missing));
-		allocator_explain(p->s->alloc, &p->requester, &p->constraints, fam,
+		allocator_explain(p->as->alloc, &p->requester, &p->constraints, fam,
 				  CONDITION_TEXT_MAX, &text);
 	}
 	p->out->condition = (struct assigner_condition){

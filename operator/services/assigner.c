@@ -16,90 +16,90 @@
 
 struct assigner *assigner_new(const char *lb_class)
 {
-	struct assigner *s = xcalloc(1, sizeof(*s));
+	struct assigner *as = xcalloc(1, sizeof(*as));
 
-	s->lb_class = lb_class;
-	s->alloc = allocator_new();
-	return s;
+	as->lb_class = lb_class;
+	as->alloc = allocator_new();
+	return as;
 }
 
-struct assigner *assigner_free(struct assigner *s)
+struct assigner *assigner_free(struct assigner *as)
 {
-	if (!s)
+	if (!as)
 		return NULL;
-	allocator_free(s->alloc);
-	table_for_each (&s->pending, e) {
+	allocator_free(as->alloc);
+	table_for_each (&as->pending, e) {
 		free(e->value);
 	}
-	table_fini(&s->pending);
-	free(s);
+	table_fini(&as->pending);
+	free(as);
 	return NULL;
 }
 
-struct allocator *assigner_allocator(struct assigner *s)
+struct allocator *assigner_allocator(struct assigner *as)
 {
-	return s->alloc;
+	return as->alloc;
 }
 
-void assigner_set_config(struct assigner *s, const struct config *cfg)
+void assigner_set_config(struct assigner *as, const struct config *cfg)
 {
-	s->cfg = cfg;
-	allocator_set_config(s->alloc, cfg);
-	s->seen_pool |= allocator_n_pools(s->alloc) > 0;
-	s->recheck = true;
+	as->cfg = cfg;
+	allocator_set_config(as->alloc, cfg);
+	as->seen_pool |= allocator_n_pools(as->alloc) > 0;
+	as->recheck = true;
 }
 
-void assigner_set_nodes(struct assigner *s, const struct ip *ips, const char *const *names,
+void assigner_set_nodes(struct assigner *as, const struct ip *ips, const char *const *names,
 			size_t n)
 {
-	allocator_set_nodes(s->alloc, ips, names, n);
-	s->recheck = true;
+	allocator_set_nodes(as->alloc, ips, names, n);
+	as->recheck = true;
 }
 
-void assigner_set_vip_pods(struct assigner *s, const struct pod *const *pods, size_t n)
+void assigner_set_vip_pods(struct assigner *as, const struct pod *const *pods, size_t n)
 {
-	s->recheck |= control_plane_reserve(s->alloc, pods, n);
+	as->recheck |= control_plane_reserve(as->alloc, pods, n);
 }
 
-bool assigner_take_recheck(struct assigner *s)
+bool assigner_take_recheck(struct assigner *as)
 {
-	bool recheck = s->recheck;
+	bool recheck = as->recheck;
 
-	s->recheck = false;
+	as->recheck = false;
 	return recheck;
 }
 
-const char *assigner_next_pending(const struct assigner *s, size_t *pos)
+const char *assigner_next_pending(const struct assigner *as, size_t *pos)
 {
-	struct table_entry *e = table_next(&s->pending, pos);
+	struct table_entry *e = table_next(&as->pending, pos);
 
 	return e ? e->key : NULL;
 }
 
-static bool has_class(const struct assigner *s, const struct service *svc)
+static bool has_class(const struct assigner *as, const struct service *svc)
 {
 	if (!svc->load_balancer_class)
-		return !s->lb_class[0];
-	return s->lb_class[0] && strcmp(svc->load_balancer_class, s->lb_class) == 0;
+		return !as->lb_class[0];
+	return as->lb_class[0] && strcmp(svc->load_balancer_class, as->lb_class) == 0;
 }
 
-bool assigner_manages(const struct assigner *s, const struct service *svc)
+bool assigner_manages(const struct assigner *as, const struct service *svc)
 {
-	return strcmp(svc->type, "LoadBalancer") == 0 && has_class(s, svc);
+	return strcmp(svc->type, "LoadBalancer") == 0 && has_class(as, svc);
 }
 
-void assigner_release(struct assigner *s, const char *key)
+void assigner_release(struct assigner *as, const char *key)
 {
 	struct alloc_info b;
 
 	for (enum alloc_claim kind = 0; kind < CLAIM_KIND_COUNT; kind++)
-		s->recheck |= allocator_claim(s->alloc, &(struct alloc_service){.key = key}, kind,
-					      NULL, 0);
-	free(table_del(&s->pending, key));
-	if (!allocator_find(s->alloc, key, &b))
+		as->recheck |= allocator_claim(as->alloc, &(struct alloc_service){.key = key}, kind,
+					       NULL, 0);
+	free(table_del(&as->pending, key));
+	if (!allocator_find(as->alloc, key, &b))
 		return;
-	allocator_release(s->alloc, key);
-	s->recheck = true;
+	allocator_release(as->alloc, key);
+	as->recheck = true;
 }
 
 void assigner_result_fini(struct assigner_result *r)
@@ -111,7 +111,7 @@ void assigner_result_fini(struct assigner_result *r)
 
 static void pass_clear(struct assigner_pass *p)
 {
-	allocator_release(p->s->alloc, p->requester.key);
+	allocator_release(p->as->alloc, p->requester.key);
 	p->current = (struct alloc_ips){0};
 }
 
@@ -141,10 +141,10 @@ static bool pass_check_preconditions(struct assigner_pass *p)
 		p->out->keep_ips = p->out->keep_condition = true;
 		return false;
 	}
-	if (allocator_n_pools(p->s->alloc) == 0) {
+	if (allocator_n_pools(p->as->alloc) == 0) {
 		pass_end_empty(p, ASSIGNER_NO_POOLS, "there is no valid IPAddressPool");
 		/* During an installation or migration the pools may not have been created yet. */
-		if (!p->s->seen_pool && svc->ingress.n > 0)
+		if (!p->as->seen_pool && svc->ingress.n > 0)
 			p->out->keep_ips = p->out->keep_condition = true;
 		return false;
 	}
@@ -205,11 +205,11 @@ static void pass_confirm_current(struct assigner_pass *p)
 
 	if (p->current.n == 0)
 		return;
-	if (!allocator_assign(p->s->alloc, &p->requester, &p->current, ALLOC_CURRENT, &err)) {
+	if (!allocator_assign(p->as->alloc, &p->requester, &p->current, ALLOC_CURRENT, &err)) {
 		for (size_t i = 0; i < p->current.n; i++)
-			p->duplicate |= allocator_allows(p->s->alloc, &p->requester, "",
+			p->duplicate |= allocator_allows(p->as->alloc, &p->requester, "",
 							 &p->current.ip[i]) &&
-					allocator_owner_of(p->s->alloc, &p->current.ip[i]);
+					allocator_owner_of(p->as->alloc, &p->current.ip[i]);
 		if (p->duplicate && pass_allows(p, &p->current))
 			ip_history_remove(&p->history, ip_history_find(&p->history, &p->current));
 		pass_event(p, false, ASSIGNER_CLEARED,
@@ -270,7 +270,7 @@ static void pass_add_family(struct assigner_pass *p)
 	if (p->current.n != 1 || p->constraints.policy != ALLOC_PREFER_DUAL || p->request.n > 0 ||
 	    !p->constraints.fam[FAM_V4] || !p->constraints.fam[FAM_V6])
 		return;
-	if (allocator_add_family(p->s->alloc, &p->requester, &p->current, &err))
+	if (allocator_add_family(p->as->alloc, &p->requester, &p->current, &err))
 		pass_event_allocated(p);
 	else
 		pass_event(p, false, ASSIGNER_ADDITIONAL_FAILED,
@@ -283,7 +283,7 @@ static void pass_end_allocated(struct assigner_pass *p)
 	bool dual = p->constraints.fam[FAM_V4] && p->constraints.fam[FAM_V6];
 	struct alloc_info b;
 
-	if (!allocator_find(p->s->alloc, p->requester.key, &b))
+	if (!allocator_find(p->as->alloc, p->requester.key, &b))
 		assert(0 && "a Service with IPs must have an allocation");
 	p->out->ips = p->current;
 	if (p->request.n == 2)
@@ -327,41 +327,41 @@ static bool may_unblock_pending(const struct assigner_pass *p, const struct allo
 {
 	struct alloc_info after = {0};
 
-	(void)allocator_find(p->s->alloc, p->requester.key, &after);
+	(void)allocator_find(p->as->alloc, p->requester.key, &after);
 	if (before->sharing_hash != after.sharing_hash)
 		return true;
 	for (size_t i = 0; i < before->ips.n; i++)
 		if (!alloc_ips_contain(&after.ips, &before->ips.ip[i]) &&
-		    allocator_pool_of(p->s->alloc, &before->ips.ip[i]))
+		    allocator_pool_of(p->as->alloc, &before->ips.ip[i]))
 			return true;
 	return false;
 }
 
 static void update_pending(struct assigner_pass *p, bool awaits_restore)
 {
-	struct assigner *s = p->s;
-	struct pending_events *w = table_find(&s->pending, p->requester.key);
+	struct assigner *as = p->as;
+	struct pending_events *pending = table_find(&as->pending, p->requester.key);
 
 	if (!p->out->failed && !p->partial && !awaits_restore) {
-		free(table_del(&s->pending, p->requester.key));
+		free(table_del(&as->pending, p->requester.key));
 		return;
 	}
-	if (!w) {
-		w = xcalloc(1, sizeof(*w));
-		table_set(&s->pending, p->requester.key, w);
+	if (!pending) {
+		pending = xcalloc(1, sizeof(*pending));
+		table_set(&as->pending, p->requester.key, pending);
 	}
 	uint64_t n_emitted = 0;
 
 	for (size_t i = 0; i < p->out->n_events; i++) {
 		uint64_t hash = pass_event_hash(&p->out->events[i]);
 
-		for (size_t j = 0; j < ARRAY_SIZE(w->emitted); j++)
-			p->out->events[i].duplicate |= w->emitted[j] == hash;
-		if (n_emitted < ARRAY_SIZE(w->emitted))
-			w->next[n_emitted++] = hash;
+		for (size_t j = 0; j < ARRAY_SIZE(pending->emitted); j++)
+			p->out->events[i].duplicate |= pending->emitted[j] == hash;
+		if (n_emitted < ARRAY_SIZE(pending->emitted))
+			pending->next[n_emitted++] = hash;
 	}
 	if (n_emitted > 0)
-		memcpy(w->emitted, w->next, sizeof(w->emitted));
+		memcpy(pending->emitted, pending->next, sizeof(pending->emitted));
 }
 
 struct alloc_service assigner_requester(const struct service *svc, struct arena *a)
@@ -404,36 +404,36 @@ static void pass_init(struct assigner_pass *p, struct arena *a)
 }
 
 /* Allocates the IPs in the status to svc if they are allowed and svc has no allocation yet. */
-static void adopt(struct assigner *s, const struct service *svc)
+static void adopt(struct assigner *as, const struct service *svc)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
-	struct assigner_pass p = {.s = s, .svc = svc};
+	struct assigner_pass p = {.as = as, .svc = svc};
 	struct alloc_info b;
 
 	pass_init(&p, a);
-	if (allocator_find(s->alloc, p.requester.key, &b) || !assigner_manages(s, svc) ||
+	if (allocator_find(as->alloc, p.requester.key, &b) || !assigner_manages(as, svc) ||
 	    p.status.n == 0)
 		return;
 	/* A failure is reported when the Service is reconciled. */
-	(void)allocator_assign(s->alloc, &p.requester, &p.status, ALLOC_ADOPTED, NULL);
+	(void)allocator_assign(as->alloc, &p.requester, &p.status, ALLOC_ADOPTED, NULL);
 }
 
-void assigner_observe(struct assigner *s, const struct service *svc, usec_t wall)
+void assigner_observe(struct assigner *as, const struct service *svc, usec_t wall)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
-	struct assigner_pass p = {.s = s, .svc = svc, .wall = wall};
+	struct assigner_pass p = {.as = as, .svc = svc, .wall = wall};
 
 	pass_init(&p, a);
 	pass_claim_fields(&p);
 	(void)pass_claim_history(&p, &p.status);
 }
 
-void assigner_resync(struct assigner *s, const struct service **services, size_t n, usec_t wall)
+void assigner_resync(struct assigner *as, const struct service **services, size_t n, usec_t wall)
 {
 	assigner_sort(services, n);
 	for (size_t i = 0; i < n; i++) {
-		adopt(s, services[i]);
-		assigner_observe(s, services[i], wall);
+		adopt(as, services[i]);
+		assigner_observe(as, services[i], wall);
 	}
 }
 
@@ -452,7 +452,7 @@ static bool pass_protect(struct assigner_pass *p, const struct alloc_info *befor
 
 	pass_claim(p, CLAIM_UNCONFIRMED, out->ips.ip, unchanged ? 0 : out->ips.n);
 	if (unchanged)
-		p->s->recheck |= allocator_settle(p->s->alloc, p->requester.key);
+		p->as->recheck |= allocator_settle(p->as->alloc, p->requester.key);
 	/* A reservation expires even if the status is left as it is. */
 	if (out->keep_ips)
 		return pass_claim_history(p, &p->status);
@@ -461,23 +461,23 @@ static bool pass_protect(struct assigner_pass *p, const struct alloc_info *befor
 	return pass_claim_history(p, &out->ips);
 }
 
-void assigner_reconcile(struct assigner *s, const struct service *svc, usec_t wall,
+void assigner_reconcile(struct assigner *as, const struct service *svc, usec_t wall,
 			struct assigner_result *out)
 {
-	struct assigner_pass p = {.s = s, .svc = svc, .out = out, .wall = wall};
+	struct assigner_pass p = {.as = as, .svc = svc, .out = out, .wall = wall};
 	struct alloc_info before = {0};
 
 	*out = (struct assigner_result){.arena = arena_new()};
 	pass_init(&p, out->arena);
-	bool had_allocation = allocator_find(s->alloc, p.requester.key, &before);
+	bool had_allocation = allocator_find(as->alloc, p.requester.key, &before);
 
 	/* Kubernetes clears loadBalancerClass when the type is no longer LoadBalancer. */
 	out->managed =
-		has_class(s, svc) || (had_allocation && strcmp(svc->type, "LoadBalancer") != 0);
+		has_class(as, svc) || (had_allocation && strcmp(svc->type, "LoadBalancer") != 0);
 	if (out->managed) {
-		allocator_suspend_claims(s->alloc, p.requester.key, true);
+		allocator_suspend_claims(as->alloc, p.requester.key, true);
 		pass_run(&p);
-		allocator_suspend_claims(s->alloc, p.requester.key, false);
+		allocator_suspend_claims(as->alloc, p.requester.key, false);
 	} else {
 		pass_clear(&p);
 	}
@@ -490,5 +490,5 @@ void assigner_reconcile(struct assigner *s, const struct service *svc, usec_t wa
 	if (awaits_restore && p.final_at > wall)
 		out->expires = p.final_at;
 	update_pending(&p, awaits_restore);
-	s->recheck |= may_unblock_pending(&p, &before);
+	as->recheck |= may_unblock_pending(&p, &before);
 }

@@ -102,14 +102,14 @@ struct assigner_result {
  * loadBalancerClass to serve; "" selects Services without a class.
  */
 struct assigner *assigner_new(const char *lb_class);
-struct assigner *assigner_free(struct assigner *s);
+struct assigner *assigner_free(struct assigner *as);
 /* Returns the IP allocator, which s owns. */
-struct allocator *assigner_allocator(struct assigner *s);
+struct allocator *assigner_allocator(struct assigner *as);
 /*
  * Applies a configuration, which is borrowed until the next call. Services with an IP from an
  * invalid pool are not modified. The caller must then call assigner_resync().
  */
-void assigner_set_config(struct assigner *s, const struct config *cfg);
+void assigner_set_config(struct assigner *as, const struct config *cfg);
 /*
  * Sorts all Services in place, adopts the IPs in their status and observes them. The caller must
  * then reconcile every Service, in this order.
@@ -119,35 +119,35 @@ void assigner_set_config(struct assigner *s, const struct config *cfg);
  * MetalLB; IPs from another controller; no IPs. Ties are broken by allocation time, then by
  * creation time, then by namespace and name.
  */
-void assigner_resync(struct assigner *s, const struct service **services, size_t n, usec_t wall);
+void assigner_resync(struct assigner *as, const struct service **services, size_t n, usec_t wall);
 /*
  * Claims the IPs that svc uses or is due to get back, regardless of its type and class. Call this
  * as soon as a Service changes, and reconcile the Service afterward.
  */
-void assigner_observe(struct assigner *s, const struct service *svc, usec_t wall);
+void assigner_observe(struct assigner *as, const struct service *svc, usec_t wall);
 /* Sets the node IPs; see allocator_set_nodes(). */
-void assigner_set_nodes(struct assigner *s, const struct ip *ips, const char *const *names,
+void assigner_set_nodes(struct assigner *as, const struct ip *ips, const char *const *names,
 			size_t n);
 /* Reserves the VIPs that these Pods list; see control_plane_reserve(). */
-void assigner_set_vip_pods(struct assigner *s, const struct pod *const *pods, size_t n);
+void assigner_set_vip_pods(struct assigner *as, const struct pod *const *pods, size_t n);
 /* Returns whether svc is a LoadBalancer of our class. */
-bool assigner_manages(const struct assigner *s, const struct service *svc);
+bool assigner_manages(const struct assigner *as, const struct service *svc);
 /* Reconciles one Service and updates its allocation. Free *out with assigner_result_fini(). */
-void assigner_reconcile(struct assigner *s, const struct service *svc, usec_t wall,
+void assigner_reconcile(struct assigner *as, const struct service *svc, usec_t wall,
 			struct assigner_result *out);
 void assigner_result_fini(struct assigner_result *r);
 /* Releases the IPs and claims of a deleted Service. */
-void assigner_release(struct assigner *s, const char *key);
+void assigner_release(struct assigner *as, const char *key);
 /*
  * Returns whether an IP may have become available since the last call, in which case the caller
  * retries the pending Services.
  */
-bool assigner_take_recheck(struct assigner *s);
+bool assigner_take_recheck(struct assigner *as);
 /*
  * Iterates over the keys of Services whose request is not fully satisfied, longest pending first.
  * Set *pos to 0 first. Returns NULL at the end.
  */
-const char *assigner_next_pending(const struct assigner *s, size_t *pos);
+const char *assigner_next_pending(const struct assigner *as, size_t *pos);
 /* Returns whether applying r to svc changes one of our conditions. */
 bool assigner_conditions_differ(const struct service *svc, const struct assigner_result *r);
 /* Returns the write_request.state_hash of the patch that applies r to svc. */

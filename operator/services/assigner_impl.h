@@ -24,7 +24,7 @@ struct pending_events {
 };
 
 struct assigner_pass {
-	struct assigner *s;
+	struct assigner *as;
 	const struct service *svc;
 	struct assigner_result *out;
 	usec_t wall;

@@ -21,10 +21,10 @@ struct reconcile_context {
 };
 
 /* Enqueues `key` in the API writer for `target`. */
-static inline void reconcile_enqueue(const struct reconcile_context *p,
+static inline void reconcile_enqueue(const struct reconcile_context *ctx,
 				     enum reconcile_target target, const char *key)
 {
-	p->spec->enqueue(p->spec->user, target, key);
+	ctx->spec->enqueue(ctx->spec->user, target, key);
 }
 
 #endif

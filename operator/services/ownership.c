@@ -11,7 +11,7 @@
 
 void pass_claim(struct assigner_pass *p, enum alloc_claim kind, const struct ip *ips, size_t n)
 {
-	p->s->recheck |= allocator_claim(p->s->alloc, &p->requester, kind, ips, n);
+	p->as->recheck |= allocator_claim(p->as->alloc, &p->requester, kind, ips, n);
 }
 
 static void claim_field(struct assigner_pass *p, enum alloc_claim kind, const struct strs *field)
@@ -164,7 +164,7 @@ void pass_keep_foreign_status(struct assigner_pass *p, const struct alloc_info *
 	size_t n = 0;
 
 	if (out->keep_ips || out->ips.n > 0 || p->svc->ingress.n == 0 || p->duplicate ||
-	    !assigner_manages(p->s, p->svc) || status_is_ours(p->svc) || was_served ||
+	    !assigner_manages(p->as, p->svc) || status_is_ours(p->svc) || was_served ||
 	    pass_denies(p, &p->status))
 		return;
 	out->keep_ips = true;
@@ -195,7 +195,7 @@ static void report_field(struct assigner_pass *p, const char *name, const struct
 		if (!request_parse_legacy_ip(field->items[i], &ip) ||
 		    alloc_ips_contain(allocated, &ip) || alloc_ips_contain(&p->current, &ip))
 			continue;
-		const char *owner = allocator_owner_of(p->s->alloc, &ip);
+		const char *owner = allocator_owner_of(p->as->alloc, &ip);
 
 		if (!owner || table_set(&seen, ip_format(&ip, text), p))
 			continue;

@@ -11,14 +11,14 @@
 #define CHECK_INTERVAL (2 * USEC_PER_SEC)
 #define ALL_POOLS      "" /* the queue key for checking all pools */
 
-void pool_status_enqueue(const struct reconcile_context *p)
+void pool_status_enqueue(const struct reconcile_context *ctx)
 {
-	reconcile_enqueue(p, RECONCILE_POOLS, ALL_POOLS);
+	reconcile_enqueue(ctx, RECONCILE_POOLS, ALL_POOLS);
 }
 
-static const struct ipaddresspool *pool_find(const struct reconcile_context *p, const char *name)
+static const struct ipaddresspool *pool_find(const struct reconcile_context *ctx, const char *name)
 {
-	return cache_find(p->cache, API_IPADDRESSPOOL, p->spec->ns, name);
+	return cache_find(ctx->cache, API_IPADDRESSPOOL, ctx->spec->ns, name);
 }
 
 static bool differs(const struct ipaddresspool *pool, const struct alloc_counters *c)
@@ -29,40 +29,40 @@ static bool differs(const struct ipaddresspool *pool, const struct alloc_counter
 	       pool->available_v6 != c->available[FAM_V6];
 }
 
-static void check_all_pools(struct reconcile_context *p, usec_t now)
+static void check_all_pools(struct reconcile_context *ctx, usec_t now)
 {
-	const struct allocator *a = assigner_allocator(p->assigner);
+	const struct allocator *a = assigner_allocator(ctx->assigner);
 
 	for (size_t i = 0; i < allocator_n_pools(a); i++) {
 		struct alloc_counters c;
 
 		allocator_counters(a, i, &c);
-		const struct ipaddresspool *pool = pool_find(p, c.pool);
+		const struct ipaddresspool *pool = pool_find(ctx, c.pool);
 
 		if (pool && differs(pool, &c)) {
-			reconcile_enqueue(p, RECONCILE_POOLS, c.pool);
-			p->pool_check_at = now + CHECK_INTERVAL;
+			reconcile_enqueue(ctx, RECONCILE_POOLS, c.pool);
+			ctx->pool_check_at = now + CHECK_INTERVAL;
 		}
 	}
 }
 
 static void next_request(void *user, const char *key, usec_t now, struct write_request *step)
 {
-	struct reconcile_context *p = user;
-	const struct allocator *a = assigner_allocator(p->assigner);
-	const struct ipaddresspool *pool = pool_find(p, key);
+	struct reconcile_context *ctx = user;
+	const struct allocator *a = assigner_allocator(ctx->assigner);
+	const struct ipaddresspool *pool = pool_find(ctx, key);
 	struct alloc_counters c = {0};
 
-	if (strcmp(key, ALL_POOLS) == 0 && now < p->pool_check_at)
-		step->requeue_at = p->pool_check_at;
+	if (strcmp(key, ALL_POOLS) == 0 && now < ctx->pool_check_at)
+		step->requeue_at = ctx->pool_check_at;
 	else if (strcmp(key, ALL_POOLS) == 0)
-		check_all_pools(p, now);
+		check_all_pools(ctx, now);
 	for (size_t i = 0; pool && i < allocator_n_pools(a); i++) {
 		allocator_counters(a, i, &c);
 		if (strcmp(c.pool, key) != 0 || !differs(pool, &c))
 			continue;
 		step->verb = WRITER_MERGE_PATCH;
-		step->ref = (struct kube_ref){&kube_ipaddresspools, p->spec->ns, key, "status"};
+		step->ref = (struct kube_ref){&kube_ipaddresspools, ctx->spec->ns, key, "status"};
 		json_write(&step->body,
 			   "{'status':{'assignedIPv4':%jd, 'assignedIPv6':%jd,"
 			   " 'availableIPv4':%jd, 'availableIPv6':%jd}}",
@@ -79,13 +79,13 @@ static const char *version(void *user, const char *key)
 	return pool ? pool->obj.meta.resource_version : "";
 }
 
-struct writer_spec pool_status_writer_spec(struct reconcile_context *p)
+struct writer_spec pool_status_writer_spec(struct reconcile_context *ctx)
 {
 	return (struct writer_spec){
 		.failure_message = "failed to update IPAddressPool status",
 		.next = next_request,
 		.version = version,
-		.user = p,
+		.user = ctx,
 		.debounce = DEBOUNCE_DELAY,
 	};
 }

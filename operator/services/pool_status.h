@@ -9,8 +9,8 @@
 #include "operator/services/context.h"
 
 /* Schedules a check of all pools. Call this when an allocation or a pool's status changes. */
-void pool_status_enqueue(const struct reconcile_context *p);
+void pool_status_enqueue(const struct reconcile_context *ctx);
 /* Returns the spec of the API writer for pool status. p is borrowed. */
-struct writer_spec pool_status_writer_spec(struct reconcile_context *p);
+struct writer_spec pool_status_writer_spec(struct reconcile_context *ctx);
 
 #endif

@@ -391,11 +391,11 @@ struct outbox reconcile_take_outbox(struct reconcile *r)
 
 struct reconcile_metrics reconcile_metrics(const struct reconcile *r)
 {
-	struct reconcile_metrics f = r->metrics;
+	struct reconcile_metrics m = r->metrics;
 
-	f.loaded = config_loader_config(r->config_loader) != NULL;
-	f.has_errors = json_length(config_loader_errors(r->config_loader)) > 0;
-	return f;
+	m.loaded = config_loader_config(r->config_loader) != NULL;
+	m.has_errors = json_length(config_loader_errors(r->config_loader)) > 0;
+	return m;
 }
 
 const char *reconcile_next_pending(const struct reconcile *r, size_t *pos)

@@ -25,7 +25,7 @@
 
 static bool is_allowed(const struct assigner_pass *p, const struct ip *ip)
 {
-	return allocator_allows(p->s->alloc, &p->requester, p->constraints.pool, ip);
+	return allocator_allows(p->as->alloc, &p->requester, p->constraints.pool, ip);
 }
 
 bool pass_allows(const struct assigner_pass *p, const struct alloc_ips *ips)
@@ -39,7 +39,7 @@ bool pass_allows(const struct assigner_pass *p, const struct alloc_ips *ips)
 bool pass_denies(const struct assigner_pass *p, const struct alloc_ips *ips)
 {
 	for (size_t i = 0; i < ips->n; i++)
-		if (allocator_denies(p->s->alloc, &p->requester, &ips->ip[i]))
+		if (allocator_denies(p->as->alloc, &p->requester, &ips->ip[i]))
 			return true;
 	return false;
 }
@@ -106,7 +106,7 @@ void pass_load_history(struct assigner_pass *p)
 	const struct api_condition *c = assigner_find_condition(p->svc, ASSIGNER_HISTORY);
 	struct ip_history *h = &p->history;
 
-	if (!assigner_manages(p->s, p->svc) || !p->families_known)
+	if (!assigner_manages(p->as, p->svc) || !p->families_known)
 		return;
 	if (c && ip_history_parse(c->message, h) && p->status.n > 0)
 		p->final_at = c->last_transition + REPLACEMENT_FINAL_AFTER;
@@ -157,7 +157,7 @@ bool pass_claim_history(struct assigner_pass *p, const struct alloc_ips *current
 /* Allocates `ips`, which are all or part of a history entry. */
 static bool try_restore(struct assigner_pass *p, const struct alloc_ips *ips, bool verified)
 {
-	struct allocator *a = p->s->alloc;
+	struct allocator *a = p->as->alloc;
 
 	for (size_t i = 0; !verified && i < ips->n; i++)
 		if (!allocator_may_choose(a, &p->requester, &p->constraints, &ips->ip[i]))
@@ -197,7 +197,7 @@ static usec_t acquired_at(const struct assigner_pass *p, const struct ip *ip)
 	if (p->requester.since && alloc_ips_contain(&p->status, ip))
 		return p->requester.since;
 	struct ip_tenure previous = ip_history_tenure(&p->history, ip);
-	usec_t other = allocator_last_acquired(p->s->alloc, p->requester.key, ip);
+	usec_t other = allocator_last_acquired(p->as->alloc, p->requester.key, ip);
 	usec_t now = current_second(p);
 
 	if (other < previous.until)
@@ -220,14 +220,14 @@ void pass_store_since(struct assigner_pass *p)
 			out->condition.since = since;
 	}
 	if (out->ips.n > 0)
-		allocator_set_since(p->s->alloc, p->requester.key, out->condition.since);
+		allocator_set_since(p->as->alloc, p->requester.key, out->condition.since);
 }
 
 /* Returns whether one of these IPs is allocated to another Service and not shared with this one. */
 static bool is_taken(const struct assigner_pass *p, const struct alloc_ips *ips)
 {
 	for (size_t i = 0; i < ips->n; i++)
-		if (allocator_owner_of(p->s->alloc, &ips->ip[i]) &&
+		if (allocator_owner_of(p->as->alloc, &ips->ip[i]) &&
 		    !alloc_ips_contain(&p->out->ips, &ips->ip[i]))
 			return true;
 	return false;
@@ -237,7 +237,7 @@ static bool is_taken(const struct assigner_pass *p, const struct alloc_ips *ips)
 static bool may_be_vacated(const struct assigner_pass *p, const struct alloc_ips *ips)
 {
 	for (size_t i = 0; i < ips->n; i++)
-		if (allocator_is_unsettled(p->s->alloc, p->requester.key, &ips->ip[i]))
+		if (allocator_is_unsettled(p->as->alloc, p->requester.key, &ips->ip[i]))
 			return true;
 	return false;
 }

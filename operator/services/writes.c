@@ -34,7 +34,7 @@ struct status_write {
 };
 
 struct status_writes {
-	const struct reconcile_context *p;
+	const struct reconcile_context *ctx;
 	struct table in_flight; /* key -> struct status_write */
 	struct table reminders; /* key -> struct reminder */
 	/*
@@ -70,12 +70,12 @@ static void queue_events(const struct status_writes *w, const char *key,
 
 		if (is_allocated(e) || e->duplicate)
 			continue;
-		outbox_event(w->p->outbox, API_SERVICE, key, e->warning, reason, e->message);
+		outbox_event(w->ctx->outbox, API_SERVICE, key, e->warning, reason, e->message);
 		for (const struct assigner_related *r = e->related; r; r = r->next)
-			outbox_event(w->p->outbox, API_SERVICE, r->key, e->warning, reason,
+			outbox_event(w->ctx->outbox, API_SERVICE, r->key, e->warning, reason,
 				     r->message);
 		if (e->warning)
-			outbox_log(w->p->outbox, LOG_WARN, "Service reconciled with a warning",
+			outbox_log(w->ctx->outbox, LOG_WARN, "Service reconciled with a warning",
 				   "service", key, "reason", reason, "message", e->message, NULL);
 	}
 }
@@ -111,7 +111,7 @@ usec_t writes_remind(struct status_writes *w, const char *key, const struct assi
 			e ? xstrdup(e->message)
 			  : xasprintf("Failed to allocate IP for \"%s\": %s", key, c->message);
 
-		outbox_event(w->p->outbox, API_SERVICE, key, true,
+		outbox_event(w->ctx->outbox, API_SERVICE, key, true,
 			     assigner_reason_text(e ? e->reason : ASSIGNER_ALLOCATION_FAILED),
 			     text);
 		r->due = now + outbox_repeat_interval(key);
@@ -202,7 +202,7 @@ bool writes_find_condition(struct json_object *service)
 /* Returns false if the Service was deleted or re-created while the write was in flight. */
 static bool is_same_service(const struct status_writes *w, const char *key, const char *uid)
 {
-	const struct service *svc = kube_store_find(cache_store(w->p->cache, API_SERVICE), key);
+	const struct service *svc = kube_store_find(cache_store(w->ctx->cache, API_SERVICE), key);
 
 	return svc && strcmp(svc->obj.meta.uid, uid) == 0;
 }
@@ -211,7 +211,7 @@ static void on_written(struct status_writes *w, const char *key, const struct st
 		       const struct kube_result *response)
 {
 	if (write->removed) {
-		outbox_log(w->p->outbox, LOG_WARN,
+		outbox_log(w->ctx->outbox, LOG_WARN,
 			   "Service status updates keep failing, removed only the IPs", "service",
 			   key, "ips", write->removed, NULL);
 		return;
@@ -219,7 +219,7 @@ static void on_written(struct status_writes *w, const char *key, const struct st
 	table_del(&w->failures, key);
 	if (write->condition && response->body && !writes_find_condition(response->body) &&
 	    w->conditions) {
-		outbox_log(w->p->outbox, LOG_WARN,
+		outbox_log(w->ctx->outbox, LOG_WARN,
 			   "this API server drops Service conditions; allocation failures are "
 			   "reported only in Events",
 			   NULL);
@@ -227,9 +227,9 @@ static void on_written(struct status_writes *w, const char *key, const struct st
 	}
 	if (!write->allocated || !is_same_service(w, key, write->uid))
 		return;
-	outbox_event(w->p->outbox, API_SERVICE, key, false,
+	outbox_event(w->ctx->outbox, API_SERVICE, key, false,
 		     assigner_reason_text(ASSIGNER_IP_ALLOCATED), write->allocated);
-	outbox_log(w->p->outbox, LOG_INFO, "IPs assigned to Service", "service", key, "event",
+	outbox_log(w->ctx->outbox, LOG_INFO, "IPs assigned to Service", "service", key, "event",
 		   write->allocated, NULL);
 }
 
@@ -244,7 +244,7 @@ static void on_failed(struct status_writes *w, const char *key, const struct sta
 	_cleanup_free_ char *text = xasprintf("failed to remove %s from the status: %s",
 					      write->removed, response->message);
 
-	outbox_event(w->p->outbox, API_SERVICE, key, true, "IPRemovalFailed", text);
+	outbox_event(w->ctx->outbox, API_SERVICE, key, true, "IPRemovalFailed", text);
 }
 
 bool writes_done(struct status_writes *w, const char *key, const struct kube_result *response)
@@ -261,11 +261,11 @@ bool writes_done(struct status_writes *w, const char *key, const struct kube_res
 
 /* ---- lifecycle ---- */
 
-struct status_writes *writes_new(const struct reconcile_context *p)
+struct status_writes *writes_new(const struct reconcile_context *ctx)
 {
 	struct status_writes *w = xcalloc(1, sizeof(*w));
 
-	w->p = p;
+	w->ctx = ctx;
 	w->conditions = true;
 	return w;
 }

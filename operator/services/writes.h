@@ -11,7 +11,7 @@
 struct status_writes;
 
 /* Creates the tracker of in-flight Service status writes. p is borrowed. */
-struct status_writes *writes_new(const struct reconcile_context *p);
+struct status_writes *writes_new(const struct reconcile_context *ctx);
 struct status_writes *writes_free(struct status_writes *w); /* Accepts and returns NULL. */
 /* Queues the Events of `result` and puts the status patch into `step`, unless svc is up to date. */
 void writes_start(struct status_writes *w, const char *key, const struct service *svc,

@@ -29,18 +29,18 @@ struct webhook_manager_spec {
 /* Starts managing the certificates and, unless options->serve_only is set, the registration. */
 struct webhook_manager *webhook_manager_new(struct ev_loop *loop,
 					    const struct webhook_manager_spec *spec);
-struct webhook_manager *webhook_manager_free(struct webhook_manager *k);
+struct webhook_manager *webhook_manager_free(struct webhook_manager *mgr);
 /*
  * Sets whether this replica is the leader, which writes the certificates and registers the
  * webhooks.
  */
-void webhook_manager_set_leader(struct webhook_manager *k, bool is_leader);
+void webhook_manager_set_leader(struct webhook_manager *mgr, bool is_leader);
 /* Returns whether the Deployment options->server has had a ready pod since startup. */
-bool webhook_manager_server_was_ready(const struct webhook_manager *k);
+bool webhook_manager_server_was_ready(const struct webhook_manager *mgr);
 /*
  * Stops reconciling, and unregisters the webhooks if this pod's Deployment is deleted or scaled to
  * 0. Then calls `stopped` once.
  */
-void webhook_manager_stop(struct webhook_manager *k, void (*stopped)(void *user), void *user);
+void webhook_manager_stop(struct webhook_manager *mgr, void (*stopped)(void *user), void *user);
 
 #endif

@@ -25,9 +25,9 @@ static struct remote_key remote_key(const struct ip *remote, bool multihop, cons
 	return key;
 }
 
-static struct remote_key entry_key(const struct bfd_entry *s)
+static struct remote_key entry_key(const struct bfd_entry *entry)
 {
-	return remote_key(&s->cfg.path.remote, s->cfg.path.multihop, s->cfg.path.vrf);
+	return remote_key(&entry->cfg.path.remote, entry->cfg.path.multihop, entry->cfg.path.vrf);
 }
 
 void bfd_engine_init(struct bfd_engine *e, const struct random_source *random)
@@ -38,45 +38,48 @@ void bfd_engine_init(struct bfd_engine *e, const struct random_source *random)
 
 /* ---- one entry ---- */
 
-static void entry_arm(struct bfd_engine *e, struct bfd_entry *s)
+static void entry_arm(struct bfd_engine *e, struct bfd_entry *entry)
 {
-	usec_t due = bfd_session_deadline(&s->session);
+	usec_t due = bfd_session_deadline(&entry->session);
 
-	due = due < s->echo.tx_at ? due : s->echo.tx_at;
-	deadlines_set(&e->deadlines, &s->deadline, due < s->linger_until ? due : s->linger_until);
+	due = due < entry->echo.tx_at ? due : entry->echo.tx_at;
+	deadlines_set(&e->deadlines, &entry->deadline,
+		      due < entry->linger_until ? due : entry->linger_until);
 }
 
-static void event_add(struct bfd_engine *e, const struct bfd_entry *s, bool up)
+static void event_add(struct bfd_engine *e, const struct bfd_entry *entry, bool up)
 {
 	ARRAY_GROW(e->events, e->n_events, e->cap_events);
-	e->events[e->n_events++] = (struct bfd_event){
-		.path = s->cfg.path, .up = up, .reason = s->session.reason, .diag = s->last_diag};
+	e->events[e->n_events++] = (struct bfd_event){.path = entry->cfg.path,
+						      .up = up,
+						      .reason = entry->session.reason,
+						      .diag = entry->last_diag};
 }
 
 /* Reports a state change, queues output and rearms the deadline. Runs after every input. */
-static void entry_sync(struct bfd_engine *e, struct bfd_entry *s, usec_t now)
+static void entry_sync(struct bfd_engine *e, struct bfd_entry *entry, usec_t now)
 {
-	enum bfd_state state = s->session.state;
-	bool is_up = state == BFD_UP, was_up = s->previous_state == BFD_UP;
+	enum bfd_state state = entry->session.state;
+	bool is_up = state == BFD_UP, was_up = entry->previous_state == BFD_UP;
 
-	if (state != s->previous_state)
-		s->since = now;
-	s->previous_state = state;
+	if (state != entry->previous_state)
+		entry->since = now;
+	entry->previous_state = state;
 	if (was_up && !is_up) {
-		s->counters.down++;
-		s->last_diag = s->session.local_diag == BFD_DIAG_NEIGHBOR_DOWN &&
-					       s->session.remote_diag != BFD_DIAG_NONE
-				       ? s->session.remote_diag
-				       : s->session.local_diag;
+		entry->counters.down++;
+		entry->last_diag = entry->session.local_diag == BFD_DIAG_NEIGHBOR_DOWN &&
+						   entry->session.remote_diag != BFD_DIAG_NONE
+					   ? entry->session.remote_diag
+					   : entry->session.local_diag;
 	}
 	if (is_up && !was_up)
-		s->counters.up++;
-	if (is_up != was_up && s->linger_until == USEC_NEVER)
-		event_add(e, s, is_up);
-	bfd_echo_sync(&s->echo, &s->session, now);
-	if (list_is_empty(&s->ready))
-		list_add_tail(&e->ready, &s->ready);
-	entry_arm(e, s);
+		entry->counters.up++;
+	if (is_up != was_up && entry->linger_until == USEC_NEVER)
+		event_add(e, entry, is_up);
+	bfd_echo_sync(&entry->echo, &entry->session, now);
+	if (list_is_empty(&entry->ready))
+		list_add_tail(&e->ready, &entry->ready);
+	entry_arm(e, entry);
 }
 
 static uint32_t discr_new(const struct bfd_engine *e)
@@ -101,43 +104,43 @@ static usec_t start_time(struct bfd_engine *e, usec_t now)
 static struct bfd_entry *entry_new(struct bfd_engine *e, const struct bfd_session_config *cfg,
 				   usec_t now)
 {
-	struct bfd_entry *s = xcalloc(1, sizeof(*s));
+	struct bfd_entry *entry = xcalloc(1, sizeof(*entry));
 	struct remote_key key;
 	uint32_t discr = discr_new(e);
 
-	s->cfg = *cfg;
-	s->since = now;
-	s->linger_until = USEC_NEVER;
-	s->rpf_checked_at = now - BFD_RPF_INTERVAL;
-	list_init(&s->ready);
-	bfd_session_init(&s->session, &cfg->params, discr, start_time(e, now));
-	bfd_echo_init(&s->echo, e->random);
-	s->previous_state = s->session.state;
-	table_set_n(&e->by_discr, &discr, sizeof(discr), s);
-	key = entry_key(s);
-	s->next_by_remote = table_find_n(&e->by_remote, &key, sizeof(key));
-	table_set_n(&e->by_remote, &key, sizeof(key), s);
-	entry_arm(e, s);
-	return s;
+	entry->cfg = *cfg;
+	entry->since = now;
+	entry->linger_until = USEC_NEVER;
+	entry->rpf_checked_at = now - BFD_RPF_INTERVAL;
+	list_init(&entry->ready);
+	bfd_session_init(&entry->session, &cfg->params, discr, start_time(e, now));
+	bfd_echo_init(&entry->echo, e->random);
+	entry->previous_state = entry->session.state;
+	table_set_n(&e->by_discr, &discr, sizeof(discr), entry);
+	key = entry_key(entry);
+	entry->next_by_remote = table_find_n(&e->by_remote, &key, sizeof(key));
+	table_set_n(&e->by_remote, &key, sizeof(key), entry);
+	entry_arm(e, entry);
+	return entry;
 }
 
-static void entry_free(struct bfd_engine *e, struct bfd_entry *s)
+static void entry_free(struct bfd_engine *e, struct bfd_entry *entry)
 {
-	struct remote_key key = entry_key(s);
+	struct remote_key key = entry_key(entry);
 	struct bfd_entry *first = table_find_n(&e->by_remote, &key, sizeof(key)), *pos = first;
 
-	while (pos != s && pos->next_by_remote != s)
+	while (pos != entry && pos->next_by_remote != entry)
 		pos = pos->next_by_remote;
-	if (pos != s)
-		pos->next_by_remote = s->next_by_remote;
-	else if (s->next_by_remote)
-		table_set_n(&e->by_remote, &key, sizeof(key), s->next_by_remote);
+	if (pos != entry)
+		pos->next_by_remote = entry->next_by_remote;
+	else if (entry->next_by_remote)
+		table_set_n(&e->by_remote, &key, sizeof(key), entry->next_by_remote);
 	else
 		table_del_n(&e->by_remote, &key, sizeof(key));
-	table_del_n(&e->by_discr, &s->session.local_discr, sizeof(s->session.local_discr));
-	deadlines_set(&e->deadlines, &s->deadline, USEC_NEVER);
-	list_del(&s->ready);
-	free(s);
+	table_del_n(&e->by_discr, &entry->session.local_discr, sizeof(entry->session.local_discr));
+	deadlines_set(&e->deadlines, &entry->deadline, USEC_NEVER);
+	list_del(&entry->ready);
+	free(entry);
 }
 
 void bfd_engine_fini(struct bfd_engine *e)
@@ -159,49 +162,49 @@ void bfd_engine_fini(struct bfd_engine *e)
 static struct bfd_entry *entry_find(const struct bfd_engine *e, const struct bfd_path *path)
 {
 	struct remote_key key = remote_key(&path->remote, path->multihop, path->vrf);
-	struct bfd_entry *s = table_find_n(&e->by_remote, &key, sizeof(key));
+	struct bfd_entry *entry = table_find_n(&e->by_remote, &key, sizeof(key));
 
-	while (s && !bfd_path_eq(&s->cfg.path, path))
-		s = s->next_by_remote;
-	return s;
+	while (entry && !bfd_path_eq(&entry->cfg.path, path))
+		entry = entry->next_by_remote;
+	return entry;
 }
 
-static void lingering_remove(struct bfd_engine *e, const struct bfd_entry *s)
+static void lingering_remove(struct bfd_engine *e, const struct bfd_entry *entry)
 {
 	size_t i = 0;
 
-	while (e->lingering[i] != s)
+	while (e->lingering[i] != entry)
 		i++;
 	e->lingering[i] = e->lingering[--e->n_lingering];
 }
 
-static void entry_update(struct bfd_engine *e, struct bfd_entry *s,
+static void entry_update(struct bfd_engine *e, struct bfd_entry *entry,
 			 const struct bfd_session_config *cfg, usec_t now)
 {
-	bool changed = !bfd_params_eq(&s->cfg.params, &cfg->params);
+	bool changed = !bfd_params_eq(&entry->cfg.params, &cfg->params);
 
-	s->cfg = *cfg;
-	if (s->linger_until != USEC_NEVER) {
-		lingering_remove(e, s);
-		s->linger_until = USEC_NEVER;
-		bfd_session_set_admin(&s->session, false, now);
+	entry->cfg = *cfg;
+	if (entry->linger_until != USEC_NEVER) {
+		lingering_remove(e, entry);
+		entry->linger_until = USEC_NEVER;
+		bfd_session_set_admin(&entry->session, false, now);
 	}
 	if (changed)
-		bfd_session_set_params(&s->session, &cfg->params, now);
-	entry_sync(e, s, now);
+		bfd_session_set_params(&entry->session, &cfg->params, now);
+	entry_sync(e, entry, now);
 }
 
-static void entry_shutdown(struct bfd_engine *e, struct bfd_entry *s, usec_t now)
+static void entry_shutdown(struct bfd_engine *e, struct bfd_entry *entry, usec_t now)
 {
-	if (s->session.remote_discr == 0) { /* no peer to notify */
-		entry_free(e, s);
+	if (entry->session.remote_discr == 0) { /* no peer to notify */
+		entry_free(e, entry);
 		return;
 	}
-	s->linger_until = now + BFD_LINGER;
-	bfd_session_set_admin(&s->session, true, now);
+	entry->linger_until = now + BFD_LINGER;
+	bfd_session_set_admin(&entry->session, true, now);
 	ARRAY_GROW(e->lingering, e->n_lingering, e->cap_lingering);
-	e->lingering[e->n_lingering++] = s;
-	entry_sync(e, s, now);
+	e->lingering[e->n_lingering++] = entry;
+	entry_sync(e, entry, now);
 }
 
 void bfd_engine_set(struct bfd_engine *e, const struct bfd_session_config *cfgs, size_t n,
@@ -211,16 +214,16 @@ void bfd_engine_set(struct bfd_engine *e, const struct bfd_session_config *cfgs,
 	size_t n_fresh = 0;
 
 	for (size_t i = 0; i < n && n_fresh < BFD_SESSIONS_MAX; i++) {
-		struct bfd_entry *s = entry_find(e, &cfgs[i].path);
+		struct bfd_entry *entry = entry_find(e, &cfgs[i].path);
 
-		if (s && s->marked)
+		if (entry && entry->marked)
 			continue;
-		if (s)
-			entry_update(e, s, &cfgs[i], now);
+		if (entry)
+			entry_update(e, entry, &cfgs[i], now);
 		else
-			s = entry_new(e, &cfgs[i], now);
-		s->marked = true;
-		fresh[n_fresh++] = s;
+			entry = entry_new(e, &cfgs[i], now);
+		entry->marked = true;
+		fresh[n_fresh++] = entry;
 	}
 	for (size_t i = 0; i < e->n_desired; i++)
 		if (!e->desired[i]->marked)
@@ -234,9 +237,9 @@ void bfd_engine_set(struct bfd_engine *e, const struct bfd_session_config *cfgs,
 
 /* ---- reception ---- */
 
-static bool entry_matches(const struct bfd_entry *s, const struct bfd_datagram *d)
+static bool entry_matches(const struct bfd_entry *entry, const struct bfd_datagram *d)
 {
-	const struct bfd_path *p = &s->cfg.path;
+	const struct bfd_path *p = &entry->cfg.path;
 
 	return ip_eq(&p->remote, &d->from) && p->multihop == d->multihop &&
 	       (p->local.family == IP_NONE || ip_eq(&p->local, &d->to)) &&
@@ -244,45 +247,45 @@ static bool entry_matches(const struct bfd_entry *s, const struct bfd_datagram *
 }
 
 /* Reverse path check: a packet that arrives on another interface may be spoofed. */
-static bool fails_rpf(const struct bfd_entry *s, const struct bfd_datagram *d)
+static bool fails_rpf(const struct bfd_entry *entry, const struct bfd_datagram *d)
 {
-	return s->cfg.rpf_ifindex != 0 && s->cfg.rpf_ifindex != d->ifindex;
+	return entry->cfg.rpf_ifindex != 0 && entry->cfg.rpf_ifindex != d->ifindex;
 }
 
 struct bfd_entry *bfd_engine_rpf_mismatch(struct bfd_engine *e, const struct bfd_datagram *d,
 					  usec_t now)
 {
 	struct remote_key key = remote_key(&d->from, d->multihop, d->vrf);
-	struct bfd_entry *s = table_find_n(&e->by_remote, &key, sizeof(key));
+	struct bfd_entry *entry = table_find_n(&e->by_remote, &key, sizeof(key));
 
-	while (s && !(entry_matches(s, d) && fails_rpf(s, d) &&
-		      now >= s->rpf_checked_at + BFD_RPF_INTERVAL))
-		s = s->next_by_remote;
-	if (s)
-		s->rpf_checked_at = now;
-	return s;
+	while (entry && !(entry_matches(entry, d) && fails_rpf(entry, d) &&
+			  now >= entry->rpf_checked_at + BFD_RPF_INTERVAL))
+		entry = entry->next_by_remote;
+	if (entry)
+		entry->rpf_checked_at = now;
+	return entry;
 }
 
 static struct bfd_entry *entry_of(const struct bfd_engine *e, const struct bfd_datagram *d,
 				  uint32_t discr)
 {
 	struct remote_key key = remote_key(&d->from, d->multihop, d->vrf);
-	struct bfd_entry *s;
+	struct bfd_entry *entry;
 
 	if (discr != 0) {
-		s = table_find_n(&e->by_discr, &discr, sizeof(discr));
-		return s && entry_matches(s, d) ? s : NULL;
+		entry = table_find_n(&e->by_discr, &discr, sizeof(discr));
+		return entry && entry_matches(entry, d) ? entry : NULL;
 	}
-	s = table_find_n(&e->by_remote, &key, sizeof(key));
-	while (s && !entry_matches(s, d))
-		s = s->next_by_remote;
-	return s;
+	entry = table_find_n(&e->by_remote, &key, sizeof(key));
+	while (entry && !entry_matches(entry, d))
+		entry = entry->next_by_remote;
+	return entry;
 }
 
 static const char *packet_handle(struct bfd_engine *e, const struct bfd_datagram *d, usec_t now)
 {
 	struct bfd_packet pkt;
-	struct bfd_entry *s;
+	struct bfd_entry *entry;
 	const char *reason;
 
 	if (!d->multihop && d->ttl != BFD_TTL)
@@ -290,20 +293,20 @@ static const char *packet_handle(struct bfd_engine *e, const struct bfd_datagram
 	reason = bfd_packet_decode(d->data, d->len, &pkt);
 	if (reason)
 		return reason;
-	s = entry_of(e, d, pkt.your_discr);
-	if (!s)
+	entry = entry_of(e, d, pkt.your_discr);
+	if (!entry)
 		return pkt.your_discr ? "unknown discriminator" : "unknown sender";
-	if (d->multihop && d->ttl < s->cfg.min_ttl)
+	if (d->multihop && d->ttl < entry->cfg.min_ttl)
 		return "hop limit below the minimum";
-	if (fails_rpf(s, d))
+	if (fails_rpf(entry, d))
 		return "reverse path check failed";
-	reason = bfd_session_recv(&s->session, &pkt, now, e->random);
+	reason = bfd_session_recv(&entry->session, &pkt, now, e->random);
 	if (reason)
 		return reason;
-	s->counters.received++;
-	s->seen_local = d->to;
-	s->seen_ifindex = d->ifindex;
-	entry_sync(e, s, now);
+	entry->counters.received++;
+	entry->seen_local = d->to;
+	entry->seen_ifindex = d->ifindex;
+	entry_sync(e, entry, now);
 	return NULL;
 }
 
@@ -311,18 +314,18 @@ static const char *echo_handle(struct bfd_engine *e, const void *data, size_t le
 {
 	struct bfd_echo_packet pkt;
 	const char *reason = bfd_echo_decode(data, len, &pkt);
-	struct bfd_entry *s;
+	struct bfd_entry *entry;
 
 	if (reason)
 		return reason;
-	s = table_find_n(&e->by_discr, &pkt.discr, sizeof(pkt.discr));
-	if (!s || !ip_eq(&pkt.from, &s->seen_local) || !ip_eq(&pkt.to, &s->seen_local))
+	entry = table_find_n(&e->by_discr, &pkt.discr, sizeof(pkt.discr));
+	if (!entry || !ip_eq(&pkt.from, &entry->seen_local) || !ip_eq(&pkt.to, &entry->seen_local))
 		return "unrecognized echo packet";
-	reason = bfd_echo_recv(&s->echo, &pkt);
+	reason = bfd_echo_recv(&entry->echo, &pkt);
 	if (reason)
 		return reason;
-	s->counters.echo_received++;
-	entry_sync(e, s, now);
+	entry->counters.echo_received++;
+	entry_sync(e, entry, now);
 	return NULL;
 }
 
@@ -358,18 +361,18 @@ void bfd_engine_tick(struct bfd_engine *e, usec_t now)
 	struct deadline *first;
 
 	while ((first = deadlines_first(&e->deadlines)) && first->due <= now) {
-		struct bfd_entry *s = container_of(first, struct bfd_entry, deadline);
+		struct bfd_entry *entry = container_of(first, struct bfd_entry, deadline);
 
-		if (now >= s->linger_until) {
-			lingering_remove(e, s);
-			entry_free(e, s);
+		if (now >= entry->linger_until) {
+			lingering_remove(e, entry);
+			entry_free(e, entry);
 			continue;
 		}
-		bfd_session_tick(&s->session, now, e->random);
-		bfd_echo_sync(&s->echo, &s->session, now);
-		if (bfd_echo_tick(&s->echo, &s->session, now, e->random))
-			bfd_session_echo_failed(&s->session, now);
-		entry_sync(e, s, now);
+		bfd_session_tick(&entry->session, now, e->random);
+		bfd_echo_sync(&entry->echo, &entry->session, now);
+		if (bfd_echo_tick(&entry->echo, &entry->session, now, e->random))
+			bfd_session_echo_failed(&entry->session, now);
+		entry_sync(e, entry, now);
 	}
 }
 
@@ -385,26 +388,27 @@ bool bfd_engine_output(struct bfd_engine *e, usec_t now, struct bfd_send *out)
 	struct bfd_packet pkt;
 
 	while (!list_is_empty(&e->ready)) {
-		struct bfd_entry *s = container_of(e->ready.next, struct bfd_entry, ready);
+		struct bfd_entry *entry = container_of(e->ready.next, struct bfd_entry, ready);
 
-		if (bfd_session_output(&s->session, now, &pkt)) {
+		if (bfd_session_output(&entry->session, now, &pkt)) {
 			bfd_packet_encode(&pkt, out->data);
 			out->len = BFD_PACKET_LEN;
-			out->path = &s->cfg.path;
+			out->path = &entry->cfg.path;
 			out->echo = false;
-			s->counters.sent++;
+			entry->counters.sent++;
 			return true;
 		}
-		out->len = bfd_echo_output(&s->echo, &s->session, &s->seen_local, out->data);
+		out->len = bfd_echo_output(&entry->echo, &entry->session, &entry->seen_local,
+					   out->data);
 		if (out->len > 0) {
-			out->path = &s->cfg.path;
-			out->ifindex = s->seen_ifindex;
+			out->path = &entry->cfg.path;
+			out->ifindex = entry->seen_ifindex;
 			out->echo = true;
-			s->counters.echo_sent++;
+			entry->counters.echo_sent++;
 			return true;
 		}
-		list_del(&s->ready);
-		entry_arm(e, s);
+		list_del(&entry->ready);
+		entry_arm(e, entry);
 	}
 	return false;
 }

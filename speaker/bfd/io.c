@@ -262,17 +262,17 @@ size_t bfd_session_count(const struct bfd *b)
 
 void bfd_session_status_at(const struct bfd *b, size_t i, struct bfd_session_status *out)
 {
-	const struct bfd_entry *s = b->engine.desired[i];
+	const struct bfd_entry *entry = b->engine.desired[i];
 
 	*out = (struct bfd_session_status){
-		.path = &s->cfg.path,
-		.state = s->session.state,
-		.remote_state = s->session.remote_state,
-		.since = s->since,
-		.last_diag = s->last_diag,
-		.detection_time = bfd_session_detection_time(&s->session),
-		.tx_interval = bfd_session_tx_interval(&s->session),
-		.counters = s->counters,
+		.path = &entry->cfg.path,
+		.state = entry->session.state,
+		.remote_state = entry->session.remote_state,
+		.since = entry->since,
+		.last_diag = entry->last_diag,
+		.detection_time = bfd_session_detection_time(&entry->session),
+		.tx_interval = bfd_session_tx_interval(&entry->session),
+		.counters = entry->counters,
 	};
 }
 

@@ -92,7 +92,7 @@ static bool as_path_is_valid(struct rd v, size_t size)
 }
 
 /* Validates MP_REACH_NLRI (RFC 7606 sections 5.3 and 7.11). Skips unsupported AFIs and SAFIs. */
-static bool mp_reach_is_valid(struct update_validation *c, struct rd v)
+static bool mp_reach_is_valid(struct update_validation *uv, struct rd v)
 {
 	uint16_t afi = rd_u16(&v);
 	uint8_t safi = rd_u8(&v), nh_len = rd_u8(&v);
@@ -105,10 +105,10 @@ static bool mp_reach_is_valid(struct update_validation *c, struct rd v)
 		return true;
 	if (nh_len != 16 && nh_len != 32 && !(afi == 1 && nh_len == 4))
 		return false;
-	return count_nlri(v, afi == 1 ? 32 : 128, &c->info->n_reach);
+	return count_nlri(v, afi == 1 ? 32 : 128, &uv->info->n_reach);
 }
 
-static bool mp_unreach_is_valid(struct update_validation *c, struct rd v)
+static bool mp_unreach_is_valid(struct update_validation *uv, struct rd v)
 {
 	uint16_t afi = rd_u16(&v);
 	uint8_t safi = rd_u8(&v);
@@ -118,11 +118,11 @@ static bool mp_unreach_is_valid(struct update_validation *c, struct rd v)
 	if (safi != 1 || (afi != 1 && afi != 2))
 		return true;
 	if (rd_left(&v) == 0)
-		c->info->eor = afi == 1 ? BGP_FAMILY_V4 : BGP_FAMILY_V6;
-	return count_nlri(v, afi == 1 ? 32 : 128, &c->info->n_withdrawn);
+		uv->info->eor = afi == 1 ? BGP_FAMILY_V4 : BGP_FAMILY_V6;
+	return count_nlri(v, afi == 1 ? 32 : 128, &uv->info->n_withdrawn);
 }
 
-static bool value_is_valid(struct update_validation *c, uint8_t type, const struct attr_rule *rule,
+static bool value_is_valid(struct update_validation *uv, uint8_t type, const struct attr_rule *rule,
 			   struct rd v)
 {
 	size_t n = rd_left(&v);
@@ -131,58 +131,58 @@ static bool value_is_valid(struct update_validation *c, uint8_t type, const stru
 	case ATTR_ORIGIN:
 		return n == 1 && v.p[0] <= 2;
 	case ATTR_AS_PATH:
-		return as_path_is_valid(v, c->as4 ? 4 : 2);
+		return as_path_is_valid(v, uv->as4 ? 4 : 2);
 	case ATTR_AS4_PATH:
 		return as_path_is_valid(v, 4);
 	case ATTR_AGGREGATOR:
-		return n == (c->as4 ? 8u : 6u);
+		return n == (uv->as4 ? 8u : 6u);
 	case ATTR_MP_REACH:
-		return mp_reach_is_valid(c, v);
+		return mp_reach_is_valid(uv, v);
 	case ATTR_MP_UNREACH:
-		return mp_unreach_is_valid(c, v);
+		return mp_unreach_is_valid(uv, v);
 	default:
 		return rule->mult ? n > 0 && n % rule->mult == 0 : n == rule->len;
 	}
 }
 
-static void check_unknown(struct update_validation *c, uint8_t flags, uint8_t type,
+static void check_unknown(struct update_validation *uv, uint8_t flags, uint8_t type,
 			  const uint8_t *at, size_t n)
 {
 	if (!(flags & FLAG_OPTIONAL))
-		UPDATE_ERROR(c, BGP_UPDATE_RESET, BGP_UPD_WELL_KNOWN, at, n,
+		UPDATE_ERROR(uv, BGP_UPDATE_RESET, BGP_UPD_WELL_KNOWN, at, n,
 			     "UPDATE: unrecognized well-known attribute %u", type);
 }
 
 /* Validates an attribute with value `v`. `at` and `n` span the attribute including its header. */
-static void check_attr(struct update_validation *c, uint8_t flags, uint8_t type, struct rd v,
+static void check_attr(struct update_validation *uv, uint8_t flags, uint8_t type, struct rd v,
 		       const uint8_t *at, size_t n)
 {
 	const struct attr_rule *rule = type < ATTR_KNOWN ? &rules[type] : &rules[0];
 
 	if (!rule->name) {
-		check_unknown(c, flags, type, at, n);
+		check_unknown(uv, flags, type, at, n);
 		return;
 	}
-	if (c->seen[type]) {
+	if (uv->seen[type]) {
 		bool mp = type == ATTR_MP_REACH || type == ATTR_MP_UNREACH;
 
-		UPDATE_ERROR(c, mp ? BGP_UPDATE_RESET : BGP_UPDATE_DISCARD, BGP_UPD_ATTR_LIST, NULL,
-			     0, "UPDATE: %s appears twice", rule->name);
+		UPDATE_ERROR(uv, mp ? BGP_UPDATE_RESET : BGP_UPDATE_DISCARD, BGP_UPD_ATTR_LIST,
+			     NULL, 0, "UPDATE: %s appears twice", rule->name);
 		return;
 	}
-	c->seen[type] = true;
-	if (rule->ibgp_only && !c->ibgp)
+	uv->seen[type] = true;
+	if (rule->ibgp_only && !uv->ibgp)
 		return;
 	if ((flags & (FLAG_OPTIONAL | FLAG_TRANSITIVE)) != rule->flags)
-		UPDATE_ERROR(c, BGP_UPDATE_WITHDRAW, BGP_UPD_FLAGS, at, n,
+		UPDATE_ERROR(uv, BGP_UPDATE_WITHDRAW, BGP_UPD_FLAGS, at, n,
 			     "UPDATE: %s has flags 0x%02x", rule->name, flags);
-	else if (!value_is_valid(c, type, rule, v))
-		UPDATE_ERROR(c, rule->on_error, BGP_UPD_OPTIONAL, at, n,
+	else if (!value_is_valid(uv, type, rule, v))
+		UPDATE_ERROR(uv, rule->on_error, BGP_UPD_OPTIONAL, at, n,
 			     "UPDATE: %s is malformed (%zu octets)", rule->name, n);
 }
 
 /* Validates all attributes, stopping at one that overruns the list (RFC 7606 section 4). */
-static void check_attrs(struct update_validation *c, struct rd r)
+static void check_attrs(struct update_validation *uv, struct rd r)
 {
 	while (rd_left(&r) > 0) {
 		const uint8_t *at = r.p;
@@ -191,26 +191,26 @@ static void check_attrs(struct update_validation *c, struct rd r)
 		struct rd v = rd_sub(&r, len);
 
 		if (r.bad) {
-			UPDATE_ERROR(c, BGP_UPDATE_WITHDRAW, BGP_UPD_ATTR_LIST, NULL, 0,
+			UPDATE_ERROR(uv, BGP_UPDATE_WITHDRAW, BGP_UPD_ATTR_LIST, NULL, 0,
 				     "UPDATE: attribute %u is truncated", type);
 			return;
 		}
-		c->n_attrs++;
-		check_attr(c, flags, type, v, at, (size_t)(r.p - at));
+		uv->n_attrs++;
+		check_attr(uv, flags, type, v, at, (size_t)(r.p - at));
 	}
 }
 
-static void check_missing(struct update_validation *c, bool classic)
+static void check_missing(struct update_validation *uv, bool classic)
 {
 	static const uint8_t needed[] = {ATTR_ORIGIN, ATTR_AS_PATH, ATTR_NEXT_HOP, ATTR_LOCAL_PREF};
 
 	for (size_t i = 0; i < ARRAY_SIZE(needed); i++) {
 		uint8_t type = needed[i];
 
-		if (c->seen[type] || (type == ATTR_NEXT_HOP && !classic) ||
-		    (type == ATTR_LOCAL_PREF && !c->ibgp))
+		if (uv->seen[type] || (type == ATTR_NEXT_HOP && !classic) ||
+		    (type == ATTR_LOCAL_PREF && !uv->ibgp))
 			continue;
-		UPDATE_ERROR(c, BGP_UPDATE_WITHDRAW, BGP_UPD_MISSING, &type, 1,
+		UPDATE_ERROR(uv, BGP_UPDATE_WITHDRAW, BGP_UPD_MISSING, &type, 1,
 			     "UPDATE: %s is missing", rules[type].name);
 	}
 }
@@ -218,7 +218,7 @@ static void check_missing(struct update_validation *c, bool classic)
 void bgp_update_check(const uint8_t *body, size_t len, bool as4, bool ibgp,
 		      struct bgp_update_info *info)
 {
-	struct update_validation c = {.info = info, .as4 = as4, .ibgp = ibgp};
+	struct update_validation uv = {.info = info, .as4 = as4, .ibgp = ibgp};
 	struct rd r = rd_init(body, len);
 
 	*info = (struct bgp_update_info){.action = BGP_UPDATE_OK};
@@ -227,7 +227,7 @@ void bgp_update_check(const uint8_t *body, size_t len, bool as4, bool ibgp,
 
 	if (r.bad) {
 		UPDATE_ERROR(
-			&c, BGP_UPDATE_RESET, BGP_UPD_ATTR_LIST, NULL, 0,
+			&uv, BGP_UPDATE_RESET, BGP_UPD_ATTR_LIST, NULL, 0,
 			"UPDATE: invalid withdrawn routes length or total path attribute length");
 		return;
 	}
@@ -236,11 +236,11 @@ void bgp_update_check(const uint8_t *body, size_t len, bool as4, bool ibgp,
 	bool classic = rd_left(&r) > 0;
 
 	if (!count_nlri(withdrawn, 32, &info->n_withdrawn) || !count_nlri(r, 32, &info->n_reach))
-		UPDATE_ERROR(&c, BGP_UPDATE_RESET, BGP_UPD_NETWORK, NULL, 0,
+		UPDATE_ERROR(&uv, BGP_UPDATE_RESET, BGP_UPD_NETWORK, NULL, 0,
 			     "UPDATE: a prefix is malformed");
-	check_attrs(&c, attrs);
-	if (info->n_withdrawn > 0 || c.n_attrs > 1)
+	check_attrs(&uv, attrs);
+	if (info->n_withdrawn > 0 || uv.n_attrs > 1)
 		info->eor &= rd_left(&attrs) == 0 ? BGP_FAMILY_V4 : 0;
-	if (classic || c.seen[ATTR_MP_REACH])
-		check_missing(&c, classic);
+	if (classic || uv.seen[ATTR_MP_REACH])
+		check_missing(&uv, classic);
 }

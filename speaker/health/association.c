@@ -35,15 +35,15 @@ static bool reaches_third_node(const struct health *h, const struct peer *recipi
 
 static struct heartbeat message_for(struct health *h, const struct peer *p, unsigned flags)
 {
-	const struct association *s = &p->association;
+	const struct association *assoc = &p->association;
 	struct heartbeat m = {
 		.flags = (uint8_t)(flags | (reaches_third_node(h, p) ? HEARTBEAT_HAS_IP : 0)),
 		.association = h->association,
 		.counter = ++h->counter,
-		.challenge = s->challenge,
-		.response = s->response,
-		.ack_association = s->id,
-		.ack = s->applied,
+		.challenge = assoc->challenge,
+		.response = assoc->response,
+		.ack_association = assoc->id,
+		.ack = assoc->applied,
 		.head = h->head,
 		.from_ip = h->self.node.addr,
 		.to_ip = p->node.addr,
@@ -118,18 +118,18 @@ static const struct ip *relay_next(const struct health *h, struct peer *target)
 static void message_send(struct health *h, struct peer *p, struct heartbeat *m, bool broadcast)
 {
 	static const struct link_peer all_links;
-	const struct association *s = &p->association;
+	const struct association *assoc = &p->association;
 	bool late_poll = m->flags & HEARTBEAT_FALLBACK;
 	struct fallback fallback = {0};
 
-	if (s->udp_missed > 0)
+	if (assoc->udp_missed > 0)
 		m->flags |= HEARTBEAT_FALLBACK;
-	bool wanted = s->wants_fallback || m->flags & HEARTBEAT_FALLBACK;
+	bool wanted = assoc->wants_fallback || m->flags & HEARTBEAT_FALLBACK;
 
 	if (broadcast && h->broadcasts++ < BROADCASTS_MAX)
 		fallback.link = &all_links;
-	else if (wanted && s->link.ifindex)
-		fallback.link = &s->link;
+	else if (wanted && assoc->link.ifindex)
+		fallback.link = &assoc->link;
 	/* Every node polls a peer that is down, so the relays get only a few of these polls. */
 	if (wanted && (broadcast || p->node.state != NODE_DOWN || !late_poll))
 		fallback.relay = relay_next(h, p);
@@ -138,19 +138,19 @@ static void message_send(struct health *h, struct peer *p, struct heartbeat *m, 
 
 void association_send(struct health *h, struct peer *p, unsigned flags, bool broadcast, usec_t now)
 {
-	struct association *s = &p->association;
+	struct association *assoc = &p->association;
 	struct heartbeat m = message_for(h, p, flags);
 	uint8_t records[HEARTBEAT_MAX];
 	struct wr w = wr_init(records, heartbeat_capacity(&m));
 
-	if (s->acked < h->head)
+	if (assoc->acked < h->head)
 		m.flags |= HEARTBEAT_REPLY;
-	m.base = m.last = s->acked;
-	if (s->id && p->poll.silence < h->cfg.timeout)
+	m.base = m.last = assoc->acked;
+	if (assoc->id && p->poll.silence < h->cfg.timeout)
 		m.last = records_write(h, m.base, &w);
 	m.records = rd_init(records, wr_len(&w));
-	s->sent = m.last;
-	s->retransmit_at = now + POLL_INTERVAL(h->cfg.timeout);
+	assoc->sent = m.last;
+	assoc->retransmit_at = now + POLL_INTERVAL(h->cfg.timeout);
 	message_send(h, p, &m, broadcast);
 }
 
@@ -171,13 +171,13 @@ static void ack_send(struct health *h, struct peer *p)
  */
 static void message_answer(struct health *h, struct peer *p, const struct heartbeat *m, usec_t now)
 {
-	const struct association *s = &p->association;
+	const struct association *assoc = &p->association;
 
-	if (s->acked < h->head && s->acked >= s->sent) {
+	if (assoc->acked < h->head && assoc->acked >= assoc->sent) {
 		peer_timer(h, p, now);
 		return;
 	}
-	if (s->acked < h->head)
+	if (assoc->acked < h->head)
 		peer_await_ack(h, p);
 	if (m->flags & HEARTBEAT_REPLY)
 		ack_send(h, p);
@@ -200,32 +200,32 @@ static void challenge_send(struct health *h, struct peer *p, const struct heartb
 
 static void association_begin(struct health *h, struct peer *p, uint64_t id)
 {
-	struct association *s = &p->association;
+	struct association *assoc = &p->association;
 
-	*s = (struct association){
-		.id = id, .challenge = random_id(h), .keys = s->keys, .link = s->link};
+	*assoc = (struct association){
+		.id = id, .challenge = random_id(h), .keys = assoc->keys, .link = assoc->link};
 	records_mark(p, 0);
 }
 
 static void records_apply(struct health *h, struct peer *p, struct heartbeat *m, usec_t now)
 {
-	struct association *s = &p->association;
+	struct association *assoc = &p->association;
 	struct wire_record r;
 
-	if (m->base <= s->applied && m->last > s->applied) {
+	if (m->base <= assoc->applied && m->last > assoc->applied) {
 		while (heartbeat_next_record(&m->records, &r)) {
 			const char *error = records_accept(h, p, &r);
 
 			if (error)
 				drop(h, error);
 		}
-		s->applied = m->last;
+		assoc->applied = m->last;
 	}
-	if (s->applied != m->head)
+	if (assoc->applied != m->head)
 		return;
-	if (!s->complete)
+	if (!assoc->complete)
 		records_sweep(h, p, 0);
-	s->complete = true;
+	assoc->complete = true;
 	peer_apply_status(h, p, now);
 }
 
@@ -244,29 +244,30 @@ static bool follows_interruption(const struct health *h, const struct peer *p, u
  * Counts the messages without progress, but only one per retransmission of the peer: any number of
  * acknowledgments can arrive between a lost message and its repetition.
  */
-static void stall_track(const struct health *h, struct association *s, bool progress, usec_t now)
+static void stall_track(const struct health *h, struct association *assoc, bool progress,
+			usec_t now)
 {
 	if (progress) {
-		s->stalled = 0;
-	} else if (now >= s->stall_counts_at) {
-		s->stalled++;
-		s->stall_counts_at = now + POLL_INTERVAL(h->cfg.timeout);
+		assoc->stalled = 0;
+	} else if (now >= assoc->stall_counts_at) {
+		assoc->stalled++;
+		assoc->stall_counts_at = now + POLL_INTERVAL(h->cfg.timeout);
 	}
 }
 
 static void message_accept(struct health *h, struct peer *p, struct heartbeat *m, usec_t now)
 {
-	struct association *s = &p->association;
+	struct association *assoc = &p->association;
 	usec_t interval = HEARTBEAT_INTERVAL(h->cfg.timeout);
 	uint64_t acked = m->ack_association == h->association && m->ack <= h->head ? m->ack : 0;
-	const struct association before = *s;
+	const struct association before = *assoc;
 
-	s->counter = m->counter;
-	s->response = m->challenge;
-	if (acked < s->acked)
-		s->sent = acked; /* The peer has lost records, so the transfer starts over. */
-	s->acked = acked;
-	s->wants_fallback = m->flags & HEARTBEAT_FALLBACK;
+	assoc->counter = m->counter;
+	assoc->response = m->challenge;
+	if (acked < assoc->acked)
+		assoc->sent = acked; /* The peer has lost records, so the transfer starts over. */
+	assoc->acked = acked;
+	assoc->wants_fallback = m->flags & HEARTBEAT_FALLBACK;
 	/* A node that can send but not receive has failed, so only its next reply counts. */
 	if (m->flags & HEARTBEAT_UNHEARD) {
 		h->unheard = true;
@@ -288,14 +289,14 @@ static void message_accept(struct health *h, struct peer *p, struct heartbeat *m
 	p->unanswered_since = 0;
 	h->peer_has_ip |= (m->flags & HEARTBEAT_HAS_IP) != 0;
 	records_apply(h, p, m, now);
-	stall_track(h, s, s->applied == m->head || s->applied > before.applied, now);
+	stall_track(h, assoc, assoc->applied == m->head || assoc->applied > before.applied, now);
 	/* Elections wait for an Unknown or busy peer, so its records must keep arriving. */
-	bool stalled = s->stalled >= STALLED_MAX;
+	bool stalled = assoc->stalled >= STALLED_MAX;
 
 	if (p->node.state == NODE_UNKNOWN && stalled)
 		peer_event(h, p, NODE_EV_SPEAKER_TIMEOUT, now);
-	p->node.busy = m->flags & HEARTBEAT_BUSY || (s->applied != m->head && !stalled);
-	resync_peer_replied(h, p, &before, s->applied == m->head, now);
+	p->node.busy = m->flags & HEARTBEAT_BUSY || (assoc->applied != m->head && !stalled);
+	resync_peer_replied(h, p, &before, assoc->applied == m->head, now);
 	peer_replied(h, p, now);
 	message_answer(h, p, m, now);
 	/* Neighbors synchronize their heartbeats, so that a node wakes up once per interval. */
@@ -306,29 +307,29 @@ static void message_accept(struct health *h, struct peer *p, struct heartbeat *m
 static void association_recv(struct health *h, struct peer *p, struct heartbeat *m,
 			     struct fallback path, usec_t now)
 {
-	struct association *s = &p->association;
+	struct association *assoc = &p->association;
 
-	if (m->association != s->id && m->response != s->challenge) {
+	if (m->association != assoc->id && m->response != assoc->challenge) {
 		challenge_send(h, p, m, path);
 		return;
 	}
-	if (m->association != s->id)
+	if (m->association != assoc->id)
 		association_begin(h, p, m->association);
-	if (m->counter < s->counter) {
+	if (m->counter < assoc->counter) {
 		drop(h, "replayed or reordered");
 		return;
 	}
 	if (!path.link)
 		peer_reached_by_ip(h, p);
 	if (!path.link && !path.relay)
-		s->udp_missed = 0;
-	if (m->counter == s->counter)
+		assoc->udp_missed = 0;
+	if (m->counter == assoc->counter)
 		return; /* the same message over another path or with another key */
 	if (path.link || path.relay)
-		s->udp_missed++;
+		assoc->udp_missed++;
 	if (path.link) {
-		s->link = *path.link;
-		s->ip_missed++;
+		assoc->link = *path.link;
+		assoc->ip_missed++;
 	}
 	message_accept(h, p, m, now);
 }

@@ -175,24 +175,24 @@ static bool same_destination(const struct check_request *a, const struct check_r
 }
 
 /* Ends a round, which has passed if every connection got a reply. */
-static void check_finish(struct running_check *k)
+static void check_finish(struct running_check *rc)
 {
-	bool passed = k->replies >= k->sent;
+	bool passed = rc->replies >= rc->sent;
 
-	if (k->sent == 0)
+	if (rc->sent == 0)
 		return;
-	k->passed = passed ? k->passed + 1 : 0;
-	k->failed = passed ? 0 : k->failed + 1;
-	k->sent = k->replies = 0;
+	rc->passed = passed ? rc->passed + 1 : 0;
+	rc->failed = passed ? 0 : rc->failed + 1;
+	rc->sent = rc->replies = 0;
 }
 
 /* Starts a round of `count` connections. Discards the results for a previous destination. */
-static void check_start(struct checks *c, struct running_check *k, struct check_request to,
+static void check_start(struct checks *c, struct running_check *rc, struct check_request to,
 			unsigned count)
 {
-	if (!same_destination(&k->to, &to))
-		*k = (struct running_check){.to = to};
-	k->sent = count;
+	if (!same_destination(&rc->to, &to))
+		*rc = (struct running_check){.to = to};
+	rc->sent = count;
 	for (unsigned i = 0; to.ip.family && i < count; i++) {
 		ARRAY_GROW(c->requests, c->n_requests, c->cap_requests);
 		c->requests[c->n_requests++] = to;
@@ -243,7 +243,7 @@ static struct target target_take(struct checks *c, const char *name)
 }
 
 /* Starts the next round of one check of a peer, and returns the result so far. */
-static enum check_result peer_check(struct checks *c, struct running_check *k,
+static enum check_result peer_check(struct checks *c, struct running_check *rc,
 				    const struct health_node *node, size_t family,
 				    enum check_kind kind)
 {
@@ -253,14 +253,14 @@ static enum check_result peer_check(struct checks *c, struct running_check *k,
 		return RESULT_SKIPPED;
 	if (kind == KIND_PROXY && c->translates)
 		return RESULT_TRANSLATED;
-	check_finish(k);
-	check_start(c, k,
+	check_finish(rc);
+	check_start(c, rc,
 		    kind == KIND_PROXY ? (struct check_request){to.node_ip, to.node_port}
 				       : (struct check_request){to.pod_ip, CANARY_PORT},
 		    to.node_port != 0);
-	if (k->failed >= CHECK_MISSES)
+	if (rc->failed >= CHECK_MISSES)
 		return RESULT_MISSED;
-	return k->passed > 0 ? RESULT_PASSED : RESULT_NONE;
+	return rc->passed > 0 ? RESULT_PASSED : RESULT_NONE;
 }
 
 /* Checks a peer and publishes the results. Returns false if the peer misses a check. */

@@ -54,11 +54,11 @@ static void request_count(struct health *h, struct peer *p, usec_t now)
 void resync_peer_replied(struct health *h, struct peer *p, const struct association *before,
 			 bool complete, usec_t now)
 {
-	const struct association *s = &p->association;
-	bool receiving = !complete && s->applied > before->applied;
-	bool sending = before->acked < h->resync_seq && s->acked > before->acked;
+	const struct association *assoc = &p->association;
+	bool receiving = !complete && assoc->applied > before->applied;
+	bool sending = before->acked < h->resync_seq && assoc->acked > before->acked;
 
-	if (complete && s->acked >= h->resync_seq)
+	if (complete && assoc->acked >= h->resync_seq)
 		resync_peer_done(h, p);
 	else if ((receiving || sending) && p->resync_requests > 0)
 		p->resync_requests = RESYNC_REQUESTS;

@@ -67,11 +67,11 @@ static int sock_get(struct memberships *m, struct sock **out)
 
 	if (fd < 0)
 		return -errno;
-	struct sock *h = xcalloc(1, sizeof(*h));
+	struct sock *sock = xcalloc(1, sizeof(*sock));
 
-	h->fd = fd;
-	m->socks[m->n_socks++] = h;
-	*out = h;
+	sock->fd = fd;
+	m->socks[m->n_socks++] = sock;
+	*out = sock;
 	return 0;
 }
 
@@ -85,19 +85,20 @@ static struct ipv6_mreq request_of(unsigned ifindex, const struct ip *group)
 
 static int member_join(struct memberships *m, struct member *member)
 {
-	struct sock *h = NULL;
+	struct sock *sock = NULL;
 	int r;
 
 	if (member->sock)
 		return 0;
-	r = sock_get(m, &h);
+	r = sock_get(m, &sock);
 	if (r < 0)
 		return r;
-	assert(h);
-	if (setsockopt(h->fd, IPPROTO_IPV6, IPV6_JOIN_GROUP, &member->req, sizeof(member->req)) < 0)
+	assert(sock);
+	if (setsockopt(sock->fd, IPPROTO_IPV6, IPV6_JOIN_GROUP, &member->req, sizeof(member->req)) <
+	    0)
 		return -errno;
-	member->sock = h;
-	h->n++;
+	member->sock = sock;
+	sock->n++;
 	return 0;
 }
 

@@ -226,13 +226,13 @@ static struct neighbor *neighbor_slot(struct probes *p)
 	struct neighbor *best = NULL;
 
 	for (size_t i = 0; i < NEIGHBORS_MAX; i++) {
-		struct neighbor *s = &p->neighbors[i];
+		struct neighbor *nb = &p->neighbors[i];
 
-		if (!s->used)
-			return s;
-		if (s->refs == 0 && s->kind != UNCLASSIFIED &&
-		    (!best || s->classified_at < best->classified_at))
-			best = s;
+		if (!nb->used)
+			return nb;
+		if (nb->refs == 0 && nb->kind != UNCLASSIFIED &&
+		    (!best || nb->classified_at < best->classified_at))
+			best = nb;
 	}
 	return best;
 }
@@ -244,16 +244,16 @@ static struct neighbor *neighbor_slot(struct probes *p)
 static struct neighbor *neighbor_get(struct probes *p, const struct ip *ip, const struct mac *mac,
 				     unsigned ifindex, usec_t now)
 {
-	struct neighbor *s = neighbor_find(p, mac, ifindex);
+	struct neighbor *nb = neighbor_find(p, mac, ifindex);
 
-	if (s && (s->kind == UNCLASSIFIED || s->refs > 0 ||
-		  now - s->classified_at <= PROBE_NEIGHBOR_TTL))
-		return s;
-	if (!s)
-		s = neighbor_slot(p);
-	if (!s)
+	if (nb && (nb->kind == UNCLASSIFIED || nb->refs > 0 ||
+		   now - nb->classified_at <= PROBE_NEIGHBOR_TTL))
+		return nb;
+	if (!nb)
+		nb = neighbor_slot(p);
+	if (!nb)
 		return NULL;
-	*s = (struct neighbor){
+	*nb = (struct neighbor){
 		.task = {.rounds_left = CLASSIFY_ROUNDS},
 		.used = true,
 		.mac = *mac,
@@ -261,39 +261,40 @@ static struct neighbor *neighbor_get(struct probes *p, const struct ip *ip, cons
 		.kind = UNCLASSIFIED,
 		.classified_at = now + PROBE_CLASSIFY_TIME,
 	};
-	test_ips_choose(p, ip, s->test_ips);
-	deadlines_set(&p->deadlines, &s->task.deadline, now);
-	return s;
+	test_ips_choose(p, ip, nb->test_ips);
+	deadlines_set(&p->deadlines, &nb->task.deadline, now);
+	return nb;
 }
 
-static bool is_proxy_arp(const struct neighbor *s)
+static bool is_proxy_arp(const struct neighbor *nb)
 {
 	unsigned near = 0;
 
 	for (size_t i = 0; i < NEARBY_IPS; i++)
-		if (s->replied[i])
+		if (nb->replied[i])
 			near++;
 	/*
 	 * A host may really own a nearby IPv4 address, so require replies for all nearby test IPs.
 	 */
-	return s->replied[NEARBY_IPS] || near >= (s->test_ips[0].family == IP_V6 ? 1 : NEARBY_IPS);
+	return nb->replied[NEARBY_IPS] ||
+	       near >= (nb->test_ips[0].family == IP_V6 ? 1 : NEARBY_IPS);
 }
 
-static void neighbor_classify(struct probes *p, struct neighbor *s, usec_t now)
+static void neighbor_classify(struct probes *p, struct neighbor *nb, usec_t now)
 {
-	if (s->is_node)
-		s->kind = NODE;
+	if (nb->is_node)
+		nb->kind = NODE;
 	else
-		s->kind = is_proxy_arp(s) ? ROUTER : HOST;
-	s->classified_at = now;
-	deadlines_set(&p->deadlines, &s->task.deadline, USEC_NEVER);
-	if (s->kind != HOST)
+		nb->kind = is_proxy_arp(nb) ? ROUTER : HOST;
+	nb->classified_at = now;
+	deadlines_set(&p->deadlines, &nb->task.deadline, USEC_NEVER);
+	if (nb->kind != HOST)
 		return;
 	table_for_each (&p->running, e) {
 		struct probe *probe = e->value;
 
 		for (size_t i = 0; i < probe->n_claimants; i++) {
-			if (probe->claimants[i] != s)
+			if (probe->claimants[i] != nb)
 				continue;
 			probe->task.rounds_left = 0;
 			deadlines_set(&p->deadlines, &probe->task.deadline, now);
@@ -304,17 +305,17 @@ static void neighbor_classify(struct probes *p, struct neighbor *s, usec_t now)
 static void claimant_add(struct probes *p, struct probe *probe, const struct mac *mac,
 			 unsigned ifindex, usec_t now)
 {
-	struct neighbor *s;
+	struct neighbor *nb;
 
 	if (probe->n_claimants == CLAIMANTS_MAX)
 		return;
-	s = neighbor_get(p, &probe->ip, mac, ifindex, now);
+	nb = neighbor_get(p, &probe->ip, mac, ifindex, now);
 	for (size_t i = 0; i < probe->n_claimants; i++)
-		if (probe->claimants[i] == s)
+		if (probe->claimants[i] == nb)
 			return;
-	probe->claimants[probe->n_claimants++] = s;
-	if (s) {
-		s->refs++;
+	probe->claimants[probe->n_claimants++] = nb;
+	if (nb) {
+		nb->refs++;
 		return;
 	}
 	probe->mac = *mac;
@@ -335,13 +336,13 @@ void probes_observe(struct probes *p, const struct ip *ip, const struct mac *mac
 	for (size_t i = 0; probe && i < probe->n_ifindexes; i++)
 		if (probe->ifindexes[i] == ifindex)
 			claimant_add(p, probe, mac, ifindex, now);
-	struct neighbor *s = neighbor_find(p, mac, ifindex);
+	struct neighbor *nb = neighbor_find(p, mac, ifindex);
 
-	if (!s || s->kind != UNCLASSIFIED)
+	if (!nb || nb->kind != UNCLASSIFIED)
 		return;
-	s->is_node |= node != NULL;
+	nb->is_node |= node != NULL;
 	for (size_t i = 0; i < TEST_IPS; i++)
-		s->replied[i] |= ip_eq(&s->test_ips[i], ip);
+		nb->replied[i] |= ip_eq(&nb->test_ips[i], ip);
 }
 
 /* ---- requests ---- */
@@ -387,13 +388,13 @@ static void probe_conclude(struct probes *p, struct probe *probe, usec_t now)
 	bool unknown = false;
 
 	for (size_t i = 0; i < probe->n_claimants; i++) {
-		const struct neighbor *s = probe->claimants[i];
+		const struct neighbor *nb = probe->claimants[i];
 
-		unknown |= !s;
-		if (s && s->kind == HOST)
-			host = s;
-		if (s && s->kind == UNCLASSIFIED && s->classified_at > wait)
-			wait = s->classified_at;
+		unknown |= !nb;
+		if (nb && nb->kind == HOST)
+			host = nb;
+		if (nb && nb->kind == UNCLASSIFIED && nb->classified_at > wait)
+			wait = nb->classified_at;
 	}
 	if (!host && wait > 0) { /* neighbor_classify() may resume the probe earlier. */
 		deadlines_set(&p->deadlines, &probe->task.deadline, wait > now ? wait : now + 1);
@@ -422,14 +423,14 @@ static bool probe_next_request(struct probe *probe, const struct usable_link *li
 	return false;
 }
 
-static bool neighbor_next_request(struct probes *p, struct neighbor *s,
+static bool neighbor_next_request(struct probes *p, struct neighbor *nb,
 				  const struct usable_link *links, size_t n, struct l2_frame *out)
 {
-	while (s->task.at < TEST_IPS + p->n_nodes) {
-		unsigned at = s->task.at++;
+	while (nb->task.at < TEST_IPS + p->n_nodes) {
+		unsigned at = nb->task.at++;
 		const struct ip *ip =
-			at < TEST_IPS ? &s->test_ips[at] : &p->nodes[at - TEST_IPS].ip;
-		const struct usable_link *link = l2_request_link(links, n, s->ifindex, ip);
+			at < TEST_IPS ? &nb->test_ips[at] : &p->nodes[at - TEST_IPS].ip;
+		const struct usable_link *link = l2_request_link(links, n, nb->ifindex, ip);
 
 		if (!link)
 			continue;
@@ -443,12 +444,12 @@ static bool neighbor_next_request(struct probes *p, struct neighbor *s,
 static usec_t round_finish(struct task *t, usec_t now)
 {
 	const struct probe *probe = (const struct probe *)t;
-	const struct neighbor *s = (const struct neighbor *)t;
+	const struct neighbor *nb = (const struct neighbor *)t;
 
 	t->at = 0;
 	t->rounds_left--;
 	if (!t->is_probe)
-		return t->rounds_left > 0 ? now + CLASSIFY_INTERVAL : s->classified_at;
+		return t->rounds_left > 0 ? now + CLASSIFY_INTERVAL : nb->classified_at;
 	if (t->rounds_left > 0)
 		return probe->started + (PROBE_ROUNDS - t->rounds_left) * PROBE_INTERVAL;
 	return probe->started + PROBE_REPLY_TIMEOUT;

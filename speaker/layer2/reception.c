@@ -26,9 +26,9 @@ struct link_test {
 	bool unanswered;   /* No host has replied since the last responder_test_link(). */
 };
 
-static struct link_test *link_find(const struct reception *t, unsigned ifindex)
+static struct link_test *link_find(const struct reception *rx, unsigned ifindex)
 {
-	return table_find_n(&t->links, &ifindex, sizeof(ifindex));
+	return table_find_n(&rx->links, &ifindex, sizeof(ifindex));
 }
 
 static void link_mute(struct responder *r, struct link_test *link, usec_t until)
@@ -86,16 +86,16 @@ static void links_prune(struct responder *r)
 void reception_link_added(struct responder *r, const struct usable_link *added, usec_t now)
 {
 	unsigned ifindex = added->ifindex;
-	struct reception *t = &r->reception;
-	struct link_test *link = link_find(t, ifindex);
+	struct reception *rx = &r->reception;
+	struct link_test *link = link_find(rx, ifindex);
 	bool returns = link || r->peers.lost;
 
 	if (!link) {
-		if (table_count(&t->links) >= LINKS_MAX)
+		if (table_count(&rx->links) >= LINKS_MAX)
 			links_prune(r);
 		link = xcalloc(1, sizeof(*link));
 		link->ifindex = ifindex;
-		table_set_n(&t->links, &ifindex, sizeof(ifindex), link);
+		table_set_n(&rx->links, &ifindex, sizeof(ifindex), link);
 	}
 	memcpy(link->name, added->name, sizeof(link->name));
 	if (returns)
@@ -153,19 +153,19 @@ static bool is_testable(const struct responder_peers *peers, const struct link_t
 
 void reception_peers_changed(struct responder *r, usec_t now)
 {
-	struct reception *t = &r->reception;
+	struct reception *rx = &r->reception;
 
 	if (r->peers.lost)
 		outbox_log(r->peers.log, LOG_WARN, "lost contact with all peers", NULL);
 	else
 		outbox_log(r->peers.log, LOG_INFO, "contact with peers restored", NULL);
-	t->started_at = t->request_at = now;
-	t->tested = false;
-	table_for_each (&t->links, e) {
+	rx->started_at = rx->request_at = now;
+	rx->tested = false;
+	table_for_each (&rx->links, e) {
 		struct link_test *link = e->value;
 		bool tested = r->peers.lost && is_testable(&r->peers, link);
 
-		t->tested |= tested;
+		rx->tested |= tested;
 		if (tested)
 			link_mute(r, link, USEC_NEVER);
 		else if (r->peers.lost && now < link->settled_at)
@@ -225,15 +225,15 @@ static usec_t probe_interval(const struct responder *r, usec_t now)
 
 void reception_tick(struct responder *r, usec_t now)
 {
-	struct reception *t = &r->reception;
+	struct reception *rx = &r->reception;
 
 	if (reception_deadline(r) > now)
 		return;
-	table_for_each (&t->links, e) {
+	table_for_each (&rx->links, e) {
 		struct link_test *test = e->value;
 		const struct usable_link *link = responder_find_link(r, test->ifindex);
 
-		if (link && test->muted_until == USEC_NEVER && t->request_at <= now)
+		if (link && test->muted_until == USEC_NEVER && rx->request_at <= now)
 			probes_send(r, link, test);
 		if (!test->muted_until || test->muted_until > now || r->held)
 			continue;
@@ -245,21 +245,21 @@ void reception_tick(struct responder *r, usec_t now)
 		if (link)
 			burst_link(r, link, now);
 	}
-	if (t->request_at <= now)
-		t->request_at = now + probe_interval(r, now);
+	if (rx->request_at <= now)
+		rx->request_at = now + probe_interval(r, now);
 }
 
 usec_t reception_deadline(const struct responder *r)
 {
-	const struct reception *t = &r->reception;
+	const struct reception *rx = &r->reception;
 	usec_t first = USEC_NEVER;
 
-	if (t->n_muted == 0)
+	if (rx->n_muted == 0)
 		return first;
-	table_for_each (&t->links, e) {
+	table_for_each (&rx->links, e) {
 		const struct link_test *link = e->value;
 		bool testing = link->muted_until == USEC_NEVER;
-		usec_t due = testing ? t->request_at : link->muted_until;
+		usec_t due = testing ? rx->request_at : link->muted_until;
 
 		if (link->muted_until && (testing || !r->held) && due < first)
 			first = due;
@@ -267,9 +267,9 @@ usec_t reception_deadline(const struct responder *r)
 	return first;
 }
 
-void reception_fini(struct reception *t)
+void reception_fini(struct reception *rx)
 {
-	table_for_each (&t->links, e)
+	table_for_each (&rx->links, e)
 		free(e->value);
-	table_fini(&t->links);
+	table_fini(&rx->links);
 }

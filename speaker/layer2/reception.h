@@ -36,6 +36,6 @@ void reception_observe(struct responder *r, const struct link_peer *from, const 
 void reception_tick(struct responder *r, usec_t now);
 /* Returns when to call reception_tick(), or USEC_NEVER. */
 usec_t reception_deadline(const struct responder *r);
-void reception_fini(struct reception *t);
+void reception_fini(struct reception *rx);
 
 #endif

@@ -42,44 +42,44 @@ static bool balance_is_skewed(const struct balance *b)
 	       (double)b->owned > 2 * b->fair_share + 1; /* + 1 tolerates small counts */
 }
 
-static void event_emit(const struct plan_context *p, const struct balance *b, bool unbalanced)
+static void event_emit(const struct plan_context *ctx, const struct balance *b, bool unbalanced)
 {
-	_cleanup_free_ char *pod = kube_key(p->opt->ns, p->opt->pod_name);
+	_cleanup_free_ char *pod = kube_key(ctx->opt->ns, ctx->opt->pod_name);
 	_cleanup_free_ char *text =
 		xasprintf("node %s has %zu layer 2 VIPs, its fair share is %.1f%s",
-			  p->opt->node_name, b->owned, b->fair_share,
+			  ctx->opt->node_name, b->owned, b->fair_share,
 			  unbalanced ? "; run kubectl metallb rebalance to redistribute them" : "");
 
-	outbox_event(p->outbox, API_POD, pod, unbalanced,
+	outbox_event(ctx->outbox, API_POD, pod, unbalanced,
 		     unbalanced ? "VIPsUnbalanced" : "VIPsBalanced", text);
 }
 
-bool balance_tick(struct balance_monitor *w, const struct plan_context *p, usec_t now)
+bool balance_tick(struct balance_monitor *m, const struct plan_context *ctx, usec_t now)
 {
 	struct balance b;
 	bool unbalanced;
 
-	if (now < w->due)
+	if (now < m->due)
 		return false;
-	w->due = now + BALANCE_CHECK_INTERVAL;
-	b = balance_of(&p->decisions, p->opt->node_name);
+	m->due = now + BALANCE_CHECK_INTERVAL;
+	b = balance_of(&ctx->decisions, ctx->opt->node_name);
 	unbalanced = balance_is_skewed(&b);
 	if (unbalanced !=
-	    w->unbalanced) { /* Wait for a second check, in case the change is transient. */
-		w->unbalanced = unbalanced;
+	    m->unbalanced) { /* Wait for a second check, in case the change is transient. */
+		m->unbalanced = unbalanced;
 		return false;
 	}
-	if (unbalanced ? now < w->event_at : w->event_at == 0)
+	if (unbalanced ? now < m->event_at : m->event_at == 0)
 		return false;
-	event_emit(p, &b, unbalanced);
-	w->event_at = unbalanced ? now + EVENT_REPEAT_INTERVAL : 0;
-	w->reported = unbalanced ? b : (struct balance){0};
+	event_emit(ctx, &b, unbalanced);
+	m->event_at = unbalanced ? now + EVENT_REPEAT_INTERVAL : 0;
+	m->reported = unbalanced ? b : (struct balance){0};
 	return true;
 }
 
-void balance_report(const struct balance_monitor *w, json_object *health)
+void balance_report(const struct balance_monitor *m, json_object *health)
 {
-	const struct balance *b = &w->reported;
+	const struct balance *b = &m->reported;
 
 	json_set(health, "{'imbalance':%p}",
 		 b->owned == 0 ? NULL

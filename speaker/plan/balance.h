@@ -25,11 +25,11 @@ struct balance_monitor {
 };
 
 /*
- * Emits Events on the speaker pod while the node owns too many VIPs. Call it at w->due. Returns
+ * Emits Events on the speaker pod while the node owns too many VIPs. Call it at m->due. Returns
  * whether balance_report() may have changed.
  */
-bool balance_tick(struct balance_monitor *w, const struct plan_context *p, usec_t now);
+bool balance_tick(struct balance_monitor *m, const struct plan_context *ctx, usec_t now);
 /* Sets "imbalance" in `health`, to null if the node does not own too many VIPs. */
-void balance_report(const struct balance_monitor *w, json_object *health);
+void balance_report(const struct balance_monitor *m, json_object *health);
 
 #endif

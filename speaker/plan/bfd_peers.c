@@ -12,7 +12,7 @@ struct monitored_peer {
 };
 
 struct bfd_peers {
-	const struct plan_context *p;
+	const struct plan_context *ctx;
 	struct bgp_router *router;
 	struct monitored_peer *monitored;
 	size_t n_monitored;
@@ -25,9 +25,9 @@ static void report_down(struct bfd_peers *b, const char *peer, const struct bfd_
 	_cleanup_free_ char *text = xasprintf("BFD session with %s down: %s (diagnostic: %s)",
 					      ip_format(&ev->path.remote, address), reason, diag);
 
-	outbox_log(b->p->outbox, LOG_ERROR, "BFD session down", "event", "bfdDown", "peer", peer,
+	outbox_log(b->ctx->outbox, LOG_ERROR, "BFD session down", "event", "bfdDown", "peer", peer,
 		   "address", address, "reason", reason, "diagnostic", diag, NULL);
-	plan_peer_event(b->p, peer, true, "BFDSessionDown", text);
+	plan_peer_event(b->ctx, peer, true, "BFDSessionDown", text);
 }
 
 static void report_up(struct bfd_peers *b, const char *peer, const struct bfd_event *ev)
@@ -36,9 +36,9 @@ static void report_up(struct bfd_peers *b, const char *peer, const struct bfd_ev
 	_cleanup_free_ char *text =
 		xasprintf("BFD session with %s up", ip_format(&ev->path.remote, address));
 
-	outbox_log(b->p->outbox, LOG_INFO, "BFD session up", "event", "bfdUp", "peer", peer,
+	outbox_log(b->ctx->outbox, LOG_INFO, "BFD session up", "event", "bfdUp", "peer", peer,
 		   "address", address, NULL);
-	plan_peer_event(b->p, peer, false, "BFDSessionUp", text);
+	plan_peer_event(b->ctx, peer, false, "BFDSessionUp", text);
 }
 
 void bfd_peers_event(struct bfd_peers *b, const struct bfd_event *ev, usec_t now)
@@ -53,7 +53,7 @@ void bfd_peers_event(struct bfd_peers *b, const struct bfd_event *ev, usec_t now
 		peer->bfd = ev->up ? BGP_BFD_UP : BGP_BFD_DOWN;
 		if (!ev->up && ev->reason == BFD_REASON_NEIGHBOR_ADMIN_DOWN) {
 			/* AdminDown is not a path failure (RFC 5882, section 3.2). */
-			outbox_log(b->p->outbox, LOG_INFO,
+			outbox_log(b->ctx->outbox, LOG_INFO,
 				   "BFD session administratively disabled by peer", "event",
 				   "bfdDown", "peer", name, NULL);
 			continue;
@@ -75,14 +75,14 @@ static bool session_build(const struct bgp_peer *session, const struct config *c
 			  struct bfd_session_config *out)
 {
 	const struct config_bfd *profile = config_find_bfd(cfg, peer->bfd_profile);
-	struct bfd_route w = {0};
+	struct bfd_route r = {0};
 
 	if (!profile || session->remote.family == IP_NONE || bgp_peer_has_conflict(session))
 		return false;
-	w.remote = session->remote;
-	if (!route(user, peer, &w))
+	r.remote = session->remote;
+	if (!route(user, peer, &r))
 		return false;
-	bfd_session_config_build(peer, profile, &w, out);
+	bfd_session_config_build(peer, profile, &r, out);
 	return true;
 }
 
@@ -106,7 +106,7 @@ struct bfd_session_config *bfd_peers_build(struct bfd_peers *b, bfd_route_fn *ro
 					   size_t *n)
 {
 	size_t n_peers;
-	const struct config_peer *const *peers = sessions_peers(b->p->sessions, &n_peers);
+	const struct config_peer *const *peers = sessions_peers(b->ctx->sessions, &n_peers);
 	struct bfd_session_config *out = xcalloc(n_peers + 1, sizeof(*out));
 	struct monitored_peer *monitored = xcalloc(n_peers + 1, sizeof(*monitored));
 
@@ -119,7 +119,7 @@ struct bfd_session_config *bfd_peers_build(struct bfd_peers *b, bfd_route_fn *ro
 			continue;
 		session->bfd = *peer->bfd_profile ? BGP_BFD_DOWN : BGP_BFD_UNUSED;
 		if (!*peer->bfd_profile ||
-		    !session_build(session, b->p->cfg, peer, route, user, &out[*n]))
+		    !session_build(session, b->ctx->cfg, peer, route, user, &out[*n]))
 			continue;
 		bool up = path_is_up(b, &out[*n].path);
 
@@ -134,11 +134,11 @@ struct bfd_session_config *bfd_peers_build(struct bfd_peers *b, bfd_route_fn *ro
 	return out;
 }
 
-struct bfd_peers *bfd_peers_new(const struct plan_context *p, struct bgp_router *router)
+struct bfd_peers *bfd_peers_new(const struct plan_context *ctx, struct bgp_router *router)
 {
 	struct bfd_peers *b = xcalloc(1, sizeof(*b));
 
-	b->p = p;
+	b->ctx = ctx;
 	b->router = router;
 	return b;
 }

@@ -14,7 +14,7 @@
 struct bfd_peers;
 
 /* Creates the mapping between BGP peers and BFD sessions. Borrows both arguments. */
-struct bfd_peers *bfd_peers_new(const struct plan_context *p, struct bgp_router *router);
+struct bfd_peers *bfd_peers_new(const struct plan_context *ctx, struct bgp_router *router);
 struct bfd_peers *bfd_peers_free(struct bfd_peers *b); /* Accepts and returns NULL. */
 
 /*

@@ -8,15 +8,15 @@
 
 #include "speaker/plan/context.h"
 
-/* Set `p` and zero the rest. */
+/* Set `ctx` and zero the rest. */
 struct config_errors {
-	const struct plan_context *p;
+	const struct plan_context *ctx;
 	char *logged;        /* all findings, as last logged */
 	json_object *errors; /* in the form of status.errors; NULL before the first update */
 };
 
-void config_errors_fini(struct config_errors *f);
+void config_errors_fini(struct config_errors *ce);
 /* Handles the report of a configuration build. Returns whether `errors` changed. */
-bool config_errors_update(struct config_errors *f, const struct config_report *report);
+bool config_errors_update(struct config_errors *ce, const struct config_report *report);
 
 #endif

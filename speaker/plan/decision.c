@@ -64,26 +64,26 @@ static size_t expected_size;
 
 struct applied_decision *applied_decision_new(const struct announce_decision *d)
 {
-	struct applied_decision *r = xcalloc(1, sizeof(*r));
+	struct applied_decision *applied = xcalloc(1, sizeof(*applied));
 
-	r->arena = arena_new_sized(expected_size);
-	r->d.gate = d->gate;
-	r->d.ips = arena_memdup(r->arena, d->ips, d->n_ips * sizeof(*d->ips));
-	r->d.n_ips = d->n_ips;
-	l2_copy(&r->d.l2, &d->l2, r->arena);
-	bgp_copy(&r->d.bgp, &d->bgp, d->n_ips, r->arena);
-	expected_size = arena_used(r->arena);
-	return r;
+	applied->arena = arena_new_sized(expected_size);
+	applied->d.gate = d->gate;
+	applied->d.ips = arena_memdup(applied->arena, d->ips, d->n_ips * sizeof(*d->ips));
+	applied->d.n_ips = d->n_ips;
+	l2_copy(&applied->d.l2, &d->l2, applied->arena);
+	bgp_copy(&applied->d.bgp, &d->bgp, d->n_ips, applied->arena);
+	expected_size = arena_used(applied->arena);
+	return applied;
 }
 
-struct applied_decision *applied_decision_free(struct applied_decision *r)
+struct applied_decision *applied_decision_free(struct applied_decision *applied)
 {
-	if (!r)
+	if (!applied)
 		return NULL;
-	arena_free(r->arena);
-	free(r->conflicting_owner);
-	free(r->pending_event);
-	free(r);
+	arena_free(applied->arena);
+	free(applied->conflicting_owner);
+	free(applied->pending_event);
+	free(applied);
 	return NULL;
 }
 

@@ -23,18 +23,18 @@ struct applied_decision {
 
 /* Returns a deep copy of the decision. Free the copy with applied_decision_free(). */
 struct applied_decision *applied_decision_new(const struct announce_decision *d);
-struct applied_decision *applied_decision_free(struct applied_decision *r);
+struct applied_decision *applied_decision_free(struct applied_decision *applied);
 
-/* Reports whether this node announces the Service in layer 2. `r` may be NULL. */
-static inline bool applied_decision_announces_l2(const struct applied_decision *r)
+/* Reports whether this node announces the Service in layer 2. `applied` may be NULL. */
+static inline bool applied_decision_announces_l2(const struct applied_decision *applied)
 {
-	return r && r->d.l2.reason == ANNOUNCE_YES;
+	return applied && applied->d.l2.reason == ANNOUNCE_YES;
 }
 
-/* Reports whether this node advertises the Service over BGP. `r` may be NULL. */
-static inline bool applied_decision_announces_bgp(const struct applied_decision *r)
+/* Reports whether this node advertises the Service over BGP. `applied` may be NULL. */
+static inline bool applied_decision_announces_bgp(const struct applied_decision *applied)
 {
-	return r && r->d.bgp.reason == ANNOUNCE_YES;
+	return applied && applied->d.bgp.reason == ANNOUNCE_YES;
 }
 
 /* Reports whether some node should announce the Service: it has a VIP and a serving endpoint. */

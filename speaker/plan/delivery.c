@@ -31,7 +31,7 @@ static struct endpoint_selection selection_of(const struct service_vip *v, const
 	if (is_policy_local(v))
 		return (struct endpoint_selection){.total = 1, .direct = 1};
 	for (const struct announce_host *h = c->hosts; h < c->hosts + c->n_hosts; h++) {
-		const struct health_node *host = health_find(v->p->health, h->node);
+		const struct health_node *host = health_find(v->ctx->health, h->node);
 		size_t direct = strcmp(h->node, node) == 0 ? h->n_serving : h->n_host_network;
 
 		if (host && host->state == NODE_DOWN) {
@@ -48,7 +48,7 @@ static struct endpoint_selection selection_of(const struct service_vip *v, const
 /* Reports whether a failure of the pod network keeps `node` from serving the VIP. */
 static bool lacks_pod_network(const struct service_vip *v, const struct health_node *node)
 {
-	const struct health *h = v->p->health;
+	const struct health *h = v->ctx->health;
 
 	if (health_self(h)->state == NODE_UP && health_state_count(h, NODE_DEGRADED) == 0 &&
 	    !is_cut_off(v, node))
@@ -71,7 +71,7 @@ static bool has_backend(const struct service_vip *v, const char *node)
 
 bool delivery_has_no_gateway(const struct service_vip *v, const struct health_node *node)
 {
-	return return_path_is_missing(v->p->return_paths, node, v->pool, &v->l2->ip);
+	return return_path_is_missing(v->ctx->return_paths, node, v->pool, &v->l2->ip);
 }
 
 /*
@@ -81,7 +81,7 @@ bool delivery_has_no_gateway(const struct service_vip *v, const struct health_no
  */
 static bool lacks_gateway(const struct service_vip *v, const struct health_node *node)
 {
-	const struct health *h = v->p->health;
+	const struct health *h = v->ctx->health;
 	size_t pos = 0;
 
 	if (!delivery_has_no_gateway(v, node))
@@ -143,14 +143,14 @@ static bool is_next_hop(const struct service_vip *v, const struct health_node *n
 
 bool delivery_should_withdraw(const struct service_vip *v)
 {
-	const struct health_node *self = health_self(v->p->health), *peer;
+	const struct health_node *self = health_self(v->ctx->health), *peer;
 	bool booting = self->status.faults & FAULT_NOT_VERIFIED;
 	/* Failed nodes withdraw in the order of their names. */
 	size_t total = 1, withdrawn = 1, working = 0;
 
 	if (!booting && delivery_impairment(v, self) != IMPAIRED_FORWARDING)
 		return false;
-	for (size_t pos = 0; (peer = health_next_peer(v->p->health, &pos));) {
+	for (size_t pos = 0; (peer = health_next_peer(v->ctx->health, &pos));) {
 		if (!is_next_hop(v, peer) || lacks_gateway(v, peer))
 			continue;
 		total++;
@@ -188,7 +188,7 @@ static bool has_serving_peer(const struct service_vip *v, enum serving_level lea
 	const struct health_node *peer;
 
 	/* A restarting speaker does not count, because its record may be outdated. */
-	for (size_t pos = 0; (peer = health_next_peer(v->p->health, &pos));)
+	for (size_t pos = 0; (peer = health_next_peer(v->ctx->health, &pos));)
 		if (node_is_active(peer->state) && serves_at(v, peer, least) &&
 		    is_next_hop(v, peer) && delivery_impairment(v, peer) == IMPAIRED_NOT)
 			return true;
@@ -201,7 +201,7 @@ bool delivery_should_defer(const struct service_vip *v, bool advertised)
 		return false;
 	if (!advertised)
 		return has_serving_peer(v, SERVING_DRAINING);
-	return announce_host_of(v->counts, health_self(v->p->health)->name)->best ==
+	return announce_host_of(v->counts, health_self(v->ctx->health)->name)->best ==
 		       ANNOUNCE_ENDPOINTS_DRAINING &&
 	       has_serving_peer(v, SERVING_READY);
 }

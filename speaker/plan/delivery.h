@@ -10,7 +10,7 @@
 
 /* The inputs for deciding how to announce one VIP of a Service. All pointers are borrowed. */
 struct service_vip {
-	const struct plan_context *p;
+	const struct plan_context *ctx;
 	const struct announce_service *in;
 	const struct config_pool *pool;
 	struct announce_l2_ip *l2;

@@ -15,48 +15,49 @@ struct key_set {
 	size_t n;
 };
 
-static void add(struct key_set *f, const char *key)
+static void add(struct key_set *set, const char *key)
 {
 	struct err err;
 	size_t at = 0;
 
-	while (at < f->n && strcmp(f->items[at], key) < 0)
+	while (at < set->n && strcmp(set->items[at], key) < 0)
 		at++;
-	if (f->n > LABEL_KEYS_MAX || (at < f->n && strcmp(f->items[at], key) == 0) ||
+	if (set->n > LABEL_KEYS_MAX || (at < set->n && strcmp(set->items[at], key) == 0) ||
 	    /* Skip invalid keys, which configuration validation rejects. */
 	    !label_check_key(key, &err))
 		return;
-	memmove(&f->items[at + 1], &f->items[at], (f->n - at) * sizeof(*f->items));
-	f->items[at] = key;
-	f->n++;
+	memmove(&set->items[at + 1], &set->items[at], (set->n - at) * sizeof(*set->items));
+	set->items[at] = key;
+	set->n++;
 }
 
-static void add_selector(struct key_set *f, const struct selector *s)
+static void add_selector(struct key_set *set, const struct selector *s)
 {
 	for (size_t i = 0; i < s->match_labels.n; i++)
-		add(f, s->match_labels.items[i].key);
+		add(set, s->match_labels.items[i].key);
 	for (size_t i = 0; i < s->n_exprs; i++)
-		add(f, s->exprs[i].key);
+		add(set, s->exprs[i].key);
 }
 
-static void add_advertisement(struct key_set *f, const struct l2advertisement *adv)
+static void add_advertisement(struct key_set *set, const struct l2advertisement *adv)
 {
 	for (size_t i = 0; i < adv->node_selectors.n; i++)
-		add_selector(f, &adv->node_selectors.items[i]);
+		add_selector(set, &adv->node_selectors.items[i]);
 	for (size_t i = 0; i < adv->n_preferred; i++)
-		add_selector(f, &adv->preferred[i].preference);
+		add_selector(set, &adv->preferred[i].preference);
 }
 
-bool label_keys_update(struct label_keys *l, const struct cache *w)
+bool label_keys_update(struct label_keys *l, const struct cache *cache)
 {
-	const struct kube_store *store = cache_store(w, API_L2ADVERTISEMENT);
+	const struct kube_store *store = cache_store(cache, API_L2ADVERTISEMENT);
 	const struct l2advertisement *adv;
-	struct key_set f = {{ANNOUNCE_EXCLUDE_LABEL}, 1};
+	struct key_set set = {{ANNOUNCE_EXCLUDE_LABEL}, 1};
 	struct strs keys;
 
 	for (size_t pos = 0; (adv = kube_store_next(store, &pos, NULL));)
-		add_advertisement(&f, adv);
-	keys = f.n > LABEL_KEYS_MAX ? (struct strs){all_keys, 1} : (struct strs){f.items, f.n};
+		add_advertisement(&set, adv);
+	keys = set.n > LABEL_KEYS_MAX ? (struct strs){all_keys, 1}
+				      : (struct strs){set.items, set.n};
 	if (strs_equal(&keys, &l->keys))
 		return false;
 
@@ -66,10 +67,10 @@ bool label_keys_update(struct label_keys *l, const struct cache *w)
 	return true;
 }
 
-bool label_keys_are_cached(const struct label_keys *l, const struct cache *w)
+bool label_keys_are_cached(const struct label_keys *l, const struct cache *cache)
 {
 	for (size_t i = 0; i < l->keys.n; i++)
-		if (!cache_has_labels(w, l->keys.items[i]))
+		if (!cache_has_labels(cache, l->keys.items[i]))
 			return false;
 	return true;
 }

@@ -28,8 +28,8 @@ void label_keys_fini(struct label_keys *l);
  * Collects the label keys from the node selectors of the cached L2Advertisements. Returns whether
  * the set of keys changed.
  */
-bool label_keys_update(struct label_keys *l, const struct cache *w);
+bool label_keys_update(struct label_keys *l, const struct cache *cache);
 /* Reports whether the cache has the Node labels for all keys. */
-bool label_keys_are_cached(const struct label_keys *l, const struct cache *w);
+bool label_keys_are_cached(const struct label_keys *l, const struct cache *cache);
 
 #endif

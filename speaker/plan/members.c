@@ -164,13 +164,13 @@ static void tables_clear(struct members *m)
 	table_fini(&m->hosts);
 }
 
-void members_set_pods(struct members *m, const struct cache *w, usec_t now)
+void members_set_pods(struct members *m, const struct cache *cache, usec_t now)
 {
 	const struct pod *pod;
 
 	tables_clear(m);
-	m->cache = w;
-	for (size_t pos = 0; (pod = kube_store_next(cache_store(w, API_POD), &pos, NULL));) {
+	m->cache = cache;
+	for (size_t pos = 0; (pod = kube_store_next(cache_store(cache, API_POD), &pos, NULL));) {
 		bool ready = pod->ready && !pod->obj.meta.deleting;
 		struct pod_ips *ips = table_ensure(&m->hosts, pod->node_name, sizeof(*ips));
 		struct ip ip;

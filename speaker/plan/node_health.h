@@ -12,7 +12,7 @@
 #include "speaker/plan/return_paths.h"
 
 struct node_health {
-	struct plan_context *p;
+	struct plan_context *ctx;
 	bool (*watches_fail)(void *user); /* See struct plan_spec. */
 	void *user;
 
@@ -37,8 +37,8 @@ struct node_health {
 	char *blocked_ports;        /* the "node:port" list that was last logged */
 };
 
-/* Creates p->health and p->checks, which node_health_fini() frees. */
-void node_health_init(struct node_health *n, struct plan_context *p,
+/* Creates ctx->health and ctx->checks, which node_health_fini() frees. */
+void node_health_init(struct node_health *n, struct plan_context *ctx,
 		      const struct random_source *random);
 void node_health_fini(struct node_health *n);
 
@@ -63,7 +63,7 @@ usec_t node_health_deadline(const struct node_health *n);
  * Reports whether all speakers must use MetalLB's hash election, because one of them is MetalLB's
  * or has heartbeats turned off.
  */
-bool node_health_use_hash_election(const struct plan_context *p);
+bool node_health_use_hash_election(const struct plan_context *ctx);
 /* Returns the nodes that can own VIPs, allocated in `a`. */
 struct strs node_health_eligible(const struct node_health *n, struct arena *a);
 /*

@@ -868,7 +868,7 @@ struct plan *plan_new(const struct plan_spec *spec)
 	p->ctx.sessions = sessions_new(&p->ctx, spec->router);
 	p->bfd = bfd_peers_new(&p->ctx, spec->router);
 	p->ctx.statuses = statuses_new(&p->ctx, spec->enqueue_status, spec->user);
-	p->config_errors.p = &p->ctx;
+	p->config_errors.ctx = &p->ctx;
 	p->services = services_new(&p->ctx);
 	return p;
 }

@@ -23,11 +23,12 @@ static const char *key_format(const struct config_pool *pool, bool v6, char key[
 /* Updates `path` from this node's links. Returns when the published value follows, or USEC_NEVER.
  */
 static usec_t path_update(struct path *path, const struct path *old, bool no_rules,
-			  const struct plan_context *p, const struct config_gateways *gateways,
+			  const struct plan_context *ctx, const struct config_gateways *gateways,
 			  usec_t now)
 {
 	struct return_gateway g;
-	enum gateway_state state = return_gateway_select(gateways->ips, gateways->n, p->links, &g);
+	enum gateway_state state =
+		return_gateway_select(gateways->ips, gateways->n, ctx->links, &g);
 	bool works = state == GATEWAY_USABLE && !no_rules;
 
 	*path = (struct path){works, old && old->works == works ? old->since : now, !works};
@@ -36,7 +37,7 @@ static usec_t path_update(struct path *path, const struct path *old, bool no_rul
 	/* IPv6 addresses return late after their link was briefly set down. */
 	bool settles = works || (state == GATEWAY_OFF_LINK && g.ip.family == IP_V6);
 	usec_t at =
-		path->since + (settles ? LINK_SETTLE : SUSPECT_AFTER(health_timeout(p->health)));
+		path->since + (settles ? LINK_SETTLE : SUSPECT_AFTER(health_timeout(ctx->health)));
 
 	if (now >= at)
 		return USEC_NEVER;
@@ -44,11 +45,11 @@ static usec_t path_update(struct path *path, const struct path *old, bool no_rul
 	return at;
 }
 
-void return_paths_publish(struct return_paths *r, const struct plan_context *p, usec_t now)
+void return_paths_publish(struct return_paths *r, const struct plan_context *ctx, usec_t now)
 {
 	_cleanup_(table_fini) struct table before = r->paths;
-	const struct config *cfg = p->cfg;
-	size_t n_pools = cfg && p->opt->data_plane ? cfg->n_pools : 0;
+	const struct config *cfg = ctx->cfg;
+	size_t n_pools = cfg && ctx->opt->data_plane ? cfg->n_pools : 0;
 	char key[RECORD_MAX];
 
 	table_init(&r->paths);
@@ -61,16 +62,16 @@ void return_paths_publish(struct return_paths *r, const struct plan_context *p, 
 				continue;
 			key_format(&cfg->pools[i], v6, key);
 			struct path *path = table_ensure(&r->paths, key, sizeof(*path));
-			usec_t at = path_update(path, table_find(&before, key), r->no_rules, p,
+			usec_t at = path_update(path, table_find(&before, key), r->no_rules, ctx,
 						gateways, now);
 
 			r->due = at < r->due ? at : r->due;
-			health_publish_key(p->health, RECORD_NO_GATEWAY, key, path->published);
+			health_publish_key(ctx->health, RECORD_NO_GATEWAY, key, path->published);
 		}
 	}
 	table_for_each (&before, e)
 		if (!table_find(&r->paths, e->key))
-			health_publish_key(p->health, RECORD_NO_GATEWAY, e->key, false);
+			health_publish_key(ctx->health, RECORD_NO_GATEWAY, e->key, false);
 }
 
 static void retained_delete(struct return_paths *r, const char *node)

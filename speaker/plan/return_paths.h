@@ -26,7 +26,7 @@ struct return_paths {
  * have no effect and nothing is published. Call at r->due, and when the configuration, the
  * links or r->no_rules have changed.
  */
-void return_paths_publish(struct return_paths *r, const struct plan_context *p, usec_t now);
+void return_paths_publish(struct return_paths *r, const struct plan_context *ctx, usec_t now);
 /* Call when the state of a node has changed. */
 void return_paths_node_changed(struct return_paths *r, const struct health_node *node);
 void return_paths_fini(struct return_paths *r);

@@ -32,7 +32,7 @@ struct service_state {
 };
 
 struct services {
-	struct plan_context *p;
+	struct plan_context *ctx;
 	const struct announce_view *view;
 	struct table states; /* Service key -> per-Service state */
 	size_t n_acquired;
@@ -44,19 +44,19 @@ static struct service_state *state_of(struct services *s, const char *key)
 	return table_ensure(&s->states, key, sizeof(struct service_state));
 }
 
-bool services_is_effective(const struct plan_context *p, const struct announce_decision *d,
+bool services_is_effective(const struct plan_context *ctx, const struct announce_decision *d,
 			   enum announce_protocol protocol, size_t i)
 {
 	if (announce_reason_of(d, protocol, i) != ANNOUNCE_YES)
 		return false;
 	if (protocol == ANNOUNCE_BGP)
-		return sessions_carry(p->sessions, d, i);
-	return !vip_faults_find_blocking(&p->vip_faults, &d->ips[i]);
+		return sessions_carry(ctx->sessions, d, i);
+	return !vip_faults_find_blocking(&ctx->vip_faults, &d->ips[i]);
 }
 
 static void warn(const struct services *s, const char *key, const char *reason, const char *text)
 {
-	outbox_event(s->p->outbox, API_SERVICE, key, true, reason, text);
+	outbox_event(s->ctx->outbox, API_SERVICE, key, true, reason, text);
 }
 
 /* ---- logs and Events ---- */
@@ -74,7 +74,7 @@ static size_t announced_list(const struct services *s, const struct announce_dec
 	size_t n = 0;
 
 	for (size_t i = 0; i < d->n_ips; i++)
-		if (services_is_effective(s->p, d, protocol, i))
+		if (services_is_effective(s->ctx, d, protocol, i))
 			buf_printf(out, "%s%s", n++ ? ", " : "", ip_format(&d->ips[i], ip));
 	return n;
 }
@@ -88,10 +88,10 @@ static void assigned_event_emit(const struct services *s, const char *key,
 	size_t n = announced_list(s, d, protocol, &ips);
 	bool all = n == 0 || n == d->n_ips;
 	_cleanup_free_ char *text = xasprintf(
-		"announcing from node \"%s\" with protocol \"%s\"%s%s%s", s->p->opt->node_name,
+		"announcing from node \"%s\" with protocol \"%s\"%s%s%s", s->ctx->opt->node_name,
 		protocol_names[protocol], all ? "" : ": ", all ? "" : buf_str(&ips), reason);
 
-	outbox_event(s->p->outbox, API_SERVICE, key, false, "nodeAssigned", text);
+	outbox_event(s->ctx->outbox, API_SERVICE, key, false, "nodeAssigned", text);
 }
 
 static void announced_log(const struct services *s, const char *key,
@@ -100,43 +100,45 @@ static void announced_log(const struct services *s, const char *key,
 	_cleanup_(buf_fini) struct buf ips = {0};
 
 	announced_list(s, d, protocol, &ips);
-	outbox_log(s->p->outbox, LOG_INFO, "service announced", "event", "serviceAnnounced",
+	outbox_log(s->ctx->outbox, LOG_INFO, "service announced", "event", "serviceAnnounced",
 		   "service", key, "protocol", protocol_names[protocol], "ips", buf_str(&ips),
 		   NULL);
 }
 
 /* Schedules assigned_event_emit(). `yielded` is the other owner in a split brain, or "". */
 static void assigned_event_schedule(const struct services *s, const char *key,
-				    struct applied_decision *r, const char *yielded, usec_t now)
+				    struct applied_decision *applied, const char *yielded,
+				    usec_t now)
 {
-	free(r->pending_event);
-	r->pending_event = xstrdup(yielded);
-	r->event_at = now + ASSIGNED_EVENT_DELAY;
-	kube_queue_add_after(s->p->services, key, r->event_at);
+	free(applied->pending_event);
+	applied->pending_event = xstrdup(yielded);
+	applied->event_at = now + ASSIGNED_EVENT_DELAY;
+	kube_queue_add_after(s->ctx->services, key, applied->event_at);
 }
 
 static void pending_event_emit(const struct services *s, const char *key,
-			       struct applied_decision *r, usec_t now)
+			       struct applied_decision *applied, usec_t now)
 {
-	if (!r || !r->pending_event)
+	if (!applied || !applied->pending_event)
 		return;
-	if (now < r->event_at) { /* The Service was dequeued early for another reason. */
-		kube_queue_add_after(s->p->services, key, r->event_at);
+	if (now < applied->event_at) { /* The Service was dequeued early for another reason. */
+		kube_queue_add_after(s->ctx->services, key, applied->event_at);
 		return;
 	}
-	const char *from = r->pending_event, *cause = *from ? "a split brain was resolved" : "";
+	const char *from = applied->pending_event,
+		   *cause = *from ? "a split brain was resolved" : "";
 
-	for (size_t i = 0; !*from && i < r->d.l2.n_ips; i++)
-		if (r->d.l2.ips[i].reason == ANNOUNCE_YES)
-			from = vips_last_move(s->p->vips, &r->d.ips[i], &cause);
+	for (size_t i = 0; !*from && i < applied->d.l2.n_ips; i++)
+		if (applied->d.l2.ips[i].reason == ANNOUNCE_YES)
+			from = vips_last_move(s->ctx->vips, &applied->d.ips[i], &cause);
 	_cleanup_free_ char *move =
-		xasprintf("; %s from node \"%s\": %s", *r->pending_event ? "reclaimed" : "moved",
-			  from, cause);
+		xasprintf("; %s from node \"%s\": %s",
+			  *applied->pending_event ? "reclaimed" : "moved", from, cause);
 
-	assigned_event_emit(s, key, &r->d, ANNOUNCE_LAYER2, *from ? move : "");
-	outbox_annotate(s->p->outbox, cause, from);
-	free(r->pending_event);
-	r->pending_event = NULL;
+	assigned_event_emit(s, key, &applied->d, ANNOUNCE_LAYER2, *from ? move : "");
+	outbox_annotate(s->ctx->outbox, cause, from);
+	free(applied->pending_event);
+	applied->pending_event = NULL;
 }
 
 static void withdrawn_log(const struct services *s, const char *key,
@@ -144,7 +146,7 @@ static void withdrawn_log(const struct services *s, const char *key,
 {
 	char text[IP_STR_MAX];
 
-	outbox_log(s->p->outbox, LOG_INFO, "service withdrawn", "event", "serviceWithdrawn",
+	outbox_log(s->ctx->outbox, LOG_INFO, "service withdrawn", "event", "serviceWithdrawn",
 		   "service", key, "protocol", protocol_names[protocol], "ip", ip_format(ip, text),
 		   "reason", reason, NULL);
 }
@@ -172,23 +174,23 @@ static bool has_gained(const struct announce_decision *old, const struct announc
  * Reports the VIPs that this node has gained, as soon as an interface or a BGP session carries
  * them. A link or session that flaps afterward is not reported for each Service again.
  */
-static void report_announced(struct services *s, const char *key, struct applied_decision *r,
+static void report_announced(struct services *s, const char *key, struct applied_decision *applied,
 			     enum announce_protocol protocol, usec_t now)
 {
 	size_t *n_reported = &state_of(s, key)->n_reported[protocol];
 	size_t n = 0;
 
-	for (size_t i = 0; i < r->d.n_ips; i++)
-		if (services_is_effective(s->p, &r->d, protocol, i))
+	for (size_t i = 0; i < applied->d.n_ips; i++)
+		if (services_is_effective(s->ctx, &applied->d, protocol, i))
 			n++;
 	if (n <= *n_reported)
 		return;
 	*n_reported = n;
-	announced_log(s, key, &r->d, protocol);
+	announced_log(s, key, &applied->d, protocol);
 	if (protocol == ANNOUNCE_BGP)
-		assigned_event_emit(s, key, &r->d, protocol, "");
+		assigned_event_emit(s, key, &applied->d, protocol, "");
 	else
-		assigned_event_schedule(s, key, r, "", now);
+		assigned_event_schedule(s, key, applied, "", now);
 }
 
 /* Returns the reason for withdrawing a VIP. `d` is NULL if the Service was deleted. */
@@ -253,7 +255,7 @@ static void report_missing_interfaces(const struct services *s, const char *key,
 			continue;
 		_cleanup_(arena_freep) struct arena *a = arena_new();
 		_cleanup_(buf_fini) struct buf text = {0};
-		struct strs local = links_names(s->p->links, a);
+		struct strs local = links_names(s->ctx->links, a);
 
 		local = strs_sorted(a, &local);
 		/* The first clause matches MetalLB's Event, because users search for it. */
@@ -261,7 +263,7 @@ static void report_missing_interfaces(const struct services *s, const char *key,
 			&text,
 			"the interfaces specified by LB IP \"%s\" doesn't exist in assigned node "
 			"\"%s\" with protocol \"layer2\": the L2Advertisements name ",
-			ip_format(&d->ips[i], ip), s->p->opt->node_name);
+			ip_format(&d->ips[i], ip), s->ctx->opt->node_name);
 		add_names(&d->l2.ips[i].interfaces, &text);
 		buf_add_str(&text,
 			    local.n ? ", but the node has " : ", and all interfaces are excluded");
@@ -281,13 +283,13 @@ static void report_gateways(const struct services *s, const char *key,
 		char ip[IP_STR_MAX];
 
 		if (!decision_is_gateway(d, &d->ips[i]) || decision_is_gateway(old, &d->ips[i]) ||
-		    unannounced_has_earlier_neighbor(s->p, &d->ips[i]))
+		    unannounced_has_earlier_neighbor(s->ctx, &d->ips[i]))
 			continue;
 		_cleanup_free_ char *text =
 			xasprintf("%s is the default gateway of node \"%s\", which does not "
 				  "announce it; add it to the pool's spec.avoidAddresses, and "
 				  "recreate the Service",
-				  ip_format(&d->ips[i], ip), s->p->opt->node_name);
+				  ip_format(&d->ips[i], ip), s->ctx->opt->node_name);
 
 		warn(s, key, "GatewayIPAllocated", text);
 	}
@@ -313,7 +315,7 @@ static void bgp_apply(struct services *s, const char *key, const struct announce
 		state_of(s, key)->n_reported[ANNOUNCE_BGP] = 0;
 	report_withdrawn(s, key, old, d, ANNOUNCE_BGP);
 	if (d->bgp.n_routes > 0 || (old && old->bgp.n_routes > 0))
-		sessions_invalidate_routes(s->p->sessions);
+		sessions_invalidate_routes(s->ctx->sessions);
 }
 
 static bool has_reason(const struct announce_decision *d, enum announce_reason reason)
@@ -332,7 +334,7 @@ static void invalid_ip_log(const struct services *s, const char *key,
 
 	for (size_t i = 0; i < ARRAY_SIZE(bad); i++)
 		if (has_reason(d, bad[i]) && !has_reason(old, bad[i]))
-			outbox_log_limited(s->p->outbox, LOG_ERROR, "service cannot be announced",
+			outbox_log_limited(s->ctx->outbox, LOG_ERROR, "service cannot be announced",
 					   "service", key, "reason", announce_reason_text(bad[i]),
 					   NULL);
 }
@@ -344,30 +346,31 @@ static void invalid_ip_log(const struct services *s, const char *key,
  */
 void services_l2_status_added(struct services *s, const char *key, const char *node)
 {
-	struct applied_decision *r = table_find(&s->p->decisions, key);
+	struct applied_decision *applied = table_find(&s->ctx->decisions, key);
 
-	if (!applied_decision_announces_l2(r) || strcmp(node, s->p->opt->node_name) == 0)
+	if (!applied_decision_announces_l2(applied) || strcmp(node, s->ctx->opt->node_name) == 0)
 		return;
-	for (size_t i = 0; i < r->d.l2.n_ips; i++)
-		if (r->d.l2.ips[i].winner && strcmp(r->d.l2.ips[i].winner, node) == 0)
+	for (size_t i = 0; i < applied->d.l2.n_ips; i++)
+		if (applied->d.l2.ips[i].winner && strcmp(applied->d.l2.ips[i].winner, node) == 0)
 			return; /* The node owns another VIP of the Service. */
-	free(r->conflicting_owner);
-	r->conflicting_owner = xstrdup(node);
+	free(applied->conflicting_owner);
+	applied->conflicting_owner = xstrdup(node);
 }
 
 void services_l2_status_deleted(struct services *s, const char *key, const char *node, usec_t now)
 {
-	struct applied_decision *r = table_find(&s->p->decisions, key);
+	struct applied_decision *applied = table_find(&s->ctx->decisions, key);
 
-	if (!r || !r->conflicting_owner || strcmp(r->conflicting_owner, node) != 0)
+	if (!applied || !applied->conflicting_owner ||
+	    strcmp(applied->conflicting_owner, node) != 0)
 		return;
-	free(r->conflicting_owner);
-	r->conflicting_owner = NULL;
+	free(applied->conflicting_owner);
+	applied->conflicting_owner = NULL;
 	/* A pending Event is postponed, so that it follows the other node's own delayed Event. */
-	if (r->pending_event)
-		r->event_at = now + ASSIGNED_EVENT_DELAY;
+	if (applied->pending_event)
+		applied->event_at = now + ASSIGNED_EVENT_DELAY;
 	else
-		assigned_event_schedule(s, key, r, node, now);
+		assigned_event_schedule(s, key, applied, node, now);
 }
 
 static void pending_event_move(struct applied_decision *new, struct applied_decision *old)
@@ -379,7 +382,7 @@ static void pending_event_move(struct applied_decision *new, struct applied_deci
 
 static void apply(struct services *s, const char *key, const struct announce_decision *d)
 {
-	struct applied_decision *applied = table_find(&s->p->decisions, key);
+	struct applied_decision *applied = table_find(&s->ctx->decisions, key);
 	const struct announce_decision *old = applied ? &applied->d : NULL;
 
 	bool same_ips = old && decision_same_ips(old, d);
@@ -390,9 +393,9 @@ static void apply(struct services *s, const char *key, const struct announce_dec
 		return;
 	invalid_ip_log(s, key, old, d);
 	report_gateways(s, key, old, d);
-	s->p->changes |= PLAN_DECISIONS;
+	s->ctx->changes |= PLAN_DECISIONS;
 	if (decision_has_shares(old) || decision_has_shares(d))
-		s->p->changes |= PLAN_SHARES;
+		s->ctx->changes |= PLAN_SHARES;
 	if (l2)
 		l2_apply(s, key, old, d);
 	if (bgp)
@@ -404,24 +407,24 @@ static void apply(struct services *s, const char *key, const struct announce_dec
 		applied->conflicting_owner = NULL;
 		pending_event_move(new, applied);
 	}
-	table_set(&s->p->decisions, key, new);
+	table_set(&s->ctx->decisions, key, new);
 	applied_decision_free(applied);
-	statuses_enqueue(s->p->statuses, key);
+	statuses_enqueue(s->ctx->statuses, key);
 }
 
 static void apply_deletion(struct services *s, const char *key)
 {
-	struct applied_decision *old = table_del(&s->p->decisions, key);
+	struct applied_decision *old = table_del(&s->ctx->decisions, key);
 
 	if (!old)
 		return;
-	s->p->changes |= PLAN_DECISIONS;
+	s->ctx->changes |= PLAN_DECISIONS;
 	if (decision_has_shares(&old->d))
-		s->p->changes |= PLAN_SHARES;
+		s->ctx->changes |= PLAN_SHARES;
 	report_withdrawn(s, key, &old->d, NULL, ANNOUNCE_LAYER2);
 	if (report_withdrawn(s, key, &old->d, NULL, ANNOUNCE_BGP))
-		sessions_invalidate_routes(s->p->sessions);
-	statuses_enqueue(s->p->statuses, key);
+		sessions_invalidate_routes(s->ctx->sessions);
+	statuses_enqueue(s->ctx->statuses, key);
 	applied_decision_free(old);
 }
 
@@ -431,10 +434,10 @@ static void apply_deletion(struct services *s, const char *key)
 static bool decide(const struct services *s, const char *key, struct arena *a,
 		   struct announce_service *in, struct announce_decision *d)
 {
-	struct multimap_list slices = cache_find_by_service(s->p->cache, API_ENDPOINTSLICE, key);
+	struct multimap_list slices = cache_find_by_service(s->ctx->cache, API_ENDPOINTSLICE, key);
 
 	*in = (struct announce_service){
-		.svc = kube_store_find(cache_store(s->p->cache, API_SERVICE), key),
+		.svc = kube_store_find(cache_store(s->ctx->cache, API_SERVICE), key),
 		.slices = (const void *)slices.items,
 		.n_slices = slices.n,
 	};
@@ -447,14 +450,14 @@ static bool decide(const struct services *s, const char *key, struct arena *a,
 static void vips_sync(struct services *s, const char *key, const struct service *svc,
 		      const struct announce_decision *d)
 {
-	const struct applied_decision *old = table_find(&s->p->decisions, key);
+	const struct applied_decision *old = table_find(&s->ctx->decisions, key);
 	size_t at;
 
 	for (size_t i = 0; old && i < old->d.l2.n_ips; i++)
 		if (d->l2.n_ips == 0 || !decision_find_ip(d, &old->d.ips[i], &at))
-			vips_remove_service(s->p->vips, &old->d.ips[i], key);
+			vips_remove_service(s->ctx->vips, &old->d.ips[i], key);
 	for (size_t i = 0; svc && i < d->l2.n_ips; i++)
-		vips_add_service(s->p->vips, &d->ips[i], key, announce_assigned_at(svc));
+		vips_add_service(s->ctx->vips, &d->ips[i], key, announce_assigned_at(svc));
 }
 
 /*
@@ -464,12 +467,12 @@ static void vips_sync(struct services *s, const char *key, const struct service 
 static void first_announcement_update(struct services *s, const char *key,
 				      const struct announce_decision *d, usec_t now)
 {
-	const struct applied_decision *old = table_find(&s->p->decisions, key);
+	const struct applied_decision *old = table_find(&s->ctx->decisions, key);
 	struct service_state *state = state_of(s, key);
 	bool was_announceable = old && decision_same_ips(&old->d, d) && state->has_endpoints;
 
 	state->has_endpoints = d->counts->n_serving > 0;
-	if (s->p->first_pass_done && state->has_endpoints && !was_announceable)
+	if (s->ctx->first_pass_done && state->has_endpoints && !was_announceable)
 		state->first_announcement = now + RULES_WAIT;
 }
 
@@ -493,15 +496,15 @@ static void sharer_add(struct services *s, const char *key, struct service_vip *
 	 * MetalLB speakers elect an owner for each Service separately. If this node wins for any
 	 * Service that shares the VIP, they expect this node to reply to ARP and NDP.
 	 */
-	if (s->p->hash_election && other->reason == ANNOUNCE_YES && v->l2->reason != ANNOUNCE_YES)
+	if (s->ctx->hash_election && other->reason == ANNOUNCE_YES && v->l2->reason != ANNOUNCE_YES)
 		v->l2->n_candidates = 0;
 	if (v->l2->n_candidates == 0 && other->n_candidates > 0) {
 		v->in = in;
 		v->counts = d.counts;
 	}
-	bool narrow = !s->p->hash_election &&
+	bool narrow = !s->ctx->hash_election &&
 		      strcmp(in->svc->obj.meta.namespace, v->in->svc->obj.meta.namespace) == 0;
-	bool split = !announce_l2_share(v->l2, other, narrow, s->p->opt->node_name, v->arena);
+	bool split = !announce_l2_share(v->l2, other, narrow, s->ctx->opt->node_name, v->arena);
 
 	if (split && !state->split && v->l2->reason == ANNOUNCE_YES)
 		warn(s, key, "SharedIPNoCommonNode",
@@ -513,19 +516,19 @@ static void sharer_add(struct services *s, const char *key, struct service_vip *
 static void vip_elect(struct services *s, const char *key, struct service_vip v, const char *follow,
 		      usec_t now)
 {
-	struct strs sharers = vips_services(s->p->vips, &v.l2->ip);
-	struct vip_request request = {follow, statuses_l2_nodes(s->p->statuses, key, v.arena),
+	struct strs sharers = vips_services(s->ctx->vips, &v.l2->ip);
+	struct vip_request request = {follow, statuses_l2_nodes(s->ctx->statuses, key, v.arena),
 				      state_of(s, key)->first_announcement};
 	struct announce_l2_ip shared = *v.l2;
 
 	if (strcmp(sharers.items[0], key) != 0) {
-		vips_enqueue(s->p->vips, &v.l2->ip);
+		vips_enqueue(s->ctx->vips, &v.l2->ip);
 		return;
 	}
 	v.l2 = &shared;
 	for (size_t i = 1; i < sharers.n; i++)
 		sharer_add(s, sharers.items[i], &v);
-	vips_elect(s->p->vips, &v, &request, now);
+	vips_elect(s->ctx->vips, &v, &request, now);
 }
 
 static void routes_withdraw(struct announce_decision *d, size_t ip, enum announce_reason reason,
@@ -551,18 +554,18 @@ static void failover_apply(struct services *s, const char *key, const struct ann
 			   struct announce_decision *d, bool serving, struct arena *a, usec_t now)
 {
 	struct announce_l2_ip *ips = arena_memdup(a, d->l2.ips, d->l2.n_ips * sizeof(*ips));
-	const struct applied_decision *old = table_find(&s->p->decisions, key);
+	const struct applied_decision *old = table_find(&s->ctx->decisions, key);
 
 	for (size_t i = 0; i < d->l2.n_ips; i++) {
-		struct service_vip v = {s->p, in, d->pools[i], &ips[i], a, d->counts};
+		struct service_vip v = {s->ctx, in, d->pools[i], &ips[i], a, d->counts};
 		/* At startup, the routers may still have the route of the previous speaker. */
-		bool advertised = !s->p->first_pass_done ||
+		bool advertised = !s->ctx->first_pass_done ||
 				  (old && announces(&old->d, ANNOUNCE_BGP, &d->ips[i]));
 
 		vip_elect(s, key, v, i > 0 ? ips[0].winner : NULL, now);
-		vips_describe(s->p->vips, &ips[i]);
+		vips_describe(s->ctx->vips, &ips[i]);
 		ips[i].winner = arena_strdup(a, ips[i].winner);
-		vips_filter_shares(s->p->vips, &v, now);
+		vips_filter_shares(s->ctx->vips, &v, now);
 		if (d->bgp.reasons[i] != ANNOUNCE_YES)
 			continue;
 		if (delivery_should_withdraw(&v))
@@ -587,20 +590,20 @@ void services_reconcile(struct services *s, const char *key, usec_t now)
 	vips_sync(s, key, in.svc, &d);
 	if (!exists) {
 		table_del(&s->states, key);
-		serving_remove(s->p->serving, key);
+		serving_remove(s->ctx->serving, key);
 		apply_deletion(s, key);
 		return;
 	}
-	bool serving = serving_update(s->p->serving, key, &in, &d, now);
+	bool serving = serving_update(s->ctx->serving, key, &in, &d, now);
 
 	if (d.gate == ANNOUNCE_YES) {
 		first_announcement_update(s, key, &d, now);
 		failover_apply(s, key, &in, &d, serving, a, now);
 	}
-	serving_publish(s->p->serving, key, d.bgp.reason == ANNOUNCE_YES, now);
+	serving_publish(s->ctx->serving, key, d.bgp.reason == ANNOUNCE_YES, now);
 	apply(s, key, &d);
-	struct applied_decision *applied = table_find(&s->p->decisions, key);
-	struct unannounced_input report = {s->p, key, &in, &d, a};
+	struct applied_decision *applied = table_find(&s->ctx->decisions, key);
+	struct unannounced_input report = {s->ctx, key, &in, &d, a};
 
 	report_announced(s, key, applied, ANNOUNCE_LAYER2, now);
 	report_announced(s, key, applied, ANNOUNCE_BGP, now);
@@ -611,26 +614,26 @@ void services_reconcile(struct services *s, const char *key, usec_t now)
 void services_updated(struct services *s, const char *key, const struct service *before,
 		      const struct service *after)
 {
-	const struct applied_decision *r = table_find(&s->p->decisions, key);
+	const struct applied_decision *applied = table_find(&s->ctx->decisions, key);
 
-	for (size_t i = 0; r && i < r->d.l2.n_ips; i++) {
-		const char *primary = vips_services(s->p->vips, &r->d.ips[i]).items[0];
+	for (size_t i = 0; applied && i < applied->d.l2.n_ips; i++) {
+		const char *primary = vips_services(s->ctx->vips, &applied->d.ips[i]).items[0];
 
 		if (changes_request_reelection(before, after, primary))
-			vips_reelect(s->p->vips, &r->d.ips[i]);
+			vips_reelect(s->ctx->vips, &applied->d.ips[i]);
 	}
 }
 
 void services_enqueue_all(struct services *s)
 {
-	const struct kube_store *store = cache_store(s->p->cache, API_SERVICE);
+	const struct kube_store *store = cache_store(s->ctx->cache, API_SERVICE);
 	const char *key;
 	size_t pos = 0;
 
 	while (kube_store_next(store, &pos, &key))
-		kube_queue_add(s->p->services, key);
-	table_for_each (&s->p->decisions, e)
-		kube_queue_add(s->p->services, e->key);
+		kube_queue_add(s->ctx->services, key);
+	table_for_each (&s->ctx->decisions, e)
+		kube_queue_add(s->ctx->services, e->key);
 }
 
 void services_set_view(struct services *s, const struct announce_view *view)
@@ -649,17 +652,17 @@ size_t services_take_acquired(struct services *s)
 void services_freeze(struct services *s)
 {
 	s->frozen = true;
-	table_for_each (&s->p->decisions, e)
+	table_for_each (&s->ctx->decisions, e)
 		pending_event_emit(s, e->key, e->value, USEC_NEVER);
 }
 
 /* ---- lifecycle ---- */
 
-struct services *services_new(struct plan_context *p)
+struct services *services_new(struct plan_context *ctx)
 {
 	struct services *s = xcalloc(1, sizeof(*s));
 
-	s->p = p;
+	s->ctx = ctx;
 	return s;
 }
 
@@ -668,9 +671,9 @@ struct services *services_free(struct services *s)
 	if (!s)
 		return NULL;
 	table_fini(&s->states);
-	table_for_each (&s->p->decisions, e)
+	table_for_each (&s->ctx->decisions, e)
 		applied_decision_free(e->value);
-	table_fini(&s->p->decisions);
+	table_fini(&s->ctx->decisions);
 	free(s);
 	return NULL;
 }

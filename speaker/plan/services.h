@@ -11,8 +11,8 @@
 
 struct services;
 
-/* Creates the reconciler, which maintains p->decisions. */
-struct services *services_new(struct plan_context *p);
+/* Creates the reconciler, which maintains ctx->decisions. */
+struct services *services_new(struct plan_context *ctx);
 struct services *services_free(struct services *s); /* Accepts and returns NULL. */
 /* Sets the view of nodes and configuration, which is borrowed until the next call. */
 void services_set_view(struct services *s, const struct announce_view *view);
@@ -34,7 +34,7 @@ void services_l2_status_deleted(struct services *s, const char *key, const char 
  * Reports whether this node has decided to announce VIP number i of `d` with the protocol, and has
  * a usable interface or an established session for it.
  */
-bool services_is_effective(const struct plan_context *p, const struct announce_decision *d,
+bool services_is_effective(const struct plan_context *ctx, const struct announce_decision *d,
 			   enum announce_protocol protocol, size_t i);
 /* Returns how many Services this node has started to announce in layer 2 since the last call. */
 size_t services_take_acquired(struct services *s);

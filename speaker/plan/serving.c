@@ -24,7 +24,7 @@ struct local_service {
 };
 
 struct serving {
-	struct plan_context *p;
+	struct plan_context *ctx;
 	struct table services;    /* Service key -> struct local_service */
 	struct kube_queue *polls; /* the keys of the Services that may be waiting */
 	/* the keys of the Services whose new route awaits serving_routes_sent() */
@@ -43,11 +43,11 @@ enum serving_level serving_level_of(const struct health_node *node, const struct
 	return level == SERVING_DRAINING || level == SERVING_READY ? level : SERVING_NONE;
 }
 
-static void level_publish(const struct serving *t, const char *key, enum serving_level level)
+static void level_publish(const struct serving *serving, const char *key, enum serving_level level)
 {
 	uint8_t value = (uint8_t)level;
 
-	health_publish(t->p->health, RECORD_SERVING, key, &value,
+	health_publish(serving->ctx->health, RECORD_SERVING, key, &value,
 		       level == SERVING_NONE ? 0 : sizeof(value));
 }
 
@@ -59,10 +59,11 @@ static bool is_waiting(const struct local_service *s, usec_t now)
 }
 
 /* Uses node IPs rather than loopback, on which kube-proxy's nftables mode does not listen. */
-static void targets_find(const struct serving *t, struct local_service *s,
+static void targets_find(const struct serving *serving, struct local_service *s,
 			 const struct announce_decision *d)
 {
-	const struct node *node = cache_find(t->p->cache, API_NODE, NULL, t->p->opt->node_name);
+	const struct node *node =
+		cache_find(serving->ctx->cache, API_NODE, NULL, serving->ctx->opt->node_name);
 
 	s->n_targets = s->n_confirmed = 0;
 	for (size_t i = 0; node && i < d->n_ips && s->n_targets < ARRAY_SIZE(s->targets); i++) {
@@ -76,34 +77,34 @@ static void targets_find(const struct serving *t, struct local_service *s,
 	}
 }
 
-static void wait_begin(struct serving *t, const char *key, struct local_service *s,
+static void wait_begin(struct serving *serving, const char *key, struct local_service *s,
 		       const struct announce_decision *d, usec_t now)
 {
 	/* A starting speaker resumes the announcements of its predecessor, whose wait is over. */
-	if (!t->p->first_pass_done) {
+	if (!serving->ctx->first_pass_done) {
 		s->wait_end = 0;
 		return;
 	}
 	s->wait_min = now + RULES_WAIT;
 	s->wait_limit = now + RULES_WAIT_MAX;
 	s->route_sent_at = 0;
-	targets_find(t, s, d);
+	targets_find(serving, s, d);
 	/* A port counts as closed or silent only after a poll, which may be slow to start. */
 	s->wait_end = s->port && s->n_targets > 0 ? s->wait_limit : s->wait_min;
-	kube_queue_add(t->polls, key);
+	kube_queue_add(serving->polls, key);
 }
 
-bool serving_update(struct serving *t, const char *key, const struct announce_service *in,
+bool serving_update(struct serving *serving, const char *key, const struct announce_service *in,
 		    const struct announce_decision *d, usec_t now)
 {
-	const char *node = t->p->opt->node_name;
+	const char *node = serving->ctx->opt->node_name;
 
 	if (d->gate != ANNOUNCE_YES || strcmp(in->svc->external_traffic_policy, "Local") != 0 ||
 	    announce_host_of(d->counts, node)->best == ANNOUNCE_ENDPOINTS_NONE) {
-		serving_remove(t, key);
+		serving_remove(serving, key);
 		return false;
 	}
-	struct local_service *s = table_ensure(&t->services, key, sizeof(*s));
+	struct local_service *s = table_ensure(&serving->services, key, sizeof(*s));
 	const struct announce_host *host = announce_host_of(d->counts, node);
 	bool had_ready_pod = s->has_ready_pod;
 
@@ -111,29 +112,31 @@ bool serving_update(struct serving *t, const char *key, const struct announce_se
 	s->has_terminating_pod = host->has_terminating;
 	s->port = in->svc->health_check_node_port;
 	if (s->has_ready_pod && !had_ready_pod)
-		wait_begin(t, key, s, d, now);
+		wait_begin(serving, key, s, d, now);
 	if (is_waiting(s, now))
-		kube_queue_add_after(t->p->services, key, s->wait_end);
+		kube_queue_add_after(serving->ctx->services, key, s->wait_end);
 	return s->has_ready_pod && !is_waiting(s, now);
 }
 
 /* Returns the time that this node's route gets to reach the routers before another one leaves. */
-static usec_t route_overlap(const struct serving *t)
+static usec_t route_overlap(const struct serving *serving)
 {
-	return t->p->opt->backend == BACKEND_FRR_K8S ? ROUTE_OVERLAP_FRR_K8S : ROUTE_OVERLAP;
+	return serving->ctx->opt->backend == BACKEND_FRR_K8S ? ROUTE_OVERLAP_FRR_K8S
+							     : ROUTE_OVERLAP;
 }
 
 /* Returns when the peers may learn that this node is ready, or USEC_NEVER if that is still open. */
-static usec_t ready_time(const struct serving *t, const struct local_service *s, bool advertised)
+static usec_t ready_time(const struct serving *serving, const struct local_service *s,
+			 bool advertised)
 {
 	if (!advertised || !s->wait_end)
 		return s->wait_end;
-	return s->route_sent_at ? s->route_sent_at + route_overlap(t) : USEC_NEVER;
+	return s->route_sent_at ? s->route_sent_at + route_overlap(serving) : USEC_NEVER;
 }
 
-void serving_publish(struct serving *t, const char *key, bool advertised, usec_t now)
+void serving_publish(struct serving *serving, const char *key, bool advertised, usec_t now)
 {
-	const struct local_service *s = table_find(&t->services, key);
+	const struct local_service *s = table_find(&serving->services, key);
 	enum serving_level level = SERVING_NONE;
 
 	if (!s)
@@ -141,68 +144,70 @@ void serving_publish(struct serving *t, const char *key, bool advertised, usec_t
 	if (advertised && s->has_terminating_pod)
 		level = SERVING_DRAINING;
 	if (s->has_ready_pod) {
-		usec_t due = ready_time(t, s, advertised);
+		usec_t due = ready_time(serving, s, advertised);
 
 		if (now >= due)
 			level = SERVING_READY;
 		else if (due != USEC_NEVER)
-			kube_queue_add_after(t->p->services, key, due);
+			kube_queue_add_after(serving->ctx->services, key, due);
 		else if (!is_waiting(s, now))
-			kube_queue_add(t->unsent, key);
+			kube_queue_add(serving->unsent, key);
 	}
-	level_publish(t, key, level);
+	level_publish(serving, key, level);
 }
 
-void serving_routes_sent(struct serving *t, usec_t now)
+void serving_routes_sent(struct serving *serving, usec_t now)
 {
 	const char *key;
 
-	while (kube_queue_pop(t->unsent, now, &key)) {
-		struct local_service *s = table_find(&t->services, key);
+	while (kube_queue_pop(serving->unsent, now, &key)) {
+		struct local_service *s = table_find(&serving->services, key);
 
 		if (s && !is_waiting(s, now)) {
 			s->route_sent_at = now;
-			kube_queue_add_after(t->p->services, key, now + route_overlap(t));
+			kube_queue_add_after(serving->ctx->services, key,
+					     now + route_overlap(serving));
 		}
-		kube_queue_done(t->unsent, key);
+		kube_queue_done(serving->unsent, key);
 	}
 }
 
-void serving_remove(struct serving *t, const char *key)
+void serving_remove(struct serving *serving, const char *key)
 {
-	if (table_del(&t->services, key))
-		level_publish(t, key, SERVING_NONE);
+	if (table_del(&serving->services, key))
+		level_publish(serving, key, SERVING_NONE);
 }
 
 /* ---- polling the healthCheckNodePort ---- */
 
-usec_t serving_poll_deadline(const struct serving *t)
+usec_t serving_poll_deadline(const struct serving *serving)
 {
-	usec_t due = kube_queue_deadline(t->polls);
+	usec_t due = kube_queue_deadline(serving->polls);
 
-	return due > t->next_poll_at ? due : t->next_poll_at;
+	return due > serving->next_poll_at ? due : serving->next_poll_at;
 }
 
-bool serving_next_poll(struct serving *t, usec_t now, struct serving_poll *out)
+bool serving_next_poll(struct serving *serving, usec_t now, struct serving_poll *out)
 {
 	const char *key;
 
-	while (now >= t->next_poll_at && kube_queue_pop(t->polls, now, &key)) {
-		const struct local_service *s = table_find(&t->services, key);
+	while (now >= serving->next_poll_at && kube_queue_pop(serving->polls, now, &key)) {
+		const struct local_service *s = table_find(&serving->services, key);
 
 		if (is_waiting(s, now) && s->port && s->n_confirmed < s->n_targets) {
 			*out = (struct serving_poll){key, s->targets[s->n_confirmed], s->port};
-			t->next_poll_at = now + PROXY_POLL_SPACING;
+			serving->next_poll_at = now + PROXY_POLL_SPACING;
 			return true;
 		}
-		kube_queue_done(t->polls, key);
+		kube_queue_done(serving->polls, key);
 	}
 	return false;
 }
 
 /* Extends the wait for a proxy that runs but is behind. If it stops replying, RULES_WAIT follows.
  */
-static void wait_extend(struct serving *t, const char *key, struct local_service *s, usec_t now)
+static void wait_extend(struct serving *serving, const char *key, struct local_service *s,
+			usec_t now)
 {
 	s->wait_end = s->wait_limit;
 	if (s->wait_min == s->wait_limit)
@@ -212,53 +217,53 @@ static void wait_extend(struct serving *t, const char *key, struct local_service
 		return;
 	s->wait_min = s->wait_limit;
 	outbox_log_limited(
-		t->p->outbox, LOG_WARN,
+		serving->ctx->outbox, LOG_WARN,
 		"healthCheckNodePort keeps returning 503 despite a ready pod, ending the wait",
 		"service", key, NULL);
 }
 
-void serving_poll_finished(struct serving *t, const char *key, int status, usec_t now)
+void serving_poll_finished(struct serving *serving, const char *key, int status, usec_t now)
 {
-	struct local_service *s = table_find(&t->services, key);
+	struct local_service *s = table_find(&serving->services, key);
 
 	if (is_waiting(s, now)) {
 		if (status == HTTP_UNAVAILABLE) {
-			wait_extend(t, key, s, now);
+			wait_extend(serving, key, s, now);
 		} else if (status != HTTP_OK) {
 			s->wait_end = s->wait_min;
-			kube_queue_add_after(t->p->services, key, s->wait_end);
+			kube_queue_add_after(serving->ctx->services, key, s->wait_end);
 		}
 		if (status != HTTP_OK) {
-			kube_queue_add_after(t->polls, key, now + PROXY_POLL_INTERVAL);
+			kube_queue_add_after(serving->polls, key, now + PROXY_POLL_INTERVAL);
 		} else if (++s->n_confirmed < s->n_targets) {
-			kube_queue_add(t->polls, key);
+			kube_queue_add(serving->polls, key);
 		} else {
 			s->wait_end = now;
-			kube_queue_add(t->p->services, key);
+			kube_queue_add(serving->ctx->services, key);
 		}
 	}
-	kube_queue_done(t->polls, key);
+	kube_queue_done(serving->polls, key);
 }
 
 /* ---- lifecycle ---- */
 
-struct serving *serving_new(struct plan_context *p)
+struct serving *serving_new(struct plan_context *ctx)
 {
-	struct serving *t = xcalloc(1, sizeof(*t));
+	struct serving *serving = xcalloc(1, sizeof(*serving));
 
-	t->p = p;
-	t->polls = kube_queue_new(0, 0, NULL);
-	t->unsent = kube_queue_new(0, 0, NULL);
-	return t;
+	serving->ctx = ctx;
+	serving->polls = kube_queue_new(0, 0, NULL);
+	serving->unsent = kube_queue_new(0, 0, NULL);
+	return serving;
 }
 
-struct serving *serving_free(struct serving *t)
+struct serving *serving_free(struct serving *serving)
 {
-	if (!t)
+	if (!serving)
 		return NULL;
-	kube_queue_free(t->polls);
-	kube_queue_free(t->unsent);
-	table_fini(&t->services);
-	free(t);
+	kube_queue_free(serving->polls);
+	kube_queue_free(serving->unsent);
+	table_fini(&serving->services);
+	free(serving);
 	return NULL;
 }

@@ -24,29 +24,29 @@ enum serving_level {
 /* Returns the level that `node` has last published for the Service. An unknown value is NONE. */
 enum serving_level serving_level_of(const struct health_node *node, const struct service *svc);
 
-/* Creates the tracker. Borrows `p`. */
-struct serving *serving_new(struct plan_context *p);
-struct serving *serving_free(struct serving *t); /* Accepts and returns NULL. */
+/* Creates the tracker. Borrows `ctx`. */
+struct serving *serving_new(struct plan_context *ctx);
+struct serving *serving_free(struct serving *serving); /* Accepts and returns NULL. */
 
 /*
  * Starts, continues or cancels the wait for the proxy's rules for the Service `key`
  * ("namespace/name"). `d` is the decision by MetalLB's rules. Returns true if the Service's policy
  * is Local and this node has a ready pod whose wait is over.
  */
-bool serving_update(struct serving *t, const char *key, const struct announce_service *in,
+bool serving_update(struct serving *serving, const char *key, const struct announce_service *in,
 		    const struct announce_decision *d, usec_t now);
 /*
  * Publishes this node's level after serving_update(). `advertised` says whether this node
  * advertises a BGP route for the Service.
  */
-void serving_publish(struct serving *t, const char *key, bool advertised, usec_t now);
+void serving_publish(struct serving *serving, const char *key, bool advertised, usec_t now);
 /*
  * Notes that BGP has the routes of all Services that were reconciled so far. A node that has waited
  * for its proxy becomes ready only after its route, so that the routers always have one.
  */
-void serving_routes_sent(struct serving *t, usec_t now);
+void serving_routes_sent(struct serving *serving, usec_t now);
 /* Forgets a deleted Service and deletes its record. */
-void serving_remove(struct serving *t, const char *key);
+void serving_remove(struct serving *serving, const char *key);
 
 /* An HTTP GET request to a healthCheckNodePort of this node. */
 struct serving_poll {
@@ -56,13 +56,13 @@ struct serving_poll {
 };
 
 /* Returns when to call serving_next_poll(), or USEC_NEVER. */
-usec_t serving_poll_deadline(const struct serving *t);
+usec_t serving_poll_deadline(const struct serving *serving);
 /*
  * Takes the next poll that is due, or returns false. The caller must end each poll with
  * serving_poll_finished(), after at most PROXY_POLL_TIMEOUT.
  */
-bool serving_next_poll(struct serving *t, usec_t now, struct serving_poll *out);
+bool serving_next_poll(struct serving *serving, usec_t now, struct serving_poll *out);
 /* Handles the result of a poll. `status` is the HTTP status, or 0 if there was no reply. */
-void serving_poll_finished(struct serving *t, const char *key, int status, usec_t now);
+void serving_poll_finished(struct serving *serving, const char *key, int status, usec_t now);
 
 #endif

@@ -14,7 +14,7 @@
 enum { UNSENT_V4 = 1, UNSENT_V6 = 2 };
 
 struct sessions {
-	struct plan_context *p;
+	struct plan_context *ctx;
 	struct bgp_router *router;
 	struct local_peer *local; /* the peers that select this node, sorted by name */
 	size_t n_local;
@@ -38,25 +38,25 @@ struct sessions {
 
 /* ---- session events ---- */
 
-void plan_peer_event(const struct plan_context *p, const char *peer, bool warning,
+void plan_peer_event(const struct plan_context *ctx, const char *peer, bool warning,
 		     const char *reason, const char *text)
 {
-	_cleanup_free_ char *key = kube_key(p->opt->ns, peer);
-	_cleanup_free_ char *message = xasprintf("node \"%s\": %s", p->opt->node_name, text);
+	_cleanup_free_ char *key = kube_key(ctx->opt->ns, peer);
+	_cleanup_free_ char *message = xasprintf("node \"%s\": %s", ctx->opt->node_name, text);
 
-	outbox_event(p->outbox, API_BGPPEER, key, warning, reason, message);
+	outbox_event(ctx->outbox, API_BGPPEER, key, warning, reason, message);
 }
 
 void sessions_failed(struct sessions *s, const char *reason, const char *text)
 {
 	for (size_t i = 0; i < s->n_peers; i++)
-		plan_peer_event(s->p, s->peers[i]->name, true, reason, text);
+		plan_peer_event(s->ctx, s->peers[i]->name, true, reason, text);
 }
 
 void sessions_set_frrk8s(struct sessions *s, bool deleted, bool clean)
 {
 	if (deleted && !s->frrk8s_deleted && s->mode == SESSIONS_CLOSE)
-		s->p->changes |= PLAN_STATUSES;
+		s->ctx->changes |= PLAN_STATUSES;
 	s->frrk8s_deleted = deleted;
 	s->frrk8s_clean = clean;
 }
@@ -109,7 +109,7 @@ static void advertisement_publish(const struct sessions *s, const struct config_
 					    (is_carried(s, &v6) ? 0 : UNSENT_V6)};
 
 	if (strlen(adv->name) + sizeof(value) <= RECORD_MAX && has_session(s, adv))
-		health_publish(s->p->health, RECORD_BGP, adv->name, value, sizeof(value));
+		health_publish(s->ctx->health, RECORD_BGP, adv->name, value, sizeof(value));
 }
 
 /*
@@ -118,15 +118,15 @@ static void advertisement_publish(const struct sessions *s, const struct config_
  */
 static void advertisements_publish(const struct sessions *s)
 {
-	health_replace_begin(s->p->health, RECORD_BGP);
-	for (size_t i = 0; s->p->cfg && s->mode == SESSIONS_ANNOUNCE && i < s->p->cfg->n_bgpadvs;
-	     i++) {
-		const struct config_bgpadv *adv = s->p->cfg->bgpadvs[i];
+	health_replace_begin(s->ctx->health, RECORD_BGP);
+	for (size_t i = 0;
+	     s->ctx->cfg && s->mode == SESSIONS_ANNOUNCE && i < s->ctx->cfg->n_bgpadvs; i++) {
+		const struct config_bgpadv *adv = s->ctx->cfg->bgpadvs[i];
 
-		if (strs_contains(&adv->nodes, s->p->opt->node_name))
+		if (strs_contains(&adv->nodes, s->ctx->opt->node_name))
 			advertisement_publish(s, adv);
 	}
-	health_replace_end(s->p->health, RECORD_BGP);
+	health_replace_end(s->ctx->health, RECORD_BGP);
 }
 
 bool sessions_record_carries(struct rd record, const struct ip *ip)
@@ -146,47 +146,47 @@ void sessions_set_frrk8s_problem(struct sessions *s, const char *text)
 
 void sessions_event(struct sessions *s, const struct bgp_event *ev)
 {
-	struct outbox *n = s->p->outbox;
+	struct outbox *box = s->ctx->outbox;
 
 	switch (ev->type) {
 	case BGP_EVENT_UP:
 		table_set(&s->established, ev->peer, s);
 		advertisements_publish(s);
-		outbox_log(n, LOG_INFO, "BGP session established", "event", "sessionUp", "peer",
+		outbox_log(box, LOG_INFO, "BGP session established", "event", "sessionUp", "peer",
 			   ev->peer, NULL);
-		plan_peer_event(s->p, ev->peer, false, "BGPSessionUp", "BGP session established");
+		plan_peer_event(s->ctx, ev->peer, false, "BGPSessionUp", "BGP session established");
 		return;
 	case BGP_EVENT_DOWN:
 		table_del(&s->established, ev->peer);
 		if (s->resolve_at != USEC_NEVER)
 			s->resolve_at = 0; /* There may be no session left to hold a gateway for. */
 		advertisements_publish(s);
-		outbox_log(n, LOG_ERROR, "BGP session down", "event", "sessionDown", "peer",
+		outbox_log(box, LOG_ERROR, "BGP session down", "event", "sessionDown", "peer",
 			   ev->peer, "error", ev->text, NULL);
-		plan_peer_event(s->p, ev->peer, true, PEER_EVENT_DOWN, ev->text);
+		plan_peer_event(s->ctx, ev->peer, true, PEER_EVENT_DOWN, ev->text);
 		return;
 	case BGP_EVENT_FAILED:
-		outbox_log(n, LOG_ERROR, "BGP session cannot be established", "peer", ev->peer,
+		outbox_log(box, LOG_ERROR, "BGP session cannot be established", "peer", ev->peer,
 			   "error", ev->text, NULL);
-		plan_peer_event(s->p, ev->peer, true, PEER_EVENT_DOWN, ev->text);
+		plan_peer_event(s->ctx, ev->peer, true, PEER_EVENT_DOWN, ev->text);
 		return;
 	case BGP_EVENT_NOTICE:
-		outbox_log(n, LOG_WARN, "BGP session warning", "peer", ev->peer, "notice", ev->text,
-			   NULL);
+		outbox_log(box, LOG_WARN, "BGP session warning", "peer", ev->peer, "notice",
+			   ev->text, NULL);
 		return;
 	case BGP_EVENT_NEIGHBOR:
-		s->p->changes |= PLAN_PEERS;
+		s->ctx->changes |= PLAN_PEERS;
 		return;
 	case BGP_EVENT_DRAINED:
-		outbox_log(n, LOG_INFO, "BGP routes withdrawn", "event", "sessionDrained", "peer",
+		outbox_log(box, LOG_INFO, "BGP routes withdrawn", "event", "sessionDrained", "peer",
 			   ev->peer, "reason", ev->text, NULL);
 		if (!sessions_is_draining(s))
-			s->p->changes |= PLAN_STATUSES;
+			s->ctx->changes |= PLAN_STATUSES;
 		return;
 	case BGP_EVENT_REJECTED:
-		outbox_log(n, LOG_ERROR, "BGP peer configuration rejected", "peer", ev->peer,
+		outbox_log(box, LOG_ERROR, "BGP peer configuration rejected", "peer", ev->peer,
 			   "error", ev->text, NULL);
-		plan_peer_event(s->p, ev->peer, true, PEER_EVENT_INVALID, ev->text);
+		plan_peer_event(s->ctx, ev->peer, true, PEER_EVENT_INVALID, ev->text);
 		return;
 	}
 }
@@ -201,11 +201,11 @@ static void extras_reject(struct sessions *s)
 {
 	static const char text[] =
 		"ConfigMap bgpextras is ignored: raw FRR configuration is not supported";
-	bool has = s->p->cfg->bgp_extras[0] != '\0';
+	bool has = s->ctx->cfg->bgp_extras[0] != '\0';
 
 	if (has && !s->has_extras)
-		outbox_log(s->p->outbox, LOG_ERROR, "ignoring raw FRR configuration", "error", text,
-			   NULL);
+		outbox_log(s->ctx->outbox, LOG_ERROR, "ignoring raw FRR configuration", "error",
+			   text, NULL);
 	if (has)
 		sessions_failed(s, "BGPExtrasRejected", text);
 	s->has_extras = has;
@@ -235,7 +235,7 @@ static void names_compare(struct sessions *s)
 	char *text = buf_steal(&names);
 
 	if (strcmp(text, s->names ? s->names : "") != 0)
-		s->p->changes |= PLAN_STATUSES;
+		s->ctx->changes |= PLAN_STATUSES;
 	free(s->names);
 	s->names = text;
 }
@@ -251,14 +251,14 @@ static const struct local_peer *local_find(const struct sessions *s, const char 
 /* Replaces s->local with the configured peers that select this node. */
 static void local_resolve(struct sessions *s, usec_t now)
 {
-	const struct node *self = cache_find(s->p->cache, API_NODE, NULL, s->p->opt->node_name);
-	struct local_peer_inputs in = {self ? &self->obj.meta : NULL, s->p->links};
-	struct local_peer *local = xcalloc(s->p->cfg->n_peers + 1, sizeof(*local));
+	const struct node *self = cache_find(s->ctx->cache, API_NODE, NULL, s->ctx->opt->node_name);
+	struct local_peer_inputs in = {self ? &self->obj.meta : NULL, s->ctx->links};
+	struct local_peer *local = xcalloc(s->ctx->cfg->n_peers + 1, sizeof(*local));
 	size_t n = 0;
 
 	s->resolve_at = USEC_NEVER;
-	for (size_t i = 0; i < s->p->cfg->n_peers; i++) {
-		const struct config_peer *spec = &s->p->cfg->peers[i];
+	for (size_t i = 0; i < s->ctx->cfg->n_peers; i++) {
+		const struct config_peer *spec = &s->ctx->cfg->peers[i];
 
 		if (!announce_peer_selects_node(spec, self ? &self->obj.meta.labels : NULL))
 			continue;
@@ -280,16 +280,16 @@ static void local_resolve(struct sessions *s, usec_t now)
  */
 static bool had_daemon(const struct sessions *s, const struct bgp_peer_config *peer)
 {
-	const struct kube_store *store = cache_store(s->p->cache, API_BGPSESSION);
-	const struct bgp_session_status *o;
+	const struct kube_store *store = cache_store(s->ctx->cache, API_BGPSESSION);
+	const struct bgp_session_status *status;
 	struct ip address;
 
-	for (size_t pos = 0; (o = kube_store_next(store, &pos, NULL));) {
-		if (strcmp(o->peer, peer->name) != 0 ||
-		    strcmp(o->reason, BGP_REASON_FOREIGN_SESSION) != 0)
+	for (size_t pos = 0; (status = kube_store_next(store, &pos, NULL));) {
+		if (strcmp(status->peer, peer->name) != 0 ||
+		    strcmp(status->reason, BGP_REASON_FOREIGN_SESSION) != 0)
 			continue;
 		if (peer->address.family == IP_NONE ||
-		    (ip_parse_n(o->address, strcspn(o->address, "%"), &address) &&
+		    (ip_parse_n(status->address, strcspn(status->address, "%"), &address) &&
 		     ip_eq(&address, &peer->address)))
 			return true;
 	}
@@ -299,14 +299,14 @@ static bool had_daemon(const struct sessions *s, const struct bgp_peer_config *p
 static void peers_apply(struct sessions *s, usec_t now)
 {
 	_cleanup_free_ struct bgp_peer_config *desired =
-		xcalloc(s->p->cfg->n_peers + 1, sizeof(*desired));
+		xcalloc(s->ctx->cfg->n_peers + 1, sizeof(*desired));
 
 	local_resolve(s, now);
 	s->n_peers = s->n_local;
 	s->peers = xreallocarray(s->peers, s->n_peers + 1, sizeof(struct config_peer *));
 	for (size_t i = 0; i < s->n_peers; i++) {
 		s->peers[i] = &s->local[i].peer;
-		bgp_peer_config_build(s->peers[i], s->p->opt->backend, &desired[i]);
+		bgp_peer_config_build(s->peers[i], s->ctx->opt->backend, &desired[i]);
 		desired[i].unresolved = s->local[i].error.msg;
 		desired[i].expect_daemon = !s->configured && had_daemon(s, &desired[i]);
 	}
@@ -318,9 +318,10 @@ static void peers_apply(struct sessions *s, usec_t now)
 	names_compare(s);
 	advertisements_publish(s);
 	s->routes_dirty = true;
-	s->p->changes |= PLAN_PEERS;
+	s->ctx->changes |= PLAN_PEERS;
 	if (s->mode != SESSIONS_ANNOUNCE && !sessions_is_draining(s))
-		s->p->changes |= PLAN_STATUSES; /* The last draining peer may have been removed. */
+		s->ctx->changes |=
+			PLAN_STATUSES; /* The last draining peer may have been removed. */
 }
 
 void sessions_config_changed(struct sessions *s, usec_t now)
@@ -341,19 +342,19 @@ void sessions_links_changed(struct sessions *s)
 {
 	s->next_hops_dirty = true;
 	for (size_t i = 0; i < s->n_local; i++)
-		if (local_peer_may_switch(&s->local[i], s->p->links))
+		if (local_peer_may_switch(&s->local[i], s->ctx->links))
 			s->resolve_at = 0;
 }
 
-struct strs sessions_peers_of(const struct sessions *s, const struct applied_decision *r,
+struct strs sessions_peers_of(const struct sessions *s, const struct applied_decision *applied,
 			      struct arena *a)
 {
 	const char **names = arena_calloc(a, s->n_peers, sizeof(*names));
 	size_t n = 0;
 
 	for (size_t i = 0; i < s->n_peers; i++) {
-		for (size_t j = 0; j < r->d.bgp.n_routes; j++) {
-			if (!announce_route_is_for(&r->d.bgp.routes[j], s->peers[i]->name))
+		for (size_t j = 0; j < applied->d.bgp.n_routes; j++) {
+			if (!announce_route_is_for(&applied->d.bgp.routes[j], s->peers[i]->name))
 				continue;
 			names[n++] = s->peers[i]->name;
 			break;
@@ -383,7 +384,7 @@ const char *sessions_explain(const struct sessions *s, const struct announce_dec
 
 			if (obstacle && announce_route_is_for(&route, s->peers[k]->name))
 				return arena_printf(a, " (BGPPeer %s on node \"%s\": %s)",
-						    s->peers[k]->name, s->p->opt->node_name,
+						    s->peers[k]->name, s->ctx->opt->node_name,
 						    obstacle);
 		}
 	}
@@ -392,15 +393,15 @@ const char *sessions_explain(const struct sessions *s, const struct announce_dec
 
 bool sessions_has_valid_peer(const struct sessions *s)
 {
-	return s->p->cfg && s->p->cfg->n_peers > 0;
+	return s->ctx->cfg && s->ctx->cfg->n_peers > 0;
 }
 
 bool sessions_has_named_peer(const struct sessions *s, const struct announce_bgp_match *m)
 {
-	for (size_t i = 0; s->p->cfg && i < s->p->cfg->n_peers; i++)
+	for (size_t i = 0; s->ctx->cfg && i < s->ctx->cfg->n_peers; i++)
 		for (size_t k = 0; k < m->n_advs; k++)
 			if (m->advs[k]->peers.n == 0 ||
-			    strs_contains(&m->advs[k]->peers, s->p->cfg->peers[i].name))
+			    strs_contains(&m->advs[k]->peers, s->ctx->cfg->peers[i].name))
 				return true;
 	return false;
 }
@@ -415,7 +416,7 @@ const struct config_peer *const *sessions_peers(const struct sessions *s, size_t
 
 void sessions_set_mode(struct sessions *s, enum sessions_mode mode, usec_t now)
 {
-	usec_t wait = s->p->opt->graceful_shutdown_time;
+	usec_t wait = s->ctx->opt->graceful_shutdown_time;
 	usec_t short_wait = wait < SHUTDOWN_WAIT ? wait : SHUTDOWN_WAIT;
 
 	if (s->mode == mode)
@@ -458,11 +459,11 @@ const struct announce_route **sessions_routes(const struct sessions *s, struct a
 	const struct announce_route **routes;
 	size_t max = 0;
 
-	table_for_each (&s->p->decisions, e)
+	table_for_each (&s->ctx->decisions, e)
 		max += ((const struct applied_decision *)e->value)->d.bgp.n_routes;
 	routes = arena_calloc(a, max, sizeof(*routes));
 	*n = 0;
-	table_for_each (&s->p->decisions, e) {
+	table_for_each (&s->ctx->decisions, e) {
 		const struct announce_bgp *bgp =
 			&((const struct applied_decision *)e->value)->d.bgp;
 
@@ -486,7 +487,7 @@ static void peer_routes_set(struct sessions *s, const char *peer,
 		out[i].attrs.bandwidth = weights_get(s->weights, peer, &paths[i], now);
 	}
 	if (!bgp_router_set_routes(s->router, peer, out, n, now, &err))
-		outbox_log(s->p->outbox, LOG_ERROR, "failed to advertise route", "peer", peer,
+		outbox_log(s->ctx->outbox, LOG_ERROR, "failed to advertise route", "peer", peer,
 			   "error", err.msg, NULL);
 }
 
@@ -502,7 +503,7 @@ void sessions_flush(struct sessions *s, usec_t now)
 	if (!s->routes_dirty)
 		return;
 	s->routes_dirty = false;
-	s->p->changes |= PLAN_ROUTES;
+	s->ctx->changes |= PLAN_ROUTES;
 	if (!s->router)
 		return;
 	a = arena_new();
@@ -535,8 +536,8 @@ void sessions_tick(struct sessions *s, usec_t now)
  */
 bool sessions_need_restart_note(const struct sessions *s)
 {
-	return s->router && s->n_peers > 0 && s->p->opt->ml_labels[0] &&
-	       s->p->opt->ml_bind_address[0];
+	return s->router && s->n_peers > 0 && s->ctx->opt->ml_labels[0] &&
+	       s->ctx->opt->ml_bind_address[0];
 }
 
 void sessions_set_restart_note(struct sessions *s, const struct restart_note *previous)
@@ -579,9 +580,9 @@ static void report_not_restored(struct sessions *s, const char *peer)
 	if (s->missing_reported)
 		return;
 	s->missing_reported = true;
-	outbox_log(s->p->outbox, LOG_ERROR, "BGP session not restored after restart", "peer", peer,
-		   "error", text, NULL);
-	plan_peer_event(s->p, peer, true, "BGPSessionNotRestored", text);
+	outbox_log(s->ctx->outbox, LOG_ERROR, "BGP session not restored after restart", "peer",
+		   peer, "error", text, NULL);
+	plan_peer_event(s->ctx, peer, true, "BGPSessionNotRestored", text);
 }
 
 bool sessions_are_converged(struct sessions *s, bool timed_out)
@@ -611,11 +612,11 @@ void sessions_format_restart_note(const struct sessions *s, usec_t wall, struct 
 
 /* ---- lifecycle ---- */
 
-struct sessions *sessions_new(struct plan_context *p, struct bgp_router *router)
+struct sessions *sessions_new(struct plan_context *ctx, struct bgp_router *router)
 {
 	struct sessions *s = xcalloc(1, sizeof(*s));
 
-	s->p = p;
+	s->ctx = ctx;
 	s->router = router;
 	s->frrk8s_deleted = true;
 	s->resolve_at = USEC_NEVER;

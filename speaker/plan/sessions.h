@@ -17,7 +17,7 @@ struct sessions;
 /*
  * Creates the BGP planning state, borrowing the pointers. `router` is NULL with frr-k8s.
  */
-struct sessions *sessions_new(struct plan_context *p, struct bgp_router *router);
+struct sessions *sessions_new(struct plan_context *ctx, struct bgp_router *router);
 struct sessions *sessions_free(struct sessions *s); /* Accepts and returns NULL. */
 
 /*
@@ -58,10 +58,10 @@ void sessions_event(struct sessions *s, const struct bgp_event *ev);
 /* Reports whether a graceful withdrawal of BGP routes is in progress. */
 bool sessions_is_draining(const struct sessions *s);
 /*
- * Returns the sorted names of the peers that receive any route of the Service described by `r`,
- * allocated in `a`.
+ * Returns the sorted names of the peers that receive any route of the Service described by
+ * `applied`, allocated in `a`.
  */
-struct strs sessions_peers_of(const struct sessions *s, const struct applied_decision *r,
+struct strs sessions_peers_of(const struct sessions *s, const struct applied_decision *applied,
 			      struct arena *a);
 
 /*
@@ -126,7 +126,7 @@ enum sessions_mode sessions_get_mode(const struct sessions *s);
 #define PEER_EVENT_INVALID "ConfigurationError"
 
 /* Emits an Event on a BGPPeer. The message is `text`, preceded by this node's name. */
-void plan_peer_event(const struct plan_context *p, const char *peer, bool warning,
+void plan_peer_event(const struct plan_context *ctx, const char *peer, bool warning,
 		     const char *reason, const char *text);
 
 #endif

@@ -25,7 +25,7 @@ static const struct status_protocol protos[] = {
 };
 
 struct statuses {
-	const struct plan_context *p;
+	const struct plan_context *ctx;
 	statuses_enqueue_fn *enqueue;
 	void *user;
 	char version[24];
@@ -44,7 +44,7 @@ static void proto_enqueue(struct statuses *st, const struct status_protocol *pro
 			  const char *service)
 {
 	/* Existing objects are kept until all Services have been planned. */
-	if (!st->p->first_pass_done || !cache_is_listed(st->p->cache, proto->kind))
+	if (!st->ctx->first_pass_done || !cache_is_listed(st->ctx->cache, proto->kind))
 		return;
 	_cleanup_free_ char *key = xasprintf("%s %s", proto->prefix, service);
 
@@ -59,10 +59,10 @@ void statuses_enqueue(struct statuses *st, const char *service)
 
 void statuses_enqueue_all(struct statuses *st)
 {
-	table_for_each (&st->p->decisions, e)
+	table_for_each (&st->ctx->decisions, e)
 		statuses_enqueue(st, e->key);
 	for (size_t i = 0; i < ARRAY_SIZE(protos); i++) {
-		const struct kube_store *store = cache_store(st->p->cache, protos[i].kind);
+		const struct kube_store *store = cache_store(st->ctx->cache, protos[i].kind);
 		const struct api_object *obj;
 
 		for (size_t pos = 0; (obj = kube_store_next(store, &pos, NULL));) {
@@ -100,7 +100,7 @@ static bool is_elected(const struct announce_l2 *l2, const char *node)
 struct strs statuses_l2_nodes(const struct statuses *st, const char *service, struct arena *a)
 {
 	struct multimap_list list =
-		cache_find_by_service(st->p->cache, API_SERVICEL2STATUS, service);
+		cache_find_by_service(st->ctx->cache, API_SERVICEL2STATUS, service);
 	const char **names = arena_calloc(a, list.n, sizeof(*names));
 	size_t n = 0;
 
@@ -117,20 +117,20 @@ struct strs statuses_l2_nodes(const struct statuses *st, const char *service, st
  * Collects the interfaces of the VIPs that this node replies for. An empty list means all
  * interfaces.
  */
-static struct desired_status desired_l2_status(const struct applied_decision *r, const char *own,
-					       struct arena *a)
+static struct desired_status desired_l2_status(const struct applied_decision *applied,
+					       const char *own, struct arena *a)
 {
 	struct desired_status want = {0};
 	const char **names;
 	size_t max = 0;
 	bool all = false, replies = false;
 
-	for (size_t i = 0; r && i < r->d.l2.n_ips; i++)
-		max += r->d.l2.ips[i].interfaces.n;
+	for (size_t i = 0; applied && i < applied->d.l2.n_ips; i++)
+		max += applied->d.l2.ips[i].interfaces.n;
 	names = arena_calloc(a, max, sizeof(*names));
 	want.list.items = names;
-	for (size_t i = 0; r && i < r->d.l2.n_ips; i++) {
-		const struct announce_l2_ip *ip = &r->d.l2.ips[i];
+	for (size_t i = 0; applied && i < applied->d.l2.n_ips; i++) {
+		const struct announce_l2_ip *ip = &applied->d.l2.ips[i];
 
 		if (!announce_l2_responds(ip) && !ip->proxied)
 			continue;
@@ -150,14 +150,14 @@ static struct desired_status desired_status(const struct statuses *st,
 					    const struct status_protocol *proto,
 					    const char *service, struct arena *a)
 {
-	const struct applied_decision *r = table_find(&st->p->decisions, service);
+	const struct applied_decision *applied = table_find(&st->ctx->decisions, service);
 	struct desired_status want = {0};
 
 	if (proto->is_layer2)
-		return desired_l2_status(r, st->p->opt->node_name, a);
-	if (applied_decision_announces_bgp(r))
-		want.list = sessions_peers_of(st->p->sessions, r, a);
-	want.node = want.list.n > 0 ? st->p->opt->node_name : NULL;
+		return desired_l2_status(applied, st->ctx->opt->node_name, a);
+	if (applied_decision_announces_bgp(applied))
+		want.list = sessions_peers_of(st->ctx->sessions, applied, a);
+	want.node = want.list.n > 0 ? st->ctx->opt->node_name : NULL;
 	return want;
 }
 
@@ -212,16 +212,16 @@ static json_object *status_json(const struct desired_status *want,
  * Reports whether the object belongs to a conflicting owner with a Ready pod. In a split brain both
  * objects are accurate, and the two nodes would otherwise delete each other's object forever.
  */
-static bool is_conflicting_owner(const struct statuses *st, const struct applied_decision *r,
+static bool is_conflicting_owner(const struct statuses *st, const struct applied_decision *applied,
 				 const struct service_status *s)
 {
-	const struct kube_store *pods = cache_store(st->p->cache, API_POD);
+	const struct kube_store *pods = cache_store(st->ctx->cache, API_POD);
 	const struct pod *pod;
 
-	if (!r || !r->conflicting_owner || !belongs_to(s, r->conflicting_owner))
+	if (!applied || !applied->conflicting_owner || !belongs_to(s, applied->conflicting_owner))
 		return false;
 	for (size_t pos = 0; (pod = kube_store_next(pods, &pos, NULL));)
-		if (pod->ready && strcmp(pod->node_name, r->conflicting_owner) == 0)
+		if (pod->ready && strcmp(pod->node_name, applied->conflicting_owner) == 0)
 			return true;
 	return false;
 }
@@ -232,10 +232,10 @@ static const struct service_status *obsolete_find(const struct statuses *st,
 						  const struct desired_status *want,
 						  const struct service_status **found)
 {
-	const char *own = st->p->opt->node_name;
+	const char *own = st->ctx->opt->node_name;
 	struct multimap_list list =
-		cache_find_by_service(st->p->cache, target->proto->kind, target->service);
-	const struct applied_decision *r = table_find(&st->p->decisions, target->service);
+		cache_find_by_service(st->ctx->cache, target->proto->kind, target->service);
+	const struct applied_decision *applied = table_find(&st->ctx->decisions, target->service);
 
 	*found = NULL;
 	for (size_t i = 0; i < list.n; i++) {
@@ -249,8 +249,8 @@ static const struct service_status *obsolete_find(const struct statuses *st,
 			*found = s;
 		} else if (belongs_to(s, own) ||
 			   (target->proto->is_layer2 && want->node &&
-			    !is_elected(&r->d.l2, statuses_node_of(&s->obj)) &&
-			    !is_conflicting_owner(st, r, s))) {
+			    !is_elected(&applied->d.l2, statuses_node_of(&s->obj)) &&
+			    !is_conflicting_owner(st, applied, s))) {
 			return s;
 		}
 	}
@@ -260,8 +260,8 @@ static const struct service_status *obsolete_find(const struct statuses *st,
 static void create(const struct statuses *st, const struct desired_status *want,
 		   const struct status_target *target, struct write_request *step)
 {
-	const struct speaker_options *opt = st->p->opt;
-	const struct pod *pod = cache_find(st->p->cache, API_POD, opt->ns, opt->pod_name);
+	const struct speaker_options *opt = st->ctx->opt;
+	const struct pod *pod = cache_find(st->ctx->cache, API_POD, opt->ns, opt->pod_name);
 	_cleanup_free_ char *label = name_format(LABEL_NAME_MAX, "%s", want->node);
 
 	if (!pod) /* An object without an owner would never be garbage-collected. */
@@ -285,16 +285,16 @@ static void next_request(void *user, const char *key, usec_t now, struct write_r
 	const struct statuses *st = user;
 	struct status_target target = key_split(key, step->arena);
 	struct desired_status want = desired_status(st, target.proto, target.service, step->arena);
-	const struct applied_decision *applied = table_find(&st->p->decisions, target.service);
+	const struct applied_decision *applied = table_find(&st->ctx->decisions, target.service);
 	const struct service_status *found, *extra;
 
-	if (!target.proto->is_layer2 && !want.node && sessions_is_draining(st->p->sessions))
+	if (!target.proto->is_layer2 && !want.node && sessions_is_draining(st->ctx->sessions))
 		return; /* The key is enqueued again when the drain is complete. */
 	extra = obsolete_find(st, &target, &want, &found);
 	if (applied && applied->conflicting_owner && target.proto->is_layer2)
 		step->requeue_at = now + CONFLICT_RECHECK_INTERVAL;
 	step->ref =
-		(struct kube_ref){cache_resource(target.proto->kind), st->p->opt->ns, NULL, NULL};
+		(struct kube_ref){cache_resource(target.proto->kind), st->ctx->opt->ns, NULL, NULL};
 	if (extra) {
 		step->verb = WRITER_DELETE;
 		step->ref.name = arena_strdup(step->arena, extra->obj.meta.name);
@@ -316,7 +316,7 @@ static const char *version(void *user, const char *key)
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 	struct status_target target = key_split(key, a);
 	struct multimap_list list =
-		cache_find_by_service(st->p->cache, target.proto->kind, target.service);
+		cache_find_by_service(st->ctx->cache, target.proto->kind, target.service);
 	uint64_t sum = list.n;
 
 	for (size_t i = 0; i < list.n; i++) {
@@ -339,16 +339,16 @@ struct writer_spec statuses_writer_spec(struct statuses *st)
 	};
 }
 
-struct statuses *statuses_new(const struct plan_context *p, statuses_enqueue_fn *enqueue,
+struct statuses *statuses_new(const struct plan_context *ctx, statuses_enqueue_fn *enqueue,
 			      void *user)
 {
 	struct statuses *st = xcalloc(1, sizeof(*st));
 
-	st->p = p;
+	st->ctx = ctx;
 	st->enqueue = enqueue;
 	st->user = user;
-	if (!p->opt->pod_name[0])
-		outbox_log(p->outbox, LOG_WARN, "no --pod-name: service statuses are not written",
+	if (!ctx->opt->pod_name[0])
+		outbox_log(ctx->outbox, LOG_WARN, "no --pod-name: service statuses are not written",
 			   NULL);
 	return st;
 }

@@ -19,7 +19,7 @@ struct statuses;
 
 typedef void statuses_enqueue_fn(void *user, const char *key);
 /* `enqueue` enqueues a key in the API writer. */
-struct statuses *statuses_new(const struct plan_context *p, statuses_enqueue_fn *enqueue,
+struct statuses *statuses_new(const struct plan_context *ctx, statuses_enqueue_fn *enqueue,
 			      void *user);
 struct statuses *statuses_free(struct statuses *st); /* Accepts and returns NULL. */
 

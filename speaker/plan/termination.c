@@ -15,9 +15,9 @@
 #define EXIT_TIMEOUT     (1500 * USEC_PER_MSEC) /* from the signal, if that ends later */
 #define DRAIN_TIMEOUT    (25 * USEC_PER_SEC)    /* from the signal */
 
-static const struct pod *own_pod(const struct plan_context *p)
+static const struct pod *own_pod(const struct plan_context *ctx)
 {
-	return cache_find(p->cache, API_POD, p->opt->ns, p->opt->pod_name);
+	return cache_find(ctx->cache, API_POD, ctx->opt->ns, ctx->opt->pod_name);
 }
 
 static usec_t wait_time(const struct pod *pod)
@@ -29,11 +29,11 @@ static usec_t wait_time(const struct pod *pod)
 	return pod->termination_grace_s * USEC_PER_SEC / 3;
 }
 
-void termination_begin(struct termination *t, const struct plan_context *p, usec_t now)
+void termination_begin(struct termination *t, const struct plan_context *ctx, usec_t now)
 {
 	*t = (struct termination){.begun = true,
 				  .begun_at = now,
-				  .give_up_at = now + wait_time(own_pod(p)),
+				  .give_up_at = now + wait_time(own_pod(ctx)),
 				  .read_at = now};
 }
 
@@ -42,52 +42,52 @@ static bool is_pending(const struct termination *t)
 	return t->begun && t->cause == TERMINATION_UNKNOWN;
 }
 
-static void decide(struct termination *t, const struct plan_context *p,
+static void decide(struct termination *t, const struct plan_context *ctx,
 		   enum termination_cause cause, const char *reason, usec_t now)
 {
 	t->cause = cause;
 	t->decided_at = now;
-	outbox_log(p->outbox, LOG_INFO,
+	outbox_log(ctx->outbox, LOG_INFO,
 		   cause == TERMINATION_SHUTDOWN ? "stopping for a node shutdown"
 						 : "stopping for a restart",
 		   "reason", reason, NULL);
 }
 
-bool termination_tick(struct termination *t, const struct plan_context *p, usec_t now)
+bool termination_tick(struct termination *t, const struct plan_context *ctx, usec_t now)
 {
 	if (!is_pending(t))
 		return false;
-	const struct pod *pod = own_pod(p);
-	const struct node *node = cache_find(p->cache, API_NODE, NULL, p->opt->node_name);
+	const struct pod *pod = own_pod(ctx);
+	const struct node *node = cache_find(ctx->cache, API_NODE, NULL, ctx->opt->node_name);
 
 	/* A force-deleted pod disappears immediately. */
 	if (pod ? pod->obj.meta.deleting : node && node->ready)
-		decide(t, p, TERMINATION_RESTART, "the pod is being deleted", now);
+		decide(t, ctx, TERMINATION_RESTART, "the pod is being deleted", now);
 	/* The kubelet reports NotReady before it stops the pods for a graceful node shutdown. */
 	else if (now >= t->give_up_at && node && !node->ready)
-		decide(t, p, TERMINATION_SHUTDOWN, "the Node is not Ready", now);
+		decide(t, ctx, TERMINATION_SHUTDOWN, "the Node is not Ready", now);
 	else if (now >= t->give_up_at)
-		decide(t, p, TERMINATION_RESTART, "failed to read the pod", now);
+		decide(t, ctx, TERMINATION_RESTART, "failed to read the pod", now);
 	if (!is_pending(t) || now < t->read_at)
 		return false;
 	t->read_at = now + READ_INTERVAL;
-	return *p->opt->pod_name;
+	return *ctx->opt->pod_name;
 }
 
-void termination_recv_pod(struct termination *t, const struct plan_context *p,
+void termination_recv_pod(struct termination *t, const struct plan_context *ctx,
 			  const struct kube_result *result, usec_t now)
 {
 	const char *uid = result->ok ? kube_meta_str(result->body, "uid") : "";
 
 	if (!is_pending(t) || (!*uid && result->status != 404))
 		return;
-	const struct pod *pod = own_pod(p);
+	const struct pod *pod = own_pod(ctx);
 
 	if (!*uid || *kube_meta_str(result->body, "deletionTimestamp") ||
 	    (pod && strcmp(uid, pod->obj.meta.uid) != 0))
-		decide(t, p, TERMINATION_RESTART, "the pod is being deleted", now);
+		decide(t, ctx, TERMINATION_RESTART, "the pod is being deleted", now);
 	else
-		decide(t, p, TERMINATION_SHUTDOWN, "the pod is not being deleted", now);
+		decide(t, ctx, TERMINATION_SHUTDOWN, "the pod is not being deleted", now);
 }
 
 usec_t termination_deadline(const struct termination *t)

@@ -27,14 +27,14 @@ struct termination {
 };
 
 /* Starts the classification when the signal arrives. Call termination_tick() next. */
-void termination_begin(struct termination *t, const struct plan_context *p, usec_t now);
+void termination_begin(struct termination *t, const struct plan_context *ctx, usec_t now);
 /*
  * Evaluates the cache and the timers. Returns true if the caller must send a GET request for this
  * speaker's pod. Earlier requests stay in flight, because the API server may only be slow.
  */
-bool termination_tick(struct termination *t, const struct plan_context *p, usec_t now);
+bool termination_tick(struct termination *t, const struct plan_context *ctx, usec_t now);
 /* Evaluates the result of such a request. Failures other than 404 Not Found are no evidence. */
-void termination_recv_pod(struct termination *t, const struct plan_context *p,
+void termination_recv_pod(struct termination *t, const struct plan_context *ctx,
 			  const struct kube_result *result, usec_t now);
 /* Returns when to call termination_tick(), or USEC_NEVER. */
 usec_t termination_deadline(const struct termination *t);

@@ -50,52 +50,52 @@ static const char *const cause_texts[CAUSE_NONE] = {
 
 /* Reports whether the node is Down only because this node may be on the wrong side of a partition.
  */
-static bool may_be_alive(const struct plan_context *p, const struct health_node *node)
+static bool may_be_alive(const struct plan_context *ctx, const struct health_node *node)
 {
-	if (node->state != NODE_DOWN || health_quorum(p->health) == QUORUM_MAJORITY)
+	if (node->state != NODE_DOWN || health_quorum(ctx->health) == QUORUM_MAJORITY)
 		return false;
-	const struct node *object = cache_find(p->cache, API_NODE, NULL, node->name);
+	const struct node *object = cache_find(ctx->cache, API_NODE, NULL, node->name);
 
 	return object && object->ready;
 }
 
-static bool can_report(const struct plan_context *p, const struct health_node *peer)
+static bool can_report(const struct plan_context *ctx, const struct health_node *peer)
 {
 	/* Unless heartbeats are turned off, a speaker without them is MetalLB's. */
 	if (peer->state == NODE_GOSSIP_ONLY)
-		return !health_sends_heartbeats(p->health);
+		return !health_sends_heartbeats(ctx->health);
 	if (node_is_active(peer->state))
 		return !(peer->status.faults & FAULT_API);
-	return may_be_alive(p, peer);
+	return may_be_alive(ctx, peer);
 }
 
 /* Returns the next peer that can report and whose name sorts before this node's, or NULL. */
-static const struct health_node *earlier_peer_next(const struct plan_context *p, size_t *pos)
+static const struct health_node *earlier_peer_next(const struct plan_context *ctx, size_t *pos)
 {
 	const struct health_node *peer;
 
-	while ((peer = health_next_peer(p->health, pos)))
-		if (strcmp(peer->name, p->opt->node_name) < 0 && can_report(p, peer))
+	while ((peer = health_next_peer(ctx->health, pos)))
+		if (strcmp(peer->name, ctx->opt->node_name) < 0 && can_report(ctx, peer))
 			break;
 	return peer;
 }
 
-bool unannounced_is_reporter(const struct plan_context *p, const struct ip *vip)
+bool unannounced_is_reporter(const struct plan_context *ctx, const struct ip *vip)
 {
-	const struct vip *state = vips_find(p->vips, vip);
+	const struct vip *state = vips_find(ctx->vips, vip);
 
-	if (p->labels_missing || health_is_outdated(p->health))
+	if (ctx->labels_missing || health_is_outdated(ctx->health))
 		return false;
 	if (state && state->elected)
-		return strcmp(state->elected, p->opt->node_name) == 0;
-	return !earlier_peer_next(p, &(size_t){0});
+		return strcmp(state->elected, ctx->opt->node_name) == 0;
+	return !earlier_peer_next(ctx, &(size_t){0});
 }
 
-bool unannounced_has_earlier_neighbor(const struct plan_context *p, const struct ip *ip)
+bool unannounced_has_earlier_neighbor(const struct plan_context *ctx, const struct ip *ip)
 {
 	const struct health_node *peer;
 
-	for (size_t pos = 0; (peer = earlier_peer_next(p, &pos));)
+	for (size_t pos = 0; (peer = earlier_peer_next(ctx, &pos));)
 		if (link_state_in_subnet(peer, ip))
 			return true;
 	return false;
@@ -106,17 +106,17 @@ bool unannounced_has_earlier_neighbor(const struct plan_context *p, const struct
 /* Checks what both protocols require of a node that an advertisement selects. */
 static enum cause node_cause(const struct unannounced_input *u, const struct health_node *node)
 {
-	const struct plan_context *p = u->p;
-	const struct node *object = cache_find(p->cache, API_NODE, NULL, node->name);
-	bool live = node == health_self(p->health) || node_is_active(node->state) ||
+	const struct plan_context *ctx = u->ctx;
+	const struct node *object = cache_find(ctx->cache, API_NODE, NULL, node->name);
+	bool live = node == health_self(ctx->health) || node_is_active(node->state) ||
 		    node->state == NODE_RESTARTING || node->state == NODE_GOSSIP_ONLY;
 
 	if (strcmp(u->in->svc->external_traffic_policy, "Local") == 0 &&
 	    announce_host_of(u->d->counts, node->name)->best == ANNOUNCE_ENDPOINTS_NONE)
 		return CAUSE_NO_LOCAL_ENDPOINT;
-	if (!live && !may_be_alive(p, node))
+	if (!live && !may_be_alive(ctx, node))
 		return CAUSE_NO_SPEAKER;
-	if (object && !p->opt->ignore_exclude_lb &&
+	if (object && !ctx->opt->ignore_exclude_lb &&
 	    labels_get(&object->obj.meta.labels, ANNOUNCE_EXCLUDE_LABEL))
 		return CAUSE_EXCLUDED;
 	if ((object && object->network_unavailable) || node->status.flags & FLAG_NO_NETWORK)
@@ -169,7 +169,7 @@ static enum cause bgp_cause(const struct unannounced_input *u, size_t i,
 	struct announce_bgp_match m =
 		announce_bgp_match(u->in->svc, u->d->pools[i], node->name, u->arena);
 	const struct ip *vip = &u->d->ips[i];
-	bool own = node == health_self(u->p->health);
+	bool own = node == health_self(u->ctx->health);
 	enum cause cause = m.n_advs > 0 ? node_cause(u, node) : CAUSE_NOT_SELECTED;
 
 	if (cause != CAUSE_NONE)
@@ -178,9 +178,9 @@ static enum cause bgp_cause(const struct unannounced_input *u, size_t i,
 		return CAUSE_CONFLICTING;
 	if (decision_is_gateway(u->d, vip) && (own || link_state_in_subnet(node, vip)))
 		return CAUSE_GATEWAY;
-	if (!sessions_has_valid_peer(u->p->sessions))
+	if (!sessions_has_valid_peer(u->ctx->sessions))
 		return CAUSE_NO_PEER;
-	if (!sessions_has_named_peer(u->p->sessions, &m))
+	if (!sessions_has_named_peer(u->ctx->sessions, &m))
 		return CAUSE_OTHER_PEERS;
 	/* The other states leave the sessions unknown, and routers retain routes during a restart.
 	 */
@@ -192,11 +192,11 @@ typedef enum cause cause_fn(const struct unannounced_input *u, size_t i,
 
 static enum cause closest_cause(const struct unannounced_input *u, size_t i, cause_fn *cause_of)
 {
-	const struct health_node *node = health_self(u->p->health);
+	const struct health_node *node = health_self(u->ctx->health);
 	enum cause closest = CAUSE_NOT_SELECTED;
 
 	for (size_t pos = 0; node && closest != CAUSE_NONE;
-	     node = health_next_peer(u->p->health, &pos)) {
+	     node = health_next_peer(u->ctx->health, &pos)) {
 		enum cause cause = cause_of(u, i, node);
 
 		closest = cause > closest ? cause : closest;
@@ -222,7 +222,7 @@ static const char *node_without_speaker(const struct unannounced_input *u, size_
 		return NULL;
 	for (size_t k = 0; k < u->in->n_slices; k++) {
 		slice_for_each (u->in->slices[k], ep) {
-			const struct health_node *node = health_find(u->p->health, ep.node_name);
+			const struct health_node *node = health_find(u->ctx->health, ep.node_name);
 
 			if (announce_endpoint_is_serving(&ep) &&
 			    (!node || node->state == NODE_STOPPED) &&
@@ -235,9 +235,9 @@ static const char *node_without_speaker(const struct unannounced_input *u, size_
 }
 
 /* Returns why this node does not reply for a VIP for which it is elected, or NULL. */
-static const char *owner_fault(const struct plan_context *p, const struct vip *vip)
+static const char *owner_fault(const struct plan_context *ctx, const struct vip *vip)
 {
-	const char *fault = vip_faults_find_blocking(&p->vip_faults, &vip->ip);
+	const char *fault = vip_faults_find_blocking(&ctx->vip_faults, &vip->ip);
 
 	if (!fault && vip->state == VIP_PROBING)
 		return "its owner is checking whether another host uses it (conflictPolicy: Yield)";
@@ -248,9 +248,9 @@ static const char *owner_fault(const struct plan_context *p, const struct vip *v
 static const char *explain(const struct unannounced_input *u, size_t i)
 {
 	const struct config_pool *pool = u->d->pools[i];
-	const struct vip *vip = vips_find(u->p->vips, &u->d->ips[i]);
+	const struct vip *vip = vips_find(u->ctx->vips, &u->d->ips[i]);
 	bool elected = vip && vip->elected;
-	const char *fault = elected ? owner_fault(u->p, vip) : NULL;
+	const char *fault = elected ? owner_fault(u->ctx, vip) : NULL;
 
 	if (elected && !fault)
 		return NULL;
@@ -283,7 +283,7 @@ static const char *explain(const struct unannounced_input *u, size_t i)
 	if (l2 > bgp || bgp < CAUSE_NO_SESSION)
 		return cause_texts[closest];
 	return arena_printf(u->arena, "%s%s", cause_texts[bgp],
-			    sessions_explain(u->p->sessions, u->d, i, u->arena));
+			    sessions_explain(u->ctx->sessions, u->d, i, u->arena));
 }
 
 /* ---- the Event ---- */
@@ -296,7 +296,7 @@ void unannounced_update(struct unannounced *u, const struct unannounced_input *i
 
 	for (size_t i = 0; i < d->n_ips && decision_is_announceable(d); i++) {
 		const char *why =
-			unannounced_is_reporter(input->p, &d->ips[i]) ? explain(input, i) : NULL;
+			unannounced_is_reporter(input->ctx, &d->ips[i]) ? explain(input, i) : NULL;
 
 		if (why)
 			buf_printf(&text, "%sno node announces %s: %s", text.len ? "; " : "",
@@ -312,11 +312,11 @@ void unannounced_update(struct unannounced *u, const struct unannounced_input *i
 		u->due = now + UNANNOUNCED_GRACE;
 	u->causes = causes;
 	if (now >= u->due) {
-		outbox_log(input->p->outbox, LOG_WARN, "service is not announced", "service",
+		outbox_log(input->ctx->outbox, LOG_WARN, "service is not announced", "service",
 			   input->key, "reason", buf_str(&text), NULL);
-		outbox_event(input->p->outbox, API_SERVICE, input->key, true, "NotAnnounced",
+		outbox_event(input->ctx->outbox, API_SERVICE, input->key, true, "NotAnnounced",
 			     buf_str(&text));
 		u->due = now + outbox_repeat_interval(input->key);
 	}
-	kube_queue_add_after(input->p->services, input->key, u->due);
+	kube_queue_add_after(input->ctx->services, input->key, u->due);
 }

@@ -24,7 +24,7 @@ struct unannounced {
 
 /* One Service as it is being reconciled. All pointers are borrowed. */
 struct unannounced_input {
-	const struct plan_context *p;
+	const struct plan_context *ctx;
 	const char *key; /* "namespace/name" */
 	const struct announce_service *in;
 	const struct announce_decision *d; /* with its pools and advertisements */
@@ -34,8 +34,8 @@ struct unannounced_input {
 /* Emits the Event if it is due, and enqueues the Service for the time of the next Event. */
 void unannounced_update(struct unannounced *u, const struct unannounced_input *input, usec_t now);
 /* Reports whether this node is the VIP's reporter. */
-bool unannounced_is_reporter(const struct plan_context *p, const struct ip *vip);
+bool unannounced_is_reporter(const struct plan_context *ctx, const struct ip *vip);
 /* Reports whether a live peer whose node name sorts before this node's has the IP in a subnet. */
-bool unannounced_has_earlier_neighbor(const struct plan_context *p, const struct ip *ip);
+bool unannounced_has_earlier_neighbor(const struct plan_context *ctx, const struct ip *ip);
 
 #endif

@@ -24,7 +24,7 @@ struct vip_entry {
 };
 
 struct vips {
-	struct plan_context *p;
+	struct plan_context *ctx;
 	struct table entries;    /* struct ip -> struct vip_entry */
 	struct table down_links; /* name of a failed interface -> number of VIPs */
 };
@@ -35,26 +35,26 @@ struct election_context {
 	usec_t now;
 };
 
-static struct vip_entry *entry_find(const struct vips *t, const struct ip *ip)
+static struct vip_entry *entry_find(const struct vips *vips, const struct ip *ip)
 {
-	return table_find_n(&t->entries, ip, sizeof(*ip));
+	return table_find_n(&vips->entries, ip, sizeof(*ip));
 }
 
-static struct vip_entry *entry_get(struct vips *t, const struct ip *ip)
+static struct vip_entry *entry_get(struct vips *vips, const struct ip *ip)
 {
-	struct vip_entry *e = entry_find(t, ip);
+	struct vip_entry *e = entry_find(vips, ip);
 
 	if (!e) {
 		e = xcalloc(1, sizeof(*e));
 		e->vip.ip = *ip;
-		table_set_n(&t->entries, ip, sizeof(*ip), e);
+		table_set_n(&vips->entries, ip, sizeof(*ip), e);
 	}
 	return e;
 }
 
-static void entry_free(struct vips *t, struct vip_entry *e)
+static void entry_free(struct vips *vips, struct vip_entry *e)
 {
-	table_del_n(&t->entries, &e->vip.ip, sizeof(e->vip.ip));
+	table_del_n(&vips->entries, &e->vip.ip, sizeof(e->vip.ip));
 	vip_fini(&e->vip);
 	for (size_t i = 0; i < e->n_services; i++)
 		free((char *)e->services[i]);
@@ -65,30 +65,30 @@ static void entry_free(struct vips *t, struct vip_entry *e)
 	free(e);
 }
 
-static void down_link_set(struct vips *t, struct vip_entry *e, const char *name)
+static void down_link_set(struct vips *vips, struct vip_entry *e, const char *name)
 {
 	if (strcmp(name, e->down_link) == 0)
 		return;
-	if (*e->down_link && --*(size_t *)table_find(&t->down_links, e->down_link) == 0)
-		table_del(&t->down_links, e->down_link);
+	if (*e->down_link && --*(size_t *)table_find(&vips->down_links, e->down_link) == 0)
+		table_del(&vips->down_links, e->down_link);
 	if (*name)
-		++*(size_t *)table_ensure(&t->down_links, name, sizeof(size_t));
+		++*(size_t *)table_ensure(&vips->down_links, name, sizeof(size_t));
 	memcpy(e->down_link, name, strlen(name) + 1);
 }
 
-static bool fault_set(struct vips *t, const struct ip *ip, const struct vip_fault *fault)
+static bool fault_set(struct vips *vips, const struct ip *ip, const struct vip_fault *fault)
 {
-	if (!vip_faults_set(&t->p->vip_faults, ip, fault))
+	if (!vip_faults_set(&vips->ctx->vip_faults, ip, fault))
 		return false;
-	t->p->changes |= PLAN_FAULTS;
+	vips->ctx->changes |= PLAN_FAULTS;
 	return true;
 }
 
-static bool fault_clear(struct vips *t, const struct ip *ip, enum vip_fault_reason reason)
+static bool fault_clear(struct vips *vips, const struct ip *ip, enum vip_fault_reason reason)
 {
-	if (!vip_faults_clear(&t->p->vip_faults, ip, reason))
+	if (!vip_faults_clear(&vips->ctx->vip_faults, ip, reason))
 		return false;
-	t->p->changes |= PLAN_FAULTS;
+	vips->ctx->changes |= PLAN_FAULTS;
 	return true;
 }
 
@@ -101,7 +101,7 @@ static enum vip_link link_of(const struct service_vip *v, const struct health_no
 	bool all = announce_l2_interfaces(v->l2, node->name, v->arena, &allowed);
 
 	*name = "";
-	return link_state_for_vip(v->p->health, node, &v->l2->ip, all ? NULL : &allowed, name);
+	return link_state_for_vip(v->ctx->health, node, &v->l2->ip, all ? NULL : &allowed, name);
 }
 
 static bool can_proxy(const struct service_vip *v, const struct health_node *owner)
@@ -109,8 +109,8 @@ static bool can_proxy(const struct service_vip *v, const struct health_node *own
 	const char *link;
 	struct mac mac;
 
-	return link_of(v, health_self(v->p->health), &link) < VIP_LINK_DOWN &&
-	       link_state_peer_mac(v->p->health, owner, link, &mac);
+	return link_of(v, health_self(v->ctx->health), &link) < VIP_LINK_DOWN &&
+	       link_state_peer_mac(v->ctx->health, owner, link, &mac);
 }
 
 /*
@@ -120,22 +120,22 @@ static bool can_proxy(const struct service_vip *v, const struct health_node *own
  */
 static bool may_keep(const struct election_context *c, const struct health_node *node)
 {
-	const struct plan_context *p = c->v->p;
-	usec_t end = (node->since > p->ready_since ? node->since : p->ready_since) + START_WAIT;
+	const struct plan_context *ctx = c->v->ctx;
+	usec_t end = (node->since > ctx->ready_since ? node->since : ctx->ready_since) + START_WAIT;
 
-	if (p->hash_election || health_count(p->health, RECORD_PROXY_BLOCKED, node->name) > 0)
+	if (ctx->hash_election || health_count(ctx->health, RECORD_PROXY_BLOCKED, node->name) > 0)
 		return false;
 	if (c->e->vip.n_claims > 0 || can_proxy(c->v, node))
 		return true;
 	if (c->now < end)
-		kube_queue_add_after(p->services, c->e->services[0], end);
+		kube_queue_add_after(ctx->services, c->e->services[0], end);
 	return c->now < end;
 }
 
 static struct fitness assess(void *user, const char *name)
 {
 	const struct election_context *c = user;
-	const struct health *h = c->v->p->health;
+	const struct health *h = c->v->ctx->health;
 	const struct health_node *node = health_find(h, name);
 	const char *link_name;
 
@@ -149,7 +149,7 @@ static struct fitness assess(void *user, const char *name)
 	if (f.presence == PRESENCE_RESTARTING && !may_keep(c, node))
 		f.presence = PRESENCE_NONE;
 	/* The peers ignore the claims of a starting speaker, so it may keep VIPs but take none. */
-	if (f.presence == PRESENCE_ACTIVE && node == health_self(h) && !c->v->p->joined)
+	if (f.presence == PRESENCE_ACTIVE && node == health_self(h) && !c->v->ctx->joined)
 		f.presence = PRESENCE_RESTARTING;
 	return f;
 }
@@ -164,7 +164,7 @@ static struct fitness assess_candidate(void *user, const char *name)
 	struct fitness f = assess(user, name);
 
 	if (f.presence == PRESENCE_ACTIVE && !f.impairment && c->e->vip.owner &&
-	    delivery_is_unproven(c->v, health_find(c->v->p->health, name)))
+	    delivery_is_unproven(c->v, health_find(c->v->ctx->health, name)))
 		f.impairment = IMPAIRED_AT_RISK;
 	return f;
 }
@@ -180,7 +180,7 @@ static bool is_proxy(struct election_context *c)
 	enum impairment least = IMPAIRED_DOWN;
 	const char *best = "";
 
-	if (health_state_count(c->v->p->health, NODE_RESTARTING) == 0)
+	if (health_state_count(c->v->ctx->health, NODE_RESTARTING) == 0)
 		return false;
 	for (size_t i = 0; i < l2->n_advs; i++) {
 		for (size_t j = 0; least && j < l2->advs[i]->nodes.n; j++) {
@@ -192,18 +192,18 @@ static bool is_proxy(struct election_context *c)
 			best = l2->advs[i]->nodes.items[j];
 		}
 	}
-	return strcmp(best, c->v->p->opt->node_name) == 0;
+	return strcmp(best, c->v->ctx->opt->node_name) == 0;
 }
 
 /* ---- applying election results: logs, ARP and NDP replies, and published claims ---- */
 
 static const char *ineligible_text(const struct service_vip *v, const struct health_node *node)
 {
-	const struct node *object = cache_find(v->p->cache, API_NODE, NULL, node->name);
+	const struct node *object = cache_find(v->ctx->cache, API_NODE, NULL, node->name);
 
 	if (!object)
 		return "the Node was deleted";
-	if (!v->p->opt->ignore_exclude_lb &&
+	if (!v->ctx->opt->ignore_exclude_lb &&
 	    labels_get(&object->obj.meta.labels, ANNOUNCE_EXCLUDE_LABEL))
 		return "the node has the label " ANNOUNCE_EXCLUDE_LABEL;
 	if (object->network_unavailable || node->status.flags & FLAG_NO_NETWORK)
@@ -222,7 +222,7 @@ static const char *ineligible_text(const struct service_vip *v, const struct hea
  */
 static void reason_explain(const struct election_context *c, const char *from, struct buf *out)
 {
-	const struct health *h = c->v->p->health;
+	const struct health *h = c->v->ctx->health;
 	const struct health_node *node = from ? health_find(h, from) : NULL;
 	enum move_reason reason = c->e->vip.reason;
 	const char *ineligible = node ? ineligible_text(c->v, node) : NULL, *link;
@@ -238,12 +238,12 @@ static void reason_explain(const struct election_context *c, const char *from, s
 		buf_add_str(out, ineligible ? ineligible : move_reason_text(reason));
 }
 
-static void transition_log(const struct vips *t, const struct vip *vip, enum vip_state from,
+static void transition_log(const struct vips *vips, const struct vip *vip, enum vip_state from,
 			   const char *reason)
 {
 	char ip[IP_STR_MAX];
 
-	outbox_log(t->p->outbox, LOG_INFO, "VIP state changed", "ip", ip_format(&vip->ip, ip),
+	outbox_log(vips->ctx->outbox, LOG_INFO, "VIP state changed", "ip", ip_format(&vip->ip, ip),
 		   "from", vip_state_name(from), "to", vip_state_name(vip->state), "owner",
 		   vip->elected ? vip->elected : "", "reason", reason, NULL);
 }
@@ -256,7 +256,7 @@ static bool is_cause_known(const struct election_context *c)
 	if ((vip->reason != MOVE_OWNER_INELIGIBLE && vip->reason != MOVE_PREFERRED) ||
 	    !vip->previous || c->now - vip->since > CLAIM_WAIT)
 		return false;
-	const struct health_node *node = health_find(c->v->p->health, vip->previous);
+	const struct health_node *node = health_find(c->v->ctx->health, vip->previous);
 
 	return node && ineligible_text(c->v, node);
 }
@@ -273,50 +273,52 @@ static void last_move_set(const struct election_context *c)
 	c->e->move_cause = buf_steal(&reason);
 }
 
-static void conflict_forget(struct vips *t, struct vip_entry *e)
+static void conflict_forget(struct vips *vips, struct vip_entry *e)
 {
 	e->conflict = (struct conflict){0};
 	e->report_at = 0;
-	fault_clear(t, &e->vip.ip, VIP_FAULT_ADDRESS_CONFLICT);
-	fault_clear(t, &e->vip.ip, VIP_FAULT_ADDRESS_IN_USE);
+	fault_clear(vips, &e->vip.ip, VIP_FAULT_ADDRESS_CONFLICT);
+	fault_clear(vips, &e->vip.ip, VIP_FAULT_ADDRESS_IN_USE);
 }
 
-static void transition_report(struct vips *t, const struct election_context *c, enum vip_state from)
+static void transition_report(struct vips *vips, const struct election_context *c,
+			      enum vip_state from)
 {
 	const struct vip *vip = &c->e->vip;
 	_cleanup_(buf_fini) struct buf reason = {0};
 	const char *previous_owner = NULL;
 
 	if (vip->state == VIP_RELEASING)
-		previous_owner = t->p->opt->node_name;
+		previous_owner = vips->ctx->opt->node_name;
 	else if (vip->state == VIP_OWNER)
 		previous_owner = vip->previous;
 
 	reason_explain(c, previous_owner, &reason);
-	transition_log(t, vip, from, buf_str(&reason));
+	transition_log(vips, vip, from, buf_str(&reason));
 	if (vip->state != VIP_CONFLICT)
-		conflict_forget(t, c->e);
+		conflict_forget(vips, c->e);
 	if (vip->state != VIP_OWNER)
 		return;
 	if (from != VIP_PROBING && from != VIP_CONFLICT)
-		conflict_taken_over(t->p->responder, &vip->ip, c->now);
+		conflict_taken_over(vips->ctx->responder, &vip->ip, c->now);
 	last_move_set(c);
 }
 
 static void proxy_macs_collect(const struct election_context *c, struct responder_entry *out)
 {
-	const struct plan_context *p = c->v->p;
-	const struct health_node *owner = health_find(p->health, c->e->vip.elected);
+	const struct plan_context *ctx = c->v->ctx;
+	const struct health_node *owner = health_find(ctx->health, c->e->vip.elected);
 	struct usable_link link;
 	size_t max = 0;
 
-	for (size_t pos = 0; links_usable_next(p->links, &pos, &link);)
+	for (size_t pos = 0; links_usable_next(ctx->links, &pos, &link);)
 		max++;
 	struct link_peer *macs = arena_calloc(c->v->arena, max, sizeof(*macs));
 
 	out->proxy_macs = macs;
-	for (size_t pos = 0; links_usable_next(p->links, &pos, &link);)
-		if (link_state_peer_mac(p->health, owner, link.name, &macs[out->n_proxy_macs].mac))
+	for (size_t pos = 0; links_usable_next(ctx->links, &pos, &link);)
+		if (link_state_peer_mac(ctx->health, owner, link.name,
+					&macs[out->n_proxy_macs].mac))
 			macs[out->n_proxy_macs++].ifindex = link.ifindex;
 }
 
@@ -326,7 +328,7 @@ static void proxy_macs_collect(const struct election_context *c, struct responde
  */
 static void interfaces_narrow(const struct election_context *c, struct responder_entry *entry)
 {
-	const struct links *links = c->v->p->links;
+	const struct links *links = c->v->ctx->links;
 	size_t n = 0;
 
 	for (size_t pos = 0; links_subnet_next(links, &entry->ip, &pos);)
@@ -345,7 +347,7 @@ static void interfaces_narrow(const struct election_context *c, struct responder
 
 static void responder_update(const struct election_context *c, bool probe)
 {
-	struct responder *r = c->v->p->responder;
+	struct responder *r = c->v->ctx->responder;
 	const struct vip *vip = &c->e->vip;
 	struct responder_entry entry = {.ip = vip->ip,
 					.all_interfaces = c->v->l2->all_interfaces,
@@ -359,7 +361,7 @@ static void responder_update(const struct election_context *c, bool probe)
 		proxy_macs_collect(c, &entry);
 	vip_responder_update(vip, r, &entry, c->now);
 	if (probe && vip->state == VIP_BACKUP) {
-		link_of(c->v, health_self(c->v->p->health), &link);
+		link_of(c->v, health_self(c->v->ctx->health), &link);
 		entry = (struct responder_entry){.ip = vip->ip, .interfaces = {&link, 1}};
 	}
 	if (probe)
@@ -373,12 +375,12 @@ static void responder_update(const struct election_context *c, bool probe)
  * that does proxy ARP withholds its claim until it knows the owner's MAC address, so that it does
  * not displace a working proxy.
  */
-static void claim_publish(const struct vips *t, const struct vip *vip, bool effective)
+static void claim_publish(const struct vips *vips, const struct vip *vip, bool effective)
 {
 	uint8_t claim[VIP_CLAIM_MAX];
 	char key[IP_STR_MAX];
 
-	health_publish(t->p->health, RECORD_CLAIM, ip_format(&vip->ip, key), claim,
+	health_publish(vips->ctx->health, RECORD_CLAIM, ip_format(&vip->ip, key), claim,
 		       effective ? vip_encode_claim(vip, claim) : 0);
 }
 
@@ -386,7 +388,7 @@ static void claim_publish(const struct vips *t, const struct vip *vip, bool effe
 
 static void explain_no_interface(const struct service_vip *v, struct buf *out)
 {
-	const struct health_node *self = health_self(v->p->health);
+	const struct health_node *self = health_self(v->ctx->health);
 	const char *separator = "; it has ", *name;
 	struct link_state link;
 
@@ -404,7 +406,7 @@ static void explain_no_interface(const struct service_vip *v, struct buf *out)
 }
 
 /* Returns whether the VIP's faults have changed. `link` is the state of the interface `name`. */
-static bool interface_faults_update(struct vips *t, const struct election_context *c,
+static bool interface_faults_update(struct vips *vips, const struct election_context *c,
 				    enum vip_link link, const char *name)
 {
 	const struct vip *vip = &c->e->vip;
@@ -414,20 +416,20 @@ static bool interface_faults_update(struct vips *t, const struct election_contex
 	bool changed = false;
 
 	if (down) {
-		buf_printf(&text, "on node \"%s\", ", t->p->opt->node_name);
-		link_state_explain(health_self(t->p->health), name, &text);
+		buf_printf(&text, "on node \"%s\", ", vips->ctx->opt->node_name);
+		link_state_explain(health_self(vips->ctx->health), name, &text);
 		changed |= fault_set(
-			t, &vip->ip,
+			vips, &vip->ip,
 			&(struct vip_fault){VIP_FAULT_INTERFACE_DOWN, buf_str(&text), name});
 	} else {
-		changed |= fault_clear(t, &vip->ip, VIP_FAULT_INTERFACE_DOWN);
+		changed |= fault_clear(vips, &vip->ip, VIP_FAULT_INTERFACE_DOWN);
 	}
 	if (missing) {
 		explain_no_interface(c->v, &text);
-		changed |= fault_set(t, &vip->ip,
+		changed |= fault_set(vips, &vip->ip,
 				     &(struct vip_fault){VIP_FAULT_NO_INTERFACE, buf_str(&text)});
 	} else {
-		changed |= fault_clear(t, &vip->ip, VIP_FAULT_NO_INTERFACE);
+		changed |= fault_clear(vips, &vip->ip, VIP_FAULT_NO_INTERFACE);
 	}
 	return changed;
 }
@@ -438,29 +440,29 @@ static bool is_muted(const struct service_vip *v)
 {
 	const char *link;
 
-	link_of(v, health_self(v->p->health), &link);
-	return responder_is_muted(v->p->responder, links_find_by_name(v->p->links, link));
+	link_of(v, health_self(v->ctx->health), &link);
+	return responder_is_muted(v->ctx->responder, links_find_by_name(v->ctx->links, link));
 }
 
 static struct vip_input input_of(struct election_context *c, const struct vip_request *request)
 {
-	const struct plan_context *p = c->v->p;
+	const struct plan_context *ctx = c->v->ctx;
 	const struct announce_l2_ip *l2 = c->v->l2;
 	struct candidate *ranked = arena_calloc(c->v->arena, l2->n_candidates, sizeof(*ranked));
 	struct vip_input in = {
-		.self = p->opt->node_name,
+		.self = ctx->opt->node_name,
 		.election = {ranked, l2->n_candidates, request->follow, assess_candidate, c},
-		.hash_only = p->hash_election,
+		.hash_only = ctx->hash_election,
 		.reelect = c->e->reelect,
-		.stale = p->labels_missing || health_is_outdated(p->health),
+		.stale = ctx->labels_missing || health_is_outdated(ctx->health),
 		.yield_on_conflict = l2->yield_on_conflict,
 		.is_proxy = is_proxy(c),
-		.cold_start = !p->first_pass_done || c->now - p->ready_since < START_WAIT,
+		.cold_start = !ctx->first_pass_done || c->now - ctx->ready_since < START_WAIT,
 		/* The peers return one by one, so a majority is no evidence against the rest. */
-		.quorum =
-			health_is_rejoining(p->health) ? QUORUM_MINORITY : health_quorum(p->health),
-		.receives_alone = responder_receives_alone(p->responder),
-		.ready_since = p->ready_since,
+		.quorum = health_is_rejoining(ctx->health) ? QUORUM_MINORITY
+							   : health_quorum(ctx->health),
+		.receives_alone = responder_receives_alone(ctx->responder),
+		.ready_since = ctx->ready_since,
 		.first_announcement = request->first_announcement,
 	};
 
@@ -475,19 +477,19 @@ static struct vip_input input_of(struct election_context *c, const struct vip_re
 		 * If this node and another both have a ServiceL2Status, the other node took over
 		 * while this one was down.
 		 */
-		if (!p->first_pass_done && (!in.last_owner || !own))
+		if (!ctx->first_pass_done && (!in.last_owner || !own))
 			in.last_owner = node;
 	}
 	/* A muted node has served no client, even if it reaches the API server. */
-	if (in.confirmed && health_state_count(p->health, NODE_DOWN) > 0 && is_muted(c->v))
+	if (in.confirmed && health_state_count(ctx->health, NODE_DOWN) > 0 && is_muted(c->v))
 		in.confirmed = false;
 	return in;
 }
 
-void vips_elect(struct vips *t, const struct service_vip *v, const struct vip_request *request,
+void vips_elect(struct vips *vips, const struct service_vip *v, const struct vip_request *request,
 		usec_t now)
 {
-	struct vip_entry *e = entry_find(t, &v->l2->ip);
+	struct vip_entry *e = entry_find(vips, &v->l2->ip);
 	struct election_context c = {v, e, now};
 	struct vip_input in = input_of(&c, request);
 	_cleanup_free_ char *elected = xstrdup(e->vip.elected ? e->vip.elected : "");
@@ -495,29 +497,29 @@ void vips_elect(struct vips *t, const struct service_vip *v, const struct vip_re
 	const char *link;
 
 	responder_update(&c, vip_update(&e->vip, &in, now));
-	claim_publish(t, &e->vip,
+	claim_publish(vips, &e->vip,
 		      e->vip.state != VIP_PROXY ||
-			      can_proxy(v, health_find(t->p->health, e->vip.elected)));
+			      can_proxy(v, health_find(vips->ctx->health, e->vip.elected)));
 	e->reelect = e->reannounce = false;
 	if (e->vip.state != from)
-		transition_report(t, &c, from);
+		transition_report(vips, &c, from);
 	else if (from == VIP_OWNER && is_cause_known(&c))
 		last_move_set(&c);
-	enum vip_link link_state = link_of(v, health_self(t->p->health), &link);
+	enum vip_link link_state = link_of(v, health_self(vips->ctx->health), &link);
 
-	if (interface_faults_update(t, &c, link_state, link) || e->vip.state != from ||
+	if (interface_faults_update(vips, &c, link_state, link) || e->vip.state != from ||
 	    strcmp(elected, e->vip.elected ? e->vip.elected : "") != 0)
 		for (size_t i = 1; i < e->n_services; i++)
-			kube_queue_add(t->p->services, e->services[i]);
+			kube_queue_add(vips->ctx->services, e->services[i]);
 	if (e->vip.deadline != USEC_NEVER)
-		kube_queue_add_after(t->p->services, e->services[0], e->vip.deadline);
-	down_link_set(t, e, link_state == VIP_LINK_DOWN && v->l2->is_candidate ? link : "");
+		kube_queue_add_after(vips->ctx->services, e->services[0], e->vip.deadline);
+	down_link_set(vips, e, link_state == VIP_LINK_DOWN && v->l2->is_candidate ? link : "");
 }
 
-void vips_describe(const struct vips *t, struct announce_l2_ip *l2)
+void vips_describe(const struct vips *vips, struct announce_l2_ip *l2)
 {
-	const struct vip *vip = &entry_find(t, &l2->ip)->vip;
-	const char *self = t->p->opt->node_name;
+	const struct vip *vip = &entry_find(vips, &l2->ip)->vip;
+	const char *self = vips->ctx->opt->node_name;
 	bool waiting = vip->state == VIP_BACKUP && vip->elected && strcmp(vip->elected, self) == 0;
 
 	announce_l2_set_winner(l2, waiting ? NULL : vip->elected, self);
@@ -527,11 +529,11 @@ void vips_describe(const struct vips *t, struct announce_l2_ip *l2)
 						       : ANNOUNCE_ADDRESS_IN_USE;
 }
 
-void vips_filter_shares(const struct vips *t, const struct service_vip *v, usec_t now)
+void vips_filter_shares(const struct vips *vips, const struct service_vip *v, usec_t now)
 {
 	struct announce_share *proven = arena_calloc(v->arena, v->l2->n_shares, sizeof(*proven));
 	struct announce_share *healthy = arena_calloc(v->arena, v->l2->n_shares, sizeof(*healthy));
-	struct election_context c = {v, entry_find(t, &v->l2->ip), now};
+	struct election_context c = {v, entry_find(vips, &v->l2->ip), now};
 	size_t n_proven = 0, n_healthy = 0;
 
 	for (size_t i = 0; i < v->l2->n_shares; i++) {
@@ -540,7 +542,7 @@ void vips_filter_shares(const struct vips *t, const struct service_vip *v, usec_
 
 		/* Only an active speaker's records are current. */
 		if (f.presence == PRESENCE_ACTIVE &&
-		    delivery_is_unproven(v, health_find(t->p->health, share.node)))
+		    delivery_is_unproven(v, health_find(vips->ctx->health, share.node)))
 			continue;
 		proven[n_proven++] = share;
 		if (f.impairment < IMPAIRED_FORWARDING)
@@ -552,18 +554,18 @@ void vips_filter_shares(const struct vips *t, const struct service_vip *v, usec_
 
 /* ---- tracking the Services that use each VIP ---- */
 
-void vips_enqueue(struct vips *t, const struct ip *ip)
+void vips_enqueue(struct vips *vips, const struct ip *ip)
 {
-	const struct vip_entry *e = entry_find(t, ip);
+	const struct vip_entry *e = entry_find(vips, ip);
 
 	if (e && e->n_services > 0)
-		kube_queue_add(t->p->services, e->services[0]);
+		kube_queue_add(vips->ctx->services, e->services[0]);
 }
 
-void vips_reelect(struct vips *t, const struct ip *ip)
+void vips_reelect(struct vips *vips, const struct ip *ip)
 {
-	entry_find(t, ip)->reelect = true;
-	vips_enqueue(t, ip);
+	entry_find(vips, ip)->reelect = true;
+	vips_enqueue(vips, ip);
 }
 
 static void service_unlist(struct vip_entry *e, const char *key)
@@ -581,9 +583,9 @@ static void service_unlist(struct vip_entry *e, const char *key)
 	e->n_services = n;
 }
 
-void vips_add_service(struct vips *t, const struct ip *ip, const char *key, usec_t assigned)
+void vips_add_service(struct vips *vips, const struct ip *ip, const char *key, usec_t assigned)
 {
-	struct vip_entry *e = entry_get(t, ip);
+	struct vip_entry *e = entry_get(vips, ip);
 
 	service_unlist(e, key);
 	size_t i = e->n_services++;
@@ -599,68 +601,69 @@ void vips_add_service(struct vips *t, const struct ip *ip, const char *key, usec
 	e->assigned[i] = assigned;
 }
 
-void vips_remove_service(struct vips *t, const struct ip *ip, const char *key)
+void vips_remove_service(struct vips *vips, const struct ip *ip, const char *key)
 {
-	struct vip_entry *e = entry_find(t, ip);
+	struct vip_entry *e = entry_find(vips, ip);
 
 	if (!e)
 		return;
 	enum vip_state from = e->vip.state;
 
 	service_unlist(e, key);
-	vips_enqueue(t, ip);
+	vips_enqueue(vips, ip);
 	if (e->n_services > 0)
 		return;
 	vip_reset(&e->vip);
 	if (from != e->vip.state)
-		transition_log(t, &e->vip, from, "no Service uses the VIP");
-	responder_remove(t->p->responder, ip);
-	claim_publish(t, &e->vip, false);
-	down_link_set(t, e, "");
-	conflict_forget(t, e);
+		transition_log(vips, &e->vip, from, "no Service uses the VIP");
+	responder_remove(vips->ctx->responder, ip);
+	claim_publish(vips, &e->vip, false);
+	down_link_set(vips, e, "");
+	conflict_forget(vips, e);
 	e->n_conflicts = 0;
 	for (enum vip_fault_reason r = 0; r < VIP_FAULT_REASON_COUNT; r++)
-		fault_clear(t, ip, r);
+		fault_clear(vips, ip, r);
 	if (e->vip.n_claims == 0)
-		entry_free(t, e);
+		entry_free(vips, e);
 }
 
-struct strs vips_services(const struct vips *t, const struct ip *ip)
+struct strs vips_services(const struct vips *vips, const struct ip *ip)
 {
-	const struct vip_entry *e = entry_find(t, ip);
+	const struct vip_entry *e = entry_find(vips, ip);
 
 	return (struct strs){e->services, e->n_services};
 }
 
-void vips_set_claim(struct vips *t, const struct ip *ip, const char *node, struct rd value)
+void vips_set_claim(struct vips *vips, const struct ip *ip, const char *node, struct rd value)
 {
-	struct vip_entry *e = entry_get(t, ip);
+	struct vip_entry *e = entry_get(vips, ip);
 
 	e->reannounce |= vip_set_claim(&e->vip, node, value);
 	/* The election may be far back in the queue, and until then this node would misdirect
 	 * clients. */
-	if (!t->p->hash_election && vip_is_outranked(&e->vip, t->p->opt->node_name))
-		responder_remove(t->p->responder, ip);
-	vips_enqueue(t, ip);
+	if (!vips->ctx->hash_election && vip_is_outranked(&e->vip, vips->ctx->opt->node_name))
+		responder_remove(vips->ctx->responder, ip);
+	vips_enqueue(vips, ip);
 	if (e->n_services == 0 && e->vip.n_claims == 0)
-		entry_free(t, e);
+		entry_free(vips, e);
 }
 
 /* ---- other hosts that use a VIP ---- */
 
 /* MetalLB speakers publish no MAC addresses, so their nodes are known only from ARP and NDP. */
-static bool is_cluster_node(const struct vips *t, const struct mac *mac)
+static bool is_cluster_node(const struct vips *vips, const struct mac *mac)
 {
-	return link_state_find_mac(t->p->health, mac) ||
-	       responder_is_node_mac(t->p->responder, mac);
+	return link_state_find_mac(vips->ctx->health, mac) ||
+	       responder_is_node_mac(vips->ctx->responder, mac);
 }
 
 /* Reports the other host as a fault of the VIP, and with an Event if the fault is new or old
  * enough. */
-static void conflict_report(struct vips *t, struct vip_entry *e, const struct link_peer *host,
+static void conflict_report(struct vips *vips, struct vip_entry *e, const struct link_peer *host,
 			    usec_t now)
 {
-	const char *link = links_name(t->p->links, host->ifindex), *node = t->p->opt->node_name;
+	const char *link = links_name(vips->ctx->links, host->ifindex),
+		   *node = vips->ctx->opt->node_name;
 	bool suppressed = e->vip.state != VIP_OWNER;
 	char ip[IP_STR_MAX], mac[MAC_STR_MAX];
 	_cleanup_free_ char *text = xasprintf(
@@ -675,40 +678,40 @@ static void conflict_report(struct vips *t, struct vip_entry *e, const struct li
 	if (now < e->report_at)
 		return;
 	e->report_at = now + outbox_repeat_interval(ip);
-	fault_set(t, &e->vip.ip,
+	fault_set(vips, &e->vip.ip,
 		  &(struct vip_fault){suppressed ? VIP_FAULT_ADDRESS_IN_USE
 						 : VIP_FAULT_ADDRESS_CONFLICT,
 				      text, link, &host->mac});
-	outbox_log(t->p->outbox, LOG_WARN,
+	outbox_log(vips->ctx->outbox, LOG_WARN,
 		   suppressed ? "layer2: address is in use" : "layer2: address conflict", "ip", ip,
 		   "interface", link, "reason", text, NULL);
 	for (size_t i = 0; i < e->n_services; i++)
-		outbox_event(t->p->outbox, API_SERVICE, e->services[i], true,
+		outbox_event(vips->ctx->outbox, API_SERVICE, e->services[i], true,
 			     suppressed ? "AnnouncementSuppressed" : "AddressConflict", text);
 }
 
-static void conflict_update(struct vips *t, struct vip_entry *e,
+static void conflict_update(struct vips *vips, struct vip_entry *e,
 			    const struct responder_probe *result, bool foreign, usec_t now)
 {
 	bool was_active = e->conflict.active;
 	char ip[IP_STR_MAX];
 
-	conflict_probed(&e->conflict, t->p->responder, result, foreign, now);
+	conflict_probed(&e->conflict, vips->ctx->responder, result, foreign, now);
 	if (e->conflict.active && !was_active)
 		e->n_conflicts++;
 	if (e->conflict.active) {
-		conflict_report(t, e, &e->conflict.host, now);
+		conflict_report(vips, e, &e->conflict.host, now);
 	} else if (was_active) {
-		conflict_forget(t, e);
-		outbox_log(t->p->outbox, LOG_INFO, "layer2: address conflict ended", "ip",
+		conflict_forget(vips, e);
+		outbox_log(vips->ctx->outbox, LOG_INFO, "layer2: address conflict ended", "ip",
 			   ip_format(&e->vip.ip, ip), NULL);
 	}
 }
 
-void vips_handle_address_claim(struct vips *t, const struct address_claim *claim, usec_t now)
+void vips_handle_address_claim(struct vips *vips, const struct address_claim *claim, usec_t now)
 {
-	const struct health_node *node = link_state_find_mac(t->p->health, &claim->mac);
-	struct vip_entry *e = entry_find(t, &claim->ip);
+	const struct health_node *node = link_state_find_mac(vips->ctx->health, &claim->mac);
+	struct vip_entry *e = entry_find(vips, &claim->ip);
 
 	if (!e)
 		return;
@@ -718,91 +721,91 @@ void vips_handle_address_claim(struct vips *t, const struct address_claim *claim
 	 * speakers publish no claims, so their announcements are never contested.
 	 */
 	if (node)
-		health_poll(t->p->health, node->name, now);
+		health_poll(vips->ctx->health, node->name, now);
 	if (!node)
-		responder_defend(t->p->responder, claim);
-	else if (!t->p->hash_election)
-		responder_defend_against_peer(t->p->responder, claim);
+		responder_defend(vips->ctx->responder, claim);
+	else if (!vips->ctx->hash_election)
+		responder_defend_against_peer(vips->ctx->responder, claim);
 	vip_announcement_heard(&e->vip);
 	if (e->vip.state == VIP_RELEASING)
-		vips_enqueue(t, &claim->ip);
-	if (e->vip.state == VIP_OWNER && !is_cluster_node(t, &claim->mac))
-		conflict_claimed(&e->conflict, t->p->responder, &claim->ip, now);
+		vips_enqueue(vips, &claim->ip);
+	if (e->vip.state == VIP_OWNER && !is_cluster_node(vips, &claim->mac))
+		conflict_claimed(&e->conflict, vips->ctx->responder, &claim->ip, now);
 }
 
-void vips_probed(struct vips *t, const struct responder_probe *result, usec_t now)
+void vips_probed(struct vips *vips, const struct responder_probe *result, usec_t now)
 {
-	struct vip_entry *e = entry_find(t, &result->ip);
+	struct vip_entry *e = entry_find(vips, &result->ip);
 	enum vip_probe_result outcome = vip_probe_result_of(result);
 
 	if (!e)
 		return;
-	if (outcome == VIP_PROBE_IN_USE && is_cluster_node(t, &result->mac))
+	if (outcome == VIP_PROBE_IN_USE && is_cluster_node(vips, &result->mac))
 		outcome = VIP_PROBE_REPLY;
 	bool foreign = outcome == VIP_PROBE_IN_USE;
 
 	if (e->vip.state == VIP_OWNER)
-		conflict_update(t, e, result, foreign, now);
+		conflict_update(vips, e, result, foreign, now);
 	if (result->is_recheck)
 		return;
 	if (foreign && (e->vip.state == VIP_PROBING || e->vip.state == VIP_CONFLICT))
-		conflict_report(t, e, &(struct link_peer){result->ifindex, result->mac}, now);
+		conflict_report(vips, e, &(struct link_peer){result->ifindex, result->mac}, now);
 	vip_probe_finished(&e->vip, outcome, now);
-	vips_enqueue(t, &result->ip);
+	vips_enqueue(vips, &result->ip);
 }
 
 /* ---- queries ---- */
 
-const char *vips_last_move(const struct vips *t, const struct ip *ip, const char **cause)
+const char *vips_last_move(const struct vips *vips, const struct ip *ip, const char **cause)
 {
-	const struct vip_entry *e = entry_find(t, ip);
+	const struct vip_entry *e = entry_find(vips, ip);
 
 	*cause = e && e->moved_from ? e->move_cause : "";
 	return e && e->moved_from ? e->moved_from : "";
 }
 
-const struct vip *vips_find(const struct vips *t, const struct ip *ip)
+const struct vip *vips_find(const struct vips *vips, const struct ip *ip)
 {
-	const struct vip_entry *e = entry_find(t, ip);
+	const struct vip_entry *e = entry_find(vips, ip);
 
 	return e ? &e->vip : NULL;
 }
 
-unsigned vips_conflict_count(const struct vips *t, const struct ip *ip)
+unsigned vips_conflict_count(const struct vips *vips, const struct ip *ip)
 {
-	return entry_find(t, ip)->n_conflicts;
+	return entry_find(vips, ip)->n_conflicts;
 }
 
-const struct vip *vips_next(const struct vips *t, size_t *pos)
+const struct vip *vips_next(const struct vips *vips, size_t *pos)
 {
-	const struct table_entry *e = table_next(&t->entries, pos);
+	const struct table_entry *e = table_next(&vips->entries, pos);
 
 	return e ? &((const struct vip_entry *)e->value)->vip : NULL;
 }
 
-const char *vips_down_link(const struct vips *t)
+const char *vips_down_link(const struct vips *vips)
 {
-	const struct table_entry *e = table_next(&t->down_links, &(size_t){0});
+	const struct table_entry *e = table_next(&vips->down_links, &(size_t){0});
 
 	return e ? e->key : "";
 }
 
-struct vips *vips_new(struct plan_context *p)
+struct vips *vips_new(struct plan_context *ctx)
 {
-	struct vips *t = xcalloc(1, sizeof(*t));
+	struct vips *vips = xcalloc(1, sizeof(*vips));
 
-	t->p = p;
-	return t;
+	vips->ctx = ctx;
+	return vips;
 }
 
-struct vips *vips_free(struct vips *t)
+struct vips *vips_free(struct vips *vips)
 {
-	if (!t)
+	if (!vips)
 		return NULL;
-	table_for_each (&t->entries, e)
-		entry_free(t, e->value);
-	table_fini(&t->entries);
-	table_fini(&t->down_links);
-	free(t);
+	table_for_each (&vips->entries, e)
+		entry_free(vips, e->value);
+	table_fini(&vips->entries);
+	table_fini(&vips->down_links);
+	free(vips);
 	return NULL;
 }

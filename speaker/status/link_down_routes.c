@@ -17,7 +17,7 @@ struct route_scan {
 };
 
 /* Reports whether the kernel routes one of the first IPs of `destination` through the dead link. */
-static bool uses_dead_link(const struct route_scan *c, const struct prefix *destination)
+static bool uses_dead_link(const struct route_scan *scan, const struct prefix *destination)
 {
 	struct ip first = destination->len ? destination->ip
 					   : kernel_view_remote_client(destination->ip.family);
@@ -26,75 +26,76 @@ static bool uses_dead_link(const struct route_scan *c, const struct prefix *dest
 	/* The first IP of a subnet is not a host's, and has a route of its own. */
 	for (unsigned i = 1; i <= LOOKUPS; i++)
 		if (ip_add(&first, i, &to) && prefix_contains(destination, &to) &&
-		    c->kernel->route(&to, c->vrf) == c->dead.ifindex)
+		    scan->kernel->route(&to, scan->vrf) == scan->dead.ifindex)
 			return true;
 	return false;
 }
 
-static void check_destination(const struct route_scan *c, const struct prefix *destination,
+static void check_destination(const struct route_scan *scan, const struct prefix *destination,
 			      const char *alternative)
 {
 	char text[PREFIX_STR_MAX];
 
-	if (uses_dead_link(c, destination))
-		json_append(c->found, "{'destination':%s, 'interface':%s, 'alternative':%s}",
-			    prefix_format(destination, text), c->dead.name, alternative);
+	if (uses_dead_link(scan, destination))
+		json_append(scan->found, "{'destination':%s, 'interface':%s, 'alternative':%s}",
+			    prefix_format(destination, text), scan->dead.name, alternative);
 }
 
 /* Returns the name of a working link in the dead link's VRF that is attached to `subnet`, or NULL.
  */
-static const char *find_alternative(const struct route_scan *c, const struct prefix *subnet)
+static const char *find_alternative(const struct route_scan *scan, const struct prefix *subnet)
 {
 	struct link_info link;
 	struct prefix other;
 	struct ip ip;
 
-	for (size_t pos = 0; links_info_next(c->links, &pos, &link);) {
-		if (!link.up || links_vrf(c->links, link.ifindex) != c->vrf)
+	for (size_t pos = 0; links_info_next(scan->links, &pos, &link);) {
+		if (!link.up || links_vrf(scan->links, link.ifindex) != scan->vrf)
 			continue;
-		for (size_t i = 0; links_address_next(c->links, link.ifindex, &i, &ip, &other);)
+		for (size_t i = 0; links_address_next(scan->links, link.ifindex, &i, &ip, &other);)
 			if (prefix_cmp(&other, subnet) == 0)
 				return link.name;
 	}
 	return NULL;
 }
 
-static void check_subnets(const struct route_scan *c)
+static void check_subnets(const struct route_scan *scan)
 {
 	_cleanup_(table_fini) struct table checked = {0};
 	char text[PREFIX_STR_MAX];
 	struct prefix subnet;
 	struct ip ip;
 
-	for (size_t i = 0; links_address_next(c->links, c->dead.ifindex, &i, &ip, &subnet);) {
-		const char *alternative = find_alternative(c, &subnet);
+	for (size_t i = 0; links_address_next(scan->links, scan->dead.ifindex, &i, &ip, &subnet);) {
+		const char *alternative = find_alternative(scan, &subnet);
 
 		if (alternative && !table_set(&checked, prefix_format(&subnet, text), &checked))
-			check_destination(c, &subnet, alternative);
+			check_destination(scan, &subnet, alternative);
 	}
 }
 
-static void check_default_route(const struct route_scan *c, enum ip_family family)
+static void check_default_route(const struct route_scan *scan, enum ip_family family)
 {
 	struct links_gateway working = {0};
 
-	if (links_has_default_route(c->links, c->dead.ifindex) &&
-	    links_choose_gateway(c->links, family, "", links_name(c->links, c->vrf), &working))
-		check_destination(c, &(struct prefix){.ip.family = (uint8_t)family},
+	if (links_has_default_route(scan->links, scan->dead.ifindex) &&
+	    links_choose_gateway(scan->links, family, "", links_name(scan->links, scan->vrf),
+				 &working))
+		check_destination(scan, &(struct prefix){.ip.family = (uint8_t)family},
 				  working.interface);
 }
 
 json_object *link_down_routes_find(const struct links *links, const struct kernel_view *kernel)
 {
-	struct route_scan c = {links, kernel, .found = json_new("[]")};
+	struct route_scan scan = {links, kernel, .found = json_new("[]")};
 
-	for (size_t pos = 0; links_info_next(links, &pos, &c.dead);) {
-		if (c.dead.up)
+	for (size_t pos = 0; links_info_next(links, &pos, &scan.dead);) {
+		if (scan.dead.up)
 			continue;
-		c.vrf = links_vrf(links, c.dead.ifindex);
-		check_subnets(&c);
-		check_default_route(&c, IP_V4);
-		check_default_route(&c, IP_V6);
+		scan.vrf = links_vrf(links, scan.dead.ifindex);
+		check_subnets(&scan);
+		check_default_route(&scan, IP_V4);
+		check_default_route(&scan, IP_V6);
 	}
-	return c.found;
+	return scan.found;
 }

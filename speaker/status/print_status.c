@@ -15,24 +15,24 @@ struct fetch {
 
 static void on_done(void *user, const struct http_result *end)
 {
-	struct fetch *a = user;
+	struct fetch *fetch = user;
 
 	if (end->error)
-		a->ok = err_set(&a->err, "%s", end->error);
+		fetch->ok = err_set(&fetch->err, "%s", end->error);
 	else if (end->status != 200)
-		a->ok = err_set(&a->err, "status %d", end->status);
+		fetch->ok = err_set(&fetch->err, "status %d", end->status);
 	else
-		a->ok = (fwrite(end->body, 1, end->body_len, stdout) == end->body_len &&
-			 fflush(stdout) == 0) ||
-			err_set(&a->err, "failed to write to stdout");
-	ev_break(a->loop, EVBREAK_ALL);
+		fetch->ok = (fwrite(end->body, 1, end->body_len, stdout) == end->body_len &&
+			     fflush(stdout) == 0) ||
+			    err_set(&fetch->err, "failed to write to stdout");
+	ev_break(fetch->loop, EVBREAK_ALL);
 }
 
 bool print_status(int health_port, struct err *err)
 {
-	struct fetch a = {.loop = ev_default_loop(0)};
+	struct fetch fetch = {.loop = ev_default_loop(0)};
 	_cleanup_free_ char *url = xasprintf("http://127.0.0.1:%d/status", health_port);
-	struct http *http = http_new(a.loop, &(struct http_options){0}, err);
+	struct http *http = http_new(fetch.loop, &(struct http_options){0}, err);
 
 	if (!http)
 		return false;
@@ -40,8 +40,8 @@ bool print_status(int health_port, struct err *err)
 						.url = url,
 						.total_timeout = 10 * USEC_PER_SEC,
 						.on_done = on_done,
-						.user = &a});
-	ev_run(a.loop, 0);
+						.user = &fetch});
+	ev_run(fetch.loop, 0);
 	http_free(http);
-	return a.ok || err_set(err, "%s: %s", url, a.err.msg);
+	return fetch.ok || err_set(err, "%s: %s", url, fetch.err.msg);
 }

@@ -29,18 +29,18 @@ static json_object *finding_new(const char *interface, const char *pool, int val
 			only_routed ? "RoutedClients" : "AllClients");
 }
 
-static json_object *check_link(const struct rp_filter_scan *c, const struct usable_link *link,
+static json_object *check_link(const struct rp_filter_scan *scan, const struct usable_link *link,
 			       const char *pool, const struct ip *vip)
 {
-	int value = kernel_view_max(c->kernel, link->name, "rp_filter");
-	bool numbered = links_has_ipv4(c->links, link->ifindex);
-	unsigned vrf = links_vrf(c->links, link->ifindex);
+	int value = kernel_view_max(scan->kernel, link->name, "rp_filter");
+	bool numbered = links_has_ipv4(scan->links, link->ifindex);
+	unsigned vrf = links_vrf(scan->links, link->ifindex);
 
 	/* On an interface without an address, loose mode behaves like strict mode. */
 	if (value == RP_OFF || (numbered && value != RP_STRICT))
 		return NULL;
-	unsigned reverse_path = c->kernel->route(&c->remote_client, vrf);
-	bool on_link = numbered || c->kernel->route(vip, vrf) == link->ifindex;
+	unsigned reverse_path = scan->kernel->route(&scan->remote_client, vrf);
+	bool on_link = numbered || scan->kernel->route(vip, vrf) == link->ifindex;
 
 	if (reverse_path == link->ifindex || (on_link && !reverse_path))
 		return NULL;
@@ -48,12 +48,12 @@ static json_object *check_link(const struct rp_filter_scan *c, const struct usab
 			   on_link);
 }
 
-static bool replies_in_subnet(const struct rp_filter_scan *c, const struct usable_link *link,
+static bool replies_in_subnet(const struct rp_filter_scan *scan, const struct usable_link *link,
 			      const struct ip *vip)
 {
 	const char *name;
 
-	for (size_t pos = 0; (name = links_subnet_next(c->links, vip, &pos));)
+	for (size_t pos = 0; (name = links_subnet_next(scan->links, vip, &pos));)
 		if (strcmp(name, link->name) == 0)
 			return true;
 	return false;
@@ -63,59 +63,62 @@ static bool replies_in_subnet(const struct rp_filter_scan *c, const struct usabl
  * Checks rp_filter on the links that receive the VIP's traffic: the links in the VIP's subnet or,
  * if there are none, the links that the L2Advertisement names.
  */
-static void check_vip(struct rp_filter_scan *c, const struct config_l2adv *adv, const char *pool,
+static void check_vip(struct rp_filter_scan *scan, const struct config_l2adv *adv, const char *pool,
 		      const struct ip *vip)
 {
-	unsigned subnet_link = links_find_by_subnet(c->links, vip);
+	unsigned subnet_link = links_find_by_subnet(scan->links, vip);
 
-	for (size_t i = 0; i < c->n_usable; i++) {
-		const struct usable_link *link = &c->usable[i];
+	for (size_t i = 0; i < scan->n_usable; i++) {
+		const struct usable_link *link = &scan->usable[i];
 
-		if (subnet_link && subnet_link != link->ifindex && !replies_in_subnet(c, link, vip))
+		if (subnet_link && subnet_link != link->ifindex &&
+		    !replies_in_subnet(scan, link, vip))
 			continue;
 		bool receives = adv->all_interfaces ? subnet_link != 0
 						    : strs_contains(&adv->interfaces, link->name);
 
-		if (!receives || table_set(&c->checked, link->name, c))
+		if (!receives || table_set(&scan->checked, link->name, scan))
 			continue;
-		json_object *finding = check_link(c, link, pool, vip);
+		json_object *finding = check_link(scan, link, pool, vip);
 
 		if (finding)
-			json_append(c->findings, "%p", finding);
+			json_append(scan->findings, "%p", finding);
 	}
 }
 
 /* The clients behind a return gateway send to the gateway's interface, in layer 2 and BGP mode. */
-static void check_gateway(struct rp_filter_scan *c, const struct config_pool *pool)
+static void check_gateway(struct rp_filter_scan *scan, const struct config_pool *pool)
 {
 	struct return_gateway g;
 
-	return_gateway_select(pool->return_gateways[0].ips, pool->return_gateways[0].n, c->links,
+	return_gateway_select(pool->return_gateways[0].ips, pool->return_gateways[0].n, scan->links,
 			      &g);
 	unsigned ifindex = g.ifindex;
-	const char *name = links_name(c->links, ifindex);
+	const char *name = links_name(scan->links, ifindex);
 
-	if (!ifindex || !config_pool_uses_node(pool, c->node) || table_set(&c->checked, name, c))
+	if (!ifindex || !config_pool_uses_node(pool, scan->node) ||
+	    table_set(&scan->checked, name, scan))
 		return;
-	int value = kernel_view_max(c->kernel, name, "rp_filter");
-	unsigned reverse_path = c->kernel->route(&c->remote_client, links_vrf(c->links, ifindex));
+	int value = kernel_view_max(scan->kernel, name, "rp_filter");
+	unsigned reverse_path =
+		scan->kernel->route(&scan->remote_client, links_vrf(scan->links, ifindex));
 
 	if (reverse_path ? value == RP_STRICT && reverse_path != ifindex : value != RP_OFF)
-		json_append(c->findings, "%p",
+		json_append(scan->findings, "%p",
 			    finding_new(name, pool->name, value,
 					reverse_path ? "AsymmetricRoute" : "NoRoute", true));
 }
 
-static void check_pool(struct rp_filter_scan *c, const struct config_pool *pool)
+static void check_pool(struct rp_filter_scan *scan, const struct config_pool *pool)
 {
 	if (pool->return_gateways[0].n > 0)
-		check_gateway(c, pool);
+		check_gateway(scan, pool);
 	for (size_t i = 0; i < pool->n_l2advs; i++) {
-		if (!strs_contains(&pool->l2advs[i]->nodes, c->node))
+		if (!strs_contains(&pool->l2advs[i]->nodes, scan->node))
 			continue;
 		for (size_t k = 0; k < pool->n_ranges; k++)
 			if (pool->ranges[k].range.last.family == IP_V4)
-				check_vip(c, pool->l2advs[i], pool->name,
+				check_vip(scan, pool->l2advs[i], pool->name,
 					  &pool->ranges[k].range.last);
 	}
 }
@@ -123,17 +126,17 @@ static void check_pool(struct rp_filter_scan *c, const struct config_pool *pool)
 json_object *rp_filter_check(const struct config *config, const char *node,
 			     const struct links *links, const struct kernel_view *kernel)
 {
-	struct rp_filter_scan c = {node, links, kernel, kernel_view_remote_client(IP_V4),
-				   .findings = json_new("[]")};
+	struct rp_filter_scan scan = {node, links, kernel, kernel_view_remote_client(IP_V4),
+				      .findings = json_new("[]")};
 	struct usable_link link;
 
 	for (size_t pos = 0; links_usable_next(links, &pos, &link);) {
-		ARRAY_GROW(c.usable, c.n_usable, c.cap_usable);
-		c.usable[c.n_usable++] = link;
+		ARRAY_GROW(scan.usable, scan.n_usable, scan.cap_usable);
+		scan.usable[scan.n_usable++] = link;
 	}
 	for (size_t i = 0; config && i < config->n_pools; i++)
-		check_pool(&c, &config->pools[i]);
-	table_fini(&c.checked);
-	free(c.usable);
-	return c.findings;
+		check_pool(&scan, &config->pools[i]);
+	table_fini(&scan.checked);
+	free(scan.usable);
+	return scan.findings;
 }

@@ -51,13 +51,13 @@ static struct peer_state *peer_state_get(struct session_status *s, const char *p
 static void peer_state_update(struct session_status *s, const struct bgp_peer *peer, usec_t now,
 			      usec_t wall)
 {
-	struct peer_state *n = peer_state_get(s, peer->cfg.name);
+	struct peer_state *ps = peer_state_get(s, peer->cfg.name);
 
-	if (n->since == 0 || n->last_transition != peer->last_transition) {
+	if (ps->since == 0 || ps->last_transition != peer->last_transition) {
 		usec_t since = wall - (now - peer->last_transition);
 
-		n->last_transition = peer->last_transition;
-		n->since = since - since % USEC_PER_SEC;
+		ps->last_transition = peer->last_transition;
+		ps->since = since - since % USEC_PER_SEC;
 	}
 	s->spec.enqueue(s->spec.user, peer->cfg.name);
 }
@@ -113,11 +113,11 @@ static const char *address_format(const struct bgp_peer_status *st, struct arena
 		       : arena_strdup(a, text);
 }
 
-static const char *error_find(const struct bgp_peer *peer, const struct peer_state *n,
+static const char *error_find(const struct bgp_peer *peer, const struct peer_state *ps,
 			      struct arena *a)
 {
 	if (peer->up)
-		return n->down_reason;
+		return ps->down_reason;
 	if (*peer->cfg.unresolved || bgp_peer_has_conflict(peer))
 		return peer->last_error;
 	if (peer->remote.family == IP_NONE)
@@ -141,15 +141,15 @@ static const char *reason_find(const struct bgp_peer *peer)
 	return peer->prefix_limit ? BGP_REASON_PREFIX_LIMIT : "";
 }
 
-static struct desired_status desired_status(const struct bgp_peer *peer, const struct peer_state *n,
-					    struct arena *a)
+static struct desired_status desired_status(const struct bgp_peer *peer,
+					    const struct peer_state *ps, struct arena *a)
 {
 	static const char *const bfd_states[] = {
 		[BGP_BFD_UNUSED] = "",
 		[BGP_BFD_DOWN] = BGP_BFD_STATE_DOWN,
 		[BGP_BFD_UP] = BGP_BFD_STATE_UP,
 	};
-	const char *error = error_find(peer, n, a);
+	const char *error = error_find(peer, ps, a);
 	const char *not_established = *error ? BGP_SESSION_DOWN : BGP_SESSION_CONNECTING;
 	struct bgp_peer_status st;
 
@@ -164,7 +164,7 @@ static struct desired_status desired_status(const struct bgp_peer *peer, const s
 		.last_error = error,
 		.ipv4_error = st.ipv4_error,
 		.ipv6_error = st.ipv6_error,
-		.since = n->since,
+		.since = ps->since,
 	};
 }
 
@@ -204,31 +204,31 @@ static const struct bgp_session_status *object_find(const struct session_status 
 
 /* ---- requests ---- */
 
-static bool is_due(const struct session_status *s, struct peer_state *n, usec_t now,
+static bool is_due(const struct session_status *s, struct peer_state *ps, usec_t now,
 		   struct write_request *step)
 {
 	size_t nodes = kube_store_count(cache_store(s->spec.cache, API_NODE));
 
-	if (n->due == 0) {
-		usec_t from = n->written && n->written_at + n->backoff > now
-				      ? n->written_at + n->backoff
+	if (ps->due == 0) {
+		usec_t from = ps->written && ps->written_at + ps->backoff > now
+				      ? ps->written_at + ps->backoff
 				      : now;
 
-		n->due = from +
-			 random_below(s->spec.random, (uint32_t)(nodes * JITTER_PER_NODE) + 1);
+		ps->due = from +
+			  random_below(s->spec.random, (uint32_t)(nodes * JITTER_PER_NODE) + 1);
 	}
-	if (now < n->due) {
-		step->requeue_at = n->due;
+	if (now < ps->due) {
+		step->requeue_at = ps->due;
 		return false;
 	}
-	if (!n->written || now - n->written_at > 2 * n->backoff)
-		n->backoff = WRITE_BACKOFF_MIN;
-	else if (n->backoff < WRITE_BACKOFF_MAX)
-		n->backoff =
-			2 * n->backoff < WRITE_BACKOFF_MAX ? 2 * n->backoff : WRITE_BACKOFF_MAX;
-	n->written = true;
-	n->written_at = now;
-	n->due = 0;
+	if (!ps->written || now - ps->written_at > 2 * ps->backoff)
+		ps->backoff = WRITE_BACKOFF_MIN;
+	else if (ps->backoff < WRITE_BACKOFF_MAX)
+		ps->backoff =
+			2 * ps->backoff < WRITE_BACKOFF_MAX ? 2 * ps->backoff : WRITE_BACKOFF_MAX;
+	ps->written = true;
+	ps->written_at = now;
+	ps->due = 0;
 	return true;
 }
 
@@ -292,19 +292,19 @@ static void write_status(const struct session_status *s, const char *key,
 			 const struct bgp_peer *peer, const struct bgp_session_status *found,
 			 usec_t now, struct write_request *step)
 {
-	struct peer_state *n = table_find(&s->peers, key);
-	struct desired_status want = desired_status(peer, n, step->arena);
+	struct peer_state *ps = table_find(&s->peers, key);
+	struct desired_status want = desired_status(peer, ps, step->arena);
 	const struct api_object *owner = owner_find(s, &want);
 
 	if (status_matches(found, &want)) {
-		n->due = 0;
+		ps->due = 0;
 		return;
 	}
 	if (!owner) { /* An object without an owner would never be garbage-collected. */
 		step->requeue_at = now + RETRY_INTERVAL;
 		return;
 	}
-	if (!is_due(s, n, now, step))
+	if (!is_due(s, ps, now, step))
 		return;
 	json_object *meta = json_new("{}");
 

@@ -143,7 +143,7 @@ static void decision_export(const struct plan_context *ctx, const char *service,
 void speaker_metrics_sync(const struct plan *plan, const char *node)
 {
 	const struct plan_context *ctx = plan_context(plan);
-	struct plan_stats f = plan_stats(plan);
+	struct plan_stats stats = plan_stats(plan);
 	struct balance b = balance_of(&ctx->decisions, node);
 	size_t n = 0;
 
@@ -151,19 +151,19 @@ void speaker_metrics_sync(const struct plan *plan, const char *node)
 	metric_clear(blocked);
 	metric_clear(expected);
 	table_for_each (&ctx->decisions, e) {
-		const struct applied_decision *r = e->value;
+		const struct applied_decision *applied = e->value;
 
-		decision_export(ctx, e->key, &r->d, node);
-		if (decision_is_announceable(&r->d))
+		decision_export(ctx, e->key, &applied->d, node);
+		if (decision_is_announceable(&applied->d))
 			n++;
 	}
 	metric_set(announceable, NULL, (double)n);
 	conflicts_export(plan);
 	metric_set(owned, NULL, (double)b.owned);
 	metric_set(fair_share, NULL, b.fair_share);
-	metric_set(updates, NULL, (double)f.updates);
-	metric_set(loaded, NULL, f.loaded);
-	metric_set(config_stale, NULL, f.config_stale);
+	metric_set(updates, NULL, (double)stats.updates);
+	metric_set(loaded, NULL, stats.loaded);
+	metric_set(config_stale, NULL, stats.config_stale);
 }
 
 /* ---- from the responder ---- */

@@ -65,7 +65,7 @@ static bool admitted(struct run *run, enum api_kind kind, json_object *obj)
 				      conf_text(obj, "metadata.name"));
 	struct admit_snapshot s = {.ns = run->ns, .backend = conf_backend(run->test)};
 	struct conf_objects objs;
-	struct admit_result v;
+	struct admit_result res;
 	struct err err;
 	struct api_object *decoded = api_decode(kind, obj, &err);
 
@@ -81,12 +81,12 @@ static bool admitted(struct run *run, enum api_kind kind, json_object *obj)
 	 * about Services, and this snapshot has no Services.
 	 */
 	admit_object(&s, update ? ADMIT_UPDATE : ADMIT_CREATE, decoded, update ? decoded : NULL,
-		     &v);
-	bool ok = v.allowed;
+		     &res);
+	bool ok = res.allowed;
 
 	if (!ok)
-		record_rejection(run, "%s", buf_str(&v.message));
-	admit_result_fini(&v);
+		record_rejection(run, "%s", buf_str(&res.message));
+	admit_result_fini(&res);
 	admit_snapshot_fini(&s);
 	conf_objects_free(&objs);
 	api_object_free(decoded);

@@ -38,13 +38,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	for (size_t i = 0; i < text.len; i++)
 		if (text.data[i] != '\n' && (text.data[i] < ' ' || text.data[i] > '~'))
 			__builtin_trap();
-	struct checker d = {.f = &facts, .cluster = cluster_new(&facts), .check = "migration"};
+	struct checker ck = {.f = &facts, .cluster = cluster_new(&facts), .check = "migration"};
 
-	check_lost_settings(&d);
-	json_object_put(
-		checks_run(d.cluster, d.cluster->n_services ? d.cluster->services[0].key : "a/b"));
-	free(d.findings);
-	cluster_free(d.cluster);
+	check_lost_settings(&ck);
+	json_object_put(checks_run(ck.cluster,
+				   ck.cluster->n_services ? ck.cluster->services[0].key : "a/b"));
+	free(ck.findings);
+	cluster_free(ck.cluster);
 	json_object_put(status);
 	json_object_put(all);
 	return 0;

@@ -139,17 +139,18 @@ static void log_owners(struct sim *s, unsigned a)
 		owners.len ? buf_str(&owners) : " no node");
 	buf_fini(&owners);
 	for (unsigned i = 0; i < s->n; i++) {
-		const struct applied_decision *r =
+		const struct applied_decision *applied =
 			s->nodes[i].speaker
 				? table_find(&plan_context(s->nodes[i].speaker->plan)->decisions,
 					     key)
 				: NULL;
 
-		if (!r || !decision_find_ip(&r->d, &ip, &j) || j >= r->d.l2.n_ips) {
+		if (!applied || !decision_find_ip(&applied->d, &ip, &j) ||
+		    j >= applied->d.l2.n_ips) {
 			sim_log(s, "  node%u has not decided", i);
 			continue;
 		}
-		const struct announce_l2_ip *d = &r->d.l2.ips[j];
+		const struct announce_l2_ip *d = &applied->d.l2.ips[j];
 
 		sim_log(s, "  node%u: %s, elected %s, best %s%s", i,
 			d->reason == ANNOUNCE_YES ? "announces" : announce_reason_text(d->reason),
@@ -309,14 +310,14 @@ static void reason_check(struct sim *s, unsigned k)
 
 	snprintf(key, sizeof(key), "default/s%u", k);
 	for (unsigned i = 0; i < s->n; i++) {
-		const struct applied_decision *r =
+		const struct applied_decision *applied =
 			s->nodes[i].speaker
 				? table_find(&plan_context(s->nodes[i].speaker->plan)->decisions,
 					     key)
 				: NULL;
 
-		for (unsigned j = 0; r && j < r->d.l2.n_ips; j++) {
-			const char *winner = r->d.l2.ips[j].winner;
+		for (unsigned j = 0; applied && j < applied->d.l2.n_ips; j++) {
+			const char *winner = applied->d.l2.ips[j].winner;
 
 			if (winner && vip_owners(s, 0, j ? SECOND_IP : k) != 1u << atoi(winner + 4))
 				fail(s,

@@ -28,19 +28,19 @@ struct cache_watch {
 
 static void on_change(void *user, const char *key, void *before, void *after)
 {
-	const struct watch *k = user;
+	const struct watch *watch = user;
 
-	cache_changed(k->cache, k->kind, key, before, after);
+	cache_changed(watch->cache, watch->kind, key, before, after);
 }
 
 static void on_synced(void *user)
 {
-	struct watch *k = user;
+	struct watch *watch = user;
 
-	if (k->listed)
+	if (watch->listed)
 		return;
-	k->listed = true;
-	cache_set_listed(k->cache, k->kind);
+	watch->listed = true;
+	cache_set_listed(watch->cache, watch->kind);
 }
 
 struct cache_watch *cache_watch_new(struct kube_client *client, struct cache *cache)
@@ -52,16 +52,16 @@ struct cache_watch *cache_watch_new(struct kube_client *client, struct cache *ca
 	w->client = client;
 	w->cache = cache;
 	for (; cache_informer_spec(cache, w->n, &kind, &spec); w->n++) {
-		struct watch *k = &w->watches[w->n];
+		struct watch *watch = &w->watches[w->n];
 
-		k->cache = cache;
-		k->kind = kind;
+		watch->cache = cache;
+		watch->kind = kind;
 		spec.on_change = on_change;
 		spec.on_synced = on_synced;
 		if (cache_subscription_may_be_forbidden(cache, w->n))
 			spec.on_forbidden = on_synced;
-		spec.user = k;
-		k->informer = kube_informer_new(client, &spec);
+		spec.user = watch;
+		watch->informer = kube_informer_new(client, &spec);
 	}
 	return w;
 }

@@ -252,9 +252,9 @@ struct consume_context {
 /*
  * Handles one complete field of a protobuf list. Field 1 is the metadata, and field 2 is an item.
  */
-static bool consume_field(const struct consume_context *t, const struct pb_field *f)
+static bool consume_field(const struct consume_context *ctx, const struct pb_field *f)
 {
-	struct kube_page *p = t->page;
+	struct kube_page *p = ctx->page;
 	struct json_object *value;
 
 	if (f->number > 2)
@@ -268,7 +268,7 @@ static bool consume_field(const struct consume_context *t, const struct pb_field
 		save_list_meta(p, value);
 	} else {
 		p->n_items++;
-		t->on_item(t->user, value);
+		ctx->on_item(ctx->user, value);
 	}
 	json_object_put(value);
 	return true;
@@ -282,8 +282,8 @@ static size_t malformed(const struct kube_page *p, const char *message, struct e
 
 static size_t consume(void *user, const uint8_t *data, size_t len, struct err *err)
 {
-	const struct consume_context *t = user;
-	struct kube_page *p = t->page;
+	const struct consume_context *ctx = user;
+	struct kube_page *p = ctx->page;
 	struct pb_field f;
 	size_t head;
 
@@ -309,7 +309,7 @@ static size_t consume(void *user, const uint8_t *data, size_t len, struct err *e
 	if (f.size > len)
 		return 0;
 	if (p->state == ST_PB_LIST) {
-		if (!consume_field(t, &f))
+		if (!consume_field(ctx, &f))
 			return malformed(p, "malformed protobuf", err);
 		p->left -= f.size;
 		p->state = p->left > 0 ? ST_PB_LIST : ST_PB_TAIL;

@@ -22,8 +22,8 @@ struct read_batch {
 	bool batching; /* Batching is active. */
 };
 
-void read_batch_count(struct read_batch *p, usec_t now); /* records one received chunk */
+void read_batch_count(struct read_batch *batch, usec_t now); /* records one received chunk */
 /* Ends a batch interval and decides whether to keep batching. */
-void read_batch_end_interval(struct read_batch *p, usec_t now);
+void read_batch_end_interval(struct read_batch *batch, usec_t now);
 
 #endif

@@ -57,45 +57,45 @@ struct kube_correlate {
 	unsigned serial;
 };
 
-static void lru_init(struct lru *c)
+static void lru_init(struct lru *lru)
 {
-	list_init(&c->lru_link);
+	list_init(&lru->lru_link);
 }
 
-static void node_free(struct lru *c, struct node *n)
+static void node_free(struct lru *lru, struct node *n)
 {
-	table_del_n(&c->by_key, &n->key, sizeof(n->key));
+	table_del_n(&lru->by_key, &n->key, sizeof(n->key));
 	list_del(&n->lru_link);
 	free(n);
 }
 
 /* Looks up an entry and marks it as recently used. */
-static void *lru_find(struct lru *c, uint64_t key)
+static void *lru_find(struct lru *lru, uint64_t key)
 {
-	struct node *n = table_find_n(&c->by_key, &key, sizeof(key));
+	struct node *n = table_find_n(&lru->by_key, &key, sizeof(key));
 
 	if (!n)
 		return NULL;
 	list_del(&n->lru_link);
-	list_add_tail(&c->lru_link, &n->lru_link);
+	list_add_tail(&lru->lru_link, &n->lru_link);
 	return n;
 }
 
-static void lru_add(struct lru *c, struct node *n, uint64_t key)
+static void lru_add(struct lru *lru, struct node *n, uint64_t key)
 {
 	n->key = key;
-	table_set_n(&c->by_key, &key, sizeof(key), n);
-	list_add_tail(&c->lru_link, &n->lru_link);
+	table_set_n(&lru->by_key, &key, sizeof(key), n);
+	list_add_tail(&lru->lru_link, &n->lru_link);
 }
 
 /*
  * Evicts the least recently used entries until at most `max` remain. Only for entries that own no
  * other memory.
  */
-static void lru_trim(struct lru *c, size_t max)
+static void lru_trim(struct lru *lru, size_t max)
 {
-	while (table_count(&c->by_key) > max)
-		node_free(c, container_of(c->lru_link.next, struct node, lru_link));
+	while (table_count(&lru->by_key) > max)
+		node_free(lru, container_of(lru->lru_link.next, struct node, lru_link));
 }
 
 static void free_strings(struct kube_event *e)
@@ -117,11 +117,11 @@ void kube_event_release(struct kube_event *e)
 	free_strings(e);
 }
 
-static void recorded_free(struct kube_correlate *k, struct recorded_event *s)
+static void recorded_free(struct kube_correlate *k, struct recorded_event *rec)
 {
-	free_strings(&s->event);
-	free(s->event.event_name);
-	node_free(&k->recorded, &s->node);
+	free_strings(&rec->event);
+	free(rec->event.event_name);
+	node_free(&k->recorded, &rec->node);
 }
 
 static struct recorded_event *recorded_of(struct list *lru_link)
@@ -138,11 +138,11 @@ static void recorded_trim(struct kube_correlate *k)
 	if (table_count(&k->recorded.by_key) < KUBE_EVENT_CACHE_MAX)
 		return;
 	list_for_each_safe (pos, tmp, &k->recorded.lru_link) {
-		struct recorded_event *s = recorded_of(pos);
+		struct recorded_event *rec = recorded_of(pos);
 
-		if (s->event.busy)
+		if (rec->event.busy)
 			continue;
-		recorded_free(k, s);
+		recorded_free(k, rec);
 		return;
 	}
 }
@@ -243,7 +243,7 @@ static char *truncate_message(const char *prefix, const char *message)
 static struct recorded_event *record_new(struct kube_correlate *k, usec_t wall, uint64_t key,
 					 const struct kube_event_object *object)
 {
-	struct recorded_event *s = xcalloc(1, sizeof(*s));
+	struct recorded_event *rec = xcalloc(1, sizeof(*rec));
 	/*
 	 * As in client-go, the Event's name contains a timestamp in nanoseconds, so the API server
 	 * lists an object's Events in order. The serial number orders those from one microsecond.
@@ -252,11 +252,11 @@ static struct recorded_event *record_new(struct kube_correlate *k, usec_t wall, 
 	unsigned long long stamp = (unsigned long long)wall * 1000 + k->serial++ % 1000;
 
 	recorded_trim(k);
-	lru_add(&k->recorded, &s->node, key);
-	s->event.event_name = name_format(SUBDOMAIN_MAX, "%s.%llx%08x", object->name, stamp,
-					  random_u32(k->random));
-	s->event.first = wall;
-	return s;
+	lru_add(&k->recorded, &rec->node, key);
+	rec->event.event_name = name_format(SUBDOMAIN_MAX, "%s.%llx%08x", object->name, stamp,
+					    random_u32(k->random));
+	rec->event.first = wall;
+	return rec;
 }
 
 static uint64_t hash_of(const char *text)
@@ -276,14 +276,14 @@ struct kube_event *kube_correlate_add(struct kube_correlate *k, usec_t now, usec
 	bool combined = is_combined(k, now, hash_of(similar), message);
 	uint64_t key = hash_of(combined ? similar : same);
 	struct kube_event *e;
-	struct recorded_event *s;
+	struct recorded_event *rec;
 
 	if (!take_token(k, now, hash_of(involved)))
 		return NULL;
-	s = lru_find(&k->recorded, key);
-	if (!s)
-		s = record_new(k, wall, key, object);
-	e = &s->event;
+	rec = lru_find(&k->recorded, key);
+	if (!rec)
+		rec = record_new(k, wall, key, object);
+	e = &rec->event;
 	free_strings(e);
 	e->resource = object->resource;
 	e->ns = copy(object->ns);

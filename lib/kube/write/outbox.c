@@ -9,22 +9,22 @@
 
 #define PAIRS_MAX 16 /* counts both keys and values */
 
-static struct outbox_item *item_add(struct outbox *n, enum outbox_type type)
+static struct outbox_item *item_add(struct outbox *box, enum outbox_type type)
 {
-	if (!n->arena)
-		n->arena = arena_new();
-	ARRAY_GROW(n->items, n->n, n->cap);
-	struct outbox_item *item = &n->items[n->n++];
+	if (!box->arena)
+		box->arena = arena_new();
+	ARRAY_GROW(box->items, box->n, box->cap);
+	struct outbox_item *item = &box->items[box->n++];
 
 	*item = (struct outbox_item){.type = type};
 	return item;
 }
 
-void outbox_add_log(struct outbox *n, enum log_level level, bool rate_limited, const char *file,
+void outbox_add_log(struct outbox *box, enum log_level level, bool rate_limited, const char *file,
 		    int line, const char *msg, ...)
 {
-	struct outbox_item *item = item_add(n, OUTBOX_LOG);
-	const char **pairs = arena_calloc(n->arena, PAIRS_MAX + 1, sizeof(*pairs));
+	struct outbox_item *item = item_add(box, OUTBOX_LOG);
+	const char **pairs = arena_calloc(box->arena, PAIRS_MAX + 1, sizeof(*pairs));
 	va_list ap;
 
 	va_start(ap, msg);
@@ -33,7 +33,7 @@ void outbox_add_log(struct outbox *n, enum log_level level, bool rate_limited, c
 
 		if (!s)
 			break;
-		pairs[i] = arena_strdup(n->arena, s);
+		pairs[i] = arena_strdup(box->arena, s);
 	}
 	va_end(ap);
 	item->level = level;
@@ -44,16 +44,16 @@ void outbox_add_log(struct outbox *n, enum log_level level, bool rate_limited, c
 	item->pairs = pairs;
 }
 
-void outbox_event(struct outbox *n, enum api_kind kind, const char *object, bool warning,
+void outbox_event(struct outbox *box, enum api_kind kind, const char *object, bool warning,
 		  const char *reason, const char *text)
 {
-	struct outbox_item *item = item_add(n, OUTBOX_EVENT);
+	struct outbox_item *item = item_add(box, OUTBOX_EVENT);
 
 	item->kind = kind;
-	item->object = arena_strdup(n->arena, object);
+	item->object = arena_strdup(box->arena, object);
 	item->warning = warning;
 	item->reason = reason;
-	item->text = arena_strdup(n->arena, text);
+	item->text = arena_strdup(box->arena, text);
 }
 
 usec_t outbox_repeat_interval(const char *object)
@@ -61,34 +61,34 @@ usec_t outbox_repeat_interval(const char *object)
 	return (usec_t)(600 + hash_text(HASH_START, object) % 300) * USEC_PER_SEC;
 }
 
-void outbox_annotate(struct outbox *n, const char *cause, const char *previous_node)
+void outbox_annotate(struct outbox *box, const char *cause, const char *previous_node)
 {
 	_cleanup_(buf_fini) struct buf json = {0};
 
 	json_write(&json, "{%s:%s, %s:%s}", EVENT_CAUSE, cause, EVENT_PREVIOUS_NODE, previous_node);
-	n->items[n->n - 1].annotations = arena_strdup(n->arena, buf_str(&json));
+	box->items[box->n - 1].annotations = arena_strdup(box->arena, buf_str(&json));
 }
 
-void outbox_metric(struct outbox *n, enum outbox_metric metric, const char *label, double value)
+void outbox_metric(struct outbox *box, enum outbox_metric metric, const char *label, double value)
 {
-	struct outbox_item *item = item_add(n, OUTBOX_METRIC);
+	struct outbox_item *item = item_add(box, OUTBOX_METRIC);
 
 	item->metric = metric;
-	item->label = arena_strdup(n->arena, label);
+	item->label = arena_strdup(box->arena, label);
 	item->value = value;
 }
 
-struct outbox outbox_take(struct outbox *n)
+struct outbox outbox_take(struct outbox *box)
 {
-	struct outbox result = *n;
+	struct outbox result = *box;
 
-	*n = (struct outbox){0};
+	*box = (struct outbox){0};
 	return result;
 }
 
-void outbox_fini(struct outbox *n)
+void outbox_fini(struct outbox *box)
 {
-	arena_free(n->arena);
-	free(n->items);
-	*n = (struct outbox){0};
+	arena_free(box->arena);
+	free(box->items);
+	*box = (struct outbox){0};
 }

@@ -7,10 +7,10 @@
 #include "metallb/outbox.h"
 #include "metallb/xalloc.h"
 
-static void event_write(const struct outbox_sink *t, const struct outbox_item *item)
+static void event_write(const struct outbox_sink *sink, const struct outbox_item *item)
 {
 	const struct api_object *obj =
-		kube_store_find(cache_store(t->cache, item->kind), item->object);
+		kube_store_find(cache_store(sink->cache, item->kind), item->object);
 	_cleanup_free_ char *key = xstrdup(item->object);
 	struct kube_event_object involved = {.resource = cache_resource(item->kind),
 					     .uid = "",
@@ -19,7 +19,7 @@ static void event_write(const struct outbox_sink *t, const struct outbox_item *i
 	if (obj) {
 		involved.uid = obj->meta.uid;
 		involved.resource_version = obj->meta.resource_version;
-	} else if (item->kind != API_POD || !t->pod_name[0]) {
+	} else if (item->kind != API_POD || !sink->pod_name[0]) {
 		/*
 		 * Drop the Event, because its object was deleted. Events about this process's own
 		 * Pod are still sent, because that Pod may not be in the cache yet.
@@ -27,7 +27,7 @@ static void event_write(const struct outbox_sink *t, const struct outbox_item *i
 		return;
 	}
 	kube_key_split(key, &involved.ns, &involved.name);
-	kube_recorder_event(t->recorder, &involved, item->warning ? "Warning" : "Normal",
+	kube_recorder_event(sink->recorder, &involved, item->warning ? "Warning" : "Normal",
 			    item->reason, item->text);
 }
 
@@ -41,17 +41,17 @@ static void line_write(const struct outbox_item *item)
 		log_write_list(item->level, item->file, item->line, item->text, item->pairs);
 }
 
-void outbox_flush(struct outbox *n, const struct outbox_sink *t)
+void outbox_flush(struct outbox *box, const struct outbox_sink *sink)
 {
-	for (size_t i = 0; i < n->n; i++) {
-		const struct outbox_item *item = &n->items[i];
+	for (size_t i = 0; i < box->n; i++) {
+		const struct outbox_item *item = &box->items[i];
 
 		if (item->type == OUTBOX_LOG)
 			line_write(item);
 		else if (item->type == OUTBOX_EVENT)
-			event_write(t, item);
-		else if (t->on_metric)
-			t->on_metric(item->metric, item->label, item->value);
+			event_write(sink, item);
+		else if (sink->on_metric)
+			sink->on_metric(item->metric, item->label, item->value);
 	}
-	outbox_fini(n);
+	outbox_fini(box);
 }

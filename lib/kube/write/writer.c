@@ -39,22 +39,22 @@ struct in_flight {
 
 static void run(struct writer *w);
 
-static void in_flight_free(struct in_flight *s)
+static void in_flight_free(struct in_flight *flight)
 {
-	ev_timer_stop(kube_client_loop(s->writer->client), &s->timer);
-	list_del(&s->list);
-	json_object_put(s->metadata);
-	free(s);
+	ev_timer_stop(kube_client_loop(flight->writer->client), &flight->timer);
+	list_del(&flight->list);
+	json_object_put(flight->metadata);
+	free(flight);
 }
 
 static void on_reverted_object(void *user, const struct kube_result *result)
 {
-	struct in_flight *s = user;
-	struct writer *w = s->writer;
+	struct in_flight *flight = user;
+	struct writer *w = flight->writer;
 	const char *program = kube_client_program(w->client);
-	struct kube_event_object object = {s->resource, kube_json_str(s->metadata, "namespace"),
-					   kube_json_str(s->metadata, "name"),
-					   kube_json_str(s->metadata, "uid")};
+	struct kube_event_object object = {
+		flight->resource, kube_json_str(flight->metadata, "namespace"),
+		kube_json_str(flight->metadata, "name"), kube_json_str(flight->metadata, "uid")};
 	_cleanup_(buf_fini) struct buf managers = {0};
 
 	reverts_format_managers(result->text, program, &managers);
@@ -63,14 +63,14 @@ static void on_reverted_object(void *user, const struct kube_result *result)
 			  "other field managers, latest first: %s",
 			  program, managers.len > 0 ? buf_str(&managers) : "none recorded");
 
-	log_limited(LOG_WARN, "write keeps being reverted, backing off", "kind", s->resource->kind,
-		    "namespace", object.ns, "name", object.name, "managers", buf_str(&managers),
-		    NULL);
+	log_limited(LOG_WARN, "write keeps being reverted, backing off", "kind",
+		    flight->resource->kind, "namespace", object.ns, "name", object.name, "managers",
+		    buf_str(&managers), NULL);
 	if (!w->recorder)
 		w->recorder = kube_recorder_new(w->client, program, NULL);
 	if (*object.name)
 		kube_recorder_event(w->recorder, &object, "Warning", WRITER_REVERTED, message);
-	in_flight_free(s);
+	in_flight_free(flight);
 }
 
 /*
@@ -79,52 +79,52 @@ static void on_reverted_object(void *user, const struct kube_result *result)
  */
 static void on_backoff_timer(struct ev_loop *loop, ev_timer *timer, int events)
 {
-	struct in_flight *s = timer->data;
-	struct kube_ref ref = {s->resource, kube_json_str(s->metadata, "namespace")};
+	struct in_flight *flight = timer->data;
+	struct kube_ref ref = {flight->resource, kube_json_str(flight->metadata, "namespace")};
 	_cleanup_free_ char *selector =
-		xasprintf("metadata.name=%s", kube_json_str(s->metadata, "name"));
+		xasprintf("metadata.name=%s", kube_json_str(flight->metadata, "name"));
 
 	(void)loop;
 	(void)events;
-	ref.ns = s->resource->namespaced ? ref.ns : NULL;
-	s->call = kube_client_list(s->writer->client, &ref,
-				   &(struct kube_list_options){.field_selector = selector},
-				   on_reverted_object, s);
+	ref.ns = flight->resource->namespaced ? ref.ns : NULL;
+	flight->call = kube_client_list(flight->writer->client, &ref,
+					&(struct kube_list_options){.field_selector = selector},
+					on_reverted_object, flight);
 }
 
 static void on_response(void *user, const struct kube_result *result)
 {
-	struct in_flight *s = user;
-	struct writer *w = s->writer;
-	_cleanup_free_ char *key = xstrdup(s->key);
+	struct in_flight *flight = user;
+	struct writer *w = flight->writer;
+	_cleanup_free_ char *key = xstrdup(flight->key);
 
-	s->call = NULL;
+	flight->call = NULL;
 	if (writer_fsm_done(w->fsm, key, result, clock_now()) && w->failure_message)
 		log_error(w->failure_message, "object", key, "error", result->message, NULL);
 	usec_t backoff = writer_fsm_take_backoff(w->fsm);
 
 	if (backoff > 0) {
-		s->metadata = json_object_get(kube_json_get(result->body, "metadata"));
-		loop_timer_at(kube_client_loop(w->client), &s->timer,
+		flight->metadata = json_object_get(kube_json_get(result->body, "metadata"));
+		loop_timer_at(kube_client_loop(w->client), &flight->timer,
 			      clock_now() + backoff * 3 / 4);
 	} else {
-		in_flight_free(s);
+		in_flight_free(flight);
 	}
 	run(w);
 }
 
 static struct kube_call *send_list(struct kube_client *c, const struct write_request *request,
-				   struct in_flight *s)
+				   struct in_flight *flight)
 {
 	_cleanup_free_ char *selector =
 		request->ref.name ? xasprintf("metadata.name=%s", request->ref.name) : NULL;
 	struct kube_list_options options = {.field_selector = selector, .limit = request->limit};
 
-	return kube_client_list(c, &request->ref, &options, on_response, s);
+	return kube_client_list(c, &request->ref, &options, on_response, flight);
 }
 
 static struct kube_call *send(struct kube_client *c, const struct write_request *request,
-			      struct in_flight *s)
+			      struct in_flight *flight)
 {
 	static const enum kube_patch patches[] = {
 		[WRITER_MERGE_PATCH] = KUBE_PATCH_MERGE,
@@ -136,22 +136,22 @@ static struct kube_call *send(struct kube_client *c, const struct write_request 
 
 	switch (request->verb) {
 	case WRITER_GET:
-		return kube_client_get(c, &request->ref, on_response, s);
+		return kube_client_get(c, &request->ref, on_response, flight);
 	case WRITER_LIST:
-		return send_list(c, request, s);
+		return send_list(c, request, flight);
 	case WRITER_CREATE:
-		return kube_client_create(c, &request->ref, body, on_response, s);
+		return kube_client_create(c, &request->ref, body, on_response, flight);
 	case WRITER_CREATE_NAMED:
-		return kube_client_create_named(c, &request->ref, body, on_response, s);
+		return kube_client_create_named(c, &request->ref, body, on_response, flight);
 	case WRITER_UPDATE:
-		return kube_client_update(c, &request->ref, body, on_response, s);
+		return kube_client_update(c, &request->ref, body, on_response, flight);
 	case WRITER_MERGE_PATCH:
 	case WRITER_JSON_PATCH:
 	case WRITER_APPLY:
 		return kube_client_patch(c, &request->ref, patches[request->verb], body, &patch,
-					 on_response, s);
+					 on_response, flight);
 	case WRITER_DELETE:
-		return kube_client_delete(c, &request->ref, request->uid, on_response, s);
+		return kube_client_delete(c, &request->ref, request->uid, on_response, flight);
 	case WRITER_NONE:
 		break;
 	}
@@ -177,18 +177,18 @@ static void run(struct writer *w)
 	const struct kube_resource *unobserved;
 
 	while (writer_fsm_next(w->fsm, now, &key, &request)) {
-		struct in_flight *s = xcalloc(1, sizeof(*s));
+		struct in_flight *flight = xcalloc(1, sizeof(*flight));
 
 		if (request.log_message)
 			log_info(request.log_message, "kind", request.ref.resource->kind, "name",
 				 request.ref.name ? request.ref.name : "", NULL);
-		s->writer = w;
-		s->key = key;
-		s->resource = request.ref.resource;
-		ev_init(&s->timer, on_backoff_timer);
-		s->timer.data = s;
-		list_add_tail(&w->in_flight, &s->list);
-		s->call = send(w->client, &request, s);
+		flight->writer = w;
+		flight->key = key;
+		flight->resource = request.ref.resource;
+		ev_init(&flight->timer, on_backoff_timer);
+		flight->timer.data = flight;
+		list_add_tail(&w->in_flight, &flight->list);
+		flight->call = send(w->client, &request, flight);
 		write_request_fini(&request);
 	}
 	unobserved = writer_fsm_take_unobserved(w->fsm);
@@ -247,10 +247,10 @@ struct writer *writer_free(struct writer *w)
 		return NULL;
 	ev_timer_stop(kube_client_loop(w->client), &w->timer);
 	list_for_each_safe (pos, tmp, &w->in_flight) {
-		struct in_flight *s = container_of(pos, struct in_flight, list);
+		struct in_flight *flight = container_of(pos, struct in_flight, list);
 
-		kube_client_cancel(s->call);
-		in_flight_free(s);
+		kube_client_cancel(flight->call);
+		in_flight_free(flight);
 	}
 	kube_recorder_free(w->recorder);
 	writer_fsm_free(w->fsm);

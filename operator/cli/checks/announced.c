@@ -10,22 +10,22 @@
 #define WORKLOAD_FACTS (FACT_BIT(FACT_DEPLOYMENTS) | FACT_BIT(FACT_DAEMONSETS))
 
 /* Returns the objects of a finding whose message starts with "namespace/name (VIP)". */
-static struct finding_subject about_vip(struct checker *d, const struct cluster_service *service,
+static struct finding_subject about_vip(struct checker *ck, const struct cluster_service *service,
 					const char *vip)
 {
 	return ABOUT(.service = service->key,
-		     .label = arena_printf(d->cluster->arena, "%s (%s)", service->key, vip));
+		     .label = arena_printf(ck->cluster->arena, "%s (%s)", service->key, vip));
 }
 
 /* The result of searching a node's subnets for an IP, from worst to best. */
 enum match { MATCH_NO_FAMILY, MATCH_OTHER_SUBNETS, MATCH_SUBNET };
 
-static enum match match_subnets(const struct reported_health *n, const struct ip *ip)
+static enum match match_subnets(const struct reported_health *rh, const struct ip *ip)
 {
 	enum match best = MATCH_NO_FAMILY;
 	struct prefix subnet;
 
-	json_for_each (kube_json_get(n->report, "subnets"), item) {
+	json_for_each (kube_json_get(rh->report, "subnets"), item) {
 		if (!item || !prefix_parse(json_object_get_string(item), &subnet) ||
 		    subnet.ip.family != ip->family)
 			continue;
@@ -37,11 +37,11 @@ static enum match match_subnets(const struct reported_health *n, const struct ip
 }
 
 /* Returns a node that has the IP in one of its subnets, or NULL. */
-static const char *find_neighbor(const struct cluster *s, const struct ip *ip)
+static const char *find_neighbor(const struct cluster *cl, const struct ip *ip)
 {
 	struct prefix subnet;
 
-	table_for_each (&s->health.subnets, e)
+	table_for_each (&cl->health.subnets, e)
 		if (prefix_parse(e->key, &subnet) && prefix_contains(&subnet, ip))
 			return ((const struct reported_health *)e->value)->name;
 	return NULL;
@@ -51,10 +51,10 @@ static const char *find_neighbor(const struct cluster *s, const struct ip *ip)
  * Reports a layer 2 VIP that is in no node's subnet. It works only if clients have an on-link route
  * to it, which a named interface suggests and a probe can confirm.
  */
-static void check_off_link(struct checker *d, const struct cluster_service *service,
+static void check_off_link(struct checker *ck, const struct cluster_service *service,
 			   const char *vip)
 {
-	struct finding_subject about = about_vip(d, service, vip);
+	struct finding_subject about = about_vip(ck, service, vip);
 
 	for (size_t i = 0; i < service->n_announcements; i++) {
 		const struct service_status *status = service->announcements[i].status;
@@ -65,36 +65,36 @@ static void check_off_link(struct checker *d, const struct cluster_service *serv
 			return;
 	}
 	if (service->state != SERVICE_STATE_ANNOUNCED ||
-	    table_count(&d->cluster->health.subnets) == 0 || check_probe_reached(d, vip))
+	    table_count(&ck->cluster->health.subnets) == 0 || check_probe_reached(ck, vip))
 		return;
 	about.outage = true;
-	check_report_on(d, about, WARN, FIX_OFF_LINK,
+	check_report_on(ck, about, WARN, FIX_OFF_LINK,
 			"{} is in no node's subnet, so probably no client can reach it");
 }
 
-static void check_subnet(struct checker *d, const struct cluster_service *service, const char *vip,
+static void check_subnet(struct checker *ck, const struct cluster_service *service, const char *vip,
 			 const struct ip *ip)
 {
-	const struct cluster *s = d->cluster;
-	const struct config_pool *pool = config_pool_of(s->config, ip);
+	const struct cluster *cl = ck->cluster;
+	const struct config_pool *pool = config_pool_of(cl->config, ip);
 	const struct service_status *owner = NULL;
-	const char *neighbor = find_neighbor(s, ip);
+	const char *neighbor = find_neighbor(cl, ip);
 	enum match match = MATCH_NO_FAMILY;
 	bool routed = false;
 
 	if (!neighbor) {
-		check_off_link(d, service, vip);
+		check_off_link(ck, service, vip);
 		return;
 	}
 	for (size_t i = 0; pool && i < service->n_announcements; i++) {
 		const struct service_status *status = service->announcements[i].status;
-		const struct reported_health *n = cluster_health_node(&s->health, status->node);
+		const struct reported_health *rh = cluster_health_node(&cl->health, status->node);
 
 		routed |= status->peers.n > 0 && !service->announcements[i].down;
 		if (status->obj.kind != API_SERVICEL2STATUS || pool->n_l2advs == 0)
 			continue;
 		owner = status;
-		match = n->report ? match_subnets(n, ip) : MATCH_SUBNET;
+		match = rh->report ? match_subnets(rh, ip) : MATCH_SUBNET;
 		if (match == MATCH_SUBNET)
 			return;
 	}
@@ -102,7 +102,7 @@ static void check_subnet(struct checker *d, const struct cluster_service *servic
 		/* An interface can be on the VIP's network without having an IP there. */
 		bool certain = !routed && match != MATCH_NO_FAMILY && owner->interfaces.n == 0;
 
-		check_report_on(d, about_vip(d, service, vip), certain ? BAD : WARN,
+		check_report_on(ck, about_vip(ck, service, vip), certain ? BAD : WARN,
 				"make a node of that subnet eligible (with externalTrafficPolicy "
 				"Local, run a pod there); if the owner has an interface on that "
 				"network, name it in the L2Advertisement's spec.interfaces",
@@ -111,9 +111,9 @@ static void check_subnet(struct checker *d, const struct cluster_service *servic
 					: "may be unreachable from its subnet",
 				owner->node, neighbor);
 	} else if (routed &&
-		   (pool->n_l2advs == 0 || (s->health.n_replacing == 0 && !service->is_new))) {
+		   (pool->n_l2advs == 0 || (cl->health.n_replacing == 0 && !service->is_new))) {
 		/* For a new VIP or speaker pod, the owner's status may merely be missing. */
-		check_report_on(d, about_vip(d, service, vip), WARN,
+		check_report_on(ck, about_vip(ck, service, vip), WARN,
 				"add an L2Advertisement, or use a pool outside the nodes' subnets",
 				"{} may be unreachable from its subnet: only BGP announces it, but "
 				"it is in a subnet of node %s, whose hosts "
@@ -122,40 +122,40 @@ static void check_subnet(struct checker *d, const struct cluster_service *servic
 	}
 }
 
-static void check_owners(struct checker *d, const struct cluster_service *service)
+static void check_owners(struct checker *ck, const struct cluster_service *service)
 {
 	_cleanup_(buf_fini) struct buf why = {0};
 	_cleanup_(fix_fini) struct fix fix = {0};
-	struct cluster *s = d->cluster;
+	struct cluster *cl = ck->cluster;
 	const char *unsent = service->state == SERVICE_STATE_ANNOUNCED
-				     ? cluster_unannounced_ip(s, service, &why, &fix)
+				     ? cluster_unannounced_ip(cl, service, &why, &fix)
 				     : NULL;
 	struct finding_subject about =
-		about_vip(d, service, unsent ? unsent : service->svc->ingress.items[0]);
-	json_object *conflict = cluster_health_vip_fault(&s->health, &service->svc->ingress,
+		about_vip(ck, service, unsent ? unsent : service->svc->ingress.items[0]);
+	json_object *conflict = cluster_health_vip_fault(&cl->health, &service->svc->ingress,
 							 VIP_REASON_ADDRESS_CONFLICT);
 
 	if (unsent || service->state == SERVICE_STATE_UNANNOUNCED) {
-		bool failure = unsent || cluster_explain_unannounced(s, service, &why, &fix);
+		bool failure = unsent || cluster_explain_unannounced(cl, service, &why, &fix);
 		enum severity severity = failure ? BAD : WAIT;
 
 		/* Without these facts, a speaker that is being replaced looks like an outage. */
-		if (failure && facts_unread(s->f) & (FACT_BITS_CONFIG | HEALTH_FACTS))
+		if (failure && facts_unread(cl->f) & (FACT_BITS_CONFIG | HEALTH_FACTS))
 			severity = UNKNOWN;
 		/* Only the workloads show whether the speakers are missing on purpose. */
-		if (failure && s->speakers.n == 0 && facts_unread(s->f) & WORKLOAD_FACTS)
+		if (failure && cl->speakers.n == 0 && facts_unread(cl->f) & WORKLOAD_FACTS)
 			severity = UNKNOWN;
-		check_report_on(d, about, severity, NULL, "{} is not announced%s: %s",
+		check_report_on(ck, about, severity, NULL, "{} is not announced%s: %s",
 				failure ? "" : " yet", buf_str(&why));
-		check_set_fix(d, &fix);
-	} else if (!(facts_unread(s->f) & HEALTH_FACTS) &&
-		   cluster_has_duplicate_owner(s, service, &why)) {
+		check_set_fix(ck, &fix);
+	} else if (!(facts_unread(cl->f) & HEALTH_FACTS) &&
+		   cluster_has_duplicate_owner(cl, service, &why)) {
 		/* Only the nodes' health shows whether a ServiceL2Status is out of date. */
-		check_report_on(d, about, BAD,
+		check_report_on(ck, about, BAD,
 				"check that these nodes reach each other and the API server",
 				"{} has duplicate owners: %s", buf_str(&why));
 	} else if (conflict) {
-		check_report_on(d, about_vip(d, service, kube_json_str(conflict, "ip")), BAD,
+		check_report_on(ck, about_vip(ck, service, kube_json_str(conflict, "ip")), BAD,
 				"remove the IP from the conflicting host or from the pool's "
 				"spec.addresses",
 				"{} has an address conflict: another host, %s on interface %s",
@@ -164,17 +164,17 @@ static void check_owners(struct checker *d, const struct cluster_service *servic
 	}
 }
 
-void check_announced(struct checker *d)
+void check_announced(struct checker *ck)
 {
 	size_t n = 0;
 	struct ip ip;
 
-	for (size_t i = 0; i < d->cluster->n_services; i++) {
-		const struct cluster_service *service = &d->cluster->services[i];
+	for (size_t i = 0; i < ck->cluster->n_services; i++) {
+		const struct cluster_service *service = &ck->cluster->services[i];
 		const struct strs *vips = &service->svc->ingress;
 
-		if (cluster_lacks_statuses(d->cluster, service)) {
-			check_report_on(d, ABOUT(.service = service->key, .label = service->key),
+		if (cluster_lacks_statuses(ck->cluster, service)) {
+			check_report_on(ck, ABOUT(.service = service->key, .label = service->key),
 					UNKNOWN, "use the why command for each of these Services",
 					"not checked: there are too many ServiceBGPStatuses to "
 					"read those of {}");
@@ -183,12 +183,12 @@ void check_announced(struct checker *d)
 		if (service->state != SERVICE_STATE_UNANNOUNCED &&
 		    service->state != SERVICE_STATE_ANNOUNCED)
 			continue;
-		check_owners(d, service);
+		check_owners(ck, service);
 		for (size_t k = 0; k < vips->n; k++)
 			if (ip_parse(vips->items[k], &ip))
-				check_subnet(d, service, vips->items[k], &ip);
+				check_subnet(ck, service, vips->items[k], &ip);
 		if (service->state == SERVICE_STATE_ANNOUNCED)
 			n++;
 	}
-	check_pass(d, "%zu Services are announced", n);
+	check_pass(ck, "%zu Services are announced", n);
 }

@@ -25,7 +25,7 @@ enum {
 /* All checks, ordered so that root causes are reported before their symptoms. */
 static const struct check_spec {
 	const char *name;
-	void (*run)(struct checker *d);
+	void (*run)(struct checker *ck);
 	uint64_t needs;  /* facts without which the check does not run */
 	uint64_t uses;   /* further facts; after a read error, the check runs but cannot pass */
 	unsigned sets;   /* enum fact_set: facts that not every command requests */
@@ -84,43 +84,44 @@ static bool applies(const struct check_spec *c, const struct facts *f, unsigned 
 }
 
 /* Reports the facts in the mask `read` that the user may not read, in one finding. */
-static void report_forbidden(struct checker *d, uint64_t read)
+static void report_forbidden(struct checker *ck, uint64_t read)
 {
-	d->check = "permissions";
+	ck->check = "permissions";
 	for (enum fact fact = 0; fact < FACT_COUNT; fact++) {
-		if (!(read & FACT_BIT(fact)) || !d->f->results[fact].forbidden)
+		if (!(read & FACT_BIT(fact)) || !ck->f->results[fact].forbidden)
 			continue;
-		check_report_on(d, ABOUT(.label = fact_sources[fact].label), UNKNOWN,
+		check_report_on(ck, ABOUT(.label = fact_sources[fact].label), UNKNOWN,
 				"ask an administrator for get and list permissions, or use another "
 				"--context",
 				"no permission to read {}");
-		d->reported |= FACT_BIT(fact);
+		ck->reported |= FACT_BIT(fact);
 	}
 }
 
-static void run_check(struct checker *d, const struct check_spec *c)
+static void run_check(struct checker *ck, const struct check_spec *c)
 {
 	bool can_run = true;
 
-	d->check = c->name;
-	d->n_problems = 0;
-	d->lacks_data = false;
+	ck->check = c->name;
+	ck->n_problems = 0;
+	ck->lacks_data = false;
 	for (enum fact fact = 0; fact < FACT_COUNT; fact++) {
-		const struct fact_result *k = &d->f->results[fact];
+		const struct fact_result *res = &ck->f->results[fact];
 		bool needed = c->needs & FACT_BIT(fact);
 
-		if ((needed && !k->value) || ((c->needs | c->uses) & FACT_BIT(fact) && k->error))
-			check_report_missing(d, fact);
-		if (needed && !k->value)
+		if ((needed && !res->value) ||
+		    ((c->needs | c->uses) & FACT_BIT(fact) && res->error))
+			check_report_missing(ck, fact);
+		if (needed && !res->value)
 			can_run = false;
 	}
 	if (can_run && c->run)
-		c->run(d);
+		c->run(ck);
 }
 
-static void mark_service(const struct checker *d, struct cluster_service *service)
+static void mark_service(const struct checker *ck, struct cluster_service *service)
 {
-	enum severity worst = cluster_is_served(service) ? findings_worst(d, service) : OK;
+	enum severity worst = cluster_is_served(service) ? findings_worst(ck, service) : OK;
 
 	service->has_problem = worst == BAD;
 	service->has_warning = worst == WARN;
@@ -129,7 +130,7 @@ static void mark_service(const struct checker *d, struct cluster_service *servic
 json_object *checks_run(struct cluster *cluster, const char *service)
 {
 	const struct facts *f = cluster->f;
-	struct checker d = {.f = f, .cluster = cluster};
+	struct checker ck = {.f = f, .cluster = cluster};
 	unsigned situation = control_plane_is_standalone(f) ? VIP_ONLY : 0;
 	uint64_t read = 0;
 
@@ -141,18 +142,18 @@ json_object *checks_run(struct cluster *cluster, const char *service)
 	for (const struct check_spec *c = checks; c < checks + ARRAY_SIZE(checks); c++)
 		if (applies(c, f, situation))
 			read |= c->needs | c->uses;
-	report_forbidden(&d, read);
+	report_forbidden(&ck, read);
 	/* These facts might have shown that more than the control plane VIP is installed. */
 	if (situation == VIP_ONLY)
-		run_check(&d, &(struct check_spec){"workloads", .uses = WORKLOADS | READS(POOLS)});
+		run_check(&ck, &(struct check_spec){"workloads", .uses = WORKLOADS | READS(POOLS)});
 	for (const struct check_spec *c = checks; c < checks + ARRAY_SIZE(checks); c++)
 		if (applies(c, f, situation))
-			run_check(&d, c);
+			run_check(&ck, c);
 	for (size_t i = 0; i < cluster->n_services; i++)
-		mark_service(&d, &cluster->services[i]);
-	json_object *selected = findings_select(&d, service);
+		mark_service(&ck, &cluster->services[i]);
+	json_object *selected = findings_select(&ck, service);
 
-	free(d.findings);
+	free(ck.findings);
 	return selected;
 }
 

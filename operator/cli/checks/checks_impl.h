@@ -27,116 +27,116 @@
 /* ---- checks/installation.c ---- */
 
 /* Checks that the operator, webhook server and speaker pods are Ready. */
-void check_workloads(struct checker *d);
+void check_workloads(struct checker *ck);
 
 /* Reports the rollout and data plane conditions of the MetalLB resource. */
-void check_rollout(struct checker *d);
+void check_rollout(struct checker *ck);
 
 /* Checks that an operator pod holds an unexpired leader election Lease. */
-void check_leader(struct checker *d);
+void check_leader(struct checker *ck);
 
 /* Checks that the admission webhook is registered and rejects an invalid pool. */
-void check_webhook(struct checker *d);
+void check_webhook(struct checker *ck);
 
 /* Reports RBAC permissions that the service accounts or the current user lack. */
-void check_rbac(struct checker *d);
+void check_rbac(struct checker *ck);
 
 /* ---- checks/control_plane.c ---- */
 
 /* Checks that each control plane VIP has one owner and that the control plane nodes are healthy. */
-void check_control_plane(struct checker *d);
+void check_control_plane(struct checker *ck);
 
 /* ---- checks/crds.c ---- */
 
 /* Checks that the CRDs are installed and have every field that this release defines. */
-void check_crds(struct checker *d);
+void check_crds(struct checker *ck);
 
 /* ---- checks/data_plane.c ---- */
 
 /* Reports the speakers' unavailable features, and the VIPs that lack their return gateway. */
-void check_data_plane_features(struct checker *d);
+void check_data_plane_features(struct checker *ck);
 
 /* ---- checks/hosts.c ---- */
 
 /* Reports layer 2 VIPs that are configured on an interface of a node other than their owner. */
-void check_configured_vips(struct checker *d);
+void check_configured_vips(struct checker *ck);
 
 /* Reports routes that use a link without carrier although another link leads there. */
-void check_link_down_routes(struct checker *d);
+void check_link_down_routes(struct checker *ck);
 
 /* ---- checks/nodes.c ---- */
 
 /* Reports the nodes that the speakers consider failed. */
-void check_node_health(struct checker *d);
+void check_node_health(struct checker *ck);
 
 /* Reports the nodes that their peers cannot check against the canary, and why. */
-void check_canary(struct checker *d);
+void check_canary(struct checker *ck);
 
 /* Reports pairs of nodes between which the heartbeat or gossip port is blocked. */
-void check_ports(struct checker *d);
+void check_ports(struct checker *ck);
 
 /* Reports nodes that lost their VIPs in a short pause, and the settings that prevent the harm. */
-void check_pauses(struct checker *d);
+void check_pauses(struct checker *ck);
 
 /* Reports interfaces whose rp_filter sysctl drops traffic to VIPs. */
-void check_rp_filter(struct checker *d);
+void check_rp_filter(struct checker *ck);
 
 /* ---- checks/pod_readiness.c ---- */
 
 /* Checks the prerequisites of markPodsNotReady, or recommends it if the data plane cannot work. */
-void check_pod_readiness(struct checker *d);
+void check_pod_readiness(struct checker *ck);
 
 /* Reports whether markPodsNotReady is enabled or recommended instead of the data plane. */
-bool check_prefers_pod_readiness(const struct checker *d);
+bool check_prefers_pod_readiness(const struct checker *ck);
 
 /* ---- checks/services.c ---- */
 
 /* Reports the configuration errors listed in ConfigurationState objects. */
-void check_config(struct checker *d);
+void check_config(struct checker *ck);
 
 /* Reports BGP sessions that are down, and BGPPeers without graceful restart. */
-void check_sessions(struct checker *d);
+void check_sessions(struct checker *ck);
 
 /* Reports Services that lack an IP or endpoints, are unmanaged, or misuse spec.externalIPs. */
-void check_services(struct checker *d);
+void check_services(struct checker *ck);
 
 /* ---- checks/revisions.c ---- */
 
 /* Reports leftover resources and partly applied Helm values. Part of check_config(). */
-void check_helm_revisions(struct checker *d);
+void check_helm_revisions(struct checker *ck);
 
 /* ---- checks/announced.c ---- */
 
 /* Reports VIPs that are unannounced, have duplicate owners or conflict with another host. */
-void check_announced(struct checker *d);
+void check_announced(struct checker *ck);
 
 /* ---- checks/probe.c ---- */
 
 /* Reports the results of `why --probe`, if there are any. */
-void check_probe(struct checker *d);
+void check_probe(struct checker *ck);
 
 /* Returns whether the probe has connected to the VIP from outside the cluster. */
-bool check_probe_reached(const struct checker *d, const char *vip);
+bool check_probe_reached(const struct checker *ck, const char *vip);
 
 /* ---- checks/environment.c ---- */
 
 /* Checks that kube-proxy has strictARP enabled if it runs in IPVS mode. */
-void check_kube_proxy(struct checker *d);
+void check_kube_proxy(struct checker *ck);
 
 /* Reports any controller or speaker of upstream MetalLB that is still installed. */
-void check_metallb(struct checker *d);
+void check_metallb(struct checker *ck);
 
 /* Reports other load balancer controllers that manage the same Services as metallb-c. */
-void check_other_controllers(struct checker *d);
+void check_other_controllers(struct checker *ck);
 
 /* Reports nodes that own more than twice their share of the layer 2 VIPs. */
-void check_layer2_balance(struct checker *d);
+void check_layer2_balance(struct checker *ck);
 
 /* Reports pools that overlap a node IP or a pod CIDR. */
-void check_node_addresses(struct checker *d);
+void check_node_addresses(struct checker *ck);
 
 /* Reports clock skew between the API server and the nodes or the operator. */
-void check_clocks(struct checker *d);
+void check_clocks(struct checker *ck);
 
 /* ---- checks/migration.c ---- */
 
@@ -144,10 +144,10 @@ void check_clocks(struct checker *d);
  * If upstream MetalLB is installed, reports each Service and BGPPeer that would behave differently
  * after a migration.
  */
-void check_migration(struct checker *d);
+void check_migration(struct checker *ck);
 
 /* Reports the FRRConfigurations of speakers that no longer use frr-k8s. */
-void check_frr_k8s(struct checker *d);
+void check_frr_k8s(struct checker *ck);
 
 /* ---- checks/migration_settings.c ---- */
 
@@ -155,7 +155,7 @@ void check_frr_k8s(struct checker *d);
  * Reports each setting of MetalLB's manifests that metallb-c.yaml and the MetalLB resource lack.
  * Part of check_migration().
  */
-void check_lost_settings(struct checker *d);
+void check_lost_settings(struct checker *ck);
 /* Returns whether Helm manages the workload, which may be NULL. */
 bool check_is_from_chart(json_object *workload);
 

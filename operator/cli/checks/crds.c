@@ -62,37 +62,37 @@ static void validate_crd(json_object *expected, json_object *installed, struct b
 }
 
 /* If the CRDs were not fetched, infers missing CRDs from list requests that returned 404. */
-static void check_kinds(struct checker *d)
+static void check_kinds(struct checker *ck)
 {
 	static const enum fact kinds[] = {FACT_POOLS, FACT_L2ADVS, FACT_BGPADVS, FACT_PEERS};
 
 	for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
-		if (!d->f->results[kinds[i]].value && !d->f->results[kinds[i]].error)
-			check_report_on(d, ABOUT(.label = fact_sources[kinds[i]].resource->plural),
+		if (!ck->f->results[kinds[i]].value && !ck->f->results[kinds[i]].error)
+			check_report_on(ck, ABOUT(.label = fact_sources[kinds[i]].resource->plural),
 					BAD, FIX_CRDS, "missing CRDs: {}");
 }
 
-void check_crds(struct checker *d)
+void check_crds(struct checker *ck)
 {
-	const struct fact_result *known = &d->f->results[FACT_CRDS];
-	size_t n = json_count(d->f->crds);
+	const struct fact_result *known = &ck->f->results[FACT_CRDS];
+	size_t n = json_count(ck->f->crds);
 
 	if (!known->value && !known->error) {
-		check_kinds(d);
+		check_kinds(ck);
 		return;
 	}
-	json_object *installed = check_require(d, FACT_CRDS);
+	json_object *installed = check_require(ck, FACT_CRDS);
 
 	if (!installed)
 		return;
 	for (size_t i = 0; i < n; i++) {
-		json_object *expected = json_item(d->f->crds, i);
+		json_object *expected = json_item(ck->f->crds, i);
 		const char *name = kube_meta_str(expected, "name");
 		_cleanup_(buf_fini) struct buf why = {0};
 
 		validate_crd(expected, json_find_named(installed, name), &why);
 		if (why.len > 0)
-			check_report(d, BAD, FIX_CRDS, "%s %s", name, buf_str(&why));
+			check_report(ck, BAD, FIX_CRDS, "%s %s", name, buf_str(&why));
 	}
-	check_pass(d, "all %zu CRDs match version %s", n, metallb_version);
+	check_pass(ck, "all %zu CRDs match version %s", n, metallb_version);
 }

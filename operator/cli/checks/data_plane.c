@@ -39,13 +39,13 @@ static const char *gateway_fix(json_object *item)
 }
 
 /* Traffic avoids a node without a gateway, so that alone is only a warning. */
-static void report_gateway(struct checker *d, const char *node, json_object *item)
+static void report_gateway(struct checker *ck, const char *node, json_object *item)
 {
-	const struct config *config = d->cluster->config;
+	const struct config *config = ck->cluster->config;
 
 	for (const struct config_pool *p = config->pools; p < config->pools + config->n_pools; p++)
 		if (concerns(item, p, false) || concerns(item, p, true))
-			check_report_on(d, ABOUT(.pool = p->name, .label = node), WARN,
+			check_report_on(ck, ABOUT(.pool = p->name, .label = node), WARN,
 					gateway_fix(item), "{}: %s: %s",
 					dataplane_features[DATAPLANE_FEATURE_RETURN_GATEWAY].effect,
 					kube_json_str(item, "message"));
@@ -63,13 +63,13 @@ static json_object *find_cause(json_object *items, const struct config_pool *poo
  * Reports a VIP if none of its Service's announcing nodes can use its gateway. If only some cannot,
  * they may be announcing the Service's other VIP. `items` maps nodes to their unavailableFeatures.
  */
-static void check_vip(struct checker *d, const struct cluster_service *service,
+static void check_vip(struct checker *ck, const struct cluster_service *service,
 		      const struct ip *vip, const struct table *items)
 {
-	const struct config_pool *pool = config_pool_of(d->cluster->config, vip);
+	const struct config_pool *pool = config_pool_of(ck->cluster->config, vip);
 	json_object *cause = NULL;
 
-	if (pool && pool->n_bgpadvs > 0 && !cluster_has_bgp_statuses(d->cluster, service))
+	if (pool && pool->n_bgpadvs > 0 && !cluster_has_bgp_statuses(ck->cluster, service))
 		return; /* A node outside the sample may be able to use the gateway. */
 	for (size_t i = 0; pool && i < service->n_announcements; i++) {
 		cause = find_cause(table_find(items, service->announcements[i].status->node), pool,
@@ -78,32 +78,32 @@ static void check_vip(struct checker *d, const struct cluster_service *service,
 			return;
 	}
 	if (cause)
-		check_report_on(d, ABOUT(.service = service->key, .label = service->key), BAD,
+		check_report_on(ck, ABOUT(.service = service->key, .label = service->key), BAD,
 				gateway_fix(cause),
 				"{} is announced by a node that cannot use the return gateway: %s",
 				kube_json_str(cause, "message"));
 }
 
-static void report_item(struct checker *d, const char *node, json_object *item)
+static void report_item(struct checker *ck, const char *node, json_object *item)
 {
 	for (enum dataplane_feature f = 0; f < DATAPLANE_FEATURE_COUNT; f++) {
 		if (!json_is(item, "feature", dataplane_features[f].name))
 			continue;
 		if (f == DATAPLANE_FEATURE_RETURN_GATEWAY)
-			report_gateway(d, node, item);
+			report_gateway(ck, node, item);
 		else
-			check_report_on(d, ABOUT(.node = node, .label = node), BAD, fixes[f],
+			check_report_on(ck, ABOUT(.node = node, .label = node), BAD, fixes[f],
 					"{}: %s: %s", dataplane_features[f].effect,
 					kube_json_str(item, "message"));
 	}
 }
 
-void check_data_plane_features(struct checker *d)
+void check_data_plane_features(struct checker *ck)
 {
 	_cleanup_(table_fini) struct table items = {0};
 	struct ip ip;
 
-	json_for_each (d->f->results[FACT_CONFIG_STATES].value, state) {
+	json_for_each (ck->f->results[FACT_CONFIG_STATES].value, state) {
 		json_object *unavailable = json_at(state, "status", "unavailableFeatures");
 
 		if (unavailable)
@@ -112,15 +112,15 @@ void check_data_plane_features(struct checker *d)
 						CONFIG_STATE_NODE),
 				  unavailable);
 	}
-	for (size_t i = 0; i < d->cluster->n_services; i++) {
-		const struct cluster_service *service = &d->cluster->services[i];
+	for (size_t i = 0; i < ck->cluster->n_services; i++) {
+		const struct cluster_service *service = &ck->cluster->services[i];
 		const struct strs *vips = &service->svc->ingress;
 
 		for (size_t k = 0; k < vips->n; k++)
 			if (ip_parse(vips->items[k], &ip))
-				check_vip(d, service, &ip, &items);
+				check_vip(ck, service, &ip, &items);
 	}
 	table_for_each (&items, e)
 		json_for_each ((json_object *)e->value, item)
-			report_item(d, e->key, item);
+			report_item(ck, e->key, item);
 }

@@ -23,12 +23,12 @@
 
 /* ---- kube-proxy ---- */
 
-static void report_strict_arp(struct checker *d, const char *service)
+static void report_strict_arp(struct checker *ck, const char *service)
 {
 	check_report_on(
-		d, ABOUT(.service = service), BAD, NULL,
+		ck, ABOUT(.service = service), BAD, NULL,
 		"mode ipvs without strictARP: every node replies to ARP requests for every VIP");
-	check_suggest(d, "kubectl metallb doctor --fix strict-arp -n %s", d->f->ns);
+	check_suggest(ck, "kubectl metallb doctor --fix strict-arp -n %s", ck->f->ns);
 }
 
 /* Returns whether the Service's clients fail if the wrong node replies to their ARP requests. */
@@ -42,34 +42,34 @@ static bool depends_on_owner(const struct cluster_service *service)
 	return false;
 }
 
-void check_kube_proxy(struct checker *d)
+void check_kube_proxy(struct checker *ck)
 {
-	const struct cluster *s = d->cluster;
-	const struct fact_result *map = &d->f->results[FACT_KUBE_PROXY];
+	const struct cluster *cl = ck->cluster;
+	const struct fact_result *map = &ck->f->results[FACT_KUBE_PROXY];
 	_cleanup_(buf_fini) struct buf mode = {0};
 
 	if (map->error)
 		return;
 	if (!map->value) {
 		check_report(
-			d, NOTE, FIX_OTHER_PROXY,
+			ck, NOTE, FIX_OTHER_PROXY,
 			"there is no kube-proxy ConfigMap, as is normal with k3s or an eBPF proxy");
 		return;
 	}
 	switch (kube_proxy_check(map->value, &mode)) {
 	case KUBE_PROXY_OK:
-		check_pass(d, "%s%s is compatible", mode.len ? "mode " : "the default mode",
+		check_pass(ck, "%s%s is compatible", mode.len ? "mode " : "the default mode",
 			   buf_str(&mode));
 		break;
 	case KUBE_PROXY_NO_STRICT_ARP:
-		report_strict_arp(d, NULL);
-		for (size_t i = 0; i < s->n_services; i++)
-			if (depends_on_owner(&s->services[i]))
-				report_strict_arp(d, s->services[i].key);
+		report_strict_arp(ck, NULL);
+		for (size_t i = 0; i < cl->n_services; i++)
+			if (depends_on_owner(&cl->services[i]))
+				report_strict_arp(ck, cl->services[i].key);
 		break;
 	case KUBE_PROXY_UNKNOWN: /* kube-proxy is configured elsewhere, which no permission changes.
 				  */
-		check_report(d, NOTE, FIX_OTHER_PROXY,
+		check_report(ck, NOTE, FIX_OTHER_PROXY,
 			     "not checked: ConfigMap " KUBE_PROXY_NS "/" KUBE_PROXY_CONFIG
 			     " contains no KubeProxyConfiguration");
 		break;
@@ -83,36 +83,36 @@ void check_kube_proxy(struct checker *d)
  * administrator's namespaces, and a warning elsewhere. Any tenant can run such an image, but lacks
  * the RBAC permissions to interfere with IP allocation.
  */
-static enum severity workload_severity(const struct checker *d, json_object *workload)
+static enum severity workload_severity(const struct checker *ck, json_object *workload)
 {
 	const char *ns = kube_meta_str(workload, "namespace");
-	bool trusted = strcmp(ns, d->f->ns) == 0 || strcmp(ns, "kube-system") == 0 ||
+	bool trusted = strcmp(ns, ck->f->ns) == 0 || strcmp(ns, "kube-system") == 0 ||
 		       strcmp(ns, "metallb-system") == 0;
 
 	return trusted ? BAD : WARN;
 }
 
-static void report_metallb(struct checker *d, enum fact fact)
+static void report_metallb(struct checker *ck, enum fact fact)
 {
 	const char *image;
 
-	json_for_each (d->f->results[fact].value, o) {
+	json_for_each (ck->f->results[fact].value, o) {
 		enum workload_kind kind = workload_classify(o, &image);
 
 		if (kind != WORKLOAD_METALLB_CONTROLLER && kind != WORKLOAD_METALLB_SPEAKER)
 			continue;
-		check_report(d, workload_severity(d, o), FIX_MIGRATE,
+		check_report(ck, workload_severity(ck, o), FIX_MIGRATE,
 			     "MetalLB's %s is also running: %s/%s with image %s",
 			     kind == WORKLOAD_METALLB_SPEAKER ? "speaker" : "controller",
 			     kube_meta_str(o, "namespace"), kube_meta_str(o, "name"), image);
 	}
 }
 
-void check_metallb(struct checker *d)
+void check_metallb(struct checker *ck)
 {
-	report_metallb(d, FACT_DEPLOYMENTS);
-	report_metallb(d, FACT_DAEMONSETS);
-	check_pass(d, "MetalLB is not running");
+	report_metallb(ck, FACT_DEPLOYMENTS);
+	report_metallb(ck, FACT_DAEMONSETS);
+	check_pass(ck, "MetalLB is not running");
 }
 
 static bool runs_image(json_object *workload, const char *name)
@@ -124,16 +124,16 @@ static bool runs_image(json_object *workload, const char *name)
 }
 
 /* ServiceLB is part of the k3s server, and creates a DaemonSet for each of its Services. */
-static void report_servicelb(struct checker *d)
+static void report_servicelb(struct checker *ck)
 {
 	json_object *found = NULL;
 
-	json_for_each (d->f->results[FACT_DAEMONSETS].value, o)
+	json_for_each (ck->f->results[FACT_DAEMONSETS].value, o)
 		if (runs_image(o, "klipper-lb") &&
-		    (!found || workload_severity(d, o) < workload_severity(d, found)))
+		    (!found || workload_severity(ck, o) < workload_severity(ck, found)))
 			found = o;
 	if (found)
-		check_report(d, workload_severity(d, found),
+		check_report(ck, workload_severity(ck, found),
 			     "set disable: [servicelb] in /etc/rancher/k3s/config.yaml on each "
 			     "server, and restart k3s",
 			     "k3s ServiceLB (%s/%s) overwrites the status of LoadBalancer Services "
@@ -162,14 +162,14 @@ static const char *load_balancer_name(json_object *workload)
 	return NULL;
 }
 
-static void report_other_load_balancers(struct checker *d, enum fact fact)
+static void report_other_load_balancers(struct checker *ck, enum fact fact)
 {
-	json_for_each (d->f->results[fact].value, o) {
+	json_for_each (ck->f->results[fact].value, o) {
 		const char *product = load_balancer_name(o);
 
 		if (!product)
 			continue;
-		check_report(d, workload_severity(d, o),
+		check_report(ck, workload_severity(ck, o),
 			     "remove the other load balancer, or set loadBalancerClass in the Helm "
 			     "values or the MetalLB resource, and in your Services",
 			     "%s (%s/%s) also manages Services without a loadBalancerClass",
@@ -199,54 +199,54 @@ static const char *overlapping_pool(const struct config *config, const char *tex
 }
 
 /* Reports the IPs outside all pools that check_announced() does not cover. */
-static void report_foreign_ips(struct checker *d)
+static void report_foreign_ips(struct checker *ck)
 {
-	for (size_t i = 0; i < d->cluster->n_services; i++) {
-		const struct cluster_service *service = &d->cluster->services[i];
+	for (size_t i = 0; i < ck->cluster->n_services; i++) {
+		const struct cluster_service *service = &ck->cluster->services[i];
 		const struct service *svc = service->svc;
 		const char *ip = svc->ingress.n > 0 ? svc->ingress.items[0] : NULL;
 
-		if (ip && !overlapping_pool(d->cluster->config, ip) &&
+		if (ip && !overlapping_pool(ck->cluster->config, ip) &&
 		    (!*ip || service->state != SERVICE_STATE_UNANNOUNCED))
 			check_report_on(
-				d, ABOUT(.service = service->key), BAD,
+				ck, ABOUT(.service = service->key), BAD,
 				"restore its pool, or find the controller that assigned the IP",
 				"%s has %s, which is in no valid IPAddressPool", service->key,
 				*ip ? ip : svc->ingress_hostnames.items[0]);
 	}
 }
 
-void check_other_controllers(struct checker *d)
+void check_other_controllers(struct checker *ck)
 {
-	const char *class = d->cluster->settings.lb_class;
+	const char *class = ck->cluster->settings.lb_class;
 
-	report_servicelb(d);
+	report_servicelb(ck);
 	if (!*class) {
-		report_other_load_balancers(d, FACT_DEPLOYMENTS);
-		report_other_load_balancers(d, FACT_DAEMONSETS);
+		report_other_load_balancers(ck, FACT_DEPLOYMENTS);
+		report_other_load_balancers(ck, FACT_DAEMONSETS);
 	}
-	report_foreign_ips(d);
-	check_pass(d, "no other controller manages Services with %s%s",
+	report_foreign_ips(ck);
+	check_pass(ck, "no other controller manages Services with %s%s",
 		   *class ? "class " : "no class", class);
 }
 
 /* ---- VIP distribution ---- */
 
-void check_layer2_balance(struct checker *d)
+void check_layer2_balance(struct checker *ck)
 {
-	table_for_each (&d->cluster->health.nodes, e) {
-		const struct reported_health *n = e->value;
+	table_for_each (&ck->cluster->health.nodes, e) {
+		const struct reported_health *rh = e->value;
 
-		if (n->outdated || !kube_json_get(n->report, "imbalance"))
+		if (rh->outdated || !kube_json_get(rh->report, "imbalance"))
 			continue;
-		check_report_on(d, ABOUT(.node = n->name), WARN,
+		check_report_on(ck, ABOUT(.node = rh->name), WARN,
 				"rebalance the VIPs; moving a VIP drops its open connections",
 				"node %s has %lld layer 2 VIPs, but its fair share is %lld",
-				n->name, (long long)json_int_at(n->report, "imbalance", "vips"),
-				(long long)json_int_at(n->report, "imbalance", "fairShare"));
-		check_suggest(d, "kubectl metallb rebalance -n %s", d->f->ns);
+				rh->name, (long long)json_int_at(rh->report, "imbalance", "vips"),
+				(long long)json_int_at(rh->report, "imbalance", "fairShare"));
+		check_suggest(ck, "kubectl metallb rebalance -n %s", ck->f->ns);
 	}
-	check_pass(d, "no node owns more than twice its share of the VIPs");
+	check_pass(ck, "no node owns more than twice its share of the VIPs");
 }
 
 /* ---- nodes ---- */
@@ -261,7 +261,7 @@ static const char *allocating_pool(const struct config *config, const char *text
 	return config_pool_of(config, &ip)->name;
 }
 
-static void report_overlaps(struct checker *d, json_object *node)
+static void report_overlaps(struct checker *ck, json_object *node)
 {
 	json_object *addresses = json_at(node, "status", "addresses");
 	const char *name = kube_meta_str(node, "name"), *pool;
@@ -269,18 +269,19 @@ static void report_overlaps(struct checker *d, json_object *node)
 	json_for_each (addresses, entry) {
 		const char *a = kube_json_str(entry, "address");
 
-		if (!(pool = allocating_pool(d->cluster->config, a)))
+		if (!(pool = allocating_pool(ck->cluster->config, a)))
 			continue;
-		check_report_on(d, ABOUT(.pool = pool), d->cluster->n_nodes > 1 ? WARN : NOTE,
+		check_report_on(ck, ABOUT(.pool = pool), ck->cluster->n_nodes > 1 ? WARN : NOTE,
 				"if Services must fail over, add the IP to spec.avoidAddresses",
 				"address %s of node %s is in pool %s", a, name, pool);
 	}
 	json_for_each (json_at(node, "spec", "podCIDRs"), cidr) {
 		const char *c = json_object_get_string(cidr);
 
-		if (!c || !(pool = overlapping_pool(d->cluster->config, c)))
+		if (!c || !(pool = overlapping_pool(ck->cluster->config, c)))
 			continue;
-		check_report_on(d, ABOUT(.pool = pool), BAD, "choose a range outside the pod CIDRs",
+		check_report_on(ck, ABOUT(.pool = pool), BAD,
+				"choose a range outside the pod CIDRs",
 				"pool %s overlaps the pod CIDR of node %s (%s)", pool, name, c);
 	}
 }
@@ -289,16 +290,16 @@ static void report_overlaps(struct checker *d, json_object *node)
  * Returns whether clients seem to have a route to the pool: its L2Advertisements name interfaces,
  * BGP announces it too, or the probe has reached one of its VIPs.
  */
-static bool is_routed(const struct checker *d, const struct config_pool *pool)
+static bool is_routed(const struct checker *ck, const struct config_pool *pool)
 {
 	bool names_interfaces = true;
 	struct ip ip;
 
-	json_for_each (kube_json_get(d->f->results[FACT_PROBE].value, "ports"), port) {
+	json_for_each (kube_json_get(ck->f->results[FACT_PROBE].value, "ports"), port) {
 		const char *vip = kube_json_str(port, "address");
 
-		if (ip_parse(vip, &ip) && config_pool_of(d->cluster->config, &ip) == pool &&
-		    check_probe_reached(d, vip))
+		if (ip_parse(vip, &ip) && config_pool_of(ck->cluster->config, &ip) == pool &&
+		    check_probe_reached(ck, vip))
 			return true;
 	}
 	for (size_t i = 0; i < pool->n_l2advs; i++)
@@ -307,68 +308,69 @@ static bool is_routed(const struct checker *d, const struct config_pool *pool)
 }
 
 /* Repeats the admission warning, which GitOps tools do not show. */
-static void report_off_link(struct checker *d)
+static void report_off_link(struct checker *ck)
 {
-	const struct config *config = d->cluster->config;
+	const struct config *config = ck->cluster->config;
 
 	for (size_t i = 0; i < config->n_pools; i++) {
 		const struct config_pool *pool = &config->pools[i];
-		int range = config_pool_off_link(pool, &d->cluster->health.subnets);
+		int range = config_pool_off_link(pool, &ck->cluster->health.subnets);
 
-		if (pool->n_l2advs > 0 && range >= 0 && !is_routed(d, pool))
-			check_report_on(d, ABOUT(.pool = pool->name), WARN, FIX_OFF_LINK,
+		if (pool->n_l2advs > 0 && range >= 0 && !is_routed(ck, pool))
+			check_report_on(ck, ABOUT(.pool = pool->name), WARN, FIX_OFF_LINK,
 					"%s of layer 2 pool %s is in no node's subnet",
 					pool->ranges[range].text, pool->name);
 	}
 }
 
-void check_node_addresses(struct checker *d)
+void check_node_addresses(struct checker *ck)
 {
-	json_object *nodes = d->f->results[FACT_NODES].value;
+	json_object *nodes = ck->f->results[FACT_NODES].value;
 
 	json_for_each (nodes, node)
-		report_overlaps(d, node);
-	check_pass(d, "no pool overlaps the IPs or pod CIDRs of the %zu nodes", json_count(nodes));
-	report_off_link(d);
+		report_overlaps(ck, node);
+	check_pass(ck, "no pool overlaps the IPs or pod CIDRs of the %zu nodes", json_count(nodes));
+	report_off_link(ck);
 }
 
 /* ---- clocks ---- */
 
 /* Detects clock skew from the Lease's renewTime, which the Lease holder sets from its own clock. */
-static void report_clock_skew(struct checker *d, enum fact fact, json_object *lease,
+static void report_clock_skew(struct checker *ck, enum fact fact, json_object *lease,
 			      const char *node)
 {
 	_cleanup_free_ char *subject = node ? xasprintf("node %s", node) : xstrdup("the operator");
-	bool alive = node && json_true_condition(
-				     cluster_health_node(&d->cluster->health, node)->node, "Ready");
+	bool alive =
+		node &&
+		json_true_condition(cluster_health_node(&ck->cluster->health, node)->node, "Ready");
 	usec_t renewed;
 
 	if (!clock_parse_rfc3339(json_str_at(lease, "spec", "renewTime"), &renewed))
 		return;
-	int64_t ahead = renewed - facts_read_at(d->f, fact);
+	int64_t ahead = renewed - facts_read_at(ck->f, fact);
 
 	if (ahead > AHEAD_MAX)
-		check_report_on(d, ABOUT(.node = node), BAD, "synchronize the clocks (NTP)",
+		check_report_on(ck, ABOUT(.node = node), BAD, "synchronize the clocks (NTP)",
 				"the clock of %s is %lld s ahead of the API server's", subject,
 				(long long)(ahead / USEC_PER_SEC));
 	else if (alive && -ahead > BEHIND_MAX)
 		check_report_on(
-			d, ABOUT(.node = node), BAD, "synchronize the clocks (NTP)",
+			ck, ABOUT(.node = node), BAD, "synchronize the clocks (NTP)",
 			"the clock of %s seems to be %lld s behind the API server's: the node "
 			"is Ready, but the renewTime of its Lease is that far in the past",
 			subject, (long long)(-ahead / USEC_PER_SEC));
 }
 
-void check_clocks(struct checker *d)
+void check_clocks(struct checker *ck)
 {
-	json_object *leases = d->f->results[FACT_NODE_LEASES].value;
+	json_object *leases = ck->f->results[FACT_NODE_LEASES].value;
 
-	if (d->f->now == 0) {
-		check_report(d, UNKNOWN, NULL, "not checked: the API server sent no Date header");
+	if (ck->f->now == 0) {
+		check_report(ck, UNKNOWN, NULL, "not checked: the API server sent no Date header");
 		return;
 	}
 	json_for_each (leases, lease)
-		report_clock_skew(d, FACT_NODE_LEASES, lease, kube_meta_str(lease, "name"));
-	report_clock_skew(d, FACT_LEASE, d->f->results[FACT_LEASE].value, NULL);
-	check_pass(d, "the clocks of %zu nodes agree with the API server's", json_count(leases));
+		report_clock_skew(ck, FACT_NODE_LEASES, lease, kube_meta_str(lease, "name"));
+	report_clock_skew(ck, FACT_LEASE, ck->f->results[FACT_LEASE].value, NULL);
+	check_pass(ck, "the clocks of %zu nodes agree with the API server's", json_count(leases));
 }

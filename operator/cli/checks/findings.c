@@ -9,79 +9,79 @@
 
 #define MAX_LABELS 3 /* labels that a merged message lists */
 
-static const char *copy(struct checker *d, const char *text)
+static const char *copy(struct checker *ck, const char *text)
 {
-	return text && *text ? arena_strdup(d->cluster->arena, text) : NULL;
+	return text && *text ? arena_strdup(ck->cluster->arena, text) : NULL;
 }
 
-struct finding *check_report_on(struct checker *d, struct finding_subject about,
+struct finding *check_report_on(struct checker *ck, struct finding_subject about,
 				enum severity severity, const char *fix, const char *fmt, ...)
 {
 	va_list ap;
 
-	if (severity == OK && d->lacks_data)
+	if (severity == OK && ck->lacks_data)
 		return NULL;
 	va_start(ap, fmt);
 	_cleanup_free_ char *message = xvasprintf(fmt, ap);
 
 	va_end(ap);
 	if (severity <= WARN || severity == UNKNOWN)
-		d->n_problems++;
-	ARRAY_GROW(d->findings, d->n_findings, d->cap_findings);
-	d->findings[d->n_findings] = (struct finding){
-		.check = d->check,
-		.message = arena_strdup(d->cluster->arena, message),
-		.fix = arena_strdup(d->cluster->arena, fix ? fix : ""),
+		ck->n_problems++;
+	ARRAY_GROW(ck->findings, ck->n_findings, ck->cap_findings);
+	ck->findings[ck->n_findings] = (struct finding){
+		.check = ck->check,
+		.message = arena_strdup(ck->cluster->arena, message),
+		.fix = arena_strdup(ck->cluster->arena, fix ? fix : ""),
 		.command = "",
 		.severity = severity,
-		.about = {copy(d, about.service), copy(d, about.pool), copy(d, about.peer),
-			  copy(d, about.node), copy(d, about.label), about.outage},
+		.about = {copy(ck, about.service), copy(ck, about.pool), copy(ck, about.peer),
+			  copy(ck, about.node), copy(ck, about.label), about.outage},
 	};
-	return &d->findings[d->n_findings++];
+	return &ck->findings[ck->n_findings++];
 }
 
-void check_set_fix(struct checker *d, const struct fix *fix)
+void check_set_fix(struct checker *ck, const struct fix *fix)
 {
-	struct finding *last = &d->findings[d->n_findings - 1];
+	struct finding *last = &ck->findings[ck->n_findings - 1];
 
-	last->fix = arena_strdup(d->cluster->arena, buf_str(&fix->text));
-	last->command = arena_strdup(d->cluster->arena, buf_str(&fix->command));
+	last->fix = arena_strdup(ck->cluster->arena, buf_str(&fix->text));
+	last->command = arena_strdup(ck->cluster->arena, buf_str(&fix->command));
 }
 
-void check_suggest(struct checker *d, const char *fmt, ...)
+void check_suggest(struct checker *ck, const char *fmt, ...)
 {
 	_cleanup_(fix_fini) struct fix fix = {0};
 	va_list ap;
 
 	va_start(ap, fmt);
-	fix_vsuggest(&fix, d->f->kubectl_flags, fmt, ap);
+	fix_vsuggest(&fix, ck->f->kubectl_flags, fmt, ap);
 	va_end(ap);
-	d->findings[d->n_findings - 1].command =
-		arena_strdup(d->cluster->arena, buf_str(&fix.command));
+	ck->findings[ck->n_findings - 1].command =
+		arena_strdup(ck->cluster->arena, buf_str(&fix.command));
 }
 
-void check_report_missing(struct checker *d, enum fact fact)
+void check_report_missing(struct checker *ck, enum fact fact)
 {
-	const char *error = d->f->results[fact].error;
+	const char *error = ck->f->results[fact].error;
 	bool repeated =
-		d->f->sets & FACTS_DOCTOR ? d->lacks_data : (d->reported & FACT_BIT(fact)) != 0;
+		ck->f->sets & FACTS_DOCTOR ? ck->lacks_data : (ck->reported & FACT_BIT(fact)) != 0;
 
-	d->lacks_data = true;
-	d->reported |= FACT_BIT(fact);
+	ck->lacks_data = true;
+	ck->reported |= FACT_BIT(fact);
 	if (repeated)
 		return;
 	if (error)
-		check_report(d, UNKNOWN, NULL, "not checked: %s", error);
+		check_report(ck, UNKNOWN, NULL, "not checked: %s", error);
 	else
-		check_report(d, UNKNOWN, NULL, "not checked: %s not found",
+		check_report(ck, UNKNOWN, NULL, "not checked: %s not found",
 			     fact_sources[fact].label);
 }
 
-json_object *check_require(struct checker *d, enum fact fact)
+json_object *check_require(struct checker *ck, enum fact fact)
 {
-	if (!d->f->results[fact].value)
-		check_report_missing(d, fact);
-	return d->f->results[fact].value;
+	if (!ck->f->results[fact].value)
+		check_report_missing(ck, fact);
+	return ck->f->results[fact].value;
 }
 
 /* ---- the findings about one Service ---- */
@@ -106,19 +106,19 @@ static void scope_add_pool(struct scope *scope, const struct config_pool *pool)
 }
 
 /* An isolated node cannot delete its status objects, so it counts only if no other node is left. */
-static void scope_add_serving(struct scope *scope, const struct cluster *s,
+static void scope_add_serving(struct scope *scope, const struct cluster *cl,
 			      const struct cluster_service *service, bool outdated)
 {
 	for (size_t i = 0; i < service->n_announcements; i++) {
 		const char *node = service->announcements[i].status->node;
 
 		if (!service->announcements[i].down &&
-		    cluster_health_node(&s->health, node)->outdated == outdated)
+		    cluster_health_node(&cl->health, node)->outdated == outdated)
 			table_set(&scope->serving, node, scope);
 	}
 }
 
-static void scope_init(struct scope *scope, const struct cluster *s,
+static void scope_init(struct scope *scope, const struct cluster *cl,
 		       const struct cluster_service *service)
 {
 	struct ip ip;
@@ -127,19 +127,20 @@ static void scope_init(struct scope *scope, const struct cluster *s,
 	table_set(&scope->pools, request_annotation(service->svc, ANNOTATION_POOL), scope);
 	table_set(&scope->pools, request_annotation(service->svc, ANNOTATION_FROM_POOL), scope);
 	for (size_t i = 0; i < service->svc->ingress.n; i++)
-		if (ip_parse(service->svc->ingress.items[i], &ip) && config_pool_of(s->config, &ip))
-			scope_add_pool(scope, config_pool_of(s->config, &ip));
+		if (ip_parse(service->svc->ingress.items[i], &ip) &&
+		    config_pool_of(cl->config, &ip))
+			scope_add_pool(scope, config_pool_of(cl->config, &ip));
 	for (size_t i = 0; i < service->n_announcements; i++)
 		table_set(&scope->nodes, service->announcements[i].status->node, scope);
 	scope->announced = cluster_is_served(service);
-	scope_add_serving(scope, s, service, false);
+	scope_add_serving(scope, cl, service, false);
 	if (table_count(&scope->serving) == 0)
-		scope_add_serving(scope, s, service, true);
+		scope_add_serving(scope, cl, service, true);
 	/* The failure of its pods' nodes may be why no node announces the Service. */
 	for (size_t i = 0; service->state == SERVICE_STATE_UNANNOUNCED && i < service->n_slices;
 	     i++)
 		slice_for_each (service->slices[i], ep)
-			if (cluster_health_node(&s->health, ep.node_name)->failed)
+			if (cluster_health_node(&cl->health, ep.node_name)->failed)
 				table_set(&scope->nodes, ep.node_name, scope);
 }
 
@@ -182,14 +183,14 @@ static enum severity severity_for(const struct finding *f, const char *key,
 	return a->outage && (!a->node || table_find(&scope->serving, a->node)) ? BAD : WARN;
 }
 
-enum severity findings_worst(const struct checker *d, const struct cluster_service *service)
+enum severity findings_worst(const struct checker *ck, const struct cluster_service *service)
 {
 	_cleanup_(scope_fini) struct scope scope = {0};
 	enum severity worst = OK;
 
-	scope_init(&scope, d->cluster, service);
-	for (size_t i = 0; i < d->n_findings; i++) {
-		const struct finding *f = &d->findings[i];
+	scope_init(&scope, ck->cluster, service);
+	for (size_t i = 0; i < ck->n_findings; i++) {
+		const struct finding *f = &ck->findings[i];
 
 		if (f->severity > WARN)
 			continue;
@@ -277,18 +278,18 @@ static void group_finish(struct group *g, json_object *list)
 	buf_fini(&g->labels);
 }
 
-json_object *findings_select(const struct checker *d, const char *service)
+json_object *findings_select(const struct checker *ck, const char *service)
 {
 	const struct cluster_service *ours =
-		service ? table_find(&d->cluster->by_key, service) : NULL;
+		service ? table_find(&ck->cluster->by_key, service) : NULL;
 	_cleanup_(table_fini) struct table groups = {0};
 	_cleanup_(scope_fini) struct scope scope = {0};
 	json_object *list = json_new("[]");
 
 	if (ours)
-		scope_init(&scope, d->cluster, ours);
-	for (size_t i = 0; i < d->n_findings; i++) {
-		const struct finding *f = &d->findings[i];
+		scope_init(&scope, ck->cluster, ours);
+	for (size_t i = 0; i < ck->n_findings; i++) {
+		const struct finding *f = &ck->findings[i];
 		enum severity severity = service ? severity_for(f, service, &scope) : f->severity;
 
 		if (severity == HIDDEN)

@@ -59,28 +59,28 @@ struct checker {
  * (see struct fix), or NULL. The result is valid until the next call, or NULL for a dropped
  * finding.
  */
-struct finding *check_report_on(struct checker *d, struct finding_subject about,
+struct finding *check_report_on(struct checker *ck, struct finding_subject about,
 				enum severity severity, const char *fix, const char *fmt, ...)
 	__attribute__((format(printf, 5, 6)));
 /* Adds a finding about the installation. */
-#define check_report(d, ...) check_report_on(d, ABOUT(0), __VA_ARGS__)
+#define check_report(ck, ...) check_report_on(ck, ABOUT(0), __VA_ARGS__)
 /* Adds a command to the last finding, which must not be OK. For `fmt`, see fix_suggest(). */
-void check_suggest(struct checker *d, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+void check_suggest(struct checker *ck, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* Sets the remedy of the last finding, which must not be OK. */
-void check_set_fix(struct checker *d, const struct fix *fix);
+void check_set_fix(struct checker *ck, const struct fix *fix);
 /* Adds an OK finding unless the running check has found a problem. */
-#define check_pass(d, ...) ((d)->n_problems ? NULL : check_report(d, OK, NULL, __VA_ARGS__))
+#define check_pass(ck, ...) ((ck)->n_problems ? NULL : check_report(ck, OK, NULL, __VA_ARGS__))
 /*
  * Records that the running check lacks a fact. `doctor` gets one UNKNOWN finding per check, and the
  * other commands one per fact.
  */
-void check_report_missing(struct checker *d, enum fact fact);
+void check_report_missing(struct checker *ck, enum fact fact);
 /* Returns a fact that the check needs only sometimes. Reports a missing fact, and returns NULL. */
-json_object *check_require(struct checker *d, enum fact fact);
+json_object *check_require(struct checker *ck, enum fact fact);
 
 /* Returns BAD or WARN if a finding has that severity for the Service, and otherwise OK. */
-enum severity findings_worst(const struct checker *d, const struct cluster_service *service);
+enum severity findings_worst(const struct checker *ck, const struct cluster_service *service);
 /* Filters and merges the findings; see checks_run(). */
-json_object *findings_select(const struct checker *d, const char *service);
+json_object *findings_select(const struct checker *ck, const char *service);
 
 #endif

@@ -8,14 +8,14 @@
 #include "operator/cli/checks/checks_impl.h"
 
 /* Returns a list in the node's health report, or NULL if the report is missing or outdated. */
-static json_object *reported(const struct reported_health *n, const char *list)
+static json_object *reported(const struct reported_health *rh, const char *list)
 {
-	return n->outdated ? NULL : kube_json_get(n->report, list);
+	return rh->outdated ? NULL : kube_json_get(rh->report, list);
 }
 
 /* ---- VIPs that are also configured on a node ---- */
 
-static void report_address(struct checker *d, const struct reported_health *n, json_object *item,
+static void report_address(struct checker *ck, const struct reported_health *rh, json_object *item,
 			   const struct cluster_service *service)
 {
 	const char *vip = kube_json_str(item, "address");
@@ -25,11 +25,11 @@ static void report_address(struct checker *d, const struct reported_health *n, j
 	for (size_t i = 0; i < service->n_announcements; i++) {
 		const struct service_status *status = service->announcements[i].status;
 		const struct reported_health *owner =
-			cluster_health_node(&d->cluster->health, status->node);
+			cluster_health_node(&ck->cluster->health, status->node);
 
 		if (status->obj.kind != API_SERVICEL2STATUS)
 			continue;
-		if (owner == n)
+		if (owner == rh)
 			return;
 		has_owner = true;
 		owner_has_it |=
@@ -40,33 +40,33 @@ static void report_address(struct checker *d, const struct reported_health *n, j
 	/* A cloud provider's floating IP is configured on every node on purpose, and needs no ARP.
 	 */
 	bool drops = !owner_has_it && strcmp(service->svc->external_traffic_policy, "Local") == 0 &&
-		     !cluster_has_endpoint(service, n->name);
+		     !cluster_has_endpoint(service, rh->name);
 
-	check_report_on(d, ABOUT(.service = service->key, .node = n->name, .label = n->name),
+	check_report_on(ck, ABOUT(.service = service->key, .node = rh->name, .label = rh->name),
 			drops ? BAD : WARN,
 			"stop whatever added the IP, such as kube-vip; delete it on the node",
 			"{} has the VIP %s of %s on interface %s, and so replies to %s in addition "
 			"to the VIP's owner%s",
 			vip, service->key, interface, strchr(vip, ':') ? "NDP" : "ARP",
 			drops ? "; without a pod of the Service, the traffic is dropped" : "");
-	check_suggest(d, "ip address del %s/%d dev %s", vip,
+	check_suggest(ck, "ip address del %s/%d dev %s", vip,
 		      json_object_get_int(kube_json_get(item, "prefixLength")), interface);
 }
 
-void check_configured_vips(struct checker *d)
+void check_configured_vips(struct checker *ck)
 {
-	table_for_each (&d->cluster->health.nodes, e) {
-		const struct reported_health *n = e->value;
+	table_for_each (&ck->cluster->health.nodes, e) {
+		const struct reported_health *rh = e->value;
 
-		json_for_each (reported(n, "addressesInPools"), item) {
+		json_for_each (reported(rh, "addressesInPools"), item) {
 			const char *ip = kube_json_str(item, "address");
-			struct multimap_list services = cluster_sharers(d->cluster, ip);
+			struct multimap_list services = cluster_sharers(ck->cluster, ip);
 
 			/* A pool may consist of a node's own IP, which only that node announces. */
-			if (json_find(json_at(n->node, "status", "addresses"), "address", ip))
+			if (json_find(json_at(rh->node, "status", "addresses"), "address", ip))
 				continue;
 			for (size_t i = 0; i < services.n; i++)
-				report_address(d, n, item, services.items[i]);
+				report_address(ck, rh, item, services.items[i]);
 		}
 	}
 }
@@ -111,7 +111,7 @@ static void route_fix(const char *interface, const struct prefix *destination, s
 		fix_suggest(fix, NULL, IGNORE_ROUTES, version, interface);
 }
 
-static void report_route(struct checker *d, const char *node, json_object *item)
+static void report_route(struct checker *ck, const char *node, json_object *item)
 {
 	const char *interface = kube_json_str(item, "interface");
 	const char *text = kube_json_str(item, "destination");
@@ -128,25 +128,25 @@ static void report_route(struct checker *d, const char *node, json_object *item)
 		interface, kube_json_str(item, "alternative"),
 		destination.len > 0 ? "the subnet" : "the default route", text);
 
-	for (size_t i = 0; i < d->cluster->n_services; i++) {
-		const struct cluster_service *service = &d->cluster->services[i];
+	for (size_t i = 0; i < ck->cluster->n_services; i++) {
+		const struct cluster_service *service = &ck->cluster->services[i];
 
 		if (!replies_over(service, node, &destination))
 			continue;
-		check_report_on(d, ABOUT(.service = service->key, .node = node, .label = node), BAD,
-				NULL, "%s, so replies from VIPs are lost", message);
-		check_set_fix(d, &fix);
+		check_report_on(ck, ABOUT(.service = service->key, .node = node, .label = node),
+				BAD, NULL, "%s, so replies from VIPs are lost", message);
+		check_set_fix(ck, &fix);
 		affects_service = true;
 	}
 	if (affects_service)
 		return;
-	check_report_on(d, ABOUT(.node = node, .label = node), WARN, NULL, "%s", message);
-	check_set_fix(d, &fix);
+	check_report_on(ck, ABOUT(.node = node, .label = node), WARN, NULL, "%s", message);
+	check_set_fix(ck, &fix);
 }
 
-void check_link_down_routes(struct checker *d)
+void check_link_down_routes(struct checker *ck)
 {
-	table_for_each (&d->cluster->health.nodes, e)
+	table_for_each (&ck->cluster->health.nodes, e)
 		json_for_each (reported(e->value, "linkDownRoutes"), item)
-			report_route(d, e->key, item);
+			report_route(ck, e->key, item);
 }

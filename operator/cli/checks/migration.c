@@ -17,14 +17,14 @@
 #define IMAGE_ARCHITECTURES "amd64 arm64"
 
 struct migration {
-	struct checker *d;
+	struct checker *ck;
 	struct docs docs;
 	enum bgp_backend old_backend, new_backend;
 };
 
 static const char *configmap_value(const struct migration *m, const char *name, const char *key)
 {
-	json_object *maps = m->d->f->results[FACT_CONFIGMAPS].value;
+	json_object *maps = m->ck->f->results[FACT_CONFIGMAPS].value;
 
 	return json_str_at(json_find_named(maps, name), "data", key);
 }
@@ -35,33 +35,33 @@ static const char *configmap_value(const struct migration *m, const char *name, 
  */
 static void load_legacy_config(struct migration *m)
 {
-	const char *arg = workload_arg(workload_find_metallb(m->d->f, FACT_DEPLOYMENTS), "config");
+	const char *arg = workload_arg(workload_find_metallb(m->ck->f, FACT_DEPLOYMENTS), "config");
 	const char *name = *arg ? arg : "config", *text = configmap_value(m, name, "config");
 	struct err err;
 
-	if (!*text || json_count(m->d->f->results[FACT_POOLS].value) > 0)
+	if (!*text || json_count(m->ck->f->results[FACT_POOLS].value) > 0)
 		return;
 	json_object *items = json_new("[]"), *notes = json_new("[]");
 
 	if (legacy_config_convert(text, strlen(text), m->docs.ns, items, notes, &err)) {
 		check_report(
-			m->d, BAD,
+			m->ck, BAD,
 			"before you install, apply metallb-c-crds.yaml and the converted ConfigMap",
 			"ConfigMap %s has not been converted to resources", name);
-		check_suggest(m->d, CONVERT_CONFIGMAP, m->docs.ns, name, m->docs.ns);
+		check_suggest(m->ck, CONVERT_CONFIGMAP, m->docs.ns, name, m->docs.ns);
 	} else {
-		check_report(m->d, BAD, NULL, "ConfigMap %s cannot be converted: %s", name,
+		check_report(m->ck, BAD, NULL, "ConfigMap %s cannot be converted: %s", name,
 			     err.msg);
 	}
 	json_for_each (notes, note)
-		check_report(m->d, WARN, NULL, "%s", json_object_get_string(note));
+		check_report(m->ck, WARN, NULL, "%s", json_object_get_string(note));
 	json_for_each (items, item)
 		docs_add(&m->docs, json_object_get(item), name, 0);
 	json_object_put(items);
 	json_object_put(notes);
 }
 
-static void check_objects(struct checker *d, json_object *findings)
+static void check_objects(struct checker *ck, json_object *findings)
 {
 	json_for_each (findings, f) {
 		const char *severity = kube_json_str(f, "severity"),
@@ -69,7 +69,7 @@ static void check_objects(struct checker *d, json_object *findings)
 		bool rejected = strcmp(severity, "error") == 0;
 
 		if (strcmp(severity, "note") != 0)
-			check_report(d, rejected ? BAD : WARN, NULL, "%s %s%s: %s%s%s",
+			check_report(ck, rejected ? BAD : WARN, NULL, "%s %s%s: %s%s%s",
 				     kube_json_str(f, "kind"), kube_json_str(f, "name"),
 				     rejected ? " would be rejected" : "", field,
 				     *field ? ": " : "", kube_json_str(f, "reason"));
@@ -83,7 +83,7 @@ static void check_peer(const struct migration *m, const struct bgppeer *peer)
 
 	if (m->old_backend == BACKEND_FRR && *configmap_value(m, "bgpextras", "extras"))
 		check_report(
-			m->d, BAD,
+			m->ck, BAD,
 			"move these settings to the router, or to an FRRConfiguration with the "
 			"frr-k8s backend",
 			"BGPPeer %s: the raw FRR configuration in ConfigMap bgpextras would not "
@@ -91,24 +91,24 @@ static void check_peer(const struct migration *m, const struct bgppeer *peer)
 			name);
 	if (leaves_frr && m->new_backend == BACKEND_NATIVE)
 		check_report(
-			m->d, WARN,
+			m->ck, WARN,
 			"select the frr backend (spec.bgpBackend of the MetalLB resource)",
 			"BGPPeer %s: the native backend has different defaults from FRR for the "
 			"hold time, LOCAL_PREF and TTL",
 			name);
 	if (leaves_frr && !*peer->router_id)
-		check_report(m->d, WARN, "set spec.routerID if the router depends on it",
+		check_report(m->ck, WARN, "set spec.routerID if the router depends on it",
 			     "BGPPeer %s: the router ID would be the session's local IPv4 address "
 			     "instead of the node's highest address",
 			     name);
 	if (leaves_frr && *peer->bfd_profile)
-		check_report(m->d, WARN,
+		check_report(m->ck, WARN,
 			     "set echoMode in the BFDProfile if the router uses echo packets",
 			     "BGPPeer %s: BFD would stop whenever the speaker restarts, and accept "
 			     "echo packets only with echoMode on a single hop",
 			     name);
 	if (m->old_backend == BACKEND_FRR_K8S && (*peer->source_address || peer->local_asn))
-		check_report(m->d, WARN, "remove the fields unless the router expects them",
+		check_report(m->ck, WARN, "remove the fields unless the router expects them",
 			     "BGPPeer %s: spec.sourceAddress and spec.localASN, which MetalLB "
 			     "ignores with frr-k8s, would take effect",
 			     name);
@@ -130,12 +130,12 @@ static bool same_ips(const struct strs *current, json_object *planned)
  * Service were recreated. Our IP sharing rule is stricter than MetalLB's, but does not revoke IPs
  * that are already shared.
  */
-static void check_local_sharing(struct checker *d, const struct service *svc, const char *key)
+static void check_local_sharing(struct checker *ck, const struct service *svc, const char *key)
 {
 	if (strcmp(svc->external_traffic_policy, "Local") != 0 || svc->ingress.n == 0)
 		return;
-	for (size_t i = 0; i < d->cluster->n_services; i++) {
-		const struct service *other = d->cluster->services[i].svc;
+	for (size_t i = 0; i < ck->cluster->n_services; i++) {
+		const struct service *other = ck->cluster->services[i].svc;
 		const struct meta *meta = &other->obj.meta;
 
 		if (other == svc || other->ingress.n == 0 ||
@@ -143,7 +143,7 @@ static void check_local_sharing(struct checker *d, const struct service *svc, co
 		    strcmp(meta->namespace, svc->obj.meta.namespace) == 0)
 			continue;
 		check_report(
-			d, WARN, "use externalTrafficPolicy: Cluster, or one namespace",
+			ck, WARN, "use externalTrafficPolicy: Cluster, or one namespace",
 			"Service %s could not share its IP with %s/%s again if it were recreated",
 			key, meta->namespace, meta->name);
 		return;
@@ -156,41 +156,41 @@ static void check_service(const struct migration *m, json_object *planned)
 		kube_key(kube_json_str(planned, "namespace"), kube_json_str(planned, "name"));
 	_cleanup_free_ char *ips = json_join(kube_json_get(planned, "addresses"));
 	_cleanup_free_ char *unannounced = json_join(kube_json_get(planned, "unannounced"));
-	const struct cluster_service *now = table_find(&m->d->cluster->by_key, key);
+	const struct cluster_service *now = table_find(&m->ck->cluster->by_key, key);
 	const struct strs *current = &now->svc->ingress;
 	bool same = same_ips(current, kube_json_get(planned, "addresses"));
 
-	check_local_sharing(m->d, now->svc, key);
+	check_local_sharing(m->ck, now->svc, key);
 	if (!same && current->n == 0)
-		check_report(m->d, WARN, NULL, "Service %s is pending and would get %s", key, ips);
+		check_report(m->ck, WARN, NULL, "Service %s is pending and would get %s", key, ips);
 	else if (!same && *ips)
-		check_report(m->d, BAD, NULL, "Service %s would change from %s to %s", key,
+		check_report(m->ck, BAD, NULL, "Service %s would change from %s to %s", key,
 			     current->items[0], ips);
 	else if (!same)
-		check_report(m->d, BAD, NULL, "Service %s would lose %s: %s", key,
+		check_report(m->ck, BAD, NULL, "Service %s would lose %s: %s", key,
 			     current->items[0], kube_json_str(planned, "reason"));
 	else if (*unannounced && now->state != SERVICE_STATE_NO_ENDPOINT)
 		/*
 		 * Older MetalLB versions write no status objects, so we cannot tell whether the IP
 		 * is announced now. In that case, only warn.
 		 */
-		check_report(m->d,
+		check_report(m->ck,
 			     now->state == SERVICE_STATE_ANNOUNCED && !plan_is_partial(planned)
 				     ? BAD
 				     : WARN,
 			     NULL, "Service %s: %s would not be announced", key, unannounced);
 	else
 		return;
-	check_suggest(m->d, "kubectl metallb why %s/%s --system-namespace %s",
-		      now->svc->obj.meta.namespace, now->svc->obj.meta.name, m->d->f->ns);
+	check_suggest(m->ck, "kubectl metallb why %s/%s --system-namespace %s",
+		      now->svc->obj.meta.namespace, now->svc->obj.meta.name, m->ck->f->ns);
 }
 
 static void compare(struct migration *m)
 {
-	struct cluster *after = cluster_build(m->d->f, &m->docs, NULL);
-	json_object *plan = plan_build(after, NULL, m->d->f->now);
+	struct cluster *after = cluster_build(m->ck->f, &m->docs, NULL);
+	json_object *plan = plan_build(after, NULL, m->ck->f->now);
 
-	check_objects(m->d, kube_json_get(plan, "findings"));
+	check_objects(m->ck, kube_json_get(plan, "findings"));
 	for (size_t i = 0; i < after->lists.objs.n_peers; i++)
 		check_peer(m, after->lists.objs.peers[i]);
 	json_for_each (kube_json_get(plan, "services"), service)
@@ -200,18 +200,18 @@ static void compare(struct migration *m)
 }
 
 /* Reports the Services that MetalLB serves and that the MetalLB resource's class leaves out. */
-static void check_class(struct checker *d)
+static void check_class(struct checker *ck)
 {
-	json_object *controller = workload_find_metallb(d->f, FACT_DEPLOYMENTS);
+	json_object *controller = workload_find_metallb(ck->f, FACT_DEPLOYMENTS);
 	const char *class = workload_arg(controller, "lb-class");
 
-	if (!controller || strcmp(class, d->cluster->settings.lb_class) == 0)
+	if (!controller || strcmp(class, ck->cluster->settings.lb_class) == 0)
 		return;
-	json_for_each (d->f->results[FACT_SERVICES].value, o)
+	json_for_each (ck->f->results[FACT_SERVICES].value, o)
 		if (json_is(kube_json_get(o, "spec"), "type", "LoadBalancer") &&
 		    json_is(kube_json_get(o, "spec"), "loadBalancerClass", class))
 			check_report(
-				d, WARN,
+				ck, WARN,
 				"set spec.loadBalancerClass of the MetalLB resource to MetalLB's "
 				"--lb-class",
 				"Service %s/%s would only be served with load balancer class "
@@ -235,17 +235,17 @@ static bool runs_metallb(const struct facts *f, const char *node)
 }
 
 /* A node without a pod of MetalLB gets a warning, because the operator might be scheduled there. */
-static void check_architectures(struct checker *d)
+static void check_architectures(struct checker *ck)
 {
-	json_for_each (d->f->results[FACT_NODES].value, node) {
+	json_for_each (ck->f->results[FACT_NODES].value, node) {
 		const char *name = kube_meta_str(node, "name");
 		const char *arch =
 			kube_json_str(json_at(node, "metadata", "labels"), "kubernetes.io/arch");
 
 		if (*arch && !words_contain(IMAGE_ARCHITECTURES, arch))
 			check_report_on(
-				d, ABOUT(.node = name, .label = name),
-				runs_metallb(d->f, name) ? BAD : WARN,
+				ck, ABOUT(.node = name, .label = name),
+				runs_metallb(ck->f, name) ? BAD : WARN,
 				"before you migrate, restrict MetalLB's speakers and controller to "
 				"amd64 or arm64 nodes with node selectors",
 				"{} has the architecture %s, for which metallb-c has no image",
@@ -257,7 +257,7 @@ static void check_architectures(struct checker *d)
  * Returns whether the resources that the migration check needs could be read. A missing CRD is
  * normal for an older MetalLB, but a failed request would distort the result.
  */
-static bool has_facts(struct checker *d)
+static bool has_facts(struct checker *ck)
 {
 	static const enum fact needed[] = {FACT_SERVICES,    FACT_SLICES,     FACT_NODES,
 					   FACT_NAMESPACES,  FACT_POOLS,      FACT_L2ADVS,
@@ -265,10 +265,10 @@ static bool has_facts(struct checker *d)
 					   FACT_COMMUNITIES, FACT_CONFIGMAPS, FACT_METALLBS};
 
 	for (size_t i = 0; i < ARRAY_SIZE(needed); i++)
-		if (d->f->results[needed[i]].error && !check_require(d, needed[i]))
+		if (ck->f->results[needed[i]].error && !check_require(ck, needed[i]))
 			return false;
 	/* Report unreadable BGP password Secrets, but continue without them. */
-	(void)check_require(d, FACT_PASSWORDS);
+	(void)check_require(ck, FACT_PASSWORDS);
 	return true;
 }
 
@@ -287,14 +287,14 @@ static bool has_bundled_frr_k8s(const struct facts *f, json_object *speaker)
 	return false;
 }
 
-void check_migration(struct checker *d)
+void check_migration(struct checker *ck)
 {
-	const struct facts *f = d->f;
-	size_t before = d->n_findings;
-	struct migration m = {.d = d, .new_backend = d->cluster->settings.backend};
+	const struct facts *f = ck->f;
+	size_t before = ck->n_findings;
+	struct migration m = {.ck = ck, .new_backend = ck->cluster->settings.backend};
 	json_object *speaker = workload_find_metallb(f, FACT_DAEMONSETS);
 
-	if (!facts_have_metallb(f) || !has_facts(d))
+	if (!facts_have_metallb(f) || !has_facts(ck))
 		return;
 	if (!config_parse_backend(workload_env(speaker, "METALLB_BGP_TYPE"), &m.old_backend))
 		m.old_backend = BACKEND_NATIVE;
@@ -306,23 +306,23 @@ void check_migration(struct checker *d)
 		m.new_backend = BACKEND_FRR_K8S;
 	docs_init(&m.docs, f);
 	m.docs.has_pod_list = false; /* check_lost_settings() covers where the speakers run. */
-	check_architectures(d);
-	check_lost_settings(d);
+	check_architectures(ck);
+	check_lost_settings(ck);
 	load_legacy_config(&m);
 	compare(&m);
-	check_class(d);
-	if (d->n_findings == before)
-		check_report(d, OK, NULL, "no Service or BGPPeer would behave differently");
+	check_class(ck);
+	if (ck->n_findings == before)
+		check_report(ck, OK, NULL, "no Service or BGPPeer would behave differently");
 }
 
-void check_frr_k8s(struct checker *d)
+void check_frr_k8s(struct checker *ck)
 {
-	const struct facts *f = d->f;
+	const struct facts *f = ck->f;
 	const struct fact_result *found = &f->results[FACT_FRR_CONFIGURATIONS];
 
 	if (!workload_find_ours(f, FACT_DAEMONSETS) ||
-	    d->cluster->settings.backend == BACKEND_FRR_K8S ||
-	    (found->error && !check_require(d, FACT_FRR_CONFIGURATIONS)))
+	    ck->cluster->settings.backend == BACKEND_FRR_K8S ||
+	    (found->error && !check_require(ck, FACT_FRR_CONFIGURATIONS)))
 		return;
 	json_for_each (found->value, o) {
 		const char *name = kube_meta_str(o, "name"), *ns = kube_meta_str(o, "namespace");
@@ -331,11 +331,11 @@ void check_frr_k8s(struct checker *d)
 		    json_find_named(f->results[FACT_NODES].value, name + strlen("metallb-")) &&
 		    json_count(kube_json_get(json_at(o, "spec", "bgp"), "routers")) > 0) {
 			check_report(
-				d, BAD, NULL,
+				ck, BAD, NULL,
 				"FRRConfiguration %s/%s is no longer updated, but frr-k8s keeps "
 				"its sessions and routes",
 				ns, name);
-			check_suggest(d, "kubectl -n %s delete frrconfiguration %s", ns, name);
+			check_suggest(ck, "kubectl -n %s delete frrconfiguration %s", ns, name);
 		}
 	}
 }

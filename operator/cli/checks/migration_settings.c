@@ -21,7 +21,7 @@
 
 /* One of MetalLB's workloads. All members are borrowed. */
 struct source {
-	struct checker *d;
+	struct checker *ck;
 	const char *name; /* for messages */
 	/* The fields of the MetalLB resource that configure this workload's successor. */
 	const char *config, *selector, *tolerations;
@@ -47,7 +47,8 @@ static bool is_object(json_object *o)
 /* Returns the resource's field at `path`, which is relative to spec and has at most one dot. */
 static json_object *current(const struct source *s, const char *path)
 {
-	json_object *resource = json_find_named(s->d->f->results[FACT_METALLBS].value, RENDER_NAME);
+	json_object *resource =
+		json_find_named(s->ck->f->results[FACT_METALLBS].value, RENDER_NAME);
 	_cleanup_free_ char *outer = xstrndup(path, strcspn(path, "."));
 	json_object *value = json_at(resource, "spec", outer);
 
@@ -64,8 +65,8 @@ static void suggest_patch(const struct source *s, const char *path, json_object 
 						      json_object_get(value))
 					   : json_object_get(value));
 
-	check_suggest(s->d, "kubectl -n %s patch metallb metallb --type merge -p '%s'", s->d->f->ns,
-		      render_text(patch));
+	check_suggest(s->ck, "kubectl -n %s patch metallb metallb --type merge -p '%s'",
+		      s->ck->f->ns, render_text(patch));
 }
 
 /* Reports that the setting `what` would be lost unless the field at `path` is set to `value`. */
@@ -74,14 +75,14 @@ static void require(const struct source *s, enum severity severity, const char *
 {
 	if (json_object_equal(current(s, path), value))
 		return;
-	check_report(s->d, severity, NULL, "%s: %s would be lost without spec.%s", s->name, what,
+	check_report(s->ck, severity, NULL, "%s: %s would be lost without spec.%s", s->name, what,
 		     path);
 	suggest_patch(s, path, value);
 }
 
 static void report_no_field(const struct source *s, const char *kind, const char *name)
 {
-	check_report(s->d, WARN, NULL, "%s: %s %s would be lost", s->name, kind, name);
+	check_report(s->ck, WARN, NULL, "%s: %s %s would be lost", s->name, kind, name);
 }
 
 /* ---- scheduling ---- */
@@ -123,12 +124,12 @@ static void check_control_plane_nodes(const struct source *s)
 			return;
 	if (current(s, s->selector) || current(s, "speakerConfig.affinity"))
 		return;
-	json_for_each (s->d->f->results[FACT_NODES].value, node) {
+	json_for_each (s->ck->f->results[FACT_NODES].value, node) {
 		json_object *labels = json_at(node, "metadata", "labels");
 
 		if (!kube_json_get(labels, CONTROL_PLANE) && !kube_json_get(labels, MASTER))
 			continue;
-		check_report(s->d, WARN,
+		check_report(s->ck, WARN,
 			     "exclude these nodes with spec.speakerConfig.affinity of the MetalLB "
 			     "resource",
 			     "%s does not tolerate the taints of control plane nodes, but the new "
@@ -233,7 +234,7 @@ static void check_option(const struct source *s, const char *name, const char *v
 
 		require(s, o->severity, what, o->field, wanted);
 	} else if (known && o->effect) {
-		check_report(s->d, WARN, o->fix, "%s: %s would be lost; %s", s->name, what,
+		check_report(s->ck, WARN, o->fix, "%s: %s would be lost; %s", s->name, what,
 			     o->effect);
 	} else {
 		report_no_field(s, *name == '-' ? "flag" : "variable", name);
@@ -366,7 +367,7 @@ static void check_excluded_interfaces(const struct source *s)
 {
 	static const char path[] = "speakerConfig.excludeInterfaces";
 	json_object *map =
-		json_find_named(s->d->f->results[FACT_CONFIGMAPS].value, INSTALL_EXCLUDE);
+		json_find_named(s->ck->f->results[FACT_CONFIGMAPS].value, INSTALL_EXCLUDE);
 	_cleanup_(json_putp) json_object *ours = render_manifest("exclude_l2.yaml");
 	_cleanup_(json_putp) json_object *defaults = excluded_in(ours), *before = excluded_in(map);
 	json_object *after = json_count(current(s, path)) > 0 ? current(s, path) : defaults;
@@ -380,12 +381,12 @@ static void check_excluded_interfaces(const struct source *s)
 	_cleanup_free_ char *lost = difference(before, after), *added = difference(after, before);
 
 	if (*lost)
-		check_report(s->d, BAD, NULL,
+		check_report(s->ck, BAD, NULL,
 			     "ConfigMap " INSTALL_EXCLUDE
 			     ": the exclusion of %s would be lost without spec.%s",
 			     lost, path);
 	else if (*added)
-		check_report(s->d, WARN, NULL,
+		check_report(s->ck, WARN, NULL,
 			     "ConfigMap " INSTALL_EXCLUDE
 			     ": interfaces that match %s would also be excluded",
 			     added);
@@ -401,13 +402,13 @@ static void check_frr_k8s_backend(const struct source *s)
 	if (!strstr(workload_env(s->workload, "METALLB_BGP_TYPE"), "frr-k8s") ||
 	    (backend && strstr(backend, "frr-k8s")))
 		return;
-	if (json_count(s->d->f->results[FACT_PEERS].value) > 0) {
-		check_report(s->d, BAD, NULL,
+	if (json_count(s->ck->f->results[FACT_PEERS].value) > 0) {
+		check_report(s->ck, BAD, NULL,
 			     "frr-k8s would keep MetalLB's BGP sessions and routes, and no speaker "
 			     "would update them without spec.bgpBackend");
 		suggest_patch(s, "bgpBackend", wanted);
 	} else {
-		check_report(s->d, WARN,
+		check_report(s->ck, WARN,
 			     "delete frr-k8s after the migration, unless it has other users",
 			     "frr-k8s would keep running, but the new speakers would not use it");
 	}
@@ -435,7 +436,7 @@ static void check_gossip(const struct source *s)
 	/* MetalLB 0.14.2 changed the gossip cipher. */
 	if (workload_classify(s->workload, &image) == WORKLOAD_METALLB_SPEAKER &&
 	    is_older(image, 14, 2))
-		check_report(s->d, WARN, FIX_ALL_AT_ONCE,
+		check_report(s->ck, WARN, FIX_ALL_AT_ONCE,
 			     "%s: %s is older than v0.14.2 and cannot gossip with the new speakers",
 			     s->name, image);
 }
@@ -448,7 +449,7 @@ bool check_is_from_chart(json_object *workload)
 
 static void source_init(struct source *s, enum fact fact)
 {
-	s->workload = workload_find_metallb(s->d->f, fact);
+	s->workload = workload_find_metallb(s->ck->f, fact);
 	s->template = json_at(s->workload, "spec", "template");
 	s->pod = kube_json_get(s->template, "spec");
 }
@@ -460,7 +461,7 @@ static void check_chart_defaults(const struct source *s)
 
 	workload_classify(s->workload, &image);
 	if (is_older(image, 16, 0))
-		check_report(s->d, WARN,
+		check_report(s->ck, WARN,
 			     "scrape with a token, as the chart's ServiceMonitors do; see the "
 			     "metrics reference",
 			     "%s: its metrics would move from HTTP to HTTPS, and from port 7472 to "
@@ -468,12 +469,12 @@ static void check_chart_defaults(const struct source *s)
 			     s->name);
 }
 
-void check_lost_settings(struct checker *d)
+void check_lost_settings(struct checker *ck)
 {
 	struct source speaker = {
-		d,   "MetalLB's speaker", "speakerConfig", "nodeSelector", "speakerTolerations",
+		ck,  "MetalLB's speaker", "speakerConfig", "nodeSelector", "speakerTolerations",
 		true};
-	struct source controller = {d, "MetalLB's controller", "controllerConfig",
+	struct source controller = {ck, "MetalLB's controller", "controllerConfig",
 				    "controllerNodeSelector", "controllerTolerations"};
 
 	source_init(&speaker, FACT_DAEMONSETS);
@@ -492,7 +493,7 @@ void check_lost_settings(struct checker *d)
 	else if (controller.workload)
 		check_pod(&controller);
 	json_for_each (json_at(speaker.workload, "metadata", "ownerReferences"), owner)
-		check_report(d, WARN, "delete that operator's Deployment before you migrate",
+		check_report(ck, WARN, "delete that operator's Deployment before you migrate",
 			     "%s is owned by %s %s, whose operator would recreate it", speaker.name,
 			     kube_json_str(owner, "kind"), kube_json_str(owner, "name"));
 }

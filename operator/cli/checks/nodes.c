@@ -12,7 +12,7 @@
 
 /* ---- node states ---- */
 
-static const char *node_fix(const struct reported_health *n)
+static const char *node_fix(const struct reported_health *rh)
 {
 	static const struct {
 		unsigned faults;
@@ -29,42 +29,43 @@ static const char *node_fix(const struct reported_health *n)
 		 "check kube-proxy, the CNI plugin, the firewall and the canary on the node"},
 	};
 
-	if (n->entry.state == NODE_UNRECOGNIZED)
+	if (rh->entry.state == NODE_UNRECOGNIZED)
 		return "upgrade the plugin to the version of the speakers";
-	if (n->partitioned)
+	if (rh->partitioned)
 		return "check the network between the nodes, and that they use the same gossip key";
-	if (n->entry.state == NODE_DOWN)
+	if (rh->entry.state == NODE_DOWN)
 		return "check the node's power and network links";
-	if (json_find(kube_json_get(n->observed, "faults"), "reason", FAULT_REASON_NO_LINK_LOCAL))
+	if (json_find(kube_json_get(rh->observed, "faults"), "reason", FAULT_REASON_NO_LINK_LOCAL))
 		return "enable IPv6 link-local addressing on the interface (netplan: link-local: "
 		       "[ipv6])";
-	if (n->entry.state != NODE_RESTARTING && n->entry.state != NODE_STOPPED)
+	if (rh->entry.state != NODE_RESTARTING && rh->entry.state != NODE_STOPPED)
 		for (size_t i = 0; i < ARRAY_SIZE(fixes); i++)
-			if (n->entry.faults & fixes[i].faults)
+			if (rh->entry.faults & fixes[i].faults)
 				return fixes[i].fix;
 	return "check the kubelet, the container runtime and the speaker pod on the node";
 }
 
-static void report_node(struct checker *d, const struct reported_health *n)
+static void report_node(struct checker *ck, const struct reported_health *rh)
 {
 	_cleanup_(buf_fini) struct buf cause = {0};
 
-	reported_health_cause(n, &cause);
-	if (n->node && !json_true_condition(n->node, "Ready"))
-		buf_printf(&cause, "; node %s is not Ready", n->name);
-	else if (n->node && n->entry.state == NODE_DOWN && !n->partitioned &&
-		 !d->cluster->settings.mark_pods_not_ready)
+	reported_health_cause(rh, &cause);
+	if (rh->node && !json_true_condition(rh->node, "Ready"))
+		buf_printf(&cause, "; node %s is not Ready", rh->name);
+	else if (rh->node && rh->entry.state == NODE_DOWN && !rh->partitioned &&
+		 !ck->cluster->settings.mark_pods_not_ready)
 		buf_add_str(&cause,
 			    "; its pods remain endpoints until Kubernetes marks it NotReady");
-	else if (n->entry.state == NODE_RESTARTING && !n->partitioned && !n->replacing)
+	else if (rh->entry.state == NODE_RESTARTING && !rh->partitioned && !rh->replacing)
 		buf_add_str(&cause, "; its speaker pod is not being replaced");
 	/* A silent speaker's VIPs move or get a proxy, but a faulty node drops what it attracts. */
-	bool drops = n->entry.faults || n->entry.state == NODE_DEGRADED;
-	struct finding *finding = check_report_on(
-		d, ABOUT(.node = n->name, .outage = drops), BAD, node_fix(n), "node %s is %s: %s",
-		n->name, kube_json_str(n->observed, "state"), buf_str(&cause));
+	bool drops = rh->entry.faults || rh->entry.state == NODE_DEGRADED;
+	struct finding *finding =
+		check_report_on(ck, ABOUT(.node = rh->name, .outage = drops), BAD, node_fix(rh),
+				"node %s is %s: %s", rh->name, kube_json_str(rh->observed, "state"),
+				buf_str(&cause));
 
-	finding->since = kube_json_str(n->observed, "lastTransitionTime");
+	finding->since = kube_json_str(rh->observed, "lastTransitionTime");
 }
 
 static bool has_ready_speaker(const struct cluster_health *h)
@@ -76,49 +77,49 @@ static bool has_ready_speaker(const struct cluster_health *h)
 }
 
 /* Reports a CRD, such as MetalLB's, with which the API server drops the speakers' reports. */
-static void check_health_is_stored(struct checker *d)
+static void check_health_is_stored(struct checker *ck)
 {
-	const struct fact_result *crd = &d->f->results[FACT_STATE_CRD];
-	const struct cluster_health *h = &d->cluster->health;
+	const struct fact_result *crd = &ck->f->results[FACT_STATE_CRD];
+	const struct cluster_health *h = &ck->cluster->health;
 	json_object *version =
 		json_find(json_at(crd->value, "spec", "versions"), "name", "v1beta1");
 	json_object *status =
 		json_at(json_at(version, "schema", "openAPIV3Schema"), "properties", "status");
 
 	if (crd->value && !json_at(status, "properties", "health")) {
-		check_report(d, UNKNOWN, FIX_CRDS,
+		check_report(ck, UNKNOWN, FIX_CRDS,
 			     "cannot see the health of the nodes: the installed CRD of "
 			     "ConfigurationState prunes status.health");
-		d->lacks_data = true;
+		ck->lacks_data = true;
 	} else if (crd->error && h->n_reports == 0 && has_ready_speaker(h)) {
 		/* A report would prove that the CRD is right, so few users need to read it. */
-		check_report_missing(d, FACT_STATE_CRD);
+		check_report_missing(ck, FACT_STATE_CRD);
 	}
 }
 
-void check_node_health(struct checker *d)
+void check_node_health(struct checker *ck)
 {
-	const struct cluster_health *h = &d->cluster->health;
+	const struct cluster_health *h = &ck->cluster->health;
 	size_t n_failed = 0;
 
-	check_health_is_stored(d);
+	check_health_is_stored(ck);
 	table_for_each (&h->nodes, e) {
-		const struct reported_health *n = e->value;
+		const struct reported_health *rh = e->value;
 
-		if (n->failed)
+		if (rh->failed)
 			n_failed++;
-		if (reported_health_has_finding(n))
-			report_node(d, n);
-		else if (n->pod && n->entry.faults & FAULT_API)
+		if (reported_health_has_finding(rh))
+			report_node(ck, rh);
+		else if (rh->pod && rh->entry.faults & FAULT_API)
 			check_report_on(
-				d, ABOUT(.node = n->name), WARN,
+				ck, ABOUT(.node = rh->name), WARN,
 				"check the node's connection to the API server",
 				"node %s cannot watch the API server and may miss changes to "
 				"Services",
-				n->name);
+				rh->name);
 	}
 	if (n_failed == 0 && h->n_reports > 0)
-		check_report(d, OK, NULL, "%zu speakers report no failed node", h->n_reports);
+		check_report(ck, OK, NULL, "%zu speakers report no failed node", h->n_reports);
 }
 
 /* ---- checks against the canary ---- */
@@ -133,23 +134,23 @@ static json_object *find_canary(const struct facts *f, enum fact fact, const cha
 }
 
 /* Explains why a node is not checked, and returns the severity. */
-static enum severity explain_unchecked(const struct checker *d, const struct reported_health *n,
+static enum severity explain_unchecked(const struct checker *ck, const struct reported_health *rh,
 				       struct buf *why, struct fix *fix)
 {
-	const struct facts *f = d->f;
+	const struct facts *f = ck->f;
 	json_object *metallb = json_find_named(f->results[FACT_METALLBS].value, RENDER_NAME);
-	json_object *pod = find_canary(f, FACT_PODS, n->name);
+	json_object *pod = find_canary(f, FACT_PODS, rh->name);
 	const char *message = kube_json_str(json_true_condition(metallb, "Available"), "message");
 
-	if (strcmp(reported_health_checks(n), "off") == 0) {
+	if (strcmp(reported_health_checks(rh), "off") == 0) {
 		buf_printf(why, "the canary's Service is missing%s%s",
 			   *message ? "; the operator reports: " : "", message);
 		fix_suggest(fix, f->kubectl_flags, SHOW_OPERATOR_LOGS, f->ns);
-	} else if (d->cluster->speakers.n < 2) {
+	} else if (ck->cluster->speakers.n < 2) {
 		buf_add_str(why, "there is no other speaker to run the checks");
 		return NOTE;
 	} else if (json_true_condition(pod, "Ready")) {
-		buf_add_str(why, json_str_at(n->report, "checks", "message"));
+		buf_add_str(why, json_str_at(rh->report, "checks", "message"));
 		buf_add_str(&fix->text, "allow the nodes to reach the canary's NodePort and pods");
 	} else if ((message = workload_create_failure(f, find_canary(f, FACT_DAEMONSETS, NULL),
 						      fix))) {
@@ -163,99 +164,99 @@ static enum severity explain_unchecked(const struct checker *d, const struct rep
 	return pod_is_starting(f, pod) ? WAIT : WARN;
 }
 
-void check_canary(struct checker *d)
+void check_canary(struct checker *ck)
 {
 	size_t n_passing = 0;
 
-	table_for_each (&d->cluster->health.nodes, e) {
+	table_for_each (&ck->cluster->health.nodes, e) {
 		const char *checks = reported_health_checks(e->value);
 		_cleanup_(buf_fini) struct buf why = {0};
 		_cleanup_(fix_fini) struct fix fix = {0};
-		const struct reported_health *n = e->value;
-		const char *skipped = json_str_at(n->report, "checks", "message");
+		const struct reported_health *rh = e->value;
+		const char *skipped = json_str_at(rh->report, "checks", "message");
 		bool off = strcmp(checks, "off") == 0;
 
 		if (strcmp(checks, "passing") == 0) {
 			n_passing++;
 			if (*skipped)
-				check_report_on(d, ABOUT(.node = e->key, .label = e->key), NOTE,
+				check_report_on(ck, ABOUT(.node = e->key, .label = e->key), NOTE,
 						NULL, "not checked on {}: %s", skipped);
-		} else if (off && !d->cluster->settings.node_checks) {
+		} else if (off && !ck->cluster->settings.node_checks) {
 			check_report(
-				d, NOTE,
+				ck, NOTE,
 				"set nodeChecks.enabled in the MetalLB resource or the Helm values",
 				"nodeChecks is off, so a node that stops forwarding keeps its "
 				"VIPs");
 		} else if (off || strcmp(checks, "unavailable") == 0) {
-			enum severity severity = explain_unchecked(d, e->value, &why, &fix);
+			enum severity severity = explain_unchecked(ck, e->value, &why, &fix);
 
-			check_report_on(d, ABOUT(.node = e->key, .label = e->key), severity, NULL,
+			check_report_on(ck, ABOUT(.node = e->key, .label = e->key), severity, NULL,
 					"{} is not checked: %s", buf_str(&why));
-			check_set_fix(d, &fix);
+			check_set_fix(ck, &fix);
 		}
 	}
 	if (n_passing > 0)
-		check_pass(d, "%zu nodes pass their peers' checks", n_passing);
+		check_pass(ck, "%zu nodes pass their peers' checks", n_passing);
 }
 
 /* ---- blocked ports ---- */
 
-static bool is_healthy(const struct reported_health *n)
+static bool is_healthy(const struct reported_health *rh)
 {
-	return n->pod && !n->failed && !n->outdated;
+	return rh->pod && !rh->failed && !rh->outdated;
 }
 
-/* Returns whether the entry in `n`'s report has the flag, and both nodes are healthy. */
-static bool is_blocked(const struct checker *d, const struct reported_health *n, json_object *entry,
-		       const char *flag)
+/* Returns whether the entry in `rh`'s report has the flag, and both nodes are healthy. */
+static bool is_blocked(const struct checker *ck, const struct reported_health *rh,
+		       json_object *entry, const char *flag)
 {
-	return json_flag(entry, flag) && is_healthy(n) &&
-	       is_healthy(cluster_health_node(&d->cluster->health, kube_json_str(entry, "node")));
+	return json_flag(entry, flag) && is_healthy(rh) &&
+	       is_healthy(cluster_health_node(&ck->cluster->health, kube_json_str(entry, "node")));
 }
 
-static void report_blocked(struct checker *d, const struct reported_health *n, json_object *entry,
+static void report_blocked(struct checker *ck, const struct reported_health *rh, json_object *entry,
 			   const char *what)
 {
 	const char *peer = kube_json_str(entry, "node");
-	bool first = strcmp(n->name, peer) < 0;
+	bool first = strcmp(rh->name, peer) < 0;
 	_cleanup_free_ char *pair =
-		xasprintf("%s and %s", first ? n->name : peer, first ? peer : n->name);
+		xasprintf("%s and %s", first ? rh->name : peer, first ? peer : rh->name);
 	_cleanup_free_ char *fix =
 		xasprintf("allow TCP and UDP port %s and UDP port %s between the nodes, and check "
 			  "the cluster network and the speakers' logs",
-			  d->cluster->settings.gossip_port, d->cluster->settings.heartbeat_port);
+			  ck->cluster->settings.gossip_port, ck->cluster->settings.heartbeat_port);
 
 	for (int i = 0; i < 2; i++)
-		check_report_on(d, ABOUT(.node = i ? peer : n->name, .label = pair), BAD, fix,
+		check_report_on(ck, ABOUT(.node = i ? peer : rh->name, .label = pair), BAD, fix,
 				"%s between {}", what);
 }
 
-void check_ports(struct checker *d)
+void check_ports(struct checker *ck)
 {
-	table_for_each (&d->cluster->health.nodes, e) {
-		const struct reported_health *n = e->value;
+	table_for_each (&ck->cluster->health.nodes, e) {
+		const struct reported_health *rh = e->value;
 
-		json_for_each (kube_json_get(n->report, "peers"), entry) {
-			if (is_blocked(d, n, entry, "heartbeatPortBlocked"))
-				report_blocked(d, n, entry, "UDP heartbeats fail");
-			if (is_blocked(d, n, entry, "gossipPortBlocked"))
-				report_blocked(d, n, entry, "gossip fails");
+		json_for_each (kube_json_get(rh->report, "peers"), entry) {
+			if (is_blocked(ck, rh, entry, "heartbeatPortBlocked"))
+				report_blocked(ck, rh, entry, "UDP heartbeats fail");
+			if (is_blocked(ck, rh, entry, "gossipPortBlocked"))
+				report_blocked(ck, rh, entry, "gossip fails");
 		}
 	}
-	if (d->cluster->health.n_reports > 0)
-		check_pass(d, "no speaker reports a blocked port");
+	if (ck->cluster->health.n_reports > 0)
+		check_pass(ck, "no speaker reports a blocked port");
 }
 
 /* ---- pauses ---- */
 
-void check_pauses(struct checker *d)
+void check_pauses(struct checker *ck)
 {
 	_cleanup_(table_fini) struct table paused = {0};
 	int longest_ms = 0;
 
-	table_for_each (&d->cluster->health.nodes, e) {
-		const struct reported_health *n = e->value;
-		json_object *peers = n->outdated ? NULL : kube_json_get(n->report, "peers");
+	table_for_each (&ck->cluster->health.nodes, e) {
+		const struct reported_health *rh = e->value;
+		json_object *peers = rh->outdated ? NULL : kube_json_get(rh->report, "peers");
 
 		json_for_each (peers, entry) {
 			int ms = json_object_get_int(
@@ -268,7 +269,7 @@ void check_pauses(struct checker *d)
 	}
 	table_for_each (&paused, e)
 		check_report_on(
-			d, ABOUT(.node = e->key, .label = e->key), NOTE,
+			ck, ABOUT(.node = e->key, .label = e->key), NOTE,
 			"enable dataPlane.keepConnections, or raise speakerConfig.heartbeatTimeout "
 			"above the pause",
 			"{} did not reply for up to %.1f s, long enough for VIPs to move",
@@ -286,13 +287,13 @@ static const char *rp_filter_cause(json_object *finding)
 	return "from clients behind a router, because the default route uses another interface";
 }
 
-static void report_rp_filter(struct checker *d, const char *node, json_object *item)
+static void report_rp_filter(struct checker *ck, const char *node, json_object *item)
 {
 	const char *interface = kube_json_str(item, "interface");
 	bool all = json_is(item, "drops", "AllClients");
 	const char *pool = kube_json_str(item, "pool");
 
-	check_report_on(d, ABOUT(.pool = pool, .node = node, .label = node, .outage = all),
+	check_report_on(ck, ABOUT(.pool = pool, .node = node, .label = node, .outage = all),
 			all ? BAD : WARN, "change rp_filter on the node",
 			"rp_filter=%d on interface %s of {} drops traffic for pool %s %s",
 			json_object_get_int(kube_json_get(item, "value")), interface, pool,
@@ -303,21 +304,21 @@ static void report_rp_filter(struct checker *d, const char *node, json_object *i
 	 * "all".
 	 */
 	if (json_is(item, "reason", "AsymmetricRoute"))
-		check_suggest(d, "sysctl -w net/ipv4/conf/%s/rp_filter=2", interface);
+		check_suggest(ck, "sysctl -w net/ipv4/conf/%s/rp_filter=2", interface);
 	else
 		check_suggest(
-			d, "sysctl -w net/ipv4/conf/%s/rp_filter=0 net/ipv4/conf/all/rp_filter=0",
+			ck, "sysctl -w net/ipv4/conf/%s/rp_filter=0 net/ipv4/conf/all/rp_filter=0",
 			interface);
 }
 
-void check_rp_filter(struct checker *d)
+void check_rp_filter(struct checker *ck)
 {
-	table_for_each (&d->cluster->health.nodes, e) {
-		const struct reported_health *n = e->value;
+	table_for_each (&ck->cluster->health.nodes, e) {
+		const struct reported_health *rh = e->value;
 
-		json_for_each (n->outdated ? NULL : kube_json_get(n->report, "rpFilter"), item)
-			report_rp_filter(d, n->name, item);
+		json_for_each (rh->outdated ? NULL : kube_json_get(rh->report, "rpFilter"), item)
+			report_rp_filter(ck, rh->name, item);
 	}
-	if (d->cluster->health.n_reports > 0)
-		check_pass(d, "no speaker reports a setting that drops VIP traffic");
+	if (ck->cluster->health.n_reports > 0)
+		check_pass(ck, "no speaker reports a setting that drops VIP traffic");
 }

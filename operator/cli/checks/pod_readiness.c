@@ -38,37 +38,38 @@ static const char *data_plane_obstacle(const struct facts *f)
 				      : NULL;
 }
 
-bool check_prefers_pod_readiness(const struct checker *d)
+bool check_prefers_pod_readiness(const struct checker *ck)
 {
-	return d->cluster->settings.mark_pods_not_ready || data_plane_obstacle(d->f);
+	return ck->cluster->settings.mark_pods_not_ready || data_plane_obstacle(ck->f);
 }
 
-static void check_enabled(struct checker *d, json_object *daemonset)
+static void check_enabled(struct checker *ck, json_object *daemonset)
 {
-	const struct fact_result *policy = &d->f->results[FACT_DOWN_REPORT_POLICY];
+	const struct fact_result *policy = &ck->f->results[FACT_DOWN_REPORT_POLICY];
 
 	if (!policy->value && !policy->error)
-		check_report(d, BAD,
+		check_report(ck, BAD,
 			     "apply " MANIFEST " from the release; it requires Kubernetes 1.30",
 			     "markPodsNotReady has no effect: ValidatingAdmissionPolicyBinding %s "
 			     "is missing",
 			     DOWN_REPORT_POLICY);
 	else if (json_object_get_int(json_at(daemonset, "status", "desiredNumberScheduled")) <
 		 SPEAKERS_MIN)
-		check_report(d, WARN, "run speakers on more nodes, or use the data plane",
+		check_report(ck, WARN, "run speakers on more nodes, or use the data plane",
 			     "markPodsNotReady has no effect with fewer than %d speakers",
 			     SPEAKERS_MIN);
-	else if (check_require(d, FACT_DOWN_REPORT_POLICY))
-		check_report(d, OK, NULL, "markPodsNotReady and its admission policy are in place");
+	else if (check_require(ck, FACT_DOWN_REPORT_POLICY))
+		check_report(ck, OK, NULL,
+			     "markPodsNotReady and its admission policy are in place");
 }
 
 /* The Deployment's anti-affinity is only a preference, which a node failure can defeat. */
-static void check_replicas(struct checker *d)
+static void check_replicas(struct checker *ck)
 {
-	json_object *deployment = workload_find_ours(d->f, FACT_DEPLOYMENTS);
+	json_object *deployment = workload_find_ours(ck->f, FACT_DEPLOYMENTS);
 	const char *image, *only = NULL;
 
-	json_for_each (d->f->results[FACT_PODS].value, pod) {
+	json_for_each (ck->f->results[FACT_PODS].value, pod) {
 		const char *node = json_str_at(pod, "spec", "nodeName");
 
 		if (workload_classify(pod, &image) != WORKLOAD_OUR_OPERATOR ||
@@ -81,23 +82,23 @@ static void check_replicas(struct checker *d)
 	}
 	if (only)
 		check_report(
-			d, WARN,
+			ck, WARN,
 			"run two operator replicas; if they share a node, delete one of the pods",
 			"markPodsNotReady does not cover node %s, which runs all ready "
 			"operator replicas",
 			only);
 }
 
-void check_pod_readiness(struct checker *d)
+void check_pod_readiness(struct checker *ck)
 {
-	json_object *daemonset = workload_find_ours(d->f, FACT_DAEMONSETS);
-	const char *obstacle = data_plane_obstacle(d->f);
+	json_object *daemonset = workload_find_ours(ck->f, FACT_DAEMONSETS);
+	const char *obstacle = data_plane_obstacle(ck->f);
 
-	if (daemonset && d->cluster->settings.mark_pods_not_ready) {
-		check_enabled(d, daemonset);
-		check_replicas(d);
+	if (daemonset && ck->cluster->settings.mark_pods_not_ready) {
+		check_enabled(ck, daemonset);
+		check_replicas(ck);
 	} else if (daemonset && obstacle) {
-		check_report(d, NOTE,
+		check_report(ck, NOTE,
 			     "apply " MANIFEST " from the release and set spec.markPodsNotReady in "
 			     "the MetalLB resource (Helm value: markPodsNotReady)",
 			     "requests go to the pods of a dead node for about 50 s, and %s",

@@ -179,17 +179,17 @@ static void conclude(const struct cluster_service *service, json_object *report,
 }
 
 /* Returns whether the connection came from a node, whose service proxy intercepts it. */
-static bool is_from_node(const struct cluster *s, json_object *port)
+static bool is_from_node(const struct cluster *cl, json_object *port)
 {
 	const char *source = kube_json_str(port, "source");
 
-	for (size_t i = 0; i < s->n_nodes; i++)
-		if (strs_contains(&s->nodes[i]->addresses, source))
+	for (size_t i = 0; i < cl->n_nodes; i++)
+		if (strs_contains(&cl->nodes[i]->addresses, source))
 			return true;
 	return json_is(port, "address", source);
 }
 
-static void report_port(struct checker *d, const struct cluster_service *service,
+static void report_port(struct checker *ck, const struct cluster_service *service,
 			json_object *report, json_object *port)
 {
 	const char *address = kube_json_str(port, "address"),
@@ -202,50 +202,51 @@ static void report_port(struct checker *d, const struct cluster_service *service
 	_cleanup_(buf_fini) struct buf why = {0}, fix = {0};
 
 	if (!json_is(port, "protocol", "TCP")) {
-		check_report_on(d, about, UNKNOWN, NULL, "cannot test %s on {}",
+		check_report_on(ck, about, UNKNOWN, NULL, "cannot test %s on {}",
 				kube_json_str(port, "protocol"));
 	} else if (!*result) {
-		check_report_on(d, about, UNKNOWN, NULL, "cannot open a socket to test {}");
-	} else if (failed == 0 && is_from_node(d->cluster, port)) {
-		check_report_on(d, about, UNKNOWN, "run the probe on a machine outside the cluster",
+		check_report_on(ck, about, UNKNOWN, NULL, "cannot open a socket to test {}");
+	} else if (failed == 0 && is_from_node(ck->cluster, port)) {
+		check_report_on(ck, about, UNKNOWN,
+				"run the probe on a machine outside the cluster",
 				"connecting to {} works in %d of %d attempts, but this machine is "
 				"a node, so the "
 				"network was not tested",
 				total, total);
 	} else if (failed == 0 && count(port, "reset") > 0) {
-		check_report_on(d, about, UNKNOWN, "send a request with the application's client",
+		check_report_on(ck, about, UNKNOWN, "send a request with the application's client",
 				"connections to {} are reset after the handshake: either the "
 				"application resets empty connections, or a firewall rejects them");
 	} else if (failed == 0) {
-		check_report_on(d, about, OK, NULL,
+		check_report_on(ck, about, OK, NULL,
 				"connecting to {} works in %d of %d attempts; tested only from "
 				"this machine, without "
 				"sending data",
 				total, total);
 	} else {
 		conclude(service, report, port, &why, &fix);
-		check_report_on(d, about, BAD, buf_str(&fix),
+		check_report_on(ck, about, BAD, buf_str(&fix),
 				"connecting to {} fails (%s) in %d of %d attempts%s; tested only "
 				"from this machine",
 				result, failed, total, buf_str(&why));
 	}
 }
 
-bool check_probe_reached(const struct checker *d, const char *vip)
+bool check_probe_reached(const struct checker *ck, const char *vip)
 {
-	json_for_each (kube_json_get(d->f->results[FACT_PROBE].value, "ports"), port)
+	json_for_each (kube_json_get(ck->f->results[FACT_PROBE].value, "ports"), port)
 		if (json_is(port, "address", vip) && is_connected(port) &&
-		    !is_from_node(d->cluster, port))
+		    !is_from_node(ck->cluster, port))
 			return true;
 	return false;
 }
 
-void check_probe(struct checker *d)
+void check_probe(struct checker *ck)
 {
-	json_object *report = d->f->results[FACT_PROBE].value;
+	json_object *report = ck->f->results[FACT_PROBE].value;
 	const struct cluster_service *service =
-		table_find(&d->cluster->by_key, kube_json_str(report, "service"));
+		table_find(&ck->cluster->by_key, kube_json_str(report, "service"));
 
 	json_for_each (service ? kube_json_get(report, "ports") : NULL, port)
-		report_port(d, service, report, port);
+		report_port(ck, service, report, port);
 }

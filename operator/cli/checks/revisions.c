@@ -26,19 +26,19 @@ static bool is_kept(const struct api_object *o)
 }
 
 /* Returns the *n objects that the chart rendered, in the cluster's arena. */
-static const struct api_object **list_rendered(struct cluster *s, size_t *n)
+static const struct api_object **list_rendered(struct cluster *cl, size_t *n)
 {
 	size_t max = 0;
 
 	for (enum api_kind kind = API_IPADDRESSPOOL; kind <= API_COMMUNITY; kind++)
-		max += s->lists.n[kind];
-	const struct api_object **objects = arena_calloc(s->arena, max, sizeof(*objects));
+		max += cl->lists.n[kind];
+	const struct api_object **objects = arena_calloc(cl->arena, max, sizeof(*objects));
 
 	*n = 0;
 	for (enum api_kind kind = API_IPADDRESSPOOL; kind <= API_COMMUNITY; kind++)
-		for (size_t i = 0; i < s->lists.n[kind]; i++)
-			if (*revision_of(s->lists.items[kind][i]))
-				objects[(*n)++] = s->lists.items[kind][i];
+		for (size_t i = 0; i < cl->lists.n[kind]; i++)
+			if (*revision_of(cl->lists.items[kind][i]))
+				objects[(*n)++] = cl->lists.items[kind][i];
 	return objects;
 }
 
@@ -61,24 +61,24 @@ static bool supersedes(const struct revision *a, const struct revision *b)
 	return a->prunable == b->prunable ? a->created > b->created : a->prunable;
 }
 
-static void report_leftover(struct checker *d, const struct api_object *o)
+static void report_leftover(struct checker *ck, const struct api_object *o)
 {
 	const struct api_kind_info *info = api_kind_info(o->kind);
 
-	check_report(d, WARN, NULL,
+	check_report(ck, WARN, NULL,
 		     "%s %s is left over from other Helm values, and still applies; delete it if "
 		     "your values do not have it",
 		     info->kind, o->meta.name);
-	check_suggest(d, "kubectl -n %s delete %s.%s %s", o->meta.namespace, info->plural,
+	check_suggest(ck, "kubectl -n %s delete %s.%s %s", o->meta.namespace, info->plural,
 		      info->group, o->meta.name);
 }
 
-void check_helm_revisions(struct checker *d)
+void check_helm_revisions(struct checker *ck)
 {
 	_cleanup_(table_fini) struct table revisions = {0};
 	const struct revision *current = NULL;
 	size_t n, n_prunable = 0;
-	const struct api_object **objects = list_rendered(d->cluster, &n);
+	const struct api_object **objects = list_rendered(ck->cluster, &n);
 
 	for (size_t i = 0; i < n; i++)
 		add_object(&revisions, objects[i]);
@@ -91,10 +91,10 @@ void check_helm_revisions(struct checker *d)
 			current = r;
 	}
 	if (!current && n_prunable > 1)
-		check_report(d, WARN, "complete the upgrade, or roll back the Helm release",
+		check_report(ck, WARN, "complete the upgrade, or roll back the Helm release",
 			     "the Helm values are only partly applied");
 	for (size_t i = 0; current && i < n; i++)
 		if (table_find(&revisions, revision_of(objects[i])) != current &&
 		    !is_kept(objects[i]))
-			report_leftover(d, objects[i]);
+			report_leftover(ck, objects[i]);
 }

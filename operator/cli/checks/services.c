@@ -29,9 +29,9 @@
 
 /* Adds the fix for a cluster without pools to the last finding. Old tutorials create a ConfigMap.
  */
-static void suggest_pool(struct checker *d)
+static void suggest_pool(struct checker *ck)
 {
-	const struct facts *f = d->f;
+	const struct facts *f = ck->f;
 	_cleanup_(fix_fini) struct fix fix = {0};
 
 	if (*json_str_at(f->results[FACT_LEGACY_CONFIG].value, "data", "config")) {
@@ -42,7 +42,7 @@ static void suggest_pool(struct checker *d)
 		buf_add_str(&fix.text, "create an IPAddressPool");
 		fix_suggest(&fix, f->kubectl_flags, "kubectl explain ipaddresspool.spec");
 	}
-	check_set_fix(d, &fix);
+	check_set_fix(ck, &fix);
 }
 
 static bool is_reason(const char *text, enum assigner_reason reason)
@@ -81,31 +81,31 @@ static bool is_request_error(const char *reason)
 	       !is_reason(reason, ASSIGNER_EXTERNAL_IPS);
 }
 
-static enum severity unexplained_severity(const struct checker *d,
+static enum severity unexplained_severity(const struct checker *ck,
 					  const struct cluster_service *service)
 {
-	if (cluster_is_recent(d->cluster, service->svc->obj.meta.created))
+	if (cluster_is_recent(ck->cluster, service->svc->obj.meta.created))
 		return WAIT;
 	/* Without the settings, the Service may belong to another load balancer. */
-	return facts_unread(d->f) & FACT_BIT(FACT_METALLBS) ? UNKNOWN : BAD;
+	return facts_unread(ck->f) & FACT_BIT(FACT_METALLBS) ? UNKNOWN : BAD;
 }
 
-static void check_pending(struct checker *d, const struct cluster_service *service)
+static void check_pending(struct checker *ck, const struct cluster_service *service)
 {
 	struct api_condition c = cluster_allocated_condition(service->svc);
 
 	if (!*c.message) {
 		check_report_on(
-			d, SERVICE(service->key, true), unexplained_severity(d, service),
+			ck, SERVICE(service->key, true), unexplained_severity(ck, service),
 			"check that the operator is running; if it is, see the Service's Events",
 			"{} has no external IP: the operator has reported no reason");
-		check_suggest(d, "kubectl -n %s get pods,lease", d->f->ns);
+		check_suggest(ck, "kubectl -n %s get pods,lease", ck->f->ns);
 		return;
 	}
-	check_report_on(d, SERVICE(service->key, true), is_request_error(c.reason) ? WARN : BAD,
+	check_report_on(ck, SERVICE(service->key, true), is_request_error(c.reason) ? WARN : BAD,
 			pending_fix(c.reason), "{} has no external IP: %s", c.message);
 	if (is_reason(c.reason, ASSIGNER_NO_POOLS))
-		suggest_pool(d);
+		suggest_pool(ck);
 }
 
 /* ---- Services of other classes ---- */
@@ -135,15 +135,15 @@ static char *class_fix(json_object *svc, const char *ours)
 }
 
 /* Reports a Service of another class if it has no IP, or has one from our pools. */
-static void check_class(struct checker *d, json_object *svc)
+static void check_class(struct checker *ck, json_object *svc)
 {
-	const char *ours = d->cluster->settings.lb_class;
+	const char *ours = ck->cluster->settings.lb_class;
 	const char *own = json_str_at(svc, "spec", "loadBalancerClass");
 	json_object *ingress = kube_json_get(json_at(svc, "status", "loadBalancer"), "ingress");
 
 	if (!json_is(kube_json_get(svc, "spec"), "type", "LoadBalancer") ||
 	    strcmp(own, ours) == 0 ||
-	    (json_count(ingress) > 0 && !has_pool_ip(d->cluster->config, ingress)))
+	    (json_count(ingress) > 0 && !has_pool_ip(ck->cluster->config, ingress)))
 		return;
 	_cleanup_free_ char *key =
 		kube_key(kube_meta_str(svc, "namespace"), kube_meta_str(svc, "name"));
@@ -154,13 +154,13 @@ static void check_class(struct checker *d, json_object *svc)
 				 own)
 		     : xasprintf("this installation manages only loadBalancerClass %s", ours);
 
-	check_report_on(d, SERVICE(key, true), WARN, fix, "{} has %s: %s",
+	check_report_on(ck, SERVICE(key, true), WARN, fix, "{} has %s: %s",
 			json_count(ingress) > 0 ? "an unmanaged VIP" : "no external IP", why);
 }
 
 /* ---- endpoints ---- */
 
-static void report_no_endpoint(struct checker *d, const struct cluster_service *service)
+static void report_no_endpoint(struct checker *ck, const struct cluster_service *service)
 {
 	const struct labels *selector = &service->svc->selector;
 	const char *cause = "spec.selector matches no running pod";
@@ -181,15 +181,15 @@ static void report_no_endpoint(struct checker *d, const struct cluster_service *
 		fix = "check the pods and their readiness probes";
 	}
 	/* Scaling a workload to zero is normal for the cluster. */
-	check_report_on(d, SERVICE(service->key, true), NOTE, fix, "{} is not announced: %s",
+	check_report_on(ck, SERVICE(service->key, true), NOTE, fix, "{} is not announced: %s",
 			cause);
 	if (selector->n > 0)
-		check_suggest(d, "kubectl -n %s get pods -l '%s'", service->svc->obj.meta.namespace,
-			      buf_str(&labels));
+		check_suggest(ck, "kubectl -n %s get pods -l '%s'",
+			      service->svc->obj.meta.namespace, buf_str(&labels));
 }
 
 /* An EndpointSlice lacks a port if the targetPort is a name that its pods do not declare. */
-static void check_port(struct checker *d, const struct cluster_service *service,
+static void check_port(struct checker *ck, const struct cluster_service *service,
 		       const struct service_port *port)
 {
 	for (size_t i = 0; i < service->n_slices; i++)
@@ -197,7 +197,7 @@ static void check_port(struct checker *d, const struct cluster_service *service,
 			if (strcmp(service->slices[i]->ports[k].name, port->name) == 0)
 				return;
 	check_report_on(
-		d, SERVICE(service->key, true), WARN,
+		ck, SERVICE(service->key, true), WARN,
 		"set targetPort to a number, or to the name of a container port with the same "
 		"protocol",
 		"{} has no endpoint for port %u: no pod has a port with the name in its targetPort",
@@ -210,11 +210,11 @@ static void check_port(struct checker *d, const struct cluster_service *service,
  * Reports the spec.externalIPs of a Service of any type that are another Service's VIP, or that the
  * Service seems to expect us to announce. Any tenant can set the field, so these are only warnings.
  */
-static void check_external_ip(struct checker *d, const struct service *svc, const struct ip *ip)
+static void check_external_ip(struct checker *ck, const struct service *svc, const struct ip *ip)
 {
 	char text[IP_STR_MAX];
-	struct multimap_list owners = cluster_sharers(d->cluster, ip_format(ip, text));
-	bool in_pool = config_can_allocate(d->cluster->config, ip);
+	struct multimap_list owners = cluster_sharers(ck->cluster, ip_format(ip, text));
+	bool in_pool = config_can_allocate(ck->cluster->config, ip);
 	_cleanup_free_ char *key = kube_key(svc->obj.meta.namespace, svc->obj.meta.name);
 
 	if (strs_contains(&svc->ingress, text))
@@ -222,77 +222,78 @@ static void check_external_ip(struct checker *d, const struct service *svc, cons
 	for (size_t i = 0; i < owners.n; i++) {
 		const struct cluster_service *owner = owners.items[i];
 
-		check_report_on(d, ABOUT(.service = owner->key, .label = key), WARN,
+		check_report_on(ck, ABOUT(.service = owner->key, .label = key), WARN,
 				FIX_EXTERNAL_IPS,
 				"%s has an IP conflict: the load balancer IP is also in "
 				"spec.externalIPs of {}",
 				owner->key);
 	}
-	if (owners.n == 0 && table_find(&d->cluster->by_key, key))
-		check_report_on(d, SERVICE(key, in_pool), in_pool ? WARN : NOTE,
+	if (owners.n == 0 && table_find(&ck->cluster->by_key, key))
+		check_report_on(ck, SERVICE(key, in_pool), in_pool ? WARN : NOTE,
 				"move the IP to the annotation " ANNOTATION_IPS
 				"; for a Gateway's Service, " FIX_GATEWAY,
 				"{} has %s in spec.externalIPs, which is not announced", text);
 }
 
-static void check_external_ips(struct checker *d)
+static void check_external_ips(struct checker *ck)
 {
 	size_t n;
-	const struct service *const *all = cluster_list(d->cluster, API_SERVICE, &n);
+	const struct service *const *all = cluster_list(ck->cluster, API_SERVICE, &n);
 	struct ip ip;
 
 	for (size_t i = 0; i < n; i++)
 		for (size_t k = 0; k < all[i]->external_ips.n; k++)
 			if (request_parse_legacy_ip(all[i]->external_ips.items[k], &ip))
-				check_external_ip(d, all[i], &ip);
+				check_external_ip(ck, all[i], &ip);
 }
 
 /* ---- all Services ---- */
 
-static void check_service(struct checker *d, const struct cluster_service *service)
+static void check_service(struct checker *ck, const struct cluster_service *service)
 {
 	const struct service *svc = service->svc;
 
 	if (service->state == SERVICE_STATE_PENDING)
-		check_pending(d, service);
+		check_pending(ck, service);
 	else if (service->state == SERVICE_STATE_NO_ENDPOINT)
-		report_no_endpoint(d, service);
+		report_no_endpoint(ck, service);
 	else if (svc->selector.n > 0 && cluster_has_endpoint(service, NULL))
 		for (size_t i = 0; i < svc->n_ports; i++)
-			check_port(d, service, &svc->ports[i]);
+			check_port(ck, service, &svc->ports[i]);
 	for (size_t i = 0; i < svc->obj.meta.annotations.n; i++) {
 		_cleanup_free_ char *typo =
 			notes_check_annotation(svc->obj.meta.annotations.items[i].key);
 
 		if (typo)
-			check_report_on(d, SERVICE(service->key, false), NOTE, NULL, "{} has an %s",
-					typo);
+			check_report_on(ck, SERVICE(service->key, false), NOTE, NULL,
+					"{} has an %s", typo);
 	}
 }
 
-void check_services(struct checker *d)
+void check_services(struct checker *ck)
 {
-	for (size_t i = 0; i < d->cluster->n_services; i++)
-		check_service(d, &d->cluster->services[i]);
-	if (d->cluster->settings.lb_class_is_known)
-		json_for_each (d->f->results[FACT_SERVICES].value, svc)
-			check_class(d, svc);
-	check_external_ips(d);
-	check_pass(d, "all %zu LoadBalancer Services have an external IP", d->cluster->n_services);
+	for (size_t i = 0; i < ck->cluster->n_services; i++)
+		check_service(ck, &ck->cluster->services[i]);
+	if (ck->cluster->settings.lb_class_is_known)
+		json_for_each (ck->f->results[FACT_SERVICES].value, svc)
+			check_class(ck, svc);
+	check_external_ips(ck);
+	check_pass(ck, "all %zu LoadBalancer Services have an external IP",
+		   ck->cluster->n_services);
 }
 
 /* ---- BGP sessions ---- */
 
 /* Without graceful restart, connections may be dropped whenever an upgrade restarts the speakers.
  */
-static void report_graceful_restart(struct checker *d)
+static void report_graceful_restart(struct checker *ck)
 {
-	json_for_each (d->f->results[FACT_PEERS].value, peer) {
+	json_for_each (ck->f->results[FACT_PEERS].value, peer) {
 		const char *name = kube_meta_str(peer, "name");
 
 		if (!json_flag(kube_json_get(peer, "spec"), "enableGracefulRestart"))
 			check_report_on(
-				d, ABOUT(.peer = name, .label = name), NOTE,
+				ck, ABOUT(.peer = name, .label = name), NOTE,
 				"recreate the BGPPeer with enableGracefulRestart: true, and add a "
 				"bfdProfile so that node failures are still detected quickly",
 				"BGPPeer {}: open connections may be dropped when a speaker "
@@ -300,59 +301,63 @@ static void report_graceful_restart(struct checker *d)
 	}
 }
 
-static const char *session_fix(const struct bgp_session_status *o)
+static const char *session_fix(const struct bgp_session_status *status)
 {
-	if (bgp_session_is_unresolved(o))
+	if (bgp_session_is_unresolved(status))
 		return "correct the node, or exclude it with spec.nodeSelectors";
-	if (strcmp(o->reason, BGP_REASON_FOREIGN_SESSION) == 0)
+	if (strcmp(status->reason, BGP_REASON_FOREIGN_SESSION) == 0)
 		return "give each node a second IP after adding it to the router as a passive "
 		       "neighbor, and select it with spec.sourceAddressFrom; or let the other "
 		       "daemon advertise the VIPs";
-	if (strcmp(o->reason, BGP_REASON_PREFIX_LIMIT) == 0)
+	if (strcmp(status->reason, BGP_REASON_PREFIX_LIMIT) == 0)
 		return "raise the router's prefix limit for the nodes, and then clear the sessions "
 		       "on the router";
-	if (strcmp(o->reason, BGP_REASON_DUPLICATE_PEER) == 0)
+	if (strcmp(status->reason, BGP_REASON_DUPLICATE_PEER) == 0)
 		return "delete one of the two BGPPeers, or give them nodeSelectors that do not "
 		       "overlap";
-	if (strcmp(o->reason, BGP_REASON_BFD_DOWN) == 0)
+	if (strcmp(status->reason, BGP_REASON_BFD_DOWN) == 0)
 		return "check the path to the router, and that UDP ports 3784 and 4784 pass in "
 		       "both directions";
 	return "compare the BGPPeer with the router's configuration and log";
 }
 
-static void check_bfd(struct checker *d, const struct bgp_session_status *o)
+static void check_bfd(struct checker *ck, const struct bgp_session_status *status)
 {
-	if (strcmp(o->bfd_state, BGP_BFD_STATE_DOWN) == 0 && d->f->now - o->since > BFD_START_TIME)
-		check_report_on(d, ABOUT(.peer = o->peer, .node = o->node, .label = o->node), WARN,
-				"enable BFD for the nodes on the router, allow UDP ports 3784 and "
-				"4784, and check that no other BFD daemon runs on the nodes",
-				"BGPPeer %s: BGP is up, but BFD is not, on {}: the router detects "
-				"a dead node only after the hold time",
-				o->peer);
+	if (strcmp(status->bfd_state, BGP_BFD_STATE_DOWN) == 0 &&
+	    ck->f->now - status->since > BFD_START_TIME)
+		check_report_on(
+			ck,
+			ABOUT(.peer = status->peer, .node = status->node, .label = status->node),
+			WARN,
+			"enable BFD for the nodes on the router, allow UDP ports 3784 and "
+			"4784, and check that no other BFD daemon runs on the nodes",
+			"BGPPeer %s: BGP is up, but BFD is not, on {}: the router detects "
+			"a dead node only after the hold time",
+			status->peer);
 }
 
-void check_sessions(struct checker *d)
+void check_sessions(struct checker *ck)
 {
-	const struct cluster *s = d->cluster;
+	const struct cluster *cl = ck->cluster;
 
-	for (size_t i = 0; i < s->n_sessions; i++) {
-		const struct down_session *down = &s->sessions[i];
+	for (size_t i = 0; i < cl->n_sessions; i++) {
+		const struct down_session *down = &cl->sessions[i];
 
-		check_report_on(d,
+		check_report_on(ck,
 				ABOUT(.peer = down->peer, .node = down->node, .label = down->node),
 				BAD, session_fix(down->status),
 				"BGPPeer %s: session down on {}: %s", down->peer, down->error);
 	}
-	table_for_each (&s->established, e)
-		check_bfd(d, e->value);
-	report_graceful_restart(d);
-	if (s->settings.backend == BACKEND_FRR_K8S && s->config->n_peers > 0)
-		check_report(d, NOTE, NULL, "not checked: frr-k8s runs the sessions");
-	else if (s->n_up > 0)
-		check_pass(d, "all %zu sessions are up", s->n_up);
+	table_for_each (&cl->established, e)
+		check_bfd(ck, e->value);
+	report_graceful_restart(ck);
+	if (cl->settings.backend == BACKEND_FRR_K8S && cl->config->n_peers > 0)
+		check_report(ck, NOTE, NULL, "not checked: frr-k8s runs the sessions");
+	else if (cl->n_up > 0)
+		check_pass(ck, "all %zu sessions are up", cl->n_up);
 	else
-		check_pass(d, "no speaker reports a session that is down (BGPPeers: %zu)",
-			   json_count(d->f->results[FACT_PEERS].value));
+		check_pass(ck, "no speaker reports a session that is down (BGPPeers: %zu)",
+			   json_count(ck->f->results[FACT_PEERS].value));
 }
 
 /* ---- configuration ---- */
@@ -372,7 +377,7 @@ static struct finding_subject about_object(const char *kind, const char *name, c
 	return api_kind_find("metallb.io/v1beta1", kind, &other) ? ABOUT(0) : ABOUT(.node = node);
 }
 
-static void report_config_error(struct checker *d, json_object *state, json_object *error)
+static void report_config_error(struct checker *ck, json_object *state, json_object *error)
 {
 	const char *node = kube_json_str(json_at(state, "status", "health"), "node");
 	struct finding_subject about =
@@ -381,49 +386,49 @@ static void report_config_error(struct checker *d, json_object *state, json_obje
 
 	config_state_format_error(error, &text);
 	about.label = kube_meta_str(state, "name");
-	check_report_on(d, about, BAD,
+	check_report_on(ck, about, BAD,
 			"correct the resource, or provide the prerequisite, that the error names",
 			"{} reports: %s", buf_str(&text));
 }
 
 /* Reports a ConfigurationState's errors, except for those of check_data_plane_features(). */
-static void report_config_errors(struct checker *d, json_object *state)
+static void report_config_errors(struct checker *ck, json_object *state)
 {
 	json_object *status = kube_json_get(state, "status");
 
 	if (!json_is(status, "result", "Invalid"))
 		return;
 	json_for_each (kube_json_get(status, "errors"), error)
-		report_config_error(d, state, error);
+		report_config_error(ck, state, error);
 	if (kube_json_get(status, "errors") || kube_json_get(status, "unavailableFeatures"))
 		return;
 	/* MetalLB writes only the summary. */
 	_cleanup_(json_putp) json_object *error =
 		json_new("{'message':%s}", kube_json_str(status, "errorSummary"));
 
-	report_config_error(d, state, error);
+	report_config_error(ck, state, error);
 }
 
-void check_config(struct checker *d)
+void check_config(struct checker *ck)
 {
-	json_object *states = d->f->results[FACT_CONFIG_STATES].value;
-	const struct config_report *report = d->cluster->report;
+	json_object *states = ck->f->results[FACT_CONFIG_STATES].value;
+	const struct config_report *report = ck->cluster->report;
 
 	json_for_each (states, o)
-		report_config_errors(d, o);
-	check_pass(d, "no configuration errors are reported");
-	check_helm_revisions(d);
+		report_config_errors(ck, o);
+	check_pass(ck, "no configuration errors are reported");
+	check_helm_revisions(ck);
 	for (size_t i = 0; i < report->n_findings; i++) {
 		const struct config_finding *f = &report->findings[i];
 		const char *kind = f->obj ? api_kind_info(f->obj->kind)->kind : NULL;
 
 		if (kind && f->severity == FINDING_WARNING)
-			check_report_on(d, about_object(kind, f->obj->meta.name, NULL), NOTE, NULL,
+			check_report_on(ck, about_object(kind, f->obj->meta.name, NULL), NOTE, NULL,
 					"%s %s: %s: %s", kind, f->obj->meta.name, f->field,
 					f->message);
 	}
-	if (d->f->results[FACT_POOLS].value && json_count(d->f->results[FACT_POOLS].value) == 0) {
-		check_report(d, NOTE, NULL, "there is no IPAddressPool: no IPs can be allocated");
-		suggest_pool(d);
+	if (ck->f->results[FACT_POOLS].value && json_count(ck->f->results[FACT_POOLS].value) == 0) {
+		check_report(ck, NOTE, NULL, "there is no IPAddressPool: no IPs can be allocated");
+		suggest_pool(ck);
 	}
 }

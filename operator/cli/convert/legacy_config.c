@@ -140,9 +140,9 @@ static json_object *add_spec(struct legacy_conversion *c, const char *api, const
 
 /* ---- bfd-profiles, bgp-communities ---- */
 
-static bool convert_bfd(struct legacy_reader *w, json_object *in, void *user)
+static bool convert_bfd(struct legacy_reader *reader, json_object *in, void *user)
 {
-	struct legacy_conversion *c = (struct legacy_conversion *)w;
+	struct legacy_conversion *c = (struct legacy_conversion *)reader;
 	static const struct legacy_field fields[] = {
 		{"name", LEGACY_CUSTOM, NULL, 0},
 		{"receive-interval", LEGACY_NUMBER, "receiveInterval", UINT32_MAX},
@@ -226,9 +226,9 @@ static json_object *add_bgpadv(struct legacy_conversion *c, const char *pool)
 	return spec;
 }
 
-static bool convert_bgpadv(struct legacy_reader *w, json_object *in, void *user)
+static bool convert_bgpadv(struct legacy_reader *reader, json_object *in, void *user)
 {
-	struct legacy_conversion *c = (struct legacy_conversion *)w;
+	struct legacy_conversion *c = (struct legacy_conversion *)reader;
 	static const struct legacy_field fields[] = {
 		{"aggregation-length", LEGACY_NUMBER, "aggregationLength", 32},
 		{"aggregation-length-v6", LEGACY_NUMBER, "aggregationLengthV6", 128},
@@ -280,9 +280,9 @@ static const struct legacy_field pool_fields[] = {
 	{0},
 };
 
-static bool convert_pool(struct legacy_reader *w, json_object *in, void *user)
+static bool convert_pool(struct legacy_reader *reader, json_object *in, void *user)
 {
-	struct legacy_conversion *c = (struct legacy_conversion *)w;
+	struct legacy_conversion *c = (struct legacy_conversion *)reader;
 
 	(void)user;
 	if (!json_object_is_type(in, json_type_object))
@@ -299,9 +299,9 @@ static bool convert_pool(struct legacy_reader *w, json_object *in, void *user)
 }
 
 /* Creates a pool's advertisements. Runs after all pools have been converted. */
-static bool convert_advertisements(struct legacy_reader *w, json_object *in, void *user)
+static bool convert_advertisements(struct legacy_reader *reader, json_object *in, void *user)
 {
-	struct legacy_conversion *c = (struct legacy_conversion *)w;
+	struct legacy_conversion *c = (struct legacy_conversion *)reader;
 
 	(void)user;
 	return convert_protocol(c, in, table_find(&c->pools, kube_json_str(in, "name")));
@@ -309,9 +309,9 @@ static bool convert_advertisements(struct legacy_reader *w, json_object *in, voi
 
 /* ---- peers ---- */
 
-static bool convert_requirement(struct legacy_reader *w, json_object *in, void *user)
+static bool convert_requirement(struct legacy_reader *reader, json_object *in, void *user)
 {
-	struct legacy_conversion *c = (struct legacy_conversion *)w;
+	struct legacy_conversion *c = (struct legacy_conversion *)reader;
 	static const struct legacy_field fields[] = {
 		{"key", LEGACY_STRING, "key", 0},
 		{"operator", LEGACY_STRING, "operator", 0},
@@ -351,9 +351,9 @@ static bool convert_labels(struct legacy_conversion *c, json_object *in, json_ob
 	return true;
 }
 
-static bool convert_selector(struct legacy_reader *w, json_object *in, void *user)
+static bool convert_selector(struct legacy_reader *reader, json_object *in, void *user)
 {
-	struct legacy_conversion *c = (struct legacy_conversion *)w;
+	struct legacy_conversion *c = (struct legacy_conversion *)reader;
 	static const struct legacy_field fields[] = {
 		{"match-labels", LEGACY_CUSTOM, NULL, 0},
 		{"match-expressions", LEGACY_CUSTOM, NULL, 0},
@@ -425,9 +425,9 @@ static const struct legacy_field peer_fields[] = {
 	{0},
 };
 
-static bool convert_peer(struct legacy_reader *w, json_object *in, void *user)
+static bool convert_peer(struct legacy_reader *reader, json_object *in, void *user)
 {
-	struct legacy_conversion *c = (struct legacy_conversion *)w;
+	struct legacy_conversion *c = (struct legacy_conversion *)reader;
 	json_object *spec = json_new("{}");
 	_cleanup_free_ char *name = xasprintf("peer-%zu", ++c->n_peers);
 

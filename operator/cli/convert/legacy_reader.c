@@ -14,10 +14,10 @@
 #include "metallb/xalloc.h"
 #include "metallb/yaml.h"
 
-bool legacy_fail(struct legacy_reader *c, const char *fmt, ...)
+bool legacy_fail(struct legacy_reader *reader, const char *fmt, ...)
 {
-	const char *path = buf_str(&c->path);
-	size_t line = *path ? yaml_line_of(c->text, c->len, path) : 1;
+	const char *path = buf_str(&reader->path);
+	size_t line = *path ? yaml_line_of(reader->text, reader->len, path) : 1;
 	va_list ap;
 
 	va_start(ap, fmt);
@@ -25,31 +25,31 @@ bool legacy_fail(struct legacy_reader *c, const char *fmt, ...)
 
 	va_end(ap);
 	if (line == 0)
-		return err_set(c->err, "%s: %s", path, why);
-	return err_set(c->err, "line %zu: %s%s%s", line, path, *path ? ": " : "", why);
+		return err_set(reader->err, "%s: %s", path, why);
+	return err_set(reader->err, "line %zu: %s%s%s", line, path, *path ? ": " : "", why);
 }
 
-size_t legacy_enter_key(struct legacy_reader *c, const char *key)
+size_t legacy_enter_key(struct legacy_reader *reader, const char *key)
 {
-	size_t before = c->path.len;
+	size_t before = reader->path.len;
 
-	buf_printf(&c->path, "%s%s", before ? "." : "", key);
+	buf_printf(&reader->path, "%s%s", before ? "." : "", key);
 	return before;
 }
 
-size_t legacy_enter_item(struct legacy_reader *c, size_t i)
+size_t legacy_enter_item(struct legacy_reader *reader, size_t i)
 {
-	size_t before = c->path.len;
+	size_t before = reader->path.len;
 
-	buf_printf(&c->path, "[%zu]", i);
+	buf_printf(&reader->path, "[%zu]", i);
 	return before;
 }
 
-void legacy_leave(struct legacy_reader *c, size_t before)
+void legacy_leave(struct legacy_reader *reader, size_t before)
 {
-	c->path.len = before;
-	if (c->path.data)
-		c->path.data[before] = '\0';
+	reader->path.len = before;
+	if (reader->path.data)
+		reader->path.data[before] = '\0';
 }
 
 /* ---- values ---- */
@@ -58,7 +58,8 @@ void legacy_leave(struct legacy_reader *c, size_t before)
  * Parses a number from 0 to `max`. Accepts every YAML 1.1 notation, such as 0x10, 0100, 64_512 and
  * 6.5e+4; fractions are dropped.
  */
-static bool read_number(struct legacy_reader *c, const char *s, uint64_t max, json_object **out)
+static bool read_number(struct legacy_reader *reader, const char *s, uint64_t max,
+			json_object **out)
 {
 	struct err err;
 	json_object *parsed = yaml_parse_one(s, strlen(s), &err);
@@ -68,15 +69,15 @@ static bool read_number(struct legacy_reader *c, const char *s, uint64_t max, js
 
 	json_object_put(parsed);
 	if (!numeric || !(v >= 0))
-		return legacy_fail(c, "must be a non-negative number");
+		return legacy_fail(reader, "must be a non-negative number");
 	if (v > (double)max)
-		return legacy_fail(c, "is larger than %llu", (unsigned long long)max);
+		return legacy_fail(reader, "is larger than %llu", (unsigned long long)max);
 	*out = json_new("%jd", (int64_t)v);
 	return true;
 }
 
 /* Accepts all YAML 1.1 spellings of booleans. */
-static bool read_bool(struct legacy_reader *c, const char *s, json_object **out)
+static bool read_bool(struct legacy_reader *reader, const char *s, json_object **out)
 {
 	static const char *const words[2][4] = {{"false", "no", "off", "n"},
 						{"true", "yes", "on", "y"}};
@@ -87,16 +88,16 @@ static bool read_bool(struct legacy_reader *c, const char *s, json_object **out)
 				*out = json_boolean(v == 1);
 				return true;
 			}
-	return legacy_fail(c, "\"%.100s\" is neither true nor false", s);
+	return legacy_fail(reader, "\"%.100s\" is neither true nor false", s);
 }
 
-static bool read_duration(struct legacy_reader *c, const char *s, json_object **out)
+static bool read_duration(struct legacy_reader *reader, const char *s, json_object **out)
 {
 	int64_t ns;
 	char text[40];
 
 	if (!duration_parse(s, &ns))
-		return legacy_fail(c, "\"%.100s\" is not a duration such as 90s", s);
+		return legacy_fail(reader, "\"%.100s\" is not a duration such as 90s", s);
 	*out = json_new("%s", duration_format(ns, text));
 	return true;
 }
@@ -106,11 +107,11 @@ static bool has_nul(json_object *v)
 	return strlen(json_object_get_string(v)) != (size_t)json_object_get_string_len(v);
 }
 
-bool legacy_require_string(struct legacy_reader *c, json_object *v)
+bool legacy_require_string(struct legacy_reader *reader, json_object *v)
 {
 	if (!json_object_is_type(v, json_type_string))
-		return legacy_fail(c, "must be a string");
-	return !has_nul(v) || legacy_fail(c, "contains a NUL byte");
+		return legacy_fail(reader, "must be a string");
+	return !has_nul(v) || legacy_fail(reader, "contains a NUL byte");
 }
 
 /*
@@ -143,25 +144,25 @@ void legacy_drop_duplicates(json_object *list)
 	}
 }
 
-static bool read_strings(struct legacy_reader *c, json_object *v, bool ips, json_object **out)
+static bool read_strings(struct legacy_reader *reader, json_object *v, bool ips, json_object **out)
 {
 	bool ok = true;
 
 	if (!json_object_is_type(v, json_type_array))
-		return legacy_fail(c, "must be a list");
+		return legacy_fail(reader, "must be a list");
 	json_object *list = json_new("[]");
 
 	for (size_t i = 0; i < json_count(v) && ok; i++) {
 		json_object *item = json_item(v, i);
-		size_t before = legacy_enter_item(c, i);
+		size_t before = legacy_enter_item(reader, i);
 
-		ok = legacy_require_string(c, item);
+		ok = legacy_require_string(reader, item);
 		if (!ok)
 			break;
 		json_append(list, "%p",
 			    ips ? normalize_ip(json_object_get_string(item))
 				: json_object_get(item));
-		legacy_leave(c, before);
+		legacy_leave(reader, before);
 	}
 	legacy_drop_duplicates(list);
 	if (ok)
@@ -175,22 +176,22 @@ static bool read_strings(struct legacy_reader *c, json_object *v, bool ips, json
  * Converts `v` to the type of field `f`. Leaves *out NULL for an empty string that MetalLB treated
  * as unset.
  */
-static bool read_value(struct legacy_reader *c, const struct legacy_field *f, json_object *v,
+static bool read_value(struct legacy_reader *reader, const struct legacy_field *f, json_object *v,
 		       json_object **out)
 {
 	if (f->type == LEGACY_STRINGS || f->type == LEGACY_IPS)
-		return read_strings(c, v, f->type == LEGACY_IPS, out);
-	if (!legacy_require_string(c, v))
+		return read_strings(reader, v, f->type == LEGACY_IPS, out);
+	if (!legacy_require_string(reader, v))
 		return false;
 	const char *s = json_object_get_string(v);
 
 	switch (f->type) {
 	case LEGACY_NUMBER:
-		return read_number(c, s, f->max, out);
+		return read_number(reader, s, f->max, out);
 	case LEGACY_BOOL:
-		return read_bool(c, s, out);
+		return read_bool(reader, s, out);
 	case LEGACY_DURATION:
-		return !*s || read_duration(c, s, out);
+		return !*s || read_duration(reader, s, out);
 	case LEGACY_IP:
 		*out = *s ? normalize_ip(s) : NULL;
 		return true;
@@ -208,48 +209,48 @@ static const struct legacy_field *find_field(const struct legacy_field *fields, 
 	return NULL;
 }
 
-bool legacy_read_fields(struct legacy_reader *c, const struct legacy_field *fields, json_object *in,
-			json_object *out)
+bool legacy_read_fields(struct legacy_reader *reader, const struct legacy_field *fields,
+			json_object *in, json_object *out)
 {
 	if (!in)
 		return true; /* an empty list item has all the defaults */
 	if (!json_object_is_type(in, json_type_object))
-		return legacy_fail(c, "must be a map");
+		return legacy_fail(reader, "must be a map");
 	json_object_object_foreach(in, key, v)
 	{
 		const struct legacy_field *f = find_field(fields, key);
-		size_t before = legacy_enter_key(c, key);
+		size_t before = legacy_enter_key(reader, key);
 		json_object *converted = NULL;
 
 		if (!f)
-			return legacy_fail(c, "unknown key");
+			return legacy_fail(reader, "unknown key");
 		/* A null value counts as absent. */
 		if (v && f->type != LEGACY_CUSTOM) {
-			if (!read_value(c, f, v, &converted))
+			if (!read_value(reader, f, v, &converted))
 				return false;
 			if (converted)
 				json_set(out, "{%s:%p}", f->to, converted);
 		}
-		legacy_leave(c, before);
+		legacy_leave(reader, before);
 	}
 	return true;
 }
 
-bool legacy_each(struct legacy_reader *c, json_object *in, const char *key, legacy_item_fn fn,
+bool legacy_each(struct legacy_reader *reader, json_object *in, const char *key, legacy_item_fn fn,
 		 void *user)
 {
 	json_object *list = kube_json_get(in, key);
-	size_t outer = legacy_enter_key(c, key);
+	size_t outer = legacy_enter_key(reader, key);
 
 	if (list && !json_object_is_type(list, json_type_array))
-		return legacy_fail(c, "must be a list");
+		return legacy_fail(reader, "must be a list");
 	for (size_t i = 0; list && i < json_count(list); i++) {
-		size_t before = legacy_enter_item(c, i);
+		size_t before = legacy_enter_item(reader, i);
 
-		if (!fn(c, json_item(list, i), user))
+		if (!fn(reader, json_item(list, i), user))
 			return false;
-		legacy_leave(c, before);
+		legacy_leave(reader, before);
 	}
-	legacy_leave(c, outer);
+	legacy_leave(reader, outer);
 	return true;
 }

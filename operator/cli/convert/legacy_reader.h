@@ -43,31 +43,31 @@ struct legacy_field {
 };
 
 /* Sets the error, prefixed with the current line and path. Always returns false. */
-bool legacy_fail(struct legacy_reader *c, const char *fmt, ...)
+bool legacy_fail(struct legacy_reader *reader, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
 /* Appends `key` to the current YAML path. Returns the previous path length, for legacy_leave(). */
-size_t legacy_enter_key(struct legacy_reader *c, const char *key);
+size_t legacy_enter_key(struct legacy_reader *reader, const char *key);
 
 /* Appends "[i]" to the current YAML path. Returns the previous path length, for legacy_leave(). */
-size_t legacy_enter_item(struct legacy_reader *c, size_t i);
+size_t legacy_enter_item(struct legacy_reader *reader, size_t i);
 
 /* Restores the YAML path to the length `before`, which a legacy_enter_*() call returned. */
-void legacy_leave(struct legacy_reader *c, size_t before);
+void legacy_leave(struct legacy_reader *reader, size_t before);
 
 /* Fails unless `v` is a string without NUL bytes. */
-bool legacy_require_string(struct legacy_reader *c, struct json_object *v);
+bool legacy_require_string(struct legacy_reader *reader, struct json_object *v);
 /*
  * Converts the keys of `in` to fields of `out`. Skips null values and fails on unknown keys. `out`
  * may be NULL if all fields are LEGACY_CUSTOM.
  */
-bool legacy_read_fields(struct legacy_reader *c, const struct legacy_field *fields,
+bool legacy_read_fields(struct legacy_reader *reader, const struct legacy_field *fields,
 			struct json_object *in, struct json_object *out);
-typedef bool (*legacy_item_fn)(struct legacy_reader *c, struct json_object *item, void *user);
+typedef bool (*legacy_item_fn)(struct legacy_reader *reader, struct json_object *item, void *user);
 /*
  * Calls `fn` for each item of the list under `key`, and stops if `fn` returns false. A missing list
  * counts as empty.
  */
-bool legacy_each(struct legacy_reader *c, struct json_object *in, const char *key,
+bool legacy_each(struct legacy_reader *reader, struct json_object *in, const char *key,
 		 legacy_item_fn fn, void *user);
 
 /*

@@ -128,14 +128,14 @@ static const char *content_type(const char *file)
 static void reply_why(struct dashboard *d, struct serve_request *r)
 {
 	_cleanup_free_ char *service = serve_request_header(r, SERVE_QUERY);
-	struct cluster *s = cluster_new(fact_watch_facts(d->fact_watch));
-	json_object *o = explain_service(s, service);
+	struct cluster *cl = cluster_new(fact_watch_facts(d->fact_watch));
+	json_object *o = explain_service(cl, service);
 	struct buf body = {0};
 
 	to_json(o, &body);
 	serve_reply(r, 200, "application/json", &body);
 	json_object_put(o);
-	cluster_free(s);
+	cluster_free(cl);
 }
 
 static void on_request(struct serve_request *r, void *user)

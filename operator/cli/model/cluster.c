@@ -12,29 +12,29 @@
 
 /* ---- decoding ---- */
 
-const void *cluster_list(const struct cluster *s, enum api_kind kind, size_t *n)
+const void *cluster_list(const struct cluster *cl, enum api_kind kind, size_t *n)
 {
-	*n = s->lists.n[kind];
-	return s->lists.items[kind];
+	*n = cl->lists.n[kind];
+	return cl->lists.items[kind];
 }
 
-static void build_config(struct cluster *s)
+static void build_config(struct cluster *cl)
 {
-	const struct fact_result *r = s->f->results;
+	const struct fact_result *r = cl->f->results;
 	bool lacks_secrets =
 		r[FACT_SERVICES].value && !r[FACT_PASSWORDS].value && !r[FACT_SECRETS].value;
 	struct config_options opt = {
-		.backend = s->settings.backend,
+		.backend = cl->settings.backend,
 		.ignore_references = r[FACT_BFDS].error || r[FACT_COMMUNITIES].error,
-		.secret_passthrough = s->settings.secret_passthrough || lacks_secrets,
+		.secret_passthrough = cl->settings.secret_passthrough || lacks_secrets,
 	};
 
-	s->nodes = cluster_list(s, API_NODE, &s->n_nodes);
-	qsort(s->lists.items[API_NODE], s->n_nodes, sizeof(void *), api_object_name_cmp);
-	for (size_t i = 0; i < s->n_nodes; i++)
-		table_set(&s->node_by_name, s->nodes[i]->obj.meta.name,
-			  (void *)(uintptr_t)s->nodes[i]);
-	config_build(&s->lists.objs, &opt, &s->config, &s->report);
+	cl->nodes = cluster_list(cl, API_NODE, &cl->n_nodes);
+	qsort(cl->lists.items[API_NODE], cl->n_nodes, sizeof(void *), api_object_name_cmp);
+	for (size_t i = 0; i < cl->n_nodes; i++)
+		table_set(&cl->node_by_name, cl->nodes[i]->obj.meta.name,
+			  (void *)(uintptr_t)cl->nodes[i]);
+	config_build(&cl->lists.objs, &opt, &cl->config, &cl->report);
 }
 
 /* ---- speakers ---- */
@@ -48,39 +48,39 @@ static bool is_ready_speaker(json_object *pod)
 	       json_true_condition(pod, "Ready");
 }
 
-static void find_speakers(struct cluster *s)
+static void find_speakers(struct cluster *cl)
 {
-	json_object *pods = s->docs.has_pod_list ? s->f->results[FACT_PODS].value : NULL;
+	json_object *pods = cl->docs.has_pod_list ? cl->f->results[FACT_PODS].value : NULL;
 	const char **names =
-		arena_calloc(s->arena, json_count(pods) + s->n_nodes + 1, sizeof(*names));
+		arena_calloc(cl->arena, json_count(pods) + cl->n_nodes + 1, sizeof(*names));
 	size_t n = 0;
 
-	s->speaker_starts = arena_calloc(s->arena, json_count(pods) + 1, sizeof(usec_t));
+	cl->speaker_starts = arena_calloc(cl->arena, json_count(pods) + 1, sizeof(usec_t));
 	json_for_each (pods, pod) {
 		if (!is_ready_speaker(pod))
 			continue;
 		names[n++] = json_str_at(pod, "spec", "nodeName");
 		if (clock_parse_rfc3339(kube_meta_str(pod, "creationTimestamp"),
-					&s->speaker_starts[s->n_speaker_starts]))
-			s->n_speaker_starts++;
+					&cl->speaker_starts[cl->n_speaker_starts]))
+			cl->n_speaker_starts++;
 	}
-	for (size_t i = 0; i < s->n_nodes && !pods; i++)
-		names[n++] = s->nodes[i]->obj.meta.name;
-	s->speakers = strs_sorted(s->arena, &(struct strs){names, n});
+	for (size_t i = 0; i < cl->n_nodes && !pods; i++)
+		names[n++] = cl->nodes[i]->obj.meta.name;
+	cl->speakers = strs_sorted(cl->arena, &(struct strs){names, n});
 }
 
-bool cluster_has_speaker(const struct cluster *s, const char *node)
+bool cluster_has_speaker(const struct cluster *cl, const char *node)
 {
-	return !s->docs.has_pod_list || strs_bsearch(&s->speakers, node);
+	return !cl->docs.has_pod_list || strs_bsearch(&cl->speakers, node);
 }
 
 /* ---- BGP sessions ---- */
 
-static bool sends_nothing(const struct cluster *s, const struct service *svc,
+static bool sends_nothing(const struct cluster *cl, const struct service *svc,
 			  const struct service_status *status)
 {
 	for (size_t i = 0; i < status->peers.n; i++)
-		if (cluster_peer_carries(s, svc, status->peers.items[i], status->node))
+		if (cluster_peer_carries(cl, svc, status->peers.items[i], status->node))
 			return false;
 	return status->peers.n > 0;
 }
@@ -102,34 +102,34 @@ static int service_cmp(const void *pa, const void *pb)
 	return c ? c : strcmp(a->svc->obj.meta.name, b->svc->obj.meta.name);
 }
 
-static void find_services(struct cluster *s)
+static void find_services(struct cluster *cl)
 {
 	size_t n;
-	const struct service *const *all = cluster_list(s, API_SERVICE, &n);
+	const struct service *const *all = cluster_list(cl, API_SERVICE, &n);
 
-	s->services = arena_calloc(s->arena, n + 1, sizeof(*s->services));
+	cl->services = arena_calloc(cl->arena, n + 1, sizeof(*cl->services));
 	for (size_t i = 0; i < n; i++)
-		if (is_ours(all[i], s->settings.lb_class))
-			s->services[s->n_services++].svc = all[i];
-	if (s->n_services > 1)
-		qsort(s->services, s->n_services, sizeof(*s->services), service_cmp);
-	for (size_t i = 0; i < s->n_services; i++) {
-		const struct meta *meta = &s->services[i].svc->obj.meta;
+		if (is_ours(all[i], cl->settings.lb_class))
+			cl->services[cl->n_services++].svc = all[i];
+	if (cl->n_services > 1)
+		qsort(cl->services, cl->n_services, sizeof(*cl->services), service_cmp);
+	for (size_t i = 0; i < cl->n_services; i++) {
+		const struct meta *meta = &cl->services[i].svc->obj.meta;
 		_cleanup_free_ char *key = kube_key(meta->namespace, meta->name);
 
-		s->services[i].key = arena_strdup(s->arena, key);
-		s->services[i].is_new =
-			cluster_is_recent(s, announce_assigned_at(s->services[i].svc));
-		table_set(&s->by_key, key, &s->services[i]);
+		cl->services[i].key = arena_strdup(cl->arena, key);
+		cl->services[i].is_new =
+			cluster_is_recent(cl, announce_assigned_at(cl->services[i].svc));
+		table_set(&cl->by_key, key, &cl->services[i]);
 	}
 }
 
-struct cluster_service *cluster_find_service(const struct cluster *s, const char *ns,
+struct cluster_service *cluster_find_service(const struct cluster *cl, const char *ns,
 					     const char *name)
 {
 	_cleanup_free_ char *key = kube_key(ns, name);
 
-	return table_find(&s->by_key, key);
+	return table_find(&cl->by_key, key);
 }
 
 struct api_condition cluster_allocated_condition(const struct service *svc)
@@ -140,14 +140,14 @@ struct api_condition cluster_allocated_condition(const struct service *svc)
 	return (struct api_condition){.reason = "", .message = ""};
 }
 
-static void add_slices(struct cluster *s)
+static void add_slices(struct cluster *cl)
 {
 	size_t n;
-	const struct endpointslice *const *all = cluster_list(s, API_ENDPOINTSLICE, &n);
+	const struct endpointslice *const *all = cluster_list(cl, API_ENDPOINTSLICE, &n);
 
 	for (size_t i = 0; i < n; i++) {
 		struct cluster_service *service =
-			cluster_find_service(s, all[i]->obj.meta.namespace, all[i]->service_name);
+			cluster_find_service(cl, all[i]->obj.meta.namespace, all[i]->service_name);
 
 		if (!service)
 			continue;
@@ -155,26 +155,26 @@ static void add_slices(struct cluster *s)
 		service->slices[service->n_slices++] = all[i];
 	}
 	/* Decoded EndpointSlices have no annotations. */
-	json_for_each (s->f->results[FACT_SLICES].value, o) {
+	json_for_each (cl->f->results[FACT_SLICES].value, o) {
 		const char *name = kube_json_str(json_at(o, "metadata", "labels"),
 						 "kubernetes.io/service-name");
 		struct cluster_service *service =
-			cluster_find_service(s, kube_meta_str(o, "namespace"), name);
+			cluster_find_service(cl, kube_meta_str(o, "namespace"), name);
 		usec_t at;
 
 		if (service &&
 		    clock_parse_rfc3339(
 			    kube_json_str(json_at(o, "metadata", "annotations"), CHANGE_TIME), &at))
-			service->is_new |= cluster_is_recent(s, at);
+			service->is_new |= cluster_is_recent(cl, at);
 	}
 }
 
-static void add_events(struct cluster *s)
+static void add_events(struct cluster *cl)
 {
-	json_for_each (s->f->results[FACT_SERVICE_EVENTS].value, event) {
+	json_for_each (cl->f->results[FACT_SERVICE_EVENTS].value, event) {
 		const char *ns = json_str_at(event, "involvedObject", "namespace");
 		struct cluster_service *service =
-			cluster_find_service(s, ns, json_str_at(event, "involvedObject", "name"));
+			cluster_find_service(cl, ns, json_str_at(event, "involvedObject", "name"));
 
 		/* The API server lets a tenant's Event refer to an object in another namespace. */
 		if (!service || strcmp(kube_meta_str(event, "namespace"), ns) != 0)
@@ -186,33 +186,33 @@ static void add_events(struct cluster *s)
 }
 
 /* Attaches status objects to their Services, skipping stale ones from stopped speakers. */
-static void add_statuses(struct cluster *s, enum api_kind kind)
+static void add_statuses(struct cluster *cl, enum api_kind kind)
 {
 	size_t n;
-	const struct service_status *const *all = cluster_list(s, kind, &n);
+	const struct service_status *const *all = cluster_list(cl, kind, &n);
 
 	for (size_t i = 0; i < n; i++) {
 		struct cluster_service *service =
-			cluster_find_service(s, all[i]->service_namespace, all[i]->service_name);
+			cluster_find_service(cl, all[i]->service_namespace, all[i]->service_name);
 
-		if (!service || !cluster_status_is_live(s, all[i]))
+		if (!service || !cluster_status_is_live(cl, all[i]))
 			continue;
 		ARRAY_GROW(service->announcements, service->n_announcements,
 			   service->cap_announcements);
 		service->announcements[service->n_announcements++] = (struct announcement){
 			all[i],
-			kind == API_SERVICEBGPSTATUS && sends_nothing(s, service->svc, all[i])};
+			kind == API_SERVICEBGPSTATUS && sends_nothing(cl, service->svc, all[i])};
 	}
 }
 
-bool cluster_is_recent(const struct cluster *s, usec_t at)
+bool cluster_is_recent(const struct cluster *cl, usec_t at)
 {
-	usec_t services = facts_read_at(s->f, FACT_SERVICES),
-	       slices = facts_read_at(s->f, FACT_SLICES);
+	usec_t services = facts_read_at(cl->f, FACT_SERVICES),
+	       slices = facts_read_at(cl->f, FACT_SLICES);
 	usec_t read_at = services > slices ? services : slices;
 
 	/* A time after the reply comes from a wrong clock. */
-	return at > 0 && at > s->f->now - MOVE_SLACK && at < read_at + MOVE_SLACK;
+	return at > 0 && at > cl->f->now - MOVE_SLACK && at < read_at + MOVE_SLACK;
 }
 
 bool cluster_is_served(const struct cluster_service *service)
@@ -231,32 +231,32 @@ bool cluster_has_endpoint(const struct cluster_service *service, const char *nod
 	return false;
 }
 
-bool cluster_has_full_list(const struct cluster *s, enum fact fact)
+bool cluster_has_full_list(const struct cluster *cl, enum fact fact)
 {
-	const struct fact_result *k = &s->f->results[fact];
+	const struct fact_result *res = &cl->f->results[fact];
 
-	return k->value && !json_flag(k->value, "truncated");
+	return res->value && !json_flag(res->value, "truncated");
 }
 
-bool cluster_has_bgp_statuses(const struct cluster *s, const struct cluster_service *service)
+bool cluster_has_bgp_statuses(const struct cluster *cl, const struct cluster_service *service)
 {
-	return cluster_has_full_list(s, FACT_BGPSTATUSES) ||
-	       json_at(s->f->results[FACT_BGPSTATUSES].value, "completeFor", service->key);
+	return cluster_has_full_list(cl, FACT_BGPSTATUSES) ||
+	       json_at(cl->f->results[FACT_BGPSTATUSES].value, "completeFor", service->key);
 }
 
-bool cluster_lacks_statuses(const struct cluster *s, const struct cluster_service *service)
+bool cluster_lacks_statuses(const struct cluster *cl, const struct cluster_service *service)
 {
 	_cleanup_(buf_fini) struct buf why = {0};
 	_cleanup_(fix_fini) struct fix fix = {0};
 
-	if (cluster_has_bgp_statuses(s, service))
+	if (cluster_has_bgp_statuses(cl, service))
 		return false;
 	return service->state == SERVICE_STATE_UNKNOWN ||
 	       (service->state == SERVICE_STATE_ANNOUNCED &&
-		cluster_unsent_ip(s, service, &why, &fix));
+		cluster_unsent_ip(cl, service, &why, &fix));
 }
 
-static enum service_state evaluate_state(const struct cluster *s,
+static enum service_state evaluate_state(const struct cluster *cl,
 					 const struct cluster_service *service)
 {
 	for (size_t i = 0; i < service->n_announcements; i++)
@@ -264,11 +264,11 @@ static enum service_state evaluate_state(const struct cluster *s,
 			return SERVICE_STATE_ANNOUNCED;
 	if (service->svc->ingress.n == 0)
 		return SERVICE_STATE_PENDING;
-	if (cluster_has_full_list(s, FACT_SLICES) && !cluster_has_endpoint(service, NULL))
+	if (cluster_has_full_list(cl, FACT_SLICES) && !cluster_has_endpoint(service, NULL))
 		return SERVICE_STATE_NO_ENDPOINT;
-	if (s->settings.allocation_only)
+	if (cl->settings.allocation_only)
 		return SERVICE_STATE_ALLOCATED;
-	return cluster_has_full_list(s, FACT_L2STATUSES) && cluster_has_bgp_statuses(s, service)
+	return cluster_has_full_list(cl, FACT_L2STATUSES) && cluster_has_bgp_statuses(cl, service)
 		       ? SERVICE_STATE_UNANNOUNCED
 		       : SERVICE_STATE_UNKNOWN;
 }
@@ -277,31 +277,31 @@ struct cluster *cluster_build(const struct facts *f, struct docs *docs,
 			      const struct cli_options *opt)
 {
 	struct arena *arena = arena_new();
-	struct cluster *s = arena_alloc(arena, sizeof(*s));
+	struct cluster *cl = arena_alloc(arena, sizeof(*cl));
 
-	s->f = f;
-	s->arena = arena;
-	s->docs = *docs;
+	cl->f = f;
+	cl->arena = arena;
+	cl->docs = *docs;
 	*docs = (struct docs){0};
-	docs_decode(&s->docs);
-	doc_lists_init(&s->lists, &s->docs, s->docs.n);
-	s->settings = cluster_settings_read(f, &s->docs, opt);
-	build_config(s);
-	find_speakers(s);
-	cluster_health_init(&s->health, f);
-	cluster_load_sessions(s);
-	find_services(s);
-	add_slices(s);
-	add_events(s);
-	add_statuses(s, API_SERVICEL2STATUS);
-	add_statuses(s, API_SERVICEBGPSTATUS);
-	for (size_t i = 0; i < s->n_services; i++) {
-		cluster_drop_superseded(s, &s->services[i]);
-		s->services[i].state = evaluate_state(s, &s->services[i]);
-		if (s->services[i].state == SERVICE_STATE_UNANNOUNCED)
-			s->n_unannounced++;
+	docs_decode(&cl->docs);
+	doc_lists_init(&cl->lists, &cl->docs, cl->docs.n);
+	cl->settings = cluster_settings_read(f, &cl->docs, opt);
+	build_config(cl);
+	find_speakers(cl);
+	cluster_health_init(&cl->health, f);
+	cluster_load_sessions(cl);
+	find_services(cl);
+	add_slices(cl);
+	add_events(cl);
+	add_statuses(cl, API_SERVICEL2STATUS);
+	add_statuses(cl, API_SERVICEBGPSTATUS);
+	for (size_t i = 0; i < cl->n_services; i++) {
+		cluster_drop_superseded(cl, &cl->services[i]);
+		cl->services[i].state = evaluate_state(cl, &cl->services[i]);
+		if (cl->services[i].state == SERVICE_STATE_UNANNOUNCED)
+			cl->n_unannounced++;
 	}
-	return s;
+	return cl;
 }
 
 struct cluster *cluster_new(const struct facts *f)
@@ -312,31 +312,31 @@ struct cluster *cluster_new(const struct facts *f)
 	return cluster_build(f, &docs, NULL);
 }
 
-struct cluster *cluster_free(struct cluster *s)
+struct cluster *cluster_free(struct cluster *cl)
 {
-	if (!s)
+	if (!cl)
 		return NULL;
-	table_for_each (&s->views, e)
+	table_for_each (&cl->views, e)
 		announce_view_free(e->value);
-	table_fini(&s->views);
-	multimap_fini(&s->sharers);
-	for (size_t i = 0; i < s->n_services; i++) {
-		json_object_put(s->services[i].events);
-		free(s->services[i].announcements);
-		free(s->services[i].slices);
+	table_fini(&cl->views);
+	multimap_fini(&cl->sharers);
+	for (size_t i = 0; i < cl->n_services; i++) {
+		json_object_put(cl->services[i].events);
+		free(cl->services[i].announcements);
+		free(cl->services[i].slices);
 	}
-	cluster_health_fini(&s->health);
-	table_fini(&s->by_key);
-	table_fini(&s->established);
-	table_fini(&s->reported);
-	table_fini(&s->down);
-	table_fini(&s->peer_errors);
-	table_fini(&s->node_by_name);
-	config_report_free(s->report);
-	config_free(s->config);
-	doc_lists_fini(&s->lists);
-	docs_fini(&s->docs);
-	free(s->sessions);
-	arena_free(s->arena);
+	cluster_health_fini(&cl->health);
+	table_fini(&cl->by_key);
+	table_fini(&cl->established);
+	table_fini(&cl->reported);
+	table_fini(&cl->down);
+	table_fini(&cl->peer_errors);
+	table_fini(&cl->node_by_name);
+	config_report_free(cl->report);
+	config_free(cl->config);
+	doc_lists_fini(&cl->lists);
+	docs_fini(&cl->docs);
+	free(cl->sessions);
+	arena_free(cl->arena);
 	return NULL;
 }

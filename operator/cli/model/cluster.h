@@ -102,114 +102,115 @@ struct cluster *cluster_build(const struct facts *f, struct docs *docs,
 			      const struct cli_options *opt);
 
 /* Frees the model, which may be NULL. Returns NULL. */
-struct cluster *cluster_free(struct cluster *s);
+struct cluster *cluster_free(struct cluster *cl);
 
 /* Returns the named Service, or NULL unless it is a LoadBalancer Service that we manage. */
-struct cluster_service *cluster_find_service(const struct cluster *s, const char *ns,
+struct cluster_service *cluster_find_service(const struct cluster *cl, const char *ns,
 					     const char *name);
 
 /* Returns the Service's Allocated condition, or one with an empty reason and message. */
 struct api_condition cluster_allocated_condition(const struct service *svc);
 /* Returns whether only a sample of the Service's status objects is known, and a VIP is not in it.
  */
-bool cluster_lacks_statuses(const struct cluster *s, const struct cluster_service *service);
+bool cluster_lacks_statuses(const struct cluster *cl, const struct cluster_service *service);
 
 /* ---- helpers shared by the files in model/ ---- */
 
-/* Returns an array of the *n valid objects of a kind, owned by `s`. */
-const void *cluster_list(const struct cluster *s, enum api_kind kind, size_t *n);
-/* Loads the BGP session states into the members from s->sessions to s->peer_errors. */
-void cluster_load_sessions(struct cluster *s);
+/* Returns an array of the *n valid objects of a kind, owned by `cl`. */
+const void *cluster_list(const struct cluster *cl, enum api_kind kind, size_t *n);
+/* Loads the BGP session states into the members from cl->sessions to cl->peer_errors. */
+void cluster_load_sessions(struct cluster *cl);
 
 /* Returns whether the object list that `fact` identifies was read without truncation. */
-bool cluster_has_full_list(const struct cluster *s, enum fact fact);
+bool cluster_has_full_list(const struct cluster *cl, enum fact fact);
 /* Returns whether the model has all ServiceBGPStatuses of the Service, not just a sample. */
-bool cluster_has_bgp_statuses(const struct cluster *s, const struct cluster_service *service);
+bool cluster_has_bgp_statuses(const struct cluster *cl, const struct cluster_service *service);
 /* Returns whether the wall-clock time is so recent that the status objects may lag behind. */
-bool cluster_is_recent(const struct cluster *s, usec_t at);
+bool cluster_is_recent(const struct cluster *cl, usec_t at);
 /* Returns whether the Service is announced, or left to another program to announce. */
 bool cluster_is_served(const struct cluster_service *service);
 /* Returns whether the Service has a serving endpoint on the node, or on any node for NULL. */
 bool cluster_has_endpoint(const struct cluster_service *service, const char *node);
 /* Returns whether the node has a Ready speaker, or true if the pods could not be read. */
-bool cluster_has_speaker(const struct cluster *s, const char *node);
+bool cluster_has_speaker(const struct cluster *cl, const char *node);
 /* Returns whether the BGPPeer is valid and selects the node, and the node has a Ready speaker. */
-bool cluster_peer_runs(const struct cluster *s, const char *name, const char *node);
+bool cluster_peer_runs(const struct cluster *cl, const char *name, const char *node);
 /*
  * Like config_peer_resolve(), for the named node. Also fills in a default gateway if the node's
  * speaker reports it.
  */
-bool cluster_resolve_peer(const struct cluster *s, const struct config_peer *peer, const char *node,
-			  struct config_peer *out, struct err *err);
+bool cluster_resolve_peer(const struct cluster *cl, const struct config_peer *peer,
+			  const char *node, struct config_peer *out, struct err *err);
 /*
  * Returns whether the node's reported BGP session states are current. Pod readiness alone is not
  * enough, because a failed node's speaker pod stays Ready until Kubernetes' node grace period
  * expires.
  */
-bool cluster_reports_sessions(const struct cluster *s, const char *node);
+bool cluster_reports_sessions(const struct cluster *cl, const char *node);
 /* Returns the BGP session if it is reported as down, or NULL. */
-const struct down_session *cluster_find_down_session(const struct cluster *s, const char *peer,
+const struct down_session *cluster_find_down_session(const struct cluster *cl, const char *peer,
 						     const char *node);
 
 /* ---- model/decide.c ---- */
 
 /* Runs the decision of the speaker on `node` for one Service alone. `out` points into `a`. */
-void cluster_decide(struct cluster *s, const char *node, const struct cluster_service *service,
+void cluster_decide(struct cluster *cl, const char *node, const struct cluster_service *service,
 		    struct arena *a, struct announce_decision *out);
 /*
  * Like cluster_decide(), but elects one owner for all Services that share a VIP, as the speakers do
  * for a VIP without an owner. Returns false if no node can serve all of those Services.
  */
-bool cluster_elect(struct cluster *s, const char *node, const struct cluster_service *service,
+bool cluster_elect(struct cluster *cl, const char *node, const struct cluster_service *service,
 		   struct arena *a, struct announce_decision *out);
 /* Returns the struct cluster_service of each Service that has the IP, oldest first. */
-struct multimap_list cluster_sharers(struct cluster *s, const char *ip);
+struct multimap_list cluster_sharers(struct cluster *cl, const char *ip);
 
 /* ---- model/owners.c ---- */
 
 /* Returns false for a status object that a dead node or a stopped speaker has left behind. */
-bool cluster_status_is_live(const struct cluster *s, const struct service_status *status);
+bool cluster_status_is_live(const struct cluster *cl, const struct service_status *status);
 /*
  * Returns whether the replacement of a speaker pod may have recreated the status object. Status
  * objects are deleted with their pod, so the announcement can then be older than its object.
  */
-bool cluster_status_may_be_recreated(const struct cluster *s, const struct cluster_service *service,
+bool cluster_status_may_be_recreated(const struct cluster *cl,
+				     const struct cluster_service *service,
 				     const struct service_status *status);
 /*
  * Removes from service->announcements the former VIP owners that were unable to delete their
  * ServiceL2Status.
  */
-void cluster_drop_superseded(const struct cluster *s, struct cluster_service *service);
+void cluster_drop_superseded(const struct cluster *cl, struct cluster_service *service);
 /*
  * Returns whether the Service has more layer 2 owners than VIPs. If so, appends the owners' names
  * to `why`.
  */
-bool cluster_has_duplicate_owner(const struct cluster *s, const struct cluster_service *service,
+bool cluster_has_duplicate_owner(const struct cluster *cl, const struct cluster_service *service,
 				 struct buf *why);
 /*
  * Limits the "layer2" list in the Service's prediction (`planned`, see plan/predict.h) to the VIP
  * owners that the speakers report.
  */
-void cluster_confirm_owners(const struct cluster *s, const struct cluster_service *service,
+void cluster_confirm_owners(const struct cluster *cl, const struct cluster_service *service,
 			    json_object *planned);
 
 /* ---- model/routes.c ---- */
 
 /* Returns whether the session of `node` with `peer` carries at least one IP of the Service. */
-bool cluster_peer_carries(const struct cluster *s, const struct service *svc, const char *peer,
+bool cluster_peer_carries(const struct cluster *cl, const struct service *svc, const char *peer,
 			  const char *node);
 /*
  * Returns an IP of the Service (borrowed) that is announced only by BGP but that no BGP
  * session carries. Appends the reason to `why` and the remedy to `fix`. Returns NULL if the
  * Service has no such IP.
  */
-const char *cluster_unsent_ip(const struct cluster *s, const struct cluster_service *service,
+const char *cluster_unsent_ip(const struct cluster *cl, const struct cluster_service *service,
 			      struct buf *why, struct fix *fix);
 /*
  * Limits the "bgp" list in the Service's prediction (`planned`, see plan/predict.h) to the routes
  * that the speakers send, and explains the other routes in "bgpReasons".
  */
-void cluster_confirm_routes(const struct cluster *s, const struct cluster_service *service,
+void cluster_confirm_routes(const struct cluster *cl, const struct cluster_service *service,
 			    json_object *planned);
 
 /*
@@ -217,12 +218,12 @@ void cluster_confirm_routes(const struct cluster *s, const struct cluster_servic
  * to `fix`. Returns true for a real failure. Returns false if the VIP or a speaker pod
  * is merely too new.
  */
-bool cluster_explain_unannounced(struct cluster *s, const struct cluster_service *service,
+bool cluster_explain_unannounced(struct cluster *cl, const struct cluster_service *service,
 				 struct buf *why, struct fix *fix);
 
 /* Like cluster_unsent_ip(), but also finds a dual-stack Service's IP that lacks an advertisement.
  */
-const char *cluster_unannounced_ip(const struct cluster *s, const struct cluster_service *service,
+const char *cluster_unannounced_ip(const struct cluster *cl, const struct cluster_service *service,
 				   struct buf *why, struct fix *fix);
 
 /* Returns whether the Event reports a new layer 2 owner. */
@@ -243,6 +244,6 @@ bool cluster_last_move(const struct cluster_service *service, const char *to, us
  * Explains why a VIP left node `from` by appending that node's failure, if any, to `why`. Used
  * until the new owner's Event gives the reason.
  */
-void cluster_explain_move(const struct cluster *s, const char *from, struct buf *why);
+void cluster_explain_move(const struct cluster *cl, const char *from, struct buf *why);
 
 #endif

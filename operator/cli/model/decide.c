@@ -27,21 +27,21 @@ static struct strs named_interfaces(const struct config *cfg, struct arena *a)
 }
 
 /* Returns the cluster as the speaker on `node` sees it. */
-static struct announce_view *view_new(const struct cluster *s, const char *node)
+static struct announce_view *view_new(const struct cluster *cl, const char *node)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 	json_object *reported =
-		kube_json_get(cluster_health_node(&s->health, node)->report, "defaultGateways");
+		kube_json_get(cluster_health_node(&cl->health, node)->report, "defaultGateways");
 	struct ip *gateways = arena_calloc(a, json_count(reported), sizeof(*gateways));
 	struct announce_options opt = {.node = node,
-				       .lb_class = s->settings.lb_class,
-				       .ignore_exclude_lb = s->settings.ignore_exclude_lb};
-	struct announce_inputs in = {.cfg = s->config,
-				     .nodes = s->nodes,
-				     .n_nodes = s->n_nodes,
-				     .speakers = &s->speakers,
-				     .interfaces = named_interfaces(s->config, a),
-				     .withdraw = s->settings.withdraw,
+				       .lb_class = cl->settings.lb_class,
+				       .ignore_exclude_lb = cl->settings.ignore_exclude_lb};
+	struct announce_inputs in = {.cfg = cl->config,
+				     .nodes = cl->nodes,
+				     .n_nodes = cl->n_nodes,
+				     .speakers = &cl->speakers,
+				     .interfaces = named_interfaces(cl->config, a),
+				     .withdraw = cl->settings.withdraw,
 				     .gateways = gateways};
 
 	json_for_each (reported, item)
@@ -50,15 +50,15 @@ static struct announce_view *view_new(const struct cluster *s, const char *node)
 	return announce_view_new(&opt, &in);
 }
 
-void cluster_decide(struct cluster *s, const char *node, const struct cluster_service *service,
+void cluster_decide(struct cluster *cl, const char *node, const struct cluster_service *service,
 		    struct arena *a, struct announce_decision *out)
 {
 	struct announce_service in = {service->svc, service->slices, service->n_slices};
 
 	/* Views are cached, because building one takes time proportional to the node count. */
-	if (!table_find(&s->views, node))
-		table_set(&s->views, node, view_new(s, node));
-	announce_decide(table_find(&s->views, node), &in, a, out);
+	if (!table_find(&cl->views, node))
+		table_set(&cl->views, node, view_new(cl, node));
+	announce_decide(table_find(&cl->views, node), &in, a, out);
 }
 
 /* ---- shared IPs ---- */
@@ -73,25 +73,25 @@ static int precedence_cmp(const void *pa, const void *pb)
 	return announce_precedes(at_b, b->key, at_a, a->key) ? 1 : 0;
 }
 
-struct multimap_list cluster_sharers(struct cluster *s, const char *ip)
+struct multimap_list cluster_sharers(struct cluster *cl, const char *ip)
 {
-	if (s->has_sharers)
-		return multimap_find(&s->sharers, ip);
+	if (cl->has_sharers)
+		return multimap_find(&cl->sharers, ip);
 	const struct cluster_service **sorted =
-		arena_calloc(s->arena, s->n_services + 1, sizeof(void *));
+		arena_calloc(cl->arena, cl->n_services + 1, sizeof(void *));
 
-	for (size_t i = 0; i < s->n_services; i++)
-		sorted[i] = &s->services[i];
-	qsort(sorted, s->n_services, sizeof(void *), precedence_cmp);
-	for (size_t i = 0; i < s->n_services; i++)
+	for (size_t i = 0; i < cl->n_services; i++)
+		sorted[i] = &cl->services[i];
+	qsort(sorted, cl->n_services, sizeof(void *), precedence_cmp);
+	for (size_t i = 0; i < cl->n_services; i++)
 		for (size_t j = 0; j < sorted[i]->svc->ingress.n; j++)
-			multimap_add(&s->sharers, sorted[i]->svc->ingress.items[j], sorted[i]);
-	s->has_sharers = true;
-	return multimap_find(&s->sharers, ip);
+			multimap_add(&cl->sharers, sorted[i]->svc->ingress.items[j], sorted[i]);
+	cl->has_sharers = true;
+	return multimap_find(&cl->sharers, ip);
 }
 
 /* Elects one owner for a shared IP. Returns false if no node can serve all of its Services. */
-static bool elect_shared(struct cluster *s, const char *node, struct multimap_list sharers,
+static bool elect_shared(struct cluster *cl, const char *node, struct multimap_list sharers,
 			 struct announce_l2_ip *ip)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
@@ -104,7 +104,7 @@ static bool elect_shared(struct cluster *s, const char *node, struct multimap_li
 		const char *ns = service->svc->obj.meta.namespace;
 		struct announce_decision d;
 
-		cluster_decide(s, node, service, a, &d);
+		cluster_decide(cl, node, service, a, &d);
 		tenant = shared.n_candidates > 0 ? tenant : ns;
 		for (size_t j = 0; j < d.l2.n_ips; j++)
 			if (ip_eq(&d.ips[j], &ip->ip))
@@ -115,21 +115,21 @@ static bool elect_shared(struct cluster *s, const char *node, struct multimap_li
 	return has_common_node;
 }
 
-bool cluster_elect(struct cluster *s, const char *node, const struct cluster_service *service,
+bool cluster_elect(struct cluster *cl, const char *node, const struct cluster_service *service,
 		   struct arena *a, struct announce_decision *out)
 {
 	bool has_common_node = true;
 
-	cluster_decide(s, node, service, a, out);
+	cluster_decide(cl, node, service, a, out);
 	if (out->l2.n_ips == 0)
 		return true;
 	struct announce_l2_ip *ips = arena_memdup(a, out->l2.ips, out->l2.n_ips * sizeof(*ips));
 
 	for (size_t i = 0; i < out->l2.n_ips; i++) {
-		struct multimap_list sharers = cluster_sharers(s, service->svc->ingress.items[i]);
+		struct multimap_list sharers = cluster_sharers(cl, service->svc->ingress.items[i]);
 
 		if (sharers.n > 1)
-			has_common_node &= elect_shared(s, node, sharers, &ips[i]);
+			has_common_node &= elect_shared(cl, node, sharers, &ips[i]);
 	}
 	out->l2.ips = ips;
 	out->l2.reason = announce_l2_combined_reason(&out->l2);

@@ -43,7 +43,7 @@ static const struct kube_resource self_reviews = {
 
 /* A request in flight, freed by request_finish(). */
 struct request {
-	struct fetch *g;
+	struct fetch *fetch;
 	enum fact fact;
 	struct kube_ref ref;
 	char *labels, *fields;    /* the selectors of a list, or NULL */
@@ -57,45 +57,45 @@ struct request {
 
 static void request_finish(struct request *q)
 {
-	struct fetch *g = q->g;
+	struct fetch *fetch = q->fetch;
 
 	json_object_put(q->list);
 	free(q->labels);
 	free(q->fields);
 	free(q);
-	if (--g->n_in_flight == 0)
-		ev_break(g->loop, EVBREAK_ALL);
+	if (--fetch->n_in_flight == 0)
+		ev_break(fetch->loop, EVBREAK_ALL);
 }
 
-static struct request *request_new(struct fetch *g, enum fact fact)
+static struct request *request_new(struct fetch *fetch, enum fact fact)
 {
 	struct request *q = xcalloc(1, sizeof(*q));
 
-	q->g = g;
+	q->fetch = fetch;
 	q->fact = fact;
-	g->n_in_flight++;
+	fetch->n_in_flight++;
 	return q;
 }
 
 /* All pages of a list show the state at the time of its first page. */
 static void record_server_time(struct request *q, const struct kube_result *r)
 {
-	struct fact_result *k = &q->g->facts->results[q->fact];
+	struct fact_result *res = &q->fetch->facts->results[q->fact];
 
-	if (k->read_at == 0)
-		k->read_at = facts_reply_time(r->date);
+	if (res->read_at == 0)
+		res->read_at = facts_reply_time(r->date);
 }
 
 static void record_error(struct request *q, const struct kube_result *r)
 {
-	struct fact_result *k = &q->g->facts->results[q->fact];
+	struct fact_result *res = &q->fetch->facts->results[q->fact];
 
-	if (r->status == 404 || k->error)
+	if (r->status == 404 || res->error)
 		return;
-	json_object_put(k->value);
-	k->value = NULL;
-	k->forbidden = r->status == 403;
-	k->error = xstrdup(r->message);
+	json_object_put(res->value);
+	res->value = NULL;
+	res->forbidden = r->status == 403;
+	res->error = xstrdup(r->message);
 }
 
 /* ---- objects and lists ---- */
@@ -106,18 +106,18 @@ static void on_object(void *user, const struct kube_result *r)
 
 	record_server_time(q, r);
 	if (r->ok)
-		q->g->facts->results[q->fact].value = json_object_get(r->body);
+		q->fetch->facts->results[q->fact].value = json_object_get(r->body);
 	else
 		record_error(q, r);
 	request_finish(q);
 }
 
-void fetch_object(struct fetch *g, enum fact fact, const char *ns, const char *name)
+void fetch_object(struct fetch *fetch, enum fact fact, const char *ns, const char *name)
 {
-	struct request *q = request_new(g, fact);
+	struct request *q = request_new(fetch, fact);
 
 	q->ref = (struct kube_ref){fact_sources[fact].resource, ns, name, NULL};
-	kube_client_get(g->client, &q->ref, on_object, q);
+	kube_client_get(fetch->client, &q->ref, on_object, q);
 }
 
 static void on_page(void *user, const struct kube_result *r);
@@ -141,17 +141,17 @@ static void fetch_page(struct request *q, const char *token)
 					.on_item = on_item,
 					.protobuf = true};
 
-	kube_client_list(q->g->client, &q->ref, &opt, on_page, q);
+	kube_client_list(q->fetch->client, &q->ref, &opt, on_page, q);
 }
 
-static void add_items(struct fact_result *k, struct json_object *items)
+static void add_items(struct fact_result *res, struct json_object *items)
 {
-	if (k->error)
+	if (res->error)
 		return;
-	if (!k->value)
-		k->value = json_new("{'items':[]}");
+	if (!res->value)
+		res->value = json_new("{'items':[]}");
 	json_for_each (items, item)
-		json_append(kube_json_get(k->value, "items"), "%p", json_object_get(item));
+		json_append(kube_json_get(res->value, "items"), "%p", json_object_get(item));
 }
 
 static void on_page(void *user, const struct kube_result *r)
@@ -187,8 +187,8 @@ static void on_page(void *user, const struct kube_result *r)
 		fetch_page(q, token);
 		return;
 	}
-	q->g->truncated |= *token != '\0';
-	add_items(&q->g->facts->results[q->fact], q->list);
+	q->fetch->truncated |= *token != '\0';
+	add_items(&q->fetch->facts->results[q->fact], q->list);
 	request_finish(q);
 }
 
@@ -199,14 +199,14 @@ static char *copy_selector(const char *selector, const char *fallback)
 	return text ? xstrdup(text) : NULL;
 }
 
-void fetch_list(struct fetch *g, enum fact fact, struct query query)
+void fetch_list(struct fetch *fetch, enum fact fact, struct query query)
 {
 	const struct fact_source *source = &fact_sources[fact];
-	struct request *q = request_new(g, fact);
+	struct request *q = request_new(fetch, fact);
 
-	q->ref =
-		(struct kube_ref){.resource = source->resource,
-				  .ns = query.ns ? query.ns : fact_source_ns(source, g->facts->ns)};
+	q->ref = (struct kube_ref){.resource = source->resource,
+				   .ns = query.ns ? query.ns
+						  : fact_source_ns(source, fetch->facts->ns)};
 	q->labels = copy_selector(query.labels, source->labels);
 	q->fields = copy_selector(query.fields, source->selector);
 	q->keep = query.keep;
@@ -214,24 +214,24 @@ void fetch_list(struct fetch *g, enum fact fact, struct query query)
 	q->list = json_new("[]");
 	/* The watch cache does not paginate, so it could not stop at BGP_STATUSES_MAX items. */
 	q->allow_stale =
-		(query.keep || g->facts->sets & FACTS_ALLOW_STALE) && fact != FACT_BGPSTATUSES;
+		(query.keep || fetch->facts->sets & FACTS_ALLOW_STALE) && fact != FACT_BGPSTATUSES;
 	fetch_page(q, NULL);
 }
 
-void fetch_wait(struct fetch *g)
+void fetch_wait(struct fetch *fetch)
 {
-	if (g->n_in_flight > 0)
-		ev_run(g->loop, 0);
+	if (fetch->n_in_flight > 0)
+		ev_run(fetch->loop, 0);
 }
 
 /* ---- too many ServiceBGPStatuses ---- */
 
 /* Fetches all ServiceBGPStatuses of `n` Services, and records that the list is complete for them.
  */
-static void fetch_statuses_of(struct fetch *g, const struct cluster_service *const *services,
+static void fetch_statuses_of(struct fetch *fetch, const struct cluster_service *const *services,
 			      size_t n)
 {
-	struct fact_result *k = &g->facts->results[FACT_BGPSTATUSES];
+	struct fact_result *res = &fetch->facts->results[FACT_BGPSTATUSES];
 	_cleanup_(buf_fini) struct buf namespaces = {0}, names = {0};
 
 	for (size_t i = 0; i < n; i++) {
@@ -242,29 +242,30 @@ static void fetch_statuses_of(struct fetch *g, const struct cluster_service *con
 		xasprintf(CACHE_LABEL_NAMESPACE " in (%s)," CACHE_LABEL_SERVICE " in (%s)",
 			  buf_str(&namespaces), buf_str(&names));
 
-	g->truncated = false;
-	fetch_list(g, FACT_BGPSTATUSES, (struct query){.labels = labels});
-	fetch_wait(g);
-	for (size_t i = 0; k->value && !g->truncated && i < n; i++)
-		json_set(json_child(k->value, "completeFor", "{}"), "{%s:true}", services[i]->key);
+	fetch->truncated = false;
+	fetch_list(fetch, FACT_BGPSTATUSES, (struct query){.labels = labels});
+	fetch_wait(fetch);
+	for (size_t i = 0; res->value && !fetch->truncated && i < n; i++)
+		json_set(json_child(res->value, "completeFor", "{}"), "{%s:true}",
+			 services[i]->key);
 }
 
 /* Fetches the ServiceBGPStatuses of the Services whose state the truncated list leaves open. */
-static void complete_sample(struct fetch *g)
+static void complete_sample(struct fetch *fetch)
 {
-	struct fact_result *k = &g->facts->results[FACT_BGPSTATUSES];
-	struct cluster *s = cluster_new(g->facts);
+	struct fact_result *res = &fetch->facts->results[FACT_BGPSTATUSES];
+	struct cluster *cl = cluster_new(fetch->facts);
 	const struct cluster_service **open =
-		arena_calloc(s->arena, s->n_services + 1, sizeof(void *));
+		arena_calloc(cl->arena, cl->n_services + 1, sizeof(void *));
 	size_t n = 0;
 
-	for (size_t i = 0; i < s->n_services; i++)
-		if (cluster_lacks_statuses(s, &s->services[i]))
-			open[n++] = &s->services[i];
-	for (size_t i = 0; i < n && k->value && json_count(k->value) < 2 * BGP_STATUSES_MAX;
+	for (size_t i = 0; i < cl->n_services; i++)
+		if (cluster_lacks_statuses(cl, &cl->services[i]))
+			open[n++] = &cl->services[i];
+	for (size_t i = 0; i < n && res->value && json_count(res->value) < 2 * BGP_STATUSES_MAX;
 	     i += NAMES_MAX)
-		fetch_statuses_of(g, open + i, n - i < NAMES_MAX ? n - i : NAMES_MAX);
-	cluster_free(s);
+		fetch_statuses_of(fetch, open + i, n - i < NAMES_MAX ? n - i : NAMES_MAX);
+	cluster_free(cl);
 }
 
 /* ---- RBAC permissions ---- */
@@ -304,21 +305,21 @@ static struct json_object *attributes_of(struct json_object *r)
 	return attributes;
 }
 
-static void review_permission(struct fetch *g, struct json_object *r)
+static void review_permission(struct fetch *fetch, struct json_object *r)
 {
 	const char *account = kube_json_str(r, "account");
-	struct request *q = request_new(g, FACT_COUNT);
+	struct request *q = request_new(fetch, FACT_COUNT);
 	struct json_object *spec = json_new("{'resourceAttributes':%p}", attributes_of(r));
 	_cleanup_(buf_fini) struct buf body = {0};
 
 	q->ref = (struct kube_ref){.resource = *account ? &access_reviews : &self_reviews};
-	q->permission = json_append(g->facts->permissions, "{'account'?:%s, 'permission':%p}",
+	q->permission = json_append(fetch->facts->permissions, "{'account'?:%s, 'permission':%p}",
 				    account, format_permission(r));
 	if (*account) {
 		_cleanup_free_ char *user =
-			xasprintf("system:serviceaccount:%s:%s", g->facts->ns, account);
+			xasprintf("system:serviceaccount:%s:%s", fetch->facts->ns, account);
 		_cleanup_free_ char *ns_group =
-			xasprintf("system:serviceaccounts:%s", g->facts->ns);
+			xasprintf("system:serviceaccounts:%s", fetch->facts->ns);
 
 		json_set(spec,
 			 "{'user':%s, 'groups':['system:serviceaccounts', %s, "
@@ -327,11 +328,11 @@ static void review_permission(struct fetch *g, struct json_object *r)
 	}
 	json_write(&body, "{'apiVersion':'authorization.k8s.io/v1', 'kind':%s, 'spec':%p}",
 		   q->ref.resource->kind, spec);
-	kube_client_create(g->client, &q->ref, buf_str(&body), on_review, q);
+	kube_client_create(fetch->client, &q->ref, buf_str(&body), on_review, q);
 }
 
 /* Checks whether the current user has permission to configure MetalLB. */
-static void review_user_permissions(struct fetch *g)
+static void review_user_permissions(struct fetch *fetch)
 {
 	static const char *const kinds[] = {"ipaddresspools", "l2advertisements",
 					    "bgpadvertisements", "bgppeers"};
@@ -341,9 +342,9 @@ static void review_user_permissions(struct fetch *g)
 		for (size_t v = 0; v < ARRAY_SIZE(verbs); v++) {
 			struct json_object *r = json_new("{'group':'metallb.io', 'resource'?:%s, "
 							 "'verb'?:%s, 'namespace'?:%s}",
-							 kinds[k], verbs[v], g->facts->ns);
+							 kinds[k], verbs[v], fetch->facts->ns);
 
-			review_permission(g, r);
+			review_permission(fetch, r);
 			json_object_put(r);
 		}
 }
@@ -357,26 +358,26 @@ static bool is_rbac_needed(const struct facts *f, const char *file)
 	return strcmp(file, "speaker_management.yaml") != 0 || facts_operator_manages_speakers(f);
 }
 
-static bool review_permissions(struct fetch *g, struct err *err)
+static bool review_permissions(struct fetch *fetch, struct err *err)
 {
 	struct json_object *names =
-		permissions_name_map(workload_find_ours(g->facts, FACT_DEPLOYMENTS),
-				     workload_find_ours(g->facts, FACT_DAEMONSETS));
+		permissions_name_map(workload_find_ours(fetch->facts, FACT_DEPLOYMENTS),
+				     workload_find_ours(fetch->facts, FACT_DAEMONSETS));
 	_cleanup_(buf_fini) struct buf yaml = {0};
 
 	for (size_t i = 0; i < embedded_rbac_n; i++)
-		if (is_rbac_needed(g->facts, embedded_rbac[i].name))
+		if (is_rbac_needed(fetch->facts, embedded_rbac[i].name))
 			buf_printf(&yaml, "%s\n---\n", embedded_rbac[i].text);
 	struct json_object *permissions =
-		permissions_from_rbac(buf_str(&yaml), g->facts->ns, names, err);
+		permissions_from_rbac(buf_str(&yaml), fetch->facts->ns, names, err);
 
 	json_object_put(names);
 	if (!permissions)
 		return false;
 	json_for_each (permissions, permission)
-		review_permission(g, permission);
+		review_permission(fetch, permission);
 	json_object_put(permissions);
-	review_user_permissions(g);
+	review_user_permissions(fetch);
 	return true;
 }
 
@@ -385,34 +386,35 @@ static bool review_permissions(struct fetch *g, struct err *err)
 static void on_probe(void *user, const struct kube_result *r)
 {
 	struct request *q = user;
-	struct fact_result *k = &q->g->facts->results[FACT_WEBHOOK_PROBE];
+	struct fact_result *res = &q->fetch->facts->results[FACT_WEBHOOK_PROBE];
 
 	if (r->status == 0) {
-		k->error = xstrdup(r->message);
+		res->error = xstrdup(r->message);
 	} else {
-		k->value = json_new("{'status':%d, 'message':%s, 'details'?:%p}", r->status,
-				    r->message, json_object_get(kube_json_get(r->body, "details")));
+		res->value =
+			json_new("{'status':%d, 'message':%s, 'details'?:%p}", r->status,
+				 r->message, json_object_get(kube_json_get(r->body, "details")));
 	}
 	request_finish(q);
 }
 
-static void probe_webhook(struct fetch *g)
+static void probe_webhook(struct fetch *fetch)
 {
-	struct request *q = request_new(g, FACT_WEBHOOK_PROBE);
+	struct request *q = request_new(fetch, FACT_WEBHOOK_PROBE);
 	_cleanup_(buf_fini) struct buf body = {0};
 
-	q->ref = (struct kube_ref){.resource = &kube_ipaddresspools, .ns = g->facts->ns};
+	q->ref = (struct kube_ref){.resource = &kube_ipaddresspools, .ns = fetch->facts->ns};
 	json_write(&body,
 		   "{'apiVersion':'metallb.io/v1beta1', 'kind':'IPAddressPool', "
 		   "'metadata':{'name':'doctor-probe', 'namespace':%s}, "
 		   "'spec':{'addresses':['invalid']}}",
-		   g->facts->ns);
-	kube_client_create_dry_run(g->client, &q->ref, buf_str(&body), on_probe, q);
+		   fetch->facts->ns);
+	kube_client_create_dry_run(fetch->client, &q->ref, buf_str(&body), on_probe, q);
 }
 
 /* ---- entry points ---- */
 
-void fetch_sets(struct fetch *g, unsigned sets, uint64_t skipped)
+void fetch_sets(struct fetch *fetch, unsigned sets, uint64_t skipped)
 {
 	for (enum fact fact = 0; fact < FACT_COUNT; fact++) {
 		const struct fact_source *source = &fact_sources[fact];
@@ -420,9 +422,10 @@ void fetch_sets(struct fetch *g, unsigned sets, uint64_t skipped)
 		if (!(source->sets & sets) || skipped & FACT_BIT(fact))
 			continue;
 		if (source->name)
-			fetch_object(g, fact, fact_source_ns(source, g->facts->ns), source->name);
+			fetch_object(fetch, fact, fact_source_ns(source, fetch->facts->ns),
+				     source->name);
 		else
-			fetch_list(g, fact, (struct query){0});
+			fetch_list(fetch, fact, (struct query){0});
 	}
 }
 
@@ -439,16 +442,16 @@ static bool parse_crds(struct json_object *list, struct err *err)
 	return true;
 }
 
-bool fetch_begin(struct fetch *g, struct kube_client *client, const char *ns, unsigned sets,
+bool fetch_begin(struct fetch *fetch, struct kube_client *client, const char *ns, unsigned sets,
 		 struct facts *facts, struct err *err)
 {
 	const struct fact_result *version = &facts->results[FACT_VERSION];
 
-	*g = (struct fetch){.client = client, .loop = kube_client_loop(client), .facts = facts};
+	*fetch = (struct fetch){.client = client, .loop = kube_client_loop(client), .facts = facts};
 	facts->ns = ns;
 	facts->sets = sets;
-	kube_client_get_path(client, "/version", on_object, request_new(g, FACT_VERSION));
-	fetch_wait(g);
+	kube_client_get_path(client, "/version", on_object, request_new(fetch, FACT_VERSION));
+	fetch_wait(fetch);
 	if (!version->value)
 		return err_set(err, "%s",
 			       version->error ? version->error
@@ -460,16 +463,16 @@ bool fetch_begin(struct fetch *g, struct kube_client *client, const char *ns, un
 static bool facts_fetch(struct kube_client *client, const char *ns, unsigned sets,
 			struct facts *facts, struct err *err)
 {
-	struct fetch g;
+	struct fetch fetch;
 
-	if (!fetch_begin(&g, client, ns, sets, facts, err))
+	if (!fetch_begin(&fetch, client, ns, sets, facts, err))
 		return false;
-	fetch_sets(&g, sets, 0);
-	fetch_wait(&g);
-	if (g.truncated && facts->results[FACT_BGPSTATUSES].value) {
+	fetch_sets(&fetch, sets, 0);
+	fetch_wait(&fetch);
+	if (fetch.truncated && facts->results[FACT_BGPSTATUSES].value) {
 		json_set(facts->results[FACT_BGPSTATUSES].value, "{'truncated':true}");
 		if (sets & FACTS_STATUS)
-			complete_sample(&g);
+			complete_sample(&fetch);
 	}
 	if (sets & FACTS_STATUS)
 		facts->results[FACT_VIP].value = vip_poll_once(client);
@@ -477,14 +480,14 @@ static bool facts_fetch(struct kube_client *client, const char *ns, unsigned set
 		return true;
 	facts->permissions = json_new("[]");
 	facts->crds = json_new("[]");
-	if (!parse_crds(facts->crds, err) || !review_permissions(&g, err))
+	if (!parse_crds(facts->crds, err) || !review_permissions(&fetch, err))
 		return false;
-	probe_webhook(&g);
-	fetch_sets(&g,
+	probe_webhook(&fetch);
+	fetch_sets(&fetch,
 		   (facts_have_metallb(facts) ? FACTS_MIGRATION : 0) |
 			   (workload_find_frr_k8s(facts) ? FACTS_FRR_K8S : 0),
 		   0);
-	fetch_wait(&g);
+	fetch_wait(&fetch);
 	return true;
 }
 

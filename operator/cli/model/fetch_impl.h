@@ -24,16 +24,16 @@ struct query {
 	const void *user;
 };
 
-/* Initializes `g` and waits for FACT_VERSION. Returns false and sets `err` if that fails. */
-bool fetch_begin(struct fetch *g, struct kube_client *client, const char *ns, unsigned sets,
+/* Initializes `fetch` and waits for FACT_VERSION. Returns false and sets `err` if that fails. */
+bool fetch_begin(struct fetch *fetch, struct kube_client *client, const char *ns, unsigned sets,
 		 struct facts *facts, struct err *err);
 /* Starts to fetch one object as the fact's value. */
-void fetch_object(struct fetch *g, enum fact fact, const char *ns, const char *name);
+void fetch_object(struct fetch *fetch, enum fact fact, const char *ns, const char *name);
 /* Starts to add objects to the fact's list. If any of its requests fails, the fact has no value. */
-void fetch_list(struct fetch *g, enum fact fact, struct query query);
+void fetch_list(struct fetch *fetch, enum fact fact, struct query query);
 /* Starts to fetch the facts in `sets` (enum fact_set), except those in the mask `skipped`. */
-void fetch_sets(struct fetch *g, unsigned sets, uint64_t skipped);
+void fetch_sets(struct fetch *fetch, unsigned sets, uint64_t skipped);
 /* Blocks until all requests have finished. */
-void fetch_wait(struct fetch *g);
+void fetch_wait(struct fetch *fetch);
 
 #endif

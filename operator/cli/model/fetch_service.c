@@ -70,67 +70,67 @@ static bool is_related(const void *user, json_object *service)
 		json_count(ingress_of(service)) > 0);
 }
 
-static void fetch_slices(struct fetch *g, json_object *service)
+static void fetch_slices(struct fetch *fetch, json_object *service)
 {
 	_cleanup_free_ char *labels =
 		xasprintf("kubernetes.io/service-name=%s", kube_meta_str(service, "name"));
 
-	fetch_list(g, FACT_SLICES,
+	fetch_list(fetch, FACT_SLICES,
 		   (struct query){.ns = kube_meta_str(service, "namespace"), .labels = labels});
 }
 
 /* Another load balancer outside these namespaces is no finding about a Service. */
-static void fetch_workloads(struct fetch *g)
+static void fetch_workloads(struct fetch *fetch)
 {
-	const char *const namespaces[] = {g->facts->ns, "kube-system", "metallb-system"};
+	const char *const namespaces[] = {fetch->facts->ns, "kube-system", "metallb-system"};
 
 	for (size_t i = 0; i < ARRAY_SIZE(namespaces); i++) {
-		if (i > 0 && strcmp(namespaces[i], g->facts->ns) == 0)
+		if (i > 0 && strcmp(namespaces[i], fetch->facts->ns) == 0)
 			continue;
-		fetch_list(g, FACT_DEPLOYMENTS, (struct query){.ns = namespaces[i]});
-		fetch_list(g, FACT_DAEMONSETS, (struct query){.ns = namespaces[i]});
+		fetch_list(fetch, FACT_DEPLOYMENTS, (struct query){.ns = namespaces[i]});
+		fetch_list(fetch, FACT_DAEMONSETS, (struct query){.ns = namespaces[i]});
 	}
 }
 
-static void fetch_narrowed(struct fetch *g, const struct target *t)
+static void fetch_narrowed(struct fetch *fetch, const struct target *t)
 {
-	struct fact_result *services = &g->facts->results[FACT_SERVICES];
+	struct fact_result *services = &fetch->facts->results[FACT_SERVICES];
 	_cleanup_free_ char *statuses =
 		xasprintf(CACHE_LABEL_NAMESPACE "=%s," CACHE_LABEL_SERVICE "=%s", t->ns, t->name);
 	_cleanup_free_ char *events =
 		xasprintf("involvedObject.kind=Service,involvedObject.name=%s", t->name);
 
-	fetch_slices(g, t->service);
-	fetch_list(g, FACT_L2STATUSES, (struct query){.labels = statuses});
-	fetch_list(g, FACT_BGPSTATUSES, (struct query){.labels = statuses});
-	fetch_list(g, FACT_SERVICE_EVENTS, (struct query){.ns = t->ns, .fields = events});
-	fetch_workloads(g);
+	fetch_slices(fetch, t->service);
+	fetch_list(fetch, FACT_L2STATUSES, (struct query){.labels = statuses});
+	fetch_list(fetch, FACT_BGPSTATUSES, (struct query){.labels = statuses});
+	fetch_list(fetch, FACT_SERVICE_EVENTS, (struct query){.ns = t->ns, .fields = events});
+	fetch_workloads(fetch);
 	if (t->needs_prediction)
-		fetch_list(g, FACT_NAMESPACES, (struct query){0});
+		fetch_list(fetch, FACT_NAMESPACES, (struct query){0});
 	if (t->needs_prediction || table_count(&t->ips) > 0)
-		fetch_list(g, FACT_SERVICES, (struct query){.keep = is_related, .user = t});
-	fetch_wait(g);
+		fetch_list(fetch, FACT_SERVICES, (struct query){.keep = is_related, .user = t});
+	fetch_wait(fetch);
 	/* The Services that share a VIP elect its owner together. */
 	json_for_each (services->value, other)
 		if (shares_ip(t, other))
-			fetch_slices(g, other);
-	fetch_wait(g);
+			fetch_slices(fetch, other);
+	fetch_wait(fetch);
 	if (!services->value)
 		services->value = json_new("{'items':[]}");
 	json_append(kube_json_get(services->value, "items"), "%p", json_object_get(t->service));
 }
 
-static bool fetch_service(struct fetch *g, const char *key, struct err *err)
+static bool fetch_service(struct fetch *fetch, const char *key, struct err *err)
 {
-	struct fact_result *services = &g->facts->results[FACT_SERVICES];
+	struct fact_result *services = &fetch->facts->results[FACT_SERVICES];
 	_cleanup_free_ char *copy = xstrdup(key);
 	const char *ns, *name;
 	struct target t;
 
 	kube_key_split(copy, &ns, &name);
 	if (*ns && *name)
-		fetch_object(g, FACT_SERVICES, ns, name);
-	fetch_wait(g);
+		fetch_object(fetch, FACT_SERVICES, ns, name);
+	fetch_wait(fetch);
 	if (services->error)
 		return err_set(err, "%s", services->error);
 	if (!services->value)
@@ -139,10 +139,10 @@ static bool fetch_service(struct fetch *g, const char *key, struct err *err)
 
 	services->value = NULL;
 	target_init(&t, service);
-	fetch_sets(g, g->facts->sets, NARROWED);
-	fetch_narrowed(g, &t);
+	fetch_sets(fetch, fetch->facts->sets, NARROWED);
+	fetch_narrowed(fetch, &t);
 	table_fini(&t.ips);
-	g->facts->results[FACT_VIP].value = vip_poll_once(g->client);
+	fetch->facts->results[FACT_VIP].value = vip_poll_once(fetch->client);
 	return true;
 }
 
@@ -151,9 +151,9 @@ bool facts_load_service(const struct cli_options *opt, const char *key, struct f
 {
 	const unsigned sets = FACTS_STATUS | FACTS_PLAN | FACTS_SECRETS | FACTS_CLOCKS;
 	struct kube_client *client = cli_connect(opt, &facts->kubectl_flags, err);
-	struct fetch g;
-	bool ok = client && fetch_begin(&g, client, opt->ns, sets, facts, err) &&
-		  fetch_service(&g, key, err);
+	struct fetch fetch;
+	bool ok = client && fetch_begin(&fetch, client, opt->ns, sets, facts, err) &&
+		  fetch_service(&fetch, key, err);
 
 	kube_client_free(client);
 	return ok;

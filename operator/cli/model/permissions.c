@@ -14,10 +14,11 @@ struct expansion {
 	const char *ns;
 };
 
-static const char *installed_name(const struct expansion *r, const char *resource, const char *name)
+static const char *installed_name(const struct expansion *ex, const char *resource,
+				  const char *name)
 {
 	_cleanup_free_ char *key = xasprintf("%s/%s", resource, name);
-	const char *other = kube_json_str(r->names, key);
+	const char *other = kube_json_str(ex->names, key);
 
 	return *other ? other : name;
 }
@@ -35,15 +36,15 @@ static const char *text_at(json_object *list, size_t i)
 	return i < json_count(list) ? json_object_get_string(json_item(list, i)) : "";
 }
 
-static const char *installed_ns(const struct expansion *r, const char *ns)
+static const char *installed_ns(const struct expansion *ex, const char *ns)
 {
-	return strcmp(ns, MANIFEST_NS) == 0 ? r->ns : ns;
+	return strcmp(ns, MANIFEST_NS) == 0 ? ex->ns : ns;
 }
 
-static json_object *find_role(const struct expansion *r, const char *kind, const char *ns,
+static json_object *find_role(const struct expansion *ex, const char *kind, const char *ns,
 			      const char *name)
 {
-	json_for_each (r->docs, o) {
+	json_for_each (ex->docs, o) {
 		if (json_is(o, "kind", kind) && strcmp(kube_meta_str(o, "name"), name) == 0 &&
 		    (strcmp(kind, "ClusterRole") == 0 ||
 		     strcmp(kube_meta_str(o, "namespace"), ns) == 0))
@@ -52,21 +53,21 @@ static json_object *find_role(const struct expansion *r, const char *kind, const
 	return NULL;
 }
 
-static void add_permission(struct expansion *r, const char *account, const char *ns,
+static void add_permission(struct expansion *ex, const char *account, const char *ns,
 			   const char *group, const char *resource, const char *verb,
 			   const char *name)
 {
 	const char *slash = strchr(resource, '/');
 	_cleanup_free_ char *plain = xstrndup(resource, strcspn(resource, "/"));
 
-	json_append(r->out,
+	json_append(ex->out,
 		    "{'account':%s, 'verb':%s, 'group':%s, 'resource':%s, 'subresource':%s, "
 		    "'name':%s, 'namespace':%s}",
-		    installed_name(r, "serviceaccounts", account), verb, group, plain,
-		    slash ? slash + 1 : "", installed_name(r, plain, name), ns);
+		    installed_name(ex, "serviceaccounts", account), verb, group, plain,
+		    slash ? slash + 1 : "", installed_name(ex, plain, name), ns);
 }
 
-static void add_rule(struct expansion *r, const char *account, const char *ns, json_object *rule)
+static void add_rule(struct expansion *ex, const char *account, const char *ns, json_object *rule)
 {
 	json_object *groups = kube_json_get(rule, "apiGroups");
 	json_object *resources = kube_json_get(rule, "resources");
@@ -78,21 +79,21 @@ static void add_rule(struct expansion *r, const char *account, const char *ns, j
 		for (size_t i = 0; i < json_count(resources); i++)
 			for (size_t v = 0; v < json_count(verbs); v++)
 				for (size_t n = 0; n < n_names; n++)
-					add_permission(r, account, ns, text_at(groups, g),
+					add_permission(ex, account, ns, text_at(groups, g),
 						       text_at(resources, i), text_at(verbs, v),
 						       text_at(names, n));
 }
 
-static void add_binding(struct expansion *r, json_object *binding)
+static void add_binding(struct expansion *ex, json_object *binding)
 {
 	json_object *ref = kube_json_get(binding, "roleRef");
 	const char *ns = kube_meta_str(binding, "namespace");
 	json_object *role =
-		find_role(r, kube_json_str(ref, "kind"), ns, kube_json_str(ref, "name"));
+		find_role(ex, kube_json_str(ref, "kind"), ns, kube_json_str(ref, "name"));
 
 	json_for_each (kube_json_get(binding, "subjects"), subject)
 		json_for_each (kube_json_get(role, "rules"), rule)
-			add_rule(r, kube_json_str(subject, "name"), installed_ns(r, ns), rule);
+			add_rule(ex, kube_json_str(subject, "name"), installed_ns(ex, ns), rule);
 }
 
 json_object *permissions_name_map(json_object *deployment, json_object *daemonset)
@@ -118,19 +119,19 @@ json_object *permissions_name_map(json_object *deployment, json_object *daemonse
 struct json_object *permissions_from_rbac(const char *yaml, const char *ns,
 					  struct json_object *names, struct err *err)
 {
-	struct expansion r = {json_new("[]"), json_new("[]"), names, ns};
+	struct expansion ex = {json_new("[]"), json_new("[]"), names, ns};
 
-	if (!yaml_parse_stream(yaml, strlen(yaml), collect_document, r.docs, err)) {
-		json_object_put(r.docs);
-		json_object_put(r.out);
+	if (!yaml_parse_stream(yaml, strlen(yaml), collect_document, ex.docs, err)) {
+		json_object_put(ex.docs);
+		json_object_put(ex.out);
 		return NULL;
 	}
-	json_for_each (r.docs, o) {
+	json_for_each (ex.docs, o) {
 		const char *kind = kube_json_str(o, "kind");
 
 		if (strcmp(kind, "RoleBinding") == 0 || strcmp(kind, "ClusterRoleBinding") == 0)
-			add_binding(&r, o);
+			add_binding(&ex, o);
 	}
-	json_object_put(r.docs);
-	return r.out;
+	json_object_put(ex.docs);
+	return ex.out;
 }

@@ -39,10 +39,10 @@ static usec_t parse_time(const char *text)
 
 static struct reported_health *get_node(struct cluster_health *h, const char *name)
 {
-	struct reported_health *n = table_ensure(&h->nodes, name, sizeof(*n));
+	struct reported_health *rh = table_ensure(&h->nodes, name, sizeof(*rh));
 
-	n->name = name;
-	return n;
+	rh->name = name;
+	return rh;
 }
 
 static void add_nodes(struct cluster_health *h, const struct facts *f)
@@ -56,13 +56,13 @@ static void add_nodes(struct cluster_health *h, const struct facts *f)
 	json_for_each (pods, pod) {
 		if (workload_classify(pod, &image) != WORKLOAD_OUR_SPEAKER)
 			continue;
-		struct reported_health *n = get_node(h, pod_target_node(pod));
+		struct reported_health *rh = get_node(h, pod_target_node(pod));
 
 		/* The pods of a deleted Node stay until they are garbage collected. */
-		if (has_all_nodes && !n->node)
+		if (has_all_nodes && !rh->node)
 			continue;
-		if (!n->pod || *kube_meta_str(n->pod, "deletionTimestamp"))
-			n->pod = pod;
+		if (!rh->pod || *kube_meta_str(rh->pod, "deletionTimestamp"))
+			rh->pod = pod;
 	}
 }
 
@@ -73,19 +73,19 @@ static void add_nodes(struct cluster_health *h, const struct facts *f)
 static struct reported_health *add_report(struct cluster_health *h, json_object *state)
 {
 	json_object *report = json_at(state, "status", "health");
-	struct reported_health *n = table_find(&h->nodes, kube_json_str(report, "node"));
+	struct reported_health *rh = table_find(&h->nodes, kube_json_str(report, "node"));
 
-	if (!report || !n || !json_true_condition(n->pod, "Ready"))
+	if (!report || !rh || !json_true_condition(rh->pod, "Ready"))
 		return NULL;
-	n->report = report;
+	rh->report = report;
 	json_for_each (kube_json_get(report, "subnets"), item)
 		if (item && !table_find(&h->subnets, json_object_get_string(item)))
-			table_set(&h->subnets, json_object_get_string(item), n);
-	n->version = strtoull(kube_meta_str(state, "resourceVersion"), NULL, 10);
+			table_set(&h->subnets, json_object_get_string(item), rh);
+	rh->version = strtoull(kube_meta_str(state, "resourceVersion"), NULL, 10);
 	json_for_each (kube_json_get(report, "peers"), peer)
 		if (is_out_of_contact(health_entry_decode(peer)))
 			get_node(h, kube_json_str(peer, "node"))->n_lost_reports++;
-	return n;
+	return rh;
 }
 
 /* ---- merging health reports ---- */
@@ -106,17 +106,17 @@ static int credibility_cmp(const void *pa, const void *pb)
 	return strcmp(a->name, b->name);
 }
 
-static void observe(struct reported_health *n, json_object *observed)
+static void observe(struct reported_health *rh, json_object *observed)
 {
 	struct health_entry entry = health_entry_decode(observed);
 	usec_t since = parse_time(kube_json_str(observed, "lastTransitionTime"));
 
-	if (entry.state == NODE_UNKNOWN || (n->observed && since <= n->since))
+	if (entry.state == NODE_UNKNOWN || (rh->observed && since <= rh->since))
 		return;
-	n->observed = observed;
-	n->entry = entry;
-	n->since = since;
-	n->outdated = is_out_of_contact(entry);
+	rh->observed = observed;
+	rh->entry = entry;
+	rh->since = since;
+	rh->outdated = is_out_of_contact(entry);
 }
 
 static void merge_report(struct cluster_health *h, struct reported_health *author)
@@ -138,18 +138,18 @@ static void merge_report(struct cluster_health *h, struct reported_health *autho
  * node keeps writing to the API server, so this function looks for a report in which the node lost
  * a healthy peer at or after the start of the outage.
  */
-static bool is_partitioned(const struct cluster_health *h, const struct reported_health *n)
+static bool is_partitioned(const struct cluster_health *h, const struct reported_health *rh)
 {
-	json_object *peers = kube_json_get(n->report, "peers");
+	json_object *peers = kube_json_get(rh->report, "peers");
 
-	for (size_t i = 0; is_silent(n->entry) && i < json_count(peers); i++) {
+	for (size_t i = 0; is_silent(rh->entry) && i < json_count(peers); i++) {
 		json_object *peer = json_item(peers, i);
 		const struct reported_health *other =
 			cluster_health_node(h, kube_json_str(peer, "node"));
 		usec_t lost = parse_time(kube_json_str(peer, "lastTransitionTime"));
 
 		if (is_silent(health_entry_decode(peer)) && other->report && !other->outdated &&
-		    lost > n->since - REPORT_LAG && lost > other->since)
+		    lost > rh->since - REPORT_LAG && lost > other->since)
 			return true;
 	}
 	return false;
@@ -175,40 +175,40 @@ static bool starts_normally(const struct facts *f, json_object *pod)
 	return true;
 }
 
-static bool is_replacing(const struct facts *f, const struct reported_health *n)
+static bool is_replacing(const struct facts *f, const struct reported_health *rh)
 {
 	usec_t now = f->now;
-	usec_t created = parse_time(kube_meta_str(n->pod, "creationTimestamp"));
-	usec_t deleted = parse_time(kube_meta_str(n->pod, "deletionTimestamp"));
+	usec_t created = parse_time(kube_meta_str(rh->pod, "creationTimestamp"));
+	usec_t deleted = parse_time(kube_meta_str(rh->pod, "deletionTimestamp"));
 
-	if (!n->observed || n->entry.state == NODE_DOWN)
+	if (!rh->observed || rh->entry.state == NODE_DOWN)
 		return false;
-	if (!n->pod)
-		return n->entry.state != NODE_GOSSIP_ONLY &&
-		       (n->entry.state != NODE_STOPPED || now - n->since < REPORT_LAG);
+	if (!rh->pod)
+		return rh->entry.state != NODE_GOSSIP_ONLY &&
+		       (rh->entry.state != NODE_STOPPED || now - rh->since < REPORT_LAG);
 	if (deleted) /* deletionTimestamp is the end of the termination grace period */
 		return now - deleted < REPORT_LAG;
-	if (now - created > REPLACEMENT_MAX || !starts_normally(f, n->pod))
+	if (now - created > REPLACEMENT_MAX || !starts_normally(f, rh->pod))
 		return false;
-	if (!json_true_condition(n->pod, "Ready"))
+	if (!json_true_condition(rh->pod, "Ready"))
 		return true;
 	/* The new pod is Ready, but the peers' reports or the DaemonSet's status may lag behind. */
-	return is_silent(n->entry) ? n->since <= created + USEC_PER_SEC
-				   : now - n->since < REPORT_LAG;
+	return is_silent(rh->entry) ? rh->since <= created + USEC_PER_SEC
+				    : now - rh->since < REPORT_LAG;
 }
 
-static bool has_failed(const struct reported_health *n)
+static bool has_failed(const struct reported_health *rh)
 {
-	if (!n->pod) /* the node was removed, or is not meant to run a speaker */
+	if (!rh->pod) /* the node was removed, or is not meant to run a speaker */
 		return false;
-	if (n->entry.state == NODE_UNRECOGNIZED)
+	if (rh->entry.state == NODE_UNRECOGNIZED)
 		return true;
-	if (is_silent(n->entry))
-		return !n->replacing;
+	if (is_silent(rh->entry))
+		return !rh->replacing;
 	/* Losing the API server is only a warning: the node still delivers traffic. */
-	if (n->entry.faults == FAULT_API)
+	if (rh->entry.faults == FAULT_API)
 		return false;
-	return n->entry.state == NODE_DEGRADED || (!n->replacing && n->entry.faults);
+	return rh->entry.state == NODE_DEGRADED || (!rh->replacing && rh->entry.faults);
 }
 
 void cluster_health_init(struct cluster_health *h, const struct facts *f)
@@ -228,15 +228,15 @@ void cluster_health_init(struct cluster_health *h, const struct facts *f)
 			merge_report(h, authors[i]);
 	free(authors);
 	table_for_each (&h->nodes, e) {
-		struct reported_health *n = e->value;
+		struct reported_health *rh = e->value;
 
-		n->replacing = is_replacing(f, n);
-		n->partitioned = !n->replacing && is_partitioned(h, n);
-		n->failed = has_failed(n);
-		n->starting = pod_is_starting(f, n->pod) && n->entry.state != NODE_DOWN;
-		if (n->replacing)
+		rh->replacing = is_replacing(f, rh);
+		rh->partitioned = !rh->replacing && is_partitioned(h, rh);
+		rh->failed = has_failed(rh);
+		rh->starting = pod_is_starting(f, rh->pod) && rh->entry.state != NODE_DOWN;
+		if (rh->replacing)
 			h->n_replacing++;
-		if (n->starting)
+		if (rh->starting)
 			h->n_starting++;
 	}
 }
@@ -253,9 +253,9 @@ void cluster_health_fini(struct cluster_health *h)
 const struct reported_health *cluster_health_node(const struct cluster_health *h, const char *name)
 {
 	static const struct reported_health unknown;
-	const struct reported_health *n = table_find(&h->nodes, name);
+	const struct reported_health *rh = table_find(&h->nodes, name);
 
-	return n ? n : &unknown;
+	return rh ? rh : &unknown;
 }
 
 json_object *cluster_health_vip_fault(const struct cluster_health *h, const struct strs *vips,
@@ -279,16 +279,16 @@ json_object *cluster_health_vip_fault(const struct cluster_health *h, const stru
 	return NULL;
 }
 
-bool reported_health_is_silent(const struct reported_health *n)
+bool reported_health_is_silent(const struct reported_health *rh)
 {
-	return is_silent(n->entry) && !n->partitioned && !n->replacing;
+	return is_silent(rh->entry) && !rh->partitioned && !rh->replacing;
 }
 
-const char *reported_health_checks(const struct reported_health *n)
+const char *reported_health_checks(const struct reported_health *rh)
 {
-	if (n->entry.faults & (FAULTS_DATA_PATH | FAULTS_POD_NETWORK))
+	if (rh->entry.faults & (FAULTS_DATA_PATH | FAULTS_POD_NETWORK))
 		return "failing";
-	const char *result = n->outdated ? "" : json_str_at(n->report, "checks", "result");
+	const char *result = rh->outdated ? "" : json_str_at(rh->report, "checks", "result");
 
 	if (strcmp(result, "Passing") == 0)
 		return "passing";
@@ -299,17 +299,17 @@ const char *reported_health_checks(const struct reported_health *n)
 	return *result ? "unavailable" : "";
 }
 
-void reported_health_cause(const struct reported_health *n, struct buf *out)
+void reported_health_cause(const struct reported_health *rh, struct buf *out)
 {
 	/*
 	 * When a peer reports on this node, the "message" field already lists the faults. A node's
 	 * report on itself has no "message", so use "faults".
 	 */
-	const char *reason = kube_json_str(n->observed, "message");
-	json_object *faults = *reason ? NULL : kube_json_get(n->observed, "faults");
+	const char *reason = kube_json_str(rh->observed, "message");
+	json_object *faults = *reason ? NULL : kube_json_get(rh->observed, "faults");
 	size_t start = out->len;
 
-	if (n->partitioned) {
+	if (rh->partitioned) {
 		buf_add_str(out, "its speaker runs but cannot reach its peers, so both sides may "
 				 "announce the same VIPs (split brain)");
 		return;
@@ -318,17 +318,17 @@ void reported_health_cause(const struct reported_health *n, struct buf *out)
 	json_for_each (faults, fault)
 		buf_printf(out, "%s%s", out->len > start ? "; " : "",
 			   kube_json_str(fault, "message"));
-	if (n->entry.state == NODE_UNRECOGNIZED)
+	if (rh->entry.state == NODE_UNRECOGNIZED)
 		buf_printf(out, "%sthis plugin does not know the state",
 			   out->len > start ? "; " : "");
 }
 
-bool reported_health_has_finding(const struct reported_health *n)
+bool reported_health_has_finding(const struct reported_health *rh)
 {
 	/* If the kubelet knows why the speaker is not running, the pod's status is more precise. */
-	bool pod_explains = is_silent(n->entry) && n->entry.state != NODE_DOWN && !n->replacing &&
-			    !json_true_condition(n->pod, "Ready") &&
-			    json_true_condition(n->node, "Ready");
+	bool pod_explains = is_silent(rh->entry) && rh->entry.state != NODE_DOWN &&
+			    !rh->replacing && !json_true_condition(rh->pod, "Ready") &&
+			    json_true_condition(rh->node, "Ready");
 
-	return n->failed && !pod_explains;
+	return rh->failed && !pod_explains;
 }

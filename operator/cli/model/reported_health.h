@@ -50,18 +50,18 @@ json_object *cluster_health_vip_fault(const struct cluster_health *h, const stru
 				      const char *reason);
 
 /* Returns whether the node's speaker is dead or unreachable, although its pod may be Ready. */
-bool reported_health_is_silent(const struct reported_health *n);
+bool reported_health_is_silent(const struct reported_health *rh);
 /*
  * Returns the result of the peers' checks of the node against the canary: "passing", "failing",
  * "unavailable" or "off". Returns "" if the node has no current report.
  */
-const char *reported_health_checks(const struct reported_health *n);
+const char *reported_health_checks(const struct reported_health *rh);
 /* Appends the cause of the node's current health state to `out`. */
-void reported_health_cause(const struct reported_health *n, struct buf *out);
+void reported_health_cause(const struct reported_health *rh, struct buf *out);
 /*
  * Returns whether the "node-health" check reports the node as failed. Other checks call this
  * function to avoid reporting the same failure again.
  */
-bool reported_health_has_finding(const struct reported_health *n);
+bool reported_health_has_finding(const struct reported_health *rh);
 
 #endif

@@ -13,22 +13,22 @@ struct blocker {
 	const char *fix; /* the remedy; NULL for a down session, which check_sessions() reports */
 };
 
-static struct blocker find_blocker(const struct cluster *s, const char *peer, const char *node,
+static struct blocker find_blocker(const struct cluster *cl, const char *peer, const char *node,
 				   const struct ip *ip)
 {
 	_cleanup_free_ char *key = xasprintf("%s %s", peer, node);
-	const struct bgp_session_status *up = table_find(&s->established, key);
-	const struct down_session *down = up ? NULL : cluster_find_down_session(s, peer, node);
-	const struct config_peer *config = config_find_peer(s->config, peer);
-	bool has_frr_k8s = s->settings.backend == BACKEND_FRR_K8S;
-	json_object *unwritten = has_frr_k8s ? table_find(&s->peer_errors, key) : NULL;
+	const struct bgp_session_status *up = table_find(&cl->established, key);
+	const struct down_session *down = up ? NULL : cluster_find_down_session(cl, peer, node);
+	const struct config_peer *config = config_find_peer(cl->config, peer);
+	bool has_frr_k8s = cl->settings.backend == BACKEND_FRR_K8S;
+	json_object *unwritten = has_frr_k8s ? table_find(&cl->peer_errors, key) : NULL;
 	const char *error = "";
 
 	if (up)
 		error = ip->family == IP_V6 ? up->ipv6_error : up->ipv4_error;
 	struct config_peer resolved;
 
-	if (config && cluster_resolve_peer(s, config, node, &resolved, NULL) &&
+	if (config && cluster_resolve_peer(cl, config, node, &resolved, NULL) &&
 	    !config_peer_has_family(&resolved, ip))
 		return (struct blocker){
 			"the session carries only the address family of spec.peerAddress",
@@ -47,21 +47,21 @@ static struct blocker find_blocker(const struct cluster *s, const char *peer, co
 	return (struct blocker){down ? down->error : NULL, NULL};
 }
 
-bool cluster_peer_carries(const struct cluster *s, const struct service *svc, const char *peer,
+bool cluster_peer_carries(const struct cluster *cl, const struct service *svc, const char *peer,
 			  const char *node)
 {
 	struct ip ip;
 
 	for (size_t i = 0; i < svc->ingress.n; i++)
-		if (ip_parse(svc->ingress.items[i], &ip) && !find_blocker(s, peer, node, &ip).why)
+		if (ip_parse(svc->ingress.items[i], &ip) && !find_blocker(cl, peer, node, &ip).why)
 			return true;
 	return false;
 }
 
-static bool explain_unsent(const struct cluster *s, const struct cluster_service *service,
+static bool explain_unsent(const struct cluster *cl, const struct cluster_service *service,
 			   const struct ip *ip, struct buf *why, struct fix *fix)
 {
-	const struct config_pool *pool = config_pool_of(s->config, ip);
+	const struct config_pool *pool = config_pool_of(cl->config, ip);
 	struct blocker found = {0};
 	const char *peer = NULL;
 
@@ -72,7 +72,7 @@ static bool explain_unsent(const struct cluster *s, const struct cluster_service
 			return false;
 		for (size_t k = 0; k < status->peers.n; k++) {
 			struct blocker b =
-				find_blocker(s, status->peers.items[k], status->node, ip);
+				find_blocker(cl, status->peers.items[k], status->node, ip);
 
 			if (!b.why)
 				return false;
@@ -91,14 +91,14 @@ static bool explain_unsent(const struct cluster *s, const struct cluster_service
 	return true;
 }
 
-const char *cluster_unsent_ip(const struct cluster *s, const struct cluster_service *service,
+const char *cluster_unsent_ip(const struct cluster *cl, const struct cluster_service *service,
 			      struct buf *why, struct fix *fix)
 {
 	const struct strs *ips = &service->svc->ingress;
 	struct ip ip;
 
 	for (size_t i = 0; i < ips->n; i++)
-		if (ip_parse(ips->items[i], &ip) && explain_unsent(s, service, &ip, why, fix))
+		if (ip_parse(ips->items[i], &ip) && explain_unsent(cl, service, &ip, why, fix))
 			return ips->items[i];
 	return NULL;
 }
@@ -118,7 +118,7 @@ static bool is_reported(const struct cluster_service *service, const char *peer,
  * Removes from the predicted `route` each node that does not actually advertise the route, and
  * records why in `reasons`. Returns whether any node is left.
  */
-static bool confirm_route(const struct cluster *s, const struct cluster_service *service,
+static bool confirm_route(const struct cluster *cl, const struct cluster_service *service,
 			  json_object *route, json_object *reasons)
 {
 	const char *peer = kube_json_str(route, "peer"), *text = kube_json_str(route, "prefix");
@@ -129,9 +129,9 @@ static bool confirm_route(const struct cluster *s, const struct cluster_service 
 		return false;
 	for (size_t i = 0; i < json_count(nodes);) {
 		const char *node = json_object_get_string(json_item(nodes, i));
-		const char *why = find_blocker(s, peer, node, &prefix.ip).why;
+		const char *why = find_blocker(cl, peer, node, &prefix.ip).why;
 
-		if (!why && cluster_has_bgp_statuses(s, service) &&
+		if (!why && cluster_has_bgp_statuses(cl, service) &&
 		    !is_reported(service, peer, node))
 			why = "the speaker does not report the route";
 		if (!why) {
@@ -147,13 +147,13 @@ static bool confirm_route(const struct cluster *s, const struct cluster_service 
 	return json_count(nodes) > 0;
 }
 
-void cluster_confirm_routes(const struct cluster *s, const struct cluster_service *service,
+void cluster_confirm_routes(const struct cluster *cl, const struct cluster_service *service,
 			    json_object *planned)
 {
 	json_object *routes = kube_json_get(planned, "bgp"),
 		    *reasons = kube_json_get(planned, "bgpReasons");
 
 	for (size_t i = json_count(routes); i-- > 0;)
-		if (!confirm_route(s, service, json_item(routes, i), reasons))
+		if (!confirm_route(cl, service, json_item(routes, i), reasons))
 			json_object_array_del_idx(routes, i, 1);
 }

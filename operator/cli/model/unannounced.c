@@ -44,12 +44,12 @@ static const struct reason {
 };
 
 /* Returns how many speakers to evaluate per Service in order to stay near DECISIONS_MAX. */
-static size_t speakers_to_evaluate(const struct cluster *s)
+static size_t speakers_to_evaluate(const struct cluster *cl)
 {
-	size_t per_service = s->n_unannounced ? DECISIONS_MAX / s->n_unannounced : 0;
+	size_t per_service = cl->n_unannounced ? DECISIONS_MAX / cl->n_unannounced : 0;
 
 	per_service = per_service < NODES_MIN ? NODES_MIN : per_service;
-	return per_service < s->speakers.n ? per_service : s->speakers.n;
+	return per_service < cl->speakers.n ? per_service : cl->speakers.n;
 }
 
 struct evaluation {
@@ -61,77 +61,77 @@ struct evaluation {
 	bool unselected;     /* no advertisement selects the pool */
 };
 
-static void record_reason(struct evaluation *v, enum announce_reason reason, const char *node)
+static void record_reason(struct evaluation *eval, enum announce_reason reason, const char *node)
 {
-	for (size_t i = 0; i < v->rank && i < ARRAY_SIZE(reasons); i++) {
+	for (size_t i = 0; i < eval->rank && i < ARRAY_SIZE(reasons); i++) {
 		if (reasons[i].reason != reason)
 			continue;
-		v->rank = i;
-		v->node = node;
+		eval->rank = i;
+		eval->node = node;
 	}
 }
 
-static bool has_peer(const struct cluster *s, const struct announce_bgp *bgp, const char *node)
+static bool has_peer(const struct cluster *cl, const struct announce_bgp *bgp, const char *node)
 {
 	for (size_t i = 0; i < bgp->n_routes; i++)
-		for (size_t k = 0; k < s->config->n_peers; k++)
-			if (announce_route_is_for(&bgp->routes[i], s->config->peers[k].name) &&
-			    cluster_peer_runs(s, s->config->peers[k].name, node))
+		for (size_t k = 0; k < cl->config->n_peers; k++)
+			if (announce_route_is_for(&bgp->routes[i], cl->config->peers[k].name) &&
+			    cluster_peer_runs(cl, cl->config->peers[k].name, node))
 				return true;
 	return false;
 }
 
-static bool is_dead(const struct cluster *s, const char *node)
+static bool is_dead(const struct cluster *cl, const char *node)
 {
-	return reported_health_is_silent(cluster_health_node(&s->health, node));
+	return reported_health_is_silent(cluster_health_node(&cl->health, node));
 }
 
-static void evaluate_speaker(struct cluster *s, const char *node,
-			     const struct cluster_service *service, struct evaluation *v)
+static void evaluate_speaker(struct cluster *cl, const char *node,
+			     const struct cluster_service *service, struct evaluation *eval)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 	struct announce_decision d;
 
-	cluster_decide(s, node, service, a, &d);
+	cluster_decide(cl, node, service, a, &d);
 	if (d.gate != ANNOUNCE_YES) {
-		record_reason(v, d.gate, node);
+		record_reason(eval, d.gate, node);
 		return;
 	}
-	v->has_peer = v->has_peer || has_peer(s, &d.bgp, node);
+	eval->has_peer = eval->has_peer || has_peer(cl, &d.bgp, node);
 	for (size_t i = 0; i < d.n_ips; i++) {
 		const struct announce_l2_ip *l2 = &d.l2.ips[i];
 
-		if (d.pools[i] && !v->pool) {
-			v->pool = d.pools[i]->name;
-			v->unselected = d.pools[i]->n_l2advs + d.pools[i]->n_bgpadvs == 0;
+		if (d.pools[i] && !eval->pool) {
+			eval->pool = d.pools[i]->name;
+			eval->unselected = d.pools[i]->n_l2advs + d.pools[i]->n_bgpadvs == 0;
 		}
 		if (l2->reason == ANNOUNCE_DEFAULT_GATEWAY ||
 		    d.bgp.reasons[i] == ANNOUNCE_DEFAULT_GATEWAY)
-			v->gateway = service->svc->ingress.items[i];
-		v->l2 |= l2->is_candidate || (l2->winner && !is_dead(s, l2->winner));
-		v->bgp |= d.bgp.reasons[i] == ANNOUNCE_YES;
-		record_reason(v,
+			eval->gateway = service->svc->ingress.items[i];
+		eval->l2 |= l2->is_candidate || (l2->winner && !is_dead(cl, l2->winner));
+		eval->bgp |= d.bgp.reasons[i] == ANNOUNCE_YES;
+		record_reason(eval,
 			      l2->detail == ANNOUNCE_DETAIL_NO_CANDIDATES ? l2->ineligible_reason
 									  : l2->reason,
 			      node);
-		record_reason(v, d.bgp.reasons[i], node);
+		record_reason(eval, d.bgp.reasons[i], node);
 	}
 }
 
-static bool all_nodes_are_excluded(const struct cluster *s)
+static bool all_nodes_are_excluded(const struct cluster *cl)
 {
-	for (size_t i = 0; i < s->n_nodes; i++)
-		if (!labels_get(&s->nodes[i]->obj.meta.labels, ANNOUNCE_EXCLUDE_LABEL))
+	for (size_t i = 0; i < cl->n_nodes; i++)
+		if (!labels_get(&cl->nodes[i]->obj.meta.labels, ANNOUNCE_EXCLUDE_LABEL))
 			return false;
 	return true;
 }
 
-static void explain_unselected(const struct cluster *s, const char *pool, struct buf *why,
+static void explain_unselected(const struct cluster *cl, const char *pool, struct buf *why,
 			       struct fix *fix)
 {
 	buf_printf(why, "no L2Advertisement or BGPAdvertisement selects pool %s", pool);
-	for (size_t i = 0; i < s->report->n_findings; i++) {
-		const struct config_finding *f = &s->report->findings[i];
+	for (size_t i = 0; i < cl->report->n_findings; i++) {
+		const struct config_finding *f = &cl->report->findings[i];
 
 		if (!f->obj || f->severity == FINDING_WARNING ||
 		    (f->obj->kind != API_L2ADVERTISEMENT && f->obj->kind != API_BGPADVERTISEMENT))
@@ -147,30 +147,30 @@ static void explain_unselected(const struct cluster *s, const char *pool, struct
 		   pool);
 }
 
-const char *cluster_unannounced_ip(const struct cluster *s, const struct cluster_service *service,
+const char *cluster_unannounced_ip(const struct cluster *cl, const struct cluster_service *service,
 				   struct buf *why, struct fix *fix)
 {
 	const struct strs *ips = &service->svc->ingress;
 	bool known =
-		cluster_has_full_list(s, FACT_L2ADVS) && cluster_has_full_list(s, FACT_BGPADVS);
+		cluster_has_full_list(cl, FACT_L2ADVS) && cluster_has_full_list(cl, FACT_BGPADVS);
 	struct ip ip;
 
 	for (size_t i = 0; known && ips->n > 1 && i < ips->n; i++) {
 		const struct config_pool *pool =
-			ip_parse(ips->items[i], &ip) ? config_pool_of(s->config, &ip) : NULL;
+			ip_parse(ips->items[i], &ip) ? config_pool_of(cl->config, &ip) : NULL;
 
 		if (pool && pool->n_l2advs + pool->n_bgpadvs == 0) {
-			explain_unselected(s, pool->name, why, fix);
+			explain_unselected(cl, pool->name, why, fix);
 			return ips->items[i];
 		}
 	}
-	return cluster_unsent_ip(s, service, why, fix);
+	return cluster_unsent_ip(cl, service, why, fix);
 }
 
-static void explain_reason(const struct cluster *s, const struct reason *r, const char *node,
+static void explain_reason(const struct cluster *cl, const struct reason *r, const char *node,
 			   struct buf *why, struct fix *fix)
 {
-	const char *flags = s->f->kubectl_flags;
+	const char *flags = cl->f->kubectl_flags;
 
 	buf_add_str(why, r->why);
 	buf_add_str(&fix->text, r->fix);
@@ -180,23 +180,23 @@ static void explain_reason(const struct cluster *s, const struct reason *r, cons
 		return;
 	fix_suggest(fix, flags, "kubectl label node %s " ANNOUNCE_EXCLUDE_LABEL "-", node);
 	/* Some distributions, such as Talos, restore the label. */
-	if (all_nodes_are_excluded(s))
+	if (all_nodes_are_excluded(cl))
 		buf_add_str(&fix->text,
 			    "set speaker.ignoreExcludeLB (Helm) or speakerConfig.ignoreExcludeLB "
 			    "(MetalLB resource) to true, or remove the label");
 }
 
 /* Explains a Service that should be announced but that no speaker reports as announced. */
-static bool explain_unreported(const struct cluster *s, const struct cluster_service *service,
-			       const struct evaluation *v, struct buf *why, struct fix *fix)
+static bool explain_unreported(const struct cluster *cl, const struct cluster_service *service,
+			       const struct evaluation *eval, struct buf *why, struct fix *fix)
 {
-	json_object *in_use = cluster_health_vip_fault(&s->health, &service->svc->ingress,
+	json_object *in_use = cluster_health_vip_fault(&cl->health, &service->svc->ingress,
 						       VIP_REASON_ADDRESS_IN_USE);
-	json_object *missing = cluster_health_vip_fault(&s->health, &service->svc->ingress,
+	json_object *missing = cluster_health_vip_fault(&cl->health, &service->svc->ingress,
 							VIP_REASON_NO_INTERFACE);
 
-	if (v->gateway) {
-		buf_printf(why, "%s is the nodes' default gateway", v->gateway);
+	if (eval->gateway) {
+		buf_printf(why, "%s is the nodes' default gateway", eval->gateway);
 		buf_add_str(&fix->text,
 			    "list the IP in spec.avoidAddresses, and recreate the Service");
 	} else if (in_use) {
@@ -207,22 +207,22 @@ static bool explain_unreported(const struct cluster *s, const struct cluster_ser
 		buf_add_str(why, kube_json_str(missing, "message"));
 		buf_add_str(&fix->text, "correct spec.interfaces of the L2Advertisement");
 	} else if (service->n_announcements > 0) {
-		if (cluster_unsent_ip(s, service, why, fix))
+		if (cluster_unsent_ip(cl, service, why, fix))
 			return true;
 		buf_add_str(why, "only BGPAdvertisements select it, and all sessions are down");
 		buf_add_str(&fix->text, "bring up the BGP sessions");
-	} else if (!v->l2 && s->config->n_peers == 0) {
+	} else if (!eval->l2 && cl->config->n_peers == 0) {
 		buf_add_str(why, "only BGPAdvertisements select it, and there is no valid BGPPeer");
 		buf_add_str(&fix->text, "create a BGPPeer, or an L2Advertisement");
-	} else if (!v->l2 && v->bgp && !v->has_peer) {
+	} else if (!eval->l2 && eval->bgp && !eval->has_peer) {
 		buf_add_str(why, "its BGPAdvertisements select no BGPPeer that runs on its nodes");
 		buf_add_str(&fix->text,
 			    "check spec.peers of the BGPAdvertisement and spec.nodeSelectors "
 			    "of the BGPPeer");
-	} else if (s->health.omits_vip_faults) {
+	} else if (cl->health.omits_vip_faults) {
 		buf_add_str(why, "its owner has more VIPs with faults than it can list");
 		buf_add_str(&fix->text, "correct the faults that are reported for the other VIPs");
-	} else if (s->health.n_replacing > 0) {
+	} else if (cl->health.n_replacing > 0) {
 		buf_add_str(why, "a speaker pod is being replaced");
 		return false;
 	} else if (service->is_new) {
@@ -230,89 +230,89 @@ static bool explain_unreported(const struct cluster *s, const struct cluster_ser
 		return false;
 	} else {
 		buf_add_str(why, "eligible speakers exist, but none reports announcing it");
-		fix_suggest(fix, s->f->kubectl_flags,
+		fix_suggest(fix, cl->f->kubectl_flags,
 			    "kubectl -n %s logs -l component=speaker --prefix --tail=100",
-			    s->f->ns);
+			    cl->f->ns);
 	}
 	return true;
 }
 
 /* Returns whether a speaker is starting or being replaced on a node with one of the Service's pods.
  */
-static bool awaits_speaker(const struct cluster *s, const struct cluster_service *service)
+static bool awaits_speaker(const struct cluster *cl, const struct cluster_service *service)
 {
-	table_for_each (&s->health.nodes, e) {
-		const struct reported_health *n = e->value;
+	table_for_each (&cl->health.nodes, e) {
+		const struct reported_health *rh = e->value;
 
-		if ((n->starting || n->replacing) && cluster_has_endpoint(service, n->name))
+		if ((rh->starting || rh->replacing) && cluster_has_endpoint(service, rh->name))
 			return true;
 	}
 	return false;
 }
 
 /* Returns a live node that has one of the Service's pods but no Ready speaker, or NULL. */
-static const char *node_without_speaker(const struct cluster *s,
+static const char *node_without_speaker(const struct cluster *cl,
 					const struct cluster_service *service)
 {
 	for (size_t i = 0; i < service->n_slices; i++)
 		slice_for_each (service->slices[i], ep)
 			if (announce_endpoint_is_serving(&ep) &&
-			    table_find(&s->node_by_name, ep.node_name) &&
-			    !cluster_has_speaker(s, ep.node_name) && !is_dead(s, ep.node_name))
+			    table_find(&cl->node_by_name, ep.node_name) &&
+			    !cluster_has_speaker(cl, ep.node_name) && !is_dead(cl, ep.node_name))
 				return ep.node_name;
 	return NULL;
 }
 
-bool cluster_explain_unannounced(struct cluster *s, const struct cluster_service *service,
+bool cluster_explain_unannounced(struct cluster *cl, const struct cluster_service *service,
 				 struct buf *why, struct fix *fix)
 {
-	struct evaluation v = {.rank = ARRAY_SIZE(reasons)};
-	size_t n = speakers_to_evaluate(s);
+	struct evaluation eval = {.rank = ARRAY_SIZE(reasons)};
+	size_t n = speakers_to_evaluate(cl);
 	bool local = strcmp(service->svc->external_traffic_policy, "Local") == 0;
 
-	if (s->speakers.n == 0 && s->health.n_starting > 0) {
+	if (cl->speakers.n == 0 && cl->health.n_starting > 0) {
 		buf_add_str(why, "the speakers are starting");
 		return false;
 	}
-	if (s->docs.has_pod_list && s->speakers.n == 0) {
-		json_object *speakers = workload_find_ours(s->f, FACT_DAEMONSETS);
-		const char *failure = workload_create_failure(s->f, speakers, fix);
+	if (cl->docs.has_pod_list && cl->speakers.n == 0) {
+		json_object *speakers = workload_find_ours(cl->f, FACT_DAEMONSETS);
+		const char *failure = workload_create_failure(cl->f, speakers, fix);
 
 		buf_add_str(why, "no speaker is Ready");
 		if (failure)
 			buf_printf(why, ": %s", failure);
 		else
-			fix_suggest(fix, s->f->kubectl_flags,
-				    "kubectl -n %s get pods -l component=speaker", s->f->ns);
+			fix_suggest(fix, cl->f->kubectl_flags,
+				    "kubectl -n %s get pods -l component=speaker", cl->f->ns);
 		return true;
 	}
-	if (facts_unread(s->f) & FACT_BITS_CONFIG) {
+	if (facts_unread(cl->f) & FACT_BITS_CONFIG) {
 		buf_add_str(why,
 			    "the cause is unknown, because the configuration could not be read");
 		return !service->is_new;
 	}
 	/* Do not blame a node that could not serve the Service anyway. */
-	for (size_t i = 0; i < s->speakers.n && n > 0; i++) {
-		const char *node = s->speakers.items[i];
+	for (size_t i = 0; i < cl->speakers.n && n > 0; i++) {
+		const char *node = cl->speakers.items[i];
 
-		if (is_dead(s, node) || (local && !cluster_has_endpoint(service, node)))
+		if (is_dead(cl, node) || (local && !cluster_has_endpoint(service, node)))
 			continue;
-		evaluate_speaker(s, node, service, &v);
+		evaluate_speaker(cl, node, service, &eval);
 		n--;
 	}
-	if (local && !v.pool && awaits_speaker(s, service)) {
+	if (local && !eval.pool && awaits_speaker(cl, service)) {
 		buf_add_str(why, "the speaker on the node of its pods is starting");
 		return false;
 	}
 	if (local)
-		record_reason(&v, ANNOUNCE_NO_LOCAL_ENDPOINTS, NULL);
-	const char *uncovered = node_without_speaker(s, service);
+		record_reason(&eval, ANNOUNCE_NO_LOCAL_ENDPOINTS, NULL);
+	const char *uncovered = node_without_speaker(cl, service);
 
-	if (v.unselected) {
-		explain_unselected(s, v.pool, why, fix);
-	} else if (v.l2 || v.bgp || v.gateway || v.rank == ARRAY_SIZE(reasons)) {
-		return explain_unreported(s, service, &v, why, fix);
-	} else if (reasons[v.rank].reason == ANNOUNCE_NO_LOCAL_ENDPOINTS && uncovered) {
+	if (eval.unselected) {
+		explain_unselected(cl, eval.pool, why, fix);
+	} else if (eval.l2 || eval.bgp || eval.gateway || eval.rank == ARRAY_SIZE(reasons)) {
+		return explain_unreported(cl, service, &eval, why, fix);
+	} else if (reasons[eval.rank].reason == ANNOUNCE_NO_LOCAL_ENDPOINTS && uncovered) {
 		buf_printf(why,
 			   "externalTrafficPolicy is Local, and node %s has a ready pod but no "
 			   "Ready speaker",
@@ -320,17 +320,17 @@ bool cluster_explain_unannounced(struct cluster *s, const struct cluster_service
 		buf_add_str(&fix->text, "run a pod on a node with a speaker, or check the "
 					"speakers' pods, node selector and tolerations");
 	} else {
-		explain_reason(s, &reasons[v.rank], v.node, why, fix);
+		explain_reason(cl, &reasons[eval.rank], eval.node, why, fix);
 	}
 	return true;
 }
 
-void cluster_explain_move(const struct cluster *s, const char *from, struct buf *why)
+void cluster_explain_move(const struct cluster *cl, const char *from, struct buf *why)
 {
-	const struct reported_health *n = cluster_health_node(&s->health, from);
+	const struct reported_health *rh = cluster_health_node(&cl->health, from);
 
-	if (n->failed)
-		reported_health_cause(n, why);
-	else if (n->name && !cluster_has_speaker(s, from))
+	if (rh->failed)
+		reported_health_cause(rh, why);
+	else if (rh->name && !cluster_has_speaker(cl, from))
 		buf_printf(why, "the speaker on %s is not Ready", from);
 }

@@ -138,30 +138,30 @@ static struct json_object *list_of(const struct kube_store *store)
 
 static void source_read(struct fact_watch_source *s)
 {
-	struct fact_result *k = &s->w->facts.results[s->fact];
+	struct fact_result *res = &s->w->facts.results[s->fact];
 	const struct kube_store *store = kube_informer_store(s->informer);
 	const char *error = kube_informer_error(s->informer);
 	size_t first = 0;
 
 	if (!kube_informer_is_synced(s->informer)) {
-		if (k->value) /* keep the old value while resyncing after a reconnect */
+		if (res->value) /* keep the old value while resyncing after a reconnect */
 			return;
-		free(k->error);
-		k->forbidden = kube_informer_is_forbidden(s->informer);
-		k->error = NULL;
+		free(res->error);
+		res->forbidden = kube_informer_is_forbidden(s->informer);
+		res->error = NULL;
 		if (!kube_informer_is_not_served(s->informer))
-			k->error = xstrdup(error ? error : "not synced yet");
+			res->error = xstrdup(error ? error : "not synced yet");
 		return;
 	}
 	if (!s->changed)
 		return;
 	s->changed = false;
-	free(k->error);
-	json_object_put(k->value);
-	k->error = NULL;
-	k->forbidden = false;
-	k->value = s->source->name ? json_object_get(kube_store_next(store, &first, NULL))
-				   : list_of(store);
+	free(res->error);
+	json_object_put(res->value);
+	res->error = NULL;
+	res->forbidden = false;
+	res->value = s->source->name ? json_object_get(kube_store_next(store, &first, NULL))
+				     : list_of(store);
 }
 
 /* ---- the operator's Lease ---- */
@@ -173,14 +173,14 @@ static void source_read(struct fact_watch_source *s)
 static void on_lease(void *user, const struct kube_result *r)
 {
 	struct fact_watch *w = user;
-	struct fact_result *k = &w->facts.results[FACT_LEASE];
+	struct fact_result *res = &w->facts.results[FACT_LEASE];
 
 	w->lease_call = NULL;
 	w->lease_was_answered = true;
 	w->lease_failed = r->status == 0;
-	json_object_put(k->value);
-	free(k->error);
-	*k = (struct fact_result){
+	json_object_put(res->value);
+	free(res->error);
+	*res = (struct fact_result){
 		.value = r->ok ? json_object_get(r->body) : NULL,
 		.error = r->ok || r->status == 404 ? NULL : xstrdup(r->message),
 		.forbidden = r->status == 403,

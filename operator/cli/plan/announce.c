@@ -99,7 +99,7 @@ static void add_family_reason(json_object *reasons, const struct prefix *prefix,
  * Adds the node's routes to "bgp" or "peerErrors" in `out`, and sets announced[i] for each IP that
  * a route covers.
  */
-static void add_bgp(const struct cluster *s, struct arena *a, const struct announce_decision *d,
+static void add_bgp(const struct cluster *cl, struct arena *a, const struct announce_decision *d,
 		    const struct node *node, json_object *out, json_object *reasons,
 		    bool *announced)
 {
@@ -108,8 +108,8 @@ static void add_bgp(const struct cluster *s, struct arena *a, const struct annou
 
 	for (size_t i = 0; i < d->bgp.n_routes; i++)
 		routes[i] = &d->bgp.routes[i];
-	for (size_t i = 0; i < s->config->n_peers; i++) {
-		const struct config_peer *peer = &s->config->peers[i];
+	for (size_t i = 0; i < cl->config->n_peers; i++) {
+		const struct config_peer *peer = &cl->config->peers[i];
 		const struct announce_path *paths;
 		struct config_peer resolved;
 		struct err err;
@@ -119,7 +119,8 @@ static void add_bgp(const struct cluster *s, struct arena *a, const struct annou
 			continue;
 		paths = announce_paths_build(routes, d->bgp.n_routes, peer->name, a, &n);
 		has_peer |= n > 0;
-		if (n > 0 && !cluster_resolve_peer(s, peer, node->obj.meta.name, &resolved, &err)) {
+		if (n > 0 &&
+		    !cluster_resolve_peer(cl, peer, node->obj.meta.name, &resolved, &err)) {
 			err_wrap(&err, "BGPPeer %s", peer->name);
 			add_reason(json_child(out, "peerErrors", "{}"), err.msg,
 				   node->obj.meta.name);
@@ -144,19 +145,19 @@ static void add_bgp(const struct cluster *s, struct arena *a, const struct annou
 }
 
 /* Returns the "namespace/name" of each other Service that shares an IP with `service`. */
-static json_object *sharers_json(struct cluster *s, const struct cluster_service *service)
+static json_object *sharers_json(struct cluster *cl, const struct cluster_service *service)
 {
 	const struct strs *ingress = &service->svc->ingress;
 	_cleanup_(table_fini) struct table seen = {0};
 	json_object *names = json_new("[]");
 
 	for (size_t i = 0; i < ingress->n; i++) {
-		struct multimap_list list = cluster_sharers(s, ingress->items[i]);
+		struct multimap_list list = cluster_sharers(cl, ingress->items[i]);
 
 		for (size_t j = 0; *ingress->items[i] && j < list.n; j++) {
 			const struct cluster_service *other = list.items[j];
 
-			if (other != service && !table_set(&seen, other->key, s))
+			if (other != service && !table_set(&seen, other->key, cl))
 				json_append(names, "%s", other->key);
 		}
 	}
@@ -253,36 +254,36 @@ static json_object *unannounced_json(const struct strs *ingress, const bool *ann
 	return list;
 }
 
-void plan_announce(struct cluster *s, const struct cluster_service *service, json_object *out)
+void plan_announce(struct cluster *cl, const struct cluster_service *service, json_object *out)
 {
 	static const char no_speaker[] = "the node has no Ready speaker";
-	_cleanup_(json_putp) json_object *others = sharers_json(s, service);
+	_cleanup_(json_putp) json_object *others = sharers_json(cl, service);
 	json_object *l2 = json_new("[]"), *bgp = json_new("[]");
 	struct protocol_reasons reasons = {json_new("{}"), json_new("{}")};
 	const struct strs *ingress = &service->svc->ingress;
 	bool has_common_node = true,
-	     *announced = arena_calloc(s->arena, ingress->n, sizeof(*announced));
+	     *announced = arena_calloc(cl->arena, ingress->n, sizeof(*announced));
 
 	json_set(out, "{'layer2':%p, 'layer2Reasons':%p, 'bgp':%p, 'bgpReasons':%p}", l2,
 		 reasons.l2, bgp, reasons.bgp);
-	for (size_t i = 0; i < s->n_nodes; i++) {
+	for (size_t i = 0; i < cl->n_nodes; i++) {
 		_cleanup_(arena_freep) struct arena *a = arena_new();
-		const char *node = s->nodes[i]->obj.meta.name;
+		const char *node = cl->nodes[i]->obj.meta.name;
 		struct announce_decision d;
 
-		if (!cluster_has_speaker(s, node)) {
+		if (!cluster_has_speaker(cl, node)) {
 			add_reason(reasons.l2, no_speaker, node);
 			add_reason(reasons.bgp, no_speaker, node);
 			continue;
 		}
-		has_common_node &= cluster_elect(s, node, service, a, &d);
+		has_common_node &= cluster_elect(cl, node, service, a, &d);
 		keep_owners(service, node, a, &d.l2);
 		add_l2(&d, node, l2, announced);
-		add_bgp(s, a, &d, s->nodes[i], out, reasons.bgp, announced);
+		add_bgp(cl, a, &d, cl->nodes[i], out, reasons.bgp, announced);
 		add_reasons(&d, node, &reasons);
 	}
 	json_set(out, "{'unannounced':%p}", unannounced_json(ingress, announced));
-	add_return_paths(s->config, ingress, out);
+	add_return_paths(cl->config, ingress, out);
 	if (json_count(others) == 0)
 		return;
 	json_set(out, "{'sharesWith':%p, 'electedTogether':%p}", json_object_get(others),

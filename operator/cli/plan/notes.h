@@ -8,8 +8,8 @@
 
 #include "operator/cli/model/cluster.h"
 
-/* Adds the errors, warnings and notes to s->docs.findings. */
-void notes_find(struct cluster *s);
+/* Adds the errors, warnings and notes to cl->docs.findings. */
+void notes_find(struct cluster *cl);
 /* Describes an unknown annotation with one of our prefixes, or returns NULL. The caller frees it.
  */
 char *notes_check_annotation(const char *key);

@@ -135,10 +135,10 @@ static json_object *load(const struct cli_options *opt, char *const *paths, size
 		terminal_fail(err.msg);
 		return NULL;
 	}
-	struct cluster *s = cluster_build(f, &docs, opt);
-	json_object *plan = plan_build(s, NULL, clock_wall());
+	struct cluster *cl = cluster_build(f, &docs, opt);
+	json_object *plan = plan_build(cl, NULL, clock_wall());
 
-	cluster_free(s);
+	cluster_free(cl);
 	return plan;
 }
 

@@ -21,9 +21,9 @@
  * unless it is NULL. `wall` is the current wall-clock time. Gives the model's Services their
  * predicted IPs, so read their actual state first.
  */
-json_object *plan_build(struct cluster *s, const struct cluster_service *only, usec_t wall);
+json_object *plan_build(struct cluster *cl, const struct cluster_service *only, usec_t wall);
 /* Adds the Service's layer 2 and BGP announcements to its prediction. Part of plan_build(). */
-void plan_announce(struct cluster *s, const struct cluster_service *service, json_object *out);
+void plan_announce(struct cluster *cl, const struct cluster_service *service, json_object *out);
 
 /* Returns whether some, but not all, of the Service's IPs are announced. */
 bool plan_is_partial(json_object *svc);

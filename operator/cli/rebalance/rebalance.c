@@ -33,26 +33,26 @@ static const char *current_owner(struct api_client *c, const char *ns, const str
 }
 
 /* Requests a re-election, and waits for a new owner. Returns whether the Service moved. */
-static bool reelect(struct api_client *c, const struct cluster *s, struct owned_service *h)
+static bool reelect(struct api_client *c, const struct cluster *cl, struct owned_service *owned)
 {
-	const struct meta *meta = &h->service->svc->obj.meta;
+	const struct meta *meta = &owned->service->svc->obj.meta;
 	usec_t end = clock_now() + MOVE_TIMEOUT;
 	char time[32];
 	_cleanup_(buf_fini) struct buf body = {0};
 
 	json_write(&body, "{'metadata':{'annotations':{%s:%s}}}", ANNOTATION_REELECT,
 		   clock_format_rfc3339(clock_wall(), time));
-	h->movable = false;
+	owned->movable = false;
 	if (!api_client_patch(c, &kube_services, meta->namespace, meta->name, buf_str(&body)))
 		return false;
 	while (clock_now() < end) {
 		usleep(POLL_INTERVAL_US);
-		const char *now = current_owner(c, s->f->ns, meta);
+		const char *now = current_owner(c, cl->f->ns, meta);
 
-		if (!*now || strcmp(now, h->node) == 0)
+		if (!*now || strcmp(now, owned->node) == 0)
 			continue;
-		terminal_printf(stdout, "%s: %s -> %s\n", h->service->key, h->node, now);
-		h->node = arena_strdup(s->arena, now);
+		terminal_printf(stdout, "%s: %s -> %s\n", owned->service->key, owned->node, now);
+		owned->node = arena_strdup(cl->arena, now);
 		return true;
 	}
 	return false;
@@ -62,22 +62,22 @@ int cli_rebalance(const struct cli_options *opt)
 {
 	_cleanup_(api_client_fini) struct api_client c = {0};
 	_cleanup_(facts_fini) struct facts facts = {0};
-	struct rebalance_plan b;
+	struct rebalance_plan plan;
 	size_t n = 0;
 
 	if (!api_client_init(&c, opt) || !facts_load_for_plan(opt, 0, &facts, &c.err))
 		return terminal_fail(c.err.msg);
 	if (facts.results[FACT_L2STATUSES].error)
 		return terminal_fail(facts.results[FACT_L2STATUSES].error);
-	struct cluster *s = cluster_new(&facts);
+	struct cluster *cl = cluster_new(&facts);
 
-	rebalance_plan_init(&b, s);
+	rebalance_plan_init(&plan, cl);
 	c.ok = true;
-	for (struct owned_service *next; c.ok && (next = rebalance_plan_next(&b));)
-		if (reelect(&c, s, next))
+	for (struct owned_service *next; c.ok && (next = rebalance_plan_next(&plan));)
+		if (reelect(&c, cl, next))
 			n++;
-	table_fini(&b.shares);
-	cluster_free(s);
+	table_fini(&plan.shares);
+	cluster_free(cl);
 	if (!c.ok)
 		return terminal_fail(c.err.msg);
 	terminal_printf(stdout, "%zu Service%s moved\n", n, n == 1 ? "" : "s");

@@ -21,12 +21,12 @@ struct rebalance_plan {
 	struct table shares; /* node name -> double: its fair share of the VIPs that it can own */
 };
 
-/* Reads the current owners. Free the result with table_fini(&b->shares). */
-void rebalance_plan_init(struct rebalance_plan *b, struct cluster *s);
+/* Reads the current owners. Free the result with table_fini(&plan->shares). */
+void rebalance_plan_init(struct rebalance_plan *plan, struct cluster *cl);
 /*
  * Returns the next movable Service, preferring the node with the most VIPs. Returns NULL if no node
  * with such a Service exceeds its fair share, rounded up.
  */
-struct owned_service *rebalance_plan_next(const struct rebalance_plan *b);
+struct owned_service *rebalance_plan_next(const struct rebalance_plan *plan);
 
 #endif

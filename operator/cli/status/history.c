@@ -72,17 +72,17 @@ static void record_move(struct move_history *m, usec_t at, const struct meta *me
 }
 
 /* Fills in the reasons for recent moves from the speakers' Events, which arrive slightly later. */
-static void fill_reasons(struct move_history *m, const struct cluster *s)
+static void fill_reasons(struct move_history *m, const struct cluster *cl)
 {
 	for (size_t i = json_count(m->list); i-- > 0;) {
 		json_object *o = json_item(m->list, i);
 		const struct cluster_service *service = cluster_find_service(
-			s, kube_json_str(o, "namespace"), kube_json_str(o, "name"));
+			cl, kube_json_str(o, "namespace"), kube_json_str(o, "name"));
 		struct owner_change move;
 		usec_t at;
 
 		if (!clock_parse_rfc3339(kube_json_str(o, "at"), &at) ||
-		    s->f->now - at > REASON_WAIT)
+		    cl->f->now - at > REASON_WAIT)
 			return;
 		if (*kube_json_str(o, "from") &&
 		    cluster_last_move(service, kube_json_str(o, "to"), at, &move) &&
@@ -100,21 +100,21 @@ static int by_time(const void *a, const void *b)
 	return strcmp(kube_json_str(x, "lastTimestamp"), kube_json_str(y, "lastTimestamp"));
 }
 
-static json_object *assignments(const struct cluster *s)
+static json_object *assignments(const struct cluster *cl)
 {
 	json_object *list = json_new("[]");
 
-	for (size_t i = 0; i < s->n_services; i++)
-		json_for_each (s->services[i].events, e)
+	for (size_t i = 0; i < cl->n_services; i++)
+		json_for_each (cl->services[i].events, e)
 			if (event_is_l2_assignment(e))
 				json_append(list, "%p", json_object_get(e));
 	json_object_array_sort(list, by_time);
 	return list;
 }
 
-static void load_from_events(struct move_history *m, const struct cluster *s)
+static void load_from_events(struct move_history *m, const struct cluster *cl)
 {
-	json_object *list = assignments(s);
+	json_object *list = assignments(cl);
 	_cleanup_(table_fini) struct table last = {0};
 
 	json_for_each (list, e) {
@@ -160,57 +160,57 @@ static char *nodes_of(const struct cluster_service *service)
 }
 
 /* Records that a Service has had no owner for GAP_MAX. Shorter gaps are a normal part of a move. */
-static void update_gap(struct move_history *m, struct cluster *s,
-		       const struct cluster_service *service, struct ownership *h)
+static void update_gap(struct move_history *m, struct cluster *cl,
+		       const struct cluster_service *service, struct ownership *own)
 {
 	_cleanup_(buf_fini) struct buf why = {0};
 	_cleanup_(fix_fini) struct fix fix = {0};
-	usec_t now = s->f->now;
+	usec_t now = cl->f->now;
 
-	if (!h->nodes || h->loss_recorded)
+	if (!own->nodes || own->loss_recorded)
 		return;
-	if (h->since == 0)
-		h->since = now;
-	if (now - h->since < GAP_MAX)
+	if (own->since == 0)
+		own->since = now;
+	if (now - own->since < GAP_MAX)
 		return;
 	if (service->state == SERVICE_STATE_UNANNOUNCED)
-		cluster_explain_unannounced(s, service, &why, &fix);
+		cluster_explain_unannounced(cl, service, &why, &fix);
 	else if (service->state == SERVICE_STATE_NO_ENDPOINT)
 		buf_add_str(&why, "no pod is ready");
-	h->loss_recorded = true;
-	record_move(m, h->since, &service->svc->obj.meta, h->nodes, "", buf_str(&why));
+	own->loss_recorded = true;
+	record_move(m, own->since, &service->svc->obj.meta, own->nodes, "", buf_str(&why));
 }
 
-static void update_service(struct move_history *m, struct cluster *s,
+static void update_service(struct move_history *m, struct cluster *cl,
 			   const struct cluster_service *service)
 {
 	const struct meta *meta = &service->svc->obj.meta;
 	_cleanup_free_ char *nodes = nodes_of(service);
 	_cleanup_(buf_fini) struct buf why = {0};
-	struct ownership *h = table_ensure(&m->owners, service->key, sizeof(*h));
+	struct ownership *own = table_ensure(&m->owners, service->key, sizeof(*own));
 
 	if (!*nodes) {
-		update_gap(m, s, service, h);
+		update_gap(m, cl, service, own);
 		return;
 	}
-	bool moved = !h->nodes || h->loss_recorded || strcmp(h->nodes, nodes) != 0;
-	const char *from = h->nodes && !h->loss_recorded ? h->nodes : "";
+	bool moved = !own->nodes || own->loss_recorded || strcmp(own->nodes, nodes) != 0;
+	const char *from = own->nodes && !own->loss_recorded ? own->nodes : "";
 
 	if (moved && *from)
-		cluster_explain_move(s, from, &why);
+		cluster_explain_move(cl, from, &why);
 	if (moved && m->initialized)
-		record_move(m, s->f->now, meta, from, nodes, buf_str(&why));
-	free(h->nodes);
-	h->nodes = nodes;
-	nodes = NULL; /* now owned by `h` */
-	h->loss_recorded = false;
-	h->since = 0;
+		record_move(m, cl->f->now, meta, from, nodes, buf_str(&why));
+	free(own->nodes);
+	own->nodes = nodes;
+	nodes = NULL; /* now owned by `own` */
+	own->loss_recorded = false;
+	own->since = 0;
 }
 
-static void prune_deleted(struct move_history *m, const struct cluster *s)
+static void prune_deleted(struct move_history *m, const struct cluster *cl)
 {
 	table_for_each (&m->owners, e) {
-		if (table_find(&s->by_key, e->key))
+		if (table_find(&cl->by_key, e->key))
 			continue;
 		free(((struct ownership *)e->value)->nodes);
 		table_del(&m->owners, e->key);
@@ -229,30 +229,30 @@ static void record_session(struct move_history *m, usec_t at, const char *key, b
 	json_set(o, "{'peer':%s, 'node':%s, 'up':%p}", peer, space + 1, json_boolean(up));
 }
 
-static void update_sessions(struct move_history *m, const struct cluster *s)
+static void update_sessions(struct move_history *m, const struct cluster *cl)
 {
-	table_for_each (&s->down, e) {
+	table_for_each (&cl->down, e) {
 		const struct down_session *session = e->value;
 
 		if (!table_set(&m->down, e->key, m) && m->initialized)
-			record_session(m, s->f->now, e->key, false, session->error);
+			record_session(m, cl->f->now, e->key, false, session->error);
 	}
 	table_for_each (&m->down, e) {
-		if (table_find(&s->down, e->key))
+		if (table_find(&cl->down, e->key))
 			continue;
-		record_session(m, s->f->now, e->key, true, "");
+		record_session(m, cl->f->now, e->key, true, "");
 		table_del(&m->down, e->key);
 	}
 }
 
-void move_history_update(struct move_history *m, struct cluster *s)
+void move_history_update(struct move_history *m, struct cluster *cl)
 {
 	if (!m->initialized)
-		load_from_events(m, s);
-	for (size_t i = 0; i < s->n_services; i++)
-		update_service(m, s, &s->services[i]);
-	prune_deleted(m, s);
-	update_sessions(m, s);
-	fill_reasons(m, s);
+		load_from_events(m, cl);
+	for (size_t i = 0; i < cl->n_services; i++)
+		update_service(m, cl, &cl->services[i]);
+	prune_deleted(m, cl);
+	update_sessions(m, cl);
+	fill_reasons(m, cl);
 	m->initialized = true;
 }

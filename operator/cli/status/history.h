@@ -17,8 +17,8 @@ struct move_history *move_history_new(void);
 
 /* Frees the history, which may be NULL. Returns NULL. */
 struct move_history *move_history_free(struct move_history *m);
-/* Records the VIP owner and BGP session changes in `s` since the previous call. */
-void move_history_update(struct move_history *m, struct cluster *s);
+/* Records the VIP owner and BGP session changes in `cl` since the previous call. */
+void move_history_update(struct move_history *m, struct cluster *cl);
 /*
  * Returns the history (borrowed), oldest first. Entries are {at, namespace, name, from, to, why}
  * for Services, where "" means no owner, and {at, peer, node, up, why} for BGP sessions.

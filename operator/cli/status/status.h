@@ -33,7 +33,7 @@ struct move_history;
  */
 struct json_object *status_build(const struct facts *f, struct move_history *moves);
 /* Returns the Service's entry of "services", owned by the caller. Call checks_run() first. */
-struct json_object *status_service(const struct cluster *s, const struct cluster_service *service);
+struct json_object *status_service(const struct cluster *cl, const struct cluster_service *service);
 
 struct status_style {
 	usec_t now; /* wall-clock time; 0 omits ages */

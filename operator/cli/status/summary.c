@@ -16,38 +16,38 @@
  * Returns {ready, total}, or NULL if the DaemonSet was not found. A dead speaker does not count as
  * ready, even before Kubernetes notices.
  */
-static json_object *speakers_json(const struct cluster *s)
+static json_object *speakers_json(const struct cluster *cl)
 {
-	json_object *daemonset = workload_find_ours(s->f, FACT_DAEMONSETS);
+	json_object *daemonset = workload_find_ours(cl->f, FACT_DAEMONSETS);
 	int64_t ready = json_int_at(daemonset, "status", "numberReady");
 	int64_t desired = json_int_at(daemonset, "status", "desiredNumberScheduled"), total = ready;
 
 	if (!daemonset)
 		return NULL;
 	/* Kubernetes taints a dead node, which then no longer counts as desired. */
-	json_for_each (s->f->results[FACT_PODS].value, pod)
+	json_for_each (cl->f->results[FACT_PODS].value, pod)
 		if (total < INT64_MAX && pod_is_speaker(pod) &&
 		    !json_true_condition(pod, "Ready") && !*kube_meta_str(pod, "deletionTimestamp"))
 			total++;
-	table_for_each (&s->health.nodes, e) {
-		const struct reported_health *n = e->value;
+	table_for_each (&cl->health.nodes, e) {
+		const struct reported_health *rh = e->value;
 
-		if (ready > 0 && reported_health_is_silent(n) &&
-		    json_true_condition(n->pod, "Ready"))
+		if (ready > 0 && reported_health_is_silent(rh) &&
+		    json_true_condition(rh->pod, "Ready"))
 			ready--;
 	}
 	return json_new("{'ready':%jd, 'total':%jd}", ready, total > desired ? total : desired);
 }
 
 /* Returns the operator's version, from an annotation on the speaker DaemonSet. */
-static const char *version_of(const struct cluster *s)
+static const char *version_of(const struct cluster *cl)
 {
-	json_object *daemonset = workload_find_ours(s->f, FACT_DAEMONSETS);
+	json_object *daemonset = workload_find_ours(cl->f, FACT_DAEMONSETS);
 
 	return kube_json_str(json_at(daemonset, "metadata", "annotations"), RENDER_VERSION);
 }
 
-static json_object *pools_json(const struct cluster *s)
+static json_object *pools_json(const struct cluster *cl)
 {
 	static const struct {
 		const char *key, *field;
@@ -55,7 +55,7 @@ static json_object *pools_json(const struct cluster *s)
 		      {"freeIPv6", "availableIPv6"},
 		      {"usedIPv4", "assignedIPv4"},
 		      {"usedIPv6", "assignedIPv6"}};
-	json_object *from = s->f->results[FACT_POOLS].value, *list = json_new("[]");
+	json_object *from = cl->f->results[FACT_POOLS].value, *list = json_new("[]");
 
 	json_for_each (from, pool) {
 		json_object *o;
@@ -72,23 +72,23 @@ static json_object *pools_json(const struct cluster *s)
 }
 
 /* Lists the BGPSessions. The state is Unknown if the node has no Ready speaker to update it. */
-static json_object *sessions_json(const struct cluster *s)
+static json_object *sessions_json(const struct cluster *cl)
 {
 	static const char *const members[] = {
 		"peer", "node", "address", "vrf", "state", "lastTransitionTime", "lastError"};
-	json_object *from = s->f->results[FACT_SESSIONS].value, *list = json_new("[]");
+	json_object *from = cl->f->results[FACT_SESSIONS].value, *list = json_new("[]");
 
 	json_for_each (from, item) {
 		json_object *status = kube_json_get(item, "status");
 
 		/* A speaker can write any text as the name, which starts a line of the output. */
-		if (!config_find_peer(s->config, kube_json_str(status, "peer")))
+		if (!config_find_peer(cl->config, kube_json_str(status, "peer")))
 			continue;
 		json_object *o = json_new("{}");
 
 		for (size_t k = 0; k < ARRAY_SIZE(members); k++)
 			json_set(o, "{%s?:%s}", members[k], kube_json_str(status, members[k]));
-		if (!cluster_reports_sessions(s, kube_json_str(status, "node")))
+		if (!cluster_reports_sessions(cl, kube_json_str(status, "node")))
 			json_set(o, "{'state':'Unknown'}");
 		json_append(list, "%p", o);
 	}
@@ -97,44 +97,44 @@ static json_object *sessions_json(const struct cluster *s)
 
 /* ---- nodes and BGP peers ---- */
 
-static json_object *health_json(const struct reported_health *n)
+static json_object *health_json(const struct reported_health *rh)
 {
-	const char *message = n->outdated ? "" : json_str_at(n->report, "checks", "message");
+	const char *message = rh->outdated ? "" : json_str_at(rh->report, "checks", "message");
 	_cleanup_(buf_fini) struct buf cause = {0};
 
-	if (n->failed || n->entry.state != NODE_UP)
-		reported_health_cause(n, &cause);
+	if (rh->failed || rh->entry.state != NODE_UP)
+		reported_health_cause(rh, &cause);
 	return json_new("{'state':%s, 'since':%s, 'cause':%s, 'failed':%p, 'checks'?:%s,"
 			" 'checksMessage'?:%s}",
-			kube_json_str(n->observed, "state"),
-			kube_json_str(n->observed, "lastTransitionTime"), buf_str(&cause),
-			json_boolean(n->failed), reported_health_checks(n), message);
+			kube_json_str(rh->observed, "state"),
+			kube_json_str(rh->observed, "lastTransitionTime"), buf_str(&cause),
+			json_boolean(rh->failed), reported_health_checks(rh), message);
 }
 
-static json_object *nodes_json(const struct cluster *s)
+static json_object *nodes_json(const struct cluster *cl)
 {
-	json_object *from = s->f->results[FACT_NODES].value, *list = json_new("[]");
+	json_object *from = cl->f->results[FACT_NODES].value, *list = json_new("[]");
 
 	json_for_each (from, node) {
 		const char *name = kube_meta_str(node, "name");
-		const struct reported_health *health = cluster_health_node(&s->health, name);
+		const struct reported_health *health = cluster_health_node(&cl->health, name);
 
 		json_append(list, "{'name':%s, 'ready':%p, 'speaker':%p, 'health'?:%p}", name,
 			    json_boolean(json_true_condition(node, "Ready")),
-			    json_boolean(cluster_has_speaker(s, name)),
+			    json_boolean(cluster_has_speaker(cl, name)),
 			    health->observed ? health_json(health) : NULL);
 	}
 	return list;
 }
 
 /* Returns [{node, up, error}] for the nodes that should have a session with the peer. */
-static json_object *peer_sessions_json(const struct cluster *s, const struct config_peer *peer)
+static json_object *peer_sessions_json(const struct cluster *cl, const struct config_peer *peer)
 {
 	json_object *list = json_new("[]");
 
-	for (size_t i = 0; i < s->n_nodes; i++) {
-		const struct meta *node = &s->nodes[i]->obj.meta;
-		const struct reported_health *health = cluster_health_node(&s->health, node->name);
+	for (size_t i = 0; i < cl->n_nodes; i++) {
+		const struct meta *node = &cl->nodes[i]->obj.meta;
+		const struct reported_health *health = cluster_health_node(&cl->health, node->name);
 		const struct down_session *down;
 
 		if (!announce_peer_selects_node(peer, &node->labels))
@@ -142,28 +142,28 @@ static json_object *peer_sessions_json(const struct cluster *s, const struct con
 		if (health->pod && reported_health_is_silent(health))
 			json_append(list, "{'node':%s, 'up':%p, 'error':%s}", node->name,
 				    json_boolean(false), "the speaker does not reply");
-		if (!cluster_reports_sessions(s, node->name))
+		if (!cluster_reports_sessions(cl, node->name))
 			continue;
-		down = cluster_find_down_session(s, peer->name, node->name);
+		down = cluster_find_down_session(cl, peer->name, node->name);
 		json_append(list, "{'node':%s, 'up':%p, 'error'?:%s}", node->name,
 			    json_boolean(!down), down ? down->error : NULL);
 	}
 	return list;
 }
 
-static json_object *bgp_peers_json(const struct cluster *s)
+static json_object *bgp_peers_json(const struct cluster *cl)
 {
-	json_object *from = s->f->results[FACT_PEERS].value, *list = json_new("[]");
+	json_object *from = cl->f->results[FACT_PEERS].value, *list = json_new("[]");
 
 	json_for_each (from, peer) {
 		const char *name = kube_meta_str(peer, "name");
-		const struct config_peer *valid = config_find_peer(s->config, name);
+		const struct config_peer *valid = config_find_peer(cl->config, name);
 
 		if (!valid)
 			continue; /* the configuration check reports invalid peers */
 		json_append(list, "{'name':%s, 'address':%s, 'asn':%jd, 'sessions':%p}", name,
 			    json_str_at(peer, "spec", "peerAddress"),
-			    json_int_at(peer, "spec", "peerASN"), peer_sessions_json(s, valid));
+			    json_int_at(peer, "spec", "peerASN"), peer_sessions_json(cl, valid));
 	}
 	return list;
 }
@@ -174,20 +174,20 @@ static json_object *bgp_peers_json(const struct cluster *s)
  * Lists the peers whose session is down if `down` is set. Otherwise, lists the peers that receive a
  * route for the Service.
  */
-static json_object *peers_json(const struct cluster *s, const struct service *svc,
+static json_object *peers_json(const struct cluster *cl, const struct service *svc,
 			       const struct service_status *status, bool down)
 {
 	json_object *list = json_new("[]");
 
 	for (size_t i = 0; i < status->peers.n; i++)
-		if (down ? cluster_find_down_session(s, status->peers.items[i], status->node) !=
+		if (down ? cluster_find_down_session(cl, status->peers.items[i], status->node) !=
 				    NULL
-			 : cluster_peer_carries(s, svc, status->peers.items[i], status->node))
+			 : cluster_peer_carries(cl, svc, status->peers.items[i], status->node))
 			json_append(list, "%s", status->peers.items[i]);
 	return list;
 }
 
-static json_object *announcement_json(const struct cluster *s,
+static json_object *announcement_json(const struct cluster *cl,
 				      const struct cluster_service *service,
 				      const struct service_status *status)
 {
@@ -200,23 +200,23 @@ static json_object *announcement_json(const struct cluster *s,
 
 	json_set(o, "{'node':%s, 'protocol':%s, 'checks'?:%s}", status->node,
 		 bgp ? "bgp" : "layer2",
-		 reported_health_checks(cluster_health_node(&s->health, status->node)));
+		 reported_health_checks(cluster_health_node(&cl->health, status->node)));
 	if (created)
 		json_set(o, "{'since':%s}", clock_format_rfc3339(created, since));
 	if (bgp) {
-		json_set(o, "{'peers':%p, 'peersDown':%p}", peers_json(s, svc, status, false),
-			 peers_json(s, svc, status, true));
+		json_set(o, "{'peers':%p, 'peersDown':%p}", peers_json(cl, svc, status, false),
+			 peers_json(cl, svc, status, true));
 	} else {
 		json_set(o, "{'interfaces':%p}", json_strings(&status->interfaces));
 		if (cluster_last_move(service, status->node, created, &move))
 			json_set(o, "{'from':%s, 'why':%s}", move.from, move.why);
 	}
-	if (!kube_json_get(o, "from") && cluster_status_may_be_recreated(s, service, status))
+	if (!kube_json_get(o, "from") && cluster_status_may_be_recreated(cl, service, status))
 		json_set(o, "{'sinceOrEarlier':true}");
 	return o;
 }
 
-json_object *status_service(const struct cluster *s, const struct cluster_service *service)
+json_object *status_service(const struct cluster *cl, const struct cluster_service *service)
 {
 	static const char *const states[] = {
 		[SERVICE_STATE_ANNOUNCED] = "announced",
@@ -233,7 +233,7 @@ json_object *status_service(const struct cluster *s, const struct cluster_servic
 		 json_strings(&service->svc->ingress), states[service->state]);
 	for (size_t i = 0; i < service->n_announcements; i++)
 		json_append(by, "%p",
-			    announcement_json(s, service, service->announcements[i].status));
+			    announcement_json(cl, service, service->announcements[i].status));
 	json_set(o, "{'announcedBy':%p}", by);
 	if (service->has_problem)
 		json_set(o, "{'hasProblem':true}");
@@ -247,32 +247,32 @@ json_object *status_service(const struct cluster *s, const struct cluster_servic
 json_object *status_build(const struct facts *f, struct move_history *moves)
 {
 	json_object *out = json_new("{}"), *services = json_new("[]");
-	struct cluster *s = cluster_new(f);
-	json_object *findings = checks_run(s, NULL), *copy = NULL;
+	struct cluster *cl = cluster_new(f);
+	json_object *findings = checks_run(cl, NULL), *copy = NULL;
 	json_object *control_plane = control_plane_summary(f);
 	_cleanup_free_ char *leader = lease_holder_pod(f->results[FACT_LEASE].value);
 
 	json_set(out, "{'complete':%p, 'findings':%p, 'speakers':%p, 'leader':%p}",
-		 json_boolean(checks_are_complete(findings)), findings, speakers_json(s),
+		 json_boolean(checks_are_complete(findings)), findings, speakers_json(cl),
 		 f->results[FACT_LEASE].error ? NULL : json_new("%s", leader));
-	json_set(out, "{'version':%s, 'pools':%p, 'sessions':%p}", version_of(s), pools_json(s),
-		 sessions_json(s));
-	for (size_t i = 0; i < s->n_services; i++)
-		json_append(services, "%p", status_service(s, &s->services[i]));
-	json_set(out, "{'services':%p, 'nodes':%p, 'peers':%p}", services, nodes_json(s),
-		 bgp_peers_json(s));
-	if (s->settings.allocation_only)
+	json_set(out, "{'version':%s, 'pools':%p, 'sessions':%p}", version_of(cl), pools_json(cl),
+		 sessions_json(cl));
+	for (size_t i = 0; i < cl->n_services; i++)
+		json_append(services, "%p", status_service(cl, &cl->services[i]));
+	json_set(out, "{'services':%p, 'nodes':%p, 'peers':%p}", services, nodes_json(cl),
+		 bgp_peers_json(cl));
+	if (cl->settings.allocation_only)
 		json_set(out, "{'allocationOnly':true}");
 	if (control_plane_is_standalone(f))
 		json_set(out, "{'controlPlaneOnly':true}");
 	if (control_plane)
 		json_set(out, "{'controlPlane':%p}", control_plane);
 	if (moves) {
-		move_history_update(moves, s);
+		move_history_update(moves, cl);
 		/* Copy the history, because later updates modify it. */
 		json_object_deep_copy(move_history_list(moves), &copy, NULL);
 		json_set(out, "{'moves':%p}", copy);
 	}
-	cluster_free(s);
+	cluster_free(cl);
 	return out;
 }

@@ -189,15 +189,15 @@ int cli_validate(const struct cli_options *opt)
 	for (size_t i = 0; i < v.docs.n; i++)
 		check_doc(&v, &v.docs.items[i]);
 	/* Check the complete input for unresolved references, warnings and notes. */
-	struct cluster *s = cluster_build(&none, &v.docs, opt);
+	struct cluster *cl = cluster_build(&none, &v.docs, opt);
 
-	notes_find(s);
+	notes_find(cl);
 	if (opt->output == OUTPUT_TEXT)
-		plan_print_findings(stdout, s->docs.findings, true);
+		plan_print_findings(stdout, cl->docs.findings, true);
 	else
-		cli_print(s->docs.findings, opt->output);
-	bool failed = plan_has_errors(s->docs.findings);
+		cli_print(cl->docs.findings, opt->output);
+	bool failed = plan_has_errors(cl->docs.findings);
 
-	cluster_free(s);
+	cluster_free(cl);
 	return failed;
 }

@@ -54,9 +54,9 @@ static void mark_pending(json_object *planned)
 }
 
 /* Runs the allocator to find out why the Service is pending. */
-static json_object *predict(struct cluster *s, const struct cluster_service *service)
+static json_object *predict(struct cluster *cl, const struct cluster_service *service)
 {
-	_cleanup_(json_putp) json_object *plan = plan_build(s, service, clock_wall());
+	_cleanup_(json_putp) json_object *plan = plan_build(cl, service, clock_wall());
 	json_object *out = json_object_get(json_item(kube_json_get(plan, "services"), 0));
 
 	mark_pending(out);
@@ -64,7 +64,7 @@ static json_object *predict(struct cluster *s, const struct cluster_service *ser
 }
 
 /* Describes the Service's actual allocation, and the announcements that follow from it. */
-static json_object *describe(struct cluster *s, const struct cluster_service *service)
+static json_object *describe(struct cluster *cl, const struct cluster_service *service)
 {
 	const struct service *svc = service->svc;
 	struct api_condition allocated = cluster_allocated_condition(svc);
@@ -77,30 +77,30 @@ static json_object *describe(struct cluster *s, const struct cluster_service *se
 		json_set(out, "{'externalIPs':%p}", json_strings(&svc->external_ips));
 	if (*allocated.reason && svc->ingress.n == 0)
 		json_set(out, "{'reason'?:%s, 'reasonIsReported':true}", allocated.message);
-	if (s->settings.allocation_only ||
-	    facts_unread(s->f) & (FACT_BITS_CONFIG | FACT_BIT(FACT_SLICES)))
+	if (cl->settings.allocation_only ||
+	    facts_unread(cl->f) & (FACT_BITS_CONFIG | FACT_BIT(FACT_SLICES)))
 		json_set(out, "{'layer2':[], 'layer2Reasons':{}, 'bgp':[], 'bgpReasons':{}}");
 	else
-		plan_announce(s, service, out);
+		plan_announce(cl, service, out);
 	return out;
 }
 
-json_object *explain_service(struct cluster *s, const char *key)
+json_object *explain_service(struct cluster *cl, const char *key)
 {
-	const struct cluster_service *service = table_find(&s->by_key, key);
+	const struct cluster_service *service = table_find(&cl->by_key, key);
 
 	if (!service)
 		return NULL;
-	json_object *findings = checks_run(s, key), *reported = status_service(s, service);
-	bool can_predict = s->f->results[FACT_NAMESPACES].value &&
-			   !(facts_unread(s->f) & (FACT_BITS_CONFIG | FACT_BIT(FACT_SERVICES)));
+	json_object *findings = checks_run(cl, key), *reported = status_service(cl, service);
+	bool can_predict = cl->f->results[FACT_NAMESPACES].value &&
+			   !(facts_unread(cl->f) & (FACT_BITS_CONFIG | FACT_BIT(FACT_SERVICES)));
 	bool is_unexplained = service->state == SERVICE_STATE_PENDING &&
 			      !*cluster_allocated_condition(service->svc).reason;
 	json_object *out =
-		is_unexplained && can_predict ? predict(s, service) : describe(s, service);
+		is_unexplained && can_predict ? predict(cl, service) : describe(cl, service);
 
-	cluster_confirm_owners(s, service, out);
-	cluster_confirm_routes(s, service, out);
+	cluster_confirm_owners(cl, service, out);
+	cluster_confirm_routes(cl, service, out);
 	json_set(out, "{'findings':%p, 'reported':%p, 'events':%p}", findings, reported,
 		 events_of(service));
 	return out;

@@ -13,6 +13,6 @@
  * Explains the Service "namespace/name". The caller owns the result. Returns NULL if the Service
  * does not exist or we do not serve it. Modifies the model like plan_build().
  */
-json_object *explain_service(struct cluster *s, const char *key);
+json_object *explain_service(struct cluster *cl, const char *key);
 
 #endif

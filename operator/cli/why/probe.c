@@ -191,7 +191,7 @@ static void add_target(json_object *round, json_object *owner, const char *key, 
 	json_append(round, "%p", json_object_get(target));
 }
 
-static void add_follow_ups(const struct cluster *s, const struct cluster_service *service,
+static void add_follow_ups(const struct cluster *cl, const struct cluster_service *service,
 			   json_object *report, json_object *failed, json_object *round)
 {
 	_cleanup_(table_fini) struct table seen = {0};
@@ -200,7 +200,7 @@ static void add_follow_ups(const struct cluster *s, const struct cluster_service
 
 	for (size_t i = 0; i < service->n_announcements && table_count(&seen) < NODES_MAX; i++) {
 		const char *node = service->announcements[i].status->node;
-		const struct node *found = table_find(&s->node_by_name, node);
+		const struct node *found = table_find(&cl->node_by_name, node);
 		int family = strchr(vip, ':') ? IP_V6 : IP_V4;
 		struct ip ip = found ? strs_first_ip(&found->addresses, family) : (struct ip){0};
 		char address[IP_STR_MAX];
@@ -215,7 +215,7 @@ static void add_follow_ups(const struct cluster *s, const struct cluster_service
 	}
 }
 
-json_object *probe_service(const struct cluster *s, const struct cluster_service *service)
+json_object *probe_service(const struct cluster *cl, const struct cluster_service *service)
 {
 	static const char *const protocols[] = {
 		[SVC_TCP] = "TCP", [SVC_UDP] = "UDP", [SVC_SCTP] = "SCTP"};
@@ -244,7 +244,7 @@ json_object *probe_service(const struct cluster *s, const struct cluster_service
 	json_for_each (first, port)
 		if (!json_is(port, "result", "connected") &&
 		    service->state == SERVICE_STATE_ANNOUNCED)
-			add_follow_ups(s, service, report, port, second);
+			add_follow_ups(cl, service, report, port, second);
 	connect_all(second, REPEATS);
 	return report;
 }

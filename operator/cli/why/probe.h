@@ -22,6 +22,6 @@
  * the handshake" or another text. It is absent if no socket could be opened. `source` is the local
  * IP.
  */
-json_object *probe_service(const struct cluster *s, const struct cluster_service *service);
+json_object *probe_service(const struct cluster *cl, const struct cluster_service *service);
 
 #endif

@@ -137,10 +137,10 @@ static json_object *requested_service(const struct facts *f)
 }
 
 /* Returns why this installation does not manage the Service. The caller frees the text. */
-static char *unmanaged_reason(const struct cluster *s, const char *key)
+static char *unmanaged_reason(const struct cluster *cl, const char *key)
 {
-	const char *class = s->settings.lb_class;
-	const char *type = json_str_at(requested_service(s->f), "spec", "type");
+	const char *class = cl->settings.lb_class;
+	const char *type = json_str_at(requested_service(cl->f), "spec", "type");
 
 	if (strcmp(type, "LoadBalancer") != 0)
 		return xasprintf(
@@ -151,10 +151,10 @@ static char *unmanaged_reason(const struct cluster *s, const char *key)
 }
 
 /* Prints the report about an unmanaged Service, and returns the exit status. */
-static int explain_unmanaged(struct cluster *s, const char *key, enum output output)
+static int explain_unmanaged(struct cluster *cl, const char *key, enum output output)
 {
-	json_object *service = requested_service(s->f), *findings = checks_run(s, key);
-	_cleanup_free_ char *reason = unmanaged_reason(s, key);
+	json_object *service = requested_service(cl->f), *findings = checks_run(cl, key);
+	_cleanup_free_ char *reason = unmanaged_reason(cl, key);
 	_cleanup_(json_putp) json_object *report =
 		json_new("{'namespace':%s, 'name':%s, 'ignored':true, 'reason':%s, 'findings':%p}",
 			 kube_meta_str(service, "namespace"), kube_meta_str(service, "name"),
@@ -200,15 +200,15 @@ int cli_why(const struct cli_options *opt)
 
 	if (!key || !facts_load_service(opt, key, &facts, &err))
 		return terminal_fail(err.msg);
-	struct cluster *s = build_model(opt, &facts);
+	struct cluster *cl = build_model(opt, &facts);
 
-	if (opt->probe && table_find(&s->by_key, key))
-		facts.results[FACT_PROBE].value = probe_service(s, table_find(&s->by_key, key));
-	_cleanup_(json_putp) json_object *svc = explain_service(s, key);
+	if (opt->probe && table_find(&cl->by_key, key))
+		facts.results[FACT_PROBE].value = probe_service(cl, table_find(&cl->by_key, key));
+	_cleanup_(json_putp) json_object *svc = explain_service(cl, key);
 	int rc = svc ? checks_exit(kube_json_get(svc, "findings"))
-		     : explain_unmanaged(s, key, opt->output);
+		     : explain_unmanaged(cl, key, opt->output);
 
-	cluster_free(s);
+	cluster_free(cl);
 	if (svc && opt->output == OUTPUT_TEXT)
 		print_explanation(&facts, svc, key);
 	else if (svc)

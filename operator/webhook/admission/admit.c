@@ -17,12 +17,12 @@
 #define GROUP "admission.k8s.io"
 #define KIND  "AdmissionReview"
 
-void admit_result_fini(struct admit_result *v)
+void admit_result_fini(struct admit_result *res)
 {
-	buf_fini(&v->message);
-	for (size_t i = 0; i < v->n_warnings; i++)
-		free(v->warnings[i]);
-	v->n_warnings = 0;
+	buf_fini(&res->message);
+	for (size_t i = 0; i < res->n_warnings; i++)
+		free(res->warnings[i]);
+	res->n_warnings = 0;
 }
 
 /* Truncates a message, which can quote arbitrarily long values from the object. */
@@ -34,66 +34,66 @@ static void truncate_message(struct buf *text, size_t start)
 	buf_add_str(text, "...");
 }
 
-bool admit_deny(struct admit_result *v, int code, const char *fmt, ...)
+bool admit_deny(struct admit_result *res, int code, const char *fmt, ...)
 {
 	size_t start;
 	va_list ap;
 
-	if (v->allowed)
-		v->code = code;
-	else if (v->n_reasons < ADMIT_FINDINGS_MAX)
-		buf_add_str(&v->message, "; ");
-	v->allowed = false;
-	if (v->n_reasons == ADMIT_FINDINGS_MAX)
+	if (res->allowed)
+		res->code = code;
+	else if (res->n_reasons < ADMIT_FINDINGS_MAX)
+		buf_add_str(&res->message, "; ");
+	res->allowed = false;
+	if (res->n_reasons == ADMIT_FINDINGS_MAX)
 		return false;
-	v->n_reasons++;
-	start = v->message.len;
+	res->n_reasons++;
+	start = res->message.len;
 	va_start(ap, fmt);
-	buf_vprintf(&v->message, fmt, ap);
+	buf_vprintf(&res->message, fmt, ap);
 	va_end(ap);
-	truncate_message(&v->message, start);
+	truncate_message(&res->message, start);
 	return false;
 }
 
-void admit_warn(struct admit_result *v, const char *fmt, ...)
+void admit_warn(struct admit_result *res, const char *fmt, ...)
 {
 	struct buf text = {0};
 	va_list ap;
 
-	if (v->n_warnings == ADMIT_WARNINGS_MAX)
+	if (res->n_warnings == ADMIT_WARNINGS_MAX)
 		return;
 	va_start(ap, fmt);
 	buf_vprintf(&text, fmt, ap);
 	va_end(ap);
 	truncate_message(&text, 0);
-	v->warnings[v->n_warnings++] = buf_steal(&text);
+	res->warnings[res->n_warnings++] = buf_steal(&text);
 }
 
 static void admit_delete(const struct admit_snapshot *s, const struct api_object *old,
-			 struct admit_result *v)
+			 struct admit_result *res)
 {
 	if (old->kind == API_IPADDRESSPOOL)
-		admit_warn_pool_use(s, NULL, (const void *)old, v);
+		admit_warn_pool_use(s, NULL, (const void *)old, res);
 	else if (old->kind == API_BFDPROFILE)
-		admit_check_bfd_use(s, (const void *)old, v);
+		admit_check_bfd_use(s, (const void *)old, res);
 }
 
 void admit_object(const struct admit_snapshot *s, enum admit_operation op,
 		  const struct api_object *object, const struct api_object *old,
-		  struct admit_result *v)
+		  struct admit_result *res)
 {
-	*v = (struct admit_result){.allowed = true, .code = 200};
+	*res = (struct admit_result){.allowed = true, .code = 200};
 	if (op == ADMIT_DELETE) {
 		/* Objects in other namespaces are not part of the configuration. */
 		if (strcmp(old->meta.namespace, s->ns) == 0)
-			admit_delete(s, old, v);
+			admit_delete(s, old, res);
 		return;
 	}
 	if (op == ADMIT_UPDATE && object->meta.deleting)
 		return; /* Do not block finalizer removal. */
 	if (strcmp(object->meta.namespace, s->ns) != 0) {
 		if (op == ADMIT_CREATE)
-			admit_deny(v, 403,
+			admit_deny(res, 403,
 				   "%s %s/%s: metadata.namespace: must be created in "
 				   "the namespace %s",
 				   api_kind_info(object->kind)->kind, object->meta.namespace,
@@ -101,14 +101,14 @@ void admit_object(const struct admit_snapshot *s, enum admit_operation op,
 		return;
 	}
 	if (object->kind == API_METALLB) {
-		admit_check_metallb(s, (const void *)object, op == ADMIT_CREATE, v);
+		admit_check_metallb(s, (const void *)object, op == ADMIT_CREATE, res);
 		return;
 	}
-	if (op == ADMIT_UPDATE && old && !admit_check_revision(s, object, old, v))
+	if (op == ADMIT_UPDATE && old && !admit_check_revision(s, object, old, res))
 		return;
-	admit_check_config(s, object, v);
-	if (v->allowed && op == ADMIT_UPDATE && object->kind == API_IPADDRESSPOOL)
-		admit_warn_pool_use(s, (const void *)object, (const void *)old, v);
+	admit_check_config(s, object, res);
+	if (res->allowed && op == ADMIT_UPDATE && object->kind == API_IPADDRESSPOOL)
+		admit_warn_pool_use(s, (const void *)object, (const void *)old, res);
 }
 
 /* ---- AdmissionReview ---- */
@@ -132,7 +132,7 @@ static bool parse_operation(const char *text, enum admit_operation *op)
 
 /* Decodes request.object or request.oldObject. On error, denies the request and returns NULL. */
 static struct api_object *decode(struct json_object *request, const char *member,
-				 enum api_kind kind, struct admit_result *v)
+				 enum api_kind kind, struct admit_result *res)
 {
 	struct json_object *json = review_get(request, member, json_type_object);
 	struct api_object *object;
@@ -140,20 +140,20 @@ static struct api_object *decode(struct json_object *request, const char *member
 	struct err err = {0};
 
 	if (!json) {
-		admit_deny(v, 400, "request.%s is missing", member);
+		admit_deny(res, 400, "request.%s is missing", member);
 		return NULL;
 	}
 	if (!api_kind_find(kube_json_str(json, "apiVersion"), kube_json_str(json, "kind"),
 			   &found) ||
 	    found != kind) {
-		admit_deny(v, 400, "request.%s is a %.100s of %.100s, not a %s", member,
+		admit_deny(res, 400, "request.%s is a %.100s of %.100s, not a %s", member,
 			   kube_json_str(json, "kind"), kube_json_str(json, "apiVersion"),
 			   api_kind_info(kind)->kind);
 		return NULL;
 	}
 	object = api_decode(kind, json, &err);
 	if (!object)
-		admit_deny(v, 400, "%s", err.msg);
+		admit_deny(res, 400, "%s", err.msg);
 	return object;
 }
 
@@ -161,7 +161,8 @@ static struct api_object *decode(struct json_object *request, const char *member
  * Denies a change to a BGPPeer's spec.enableGracefulRestart. As in MetalLB, this applies only if
  * both the old and the new object set the field.
  */
-static void check_immutable(struct json_object *request, enum api_kind kind, struct admit_result *v)
+static void check_immutable(struct json_object *request, enum api_kind kind,
+			    struct admit_result *res)
 {
 	static const char name[] = "enableGracefulRestart";
 	struct json_object *object = review_get(request, "object", json_type_object);
@@ -174,7 +175,7 @@ static void check_immutable(struct json_object *request, enum api_kind kind, str
 
 	if (kind == API_BGPPEER && new_value && old_value &&
 	    json_object_get_boolean(new_value) != json_object_get_boolean(old_value))
-		admit_deny(v, 403,
+		admit_deny(res, 403,
 			   "BGPPeer %s/%s: spec.%s: cannot be changed once it is set; delete and "
 			   "recreate the BGPPeer",
 			   kube_json_str(meta, "namespace"), kube_json_str(meta, "name"), name);
@@ -203,51 +204,51 @@ static bool is_dry_run(struct json_object *request)
 }
 
 static void evaluate(const struct admit_snapshot *s, enum api_kind kind,
-		     struct json_object *request, struct admit_result *v)
+		     struct json_object *request, struct admit_result *res)
 {
 	_cleanup_(object_freep) struct api_object *object = NULL;
 	_cleanup_(object_freep) struct api_object *old = NULL;
 	const char *operation = kube_json_str(request, "operation");
 	enum admit_operation op;
 
-	*v = (struct admit_result){.allowed = true, .code = 200};
+	*res = (struct admit_result){.allowed = true, .code = 200};
 	if (*kube_json_str(request, "subResource"))
 		return;
 	if (!parse_operation(operation, &op)) {
-		admit_deny(v, 400, "request.operation: \"%.20s\" is not supported", operation);
+		admit_deny(res, 400, "request.operation: \"%.20s\" is not supported", operation);
 		return;
 	}
 	if (op == ADMIT_UPDATE && keeps_configuration(request))
 		return; /* Finalizers must be removable even from an invalid object. */
-	if (op != ADMIT_DELETE && !(object = decode(request, "object", kind, v)))
+	if (op != ADMIT_DELETE && !(object = decode(request, "object", kind, res)))
 		return;
 	if (op == ADMIT_UPDATE || op == ADMIT_DELETE) {
-		old = decode(request, "oldObject", kind, v);
+		old = decode(request, "oldObject", kind, res);
 		/* A stored object that fails to decode can still be fixed or deleted. */
 		if (!old && !review_get(request, "oldObject", json_type_object))
 			return;
 		if (!old) {
-			admit_result_fini(v);
-			*v = (struct admit_result){.allowed = true, .code = 200};
+			admit_result_fini(res);
+			*res = (struct admit_result){.allowed = true, .code = 200};
 			if (op == ADMIT_DELETE)
 				return;
 		}
 	}
-	admit_object(s, op, object, old, v);
+	admit_object(s, op, object, old, res);
 	if (op == ADMIT_UPDATE)
-		check_immutable(request, kind, v);
+		check_immutable(request, kind, res);
 }
 
-static void format_result(const struct review *r, const struct admit_result *v, struct buf *out)
+static void format_result(const struct review *r, const struct admit_result *res, struct buf *out)
 {
 	json_object *response =
-		json_new("{'uid':%s, 'allowed':%p}", r->uid, json_boolean(v->allowed));
+		json_new("{'uid':%s, 'allowed':%p}", r->uid, json_boolean(res->allowed));
 
-	if (!v->allowed)
-		json_set(response, "{'status':{'code':%d, 'reason':%s, 'message':%s}}", v->code,
-			 v->code == 403 ? "Forbidden" : "BadRequest", buf_str(&v->message));
-	for (size_t i = 0; i < v->n_warnings; i++)
-		json_append(json_child(response, "warnings", "[]"), "%s", v->warnings[i]);
+	if (!res->allowed)
+		json_set(response, "{'status':{'code':%d, 'reason':%s, 'message':%s}}", res->code,
+			 res->code == 403 ? "Forbidden" : "BadRequest", buf_str(&res->message));
+	for (size_t i = 0; i < res->n_warnings; i++)
+		json_append(json_child(response, "warnings", "[]"), "%s", res->warnings[i]);
 	review_format(r, KIND, response, out);
 }
 
@@ -257,7 +258,7 @@ static int reject_oversized(enum api_kind kind, const char *body, size_t len, st
 {
 	static const char *const members[] = {"object", "oldObject"};
 	static const char reason[] = "too many elements to validate: split it into several objects";
-	struct admit_result v = {.allowed = true};
+	struct admit_result res = {.allowed = true};
 	_cleanup_(buf_fini) struct buf rest = {0};
 	struct err err = {0};
 	struct review r;
@@ -277,11 +278,11 @@ static int reject_oversized(enum api_kind kind, const char *body, size_t len, st
 		buf_printf(out, "%s\n", reason);
 		return 413;
 	}
-	admit_deny(&v, 403, "%s %s/%s: %s", api_kind_info(kind)->kind,
+	admit_deny(&res, 403, "%s %s/%s: %s", api_kind_info(kind)->kind,
 		   kube_json_str(r.request, "namespace"), kube_json_str(r.request, "name"), reason);
-	format_result(&r, &v, out);
+	format_result(&r, &res, out);
 	*outcome = (struct admit_outcome){0};
-	admit_result_fini(&v);
+	admit_result_fini(&res);
 	review_fini(&r);
 	return 200;
 }
@@ -291,7 +292,7 @@ int admit_review(const struct admit_snapshot *s, enum api_kind kind, const char 
 {
 	struct review r;
 	struct err err = {0};
-	struct admit_result v;
+	struct admit_result res;
 
 	if (review_cost(body, len) > REVIEW_COST_MAX)
 		return reject_oversized(kind, body, len, out, outcome);
@@ -299,14 +300,14 @@ int admit_review(const struct admit_snapshot *s, enum api_kind kind, const char 
 		buf_printf(out, "%s\n", err.msg);
 		return 400;
 	}
-	evaluate(s, kind, r.request, &v);
-	format_result(&r, &v, out);
+	evaluate(s, kind, r.request, &res);
+	format_result(&r, &res, out);
 	*outcome = (struct admit_outcome){
-		.allowed = v.allowed,
-		.conflict_only = !v.allowed && v.conflict_only,
-		.changes = v.allowed && !is_dry_run(r.request) && !keeps_configuration(r.request),
+		.allowed = res.allowed,
+		.conflict_only = !res.allowed && res.conflict_only,
+		.changes = res.allowed && !is_dry_run(r.request) && !keeps_configuration(r.request),
 	};
-	admit_result_fini(&v);
+	admit_result_fini(&res);
 	review_fini(&r);
 	return 200;
 }

@@ -60,19 +60,19 @@ struct admit_result {
 	size_t n_warnings;
 };
 
-void admit_result_fini(struct admit_result *v);
+void admit_result_fini(struct admit_result *res);
 
 /*
  * Validates an operation on decoded objects. `object` is NULL for a deletion, and `old` is NULL for
- * a creation. Initializes `v`; release it with admit_result_fini().
+ * a creation. Initializes `res`; release it with admit_result_fini().
  */
 void admit_object(const struct admit_snapshot *s, enum admit_operation op,
 		  const struct api_object *object, const struct api_object *old,
-		  struct admit_result *v);
+		  struct admit_result *res);
 
-/* Validates the MetalLB resource beyond its CRD schema, and adds the result to `v`. */
+/* Validates the MetalLB resource beyond its CRD schema, and adds the result to `res`. */
 void admit_check_metallb(const struct admit_snapshot *s, const struct metallb *m, bool create,
-			 struct admit_result *v);
+			 struct admit_result *res);
 
 struct admit_outcome {
 	bool allowed;

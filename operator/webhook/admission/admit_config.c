@@ -128,9 +128,10 @@ static bool has_error(const struct config_report *r, const struct config_finding
 	return false;
 }
 
-static void add_finding(struct admit_result *v, const char *prefix, const struct config_finding *f)
+static void add_finding(struct admit_result *res, const char *prefix,
+			const struct config_finding *f)
 {
-	admit_deny(v, 403, "%s%s %s/%s: %s%s%s", prefix, api_kind_info(f->obj->kind)->kind,
+	admit_deny(res, 403, "%s%s %s/%s: %s%s%s", prefix, api_kind_info(f->obj->kind)->kind,
 		   f->obj->meta.namespace, f->obj->meta.name, f->field, *f->field ? ": " : "",
 		   f->message);
 }
@@ -150,25 +151,25 @@ static bool is_invalid_in_isolation(const struct admit_snapshot *s, const struct
 
 /* Denies the request for errors in the object, and for new errors in other objects. */
 static void check_errors(const struct admit_snapshot *s, const struct api_object *object,
-			 const struct config_report *report, struct admit_result *v)
+			 const struct config_report *report, struct admit_result *res)
 {
 	for (size_t i = 0; i < report->n_findings; i++) {
 		const struct config_finding *f = &report->findings[i];
 
 		if (f->severity == FINDING_ERROR && (f->obj == object || !has_error(s->report, f)))
-			add_finding(v, f->obj == object ? "" : "would break ", f);
+			add_finding(res, f->obj == object ? "" : "would break ", f);
 	}
-	v->conflict_only = !v->allowed && !is_invalid_in_isolation(s, object);
+	res->conflict_only = !res->allowed && !is_invalid_in_isolation(s, object);
 }
 
 static void add_warnings(const struct api_object *object, const struct config_report *report,
-			 struct admit_result *v)
+			 struct admit_result *res)
 {
 	for (size_t i = 0; i < report->n_findings; i++) {
 		const struct config_finding *f = &report->findings[i];
 
 		if (f->obj == object && f->severity != FINDING_ERROR)
-			admit_warn(v, "%s%s%s", f->field, *f->field ? ": " : "", f->message);
+			admit_warn(res, "%s%s%s", f->field, *f->field ? ": " : "", f->message);
 	}
 }
 
@@ -184,7 +185,7 @@ static bool has_references(const struct api_object *o)
 
 /* Checks the new pool, the only one in `cfg`, against the current pools. */
 static void check_overlap(const struct admit_snapshot *s, const struct api_object *object,
-			  const struct config *cfg, struct admit_result *v)
+			  const struct config *cfg, struct admit_result *res)
 {
 	const struct config_pool *pool = cfg->n_pools > 0 ? &cfg->pools[0] : NULL;
 
@@ -194,8 +195,8 @@ static void check_overlap(const struct admit_snapshot *s, const struct api_objec
 
 		if (!other)
 			continue;
-		v->conflict_only = true;
-		admit_deny(v, 403,
+		res->conflict_only = true;
+		admit_deny(res, 403,
 			   "IPAddressPool %s/%s: spec.addresses[%zu]: \"%s\" overlaps \"%s\" of "
 			   "IPAddressPool %s",
 			   object->meta.namespace, pool->name, i, pool->ranges[i].text, other->text,
@@ -205,29 +206,29 @@ static void check_overlap(const struct admit_snapshot *s, const struct api_objec
 }
 
 static void check_references(const struct admit_snapshot *s, const struct objects *objs,
-			     const struct api_object *object, struct admit_result *v)
+			     const struct api_object *object, struct admit_result *res)
 {
 	_cleanup_(report_freep) struct config_report *report = build(s, objs, object, false, NULL);
 
 	for (size_t i = 0; i < report->n_findings; i++)
 		if (report->findings[i].obj == object &&
 		    report->findings[i].severity == FINDING_ERROR)
-			add_finding(v, "", &report->findings[i]);
-	if (v->allowed)
-		add_warnings(object, report, v);
+			add_finding(res, "", &report->findings[i]);
+	if (res->allowed)
+		add_warnings(object, report, res);
 }
 
 /*
  * Denies a pool with more than ADMIT_RANGES_MAX ranges. Only admission enforces this limit, so
  * larger pools that already exist keep working.
  */
-static bool check_size(const struct api_object *object, struct admit_result *v)
+static bool check_size(const struct api_object *object, struct admit_result *res)
 {
 	const struct ipaddresspool *p = (const void *)object;
 
 	if (object->kind != API_IPADDRESSPOOL || p->addresses.n <= ADMIT_RANGES_MAX)
 		return true;
-	return admit_deny(v, 403,
+	return admit_deny(res, 403,
 			  "IPAddressPool %s/%s: spec.addresses: %zu entries exceed the limit "
 			  "of %u: split it into several pools",
 			  object->meta.namespace, object->meta.name, p->addresses.n,
@@ -235,25 +236,25 @@ static bool check_size(const struct api_object *object, struct admit_result *v)
 }
 
 void admit_check_config(const struct admit_snapshot *s, const struct api_object *object,
-			struct admit_result *v)
+			struct admit_result *res)
 {
 	_cleanup_(report_freep) struct config_report *report = NULL;
 	_cleanup_(config_freep) struct config *cfg = NULL;
 	_cleanup_(proposed_fini) struct proposed_objects proposed = {0};
 
-	if (!check_size(object, v))
+	if (!check_size(object, res))
 		return;
 	proposed_init(&proposed, &s->objs, object);
 	report = build(s, &proposed.objs, object, true, &cfg);
 	if (object->kind == API_IPADDRESSPOOL)
-		check_overlap(s, object, cfg, v);
-	if (v->allowed)
-		check_errors(s, object, report, v);
-	if (!v->allowed)
+		check_overlap(s, object, cfg, res);
+	if (res->allowed)
+		check_errors(s, object, report, res);
+	if (!res->allowed)
 		return;
-	admit_warn_network(s, object, cfg, v);
+	admit_warn_network(s, object, cfg, res);
 	if (has_references(object))
-		check_references(s, &proposed.objs, object, v);
+		check_references(s, &proposed.objs, object, res);
 	else
-		add_warnings(object, report, v);
+		add_warnings(object, report, res);
 }

@@ -14,15 +14,15 @@
 #define NAME      "metallb"
 #define PREFERRED "preferredDuringSchedulingIgnoredDuringExecution"
 
-static bool reject(struct admit_result *v, const struct metallb *m, const char *field,
+static bool reject(struct admit_result *res, const struct metallb *m, const char *field,
 		   const char *message)
 {
-	return admit_deny(v, 403, "MetalLB %s/%s: %s: %s", m->obj.meta.namespace, m->obj.meta.name,
-			  field, message);
+	return admit_deny(res, 403, "MetalLB %s/%s: %s: %s", m->obj.meta.namespace,
+			  m->obj.meta.name, field, message);
 }
 
 static void check_tolerations(const struct metallb *m, const char *field, const char *text,
-			      struct admit_result *v)
+			      struct admit_result *res)
 {
 	_cleanup_(json_putp) struct json_object *list = *text ? json_tokener_parse(text) : NULL;
 
@@ -35,12 +35,12 @@ static void check_tolerations(const struct metallb *m, const char *field, const 
 		    strcmp(kube_json_str(t, "effect"), "NoExecute") == 0)
 			continue;
 		field_path = xasprintf("spec.%s[%zu].tolerationSeconds", field, i);
-		reject(v, m, field_path, "requires effect NoExecute");
+		reject(res, m, field_path, "requires effect NoExecute");
 	}
 }
 
 static void check_weights(const struct metallb *m, const char *config, const char *kind,
-			  struct json_object *affinity, struct admit_result *v)
+			  struct json_object *affinity, struct admit_result *res)
 {
 	struct json_object *list = review_get(review_get(affinity, kind, json_type_object),
 					      PREFERRED, json_type_array);
@@ -57,22 +57,22 @@ static void check_weights(const struct metallb *m, const char *config, const cha
 			xasprintf("spec.%s.affinity.%s." PREFERRED "[%zu].weight", config, kind, i);
 		_cleanup_free_ char *message = xasprintf("%" PRId64 " is not in 1..100", weight);
 
-		reject(v, m, field_path, message);
+		reject(res, m, field_path, message);
 	}
 }
 
 static void check_affinity(const struct metallb *m, const char *config, const char *text,
-			   struct admit_result *v)
+			   struct admit_result *res)
 {
 	static const char *const kinds[] = {"nodeAffinity", "podAffinity", "podAntiAffinity"};
 	_cleanup_(json_putp) struct json_object *affinity = *text ? json_tokener_parse(text) : NULL;
 
 	for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
-		check_weights(m, config, kinds[i], affinity, v);
+		check_weights(m, config, kinds[i], affinity, res);
 }
 
 static void check_backend(const struct admit_snapshot *s, const struct metallb *m,
-			  struct admit_result *v)
+			  struct admit_result *res)
 {
 	enum bgp_backend backend;
 
@@ -80,15 +80,15 @@ static void check_backend(const struct admit_snapshot *s, const struct metallb *
 		_cleanup_free_ char *message =
 			xasprintf("\"%.100s\" is not one of " CONFIG_BACKENDS, m->bgp_backend);
 
-		reject(v, m, "spec.bgpBackend", message);
+		reject(res, m, "spec.bgpBackend", message);
 	}
 	if (strcmp(m->bgp_backend, "frr-k8s-external") == 0 && !*m->frrk8s_namespace &&
 	    !s->frrk8s_namespace_known)
-		reject(v, m, "spec.frrk8sConfig.namespace",
+		reject(res, m, "spec.frrk8sConfig.namespace",
 		       "is required for the backend frr-k8s-external");
 }
 
-static void check_always_block(const struct metallb *m, struct admit_result *v)
+static void check_always_block(const struct metallb *m, struct admit_result *res)
 {
 	for (size_t i = 0; i < m->always_block.n; i++) {
 		const char *text = m->always_block.items[i];
@@ -104,12 +104,12 @@ static void check_always_block(const struct metallb *m, struct admit_result *v)
 			xasprintf("spec.frrk8sConfig.alwaysBlock[%zu]", i);
 		_cleanup_free_ char *message = xasprintf("\"%.100s\" is not a valid CIDR", text);
 
-		reject(v, m, field_path, message);
+		reject(res, m, field_path, message);
 	}
 }
 
 /* Runs the speaker's own validation, because a speaker with an invalid setting fails to start. */
-static void check_settings(const struct metallb *m, struct admit_result *v)
+static void check_settings(const struct metallb *m, struct admit_result *res)
 {
 	struct err err = {0};
 
@@ -120,28 +120,28 @@ static void check_settings(const struct metallb *m, struct admit_result *v)
 			speaker_setting_text(*m->settings[i] ? m->settings[i] : s->default_value);
 
 		if (!speaker_setting_parse(s, text, &(int64_t){0}, &err))
-			reject(v, m, field, err.msg);
+			reject(res, m, field, err.msg);
 	}
 	for (size_t i = 0; i < m->exclude_interfaces.n; i++)
 		if (!api_pattern_check(m->exclude_interfaces.items[i], &err))
-			reject(v, m, "spec.speakerConfig.excludeInterfaces", err.msg);
+			reject(res, m, "spec.speakerConfig.excludeInterfaces", err.msg);
 }
 
 void admit_check_metallb(const struct admit_snapshot *s, const struct metallb *m, bool create,
-			 struct admit_result *v)
+			 struct admit_result *res)
 {
 	if (create && strcmp(m->obj.meta.name, NAME) != 0)
-		reject(v, m, "metadata.name", "the MetalLB resource must be named " NAME);
+		reject(res, m, "metadata.name", "the MetalLB resource must be named " NAME);
 	if (s->ignores_metallb)
-		admit_warn(v, "the MetalLB resource is ignored, because the operator does not "
-			      "manage the speakers; set Helm values instead");
+		admit_warn(res, "the MetalLB resource is ignored, because the operator does not "
+				"manage the speakers; set Helm values instead");
 	for (const struct api_unsupported *u = m->obj.unsupported; u; u = u->next)
-		reject(v, m, u->field, u->detail);
-	check_tolerations(m, "controllerTolerations", m->controller_tolerations, v);
-	check_tolerations(m, "speakerTolerations", m->speaker_tolerations, v);
-	check_affinity(m, "controllerConfig", m->controller.affinity, v);
-	check_affinity(m, "speakerConfig", m->speaker.affinity, v);
-	check_backend(s, m, v);
-	check_always_block(m, v);
-	check_settings(m, v);
+		reject(res, m, u->field, u->detail);
+	check_tolerations(m, "controllerTolerations", m->controller_tolerations, res);
+	check_tolerations(m, "speakerTolerations", m->speaker_tolerations, res);
+	check_affinity(m, "controllerConfig", m->controller.affinity, res);
+	check_affinity(m, "speakerConfig", m->speaker.affinity, res);
+	check_backend(s, m, res);
+	check_always_block(m, res);
+	check_settings(m, res);
 }

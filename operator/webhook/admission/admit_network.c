@@ -20,7 +20,7 @@ static const char *find_allocatable(const struct config *cfg, const struct strs 
 }
 
 static void warn_reserved(const struct admit_snapshot *s, const struct config *cfg,
-			  struct admit_result *v)
+			  struct admit_result *res)
 {
 	const char *node_ip = NULL, *gateway = NULL;
 
@@ -29,12 +29,12 @@ static void warn_reserved(const struct admit_snapshot *s, const struct config *c
 	for (size_t i = 0; !node_ip && i < s->objs.n_nodes; i++)
 		node_ip = find_allocatable(cfg, &s->objs.nodes[i]->addresses);
 	if (gateway)
-		admit_warn(v,
+		admit_warn(res,
 			   "spec.addresses: contains the default gateway %s, which speakers do not "
 			   "announce; add it to spec.avoidAddresses",
 			   gateway);
 	if (node_ip)
-		admit_warn(v,
+		admit_warn(res,
 			   "spec.addresses: contains the node IP %s, which cannot fail over and is "
 			   "allocated last; to exclude it, add it to spec.avoidAddresses",
 			   node_ip);
@@ -51,31 +51,31 @@ static bool announces_in_layer2(const struct api_object *object, const struct co
 }
 
 static void warn_off_link(const struct table *subnets, const struct config_pool *pool,
-			  struct admit_result *v)
+			  struct admit_result *res)
 {
 	int i = config_pool_off_link(pool, subnets);
 
 	if (i >= 0)
 		admit_warn(
-			v,
+			res,
 			"IPAddressPool %s: spec.addresses[%d]: \"%s\" is in no node's subnet; in "
 			"layer 2, clients need an on-link route to it",
 			pool->name, i, pool->ranges[i].text);
 }
 
 void admit_warn_network(const struct admit_snapshot *s, const struct api_object *object,
-			const struct config *cfg, struct admit_result *v)
+			const struct config *cfg, struct admit_result *res)
 {
 	_cleanup_(table_fini) struct table subnets = {0};
 
 	if (object->kind == API_IPADDRESSPOOL)
-		warn_reserved(s, cfg, v);
+		warn_reserved(s, cfg, res);
 	else if (object->kind != API_L2ADVERTISEMENT)
 		return;
 	for (size_t i = 0; i < s->n_states; i++)
 		for (size_t k = 0; k < s->states[i]->subnets.n; k++)
 			table_set(&subnets, s->states[i]->subnets.items[k], &subnets);
-	for (size_t i = 0; i < cfg->n_pools && v->n_warnings < ADMIT_WARNINGS_MAX; i++)
+	for (size_t i = 0; i < cfg->n_pools && res->n_warnings < ADMIT_WARNINGS_MAX; i++)
 		if (announces_in_layer2(object, &cfg->pools[i]))
-			warn_off_link(&subnets, &cfg->pools[i], v);
+			warn_off_link(&subnets, &cfg->pools[i], res);
 }

@@ -82,7 +82,7 @@ static bool loses_ip(const struct admit_service *svc, const struct config *befor
 }
 
 void admit_warn_pool_use(const struct admit_snapshot *s, const struct ipaddresspool *object,
-			 const struct ipaddresspool *old, struct admit_result *v)
+			 const struct ipaddresspool *old, struct admit_result *res)
 {
 	_cleanup_(config_freep) struct config *after = NULL;
 	_cleanup_(buf_fini) struct buf names = {0};
@@ -100,14 +100,14 @@ void admit_warn_pool_use(const struct admit_snapshot *s, const struct ipaddressp
 			buf_printf(&names, "%s%s/%s", n > 1 ? ", " : "", svc->namespace, svc->name);
 	}
 	if (n > 0)
-		admit_warn(v, "IPAddressPool %s: %zu Service%s lose%s %s address%s: %s%s",
+		admit_warn(res, "IPAddressPool %s: %zu Service%s lose%s %s address%s: %s%s",
 			   old->obj.meta.name, n, n > 1 ? "s" : "", n > 1 ? "" : "s",
 			   n > 1 ? "their" : "its", n > 1 ? "es" : "", buf_str(&names),
 			   n > ADMIT_NAMES_MAX ? ", ..." : "");
 }
 
 bool admit_check_revision(const struct admit_snapshot *s, const struct api_object *object,
-			  const struct api_object *old, struct admit_result *v)
+			  const struct api_object *old, struct admit_result *res)
 {
 	const char *pools = labels_get(&object->meta.annotations, ANNOTATION_REVISION_POOLS);
 	const char *revision = revision_of(object);
@@ -129,9 +129,9 @@ bool admit_check_revision(const struct admit_snapshot *s, const struct api_objec
 
 		if (!other)
 			continue;
-		v->conflict_only = true;
+		res->conflict_only = true;
 		return admit_deny(
-			v, 403,
+			res, 403,
 			"%s %s/%s: in its Helm values, \"%s\" of IPAddressPool %s overlaps "
 			"\"%s\" of IPAddressPool %s in the cluster; to move addresses to "
 			"another pool, follow the steps in docs/how-to/pools.md",
@@ -146,7 +146,7 @@ bool admit_check_revision(const struct admit_snapshot *s, const struct api_objec
  * warning. A peer that outlives an upgrade has a new revision by then.
  */
 void admit_check_bfd_use(const struct admit_snapshot *s, const struct bfdprofile *old,
-			 struct admit_result *v)
+			 struct admit_result *res)
 {
 	_cleanup_(buf_fini) struct buf names = {0};
 	const char *revision = revision_of(&old->obj);
@@ -169,9 +169,9 @@ void admit_check_bfd_use(const struct admit_snapshot *s, const struct bfdprofile
 			  old->obj.meta.name, n > 1 ? "s" : "", buf_str(&names),
 			  n > ADMIT_NAMES_MAX ? ", ..." : "");
 
-	v->conflict_only = !same_revision;
+	res->conflict_only = !same_revision;
 	if (same_revision)
-		admit_warn(v, "%s", message);
+		admit_warn(res, "%s", message);
 	else
-		admit_deny(v, 403, "%s", message);
+		admit_deny(res, 403, "%s", message);
 }

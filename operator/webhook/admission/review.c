@@ -141,28 +141,28 @@ static bool is_version_of(const char *api_version, const char *group)
 bool review_decode(struct review *r, const char *body, size_t len, const char *group,
 		   const char *kind, struct err *err)
 {
-	struct review v = {.root = review_parse(body, len, err)};
+	struct review review = {.root = review_parse(body, len, err)};
 	const char *reason = NULL;
 
-	if (!v.root)
+	if (!review.root)
 		return false;
-	v.api_version = kube_json_str(v.root, "apiVersion");
-	v.request = review_get(v.root, "request", json_type_object);
-	v.uid = kube_json_str(v.request, "uid");
-	if (strcmp(kube_json_str(v.root, "kind"), kind) != 0 ||
-	    !is_version_of(v.api_version, group))
+	review.api_version = kube_json_str(review.root, "apiVersion");
+	review.request = review_get(review.root, "request", json_type_object);
+	review.uid = kube_json_str(review.request, "uid");
+	if (strcmp(kube_json_str(review.root, "kind"), kind) != 0 ||
+	    !is_version_of(review.api_version, group))
 		reason = "unexpected apiVersion or kind";
-	else if (!v.request)
+	else if (!review.request)
 		reason = "request is missing";
-	else if (!*v.uid)
+	else if (!*review.uid)
 		reason = "request.uid is missing";
-	else if (strlen(v.uid) > REVIEW_UID_MAX)
+	else if (strlen(review.uid) > REVIEW_UID_MAX)
 		reason = "request.uid is too long";
 	if (reason) {
-		review_fini(&v);
+		review_fini(&review);
 		return err_set(err, "not a %s of %s: %s", kind, group, reason);
 	}
-	*r = v;
+	*r = review;
 	return true;
 }
 

@@ -6,28 +6,28 @@
 
 #include <string.h>
 
-void review_cache_changed(struct review_cache_state *w)
+void review_cache_changed(struct review_cache_state *cs)
 {
-	w->n_changes++;
-	memset(w->writes, 0, sizeof(w->writes));
+	cs->n_changes++;
+	memset(cs->writes, 0, sizeof(cs->writes));
 }
 
-void review_cache_expect(struct review_cache_state *w, const struct ip *source, usec_t now)
+void review_cache_expect(struct review_cache_state *cs, const struct ip *source, usec_t now)
 {
-	struct review_write *at = &w->writes[0];
+	struct review_write *at = &cs->writes[0];
 
 	for (size_t i = 0; i < REVIEW_WRITES_MAX && !ip_eq(&at->source, source); i++)
-		if (ip_eq(&w->writes[i].source, source) ||
-		    w->writes[i].expected_until < at->expected_until)
-			at = &w->writes[i];
+		if (ip_eq(&cs->writes[i].source, source) ||
+		    cs->writes[i].expected_until < at->expected_until)
+			at = &cs->writes[i];
 	*at = (struct review_write){*source, now + REVIEW_CACHE_LAG_MAX};
 }
 
-static usec_t expected_until(const struct review_cache_state *w, const struct ip *source)
+static usec_t expected_until(const struct review_cache_state *cs, const struct ip *source)
 {
 	for (size_t i = 0; i < REVIEW_WRITES_MAX; i++)
-		if (ip_eq(&w->writes[i].source, source))
-			return w->writes[i].expected_until;
+		if (ip_eq(&cs->writes[i].source, source))
+			return cs->writes[i].expected_until;
 	return 0;
 }
 
@@ -37,16 +37,16 @@ static enum review_next wait_until(usec_t until, usec_t now, usec_t *delay)
 	return REVIEW_WAIT;
 }
 
-enum review_next review_wait_next(const struct review_wait *r, const struct review_cache_state *w,
+enum review_next review_wait_next(const struct review_wait *r, const struct review_cache_state *cs,
 				  const struct ip *source, usec_t now, usec_t *delay)
 {
-	usec_t deadline = expected_until(w, source), latest = r->arrived + REVIEW_CACHE_LAG_MAX;
+	usec_t deadline = expected_until(cs, source), latest = r->arrived + REVIEW_CACHE_LAG_MAX;
 
 	if (!r->denied_at) {
 		deadline = deadline < latest ? deadline : latest;
 		return deadline > now ? wait_until(deadline, now, delay) : REVIEW_EVALUATE;
 	}
-	if (r->n_changes != w->n_changes)
+	if (r->n_changes != cs->n_changes)
 		return now < r->evaluated_at + REVIEW_RETRY_INTERVAL
 			       ? wait_until(r->evaluated_at + REVIEW_RETRY_INTERVAL, now, delay)
 			       : REVIEW_EVALUATE;
@@ -55,11 +55,11 @@ enum review_next review_wait_next(const struct review_wait *r, const struct revi
 		       : REVIEW_DENY;
 }
 
-bool review_wait_denied(struct review_wait *r, const struct review_cache_state *w, usec_t now)
+bool review_wait_denied(struct review_wait *r, const struct review_cache_state *cs, usec_t now)
 {
 	if (!r->denied_at)
 		r->denied_at = now;
 	r->evaluated_at = now;
-	r->n_changes = w->n_changes;
+	r->n_changes = cs->n_changes;
 	return now < r->denied_at + REVIEW_DENIAL_DELAY;
 }

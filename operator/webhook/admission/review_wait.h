@@ -36,9 +36,9 @@ struct review_cache_state {
 };
 
 /* Handles a cache update and clears all pending writes. */
-void review_cache_changed(struct review_cache_state *w);
+void review_cache_changed(struct review_cache_state *cs);
 /* Adds an allowed write from `source`. Evicts the oldest entry if the table is full. */
-void review_cache_expect(struct review_cache_state *w, const struct ip *source, usec_t now);
+void review_cache_expect(struct review_cache_state *cs, const struct ip *source, usec_t now);
 
 /* The wait state of one request. */
 struct review_wait {
@@ -54,12 +54,12 @@ enum review_next {
 };
 
 /* Returns whether to evaluate, delay or deny the request. Sets *delay only for REVIEW_WAIT. */
-enum review_next review_wait_next(const struct review_wait *r, const struct review_cache_state *w,
+enum review_next review_wait_next(const struct review_wait *r, const struct review_cache_state *cs,
 				  const struct ip *source, usec_t now, usec_t *delay);
 /*
  * Notes that the request conflicts with other objects. Returns true if the denial should be
  * delayed, because a cache update could still resolve the conflict.
  */
-bool review_wait_denied(struct review_wait *r, const struct review_cache_state *w, usec_t now);
+bool review_wait_denied(struct review_wait *r, const struct review_cache_state *cs, usec_t now);
 
 #endif

@@ -20,20 +20,20 @@ static struct rig {
 } rig;
 
 /* These two functions replace speaker/plan/serving.c. */
-bool serving_next_poll(struct serving *t, usec_t now, struct serving_poll *out)
+bool serving_next_poll(struct serving *serving, usec_t now, struct serving_poll *out)
 {
 	bool queued = rig.queued;
 
-	(void)t;
+	(void)serving;
 	(void)now;
 	*out = rig.poll;
 	rig.queued = false;
 	return queued;
 }
 
-void serving_poll_finished(struct serving *t, const char *key, int status, usec_t now)
+void serving_poll_finished(struct serving *serving, const char *key, int status, usec_t now)
 {
-	(void)t;
+	(void)serving;
 	(void)now;
 	assert_ptr_equal(key, rig.poll.key);
 	assert_int_equal(rig.status, PENDING);

@@ -83,7 +83,7 @@ struct cluster {
 
 static bool object_add(void *user, struct json_object *json, size_t line, struct err *err)
 {
-	struct cluster *w = user;
+	struct cluster *cl = user;
 	enum api_kind kind;
 	struct json_object *v, *k;
 
@@ -92,98 +92,98 @@ static bool object_add(void *user, struct json_object *json, size_t line, struct
 	json_object_object_get_ex(json, "kind", &k);
 	if (!api_kind_find(json_object_get_string(v), json_object_get_string(k), &kind))
 		return err_set(err, "unknown kind");
-	w->objs[w->n] = api_decode(kind, json, err);
-	return w->objs[w->n++] != NULL;
+	cl->objs[cl->n] = api_decode(kind, json, err);
+	return cl->objs[cl->n++] != NULL;
 }
 
-static const void **objects_of(struct cluster *w, enum api_kind kind, size_t *n)
+static const void **objects_of(struct cluster *cl, enum api_kind kind, size_t *n)
 {
-	const void **list = arena_calloc(w->a, w->n, sizeof(*list));
+	const void **list = arena_calloc(cl->a, cl->n, sizeof(*list));
 
 	*n = 0;
-	for (size_t i = 0; i < w->n; i++)
-		if (w->objs[i]->kind == kind)
-			list[(*n)++] = w->objs[i];
+	for (size_t i = 0; i < cl->n; i++)
+		if (cl->objs[i]->kind == kind)
+			list[(*n)++] = cl->objs[i];
 	return list;
 }
 
-static void config_make(struct cluster *w)
+static void config_make(struct cluster *cl)
 {
 	struct config_options opt = {.backend = BACKEND_FRR, .node = ""};
 	struct config_report *report;
 	struct objects o = {.bgp_extras = ""};
 
-	o.pools = (const void *)objects_of(w, API_IPADDRESSPOOL, &o.n_pools);
-	o.l2advs = (const void *)objects_of(w, API_L2ADVERTISEMENT, &o.n_l2advs);
-	o.bgpadvs = (const void *)objects_of(w, API_BGPADVERTISEMENT, &o.n_bgpadvs);
-	o.nodes = (const void *)objects_of(w, API_NODE, &o.n_nodes);
-	config_build(&o, &opt, &w->cfg, &report);
+	o.pools = (const void *)objects_of(cl, API_IPADDRESSPOOL, &o.n_pools);
+	o.l2advs = (const void *)objects_of(cl, API_L2ADVERTISEMENT, &o.n_l2advs);
+	o.bgpadvs = (const void *)objects_of(cl, API_BGPADVERTISEMENT, &o.n_bgpadvs);
+	o.nodes = (const void *)objects_of(cl, API_NODE, &o.n_nodes);
+	config_build(&o, &opt, &cl->cfg, &report);
 	assert_int_equal(report->n_errors, 0);
 	config_report_free(report);
 	for (size_t i = 0; i < o.n_nodes; i++)
-		w->nodes[w->n_nodes++] = o.nodes[i];
+		cl->nodes[cl->n_nodes++] = o.nodes[i];
 }
 
-static void services_make(struct cluster *w)
+static void services_make(struct cluster *cl)
 {
 	size_t n, n_slices;
-	const struct service *const *services = (const void *)objects_of(w, API_SERVICE, &n);
+	const struct service *const *services = (const void *)objects_of(cl, API_SERVICE, &n);
 	const struct endpointslice *const *slices =
-		(const void *)objects_of(w, API_ENDPOINTSLICE, &n_slices);
+		(const void *)objects_of(cl, API_ENDPOINTSLICE, &n_slices);
 
 	for (size_t i = 0; i < n; i++) {
-		struct announce_service *s = &w->services[w->n_services];
+		struct announce_service *s = &cl->services[cl->n_services];
 
 		s->svc = services[i];
-		s->slices = w->slices[w->n_services++];
+		s->slices = cl->slices[cl->n_services++];
 		for (size_t j = 0; j < n_slices; j++)
 			if (strcmp(slices[j]->service_name, s->svc->obj.meta.name) == 0)
-				w->slices[i][s->n_slices++] = slices[j];
+				cl->slices[i][s->n_slices++] = slices[j];
 	}
 }
 
 /* Evaluates all Services on `node`. `alive` is a NULL-terminated list, or NULL for all nodes. */
-static void cluster_decide(struct cluster *w, const char *node, const char *const *alive)
+static void cluster_decide(struct cluster *cl, const char *node, const char *const *alive)
 {
 	static const char *const interfaces[] = {"eth0", "eth1"};
 	struct announce_options opt = {.node = node, .lb_class = ""};
 	struct strs speakers = {alive, 0};
-	struct announce_inputs cluster = {.cfg = w->cfg,
-					  .nodes = w->nodes,
-					  .n_nodes = w->n_nodes,
+	struct announce_inputs cluster = {.cfg = cl->cfg,
+					  .nodes = cl->nodes,
+					  .n_nodes = cl->n_nodes,
 					  .interfaces = {interfaces, 2},
-					  .hash_election = w->hash_election};
+					  .hash_election = cl->hash_election};
 
 	while (alive && alive[speakers.n])
 		speakers.n++;
 	cluster.speakers = alive ? &speakers : NULL;
-	w->view = announce_view_free(w->view);
-	w->view = announce_view_new(&opt, &cluster);
-	for (size_t i = 0; i < w->n_services; i++)
-		announce_decide(w->view, &w->services[i], w->a, &w->d[i]);
+	cl->view = announce_view_free(cl->view);
+	cl->view = announce_view_new(&opt, &cluster);
+	for (size_t i = 0; i < cl->n_services; i++)
+		announce_decide(cl->view, &cl->services[i], cl->a, &cl->d[i]);
 }
 
 static struct cluster *cluster_new(const char *yaml)
 {
-	struct cluster *w = xcalloc(1, sizeof(*w));
+	struct cluster *cl = xcalloc(1, sizeof(*cl));
 	struct err err = {0};
 
-	w->a = arena_new();
-	if (!yaml_parse_stream(yaml, strlen(yaml), object_add, w, &err))
+	cl->a = arena_new();
+	if (!yaml_parse_stream(yaml, strlen(yaml), object_add, cl, &err))
 		fail_msg("%s", err.msg);
-	config_make(w);
-	services_make(w);
-	return w;
+	config_make(cl);
+	services_make(cl);
+	return cl;
 }
 
-static void cluster_free(struct cluster *w)
+static void cluster_free(struct cluster *cl)
 {
-	announce_view_free(w->view);
-	config_free(w->cfg);
-	for (size_t i = 0; i < w->n; i++)
-		api_object_free(w->objs[i]);
-	arena_free(w->a);
-	free(w);
+	announce_view_free(cl->view);
+	config_free(cl->cfg);
+	for (size_t i = 0; i < cl->n; i++)
+		api_object_free(cl->objs[i]);
+	arena_free(cl->a);
+	free(cl);
 }
 
 #define NODE(name, rest)                                                                           \
@@ -263,22 +263,22 @@ static void test_reasons(void **state)
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		_cleanup_free_ char *yaml = xasprintf("%s%s", NODES, cases[i].yaml);
-		struct cluster *w = cluster_new(yaml);
+		struct cluster *cl = cluster_new(yaml);
 
-		cluster_decide(w, "node3", NULL);
-		if (w->d[0].gate != cases[i].gate || w->d[0].l2.reason != cases[i].l2 ||
-		    w->d[0].bgp.reason != cases[i].bgp)
-			fail_msg("case %zu: %s, %s, %s", i, announce_reason_text(w->d[0].gate),
-				 announce_reason_text(w->d[0].l2.reason),
-				 announce_reason_text(w->d[0].bgp.reason));
-		cluster_free(w);
+		cluster_decide(cl, "node3", NULL);
+		if (cl->d[0].gate != cases[i].gate || cl->d[0].l2.reason != cases[i].l2 ||
+		    cl->d[0].bgp.reason != cases[i].bgp)
+			fail_msg("case %zu: %s, %s, %s", i, announce_reason_text(cl->d[0].gate),
+				 announce_reason_text(cl->d[0].l2.reason),
+				 announce_reason_text(cl->d[0].bgp.reason));
+		cluster_free(cl);
 	}
 }
 
 /* node3 wins the hash election, but its pod is terminating. */
 static void test_draining_node_ranks_last(void **state)
 {
-	struct cluster *w = cluster_new(
+	struct cluster *cl = cluster_new(
 		NODES POOL L2 SERVICE("s", "", ", externalTrafficPolicy: Local", "192.168.1.240")
 			SLICE("s",
 			      READY("node1") ", {addresses: [10.0.0.3], nodeName: node3, "
@@ -286,64 +286,64 @@ static void test_draining_node_ranks_last(void **state)
 					     "{ready: false, serving: true, terminating: true}}"));
 
 	(void)state;
-	cluster_decide(w, "node3", NULL);
-	assert_string_equal(w->d[0].l2.ips[0].winner, "node1");
-	assert_int_equal(w->d[0].l2.ips[0].n_candidates, 2);
-	w->hash_election = true;
-	cluster_decide(w, "node3", NULL);
-	assert_string_equal(w->d[0].l2.ips[0].winner, "node3");
-	cluster_free(w);
+	cluster_decide(cl, "node3", NULL);
+	assert_string_equal(cl->d[0].l2.ips[0].winner, "node1");
+	assert_int_equal(cl->d[0].l2.ips[0].n_candidates, 2);
+	cl->hash_election = true;
+	cluster_decide(cl, "node3", NULL);
+	assert_string_equal(cl->d[0].l2.ips[0].winner, "node3");
+	cluster_free(cl);
 }
 
 static void test_nodes(void **state)
 {
 	static const char *const alive[] = {"node1", "node2", NULL};
-	struct cluster *w = cluster_new(
+	struct cluster *cl = cluster_new(
 		NODE("node1", "") NODE("node2", ", node.kubernetes.io/exclude-from-external-load-"
 						"balancers: x") NODE("node3", "")
 			POOL L2 BGP SERVICE("s", "", "", "192.168.1.240")
 				SLICE("s", READY("node1")));
 
 	(void)state;
-	cluster_decide(w, "node3", NULL);
-	assert_int_equal(w->d[0].l2.reason, ANNOUNCE_YES);
-	assert_int_equal(w->d[0].l2.ips[0].n_candidates, 2);
-	struct announce_view *before = w->view;
+	cluster_decide(cl, "node3", NULL);
+	assert_int_equal(cl->d[0].l2.reason, ANNOUNCE_YES);
+	assert_int_equal(cl->d[0].l2.ips[0].n_candidates, 2);
+	struct announce_view *before = cl->view;
 
-	w->view = NULL;
-	cluster_decide(w, "node3", alive);
-	assert_int_equal(w->d[0].l2.reason, ANNOUNCE_NOT_OWNER);
-	assert_string_equal(w->d[0].l2.ips[0].winner, "node1");
-	assert_false(announce_view_equal(before, w->view));
-	assert_true(announce_view_equal(w->view, w->view));
+	cl->view = NULL;
+	cluster_decide(cl, "node3", alive);
+	assert_int_equal(cl->d[0].l2.reason, ANNOUNCE_NOT_OWNER);
+	assert_string_equal(cl->d[0].l2.ips[0].winner, "node1");
+	assert_false(announce_view_equal(before, cl->view));
+	assert_true(announce_view_equal(cl->view, cl->view));
 	announce_view_free(before);
-	cluster_decide(w, "node2", NULL);
-	assert_int_equal(w->d[0].bgp.reason, ANNOUNCE_NODE_EXCLUDED);
-	cluster_free(w);
+	cluster_decide(cl, "node2", NULL);
+	assert_int_equal(cl->d[0].bgp.reason, ANNOUNCE_NODE_EXCLUDED);
+	cluster_free(cl);
 }
 
 static void test_interfaces(void **state)
 {
-	struct cluster *w = cluster_new(
+	struct cluster *cl = cluster_new(
 		NODES POOL CUSTOM("L2Advertisement", "a", "{interfaces: [eth1, eth9]}") CUSTOM(
 			"L2Advertisement", "b",
 			"{interfaces: [eth7], nodeSelectors: [{matchLabels: {zone: node1}}]}")
 			SERVICE("s", "", "", "192.168.1.240") SLICE("s", READY("node1")));
 
 	(void)state;
-	cluster_decide(w, "node3", NULL);
-	assert_int_equal(w->d[0].l2.n_ips, 1);
-	assert_false(w->d[0].l2.ips[0].all_interfaces);
-	assert_int_equal(w->d[0].l2.ips[0].interfaces.n, 2);
-	assert_string_equal(w->d[0].l2.ips[0].interfaces.items[0], "eth1");
-	cluster_free(w);
+	cluster_decide(cl, "node3", NULL);
+	assert_int_equal(cl->d[0].l2.n_ips, 1);
+	assert_false(cl->d[0].l2.ips[0].all_interfaces);
+	assert_int_equal(cl->d[0].l2.ips[0].interfaces.n, 2);
+	assert_string_equal(cl->d[0].l2.ips[0].interfaces.items[0], "eth1");
+	cluster_free(cl);
 	/* A node is elected but has no interface to announce on. */
-	w = cluster_new(NODES POOL CUSTOM("L2Advertisement", "a", "{interfaces: [eth9]}")
-				SERVICE("s", "", "", "192.168.1.240") SLICE("s", READY("node1")));
-	cluster_decide(w, "node3", NULL);
-	assert_int_equal(w->d[0].l2.reason, ANNOUNCE_YES);
-	assert_int_equal(w->d[0].l2.ips[0].detail, ANNOUNCE_DETAIL_NO_INTERFACE);
-	cluster_free(w);
+	cl = cluster_new(NODES POOL CUSTOM("L2Advertisement", "a", "{interfaces: [eth9]}")
+				 SERVICE("s", "", "", "192.168.1.240") SLICE("s", READY("node1")));
+	cluster_decide(cl, "node3", NULL);
+	assert_int_equal(cl->d[0].l2.reason, ANNOUNCE_YES);
+	assert_int_equal(cl->d[0].l2.ips[0].detail, ANNOUNCE_DETAIL_NO_INTERFACE);
+	cluster_free(cl);
 }
 
 /* Two Services on one address, with policy Local and endpoints on different sets of nodes. */
@@ -368,17 +368,17 @@ static void test_shared_ip(void **state)
 		_cleanup_free_ char *yaml = xasprintf(
 			"%s%s", NODES POOL L2 SHARED("s", READY("node1") "," READY("node3")),
 			cases[i].other);
-		struct cluster *w = cluster_new(yaml);
+		struct cluster *cl = cluster_new(yaml);
 
-		cluster_decide(w, "node1", NULL);
-		struct announce_l2_ip ip = w->d[0].l2.ips[0];
+		cluster_decide(cl, "node1", NULL);
+		struct announce_l2_ip ip = cl->d[0].l2.ips[0];
 
 		assert_int_equal(
-			announce_l2_share(&ip, w->d[1].l2.ips, cases[i].narrow, "node1", w->a),
+			announce_l2_share(&ip, cl->d[1].l2.ips, cases[i].narrow, "node1", cl->a),
 			cases[i].has_common_node);
 		assert_string_equal(ip.winner, cases[i].winner);
 		assert_int_equal(announce_l2_responds(&ip), strcmp(ip.winner, "node1") == 0);
-		cluster_free(w);
+		cluster_free(cl);
 	}
 	assert_true(announce_precedes(1, "z/z", 2, "a/a"));
 	assert_true(announce_precedes(1, "a/a", 1, "a/b"));
@@ -436,7 +436,7 @@ static void test_routes(void **state)
 /* linkBandwidth: each Service's pods on the node count once for a prefix. */
 static void test_link_bandwidth_counts_pods(void **state)
 {
-	struct cluster *w = cluster_new(
+	struct cluster *cl = cluster_new(
 		NODES POOL CUSTOM("BGPAdvertisement", "a", "{linkBandwidth: ReadyPods}")
 			CUSTOM("BGPAdvertisement", "b", "{linkBandwidth: ReadyPods}")
 				SHARED("s", READY("node1") "," READY("node1") "," READY("node2"))
@@ -445,14 +445,14 @@ static void test_link_bandwidth_counts_pods(void **state)
 	size_t n = 0, n_paths;
 
 	(void)state;
-	cluster_decide(w, "node1", NULL);
+	cluster_decide(cl, "node1", NULL);
 	for (size_t i = 0; i < 2; i++)
-		for (size_t j = 0; j < w->d[i].bgp.n_routes; j++)
-			routes[n++] = &w->d[i].bgp.routes[j];
+		for (size_t j = 0; j < cl->d[i].bgp.n_routes; j++)
+			routes[n++] = &cl->d[i].bgp.routes[j];
 	assert_int_equal(n, 4);
-	assert_int_equal(announce_paths_build(routes, n, "a", w->a, &n_paths)[0].pods, 3);
+	assert_int_equal(announce_paths_build(routes, n, "a", cl->a, &n_paths)[0].pods, 3);
 	assert_int_equal(n_paths, 1);
-	cluster_free(w);
+	cluster_free(cl);
 }
 
 /* With spreadConnections, all nodes compute the same weights regardless of the owner. */
@@ -471,45 +471,45 @@ static void test_spread_weights(void **state)
 	} cases[] = {{all, "node1", "node1=2 node3=1 "},
 		     {all, "node2", "node1=2 node3=1 "},
 		     {two, "node2", "node1=2 "}};
-	struct cluster *w = cluster_new(pods);
+	struct cluster *cl = cluster_new(pods);
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		_cleanup_(buf_fini) struct buf text = {0};
 
-		cluster_decide(w, cases[i].node, cases[i].alive);
-		const struct announce_l2_ip *ip = &w->d[0].l2.ips[0];
+		cluster_decide(cl, cases[i].node, cases[i].alive);
+		const struct announce_l2_ip *ip = &cl->d[0].l2.ips[0];
 
 		for (size_t k = 0; k < ip->n_shares; k++)
 			buf_printf(&text, "%s=%u ", ip->shares[k].node, ip->shares[k].pods);
 		assert_string_equal(buf_str(&text), cases[i].shares);
 		/* This Service has externalTrafficPolicy Cluster. */
-		assert_int_equal(w->d[1].l2.ips[0].n_shares, 0);
+		assert_int_equal(cl->d[1].l2.ips[0].n_shares, 0);
 	}
-	cluster_free(w);
+	cluster_free(cl);
 }
 
 /* A withdrawal request stops both layer 2 and BGP announcements. */
 static void test_withdraw(void **state)
 {
-	struct cluster *w = cluster_new(NODES POOL L2 SERVICE("s", "", "", "192.168.1.240")
-						SLICE("s", READY("node1")));
+	struct cluster *cl = cluster_new(NODES POOL L2 SERVICE("s", "", "", "192.168.1.240")
+						 SLICE("s", READY("node1")));
 	struct announce_options opt = {.node = "node3", .lb_class = ""};
 	struct announce_inputs cluster = {
-		.cfg = w->cfg, .nodes = w->nodes, .n_nodes = w->n_nodes, .withdraw = true};
+		.cfg = cl->cfg, .nodes = cl->nodes, .n_nodes = cl->n_nodes, .withdraw = true};
 
 	(void)state;
-	cluster_decide(w, "node3", NULL);
-	assert_int_equal(w->d[0].l2.reason, ANNOUNCE_YES);
+	cluster_decide(cl, "node3", NULL);
+	assert_int_equal(cl->d[0].l2.reason, ANNOUNCE_YES);
 	struct announce_view *view = announce_view_new(&opt, &cluster);
 
-	announce_decide(view, &w->services[0], w->a, &w->d[0]);
-	assert_int_equal(w->d[0].gate, ANNOUNCE_WITHDRAWN);
-	assert_int_equal(w->d[0].l2.reason, ANNOUNCE_WITHDRAWN);
-	assert_int_equal(w->d[0].bgp.reason, ANNOUNCE_WITHDRAWN);
-	assert_false(announce_view_equal(view, w->view));
+	announce_decide(view, &cl->services[0], cl->a, &cl->d[0]);
+	assert_int_equal(cl->d[0].gate, ANNOUNCE_WITHDRAWN);
+	assert_int_equal(cl->d[0].l2.reason, ANNOUNCE_WITHDRAWN);
+	assert_int_equal(cl->d[0].bgp.reason, ANNOUNCE_WITHDRAWN);
+	assert_false(announce_view_equal(view, cl->view));
 	announce_view_free(view);
-	cluster_free(w);
+	cluster_free(cl);
 }
 
 /* ---- addresses from several pools ---- */
@@ -527,14 +527,14 @@ static void test_withdraw(void **state)
 	       "operator: In, values: [" nodes "]}]}]}")
 
 /* Returns the nodes that announce IP `i` of a Service, such as "node1 node3". */
-static char *announcing_nodes(struct cluster *w, size_t service, size_t i)
+static char *announcing_nodes(struct cluster *cl, size_t service, size_t i)
 {
 	static const char *const nodes[] = {"node1", "node2", "node3"};
 	struct buf out = {0};
 
 	for (size_t n = 0; n < ARRAY_SIZE(nodes); n++) {
-		cluster_decide(w, nodes[n], NULL);
-		if (announce_l2_responds(&w->d[service].l2.ips[i]))
+		cluster_decide(cl, nodes[n], NULL);
+		if (announce_l2_responds(&cl->d[service].l2.ips[i]))
 			buf_printf(&out, "%s%s", out.len ? " " : "", nodes[n]);
 	}
 	return buf_steal(&out);
@@ -565,87 +565,87 @@ static void test_two_pools(void **state)
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		_cleanup_free_ char *yaml =
 			xasprintf("%s%s", NODES POOLS DUAL("s", ""), cases[i].advertisements);
-		struct cluster *w = cluster_new(yaml);
-		_cleanup_free_ char *v4_owner = announcing_nodes(w, 0, 0),
-				    *v6_owner = announcing_nodes(w, 0, 1);
+		struct cluster *cl = cluster_new(yaml);
+		_cleanup_free_ char *v4_owner = announcing_nodes(cl, 0, 0),
+				    *v6_owner = announcing_nodes(cl, 0, 1);
 
 		if (strcmp(v4_owner, cases[i].v4_owner) != 0 ||
 		    strcmp(v6_owner, cases[i].v6_owner) != 0)
 			fail_msg("case %zu: \"%s\" and \"%s\"", i, v4_owner, v6_owner);
-		cluster_free(w);
+		cluster_free(cl);
 	}
 }
 
 /* An IP without a pool does not affect the Service's other IP. */
 static void test_two_pools_gate(void **state)
 {
-	struct cluster *w = cluster_new(NODES POOL L2 BGP DUAL("s", ""));
+	struct cluster *cl = cluster_new(NODES POOL L2 BGP DUAL("s", ""));
 	struct buf text = {0};
 
 	(void)state;
-	cluster_decide(w, "node3", NULL);
-	assert_int_equal(w->d[0].gate, ANNOUNCE_YES);
-	assert_true(announce_l2_responds(&w->d[0].l2.ips[0]));
-	assert_int_equal(w->d[0].l2.ips[1].reason, ANNOUNCE_IP_NOT_ALLOWED);
-	assert_int_equal(w->d[0].bgp.reasons[1], ANNOUNCE_IP_NOT_ALLOWED);
-	assert_int_equal(w->d[0].bgp.n_routes, 1);
-	announce_explain(&w->d[0], ANNOUNCE_BGP, &text);
+	cluster_decide(cl, "node3", NULL);
+	assert_int_equal(cl->d[0].gate, ANNOUNCE_YES);
+	assert_true(announce_l2_responds(&cl->d[0].l2.ips[0]));
+	assert_int_equal(cl->d[0].l2.ips[1].reason, ANNOUNCE_IP_NOT_ALLOWED);
+	assert_int_equal(cl->d[0].bgp.reasons[1], ANNOUNCE_IP_NOT_ALLOWED);
+	assert_int_equal(cl->d[0].bgp.n_routes, 1);
+	announce_explain(&cl->d[0], ANNOUNCE_BGP, &text);
 	assert_string_equal(buf_str(&text),
 			    VIP4 ": announced; " VIP6
 				 ": no IPAddressPool contains the load balancer IP");
 	buf_clear(&text);
-	announce_explain_missing(&w->d[0], ANNOUNCE_BGP, &text);
+	announce_explain_missing(&cl->d[0], ANNOUNCE_BGP, &text);
 	assert_string_equal(buf_str(&text),
 			    VIP6 ": no IPAddressPool contains the load balancer IP");
 	buf_fini(&text);
-	cluster_free(w);
+	cluster_free(cl);
 }
 
 /* Each IP uses the advertisements of its own pool. */
 static void test_two_pools_routes(void **state)
 {
-	struct cluster *w = cluster_new(
+	struct cluster *cl = cluster_new(
 		NODES POOLS CUSTOM("BGPAdvertisement", "a",
 				   "{ipAddressPools: [four], localPref: 7}")
 			CUSTOM("BGPAdvertisement", "b",
 			       "{ipAddressPools: [six], communities: [\"1:2\"], nodeSelectors: "
 			       "[{matchLabels: {zone: node1}}]}") DUAL("s", ""));
-	const struct announce_bgp *bgp = &w->d[0].bgp;
+	const struct announce_bgp *bgp = &cl->d[0].bgp;
 
 	(void)state;
-	cluster_decide(w, "node1", NULL);
+	cluster_decide(cl, "node1", NULL);
 	assert_int_equal(bgp->n_routes, 2);
 	assert_int_equal(bgp->routes[0].attrs.local_pref, 7);
 	assert_int_equal(bgp->routes[0].attrs.n_communities, 0);
 	assert_int_equal(bgp->routes[1].prefix.len, 128);
 	assert_int_equal(bgp->routes[1].attrs.n_communities, 1);
-	cluster_decide(w, "node2", NULL);
+	cluster_decide(cl, "node2", NULL);
 	assert_int_equal(bgp->reason, ANNOUNCE_YES);
 	assert_int_equal(bgp->reasons[1], ANNOUNCE_NOT_OWNER);
 	assert_int_equal(bgp->n_routes, 1);
-	cluster_free(w);
+	cluster_free(cl);
 }
 
 /* ---- explanations ---- */
 
-static void expect_l2(struct cluster *w, const char *node, const char *want)
+static void expect_l2(struct cluster *cl, const char *node, const char *want)
 {
 	struct buf text = {0};
 
-	cluster_decide(w, node, NULL);
-	announce_explain(&w->d[0], ANNOUNCE_LAYER2, &text);
+	cluster_decide(cl, node, NULL);
+	announce_explain(&cl->d[0], ANNOUNCE_LAYER2, &text);
 	assert_string_equal(buf_str(&text), want);
 	buf_fini(&text);
 }
 
 static void test_explain(void **state)
 {
-	struct cluster *w = cluster_new(NODES POOL L2 SERVICE("s", "", "", "192.168.1.240")
-						SLICE("s", READY("node1")));
+	struct cluster *cl = cluster_new(NODES POOL L2 SERVICE("s", "", "", "192.168.1.240")
+						 SLICE("s", READY("node1")));
 	struct buf text = {0};
 
 	(void)state;
-	expect_l2(w, "node1", "node node3 is elected");
+	expect_l2(cl, "node1", "node node3 is elected");
 	for (unsigned i = 0; i < ANNOUNCE_REASON_COUNT; i++) {
 		enum announce_reason reason = (enum announce_reason)i;
 		struct announce_decision d = {.n_ips = 1, .bgp.reasons = &reason};
@@ -655,32 +655,32 @@ static void test_explain(void **state)
 		assert_true(text.len > 5);
 	}
 	buf_fini(&text);
-	cluster_free(w);
+	cluster_free(cl);
 }
 
 /* Each node explains why it is ineligible. */
 static void test_explain_ineligible(void **state)
 {
 #define EXCLUDED ", node.kubernetes.io/exclude-from-external-load-balancers: \"\""
-	struct cluster *w = cluster_new(NODE("node1", EXCLUDED) NODE("node2", EXCLUDED)
-						POOL L2 SERVICE("s", "", "", "192.168.1.240")
-							SLICE("s", READY("node1")));
+	struct cluster *cl = cluster_new(NODE("node1", EXCLUDED) NODE("node2", EXCLUDED)
+						 POOL L2 SERVICE("s", "", "", "192.168.1.240")
+							 SLICE("s", READY("node1")));
 
 	(void)state;
-	expect_l2(w, "node1",
+	expect_l2(cl, "node1",
 		  "the node has the label node.kubernetes.io/exclude-from-external-load-balancers");
-	cluster_free(w);
-	w = cluster_new(NODE("node1", EXCLUDED) NODE("node2", "") POOL L2 SERVICE(
+	cluster_free(cl);
+	cl = cluster_new(NODE("node1", EXCLUDED) NODE("node2", "") POOL L2 SERVICE(
 		"s", "", "", "192.168.1.240") SLICE("s", READY("node1")));
-	expect_l2(w, "node1",
+	expect_l2(cl, "node1",
 		  "the node has the label node.kubernetes.io/exclude-from-external-load-balancers");
-	cluster_free(w);
-	w = cluster_new(NODE("node1", EXCLUDED) NODE("node2", "")
-				POOL L2 SERVICE("s", "", ", externalTrafficPolicy: Local",
-						"192.168.1.240") SLICE("s", READY("node1")));
-	expect_l2(w, "node2",
+	cluster_free(cl);
+	cl = cluster_new(NODE("node1", EXCLUDED) NODE("node2", "")
+				 POOL L2 SERVICE("s", "", ", externalTrafficPolicy: Local",
+						 "192.168.1.240") SLICE("s", READY("node1")));
+	expect_l2(cl, "node2",
 		  "externalTrafficPolicy is Local and this node has no ready endpoints");
-	cluster_free(w);
+	cluster_free(cl);
 }
 
 #define NODE_WITH_IP(name, ip)                                                                     \
@@ -690,29 +690,29 @@ static void test_explain_ineligible(void **state)
 static void test_node_ips(void **state)
 {
 	static const char *const without_node2[] = {"node1", "node3", NULL};
-	struct cluster *w =
+	struct cluster *cl =
 		cluster_new(NODE("node1", "") NODE_WITH_IP("node2", "192.168.1.240") NODE_WITH_IP(
 			"node3", "192.168.1.3") POOL L2 BGP SERVICE("s", "", "", "192.168.1.240")
 				    SLICE("s", READY("node1")) SERVICE("t", "", "", "192.168.1.241")
 					    SLICE("t", READY("node1")));
 
 	(void)state;
-	cluster_decide(w, "node2", NULL);
-	assert_int_equal(w->d[0].l2.reason, ANNOUNCE_YES);
-	assert_int_equal(w->d[0].bgp.n_routes, 1);
-	cluster_decide(w, "node3", NULL);
-	assert_int_equal(w->d[0].l2.reason, ANNOUNCE_NOT_OWNER);
-	assert_string_equal(w->d[0].l2.ips[0].winner, "node2");
-	assert_int_equal(w->d[0].l2.ips[0].n_candidates, 1);
-	assert_int_equal(w->d[0].bgp.reason, ANNOUNCE_OTHER_NODE_IP);
-	assert_int_equal(w->d[0].bgp.n_routes, 0);
-	assert_int_equal(w->d[1].l2.ips[0].n_candidates, 3);
-	assert_int_equal(w->d[1].bgp.n_routes, 1);
+	cluster_decide(cl, "node2", NULL);
+	assert_int_equal(cl->d[0].l2.reason, ANNOUNCE_YES);
+	assert_int_equal(cl->d[0].bgp.n_routes, 1);
+	cluster_decide(cl, "node3", NULL);
+	assert_int_equal(cl->d[0].l2.reason, ANNOUNCE_NOT_OWNER);
+	assert_string_equal(cl->d[0].l2.ips[0].winner, "node2");
+	assert_int_equal(cl->d[0].l2.ips[0].n_candidates, 1);
+	assert_int_equal(cl->d[0].bgp.reason, ANNOUNCE_OTHER_NODE_IP);
+	assert_int_equal(cl->d[0].bgp.n_routes, 0);
+	assert_int_equal(cl->d[1].l2.ips[0].n_candidates, 3);
+	assert_int_equal(cl->d[1].bgp.n_routes, 1);
 	/* The IP does not fail over, because the node may be running without its speaker. */
-	cluster_decide(w, "node3", without_node2);
-	assert_int_equal(w->d[0].l2.reason, ANNOUNCE_OTHER_NODE_IP);
-	assert_int_equal(w->d[0].l2.ips[0].n_candidates, 0);
-	cluster_free(w);
+	cluster_decide(cl, "node3", without_node2);
+	assert_int_equal(cl->d[0].l2.reason, ANNOUNCE_OTHER_NODE_IP);
+	assert_int_equal(cl->d[0].l2.ips[0].n_candidates, 0);
+	cluster_free(cl);
 }
 
 int main(void)

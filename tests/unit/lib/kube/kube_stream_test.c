@@ -249,19 +249,19 @@ static void test_page_bounds(void **state)
 }
 
 /* Simulates one second of chunks at interval `every`. Returns the number of batches. */
-static int simulate_second(struct read_batch *p, usec_t *now, usec_t every)
+static int simulate_second(struct read_batch *batch, usec_t *now, usec_t every)
 {
 	usec_t end = *now + USEC_PER_SEC, round = USEC_NEVER;
 	int rounds = 0;
 
 	for (; *now < end; *now += every) {
 		if (*now >= round) {
-			read_batch_end_interval(p, *now);
+			read_batch_end_interval(batch, *now);
 			rounds++;
-			round = p->batching ? *now + READ_BATCH_INTERVAL : USEC_NEVER;
+			round = batch->batching ? *now + READ_BATCH_INTERVAL : USEC_NEVER;
 		}
-		read_batch_count(p, *now);
-		if (p->batching && round == USEC_NEVER)
+		read_batch_count(batch, *now);
+		if (batch->batching && round == USEC_NEVER)
 			round = *now + READ_BATCH_INTERVAL;
 	}
 	return rounds;
@@ -269,18 +269,18 @@ static int simulate_second(struct read_batch *p, usec_t *now, usec_t every)
 
 static void test_batching(void **state)
 {
-	struct read_batch p = {0};
+	struct read_batch batch = {0};
 	usec_t now = 1;
 
 	(void)state;
-	assert_int_equal(simulate_second(&p, &now, 11 * USEC_PER_MSEC), 0);
-	assert_int_equal(simulate_second(&p, &now, 11 * USEC_PER_MSEC), 0);
-	assert_in_range(simulate_second(&p, &now, 2 * USEC_PER_MSEC), 14, 16);
-	assert_true(p.batching);
-	assert_in_range(simulate_second(&p, &now, 2 * USEC_PER_MSEC), 19, 20);
+	assert_int_equal(simulate_second(&batch, &now, 11 * USEC_PER_MSEC), 0);
+	assert_int_equal(simulate_second(&batch, &now, 11 * USEC_PER_MSEC), 0);
+	assert_in_range(simulate_second(&batch, &now, 2 * USEC_PER_MSEC), 14, 16);
+	assert_true(batch.batching);
+	assert_in_range(simulate_second(&batch, &now, 2 * USEC_PER_MSEC), 19, 20);
 	/* Batching stops when the rate drops. */
-	assert_in_range(simulate_second(&p, &now, 20 * USEC_PER_MSEC), 1, 2);
-	assert_false(p.batching);
+	assert_in_range(simulate_second(&batch, &now, 20 * USEC_PER_MSEC), 1, 2);
+	assert_false(batch.batching);
 }
 
 int main(void)

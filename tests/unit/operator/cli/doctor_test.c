@@ -45,7 +45,8 @@ static json_object *read_cases(const char *name)
 }
 
 /* Sets one input from the test case, falling back to the base cluster. */
-static void set_fact(struct fact_result *k, json_object *base, json_object *facts, const char *name)
+static void set_fact(struct fact_result *res, json_object *base, json_object *facts,
+		     const char *name)
 {
 	json_object *v;
 
@@ -53,10 +54,10 @@ static void set_fact(struct fact_result *k, json_object *base, json_object *fact
 	    !json_object_object_get_ex(facts, name, &v))
 		v = kube_json_get(base, name);
 	if (json_object_is_type(v, json_type_string))
-		k->error = xstrdup(json_object_get_string(v));
+		res->error = xstrdup(json_object_get_string(v));
 	else
-		k->value = json_object_get(v);
-	k->forbidden = k->error && strstr(k->error, "orbidden");
+		res->value = json_object_get(v);
+	res->forbidden = res->error && strstr(res->error, "orbidden");
 }
 
 static void check_findings(json_object *row, const char *key, json_object *findings)
@@ -172,12 +173,12 @@ static int count_problems(json_object *status)
 /* Checks the findings about Service a/web against the case's `why`, if it has one. */
 static void check_why(const struct facts *f, json_object *row)
 {
-	struct cluster *s = cluster_new(f);
-	_cleanup_(json_putp) json_object *findings = checks_run(s, "a/web");
+	struct cluster *cl = cluster_new(f);
+	_cleanup_(json_putp) json_object *findings = checks_run(cl, "a/web");
 
 	if (kube_json_get(row, "why"))
 		check_findings(row, "why", findings);
-	cluster_free(s);
+	cluster_free(cl);
 }
 
 static void run_status_case(json_object *base, json_object *row)
@@ -242,7 +243,7 @@ static bool is_about(json_object *finding, const char *kind, const char *prefix,
 	return at && strchr(" ,:;", at[strlen(phrase)]);
 }
 
-static bool concerns(json_object *finding, const struct cluster *s,
+static bool concerns(json_object *finding, const struct cluster *cl,
 		     const struct cluster_service *service)
 {
 	bool found = is_about(finding, "services", "", service->key);
@@ -251,9 +252,10 @@ static bool concerns(json_object *finding, const struct cluster *s,
 	if (json_at(finding, "objects", "services") && !json_at(finding, "objects", "nodes"))
 		return found;
 	for (size_t i = 0; i < service->svc->ingress.n; i++)
-		if (ip_parse(service->svc->ingress.items[i], &ip) && config_pool_of(s->config, &ip))
+		if (ip_parse(service->svc->ingress.items[i], &ip) &&
+		    config_pool_of(cl->config, &ip))
 			found |= is_about(finding, "pools", "pool ",
-					  config_pool_of(s->config, &ip)->name);
+					  config_pool_of(cl->config, &ip)->name);
 	for (size_t i = 0; i < service->n_announcements; i++) {
 		const struct service_status *status = service->announcements[i].status;
 
@@ -265,17 +267,17 @@ static bool concerns(json_object *finding, const struct cluster *s,
 }
 
 /* Returns the number of findings that concern the Service, and fails if `why` lacks one. */
-static size_t check_why_is_complete(struct cluster *s, const struct cluster_service *service,
+static size_t check_why_is_complete(struct cluster *cl, const struct cluster_service *service,
 				    const char *id)
 {
-	_cleanup_(json_putp) json_object *all = checks_run(s, NULL),
-					 *why = checks_run(s, service->key);
+	_cleanup_(json_putp) json_object *all = checks_run(cl, NULL),
+					 *why = checks_run(cl, service->key);
 	size_t n = 0;
 
 	json_for_each (all, finding) {
 		bool shown = false;
 
-		if (json_is(finding, "severity", "ok") || !concerns(finding, s, service))
+		if (json_is(finding, "severity", "ok") || !concerns(finding, cl, service))
 			continue;
 		json_for_each (why, other)
 			shown |= json_is(other, "check", kube_json_str(finding, "check")) &&
@@ -314,12 +316,12 @@ static void test_why_lacks_no_finding(void **state)
 				read_facts(kube_json_get(doc, "base"), row);
 
 			f.sets = FACTS_CLOCKS;
-			struct cluster *s = cluster_new(&f);
+			struct cluster *cl = cluster_new(&f);
 
-			for (size_t k = 0; k < s->n_services; k++)
-				n += check_why_is_complete(s, &s->services[k],
+			for (size_t k = 0; k < cl->n_services; k++)
+				n += check_why_is_complete(cl, &cl->services[k],
 							   kube_json_str(row, "id"));
-			cluster_free(s);
+			cluster_free(cl);
 		}
 	}
 	assert_true(n > 60);
@@ -339,10 +341,10 @@ static json_object *findings_without(json_object *doc, json_object *row, enum fa
 		free(f.results[unreadable].error);
 		f.results[unreadable] = (struct fact_result){.error = xstrdup("timeout")};
 	}
-	struct cluster *s = cluster_new(&f);
-	json_object *findings = checks_run(s, NULL);
+	struct cluster *cl = cluster_new(&f);
+	json_object *findings = checks_run(cl, NULL);
 
-	cluster_free(s);
+	cluster_free(cl);
 	return findings;
 }
 
@@ -410,10 +412,10 @@ static json_object *all_findings(struct facts *f, json_object *row)
 		f->kubectl_flags = xstrdup(KUBECTL_FLAGS);
 		add_doctor_facts(f, row);
 	}
-	struct cluster *s = cluster_new(f);
-	json_object *findings = checks_run(s, NULL);
+	struct cluster *cl = cluster_new(f);
+	json_object *findings = checks_run(cl, NULL);
 
-	cluster_free(s);
+	cluster_free(cl);
 	return findings;
 }
 
@@ -594,10 +596,10 @@ static void set_owner(struct facts *f, const char *node)
 		"{\"items\":[{\"metadata\":{\"name\":\"x\",\"namespace\":\"ns\"},\"status\":"
 		"{\"node\":\"%s\",\"serviceName\":\"web\",\"serviceNamespace\":\"a\"}}]}",
 		node);
-	struct fact_result *k = &f->results[FACT_L2STATUSES];
+	struct fact_result *res = &f->results[FACT_L2STATUSES];
 
-	json_object_put(k->value);
-	k->value = json_tokener_parse(*node ? item : "{\"items\":[]}");
+	json_object_put(res->value);
+	res->value = json_tokener_parse(*node ? item : "{\"items\":[]}");
 }
 
 /* Sets a current nodeAssigned Event for Service a/web from the speaker on `node`. */
@@ -609,11 +611,11 @@ static void set_event(struct facts *f, const char *node, const char *from, const
 		"'lastTimestamp':'2026-01-01T00:00:00Z','metadata':{'namespace':'a','annotations':"
 		"{'metallb.io/previous-node':'%s','metallb.io/cause':'%s'}}}]}",
 		node, from, why);
-	struct fact_result *k = &f->results[FACT_SERVICE_EVENTS];
+	struct fact_result *res = &f->results[FACT_SERVICE_EVENTS];
 
-	json_object_put(k->value);
-	k->value = json_tokener_parse(item);
-	assert_non_null(k->value);
+	json_object_put(res->value);
+	res->value = json_tokener_parse(item);
+	assert_non_null(res->value);
 }
 
 /* Checks the number of recorded moves and the text of the last one. */
@@ -685,7 +687,7 @@ static void test_moves(void **state)
 	"'kubernetes.io/service-name':'web-#'}},'endpoints':[{'addresses':['10.0.0.1'],"           \
 	"'conditions':{'ready':true}}]}"
 
-static void set_many(struct fact_result *k, const char *item, int n)
+static void set_many(struct fact_result *res, const char *item, int n)
 {
 	struct buf list = {0};
 
@@ -699,9 +701,9 @@ static void set_many(struct fact_result *k, const char *item, int n)
 				buf_add_char(&list, *at == '\'' ? '"' : *at);
 	}
 	buf_add_str(&list, "]}");
-	json_object_put(k->value);
-	k->value = json_tokener_parse(buf_str(&list));
-	assert_non_null(k->value);
+	json_object_put(res->value);
+	res->value = json_tokener_parse(buf_str(&list));
+	assert_non_null(res->value);
 	buf_fini(&list);
 }
 
@@ -755,7 +757,7 @@ static size_t count_moves(const char *node, const char *advertisement, const cha
 {
 	_cleanup_(json_putp) json_object *doc = read_cases("status_cases.yaml");
 	_cleanup_(facts_fini) struct facts f = read_facts(kube_json_get(doc, "base"), NULL);
-	struct rebalance_plan b;
+	struct rebalance_plan plan;
 	size_t moved = 0;
 
 	set_many(&f.results[FACT_NODES], node, 3);
@@ -771,19 +773,19 @@ static size_t count_moves(const char *node, const char *advertisement, const cha
 		 "{'metadata':{'name':'l2-#'},"
 		 "'status':{'node':'n1','serviceName':'web-#','serviceNamespace':'a'}}",
 		 12);
-	struct cluster *s = cluster_new(&f);
+	struct cluster *cl = cluster_new(&f);
 
-	rebalance_plan_init(&b, s);
-	for (struct owned_service *next; (next = rebalance_plan_next(&b)); moved++) {
+	rebalance_plan_init(&plan, cl);
+	for (struct owned_service *next; (next = rebalance_plan_next(&plan)); moved++) {
 		struct announce_decision d;
 
-		cluster_elect(s, next->node, next->service, s->arena, &d);
+		cluster_elect(cl, next->node, next->service, cl->arena, &d);
 		assert_string_not_equal(d.l2.ips[0].winner, "n1");
 		next->node = d.l2.ips[0].winner;
 		next->movable = false;
 	}
-	table_fini(&b.shares);
-	cluster_free(s);
+	table_fini(&plan.shares);
+	cluster_free(cl);
 	return moved;
 }
 

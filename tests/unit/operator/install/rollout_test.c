@@ -161,19 +161,19 @@ static void test_status(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		struct install_observed f = cases[i].facts;
-		struct install_status v;
+		struct install_observed obs = cases[i].facts;
+		struct install_status st;
 
-		f.invalid = f.invalid ? f.invalid : "";
-		f.failure = f.failure ? f.failure : "";
-		f.note = f.note ? f.note : "";
-		f.image = "new";
-		install_evaluate(&f, &v);
-		assert_int_equal(v.state, cases[i].state);
-		assert_string_equal(v.reason, cases[i].reason);
-		if (!strstr(buf_str(&v.message), cases[i].part))
-			fail_msg("%zu: %s", i, buf_str(&v.message));
-		buf_fini(&v.message);
+		obs.invalid = obs.invalid ? obs.invalid : "";
+		obs.failure = obs.failure ? obs.failure : "";
+		obs.note = obs.note ? obs.note : "";
+		obs.image = "new";
+		install_evaluate(&obs, &st);
+		assert_int_equal(st.state, cases[i].state);
+		assert_string_equal(st.reason, cases[i].reason);
+		if (!strstr(buf_str(&st.message), cases[i].part))
+			fail_msg("%zu: %s", i, buf_str(&st.message));
+		buf_fini(&st.message);
 	}
 }
 
@@ -200,15 +200,15 @@ static const struct install_extra_conditions none = {0};
 static void test_conditions(void **state)
 {
 	const usec_t early = 1000 * USEC_PER_SEC, late = 2000 * USEC_PER_SEC;
-	struct install_observed f = {
+	struct install_observed obs = {
 		.invalid = "", .failure = "", .note = "", .image = "i", .rollout = done};
-	struct install_status v;
+	struct install_status st;
 	struct metallb *m = resource("{}");
 	struct buf first = {0}, second = {0};
 
 	(void)state;
-	install_evaluate(&f, &v);
-	assert_true(install_patch(m, &v, &none, early, &first));
+	install_evaluate(&obs, &st);
+	assert_true(install_patch(m, &st, &none, early, &first));
 	json_object *patch = json_tokener_parse(buf_str(&first));
 
 	assert_non_null(patch);
@@ -224,23 +224,23 @@ static void test_conditions(void **state)
 	assert_string_equal(m->conditions[0].status, "True");
 	assert_string_equal(m->conditions[3].status, "False");
 	assert_int_equal(m->conditions[0].observed_generation, 2);
-	assert_false(install_patch(m, &v, &none, late, &second));
-	buf_fini(&v.message);
+	assert_false(install_patch(m, &st, &none, late, &second));
+	buf_fini(&st.message);
 	buf_clear(&second);
 
-	f.note = "new";
-	install_evaluate(&f, &v);
-	assert_true(install_patch(m, &v, &none, late, &second));
+	obs.note = "new";
+	install_evaluate(&obs, &st);
+	assert_true(install_patch(m, &st, &none, late, &second));
 	assert_null(strstr(buf_str(&second), "00:33:20"));
-	buf_fini(&v.message);
+	buf_fini(&st.message);
 	buf_clear(&second);
 
-	f.rollout = half;
-	install_evaluate(&f, &v);
-	assert_true(install_patch(m, &v, &none, late, &second));
+	obs.rollout = half;
+	install_evaluate(&obs, &st);
+	assert_true(install_patch(m, &st, &none, late, &second));
 	assert_non_null(strstr(buf_str(&second), "00:33:20")); /* Available became False. */
 	assert_non_null(strstr(buf_str(&second), "00:16:40")); /* Degraded is still False. */
-	buf_fini(&v.message);
+	buf_fini(&st.message);
 	buf_fini(&first);
 	buf_fini(&second);
 	json_object_put(patch);
@@ -262,26 +262,26 @@ static struct metallb *patched(struct metallb *m, const struct buf *patch)
 static void test_extra_conditions(void **state)
 {
 	const struct install_extra_conditions one = {{{INSTALL_LAYER2_DEGRADED, "R", "fix it"}}, 1};
-	struct install_observed f = {
+	struct install_observed obs = {
 		.invalid = "", .failure = "", .note = "", .image = "i", .rollout = done};
-	struct install_status v;
+	struct install_status st;
 	struct metallb *m = resource("{}");
 	_cleanup_(buf_fini) struct buf with = {0}, without = {0};
 
 	(void)state;
-	install_evaluate(&f, &v);
-	assert_true(install_patch(m, &v, &one, USEC_PER_SEC, &with));
+	install_evaluate(&obs, &st);
+	assert_true(install_patch(m, &st, &one, USEC_PER_SEC, &with));
 	m = patched(m, &with);
 	assert_int_equal(m->n_conditions, 5);
 	assert_string_equal(m->conditions[4].type, INSTALL_LAYER2_DEGRADED);
 	assert_string_equal(m->conditions[4].status, "True");
 	assert_string_equal(m->conditions[4].message, "fix it");
 	buf_clear(&with);
-	assert_false(install_patch(m, &v, &one, 2 * USEC_PER_SEC, &with));
-	assert_true(install_patch(m, &v, &none, 2 * USEC_PER_SEC, &without));
+	assert_false(install_patch(m, &st, &one, 2 * USEC_PER_SEC, &with));
+	assert_true(install_patch(m, &st, &none, 2 * USEC_PER_SEC, &without));
 	m = patched(m, &without);
 	assert_int_equal(m->n_conditions, 4);
-	buf_fini(&v.message);
+	buf_fini(&st.message);
 	arena_free(m->obj.arena);
 }
 

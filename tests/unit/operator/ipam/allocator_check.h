@@ -14,9 +14,10 @@ static inline bool address_is_consistent(const struct allocator *a, const struct
 	struct list *l;
 
 	list_for_each (l, &addr->refs) {
-		const struct ip_ref *u = container_of(l, struct ip_ref, link);
+		const struct ip_ref *ref = container_of(l, struct ip_ref, link);
 
-		if (u->address != addr || allocator_lookup(a, u->allocation->key) != u->allocation)
+		if (ref->address != addr ||
+		    allocator_lookup(a, ref->allocation->key) != ref->allocation)
 			return false;
 	}
 	return range_entry && range_entry->pool == addr->pool && !list_is_empty(&addr->refs);

@@ -187,11 +187,11 @@ static void *decode(enum api_kind kind, const char *text)
 	return obj;
 }
 
-static struct service *adopt(struct assigner *s, const char *text)
+static struct service *adopt(struct assigner *as, const char *text)
 {
 	struct service *svc = decode(API_SERVICE, text);
 
-	assigner_resync(s, (const struct service *[]){svc}, 1, NOW);
+	assigner_resync(as, (const struct service *[]){svc}, 1, NOW);
 	return svc;
 }
 
@@ -199,27 +199,27 @@ static void check(const struct config *cfg, const struct test_case *c)
 {
 	_cleanup_free_ char *part = double_quoted(c->patch ? c->patch : "'ingress'");
 	_cleanup_(buf_fini) struct buf patch = {0};
-	struct assigner *s = assigner_new("");
+	struct assigner *as = assigner_new("");
 	struct assigner_result result;
 	bool conflict = false;
 
-	assigner_set_config(s, cfg);
+	assigner_set_config(as, cfg);
 	if (c->first)
-		api_object_free(&adopt(s, c->first)->obj);
+		api_object_free(&adopt(as, c->first)->obj);
 	if (c->other)
-		api_object_free(&adopt(s, c->other)->obj);
-	struct service *web = adopt(s, c->web);
+		api_object_free(&adopt(as, c->other)->obj);
+	struct service *web = adopt(as, c->web);
 
-	assigner_reconcile(s, web, NOW, &result);
+	assigner_reconcile(as, web, NOW, &result);
 	(void)assigner_patch(web, &result, true, NOW, &patch);
 	for (size_t i = 0; i < result.n_events; i++)
 		conflict |= result.events[i].related != NULL;
 	if (!strstr(buf_str(&patch), part) != !c->patch || conflict != c->conflict)
 		fail_msg("%s: conflict %d, patch %s", c->name, conflict, buf_str(&patch));
-	assert_true(allocator_is_consistent(assigner_allocator(s)));
+	assert_true(allocator_is_consistent(assigner_allocator(as)));
 	assigner_result_fini(&result);
 	api_object_free(&web->obj);
-	assigner_free(s);
+	assigner_free(as);
 }
 
 static int setup(void **state)
@@ -255,36 +255,36 @@ static void test_cases(void **state)
 /* An invalid request freezes a Service's status, but not the reservation of its previous IP. */
 static void test_reservation_of_a_frozen_service_expires(void **state)
 {
-	struct assigner *s = assigner_new("");
+	struct assigner *as = assigner_new("");
 	struct assigner_result result;
 
-	assigner_set_config(s, *state);
+	assigner_set_config(as, *state);
 	struct service *other =
-		adopt(s, OTHER("'" ANNOTATION_IPS "':'nonsense'", "",
-			       HAS(1) "," HISTORY("192.0.2.3" HELD "; 192.0.2.1", RECENTLY)));
-	struct service *web = adopt(s, WEB("", REQUESTS(3), ""));
+		adopt(as, OTHER("'" ANNOTATION_IPS "':'nonsense'", "",
+				HAS(1) "," HISTORY("192.0.2.3" HELD "; 192.0.2.1", RECENTLY)));
+	struct service *web = adopt(as, WEB("", REQUESTS(3), ""));
 
-	assigner_reconcile(s, web, NOW, &result);
+	assigner_reconcile(as, web, NOW, &result);
 	assert_int_equal(result.ips.n, 0);
 	assigner_result_fini(&result);
 
-	assigner_reconcile(s, other, NOW, &result);
+	assigner_reconcile(as, other, NOW, &result);
 	usec_t expires = result.expires;
 
 	assert_true(result.keep_ips && expires > NOW);
 	assigner_result_fini(&result);
 
-	(void)assigner_take_recheck(s);
-	assigner_reconcile(s, other, expires, &result);
-	assert_true(assigner_take_recheck(s));
+	(void)assigner_take_recheck(as);
+	assigner_reconcile(as, other, expires, &result);
+	assert_true(assigner_take_recheck(as));
 	assigner_result_fini(&result);
 
-	assigner_reconcile(s, web, expires, &result);
+	assigner_reconcile(as, web, expires, &result);
 	assert_int_equal(result.ips.n, 1);
 	assigner_result_fini(&result);
 	api_object_free(&web->obj);
 	api_object_free(&other->obj);
-	assigner_free(s);
+	assigner_free(as);
 }
 
 static void test_nothing_is_cleared_before_the_first_pool(void **state)

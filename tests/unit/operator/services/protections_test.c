@@ -153,13 +153,13 @@ static struct service *service_new(const struct layout *l, const char *ns, const
 			  status));
 }
 
-static void load(struct assigner *s, struct service *svc, bool reconcile)
+static void load(struct assigner *as, struct service *svc, bool reconcile)
 {
 	struct assigner_result result;
 
-	assigner_resync(s, (const struct service *[]){svc}, 1, NOW);
+	assigner_resync(as, (const struct service *[]){svc}, 1, NOW);
 	if (reconcile) {
-		assigner_reconcile(s, svc, NOW, &result);
+		assigner_reconcile(as, svc, NOW, &result);
 		assigner_result_fini(&result);
 	}
 	api_object_free(&svc->obj);
@@ -198,12 +198,12 @@ static struct config *config_new(const struct protection *p, const struct layout
 	return cfg;
 }
 
-static void protect(struct assigner *s, const struct protection *p, const struct layout *theirs)
+static void protect(struct assigner *as, const struct protection *p, const struct layout *theirs)
 {
 	if (p->other_spec) {
 		_cleanup_free_ char *spec = xasprintf("%s" DUAL("RequireDualStack"), p->other_spec);
 
-		load(s,
+		load(as,
 		     service_new(theirs, p->other_ns, "other", p->other_annotations, spec,
 				 p->other_status),
 		     !p->other_is_pending);
@@ -219,7 +219,7 @@ static void protect(struct assigner *s, const struct protection *p, const struct
 				  "','name':'p',"
 				  "'annotations':{'" CONTROL_PLANE_ANNOTATION "':'%s'}}}",
 				  (i == 0) == (theirs->position == FIRST) ? "$L" : "203.0.113.1"));
-	assigner_set_vip_pods(s, (const void *)pods, 2);
+	assigner_set_vip_pods(as, (const void *)pods, 2);
 	api_object_free(&pods[0]->obj);
 	api_object_free(&pods[1]->obj);
 }
@@ -234,16 +234,16 @@ static bool gets_ip(const struct protection *p, enum way way, unsigned fam, enum
 	_cleanup_free_ char *spec = xasprintf("%s%s", or_empty(p->spec),
 					      position == ALONE ? "" : DUAL("PreferDualStack"));
 	struct config *cfg = config_new(p, &ours, &theirs);
-	struct assigner *s = assigner_new("");
+	struct assigner *as = assigner_new("");
 	struct alloc_info info = {0};
 	struct ip ip;
 
-	assigner_set_config(s, cfg);
-	protect(s, p, &theirs);
-	load(s, service_new(&ours, "d", "web", annotations, spec, ways[way].status), true);
-	(void)allocator_find(assigner_allocator(s), "d/web", &info);
-	assert_true(allocator_is_consistent(assigner_allocator(s)));
-	assigner_free(s);
+	assigner_set_config(as, cfg);
+	protect(as, p, &theirs);
+	load(as, service_new(&ours, "d", "web", annotations, spec, ways[way].status), true);
+	(void)allocator_find(assigner_allocator(as), "d/web", &info);
+	assert_true(allocator_is_consistent(assigner_allocator(as)));
+	assigner_free(as);
 	config_free(cfg);
 	assert_true(ip_parse(ours.ip, &ip));
 	return alloc_ips_contain(&info.ips, &ip);

@@ -89,7 +89,7 @@ struct cluster {
 	struct admit_snapshot snapshot;
 };
 
-static void cluster_add(struct cluster *w, json_object *existing)
+static void cluster_add(struct cluster *cl, json_object *existing)
 {
 	size_t k = kind_of(existing);
 	json_object *o = make_object(existing, text(existing, "name"), get(existing, "spec"), NULL);
@@ -103,51 +103,51 @@ static void cluster_add(struct cluster *w, json_object *existing)
 	if (!object)
 		fail_msg("given: %s", err.msg);
 	json_object_put(o);
-	w->owned[w->n_owned++] = object;
-	w->lists[k][w->n[k]++] = object;
+	cl->owned[cl->n_owned++] = object;
+	cl->lists[k][cl->n[k]++] = object;
 }
 
-static void cluster_init(struct cluster *w, json_object *existing)
+static void cluster_init(struct cluster *cl, json_object *existing)
 {
-	*w = (struct cluster){0};
-	w->node.obj.meta = (struct meta){.name = "node", .namespace = "", .uid = ""};
-	w->nodes[0] = &w->node;
+	*cl = (struct cluster){0};
+	cl->node.obj.meta = (struct meta){.name = "node", .namespace = "", .uid = ""};
+	cl->nodes[0] = &cl->node;
 	for (size_t i = 0; existing && i < json_object_array_length(existing); i++)
-		cluster_add(w, json_object_array_get_idx(existing, i));
-	w->snapshot = (struct admit_snapshot){
+		cluster_add(cl, json_object_array_get_idx(existing, i));
+	cl->snapshot = (struct admit_snapshot){
 		.ns = NS,
 		.backend = BACKEND_FRR,
 		.objs =
 			{
-				.pools = (void *)w->lists[0],
-				.n_pools = w->n[0],
-				.l2advs = (void *)w->lists[1],
-				.n_l2advs = w->n[1],
-				.bgpadvs = (void *)w->lists[2],
-				.n_bgpadvs = w->n[2],
-				.peers = (void *)w->lists[3],
-				.n_peers = w->n[3],
-				.bfds = (void *)w->lists[4],
-				.n_bfds = w->n[4],
-				.communities = (void *)w->lists[5],
-				.n_communities = w->n[5],
-				.secrets = (void *)w->lists[7],
-				.n_secrets = w->n[7],
-				.nodes = w->nodes,
+				.pools = (void *)cl->lists[0],
+				.n_pools = cl->n[0],
+				.l2advs = (void *)cl->lists[1],
+				.n_l2advs = cl->n[1],
+				.bgpadvs = (void *)cl->lists[2],
+				.n_bgpadvs = cl->n[2],
+				.peers = (void *)cl->lists[3],
+				.n_peers = cl->n[3],
+				.bfds = (void *)cl->lists[4],
+				.n_bfds = cl->n[4],
+				.communities = (void *)cl->lists[5],
+				.n_communities = cl->n[5],
+				.secrets = (void *)cl->lists[7],
+				.n_secrets = cl->n[7],
+				.nodes = cl->nodes,
 				.n_nodes = 1,
 				.bgp_extras = "",
 			},
 	};
 }
 
-static void cluster_fini(struct cluster *w)
+static void cluster_fini(struct cluster *cl)
 {
-	for (size_t i = 0; i < w->n_owned; i++)
-		api_object_free(w->owned[i]);
+	for (size_t i = 0; i < cl->n_owned; i++)
+		api_object_free(cl->owned[i]);
 }
 
 /* Returns the review response, which the caller releases. Consumes `object` and `old`. */
-static json_object *review(const struct cluster *w, size_t k, const char *operation,
+static json_object *review(const struct cluster *cl, size_t k, const char *operation,
 			   json_object *object, json_object *old)
 {
 	_cleanup_(buf_fini) struct buf out = {0};
@@ -164,7 +164,7 @@ static json_object *review(const struct cluster *w, size_t k, const char *operat
 	const char *body = json_object_to_json_string(root);
 
 	assert_int_equal(
-		admit_review(&w->snapshot, kinds[k].which, body, strlen(body), &out, &outcome),
+		admit_review(&cl->snapshot, kinds[k].which, body, strlen(body), &out, &outcome),
 		200);
 	json_object_put(root);
 	json_object *response = json_tokener_parse(buf_str(&out));
@@ -182,9 +182,9 @@ static json_object *review_case(json_object *row, bool bad)
 	json_object *spec = get(row, bad ? "bad" : "good"), *response;
 	json_object *meta = get(row, bad ? "badMeta" : "goodMeta"), *old = NULL, *object;
 	bool deletes = json_object_get_boolean(get(row, "delete"));
-	struct cluster w;
+	struct cluster cl;
 
-	cluster_init(&w, deletes && !bad ? NULL : get(row, "given"));
+	cluster_init(&cl, deletes && !bad ? NULL : get(row, "given"));
 	object = make_object(row, id, spec, meta);
 	if (get(row, "old")) {
 		old = make_object(row, id, get(row, "old"), NULL);
@@ -192,20 +192,20 @@ static json_object *review_case(json_object *row, bool bad)
 		struct api_object *before = api_decode(kinds[k].which, old, &err);
 
 		assert_non_null(before);
-		w.owned[w.n_owned++] = before;
-		w.lists[k][w.n[k]] = before;
-		w.n[k]++;
+		cl.owned[cl.n_owned++] = before;
+		cl.lists[k][cl.n[k]] = before;
+		cl.n[k]++;
 	}
-	struct admit_snapshot *s = &w.snapshot;
+	struct admit_snapshot *s = &cl.snapshot;
 	size_t *counts[] = {&s->objs.n_pools, &s->objs.n_l2advs, &s->objs.n_bgpadvs,
 			    &s->objs.n_peers, &s->objs.n_bfds,   &s->objs.n_communities};
 	if (k < ARRAY_SIZE(counts))
-		*counts[k] = w.n[k];
+		*counts[k] = cl.n[k];
 	admit_snapshot_build(s);
-	response = deletes ? review(&w, k, "DELETE", NULL, object)
-			   : review(&w, k, old ? "UPDATE" : "CREATE", object, old);
+	response = deletes ? review(&cl, k, "DELETE", NULL, object)
+			   : review(&cl, k, old ? "UPDATE" : "CREATE", object, old);
 	admit_snapshot_fini(s);
-	cluster_fini(&w);
+	cluster_fini(&cl);
 	return response;
 }
 

@@ -244,14 +244,14 @@ static void test_either_ip_is_lost(void **state)
 		struct api_object *edited =
 			edits[i / 2] ? decode(API_IPADDRESSPOOL, edits[i / 2]) : NULL;
 		struct admit_snapshot s = snapshot;
-		struct admit_result v;
+		struct admit_result res;
 
 		s.services = &service;
 		s.n_services = 1;
-		admit_object(&s, edited ? ADMIT_UPDATE : ADMIT_DELETE, edited, pools[0], &v);
-		assert_true(v.allowed && v.n_warnings == 1);
-		assert_non_null(strstr(v.warnings[0], "ns/dual"));
-		admit_result_fini(&v);
+		admit_object(&s, edited ? ADMIT_UPDATE : ADMIT_DELETE, edited, pools[0], &res);
+		assert_true(res.allowed && res.n_warnings == 1);
+		assert_non_null(strstr(res.warnings[0], "ns/dual"));
+		admit_result_fini(&res);
 		api_object_free(edited);
 	}
 }
@@ -296,15 +296,16 @@ static void test_warnings_follow_the_allocator(void **state)
 			"ns", "web", &ip, 1, {0}, rows[i].requested, rows[i].allocated_from};
 		struct api_object *edited =
 			rows[i].edit ? decode(API_IPADDRESSPOOL, rows[i].edit) : NULL;
-		struct admit_result v;
+		struct admit_result res;
 
 		s.services = &service;
 		s.n_services = 1;
 		admit_object(&s, edited ? ADMIT_UPDATE : ADMIT_DELETE, edited, stored[rows[i].pool],
-			     &v);
-		if (!v.allowed || (v.n_warnings > 0) != rows[i].loses)
-			fail_msg("row %zu: %zu warnings; %s", i, v.n_warnings, buf_str(&v.message));
-		admit_result_fini(&v);
+			     &res);
+		if (!res.allowed || (res.n_warnings > 0) != rows[i].loses)
+			fail_msg("row %zu: %zu warnings; %s", i, res.n_warnings,
+				 buf_str(&res.message));
+		admit_result_fini(&res);
 		api_object_free(edited);
 	}
 	admit_snapshot_fini(&s);
@@ -322,12 +323,12 @@ static void test_either_peer_uses_the_profile(void **state)
 	(void)state;
 	for (size_t i = 0; i < 2; i++) {
 		struct admit_snapshot s = snapshot;
-		struct admit_result v;
+		struct admit_result res;
 
 		s.objs.peers = (const void *)(list + i);
-		admit_object(&s, ADMIT_DELETE, NULL, profile, &v);
-		assert_false(v.allowed);
-		admit_result_fini(&v);
+		admit_object(&s, ADMIT_DELETE, NULL, profile, &res);
+		assert_false(res.allowed);
+		admit_result_fini(&res);
 	}
 	api_object_free(user);
 	api_object_free(profile);
@@ -381,17 +382,17 @@ static void test_revisions(void **state)
 						    .peers = (const void *)&o[1],
 						    .n_peers = 1,
 						    .bgp_extras = ""}};
-		struct admit_result v;
+		struct admit_result res;
 
 		admit_snapshot_build(&s);
-		admit_object(&s, ADMIT_CREATE, o[2], NULL, &v);
-		assert_false(v.allowed);
-		assert_non_null(strstr(buf_str(&v.message), "overlaps"));
-		admit_result_fini(&v);
-		admit_object(&s, ADMIT_DELETE, NULL, o[3], &v);
-		assert_int_equal(v.allowed, rows[i].may_delete_profile);
-		assert_int_equal(v.n_warnings, v.allowed);
-		admit_result_fini(&v);
+		admit_object(&s, ADMIT_CREATE, o[2], NULL, &res);
+		assert_false(res.allowed);
+		assert_non_null(strstr(buf_str(&res.message), "overlaps"));
+		admit_result_fini(&res);
+		admit_object(&s, ADMIT_DELETE, NULL, o[3], &res);
+		assert_int_equal(res.allowed, rows[i].may_delete_profile);
+		assert_int_equal(res.n_warnings, res.allowed);
+		admit_result_fini(&res);
 		admit_snapshot_fini(&s);
 		for (size_t j = 0; j < ARRAY_SIZE(o); j++)
 			api_object_free(o[j]);
@@ -424,13 +425,13 @@ static void test_revision_that_moves_addresses(void **state)
 			decode_in_revision(API_L2ADVERTISEMENT, adv, rows[i].stored, "");
 		struct api_object *object = decode_in_revision(API_L2ADVERTISEMENT, adv,
 							       rows[i].written, rows[i].pools);
-		struct admit_result v;
+		struct admit_result res;
 
-		admit_object(&snapshot, ADMIT_UPDATE, object, old, &v);
-		if (v.allowed != rows[i].allowed)
-			fail_msg("row %zu: %s", i, buf_str(&v.message));
-		assert_int_equal(v.conflict_only, !v.allowed);
-		admit_result_fini(&v);
+		admit_object(&snapshot, ADMIT_UPDATE, object, old, &res);
+		if (res.allowed != rows[i].allowed)
+			fail_msg("row %zu: %s", i, buf_str(&res.message));
+		assert_int_equal(res.conflict_only, !res.allowed);
+		admit_result_fini(&res);
 		api_object_free(object);
 		api_object_free(old);
 	}
@@ -622,14 +623,14 @@ static void test_changes(void **state)
 static bool allowed_in(const char *ns, enum admit_operation op, struct api_object *o)
 {
 	struct admit_snapshot s = snapshot;
-	struct admit_result v;
+	struct admit_result res;
 
 	s.ns = "lb";
 	o->meta.namespace = ns;
-	admit_object(&s, op, op == ADMIT_DELETE ? NULL : o, op == ADMIT_CREATE ? NULL : o, &v);
-	bool allowed = v.allowed;
+	admit_object(&s, op, op == ADMIT_DELETE ? NULL : o, op == ADMIT_CREATE ? NULL : o, &res);
+	bool allowed = res.allowed;
 
-	admit_result_fini(&v);
+	admit_result_fini(&res);
 	return allowed;
 }
 
@@ -722,15 +723,15 @@ static void test_network_warnings(void **state)
 			.states = (const void *)&report,
 			.n_states = rows[i].reported,
 		};
-		struct admit_result v;
+		struct admit_result res;
 
 		admit_snapshot_build(&s);
-		admit_object(&s, ADMIT_CREATE, object, NULL, &v);
-		assert_true(v.allowed);
-		assert_int_equal(v.n_warnings, !!rows[i].warnings[0] + !!rows[i].warnings[1]);
-		for (size_t k = 0; k < v.n_warnings; k++)
-			assert_non_null(strstr(v.warnings[k], rows[i].warnings[k]));
-		admit_result_fini(&v);
+		admit_object(&s, ADMIT_CREATE, object, NULL, &res);
+		assert_true(res.allowed);
+		assert_int_equal(res.n_warnings, !!rows[i].warnings[0] + !!rows[i].warnings[1]);
+		for (size_t k = 0; k < res.n_warnings; k++)
+			assert_non_null(strstr(res.warnings[k], rows[i].warnings[k]));
+		admit_result_fini(&res);
 		admit_snapshot_fini(&s);
 		api_object_free(object);
 	}

@@ -552,7 +552,7 @@ static void test_reverse_path_check(void **ctx)
 					   .ifindex = 9,
 					   .vrf = ""};
 	struct bfd_engine e;
-	struct bfd_entry *s;
+	struct bfd_entry *entry;
 
 	(void)ctx;
 	cfg.rpf_ifindex = 5;
@@ -569,14 +569,14 @@ static void test_reverse_path_check(void **ctx)
 	assert_int_equal(e.desired[0]->session.state, BFD_UP);
 	/* Only packets on the wrong interface trigger a new route lookup, which is rate limited. */
 	assert_null(bfd_engine_rpf_mismatch(&e, &right, 0));
-	s = bfd_engine_rpf_mismatch(&e, &wrong, 0);
-	assert_ptr_equal(s, e.desired[0]);
+	entry = bfd_engine_rpf_mismatch(&e, &wrong, 0);
+	assert_ptr_equal(entry, e.desired[0]);
 	assert_null(bfd_engine_rpf_mismatch(&e, &wrong, BFD_RPF_INTERVAL - 1));
-	assert_ptr_equal(bfd_engine_rpf_mismatch(&e, &wrong, BFD_RPF_INTERVAL), s);
-	s->cfg.rpf_ifindex = 9;
+	assert_ptr_equal(bfd_engine_rpf_mismatch(&e, &wrong, BFD_RPF_INTERVAL), entry);
+	entry->cfg.rpf_ifindex = 9;
 	assert_null(
 		deliver(&e, (struct bfd_packet){.state = BFD_UP, .your_discr = discr}, wrong, 0));
-	s->cfg.rpf_ifindex = BFD_NO_ROUTE;
+	entry->cfg.rpf_ifindex = BFD_NO_ROUTE;
 	assert_non_null(deliver(&e, (struct bfd_packet){.state = BFD_DOWN}, right, 0));
 	bfd_engine_fini(&e);
 }

@@ -685,24 +685,24 @@ static void test_groups(void **state)
 static void test_deadlines(void **state)
 {
 	struct deadline items[200] = {0};
-	struct deadlines h = {0};
+	struct deadlines heap = {0};
 	usec_t last = -1;
 
 	(void)state;
 	for (int round = 0; round < 3; round++)
 		for (size_t i = 0; i < ARRAY_SIZE(items); i++)
-			deadlines_set(&h, &items[i], random_below(&source, 1000));
+			deadlines_set(&heap, &items[i], random_below(&source, 1000));
 	for (size_t i = 0; i < ARRAY_SIZE(items); i += 3)
-		deadlines_set(&h, &items[i], USEC_NEVER);
+		deadlines_set(&heap, &items[i], USEC_NEVER);
 	size_t n = 0;
 
-	for (struct deadline *d; (d = deadlines_first(&h)); n++) {
+	for (struct deadline *d; (d = deadlines_first(&heap)); n++) {
 		assert_true(d->due >= last);
 		last = d->due;
-		deadlines_set(&h, d, USEC_NEVER);
+		deadlines_set(&heap, d, USEC_NEVER);
 	}
 	assert_int_equal(n, 133);
-	deadlines_fini(&h);
+	deadlines_fini(&heap);
 }
 
 int main(void)

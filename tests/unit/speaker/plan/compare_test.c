@@ -219,15 +219,15 @@ static bool decisions_equal(const struct announce_decision *a, const struct anno
  */
 static bool records_as_sample(const struct announce_decision *d)
 {
-	struct applied_decision *r = applied_decision_new(d);
+	struct applied_decision *applied = applied_decision_new(d);
 	struct sample original;
 
 	sample_init(&original);
-	bool equal = decisions_equal(&original.d, &r->d);
+	bool equal = decisions_equal(&original.d, &applied->d);
 
-	assert_true(decisions_equal(&r->d, d));
-	assert_int_equal(decisions_equal(&r->d, &original.d), equal);
-	applied_decision_free(r);
+	assert_true(decisions_equal(&applied->d, d));
+	assert_int_equal(decisions_equal(&applied->d, &original.d), equal);
+	applied_decision_free(applied);
 	return equal;
 }
 
@@ -329,15 +329,16 @@ static void test_record_outlives_the_decision(void **state)
 	(void)state;
 	sample_init(&s);
 	sample_init(&original);
-	struct applied_decision *r = applied_decision_new(&s.d);
+	struct applied_decision *applied = applied_decision_new(&s.d);
 
 	memset(&s, 1, sizeof(s));
-	assert_true(decisions_equal(&r->d, &original.d));
-	assert_string_equal(r->d.bgp.routes[1].advertisement, "a");
-	assert_string_equal(r->d.bgp.routes[1].service, "a");
-	assert_true(applied_decision_announces_l2(r) && applied_decision_announces_bgp(r));
+	assert_true(decisions_equal(&applied->d, &original.d));
+	assert_string_equal(applied->d.bgp.routes[1].advertisement, "a");
+	assert_string_equal(applied->d.bgp.routes[1].service, "a");
+	assert_true(applied_decision_announces_l2(applied) &&
+		    applied_decision_announces_bgp(applied));
 	assert_false(applied_decision_announces_l2(NULL) || applied_decision_announces_bgp(NULL));
-	applied_decision_free(r);
+	applied_decision_free(applied);
 }
 
 /* ---- interfaces ---- */

@@ -139,7 +139,7 @@ static bool withdraws(const struct lab *l, size_t node)
 	const struct config_bgpadv adv = {.name = "bgp", .nodes = {l->names, l->m->n}},
 				   *advs = &adv;
 	const struct config_pool pool = {.bgpadvs = &advs, .n_bgpadvs = 1};
-	const struct plan_context p = {.health = l->m->nodes[node].health, .cache = l->cache};
+	const struct plan_context ctx = {.health = l->m->nodes[node].health, .cache = l->cache};
 	const struct service svc = {.external_traffic_policy = l->policy};
 	const struct announce_service in = {.svc = &svc, .slices = &l->slice, .n_slices = 1};
 	struct announce_l2_ip l2 = {.ip = ip_of(l->vip)};
@@ -150,7 +150,7 @@ static bool withdraws(const struct lab *l, size_t node)
 	struct announce_view *view =
 		announce_view_new(&(struct announce_options){.node = l->names[node]}, &inputs);
 	bool result = delivery_should_withdraw(
-		&(struct service_vip){&p, &in, &pool, &l2, a, announce_count(view, &in, a)});
+		&(struct service_vip){&ctx, &in, &pool, &l2, a, announce_count(view, &in, a)});
 
 	announce_view_free(view);
 	return result;

@@ -227,9 +227,10 @@ static inline void lab_free(struct lab *lab)
 
 static inline const struct announce_decision *decision(const struct lab *lab)
 {
-	const struct applied_decision *r = table_find(&plan_context(lab->plan)->decisions, "d/web");
+	const struct applied_decision *applied =
+		table_find(&plan_context(lab->plan)->decisions, "d/web");
 
-	return r ? &r->d : NULL;
+	return applied ? &applied->d : NULL;
 }
 
 static inline bool replies_to_arp(struct lab *lab)

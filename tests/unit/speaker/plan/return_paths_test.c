@@ -23,7 +23,7 @@ static struct {
 	const struct config_bgpadv *advs;
 	struct config_pool pool;
 	struct config cfg;
-	struct plan_context p[NODES];
+	struct plan_context ctx[NODES];
 	struct return_paths paths[NODES];
 } lab;
 
@@ -35,12 +35,12 @@ static void set_carrier(size_t node, uint8_t link, bool carrier)
 			     .link_type = ARPHRD_ETHER};
 
 	snprintf(e.name, sizeof(e.name), "eth%u", link);
-	links_apply(lab.p[node].links, &e);
+	links_apply(lab.ctx[node].links, &e);
 }
 
 static void set_address(size_t node, uint8_t link, const char *ip, bool present)
 {
-	links_apply(lab.p[node].links,
+	links_apply(lab.ctx[node].links,
 		    &(struct nl_event){.type = present ? NL_ADDR_NEW : NL_ADDR_DEL,
 				       .ifindex = link,
 				       .ip = ip_of(ip),
@@ -49,7 +49,7 @@ static void set_address(size_t node, uint8_t link, const char *ip, bool present)
 
 static void publish(size_t node)
 {
-	return_paths_publish(&lab.paths[node], &lab.p[node], lab.m->now);
+	return_paths_publish(&lab.paths[node], &lab.ctx[node], lab.m->now);
 }
 
 /* Reports a change to every node, and then runs only the timers. */
@@ -73,10 +73,10 @@ static int setup(void **state)
 	lab.gateways[1] = ip_of("10.0.2.254");
 	for (size_t i = 0; i < NODES; i++) {
 		lab.names[i] = lab.m->nodes[i].name;
-		lab.p[i] = (struct plan_context){
+		lab.ctx[i] = (struct plan_context){
 			&lab.opt, .cfg = &lab.cfg, .links = links_new(NULL, NULL),
 			.health = lab.m->nodes[i].health, .return_paths = &lab.paths[i]};
-		health_publish_key(lab.p[i].health, RECORD_BGP, "bgp", true);
+		health_publish_key(lab.ctx[i].health, RECORD_BGP, "bgp", true);
 		set_carrier(i, 1, true);
 		set_carrier(i, 2, true);
 		set_address(i, 1, "10.0.1.1", true);
@@ -95,7 +95,7 @@ static int teardown(void **state)
 	(void)state;
 	for (size_t i = 0; i < NODES; i++) {
 		return_paths_fini(&lab.paths[i]);
-		links_free(lab.p[i].links);
+		links_free(lab.ctx[i].links);
 	}
 	mesh_free(lab.m);
 	return 0;
@@ -114,8 +114,8 @@ static const char *outcome(const char *vip)
 	struct announce_l2_ip l2 = {.ip = ip_of(vip)};
 
 	for (size_t i = 0; i < NODES; i++) {
-		const struct service_vip own = {&lab.p[i], &in, &lab.pool, &l2, NULL, &none},
-					 observed = {&lab.p[2], &in, &lab.pool, &l2, NULL, &none};
+		const struct service_vip own = {&lab.ctx[i], &in, &lab.pool, &l2, NULL, &none},
+					 observed = {&lab.ctx[2], &in, &lab.pool, &l2, NULL, &none};
 		bool impaired = delivery_impairment(&observed, mesh_view(lab.m, 2, i)) ==
 				IMPAIRED_FORWARDING;
 
@@ -133,7 +133,7 @@ static void expect_selected(const char *ip, unsigned ifindex, enum gateway_state
 	struct return_gateway g;
 	const struct ip want = ip_of(ip);
 
-	assert_int_equal(return_gateway_select(lab.gateways, 2, lab.p[0].links, &g), state);
+	assert_int_equal(return_gateway_select(lab.gateways, 2, lab.ctx[0].links, &g), state);
 	assert_true(ip_eq(&g.ip, &want));
 	assert_int_equal(g.ifindex, ifindex);
 }
@@ -165,7 +165,7 @@ static void test_known_at_the_start(void **state)
 	expect_golden_record(mesh_view(lab.m, 2, 0), RECORD_NO_GATEWAY, "4 dmz", 15, "01");
 	lab.pool.return_gateways[0].n = 0;
 	run(50 * MS);
-	assert_int_equal(health_count(lab.p[2].health, RECORD_NO_GATEWAY, "4 dmz"), 0);
+	assert_int_equal(health_count(lab.ctx[2].health, RECORD_NO_GATEWAY, "4 dmz"), 0);
 }
 
 static void test_loss_and_recovery(void **state)
@@ -202,7 +202,7 @@ static void test_most_nodes_and_all_nodes(void **state)
 	run(SEC);
 	EXPECT("---");
 	/* Other faults still count. */
-	health_set_status(lab.p[0].health, (struct node_status){PHASE_READY, FAULT_NODE_IP},
+	health_set_status(lab.ctx[0].health, (struct node_status){PHASE_READY, FAULT_NODE_IP},
 			  lab.m->now);
 	run(SEC);
 	EXPECT("W--");
@@ -234,16 +234,16 @@ static void test_restart(void **state)
 	for (size_t i = 0; i < NODES; i++)
 		set_carrier(i, 1, false);
 	run(SEC);
-	health_set_status(lab.p[0].health, (struct node_status){PHASE_NOT_READY}, lab.m->now);
+	health_set_status(lab.ctx[0].health, (struct node_status){PHASE_NOT_READY}, lab.m->now);
 	mesh_run(lab.m, 100 * MS);
 	assert_int_equal(mesh_view(lab.m, 2, 0)->state, NODE_RESTARTING);
 	for (size_t i = 1; i < NODES; i++)
 		return_paths_node_changed(&lab.paths[i], mesh_view(lab.m, i, 0));
-	health_publish_key(lab.p[0].health, RECORD_NO_GATEWAY, "4 dmz", false);
+	health_publish_key(lab.ctx[0].health, RECORD_NO_GATEWAY, "4 dmz", false);
 	mesh_run(lab.m, SEC);
 	assert_string_equal(outcome("192.0.2.9") + 1, "--");
 
-	health_set_status(lab.p[0].health, (struct node_status){PHASE_READY}, lab.m->now);
+	health_set_status(lab.ctx[0].health, (struct node_status){PHASE_READY}, lab.m->now);
 	mesh_run(lab.m, SEC);
 	for (size_t i = 1; i < NODES; i++)
 		return_paths_node_changed(&lab.paths[i], mesh_view(lab.m, i, 0));
