@@ -19,7 +19,7 @@ SERVICES = {"shop": ("cart", "search", "web"), "media": ("images", "streams"), "
 TERMINAL = """<!doctype html><meta charset="utf-8"><style>
 body {{ margin: 0; padding: 18px 22px; background: #0e131a; color: #dfe5ee; width: max-content;
        font: 14px/1.45 "DejaVu Sans Mono", monospace; white-space: pre; }}
-b {{ color: #ff7468; }} i {{ color: #2fc4b2; font-style: normal; }}</style><body>{}"""
+b {{ color: #f2b24c; }} i {{ color: #2fc4b2; font-style: normal; }}</style><body>{}"""
 
 
 class NamedLab(Lab):
@@ -34,13 +34,13 @@ def populate(cluster):
     """Creates layer 2, BGP and pending Services. Returns the first namespace's Lab."""
     tenants = [NamedLab(cluster, name) for name in SERVICES]
     lab = tenants[0]
-    lab.pool("campus", [str(cluster.plan.pool4())])
-    lab.pool("public", ["198.51.100.0/29"], autoAssign=False)
+    lab.pool("campus", [str(cluster.plan.pool4())], avoidBuggyIPs=True)
+    lab.pool("public", ["198.51.100.0/29"], autoAssign=False, avoidBuggyIPs=True)
     lab.l2("campus", ipAddressPools=["campus"])
     lab.custom("BGPAdvertisement", "public", {"ipAddressPools": ["public"]})
     for tenant in tenants:
         for name in SERVICES[tenant.namespace]:
-            tenant.backend(name, replicas=3, wait=False)
+            tenant.backend(name, replicas=1, wait=False)
             public = {"metallb.io/address-pool": "public"} if name in ("web", "streams") else {}
             tenant.service(name, annotations=public)
     lab.service("checkout", annotations={"metallb.io/address-pool": "publik"})
@@ -50,14 +50,10 @@ def populate(cluster):
     return lab
 
 
-def capture_dashboard(cluster, lab, path):
-    cards = "document.querySelectorAll('.service:is(.announced, .warning)').length"
-    with dashboard(cluster.kubeconfig) as url, Chromium(width=1440, height=900) as browser:
+def capture_dashboard(cluster, path):
+    cards = "document.querySelectorAll('.service.announced').length"
+    with dashboard(cluster.kubeconfig) as url, Chromium(width=1280, height=520) as browser:
         browser.open(url)
-        browser.wait(f"{cards} === 7")
-        owner = lab.wait_single_owner(lab.wait_addresses("cart")[0])
-        owner.kill()
-        browser.wait("document.getElementById('moves').innerText.includes('no reply to heartbeats')")
         browser.wait(f"{cards} === 7")
         browser.wait("document.getAnimations().length === 0")
         browser.screenshot(path)
@@ -66,7 +62,7 @@ def capture_dashboard(cluster, lab, path):
 def capture_status(cluster, path):
     argv = [PROGRAM, "status", "--kubeconfig", cluster.kubeconfig]
     text = html.escape(subprocess.run(argv, capture_output=True, text=True, check=False).stdout, quote=False)
-    text = "<i>$</i> kubectl metallb status\n" + text.replace("BAD ", "<b>BAD</b> ")
+    text = "<i>$</i> kubectl metallb status\n" + text.replace("WARN ", "<b>WARN</b> ")
     with tempfile.NamedTemporaryFile("w", suffix=".html") as page, Chromium() as browser:
         page.write(TERMINAL.format(text))
         page.flush()
@@ -86,7 +82,7 @@ def main():
         frr = next(start)(families="4")
         peer(lab, frr.machine.ip4)
         wait_sessions(lab, frr)
-        capture_dashboard(cluster, lab, DOCS / "dashboard.png")
+        capture_dashboard(cluster, DOCS / "dashboard.png")
         capture_status(cluster, DOCS / "status.png")
         next(start, None)
     for name in ("dashboard.png", "status.png"):
