@@ -60,6 +60,6 @@ jobs:
       - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
       - name: Follow "Try it with kind"
         run: |
-          sed -n '/^## Try it with kind/,/^## Special cases/s/^    //p' docs/getting-started.md >"$RUNNER_TEMP/kind.sh"
+          sed -n 's/^    //p' docs/how-to/kind.md >"$RUNNER_TEMP/kind.sh"
           grep -q '^kind create' "$RUNNER_TEMP/kind.sh"
           bash -ex "$RUNNER_TEMP/kind.sh"

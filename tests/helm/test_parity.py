@@ -132,7 +132,7 @@ def without_implied_reads(entries):
 def documented_permissions(*conditions):
     """Returns {(ServiceAccount, namespace, resource, writes)} from the rows of the RBAC table that apply."""
     entries = set()
-    for line in (ROOT / "docs/concepts/security.md").read_text().splitlines():
+    for line in (ROOT / "docs/reference/rbac.md").read_text().splitlines():
         cells = [cell.strip().replace("`", "") if i < 3 else cell for i, cell in enumerate(line.split("|")[1:-1])]
         if len(cells) == 5 and cells[1] in ("always", *conditions):
             entries |= {(NAMES[cells[0]], None if cells[2] == "cluster" else cells[2], resource + star, writes)

@@ -30,7 +30,7 @@ class Admin:
         self.release = release.build(version)
         self.directory = shutil.copytree(self.release.directory, self.home / version, dirs_exist_ok=True)
         self.release.extract_cli(self.bin)
-        (line,) = docs.commands("how-to/installation", "Provide the image")
+        (line,) = docs.commands("getting-started", "Import the image")
         in_parallel(lambda node: node.shell(line, {"VERSION": version}, cwd=self.directory), self.cluster.nodes)
 
     def use_helm3(self):
@@ -54,9 +54,9 @@ class Admin:
         return self.cluster.wait_for(condition, TIMEOUT, what)
 
     def publish_web(self):
-        """Follows docs/getting-started.md to create an address pool and the Service "web", and checks the HTTP reply."""
-        (self.directory / "pool.yaml").write_text(docs.yaml_example("getting-started", "Create an address pool"))
-        self.follow("getting-started", "Create an address pool")
+        """Follows docs/how-to/manifest.md to create an address pool and the Service "web", and checks the HTTP reply."""
+        (self.directory / "pool.yaml").write_text(docs.yaml_example("how-to/manifest", "Create an address pool"))
+        self.follow("how-to/manifest", "Create an address pool")
         self.create_web()
 
     def create_web(self):
@@ -67,6 +67,7 @@ class Admin:
         self.wait(lambda: any(item.get("status", {}).get("serviceName") == "web"
                               for item in self.cluster.api.list("ServiceL2Status", SYSTEM)), "the ServiceL2Status")
         assert self.follow("getting-started", "Send a request").startswith("web-")
+        self.run("kubectl metallb why web --probe")
 
     def http(self, vip):
         """Returns the body of an HTTP reply after a fresh ARP resolution, or None."""

@@ -30,7 +30,7 @@ WORKER_ROLES = "VIP owner", "other worker", "operator leader"
 
 # A way to avoid the pods of a dead node: its name in the results, the instructions, and the resulting speaker flag.
 Setting = collections.namedtuple("Setting", "name page heading flag")
-DATA_PLANE = Setting("data plane on", "getting-started", "Enable the data plane with the manifest", "--data-plane=true")
+DATA_PLANE = Setting("data plane on", "how-to/data-plane", "Bypass pods on dead nodes", "--data-plane=true")
 MARK_PODS = Setting("markPodsNotReady", "how-to/dead-nodes", "Mark pods not ready", "--mark-pods-not-ready=true")
 NEITHER = Setting("data plane off", None, None, None)
 SETTINGS = {"dataPlane": DATA_PLANE, "markPodsNotReady": MARK_PODS, "neither": NEITHER}
@@ -98,12 +98,12 @@ def prepared(admin, setting):
 
 def install(admin, setting):
     cluster = admin.cluster
-    admin.follow("getting-started", "Install with the manifest")
+    admin.follow("how-to/manifest", "Install with the manifest")
     if setting is not NEITHER:
         admin.follow(setting.page, setting.heading)
         admin.wait(lambda: sum(setting.flag in pod["spec"]["containers"][0]["args"]
                                for pod in admin.ready_speakers()) == len(cluster.nodes), "the updated speakers")
-    cluster.apply(WEB, docs.yaml_example("getting-started", "Create an address pool"),
+    cluster.apply(WEB, docs.yaml_example("how-to/manifest", "Create an address pool"),
                   docs.yaml_example("how-to/bgp", "Peer with a router"))
     for name, vip, ranges in ("web", L2_VIP, [f"{cluster.client().ip4}/32"]), ("routed", BGP_VIP, []):
         spec = {"type": "LoadBalancer", "selector": {"app": "web"}, "ports": [{"port": 80, "targetPort": "http"}],

@@ -81,7 +81,7 @@ def test_guide(kubeadm):
     assert kubeadm.owner() is first
     assert_vip_is_not_a_node_ip(kubeadm)
 
-    admin.follow("getting-started", "Install with the manifest")
+    admin.follow("how-to/manifest", "Install with the manifest")
     admin.publish_web()
     for node in kubeadm.control_plane:
         wait_for_mirror_pod(kubeadm, node)

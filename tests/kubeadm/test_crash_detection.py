@@ -19,7 +19,7 @@ def test_crashes_are_named(admin):
         with pytest.raises(crashes.Crash, match=message):
             admin.wait(crashes.check, "the report of the crash")
 
-    admin.follow("getting-started", "Install with the manifest")
+    admin.follow("how-to/manifest", "Install with the manifest")
     first, second, third = admin.ready_speakers()
     for pod, command, message in (
         (first, "kill -SEGV {}", "was killed by SIGSEGV"),

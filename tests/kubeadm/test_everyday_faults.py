@@ -33,7 +33,7 @@ def test_single_node_with_its_own_ip_as_the_pool(tmp_path):
     release.build()
     with KubeadmCluster(nodes=1) as cluster:
         admin, ip = Admin(cluster, tmp_path), cluster.node(1).ip4
-        admin.follow("getting-started", "Clusters without worker nodes")
+        admin.follow("how-to/platforms", "Clusters without worker nodes")
         admin.follow("getting-started", "Install with Helm", f"--set 'ipAddressPools.local.addresses={{{ip}/32}}'")
         admin.follow("getting-started", "Create a Service")
         assert cluster.wait_for(lambda: admin.vip("web"), 30, "the VIP") == ip

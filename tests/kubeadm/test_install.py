@@ -146,20 +146,20 @@ def assert_broken_speaker_reported(admin):
 
 
 def test_getting_started_with_helm(admin):
-    extract, version = docs.commands("how-to/installation", "Install the kubectl plugin")
+    extract, version = docs.commands("getting-started", "Install the kubectl plugin")
     (admin.bin / "kubectl-metallb").unlink()
     admin.run(extract.replace("/usr/local/bin", str(admin.bin)).replace("amd64", images.ARCH))
     assert release.FIRST in admin.run(version)
 
-    assert f"mode: {admin.cluster.proxy_mode}" in admin.follow("getting-started", "kube-proxy in IPVS mode")
+    assert f"mode: {admin.cluster.proxy_mode}" in admin.follow("how-to/platforms", "kube-proxy in IPVS mode")
     admin.follow("getting-started", "Install with Helm")
     assert admin.speakers_run(admin.release), "helm --wait returned before the speakers were ready"
     admin.create_web()
     assert_confined(admin.cluster)
-    output = admin.follow("how-to/installation", "Verify the installation")
+    output = admin.follow("how-to/inspect", "Inspect without the plugin")
     assert all(word in output for word in (L2_VIP, "nodeAssigned", "local", "controller")), output
 
-    admin.follow("getting-started", "Enable the data plane with Helm")
+    admin.follow("how-to/helm", "Change a value", "--wait")
     admin.wait(lambda: pings(admin.cluster.client(), L2_VIP), "echo replies from the VIP")
 
 
@@ -190,7 +190,7 @@ def assert_install_fails_under_pod_security(admin):
         admin.follow("getting-started", "Install with Helm", "--timeout 30s")
     assert "violates PodSecurity" in admin.run(f"kubectl events -n {SYSTEM}")
     admin.follow("how-to/upgrade", "Uninstall with Helm")
-    admin.follow("how-to/installation", "Configure Pod Security")
+    admin.follow("how-to/platforms", "Pod Security")
 
 
 def wait_for_helm(admin, target):
@@ -253,7 +253,7 @@ def test_guides_in_order(admin):
     admin.cluster.nodes[0].shell("ctr -n kind images import --all-platforms --digests /var/image.tar")  # as `kind load` does
     admin.follow("getting-started", "Install with Helm")
     admin.create_web()
-    admin.follow("getting-started", "Enable the data plane with Helm")
+    admin.follow("how-to/helm", "Change a value", "--wait")
 
     apply_example("Request a specific IP", "192.168.1.241")
     apply_example("Share an IP between Services", "192.168.1.242")
@@ -315,7 +315,7 @@ def set_speaker_resources(admin, resources):
 @pytest.mark.full
 def test_manifest_lifecycle(admin, frr):
     first = admin.release
-    admin.follow("getting-started", "Install with the manifest")
+    admin.follow("how-to/manifest", "Install with the manifest")
     assert admin.speakers_run(first)
     admin.follow("how-to/installation", "Add PodDisruptionBudgets")
     admin.run(f"kubectl -n {SYSTEM} wait --timeout=5m --for=jsonpath={{.status.disruptionsAllowed}}=1 pdb/controller pdb/webhook-server")
@@ -363,7 +363,7 @@ def assert_reinstall_adopts_existing_objects(admin):
     admin.cluster.api.patch("Service", "web", {"status": {"loadBalancer": {"ingress": [{"ip": vip}]}}}, "default", "status")
     before = admin.cluster.get("Secret", "memberlist", SYSTEM)
 
-    admin.follow("how-to/installation", "Install")
+    admin.follow("how-to/manifest", "Install with the manifest")
     admin.wait_for_http(vip)
     admin.wait(lambda: admin.cluster.get("IPAddressPool", "local", SYSTEM).get("status", {}).get("assignedIPv4") == 1,
                "the VIP in the pool's status")
@@ -454,14 +454,14 @@ def test_control_plane_node_alone_and_power_cycle(admin, request):
         "kubectl uncordon node2 node3; kubectl taint node node1 --overwrite node-role.kubernetes.io/control-plane:NoSchedule;"
         "kubectl label node node1 node.kubernetes.io/exclude-from-external-load-balancers="))
     admin.run("kubectl cordon node2 node3")
-    admin.follow("getting-started", "Clusters without worker nodes")
-    admin.follow("getting-started", "Install with the manifest")
+    admin.follow("how-to/platforms", "Clusters without worker nodes")
+    admin.follow("how-to/manifest", "Install with the manifest")
     admin.publish_web()
 
     try:
         for node in workers:
             node.power_off()
-        admin.follow("getting-started", "Speed up failover without the data plane")
+        admin.follow("how-to/dead-nodes", "Use the Local traffic policy")
         admin.wait(lambda: cluster.client().ip4 in (admin.http(L2_VIP) or ""), "a reply with the client's source IP")
         assert cluster.node_of_mac(cluster.client().neighbor(L2_VIP)) is control_plane
     finally:

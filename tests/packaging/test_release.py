@@ -77,13 +77,12 @@ def test_checksums():
     assert sums[platform["uri"].rsplit("/", 1)[1]] == platform["sha256"]
 
 
-@pytest.mark.parametrize("page", ["getting-started", "how-to/installation", "how-to/upgrade", "how-to/migration"])
+@pytest.mark.parametrize("page", ["getting-started", "how-to/installation", "how-to/manifest", "how-to/upgrade", "how-to/migration"])
 def test_documented_files_are_in_the_release(page):
     release = build()
     text = (ROOT / f"docs/{page}.md").read_text().replace("$VERSION", release.version).replace("amd64", ARCH)
     named = set(re.findall(r"(?:kubectl-metallb|metallb-c)[\w.-]*\.(?:yaml|tgz|gz|tar)", text))
     assert named and named <= {path.name for path in release.directory.iterdir()}
-    text = re.sub(r"## Try it with kind.*?(?=\n## )", "", text, flags=re.DOTALL)  # It starts from a clone.
     assert not re.findall(r"^ +(?:kubectl|helm).* config/.*", text, re.MULTILINE), "these commands need a checkout"
 
 

@@ -51,7 +51,7 @@ def shell_env(lab, proxy_config, tmp_path):
     lab.service("web")
     lab.wait_addresses("web")
     lab.custom("BGPPeer", "tor", {"myASN": 64512, "peerASN": 64513, "peerAddress": "192.0.2.1"}, "v1beta2")
-    page = read(ROOT / "docs/getting-started.md")
+    page = read(ROOT / "docs/how-to/manifest.md")
     (pool,) = [text for text, _ in page.manifests() if "kind: IPAddressPool" in text]
     (tmp_path / "pool.yaml").write_text(pool.replace("192.168.1.240-192.168.1.242", "203.0.113.0/30"))
     config = json.loads(lab.cluster.kubeconfig.read_text())

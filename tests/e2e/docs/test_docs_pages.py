@@ -2,7 +2,7 @@
 """Checks that everything that README.md, docs/ and .github/ refer to exists in the programs or the source.
 
 Covers links, anchors, manifests, flags, fields, environment variables, annotations, Events, metrics and paths.
-Instructions that cannot be checked (other distributions and CNI plugins) must be marked; see UNTESTED.
+A page with instructions that cannot be checked (other distributions and CNI plugins) must link to the support matrix.
 """
 
 import functools
@@ -18,7 +18,6 @@ from tests.e2e.docs.pages import ROOT, Page, read
 PAGES = sorted([ROOT / "README.md", ROOT / "config/helm/README.md", *ROOT.glob("docs/**/*.md"), *ROOT.glob(".github/**/*.md")])
 SOURCES = ("speaker", "operator", "lib", "include", "crds", "config", "hack")
 PROGRAMS = ("speaker", "operator", "kubectl-metallb")
-UNTESTED = "not tested here"  # required in sections about other projects that the tests do not run
 FOREIGN_COMMANDS = ("k3s", "calicoctl", "cilium")
 HELM_FLAGS = {"atomic", "force-conflicts", "include-crds", "no-hooks", "rollback-on-failure", "server-side", "set", "skip-crds",
               "take-ownership", "values", "wait"}
@@ -80,8 +79,8 @@ def has_field(schema, path):
 # ---- page parsing ----
 
 
-def is_marked(section):
-    return UNTESTED in " ".join(section)
+def links_to_support_matrix(page):
+    return "reference/support.md#" in page.text
 
 
 # ---- checks: each yields the errors in a page ----
@@ -101,7 +100,7 @@ def links(page):
 
 def manifests(page):
     tool = find_program(build_directory(), "kubectl-metallb")
-    for text, section in page.manifests():
+    for text, _ in page.manifests():
         try:
             objects = [obj for obj in yaml.safe_load_all(text) if isinstance(obj, dict)]
         except yaml.YAMLError as error:
@@ -112,14 +111,14 @@ def manifests(page):
             result = subprocess.run([tool, "validate", "-"], input=text, capture_output=True, text=True, check=False)
             if result.returncode != 0:
                 yield f"{result.stdout}{result.stderr}\n{text}"
-        if groups - {"metallb.io", "argoproj.io", *KUBERNETES_GROUPS} and not is_marked(section):
-            yield f'say "{UNTESTED}" above this:\n{text}'
+        if groups - {"metallb.io", "argoproj.io", *KUBERNETES_GROUPS} and not links_to_support_matrix(page):
+            yield f"link to what the support matrix says about this:\n{text}"
 
 
 def foreign_commands(page):
-    for line, section in page.commands():
-        if line.removeprefix("sudo ").split(" ")[0] in FOREIGN_COMMANDS and not is_marked(section):
-            yield f'say "{UNTESTED}" above this: {line}'
+    for line, _ in page.commands():
+        if line.removeprefix("sudo ").split(" ")[0] in FOREIGN_COMMANDS and not links_to_support_matrix(page):
+            yield f"link to what the support matrix says about this: {line}"
 
 
 def known_flags(code):
@@ -227,3 +226,20 @@ def test_checks_detect_mistakes(check, text):
 def test_every_metric_is_listed():
     listed = read(ROOT / "docs/reference/metrics.md").text
     assert not [name for name in sorted(metrics()) if f"`{name}`" not in listed]
+
+
+def test_the_index_lists_every_page():
+    """hack/site builds the navigation from the index."""
+    index = ROOT / "docs/README.md"
+    listed = {index.parent / name for name in re.findall(r"\]\((.*?)\)", read(index).text)}
+    assert set(ROOT.glob("docs/**/*.md")) - listed == {index}
+
+
+def test_the_chart_and_the_readme_show_the_benchmarks(tmp_path):
+    def first_table(page):
+        table = re.search(r"^\|---.*\n((?:\|.*\n)+)", read(ROOT / page).text, re.MULTILINE)[1]
+        return [row.replace("**", "").split("|")[1:4] for row in table.splitlines()]
+
+    assert first_table("README.md") == first_table("docs/benchmarks.md")
+    subprocess.run([ROOT / "hack/plot", tmp_path / "new.svg"], check=True)
+    assert (tmp_path / "new.svg").read_text() == (ROOT / "docs/comparison.svg").read_text(), "run hack/plot"

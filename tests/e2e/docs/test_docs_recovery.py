@@ -133,7 +133,7 @@ def test_priority_classes_need_a_quota(monkeypatch, tmp_path):
     flags = real.RealControlPlane._apiserver_flags
     monkeypatch.setattr(real.RealControlPlane, "_apiserver_flags",
                         lambda self: [*flags(self), f"--admission-control-config-file={tmp_path / 'admission.json'}"])
-    page = "how-to/installation", "Allow the priority classes"
+    page = "how-to/platforms", "Restricted priority classes"
     message = re.search(r"reports `(.*?)`", docs.section(*page))[1]
     with Cluster(nodes=1) as cluster:
         cluster.kubectl("apply", "-k", DEFAULT)

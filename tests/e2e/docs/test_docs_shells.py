@@ -52,7 +52,7 @@ def test_commands_can_be_pasted(path):
 def test_chart_is_a_variable(path):
     """Publishing a release changes only CHART. The kind cluster installs from a clone, and must not be mistaken for another."""
     for line in re.findall(r"helm (?:install|upgrade) .*", "\n".join(scripts(read(path)))):
-        assert '"$CHART"' in line or "config/helm --kube-context kind-" in line
+        assert '"$CHART"' in line or " metallb/metallb " in line or "config/helm --kube-context kind-" in line
 
 
 @pytest.mark.parametrize("text", [

@@ -29,7 +29,7 @@ def with_helm(cluster):
 def with_manifest(cluster):
     install(cluster)
     for line, section in read(ROOT / "docs/how-to/installation.md").commands():
-        if section[0] == "### Allocate IPs without announcing them":
+        if section[0] == "## Allocate IPs without announcing them":
             shell(cluster, line)
     cluster.wait_for(lambda: not cluster.pods(SYSTEM, component="speaker"), 90, "the speakers to be deleted")
     cluster.kubectl("apply", "-k", ROOT / "config/default")

@@ -43,6 +43,18 @@ def documented(section):
     return docs.commands("how-to/helm", section)
 
 
+def migration_commands(helm, directory):
+    return [for_helm(helm, directory, line) for line in docs.commands("how-to/migration", "Migrate from MetalLB's chart")]
+
+
+def rollback_commands(helm, directory, *numbers):
+    """Returns the commands of the given steps. install_metallb() provides metallb/metallb as a path, so no repository is added."""
+    steps = docs.steps("how-to/migration", "Roll back to MetalLB's chart")
+    version = re.search(r"^VERSION: (.*)", (directory / "old-release.txt").read_text(), re.MULTILINE)[1]
+    return [for_helm(helm, directory, line.replace("$OLD_VERSION", version))
+            for number in numbers for line in steps[number] if not line.startswith("helm repo add")]
+
+
 def conversion_namespace(cluster):
     """Returns the namespace of the conversion webhook, or None if unregistered."""
     webhook = cluster.get("CustomResourceDefinition", "bgppeers.metallb.io")["spec"]["conversion"].get("webhook")
@@ -284,8 +296,8 @@ def install_metallb(cluster, directory, assigned, helm):
     """
     cluster.kubectl("apply", "-f", ROOT / "config/default/namespace.yaml")
     peers = [str(plan.ip4) for plan in cluster.node_plans]
-    source = metallb.write(directory / "metallb", SYSTEM, peers, assigned)
-    shell(cluster, f"{helm} install metallb {source} --namespace {SYSTEM}")
+    source = metallb.write(directory / "metallb/metallb", SYSTEM, peers, assigned)
+    shell(cluster, f"{helm} install metallb {source} --namespace {SYSTEM} --set speaker.logLevel=warn")
     metallb.act_as_controller(cluster, SYSTEM, "metallb-")
     custom(cluster, "IPAddressPool", "old", {"addresses": [f"{assigned[0]}-{assigned[-1]}"]})
     custom(cluster, "L2Advertisement", "old", {})
@@ -300,9 +312,9 @@ def all_speakers_upstream(cluster):
     return len(found) == len(cluster.nodes) and all("metallb/speaker" in image for image in found.values())
 
 
-def assert_unsafe_upgrades_fail(cluster, before, helm):
+def assert_unsafe_upgrades_fail(cluster, before, helm, directory):
     """Commands that would lose resources or IPs fail before changing anything, and the error gives the fix."""
-    *_, upgrade = documented("Migrate from MetalLB's chart")
+    *_, upgrade = migration_commands("helm", directory)
     crds = cluster.api.list("CustomResourceDefinition")
     for line, message in (
         (f"{upgrade} --set crds.enabled=false", "crds.enabled is false, and Helm would delete the CRD"),
@@ -312,8 +324,8 @@ def assert_unsafe_upgrades_fail(cluster, before, helm):
         output = shell(cluster, f"{line} 2>&1 || true")
         assert message in output, (line, output)
     if helm == "helm3":
-        with_profile = f"{re.sub('^helm', helm, upgrade)} --set bfdProfiles.fast.receiveInterval=100"
-        assert "add them in a second upgrade" in shell(cluster, f"! {with_profile} 2>&1")
+        with_profile = f"{migration_commands(helm, directory)[-1]} --set bfdProfiles.fast.receiveInterval=100"
+        assert "add them in a second upgrade" in shell(cluster, f"! ({with_profile}) 2>&1")
     assert preserved_state(cluster) == before and all_speakers_upstream(cluster)
     assert cluster.api.list("CustomResourceDefinition") == crds
 
@@ -329,9 +341,11 @@ def keep_frr_configurations(cluster, upgrade):
     cluster.kubectl("delete", "crd", "frrconfigurations.frrk8s.metallb.io")
 
 
-def for_helm(helm, line):
-    """Adapts a documented command to Helm 3, as the guide says."""
-    return re.sub(r"(^|\| )helm", rf"\1{helm}", line).replace(" --server-side=false", "") if helm == "helm3" else line
+def for_helm(helm, directory, line):
+    """Makes a documented command run in `directory`, and adapts it to Helm 3 as the guide says."""
+    if helm == "helm3":
+        line = re.sub("^helm", helm, line).replace(" --server-side=false", "")
+    return f"cd {directory} && {line}"
 
 
 def adopt_pool(cluster, helm, assigned):
@@ -339,6 +353,12 @@ def adopt_pool(cluster, helm, assigned):
     cluster.kubectl("-n", SYSTEM, "annotate", "ipaddresspool", "old", "helm.sh/resource-policy=keep")
     shell(cluster, f"{helm} upgrade metallb config/helm -n {SYSTEM} --reuse-values --take-ownership "
                    f"--set 'ipAddressPools.old.addresses={{{assigned[0]}-{assigned[-1]}}}'")
+
+
+def expire_first_revision(cluster, helm):
+    """Removes MetalLB's revision from the history, as ten upgrades would."""
+    shell(cluster, f"{helm} upgrade metallb config/helm -n {SYSTEM} --reuse-values --history-max 2")
+    assert not cluster.get("Secret", "sh.helm.release.v1.metallb.v1", SYSTEM)
 
 
 def add_peer_with_password(cluster):
@@ -350,14 +370,14 @@ def add_peer_with_password(cluster):
     cluster.wait_for(lambda: cluster.get("Secret", "metallb-speaker-passwords", SYSTEM), 60, "the copy of the password")
 
 
-def finish_rollback(cluster):
+def finish_rollback(cluster, command):
     """Asserts that the documented command leaves only the Secrets of MetalLB and the user, which MetalLB's speakers start with."""
     def secrets():
         return {item["metadata"]["name"] for item in cluster.api.list("Secret", SYSTEM) if not item["type"].startswith("helm.sh/")}
 
     kept = {"metallb-memberlist", "metallb-webhook-cert", "tor"}
     assert secrets() - kept == {"metallb-memberlist-keys", "metallb-speaker-passwords"}
-    shell(cluster, *documented("Finish the rollback"))
+    shell(cluster, command)
     assert secrets() == kept
     cluster.kubectl("-n", SYSTEM, "delete", "pods", "-l", "app.kubernetes.io/component=speaker")
     cluster.wait_for(lambda: all_speakers_upstream(cluster), 60, "new speakers of MetalLB")
@@ -381,27 +401,26 @@ def test_recover_from_a_failed_rollback(cluster, tmp_path, installer, helm):
     assigned = preassigned_ips(cluster, SERVICES)
     install_metallb(cluster, tmp_path, assigned, installer)
     original = cluster.get("DaemonSet", "metallb-speaker", SYSTEM)
-    shell(cluster, for_helm(helm, documented("Migrate from MetalLB's chart")[0]))
+    for line in migration_commands(helm, tmp_path):
+        shell(cluster, line)
     cluster.wait_for(lambda: all_speakers_metallb_c(cluster), 90, "the migration")
     adopt_pool(cluster, helm, assigned)
-    *prepare, rollback = (for_helm(helm, line) for line in documented("Roll back to MetalLB's chart"))
+    expire_first_revision(cluster, helm)
+    add_peer_with_password(cluster)
+    *prepare, rollback, finish = rollback_commands(helm, tmp_path, 1, 2, 3, 4)
     for line in prepare:
         shell(cluster, line)
     cluster.kubectl("-n", SYSTEM, "create", "quota", "none", "--hard=count/deployments.apps=0")
-    assert "quota" in shell(cluster, f"! {rollback} 2>&1")
+    assert "quota" in shell(cluster, f"! ({rollback}) 2>&1")
     cluster.kubectl("-n", SYSTEM, "delete", "quota", "none")
 
-    shell(cluster, for_helm(helm, documented("Recover from a failed rollback")[0].replace("--revision 2", "--revision 3")))
-    cluster.wait_for(lambda: all_speakers_metallb_c(cluster) and is_registered(cluster), 120, "metallb-c")
-    cluster.api.delete("Service", "old-0", "default")
-    service(cluster, "new", None, "old")
-    cluster.wait_for(lambda: addresses(cluster, "new") == assigned[:1], 60, "an IP for a new Service")
-    add_peer_with_password(cluster)
-    for line in (*prepare, rollback):
-        shell(cluster, line)
+    cluster.wait_for(lambda: cluster.client().curl(assigned[0], timeout=1), 60, "a response after the failure")
+    shell(cluster, rollback)
+    assert cluster.get("Deployment", "metallb-controller", SYSTEM)
+    assert json.loads(shell(cluster, f"{helm} get values metallb -n {SYSTEM} -o json")) == {"speaker": {"logLevel": "warn"}}
     cluster.wait_for(lambda: all_speakers_upstream(cluster), 120, "MetalLB's speakers")
     assert_only_metallbs_fields(cluster, original)
-    finish_rollback(cluster)
+    finish_rollback(cluster, finish)
 
 
 @chart.requires_helm("helm3")
@@ -413,18 +432,27 @@ def test_migrate_from_metallb_chart_and_roll_back(cluster, tmp_path, installer, 
     before, client = preserved_state(cluster), cluster.client()
     cluster.wait_for(lambda: all(client.curl(address, timeout=1) for address in assigned), 60, "responses from all VIPs")
     targets = [(address, 80) for address in assigned]
+
+    def assert_undisturbed():
+        time.sleep(2)
+        assert preserved_state(cluster) == before
+        assert [addresses(cluster, f"old-{i}") for i in range(SERVICES)] == [[address] for address in assigned]
+        assert not load.failed(), load.failed()[:5]
+
     with traffic.ArpProbe(client, assigned[:4], 0.05) as probe, traffic.Load(client, targets, 25, 3, retry_reset=True) as load:
-        assert_unsafe_upgrades_fail(cluster, before, installer)
-        for section, complete in (("Migrate from MetalLB's chart", all_speakers_metallb_c), ("Roll back to MetalLB's chart", all_speakers_upstream)):
-            for line in documented(section):
-                (keep_frr_configurations if " upgrade " in line else shell)(cluster, for_helm(helm, line))
-            cluster.wait_for(lambda: complete(cluster), 90, section)
-            if complete is all_speakers_metallb_c:  # The rollback must keep a pool that has moved into the values.
-                adopt_pool(cluster, helm, assigned)
-            time.sleep(2)
-            assert preserved_state(cluster) == before
-            assert [addresses(cluster, f"old-{i}") for i in range(SERVICES)] == [[address] for address in assigned]
-            assert not load.failed(), (section, load.failed()[:5])
+        *save, upgrade = migration_commands(helm, tmp_path)
+        for line in save:
+            shell(cluster, line)
+        assert_unsafe_upgrades_fail(cluster, before, installer, tmp_path)
+        keep_frr_configurations(cluster, upgrade)
+        cluster.wait_for(lambda: all_speakers_metallb_c(cluster), 90, "the migration")
+        adopt_pool(cluster, helm, assigned)  # The rollback must keep a pool that has moved into the values.
+        expire_first_revision(cluster, helm)
+        assert_undisturbed()
+        for line in rollback_commands(helm, tmp_path, 1, 2, 3):
+            shell(cluster, line)
+        cluster.wait_for(lambda: all_speakers_upstream(cluster), 90, "the rollback")
+        assert_undisturbed()
     assert_only_metallbs_fields(cluster, original)
     gaps = [probe.longest_gap(address) for address in assigned[:4]]
     print(f"{len(load.requests)} requests, none failed, {load.resets} retried; longest gap in ARP replies: {max(gaps):.2f} s")

@@ -314,6 +314,13 @@ def test_move_addresses_with_kubectl(cluster, tmp_path):
     replace_pools({"lan": ips[:3]}, "local")
     assert not plan_keeps_ips(cluster, *steps[4])
 
+    # It also reports an invalid advertisement, which the stopped webhook lets in, although every Service keeps its IP.
+    replace_pools({"local": ips}, "lan")
+    selector = {"matchExpressions": [{"key": "rack", "operator": "in", "values": ["1"]}]}
+    cluster.apply(*objects("L2Advertisement", {"typo": {"nodeSelectors": [selector]}}))
+    output = shell(cluster, f"! {steps[4][0]} 2>&1")
+    assert all(text in output for text in ("error", "typo", *ips)), output
+
 
 @chart.both_helms
 def test_move_addresses_with_helm(cluster, tmp_path, helm):
@@ -507,9 +514,9 @@ def test_migrate_with_gitops(cluster, source):
     assert assigned(cluster) == before
 
     if source == "chart":
-        steps = [line for line in docs.commands("how-to/helm", "Roll back to MetalLB's chart") if line.startswith("kubectl")]
+        steps = documented("Roll back to MetalLB's chart", 2)
     else:
-        steps = documented("Roll back to MetalLB", 1)
+        steps = documented("Roll back to MetalLB's manifests", 1)
     for target, previous, image in (new, old, "metallb-c"), (old, new, "metallb/speaker"):  # first the recovery from a failure
         for line in steps:
             shell(cluster, line)

@@ -67,7 +67,13 @@ class Site(Lab):
         template = {"metadata": {"labels": labels}, "spec": {"terminationGracePeriodSeconds": 1, "containers": [container]}}
         self.api.create({"apiVersion": "apps/v1", "kind": kind, "metadata": {"name": name, "namespace": "kube-system"},
                          "spec": {"selector": {"matchLabels": labels}, "template": template}})
-        self.wait(lambda: any(map(pod_ready, self.cluster.pods("kube-system", **labels))), 60, name)
+        self.wait_running(name)
+
+    def wait_running(self, name):
+        self.wait(lambda: any(map(pod_ready, self.cluster.pods("kube-system", app=name))), 60, name)
+
+    def mark(self, name, annotation):
+        self.api.patch("Service", name, {"metadata": {"annotations": {annotation: "true"}}}, self.namespace)
 
     def announce(self):
         """Adds the IPs in kube-vip's annotation, or else in the field, to the leader's interface. Returns the addresses."""
@@ -128,23 +134,37 @@ def edit_services(site):
     hostile = f"x\n{site.namespace} foreign {{\"spec\":{{\"loadBalancerIP\":null}}}}\n'\"$(touch pwned)"
     site.add("hostile", [hostile], field=False, app="none")
     site.add("unallocated", [], annotation=False, field=False, app="none")
+    site.add("ignored", [site.ip(27)], finalizers=[], app="none")
+    site.mark("ignored", "kube-vip.io/ignore")
+    ignored = site.get("ignored")
     for _ in range(2):
         site.follow(MOVE, 2)
+    assert site.get("ignored") == ignored
     assert site.get("foreign") == foreign and not (site.directory / "pwned").exists()
     assert site.get("allocated")["metadata"]["finalizers"] == [OTHER_FINALIZER]
     shared = [name for name in site.ips if "metallb.io/allow-shared-ip" in site.get(name)["metadata"].get("annotations", {})]
     assert shared == ["shared-a", "shared-b"]
-    for name in "hostile", "unallocated":
+    for name in "hostile", "unallocated", "ignored":
         site.api.delete("Service", name, site.namespace)
         site.wait(lambda: not site.get(name), 30, f"the deletion of {name}")
-    for name in "foreign", "hostile", "unallocated":
+    for name in "foreign", "hostile", "unallocated", "ignored":
         del site.ips[name]
+
+
+def check_features(site):
+    features = {"allocated": "kube-vip.io/egress", "annotated": "kube-vip.io/forwardUPNP"}
+    for name, annotation in features.items():
+        site.mark(name, annotation)
+    listed = site.run(*docs.commands(GUIDE, "Check for features that end"))
+    assert listed.splitlines() == [f"{site.namespace}/{name} {annotation}" for name, annotation in features.items()]
 
 
 def move(site, install_metallb_c):
     addresses = site.announce()
     listed = site.run("\n".join(docs.commands(GUIDE, "Check the Services")))
     assert all(re.search(rf" {name} .* {','.join(ips)}\s", listed) for name, ips in site.ips.items()), listed
+    check_features(site)
+    site.run("\n".join(docs.commands(GUIDE, "Save kube-vip's workloads")))
     with site.traffic():
         site.follow(MOVE, 1)
         assert not site.cluster.pods("kube-system", app="kube-vip-cloud-provider")
@@ -170,6 +190,8 @@ def go_back(site, uninstall_step):
         site.wait_served(ip)
     with site.traffic():
         site.follow(RETURN, 1)
+        site.follow(RETURN, 2)
+        site.wait_running("kube-vip")
         site.announce()
         site.follow(RETURN, uninstall_step)
         site.wait(lambda: not site.cluster.pods(SYSTEM), 60, "the deletion of all pods")
@@ -177,12 +199,14 @@ def go_back(site, uninstall_step):
         site.cluster.client().ns.ip("neigh flush all")
         for ip, _ in site.targets():
             assert site.wait_single_owner(ip) is site.holder
+    site.follow(RETURN, 6)
+    site.wait_running("kube-vip-cloud-provider")
 
 
 @chart.requires_helm()
 @pytest.mark.parametrize("shell, lb_class, install_metallb_c, uninstall_step", [
-    ("zsh", "", install_with_manifest, 3),
-    ("bash", "kube-vip.io/kube-vip-class", install_with_helm, 4),
+    ("zsh", "", install_with_manifest, 4),
+    ("bash", "kube-vip.io/kube-vip-class", install_with_helm, 5),
 ], ids=["manifest", "helm"])
 def test_there_and_back(shell, lb_class, install_metallb_c, uninstall_step, tmp_path):
     with Cluster(nodes=2, images={"metallb-c": product_image(), **helper_images()}, faults=False) as cluster:

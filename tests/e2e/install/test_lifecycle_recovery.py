@@ -28,7 +28,7 @@ def test_recover_from_a_failed_rollback(bare):
     run_with_release_files(bare, documented("Replace MetalLB", 1, 3, 4))
 
     # Step 1 ends with the DaemonSet in place, and then between its deletion and the last command.
-    step = documented("Roll back to MetalLB", 1)
+    step = documented("Roll back to MetalLB's manifests", 1)
     for missing in 2, 1:
         run_with_release_files(bare, step[:-missing])
         assert_restored(bare, f"without-{missing}", settings)
@@ -36,10 +36,10 @@ def test_recover_from_a_failed_rollback(bare):
     # A quota rejects MetalLB's controller, but not its DaemonSet.
     run_with_release_files(bare, step)
     bare.kubectl("-n", SYSTEM, "create", "quota", "none", "--hard=count/deployments.apps=0")
-    run_with_release_files(bare, ["! " + documented("Roll back to MetalLB", 3)[0]], files)
+    run_with_release_files(bare, ["! " + documented("Roll back to MetalLB's manifests", 3)[0]], files)
     bare.kubectl("-n", SYSTEM, "delete", "quota", "none")
     bare.wait_for(lambda: speakers(bare, "metallb/speaker"), 120, "a speaker of MetalLB")
     assert_restored(bare, "after-step-3", settings)
 
-    run_with_release_files(bare, documented("Roll back to MetalLB", 1, 3, 4), files)
+    run_with_release_files(bare, documented("Roll back to MetalLB's manifests", 1, 3, 4), files)
     assert not bare.get("MetalLB", "metallb", SYSTEM) and len(speakers(bare, "metallb/speaker")) == len(bare.nodes)

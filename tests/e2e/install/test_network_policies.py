@@ -93,7 +93,7 @@ def test_manifest_keeps_the_exception_for_metallb(cluster):
     shell(cluster, APPLY)
     replace_pods(cluster)
     assert_allocates(cluster, 2)
-    for line in documented("Roll back to MetalLB", 1, 4):
+    for line in documented("Roll back to MetalLB's manifests", 1, 4):
         shell(cluster, line)
     assert cluster.api.list("NetworkPolicy", SYSTEM) == original
 

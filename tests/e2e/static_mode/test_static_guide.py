@@ -74,6 +74,26 @@ def test_from_kube_vip_and_back(net, tmp_path, shell):
     assert [get(connection) for connection in connections] == ["cp2", "cp2"]
 
 
+def test_return_to_a_kube_vip_with_both_roles(net, tmp_path):
+    """kube-vip's DaemonSet elects another node than the owner. The guide for the Services must leave only that node with the VIPs."""
+    owner, leader, cp3 = net.start(only_first_ready=True, restartGracePeriod="5s")
+    net.wait_served(owner)
+    add_addresses(leader)
+    assert all(member.is_local(vip) for member in (owner, leader) for vip in VIPS)
+
+    manifest = tmp_path / "metallb-vip.yaml"
+    code = step("how-to/kube-vip", RETURN, 3).replace("/etc/kubernetes/manifests", str(tmp_path))
+    for member in leader, cp3, owner:
+        manifest.touch()
+        paste(code, "bash", procs.environment(), member.ns)
+        assert not manifest.exists()
+        member.speaker.stop()
+    for vip in VIPS:
+        wait_until(lambda: [member for member in net.members if member.is_local(vip)] == [leader], TIMEOUT, f"one owner of {vip}")
+    net.client.ip("neigh flush all")
+    net.wait_served(leader)
+
+
 def test_status_while_the_api_is_down(net):
     cp1, _, _ = net.start()
     for member in net.members:
