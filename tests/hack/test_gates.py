@@ -58,6 +58,10 @@ def test_the_summary_hides_no_result(tmp_path):
     (failure,) = project.glob("build/test/*/logs/*/*")
     assert "assert False" in failure.read_text()
 
+    (project / "tests/helm/test_it.py").write_text("def test_b(): assert False\n")
+    hack_test("chart", "-k", "test_b")
+    assert "FAILED tests/helm/test_it.py::test_b" in hack_test("summary")[2]
+
 
 def test_the_nightly_run_has_a_job_for_each_part():
     jobs = yaml.safe_load((ROOT / ".github/workflows/full.yaml").read_text())["jobs"]
