@@ -397,7 +397,8 @@ void check_webhook(struct checker *ck)
 		check_report(
 			ck, BAD,
 			"let the API server reach the webhook-server pods on TCP port 9443, or "
-			"run the operator with --webhook-failure-policy=Ignore",
+			"run the operator with --webhook-failure-policy=Ignore; if those pods "
+			"are not Ready, allow their egress to the API server",
 			"the API server's request to the webhook failed: %s", message);
 	else
 		check_report(ck, UNKNOWN, NULL, "not checked: %s", message);
