@@ -10,6 +10,7 @@ import json
 import pathlib
 import socket
 import subprocess
+import time
 
 from tests.support import crashes, evidence
 
@@ -62,6 +63,8 @@ def main():
             ended.append_to(LOGS)
             if ended.requested:
                 stopped[container.log.parent] = ended
+    time.sleep(1)  # A power-off kills containerd just before this process.
+    raise RuntimeError("containerd has closed the event stream")
 
 
 if __name__ == "__main__":
