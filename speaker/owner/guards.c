@@ -200,12 +200,20 @@ static bool is_proxying_for_choice(const struct owner_update *u)
 	return u->v->state == VIP_PROXY && same(u->choice.node, u->v->elected);
 }
 
+/* A proxy upholds the last owner. Any other claim has lost to a proxy's, and will be withdrawn. */
+static bool is_peer_proxying(const struct vip *v)
+{
+	for (size_t i = 0; i < v->n_claims; i++)
+		if (v->claims[i].state == VIP_PROXY)
+			return true;
+	return false;
+}
+
 bool vip_awaits_claim(const struct owner_update *u)
 {
 	if (!u->choice.node || same(u->choice.node, u->in->self) || u->now < start_time(u))
 		return false;
-	/* In this situation, only proxies have claims. They uphold the last owner. */
-	bool peer_proxies = u->v->n_claims > 0;
+	bool peer_proxies = is_peer_proxying(u->v);
 
 	switch (fitness_of(u, u->choice.node).presence) {
 	case PRESENCE_SILENT:
@@ -219,7 +227,7 @@ bool vip_awaits_claim(const struct owner_update *u)
 
 static struct vip_guards unclaimed_guards(const struct owner_update *u)
 {
-	unsigned common = guard_if(u->v->n_claims > 0, GUARD_PEER_PROXYING) |
+	unsigned common = guard_if(is_peer_proxying(u->v), GUARD_PEER_PROXYING) |
 			  guard_if(u->choice.reason == MOVE_OWNER_DOWN, GUARD_OWNER_DOWN);
 	usec_t start = start_time(u);
 

@@ -616,6 +616,24 @@ static void test_proxy_outranks_the_takeover_of_a_minority(void **state)
 	lab_free(lab);
 }
 
+/* C expects B to be the proxy, but B considers the owner dead. */
+static void test_proxy_does_not_yield_to_the_claim_that_it_outranks(void **state)
+{
+	struct lab *lab = lab_owned_by_a();
+	struct member *c = &lab->nodes[C];
+
+	(void)state;
+	crash(&lab->nodes[A]);
+	c->in.is_proxy = true;
+	views_set(lab, "abc", "r00");
+	assert_string_equal(run(lab, SEC), "--P");
+	c->in.is_proxy = false;
+	vip_set_claim(&c->vip, "b", rd_init("\3\0\0\0\0\0\0\0\1\0", 10));
+	vip_update(&c->vip, &c->in, lab->now);
+	assert_int_equal(c->vip.state, VIP_PROXY);
+	lab_free(lab);
+}
+
 /* The proxy's epoch is above B's, and B's is above that of the owner, which has returned. */
 static void test_relieved_proxy_does_not_shield_a_duplicate_owner(void **state)
 {
@@ -1507,6 +1525,7 @@ int main(void)
 		cmocka_unit_test(test_relieved_proxy_does_not_shield_a_duplicate_owner),
 		cmocka_unit_test(test_release_outranks_an_older_owner),
 		cmocka_unit_test(test_proxy_outranks_the_takeover_of_a_minority),
+		cmocka_unit_test(test_proxy_does_not_yield_to_the_claim_that_it_outranks),
 		cmocka_unit_test(test_node_that_cannot_deliver_does_not_declare_the_owner_down),
 		cmocka_unit_test(test_simultaneous_claims_are_resolved_by_name),
 		cmocka_unit_test(test_backoff_damps_lasting_disagreement),
