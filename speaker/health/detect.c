@@ -338,6 +338,18 @@ static bool poll_expire(struct health *h, struct peer *p, usec_t now)
 	return p->poll.kernel_replied;
 }
 
+/*
+ * Reports whether it is too early to conclude that a peer which acknowledges gossip pings has
+ * stopped sending heartbeats. After a short carrier loss, its kernel may have resolved only some
+ * nodes, and gossip tries more relays than heartbeats do.
+ */
+static bool may_be_resolving(const struct health *h, const struct peer *p)
+{
+	return p->ready_association && peer_expects_heartbeats(h, p) &&
+	       p->node.state != NODE_GOSSIP_ONLY && p->gossip_acks >= GOSSIP_ACKS_MIN &&
+	       p->poll.sent_at - p->unanswered_since < NEIGHBOR_RETRY + h->cfg.timeout;
+}
+
 static bool poll_is_overdue(const struct health *h, const struct poll *poll)
 {
 	return poll->sent > 0 && poll->silence >= SUSPECT_AFTER(h->cfg.timeout);
@@ -400,6 +412,10 @@ void peer_timer(struct health *h, struct peer *p, usec_t now)
 	if (poll_is_overdue(h, poll))
 		peer_event(h, p, NODE_EV_OVERDUE, now);
 	resync_peer_polled(h, p, now);
+	if (poll->silence >= timeout && may_be_resolving(h, p)) {
+		*poll = (struct poll){.silence = POLL_AFTER(timeout) + step};
+		p->gossip_acks = GOSSIP_ACKS_MIN - 1; /* The new poll needs an ack of its own. */
+	}
 	if (poll->silence >= timeout && poll_expire(h, p, now)) {
 		/* This is no contact: the replies may predate the loss of this node's link. */
 		poll_end(p, now);

@@ -648,6 +648,9 @@ static void test_distant_peer(void **state)
 	assert_sent(far, .direct = 4, .relayed = 3, .echoes = 3, .pings = 4);
 }
 
+/* by how much NEIGHBOR_RETRY, in whole polls, delays GossipOnly for a speaker that was ready */
+#define RESOLUTION_WAIT (1500 * MS)
+
 static void test_gossip_only_peer(void **state)
 {
 	(void)state;
@@ -658,8 +661,8 @@ static void test_gossip_only_peer(void **state)
 	run(440 * MS);
 	A->acks = true; /* three acks before the timeout */
 	assert_after(160 * MS, node(A)->state == NODE_RESTARTING);
-	/* The next poll gets the fourth ack, and the poll after it times out. */
-	assert_after(900 * MS, node(A)->state == NODE_GOSSIP_ONLY);
+	/* The next poll gets the fourth ack, and a later poll times out. */
+	assert_after(RESOLUTION_WAIT, node(A)->state == NODE_GOSSIP_ONLY);
 	tallies_reset();
 	run(900 * MS);
 	assert_sent(A, .direct = 3, .echoes = 3, .pings = 3);
@@ -707,8 +710,22 @@ static void test_four_gossip_acks_before_the_timeout_suffice(void **state)
 	A->replies = false;
 	run(390 * MS);
 	A->acks = true;
-	assert_after(210 * MS, node(A)->state != NODE_SUSPECT && node(A)->state != NODE_UP);
+	assert_after(210 * MS + RESOLUTION_WAIT,
+		     node(A)->state != NODE_SUSPECT && node(A)->state != NODE_UP);
 	assert_int_equal(node(A)->state, NODE_GOSSIP_ONLY);
+}
+
+static void test_peer_that_resolves_this_node_late_stays_active(void **state)
+{
+	(void)state;
+	rig_start(2);
+	A->replies = false;
+	A->acks = true;
+	run(TIMEOUT + NEIGHBOR_RETRY);
+	assert_int_equal(node(A)->state, NODE_SUSPECT);
+	/* If the node dies meanwhile, the next poll without any reply shows that. */
+	A->acks = A->echoes = false;
+	assert_after(500 * MS, node(A)->state == NODE_DOWN);
 }
 
 /* With packet loss, a few gossip acks without a heartbeat are chance. */
@@ -1021,9 +1038,11 @@ static void test_confirmed_timeout_ends_the_poll(void **state)
 		A->replies = false;
 		A->echoes = true;
 		A->acks = acks;
-		assert_after(TIMEOUT,
+		assert_after(TIMEOUT + acks * RESOLUTION_WAIT,
 			     node(A)->state == (acks ? NODE_GOSSIP_ONLY : NODE_RESTARTING));
-		assert_int_equal(A->sent.echoes, 5 + acks); /* Deleting the vote takes one more. */
+		/* Deleting the vote takes one more. */
+		assert_int_equal(A->sent.echoes,
+				 5 + acks * (RESOLUTION_WAIT / POLL_INTERVAL(TIMEOUT) + 1));
 		assert_int_equal(node(A)->last_reply, rig.now);
 	}
 }
@@ -1655,6 +1674,7 @@ int main(void)
 		TEST(test_split_pair),
 		TEST(test_distant_peer),
 		TEST(test_gossip_only_peer),
+		TEST(test_peer_that_resolves_this_node_late_stays_active),
 		TEST(test_four_gossip_acks_before_the_timeout_suffice),
 		TEST(test_lost_heartbeats_of_a_starting_speaker_are_retried),
 		TEST(test_gossip_acks_are_counted_again_after_a_failure),

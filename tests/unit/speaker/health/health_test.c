@@ -431,7 +431,7 @@ static void test_closed_port_without_ethernet_falls_back_to_gossip(void **state)
 
 	(void)state;
 	m->nodes[0].udp_closed = m->nodes[0].no_ethernet = true;
-	mesh_run(m, 7 * SEC);
+	mesh_run(m, 8 * SEC);
 	assert_int_equal(mesh_view(m, 0, 1)->state, NODE_GOSSIP_ONLY);
 	assert_true(mesh_view(m, 0, 1)->udp_blocked);
 	assert_int_equal(failures(m), m->entered[NODE_GOSSIP_ONLY]);
