@@ -95,6 +95,8 @@ static void member_update(struct health *h, struct peer *p, const struct health_
 
 	if ((p->node.gossip == GOSSIP_ALIVE) != (m->gossip == GOSSIP_ALIVE))
 		p->gossip_since = now;
+	if (p->node.gossip != GOSSIP_LEFT && m->gossip == GOSSIP_LEFT)
+		p->node.left_at = now;
 	if (!node_is_active(p->node.state))
 		peer_set_addr(h, p, &m->addr);
 	p->node.gossip = m->gossip;

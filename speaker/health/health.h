@@ -65,6 +65,7 @@ struct health_node {
 	/* As of its last message, the peer had a backlog of elections or records on their way. */
 	bool busy;
 	enum gossip_state gossip;
+	usec_t left_at;   /* when `gossip` last became GOSSIP_LEFT, or 0 */
 	bool watched;     /* The local speaker monitors the node directly, as a ring neighbor. */
 	bool udp_blocked; /* The node's heartbeats do not arrive over UDP. */
 	bool gossip_blocked;

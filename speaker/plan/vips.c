@@ -116,12 +116,14 @@ static bool can_proxy(const struct service_vip *v, const struct health_node *own
 /*
  * Reports whether an owner without a speaker may keep the VIP. That requires a proxy that has heard
  * the speaker: the kernel of a booting node replies just like that of a restarting one. Without a
- * proxy, the speaker gets START_WAIT to appear, in case all speakers have restarted together.
+ * proxy, the speaker gets START_WAIT to appear, in case all speakers have restarted together. A
+ * speaker that leaves the gossip cluster has appeared, so its successor gets the same time.
  */
 static bool may_keep(const struct election_context *c, const struct health_node *node)
 {
 	const struct plan_context *ctx = c->v->ctx;
-	usec_t end = (node->since > ctx->ready_since ? node->since : ctx->ready_since) + START_WAIT;
+	usec_t since = node->left_at > node->since ? node->left_at : node->since;
+	usec_t end = (since > ctx->ready_since ? since : ctx->ready_since) + START_WAIT;
 
 	if (ctx->hash_election || health_count(ctx->health, RECORD_PROXY_BLOCKED, node->name) > 0)
 		return false;
