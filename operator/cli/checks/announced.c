@@ -190,5 +190,5 @@ void check_announced(struct checker *ck)
 		if (service->state == SERVICE_STATE_ANNOUNCED)
 			n++;
 	}
-	check_pass(ck, "%zu Services are announced", n);
+	check_pass(ck, "%zu %s announced", n, n == 1 ? "Service is" : "Services are");
 }

@@ -329,7 +329,8 @@ void check_node_addresses(struct checker *ck)
 
 	json_for_each (nodes, node)
 		report_overlaps(ck, node);
-	check_pass(ck, "no pool overlaps the IPs or pod CIDRs of the %zu nodes", json_count(nodes));
+	check_pass(ck, "no pool overlaps a node's IPs or pod CIDRs (nodes: %zu)",
+		   json_count(nodes));
 	report_off_link(ck);
 }
 
@@ -372,5 +373,6 @@ void check_clocks(struct checker *ck)
 	json_for_each (leases, lease)
 		report_clock_skew(ck, FACT_NODE_LEASES, lease, kube_meta_str(lease, "name"));
 	report_clock_skew(ck, FACT_LEASE, ck->f->results[FACT_LEASE].value, NULL);
-	check_pass(ck, "the clocks of %zu nodes agree with the API server's", json_count(leases));
+	check_pass(ck, "the nodes' clocks agree with the API server's (nodes: %zu)",
+		   json_count(leases));
 }

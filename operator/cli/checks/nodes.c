@@ -196,7 +196,8 @@ void check_canary(struct checker *ck)
 		}
 	}
 	if (n_passing > 0)
-		check_pass(ck, "%zu nodes pass their peers' checks", n_passing);
+		check_pass(ck, "%zu %s peers' checks", n_passing,
+			   n_passing == 1 ? "node passes its" : "nodes pass their");
 }
 
 /* ---- blocked ports ---- */

@@ -278,7 +278,7 @@ void check_services(struct checker *ck)
 		json_for_each (ck->f->results[FACT_SERVICES].value, svc)
 			check_class(ck, svc);
 	check_external_ips(ck);
-	check_pass(ck, "all %zu LoadBalancer Services have an external IP",
+	check_pass(ck, "every LoadBalancer Service has an external IP (Services: %zu)",
 		   ck->cluster->n_services);
 }
 
@@ -354,7 +354,7 @@ void check_sessions(struct checker *ck)
 	if (cl->settings.backend == BACKEND_FRR_K8S && cl->config->n_peers > 0)
 		check_report(ck, NOTE, NULL, "not checked: frr-k8s runs the sessions");
 	else if (cl->n_up > 0)
-		check_pass(ck, "all %zu sessions are up", cl->n_up);
+		check_pass(ck, "every session is up (sessions: %zu)", cl->n_up);
 	else
 		check_pass(ck, "no speaker reports a session that is down (BGPPeers: %zu)",
 			   json_count(ck->f->results[FACT_PEERS].value));
