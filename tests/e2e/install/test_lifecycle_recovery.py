@@ -41,5 +41,6 @@ def test_recover_from_a_failed_rollback(bare):
     bare.wait_for(lambda: speakers(bare, "metallb/speaker"), 120, "a speaker of MetalLB")
     assert_restored(bare, "after-step-3", settings)
 
-    run_with_release_files(bare, documented("Roll back to MetalLB's manifests", 1, 3, 4), files)
+    # A reader may repeat any step.
+    run_with_release_files(bare, documented("Roll back to MetalLB's manifests", 1, 1, 3, 3, 4, 4), files)
     assert not bare.get("MetalLB", "metallb", SYSTEM) and len(speakers(bare, "metallb/speaker")) == len(bare.nodes)
