@@ -121,6 +121,12 @@ def foreign_commands(page):
             yield f"link to what the support matrix says about this: {line}"
 
 
+def ambiguous_resources(page):
+    for code in page.code():
+        if re.search(r"kubectl .*[ ,]bgppeers?(?![\w.])", code):
+            yield f"`{code}`: write bgppeers.metallb.io, or kubectl selects Calico's resource of the same name"
+
+
 def known_flags(code):
     """Returns the valid flags for a code snippet, or None if it runs another project's program."""
     if tool := re.search(r"kubectl[- ]metallb(?: ([a-z][a-z-]*))?", code):
@@ -186,7 +192,7 @@ def fields(page):
                     yield f"{kind} has no field spec.{name}"
 
 
-CHECKS = (links, manifests, foreign_commands, named_flags, paths, names, fields)
+CHECKS = (links, manifests, foreign_commands, ambiguous_resources, named_flags, paths, names, fields)
 
 
 # ---- the tests ----
@@ -206,6 +212,8 @@ def test_page(path):
     (manifests, "```yaml\napiVersion: metallb.io/v1beta1\nkind: IPAddressPool\nmetadata: {name: a}\nspec: {adresses: [192.0.2.0/24]}\n```"),
     (manifests, "    apiVersion: cilium.io/v2\n    kind: Any"),
     (foreign_commands, "Type:\n\n    k3s ctr images ls"),
+    (ambiguous_resources, "run `kubectl get bgppeers`"),
+    (ambiguous_resources, "Type:\n\n    kubectl describe communities,bgppeer,bfdprofiles"),
     (named_flags, "the flag `--l2-kept`"),
     (named_flags, "Type:\n\n    kubectl metallb plan --bevore a b"),
     (named_flags, "Type:\n\n    hack/image --arc amd64"),

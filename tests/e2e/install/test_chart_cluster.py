@@ -370,6 +370,16 @@ def add_peer_with_password(cluster):
     cluster.wait_for(lambda: cluster.get("Secret", "metallb-speaker-passwords", SYSTEM), 60, "the copy of the password")
 
 
+def add_peer_beside_calico(cluster, helm):
+    """Adds a BGPPeer to the values, and installs Calico's CRD, to which kubectl then resolves the name "bgppeers"."""
+    version = {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object"}}}
+    spec = {"group": "crd.projectcalico.org", "scope": "Cluster", "names": {"kind": "BGPPeer", "plural": "bgppeers"}, "versions": [version]}
+    cluster.apply({"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
+                   "metadata": {"name": "bgppeers.crd.projectcalico.org"}, "spec": spec})
+    peer = {"myASN": 1, "peerASN": 2, "peerAddress": "192.0.2.2", "nodeSelectors": [{"matchLabels": {"no": "node"}}]}
+    shell(cluster, f"{helm} upgrade metallb config/helm -n {SYSTEM} --reuse-values --set-json 'bgpPeers.spine={json.dumps(peer)}'")
+
+
 def finish_rollback(cluster, command):
     """Asserts that the documented command leaves only the Secrets of MetalLB and the user, which MetalLB's speakers start with."""
     def secrets():
@@ -407,7 +417,8 @@ def test_recover_from_a_failed_rollback(cluster, tmp_path, installer, helm):
     adopt_pool(cluster, helm, assigned)
     expire_first_revision(cluster, helm)
     add_peer_with_password(cluster)
-    *prepare, rollback, finish = rollback_commands(helm, tmp_path, 1, 2, 3, 4)
+    add_peer_beside_calico(cluster, helm)
+    *prepare, rollback, finish = rollback_commands(helm, tmp_path, 1, 2, 2, 3, 4)  # A reader may repeat a step.
     for line in prepare:
         shell(cluster, line)
     cluster.kubectl("-n", SYSTEM, "create", "quota", "none", "--hard=count/deployments.apps=0")
@@ -416,7 +427,7 @@ def test_recover_from_a_failed_rollback(cluster, tmp_path, installer, helm):
 
     cluster.wait_for(lambda: cluster.client().curl(assigned[0], timeout=1), 60, "a response after the failure")
     shell(cluster, rollback)
-    assert cluster.get("Deployment", "metallb-controller", SYSTEM)
+    assert cluster.get("Deployment", "metallb-controller", SYSTEM) and cluster.get("BGPPeer", "spine", SYSTEM)
     assert json.loads(shell(cluster, f"{helm} get values metallb -n {SYSTEM} -o json")) == {"speaker": {"logLevel": "warn"}}
     cluster.wait_for(lambda: all_speakers_upstream(cluster), 120, "MetalLB's speakers")
     assert_only_metallbs_fields(cluster, original)
