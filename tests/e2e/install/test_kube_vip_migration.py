@@ -164,7 +164,8 @@ def move(site, install_metallb_c):
     listed = site.run("\n".join(docs.commands(GUIDE, "Check the Services")))
     assert all(re.search(rf" {name} .* {','.join(ips)}\s", listed) for name, ips in site.ips.items()), listed
     check_features(site)
-    site.run("\n".join(docs.commands(GUIDE, "Save kube-vip's workloads")))
+    save = "\n".join(docs.commands(GUIDE, "Save kube-vip's workloads"))
+    site.run(save)
     with site.traffic():
         site.follow(MOVE, 1)
         assert not site.cluster.pods("kube-system", app="kube-vip-cloud-provider")
@@ -173,6 +174,7 @@ def move(site, install_metallb_c):
         site.wait(site.has_all_ips, 60, "the IPs that kube-vip assigned")
         site.wait(lambda: len(site.api.list("ServiceL2Status", SYSTEM)) >= len(site.ips) - 1, 60, "the announcements")
         print(site.run(step(GUIDE, MOVE, 3).strip() + " || [ $? = 1 ]"))
+        site.run(save)  # The guide for the control plane VIP leads here again, after the cloud provider was deleted.
         site.follow(MOVE, 4)
         assert not site.cluster.pods("kube-system", app="kube-vip")
         for address in addresses:
