@@ -241,9 +241,19 @@ def test_helm_lifecycle(admin, frr, helm):
     wait_for_bgp(admin, bgp_vip)
 
 
+def assert_drain_restores_the_nodes(admin):
+    def nodes():
+        return [(node["metadata"]["labels"], node["spec"].get("unschedulable")) for node in admin.cluster.api.list("Node")]
+
+    before = nodes()
+    assert "drained" in admin.follow("how-to/maintenance", "Drain a node")
+    assert nodes() == before
+    admin.wait_for_http(L2_VIP)
+
+
 @pytest.mark.full
 def test_guides_in_order(admin):
-    """Follows getting started, Services, Gateway API, production and the upgrade with Helm 4, and then reinstalls."""
+    """Follows getting started, Services, Gateway API, production, a drain and the upgrade with Helm 4, and then reinstalls."""
     def apply_example(heading, vip):
         admin.cluster.apply(docs.yaml_example("how-to/services", heading))
         admin.wait(lambda: admin.vip("web") == vip, f"the VIP {vip}")
@@ -269,6 +279,7 @@ def test_guides_in_order(admin):
     admin.wait_for_http("192.168.1.241")
 
     admin.follow("how-to/production", "Prepare for production")
+    assert_drain_restores_the_nodes(admin)
     first = admin.release
     admin.use_release(release.SECOND)
     admin.follow("how-to/upgrade", "Upgrade with Helm")

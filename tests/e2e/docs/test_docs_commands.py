@@ -26,6 +26,8 @@ TESTED_ELSEWHERE = (
     "kubectl metallb rebalance",  # test_layer2_rebalance.py
     "kubectl metallb remove",  # test_docs_recovery.py
     "kubectl metallb wait",  # test_chart_cluster.py
+    "kubectl drain",  # tests/kubeadm/test_install.py
+    "kubectl uncordon",  # tests/kubeadm/test_install.py
     "kubectl get frrconfigurations",  # needs the CRD; see test_bgp_frrk8s.py
     "kubectl -n metallb-system exec",  # the node agent has no exec; see test_cli_status.py
     "kubectl -n metallb-system rollout restart",  # has no dry run; see test_lifecycle_resource.py
