@@ -14,6 +14,7 @@ from tests.cluster.markers import requires
 from tests.cluster.workloads import ready, wait_established
 from tests.e2e.data_plane.dataplane import pings
 from tests.e2e.docs.documented_routers import DocumentedFrr
+from tests.helm import metallb
 from tests.support import crashes, sandbox
 
 from . import argocd, docs, images, node_loss, release
@@ -394,6 +395,16 @@ def wait_for_argo_cd(admin):
     assert admin.speakers_run(admin.release), "the Application was Healthy before the speakers were ready"
 
 
+def install_with_argo_cd(admin, argo, values):
+    files = argo.clone / "metallb"
+    admin.follow(GITOPS, "Add the chart")
+    (files / "values.yaml").write_text(yaml.safe_dump(values))
+    (files / "application.yaml").write_text(
+        docs.yaml_example(GITOPS, "Create the Application").replace("https://git.example.org/cluster.git", argo.url))
+    admin.follow(GITOPS, "Create the Application")
+    wait_for_argo_cd(admin)
+
+
 def nftables_tables(admin):
     return [node.name for node in admin.cluster.nodes if "metallb" in node.shell("nft list tables")]
 
@@ -407,12 +418,7 @@ def test_argo_cd_lifecycle(admin, frr, argo):
     for key, kind in (("ipAddressPools", "IPAddressPool"), ("bgpAdvertisements", "BGPAdvertisement"),
                       ("bfdProfiles", "BFDProfile"), ("bgpPeers", "BGPPeer")):
         values.setdefault(key, {})[bgp[kind]["metadata"]["name"]] = bgp[kind]["spec"]
-    admin.follow(GITOPS, "Add the chart")
-    (files / "values.yaml").write_text(yaml.safe_dump(values))
-    (files / "application.yaml").write_text(
-        docs.yaml_example(GITOPS, "Create the Application").replace("https://git.example.org/cluster.git", argo.url))
-    admin.follow(GITOPS, "Create the Application")
-    wait_for_argo_cd(admin)
+    install_with_argo_cd(admin, argo, values)
     admin.cluster.apply(bgp["Secret"])
     admin.create_web()
     bgp_vip = expose_over_bgp(admin)
@@ -452,6 +458,35 @@ def test_argo_cd_lifecycle(admin, frr, argo):
     assert_withdrawn(admin, bgp_vip)
     assert_chart_removed(admin, ["secret/tor-password"])
     assert not nftables_tables(admin)
+
+
+@pytest.mark.full
+@requires(argocd.unavailable)
+def test_argo_cd_rollback_to_metallb_keeps_the_pools(admin, argo):
+    """MetalLB's chart has no values for pools, so they leave the Application."""
+    def set_automated_sync(policy):
+        patch = json.dumps({"spec": {"syncPolicy": {"automated": policy}}})
+        admin.cluster.kubectl("-n", argocd.NAMESPACE, "patch", "application", "metallb", "--type=merge", "-p", patch)
+
+    values = yaml.safe_load(docs.yaml_example(GITOPS, "Add the chart"))
+    del values["dataPlane"]  # Its rules would outlive the test.
+    install_with_argo_cd(admin, argo, values)
+    set_automated_sync(None)
+    for line in docs.steps("how-to/migration", "Roll back to MetalLB's chart")[2] + docs.steps("how-to/migration", "Roll back with GitOps")[0]:
+        admin.run(line)
+    shutil.rmtree(argo.clone / "metallb/chart")
+    chart = metallb.write(argo.clone / "metallb/chart", SYSTEM, [], [])
+    # The nodes lack MetalLB's images, and the sync would wait for its workloads.
+    objects = [obj for obj in metallb.objects(SYSTEM, [], []) if obj["apiVersion"] != "apps/v1"]
+    (chart / "templates/all.yaml").write_text(yaml.safe_dump_all(objects))
+    admin.follow(GITOPS, "Push a change")
+    set_automated_sync({"prune": True, "selfHeal": True})
+    for field, value in ("syncResult.revision", "$(git rev-parse HEAD)"), ("phase", "Succeeded"):
+        admin.run(f"kubectl -n argocd wait application/metallb --timeout=5m --for=jsonpath='{{.status.operationState.{field}}}'={value}")
+
+    assert not admin.cluster.get("ServiceAccount", "metallb-webhook-server", SYSTEM), "Argo CD has not pruned"
+    assert admin.cluster.get("IPAddressPool", "local", SYSTEM) and admin.cluster.get("L2Advertisement", "local", SYSTEM)
+    admin.follow(GITOPS, "Uninstall")
 
 
 @pytest.mark.full

@@ -513,10 +513,8 @@ def test_migrate_with_gitops(cluster, source):
     wait_for_http(cluster, ips)
     assert assigned(cluster) == before
 
-    if source == "chart":
-        steps = documented("Roll back to MetalLB's chart", 2)
-    else:
-        steps = documented("Roll back to MetalLB's manifests", 1)
+    rollback = f"Roll back to MetalLB's {source}"
+    steps = documented(rollback, 2 if source == "chart" else 1)
     for target, previous, image in (new, old, "metallb-c"), (old, new, "metallb/speaker"):  # first the recovery from a failure
         for line in steps:
             shell(cluster, line)
@@ -525,3 +523,6 @@ def test_migrate_with_gitops(cluster, source):
                          and (target is old or is_registered(cluster)), 180, f"speakers from {image}")
         wait_for_http(cluster, ips)
         assert assigned(cluster) == before
+    *_, delete_secrets = documented(rollback, 4)
+    shell(cluster, delete_secrets)
+    assert not [secret for secret in cluster.api.list("Secret", SYSTEM) if secret["metadata"]["name"].endswith("memberlist-keys")]
