@@ -14,6 +14,7 @@ from tests.e2e.cli.migration_guide import carry_over_settings, documented, run_w
 from tests.e2e.install.bare import addresses, bare_fixture, elected, preassigned_ips, service  # noqa: F401
 from tests.e2e.install.metallb_objects import install_metallb, speakers
 from tests.e2e.lab import SYSTEM
+from tests.kubeadm import docs
 
 SETTLE_S = 40
 KEY_S = 25  # time for a speaker to load a new key, and for gossip to declare a node with the wrong key dead
@@ -154,6 +155,9 @@ def test_migrate_and_roll_back(bare):
         migrate(bare, monitor)
         service(bare, "new")
         assert bare.wait_for(lambda: addresses(bare, "new"), 60, "an IP for a new Service")[0] not in vips
+        for heading in "Mark pods not ready", "Turn the setting off":  # The rollback starts with the second procedure.
+            run_with_release_files(bare, docs.commands("how-to/dead-nodes", heading))
+        run_with_release_files(bare, ["kubectl metallb wait"])
         roll_back(bare, monitor, files)
     assert [addresses(bare, f"old-{i}") for i in range(len(vips))] == [[address] for address in vips]
     assert bindings(bare) == before
