@@ -471,8 +471,13 @@ def test_argo_cd_rollback_to_metallb_keeps_the_pools(admin, argo):
     values = yaml.safe_load(docs.yaml_example(GITOPS, "Add the chart"))
     del values["dataPlane"]  # Its rules would outlive the test.
     install_with_argo_cd(admin, argo, values)
+    options = "argocd.argoproj.io/sync-options"
+    admin.cluster.apply({"apiVersion": "metallb.io/v1beta1", "kind": "BFDProfile",
+                         "metadata": {"name": "own", "namespace": SYSTEM, "annotations": {options: "Delete=false"}}})
     set_automated_sync(None)
-    for line in docs.steps("how-to/migration", "Roll back to MetalLB's chart")[2] + docs.steps("how-to/migration", "Roll back with GitOps")[0]:
+    admin.follow("how-to/migration", "Roll back with GitOps")
+    assert admin.cluster.get("BFDProfile", "own", SYSTEM)["metadata"]["annotations"][options] == "Delete=false"
+    for line in docs.steps("how-to/migration", "Roll back to MetalLB's chart")[2]:
         admin.run(line)
     shutil.rmtree(argo.clone / "metallb/chart")
     chart = metallb.write(argo.clone / "metallb/chart", SYSTEM, [], [])
@@ -486,6 +491,7 @@ def test_argo_cd_rollback_to_metallb_keeps_the_pools(admin, argo):
 
     assert not admin.cluster.get("ServiceAccount", "metallb-webhook-server", SYSTEM), "Argo CD has not pruned"
     assert admin.cluster.get("IPAddressPool", "local", SYSTEM) and admin.cluster.get("L2Advertisement", "local", SYSTEM)
+    admin.run("kubectl -n argocd wait application/metallb --timeout=5m --for=jsonpath='{.status.sync.status}'=OutOfSync")
     admin.follow(GITOPS, "Uninstall")
 
 
