@@ -13,6 +13,7 @@ import yaml
 
 from tests.cluster import traffic
 from tests.cluster.api import path_of
+from tests.cluster.workloads import wait_established
 from tests.e2e.install.bare import ROOT, addresses, bare_fixture, custom, preassigned_ips, service, workload  # noqa: F401
 from tests.e2e.install.chart_lab import (  # noqa: F401
     all_speakers_metallb_c, cluster_fixture, is_registered, policies, shell, speakers,
@@ -376,6 +377,7 @@ def add_peer_beside_calico(cluster, helm):
     spec = {"group": "crd.projectcalico.org", "scope": "Cluster", "names": {"kind": "BGPPeer", "plural": "bgppeers"}, "versions": [version]}
     cluster.apply({"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
                    "metadata": {"name": "bgppeers.crd.projectcalico.org"}, "spec": spec})
+    wait_established(cluster, "crd/bgppeers.crd.projectcalico.org")
     peer = {"myASN": 1, "peerASN": 2, "peerAddress": "192.0.2.2", "nodeSelectors": [{"matchLabels": {"no": "node"}}]}
     shell(cluster, f"{helm} upgrade metallb config/helm -n {SYSTEM} --reuse-values --set-json 'bgpPeers.spine={json.dumps(peer)}'")
 
