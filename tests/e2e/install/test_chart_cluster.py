@@ -268,6 +268,23 @@ def test_deletion_without_helm_leaves_nothing(cluster, tmp_path, order):
     remove_finalizers(cluster)
 
 
+def test_lease_that_is_recreated_during_an_uninstallation(cluster):
+    """The operator can lose its cluster-wide permissions and its Lease while it is still running."""
+    def lease():
+        return cluster.get("Lease", "metallb-controller", SYSTEM)
+
+    shell(cluster, f"helm install metallb config/helm -n {SYSTEM} --create-namespace --wait")
+    owners = cluster.wait_for(lease, 60, "the Lease")["metadata"]["ownerReferences"]
+    can_read_owner = f"kubectl auth can-i get clusterroles/metallb:controller --as system:serviceaccount:{SYSTEM}:metallb-controller || true"
+    assert shell(cluster, can_read_owner) == "yes\n"
+    cluster.kubectl("delete", "clusterrolebinding", "metallb:controller")
+    cluster.wait_for(lambda: shell(cluster, can_read_owner).startswith("no"), 30, "the loss of the permissions")
+    cluster.api.delete("Lease", "metallb-controller", SYSTEM)
+    assert cluster.wait_for(lease, 60, "a new Lease")["metadata"].get("ownerReferences") == owners
+    shell(cluster, docs.commands("how-to/upgrade", "Uninstall with Helm")[0])
+    cluster.wait_for(lambda: not lease() and not cluster.pods(SYSTEM), 60, "the deletion of the Lease and the pods")
+
+
 def test_upgrade_by_server_side_apply_and_by_set_image(cluster):
     def wait_for_image(image):
         def images():
