@@ -29,6 +29,7 @@ struct kube_lease_spec {
 	/*
 	 * A ClusterRole that owns the Lease if this process creates it, or NULL. Without its
 	 * permissions, a leader can no longer release the Lease, which would delay its successor.
+	 * The Lease is not created while the ClusterRole cannot be read.
 	 */
 	const char *owner;
 	/*

@@ -23,7 +23,6 @@ struct kube_lease {
 	struct kube_elect *elect;
 	struct kube_lease_spec spec; /* ns, name and owner are copies */
 	json_object *new_lease;      /* waits for the UID of its owner */
-	json_object *last_owners;    /* ownerReferences of the last Lease received, or NULL */
 	struct kube_call *call;
 	struct kube_informer *informer; /* NULL unless spec.watch is set */
 	ev_timer timer;
@@ -49,38 +48,33 @@ static void log_error_once(struct kube_lease *l, const char *error)
 static void on_response(void *user, const struct kube_result *r)
 {
 	struct kube_lease *l = user;
-	/* A missing Lease or a lost race is not an error. */
-	bool expected = r->ok || r->status == 404 || r->status == 409;
 
 	l->call = NULL;
-	log_error_once(l, expected ? "" : r->message);
-	if (r->ok) {
-		json_object_put(l->last_owners);
-		l->last_owners = json_object_get(json_at(r->body, "metadata", "ownerReferences"));
-	}
+	/* A missing Lease or a lost race is expected: do not log it or reset last_error. */
+	if (r->status != 404 && r->status != 409)
+		log_error_once(l, r->ok ? "" : r->message);
 	kube_elect_recv(l->elect, clock_now(), r->status, r->ok ? r->body : NULL);
 	flush(l);
 }
 
 /*
- * An owner that cannot be read must not prevent the election. The new Lease then gets the owners
- * of the previous one: during an uninstallation, a Lease without an owner would be left behind.
+ * If the owner cannot be read, the creation fails and the election retries it. A Lease that is
+ * created without its owner during an uninstallation would be left behind.
  */
 static void on_owner(void *user, const struct kube_result *r)
 {
 	struct kube_lease *l = user;
 	struct kube_ref ref = {.resource = &kube_leases, .ns = l->spec.ns, .name = l->spec.name};
-	json_object *meta = kube_json_get(l->new_lease, "metadata");
 
-	if (r->ok) {
-		json_set(meta,
-			 "{'ownerReferences':[{'apiVersion':'rbac.authorization.k8s.io/v1', "
-			 "'kind':'ClusterRole', 'name':%s, 'uid':%s}]}",
-			 l->spec.owner, kube_meta_str(r->body, "uid"));
-	} else {
-		log_error_once(l, r->message);
-		json_set(meta, "{'ownerReferences'?:%p}", json_object_get(l->last_owners));
+	if (!r->ok) {
+		log_error_once(l, r->message); /* includes 404, which on_response() does not log */
+		on_response(l, r);
+		return;
 	}
+	json_set(kube_json_get(l->new_lease, "metadata"),
+		 "{'ownerReferences':[{'apiVersion':'rbac.authorization.k8s.io/v1', "
+		 "'kind':'ClusterRole', 'name':%s, 'uid':%s}]}",
+		 l->spec.owner, kube_meta_str(r->body, "uid"));
 	l->call = kube_client_create(l->client, &ref, json_object_to_json_string(l->new_lease),
 				     on_response, l);
 }
@@ -255,7 +249,6 @@ struct kube_lease *kube_lease_free(struct kube_lease *l)
 	free((void *)(uintptr_t)l->spec.name);
 	free((void *)(uintptr_t)l->spec.owner);
 	json_object_put(l->new_lease);
-	json_object_put(l->last_owners);
 	free(l->notified_holder);
 	free(l->last_error);
 	free(l);

@@ -268,18 +268,36 @@ def test_deletion_without_helm_leaves_nothing(cluster, tmp_path, order):
     remove_finalizers(cluster)
 
 
-def test_lease_that_is_recreated_during_an_uninstallation(cluster):
-    """The operator can lose its cluster-wide permissions and its Lease while it is still running."""
+@pytest.mark.parametrize("operator", ["running", "starting"])
+def test_lease_is_never_created_without_its_owner(cluster, operator):
+    """During an uninstallation, the operator can lose its cluster-wide permissions and its Lease before its pod is deleted."""
     def lease():
         return cluster.get("Lease", "metallb-controller", SYSTEM)
 
-    shell(cluster, f"helm install metallb config/helm -n {SYSTEM} --create-namespace --wait")
+    def owner_errors():
+        lines = "".join(cluster.log(SYSTEM, "metallb-controller").values()).splitlines()
+        return sum("lease request failed" in line and "clusterroles" in line for line in lines)
+
+    def scale(replicas):
+        cluster.kubectl("-n", SYSTEM, "scale", "deployment/metallb-controller", f"--replicas={replicas}")
+
+    shell(cluster, f"helm install metallb config/helm -n {SYSTEM} --create-namespace --wait --set controller.replicas=1")
     owners = cluster.wait_for(lease, 60, "the Lease")["metadata"]["ownerReferences"]
+    if operator == "starting":
+        scale(0)
+        cluster.wait_for(lambda: not cluster.pods(SYSTEM, **{"app.kubernetes.io/component": "controller"}), 60, "the operator to exit")
     can_read_owner = f"kubectl auth can-i get clusterroles/metallb:controller --as system:serviceaccount:{SYSTEM}:metallb-controller || true"
     assert shell(cluster, can_read_owner) == "yes\n"
     cluster.kubectl("delete", "clusterrolebinding", "metallb:controller")
     cluster.wait_for(lambda: shell(cluster, can_read_owner).startswith("no"), 30, "the loss of the permissions")
+    earlier_errors = owner_errors()
     cluster.api.delete("Lease", "metallb-controller", SYSTEM)
+    scale(1)
+    cluster.wait_for(lambda: owner_errors() > earlier_errors, 60, "the operator to log that it cannot read the owner")
+    assert not lease()
+
+    # If the permissions were removed by mistake, restoring them resumes the election.
+    shell(cluster, f"helm upgrade metallb config/helm -n {SYSTEM} --reuse-values")
     assert cluster.wait_for(lease, 60, "a new Lease")["metadata"].get("ownerReferences") == owners
     shell(cluster, docs.commands("how-to/upgrade", "Uninstall with Helm")[0])
     cluster.wait_for(lambda: not lease() and not cluster.pods(SYSTEM), 60, "the deletion of the Lease and the pods")
