@@ -281,15 +281,18 @@ def test_lease_is_never_created_without_its_owner(cluster, operator):
     def scale(replicas):
         cluster.kubectl("-n", SYSTEM, "scale", "deployment/metallb-controller", f"--replicas={replicas}")
 
+    def revoke_permissions():
+        can_read_owner = f"kubectl auth can-i get clusterroles/metallb:controller --as system:serviceaccount:{SYSTEM}:metallb-controller || true"
+        assert shell(cluster, can_read_owner) == "yes\n"
+        cluster.kubectl("delete", "clusterrolebinding", "metallb:controller")
+        cluster.wait_for(lambda: shell(cluster, can_read_owner).startswith("no"), 30, "the loss of the permissions")
+
     shell(cluster, f"helm install metallb config/helm -n {SYSTEM} --create-namespace --wait --set controller.replicas=1")
     owners = cluster.wait_for(lease, 60, "the Lease")["metadata"]["ownerReferences"]
     if operator == "starting":
         scale(0)
         cluster.wait_for(lambda: not cluster.pods(SYSTEM, **{"app.kubernetes.io/component": "controller"}), 60, "the operator to exit")
-    can_read_owner = f"kubectl auth can-i get clusterroles/metallb:controller --as system:serviceaccount:{SYSTEM}:metallb-controller || true"
-    assert shell(cluster, can_read_owner) == "yes\n"
-    cluster.kubectl("delete", "clusterrolebinding", "metallb:controller")
-    cluster.wait_for(lambda: shell(cluster, can_read_owner).startswith("no"), 30, "the loss of the permissions")
+    revoke_permissions()
     earlier_errors = owner_errors()
     cluster.api.delete("Lease", "metallb-controller", SYSTEM)
     scale(1)
@@ -299,6 +302,7 @@ def test_lease_is_never_created_without_its_owner(cluster, operator):
     # If the permissions were removed by mistake, restoring them resumes the election.
     shell(cluster, f"helm upgrade metallb config/helm -n {SYSTEM} --reuse-values")
     assert cluster.wait_for(lease, 60, "a new Lease")["metadata"].get("ownerReferences") == owners
+    revoke_permissions()
     shell(cluster, docs.commands("how-to/upgrade", "Uninstall with Helm")[0])
     cluster.wait_for(lambda: not lease() and not cluster.pods(SYSTEM), 60, "the deletion of the Lease and the pods")
 
