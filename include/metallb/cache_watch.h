@@ -18,6 +18,14 @@ struct cache_watch *cache_watch_free(struct cache_watch *w); /* Accepts and retu
  * Ignores optional subscriptions, which can fail forever for lack of a CRD or an RBAC permission.
  */
 bool cache_watch_has_error(const struct cache_watch *w);
+/*
+ * Returns the latest kube_informer_watching_since() of the `n` kinds. Ignores kinds that the API
+ * server does not serve.
+ */
+usec_t cache_watch_watching_since(const struct cache_watch *w, const enum api_kind *kinds,
+				  size_t n);
+/* Calls kube_informer_retry_soon() for the subscriptions that are not optional. */
+void cache_watch_retry_soon(struct cache_watch *w);
 /* Returns the error of a list that keeps the cache from syncing (borrowed), or NULL. */
 const char *cache_watch_list_error(const struct cache_watch *w);
 /* Reports whether kube_informer_has_failed() for the kind, even if the kind is optional. */

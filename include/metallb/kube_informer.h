@@ -9,6 +9,7 @@
 #ifndef METALLB_KUBE_INFORMER_H
 #define METALLB_KUBE_INFORMER_H
 
+#include "metallb/clock.h"
 #include "metallb/err.h"
 #include "metallb/kube.h"
 #include "metallb/kube_store.h"
@@ -129,6 +130,16 @@ struct kube_informer *kube_informer_free(struct kube_informer *i); /* frees with
 void kube_informer_prefer(struct kube_informer *i, size_t source);
 /* Relists and decodes every object again. Cached values remain until they are replaced. */
 void kube_informer_relist(struct kube_informer *i);
+/*
+ * Shortens a pending backoff to 1 s after the failed request, or to the server's Retry-After if
+ * that is longer. Repeated calls therefore cause at most one additional retry per second.
+ */
+void kube_informer_retry_soon(struct kube_informer *i);
+/*
+ * Returns the monotonic time at which the current watch was established, or USEC_NEVER while the
+ * informer is listing, connecting or backing off.
+ */
+usec_t kube_informer_watching_since(const struct kube_informer *i);
 /* Returns the cached objects. The informer owns the store. */
 const struct kube_store *kube_informer_store(const struct kube_informer *i);
 /* Reports whether the first list has completed. */

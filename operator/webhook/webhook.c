@@ -154,7 +154,13 @@ static void evaluate(struct serve_request *r, const struct webhook_path *p, usec
 	int status;
 
 	webhook_store_snapshot(w->store, &s);
+	s.may_be_stale = w->cache_state.watching_since == USEC_NEVER;
 	status = admit_review(&s, p->kind, body, len, &out, &outcome);
+	if (outcome.needs_current_cache && review_wait_stale(&state->wait, &w->cache_state, now)) {
+		buf_fini(&out);
+		serve_defer(r, REVIEW_RETRY_INTERVAL);
+		return;
+	}
 	if (outcome.conflict_only && review_wait_denied(&state->wait, &w->cache_state, now)) {
 		buf_fini(&state->denial);
 		state->denial = out;
@@ -179,6 +185,8 @@ static void on_admit(struct serve_request *r, void *user)
 	}
 	struct review_state *state = review_state(r, now);
 
+	webhook_store_retry_soon(w->store);
+	w->cache_state.watching_since = webhook_store_watching_since(w->store);
 	switch (review_wait_next(&state->wait, &w->cache_state, serve_request_source(r), now,
 				 &delay)) {
 	case REVIEW_EVALUATE:

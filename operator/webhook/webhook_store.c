@@ -181,6 +181,20 @@ bool webhook_store_is_synced(const struct webhook_store *s)
 	return cache_is_synced(s->cache) && kube_informer_is_synced(s->services);
 }
 
+usec_t webhook_store_watching_since(const struct webhook_store *s)
+{
+	static const enum api_kind kinds[] = {API_IPADDRESSPOOL,    API_L2ADVERTISEMENT,
+					      API_BGPADVERTISEMENT, API_BGPPEER,
+					      API_BFDPROFILE,       API_COMMUNITY};
+
+	return cache_watch_watching_since(s->watch, kinds, ARRAY_SIZE(kinds));
+}
+
+void webhook_store_retry_soon(struct webhook_store *s)
+{
+	cache_watch_retry_soon(s->watch);
+}
+
 static void list_all(struct webhook_store *s)
 {
 	const struct kube_store *store = kube_informer_store(s->services);

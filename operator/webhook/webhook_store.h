@@ -5,6 +5,7 @@
 #ifndef OPERATOR_WEBHOOK_STORE_H
 #define OPERATOR_WEBHOOK_STORE_H
 
+#include "metallb/clock.h"
 #include "operator/webhook/admission/admit.h"
 
 struct kube_client;
@@ -16,6 +17,13 @@ struct webhook_store *webhook_store_new(struct kube_client *client, const char *
 struct webhook_store *webhook_store_free(struct webhook_store *s);
 /* Reports whether all informers have synced. */
 bool webhook_store_is_synced(const struct webhook_store *s);
+/*
+ * Returns the monotonic time since which the watches of all configuration kinds have been
+ * established, or USEC_NEVER if one is interrupted. Ignores a kind whose CRD is missing.
+ */
+usec_t webhook_store_watching_since(const struct webhook_store *s);
+/* Shortens the backoff of interrupted watches. Call it whenever a request is handled. */
+void webhook_store_retry_soon(struct webhook_store *s);
 /*
  * Fills in *out with the cached objects and the configuration built from them. The caller first
  * sets ns, backend and the two flags. The result is borrowed until the event loop runs

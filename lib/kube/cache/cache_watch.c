@@ -157,6 +157,30 @@ bool cache_watch_has_error(const struct cache_watch *w)
 	return false;
 }
 
+usec_t cache_watch_watching_since(const struct cache_watch *w, const enum api_kind *kinds, size_t n)
+{
+	usec_t latest = 0;
+
+	for (size_t i = 0; i < w->n; i++) {
+		const struct kube_informer *informer = w->watches[i].informer;
+		usec_t since = kube_informer_watching_since(informer);
+
+		if (since <= latest || kube_informer_is_not_served(informer))
+			continue;
+		for (size_t k = 0; k < n; k++)
+			if (kinds[k] == w->watches[i].kind)
+				latest = since;
+	}
+	return latest;
+}
+
+void cache_watch_retry_soon(struct cache_watch *w)
+{
+	for (size_t i = 0; i < w->n; i++)
+		if (!cache_subscription_is_optional(w->cache, i))
+			kube_informer_retry_soon(w->watches[i].informer);
+}
+
 const char *cache_watch_list_error(const struct cache_watch *w)
 {
 	for (size_t i = 0; i < w->n; i++)

@@ -246,6 +246,17 @@ void kube_informer_relist(struct kube_informer *i)
 	timer_set(i);
 }
 
+void kube_informer_retry_soon(struct kube_informer *i)
+{
+	kube_watch_retry_soon(i->watch);
+	timer_set(i);
+}
+
+usec_t kube_informer_watching_since(const struct kube_informer *i)
+{
+	return kube_watch_streaming_since(i->watch);
+}
+
 const struct kube_store *kube_informer_store(const struct kube_informer *i)
 {
 	return kube_watch_store(i->watch);

@@ -603,6 +603,15 @@ void kube_watch_expedite(struct kube_watch *w, usec_t due)
 		w->due = due;
 }
 
+void kube_watch_retry_soon(struct kube_watch *w)
+{
+	usec_t pause = w->retry_after > KUBE_RECONNECT_BACKOFF_MAX ? w->retry_after
+								   : KUBE_RECONNECT_BACKOFF_MAX;
+
+	if (w->state == KUBE_WATCH_WAIT && w->last_byte + pause < w->due)
+		w->due = w->last_byte + pause;
+}
+
 /* Starts a new mark-and-sweep cycle for the first page of a list. */
 static void begin_list(struct kube_watch *w)
 {
@@ -644,6 +653,11 @@ enum kube_watch_state kube_watch_state(const struct kube_watch *w)
 bool kube_watch_is_connected(const struct kube_watch *w)
 {
 	return w->state != KUBE_WATCH_WAIT && w->status == 200;
+}
+
+usec_t kube_watch_streaming_since(const struct kube_watch *w)
+{
+	return is_streaming(w) ? w->started_at : USEC_NEVER;
 }
 
 const struct kube_store *kube_watch_store(const struct kube_watch *w)

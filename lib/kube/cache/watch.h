@@ -100,6 +100,8 @@ void kube_watch_set_replicas(struct kube_watch *w, size_t n);
  * sent Retry-After or does not serve the kind.
  */
 void kube_watch_expedite(struct kube_watch *w, usec_t due);
+/* See kube_informer_retry_soon(). */
+void kube_watch_retry_soon(struct kube_watch *w);
 /*
  * Selects the first entry of spec.sources to try. Takes effect in kube_watch_tick(), which becomes
  * due immediately.
@@ -123,6 +125,8 @@ const char *kube_watch_accept(const struct kube_watch *w);
 enum kube_watch_state kube_watch_state(const struct kube_watch *w);
 /* Reports whether the current request has received status 200. */
 bool kube_watch_is_connected(const struct kube_watch *w);
+/* See kube_informer_watching_since(). */
+usec_t kube_watch_streaming_since(const struct kube_watch *w);
 const struct kube_store *kube_watch_store(const struct kube_watch *w);
 /* Reports whether the first list has completed. */
 bool kube_watch_is_synced(const struct kube_watch *w);

@@ -203,6 +203,11 @@ static bool is_dry_run(struct json_object *request)
 	return json_object_get_boolean(review_get(request, "dryRun", json_type_boolean));
 }
 
+static bool is_delete(struct json_object *request)
+{
+	return strcmp(kube_json_str(request, "operation"), "DELETE") == 0;
+}
+
 static void evaluate(const struct admit_snapshot *s, enum api_kind kind,
 		     struct json_object *request, struct admit_result *res)
 {
@@ -301,12 +306,17 @@ int admit_review(const struct admit_snapshot *s, enum api_kind kind, const char 
 		return 400;
 	}
 	evaluate(s, kind, r.request, &res);
-	format_result(&r, &res, out);
 	*outcome = (struct admit_outcome){
 		.allowed = res.allowed,
 		.conflict_only = !res.allowed && res.conflict_only,
 		.changes = res.allowed && !is_dry_run(r.request) && !keeps_configuration(r.request),
+		.needs_current_cache = !is_delete(r.request) && !keeps_configuration(r.request) &&
+				       (res.allowed || res.conflict_only),
 	};
+	if (outcome->needs_current_cache && s->may_be_stale)
+		admit_warn(&res, "the webhook's cache may be out of date, because its watch of "
+				 "metallb.io resources is interrupted");
+	format_result(&r, &res, out);
 	admit_result_fini(&res);
 	review_fini(&r);
 	return 200;

@@ -42,6 +42,7 @@ struct admit_snapshot {
 	size_t n_states;
 	bool frrk8s_namespace_known; /* the environment names the external frr-k8s namespace */
 	bool ignores_metallb;        /* the operator runs with --manage-speakers=false */
+	bool may_be_stale; /* a watch is interrupted; adds a warning to affected responses */
 };
 
 /* Builds `current` and `report` from `objs`. */
@@ -78,6 +79,11 @@ struct admit_outcome {
 	bool allowed;
 	bool conflict_only; /* denied only because of a conflict with other objects */
 	bool changes;       /* allowed, not a dry run, and changes the configuration */
+	/*
+	 * The request is a CREATE or UPDATE whose result depends on other objects. A DELETE is
+	 * excluded, because the API server would admit it unchecked after a short wait.
+	 */
+	bool needs_current_cache;
 };
 
 /*

@@ -31,6 +31,13 @@ static usec_t expected_until(const struct review_cache_state *cs, const struct i
 	return 0;
 }
 
+static bool can_await_watches(const struct review_wait *r, const struct review_cache_state *cs,
+			      usec_t now)
+{
+	return cs->watching_since > now - REVIEW_CATCH_UP_TIME &&
+	       now < r->arrived + REVIEW_OUTAGE_WAIT_MAX;
+}
+
 static enum review_next wait_until(usec_t until, usec_t now, usec_t *delay)
 {
 	*delay = until - now;
@@ -42,6 +49,8 @@ enum review_next review_wait_next(const struct review_wait *r, const struct revi
 {
 	usec_t deadline = expected_until(cs, source), latest = r->arrived + REVIEW_CACHE_LAG_MAX;
 
+	if (r->awaits_watches && can_await_watches(r, cs, now))
+		return wait_until(now + REVIEW_RETRY_INTERVAL, now, delay);
 	if (!r->denied_at) {
 		deadline = deadline < latest ? deadline : latest;
 		return deadline > now ? wait_until(deadline, now, delay) : REVIEW_EVALUATE;
@@ -62,4 +71,10 @@ bool review_wait_denied(struct review_wait *r, const struct review_cache_state *
 	r->evaluated_at = now;
 	r->n_changes = cs->n_changes;
 	return now < r->denied_at + REVIEW_DENIAL_DELAY;
+}
+
+bool review_wait_stale(struct review_wait *r, const struct review_cache_state *cs, usec_t now)
+{
+	r->awaits_watches = can_await_watches(r, cs, now);
+	return r->awaits_watches;
 }

@@ -632,6 +632,36 @@ static void test_backoff_is_shortened(void **state)
 	fixture_fini(&b);
 }
 
+/* A caller that is waiting for the cache gets one retry per second, subject to Retry-After. */
+static void test_retry_soon(void **state)
+{
+	struct fixture b;
+
+	(void)state;
+	fixture_start(&b);
+	assert_true(kube_watch_streaming_since(b.w) == b.now);
+	kube_watch_recv_end(b.w, b.now, "cut");
+	assert_true(kube_watch_streaming_since(b.w) == USEC_NEVER);
+	for (int i = 0; i < 12; i++) {
+		advance(&b);
+		assert_request(&b, "watch=true");
+		assert_true(kube_watch_streaming_since(b.w) == USEC_NEVER);
+		kube_watch_recv_end(b.w, b.now, "no route");
+	}
+	assert_true(delay(&b) == KUBE_BACKOFF_MAX);
+	kube_watch_retry_soon(b.w);
+	kube_watch_retry_soon(b.w);
+	assert_true(delay(&b) == SEC);
+	advance(&b);
+	assert_request(&b, "watch=true");
+	kube_watch_recv_head(b.w, b.now, 503, 5 * SEC);
+	kube_watch_recv_end(b.w, b.now, NULL);
+	assert_true(delay(&b) == 5 * SEC + KUBE_BACKOFF_MAX);
+	kube_watch_retry_soon(b.w);
+	assert_true(delay(&b) == 5 * SEC);
+	fixture_fini(&b);
+}
+
 static void test_unresponsive_server(void **state)
 {
 	struct fixture b;
@@ -986,6 +1016,7 @@ int main(void)
 		cmocka_unit_test(test_probe_on_demand),
 		cmocka_unit_test(test_late_probe_response),
 		cmocka_unit_test(test_backoff_is_shortened),
+		cmocka_unit_test(test_retry_soon),
 		cmocka_unit_test(test_unresponsive_server),
 		cmocka_unit_test(test_api_version_fallback),
 		cmocka_unit_test(test_kind_installed_later),

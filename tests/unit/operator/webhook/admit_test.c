@@ -615,6 +615,7 @@ static void test_changes(void **state)
 					 200);
 			assert_true(outcome.allowed);
 			assert_int_equal(outcome.changes, !dry && changes[i]);
+			assert_int_equal(outcome.needs_current_cache, changes[i]);
 		}
 }
 

@@ -75,12 +75,35 @@ static void test_denial_is_reevaluated(void **state)
 	assert_false(review_wait_denied(&r, &cs, 1300 * MS));
 }
 
+static void test_interrupted_watch(void **state)
+{
+	struct review_cache_state cs = {.watching_since = USEC_NEVER};
+	struct review_wait r = {.arrived = 1000 * MS};
+	usec_t delay = 0;
+
+	(void)state;
+	/* The first evaluation shows whether the result depends on the cache. */
+	assert_int_equal(review_wait_next(&r, &cs, &server, 1000 * MS, &delay), REVIEW_EVALUATE);
+	assert_true(review_wait_stale(&r, &cs, 1000 * MS));
+	assert_int_equal(review_wait_next(&r, &cs, &server, 8999 * MS, &delay), REVIEW_WAIT);
+	assert_int_equal(delay, REVIEW_RETRY_INTERVAL);
+	assert_int_equal(review_wait_next(&r, &cs, &server, 9000 * MS, &delay), REVIEW_EVALUATE);
+	assert_false(review_wait_stale(&r, &cs, 9000 * MS));
+	/* A watch that has just resumed can still end with 410 Gone. */
+	assert_true(review_wait_stale(&r, &cs, 1000 * MS));
+	cs.watching_since = 6000 * MS;
+	assert_int_equal(review_wait_next(&r, &cs, &server, 6099 * MS, &delay), REVIEW_WAIT);
+	assert_int_equal(review_wait_next(&r, &cs, &server, 6100 * MS, &delay), REVIEW_EVALUATE);
+	assert_false(review_wait_stale(&r, &cs, 6100 * MS));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_after_a_write),
 		cmocka_unit_test(test_write_flood),
 		cmocka_unit_test(test_denial_is_reevaluated),
+		cmocka_unit_test(test_interrupted_watch),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
