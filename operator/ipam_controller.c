@@ -4,6 +4,7 @@
 #include <ev.h>
 
 #include "metallb/cache_watch.h"
+#include "metallb/config_errors.h"
 #include "metallb/xalloc.h"
 #include "operator/metrics.h"
 #include "operator/peers/peer_status.h"
@@ -132,7 +133,8 @@ void ipam_controller_sync_metrics(struct ipam_controller *ctl)
 	metric_add(operator_metrics.updates, NULL, (double)(m.updates - ctl->exported.updates));
 	metric_add(operator_metrics.update_errors, NULL, (double)(m.errors - ctl->exported.errors));
 	metric_set(operator_metrics.config_loaded, NULL, m.loaded);
-	metric_set(operator_metrics.config_stale, NULL, m.loaded && m.has_errors);
+	metric_set(operator_metrics.config_stale, NULL, json_length(m.config_errors) > 0);
+	config_errors_metric_set(operator_metrics.config_invalid, m.config_errors);
 	ctl->exported = m;
 	metric_clear(operator_metrics.pending);
 	for (size_t pos = 0; (key = reconcile_next_pending(ctl->reconcile, &pos));)
@@ -245,6 +247,7 @@ struct ipam_controller *ipam_controller_free(struct ipam_controller *ctl)
 	operator_metrics_clear_pools();
 	metric_clear(operator_metrics.config_loaded);
 	metric_clear(operator_metrics.config_stale);
+	metric_clear(operator_metrics.config_invalid);
 	cache_watch_free(ctl->watch);
 	for (unsigned i = 0; i < RECONCILE_TARGET_COUNT; i++)
 		writer_free(ctl->writers[i]);

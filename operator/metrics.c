@@ -2,6 +2,8 @@
 /* Registers the operator's Prometheus metrics and updates the per-pool gauges. */
 #include "operator/metrics.h"
 
+#include "metallb/config_errors.h"
+
 struct operator_metrics operator_metrics;
 
 /* Per-pool gauges, indexed by IP family. Index FAM_COUNT holds the sum of both families. */
@@ -43,6 +45,7 @@ void operator_metrics_init(void)
 	m->config_stale =
 		metric_new(METRIC_GAUGE, "metallb_k8s_client_config_stale_bool",
 			   "1 if part of the latest configuration was rejected", NULL, NULL, 0);
+	m->config_invalid = config_errors_metric_new();
 	m->leader = metric_new(METRIC_GAUGE, "metallb_operator_leader",
 			       "1 if this replica is the leader", NULL, NULL, 0);
 	metric_set(m->leader, NULL, 0);

@@ -11,7 +11,7 @@
 struct operator_metrics {
 	struct metric *updates, *update_errors;
 	/* Exported only by the replica that allocates IPs: the others load no configuration. */
-	struct metric *config_loaded, *config_stale;
+	struct metric *config_loaded, *config_stale, *config_invalid;
 	struct metric *leader, *pending;
 };
 

@@ -150,6 +150,11 @@ static void state_write(struct speaker *s)
 
 	json_for_each (plan_context(s->plan)->config_errors->errors, error)
 		json_append(errors, "%p", json_object_get(error));
+	if (plan_stats(s->plan).stops_rollout)
+		config_state_add_error(errors, CONFIG_STATE_STOPS_ROLLOUT,
+				       plan_context(s->plan)->opt->pod_name,
+				       "staying unready to stop the rollout until the invalid "
+				       "objects are corrected or deleted");
 	for (size_t i = 0; unwritten && i < n_peers; i++)
 		config_state_add_error(errors, "BGPPeer", peers[i]->name,
 				       "cannot write the FRRConfiguration: %s", unwritten);

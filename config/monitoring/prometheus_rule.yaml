@@ -17,14 +17,14 @@ spec:
     - name: metallb.rules
       rules:
         - alert: MetalLBStaleConfig
-          expr: metallb_k8s_client_config_stale_bool == 1
+          expr: metallb_k8s_client_config_invalid_object == 1 or ignoring (kind, name) metallb_k8s_client_config_stale_bool == 1
           for: 1m
           keep_firing_for: 3m
           labels:
             severity: warning
           annotations:
             summary: Part of the load balancer configuration was rejected.
-            message: '{{ $labels.job }} on {{ $labels.pod }} has had a stale configuration for more than 1 minute'
+            message: '{{ $labels.job }} on {{ $labels.pod }} has had a stale configuration for more than 1 minute{{ if $labels.kind }}: {{ $labels.kind }} {{ $labels.name }} is invalid{{ end }}'
             runbook_url: docs/how-to/alerts.md#metallbstaleconfig
         - alert: MetalLBConfigNotLoaded
           expr: metallb_k8s_client_config_loaded_bool == 0

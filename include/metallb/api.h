@@ -308,6 +308,8 @@ bool api_pattern_check(const char *pattern, struct err *err);
 
 /* The Service condition that reports whether IP allocation succeeded. */
 #define SERVICE_CONDITION_ALLOCATED "metallb.io/Allocated"
+/* The Service annotation with the pool of its IPs, or two pools separated by a comma. */
+#define ANNOTATION_FROM_POOL "metallb.io/ip-allocated-from-pool"
 
 enum svc_protocol { SVC_TCP, SVC_UDP, SVC_SCTP };
 
@@ -346,6 +348,9 @@ struct service {
 	const struct api_condition *conditions;
 	size_t n_conditions;
 };
+
+/* Returns the Service's condition of this type (borrowed), or NULL. */
+const struct api_condition *service_find_condition(const struct service *svc, const char *type);
 
 enum tristate { TRI_UNSET, TRI_FALSE, TRI_TRUE };
 
@@ -453,6 +458,11 @@ struct api_object *api_decode(enum api_kind kind, struct json_object *json, stru
 struct api_object *api_decode_stored(enum api_kind kind, struct json_object *json, struct err *err);
 /* Reports whether the object can be applied: each of its unsupported values has a fallback. */
 bool api_is_usable(const struct api_object *obj);
+/*
+ * Reports whether the spec or labels may differ between two versions of an object, and not only the
+ * status. NULL stands for a missing version, and counts as a change.
+ */
+bool api_spec_changed(const struct api_object *before, const struct api_object *after);
 struct api_object *api_object_free(struct api_object *obj); /* Accepts and returns NULL. */
 /* The qsort() comparator that sorts an array of object pointers by name. */
 int api_object_name_cmp(const void *a, const void *b);

@@ -4,6 +4,9 @@
  * of findings. Shared by the operator, the speaker, the webhook and the CLI. No I/O.
  *
  * A struct config holds copies of all its data in one arena, so it can outlive its input objects.
+ *
+ * With a struct config_history, an object that becomes invalid keeps working as it last did. An
+ * object without a valid version in the history is skipped.
  */
 #ifndef METALLB_CONFIG_H
 #define METALLB_CONFIG_H
@@ -70,6 +73,8 @@ struct config_pool {
 	size_t n_avoid;
 	struct config_gateways return_gateways[2]; /* IPv4, IPv6 */
 	bool auto_assign, avoid_buggy_ips;
+	/* The pool has lost an overlap. It allocates nothing, but its VIPs stay announced. */
+	bool rejected;
 	/* serviceAllocation */
 	bool has_allocation;
 	int64_t priority;
@@ -124,6 +129,7 @@ struct config_peer {
 	bool graceful_restart, ebgp_multihop, disable_mp, dual_stack;
 	/* The sources of per-node values, which are 0 or IP_NONE until config_peer_resolve(). */
 	struct config_node_key from[PEER_VALUE_COUNT];
+	bool resolved; /* config_build() has filled in the values of config_options.node. */
 	/* The peer is the node's default gateway of this family, which only the speaker knows. */
 	enum ip_family gateway_family;
 	size_t age_rank; /* the position among the valid peers; 0 is the oldest */
@@ -163,7 +169,8 @@ struct config {
 	enum bgp_backend backend;
 	const struct config_pool *pools; /* sorted by name */
 	size_t n_pools;
-	struct strs invalid_pools;       /* sorted names of the pools that were left out */
+	struct strs invalid_pools;     /* sorted names of the pools that are skipped or rejected */
+	struct strs overlapping_pools; /* sorted names of the pools on either side of an overlap */
 	const struct config_peer *peers; /* sorted by name */
 	size_t n_peers;
 	const struct config_bfd *bfds; /* sorted by name */
@@ -174,7 +181,7 @@ struct config {
 	const struct config_bgpadv *const *bgpadvs;
 	size_t n_bgpadvs;
 	const char *bgp_extras;
-	/* The ranges of all pools, sorted by first address. */
+	/* The ranges of the pools that are not rejected, sorted by first address. */
 	const struct config_span {
 		struct ip_range range;
 		const struct config_pool *pool;
@@ -183,8 +190,16 @@ struct config {
 	size_t n_spans;
 };
 
-/* An object with an error is left out, unless the error is an unsupported value with a fallback. */
+/* FINDING_TRANSIENT is a reference to an object that may be created later. */
 enum finding_severity { FINDING_ERROR, FINDING_TRANSIENT, FINDING_WARNING };
+
+/* What the configuration has in place of the object of a finding. */
+enum finding_effect {
+	EFFECT_NONE,     /* the object itself: a warning, or an unsupported value with a fallback */
+	EFFECT_SKIPPED,  /* nothing */
+	EFFECT_PREVIOUS, /* the last valid version from the history */
+	EFFECT_OVERLAP,  /* the pool, with config_pool.rejected */
+};
 
 /* A validation error or warning for one object. */
 struct config_finding {
@@ -192,6 +207,7 @@ struct config_finding {
 	const char *field;            /* "spec.addresses[1]", or "" */
 	const char *message;
 	enum finding_severity severity;
+	enum finding_effect effect;
 	/*
 	 * True if MetalLB's validation also reports this finding, false for our stricter checks.
 	 * The distinction matters for conformance tests and mixed clusters.
@@ -203,7 +219,7 @@ struct config_report {
 	struct arena *arena;
 	const struct config_finding *findings; /* in the order of the checks */
 	size_t n_findings, n_errors, n_transient;
-	size_t n_unusable; /* objects with an unsupported value that has no fallback */
+	size_t n_skipped; /* findings with EFFECT_SKIPPED */
 };
 
 /* The input objects, borrowed and in any order. */
@@ -227,10 +243,30 @@ struct objects {
 	const struct secret *const *secrets;
 	size_t n_secrets;
 	const char *bgp_extras; /* content of the bgpextras ConfigMap, "" when none */
-	/* Earlier versions to apply in place of objects that are not api_is_usable(). */
-	const struct api_object *const *last_supported;
-	size_t n_last_supported;
 };
+
+#define CONFIG_KIND_COUNT (API_COMMUNITY + 1) /* the configuration resources come first */
+
+/* Points to one kind's list in struct objects. */
+struct objects_list {
+	const void *const **items;
+	size_t *n;
+};
+/* Returns the list of a kind below CONFIG_KIND_COUNT. */
+struct objects_list objects_list_of(struct objects *objs, enum api_kind kind);
+
+/*
+ * The result of the last config_build(), and the versions of the objects that it applied. Holds a
+ * reference to the arena of each. A zeroed struct is empty.
+ */
+struct config_history {
+	struct config *cfg;
+	struct config_versions {
+		const struct api_object **items; /* sorted by name */
+		size_t n, cap;
+	} applied[CONFIG_KIND_COUNT];
+};
+void config_history_fini(struct config_history *history);
 
 struct config_options {
 	enum bgp_backend backend;
@@ -247,12 +283,14 @@ struct config_options {
 	 * rejected in any conflict. May be NULL.
 	 */
 	const struct api_object *newest;
+	struct config_history *history; /* read and then updated; may be NULL */
 };
 
 /*
  * Builds a configuration from the valid objects and reports the invalid ones. Never fails. If
- * objects conflict (overlapping pools, a duplicate alias), the oldest by creation time, then name,
- * wins. The caller frees *out and *report.
+ * objects conflict (overlapping pools, a duplicate alias), an object that is unchanged since the
+ * history wins over an edited one, and that over a new one. Otherwise, the oldest by creation time,
+ * then name, wins. The caller frees *out and *report.
  */
 void config_build(const struct objects *objs, const struct config_options *opt, struct config **out,
 		  struct config_report **report);
@@ -268,9 +306,21 @@ const struct config_pool *config_find_pool(const struct config *cfg, const char 
 const struct config_peer *config_find_peer(const struct config *cfg, const char *name);
 /* Returns the BFD profile with this name, borrowed from `cfg`, or NULL. */
 const struct config_bfd *config_find_bfd(const struct config *cfg, const char *name);
-/* Returns the pool that contains `ip`, or NULL. Ignores avoidBuggyIPs and avoidAddresses. */
+/* Returns the valid pool that contains `ip`, or NULL. Ignores avoidBuggyIPs and avoidAddresses. */
 const struct config_pool *config_pool_of(const struct config *cfg, const struct ip *ip);
-/* Reports whether a pool contains `ip` and does not exclude it with either of these fields. */
+/*
+ * Like config_pool_of(), for an IP in the status of a Service. While the pool that allocated the IP
+ * is part of an overlap, the IP stays with that pool, even if the faulty edit has removed its
+ * range.
+ */
+const struct config_pool *config_pool_of_vip(const struct config *cfg, const struct service *svc,
+					     const struct ip *ip);
+/*
+ * Returns the length of the widest aggregate that the pool allows for a VIP. An advertisement can
+ * ask for a wider one only while the configuration has an error.
+ */
+unsigned config_min_prefix_len(const struct config_pool *pool, const struct ip *ip);
+/* Reports whether a valid pool contains `ip`, and does not avoid it. */
 bool config_can_allocate(const struct config *cfg, const struct ip *ip);
 /*
  * Returns the index of the pool's first range that overlaps none of the subnets, which are the
@@ -302,6 +352,9 @@ bool config_is_from_invalid_pool(const struct config *cfg, const struct ip *ip,
 /* Returns a range that overlaps `r` in any pool other than `except`, or NULL. */
 const struct config_span *config_find_overlap(const struct config *cfg, const struct ip_range *r,
 					      const char *except);
+/* Reports whether a VIP can be in the range. During an overlap, any IP can; see
+ * config_pool_of_vip(). */
+bool config_may_have_vip(const struct config *cfg, const struct ip_range *r);
 /* Reports whether `ip` is an IPv4 address that ends in .0 or .255. */
 bool config_ip_is_buggy(const struct ip *ip);
 /* Parses an entry of spec.addresses. Returns false with the reason in `err`, which may be NULL. */

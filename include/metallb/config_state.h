@@ -16,6 +16,12 @@ struct config_state;
 
 #define CONFIG_STATE_NODE "metallb.io/node-name" /* key of the label that names the node */
 
+/* The member of status.errors[] that is true while the object's last valid version is in use. */
+#define CONFIG_STATE_PREVIOUS      "previousVersionInUse"
+#define CONFIG_STATE_PREVIOUS_TEXT "the previous version is in use until the pod restarts"
+/* The kind in status.errors[] for a working speaker that stays unready to stop a rollout. */
+#define CONFIG_STATE_STOPS_ROLLOUT "Pod"
+
 /* The value of status.health.faults[].reason. */
 #define FAULT_REASON_NO_LINK_LOCAL "NoLinkLocalAddress"
 
@@ -41,10 +47,10 @@ extern const struct dataplane_feature_info {
 /*
  * Appends an item to `errors`, a JSON array in the form of status.errors. `kind` and `name`
  * identify the invalid object, and are "" for other errors. `fmt` is a printf format for the
- * message.
+ * message. Returns the item (borrowed).
  */
-void config_state_add_error(json_object *errors, const char *kind, const char *name,
-			    const char *fmt, ...) __attribute__((format(printf, 4, 5)));
+json_object *config_state_add_error(json_object *errors, const char *kind, const char *name,
+				    const char *fmt, ...) __attribute__((format(printf, 4, 5)));
 /* Appends one item of status.errors to `out`, as "KIND NAME: MESSAGE" or "MESSAGE". */
 void config_state_format_error(json_object *error, struct buf *out);
 /* Appends each item of `errors`, which may be NULL, to `out`, one per line. */

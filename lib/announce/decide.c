@@ -200,14 +200,14 @@ static bool class_matches(const struct service *svc, const char *wanted)
 }
 
 /* Finds the pool of each IP. Returns false if no IP is in a pool. */
-static bool pools_find(const struct announce_view *view, struct arena *a,
+static bool pools_find(const struct announce_view *view, const struct service *svc, struct arena *a,
 		       struct announce_decision *d)
 {
 	const struct config_pool **pools = arena_calloc(a, d->n_ips, sizeof(*pools));
 	bool any = false;
 
 	for (size_t i = 0; i < d->n_ips; i++) {
-		pools[i] = config_pool_of(view->cfg, &d->ips[i]);
+		pools[i] = config_pool_of_vip(view->cfg, svc, &d->ips[i]);
 		any |= pools[i] != NULL;
 	}
 	d->pools = pools;
@@ -237,7 +237,7 @@ static enum announce_reason check_service(const struct announce_view *view,
 			return ANNOUNCE_INVALID_IP;
 	d->ips = ips;
 	d->n_ips = n;
-	return pools_find(view, a, d) ? ANNOUNCE_YES : ANNOUNCE_IP_NOT_ALLOWED;
+	return pools_find(view, svc, a, d) ? ANNOUNCE_YES : ANNOUNCE_IP_NOT_ALLOWED;
 }
 
 void announce_decide(const struct announce_view *view, const struct announce_service *in,

@@ -21,13 +21,18 @@ static int node_ip_cmp(const void *pa, const void *pb)
 	return c ? c : strcmp(a->node, b->node);
 }
 
+static bool may_be_vip(const struct announce_view *view, const struct ip *ip)
+{
+	return config_may_have_vip(view->cfg, &(struct ip_range){*ip, *ip});
+}
+
 static void node_ips_add(struct node_ips *list, const struct announce_view *view, const char *node,
 			 const struct strs *addresses)
 {
 	for (size_t i = 0; *node && i < addresses->n; i++) {
 		struct ip ip;
 
-		if (!ip_parse(addresses->items[i], &ip) || !config_pool_of(view->cfg, &ip))
+		if (!ip_parse(addresses->items[i], &ip) || !may_be_vip(view, &ip))
 			continue;
 		ARRAY_GROW(list->items, list->n, list->cap);
 		list->items[list->n++] = (struct node_ip){ip, arena_strdup(view->arena, node)};
@@ -53,7 +58,7 @@ void reserved_collect(struct announce_view *view, const struct announce_inputs *
 	free(list.items);
 	view->gateways = arena_calloc(view->arena, in->n_gateways, sizeof(*in->gateways));
 	for (size_t i = 0; i < in->n_gateways; i++)
-		if (config_pool_of(view->cfg, &in->gateways[i]))
+		if (may_be_vip(view, &in->gateways[i]))
 			view->gateways[view->n_gateways++] = in->gateways[i];
 }
 

@@ -148,8 +148,8 @@ static void set_pod_counts(const struct announce_service *in, const struct annou
 	}
 }
 
-static size_t routes_add(const struct announce_bgp_match *m, const struct ip *ip,
-			 struct announce_route *out)
+static size_t routes_add(const struct announce_bgp_match *m, const struct config_pool *pool,
+			 const struct ip *ip, struct announce_route *out)
 {
 	if (m->reason != ANNOUNCE_YES)
 		return 0;
@@ -158,6 +158,8 @@ static size_t routes_add(const struct announce_bgp_match *m, const struct ip *ip
 		unsigned len =
 			ip->family == IP_V4 ? adv->aggregation_length : adv->aggregation_length_v6;
 
+		if (len < IP_BITS(ip->family) && len < config_min_prefix_len(pool, ip))
+			len = config_min_prefix_len(pool, ip);
 		out[i] = (struct announce_route){
 			.prefix = prefix_of(ip, len),
 			.attrs = adv->attrs,
@@ -194,7 +196,7 @@ void bgp_decide(const struct announce_view *view, const struct announce_service 
 	for (size_t i = 0; i < d->n_ips; i++) {
 		struct announce_route *out = &routes[d->bgp.n_routes];
 
-		d->bgp.n_routes += routes_add(&results[i], &d->ips[i], out);
+		d->bgp.n_routes += routes_add(&results[i], d->pools[i], &d->ips[i], out);
 		set_pod_counts(in, &results[i], pods_count(view, d->counts, &d->ips[i]), a, out);
 	}
 	d->bgp.routes = routes;

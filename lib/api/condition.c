@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Formats a status.conditions entry as JSON. No I/O.
+ * Finds and formats the entries of status.conditions. No I/O.
  */
 #include "metallb/api.h"
+
+#include <string.h>
 
 #include "metallb/json.h"
 
@@ -17,4 +19,12 @@ json_object *api_condition_json(const struct api_condition *c)
 	if (c->observed_generation)
 		json_set(o, "{'observedGeneration':%jd}", c->observed_generation);
 	return o;
+}
+
+const struct api_condition *service_find_condition(const struct service *svc, const char *type)
+{
+	for (size_t i = 0; i < svc->n_conditions; i++)
+		if (strcmp(svc->conditions[i].type, type) == 0)
+			return &svc->conditions[i];
+	return NULL;
 }

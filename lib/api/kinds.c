@@ -200,6 +200,14 @@ bool api_is_usable(const struct api_object *obj)
 	return true;
 }
 
+bool api_spec_changed(const struct api_object *before, const struct api_object *after)
+{
+	return !before || !after || after->meta.generation == 0 ||
+	       before->meta.generation != after->meta.generation ||
+	       strcmp(before->meta.uid, after->meta.uid) != 0 ||
+	       !labels_equal(&before->meta.labels, &after->meta.labels);
+}
+
 int api_object_name_cmp(const void *a, const void *b)
 {
 	const struct api_object *const *x = a, *const *y = b;

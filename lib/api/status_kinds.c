@@ -213,6 +213,7 @@ static const struct field error_fields[] = {
 	{"kind", FT_STRING, FF_SKIP},
 	{"message", FT_STRING, FF_SKIP},
 	{"name", FT_STRING, FF_SKIP},
+	{"previousVersionInUse", FT_BOOL, FF_SKIP},
 };
 static const struct shape error_shape = SHAPE(error_fields, char);
 

@@ -39,8 +39,10 @@ static int bfd_cmp(const void *x, const void *y)
 
 void build_bfds(struct build *b)
 {
-	const struct api_object **order = build_sort_by_age(b, b->objs->bfds, b->objs->n_bfds);
-	struct config_bfd *out = arena_calloc(b->arena, b->objs->n_bfds, sizeof(*out));
+	const struct api_object **order =
+		build_sort_by_precedence(b, b->objs->bfds, b->objs->n_bfds);
+	struct config_bfd *out =
+		arena_calloc(b->arena, b->objs->n_bfds + b->objs->n_peers, sizeof(*out));
 	size_t n = 0;
 
 	for (size_t i = 0; i < b->objs->n_bfds; i++) {
@@ -59,12 +61,24 @@ void build_bfds(struct build *b)
 			.passive_mode = p->passive_mode,
 		};
 		table_set(&b->bfd_names, p->obj.meta.name, (void *)(uintptr_t)p);
+		build_accept(b, &p->obj);
 		n++;
 	}
 	if (n > 1)
 		qsort(out, n, sizeof(*out), bfd_cmp);
-	b->cfg->bfds = out;
+	b->cfg->bfds = b->bfds = out;
 	b->cfg->n_bfds = n;
+}
+
+void bfds_retain(struct build *b, const char *name)
+{
+	if (config_find_bfd(b->cfg, name))
+		return;
+	struct config_bfd *out = &b->bfds[b->cfg->n_bfds++];
+
+	*out = *config_find_bfd(b->opt->history->cfg, name);
+	out->name = copy_str(b->arena, name);
+	qsort(b->bfds, b->cfg->n_bfds, sizeof(*b->bfds), bfd_cmp);
 }
 
 /* Returns a pool with IPv6 addresses that is advertised to the peer, or NULL. */
@@ -73,7 +87,7 @@ static const struct pool_build *v6_pool_of(const struct build *b, const char *pe
 	for (size_t i = 0; i < b->n_pools; i++) {
 		const struct pool_build *p = &b->pools[i];
 
-		for (size_t j = 0; p->has_v6 && j < p->n_bgpadvs; j++) {
+		for (size_t j = 0; p->has_v6 && !p->out->rejected && j < p->n_bgpadvs; j++) {
 			const struct bgpadv_build *adv = p->bgpadvs[j];
 
 			if (!adv->rejected &&
@@ -90,7 +104,8 @@ void check_echo_mode(struct build *b)
 		struct peer_build *p = &b->peers[i];
 		const struct bfdprofile *bfd = table_find(&b->bfd_names, p->in->bfd_profile);
 
-		if (p->rejected || !bfd || !bfd->echo_mode)
+		if (p->rejected || !bfd || !bfd->echo_mode ||
+		    rounds_is_retained(b->rounds, &p->in->obj))
 			continue;
 		const struct pool_build *pool = v6_pool_of(b, p->in->obj.meta.name);
 

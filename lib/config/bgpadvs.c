@@ -44,7 +44,7 @@ static bool check_adv(struct build *b, const struct bgpadvertisement *in)
 	       check_selectors(b, o, "spec.ipAddressPoolSelectors", &in->pool_selectors) &&
 	       check_selectors(b, o, "spec.nodeSelectors", &in->node_selectors) &&
 	       check_selectors(b, o, "spec.serviceSelectors", &in->service_selectors) &&
-	       (check_lengths(b, in) || build_count_unusable(b));
+	       check_lengths(b, in);
 }
 
 /*
@@ -78,6 +78,10 @@ static void add_pool(struct build *b, struct pool_build *p, void *user)
 static bool check_pool(struct build *b, const struct bgpadvertisement *in,
 		       const struct pool_build *p)
 {
+	/* The routes must stay, so config_min_prefix_len() narrows them instead. */
+	if (rounds_is_retained(b->rounds, &in->obj) ||
+	    strs_bsearch(&b->cfg->overlapping_pools, p->out->name))
+		return true;
 	if (p->has_v4 && (unsigned)in->aggregation_length < p->min_len_v4)
 		return build_reject(b, &in->obj, "spec.aggregationLength",
 				    "%" PRId64 " is wider than \"%s\" of IPAddressPool %s",
@@ -156,6 +160,7 @@ static bool build_adv(struct build *b, struct bgpadv_build *w)
 	pools_select(b, &in->obj, &in->pools, &in->pool_selectors, add_pool, &s);
 	for (size_t i = 0; i < s.n && ok; i++)
 		ok = check_pool(b, in, s.pools[i]);
+	ok = ok && nodes_select_local(b, &in->node_selectors);
 	for (size_t i = 0; i < s.n && ok; i++) {
 		struct pool_build *p = s.pools[i];
 
@@ -173,7 +178,7 @@ static bool build_adv(struct build *b, struct bgpadv_build *w)
 void build_bgpadvs(struct build *b)
 {
 	size_t n = b->objs->n_bgpadvs;
-	const struct api_object **order = build_sort_by_age(b, b->objs->bgpadvs, n);
+	const struct api_object **order = build_sort_by_precedence(b, b->objs->bgpadvs, n);
 	struct table classes = {0};
 
 	b->advs = arena_calloc(b->scratch, n, sizeof(*b->advs));
@@ -181,8 +186,8 @@ void build_bgpadvs(struct build *b)
 		struct bgpadv_build *w = &b->advs[b->n_advs];
 
 		*w = (struct bgpadv_build){.in = (const void *)order[i]};
-		if (!nodes_select_local(b, &w->in->node_selectors) || !check_adv(b, w->in) ||
-		    !build_adv(b, w))
+		if (!nodes_must_validate(b, &w->in->obj, &w->in->node_selectors) ||
+		    !check_adv(b, w->in) || !build_adv(b, w))
 			continue;
 		w->class = class_of(&classes, w);
 		b->n_advs++;

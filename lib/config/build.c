@@ -3,10 +3,12 @@
  * Runs the steps of config_build(). Each step validates the objects of one kind and records why it
  * rejects any of them. Later steps see only the accepted objects.
  */
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "lib/config/build.h"
+#include "metallb/xalloc.h"
 
 static int adv_cmp(const void *x, const void *y)
 {
@@ -26,9 +28,12 @@ static void emit_peers(struct build *b)
 	struct config_peer *out = arena_calloc(b->arena, b->n_peers, sizeof(*out));
 	size_t n = 0;
 
-	for (size_t i = 0; i < b->n_peers; i++)
-		if (!b->peers[i].rejected)
-			out[n++] = *b->peers[i].out;
+	for (size_t i = 0; i < b->n_peers; i++) {
+		if (b->peers[i].rejected)
+			continue;
+		out[n++] = *b->peers[i].out;
+		build_accept(b, &b->peers[i].in->obj);
+	}
 	if (n > 1)
 		qsort(out, n, sizeof(*out), peer_cmp);
 	b->cfg->peers = out;
@@ -64,6 +69,8 @@ static void emit_pools(struct build *b)
 		out[i].bgpadvs = emit_advs(b, p->bgpadvs, p->n_bgpadvs, &out[i].n_bgpadvs);
 		free(p->l2advs);
 		free(p->bgpadvs);
+		if (!p->out->rejected)
+			build_accept(b, &p->in->obj);
 	}
 	b->cfg->pools = out;
 	b->cfg->n_pools = b->n_pools;
@@ -73,47 +80,48 @@ static void emit(struct build *b)
 {
 	struct bgpadv_build **all = arena_calloc(b->scratch, b->n_advs, sizeof(*all));
 
-	for (size_t i = 0; i < b->n_advs; i++)
+	for (size_t i = 0; i < b->n_advs; i++) {
 		all[i] = &b->advs[i];
+		if (!all[i]->rejected)
+			build_accept(b, &all[i]->in->obj);
+	}
 	b->cfg->bgpadvs = emit_advs(b, all, b->n_advs, &b->cfg->n_bgpadvs);
 	emit_peers(b);
 	emit_pools(b);
 	build_spans(b);
 }
 
-/* `objs` is the input, which unlike b->objs includes the pools with unsupported values. */
-static void emit_invalid_pools(struct build *b, const struct objects *objs)
+static void run_steps(struct build *b)
 {
-	const char **names = arena_calloc(b->scratch, objs->n_pools, sizeof(*names));
-	size_t n = 0;
-
-	for (size_t i = 0; i < objs->n_pools; i++)
-		if (!config_find_pool(b->cfg, objs->pools[i]->obj.meta.name))
-			names[n++] = objs->pools[i]->obj.meta.name;
-	struct strs sorted = strs_sorted(b->scratch, &(struct strs){names, n});
-
-	b->cfg->invalid_pools = strs_copy(b->arena, &sorted);
-}
-
-static void index_names(struct build *b)
-{
-	for (size_t i = 0; i < b->objs->n_pools; i++)
-		table_set(&b->known_pools, b->objs->pools[i]->obj.meta.name, b);
+	b->scratch = arena_new();
+	b->arena = arena_new();
+	b->cfg = arena_alloc(b->arena, sizeof(*b->cfg));
+	b->cfg->arena = b->arena;
+	b->cfg->backend = b->opt->backend;
+	b->cfg->bgp_extras = b->objs->bgp_extras ? copy_str(b->arena, b->objs->bgp_extras) : "";
 	for (size_t i = 0; i < b->objs->n_peers; i++)
 		table_set(&b->known_peers, b->objs->peers[i]->obj.meta.name, b);
+	nodes_init(b);
+	resolve_unsupported(b);
+	build_bfds(b);
+	build_communities(b);
+	build_peers(b);
+	check_peer_pairs(b);
+	build_pools(b);
+	build_l2advs(b);
+	build_bgpadvs(b);
+	check_local_prefs(b);
+	check_echo_mode(b);
+	emit(b);
 }
 
-static void build_free(struct build *b)
+static void build_fini(struct build *b)
 {
-	struct arena *a = b->report->arena;
-
-	b->report->findings =
-		arena_memdup(a, b->findings, b->report->n_findings * sizeof(*b->findings));
-	free(b->findings);
+	for (enum api_kind kind = 0; kind < CONFIG_KIND_COUNT; kind++)
+		free(b->applied[kind].items);
 	nodes_fini(b);
 	label_index_fini(&b->pool_labels);
 	label_index_fini(&b->namespace_labels);
-	table_fini(&b->known_pools);
 	table_fini(&b->known_peers);
 	table_fini(&b->aliases);
 	table_fini(&b->pool_names);
@@ -122,40 +130,53 @@ static void build_free(struct build *b)
 	arena_free(b->scratch);
 }
 
+/* Returns the configuration, or NULL if another round must run. */
+static struct config *run_round(struct rounds *rounds, const struct config_options *opt)
+{
+	_cleanup_(build_fini) struct build b = {
+		.rounds = rounds, .objs = &rounds->objs, .opt = opt};
+
+	run_steps(&b);
+	if (history_fall_back(&b))
+		return config_free(b.cfg);
+	report_finish(rounds);
+	history_update(&b);
+	return b.cfg;
+}
+
 void config_build(const struct objects *objs, const struct config_options *opt, struct config **out,
 		  struct config_report **report)
 {
 	struct config_options options = *opt;
-	struct build b = {.objs = objs, .opt = &options, .scratch = arena_new()};
+	struct rounds rounds = {.arena = arena_new(), .objs = *objs};
 	struct arena *report_arena = arena_new();
 
 	if (!options.node)
 		options.node = "";
-	b.arena = arena_new();
-	b.cfg = arena_alloc(b.arena, sizeof(*b.cfg));
-	b.report = arena_alloc(report_arena, sizeof(*b.report));
-	b.report->arena = report_arena;
-	b.cfg->arena = b.arena;
-	b.cfg->backend = options.backend;
-	b.cfg->bgp_extras = objs->bgp_extras ? copy_str(b.arena, objs->bgp_extras) : "";
-	if (!options.ignore_references)
-		index_names(&b);
-	nodes_init(&b);
-	resolve_unsupported(&b);
-	build_bfds(&b);
-	build_communities(&b);
-	build_peers(&b);
-	check_peer_pairs(&b);
-	build_pools(&b);
-	build_l2advs(&b);
-	build_bgpadvs(&b);
-	check_local_prefs(&b);
-	check_echo_mode(&b);
-	emit(&b);
-	emit_invalid_pools(&b, objs);
-	build_free(&b);
-	*out = b.cfg;
-	*report = b.report;
+	*report = rounds.report = arena_alloc(report_arena, sizeof(**report));
+	rounds.report->arena = report_arena;
+	do
+		*out = run_round(&rounds, &options);
+	while (!*out);
+	free(rounds.findings);
+	table_fini(&rounds.retained);
+	table_fini(&rounds.overlapping);
+	arena_free(rounds.arena);
+}
+
+struct objects_list objects_list_of(struct objects *objs, enum api_kind kind)
+{
+	const struct objects_list lists[CONFIG_KIND_COUNT] = {
+		[API_IPADDRESSPOOL] = {(void *)&objs->pools, &objs->n_pools},
+		[API_L2ADVERTISEMENT] = {(void *)&objs->l2advs, &objs->n_l2advs},
+		[API_BGPADVERTISEMENT] = {(void *)&objs->bgpadvs, &objs->n_bgpadvs},
+		[API_BGPPEER] = {(void *)&objs->peers, &objs->n_peers},
+		[API_BFDPROFILE] = {(void *)&objs->bfds, &objs->n_bfds},
+		[API_COMMUNITY] = {(void *)&objs->communities, &objs->n_communities},
+	};
+
+	assert(kind < CONFIG_KIND_COUNT);
+	return lists[kind];
 }
 
 struct config *config_free(struct config *cfg)

@@ -26,7 +26,8 @@ struct label_index {
 
 struct node_cache {
 	size_t n_nodes, n_sets;
-	const char **names; /* sorted; in the configuration's arena */
+	const char **names;       /* sorted; in the configuration's arena */
+	const struct meta *local; /* of opt->node, or NULL */
 	struct label_index labels;
 	struct table by_selectors; /* selectors_key() -> struct node_set */
 	struct table by_bits;      /* bitmap -> struct node_set */
@@ -66,28 +67,43 @@ struct peer_build {
 	bool rejected;
 };
 
+/*
+ * The state that outlasts the rounds of one config_build(). Each round runs all steps. If it
+ * rejects an object that has a previous version, another round runs with that version.
+ */
+struct rounds {
+	struct arena *arena;      /* freed after the last round */
+	struct objects objs;      /* the input of the next round */
+	struct table retained;    /* the set of previous versions in `objs`, by pointer */
+	struct table overlapping; /* the set of names for config.overlapping_pools */
+	struct config_report *report;
+	struct config_finding *findings;
+	size_t n_findings, cap_findings;
+	size_t n_final; /* The first findings, about replaced objects, are from earlier rounds. */
+};
+
+/* The state of one round. */
 struct build {
+	struct rounds *rounds;
 	const struct objects *objs;
 	const struct config_options *opt;
 	struct config *cfg;
 	struct arena *arena;   /* owned by the resulting configuration */
 	struct arena *scratch; /* freed at the end of the build */
-	struct config_report *report;
-	size_t cap_findings;
-	struct config_finding *findings;
+	struct config_versions applied[CONFIG_KIND_COUNT];
 	const struct api_object *warned;
 	size_t n_warnings; /* consecutive warnings about `warned` */
 	struct node_cache nodes;
-	struct table aliases; /* community name -> struct community_value */
+	struct config_bfd *bfds; /* cfg->bfds, with room for one bfds_retain() per peer */
+	struct table aliases;    /* community name -> struct community_value */
 	struct table pool_names, peer_names, bfd_names;
-	/* Names of all pools and peers, even rejected ones. Empty with ignore_references. */
-	struct table known_pools, known_peers;
+	struct table known_peers; /* names of all peers, even rejected ones */
 	struct label_index pool_labels, namespace_labels;
-	struct pool_build *pools; /* valid pools; sorted by name after build_pools() */
+	struct pool_build *pools; /* sorted by name after build_pools() */
 	size_t n_pools;
 	struct peer_build *peers;
 	size_t n_peers;
-	struct bgpadv_build *advs; /* oldest first */
+	struct bgpadv_build *advs; /* in order of precedence */
 	size_t n_advs, n_classes;
 };
 
@@ -102,22 +118,45 @@ bool build_reject_strict(struct build *b, const struct api_object *obj, const ch
 /* Records a reference to a missing object that may be created later. Returns false. */
 bool build_reject_transient(struct build *b, const struct api_object *obj, const char *field,
 			    const char *fmt, ...) __attribute__((format(printf, 4, 5)));
-/*
- * Counts an object that has just been rejected for one of its own values. Admission denies such a
- * value, so a later version may have stored it, and may be applying it. Returns false.
- */
-bool build_count_unusable(struct build *b);
+/* Replaces EFFECT_SKIPPED in the error that was recorded last. */
+void build_set_effect(struct build *b, enum finding_effect effect);
 /* Records a warning. The object remains in the configuration. */
 void build_warn(struct build *b, const struct api_object *obj, const char *field, const char *fmt,
 		...) __attribute__((format(printf, 4, 5)));
 
+/* Completes rounds->report after the last round. */
+void report_finish(struct rounds *rounds);
+
+/* ---- previous versions (history.c) ---- */
+
+/* How an object compares with the history. In a conflict, the higher value loses. */
+enum object_change { OBJECT_UNCHANGED, OBJECT_EDITED, OBJECT_NEW };
+enum object_change build_change_of(const struct build *b, const struct api_object *obj);
+/*
+ * Reports whether the object is a previous version that replaces a rejected one. If one of its
+ * references fails to resolve, the value from opt->history->cfg applies. It also stays despite
+ * a conflict with an object of another kind: the operator, which does not read the BGP kinds,
+ * allocates from an edited pool in any case.
+ */
+bool rounds_is_retained(const struct rounds *rounds, const struct api_object *obj);
+/* Returns the peer as it was last applied, or NULL. */
+const struct config_peer *build_previous_peer(const struct build *b, const struct bgppeer *peer);
+/* Records that the configuration includes the object. */
+void build_accept(struct build *b, const struct api_object *obj);
+/* Replaces rejected objects with previous versions. Returns true if another round must run. */
+bool history_fall_back(struct build *b);
+/* Stores the result of the last round in opt->history. */
+void history_update(struct build *b);
+
 /* ---- sorting and copying (copy.c) ---- */
 
+/* Compares two objects by creation time, then name. */
+int object_age_cmp(const struct api_object *a, const struct api_object *b);
 /*
- * Sorts n object pointers by creation time, then name, with opt->newest last. Returns a new array
- * in the scratch arena.
+ * Sorts n object pointers so that the winner of a conflict comes first: by enum object_change, then
+ * by age, with opt->newest last. Returns a new array in the scratch arena.
  */
-const struct api_object **build_sort_by_age(struct build *b, const void *list, size_t n);
+const struct api_object **build_sort_by_precedence(struct build *b, const void *list, size_t n);
 
 /* Returns a copy of `s` allocated in `a`, or a static "" if `s` is empty. */
 const char *copy_str(struct arena *a, const char *s);
@@ -173,6 +212,11 @@ const struct node_set *nodes_select(struct build *b, const struct selectors *s);
  * empty, or if a selector is invalid so that the caller's validation reports the error.
  */
 bool nodes_select_local(struct build *b, const struct selectors *s);
+/*
+ * Reports whether to validate a peer or BGPAdvertisement with these node selectors. An edit that
+ * deselects the local node must also be valid to take effect.
+ */
+bool nodes_must_validate(struct build *b, const struct api_object *obj, const struct selectors *s);
 /* Reports whether two node sets intersect. */
 bool node_sets_intersect(const struct build *b, const struct node_set *x, const struct node_set *y);
 
@@ -180,10 +224,10 @@ bool node_sets_intersect(const struct build *b, const struct node_set *x, const 
 
 /* Reports unsupported values, and leaves only usable objects in b->objs (unsupported.c). */
 void resolve_unsupported(struct build *b);
-/* Returns the earlier version of the object in objects.last_supported, or NULL. */
-const struct api_object *build_last_supported(const struct build *b, const struct api_object *obj);
 /* Validates the BFDProfiles and stores the valid profiles in b->cfg (bfds.c). */
 void build_bfds(struct build *b);
+/* Copies a profile that no longer exists from the history to b->cfg, for a retained peer. */
+void bfds_retain(struct build *b, const char *name);
 /* Validates the Community objects and fills b->aliases (communities.c). */
 void build_communities(struct build *b);
 /* Resolves an advertisement's communities and aliases into `out`. Returns false on error. */
@@ -193,18 +237,20 @@ bool build_communities_of(struct build *b, const struct bgpadvertisement *in,
 void build_peers(struct build *b);
 /* Validates the fields that take a value from the node, and copies them to `out`. */
 bool build_peer_sources(struct build *b, const struct bgppeer *p, struct config_peer *out);
-/* Rejects peers that conflict with an older peer (peer_pairs.c). */
+/* Fills in the values from opt->node. Returns false if the peer is rejected (peer_node.c). */
+bool build_peer_values(struct build *b, const struct bgppeer *p, struct config_peer *out);
+/* Rejects peers that conflict with a preceding peer (peer_pairs.c). */
 void check_peer_pairs(struct build *b);
 /* Validates the IPAddressPools and fills b->pools (pools.c). */
 void build_pools(struct build *b);
 /* Parses a pool's address lists. Returns false if the pool is rejected (ranges.c). */
 bool build_ranges(struct build *b, struct pool_build *p);
-/* Rejects pools that overlap themselves or an older pool (overlap.c). */
+/* Marks the pools that overlap themselves or a preceding pool as rejected (overlap.c). */
 void check_overlaps(struct build *b);
 /* Validates the L2Advertisements and attaches each to the pools it selects (l2advs.c). */
 void build_l2advs(struct build *b);
 /*
- * Calls `fn` once for each valid pool that is named or selected, or for all pools if both lists are
+ * Calls `fn` once for each pool that is named or selected, or for all pools if both lists are
  * empty. Unknown names produce warnings on `obj`.
  */
 void pools_select(struct build *b, const struct api_object *obj, const struct strs *names,
@@ -212,7 +258,7 @@ void pools_select(struct build *b, const struct api_object *obj, const struct st
 		  void (*fn)(struct build *b, struct pool_build *p, void *user), void *user);
 /* Validates the BGPAdvertisements and attaches each to the pools it selects (bgpadvs.c). */
 void build_bgpadvs(struct build *b);
-/* Rejects BGPAdvertisements whose localPref conflicts with an older one (localpref.c). */
+/* Rejects BGPAdvertisements whose localPref conflicts with a preceding one (localpref.c). */
 void check_local_prefs(struct build *b);
 /* Rejects peers that use BFD echo mode and would receive IPv6 routes (bfds.c). */
 void check_echo_mode(struct build *b);

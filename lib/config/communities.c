@@ -80,9 +80,9 @@ static bool check_aliases(struct build *b, const struct community *c)
 			ok = build_reject(b, &c->obj, field, "the name \"%s\" is already defined",
 					  a->name);
 		} else if (!config_parse_community(a->value, &v)) {
-			build_reject(b, &c->obj, field,
-				     "\"%s\" is not a community (a:b or large:a:b:c)", a->value);
-			ok = build_count_unusable(b);
+			ok = build_reject(b, &c->obj, field,
+					  "\"%s\" is not a community (a:b or large:a:b:c)",
+					  a->value);
 		}
 	}
 	table_fini(&seen);
@@ -92,13 +92,14 @@ static bool check_aliases(struct build *b, const struct community *c)
 void build_communities(struct build *b)
 {
 	size_t n = b->objs->n_communities;
-	const struct api_object **order = build_sort_by_age(b, b->objs->communities, n);
+	const struct api_object **order = build_sort_by_precedence(b, b->objs->communities, n);
 
 	for (size_t i = 0; i < n; i++) {
 		const struct community *c = (const void *)order[i];
 
 		if (!check_aliases(b, c))
 			continue;
+		build_accept(b, &c->obj);
 		for (size_t j = 0; j < c->n_aliases; j++) {
 			struct community_value *v = arena_alloc(b->scratch, sizeof(*v));
 			bool ok = config_parse_community(c->aliases[j].value, v);
@@ -119,15 +120,32 @@ static bool reject_community(struct build *b, const struct bgpadvertisement *in,
 	const char *field = arena_printf(b->scratch, "spec.communities[%zu]", i);
 	size_t parts = count_parts(text);
 
-	/* MetalLB's webhook accepts an undefined alias only if it contains no ':'. */
-	if (strchr(text, ':'))
-		build_count_unusable(b);
 	if (parts == 2 || parts == 4 || b->opt->ignore_references)
 		return build_reject(b, &in->obj, field,
 				    "\"%s\" is not a community (a:b or large:a:b:c)", text);
 	return build_reject_transient(
 		b, &in->obj, field,
 		"\"%s\" is neither a community nor an alias defined in a Community resource", text);
+}
+
+/* Gives a retained advertisement the communities that it last had. Returns false for others. */
+static bool retain_communities(struct build *b, const struct bgpadvertisement *in,
+			       struct route_attrs *out)
+{
+	const struct config *old =
+		rounds_is_retained(b->rounds, &in->obj) ? b->opt->history->cfg : NULL;
+
+	for (size_t i = 0; old && i < old->n_bgpadvs; i++) {
+		const struct route_attrs *attrs = &old->bgpadvs[i]->attrs;
+
+		if (strcmp(old->bgpadvs[i]->name, in->obj.meta.name) != 0)
+			continue;
+		out->n_communities = attrs->n_communities;
+		out->communities = arena_memdup(b->arena, attrs->communities,
+						attrs->n_communities * sizeof(*attrs->communities));
+		return true;
+	}
+	return false;
 }
 
 bool build_communities_of(struct build *b, const struct bgpadvertisement *in,
@@ -145,9 +163,9 @@ bool build_communities_of(struct build *b, const struct bgpadvertisement *in,
 		else if (config_parse_community(text, &values[n]))
 			n++;
 		else if (b->opt->ignore_references && !strchr(text, ':'))
-			continue;
+			continue; /* MetalLB's webhook also accepts such an undefined alias. */
 		else
-			return reject_community(b, in, i);
+			return retain_communities(b, in, &out->attrs) || reject_community(b, in, i);
 	}
 	out->attrs.communities = values;
 	out->attrs.n_communities = communities_sort_unique(values, n);

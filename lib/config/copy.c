@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Copies data into the configuration's arena, and sorts objects for processing. The oldest object
- * comes first, so that it wins any conflict.
+ * Copies data into the configuration's arena, and sorts objects for processing.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -46,35 +45,43 @@ struct selectors copy_selectors(struct arena *a, const struct selectors *s)
 	return (struct selectors){items, s->n};
 }
 
+int object_age_cmp(const struct api_object *a, const struct api_object *b)
+{
+	if (a->meta.created != b->meta.created)
+		return a->meta.created < b->meta.created ? -1 : 1;
+	int c = strcmp(a->meta.name, b->meta.name);
+
+	return c ? c : strcmp(a->meta.namespace, b->meta.namespace);
+}
+
 struct ordered_object {
 	const struct api_object *obj;
 	bool newest;
+	enum object_change change;
 };
 
-static int older_first(const void *x, const void *y)
+static int precedence_cmp(const void *x, const void *y)
 {
 	const struct ordered_object *p = x, *q = y;
-	const struct meta *a = &p->obj->meta, *b = &q->obj->meta;
 
 	if (p->newest != q->newest)
 		return p->newest ? 1 : -1;
-	if (a->created != b->created)
-		return a->created < b->created ? -1 : 1;
-	int c = strcmp(a->name, b->name);
-
-	return c ? c : strcmp(a->namespace, b->namespace);
+	if (p->change != q->change)
+		return p->change < q->change ? -1 : 1;
+	return object_age_cmp(p->obj, q->obj);
 }
 
-const struct api_object **build_sort_by_age(struct build *b, const void *list, size_t n)
+const struct api_object **build_sort_by_precedence(struct build *b, const void *list, size_t n)
 {
 	const struct api_object *const *in = list;
 	struct ordered_object *order = arena_calloc(b->scratch, n, sizeof(*order));
 	const struct api_object **out = arena_calloc(b->scratch, n, sizeof(*out));
 
 	for (size_t i = 0; i < n; i++)
-		order[i] = (struct ordered_object){in[i], in[i] == b->opt->newest};
+		order[i] = (struct ordered_object){in[i], in[i] == b->opt->newest,
+						   build_change_of(b, in[i])};
 	if (n > 1)
-		qsort(order, n, sizeof(*order), older_first);
+		qsort(order, n, sizeof(*order), precedence_cmp);
 	for (size_t i = 0; i < n; i++)
 		out[i] = order[i].obj;
 	return out;

@@ -85,8 +85,8 @@ static bool pool_eq(const struct config_pool *a, const struct config_pool *b)
 	       gateways_eq(&a->return_gateways[0], &b->return_gateways[0]) &&
 	       gateways_eq(&a->return_gateways[1], &b->return_gateways[1]) && ranges_eq(a, b) &&
 	       a->auto_assign == b->auto_assign && a->avoid_buggy_ips == b->avoid_buggy_ips &&
-	       a->has_allocation == b->has_allocation && a->priority == b->priority &&
-	       a->restricts_namespaces == b->restricts_namespaces &&
+	       a->rejected == b->rejected && a->has_allocation == b->has_allocation &&
+	       a->priority == b->priority && a->restricts_namespaces == b->restricts_namespaces &&
 	       strs_equal(&a->namespaces, &b->namespaces) &&
 	       selectors_eq(&a->service_selectors, &b->service_selectors) && pool_advs_eq(a, b);
 }
@@ -97,7 +97,7 @@ static bool peer_sources_eq(const struct config_peer *a, const struct config_pee
 		if (!str_eq(a->from[v].key ?: "", b->from[v].key ?: "") ||
 		    a->from[v].annotation != b->from[v].annotation)
 			return false;
-	return a->gateway_family == b->gateway_family;
+	return a->resolved == b->resolved && a->gateway_family == b->gateway_family;
 }
 
 static bool peer_eq(const struct config_peer *a, const struct config_peer *b)
@@ -134,7 +134,8 @@ bool config_equal(const struct config *a, const struct config *b)
 	if (a->backend != b->backend || !str_eq(a->bgp_extras, b->bgp_extras) ||
 	    a->n_pools != b->n_pools || a->n_peers != b->n_peers || a->n_bfds != b->n_bfds ||
 	    a->n_l2advs != b->n_l2advs || a->n_bgpadvs != b->n_bgpadvs ||
-	    !strs_equal(&a->invalid_pools, &b->invalid_pools))
+	    !strs_equal(&a->invalid_pools, &b->invalid_pools) ||
+	    !strs_equal(&a->overlapping_pools, &b->overlapping_pools))
 		return false;
 	for (size_t i = 0; i < a->n_l2advs; i++)
 		if (!l2adv_eq(a->l2advs[i], b->l2advs[i]))

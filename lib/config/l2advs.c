@@ -148,6 +148,7 @@ void build_l2advs(struct build *b)
 		struct l2adv_selection s = {&w, &seen};
 
 		all[m++] = w.out;
+		build_accept(b, &in->obj);
 		pools_select(b, &in->obj, &in->pools, &in->pool_selectors, add_to_pool, &s);
 	}
 	b->cfg->l2advs = all;

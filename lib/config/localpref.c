@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Detects localPref conflicts. Two advertisements that produce the same route for the same peer on
- * the same node must have the same localPref. Otherwise, the newer one is rejected.
+ * the same node must have the same localPref. Otherwise, the one with the lower precedence is
+ * rejected.
  *
  * Equivalent advertisements form a class. Results are cached per pair of classes and reused across
  * pools.
@@ -81,7 +82,7 @@ static bool conflict_cached(const struct build *b, struct conflict_cache *cache,
 }
 
 /*
- * Stores in `out` the pool's oldest valid advertisement from each class of equivalent
+ * Stores in `out` the pool's first valid advertisement from each class of equivalent
  * advertisements. Returns the number stored.
  */
 static size_t pick_representatives(const struct pool_build *p, uint8_t *seen, size_t n_classes,
@@ -99,8 +100,8 @@ static size_t pick_representatives(const struct pool_build *p, uint8_t *seen, si
 }
 
 /*
- * Returns an advertisement in `older` that predates `adv` and has a conflicting localPref, or NULL.
- * Comparing pointers compares ages, because b->advs is sorted by age.
+ * Returns an advertisement in `older` that precedes `adv` and has a conflicting localPref, or NULL.
+ * Comparing pointers is enough, because b->advs is in order of precedence.
  */
 static const struct bgpadv_build *find_conflict(const struct build *b, struct conflict_cache *cache,
 						struct bgpadv_build *const *older, size_t n,
@@ -112,7 +113,29 @@ static const struct bgpadv_build *find_conflict(const struct build *b, struct co
 	return NULL;
 }
 
-static void check_pool(struct build *b, struct conflict_cache *cache, struct pool_build *p,
+static bool had_advertisement(const struct build *b, const struct pool_build *p,
+			      const struct bgpadv_build *adv)
+{
+	const struct config_pool *old = config_find_pool(b->opt->history->cfg, p->out->name);
+
+	for (size_t i = 0; old && i < old->n_bgpadvs; i++)
+		if (strcmp(old->bgpadvs[i]->name, adv->out->name) == 0)
+			return true;
+	return false;
+}
+
+static void detach(struct pool_build *p, const struct bgpadv_build *adv)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < p->n_bgpadvs; i++)
+		if (p->bgpadvs[i] != adv)
+			p->bgpadvs[n++] = p->bgpadvs[i];
+	p->n_bgpadvs = n;
+}
+
+/* Returns false if the pool has lost an advertisement, and must be checked again. */
+static bool check_pool(struct build *b, struct conflict_cache *cache, struct pool_build *p,
 		       uint8_t *seen, struct bgpadv_build **representatives)
 {
 	enum families f = ONLY_V4;
@@ -121,8 +144,8 @@ static void check_pool(struct build *b, struct conflict_cache *cache, struct poo
 		f = p->has_v4 ? BOTH : ONLY_V6;
 	size_t n = pick_representatives(p, seen, b->n_classes, representatives);
 
-	if (n < 2)
-		return;
+	if (n < 2 || p->out->rejected)
+		return true;
 	for (size_t i = 0; i < p->n_bgpadvs; i++) {
 		struct bgpadv_build *adv = p->bgpadvs[i];
 		const struct bgpadv_build *other =
@@ -130,6 +153,12 @@ static void check_pool(struct build *b, struct conflict_cache *cache, struct poo
 
 		if (!other)
 			continue;
+		/* An edit of the pool has brought the two together, so it keeps its earlier
+		 * advertisement. */
+		if (rounds_is_retained(b->rounds, &adv->in->obj)) {
+			detach(p, had_advertisement(b, p, adv) ? other : adv);
+			return false;
+		}
 		adv->rejected = true;
 		build_reject(b, &adv->in->obj, "spec.localPref",
 			     "%u conflicts with %u in BGPAdvertisement %s for the same routes of "
@@ -139,6 +168,7 @@ static void check_pool(struct build *b, struct conflict_cache *cache, struct poo
 		/* Pick again: the rejected advertisement may be in `representatives`. */
 		n = pick_representatives(p, seen, b->n_classes, representatives);
 	}
+	return true;
 }
 
 void check_local_prefs(struct build *b)
@@ -153,7 +183,8 @@ void check_local_prefs(struct build *b)
 	for (int f = 0; f < FAMILIES_COUNT && cache.n <= CLASSES_MAX; f++)
 		cache.pairs[f] = xcalloc(cache.n * cache.n, 1);
 	for (size_t i = 0; i < b->n_pools; i++)
-		check_pool(b, &cache, &b->pools[i], seen, representatives);
+		while (!check_pool(b, &cache, &b->pools[i], seen, representatives))
+			continue;
 	for (int f = 0; f < FAMILIES_COUNT; f++)
 		free(cache.pairs[f]);
 }

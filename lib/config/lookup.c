@@ -27,7 +27,7 @@ void build_spans(struct build *b)
 
 	n = 0;
 	for (size_t i = 0; i < cfg->n_pools; i++)
-		for (size_t j = 0; j < cfg->pools[i].n_ranges; j++)
+		for (size_t j = 0; !cfg->pools[i].rejected && j < cfg->pools[i].n_ranges; j++)
 			spans[n++] =
 				(struct config_span){cfg->pools[i].ranges[j].range, &cfg->pools[i],
 						     cfg->pools[i].ranges[j].text};
@@ -51,6 +51,59 @@ const struct config_pool *config_pool_of(const struct config *cfg, const struct 
 	if (n == 0 || ip_cmp(ip, &cfg->spans[n - 1].range.last) > 0)
 		return NULL;
 	return cfg->spans[n - 1].pool;
+}
+
+/* Returns the pool's range that contains `ip`, or NULL. */
+static const struct ip_range *range_of(const struct config_pool *pool, const struct ip *ip)
+{
+	for (size_t i = 0; i < pool->n_ranges; i++)
+		if (ranges_overlap(&pool->ranges[i].range, &(struct ip_range){*ip, *ip}))
+			return &pool->ranges[i].range;
+	return NULL;
+}
+
+unsigned config_min_prefix_len(const struct config_pool *pool, const struct ip *ip)
+{
+	const struct ip_range *range = range_of(pool, ip);
+
+	return range ? range_min_prefix_len(range) : IP_BITS(ip->family);
+}
+
+/*
+ * Returns the name of the pool that allocated `ip`, or NULL. The caller frees the name. Reads the
+ * Allocated condition (docs/reference/events.md, "Stored formats"), which a tenant cannot write. A
+ * Service that only MetalLB has reconciled has just the annotation.
+ */
+static char *allocated_pool_name(const struct service *svc, const struct ip *ip)
+{
+	const char *annotation = labels_get(&svc->obj.meta.annotations, ANNOTATION_FROM_POOL);
+	const struct api_condition *c = service_find_condition(svc, SERVICE_CONDITION_ALLOCATED);
+	char text[IP_STR_MAX];
+
+	if (!c)
+		return annotation ? xstrdup(annotation) : NULL;
+	_cleanup_free_ char *start = xasprintf("%s from pool ", ip_format(ip, text));
+	const char *item = strstr(c->message, start);
+
+	if (!item || item > strchrnul(c->message, ';') || strcmp(c->status, "True") != 0)
+		return NULL;
+	item += strlen(start);
+	return xstrndup(item, strcspn(item, " ,;"));
+}
+
+const struct config_pool *config_pool_of_vip(const struct config *cfg, const struct service *svc,
+					     const struct ip *ip)
+{
+	const struct config_pool *pool = config_pool_of(cfg, ip);
+
+	if (cfg->overlapping_pools.n == 0)
+		return pool;
+	_cleanup_free_ char *name = allocated_pool_name(svc, ip);
+	const struct config_pool *own = name && strs_bsearch(&cfg->overlapping_pools, name)
+						? config_find_pool(cfg, name)
+						: NULL;
+
+	return own && (!pool || range_of(own, ip)) ? own : pool;
 }
 
 struct config_gateways config_return_gateways(const struct config *cfg, const struct ip *vip)
@@ -162,6 +215,11 @@ const struct config_span *config_find_overlap(const struct config *cfg, const st
 			return s;
 	}
 	return NULL;
+}
+
+bool config_may_have_vip(const struct config *cfg, const struct ip_range *r)
+{
+	return cfg->overlapping_pools.n > 0 || config_find_overlap(cfg, r, "");
 }
 
 const struct config_pool *config_find_pool(const struct config *cfg, const char *name)

@@ -24,6 +24,8 @@ void nodes_init(struct build *b)
 
 		if (m > 0 && strcmp(c->names[m - 1], name) == 0)
 			continue;
+		if (strcmp(name, b->opt->node) == 0)
+			c->local = &sorted[i]->obj.meta;
 		c->names[m] = arena_strdup(b->arena, name);
 		labels[m++] = &sorted[i]->obj.meta.labels;
 	}
@@ -105,4 +107,9 @@ bool nodes_select_local(struct build *b, const struct selectors *s)
 		if (!selector_check(&s->items[i], &err))
 			return true;
 	return strs_bsearch(&nodes_select(b, s)->names, b->opt->node);
+}
+
+bool nodes_must_validate(struct build *b, const struct api_object *obj, const struct selectors *s)
+{
+	return nodes_select_local(b, s) || build_change_of(b, obj) == OBJECT_EDITED;
 }

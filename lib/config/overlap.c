@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Detects overlapping ranges within and between pools. All ranges are sorted once. Each pool,
- * oldest first, is then checked against the pools accepted so far. Accepted ranges are disjoint, so
- * it is enough to check the last one that starts at or before the new range's end. A hierarchical
- * bitmap finds that predecessor.
+ * in order of precedence, is then checked against the pools accepted so far. Accepted ranges are
+ * disjoint, so it is enough to check the last one that starts at or before the new range's end. A
+ * hierarchical bitmap finds that predecessor.
  */
 #include <assert.h>
 #include <stdlib.h>
@@ -122,14 +122,17 @@ static bool reject(struct build *b, const struct pool_build *p, size_t i, const 
 	const char *field = arena_printf(b->scratch, "spec.addresses[%zu]", i);
 
 	if (other->pool == p)
-		return build_reject(b, &p->in->obj, field, "\"%s\" overlaps \"%s\" of this pool",
-				    p->out->ranges[i].text, other->range->text);
-	return build_reject(b, &p->in->obj, field, "\"%s\" overlaps \"%s\" of IPAddressPool %s",
-			    p->out->ranges[i].text, other->range->text,
-			    other->pool->in->obj.meta.name);
+		build_reject(b, &p->in->obj, field, "\"%s\" overlaps \"%s\" of this pool",
+			     p->out->ranges[i].text, other->range->text);
+	else
+		build_reject(b, &p->in->obj, field, "\"%s\" overlaps \"%s\" of IPAddressPool %s",
+			     p->out->ranges[i].text, other->range->text, other->pool->out->name);
+	build_set_effect(b, EFFECT_OVERLAP);
+	p->out->rejected = true;
+	return false;
 }
 
-/* Checks a pool's ranges against the older pools, then against each other. */
+/* Checks a pool's ranges against the accepted pools, then against each other. */
 static bool check_pool(struct build *b, const struct overlap_search *w, const struct pool_build *p,
 		       const size_t *span_index)
 {
@@ -155,27 +158,49 @@ static bool check_pool(struct build *b, const struct overlap_search *w, const st
 	return true;
 }
 
+/*
+ * Returns the names of the pools on either side of an overlap. Includes those of earlier rounds,
+ * because an operator without the previous versions allocates from the stored ones.
+ */
+static struct strs overlapping_names(struct build *b, const struct overlap_search *w)
+{
+	struct table *set = &b->rounds->overlapping;
+	const struct span *furthest = w->spans;
+
+	for (size_t i = 1; i < w->n; i++) {
+		const struct span *s = &w->spans[i];
+
+		if (ip_cmp(&s->first, &furthest->last) <= 0) {
+			table_set(set, s->pool->out->name, set);
+			table_set(set, furthest->pool->out->name, set);
+		}
+		if (ip_cmp(&s->last, &furthest->last) > 0)
+			furthest = s;
+	}
+	const char **names = arena_calloc(b->scratch, table_count(set), sizeof(*names));
+	size_t n = 0;
+
+	table_for_each (set, e)
+		names[n++] = e->key;
+	struct strs sorted = strs_sorted(b->scratch, &(struct strs){names, n});
+
+	return strs_copy(b->arena, &sorted);
+}
+
 void check_overlaps(struct build *b)
 {
 	struct overlap_search w = {0};
-	size_t n = 0, start = 0;
+	size_t start = 0;
 
 	work_init(b, &w);
 	index_spans(b, &w);
-	/* b->pools is compacted below, so point the spans at a stable copy. */
-	struct pool_build *old = arena_memdup(b->scratch, b->pools, b->n_pools * sizeof(*old));
-
-	for (size_t i = 0; i < w.n; i++)
-		w.spans[i].pool = &old[w.spans[i].pool - b->pools];
 	for (size_t i = 0; i < b->n_pools; i++) {
-		size_t n_ranges = old[i].out->n_ranges;
+		size_t n_ranges = b->pools[i].out->n_ranges;
 
-		if (check_pool(b, &w, &old[i], &w.span_index[start])) {
+		if (check_pool(b, &w, &b->pools[i], &w.span_index[start]))
 			for (size_t j = 0; j < n_ranges; j++)
 				accepted_add(&w.accepted, w.span_index[start + j]);
-			b->pools[n++] = old[i];
-		}
 		start += n_ranges;
 	}
-	b->n_pools = n;
+	b->cfg->overlapping_pools = overlapping_names(b, &w);
 }

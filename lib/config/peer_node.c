@@ -137,9 +137,30 @@ bool config_peer_resolve(const struct config_peer *p, const struct meta *node,
 {
 	struct config_peer resolved = *out = *p;
 
-	for (enum peer_value v = 0; v < PEER_VALUE_COUNT; v++)
+	for (enum peer_value v = 0; v < PEER_VALUE_COUNT && !p->resolved; v++)
 		if (p->from[v].key && !resolve_value(&resolved, v, node, err))
 			return false;
 	*out = resolved;
+	return true;
+}
+
+bool build_peer_values(struct build *b, const struct bgppeer *p, struct config_peer *out)
+{
+	const struct config_peer *previous = build_previous_peer(b, p);
+	struct err err;
+
+	if (!*b->opt->node)
+		return true;
+	out->resolved = config_peer_resolve(out, b->nodes.local, out, &err);
+	/* If the peer has never worked on this node, its BGPSession reports the error. */
+	if (out->resolved || !previous || !previous->resolved)
+		return true;
+	if (!rounds_is_retained(b->rounds, &p->obj))
+		return build_reject_transient(b, &p->obj, "", "%s", err.msg);
+	out->address = previous->address;
+	out->source_address = previous->source_address;
+	out->my_asn = previous->my_asn;
+	out->peer_asn = previous->peer_asn;
+	out->resolved = true;
 	return true;
 }

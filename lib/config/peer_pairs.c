@@ -2,7 +2,8 @@
 /*
  * Checks peers that share a node. frr-k8s requires one router ID and, per VRF, one local ASN and
  * one session per neighbor. With the built-in BGP implementation, each speaker runs the oldest of
- * equal peers, so only admission rejects a duplicate.
+ * equal peers, so a duplicate is rejected only at admission, or if it would give up another
+ * session.
  */
 #include <string.h>
 
@@ -65,11 +66,18 @@ static bool surely_share_node(const struct build *b, const struct peer_build *x,
 	return node_sets_intersect(b, x->nodes, y->nodes);
 }
 
+static bool replaces_session(const struct build *b, const struct peer_build *p)
+{
+	return build_change_of(b, &p->in->obj) == OBJECT_EDITED &&
+	       !is_same_session(build_previous_peer(b, p->in), p->out);
+}
+
 static bool check_duplicate(struct build *b, const struct peer_build *old,
 			    const struct peer_build *p)
 {
-	if (&p->in->obj != b->opt->newest || !is_same_session(old->out, p->out) ||
-	    !surely_share_node(b, old, p))
+	if (!is_same_session(old->out, p->out) || !surely_share_node(b, old, p))
+		return true;
+	if (&p->in->obj != b->opt->newest && !replaces_session(b, p))
 		return true;
 	return build_reject_strict(b, &p->in->obj, "spec",
 				   "BGPPeer %s defines the same session on the same nodes, and a "

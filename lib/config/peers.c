@@ -2,6 +2,7 @@
 /*
  * Validates BGPPeers and resolves their addresses, timers, passwords and references.
  */
+#include <stdlib.h>
 #include <string.h>
 
 #include "lib/config/build.h"
@@ -89,6 +90,10 @@ static bool check_secret(struct build *b, const struct bgppeer *p, struct config
 			return build_reject_strict(b, &p->obj, field,
 						   "the password in Secret %s contains a NUL byte",
 						   name);
+		/* MetalLB would connect without authentication. */
+		if (item->len == 0)
+			return build_reject_strict(b, &p->obj, field,
+						   "the password in Secret %s is empty", name);
 		out->password = copy_password(b, p, field, (const char *)item->value);
 		out->password_from_secret = true;
 		return check_values(b, p, out);
@@ -98,6 +103,8 @@ static bool check_secret(struct build *b, const struct bgppeer *p, struct config
 
 static bool check_references(struct build *b, const struct bgppeer *p, struct config_peer *out)
 {
+	bool retained = rounds_is_retained(b->rounds, &p->obj);
+
 	out->secret_name = copy_str(b->arena, p->password_secret_name);
 	out->secret_namespace = copy_str(b->arena, p->password_secret_namespace);
 	if (b->opt->ignore_references)
@@ -105,11 +112,18 @@ static bool check_references(struct build *b, const struct bgppeer *p, struct co
 	if (*p->password && *p->password_secret_name)
 		return build_reject(b, &p->obj, "spec.passwordSecret",
 				    "password and passwordSecret are mutually exclusive");
-	if (*p->password_secret_name && !b->opt->secret_passthrough && !check_secret(b, p, out))
-		return false;
-	if (*p->bfd_profile && !table_find(&b->bfd_names, p->bfd_profile))
-		return build_reject_transient(b, &p->obj, "spec.bfdProfile",
-					      "BFDProfile %s not found", p->bfd_profile);
+	if (*p->password_secret_name && !b->opt->secret_passthrough && !check_secret(b, p, out)) {
+		if (!retained)
+			return false;
+		out->password = copy_str(b->arena, build_previous_peer(b, p)->password);
+		out->password_from_secret = true;
+	}
+	if (*p->bfd_profile && !table_find(&b->bfd_names, p->bfd_profile)) {
+		if (!retained)
+			return build_reject_transient(b, &p->obj, "spec.bfdProfile",
+						      "BFDProfile %s not found", p->bfd_profile);
+		bfds_retain(b, p->bfd_profile);
+	}
 	return true;
 }
 
@@ -142,9 +156,8 @@ static bool build_peer(struct build *b, const struct bgppeer *p, struct config_p
 					   "remove the field, or use the native or frr backend");
 	derive_timers(p, out);
 	if (!build_peer_sources(b, p, out) || !parse_addresses(b, p, out) ||
-	    !check_values(b, p, out))
-		return build_count_unusable(b);
-	if (!check_selectors(b, &p->obj, "spec.nodeSelectors", &p->node_selectors) ||
+	    !check_values(b, p, out) ||
+	    !check_selectors(b, &p->obj, "spec.nodeSelectors", &p->node_selectors) ||
 	    !check_references(b, p, out))
 		return false;
 	out->node_selectors = copy_selectors(b->arena, &p->node_selectors);
@@ -153,19 +166,38 @@ static bool build_peer(struct build *b, const struct bgppeer *p, struct config_p
 	return true;
 }
 
+static int older_first(const void *x, const void *y)
+{
+	const struct peer_build *a = x, *b = y;
+
+	return object_age_cmp(&a->in->obj, &b->in->obj);
+}
+
+static void rank_by_age(struct build *b)
+{
+	struct peer_build *sorted =
+		arena_memdup(b->scratch, b->peers, b->n_peers * sizeof(*sorted));
+
+	if (b->n_peers > 1)
+		qsort(sorted, b->n_peers, sizeof(*sorted), older_first);
+	for (size_t i = 0; i < b->n_peers; i++)
+		sorted[i].out->age_rank = i;
+}
+
 void build_peers(struct build *b)
 {
 	size_t n = b->objs->n_peers;
-	const struct api_object **order = build_sort_by_age(b, b->objs->peers, n);
+	const struct api_object **order = build_sort_by_precedence(b, b->objs->peers, n);
 	struct config_peer *out = arena_calloc(b->scratch, n, sizeof(*out));
 
 	b->peers = arena_calloc(b->scratch, n, sizeof(*b->peers));
 	for (size_t i = 0; i < n; i++) {
 		const struct bgppeer *p = (const void *)order[i];
 
-		if (!nodes_select_local(b, &p->node_selectors) || !build_peer(b, p, &out[i]))
+		if (!nodes_must_validate(b, &p->obj, &p->node_selectors) ||
+		    !build_peer(b, p, &out[i]) || !nodes_select_local(b, &p->node_selectors) ||
+		    !build_peer_values(b, p, &out[i]))
 			continue;
-		out[i].age_rank = b->n_peers;
 		table_set(&b->peer_names, p->obj.meta.name, &out[i]);
 		b->peers[b->n_peers++] = (struct peer_build){
 			.in = p,
@@ -173,4 +205,5 @@ void build_peers(struct build *b)
 			.out = &out[i],
 		};
 	}
+	rank_by_age(b);
 }

@@ -65,9 +65,7 @@ static bool build_pool(struct build *b, struct pool_build *w)
 	if (table_find(&b->pool_names, p->obj.meta.name))
 		return build_reject(b, &p->obj, "metadata.name", "duplicate IPAddressPool %s",
 				    p->obj.meta.name);
-	if (!build_ranges(b, w))
-		return build_count_unusable(b);
-	return build_allocation(b, p, w->out);
+	return build_ranges(b, w) && build_allocation(b, p, w->out);
 }
 
 static int by_name(const void *x, const void *y)
@@ -87,30 +85,40 @@ static void index_namespaces(struct build *b)
 	label_index_init(&b->namespace_labels, labels, n);
 }
 
+static struct strs invalid_pool_names(struct build *b)
+{
+	const struct rounds *r = b->rounds;
+	const char **names = arena_calloc(b->scratch, r->n_findings, sizeof(*names));
+	size_t n = 0;
+
+	for (size_t i = 0; i < r->n_findings; i++)
+		if (r->findings[i].obj->kind == API_IPADDRESSPOOL &&
+		    (r->findings[i].effect == EFFECT_SKIPPED ||
+		     r->findings[i].effect == EFFECT_OVERLAP))
+			names[n++] = r->findings[i].obj->meta.name;
+	struct strs sorted = strs_sorted(b->scratch, &(struct strs){names, n});
+
+	return strs_copy(b->arena, &sorted);
+}
+
 void build_pools(struct build *b)
 {
 	size_t n = b->objs->n_pools;
-	const struct api_object **order = build_sort_by_age(b, b->objs->pools, n);
+	const struct api_object **order = build_sort_by_precedence(b, b->objs->pools, n);
 	struct config_pool *out = arena_calloc(b->scratch, n, sizeof(*out));
 
 	b->pools = arena_calloc(b->scratch, n, sizeof(*b->pools));
 	index_namespaces(b);
 	for (size_t i = 0; i < n; i++) {
 		struct pool_build w = {.in = (const void *)order[i], .out = &out[i]};
-		const struct api_object *previous = build_last_supported(b, order[i]);
-		bool valid = build_pool(b, &w);
 
-		/* Skipping the pool would withdraw its VIPs. */
-		if (!valid && previous && previous != order[i]) {
-			w = (struct pool_build){.in = (const void *)previous, .out = &out[i]};
-			valid = build_pool(b, &w);
-		}
-		if (!valid)
+		if (!build_pool(b, &w))
 			continue;
 		table_set(&b->pool_names, w.out->name, &out[i]);
 		b->pools[b->n_pools++] = w;
 	}
 	check_overlaps(b);
+	b->cfg->invalid_pools = invalid_pool_names(b);
 	if (b->n_pools > 1)
 		qsort(b->pools, b->n_pools, sizeof(*b->pools), by_name);
 	/* Index the remaining pools for pools_select(). */
@@ -138,7 +146,7 @@ void pools_select(struct build *b, const struct api_object *obj, const struct st
 		if (p)
 			fn(b, p, user);
 		else if (!b->opt->ignore_references &&
-			 !table_find(&b->known_pools, sorted.items[i]))
+			 !strs_bsearch(&b->cfg->invalid_pools, sorted.items[i]))
 			build_warn(b, obj, "spec.ipAddressPools", "IPAddressPool %s not found",
 				   sorted.items[i]);
 	}

@@ -13,20 +13,17 @@ static void add(struct build *b, const struct api_object *obj, const char *field
 		enum finding_severity severity, bool metallb, const char *fmt, va_list ap)
 {
 	_cleanup_free_ char *text = xvasprintf(fmt, ap);
-	struct arena *a = b->report->arena;
+	struct rounds *r = b->rounds;
 
-	ARRAY_GROW(b->findings, b->report->n_findings, b->cap_findings);
-	b->findings[b->report->n_findings++] = (struct config_finding){
+	ARRAY_GROW(r->findings, r->n_findings, r->cap_findings);
+	r->findings[r->n_findings++] = (struct config_finding){
 		.obj = obj,
-		.field = arena_strdup(a, field),
-		.message = arena_strdup(a, text),
+		.field = arena_strdup(r->report->arena, field),
+		.message = arena_strdup(r->report->arena, text),
 		.severity = severity,
+		.effect = severity == FINDING_WARNING ? EFFECT_NONE : EFFECT_SKIPPED,
 		.metallb = metallb,
 	};
-	if (severity == FINDING_ERROR)
-		b->report->n_errors++;
-	if (severity == FINDING_TRANSIENT)
-		b->report->n_transient++;
 }
 
 bool build_reject(struct build *b, const struct api_object *obj, const char *field, const char *fmt,
@@ -62,10 +59,9 @@ bool build_reject_transient(struct build *b, const struct api_object *obj, const
 	return false;
 }
 
-bool build_count_unusable(struct build *b)
+void build_set_effect(struct build *b, enum finding_effect effect)
 {
-	b->report->n_unusable++;
-	return false;
+	b->rounds->findings[b->rounds->n_findings - 1].effect = effect;
 }
 
 void build_warn(struct build *b, const struct api_object *obj, const char *field, const char *fmt,
@@ -82,6 +78,26 @@ void build_warn(struct build *b, const struct api_object *obj, const char *field
 	va_start(ap, fmt);
 	add(b, obj, field, FINDING_WARNING, false, fmt, ap);
 	va_end(ap);
+}
+
+void report_finish(struct rounds *rounds)
+{
+	struct config_report *report = rounds->report;
+	struct config_finding *out = arena_calloc(report->arena, rounds->n_findings, sizeof(*out));
+
+	for (size_t i = 0; i < rounds->n_findings; i++) {
+		const struct config_finding *f = &rounds->findings[i];
+
+		/* A user can correct only the stored version, which an earlier round has reported.
+		 */
+		if (i >= rounds->n_final && rounds_is_retained(rounds, f->obj))
+			continue;
+		out[report->n_findings++] = *f;
+		report->n_errors += f->severity == FINDING_ERROR;
+		report->n_transient += f->severity == FINDING_TRANSIENT;
+		report->n_skipped += f->effect == EFFECT_SKIPPED;
+	}
+	report->findings = out;
 }
 
 struct config_report *config_report_free(struct config_report *report)

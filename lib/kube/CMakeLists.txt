@@ -9,7 +9,7 @@ add_library(kube STATIC client/http.c client/http_access.c client/client.c clien
 target_link_libraries(kube PUBLIC kube_core base_shell ev PRIVATE version yaml PkgConfig::CURL)
 
 # The cluster cache (no I/O) and the informers that fill it.
-add_library(cache_core STATIC write/outbox.c cache/node_labels.c cache/cache.c)
+add_library(cache_core STATIC write/config_errors.c write/outbox.c cache/node_labels.c cache/cache.c)
 target_link_libraries(cache_core PUBLIC kube_core api config)
-add_library(cache STATIC write/outbox_flush.c cache/cache_watch.c)
+add_library(cache STATIC write/config_errors_metric.c write/outbox_flush.c cache/cache_watch.c)
 target_link_libraries(cache PUBLIC cache_core kube)

@@ -131,6 +131,8 @@ void allocator_release(struct allocator *a, const char *key);
  */
 bool allocator_claim(struct allocator *a, const struct alloc_service *svc, enum alloc_claim kind,
 		     const struct ip *ips, size_t n);
+/* Reports whether a Service other than `key` has the IP in its status. Takes linear time. */
+bool allocator_is_in_other_status(const struct allocator *a, const char *key, const struct ip *ip);
 /*
  * Suspends or resumes a Service's claims, so that they do not block its own allocation. The calls
  * must be paired; claims, configuration and nodes must not change in between.

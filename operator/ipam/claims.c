@@ -395,3 +395,15 @@ void allocator_free_claims(struct allocator *a)
 	}
 	table_fini(&a->claimed);
 }
+
+bool allocator_is_in_other_status(const struct allocator *a, const char *key, const struct ip *ip)
+{
+	table_for_each (&a->claims[CLAIM_STATUS], e) {
+		const struct ip_claim_set *set = e->value;
+
+		for (size_t i = 0; i < set->n; i++)
+			if (ip_eq(&set->items[i].ip, ip) && strcmp(set->key, key) != 0)
+				return true;
+	}
+	return false;
+}

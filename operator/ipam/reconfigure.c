@@ -88,14 +88,15 @@ static void build_pools(struct allocator *a, const struct config *cfg)
 
 	for (size_t i = 0; cfg && i < cfg->n_pools; i++)
 		n_ranges += cfg->pools[i].n_ranges;
-	a->n_pools = cfg ? cfg->n_pools : 0;
-	a->pools = xcalloc(a->n_pools ? a->n_pools : 1, sizeof(*a->pools));
-	a->unclaimed = xcalloc(a->n_pools ? a->n_pools : 1, sizeof(*a->unclaimed));
+	a->pools = xcalloc(cfg ? cfg->n_pools + 1 : 1, sizeof(*a->pools));
+	a->unclaimed = xcalloc(cfg ? cfg->n_pools + 1 : 1, sizeof(*a->unclaimed));
 	a->range_index = xcalloc(n_ranges ? n_ranges : 1, sizeof(*a->range_index));
-	for (size_t i = 0; i < a->n_pools; i++) {
-		struct pool *p = &a->pools[i];
+	for (size_t i = 0; cfg && i < cfg->n_pools; i++) {
+		struct pool *p = &a->pools[a->n_pools];
 
-		init_pool(a, i, &cfg->pools[i]);
+		if (cfg->pools[i].rejected)
+			continue;
+		init_pool(a, a->n_pools++, &cfg->pools[i]);
 		for (size_t j = 0; j < p->cfg->n_ranges; j++)
 			a->range_index[a->n_ranges++] =
 				(struct range_entry){p->cfg->ranges[j].range, p, j};

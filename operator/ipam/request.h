@@ -11,7 +11,6 @@
 #define ANNOTATION_POOL      "metallb.io/address-pool"
 #define ANNOTATION_IPS       "metallb.io/loadBalancerIPs"
 #define ANNOTATION_SHARING   "metallb.io/allow-shared-ip"
-#define ANNOTATION_FROM_POOL "metallb.io/ip-allocated-from-pool"
 #define ANNOTATION_LAST_IPS  "metallb.io/last-allocated-ips"
 #define DEPRECATED_PREFIX    "metallb.universe.tf"
 #define REQUEST_IPS_TEXT_MAX 1024u /* maximum length of ANNOTATION_IPS in bytes */

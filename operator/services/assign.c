@@ -91,19 +91,29 @@ void pass_event_allocated(struct assigner_pass *p)
 	}
 }
 
+/* Reports whether the IP belongs to its pool only by the rule for overlaps. */
+static bool is_held_by_overlap(const struct assigner_pass *p, const struct ip *ip)
+{
+	const struct config_pool *own = config_pool_of_vip(p->as->cfg, p->svc, ip);
+
+	return own && own != config_pool_of(p->as->cfg, ip);
+}
+
 bool pass_has_invalid_pool(const struct assigner_pass *p)
 {
-	const struct service *svc = p->svc;
-	const char *pools = labels_get(&svc->obj.meta.annotations, ANNOTATION_FROM_POOL);
-	struct ip ip;
+	const char *pools = labels_get(&p->svc->obj.meta.annotations, ANNOTATION_FROM_POOL);
+	bool found = false;
 
-	if (!pools || !p->as->cfg)
-		return false;
-	for (size_t i = 0; i < svc->ingress.n; i++)
-		if (ip_parse(svc->ingress.items[i], &ip) &&
-		    config_is_from_invalid_pool(p->as->cfg, &ip, pools))
-			return true;
-	return false;
+	for (size_t i = 0; p->as->cfg && i < p->status.n; i++) {
+		const struct ip *ip = &p->status.ip[i];
+
+		if (is_held_by_overlap(p, ip) ||
+		    (pools && config_is_from_invalid_pool(p->as->cfg, ip, pools)))
+			found = true;
+		else if (allocator_denies(p->as->alloc, &p->requester, ip))
+			return false;
+	}
+	return found && !pass_edits_shared_ip(p);
 }
 
 void pass_sort_as_text(struct alloc_ips *ips)

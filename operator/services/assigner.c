@@ -137,7 +137,7 @@ static bool pass_check_preconditions(struct assigner_pass *p)
 		pass_end_empty(p, ASSIGNER_NO_REASON, NULL);
 		return false;
 	}
-	if (pass_has_invalid_pool(p) && !pass_denies(p, &p->status)) {
+	if (pass_has_invalid_pool(p)) {
 		p->out->keep_ips = p->out->keep_condition = true;
 		return false;
 	}

@@ -49,7 +49,10 @@ void pass_event(struct assigner_pass *p, bool warning, enum assigner_reason reas
 uint64_t pass_event_hash(const struct assigner_event *e);
 /* Adds the IPAllocated Event for p->current, and a warning for each node IP. */
 void pass_event_allocated(struct assigner_pass *p);
-/* Reports whether the IPs in the status came from a pool that exists but is now invalid. */
+/*
+ * Reports whether the Service keeps its status as it is, because an IP came from a pool that is now
+ * invalid or part of an overlap, and no valid pool denies the other IP.
+ */
 bool pass_has_invalid_pool(const struct assigner_pass *p);
 /* Sorts a pair of IPs as strings, the order in which the status lists requested IPs. */
 void pass_sort_as_text(struct alloc_ips *ips);
@@ -67,8 +70,6 @@ struct alloc_ips assigner_allocated_ips(const char *message);
 bool pass_fits_families(const struct assigner_pass *p, const struct alloc_ips *ips);
 /* Describes svc to the allocator, without its history. Strings are borrowed or allocated in `a`. */
 struct alloc_service assigner_requester(const struct service *svc, struct arena *a);
-/* Returns the first status condition of this type, or NULL. */
-const struct api_condition *assigner_find_condition(const struct service *svc, const char *type);
 /*
  * Returns whether two condition messages differ. Compares as JSON: a message may quote invalid or
  * truncated UTF-8, which is stored as U+FFFD.
@@ -77,6 +78,12 @@ bool assigner_message_differs(const char *stored, const char *wanted);
 
 /* ---- IP ownership (ownership.c) ---- */
 
+/*
+ * Reports whether the Service shares an IP, and has changed its ports or other terms since they
+ * were last checked. Without a valid pool they cannot be checked, and might take another tenant's
+ * port.
+ */
+bool pass_edits_shared_ip(const struct assigner_pass *p);
 /* Returns when we assigned the IPs in the status (wall clock), or 0 if that is unknown. */
 usec_t assigner_assigned_at(const struct service *svc);
 /* Sets p->out->sharing if the Service has a sharing key, and has or keeps IPs that we assigned. */

@@ -76,7 +76,7 @@ static bool status_is_among(const struct service *svc, const struct alloc_ips *i
  */
 static bool status_is_ours(const struct service *svc)
 {
-	const struct api_condition *c = assigner_find_condition(svc, SERVICE_CONDITION_ALLOCATED);
+	const struct api_condition *c = service_find_condition(svc, SERVICE_CONDITION_ALLOCATED);
 
 	if (c && strcmp(c->status, "True") != 0)
 		return false;
@@ -89,7 +89,7 @@ static bool status_is_ours(const struct service *svc)
 
 usec_t assigner_assigned_at(const struct service *svc)
 {
-	const struct api_condition *c = assigner_find_condition(svc, SERVICE_CONDITION_ALLOCATED);
+	const struct api_condition *c = service_find_condition(svc, SERVICE_CONDITION_ALLOCATED);
 
 	return c && svc->ingress.n > 0 && status_is_ours(svc) ? c->last_transition : 0;
 }
@@ -97,7 +97,7 @@ usec_t assigner_assigned_at(const struct service *svc)
 /* Returns whether the Service may have been edited since it last could share its IPs. */
 static bool sharing_changed(const struct service *svc)
 {
-	const struct api_condition *c = assigner_find_condition(svc, ASSIGNER_SHAREABLE);
+	const struct api_condition *c = service_find_condition(svc, ASSIGNER_SHAREABLE);
 
 	if (!c)
 		return false;
@@ -108,6 +108,14 @@ static bool sharing_changed(const struct service *svc)
 	/* Truncation could hide an edit. */
 	return !terms || strlen(terms) == SHARING_TEXT_MAX ||
 	       assigner_message_differs(c->message, terms);
+}
+
+bool pass_edits_shared_ip(const struct assigner_pass *p)
+{
+	for (size_t i = 0; i < p->status.n && sharing_changed(p->svc); i++)
+		if (allocator_is_in_other_status(p->as->alloc, p->requester.key, &p->status.ip[i]))
+			return true;
+	return false;
 }
 
 /* In a conflict, the Service with the lower rank keeps the IP. */

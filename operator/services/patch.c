@@ -33,14 +33,6 @@ static bool annotation_differs(const struct service *svc, const char *key, const
 	return current && wanted ? strcmp(current, wanted) != 0 : current || wanted;
 }
 
-const struct api_condition *assigner_find_condition(const struct service *svc, const char *type)
-{
-	for (size_t i = 0; i < svc->n_conditions; i++)
-		if (strcmp(svc->conditions[i].type, type) == 0)
-			return &svc->conditions[i];
-	return NULL;
-}
-
 bool assigner_message_differs(const char *stored, const char *wanted)
 {
 	_cleanup_(buf_fini) struct buf a = {0}, b = {0};
@@ -56,7 +48,7 @@ bool assigner_message_differs(const char *stored, const char *wanted)
  */
 static bool history_differs(const struct service *svc, const struct assigner_result *r)
 {
-	const struct api_condition *current = assigner_find_condition(svc, ASSIGNER_HISTORY);
+	const struct api_condition *current = service_find_condition(svc, ASSIGNER_HISTORY);
 
 	return r->history && (strcmp(current ? current->message : "", r->history) != 0 ||
 			      (current && ingress_differs(svc, r)));
@@ -64,7 +56,7 @@ static bool history_differs(const struct service *svc, const struct assigner_res
 
 static bool sharing_differs(const struct service *svc, const struct assigner_result *r)
 {
-	const struct api_condition *current = assigner_find_condition(svc, ASSIGNER_SHAREABLE);
+	const struct api_condition *current = service_find_condition(svc, ASSIGNER_SHAREABLE);
 
 	if (current && r->sharing)
 		return assigner_message_differs(current->message, r->sharing);
@@ -74,7 +66,7 @@ static bool sharing_differs(const struct service *svc, const struct assigner_res
 static bool condition_differs(const struct service *svc, const struct assigner_result *r)
 {
 	const struct api_condition *current =
-		assigner_find_condition(svc, SERVICE_CONDITION_ALLOCATED);
+		service_find_condition(svc, SERVICE_CONDITION_ALLOCATED);
 	const struct assigner_condition *desired = &r->condition;
 
 	if (r->keep_condition)
@@ -96,7 +88,7 @@ bool assigner_conditions_differ(const struct service *svc, const struct assigner
 static json_object *shareable_json(const struct service *svc, const struct assigner_result *r,
 				   usec_t wall)
 {
-	const struct api_condition *current = assigner_find_condition(svc, ASSIGNER_SHAREABLE);
+	const struct api_condition *current = service_find_condition(svc, ASSIGNER_SHAREABLE);
 	struct api_condition c = {
 		.type = ASSIGNER_SHAREABLE,
 		.status = "True",
@@ -114,7 +106,7 @@ static json_object *conditions_json(const struct service *svc, const struct assi
 				    usec_t wall)
 {
 	const struct api_condition *current =
-		assigner_find_condition(svc, SERVICE_CONDITION_ALLOCATED);
+		service_find_condition(svc, SERVICE_CONDITION_ALLOCATED);
 	const char *status = r->condition.status ? "True" : "False";
 	bool history = history_differs(svc, r);
 	json_object *list = json_new("[]");

@@ -26,7 +26,7 @@ struct reconcile {
 	struct reconcile_spec spec;
 	struct reconcile_context ctx;
 	struct outbox outbox;
-	struct config_loader *config_loader;
+	struct config_loader loader;
 	struct status_writes *writes;
 	struct config_state *state;
 	char *settings_error; /* the errors in the MetalLB resource, or NULL */
@@ -156,7 +156,7 @@ void reconcile_changed(struct reconcile *r, enum api_kind kind, const char *key,
 			return;
 		r->nodes_dirty = true;
 		enqueue(r, PENDING_KEY);
-	} else if (config_loader_changed(r->config_loader, before, after)) {
+	} else if (config_loader_changed(before, after)) {
 		r->config_dirty = true;
 		enqueue(r, PENDING_KEY);
 	} else if (kind == API_IPADDRESSPOOL) {
@@ -248,7 +248,7 @@ static void report_errors(struct reconcile *r, usec_t wall)
 {
 	_cleanup_(json_putp) json_object *errors = json_new("[]");
 
-	json_for_each (config_loader_errors(r->config_loader), error)
+	json_for_each (r->loader.errors.errors, error)
 		json_append(errors, "%p", json_object_get(error));
 	if (r->settings_error)
 		config_state_add_error(errors, "", "", "%s", r->settings_error);
@@ -259,7 +259,8 @@ static void report_errors(struct reconcile *r, usec_t wall)
 static void apply_config(struct reconcile *r, usec_t wall)
 {
 	struct config *old;
-	bool changed = config_loader_build(r->config_loader, r->ctx.cache, &old);
+	bool changed =
+		config_loader_build(&r->loader, r->ctx.cache, wall - r->ctx.wall_offset, &old);
 
 	r->config_dirty = false;
 	report_errors(r, wall);
@@ -267,11 +268,10 @@ static void apply_config(struct reconcile *r, usec_t wall)
 	pool_status_enqueue(&r->ctx);
 	if (!changed)
 		return;
-	assigner_set_config(r->ctx.assigner, config_loader_config(r->config_loader));
+	assigner_set_config(r->ctx.assigner, r->loader.config);
 	config_free(old);
 	r->metrics.updates++;
-	log_count(r, "configuration loaded", "pools",
-		  config_loader_config(r->config_loader)->n_pools);
+	log_count(r, "configuration loaded", "pools", r->loader.config->n_pools);
 	resync_all(r, wall);
 }
 
@@ -335,10 +335,13 @@ static void next_request(void *user, const char *key, usec_t now, struct write_r
 
 	if (r->draining || !prepare(r, wall))
 		return;
-	if (strcmp(key, PENDING_KEY) == 0)
-		retry_pending(r);
-	else
+	if (strcmp(key, PENDING_KEY) != 0) {
 		reconcile_service(r, key, wall, step);
+		return;
+	}
+	retry_pending(r);
+	config_errors_tick(&r->loader.errors, now);
+	step->requeue_at = config_errors_deadline(&r->loader.errors);
 }
 
 static void done(void *user, const char *key, enum write_verb verb,
@@ -393,8 +396,8 @@ struct reconcile_metrics reconcile_metrics(const struct reconcile *r)
 {
 	struct reconcile_metrics m = r->metrics;
 
-	m.loaded = config_loader_config(r->config_loader) != NULL;
-	m.has_errors = json_length(config_loader_errors(r->config_loader)) > 0;
+	m.loaded = r->loader.config != NULL;
+	m.config_errors = r->loader.errors.errors;
 	return m;
 }
 
@@ -436,7 +439,7 @@ struct reconcile *reconcile_new(const struct reconcile_spec *spec)
 		.assigner = assigner_new(spec->lb_class),
 		.outbox = &r->outbox,
 	};
-	r->config_loader = config_loader_new(spec->backend, &r->outbox);
+	r->loader = (struct config_loader){spec->backend, {&r->outbox, spec->ns}};
 	r->writes = writes_new(&r->ctx);
 	r->state = config_state_new(&state);
 	return r;
@@ -451,7 +454,7 @@ struct reconcile *reconcile_free(struct reconcile *r)
 	writes_free(r->writes);
 	/* Free `assigner` first, because it borrows the loader's configuration. */
 	assigner_free(r->ctx.assigner);
-	config_loader_free(r->config_loader);
+	config_loader_fini(&r->loader);
 	outbox_fini(&r->outbox);
 	free(r);
 	return NULL;

@@ -68,7 +68,9 @@ struct outbox reconcile_take_outbox(struct reconcile *r);
 struct reconcile_metrics {
 	uint64_t updates, errors; /* processed and failed updates */
 	bool loaded;              /* A configuration has been loaded. */
-	bool has_errors;          /* Part of the configuration was rejected. */
+	/* The rejected objects in the form of status.errors, or NULL. Valid until the next input.
+	 */
+	struct json_object *config_errors;
 };
 /* Returns the update counts since the reconciler was created, and the configuration's state. */
 struct reconcile_metrics reconcile_metrics(const struct reconcile *r);

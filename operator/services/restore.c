@@ -83,8 +83,7 @@ static void add_status_to_history(struct assigner_pass *p)
  */
 static void add_removed_to_history(struct assigner_pass *p)
 {
-	const struct api_condition *c =
-		assigner_find_condition(p->svc, SERVICE_CONDITION_ALLOCATED);
+	const struct api_condition *c = service_find_condition(p->svc, SERVICE_CONDITION_ALLOCATED);
 
 	if (!c || strcmp(c->status, "True") != 0)
 		return;
@@ -103,7 +102,7 @@ static void add_removed_to_history(struct assigner_pass *p)
 
 void pass_load_history(struct assigner_pass *p)
 {
-	const struct api_condition *c = assigner_find_condition(p->svc, ASSIGNER_HISTORY);
+	const struct api_condition *c = service_find_condition(p->svc, ASSIGNER_HISTORY);
 	struct ip_history *h = &p->history;
 
 	if (!assigner_manages(p->as, p->svc) || !p->families_known)

@@ -206,9 +206,10 @@ static void collect_node_ips(const struct cache *cache, struct table *out)
 
 /* Returns the gateway that view_add_gateways() has selected for the VIP, or IP_NONE. */
 static struct ip gateway_of(const struct dataplane_view *v, const struct config *config,
-			    const struct ip *vip)
+			    const struct service *svc, const struct ip *vip)
 {
-	const struct config_pool *pool = v->n_gateways ? config_pool_of(config, vip) : NULL;
+	const struct config_pool *pool =
+		v->n_gateways ? config_pool_of_vip(config, svc, vip) : NULL;
 
 	for (size_t i = 0; pool && i < v->n_gateways; i++)
 		if (v->gateways[i].ip.family == vip->family &&
@@ -247,7 +248,7 @@ void view_add_vips(struct dataplane_view *v, const struct cache *cache,
 					table_find_n(&node_ips, &d->ips[i], sizeof(struct ip)),
 				.shares = d->l2.ips[i].shares,
 				.n_shares = d->l2.ips[i].n_shares,
-				.gateway = gateway_of(v, config, &d->ips[i]),
+				.gateway = gateway_of(v, config, s, &d->ips[i]),
 			};
 		}
 	}

@@ -23,14 +23,6 @@ bool changes_affect_pod(const struct pod *before, const struct pod *after)
 	       strcmp(before->node_name, after->node_name) != 0;
 }
 
-bool changes_affect_spec(const struct api_object *before, const struct api_object *after)
-{
-	return !before || !after || after->meta.generation == 0 ||
-	       before->meta.generation != after->meta.generation ||
-	       strcmp(before->meta.uid, after->meta.uid) != 0 ||
-	       !labels_equal(&before->meta.labels, &after->meta.labels);
-}
-
 bool changes_request_reelection(const struct service *before, const struct service *after,
 				const char *primary)
 {

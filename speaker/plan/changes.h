@@ -14,8 +14,6 @@
 bool changes_affect_node(const struct node *before, const struct node *after);
 /* Reports whether an update of a speaker pod affects the set of speakers. Accepts NULL. */
 bool changes_affect_pod(const struct pod *before, const struct pod *after);
-/* Reports whether the spec or labels may have changed, and not only the status. Accepts NULL. */
-bool changes_affect_spec(const struct api_object *before, const struct api_object *after);
 /*
  * Reports whether the update sets or changes the metallb.io/re-elect annotation, and the Service
  * may move the VIP. `primary` is the "namespace/name" of the Service for which the VIP's owner is

@@ -47,15 +47,19 @@ static void add_advertisement(struct key_set *set, const struct l2advertisement 
 		add_selector(set, &adv->preferred[i].preference);
 }
 
-bool label_keys_update(struct label_keys *l, const struct cache *cache)
+bool label_keys_update(struct label_keys *l, const struct cache *cache,
+		       const struct config_history *history)
 {
 	const struct kube_store *store = cache_store(cache, API_L2ADVERTISEMENT);
+	const struct config_versions *applied = &history->applied[API_L2ADVERTISEMENT];
 	const struct l2advertisement *adv;
 	struct key_set set = {{ANNOUNCE_EXCLUDE_LABEL}, 1};
 	struct strs keys;
 
 	for (size_t pos = 0; (adv = kube_store_next(store, &pos, NULL));)
 		add_advertisement(&set, adv);
+	for (size_t i = 0; i < applied->n; i++)
+		add_advertisement(&set, (const void *)applied->items[i]);
 	keys = set.n > LABEL_KEYS_MAX ? (struct strs){all_keys, 1}
 				      : (struct strs){set.items, set.n};
 	if (strs_equal(&keys, &l->keys))

@@ -25,10 +25,11 @@ struct label_keys {
 void label_keys_init(struct label_keys *l);
 void label_keys_fini(struct label_keys *l);
 /*
- * Collects the label keys from the node selectors of the cached L2Advertisements. Returns whether
- * the set of keys changed.
+ * Collects the label keys from the node selectors of the cached L2Advertisements, and of their
+ * previous versions in `history`. Returns whether the set of keys changed.
  */
-bool label_keys_update(struct label_keys *l, const struct cache *cache);
+bool label_keys_update(struct label_keys *l, const struct cache *cache,
+		       const struct config_history *history);
 /* Reports whether the cache has the Node labels for all keys. */
 bool label_keys_are_cached(const struct label_keys *l, const struct cache *cache);
 

@@ -7,8 +7,7 @@
 
 static bool overlaps_pool(const struct config *cfg, const struct prefix *subnet)
 {
-	return config_find_overlap(cfg, &(struct ip_range){subnet->ip, prefix_last(subnet)}, "") !=
-	       NULL;
+	return config_may_have_vip(cfg, &(struct ip_range){subnet->ip, prefix_last(subnet)});
 }
 
 static bool has_pool_subnet(const struct config *cfg, const struct health_node *node,
@@ -47,7 +46,7 @@ static bool may_be_best(const struct config *cfg, const struct health_node *node
 	for (size_t i = 0; i < cfg->n_spans; i++)
 		if (cfg->spans[i].range.first.family == family && cfg->spans[i].pool->n_l2advs > 0)
 			return !link_state_has_other_up(node, name, family);
-	return false;
+	return cfg->overlapping_pools.n > 0; /* The spans lack the rejected pools. */
 }
 
 /* Proxy ARP uses each local link that has a counterpart on the restarting node. */

@@ -32,7 +32,6 @@
  */
 #define BGP_CONVERGE_TIMEOUT (10 * USEC_PER_SEC)
 #define FAILOVER_MAX         (5 * USEC_PER_SEC)
-#define PASSWORDS_TIMEOUT    (1 * USEC_PER_SEC)
 /* How long to retry a failing list at startup; see awaits_hints(). */
 #define HINTS_TIMEOUT  (3 * USEC_PER_SEC)
 #define LABELS_TIMEOUT (10 * USEC_PER_SEC)
@@ -45,6 +44,7 @@ struct plan {
 	struct node_health nodes;
 	struct balance_monitor balance;
 	struct services *services;
+	struct config_history history;
 	struct config_errors config_errors;
 	const struct random_source *random;
 	bool (*list_failed)(void *user, enum api_kind kind); /* See struct plan_spec. */
@@ -58,18 +58,16 @@ struct plan {
 	bool ready;             /* latched result of plan_is_ready() */
 	bool awaits_canary;     /* plan_set_canary() is still to be called. */
 	bool awaits_sessions;   /* The cache lists this node's BGPSessions. */
-	bool config_stale;
-	bool config_unusable; /* An object has an unsupported value without a fallback. */
-	bool stop_logged;     /* See stops_rollout(). */
-	usec_t now;           /* the time of the current input */
-	usec_t due;           /* when to run the next iteration */
+	bool skips_objects;     /* An invalid object has no previous version here. */
+	bool stops_rollout;     /* the last result of stops_rollout() */
+	usec_t now;             /* the time of the current input */
+	usec_t due;             /* when to run the next iteration */
 	/*
 	 * when to stop waiting for BGP sessions that were already down before this speaker started
 	 */
 	usec_t converge_deadline;
 	usec_t hints_deadline;      /* when to stop waiting for failing lists; 0 before the sync */
 	usec_t labels_deadline;     /* when to stop waiting for Node labels; 0 if not waiting */
-	usec_t passwords_deadline;  /* when to stop waiting for BGP passwords; 0 if not waiting */
 	usec_t failure_detected_at; /* See plan_take_failover(). */
 	struct termination termination;
 	bool peers_notified; /* of the termination */
@@ -94,6 +92,12 @@ static void sessions_propagate(struct plan *p)
 	p->ctx.changes &= ~(unsigned)PLAN_STATUSES;
 }
 
+static void label_keys_refresh(struct plan *p)
+{
+	if (label_keys_update(&p->ctx.label_keys, p->ctx.cache, &p->history))
+		p->ctx.changes |= PLAN_LABELS;
+}
+
 static void config_rebuild(struct plan *p)
 {
 	const struct speaker_options *opt = p->ctx.opt;
@@ -101,6 +105,7 @@ static void config_rebuild(struct plan *p)
 		.backend = opt->backend,
 		.node = opt->node_name,
 		.secret_passthrough = opt->frrk8s_passthrough,
+		.history = &p->history,
 	};
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 	struct config_report *report;
@@ -111,10 +116,10 @@ static void config_rebuild(struct plan *p)
 	p->config_dirty = false;
 	p->updates++;
 	config_build(&objects, &options, &cfg, &report);
-	if (config_errors_update(&p->config_errors, report))
+	if (config_errors_update(&p->config_errors, report, p->now))
 		p->ctx.changes |= PLAN_ERRORS;
-	p->config_stale = report->n_errors + report->n_transient > 0;
-	p->config_unusable = report->n_unusable > 0;
+	p->skips_objects = report->n_skipped > 0;
+	label_keys_refresh(p);
 	config_report_free(report);
 	if (old && config_equal(old, cfg)) {
 		config_free(cfg);
@@ -130,22 +135,6 @@ static void config_rebuild(struct plan *p)
 	p->view = announce_view_free(p->view); /* The view points into the old configuration. */
 	p->view_dirty = p->all_dirty = true;
 	config_free(old);
-}
-
-/*
- * Reports whether the configuration rebuild must wait, for at most PASSWORDS_TIMEOUT, while the
- * operator copies the password from a newly referenced Secret. Otherwise the BGPPeer would be
- * briefly invalid and lose its session.
- */
-static bool awaits_passwords(struct plan *p)
-{
-	if (!p->ctx.cfg || !cache_awaits_passwords(p->ctx.cache)) {
-		p->passwords_deadline = 0;
-		return false;
-	}
-	if (p->passwords_deadline == 0)
-		p->passwords_deadline = p->now + PASSWORDS_TIMEOUT;
-	return waits_until(p, p->passwords_deadline);
 }
 
 /* ---- the view: the configuration combined with the eligible nodes ---- */
@@ -304,8 +293,8 @@ static bool can_elect(struct plan *p)
  */
 static bool awaits_labels(struct plan *p)
 {
-	if (p->config_dirty && label_keys_update(&p->ctx.label_keys, p->ctx.cache))
-		p->ctx.changes |= PLAN_LABELS;
+	if (p->config_dirty)
+		label_keys_refresh(p);
 	if (label_keys_are_cached(&p->ctx.label_keys, p->ctx.cache)) {
 		p->config_dirty |= p->ctx.labels_missing;
 		p->all_dirty |= p->ctx.labels_missing;
@@ -338,7 +327,7 @@ static void reconcile(struct plan *p)
 	if (!p->ctx.cfg)
 		p->ctx.ready_since = p->now;
 	node_health_publish(&p->nodes, p->now);
-	if (p->config_dirty && !labels_pending && !awaits_passwords(p))
+	if (p->config_dirty && !labels_pending)
 		config_rebuild(p);
 	if (p->view_dirty)
 		view_rebuild(p);
@@ -439,6 +428,7 @@ void plan_tick(struct plan *p, usec_t now)
 	if (health_take_interruption(p->ctx.health))
 		reannounce_all(p);
 	detail_tick(p);
+	config_errors_tick(&p->config_errors, now);
 	if (balance_tick(&p->balance, &p->ctx, now))
 		p->ctx.changes |= PLAN_FAULTS;
 	shutdown_step(p);
@@ -471,6 +461,7 @@ usec_t plan_deadline(const struct plan *p)
 		members_deadline(p->ctx.members),
 		node_health_deadline(&p->nodes),
 		node_detail_deadline(&p->ctx.detail),
+		config_errors_deadline(&p->config_errors),
 		p->balance.due,
 		serving_poll_deadline(p->ctx.serving),
 		sessions_deadline(p->ctx.sessions),
@@ -555,6 +546,25 @@ static bool status_changed(struct plan *p, const struct api_object *before,
 	return l2;
 }
 
+static bool node_changed(struct plan *p, const char *name, const struct node *before,
+			 const struct node *after)
+{
+	bool own = strcmp(name, p->ctx.opt->node_name) == 0;
+
+	if (own)
+		sessions_node_changed(p->ctx.sessions);
+	if (changes_affect_node(before, after)) {
+		p->config_dirty = p->view_dirty = true;
+		p->all_dirty |= after && !after->ready;
+		return true;
+	}
+	/* A BGPPeer can take values from this node's annotations. */
+	if (!own || labels_equal(&before->obj.meta.annotations, &after->obj.meta.annotations))
+		return false;
+	p->config_dirty = true;
+	return true;
+}
+
 static bool handle_change(struct plan *p, enum api_kind kind, const char *key, const void *before,
 			  const void *after)
 {
@@ -567,13 +577,7 @@ static bool handle_change(struct plan *p, enum api_kind kind, const char *key, c
 	case API_ENDPOINTSLICE:
 		return enqueue_services_of(p, before, after);
 	case API_NODE:
-		if (strcmp(key, p->ctx.opt->node_name) == 0)
-			sessions_node_changed(p->ctx.sessions);
-		if (!changes_affect_node(before, after))
-			return false;
-		p->config_dirty = p->view_dirty = true;
-		p->all_dirty |= after && !((const struct node *)after)->ready;
-		return true;
+		return node_changed(p, key, before, after);
 	case API_POD:
 		if (!before && strcmp(((const struct api_object *)after)->meta.name,
 				      p->ctx.opt->pod_name) == 0)
@@ -588,7 +592,7 @@ static bool handle_change(struct plan *p, enum api_kind kind, const char *key, c
 	case API_SERVICEBGPSTATUS:
 		return status_changed(p, before, after);
 	default:
-		if (!changes_affect_spec(before, after))
+		if (!api_spec_changed(before, after))
 			return false;
 		p->config_dirty = true;
 		return true;
@@ -769,8 +773,9 @@ bool plan_spreads(const struct plan *p)
 
 /*
  * Reports whether this speaker stays unready, because the speakers that the rollout would replace
- * next may still apply an object that this version cannot. Without such speakers, as after a power
- * cut or on a new node, staying unready would protect nothing.
+ * next may still apply an object that this one skips: they may have its previous version, or
+ * support its values. Without such speakers, as after a power cut or on a new node, staying unready
+ * would protect nothing.
  */
 static bool stops_rollout(struct plan *p)
 {
@@ -779,17 +784,18 @@ static bool stops_rollout(struct plan *p)
 	const struct pod *own = cache_find(p->ctx.cache, API_POD, opt->ns, opt->pod_name);
 	size_t n;
 	const struct pod *const *pods = cache_list(p->ctx.cache, API_POD, a, &n);
-
-	if (!p->config_unusable || !own || !restart_note_is_replacing(own, pods, n))
-		return false;
+	bool stops = p->skips_objects && own && restart_note_is_replacing(own, pods, n);
 	_cleanup_(buf_fini) struct buf errors = {0};
 
+	if (stops == p->stops_rollout)
+		return stops;
+	p->stops_rollout = stops;
+	p->ctx.changes |= PLAN_ERRORS;
 	config_state_format_errors(p->config_errors.errors, &errors);
-	if (!p->stop_logged)
+	if (stops)
 		outbox_log(&p->outbox, LOG_ERROR, "staying unready to stop the rollout", "error",
 			   buf_str(&errors), NULL);
-	p->stop_logged = true;
-	return true;
+	return stops;
 }
 
 bool plan_is_ready(struct plan *p, usec_t now)
@@ -805,7 +811,7 @@ bool plan_is_ready(struct plan *p, usec_t now)
 struct plan_stats plan_stats(const struct plan *p)
 {
 	return (struct plan_stats){p->updates, p->ctx.first_pass_done, p->ctx.cfg != NULL,
-				   p->config_stale};
+				   json_length(p->config_errors.errors) > 0, p->stops_rollout};
 }
 
 bool plan_next_conflict(const struct plan *p, size_t *pos, struct plan_conflict *out)
@@ -868,7 +874,7 @@ struct plan *plan_new(const struct plan_spec *spec)
 	p->ctx.sessions = sessions_new(&p->ctx, spec->router);
 	p->bfd = bfd_peers_new(&p->ctx, spec->router);
 	p->ctx.statuses = statuses_new(&p->ctx, spec->enqueue_status, spec->user);
-	p->config_errors.ctx = &p->ctx;
+	p->config_errors = (struct config_errors){&p->outbox, spec->opt->ns, spec->opt->node_name};
 	p->services = services_new(&p->ctx);
 	return p;
 }
@@ -878,6 +884,7 @@ struct plan *plan_free(struct plan *p)
 	if (!p)
 		return NULL;
 	services_free(p->services);
+	config_history_fini(&p->history);
 	config_errors_fini(&p->config_errors);
 	statuses_free(p->ctx.statuses);
 	bfd_peers_free(p->bfd);

@@ -10,11 +10,11 @@
 #ifndef SPEAKER_PLAN_PLAN_H
 #define SPEAKER_PLAN_PLAN_H
 
+#include "metallb/config_errors.h"
 #include "metallb/outbox.h"
 #include "metallb/writer.h"
 #include "speaker/health/checks.h"
 #include "speaker/plan/bfd_peers.h"
-#include "speaker/plan/config_errors.h"
 #include "speaker/plan/members.h"
 #include "speaker/plan/restart_note.h"
 #include "speaker/plan/serving.h"
@@ -142,6 +142,7 @@ struct plan_stats {
 	bool first_pass_done; /* All Services have been planned once. */
 	bool loaded;          /* A configuration has been built. */
 	bool config_stale;    /* The configuration has errors. */
+	bool stops_rollout;   /* The speaker stays unready because of those errors. */
 };
 
 /* Returns the update counter and the status of the configuration. */

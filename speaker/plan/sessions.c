@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "metallb/config_errors.h"
 #include "metallb/xalloc.h"
 #include "speaker/plan/local_peer.h"
 #include "speaker/plan/weights.h"
@@ -186,7 +187,7 @@ void sessions_event(struct sessions *s, const struct bgp_event *ev)
 	case BGP_EVENT_REJECTED:
 		outbox_log(box, LOG_ERROR, "BGP peer configuration rejected", "peer", ev->peer,
 			   "error", ev->text, NULL);
-		plan_peer_event(s->ctx, ev->peer, true, PEER_EVENT_INVALID, ev->text);
+		plan_peer_event(s->ctx, ev->peer, true, CONFIG_EVENT_INVALID, ev->text);
 		return;
 	}
 }
@@ -333,9 +334,6 @@ void sessions_config_changed(struct sessions *s, usec_t now)
 void sessions_node_changed(struct sessions *s)
 {
 	s->next_hops_dirty = true;
-	for (size_t i = 0; i < s->n_local; i++)
-		if (config_peer_is_per_node(s->local[i].spec))
-			s->resolve_at = 0;
 }
 
 void sessions_links_changed(struct sessions *s)
@@ -559,9 +557,11 @@ static struct restart_note_session *states_list(const struct sessions *s, struct
 	for (size_t i = 0; i < n_peers; i++) {
 		struct bgp_peer_status st;
 
-		if (*s->router->peers[i]->duplicate_of)
-			continue; /* The older peer has the session. */
 		bgp_peer_get_status(s->router->peers[i], &st);
+		/* The older peer has the session. A previous version may have had its own. */
+		if (*s->router->peers[i]->duplicate_of &&
+		    !strs_contains(&s->previous.peers, st.name))
+			continue;
 		list[(*n)++] = (struct restart_note_session){
 			.peer = st.name,
 			.up = st.state == BGP_ST_ESTABLISHED,

@@ -25,7 +25,7 @@ struct sessions *sessions_free(struct sessions *s); /* Accepts and returns NULL.
  * configuration is freed.
  */
 void sessions_config_changed(struct sessions *s, usec_t now);
-/* Reports a change to this node's annotations, which per-node values depend on. */
+/* Reports a change to this node's Node object. */
 void sessions_node_changed(struct sessions *s);
 /* Reports a change to this node's interfaces, addresses or default gateways. */
 void sessions_links_changed(struct sessions *s);
@@ -122,8 +122,7 @@ const struct announce_route **sessions_routes(const struct sessions *s, struct a
 enum sessions_mode sessions_get_mode(const struct sessions *s);
 
 /* The reasons that are emitted in several places. */
-#define PEER_EVENT_DOWN    "BGPSessionDown"
-#define PEER_EVENT_INVALID "ConfigurationError"
+#define PEER_EVENT_DOWN "BGPSessionDown"
 
 /* Emits an Event on a BGPPeer. The message is `text`, preceded by this node's name. */
 void plan_peer_event(const struct plan_context *ctx, const char *peer, bool warning,

@@ -8,7 +8,8 @@
 #include "speaker/plan/services.h"
 #include "speaker/plan/unannounced.h"
 
-static struct metric *announced, *announceable, *updates, *update_errors, *loaded, *config_stale;
+static struct metric *announced, *announceable, *updates, *update_errors, *loaded;
+static struct metric *config_stale, *config_invalid;
 static struct metric *blocked, *expected;
 static struct metric *failover, *peers_down;
 static struct metric *requests, *responses, *gratuitous, *dropped, *overruns, *conflicts,
@@ -46,6 +47,7 @@ void speaker_metrics_init(void)
 			    "1 once a configuration was loaded", NULL, NULL, 0);
 	config_stale = metric_new(METRIC_GAUGE, "metallb_k8s_client_config_stale_bool",
 				  "1 if any configuration object is invalid", NULL, NULL, 0);
+	config_invalid = config_errors_metric_new();
 	requests = metric_new(METRIC_COUNTER, "metallb_layer2_requests_received",
 			      "ARP requests and neighbor solicitations received for announced VIPs",
 			      ip_labels, NULL, 0);
@@ -164,6 +166,7 @@ void speaker_metrics_sync(const struct plan *plan, const char *node)
 	metric_set(updates, NULL, (double)stats.updates);
 	metric_set(loaded, NULL, stats.loaded);
 	metric_set(config_stale, NULL, stats.config_stale);
+	config_errors_metric_set(config_invalid, ctx->config_errors->errors);
 }
 
 /* ---- from the responder ---- */

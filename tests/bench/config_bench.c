@@ -96,7 +96,8 @@ static void print(const char *metric, const char *unit, double *values, size_t n
 
 static void run(const struct objects *objs, double *seconds, double *mib)
 {
-	struct config_options opt = {.backend = BACKEND_FRR};
+	static struct config_history history;
+	struct config_options opt = {.backend = BACKEND_FRR, .history = &history};
 	struct config *cfg;
 	struct config_report *report;
 	usec_t start = clock_now();

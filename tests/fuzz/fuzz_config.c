@@ -73,7 +73,8 @@ static void check(const struct config *cfg, const struct config_report *report,
 		__builtin_trap();
 	for (size_t i = 0; i < cfg->n_pools; i++)
 		if (config_find_pool(cfg, cfg->pools[i].name) != &cfg->pools[i] ||
-		    config_pool_of(cfg, &cfg->pools[i].ranges[0].range.last) != &cfg->pools[i])
+		    (!cfg->pools[i].rejected &&
+		     config_pool_of(cfg, &cfg->pools[i].ranges[0].range.last) != &cfg->pools[i]))
 			__builtin_trap();
 }
 

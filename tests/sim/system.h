@@ -427,6 +427,8 @@ struct writer_fsm *operator_writer(struct operator_sim *op, unsigned writer);
 void addresses_run(unsigned seed, bool trace);
 /* Runs hostile Services and random pool edits against the operators (system_tenants.c). */
 void tenants_run(unsigned seed, bool trace);
+/* Makes and repairs random mistakes in a working configuration (system_mistakes.c). */
+void mistakes_run(unsigned seed, bool trace);
 /* Compares the default settings with MetalLB's algorithm under random faults (system_baseline.c).
  */
 void baseline_run(unsigned first, unsigned seeds, bool trace);

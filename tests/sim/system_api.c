@@ -279,8 +279,9 @@ void api_put(struct sim *s, enum api_kind kind, struct json_object *json)
 	struct json_object *old = table_find(&s->objects, id);
 	char text[16];
 
-	json_object_object_add(meta, "generation",
-			       json_object_new_int64(old ? next_generation(old, json) : 1));
+	if (kind != API_SECRET) /* A Secret has neither a spec nor a generation. */
+		json_object_object_add(meta, "generation",
+				       json_object_new_int64(old ? next_generation(old, json) : 1));
 	if (s->on_object_change)
 		s->on_object_change(s, kind, old, json);
 

@@ -16,6 +16,7 @@
  * --speakers-only skips the simulations of the operator, and --operators-only skips the others.
  * --scenario NAME runs a scenario of system_scenarios.c instead; NAME can be "all" or "list".
  * --scenario baseline runs the comparison of system_baseline.c.
+ * --scenario mistakes runs the invalid edits of system_mistakes.c.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -985,6 +986,11 @@ int main(int argc, char **argv)
 	}
 	if (scenario && strcmp(scenario, "baseline") == 0) {
 		baseline_run(first, seeds, trace);
+		return 0;
+	}
+	if (scenario && strcmp(scenario, "mistakes") == 0) {
+		for (unsigned i = 0; i < seeds; i++)
+			mistakes_run(first + i, trace);
 		return 0;
 	}
 	if (scenario)

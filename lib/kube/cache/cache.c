@@ -11,7 +11,6 @@
 
 #include "lib/kube/cache/node_labels.h"
 #include "lib/kube/cache/store.h"
-#include "metallb/config_usable.h"
 #include "metallb/hash.h"
 #include "metallb/json.h"
 #include "metallb/passwords.h"
@@ -31,9 +30,7 @@ struct cache {
 	struct kind kinds[API_KIND_COUNT];
 	bool needs_label_watches;
 	struct node_labels labels; /* labels for no_metadata Nodes */
-	/* "Kind/key" -> the last usable version of a configuration object that is not usable now */
-	struct table last_supported;
-	bool complete; /* All required kinds have been listed. */
+	bool complete;             /* All required kinds have been listed. */
 };
 
 /* ---- the table of kinds ---- */
@@ -211,24 +208,6 @@ struct multimap_list cache_find_by_service(const struct cache *c, enum api_kind 
 
 /* ---- updates ---- */
 
-/*
- * Retains the previous version of an object that has been given an unsupported value, so that the
- * remaining processes of this version keep applying it during an upgrade.
- */
-static void update_last_supported(struct cache *c, enum api_kind kind, const char *key,
-				  struct api_object *before, const struct api_object *after)
-{
-	_cleanup_free_ char *id = xasprintf("%s/%s", api_kind_info(kind)->kind, key);
-
-	if (!before || !after || config_is_usable(after) ||
-	    strcmp(before->meta.uid, after->meta.uid) != 0) {
-		api_object_free(table_del(&c->last_supported, id));
-	} else if (config_is_usable(before)) {
-		arena_ref(before->arena);
-		table_set(&c->last_supported, id, before);
-	}
-}
-
 void cache_changed(struct cache *c, enum api_kind kind, const char *key, void *before, void *after)
 {
 	struct kind *k = &c->kinds[kind];
@@ -236,8 +215,6 @@ void cache_changed(struct cache *c, enum api_kind kind, const char *key, void *b
 
 	if (c->needs_label_watches && kind == API_NODE && node && !*node->obj.meta.uid)
 		node_labels_set(&c->labels, node, before);
-	if (kind <= API_COMMUNITY)
-		update_last_supported(c, kind, key, before, after);
 	_cleanup_free_ char *old_service = before ? cache_service_key(before) : NULL;
 	_cleanup_free_ char *new_service = after ? cache_service_key(after) : NULL;
 
@@ -486,12 +463,7 @@ static const struct secret *password_copy(const struct objects *objs)
 
 void cache_config_objects(const struct cache *c, struct arena *a, struct objects *out)
 {
-	const struct api_object **old =
-		arena_calloc(a, table_count(&c->last_supported), sizeof(*old));
-
-	*out = (struct objects){.bgp_extras = bgp_extras(c), .last_supported = old};
-	table_for_each (&c->last_supported, e)
-		old[out->n_last_supported++] = e->value;
+	*out = (struct objects){.bgp_extras = bgp_extras(c)};
 	out->pools = cache_list(c, API_IPADDRESSPOOL, a, &out->n_pools);
 	out->l2advs = cache_list(c, API_L2ADVERTISEMENT, a, &out->n_l2advs);
 	out->bgpadvs = cache_list(c, API_BGPADVERTISEMENT, a, &out->n_bgpadvs);
@@ -553,9 +525,6 @@ struct cache *cache_free(struct cache *c)
 	if (!c)
 		return NULL;
 	node_labels_fini(&c->labels);
-	table_for_each (&c->last_supported, e)
-		api_object_free(e->value);
-	table_fini(&c->last_supported);
 	for (size_t i = 0; i < API_KIND_COUNT; i++) {
 		multimap_fini(&c->kinds[i].by_service);
 		kube_store_free(c->kinds[i].store);

@@ -37,8 +37,8 @@ const struct dataplane_feature_info dataplane_features[] = {
 					      "replies do not use the return gateway"},
 };
 
-void config_state_add_error(json_object *errors, const char *kind, const char *name,
-			    const char *fmt, ...)
+json_object *config_state_add_error(json_object *errors, const char *kind, const char *name,
+				    const char *fmt, ...)
 {
 	va_list ap;
 
@@ -48,7 +48,7 @@ void config_state_add_error(json_object *errors, const char *kind, const char *n
 	va_end(ap);
 	if (strlen(message) > STATE_ERRORS_MAX)
 		message[STATE_ERRORS_MAX] = '\0';
-	json_append(errors, "{'kind'?:%s, 'name'?:%s, 'message':%s}", kind, name, message);
+	return json_append(errors, "{'kind'?:%s, 'name'?:%s, 'message':%s}", kind, name, message);
 }
 
 void config_state_format_error(json_object *error, struct buf *out)
@@ -57,6 +57,8 @@ void config_state_format_error(json_object *error, struct buf *out)
 		buf_printf(out, "%s %s: ", kube_json_str(error, "kind"),
 			   kube_json_str(error, "name"));
 	buf_add_str(out, kube_json_str(error, "message"));
+	if (json_flag(error, CONFIG_STATE_PREVIOUS))
+		buf_add_str(out, "; " CONFIG_STATE_PREVIOUS_TEXT);
 }
 
 void config_state_format_errors(json_object *errors, struct buf *out)

@@ -76,7 +76,7 @@ static void check_subnet(struct checker *ck, const struct cluster_service *servi
 			 const struct ip *ip)
 {
 	const struct cluster *cl = ck->cluster;
-	const struct config_pool *pool = config_pool_of(cl->config, ip);
+	const struct config_pool *pool = config_pool_of_vip(cl->config, service->svc, ip);
 	const struct service_status *owner = NULL;
 	const char *neighbor = find_neighbor(cl, ip);
 	enum match match = MATCH_NO_FAMILY;
@@ -91,7 +91,8 @@ static void check_subnet(struct checker *ck, const struct cluster_service *servi
 		const struct reported_health *rh = cluster_health_node(&cl->health, status->node);
 
 		routed |= status->peers.n > 0 && !service->announcements[i].down;
-		if (status->obj.kind != API_SERVICEL2STATUS || pool->n_l2advs == 0)
+		if (status->obj.kind != API_SERVICEL2STATUS ||
+		    (pool->n_l2advs == 0 && !cl->retains[API_L2ADVERTISEMENT]))
 			continue;
 		owner = status;
 		match = rh->report ? match_subnets(rh, ip) : MATCH_SUBNET;

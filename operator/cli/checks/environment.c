@@ -198,6 +198,16 @@ static const char *overlapping_pool(const struct config *config, const char *tex
 	return NULL;
 }
 
+/* Also returns true for an invalid pool, which check_config() reports. */
+static bool is_from_pool(const struct config *config, const struct service *svc, const char *text)
+{
+	const char *pools = labels_get(&svc->obj.meta.annotations, ANNOTATION_FROM_POOL);
+	struct ip ip;
+
+	return ip_parse(text, &ip) && (config_pool_of_vip(config, svc, &ip) ||
+				       (pools && config_is_from_invalid_pool(config, &ip, pools)));
+}
+
 /* Reports the IPs outside all pools that check_announced() does not cover. */
 static void report_foreign_ips(struct checker *ck)
 {
@@ -206,7 +216,7 @@ static void report_foreign_ips(struct checker *ck)
 		const struct service *svc = service->svc;
 		const char *ip = svc->ingress.n > 0 ? svc->ingress.items[0] : NULL;
 
-		if (ip && !overlapping_pool(ck->cluster->config, ip) &&
+		if (ip && !is_from_pool(ck->cluster->config, svc, ip) &&
 		    (!*ip || service->state != SERVICE_STATE_UNANNOUNCED))
 			check_report_on(
 				ck, ABOUT(.service = service->key), BAD,

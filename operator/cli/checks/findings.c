@@ -130,8 +130,13 @@ static void scope_init(struct scope *scope, const struct cluster *cl,
 		if (ip_parse(service->svc->ingress.items[i], &ip) &&
 		    config_pool_of(cl->config, &ip))
 			scope_add_pool(scope, config_pool_of(cl->config, &ip));
-	for (size_t i = 0; i < service->n_announcements; i++)
-		table_set(&scope->nodes, service->announcements[i].status->node, scope);
+	for (size_t i = 0; i < service->n_announcements; i++) {
+		const struct service_status *status = service->announcements[i].status;
+
+		table_set(&scope->nodes, status->node, scope);
+		for (size_t k = 0; k < status->peers.n; k++)
+			table_set(&scope->peers, status->peers.items[k], scope);
+	}
 	scope->announced = cluster_is_served(service);
 	scope_add_serving(scope, cl, service, false);
 	if (table_count(&scope->serving) == 0)

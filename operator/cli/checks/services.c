@@ -386,9 +386,13 @@ static void report_config_error(struct checker *ck, json_object *state, json_obj
 
 	config_state_format_error(error, &text);
 	about.label = kube_meta_str(state, "name");
-	check_report_on(ck, about, BAD,
-			"correct the resource, or provide the prerequisite, that the error names",
-			"{} reports: %s", buf_str(&text));
+	check_report_on(
+		ck, about, BAD,
+		json_flag(error, CONFIG_STATE_PREVIOUS)
+			? "correct the resource, or provide its prerequisite, before any speaker "
+			  "restarts"
+			: "correct the resource, or provide the prerequisite, that the error names",
+		"{} reports: %s", buf_str(&text));
 }
 
 /* Reports a ConfigurationState's errors, except for those of check_data_plane_features(). */

@@ -27,6 +27,7 @@ static void build_config(struct cluster *cl)
 		.backend = cl->settings.backend,
 		.ignore_references = r[FACT_BFDS].error || r[FACT_COMMUNITIES].error,
 		.secret_passthrough = cl->settings.secret_passthrough || lacks_secrets,
+		.history = cl->docs.history,
 	};
 
 	cl->nodes = cluster_list(cl, API_NODE, &cl->n_nodes);
@@ -39,13 +40,26 @@ static void build_config(struct cluster *cl)
 
 /* ---- speakers ---- */
 
-static bool is_ready_speaker(json_object *pod)
+/* Reports whether the speaker works, and is unready only on purpose. */
+static bool stops_rollout(const struct cluster *cl, json_object *pod)
+{
+	json_for_each (cl->f->results[FACT_CONFIG_STATES].value, state) {
+		json_object *error = json_find(json_at(state, "status", "errors"), "kind",
+					       CONFIG_STATE_STOPS_ROLLOUT);
+
+		if (error && json_is(error, "name", kube_meta_str(pod, "name")))
+			return true;
+	}
+	return false;
+}
+
+static bool is_ready_speaker(const struct cluster *cl, json_object *pod)
 {
 	const char *image;
 	enum workload_kind kind = workload_classify(pod, &image);
 
 	return (kind == WORKLOAD_OUR_SPEAKER || kind == WORKLOAD_METALLB_SPEAKER) &&
-	       json_true_condition(pod, "Ready");
+	       (json_true_condition(pod, "Ready") || stops_rollout(cl, pod));
 }
 
 static void find_speakers(struct cluster *cl)
@@ -57,7 +71,7 @@ static void find_speakers(struct cluster *cl)
 
 	cl->speaker_starts = arena_calloc(cl->arena, json_count(pods) + 1, sizeof(usec_t));
 	json_for_each (pods, pod) {
-		if (!is_ready_speaker(pod))
+		if (!is_ready_speaker(cl, pod))
 			continue;
 		names[n++] = json_str_at(pod, "spec", "nodeName");
 		if (clock_parse_rfc3339(kube_meta_str(pod, "creationTimestamp"),
@@ -134,10 +148,9 @@ struct cluster_service *cluster_find_service(const struct cluster *cl, const cha
 
 struct api_condition cluster_allocated_condition(const struct service *svc)
 {
-	for (size_t i = 0; i < svc->n_conditions; i++)
-		if (strcmp(svc->conditions[i].type, SERVICE_CONDITION_ALLOCATED) == 0)
-			return svc->conditions[i];
-	return (struct api_condition){.reason = "", .message = ""};
+	const struct api_condition *c = service_find_condition(svc, SERVICE_CONDITION_ALLOCATED);
+
+	return c ? *c : (struct api_condition){.reason = "", .message = ""};
 }
 
 static void add_slices(struct cluster *cl)
@@ -289,6 +302,7 @@ struct cluster *cluster_build(const struct facts *f, struct docs *docs,
 	build_config(cl);
 	find_speakers(cl);
 	cluster_health_init(&cl->health, f);
+	cluster_load_retained(cl);
 	cluster_load_sessions(cl);
 	find_services(cl);
 	add_slices(cl);
@@ -331,6 +345,7 @@ struct cluster *cluster_free(struct cluster *cl)
 	table_fini(&cl->reported);
 	table_fini(&cl->down);
 	table_fini(&cl->peer_errors);
+	table_fini(&cl->retained);
 	table_fini(&cl->node_by_name);
 	config_report_free(cl->report);
 	config_free(cl->config);

@@ -85,9 +85,13 @@ struct cluster {
 	struct table reported;    /* like `established`, for sessions in any state */
 	struct table down;        /* "PEER NODE" -> struct down_session */
 	struct table peer_errors; /* "PEER NODE" -> the speaker's item of status.errors */
-				  /* Built on demand by model/decide.c. */
-	struct table views;       /* node name -> struct announce_view */
-	struct multimap sharers;  /* IP as text -> struct cluster_service, oldest first */
+	/* "KIND NAME" -> an item of status.errors, if a speaker uses the object's previous version
+	 */
+	struct table retained;
+	bool retains[CONFIG_KIND_COUNT]; /* the kinds of those objects */
+	/* Built on demand by model/decide.c. */
+	struct table views;      /* node name -> struct announce_view */
+	struct multimap sharers; /* IP as text -> struct cluster_service, oldest first */
 	bool has_sharers;
 };
 
@@ -164,6 +168,19 @@ bool cluster_elect(struct cluster *cl, const char *node, const struct cluster_se
 		   struct arena *a, struct announce_decision *out);
 /* Returns the struct cluster_service of each Service that has the IP, oldest first. */
 struct multimap_list cluster_sharers(struct cluster *cl, const char *ip);
+
+/* ---- model/retained.c ---- */
+
+/* Fills cl->retained and cl->retains. */
+void cluster_load_retained(struct cluster *cl);
+/* Returns whether a speaker reports using the previous version of the object. */
+bool cluster_is_retained(const struct cluster *cl, enum api_kind kind, const char *name);
+/*
+ * Adds the reported announcements that may rest on a previous version to the Service's prediction
+ * (`planned`, see plan/predict.h), marked with "previousVersion". Returns whether there are any.
+ */
+bool cluster_add_retained(const struct cluster *cl, const struct cluster_service *service,
+			  json_object *planned);
 
 /* ---- model/owners.c ---- */
 

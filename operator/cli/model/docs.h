@@ -31,8 +31,9 @@ struct doc {
 struct docs {
 	struct doc *items;
 	size_t n, cap;
-	const char *ns;    /* MetalLB's namespace, the default for its resources */
-	bool has_pod_list; /* the documents include all speaker pods */
+	const char *ns;                 /* MetalLB's namespace, the default for its resources */
+	bool has_pod_list;              /* the documents include all speaker pods */
+	struct config_history *history; /* the objects that these replace; borrowed, may be NULL */
 	/* [{file, line, severity, kind, namespace, name, field, reason}]; see doc_report() */
 	json_object *findings;
 };

@@ -61,14 +61,15 @@ bool cluster_peer_carries(const struct cluster *cl, const struct service *svc, c
 static bool explain_unsent(const struct cluster *cl, const struct cluster_service *service,
 			   const struct ip *ip, struct buf *why, struct fix *fix)
 {
-	const struct config_pool *pool = config_pool_of(cl->config, ip);
+	const struct config_pool *pool = config_pool_of_vip(cl->config, service->svc, ip);
 	struct blocker found = {0};
 	const char *peer = NULL;
 
 	for (size_t i = 0; pool && i < service->n_announcements; i++) {
 		const struct service_status *status = service->announcements[i].status;
 
-		if (status->obj.kind == API_SERVICEL2STATUS && pool->n_l2advs > 0)
+		if (status->obj.kind == API_SERVICEL2STATUS &&
+		    (pool->n_l2advs > 0 || cl->retains[API_L2ADVERTISEMENT]))
 			return false;
 		for (size_t k = 0; k < status->peers.n; k++) {
 			struct blocker b =
@@ -125,6 +126,8 @@ static bool confirm_route(const struct cluster *cl, const struct cluster_service
 	json_object *nodes = kube_json_get(route, "nodes");
 	struct prefix prefix;
 
+	if (json_flag(route, "previousVersion"))
+		return true; /* The entry comes from the reports. */
 	if (!prefix_parse(text, &prefix))
 		return false;
 	for (size_t i = 0; i < json_count(nodes);) {

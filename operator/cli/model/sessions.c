@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "metallb/config_state.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/model/cluster.h"
 
@@ -78,7 +79,8 @@ static void load_peer_errors(struct cluster *cl)
 		const char *node = json_str_at(status, "health", "node");
 
 		json_for_each (kube_json_get(status, "errors"), error) {
-			if (!json_is(error, "kind", "BGPPeer"))
+			if (!json_is(error, "kind", "BGPPeer") ||
+			    json_flag(error, CONFIG_STATE_PREVIOUS))
 				continue;
 			_cleanup_free_ char *key =
 				xasprintf("%s %s", kube_json_str(error, "name"), node);
@@ -97,8 +99,10 @@ void cluster_load_sessions(struct cluster *cl)
 	for (size_t i = 0; i < n; i++) {
 		const struct bgp_session_status *status = all[i];
 		_cleanup_free_ char *key = xasprintf("%s %s", status->peer, status->node);
+		bool retained = cl->retains[API_BFDPROFILE] ||
+				cluster_is_retained(cl, API_BGPPEER, status->peer);
 
-		if (!cluster_peer_runs(cl, status->peer, status->node) ||
+		if ((!retained && !cluster_peer_runs(cl, status->peer, status->node)) ||
 		    !cluster_reports_sessions(cl, status->node))
 			continue;
 		table_set(&cl->reported, key, (void *)(uintptr_t)status);

@@ -133,7 +133,8 @@ static void explain_unselected(const struct cluster *cl, const char *pool, struc
 	for (size_t i = 0; i < cl->report->n_findings; i++) {
 		const struct config_finding *f = &cl->report->findings[i];
 
-		if (!f->obj || f->severity == FINDING_WARNING ||
+		if (f->effect != EFFECT_SKIPPED ||
+		    cluster_is_retained(cl, f->obj->kind, f->obj->meta.name) ||
 		    (f->obj->kind != API_L2ADVERTISEMENT && f->obj->kind != API_BGPADVERTISEMENT))
 			continue;
 		buf_printf(why, "; %s %s is ignored: %s: %s", api_kind_info(f->obj->kind)->kind,
@@ -151,13 +152,15 @@ const char *cluster_unannounced_ip(const struct cluster *cl, const struct cluste
 				   struct buf *why, struct fix *fix)
 {
 	const struct strs *ips = &service->svc->ingress;
-	bool known =
-		cluster_has_full_list(cl, FACT_L2ADVS) && cluster_has_full_list(cl, FACT_BGPADVS);
+	bool known = cluster_has_full_list(cl, FACT_L2ADVS) &&
+		     cluster_has_full_list(cl, FACT_BGPADVS) && table_count(&cl->retained) == 0;
 	struct ip ip;
 
 	for (size_t i = 0; known && ips->n > 1 && i < ips->n; i++) {
 		const struct config_pool *pool =
-			ip_parse(ips->items[i], &ip) ? config_pool_of(cl->config, &ip) : NULL;
+			ip_parse(ips->items[i], &ip)
+				? config_pool_of_vip(cl->config, service->svc, &ip)
+				: NULL;
 
 		if (pool && pool->n_l2advs + pool->n_bgpadvs == 0) {
 			explain_unselected(cl, pool->name, why, fix);
@@ -308,9 +311,10 @@ bool cluster_explain_unannounced(struct cluster *cl, const struct cluster_servic
 		record_reason(&eval, ANNOUNCE_NO_LOCAL_ENDPOINTS, NULL);
 	const char *uncovered = node_without_speaker(cl, service);
 
-	if (eval.unselected) {
+	if (eval.unselected && service->n_announcements == 0) {
 		explain_unselected(cl, eval.pool, why, fix);
-	} else if (eval.l2 || eval.bgp || eval.gateway || eval.rank == ARRAY_SIZE(reasons)) {
+	} else if (eval.l2 || eval.bgp || eval.gateway || service->n_announcements > 0 ||
+		   eval.rank == ARRAY_SIZE(reasons)) {
 		return explain_unreported(cl, service, &eval, why, fix);
 	} else if (reasons[eval.rank].reason == ANNOUNCE_NO_LOCAL_ENDPOINTS && uncovered) {
 		buf_printf(why,

@@ -282,7 +282,10 @@ void plan_announce(struct cluster *cl, const struct cluster_service *service, js
 		add_bgp(cl, a, &d, cl->nodes[i], out, reasons.bgp, announced);
 		add_reasons(&d, node, &reasons);
 	}
-	json_set(out, "{'unannounced':%p}", unannounced_json(ingress, announced));
+	bool retained = cluster_add_retained(cl, service, out);
+
+	json_set(out, "{'unannounced':%p}",
+		 retained ? json_new("[]") : unannounced_json(ingress, announced));
 	add_return_paths(cl->config, ingress, out);
 	if (json_count(others) == 0)
 		return;

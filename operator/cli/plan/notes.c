@@ -17,10 +17,19 @@ static void report_config(struct cluster *cl)
 	for (size_t i = 0; i < cl->report->n_findings; i++) {
 		const struct config_finding *f = &cl->report->findings[i];
 
-		doc_report(&cl->docs, table_find_n(&by_object, &f->obj, sizeof(void *)),
-			   f->severity == FINDING_ERROR ? "error" : "warning", f->field, "%s",
-			   f->message);
+		doc_report(
+			&cl->docs, table_find_n(&by_object, &f->obj, sizeof(void *)),
+			f->severity == FINDING_ERROR ? "error" : "warning", f->field, "%s%s",
+			f->message,
+			f->effect == EFFECT_PREVIOUS
+				? "; the speakers would use the previous version until they restart"
+				: "");
 	}
+	table_for_each (&cl->retained, e)
+		doc_report(
+			&cl->docs, NULL, "error", "",
+			"%s is invalid; the speakers use its previous version until they restart",
+			e->key);
 }
 
 static bool is_unadvertised(const struct cluster *cl, const struct doc *doc)
@@ -29,7 +38,7 @@ static bool is_unadvertised(const struct cluster *cl, const struct doc *doc)
 
 	if (doc->obj && doc->kind == API_IPADDRESSPOOL && strcmp(doc->ns, cl->docs.ns) == 0)
 		pool = config_find_pool(cl->config, doc->name);
-	return pool && pool->n_l2advs + pool->n_bgpadvs == 0;
+	return pool && !pool->rejected && pool->n_l2advs + pool->n_bgpadvs == 0;
 }
 
 /*
@@ -95,7 +104,8 @@ char *notes_check_annotation(const char *key)
 void notes_find(struct cluster *cl)
 {
 	report_config(cl);
-	note_pools(cl);
+	if (table_count(&cl->retained) == 0)
+		note_pools(cl);
 	for (size_t i = 0; i < cl->docs.n; i++) {
 		const struct doc *doc = &cl->docs.items[i];
 

@@ -115,7 +115,20 @@ static void print_changes(json_object *list)
 
 /* ---- the command ---- */
 
-static json_object *load(const struct cli_options *opt, char *const *paths, size_t n, bool current)
+/* Replaces the history with the configuration that is stored in the cluster. */
+static void history_load(const struct facts *f, const struct cli_options *opt,
+			 struct config_history *history)
+{
+	struct docs docs;
+
+	config_history_fini(history);
+	docs_init(&docs, f);
+	docs.history = history;
+	cluster_free(cluster_build(f, &docs, opt));
+}
+
+static json_object *load(const struct cli_options *opt, char *const *paths, size_t n, bool current,
+			 struct config_history *history)
 {
 	_cleanup_(facts_fini) struct facts facts = {.ns = opt->ns};
 	_cleanup_(docs_fini) struct docs docs = {0};
@@ -135,6 +148,9 @@ static json_object *load(const struct cli_options *opt, char *const *paths, size
 		terminal_fail(err.msg);
 		return NULL;
 	}
+	if (current && opt->cluster)
+		history_load(f, opt, history);
+	docs.history = history;
 	struct cluster *cl = cluster_build(f, &docs, opt);
 	json_object *plan = plan_build(cl, NULL, clock_wall());
 
@@ -142,13 +158,8 @@ static json_object *load(const struct cli_options *opt, char *const *paths, size
 	return plan;
 }
 
-static int show_changes(const struct cli_options *opt, json_object *plan)
+static int show_changes(const struct cli_options *opt, json_object *before, json_object *plan)
 {
-	char *paths[] = {(char *)(uintptr_t)opt->before};
-	json_object *before = load(opt, paths, 1, false);
-
-	if (!before)
-		return 2;
 	json_object *changes = changes_of(before, plan);
 	bool any = json_count(changes) > 0;
 
@@ -160,23 +171,29 @@ static int show_changes(const struct cli_options *opt, json_object *plan)
 		cli_print(changes, opt->output);
 	}
 	json_object_put(changes);
-	json_object_put(before);
 	return any;
 }
 
 int cli_plan(const struct cli_options *opt)
 {
+	_cleanup_(config_history_fini) struct config_history history = {0};
+	char *before_path = (char *)(uintptr_t)opt->before;
+	_cleanup_(json_putp) json_object *before =
+		before_path ? load(opt, &before_path, 1, false, &history) : NULL;
+
+	if (before_path && !before)
+		return 2;
 	/*
 	 * Objects in files override the cluster's objects, to preview the effect of applying the
 	 * files.
 	 */
-	json_object *plan = load(opt, opt->paths, opt->n_paths, true);
+	json_object *plan = load(opt, opt->paths, opt->n_paths, true, &history);
 	int rc = 0;
 
 	if (!plan)
 		return 2;
 	if (opt->before)
-		rc = show_changes(opt, plan);
+		rc = show_changes(opt, before, plan);
 	else if (opt->output == OUTPUT_TEXT)
 		print_plan(plan);
 	else

@@ -9,7 +9,8 @@
  *   findings: see struct docs
  *
  * Only Services that share an IP have sharesWith and electedTogether. Only BGPPeers with per-node
- * values cause session and peerErrors. No I/O.
+ * values cause session and peerErrors. An announcement with "previousVersion" comes from the
+ * speakers' reports, and has no prefix or route attributes. No I/O.
  */
 #ifndef CLI_PLAN_PREDICT_H
 #define CLI_PLAN_PREDICT_H

@@ -13,6 +13,8 @@
 #include "operator/cli/output/terminal.h"
 #include "operator/cli/plan/predict.h"
 
+#define PREVIOUS " (reported; a previous version is in use)"
+
 char *plan_layer2_text(json_object *svc)
 {
 	json_object *list = kube_json_get(svc, "layer2");
@@ -25,8 +27,9 @@ char *plan_layer2_text(json_object *svc)
 						     ? json_join(on)
 						     : xstrdup("the default interfaces");
 
-		buf_printf(&b, "%s%s by %s on %s", i ? "; " : "", kube_json_str(o, "address"),
-			   kube_json_str(o, "node"), names);
+		buf_printf(&b, "%s%s by %s on %s%s", i ? "; " : "", kube_json_str(o, "address"),
+			   kube_json_str(o, "node"), names,
+			   json_flag(o, "previousVersion") ? PREVIOUS : "");
 	}
 	return buf_steal(&b);
 }
@@ -36,6 +39,8 @@ char *plan_route_text(json_object *o)
 	_cleanup_free_ char *nodes = json_join(kube_json_get(o, "nodes"));
 	struct buf b = {0};
 
+	if (json_flag(o, "previousVersion"))
+		return xasprintf("to %s from %s" PREVIOUS, kube_json_str(o, "peer"), nodes);
 	buf_printf(&b, "%s to %s from %s", kube_json_str(o, "prefix"), kube_json_str(o, "peer"),
 		   nodes);
 	json_object_object_foreach(o, name, value)

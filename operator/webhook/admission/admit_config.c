@@ -9,7 +9,6 @@
  * loses every conflict. An error in another object denies the request only if the error is new, so
  * an existing misconfiguration does not block unrelated changes.
  */
-#include <assert.h>
 #include <string.h>
 
 #include "metallb/xalloc.h"
@@ -25,32 +24,6 @@ static void report_freep(struct config_report **r)
 	*r = config_report_free(*r);
 }
 
-/* Points to one kind's list in struct objects. */
-struct list_of {
-	const void *const **items;
-	size_t *n;
-};
-
-static struct list_of list_of(struct objects *o, enum api_kind kind)
-{
-	switch (kind) {
-	case API_IPADDRESSPOOL:
-		return (struct list_of){(void *)&o->pools, &o->n_pools};
-	case API_L2ADVERTISEMENT:
-		return (struct list_of){(void *)&o->l2advs, &o->n_l2advs};
-	case API_BGPADVERTISEMENT:
-		return (struct list_of){(void *)&o->bgpadvs, &o->n_bgpadvs};
-	case API_BGPPEER:
-		return (struct list_of){(void *)&o->peers, &o->n_peers};
-	case API_BFDPROFILE:
-		return (struct list_of){(void *)&o->bfds, &o->n_bfds};
-	case API_COMMUNITY:
-		return (struct list_of){(void *)&o->communities, &o->n_communities};
-	default:
-		return (struct list_of){NULL, NULL};
-	}
-}
-
 /* The snapshot's objects with one object added or replaced. */
 struct proposed_objects {
 	struct objects objs;
@@ -61,10 +34,9 @@ static void proposed_init(struct proposed_objects *proposed, const struct object
 			  const struct api_object *object)
 {
 	proposed->objs = *current;
-	struct list_of list = list_of(&proposed->objs, object->kind);
+	struct objects_list list = objects_list_of(&proposed->objs, object->kind);
 	size_t n = 0, n_now;
 
-	assert(list.n);
 	n_now = object->kind == API_IPADDRESSPOOL ? 0 : *list.n;
 	proposed->items = xmalloc((n_now + 1) * sizeof(*proposed->items));
 	for (size_t i = 0; i < n_now; i++) {
@@ -189,7 +161,7 @@ static void check_overlap(const struct admit_snapshot *s, const struct api_objec
 {
 	const struct config_pool *pool = cfg->n_pools > 0 ? &cfg->pools[0] : NULL;
 
-	for (size_t i = 0; pool && i < pool->n_ranges; i++) {
+	for (size_t i = 0; pool && !pool->rejected && i < pool->n_ranges; i++) {
 		const struct config_span *other =
 			config_find_overlap(s->current, &pool->ranges[i].range, pool->name);
 

@@ -1,13 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """A router beside the test cluster, and helpers that configure and observe BGP."""
 
+import base64
+import contextlib
 import ipaddress
 import json
 import threading
 
 import pytest
 
-from tests.e2e.lab import SYSTEM, pod_ready
+from tests.e2e.install.metallb_resource import WEBHOOK_CONFIGURATION
+from tests.e2e.lab import SYSTEM, pod_ready, wait_installed
 from tests.e2e.monitoring.scraping import READER, bearer, scrape
 from tests.support.bgp.routers import ASN, Frr
 
@@ -172,3 +175,40 @@ def peer_events(lab, name, *words):
 
 def label(lab, node, labels):
     lab.api.patch("Node", node.name, {"metadata": {"labels": labels}})
+
+
+def drops(frr, lab):
+    return [frr.neighbor(node.plan.ip4)["connectionsDropped"] for node in lab.cluster.nodes]
+
+
+@contextlib.contextmanager
+def no_admission(cluster):
+    """Stops the operator, which unregisters the webhook, so that invalid objects can be created."""
+    cluster.kubectl("scale", "deployment/controller", "--replicas=0", "-n", SYSTEM)
+    cluster.wait_for(lambda: not cluster.pods(SYSTEM, component="controller"), 30, "no operator")
+    cluster.wait_for(lambda: not cluster.get("ValidatingWebhookConfiguration", WEBHOOK_CONFIGURATION), 10, "no webhook")
+    try:
+        yield
+    finally:
+        cluster.kubectl("scale", "deployment/controller", "--replicas=2", "-n", SYSTEM)
+        wait_installed(cluster)
+
+
+def secret(lab, password):
+    """Creates or updates the Secret `tor`."""
+    data = {"password": base64.b64encode(password.encode()).decode()}
+    meta = {"name": "tor", "namespace": SYSTEM}
+    if lab.api.get("Secret", "tor", SYSTEM):
+        lab.api.patch("Secret", "tor", {"data": data}, SYSTEM)
+    else:
+        lab.api.create(
+            {"apiVersion": "v1", "kind": "Secret", "type": "kubernetes.io/basic-auth", "metadata": meta, "data": data}
+        )
+
+
+@pytest.fixture(name="tor_secret")
+def tor_secret_fixture(lab):
+    """Creates the Secret `tor` with the BGP password "right"."""
+    secret(lab, "right")
+    yield
+    lab.api.delete("Secret", "tor", SYSTEM)

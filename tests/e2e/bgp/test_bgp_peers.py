@@ -1,50 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """One invalid or unreachable BGPPeer must not affect other sessions, restarts or rollouts."""
 
-import base64
 import contextlib
 
-import pytest
-
 from tests.e2e.bgp.bgp_lab import (  # noqa: F401
-    ESTABLISHED, POOL4, host_prefix, paths, peer, peer_events, replace_speaker, router_fixture, serve, speakers, state,
-    statuses, wait_sessions,
+    ESTABLISHED, POOL4, drops, host_prefix, no_admission, paths, peer, peer_events, replace_speaker, router_fixture, secret, serve,
+    speakers, state, statuses, tor_secret_fixture, wait_sessions,
 )
-from tests.e2e.install.metallb_resource import WEBHOOK_CONFIGURATION, speakers_rolled_out
-from tests.e2e.lab import SYSTEM, wait_installed
-
-
-@contextlib.contextmanager
-def no_admission(cluster):
-    """Stops the operator, which unregisters the webhook, so that invalid objects can be created."""
-    cluster.kubectl("scale", "deployment/controller", "--replicas=0", "-n", SYSTEM)
-    cluster.wait_for(lambda: not cluster.pods(SYSTEM, component="controller"), 30, "no operator")
-    cluster.wait_for(lambda: not cluster.get("ValidatingWebhookConfiguration", WEBHOOK_CONFIGURATION), 10, "no webhook")
-    try:
-        yield
-    finally:
-        cluster.kubectl("scale", "deployment/controller", "--replicas=2", "-n", SYSTEM)
-        wait_installed(cluster)
-
-
-def secret(lab, password):
-    """Creates or updates the Secret `tor`."""
-    data = {"password": base64.b64encode(password.encode()).decode()}
-    meta = {"name": "tor", "namespace": SYSTEM}
-    if lab.api.get("Secret", "tor", SYSTEM):
-        lab.api.patch("Secret", "tor", {"data": data}, SYSTEM)
-    else:
-        lab.api.create(
-            {"apiVersion": "v1", "kind": "Secret", "type": "kubernetes.io/basic-auth", "metadata": meta, "data": data}
-        )
-
-
-@pytest.fixture
-def tor_secret(lab):
-    """Creates the Secret `tor` with the BGP password "right"."""
-    secret(lab, "right")
-    yield
-    lab.api.delete("Secret", "tor", SYSTEM)
+from tests.e2e.install.metallb_resource import speakers_rolled_out
+from tests.e2e.lab import SYSTEM
 
 
 def summaries(lab):
@@ -72,10 +36,6 @@ def wait_reported(lab, name, *words):
     lab.wait(in_all, 15, f"{name} in all ConfigurationStates")
 
 
-def drops(frr, lab):
-    return [frr.neighbor(node.plan.ip4)["connectionsDropped"] for node in lab.cluster.nodes]
-
-
 def test_invalid_peer_affects_only_its_own_session(lab, router, tor_secret):
     good, with_md5 = router(families="4"), router(families="4", machine="guarded", password="right")
     peer(lab, good.machine.ip4, "good", connectTime="1s")
@@ -85,12 +45,9 @@ def test_invalid_peer_affects_only_its_own_session(lab, router, tor_secret):
     wait_sessions(lab, with_md5)
     lab.wait(lambda: len(statuses(lab)) == 3, 10, "a ServiceBGPStatus for each node")
 
-    # An invalid password closes only the sessions of the BGPPeer "guarded".
+    # With an invalid password, the BGPPeer "guarded" keeps its sessions until a speaker restarts.
     secret(lab, "x" * 81)
-    wait_reported(lab, "guarded", "spec.passwordSecret", "80 bytes")
-    for node in lab.cluster.nodes:
-        lab.wait(lambda target=node: state(with_md5, target) != ESTABLISHED, 10, f"no session with {node.name}")
-    lab.wait(lambda: all(item["status"]["peers"] == ["good"] for item in statuses(lab).values()), 10, "one peer left")
+    wait_reported(lab, "guarded", "spec.passwordSecret", "80 bytes", "previous version")
 
     # Two more invalid peers bypass admission. A restarted speaker still establishes the valid session.
     with no_admission(lab.cluster):
@@ -100,16 +57,17 @@ def test_invalid_peer_affects_only_its_own_session(lab, router, tor_secret):
         wait_reported(lab, "two-families", "spec.sourceAddress")
     replace_speaker(lab.cluster, lab.cluster.nodes[0])
     assert state(good, lab.cluster.nodes[0]) == ESTABLISHED
+    assert [state(with_md5, node) == ESTABLISHED for node in lab.cluster.nodes] == [False, True, True]
     assert len(paths(good, host_prefix(address))) == 3
 
     # Other peers can still be changed, and fixing the password restores the session.
     peer(lab, "192.0.2.2", "late")
     lab.wait(lambda: all("late" in item["status"]["peers"] for item in statuses(lab).values()), 10, "the added peer")
     lab.api.delete("BGPPeer", "late", SYSTEM)
-    lab.wait(lambda: all(item["status"]["peers"] == ["good"] for item in statuses(lab).values()), 10, "removal of the peer")
+    lab.wait(lambda: all("late" not in item["status"]["peers"] for item in statuses(lab).values()), 10, "removal of the peer")
     secret(lab, "right")
     wait_sessions(lab, with_md5)
-    assert drops(good, lab) == [1, 0, 0]
+    assert drops(good, lab) == drops(with_md5, lab) == [1, 0, 0]
 
 
 def restart_all(cluster):

@@ -3,6 +3,7 @@
 
 import contextlib
 import re
+import signal
 import time
 
 import pytest
@@ -126,10 +127,14 @@ def test_documented_example(lab, racks):
     frr.wait(prefix, node1)
     assert frr.router.neighbor(frr.source(node1))["connectionsDropped"] == dropped
 
-    # The router deletes the routes of a node without a value, in spite of graceful restart.
+    # A node that loses a value keeps its session until its speaker restarts.
     label(lab, node1, {TOR_ASN: None})
     error = f"spec.peerASNFrom: the Node has no label {TOR_ASN}"
-    frr.wait(prefix)
+    wait_output(lab, ["doctor"], 1, f"BGPPeer racks: {error}; the previous version is in use")
+    wait_output(lab, why, 0, f"to racks from {node1.name} (reported")
+    frr.wait(prefix, node1)
+    assert frr.router.neighbor(frr.source(node1))["connectionsDropped"] == dropped
+    lab.cluster.signal_container(lab.speaker(node1.name), signal.SIGKILL)
     status = {"establishedSessions": 2, "totalSessions": 3,
               "nodeErrors": [{"node": node1.name, "reason": "InvalidNodeValue", "message": error}]}
     lab.wait(lambda: lab.api.get("BGPPeer", "racks", SYSTEM).get("status") == status, TIMEOUT, "the BGPPeer's status")

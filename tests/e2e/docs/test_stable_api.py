@@ -126,10 +126,10 @@ def product():
         "control plane VIP configuration": literals("lib/config/static_config.c"),
         "annotations and labels": set(re.findall(r"metallb\.io/[\w-]+|metallb\.universe\.tf\b", everywhere)),
         "operator Events and conditions": literals(*operator, "include"),
-        "speaker Events and conditions": literals("speaker", "!speaker/static"),
+        "speaker Events and conditions": literals("speaker", "!speaker/static", "include/metallb/config_errors.h"),
         "ConfigurationState reasons": literals("lib/kube/write/config_state.c"),
-        "operator metrics": metrics("operator metrics", *operator),
-        "speaker metrics": metrics("speaker metrics", "speaker"),
+        "operator metrics": metrics("operator metrics", *operator, "lib/kube"),
+        "speaker metrics": metrics("speaker metrics", "speaker", "lib/kube"),
         "alerts": set(re.findall(r"- alert: (\w+)", (ROOT / "config/monitoring/prometheus_rule.yaml").read_text())),
     }
 

@@ -3,6 +3,7 @@
 `kubectl apply`, and deletion without Helm. tests/kubeadm covers upgrades and rollbacks under a real kubelet.
 """
 
+import contextlib
 import difflib
 import json
 import re
@@ -22,6 +23,7 @@ from tests.e2e.lab import SYSTEM
 from tests.e2e.security.tokens import Token
 from tests.helm import chart, metallb
 from tests.kubeadm import docs
+from tests.support.bgp.routers import Frr
 
 pytestmark = [pytest.mark.full, chart.requires_helm()]
 
@@ -305,6 +307,30 @@ def test_lease_is_never_created_without_its_owner(cluster, operator):
     revoke_permissions()
     shell(cluster, docs.commands("how-to/upgrade", "Uninstall with Helm")[0])
     cluster.wait_for(lambda: not lease() and not cluster.pods(SYSTEM), 60, "the deletion of the Lease and the pods")
+
+
+def test_replacing_the_roles_drops_no_bgp_session(cluster):
+    """The speakers' copy of the passwords is garbage collected with the operator's ClusterRole."""
+    def passwords():
+        return cluster.get("Secret", "metallb-speaker-passwords", SYSTEM)
+
+    def sessions():
+        return [(n.get("bgpState"), n.get("connectionsDropped")) for n in (frr.neighbor(node.plan.ip4) for node in cluster.nodes)]
+
+    shell(cluster, f"helm install metallb config/helm -n {SYSTEM} --create-namespace --wait")
+    machine, undisturbed = cluster.client("router"), [("Established", 0)] * len(cluster.nodes)
+    neighbors = [{"address": node.plan.ip4, "local": machine.ip4, "asn": 1, "families": "4", "password": "a"} for node in cluster.nodes]
+    with contextlib.closing(Frr(machine.ns, neighbors, asn=2)) as frr:
+        frr.start()
+        add_peer_with_password(cluster)
+        cluster.api.patch("BGPPeer", "tor", {"spec": {"peerAddress": machine.ip4, "nodeSelectors": None}}, SYSTEM)
+        cluster.wait_for(lambda: sessions() == undisturbed, 60, "the sessions")
+        cluster.kubectl("delete", "clusterrole", "metallb:controller")
+        cluster.wait_for(lambda: not passwords(), 60, "garbage collection")
+        time.sleep(3)
+        shell(cluster, f"helm upgrade metallb config/helm -n {SYSTEM} --wait")
+        cluster.wait_for(passwords, 90, "a new copy of the password")
+        assert sessions() == undisturbed
 
 
 def test_upgrade_by_server_side_apply_and_by_set_image(cluster):

@@ -283,13 +283,14 @@ def referenced_metrics(tmp_path):
 def test_referenced_metrics_are_exported(accounts, tmp_path):
     cluster = accounts.cluster
     auth = bearer(accounts, "scraper")
-    # Some series exist only with a pool, an announced Service or a BGP peer.
+    # Some series exist only with a pool, an announced Service, a BGP peer or an invalid object.
     accounts.pool()
     accounts.l2()
     accounts.backend("web", replicas=1)
     accounts.service("web")
     accounts.wait_single_owner(accounts.wait_addresses("web")[0])
     accounts.custom("BGPPeer", "nobody", {"myASN": 1, "peerASN": 2, "peerAddress": "192.0.2.1"}, "v1beta2")
+    accounts.custom("BGPAdvertisement", "invalid", {"communities": ["undefined"]})
 
     def served():
         found = set()

@@ -262,6 +262,17 @@ tests:
           - {labels: '{alertname="MetalLBBGPSessionDown"}', value: 19}
           - {labels: '{alertname="MetalLBStaleConfig"}', value: 19}
           - {labels: '{alertname="MetalLBConfigNotLoaded"}', value: 19}
+  - name: an invalid object is named
+    interval: 1m
+    input_series:
+      - {series: 'metallb_k8s_client_config_stale_bool{job="metallb",pod="a"}', values: '1x5'}
+      - {series: 'metallb_k8s_client_config_invalid_object{job="metallb",pod="a",kind="BGPPeer",name="tor"}', values: '1x5'}
+    alert_rule_test:
+      - alertname: MetalLBStaleConfig
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: metallb, pod: a, kind: BGPPeer, name: tor}
+            exp_annotations: {message: "metallb on a has had a stale configuration for more than 1 minute: BGPPeer tor is invalid"}
   - name: a speaker cannot be scraped, also after its replacement; another is replaced normally
     interval: 30s
     input_series:

@@ -271,7 +271,8 @@ static void config_describe(const struct config *cfg, struct buf *out)
 {
 	for (size_t i = 0; i < cfg->n_pools; i++) {
 		assert_ptr_equal(config_find_pool(cfg, cfg->pools[i].name), &cfg->pools[i]);
-		pool_describe(&cfg->pools[i], out);
+		if (!cfg->pools[i].rejected)
+			pool_describe(&cfg->pools[i], out);
 	}
 	for (size_t i = 0; i < cfg->n_l2advs; i++)
 		l2adv_describe(cfg->l2advs[i], out);

@@ -46,6 +46,7 @@ static void sample_init(struct sample *s)
 		.cfg = {.pools = &s->pool,
 			1,
 			{0},
+			{0},
 			&s->peer,
 			1,
 			&s->bfd,
@@ -84,9 +85,10 @@ static void test_config(void **state)
 	(void)state;
 #define T struct config
 	CHECK(&b.cfg, EQUAL, SKIP(arena, "storage"), F(backend), SKIP(pools, "below"), F(n_pools),
-	      NAMES(invalid_pools), SKIP(peers, "below"), F(n_peers), SKIP(bfds, "below"),
-	      F(n_bfds), FIELD_TO(T, l2advs, &l2), F(n_l2advs), FIELD_TO(T, bgpadvs, &bgp),
-	      F(n_bgpadvs), STR(bgp_extras), SKIP(spans, "derived"), SKIP(n_spans, "derived"));
+	      NAMES(invalid_pools), NAMES(overlapping_pools), SKIP(peers, "below"), F(n_peers),
+	      SKIP(bfds, "below"), F(n_bfds), FIELD_TO(T, l2advs, &l2), F(n_l2advs),
+	      FIELD_TO(T, bgpadvs, &bgp), F(n_bgpadvs), STR(bgp_extras), SKIP(spans, "derived"),
+	      SKIP(n_spans, "derived"));
 #undef T
 #define T struct config_pool
 	CHECK(&b.pool, EQUAL, STR(name), FIELD_TO(T, labels, {label, 1}),
@@ -94,9 +96,9 @@ static void test_config(void **state)
 	      FIELD_TO(T, avoid, &(struct ip_range){.last = ip_of("::1")}), F(n_avoid),
 	      FIELD_TO(T, return_gateways[0], {&(struct ip){IP_V4}, 1}),
 	      FIELD_TO(T, return_gateways[1], {&(struct ip){IP_V6}, 1}), F(auto_assign),
-	      F(avoid_buggy_ips), F(has_allocation), F(priority), F(restricts_namespaces),
-	      NAMES(namespaces), SELECT(service_selectors), FIELD_TO(T, l2advs, &l2), F(n_l2advs),
-	      FIELD_TO(T, bgpadvs, &bgp), F(n_bgpadvs));
+	      F(avoid_buggy_ips), F(rejected), F(has_allocation), F(priority),
+	      F(restricts_namespaces), NAMES(namespaces), SELECT(service_selectors),
+	      FIELD_TO(T, l2advs, &l2), F(n_l2advs), FIELD_TO(T, bgpadvs, &bgp), F(n_bgpadvs));
 #undef T
 #define T struct config_peer
 	CHECK(&b.peer, EQUAL, STR(name), F(my_asn), F(peer_asn), F(local_asn), STR(dynamic_asn),
@@ -106,8 +108,8 @@ static void test_config(void **state)
 	      F(password_from_secret), STR(bfd_profile), STR(vrf), F(graceful_restart),
 	      F(ebgp_multihop), F(disable_mp), F(dual_stack), STR(from[0].key),
 	      F(from[0].annotation), STR(from[1].key), F(from[1].annotation), STR(from[2].key),
-	      F(from[2].annotation), STR(from[3].key), F(from[3].annotation), F(gateway_family),
-	      F(age_rank));
+	      F(from[2].annotation), STR(from[3].key), F(from[3].annotation), F(resolved),
+	      F(gateway_family), F(age_rank));
 #undef T
 #define T struct config_bfd
 	CHECK(&b.bfd, EQUAL, STR(name), F(receive_interval), F(transmit_interval),

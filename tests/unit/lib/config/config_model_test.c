@@ -244,7 +244,7 @@ static void test_overlaps_of_many_pools(void **state)
 			for (size_t i = 0; i < objs.n_pools; i++)
 				ranges_assign(pools[i], owners, cases[k].ips, cases[k].width);
 			build();
-			assert_int_equal(cfg->n_pools + report->n_errors, objs.n_pools);
+			assert_int_equal(cfg->n_spans / 2 + report->n_errors, objs.n_pools);
 			expect_owners(owners, cases[k].ips);
 		}
 }

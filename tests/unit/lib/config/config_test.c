@@ -507,7 +507,7 @@ static void invalid_objects_are_isolated(void **state)
 	add(&f, V1, "BGPAdvertisement", "good", "{\"ipAddressPools\":[\"good\",\"late\"]}");
 	build(&f);
 	assert_int_equal(f.report->n_errors, 3);
-	assert_int_equal(f.cfg->n_pools, 1);
+	assert_int_equal(f.cfg->n_spans, 1);
 	assert_string_equal(f.cfg->pools[0].name, "good");
 	assert_int_equal(f.cfg->pools[0].n_bgpadvs, 1);
 	assert_string_equal(f.cfg->pools[0].bgpadvs[0]->name, "good");
@@ -515,8 +515,8 @@ static void invalid_objects_are_isolated(void **state)
 	f.report = config_report_free(f.report);
 	f.opt.newest = f.items[API_IPADDRESSPOOL][1];
 	build(&f);
-	assert_non_null(config_find_pool(f.cfg, "late"));
-	assert_null(config_find_pool(f.cfg, "good"));
+	assert_false(config_find_pool(f.cfg, "late")->rejected);
+	assert_true(config_find_pool(f.cfg, "good")->rejected);
 	clear(&f);
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Stored values that a later version has added, as after a rollback: decoding, the report, the
- * cache's last supported version, and the decision to stop a rollout.
+ * previous version, and the decision to stop a rollout.
  */
 #include <inttypes.h>
 #include <string.h>
@@ -170,23 +170,24 @@ static void test_updates(void **state)
 	static const struct {
 		const char *uid, *spec; /* NULL deletes the object */
 		int prepend;            /* as applied; -1 if the object is left out */
-		size_t errors, unusable;
+		size_t errors, skipped;
 	} steps[] = {
 		{"a", "aggregationLength: 0", -1, 1, 1},
 		{"a", "asPathPrepend: 20, linkBandwidth: Later", 10, 2, 0},
 		{"a", "asPathPrepend: 1", 1, 0, 0},
-		{"a", "asPathPrepend: 2, localPref: -1", 1, 1, 1},
-		{"a", "asPathPrepend: 3, nodeSelectors: " UNKNOWN_OPERATOR, 1, 1, 1},
+		{"a", "asPathPrepend: 2, localPref: -1", 1, 1, 0},
+		{"a", "asPathPrepend: 3, nodeSelectors: " UNKNOWN_OPERATOR, 1, 1, 0},
 		{"a", "asPathPrepend: 4", 4, 0, 0},
-		{"a", "localPref: -1", 4, 1, 1},
+		{"a", "localPref: -1", 4, 1, 0},
 		{"b", "localPref: -1", -1, 1, 1},
 		{"b", "asPathPrepend: 5", 5, 0, 0},
-		{"b", "localPref: -1", 5, 1, 1},
+		{"b", "localPref: -1", 5, 1, 0},
 		{"b", NULL, -1, 0, 0},
 		{"b", "localPref: -1", -1, 1, 1},
 		/* The object does not concern this node. */
 		{"b", "localPref: -1, nodeSelectors: [{matchLabels: {a: b}}]", -1, 0, 0},
 	};
+	_cleanup_(config_history_fini) struct config_history history = {0};
 	struct cache *cache = cache_new(&(struct cache_spec){0});
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 
@@ -202,13 +203,14 @@ static void test_updates(void **state)
 		else
 			cache_remove(cache, API_BGPADVERTISEMENT, "ns/x");
 		cache_config_objects(cache, a, &objs);
-		config_build(&objs, &(struct config_options){.node = "node1"}, &cfg, &report);
+		config_build(&objs, &(struct config_options){.node = "node1", .history = &history},
+			     &cfg, &report);
 		int prepend = cfg->n_bgpadvs ? cfg->bgpadvs[0]->attrs.as_path_prepend : -1;
 
 		if (prepend != steps[i].prepend || report->n_errors != steps[i].errors ||
-		    report->n_unusable != steps[i].unusable)
-			fail_msg("step %zu: prepend %d, %zu errors, %zu unusable", i, prepend,
-				 report->n_errors, report->n_unusable);
+		    report->n_skipped != steps[i].skipped)
+			fail_msg("step %zu: prepend %d, %zu errors, %zu skipped", i, prepend,
+				 report->n_errors, report->n_skipped);
 		config_report_free(report);
 		config_free(cfg);
 	}
@@ -230,6 +232,7 @@ static void test_pool_keeps_its_last_valid_addresses(void **state)
 		{"addresses: [dhcp], autoAssign: Later", "192.0.2.0/25", 1},
 		{"addresses: [192.0.2.0/27]", "192.0.2.0/27", 0},
 	};
+	_cleanup_(config_history_fini) struct config_history history = {0};
 	struct cache *cache = cache_new(&(struct cache_spec){0});
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 
@@ -242,9 +245,10 @@ static void test_pool_keeps_its_last_valid_addresses(void **state)
 		cache_put(cache, stored(API_IPADDRESSPOOL, "a",
 					arena_printf(a, "spec: {%s}", steps[i].spec)));
 		cache_config_objects(cache, a, &objs);
-		config_build(&objs, &(struct config_options){.node = "node1"}, &cfg, &report);
+		config_build(&objs, &(struct config_options){.node = "node1", .history = &history},
+			     &cfg, &report);
 		assert_int_equal(report->n_errors, steps[i].errors);
-		assert_int_equal(report->n_unusable, steps[i].errors);
+		assert_int_equal(report->n_skipped, steps[i].applied == NULL);
 		assert_int_equal(cfg->n_pools, steps[i].applied != NULL);
 		if (steps[i].applied)
 			assert_string_equal(cfg->pools[0].ranges[0].text, steps[i].applied);
@@ -264,21 +268,20 @@ static void test_values_beyond_the_schema(void **state)
 	static const struct {
 		enum api_kind kind;
 		const char *spec;
-		size_t unusable;
 	} cases[] = {
-		{API_BGPPEER, PEER "holdTime: 1s", 1},
-		{API_BGPPEER, PEER "connectTime: 500ms", 1},
-		{API_BGPPEER, "myASN: 1, peerASN: 2, peerAddress: tor.example.org", 1},
-		{API_BGPPEER, "myASN: 1, peerASN: 2, peerAddressFrom: {later: x}", 1},
-		{API_IPADDRESSPOOL, "addresses: [dhcp]", 1},
-		{API_IPADDRESSPOOL, "addresses: [192.0.2.0/25], returnGateways: [auto]", 1},
-		{API_BGPADVERTISEMENT, "aggregationLength: 33", 1},
-		{API_BGPADVERTISEMENT, "communities: ['target:1:2']", 1},
-		{API_COMMUNITY, "communities: [{name: a, value: 'target:1:2'}]", 1},
-		/* The speakers of every version lack these objects. */
-		{API_BGPPEER, PEER "bfdProfile: missing", 0},
-		{API_BGPPEER, PEER "passwordSecret: {name: missing}", 0},
-		{API_BGPADVERTISEMENT, "communities: [missing]", 0},
+		{API_BGPPEER, PEER "holdTime: 1s"},
+		{API_BGPPEER, PEER "connectTime: 500ms"},
+		{API_BGPPEER, "myASN: 1, peerASN: 2, peerAddress: tor.example.org"},
+		{API_BGPPEER, "myASN: 1, peerASN: 2, peerAddressFrom: {later: x}"},
+		{API_IPADDRESSPOOL, "addresses: [dhcp]"},
+		{API_IPADDRESSPOOL, "addresses: [192.0.2.0/25], returnGateways: [auto]"},
+		{API_BGPADVERTISEMENT, "aggregationLength: 33"},
+		{API_BGPADVERTISEMENT, "communities: ['target:1:2']"},
+		{API_COMMUNITY, "communities: [{name: a, value: 'target:1:2'}]"},
+		/* The running speakers may have a previous version of these objects. */
+		{API_BGPPEER, PEER "bfdProfile: missing"},
+		{API_BGPPEER, PEER "passwordSecret: {name: missing}"},
+		{API_BGPADVERTISEMENT, "communities: [missing]"},
 	};
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 
@@ -293,9 +296,8 @@ static void test_values_beyond_the_schema(void **state)
 			  stored(cases[i].kind, "a", arena_printf(a, "spec: {%s}", cases[i].spec)));
 		cache_config_objects(cache, a, &objs);
 		config_build(&objs, &(struct config_options){.node = "node1"}, &cfg, &report);
-		if (report->n_errors + report->n_transient != 1 ||
-		    report->n_unusable != cases[i].unusable)
-			fail_msg("%s: %zu unusable", cases[i].spec, report->n_unusable);
+		if (report->n_errors + report->n_transient != 1 || report->n_skipped != 1)
+			fail_msg("%s: %zu skipped", cases[i].spec, report->n_skipped);
 		config_report_free(report);
 		config_free(cfg);
 		cache_free(cache);

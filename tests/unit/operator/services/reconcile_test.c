@@ -511,7 +511,7 @@ static void test_invalid_pool(void **ctx)
 		put_pool(lab, i, "nonsense", 0);
 		run(lab, 100 * MS);
 		expect(&lab->patches, "");
-		assert_true(reconcile_metrics(lab->reconcile).has_errors);
+		assert_true(json_length(reconcile_metrics(lab->reconcile).config_errors) > 0);
 	}
 	put_service(lab, "b", "");
 	run(lab, 100 * MS);
@@ -519,7 +519,7 @@ static void test_invalid_pool(void **ctx)
 	put_pool(lab, 4, "198.51.100.1/32", 0);
 	/* The operator times out waiting for the watch to deliver its write to Service "a". */
 	run(lab, 6 * S);
-	assert_false(reconcile_metrics(lab->reconcile).has_errors);
+	assert_false(json_length(reconcile_metrics(lab->reconcile).config_errors) > 0);
 	assert_non_null(
 		strstr(buf_str(&lab->patches), "a: 198.51.100.1 ConfigurationChanged Allocated; "));
 	lab_free(lab);

@@ -269,17 +269,17 @@ static void test_pool_status(void **state)
 	const struct cache_subscription kind = {.kind = API_IPADDRESSPOOL};
 	struct cache *cache = cache_new(&(struct cache_spec){&kind, 1, false, ignore_change});
 	struct outbox outbox = {0};
-	struct config_loader *loader = config_loader_new(BACKEND_NATIVE, &outbox);
+	struct config_loader loader = {BACKEND_NATIVE, {&outbox, "ns"}};
 	struct reconcile_context ctx = {&(struct reconcile_spec){.ns = "ns"}, cache,
 					assigner_new("")};
 
 	(void)state;
 	cache_put(cache, &pool->obj);
-	assert_true(config_loader_build(loader, cache, &(struct config *){NULL}));
-	assigner_set_config(ctx.assigner, config_loader_config(loader));
+	assert_true(config_loader_build(&loader, cache, 0, &(struct config *){NULL}));
+	assigner_set_config(ctx.assigner, loader.config);
 	FIELDS_CHECK(pool, fields, pool_status_is_current(&ctx));
 	assigner_free(ctx.assigner);
-	config_loader_free(loader);
+	config_loader_fini(&loader);
 	outbox_fini(&outbox);
 	cache_free(cache);
 	json_object_put(json);
@@ -295,7 +295,7 @@ static void test_configuration_update(void **state)
 		FIELD_TO(T, uid, "11"),
 		FIELD_IGNORED(T, resource_version, "also changes with the status"),
 		FIELD(T, generation),
-		FIELD_IGNORED(T, labels, "only advertisements select pools by label"),
+		FIELD_TO(T, labels, {&label, 1}),
 		FIELD_IGNORED(T, annotations, "not part of the configuration"),
 		FIELD_IGNORED(T, created, "changes only with the UID"),
 		FIELD_IGNORED(T, deleting, "a pool applies until it is deleted"),
@@ -313,17 +313,15 @@ static void test_configuration_update(void **state)
 	};
 #undef T
 	struct api_object a = {API_IPADDRESSPOOL, "", {"p", .uid = "1", .generation = 2}}, b = a;
-	struct config_loader *loader = config_loader_new(BACKEND_NATIVE, NULL);
 
 	(void)state;
-	FIELDS_CHECK(&b.meta, pool, !config_loader_changed(loader, &a, &b));
+	FIELDS_CHECK(&b.meta, pool, !config_loader_changed(&a, &b));
 	a.meta.generation = b.meta.generation = 0; /* unknown */
-	assert_true(config_loader_changed(loader, &a, &b));
+	assert_true(config_loader_changed(&a, &b));
 	a.kind = b.kind = API_NAMESPACE;
-	FIELDS_CHECK(&b.meta, namespace, !config_loader_changed(loader, &a, &b));
-	assert_true(config_loader_changed(loader, NULL, &b));
-	assert_true(config_loader_changed(loader, &a, NULL));
-	config_loader_free(loader);
+	FIELDS_CHECK(&b.meta, namespace, !config_loader_changed(&a, &b));
+	assert_true(config_loader_changed(NULL, &b));
+	assert_true(config_loader_changed(&a, NULL));
 }
 
 static void on_enqueue(void *user, enum reconcile_target target, const char *key)

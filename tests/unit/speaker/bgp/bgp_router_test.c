@@ -194,6 +194,7 @@ static void test_every_field_reaches_the_session(void **state)
 		FIELD_IGNORED(PEER, disable_mp, "deprecated"),
 		FIELD(PEER, dual_stack),
 		FIELD_SKIPPED(PEER, from, "resolved to the addresses and ASNs"),
+		FIELD_IGNORED(PEER, resolved, "describes the addresses and ASNs"),
 		FIELD_TO(PEER, gateway_family, IP_V6),
 		FIELD_IGNORED(PEER, age_rank, "decides between equal sessions"),
 	};

@@ -136,10 +136,10 @@ static void test_spec_update(void **state)
 	};
 
 	(void)state;
-	FIELDS_CHECK(&b.meta, fields, !changes_affect_spec(&a, &b));
-	assert_true(changes_affect_spec(NULL, &a) && changes_affect_spec(&a, NULL));
+	FIELDS_CHECK(&b.meta, fields, !api_spec_changed(&a, &b));
+	assert_true(api_spec_changed(NULL, &a) && api_spec_changed(&a, NULL));
 	a.meta.generation = 0; /* Secrets and ConfigMaps have no generation. */
-	assert_true(changes_affect_spec(&a, &a));
+	assert_true(api_spec_changed(&a, &a));
 }
 
 #define IGNORED(member) FIELD_IGNORED(struct service, member, "does not select the VIP's rules")

@@ -672,6 +672,7 @@ static void test_peers(void **ctx)
 	assert_non_null(
 		strstr(json_object_to_json_string(plan_context(lab->plan)->config_errors->errors),
 		       "spec.holdTime"));
+	run(lab, CONFIG_EVENT_DELAY);
 	expect_event(lab, "ConfigurationError " NS "/bad");
 	assert_true(plan_take_changes(lab->plan) & PLAN_PEERS);
 	/* The speaker is not Ready until the session is established or the wait times out. */
@@ -1020,8 +1021,6 @@ static void test_peer_values_from_the_node(void **ctx)
 	static const struct {
 		const char *labels, *tor, *session;
 	} cases[] = {
-		{"'my':'1','peer':'4294967295'", "10.0.0.1", "10.0.0.1% 10.0.0.9 1 4294967295"},
-		{"'my':'1','peer':'4294967295'", "10.0.0.2", "10.0.0.2% 10.0.0.9 1 4294967295"},
 		{"'my':'1'", "10.0.0.1", "spec.peerASNFrom: the Node has no label peer"},
 		{"'my':'','peer':'2'", "10.0.0.1", NO_ASN("")},
 		{"'my':'0','peer':'2'", "10.0.0.1", NO_ASN("0")},
@@ -1040,6 +1039,10 @@ static void test_peer_values_from_the_node(void **ctx)
 		{"'my':'2','peer':'2'", "10.0.0.1",
 		 "spec.peerASNFrom: the Node's label peer is \"2\": spec.ebgpMultiHop: cannot be "
 		 "used with iBGP (peerASN equals myASN)"},
+		{"'my':'1','peer':'4294967295'", "10.0.0.1", "10.0.0.1% 10.0.0.9 1 4294967295"},
+		{"'my':'1','peer':'4294967295'", "10.0.0.2", "10.0.0.2% 10.0.0.9 1 4294967295"},
+		/* Once the peer has worked, a mistake changes nothing. */
+		{"'my':'2'", "10.0.0.1", "10.0.0.2% 10.0.0.9 1 4294967295"},
 		{"'my':'3','peer':'2'", "10.0.0.1", "10.0.0.1% 10.0.0.9 3 2"},
 	};
 	struct lab *lab = lab_new();

@@ -1,0 +1,518 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * An object that becomes invalid keeps working as it last did. Each test starts from a working
+ * configuration with every kind, as the speaker on node "n1" builds it.
+ *
+ * An edit is "KIND NAME MEMBERS". The members are in YAML's flow style, and replace those of the
+ * spec, or the labels, annotations, type or data. An edit without members deletes the object.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/api/schema.h"
+#include "metallb/json.h"
+#include "metallb/yaml.h"
+#include "tests/unit/support/cache_fill.h"
+#include "tests/unit/support/helpers.h"
+
+#define BAD_SELECTOR "[{matchExpressions: [{key: a, operator: In}]}]"
+#define OTHER_NODES  "nodeSelectors: [{matchLabels: {rack: other}}]"
+#define PEER         "myASN: 1, peerASN: 2, "
+
+/* Oldest first. */
+static const char *const working[] = {
+	"Node n1 labels: {rack: a, asn: '3'}, annotations: {tor: 192.0.2.3}",
+	"Secret a type: kubernetes.io/basic-auth, data: {password: b25l}",
+	"IPAddressPool a addresses: [10.0.1.0/24], labels: {x: a}",
+	"IPAddressPool b addresses: [10.0.2.0/24], labels: {z: b}",
+	"IPAddressPool six addresses: ['fd00::/64']",
+	"L2Advertisement a ipAddressPools: [a], nodeSelectors: [{matchLabels: {rack: a}}]",
+	"Community a communities: [{name: one, value: '1:1'}]",
+	"Community b communities: [{name: two, value: '2:2'}]",
+	"BFDProfile a receiveInterval: 100",
+	"BFDProfile echo echoMode: true",
+	"BGPPeer a myASN: 1, peerASN: 2, peerAddress: 192.0.2.1, bfdProfile: a, passwordSecret: "
+	"{name: a}",
+	"BGPPeer b myASN: 1, peerASN: 2, peerAddress: 192.0.2.2, bfdProfile: echo",
+	"BGPPeer c myASN: 1, peerASNFrom: {nodeLabel: asn}, peerAddressFrom: {nodeAnnotation: tor}",
+	"BGPAdvertisement a ipAddressPoolSelectors: [{matchLabels: {x: a}}], communities: [one], "
+	"aggregationLength: 24",
+	"BGPAdvertisement b ipAddressPoolSelectors: [{matchLabels: {z: b}}], communities: [two], "
+	"aggregationLength: 24, localPref: 2",
+	"BGPAdvertisement six ipAddressPools: [six], peers: [a]",
+};
+
+static const struct mistake {
+	const char *edit;
+	const char
+		*reported; /* the object that uses its previous version; NULL for the edited one */
+} mistakes[] = {
+	/* values */
+	{"IPAddressPool a addresses: []"},
+	{"IPAddressPool a addresses: [10.0.1.0/33]"},
+	{"IPAddressPool a avoidAddresses: [x]"},
+	{"IPAddressPool a returnGateways: [x]"},
+	{"IPAddressPool a serviceAllocation: {namespaces: [x, x]}"},
+	{"IPAddressPool a serviceAllocation: {namespaceSelectors: " BAD_SELECTOR "}"},
+	{"IPAddressPool a serviceAllocation: {serviceSelectors: " BAD_SELECTOR "}"},
+	{"L2Advertisement a ipAddressPools: [b, b]"},
+	{"L2Advertisement a ipAddressPoolSelectors: " BAD_SELECTOR},
+	{"L2Advertisement a nodeSelectors: " BAD_SELECTOR},
+	{"L2Advertisement a serviceSelectors: " BAD_SELECTOR},
+	{"L2Advertisement a preferredNodeSelectors: [{weight: 0, preference: {}}]"},
+	{"BGPAdvertisement a aggregationLength: 33"},
+	{"BGPAdvertisement a aggregationLengthV6: 129"},
+	{"BGPAdvertisement a communities: ['1:65536']"},
+	{"BGPAdvertisement a peers: [b, b]"},
+	{"BGPAdvertisement a ipAddressPools: [b, b]"},
+	{"BGPAdvertisement a ipAddressPoolSelectors: " BAD_SELECTOR},
+	{"BGPAdvertisement a nodeSelectors: " BAD_SELECTOR},
+	{"BGPAdvertisement a serviceSelectors: [{}]"},
+	{"BGPPeer a myASN: 0"},
+	{"BGPPeer a dynamicASN: external"},
+	{"BGPPeer a peerASN: 1, ebgpMultiHop: true"},
+	{"BGPPeer a peerAddress: 192.0.2"},
+	{"BGPPeer a interface: eth0"},
+	{"BGPPeer a sourceAddress: 'fd00::1'"},
+	{"BGPPeer a routerID: x"},
+	{"BGPPeer a holdTime: 1s"},
+	{"BGPPeer a holdTime: 9s, keepaliveTime: 10s"},
+	{"BGPPeer a connectTime: 1ms"},
+	{"BGPPeer a password: x"},
+	{"BGPPeer a nodeSelectors: " BAD_SELECTOR},
+	{"BFDProfile a detectMultiplier: 1"},
+	{"Community a communities: [{name: one, value: x}]"},
+	/* An invalid edit does not deselect the node either. */
+	{"BGPPeer a holdTime: 1s, " OTHER_NODES},
+	{"BGPPeer a peerPort: -1, " OTHER_NODES},
+	{"BGPAdvertisement a communities: [x], " OTHER_NODES},
+	/* references */
+	{"BGPPeer a bfdProfile: typo"},
+	{"BGPPeer a passwordSecret: {name: typo}"},
+	{"BGPPeer b passwordSecret: {name: typo}"},
+	{"BGPPeer c peerASNFrom: {nodeLabel: typo}"},
+	{"BGPAdvertisement a communities: [one, no-export]"},
+	{"Secret a", "BGPPeer a"},
+	{"Secret a type: Opaque", "BGPPeer a"},
+	{"Secret a data: {passwd: b25l}", "BGPPeer a"},
+	{"Secret a data: {password: ''}", "BGPPeer a"},
+	{"Secret a data: {password: AA==}", "BGPPeer a"},
+	{"BFDProfile a", "BGPPeer a"},
+	{"Community a", "BGPAdvertisement a"},
+	{"Community a communities: [{name: uno, value: '1:1'}]", "BGPAdvertisement a"},
+	{"Node n1 labels: {rack: a}", "BGPPeer c"},
+	{"Node n1 annotations: {tor: x}", "BGPPeer c"},
+	/* conflicts, which the edited object loses even if it is the older one */
+	{"IPAddressPool a addresses: [10.0.1.0/24, 10.0.1.0/24]"},
+	{"IPAddressPool a addresses: [10.0.1.0/24, 10.0.2.9/32]"},
+	{"IPAddressPool a addresses: [10.0.2.0/24]"},
+	{"IPAddressPool b addresses: [10.0.0.0/16]"},
+	{"Community a communities: [{name: one, value: '1:1'}, {name: two, value: '3:3'}]"},
+	{"BGPPeer a peerAddress: 192.0.2.2"},
+	{"BGPPeer b peerAddress: 192.0.2.1"},
+	{"BGPAdvertisement a ipAddressPools: [b]"},
+	{"BGPAdvertisement b ipAddressPools: [a]"},
+	/* conflicts between kinds: aggregates, and BFD echo mode with IPv6 */
+	{"BGPAdvertisement a aggregationLength: 23"},
+	{"BGPPeer a bfdProfile: echo"},
+};
+
+/* These edits apply, and the object that they make invalid keeps working. */
+static const struct mistake side_effects[] = {
+	{"IPAddressPool a addresses: [10.0.1.0/25]", "BGPAdvertisement a"},
+	{"IPAddressPool new addresses: [10.0.9.0/28], labels: {x: a}", "BGPAdvertisement a"},
+	{"IPAddressPool a labels: {x: a, z: b}", "BGPAdvertisement b"},
+	{"IPAddressPool b labels: {x: a, z: b}", "BGPAdvertisement b"},
+	{"BFDProfile a echoMode: true", "BGPPeer a"},
+	{"BGPAdvertisement six peers: [a, b]", "BGPPeer b"},
+	{"BGPAdvertisement new ipAddressPools: [six]", "BGPPeer b"},
+	{"IPAddressPool a addresses: [10.0.1.0/24, 'fd01::/64']", "BGPPeer b"},
+};
+
+static struct site {
+	json_object *stored; /* "KIND NAME" -> the object */
+	int version;
+	struct cache *cache;
+	struct config_history history;
+	struct config *original;
+	const struct config *cfg; /* of the last build */
+	struct config_report *report;
+} site;
+
+/* ---- edits ---- */
+
+static enum api_kind kind_of(const char *name)
+{
+	enum api_kind kind = 0;
+
+	while (strcmp(api_kind_info(kind)->kind, name) != 0)
+		assert_true(++kind < API_KIND_COUNT);
+	return kind;
+}
+
+static void members_set(json_object *obj, enum api_kind kind, const char *text)
+{
+	_cleanup_free_ char *yaml = xasprintf("{%s}", text);
+	_cleanup_(json_putp) json_object *members = yaml_parse_one(yaml, strlen(yaml), NULL);
+
+	assert_non_null(members);
+	json_object_object_foreach(members, key, value)
+	{
+		bool is_meta = strcmp(key, "labels") == 0 || strcmp(key, "annotations") == 0;
+		json_object *parent = json_child(obj, is_meta ? "metadata" : "spec", "{}");
+
+		json_object_object_add(kind == API_SECRET ? obj : parent, key,
+				       json_object_get(value));
+	}
+}
+
+/* Stores an edit without building the configuration. `replace` first clears the spec. */
+static void store(const char *edit, bool replace)
+{
+	char kind_name[32], name[16], uid[16];
+	int end;
+
+	assert_int_equal(sscanf(edit, "%31s %15s%n", kind_name, name, &end), 2);
+	_cleanup_free_ char *id = xstrndup(edit, (size_t)end);
+	enum api_kind kind = kind_of(kind_name);
+
+	if (!edit[end]) {
+		json_object_object_del(site.stored, id);
+		cache_remove(site.cache, kind, name);
+		return;
+	}
+	snprintf(uid, sizeof(uid), "%d", ++site.version);
+	if (!kube_json_get(site.stored, id))
+		json_set(site.stored, "{%s:{'metadata':{'name':%s, 'uid':%s}}}", id, name, uid);
+	json_object *json = kube_json_get(site.stored, id);
+
+	if (replace)
+		json_object_object_del(json, "spec");
+	members_set(json, kind, edit + end);
+	struct api_object *obj = api_decode_stored(kind, json, NULL);
+
+	assert_non_null(obj);
+	obj->meta.generation = site.version;
+	obj->meta.created = atoi(obj->meta.uid);
+	cache_put(site.cache, obj);
+}
+
+static struct config *build_with(struct config_history *history)
+{
+	_cleanup_(arena_freep) struct arena *a = arena_new();
+	struct objects objs;
+	struct config *cfg;
+
+	config_report_free(site.report);
+	cache_config_objects(site.cache, a, &objs);
+	config_build(&objs, &(struct config_options){.node = "n1", .history = history}, &cfg,
+		     &site.report);
+	return cfg;
+}
+
+static void build(void)
+{
+	config_free(build_with(&site.history));
+	site.cfg = site.history.cfg;
+}
+
+static void edit(const char *text)
+{
+	store(text, false);
+	build();
+}
+
+static void repair(void)
+{
+	store("IPAddressPool new", false);
+	store("BGPAdvertisement new", false);
+	for (size_t i = 0; i < ARRAY_SIZE(working); i++)
+		store(working[i], true);
+	build();
+	assert_int_equal(site.report->n_findings, 0);
+	assert_true(!site.original || config_equal(site.original, site.cfg));
+}
+
+static int setup(void **state)
+{
+	(void)state;
+	site = (struct site){.stored = json_new("{}"), .cache = cache_new(&(struct cache_spec){0})};
+	repair();
+	site.original = build_with(NULL);
+	return 0;
+}
+
+static int teardown(void **state)
+{
+	(void)state;
+	config_report_free(site.report);
+	config_free(site.original);
+	config_history_fini(&site.history);
+	cache_free(site.cache);
+	json_object_put(site.stored);
+	return 0;
+}
+
+/* ---- checks ---- */
+
+/* Reports whether there is such a finding about the object that `text` starts with. */
+static bool is_reported(const char *text, enum finding_effect effect)
+{
+	char kind[32], name[16];
+
+	assert_int_equal(sscanf(text, "%31s %15s", kind, name), 2);
+	for (size_t i = 0; i < site.report->n_findings; i++) {
+		const struct config_finding *f = &site.report->findings[i];
+
+		if (f->obj == cache_find(site.cache, kind_of(kind), NULL, name) &&
+		    f->effect == effect)
+			return true;
+	}
+	return false;
+}
+
+static void expect_harmless(const struct mistake *m)
+{
+	store(m->edit, false);
+	/* The previous version must outlast the build that first falls back to it. */
+	for (int i = 0; i < 3; i++) {
+		build();
+		struct config applied = *site.cfg;
+
+		applied.invalid_pools = applied.overlapping_pools = (struct strs){0};
+		if (!config_equal(site.original, &applied))
+			fail_msg("%s: the configuration has changed", m->edit);
+		if (!is_reported(m->reported ? m->reported : m->edit, EFFECT_PREVIOUS))
+			fail_msg("%s: the previous version is not reported", m->edit);
+	}
+	repair();
+}
+
+/* ---- tests ---- */
+
+static void test_each_mistake(void **state)
+{
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(mistakes); i++)
+		expect_harmless(&mistakes[i]);
+}
+
+static void test_each_side_effect(void **state)
+{
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(side_effects); i++) {
+		edit(side_effects[i].edit);
+		build();
+		assert_true(is_reported(side_effects[i].reported, EFFECT_PREVIOUS));
+		assert_false(config_equal(site.original, site.cfg));
+		assert_int_equal(site.cfg->n_peers, 3);
+		for (const struct config_pool *p = site.cfg->pools; p < site.cfg->pools + 2; p++) {
+			assert_int_equal(p->n_bgpadvs, 1);
+			assert_string_equal(p->bgpadvs[0]->name, p->name);
+		}
+		repair();
+	}
+}
+
+static const struct shape *spec_of(enum api_kind kind)
+{
+	const struct field *f = schema_shape(kind, "")->fields;
+
+	while (strcmp(f->name, "spec") != 0)
+		f++;
+	return f->shape;
+}
+
+/* Takes the fields from the schema, so that a new field is covered too. */
+static void test_each_field_with_another_type(void **state)
+{
+	size_t n = 0;
+
+	(void)state;
+	for (enum api_kind kind = 0; kind < CONFIG_KIND_COUNT; kind++) {
+		const struct shape *spec = spec_of(kind);
+
+		for (const struct field *f = spec->fields; f < spec->fields + spec->n_fields; f++) {
+			_cleanup_free_ char *text =
+				xasprintf("%s a %s: %s", api_kind_info(kind)->kind, f->name,
+					  f->type == FT_BOOL ? "x" : "true");
+
+			store(text, false);
+			/* A field with a fallback leaves the object valid; see unsupported_test.c.
+			 */
+			if (api_is_usable(cache_find(site.cache, kind, NULL, "a"))) {
+				repair();
+				continue;
+			}
+			expect_harmless(&(struct mistake){text});
+			n++;
+		}
+	}
+	assert_true(n > 50);
+}
+
+/* Two mistakes can add up to a valid change, but no object may get lost or lose a protection. */
+static void test_mistakes_pile_up(void **state)
+{
+	unsigned seed = 1;
+
+	(void)state;
+	for (int i = 1; i <= 1000; i++) {
+		store(mistakes[(size_t)rand_r(&seed) % ARRAY_SIZE(mistakes)].edit, false);
+		if (i % 3 == 0)
+			store(side_effects[(size_t)rand_r(&seed) % ARRAY_SIZE(side_effects)].edit,
+			      false);
+		if (rand_r(&seed) % 3)
+			build();
+		assert_true(site.cfg->n_pools >= 3 && site.cfg->n_bgpadvs >= 3);
+		assert_true(site.cfg->n_l2advs == 1 && site.cfg->n_peers == 3);
+		assert_string_equal(site.cfg->peers[0].password, "one");
+		assert_non_null(config_find_bfd(site.cfg, site.cfg->peers[0].bfd_profile));
+		assert_true(site.cfg->peers[2].resolved);
+		assert_int_equal(site.cfg->bgpadvs[0]->attrs.n_communities, 1);
+		if (i % 8 == 0)
+			repair();
+	}
+}
+
+static void test_other_edits_apply(void **state)
+{
+	(void)state;
+	edit("BGPPeer a peerPort: 1, holdTime: 1s");
+	edit("Secret a data: {password: dHdv}");
+	edit("BFDProfile a receiveInterval: 200");
+	store("BFDProfile echo detectMultiplier: 1", false);
+	edit("BGPPeer b peerPort: 2");
+	assert_int_equal(site.report->n_findings, 2);
+	assert_int_equal(site.cfg->peers[0].port, 179);
+	assert_string_equal(site.cfg->peers[0].password, "two");
+	assert_int_equal(config_find_bfd(site.cfg, "a")->receive_interval, 200);
+	assert_int_equal(site.cfg->peers[1].port, 2);
+
+	edit("BGPAdvertisement a communities: [no-export]");
+	edit("Community a communities: [{name: one, value: '7:7'}]");
+	edit("IPAddressPool new addresses: [10.0.9.0/24], labels: {x: a}");
+	assert_int_equal(config_find_pool(site.cfg, "new")->bgpadvs[0]->attrs.communities[0].v[0],
+			 7);
+
+	edit("BGPPeer b " OTHER_NODES);
+	edit("BGPAdvertisement b " OTHER_NODES);
+	assert_true(site.cfg->n_peers == 2 && site.cfg->n_bgpadvs == 2);
+	assert_int_equal(config_find_pool(site.cfg, "b")->n_bgpadvs, 0);
+}
+
+static void test_edits_that_are_valid_together_apply(void **state)
+{
+	(void)state;
+	edit("IPAddressPool a addresses: [10.0.2.0/24]");
+	edit("IPAddressPool b addresses: [10.0.1.0/24]");
+	assert_int_equal(site.report->n_findings, 0);
+	assert_string_equal(site.cfg->spans[0].pool->name, "b");
+}
+
+static void test_previous_version_keeps_its_addresses(void **state)
+{
+	(void)state;
+	edit("IPAddressPool b addresses: [x]");
+	edit("IPAddressPool a addresses: [10.0.0.0/16]");
+	assert_true(is_reported("IPAddressPool a", EFFECT_PREVIOUS));
+	assert_int_equal(site.cfg->n_spans, 3);
+}
+
+static void test_deletions_take_effect(void **state)
+{
+	static const char *const ids[] = {"IPAddressPool a", "L2Advertisement a",
+					  "BGPAdvertisement a", "BGPPeer a"};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(ids); i++) {
+		_cleanup_free_ char *mistake =
+			xasprintf("%s addresses: [x], nodeSelectors: " BAD_SELECTOR, ids[i]);
+
+		edit(mistake);
+		assert_true(is_reported(ids[i], EFFECT_PREVIOUS));
+		/* No build sees the object's absence. */
+		store(ids[i], false);
+		edit(mistake);
+		assert_true(is_reported(ids[i], EFFECT_SKIPPED));
+	}
+	assert_true(site.cfg->n_pools == 2 && site.cfg->n_l2advs == 0);
+	assert_true(site.cfg->n_bgpadvs == 2 && site.cfg->n_peers == 2);
+}
+
+static void test_new_objects_cannot_use_deleted_references(void **state)
+{
+	(void)state;
+	edit("Secret a");
+	edit("BFDProfile a");
+	edit("Community a");
+	edit("BGPPeer d " PEER "peerAddress: 192.0.2.4, passwordSecret: {name: a}");
+	edit("BGPPeer e " PEER "peerAddress: 192.0.2.5, bfdProfile: a");
+	edit("BGPAdvertisement new communities: [one], ipAddressPools: [a]");
+	assert_int_equal(site.report->n_skipped, 3);
+	assert_true(config_equal(site.original, site.cfg));
+}
+
+/* Returns the pool that announces a VIP from the pool `from`, or "". */
+static const char *pool_of_vip(const char *vip, const char *from)
+{
+	_cleanup_free_ char *message =
+		xasprintf("fd00::1 from pool six, %s from pool %s; more", vip, from);
+	const struct api_condition c = {SERVICE_CONDITION_ALLOCATED, "True", "", message};
+	const struct kv forged = {ANNOTATION_FROM_POOL, "b"};
+	const struct service svc = {
+		.obj.meta.annotations = {&forged, 1}, .conditions = &c, .n_conditions = 1};
+	struct ip ip = ip_of(vip);
+	const struct config_pool *pool = config_pool_of_vip(site.cfg, &svc, &ip);
+
+	return pool && pool->n_bgpadvs > 0 ? pool->name : "";
+}
+
+static void test_overlap_after_a_restart(void **state)
+{
+	static const char *const overlaps[] = {
+		"IPAddressPool a addresses: [10.0.0.0/22]",
+		"IPAddressPool b addresses: [10.0.0.0/22]",
+		"IPAddressPool a addresses: [10.0.2.0/24]",
+		"IPAddressPool b addresses: [10.0.1.0/24]",
+		"IPAddressPool b addresses: [10.0.2.0/24, 10.0.2.0/23]",
+		"IPAddressPool a addresses: [10.0.1.0/24, 10.0.2.9/32]",
+		"IPAddressPool b addresses: [10.0.2.0/24, 10.0.1.9/32]",
+		"IPAddressPool new addresses: [10.0.0.0/8], labels: {x: a}",
+		/* If this pool were valid, it would invalidate advertisements and a peer. */
+		"IPAddressPool new addresses: [10.0.1.1/32], labels: {x: a}",
+		"IPAddressPool new addresses: [10.0.1.0/24, 'fd01::/64'], labels: {x: a, z: b}",
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(overlaps); i++) {
+		config_history_fini(&site.history);
+		edit(overlaps[i]);
+		build();
+		assert_true(site.report->n_errors == 1 && site.report->n_skipped == 0);
+		assert_string_equal(pool_of_vip("10.0.1.1", "a"), "a");
+		assert_string_equal(pool_of_vip("10.0.2.1", "b"), "b");
+		assert_string_equal(pool_of_vip("10.9.9.9", "deleted"), "");
+		assert_string_equal(pool_of_vip("10.9.9.9", "six"), "");
+		repair();
+	}
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+	const struct CMUnitTest tests[] = {
+		TEST(test_each_mistake),
+		TEST(test_each_side_effect),
+		TEST(test_each_field_with_another_type),
+		TEST(test_mistakes_pile_up),
+		TEST(test_other_edits_apply),
+		TEST(test_edits_that_are_valid_together_apply),
+		TEST(test_previous_version_keeps_its_addresses),
+		TEST(test_deletions_take_effect),
+		TEST(test_new_objects_cannot_use_deleted_references),
+		TEST(test_overlap_after_a_restart),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
