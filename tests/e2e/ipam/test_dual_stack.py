@@ -32,17 +32,24 @@ def status_nodes(lab, name="web"):
 
 
 def test_one_advertisement_for_all(lab):
-    """With either ipFamilyPolicy, one node owns both VIPs and has one status object."""
+    """One node owns both VIPs and has one status object. Only RequireDualStack combines two pools."""
     two_pools(lab)
     lab.l2()
-    for policy in ("PreferDualStack", "RequireDualStack"):
-        name = policy.lower()
-        lab.backend(name)
-        lab.service(name, ipFamilyPolicy=policy)
-        v4, v6 = wait_both(lab, name)
-        owner = lab.wait_single_owner(v4)
-        assert lab.wait_single_owner(v6) == owner
-        lab.wait(lambda n=name: status_nodes(lab, n) == [owner.name], 5, "one status object")
+    lab.backend("web")
+    lab.service("web", ipFamilyPolicy="RequireDualStack")
+    lab.service("prefer", ipFamilyPolicy="PreferDualStack")
+    v4, v6 = wait_both(lab, "web")
+    owner = lab.wait_single_owner(v4)
+    assert lab.wait_single_owner(v6) == owner
+    lab.wait(lambda: status_nodes(lab) == [owner.name], 5, "one status object")
+    assert len(lab.addresses("prefer")) == 1
+
+
+def test_internal_service_gets_no_public_ip(lab):
+    lab.pool("internal", ["10.9.0.10/32"], serviceAllocation={"namespaces": [lab.namespace]})
+    lab.pool("public")
+    lab.service("web", ipFamilyPolicy="PreferDualStack")
+    assert lab.wait(lambda: lab.addresses("web"), 30, "an IP") == ["10.9.0.10"]
 
 
 def test_different_nodes(lab):
