@@ -26,6 +26,7 @@ struct service_state {
 	bool split;
 	bool has_endpoints;        /* as of the last reconciliation */
 	usec_t first_announcement; /* See struct vip_input. */
+	struct ip last_vips[2];    /* by IP family; kept while the status lacks the VIP */
 	/* By protocol, how many VIPs the log and the nodeAssigned Event have named as announced. */
 	size_t n_reported[2];
 	struct unannounced unannounced;
@@ -462,15 +463,24 @@ static void vips_sync(struct services *s, const char *key, const struct service 
 
 /*
  * Delays the first layer 2 announcement if the Service has a new VIP or its first endpoint. The
- * wait is fixed, because no proxy reports when it has the rule for a VIP.
+ * wait is fixed, because no proxy reports when it has the rule for a VIP. A VIP that returns is not
+ * new, or another controller that keeps removing it would keep it silent.
  */
 static void first_announcement_update(struct services *s, const char *key,
 				      const struct announce_decision *d, usec_t now)
 {
 	const struct applied_decision *old = table_find(&s->ctx->decisions, key);
 	struct service_state *state = state_of(s, key);
-	bool was_announceable = old && decision_same_ips(&old->d, d) && state->has_endpoints;
+	bool was_announceable = state->has_endpoints;
+	size_t at;
 
+	for (size_t i = 0; i < d->n_ips; i++) {
+		struct ip *last = &state->last_vips[ip_family_index(d->ips[i].family)];
+
+		was_announceable &= ip_eq(last, &d->ips[i]) ||
+				    (old && decision_find_ip(&old->d, &d->ips[i], &at));
+		*last = d->ips[i];
+	}
 	state->has_endpoints = d->counts->n_serving > 0;
 	if (s->ctx->first_pass_done && state->has_endpoints && !was_announceable)
 		state->first_announcement = now + RULES_WAIT;

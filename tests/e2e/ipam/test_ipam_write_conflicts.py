@@ -3,6 +3,10 @@
 
 import time
 
+import pytest
+
+from tests.cluster import traffic
+
 FROM_POOL = "metallb.io/ip-allocated-from-pool"
 EDITS = 100  # more than the burst of reverts that the writer tolerates
 
@@ -55,6 +59,22 @@ def test_status_overwritten_during_a_rollout_is_not_a_conflict(lab):
         patch(lab, "/status", {"status": {"loadBalancer": {"ingress": None}}})
         assert lab.wait_addresses("web") == ips
         assert not lab.events("web", "ChangeReverted")
+
+
+@pytest.mark.parametrize("policy", ["Cluster", "Local"])
+def test_vips_that_keep_being_removed_get_replies(lab, policy):
+    """Cilium clears the status of Services without a class at this pace, once it has an IP pool."""
+    lab.pool()
+    lab.l2()
+    lab.backend("web")
+    lab.service("web", ipFamilyPolicy="RequireDualStack", externalTrafficPolicy=policy)
+    v4, v6 = lab.wait_addresses("web", 2)
+    lab.wait_single_owner(v4)
+    with traffic.ArpProbe(lab.cluster.client(), [v4], 0.1) as arp, traffic.NdpProbe(lab.cluster.client(), [v6], 0.1) as ndp:
+        for _ in range(12):
+            patch(lab, "/status", {"status": {"loadBalancer": {"ingress": None}}})
+            time.sleep(0.6)
+    assert len(arp.replies[v4]) > 36 and len(ndp.replies[v6]) > 36
 
 
 def test_a_burst_of_edits_is_not_a_conflict(lab):
