@@ -16,6 +16,7 @@
 #include "operator/ipam/request.h"
 #include "operator/services/config_loader.h"
 #include "operator/services/pool_status.h"
+#include "operator/services/write_conflicts.h"
 #include "operator/services/writes.h"
 
 #define WRITES_MAX 64u /* concurrent Service status writes */
@@ -28,6 +29,7 @@ struct reconcile {
 	struct outbox outbox;
 	struct config_loader loader;
 	struct status_writes *writes;
+	struct write_conflicts conflicts;
 	struct config_state *state;
 	char *settings_error; /* the errors in the MetalLB resource, or NULL */
 	bool adopted, draining, config_dirty, nodes_dirty;
@@ -102,6 +104,26 @@ void reconcile_set_cache(struct reconcile *r, const struct cache *cache)
 	r->ctx.cache = cache;
 }
 
+/*
+ * Reports whether another client has removed an IP from the status. This operator releases an IP
+ * before it removes it. Only a write without a precondition can arrive after a new allocation.
+ */
+static bool is_foreign_removal(const struct reconcile *r, const char *key,
+			       const struct service *before, const struct service *after)
+{
+	struct alloc_info info;
+	char ip[IP_STR_MAX];
+
+	if (!assigner_manages(r->ctx.assigner, after) || writes_keep_failing(r->writes, key) ||
+	    !allocator_find(reconcile_allocator(r), key, &info))
+		return false;
+	for (size_t i = 0; i < info.ips.n; i++)
+		if (strs_contains(&before->ingress, ip_format(&info.ips.ip[i], ip)) &&
+		    !strs_contains(&after->ingress, ip))
+			return true;
+	return false;
+}
+
 static void service_changed(struct reconcile *r, const char *key, const struct service *before,
 			    const struct service *after, usec_t wall)
 {
@@ -110,11 +132,14 @@ static void service_changed(struct reconcile *r, const char *key, const struct s
 	if (before && (!after || strcmp(before->obj.meta.uid, after->obj.meta.uid) != 0)) {
 		assigner_release(r->ctx.assigner, key);
 		writes_forget(r->writes, key);
+		write_conflicts_forget(&r->conflicts, key);
 		pool_status_enqueue(&r->ctx);
 		enqueue(r, PENDING_KEY);
 	}
 	if (!after)
 		return;
+	if (before && is_foreign_removal(r, key, before, after))
+		write_conflicts_add(&r->conflicts, key, wall - r->ctx.wall_offset);
 	assigner_observe(r->ctx.assigner, after, wall);
 	enqueue(r, key);
 }
@@ -252,6 +277,7 @@ static void report_errors(struct reconcile *r, usec_t wall)
 		json_append(errors, "%p", json_object_get(error));
 	if (r->settings_error)
 		config_state_add_error(errors, "", "", "%s", r->settings_error);
+	write_conflicts_report(&r->conflicts, errors, wall - r->ctx.wall_offset);
 	if (config_state_set(r->state, errors, NULL, wall))
 		reconcile_enqueue(&r->ctx, RECONCILE_STATE, "controller");
 }
@@ -341,7 +367,11 @@ static void next_request(void *user, const char *key, usec_t now, struct write_r
 	}
 	retry_pending(r);
 	config_errors_tick(&r->loader.errors, now);
+	if (now >= r->conflicts.due)
+		report_errors(r, wall);
 	step->requeue_at = config_errors_deadline(&r->loader.errors);
+	if (r->conflicts.due < step->requeue_at)
+		step->requeue_at = r->conflicts.due;
 }
 
 static void done(void *user, const char *key, enum write_verb verb,
@@ -452,6 +482,7 @@ struct reconcile *reconcile_free(struct reconcile *r)
 	config_state_free(r->state);
 	free(r->settings_error);
 	writes_free(r->writes);
+	write_conflicts_fini(&r->conflicts);
 	/* Free `assigner` first, because it borrows the loader's configuration. */
 	assigner_free(r->ctx.assigner);
 	config_loader_fini(&r->loader);

@@ -134,17 +134,22 @@ static const char *allocated_message(const struct assigner_result *result)
 	return NULL;
 }
 
+bool writes_keep_failing(const struct status_writes *w, const char *key)
+{
+	const unsigned *failures = table_find(&w->failures, key);
+
+	return failures && *failures >= FAILURES_TOLERATED;
+}
+
 /* Puts the patch that only removes IPs into `step`. Returns NULL if no such patch is due. */
 static struct status_write *removal_start(const struct status_writes *w, const char *key,
 					  const struct service *svc,
 					  const struct assigner_result *result,
 					  struct write_request *step)
 {
-	const unsigned *failures = table_find(&w->failures, key);
 	struct buf ips = {0};
 
-	if (!failures || *failures < FAILURES_TOLERATED ||
-	    !assigner_removal_patch(svc, result, &ips, &step->body))
+	if (!writes_keep_failing(w, key) || !assigner_removal_patch(svc, result, &ips, &step->body))
 		return NULL;
 	struct status_write *write = xcalloc(1, sizeof(*write));
 

@@ -23,6 +23,8 @@ void writes_start(struct status_writes *w, const char *key, const struct service
  */
 usec_t writes_remind(struct status_writes *w, const char *key, const struct assigner_result *result,
 		     usec_t now);
+/* Reports whether the Service's IPs are removed without a precondition, after failed writes. */
+bool writes_keep_failing(const struct status_writes *w, const char *key);
 /* Forgets the repeated Warning and the failed writes of a deleted Service. */
 void writes_forget(struct status_writes *w, const char *key);
 /* Handles the response to a write. Returns false on any error other than 404 or 409. */

@@ -174,6 +174,9 @@ void check_announced(struct checker *ck)
 		const struct cluster_service *service = &ck->cluster->services[i];
 		const struct strs *vips = &service->svc->ingress;
 
+		/* The speakers' reports come and go with the IP; see check_other_controllers(). */
+		if (service->has_write_conflict)
+			continue;
 		if (cluster_lacks_statuses(ck->cluster, service)) {
 			check_report_on(ck, ABOUT(.service = service->key, .label = service->key),
 					UNKNOWN, "use the why command for each of these Services",

@@ -226,6 +226,20 @@ static void report_foreign_ips(struct checker *ck)
 	}
 }
 
+static void report_write_conflicts(struct checker *ck)
+{
+	for (size_t i = 0; i < ck->cluster->n_services; i++) {
+		const char *key = ck->cluster->services[i].key;
+
+		if (ck->cluster->services[i].has_write_conflict)
+			check_report_on(ck, ABOUT(.service = key, .label = key), BAD,
+					"stop that controller from managing these Services; for "
+					"Cilium, set its Helm value defaultLBServiceIPAM=none",
+					"{} has a write conflict: another controller keeps "
+					"removing the load balancer IP");
+	}
+}
+
 void check_other_controllers(struct checker *ck)
 {
 	const char *class = ck->cluster->settings.lb_class;
@@ -235,6 +249,7 @@ void check_other_controllers(struct checker *ck)
 		report_other_load_balancers(ck, FACT_DEPLOYMENTS);
 		report_other_load_balancers(ck, FACT_DAEMONSETS);
 	}
+	report_write_conflicts(ck);
 	report_foreign_ips(ck);
 	check_pass(ck, "no other controller manages Services with %s%s",
 		   *class ? "class " : "no class", class);

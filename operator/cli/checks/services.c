@@ -94,6 +94,8 @@ static void check_pending(struct checker *ck, const struct cluster_service *serv
 {
 	struct api_condition c = cluster_allocated_condition(service->svc);
 
+	if (service->has_write_conflict)
+		return; /* See check_other_controllers(). */
 	if (!*c.message) {
 		check_report_on(
 			ck, SERVICE(service->key, true), unexplained_severity(ck, service),
@@ -395,7 +397,7 @@ static void report_config_error(struct checker *ck, json_object *state, json_obj
 		"{} reports: %s", buf_str(&text));
 }
 
-/* Reports a ConfigurationState's errors, except for those of check_data_plane_features(). */
+/* Reports a ConfigurationState's errors, except for write conflicts and unavailable features. */
 static void report_config_errors(struct checker *ck, json_object *state)
 {
 	json_object *status = kube_json_get(state, "status");
@@ -403,7 +405,8 @@ static void report_config_errors(struct checker *ck, json_object *state)
 	if (!json_is(status, "result", "Invalid"))
 		return;
 	json_for_each (kube_json_get(status, "errors"), error)
-		report_config_error(ck, state, error);
+		if (!json_is(error, "kind", CONFIG_STATE_WRITE_CONFLICT))
+			report_config_error(ck, state, error);
 	if (kube_json_get(status, "errors") || kube_json_get(status, "unavailableFeatures"))
 		return;
 	/* MetalLB writes only the summary. */

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "metallb/clock.h"
+#include "metallb/config_state.h"
 #include "metallb/xalloc.h"
 #include "operator/coexist/workload.h"
 
@@ -198,6 +199,18 @@ static void add_events(struct cluster *cl)
 	}
 }
 
+static void add_write_conflicts(struct cluster *cl)
+{
+	json_for_each (cl->f->results[FACT_CONFIG_STATES].value, state)
+		json_for_each (json_at(state, "status", "errors"), error) {
+			struct cluster_service *service =
+				table_find(&cl->by_key, kube_json_str(error, "name"));
+
+			if (service && json_is(error, "kind", CONFIG_STATE_WRITE_CONFLICT))
+				service->has_write_conflict = true;
+		}
+}
+
 /* Attaches status objects to their Services, skipping stale ones from stopped speakers. */
 static void add_statuses(struct cluster *cl, enum api_kind kind)
 {
@@ -307,6 +320,7 @@ struct cluster *cluster_build(const struct facts *f, struct docs *docs,
 	find_services(cl);
 	add_slices(cl);
 	add_events(cl);
+	add_write_conflicts(cl);
 	add_statuses(cl, API_SERVICEL2STATUS);
 	add_statuses(cl, API_SERVICEBGPSTATUS);
 	for (size_t i = 0; i < cl->n_services; i++) {

@@ -43,9 +43,10 @@ struct cluster_service {
 	size_t n_announcements, cap_announcements;
 	const struct endpointslice **slices;
 	size_t n_slices, cap_slices;
-	bool is_new;      /* got its IP, or an EndpointSlice has changed, within MOVE_SLACK */
-	bool has_problem; /* announced, but `why` shows a failure; set by checks_run() */
-	bool has_warning; /* likewise, if the worst finding is a warning */
+	bool is_new; /* got its IP, or an EndpointSlice has changed, within MOVE_SLACK */
+	bool has_write_conflict; /* The operator reports that another controller removes its IPs. */
+	bool has_problem;        /* announced, but `why` shows a failure; set by checks_run() */
+	bool has_warning;        /* likewise, if the worst finding is a warning */
 };
 
 /* A BGP session that is not up. */

@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """Other controllers strip annotations and rewrite statuses."""
 
+import json
 import time
 
 import pytest
 
 from tests.cluster import traffic
+from tests.e2e.cli.plugin import run
 
 FROM_POOL = "metallb.io/ip-allocated-from-pool"
 EDITS = 100  # more than the burst of reverts that the writer tolerates
@@ -23,6 +25,11 @@ def fight(lab, seconds, revert):
 def patch(lab, subresource, body):
     path = f"/api/v1/namespaces/{lab.namespace}/services/web{subresource}?fieldManager=other-controller"
     return lab.api.request("PATCH", path, body, content_type="application/merge-patch+json")
+
+
+def failed_checks(lab):
+    report = json.loads(run("status", "--kubeconfig", lab.cluster.kubeconfig, "-o", "json")[1])
+    return {finding["check"] for finding in report["findings"] if finding["severity"] == "bad"}
 
 
 def test_declaring_the_pool_annotation_ends_the_writes(lab):
@@ -75,6 +82,8 @@ def test_vips_that_keep_being_removed_get_replies(lab, policy):
             patch(lab, "/status", {"status": {"loadBalancer": {"ingress": None}}})
             time.sleep(0.6)
     assert len(arp.replies[v4]) > 36 and len(ndp.replies[v6]) > 36
+    patch(lab, "/status", {"status": {"loadBalancer": {"ingress": None}}})
+    assert failed_checks(lab) == {"other-controllers"}
 
 
 def test_a_burst_of_edits_is_not_a_conflict(lab):

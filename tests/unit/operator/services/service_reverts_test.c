@@ -292,6 +292,53 @@ static void test_a_loop_is_bounded_at_any_pace(void **state)
 	}
 }
 
+/* Writes the ConfigurationState if it has changed. Returns whether that write had the text. */
+static bool reports(struct fixture *f, const char *text)
+{
+	struct writer_spec spec = reconcile_writer_spec(f->reconcile, RECONCILE_STATE);
+	bool found = false;
+
+	for (int i = 0; i < 2; i++) { /* the object, and then its status */
+		struct write_request request = {0};
+
+		spec.next(spec.user, "controller", f->now, &request);
+		found |= strstr(buf_str(&request.body), text) != NULL;
+		spec.done(spec.user, "controller", request.verb, &(struct kube_result){.ok = true});
+		write_request_fini(&request);
+	}
+	return found;
+}
+
+static void test_only_repeated_foreign_removals_are_reported(void **state)
+{
+	static const char *const tenant[] = {
+		REQUEST(2),
+		REQUEST(9),
+		REQUEST(1),
+		"{'spec':{'type':'ClusterIP'},'status':{'loadBalancer':null}}",
+		"{'spec':{'type':'LoadBalancer'}}",
+	};
+	struct fixture f;
+
+	(void)state;
+	fixture_init(&f);
+	for (size_t i = 0; i < 5 * ARRAY_SIZE(tenant); i++) {
+		edit(&f, tenant[i % ARRAY_SIZE(tenant)]);
+		tick(&f);
+		assert_false(reports(&f, "d/web"));
+	}
+	roll_out(&f, 3, 610);
+	roll_out(&f, 2, 6);
+	assert_false(reports(&f, "d/web"));
+	roll_out(&f, 1, 6);
+	assert_true(reports(&f, "d/web"));
+	roll_out(&f, 5, 300);
+	assert_false(reports(&f, "\"Valid\""));
+	roll_out(&f, 1, 610);
+	assert_true(reports(&f, "\"Valid\""));
+	fixture_fini(&f);
+}
+
 static void test_a_backoff_does_not_delay_an_edit(void **state)
 {
 	static const char *const edits[] = {REQUEST(3), "{'metadata':{'uid':'b'},'status':null}"};
@@ -318,6 +365,7 @@ int main(void)
 		cmocka_unit_test(test_a_rollout_is_not_a_write_loop),
 		cmocka_unit_test(test_the_backoff_ends_when_reverts_slow_down),
 		cmocka_unit_test(test_a_loop_is_bounded_at_any_pace),
+		cmocka_unit_test(test_only_repeated_foreign_removals_are_reported),
 		cmocka_unit_test(test_a_backoff_does_not_delay_an_edit),
 	};
 
