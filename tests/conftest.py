@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """Test selection and reporting for all pytest suites. The markers are described in tests/cluster/markers.py."""
 
+import contextlib
 import os
 import signal
 import subprocess
 
 import pytest
 
-from tests.support import crashes, evidence
+from tests.support import crashes, evidence, sanitizers
 
 RECORDING = pytest.StashKey()
 NOT_RUN = 77  # the exit status if all tests were skipped
@@ -18,6 +19,9 @@ def pytest_configure(config):
     config.addinivalue_line("markers", "cpu_hog: keeps a core busy, so the full run starts nothing beside it")
     config.addinivalue_line("markers", "requires(check): check() returns why this machine cannot run the test, or None")
     subprocess.Popen = crashes.WatchedPopen
+    reports = contextlib.ExitStack()
+    reports.enter_context(sanitizers.collect())
+    config.add_cleanup(reports.close)
     # Like Ctrl-C, SIGTERM tears the clusters down and reports the failures so far.
     signal.signal(signal.SIGTERM, lambda *_: pytest.exit("terminated by SIGTERM", pytest.ExitCode.INTERRUPTED))
 

@@ -20,6 +20,8 @@ import time
 import aiohttp
 from aiohttp import web
 
+from tests.support import sanitizers
+
 from . import kube, podnet, volumes
 from .container import timestamp
 from .pod import Pod
@@ -324,10 +326,10 @@ class Agent:
             stopped = asyncio.Event()
             asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, stopped.set)
             await stopped.wait()
-            heartbeat.cancel()
-            for pod in list(self.pods.values()):
-                for container in pod.containers + pod.init:
-                    await container.stop(0)
+            for task in heartbeat, *self._informers:
+                task.cancel()
+            await asyncio.gather(*(container.stop(sanitizers.EXIT_TIME_S if container.has_sanitizers else 0)
+                                   for pod in self.pods.values() for container in pod.containers + pod.init))
 
 
 def main():

@@ -99,7 +99,6 @@ class Cluster:
         # A short directory name keeps the paths of Unix sockets within the kernel's limit of 108 bytes.
         self.state = pathlib.Path(tempfile.mkdtemp(prefix=f"{STATE_PREFIX}{os.getpid()}-"))
         self._undo.append(lambda: shutil.rmtree(self.state))
-        self._undo.append(self._check_sanitizers)
         self._undo.append(crashes.check)
         watched = contextlib.ExitStack()
         self._undo.append(watched.close)
@@ -184,12 +183,6 @@ class Cluster:
             machine.start()
         self.wait_for(lambda: all(map(self.node_ready, self.nodes)), 60, "all nodes Ready")
         self.wait_for(self._default_account_ready, 30, "the default service account")
-
-    def _check_sanitizers(self):
-        """Fails if any container has logged a sanitizer report. No exit status shows the report of a helper whose speaker was killed."""
-        for source, text in self.log("*", "").items():
-            if report := crashes.SANITIZER_REPORT.search(text):
-                raise RuntimeError(f"sanitizer report in {source}:\n{text[report.start():][:4000]}")
 
     def close(self):
         """Tears everything down in reverse order, continuing after errors."""

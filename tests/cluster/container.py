@@ -58,6 +58,7 @@ class Container:
         self.state = {"waiting": {"reason": "ContainerCreating"}}
         self.last_state = {}
         self.pid = None
+        self.has_sanitizers = False
         self.log_reader = None
         self._process = None
         self._stopping = False
@@ -99,6 +100,7 @@ class Container:
                 self._set_state("waiting", reason="ErrImagePull", message=str(error))
                 await asyncio.sleep(2)
                 continue
+            self.has_sanitizers = "ASAN_OPTIONS" in spec["env"]
             code = await self._supervise(spec["argv"][0])
             if self._stopping or not self._should_restart(code):
                 return
@@ -141,7 +143,8 @@ class Container:
             "rootfs": image.get("rootfs"),
             "files": image.get("files", {}),
             "bootId": str(self.owner.agent.boot_id_file),
-            "volumes": self.owner.volumes.mounts(self.spec),
+            "volumes": [*self.owner.volumes.mounts(self.spec),
+                        *({"source": path, "target": path, "readOnly": False} for path in image.get("shared", []))],
             "argv": argv,
             "env": env,
             "cwd": self.spec.get("workingDir") or "/",

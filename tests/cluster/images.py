@@ -3,7 +3,7 @@
 
 An image is {"files": {container path: host path}, "entrypoint", "cmd", "env", "user"}. Containers also see the host's
 /usr (launch.py), unless the image is a complete root file system: {"rootfs": directory}. Images are keyed by the last
-component of the reference, without the tag.
+component of the reference, without the tag. "shared" lists host directories that the containers can write.
 """
 
 import os
@@ -11,8 +11,11 @@ import pathlib
 import platform
 import subprocess
 
+from tests.support import sanitizers
+
 PROJECT = pathlib.Path(__file__).resolve().parents[2]
 PROGRAMS = ("operator", "speaker", "metallb-helper", "metallb-canary", "kubectl-metallb")
+IMAGE_CONFIG = {"entrypoint": ["/operator"], "user": 65534}  # as in the release image
 
 
 def build_directory():
@@ -43,8 +46,7 @@ def product_image(directory=None):
         path = find_program(directory, name)
         if path:
             files[f"/{name}"] = str(path)
-    env = {key: value for key, value in os.environ.items() if key in ("ASAN_OPTIONS", "UBSAN_OPTIONS", "LSAN_OPTIONS")}
-    return {"files": files, "env": env}
+    return {"files": files, **(sanitizers.image_settings() if sanitizers.is_used(directory) else {"env": {}})}
 
 
 def built_image():
@@ -56,7 +58,7 @@ def built_image():
         subprocess.run([PROJECT / "hack/image"], check=True, stdout=subprocess.DEVNULL)
         os.environ["METALLB_IMAGE_BUILT"] = "1"
     arch = {"x86_64": "amd64", "aarch64": "arm64"}[platform.machine()]
-    return {"rootfs": str(PROJECT / "build/image" / arch), "entrypoint": ["/operator"], "user": 65534}
+    return {"rootfs": str(PROJECT / "build/image" / arch), **IMAGE_CONFIG}
 
 
 def helper_images():

@@ -11,7 +11,7 @@ import socket
 import sys
 import uuid
 
-from tests.support import crashes
+from tests.support import crashes, sanitizers
 
 from . import cni, netns, procs
 from .images import PROJECT
@@ -268,6 +268,6 @@ class Node:
     def stop(self):
         if self.agent.alive():
             self.thaw()
-        self.agent.stop(grace=3)
+        self.agent.stop(grace=sanitizers.EXIT_TIME_S + 3)
         self.proxy.kill()
         self.ns.close()

@@ -10,6 +10,7 @@ from tests.cluster import Cluster
 from tests.cluster.images import PROJECT, build_directory, helper_images, product_image, stuck_image
 from tests.e2e.failover.testbed import create as create_testbed
 from tests.e2e.lab import Lab, clean_up, install
+from tests.support import sanitizers
 
 # The extended run covers the main path of each feature. The other files get the pytest marker "full".
 EXTENDED_RUN = {
@@ -70,7 +71,7 @@ def lab(cluster):
 def unsanitized():
     """Makes one file use build/release instead of a sanitized build, which has neither the hardening flags nor the sandbox."""
     with pytest.MonkeyPatch.context() as patch:
-        if "METALLB_SANITIZE:BOOL=ON" in (build_directory() / "CMakeCache.txt").read_text():
+        if sanitizers.is_used(build_directory()):
             patch.setenv("METALLB_BUILD", str(PROJECT / "build/release"))
         yield
 

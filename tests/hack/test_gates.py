@@ -36,7 +36,7 @@ def test_a_skip_fails_only_in_ci(tmp_path, skip, ci):
 def test_the_summary_hides_no_result(tmp_path):
     """Runs a part with one test three times: the test cannot run, then fails, and then passes."""
     project = tmp_path / "project"
-    for name in "hack/test", "hack/lib.sh", "tests/conftest.py", "tests/support/crashes.py", "tests/support/evidence.py":
+    for name in "hack/test", "hack/lib.sh", "tests/conftest.py", *(f"tests/support/{module}.py" for module in ("crashes", "evidence", "sanitizers")):
         (project / name).parent.mkdir(parents=True, exist_ok=True)
         shutil.copy(ROOT / name, project / name)
     for name in "deps", "kube-assets", "cmake":

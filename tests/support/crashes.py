@@ -23,12 +23,12 @@ STOPPED = 0, 128 + signal.SIGTERM, KILLED  # after SIGTERM, which is followed by
 
 # The speaker reports the death of metallb-helper, in its log and with the exit status 1.
 DAEMONS = "operator", "speaker", "metallb-canary"
-SANITIZER_REPORT = re.compile(r"ERROR: \w+Sanitizer|\S+\.[ch]:\d+:\d+: runtime error")
 LOG_LINES = 12
 JOURNAL = "exits.log"
 
 _readers = []
 _exits = []
+_failures = []
 _expected = collections.defaultdict(set)
 
 
@@ -52,8 +52,7 @@ class Exit:
     def __str__(self):
         names = {128 + item: item.name for item in signal.Signals}
         how = f"was killed by {names[self.status]}" if self.status in names else f"exited with status {self.status}"
-        report = SANITIZER_REPORT.search(self.log)
-        lines = self.log[report.start():].splitlines()[:LOG_LINES] if report else self.log.splitlines()[-LOG_LINES:]
+        lines = self.log.splitlines()[-LOG_LINES:]
         return "\n    ".join([f"crash: {self.name} {how} at {evidence.timestamp(self.at)} {self.cause}".rstrip(), *lines])
 
     def append_to(self, directory):
@@ -79,6 +78,11 @@ def expect(who, *statuses):
 def report(ended):
     """Submits an Exit to the next check()."""
     _exits.append(ended)
+
+
+def report_failure(text):
+    """Submits a failure to the next check(). No expect() permits it."""
+    _failures.append(text)
 
 
 @contextlib.contextmanager
@@ -115,7 +119,8 @@ def check():
     """Raises Crash for the crashes since the previous call."""
     for read in list(_readers):
         read()
-    found = [ended for ended in (_exits.pop(0) for _ in range(len(_exits))) if _is_crash(ended)]
+    found = [_failures.pop(0) for _ in range(len(_failures))]
+    found += [ended for ended in (_exits.pop(0) for _ in range(len(_exits))) if _is_crash(ended)]
     if found:
         raise Crash("\n".join(map(str, found)))
 

@@ -7,8 +7,9 @@ import pathlib
 import pytest
 
 from tests.cluster import Cluster
-from tests.cluster.images import PROJECT, built_image, helper_images
+from tests.cluster.images import IMAGE_CONFIG, PROJECT, build_directory, built_image, helper_images, product_image
 from tests.e2e.lab import SYSTEM, ingress_of
+from tests.support import sanitizers
 from tests.support.gossip.peers import build_mlpeer
 
 ROOT = pathlib.Path(PROJECT)
@@ -18,7 +19,7 @@ ROOT = pathlib.Path(PROJECT)
 def bare_fixture():
     old = {"/speaker": str(ROOT / "tests/e2e/install/fake_metallb_speaker.py"), "/mlpeer": build_mlpeer()}
     images = {
-        "metallb-c": built_image(),
+        "metallb-c": {**product_image(), **IMAGE_CONFIG} if sanitizers.is_used(build_directory()) else built_image(),
         "speaker": {"files": old, "entrypoint": ["/usr/bin/python3", "-I", "/speaker"]},
         "controller": {"files": {}, "entrypoint": ["/usr/bin/sleep", "infinity"]},
         **helper_images(),

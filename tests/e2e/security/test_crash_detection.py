@@ -14,7 +14,7 @@ from tests.cluster.procs import wait_until
 from tests.e2e.cli.plugin import PROGRAM
 from tests.e2e.lab import SYSTEM, install, wait_installed
 from tests.e2e.static_mode.static_lab import TIMEOUT, net_fixture  # noqa: F401
-from tests.support import crashes
+from tests.support import crashes, sanitizers
 
 # A sanitizer turns a fatal signal into a report and the exit status 1.
 pytestmark = pytest.mark.usefixtures("unsanitized")
@@ -81,6 +81,50 @@ def test_plugin():
     with subprocess.Popen([PROGRAM, "validate", "-"], stdin=subprocess.PIPE) as plugin:
         plugin.send_signal(signal.SIGSEGV)
     assert_noticed("kubectl-metallb validate -` was killed by SIGSEGV")
+
+
+FAULTY = """
+#include <limits.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+char *volatile block;
+static void on_term(int number) {}
+int main(int argc, char **argv) {
+    volatile int most = INT_MAX;
+    for (int i = 0; i < 9; i++) block = malloc(1);
+    if (*argv[1] == 'f') { free(block); return *block; }
+    if (*argv[1] == 'o') return most + argc;
+    signal(SIGTERM, on_term);
+    fputs("running", stderr);
+    pause();
+    sleep(1);
+}
+"""
+
+
+@pytest.fixture(name="faulty", scope="module")
+def faulty_fixture(tmp_path_factory):
+    """A program with sanitizers. Its argument selects a use after "free", an "overflow", or a "leak" at SIGTERM."""
+    path = tmp_path_factory.mktemp("faulty") / "faulty"
+    subprocess.run(["cc", "-fsanitize=address,undefined", "-fno-sanitize-recover=all", "-no-pie", "-o", path, "-xc", "-"],
+                   input=FAULTY, text=True, check=True)
+    return path
+
+
+@pytest.mark.parametrize(("bug", "message"), [("free", "heap-use-after-free"), ("overflow", "overflow")])
+def test_sanitizer_report_with_ignored_status_and_output(faulty, bug, message):
+    subprocess.run(f"{faulty} {bug} 2>/dev/null || true", shell=True, check=True)
+    assert_noticed(f"(?s)sanitizer report from faulty.*{message}")
+
+
+@pytest.mark.full
+def test_leak_in_a_container_that_runs_until_the_teardown(faulty):
+    image = {"files": {"/faulty": str(faulty)}, "entrypoint": ["/faulty", "leak"], "user": 65534, **sanitizers.image_settings()}
+    with pytest.raises(crashes.Crash, match="detected memory leaks"), Cluster(nodes=1, faults=False, images={"faulty": image}) as cluster:
+        cluster.kubectl("run", "faulty", "--image=faulty")
+        cluster.wait_for(lambda: "running" in "".join(cluster.log("default", "faulty").values()), 60, "the program")
 
 
 def test_a_crash_fails_the_test_and_keeps_the_logs(tmp_path):

@@ -21,6 +21,7 @@ from tests.cluster.images import build_directory, find_program
 from tests.cluster.netns import Bridge, Netns
 from tests.cluster.pki import Pki
 from tests.cluster.procs import Process, wait_until
+from tests.support import sanitizers
 
 VIPS = ["192.0.2.10", "2001:db8::10"]
 API_PORT, STATUS_PORT = 6443, 7950
@@ -184,7 +185,7 @@ class StaticLab:
 
     def close(self):
         for member in self.members:
-            member.speaker.kill()
+            member.speaker.stop(sanitizers.EXIT_TIME_S if sanitizers.is_used(build_directory()) else 0)
             member.stop_api()
             member.ns.close()
         self.client.close()
