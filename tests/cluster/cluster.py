@@ -42,6 +42,10 @@ class Faults:
         """Replaces all rules and closes every connection, so that the rules apply immediately."""
         node.unix_request(self._socket, "PUT", "/rules", list(rules))
 
+    def update(self, *rules):
+        """Like set(), but closes only the requests that the rules match. A set() with a rule, such as {}, must come first."""
+        node.unix_request(self._socket, "PATCH", "/rules", list(rules))
+
     def clear(self):
         self.set()
 

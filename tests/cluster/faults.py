@@ -5,7 +5,8 @@
 
 Without rules it is a transparent TCP proxy. With rules it terminates TLS,
 speaks HTTP/1.1, and applies to each request the first rule that matches. A change of the rules cuts all
-connections. Clients must authenticate with a token: client certificates are not forwarded.
+connections, or on request only those that a new rule matches.
+Clients must authenticate with a token: client certificates are not forwarded.
 
 A rule: {"match": {"method", "path", "user_agent": regular expressions, "watch": bool}, "count": how often it
 applies (absent: always), "skip": let that many pass first} and one action:
@@ -58,7 +59,7 @@ class Rule:
         self.remaining = spec.get("count")
         self.applied = 0
 
-    def applies(self, request):
+    def matches(self, request):
         match = self.spec.get("match") or {}
         watch = request.query.get("watch") in ("true", "1")
         if "watch" in match and match["watch"] != watch:
@@ -68,7 +69,10 @@ class Rule:
             "path": request.path_qs,
             "user_agent": request.headers.get("User-Agent", ""),
         }
-        if not all(re.search(match[key], text) for key, text in texts.items() if key in match):
+        return all(re.search(match[key], text) for key, text in texts.items() if key in match)
+
+    def applies(self, request):
+        if not self.matches(request):
             return False
         if self.skip > 0:
             self.skip -= 1
@@ -91,6 +95,7 @@ class FaultProxy:
         self.rules = []
         self.requests = 0
         self._writers = set()
+        self._forwarding = {}  # the open requests, by id()
         self._session = None
 
     # TCP layer.
@@ -137,7 +142,11 @@ class FaultProxy:
         if "garbage" in action:
             return web.Response(text=action["garbage"], content_type="application/json")
         await asyncio.sleep(action.get("delay", 0))
-        return await self._forward(request, action)
+        self._forwarding[id(request)] = request
+        try:
+            return await self._forward(request, action)
+        finally:
+            del self._forwarding[id(request)]
 
     @staticmethod
     def _error_response(response):
@@ -219,6 +228,15 @@ class FaultProxy:
             self._cut_all()
         return web.json_response({})
 
+    async def _update_rules(self, request):
+        """PATCH /rules: replaces the rules, and cuts only the requests that they match. Keeps inspecting all others."""
+        rules = [Rule(spec) for spec in await request.json()]
+        self.rules = [*rules, Rule({})]
+        for other in self._forwarding.values():
+            if other.transport and any(rule.matches(other) for rule in rules):
+                other.transport.abort()
+        return web.json_response({})
+
     async def _get_state(self, _request):
         applied = [rule.applied for rule in self.rules]
         return web.json_response({"requests": self.requests, "applied": applied, "connections": len(self._writers) // 2})
@@ -243,6 +261,7 @@ class FaultProxy:
         await web.UnixSite(inner_runner, config["inner"], ssl_context=context, backlog=1024).start()
         admin = web.Application()
         admin.router.add_put("/rules", self._set_rules)
+        admin.router.add_patch("/rules", self._update_rules)
         admin.router.add_get("/state", self._get_state)
         admin.router.add_post("/cut", self._cut)
         admin_runner = web.AppRunner(admin, access_log=None)

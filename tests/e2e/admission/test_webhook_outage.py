@@ -8,15 +8,36 @@ import json
 import pytest
 
 from tests.e2e.admission.webhook import apply_try, kubectl_try, wait_registered
+from tests.e2e.cli.plugin import pool
 from tests.e2e.lab import SYSTEM
 
 STALE = "cache may be out of date"
 
 
+def is_watching(cluster, pod):
+    """Returns whether a webhook replica has established all of its watches of the configuration."""
+    url = f"https://{pod['status']['podIP']}:9443/validate-metallb-io-v1beta1-ipaddresspool"
+    request = {"uid": "u", "dryRun": True, "operation": "CREATE", "object": pool("probe", "198.18.200.0/24")}
+    body = json.dumps({"apiVersion": "admission.k8s.io/v1", "kind": "AdmissionReview", "request": request})
+    reply = cluster.control.run(["curl", "-sk", "--noproxy", "*", "-m", "15", "--json", body, url], check=False).stdout
+    return '"allowed":true' in reply and STALE not in reply
+
+
+def inject(lab, resource, **response):
+    """Makes the lists and watches of one resource fail, while all other watches work.
+
+    The proxy cuts every watch when it starts to inspect requests. On a busy machine, they take longer to recover than a write waits.
+    """
+    lab.cluster.faults.set({})
+    for pod in lab.cluster.pods(SYSTEM, component="webhook-server"):
+        lab.wait(lambda: is_watching(lab.cluster, pod), 60, "the webhook's watches")
+    lab.cluster.faults.update({"match": {"method": "GET", "path": rf"/{resource}\?"}, "respond": response})
+
+
 def fail_pool_watches(lab, **response):
     """Injects an error into lists and watches of IPAddressPools, and waits until each webhook replica has received it."""
     reason = f"outage in {lab.namespace}"
-    lab.cluster.faults.set({"match": {"method": "GET", "path": r"/ipaddresspools\?"}, "respond": {**response, "reason": reason}})
+    inject(lab, "ipaddresspools", reason=reason, **response)
 
     def has_reached_every_replica():
         logs = lab.cluster.log(SYSTEM, "webhook-server").values()
@@ -27,9 +48,7 @@ def fail_pool_watches(lab, **response):
 
 def apply_pool(lab, name, addresses):
     """Returns kubectl's exit status and output."""
-    pool = {"apiVersion": "metallb.io/v1beta1", "kind": "IPAddressPool", "metadata": {"name": name, "namespace": SYSTEM},
-            "spec": {"addresses": [addresses]}}
-    return apply_try(lab.cluster, json.dumps(pool))
+    return apply_try(lab.cluster, json.dumps(pool(name, addresses)))
 
 
 @pytest.fixture(autouse=True)
@@ -56,7 +75,7 @@ def test_watch_must_retry_later(lab):
     """A starting API server responds with 503 and Retry-After."""
     fail_pool_watches(lab, status=503, retry_after=5)
     lab.api.delete("IPAddressPool", "old", SYSTEM)
-    lab.cluster.faults.clear()
+    lab.cluster.faults.update()
     assert_validates_live_objects(lab)
 
 
@@ -68,14 +87,14 @@ def test_watch_keeps_failing(lab):
     code, text = apply_pool(lab, "other", "198.18.2.0/24")
     assert code == 0 and STALE in text, text
     lab.api.delete("IPAddressPool", "old", SYSTEM)
-    lab.cluster.faults.clear()
+    lab.cluster.faults.update()
     assert_validates_live_objects(lab)
 
 
 @pytest.mark.parametrize(("resource", "status"), [("namespaces", 429), ("nodes", 500), ("communities", 404)])
 def test_watches_that_writes_do_not_wait_for(lab, resource, status):
     """Only the configuration must be current, and a kind without a CRD has no objects."""
-    lab.cluster.faults.set({"match": {"method": "GET", "path": rf"/{resource}\?"}, "respond": {"status": status}})
+    inject(lab, resource, status=status)
     lab.api.delete("IPAddressPool", "old", SYSTEM)
     assert_validates_live_objects(lab)
 
