@@ -220,7 +220,8 @@ spec:
                   addressesInPools:
                     description: >-
                       IPs of layer 2 pools that are configured on the node, so that its kernel
-                      replies to ARP or NDP for them. At most 64 are listed.
+                      replies to ARP or NDP for them. At most 64 are listed, and only one of
+                      the interface kube-ipvs0.
                     type: array
                     items:
                       description: One IP on one interface.

@@ -64,4 +64,10 @@ struct health_entry {
  */
 struct health_entry health_entry_decode(struct json_object *entry);
 
+/*
+ * The interface to which kube-proxy binds every VIP in IPVS mode. A report lists it in
+ * addressesInPools only if strictARP is not in effect on the node.
+ */
+#define IPVS_INTERFACE "kube-ipvs0"
+
 #endif

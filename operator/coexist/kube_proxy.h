@@ -17,6 +17,8 @@ struct json_object;
 #define KUBE_PROXY_NS     "kube-system"
 #define KUBE_PROXY_CONFIG "kube-proxy" /* the ConfigMap that kubeadm creates */
 
+#define KUBE_PROXY_RESTART "kubectl -n kube-system rollout restart daemonset kube-proxy"
+
 enum kube_proxy_arp {
 	KUBE_PROXY_OK,            /* not IPVS, or strictARP is set */
 	KUBE_PROXY_NO_STRICT_ARP, /* IPVS without strictARP */

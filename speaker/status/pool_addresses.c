@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "speaker/status/pool_addresses.h"
 
-#include <string.h>
-
+#include "metallb/health_report.h"
 #include "metallb/json.h"
-
-#define IPVS_INTERFACE "kube-ipvs0"
 
 /* Values of the sysctl arp_ignore; see Linux's Documentation/networking/ip-sysctl.rst. */
 enum { ARP_OWN_ADDRESSES = 1, ARP_OWN_SUBNETS = 2, ARP_NEVER = 8 };
@@ -37,29 +34,39 @@ static bool kernel_replies(const struct links *links, const struct kernel_view *
 	return false;
 }
 
+/* Appends the IPs of one interface to `found`, until that array has `max` items. */
+static void add_addresses(const struct config *config, const struct links *links,
+			  const struct kernel_view *kernel, unsigned ifindex, size_t max,
+			  json_object *found)
+{
+	char text[IP_STR_MAX];
+	struct prefix subnet;
+	struct ip ip;
+
+	for (size_t i = 0;
+	     json_length(found) < max && links_address_next(links, ifindex, &i, &ip, &subnet);) {
+		const struct config_pool *pool = config_pool_of(config, &ip);
+
+		if (pool && pool->n_l2advs > 0 && kernel_replies(links, kernel, ifindex, ip.family))
+			json_append(found, "{'address':%s, 'prefixLength':%d, 'interface':%s}",
+				    ip_format(&ip, text), (int)subnet.len,
+				    links_name(links, ifindex));
+	}
+}
+
 json_object *pool_addresses_find(const struct config *config, const struct links *links,
 				 const struct kernel_view *kernel)
 {
 	json_object *found = json_new("[]");
-	unsigned ifindex;
+	unsigned ifindex, ipvs = links_find_by_name(links, IPVS_INTERFACE);
 
-	for (size_t pos = 0; config && (ifindex = links_next(links, &pos));) {
-		const char *name = links_name(links, ifindex);
-		char text[IP_STR_MAX];
-		struct prefix subnet;
-		struct ip ip;
-
-		if (strcmp(name, IPVS_INTERFACE) == 0)
-			continue;
-		for (size_t i = 0; links_address_next(links, ifindex, &i, &ip, &subnet);) {
-			const struct config_pool *pool = config_pool_of(config, &ip);
-
-			if (pool && pool->n_l2advs > 0 && json_length(found) < POOL_ADDRESSES_MAX &&
-			    kernel_replies(links, kernel, ifindex, ip.family))
-				json_append(found,
-					    "{'address':%s, 'prefixLength':%d, 'interface':%s}",
-					    ip_format(&ip, text), (int)subnet.len, name);
-		}
-	}
+	if (!config)
+		return found;
+	/* With strictARP, this test avoids reading the sysctls for each VIP of the cluster. */
+	if (ipvs && kernel_replies(links, kernel, ipvs, IP_V4))
+		add_addresses(config, links, kernel, ipvs, 1, found);
+	for (size_t pos = 0; (ifindex = links_next(links, &pos));)
+		if (ifindex != ipvs)
+			add_addresses(config, links, kernel, ifindex, POOL_ADDRESSES_MAX, found);
 	return found;
 }

@@ -16,8 +16,8 @@
 
 /*
  * Returns a JSON array of up to POOL_ADDRESSES_MAX {address, prefixLength, interface}, which the
- * caller owns. Omits the IPs for which the kernel does not reply, and kube-proxy's IPVS interface,
- * which holds every VIP by design. `config` may be NULL.
+ * caller owns. Omits the IPs for which the kernel does not reply. IPVS_INTERFACE holds every VIP,
+ * so only its first such IP is listed. `config` may be NULL.
  */
 json_object *pool_addresses_find(const struct config *config, const struct links *links,
 				 const struct kernel_view *kernel);

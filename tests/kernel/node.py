@@ -141,15 +141,15 @@ class GuestNode:
         start = f"{shlex.join(map(str, argv))} >{self.state}/{name}.log 2>&1 & echo $!"
         return int(self.run(f"echo $( (set +e; {start}; exec >/dev/null 2>&1; wait $!; printf {entry} $? >>{journal}) & )"))
 
-    def use_proxy(self, mode):
+    def use_proxy(self, mode, strict_arp=True):
         """Restarts kube-proxy in this mode if necessary, and waits until it has programmed both IP families."""
-        if mode == self._proxy_mode:
+        if (mode, strict_arp) == self._proxy_mode:
             return
         if self._proxy_pid:
             self.run(f"kill -KILL {self._proxy_pid}")
-        argv = [*self.cluster.control_plane.proxy_command(self.plan, mode), "--ipvs-strict-arp"]
+        argv = [*self.cluster.control_plane.proxy_command(self.plan, mode), f"--ipvs-strict-arp={strict_arp}"]
         self._proxy_pid = self._spawn("kube-proxy", [*argv, f"--metrics-bind-address={self.plan.ip4}:10249"])
-        self._proxy_mode = mode
+        self._proxy_mode = mode, strict_arp
 
         def synced():
             self.run(f"kill -0 {self._proxy_pid}")

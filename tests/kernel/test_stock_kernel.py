@@ -4,6 +4,7 @@ on the host's kernel. The guest boots once for all tests.
 """
 
 import contextlib
+import json
 import socket
 import subprocess
 import sys
@@ -14,6 +15,8 @@ import pytest
 from tests.cluster import traffic
 from tests.cluster.images import PROJECT
 from tests.cluster.markers import requires
+from tests.e2e.cli import plugin
+from tests.e2e.cli.doctor import PROXY
 from tests.e2e.data_plane.dataplane import backends, pings
 from tests.e2e.data_plane.return_gateway import client_behind, download, replies
 from tests.e2e.data_plane.spread import UdpFlows, remote_buckets
@@ -90,17 +93,33 @@ def test_vrf(lab, guest):
     check_vrf(lab, guest)
 
 
+def proxy_findings(lab, *command):
+    """Returns the plugin's findings about kube-proxy."""
+    report = json.loads(plugin.run(*command, "-o", "json", "--kubeconfig", lab.cluster.kubeconfig)[1])
+    return [item for item in (report if command == ("doctor",) else report["findings"]) if item["check"] == "kube-proxy"]
+
+
 def test_ipvs_strict_arp(lab, guest):
-    """In IPVS mode, kube-proxy assigns every VIP to the guest, but only the announcing node replies to ARP and NDP."""
-    guest.use_proxy("ipvs")
+    """In IPVS mode, kube-proxy assigns every VIP to the guest. The guest replies to ARP for them, and the plugin names it,
+    until kube-proxy restarts with strictARP. Editing the ConfigMap is not enough.
+    """
     native, client, address = lab.cluster.nodes[0], lab.cluster.client(), lab.addresses("lan")[0]
+    announce_from(lab, guest, native)
+    guest.run("sysctl net.ipv4.conf.all.arp_ignore=0")  # kube-proxy never restores the default.
+    guest.use_proxy("ipvs", strict_arp=False)
+    lab.api.create({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "kube-proxy", "namespace": "kube-system"},
+                    "data": {"config.conf": PROXY.replace("strictARP: false", "strictARP: true")}})
+    guest.wait(lambda: responders(client, address) == {native.mac, guest.mac}, "two responders without strictARP")
+    guest.wait(lambda: proxy_findings(lab, "status")[0]["severity"] == "bad", "the plugin's finding")
+    for command in ["status"], ["doctor"], ["why", f"{lab.namespace}/lan"]:
+        (found,) = proxy_findings(lab, *command)
+        assert f"without strictARP on {guest.name}:" in found["message"] and "restart daemonset kube-proxy" in found["command"]
+
+    guest.use_proxy("ipvs")
+    guest.wait(lambda: proxy_findings(lab, "status")[0]["severity"] == "ok", "the end of the finding")
     announce_from(lab, guest, guest)
     assert f"{address}:80" in guest.run("ipvsadm -Lnc"), "the request did not go through IPVS"
     announce_from(lab, guest, native)
-    # Verify the test itself: without the sysctl that strictARP sets, both nodes reply to ARP requests.
-    guest.run("sysctl net.ipv4.conf.all.arp_ignore=0")
-    guest.wait(lambda: responders(client, address) == {native.mac, guest.mac}, "two responders without strictARP")
-    guest.run("sysctl net.ipv4.conf.all.arp_ignore=1")
 
 
 def test_ipvs_keep_connections(lab, guest):

@@ -120,7 +120,7 @@ bool check_probe_reached(const struct checker *ck, const char *vip);
 
 /* ---- checks/environment.c ---- */
 
-/* Checks that kube-proxy has strictARP enabled if it runs in IPVS mode. */
+/* Checks that IPVS mode has strictARP, both on the nodes and in kube-proxy's ConfigMap. */
 void check_kube_proxy(struct checker *ck);
 
 /* Reports any controller or speaker of upstream MetalLB that is still installed. */

@@ -19,7 +19,8 @@
 /* Maximum age of a Ready node's Lease, which the kubelet renews every 10 s. */
 #define BEHIND_MAX (60 * USEC_PER_SEC)
 
-#define FIX_OTHER_PROXY "if a proxy runs in IPVS mode, enable strictARP in its settings"
+#define FIX_OTHER_PROXY   "if a proxy runs in IPVS mode, enable strictARP in its settings"
+#define ENABLE_STRICT_ARP "kubectl metallb doctor --fix strict-arp -n %s"
 
 /* ---- kube-proxy ---- */
 
@@ -28,13 +29,17 @@ static void report_strict_arp(struct checker *ck, const char *service)
 	check_report_on(
 		ck, ABOUT(.service = service), BAD, NULL,
 		"mode ipvs without strictARP: every node replies to ARP requests for every VIP");
-	check_suggest(ck, "kubectl metallb doctor --fix strict-arp -n %s", ck->f->ns);
+	check_suggest(ck, ENABLE_STRICT_ARP, ck->f->ns);
 }
 
 /* Returns whether the Service's clients fail if the wrong node replies to their ARP requests. */
 static bool depends_on_owner(const struct cluster_service *service)
 {
-	if (strcmp(service->svc->external_traffic_policy, "Local") != 0)
+	bool has_ipv4 = false;
+
+	for (size_t i = 0; i < service->svc->ingress.n; i++)
+		has_ipv4 |= !strchr(service->svc->ingress.items[i], ':');
+	if (!has_ipv4 || strcmp(service->svc->external_traffic_policy, "Local") != 0)
 		return false;
 	for (size_t i = 0; i < service->n_announcements; i++)
 		if (service->announcements[i].status->obj.kind == API_SERVICEL2STATUS)
@@ -42,13 +47,81 @@ static bool depends_on_owner(const struct cluster_service *service)
 	return false;
 }
 
+/* Returns whether the node's kernel replies to ARP for the VIPs that kube-proxy has bound. */
+static bool lacks_strict_arp(const struct reported_health *rh)
+{
+	return !rh->outdated && json_find(kube_json_get(rh->report, "addressesInPools"),
+					  "interface", IPVS_INTERFACE);
+}
+
+/* Returns a node that attracts the Service's clients with ARP replies and drops them, or NULL. */
+static const char *find_dropping_node(const struct cluster *cl,
+				      const struct cluster_service *service)
+{
+	if (!depends_on_owner(service))
+		return NULL;
+	table_for_each (&cl->health.nodes, e)
+		if (lacks_strict_arp(e->value) && !cluster_has_endpoint(service, e->key))
+			return e->key;
+	return NULL;
+}
+
+/* The ConfigMap only selects the remedy: kube-proxy may predate an edit, or use other settings. */
+static void strict_arp_fix(const struct facts *f, enum kube_proxy_arp configured, const char *mode,
+			   struct fix *fix)
+{
+	if (configured == KUBE_PROXY_NO_STRICT_ARP) {
+		fix_suggest(fix, f->kubectl_flags, ENABLE_STRICT_ARP, f->ns);
+	} else if (strcmp(mode, "ipvs") == 0) {
+		buf_add_str(&fix->text, "restart kube-proxy to apply strictARP from its ConfigMap");
+		fix_suggest(fix, f->kubectl_flags, KUBE_PROXY_RESTART);
+	} else {
+		buf_add_str(&fix->text,
+			    "enable strictARP in kube-proxy's settings, and restart it; if it no "
+			    "longer uses IPVS, delete the interface " IPVS_INTERFACE);
+	}
+}
+
+static void report_replying_node(struct checker *ck, const char *node, const char *service,
+				 const struct fix *fix)
+{
+	check_report_on(
+		ck, ABOUT(.service = service, .node = node, .label = node), BAD, NULL,
+		"IPVS without strictARP on {}: the kernel replies to ARP requests for every VIP");
+	check_set_fix(ck, fix);
+}
+
+/* Reports the nodes on which strictARP is not in effect. Returns whether there are any. */
+static bool report_replying_nodes(struct checker *ck, const struct fix *fix)
+{
+	const struct cluster *cl = ck->cluster;
+	bool found = false;
+
+	table_for_each (&cl->health.nodes, e) {
+		if (!lacks_strict_arp(e->value))
+			continue;
+		report_replying_node(ck, e->key, NULL, fix);
+		found = true;
+	}
+	for (size_t i = 0; found && i < cl->n_services; i++) {
+		const char *node = find_dropping_node(cl, &cl->services[i]);
+
+		if (node)
+			report_replying_node(ck, node, cl->services[i].key, fix);
+	}
+	return found;
+}
+
 void check_kube_proxy(struct checker *ck)
 {
 	const struct cluster *cl = ck->cluster;
 	const struct fact_result *map = &ck->f->results[FACT_KUBE_PROXY];
 	_cleanup_(buf_fini) struct buf mode = {0};
+	_cleanup_(fix_fini) struct fix fix = {0};
+	enum kube_proxy_arp configured = kube_proxy_check(map->value, &mode);
 
-	if (map->error)
+	strict_arp_fix(ck->f, configured, buf_str(&mode), &fix);
+	if (report_replying_nodes(ck, &fix) || map->error)
 		return;
 	if (!map->value) {
 		check_report(
@@ -56,7 +129,7 @@ void check_kube_proxy(struct checker *ck)
 			"there is no kube-proxy ConfigMap, as is normal with k3s or an eBPF proxy");
 		return;
 	}
-	switch (kube_proxy_check(map->value, &mode)) {
+	switch (configured) {
 	case KUBE_PROXY_OK:
 		check_pass(ck, "%s%s is compatible", mode.len ? "mode " : "the default mode",
 			   buf_str(&mode));

@@ -62,6 +62,8 @@ void check_configured_vips(struct checker *ck)
 			const char *ip = kube_json_str(item, "address");
 			struct multimap_list services = cluster_sharers(ck->cluster, ip);
 
+			if (json_is(item, "interface", IPVS_INTERFACE))
+				continue; /* check_kube_proxy() reports this. */
 			/* A pool may consist of a node's own IP, which only that node announces. */
 			if (json_find(json_at(rh->node, "status", "addresses"), "address", ip))
 				continue;

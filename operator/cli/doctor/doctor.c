@@ -67,10 +67,13 @@ static int fix_strict_arp(struct api_client *c)
 
 	if (!api_client_get(c, &kube_configmaps, KUBE_PROXY_NS, KUBE_PROXY_CONFIG))
 		return terminal_fail(c->err.msg);
+	fix_suggest(&restart, c->kubectl_flags, KUBE_PROXY_RESTART);
 	if (kube_proxy_check(c->body, &mode) != KUBE_PROXY_NO_STRICT_ARP) {
-		terminal_printf(
-			stdout,
-			"nothing to do: kube-proxy already has strictARP or is not in IPVS mode\n");
+		terminal_printf(stdout, "nothing to do in the ConfigMap: it has strictARP or does "
+					"not select IPVS mode\n");
+		terminal_printf(stdout,
+				"If kube-proxy started before the last edit, restart it:\n");
+		terminal_printf(stdout, "  %s\n", buf_str(&restart.command));
 		return 0;
 	}
 	if (!kube_proxy_set_strict_arp(c->body, &key, &text, &c->err))
@@ -82,8 +85,6 @@ static int fix_strict_arp(struct api_client *c)
 			      buf_str(&patch)) ||
 	    !c->body)
 		return terminal_fail(c->err.msg);
-	fix_suggest(&restart, c->kubectl_flags,
-		    "kubectl -n kube-system rollout restart daemonset kube-proxy");
 	terminal_printf(stdout, "strictARP is set. Restart kube-proxy to apply it:\n");
 	terminal_printf(stdout, "  %s\n", buf_str(&restart.command));
 	return 0;

@@ -75,7 +75,7 @@ def test_problems_are_reported_and_strict_arp_is_fixed(lab, cluster, proxy_confi
     lab.wait(lambda: "Layer2Degraded" not in conditions(cluster), 10, "the condition to clear")
     assert doctor_findings(cluster)[1]["kube-proxy"][0] == ("ok", "mode ipvs is compatible")
     status, text = run_doctor(cluster, "--fix", "strict-arp")
-    assert status == 0 and "nothing to do" in text
+    assert status == 0 and "nothing to do" in text and "rollout restart daemonset kube-proxy" in text
 
 
 def test_checks_without_permission_are_reported_as_skipped(cluster, tmp_path):

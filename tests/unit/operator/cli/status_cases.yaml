@@ -1572,6 +1572,47 @@ cases:
     exit: 1
     facts: {kube-proxy: *ipvs, services: {items: [{<<: *web, spec: {type: LoadBalancer, externalTrafficPolicy: Local}}]}}
     why: ["bad kube-proxy: mode ipvs without strictARP"]
+  - id: strict-arp-only-in-the-configmap
+    exit: 1
+    problems: 1
+    facts: &not-restarted
+      kube-proxy: {data: {config.conf: "kind: KubeProxyConfiguration\nmode: ipvs\nipvs: {strictARP: true}\n"}}
+      services: {items: [{<<: *web, spec: {type: LoadBalancer, externalTrafficPolicy: Local}}]}
+      configurationstates:
+        items:
+          - &n1-replies {status: {health: {node: n1, state: Up, addressesInPools: [{address: 198.51.100.9, interface: kube-ipvs0}]}}}
+          - status: {health: {node: n2, state: Up, addressesInPools: [{address: 198.51.100.1, interface: kube-ipvs0}]}}
+    names: ["without strictARP on n1, n2:", "Run: kubectl -n kube-system rollout restart daemonset kube-proxy"]
+    why: ["bad kube-proxy: IPVS without strictARP on n1, n2"]
+  - id: no-strict-arp-on-the-owner
+    exit: 1
+    facts: {<<: *not-restarted, configurationstates: {items: [*n1-replies]}}
+    why: ["warning kube-proxy: IPVS without strictARP on n1:"]
+  - id: no-strict-arp-on-nodes-that-forward
+    exit: 1
+    facts: {<<: *not-restarted, services: {items: [*web]}}
+    why: ["warning kube-proxy: IPVS without strictARP on n1, n2"]
+  - id: no-strict-arp-with-an-ipv6-vip
+    exit: 1
+    facts:
+      <<: *not-restarted
+      pools: {items: [{<<: *pool, spec: {addresses: [198.51.100.0/28, "2001:db8::/124"]}}]}
+      services:
+        items: [{<<: *web, spec: {type: LoadBalancer, externalTrafficPolicy: Local}, status: {loadBalancer: {ingress: [{ip: "2001:db8::1"}]}}}]
+    why: ["warning kube-proxy: IPVS without strictARP on n1, n2"]
+  - id: no-strict-arp-anywhere
+    exit: 1
+    problems: 1
+    facts: {<<: *not-restarted, kube-proxy: *ipvs}
+    names: ["on n1, n2:", "Fix: kubectl metallb doctor --fix strict-arp"]
+  - id: no-strict-arp-and-no-configmap
+    exit: 1
+    facts: {<<: *not-restarted, kube-proxy: null}
+    names: ["on n1, n2:", "Fix: enable strictARP in kube-proxy's settings"]
+  - id: ipvs-interface-left-in-another-mode
+    exit: 1
+    facts: {<<: *not-restarted, kube-proxy: {data: {config.conf: "kind: KubeProxyConfiguration\nmode: iptables\n"}}}
+    names: ["delete the interface kube-ipvs0"]
 
   # results of why --probe that the cluster test cannot produce reliably
   - id: probe-one-of-several-pods-fails

@@ -191,8 +191,10 @@ static void test_pool_addresses(void **state)
 		{"10.0.1.9", 1, 0, true},     {"10.0.1.9", 1, 1, true},
 		{"10.0.1.9", 1, 8, false},    {"10.0.1.9", LO, 0, true},
 		{"10.0.1.9", LO, 1, false},   {"10.0.1.9", LO, 2, false},
-		{"10.0.1.9", IPVS, 0, false}, {"10.0.1.8", 1, 0, false},
-		{"fd00::9", 1, 8, true},      {"fd00::9", LO, 0, false},
+		{"10.0.1.9", IPVS, 0, true},  {"10.0.1.9", IPVS, 1, false},
+		{"10.0.1.8", IPVS, 0, false}, {"fd00::9", IPVS, 0, false},
+		{"10.0.1.8", 1, 0, false},    {"fd00::9", 1, 8, true},
+		{"fd00::9", LO, 0, false},
 	};
 	const struct config_l2adv *adv = &(struct config_l2adv){0};
 	struct config_pool pool = {.l2advs = &adv};
@@ -225,6 +227,34 @@ static void test_pool_addresses(void **state)
 		expect_json(pool_addresses_find(NULL, links, &kernel), "[]");
 		links_free(links);
 	}
+}
+
+/* The IPVS interface and the other interfaces cannot displace each other from a full list. */
+static void test_many_pool_addresses(void **state)
+{
+	const struct config_l2adv *adv = &(struct config_l2adv){0};
+	struct config_pool pool = {.l2advs = &adv, .n_l2advs = 1};
+	struct config_span span = {.pool = &pool};
+	const struct config config = {.spans = &span, .n_spans = 1};
+	struct links *links = create_links();
+
+	(void)state;
+	assert_true(ip_parse("10.9.0.0", &span.range.first));
+	assert_true(ip_parse("10.9.0.255", &span.range.last));
+	links_apply(links, &(struct nl_event){NL_LINK_NEW, .ifindex = IPVS, .name = "kube-ipvs0"});
+	for (int i = 0; i < 200; i++) {
+		_cleanup_free_ char *ip = xasprintf("10.9.0.%d", i);
+
+		address_add(links, i % 2 ? IPVS : 1, ip, 32);
+	}
+	arp_ignore = 0;
+	_cleanup_(json_putp) json_object *found =
+		pool_addresses_find(&config, links, &(struct kernel_view){arp_sysctl});
+
+	assert_int_equal(json_length(found), POOL_ADDRESSES_MAX);
+	assert_true(json_is(json_item(found, 0), "interface", "kube-ipvs0"));
+	assert_true(json_is(json_item(found, 1), "interface", "eth1"));
+	links_free(links);
 }
 
 /* ---- routes through a link without carrier ---- */
@@ -281,6 +311,7 @@ int main(void)
 		cmocka_unit_test(test_only_transitions_are_written),
 		cmocka_unit_test(test_rp_filter),
 		cmocka_unit_test(test_pool_addresses),
+		cmocka_unit_test(test_many_pool_addresses),
 		cmocka_unit_test(test_link_down_routes),
 	};
 
