@@ -26,7 +26,7 @@
 
 /* ---- checks/installation.c ---- */
 
-/* Checks that the operator, webhook server and speaker pods are Ready. */
+/* Checks that the installation's pods are Ready, and that no rollout is stalled. */
 void check_workloads(struct checker *ck);
 
 /* Reports the rollout and data plane conditions of the MetalLB resource. */

@@ -9,10 +9,14 @@
 #include "metallb/clock.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/checks/checks_impl.h"
+#include "operator/cli/model/rollouts.h"
 #include "operator/coexist/workload.h"
 #include "operator/install/rollout.h"
 
 #define MAX_NAMES 5 /* maximum number of items listed by name */
+
+/* The longest expected time from a speaker's shutdown to the creation of its successor's pod. */
+#define POD_CREATE_TIME (20 * USEC_PER_SEC)
 
 #define FIX_EGRESS "check that NetworkPolicies let the pod reach the API server"
 
@@ -106,24 +110,55 @@ static void report_nodes(struct checker *ck)
 	}
 }
 
-/* Reports the workload's pods that are not Ready, and returns their number. */
-static int64_t report_pods(struct checker *ck, json_object *workload, enum workload_kind kind)
+static bool is_pod_of(json_object *pod, json_object *workload)
+{
+	const char *image;
+
+	return workload_classify(pod, &image) == workload_classify(workload, &image) &&
+	       strcmp(workload_component(pod), workload_component(workload)) == 0;
+}
+
+static int64_t count_pods(const struct checker *ck, json_object *workload)
+{
+	int64_t n = 0;
+
+	json_for_each (ck->f->results[FACT_PODS].value, pod)
+		n += is_pod_of(pod, workload);
+	return n;
+}
+
+/* An evicted pod can remain for days after it has been replaced. */
+static bool has_terminated(json_object *pod)
+{
+	json_object *status = kube_json_get(pod, "status");
+
+	return json_is(status, "phase", "Failed") || json_is(status, "phase", "Succeeded");
+}
+
+/*
+ * Reports the workload's pods that are not Ready, and returns their number. `covered` means that
+ * other pods do their work meanwhile, so that only a failure to start is a problem.
+ */
+static int64_t report_pods(struct checker *ck, json_object *workload, bool covered)
 {
 	const char *image, *message;
+	enum workload_kind kind = workload_classify(workload, &image);
 	int64_t n = 0, named = 0;
 
 	json_for_each (ck->f->results[FACT_PODS].value, pod) {
-		if (workload_classify(pod, &image) != kind || json_true_condition(pod, "Ready") ||
-		    strcmp(workload_component(pod), workload_component(workload)) != 0)
+		if (!is_pod_of(pod, workload) || json_true_condition(pod, "Ready") ||
+		    (covered && has_terminated(pod)))
 			continue;
 		n++;
-		if (is_explained(ck, pod) || ++named > MAX_NAMES)
+		if (is_explained(ck, pod) || (covered && pod_starts_normally(ck->f, pod)) ||
+		    ++named > MAX_NAMES)
 			continue;
 		const char *reason = waiting_reason(pod, &message), *node = pod_target_node(pod);
 		const char *fix =
 			strstr(reason, "Image") ? "check the image name and the pull secret" : NULL;
 
-		if (kind != WORKLOAD_OUR_SPEAKER && strcmp(reason, "Running") == 0)
+		if (kind != WORKLOAD_OUR_SPEAKER && !workload_is_canary(ck->f, pod) &&
+		    strcmp(reason, "Running") == 0)
 			fix = FIX_EGRESS;
 		if (!*message)
 			message = kube_json_str(pod_creation_warning(ck->f, pod), "message");
@@ -136,38 +171,108 @@ static int64_t report_pods(struct checker *ck, json_object *workload, enum workl
 	return n;
 }
 
-static void check_workload(struct checker *ck, json_object *o, enum workload_kind kind,
-			   const char *component)
+/* Reports why the workload lacks pods, if an Event has the cause. Returns whether it does. */
+static bool report_create_failure(struct checker *ck, json_object *o, const char *component)
 {
-	bool is_daemonset = kind == WORKLOAD_OUR_SPEAKER;
-	int64_t want = is_daemonset ? clamped_int(o, "status", "desiredNumberScheduled")
-				    : clamped_int(o, "spec", "replicas");
-	int64_t have = clamped_int(o, "status", is_daemonset ? "numberReady" : "readyReplicas");
-	int64_t replacing = is_daemonset ? (int64_t)ck->cluster->health.n_replacing : 0;
 	_cleanup_(fix_fini) struct fix fix = {0};
 	const char *failure = workload_create_failure(ck->f, o, &fix);
-	bool lacks_pods = have < want && report_pods(ck, o, kind) + replacing < want - have;
 
-	/* The Event only explains a failure that the status shows. */
-	if (failure && (lacks_pods || (want == 0 && is_daemonset))) {
-		check_report(ck, BAD, NULL, "%s pods cannot be created: %s", component, failure);
-		check_set_fix(ck, &fix);
-	} else if (want == 0 && is_daemonset) {
+	if (!failure)
+		return false;
+	check_report(ck, BAD, NULL, "%s pods cannot be created: %s", component, failure);
+	check_set_fix(ck, &fix);
+	return true;
+}
+
+static void report_ready(struct checker *ck, json_object *o, const char *component, int64_t have,
+			 int64_t want, bool lacks_pods)
+{
+	if (have >= want)
+		check_report(ck, OK, NULL, "%s: %lld of %lld pods are Ready", component,
+			     (long long)have, (long long)want);
+	else if (!lacks_pods || !report_create_failure(ck, o, component))
+		check_report(ck, lacks_pods ? BAD : NOTE, NULL, "%lld of %lld %s pods are Ready",
+			     (long long)have, (long long)want, component);
+}
+
+static void check_deployment(struct checker *ck, json_object *o, const char *component)
+{
+	const char *ns = ck->f->ns, *name = kube_meta_str(o, "name");
+	int64_t want = clamped_int(o, "spec", "replicas");
+	int64_t have = clamped_int(o, "status", "readyReplicas");
+	size_t n_problems = ck->n_problems;
+	int64_t unready = deployment_is_rolled_out(o) ? 0 : report_pods(ck, o, have > 0);
+	json_object *failure = deployment_failure(o);
+
+	if (want == 0) {
+		check_report(ck, BAD, NULL, "the %s has spec.replicas: 0", component);
+		check_suggest(ck, "kubectl -n %s scale deployment %s --replicas=2", ns, name);
+	} else if (deployment_is_paused(o)) {
+		check_report(ck, BAD, NULL, "the rollout of the %s is paused", component);
+		check_suggest(ck, "kubectl -n %s rollout resume deployment %s", ns, name);
+	} else if (failure) {
+		check_report(ck, BAD, NULL, "the rollout of the %s is stalled: %s", component,
+			     kube_json_str(failure, "message"));
+		check_suggest(ck, "kubectl -n %s describe deployment %s", ns, name);
+	} else if (have > 0 && deployment_is_outdated(o)) {
+		if (ck->n_problems == n_problems)
+			check_report(ck, WAIT, NULL, "the rollout of the %s is incomplete",
+				     component);
+	} else {
+		report_ready(ck, o, component, have, want, unready < want - have);
+	}
+}
+
+/* Returns the number of speakers that are being replaced, except those whose pod is overdue. */
+static int64_t count_replacing(const struct checker *ck)
+{
+	int64_t n = 0;
+
+	table_for_each (&ck->cluster->health.nodes, e) {
+		const struct reported_health *rh = e->value;
+		bool overdue = !rh->pod && rh->entry.state == NODE_RESTARTING &&
+			       ck->f->now - rh->since > POD_CREATE_TIME;
+
+		n += rh->replacing && !overdue;
+	}
+	return n;
+}
+
+static void check_speakers(struct checker *ck, json_object *o)
+{
+	int64_t want = clamped_int(o, "status", "desiredNumberScheduled");
+	int64_t have = clamped_int(o, "status", "numberReady");
+	int64_t unready = 0;
+
+	/* Only the nodes' health shows whether a speaker pod is being replaced. */
+	if (ck->f->results[FACT_CONFIG_STATES].error)
+		return;
+	if (have < want || clamped_int(o, "status", "updatedNumberScheduled") < want)
+		unready = report_pods(ck, o, have >= want);
+	if (want > 0)
+		report_ready(ck, o, "speaker", have, want,
+			     unready + count_replacing(ck) < want - have);
+	else if (!report_create_failure(ck, o, "speaker"))
 		check_report(ck, BAD,
 			     "correct spec.nodeSelector of the MetalLB resource (Helm value: "
 			     "speaker.nodeSelector)",
-			     "the %s is not scheduled on any node", component);
-	} else if (want == 0) {
-		check_report(ck, BAD, NULL, "the %s has spec.replicas: 0", component);
-		check_suggest(ck, "kubectl -n %s scale deployment %s --replicas=2", ck->f->ns,
-			      kube_meta_str(o, "name"));
-	} else if (have < want) {
-		check_report(ck, lacks_pods ? BAD : NOTE, NULL, "%lld of %lld %s pods are Ready",
-			     (long long)have, (long long)want, component);
-	} else {
-		check_report(ck, OK, NULL, "%s: %lld of %lld pods are Ready", component,
-			     (long long)have, (long long)want);
-	}
+			     "the speaker is not scheduled on any node");
+}
+
+/* Outside of a rollout, a missing canary is only a warning of check_canary(). */
+static void check_canary_rollout(struct checker *ck, json_object *o)
+{
+	int64_t want = clamped_int(o, "status", "desiredNumberScheduled");
+	size_t n_problems = ck->n_problems;
+
+	if (clamped_int(o, "status", "updatedNumberScheduled") >= want)
+		return;
+	report_pods(ck, o, true);
+	/* The DaemonSet controller tries to create a pod before it reports the pod as missing. */
+	if (clamped_int(o, "status", "currentNumberScheduled") < want && count_pods(ck, o) < want)
+		report_ready(ck, o, "canary", clamped_int(o, "status", "numberReady"), want, true);
+	else if (ck->n_problems == n_problems)
+		check_report(ck, WAIT, NULL, "the rollout of the canary is incomplete");
 }
 
 /* Returns the namespace of any Deployment of our operator, or NULL. */
@@ -201,41 +306,30 @@ static void report_missing_component(struct checker *ck, const char *component)
 	check_set_fix(ck, &fix);
 }
 
-static void check_component(struct checker *ck, enum fact fact, enum workload_kind kind,
-			    const char *component)
-{
-	json_object *o = workload_find_ours(ck->f, fact);
-
-	/* Only the nodes' health shows whether a speaker pod is being replaced. */
-	if (o && kind == WORKLOAD_OUR_SPEAKER && ck->f->results[FACT_CONFIG_STATES].error)
-		return;
-	if (o)
-		check_workload(ck, o, kind, component);
-	else
-		report_missing_component(ck, component);
-}
-
-/*
- * Checks the webhook server's Deployment. The Deployment is absent if the webhooks are disabled or
- * served by the operator.
- */
-static void check_webhook_server(struct checker *ck)
-{
-	json_for_each (ck->f->results[FACT_DEPLOYMENTS].value, item)
-		if (workload_is_webhook_server(ck->f, item))
-			check_workload(ck, item, WORKLOAD_UNRELATED, "webhook server");
-}
-
 void check_workloads(struct checker *ck)
 {
+	json_object *controller = workload_find_ours(ck->f, FACT_DEPLOYMENTS);
+	json_object *speakers = workload_find_ours(ck->f, FACT_DAEMONSETS);
+
 	report_nodes(ck);
-	check_component(ck, FACT_DEPLOYMENTS, WORKLOAD_OUR_OPERATOR, "operator");
-	check_webhook_server(ck);
+	if (controller)
+		check_deployment(ck, controller, "operator");
+	else
+		report_missing_component(ck, "operator");
+	/* This Deployment is absent if the webhooks are disabled or served by the operator. */
+	json_for_each (ck->f->results[FACT_DEPLOYMENTS].value, o)
+		if (workload_is_webhook_server(ck->f, o))
+			check_deployment(ck, o, "webhook server");
 	if (ck->cluster->settings.allocation_only)
 		check_report(ck, NOTE, NULL,
 			     "the speakers are disabled: another program must announce the VIPs");
+	else if (speakers)
+		check_speakers(ck, speakers);
 	else
-		check_component(ck, FACT_DAEMONSETS, WORKLOAD_OUR_SPEAKER, "speaker");
+		report_missing_component(ck, "speaker");
+	json_for_each (ck->f->results[FACT_DAEMONSETS].value, o)
+		if (workload_is_canary(ck->f, o))
+			check_canary_rollout(ck, o);
 }
 
 static void report_data_plane_disabled(struct checker *ck)
@@ -309,6 +403,10 @@ void check_rollout(struct checker *ck)
 		else if ((c = json_true_condition(o, "Progressing")))
 			check_report(ck, NOTE, NULL, "MetalLB %s is Progressing: %s", name,
 				     kube_json_str(c, "message"));
+		else if (!metallb_is_observed(o))
+			check_report(ck, WAIT, NULL,
+				     "the operator has not applied the spec of MetalLB %s yet",
+				     name);
 		else
 			check_report(ck, OK, NULL, "MetalLB %s is healthy", name);
 		if (!json_flag(json_at(o, "spec", "dataPlane"), "enabled"))

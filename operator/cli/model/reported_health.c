@@ -9,8 +9,7 @@
 #include "operator/coexist/workload.h"
 #include "operator/install/rollout.h"
 
-#define REPLACEMENT_MAX (120 * USEC_PER_SEC) /* the speakers' default graceful restart time */
-#define REPORT_LAG      (5 * USEC_PER_SEC)   /* maximum lag between reports of the same event */
+#define REPORT_LAG (5 * USEC_PER_SEC) /* maximum lag between reports of the same event */
 
 static bool is_silent(struct health_entry entry)
 {
@@ -155,26 +154,6 @@ static bool is_partitioned(const struct cluster_health *h, const struct reported
 	return false;
 }
 
-static bool starts_normally(const struct facts *f, json_object *pod)
-{
-	json_object *unscheduled = pod_scheduling_failure(pod);
-
-	/* The scheduler may briefly count the previous pod's host ports and resources. */
-	if (unscheduled &&
-	    f->now - parse_time(kube_json_str(unscheduled, "lastTransitionTime")) >= REPORT_LAG)
-		return false;
-	json_for_each (json_at(pod, "status", "containerStatuses"), container) {
-		const char *waiting =
-			json_str_at(kube_json_get(container, "state"), "waiting", "reason");
-
-		if (json_object_get_int64(kube_json_get(container, "restartCount")) > 0 ||
-		    (*waiting && strcmp(waiting, "ContainerCreating") != 0 &&
-		     strcmp(waiting, "PodInitializing") != 0))
-			return false;
-	}
-	return true;
-}
-
 static bool is_replacing(const struct facts *f, const struct reported_health *rh)
 {
 	usec_t now = f->now;
@@ -188,7 +167,7 @@ static bool is_replacing(const struct facts *f, const struct reported_health *rh
 		       (rh->entry.state != NODE_STOPPED || now - rh->since < REPORT_LAG);
 	if (deleted) /* deletionTimestamp is the end of the termination grace period */
 		return now - deleted < REPORT_LAG;
-	if (now - created > REPLACEMENT_MAX || !starts_normally(f, rh->pod))
+	if (!pod_starts_normally(f, rh->pod))
 		return false;
 	if (!json_true_condition(rh->pod, "Ready"))
 		return true;

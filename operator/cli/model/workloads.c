@@ -7,6 +7,9 @@
 #include "metallb/xalloc.h"
 #include "operator/coexist/workload.h"
 
+/* How long the scheduler may still count the previous pod's host ports and resources. */
+#define SCHEDULER_LAG (5 * USEC_PER_SEC)
+
 static json_object *find_workload(const struct facts *f, enum fact fact, enum workload_kind kind)
 {
 	const char *image;
@@ -226,6 +229,32 @@ bool pod_is_starting(const struct facts *f, json_object *pod)
 	       clock_parse_rfc3339(
 		       kube_json_str(json_at(container, "state", "running"), "startedAt"), &at) &&
 	       f->now - at < POD_START_TIME;
+}
+
+static bool is_recent(const struct facts *f, const char *timestamp, usec_t max_age)
+{
+	usec_t at;
+
+	return clock_parse_rfc3339(timestamp, &at) && f->now - at < max_age;
+}
+
+bool pod_starts_normally(const struct facts *f, json_object *pod)
+{
+	json_object *unscheduled = pod_scheduling_failure(pod);
+
+	if (unscheduled &&
+	    !is_recent(f, kube_json_str(unscheduled, "lastTransitionTime"), SCHEDULER_LAG))
+		return false;
+	json_for_each (json_at(pod, "status", "containerStatuses"), container) {
+		const char *waiting =
+			json_str_at(kube_json_get(container, "state"), "waiting", "reason");
+
+		if (json_object_get_int64(kube_json_get(container, "restartCount")) > 0 ||
+		    (*waiting && strcmp(waiting, "ContainerCreating") != 0 &&
+		     strcmp(waiting, "PodInitializing") != 0))
+			return false;
+	}
+	return is_recent(f, kube_meta_str(pod, "creationTimestamp"), POD_START_TIME);
 }
 
 bool pod_is_speaker(json_object *pod)

@@ -34,6 +34,8 @@ const char *workload_component(json_object *o);
 /* Returns whether the pod has recently started to run and has not passed its readiness probe yet.
  */
 bool pod_is_starting(const struct facts *f, json_object *pod);
+/* Returns whether the pod is younger than POD_START_TIME, and its status shows no failure. */
+bool pod_starts_normally(const struct facts *f, json_object *pod);
 /* Returns whether the pod has the label component=speaker. */
 bool pod_is_speaker(json_object *pod);
 /*

@@ -269,6 +269,98 @@ cases:
       - "unknown frr-k8s: not checked: you may not list deployments"
       - "unknown migration: not checked: you may not list deployments"
 
+  # The old pods stay Ready during these rollouts.
+  - id: new-operator-is-being-created
+    facts:
+      deployments: &surging
+        items:
+          - &surge
+            metadata: {name: controller, namespace: ns}
+            spec: &surge-spec {replicas: 2, template: {spec: {containers: *operator-containers}}}
+            status: &surge-status {replicas: 3, updatedReplicas: 1, readyReplicas: 2}
+      pods:
+        items:
+          - &new-operator
+            metadata: {name: new, creationTimestamp: "2025-12-31T23:59:00Z"}
+            spec: {containers: *operator-containers}
+            status: &creating {containerStatuses: [{state: {waiting: {reason: ContainerCreating}}}]}
+          - {<<: *new-operator, metadata: {name: evicted}, status: {phase: Failed}}
+    findings: [&incomplete "waiting workloads: the rollout of the operator is incomplete"]
+  - id: new-operator-lacks-its-image
+    facts:
+      deployments: *surging
+      pods: {items: [{<<: *new-operator, status: &no-image {containerStatuses: [{state: {waiting: {reason: ErrImagePull}}}]}}]}
+    findings: ["bad workloads: pod new is not Ready: ErrImagePull"]
+  - id: new-operator-is-unschedulable
+    facts:
+      deployments: *surging
+      pods:
+        items:
+          - <<: *new-operator
+            status: {conditions: [{type: PodScheduled, status: "False", reason: Unschedulable, lastTransitionTime: "2025-12-31T23:59:50Z"}]}
+    findings: ["bad workloads: pod new is not Ready: Unschedulable"]
+  - id: new-operator-runs-between-crashes
+    facts:
+      deployments: *surging
+      pods:
+        items:
+          - <<: *new-operator
+            status: {phase: Running, containerStatuses: [{restartCount: 1, state: {running: {startedAt: "2025-12-31T23:59:59Z"}}}]}
+    findings: ["bad workloads: pod new is not Ready: Running"]
+  - id: new-operator-never-becomes-ready
+    facts:
+      deployments: *surging
+      pods:
+        items:
+          - <<: *new-operator
+            metadata: {name: new, creationTimestamp: "2025-12-31T23:57:00Z"}
+            status: {phase: Running, containerStatuses: [{state: {running: {startedAt: "2025-12-31T23:57:59Z"}}}]}
+    findings: ["bad workloads: pod new is not Ready: Running"]
+  - id: new-operator-exceeds-a-quota
+    facts:
+      deployments: {items: [{<<: *surge, status: {<<: *surge-status, conditions: [{type: ReplicaFailure, status: "True", message: quota}]}}]}
+    findings: ["bad workloads: the rollout of the operator is stalled: quota"]
+  - id: operator-exceeds-its-progress-deadline
+    facts:
+      deployments: {items: [{<<: *surge, status: {<<: *surge-status, conditions: [{type: Progressing, reason: ProgressDeadlineExceeded}]}}]}
+    findings: ["bad workloads: the rollout of the operator is stalled"]
+  - id: operator-rollout-is-paused
+    facts: {deployments: {items: [&paused {<<: *surge, spec: {<<: *surge-spec, paused: true}}]}}
+    findings: ["bad workloads: the rollout of the operator is paused"]
+  - id: paused-operator-is-up-to-date
+    facts: {deployments: {items: [{<<: *paused, status: {replicas: 2, updatedReplicas: 2, readyReplicas: 2}}]}}
+    findings: []
+  - id: operator-edit-is-not-observed
+    facts:
+      deployments:
+        items: [{<<: *surge, metadata: {name: controller, namespace: ns, generation: 2}, status: {observedGeneration: 1, readyReplicas: 2}}]
+    findings: [*incomplete]
+  - id: surging-speaker-lacks-its-image
+    facts: {pods: {items: [{metadata: {name: new}, spec: {containers: *ours}, status: *no-image}]}}
+    findings: ["bad workloads: pod new is not Ready: ErrImagePull"]
+  - id: new-canary-is-being-created
+    facts:
+      daemonsets: &canary-rollout
+        items:
+          - *speaker
+          - {metadata: *canary, spec: {template: {metadata: *canary}}, status: {desiredNumberScheduled: 1}}
+      pods: {items: [&new-canary {metadata: {<<: *canary, creationTimestamp: "2025-12-31T23:59:00Z"}, status: *creating}]}
+    findings: ["waiting workloads: the rollout of the canary is incomplete"]
+  - id: new-canary-lacks-its-image
+    facts: {daemonsets: *canary-rollout, pods: {items: [{<<: *new-canary, status: *no-image}]}}
+    findings: ["bad workloads: pod canary is not Ready: ErrImagePull"]
+  - id: new-canary-is-rejected
+    facts: {daemonsets: *canary-rollout}
+    findings: ["bad workloads: 0 of 1 canary pods are Ready"]
+  - id: settings-are-not-observed
+    facts:
+      metallbs:
+        items:
+          - metadata: {name: metallb, generation: 2}
+            spec: {dataPlane: {enabled: true}}
+            status: {conditions: [{type: Available, status: "True", observedGeneration: 1}]}
+    findings: ["waiting rollout: the operator has not applied the spec"]
+
   - id: rollout-stopped
     facts:
       metallbs:

@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Evaluates the rollouts of the installation, for the checks and for `wait`. The number of Ready
+ * pods is not enough, because the old pods keep running while the new ones cannot start. No I/O.
+ */
+#ifndef CLI_MODEL_ROLLOUTS_H
+#define CLI_MODEL_ROLLOUTS_H
+
+#include "metallb/json.h"
+
+/* Returns whether the Deployment has pods of an earlier revision, or an unprocessed edit. */
+bool deployment_is_outdated(json_object *deployment);
+/* Returns whether all replicas of the Deployment are up to date and Ready. */
+bool deployment_is_rolled_out(json_object *deployment);
+/* Returns whether spec.paused keeps the Deployment from replacing its old pods. */
+bool deployment_is_paused(json_object *deployment);
+/*
+ * Returns the condition with which Kubernetes reports that an incomplete rollout cannot create pods
+ * or has exceeded its progress deadline, or NULL.
+ */
+json_object *deployment_failure(json_object *deployment);
+
+/* Returns whether the conditions of the MetalLB resource refer to its current spec. */
+bool metallb_is_observed(json_object *metallb);
+
+#endif
