@@ -47,7 +47,7 @@ static char *describe_waiting(struct json_object *container_spec, struct json_ob
 	return xstrdup("pod is starting");
 }
 
-static char *not_ready_reason(struct json_object *pod)
+char *pod_not_ready_reason(struct json_object *pod)
 {
 	struct json_object *status = kube_json_get(pod, "status");
 	struct json_object *container_spec =
@@ -99,7 +99,7 @@ void *speaker_pod_decode(struct json_object *o, struct err *err)
 	(void)err;
 	p->name = xstrdup(kube_meta_str(o, "name"));
 	p->node = xstrdup(pod_target_node(o));
-	p->not_ready_reason = not_ready_reason(o);
+	p->not_ready_reason = pod_not_ready_reason(o);
 	p->ready = !*p->not_ready_reason;
 	return p;
 }

@@ -22,6 +22,8 @@ struct speaker_pod {
  * the node in its node affinity.
  */
 const char *pod_target_node(struct json_object *pod);
+/* Returns why the pod is not ready, or "" if it is. The caller frees the text. */
+char *pod_not_ready_reason(struct json_object *pod);
 
 /* Decodes a pod for an informer. Never fails: a malformed pod counts as not ready. */
 void *speaker_pod_decode(struct json_object *pod, struct err *err);

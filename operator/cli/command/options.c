@@ -63,7 +63,7 @@ static const struct cli_command commands[] = {
 	 true},
 	{"wait",
 	 {0},
-	 "wait until all speakers are up to date and ready, and an operator can allocate IPs",
+	 "wait until all pods are up to date and ready, and an operator can allocate IPs",
 	 0,
 	 0,
 	 cli_wait,

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "operator/cli/model/rollouts.h"
 
+#include "operator/cli/model/workloads.h"
+#include "operator/install/render.h"
+
 static bool has_old_pods(json_object *deployment)
 {
 	return json_int_at(deployment, "status", "updatedReplicas") <
@@ -43,4 +46,33 @@ bool metallb_is_observed(json_object *metallb)
 
 	return json_object_get_int64(kube_json_get(available, "observedGeneration")) >=
 	       json_int_at(metallb, "metadata", "generation");
+}
+
+/* Returns the image that an operator pod deploys, or "" if the pod's spec does not show it. */
+static const char *speaker_image(json_object *pod)
+{
+	json_object *container = json_find(workload_containers(pod), "name", RENDER_CONTAINER);
+	json_object *variable = json_find(kube_json_get(container, "env"), "name", "SPEAKER_IMAGE");
+	const char *flag = workload_arg(pod, "speaker-image");
+
+	if (*flag)
+		return flag;
+	if (variable || kube_json_get(container, "envFrom"))
+		return kube_json_str(variable, "value");
+	return kube_json_str(container, "image");
+}
+
+bool daemonset_awaits_operator(json_object *daemonset, json_object *metallb, json_object *leader)
+{
+	json_object *degraded = json_true_condition(metallb, "Degraded");
+	const char *image = speaker_image(leader);
+
+	if (!daemonset || !metallb || render_is_unmanaged(daemonset) ||
+	    !workload_flag(leader, "manage-speakers", true))
+		return false;
+	/* The operator reports a missing frr-k8s only after a complete rollout. */
+	if (degraded && !json_is(degraded, "reason", "FRRConfigurationMissing"))
+		return true;
+	return !metallb_is_observed(metallb) ||
+	       (*image && !json_find(workload_containers(daemonset), "image", image));
 }

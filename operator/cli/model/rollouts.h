@@ -22,5 +22,11 @@ json_object *deployment_failure(json_object *deployment);
 
 /* Returns whether the conditions of the MetalLB resource refer to its current spec. */
 bool metallb_is_observed(json_object *metallb);
+/*
+ * Returns whether the operator's pod `leader` has yet to apply its image or the MetalLB resource to
+ * the DaemonSet. Until then, the DaemonSet's status describes the previous version as up to date.
+ * Returns false if either object is NULL.
+ */
+bool daemonset_awaits_operator(json_object *daemonset, json_object *metallb, json_object *leader);
 
 #endif

@@ -264,7 +264,7 @@ bool pod_is_speaker(json_object *pod)
 
 json_object *workload_containers(json_object *workload)
 {
-	return json_at(json_at(workload, "spec", "template"), "spec", "containers");
+	return json_at(json_at(workload, "spec", "template") ?: workload, "spec", "containers");
 }
 
 json_object *pod_scheduling_failure(json_object *pod)

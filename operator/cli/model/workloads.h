@@ -78,7 +78,7 @@ json_object *pod_creation_warning(const struct facts *f, json_object *pod);
 /* Returns the pod's PodScheduled condition if the scheduler has found no node for it, or NULL. */
 json_object *pod_scheduling_failure(json_object *pod);
 
-/* Returns the containers of a Deployment or DaemonSet, or NULL. */
+/* Returns the containers of a Deployment, DaemonSet or Pod, or NULL. */
 json_object *workload_containers(json_object *workload);
 /* Returns false if the operator runs with --manage-speakers=false, as it does with Helm. */
 bool facts_operator_manages_speakers(const struct facts *f);

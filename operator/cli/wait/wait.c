@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * `kubectl metallb wait`: waits until every speaker is up to date and ready and an operator can
+ * `kubectl metallb wait`: waits until every workload is up to date and ready and an operator can
  * allocate IPs, and prints what it is waiting for.
  */
 #include <stdio.h>
@@ -9,6 +9,7 @@
 
 #include "metallb/xalloc.h"
 #include "operator/cli/client/request.h"
+#include "operator/cli/model/rollouts.h"
 #include "operator/cli/model/workloads.h"
 #include "operator/cli/output/terminal.h"
 #include "operator/coexist/workload.h"
@@ -17,9 +18,102 @@
 
 #define PROGRESS_DEADLINE (300 * USEC_PER_SEC)
 
+#define CANARY_SELECTOR "app=metallb,component=canary"
+
 static const struct kube_list_options speakers = {.label_selector = RENDER_SELECTOR};
 
-/* ---- the speakers ---- */
+/* The objects of one poll. */
+struct snapshot {
+	json_object *deployments, *pods;          /* lists; the pods are those of the Deployments */
+	json_object *speakers, *canary, *metallb; /* NULL if absent */
+};
+
+static void snapshot_fini(struct snapshot *s)
+{
+	json_object_put(s->deployments);
+	json_object_put(s->pods);
+	json_object_put(s->speakers);
+	json_object_put(s->canary);
+	json_object_put(s->metallb);
+}
+
+/* Returns false if an API request fails. */
+static bool snapshot_read(struct snapshot *s, struct api_client *c, const char *ns)
+{
+	const struct {
+		json_object **out;
+		const struct kube_resource *resource;
+		struct kube_list_options options;
+		bool is_list;
+	} reads[] = {
+		{&s->metallb, &kube_metallbs, {.field_selector = "metadata.name=" RENDER_NAME}},
+		{&s->deployments, &kube_deployments, {0}, true},
+		{&s->pods,
+		 &kube_pods,
+		 {.label_selector = "component in (controller,webhook-server)"},
+		 true},
+		{&s->speakers, &kube_daemonsets, speakers},
+		{&s->canary, &kube_daemonsets, {.label_selector = CANARY_SELECTOR}},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(reads); i++) {
+		if (!api_client_list(c, reads[i].resource, ns, &reads[i].options))
+			return false;
+		*reads[i].out = json_object_get(reads[i].is_list ? c->body : json_item(c->body, 0));
+	}
+	return true;
+}
+
+/* Returns a number that changes when a rollout makes progress. */
+static uint64_t count_updated(const struct snapshot *s)
+{
+	uint64_t n = (uint64_t)json_int_at(s->speakers, "status", "updatedNumberScheduled") +
+		     (uint64_t)json_int_at(s->canary, "status", "updatedNumberScheduled");
+
+	json_for_each (s->deployments, deployment)
+		n += (uint64_t)json_int_at(deployment, "status", "updatedReplicas");
+	return n;
+}
+
+/* ---- the Deployments ---- */
+
+static bool is_installation(json_object *deployment)
+{
+	const char *image;
+
+	return workload_classify(deployment, &image) != WORKLOAD_UNRELATED ||
+	       strcmp(workload_component(deployment), "webhook-server") == 0;
+}
+
+static void add_unready_pods(const struct snapshot *s, const char *component, struct buf *state)
+{
+	json_for_each (s->pods, pod) {
+		_cleanup_free_ char *reason = pod_not_ready_reason(pod);
+
+		if (*reason && strcmp(workload_component(pod), component) == 0)
+			buf_printf(state, "; %s: %s", kube_meta_str(pod, "name"), reason);
+	}
+}
+
+/* Appends the first Deployment whose rollout is incomplete, and the causes. */
+static void add_deployments(const struct snapshot *s, struct buf *state)
+{
+	json_for_each (s->deployments, o) {
+		json_object *failure = deployment_failure(o);
+
+		if (!is_installation(o) || deployment_is_rolled_out(o))
+			continue;
+		buf_printf(state, "waiting for Deployment %s", kube_meta_str(o, "name"));
+		if (deployment_is_paused(o))
+			buf_add_str(state, "; its rollout is paused");
+		if (failure)
+			buf_printf(state, "; %s", kube_json_str(failure, "message"));
+		add_unready_pods(s, workload_component(o), state);
+		return;
+	}
+}
+
+/* ---- the DaemonSets ---- */
 
 /* Appends the latest reason why the DaemonSet could not create a pod, such as Pod Security. */
 static bool add_create_failure(struct api_client *c, const char *ns, const char *uid,
@@ -39,41 +133,38 @@ static bool add_create_failure(struct api_client *c, const char *ns, const char 
 }
 
 /* Appends the messages of the true conditions of the MetalLB resource, if there is one. */
-static bool add_conditions(struct api_client *c, const char *ns, struct buf *out)
+static void add_conditions(const struct snapshot *s, struct buf *out)
 {
-	static const struct kube_list_options named = {.field_selector =
-							       "metadata.name=" RENDER_NAME};
-	struct json_object *list;
-
-	if (!api_client_list(c, &kube_metallbs, ns, &named))
-		return false;
-	list = json_at(json_item(c->body, 0), "status", "conditions");
-	json_for_each (list, condition) {
+	json_for_each (json_at(s->metallb, "status", "conditions"), condition)
 		if (json_is(condition, "status", "True"))
 			buf_printf(out, "; %s", kube_json_str(condition, "message"));
-	}
-	return true;
 }
 
-/*
- * Reads into `r` the progress of the speaker rollout. If
- * the rollout is incomplete, appends what it is waiting for to `state`. Returns false if an API
- * request fails.
- */
-static bool poll_rollout(struct api_client *c, const char *ns, struct rollout *r, struct buf *state)
+static bool is_rolled_out(json_object *daemonset)
 {
-	if (!api_client_list(c, &kube_daemonsets, ns, &speakers))
-		return false;
-	struct json_object *live = json_item(c->body, 0);
-	_cleanup_free_ char *uid = xstrdup(kube_meta_str(live, "uid"));
+	struct rollout r;
 
-	rollout_read(live, r);
-	if (rollout_is_done(r))
-		return true;
-	buf_add_str(state, r->exists ? "waiting for the speakers"
-				     : "waiting for the DaemonSet to be created");
-	return add_conditions(c, ns, state) &&
-	       (!r->exists || add_create_failure(c, ns, uid, state));
+	rollout_read(daemonset, &r);
+	return rollout_is_done(&r);
+}
+
+/* Appends the first DaemonSet whose rollout is incomplete. Returns false if an API request fails.
+ */
+static bool add_daemonsets(struct api_client *c, const char *ns, const struct snapshot *s,
+			   struct buf *state)
+{
+	json_object *pending = NULL;
+
+	if (!is_rolled_out(s->speakers)) {
+		pending = s->speakers;
+		buf_add_str(state, pending ? "waiting for the speakers"
+					   : "waiting for the DaemonSet to be created");
+		add_conditions(s, state);
+	} else if (s->canary && !is_rolled_out(s->canary)) {
+		pending = s->canary;
+		buf_add_str(state, "waiting for the canary");
+	}
+	return !pending || add_create_failure(c, ns, kube_meta_str(pending, "uid"), state);
 }
 
 /* Returns whether the speakers are missing on purpose. Returns false if an API request fails. */
@@ -91,7 +182,7 @@ static bool is_allocation_only(struct api_client *c, const char *ns)
 /* ---- the operator ---- */
 
 /*
- * Returns the name of the leader's pod if it has renewed the Lease since the previous call, and
+ * Returns the name of the leader's pod if it has renewed the Lease since the first call, and
  * otherwise "". Returns NULL if the API request fails. The caller frees the result and *renew_time,
  * which starts as NULL. An unexpired Lease would not suffice, because it outlasts its holder.
  */
@@ -99,62 +190,79 @@ static char *poll_leader(struct api_client *c, const char *ns, char **renew_time
 {
 	if (!api_client_get(c, &kube_leases, ns, fact_sources[FACT_LEASE].name) && !c->ok)
 		return NULL;
-	_cleanup_free_ char *previous = *renew_time;
+	const char *current = json_str_at(c->body, "spec", "renewTime");
 
-	*renew_time = xstrdup(json_str_at(c->body, "spec", "renewTime"));
-	return previous && strcmp(previous, *renew_time) != 0 ? lease_holder_pod(c->body)
-							      : xstrdup("");
+	if (!*renew_time)
+		*renew_time = xstrdup(current);
+	return strcmp(*renew_time, current) != 0 ? lease_holder_pod(c->body) : xstrdup("");
 }
 
-/* Returns whether the Deployment runs a ready operator that needs no Lease. */
-static bool allocates_without_lease(json_object *deployment)
+/* Returns the ready operator pod that is named `leader` or needs no Lease, or NULL. */
+static json_object *find_active_operator(const struct snapshot *s, const char *leader)
 {
 	const char *image;
 
-	return workload_classify(deployment, &image) == WORKLOAD_OUR_OPERATOR &&
-	       !workload_flag(deployment, "leader-elect", true) &&
-	       json_int_at(deployment, "status", "readyReplicas") > 0;
+	json_for_each (s->pods, pod)
+		if (workload_classify(pod, &image) == WORKLOAD_OUR_OPERATOR &&
+		    json_true_condition(pod, "Ready") &&
+		    !*kube_meta_str(pod, "deletionTimestamp") &&
+		    (strcmp(kube_meta_str(pod, "name"), leader) == 0 ||
+		     !workload_flag(pod, "leader-elect", true)))
+			return pod;
+	return NULL;
 }
 
-/* Appends to `state` unless an operator can allocate IPs. Returns false if an API request fails. */
-static bool poll_operator(struct api_client *c, const char *ns, char **renew_time,
-			  struct buf *state)
+/*
+ * Appends to `state` unless an operator can allocate IPs and has no rollout left to start. Returns
+ * false if an API request fails.
+ */
+static bool poll_operator(struct api_client *c, const char *ns, const struct snapshot *s,
+			  char **renew_time, struct buf *state)
 {
-	if (!api_client_list(c, &kube_deployments, ns, &(struct kube_list_options){0}))
-		return false;
-	json_for_each (c->body, deployment)
-		if (allocates_without_lease(deployment))
-			return true;
 	_cleanup_free_ char *leader = poll_leader(c, ns, renew_time);
 
-	if (!leader || (*leader && !api_client_get(c, &kube_pods, ns, leader)))
+	if (!leader)
 		return false;
-	if (!*leader || !json_true_condition(c->body, "Ready"))
+	json_object *pod = find_active_operator(s, leader);
+
+	if (!pod) {
 		buf_add_str(state, "waiting for a ready operator pod to renew the leader Lease");
+	} else if (daemonset_awaits_operator(s->speakers, s->metallb, pod) ||
+		   daemonset_awaits_operator(s->canary, s->metallb, pod)) {
+		buf_add_str(state, "waiting for the operator to update the DaemonSets");
+		add_conditions(s, state);
+	}
 	return true;
 }
 
 /* ---- the command ---- */
 
 /*
- * Waits for the speaker rollout, if there are speakers, and then for the operator. Returns false
- * after PROGRESS_DEADLINE without progress. Failed API requests are printed and retried, because
- * the API server may be restarting.
+ * Waits for the rollouts of the Deployments and DaemonSets, and then for the operator. Returns
+ * false after PROGRESS_DEADLINE without progress. Failed API requests are printed and retried,
+ * because the API server may be restarting.
  */
 static bool wait_ready(struct api_client *c, const char *ns, bool has_speakers)
 {
 	usec_t deadline = clock_now() + PROGRESS_DEADLINE;
 	_cleanup_free_ char *printed = xstrdup("");
 	_cleanup_free_ char *renew_time = NULL;
-	int64_t updated = 0;
+	uint64_t updated = 0;
 
 	for (; clock_now() < deadline; sleep(1)) {
 		_cleanup_(buf_fini) struct buf state = {0};
-		struct rollout r = {.updated = updated};
-		bool ok = !has_speakers || poll_rollout(c, ns, &r, &state);
+		_cleanup_(snapshot_fini) struct snapshot s = {0};
+		bool ok = snapshot_read(&s, c, ns);
 
+		if (ok && count_updated(&s) != updated) {
+			deadline = clock_now() + PROGRESS_DEADLINE;
+			updated = count_updated(&s);
+		}
+		add_deployments(&s, &state);
+		if (ok && state.len == 0 && has_speakers)
+			ok = add_daemonsets(c, ns, &s, &state);
 		if (ok && state.len == 0) {
-			ok = poll_operator(c, ns, &renew_time, &state);
+			ok = poll_operator(c, ns, &s, &renew_time, &state);
 		} else { /* Only a renewal after the rollout counts. */
 			free(renew_time);
 			renew_time = NULL;
@@ -163,9 +271,6 @@ static bool wait_ready(struct api_client *c, const char *ns, bool has_speakers)
 			buf_printf(&state, "%s%s", state.len ? "; " : "", c->err.msg);
 		else if (state.len == 0)
 			return true;
-		if (r.updated != updated)
-			deadline = clock_now() + PROGRESS_DEADLINE;
-		updated = r.updated;
 		if (strcmp(printed, buf_str(&state)) != 0)
 			terminal_printf(stderr, "%s\n", buf_str(&state));
 		free(printed);

@@ -1,0 +1,94 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`status`, `doctor` and `wait` during stalled and healthy rollouts."""
+
+import contextlib
+import json
+import subprocess
+
+import pytest
+
+from tests.cluster import Cluster
+from tests.e2e.cli.doctor import doctor_findings
+from tests.e2e.cli.outages import status_head
+from tests.e2e.cli.plugin import PROGRAM
+from tests.e2e.lab import SYSTEM, install, pod_ready, set_node_checks
+
+
+@pytest.fixture(name="bare", scope="module")
+def _bare():
+    with Cluster(nodes=2, faults=False) as cluster:
+        install(cluster)
+        set_node_checks(cluster, True)
+        assert wait(cluster, 120).returncode == 0
+        yield cluster
+
+
+def wait(cluster, seconds):
+    return subprocess.run(["timeout", str(seconds), PROGRAM, "wait"], env=cluster.kubectl_env(), capture_output=True, text=True, check=False)
+
+
+def failures(cluster):
+    found = doctor_findings(cluster)[1]
+    return "\n".join(message for severity, message in found["workloads"] + found["rollout"] if severity == "bad")
+
+
+def edit_pods(kubectl, undo, workload, path, value):
+    kubectl("patch", workload, "--type=json", "-p", json.dumps([{"op": "add", "path": f"/spec/template/spec/{path}", "value": value}]))
+    undo.callback(kubectl, "rollout", "undo", workload)
+
+
+def missing_image(kubectl, undo, workload):
+    edit_pods(kubectl, undo, workload, "containers/0/image", "absent:1")
+
+
+def unschedulable(kubectl, undo, workload):
+    edit_pods(kubectl, undo, workload, "nodeSelector", {"no-such": "node"})
+
+
+def crash_loop(kubectl, undo, workload):
+    edit_pods(kubectl, undo, workload, "containers/0/command", ["/usr/bin/false"])
+
+
+def quota(kubectl, undo, workload):
+    kubectl("create", "quota", "no-pods", "--hard=pods=0")
+    kubectl("wait", "quota/no-pods", "--for=jsonpath={.status.hard.pods}=0")
+    kubectl("rollout", "restart", workload)
+    undo.callback(kubectl, "delete", "quota", "no-pods")
+
+
+def paused(kubectl, undo, workload):
+    kubectl("rollout", "pause", workload)
+    kubectl("set", "env", workload, "EDITED=true")
+    undo.callback(kubectl, "rollout", "resume", workload)
+
+
+@pytest.mark.parametrize("workload, fault, cause", [
+    ("deployment/controller", missing_image, "ErrImagePull"),
+    ("deployment/controller", unschedulable, "nodes are available"),
+    ("deployment/controller", paused, "is paused"),
+    ("deployment/webhook-server", crash_loop, "CrashLoopBackOff"),
+    ("deployment/webhook-server", quota, "exceeded quota"),
+    ("daemonset/speaker", quota, "exceeded quota"),
+    ("daemonset/canary", quota, "exceeded quota"),
+])
+def test_stalled_rollout(bare, workload, fault, cause):
+    with contextlib.ExitStack() as undo:
+        undo.callback(lambda: wait(bare, 120).check_returncode())
+        fault(lambda *args: bare.kubectl("-n", SYSTEM, *args), undo, workload)
+        bare.wait_for(lambda: cause in failures(bare), 45, "doctor to report the cause", interval=2)
+        assert status_head(bare.kubeconfig)[0] == 1
+        blocked = wait(bare, 6)
+        assert blocked.returncode == 124 and cause in blocked.stderr, blocked
+    assert not failures(bare)
+
+
+def test_healthy_upgrade(bare):
+    """No rollout is reported as stalled, and `wait` returns only after those that the new operator starts."""
+    image = "metallb-c:next"
+    bare.kubectl("-n", SYSTEM, "set", "image", "deployment/controller", f"*={image}")
+    seen = set()
+    with subprocess.Popen(["timeout", "180", PROGRAM, "wait"], env=bare.kubectl_env()) as waiting:
+        bare.wait_for(lambda: seen.add(failures(bare)) or waiting.poll() is not None, 190, "the end of the upgrade", interval=0.5)
+    assert waiting.returncode == 0 and seen == {""}
+    pods = [pod for pod in bare.pods(SYSTEM) if "deletionTimestamp" not in pod["metadata"]]
+    assert [(pod["spec"]["containers"][0]["image"], pod_ready(pod)) for pod in pods] == [(image, True)] * 8
