@@ -29,7 +29,7 @@
 /* Checks that the installation's pods are Ready, and that no rollout is stalled. */
 void check_workloads(struct checker *ck);
 
-/* Reports the rollout and data plane conditions of the MetalLB resource. */
+/* Reports the rollout conditions of the MetalLB resource. */
 void check_rollout(struct checker *ck);
 
 /* Checks that an operator pod holds an unexpired leader election Lease. */
@@ -53,7 +53,7 @@ void check_crds(struct checker *ck);
 
 /* ---- checks/data_plane.c ---- */
 
-/* Reports the speakers' unavailable features, and the VIPs that lack their return gateway. */
+/* Reports a disabled data plane, unavailable features, and VIPs that lack their return gateway. */
 void check_data_plane_features(struct checker *ck);
 
 /* ---- checks/hosts.c ---- */

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Reports the data plane features that the speakers cannot provide. No I/O.
+ * Reports a disabled data plane, and the features that the speakers cannot provide. No I/O.
  */
 #include "metallb/config_state.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/checks/checks_impl.h"
+#include "operator/install/render.h"
 
 #define FIX_CAUSE "give the nodes what they lack, or "
 #define FIX_GATEWAY_LINK                                                                           \
@@ -98,6 +99,35 @@ static void report_item(struct checker *ck, const char *node, json_object *item)
 	}
 }
 
+/* Returns false if the settings are unknown. */
+static bool is_disabled(const struct checker *ck)
+{
+	json_object *metallb = json_find_named(ck->f->results[FACT_METALLBS].value, RENDER_NAME);
+
+	if (facts_operator_manages_speakers(ck->f))
+		return metallb && !json_flag(json_at(metallb, "spec", "dataPlane"), "enabled");
+	return workload_find_ours(ck->f, FACT_DAEMONSETS) && !ck->cluster->settings.data_plane;
+}
+
+static void report_disabled(struct checker *ck)
+{
+	/* A cluster without this ConfigMap may have no kube-proxy, which the data plane needs. */
+	bool has_proxy = ck->f->results[FACT_KUBE_PROXY].value;
+	bool managed = facts_operator_manages_speakers(ck->f);
+	_cleanup_free_ char *fix = xasprintf(
+		"%s%s", has_proxy ? "" : "only if the nodes run kube-proxy: ",
+		managed ? "enable it in the MetalLB resource (Helm value: dataPlane.enabled)"
+			: "set the Helm value dataPlane.enabled=true");
+
+	check_report(ck, NOTE, fix,
+		     "the data plane is disabled: requests go to the pods of a dead node for "
+		     "about 50 s, and VIPs do not reply to ping%s",
+		     has_proxy ? "" : "; it requires kube-proxy, whose ConfigMap was not found");
+	if (managed)
+		check_suggest(ck, "kubectl -n %s patch metallb metallb --type=merge -p '%s'",
+			      ck->f->ns, "{\"spec\":{\"dataPlane\":{\"enabled\":true}}}");
+}
+
 void check_data_plane_features(struct checker *ck)
 {
 	_cleanup_(table_fini) struct table items = {0};
@@ -123,4 +153,6 @@ void check_data_plane_features(struct checker *ck)
 	table_for_each (&items, e)
 		json_for_each ((json_object *)e->value, item)
 			report_item(ck, e->key, item);
+	if (is_disabled(ck) && !check_prefers_pod_readiness(ck))
+		report_disabled(ck);
 }

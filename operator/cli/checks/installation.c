@@ -332,27 +332,6 @@ void check_workloads(struct checker *ck)
 			check_canary_rollout(ck, o);
 }
 
-static void report_data_plane_disabled(struct checker *ck)
-{
-	/* A cluster without this ConfigMap may have no kube-proxy, which the data plane needs. */
-	bool has_proxy = ck->f->results[FACT_KUBE_PROXY].value;
-	bool managed = facts_operator_manages_speakers(ck->f);
-	_cleanup_free_ char *fix = xasprintf(
-		"%s%s", has_proxy ? "" : "only if the nodes run kube-proxy: ",
-		managed ? "enable it in the MetalLB resource (Helm value: dataPlane.enabled)"
-			: "set the Helm value dataPlane.enabled=true");
-
-	if (check_prefers_pod_readiness(ck))
-		return;
-	check_report(ck, NOTE, fix,
-		     "the data plane is disabled: requests go to the pods of a dead node for "
-		     "about 50 s, and VIPs do not reply to ping%s",
-		     has_proxy ? "" : "; it requires kube-proxy, whose ConfigMap was not found");
-	if (managed)
-		check_suggest(ck, "kubectl -n %s patch metallb metallb --type=merge -p '%s'",
-			      ck->f->ns, "{\"spec\":{\"dataPlane\":{\"enabled\":true}}}");
-}
-
 /* Checks speakers that Helm or the administrator deploys, using only their DaemonSet. */
 static void check_unmanaged_rollout(struct checker *ck)
 {
@@ -373,8 +352,6 @@ static void check_unmanaged_rollout(struct checker *ck)
 			     (long long)updated, (long long)desired);
 	else
 		check_report(ck, OK, NULL, "DaemonSet %s is up to date", name);
-	if (!ck->cluster->settings.data_plane)
-		report_data_plane_disabled(ck);
 }
 
 /* Checks the speaker rollout, using the conditions of the MetalLB resource. */
@@ -409,8 +386,6 @@ void check_rollout(struct checker *ck)
 				     name);
 		else
 			check_report(ck, OK, NULL, "MetalLB %s is healthy", name);
-		if (!json_flag(json_at(o, "spec", "dataPlane"), "enabled"))
-			report_data_plane_disabled(ck);
 	}
 }
 

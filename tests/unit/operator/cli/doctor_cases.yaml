@@ -67,12 +67,12 @@ cases:
     findings: []
   - id: data-plane-disabled
     facts: {metallbs: {items: [{metadata: {name: metallb}, status: {conditions: [{type: Available, status: "True"}]}}]}}
-    findings: ["note rollout: the data plane is disabled"]
+    findings: ["note data-plane: the data plane is disabled"]
   - id: data-plane-disabled-without-kube-proxy
     facts: {kube-proxy: null, metallbs: {items: [{metadata: {name: metallb}}]}}
     findings:
       - "note kube-proxy: there is no kube-proxy ConfigMap"
-      - "note rollout: the data plane is disabled: requests go to the pods of a dead node for about 50 s, and VIPs do not reply to ping; it requires kube-proxy"
+      - "note data-plane: the data plane is disabled: requests go to the pods of a dead node for about 50 s, and VIPs do not reply to ping; it requires kube-proxy"
 
   # canary
   - id: canary-filtered
@@ -149,7 +149,7 @@ cases:
     facts:
       metallbs: *no-data-plane
       daemonsets: {items: [*speaker, {metadata: {name: cilium}}, {metadata: {name: kube-proxy}}]}
-    findings: ["note rollout: the data plane is disabled"]
+    findings: ["note data-plane: the data plane is disabled"]
   - id: mark-pods-not-ready
     facts:
       metallbs: *no-data-plane
@@ -403,9 +403,9 @@ cases:
   - id: helm-rollout-and-stray-resource
     facts: {deployments: *helm-operator}
     findings:
+      - "note data-plane: the data plane is disabled"
       - "warning rollout: the MetalLB resource is ignored"
       - "note rollout: DaemonSet speaker has updated 0 of 1 nodes"
-      - "note rollout: the data plane is disabled"
 
   # leader election and clock skew
   - id: lease-expired
