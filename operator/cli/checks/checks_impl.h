@@ -86,6 +86,9 @@ void check_rp_filter(struct checker *ck);
 /* Checks the prerequisites of markPodsNotReady, or recommends it if the data plane cannot work. */
 void check_pod_readiness(struct checker *ck);
 
+/* Returns why the data plane cannot work in this cluster, or NULL. */
+const char *check_data_plane_obstacle(const struct facts *f);
+
 /* Reports whether markPodsNotReady is enabled or recommended instead of the data plane. */
 bool check_prefers_pod_readiness(const struct checker *ck);
 

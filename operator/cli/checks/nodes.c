@@ -250,6 +250,21 @@ void check_ports(struct checker *ck)
 
 /* ---- pauses ---- */
 
+#define KEPT_PAUSE_MAX_MS 5000 /* the longest pause that keepConnections bridges */
+#define FIX_TIMEOUT       "raise speakerConfig.heartbeatTimeout above the pause"
+
+static const char *pause_fix(const struct facts *f, int pause_ms)
+{
+	/* A reported pause had no flow forwarding, so an enabled setting has not helped. */
+	if (pause_ms > KEPT_PAUSE_MAX_MS || check_data_plane_obstacle(f) ||
+	    workload_flag(workload_find_ours(f, FACT_DAEMONSETS), "keep-connections", false))
+		return FIX_TIMEOUT;
+	if (!f->results[FACT_KUBE_PROXY].value)
+		return FIX_TIMEOUT "; if the nodes run kube-proxy and their kernel supports it, "
+				   "enable dataPlane.keepConnections instead";
+	return "enable dataPlane.keepConnections, or " FIX_TIMEOUT;
+}
+
 void check_pauses(struct checker *ck)
 {
 	_cleanup_(table_fini) struct table paused = {0};
@@ -269,12 +284,10 @@ void check_pauses(struct checker *ck)
 		}
 	}
 	table_for_each (&paused, e)
-		check_report_on(
-			ck, ABOUT(.node = e->key, .label = e->key), NOTE,
-			"enable dataPlane.keepConnections, or raise speakerConfig.heartbeatTimeout "
-			"above the pause",
-			"{} did not reply for up to %.1f s, long enough for VIPs to move",
-			longest_ms / 1000.0);
+		check_report_on(ck, ABOUT(.node = e->key, .label = e->key), NOTE,
+				pause_fix(ck->f, longest_ms),
+				"{} did not reply for up to %.1f s, long enough for VIPs to move",
+				longest_ms / 1000.0);
 }
 
 /* ---- reverse path filtering ---- */

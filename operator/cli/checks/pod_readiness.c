@@ -27,8 +27,7 @@ static bool replaces_kube_proxy(const struct facts *f)
 	return ebpf;
 }
 
-/* Returns why the data plane cannot bypass the pods of dead nodes, or NULL. */
-static const char *data_plane_obstacle(const struct facts *f)
+const char *check_data_plane_obstacle(const struct facts *f)
 {
 	json_for_each (f->results[FACT_CONFIG_STATES].value, state)
 		if (json_find(json_at(state, "status", "unavailableFeatures"), "feature",
@@ -40,7 +39,7 @@ static const char *data_plane_obstacle(const struct facts *f)
 
 bool check_prefers_pod_readiness(const struct checker *ck)
 {
-	return ck->cluster->settings.mark_pods_not_ready || data_plane_obstacle(ck->f);
+	return ck->cluster->settings.mark_pods_not_ready || check_data_plane_obstacle(ck->f);
 }
 
 static void check_enabled(struct checker *ck, json_object *daemonset)
@@ -92,7 +91,7 @@ static void check_replicas(struct checker *ck)
 void check_pod_readiness(struct checker *ck)
 {
 	json_object *daemonset = workload_find_ours(ck->f, FACT_DAEMONSETS);
-	const char *obstacle = data_plane_obstacle(ck->f);
+	const char *obstacle = check_data_plane_obstacle(ck->f);
 
 	if (daemonset && ck->cluster->settings.mark_pods_not_ready) {
 		check_enabled(ck, daemonset);

@@ -1,6 +1,7 @@
 # Cluster states and the expected output of `kubectl metallb doctor`. Each case overrides inputs of
 # `base`: null removes an input, and a string is the error from reading it. `findings` lists every finding
 # that is not ok, in order, as "severity check: message prefix". `delays` gives the seconds after which a reply was sent.
+# `fix` is the complete remedy of one of the findings.
 base:
   deployments:
     items:
@@ -126,11 +127,32 @@ cases:
 
   # pauses
   - id: paused-node
-    facts:
+    facts: &paused-node
       <<: *unchecked
       configurationstates:
         items: [{status: {health: {node: n1, state: Up, peers: [{node: n2, state: Up, longestPauseMilliseconds: 2100}]}}}]
     findings: ["note pauses: n2 did not reply for up to 2.1 s"]
+    fix: enable dataPlane.keepConnections, or raise speakerConfig.heartbeatTimeout above the pause
+  - id: paused-node-with-an-ebpf-proxy
+    facts: {<<: *paused-node, daemonsets: {items: [*speaker, {metadata: {name: cilium}}]}}
+    findings: [note pauses, note pod-readiness]
+    fix: &raise-timeout raise speakerConfig.heartbeatTimeout above the pause
+  - id: paused-node-despite-keep-connections
+    facts:
+      <<: *paused-node
+      daemonsets:
+        items:
+          - <<: *speaker
+            spec: {template: {spec: {containers: [{command: [/speaker], args: [--keep-connections=true], env: [{name: METALLB_NODE_NAME}]}]}}}
+    findings: [note pauses]
+    fix: *raise-timeout
+  - id: long-pause
+    facts:
+      <<: *unchecked
+      configurationstates:
+        items: [{status: {health: {node: n1, state: Up, peers: [{node: n2, state: Up, longestPauseMilliseconds: 5100}]}}}]
+    findings: [note pauses]
+    fix: *raise-timeout
 
   # markPodsNotReady
   - id: data-plane-unavailable

@@ -119,6 +119,8 @@ static void run_case(json_object *base, json_object *row)
 	json_object *findings = checks_run(cluster, NULL);
 
 	check_findings(row, "findings", findings);
+	if (*kube_json_str(row, "fix") && !json_find(findings, "fix", kube_json_str(row, "fix")))
+		fail_msg("%s: no finding has the expected fix", kube_json_str(row, "id"));
 	for (size_t i = 0; i < json_object_array_length(findings); i++)
 		bad |= strcmp(kube_json_str(json_object_array_get_idx(findings, i), "severity"),
 			      "bad") == 0;
