@@ -99,8 +99,12 @@ void bgp_explain_error(const struct bgp_peer *p, const struct bgp_conn *c, int e
 			 strerror(error));
 		return;
 	case EADDRNOTAVAIL:
-		snprintf(out, BGP_TEXT_MAX, "source address %s is not on this node",
-			 ip_format(&p->cfg.source, s));
+		if (p->cfg.source.family == IP_NONE) /* as during duplicate address detection */
+			snprintf(out, BGP_TEXT_MAX, "this node has no usable source address for %s",
+				 a);
+		else
+			snprintf(out, BGP_TEXT_MAX, "source address %s is not on this node",
+				 ip_format(&p->cfg.source, s));
 		return;
 	case ENODEV:
 		snprintf(out, BGP_TEXT_MAX, "interface %s is not on this node",

@@ -522,6 +522,11 @@ static void test_connection_errors(void **state)
 	assert_string_equal(status(s).last_error,
 			    "192.0.2.2 closed the connection in state OpenSent: this node may not "
 			    "be configured as its neighbor");
+	s->cfg.source = (struct ip){0};
+	restart(s);
+	fail_connection(s, EADDRNOTAVAIL);
+	assert_string_equal(status(s).last_error,
+			    "this node has no usable source address for 192.0.2.2");
 }
 
 /* Checks that the connection fails after exactly `seconds`. */
