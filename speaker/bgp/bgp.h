@@ -141,6 +141,7 @@ struct bgp_event {
 	enum bgp_event_type type;
 	char peer[BGP_TEXT_MAX];
 	char text[BGP_TEXT_MAX];
+	bool stopped; /* The peer was removed, reconfigured or shut down on purpose. */
 };
 
 typedef void bgp_event_fn(void *user, const struct bgp_event *ev);

@@ -11,7 +11,7 @@
 #include "speaker/bgp/peer.h"
 
 static void event_add(struct bgp_events *q, enum bgp_event_type type, const char *peer,
-		      const char *fmt, va_list ap)
+		      bool stopped, const char *fmt, va_list ap)
 {
 	if (q->n == BGP_EVENTS_MAX)
 		return;
@@ -19,6 +19,7 @@ static void event_add(struct bgp_events *q, enum bgp_event_type type, const char
 	struct bgp_event *ev = &q->items[q->n++];
 
 	ev->type = type;
+	ev->stopped = stopped;
 	snprintf(ev->peer, sizeof(ev->peer), "%s", peer);
 	vsnprintf(ev->text, sizeof(ev->text), fmt, ap);
 }
@@ -29,7 +30,7 @@ void bgp_event_add(struct bgp_events *q, enum bgp_event_type type, const char *p
 	va_list ap;
 
 	va_start(ap, fmt);
-	event_add(q, type, peer, fmt, ap);
+	event_add(q, type, peer, false, fmt, ap);
 	va_end(ap);
 }
 
@@ -38,7 +39,7 @@ void bgp_peer_event(struct bgp_peer *p, enum bgp_event_type type, const char *fm
 	va_list ap;
 
 	va_start(ap, fmt);
-	event_add(&p->shared->events, type, p->cfg.name, fmt, ap);
+	event_add(&p->shared->events, type, p->cfg.name, !p->enabled, fmt, ap);
 	va_end(ap);
 }
 

@@ -148,6 +148,7 @@ void sessions_set_frrk8s_problem(struct sessions *s, const char *text)
 void sessions_event(struct sessions *s, const struct bgp_event *ev)
 {
 	struct outbox *box = s->ctx->outbox;
+	enum log_level level = ev->stopped ? LOG_INFO : LOG_ERROR;
 
 	switch (ev->type) {
 	case BGP_EVENT_UP:
@@ -162,12 +163,12 @@ void sessions_event(struct sessions *s, const struct bgp_event *ev)
 		if (s->resolve_at != USEC_NEVER)
 			s->resolve_at = 0; /* There may be no session left to hold a gateway for. */
 		advertisements_publish(s);
-		outbox_log(box, LOG_ERROR, "BGP session down", "event", "sessionDown", "peer",
-			   ev->peer, "error", ev->text, NULL);
+		outbox_log(box, level, "BGP session down", "event", "sessionDown", "peer", ev->peer,
+			   "error", ev->text, NULL);
 		plan_peer_event(s->ctx, ev->peer, true, PEER_EVENT_DOWN, ev->text);
 		return;
 	case BGP_EVENT_FAILED:
-		outbox_log(box, LOG_ERROR, "BGP session cannot be established", "peer", ev->peer,
+		outbox_log(box, level, "BGP session cannot be established", "peer", ev->peer,
 			   "error", ev->text, NULL);
 		plan_peer_event(s->ctx, ev->peer, true, PEER_EVENT_DOWN, ev->text);
 		return;

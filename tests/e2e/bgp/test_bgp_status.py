@@ -72,6 +72,23 @@ def test_refused_then_wrong_as_then_up(lab, router):
     lab.wait(lambda: not sessions(lab), 10, "no BGPSession without a BGPPeer")
 
 
+def test_only_a_lost_session_is_logged_as_an_error(lab, router):
+    def levels(name):
+        lines = [line for _, line in lab.log_lines("speaker-") if isinstance(line, dict)]
+        return {line["level"] for line in lines if line.get("event") == "sessionDown" and line["peer"] == name}
+
+    frr = router()
+    peer(lab, frr.machine.ip4, "removed")
+    wait_state(lab, "Established", timeout=40)
+    lab.api.delete("BGPPeer", "removed", SYSTEM)
+    lab.wait(lambda: not sessions(lab), 20, "no BGPSession without a BGPPeer")
+    assert "info" in lab.wait(lambda: levels("removed"), 20, "the log entries")
+    peer(lab, frr.machine.ip4, "lost")
+    wait_state(lab, "Established", timeout=40)
+    frr.kill()
+    assert lab.wait(lambda: levels("lost"), 20, "the log entries") == {"error"}
+
+
 def test_replaced_speaker_recreates_its_sessions(lab, router):
     """BGPSessions are owned by the speaker pod, so a new pod replaces them."""
     frr = router()
