@@ -62,7 +62,9 @@ spec:
                   defines the same session. ForeignSession: another BGP daemon on the node peers
                   between the same addresses; a speaker that finds this reason at its start waits for
                   that daemon. PrefixLimit: the router closed the session because it received too
-                  many routes. BFDDown: BFD ended the last session. Later versions may add reasons.
+                  many routes. BFDDown: BFD ended the last session. An established session has the
+                  reason NoGracefulRestart if the BGPPeer enables graceful restart and the router
+                  does not. Later versions may add reasons.
                 type: string
               duplicateOf:
                 description: With the reason DuplicatePeer, the name of the BGPPeer that has the session.

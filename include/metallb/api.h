@@ -231,9 +231,9 @@ struct service_status {
 struct bgp_session_status {
 	struct api_object obj;
 	const char *node, *peer, *address, *vrf;
-	const char *state;  /* BGP_SESSION_* */
-	usec_t since;       /* wall-clock time of the last state change; 0 when absent */
-	const char *reason; /* why the session is down: BGP_REASON_*, or "" for other causes */
+	const char *state;        /* BGP_SESSION_* */
+	usec_t since;             /* wall-clock time of the last state change; 0 when absent */
+	const char *reason;       /* why the session is down or limited: BGP_REASON_*, or "" */
 	const char *duplicate_of; /* with BGP_REASON_DUPLICATE_PEER: the other BGPPeer */
 	const char *bfd_state;    /* BGP_BFD_STATE_*, or "" without a BFD profile */
 	const char *last_error;
@@ -249,6 +249,9 @@ struct bgp_session_status {
 #define BGP_REASON_FOREIGN_SESSION    "ForeignSession"   /* Another daemon has this session. */
 #define BGP_REASON_PREFIX_LIMIT       "PrefixLimit"      /* The router received too many routes. */
 #define BGP_REASON_BFD_DOWN           "BFDDown"          /* BFD ended the last session. */
+
+/* The session is established, but the router does not offer the configured graceful restart. */
+#define BGP_REASON_NO_GRACEFUL_RESTART "NoGracefulRestart"
 
 #define BGP_BFD_STATE_UP   "Up"
 #define BGP_BFD_STATE_DOWN "Down"

@@ -136,6 +136,8 @@ static const char *reason_find(const struct bgp_peer *peer)
 		return BGP_REASON_DUPLICATE_PEER;
 	if (bgp_peer_has_daemon(peer))
 		return BGP_REASON_FOREIGN_SESSION;
+	if (peer->up && peer->cfg.graceful_restart && !peer->gr)
+		return BGP_REASON_NO_GRACEFUL_RESTART;
 	if (peer->bfd_failed)
 		return BGP_REASON_BFD_DOWN;
 	return peer->prefix_limit ? BGP_REASON_PREFIX_LIMIT : "";

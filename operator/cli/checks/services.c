@@ -338,6 +338,18 @@ static void check_bfd(struct checker *ck, const struct bgp_session_status *statu
 			status->peer);
 }
 
+static void check_graceful_restart(struct checker *ck, const struct bgp_session_status *status)
+{
+	if (strcmp(status->reason, BGP_REASON_NO_GRACEFUL_RESTART) == 0)
+		check_report_on(
+			ck,
+			ABOUT(.peer = status->peer, .node = status->node, .label = status->node),
+			WARN, "enable graceful restart for the nodes on the router",
+			"BGPPeer %s: the router does not offer graceful restart to {}: open "
+			"connections may be dropped when a speaker restarts",
+			status->peer);
+}
+
 void check_sessions(struct checker *ck)
 {
 	const struct cluster *cl = ck->cluster;
@@ -350,8 +362,10 @@ void check_sessions(struct checker *ck)
 				BAD, session_fix(down->status),
 				"BGPPeer %s: session down on {}: %s", down->peer, down->error);
 	}
-	table_for_each (&cl->established, e)
+	table_for_each (&cl->established, e) {
 		check_bfd(ck, e->value);
+		check_graceful_restart(ck, e->value);
+	}
 	report_graceful_restart(ck);
 	if (cl->settings.backend == BACKEND_FRR_K8S && cl->config->n_peers > 0)
 		check_report(ck, NOTE, NULL, "not checked: frr-k8s runs the sessions");

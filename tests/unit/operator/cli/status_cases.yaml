@@ -1543,6 +1543,12 @@ cases:
       bgpsessions: {items: [*n2-session-up]}
       configurationstates: {items: [{status: {health: {node: n1, state: Degraded, faults: [{type: Isolated, message: x}]}}}]}
     why: ["warning node-health: node n1 is Degraded"]
+  - id: router-without-graceful-restart
+    exit: 0
+    facts:
+      <<: *one-session-down
+      bgpsessions: {items: [{metadata: {name: n1-tor}, status: {node: n1, peer: tor, state: Established, reason: NoGracefulRestart}}, *n2-session-up]}
+    why: ["warning bgp-sessions: BGPPeer tor: the router does not offer graceful restart to n1:"]
   - id: only-session-of-one-family-down
     exit: 1
     facts:

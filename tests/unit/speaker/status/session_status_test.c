@@ -361,6 +361,14 @@ static void test_reasons(void **ctx)
 	struct bgp_peer *p = bgp_router_find(&lab->router, "tor-a");
 
 	(void)ctx;
+	p->cfg.graceful_restart = p->gr = true;
+	set_session_state(lab, "tor-a", true, "");
+	run(lab, 60 * S);
+	assert_string_equal(session(lab, "node1-tor-a-")->reason, "");
+	p->gr = false;
+	set_session_state(lab, "tor-a", true, "");
+	run(lab, 60 * S);
+	assert_string_equal(session(lab, "node1-tor-a-")->reason, "NoGracefulRestart");
 	strcpy(p->down_reason, "too many routes");
 	p->prefix_limit = true;
 	p->bfd = BGP_BFD_DOWN;
