@@ -434,6 +434,36 @@ static const char *failed_webhook_node(const struct checker *ck)
 	return NULL;
 }
 
+static bool is_metallb_webhook(json_object *webhook)
+{
+	const char *domain = strchr(kube_json_str(webhook, "name"), '.');
+
+	return domain && strcmp(domain, ".metallb.io") == 0;
+}
+
+/* Reports MetalLB's older registration, and returns whether there is one. */
+static bool report_old_registration(struct checker *ck)
+{
+	json_object *o = ck->f->results[FACT_OLD_WEBHOOK].value;
+	const char *name = fact_sources[FACT_OLD_WEBHOOK].name;
+	size_t n = 0;
+
+	json_for_each (kube_json_get(o, "webhooks"), webhook)
+		n += is_metallb_webhook(webhook);
+	if (n == 0)
+		return false;
+	bool shared = n < json_count(kube_json_get(o, "webhooks"));
+
+	check_report(ck, BAD,
+		     shared ? "remove only the webhooks whose names end in .metallb.io" : NULL,
+		     "ValidatingWebhookConfiguration %s still has MetalLB's webhooks, which block "
+		     "changes to pools and peers without MetalLB's controller",
+		     name);
+	if (!shared)
+		check_suggest(ck, "kubectl delete validatingwebhookconfiguration %s", name);
+	return true;
+}
+
 void check_webhook(struct checker *ck)
 {
 	const struct fact_result *config = &ck->f->results[FACT_WEBHOOK];
@@ -441,6 +471,8 @@ void check_webhook(struct checker *ck)
 	const char *message = kube_json_str(probe, "message");
 	int64_t status = json_object_get_int64(kube_json_get(probe, "status"));
 
+	if (report_old_registration(ck))
+		return; /* The test request has gone to that registration too. */
 	if (!config->value && !config->error) {
 		const char *mode =
 			workload_arg(workload_find_ours(ck->f, FACT_DEPLOYMENTS), "webhook-mode");

@@ -43,6 +43,8 @@ const struct fact_source fact_sources[FACT_COUNT] = {
 			     KUBE_PROXY_CONFIG},
 	[FACT_WEBHOOK] = {"webhook", FACTS_DOCTOR, &kube_validating_webhooks, NULL,
 			  WEBHOOK_CONFIGURATION},
+	[FACT_OLD_WEBHOOK] = {"old-webhook", FACTS_DOCTOR, &kube_validating_webhooks, NULL,
+			      "validating-webhook-configuration"},
 	[FACT_WEBHOOK_PROBE] = {"probe"},
 	[FACT_PROBE] = {"connections"},
 	[FACT_VIP] = {"control-plane-vip"},

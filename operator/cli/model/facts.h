@@ -40,6 +40,7 @@ enum fact {
 	FACT_CONFIG_STATES, /* ConfigurationStates */
 	FACT_KUBE_PROXY,
 	FACT_WEBHOOK,            /* the ValidatingWebhookConfiguration */
+	FACT_OLD_WEBHOOK,        /* that of MetalLB v0.13.3, whose name other projects use too */
 	FACT_WEBHOOK_PROBE,      /* {status, message} from a dry run that creates an invalid pool */
 	FACT_VIP,                /* the control plane VIP; see vip/vip_poller.h */
 	FACT_VIP_PODS,           /* the mirror Pods that reserve the control plane VIPs */

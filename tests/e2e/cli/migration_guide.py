@@ -16,7 +16,7 @@ from tests.kubeadm.node import run_shell
 def documented(heading, *steps):
     """Returns the commands of a section of the migration guide, or only those of its numbered `steps`."""
     found = docs.steps("how-to/migration", heading)
-    return [line for step in steps or found for line in found[step] if line.startswith("kubectl ")]
+    return [line for step in steps or found for line in found[step] if line.startswith(("kubectl ", "if kubectl "))]
 
 
 def run_with_release_files(cluster, lines, files=None):

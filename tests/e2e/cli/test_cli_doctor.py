@@ -7,9 +7,12 @@ import subprocess
 import pytest
 
 from tests.e2e.cli.doctor import PROXY, doctor_findings, proxy_config_fixture, run_doctor, workload  # noqa: F401
+from tests.e2e.cli.migration_guide import documented
 from tests.e2e.cli.plugin import PROGRAM
 from tests.e2e.install.metallb_resource import conditions
 from tests.e2e.lab import SYSTEM
+from tests.helm import metallb
+from tests.kubeadm.node import run_shell
 
 
 def test_healthy_cluster_passes(cluster):
@@ -97,3 +100,25 @@ def test_without_a_cluster(tmp_path):
     result = subprocess.run(
         [PROGRAM, "doctor", "--kubeconfig", tmp_path / "none"], capture_output=True, text=True, check=False)
     assert result.returncode == 2 and result.stdout == "" and "none" in result.stderr
+
+
+@pytest.mark.parametrize("webhooks, named, deleted", [
+    (["pools.metallb.io", "peers.metallb.io"], True, True),
+    (["other.example.org", "pools.metallb.io"], True, False),
+    (["pools.metallb.io.example.org"], False, False),
+])
+def test_old_webhook_registration(lab, cluster, webhooks, named, deleted):
+    """doctor names the registration of MetalLB v0.13.3. The migration guide deletes it, but not another project's."""
+    name, registration = "validating-webhook-configuration", metallb.webhooks("absent")
+    (command,) = [line for line in documented("Replace MetalLB", 1) if name in line]
+    (webhook,) = registration["webhooks"]
+    webhook["rules"][0].update(apiVersions=["*"], resources=["ipaddresspools"])
+    cluster.api.create({**registration, "metadata": {"name": name}, "webhooks": [{**webhook, "name": each} for each in webhooks]})
+    try:
+        assert (name in run_doctor(cluster)[1]) == named
+        for _ in range(2):
+            run_shell([], command, cluster.kubectl_env())
+        assert bool(cluster.get(registration["kind"], name, None)) != deleted
+    finally:
+        cluster.kubectl("delete", registration["kind"], name, "--ignore-not-found")
+    lab.pool()

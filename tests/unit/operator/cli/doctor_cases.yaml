@@ -487,6 +487,17 @@ cases:
   - id: webhook-unreachable
     facts: {probe: {status: 500, message: 'failed calling webhook "x": timeout'}}
     findings: ["bad webhook: the API server's request to the webhook failed: failed calling webhook"]
+  - id: old-webhook-registration
+    facts: {probe: {status: 500}, old-webhook: {webhooks: [&old-webhook {name: ipaddresspoolvalidationwebhook.metallb.io}]}}
+    findings: [&old-registration "bad webhook: ValidatingWebhookConfiguration validating-webhook-configuration still has"]
+    fix: kubectl delete validatingwebhookconfiguration validating-webhook-configuration
+  - id: registration-of-another-project
+    facts: {old-webhook: {webhooks: [&other-webhook {name: x.metallb.io.example.org}]}}
+    findings: []
+  - id: registration-shared-with-another-project
+    facts: {old-webhook: {webhooks: [*old-webhook, *other-webhook]}}
+    findings: [*old-registration]
+    fix: remove only the webhooks whose names end in .metallb.io
   - id: webhook-test-forbidden
     facts: {probe: {status: 403, details: {kind: ipaddresspools}, message: 'ipaddresspools is forbidden: User "u" cannot create'}}
     findings: ["unknown webhook: not checked: ipaddresspools is forbidden"]
