@@ -19,6 +19,7 @@ PAGES = sorted([ROOT / "README.md", ROOT / "config/helm/README.md", *ROOT.glob("
 SOURCES = ("speaker", "operator", "lib", "include", "crds", "config", "hack")
 PROGRAMS = ("speaker", "operator", "kubectl-metallb")
 FOREIGN_COMMANDS = ("k3s", "calicoctl", "cilium")
+KUBESPRAY_SETTING = "metallb_enabled: false"  # looks like a metric
 HELM_FLAGS = {"atomic", "force-conflicts", "include-crds", "no-hooks", "rollback-on-failure", "server-side", "set", "skip-crds",
               "take-ownership", "values", "wait"}
 DOCKER_FLAGS = {"entrypoint", "rm", "user"}
@@ -172,7 +173,7 @@ def names(page):
                 yield f"unknown annotation {name}"
         for name, star in re.findall(r"\b(metallb_[a-z0-9_]+)(\*?)", code):
             plain = re.sub(r"_(bucket|sum|count)$", "", name)
-            if not any(metric in (name, plain) or (star and metric.startswith(name)) for metric in metrics()):
+            if code != KUBESPRAY_SETTING and not any(metric in (name, plain) or (star and metric.startswith(name)) for metric in metrics()):
                 yield f"there is no metric {name}"
     for span in page.spans:
         if re.fullmatch(r"[a-z]+[A-Z]\w+", span) and span not in words() | KUBERNETES_FIELDS:
