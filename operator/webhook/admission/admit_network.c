@@ -8,6 +8,9 @@
 #include "metallb/xalloc.h"
 #include "operator/webhook/admission/admit_impl.h"
 
+/* kube-proxy binds each VIP on every node, whether or not a speaker announces it. */
+#define IPVS_EFFECT "in IPVS mode, allocating it cuts the nodes off from that IP"
+
 /* Returns the first of `addresses` that a pool can allocate, or NULL. */
 static const char *find_allocatable(const struct config *cfg, const struct strs *addresses)
 {
@@ -31,12 +34,13 @@ static void warn_reserved(const struct admit_snapshot *s, const struct config *c
 	if (gateway)
 		admit_warn(res,
 			   "spec.addresses: contains the default gateway %s, which speakers do not "
-			   "announce; add it to spec.avoidAddresses",
+			   "announce; " IPVS_EFFECT "; add it to spec.avoidAddresses",
 			   gateway);
 	if (node_ip)
 		admit_warn(res,
 			   "spec.addresses: contains the node IP %s, which cannot fail over and is "
-			   "allocated last; to exclude it, add it to spec.avoidAddresses",
+			   "allocated last; " IPVS_EFFECT
+			   "; to exclude it, add it to spec.avoidAddresses",
 			   node_ip);
 }
 
