@@ -35,23 +35,22 @@ static void *decode_ok(enum api_kind kind, const char *text)
 	return obj;
 }
 
-#define META "\"metadata\":{\"name\":\"x\",\"namespace\":\"n\"}"
+#define META "'metadata':{'name':'x','namespace':'n'}"
 
 static void pool_is_decoded(void **state)
 {
 	(void)state;
 	struct ipaddresspool *p = decode_ok(
 		API_IPADDRESSPOOL,
-		"{\"apiVersion\":\"metallb.io/v1beta1\",\"metadata\":{\"name\":\"a\",\"namespace\":"
-		"\"m\",\"uid\":\"u\",\"resourceVersion\":\"7\",\"generation\":3,\"labels\":"
-		"{\"z\":\"1\",\"b\":\"2\"},\"creationTimestamp\":\"2026-01-02T03:04:05Z\"},"
-		"\"spec\":{\"addresses\":[\"10.0.0.0/24\",\"10.1.0.1-10.1.0.9\"],"
-		"\"avoidAddresses\":[\"10.0.0.7\"],\"autoAssign\":false,\"serviceAllocation\":"
-		"{\"priority\":5,\"namespaces\":[\"x\"],\"namespaceSelectors\":[{\"matchLabels\":"
-		"{\"k\":\"v\"}}],\"serviceSelectors\":[{\"matchExpressions\":[{\"key\":\"k\","
-		"\"operator\":\"In\",\"values\":[\"b\",\"a\"]}]}]}},"
-		"\"status\":{\"assignedIPv4\":1,\"assignedIPv6\":2,\"availableIPv4\":3,"
-		"\"availableIPv6\":9223372036854775807}}");
+		"{'apiVersion':'metallb.io/v1beta1','metadata':{'name':'a','namespace':'m',"
+		"'uid':'u','resourceVersion':'7','generation':3,'labels':{'z':'1','b':'2'},"
+		"'creationTimestamp':'2026-01-02T03:04:05Z'},'spec':{'addresses':['10.0.0.0/24',"
+		"'10.1.0.1-10.1.0.9'],'avoidAddresses':['10.0.0.7'],'autoAssign':false,"
+		"'serviceAllocation':{'priority':5,'namespaces':['x'],"
+		"'namespaceSelectors':[{'matchLabels':{'k':'v'}}],"
+		"'serviceSelectors':[{'matchExpressions':[{'key':'k','operator':'In',"
+		"'values':['b','a']}]}]}},'status':{'assignedIPv4':1,'assignedIPv6':2,"
+		"'availableIPv4':3,'availableIPv6':9223372036854775807}}");
 
 	assert_string_equal(p->obj.meta.name, "a");
 	assert_string_equal(p->obj.meta.resource_version, "7");
@@ -77,7 +76,7 @@ static void pool_defaults(void **state)
 {
 	(void)state;
 	struct ipaddresspool *p =
-		decode_ok(API_IPADDRESSPOOL, "{" META ",\"spec\":{\"addresses\":[]}}");
+		decode_ok(API_IPADDRESSPOOL, "{" META ",'spec':{'addresses':[]}}");
 
 	assert_true(p->auto_assign);
 	assert_false(p->has_allocation || p->has_status || p->obj.meta.deleting);
@@ -89,10 +88,10 @@ static void pool_defaults(void **state)
 static void l2advertisement_is_decoded(void **state)
 {
 	(void)state;
-	struct l2advertisement *a = decode_ok(
-		API_L2ADVERTISEMENT,
-		"{" META ",\"spec\":{\"ipAddressPools\":[\"p\"],\"interfaces\":[\"eth0\"],"
-		"\"preferredNodeSelectors\":[{\"weight\":100,\"preference\":{}}]}}");
+	struct l2advertisement *a =
+		decode_ok(API_L2ADVERTISEMENT,
+			  "{" META ",'spec':{'ipAddressPools':['p'],'interfaces':['eth0'],"
+			  "'preferredNodeSelectors':[{'weight':100,'preference':{}}]}}");
 
 	assert_string_equal(a->pools.items[0], "p");
 	assert_string_equal(a->interfaces.items[0], "eth0");
@@ -108,18 +107,18 @@ static void l2advertisement_is_decoded(void **state)
 static void bgp_kinds_are_decoded(void **state)
 {
 	(void)state;
-	struct bgpadvertisement *a = decode_ok(
-		API_BGPADVERTISEMENT, "{" META ",\"spec\":{\"localPref\":100,\"peers\":[\"q\"]}}");
+	struct bgpadvertisement *a = decode_ok(API_BGPADVERTISEMENT,
+					       "{" META ",'spec':{'localPref':100,'peers':['q']}}");
 
 	assert_int_equal(a->aggregation_length, 32);
 	assert_int_equal(a->aggregation_length_v6, 128);
 	assert_int_equal(a->local_pref, 100);
 	api_object_free(&a->obj);
 
-	struct bgppeer *p = decode_ok(
-		API_BGPPEER, "{\"apiVersion\":\"metallb.io/v1beta2\"," META
-			     ",\"spec\":{\"myASN\":4294967295,\"dynamicASN\":\"external\","
-			     "\"holdTime\":\"1m30s\",\"passwordSecret\":{\"name\":\"s\"}}}");
+	struct bgppeer *p =
+		decode_ok(API_BGPPEER, "{'apiVersion':'metallb.io/v1beta2'," META
+				       ",'spec':{'myASN':4294967295,'dynamicASN':'external',"
+				       "'holdTime':'1m30s','passwordSecret':{'name':'s'}}}");
 
 	assert_true(p->my_asn == UINT32_MAX);
 	assert_int_equal(p->peer_port, 179);
@@ -129,9 +128,8 @@ static void bgp_kinds_are_decoded(void **state)
 	assert_string_equal(p->vrf, "");
 	api_object_free(&p->obj);
 
-	p = decode_ok(API_BGPPEER,
-		      "{\"apiVersion\":\"metallb.io/v1beta1\"," META
-		      ",\"spec\":{\"myASN\":1,\"peerASN\":2,\"peerAddress\":\"10.0.0.1\"}}");
+	p = decode_ok(API_BGPPEER, "{'apiVersion':'metallb.io/v1beta1'," META
+				   ",'spec':{'myASN':1,'peerASN':2,'peerAddress':'10.0.0.1'}}");
 	assert_int_equal(p->peer_port, 179);
 	assert_true(p->hold_ns == 0 && p->keepalive_ns == 0);
 	assert_true(p->connect_ns == DURATION_UNSET);
@@ -143,15 +141,14 @@ static void small_kinds_are_decoded(void **state)
 {
 	(void)state;
 	struct bfdprofile *b =
-		decode_ok(API_BFDPROFILE, "{" META ",\"spec\":{\"receiveInterval\":300}}");
+		decode_ok(API_BFDPROFILE, "{" META ",'spec':{'receiveInterval':300}}");
 
 	assert_int_equal(b->receive_interval, 300);
 	assert_int_equal(b->echo_interval, BFD_UNSET);
 	api_object_free(&b->obj);
 
 	struct community *c = decode_ok(
-		API_COMMUNITY,
-		"{" META ",\"spec\":{\"communities\":[{\"name\":\"a\",\"value\":\"1:2\"},{}]}}");
+		API_COMMUNITY, "{" META ",'spec':{'communities':[{'name':'a','value':'1:2'},{}]}}");
 
 	assert_int_equal(c->n_aliases, 2);
 	assert_string_equal(c->aliases[0].value, "1:2");
@@ -159,8 +156,8 @@ static void small_kinds_are_decoded(void **state)
 	api_object_free(&c->obj);
 
 	struct service_status *s =
-		decode_ok(API_SERVICEL2STATUS, "{" META ",\"spec\":{},\"status\":{\"node\":\"w\","
-					       "\"interfaces\":[{\"name\":\"eth0\"},{}]}}");
+		decode_ok(API_SERVICEL2STATUS, "{" META ",'spec':{},'status':{'node':'w',"
+					       "'interfaces':[{'name':'eth0'},{}]}}");
 
 	assert_string_equal(s->node, "w");
 	assert_string_equal(s->interfaces.items[0], "eth0");
@@ -168,10 +165,10 @@ static void small_kinds_are_decoded(void **state)
 	assert_string_equal(s->service_name, "");
 	api_object_free(&s->obj);
 
-	struct metallb *m = decode_ok(API_METALLB,
-				      "{" META ",\"spec\":{\"logLevel\":\"debug\",\"nodeSelector\":"
-				      "{\"a\":\"b\"},\"speakerTolerations\":[{\"key\":\"k\"}],"
-				      "\"speakerConfig\":{\"annotations\":{\"x\":\"y\"}}}}");
+	struct metallb *m = decode_ok(
+		API_METALLB, "{" META ",'spec':{'logLevel':'debug','nodeSelector':{'a':'b'},"
+			     "'speakerTolerations':[{'key':'k'}],"
+			     "'speakerConfig':{'annotations':{'x':'y'}}}}");
 
 	assert_string_equal(m->log_level, "debug");
 	assert_string_equal(m->bgp_backend, "");
@@ -185,12 +182,11 @@ static void service_is_decoded(void **state)
 {
 	(void)state;
 	struct service *s = decode_ok(
-		API_SERVICE,
-		"{" META ",\"spec\":{\"type\":\"LoadBalancer\",\"clusterIP\":\"10.0.0.1\","
-		"\"clusterIPs\":[\"10.0.0.1\"],\"ipFamilies\":[\"IPv4\"],\"selector\":"
-		"{\"app\":\"w\"},\"ports\":[{\"port\":53,\"protocol\":\"UDP\"},{\"port\":80}]},"
-		"\"status\":{\"loadBalancer\":{\"ingress\":[{\"ip\":\"1.2.3.4\"},"
-		"{\"hostname\":\"h\"}]},\"conditions\":[{\"type\":\"T\",\"status\":\"True\"}]}}");
+		API_SERVICE, "{" META ",'spec':{'type':'LoadBalancer','clusterIP':'10.0.0.1',"
+			     "'clusterIPs':['10.0.0.1'],'ipFamilies':['IPv4'],"
+			     "'selector':{'app':'w'},'ports':[{'port':53,'protocol':'UDP'},"
+			     "{'port':80}]},'status':{'loadBalancer':{'ingress':[{'ip':'1.2.3.4'},"
+			     "{'hostname':'h'}]},'conditions':[{'type':'T','status':'True'}]}}");
 
 	assert_string_equal(s->type, "LoadBalancer");
 	assert_null(s->load_balancer_class);
@@ -225,13 +221,14 @@ static void slices_have_two_forms(void **state)
 {
 	(void)state;
 	static const char *const texts[] = {
-		"{\"metadata\":{\"name\":\"w-1\",\"namespace\":\"n\",\"labels\":"
-		"{\"kubernetes.io/service-name\":\"w\"}},\"endpoints\":[{\"addresses\":"
-		"[\"10.1.1.1\"],\"nodeName\":\"n1\",\"conditions\":{\"ready\":true}}]}",
-		"{\"metadata\":{\"name\":\"w-1\",\"namespace\":\"n\",\"labels\":"
-		"{\"kubernetes.io/service-name\":\"w\"}},\"endpoints\":[{\"addresses\":"
-		"[\"10.1.1.1\"],\"topology\":{\"kubernetes.io/hostname\":\"n1\"},"
-		"\"conditions\":{\"ready\":true}}]}",
+		"{'metadata':{'name':'w-1','namespace':'n',"
+		"'labels':{'kubernetes.io/service-name':'w'}},"
+		"'endpoints':[{'addresses':['10.1.1.1'],'nodeName':'n1',"
+		"'conditions':{'ready':true}}]}",
+		"{'metadata':{'name':'w-1','namespace':'n',"
+		"'labels':{'kubernetes.io/service-name':'w'}},"
+		"'endpoints':[{'addresses':['10.1.1.1'],"
+		"'topology':{'kubernetes.io/hostname':'n1'},'conditions':{'ready':true}}]}",
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(texts); i++) {
@@ -254,19 +251,18 @@ static void core_kinds_are_decoded(void **state)
 {
 	(void)state;
 	struct node *n = decode_ok(
-		API_NODE,
-		"{\"metadata\":{\"name\":\"w\"},\"spec\":{\"unschedulable\":true},\"status\":"
-		"{\"conditions\":[{\"type\":\"Ready\",\"status\":\"True\"},{\"type\":"
-		"\"NetworkUnavailable\",\"status\":\"False\"}],\"addresses\":[{\"type\":"
-		"\"Hostname\",\"address\":\"w\"},{\"type\":\"InternalIP\",\"address\":"
-		"\"10.9.9.9\"}]}}");
+		API_NODE, "{'metadata':{'name':'w'},'spec':{'unschedulable':true},"
+			  "'status':{'conditions':[{'type':'Ready','status':'True'},"
+			  "{'type':'NetworkUnavailable','status':'False'}],"
+			  "'addresses':[{'type':'Hostname','address':'w'},{'type':'InternalIP',"
+			  "'address':'10.9.9.9'}]}}");
 
 	assert_true(n->ready && n->unschedulable && !n->network_unavailable);
 	assert_int_equal(n->addresses.n, 1);
 	assert_string_equal(n->addresses.items[0], "10.9.9.9");
 	api_object_free(&n->obj);
 
-	struct secret *s = decode_ok(API_SECRET, "{" META ",\"data\":{\"k\":\"cGE=\",\"e\":\"\"}}");
+	struct secret *s = decode_ok(API_SECRET, "{" META ",'data':{'k':'cGE=','e':''}}");
 
 	assert_string_equal(s->type, "Opaque");
 	assert_int_equal(s->n_items, 2);
@@ -276,24 +272,23 @@ static void core_kinds_are_decoded(void **state)
 	api_object_free(&s->obj);
 
 	struct pod *p = decode_ok(
-		API_POD,
-		"{" META ",\"spec\":{\"nodeName\":\"w\"},\"status\":{\"podIPs\":[{\"ip\":"
-		"\"10.0.0.1\"}],\"conditions\":[{\"type\":\"Ready\",\"status\":\"True\"}]}}");
+		API_POD, "{" META ",'spec':{'nodeName':'w'},'status':{'podIPs':[{'ip':'10.0.0.1'}],"
+			 "'conditions':[{'type':'Ready','status':'True'}]}}");
 
 	assert_true(p->ready);
 	assert_string_equal(p->pod_ips.items[0], "10.0.0.1");
 	assert_string_equal(p->phase, "");
 	api_object_free(&p->obj);
 
-	p = decode_ok(API_POD, "{" META ",\"spec\":{\"containers\":[{\"env\":{},\"ports\":1}]}}");
+	p = decode_ok(API_POD, "{" META ",'spec':{'containers':[{'env':{},'ports':1}]}}");
 	assert_false(p->heartbeats);
 	api_object_free(&p->obj);
 
-	struct configmap *c = decode_ok(API_CONFIGMAP, "{" META ",\"data\":{\"a\":\"b\"}}");
+	struct configmap *c = decode_ok(API_CONFIGMAP, "{" META ",'data':{'a':'b'}}");
 
 	assert_string_equal(labels_get(&c->data, "a"), "b");
 	api_object_free(&c->obj);
-	api_object_free(decode_ok(API_NAMESPACE, "{\"metadata\":{\"name\":\"x\"}}"));
+	api_object_free(decode_ok(API_NAMESPACE, "{'metadata':{'name':'x'}}"));
 }
 
 static void errors_name_object_and_field(void **state)
@@ -306,37 +301,35 @@ static void errors_name_object_and_field(void **state)
 		{API_IPADDRESSPOOL, "[]", "IPAddressPool (no name): must be an object, not array"},
 		{API_IPADDRESSPOOL, "{}", "IPAddressPool (no name): metadata: name is required"},
 		{API_IPADDRESSPOOL, "{" META "}", "IPAddressPool n/x: spec is required"},
-		{API_IPADDRESSPOOL, "{" META ",\"spec\":{}}",
+		{API_IPADDRESSPOOL, "{" META ",'spec':{}}",
 		 "IPAddressPool n/x: spec: addresses is required"},
-		{API_IPADDRESSPOOL, "{" META ",\"spec\":{\"addresses\":[\"a\",5]}}",
+		{API_IPADDRESSPOOL, "{" META ",'spec':{'addresses':['a',5]}}",
 		 "IPAddressPool n/x: spec.addresses[1]: must be a string, not int"},
-		{API_IPADDRESSPOOL, "{" META ",\"spec\":{\"addresses\":[\"a\\u0000b\"]}}",
+		{API_IPADDRESSPOOL, "{" META ",'spec':{'addresses':['a\\u0000b']}}",
 		 "IPAddressPool n/x: spec.addresses[0]: string contains a NUL character"},
 		{API_L2ADVERTISEMENT,
-		 "{" META ",\"spec\":{\"preferredNodeSelectors\":[{\"weight\":101,"
-		 "\"preference\":{}}]}}",
+		 "{" META ",'spec':{'preferredNodeSelectors':[{'weight':101,'preference':{}}]}}",
 		 "L2Advertisement n/x: spec.preferredNodeSelectors[0].weight: 101 is greater than "
 		 "100"},
-		{API_L2ADVERTISEMENT, "{" META ",\"spec\":{\"conflictPolicy\":\"warn\"}}",
+		{API_L2ADVERTISEMENT, "{" META ",'spec':{'conflictPolicy':'warn'}}",
 		 "L2Advertisement n/x: spec.conflictPolicy: unknown value \"warn\""},
 		{API_L2ADVERTISEMENT,
-		 "{" META ",\"spec\":{\"nodeSelectors\":[{\"matchExpressions\":"
-		 "[{\"key\":\"a\"}]}]}}",
+		 "{" META ",'spec':{'nodeSelectors':[{'matchExpressions':[{'key':'a'}]}]}}",
 		 "L2Advertisement n/x: spec.nodeSelectors[0].matchExpressions[0]: operator is "
 		 "required"},
-		{API_BGPADVERTISEMENT, "{" META ",\"spec\":{\"aggregationLength\":0}}",
+		{API_BGPADVERTISEMENT, "{" META ",'spec':{'aggregationLength':0}}",
 		 "BGPAdvertisement n/x: spec.aggregationLength: 0 is less than 1"},
-		{API_BGPADVERTISEMENT, "{" META ",\"spec\":{\"localPref\":-1}}",
+		{API_BGPADVERTISEMENT, "{" META ",'spec':{'localPref':-1}}",
 		 "BGPAdvertisement n/x: spec.localPref: -1 must be between 0 and 4294967295"},
-		{API_BGPADVERTISEMENT, "{" META ",\"spec\":{\"localPref\":1.5}}",
+		{API_BGPADVERTISEMENT, "{" META ",'spec':{'localPref':1.5}}",
 		 "BGPAdvertisement n/x: spec.localPref: must be a 64-bit integer, not double"},
-		{API_BGPPEER, "{" META ",\"spec\":{\"myASN\":1,\"holdTime\":\"90\"}}",
+		{API_BGPPEER, "{" META ",'spec':{'myASN':1,'holdTime':'90'}}",
 		 "BGPPeer n/x: spec.holdTime: \"90\" is not a duration such as 90s"},
-		{API_SERVICE, "{" META ",\"spec\":{\"ports\":[{\"port\":70000}]}}",
+		{API_SERVICE, "{" META ",'spec':{'ports':[{'port':70000}]}}",
 		 "Service n/x: spec.ports[0].port: 70000 is not a valid port"},
-		{API_SERVICE, "{" META ",\"spec\":{\"selector\":{\"a\":1}}}",
+		{API_SERVICE, "{" META ",'spec':{'selector':{'a':1}}}",
 		 "Service n/x: spec.selector.a: must be a string, not int"},
-		{API_SECRET, "{" META ",\"data\":{\"k\":\"?\"}}", "Secret n/x: data.k: not base64"},
+		{API_SECRET, "{" META ",'data':{'k':'?'}}", "Secret n/x: data.k: not base64"},
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -351,14 +344,14 @@ static void integer_notations(void **state)
 {
 	(void)state;
 	struct bgpadvertisement *a =
-		decode_ok(API_BGPADVERTISEMENT, "{" META ",\"spec\":{\"localPref\":1e2}}");
+		decode_ok(API_BGPADVERTISEMENT, "{" META ",'spec':{'localPref':1e2}}");
 	struct err err;
 
 	assert_int_equal(a->local_pref, 100);
 	api_object_free(&a->obj);
 	assert_null(decode(API_IPADDRESSPOOL,
-			   "{" META ",\"spec\":{\"addresses\":[],\"serviceAllocation\":"
-			   "{\"priority\":18446744073709551615}}}",
+			   "{" META ",'spec':{'addresses':[],"
+			   "'serviceAllocation':{'priority':18446744073709551615}}}",
 			   &err));
 }
 
@@ -366,8 +359,8 @@ static void last_applied_is_dropped(void **state)
 {
 	(void)state;
 	struct namespace_ *n = decode_ok(
-		API_NAMESPACE, "{\"metadata\":{\"name\":\"x\",\"annotations\":{\"a\":\"b\","
-			       "\"kubectl.kubernetes.io/last-applied-configuration\":\"{}\"}}}");
+		API_NAMESPACE, "{'metadata':{'name':'x','annotations':{'a':'b',"
+			       "'kubectl.kubernetes.io/last-applied-configuration':'{}'}}}");
 
 	assert_int_equal(n->obj.meta.annotations.n, 1);
 	api_object_free(&n->obj);

@@ -23,8 +23,8 @@ static const char *const type_names[] = {
 	[SCHEMA_TOO_LONG] = "TooLong",  [SCHEMA_DUPLICATE] = "Duplicate",
 };
 
-#define HEAD    "{\"metadata\":{\"name\":\"x\",\"namespace\":\"n\"},"
-#define SPEC(s) HEAD "\"spec\":{" s "}}"
+#define HEAD    "{'metadata':{'name':'x','namespace':'n'},"
+#define SPEC(s) HEAD "'spec':{" s "}}"
 
 /* Formats each issue as "Type field;", then each unknown field as "? field;". */
 static void check(enum api_kind kind, const char *text, const char *old_text, char *out,
@@ -56,81 +56,81 @@ static void validation_results(void **state)
 		enum api_kind kind;
 		const char *text, *old, *want;
 	} cases[] = {
-		{API_IPADDRESSPOOL, SPEC("\"addresses\":[]"), NULL, ""},
-		{API_IPADDRESSPOOL, HEAD "\"x\":1}", NULL, "Required spec;? x;"},
-		{API_IPADDRESSPOOL, SPEC("\"addresses\":null"), NULL, "Required spec.addresses;"},
-		{API_IPADDRESSPOOL, SPEC("\"addresses\":[1,\"a\",null]"), NULL,
+		{API_IPADDRESSPOOL, SPEC("'addresses':[]"), NULL, ""},
+		{API_IPADDRESSPOOL, HEAD "'x':1}", NULL, "Required spec;? x;"},
+		{API_IPADDRESSPOOL, SPEC("'addresses':null"), NULL, "Required spec.addresses;"},
+		{API_IPADDRESSPOOL, SPEC("'addresses':[1,'a',null]"), NULL,
 		 "TypeInvalid spec.addresses[0];TypeInvalid spec.addresses[2];"},
-		{API_IPADDRESSPOOL, SPEC("\"addresses\":[],\"autoAssign\":\"yes\",\"foo\":{}"),
-		 NULL, "TypeInvalid spec.autoAssign;? spec.foo;"},
+		{API_IPADDRESSPOOL, SPEC("'addresses':[],'autoAssign':'yes','foo':{}"), NULL,
+		 "TypeInvalid spec.autoAssign;? spec.foo;"},
 		{API_IPADDRESSPOOL,
-		 SPEC("\"addresses\":[],\"serviceAllocation\":{\"serviceSelectors\":[{"
-		      "\"matchExpressions\":[{\"key\":\"a\",\"op\":1}]}]}"),
+		 SPEC("'addresses':[],"
+		      "'serviceAllocation':{'serviceSelectors':[{'matchExpressions':[{'key':'a',"
+		      "'op':1}]}]}"),
 		 NULL,
 		 "Required "
 		 "spec.serviceAllocation.serviceSelectors[0].matchExpressions[0].operator;"
 		 "? spec.serviceAllocation.serviceSelectors[0].matchExpressions[0].op;"},
-		{API_IPADDRESSPOOL, "{\"metadata\":{\"name\":\"a_b\"},\"spec\":{\"addresses\":[]}}",
-		 NULL, "Invalid metadata.name;"},
-		{API_IPADDRESSPOOL, "{\"metadata\":{},\"spec\":{\"addresses\":[]}}", NULL,
+		{API_IPADDRESSPOOL, "{'metadata':{'name':'a_b'},'spec':{'addresses':[]}}", NULL,
+		 "Invalid metadata.name;"},
+		{API_IPADDRESSPOOL, "{'metadata':{},'spec':{'addresses':[]}}", NULL,
 		 "Required metadata.name;"},
 		{API_IPADDRESSPOOL,
-		 "{\"metadata\":{\"name\":\"a\",\"labels\":{\"a "
-		 "b\":\"c\"},\"annotations\":{\"A/b\":"
-		 "\"any text\",\"?\":\"\"}},\"spec\":{\"addresses\":[]}}",
+		 "{'metadata':{'name':'a','labels':{'a b':'c'},'annotations':{'A/b':'any text',"
+		 "'?':''}},'spec':{'addresses':[]}}",
 		 NULL, "Invalid metadata.labels;Invalid metadata.annotations;"},
-		{API_L2ADVERTISEMENT, SPEC("\"conflictPolicy\":\"Never\""), NULL,
+		{API_L2ADVERTISEMENT, SPEC("'conflictPolicy':'Never'"), NULL,
 		 "NotSupported spec.conflictPolicy;"},
 		{API_L2ADVERTISEMENT,
-		 SPEC("\"preferredNodeSelectors\":[{\"weight\":0},{\"weight\":101,\"preference\":"
-		      "{}}]"),
+		 SPEC("'preferredNodeSelectors':[{'weight':0},{'weight':101,'preference':{}}]"),
 		 NULL,
 		 "Invalid spec.preferredNodeSelectors[0].weight;Required "
 		 "spec.preferredNodeSelectors[0].preference;Invalid "
 		 "spec.preferredNodeSelectors[1].weight;"},
-		{API_BGPADVERTISEMENT, SPEC("\"localPref\":4294967295"), NULL,
+		{API_BGPADVERTISEMENT, SPEC("'localPref':4294967295"), NULL,
 		 "Invalid spec.localPref;"},
-		{API_BGPADVERTISEMENT, SPEC("\"localPref\":1.5"), NULL,
+		{API_BGPADVERTISEMENT, SPEC("'localPref':1.5"), NULL,
 		 "TypeInvalid spec.localPref;"},
-		{API_BGPADVERTISEMENT, SPEC("\"aggregationLength\":1.0"), NULL, ""},
-		{API_BGPADVERTISEMENT, SPEC("\"aggregationLength\":24,\"serviceSelectors\":[{}]"),
-		 NULL, "Invalid spec;"},
-		{API_BGPADVERTISEMENT, SPEC("\"aggregationLength\":24,\"serviceSelectors\":[]"),
-		 NULL, ""},
-		{API_BGPPEER, SPEC("\"myASN\":4294967296,\"connectTime\":5"), NULL,
+		{API_BGPADVERTISEMENT, SPEC("'aggregationLength':1.0"), NULL, ""},
+		{API_BGPADVERTISEMENT, SPEC("'aggregationLength':24,'serviceSelectors':[{}]"), NULL,
+		 "Invalid spec;"},
+		{API_BGPADVERTISEMENT, SPEC("'aggregationLength':24,'serviceSelectors':[]"), NULL,
+		 ""},
+		{API_BGPPEER, SPEC("'myASN':4294967296,'connectTime':5"), NULL,
 		 "Invalid spec.myASN;TypeInvalid spec.connectTime;"},
-		{API_BGPPEER, SPEC("\"myASN\":1,\"connectTime\":\"65536s\""), NULL,
+		{API_BGPPEER, SPEC("'myASN':1,'connectTime':'65536s'"), NULL,
 		 "Invalid spec.connectTime;"},
-		{API_BGPPEER, SPEC("\"myASN\":1,\"enableGracefulRestart\":true"),
-		 SPEC("\"myASN\":1,\"enableGracefulRestart\":false"),
+		{API_BGPPEER, SPEC("'myASN':1,'enableGracefulRestart':true"),
+		 SPEC("'myASN':1,'enableGracefulRestart':false"),
 		 "Invalid spec.enableGracefulRestart;"},
-		{API_BGPPEER, SPEC("\"myASN\":1,\"enableGracefulRestart\":true"),
-		 SPEC("\"myASN\":1"), ""},
+		{API_BGPPEER, SPEC("'myASN':1,'enableGracefulRestart':true"), SPEC("'myASN':1"),
+		 ""},
 		{API_BGPPEER,
-		 "{\"apiVersion\":\"metallb.io/v1beta1\",\"metadata\":{\"name\":\"x\"},\"spec\":{"
-		 "\"myASN\":1,\"vfr\":\"red\",\"nodeSelectors\":[{\"matchExpressions\":[{\"key\":"
-		 "\"a\",\"operator\":\"In\",\"values\":[]}]}]}}",
+		 "{'apiVersion':'metallb.io/v1beta1','metadata':{'name':'x'},'spec':{'myASN':1,"
+		 "'vfr':'red','nodeSelectors':[{'matchExpressions':[{'key':'a','operator':'In',"
+		 "'values':[]}]}]}}",
 		 NULL,
 		 "Required spec.peerASN;Required spec.peerAddress;Invalid "
 		 "spec.nodeSelectors[0].matchExpressions[0].values;? spec.vfr;"},
-		{API_SERVICEL2STATUS, HEAD "\"status\":{\"node\":\"b\"}}",
-		 HEAD "\"status\":{\"node\":\"a\"}}", "Invalid status.node;"},
+		{API_SERVICEL2STATUS, HEAD "'status':{'node':'b'}}", HEAD "'status':{'node':'a'}}",
+		 "Invalid status.node;"},
 		{API_CONFIGURATIONSTATE,
-		 HEAD "\"status\":{\"conditions\":[{\"type\":\"A\",\"status\":\"Maybe\",\"reason\":"
-		      "\"not a word\",\"message\":\"\",\"lastTransitionTime\":\"today\"},{\"type\":"
-		      "\"A\",\"status\":\"True\",\"reason\":\"B\",\"message\":\"\","
-		      "\"lastTransitionTime\":\"2026-01-02T03:04:05Z\"}]}}",
+		 HEAD "'status':{'conditions':[{'type':'A','status':'Maybe','reason':'not a "
+		      "word','message':'','lastTransitionTime':'today'},{'type':'A',"
+		      "'status':'True','reason':'B','message':'',"
+		      "'lastTransitionTime':'2026-01-02T03:04:05Z'}]}}",
 		 NULL,
 		 "Invalid status.conditions[0].lastTransitionTime;Invalid "
 		 "status.conditions[0].reason;NotSupported status.conditions[0].status;Duplicate "
 		 "status.conditions[1];"},
 		{API_METALLB,
-		 SPEC("\"loadBalancerClass\":\"a b\",\"speakerConfig\":{\"resources\":{\"limits\":"
-		      "{\"cpu\":1,\"memory\":\"1Gi\",\"x\":true}}}"),
+		 SPEC("'loadBalancerClass':'a b',"
+		      "'speakerConfig':{'resources':{'limits':{'cpu':1,'memory':'1Gi',"
+		      "'x':true}}}"),
 		 NULL,
 		 "Invalid spec.loadBalancerClass;TypeInvalid "
 		 "spec.speakerConfig.resources.limits.x;"},
-		{API_METALLB, SPEC("\"loadBalancerClass\":\"example.com/a-b\""), NULL, ""},
+		{API_METALLB, SPEC("'loadBalancerClass':'example.com/a-b'"), NULL, ""},
 		{API_BFDPROFILE, "[]", NULL, "TypeInvalid ;"},
 	};
 	char got[1024];
@@ -146,7 +146,7 @@ static void validation_results(void **state)
 /* The number of reported issues is capped. */
 static void issues_are_bounded(void **state)
 {
-	json_object *json = json_tokener_parse(SPEC("\"addresses\":[]"));
+	json_object *json = json_tokener_parse(SPEC("'addresses':[]"));
 	json_object *list = json_object_new_array(), *spec = NULL;
 	struct schema_report r;
 

@@ -23,9 +23,9 @@
  */
 static struct l2advertisement *load(const char *selector, const char *labels)
 {
-	_cleanup_free_ char *text = xasprintf(
-		"{\"metadata\":{\"name\":\"x\",\"labels\":%s},\"spec\":{\"nodeSelectors\":[%s]}}",
-		labels, selector);
+	_cleanup_free_ char *text =
+		xasprintf("{'metadata':{'name':'x','labels':%s},'spec':{'nodeSelectors':[%s]}}",
+			  labels, selector);
 	json_object *json = json_tokener_parse(text);
 	struct err err = {.msg = ""};
 	struct api_object *obj = api_decode(API_L2ADVERTISEMENT, json, &err);
@@ -37,9 +37,8 @@ static struct l2advertisement *load(const char *selector, const char *labels)
 }
 
 #define EXPR(key, op, values)                                                                      \
-	"{\"matchExpressions\":[{\"key\":\"" key "\",\"operator\":\"" op "\",\"values\":" values   \
-	"}]}"
-#define LABELS "{\"a\":\"1\",\"b\":\"2\"}"
+	"{'matchExpressions':[{'key':'" key "','operator':'" op "','values':" values "}]}"
+#define LABELS "{'a':'1','b':'2'}"
 
 static void selectors_match(void **state)
 {
@@ -49,35 +48,35 @@ static void selectors_match(void **state)
 		const char *text;
 	} cases[] = {
 		{"{}", true, ""},
-		{"{\"matchLabels\":{\"a\":\"1\"}}", true, "a=1"},
-		{"{\"matchLabels\":{\"a\":\"2\"}}", false, "a=2"},
-		{"{\"matchLabels\":{\"b\":\"2\",\"a\":\"1\"}}", true, "a=1,b=2"},
-		{"{\"matchLabels\":{\"c\":\"\"}}", false, "c="},
-		{EXPR("a", "In", "[\"2\",\"1\"]"), true, "a in (1,2)"},
-		{EXPR("a", "In", "[\"3\"]"), false, "a in (3)"},
-		{EXPR("c", "In", "[\"3\"]"), false, "c in (3)"},
-		{EXPR("a", "NotIn", "[\"3\",\"1\"]"), false, "a notin (1,3)"},
-		{EXPR("a", "NotIn", "[\"3\"]"), true, "a notin (3)"},
-		{EXPR("c", "NotIn", "[\"3\"]"), true, "c notin (3)"},
+		{"{'matchLabels':{'a':'1'}}", true, "a=1"},
+		{"{'matchLabels':{'a':'2'}}", false, "a=2"},
+		{"{'matchLabels':{'b':'2','a':'1'}}", true, "a=1,b=2"},
+		{"{'matchLabels':{'c':''}}", false, "c="},
+		{EXPR("a", "In", "['2','1']"), true, "a in (1,2)"},
+		{EXPR("a", "In", "['3']"), false, "a in (3)"},
+		{EXPR("c", "In", "['3']"), false, "c in (3)"},
+		{EXPR("a", "NotIn", "['3','1']"), false, "a notin (1,3)"},
+		{EXPR("a", "NotIn", "['3']"), true, "a notin (3)"},
+		{EXPR("c", "NotIn", "['3']"), true, "c notin (3)"},
 		{EXPR("a", "Exists", "[]"), true, "a"},
 		{EXPR("c", "Exists", "[]"), false, "c"},
 		{EXPR("a", "DoesNotExist", "[]"), false, "!a"},
 		{EXPR("c", "DoesNotExist", "[]"), true, "!c"},
 		/* Keys and values match in full, not by prefix. */
-		{"{\"matchLabels\":{\"a\":\"\"}}", false, "a="},
-		{"{\"matchLabels\":{\"a\":\"11\"}}", false, "a=11"},
-		{"{\"matchLabels\":{\"aa\":\"1\"}}", false, "aa=1"},
-		{EXPR("a", "In", "[\"\",\"11\"]"), false, "a in (,11)"},
-		{EXPR("a", "NotIn", "[\"\",\"11\"]"), true, "a notin (,11)"},
+		{"{'matchLabels':{'a':''}}", false, "a="},
+		{"{'matchLabels':{'a':'11'}}", false, "a=11"},
+		{"{'matchLabels':{'aa':'1'}}", false, "aa=1"},
+		{EXPR("a", "In", "['','11']"), false, "a in (,11)"},
+		{EXPR("a", "NotIn", "['','11']"), true, "a notin (,11)"},
 		{EXPR("aa", "Exists", "[]"), false, "aa"},
 		/* One failed requirement is enough, wherever it is. */
-		{"{\"matchLabels\":{\"a\":\"1\",\"b\":\"1\"}}", false, "a=1,b=1"},
-		{"{\"matchLabels\":{\"a\":\"2\",\"b\":\"2\"}}", false, "a=2,b=2"},
-		{"{\"matchExpressions\":[{\"key\":\"a\",\"operator\":\"Exists\"},"
-		 "{\"key\":\"c\",\"operator\":\"Exists\"}]}",
+		{"{'matchLabels':{'a':'1','b':'1'}}", false, "a=1,b=1"},
+		{"{'matchLabels':{'a':'2','b':'2'}}", false, "a=2,b=2"},
+		{"{'matchExpressions':[{'key':'a','operator':'Exists'},{'key':'c',"
+		 "'operator':'Exists'}]}",
 		 false, "a,c"},
-		{"{\"matchLabels\":{\"b\":\"2\"},\"matchExpressions\":[{\"key\":\"a\","
-		 "\"operator\":\"Exists\"},{\"key\":\"b\",\"operator\":\"Exists\"}]}",
+		{"{'matchLabels':{'b':'2'},'matchExpressions':[{'key':'a','operator':'Exists'},"
+		 "{'key':'b','operator':'Exists'}]}",
 		 true, "a,b=2,b"},
 	};
 
@@ -101,21 +100,14 @@ static void selectors_match(void **state)
 static void invalid_selectors_are_rejected(void **state)
 {
 	static const char *const cases[] = {
-		EXPR("a", "Equals", "[\"b\"]"),
-		EXPR("a", "in", "[\"b\"]"),
-		EXPR("a", "In", "[]"),
-		EXPR("a", "NotIn", "[]"),
-		EXPR("a", "Exists", "[\"b\"]"),
-		EXPR("a", "DoesNotExist", "[\"b\"]"),
-		EXPR("", "Exists", "[]"),
-		EXPR("-a", "Exists", "[]"),
-		EXPR("a b", "Exists", "[]"),
-		EXPR("A.example/x", "Exists", "[]"),
-		EXPR("/x", "Exists", "[]"),
-		EXPR("a", "In", "[\"b c\"]"),
-		EXPR("a", "In", "[\"b\",\"-c\"]"),
-		"{\"matchLabels\":{\"a\":\"x_\"}}",
-		"{\"matchLabels\":{\"a/b/c\":\"x\"}}",
+		EXPR("a", "Equals", "['b']"),    EXPR("a", "in", "['b']"),
+		EXPR("a", "In", "[]"),           EXPR("a", "NotIn", "[]"),
+		EXPR("a", "Exists", "['b']"),    EXPR("a", "DoesNotExist", "['b']"),
+		EXPR("", "Exists", "[]"),        EXPR("-a", "Exists", "[]"),
+		EXPR("a b", "Exists", "[]"),     EXPR("A.example/x", "Exists", "[]"),
+		EXPR("/x", "Exists", "[]"),      EXPR("a", "In", "['b c']"),
+		EXPR("a", "In", "['b','-c']"),   "{'matchLabels':{'a':'x_'}}",
+		"{'matchLabels':{'a/b/c':'x'}}",
 	};
 
 	(void)state;

@@ -12,10 +12,11 @@
 #include "metallb/xalloc.h"
 #include "operator/install/render.h"
 #include "operator/secrets/gossip_keys.h"
+#include "tests/unit/support/quotes.h"
 
 #define HEAD                                                                                       \
-	"{\"apiVersion\":\"metallb.io/v1beta1\",\"kind\":\"MetalLB\",\"metadata\":{\"name\":\"metallb\",\
-\"namespace\":\"ns\",\"uid\":\"u1\"},\"spec\":"
+	"{'apiVersion':'metallb.io/v1beta1','kind':'MetalLB','metadata':{'name':'metallb',"        \
+	"'namespace':'ns','uid':'u1'},'spec':"
 
 static const struct render_env default_env = {
 	.ns = "ns",
@@ -98,6 +99,13 @@ static const char *lookup(json_object *o, const char *path)
 								   JSON_C_TO_STRING_NOSLASHESCAPE);
 }
 
+static bool has_value(json_object *o, const char *path, const char *want)
+{
+	_cleanup_free_ char *text = double_quoted(want);
+
+	return strcmp(lookup(o, path), text) == 0;
+}
+
 #define SPEAKER "spec.template.spec.containers[speaker]"
 
 static void test_ports(void **state)
@@ -109,10 +117,10 @@ static void test_ports(void **state)
 		{7946, 9120, "{}", SPEAKER ".ports[heartbeat].containerPort", "7947"},
 		{7947, 9120, "{}", SPEAKER ".ports[heartbeat].containerPort", "7949"},
 		{7947, 9120, "{}", SPEAKER ".args[4]", "--heartbeat-port=7949"},
-		{7947, 9120, "{\"speakerConfig\":{\"heartbeatPort\":8000}}",
+		{7947, 9120, "{'speakerConfig':{'heartbeatPort':8000}}",
 		 SPEAKER ".ports[heartbeat].containerPort", "8000"},
-		{7946, 9120, "{\"speakerConfig\":{\"heartbeatPort\":0}}",
-		 SPEAKER ".ports[heartbeat]", ""},
+		{7946, 9120, "{'speakerConfig':{'heartbeatPort':0}}", SPEAKER ".ports[heartbeat]",
+		 ""},
 		{7946, 0, "{}", SPEAKER ".ports[metricshttps]", ""},
 	};
 
@@ -125,7 +133,7 @@ static void test_ports(void **state)
 		env.ml_port = cases[i].gossip;
 		env.metrics_port = cases[i].metrics;
 		render_installation(m, &env, &r);
-		assert_string_equal(lookup(r.items[r.n - 1].json, cases[i].path), cases[i].want);
+		assert_json_text(lookup(r.items[r.n - 1].json, cases[i].path), cases[i].want);
 		rendered_fini(&r);
 		resource_free(m);
 	}
@@ -141,84 +149,80 @@ static void test_speaker(void **state)
 		{"{}", "metadata.annotations/metallb.io/version", "1.0"},
 		{"{}", "metadata.ownerReferences", ""},
 		{"{}", "spec.updateStrategy.rollingUpdate.maxUnavailable", "1"},
-		{"{}", "spec.selector.matchLabels",
-		 "{\"app\":\"metallb\",\"component\":\"speaker\"}"},
+		{"{}", "spec.selector.matchLabels", "{'app':'metallb','component':'speaker'}"},
 		{"{}", "spec.template.spec.terminationGracePeriodSeconds", "30"},
-		{"{}", "spec.template.spec.nodeSelector", "{\"kubernetes.io/os\":\"linux\"}"},
+		{"{}", "spec.template.spec.nodeSelector", "{'kubernetes.io/os':'linux'}"},
 		{"{}", "spec.template.spec.affinity", ""},
 		{"{}", "spec.template.spec.serviceAccountName", "node-speaker"},
 		{"{}", "spec.template.spec.imagePullSecrets", ""},
 		{"{}", "spec.template.spec.volumes[memberlist].projected.sources",
-		 "[{\"secret\":{\"name\":\"memberlist\",\"optional\":true}},"
-		 "{\"secret\":{\"name\":\"memberlist-keys\",\"optional\":true}}]"},
+		 "[{'secret':{'name':'memberlist','optional':true}},"
+		 "{'secret':{'name':'memberlist-keys','optional':true}}]"},
 		{"{}", SPEAKER ".image", "reg/metallb-c:1"},
 		{"{}", SPEAKER ".args",
-		 "[\"--port=9120\",\"--health-probe-port=17472\",\"--log-level=info\","
-		 "\"--canary-service=canary\"]"},
+		 "['--port=9120','--health-probe-port=17472','--log-level=info',"
+		 "'--canary-service=canary']"},
 		{"{}", SPEAKER ".securityContext.capabilities",
-		 "{\"drop\":[\"ALL\"],\"add\":[\"NET_RAW\"]}"},
-		{"{\"speakerConfig\":{\"bgpListenPort\":179}}",
-		 SPEAKER ".securityContext.capabilities",
-		 "{\"drop\":[\"ALL\"],\"add\":[\"NET_RAW\",\"NET_BIND_SERVICE\"]}"},
+		 "{'drop':['ALL'],'add':['NET_RAW']}"},
+		{"{'speakerConfig':{'bgpListenPort':179}}", SPEAKER ".securityContext.capabilities",
+		 "{'drop':['ALL'],'add':['NET_RAW','NET_BIND_SERVICE']}"},
 		{"{}", "metadata.annotations/metallb.io/data-plane", ""},
-		{"{\"dataPlane\":{\"enabled\":true}}", SPEAKER ".securityContext.capabilities",
-		 "{\"drop\":[\"ALL\"],\"add\":[\"NET_RAW\",\"NET_ADMIN\"]}"},
-		{"{\"dataPlane\":{\"enabled\":true}}", SPEAKER ".args[4]", "--data-plane=true"},
-		{"{\"dataPlane\":{\"enabled\":true}}", "metadata.annotations/metallb.io/data-plane",
+		{"{'dataPlane':{'enabled':true}}", SPEAKER ".securityContext.capabilities",
+		 "{'drop':['ALL'],'add':['NET_RAW','NET_ADMIN']}"},
+		{"{'dataPlane':{'enabled':true}}", SPEAKER ".args[4]", "--data-plane=true"},
+		{"{'dataPlane':{'enabled':true}}", "metadata.annotations/metallb.io/data-plane",
 		 "true"},
 		{"{}", SPEAKER ".env[METALLB_BGP_TYPE]", ""},
 		{"{}", SPEAKER ".env[METALLB_ML_BIND_PORT].value", "7946"},
 		/* Resource requests make the speaker one of the last pods to be evicted. */
-		{"{}", SPEAKER ".resources.requests", "{\"cpu\":\"20m\",\"memory\":\"32Mi\"}"},
+		{"{}", SPEAKER ".resources.requests", "{'cpu':'20m','memory':'32Mi'}"},
 		{"{}", "spec.template.spec.priorityClassName", "system-node-critical"},
 		/* The MetalLB resource cannot override the image. */
-		{"{\"image\":\"other\"}", SPEAKER ".image", "reg/metallb-c:1"},
-		{"{\"nodeSelector\":{\"zone\":\"a\"}}", "spec.template.spec.nodeSelector",
-		 "{\"kubernetes.io/os\":\"linux\",\"zone\":\"a\"}"},
-		{"{\"nodeSelector\":{\"kubernetes.io/os\":\"plan9\"}}",
-		 "spec.template.spec.nodeSelector", "{\"kubernetes.io/os\":\"plan9\"}"},
-		{"{\"speakerTolerations\":[{\"operator\":\"Exists\"}]}",
-		 "spec.template.spec.tolerations[2]", "{\"operator\":\"Exists\"}"},
-		{"{\"speakerTolerations\":[{\"operator\":\"Exists\"}]}",
+		{"{'image':'other'}", SPEAKER ".image", "reg/metallb-c:1"},
+		{"{'nodeSelector':{'zone':'a'}}", "spec.template.spec.nodeSelector",
+		 "{'kubernetes.io/os':'linux','zone':'a'}"},
+		{"{'nodeSelector':{'kubernetes.io/os':'plan9'}}", "spec.template.spec.nodeSelector",
+		 "{'kubernetes.io/os':'plan9'}"},
+		{"{'speakerTolerations':[{'operator':'Exists'}]}",
+		 "spec.template.spec.tolerations[2]", "{'operator':'Exists'}"},
+		{"{'speakerTolerations':[{'operator':'Exists'}]}",
 		 "spec.template.spec.tolerations[1].key", "node-role.kubernetes.io/control-plane"},
-		{"{\"speakerConfig\":{\"affinity\":{\"podAffinity\":{}}}}",
-		 "spec.template.spec.affinity", "{\"podAffinity\":{}}"},
-		{"{\"speakerConfig\":{\"priorityClassName\":\"high\"}}",
+		{"{'speakerConfig':{'affinity':{'podAffinity':{}}}}", "spec.template.spec.affinity",
+		 "{'podAffinity':{}}"},
+		{"{'speakerConfig':{'priorityClassName':'high'}}",
 		 "spec.template.spec.priorityClassName", "high"},
-		{"{\"speakerConfig\":{\"runtimeClassName\":\"kata\"}}",
+		{"{'speakerConfig':{'runtimeClassName':'kata'}}",
 		 "spec.template.spec.runtimeClassName", "kata"},
-		{"{\"speakerConfig\":{\"resources\":{\"limits\":{\"cpu\":\"1\"}}}}",
-		 SPEAKER ".resources", "{\"limits\":{\"cpu\":\"1\"}}"},
-		{"{\"speakerConfig\":{\"annotations\":{\"a\":\"b\"}}}",
+		{"{'speakerConfig':{'resources':{'limits':{'cpu':'1'}}}}", SPEAKER ".resources",
+		 "{'limits':{'cpu':'1'}}"},
+		{"{'speakerConfig':{'annotations':{'a':'b'}}}",
 		 "spec.template.metadata.annotations.a", "b"},
-		{"{\"speakerConfig\":{\"annotations\":{\"a\":\"b\"}}}", "metadata.annotations.a",
-		 ""},
+		{"{'speakerConfig':{'annotations':{'a':'b'}}}", "metadata.annotations.a", ""},
 		/* Controller settings do not affect the speaker. */
-		{"{\"controllerConfig\":{\"priorityClassName\":\"high\"}}",
+		{"{'controllerConfig':{'priorityClassName':'high'}}",
 		 "spec.template.spec.priorityClassName", "system-node-critical"},
-		{"{\"controllerNodeSelector\":{\"zone\":\"a\"}}", "spec.template.spec.nodeSelector",
-		 "{\"kubernetes.io/os\":\"linux\"}"},
-		{"{\"logLevel\":\"debug\"}", SPEAKER ".args[2]", "--log-level=debug"},
-		{"{\"loadBalancerClass\":\"x/y\"}", SPEAKER ".args[4]", "--lb-class=x/y"},
-		{"{\"bgpBackend\":\"native\"}", SPEAKER ".env[METALLB_BGP_TYPE]", ""},
-		{"{\"bgpBackend\":\"frr\"}", SPEAKER ".env[METALLB_BGP_TYPE].value", "frr"},
-		{"{\"bgpBackend\":\"frr-k8s\"}", SPEAKER ".args[4]", ""},
-		{"{\"bgpBackend\":\"frr-k8s-external\",\"frrk8sConfig\":{\"namespace\":\"f\","
-		 "\"secretPassthrough\":true}}",
+		{"{'controllerNodeSelector':{'zone':'a'}}", "spec.template.spec.nodeSelector",
+		 "{'kubernetes.io/os':'linux'}"},
+		{"{'logLevel':'debug'}", SPEAKER ".args[2]", "--log-level=debug"},
+		{"{'loadBalancerClass':'x/y'}", SPEAKER ".args[4]", "--lb-class=x/y"},
+		{"{'bgpBackend':'native'}", SPEAKER ".env[METALLB_BGP_TYPE]", ""},
+		{"{'bgpBackend':'frr'}", SPEAKER ".env[METALLB_BGP_TYPE].value", "frr"},
+		{"{'bgpBackend':'frr-k8s'}", SPEAKER ".args[4]", ""},
+		{"{'bgpBackend':'frr-k8s-external','frrk8sConfig':{'namespace':'f',"
+		 "'secretPassthrough':true}}",
 		 SPEAKER ".args[4]", "--frrk8s-namespace=f"},
-		{"{\"bgpBackend\":\"frr-k8s-external\",\"frrk8sConfig\":{\"namespace\":\"f\","
-		 "\"secretPassthrough\":true}}",
+		{"{'bgpBackend':'frr-k8s-external','frrk8sConfig':{'namespace':'f',"
+		 "'secretPassthrough':true}}",
 		 SPEAKER ".args[5]", "--frrk8s-secret-passthrough=true"},
-		{"{\"bgpBackend\":\"frr\",\"frrk8sConfig\":{\"namespace\":\"f\"}}",
-		 SPEAKER ".args[4]", ""},
-		{"{\"speakerConfig\":{\"ignoreExcludeLB\":true}}", SPEAKER ".args[4]",
+		{"{'bgpBackend':'frr','frrk8sConfig':{'namespace':'f'}}", SPEAKER ".args[4]", ""},
+		{"{'speakerConfig':{'ignoreExcludeLB':true}}", SPEAKER ".args[4]",
 		 "--ignore-exclude-lb=true"},
 		/* Explicit settings are passed as flags, even if they equal the default. */
-		{"{\"speakerConfig\":{\"wanConfig\":true}}", SPEAKER ".args[4]",
+		{"{'speakerConfig':{'wanConfig':true}}", SPEAKER ".args[4]",
 		 "--ml-wan-config=true"},
-		{"{\"speakerConfig\":{\"heartbeatPort\":7000}}", SPEAKER ".args[4]",
+		{"{'speakerConfig':{'heartbeatPort':7000}}", SPEAKER ".args[4]",
 		 "--heartbeat-port=7000"},
-		{"{\"speakerGratuitousARPInterval\":\"1m\"}", SPEAKER ".args[4]",
+		{"{'speakerGratuitousARPInterval':'1m'}", SPEAKER ".args[4]",
 		 "--gratuitous-arp-interval=1m"},
 		{"{}", "spec.template.metadata.annotations/metallb.io/exclude-interfaces", ""},
 	};
@@ -231,7 +235,7 @@ static void test_speaker(void **state)
 		render_installation(m, &default_env, &r);
 		json_object *ds = r.items[r.n - 1].json;
 
-		if (strcmp(lookup(ds, cases[i].path), cases[i].want) != 0)
+		if (!has_value(ds, cases[i].path, cases[i].want))
 			fail_msg("%s: %s is %s, not %s", cases[i].spec, cases[i].path,
 				 lookup(ds, cases[i].path), cases[i].want);
 		rendered_fini(&r);
@@ -243,8 +247,8 @@ static void test_speaker(void **state)
 static void test_interfaces(void **state)
 {
 	static const char *const specs[] = {
-		"{}", "{\"speakerConfig\":{\"excludeInterfaces\":[\"^wg.*\",\"a\\\\.b\"]}}",
-		"{\"speakerConfig\":{\"excludeInterfaces\":[\"^wg.*\"]}}"};
+		"{}", "{'speakerConfig':{'excludeInterfaces':['^wg.*','a\\\\.b']}}",
+		"{'speakerConfig':{'excludeInterfaces':['^wg.*']}}"};
 	char *checksums[3];
 
 	(void)state;
@@ -257,8 +261,8 @@ static void test_interfaces(void **state)
 
 		assert_int_equal(strstr(text, "^docker.*") != NULL, i == 0);
 		if (i == 1)
-			assert_string_equal(
-				text, "announcedInterfacesToExclude: [\"^wg.*\", \"a\\\\.b\"]\n");
+			assert_json_text(text,
+					 "announcedInterfacesToExclude: ['^wg.*', 'a\\\\.b']\n");
 		checksums[i] = xstrdup(
 			lookup(r.items[r.n - 1].json,
 			       "spec.template.metadata.annotations/metallb.io/exclude-interfaces"));
@@ -290,10 +294,10 @@ static void test_environment(void **state)
 		{SPEAKER ".readinessProbe.httpGet.port", "7778"},
 		{SPEAKER ".livenessProbe.httpGet.port", "7778"},
 		{"spec.template.metadata.annotations/prometheus.io/port", "7777"},
-		{"spec.template.spec.imagePullSecrets", "[{\"name\":\"s\"}]"},
+		{"spec.template.spec.imagePullSecrets", "[{'name':'s'}]"},
 		{"spec.template.spec.volumes[memberlist].projected.sources",
-		 "[{\"secret\":{\"name\":\"key\",\"optional\":true}},"
-		 "{\"secret\":{\"name\":\"key-keys\",\"optional\":true}}]"},
+		 "[{'secret':{'name':'key','optional':true}},{'secret':{'name':'key-keys',"
+		 "'optional':true}}]"},
 	};
 	struct render_env env = default_env;
 	struct metallb *m = resource("{}");
@@ -306,14 +310,14 @@ static void test_environment(void **state)
 	env.log_level = "warn";
 	env.lb_class = "c";
 	env.backend = "frr";
-	env.pull_secrets = "[{\"name\":\"s\"}]";
+	env.pull_secrets = "[{'name':'s'}]";
 	env.ml_secret = "key";
 	env.tls_min_version = "VersionTLS12";
 	env.tls_cipher_suites = "S";
 	env.tls_curves = "29";
 	render_installation(m, &env, &r);
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-		assert_string_equal(lookup(r.items[r.n - 1].json, cases[i].path), cases[i].want);
+		assert_json_text(lookup(r.items[r.n - 1].json, cases[i].path), cases[i].want);
 	rendered_fini(&r);
 	resource_free(m);
 }
@@ -324,17 +328,17 @@ static void test_canary(void **state)
 	static const char *const shared[] = {"affinity",         "imagePullSecrets",
 					     "nodeSelector",     "priorityClassName",
 					     "runtimeClassName", "tolerations"};
-	struct metallb *m = resource(
-		"{\"nodeSelector\":{\"a\":\"b\"},\"speakerTolerations\":[{\"key\":\"k\"}],"
-		"\"nodeChecks\":{\"enabled\":true,\"nodePort\":30949},"
-		"\"speakerConfig\":{\"affinity\":{\"nodeAffinity\":{}},\"runtimeClassName\":\"r\","
-		"\"resources\":{\"requests\":{\"memory\":\"1Gi\"}}}}");
+	struct metallb *m =
+		resource("{'nodeSelector':{'a':'b'},'speakerTolerations':[{'key':'k'}],"
+			 "'nodeChecks':{'enabled':true,'nodePort':30949},"
+			 "'speakerConfig':{'affinity':{'nodeAffinity':{}},'runtimeClassName':'r',"
+			 "'resources':{'requests':{'memory':'1Gi'}}}}");
 	struct render_env env = default_env;
 	struct rendered_objects speakers, r;
 	json_object *spec, *speaker_spec;
 
 	(void)state;
-	env.pull_secrets = "[{\"name\":\"s\"}]";
+	env.pull_secrets = "[{'name':'s'}]";
 	render_installation(m, &env, &speakers);
 	render_canary(m, &env, &r);
 	assert_int_equal(r.n, 3);
@@ -446,24 +450,23 @@ static void test_drift(void **state)
 		const char *path, *json;
 		enum render_drift want;
 	} cases[] = {
-		{"metadata/uid", "\"1\"", DRIFT_NONE},
+		{"metadata/uid", "'1'", DRIFT_NONE},
 		{"status", "{}", DRIFT_NONE},
 		{"kind", NULL, DRIFT_NONE}, /* List items have no kind. */
-		{"spec/template/spec/dnsPolicy", "\"ClusterFirst\"", DRIFT_NONE},
+		{"spec/template/spec/dnsPolicy", "'ClusterFirst'", DRIFT_NONE},
 		{"spec/template/spec/containers/0/ports/0/hostPort", "9120", DRIFT_NONE},
-		{"spec/template/metadata/annotations/kubectl.kubernetes.io", "\"x\"", DRIFT_NONE},
-		{"spec/template/spec/containers/0/image", "\"evil\"", DRIFT_FIELDS},
+		{"spec/template/metadata/annotations/kubectl.kubernetes.io", "'x'", DRIFT_NONE},
+		{"spec/template/spec/containers/0/image", "'evil'", DRIFT_FIELDS},
 		{"spec/template/spec/hostNetwork", NULL, DRIFT_FIELDS},
-		{"spec/template/spec/tolerations/-", "{\"operator\":\"Exists\"}", DRIFT_FIELDS},
-		{"spec/template/spec/containers/0/args/-", "\"--x\"", DRIFT_FIELDS},
+		{"spec/template/spec/tolerations/-", "{'operator':'Exists'}", DRIFT_FIELDS},
+		{"spec/template/spec/containers/0/args/-", "'--x'", DRIFT_FIELDS},
 		{"metadata/annotations", "{}", DRIFT_FIELDS},
-		{"spec/template/spec/containers/0/env/-", "{\"name\":\"X\",\"value\":\"y\"}",
+		{"spec/template/spec/containers/0/env/-", "{'name':'X','value':'y'}",
 		 DRIFT_EXTRA_ENTRIES},
-		{"spec/template/spec/containers/-", "{\"name\":\"X\",\"image\":\"y\"}",
+		{"spec/template/spec/containers/-", "{'name':'X','image':'y'}",
 		 DRIFT_EXTRA_ENTRIES},
-		{"spec/template/spec/volumes/-", "{\"name\":\"X\",\"emptyDir\":{}}",
-		 DRIFT_EXTRA_ENTRIES},
-		{"spec/template/spec/containers/0/resources/limits", "{\"memory\":\"300Mi\"}",
+		{"spec/template/spec/volumes/-", "{'name':'X','emptyDir':{}}", DRIFT_EXTRA_ENTRIES},
+		{"spec/template/spec/containers/0/resources/limits", "{'memory':'300Mi'}",
 		 DRIFT_EXTRA_ENTRIES},
 	};
 	struct metallb *m = resource("{}");
@@ -484,7 +487,7 @@ static void test_drift(void **state)
 	}
 	/* The checksum is deterministic and depends on the MetalLB resource. */
 	struct rendered_objects again;
-	struct metallb *other = resource("{\"logLevel\":\"debug\"}");
+	struct metallb *other = resource("{'logLevel':'debug'}");
 
 	render_installation(m, &default_env, &again);
 	assert_string_equal(again.items[again.n - 1].checksum, ds->checksum);
@@ -501,7 +504,7 @@ static void test_replace(void **state)
 {
 	struct metallb *m = resource("{}");
 	_cleanup_(buf_fini) struct buf text = {0};
-	json_object *live = json_tokener_parse("{\"metadata\":{\"resourceVersion\":\"7\"}}");
+	json_object *live = json_tokener_parse("{'metadata':{'resourceVersion':'7'}}");
 	json_object *patch;
 	struct rendered_objects r;
 
@@ -527,39 +530,37 @@ static void test_controller(void **state)
 		const char *path, *want; /* `path` is NULL if nothing must be applied. */
 	} cases[] = {
 		{"{}", "", NULL, NULL},
-		{"{\"speakerConfig\":{\"priorityClassName\":\"x\"}}", "", NULL, NULL},
+		{"{'speakerConfig':{'priorityClassName':'x'}}", "", NULL, NULL},
 		/* Previous overrides are removed. */
 		{"{}", "123", "spec", ""},
 		{"{}", "123", "metadata.annotations", ""},
-		{"{\"controllerNodeSelector\":{\"a\":\"b\"}}", "", "spec.template.spec",
-		 "{\"nodeSelector\":{\"a\":\"b\"}}"},
-		{"{\"controllerTolerations\":[{\"operator\":\"Exists\"}]}", "",
-		 "spec.template.spec.tolerations", "[{\"operator\":\"Exists\"}]"},
-		{"{\"controllerConfig\":{\"resources\":{\"limits\":{\"cpu\":\"1\"}}}}", "",
+		{"{'controllerNodeSelector':{'a':'b'}}", "", "spec.template.spec",
+		 "{'nodeSelector':{'a':'b'}}"},
+		{"{'controllerTolerations':[{'operator':'Exists'}]}", "",
+		 "spec.template.spec.tolerations", "[{'operator':'Exists'}]"},
+		{"{'controllerConfig':{'resources':{'limits':{'cpu':'1'}}}}", "",
 		 "spec.template.spec.containers",
-		 "[{\"name\":\"controller\",\"resources\":{\"limits\":{\"cpu\":\"1\"}}}]"},
-		{"{\"controllerConfig\":{\"annotations\":{\"a\":\"b\"}}}", "",
-		 "spec.template.metadata.annotations", "{\"a\":\"b\"}"},
-		{"{\"controllerConfig\":{\"priorityClassName\":\"p\",\"runtimeClassName\":\"r\"}}",
-		 "", "spec.template.spec",
-		 "{\"priorityClassName\":\"p\",\"runtimeClassName\":\"r\"}"},
-		{"{\"controllerConfig\":{\"affinity\":{\"podAffinity\":{}}}}", "",
-		 "spec.template.spec.affinity", "{\"podAffinity\":{}}"},
+		 "[{'name':'controller','resources':{'limits':{'cpu':'1'}}}]"},
+		{"{'controllerConfig':{'annotations':{'a':'b'}}}", "",
+		 "spec.template.metadata.annotations", "{'a':'b'}"},
+		{"{'controllerConfig':{'priorityClassName':'p','runtimeClassName':'r'}}", "",
+		 "spec.template.spec", "{'priorityClassName':'p','runtimeClassName':'r'}"},
+		{"{'controllerConfig':{'affinity':{'podAffinity':{}}}}", "",
+		 "spec.template.spec.affinity", "{'podAffinity':{}}"},
 	};
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		struct metallb *m = resource(cases[i].spec);
 		_cleanup_free_ char *text = xasprintf(
-			"{\"metadata\":{\"annotations\":{\"" RENDER_CHECKSUM "\":\"%s\"}}}",
-			cases[i].live);
+			"{'metadata':{'annotations':{'" RENDER_CHECKSUM "':'%s'}}}", cases[i].live);
 		json_object *live = json_tokener_parse(text);
 		struct render_deployment d = {"ns", "controller", "controller", "", ""};
 		json_object *o = render_deployment(m, &d, live);
 
 		if (!cases[i].path)
 			assert_null(o);
-		else if (!o || strcmp(lookup(o, cases[i].path), cases[i].want) != 0)
+		else if (!o || !has_value(o, cases[i].path, cases[i].want))
 			fail_msg("%s: %s", cases[i].spec, json_object_to_json_string(o));
 		json_object_put(o);
 		json_object_put(live);
@@ -568,11 +569,11 @@ static void test_controller(void **state)
 }
 
 #define PODS(annotation, spec)                                                                     \
-	"{\"metadata\":{\"resourceVersion\":\"7\",\"annotations\":{" annotation                    \
-	"}},\"spec\":{\"template\":{\"spec\":{\"containers\":[{\"name\":\"sidecar\"},{\"name\":"   \
-	"\"controller\""                                                                           \
-	",\"resources\":{\"requests\":{}}}]" spec "}}}}"
-#define RESOURCES "{\"controllerConfig\":{\"resources\":{\"limits\":{\"cpu\":\"1\"}}}}"
+	"{'metadata':{'resourceVersion':'7','annotations':{" annotation                            \
+	"}},'spec':{'template':{'spec':{'containers':[{'name':'sidecar'},{'name':'controller',"    \
+	"'resources':{'requests':{}}}]" spec "}}}}"
+#define SAVED(json) "'" RENDER_ORIGINAL_VALUES "':'" json "'"
+#define RESOURCES   "{'controllerConfig':{'resources':{'limits':{'cpu':'1'}}}}"
 
 /* Overridden values are saved, and restored when the override is removed. */
 static void test_original_values_are_restored(void **state)
@@ -581,32 +582,24 @@ static void test_original_values_are_restored(void **state)
 		/* `patch` is "" if no patch is expected. */
 		const char *spec, *live, *saved, *patch;
 	} cases[] = {
-		{RESOURCES, PODS("", ""), "{\"resources\":{\"requests\":{}}}", ""},
-		{"{\"controllerConfig\":{\"priorityClassName\":\"x\"}}", PODS("", ""),
-		 "{\"priorityClassName\":null}", ""},
+		{RESOURCES, PODS("", ""), "{'resources':{'requests':{}}}", ""},
+		{"{'controllerConfig':{'priorityClassName':'x'}}", PODS("", ""),
+		 "{'priorityClassName':null}", ""},
 		/* A saved original value is never overwritten. */
+		{RESOURCES, PODS("'" RENDER_CHECKSUM "':'1'," SAVED("{\"resources\":1}"), ""),
+		 "{'resources':1}", ""},
+		{"{}", PODS(SAVED("{\"resources\":{}}"), ""), NULL,
+		 ",{'op':'add','path':'/spec/template/spec/containers/1/resources','value':{}},"
+		 "{'op':'remove','path':'/metadata/annotations/metallb.io~1original-values'}]"},
 		{RESOURCES,
-		 PODS("\"" RENDER_CHECKSUM "\":\"1\",\"" RENDER_ORIGINAL_VALUES
-		      "\":\"{\\\"resources\\\":1}\"",
-		      ""),
-		 "{\"resources\":1}", ""},
-		{"{}", PODS("\"" RENDER_ORIGINAL_VALUES "\":\"{\\\"resources\\\":{}}\"", ""), NULL,
-		 ",{\"op\":\"add\",\"path\":\"/spec/template/spec/containers/1/"
-		 "resources\",\"value\":{}}"
-		 ",{\"op\":\"remove\",\"path\":\"/metadata/annotations/"
-		 "metallb.io~1original-values\"}]"},
-		{RESOURCES,
-		 PODS("\"" RENDER_ORIGINAL_VALUES
-		      "\":\"{\\\"priorityClassName\\\":null,\\\"resources\\\":{}}\"",
-		      ",\"priorityClassName\":\"x\""),
-		 "{\"resources\":{}}",
-		 ",{\"op\":\"remove\",\"path\":\"/spec/template/spec/priorityClassName\"}"
-		 ",{\"op\":\"add\",\"path\":\"/metadata/annotations/"
-		 "metallb.io~1original-values\",\"value\":"
-		 "\"{\\\"resources\\\":{}}\"}]"},
+		 PODS(SAVED("{\"priorityClassName\":null,\"resources\":{}}"),
+		      ",'priorityClassName':'x'"),
+		 "{'resources':{}}",
+		 ",{'op':'remove','path':'/spec/template/spec/priorityClassName'},"
+		 "{'op':'add','path':'/metadata/annotations/metallb.io~1original-values',"
+		 "'value':'{\\'resources\\':{}}'}]"},
 	};
-	static const char head[] =
-		"[{\"op\":\"test\",\"path\":\"/metadata/resourceVersion\",\"value\":\"7\"}";
+	static const char head[] = "[{'op':'test','path':'/metadata/resourceVersion','value':'7'}";
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -618,11 +611,11 @@ static void test_original_values_are_restored(void **state)
 
 		assert_non_null(live);
 		if (cases[i].saved)
-			assert_string_equal(render_annotation(o, RENDER_ORIGINAL_VALUES),
-					    cases[i].saved);
+			assert_json_text(render_annotation(o, RENDER_ORIGINAL_VALUES),
+					 cases[i].saved);
 		assert_int_equal(render_restore_patch(m, &d, live, &out), *cases[i].patch != 0);
 		if (*cases[i].patch)
-			assert_string_equal(buf_str(&out) + sizeof(head) - 1, cases[i].patch);
+			assert_json_text(buf_str(&out) + sizeof(head) - 1, cases[i].patch);
 		json_object_put(o);
 		json_object_put(live);
 		resource_free(m);
@@ -636,9 +629,9 @@ static void test_webhooks_follow_the_operator(void **state)
 	json_object *live = json_object_new_object(), *o = render_deployment(NULL, &d, live);
 
 	(void)state;
-	assert_string_equal(lookup(o, "spec.template.spec"),
-			    "{\"containers\":[{\"name\":\"webhook-server\",\"env\":["
-			    "{\"name\":\"METALLB_BGP_TYPE\",\"value\":\"frr\"}]}]}");
+	assert_json_text(lookup(o, "spec.template.spec"),
+			 "{'containers':[{'name':'webhook-server',"
+			 "'env':[{'name':'METALLB_BGP_TYPE','value':'frr'}]}]}");
 	json_object_put(o);
 	json_object_put(live);
 }

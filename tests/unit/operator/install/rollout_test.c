@@ -19,10 +19,9 @@
 /* ---- pods ---- */
 
 #define POD(status)                                                                                \
-	"{\"metadata\":{\"name\":\"p\",\"namespace\":\"n\"},\"spec\":{\"nodeName\":\"node-3\"},"   \
-	"\"status\":" status "}"
-#define CONTAINER(state) "{\"containerStatuses\":[{\"image\":\"i:1\",\"state\":" state "}]}"
-#define READY            "{\"conditions\":[{\"type\":\"Ready\",\"status\":\"True\"}]}"
+	"{'metadata':{'name':'p','namespace':'n'},'spec':{'nodeName':'node-3'},'status':" status "}"
+#define CONTAINER(state) "{'containerStatuses':[{'image':'i:1','state':" state "}]}"
+#define READY            "{'conditions':[{'type':'Ready','status':'True'}]}"
 
 static void test_pods(void **state)
 {
@@ -31,27 +30,25 @@ static void test_pods(void **state)
 	} cases[] = {
 		{POD(READY), ""},
 		{POD("{}"), "pod is starting"},
-		{POD(CONTAINER(
-			 "{\"waiting\":{\"reason\":\"ImagePullBackOff\",\"message\":\"no\"}}")),
+		{POD(CONTAINER("{'waiting':{'reason':'ImagePullBackOff','message':'no'}}")),
 		 "image i:1 cannot be pulled (ImagePullBackOff: no)"},
-		{POD(CONTAINER("{\"waiting\":{\"reason\":\"ErrImagePull\"}}")),
+		{POD(CONTAINER("{'waiting':{'reason':'ErrImagePull'}}")),
 		 "image i:1 cannot be pulled (ErrImagePull)"},
 		{POD(CONTAINER(
-			 "{\"waiting\":{\"reason\":\"CreateContainerConfigError\",\"message\":"
-			 "\"secret\"}}")),
+			 "{'waiting':{'reason':'CreateContainerConfigError','message':'secret'}}")),
 		 "container failed to start (CreateContainerConfigError: secret)"},
-		{POD(CONTAINER("{\"waiting\":{\"reason\":\"CrashLoopBackOff\"}},\"lastState\":{"
-			       "\"terminated\":{\"exitCode\":3}}")),
+		{POD(CONTAINER("{'waiting':{'reason':'CrashLoopBackOff'}},"
+			       "'lastState':{'terminated':{'exitCode':3}}")),
 		 "container is in CrashLoopBackOff with exit code 3"},
-		{POD(CONTAINER("{\"terminated\":{\"exitCode\":4}}")),
+		{POD(CONTAINER("{'terminated':{'exitCode':4}}")),
 		 "container terminated with exit code 4"},
-		{POD(CONTAINER("{\"running\":{}}")),
+		{POD(CONTAINER("{'running':{}}")),
 		 "pod is running but not ready (see the log of p)"},
-		{POD("{\"conditions\":[{\"type\":\"PodScheduled\",\"status\":\"False\","
-		     "\"message\":\"no room\"}]}"),
+		{POD("{'conditions':[{'type':'PodScheduled','status':'False','message':'no "
+		     "room'}]}"),
 		 "pod cannot be scheduled (no room)"},
-		{POD("{\"message\":\"evicted\"}"), "evicted"},
-		{"{\"metadata\":{\"deletionTimestamp\":\"t\"},\"status\":" READY "}",
+		{POD("{'message':'evicted'}"), "evicted"},
+		{"{'metadata':{'deletionTimestamp':'t'},'status':" READY "}",
 		 "previous pod is terminating"},
 		{"[]", "pod is starting"},
 	};
@@ -73,9 +70,9 @@ static void test_pods(void **state)
 static void test_pod_node(void **state)
 {
 	static const char text[] =
-		"{\"spec\":{\"affinity\":{\"nodeAffinity\":{"
-		"\"requiredDuringSchedulingIgnoredDuringExecution\":{\"nodeSelectorTerms\":[{"
-		"\"matchFields\":[{\"key\":\"metadata.name\",\"values\":[\"node-7\"]}]}]}}}}}";
+		"{'spec':{'affinity':{'nodeAffinity':{"
+		"'requiredDuringSchedulingIgnoredDuringExecution':{'nodeSelectorTerms':[{"
+		"'matchFields':[{'key':'metadata.name','values':['node-7']}]}]}}}}}";
 	json_object *o = json_tokener_parse(text);
 	struct err err;
 	struct speaker_pod *p = speaker_pod_decode(o, &err);
@@ -179,11 +176,11 @@ static void test_status(void **state)
 
 static struct metallb *resource(const char *conditions)
 {
-	_cleanup_free_ char *text = xasprintf(
-		"{\"apiVersion\":\"metallb.io/"
-		"v1beta1\",\"kind\":\"MetalLB\",\"metadata\":{\"name\":"
-		"\"metallb\",\"namespace\":\"n\",\"generation\":2},\"spec\":{},\"status\":%s}",
-		conditions);
+	_cleanup_free_ char *text =
+		xasprintf("{'apiVersion':'metallb.io/v1beta1','kind':'MetalLB',"
+			  "'metadata':{'name':'metallb','namespace':'n','generation':2},'spec':{},"
+			  "'status':%s}",
+			  conditions);
 	json_object *json = json_tokener_parse(text);
 	struct err err;
 	struct api_object *o = api_decode(API_METALLB, json, &err);
