@@ -275,8 +275,11 @@ static void message_accept(struct health *h, struct peer *p, struct heartbeat *m
 		association_send(h, p, HEARTBEAT_REPLY, node_is_active(p->node.state), now);
 		return;
 	}
-	/* A peer that stalls is slow to set that flag, but its acknowledgments stop at once. */
-	if (acked == h->head || acked > before.acked)
+	/*
+	 * A peer that stalls is slow to set that flag, but it cannot acknowledge the vote on a
+	 * Suspect neighbor without hearing this node. While the ring is outdated, so are the votes.
+	 */
+	if ((acked == h->head && !h->ring_changed) || acked > before.acked)
 		contact_acknowledged(h, now);
 	if (follows_interruption(h, p, now))
 		interruption_note(h);

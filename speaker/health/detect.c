@@ -385,8 +385,11 @@ static void contact_check(struct health *h, struct peer *p, usec_t now)
 	usec_t timeout = h->cfg.timeout;
 	bool silent = now - h->heard_at > POLL_AFTER(timeout) + POLL_INTERVAL(timeout);
 
-	if (h->acked_at >= poll->sent_at)
+	/* An acknowledgment with the last request's timestamp may have preceded that request. */
+	if (h->acked_at > poll->sent_at)
 		poll->without_contact = 0;
+	else if (h->acked_at == poll->sent_at && poll->without_contact > 1)
+		poll->without_contact = 1;
 	if (poll->without_contact >= CUT_OFF_REQUESTS || (silent && poll_is_overdue(h, poll)))
 		connectivity_set(h, &h->cut_off, true);
 	if (poll->silence > POLL_AFTER(timeout) && poll->silence < timeout &&

@@ -107,6 +107,46 @@ static void link_flaps(struct trial *t)
 	expect_served(t, 0);
 }
 
+static void speakers_stall(struct sim *s, unsigned nodes, usec_t time)
+{
+	for (; nodes; nodes &= nodes - 1)
+		s->nodes[__builtin_ctz(nodes)].stalled_until = s->now + time;
+}
+
+/*
+ * The victim can receive but not send. The third nodes stall twice, so they have not noticed that
+ * when the victim is about to suspect the owner. The victim then reads their heartbeats at the end
+ * of its own stall. Its link returns as soon as the owner has timed out.
+ */
+static void mute_bystander(struct trial *t)
+{
+	struct sim *s = &t->s;
+	unsigned owner = t->victim;
+
+	bystander_choose(t);
+	const struct health *health = plan_context(s->nodes[t->victim].speaker->plan)->health;
+	unsigned third_nodes = all_but_victim(t) & ~(1u << owner);
+
+	/* A common stall aligns all heartbeats. The fault begins just after their third round. */
+	speakers_stall(s, (1u << s->n) - 1, 200 * MS);
+	sim_run(s, 605 * MS);
+	links_set(t, NIC_MUTE);
+	sim_run(s, 275 * MS);
+	speakers_stall(s, third_nodes, 290 * MS);
+	sim_run(s, 335 * MS);
+	speakers_stall(s, third_nodes, 165 * MS);
+	sim_run(s, 115 * MS);
+	speakers_stall(s, 1u << t->victim, 60 * MS);
+	while (!health_state_count(health, NODE_DOWN))
+		sim_run(s, MS);
+	/* Clients would notice only if the victim is the owner's successor. */
+	if (!health_is_cut_off(health))
+		fail(s, "node%u timed out a peer without muting its links", t->victim);
+	links_set(t, NIC_UP);
+	replies_check(t, &t->services[SVC_MAIN].vip);
+	clients_run(t, 3 * S);
+}
+
 /* Even with two nodes, only the one that lost its links is reported to have paused. */
 static void pause_reported(struct trial *t)
 {
@@ -132,6 +172,7 @@ static void pause_reported(struct trial *t)
 
 const struct failover_scenario flap_scenarios[] = {
 	{"link-flaps", link_flaps, .checks = CHECKS_OFF},
+	{"mute-bystander", mute_bystander, .min_nodes = 3, .checks = CHECKS_OFF},
 	{"pause-reported", pause_reported, .all_nodes_own = true},
 	{"api-returns-first", api_returns_first},
 	{NULL},

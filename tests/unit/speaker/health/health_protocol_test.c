@@ -416,6 +416,27 @@ static void test_heartbeat_without_acknowledgment_is_no_contact(void **state)
 	assert_cut_off_at_timeout_of(A);
 }
 
+/* The same, but B's heartbeat arrives just before or after the request that makes A Suspect. */
+static void test_heartbeat_before_the_vote_is_no_contact(void **state)
+{
+	(void)state;
+	for (int after = 0; after <= 1; after++) {
+		rig_start(2);
+		A->replies = false;
+		run(449 * MS);
+		struct heartbeat m = message_of(B);
+
+		B->replies = false;
+		rig.now += MS;
+		if (after)
+			health_tick(rig.h, rig.now++);
+		deliver(B, &m);
+		health_tick(rig.h, rig.now);
+		assert_int_equal(node(A)->state, NODE_SUSPECT);
+		assert_cut_off_at_timeout_of(A);
+	}
+}
+
 /* B's speaker stalls, or ICMP is blocked, while A dies. */
 static void test_either_reply_of_a_survivor_is_contact(void **state)
 {
@@ -1659,6 +1680,7 @@ int main(void)
 		TEST(test_old_echo_reply_is_no_contact),
 		TEST(test_queued_heartbeat_is_no_contact),
 		TEST(test_heartbeat_without_acknowledgment_is_no_contact),
+		TEST(test_heartbeat_before_the_vote_is_no_contact),
 		TEST(test_either_reply_of_a_survivor_is_contact),
 		TEST(test_resync_outlasts_neighbor_resolution),
 		TEST(test_poll_outlasts_neighbor_resolution),
