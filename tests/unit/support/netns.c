@@ -2,6 +2,7 @@
 #include "tests/unit/support/netns.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <linux/capability.h>
 #include <sched.h>
 #include <string.h>
@@ -96,6 +97,19 @@ void set_net_admin(bool enabled)
 	assert_int_equal(syscall(SYS_capset, &header, sets), 0);
 }
 
+int namespace_open(void)
+{
+	int fd = open("/proc/self/ns/net", O_RDONLY);
+
+	assert_true(fd >= 0);
+	return fd;
+}
+
+void namespace_enter(int fd)
+{
+	assert_int_equal(setns(fd, CLONE_NEWNET), 0);
+}
+
 void netns_require(void)
 {
 	_cleanup_(buf_fini) struct buf reason = {0};
@@ -119,8 +133,7 @@ int netns_setup(void **state)
 	 * The kernel adds the local route of an IPv6 address asynchronously. Until then, it would
 	 * forward a packet for that address and report it as unreachable seconds later.
 	 */
-	shell("timeout 60 sh -c 'until ip -6 route show table local | grep -q \"^local fd00::1 \"; "
-	      "do sleep 0.01; done'");
+	shell(WAIT_LOCAL("fd00::1"));
 	metrics_reset();
 	return 0;
 }

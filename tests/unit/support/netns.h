@@ -21,6 +21,14 @@
 void netns_require(void);
 /* Moves this process to a new namespace. A cmocka setup function. */
 int netns_setup(void **state);
+/* Returns a file descriptor for the current namespace. Shell commands inherit it. */
+int namespace_open(void);
+void namespace_enter(int fd);
+
+/* Shell commands that wait for the kernel. */
+#define WAIT_FOR(command) "timeout 60 sh -c 'until " command "; do sleep 0.01; done'\n"
+#define WAIT_UP(link)     WAIT_FOR("ip link show " link " | grep -q \"state UP\"")
+#define WAIT_LOCAL(ipv6)  WAIT_FOR("ip -6 route show table local | grep -q \"^local " ipv6 " \"")
 
 /* Runs a shell command, and fails the test if the command fails. */
 void shell(const char *command);

@@ -75,22 +75,6 @@ static void ignore_links(void *user)
 	(void)user;
 }
 
-#define WAIT_FOR(command) "timeout 60 sh -c 'until " command "; do sleep 0.01; done'\n"
-#define WAIT_UP(link)     WAIT_FOR("ip link show " link " | grep -q \"state UP\"")
-
-static int namespace_open(void)
-{
-	int fd = open("/proc/self/ns/net", O_RDONLY);
-
-	assert_true(fd >= 0);
-	return fd;
-}
-
-static void namespace_enter(int fd)
-{
-	assert_int_equal(setns(fd, CLONE_NEWNET), 0);
-}
-
 /* Adds the link eth1, and moves the far ends of both links to a namespace of their own. */
 static void network_create(void)
 {
@@ -109,7 +93,7 @@ static void network_create(void)
 	shell("ip link set wire up; ip link set wire1 up\n" WAIT_UP("wire") WAIT_UP("wire1"));
 	namespace_enter(rig.node_namespace);
 	shell(WAIT_UP("eth0") WAIT_UP("eth1"));
-	shell(WAIT_FOR("ip -6 route show table local | grep -q \"^local fd00::9 \""));
+	shell(WAIT_LOCAL("fd00::9"));
 }
 
 static int setup(void **state)
