@@ -251,6 +251,93 @@ static void test_drops_and_rate_limit(void **ctx)
 	assert_in_range(sent, 1, BFD_URGENT_MAX);
 }
 
+/* A change of either interval is polled, and its safe direction applies at once (section 6.8.3). */
+static void test_each_interval_is_negotiated(void **ctx)
+{
+	static const struct {
+		uint32_t tx, rx, tx_during_poll, rx_during_poll;
+	} rows[] = {{100, 200, 100, 200},
+		    {400, 200, 200, 200},
+		    {200, 100, 200, 200},
+		    {200, 400, 200, 400}};
+	struct bfd_packet out, final = packet(BFD_UP, 42);
+	struct bfd_session s;
+
+	(void)ctx;
+	final.final = true;
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		start(&s, false, 200);
+		bring_up(&s);
+		bfd_session_set_params(
+			&s, &(struct bfd_params){rows[i].tx * MS, rows[i].rx * MS, 3}, 101 * MS);
+		assert_true(bfd_session_output(&s, 101 * MS, &out) && out.poll);
+		deliver(&s, packet(BFD_UP, 42), 102 * MS);
+		assert_int_equal(bfd_session_tx_interval(&s), rows[i].tx_during_poll * MS);
+		assert_int_equal(bfd_session_detection_time(&s), 3 * rows[i].rx_during_poll * MS);
+		assert_true(bfd_session_deadline(&s) <= (102 + rows[i].tx_during_poll) * MS);
+
+		/* A second change waits for the Final, and for one packet without the Poll bit. */
+		bfd_session_set_params(&s, &(struct bfd_params){200 * MS, 200 * MS, 3}, 103 * MS);
+		assert_false(bfd_session_output(&s, 103 * MS, &out));
+		s.n_urgent = 0;
+		deliver(&s, final, 104 * MS);
+		assert_true(bfd_session_output(&s, 104 * MS, &out) && !out.poll);
+		assert_true(out.min_tx == rows[i].tx * MS && out.min_rx == rows[i].rx * MS);
+		assert_true(bfd_session_output(&s, 104 * MS, &out) && out.poll);
+		assert_true(out.min_tx == 200 * MS && out.min_rx == 200 * MS);
+	}
+}
+
+static void test_new_multiplier_is_sent_at_once(void **ctx)
+{
+	struct bfd_packet out;
+	struct bfd_session s;
+
+	(void)ctx;
+	start(&s, false, 100);
+	bring_up(&s);
+	bfd_session_set_params(&s, &(struct bfd_params){100 * MS, 100 * MS, 5}, 101 * MS);
+	assert_true(bfd_session_output(&s, 101 * MS, &out) && out.mult == 5 && !out.poll);
+}
+
+static bool sends_at(struct bfd_session *s, usec_t now)
+{
+	bfd_session_tick(s, now, &max_random);
+	return bfd_session_output(s, now, &(struct bfd_packet){0});
+}
+
+static void test_periodic_packets_resume(void **ctx)
+{
+	struct bfd_packet p = packet(BFD_INIT, 42);
+	struct bfd_session s;
+
+	(void)ctx;
+	start(&s, false, 100); /* Demand mode needs both sides Up, and no Poll Sequence. */
+	bring_up(&s);
+	p.demand = true;
+	deliver(&s, p, 101 * MS);
+	assert_true(sends_at(&s, 200 * MS));
+	p.state = BFD_UP;
+	deliver(&s, p, 201 * MS);
+	assert_false(sends_at(&s, 300 * MS));
+	bfd_session_set_params(&s, &(struct bfd_params){200 * MS, 100 * MS, 3}, 300 * MS);
+	assert_true(sends_at(&s, 300 * MS) && sends_at(&s, 400 * MS));
+
+	start(&s, false, 100); /* A request for no packets expires with the session. */
+	bring_up(&s);
+	p = packet(BFD_UP, 42);
+	p.min_rx = 0;
+	deliver(&s, p, 101 * MS);
+	assert_false(sends_at(&s, 400 * MS));
+	assert_true(sends_at(&s, 401 * MS));
+
+	start(&s, true, 100); /* A passive session replies once, and also times out in Init. */
+	deliver(&s, packet(BFD_DOWN, 0), 0);
+	assert_true(bfd_session_output(&s, 0, &p));
+	assert_false(sends_at(&s, MS) || sends_at(&s, 300 * MS));
+	assert_int_equal(s.state, BFD_DOWN);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -261,6 +348,9 @@ int main(void)
 		cmocka_unit_test(test_discriminator_expires_in_admin_down),
 		cmocka_unit_test(test_passive_and_demand_modes),
 		cmocka_unit_test(test_drops_and_rate_limit),
+		cmocka_unit_test(test_each_interval_is_negotiated),
+		cmocka_unit_test(test_new_multiplier_is_sent_at_once),
+		cmocka_unit_test(test_periodic_packets_resume),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
