@@ -65,6 +65,7 @@ static void probe_deliver(struct lab *lab, const struct l2_frame *f)
 	memcpy(sender.b, f->data + 22, MAC_LEN);
 	assert_memory_equal(f->data, owner.mac.b, MAC_LEN);
 	assert_memory_equal(f->data + MAC_LEN, own.b, MAC_LEN);
+	assert_int_equal(mac_eq(&sender, &own), lab->probes % 2 == 0);
 	if (lab->probes++ < lab->lost || (lab->inspects && !mac_eq(&sender, &own)))
 		return;
 	receive(lab, (struct arp_packet){sender, owner.mac, ARP_OP_REPLY, owner.mac, sender,
@@ -130,6 +131,38 @@ static void test_owner_without_ipv4_is_not_tested(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
+static void test_only_timely_replies_to_the_probes_count(void **state)
+{
+	const struct arp_packet reply = {mac_broadcast, owner.mac,          ARP_OP_REPLY, owner.mac,
+					 mac_broadcast, ip_of("192.0.2.2"), {IP_V4}};
+	struct arp_packet other_host = reply, gratuitous = reply, request = reply;
+	struct lab *lab = *state;
+
+	other_host.sender_mac = client;
+	gratuitous.target_ip = reply.sender_ip;
+	request.op = ARP_OP_REQUEST;
+	lab->inspects = true;
+	assert_false(is_blocked_after(lab, 100 * MS, true));
+	receive(lab, other_host);
+	receive(lab, gratuitous);
+	receive(lab, request);
+	inspection_observe(lab->r, owner.ifindex + 1, &reply, lab->now);
+	assert_true(is_blocked_after(lab, 1000 * MS, false));
+	receive(lab, reply);
+	assert_true(is_blocked_after(lab, MS, false));
+}
+
+static void test_link_disappears(void **state)
+{
+	struct lab *lab = *state;
+
+	lab->inspects = true;
+	assert_false(is_blocked_after(lab, 100 * MS, true));
+	responder_link_del(lab->r, owner.ifindex);
+	assert_false(is_blocked_after(lab, 1000 * MS, false));
+	assert_int_equal(lab->probes, 2);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -137,6 +170,8 @@ int main(void)
 		TEST(test_inspection_is_detected_when_a_client_asks),
 		TEST(test_loss_is_inconclusive),
 		TEST(test_owner_without_ipv4_is_not_tested),
+		TEST(test_only_timely_replies_to_the_probes_count),
+		TEST(test_link_disappears),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -450,6 +450,19 @@ static void test_each_change_is_logged_once(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
+static void test_link_churn_keeps_the_known_neighbors(void **state)
+{
+	struct lab *lab = *state;
+
+	arp_from(lab, CLIENT, ARP_OP_REQUEST);
+	for (unsigned ifindex = 3; ifindex < 600; ifindex++) {
+		responder_link_set(lab->r, &(struct usable_link){ifindex, "vlan"}, lab->now);
+		responder_link_del(lab->r, ifindex);
+	}
+	peers_set(lab, true, false);
+	assert_true(responder_is_muted(lab->r, 1));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -471,6 +484,7 @@ int main(void)
 		TEST(test_link_passes_its_test_only_with_a_reply),
 		TEST(test_defense_against_a_peer),
 		TEST(test_each_change_is_logged_once),
+		TEST(test_link_churn_keeps_the_known_neighbors),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -15,6 +15,7 @@
 #include "speaker/layer2/arp.h"
 #include "speaker/layer2/ndp.h"
 #include "speaker/layer2/responder.h"
+#include "speaker/net/checksum.h"
 #include "tests/unit/support/helpers.h"
 
 static const struct mac our_mac = {{2, 0, 0, 0, 0, 1}}, peer_mac = {{2, 0, 0, 0, 0, 9}};
@@ -83,6 +84,8 @@ static void test_arp_tagged(void **state)
 	assert_null(arp_decode(&p, frame, sizeof(frame)));
 	assert_int_equal(p.op, ARP_OP_REQUEST);
 	assert_string_equal(arp_decode(&p, frame, 17), "short frame");
+	memcpy(frame + 12, (const uint8_t[]){0x88, 0xa8}, 2);
+	assert_null(arp_decode(&p, frame, sizeof(frame)));
 }
 
 /* A neighbor solicitation for fd00:1c0b::4d:0, captured from Linux. */
@@ -108,6 +111,7 @@ static void test_ndp_decode(void **state)
 		{"short frame", 19, 0x10, 86},
 		{"not neighbor discovery", 13, 0x00, 86},
 		{"not neighbor discovery", 20, 17, 86},
+		{"not neighbor discovery", 14, 0x40, 86},
 		{"hop limit is not 255", 21, 64, 86},
 		{"bad checksum", 80, 0x03, 86},
 	};
@@ -131,6 +135,9 @@ static void test_ndp_decode(void **state)
 
 	assert_true(ip_eq(&p.target, &target) && ip_eq(&p.dst, &group) && p.has_lla);
 	assert_int_equal(p.type, NDP_SOLICIT);
+	struct mac group_mac = ndp_group_mac(&group);
+
+	assert_true(mac_eq(&p.eth_dst, &group_mac));
 }
 
 static size_t ndp_make(uint8_t *frame, uint8_t type, uint8_t flags, const char *src,
@@ -225,6 +232,7 @@ static enum responder_result recv_arp(struct responder *r, unsigned ifindex, uin
 	uint8_t frame[ARP_FRAME_LEN];
 
 	arp_encode(&q, frame);
+	memset(reply, 0xaa, sizeof(*reply));
 	return responder_recv_arp(r, ifindex, frame, sizeof(frame), 0, reply);
 }
 
@@ -241,6 +249,8 @@ static void test_arp_replies(void **state)
 			 RESPONDER_REPLY);
 	assert_int_equal(reply.ifindex, 2);
 	assert_int_equal(reply.len, 60);
+	assert_int_equal(reply.ethertype, ETHERTYPE_ARP_VALUE);
+	assert_memory_equal(reply.data + 42, (uint8_t[18]){0}, 18); /* The padding leaks nothing. */
 	assert_null(arp_decode(&a, reply.data, reply.len));
 	struct ip vip = ip_of("192.0.2.9"), requester = ip_of("192.0.2.2");
 
@@ -263,6 +273,7 @@ static void test_arp_replies(void **state)
 			 RESPONDER_OTHER_INTERFACE);
 	assert_int_equal(responder_recv_arp(r, 2, "x", 1, 0, &reply), RESPONDER_MALFORMED);
 	assert_int_equal(responder_counts_next(r, &pos)->responses, 2);
+	assert_int_equal(responder_counts_next(r, &(size_t){0})->requests, 2);
 	assert_int_equal(responder_result_count(r, RESPONDER_OTHER_INTERFACE), 2);
 	responder_remove(r, &vip);
 	assert_null(responder_counts_next(r, &(size_t){0}));
@@ -330,6 +341,9 @@ static void test_ndp_replies(void **state)
 	assert_int_equal(responder_recv_ndp(r, 2, f, n, 0, &reply), RESPONDER_CLAIM);
 	n = ndp_make(f, NDP_SOLICIT, 0, "fe80::9", "ff02::1:ff00:6", "fd00::6", &peer_mac);
 	assert_int_equal(responder_recv_ndp(r, 2, f, n, 0, &reply), RESPONDER_OTHER_IP);
+	assert_int_equal(responder_recv_ndp(r, 9, f, n, 0, &reply), RESPONDER_OTHER_INTERFACE);
+	assert_int_equal(responder_recv_ndp(r, 2, f, n - 1, 0, &reply), RESPONDER_MALFORMED);
+	assert_int_equal(responder_result_count(r, RESPONDER_MALFORMED), 1);
 	/* eth1 has no link-local address */
 	assert_int_equal(responder_recv_ndp(r, 3, f, n, 0, &reply), RESPONDER_OTHER_INTERFACE);
 	responder_free(r);
@@ -705,6 +719,118 @@ static void test_deadlines(void **state)
 	deadlines_fini(&heap);
 }
 
+/* Decodes the captured solicitation with `n` bytes replaced, and with a correct checksum. */
+static const char *ndp_decode_edited(struct ndp_packet *p, size_t at, const void *bytes, size_t n)
+{
+	uint8_t f[sizeof(kernel_solicitation)];
+
+	memcpy(f, kernel_solicitation, sizeof(f));
+	memcpy(f + at, bytes, n);
+	f[56] = f[57] = 0;
+	uint16_t sum = inet_checksum(f + 22, 64, 32 + 58);
+
+	f[56] = (uint8_t)(sum >> 8);
+	f[57] = (uint8_t)sum;
+	return ndp_decode(p, f, sizeof(f));
+}
+
+static void test_ndp_fields(void **state)
+{
+	static const uint8_t mapped[16] = {[10] = 0xff, 0xff, 192, 0, 2, 9}, zero[16];
+	struct ndp_packet p;
+
+	(void)state;
+	assert_string_equal(ndp_decode_edited(&p, 22, mapped, 16), "bad source");
+	assert_string_equal(ndp_decode_edited(&p, 38, mapped, 16), "bad source");
+	assert_string_equal(ndp_decode_edited(&p, 54, "\x86", 1), "not neighbor discovery");
+	assert_string_equal(ndp_decode_edited(&p, 55, "\1", 1), "bad code");
+	assert_string_equal(ndp_decode_edited(&p, 62, mapped, 16), "bad target");
+	assert_string_equal(ndp_decode_edited(&p, 62, zero, 16), "bad target");
+	assert_string_equal(ndp_decode_edited(&p, 79, zero, 1), "bad option length");
+	assert_string_equal(ndp_decode_edited(&p, 79, "\2", 1), "bad option length");
+	/* Linux sends a nonce (RFC 7527), which is as long as a MAC address. */
+	assert_null(ndp_decode_edited(&p, 78, "\x0e", 1));
+	assert_false(p.has_lla);
+}
+
+static void test_unselected_interface_is_ignored(void **state)
+{
+	struct responder *r = responder_make(0);
+	struct responder_group g;
+	struct l2_frame reply;
+	uint8_t f[NDP_FRAME_LEN];
+	size_t n = ndp_make(f, NDP_SOLICIT, 0, "fe80::9", "fd00::5", "fd00::5", &peer_mac);
+
+	(void)state;
+	announce(r, "192.0.2.9", "eth1", 0);
+	announce(r, "fd00::5", "eth1", 0);
+	assert_false(responder_group_next(r, &g));
+	assert_int_equal(responder_recv_ndp(r, 2, f, n, 0, &reply), RESPONDER_OTHER_INTERFACE);
+	n = ndp_make(f, NDP_ADVERTISE, 0, "fe80::9", "ff02::1", "fd00::5", &peer_mac);
+	assert_int_equal(responder_recv_ndp(r, 2, f, n, 0, &reply), RESPONDER_NOT_A_REQUEST);
+	assert_int_equal(recv_arp(r, 2, 2, "192.0.2.9", &peer_mac, "192.0.2.9", &reply),
+			 RESPONDER_NOT_A_REQUEST);
+	announce(r, "192.0.2.9", "eth0", 0);
+	announce(r, "fd00::5", "eth0", 0);
+	assert_true(responder_group_next(r, &g) && g.join);
+	assert_false(responder_group_next(r, &g));
+	responder_free(r);
+}
+
+static void test_request_for_another_mac_gets_no_reply(void **state)
+{
+	struct responder *r = responder_make(0);
+	uint8_t f[sizeof(arping_request)];
+
+	(void)state;
+	announce(r, "192.0.2.9", NULL, 0);
+	memcpy(f, arping_request, sizeof(f));
+	memcpy(f, peer_mac.b, MAC_LEN);
+	assert_int_equal(responder_recv_arp(r, 2, f, sizeof(f), 0, &(struct l2_frame){0}),
+			 RESPONDER_OTHER_DESTINATION);
+	responder_free(r);
+}
+
+static void test_unsolicited_advertisement(void **state)
+{
+	struct responder *r = responder_make(0);
+	struct l2_frame f = {0}, reply;
+	struct ndp_packet a;
+
+	(void)state;
+	announce(r, "fd00::5", NULL, 0);
+	assert_true(responder_output(r, 0, &f) && f.ethertype == ETHERTYPE_IPV6_VALUE);
+	assert_null(ndp_decode(&a, f.data, f.len));
+	assert_true(a.flags == NDP_FLAG_OVERRIDE && a.has_lla && mac_eq(&a.lla, &our_mac));
+	assert_memory_equal(a.eth_dst.b, "\x33\x33\0\0\0\1", MAC_LEN);
+	assert_memory_equal(a.dst.b, ((uint8_t[16]){0xff, 2, [15] = 1}), 16);
+	assert_int_equal(responder_recv_ndp(r, 2, f.data, f.len, 0, &reply), RESPONDER_OWN);
+	for (int i = 0; i < RESPONDER_ROUNDS; i++)
+		drain(r, i * RESPONDER_INTERVAL);
+	assert_int_equal(responder_counts_next(r, &(size_t){0})->gratuitous, RESPONDER_ROUNDS);
+	responder_link_del(r, 3); /* It has no IPv6. */
+	assert_true(responder_deadline(r) == USEC_NEVER);
+	responder_free(r);
+}
+
+static void test_claims_during_a_recheck_are_reported_in_order(void **state)
+{
+	struct responder *r = responder_make(0);
+	const struct ip vip = ip_of("192.0.2.9");
+	struct address_claim claim;
+	struct l2_frame f;
+
+	(void)state;
+	announce(r, "192.0.2.9", NULL, 0);
+	responder_recheck(r, &vip, 0);
+	drain(r, 0);
+	for (unsigned ifindex = 2; ifindex <= 3; ifindex++)
+		recv_arp(r, ifindex, ARP_OP_REPLY, "192.0.2.9", &peer_mac, "192.0.2.9", &f);
+	for (unsigned ifindex = 2; ifindex <= 3; ifindex++)
+		assert_true(responder_next_address_claim(r, &claim) && claim.ifindex == ifindex);
+	responder_free(r);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -727,6 +853,11 @@ int main(void)
 		cmocka_unit_test(test_refresh),
 		cmocka_unit_test(test_groups),
 		cmocka_unit_test(test_deadlines),
+		cmocka_unit_test(test_ndp_fields),
+		cmocka_unit_test(test_unselected_interface_is_ignored),
+		cmocka_unit_test(test_request_for_another_mac_gets_no_reply),
+		cmocka_unit_test(test_unsolicited_advertisement),
+		cmocka_unit_test(test_claims_during_a_recheck_are_reported_in_order),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
