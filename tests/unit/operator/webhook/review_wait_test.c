@@ -70,6 +70,7 @@ static void test_denial_is_reevaluated(void **state)
 	assert_int_equal(delay, 40 * MS);
 	assert_int_equal(review_wait_next(&r, &cs, &server, 1050 * MS, &delay), REVIEW_EVALUATE);
 	assert_true(review_wait_denied(&r, &cs, 1050 * MS));
+	assert_int_equal(review_wait_next(&r, &cs, &server, 1250 * MS, &delay), REVIEW_DENY);
 	review_cache_changed(&cs);
 	assert_int_equal(review_wait_next(&r, &cs, &server, 1300 * MS, &delay), REVIEW_EVALUATE);
 	assert_false(review_wait_denied(&r, &cs, 1300 * MS));
@@ -97,6 +98,23 @@ static void test_interrupted_watch(void **state)
 	assert_false(review_wait_stale(&r, &cs, 6100 * MS));
 }
 
+static void test_each_source_waits_for_its_last_write(void **state)
+{
+	struct review_cache_state cs = {0};
+	struct review_wait r = {.arrived = 1000 * MS};
+	usec_t delay = 0;
+
+	(void)state;
+	review_cache_expect(&cs, &server, 600 * MS);
+	review_cache_expect(&cs, &pod, 700 * MS);
+	review_cache_expect(&cs, &server, 800 * MS);
+	review_cache_expect(&cs, &pod, 900 * MS);
+	assert_int_equal(review_wait_next(&r, &cs, &server, 1000 * MS, &delay), REVIEW_WAIT);
+	assert_int_equal(delay, 300 * MS);
+	assert_int_equal(review_wait_next(&r, &cs, &pod, 1000 * MS, &delay), REVIEW_WAIT);
+	assert_int_equal(delay, 400 * MS);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -104,6 +122,7 @@ int main(void)
 		cmocka_unit_test(test_write_flood),
 		cmocka_unit_test(test_denial_is_reevaluated),
 		cmocka_unit_test(test_interrupted_watch),
+		cmocka_unit_test(test_each_source_waits_for_its_last_write),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
