@@ -7,6 +7,7 @@
 #include "metallb/xalloc.h"
 #include "speaker/canary/protocol.h"
 #include "speaker/health/checks.h"
+#include "speaker/health/report.h"
 #include "speaker/net/timers.h"
 #include "tests/sim/mesh.h"
 #include "tests/unit/support/golden.h"
@@ -572,6 +573,31 @@ static void test_canary_record_may_grow(void **state)
 	lab_finish(l, 0);
 }
 
+static void test_peers_can_explain_a_fault(void **state)
+{
+	struct lab *l = lab_new(3, 0);
+	_cleanup_(buf_fini) struct buf text = {0};
+	unsigned faults = inject(l, 1, NO_RULES, DETECTION + SEC);
+
+	(void)state;
+	health_explain(mesh_view(l->m, 0, 1), &text);
+	assert_int_not_equal(faults, 0);
+	assert_non_null(strstr(buf_str(&text), " (IPv4 proxy check, port 30000: "));
+	lab_finish(l, 1u << 1);
+}
+
+static void test_no_checks_without_heartbeats(void **state)
+{
+	struct lab *l = lab_new(2, 0);
+
+	(void)state;
+	health_start(l->m->nodes[0].health, &l->m->nodes[0].addr, &(struct gsp_keyring){0},
+		     l->m->now);
+	checks_round(l->nodes[0].checks);
+	assert_false(checks_next_request(l->nodes[0].checks, &(struct check_request){0}));
+	lab_finish(l, 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -596,6 +622,8 @@ int main(void)
 		cmocka_unit_test(test_unknown_result_is_no_result),
 		cmocka_unit_test(test_unknown_flag_does_not_admit_a_new_node),
 		cmocka_unit_test(test_canary_record_may_grow),
+		cmocka_unit_test(test_peers_can_explain_a_fault),
+		cmocka_unit_test(test_no_checks_without_heartbeats),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -5,6 +5,7 @@
 #include "metallb/xalloc.h"
 #include "speaker/health/health.h"
 #include "speaker/health/link_state.h"
+#include "speaker/health/private.h"
 #include "speaker/layer2/responder.h"
 #include "speaker/net/timers.h"
 #include "tests/unit/support/helpers.h"
@@ -303,6 +304,8 @@ static void test_idle_heartbeats(void **state)
 	for (size_t i = 0; i < 6; i++) {
 		assert_int_equal(node(&rig.peers[i])->watched, i < 2 || i >= 4);
 		assert_int_equal(rig.peers[i].sent.direct, i < 2 || i >= 4 ? 5 : 0);
+		assert_false(node(&rig.peers[i])->udp_blocked ||
+			     node(&rig.peers[i])->gossip_blocked);
 	}
 	assert_true(A->last.flags == HEARTBEAT_HAS_IP && A->last.response == 77);
 	assert_true(A->last_records == 0);
@@ -1671,6 +1674,97 @@ static void test_members_come_and_go(void **state)
 
 #define TEST(name) cmocka_unit_test_teardown(name, teardown)
 
+static void test_broadcast_limit_is_per_interval(void **state)
+{
+	(void)state;
+	rig_start(1);
+	for (int i = 0; i < 20; i++) {
+		A->flags = HEARTBEAT_UNHEARD;
+		speak(A);
+		A->flags = 0;
+		run(TIMEOUT / 3);
+	}
+	assert_int_equal(A->sent.broadcasts, 20);
+}
+
+static void test_time_of_leaving_gossip(void **state)
+{
+	(void)state;
+	rig_start(1);
+	assert_int_equal(node(A)->left_at, 0);
+	rig.members[0].gossip = GOSSIP_LEFT;
+	members_set();
+	run(MS);
+	members_set();
+	health_gossip_ack(rig.h, "removed", rig.now);
+	assert_int_equal(node(A)->left_at, rig.now - MS);
+}
+
+/* The acks came from the speaker that has left, so they do not show that a speaker runs. */
+static void test_gossip_acks_end_with_the_membership(void **state)
+{
+	(void)state;
+	rig_start(2);
+	A->replies = false;
+	A->acks = true;
+	run(TIMEOUT - MS);
+	A->acks = false;
+	rig.members[0].gossip = GOSSIP_LEFT;
+	members_set();
+	run(MS);
+	assert_int_equal(node(A)->state, NODE_RESTARTING);
+}
+
+static void test_flush_waits_for_degraded_but_not_for_dead_peers(void **state)
+{
+	(void)state;
+	rig_start(2);
+	status_publish(A, PHASE_READY, FAULT_LINK, 0);
+	A->replies = false;
+	health_publish_key(rig.h, RECORD_CLAIM, "vip", true);
+	run(10 * MS);
+	assert_false(health_is_flushed(rig.h));
+	run(TIMEOUT);
+	assert_true(health_is_flushed(rig.h));
+}
+
+static void test_late_polls_share_one_solicitation(void **state)
+{
+	(void)state;
+	rig_start(3);
+	A->replies = B->replies = false;
+	run(349 * MS);
+	C->replies = false;
+	run(MS);
+	assert_int_equal(C->sent.echoes, 1);
+}
+
+static void test_minority_polls_only_its_neighbors_urgently(void **state)
+{
+	(void)state;
+	rig_start(10);
+	for (size_t i = 2; i < 8; i++) {
+		rig.peers[i].replies = false;
+		rig.members[i].gossip = GOSSIP_SUSPECT;
+	}
+	members_set();
+	run(SEC);
+	assert_true(node(C)->state == NODE_DOWN && health_quorum(rig.h) == QUORUM_MINORITY);
+	tallies_reset();
+	run(TIMEOUT);
+	assert_int_equal(C->sent.direct, 2);
+}
+
+static void test_output_queue_does_not_grow(void **state)
+{
+	(void)state;
+	rig_start(2);
+	size_t capacity = rig.h->cap_outputs;
+
+	run(10 * SEC);
+	assert_int_equal(rig.h->cap_outputs, capacity);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -1741,6 +1835,13 @@ int main(void)
 		TEST(test_ring_order_is_fixed),
 		TEST(test_history_of_a_peer),
 		TEST(test_members_come_and_go),
+		TEST(test_broadcast_limit_is_per_interval),
+		TEST(test_time_of_leaving_gossip),
+		TEST(test_gossip_acks_end_with_the_membership),
+		TEST(test_flush_waits_for_degraded_but_not_for_dead_peers),
+		TEST(test_late_polls_share_one_solicitation),
+		TEST(test_minority_polls_only_its_neighbors_urgently),
+		TEST(test_output_queue_does_not_grow),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* speaker/health/report.c: what logs and status say about a node. */
+#include "metallb/config_state.h"
 #include "metallb/json.h"
 #include "metallb/kube.h"
 #include "metallb/xalloc.h"
+#include "speaker/health/link_state.h"
 #include "speaker/health/report.h"
 #include "tests/sim/mesh.h"
 #include "tests/unit/support/helpers.h"
@@ -126,6 +128,29 @@ static void test_report(void **state)
 	mesh_free(m);
 }
 
+static void test_missing_link_local_address_has_its_own_reason(void **state)
+{
+	struct mesh *m = mesh_new(2, 2, 4);
+	struct health *h = m->nodes[0].health;
+
+	(void)state;
+	health_publish(h, RECORD_STATUS, STATUS_KEY_LINK, "eth1", 4);
+	set_faults(m, 0, FAULT_LINK);
+	for (int up = 0; up <= 1; up++) {
+		const uint8_t link[] = {2, [MAC_LEN] = up ? LINK_UP | LINK_NO_NDP : 0};
+
+		health_publish(h, RECORD_LINK, "eth1", link, sizeof(link));
+		struct json_object *report = health_report(h, false);
+		struct json_object *fault =
+			json_object_array_get_idx(kube_json_get(report, "faults"), 0);
+
+		assert_string_equal(kube_json_str(fault, "reason"),
+				    up ? FAULT_REASON_NO_LINK_LOCAL : "");
+		json_object_put(report);
+	}
+	mesh_free(m);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -134,6 +159,7 @@ int main(void)
 		cmocka_unit_test(test_suspect_and_unknown_nodes_are_explained),
 		cmocka_unit_test(test_pause_is_reported_in_milliseconds),
 		cmocka_unit_test(test_report),
+		cmocka_unit_test(test_missing_link_local_address_has_its_own_reason),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

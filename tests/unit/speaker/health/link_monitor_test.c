@@ -165,6 +165,26 @@ static void test_peer_mac_by_subnet_before_name(void **state)
 	mesh_free(m);
 }
 
+static void test_no_peer_times_out_just_after_the_link_returns(void **state)
+{
+	struct mesh *m = mesh_new(2, 2, 4);
+	struct links *links = links_with_subnets(1);
+	struct link_monitor monitor = {m->nodes[0].health, links};
+
+	(void)state;
+	links_apply(links, &(struct nl_event){NL_ADDR_NEW, .ifindex = 1, .ip = m->nodes[0].addr,
+					      .prefix = 24});
+	for (int step = 0; step < 3; step++) {
+		link_set(links, 1, step != 1);
+		assert_int_equal(link_monitor_faults(&monitor, m->now), 0);
+	}
+	m->nodes[1].off = true;
+	mesh_run(m, NEIGHBOR_RETRY);
+	assert_int_equal(mesh_view(m, 0, 1)->state, NODE_SUSPECT);
+	links_free(links);
+	mesh_free(m);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -172,6 +192,7 @@ int main(void)
 		cmocka_unit_test(test_one_of_100_links_loses_carrier),
 		cmocka_unit_test(test_ipv6_needs_a_link_local_address),
 		cmocka_unit_test(test_peer_mac_by_subnet_before_name),
+		cmocka_unit_test(test_no_peer_times_out_just_after_the_link_returns),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
