@@ -16,11 +16,11 @@ from tests.e2e.cli.plugin import PROGRAM
 from tests.e2e.install.bare import ROOT, addresses, custom, workload
 from tests.e2e.lab import SYSTEM, install
 from tests.e2e.layer2.announcements import EXCLUDE
+from tests.e2e.layer2.timing import PREEMPTION_S
 from tests.helm import chart
 
 CLASS = "example.org/lb"
 SERVICES = 8
-PREEMPTION_S = 10  # how long after a speaker's start it may hand VIPs to a better-ranked node
 
 
 class Installation:

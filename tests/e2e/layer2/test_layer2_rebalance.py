@@ -11,6 +11,7 @@ from tests.e2e.cli.plugin import PROGRAM
 from tests.e2e.cli.status_output import wait_status_output
 from tests.e2e.layer2.announcements import label_node
 from tests.e2e.layer2.firewall import event_messages
+from tests.e2e.layer2.timing import PREEMPTION_S
 from tests.e2e.monitoring.scraping import accounts_fixture, bearer, scrape  # noqa: F401
 
 SERVICES = 12
@@ -31,6 +32,7 @@ def test_rebalance(lab, accounts):
     for number in range(SERVICES):
         lab.service(f"web{number}", selector={"app": "web"}, ipFamilies=["IPv4"])
     addresses = [lab.wait_addresses(f"web{number}")[0] for number in range(SERVICES)]
+    time.sleep(PREEMPTION_S)
     loaded, *others = lab.cluster.nodes
     with traffic.ArpProbe(lab.cluster.client(), addresses, interval=0.05) as probe:
 

@@ -4,6 +4,8 @@
 
 from tests.e2e.lab import wait_installed
 
+PREEMPTION_S = 10  # how long after a speaker's start it may hand VIPs to a better-ranked node
+
 
 def percentile(values, fraction):
     values = sorted(values)
