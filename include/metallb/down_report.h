@@ -7,6 +7,7 @@
 #define METALLB_DOWN_REPORT_H
 
 #include <stddef.h>
+#include <sys/param.h>
 
 /*
  * On the ConfigurationState "speaker-NODE": a JSON object that maps node names to the RFC 3339 time
@@ -22,7 +23,7 @@
 /* Returns how many of `n` speaker nodes may be down at once for pods to be marked. */
 static inline size_t down_nodes_max(size_t n)
 {
-	return n / 10 > 1 ? n / 10 : 1;
+	return MAX(n / 10, 1);
 }
 
 #endif

@@ -3,6 +3,8 @@
  * Counts a Service's endpoints by node. A tenant decides how many endpoints there are and which
  * nodes they name, so this is the only pass over them, and it stores nothing for an unknown node.
  */
+#include <sys/param.h>
+
 #include "lib/announce/view.h"
 
 static const struct view_node *node_find(const struct announce_view *view, const char *name)
@@ -27,7 +29,7 @@ static void host_add(struct announce_host *host, const struct view_node *node,
 		terminating ? ANNOUNCE_ENDPOINTS_DRAINING : ANNOUNCE_ENDPOINTS_READY;
 
 	host->node = node->name;
-	host->best = state > host->best ? state : host->best;
+	host->best = MAX(state, host->best);
 	host->has_terminating |= terminating;
 	host->has_address |= ep->has_address;
 	host->n_serving++;
@@ -47,7 +49,7 @@ const struct announce_counts *announce_count(const struct announce_view *view,
 	for (size_t i = 0; i < in->n_slices; i++)
 		max += in->slices[i]->n_endpoints;
 	c->view = view;
-	c->hosts = arena_calloc(a, max < view->n_nodes ? max : view->n_nodes, sizeof(*c->hosts));
+	c->hosts = arena_calloc(a, MIN(max, view->n_nodes), sizeof(*c->hosts));
 	c->positions = arena_calloc(a, view->n_nodes, sizeof(*c->positions));
 	for (size_t i = 0; i < in->n_slices; i++) {
 		slice_for_each (in->slices[i], ep) {

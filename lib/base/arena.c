@@ -10,6 +10,7 @@
 #include <stdarg.h>
 #include <stdint.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "metallb/xalloc.h"
 
@@ -106,7 +107,7 @@ static struct block *block_for(struct arena *a, size_t size)
 		b->next = new;
 		return new;
 	}
-	new = block_new(a, size > next ? size : next);
+	new = block_new(a, MAX(size, next));
 	new->next = b;
 	a->head = new;
 	if (a->doublings < DOUBLINGS_MAX)

@@ -2,6 +2,7 @@
 #include "metallb/typo.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #define DISTANCE_MAX 2
 
@@ -21,8 +22,8 @@ bool typo_of(const char *word, size_t n, const char *name)
 			size_t best = word[i - 1] == name[k - 1] ? diagonal : diagonal + 1;
 
 			diagonal = row[k];
-			best = best < row[k] + 1 ? best : row[k] + 1;
-			row[k] = best < row[k - 1] + 1 ? best : row[k - 1] + 1;
+			best = MIN(best, row[k] + 1);
+			row[k] = MIN(best, row[k - 1] + 1);
 		}
 	}
 	return row[m] <= DISTANCE_MAX;

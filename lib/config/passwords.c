@@ -8,6 +8,7 @@
 #include "metallb/passwords.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "metallb/arena.h"
 #include "metallb/json.h"
@@ -53,7 +54,7 @@ static void pack(const struct secret *s, struct buf *value)
 	if (!password)
 		return;
 	buf_add_char(value, '\n');
-	buf_add(value, password->value, password->len < LEN_MAX ? password->len : LEN_MAX);
+	buf_add(value, password->value, MIN(password->len, LEN_MAX));
 }
 
 bool passwords_patch(const struct objects *objs, const struct secret *copy, struct buf *out)

@@ -6,6 +6,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "metallb/json.h"
 #include "metallb/xalloc.h"
@@ -19,7 +20,7 @@ static int number_cmp(uint64_t a, uint64_t b)
 
 static uint32_t highest(uint32_t a, uint32_t b)
 {
-	return a > b ? a : b;
+	return MAX(a, b);
 }
 
 char *community_format(const struct community_value *c, char buf[COMMUNITY_STR_MAX])

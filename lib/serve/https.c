@@ -33,6 +33,7 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -539,7 +540,7 @@ static double sweep_interval(const struct serve *s)
 		t = s->reply_timeout;
 	double seconds = (double)t / 4 / (double)USEC_PER_SEC;
 
-	return seconds < SWEEP_MAX_S ? seconds : SWEEP_MAX_S;
+	return MIN(seconds, SWEEP_MAX_S);
 }
 
 static void serve_freep(struct serve **s)

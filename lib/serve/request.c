@@ -9,6 +9,7 @@
 #include <assert.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/param.h>
 
 #include "lib/serve/https.h"
 #include "metallb/xalloc.h"
@@ -308,7 +309,7 @@ void request_start(struct serve_request *r)
 
 bool request_body(struct serve_request *r, const void *data, size_t len)
 {
-	size_t n = len < r->body_left ? len : r->body_left;
+	size_t n = MIN(len, r->body_left);
 
 	r->body_left -= n;
 	if (r->stage == STAGE_BODY && !r->status)
@@ -487,7 +488,7 @@ static int write_head(struct serve_request *r)
 static int write_body(struct serve_request *r)
 {
 	unsigned char chunk[LWS_PRE + WRITE_MAX];
-	size_t left = r->out.len - r->sent, n = left < WRITE_MAX ? left : WRITE_MAX;
+	size_t left = r->out.len - r->sent, n = MIN(left, WRITE_MAX);
 
 	memcpy(chunk + LWS_PRE, r->out.data + r->sent, n);
 	if (lws_write(r->wsi, chunk + LWS_PRE, n,

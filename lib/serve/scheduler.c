@@ -7,6 +7,7 @@
 
 #include <assert.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "metallb/xalloc.h"
 
@@ -102,8 +103,7 @@ struct task *scheduler_next(struct scheduler *sched, usec_t now)
 		return NULL;
 	list_for_each (pos, &sched->waiting) {
 		struct task *task = container_of(pos, struct task, link);
-		usec_t penalty =
-			task->source->penalty_until > now ? task->source->penalty_until : now;
+		usec_t penalty = MAX(task->source->penalty_until, now);
 
 		if (task->not_before <= now && (!next || penalty < lowest)) {
 			next = task;
@@ -144,6 +144,5 @@ usec_t scheduler_deadline(const struct scheduler *sched)
 		if (task->not_before < first)
 			first = task->not_before;
 	}
-	return first < sched->pause_until - SCHEDULER_SLICE ? sched->pause_until - SCHEDULER_SLICE
-							    : first;
+	return MAX(first, sched->pause_until - SCHEDULER_SLICE);
 }

@@ -3,6 +3,7 @@
  * Explains why a Service is pending, with one reason per pool, sorted by pool name.
  */
 #include <inttypes.h>
+#include <sys/param.h>
 
 #include "metallb/xalloc.h"
 #include "operator/ipam/allocator_impl.h"
@@ -79,7 +80,7 @@ static void explain_pool(struct allocator *a, struct pool *p, const struct alloc
 		buf_add_str(out, sep);
 		enum alloc_obstacle obstacle = explain_family(a, p, svc, f, out);
 
-		*highest = obstacle > *highest ? obstacle : *highest;
+		*highest = MAX(obstacle, *highest);
 		sep = ", ";
 	}
 }

@@ -7,6 +7,7 @@
 
 #include <assert.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "metallb/wire.h"
 #include "speaker/net/checksum.h"
@@ -30,7 +31,7 @@ void bfd_echo_init(struct bfd_echo *e, const struct random_source *rnd)
 /* Returns the echo interval, which is at least the peer's minimum (RFC 5880 section 6.8.9). */
 static usec_t interval(const struct bfd_session *s)
 {
-	return s->params.echo > s->remote_min_echo_rx ? s->params.echo : s->remote_min_echo_rx;
+	return MAX(s->params.echo, s->remote_min_echo_rx);
 }
 
 void bfd_echo_sync(struct bfd_echo *e, const struct bfd_session *s, usec_t now)

@@ -6,6 +6,7 @@
 #include "speaker/bfd/engine.h"
 
 #include <assert.h>
+#include <sys/param.h>
 
 #include "metallb/xalloc.h"
 
@@ -42,9 +43,8 @@ static void entry_arm(struct bfd_engine *e, struct bfd_entry *entry)
 {
 	usec_t due = bfd_session_deadline(&entry->session);
 
-	due = due < entry->echo.tx_at ? due : entry->echo.tx_at;
-	deadlines_set(&e->deadlines, &entry->deadline,
-		      due < entry->linger_until ? due : entry->linger_until);
+	due = MIN(due, entry->echo.tx_at);
+	deadlines_set(&e->deadlines, &entry->deadline, MIN(due, entry->linger_until));
 }
 
 static void event_add(struct bfd_engine *e, const struct bfd_entry *entry, bool up)
@@ -95,7 +95,7 @@ static uint32_t discr_new(const struct bfd_engine *e)
 /* Staggers the first packets of new sessions to avoid a burst. */
 static usec_t start_time(struct bfd_engine *e, usec_t now)
 {
-	usec_t start = e->next_start > now ? e->next_start : now;
+	usec_t start = MAX(e->next_start, now);
 
 	e->next_start = start + BFD_START_GAP;
 	return start;

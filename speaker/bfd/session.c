@@ -9,6 +9,7 @@
 #include "speaker/bfd/session.h"
 
 #include <assert.h>
+#include <sys/param.h>
 
 const char *bfd_reason_format(enum bfd_reason reason)
 {
@@ -25,26 +26,21 @@ const char *bfd_reason_format(enum bfd_reason reason)
 	return names[reason];
 }
 
-static uint32_t max_u32(uint32_t a, uint32_t b)
-{
-	return a > b ? a : b;
-}
-
 static uint32_t desired_tx(const struct bfd_session *s)
 {
 	uint32_t slow = BFD_SLOW_TX;
 
-	return s->state == BFD_UP ? s->params.min_tx : max_u32(s->params.min_tx, slow);
+	return s->state == BFD_UP ? s->params.min_tx : MAX(s->params.min_tx, slow);
 }
 
 usec_t bfd_session_detection_time(const struct bfd_session *s)
 {
-	return (usec_t)s->remote_mult * max_u32(s->active_rx, s->remote_min_tx);
+	return (usec_t)s->remote_mult * MAX(s->active_rx, s->remote_min_tx);
 }
 
 usec_t bfd_session_tx_interval(const struct bfd_session *s)
 {
-	return max_u32(s->active_tx, s->remote_min_rx);
+	return MAX(s->active_tx, s->remote_min_rx);
 }
 
 /* ---- transmit scheduling ---- */
@@ -271,7 +267,7 @@ usec_t bfd_session_deadline(const struct bfd_session *s)
 {
 	usec_t due = is_periodic(s) ? s->tx_at : USEC_NEVER, expiry = expires_at(s);
 
-	return due < expiry ? due : expiry;
+	return MIN(due, expiry);
 }
 
 bool bfd_session_output(struct bfd_session *s, usec_t now, struct bfd_packet *pkt)

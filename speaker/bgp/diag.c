@@ -8,6 +8,7 @@
 #include <linux/tcp.h>
 #include <netinet/in.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -32,8 +33,7 @@ static struct tcp_info info_of(const struct nlmsghdr *head)
 		size_t len = mnl_attr_get_payload_len(a);
 
 		if (mnl_attr_get_type(a) == INET_DIAG_INFO)
-			memcpy(&info, mnl_attr_get_payload(a),
-			       len < sizeof(info) ? len : sizeof(info));
+			memcpy(&info, mnl_attr_get_payload(a), MIN(len, sizeof(info)));
 	}
 	return info;
 }
@@ -73,7 +73,7 @@ int diag_parse(const void *data, size_t len, struct diag_list *out)
 			return -EBADMSG;
 		if (head->nlmsg_type == NLMSG_DONE || head->nlmsg_type == NLMSG_ERROR) {
 			memcpy(&error, mnl_nlmsg_get_payload(head), sizeof(error));
-			return error < 0 ? error : 0;
+			return MIN(error, 0);
 		}
 		if (mnl_nlmsg_get_payload_len(head) < sizeof(struct inet_diag_msg))
 			return -EBADMSG;

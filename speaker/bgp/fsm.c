@@ -10,6 +10,7 @@
 #include "speaker/bgp/fsm.h"
 
 #include <assert.h>
+#include <sys/param.h>
 
 const char *bgp_state_format(enum bgp_state st)
 {
@@ -55,7 +56,7 @@ static usec_t idle_hold_time(const struct bgp_fsm *f)
 	usec_t t = BGP_RETRY_FIRST;
 
 	if (f->failures > 0) {
-		unsigned shift = f->failures - 1 < 16 ? f->failures - 1 : 16;
+		unsigned shift = MIN(f->failures - 1, 16);
 
 		t = USEC_PER_SEC << shift;
 	}

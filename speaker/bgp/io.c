@@ -4,6 +4,7 @@
  */
 #include <poll.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "metallb/loop.h"
 #include "metallb/xalloc.h"
@@ -39,7 +40,7 @@ void bgp_io_sync(struct bgp *b)
 	bgp_router_reap(&b->router);
 	usec_t deadline = b->router.shared.events.n ? 0 : bgp_router_deadline(&b->router);
 
-	loop_timer_at(b->loop, &b->timer, deadline < next_check ? deadline : next_check);
+	loop_timer_at(b->loop, &b->timer, MIN(deadline, next_check));
 }
 
 /*

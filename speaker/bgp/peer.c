@@ -8,6 +8,7 @@
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "metallb/xalloc.h"
 
@@ -448,23 +449,18 @@ void bgp_peer_tick(struct bgp_peer *p, usec_t now)
 	bgp_peer_flush(p, now);
 }
 
-static usec_t min_usec(usec_t a, usec_t b)
-{
-	return a < b ? a : b;
-}
-
 usec_t bgp_peer_deadline(const struct bgp_peer *p)
 {
 	usec_t t = USEC_NEVER;
 
 	for (size_t i = 0; i < BGP_CONNS; i++)
-		t = min_usec(t, bgp_fsm_deadline(&p->conn[i].fsm));
+		t = MIN(t, bgp_fsm_deadline(&p->conn[i].fsm));
 	if (p->up && p->up->tx.len < BGP_TX_LOW)
-		t = min_usec(t, bgp_rib_deadline(&p->rib));
+		t = MIN(t, bgp_rib_deadline(&p->rib));
 	if (p->up && p->refresh)
-		t = min_usec(t, p->refresh_next);
+		t = MIN(t, p->refresh_next);
 	if (p->drain == BGP_DRAIN_GSHUT || p->drain == BGP_DRAIN_WITHDRAW)
-		t = min_usec(t, p->drain_at);
+		t = MIN(t, p->drain_at);
 	return t;
 }
 

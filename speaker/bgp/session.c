@@ -4,6 +4,7 @@
  */
 #include <assert.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "speaker/bgp/peer.h"
 
@@ -167,7 +168,7 @@ static void handle_open(struct bgp_peer *p, struct bgp_conn *c, const uint8_t *b
 		if (!resolve_collision(p, c, &o, now))
 			return;
 		c->peer_open = o;
-		in.hold_s = o.hold_s < p->cfg.hold_s ? o.hold_s : p->cfg.hold_s;
+		in.hold_s = MIN(o.hold_s, p->cfg.hold_s);
 	}
 	bgp_peer_step(p, c, BGP_EV_OPEN, &in, NULL, now);
 }

@@ -5,6 +5,7 @@
  */
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "metallb/xalloc.h"
@@ -73,7 +74,7 @@ void bgp_sock_flush(struct bgp_sock *s)
 			continue;
 		if (n < 0) /* Fatal errors are detected by the next read. */
 			break;
-		budget -= (size_t)n < budget ? (size_t)n : budget;
+		budget -= MIN((size_t)n, budget);
 		bgp_peer_sent(s->peer, s->conn, (size_t)n, clock_now());
 	}
 	want_events(s, tx->len > 0 ? EV_READ | EV_WRITE : EV_READ);

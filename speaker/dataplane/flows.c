@@ -21,6 +21,7 @@
 #include <net/if.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "metallb/xalloc.h"
 #include "speaker/dataplane/mark.h"
@@ -453,7 +454,7 @@ static uint32_t flood_rate(const struct nft *n, const struct dataplane_view *v)
 		if (is_reachable(n, &v->peers[i]))
 			reachable++;
 	rate = COPY_RATE_MAX / (reachable ? reachable : 1);
-	return rate > FLOOD_RATE_MAX ? FLOOD_RATE_MAX : rate;
+	return MIN(rate, FLOOD_RATE_MAX);
 }
 
 static void add_flood(struct nft *n, const struct dataplane_view *v)

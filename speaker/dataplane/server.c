@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "metallb/log.h"
 #include "metallb/loop.h"
@@ -162,7 +163,7 @@ static void execute(struct server *s, const struct dataplane_request *q, usec_t 
 			r = updates[id](s, &q->view, now);
 		else if (q->actions[id] == FEATURE_REMOVE)
 			uninstall(s, id, now);
-		s->status.tables[id].error = r < 0 ? r : 0;
+		s->status.tables[id].error = MIN(r, 0);
 	}
 	if (q->op == DATAPLANE_POLL)
 		poll_kernel(s, q->test_flows, now);

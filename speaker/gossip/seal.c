@@ -7,6 +7,7 @@
 #include <assert.h>
 #include <openssl/evp.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "metallb/xalloc.h"
 #include "speaker/gossip/message.h"
@@ -61,7 +62,7 @@ bool gsp_derive_key(const void *secret, size_t len, struct gsp_key *key)
 		0xc8, 0x99, 0x6f, 0xb9, 0x24, 0x27, 0xae, 0x41, 0xe4, 0x64, 0x9b,
 		0x93, 0x4c, 0xa4, 0x95, 0x99, 0x1b, 0x78, 0x52, 0xb8, 0x55,
 	};
-	size_t n = len < GSP_KEY_MAX ? len : GSP_KEY_MAX;
+	size_t n = MIN(len, GSP_KEY_MAX);
 
 	if (len == 0)
 		return false;

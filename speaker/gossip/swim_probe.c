@@ -4,6 +4,7 @@
  * pings, and suspects the member if all fail. Also acknowledges pings and relays indirect pings.
  */
 #include <string.h>
+#include <sys/param.h>
 
 #include "metallb/xalloc.h"
 #include "speaker/gossip/swim_private.h"
@@ -125,7 +126,7 @@ static unsigned ping_indirect(struct swim *s, const char *name, const struct ip 
 			      uint16_t port, uint32_t seq_no, bool nack)
 {
 	struct member *relays[16];
-	unsigned k = s->cfg.indirect_checks < 16 ? s->cfg.indirect_checks : 16, nacks = 0;
+	unsigned k = MIN(s->cfg.indirect_checks, 16), nacks = 0;
 	size_t n = swim_pick(s, k, can_relay, name, relays);
 
 	for (size_t i = 0; i < n; i++) {

@@ -6,6 +6,7 @@
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "metallb/xalloc.h"
 #include "speaker/gossip/swim_private.h"
@@ -220,8 +221,7 @@ void swim_gossip(struct swim *s, usec_t now)
 
 	if (s->n_queue == 0)
 		return;
-	n = swim_pick(s, s->cfg.gossip_nodes < 16 ? s->cfg.gossip_nodes : 16, is_gossip_target,
-		      &now, to);
+	n = swim_pick(s, MIN(s->cfg.gossip_nodes, 16), is_gossip_target, &now, to);
 	for (size_t i = 0; i < n; i++) {
 		struct gsp_bytes parts[GSP_COMPOUND_PARTS_MAX];
 		struct buf mem = {0}, msg = {0};

@@ -5,6 +5,7 @@
  */
 #include <math.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "metallb/xalloc.h"
 #include "speaker/gossip/swim_private.h"
@@ -62,7 +63,7 @@ usec_t swim_suspicion_timeout(usec_t min, usec_t max, unsigned confirmations, un
 	double ms = floor(((double)max - part * (double)(max - min)) / 1000);
 	usec_t t = (usec_t)ms * 1000;
 
-	return t < min ? min : t;
+	return MAX(t, min);
 }
 
 static void suspicion_stop(struct member *m)

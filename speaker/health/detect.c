@@ -4,6 +4,8 @@
  * with heartbeats, gossip pings and ICMP echo requests. If the poll times out, replies to the pings
  * and echo requests show whether only the speaker or the whole node has failed.
  */
+#include <sys/param.h>
+
 #include "speaker/health/private.h"
 #include "speaker/layer2/responder.h"
 
@@ -127,9 +129,9 @@ static usec_t grace_end(const struct health *h, const struct peer *p)
 		return end;
 	/* A successor that starts in time may be heard only at the next poll. */
 	usec_t silent_since = p->unanswered_since + POLL_AFTER(h->cfg.timeout);
-	usec_t crash_end = (silent_since > since ? silent_since : since) + h->cfg.crash_grace;
+	usec_t crash_end = MAX(silent_since, since) + h->cfg.crash_grace;
 
-	return crash_end < end ? crash_end : end;
+	return MIN(crash_end, end);
 }
 
 static void timer_set(struct health *h, struct peer *p, usec_t due)
@@ -152,7 +154,7 @@ static usec_t background_interval(const struct health *h, const struct peer *p, 
 	usec_t least = urgent ? POLL_INTERVAL(h->cfg.timeout) : POLL_AFTER(h->cfg.timeout);
 	usec_t spaced = (usec_t)(p->node.watched ? h->n_watched : h->n_ring) * POLL_SPACING;
 
-	return spaced > least ? spaced : least;
+	return MAX(spaced, least);
 }
 
 static bool needs_background_poll(const struct health *h, const struct peer *p)
@@ -310,13 +312,12 @@ static bool may_time_out(const struct health *h, const struct peer *p)
 
 static usec_t initial_silence(const struct health *h, const struct peer *p, usec_t now)
 {
-	usec_t since =
-		p->node.last_reply > p->watched_since ? p->node.last_reply : p->watched_since;
+	usec_t since = MAX(p->node.last_reply, p->watched_since);
 	usec_t limit = POLL_AFTER(h->cfg.timeout);
 
 	if (!p->node.watched || p->node.state == NODE_GOSSIP_ONLY)
 		return 0;
-	return now - since < limit ? now - since : limit;
+	return MIN(now - since, limit);
 }
 
 /*

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 
 #define CHUNK 16384
@@ -88,7 +89,7 @@ bool channel_receive_request(int channel, size_t max, struct buf *out)
 	if (!channel_receive(channel, &len, sizeof(len), NULL) || len > max)
 		return false;
 	for (size_t left = len, n; left > 0; left -= n) {
-		n = left < sizeof(chunk) ? left : sizeof(chunk);
+		n = MIN(left, sizeof(chunk));
 		if (!channel_receive(channel, chunk, n, NULL))
 			return false;
 		buf_add(out, chunk, n);

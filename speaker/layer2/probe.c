@@ -6,6 +6,8 @@
  */
 #include "speaker/layer2/probe.h"
 
+#include <sys/param.h>
+
 #include "metallb/deadlines.h"
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
@@ -152,7 +154,7 @@ void probes_cancel_recheck(struct probes *p, const struct ip *ip)
 
 void probes_set_nodes(struct probes *p, const struct ip *nodes, size_t n)
 {
-	size_t count = n < PROBE_NODES_MAX ? n : PROBE_NODES_MAX;
+	size_t count = MIN(n, PROBE_NODES_MAX);
 	struct node_address *list = xcalloc(count + 1, sizeof(*list));
 
 	for (size_t i = 0; i < count; i++) {

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "speaker/layer2/reception.h"
 
+#include <sys/param.h>
+
 #include "metallb/outbox.h"
 #include "metallb/xalloc.h"
 #include "speaker/layer2/responder_impl.h"
@@ -50,7 +52,7 @@ static void link_mute(struct responder *r, struct link_test *link, usec_t until)
  * count. */
 static void link_wait(struct responder *r, struct link_test *link, usec_t wait, usec_t now)
 {
-	usec_t step = wait < UNMUTE_STEP(r->peers.timeout) ? wait : UNMUTE_STEP(r->peers.timeout);
+	usec_t step = MIN(wait, UNMUTE_STEP(r->peers.timeout));
 
 	link_mute(r, link, now + step);
 	link->wait_left = wait - step;
@@ -220,7 +222,7 @@ static usec_t probe_interval(const struct responder *r, usec_t now)
 
 	if (interval < POLL_INTERVAL(r->peers.timeout))
 		return POLL_INTERVAL(r->peers.timeout);
-	return interval < r->peers.timeout ? interval : r->peers.timeout;
+	return MIN(interval, r->peers.timeout);
 }
 
 void reception_tick(struct responder *r, usec_t now)

@@ -12,6 +12,7 @@
 #include <linux/netlink.h>
 #include <linux/rtnetlink.h>
 #include <string.h>
+#include <sys/param.h>
 
 struct attr {
 	uint16_t type;
@@ -33,7 +34,7 @@ static bool attr_next(const uint8_t **p, size_t *len, struct attr *a)
 			   head.nla_len - sizeof(head)};
 	size_t step = (size_t)NLA_ALIGN(head.nla_len);
 
-	step = step < *len ? step : *len;
+	step = MIN(step, *len);
 	*p += step;
 	*len -= step;
 	return true;
@@ -274,7 +275,7 @@ bool netlink_parse(const uint8_t **data, size_t *len, struct nl_event *event, co
 	*reason = message_parse(&head, *data + sizeof(head), head.nlmsg_len - sizeof(head), event);
 	size_t step = NLMSG_ALIGN((size_t)head.nlmsg_len);
 
-	step = step < *len ? step : *len;
+	step = MIN(step, *len);
 	*data += step;
 	*len -= step;
 	if (*reason)

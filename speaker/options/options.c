@@ -8,6 +8,7 @@
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "metallb/name.h"
 #include "metallb/typo.h"
@@ -100,7 +101,7 @@ static usec_t seconds_parse(const struct speaker_setting *s, const char *text)
 {
 	int64_t max = s->max / 1000, seconds = strtoll(text, NULL, 10);
 
-	return (seconds < max ? seconds : max) * USEC_PER_SEC;
+	return MIN(seconds, max) * USEC_PER_SEC;
 }
 
 static bool setting_set(void *out, const struct flag *f, const char *value, struct err *err)

@@ -3,6 +3,8 @@
  * Derives the election's choice and the guards that the table in fsm.c tests. A guard that depends
  * on the clock is computed as the time at which it begins or ends, which also yields the deadline.
  */
+#include <sys/param.h>
+
 #include "speaker/net/timers.h"
 #include "speaker/owner/update.h"
 
@@ -19,7 +21,7 @@ static usec_t preemption_time(const struct owner_update *u, const char *node)
 	    same(node, u->in->self))
 		return USEC_NEVER;
 	struct fitness own = fitness_of(u, u->in->self), other = fitness_of(u, node);
-	usec_t due = (own.since > other.since ? own.since : other.since) + START_WAIT;
+	usec_t due = MAX(own.since, other.since) + START_WAIT;
 
 	if (own.impairment || other.impairment || other.presence != PRESENCE_ACTIVE)
 		return USEC_NEVER;

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "speaker/plan/members.h"
 
+#include <sys/param.h>
+
 #include "metallb/xalloc.h"
 
 #define REJOIN_INTERVAL (15 * USEC_PER_SEC)
@@ -300,7 +302,7 @@ usec_t members_deadline(const struct members *m)
 {
 	if (m->changed)
 		return 0;
-	return m->join_timeout_at < m->rejoin_at ? m->join_timeout_at : m->rejoin_at;
+	return MIN(m->join_timeout_at, m->rejoin_at);
 }
 
 void members_leave(struct members *m, usec_t now)

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "speaker/plan/node_detail.h"
 
+#include <sys/param.h>
+
 void node_detail_init(struct node_detail *d, bool full)
 {
 	*d = (struct node_detail){full, USEC_NEVER, USEC_NEVER};
@@ -42,5 +44,5 @@ unsigned node_detail_tick(struct node_detail *d, size_t n_nodes, const struct ra
 
 usec_t node_detail_deadline(const struct node_detail *d)
 {
-	return d->due < d->list_due ? d->due : d->list_due;
+	return MIN(d->due, d->list_due);
 }

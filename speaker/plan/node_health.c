@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "speaker/plan/node_health.h"
 
+#include <sys/param.h>
+
 #include "metallb/xalloc.h"
 #include "speaker/health/report.h"
 #include "speaker/net/timers.h"
@@ -273,9 +275,9 @@ usec_t node_health_deadline(const struct node_health *n)
 {
 	if (n->status_dirty || n->replan)
 		return 0;
-	usec_t due = n->links.due < n->return_paths.due ? n->links.due : n->return_paths.due;
+	usec_t due = MIN(n->links.due, n->return_paths.due);
 
-	return due < n->round_at ? due : n->round_at;
+	return MIN(due, n->round_at);
 }
 
 /* ---- queries ---- */

@@ -9,6 +9,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "metallb/config_state.h"
 #include "metallb/json.h"
@@ -154,8 +155,7 @@ static void reannounce_all(struct plan *p)
 {
 	usec_t jitter = (usec_t)table_count(&p->ctx.decisions) * REANNOUNCE_JITTER_PER_SERVICE;
 
-	responder_burst_all(p->ctx.responder, p->now,
-			    jitter < REANNOUNCE_JITTER_MAX ? jitter : REANNOUNCE_JITTER_MAX);
+	responder_burst_all(p->ctx.responder, p->now, MIN(jitter, REANNOUNCE_JITTER_MAX));
 }
 
 /*

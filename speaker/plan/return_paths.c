@@ -2,6 +2,7 @@
 #include "speaker/plan/return_paths.h"
 
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "metallb/xalloc.h"
 #include "speaker/net/return_gateway.h"
@@ -65,7 +66,7 @@ void return_paths_publish(struct return_paths *r, const struct plan_context *ctx
 			usec_t at = path_update(path, table_find(&before, key), r->no_rules, ctx,
 						gateways, now);
 
-			r->due = at < r->due ? at : r->due;
+			r->due = MIN(at, r->due);
 			health_publish_key(ctx->health, RECORD_NO_GATEWAY, key, path->published);
 		}
 	}

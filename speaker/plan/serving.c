@@ -2,6 +2,7 @@
 #include "speaker/plan/serving.h"
 
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "metallb/xalloc.h"
 #include "speaker/net/timers.h"
@@ -184,7 +185,7 @@ usec_t serving_poll_deadline(const struct serving *serving)
 {
 	usec_t due = kube_queue_deadline(serving->polls);
 
-	return due > serving->next_poll_at ? due : serving->next_poll_at;
+	return MAX(due, serving->next_poll_at);
 }
 
 bool serving_next_poll(struct serving *serving, usec_t now, struct serving_poll *out)

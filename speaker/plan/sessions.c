@@ -2,6 +2,7 @@
 #include "speaker/plan/sessions.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "metallb/config_errors.h"
 #include "metallb/xalloc.h"
@@ -416,7 +417,7 @@ const struct config_peer *const *sessions_peers(const struct sessions *s, size_t
 void sessions_set_mode(struct sessions *s, enum sessions_mode mode, usec_t now)
 {
 	usec_t wait = s->ctx->opt->graceful_shutdown_time;
-	usec_t short_wait = wait < SHUTDOWN_WAIT ? wait : SHUTDOWN_WAIT;
+	usec_t short_wait = MIN(wait, SHUTDOWN_WAIT);
 
 	if (s->mode == mode)
 		return;
@@ -517,7 +518,7 @@ usec_t sessions_deadline(const struct sessions *s)
 {
 	usec_t weights = s->routes_dirty ? USEC_NEVER : weights_deadline(s->weights);
 
-	return weights < s->resolve_at ? weights : s->resolve_at;
+	return MIN(weights, s->resolve_at);
 }
 
 void sessions_tick(struct sessions *s, usec_t now)

@@ -2,6 +2,7 @@
 #include "speaker/plan/termination.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 /*
  * The wait for the API server takes a third of the pod's termination grace period, within these
@@ -94,7 +95,7 @@ usec_t termination_deadline(const struct termination *t)
 {
 	if (!is_pending(t))
 		return USEC_NEVER;
-	return t->read_at < t->give_up_at ? t->read_at : t->give_up_at;
+	return MIN(t->read_at, t->give_up_at);
 }
 
 usec_t termination_exit_deadline(const struct termination *t, bool draining)
@@ -104,5 +105,5 @@ usec_t termination_exit_deadline(const struct termination *t, bool draining)
 
 	if (t->cause == TERMINATION_UNKNOWN)
 		return USEC_NEVER;
-	return after_signal > after_decision ? after_signal : after_decision;
+	return MAX(after_signal, after_decision);
 }

@@ -2,6 +2,7 @@
 #include "speaker/plan/unannounced.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "metallb/xalloc.h"
 #include "speaker/health/link_state.h"
@@ -199,7 +200,7 @@ static enum cause closest_cause(const struct unannounced_input *u, size_t i, cau
 	     node = health_next_peer(u->ctx->health, &pos)) {
 		enum cause cause = cause_of(u, i, node);
 
-		closest = cause > closest ? cause : closest;
+		closest = MAX(cause, closest);
 	}
 	return closest;
 }
@@ -270,7 +271,7 @@ static const char *explain(const struct unannounced_input *u, size_t i)
 
 	if (l2 == CAUSE_NONE)
 		return NULL;
-	enum cause closest = l2 > bgp ? l2 : bgp;
+	enum cause closest = MAX(l2, bgp);
 	const char *node = closest <= CAUSE_NO_SPEAKER ? node_without_speaker(u, i) : NULL;
 
 	if (node)

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "speaker/plan/vips.h"
 
+#include <sys/param.h>
+
 #include "metallb/xalloc.h"
 #include "speaker/health/report.h"
 #include "speaker/layer2/conflict.h"
@@ -122,8 +124,8 @@ static bool can_proxy(const struct service_vip *v, const struct health_node *own
 static bool may_keep(const struct election_context *c, const struct health_node *node)
 {
 	const struct plan_context *ctx = c->v->ctx;
-	usec_t since = node->left_at > node->since ? node->left_at : node->since;
-	usec_t end = (since > ctx->ready_since ? since : ctx->ready_since) + START_WAIT;
+	usec_t since = MAX(node->left_at, node->since);
+	usec_t end = MAX(since, ctx->ready_since) + START_WAIT;
 
 	if (ctx->hash_election || health_count(ctx->health, RECORD_PROXY_BLOCKED, node->name) > 0)
 		return false;

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "speaker/plan/weights.h"
 
+#include <sys/param.h>
+
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
 
@@ -67,7 +69,7 @@ uint32_t weights_get(struct weights *w, const char *peer, const struct announce_
 		weight->pods = path->pods;
 		weight->changed = now;
 	}
-	return (weight->pods < PODS_MAX ? weight->pods : PODS_MAX) * BANDWIDTH_PER_POD;
+	return MIN(weight->pods, PODS_MAX) * BANDWIDTH_PER_POD;
 }
 
 void weights_end(struct weights *w)

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "speaker/static/plan.h"
 
+#include <sys/param.h>
+
 #include "metallb/hash.h"
 #include "metallb/xalloc.h"
 #include "speaker/health/report.h"
@@ -158,12 +160,12 @@ usec_t static_plan_run(struct static_plan *p, usec_t now)
 		p->ready_since = now;
 	}
 	status_publish(p, now);
-	usec_t deadline = p->renew_at < p->links.due ? p->renew_at : p->links.due;
+	usec_t deadline = MIN(p->renew_at, p->links.due);
 
 	for (size_t i = 0; i < p->cfg->n_vips; i++) {
 		usec_t due = static_vip_run(p, &p->vips[i], renew, now);
 
-		deadline = due < deadline ? due : deadline;
+		deadline = MIN(due, deadline);
 	}
 	if (!p->ready)
 		return deadline;

@@ -2,6 +2,7 @@
 #include "speaker/static/vip.h"
 
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "metallb/xalloc.h"
 #include "speaker/layer2/conflict.h"
@@ -432,7 +433,7 @@ usec_t static_vip_run(struct static_plan *p, struct static_vip *v, bool renew, u
 	responder_update(p, v, renew, now);
 	if (now >= v->tickle_at)
 		clients_tickle(p, v, now);
-	usec_t deadline = v->tickle_at < v->vip.deadline ? v->tickle_at : v->vip.deadline;
+	usec_t deadline = MIN(v->tickle_at, v->vip.deadline);
 
 	return v->drain_until > now && v->drain_until < deadline ? v->drain_until : deadline;
 }

@@ -5,6 +5,8 @@
 #ifndef SPEAKER_STATUS_KERNEL_VIEW_H
 #define SPEAKER_STATUS_KERNEL_VIEW_H
 
+#include <sys/param.h>
+
 #include "metallb/ip.h"
 
 struct kernel_view {
@@ -22,7 +24,7 @@ static inline int kernel_view_max(const struct kernel_view *kernel, const char *
 {
 	int all = kernel->sysctl("all", name), own = kernel->sysctl(interface, name);
 
-	return all > own ? all : own;
+	return MAX(all, own);
 }
 
 /*

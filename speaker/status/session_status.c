@@ -2,6 +2,7 @@
 #include "speaker/status/session_status.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "metallb/json.h"
 #include "metallb/name.h"
@@ -226,8 +227,7 @@ static bool is_due(const struct session_status *s, struct peer_state *ps, usec_t
 	if (!ps->written || now - ps->written_at > 2 * ps->backoff)
 		ps->backoff = WRITE_BACKOFF_MIN;
 	else if (ps->backoff < WRITE_BACKOFF_MAX)
-		ps->backoff =
-			2 * ps->backoff < WRITE_BACKOFF_MAX ? 2 * ps->backoff : WRITE_BACKOFF_MAX;
+		ps->backoff = MIN(2 * ps->backoff, WRITE_BACKOFF_MAX);
 	ps->written = true;
 	ps->written_at = now;
 	ps->due = 0;

@@ -6,6 +6,7 @@
 #include "lib/kube/cache/frame.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #define RETAINED_CAPACITY ((size_t)64 << 10) /* memory kept between lines */
 #define NAME_SCAN         2048               /* bytes of an oversized line to search for a name */
@@ -44,8 +45,8 @@ static bool reject_oversized(struct kube_frame *f, const char *more, size_t len,
 	size_t n, name_len = 0;
 
 	if (f->rest.len < NAME_SCAN)
-		buf_add(&f->rest, more, len < NAME_SCAN ? len : NAME_SCAN);
-	n = f->rest.len < NAME_SCAN ? f->rest.len : NAME_SCAN;
+		buf_add(&f->rest, more, MIN(len, NAME_SCAN));
+	n = MIN(f->rest.len, NAME_SCAN);
 	name = memmem(f->rest.data, n, key, strlen(key));
 	if (name) {
 		name += strlen(key);

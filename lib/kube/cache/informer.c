@@ -9,6 +9,7 @@
 
 #include <ev.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "lib/kube/cache/watch.h"
 #include "lib/kube/client/client_impl.h"
@@ -132,8 +133,7 @@ static void start(struct kube_informer *i, const char *path)
 	_cleanup_free_ char *url = kube_client_url(i->client, path);
 	usec_t backoff = scale_by_replicas(i, BACKOFF_PER_REPLICA, BACKOFF_LIMIT);
 
-	kube_watch_set_backoff_max(i->watch,
-				   backoff > KUBE_BACKOFF_MAX ? backoff : KUBE_BACKOFF_MAX);
+	kube_watch_set_backoff_max(i->watch, MAX(backoff, KUBE_BACKOFF_MAX));
 	i->call = http_start(kube_client_http(i->client),
 			     &(struct http_request){
 				     .method = "GET",

@@ -28,6 +28,7 @@
 #include <assert.h>
 #include <json-c/json.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "lib/kube/cache/watch_impl.h"
 #include "lib/kube/client/parse.h"
@@ -148,7 +149,7 @@ static void restart_list(struct kube_watch *w)
 static usec_t backoff(struct kube_watch *w, bool was_connected)
 {
 	usec_t max = was_connected ? KUBE_RECONNECT_BACKOFF_MAX : w->backoff_max;
-	unsigned doublings = w->failures < 20 ? w->failures : 20;
+	unsigned doublings = MIN(w->failures, 20);
 	usec_t delay = KUBE_BACKOFF_BASE << doublings;
 
 	if (delay > max)
@@ -373,7 +374,7 @@ void kube_watch_recv_head(struct kube_watch *w, usec_t now, int status, usec_t r
 {
 	assert(w->state != KUBE_WATCH_WAIT && w->sent);
 	w->status = status;
-	w->retry_after = retry_after < KUBE_RETRY_AFTER_MAX ? retry_after : KUBE_RETRY_AFTER_MAX;
+	w->retry_after = MIN(retry_after, KUBE_RETRY_AFTER_MAX);
 	w->last_byte = w->started_at = now;
 	if (status != 429)
 		w->throttle_deadline = USEC_NEVER;
@@ -394,7 +395,7 @@ bool kube_watch_recv_body(struct kube_watch *w, usec_t now, const void *data, si
 	if (w->status != 200) {
 		size_t capacity = KUBE_ERROR_BODY_MAX - w->error_body.len;
 
-		buf_add(&w->error_body, data, len < capacity ? len : capacity);
+		buf_add(&w->error_body, data, MIN(len, capacity));
 		return true;
 	}
 	w->continuity.check_at = USEC_NEVER; /* A server that is behind the watch sends nothing. */
@@ -581,7 +582,7 @@ usec_t kube_watch_deadline(const struct kube_watch *w)
 		return w->last_byte + KUBE_LIST_IDLE_TIMEOUT;
 	if (w->continuity.check_at < due)
 		due = w->continuity.check_at;
-	return w->continuity.relist_at < due ? w->continuity.relist_at : due;
+	return MIN(w->continuity.relist_at, due);
 }
 
 void kube_watch_set_replicas(struct kube_watch *w, size_t n)
@@ -605,8 +606,7 @@ void kube_watch_expedite(struct kube_watch *w, usec_t due)
 
 void kube_watch_retry_soon(struct kube_watch *w)
 {
-	usec_t pause = w->retry_after > KUBE_RECONNECT_BACKOFF_MAX ? w->retry_after
-								   : KUBE_RECONNECT_BACKOFF_MAX;
+	usec_t pause = MAX(w->retry_after, KUBE_RECONNECT_BACKOFF_MAX);
 
 	if (w->state == KUBE_WATCH_WAIT && w->last_byte + pause < w->due)
 		w->due = w->last_byte + pause;

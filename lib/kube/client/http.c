@@ -24,6 +24,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/param.h>
 
 #include "lib/kube/client/http_access.h"
 #include "lib/kube/client/read_batch.h"
@@ -317,7 +318,7 @@ static void parse_date(struct http_call *c, const char *text, size_t len)
 	_cleanup_free_ char *date = xstrndup(text, len);
 	time_t t = curl_getdate(date, NULL);
 
-	c->date = t > 0 ? t : 0;
+	c->date = MAX(t, 0);
 }
 
 static size_t on_header(char *line, size_t size, size_t n, void *user)

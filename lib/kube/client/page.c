@@ -9,6 +9,7 @@
 
 #include <json-c/json.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "lib/kube/client/protobuf.h"
 #include "metallb/json.h"
@@ -142,7 +143,7 @@ static size_t recv_value(struct kube_page *p, const char *data, size_t len, kube
 			 void *user, struct err *err)
 {
 	size_t max = p->state == ST_IN_ITEM ? KUBE_OBJECT_MAX : KUBE_LIST_META_MAX;
-	size_t n = len < max ? len : max, consumed;
+	size_t n = MIN(len, max), consumed;
 	struct json_object *value = json_tokener_parse_ex(p->tokener, data, (int)n);
 
 	if (json_tokener_get_error(p->tokener) == json_tokener_continue) {

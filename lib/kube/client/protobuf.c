@@ -3,6 +3,7 @@
 
 #include <json-c/json.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "metallb/clock.h"
 #include "metallb/kube.h"
@@ -380,7 +381,7 @@ struct json_object *pb_message_parse(const struct pb_message *m, const void *dat
 
 bool pb_is_object(const void *data, size_t len)
 {
-	return len > 0 && memcmp(data, magic, len < sizeof(magic) ? len : sizeof(magic)) == 0;
+	return len > 0 && memcmp(data, magic, MIN(len, sizeof(magic))) == 0;
 }
 
 /*

@@ -6,11 +6,12 @@
 #include "lib/kube/client/status.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 /* Appends untrusted text, truncated and with control characters replaced by spaces. */
 static void add_untrusted_text(struct buf *out, const char *text, size_t len)
 {
-	size_t n = len < KUBE_STATUS_TEXT_MAX ? len : KUBE_STATUS_TEXT_MAX;
+	size_t n = MIN(len, KUBE_STATUS_TEXT_MAX);
 
 	/* Do not cut a UTF-8 sequence in two. */
 	while (n < len && n > 0 && ((unsigned char)text[n] & 0xc0) == 0x80)

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "lib/kube/cache/continuity.h"
 #include "metallb/hash.h"
@@ -137,13 +138,13 @@ static usec_t next_backoff(usec_t previous)
 {
 	if (previous == 0)
 		return REVERTS_BACKOFF;
-	return 2 * previous < REVERTS_BACKOFF_MAX ? 2 * previous : REVERTS_BACKOFF_MAX;
+	return MIN(2 * previous, REVERTS_BACKOFF_MAX);
 }
 
 /* Adds a revert to the bucket. Returns the backoff if the bucket overflows, or 0. */
 static usec_t add_revert(struct history *h, usec_t now)
 {
-	h->empty_at = (h->empty_at > now ? h->empty_at : now) + REVERTS_INTERVAL;
+	h->empty_at = MAX(h->empty_at, now) + REVERTS_INTERVAL;
 	if (h->empty_at > now + REVERTS_WINDOW) {
 		h->empty_at = now + REVERTS_WINDOW;
 		h->backoff = next_backoff(h->backoff);

@@ -5,6 +5,7 @@
 #include "metallb/writer.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "lib/kube/write/reverts.h"
 #include "metallb/arena.h"
@@ -300,8 +301,7 @@ static bool may_log(struct writer_fsm *w, usec_t now)
 static bool on_failure(struct writer_fsm *w, const char *key, struct item *item,
 		       const struct kube_result *result, usec_t now)
 {
-	usec_t wait = result->retry_after < WRITER_RETRY_AFTER_MAX ? result->retry_after
-								   : WRITER_RETRY_AFTER_MAX;
+	usec_t wait = MIN(result->retry_after, WRITER_RETRY_AFTER_MAX);
 
 	kube_queue_retry(w->queue, key, now);
 	item->not_before = wait > 0 ? now + wait : 0;
@@ -344,7 +344,7 @@ usec_t writer_fsm_deadline(const struct writer_fsm *w)
 
 	if (due == USEC_NEVER || kube_queue_active(w->queue) >= w->spec.in_flight_max)
 		return USEC_NEVER;
-	return due > w->gated_until ? due : w->gated_until;
+	return MAX(due, w->gated_until);
 }
 
 /* ---- flushing ---- */

@@ -4,6 +4,7 @@
  * webhooks, RBAC permissions and configuration. No I/O.
  */
 #include <string.h>
+#include <sys/param.h>
 
 #include "metallb/buf.h"
 #include "metallb/clock.h"
@@ -27,7 +28,7 @@ static int64_t clamped_int(json_object *o, const char *outer, const char *inner)
 
 	if (v < 0)
 		return 0;
-	return v > INT32_MAX ? INT32_MAX : v;
+	return MIN(v, INT32_MAX);
 }
 
 /* ---- workloads ---- */

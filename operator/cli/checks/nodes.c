@@ -4,6 +4,7 @@
  * and reverse path filtering. No I/O.
  */
 #include <string.h>
+#include <sys/param.h>
 
 #include "metallb/config_state.h"
 #include "metallb/xalloc.h"
@@ -280,7 +281,7 @@ void check_pauses(struct checker *ck)
 
 			if (ms > 0)
 				table_set(&paused, kube_json_str(entry, "node"), entry);
-			longest_ms = ms > longest_ms ? ms : longest_ms;
+			longest_ms = MAX(ms, longest_ms);
 		}
 	}
 	table_for_each (&paused, e)

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "metallb/clock.h"
 #include "metallb/config_state.h"
@@ -235,7 +236,7 @@ bool cluster_is_recent(const struct cluster *cl, usec_t at)
 {
 	usec_t services = facts_read_at(cl->f, FACT_SERVICES),
 	       slices = facts_read_at(cl->f, FACT_SLICES);
-	usec_t read_at = services > slices ? services : slices;
+	usec_t read_at = MAX(services, slices);
 
 	/* A time after the reply comes from a wrong clock. */
 	return at > 0 && at > cl->f->now - MOVE_SLACK && at < read_at + MOVE_SLACK;

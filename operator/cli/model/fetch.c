@@ -8,6 +8,7 @@
 
 #include <ev.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "metallb/cache.h"
 #include "metallb/xalloc.h"
@@ -264,7 +265,7 @@ static void complete_sample(struct fetch *fetch)
 			open[n++] = &cl->services[i];
 	for (size_t i = 0; i < n && res->value && json_count(res->value) < 2 * BGP_STATUSES_MAX;
 	     i += NAMES_MAX)
-		fetch_statuses_of(fetch, open + i, n - i < NAMES_MAX ? n - i : NAMES_MAX);
+		fetch_statuses_of(fetch, open + i, MIN(n - i, NAMES_MAX));
 	cluster_free(cl);
 }
 

@@ -3,6 +3,8 @@
  * Explains why no node announces a VIP by replaying each speaker's decision. No I/O.
  */
 
+#include <sys/param.h>
+
 #include "metallb/clock.h"
 #include "metallb/config_state.h"
 #include "metallb/keys.h"
@@ -48,8 +50,8 @@ static size_t speakers_to_evaluate(const struct cluster *cl)
 {
 	size_t per_service = cl->n_unannounced ? DECISIONS_MAX / cl->n_unannounced : 0;
 
-	per_service = per_service < NODES_MIN ? NODES_MIN : per_service;
-	return per_service < cl->speakers.n ? per_service : cl->speakers.n;
+	per_service = MAX(per_service, NODES_MIN);
+	return MIN(per_service, cl->speakers.n);
 }
 
 struct evaluation {

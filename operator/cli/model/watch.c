@@ -3,6 +3,7 @@
 
 #include <ev.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "metallb/http.h"
 #include "metallb/kube_client.h"
@@ -72,7 +73,7 @@ static void schedule(struct fact_watch *w)
 
 	if (ev_is_active(&w->debounce))
 		return;
-	ev_timer_set(&w->debounce, wait > DEBOUNCE ? wait : DEBOUNCE, 0.);
+	ev_timer_set(&w->debounce, MAX(wait, DEBOUNCE), 0.);
 	ev_timer_start(w->loop, &w->debounce);
 }
 

@@ -2,6 +2,7 @@
 #include "operator/cli/status/status.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "metallb/clock.h"
 #include "metallb/xalloc.h"
@@ -36,7 +37,7 @@ static json_object *speakers_json(const struct cluster *cl)
 		    json_true_condition(rh->pod, "Ready"))
 			ready--;
 	}
-	return json_new("{'ready':%jd, 'total':%jd}", ready, total > desired ? total : desired);
+	return json_new("{'ready':%jd, 'total':%jd}", ready, MAX(total, desired));
 }
 
 /* Returns the operator's version, from an annotation on the speaker DaemonSet. */

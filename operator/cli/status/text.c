@@ -4,6 +4,7 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
@@ -120,7 +121,7 @@ static size_t free_ips(json_object *pool)
 {
 	size_t v4 = number(pool, "freeIPv4"), v6 = number(pool, "freeIPv6");
 
-	return v4 > v6 ? v4 : v6;
+	return MAX(v4, v6);
 }
 
 static int pool_cmp(const void *a, const void *b)

@@ -5,6 +5,7 @@
 #include "operator/webhook/admission/review_wait.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 void review_cache_changed(struct review_cache_state *cs)
 {
@@ -52,7 +53,7 @@ enum review_next review_wait_next(const struct review_wait *r, const struct revi
 	if (r->awaits_watches && can_await_watches(r, cs, now))
 		return wait_until(now + REVIEW_RETRY_INTERVAL, now, delay);
 	if (!r->denied_at) {
-		deadline = deadline < latest ? deadline : latest;
+		deadline = MIN(deadline, latest);
 		return deadline > now ? wait_until(deadline, now, delay) : REVIEW_EVALUATE;
 	}
 	if (r->n_changes != cs->n_changes)
