@@ -352,6 +352,8 @@ struct service {
 	size_t n_conditions;
 };
 
+/* Reports whether the Service has externalTrafficPolicy Local. */
+bool service_is_local(const struct service *svc);
 /* Returns the Service's condition of this type (borrowed), or NULL. */
 const struct api_condition *service_find_condition(const struct service *svc, const char *type);
 

@@ -63,7 +63,7 @@ static struct announce_candidate *candidates_collect(const struct announce_view 
 						     const struct matched_advs *m, struct arena *a,
 						     size_t *n)
 {
-	bool local = strcmp(in->svc->external_traffic_policy, "Local") == 0;
+	bool local = service_is_local(in->svc);
 	struct announce_candidate *out = arena_calloc(a, view->eligible.n, sizeof(*out));
 
 	*n = 0;
@@ -252,8 +252,7 @@ static enum announce_reason local_ineligible_reason(const struct announce_view *
 {
 	if (view->node_reason != ANNOUNCE_YES)
 		return view->node_reason;
-	return strcmp(in->svc->external_traffic_policy, "Local") == 0 ? ANNOUNCE_NO_LOCAL_ENDPOINTS
-								      : ANNOUNCE_YES;
+	return service_is_local(in->svc) ? ANNOUNCE_NO_LOCAL_ENDPOINTS : ANNOUNCE_YES;
 }
 
 /*
@@ -344,7 +343,7 @@ static void pool_groups_evaluate(const struct announce_view *view,
 				 struct announce_decision *d)
 {
 	struct announce_l2_ip *ips = arena_calloc(a, d->n_ips, sizeof(*ips));
-	bool local = strcmp(in->svc->external_traffic_policy, "Local") == 0;
+	bool local = service_is_local(in->svc);
 
 	for (size_t i = 0; i < d->n_ips; i++) {
 		const struct pool_group *p = pool_group_find(pool_groups, d->pools[i]);

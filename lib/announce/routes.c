@@ -63,7 +63,7 @@ static enum announce_reason check_endpoints(const struct announce_view *view,
 					    const struct announce_service *in,
 					    const struct announce_counts *counts)
 {
-	if (strcmp(in->svc->external_traffic_policy, "Local") != 0)
+	if (!service_is_local(in->svc))
 		return counts->has_address ? ANNOUNCE_YES : ANNOUNCE_NO_ENDPOINTS;
 	return announce_host_of(counts, view->opt.node)->has_address ? ANNOUNCE_YES
 								     : ANNOUNCE_NO_LOCAL_ENDPOINTS;
@@ -136,7 +136,7 @@ static void set_pod_counts(const struct announce_service *in, const struct annou
 	const struct meta *meta = &in->svc->obj.meta;
 	const char *service = NULL;
 
-	if (m->reason != ANNOUNCE_YES || strcmp(in->svc->external_traffic_policy, "Local") != 0)
+	if (m->reason != ANNOUNCE_YES || !service_is_local(in->svc))
 		return;
 	for (size_t i = 0; i < m->n_advs; i++) {
 		if (!m->advs[i]->link_bandwidth)

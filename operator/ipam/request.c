@@ -144,7 +144,7 @@ char *request_backend_key(const struct service *svc)
 	struct buf out = {0};
 
 	/* labels are sorted by key, so equal selectors give equal text */
-	if (strcmp(svc->external_traffic_policy, "Local") == 0)
+	if (service_is_local(svc))
 		for (size_t i = 0; i < svc->selector.n; i++)
 			buf_printf(&out, "%s%s=%s", i ? "," : "", svc->selector.items[i].key,
 				   svc->selector.items[i].value);

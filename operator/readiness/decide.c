@@ -144,8 +144,7 @@ static bool is_dead(const struct down_node *node)
  */
 static bool endpoints_are_distinct(const struct service *svc)
 {
-	return strcmp(svc->internal_traffic_policy, "Local") == 0 ||
-	       strcmp(svc->external_traffic_policy, "Local") == 0 ||
+	return strcmp(svc->internal_traffic_policy, "Local") == 0 || service_is_local(svc) ||
 	       strcmp(svc->session_affinity, "ClientIP") == 0 ||
 	       strcmp(svc->cluster_ip, "None") == 0;
 }

@@ -376,7 +376,7 @@ struct alloc_service assigner_requester(const struct service *svc, struct arena 
 		.backend_key = arena_strdup(a, backend_key),
 		.ports = svc->ports,
 		.n_ports = svc->n_ports,
-		.local = strcmp(svc->external_traffic_policy, "Local") == 0,
+		.local = service_is_local(svc),
 		.since = assigner_assigned_at(svc),
 	};
 }

@@ -383,7 +383,7 @@ static bool examine(struct selection *s, const struct dataplane_vip *vip, struct
 			table_set_n(&s->owners, key.b, key.len, &s->owners);
 		affected |= table_find_n(&s->previous->ports, key.b, key.len) != NULL;
 	}
-	if (has_affinity(service) || strcmp(service->external_traffic_policy, "Local") == 0)
+	if (has_affinity(service) || service_is_local(service))
 		return false;
 	for (size_t i = 0; i < vip->slices.n; i++) {
 		const struct endpointslice *slice = vip->slices.items[i];

@@ -13,7 +13,7 @@ static bool is_cut_off(const struct service_vip *v, const struct health_node *no
 
 static bool is_policy_local(const struct service_vip *v)
 {
-	return strcmp(v->in->svc->external_traffic_policy, "Local") == 0;
+	return service_is_local(v->in->svc);
 }
 
 /* The serving endpoints that a node selects for a Service, except those on nodes that are down. */

@@ -100,7 +100,7 @@ bool serving_update(struct serving *serving, const char *key, const struct annou
 {
 	const char *node = serving->ctx->opt->node_name;
 
-	if (d->gate != ANNOUNCE_YES || strcmp(in->svc->external_traffic_policy, "Local") != 0 ||
+	if (d->gate != ANNOUNCE_YES || !service_is_local(in->svc) ||
 	    announce_host_of(d->counts, node)->best == ANNOUNCE_ENDPOINTS_NONE) {
 		serving_remove(serving, key);
 		return false;

@@ -112,7 +112,7 @@ static enum cause node_cause(const struct unannounced_input *u, const struct hea
 	bool live = node == health_self(ctx->health) || node_is_active(node->state) ||
 		    node->state == NODE_RESTARTING || node->state == NODE_GOSSIP_ONLY;
 
-	if (strcmp(u->in->svc->external_traffic_policy, "Local") == 0 &&
+	if (service_is_local(u->in->svc) &&
 	    announce_host_of(u->d->counts, node->name)->best == ANNOUNCE_ENDPOINTS_NONE)
 		return CAUSE_NO_LOCAL_ENDPOINT;
 	if (!live && !may_be_alive(ctx, node))
@@ -219,7 +219,7 @@ static const char *node_without_speaker(const struct unannounced_input *u, size_
 {
 	const char *first = NULL;
 
-	if (strcmp(u->in->svc->external_traffic_policy, "Local") != 0)
+	if (!service_is_local(u->in->svc))
 		return NULL;
 	for (size_t k = 0; k < u->in->n_slices; k++) {
 		slice_for_each (u->in->slices[k], ep) {

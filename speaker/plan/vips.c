@@ -214,7 +214,7 @@ static const char *ineligible_text(const struct service_vip *v, const struct hea
 		return "the node's network is unavailable";
 	if (node->state == NODE_RESTARTING && !object->ready)
 		return "the node has no speaker and is NotReady";
-	if (strcmp(v->in->svc->external_traffic_policy, "Local") == 0 &&
+	if (service_is_local(v->in->svc) &&
 	    announce_host_of(v->counts, node->name)->best != ANNOUNCE_ENDPOINTS_READY)
 		return "the node has no ready endpoint";
 	return NULL;

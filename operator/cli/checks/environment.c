@@ -39,7 +39,7 @@ static bool depends_on_owner(const struct cluster_service *service)
 
 	for (size_t i = 0; i < service->svc->ingress.n; i++)
 		has_ipv4 |= !strchr(service->svc->ingress.items[i], ':');
-	if (!has_ipv4 || strcmp(service->svc->external_traffic_policy, "Local") != 0)
+	if (!has_ipv4 || !service_is_local(service->svc))
 		return false;
 	for (size_t i = 0; i < service->n_announcements; i++)
 		if (service->announcements[i].status->obj.kind == API_SERVICEL2STATUS)

@@ -39,7 +39,7 @@ static void report_address(struct checker *ck, const struct reported_health *rh,
 		return;
 	/* A cloud provider's floating IP is configured on every node on purpose, and needs no ARP.
 	 */
-	bool drops = !owner_has_it && strcmp(service->svc->external_traffic_policy, "Local") == 0 &&
+	bool drops = !owner_has_it && service_is_local(service->svc) &&
 		     !cluster_has_endpoint(service, rh->name);
 
 	check_report_on(ck, ABOUT(.service = service->key, .node = rh->name, .label = rh->name),

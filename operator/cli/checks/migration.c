@@ -132,7 +132,7 @@ static bool same_ips(const struct strs *current, json_object *planned)
  */
 static void check_local_sharing(struct checker *ck, const struct service *svc, const char *key)
 {
-	if (strcmp(svc->external_traffic_policy, "Local") != 0 || svc->ingress.n == 0)
+	if (!service_is_local(svc) || svc->ingress.n == 0)
 		return;
 	for (size_t i = 0; i < ck->cluster->n_services; i++) {
 		const struct service *other = ck->cluster->services[i].svc;

@@ -125,7 +125,7 @@ static void conclude(const struct cluster_service *service, json_object *report,
 {
 	struct evidence e = gather(report, port);
 	bool refused = json_is(port, "result", "refused");
-	bool local = strcmp(service->svc->external_traffic_policy, "Local") == 0;
+	bool local = service_is_local(service->svc);
 
 	if (!cluster_is_served(service) && service->state != SERVICE_STATE_UNKNOWN) {
 		buf_add_str(why, ": no node reports announcing it");

@@ -273,7 +273,7 @@ bool cluster_explain_unannounced(struct cluster *cl, const struct cluster_servic
 {
 	struct evaluation eval = {.rank = ARRAY_SIZE(reasons)};
 	size_t n = speakers_to_evaluate(cl);
-	bool local = strcmp(service->svc->external_traffic_policy, "Local") == 0;
+	bool local = service_is_local(service->svc);
 
 	if (cl->speakers.n == 0 && cl->health.n_starting > 0) {
 		buf_add_str(why, "the speakers are starting");
