@@ -1,15 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Lists of borrowed strings. No I/O.
+ * Strings, and lists of borrowed strings. No I/O.
  */
 #ifndef METALLB_STRS_H
 #define METALLB_STRS_H
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <string.h>
 
 #include "metallb/arena.h"
 #include "metallb/ip.h"
+
+/* Reports whether two strings are equal. NULL counts as "". */
+static inline bool str_eq(const char *a, const char *b)
+{
+	return strcmp(a ? a : "", b ? b : "") == 0;
+}
 
 struct strs {
 	const char *const *items;

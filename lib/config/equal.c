@@ -6,11 +6,7 @@
 #include <string.h>
 
 #include "metallb/config.h"
-
-static bool str_eq(const char *a, const char *b)
-{
-	return strcmp(a, b) == 0;
-}
+#include "metallb/strs.h"
 
 static bool selectors_eq(const struct selectors *a, const struct selectors *b)
 {
@@ -94,7 +90,7 @@ static bool pool_eq(const struct config_pool *a, const struct config_pool *b)
 static bool peer_sources_eq(const struct config_peer *a, const struct config_peer *b)
 {
 	for (enum peer_value v = 0; v < PEER_VALUE_COUNT; v++)
-		if (!str_eq(a->from[v].key ?: "", b->from[v].key ?: "") ||
+		if (!str_eq(a->from[v].key, b->from[v].key) ||
 		    a->from[v].annotation != b->from[v].annotation)
 			return false;
 	return a->resolved == b->resolved && a->gateway_family == b->gateway_family;

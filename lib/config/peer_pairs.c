@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "lib/config/build.h"
+#include "metallb/strs.h"
 
 static const char *neighbor(const struct bgppeer *p)
 {
@@ -44,7 +45,7 @@ static bool check_pair(struct build *b, const struct bgppeer *old, const struct 
 
 static bool node_key_eq(const struct config_node_key *a, const struct config_node_key *b)
 {
-	return strcmp(a->key ?: "", b->key ?: "") == 0 && a->annotation == b->annotation;
+	return str_eq(a->key, b->key) && a->annotation == b->annotation;
 }
 
 /* Reports whether the peers have the same session on any node, whatever its per-node values are. */

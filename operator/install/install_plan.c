@@ -12,6 +12,7 @@
 #include "metallb/hash.h"
 #include "metallb/json.h"
 #include "metallb/keys.h"
+#include "metallb/strs.h"
 #include "metallb/xalloc.h"
 #include "operator/webhook/admission/admit.h"
 
@@ -123,7 +124,7 @@ bool install_annotate(struct install_plan *p, struct write_request *step,
 {
 	struct json_object *live = install_live(p, resource, name);
 
-	if (!live || strcmp(render_annotation(live, key), value ? value : "") == 0)
+	if (!live || str_eq(render_annotation(live, key), value))
 		return false;
 	json_write(&step->body, "{'metadata':{'annotations':{%s:%s}}}", key, value);
 	return install_step(p, step, WRITER_MERGE_PATCH, resource, name, NULL);

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "metallb/config_state.h"
+#include "metallb/strs.h"
 #include "metallb/xalloc.h"
 #include "operator/ipam/control_plane.h"
 #include "operator/ipam/request.h"
@@ -197,7 +198,7 @@ void reconcile_synced(struct reconcile *r, usec_t now, usec_t wall)
 
 void reconcile_set_settings_error(struct reconcile *r, const char *text)
 {
-	if (strcmp(text ? text : "", r->settings_error ? r->settings_error : "") == 0)
+	if (str_eq(text, r->settings_error))
 		return;
 	free(r->settings_error);
 	r->settings_error = text ? xstrdup(text) : NULL;

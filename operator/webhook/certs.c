@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "metallb/json.h"
+#include "metallb/strs.h"
 #include "metallb/x509.h"
 #include "metallb/xalloc.h"
 
@@ -55,15 +56,10 @@ void certs_fini(struct certs *c)
 	*c = (struct certs){0};
 }
 
-static bool text_equal(const char *a, const char *b)
-{
-	return strcmp(a ? a : "", b ? b : "") == 0;
-}
-
 bool certs_equal(const struct certs *a, const struct certs *b)
 {
-	return text_equal(a->ca_crt, b->ca_crt) && a->ca_key_exposed == b->ca_key_exposed &&
-	       text_equal(a->tls_crt, b->tls_crt) && text_equal(a->tls_key, b->tls_key);
+	return str_eq(a->ca_crt, b->ca_crt) && a->ca_key_exposed == b->ca_key_exposed &&
+	       str_eq(a->tls_crt, b->tls_crt) && str_eq(a->tls_key, b->tls_key);
 }
 
 /* ---- parsing ---- */

@@ -2,6 +2,7 @@
 /*
  * Converts a BGPPeer to a session configuration and validates and compares the results. No I/O.
  */
+#include "metallb/strs.h"
 #include "speaker/bgp/router.h"
 
 #define CONNECT_DEFAULT_S 30
@@ -138,11 +139,6 @@ bool bgp_peer_config_check(const struct bgp_peer_config *c, struct err *err)
 	if (c->restart_s > BGP_RESTART_MAX)
 		return err_set(err, "graceful restart time exceeds %d s", BGP_RESTART_MAX);
 	return true;
-}
-
-static bool str_eq(const char *a, const char *b)
-{
-	return strcmp(a ? a : "", b ? b : "") == 0;
 }
 
 bool bgp_peer_config_same_session(const struct bgp_peer_config *a, const struct bgp_peer_config *b)

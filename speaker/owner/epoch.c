@@ -7,6 +7,7 @@
  * weight of its evidence that the clients are on its side, so that the node that has served them
  * keeps the VIP afterward. docs/design/failover.md has the resulting order.
  */
+#include "metallb/strs.h"
 #include "speaker/net/timers.h"
 #include "speaker/owner/update.h"
 
@@ -35,7 +36,7 @@ static void epoch_add(struct vip *v, int weight)
 void epoch_take(const struct owner_update *u)
 {
 	struct vip *v = u->v;
-	bool was_owner = same(v->owner, u->in->self);
+	bool was_owner = str_eq(v->owner, u->in->self);
 
 	v->provisional = false;
 	if (was_owner && !u->peer)
@@ -46,7 +47,7 @@ void epoch_take(const struct owner_update *u)
 	}
 	/* An owner that has given the VIP up may have a successor whose claim is still on its way.
 	 */
-	if (same(u->choice.node, u->in->self) && v->owner &&
+	if (str_eq(u->choice.node, u->in->self) && v->owner &&
 	    fitness_of(u, v->owner).presence == PRESENCE_ACTIVE)
 		return;
 	epoch_add(v, takeover_weights[u->in->quorum]);

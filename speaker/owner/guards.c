@@ -5,6 +5,7 @@
  */
 #include <sys/param.h>
 
+#include "metallb/strs.h"
 #include "speaker/net/timers.h"
 #include "speaker/owner/update.h"
 
@@ -18,7 +19,7 @@
 static usec_t preemption_time(const struct owner_update *u, const char *node)
 {
 	if (!is_claiming(u->v->state) || u->now >= u->v->preemption_until ||
-	    same(node, u->in->self))
+	    str_eq(node, u->in->self))
 		return USEC_NEVER;
 	struct fitness own = fitness_of(u, u->in->self), other = fitness_of(u, node);
 	usec_t due = MAX(own.since, other.since) + START_WAIT;
@@ -59,7 +60,7 @@ struct choice vip_choose(const struct owner_update *u, usec_t *changes_at)
 		return (struct choice){first, MOVE_NO_HEARTBEATS};
 	if (!fresh.node)
 		return kept;
-	if (same(first, u->in->self) && vip_is_silent(u, v->owner))
+	if (str_eq(first, u->in->self) && vip_is_silent(u, v->owner))
 		return (struct choice){fresh.node, MOVE_NO_HEARTBEATS};
 	if (u->in->reelect || (v->state == VIP_RELEASING && v->reason == MOVE_REQUESTED))
 		return (struct choice){fresh.node, MOVE_REQUESTED};
@@ -93,7 +94,7 @@ bool vip_should_probe_owner(const struct owner_update *u)
 		struct fitness f = fitness_of(u, node);
 
 		if (f.presence == PRESENCE_ACTIVE && !f.impairment && f.in_subnet)
-			return same(node, u->in->self) && elect(e, node).reason == MOVE_NONE;
+			return str_eq(node, u->in->self) && elect(e, node).reason == MOVE_NONE;
 	}
 	return false;
 }
@@ -128,7 +129,7 @@ static usec_t start_time(const struct owner_update *u)
 
 	if (u->v->owner)
 		return 0;
-	if (same(u->choice.node, u->in->self) && listened > u->in->first_announcement)
+	if (str_eq(u->choice.node, u->in->self) && listened > u->in->first_announcement)
 		return listened;
 	return u->in->first_announcement;
 }
@@ -148,8 +149,8 @@ static int count_better_candidates(const struct owner_update *u)
 		const char *node = e->candidates[i].node;
 		struct fitness f = fitness_of(u, node);
 
-		past_self |= same(node, u->in->self);
-		if (f.presence != PRESENCE_ACTIVE || same(node, u->choice.node))
+		past_self |= str_eq(node, u->in->self);
+		if (f.presence != PRESENCE_ACTIVE || str_eq(node, u->choice.node))
 			continue;
 		if (f.impairment < own || (f.impairment == own && !past_self))
 			n++;
@@ -199,7 +200,7 @@ static struct vip_guards guard_from(const struct owner_update *u, usec_t begin,
 
 static bool is_proxying_for_choice(const struct owner_update *u)
 {
-	return u->v->state == VIP_PROXY && same(u->choice.node, u->v->elected);
+	return u->v->state == VIP_PROXY && str_eq(u->choice.node, u->v->elected);
 }
 
 /* A proxy upholds the last owner. Any other claim has lost to a proxy's, and will be withdrawn. */
@@ -213,7 +214,7 @@ static bool is_peer_proxying(const struct vip *v)
 
 bool vip_awaits_claim(const struct owner_update *u)
 {
-	if (!u->choice.node || same(u->choice.node, u->in->self) || u->now < start_time(u))
+	if (!u->choice.node || str_eq(u->choice.node, u->in->self) || u->now < start_time(u))
 		return false;
 	bool peer_proxies = is_peer_proxying(u->v);
 
@@ -235,7 +236,7 @@ static struct vip_guards unclaimed_guards(const struct owner_update *u)
 
 	if (u->now < start)
 		return (struct vip_guards){common | GUARD_STARTING, start};
-	if (same(u->choice.node, u->in->self))
+	if (str_eq(u->choice.node, u->in->self))
 		return (struct vip_guards){common, USEC_NEVER};
 	enum presence presence = fitness_of(u, u->choice.node).presence;
 	struct vip_guards guards = guard_from(u, overdue_time(u), GUARD_OVERDUE);
@@ -252,7 +253,7 @@ static struct vip_guards situation_guards(const struct owner_update *u,
 					  enum vip_situation situation)
 {
 	struct vip_guards none = {0, USEC_NEVER};
-	bool chosen = same(u->choice.node, u->in->self);
+	bool chosen = str_eq(u->choice.node, u->in->self);
 
 	if (!u->choice.node)
 		return (struct vip_guards){GUARD_NO_CANDIDATE, USEC_NEVER};
@@ -264,7 +265,7 @@ static struct vip_guards situation_guards(const struct owner_update *u,
 			return guard_from(u, move_time(u), GUARD_MAY_MOVE);
 		return none;
 	case SITUATION_PEER_RELEASING:
-		if (same(u->peer->subject, u->in->self) &&
+		if (str_eq(u->peer->subject, u->in->self) &&
 		    fitness_of(u, u->in->self).presence == PRESENCE_ACTIVE)
 			return (struct vip_guards){GUARD_SUCCESSOR, USEC_NEVER};
 		return none;
@@ -284,7 +285,7 @@ struct vip_guards vip_guards_of(const struct owner_update *u, enum vip_situation
 	struct vip_guards guards = situation_guards(u, situation);
 	const struct vip *v = u->v;
 
-	guards.bits |= guard_if(same(u->choice.node, u->in->self), GUARD_CHOSEN) |
+	guards.bits |= guard_if(str_eq(u->choice.node, u->in->self), GUARD_CHOSEN) |
 		       guard_if(!u->in->stale, GUARD_CURRENT) |
 		       guard_if(v->reach == REACH_SILENT, GUARD_OWNER_OFF_NETWORK) |
 		       guard_if(u->in->yield_on_conflict, GUARD_YIELDS) |

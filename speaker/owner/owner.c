@@ -2,13 +2,14 @@
 #include "speaker/owner/owner.h"
 
 #include "metallb/hash.h"
+#include "metallb/strs.h"
 #include "metallb/xalloc.h"
 #include "speaker/net/timers.h"
 #include "speaker/owner/update.h"
 
 static void name_set(char **name, const char *value)
 {
-	if (same(*name, value))
+	if (*name && value && str_eq(*name, value))
 		return;
 	free(*name);
 	*name = value ? xstrdup(value) : NULL;
@@ -27,7 +28,7 @@ static void owner_set(const struct owner_update *u, const char *owner)
 {
 	struct vip *v = u->v;
 
-	if (same(v->owner, owner))
+	if (owner && str_eq(v->owner, owner))
 		return;
 	if (v->owner) {
 		v->backoff_until = u->now + (MOVE_BACKOFF << v->moves);
@@ -77,7 +78,7 @@ bool vip_set_claim(struct vip *v, const char *node, struct rd value)
 
 	claim.epoch = rd_u64(&value);
 	for (struct vip_claim *c = v->claims; v->n_claims && c < v->claims + v->n_claims; c++) {
-		if (!same(c->node, node))
+		if (!str_eq(c->node, node))
 			continue;
 		was_owner = c->state == VIP_OWNER;
 		free(c->node);
@@ -135,9 +136,9 @@ static bool is_stale_proxy(const struct vip *v, const char *self, const struct v
 	if (c->state != VIP_PROXY)
 		return false;
 	for (size_t i = 0; i < v->n_claims; i++)
-		if (same(v->claims[i].node, c->subject) && is_claiming(v->claims[i].state))
+		if (str_eq(v->claims[i].node, c->subject) && is_claiming(v->claims[i].state))
 			return true;
-	return same(self, c->subject) && is_claiming(v->state);
+	return str_eq(self, c->subject) && is_claiming(v->state);
 }
 
 /* Until it is relieved, a proxy upholds the epoch of the restarting owner against other nodes. */
@@ -212,7 +213,7 @@ static enum vip_situation situation_of(const struct owner_update *u)
 static void take(const struct owner_update *u)
 {
 	struct vip *v = u->v;
-	bool was_owner = same(v->owner, u->in->self);
+	bool was_owner = str_eq(v->owner, u->in->self);
 
 	epoch_take(u);
 	if (was_owner && !u->peer)
@@ -259,9 +260,9 @@ static void hash_elect(const struct owner_update *u)
 		if (!v->owner)
 			reason = MOVE_UNOWNED;
 		else
-			reason = same(winner, v->owner) ? MOVE_NONE : MOVE_HASH;
+			reason = winner && str_eq(winner, v->owner) ? MOVE_NONE : MOVE_HASH;
 	}
-	if (same(winner, u->in->self)) {
+	if (str_eq(winner, u->in->self)) {
 		if (!is_claiming(v->state))
 			take(u);
 		enter_elected(u, reason);
@@ -294,7 +295,7 @@ static void claim_wait_update(const struct owner_update *u, enum vip_situation s
 		v->unclaimed_since = 0;
 		return;
 	}
-	bool begins = !v->unclaimed_since || !same(u->choice.node, v->elected);
+	bool begins = !v->unclaimed_since || !v->elected || !str_eq(u->choice.node, v->elected);
 
 	if (begins || (u->now >= v->unclaimed_since + CLAIM_WAIT && is_busy(u, u->choice.node)))
 		v->unclaimed_since = u->now;

@@ -18,12 +18,6 @@ struct owner_update {
 	struct choice choice;
 };
 
-/* Reports whether two node names are equal. NULL equals nothing. */
-static inline bool same(const char *a, const char *b)
-{
-	return a && b && strcmp(a, b) == 0;
-}
-
 /* Reports whether a node in this state has the VIP or is about to get it. */
 static inline bool is_claiming(enum vip_state state)
 {

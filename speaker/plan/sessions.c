@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "metallb/config_errors.h"
+#include "metallb/strs.h"
 #include "metallb/xalloc.h"
 #include "speaker/plan/local_peer.h"
 #include "speaker/plan/weights.h"
@@ -237,7 +238,7 @@ static void names_compare(struct sessions *s)
 		buf_printf(&names, "%s\n", s->peers[i]->name);
 	char *text = buf_steal(&names);
 
-	if (strcmp(text, s->names ? s->names : "") != 0)
+	if (!str_eq(text, s->names))
 		s->ctx->changes |= PLAN_STATUSES;
 	free(s->names);
 	s->names = text;

@@ -3,6 +3,7 @@
 
 #include <sys/param.h>
 
+#include "metallb/strs.h"
 #include "metallb/xalloc.h"
 #include "speaker/health/report.h"
 #include "speaker/layer2/conflict.h"
@@ -512,7 +513,7 @@ void vips_elect(struct vips *vips, const struct service_vip *v, const struct vip
 	enum vip_link link_state = link_of(v, health_self(vips->ctx->health), &link);
 
 	if (interface_faults_update(vips, &c, link_state, link) || e->vip.state != from ||
-	    strcmp(elected, e->vip.elected ? e->vip.elected : "") != 0)
+	    !str_eq(elected, e->vip.elected))
 		for (size_t i = 1; i < e->n_services; i++)
 			kube_queue_add(vips->ctx->services, e->services[i]);
 	if (e->vip.deadline != USEC_NEVER)

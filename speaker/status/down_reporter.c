@@ -3,6 +3,7 @@
 
 #include "metallb/down_report.h"
 #include "metallb/json.h"
+#include "metallb/strs.h"
 #include "metallb/xalloc.h"
 #include "speaker/net/timers.h"
 
@@ -136,7 +137,7 @@ static void next(void *user, const char *key, usec_t now, struct write_request *
 	const char *published =
 		state ? labels_get(&state->meta.annotations, DOWN_REPORT_ANNOTATION) : NULL;
 
-	if (!state || strcmp(published ? published : "", r->report) == 0)
+	if (!state || str_eq(published, r->report))
 		return;
 	/* Votes arrive and disappear without a change of any node's state, so poll them. */
 	if (*r->report && (now < r->publish_at || has_too_many_silent_peers(r->health))) {

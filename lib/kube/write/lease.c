@@ -16,6 +16,7 @@
 #include "metallb/kube_informer.h"
 #include "metallb/log.h"
 #include "metallb/loop.h"
+#include "metallb/strs.h"
 #include "metallb/xalloc.h"
 
 struct kube_lease {
@@ -37,7 +38,7 @@ static void flush(struct kube_lease *l);
 
 static void log_error_once(struct kube_lease *l, const char *error)
 {
-	if (strcmp(error, l->last_error ? l->last_error : "") == 0)
+	if (str_eq(error, l->last_error))
 		return;
 	if (error[0])
 		log_warn("kube: lease request failed", "lease", l->spec.name, "error", error, NULL);
