@@ -49,9 +49,9 @@ static void next_request(void *user, const char *key, usec_t now, struct write_r
 	json_object *meta = json_new("{'annotations':{}}");
 
 	if (io->step == STEP_CLEAR && pod)
-		kube_set_owner(meta, "Pod", pod->obj.meta.name, pod->obj.meta.uid);
+		kube_set_owner(meta, &kube_pods, pod->obj.meta.name, pod->obj.meta.uid);
 	if (io->step == STEP_WRITE && node)
-		kube_set_owner(meta, "Node", node->obj.meta.name, node->obj.meta.uid);
+		kube_set_owner(meta, &kube_nodes, node->obj.meta.name, node->obj.meta.uid);
 	if (io->step != STEP_READ)
 		json_set(meta, "{'annotations':{%s:%s}}", NOTE_ANNOTATION,
 			 io->step == STEP_WRITE ? io->note : NULL);

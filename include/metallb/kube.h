@@ -60,8 +60,8 @@ char *kube_key(const char *ns, const char *name);
 /* Splits a key in place. *ns is "" if the key has no namespace. */
 void kube_key_split(char *key, const char **ns, const char **name);
 
-/* Sets the ownerReferences in `metadata` to one object of the core API group. */
-void kube_set_owner(struct json_object *metadata, const char *kind, const char *name,
-		    const char *uid);
+/* Sets the ownerReferences in `metadata` to one object. */
+void kube_set_owner(struct json_object *metadata, const struct kube_resource *resource,
+		    const char *name, const char *uid);
 
 #endif

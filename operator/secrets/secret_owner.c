@@ -33,10 +33,7 @@ void secret_owner_add(struct secret_owner *o, struct buf *body)
 		return;
 	json_object *secret = json_tokener_parse(buf_str(body));
 
-	json_set(kube_json_get(secret, "metadata"),
-		 "{'ownerReferences':[{'apiVersion':'rbac.authorization.k8s.io/v1', "
-		 "'kind':'ClusterRole', 'name':%s, 'uid':%s}]}",
-		 o->name, o->uid);
+	kube_set_owner(kube_json_get(secret, "metadata"), &kube_clusterroles, o->name, o->uid);
 	explicit_bzero(body->data, body->len);
 	buf_clear(body);
 	json_write(body, "%p", secret);

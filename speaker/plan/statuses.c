@@ -273,7 +273,7 @@ static void create(const struct statuses *st, const struct desired_status *want,
 
 	if (strcmp(label, want->node) != 0)
 		json_set(meta, "{'annotations':{%s:%s}}", CACHE_LABEL_NODE, want->node);
-	kube_set_owner(meta, "Pod", pod->obj.meta.name, pod->obj.meta.uid);
+	kube_set_owner(meta, &kube_pods, pod->obj.meta.name, pod->obj.meta.uid);
 	step->verb = WRITER_CREATE;
 	json_write(&step->body,
 		   "{'apiVersion':'metallb.io/v1beta1', 'kind':%s, 'metadata':%p, 'status':%p}",

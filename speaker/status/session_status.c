@@ -310,7 +310,7 @@ static void write_status(const struct session_status *s, const char *key,
 		return;
 	json_object *meta = json_new("{}");
 
-	kube_set_owner(meta, owner->kind == API_NODE ? "Node" : "Pod", owner->meta.name,
+	kube_set_owner(meta, owner->kind == API_NODE ? &kube_nodes : &kube_pods, owner->meta.name,
 		       owner->meta.uid);
 	if (!found) {
 		create(s, key, meta, &want, step);

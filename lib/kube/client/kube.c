@@ -129,9 +129,13 @@ void kube_key_split(char *key, const char **ns, const char **name)
 		*slash = '\0';
 }
 
-void kube_set_owner(json_object *metadata, const char *kind, const char *name, const char *uid)
+void kube_set_owner(json_object *metadata, const struct kube_resource *resource, const char *name,
+		    const char *uid)
 {
+	_cleanup_free_ char *version = xasprintf("%s%s%s", resource->group,
+						 *resource->group ? "/" : "", resource->version);
+
 	json_set(metadata,
-		 "{'ownerReferences':[{'apiVersion':'v1', 'kind':%s, 'name':%s, 'uid':%s}]}", kind,
-		 name, uid);
+		 "{'ownerReferences':[{'apiVersion':%s, 'kind':%s, 'name':%s, 'uid':%s}]}", version,
+		 resource->kind, name, uid);
 }

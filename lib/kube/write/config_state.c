@@ -110,7 +110,7 @@ static void create(const struct config_state *s, struct write_request *request)
 			 s->spec.name, s->spec.component, CONFIG_STATE_NODE, node);
 
 	if (s->pod_uid[0])
-		kube_set_owner(meta, "Pod", s->spec.pod_name, s->pod_uid);
+		kube_set_owner(meta, &kube_pods, s->spec.pod_name, s->pod_uid);
 	request->verb = WRITER_APPLY;
 	request->manager = s->spec.field_manager;
 	request->force = true;

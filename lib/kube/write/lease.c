@@ -72,10 +72,8 @@ static void on_owner(void *user, const struct kube_result *r)
 		on_response(l, r);
 		return;
 	}
-	json_set(kube_json_get(l->new_lease, "metadata"),
-		 "{'ownerReferences':[{'apiVersion':'rbac.authorization.k8s.io/v1', "
-		 "'kind':'ClusterRole', 'name':%s, 'uid':%s}]}",
-		 l->spec.owner, kube_meta_str(r->body, "uid"));
+	kube_set_owner(kube_json_get(l->new_lease, "metadata"), &kube_clusterroles, l->spec.owner,
+		       kube_meta_str(r->body, "uid"));
 	l->call = kube_client_create(l->client, &ref, json_object_to_json_string(l->new_lease),
 				     on_response, l);
 }
