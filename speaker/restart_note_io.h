@@ -31,7 +31,8 @@ restart_note_io_free(struct restart_note_io *io); /* Accepts and returns NULL. *
 void restart_note_io_read(struct restart_note_io *io);
 /* Deletes the previous speaker's note once this speaker is Ready. Later calls do nothing. */
 void restart_note_io_ready(struct restart_note_io *io);
-/* Writes the note (copied). Does nothing if it is empty or restart_note_io_read() was never called.
+/*
+ * Writes the note (copied). Does nothing if it is empty or restart_note_io_read() was never called.
  */
 void restart_note_io_write(struct restart_note_io *io, const char *note);
 /* Reports whether the API request from restart_note_io_write() is still pending. */

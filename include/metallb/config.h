@@ -352,8 +352,10 @@ bool config_is_from_invalid_pool(const struct config *cfg, const struct ip *ip,
 /* Returns a range that overlaps `r` in any pool other than `except`, or NULL. */
 const struct config_span *config_find_overlap(const struct config *cfg, const struct ip_range *r,
 					      const char *except);
-/* Reports whether a VIP can be in the range. During an overlap, any IP can; see
- * config_pool_of_vip(). */
+/*
+ * Reports whether a VIP can be in the range. During an overlap, any IP can; see
+ * config_pool_of_vip().
+ */
 bool config_may_have_vip(const struct config *cfg, const struct ip_range *r);
 /* Reports whether `ip` is an IPv4 address that ends in .0 or .255. */
 bool config_ip_is_buggy(const struct ip *ip);

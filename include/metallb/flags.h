@@ -31,8 +31,10 @@ struct flag {
 struct flags {
 	const struct flag *items;
 	size_t n;
-	/* Parses FLAG_CUSTOM and FLAG_CUSTOM_BOOL values; NULL if unused. Errors must name the
-	 * flag. */
+	/*
+	 * Parses FLAG_CUSTOM and FLAG_CUSTOM_BOOL values; NULL if unused. Errors must name the
+	 * flag.
+	 */
 	bool (*set)(void *out, const struct flag *f, const char *value, struct err *err);
 	/*
 	 * Handles an unknown flag. Returns true to skip the flag and its apparent value. If NULL,

@@ -68,10 +68,13 @@ struct http_request {
 	usec_t total_timeout; /* 0 = none */
 	bool urgent;          /* bypasses the queue (Lease renewals) */
 	bool low_priority;    /* yields to other requests; for Events */
-	/* Use HTTP/1.1. With libcurl 7.88, large replies that share an HTTP/2 connection sometimes
-	 * never complete. */
+	/*
+	 * Use HTTP/1.1. With libcurl 7.88, large replies that share an HTTP/2 connection sometimes
+	 * never complete.
+	 */
 	bool large_reply;
-	/* Batch socket reads under high load (see lib/kube/client/read_batch.h). Requires on_data.
+	/*
+	 * Batch socket reads under high load (see lib/kube/client/read_batch.h). Requires on_data.
 	 */
 	bool batch_reads;
 	/*

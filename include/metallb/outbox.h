@@ -71,9 +71,8 @@ void outbox_event(struct outbox *box, enum api_kind kind, const char *object, bo
 usec_t outbox_repeat_interval(const char *object);
 /* Annotations of Events, which programs read instead of the message. */
 #define EVENT_CAUSE "metallb.io/cause" /* why a VIP moved */
-#define EVENT_PREVIOUS_NODE                                                                        \
-	"metallb.io/previous-node" /* on every nodeAssigned Event of layer 2                       \
-				    */
+/* On every nodeAssigned Event of layer 2. */
+#define EVENT_PREVIOUS_NODE "metallb.io/previous-node"
 /* Sets those annotations on the Event that was queued last. The strings are copied. */
 void outbox_annotate(struct outbox *box, const char *cause, const char *previous_node);
 /* Queues a metric update. The label is copied. */

@@ -32,7 +32,8 @@ struct route_attrs {
 	const struct community_value *communities; /* sorted, unique; borrowed */
 	size_t n_communities;
 	uint32_t local_pref; /* LOCAL_PREF for iBGP peers; 0: the session's default */
-	/* Link bandwidth in bytes per second, which the speaker derives from pod counts; 0: none.
+	/*
+	 * Link bandwidth in bytes per second, which the speaker derives from pod counts; 0: none.
 	 */
 	uint32_t bandwidth;
 	uint8_t as_path_prepend; /* additional copies of the local ASN for eBGP peers */

@@ -8,7 +8,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Returns the length in bytes of the first character of `s` (n > 0 bytes), or 0 if it is invalid.
+/*
+ * Returns the length in bytes of the first character of `s` (n > 0 bytes), or 0 if it is invalid.
  */
 size_t utf8_len(const uint8_t *s, size_t n);
 

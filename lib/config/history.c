@@ -90,7 +90,8 @@ bool history_fall_back(struct build *b)
 
 		if (!needs_replacement(b, &f))
 			continue;
-		/* The errors of later steps may only follow from these, so they wait for a round.
+		/*
+		 * The errors of later steps may only follow from these, so they wait for a round.
 		 */
 		if (kind != API_KIND_COUNT && kind != f.obj->kind)
 			break;

@@ -153,8 +153,10 @@ static bool check_pool(struct build *b, struct conflict_cache *cache, struct poo
 
 		if (!other)
 			continue;
-		/* An edit of the pool has brought the two together, so it keeps its earlier
-		 * advertisement. */
+		/*
+		 * An edit of the pool has brought the two together, so it keeps its earlier
+		 * advertisement.
+		 */
 		if (rounds_is_retained(b->rounds, &adv->in->obj)) {
 			detach(p, had_advertisement(b, p, adv) ? other : adv);
 			return false;

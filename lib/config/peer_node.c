@@ -98,7 +98,8 @@ static bool parse_value(struct config_peer *p, enum peer_value v, const char *te
 	return ip_parse(text, ip) && !ip_is_unspecified(ip) && !ip_is_multicast(ip);
 }
 
-/* Returns the length of the start of `text` that is safe to quote: an annotation can be any text.
+/*
+ * Returns the length of the start of `text` that is safe to quote: an annotation can be any text.
  */
 static int quotable_length(const char *text)
 {

@@ -88,7 +88,8 @@ void report_finish(struct rounds *rounds)
 	for (size_t i = 0; i < rounds->n_findings; i++) {
 		const struct config_finding *f = &rounds->findings[i];
 
-		/* A user can correct only the stored version, which an earlier round has reported.
+		/*
+		 * A user can correct only the stored version, which an earlier round has reported.
 		 */
 		if (i >= rounds->n_final && rounds_is_retained(rounds, f->obj))
 			continue;

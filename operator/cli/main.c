@@ -85,7 +85,8 @@ static int run(const struct cli_options *opt, const struct cli_command *command)
 						      : command->run(opt);
 }
 
-/* Stores the flags in `opt`, and leaves optind at the command. Returns false for an unknown flag.
+/*
+ * Stores the flags in `opt`, and leaves optind at the command. Returns false for an unknown flag.
  */
 static bool parse_flags(struct cli_options *opt, int argc, char **argv)
 {

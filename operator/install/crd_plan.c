@@ -126,7 +126,8 @@ static bool is_stored(struct json_object *live, const char *version)
 	return false;
 }
 
-/* Returns the desired versions, plus the fields, values and stored versions that only `live` has.
+/*
+ * Returns the desired versions, plus the fields, values and stored versions that only `live` has.
  */
 static struct json_object *merge_versions(struct json_object *live,
 					  struct json_object *desired_json)

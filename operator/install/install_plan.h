@@ -70,8 +70,8 @@ struct install_plan {
 	size_t n_monitors_checked; /* number of `monitor_objects` entries processed */
 	usec_t withdraw_at;        /* when speaker removal began, or 0 */
 	usec_t poll_at;            /* when to poll again for remaining announcements */
-	size_t n_kinds_withdrawn;  /* number of Service status kinds (L2, BGP) with no objects left
-				    */
+	/* number of Service status kinds (L2, BGP) with no objects left */
+	size_t n_kinds_withdrawn;
 };
 
 void install_plan_fini(struct install_plan *p);

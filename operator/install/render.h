@@ -113,7 +113,8 @@ bool render_restore_patch(const struct metallb *m, const struct render_deploymen
 void render_image_patch(struct json_object *live, const char *container, const char *image,
 			struct buf *out);
 
-/* Parses a file of operator/install/manifests. The caller owns the result; NULL if there is none.
+/*
+ * Parses a file of operator/install/manifests. The caller owns the result; NULL if there is none.
  */
 struct json_object *render_manifest(const char *file);
 
@@ -134,8 +135,10 @@ enum render_drift {
 };
 /* Compares the desired object with the live one, which may be NULL. */
 enum render_drift render_compare(const struct render_object *desired, struct json_object *live);
-/* Appends a JSON patch that replaces the DaemonSet's entire pod spec, to revert
- * DRIFT_EXTRA_ENTRIES. */
+/*
+ * Appends a JSON patch that replaces the DaemonSet's entire pod spec, to revert
+ * DRIFT_EXTRA_ENTRIES.
+ */
 void render_replace(const struct render_object *desired, struct json_object *live, struct buf *out);
 /* Reports whether the RENDER_UNMANAGED annotation is "true". */
 bool render_is_unmanaged(struct json_object *live);

@@ -47,7 +47,8 @@ void down_node_pod_changed(struct down_node *node, const struct pod *before,
 /* Handles a change of the node's Lease. `lease` is NULL after its deletion. */
 void down_node_lease_changed(struct down_node *node, struct json_object *lease);
 
-/* Reports whether the node has neither a majority nor a marked pod. Remove it from r->nodes then.
+/*
+ * Reports whether the node has neither a majority nor a marked pod. Remove it from r->nodes then.
  */
 bool down_node_has_recovered(const struct down_node *node);
 

@@ -92,9 +92,9 @@ struct assigner_result {
 	struct assigner_condition condition;
 	struct assigner_event events[ASSIGNER_EVENTS_MAX];
 	size_t n_events;
-	usec_t expires; /* when to reconcile again although nothing changed (wall clock); 0 = never
-			 */
-	bool failed;    /* The Service's request was not satisfied. */
+	/* when to reconcile again although nothing changed (wall clock); 0 = never */
+	usec_t expires;
+	bool failed; /* The Service's request was not satisfied. */
 };
 
 /*

@@ -34,7 +34,8 @@ bool config_loader_build(struct config_loader *loader, const struct cache *cache
 	struct objects in;
 
 	cache_config_objects(cache, a, &in);
-	/* The cache also holds Nodes and BGPPeers, which IP allocation neither needs nor waits for.
+	/*
+	 * The cache also holds Nodes and BGPPeers, which IP allocation neither needs nor waits for.
 	 */
 	in.n_nodes = in.n_peers = 0;
 	config_build(&in, &opt, &config, &report);

@@ -68,7 +68,8 @@ struct outbox reconcile_take_outbox(struct reconcile *r);
 struct reconcile_metrics {
 	uint64_t updates, errors; /* processed and failed updates */
 	bool loaded;              /* A configuration has been loaded. */
-	/* The rejected objects in the form of status.errors, or NULL. Valid until the next input.
+	/*
+	 * The rejected objects in the form of status.errors, or NULL. Valid until the next input.
 	 */
 	struct json_object *config_errors;
 };

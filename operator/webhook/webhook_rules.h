@@ -24,7 +24,8 @@ struct webhook_rule {
 	const char *path;
 	enum api_kind kind;
 	const char *version, *plural;
-	/* DELETE instead of CREATE and UPDATE. Such a webhook fails open and has a short timeout.
+	/*
+	 * DELETE instead of CREATE and UPDATE. Such a webhook fails open and has a short timeout.
 	 */
 	bool is_delete;
 };

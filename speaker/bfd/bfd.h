@@ -90,8 +90,10 @@ struct bfd;
 struct ev_loop;
 struct links;
 
-/* Creates an engine without sessions. `on_event` is called when a session enters or leaves Up.
- * `links` must outlive the engine. */
+/*
+ * Creates an engine without sessions. `on_event` is called when a session enters or leaves Up.
+ * `links` must outlive the engine.
+ */
 struct bfd *bfd_new(struct ev_loop *loop, const struct links *links, bfd_event_fn *on_event,
 		    void *user);
 /* Sends AdminDown to the peers and frees the engine. Accepts and returns NULL. */

@@ -74,7 +74,8 @@ void bfd_io_flush(struct bfd *b);
 unsigned bfd_rpf_ifindex(const struct bfd_path *path);
 
 /* ---- neighbor.c ---- */
-/* Looks up a MAC address in the kernel's neighbor table. Only the first lookup of a peer can block.
+/*
+ * Looks up a MAC address in the kernel's neighbor table. Only the first lookup of a peer can block.
  */
 int bfd_neighbor(struct bfd *b, const struct ip *ip, unsigned ifindex, uint8_t mac[6]);
 /* Forgets all MAC addresses and stops watching the neighbor table. */

@@ -68,11 +68,12 @@ struct bgp_peer_config {
 	bool graceful_restart;
 	uint16_t restart_s;          /* RFC 4724 restart time, at most 4095 */
 	uint32_t default_local_pref; /* LOCAL_PREF for iBGP routes that do not set their own */
-	/* Omit the N bit (RFC 8538), so that the peer drops the routes when its hold timer expires.
+	/*
+	 * Omit the N bit (RFC 8538), so that the peer drops the routes when its hold timer expires.
 	 */
 	bool no_graceful_notification;
-	bool per_node; /* The addresses or ASNs come from the node, which can move to another rack.
-			*/
+	/* The addresses or ASNs come from the node, which can move to another rack. */
+	bool per_node;
 	/* Why a per-node value is unknown. Such a peer never connects, and reports this error. */
 	const char *unresolved;
 	size_t age_rank; /* Of peers with the same session, the one with the lowest rank runs. */

@@ -109,8 +109,10 @@ void bgp_discoveries_update(struct bgp *b);
 void bgp_discoveries_free(struct bgp *b);
 
 /* ---- sockopt.c: an int result is 0 or -errno ---- */
-/* Sets TCP_NODELAY, the send hold time, the DSCP and both TTL limits. `family` is AF_INET or
- * AF_INET6. */
+/*
+ * Sets TCP_NODELAY, the send hold time, the DSCP and both TTL limits. `family` is AF_INET or
+ * AF_INET6.
+ */
 int bgp_sockopt_set(int fd, const struct bgp_peer_config *cfg, int family);
 /* Prepares a listener for TTL security: handshakes use TTL 255, and each SYN is saved. */
 int bgp_sockopt_set_listener(int fd, int family);

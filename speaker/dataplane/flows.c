@@ -491,7 +491,8 @@ static void add_flood(struct nft *n, const struct dataplane_view *v)
 	nft_rule_end_with(n, NF_DROP, NULL);
 }
 
-/* Adds rules that return from "too-big" unless the error is about a TCP reply from a Service port.
+/*
+ * Adds rules that return from "too-big" unless the error is about a TCP reply from a Service port.
  */
 static void add_too_big_returns(struct nft *n)
 {

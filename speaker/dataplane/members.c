@@ -51,7 +51,8 @@ static bool is_isolated(const struct health *h)
 /* Decides whether new connections avoid the endpoints on a peer. */
 static bool is_bypassed(const struct health_node *peer)
 {
-	/* After a quick reboot, the node's old endpoints are still ready although no pod runs yet.
+	/*
+	 * After a quick reboot, the node's old endpoints are still ready although no pod runs yet.
 	 */
 	if (peer->returning &&
 	    (peer->state == NODE_STARTING || peer->status.faults & FAULT_NOT_VERIFIED))

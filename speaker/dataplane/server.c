@@ -138,7 +138,8 @@ static void poll_kernel(struct server *s, bool test_flows, usec_t now)
 	routing_repair(&s->routing);
 }
 
-/* The test is slow if the kernel tries to load modules, so it runs once, and only after an error.
+/*
+ * The test is slow if the kernel tries to load modules, so it runs once, and only after an error.
  */
 static void find_missing_expressions(struct server *s)
 {

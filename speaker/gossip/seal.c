@@ -55,8 +55,10 @@ bool gsp_keyring_rotate(struct gsp_keyring *ring, const struct gsp_keyring *file
 
 bool gsp_derive_key(const void *secret, size_t len, struct gsp_key *key)
 {
-	/* SHA-256 of empty input. MetalLB appends this hash to the secret and keeps the first 32
-	 * bytes. */
+	/*
+	 * SHA-256 of empty input. MetalLB appends this hash to the secret and keeps the first 32
+	 * bytes.
+	 */
 	static const uint8_t tail[GSP_KEY_MAX] = {
 		0xe3, 0xb0, 0xc4, 0x42, 0x98, 0xfc, 0x1c, 0x14, 0x9a, 0xfb, 0xf4,
 		0xc8, 0x99, 0x6f, 0xb9, 0x24, 0x27, 0xae, 0x41, 0xe4, 0x64, 0x9b,

@@ -406,7 +406,8 @@ static unsigned observation_if(bool holds, enum check_observation observation)
 	return holds ? observation : 0;
 }
 
-/* Returns the observations of this round. The evaluation still holds those of the previous round.
+/*
+ * Returns the observations of this round. The evaluation still holds those of the previous round.
  */
 static unsigned observations_of(const struct checks *c, size_t family, enum check_kind kind,
 				const struct observation *o)

@@ -181,7 +181,8 @@ void health_link_returned(struct health *h, usec_t now);
 void health_set_status(struct health *h, struct node_status status, usec_t now);
 /* Sets whether this node's own link explains its peers' absence, which is then not their pause. */
 void health_set_link_failed(struct health *h, bool failed);
-/* Sets whether this node has a backlog of elections. Each message reports it; none is sent for it.
+/*
+ * Sets whether this node has a backlog of elections. Each message reports it; none is sent for it.
  */
 void health_set_busy(struct health *h, bool busy);
 /*

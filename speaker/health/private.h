@@ -75,11 +75,13 @@ struct peer {
 	struct deadline timer;
 	uint64_t ring_position;
 	usec_t watched_since, gossip_since;
-	/* The association of the peer's last ready speaker, or 0 if that has announced a restart.
+	/*
+	 * The association of the peer's last ready speaker, or 0 if that has announced a restart.
 	 */
 	uint64_t ready_association;
 	usec_t unanswered_since; /* the first request since the peer's last heartbeat, or 0 */
-	/* If the peer is Down and may be paused: its last association, and the time of its last
+	/*
+	 * If the peer is Down and may be paused: its last association, and the time of its last
 	 * reply.
 	 */
 	uint64_t paused_association;

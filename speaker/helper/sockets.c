@@ -135,7 +135,8 @@ static int listener_open(const struct socket_spec *s)
 	return fd;
 }
 
-/* The speaker can only read with this socket: closing a connection needs NET_ADMIN in the sender.
+/*
+ * The speaker can only read with this socket: closing a connection needs NET_ADMIN in the sender.
  */
 static int diag_open(void)
 {

@@ -22,8 +22,8 @@ struct inspection_test {
 	struct ip ip; /* the owner's IP on the link */
 	bool running, blocked;
 	unsigned sent, control_replies;
-	usec_t due; /* while running, the time of the next step; afterward, when the result expires
-		     */
+	/* while running, the time of the next step; afterward, when the result expires */
+	usec_t due;
 };
 
 /* Starts a test for this owner, unless one is running or has a valid result. */

@@ -26,8 +26,10 @@ struct probes;
 struct probes *probes_new(const struct random_source *random);
 struct probes *probes_free(struct probes *p);
 
-/* Starts probing a VIP on the interfaces (copied), unless a probe for it is in progress. Replaces a
- * recheck. */
+/*
+ * Starts probing a VIP on the interfaces (copied), unless a probe for it is in progress. Replaces a
+ * recheck.
+ */
 void probes_start(struct probes *p, const struct ip *ip, const unsigned *ifindexes, size_t n,
 		  usec_t now);
 /* Like probes_start(), for responder_recheck(). The first request is sent at the time `at`. */

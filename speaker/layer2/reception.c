@@ -48,8 +48,10 @@ static void link_mute(struct responder *r, struct link_test *link, usec_t until)
 	link->wait_left = 0;
 }
 
-/* Mutes the link for `wait`. The peers are polled only while the process runs, so stalls do not
- * count. */
+/*
+ * Mutes the link for `wait`. The peers are polled only while the process runs, so stalls do not
+ * count.
+ */
 static void link_wait(struct responder *r, struct link_test *link, usec_t wait, usec_t now)
 {
 	usec_t step = MIN(wait, UNMUTE_STEP(r->peers.timeout));

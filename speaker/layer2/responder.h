@@ -152,8 +152,10 @@ struct responder_peers {
 	 * announced and no link is unmuted. Call responder_output() when this ends. May be NULL.
 	 */
 	bool (*is_resyncing)(const void *user, usec_t now);
-	/* Reports whether claims of the live peer with this MAC address are outstanding. May be
-	 * NULL. */
+	/*
+	 * Reports whether claims of the live peer with this MAC address are outstanding. May be
+	 * NULL.
+	 */
 	bool (*is_busy)(const void *user, const struct mac *mac);
 	const void *user;   /* borrowed for as long as the responder gets input */
 	struct outbox *log; /* for changes of `lost` and of muting; borrowed like `user` */

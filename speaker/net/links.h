@@ -102,7 +102,8 @@ struct link_info {
 
 /* Iterates over the links, up or down, that are eligible for layer 2. Set *pos to 0 first. */
 bool links_info_next(const struct links *l, size_t *pos, struct link_info *out);
-/* Iterates over all interfaces, even excluded ones. Returns an ifindex, or 0. Set *pos to 0 first.
+/*
+ * Iterates over all interfaces, even excluded ones. Returns an ifindex, or 0. Set *pos to 0 first.
  */
 unsigned links_next(const struct links *l, size_t *pos);
 /* Iterates over a link's addresses, except link-local ones, oldest first. Set *pos to 0 first. */

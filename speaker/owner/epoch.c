@@ -14,7 +14,8 @@
 /* Weights are multiples of this unit, so that they outweigh the handovers on the other side. */
 #define UNIT (1 << 14)
 
-/* The weight of a takeover from an unreachable owner, by the share of nodes that this one reaches.
+/*
+ * The weight of a takeover from an unreachable owner, by the share of nodes that this one reaches.
  */
 static const int takeover_weights[] = {
 	[QUORUM_MINORITY] = -4 * UNIT,
@@ -45,7 +46,8 @@ void epoch_take(const struct owner_update *u)
 		epoch_add(v, 1);
 		return;
 	}
-	/* An owner that has given the VIP up may have a successor whose claim is still on its way.
+	/*
+	 * An owner that has given the VIP up may have a successor whose claim is still on its way.
 	 */
 	if (str_eq(u->choice.node, u->in->self) && v->owner &&
 	    fitness_of(u, v->owner).presence == PRESENCE_ACTIVE)

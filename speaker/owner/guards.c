@@ -172,7 +172,8 @@ static usec_t overdue_time(const struct owner_update *u)
 	/* Nearly every claim arrives sooner, so do not assess all candidates yet. */
 	if (u->now < earliest)
 		return earliest;
-	/* A node that cannot deliver must not overrule a proxy, or a node that may hear the owner.
+	/*
+	 * A node that cannot deliver must not overrule a proxy, or a node that may hear the owner.
 	 */
 	if (own.impairment >= IMPAIRED_FORWARDING &&
 	    (u->v->n_claims > 0 || u->choice.reason == MOVE_OWNER_DOWN))

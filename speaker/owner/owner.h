@@ -80,11 +80,11 @@ struct vip_input {
 	struct election election;
 	/* With MetalLB speakers in the cluster, the first candidate wins regardless of health. */
 	bool hash_only;
-	bool reelect;           /* Disregard the current owner once. */
-	bool stale;             /* This node's candidates are outdated. */
-	bool yield_on_conflict; /* Do not reply before the conflict probe has found the VIP unused.
-				 */
-	bool is_proxy;          /* This node replies for a restarting owner. */
+	bool reelect; /* Disregard the current owner once. */
+	bool stale;   /* This node's candidates are outdated. */
+	/* Do not reply before the conflict probe has found the VIP unused. */
+	bool yield_on_conflict;
+	bool is_proxy; /* This node replies for a restarting owner. */
 	/* The other speakers may still be starting, so a VIP without an owner is taken for now. */
 	bool cold_start;
 	enum quorum quorum;

@@ -181,7 +181,8 @@ static bool serves_at(const struct service_vip *v, const struct health_node *pee
 	       announce_host_of(v->counts, peer->name)->best >= needed;
 }
 
-/* Reports whether a healthy peer advertises the VIP and serves it at the level `least` or better.
+/*
+ * Reports whether a healthy peer advertises the VIP and serves it at the level `least` or better.
  */
 static bool has_serving_peer(const struct service_vip *v, enum serving_level least)
 {

@@ -30,8 +30,10 @@ void members_start(struct members *m, struct swim *swim, const struct ip *own_ip
 void members_enable_heartbeats(struct members *m, usec_t now);
 /* Adds the encryption keys from the mounted Secret to the key ring for gossip and heartbeats. */
 void members_set_keys(struct members *m, const struct gsp_keyring *keys, usec_t now);
-/* Reads the speaker pods from the cache and joins those that are not gossip members yet. Borrows
- * `cache`. */
+/*
+ * Reads the speaker pods from the cache and joins those that are not gossip members yet. Borrows
+ * `cache`.
+ */
 void members_set_pods(struct members *m, const struct cache *cache, usec_t now);
 /*
  * Handles a gossip event, such as a join, a leave or a ping reply. Ignores requests to send

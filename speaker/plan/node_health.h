@@ -52,7 +52,8 @@ void node_health_publish(struct node_health *n, usec_t now);
 bool node_health_awaits_check(struct node_health *n, usec_t now);
 /* Publishes this node's links after a change to an interface or address. */
 void node_health_links_changed(struct node_health *n, usec_t now);
-/* Runs the checks of other nodes and refreshes this node's status. Call at node_health_deadline().
+/*
+ * Runs the checks of other nodes and refreshes this node's status. Call at node_health_deadline().
  */
 void node_health_tick(struct node_health *n, usec_t now);
 

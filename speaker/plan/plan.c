@@ -800,7 +800,8 @@ static bool stops_rollout(struct plan *p)
 
 bool plan_is_ready(struct plan *p, usec_t now)
 {
-	/* A rollout must not continue while BGPPeers lack the passwords that the operator copies.
+	/*
+	 * A rollout must not continue while BGPPeers lack the passwords that the operator copies.
 	 */
 	if (p->ctx.first_pass_done && !p->ready && !cache_awaits_passwords(p->ctx.cache) &&
 	    !stops_rollout(p))

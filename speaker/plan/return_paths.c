@@ -21,7 +21,8 @@ static const char *key_format(const struct config_pool *pool, bool v6, char key[
 	return key;
 }
 
-/* Updates `path` from this node's links. Returns when the published value follows, or USEC_NEVER.
+/*
+ * Updates `path` from this node's links. Returns when the published value follows, or USEC_NEVER.
  */
 static usec_t path_update(struct path *path, const struct path *old, bool no_rules,
 			  const struct plan_context *ctx, const struct config_gateways *gateways,

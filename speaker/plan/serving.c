@@ -205,7 +205,8 @@ bool serving_next_poll(struct serving *serving, usec_t now, struct serving_poll 
 	return false;
 }
 
-/* Extends the wait for a proxy that runs but is behind. If it stops replying, RULES_WAIT follows.
+/*
+ * Extends the wait for a proxy that runs but is behind. If it stops replying, RULES_WAIT follows.
  */
 static void wait_extend(struct serving *serving, const char *key, struct local_service *s,
 			usec_t now)

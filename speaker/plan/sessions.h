@@ -35,8 +35,8 @@ enum sessions_mode {
 	SESSIONS_ANNOUNCE,
 	SESSIONS_WITHDRAW, /* Drain the routes, but keep the sessions established. */
 	SESSIONS_CLOSE,    /* Drain the routes and close the sessions. */
-	SESSIONS_SHUTDOWN, /* Like SESSIONS_CLOSE, but with a short drain and no graceful restart.
-			    */
+	/* Like SESSIONS_CLOSE, but with a short drain and no graceful restart. */
+	SESSIONS_SHUTDOWN,
 };
 /*
  * Sets the mode of all BGP sessions. A drain (graceful withdrawal of all routes) starts or is

@@ -49,7 +49,8 @@ static const char *const cause_texts[CAUSE_NONE] = {
 
 /* ---- choosing the reporter ---- */
 
-/* Reports whether the node is Down only because this node may be on the wrong side of a partition.
+/*
+ * Reports whether the node is Down only because this node may be on the wrong side of a partition.
  */
 static bool may_be_alive(const struct plan_context *ctx, const struct health_node *node)
 {
@@ -183,7 +184,8 @@ static enum cause bgp_cause(const struct unannounced_input *u, size_t i,
 		return CAUSE_NO_PEER;
 	if (!sessions_has_named_peer(u->ctx->sessions, &m))
 		return CAUSE_OTHER_PEERS;
-	/* The other states leave the sessions unknown, and routers retain routes during a restart.
+	/*
+	 * The other states leave the sessions unknown, and routers retain routes during a restart.
 	 */
 	return own || node_is_active(node->state) ? session_cause(node, &m, vip) : CAUSE_NONE;
 }

@@ -34,7 +34,8 @@ struct vip_faults {
 	struct table by_reason[VIP_FAULT_REASON_COUNT]; /* struct ip -> item of the status list */
 };
 
-/* Adds a copy of the fault, or replaces the VIP's fault of that reason. Returns whether it differs.
+/*
+ * Adds a copy of the fault, or replaces the VIP's fault of that reason. Returns whether it differs.
  */
 bool vip_faults_set(struct vip_faults *f, const struct ip *vip, const struct vip_fault *fault);
 /* Removes the VIP's fault of that reason. Returns whether there was one. */

@@ -644,8 +644,10 @@ void vips_set_claim(struct vips *vips, const struct ip *ip, const char *node, st
 	struct vip_entry *e = entry_get(vips, ip);
 
 	e->reannounce |= vip_set_claim(&e->vip, node, value);
-	/* The election may be far back in the queue, and until then this node would misdirect
-	 * clients. */
+	/*
+	 * The election may be far back in the queue, and until then this node would misdirect
+	 * clients.
+	 */
 	if (!vips->ctx->hash_election && vip_is_outranked(&e->vip, vips->ctx->opt->node_name))
 		responder_remove(vips->ctx->responder, ip);
 	vips_enqueue(vips, ip);
@@ -662,8 +664,10 @@ static bool is_cluster_node(const struct vips *vips, const struct mac *mac)
 	       responder_is_node_mac(vips->ctx->responder, mac);
 }
 
-/* Reports the other host as a fault of the VIP, and with an Event if the fault is new or old
- * enough. */
+/*
+ * Reports the other host as a fault of the VIP, and with an Event if the fault is new or old
+ * enough.
+ */
 static void conflict_report(struct vips *vips, struct vip_entry *e, const struct link_peer *host,
 			    usec_t now)
 {
@@ -678,7 +682,8 @@ static void conflict_report(struct vips *vips, struct vip_entry *e, const struct
 			: "another host, %s on interface %s of node \"%s\", claims the address %s",
 		mac_format(&host->mac, mac), link, node, ip_format(&e->vip.ip, ip));
 
-	/* Keep the first host, so that claims from changing MAC addresses cause no flood of writes.
+	/*
+	 * Keep the first host, so that claims from changing MAC addresses cause no flood of writes.
 	 */
 	if (now < e->report_at)
 		return;

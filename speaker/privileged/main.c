@@ -35,7 +35,8 @@ static enum helper_role role_find(const char *name)
 
 static void process_prepare(enum helper_role role)
 {
-	/* systemd and terminals signal the whole group, but a stopping speaker needs its helpers.
+	/*
+	 * systemd and terminals signal the whole group, but a stopping speaker needs its helpers.
 	 */
 	static const int ignored[] = {SIGTERM, SIGINT, SIGHUP, SIGPIPE};
 	uint64_t seed[2];

@@ -76,8 +76,10 @@ struct static_report {
 	uint64_t digests[SHARED_COUNT];
 };
 
-/* Callers feed `api`, `credentials_error` and `health`, drain `log`, and only read the other
- * fields. */
+/*
+ * Callers feed `api`, `credentials_error` and `health`, drain `log`, and only read the other
+ * fields.
+ */
 struct static_plan {
 	struct static_engines engines;
 	struct static_config *cfg;

@@ -10,14 +10,17 @@
 #include "metallb/ip.h"
 
 struct kernel_view {
-	/* Returns net.ipv4.conf.INTERFACE.NAME, or 0 if it cannot be read. `interface` may be
-	 * "all". */
+	/*
+	 * Returns net.ipv4.conf.INTERFACE.NAME, or 0 if it cannot be read. `interface` may be
+	 * "all".
+	 */
 	int (*sysctl)(const char *interface, const char *name);
 	/* Returns the route's outgoing ifindex, or 0. `vrf` is the ifindex of a VRF, or 0. */
 	unsigned (*route)(const struct ip *to, unsigned vrf);
 };
 
-/* Returns the effective value of a sysctl for which the higher of "all" and the interface counts.
+/*
+ * Returns the effective value of a sysctl for which the higher of "all" and the interface counts.
  */
 static inline int kernel_view_max(const struct kernel_view *kernel, const char *interface,
 				  const char *name)

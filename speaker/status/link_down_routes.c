@@ -41,7 +41,8 @@ static void check_destination(const struct route_scan *scan, const struct prefix
 			    prefix_format(destination, text), scan->dead.name, alternative);
 }
 
-/* Returns the name of a working link in the dead link's VRF that is attached to `subnet`, or NULL.
+/*
+ * Returns the name of a working link in the dead link's VRF that is attached to `subnet`, or NULL.
  */
 static const char *find_alternative(const struct route_scan *scan, const struct prefix *subnet)
 {

@@ -62,7 +62,8 @@ int tcp_prober_start(struct tcp_prober *p, const struct ip *ip, uint16_t port)
 			   sizeof(int));
 
 	r = r < 0 ? -errno : 0;
-	/* An immediate error from connect(), such as a missing route, does not come from the host.
+	/*
+	 * An immediate error from connect(), such as a missing route, does not come from the host.
 	 */
 	if (r < 0 || (connect(fd, (struct sockaddr *)&ss, len) < 0 && errno != EINPROGRESS)) {
 		close(fd);

@@ -261,7 +261,8 @@ static bool is_unselected(const struct run *r, const char *address)
 	       pool->service_selectors.n == 0;
 }
 
-/* Returns whether a PreferDualStack Service with two cluster IPs has the one IP that it requests.
+/*
+ * Returns whether a PreferDualStack Service with two cluster IPs has the one IP that it requests.
  */
 static bool has_one_requested_ip(json_object *json)
 {

@@ -46,8 +46,8 @@ static void decode_as(enum api_kind kind, json_object *json)
 	if (stored)
 		check_decoded(stored);
 	else if (obj)
-		__builtin_trap(); /* An object that is admitted must also decode once it is stored.
-				   */
+		/* An object that is admitted must also decode once it is stored. */
+		__builtin_trap();
 	api_object_free(stored);
 	api_object_free(obj);
 	if (kind <= API_METALLB) {

@@ -38,7 +38,8 @@ static size_t random_below(unsigned *seed, size_t n)
 	return (size_t)rand_r(seed) % n;
 }
 
-/* Reservoir sampling: each of the `seen` candidates so far is in `chosen` with equal probability.
+/*
+ * Reservoir sampling: each of the `seen` candidates so far is in `chosen` with equal probability.
  */
 static void sample(json_object *o, const char *key, unsigned *seed, struct slot *chosen,
 		   size_t *seen)

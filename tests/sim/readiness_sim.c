@@ -42,9 +42,9 @@ struct sim_node {
 	bool marked[PODS];
 	unsigned version[PODS];
 	usec_t lease_due, sync_due;
-	usec_t renewed_while_down; /* the first renewal after all peers had declared the node Down
-				    */
-	bool was_marked;           /* during the current fault */
+	/* the first renewal after all peers had declared the node Down */
+	usec_t renewed_while_down;
+	bool was_marked; /* during the current fault */
 };
 
 struct event {

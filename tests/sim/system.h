@@ -429,7 +429,8 @@ void addresses_run(unsigned seed, bool trace);
 void tenants_run(unsigned seed, bool trace);
 /* Makes and repairs random mistakes in a working configuration (system_mistakes.c). */
 void mistakes_run(unsigned seed, bool trace);
-/* Compares the default settings with MetalLB's algorithm under random faults (system_baseline.c).
+/*
+ * Compares the default settings with MetalLB's algorithm under random faults (system_baseline.c).
  */
 void baseline_run(unsigned first, unsigned seeds, bool trace);
 /* Runs the scenario "link-flaps" with one seed (system_flaps.c). */

@@ -85,7 +85,8 @@ static bool looks_dead(const struct sim *s, unsigned i)
 	return false;
 }
 
-/* Returns the nodes that have delivered Service k for EVIDENCE_AGE, with only short interruptions.
+/*
+ * Returns the nodes that have delivered Service k for EVIDENCE_AGE, with only short interruptions.
  */
 static unsigned delivering_update(struct observer *o, enum protocol protocol, unsigned k)
 {
@@ -179,7 +180,8 @@ static void sample(struct observer *o)
 		traffic_lost(o, BGP, k, routes_withdrawn(o, k));
 		outage_check(o, k);
 		entry->broken = 0;
-		/* Other clients resolve the VIP now and then, so that speakers know some neighbors.
+		/*
+		 * Other clients resolve the VIP now and then, so that speakers know some neighbors.
 		 */
 		if (o->samples % RESOLVE_EVERY == 0)
 			vip_resolve(&o->t->s, 0, &entry->vip);
@@ -290,7 +292,8 @@ static void schedule_run(struct observer *o, unsigned n)
 	observe_until(o, s->now + AFTERMATH);
 }
 
-/* Runs `n` faults with or without heartbeats. Compares the result with `allowed` unless it is NULL.
+/*
+ * Runs `n` faults with or without heartbeats. Compares the result with `allowed` unless it is NULL.
  */
 static struct harm cluster_run(unsigned seed, bool trace, bool heartbeats, unsigned n,
 			       const struct harm *allowed)

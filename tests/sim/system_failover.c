@@ -9,7 +9,8 @@
 
 #define SAMPLE  (50 * MS)
 #define GAP_MAX S /* A client repeats an ARP request or a SYN after this time. */
-/* Time allowed for recovery after a repair. It is long enough for the backoff of moves to expire.
+/*
+ * Time allowed for recovery after a repair. It is long enough for the backoff of moves to expire.
  */
 #define REPAIR_MAX (300 * S)
 

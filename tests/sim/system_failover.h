@@ -78,7 +78,8 @@ void trial_repair(struct trial *t);
 void trial_free(struct trial *t);
 /* Creates a ClusterIP Service with an EndpointSlice, which affects no VIP. */
 void trial_change_unrelated(struct trial *t);
-/* Writes Service k. annotations and spec are "" or extra JSON members, each with a leading comma.
+/*
+ * Writes Service k. annotations and spec are "" or extra JSON members, each with a leading comma.
  */
 void trial_put_service(struct trial *t, unsigned k, const char *annotations, const char *spec);
 /* Writes the EndpointSlice of Service k from t->services[k]. */

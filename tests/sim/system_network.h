@@ -85,8 +85,10 @@ void frame_send(struct sim *s, unsigned from, unsigned ifindex, const void *data
  * the nodes whose MAC addresses appear in the replies.
  */
 unsigned vip_resolve(const struct sim *s, unsigned side, const struct ip *vip);
-/* Broadcasts an ARP request for `vip`. Unlike that of vip_resolve(), it waits for a stalled
- * speaker. */
+/*
+ * Broadcasts an ARP request for `vip`. Unlike that of vip_resolve(), it waits for a stalled
+ * speaker.
+ */
 void client_broadcast(struct sim *s, const struct ip *vip);
 /*
  * Returns the client's ARP cache entry for a VIP, creating it if needed. The client is in network

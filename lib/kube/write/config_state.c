@@ -69,7 +69,8 @@ void config_state_format_errors(json_object *errors, struct buf *out)
 	}
 }
 
-/* Returns a new array of the errors that start within STATE_ERRORS_MAX, or NULL if there are none.
+/*
+ * Returns a new array of the errors that start within STATE_ERRORS_MAX, or NULL if there are none.
  */
 static json_object *first_errors(json_object *errors)
 {

@@ -19,7 +19,8 @@
 	"the VIP, name the nodes' interface on that network in the L2Advertisement's "             \
 	"spec.interfaces"
 
-/* Suggested commands. Both take the namespace; the second also the name, and the namespace again.
+/*
+ * Suggested commands. Both take the namespace; the second also the name, and the namespace again.
  */
 #define SHOW_OPERATOR_LOGS "kubectl -n %s logs -l component=controller --prefix --tail=100"
 #define CONVERT_CONFIGMAP  "kubectl -n %s get configmap %s -o yaml | kubectl metallb convert -n %s -"

@@ -140,8 +140,8 @@ void check_kube_proxy(struct checker *ck)
 			if (depends_on_owner(&cl->services[i]))
 				report_strict_arp(ck, cl->services[i].key);
 		break;
-	case KUBE_PROXY_UNKNOWN: /* kube-proxy is configured elsewhere, which no permission changes.
-				  */
+	/* kube-proxy is configured elsewhere, which no permission changes. */
+	case KUBE_PROXY_UNKNOWN:
 		check_report(ck, NOTE, FIX_OTHER_PROXY,
 			     "not checked: ConfigMap " KUBE_PROXY_NS "/" KUBE_PROXY_CONFIG
 			     " contains no KubeProxyConfiguration");

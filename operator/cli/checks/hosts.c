@@ -37,7 +37,8 @@ static void report_address(struct checker *ck, const struct reported_health *rh,
 	}
 	if (!has_owner)
 		return;
-	/* A cloud provider's floating IP is configured on every node on purpose, and needs no ARP.
+	/*
+	 * A cloud provider's floating IP is configured on every node on purpose, and needs no ARP.
 	 */
 	bool drops = !owner_has_it && service_is_local(service->svc) &&
 		     !cluster_has_endpoint(service, rh->name);

@@ -27,7 +27,8 @@
 
 /* ---- pending Services ---- */
 
-/* Adds the fix for a cluster without pools to the last finding. Old tutorials create a ConfigMap.
+/*
+ * Adds the fix for a cluster without pools to the last finding. Old tutorials create a ConfigMap.
  */
 static void suggest_pool(struct checker *ck)
 {
@@ -286,7 +287,8 @@ void check_services(struct checker *ck)
 
 /* ---- BGP sessions ---- */
 
-/* Without graceful restart, connections may be dropped whenever an upgrade restarts the speakers.
+/*
+ * Without graceful restart, connections may be dropped whenever an upgrade restarts the speakers.
  */
 static void report_graceful_restart(struct checker *ck)
 {

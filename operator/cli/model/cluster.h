@@ -86,7 +86,8 @@ struct cluster {
 	struct table reported;    /* like `established`, for sessions in any state */
 	struct table down;        /* "PEER NODE" -> struct down_session */
 	struct table peer_errors; /* "PEER NODE" -> the speaker's item of status.errors */
-	/* "KIND NAME" -> an item of status.errors, if a speaker uses the object's previous version
+	/*
+	 * "KIND NAME" -> an item of status.errors, if a speaker uses the object's previous version
 	 */
 	struct table retained;
 	bool retains[CONFIG_KIND_COUNT]; /* the kinds of those objects */
@@ -115,7 +116,8 @@ struct cluster_service *cluster_find_service(const struct cluster *cl, const cha
 
 /* Returns the Service's Allocated condition, or one with an empty reason and message. */
 struct api_condition cluster_allocated_condition(const struct service *svc);
-/* Returns whether only a sample of the Service's status objects is known, and a VIP is not in it.
+/*
+ * Returns whether only a sample of the Service's status objects is known, and a VIP is not in it.
  */
 bool cluster_lacks_statuses(const struct cluster *cl, const struct cluster_service *service);
 
@@ -239,7 +241,8 @@ void cluster_confirm_routes(const struct cluster *cl, const struct cluster_servi
 bool cluster_explain_unannounced(struct cluster *cl, const struct cluster_service *service,
 				 struct buf *why, struct fix *fix);
 
-/* Like cluster_unsent_ip(), but also finds a dual-stack Service's IP that lacks an advertisement.
+/*
+ * Like cluster_unsent_ip(), but also finds a dual-stack Service's IP that lacks an advertisement.
  */
 const char *cluster_unannounced_ip(const struct cluster *cl, const struct cluster_service *service,
 				   struct buf *why, struct fix *fix);

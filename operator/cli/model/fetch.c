@@ -227,7 +227,8 @@ void fetch_wait(struct fetch *fetch)
 
 /* ---- too many ServiceBGPStatuses ---- */
 
-/* Fetches all ServiceBGPStatuses of `n` Services, and records that the list is complete for them.
+/*
+ * Fetches all ServiceBGPStatuses of `n` Services, and records that the list is complete for them.
  */
 static void fetch_statuses_of(struct fetch *fetch, const struct cluster_service *const *services,
 			      size_t n)

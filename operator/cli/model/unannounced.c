@@ -242,7 +242,8 @@ static bool explain_unreported(const struct cluster *cl, const struct cluster_se
 	return true;
 }
 
-/* Returns whether a speaker is starting or being replaced on a node with one of the Service's pods.
+/*
+ * Returns whether a speaker is starting or being replaced on a node with one of the Service's pods.
  */
 static bool awaits_speaker(const struct cluster *cl, const struct cluster_service *service)
 {

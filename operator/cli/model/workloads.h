@@ -31,7 +31,8 @@ bool workload_is_allocation_only(json_object *o);
 /* Returns the component label of a pod or of a workload's pod template, or "". */
 const char *workload_component(json_object *o);
 
-/* Returns whether the pod has recently started to run and has not passed its readiness probe yet.
+/*
+ * Returns whether the pod has recently started to run and has not passed its readiness probe yet.
  */
 bool pod_is_starting(const struct facts *f, json_object *pod);
 /* Returns whether the pod is younger than POD_START_TIME, and its status shows no failure. */
@@ -54,8 +55,10 @@ const char *workload_arg(json_object *o, const char *name);
 bool workload_flag(json_object *o, const char *name, bool fallback);
 /* Returns the literal value of an environment variable of a workload (may be NULL), or "". */
 const char *workload_env(json_object *o, const char *name);
-/* Returns MetalLB's controller (FACT_DEPLOYMENTS) or speaker (FACT_DAEMONSETS) in our namespace, or
- * NULL. */
+/*
+ * Returns MetalLB's controller (FACT_DEPLOYMENTS) or speaker (FACT_DAEMONSETS) in our namespace, or
+ * NULL.
+ */
 json_object *workload_find_metallb(const struct facts *f, enum fact fact);
 
 /* Returns the DaemonSet of frr-k8s in any namespace, or NULL. */

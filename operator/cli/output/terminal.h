@@ -18,7 +18,8 @@ void terminal_printf(FILE *to, const char *fmt, ...) __attribute__((format(print
 /* Likewise, but escapes only control characters. For JSON, YAML, file names and padded columns. */
 void terminal_printf_verbatim(FILE *to, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
-/* Writes to stdout unchanged. Only for the program's own text and for text that is already escaped.
+/*
+ * Writes to stdout unchanged. Only for the program's own text and for text that is already escaped.
  */
 void terminal_write_trusted(const char *text);
 /* Prints an error to stderr. Returns 2, the exit status of a command that failed to run. */

@@ -10,7 +10,8 @@
 
 /* Adds the errors, warnings and notes to cl->docs.findings. */
 void notes_find(struct cluster *cl);
-/* Describes an unknown annotation with one of our prefixes, or returns NULL. The caller frees it.
+/*
+ * Describes an unknown annotation with one of our prefixes, or returns NULL. The caller frees it.
  */
 char *notes_check_annotation(const char *key);
 

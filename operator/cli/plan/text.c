@@ -50,8 +50,10 @@ char *plan_route_text(json_object *o)
 		if (strcmp(name, "prefix") == 0 || strcmp(name, "peer") == 0 ||
 		    strcmp(name, "nodes") == 0)
 			continue;
-		/* The other members are the session and route attributes. Omit those that are
-		 * unset. */
+		/*
+		 * The other members are the session and route attributes. Omit those that are
+		 * unset.
+		 */
 		text = json_object_is_type(value, json_type_array)
 			       ? json_join(value)
 			       : xstrdup(json_object_get_string(value));

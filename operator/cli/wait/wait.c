@@ -148,7 +148,8 @@ static bool is_rolled_out(json_object *daemonset)
 	return rollout_is_done(&r);
 }
 
-/* Appends the first DaemonSet whose rollout is incomplete. Returns false if an API request fails.
+/*
+ * Appends the first DaemonSet whose rollout is incomplete. Returns false if an API request fails.
  */
 static bool add_daemonsets(struct api_client *c, const char *ns, const struct snapshot *s,
 			   struct buf *state)

@@ -128,7 +128,8 @@ static void test_config(void **state)
 #undef T
 }
 
-/* Compares copies of the selectors and merged copies of the attributes, so both must be complete.
+/*
+ * Compares copies of the selectors and merged copies of the attributes, so both must be complete.
  */
 static bool copies_equal(void)
 {

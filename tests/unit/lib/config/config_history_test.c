@@ -338,7 +338,8 @@ static void test_each_field_with_another_type(void **state)
 					  f->type == FT_BOOL ? "x" : "true");
 
 			store(text, false);
-			/* A field with a fallback leaves the object valid; see unsupported_test.c.
+			/*
+			 * A field with a fallback leaves the object valid; see unsupported_test.c.
 			 */
 			if (api_is_usable(cache_find(site.cache, kind, NULL, "a"))) {
 				repair();

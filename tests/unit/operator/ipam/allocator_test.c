@@ -395,7 +395,8 @@ static void test_history_text(void **state)
 		{"IPs in order of preference: ::1", "::1"},
 		{"::1,::2", ""},
 		{"10.0.0.1,::1,::2", ""},
-		/* A later version's additions are ignored. An unreadable tenure verifies nothing.
+		/*
+		 * A later version's additions are ignored. An unreadable tenure verifies nothing.
 		 */
 		{"::1 x; y;; ::2;", "::1; ::2"},
 		{"::1 (from 1970-01-01T00:00:00Z to 1970-01-01T00:00:01Z, pool p) x; ::2",

@@ -212,7 +212,8 @@ static void test_a_conflict_is_damped(void **state)
 
 		fixture_init(&f);
 		fight(&f, reverts[i]);
-		/* 76 writes until the first backoff, and then one each after 1, 2, 4, 8 and 16 s.
+		/*
+		 * 76 writes until the first backoff, and then one each after 1, 2, 4, 8 and 16 s.
 		 */
 		if (f.writes != 81)
 			fail_msg("%s: %u writes", reverts[i], f.writes);

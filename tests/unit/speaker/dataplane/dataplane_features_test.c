@@ -18,8 +18,10 @@ static const char *const dead[] = {"node2"};
 static const struct dataplane_view all_alive, one_dead = {.dead = {dead, 1}};
 static const struct kernel_status healthy;
 
-/* Returns one letter per table (bypass, VIPs, flows, spread, return): Update, Remove, or "-" to
- * keep. */
+/*
+ * Returns one letter per table (bypass, VIPs, flows, spread, return): Update, Remove, or "-" to
+ * keep.
+ */
 static const char *actions(struct features *f, bool synced, usec_t now)
 {
 	static const char letters[] = {

@@ -317,7 +317,8 @@ static void test_selftest_loses_copies(void **state)
 	}
 }
 
-/* If copies lose their mark, the self-test copies them again, until its rate limit ends the loop.
+/*
+ * If copies lose their mark, the self-test copies them again, until its rate limit ends the loop.
  */
 static void test_selftest_loses_marks(void **state)
 {

@@ -147,7 +147,8 @@ static void test_bypass(void **state)
 	EXPECT("SYN node:* > pod1:8080 via router", SYN, CLIENT, 1000, VIP, 80);
 	EXPECT("UDP node:* > pod1:8080 via router", UDP, CLIENT, 1000, VIP, 80);
 	EXPECT("SYN client:1001 > pod2:81 via router", SYN, CLIENT, 1001, VIP, 81);
-	/* The client has the last address of the source range, and the outsider has the next one.
+	/*
+	 * The client has the last address of the source range, and the outsider has the next one.
 	 */
 	EXPECT("SYN outsider:1000 > pod2:80 via router", SYN, OUTSIDER, 1000, VIP, 80);
 	expect_counter(0, 2);

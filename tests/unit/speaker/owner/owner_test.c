@@ -579,7 +579,8 @@ static void test_half_that_receives_keeps_the_vip(void **state)
 	}
 }
 
-/* The winner of a split brain releases the VIP at once, while the loser's claim is still visible.
+/*
+ * The winner of a split brain releases the VIP at once, while the loser's claim is still visible.
  */
 static void test_release_outranks_an_older_owner(void **state)
 {

@@ -215,7 +215,8 @@ static bool decisions_equal(const struct announce_decision *a, const struct anno
 	       decision_same_bgp(a, b);
 }
 
-/* Checks that a stored copy of `d` equals `d`. Returns whether it also equals the unchanged sample.
+/*
+ * Checks that a stored copy of `d` equals `d`. Returns whether it also equals the unchanged sample.
  */
 static bool records_as_sample(const struct announce_decision *d)
 {

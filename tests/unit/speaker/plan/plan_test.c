@@ -786,7 +786,8 @@ static void test_statuses(void **ctx)
 	lab_free(lab);
 }
 
-/* The ServiceL2Statuses name the previous owners, so a speaker elects without them only if it must.
+/*
+ * The ServiceL2Statuses name the previous owners, so a speaker elects without them only if it must.
  */
 static void test_election_awaits_statuses(void **ctx)
 {
