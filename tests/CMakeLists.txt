@@ -4,7 +4,8 @@ target_link_libraries(mesh PUBLIC health_core PRIVATE warnings)
 
 if(METALLB_TESTS)
   pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka>=1.1.5)
-  if(CMOCKA_VERSION VERSION_GREATER_EQUAL 2) # It deprecates assertions whose replacements 1.1 lacks.
+  # cmocka 2 deprecates assertions whose replacements 1.1 lacks.
+  if(CMOCKA_VERSION VERSION_GREATER_EQUAL 2)
     target_compile_options(PkgConfig::CMOCKA INTERFACE -Wno-deprecated-declarations)
   endif()
 

@@ -16,4 +16,5 @@ add_library(metrics_auth_core STATIC authcache.c metrics_auth.c)
 target_link_libraries(metrics_auth_core PUBLIC kube_core PkgConfig::CRYPTO)
 
 add_library(serve_metrics STATIC metrics.c certdir.c)
-target_link_libraries(serve_metrics PUBLIC serve metrics_auth_core x509 kube PRIVATE PkgConfig::JSONC ev)
+target_link_libraries(serve_metrics PUBLIC serve metrics_auth_core x509 kube PRIVATE
+  PkgConfig::JSONC ev)

@@ -6,16 +6,17 @@ add_library(legacy_config_core STATIC convert/legacy_config.c convert/legacy_rea
 target_link_libraries(legacy_config_core PUBLIC kube_core config yaml base PkgConfig::JSONC)
 
 # The cluster model, the checks, the status, and the prediction of allocations and announcements.
-add_library(cli_model_core STATIC
-  checks/announced.c checks/checks.c checks/control_plane.c checks/crds.c checks/data_plane.c checks/environment.c checks/hosts.c
-  checks/findings.c checks/installation.c checks/migration.c checks/migration_settings.c
-  checks/nodes.c checks/pod_readiness.c checks/probe.c checks/revisions.c checks/services.c model/docs.c model/cluster.c
-  model/control_plane.c model/decide.c model/facts.c model/last_move.c
-  model/reported_health.c model/owners.c model/permissions.c model/retained.c model/rollouts.c model/routes.c model/sessions.c
-  model/settings.c model/unannounced.c model/workloads.c output/escape.c output/fix.c output/words.c plan/announce.c plan/predict.c
+add_library(cli_model_core STATIC checks/announced.c checks/checks.c checks/control_plane.c
+  checks/crds.c checks/data_plane.c checks/environment.c checks/hosts.c checks/findings.c
+  checks/installation.c checks/migration.c checks/migration_settings.c checks/nodes.c
+  checks/pod_readiness.c checks/probe.c checks/revisions.c checks/services.c model/docs.c
+  model/cluster.c model/control_plane.c model/decide.c model/facts.c model/last_move.c
+  model/reported_health.c model/owners.c model/permissions.c model/retained.c model/rollouts.c
+  model/routes.c model/sessions.c model/settings.c model/unannounced.c model/workloads.c
+  output/escape.c output/fix.c output/words.c plan/announce.c plan/predict.c
   rebalance/rebalance_plan.c status/history.c status/summary.c status/text.c plan/notes.c)
-target_link_libraries(cli_model_core PUBLIC legacy_config_core operator_core coexist_core render_core
-  announce config api yaml kube_core base version PkgConfig::JSONC)
+target_link_libraries(cli_model_core PUBLIC legacy_config_core operator_core coexist_core
+  render_core announce config api yaml kube_core base version PkgConfig::JSONC)
 
 # The RBAC permissions that the doctor verifies; the CRDs come with render_core.
 file(GLOB rbac CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/config/rbac/*.yaml)
@@ -28,14 +29,15 @@ embed(embedded_page ${page})
 add_library(dashboard_access STATIC dashboard/access.c)
 target_link_libraries(dashboard_access PUBLIC serve PRIVATE PkgConfig::CRYPTO)
 
-add_executable(kubectl-metallb
-  client/credentials.c client/namespace.c client/request.c
-  completion/completion.c convert/convert.c dashboard/dashboard.c doctor/doctor.c input/load.c main.c
-  model/fetch.c model/fetch_service.c model/watch.c command/options.c output/print.c output/terminal.c plan/plan.c plan/text.c
-  rebalance/rebalance.c remove/remove.c status/status.c validate/validate.c wait/wait.c why/explain.c
-  why/probe.c why/why.c ${CMAKE_CURRENT_BINARY_DIR}/embedded_page.c ${CMAKE_CURRENT_BINARY_DIR}/embedded_rbac.c)
-target_link_libraries(kubectl-metallb PRIVATE cli_vip_core dashboard_access cli_model_core legacy_config_core render_core registration_core admit_core operator_core
-  announce config api yaml kube PkgConfig::JSONC ev)
+add_executable(kubectl-metallb client/credentials.c client/namespace.c client/request.c
+  completion/completion.c convert/convert.c dashboard/dashboard.c doctor/doctor.c input/load.c
+  main.c model/fetch.c model/fetch_service.c model/watch.c command/options.c output/print.c
+  output/terminal.c plan/plan.c plan/text.c rebalance/rebalance.c remove/remove.c status/status.c
+  validate/validate.c wait/wait.c why/explain.c why/probe.c why/why.c
+  ${CMAKE_CURRENT_BINARY_DIR}/embedded_page.c ${CMAKE_CURRENT_BINARY_DIR}/embedded_rbac.c)
+target_link_libraries(kubectl-metallb PRIVATE cli_vip_core dashboard_access cli_model_core
+  legacy_config_core render_core registration_core admit_core operator_core announce config api yaml
+  kube PkgConfig::JSONC ev)
 if(METALLB_STATIC)
   target_sources(kubectl-metallb PRIVATE static_resolver.c)
   target_link_options(kubectl-metallb PRIVATE -static-pie)

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # What the speaker and metallb-helper share: the tables' names and the messages. No I/O.
 add_library(dataplane_protocol_core STATIC expressions.c protocol.c specs.c tunnel.c)
-target_link_libraries(dataplane_protocol_core PUBLIC base api helper_core PRIVATE PkgConfig::MNL warnings)
+target_link_libraries(dataplane_protocol_core PUBLIC base api helper_core PRIVATE PkgConfig::MNL
+  warnings)
 
 # ---- in the speaker ----
 
@@ -15,11 +16,15 @@ target_link_libraries(dataplane PUBLIC dataplane_view_core helper_client PRIVATE
 # ---- in metallb-helper ----
 
 # The desired nftables rules and the netlink messages that install them. No I/O.
-add_library(dataplane_core STATIC bypass.c conntrack.c flows.c mark.c nft.c buckets.c return.c routes.c ruleset.c sources.c spread.c vips.c)
-target_link_libraries(dataplane_core PUBLIC dataplane_protocol_core PRIVATE PkgConfig::NFTNL PkgConfig::MNL m warnings)
+add_library(dataplane_core STATIC bypass.c conntrack.c flows.c mark.c nft.c buckets.c return.c
+  routes.c ruleset.c sources.c spread.c vips.c)
+target_link_libraries(dataplane_core PUBLIC dataplane_protocol_core PRIVATE PkgConfig::NFTNL
+  PkgConfig::MNL m warnings)
 
-add_library(dataplane_kernel STATIC ifindex.c nfnetlink.c proxy.c reconciler.c routing.c selftest.c sweep.c vxlan.c)
-target_link_libraries(dataplane_kernel PUBLIC dataplane_core base_shell netlink_datagram PRIVATE PkgConfig::NFTNL PkgConfig::MNL ev warnings)
+add_library(dataplane_kernel STATIC ifindex.c nfnetlink.c proxy.c reconciler.c routing.c selftest.c
+  sweep.c vxlan.c)
+target_link_libraries(dataplane_kernel PUBLIC dataplane_core base_shell netlink_datagram PRIVATE
+  PkgConfig::NFTNL PkgConfig::MNL ev warnings)
 
 add_library(dataplane_server STATIC server.c)
 target_link_libraries(dataplane_server PUBLIC dataplane_kernel helper_io PRIVATE ev warnings)

@@ -3,8 +3,8 @@
 find_library(MSGPACK_LIBRARY NAMES msgpackc msgpack-c REQUIRED)
 find_path(MSGPACK_INCLUDE msgpack.h REQUIRED)
 
-add_library(gossip_core STATIC framing.c lzw.c msgpack.c message.c peer_keys.c seal.c settings.c swim.c
-  swim_keys.c swim_probe.c swim_queue.c swim_state.c swim_stream.c)
+add_library(gossip_core STATIC framing.c lzw.c msgpack.c message.c peer_keys.c seal.c settings.c
+  swim.c swim_keys.c swim_probe.c swim_queue.c swim_state.c swim_stream.c)
 target_include_directories(gossip_core SYSTEM PRIVATE ${MSGPACK_INCLUDE})
 target_link_libraries(gossip_core PUBLIC base PRIVATE ${MSGPACK_LIBRARY} PkgConfig::CRYPTO
   PkgConfig::JSONC m)

@@ -6,6 +6,7 @@ unit_test(sandbox_test base_shell helper_io sandbox_attacks)
 unit_test(sandbox_rules_test base_shell)
 # With a sanitizer, sandbox.c only drops capabilities, so this test gets its own copy.
 target_sources(sandbox_rules_test PRIVATE ${PROJECT_SOURCE_DIR}/lib/base/sandbox.c)
-set_source_files_properties(${PROJECT_SOURCE_DIR}/lib/base/sandbox.c PROPERTIES COMPILE_OPTIONS -fno-sanitize=all)
+set_source_files_properties(${PROJECT_SOURCE_DIR}/lib/base/sandbox.c PROPERTIES COMPILE_OPTIONS
+  -fno-sanitize=all)
 unit_test(yaml_test yaml PkgConfig::JSONC)
 unit_test(promtool_test base_shell)

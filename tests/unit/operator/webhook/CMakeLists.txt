@@ -16,5 +16,6 @@ foreach(lib admit_core config api base)
   target_sources(admit_counted PRIVATE ${sources})
 endforeach()
 target_compile_options(admit_counted PRIVATE -fsanitize-coverage=trace-pc)
-target_link_libraries(admit_counted PUBLIC warnings PkgConfig::JSONC PkgConfig::CRYPTO PkgConfig::PCRE2 m)
+target_link_libraries(admit_counted PUBLIC warnings PkgConfig::JSONC PkgConfig::CRYPTO
+  PkgConfig::PCRE2 m)
 unit_test(admit_cost_test admit_counted)

@@ -11,6 +11,7 @@ unit_test(spread_test dataplane_core)
 unit_test(dataplane_packets_test netns dataplane_kernel ev PkgConfig::JSONC)
 unit_test(dataplane_kernel_test netns dataplane_kernel PkgConfig::JSONC PkgConfig::MNL)
 unit_test(dataplane_shell_test netns dataplane dataplane_server speaker_options ev PkgConfig::JSONC)
-target_link_options(dataplane_shell_test PRIVATE -Wl,--wrap=clock_now,--wrap=member_list_read,--wrap=nfnetlink_send)
+target_link_options(dataplane_shell_test PRIVATE
+  -Wl,--wrap=clock_now,--wrap=member_list_read,--wrap=nfnetlink_send)
 unit_test(dataplane_tenants_test netns dataplane_kernel PkgConfig::JSONC)
 unit_test(dataplane_return_test netns dataplane_kernel PkgConfig::JSONC)
