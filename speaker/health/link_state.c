@@ -198,11 +198,22 @@ static void missing_publish(struct link_monitor *m, const char *key, struct link
 	table_del(&m->conditions, key);
 }
 
+static void node_ip_observe(struct link_monitor *m, usec_t now)
+{
+	const struct ip *addr = &health_self(m->health)->addr;
+	bool up = !addr->family || links_address_is_up(m->links, addr);
+
+	if (up && !m->node_ip.holds && m->node_ip.since)
+		health_link_returned(m->health, now);
+	condition_set(&m->node_ip, up, now);
+}
+
 void link_monitor_publish(struct link_monitor *m, usec_t now)
 {
 	struct link_info link;
 
 	m->due = USEC_NEVER;
+	node_ip_observe(m, now);
 	for (size_t pos = 0; links_info_next(m->links, &pos, &link);) {
 		uint8_t value[MAC_LEN + 1];
 
@@ -223,13 +234,9 @@ void link_monitor_publish(struct link_monitor *m, usec_t now)
 
 unsigned link_monitor_faults(struct link_monitor *m, usec_t now)
 {
-	const struct ip *addr = &health_self(m->health)->addr;
 	unsigned faults = health_is_isolated(m->health) ? FAULT_ISOLATED : 0;
-	bool up = !addr->family || links_address_is_up(m->links, addr);
 
-	if (up && !m->node_ip.holds && m->node_ip.since)
-		health_link_returned(m->health, now);
-	condition_set(&m->node_ip, up, now);
+	node_ip_observe(m, now);
 	if (!m->node_ip.holds &&
 	    !is_recent(m, &m->node_ip, SUSPECT_AFTER(health_timeout(m->health)), now))
 		faults |= FAULT_NODE_IP;

@@ -13,6 +13,7 @@
 #include <fcntl.h>
 #include <libmnl/libmnl.h>
 #include <linux/filter.h>
+#include <linux/if.h>
 #include <linux/rtnetlink.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -35,7 +36,8 @@ struct netlink {
 	ev_io io;
 	ev_timer retry;
 	enum dump dump;
-	bool dump_again; /* The current dump is inconsistent and must be repeated. */
+	bool dump_again;   /* The current dump is inconsistent and must be repeated. */
+	bool carrier_lost; /* A link has lost its carrier in the current batch. */
 	unsigned seq;
 	uint8_t *buf;
 };
@@ -103,6 +105,26 @@ static bool dump_done(struct netlink *nl)
 	return links_routes_end(nl->links);
 }
 
+/*
+ * Like links_apply(), but reports a carrier loss before an event that may undo it. After a stall of
+ * this process, one batch can have both, and the kernel has still flushed its neighbor cache.
+ */
+static bool event_apply(struct netlink *nl, const struct nl_event *e)
+{
+	bool had_carrier = links_has_carrier(nl->links, e->ifindex);
+
+	if (nl->carrier_lost && !had_carrier && e->type == NL_LINK_NEW && e->flags & IFF_LOWER_UP) {
+		nl->carrier_lost = false;
+		nl->on_change(nl->user);
+	}
+	if (!links_apply(nl->links, e))
+		return false;
+	/* The initial dump calls no on_change(). */
+	if (had_carrier && !links_has_carrier(nl->links, e->ifindex) && ev_is_active(&nl->io))
+		nl->carrier_lost = true;
+	return true;
+}
+
 static bool event_handle(struct netlink *nl, const struct nl_event *e)
 {
 	nl->dump_again |= e->interrupted;
@@ -116,7 +138,7 @@ static bool event_handle(struct netlink *nl, const struct nl_event *e)
 	}
 	if ((e->type == NL_ROUTE || e->type == NL_ROUTE_DEL) && !e->dumped && e->prefix == 0)
 		dump_repeat(nl);
-	bool changed = links_apply(nl->links, e);
+	bool changed = event_apply(nl, e);
 
 	/* The kernel silently deletes the IPv4 routes of a link that goes down or loses an IP. */
 	if (changed && !e->dumped && e->type != NL_ADDR_NEW &&
@@ -177,6 +199,7 @@ static void on_readable(struct ev_loop *loop, ev_io *w, int revents)
 		log_error("netlink: receive failed", "error", strerror(error), NULL);
 	if (changed)
 		nl->on_change(nl->user);
+	nl->carrier_lost = false;
 }
 
 static void on_retry(struct ev_loop *loop, ev_timer *w, int revents)

@@ -12,7 +12,8 @@ struct netlink;
 
 /*
  * Fills `links` (borrowed) synchronously, and then updates it from the event loop. Calls
- * `on_change` after each batch of messages that changes `links`. Returns 0 or -errno.
+ * `on_change` after each batch of messages that changes `links`, and within a batch that would
+ * otherwise hide a carrier loss. Returns 0 or -errno.
  */
 int netlink_new(struct ev_loop *loop, struct links *links, void (*on_change)(void *user),
 		void *user, struct netlink **out);

@@ -379,6 +379,8 @@ struct ip node_ip(unsigned i);
 void node_frame_arrives(struct sim *s, struct event *e);
 /* Event handler that reports changed interfaces to the speaker of node e->to. */
 void node_links_changed(struct sim *s, struct event *e);
+/* The same, for a carrier loss on eth0 (e->id is 0) or on all other interfaces (1). */
+void node_carrier_lost(struct sim *s, struct event *e);
 /* Passes an ARP frame to a running speaker. Returns true if the speaker has filled in `reply`. */
 bool node_recv_arp(const struct sim *s, unsigned i, unsigned ifindex, const void *frame, size_t len,
 		   struct l2_frame *reply);

@@ -167,7 +167,9 @@ static void nics_set(struct sim *s, unsigned i, unsigned first, unsigned end, en
 	if (first == 0)
 		neighbors_update(s, i, state);
 	sim_log(s, "node%u: eth%u %s", i, first, text[state]);
-	if (!nic_has_carrier(nics[first]) || !nic_has_carrier(state))
+	if (state == NIC_NO_CARRIER && s->nodes[i].speaker)
+		packet_add(s, i, i, MS, node_carrier_lost)->id = first;
+	else if (!nic_has_carrier(nics[first]) || !nic_has_carrier(state))
 		packet_add(s, i, i, MS, node_links_changed);
 	for (unsigned network = first; network < end; network++)
 		nics[network] = state;

@@ -3,6 +3,7 @@
  * Connects one speaker's engines to the simulated network in place of sockets. No other file of the
  * simulation drives the engines.
  */
+#include <linux/if.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -582,7 +583,8 @@ static bool list_failed(void *user, enum api_kind kind)
 	return watches_fail(user);
 }
 
-static void links_sync(struct sim *s, unsigned i)
+/* Reports the interfaces to the speaker, those from `first` to before `end` without carrier. */
+static void links_sync(struct sim *s, unsigned i, unsigned first, unsigned end)
 {
 	struct speaker_sim *p = s->nodes[i].speaker;
 	struct usable_link usable;
@@ -590,12 +592,16 @@ static void links_sync(struct sim *s, unsigned i)
 
 	links_dump_begin(p->links);
 	for (unsigned network = 0; network < s->n_networks; network++) {
+		bool down = network >= first && network < end;
+
 		nic_describe(s, i, network, &link, &address);
+		if (down)
+			link.flags &= ~(unsigned)(IFF_LOWER_UP | IFF_RUNNING);
 		if (s->nodes[i].nics[network] != NIC_ABSENT) {
 			links_apply(p->links, &link);
 			links_apply(p->links, &address);
 		}
-		if (!nic_has_carrier(s->nodes[i].nics[network]))
+		if (down || !nic_has_carrier(s->nodes[i].nics[network]))
 			responder_link_del(p->responder, link.ifindex);
 	}
 	links_dump_end(p->links);
@@ -606,7 +612,15 @@ static void links_sync(struct sim *s, unsigned i)
 
 void node_links_changed(struct sim *s, struct event *e)
 {
-	links_sync(s, e->to);
+	links_sync(s, e->to, 0, 0);
+}
+
+void node_carrier_lost(struct sim *s, struct event *e)
+{
+	/* Like netlink.c, report the loss even if it has ended during a stall. */
+	if (nic_has_carrier(s->nodes[e->to].nics[e->id]))
+		links_sync(s, e->to, e->id, e->id == 0 ? 1 : s->n_networks);
+	node_links_changed(s, e);
 }
 
 static void setup_plan(struct sim *s, struct host *n, struct speaker_sim *p)
@@ -692,7 +706,7 @@ void node_start(struct sim *s, unsigned i)
 	p->links = links_new(NULL, NULL);
 	bgp_router_init(&p->router, &s->random, n->name, true);
 	setup_plan(s, n, p);
-	links_sync(s, i);
+	links_sync(s, i, 0, 0);
 	label_watches_set(s, i, &plan_context(p->plan)->label_keys.keys);
 	setup_gossip(s, i, p);
 	if (!n->api_unreachable)

@@ -8,6 +8,7 @@
 
 #include "metallb/outbox.h"
 #include "metallb/xalloc.h"
+#include "speaker/health/private.h"
 #include "speaker/layer2/arp.h"
 #include "speaker/net/timers.h"
 #include "speaker/owner/node.h"
@@ -214,6 +215,28 @@ static void test_loss_of_an_address_is_published_after_a_delay(void **state)
 	assert_true(link_state_in_subnet(node(0), &addr));
 	link_monitor_publish(&monitor, now + LINK_SETTLE);
 	assert_false(link_state_in_subnet(node(0), &addr));
+	link_monitor_fini(&monitor);
+	links_free(links);
+}
+
+/* After a stall, both changes are reported before the faults are next evaluated. */
+static void test_carrier_loss_within_one_iteration_is_noticed(void **state)
+{
+	struct links *links = links_new(NULL, NULL);
+	struct link_monitor monitor = {m->nodes[0].health, links};
+
+	(void)state;
+	links_apply(links,
+		    &(struct nl_event){
+			    .type = NL_ADDR_NEW, .ifindex = 1, .ip = node(0)->addr, .prefix = 24});
+	link_event(links, NL_LINK_NEW, 1, true);
+	assert_int_equal(link_monitor_faults(&monitor, m->now), 0);
+	for (int up = 0; up <= 1; up++) {
+		link_event(links, NL_LINK_NEW, 1, up);
+		link_monitor_publish(&monitor, m->now);
+	}
+	assert_int_equal(link_monitor_faults(&monitor, m->now), 0);
+	assert_int_equal(m->nodes[0].health->resolved_at, m->now + NEIGHBOR_RETRY);
 	link_monitor_fini(&monitor);
 	links_free(links);
 }
@@ -547,6 +570,7 @@ int main(void)
 		TEST(test_records_have_the_documented_format),
 		TEST(test_loss_and_return_of_a_link_are_published_after_a_delay),
 		TEST(test_loss_of_an_address_is_published_after_a_delay),
+		TEST(test_carrier_loss_within_one_iteration_is_noticed),
 		TEST(test_deleted_link_stays_down_while_a_neighbor_uses_its_name),
 		TEST(test_malformed_records_are_skipped),
 		TEST(test_best_link_in_the_subnet_decides),
