@@ -265,6 +265,7 @@ struct config_history {
 		const struct api_object **items; /* sorted by name */
 		size_t n, cap;
 	} applied[CONFIG_KIND_COUNT];
+	struct table retained; /* the set of those that replaced an invalid version, by pointer */
 };
 void config_history_fini(struct config_history *history);
 
@@ -289,8 +290,8 @@ struct config_options {
 /*
  * Builds a configuration from the valid objects and reports the invalid ones. Never fails. If
  * objects conflict (overlapping pools, a duplicate alias), an object that is unchanged since the
- * history wins over an edited one, and that over a new one. Otherwise, the oldest by creation time,
- * then name, wins. The caller frees *out and *report.
+ * history wins, followed by one that is edited, one that was already invalid, and a new one.
+ * Otherwise, the oldest by creation time, then name, wins. The caller frees *out and *report.
  */
 void config_build(const struct objects *objs, const struct config_options *opt, struct config **out,
 		  struct config_report **report);

@@ -132,6 +132,8 @@ void report_finish(struct rounds *rounds);
 /* How an object compares with the history. In a conflict, the higher value loses. */
 enum object_change { OBJECT_UNCHANGED, OBJECT_EDITED, OBJECT_NEW };
 enum object_change build_change_of(const struct build *b, const struct api_object *obj);
+/* Reports whether the last build used a previous version of the object. */
+bool build_was_rejected(const struct build *b, const struct api_object *obj);
 /*
  * Reports whether the object is a previous version that replaces a rejected one. If one of its
  * references fails to resolve, the value from opt->history->cfg applies. It also stays despite
@@ -154,7 +156,8 @@ void history_update(struct build *b);
 int object_age_cmp(const struct api_object *a, const struct api_object *b);
 /*
  * Sorts n object pointers so that the winner of a conflict comes first: by enum object_change, then
- * by age, with opt->newest last. Returns a new array in the scratch arena.
+ * by age, with opt->newest last. Among edited objects, those that were already rejected come last.
+ * Returns a new array in the scratch arena.
  */
 const struct api_object **build_sort_by_precedence(struct build *b, const void *list, size_t n);
 

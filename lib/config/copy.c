@@ -58,6 +58,7 @@ struct ordered_object {
 	const struct api_object *obj;
 	bool newest;
 	enum object_change change;
+	bool was_rejected;
 };
 
 static int precedence_cmp(const void *x, const void *y)
@@ -68,6 +69,8 @@ static int precedence_cmp(const void *x, const void *y)
 		return p->newest ? 1 : -1;
 	if (p->change != q->change)
 		return p->change < q->change ? -1 : 1;
+	if (p->was_rejected != q->was_rejected)
+		return p->was_rejected ? 1 : -1;
 	return object_age_cmp(p->obj, q->obj);
 }
 
@@ -77,9 +80,13 @@ const struct api_object **build_sort_by_precedence(struct build *b, const void *
 	struct ordered_object *order = arena_calloc(b->scratch, n, sizeof(*order));
 	const struct api_object **out = arena_calloc(b->scratch, n, sizeof(*out));
 
-	for (size_t i = 0; i < n; i++)
-		order[i] = (struct ordered_object){in[i], in[i] == b->opt->newest,
-						   build_change_of(b, in[i])};
+	for (size_t i = 0; i < n; i++) {
+		enum object_change change = build_change_of(b, in[i]);
+
+		order[i] = (struct ordered_object){in[i], in[i] == b->opt->newest, change,
+						   change == OBJECT_EDITED &&
+							   build_was_rejected(b, in[i])};
+	}
 	if (n > 1)
 		qsort(order, n, sizeof(*order), precedence_cmp);
 	for (size_t i = 0; i < n; i++)

@@ -41,6 +41,13 @@ enum object_change build_change_of(const struct build *b, const struct api_objec
 								  : OBJECT_UNCHANGED;
 }
 
+bool build_was_rejected(const struct build *b, const struct api_object *obj)
+{
+	const struct api_object *previous = previous_of(b, obj);
+
+	return previous && table_find_n(&b->opt->history->retained, &previous, sizeof(void *));
+}
+
 bool rounds_is_retained(const struct rounds *rounds, const struct api_object *obj)
 {
 	return table_find_n(&rounds->retained, &obj, sizeof(void *));
@@ -134,6 +141,8 @@ void history_update(struct build *b)
 		for (size_t i = 0; i < list->n; i++)
 			arena_ref(list->items[i]->arena);
 	}
+	next.retained = b->rounds->retained;
+	b->rounds->retained = (struct table){0};
 	config_history_fini(b->opt->history);
 	*b->opt->history = next;
 }
@@ -145,6 +154,7 @@ void config_history_fini(struct config_history *history)
 			arena_free(history->applied[kind].items[i]->arena);
 		free(history->applied[kind].items);
 	}
+	table_fini(&history->retained);
 	config_free(history->cfg);
 	*history = (struct config_history){0};
 }

@@ -73,25 +73,33 @@ static bool replaces_session(const struct build *b, const struct peer_build *p)
 	       !is_same_session(build_previous_peer(b, p->in), p->out);
 }
 
-static bool check_duplicate(struct build *b, const struct peer_build *old,
-			    const struct peer_build *p)
+static void reject_duplicate(struct build *b, struct peer_build *p, const struct peer_build *other)
 {
-	if (!is_same_session(old->out, p->out) || !surely_share_node(b, old, p))
-		return true;
-	if (&p->in->obj != b->opt->newest && !replaces_session(b, p))
-		return true;
-	return build_reject_strict(b, &p->in->obj, "spec",
-				   "BGPPeer %s defines the same session on the same nodes, and a "
-				   "router accepts only one; edit or delete that BGPPeer, or set "
-				   "different nodeSelectors or a different sourceAddress",
-				   old->in->obj.meta.name);
+	p->rejected = true;
+	build_reject_strict(b, &p->in->obj, "spec",
+			    "BGPPeer %s defines the same session on the same nodes, and a "
+			    "router accepts only one; edit or delete that BGPPeer, or set "
+			    "different nodeSelectors or a different sourceAddress",
+			    other->in->obj.meta.name);
 }
 
-static bool check_against(struct build *b, const struct peer_build *old, const struct peer_build *p)
+static void check_duplicate(struct build *b, struct peer_build *old, struct peer_build *p)
+{
+	if (!is_same_session(old->out, p->out) || !surely_share_node(b, old, p))
+		return;
+	if (&p->in->obj == b->opt->newest || replaces_session(b, p))
+		reject_duplicate(b, p, old);
+	else if (replaces_session(b, old) && build_previous_peer(b, p->in))
+		reject_duplicate(b, old,
+				 p); /* Both were edited, but `p` already had the session. */
+}
+
+static void check_against(struct build *b, struct peer_build *old, struct peer_build *p)
 {
 	if (b->opt->backend != BACKEND_FRR_K8S)
-		return check_duplicate(b, old, p);
-	return !share_node(b, old, p) || check_pair(b, old->in, p->in);
+		check_duplicate(b, old, p);
+	else
+		p->rejected = share_node(b, old, p) && !check_pair(b, old->in, p->in);
 }
 
 void check_peer_pairs(struct build *b)
@@ -99,6 +107,5 @@ void check_peer_pairs(struct build *b)
 	for (size_t i = 1; i < b->n_peers; i++)
 		for (size_t j = 0; j < i && !b->peers[i].rejected; j++)
 			if (!b->peers[j].rejected)
-				b->peers[i].rejected =
-					!check_against(b, &b->peers[j], &b->peers[i]);
+				check_against(b, &b->peers[j], &b->peers[i]);
 }

@@ -44,8 +44,8 @@ static const char *const working[] = {
 
 static const struct mistake {
 	const char *edit;
-	const char
-		*reported; /* the object that uses its previous version; NULL for the edited one */
+	/* the object that uses its previous version; NULL for the edited one */
+	const char *reported;
 } mistakes[] = {
 	/* values */
 	{"IPAddressPool a addresses: []"},
@@ -402,6 +402,48 @@ static void test_other_edits_apply(void **state)
 	assert_int_equal(config_find_pool(site.cfg, "b")->n_bgpadvs, 0);
 }
 
+static void test_other_side_of_a_conflict_can_be_edited(void **state)
+{
+	static const struct {
+		const char *mistake, *edit;
+	} cases[] = {
+		{"IPAddressPool a addresses: [10.0.1.0/24, 10.0.2.9/32]",
+		 "IPAddressPool b addresses: [10.0.2.0/24, 10.0.3.0/24]"},
+		{"Community a communities: [{name: one, value: '1:1'}, {name: two, value: '3:3'}]",
+		 "Community b communities: [{name: two, value: '4:4'}]"},
+		{"BGPAdvertisement a ipAddressPools: [b]", "BGPAdvertisement b localPref: 3"},
+		{"BGPPeer a peerAddress: 192.0.2.2", "BGPPeer b holdTime: 30s"},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		edit(cases[i].mistake);
+		edit(cases[i].edit);
+		for (int k = 0; k < 2; k++) {
+			if (site.report->n_findings != 1 ||
+			    !is_reported(cases[i].mistake, EFFECT_PREVIOUS))
+				fail_msg("%s: the edit has not applied", cases[i].edit);
+			build();
+		}
+		repair();
+	}
+}
+
+static void test_peer_that_keeps_its_session_wins(void **state)
+{
+	(void)state;
+	store("BGPPeer a peerAddress: 192.0.2.2", false);
+	edit("BGPPeer b holdTime: 30s");
+	assert_int_equal(site.report->n_findings, 1);
+	assert_true(is_reported("BGPPeer a", EFFECT_PREVIOUS));
+	repair();
+
+	/* A new peer has no session to keep. */
+	store("BGPPeer a peerAddress: 192.0.2.9", false);
+	edit("BGPPeer d " PEER "peerAddress: 192.0.2.9");
+	assert_int_equal(site.report->n_findings, 0);
+}
+
 static void test_edits_that_are_valid_together_apply(void **state)
 {
 	(void)state;
@@ -508,6 +550,8 @@ int main(void)
 		TEST(test_each_field_with_another_type),
 		TEST(test_mistakes_pile_up),
 		TEST(test_other_edits_apply),
+		TEST(test_other_side_of_a_conflict_can_be_edited),
+		TEST(test_peer_that_keeps_its_session_wins),
 		TEST(test_edits_that_are_valid_together_apply),
 		TEST(test_previous_version_keeps_its_addresses),
 		TEST(test_deletions_take_effect),
