@@ -35,7 +35,8 @@ static struct families pool_families(const struct config_pool *pool)
 
 /*
  * Reports whether the BGPAdvertisements `a` and `b` could send a peer the same prefix with
- * different localPref values.
+ * different localPref values. Without serviceSelectors, that is an error of the configuration,
+ * which must not withdraw the routes; the highest value wins.
  */
 static bool advs_conflict(const struct config_bgpadv *a, const struct config_bgpadv *b,
 			  struct families f)
@@ -43,7 +44,8 @@ static bool advs_conflict(const struct config_bgpadv *a, const struct config_bgp
 	bool v4_differ = a->aggregation_length != b->aggregation_length;
 	bool v6_differ = a->aggregation_length_v6 != b->aggregation_length_v6;
 
-	if (a->attrs.local_pref == b->attrs.local_pref)
+	if (a->attrs.local_pref == b->attrs.local_pref ||
+	    a->service_selectors.n + b->service_selectors.n == 0)
 		return false;
 	if ((v4_differ || !f.v4) && (v6_differ || !f.v6))
 		return false;

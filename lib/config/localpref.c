@@ -153,12 +153,14 @@ static bool check_pool(struct build *b, struct conflict_cache *cache, struct poo
 
 		if (!other)
 			continue;
-		/*
-		 * An edit of the pool has brought the two together, so it keeps its earlier
-		 * advertisement.
-		 */
+		/* An edit of the pool has caused the conflict, so it keeps what it had. */
 		if (rounds_is_retained(b->rounds, &adv->in->obj)) {
-			detach(p, had_advertisement(b, p, adv) ? other : adv);
+			const struct bgpadv_build *added =
+				had_advertisement(b, p, adv) ? other : adv;
+
+			if (had_advertisement(b, p, added))
+				continue;
+			detach(p, added);
 			return false;
 		}
 		adv->rejected = true;

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "lib/api/schema.h"
+#include "metallb/announce.h"
 #include "metallb/json.h"
 #include "metallb/yaml.h"
 #include "tests/unit/support/cache_fill.h"
@@ -444,6 +445,39 @@ static void test_peer_that_keeps_its_session_wins(void **state)
 	assert_int_equal(site.report->n_findings, 0);
 }
 
+/* Returns the number of advertisements that announce a Service of the pool. */
+static size_t advertisements_of(const char *pool)
+{
+	_cleanup_(arena_freep) struct arena *a = arena_new();
+	struct announce_bgp_match m =
+		announce_bgp_match(&(struct service){0}, config_find_pool(site.cfg, pool), "n1", a);
+
+	return m.reason == ANNOUNCE_YES ? m.n_advs : 0;
+}
+
+/* Both advertisements have the default aggregationLengthV6. */
+static void test_new_ip_family_keeps_both_advertisements(void **state)
+{
+	(void)state;
+	edit("BGPPeer b");
+	edit("BGPAdvertisement new ipAddressPools: [a], localPref: 100");
+	assert_int_equal(site.report->n_findings, 0);
+	edit("IPAddressPool a addresses: [10.0.1.0/24, 'fd01::/64']");
+	build();
+	assert_true(is_reported("BGPAdvertisement new", EFFECT_PREVIOUS));
+	assert_int_equal(advertisements_of("a"), 2);
+}
+
+static void test_local_pref_conflict_during_an_overlap(void **state)
+{
+	(void)state;
+	config_history_fini(&site.history);
+	edit("IPAddressPool a addresses: [10.0.1.0/24, 10.0.2.9/32]");
+	edit("BGPAdvertisement new ipAddressPools: [b], aggregationLength: 24, localPref: 100");
+	assert_true(is_reported("IPAddressPool b", EFFECT_OVERLAP));
+	assert_int_equal(advertisements_of("b"), 2);
+}
+
 static void test_edits_that_are_valid_together_apply(void **state)
 {
 	(void)state;
@@ -552,6 +586,8 @@ int main(void)
 		TEST(test_other_edits_apply),
 		TEST(test_other_side_of_a_conflict_can_be_edited),
 		TEST(test_peer_that_keeps_its_session_wins),
+		TEST(test_new_ip_family_keeps_both_advertisements),
+		TEST(test_local_pref_conflict_during_an_overlap),
 		TEST(test_edits_that_are_valid_together_apply),
 		TEST(test_previous_version_keeps_its_addresses),
 		TEST(test_deletions_take_effect),
