@@ -401,11 +401,9 @@ void l2_decide(const struct announce_view *view, const struct announce_service *
 
 usec_t announce_assigned_at(const struct service *svc)
 {
-	for (size_t i = 0; i < svc->n_conditions; i++)
-		if (strcmp(svc->conditions[i].type, SERVICE_CONDITION_ALLOCATED) == 0 &&
-		    svc->conditions[i].last_transition)
-			return svc->conditions[i].last_transition;
-	return svc->obj.meta.created;
+	const struct api_condition *c = service_find_condition(svc, SERVICE_CONDITION_ALLOCATED);
+
+	return c && c->last_transition ? c->last_transition : svc->obj.meta.created;
 }
 
 bool announce_precedes(usec_t assigned, const char *key, usec_t other_assigned,
