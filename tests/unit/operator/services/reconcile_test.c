@@ -494,6 +494,26 @@ static void test_counters(void **ctx)
 	lab_free(lab);
 }
 
+/* Events expire, but the fault lasts until the pool is repaired. */
+static void test_invalid_pool_event_repeats(void **ctx)
+{
+	struct lab *lab = lab_new();
+
+	(void)ctx;
+	put_pool(lab, 1, "192.0.2.1/32", 0);
+	mark_synced(lab);
+	run(lab, 100 * MS);
+	put_pool(lab, 2, "nonsense", 0);
+	run(lab, 2 * S);
+	expect(&lab->events, "ConfigurationError; ");
+	run(lab, outbox_repeat_interval(""));
+	expect(&lab->events, "ConfigurationError; ");
+	put_pool(lab, 3, "192.0.2.1/32", 0);
+	run(lab, outbox_repeat_interval(""));
+	expect(&lab->events, "");
+	lab_free(lab);
+}
+
 /*
  * An invalid pool keeps its last valid spec. If the pool was never valid, Services keep their IPs.
  */
@@ -680,6 +700,7 @@ int main(void)
 		cmocka_unit_test(test_reasons_are_complete),
 		cmocka_unit_test(test_cost),
 		cmocka_unit_test(test_counters),
+		cmocka_unit_test(test_invalid_pool_event_repeats),
 		cmocka_unit_test(test_invalid_pool),
 		cmocka_unit_test(test_adoption_precedes_queued_work),
 		cmocka_unit_test(test_a_draining_leader_stops_allocating),

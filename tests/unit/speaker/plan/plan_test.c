@@ -682,6 +682,30 @@ static void test_peers(void **ctx)
 	lab_free(lab);
 }
 
+/* The previous speaker may have had a session for the version that was not yet a duplicate. */
+static void test_peer_edited_into_a_duplicate_stops_the_rollout(void **ctx)
+{
+	const char *const names[] = {"second"};
+
+	(void)ctx;
+	for (size_t had_session = 0; had_session <= 1; had_session++) {
+		struct restart_note previous = {0, {names, had_session}};
+		struct lab *lab = lab_new();
+
+		sessions_set_restart_note(plan_context(lab->plan)->sessions, &previous);
+		put(lab, API_BGPPEER,
+		    "{'metadata':{'namespace':'" NS "','name':'first'},"
+		    "'spec':{'myASN':1,'peerASN':2,'peerAddress':'10.0.0.1'}}");
+		put(lab, API_BGPPEER,
+		    "{'metadata':{'namespace':'" NS "','name':'second'},"
+		    "'spec':{'myASN':1,'peerASN':2,'peerAddress':'10.0.0.1'}}");
+		run(lab, 50 * MS);
+		bgp_peer_checked(bgp_router_find(&lab->router, "second"), "first", NULL, lab->now);
+		assert_int_equal(plan_is_ready(lab->plan, lab->now + 60 * S), !had_session);
+		lab_free(lab);
+	}
+}
+
 /* A session that the previous speaker had established delays readiness and emits an Event. */
 static void test_session_not_restored(void **ctx)
 {
@@ -1168,6 +1192,7 @@ int main(void)
 		cmocka_unit_test(test_vip_faults_are_bounded),
 		cmocka_unit_test(test_bgp_leaves_a_broken_node),
 		cmocka_unit_test(test_peers),
+		cmocka_unit_test(test_peer_edited_into_a_duplicate_stops_the_rollout),
 		cmocka_unit_test(test_session_not_restored),
 		cmocka_unit_test(test_restart_note_is_dropped_when_ready),
 		cmocka_unit_test(test_extras),
