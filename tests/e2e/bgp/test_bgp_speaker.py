@@ -9,6 +9,7 @@ from tests.e2e.bgp.bgp_lab import (  # noqa: F401
     ESTABLISHED, MY_ASN, POOL4, POOL6, RouteWatch, check_metric, global_hops, host_prefix, kernel_hops, paths, peer,
     peer_events, replace_speaker, router_fixture, serve, set_backend, state, statuses, wait_sessions,
 )
+from tests.e2e.cli.status_output import wait_output
 from tests.e2e.lab import SYSTEM
 from tests.support.bgp.routers import ASN
 
@@ -126,6 +127,16 @@ def test_speaker_restart_keeps_routes(frr_backend, lab, router):
     assert frr.neighbor(node.plan.ip4)["connectionsEstablished"] == before + 1
     assert len(watch.seen) > 20
     assert all(len(hops) == 3 for hops in watch.seen)
+
+
+@pytest.mark.full
+def test_router_without_graceful_restart_is_reported(lab, router):
+    frr = router()
+    peer(lab, frr.machine.ip4, connectTime="1s", enableGracefulRestart=True)
+    wait_sessions(lab, frr)
+    node = lab.cluster.nodes[0]
+    frr.vtysh("configure", f"router bgp {ASN}", f"neighbor {node.plan.ip4} graceful-restart-disable", "end", f"clear bgp {node.plan.ip4}")
+    wait_output(lab, ["doctor"], 0, f"BGPPeer tor: the router does not offer graceful restart to {node.name}: ")
 
 
 def test_as_mismatch_reports_both_numbers(frr_backend, lab, router):
