@@ -1,11 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """Dual-stack Services with IPs from two pools. Each IP is announced according to its own pool's advertisements."""
 
+import subprocess
 import time
+
+import pytest
 
 from tests.e2e.bgp.bgp_lab import POOL4, POOL6, host_prefix, paths, peer, router_fixture, wait_sessions  # noqa: F401
 from tests.e2e.lab import SHARING, SYSTEM
 from tests.e2e.layer2.announcements import statuses
+from tests.kubeadm import docs
 
 
 def two_pools(lab):
@@ -50,6 +54,27 @@ def test_internal_service_gets_no_public_ip(lab):
     lab.pool("public")
     lab.service("web", ipFamilyPolicy="PreferDualStack")
     assert lab.wait(lambda: lab.addresses("web"), 30, "an IP") == ["10.9.0.10"]
+
+
+@pytest.mark.full
+def test_preparation_for_a_rollback(lab):
+    """The guide's command finds the Services with IPs from two pools, and its remedy keeps their first IP."""
+    def listed():
+        (command,) = docs.commands("how-to/migration", "Roll back")
+        text = subprocess.run(command, shell=True, env=lab.cluster.kubectl_env(), capture_output=True, text=True, check=True).stdout
+        return {line.split()[1] for line in text.splitlines() if "," in line}
+
+    two_pools(lab)
+    ip4, ip6 = (pool.split("-")[0] for pool in (lab.cluster.plan.pool4(), lab.cluster.plan.pool6()))
+    lab.service("requested", {"metallb.io/loadBalancerIPs": f"{ip4},{ip6}"}, ipFamilyPolicy="RequireDualStack")
+    lab.wait_addresses("requested", 2)
+    lab.service("automatic", ipFamilyPolicy="RequireDualStack")
+    (first,) = (ip for ip in lab.wait_addresses("automatic", 2) if ":" not in ip)
+    lab.wait(lambda: listed() == {"requested", "automatic"}, 10, "both Services")
+    single_stack = {"spec": {"ipFamilyPolicy": "SingleStack"}}
+    lab.api.patch("Service", "automatic", single_stack, lab.namespace)
+    lab.api.patch("Service", "requested", {**single_stack, "metadata": {"annotations": {"metallb.io/loadBalancerIPs": ip4}}}, lab.namespace)
+    lab.wait(lambda: not listed() and (lab.addresses("requested"), lab.addresses("automatic")) == ([ip4], [first]), 10, "one IP each")
 
 
 def test_different_nodes(lab):
