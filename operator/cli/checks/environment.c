@@ -112,6 +112,23 @@ static bool report_replying_nodes(struct checker *ck, const struct fix *fix)
 	return found;
 }
 
+/* kube-proxy also binds the VIPs on nodes without a speaker, where nothing observes the kernel. */
+static void report_unobserved_nodes(struct checker *ck)
+{
+	const struct cluster *cl = ck->cluster;
+
+	for (size_t i = 0; cl->health.n_reports > 0 && i < cl->n_nodes; i++) {
+		const char *node = cl->nodes[i]->obj.meta.name;
+		const struct reported_health *rh = cluster_health_node(&cl->health, node);
+
+		if (!rh->pod && !rh->observed)
+			check_report_on(
+				ck, ABOUT(.node = node, .label = node), NOTE,
+				"restart kube-proxy there if it started before strictARP was set",
+				"strictARP is not checked on {}: no speaker runs there");
+	}
+}
+
 void check_kube_proxy(struct checker *ck)
 {
 	const struct cluster *cl = ck->cluster;
@@ -131,6 +148,8 @@ void check_kube_proxy(struct checker *ck)
 	}
 	switch (configured) {
 	case KUBE_PROXY_OK:
+		if (strcmp(buf_str(&mode), "ipvs") == 0)
+			report_unobserved_nodes(ck);
 		check_pass(ck, "%s%s is compatible", mode.len ? "mode " : "the default mode",
 			   buf_str(&mode));
 		break;

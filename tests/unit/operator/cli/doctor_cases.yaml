@@ -529,8 +529,15 @@ cases:
     facts: {kube-proxy: {data: {config.conf: "kind: KubeProxyConfiguration\nmode: ipvs\n"}}}
     findings: ["bad kube-proxy: mode ipvs without strictARP"]
   - id: ipvs-strict
-    facts: {kube-proxy: {data: {config.conf: "kind: KubeProxyConfiguration\nmode: ipvs\nipvs: {strictARP: true}\n"}}}
+    facts: {kube-proxy: &strict {data: {config.conf: "kind: KubeProxyConfiguration\nmode: ipvs\nipvs: {strictARP: true}\n"}}}
     findings: []
+  - id: ipvs-on-a-node-without-a-speaker
+    facts:
+      kube-proxy: *strict
+      pods: {items: [*checked1]}
+      configurationstates: {items: [{status: {health: {node: n1, state: Up}}}]}
+      nodes: {items: [{metadata: {name: n1}, status: *is-ready}, {metadata: {name: n2}, status: *is-ready}]}
+    findings: ["note kube-proxy: strictARP is not checked on n2"]
   - id: default-mode
     facts: {kube-proxy: {data: {config.conf: "kind: KubeProxyConfiguration\n"}}}
     findings: []
