@@ -6,6 +6,7 @@
 #include "metallb/clock.h"
 #include "metallb/xalloc.h"
 #include "operator/coexist/workload.h"
+#include "operator/install/rollout.h"
 
 /* How long the scheduler may still count the previous pod's host ports and resources. */
 #define SCHEDULER_LAG (5 * USEC_PER_SEC)
@@ -142,11 +143,19 @@ static void suggest_pod_security(const struct facts *f, struct fix *fix)
 			    "resource or ConfigurationState in its namespace");
 		return;
 	}
-	buf_add_str(&fix->text, "if Pod Security admission is the cause, label the namespace");
+	buf_add_str(&fix->text, "label the namespace for Pod Security admission");
 	fix_suggest(fix, f->kubectl_flags,
 		    "kubectl label --overwrite namespace %s "
 		    "pod-security.kubernetes.io/enforce=privileged",
 		    f->ns);
+}
+
+bool daemonset_selects_no_node(json_object *o)
+{
+	struct rollout r;
+
+	rollout_read(o, &r);
+	return r.observed && r.desired == 0 && json_at(o, "status", "desiredNumberScheduled");
 }
 
 const char *workload_create_failure(const struct facts *f, json_object *workload, struct fix *fix)
@@ -155,6 +164,8 @@ const char *workload_create_failure(const struct facts *f, json_object *workload
 	/* Timestamps are RFC 3339 in UTC and compare as strings. */
 	const char *since = kube_meta_str(workload, "creationTimestamp"), *message = NULL;
 
+	if (daemonset_selects_no_node(workload))
+		return NULL;
 	json_for_each (pods, pod) {
 		const char *created = kube_meta_str(pod, "creationTimestamp");
 
@@ -171,8 +182,11 @@ const char *workload_create_failure(const struct facts *f, json_object *workload
 		since = kube_json_str(e, "lastTimestamp");
 		message = kube_json_str(e, "message");
 	}
-	if (message)
+	if (message && strstr(message, "PodSecurity"))
 		suggest_pod_security(f, fix);
+	else if (message)
+		buf_add_str(&fix->text,
+			    "change the quota or admission policy that the error names");
 	return message;
 }
 

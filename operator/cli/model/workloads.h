@@ -67,9 +67,13 @@ json_object *workload_find_frr_k8s(const struct facts *f);
 /* Returns whether upstream MetalLB's controller or speaker is installed in our namespace. */
 bool facts_have_metallb(const struct facts *f);
 
+/* Returns whether the object is a DaemonSet whose controller has found no node for it. */
+bool daemonset_selects_no_node(json_object *o);
+
 /*
  * Returns why the API server rejects the pods of a workload (borrowed) and appends advice to `fix`.
- * Returns NULL if the workload is NULL or has no FailedCreate event since its newest pod.
+ * Returns NULL if the workload is NULL, needs no pod, or has no FailedCreate event since its newest
+ * pod.
  */
 const char *workload_create_failure(const struct facts *f, json_object *workload, struct fix *fix);
 

@@ -276,6 +276,15 @@ cases:
             spec: {template: {spec: {containers: [{image: i, command: [/speaker], env: [{name: METALLB_NODE_NAME}]}]}}}
             status: {desiredNumberScheduled: 0, numberReady: 0}
     findings: ["bad workloads: the speaker is not scheduled on any node"]
+  - id: no-node-selected-after-an-earlier-rejection
+    facts:
+      daemonsets: {items: [{<<: *speaker, status: {observedGeneration: 1, desiredNumberScheduled: 0}}]}
+      events: &quota {items: [{reason: FailedCreate, involvedObject: {kind: DaemonSet, name: speaker}, message: exceeded quota}]}
+    findings: ["bad workloads: the speaker is not scheduled on any node"]
+  - id: quota-is-not-pod-security
+    facts: {daemonsets: {items: [{<<: *speaker, status: {desiredNumberScheduled: 0}}]}, events: *quota}
+    findings: ["bad workloads: speaker pods cannot be created: exceeded quota"]
+    fix: change the quota or admission policy that the error names
   - id: list-forbidden
     facts: {deployments: you may not list deployments}
     findings:
