@@ -85,6 +85,13 @@ static bool is_installation(json_object *deployment)
 	       strcmp(workload_component(deployment), "webhook-server") == 0;
 }
 
+/* An operator without replicas needs no such test, because it does not renew the Lease. */
+static bool lacks_webhook_server(json_object *deployment)
+{
+	return strcmp(workload_component(deployment), "webhook-server") == 0 &&
+	       json_int_at(deployment, "spec", "replicas") == 0;
+}
+
 static void add_unready_pods(const struct snapshot *s, const char *component, struct buf *state)
 {
 	json_for_each (s->pods, pod) {
@@ -101,9 +108,12 @@ static void add_deployments(const struct snapshot *s, struct buf *state)
 	json_for_each (s->deployments, o) {
 		json_object *failure = deployment_failure(o);
 
-		if (!is_installation(o) || deployment_is_rolled_out(o))
+		if (!is_installation(o) ||
+		    (deployment_is_rolled_out(o) && !lacks_webhook_server(o)))
 			continue;
 		buf_printf(state, "waiting for Deployment %s", kube_meta_str(o, "name"));
+		if (lacks_webhook_server(o))
+			buf_add_str(state, "; it has spec.replicas: 0");
 		if (deployment_is_paused(o))
 			buf_add_str(state, "; its rollout is paused");
 		if (failure)
@@ -148,6 +158,14 @@ static bool is_rolled_out(json_object *daemonset)
 	return rollout_is_done(&r);
 }
 
+/* Returns whether no pod is missing, so that any FailedCreate Event is about an earlier fault. */
+static bool has_all_pods(json_object *daemonset)
+{
+	int64_t desired = json_int_at(daemonset, "status", "desiredNumberScheduled");
+
+	return desired > 0 && json_int_at(daemonset, "status", "currentNumberScheduled") >= desired;
+}
+
 /*
  * Appends the first DaemonSet whose rollout is incomplete. Returns false if an API request fails.
  */
@@ -156,7 +174,9 @@ static bool add_daemonsets(struct api_client *c, const char *ns, const struct sn
 {
 	json_object *pending = NULL;
 
-	if (!is_rolled_out(s->speakers)) {
+	if (daemonset_selects_no_node(s->speakers)) {
+		buf_add_str(state, "waiting for the speakers; they are not scheduled on any node");
+	} else if (!is_rolled_out(s->speakers)) {
 		pending = s->speakers;
 		buf_add_str(state, pending ? "waiting for the speakers"
 					   : "waiting for the DaemonSet to be created");
@@ -165,7 +185,8 @@ static bool add_daemonsets(struct api_client *c, const char *ns, const struct sn
 		pending = s->canary;
 		buf_add_str(state, "waiting for the canary");
 	}
-	return !pending || add_create_failure(c, ns, kube_meta_str(pending, "uid"), state);
+	return !pending || has_all_pods(pending) ||
+	       add_create_failure(c, ns, kube_meta_str(pending, "uid"), state);
 }
 
 /* Returns whether the speakers are missing on purpose. Returns false if an API request fails. */

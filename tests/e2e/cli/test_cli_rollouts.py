@@ -56,6 +56,16 @@ def quota(kubectl, undo, workload):
     undo.callback(kubectl, "delete", "quota", "no-pods")
 
 
+def no_nodes(kubectl, undo, _):
+    kubectl("patch", "metallb/metallb", "--type=merge", "-p", '{"spec":{"nodeSelector":{"no-such":"node"}}}')
+    undo.callback(kubectl, "patch", "metallb/metallb", "--type=merge", "-p", '{"spec":{"nodeSelector":null}}')
+
+
+def no_replicas(kubectl, undo, workload):
+    undo.callback(kubectl, "scale", workload, "--replicas=" + kubectl("get", workload, "-o", "jsonpath={.spec.replicas}"))
+    kubectl("scale", workload, "--replicas=0")
+
+
 def paused(kubectl, undo, workload):
     kubectl("rollout", "pause", workload)
     kubectl("set", "env", workload, "EDITED=true")
@@ -68,7 +78,9 @@ def paused(kubectl, undo, workload):
     ("deployment/controller", paused, "is paused"),
     ("deployment/webhook-server", crash_loop, "CrashLoopBackOff"),
     ("deployment/webhook-server", quota, "exceeded quota"),
+    ("deployment/webhook-server", no_replicas, "spec.replicas: 0"),
     ("daemonset/speaker", quota, "exceeded quota"),
+    ("daemonset/speaker", no_nodes, "not scheduled on any node"),
     ("daemonset/canary", quota, "exceeded quota"),
 ])
 def test_stalled_rollout(bare, workload, fault, cause):
