@@ -377,7 +377,7 @@ def test_recover_without_the_pod_network(cluster, helm):
     edit = f"kubectl -n {SYSTEM} patch ipaddresspool lan --type=merge -p '{json.dumps({'spec': {'autoAssign': False}})}' 2>&1"
     with contextlib.ExitStack() as stack:
         for node in cluster.nodes:
-            stack.enter_context(cni.rules(node.ns, "prerouting", 'iifname "pod*" drop', "inet", -400))
+            stack.enter_context(cni.rules(node.ns, "forward", 'iifname "pod*" drop', "inet", -400))  # The kubelet's probes still pass.
         assert "failed calling webhook" in shell(cluster, f"! {edit}")
         release.run("rollback metallb")
         wait_for_listeners(0)
