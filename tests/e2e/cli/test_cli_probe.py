@@ -81,6 +81,12 @@ class Scene:
     def delete(self, kind, name):
         self.lab.api.delete(kind, name, self.lab.namespace if kind == "Service" else SYSTEM)
 
+    def replace(self, kind, name, **spec):
+        """Recreates a configuration object with these fields, so that it has no previous version to fall back to."""
+        old = self.lab.api.get(kind, name, SYSTEM)
+        self.delete(kind, name)
+        self.lab.custom(kind, name, {**old["spec"], **spec}, old["apiVersion"].partition("/")[2])
+
     def recreate(self, change=lambda: None, **service):
         """Deletes the Service, makes the change, and creates the Service again."""
         self.delete("Service", "web")
@@ -530,13 +536,13 @@ def bfd_packets_dropped(s):
 
 @fault("BAD speaker-node1", "Secret nosuch not found", bgp=True, alert=UNANNOUNCED, describe="there is no valid BGPPeer")
 def missing_password_secret(s):
-    s.patch("BGPPeer", "tor", passwordSecret={"name": "nosuch", "namespace": SYSTEM})
+    s.replace("BGPPeer", "tor", passwordSecret={"name": "nosuch", "namespace": SYSTEM})
 
 
 @fault("BGPAdvertisement bgp is ignored", "Fix: correct that advertisement", bgp=True,
        alert=UNANNOUNCED, describe="no valid L2Advertisement or BGPAdvertisement")
 def unknown_community(s):
-    s.patch("BGPAdvertisement", "bgp", communities=["nosuch"])
+    s.replace("BGPAdvertisement", "bgp", communities=["nosuch"])
 
 
 @fault("install frr-k8s", bgp=True, alert=UNANNOUNCED, describe="install frr-k8s")
