@@ -43,6 +43,9 @@
 {{- if and (not $v.networkpolicies.enabled) (ne (toString $v.networkpolicies.apiPort) (toString $known.networkpolicies.apiPort)) }}
   networkpolicies.apiPort: unused unless networkpolicies.enabled is true
 {{- end }}
+{{- if and $v.networkpolicies.defaultDeny (not $v.networkpolicies.enabled) }}
+  networkpolicies.defaultDeny: unused unless networkpolicies.enabled is true
+{{- end }}
 {{- if and $v.frrk8s.namespace (not $v.frrk8s.external) }}
   frrk8s.namespace: without frrk8s.external, only allows the speakers to delete their FRRConfigurations
 {{- end }}
