@@ -22,6 +22,7 @@ MY_ASN, TOR_ASN = (EXAMPLE["spec"][field]["nodeLabel"] for field in ("myASNFrom"
 PROTECTED = {"bfdProfile": "fast", "enableGracefulRestart": True, "password": "secret", "connectTime": "1s"}
 POOL = "203.0.113.0/24"
 TIMEOUT = 40
+RESTART_TIME = 120  # Seconds, as advertised in the graceful restart capability (RFC 4724).
 
 
 class RackFrr(Frr):
@@ -141,6 +142,12 @@ def test_documented_example(lab, racks):
     for command in (why, ["plan", "--cluster"]):
         wait_output(lab, command, 0, f"no session: BGPPeer racks: {error} ({node1.name})")
     wait_output(lab, ["doctor"], 1, f"session down on {node1.name}: {error}")
+
+    # The new speaker has no session, so the router retains the stale route until the restart time expires.
+    assert [path.get("stale") for path in paths(frr.router, prefix)] == [True]
+    assert frr.ns.run(["curl", "-sfm2", f"http://{vip}/"], check=False).returncode == 0
+    lab.wait(lambda: not paths(frr.router, prefix), RESTART_TIME + TIMEOUT, "the stale route to expire")
+
     label(lab, node1, {TOR_ASN: str(frr.asn)})
     frr.wait(prefix, node1)
     status = {"establishedSessions": 3, "totalSessions": 3}
