@@ -1,6 +1,7 @@
 apiVersion: v2
-name: metallb-c
-description: A load balancer for bare-metal Kubernetes, compatible with MetalLB
+# Keep the name of MetalLB's chart: Flux uninstalls a release whose chart name changes, which deletes MetalLB's CRDs and all pools.
+name: metallb
+description: metallb-c, a load balancer for bare-metal Kubernetes that is compatible with MetalLB but independent of that project
 type: application
 version: 0.1.0
 appVersion: "0.1.0"

@@ -108,10 +108,10 @@ def render_many(directory, cases, helm):
     of the values that caused warnings) for each set.
     """
     names = [f"case{i:03}" for i in range(len(cases))]
-    shutil.copytree(CHART, directory / "charts/metallb-c")
-    dependencies = [{"name": "metallb-c", "version": "*", "alias": name} for name in names]
+    shutil.copytree(CHART, directory / "charts/metallb")
+    dependencies = [{"name": "metallb", "version": "*", "alias": name} for name in names]
     (directory / "Chart.yaml").write_text(json.dumps({"apiVersion": "v2", "name": "all", "version": "1.0.0", "dependencies": dependencies}))
-    (directory / "charts/metallb-c/templates/warnings.yaml").write_text('warnings: {{ include "metallb.warnings" . | toJson }}')
+    (directory / "charts/metallb/templates/warnings.yaml").write_text('warnings: {{ include "metallb.warnings" . | toJson }}')
     output = run(chart=directory, values=dict(zip(names, cases)), helm=helm)
     manifests, warned = collections.defaultdict(list), {}
     for document in output.split("---\n# Source: all/charts/")[1:]:

@@ -42,7 +42,7 @@ class Admin:
             line = line.replace("--rollback-on-failure", "--atomic")  # as docs/how-to/upgrade.md says for Helm 3
         print(f"{time.strftime('%T')} $ {line}")
         env = {"VERSION": self.release.version, "RELEASE": str(self.directory),
-               "CHART": str(self.directory / f"metallb-c-{self.release.version}.tgz"),
+               "CHART": str(self.directory / f"metallb-{self.release.version}.tgz"),
                "PATH": f"{self.bin}:{self.cluster.environment()['PATH']}"}
         return self.cluster.shell(line, env, cwd=self.clone or self.directory)
 

@@ -77,7 +77,7 @@ def owner_of(cluster, vip):
 
 
 def set_values(admin, values):
-    admin.run(f"helm upgrade metallb metallb-c-$VERSION.tgz -n {SYSTEM} --reuse-values --wait --set {values}")
+    admin.run(f"helm upgrade metallb metallb-$VERSION.tgz -n {SYSTEM} --reuse-values --wait --set {values}")
 
 
 def test_drain_with_policy_local(kubeadm, admin):

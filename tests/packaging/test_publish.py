@@ -111,7 +111,7 @@ def test_image(runner):
 
 
 def test_chart(runner):
-    helm, chart = tool("helm"), f"oci://{runner.image}/charts/metallb-c:{VERSION}"  # CHART in the guides
+    helm, chart = tool("helm"), f"oci://{runner.image}/charts/metallb:{VERSION}"  # CHART in the guides
     assert f"{runner.image}:{VERSION}@{runner.release.digest}" in runner.run(helm, "template", chart)
     assert "helm install" in runner.run(helm, "show", "readme", chart)
     assert yaml.safe_load(runner.run(helm, "show", "chart", chart))["annotations"]["artifacthub.io/prerelease"] == "true"
@@ -124,7 +124,7 @@ def test_signatures(runner, tmp_path):
         return subprocess.run([tool("cosign"), command, "--key", runner.home / f"{key}.pub", "--insecure-ignore-tlog", *words],
                               cwd=directory, env=runner.env, check=False).returncode == 0
 
-    chart, provenance = f"metallb-c-{VERSION}.tgz", ["--type", "slsaprovenance1"]
+    chart, provenance = f"metallb-{VERSION}.tgz", ["--type", "slsaprovenance1"]
     files = [["verify-blob", "--bundle", f"{name}.sigstore.json", name] for name in ("SHA256SUMS", chart)]
     files.append(["verify-blob-attestation", *provenance, "--bundle", "provenance.sigstore.json", "SHA256SUMS"])
     for command in *files, ["verify", image], ["verify-attestation", *provenance, image]:

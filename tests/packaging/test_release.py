@@ -39,7 +39,7 @@ def assert_references(release, image, imported_as):
     """Asserts that the manifests and the chart refer to the release's image digest, and that every image archive gives
     containerd both the tag and the digest as image names.
     """
-    chart = release.directory / f"metallb-c-{release.version}.tgz"
+    chart = release.directory / f"metallb-{release.version}.tgz"
     texts = [(release.directory / "metallb-c.yaml").read_text()]
     texts.append(subprocess.check_output([real.assets_directory() / "helm", "template", chart], text=True))
     for text in texts:
@@ -58,7 +58,7 @@ def test_image_references():
 
 def test_links_to_the_repository():
     release, source = build(), "https://example.org/metallb-c"
-    helm, chart = real.assets_directory() / "helm", release.directory / f"metallb-c-{release.version}.tgz"
+    helm, chart = real.assets_directory() / "helm", release.directory / f"metallb-{release.version}.tgz"
     metadata = yaml.safe_load(subprocess.check_output([helm, "show", "chart", chart]))
     assert (metadata["home"], metadata["sources"]) == (source, [source])
     images, links = (yaml.safe_load(metadata["annotations"][f"artifacthub.io/{key}"]) for key in ("images", "links"))
@@ -81,7 +81,7 @@ def test_checksums():
 def test_documented_files_are_in_the_release(page):
     release = build()
     text = (ROOT / f"docs/{page}.md").read_text().replace("$VERSION", release.version).replace("amd64", ARCH)
-    named = set(re.findall(r"(?:kubectl-metallb|metallb-c)[\w.-]*\.(?:yaml|tgz|gz|tar)", text))
+    named = set(re.findall(r"(?:kubectl-metallb|metallb-c|metallb-\d)[\w.-]*\.(?:yaml|tgz|gz|tar)", text))
     assert named and named <= {path.name for path in release.directory.iterdir()}
     assert not re.findall(r"^ +(?:kubectl|helm).* config/.*", text, re.MULTILINE), "these commands need a checkout"
 

@@ -57,8 +57,8 @@ def test_archives_carry_their_notices(release):
     assert {"libc6-dev", "libssl-dev", "libcurl4t64"} <= names
     assert not [name for name in names if f"== /usr/share/doc/{name}/copyright ==" not in notices]
     assert "GNU LESSER GENERAL PUBLIC LICENSE" in notices
-    with tarfile.open(release.directory / f"metallb-c-{release.version}.tgz") as archive:
-        assert "metallb-c/LICENSE" in archive.getnames()
+    with tarfile.open(release.directory / f"metallb-{release.version}.tgz") as archive:
+        assert "metallb/LICENSE" in archive.getnames()
 
 
 def listed_sources(release):

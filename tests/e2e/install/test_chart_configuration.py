@@ -461,8 +461,8 @@ def test_adopted_resources_survive_helm(cluster, helm):
 
 @chart.both_helms
 def test_parent_chart(cluster, tmp_path, helm):
-    """The values are under the documented alias, and the parent has a resource of its own."""
-    (dependency,) = yaml.safe_load(docs.yaml_example("how-to/migration", "Migrate with GitOps"))["dependencies"]
+    """The dependency and its values keep MetalLB's name, and the parent has a resource of its own."""
+    dependency = {"name": "metallb", "version": "*"}
     (tmp_path / "Chart.yaml").write_text(json.dumps({"apiVersion": "v2", "name": "parent", "version": "1.0.0", "dependencies": [dependency]}))
     shell(cluster, f"{helm} package config/helm --destination {tmp_path / 'charts'}")
     (tmp_path / "templates").mkdir()
