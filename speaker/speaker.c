@@ -138,6 +138,16 @@ static void frrk8s_update(struct speaker *s)
 		   plan_context(s->plan)->cfg, peers, n_peers, routes, n_routes);
 }
 
+/* frr-k8s keeps the sessions of the previous speaker until this speaker can replace them. */
+static void takeover_update(struct speaker *s)
+{
+	if (!frrk8s_awaits_takeover(s->frrk8s) || !plan_is_configured(s->plan))
+		return;
+	if (s->bgp)
+		bgp_router_take_over(bgp_router(s->bgp));
+	frrk8s_take_over(s->frrk8s);
+}
+
 /* Reports configuration, frr-k8s, port and data plane errors in the ConfigurationState. */
 static void state_write(struct speaker *s)
 {
@@ -310,6 +320,7 @@ static void outputs_flush(struct speaker *s)
 	changes_apply(s);
 	engines_flush(s);
 	port_errors_update(s);
+	takeover_update(s);
 	plan_set_frrk8s(s->plan, frrk8s_is_deleted(s->frrk8s), frrk8s_is_clean(s->frrk8s));
 	flush_outbox(s);
 }
@@ -507,7 +518,7 @@ static void on_frrk8s_problem(void *user, const char *reason, const char *text)
 	step_request(s);
 }
 
-static void on_frrk8s_deleted(void *user)
+static void on_frrk8s_change(void *user)
 {
 	step_request(user);
 }
@@ -712,7 +723,7 @@ static void setup_plan(struct speaker *s)
 		.list_failed = list_failed,
 		.user = s,
 	};
-	struct frrk8s_options frrk8s = {s->client, s->opt, on_frrk8s_problem, on_frrk8s_deleted, s};
+	struct frrk8s_options frrk8s = {s->client, s->opt, on_frrk8s_problem, on_frrk8s_change, s};
 	struct restart_note_io_options note = {s->client, s->opt, s->watched.state_name,
 					       on_restart_note, s};
 

@@ -13,6 +13,13 @@
 /* On a Service: a new value triggers a re-election of the layer 2 owner. */
 #define ANNOTATION_REELECT "metallb.io/re-elect"
 
+/*
+ * Marks the FRRConfigurations that metallb-c wrote or may take over. Only marked objects are
+ * deleted when another BGP backend is selected.
+ */
+#define FRR_WRITER_ANNOTATION "metallb.io/written-by"
+#define FRR_WRITER            "metallb-c"
+
 #define LABEL_HOSTNAME "kubernetes.io/hostname"
 
 /* The operator's field manager for server-side apply, and its user agent. */

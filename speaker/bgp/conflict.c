@@ -15,11 +15,17 @@ bool bgp_peer_has_daemon(const struct bgp_peer *p)
 	return p->foreign.state == BGP_FOREIGN_CONNECTED || p->foreign.state == BGP_FOREIGN_WAITING;
 }
 
+bool bgp_peer_is_taking_over(const struct bgp_peer *p)
+{
+	return p->foreign.takeover && p->foreign.had_session;
+}
+
 static void foreign_update(struct bgp_peer *p, const struct bgp_foreign_connection *c, usec_t now)
 {
 	struct bgp_foreign *f = &p->foreign;
 	bool daemon = f->checked ? bgp_peer_has_daemon(p) : p->cfg.expect_daemon;
 
+	f->had_session |= c && c->is_session;
 	if (daemon && c && c->is_session) {
 		f->state = BGP_FOREIGN_CONNECTED;
 		return;
@@ -28,7 +34,7 @@ static void foreign_update(struct bgp_peer *p, const struct bgp_foreign_connecti
 		f->state = BGP_FOREIGN_WAITING;
 		f->since = now;
 	}
-	if (daemon && now - f->since < BGP_FOREIGN_WAIT)
+	if (daemon && !f->takeover && now - f->since < BGP_FOREIGN_WAIT)
 		return;
 	if (!c) {
 		f->state = BGP_FOREIGN_NONE;

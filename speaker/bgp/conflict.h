@@ -14,7 +14,8 @@
  *   WAITING ----- another process has a BGP session -----------------> CONNECTED
  *   WAITING ----- BGP_FOREIGN_WAIT passes ---------------------------> NONE
  *
- * A peer with bgp_peer_config.expect_daemon starts in WAITING.
+ * A peer with bgp_peer_config.expect_daemon starts in WAITING. During a takeover (see
+ * bgp_router_take_over()), the daemon will not return, so WAITING ends at once.
  */
 #ifndef BGP_CONFLICT_H
 #define BGP_CONFLICT_H
@@ -24,8 +25,8 @@
 /* Exceeds the usual restart time (RFC 4724) and ConnectRetryTime (RFC 4271), both 120 s. */
 #define BGP_FOREIGN_WAIT (150 * USEC_PER_SEC)
 /*
- * A shorter session will not return: it belonged to a test tool, to the speaker that this one
- * replaces, or to frr-k8s. A session that a new peer finds counts from the start of the engine.
+ * A shorter session will not return: it belonged to a test tool, or to the speaker that this one
+ * replaces. A session that a new peer finds counts from the start of the engine.
  */
 #define BGP_FOREIGN_CONFIRM  (15 * USEC_PER_SEC)
 #define BGP_CONFLICT_RECHECK USEC_PER_SEC /* while a conflict lasts */
@@ -41,8 +42,10 @@ enum bgp_foreign_state {
 struct bgp_foreign {
 	enum bgp_foreign_state state;
 	bool checked;
-	usec_t since;    /* when UNCONFIRMED or WAITING began */
-	uint64_t cookie; /* the connection that is UNCONFIRMED */
+	bool had_session; /* A check has found another process's BGP session. */
+	bool takeover;    /* from bgp_router_take_over() until the session is established */
+	usec_t since;     /* when UNCONFIRMED or WAITING began */
+	uint64_t cookie;  /* the connection that is UNCONFIRMED */
 };
 
 /* Another process's open connection between the addresses of a session. */
@@ -57,6 +60,8 @@ struct bgp_peer;
 bool bgp_peer_has_conflict(const struct bgp_peer *p);
 /* Reports whether another BGP daemon has the peer's session, or is expected to return to it. */
 bool bgp_peer_has_daemon(const struct bgp_peer *p);
+/* Reports whether the peer has yet to replace a session that worked before a takeover. */
+bool bgp_peer_is_taking_over(const struct bgp_peer *p);
 /*
  * Applies the result of a check, which is due at p->check_at and before each connection.
  * `duplicate_of` names an older peer with the same session, or is "". A duplicate closes its

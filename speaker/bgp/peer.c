@@ -171,6 +171,7 @@ static void session_up(struct bgp_peer *p, struct bgp_conn *c, usec_t now)
 			bgp_peer_step(p, &p->conn[i], BGP_EV_COLLISION_DUMP, NULL, NULL, now);
 	p->up = c;
 	p->was_up = true;
+	p->foreign.takeover = false;
 	p->last_transition = now;
 	p->counters.established++;
 	p->last_error[0] = p->down_reason[0] = '\0';

@@ -211,6 +211,12 @@ static bool check_route(const char *peer, const struct bgp_route *route, struct 
 				  prefix_format(&route->prefix, buf), detail);
 }
 
+void bgp_router_take_over(struct bgp_router *r)
+{
+	for (size_t i = 0; i < r->n_peers; i++)
+		r->peers[i]->foreign.takeover = !r->peers[i]->up;
+}
+
 bool bgp_router_set_routes(struct bgp_router *r, const char *peer, const struct bgp_route *routes,
 			   size_t n, usec_t now, struct err *err)
 {

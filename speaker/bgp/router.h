@@ -39,6 +39,11 @@ void bgp_router_fini(struct bgp_router *r);
 void bgp_router_set_peers(struct bgp_router *r, const struct bgp_peer_config *peers, size_t n,
 			  usec_t now);
 /*
+ * Records that the node's previous BGP daemon is being told to close the sessions of the current
+ * peers. Each peer connects as soon as its session is free, however long that takes.
+ */
+void bgp_router_take_over(struct bgp_router *r);
+/*
  * Replaces the routes of one peer, given in any order, and queues the difference. End-of-RIB is
  * deferred until the first call, so a graceful restart helper retains stale routes until then.
  *

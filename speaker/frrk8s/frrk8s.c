@@ -42,6 +42,7 @@ struct frrk8s {
 	const char *problem_reason;
 	char *problem; /* the current write error, or NULL */
 	bool clean;    /* No objects remain from a previous backend or namespace. */
+	bool takeover; /* Those objects may be deleted. */
 };
 
 /* ---- problems ---- */
@@ -195,9 +196,20 @@ static json_object *obsolete_find(const struct frrk8s *f, json_object *list)
 	return NULL;
 }
 
+bool frrk8s_awaits_takeover(const struct frrk8s *f)
+{
+	return f->obsolete && !f->takeover;
+}
+
+void frrk8s_take_over(struct frrk8s *f)
+{
+	f->takeover = true;
+	writer_enqueue(f->writer, KEY_OBSOLETE);
+}
+
 static void next_obsolete(const struct frrk8s *f, struct write_request *step)
 {
-	if (f->clean)
+	if (f->clean || frrk8s_awaits_takeover(f))
 		return;
 	step->verb = WRITER_LIST;
 	step->ref = (struct kube_ref){&resource, NULL, f->name, NULL};
@@ -225,6 +237,7 @@ static void on_obsolete_done(struct frrk8s *f, enum write_verb verb,
 	if (result->ok)
 		f->obsolete = json_object_get(obsolete_find(f, result->body));
 	f->clean = finished && !f->obsolete;
+	f->o.on_change(f->o.user);
 }
 
 /* ---- lifecycle ---- */
@@ -265,7 +278,7 @@ static void on_change(void *user, const char *key, void *before, void *after)
 	(void)before;
 	frr_sync_set_observed(&f->sync, after);
 	if (!after)
-		f->o.on_deleted(f->o.user);
+		f->o.on_change(f->o.user);
 }
 
 static void on_any(void *user)

@@ -22,7 +22,8 @@ struct frrk8s_options {
 	 * persists. When the error ends, it is called with NULL for both.
 	 */
 	void (*on_problem)(void *user, const char *reason, const char *text);
-	void (*on_deleted)(void *user); /* The FRRConfiguration was deleted. */
+	/* The FRRConfiguration was deleted, or frrk8s_awaits_takeover() may have become true. */
+	void (*on_change)(void *user);
 	void *user;
 };
 
@@ -41,6 +42,10 @@ void frrk8s_set(struct frrk8s *f, const struct node *node, const struct config *
 const char *frrk8s_problem(const struct frrk8s *f);
 /* Reports whether the cache has no FRRConfiguration for this node. */
 bool frrk8s_is_deleted(const struct frrk8s *f);
+/* Reports whether an object of a previous backend or namespace waits for frrk8s_take_over(). */
+bool frrk8s_awaits_takeover(const struct frrk8s *f);
+/* Starts deleting those objects, upon which frr-k8s closes their sessions. */
+void frrk8s_take_over(struct frrk8s *f);
 /* Reports whether the objects of a previous backend or namespace have been deleted. */
 bool frrk8s_is_clean(const struct frrk8s *f);
 

@@ -12,14 +12,9 @@
 
 #include <stdbool.h>
 
-struct json_object;
+#include "metallb/keys.h"
 
-/*
- * Marks the FRRConfigurations that metallb-c wrote. Only marked objects are deleted when another
- * BGP backend is selected.
- */
-#define FRR_WRITER_ANNOTATION "metallb.io/written-by"
-#define FRR_WRITER            "metallb-c"
+struct json_object;
 
 enum frr_step { FRR_NOTHING, FRR_CREATE, FRR_UPDATE, FRR_DELETE };
 

@@ -798,6 +798,11 @@ static bool stops_rollout(struct plan *p)
 	return stops;
 }
 
+bool plan_is_configured(const struct plan *p)
+{
+	return p->ctx.first_pass_done && !p->config_dirty && !cache_awaits_passwords(p->ctx.cache);
+}
+
 bool plan_is_ready(struct plan *p, usec_t now)
 {
 	/*

@@ -131,6 +131,8 @@ bool plan_spreads(const struct plan *p);
 /* Returns health_report() with the checks and the VIP faults. The caller owns the JSON object. */
 struct json_object *plan_health_report(const struct plan *p, bool all_peers);
 
+/* Reports whether the BGP backend has this node's peers, with their passwords and routes. */
+bool plan_is_configured(const struct plan *p);
 /*
  * Reports whether all Services have been planned and the BGP sessions have converged (see
  * sessions_are_converged()). Once true, the result stays true.

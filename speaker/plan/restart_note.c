@@ -13,11 +13,16 @@
 /* The longest time between a shutdown and the next pod's creation: grace period plus clock skew. */
 #define GAP_MAX (300 * USEC_PER_SEC)
 
+static bool was_up(const struct restart_note_session *s, const struct restart_note *previous)
+{
+	return s->inherited || strs_contains(&previous->peers, s->peer);
+}
+
 const char *restart_note_blocking_peer(const struct restart_note_session *s, size_t n,
 				       const struct restart_note *previous, bool timed_out)
 {
 	for (size_t i = 0; i < n; i++) {
-		bool blocks = timed_out ? !s[i].up && strs_contains(&previous->peers, s[i].peer)
+		bool blocks = timed_out ? !s[i].up && was_up(&s[i], previous)
 					: !s[i].up || !s[i].advertised;
 
 		if (blocks)
@@ -32,7 +37,7 @@ void restart_note_format(const struct restart_note_session *s, size_t n,
 	char sep = ' ', at[32];
 
 	for (size_t i = 0; i < n && out->len + strlen(s[i].peer) < TEXT_MAX; i++) {
-		if (!s[i].up && !strs_contains(&previous->peers, s[i].peer))
+		if (!s[i].up && !was_up(&s[i], previous))
 			continue;
 		if (out->len == 0)
 			buf_add_str(out, clock_format_rfc3339(

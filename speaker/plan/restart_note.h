@@ -14,6 +14,7 @@ struct restart_note_session {
 	const char *peer;
 	bool up;         /* The BGP session is established. */
 	bool advertised; /* All routes have been advertised. */
+	bool inherited; /* frr-k8s had this session, which counts as listed in the previous note. */
 };
 
 /* The BGP sessions that were established when this node's previous speaker shut down. */

@@ -569,6 +569,8 @@ static struct restart_note_session *states_list(const struct sessions *s, struct
 			.peer = st.name,
 			.up = st.state == BGP_ST_ESTABLISHED,
 			.advertised = st.pending == 0,
+			.inherited = sessions_need_restart_note(s) &&
+				     bgp_peer_is_taking_over(s->router->peers[i]),
 		};
 	}
 	return list;

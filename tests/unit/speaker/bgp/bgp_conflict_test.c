@@ -102,6 +102,40 @@ static void test_predecessor_causes_no_wait(void **state)
 	assert_in_range(bgp_router_deadline(&s->router) - s->now, 0, BGP_RETRY_FIRST);
 }
 
+static void test_takeover_from_a_slow_daemon_causes_no_wait(void **state)
+{
+	struct session *s = *state;
+
+	configure(s);
+	bgp_router_take_over(&s->router);
+	daemon_confirm(s);
+	/* A daemon that has another reason to keep the session is not displaced. */
+	check_after(s, 2 * BGP_FOREIGN_WAIT, &daemon_session);
+	assert_true(!will_connect(s) && bgp_peer_has_daemon(s->peer));
+	check_after(s, BGP_CONFLICT_RECHECK, NULL);
+	assert_in_range(bgp_router_deadline(&s->router) - s->now, 0, BGP_RETRY_FIRST);
+	assert_true(bgp_peer_is_taking_over(s->peer));
+	establish(s);
+	assert_false(bgp_peer_is_taking_over(s->peer));
+
+	/* A later daemon has time to restart. */
+	bgp_peer_disconnected(s->peer, 0, 0, s->now);
+	daemon_confirm(s);
+	check_after(s, SEC, NULL);
+	assert_false(will_connect(s));
+}
+
+static void test_takeover_does_not_cover_later_peers(void **state)
+{
+	struct session *s = *state;
+
+	bgp_router_take_over(&s->router);
+	configure(s);
+	daemon_confirm(s);
+	check_after(s, SEC, NULL);
+	assert_false(will_connect(s));
+}
+
 static void test_session_that_is_older_than_the_peer(void **state)
 {
 	struct session *s = *state;
@@ -221,6 +255,8 @@ int main(void)
 		SESSION_TEST(test_daemon_has_time_to_restart),
 		SESSION_TEST(test_another_source_ip_ends_the_wait),
 		SESSION_TEST(test_predecessor_causes_no_wait),
+		SESSION_TEST(test_takeover_from_a_slow_daemon_causes_no_wait),
+		SESSION_TEST(test_takeover_does_not_cover_later_peers),
 		SESSION_TEST(test_session_that_is_older_than_the_peer),
 		SESSION_TEST(test_other_programs_cause_no_wait),
 		SESSION_TEST(test_established_session_is_never_closed),

@@ -725,6 +725,35 @@ static void test_session_not_restored(void **ctx)
 	lab_free(lab);
 }
 
+/* MetalLB leaves no restart note, so the evidence is the session that frr-k8s had. */
+static void test_session_of_frr_k8s_not_restored(void **ctx)
+{
+	static const struct {
+		bool takeover, is_session, ready;
+	} cases[] = {{true, true, false}, {true, false, true}, {false, true, true}};
+
+	(void)ctx;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct bgp_foreign_connection foreign = {1, cases[i].is_session};
+		struct lab *lab = lab_new();
+
+		put(lab, API_BGPPEER,
+		    "{'metadata':{'namespace':'" NS "','name':'tor'},"
+		    "'spec':{'myASN':1,'peerASN':2,'peerAddress':'10.0.0.1'}}");
+		assert_false(plan_is_configured(lab->plan));
+		run(lab, 50 * MS);
+		assert_true(plan_is_configured(lab->plan));
+		lab->opt.ml_labels = "component=speaker";
+		lab->opt.ml_bind_address = "10.0.0.10";
+		bgp_peer_checked(bgp_router_find(&lab->router, "tor"), "", &foreign, lab->now);
+		if (cases[i].takeover)
+			bgp_router_take_over(&lab->router);
+		bgp_peer_checked(bgp_router_find(&lab->router, "tor"), "", NULL, lab->now);
+		assert_int_equal(plan_is_ready(lab->plan, lab->now + 60 * S), cases[i].ready);
+		lab_free(lab);
+	}
+}
+
 /*
  * Once Ready, a speaker lists its own BGP sessions in the restart note for its successor, and no
  * longer the sessions of its predecessor.
@@ -1194,6 +1223,7 @@ int main(void)
 		cmocka_unit_test(test_peers),
 		cmocka_unit_test(test_peer_edited_into_a_duplicate_stops_the_rollout),
 		cmocka_unit_test(test_session_not_restored),
+		cmocka_unit_test(test_session_of_frr_k8s_not_restored),
 		cmocka_unit_test(test_restart_note_is_dropped_when_ready),
 		cmocka_unit_test(test_extras),
 		cmocka_unit_test(test_statuses),
