@@ -150,7 +150,13 @@ void check_clocks(struct checker *ck);
  */
 void check_migration(struct checker *ck);
 
-/* Reports the FRRConfigurations of speakers that no longer use frr-k8s. */
+/* ---- checks/frr_k8s.c ---- */
+
+/* Reports what a migration from MetalLB's bundled frr-k8s still needs. Part of check_migration().
+ */
+void check_frr_k8s_preparation(struct checker *ck);
+
+/* Reports the FRRConfigurations and the bundled frr-k8s that our speakers no longer use. */
 void check_frr_k8s(struct checker *ck);
 
 /* ---- checks/migration_settings.c ---- */
@@ -162,5 +168,7 @@ void check_frr_k8s(struct checker *ck);
 void check_lost_settings(struct checker *ck);
 /* Returns whether Helm manages the workload, which may be NULL. */
 bool check_is_from_chart(json_object *workload);
+/* Returns the name of the GitOps tool that manages the workload (may be NULL), or NULL. */
+const char *check_gitops_tool(json_object *workload);
 
 #endif

@@ -12,7 +12,6 @@
 #include "operator/cli/output/words.h"
 #include "operator/cli/plan/predict.h"
 #include "operator/coexist/workload.h"
-#include "operator/install/rollout.h"
 
 #define IMAGE_ARCHITECTURES "amd64 arm64"
 
@@ -61,18 +60,31 @@ static void load_legacy_config(struct migration *m)
 	json_object_put(notes);
 }
 
-static void check_objects(struct checker *ck, json_object *findings)
+static void report_invalid(struct checker *ck, const char *kind, const char *name,
+			   const char *field, const char *reason)
 {
-	json_for_each (findings, f) {
-		const char *severity = kube_json_str(f, "severity"),
-			   *field = kube_json_str(f, "field");
-		bool rejected = strcmp(severity, "error") == 0;
+	check_report(ck, BAD,
+		     "correct or delete the object before you migrate; a new speaker that has to "
+		     "skip an object stops the rollout",
+		     "%s %s would be rejected: %s%s%s", kind, name, field, *field ? ": " : "",
+		     reason);
+}
 
-		if (strcmp(severity, "note") != 0)
-			check_report(ck, rejected ? BAD : WARN, NULL, "%s %s%s: %s%s%s",
-				     kube_json_str(f, "kind"), kube_json_str(f, "name"),
-				     rejected ? " would be rejected" : "", field,
-				     *field ? ": " : "", kube_json_str(f, "reason"));
+/* Call this before plan_build(), while the documents' findings are only their decoding errors. */
+static void check_objects(struct checker *ck, const struct cluster *after)
+{
+	json_for_each (after->docs.findings, f)
+		report_invalid(ck, kube_json_str(f, "kind"), kube_json_str(f, "name"),
+			       kube_json_str(f, "field"), kube_json_str(f, "reason"));
+	for (size_t i = 0; i < after->report->n_findings; i++) {
+		const struct config_finding *f = &after->report->findings[i];
+		const char *kind = api_kind_info(f->obj->kind)->kind, *name = f->obj->meta.name;
+
+		if (f->severity == FINDING_WARNING)
+			check_report(ck, WARN, NULL, "%s %s: %s%s%s", kind, name, f->field,
+				     *f->field ? ": " : "", f->message);
+		else
+			report_invalid(ck, kind, name, f->field, f->message);
 	}
 }
 
@@ -187,10 +199,14 @@ static void check_service(const struct migration *m, json_object *planned)
 
 static void compare(struct migration *m)
 {
-	struct cluster *after = cluster_build(m->ck->f, &m->docs, NULL);
+	/* Only frr-k8s restricts the configuration. */
+	struct cli_options opt = {.backend =
+					  m->new_backend == BACKEND_FRR_K8S ? "frr-k8s" : "native"};
+	struct cluster *after = cluster_build(m->ck->f, &m->docs, &opt);
+
+	check_objects(m->ck, after);
 	json_object *plan = plan_build(after, NULL, m->ck->f->now);
 
-	check_objects(m->ck, kube_json_get(plan, "findings"));
 	for (size_t i = 0; i < after->lists.objs.n_peers; i++)
 		check_peer(m, after->lists.objs.peers[i]);
 	json_for_each (kube_json_get(plan, "services"), service)
@@ -221,17 +237,8 @@ static void check_class(struct checker *ck)
 
 static bool runs_metallb(const struct facts *f, const char *node)
 {
-	const char *image;
-
-	json_for_each (f->results[FACT_PODS].value, pod) {
-		if (strcmp(pod_target_node(pod), node) != 0)
-			continue;
-		enum workload_kind kind = workload_classify(pod, &image);
-
-		if (kind == WORKLOAD_METALLB_SPEAKER || kind == WORKLOAD_METALLB_CONTROLLER)
-			return true;
-	}
-	return false;
+	return pod_find_on_node(f, node, WORKLOAD_METALLB_SPEAKER) ||
+	       pod_find_on_node(f, node, WORKLOAD_METALLB_CONTROLLER);
 }
 
 /* A node without a pod of MetalLB gets a warning, because the operator might be scheduled there. */
@@ -253,16 +260,33 @@ static void check_architectures(struct checker *ck)
 	}
 }
 
+/* A speaker that cannot be replaced uses up the rollout's only unavailable pod. */
+static void check_unready_nodes(struct checker *ck)
+{
+	json_for_each (ck->f->results[FACT_NODES].value, node) {
+		const char *name = kube_meta_str(node, "name");
+		json_object *ready =
+			json_find(json_at(node, "status", "conditions"), "type", "Ready");
+
+		if (ready && !json_is(ready, "status", "True") &&
+		    pod_find_on_node(ck->f, name, WORKLOAD_METALLB_SPEAKER))
+			check_report_on(
+				ck, ABOUT(.node = name, .label = name), BAD,
+				"repair the node or delete its Node object before you migrate",
+				"{} is not Ready, which would stop the speakers' rollout");
+	}
+}
+
 /*
  * Returns whether the resources that the migration check needs could be read. A missing CRD is
  * normal for an older MetalLB, but a failed request would distort the result.
  */
 static bool has_facts(struct checker *ck)
 {
-	static const enum fact needed[] = {FACT_SERVICES,    FACT_SLICES,     FACT_NODES,
-					   FACT_NAMESPACES,  FACT_POOLS,      FACT_L2ADVS,
-					   FACT_BGPADVS,     FACT_PEERS,      FACT_BFDS,
-					   FACT_COMMUNITIES, FACT_CONFIGMAPS, FACT_METALLBS};
+	static const enum fact needed[] = {
+		FACT_SERVICES,   FACT_SLICES,   FACT_NODES, FACT_NAMESPACES, FACT_POOLS,
+		FACT_L2ADVS,     FACT_BGPADVS,  FACT_PEERS, FACT_BFDS,       FACT_COMMUNITIES,
+		FACT_CONFIGMAPS, FACT_METALLBS, FACT_PODS};
 
 	for (size_t i = 0; i < ARRAY_SIZE(needed); i++)
 		if (ck->f->results[needed[i]].error && !check_require(ck, needed[i]))
@@ -272,70 +296,62 @@ static bool has_facts(struct checker *ck)
 	return true;
 }
 
-static bool has_bundled_frr_k8s(const struct facts *f, json_object *speaker)
+/* The MetalLB Operator renders MetalLB's chart, so its workloads have Helm's labels. */
+static bool has_metallb_operator(const struct facts *f, json_object *speaker)
 {
-	const char *release = json_str_at(kube_json_get(speaker, "metadata"), "labels",
-					  "app.kubernetes.io/instance");
-
-	json_for_each (f->results[FACT_DAEMONSETS].value, o) {
-		json_object *labels = json_at(o, "metadata", "labels");
-
-		if (json_is(labels, "app.kubernetes.io/name", "frr-k8s") &&
-		    json_is(labels, "app.kubernetes.io/instance", release))
+	json_for_each (f->results[FACT_DEPLOYMENTS].value, o)
+		if (json_is(kube_json_get(o, "metadata"), "namespace", f->ns) &&
+		    json_is(kube_json_get(o, "metadata"), "name",
+			    "metallb-operator-controller-manager"))
 			return true;
-	}
-	return false;
+	return json_find(json_at(speaker, "metadata", "ownerReferences"), "kind", "MetalLB");
+}
+
+static void check_gitops(struct checker *ck, json_object *speaker)
+{
+	const char *tool = check_gitops_tool(
+		speaker ? speaker : workload_find_metallb(ck->f, FACT_DEPLOYMENTS));
+
+	if (tool)
+		check_report(ck, WARN, "follow \"Migrate with GitOps\" in the migration guide",
+			     "%s manages MetalLB, and would revert a manual migration", tool);
 }
 
 void check_migration(struct checker *ck)
 {
 	const struct facts *f = ck->f;
-	size_t before = ck->n_findings;
 	struct migration m = {.ck = ck, .new_backend = ck->cluster->settings.backend};
 	json_object *speaker = workload_find_metallb(f, FACT_DAEMONSETS);
 
+	if (has_metallb_operator(f, speaker)) {
+		check_report(ck, BAD,
+			     "do not migrate: there is no procedure for the MetalLB Operator, and "
+			     "those for the chart and the manifests do not apply",
+			     "MetalLB was installed by the MetalLB Operator");
+		return;
+	}
 	if (!facts_have_metallb(f) || !has_facts(ck))
 		return;
+	check_gitops(ck, speaker);
+	size_t before = ck->n_findings;
+
 	if (!config_parse_backend(workload_env(speaker, "METALLB_BGP_TYPE"), &m.old_backend))
 		m.old_backend = BACKEND_NATIVE;
 	/* The chart ignores the MetalLB resource, and replaces FRR with the frr backend. */
 	if (check_is_from_chart(speaker))
 		m.new_backend = m.old_backend == BACKEND_NATIVE ? BACKEND_NATIVE : BACKEND_FRR;
 	if (check_is_from_chart(speaker) && m.old_backend == BACKEND_FRR_K8S &&
-	    !has_bundled_frr_k8s(f, speaker))
+	    !workload_find_bundled_frr_k8s(f, speaker))
 		m.new_backend = BACKEND_FRR_K8S;
 	docs_init(&m.docs, f);
 	m.docs.has_pod_list = false; /* check_lost_settings() covers where the speakers run. */
 	check_architectures(ck);
+	check_unready_nodes(ck);
 	check_lost_settings(ck);
+	check_frr_k8s_preparation(ck);
 	load_legacy_config(&m);
 	compare(&m);
 	check_class(ck);
 	if (ck->n_findings == before)
 		check_report(ck, OK, NULL, "no Service or BGPPeer would behave differently");
-}
-
-void check_frr_k8s(struct checker *ck)
-{
-	const struct facts *f = ck->f;
-	const struct fact_result *found = &f->results[FACT_FRR_CONFIGURATIONS];
-
-	if (!workload_find_ours(f, FACT_DAEMONSETS) ||
-	    ck->cluster->settings.backend == BACKEND_FRR_K8S ||
-	    (found->error && !check_require(ck, FACT_FRR_CONFIGURATIONS)))
-		return;
-	json_for_each (found->value, o) {
-		const char *name = kube_meta_str(o, "name"), *ns = kube_meta_str(o, "namespace");
-
-		if (strncmp(name, "metallb-", strlen("metallb-")) == 0 &&
-		    json_find_named(f->results[FACT_NODES].value, name + strlen("metallb-")) &&
-		    json_count(kube_json_get(json_at(o, "spec", "bgp"), "routers")) > 0) {
-			check_report(
-				ck, BAD, NULL,
-				"FRRConfiguration %s/%s is no longer updated, but frr-k8s keeps "
-				"its sessions and routes",
-				ns, name);
-			check_suggest(ck, "kubectl -n %s delete frrconfiguration %s", ns, name);
-		}
-	}
 }

@@ -73,6 +73,15 @@ static void suggest_patch(const struct source *s, const char *path, json_object 
 static void require(const struct source *s, enum severity severity, const char *what,
 		    const char *path, json_object *value)
 {
+	/* Each sync would restore the manifest's values, and the operator would override them. */
+	if (strstr(path, "controller") == path && check_gitops_tool(s->workload)) {
+		check_report(
+			s->ck, severity,
+			"patch the Deployments controller and webhook-server of metallb-c.yaml "
+			"in your repository, not the MetalLB resource",
+			"%s: %s would be lost", s->name, what);
+		return;
+	}
 	if (json_object_equal(current(s, path), value))
 		return;
 	check_report(s->ck, severity, NULL, "%s: %s would be lost without spec.%s", s->name, what,
@@ -399,8 +408,13 @@ static void check_frr_k8s_backend(const struct source *s)
 	const char *backend = json_object_get_string(current(s, "bgpBackend"));
 	_cleanup_(json_putp) json_object *wanted = json_new("'frr-k8s'");
 
-	if (!strstr(workload_env(s->workload, "METALLB_BGP_TYPE"), "frr-k8s") ||
-	    (backend && strstr(backend, "frr-k8s")))
+	if (!strstr(workload_env(s->workload, "METALLB_BGP_TYPE"), "frr-k8s"))
+		return;
+	if (check_gitops_tool(s->workload))
+		check_report(s->ck, WARN, "keep the objects of frr-k8s in your repository",
+			     "metallb-c.yaml does not include frr-k8s, and pruning frr-k8s would "
+			     "close the BGP sessions of all nodes");
+	if (backend && strstr(backend, "frr-k8s"))
 		return;
 	if (json_count(s->ck->f->results[FACT_PEERS].value) > 0) {
 		check_report(s->ck, BAD, NULL,
@@ -436,7 +450,9 @@ static void check_gossip(const struct source *s)
 	/* MetalLB 0.14.2 changed the gossip cipher. */
 	if (workload_classify(s->workload, &image) == WORKLOAD_METALLB_SPEAKER &&
 	    is_older(image, 14, 2))
-		check_report(s->ck, WARN, FIX_ALL_AT_ONCE,
+		check_report(s->ck, WARN,
+			     check_is_from_chart(s->workload) ? "upgrade MetalLB before you migrate"
+							      : FIX_ALL_AT_ONCE,
 			     "%s: %s is older than v0.14.2 and cannot gossip with the new speakers",
 			     s->name, image);
 }
@@ -445,6 +461,30 @@ bool check_is_from_chart(json_object *workload)
 {
 	return json_is(json_at(workload, "metadata", "labels"), "app.kubernetes.io/managed-by",
 		       "Helm");
+}
+
+const char *check_gitops_tool(json_object *workload)
+{
+	static const char instance[] = "app.kubernetes.io/instance";
+	json_object *labels = json_at(workload, "metadata", "labels");
+	json_object *pod_labels =
+		json_at(json_at(workload, "spec", "template"), "metadata", "labels");
+
+	if (kube_json_get(labels, "helm.toolkit.fluxcd.io/name") ||
+	    kube_json_get(labels, "kustomize.toolkit.fluxcd.io/name"))
+		return "Flux";
+	if (*render_annotation(workload, "argocd.argoproj.io/tracking-id") ||
+	    kube_json_get(labels, "argocd.argoproj.io/instance"))
+		return "Argo CD";
+	/* Argo CD 2 only sets the instance label, and renders a chart without creating a release.
+	 */
+	bool is_rendered = check_is_from_chart(workload) &&
+			   !*render_annotation(workload, "meta.helm.sh/release-name");
+
+	if (kube_json_get(labels, instance) &&
+	    (is_rendered || !kube_json_get(pod_labels, instance)))
+		return "Argo CD or a similar tool";
+	return NULL;
 }
 
 static void source_init(struct source *s, enum fact fact)

@@ -5,7 +5,6 @@
 
 #include "metallb/clock.h"
 #include "metallb/xalloc.h"
-#include "operator/coexist/workload.h"
 #include "operator/install/rollout.h"
 
 /* How long the scheduler may still count the previous pod's host ports and resources. */
@@ -41,6 +40,33 @@ json_object *workload_find_frr_k8s(const struct facts *f)
 	json_for_each (f->results[FACT_DAEMONSETS].value, o)
 		if (strstr(kube_meta_str(o, "name"), "frr-k8s"))
 			return o;
+	return NULL;
+}
+
+json_object *workload_find_bundled_frr_k8s(const struct facts *f, json_object *speaker)
+{
+	static const char instance[] = "app.kubernetes.io/instance";
+	const char *release = kube_json_str(json_at(speaker, "metadata", "labels"), instance);
+
+	json_for_each (f->results[FACT_DAEMONSETS].value, o) {
+		json_object *labels = json_at(o, "metadata", "labels");
+
+		if (*release && json_is(labels, instance, release) &&
+		    json_is(labels, "app.kubernetes.io/name", "frr-k8s") &&
+		    strcmp(kube_meta_str(o, "namespace"), f->ns) == 0)
+			return o;
+	}
+	return NULL;
+}
+
+json_object *pod_find_on_node(const struct facts *f, const char *node, enum workload_kind kind)
+{
+	const char *image;
+
+	json_for_each (f->results[FACT_PODS].value, pod)
+		if (strcmp(pod_target_node(pod), node) == 0 &&
+		    workload_classify(pod, &image) == kind)
+			return pod;
 	return NULL;
 }
 

@@ -8,6 +8,7 @@
 
 #include "operator/cli/model/facts.h"
 #include "operator/cli/output/fix.h"
+#include "operator/coexist/workload.h"
 
 /*
  * The administrator sets this annotation of the operator's Deployment to "true" to declare that no
@@ -63,6 +64,10 @@ json_object *workload_find_metallb(const struct facts *f, enum fact fact);
 
 /* Returns the DaemonSet of frr-k8s in any namespace, or NULL. */
 json_object *workload_find_frr_k8s(const struct facts *f);
+/* Returns the DaemonSet of frr-k8s from the Helm release of `speaker` (may be NULL), or NULL. */
+json_object *workload_find_bundled_frr_k8s(const struct facts *f, json_object *speaker);
+/* Returns a pod of this kind that runs on the node or is meant for it, or NULL. */
+json_object *pod_find_on_node(const struct facts *f, const char *node, enum workload_kind kind);
 
 /* Returns whether upstream MetalLB's controller or speaker is installed in our namespace. */
 bool facts_have_metallb(const struct facts *f);

@@ -645,7 +645,7 @@ cases:
             spec: {template: {spec: {tolerations: [{operator: Exists}], containers: [{image: metallb/controller}]}}}
       daemonsets:
         items:
-          - metadata: {name: speaker, namespace: ns, ownerReferences: [{kind: MetalLB, name: metallb}]}
+          - metadata: {name: speaker, namespace: ns, ownerReferences: [{kind: Addon, name: metallb}]}
             spec: &customized
               template:
                 metadata: {labels: {app: metallb, team: net}}
@@ -685,7 +685,7 @@ cases:
       - "warning migration: frr-k8s would keep running"
       - "warning migration: MetalLB's speaker: quay.io/metallb/speaker:v0.13.12 is older than v0.14.2"
       - "warning migration: MetalLB's controller: the toleration of all taints would be lost"
-      - "warning migration: MetalLB's speaker is owned by MetalLB metallb"
+      - "warning migration: MetalLB's speaker is owned by Addon metallb"
   - id: migration-with-helm-keeps-the-values
     facts:
       deployments: {items: []}
@@ -699,13 +699,156 @@ cases:
       deployments: {items: []}
       daemonsets:
         items:
-          - metadata: {name: metallb-speaker, namespace: ns, labels: {app.kubernetes.io/managed-by: Helm, app.kubernetes.io/instance: lb}}
-            spec: {template: {spec: {containers: [{image: "metallb/speaker:v0.15.3", args: [--port=8080], env: [{name: METALLB_BGP_TYPE, value: frr-k8s}]}]}}}
-          - metadata: {name: frr-k8s, namespace: ns, labels: {app.kubernetes.io/name: frr-k8s, app.kubernetes.io/instance: lb}}
-      bgppeers: {items: [{apiVersion: metallb.io/v1beta2, kind: BGPPeer, metadata: {name: tor, namespace: ns}, spec: {myASN: 1, peerASN: 2, peerAddress: 192.0.2.1}}]}
+          - metadata: &of-release
+              name: metallb-speaker
+              namespace: ns
+              labels: &release-labels {app.kubernetes.io/managed-by: Helm, app.kubernetes.io/instance: lb}
+              annotations: &release-name {meta.helm.sh/release-name: lb}
+            spec:
+              template:
+                metadata: {labels: *release-labels}
+                spec: {containers: [{image: "metallb/speaker:v0.15.3", args: [--port=8080], env: &frr-k8s-mode [{name: METALLB_BGP_TYPE, value: frr-k8s}]}]}
+          - &kept-frr-k8s
+            metadata: &bundled
+              name: frr-k8s
+              namespace: ns
+              labels: {app.kubernetes.io/name: frr-k8s, app.kubernetes.io/instance: lb}
+              annotations: {<<: *release-name, helm.sh/resource-policy: keep}
+      frrconfigurations: {items: []}
+      bgppeers: {items: [{metadata: &tor {name: tor, namespace: ns}, spec: &tor-spec {myASN: 1, peerASN: 2, peerAddress: 192.0.2.1}}]}
     findings:
       - "warning migration: MetalLB's speaker: its metrics would move from HTTP to HTTPS, and from port 7472 to 9120"
       - "warning migration: BGPPeer tor: the router ID would be"
+  - id: migration-from-an-unprepared-frr-k8s
+    facts: &unprepared
+      deployments: {items: []}
+      daemonsets:
+        items:
+          - &chart-speaker
+            metadata: *of-release
+            spec: {template: {metadata: {labels: *release-labels}, spec: {containers: [{image: metallb/speaker, env: *frr-k8s-mode}]}}}
+          - metadata: {<<: *bundled, annotations: *release-name}
+      bgppeers: {items: [{metadata: *tor, spec: {<<: *tor-spec, routerID: 10.0.0.1}}]}
+      frrconfigurations:
+        items:
+          - metadata: {name: metallb-n1, namespace: ns}
+            spec: &frr-n1 {nodeSelector: {matchLabels: {kubernetes.io/hostname: n1}}, bgp: {routers: [{neighbors: [{address: 192.0.2.1}]}]}}
+    findings:
+      - "bad migration: the upgrade would delete DaemonSet frr-k8s"
+      - "bad migration: frr-k8s would not hand over its BGP sessions on n1"
+    fix: before you upgrade, follow "Move BGP from the bundled frr-k8s" in the migration guide
+  - id: migration-from-frr-k8s-without-peers
+    facts: {<<: *unprepared, bgppeers: {items: []}}
+    findings: []
+  - id: migration-from-a-prepared-frr-k8s
+    facts: &prepared
+      <<: *unprepared
+      daemonsets: {items: [*chart-speaker, *kept-frr-k8s]}
+      frrconfigurations: &marked
+        items: [{metadata: {name: metallb-n1, namespace: ns, annotations: {metallb.io/written-by: metallb-c}}, spec: *frr-n1}]
+    findings: []
+  - id: migration-with-unreadable-frr-configurations
+    facts: {<<: *prepared, frrconfigurations: timeout}
+    findings: ["unknown migration: not checked: timeout"]
+  - id: migration-with-the-users-frr-configurations
+    facts:
+      <<: *prepared
+      frrconfigurations: &users-frr
+        items:
+          - {metadata: {name: metallb-n1-import, namespace: ns}, spec: *frr-n1}
+          - {metadata: {name: metallb-n1, namespace: other}, spec: {<<: *frr-n1, bgp: {routers: [{vrf: red, neighbors: [{address: 192.0.2.1}]}]}}}
+    findings:
+      - "bad migration: FRRConfiguration ns/metallb-n1-import would keep the session of BGPPeer tor"
+      - "warning migration: FRRConfiguration other/metallb-n1 needs frr-k8s"
+  - id: migration-with-argo-cd-2-which-ignores-helms-policy
+    facts:
+      <<: *prepared
+      daemonsets:
+        items:
+          - {<<: *chart-speaker, metadata: {<<: *of-release, annotations: {}}}
+          - metadata: {<<: *bundled, annotations: {helm.sh/resource-policy: keep}}
+    findings: ["warning migration: Argo CD or a similar tool manages MetalLB", "bad migration: the upgrade would delete DaemonSet frr-k8s"]
+    fix: before you sync, follow "Protect frr-k8s from pruning" in the migration guide
+  - id: migration-with-gitops-from-the-manifest-with-frr-k8s
+    facts:
+      deployments: {items: []}
+      daemonsets:
+        items:
+          - metadata: {name: speaker, namespace: ns, labels: {kustomize.toolkit.fluxcd.io/name: lb}}
+            spec: {template: {spec: {containers: [{image: metallb/speaker, env: *frr-k8s-mode}]}}}
+      metallbs: {items: [{metadata: {name: metallb, namespace: ns}, spec: {bgpBackend: frr-k8s}}]}
+    findings: ["warning migration: Flux manages MetalLB", "warning migration: metallb-c.yaml does not include frr-k8s"]
+  - id: migration-with-flux
+    facts:
+      deployments: {items: []}
+      daemonsets: {items: [{<<: *chart-speaker, metadata: {<<: *of-release, labels: {<<: *release-labels, helm.toolkit.fluxcd.io/name: lb}}}]}
+    findings: ["warning migration: Flux manages MetalLB"]
+    fix: follow "Migrate with GitOps" in the migration guide
+  - id: migration-with-gitops-patches-the-deployments
+    facts:
+      deployments:
+        items:
+          - metadata: {name: controller, namespace: ns, annotations: {argocd.argoproj.io/tracking-id: "lb:apps/Deployment:ns/controller"}}
+            spec: {template: {spec: {containers: [{image: metallb/controller, resources: {requests: {cpu: 100m}}, args: [--log-level=debug]}]}}}
+      daemonsets: {items: []}
+    findings:
+      - "warning migration: Argo CD manages MetalLB"
+      - "warning migration: MetalLB's controller: resources would be lost"
+      - "warning migration: MetalLB's controller: --log-level=debug would be lost without spec.logLevel"
+    fix: patch the Deployments controller and webhook-server of metallb-c.yaml in your repository, not the MetalLB resource
+  - id: migration-from-the-metallb-operator
+    facts:
+      deployments: {items: []}
+      daemonsets: {items: [{metadata: {<<: *of-release, ownerReferences: [{kind: MetalLB, name: metallb}]}, spec: *customized}]}
+    findings: &by-operator ["bad migration: MetalLB was installed by the MetalLB Operator"]
+  - id: migration-from-the-metallb-operator-without-a-resource
+    facts:
+      deployments:
+        items:
+          - metadata: {name: metallb-operator-controller-manager, namespace: ns}
+          - {metadata: {name: metallb-operator-webhook-server, namespace: ns}, spec: {template: {spec: {containers: [{image: metallb/controller}]}}}}
+      daemonsets: {items: []}
+    findings: *by-operator
+  - id: migration-with-missing-references
+    facts:
+      <<: *prepared
+      bgpadvertisements: {items: [{metadata: {name: forgotten, namespace: ns}, spec: {communities: [undefined]}}]}
+      bgppeers:
+        items:
+          - {metadata: *tor, spec: {<<: *tor-spec, routerID: 10.0.0.1, passwordSecret: {name: deleted}}}
+          - {metadata: {name: tor2, namespace: ns}, spec: {<<: *tor-spec, peerAddress: 192.0.2.2, routerID: 10.0.0.1, bfdProfile: deleted}}
+    findings:
+      - "bad migration: BGPPeer tor would be rejected: spec.passwordSecret"
+      - "bad migration: BGPPeer tor2 would be rejected: spec.bfdProfile"
+      - "bad migration: BGPAdvertisement forgotten would be rejected: spec.communities[0]"
+      - "warning migration: BGPPeer tor2: BFD would stop"
+    fix: correct or delete the object before you migrate; a new speaker that has to skip an object stops the rollout
+  - id: migration-with-a-dead-node
+    facts:
+      <<: *prepared
+      pods: &metallb-on-n1 {items: [{metadata: {name: s1}, spec: {nodeName: n1, containers: *metallb-speaker}}]}
+      nodes:
+        items:
+          - {metadata: {name: n1}, status: &node-is-dead {conditions: [{type: Ready, status: Unknown}]}}
+          - {metadata: {name: without-speaker}, status: *node-is-dead}
+    findings: ["bad migration: n1 is not Ready, which would stop the speakers' rollout"]
+  - id: frr-k8s-left-behind
+    facts: &leftover
+      daemonsets: {items: [{<<: *speaker, metadata: *of-release}, *kept-frr-k8s]}
+      frrconfigurations: {items: []}
+    findings: ["warning frr-k8s: DaemonSet frr-k8s is left over"]
+  - id: frr-k8s-left-behind-with-bfd
+    facts:
+      <<: *leftover
+      bfdprofiles: {items: [{metadata: {name: fast, namespace: ns}}]}
+      bgppeers: {items: [{metadata: *tor, spec: {<<: *tor-spec, bfdProfile: fast}}]}
+    findings: [note bgp-sessions, "bad frr-k8s: DaemonSet frr-k8s is left over"]
+  - id: frr-k8s-kept-for-the-user
+    facts: {<<: *leftover, frrconfigurations: *users-frr}
+    findings: []
+  - id: frr-k8s-still-serves-metallbs-speaker
+    facts: {<<: *leftover, frrconfigurations: *marked, pods: *metallb-on-n1}
+    findings: ["waiting frr-k8s: frr-k8s has the BGP sessions on n1"]
   - id: migration-with-helm-keeps-metrics-that-already-use-https
     facts:
       deployments: {items: []}
@@ -727,7 +870,7 @@ cases:
     facts:
       frrconfigurations: &frr
         items:
-          - {metadata: {name: metallb-n1, namespace: frr}, spec: {bgp: {routers: [{asn: 64512}]}}}
+          - {metadata: {name: metallb-n1, namespace: frr}, spec: *frr-n1}
           - {metadata: {name: metallb-extras, namespace: frr}, spec: {bgp: {routers: [{asn: 64512}]}}}
     findings: ["bad frr-k8s: FRRConfiguration frr/metallb-n1 is no longer updated"]
   - id: frr-configurations-in-use
