@@ -38,12 +38,51 @@
 {{- fail (printf "%s: Helm 3 cannot write these resources while it replaces MetalLB; add them in a second upgrade" $key) }}
 {{- end }}
 {{- end }}
-{{- $crd := "frrconfigurations.frrk8s.metallb.io" }}
-{{- if include "metallb.isPruned" (dict "root" . "live" (lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" $crd)) }}
-{{- range include "metallb.frrConfigurations" . | fromYamlArray }}
-{{- if not (hasPrefix "metallb-" .) }}
-{{- fail (printf "Helm would delete FRRConfiguration %s with its CRD. First: kubectl annotate crd %s helm.sh/resource-policy=keep" . $crd) }}
+{{- include "metallb.guardFrrK8s" . }}
 {{- end }}
+
+{{- /* Rejects an upgrade that would close all sessions of MetalLB's bundled frr-k8s at once, or delete a user's FRRConfiguration. */ -}}
+{{- define "metallb.guardFrrK8s" -}}
+{{- $ns := .Release.Namespace }}
+{{- $crd := lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" "frrconfigurations.frrk8s.metallb.io" }}
+{{- if $crd }}
+{{- $own := list }}
+{{- $unmarked := list }}
+{{- $ownSessions := dict }}
+{{- range dig "items" list (lookup "frrk8s.metallb.io/v1beta1" "FRRConfiguration" "" "") }}
+{{- $node := dig "spec" "nodeSelector" "matchLabels" "kubernetes.io/hostname" "" . }}
+{{- if or (ne .metadata.namespace $ns) (ne .metadata.name (print "metallb-" $node)) }}
+{{- $own = append $own .metadata.name }}
+{{- range $router := dig "spec" "bgp" "routers" list . }}
+{{- range .neighbors }}{{ $_ := set $ownSessions (list $router.vrf .address .interface | compact | join " ") (last $own) }}{{ end }}
+{{- end }}
+{{- else if and (dig "spec" "bgp" "routers" list .) (ne (dig "metadata" "annotations" "metallb.io/written-by" "" .) "metallb-c") }}
+{{- $unmarked = append $unmarked .metadata.name }}
+{{- end }}
+{{- end }}
+{{- range dig "items" list (lookup "apps/v1" "DaemonSet" $ns "") }}
+{{- if and (eq (dig "metadata" "labels" "app.kubernetes.io/name" "" .) "frr-k8s") (include "metallb.isOwned" (dict "root" $ "live" .)) }}
+{{- $peers := dig "items" list (lookup "metallb.io/v1beta2" "BGPPeer" $ns "") }}
+{{- $fix := "First follow \"Move BGP from the bundled frr-k8s\" in docs/how-to/migration.md" }}
+{{- range list . $crd (lookup "v1" "ServiceAccount" $ns (.spec.template.spec.serviceAccountName | default "default")) }}
+{{- if and (or $peers $own) (include "metallb.isPruned" (dict "root" $ "live" .)) }}
+{{- fail (printf "Helm would delete %s %s, which the BGP sessions of all nodes depend on. %s" .kind .metadata.name $fix) }}
+{{- end }}
+{{- end }}
+{{- if not $.Values.frrk8s.external }}
+{{- if and $peers $unmarked }}
+{{- fail (printf "frr-k8s would not hand over the BGP sessions of FRRConfiguration %s. %s" (first $unmarked) $fix) }}
+{{- end }}
+{{- range $peer := $peers }}
+{{- with get $ownSessions (list .spec.vrf .spec.peerAddress .spec.interface | compact | join " ") }}
+{{- fail (printf "FRRConfiguration %s would keep the session of BGPPeer %s in frr-k8s. Follow \"Keep your own FRRConfigurations\" in docs/how-to/migration.md" . $peer.metadata.name) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- if and $own (include "metallb.isPruned" (dict "root" . "live" $crd)) }}
+{{- fail (printf "Helm would delete FRRConfiguration %s with its CRD. First: kubectl annotate crd %s helm.sh/resource-policy=keep" (first $own) $crd.metadata.name) }}
 {{- end }}
 {{- end }}
 {{- end }}
