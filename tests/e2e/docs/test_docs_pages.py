@@ -20,14 +20,15 @@ SOURCES = ("speaker", "operator", "lib", "include", "crds", "config", "hack")
 PROGRAMS = ("speaker", "operator", "kubectl-metallb")
 FOREIGN_COMMANDS = ("k3s", "calicoctl", "cilium")
 KUBESPRAY_SETTING = "metallb_enabled: false"  # looks like a metric
-HELM_FLAGS = {"atomic", "force-conflicts", "include-crds", "no-hooks", "rollback-on-failure", "server-side", "set", "skip-crds",
-              "take-ownership", "values", "wait"}
+HELM_FLAGS = {"atomic", "force-conflicts", "include-crds", "no-hooks", "revision", "rollback-on-failure", "server-side", "set",
+              "skip-crds", "take-ownership", "timeout", "values", "wait"}
 DOCKER_FLAGS = {"entrypoint", "rm", "user"}
 KUBERNETES_GROUPS = ("", "apps", "batch", "kubeadm.k8s.io", "kustomize.config.k8s.io", "rbac.authorization.k8s.io")
-# Service, Node and kuberc fields that the pages mention.
+# Service, Node, HelmRelease and kuberc fields that the pages mention.
 KUBERNETES_FIELDS = {
     "ipMode", "spec.loadBalancerClass", "spec.loadBalancerIP", "spec.ipFamilyPolicy", "spec.externalTrafficPolicy", "spec.type",
     "spec.loadBalancerSourceRanges", "spec.selector", "spec.externalIPs", "status.addresses", "status.conditions", "credentialPluginPolicy",
+    "spec.upgrade.remediation",
 }
 
 
