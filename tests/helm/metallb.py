@@ -13,6 +13,7 @@ from tests.cluster.workloads import wait_established
 from tests.helm.chart import ROOT
 
 RBAC = "rbac.authorization.k8s.io/v1"
+VERSION = "0.16.1"
 
 
 def labels(component=None):
@@ -21,7 +22,7 @@ def labels(component=None):
 
 
 def obj(version, kind, name, namespace, component=None, **rest):
-    meta = {"name": name, "labels": labels(component)}
+    meta = {"name": name, "labels": {**labels(component), "app.kubernetes.io/managed-by": "Helm"}}
     if namespace:
         meta["namespace"] = namespace
     return {"apiVersion": version, "kind": kind, "metadata": meta, **rest}
@@ -142,10 +143,17 @@ def objects(ns, peers, vips):
     ]
 
 
-def write(directory, ns, peers, vips):
-    """Writes the chart and returns its directory."""
+def write_chart(directory, name, items):
+    """Writes a chart of these objects and returns its directory. Only the value speaker.updateStrategy has an effect."""
+    text = "".join(f"---\n{json.dumps(item)}\n" for item in items)
+    text = text.replace('"updateStrategy": {"type": "RollingUpdate"}', '"updateStrategy": {{ toJson .Values.speaker.updateStrategy }} ')
     (directory / "templates").mkdir(parents=True)
-    (directory / "Chart.yaml").write_text("apiVersion: v2\nname: metallb\nversion: 0.16.1\nappVersion: v0.16.1\n")
-    (directory / "values.yaml").write_text("{}\n")
-    (directory / "templates" / "all.yaml").write_text("".join(f"---\n{json.dumps(item)}\n" for item in objects(ns, peers, vips)))
+    (directory / "Chart.yaml").write_text(f"apiVersion: v2\nname: {name}\nversion: {VERSION}\nappVersion: v{VERSION}\n")
+    (directory / "values.yaml").write_text("speaker: {updateStrategy: {type: RollingUpdate}}\n")
+    (directory / "templates" / "all.yaml").write_text(text)
     return directory
+
+
+def write(directory, ns, peers, vips):
+    """Writes MetalLB's chart and returns its directory."""
+    return write_chart(directory, "metallb", objects(ns, peers, vips))

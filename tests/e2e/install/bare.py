@@ -21,6 +21,7 @@ def bare_fixture():
     images = {
         "metallb-c": {**product_image(), **IMAGE_CONFIG} if sanitizers.is_used(build_directory()) else built_image(),
         "speaker": {"files": old, "entrypoint": ["/usr/bin/python3", "-I", "/speaker"]},
+        "frr-k8s": {"files": {"/frr-k8s": str(ROOT / "tests/e2e/install/fake_frr_k8s.py")}, "entrypoint": ["/usr/bin/python3", "-I", "/frr-k8s"]},
         "controller": {"files": {}, "entrypoint": ["/usr/bin/sleep", "infinity"]},
         **helper_images(),
     }

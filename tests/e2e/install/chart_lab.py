@@ -18,19 +18,22 @@ def cluster_fixture(bare):
     bare.kubectl("delete", "namespace", SYSTEM, "net", "--ignore-not-found")
     bare.kubectl("delete", "service,deployment", "--all", "-n", "default")
     bare.kubectl("delete", "crd,validatingwebhookconfiguration", "--all")
-    for label in ("app=metallb", "app.kubernetes.io/name=metallb"):
+    for label in ("app=metallb", "app.kubernetes.io/instance=metallb"):
         bare.kubectl("delete", "clusterrole,clusterrolebinding", "-l", label)
         bare.kubectl("delete", "validatingadmissionpolicy,validatingadmissionpolicybinding", "-l", label)
         bare.kubectl("delete", "role,rolebinding", "-n", "kube-system", "-l", label)
     return bare
 
 
-def shell(cluster, line):
-    """Runs a shell command in the repository root as cluster administrator, with the CHART of the guides."""
+def environment(cluster):
+    """Returns the environment of a cluster administrator, with the CHART of the guides."""
     path = f"{chart.binary('helm').parent}:{build_directory() / 'operator/cli'}:{os.environ['PATH']}"
-    result = subprocess.run(
-        line, shell=True, cwd=ROOT, capture_output=True, text=True, timeout=240, check=False,
-        env={**cluster.kubectl_env(), "PATH": path, "CHART": str(chart.CHART)})
+    return {**cluster.kubectl_env(), "PATH": path, "CHART": str(chart.CHART)}
+
+
+def shell(cluster, line):
+    """Runs a shell command in the repository root, in that environment."""
+    result = subprocess.run(line, shell=True, cwd=ROOT, capture_output=True, text=True, timeout=240, check=False, env=environment(cluster))
     assert result.returncode == 0, f"{line}\n{result.stdout}{result.stderr}"
     return result.stdout
 
