@@ -13,12 +13,12 @@
 #define NOTE_ANNOTATION "metallb.io/bgp-sessions-up"
 #define RETRY_MAX       (60 * USEC_PER_SEC)
 
-enum step { STEP_NONE, STEP_READ, STEP_CLEAR, STEP_WRITE };
+enum step { STEP_NONE, STEP_READ, STEP_SAVE, STEP_CLEAR, STEP_WRITE };
 
 struct restart_note_io {
 	struct restart_note_io_options o;
 	struct writer *writer;
-	bool read_requested, found, ready;
+	bool read_requested, found, saved, ready;
 	enum step step; /* the next request */
 	enum step sent; /* the request in flight */
 	char *note;     /* the annotation value to write */
@@ -54,7 +54,7 @@ static void next_request(void *user, const char *key, usec_t now, struct write_r
 		kube_set_owner(meta, &kube_nodes, node->obj.meta.name, node->obj.meta.uid);
 	if (io->step != STEP_READ)
 		json_set(meta, "{'annotations':{%s:%s}}", NOTE_ANNOTATION,
-			 io->step == STEP_WRITE ? io->note : NULL);
+			 io->step == STEP_CLEAR ? NULL : io->note);
 	json_write(&step->body, "{'metadata':%p}", meta);
 }
 
@@ -85,7 +85,8 @@ static void on_response(void *user, const char *key, enum write_verb verb,
 		return;
 	if (io->step == io->sent)
 		io->step = STEP_NONE;
-	if (io->sent == STEP_READ && result->ok)
+	io->saved |= io->sent == STEP_SAVE && result->ok;
+	if ((io->sent == STEP_READ || io->sent == STEP_SAVE) && result->ok)
 		note_read(io, result->body);
 }
 
@@ -110,6 +111,15 @@ void restart_note_io_ready(struct restart_note_io *io)
 	io->ready = true;
 	if (io->found)
 		step_begin(io, STEP_CLEAR);
+}
+
+void restart_note_io_save(struct restart_note_io *io, const char *note)
+{
+	if (!*note || io->saved || io->step != STEP_NONE)
+		return;
+	free(io->note);
+	io->note = xstrdup(note);
+	step_begin(io, STEP_SAVE);
 }
 
 void restart_note_io_write(struct restart_note_io *io, const char *note)

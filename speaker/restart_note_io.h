@@ -32,6 +32,12 @@ void restart_note_io_read(struct restart_note_io *io);
 /* Deletes the previous speaker's note once this speaker is Ready. Later calls do nothing. */
 void restart_note_io_ready(struct restart_note_io *io);
 /*
+ * Stores a note (copied) in place of the previous speaker's, so that it survives a crash. Call it
+ * repeatedly until this speaker is Ready: it does nothing if the note is empty, while another
+ * request is pending, and after it has succeeded.
+ */
+void restart_note_io_save(struct restart_note_io *io, const char *note);
+/*
  * Writes the note (copied). Does nothing if it is empty or restart_note_io_read() was never called.
  */
 void restart_note_io_write(struct restart_note_io *io, const char *note);

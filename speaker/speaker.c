@@ -564,9 +564,14 @@ static struct bgp_router *router_of(const struct speaker *s)
 bool speaker_is_ready(struct speaker *s)
 {
 	bool ready = plan_is_ready(s->plan, clock_now());
+	_cleanup_(buf_fini) struct buf note = {0};
 
-	if (ready)
+	if (ready) {
 		restart_note_io_ready(s->restart_note);
+	} else {
+		sessions_format_takeover_note(plan_context(s->plan)->sessions, &note);
+		restart_note_io_save(s->restart_note, buf_str(&note));
+	}
 	flush_outbox(s);
 	return ready;
 }

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "metallb/hash.h"
+#include "metallb/json.h"
 #include "metallb/kube_informer.h"
 #include "metallb/log.h"
 #include "metallb/writer.h"
@@ -42,6 +43,7 @@ struct frrk8s {
 	const char *problem_reason;
 	char *problem; /* the current write error, or NULL */
 	bool clean;    /* No objects remain from a previous backend or namespace. */
+	bool found;    /* Such an object existed, even if it is not marked as ours. */
 	bool takeover; /* Those objects may be deleted. */
 };
 
@@ -196,9 +198,21 @@ static json_object *obsolete_find(const struct frrk8s *f, json_object *list)
 	return NULL;
 }
 
+/*
+ * Reports whether the speaker that this one replaces has left an object. One in another namespace
+ * may belong to another installation.
+ */
+static bool has_unused(const struct frrk8s *f, json_object *list)
+{
+	json_for_each (list, o)
+		if (!f->active && strcmp(kube_meta_str(o, "namespace"), f->ns) == 0)
+			return true;
+	return false;
+}
+
 bool frrk8s_awaits_takeover(const struct frrk8s *f)
 {
-	return f->obsolete && !f->takeover;
+	return f->found && !f->takeover;
 }
 
 void frrk8s_take_over(struct frrk8s *f)
@@ -236,6 +250,7 @@ static void on_obsolete_done(struct frrk8s *f, enum write_verb verb,
 		return; /* The next step lists the objects again. */
 	if (result->ok)
 		f->obsolete = json_object_get(obsolete_find(f, result->body));
+	f->found |= f->obsolete || (result->ok && has_unused(f, result->body));
 	f->clean = finished && !f->obsolete;
 	f->o.on_change(f->o.user);
 }

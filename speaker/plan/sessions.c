@@ -615,6 +615,19 @@ void sessions_format_restart_note(const struct sessions *s, usec_t wall, struct 
 		restart_note_format(list, n, &s->previous, wall, out);
 }
 
+void sessions_format_takeover_note(const struct sessions *s, struct buf *out)
+{
+	const struct speaker_options *opt = s->ctx->opt;
+	const struct pod *pod = cache_find(s->ctx->cache, API_POD, opt->ns, opt->pod_name);
+
+	for (size_t i = 0; pod && sessions_need_restart_note(s) && i < s->router->n_peers; i++) {
+		if (bgp_peer_is_taking_over(s->router->peers[i])) {
+			sessions_format_restart_note(s, pod->obj.meta.created, out);
+			return;
+		}
+	}
+}
+
 /* ---- lifecycle ---- */
 
 struct sessions *sessions_new(struct plan_context *ctx, struct bgp_router *router)

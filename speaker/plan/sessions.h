@@ -99,6 +99,11 @@ void sessions_set_restart_note(struct sessions *s, const struct restart_note *pr
 bool sessions_are_converged(struct sessions *s, bool timed_out);
 /* Formats the restart note for the next speaker into `out`. The note may be empty. */
 void sessions_format_restart_note(const struct sessions *s, usec_t wall, struct buf *out);
+/*
+ * Formats the restart note that the previous speaker did not leave, because frr-k8s had its
+ * sessions. The note is empty unless such a session has yet to be reestablished.
+ */
+void sessions_format_takeover_note(const struct sessions *s, struct buf *out);
 
 /* ---- outputs and frr-k8s ---- */
 
