@@ -352,10 +352,34 @@ static void check_graceful_restart(struct checker *ck, const struct bgp_session_
 			status->peer);
 }
 
+/* The model omits the sessions of an unready speaker, although they can be what it waits for. */
+static void report_unready_sessions(struct checker *ck)
+{
+	size_t n;
+	const struct bgp_session_status *const *all = cluster_list(ck->cluster, API_BGPSESSION, &n);
+
+	for (size_t i = 0; i < n; i++) {
+		const struct bgp_session_status *s = all[i];
+
+		if (strcmp(s->state, BGP_SESSION_DOWN) != 0 ||
+		    cluster_has_speaker(ck->cluster, s->node))
+			continue;
+		json_object *pod = pod_find_on_node(ck->f, s->node, WORKLOAD_OUR_SPEAKER);
+
+		if (pod && !*kube_meta_str(pod, "deletionTimestamp"))
+			check_report_on(
+				ck, ABOUT(.peer = s->peer, .node = s->node, .label = s->node),
+				pod_is_starting(ck->f, pod) ? WAIT : BAD, NULL,
+				"the unready speaker on {} cannot connect to BGPPeer %s: %s",
+				s->peer, s->last_error);
+	}
+}
+
 void check_sessions(struct checker *ck)
 {
 	const struct cluster *cl = ck->cluster;
 
+	report_unready_sessions(ck);
 	for (size_t i = 0; i < cl->n_sessions; i++) {
 		const struct down_session *down = &cl->sessions[i];
 
