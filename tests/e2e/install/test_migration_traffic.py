@@ -5,6 +5,7 @@ MetalLB and frr-k8s are stand-ins with real gossip, BGP and BFD. Run pytest with
 """
 
 import contextlib
+import re
 import signal
 import time
 
@@ -30,6 +31,7 @@ pytestmark = [chart.requires_helm(), chart.requires_helm("helm3")]
 ANYCAST = "198.51.100.100"  # the VIP with policy Cluster
 STALL_S = 20  # longer than frr-k8s needs to close a session, and than a speaker waits for its sessions
 GAP_S = STALL_S / 2  # tells a handover from an outage that lasts as long as a stall
+MARK = r"Run: (kubectl .* annotate frrconfiguration metallb-(\S+) .*)"
 BFD = " profile slow\n  receive-interval 1000\n  transmit-interval 1000\n !\n"
 
 
@@ -189,11 +191,11 @@ def test_there_and_back(cluster, tmp_path, tool, bgp):
         roll_back(site, "back")
 
 
-def assert_rejected(site, message):
+def assert_rejected(site, message, heading=MOVE):
     for helm in "helm", "helm3":
         assert message in site.admin.run(f'! {helm} upgrade metallb "$CHART" -n {SYSTEM} 2>&1')
     assert not site.cluster.get("Secret", "sh.helm.release.v1.metallb.v2", SYSTEM)
-    site.doctor(1, MOVE)
+    site.doctor(1, heading)
 
 
 def test_unprepared_upgrade_and_slow_frr_k8s(cluster, tmp_path):
@@ -222,6 +224,38 @@ def test_unprepared_upgrade_and_slow_frr_k8s(cluster, tmp_path):
             site.wait_for("metallb-c")
 
 
+def test_rollout_stops_at_a_session_that_does_not_move(cluster, tmp_path):
+    """First the FRRConfigurations are not marked, which the chart cannot detect with Argo CD. Then the router rejects the speaker."""
+    def assert_stopped():
+        time.sleep(STALL_S)
+        assert ["metallb/speaker" in image for image in speakers(cluster).values()] == [True] * (len(cluster.nodes) - 1)
+        assert site.machine.curl(ANYCAST)
+
+    def reported(pattern):
+        return cluster.wait_for(lambda: re.search(pattern, run_doctor(cluster)[1]), 90, pattern, interval=2)
+
+    with installed(ArgoCd(cluster, tmp_path, bgp=True)) as site:
+        site.admin.prepare()
+        cluster.kubectl("-n", SYSTEM, "annotate", "frrconfigurations", "--all", "metallb.io/written-by-")
+        cluster.api.patch("BGPPeer", "tor", {"spec": {"myASN": MY_ASN + 1}}, SYSTEM)  # The stand-in does not follow this edit.
+        site.admin.upgrade()
+        node = reported(MARK)[2]
+        assert_stopped()
+        (container,) = cluster.containers(SYSTEM, "metallb-speaker", node)
+        cluster.kubectl("-n", SYSTEM, "delete", "frrconfiguration", f"metallb-{node}")
+        reported(f"the unready speaker on {node} cannot connect to BGPPeer tor: AS mismatch")
+        cluster.signal_container(container)
+        assert_stopped()
+
+        cluster.api.patch("BGPPeer", "tor", {"spec": {"myASN": MY_ASN}}, SYSTEM)
+        cluster.wait_for(lambda: site.machine.curl(site.local[node], timeout=1), 60, "the first node's routes")
+        with site.traffic("doctor's fix"):
+            mark, node = reported(MARK).groups()
+            reported("has a BGP session with")
+            site.admin.run(mark, f"kubectl -n {SYSTEM} delete pod -l component=speaker --field-selector spec.nodeName={node}")
+            site.wait_for("metallb-c")
+
+
 def test_own_frr_configuration_is_untouched(cluster, tmp_path):
     """The object has MetalLB's prefix and node selector, and shares MetalLB's session."""
     node = cluster.nodes[0].name
@@ -230,10 +264,10 @@ def test_own_frr_configuration_is_untouched(cluster, tmp_path):
         own = cluster.api.create({"apiVersion": "frrk8s.metallb.io/v1beta1", "kind": "FRRConfiguration", "metadata": meta, "spec": site.frr_spec(node)})
         site.admin.prepare()
         heading, drops = "Keep your own FRRConfigurations", site.drops()
-        site.doctor(1, "would keep the session of BGPPeer tor", heading)
+        assert_rejected(site, "would keep the session of BGPPeer tor", heading)
         (tmp_path / "keep.yaml").write_text(docs.yaml_example(migrations.PAGE, heading))
         with site.traffic("keeping frr-k8s"):
-            site.admin.start_upgrade("--values keep.yaml --wait")
+            site.admin.follow(heading)
             site.wait_for("metallb-c")
             time.sleep(STALL_S)
         assert site.drops() == drops
