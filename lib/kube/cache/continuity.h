@@ -14,7 +14,9 @@
  *   outage                    The usual sign of a restore. A relist follows shortly.
  *
  * The watch always resumes first, so a false alarm delays no event. The random delay of the relist
- * grows with the number of replicas, which bounds the API server's load at any cluster size.
+ * grows with the number of replicas, to spread the API server's load. That delay does not apply if
+ * the server rejects the watch with status 410, as a restarted one does: all replicas then relist
+ * at once. Before Kubernetes 1.34, the pages after the first are read from etcd.
  */
 #ifndef LIB_KUBE_CACHE_CONTINUITY_H
 #define LIB_KUBE_CACHE_CONTINUITY_H
