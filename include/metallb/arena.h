@@ -28,7 +28,7 @@ char *arena_strdup(struct arena *a, const char *s);         /* returns NULL if s
 char *arena_strndup(struct arena *a, const char *s, size_t n);
 void *arena_memdup(struct arena *a, const void *p, size_t n);
 char *arena_printf(struct arena *a, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-/* Returns the number of bytes allocated so far. */
+/* Returns the number of bytes allocated so far, including padding. */
 size_t arena_used(const struct arena *a);
 
 #endif

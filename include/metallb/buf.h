@@ -16,6 +16,8 @@ struct buf {
 
 void buf_fini(struct buf *b);  /* free and reset to empty */
 void buf_clear(struct buf *b); /* empties the buffer but keeps its capacity */
+/* Like buf_fini(), but first wipes the whole capacity. */
+void buf_fini_secret(struct buf *b);
 void buf_add(struct buf *b, const void *data, size_t n);
 void buf_add_str(struct buf *b, const char *s);
 void buf_add_char(struct buf *b, char c);
@@ -23,6 +25,8 @@ void buf_printf(struct buf *b, const char *fmt, ...) __attribute__((format(print
 void buf_vprintf(struct buf *b, const char *fmt, va_list ap) __attribute__((format(printf, 2, 0)));
 /* Appends `s` as a quoted JSON string. Invalid UTF-8 becomes U+FFFD. */
 void buf_add_json_str(struct buf *b, const char *s, size_t len);
+/* Keeps only the first `len` bytes. */
+void buf_truncate(struct buf *b, size_t len);
 /* Removes the first n bytes. */
 void buf_consume(struct buf *b, size_t n);
 const char *buf_str(const struct buf *b); /* "" when empty */

@@ -11,6 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "metallb/asan.h"
+
 #define _cleanup_(f)   __attribute__((cleanup(f)))
 #define _cleanup_free_ _cleanup_(freep)
 #define _must_check_   __attribute__((warn_unused_result))
@@ -47,7 +49,9 @@ static inline void freep(void *p)
 		if ((n) == (cap)) {                                                                \
 			(cap) = (cap) ? (cap)*2 : 8;                                               \
 			(arr) = xreallocarray((arr), (cap), sizeof(*(arr)));                       \
+			ASAN_POISON((arr) + (n), ((cap) - (n)) * sizeof(*(arr)));                  \
 		}                                                                                  \
+		ASAN_UNPOISON((arr) + (n), sizeof(*(arr)));                                        \
 	} while (0)
 
 #endif

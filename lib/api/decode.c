@@ -79,9 +79,7 @@ size_t decode_enter_index(struct decoder *d, size_t i)
 
 void decode_leave(struct decoder *d, size_t mark)
 {
-	d->path.len = mark;
-	if (d->path.data)
-		d->path.data[mark] = '\0';
+	buf_truncate(&d->path, mark);
 }
 
 bool json_integer(json_object *value, int64_t *out)

@@ -153,9 +153,7 @@ static void path_leave(struct reader *r, size_t before)
 {
 	if (!r->wanted)
 		return;
-	r->path.len = before;
-	if (r->path.data)
-		r->path.data[before] = '\0';
+	buf_truncate(&r->path, before);
 }
 
 static bool read_sequence(struct reader *r, unsigned depth, struct json_object **out)

@@ -3,6 +3,8 @@
  * An arena is a chain of blocks that double in size up to a limit. Large allocations get a
  * dedicated block. Aligned allocations fill a block from the front, and strings from the back. No
  * I/O.
+ *
+ * With AddressSanitizer, blocks start out poisoned, and red zones separate the allocations.
  */
 #include "metallb/arena.h"
 
@@ -12,11 +14,13 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "metallb/asan.h"
 #include "metallb/xalloc.h"
 
 #define BLOCK_MIN     256u
 #define DOUBLINGS_MAX 8u
 #define ALIGN         _Alignof(max_align_t)
+#define RED_ZONE      (ASAN_ENABLED ? ALIGN : 0)
 
 struct block {
 	struct block *next;
@@ -45,6 +49,7 @@ static struct block *block_new(const struct arena *a, size_t size)
 
 	assert(size <= UINT32_MAX - a->used);
 	b->top = (uint32_t)size;
+	ASAN_POISON(b->mem, size);
 	return b;
 }
 
@@ -63,6 +68,7 @@ struct arena *arena_new_sized(size_t expected)
 	a = xcalloc(1, sizeof(*a) + sizeof(struct block) + size);
 	a->head = first_block(a);
 	a->head->top = (uint32_t)size;
+	ASAN_POISON(a->head->mem, size);
 	return a;
 }
 
@@ -118,18 +124,20 @@ static struct block *block_for(struct arena *a, size_t size)
 void *arena_alloc(struct arena *a, size_t size)
 {
 	assert(size < SIZE_MAX / 2);
-	size = (size + ALIGN - 1) & ~(ALIGN - 1);
+	size_t padded = ((size + ALIGN - 1) & ~(ALIGN - 1)) + 2 * RED_ZONE;
+	struct block *b = block_for(a, padded);
+	void *p = b->mem + b->used + RED_ZONE;
 
-	struct block *b = block_for(a, size);
-	void *p = b->mem + b->used;
-
-	b->used += (uint32_t)size;
-	a->used += (uint32_t)size;
+	b->used += (uint32_t)padded;
+	a->used += (uint32_t)padded;
+	ASAN_UNPOISON(p, size);
 	return p;
 }
 
 char *arena_alloc_text(struct arena *a, size_t size)
 {
+	if (ASAN_ENABLED) /* A red zone can end only at an aligned address. */
+		return arena_alloc(a, size);
 	assert(size < SIZE_MAX / 2);
 	struct block *b = block_for(a, size);
 
@@ -142,7 +150,12 @@ void *arena_calloc(struct arena *a, size_t n, size_t size)
 {
 	if (size && n > SIZE_MAX / 2 / size)
 		abort();
-	return arena_alloc(a, n * size);
+	/* The red zone of an array covers a whole element. */
+	size_t extra = ASAN_ENABLED ? size : 0;
+	uint8_t *p = arena_alloc(a, n * size + extra);
+
+	ASAN_POISON(p + n * size, extra);
+	return p;
 }
 
 void *arena_memdup(struct arena *a, const void *p, size_t n)

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "metallb/asan.h"
 #include "metallb/utf8.h"
 #include "metallb/xalloc.h"
 
@@ -16,13 +17,14 @@ static void buf_reserve(struct buf *b, size_t n)
 	assert(n < SIZE_MAX / 4 && b->len < SIZE_MAX / 4);
 	size_t want = b->len + n + 1;
 
-	if (want <= b->cap)
-		return;
-	size_t cap = b->cap ? b->cap : 64;
-	while (cap < want)
-		cap *= 2;
-	b->data = xrealloc(b->data, cap);
-	b->cap = cap;
+	if (want > b->cap) {
+		b->cap = b->cap ? b->cap : 64;
+		while (b->cap < want)
+			b->cap *= 2;
+		b->data = xrealloc(b->data, b->cap);
+		ASAN_POISON(b->data + want, b->cap - want);
+	}
+	ASAN_UNPOISON(b->data + b->len, n + 1);
 }
 
 void buf_fini(struct buf *b)
@@ -31,11 +33,27 @@ void buf_fini(struct buf *b)
 	*b = (struct buf){0};
 }
 
+void buf_fini_secret(struct buf *b)
+{
+	ASAN_UNPOISON(b->data, b->cap);
+	if (b->data)
+		explicit_bzero(b->data, b->cap);
+	buf_fini(b);
+}
+
+void buf_truncate(struct buf *b, size_t len)
+{
+	assert(len <= b->len);
+	if (!b->data)
+		return;
+	ASAN_POISON(b->data + len + 1, b->len - len);
+	b->len = len;
+	b->data[len] = '\0';
+}
+
 void buf_clear(struct buf *b)
 {
-	b->len = 0;
-	if (b->data)
-		b->data[0] = '\0';
+	buf_truncate(b, 0);
 }
 
 void buf_add(struct buf *b, const void *data, size_t n)
@@ -125,8 +143,7 @@ void buf_consume(struct buf *b, size_t n)
 	if (n == 0)
 		return;
 	memmove(b->data, b->data + n, b->len - n);
-	b->len -= n;
-	b->data[b->len] = '\0';
+	buf_truncate(b, b->len - n);
 }
 
 const char *buf_str(const struct buf *b)

@@ -11,19 +11,8 @@
 #include <unistd.h>
 
 #include "lib/base/seccomp.h"
+#include "metallb/asan.h"
 #include "metallb/log.h"
-
-/* LeakSanitizer traces the process from a child, so such builds only drop the capabilities. */
-#if defined(__SANITIZE_ADDRESS__)
-#define SANITIZED true
-#elif defined(__has_feature)
-#if __has_feature(address_sanitizer)
-#define SANITIZED true
-#endif
-#endif
-#ifndef SANITIZED
-#define SANITIZED false
-#endif
 
 /* From landlock(7) and prctl(2). Debian 12's kernel headers lack several of these. */
 enum { CREATE_RULESET = 444, RESTRICT_SELF = 446, QUERY_ABI = 1 };
@@ -99,7 +88,8 @@ static void confine(uint32_t capabilities, bool is_helper)
 		exit(1);
 	}
 	warn_on_error(open_files_raise(), "sandbox: failed to raise the limit of open files");
-	if (SANITIZED)
+	/* LeakSanitizer traces the process from a child, so such builds only drop capabilities. */
+	if (ASAN_ENABLED)
 		return;
 	warn_on_error(setrlimit(RLIMIT_CORE, &no_core), "sandbox: failed to disable core dumps");
 	warn_on_error(prctl(PR_SET_DUMPABLE, 0L, 0L, 0L, 0L),

@@ -83,9 +83,7 @@ bool passwords_patch(const struct objects *objs, const struct secret *copy, stru
 		   "{'apiVersion':'v1', 'kind':'Secret', "
 		   "'metadata':{'name':%s, 'labels':{'app':'metallb'}}, 'data':%p}",
 		   PASSWORDS_SECRET, data);
-	if (value.data)
-		explicit_bzero(value.data, value.cap);
-	buf_fini(&value);
+	buf_fini_secret(&value);
 	return changed;
 }
 

@@ -19,7 +19,7 @@ static void read_token(struct http_access *a)
 			 strerror(-e), NULL);
 	}
 	while (a->token.len > 0 && strchr(" \t\r\n", a->token.data[a->token.len - 1]))
-		a->token.data[--a->token.len] = '\0';
+		buf_truncate(&a->token, a->token.len - 1);
 }
 
 bool http_access_refresh(struct http_access *a)

@@ -33,7 +33,7 @@ static bool find_missing(json_object *expected, json_object *installed, struct b
 		buf_printf(path, "%s%s", before ? "." : "", name);
 		if (!other || find_missing(field, other, path))
 			return true;
-		path->len = before;
+		buf_truncate(path, before);
 	}
 	return false;
 }

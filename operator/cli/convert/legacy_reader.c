@@ -47,9 +47,7 @@ size_t legacy_enter_item(struct legacy_reader *reader, size_t i)
 
 void legacy_leave(struct legacy_reader *reader, size_t before)
 {
-	reader->path.len = before;
-	if (reader->path.data)
-		reader->path.data[before] = '\0';
+	buf_truncate(&reader->path, before);
 }
 
 /* ---- values ---- */

@@ -30,7 +30,7 @@ static void truncate_message(struct buf *text, size_t start)
 {
 	if (text->len - start <= ADMIT_REASON_MAX)
 		return;
-	text->len = start + ADMIT_REASON_MAX;
+	buf_truncate(text, start + ADMIT_REASON_MAX);
 	buf_add_str(text, "...");
 }
 
@@ -276,7 +276,7 @@ static int reject_oversized(enum api_kind kind, const char *body, size_t len, st
 			continue;
 		rest.data[start] = '0'; /* placeholder value */
 		memmove(rest.data + start + 1, rest.data + end, rest.len - end + 1);
-		rest.len -= end - start - 1;
+		buf_truncate(&rest, rest.len - (end - start - 1));
 	}
 	if (review_cost(buf_str(&rest), rest.len) > REVIEW_COST_MAX ||
 	    !review_decode(&r, buf_str(&rest), rest.len, GROUP, KIND, &err)) {
